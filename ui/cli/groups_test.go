@@ -133,6 +133,12 @@ func TestScriptsGetTheStatusUnlessItIsMuted(t *testing.T) {
 	if e := live("ls", "--fail-on", "lost"); !strings.Contains(e.err, "one read cannot show lost") {
 		t.Errorf("a check that cannot fail: %q", e.err)
 	}
+	if e := live("ls", "--fail-on", "deadlock"); !strings.Contains(e.err, "has a trace") || strings.Contains(e.err, "/locks") {
+		t.Errorf("the exporter does not trace, so it cannot show a deadlock: %q", e.err)
+	}
+	if e := live("ls", "--fail-on", "blocking?"); !strings.Contains(e.err, "cannot show the likely waiters of blocking?") {
+		t.Errorf("one read does show blocking? for known waiters: %q", e.err)
+	}
 }
 
 func TestDoctorWatchesALockWithWaiters(t *testing.T) {

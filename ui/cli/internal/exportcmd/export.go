@@ -43,7 +43,7 @@ The exporter never writes to the nodes.
 Endpoints:
   /metrics  locks by group, state and flag; findings, waiters, hold and wait
             times; each node's state, latency, clock and polling cost
-  /locks    the output of "dlock ls -o json"; read it with "dlock ls --from"
+  /locks    the output of "dlock ls -o json"; save it for "dlock ls --from"
   /healthz  200 while the exporter is polling; no authentication
   /readyz   200 while a quorum is available and a scan is complete;
             no authentication
@@ -52,7 +52,7 @@ The series of a profile's nodes have its name in the "deployment" label.
 With several (--profile a,b), /readyz returns 200 while any deployment is ready.
 Add ?deployment=NAME to /readyz or /locks to query one deployment.
 
-Locks are counted by group: numbers, UUIDs, hashes and random IDs become *, so
+Locks are counted by group: numbers, UUIDs and hexadecimal hashes become *, so
 lock:order:42 is in order:*.
 
 The first line on stdout has the URL of /metrics. A renewed --web-cert is used

@@ -28,13 +28,24 @@ func dependsOnAge(word string) bool {
 	}, word)
 }
 
-// warnUnseen says which words cannot be true in a single read, where a check by them would stay green.
+// warnUnseen says what a single read cannot show of the words, since a check by them would stay green.
 func warnUnseen(f *cmdutil.Factory, words []string) {
-	unseen := slices.DeleteFunc(words, func(word string) bool {
-		return !slices.Contains([]string{"blocking?", "two-holders", "two-holders?", "lost", "lost?", "convoy", "deadlock"}, word)
-	})
-	if len(unseen) > 0 {
-		f.Warnf("one read cannot show %s; use --from with a recording, or with the /locks of dlock export", strings.Join(unseen, " or "))
+	var needPolling, needTrace []string
+	for _, word := range words {
+		switch word {
+		case "two-holders", "two-holders?", "lost", "lost?":
+			needPolling = append(needPolling, word)
+		case "blocking?": // one read does find it where the waiters are known
+			needPolling = append(needPolling, "the likely waiters of "+word)
+		case "convoy", "deadlock":
+			needTrace = append(needTrace, word)
+		}
+	}
+	if len(needPolling) > 0 {
+		f.Warnf("one read cannot show %s; use --from with a recording, or with the /locks of dlock export", strings.Join(needPolling, " or "))
+	}
+	if len(needTrace) > 0 {
+		f.Warnf("one read cannot show %s; run dlock why, or use --from with a recording that has a trace", strings.Join(needTrace, " or "))
 	}
 }
 

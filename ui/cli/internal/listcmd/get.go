@@ -20,8 +20,8 @@ import (
 
 const getHelp = `Show the details of the locks with these keys, without a scan.
 
-A key in double quotes is unescaped, so you can paste keys from dlock's
-output. Keys after -- are taken literally.
+A key in double quotes is unescaped. In a shell, put single quotes around it:
+'"lock:a\nb"'. Keys after -- are taken literally.
 
 Exit codes:
   4  a KEY does not exist

@@ -43,26 +43,26 @@ Output formats:
 --fail-on checks the listed locks, so not those that --only leaves out, and
 reports the matches on stderr. Both options accept these words:
   problem    any status that needs attention
-  stuck      held for --stuck-after or longer, and not meant to expire
+  stuck      known to be held for --stuck-after, and not meant to expire
   overdue    held far longer than usual for its group, or its watchdog stopped
   blocking   the status BLOCKING, or stuck with known waiters (not an election)
   blocking?  the status BLOCKING or BLOCKING?, or stuck with known waiters and
              not renewed like a leader's lock
-  silent     has a TTL, and its renewals stopped or it is stuck without any
+  silent     its renewals stopped, or it is stuck and known not to renew its TTL
 They also accept held, expired, expiring, no-expiry, degraded, partial, split,
 leftover, unknown, long-held, leak, two-holders, lost, convoy and deadlock.
 One read cannot show the last four, nor likely waiters: use --from with a
-recording or the exporter's /locks. A muted lock is not stuck, overdue or
-silent. PERHAPS keys count under lock:* or a GLOB, but not if they are found
-only by --all or by a GLOB with * at both ends.
+recording, which needs a trace for convoy and deadlock. A muted lock is not
+stuck, overdue or silent. PERHAPS keys count under lock:* or a GLOB, but not if
+they are found only by --all or by a GLOB with * at both ends.
 
 --groups lists groups of keys, such as lock:order:*, with the holds that the
-live view, watch and export have seen. They miss most holds that are shorter
-than a refresh.
+live view, watch, export, why and who --for have seen. Polling alone misses most
+holds that are shorter than a refresh.
 
 Node symbols in -o wide (--ascii symbols in parentheses):
-  ● (#)  has the holder's token
-  ◆ (!)  has another token
+  ● (#)  has the token in the TOKEN column
+  ◆ (!)  has another token or value
   ○ (.)  has no token
   ✗ (x)  unreachable
   ? (?)  not readable, or a replica
