@@ -40,17 +40,20 @@ func crc(s string) int64 { return int64(crc32.ChecksumIEEE([]byte(s))) }
 
 func defaultLockIDs(database string) map[int64]program {
 	boss := sha256.Sum224([]byte(database + ".pgboss.pgboss"))
-	migrate := crc("public\x00schema_migrations\x00"+database) * 1486364155 % (1 << 32)
+	migrate := func(name string) int64 { return crc("public\x00schema_migrations\x00"+name) * 1486364155 % (1 << 32) }
 	return map[int64]program{
 		2053462845 * crc(database):              {"rails-migrations", dialect.Certain},
 		0x3d32ad9e * crc(database):              {"sqlx-migrations", dialect.Certain},
 		int64(binary.BigEndian.Uint64(boss[:])): {"pg-boss", dialect.Certain},
+		// Earlier versions of goose use the CRC-64 of its name, and later ones the CRC-32.
+		5887940537704921958: {"goose", dialect.Certain},
 		// Numbers of 32 bits may also be the id of a job.
-		migrate:    {"golang-migrate", dialect.Likely},
-		72707369:   {"prisma-migrate", dialect.Likely},
-		4097083626: {"goose", dialect.Likely},
-		-988976779: {"pg_partman", dialect.Likely},
-		1000:       {"authentik", dialect.Possible},
+		migrate(database):       {"golang-migrate", dialect.Likely},
+		migrate("/" + database): {"golang-migrate", dialect.Likely}, // its command takes the URL's path as the name
+		72707369:                {"prisma-migrate", dialect.Likely},
+		4097083626:              {"goose", dialect.Likely},
+		-988976779:              {"pg_partman", dialect.Likely},
+		1000:                    {"authentik", dialect.Possible},
 	}
 }
 
