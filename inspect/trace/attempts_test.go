@@ -218,3 +218,60 @@ func TestAttemptsCountBeforeAReadingShowsTheWinner(t *testing.T) {
 		}
 	}
 }
+
+// The replay does not know that the key was free, so it cannot be sure that the attempt succeeded.
+func TestTheAcquisitionIsNoRefusedAttempt(t *testing.T) {
+	for name, c := range map[string]struct {
+		rows, stored string
+		expiry, want int
+	}{
+		"a constant without a TTL":     {"100 1 SETNX k 1", "1", 0, 0},
+		"a host name without a TTL":    {"100 1 SET k web-1 NX", "web-1", 0, 0},
+		"a token without a TTL":        {"100 1 SETNX k $A", tokenA, 0, 0},
+		"a constant with a TTL":        {"100 1 SET k 1 NX EX 600", "1", 600_100, 0},
+		"a constant, then EXPIRE":      {"100 1 SETNX k 1; 101 1 EXPIRE k 600", "1", 600_101, 0},
+		"a token, then EXPIRE":         {"100 1 SETNX k $A; 101 1 EXPIRE k 600", tokenA, 600_101, 0},
+		"EXPIRE on another connection": {"100 1:1 SETNX k 1; 101 1:2 EXPIRE k 600", "1", 600_101, 0},
+		"a token that is renewed":      {"100 1 SET k $A NX EX 600; 900 1 EXPIRE k 600", tokenA, 600_900, 0},
+		"a constant that is renewed":   {"100 1 SET k 1 NX EX 600; 900 1 EXPIRE k 600", "1", 600_900, 0},
+		"three hosts without a TTL":    {"100 1 SETNX k 1; 101 2 SETNX k 1; 102 3 SETNX k 1", "1", 0, 2},
+		"three hosts with a TTL":       {"100 1 SET k 1 NX EX 600; 101 2 SET k 1 NX EX 600; 102 3 SET k 1 NX EX 600", "1", 600_100, 2},
+		"a client that retries":        {every(200, 100, 700, "1 SETNX k 1"), "1", 0, 4},
+		"a later client beside it":     {every(200, 100, 700, "1 SETNX k 1") + "800 2 SETNX k 1", "1", 0, 5},
+		"another value is stored":      {"100 1 SETNX k 1", "2", 0, 1},
+		"an earlier expiry is stored":  {"100 1 SET k 1 NX EX 600", "1", 300_000, 1},
+	} {
+		for _, ttlFirst := range []bool{false, true} {
+			if ttlFirst && c.expiry == 0 && c.want > 0 {
+				continue // without a TTL, nothing shows that both readings are of one hold
+			}
+			r := New(Config{})
+			if ttlFirst {
+				unread := read(950, c.stored, c.expiry)
+				unread.Tokens = nil
+				sample(t, r, 1, c.rows, unread)
+			} else {
+				sample(t, r, 1, c.rows)
+			}
+			r.Observe([]Reading{read(1001, c.stored, c.expiry)})
+			running, _, _ := r.Holds(0).Traced("lock:k")
+			l := r.Locks()[0]
+			if running.Refused.Count != c.want || l.FailedAttempts != c.want || c.want == 0 && len(l.Waiters) > 0 {
+				t.Errorf("%s, TTL read first %v: %d refused, %d failed, %d waiters; want %d",
+					name, ttlFirst, running.Refused.Count, l.FailedAttempts, len(l.Waiters), c.want)
+			}
+		}
+	}
+}
+
+func TestOneAttemptOnAConstantThatWasReadBeforeIsRefused(t *testing.T) {
+	r := New(Config{})
+	sample(t, r, 1, "100 1 SETNX k 1")
+	r.Observe([]Reading{read(1001, "1", 0)})
+	sample(t, r, 5, "4100 2 SETNX k 1")
+	r.Observe([]Reading{read(5001, "1", 0)})
+	running, _, _ := r.Holds(0).Traced("lock:k")
+	if running.Refused.Count != 1 || !running.Refused.First.Equal(at(4100)) {
+		t.Errorf("%+v", running.Refused)
+	}
+}

@@ -42,7 +42,7 @@ func TestWhoHoldsAndWaits(t *testing.T) {
 			"5 2 EVALSHA s 1 k 1.5 $B 9000 | ZSCORE k $B | ZCOUNT k -inf +inf", tokenA, 9000, "1 acquired confirmed, 2 waits×1 likely"},
 		{"the value 1 does not name a waiter", "0 2 SET k 1 NX EX 10; 100 2 SET k 1 NX EX 10", "1", 5000, "2 waits×1 confirmed"},
 		{"the value 1 with its expiry", "10 1 SET k 1 NX EX 10; 50 2 SET k 1 NX EX 10", "1", 10010, "1 acquired likely, 2 waits×1 likely"},
-		{"the value 1, too close to tell", "10 1 SET k 1 NX EX 10; 11 2 SET k 1 NX EX 10", "1", 10010, "1 waits×1 likely, 2 waits×1 likely"},
+		{"the value 1, too close to tell", "10 1 SET k 1 NX EX 10; 11 2 SET k 1 NX EX 10", "1", 10010, "2 waits×1 likely"},
 		{"a constant that looks random", "0 2 SET k $A NX EX 10; 100 2 SET k $A NX EX 10", tokenA, 5000, "2 waits×1 confirmed"},
 		{"a constant without a TTL", "0 2 SETNX k $A; 100 2 SETNX k $A", tokenA, 0, "2 waits×1 confirmed"},
 		{"SETNX after a DEL", "0 3 DEL k; 5 1 SETNX k $A; 6 1 EXPIRE k 10; 7 2 SETNX k $B", tokenA, 10006, "1 acquired confirmed, 2 waits×1 likely"},

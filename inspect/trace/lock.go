@@ -56,6 +56,8 @@ type lock struct {
 	last, tried, changed instant
 	// firstTried is the time of the first attempt since it was changed.
 	firstTried instant
+	// triedUnknown is the time of the first SET NX since a gap or a write, if the content was unknown then.
+	triedUnknown instant
 	// reader sent the last GET, at readAt.
 	reader client
 	readAt instant
@@ -276,6 +278,9 @@ func (l *lock) attempt(o *op) {
 		h = nil
 	case !l.known() && l.vacant == 0 && quiet > o.until-o.at && len(l.holds) == 0:
 		l.content = guessed // a hold from before would have expired or been renewed
+	}
+	if !l.known() && l.tried < max(l.table.period.began, l.changed) {
+		l.triedUnknown = o.at
 	}
 	l.tried, l.group.pooled = o.at, l.group.pooled || h != nil && h.client == o.client
 	w := l.addAttempt(o)

@@ -103,12 +103,31 @@ func (l *lock) winner(r reading, matches func(*wait) bool) *hold {
 	return l.promote(found, proven, true)
 }
 
+// uncountPossibleWinner takes a reading of a hold that the replay has not followed, and whose attempt [lock.winner] cannot
+// name. Unless the reading rules that out, the first open attempt has acquired the lock, so it is not known to have failed.
+func (l *lock) uncountPossibleWinner(r reading, matches func(*wait) bool) {
+	i := slices.IndexFunc(l.waits, func(w *wait) bool { return w.last == l.triedUnknown && w.result == undecided && !w.replaced })
+	if i < 0 {
+		return
+	}
+	w := l.waits[i]
+	mayHaveSetExpiry := w.until == 0 || r.earliest == 0 || r.explains(w.until)
+	if !mayHaveSetExpiry || !matches(w) {
+		return
+	}
+	l.refusals, l.failures = l.refusalsAfter(w), max(0, l.failures-1)
+	if !l.unique(w.token) { // a unique token is kept for [lock.earlierAttempt]
+		l.endWait(w)
+	}
+}
+
 // identify returns the hold of a stored token.
 func (l *lock) identify(r reading, stored token) *hold {
 	if h := l.confirmHold(r, stored); h != nil {
 		return h
 	}
-	if h := l.winner(r, func(w *wait) bool { return w.token.hash == stored.hash }); h != nil {
+	hasStoredToken := func(w *wait) bool { return w.token.hash == stored.hash }
+	if h := l.winner(r, hasStoredToken); h != nil {
 		return h
 	}
 	h := &hold{token: stored, start: r.at, until: r.earliest}
@@ -124,6 +143,7 @@ func (l *lock) identify(r reading, stored token) *hold {
 		}
 		old.token = stored
 	}
+	l.uncountPossibleWinner(r, hasStoredToken)
 	if w := l.earlierAttempt(r, stored); w != nil {
 		h.client, h.evidence, h.at = w.client, tried, w.last
 		l.endWait(w)
@@ -182,12 +202,14 @@ func (l *lock) identifyByExpiry(r reading) *hold {
 		stored[0].guessed = stored[0].guessed || r.earliest == never && stored[0].unverified
 		return stored[0]
 	}
-	if h := l.winner(r, func(w *wait) bool { return w.period == l.period }); h != nil {
+	isRecent := func(w *wait) bool { return w.period == l.period }
+	if h := l.winner(r, isRecent); h != nil {
 		return h
 	}
 	if len(stored) == 1 && l.unique(stored[0].token) {
 		l.content, stored[0].unverified = unknown, true
 		return nil
 	}
+	l.uncountPossibleWinner(r, isRecent)
 	return &hold{start: r.at, until: r.earliest}
 }
