@@ -33,6 +33,8 @@ type Cache struct {
 	Strict bool
 	// watched is set once ages may rest on more than one poll.
 	watched atomic.Bool
+	// unidentified is set by [Cache.NoteUnidentified].
+	unidentified atomic.Bool
 
 	mu          sync.Mutex
 	server      int       // which of the servers behind addrs the rest is about; see [Cache.Follow]
@@ -227,6 +229,9 @@ func (c *Cache) UsedBefore(id inspect.ID, token string, used time.Time) time.Tim
 // YoungSince returns a time at which a hold without a TTL had not begun, or zero. Each run replaces that time, so it
 // is gone once a run has found the lock to be a problem, perhaps by evidence that the next one lacks.
 func (c *Cache) YoungSince(id inspect.ID, token string) time.Time {
+	if c.unidentified.Load() {
+		return time.Time{}
+	}
 	s, _ := c.find(id, token)
 	return fromMillis(s.young)
 }
@@ -274,6 +279,9 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 			s = c.continued(before, s, l)
 		} else if again {
 			s = s.afterNewExpiry(before)
+		}
+		if c.unidentified.Load() {
+			s.young = 0
 		}
 		s.watched = watched.Milliseconds()
 		if watched == 0 {

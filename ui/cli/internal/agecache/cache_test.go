@@ -273,6 +273,11 @@ func TestTheTimeOfAYoungLockLastsUntilARunLacksIt(t *testing.T) {
 	if !ages.YoungSince(l.ID, "worker-7").Equal(free) || !ages.YoungSince(l.ID, "worker-8").IsZero() {
 		t.Errorf("young since %v", ages.YoungSince(l.ID, "worker-7"))
 	}
+	elsewhere := open()
+	elsewhere.NoteUnidentified()
+	if !elsewhere.YoungSince(l.ID, "worker-7").IsZero() {
+		t.Error("the time applies to a server that may be another one")
+	}
 	now = now.Add(time.Minute)
 	ages.Record(now, []*inspect.Lock{l})
 	if err := ages.Save(); err != nil || !open().YoungSince(l.ID, "worker-7").IsZero() {
