@@ -36,13 +36,15 @@ func (s leaseStore) Look(_ context.Context, q store.Request) store.Report {
 }
 
 func TestDeclaredDataIsProtectedInOtherStores(t *testing.T) {
-	s := leaseStore{also: map[string][]string{"/kept": nil, "/a": {"/kept/2f5e"}, "/b": {"/config/x"}, "/c": {"/other/2f5e"}}}
+	s := leaseStore{also: map[string][]string{"/kept": nil, "/a": {"/kept/2f5e"}, "/b": {"/config/x"}, "/c": {"/other/2f5e"}, "/config": nil}}
 	i := Open([]store.Server{s}, Config{Data: []string{"/kept", "/config/*"}})
 	snap, err := i.Look(t.Context())
-	if err != nil || !snap.Complete || len(snap.Locks) != 3 {
+	if err != nil || !snap.Complete || len(snap.Locks) != 4 {
 		t.Fatalf("%+v, %v", snap, err)
 	}
-	for key, want := range map[string]string{"/kept": "marks this key as data", "/a": "/kept/2f5e", "/b": "/config/x", "/c": ""} {
+	for key, want := range map[string]string{
+		"/kept": "marks this key as data", "/a": "/kept/2f5e", "/b": "/config/x", "/c": "", "/config": "keys of this lock",
+	} {
 		snap, err := i.Get(t.Context(), key)
 		if err != nil {
 			t.Fatal(err)
