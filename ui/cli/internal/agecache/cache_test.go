@@ -145,6 +145,24 @@ func TestStoredHoldsAreRemembered(t *testing.T) {
 	}
 }
 
+// Other versions read and write the same file, so the columns must keep their places.
+func TestLaterColumnsKeepTheirMeaning(t *testing.T) {
+	const since, last, then = 1798555849610, 1798555861229, 1798555859625
+	for line, want := range map[string]entry{
+		"1 1798555849610 1798555861229 0 1798555861229 1798555859625 3396": {since: since, last: last, sure: last, used: then, watched: 3396},
+		"1 1798555849610 1798555861229 1798555889595 1798555859625 0 0 1798555859625 2003": {
+			since: since, last: last, ends: 1798555889595, sure: then, renewed: then, period: 2003,
+		},
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":       {since: since, last: last, sure: last, young: 1798555849214},
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214 later": {since: since, last: last, sure: last, young: 1798555849214},
+	} {
+		_, got, ok := parseEntry(line)
+		if !ok || got != want {
+			t.Errorf("%s: %+v, want %+v", line, got, want)
+		}
+	}
+}
+
 func TestAWatchSharesItsAges(t *testing.T) {
 	const token = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 	dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
