@@ -54,18 +54,18 @@ func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
 	s := foldedScreen(t, 158, 36, Config{}, shop(1000, 0))
 	for second := range int64(41) {
 		snap := shop(1000, 0)
-		snap.At = t0.Add(time.Duration(second) * time.Second)
+		snap.At, snap.Interval = t0.Add(time.Duration(second)*time.Second), time.Second
 		snap.Groups = inspect.Groups{{Pattern: "lock:order:*", P50: time.Second, TTL: 15 * time.Minute}}
 		snap.Groups[0].Released, snap.Groups[0].Expired = 19+2*second, 1
 		snap.Groups[0].Longest, snap.Groups[0].LongestAt = time.Minute, t0
 		s.load(snap)
 	}
-	for title, want := range map[string]string{"TTL": "", "GROWTH": "", "EXPIRED": "≤1%", "P50": "≤1s"} {
+	for title, want := range map[string]string{"TTL": "", "GROWTH": "", "EXPIRED": "≤1%", "P50": "≤2s"} {
 		s.mustHaveCell("▸ GROUP", title, want)
 	}
 	s.mustHaveSize("▸ GROUP", "40 locks")
 	s.press("G")
-	s.mustShow("≥12", "1 of 100 observed holds expired; p50 at most 1.0s")
+	s.mustShow("≥12", "1 of 100 observed holds expired; p50 at most 2.0s")
 	s.mustNotShow("15m") // no hold was seen from its start, so that is a remaining TTL
 }
 

@@ -81,7 +81,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	}
 	r.Facts = slices.Concat(r.Facts, shortened(d.All(FactExpiry)), []Fact{hint}, Details(l))
 	if g := b.Snapshot.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 && !l.Retaken() && !l.UsuallyExpires() && !l.Overdue() { // their findings compare already
-		r.Facts = append(r.Facts, Fact{Label: "group", Text: wording.GroupSummary(g)})
+		r.Facts = append(r.Facts, Fact{Label: "group", Text: wording.GroupSummary(g, b.Snapshot.Interval)})
 	}
 	for _, f := range l.Findings {
 		if f.ID != told && !evidence.KindOf(f.ID).Is(evidence.Restated) {

@@ -25,14 +25,23 @@ func Rate(perSecond float64) text.Safe {
 	return text.Clean(strconv.FormatFloat(n, 'f', 1, 64)) + unit
 }
 
-// GroupSummary is "1 of 240 observed holds expired; p50 at most 2.0s, TTL 30.0s". The holds that polling
-// misses are the short ones.
-func GroupSummary(g *inspect.Group) text.Safe {
+// MedianBound is an upper bound of the median duration of a group's holds, or zero if that is unknown. Polling times a hold
+// in whole refreshes, so the hold may have been up to one interval longer. The holds that polling misses are the short ones.
+func MedianBound(g *inspect.Group, interval time.Duration) time.Duration {
+	if g.P50 <= interval/2 { // which only a trace measures
+		return g.P50
+	}
+	return g.P50 + interval
+}
+
+// GroupSummary is "1 of 240 observed holds expired; p50 at most 2.0s, TTL 30.0s". interval is that of the refreshes.
+func GroupSummary(g *inspect.Group, interval time.Duration) text.Safe {
 	said, separator := text.Count(g.Expired)+" of "+text.Count(g.Holds())+" observed holds expired", text.Safe("; ")
-	if g.P50 > 0 {
-		p50 := text.Duration(g.P50)
-		if g.P50 < 100*time.Millisecond { // which only a trace measures
-			p50 = text.Latency(g.P50)
+	bound := MedianBound(g, interval)
+	if bound > 0 {
+		p50 := text.Duration(bound)
+		if bound < 100*time.Millisecond {
+			p50 = text.Latency(bound)
 		}
 		said, separator = said+separator+"p50 at most "+p50, ", "
 	}

@@ -52,7 +52,7 @@ func lsGroups(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections) e
 		}
 		pg.DeploymentHeading(d.Deployment)
 		if len(rows[i]) > 0 {
-			pg.Table(groupTable(rows[i], pg.ASCII))
+			pg.Table(groupTable(rows[i], parts[i].Interval, pg.ASCII))
 		}
 		if len(parts[i].Groups) == 0 {
 			d.Warnf("no holds are counted yet: the live view, watch and export gather them, and keep them in their recordings")
@@ -89,7 +89,7 @@ func groupRows(s inspect.Snapshot, held map[string]int) (rows []groupRow) {
 }
 
 // groupTable marks P50 and RATE as bounds, since polling misses short holds.
-func groupTable(rows []groupRow, ascii bool) *output.Table {
+func groupTable(rows []groupRow, interval time.Duration, ascii bool) *output.Table {
 	var atLeast, atMost text.Safe = "≥", "≤"
 	if ascii {
 		atLeast, atMost = ">=", "<="
@@ -116,7 +116,7 @@ func groupTable(rows []groupRow, ascii bool) *output.Table {
 		for _, s := range []text.Safe{
 			text.Clean(r.Pattern), text.Count(r.held), text.Count(r.Holds()), text.Count(r.Released),
 			text.Count(r.Expired), text.Count(r.Lost), text.Count(r.Unknown),
-			duration(atMost, r.P50), duration("", r.Max), duration("", wording.GroupTTL(r.Group)), rate,
+			duration(atMost, wording.MedianBound(r.Group, interval)), duration("", r.Max), duration("", wording.GroupTTL(r.Group)), rate,
 		} {
 			cells = append(cells, output.Cell{Text: s})
 		}

@@ -33,7 +33,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.Field("muted", "its unconfirmed alarms are not shown", Plain)
 	}
 	if g := s.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 {
-		pg.Prose("group", text.Clean(g.Pattern)+": "+wording.GroupSummary(g), Plain)
+		pg.Prose("group", text.Clean(g.Pattern)+": "+wording.GroupSummary(g, s.Interval), Plain)
 	}
 	if l.Companion == nil && !l.Has(inspect.Data) {
 		if l.OnRedis() && l.Votes.Of != 1 {

@@ -84,5 +84,5 @@ func medianCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
 		return sc.Plain, ""
 	}
 	const jitter = 100 * time.Millisecond // by which two polls are more than whole seconds apart
-	return sc.Plain, atMost(sc) + wording.SteadyBound(max(time.Second, s.P50.Truncate(jitter)))
+	return sc.Plain, atMost(sc) + wording.SteadyBound(max(time.Second, wording.MedianBound(s, sc.Snap.Interval).Truncate(jitter)))
 }

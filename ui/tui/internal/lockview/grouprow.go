@@ -59,7 +59,7 @@ func groupPanel(sc *screen.Context, g *GroupRow) infoPanel {
 	}
 	history := text.Safe("no hold has ended yet")
 	if s := g.stats; s != nil && s.Holds() > 0 {
-		history = wording.GroupSummary(s) + fn.OnlyIf(s.Max > 0, ", longest "+text.Duration(s.Max))
+		history = wording.GroupSummary(s, sc.Snap.Interval) + fn.OnlyIf(s.Max > 0, ", longest about "+text.Duration(s.Max))
 	}
 	b.Facts = []words.Fact{
 		{Label: "history", Text: history}, activityFact(sc, &g.activity), {Label: "note", Text: "most holds shorter than a refresh are not counted"},
