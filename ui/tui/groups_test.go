@@ -184,6 +184,18 @@ func TestAMuteCoversOnlyTheMembersOfItsGroup(t *testing.T) {
 	}
 }
 
+func TestTheRowOfLeakedLocksListsThem(t *testing.T) {
+	snap := shop(1000, 0)
+	for _, l := range snap.Locks[1:8] {
+		l.Findings = []inspect.Finding{{ID: "leaked", Severity: inspect.Low}}
+	}
+	s := foldedScreen(t, 120, 36, Config{}, snap)
+	s.mustHaveSize("■ LEAKED", "7 locks")
+	s.press("g")
+	s.press("enter")
+	s.mustShow("7 of ", "state:leaked")
+}
+
 func TestTheOverdueLocksOfAGroupAreMarkedTogether(t *testing.T) {
 	snap := shop(1000, 0)
 	for _, l := range snap.Locks[:8] { // the first is in another group

@@ -19,7 +19,11 @@ func compareGroups(a, b *GroupRow) int { return strings.Compare(a.Pattern, b.Pat
 
 // Filter is the filter that lists the locks of the row.
 func (g *GroupRow) Filter() string {
-	return filter.Quote(mute.GlobOf(g.Pattern)) + fn.If(g.problem.Known, " is:problem", "")
+	glob := filter.Quote(mute.GlobOf(g.Pattern))
+	if wording.HasAlarmElsewhere(g.problem.Value) { // such a lock is no problem itself
+		return glob + " state:" + string(g.problem.Value.Name)
+	}
+	return glob + fn.If(g.problem.Known, " is:problem", "")
 }
 
 func (g *GroupRow) badge(sc *screen.Context) (draw.Style, text.Safe) {
