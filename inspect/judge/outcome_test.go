@@ -146,6 +146,20 @@ func TestOtherHoldersOfASharedLockAreNoNewHold(t *testing.T) {
 	}
 }
 
+func TestAnotherLockInTheSameHashIsNoNewHold(t *testing.T) {
+	const token = "app.lock.a"
+	c := copyWith(token, inAMinute)
+	fields := []dialect.Item{{Name: token, Value: "1"}, {Name: "app.lock.b", Value: "1"}}
+	c.read = evidence.Decode(dialect.Entry{Key: "huey.results.app", Type: "hash", Items: fields}, dialect.Libraries{})
+	l := heldBy(token, c)
+	l.ID.Key = "huey.results.app"
+	e := executed(mustPlan(t, l), nodeStory{deletes, thenOther})
+	e.Finish(nil, plannedAt)
+	if e.Outcome != OutReleased || e.Reacquired {
+		t.Errorf("%s (%s), want released and not acquired again", e.Outcome, e.traits())
+	}
+}
+
 func TestAReplicaIsNotAFreeNode(t *testing.T) {
 	replica := copyWith("1", inAMinute).answering(AnswerReplica)
 	e := executed(mustPlan(t, heldBy("1", copyWith("1", inAMinute), replica, replica)), nodeStory{deletes, thenFree}, nodeStory{thenFree}, nodeStory{thenFree})
