@@ -40,7 +40,7 @@ func Kind(l *inspect.Lock) []text.Safe {
 // nothing is known.
 func Doubt(l *inspect.Lock) text.Safe {
 	switch {
-	case len(l.Candidates) > 1 && !recognised(l):
+	case len(l.Candidates) > 1 && (!recognised(l) || guessed(l)):
 		return "the value format matches " + Either(l.Candidates)
 	case len(l.Candidates) > 1:
 		return "likely " + Prose(l.Library) + "; the value format matches " + Either(l.Candidates)

@@ -23,9 +23,10 @@ func TestDoubtAboutTheLibrary(t *testing.T) {
 		"?|":     {Library: dialect.Unknown},
 		"redsync?|possibly redsync, based only on the value format": {Library: "redsync", Confidence: dialect.Possible},
 		"bull|likely bull, based on the key's format":               {Library: "bull", Confidence: dialect.Likely},
-		"redisson|":                                        {Library: "redisson", Confidence: dialect.Certain},
-		"?|the value format matches a, b or c":             {Library: dialect.Unknown, Candidates: []string{"a", "b", "c"}},
-		"a/b?|likely a/b; the value format matches a or b": {Library: "a/b", Candidates: []string{"a", "b"}, Confidence: dialect.Possible},
+		"redisson|":                                   {Library: "redisson", Confidence: dialect.Certain},
+		"?|the value format matches a, b or c":        {Library: dialect.Unknown, Candidates: []string{"a", "b", "c"}},
+		"a/b?|the value format matches a or b":        {Library: "a/b", Candidates: []string{"a", "b"}, Confidence: dialect.Possible},
+		"a|likely a; the value format matches a or b": {Library: "a", Candidates: []string{"a", "b"}, Confidence: dialect.Likely},
 	} {
 		if got := string(Library(&l) + "|" + Doubt(&l)); got != want {
 			t.Errorf("%q, want %q", got, want)
