@@ -3,7 +3,7 @@ package dialect
 import "strings"
 
 // activeJob is activejob-uniqueness: the lock of redlock-rb, taken when the
-// job is queued.
+// job is queued and released with a plain DEL.
 type activeJob struct{ uniqueText }
 
 func (activeJob) Name() string { return "activejob-uniqueness" }
@@ -18,6 +18,6 @@ func (activeJob) Recognise(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Certain, Holder{})
-	d.Kind, d.Habits = Job, Habits{Enqueued: true}
+	d.Kind, d.Habits = Job, Habits{Enqueued: true, Careless: true}
 	return d, true
 }

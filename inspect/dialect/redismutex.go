@@ -20,7 +20,7 @@ func (redisMutex) Recognise(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Likely, Holder{Until: until})
-	d.Habits = Habits{Endless: true}
+	d.Habits = Habits{Endless: true, Careless: true} // its release is a GET and then a DEL
 	if e.lapsed(until) {
 		d.Holders = nil
 	}

@@ -113,8 +113,9 @@ var stringExamples = []example{
 
 	{"when a lock was taken", Text("lock:orders", "1796118050.5"), Unknown, taken(Possible, "", "1796118050.5", Holder{Since: time.UnixMilli(1796118050500)}, Habits{})},
 	{"lapsed", Entry{Key: "RedisMutex:orders", Value: "1796118050.5", HasValue: true, NodeTime: time.Unix(1796118051, 0)}, "redis-mutex",
-		Decoded{Confidence: Likely, Kind: Mutex, Habits: Habits{Endless: true}}},
-	{"by its key", Text("RedisMutex:orders", "1796118050.25"), "redis-mutex", taken(Likely, Mutex, "1796118050.25", Holder{Until: time.Unix(1796118050, 25e7)}, Habits{Endless: true})},
+		Decoded{Confidence: Likely, Kind: Mutex, Habits: Habits{Endless: true, Careless: true}}},
+	{"by its key", Text("RedisMutex:orders", "1796118050.25"), "redis-mutex",
+		taken(Likely, Mutex, "1796118050.25", Holder{Until: time.Unix(1796118050, 25e7)}, Habits{Endless: true, Careless: true})},
 	{"a price", Text("orders", "17.50"), Unknown, opaque("17.50")},
 
 	{"scheduler", Text("rq:scheduler-lock:default", vUUID4Hex), "rq", taken(Certain, Mutex, vUUID4Hex, Holder{}, Habits{Careless: true})},
@@ -156,7 +157,8 @@ var stringExamples = []example{
 	{"either of two", Text("redlock:orders", vRandomUUID), "redlock.net", oneOf(Likely, "redlock.net/pottery", vRandomUUID, Holder{}, Habits{Recreates: true}, underRedlock...)},
 	{"other value", Text("redlock:orders", "x"), Unknown, opaque("x")},
 
-	{"job", Text("activejob_uniqueness:mail_job:no_arguments", vRandomUUID), "activejob-uniqueness", taken(Certain, Job, vRandomUUID, Holder{}, Habits{Enqueued: true})},
+	{"job", Text("activejob_uniqueness:mail_job:no_arguments", vRandomUUID), "activejob-uniqueness",
+		taken(Certain, Job, vRandomUUID, Holder{}, Habits{Enqueued: true, Careless: true})},
 	{"job without a digest", Text("activejob_uniqueness:mail_job:", vUUID4Hex), Unknown, opaque(vUUID4Hex)},
 	{"lock of an object", Text("account:42:import_lock", ""), "redis-objects", Decoded{Confidence: Likely, Kind: Mutex, Anonymous: true, Habits: Habits{Careless: true}}},
 	{"lock whose type is not known", Entry{Key: "account:42:import_lock", HasValue: true}, "redis-objects", Decoded{Confidence: Likely, Kind: Mutex, Anonymous: true, Habits: Habits{Careless: true}}},
