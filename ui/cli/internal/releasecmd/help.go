@@ -8,7 +8,8 @@ writes are protected by fencing tokens.
 Confirm at the prompt, or select the holder with --token, --owner or an --if
 option. All given conditions must be met. Instead of a KEY, give --match with
 --if-held-for, --if-no-expiry or --if-overdue, or give --owner, which in Redis
-searches lock:* by default. These, and several keys, need the prompt or --yes.
+searches lock:* by default. Both searches, several keys, and --owner with a
+KEY need the prompt or --yes. Releases are written to the audit log (--audit).
 
 If --hold shows that the lock has been renewed or acquired again, nothing is
 released, even with --yes.
@@ -21,8 +22,6 @@ a terminal, --token alone releases whichever holder has that value now.
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
 the holder's lease. ZooKeeper locks cannot be released safely.
 
-Each release is written to the audit log (--audit).
-
 -o json prints one document at the end with the result per key and node, or
 nothing after an early error or a declined prompt. The schema is
 docs/release.schema.json.
@@ -32,11 +31,12 @@ Exit codes:
   1  the audit log cannot be written, or another unexpected failure
   4  not released: the lock has a different holder or was already gone, its
      unique token came back, a condition was not met, or you declined
-  6  no node reachable for at least one lock; others may have been released
-  7  rejected by a server or by --read-only, or dlock cannot release this key
-     safely
+  6  no node reachable
+  7  rejected by a server or --read-only, or the key cannot be released safely
   8  a lock may remain: a node was unreachable, failed over or rejected the
      release, some keys could not be read, or some nodes have the key again
+
+With several locks, some may have been released even if the code is not 0.
 
 See docs/releasing.md, and docs/reference/release.md for all checks and prompts.`
 

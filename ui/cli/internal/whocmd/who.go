@@ -59,7 +59,7 @@ Exit codes:
   7  no node readable; or MONITOR is denied, disabled or unsafe, in which case
      --for still prints what polling showed
   8  --for was cut short or has gaps that could hide a bug, some locks' servers
-     were not sampled, or the capture is damaged or was not read to its end
+     could not be sampled, or the capture is damaged or was not read to its end
   9  a finding of --fail-on was reported
 
 See docs/who.md, and docs/reference/tracing.md for the limits of a trace.`
@@ -106,8 +106,8 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 	}
 	flags := c.Flags()
 	flags.Var(option.Duration(&o.duration, 0, 100*time.Millisecond), "for",
-		"how long to poll and sample (default: until the holders are identified, at most 32s)")
-	flags.BoolVar(&o.force, "force", false, "sample even if the server is busy, near maxmemory or receiving large values")
+		"how long to poll and sample (default: only sample, for up to 32s)")
+	flags.BoolVar(&o.force, "force", false, "sample even if that may harm the server, such as a busy one or one near maxmemory")
 	flags.BoolVar(&o.checkHolder, "check-holder", false, "run --holder-command for each confirmed holder")
 	flags.Var(option.OneFileName(&o.from), "from", "read the output of redis-cli monitor from this file, or - for stdin")
 	flags.Var(option.Words(&o.failOn, append(who.FindingIDs(), string(inspect.High))), "fail-on", "exit with code 9 on any of these findings")

@@ -27,8 +27,8 @@ import (
 
 const whyHelp = `Find out why work is stuck, and what to do next.
 
-dlock finds the locks under any name, polls them, and traces their clients with
-MONITOR where that is allowed and safe. It only reads.
+dlock finds locks by their names and by how clients use them. It polls them, and
+traces their clients with MONITOR where that is allowed and safe. It only reads.
 
 Without a KEY it lists the problems, the most harmful first, and then the
 suspects: locks that clients want and do not get, where a leader or a long job
