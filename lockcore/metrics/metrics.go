@@ -74,7 +74,7 @@ func New(o Options) *Metrics {
 		Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, 1},
 	})
 	m.parts = append(m.parts, m.renewal)
-	m.observer = lockcore.Observer{Acquired: m.acquired, Renewed: m.renewed, Ended: m.ended}
+	m.observer = lockcore.Observer{Acquired: m.acquired, Renewed: m.renewed, Ended: m.ended, ReleaseFailed: m.releaseFailed}
 	return m
 }
 
@@ -159,6 +159,13 @@ func (m *Metrics) ended(resource string, held time.Duration, cause error) {
 	m.hold.WithLabelValues(g).Observe(held.Seconds())
 	if !errors.Is(cause, lockcore.ErrReleased) {
 		m.losses.WithLabelValues(g, lossReason(cause)).Inc()
+	}
+}
+
+// releaseFailed counts a loss that only the release has found. Ended reports such a lock as released.
+func (m *Metrics) releaseFailed(resource string, err error) {
+	if errors.Is(err, lockcore.ErrLost) {
+		m.losses.WithLabelValues(m.groupOf(resource), lossReason(err)).Inc()
 	}
 }
 

@@ -125,6 +125,45 @@ func TestLockerIsCounted(t *testing.T) {
 	want(t, m, 1, "losses_total")
 }
 
+// A hold that is shorter than the renewal period learns of its loss only from Release.
+func TestLossThatOnlyReleaseFindsIsCounted(t *testing.T) {
+	l := labtest.Start(t, lab.Config{Nodes: 1})
+	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.CloseAll(nodes)
+	m := metrics.New(metrics.Options{})
+	// Observers are called in order, so this one runs after the metrics have counted.
+	reported := make(chan struct{}, 2)
+	after := lockcore.Observer{
+		Ended:         func(string, time.Duration, error) { reported <- struct{}{} },
+		ReleaseFailed: func(string, error) { reported <- struct{}{} },
+	}
+	locker, err := lockcore.New(nodes, lockcore.WithNodeTimeout(5*time.Second), lockcore.WithWatchdog(false),
+		lockcore.WithObserver(m.Observer()), lockcore.WithObserver(after))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer locker.Close()
+	lock, err := locker.Acquire(t.Context(), "order:1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	labtest.Client(t, l.Nodes()[0]).Del(t.Context(), lock.Key())
+	if err := lock.Release(t.Context()); !errors.Is(err, lockcore.ErrLost) {
+		t.Fatal(err)
+	}
+	<-reported
+	<-reported
+
+	want(t, m, 1, "losses_total", "order:*", "gone")
+	want(t, m, 1, "hold_seconds", "order:*")
+
+	m.Observer().ReleaseFailed("order:2", &lockcore.NotReleasedError{})
+	want(t, m, 1, "losses_total")
+}
+
 // A program that gives the same metrics to the Locker and to one of its grants
 // counts that grant once.
 func TestMetricsGivenTwiceCountOnce(t *testing.T) {
