@@ -54,7 +54,7 @@ func New(groups int) *Collector {
 	}
 	c.hold = histogram("hold_seconds", "Hold time of locks observed from start to end, in at least two polls.",
 		1, 5, 15, 60, 300, 1800, 7200, 43200)
-	c.wait = histogram("wait_seconds", "Wait time before each acquisition in dlock_hold_seconds, for locks that dlock acquired.",
+	c.wait = histogram("wait_seconds", "Wait time before the holds in dlock_hold_seconds, for locks that dlock acquired.",
 		.01, .1, .5, 1, 5, 15, 60, 300, 1800)
 	c.endings = prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: namespace, Name: "hold_endings_total",
 		Help: "Holds that were seen, by group and ending: released, expired, lost (as in a restart or failover) or unknown (not read shortly before the expiry, or possibly evicted).",

@@ -63,7 +63,9 @@ func New(o Options) *Metrics {
 		m.parts = append(m.parts, h)
 		return h
 	}
-	m.acquisitions = counter("acquisitions_total", "Completed acquisition calls by outcome: acquired, not_acquired, no_quorum, expired, cancelled or failed.", labelGroup, labelOutcome)
+	m.acquisitions = counter("acquisitions_total",
+		"Completed acquisition calls by outcome: acquired, not_acquired, no_quorum, expired, cancelled or failed. "+
+			"A call that is cancelled while it waits for a holder counts as not_acquired.", labelGroup, labelOutcome)
 	m.attempts = counter("attempts_total", "Acquisition attempts, one per token. A call can make several, as when votes are split.", labelGroup)
 	m.wait = histogram("wait_seconds", "Duration of successful acquisitions.", .001, .005, .025, .1, .5, 1, 5, 15, 60)
 	m.hold = histogram("hold_seconds", "Hold time of locks that were released or lost.", .005, .025, .1, .5, 1, 5, 15, 60, 300, 1800, 7200)
