@@ -10,6 +10,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"dlock/lockcore/node"
@@ -28,6 +29,17 @@ const (
 	stallCPU = 500 * time.Millisecond
 )
 
+// Harmed has the servers that a sample has blocked. What caused that will happen again and cannot be foreseen,
+// so they are not sampled again. The zero value is empty. It is safe for concurrent use.
+type Harmed struct{ refusals sync.Map } // by address
+
+// refusal returns nil for a server that no sample has blocked.
+func (h *Harmed) refusal(addr string) error {
+	stored, _ := h.refusals.Load(addr)
+	refusal, _ := stored.(error)
+	return refusal
+}
+
 // guards is what the checks before a sample remember of a server.
 type guards struct {
 	cpu        float64 // seconds used, as of cpuAt
@@ -36,8 +48,7 @@ type guards struct {
 	longest    time.Duration // the longest sample that the free memory allows, 0 for any
 	// stopped lasts for the pause, because INFO forgets a large command within seconds.
 	stopped error
-	// harmed lasts for the session: what made a sample block the server will happen again, and cannot be foreseen.
-	harmed error
+	harmed  *Harmed
 	// stalled is the last sample if it has stalled, until INFO has shown why.
 	stalled *sample
 	// received is the server's total input in bytes, and broken says that a sample has failed since.
@@ -63,12 +74,12 @@ func (s *server) check(ctx context.Context, force bool) error {
 }
 
 func (s *server) checkSafety(ctx context.Context, force bool) error {
-	if refusal := cmp.Or(s.harmed, s.stopped); refusal != nil && !force && s.stalled == nil {
+	if refusal := cmp.Or(s.harmed.refusal(s.Addr), s.stopped); refusal != nil && !force && s.stalled == nil {
 		return refusal
 	}
 	err := s.checkInfo(ctx, force)
 	if !force {
-		err = cmp.Or(s.harmed, s.stopped, err)
+		err = cmp.Or(s.harmed.refusal(s.Addr), s.stopped, err)
 	}
 	if err != nil || force || s.resetWorks {
 		return err
@@ -88,8 +99,9 @@ func (s *server) checkSafety(ctx context.Context, force bool) error {
 // stop ends the sampling of a server that a sample has blocked.
 func (s *server) stop(reason string) error {
 	s.abort()
-	s.harmed = &Refusal{Risky, reason, "; MONITOR blocks the server while it escapes large values, so this run takes no more samples of it"}
-	return s.harmed
+	refusal := &Refusal{Risky, reason, "; MONITOR blocks the server while it escapes large values, so this run takes no more samples of it"}
+	s.harmed.refusals.Store(s.Addr, refusal)
+	return refusal
 }
 
 // pauseAfterStall pauses the sampling of a server. The next check stops it if the sample was the cause.

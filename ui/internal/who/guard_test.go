@@ -166,7 +166,7 @@ func TestForceWithoutINFOStillRefusesUnsupportedServers(t *testing.T) {
 	} {
 		hello := "*4\r\n" + bulk("version") + bulk(c.version) + bulk("role") + bulk(c.role)
 		url, _ := imitation(t, map[string]string{"INFO": denied, "HELLO": hello, "COMMAND": c.command})
-		srv := &server{node: openSession(t, node.Options{}, url).nodes[0]}
+		srv := &server{node: openSession(t, node.Options{}, url).nodes[0], guards: guards{harmed: new(Harmed)}}
 		err := srv.checkSafety(t.Context(), true)
 		if c.reason != "" {
 			wantRefusal(t, err, Unsupported, c.reason)
@@ -219,7 +219,7 @@ func TestABrokenSampleWithMuchInputIsRefused(t *testing.T) {
 	url, _ := imitation(t, map[string]string{"INFO": bulk(fullInfo + "total_net_input_bytes:20000000\n")})
 	n := openSession(t, node.Options{}, url).nodes[0]
 	for before, want := range map[float64]bool{1e7: true, 2e7 - 500: false, 9e7: false} { // the last has restarted
-		srv := server{node: n, guards: guards{received: before, broken: true}}
+		srv := server{node: n, guards: guards{harmed: new(Harmed), received: before, broken: true}}
 		if err := srv.checkInfo(t.Context(), false); (err != nil) != want {
 			t.Errorf("after %g bytes: %v", before, err)
 		}
@@ -268,6 +268,20 @@ func TestAServerThatASampleHasBlockedIsNotSampledAgain(t *testing.T) {
 	}
 }
 
+func TestABlockedServerIsNotSampledForAnotherDatabase(t *testing.T) {
+	t.Parallel()
+	url, _ := imitation(t, nil)
+	first, second := openSession(t, node.Options{}, url), openSession(t, node.Options{}, url)
+	second.Harmed = first.Harmed
+	same, other := second.newServer("n1", "n1", 1), second.newServer("n2", "n2", 1)
+	same.node, other.node = second.nodes[0], second.nodes[0]
+	_ = first.newServer("n1", "n1", 0).stop(stallReason)
+	wantRefusal(t, same.check(t.Context(), false), Risky, "takes no more samples")
+	if err := other.check(t.Context(), false); err != nil {
+		t.Errorf("another server is refused: %v", err)
+	}
+}
+
 func TestTheLoadOfValkeyWithIOThreads(t *testing.T) {
 	t.Parallel()
 	spinning := strings.Replace(fullInfo, "used_cpu_user:1", "used_cpu_user:900", 1) + "valkey_version:9.0.0\n"
@@ -278,7 +292,7 @@ func TestTheLoadOfValkeyWithIOThreads(t *testing.T) {
 		"io_threads_active:1\nused_active_time_main_thread:900\n": "100% busy",
 	} {
 		url, _ := imitation(t, map[string]string{"INFO": bulk(spinning + info)})
-		srv := server{node: openSession(t, node.Options{}, url).nodes[0], guards: guards{cpuAt: time.Now().Add(-time.Second)}}
+		srv := server{node: openSession(t, node.Options{}, url).nodes[0], guards: guards{harmed: new(Harmed), cpuAt: time.Now().Add(-time.Second)}}
 		if err := srv.checkInfo(t.Context(), false); want != "" {
 			wantRefusal(t, err, Risky, want)
 		} else if err != nil {

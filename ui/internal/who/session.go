@@ -63,6 +63,8 @@ type Request struct {
 type Session struct {
 	// Polled takes the snapshots of a Watch that runs beside the session, if one does.
 	Polled Polled
+	// Harmed may be replaced before the first sample, so that the sessions of a server's databases share it.
+	Harmed *Harmed
 
 	nodes  []*node.Node
 	reader Reader
@@ -101,6 +103,7 @@ type followed struct {
 func NewSession(nodes []*node.Node, reader Reader, log *inspect.HoldLog) *Session {
 	return &Session{
 		Polled: Polled{log: log},
+		Harmed: new(Harmed),
 		nodes:  nodes, reader: reader, servers: make(map[string]*server), locks: make(map[string]*followed), data: make(map[string]bool),
 		voters: voters{others: make(map[string]int), failed: make(map[int]bool)},
 	}
@@ -275,7 +278,7 @@ func (s *Session) serversOf(ctx context.Context, voter int, r Request) (all []*s
 
 func (s *Session) newServer(name, addr string, db int) *server {
 	wanted := func() []string { return slices.AppendSeq(slices.Clone(s.named), maps.Keys(s.locks)) }
-	return &server{Server: Server{Name: name, Addr: addr}, db: db, wanted: wanted, moved: make(map[string]string), replay: trace.New(trace.Config{
+	srv := &server{Server: Server{Name: name, Addr: addr}, db: db, wanted: wanted, moved: make(map[string]string), replay: trace.New(trace.Config{
 		Follow: func(in int, key string) bool { return in == db && s.follows(key) },
 		IsLock: func(key string) bool {
 			return s.locks[key] != nil && s.locks[key].requested || s.requested(key) && !s.data[key]
@@ -283,6 +286,8 @@ func (s *Session) newServer(name, addr string, db int) *server {
 		MaxLocks: 10 * maxLocks,
 		Holds:    s.Polled.log,
 	})}
+	srv.harmed = s.Harmed
+	return srv
 }
 
 // round waits until a server's budget allows a sample, and samples all such servers.

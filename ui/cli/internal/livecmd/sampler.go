@@ -32,6 +32,7 @@ type samplers struct {
 	warn    func(sentence string)
 	shown   func() (db int)
 	byDB    sync.Map
+	harmed  who.Harmed  // MONITOR affects a whole server, whichever database is shown
 	paused  atomic.Bool // the last attempt to sample has failed
 }
 
@@ -67,6 +68,7 @@ func (all *samplers) wrap(c *cmdutil.Connection, in cmdutil.Inspector) cmdutil.I
 	if err != nil {
 		return in
 	}
+	session.Harmed = &all.harmed
 	s := &sampler{Inspector: in, samplers: all, session: session}
 	all.byDB.Store(c.Nodes[0].DB(), s)
 	return s
