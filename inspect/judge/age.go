@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // heldSince estimates when the subject acquired the lock; minimum is set if it may have been earlier. Every
@@ -85,6 +86,24 @@ func (c *Case) recallEarlierRuns() {
 	}
 	if c.UsedBefore != nil && !used.IsZero() {
 		tr.usedBefore = evidence.MomentOf(c.UsedBefore(c.id, token, used))
+	}
+	if c.RenewedBefore != nil && c.Store == dialect.Redis {
+		c.recallRenewal(at)
+	}
+}
+
+// recallRenewal gives a hold the renewal that goes with its saved age, since an old lock without one looks abandoned.
+// A saved time may be too early, so it can show that the holder renews on time, but not that it has stopped.
+func (c *Case) recallRenewal(heldAt time.Time) {
+	tr, expiry := c.track, c.verdict.Expiry
+	last, period := c.RenewedBefore(c.id, tr.subject.token, expiry)
+	if last.Before(heldAt) || expiry.At.IsZero() {
+		return
+	}
+	saved := holds.Renewals{Last: last, Period: period, TTL: expiry.At.Sub(last)}
+	if saved.Liveness(c.now).Renewal == holds.RenewalOnTime {
+		tr.renewals, tr.lastRenewal, tr.fullTTL = 1, evidence.MomentOf(last), saved.TTL
+		tr.renewalTimer = renewalTimer{earlier: period}
 	}
 }
 

@@ -21,6 +21,7 @@ type Rules struct {
 	Earlier               func(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
 	UsedBefore            func(id ID, token string, used time.Time) time.Time
 	YoungSince            func(id ID, token string) time.Time
+	RenewedBefore         func(id ID, token string, ends evidence.Expiry) (last time.Time, period time.Duration)
 	// Libraries decide which keys are locks; nil means that all are.
 	Libraries *dialect.Libraries
 	// Data has the globs of keys that the user has declared data. On Redis, Libraries apply them.

@@ -85,6 +85,9 @@ type Config struct {
 	// YoungSince, if not nil, returns the [judge.Lock.YoungSince] that an earlier process had for a token, or the zero
 	// time. It is called like Earlier, for Redis locks without a TTL.
 	YoungSince func(id judge.ID, token string) time.Time
+	// RenewedBefore, if not nil, is called for a Redis hold that Earlier knows. It returns the last renewal that
+	// follows from what earlier processes saw, or the zero time, and the renewal period, or 0.
+	RenewedBefore func(id judge.ID, token string, ends evidence.Expiry) (last time.Time, period time.Duration)
 	// Groups returns the statistics of earlier runs, as in Snapshot.Groups. It is called for each
 	// Look, Get, Stream and Watch, by several goroutines at a time, and may be nil.
 	Groups func() judge.Groups

@@ -226,6 +226,24 @@ func (c *Cache) UsedBefore(id inspect.ID, token string, used time.Time) time.Tim
 	return fromMillis(since)
 }
 
+// RenewedBefore returns the last renewal of a hold whose renewals an earlier run has seen, and their period. A watchdog
+// always sets the same TTL, so an expiry that has moved since then shows how much later the last renewal was.
+func (c *Cache) RenewedBefore(id inspect.ID, token string, ends inspect.Expiry) (last time.Time, period time.Duration) {
+	s, _ := c.find(id, token)
+	if c.Strict || s.renewed == 0 || s.ends == 0 || ends.Never {
+		return last, 0
+	}
+	now, renewed := c.now(), s.renewed
+	if !s.endsAlike(ends, now, evidence.SlowReplySlack) {
+		moved := ends.At.UnixMilli() - s.ends
+		if moved < 0 {
+			return last, 0
+		}
+		renewed = max(s.last, renewed+moved)
+	}
+	return time.UnixMilli(min(renewed, now.UnixMilli())), time.Duration(s.period) * time.Millisecond
+}
+
 // YoungSince returns a time at which a hold without a TTL had not begun, or zero. Each run replaces that time, so it
 // is gone once a run has found the lock to be a problem, perhaps by evidence that the next one lacks.
 func (c *Cache) YoungSince(id inspect.ID, token string) time.Time {
@@ -360,12 +378,11 @@ func entryOf(l *inspect.Lock, at time.Time) entry {
 
 // afterNewExpiry merges an entry with an earlier one that has the same token and another expiry.
 func (s entry) afterNewExpiry(before entry) entry {
-	if s.renewed == 0 { // this run has not seen when that happened
-		// A write right after the last read looks like that read, so the idle time may span it.
-		s.sure = min(max(s.since, cmp.Or(s.used, s.last), before.last+useSlack), s.last)
-		if before.ends > 0 && s.ends > before.ends {
-			s.renewed, s.period = before.last, before.period
-		}
+	// The time of the renewal may be an estimate, on which no release may rest. A write right after the last
+	// read looks like that read, so the idle time may span it.
+	s.sure = min(max(s.sure, cmp.Or(s.used, s.last), before.last+useSlack), s.last)
+	if s.renewed == 0 && before.ends > 0 && s.ends > before.ends { // this run has not seen when that happened
+		s.renewed, s.period = before.last, before.period
 	}
 	return s
 }

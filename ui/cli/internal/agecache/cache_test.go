@@ -302,3 +302,43 @@ func TestTheTimeOfAYoungLockLastsUntilARunLacksIt(t *testing.T) {
 		t.Errorf("the time is still saved: %v", err)
 	}
 }
+
+func TestTheLastRenewalFollowsTheExpiry(t *testing.T) {
+	const s = time.Second
+	seen := time.Unix(1_800_000_000, 0)
+	now := seen
+	ages := Open(t.TempDir(), []string{"a"}, func() time.Time { return now })
+	l := &inspect.Lock{
+		ID: inspect.ID{Key: "lock:a"}, Expiry: inspect.Expiry{At: seen.Add(28 * s)}, Owners: []inspect.Owner{{Token: "t", Holds: true}},
+		HeldSince: seen.Add(-time.Hour), HeldIsMinimum: true, Renewals: 9, LastRenewal: seen.Add(-2 * s), RenewalPeriod: 10 * s,
+	}
+	ages.Record(now, []*inspect.Lock{l})
+	now = seen.Add(14 * s)
+	for name, c := range map[string]struct {
+		expiry time.Duration
+		strict bool
+		want   time.Time
+	}{
+		"the same expiry":   {28 * s, false, l.LastRenewal},
+		"one more renewal":  {38 * s, false, seen.Add(8 * s)},
+		"a longer TTL":      {time.Hour, false, now},
+		"an earlier expiry": {16 * s, false, time.Time{}},
+		"for a release":     {28 * s, true, time.Time{}},
+	} {
+		ages.Strict = c.strict
+		last, period := ages.RenewedBefore(l.ID, "t", inspect.Expiry{At: seen.Add(c.expiry)})
+		if !last.Equal(c.want) || !last.IsZero() && period != 10*s {
+			t.Errorf("%s: %v, every %v", name, last, period)
+		}
+	}
+
+	// The same token may have been written again with a shorter TTL, later than the estimate says.
+	l.Expiry.At, l.LastRenewal = seen.Add(38*s), seen.Add(8*s)
+	ages.Strict = false
+	ages.Record(now, []*inspect.Lock{l})
+	ages.Strict = true
+	since, _ := ages.Since(l.ID, "t", l.Expiry, now)
+	if since.Before(now) {
+		t.Errorf("a release takes the hold to be unchanged for %v", now.Sub(since))
+	}
+}

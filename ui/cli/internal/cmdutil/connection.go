@@ -111,6 +111,7 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 		d.ages = f.openAgeCache(c.Addrs)
 		c.State, d.ages.Strict = d.ages, f.StrictAges
 		d.config.Earlier, d.config.UsedBefore, d.config.YoungSince = d.ages.Since, d.ages.UsedBefore, d.ages.YoungSince
+		d.config.RenewedBefore = d.ages.RenewedBefore
 	}
 	c.Inspector = d.inspect(nodes, c.Holds)
 	return c, nil
