@@ -92,6 +92,7 @@ type habits struct {
 	checked      bool // compare a unique token to release or renew it
 	renewed      bool
 	waitedFor    bool // retry until they get it; see [lock.noteRetry]
+	holderWaited bool // hold it while they wait for another lock
 	data         bool // use it as a counter
 	// A job queue's lock is deleted by the worker, not by the client that acquired it.
 	// It is deleted once, so deletedTwice counts against that.

@@ -94,7 +94,7 @@ func (l *lock) observation(h *hold) Hold {
 // isRecorded leaves out keys that only get a lock's commands, or only have a lock's name.
 func (l *lock) isRecorded() bool {
 	used := l.attempted || l.scripted || l.checked || l.renewed
-	return used && l.isLock() && (l.looksLikeLock() || !l.hasNameOfData())
+	return (used || l.holderWaited) && l.isLock() && (l.looksLikeLock() || !l.hasNameOfData())
 }
 
 // record passes on what is new about a hold.
@@ -140,7 +140,11 @@ func (t *table) recordUnseenHolds() {
 func (t *table) recordAll(again bool) {
 	var changed []*lock
 	for _, l := range t.locks {
-		if l.dirty || again || l.contention.Waiters > 0 || l.contention.WaitsFor != "" {
+		// The holder's attempts are commands on another key, and may be all that a trace sees of this lock.
+		awaited, _ := l.holderWaitsFor()
+		l.holderWaited = l.holderWaited || awaited != ""
+		hasWaits := awaited != "" || l.contention.Waiters > 0 || l.contention.WaitsFor != ""
+		if l.dirty || again || hasWaits {
 			changed = append(changed, l)
 		}
 	}
