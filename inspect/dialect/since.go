@@ -61,8 +61,11 @@ func ValueMade(library, token string) (mac string, ok bool) {
 // AgeIsEstimate reports a library whose age from [HeldBy] may be shown, but must not justify a release.
 // Infrahub's includes the holder's wait. Laravel's assumes the default TTL, which a task may shorten.
 func AgeIsEstimate(library string) bool {
-	return library == infrahub{}.Name() || library == laravel{}.Name()
+	return library == infrahub{}.Name() || AgeIsFromTTL(library)
 }
+
+// AgeIsFromTTL reports a library whose [Holder.Since] is not stored, but derived from the remaining TTL and [DefaultLife].
+func AgeIsFromTTL(library string) bool { return library == laravel{}.Name() }
 
 // HashHeldBy is [HeldBy] for a hash of an unknown program. Its fields may be written at
 // different times, so only a field counts that says when the lock was taken.

@@ -10,30 +10,38 @@ import (
 	"dlock/inspect/internal/holds"
 )
 
-// heldSince estimates when the subject acquired the lock; minimum is set if it may have been earlier. Every
-// age that is displayed, flagged or used to select locks for release comes from here.
-func (c *Case) heldSince() (since time.Time, minimum bool) {
+// heldSince estimates when the subject acquired the lock; minimum is set if it may have been earlier, and assumed
+// if it rests on the library's default TTL. Every age that is displayed, flagged or used to select locks for release comes from here.
+func (c *Case) heldSince() (since time.Time, minimum, assumed bool) {
 	tr := c.track
 	since, minimum = tr.seenSince(c.now, c.interval)
 	if c.isRowLock() {
 		if tr.heldAt != 0 {
 			since = min(tr.heldAt, tr.firstSeen).Time()
 		}
-		return since, true
+		return since, true, false
 	}
 	if !since.IsZero() && !minimum {
-		return since, false
+		return since, false, false
 	}
 	told, exact := c.recordedSince()
+	fromTTL := dialect.AgeIsFromTTL(c.lock.Library)
 	switch {
 	case told.IsZero(), told.After(c.now):
 	// The value has no timestamp, or has a deadline, or the holder's clock is ahead.
 	case evidence.MomentOf(told) < tr.absentAt:
 	// The lock was seen without this token later: the token is older than the hold.
+	case fromTTL && c.waitersAskOtherTTL():
+	// The application has changed the default.
 	case since.IsZero(), told.Before(since):
-		return told, !exact
+		return told, !exact, fromTTL
 	}
-	return since, minimum
+	return since, minimum, false
+}
+
+func (c *Case) waitersAskOtherTTL() bool {
+	traced, _, _ := c.Holds.Traced(c.id.Key)
+	return holds.AskOtherTTL(traced.Refused, c.defaultTTL())
 }
 
 // recordedSince is when the subject already had the lock, according to a timestamp in its value or in the store.

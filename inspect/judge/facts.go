@@ -18,6 +18,8 @@ type observed struct {
 	waits  holds.Contention
 	// At these times the hold had not begun, according to polling and to a trace.
 	notBefore, tracedStart time.Time
+	// seenSince is the proven lower bound of an age that is assumed.
+	seenSince time.Time
 }
 
 // Demand returns the evidence that clients want the lock. [Lock.Assess] adds their hosts.
@@ -74,7 +76,7 @@ func (l *Lock) Age(now time.Time) holds.Age {
 		return holds.Age{Earliest: l.HeldSince, Latest: l.HeldSince}
 	}
 	a := holds.Age{Earliest: l.tokenMade(now), Estimated: l.EstimatedSince}
-	if now.Sub(l.HeldSince) >= time.Second { // a shorter lower bound says nothing
+	if now.Sub(l.HeldSince) >= time.Second && !l.ageAssumed() { // a shorter lower bound says nothing
 		a.Latest = l.HeldSince
 	}
 	return a
@@ -89,7 +91,10 @@ func (l *Lock) earliestStart(now time.Time) time.Time {
 	return slices.MaxFunc(bounds, time.Time.Compare)
 }
 
-func (l *Lock) startSeen() bool { return !l.HeldSince.IsZero() && !l.HeldIsMinimum }
+func (l *Lock) startSeen() bool { return !l.HeldSince.IsZero() && !l.HeldIsMinimum && !l.ageAssumed() }
+
+// ageAssumed reports whether HeldSince follows only from the library's default TTL. Other estimates are earlier than HeldSince.
+func (l *Lock) ageAssumed() bool { return !l.HeldSince.IsZero() && l.HeldSince.Equal(l.EstimatedSince) }
 
 // tokenMade is when the holder's value was made, if that bounds the age of the hold. Otherwise it is zero.
 func (l *Lock) tokenMade(now time.Time) time.Time {
@@ -159,7 +164,11 @@ func (l *Lock) running(d holds.Demand, now time.Time) holds.Running {
 		Shared: !l.OnRedis() || len(l.Holders()) != 1, Unsure: !l.Sure(), ByDesign: l.UsuallyExpires(),
 	}
 	r.Renewals.Constant = l.Renewals > 0 && l.hasConstantValue()
+	if l.ageAssumed() {
+		r.Start, r.AssumedStart = time.Time{}, l.HeldSince
+	}
 	if o := l.observed; o != nil {
+		r.Start = cmp.Or(r.Start, o.seenSince)
 		r.Refused, r.Connection, r.NotBefore = o.traced.Refused, o.traced.Connection, o.notBefore
 		r.Renewed = r.Renewed || o.traced.Renewed
 		if o.waits.Current(now) {

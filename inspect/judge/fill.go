@@ -258,7 +258,11 @@ func (c *Case) fillHistory() {
 	// If no reachable node has the token, the hold may have ended long ago.
 	holderStillSeen := v.Agree > 0 && tr.holder.held && tr.holder == tr.subject
 	if l.State == Held || l.State == Unknown && holderStillSeen {
-		l.HeldSince, l.HeldIsMinimum = c.heldSince()
+		var assumed bool
+		l.HeldSince, l.HeldIsMinimum, assumed = c.heldSince()
+		if assumed {
+			l.EstimatedSince = l.HeldSince
+		}
 	}
 	if used := c.lastUse(); !used.IsZero() {
 		if tr.usedBefore != 0 && tr.renewals == 0 && evidence.MomentOf(used) <= tr.firstSeen {

@@ -101,6 +101,9 @@ func (c *Case) heldFor() string {
 	case age >= time.Second:
 		age = age.Truncate(time.Second)
 	}
+	if c.lock.ageAssumed() {
+		return "about " + human(age) + " (if it has the default TTL)"
+	}
 	if c.lock.HeldIsMinimum {
 		return "at least " + human(age)
 	}

@@ -95,6 +95,7 @@ type Lock struct {
 	HeldSince time.Time
 	// EstimatedSince is when a hold that began before dlock saw it was acquired or last renewed, according to
 	// its remaining TTL and the TTL that other clients use. It is no proof, and zero if there is no estimate.
+	// It equals HeldSince if that follows only from the library's default TTL.
 	EstimatedSince time.Time
 	// Refused counts the attempts that a trace has seen fail during this hold.
 	Refused int

@@ -43,6 +43,9 @@ func (c *Case) fillTraced() {
 	} else if l.State == Held && l.Expiry.Never { // for [Lock.YoungSince]
 		o.notBefore = c.lastAbsence()
 	}
+	if l.ageAssumed() {
+		o.seenSince, _ = c.track.seenSince(c.now, c.interval)
+	}
 	if o != (observed{}) {
 		l.observed = new(o)
 	}
@@ -102,7 +105,7 @@ func (c *Case) judgeRunning() {
 	}
 	s.Verdict = holds.Judge(s.group, s.Running, c.now)
 	if l.hasOneHolder() {
-		l.EstimatedSince, l.hasHistory = s.Since, holds.HasHistory(s.group)
+		l.EstimatedSince, l.hasHistory = cmp.Or(l.EstimatedSince, s.Since), holds.HasHistory(s.group)
 	}
 }
 

@@ -98,6 +98,25 @@ func TestAShorterLifeGetsNoLockReleased(t *testing.T) {
 	}
 }
 
+func TestAnAgeFromTheDefaultTTLIsShownAsAnEstimate(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	key := "cache:framework/schedule-" + strings.Repeat("a1", 20)
+	s.do([]int{1}, "SET", key, "Krzv2R3r1XD2qOaf", "EX", 13*3600-30)
+	s.run("release", key, "--token", "Krzv2R3r1XD2qOaf", "--if-held-for", "1h", "--dry-run") // it saves the age
+	e := s.run("get", key)
+	for said, want := range map[string]bool{
+		"HELD,stuck": true, "held      for about 11h": true, "Held for about 11h": true, "at least 11h": false, "client clock": false,
+	} {
+		if strings.Contains(e.out, said) != want {
+			t.Errorf("want %q to be %v in:\n%s", said, want, e.out)
+		}
+	}
+	if e := s.run("get", key, "-o", "json"); !strings.Contains(e.out, `"held_ms": 396`) || !strings.Contains(e.out, `"held_estimate_ms": 396`) {
+		t.Errorf("%s", e.out)
+	}
+}
+
 func TestFillersAreNoOwners(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Embedded, 1)

@@ -10,7 +10,7 @@ import (
 
 // ownerTime says what the time in an owner's value is, as parts for [Join].
 func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
-	if o.Since.IsZero() {
+	if o.Since.IsZero() || dialect.AgeIsFromTTL(l.Library) {
 		return nil
 	}
 	mac, made := dialect.ValueMade(l.Library, o.Token)

@@ -84,9 +84,14 @@ func (r *Running) ttlSetAt(g *Group) time.Time {
 	return since
 }
 
-// estimate is ttlSetAt if that shows the hold to be older than is known, and otherwise zero.
+// AskOtherTTL reports whether the refused attempts agree on a TTL that differs from ttl.
+func AskOtherTTL(a Attempts, ttl time.Duration) bool {
+	return a.TTL != 0 && !a.Mixed && !sameTTL(a.TTL, ttl)
+}
+
+// estimate is ttlSetAt, or else the assumed start, if that shows the hold to be older than is known, and otherwise zero.
 func (r *Running) estimate(g *Group, now time.Time) time.Time {
-	since := r.ttlSetAt(g)
+	since := cmp.Or(r.ttlSetAt(g), r.AssumedStart)
 	if since.IsZero() {
 		return since
 	}

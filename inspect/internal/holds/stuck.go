@@ -96,8 +96,10 @@ type Running struct {
 	Hold
 	// NotBefore is a time at which the hold had not begun, and TokenMade when its client made its token, or zero.
 	NotBefore, TokenMade time.Time
-	Demand               Demand
-	Renewals             Renewals
+	// AssumedStart is when it began if it has its library's default TTL, or zero.
+	AssumedStart time.Time
+	Demand       Demand
+	Renewals     Renewals
 	// Shared says that its TTL is not that of one holder, and Unsure that the key may be data. No rule applies then.
 	Shared, Unsure bool
 	// ByDesign says that the key is meant to expire, by its group's statistics.

@@ -61,3 +61,24 @@ func TestASeenRenewalOutranksTheDefaultTTL(t *testing.T) {
 		t.Errorf("%+v", h)
 	}
 }
+
+func TestAnAssumedStartIsOnlyAnEstimate(t *testing.T) {
+	const s, assumed = time.Second, 11 * time.Hour
+	for name, c := range map[string]struct {
+		proven, asked time.Duration
+		overdue       bool
+	}{
+		"no longer than the holds of its group": {s, 0, false},
+		"it has outlasted them":                 {20 * s, 0, true},
+		"its waiters ask for a shorter TTL":     {20 * s, 13 * time.Hour, false},
+	} {
+		h := released(2*s, 4*s, 3*s)
+		r := Running{Hold: Hold{Start: h.now.Add(-c.proven), Expiry: h.now.Add(13*time.Hour - c.proven)}}
+		r.AssumedStart, r.Refused.TTL = r.Start.Add(-assumed), c.asked
+		g := *h.Group("lock:job:1")
+		g.TTLStreak, g.MixedTTLs = 0, false
+		if Judge(&g, r, h.now).Overdue != c.overdue || AskOtherTTL(r.Refused, 24*time.Hour) != (c.asked > 0) {
+			t.Errorf("%s: %+v", name, Judge(&g, r, h.now))
+		}
+	}
+}

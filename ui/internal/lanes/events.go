@@ -220,7 +220,8 @@ func (p *past) addRunning(l *inspect.Lock, polledAt, now time.Time) {
 			read = cmp.Or(read, polledAt)
 		}
 		h.lastRead = later(h.lastRead, read.Add(-evidence.LatencySlack))
-		if since := l.HeldSince; i == 0 && h.StartUnseen && !since.IsZero() && since.Before(h.From) {
+		since := provenSince(l)
+		if i == 0 && h.StartUnseen && !since.IsZero() && since.Before(h.From) {
 			h.From, h.StartUnseen = since, l.HeldIsMinimum
 		}
 		if client, traced := l.HeardHolder(o.Token); traced {

@@ -20,12 +20,20 @@ type Found struct {
 func (f *Found) Note(l *inspect.Lock, now time.Time) {
 	owner, _ := l.Holder()
 	switch {
-	case l.State != inspect.Held || l.HeldSince.IsZero():
+	case l.State != inspect.Held || provenSince(l).IsZero():
 	case f.since.IsZero() || now.Before(f.since): // a replay may have gone back
 		*f = Found{owner, l.HeldSince, now, l.HeldIsMinimum}
 	case owner.Token == f.owner.Token && !l.HeldSince.After(f.since):
 		f.until = later(f.until, now)
 	}
+}
+
+// provenSince is HeldSince, or zero if that is only an estimate, which a chart cannot mark.
+func provenSince(l *inspect.Lock) time.Time {
+	if l.HeldSince.Equal(l.EstimatedSince) {
+		return time.Time{}
+	}
+	return l.HeldSince
 }
 
 // addFound gives its beginning to the hold that was found.

@@ -278,7 +278,7 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 			continue
 		}
 		o, ok := l.Holder()
-		tellsItsAge := !o.Since.IsZero() && !l.HeldSince.IsZero() && !l.HeldIsMinimum
+		tellsItsAge := !o.Since.IsZero() && l.Age(at).Exact()
 		nothingToSave := tellsItsAge && l.LastRenewal.IsZero() && !c.Strict
 		if !ok || !o.Holds || nothingToSave || !l.Expiry.IsKnown() {
 			continue
@@ -355,7 +355,7 @@ func (c *Cache) Share(s inspect.Snapshot) {
 
 func entryOf(l *inspect.Lock, at time.Time) entry {
 	s := entry{since: at.UnixMilli(), last: at.UnixMilli()}
-	if !l.HeldSince.IsZero() {
+	if !l.HeldSince.IsZero() && !l.HeldSince.Equal(l.EstimatedSince) { // a later run takes a saved age for proven
 		s.since = min(s.since, l.HeldSince.UnixMilli())
 	}
 	if !l.Expiry.Never {

@@ -342,3 +342,21 @@ func TestTheLastRenewalFollowsTheExpiry(t *testing.T) {
 		t.Errorf("a release takes the hold to be unchanged for %v", now.Sub(since))
 	}
 }
+
+func TestAnAssumedAgeIsNotSaved(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	assumed := now.Add(-11 * time.Hour)
+	l := &inspect.Lock{
+		ID: inspect.ID{Key: "lock:a"}, Expiry: inspect.Expiry{At: now.Add(13 * time.Hour)}, HeldSince: assumed, EstimatedSince: assumed,
+		Owners: []inspect.Owner{{Token: "t", Holds: true, Since: assumed}},
+	}
+	for _, strict := range []bool{false, true} {
+		ages := Open(t.TempDir(), []string{"a"}, func() time.Time { return now })
+		ages.Strict = strict
+		ages.Record(now, []*inspect.Lock{l})
+		since, _ := ages.Since(l.ID, "t", l.Expiry, now)
+		if !since.Equal(now) {
+			t.Errorf("strict is %v: held since %v, first seen at %v", strict, since, now)
+		}
+	}
+}
