@@ -73,7 +73,8 @@ func (s *server) readQueue(ctx context.Context, dir string, queue []contender) (
 // mayBeSingle reports whether a childless node may be a lock by itself.
 func mayBeSingle(name string, node consensus.ZNode) bool {
 	if node.EphemeralOwner != 0 {
-		return recipe.Kind(name) != ""
+		// Hadoop's parent node has the cluster's name, which may look like that of a membership list.
+		return recipe.Kind(name) != "" || path.Base(name) == hadoopLock
 	}
 	// A node that had children is the parent of a free lock's queue.
 	return node.Cversion == 0 && (recipe.MayBeLock(name) || path.Base(name) == "controller")
