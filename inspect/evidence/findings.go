@@ -219,7 +219,7 @@ var (
 	FindingAlarm = define("alarm", High, StopsLocking, "etcd has raised an alarm",
 		"etcd has raised an alarm such as `NOSPACE`, and may reject new locks.")
 	FindingHidden = define("hidden", Low, 0, "Some details are hidden from this user",
-		"The user may not see other users' sessions.")
+		"The user may not see the state and query of other users' sessions, so dlock cannot find `idle-holder` or `sync-standby` for them.")
 	FindingHolderWaits = define("holder-waits", Medium, 0, "The holder is waiting for another lock",
 		"The holder waits for another lock, and one of the two locks has a long wait.")
 	FindingIdleHolder = define("idle-holder", High, IdleHolder, "The holder is idle while clients wait",
@@ -230,7 +230,7 @@ var (
 	FindingKeyInTheWay = define("key-in-the-way", High, 0, "Clients are blocked by an unrelated key",
 		"No client holds the lock; all wait for an older key below `NAME/`, which is data or the lock `NAME/other`.")
 	FindingMemberDown = define("member-down", Medium, 0, "A member is unreachable",
-		"An etcd or ZooKeeper member in the URL is unreachable. Not checked through `--via`.")
+		"An etcd or ZooKeeper member in the URL is unreachable or not serving, but another one responds. Not checked through `--via`.")
 	FindingNoSuchPath = define("no-such-path", Medium, 0, "The path in the URL does not exist",
 		"The URL's path does not exist.")
 	FindingOtherWaits = define("other-waits", High, StopsLocking, "A client is waiting for an unlisted lock",
@@ -248,7 +248,7 @@ var (
 	FindingStandby = define("standby", High, StopsLocking, "The server is a standby, not the primary",
 		"The server is a standby, which does not show who holds the primary's locks.")
 	FindingSyncStandby = define("sync-standby", High, 0, "The holder is waiting for a synchronous standby",
-		"The holder's `COMMIT` waits for a synchronous standby: none is connected, or the statement or a wait for the lock has lasted long.")
+		"The holder's `COMMIT` waits for a synchronous standby. This is reported at once if none is connected, and otherwise after at most 10 s.")
 
 	// A server that may lack some keys. findings.md describes these below its table of nodes.
 	FindingClusterShard = define("cluster-shard", High, SameOnNodes, "Part of a cluster; other shards are not read", "")
