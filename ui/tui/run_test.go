@@ -305,9 +305,20 @@ type failing struct{}
 func (failing) Write([]byte) (int, error) { return 0, errors.New("closed") }
 
 func TestCopiedCommandsOnlyLook(t *testing.T) {
-	got := lookCommands("lock:a\nb c")
+	got := lookCommands(&inspect.Lock{ID: inspect.ID{Key: "lock:a\nb c"}})
 	if got != "PTTL \"lock:a\\nb c\"\nGET \"lock:a\\nb c\"\n" {
 		t.Fatalf("%q", got)
+	}
+}
+
+func TestCopiedCommandsFitTheTypeOfTheKey(t *testing.T) {
+	for keyType, read := range map[string]string{
+		"string": "GET k", "hash": "HSCAN k 0", "set": "SSCAN k 0", "zset": "ZRANGE k 0 99 WITHSCORES", "list": "LRANGE k 0 99",
+	} {
+		l := &inspect.Lock{ID: inspect.ID{Key: "k"}, Copies: []inspect.Copy{{Answer: inspect.AnswerFree}, {Answer: inspect.AnswerHeld, Type: keyType}}}
+		if got := lookCommands(l); got != "PTTL k\n"+read+"\n" {
+			t.Errorf("%s: copied %q, want %s", keyType, got, read)
+		}
 	}
 }
 

@@ -130,11 +130,29 @@ func (a *App) copyName() cmd {
 
 // copyCommands copies redis-cli lines that look at the lock and change nothing.
 func (a *App) copyCommands() cmd {
-	return a.backend.copyText(screen.InDatabase(lookCommands(a.subject().ID.Key), a.subject().ID.DB), "two redis-cli commands")
+	return a.backend.copyText(screen.InDatabase(lookCommands(a.subject()), a.subject().ID.DB), "two redis-cli commands")
 }
 
-func lookCommands(key string) string {
-	return text.RedisCLI("PTTL", key) + "\n" + text.RedisCLI("GET", key) + "\n"
+// lookCommands read the TTL and the value. Of a collection they read one page, since it may be large.
+func lookCommands(l *inspect.Lock) string {
+	key, keyType := l.ID.Key, ""
+	for i := range l.Copies {
+		if lockinfo.HasKey(l.Copies[i]) {
+			keyType = cmp.Or(keyType, l.Copies[i].Type)
+		}
+	}
+	read := []string{"GET", key}
+	switch keyType {
+	case "hash":
+		read = []string{"HSCAN", key, "0"}
+	case "set":
+		read = []string{"SSCAN", key, "0"}
+	case "zset":
+		read = []string{"ZRANGE", key, "0", "99", "WITHSCORES"}
+	case "list":
+		read = []string{"LRANGE", key, "0", "99"}
+	}
+	return text.RedisCLI("PTTL", key) + "\n" + text.RedisCLI(read...) + "\n"
 }
 
 func (a *App) noJSON() text.Safe {
