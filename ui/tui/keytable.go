@@ -234,7 +234,7 @@ func local(change func(*App)) func(*App) cmd {
 // What several rows do.
 
 func runs(c cmd) func(*App) cmd     { return func(*App) cmd { return c } }
-func turnsTo(v view) func(*App) cmd { return local(func(a *App) { a.goTo(v) }) }
+func turnsTo(v view) func(*App) cmd { return local(func(a *App) { a.turnTo(v) }) }
 func opens(k demoview.MenuKind) func(*App) cmd {
 	return local(func(a *App) { a.menu = &demoview.Menu{Kind: k} })
 }

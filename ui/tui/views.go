@@ -150,6 +150,19 @@ func (a *App) goTo(v view) {
 	a.fillView()
 }
 
+// turnTo is the key of a view. That of the events lists those of all locks, also after openEvents.
+func (a *App) turnTo(v view) {
+	if v == viewEvents {
+		a.showAllEvents()
+	}
+	a.goTo(v)
+}
+
+func (a *App) showAllEvents() {
+	a.events.Only = inspect.ID{}
+	a.events.SetData(&a.shown)
+}
+
 // enter turns to a view from which back leads here.
 func (a *App) enter(v view) {
 	from := a.view
@@ -189,8 +202,7 @@ func (a *App) back() cmd {
 	case a.view != viewLocks && a.narrowed():
 		return a.setFilter("")
 	case a.view == viewEvents && a.events.Only.Key != "":
-		a.events.Only = inspect.ID{}
-		a.events.SetData(&a.shown)
+		a.showAllEvents()
 		a.leaveView()
 	case a.view == viewLocks && a.marked() > 0:
 		return a.markBy("none")

@@ -318,3 +318,17 @@ func TestNobodysLocksAreNotReleasedTogether(t *testing.T) {
 	}
 	s.mustShow("unknown holder: mark the locks")
 }
+
+func TestTheKeyOfTheEventsListsAllLocks(t *testing.T) {
+	for _, leave := range []string{"q", "1", "esc", "3"} {
+		s := loaded(t, 120, 36, Config{})
+		s.press("j", "e")
+		if s.app.events.Only.Key == "" {
+			t.Fatal("e did not open the events of one lock")
+		}
+		s.press(leave, "3")
+		if only := s.app.events.Only.Key; only != "" {
+			t.Errorf("after e, %s and 3, the events are limited to %s", leave, only)
+		}
+	}
+}
