@@ -238,7 +238,7 @@ func (a *App) setIntervalBy(arg string) cmd {
 		return a.complain("a recording has no interval; use :speed to set the playback speed")
 	}
 	if err != nil || d < intervals[0] || d > time.Hour {
-		return a.complain("interval must be a duration such as 2s, at least " + words.Interval(intervals[0]))
+		return a.complain("interval must be a duration such as 2s, at least " + words.Interval(intervals[0]) + " and at most 1h")
 	}
 	return a.looksEvery(d)
 }
