@@ -122,7 +122,8 @@ func (t *Term) MatchEvent(e *inspect.Event) bool {
 	case "state", "flag", "kind":
 		return hasKind(e, t)
 	case "owner":
-		return t.Contains(e.Owner, e.Token)
+		unnamed := e.Owner == "" && e.Token != ""
+		return t.Contains(e.Owner, e.Token) || t.Value == "?" && unnamed
 	case "node":
 		return t.Equals(e.Node)
 	case "library", "finding":

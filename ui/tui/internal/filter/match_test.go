@@ -25,3 +25,19 @@ func TestProblemEventsIncludeAlarms(t *testing.T) {
 		}
 	}
 }
+
+func TestEventsOfAnUnknownHolder(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		event inspect.Event
+		want  bool
+	}{
+		{"unnamed holder", inspect.Event{Kind: inspect.Taken, Token: "a1"}, true},
+		{"named holder", inspect.Event{Kind: inspect.Taken, Token: "a1", Owner: "web-1"}, false},
+		{"no holder", inspect.Event{Kind: inspect.NodeFell}, false},
+	} {
+		if got := Parse("owner:?").MatchEvent(&c.event); got != c.want {
+			t.Errorf("%s: owner:? matches = %t, want %t", c.name, got, c.want)
+		}
+	}
+}
