@@ -27,6 +27,7 @@ type Tunnel struct {
 	runner   shell.Runner
 	starting chan struct{}
 	failed   sync.Map // errors by address, for the length of a pause
+	hungUp   sync.Map // addresses, for the length of a pause
 }
 
 // NewTunnel takes a command line in which %h and %p are the host and the port to reach.
@@ -52,6 +53,14 @@ func (t *Tunnel) Line(addr string) (string, error) {
 // command is started, so a failure to connect comes with the first read. Host names are
 // left to the command.
 func (t *Tunnel) Dial(ctx context.Context, _, addr string) (net.Conn, error) {
+	conn, err := t.dial(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	return conn, nil
+}
+
+func (t *Tunnel) dial(ctx context.Context, addr string) (*shell.Conn, error) {
 	line, err := t.Line(addr)
 	if err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
 			return nil, err
 		}
 		// Each connection costs a login, so waiting for the only one is quicker than making another.
-		o.Via, o.PoolSize, o.DialTimeout = s.Tunnel.Dial, 1, s.commandTimeout+s.Timeout
+		o.Via, o.PoolSize, o.DialTimeout = s.Tunnel.DialRedis, 1, s.commandTimeout+s.Timeout
 	}
 	nodes, err := node.OpenAll(s.Nodes, o)
 	if err != nil {
