@@ -132,14 +132,14 @@ func (l Loss) Text(now time.Time) text.Safe {
 // lossWidth is the room in the message line of an 80-column screen.
 const lossWidth = 77
 
-// howLost says how a lock was last lost. A saved document has no event for that.
+// howLost says how a lock was last lost. No event names the cause in a saved document, or if only a trace saw the loss.
 func howLost(l *inspect.Lock) text.Safe {
 	for _, e := range slices.Backward(l.History) {
 		if e.Forgotten() || e.SurelyEvicted() {
 			return Prose(e.Why().Loss())
 		}
 	}
-	return "lost in a node restart or failover"
+	return "lost before its holder released it"
 }
 
 func evicted(confirmed bool) text.Safe { return when(!confirmed, "possibly ") + "evicted" }

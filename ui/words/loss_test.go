@@ -27,3 +27,12 @@ func TestALossEndsWithItsLastRow(t *testing.T) {
 		t.Errorf("no row reports a loss, but the text is %q", got)
 	}
 }
+
+func TestALossWithoutAnEventNamesNoCause(t *testing.T) {
+	flushed := inspect.Finding{ID: evidence.FindingLost, Severity: inspect.High, Text: "The database was flushed."}
+	l := &inspect.Lock{State: inspect.Held, Findings: []inspect.Finding{flushed}}
+	const want = "lost before its holder released it; the holder may still be running"
+	if got := (Voice{Live: true}).Why(&inspect.Snapshot{}, l, now); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
