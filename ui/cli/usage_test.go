@@ -416,6 +416,7 @@ func TestTheShellGetsCompletions(t *testing.T) {
 	}{
 		{[]string{"__complete", "rel"}, "release"},
 		{[]string{"__complete", "ls", "--rea"}, "--read-only"},
+		{[]string{"__complete", "ls", "--cac"}, "--cacert\tCA certificate file to verify"},
 		{[]string{"__completeNoDesc", "ge"}, "get"},
 		{[]string{"__complete", "run", "job", "--max"}, "--max-hold"},
 		{[]string{"__complete", "unlock", ""}, ":4"}, // no files

@@ -13,10 +13,12 @@ import (
 // with nothing. Flags that are completed in another way stay so.
 func Complete(c *cobra.Command) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		takes, usage := pflag.UnquoteUsage(f)
+		f.Usage = usage // the shell shows it, and cobra leaves the backquotes in
 		complete := cobra.NoFileCompletions
 		if v, ours := f.Value.(*checked); ours && v.complete != nil {
 			complete = v.complete
-		} else if takes, _ := pflag.UnquoteUsage(f); takes == "file" {
+		} else if takes == "file" {
 			return // which is what the shell does by itself
 		}
 		_ = c.RegisterFlagCompletionFunc(f.Name, complete)
