@@ -32,7 +32,8 @@ func (by *claim) read(c *cobra.Command, args []string, prefix string, env settin
 	from := "--token"
 	if !c.Flags().Changed("token") {
 		by.typed, from = env[envToken], envToken
-		if fence := env[envFence]; fence != "" && !c.Flags().Changed("fence") {
+		fence, option := env[envFence], c.Flags().Lookup("fence") // nil for unlock, which needs no fence
+		if fence != "" && option != nil && !option.Changed {
 			n, err := strconv.ParseInt(fence, 10, 64)
 			if err != nil || n < 0 {
 				return exit.Usagef("%s must be a non-negative integer", envFence)
