@@ -16,8 +16,8 @@ import (
 const configHelp = `Show each setting with its value and its source: an option, an environment
 variable, a line of the config file, or the default.
 
-Passwords are shown only as set or not set. Groups that were muted in the live
-view are listed last.
+The servers' passwords are hidden, but a secret in a --via command can appear.
+Groups that were muted in the live view are listed last.
 
 Profiles in the config file ($XDG_CONFIG_HOME/dlock/config.toml) define nodes
 and their connection and display settings. Select one with --profile NAME,
@@ -45,6 +45,13 @@ func newCmdConfig(p *cmdutil.Factory) *cobra.Command {
 		Example:     configExamples,
 		Annotations: cmdutil.Traits{cmdutil.TraitFormats: "text json", cmdutil.TraitNeeds: cmdutil.NeedsNoLogin},
 		Args:        cmdutil.NoArgs,
+		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
+			// The errors about a missing file or profile refer to the example, so they must not prevent it.
+			if example {
+				c.Annotations[cmdutil.TraitNeeds] = cmdutil.NeedsNothing
+			}
+			return p.Prepare(c)
+		},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if example {
 				_, err := io.WriteString(p.Stdout, settings.Example)

@@ -187,7 +187,7 @@ Files and display:
   XDG_CONFIG_HOME               base directory for the config file
   XDG_STATE_HOME                base directory for the audit log and state
   NO_COLOR                      disables color, as do CLICOLOR=0 and TERM=dumb;
-                                --color always wins, except in the live view`
+                                --color=always wins, except in the live view`
 }
 
 func optionsHelp(global *pflag.FlagSet) string {

@@ -160,7 +160,7 @@ func TestConfigFileThatCannotBeRead(t *testing.T) {
 		e := invocation{args: append(c.args, "ls"), env: c.env}.run(t)
 		wantCode(t, e, exit.Usage)
 		wantSentence(t, e, c.words...)
-		for _, args := range [][]string{{"version"}, {"ls", "--help"}, {"completion", "bash"}} {
+		for _, args := range [][]string{{"version"}, {"ls", "--help"}, {"completion", "bash"}, {"config", "--example"}} {
 			wantCode(t, invocation{args: append(c.args, args...), env: c.env}.run(t), exit.OK)
 		}
 	}

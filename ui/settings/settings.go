@@ -102,9 +102,9 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 	f.StringVar(&s.holderCommand, "holder-command", "",
 		"`command` that exits with 0, and prints output only if the holder is alive; placeholders: %o holder, %h host, %p PID, %a address")
 	f.Var(option.Duration(&s.commandTimeout, defaultCommandTimeout, time.Millisecond),
-		"command-timeout", "timeout for external commands, including connecting with --via")
+		"command-timeout", "timeout for --password-command, --holder-command and connecting with --via")
 	f.StringVar(&s.SentinelUser, "sentinel-user", "", "user `name` for Sentinel authentication")
-	f.BoolVar(&s.TLS, "tls", false, "use TLS even without rediss://")
+	f.BoolVar(&s.TLS, "tls", false, "use TLS over TCP even without rediss://")
 	f.StringVar(&s.cacert, "cacert", "", "CA certificate `file` to verify servers with")
 	f.StringVar(&s.cert, "cert", "", "client certificate `file`")
 	f.StringVar(&s.key, "key", "", "private key `file` for --cert")
@@ -112,7 +112,8 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 	f.BoolVar(&s.Insecure, "insecure", false, "skip TLS certificate verification")
 	f.Var(option.Duration(&s.Timeout, node.DefaultTimeout, time.Millisecond),
 		"timeout", "timeout per round trip to a node; 2s with --via or a store other than Redis")
-	f.Var(option.Duration(&s.Look.Interval, inspect.DefaultInterval, inspect.MinInterval), "interval", "refresh interval")
+	f.Var(option.Duration(&s.Look.Interval, inspect.DefaultInterval, inspect.MinInterval), "interval",
+		"refresh interval; 400ms in watch, who and why")
 	f.Var(option.Share(&s.Look.ScanBudget, inspect.DefaultScanBudget), "scan-budget",
 		"share of each node's time for repeated scans and background refreshes; a first scan uses more")
 	f.StringVar(&s.typedPrefix, "prefix", lockcore.DefaultPrefix, "key prefix (`text` before the resource name) of dlock's own locks")

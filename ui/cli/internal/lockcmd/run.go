@@ -46,8 +46,8 @@ type runOptions struct {
 const runHelp = `Run COMMAND while holding the lock on RESOURCE, like flock across machines.
 
 COMMAND starts only if the lock is acquired. dlock renews the lock while the
-command runs, and then releases it. If dlock is paused until the lock expires,
-two runs can overlap.
+command runs, and then releases it. Two runs can overlap if the lock is lost,
+for example because its key is deleted or dlock is paused until it expires.
 
 Environment:
 The command inherits stdin, stdout, stderr, the terminal and the environment,
