@@ -277,3 +277,25 @@ func TestAnEmptyValueCanBeNamed(t *testing.T) {
 	s.do([]int{1}, "SET", "lock:a", "")
 	wantCode(t, s.run("release", "lock:a", `--token=""`, "--hold", "no-ttl", "--yes"), exit.OK)
 }
+
+func TestNoConfirmationOverrulesHoldNoTTL(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for _, gainsTTLAt := range []int{1, 2} {
+		key, questions := fmt.Sprint("lock:", gainsTTLAt), 0
+		s.do([]int{1}, "SET", key, "locked")
+		args := []string{"release", key, "--token", "locked", "--hold", "no-ttl"}
+		e := prompted(t, []string{"DLOCK_NODES=" + s.urls[0], "DLOCK_AUDIT=none"}, args, func() bool {
+			questions++
+			s.do([]int{1}, "SET", key, "locked")
+			if questions >= gainsTTLAt {
+				s.do([]int{1}, "EXPIRE", key, "600")
+			}
+			return true
+		})
+		wantCode(t, e, exit.NotThere)
+		if questions != gainsTTLAt || s.stored(1, key) != "locked" {
+			t.Errorf("a lock that gained a TTL during question %d was released or asked about again:\n%s%s", gainsTTLAt, e.err, e.out)
+		}
+	}
+}

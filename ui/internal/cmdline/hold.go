@@ -134,6 +134,9 @@ func ParseHold(s string) (Hold, error) {
 // Unknown reports whether there is nothing to compare.
 func (h Hold) Unknown() bool { return len(h.facts) == 0 }
 
+// OnlyNoTTL reports whether all that is known of the hold is that it has no TTL.
+func (h Hold) OnlyNoTTL() bool { return len(h.facts) == 1 && h.facts[0].kind == factNoTTL }
+
 // Identifies reports whether the next hold would differ from this one. weak says that it may have the same token.
 func (h Hold) Identifies(weak bool) bool {
 	return !h.Unknown() && (!weak || slices.ContainsFunc(h.facts, func(f fact) bool { return f.kind != factNoTTL }))

@@ -3,6 +3,7 @@ package releasecmd
 import (
 	"github.com/spf13/cobra"
 
+	"dlock/inspect"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/cmdline"
 )
@@ -26,6 +27,11 @@ func (o *options) parseHold(c *cobra.Command, given string, keys []string) error
 
 // comparesHold reports whether --hold has anything to compare.
 func (o options) comparesHold() bool { return o.hold != nil && !o.hold.Unknown() }
+
+// requiresNoTTL reports whether the release script must check that the lock has no TTL, even after a second confirmation.
+func (o options) requiresNoTTL(l *inspect.Lock) bool {
+	return o.ifNoExpiry || l.OnRedis() && o.hold != nil && o.hold.OnlyNoTTL()
+}
 
 // identifies reports whether --hold rules out that an attempt is about a later hold.
 func (o options) identifies(a attempt) bool { return o.hold != nil && o.hold.Identifies(a.Plan.Weak) }

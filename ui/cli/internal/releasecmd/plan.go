@@ -130,7 +130,7 @@ func planOwner(l inspect.Lock, owner inspect.Owner, now time.Time, o options) at
 		return declined(l, owner.Token, why)
 	}
 	a := planBy(inspect.PlanRelease, l, owner.Token)
-	if o.ifNoExpiry {
+	if o.requiresNoTTL(&l) {
 		a.Plan = a.Plan.IfNoExpiry()
 	}
 	if o.comparesHold() {
