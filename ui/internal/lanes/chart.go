@@ -144,6 +144,9 @@ func (h *Hold) activeUntil(now time.Time) time.Time { return later(h.end(now), h
 // endIsKnown reports whether the hold is known to have lasted until To.
 func (h *Hold) endIsKnown() bool { return h.Ending != Unknown && !h.EndUnseen }
 
+// onlyEndKnown reports whether nothing is known of the hold's length, so that it must not be drawn as a short one.
+func (h *Hold) onlyEndKnown() bool { return h.StartUnseen && h.From.Equal(h.To) }
+
 func (h *Hold) workedOn() bool { return !h.To.IsZero() && h.WorkedUntil.After(h.To) }
 
 // alarming reports whether the hold is one that the reader came to see.

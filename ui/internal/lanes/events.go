@@ -184,7 +184,9 @@ func (p *past) end(h *sighting, e *inspect.Event, how Ending) {
 func (p *past) force(e *inspect.Event) {
 	for i := range slices.Backward(p.holds) {
 		h := &p.holds[i]
-		if h.tokenHash == trace.TokenHash(e.Token) && !h.From.After(e.At) && (h.Ending == Released || h.Ending == HandedOver) {
+		// A hold that dlock found at its start has only the event of its end, which comes a poll after the release.
+		begun := !h.From.After(e.At) || h.onlyEndKnown() && h.To.Sub(e.At) <= p.lag
+		if h.tokenHash == trace.TokenHash(e.Token) && begun && (h.Ending == Released || h.Ending == HandedOver) {
 			h.Ending = Deleted
 			return
 		}

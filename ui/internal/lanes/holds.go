@@ -52,7 +52,7 @@ func (r *row) paintHolds(holds []*Hold) {
 		}
 		r.paintPauses(h, h.Period)
 		r.put(last, h.cell(endingSymbols[h.Ending]))
-		if last >= 0 && start == last && h.Ending != StillHeld {
+		if last >= 0 && start == last && h.Ending != StillHeld && !h.onlyEndKnown() {
 			within[last] = h
 		}
 	}
@@ -84,7 +84,7 @@ func (r *row) paintSeries(holds []*Hold, leastHolds int) {
 	for _, h := range holds {
 		first, last := r.extent(h.Period)
 		routine := (h.Ending == Released || h.Ending == HandedOver) && !h.alarming() && h.Tag == ""
-		short := routine && last-first < mostCells
+		short := routine && last-first < mostCells && !h.onlyEndKnown()
 		if !short || first-end > mostGap+1 {
 			paint()
 		}

@@ -108,7 +108,8 @@ func (c *Chart) addPossibleOverlaps(retaken []time.Time) {
 			if h.To.IsZero() || h.To.After(at) {
 				continue
 			}
-			if !h.workedOn() && (h.Ending == ExpiredUnreleased || h.Ending == Lost) {
+			// The end of a hold that was possibly evicted is unknown.
+			if !h.workedOn() && (h.Ending == ExpiredUnreleased || h.Ending == Lost || h.Ending == Unknown) {
 				c.Overlaps = append(c.Overlaps, Overlap{Period{at, at}, true})
 			}
 			break

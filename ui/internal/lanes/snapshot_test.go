@@ -116,6 +116,36 @@ func TestChartsOfSnapshots(t *testing.T) {
 	}
 }
 
+func TestHoldOfUnknownLengthIsNotDrawnAsShort(t *testing.T) {
+	s, l := polled(1, "b", event(20, inspect.Released, "a", 0), event(10, inspect.Taken, "b", 0))
+	c, o := FromSnapshot(s, l, ago(60), now), Options{Width: 76, Span: 30 * time.Second}
+	for _, picture := range []Picture{c.Draw(o), Strips(Chart{Now: now}, []Chart{c}, o)} {
+		lane := string(picture.Rows[0].Line.Text())
+		if !strings.Contains(lane, "░┫") {
+			t.Errorf("lane %q lacks the release after the unobserved time", lane)
+		}
+	}
+}
+
+func TestAcquisitionAfterAPossibleEvictionMarksTwoHolders(t *testing.T) {
+	s, l := polled(1, "b", event(25, inspect.Taken, "a", 0), event(20, inspect.Released, "a", inspect.CauseEvicted),
+		event(10, inspect.Taken, "b", inspect.CauseAfterLoss|inspect.CauseUnconfirmed))
+	drawn := joined(FromSnapshot(s, l, ago(60), now).Draw(Options{Width: 76}).Lines())
+	if !strings.Contains(drawn, "two holders?") {
+		t.Errorf("no row for possibly two holders:\n%s", drawn)
+	}
+}
+
+func TestForcedReleaseOfAHoldFoundAtTheStart(t *testing.T) {
+	for releasedAgo, want := range map[float64]Ending{19: Deleted, 5: Released} {
+		s, l := polled(1, "", event(20, inspect.Operator, "a", inspect.CauseForced), event(releasedAgo, inspect.Released, "a", 0))
+		holds := FromSnapshot(s, l, ago(60), now).Holds
+		if len(holds) != 1 || holds[0].Ending != want {
+			t.Errorf("gone %v s ago: holds %+v, want one with the ending %v", releasedAgo, holds, want)
+		}
+	}
+}
+
 func TestChartOfACapture(t *testing.T) {
 	const release = `"EVAL" "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call('del',KEYS[1]) end" "1" "lock:job"`
 	a, b := `"0a1b2c3d4e5f60718293a4b5c6d7e8f9"`, `"f9e8d7c6b5a4938271605f4e3d2c1b0a"`
