@@ -68,7 +68,8 @@ func NotPolled(p inspect.Progress) text.Safe {
 	if p.Passes == 0 && p.Percent > 0 {
 		unscanned += " (it was at " + Number(p.Percent) + "%)"
 	}
-	return Join("; ", unscanned, Denied(p), ShowsOthers(p, "--all"), Missed(p))
+	skipped := when(p.Unread > 0, Plural(p.Unread, "key", "keys")+" that the scan skipped as likely data (a glob such as 'NAME:*' skips none)")
+	return Join("; ", unscanned, Denied(p), skipped, ShowsOthers(p, "--all"), Missed(p))
 }
 
 // Refused counts the attempts to acquire a lock that failed, "" for none.
