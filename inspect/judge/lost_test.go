@@ -320,3 +320,34 @@ func TestHoldLostInAFlush(t *testing.T) {
 		}
 	}
 }
+
+func TestAPossibleOverlapOutlastsTheSecondHold(t *testing.T) {
+	a, b := has("7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d", time.Minute), has("77bebbbb-93aa-4c1e-8e0b-55d1c02f0142", time.Minute)
+	for name, c := range map[string]struct {
+		pause time.Duration // between the loss and the next acquisition
+		want  bool
+	}{
+		"acquired within the lost TTL": {time.Second, true},
+		"acquired after the lost TTL":  {2 * time.Minute, false},
+	} {
+		s := newStage(t, 1, Rules{})
+		s.step(a)
+		s.track.Away("n1", s.now.Add(time.Second))
+		s.step(nil)
+		s.step(free)
+		s.after(c.pause, b)
+		s.step(free)
+		track := s.lock // the stage replaces it when the lock's row ends
+		for _, pause := range []time.Duration{time.Second, 2 * time.Minute} {
+			l, _ := s.after(pause, free)
+			listed := s.lock == track
+			if got := listed && l.Status() == (Status{StatusTwoHolders, true}); got != c.want {
+				t.Errorf("%s, %v later: listed %v, status %v", name, pause, listed, l.Status())
+			}
+		}
+		l, _ := s.after(retakenFor, free)
+		if s.lock == track {
+			t.Errorf("%s: still listed as %v", name, l.Status())
+		}
+	}
+}
