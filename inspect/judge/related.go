@@ -120,6 +120,7 @@ const (
 	leakAdvice = "Look for a deploy or a crash at the time of the oldest, and for a path that skips the release. " +
 		"Release the locks once their holders are gone."
 	deadlockAdvice = "Stop one of the holders and release its lock. Then acquire these locks in the same order everywhere."
+	ownLockAdvice  = "Stop the holder and release its lock. Then do not acquire the lock again while holding it, or use a reentrant lock."
 )
 
 // relate adds the findings that depend on other locks, to a lock that is not published yet.
@@ -137,7 +138,8 @@ func (t *History) relate(j judgedLock) {
 			})
 			return
 		}
-		j.add(Finding{ID: evidence.FindingDeadlock, Severity: High, Unconfirmed: true, Text: deadlockText(path), Advice: deadlockAdvice})
+		text, advice := describeDeadlock(path)
+		j.add(Finding{ID: evidence.FindingDeadlock, Severity: High, Unconfirmed: true, Text: text, Advice: advice})
 	case !cycle && a.stuck && waitsForStuckLock:
 		advice := "The cause is " + clip(root) + ", which is stuck; check that lock."
 		j.defers(Finding{ID: evidence.FindingChained, Severity: Low, Text: "Its holder is running, and waits for " + clip(a.waitsFor) + ".", Advice: advice})
@@ -167,16 +169,16 @@ func (t *History) waitPath(key string) (path []string, cycle bool) {
 	return path, false
 }
 
-func deadlockText(cycle []string) string {
+func describeDeadlock(cycle []string) (text, advice string) {
 	const doubt = " Independent tasks that share a connection or token look the same."
 	if len(cycle) == 1 {
-		return "Its holder keeps trying to acquire it again." + doubt
+		return "Its holder keeps trying to acquire it again." + doubt, ownLockAdvice
 	}
-	text := "Its holder waits for " + clip(cycle[1])
+	text = "Its holder waits for " + clip(cycle[1])
 	for _, key := range cycle[2:] {
 		text += ", whose holder waits for " + clip(key)
 	}
-	return text + ", whose holder waits for this lock." + doubt
+	return text + ", whose holder waits for this lock." + doubt, deadlockAdvice
 }
 
 // add does not change the slice of findings, which other locks may share.
