@@ -22,12 +22,6 @@ import (
 func TestServerStates(t *testing.T) {
 	t.Parallel()
 	const slow = time.Second // how long we wait for a node that hangs
-	do := func(t *testing.T, c *redis.Client, args ...any) {
-		t.Helper()
-		if err := c.Do(context.Background(), args...).Err(); err != nil {
-			t.Fatalf("%v: %v", args, err)
-		}
-	}
 	for _, c := range []struct {
 		name    string
 		into    func(t *testing.T, l *lab.Lab, c *redis.Client) // n3 and its client
@@ -227,5 +221,52 @@ func TestTheFirstLockEverWasNotForgotten(t *testing.T) {
 		if one.ID == "restarted" && one.Severity != Low {
 			t.Errorf("%+v", one)
 		}
+	}
+}
+
+func TestFailedSnapshotWithoutConfig(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		stopWrites, ping string
+		want             Severity
+	}{
+		"writes are rejected": {"yes", "+ping", High},
+		"writes are accepted": {"no", "+ping", ""},
+		"PING is denied":      {"yes", "-ping", Medium},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process, Args: []string{"--enable-protected-configs", "yes"}})
+			client := labtest.Client(t, l.Nodes()[0])
+			// A directory of that name is in the snapshot's way.
+			do(t, client, "config", "set", "dbfilename", "appendonlydir", "save", "100000 1", "stop-writes-on-bgsave-error", c.stopWrites)
+			do(t, client, "bgsave")
+			labtest.Eventually(t, "the snapshot failed", func() bool {
+				return strings.Contains(client.Info(t.Context(), "persistence").Val(), "rdb_last_bgsave_status:err")
+			})
+			do(t, client, "acl", "setuser", "default", "-config", c.ping)
+			snap, err := New(open(t, l.URLs(), node.Options{ReadOnly: true}), Config{}).Look(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got Severity
+			for _, f := range snap.Findings {
+				if f.ID == "misconf" {
+					got = f.Severity
+				}
+			}
+			_, certain := snap.NoNewLocks()
+			if got != c.want || certain != (c.want == High) || snap.Target.Up() != 1 {
+				t.Errorf("nodes %+v, findings %+v", snap.Target.Nodes, snap.Findings)
+			}
+		})
+	}
+}
+
+// do sends a command that must succeed.
+func do(t *testing.T, c *redis.Client, args ...any) {
+	t.Helper()
+	if err := c.Do(context.Background(), args...).Err(); err != nil {
+		t.Fatalf("%v: %v", args, err)
 	}
 }

@@ -63,6 +63,7 @@ type Facts struct {
 	AppendFailed     bool
 	Save             Maybe[string]
 	StopsOnSaveError Maybe[bool]
+	PingMisconf      Maybe[bool] // it rejects PING with MISCONF; asked only if the settings leave that open
 	MinReplicas      Maybe[int]
 	Notifies         bool // it sends keyspace notifications
 	NotifyFlags      Maybe[string]
@@ -187,3 +188,14 @@ const (
 	ScriptsUnneeded                   // denied to a user who may not write lock keys
 	ScriptsUnsettled                  // denied to a user whose other permissions are unknown
 )
+
+// SaveBlocksWrites reports whether the server rejects writes because its last snapshot failed.
+func (f *Facts) SaveBlocksWrites() Maybe[bool] {
+	switch {
+	case !f.SaveFailed:
+		return Known(false)
+	case f.StopsOnSaveError.Known && f.Save.Known:
+		return Known(f.StopsOnSaveError.Value && f.Save.Value != "")
+	}
+	return f.PingMisconf
+}

@@ -179,7 +179,7 @@ var (
 	FindingLookupFailed = define("lookup-failed", Medium, 0, "Cannot look up the current servers",
 		"No sentinel reports the primary, or no cluster node reports the slots.")
 	FindingMisconf = define("misconf", High, SameOnNodes|StopsLocking, "Rejects writes: cannot write to disk",
-		"The node rejects writes because it cannot write to disk (`MISCONF`).")
+		"The node rejects writes because it cannot write to disk (`MISCONF`). Medium if a snapshot failed and neither `CONFIG GET` nor `PING` can confirm this.")
 	FindingNoPersistence = define("no-persistence", Medium, SameOnNodes, "No persistence: a restart loses locks",
 		"Both AOF and RDB snapshots are off, so a restart can lose the node's locks. Medium for a Redlock node.")
 	FindingNoQuorum = define("no-quorum", High, Outage, "Too few nodes are reachable for locking",

@@ -13,7 +13,7 @@ type Rejection int
 // The rejections, from least to most severe.
 const (
 	RejectsNone     Rejection = iota
-	RejectsPossibly           // it is full, and its policy may evict keys to make room
+	RejectsPossibly           // it is full but may evict keys to make room, or a snapshot failed and the effect is unknown
 	RejectsDlock              // it is in quarantine, which only dlock's clients observe
 	RejectsAll
 )
@@ -24,7 +24,7 @@ func (s *Snapshot) rejection(n *NodeStatus) (r Rejection, cause string) {
 		f := &s.Findings[i]
 		switch {
 		case !slices.Contains(f.Nodes, n.Name):
-		case f.ID == evidence.FindingMisconf:
+		case f.ID == evidence.FindingMisconf && f.Severity == High:
 			return RejectsAll, "disk write failed"
 		case f.ID == evidence.FindingPaused:
 			return RejectsAll, "writes paused"
@@ -34,6 +34,8 @@ func (s *Snapshot) rejection(n *NodeStatus) (r Rejection, cause string) {
 			return RejectsAll, "maxmemory reached"
 		case f.ID == evidence.FindingOutOfMemory && r == RejectsNone:
 			r, cause = RejectsPossibly, "maxmemory reached"
+		case f.ID == evidence.FindingMisconf && r == RejectsNone:
+			r, cause = RejectsPossibly, "disk write failed"
 		case f.ID == evidence.FindingQuarantine, f.ID == evidence.FindingForgot:
 			r, cause = RejectsDlock, "quarantine"
 		}
@@ -52,7 +54,7 @@ func (s *Snapshot) Granting() (granting int) {
 }
 
 // NoNewLocks returns a clause such as "no new lock can be acquired: maxmemory reached on n1" if readable
-// nodes prevent new locks, else "". certain is false if eviction may still free memory. Nodes that dlock
+// nodes prevent new locks, else "". certain is false for [RejectsPossibly]. Nodes that dlock
 // cannot read are assumed to grant locks.
 func (s *Snapshot) NoNewLocks() (clause string, certain bool) {
 	scope, effect, cause := s.Rejects()

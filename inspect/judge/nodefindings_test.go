@@ -218,6 +218,14 @@ func TestNodeFindings(t *testing.T) {
 				voter("n1", fact(func(f *evidence.Facts) { f.SaveFailed, f.Save = true, evidence.Known("60 1") })),
 			}, want: []string{"misconf/high/n1"}, says: "snapshot",
 		},
+		{
+			what: "it failed, and neither CONFIG nor PING is permitted", servers: []ServerFacts{
+				voter("n1", fact(func(f *evidence.Facts) { f.SaveFailed, f.Save = true, evidence.Maybe[string]{} })),
+			}, want: []string{"misconf/medium/n1"}, says: "may reject",
+		},
+		{what: "it failed, and PING is accepted", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
+			f.SaveFailed, f.Save, f.PingMisconf = true, evidence.Maybe[string]{}, evidence.Known(false)
+		}))}},
 		{what: "it failed and nothing depends on it", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
 			f.SaveFailed, f.Save, f.StopsOnSaveError = true, evidence.Known("60 1"), evidence.Known(false)
 		}))}},

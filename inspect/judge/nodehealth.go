@@ -35,14 +35,19 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 			"renewed or released there.", f.Good.Value, plural(f.Good.Value, "replica is", "replicas are"), need),
 			"Restore the replicas, or lower min-replicas-to-write."+s.whereToSet())
 	}
-	saving := f.SaveFailed && f.StopsOnSaveError.Known && f.StopsOnSaveError.Value && f.Save.Known && f.Save.Value != ""
-	if saving || f.AppendFailed {
+	const checkDisk = "Check its log; usually the disk is full or not writable."
+	blocked := f.SaveBlocksWrites()
+	switch {
+	case blocked.Value || f.AppendFailed:
 		what := "its last snapshot"
-		if !saving {
+		if !blocked.Value {
 			what = "its append-only file"
 		}
 		one(evidence.FindingMisconf, High, "rejects writes (MISCONF): "+what+" could not be written, so no lock can be acquired, renewed or released there.",
-			"Check its log; usually the disk is full or not writable.")
+			checkDisk)
+	case !blocked.Known:
+		one(evidence.FindingMisconf, Medium, "may reject writes (MISCONF), as Redis does by default: its last snapshot could not be written.",
+			checkDisk+" Allow PING or CONFIG GET so that dlock can confirm this.")
 	}
 }
 

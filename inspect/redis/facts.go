@@ -156,6 +156,10 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	if !f.Marker.Until.IsZero() {
 		f.Marker.Obstacle = p.readObstacle(ctx, c)
 	}
+	f.PingMisconf = evidence.Maybe[bool]{}
+	if !f.SaveBlocksWrites().Known {
+		f.PingMisconf = p.pingMisconf(ctx, c)
+	}
 	if settings {
 		f.SetAt = received
 	}
@@ -361,6 +365,25 @@ func (p *probe) readObstacle(ctx context.Context, c *cost) *evidence.Obstacle {
 	reply, _ := cmd.Result()
 	text, _ := reply.(string)
 	return (*evidence.Obstacle)(lockcore.ParseObstacle(text))
+}
+
+// pingMisconf finds out without a write whether the server rejects writes with MISCONF: it then rejects PING
+// too. PING has its own round trip, because that error would fail a whole batch.
+func (p *probe) pingMisconf(ctx context.Context, c *cost) evidence.Maybe[bool] {
+	if !p.allowed("PING") {
+		return evidence.Maybe[bool]{}
+	}
+	b := p.batch()
+	ping := b.ask(ctx, "ping")
+	_, _, err := p.send(ctx, c, b)
+	switch {
+	case redis.HasErrorPrefix(ping.Err(), "MISCONF"):
+		return evidence.Known(true)
+	case err == nil && ping.Err() == nil:
+		return evidence.Known(false)
+	}
+	p.note("PING", ping.Err())
+	return evidence.Maybe[bool]{}
 }
 
 func readMarker(reply any) evidence.Marker {
