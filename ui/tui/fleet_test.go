@@ -123,6 +123,23 @@ func TestFleetTellsOfADeploymentThatIsDown(t *testing.T) {
 	s.mustShow("DEPLOYMENT", "d1   NO QUORUM")
 }
 
+func TestFleetCountsAndUndoesTheMutesOfAllDeployments(t *testing.T) {
+	saved := [][]string{nil, {"lock:a:*"}, {"lock:a:*", "lock:b:*"}}
+	var screens []*testScreen
+	for i := range saved {
+		one := newScreen(t, 120, 36, plain, Config{Muted: saved[i], SaveMuted: func(globs []string) error { saved[i] = globs; return nil }})
+		one.load(incident())
+		screens = append(screens, one)
+	}
+	s, _ := together(screens...)
+	s.mustShow("3 groups muted")
+	s.typeLine("unmute lock:a:*")
+	s.mustShow("unmuted 2 groups", "1 group muted")
+	if got := fmt.Sprint(saved); got != "[[] [] [lock:b:*]]" {
+		t.Errorf("saved %s", got)
+	}
+}
+
 func TestFleetUnderAnyKeys(t *testing.T) {
 	t.Parallel()
 	keys := strings.Fields("j j j k G g pgdown n N tab shift+tab enter enter esc esc esc 1 1 2 3 5 6 7 e m M X u w L S z Z h f R a r / ? ] y")

@@ -98,13 +98,30 @@ func (a *App) toggleMute() cmd {
 	return a.setMutes(append(slices.Clip(a.mutes.globs), globs[0]), "press I to undo: muted unconfirmed alarms"+lasting+" of "+name)
 }
 
-// unmuteBy undoes the mute of one glob, or of all.
+// mutedOnView returns the muted groups of all deployments on the screen, sorted. A glob appears once for each that mutes it.
+func (a *App) mutedOnView() (globs []string) {
+	for _, o := range a.onView() {
+		globs = append(globs, o.mutes.globs...)
+	}
+	slices.Sort(globs)
+	return globs
+}
+
+// unmuteBy undoes the mute of one glob, or of all, in the deployments on the screen.
 func (a *App) unmuteBy(arg string) cmd {
-	left := slices.DeleteFunc(slices.Clone(a.mutes.globs), func(glob string) bool { return arg == "" || glob == arg })
-	if len(left) == len(a.mutes.globs) {
+	meant := func(glob string) bool { return arg == "" || glob == arg }
+	all := a.mutedOnView()
+	undone := len(all) - len(slices.DeleteFunc(all, meant))
+	if undone == 0 {
 		return a.complain(fn.If(arg == "", "no group is muted", words.Prose(arg)+" is not muted"))
 	}
-	return a.setMutes(left, "unmuted "+words.Plural(len(a.mutes.globs)-len(left), "group", "groups"))
+	var next []cmd
+	for _, o := range a.onView() {
+		if slices.ContainsFunc(o.mutes.globs, meant) {
+			next = append(next, o.setMutes(slices.DeleteFunc(slices.Clone(o.mutes.globs), meant), "unmuted "+words.Plural(undone, "group", "groups")))
+		}
+	}
+	return batch(next...)
 }
 
 func (a *App) setMutes(globs []string, said text.Safe) cmd {
