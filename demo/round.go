@@ -33,6 +33,7 @@ type round struct {
 	tally   *tally
 	sales   []atomic.Pointer[sale] // per shelf; nil in other scenarios
 	buyers  chan struct{}          // those who queue; nil where nobody arrives
+	orphans orphans
 
 	// For a mode with a service:
 	servers *servers

@@ -37,7 +37,6 @@ func (w *worker) takeOrder(early bool) order {
 		if !o.crash && o.stop == 0 && w.round.Weather != "" {
 			o = s.defaultFault(w, early)
 		}
-		s.Stuck = s.Stuck || o.crash && early
 		p.paused = o.stop > 0
 		if p.paused {
 			s.explainBy(Race{Late: p.worker, LateToken: p.token, Read: p.read, Paused: true})

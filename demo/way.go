@@ -77,11 +77,14 @@ func naiveWay(ctx context.Context, w *worker, resource, item string, patience ti
 	key := lockcore.Key(lockcore.DefaultPrefix, resource)
 	started := time.Now()
 	var looked time.Time
+	orphans, own := &w.round.orphans, claim{w.name, resource}
 	for {
+		orphans.step(own)
 		took, err := redis.SetNX(ctx, key, w.name, 0).Result()
 		if took {
 			break
 		}
+		orphans.step(own)
 		w.demo.history.addRefusal(resource)
 		if err != nil {
 			w.blocked(ctx, resource, err)
@@ -96,10 +99,12 @@ func naiveWay(ctx context.Context, w *worker, resource, item string, patience ti
 			return ctx.Err()
 		}
 	}
+	defer orphans.step(own)
+	orphans.found.Delete(resource)
 	if w.takeOrder(true).crash {
 		// Dead between the two steps: the key has no expiry, and nobody
 		// will ever delete it.
-		w.round.count(func(t *tally) { t.Stuck++ })
+		w.stuckBehind(resource)
 		return errCrashed
 	}
 	ends := time.Now().Add(w.round.ttl.Truncate(time.Second)) // EXPIRE takes whole seconds
@@ -117,11 +122,7 @@ func (w *worker) held(ctx context.Context, redis redis.UniversalClient, key, res
 	if err != nil {
 		return // gone meanwhile
 	}
-	note := holder + " holds the lock"
-	if left, err := redis.PTTL(ctx, key).Result(); err == nil && left == pttlEndless {
-		note = holder + "'s key has no TTL"
-	}
-	w.demo.set(w, Waiting, resource, 0, note)
+	w.demo.set(w, Waiting, resource, 0, w.describeHolder(ctx, redis, key, claim{holder, resource}))
 }
 
 // patient is how long a worker waits that has nothing else to do: until it has

@@ -241,8 +241,10 @@ func (m *moment) holderHalted() (n news) {
 	for _, l := range m.locks {
 		lock := words.Name(l.name)
 		if m.result.Stuck > 0 && l.Votes != nil && l.Holder != "" && l.Until.IsZero() && len(l.inside) == 0 {
-			return news{text: words.Name(l.Holder) + " crashed between SETNX and EXPIRE. " + lock + " has no TTL, so it is never released.",
-				tips: []tip{{modeKeys(demo.Single), "to set the lock and its TTL in one command"}}}
+			return news{
+				text: words.Name(l.Holder) + " crashed or lost its connection between SETNX and EXPIRE. " + lock + " has no TTL, so it is never released.",
+				tips: []tip{{modeKeys(demo.Single), "to set the lock and its TTL in one command"}},
+			}
 		}
 		for i, x := range l.visits {
 			last := i == len(l.visits)-1

@@ -222,7 +222,7 @@ func (m *moment) saleNews() news {
 	n := news{tips: m.saleTips()}
 	switch {
 	case s.Stuck:
-		n.text = "A holder crashed between SETNX and EXPIRE. Its lock has no TTL and is never released, so all sales are blocked."
+		n.text = "A holder crashed or lost its connection between SETNX and EXPIRE. Its lock has no TTL and is never released, so all sales are blocked."
 	case r.Late == "":
 		n.text = fn.If[text.Safe](s.Number > 1 && s.SoldOut.IsZero(), "RESTOCK: "+words.Number(s.Phones)+" new phones. ", "") + "Each buyer " +
 			fn.OnlyIf(m.modeInfo.Locks() || m.Mode == demo.Pessimistic, "acquires the lock, ") + "reads the stock, subtracts one and writes it back." +
