@@ -63,7 +63,7 @@ type History struct {
 	kept map[string]time.Time
 	// evicted is each node's last period of evictions. One that may predate the watch has no start.
 	evicted  map[string]period
-	flushed  map[string]period // in which each node was last flushed
+	flushed  map[string]flush // each node's last flush
 	notified notified
 	// restored has the recent undos, by key.
 	restored map[string]restoration
@@ -90,7 +90,7 @@ func NewHistory(r Rules) *History {
 	return &History{
 		Rules: r, journal: journal{size: r.EventRing}, locks: newLockHistories(maxLockEvents),
 		lastOutage: map[string]time.Time{}, started: map[string]time.Time{}, kept: map[string]time.Time{}, failovers: map[string]*Failover{},
-		evicted: map[string]period{}, flushed: map[string]period{}, noExpiry: map[string]period{}, failoverReports: map[string]*failoverReport{},
+		evicted: map[string]period{}, flushed: map[string]flush{}, noExpiry: map[string]period{}, failoverReports: map[string]*failoverReport{},
 		alarms: map[string]*alarm{}, leaks: map[string]*leak{},
 	}
 }

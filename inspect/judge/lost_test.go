@@ -351,3 +351,36 @@ func TestAPossibleOverlapOutlastsTheSecondHold(t *testing.T) {
 		}
 	}
 }
+
+// Nodes that disagree are read again, so the samples that lack the token are newer than the count of flushes.
+func TestYoungHoldLostInAFlushOfTwoNodes(t *testing.T) {
+	a := has("7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d", time.Hour)
+	b := has("77bebbbb-93aa-4c1e-8e0b-55d1c02f0142", time.Hour)
+	held, flushed, gone := all(3, a), []says{free, free, a}, all(3, free)
+	for name, c := range map[string]struct {
+		before, after [][]says // the reads before and after the flush was counted
+		want          string
+	}{
+		"lost":                    {[][]says{held}, [][]says{flushed}, "lost"},
+		"reacquired":              {[][]says{held}, [][]says{flushed, {b, b, a}}, "two-holders?"},
+		"released on every node":  {[][]says{held}, [][]says{gone}, "released"},
+		"acquired after it":       {[][]says{gone}, [][]says{held, gone}, "released"},
+		"a later partial release": {[][]says{gone}, [][]says{held, flushed}, "partial"},
+	} {
+		s := newStage(t, 3, Rules{})
+		facts := &evidence.Facts{FlushedAfter: s.now}
+		var l Lock
+		for _, read := range c.before {
+			s.step(read...)
+		}
+		facts.FlushedBy = s.now.Add(900 * time.Millisecond)
+		for _, read := range append(c.after, c.after[len(c.after)-1]) { // a lock is judged again after its events
+			s.track.Counted("n1", facts)
+			s.track.Counted("n2", facts)
+			l, _ = s.step(read...)
+		}
+		if got := l.Status().String(); got != c.want {
+			t.Errorf("%s: status %s, want %s; history %v", name, got, c.want, l.History)
+		}
+	}
+}
