@@ -16,8 +16,8 @@ import (
 // mostRemembered is how many earlier passwords stay hidden in what is shown.
 const mostRemembered = 8
 
-// fetchPatience is how long a fetch may delay connections that could try the last password instead.
-// That password may have expired, so a command of usual speed is awaited.
+// fetchPatience is how long a fetch may delay connections that could try the last password instead. That password may
+// have expired, which would make a healthy node look down, so a slower command gets twice the time of its last success.
 const fetchPatience = 2 * time.Second
 
 // Source gives a password that may change. It is a [node.PasswordSource], and safe for
@@ -30,6 +30,7 @@ type Source struct {
 	mu       sync.Mutex
 	fetching chan struct{} // closed when the fetch under way is over; nil if there is none
 	began    time.Time     // of that fetch
+	took     time.Duration // for the last successful fetch
 	password string
 	err      error
 	fetched  time.Time
@@ -83,7 +84,7 @@ func (s *Source) Password(ctx context.Context) (string, error) {
 		// Neither polling nor a renewal can wait for a slow command, and the last password may do.
 		var hurry <-chan time.Time
 		if s.usable() {
-			wait := fetchPatience - time.Since(s.began)
+			wait := max(fetchPatience, 2*s.took) - time.Since(s.began)
 			deadline, limited := ctx.Deadline()
 			if limited {
 				wait = min(wait, time.Until(deadline)/4)
@@ -118,7 +119,7 @@ func (s *Source) renew() {
 	// By the wall clock: a token also expires while a laptop sleeps.
 	s.err, s.fetched = err, time.Now().Round(0)
 	if err == nil {
-		s.password, s.refused = password, false
+		s.password, s.refused, s.took = password, false, time.Since(s.began)
 		if !slices.Contains(s.known, password) {
 			s.known = append(s.known[max(0, len(s.known)-mostRemembered):], password)
 			// Of a password with several lines a server may repeat one.

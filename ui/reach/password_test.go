@@ -58,9 +58,9 @@ func TestWhenAPasswordIsFetched(t *testing.T) {
 
 func TestASlowCommandDoesNotStopConnectionsWithoutADeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runs := 0
+		runs, takes := 0, []time.Duration{0, time.Minute, 3 * time.Second, 5 * time.Second, time.Minute}
 		s := &Source{ttl: time.Hour, fetch: func() (string, error) {
-			time.Sleep(time.Minute)
+			time.Sleep(takes[runs])
 			runs++
 			return fmt.Sprint("token-", runs), nil
 		}}
@@ -71,12 +71,19 @@ func TestASlowCommandDoesNotStopConnectionsWithoutADeadline(t *testing.T) {
 				t.Errorf("%s: %q, %v after %v", when, got, err, time.Since(began))
 			}
 		}
-		want("at first", "token-1", time.Minute)
+		want("at first", "token-1", 0)
 		time.Sleep(time.Hour)
 		want("after its time", "token-1", fetchPatience)
 		want("the next connection", "token-1", 0)
 		s.Refused()
 		want("refused", "token-2", time.Minute-fetchPatience)
+		time.Sleep(time.Hour)
+		want("faster than the last time", "token-3", 3*time.Second)
+		time.Sleep(time.Hour)
+		want("of usual speed", "token-4", 5*time.Second)
+		time.Sleep(time.Hour)
+		want("much slower than usual", "token-4", 10*time.Second)
+		time.Sleep(time.Minute)
 	})
 }
 
