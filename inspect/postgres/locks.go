@@ -194,7 +194,7 @@ func (c *catalog) arrange(locks []*lock) {
 func advisoryLock(one *claim, names programs) *lock {
 	l := &lock{database: one.database, id: one.advisory, number: one.advisory.String(), program: names.of(one.database, one.advisory)}
 	l.key = l.database + "/" + l.number
-	if l.program.confidence > dialect.Possible {
+	if l.program.inKey {
 		l.key = l.database + "/" + l.program.name + ":" + l.number
 	}
 	return l

@@ -19,11 +19,19 @@ func TestKeysAreNamedAfterPrograms(t *testing.T) {
 	for number, want := range map[int64]string{
 		737815420147457505: "rails-migrations:", 368907709894077238: "sqlx-migrations:", 143310882: "golang-migrate:",
 		-6933726825547352964: "pg-boss:", 4097083626: "goose:", -988976779: "pg_partman:", flyway - 12345: "flyway:", 1000: "", -5: "",
-		3280485947: "golang-migrate:", 5887940537704921958: "goose:",
 	} {
 		l := advisoryLock(&claim{database: "postgres", advisory: single(number)}, programs{})
 		if l.key != "postgres/"+want+l.number || l.id.number() != number {
 			t.Errorf("%d: %s", number, l.key)
+		}
+	}
+}
+
+func TestRecognisingAProgramDoesNotChangeAReleasedKey(t *testing.T) {
+	for number, want := range map[int64]string{3280485947: "golang-migrate", 5887940537704921958: "goose"} {
+		l := advisoryLock(&claim{database: "postgres", advisory: single(number)}, programs{})
+		if l.key != "postgres/"+l.number || l.program.name != want {
+			t.Errorf("%d: %s of %q", number, l.key, l.program.name)
 		}
 	}
 }

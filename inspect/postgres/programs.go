@@ -31,6 +31,8 @@ func (id advisoryID) String() string {
 type program struct {
 	name       string
 	confidence dialect.Confidence
+	// inKey puts the name into the lock's key. Scripts and metrics depend on keys, so it must not change for a number, nor be set for a new one.
+	inKey bool
 }
 
 // programs maps a database and a lock number to the program that uses it by default.
@@ -42,18 +44,18 @@ func defaultLockIDs(database string) map[int64]program {
 	boss := sha256.Sum224([]byte(database + ".pgboss.pgboss"))
 	migrate := func(name string) int64 { return crc("public\x00schema_migrations\x00"+name) * 1486364155 % (1 << 32) }
 	return map[int64]program{
-		2053462845 * crc(database):              {"rails-migrations", dialect.Certain},
-		0x3d32ad9e * crc(database):              {"sqlx-migrations", dialect.Certain},
-		int64(binary.BigEndian.Uint64(boss[:])): {"pg-boss", dialect.Certain},
+		2053462845 * crc(database):              {"rails-migrations", dialect.Certain, true},
+		0x3d32ad9e * crc(database):              {"sqlx-migrations", dialect.Certain, true},
+		int64(binary.BigEndian.Uint64(boss[:])): {"pg-boss", dialect.Certain, true},
 		// Earlier versions of goose use the CRC-64 of its name, and later ones the CRC-32.
-		5887940537704921958: {"goose", dialect.Certain},
+		5887940537704921958: {"goose", dialect.Certain, false},
 		// Numbers of 32 bits may also be the id of a job.
-		migrate(database):       {"golang-migrate", dialect.Likely},
-		migrate("/" + database): {"golang-migrate", dialect.Likely}, // its command takes the URL's path as the name
-		72707369:                {"prisma-migrate", dialect.Likely},
-		4097083626:              {"goose", dialect.Likely},
-		-988976779:              {"pg_partman", dialect.Likely},
-		1000:                    {"authentik", dialect.Possible},
+		migrate(database):       {"golang-migrate", dialect.Likely, true},
+		migrate("/" + database): {"golang-migrate", dialect.Likely, false}, // its command takes the URL's path as the name
+		72707369:                {"prisma-migrate", dialect.Likely, true},
+		4097083626:              {"goose", dialect.Likely, true},
+		-988976779:              {"pg_partman", dialect.Likely, true},
+		1000:                    {"authentik", dialect.Possible, false},
 	}
 }
 
@@ -65,7 +67,7 @@ func (p programs) of(database string, id advisoryID) program {
 		return program{}
 	}
 	if n := id.number(); n >= flyway-1<<31 && n < flyway+1<<31 {
-		return program{"flyway", dialect.Likely}
+		return program{"flyway", dialect.Likely, true}
 	}
 	if p[database] == nil {
 		p[database] = defaultLockIDs(database)
@@ -99,11 +101,11 @@ func (l *lock) name() (string, program) {
 			return s.hashed, program{}
 		}
 		if m := comment().FindStringSubmatch(s.query); m != nil && crc(m[1])&0x7fffffff == l.id.high {
-			return m[1], program{"with_advisory_lock", dialect.Certain}
+			return m[1], program{name: "with_advisory_lock", confidence: dialect.Certain}
 		}
 	}
 	if name := packedName(uint64(l.id.number())); l.id.numbers == 1 && name != "" {
-		return "possibly " + name, program{"DistributedLock", dialect.Possible}
+		return "possibly " + name, program{name: "DistributedLock", confidence: dialect.Possible}
 	}
 	return "", program{}
 }
