@@ -22,7 +22,8 @@ The lock is not renewed: it expires after --ttl unless you extend it.
 Output formats:
   -o text  the token
   -o env   a shell command that exports DLOCK_RESOURCE, DLOCK_TOKEN and
-           DLOCK_FENCE; extend and unlock then need no --token
+           DLOCK_FENCE; extend and unlock then need no --token, but still the
+           same --node and --prefix
   -o json  the same values and the validity time, or why the nodes did not
            grant the lock (schema: docs/step.schema.json)
 

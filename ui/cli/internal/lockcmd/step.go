@@ -59,8 +59,8 @@ func (l *Locker) reportFailure(ctx context.Context, f *cmdutil.Factory, resource
 			return err
 		}
 	}
-	if f.Format != "json" && fail.outcome == outcomeLost { // the token may be from another server
-		fail.sentence += fmt.Sprintf(" (on %s)", l.servers(resource))
+	if f.Format != "json" && fail.outcome == outcomeLost { // the token may be from another server or prefix
+		fail.sentence += fmt.Sprintf(" (on %s, key %s)", l.servers(resource), text.Argument(lockcore.Key(l.prefix, resource)))
 	}
 	return exit.Errorf(fail.code, "%s", fail.sentence)
 }
