@@ -34,7 +34,7 @@ type Observer struct {
 	Ended func(resource string, held time.Duration, cause error)
 	// ReleaseFailed is called once with the error of Release for a lock that has ended
 	// with ErrReleased, which Ended reports before any node has replied. A *LostError
-	// means that only the release has found the lock lost.
+	// means that only the release has found the lock lost. It is not called for ReleaseToken.
 	ReleaseFailed func(resource string, err error)
 }
 

@@ -38,7 +38,8 @@ func (k *Lock) Release(ctx context.Context) error {
 func (k *Lock) finish(ctx context.Context, since time.Time) error {
 	k.releaseOnce.Do(func() {
 		k.releaseErr = k.release(ctx, since)
-		if k.releaseErr != nil {
+		// ReleaseToken has no lock to lose: its token may have been released already.
+		if k.releaseErr != nil && !k.attaching {
 			k.cfg.observer.releaseFailed(k, k.releaseErr)
 		}
 	})

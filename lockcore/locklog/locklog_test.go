@@ -137,6 +137,45 @@ func TestAKnownLossIsNotReportedAgainByRelease(t *testing.T) {
 	}
 }
 
+func TestOnlyALockThatWasHeldIsReportedAsLost(t *testing.T) {
+	servers := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Embedded})
+	ctx, failed := t.Context(), make(chan string, 4)
+	observer := lockcore.WithObserver(lockcore.Observer{ReleaseFailed: func(resource string, _ error) { failed <- resource }})
+	l, err := lockcore.Open(servers.URLs(), lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(time.Minute), observer)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	released, err := l.Acquire(ctx, "released")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(released.Release(ctx), released.Release(ctx)); err != nil {
+		t.Fatal(err)
+	}
+	if err := l.ReleaseToken(ctx, "released", released.Token()); !errors.Is(err, lockcore.ErrLost) {
+		t.Fatalf("ReleaseToken: %v", err)
+	}
+	if _, err := l.Attach(ctx, "released", released.Token(), 0); !errors.Is(err, lockcore.ErrLost) {
+		t.Fatalf("Attach: %v", err)
+	}
+
+	original, err := l.Acquire(ctx, "attached")
+	if err != nil {
+		t.Fatal(err)
+	}
+	attached, err := l.Attach(ctx, "attached", original.Token(), original.Fence())
+	if err != nil {
+		t.Fatal(err)
+	}
+	labtest.Client(t, servers.Nodes()[0]).Del(ctx, attached.Key())
+	_ = attached.Release(ctx)
+	first := <-failed
+	if first != "attached" {
+		t.Errorf("reported %s", first)
+	}
+}
+
 func TestACancelledRenewalIsNoWarning(t *testing.T) {
 	log := make(records, 1)
 	for end, level := range map[error]string{context.Canceled: "DEBUG", context.DeadlineExceeded: "WARN"} {
