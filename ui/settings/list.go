@@ -105,12 +105,16 @@ func (s *Settings) List() Listing {
 	return c
 }
 
-// databases lists the databases in use, and what selects them: a setting or the nodes' URLs.
+// databases returns the setting db and its origin, which scripts read. Without that setting it
+// lists the databases that the nodes' URLs select, since the default would be wrong for them.
 func (s *Settings) databases() (from Origin, numbers []string) {
 	from = s.From("db")
+	if from.Kind != FromDefault {
+		return from, []string{strconv.Itoa(s.DB)}
+	}
 	for _, u := range s.urls() {
 		db := s.DB
-		if u.DB >= 0 && u.DB != db && !s.overridesDB {
+		if u.DB >= 0 && u.DB != db {
 			db, from = u.DB, s.From("node")
 		}
 		if !slices.Contains(numbers, strconv.Itoa(db)) {

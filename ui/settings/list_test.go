@@ -12,7 +12,7 @@ func TestListShowsTheValuesInUse(t *testing.T) {
 		from                  Source
 	}{
 		{"--node redis://a/3", "", "db", "3", FromFlag},
-		{"--node redis://a/3", "DLOCK_DB=2", "db", "3", FromFlag},
+		{"--node redis://a/3", "DLOCK_DB=2", "db", "2", FromEnv},
 		{"--db 2", "REDIS_URL=redis://a/3", "db", "2", FromFlag},
 		{"", "DLOCK_NODES=redis://a/3,redis://b/3", "db", "3", FromEnv},
 		{"--node redis://a/3 --node redis://b", "", "db", "3 0", FromFlag},
