@@ -52,7 +52,7 @@ The series of a profile's nodes have its name in the "deployment" label.
 With several (--profile a,b), /readyz returns 200 while any deployment is ready.
 Add ?deployment=NAME to /readyz or /locks to query one deployment.
 
-Locks are counted by group: numbers, UUIDs and hexadecimal hashes become *, so
+Locks are counted by group: IDs such as numbers and UUIDs become *, so
 lock:order:42 is in order:*.
 
 The first line on stdout has the URL of /metrics. A renewed --web-cert is used

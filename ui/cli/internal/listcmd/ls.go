@@ -40,8 +40,8 @@ Output formats:
   -o jsonl  one JSON object per lock
   -o keys   keys only, quoted if needed
 
---fail-on checks the listed locks, so not those that --only leaves out, and
-reports the matches on stderr. Both options accept these words:
+--fail-on checks only the listed locks, and reports the matches on stderr.
+--fail-on and --only accept these words:
   problem    any status that needs attention
   stuck      known to be held for --stuck-after, and not meant to expire
   overdue    held far longer than usual for its group, or its watchdog stopped
@@ -51,10 +51,15 @@ reports the matches on stderr. Both options accept these words:
   silent     its renewals stopped, or it is stuck and known not to renew its TTL
 They also accept held, expired, expiring, no-expiry, degraded, partial, split,
 leftover, unknown, long-held, leak, two-holders, lost, convoy and deadlock.
-One read cannot show the last four, nor likely waiters: use --from with a
-recording, which needs a trace for convoy and deadlock. A muted lock is not
-stuck, overdue or silent. PERHAPS keys count under lock:* or a GLOB, but not if
-they are found only by --all or by a GLOB with * at both ends.
+A muted lock is not stuck, overdue or silent.
+
+One read cannot show likely waiters, two-holders or lost; use --from with a
+recording. For convoy and deadlock, the recording must have a trace.
+--stuck-after has no effect with --from.
+
+When it reads the nodes, --fail-on also counts PERHAPS keys that match lock:* or
+a GLOB such as 'job:*'. It skips those found only by --all, by --prefix job:, or
+by a GLOB with * at both ends.
 
 --groups lists groups of keys, such as lock:order:*, with the holds that the
 live view, watch, export, why and who --for have seen. Polling alone misses most

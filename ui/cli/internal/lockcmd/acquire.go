@@ -23,7 +23,7 @@ Output formats:
   -o text  the token
   -o env   a shell command that exports DLOCK_RESOURCE, DLOCK_TOKEN and
            DLOCK_FENCE; extend and unlock then need no --token, but still the
-           same --node and --prefix
+           same connection options and --prefix
   -o json  the same values and the validity time, or why the nodes did not
            grant the lock (schema: docs/step.schema.json)
 
