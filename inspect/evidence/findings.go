@@ -87,9 +87,9 @@ var (
 	FindingCut = define("cut", Low, 0, "Too many holders to read them all",
 		"The key has more entries than dlock reads, so some holders may not be shown.")
 	FindingData = define("data", Low, 0, "The key does not look like a lock",
-		"The key does not look like a lock.")
+		"The key does not look like a lock, or the `data` setting matches it.")
 	FindingDeclaredData = define("declared-data", Low, 0, "The config marks this key as data",
-		"The key matches the `data` setting, so dlock does not release it.")
+		"The key matches the `data` setting, so `dlock release` and the live view do not release it.")
 	FindingDefaultLife = define("default-life", Low, 0, "A task is running or has crashed",
 		"A task is running or has crashed. The finding estimates its start from [the library's default TTL](libraries.md#findings-from-library-defaults).")
 	FindingDegraded = define("degraded", Medium, 0, "May lose quorum if one more node fails",
@@ -179,7 +179,7 @@ var (
 	FindingLookupFailed = define("lookup-failed", Medium, 0, "Cannot look up the current servers",
 		"No sentinel reports the primary, or no cluster node reports the slots.")
 	FindingMisconf = define("misconf", High, SameOnNodes|StopsLocking, "Rejects writes: cannot write to disk",
-		"The node rejects writes because it cannot write to disk (`MISCONF`). Medium if a snapshot failed and neither `CONFIG GET` nor `PING` can confirm this.")
+		"The node cannot write to disk, and rejects writes (`MISCONF`). Medium if a snapshot failed, but dlock cannot tell whether writes are rejected.")
 	FindingNoPersistence = define("no-persistence", Medium, SameOnNodes, "No persistence: a restart loses locks",
 		"Both AOF and RDB snapshots are off, so a restart can lose the node's locks. Medium for a Redlock node.")
 	FindingNoQuorum = define("no-quorum", High, Outage, "Too few nodes are reachable for locking",
@@ -219,9 +219,9 @@ var (
 	FindingAlarm = define("alarm", High, StopsLocking, "etcd has raised an alarm",
 		"etcd has raised an alarm such as `NOSPACE`, and may reject new locks.")
 	FindingHidden = define("hidden", Low, 0, "Some details are hidden from this user",
-		"The user may not see the state and query of other users' sessions, so dlock cannot find `idle-holder` or `sync-standby` for them.")
+		"The user may not see the state and query of other users' sessions, so findings such as `idle-holder` and `likely-waiters` can be missing.")
 	FindingHolderWaits = define("holder-waits", Medium, 0, "The holder is waiting for another lock",
-		"The holder waits for another lock, and one of the two locks has a long wait.")
+		"The holder waits for another lock, and a client has waited for one of the two for 10 s (1 s if several wait for a table).")
 	FindingIdleHolder = define("idle-holder", High, IdleHolder, "The holder is idle while clients wait",
 		"A client has waited for 10 s, and the holder's connection has been idle for 10 s. If clients only poll, it must have been idle for 45 s. "+
 			"A leader with waiting standbys looks the same.")
@@ -236,7 +236,7 @@ var (
 	FindingOtherWaits = define("other-waits", High, StopsLocking, "A client is waiting for an unlisted lock",
 		"A client has waited for 10 s for something dlock does not list, such as a relation extension.")
 	FindingPoolerLeak = define("pooler-leak", High, IdleHolder, "A pooler reuses the holder's session",
-		"A [pooler](../stores.md#behind-pgbouncer) gave the holder's session to dlock. High after a wait of 10 s.")
+		"A [pooler](../stores.md#behind-pgbouncer) gave the holder's session to dlock. High once a client has waited for the lock for 10 s.")
 	FindingPossibleDeadlock = define("possible-deadlock", High, 0, "Clients that poll may be deadlocked",
 		"The holder polls for a lock whose holder waits for it in turn. Medium in a transaction's first 10 s. "+
 			"Also medium if two holders in long transactions poll, and their queries do not show for which locks.")
