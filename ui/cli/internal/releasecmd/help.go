@@ -6,18 +6,20 @@ A release does not stop the holder. Make sure that it has stopped, or that its
 writes are protected by fencing tokens.
 
 Confirm at the prompt, or select the holder with --token, --owner or an --if
-option. All given conditions must be met. Instead of a KEY, give --match with
---if-held-for, --if-no-expiry or --if-overdue, or give --owner, which in Redis
-searches lock:* by default. Both searches, several keys, and --owner with a
-KEY need the prompt or --yes. Releases are written to the audit log (--audit).
+option. All given conditions must be met. Releases are written to the audit
+log (--audit).
 
-If --hold shows that the lock has been renewed or acquired again, nothing is
-released, even with --yes.
+To search instead of naming a KEY, give --match with --if-held-for,
+--if-no-expiry or --if-overdue. Or give --owner, which in Redis searches lock:*
+by default. A search, --owner and several keys each need the prompt or --yes.
+
+If the lock does not match --hold, nothing is released, even with --yes.
+"--hold unknown" compares nothing, so it needs the prompt or --yes.
 
 If the value is not unique, such as 1 or a host name, a new holder can have it
 too. On a terminal, dlock then prompts even with --token. With --yes or without
 a terminal, --token alone releases whichever holder has that value now.
-"--hold no-ttl" and "--hold unknown" do not tell such holders apart.
+"--hold no-ttl" cannot tell such holders apart, and needs the prompt or --yes.
 
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
 the holder's lease. ZooKeeper locks cannot be released safely.
@@ -30,7 +32,8 @@ Exit codes:
   0  released, even if a waiter has the lock now; or --dry-run would send it
   1  the audit log cannot be written, or another unexpected failure
   4  not released: the lock has a different holder or was already gone, its
-     unique token came back, a condition was not met, or you declined
+     holder wrote its unique token again, a condition was not met, or you
+     declined
   6  no node reachable
   7  rejected by a server or --read-only, or the key cannot be released safely
   8  a lock may remain: a node was unreachable, failed over or rejected the

@@ -41,7 +41,8 @@ holds that are too young to judge. Ctrl+C prints the answer so far.
 The schema of -o json is docs/why.schema.json.
 
 Exit codes:
-  0  no problem was seen; there may be suspects, or the KEY may not exist
+  0  no problem was seen; there may be suspects, the KEY may not exist, or
+     MONITOR may be unavailable, which hides convoys and deadlocks
   6  no node reachable at startup
   7  no node readable at startup
   8  no problem was seen, but you pressed Ctrl+C, or waiters, keys, nodes or
