@@ -98,6 +98,7 @@ func (in *inspection) launch(ctx context.Context, m *member, j job) {
 		Find: j.find, Total: len(in.known), Passed: m.scanned.Began, PassedAll: m.scanned.Unread == 0, Facts: j.facts, Plain: j.plain,
 		Retry: j.retry || m.failures > 0, Answered: m.failures == 0 && m.status.State != judge.NodePending,
 		Discovered: in.inspector.config.Discover && !slices.Contains(in.match, "*"),
+		Once:       in.purpose == forLook || in.purpose == forStream,
 	}
 	if j.feed == nil {
 		full := in.questions(slices.Grow(m.questionBuffer, len(j.keys)+len(j.rotated)), m, j.keys, &j)

@@ -171,7 +171,7 @@ func (f *feed) find(ctx context.Context) report {
 func (f *feed) ask(ctx context.Context, r *report) {
 	if r.Err == nil {
 		r.at = f.probe.Now()
-		r.Err = f.probe.sample(ctx, &r.cost, r.Answers, sampleOptions{plain: r.Plain, quiet: f.thorough, early: f.thorough})
+		r.Err = f.probe.sample(ctx, &r.cost, r.Answers, sampleOptions{plain: r.Plain, quiet: f.thorough, early: f.thorough, once: true})
 	}
 }
 

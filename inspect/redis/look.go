@@ -64,7 +64,7 @@ func (p *probe) look(ctx context.Context, q store.Request, r *report) error {
 	}
 	p.presumeAbsent(r.Answers, q.Passed, q.PassedAll, q.Discovered, r.unchanged)
 	start, full := *c, len(r.Answers)-q.InTurn
-	if err := p.sample(ctx, c, r.Answers[:full], sampleOptions{plain: q.Plain, unchanged: r.unchanged}); err != nil {
+	if err := p.sample(ctx, c, r.Answers[:full], sampleOptions{plain: q.Plain, once: q.Once, unchanged: r.unchanged}); err != nil {
 		return err
 	}
 	r.Spent, start = c.since(start, full), *c

@@ -96,6 +96,16 @@ func (q *question) idleSinceOwnRead() bool {
 	return q.idleIsOptional && evidence.SameValue(q.Before, q.Sample) && !evidence.TouchedBetween(q.Before, q.lastTouch)
 }
 
+// succeed carries the history of the previous sample over. A write right after our read does not show in the idle time,
+// and a caller that does not poll never sees the expiry change. It gets the idle time as the server has reported it.
+func (q *question) succeed() {
+	reported := q.Sample
+	q.Sample = reported.Succeeds(q.Before)
+	if q.once && !evidence.SameGrant(q.Before, reported) {
+		q.Sample.Idle, q.Sample.Touched = reported.Idle, reported.Touched
+	}
+}
+
 // companionType returns the type of a confirmed companion, such as a queue. Its content is not needed,
 // and reading it would reset the idle time, which shows whether it was abandoned.
 func (p *probe) companionType(key string, now time.Time) (kind string, ok bool) {

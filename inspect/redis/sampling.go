@@ -53,6 +53,7 @@ type question struct {
 	extras        inquiry
 	idleIsRecent  bool  // the previous idle time is recent enough
 	plain         bool  // no idle time is wanted
+	once          bool  // see sampleOptions
 	early         bool  // the value is read in the same round trip as the TTL
 	decoded       bool  // the reading was decoded for this sample, not taken from another one
 	moved         error // the MOVED or ASK reply for the key
@@ -100,6 +101,9 @@ type sampleOptions struct {
 	plain bool
 	// early reads the values of new keys in the first round trip as plain does, but with idle times.
 	early bool
+	// once is for a caller that does not poll. It sees only a key's last sample, so a second read must
+	// confirm the idle time that the first one has reset.
+	once bool
 	// unchanged, if not nil, answers for the keys that need no read.
 	unchanged *unchangedKeys
 }
@@ -138,7 +142,7 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 			continue
 		}
 		q := &buffer.questions[n]
-		*q = question{Question: a, first: &buffer.first[n], keys: how.keys, length: -1, bytes: -1, hasItsTurn: a.Background && a.Companions}
+		*q = question{Question: a, first: &buffer.first[n], keys: how.keys, once: how.once, length: -1, bytes: -1, hasItsTurn: a.Background && a.Companions}
 		a.Companions = detailed && a.Companions
 		questions = append(questions, q)
 	}
@@ -181,7 +185,7 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 			q.Sample.Idle, q.Sample.Touched, q.Sample.IdleAsked = 0, nil, false
 		}
 		if q.Known {
-			q.Sample = q.Sample.Succeeds(q.Before)
+			q.succeed()
 		}
 	}
 	p.followRedirects(ctx, c, questions, how)
@@ -252,7 +256,7 @@ func (q *question) planIdleTime(detailed bool, shuffle uint32) bool {
 	mayBlock := q.Known && q.Before.Life >= blockingTTL
 	isAmongFew := detailed && q.keys <= fewKeys && !q.waitsForItsTurn()
 	mayHaveWaiters := (detailed || mayBlock) && q.Before.Active()
-	inEachPoll := isAmongFew || mayHaveWaiters
+	inEachPoll := isAmongFew || mayHaveWaiters || q.once
 	// Among many keys, a few of each poll are checked for waiters. They are drawn at random, since a rotation may have any period.
 	isDrawn := q.hasItsTurn || (store.Scatter(q.Key)^shuffle)%checkOneIn == 0
 	q.idleIsOptional = !detailed && mayBlock && !inEachPoll && isDrawn

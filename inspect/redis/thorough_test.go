@@ -71,3 +71,58 @@ func TestEarlyValuesLimitTheSizeOfReplies(t *testing.T) {
 		t.Errorf("%d values are read at once", n)
 	}
 }
+
+// A read resets the idle time. A key that is read twice keeps the one from before, unless a client has used the key in between.
+func TestSecondReadAmongManyKeysKeepsTheIdleTime(t *testing.T) {
+	t.Parallel()
+	const key, idle = "lock:idle", 2 * time.Hour
+	readers := map[string]func(*testing.T, *probe, []store.Question) store.Report{
+		"a batch that waited": func(t *testing.T, p *probe, about []store.Question) store.Report {
+			t.Helper()
+			f := feedOf(p, "lock:*", 1)
+			f.thorough = true
+			f.batches <- report{Report: store.Report{Answers: about}, at: time.Now().Add(-2 * store.StaleAfter)}
+			return f.Next(t.Context())
+		},
+		"a look": func(t *testing.T, p *probe, about []store.Question) store.Report {
+			t.Helper()
+			for n := range about {
+				about[n] = store.Question{Key: about[n].Key, Before: about[n].Sample, Known: true}
+			}
+			return p.Look(t.Context(), store.Request{About: about, Once: true})
+		},
+	}
+	for name, readAgain := range readers {
+		for _, between := range []string{"nothing", "an access", "a write of the same value"} {
+			t.Run(name+"/"+between, func(t *testing.T) {
+				t.Parallel()
+				ctx := t.Context()
+				p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 1)
+				if err := client.Do(ctx, "restore", key, time.Hour.Milliseconds(), client.Dump(ctx, "lock:0").Val(), "idletime", int(idle.Seconds())).Err(); err != nil {
+					t.Fatal(err)
+				}
+				about := []store.Question{{Key: key}}
+				for n := range maxDetailedKeys {
+					about = append(about, store.Question{Key: fmt.Sprint("lock:", n)})
+				}
+				if err := p.sample(ctx, &cost{}, about, sampleOptions{quiet: true}); err != nil {
+					t.Fatal(err)
+				}
+				switch between {
+				case "an access": // our own read then counts as a client's
+					about[0].Sample.Read = when(time.Now().Add(-time.Minute))
+				case "a write of the same value":
+					client.Set(ctx, key, "token", 2*time.Hour)
+				}
+				r := readAgain(t, p, about)
+				if r.Err != nil {
+					t.Fatal(r.Err)
+				}
+				s := r.Answers[0].Sample
+				if kept := time.Since(s.TouchedAt()) > idle/2; !s.IdleAsked || kept != (between == "nothing") {
+					t.Errorf("idle time known: %t, last access at %v", s.IdleAsked, s.TouchedAt())
+				}
+			})
+		}
+	}
+}

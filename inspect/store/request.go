@@ -23,6 +23,7 @@ type Request struct {
 	Passed                time.Time
 	Facts                 bool // also read the server's facts if they are old
 	Plain                 bool // read only TTLs and values
+	Once                  bool // no poll follows, so a key that is read again must keep its idle time
 	Retry                 bool // retry what was rejected or postponed
 	Answered              bool // the server replied to the previous request
 }
