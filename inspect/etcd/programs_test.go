@@ -76,6 +76,7 @@ func TestLocksOfOtherPrograms(t *testing.T) {
 		{"/deploy/lock", "s3cret", 0},
 		{fmt.Sprint("user.rpc/", lease), "10.0.0.1:80", lease},
 		{"/registry/events/default/door-lock", "x", lease},
+		{"/registry/secrets/locking/202612290000", "x", 0},
 		{"/app/lock_timeout", "5", 0},
 	} {
 		r.put(put{[]byte(c.key), []byte(c.value), c.lease})

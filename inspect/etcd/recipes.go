@@ -18,6 +18,11 @@ import (
 // other lock is one key, whose name is the lock's.
 func lockOf(kv consensus.KV) (name string, d dialect.Decoded, ok bool) {
 	key := string(kv.Key)
+	// Objects of Kubernetes may have any name, so only a key that ends in its own lease is a lock there.
+	inKubernetes := strings.HasPrefix(key, "/registry/")
+	if inKubernetes && kv.Lease == 0 {
+		return key, d, false
+	}
 	if at := strings.LastIndexByte(key, '/'); at >= 0 {
 		if d, ok := queued(key[:at], key[at+1:], kv); ok {
 			return key[:at], d, true
@@ -27,7 +32,7 @@ func lockOf(kv consensus.KV) (name string, d dialect.Decoded, ok bool) {
 		return key, d, true
 	}
 	switch {
-	case strings.HasPrefix(key, "/registry/"): // objects of Kubernetes, which may have any name
+	case inKubernetes:
 		return key, d, false
 	case kv.Lease == 0:
 		return key, recipe.Unnamed(dialect.Mutex), recipe.MayBeLock(key)
