@@ -53,8 +53,8 @@ func (l *Lock) doubtOfTimestamp(now time.Time) (doubt string, inHeldSince bool) 
 	case ends && !l.Expiry.Never && left < now.Sub(at):
 		// A new hold with an old time in its value looks like this, and expires by itself.
 		return fmt.Sprintf("the timestamp in the value may predate this lock, which expires in %s", human(left.Round(time.Second))), true
-	case at.Equal(at.Truncate(time.Hour)):
-		return "the timestamp in the value is exactly on the hour, so it may be a job's scheduled time", true
+	case at.Equal(at.Truncate(15 * time.Minute)): // a full hour in India or Nepal is none in UTC
+		return "the timestamp in the value is exactly on the hour or a quarter hour, so it may be a job's scheduled time", true
 	}
 	return "", false
 }

@@ -61,6 +61,7 @@ func TestAnEarlyTimeGetsNoFreshLockReleased(t *testing.T) {
 	}{
 		{fmt.Sprint("ana::", hour+7), 600, "predate this lock"},
 		{fmt.Sprint(hour), 80_000, "exactly on the hour"},
+		{time.Unix(hour+1800, 0).In(time.FixedZone("", 19_800)).Format(time.RFC3339), 80_000, "exactly on the hour"},
 		{fmt.Sprint("web-1:7:", hour+7), 80_000, "when the holder started"},
 		{"web-1", 600, "does not show when"},
 	} {
