@@ -15,6 +15,7 @@ func TestProblemEventsIncludeAlarms(t *testing.T) {
 		{"acquisition", inspect.Event{Kind: inspect.Taken}, false},
 		{"renewal", inspect.Event{Kind: inspect.Renewed}, false},
 		{"release", inspect.Event{Kind: inspect.Released}, false},
+		{"handover", inspect.Event{Kind: inspect.HandedOver}, false},
 		{"node down", inspect.Event{Kind: inspect.NodeFell}, true},
 		{"loss", inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: inspect.CauseLost}}, true},
 		{"eviction", inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: inspect.CauseEvicted}}, true},

@@ -26,10 +26,10 @@ func HasKey(c inspect.Copy) bool {
 	return c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
 }
 
-// Notable reports whether an event is more than an ordinary acquisition, renewal or release.
+// Notable reports whether an event is more than what healthy locks do all day.
 func Notable(e *inspect.Event) bool {
 	switch e.Kind {
-	case inspect.Renewed, inspect.Taken, inspect.Released:
+	case inspect.Taken, inspect.Renewed, inspect.Released, inspect.Ended, inspect.HandedOver, inspect.WentNoTTL: // some libraries never set a TTL
 		_, alarm := e.Status() // a loss has the kind Released
 		return alarm
 	}
