@@ -105,26 +105,24 @@ func (s *Settings) List() Listing {
 	return c
 }
 
-// databases returns the setting db and its origin, which scripts read. Without that setting it
-// lists the databases that the nodes' URLs select, since the default would be wrong for them.
+// databases returns the setting db and its origin, or the databases in use if the nodes' URLs select others.
 func (s *Settings) databases() (from Origin, numbers []string) {
-	from = s.From("db")
-	if from.Kind != FromDefault {
-		return from, []string{strconv.Itoa(s.DB)}
-	}
 	for _, u := range s.urls() {
 		db := s.DB
-		if u.DB >= 0 && u.DB != db {
-			db, from = u.DB, s.From("node")
+		if u.DB >= 0 && !s.overridesDB {
+			db = u.DB
 		}
 		if !slices.Contains(numbers, strconv.Itoa(db)) {
 			numbers = append(numbers, strconv.Itoa(db))
 		}
 	}
-	if len(numbers) == 0 {
-		return from, []string{strconv.Itoa(s.DB)}
+	from, setting := s.From("db"), strconv.Itoa(s.DB)
+	appliesToAll := !slices.ContainsFunc(numbers, func(n string) bool { return n != setting })
+	// A setting that the user has made keeps its row, which scripts read, if it applies to any node.
+	if appliesToAll || from.Kind != FromDefault && slices.Contains(numbers, setting) {
+		return from, []string{setting}
 	}
-	return from, numbers
+	return s.From("node"), numbers
 }
 
 // maskAll returns the URLs without their passwords. One that cannot be read is

@@ -12,10 +12,11 @@ func TestListShowsTheValuesInUse(t *testing.T) {
 		from                  Source
 	}{
 		{"--node redis://a/3", "", "db", "3", FromFlag},
-		{"--node redis://a/3", "DLOCK_DB=2", "db", "2", FromEnv},
+		{"--node redis://a/3", "DLOCK_DB=2", "db", "3", FromFlag},
 		{"--db 2", "REDIS_URL=redis://a/3", "db", "2", FromFlag},
 		{"", "DLOCK_NODES=redis://a/3,redis://b/3", "db", "3", FromEnv},
-		{"--node redis://a/3 --node redis://b", "", "db", "3 0", FromFlag},
+		{"--node redis://a/3 --node redis://b/4", "", "db", "3 4", FromFlag},
+		{"--node redis://a/3 --node redis://b", "DLOCK_DB=2", "db", "2", FromEnv},
 		{"--node redis://a", "", "db", "0", FromDefault},
 		{"--node etcd://a", "", "db", "0", FromDefault},
 		{"--node redis://a", "", "timeout", "300ms", FromDefault},
