@@ -105,7 +105,7 @@ var (
 	FindingLeaked = define("leaked", Low, 0, "One of many overdue locks of its group",
 		"The lock is part of a [leak](states.md#leaks).")
 	FindingLeftover = define("leftover", Low, 0, "Token mismatch on a minority of nodes",
-		"The lock is held, but a minority of nodes has another token or value.")
+		"The lock is held, but some nodes store another token or value.")
 	FindingLikelyWaiters = define("likely-waiters", Medium, Ambiguous|Restated, "Clients are likely waiting",
 		"A client accesses the key about once per second or more, which [suggests polling waiters](states.md#likely-waiters).")
 	FindingLingers = define("lingers", Low, 0, "The key is kept after the work is done",
@@ -119,7 +119,7 @@ var (
 	FindingOverdue = define("overdue", Medium, Ambiguous, "Held far longer than the others of its group",
 		"The hold has lasted [far longer than the others of its group](states.md#overdue-holds), or unlike them has outlived its holder's connection.")
 	FindingPartial = define("partial", Medium, 0, "Stored on fewer nodes than the quorum",
-		"The lock's token is stored on fewer nodes than the quorum.")
+		"Too few nodes, or keys of a multi-key lock, store the token for a quorum.")
 	FindingParts = define("parts", High, 0, "Some keys of the lock are missing or differ",
 		"A multi-key lock has fewer keys than expected, or they have different tokens.")
 	FindingPerhaps = define("perhaps", Low, 0, "The key may be a lock or data",
@@ -137,7 +137,7 @@ var (
 	FindingRetaken = define("retaken", High, Ambiguous, "Two holders possible: reacquired, not released",
 		"The lock [expired](states.md#expired-and-reacquired) or was lost, and another client acquired it. Two holders may be running.")
 	FindingSplit = define("split", High, Restated, "Several tokens, and none has quorum",
-		"The nodes store different tokens, and none can have a quorum.")
+		"Different values are stored, and none can have a quorum.")
 	FindingStuck = define("stuck", Medium, Ambiguous|Restated, "Held longer than --stuck-after",
 		"The lock has been [held for `--stuck-after`](states.md#stuck-locks) or longer; see the [runbook](../runbook.md).")
 	FindingTTLApart = define("ttl-apart", Low, 0, "The TTL differs between nodes",
@@ -157,7 +157,8 @@ var (
 	FindingWrongType = define("wrong-type", Medium, 0, "The value is not a lock token",
 		"A node stores something that is no lock token, such as a list or a string of over 4096 bytes. A release leaves that copy unchanged.")
 	FindingWrongUnit = define("wrong-unit", Medium, Ambiguous, "Very long TTL; possibly the wrong unit",
-		"More than 24 hours of TTL remain; milliseconds may have been passed as seconds. Keys that dlock knows are meant to last are exempt.")
+		"More than 24 hours of TTL remain; milliseconds may have been passed as seconds. "+
+			"Not reported where a long TTL can be normal, as with redis-py or job queues.")
 
 	// Redis nodes.
 	FindingBareQuorum = define("bare-quorum", Medium, 0, "Locks lose quorum if one more node fails",
@@ -179,7 +180,8 @@ var (
 	FindingLookupFailed = define("lookup-failed", Medium, 0, "Cannot look up the current servers",
 		"No sentinel reports the primary, or no cluster node reports the slots.")
 	FindingMisconf = define("misconf", High, SameOnNodes|StopsLocking, "Rejects writes: cannot write to disk",
-		"The node cannot write to disk, and rejects writes (`MISCONF`). Medium if a snapshot failed, but dlock cannot tell whether writes are rejected.")
+		"The node cannot write to disk, and rejects writes (`MISCONF`). "+
+			"Medium if a snapshot failed, but dlock cannot tell whether writes are rejected.")
 	FindingNoPersistence = define("no-persistence", Medium, SameOnNodes, "No persistence: a restart loses locks",
 		"Both AOF and RDB snapshots are off, so a restart can lose the node's locks. Medium for a Redlock node.")
 	FindingNoQuorum = define("no-quorum", High, Outage, "Too few nodes are reachable for locking",
@@ -248,7 +250,7 @@ var (
 	FindingStandby = define("standby", High, StopsLocking, "The server is a standby, not the primary",
 		"The server is a standby, which does not show who holds the primary's locks.")
 	FindingSyncStandby = define("sync-standby", High, 0, "The holder is waiting for a synchronous standby",
-		"The holder's `COMMIT` waits for a synchronous standby. This is reported at once if none is connected, and otherwise after at most 10 s.")
+		"The holder's `COMMIT` waits for a synchronous standby. This is reported after at most 10 s, if the user can see the holder's session.")
 
 	// A server that may lack some keys. findings.md describes these below its table of nodes.
 	FindingClusterShard = define("cluster-shard", High, SameOnNodes, "Part of a cluster; other shards are not read", "")

@@ -52,7 +52,7 @@ func New(groups int) *Collector {
 	histogram := func(name, help string, buckets ...float64) *prometheus.HistogramVec {
 		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Namespace: namespace, Name: name, Help: help, Buckets: buckets}, []string{labelGroup})
 	}
-	c.hold = histogram("hold_seconds", "Hold time of locks observed from start to end, in at least two polls.",
+	c.hold = histogram("hold_seconds", "Hold time of locks with a known start and end, seen in at least two polls.",
 		1, 5, 15, 60, 300, 1800, 7200, 43200)
 	c.wait = histogram("wait_seconds", "Wait time before the holds in dlock_hold_seconds, for locks that dlock acquired.",
 		.01, .1, .5, 1, 5, 15, 60, 300, 1800)

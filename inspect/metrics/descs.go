@@ -20,7 +20,7 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 // The names, labels and meanings of the metrics are part of what dlock promises.
 var (
 	descBlind     = desc("snapshot_blind", "1 if too few nodes can be scanned in full, the scan is incomplete, or found locks are still pending. Held locks may then be missing.")
-	descComplete  = desc("snapshot_complete", "1 if all nodes were scanned and all their locks read. In Redlock, one unreachable node makes this 0.")
+	descComplete  = desc("snapshot_complete", "1 only if all nodes were scanned and all locks read. In Redlock, one unreachable node makes this 0.")
 	descBehind    = desc("snapshot_behind", "1 if the exporter finds or reads new locks late, so that the counts may be too low. Raise --scan-budget or narrow the globs.")
 	descLastLook  = desc("last_look_timestamp_seconds", "When the latest poll ended and the gauges were updated.")
 	descInterval  = desc("look_interval_seconds", "Polling interval (--interval).")
@@ -35,14 +35,14 @@ var (
 	descTarget      = desc("target_info", "The topology: single, redlock, cluster or sentinel; single for stores other than Redis. Always 1.", "topology")
 	descNodes       = desc("nodes", "Nodes of Redlock, or the primaries that serve slots in a cluster; otherwise 1.")
 	descNodesUp     = desc("nodes_up", "Nodes that the exporter can read.")
-	descNodesVoting = desc("nodes_voting", "Nodes that are up and can vote.")
+	descNodesVoting = desc("nodes_voting", "Nodes that are up; in Redlock, without replicas and quarantined nodes. A node that rejects writes still counts.")
 	descNodesNeeded = desc("nodes_needed", "Nodes needed to read and acquire every lock: the quorum, or all primaries of a cluster.")
 	descNodesUnread = desc("nodes_unreadable", "Nodes in the state denied, as after NOAUTH or BUSY. Clients may be locking on them.")
 	descNoQuorum    = desc("no_quorum_seconds_total", "Observed time in which too few nodes could vote, including quarantine. Denied nodes are assumed to vote. A recovered node may be detected a few seconds late.")
 
 	descNodeInfo       = desc("node_info", "A node's address, state (up, down, denied, replica or pending), role, version and maxmemory-policy. Always 1.", labelNode, "addr", "state", "role", "version", "eviction")
 	descNodeUp         = desc("node_up", "1 if the last poll could read the node; 0 also if the node is reachable but unreadable.", labelNode)
-	descNodeVotes      = desc("node_votes", "1 if the node is up and can vote. In Redlock, a replica or a quarantined node cannot.", labelNode, "addr")
+	descNodeVotes      = desc("node_votes", "1 if the node is up, even if it rejects writes. In Redlock, 0 for a replica or a quarantined node.", labelNode, "addr")
 	descNodeQuarantine = desc("node_quarantine_end_timestamp_seconds", "When the node's quarantine is expected to end.", labelNode, "addr")
 	descNodeFindings   = desc("node_findings", "Findings about the node, by id and severity. The exporter's /locks has their descriptions and actions.", labelNode, "addr", "id", "severity")
 	descNodeAnswer     = desc("node_last_answer_timestamp_seconds", "When the node last answered a poll. NOAUTH does not count as an answer.", labelNode)

@@ -98,7 +98,8 @@ func TestSecondReadAmongManyKeysKeepsTheIdleTime(t *testing.T) {
 				t.Parallel()
 				ctx := t.Context()
 				p, _, client := probeOn(t, lab.Config{Kind: lab.Process}, 1)
-				if err := client.Do(ctx, "restore", key, time.Hour.Milliseconds(), client.Dump(ctx, "lock:0").Val(), "idletime", int(idle.Seconds())).Err(); err != nil {
+				dump := client.Dump(ctx, "lock:0").Val()
+				if err := client.Do(ctx, "restore", key, time.Hour.Milliseconds(), dump, "idletime", int(idle.Seconds())).Err(); err != nil {
 					t.Fatal(err)
 				}
 				about := []store.Question{{Key: key}}

@@ -143,7 +143,8 @@ more than half of the configured nodes have the same token.
 Without --node, dlock uses DLOCK_NODES, then REDIS_URL, then the profile, then
 redis://127.0.0.1:6379. Unset both variables to use a profile's nodes. Other
 settings come from their option, then their variable, then the profile.
-"dlock config" shows each value and its source.
+A profile's password and connection settings are normally ignored if its nodes
+are replaced. "dlock config" shows each value and its source.
 
 If the URL has no password, dlock uses the first that is set of --askpass,
 --password-command, DLOCK_PASSWORD, DLOCK_PASSWORD_FILE, DLOCK_PASSWORD_COMMAND,

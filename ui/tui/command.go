@@ -38,7 +38,7 @@ func commands() []*command {
 		{"lock", "NAME", lockOptions, (*App).openByName},
 		{"mark", "all, none, owner or overdue", fixed("all", "none", "owner", "overdue"), (*App).markBy},
 		{"release", "[marked or owner]", fixed("marked", "owner"), (*App).releaseBy},
-		{"unmute", "[GLOB]", oneOf(func(a *App) []string { return slices.Compact(a.mutedOnView()) }), (*App).unmuteBy},
+		{"unmute", "[GROUP]", oneOf(func(a *App) []string { return slices.Compact(a.mutedOnView()) }), (*App).unmuteBy},
 		{"db", "NUMBER", oneOf(databaseOptions), (*App).showDatabaseBy},
 		{"interval", "TIME", fixed("500ms", "1s", "2s", "5s", "10s", "30s"), (*App).setIntervalBy},
 		{"theme", "NAME", fixed(Themes()...), (*App).setTheme},

@@ -58,7 +58,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 	m = append(m, keyMap{
 		{name: "mark", keys: fn.If(recording, keys{"m"}, keys{" ", "m"}), in: viewLocks, group: groupFind, label: "mark this lock", hint: "mark", weight: 42,
 			do: local((*App).toggleMark), off: (*App).noMark},
-		{name: "mark-all", keys: keys{"M"}, in: viewLocks, group: groupFind, label: "mark or unmark all", do: (*App).toggleAllMarks},
+		{name: "mark-all", keys: keys{"M"}, in: viewLocks, group: groupFind, label: "mark all listed or none", do: (*App).toggleAllMarks},
 		{name: "dismiss", keys: keys{"c"}, in: viewLocks, group: groupFind, label: "clear a lost lock", hint: "clear", weight: 64,
 			do: (*App).dismiss, off: (*App).noDismissal},
 		{name: "fold", keys: keys{"v"}, in: viewLocks, group: groupShow, label: "fold or unfold groups", do: (*App).toggleFolding},
@@ -90,7 +90,8 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		{name: "mouse", keys: keys{"%"}, group: groupShow, label: "toggle mouse", do: (*App).toggleMouse},
 		{name: "redraw", keys: keys{"ctrl+l"}, group: groupShow, label: "redraw", do: runs(redraw), inHelp: runs(redraw)},
 
-		{name: "copy", keys: keys{"y"}, in: allViews &^ viewDemo &^ viewTour &^ viewSlowMotion, group: groupCopy, label: "copy name", hint: "copy", weight: 22,
+		{name: "copy", keys: keys{"y"}, in: allViews &^ viewDemo &^ viewTour &^ viewSlowMotion, group: groupCopy,
+			label: "copy name or address", hint: "copy", weight: 22,
 			do: (*App).copyName, off: (*App).noName},
 		{name: "copy-redis-cli", keys: keys{"Y"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy redis-cli commands",
 			do: (*App).copyCommands, off: (*App).noRedisLock},

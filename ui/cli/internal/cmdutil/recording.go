@@ -22,7 +22,7 @@ type RecordOptions struct {
 // Register adds --record and --record-max.
 func (o *RecordOptions) Register(c *cobra.Command) {
 	c.Flags().Var(option.FileName(&o.File), "record", "save a recording to this `file`, for dlock replay")
-	c.Flags().Var(option.Size(&o.max, record.DefaultMax, record.MinMax), "record-max", "maximum size of a deployment's recording; the oldest data is dropped")
+	c.Flags().Var(option.Size(&o.max, record.DefaultMax, record.MinMax), "record-max", "maximum size of new data per deployment; the oldest data is dropped")
 }
 
 // Record wraps an inspector so that Watch is recorded, if --record was given. If recording

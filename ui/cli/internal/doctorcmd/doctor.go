@@ -35,8 +35,8 @@ it finds under other names.
 On Redis it also estimates how many commands the live view, export and who --for
 would send, since some services bill by command.
 
-One read cannot see clients that retry. If a Redis lock with a long TTL or none
-is being accessed, doctor watches it for waiters and renewals, up to --watch.
+One read cannot see clients that retry. If OBJECT IDLETIME shows accesses to a
+lock with a long TTL or none, doctor can watch it for waiters and renewals.
 
 --probe acquires, renews and releases the Redis lock ` + probeResource + ` and reports
 the latency of each step. It is the only check that writes. It removes the lock

@@ -94,7 +94,7 @@ func NewCmdExport(f *cmdutil.Factory) *cobra.Command {
 	flags.Var(option.FileName(&o.key), "web-key", "private key `file` for --web-cert")
 	flags.Var(option.FileName(&o.authentication), "web-auth", "require basic auth with the user:password in this `file`")
 	flags.Var(option.Count(&o.groups, groups.MaxGroups, 1, 1000), "groups",
-		"maximum number of groups with their own series; the rest count as \""+groups.Other+"\"")
+		"maximum groups per deployment with their own series; the rest count as \""+groups.Other+"\"")
 	return c
 }
 

@@ -28,9 +28,9 @@ const lsHelp = `List the locks whose keys match any GLOB.
 The default is <prefix>* (lock:*) in Redis, and all locks in other stores or
 with --from. --all searches all keys in Redis, even with a GLOB.
 
-A key that may be a lock or data is listed as PERHAPS; "dlock get KEY" says why.
---all omits locks that look like data, such as billing:42 with a UUID and a long
-TTL. Find those with a GLOB such as 'billing:*', or by their waiters with
+A key that may be a lock or data is listed as PERHAPS.
+--all can omit locks that look like data, such as billing:42 with a UUID and a
+long TTL. Find those with a GLOB such as 'billing:*', or by their waiters with
 "dlock why".
 
 Output formats:
@@ -44,25 +44,25 @@ Output formats:
 --fail-on and --only accept these words:
   problem    any status that needs attention
   stuck      known to be held for --stuck-after, and not meant to expire
-  overdue    held far longer than usual for its group, or its watchdog stopped
+  overdue    held far longer than usual for its group, or the status OVERDUE?
   blocking   the status BLOCKING, or stuck with known waiters (not an election)
   blocking?  the status BLOCKING or BLOCKING?, or stuck with known waiters and
              not renewed like a leader's lock
   silent     its renewals stopped, or it is stuck and known not to renew its TTL
 They also accept held, expired, expiring, no-expiry, degraded, partial, split,
 leftover, unknown, long-held, leak, two-holders, lost, convoy and deadlock.
-A muted lock is not stuck, overdue or silent.
+stuck, overdue and silent skip muted locks.
 
 One read cannot show likely waiters, two-holders or lost; use --from with a
 recording. For convoy and deadlock, the recording must have a trace.
 --stuck-after has no effect with --from.
 
 When it reads the nodes, --fail-on also counts PERHAPS keys that match lock:* or
-a GLOB such as 'job:*'. It skips those found only by --all, by --prefix job:, or
-by a GLOB with * at both ends.
+a GLOB such as 'job:*'. It skips those found only by --all, by --prefix job:
+(even with 'job:*'), or by a GLOB with * at both ends.
 
 --groups lists groups of keys, such as lock:order:*, with the holds that the
-live view, watch, export, why and who --for have seen. Polling alone misses most
+live view, watch, export, why and who --for have seen. Polling alone can miss
 holds that are shorter than a refresh.
 
 Node symbols in -o wide (--ascii symbols in parentheses):
@@ -70,7 +70,7 @@ Node symbols in -o wide (--ascii symbols in parentheses):
   ◆ (!)  has another token or value
   ○ (.)  has no token
   ✗ (x)  unreachable
-  ? (?)  not readable, or a replica
+  ? (?)  not readable, or a replica of another listed node
 
 See docs/inspecting.md, and docs/reference/states.md for the statuses.`
 

@@ -55,10 +55,10 @@ force-releases and gaps in the recording. It never overwrites a file. Releases
 by other dlock processes are in their audit logs; add --audit FILE to include
 their time, operator and reason.
 
-Recordings contain lock tokens, so only the file's owner can read them.
+Recordings contain lock tokens, so on Unix only their owner can read them.
 
 Exit codes:
-  2  FILE cannot be opened, or the report cannot be written
+  2  FILE cannot be opened, or the report file cannot be written
   8  --export: some lines cannot be read
 
 See docs/recording.md.`

@@ -28,9 +28,9 @@ Output formats:
            grant the lock (schema: docs/step.schema.json)
 
 Exit codes:
-  3  another client holds the lock
+  3  another client holds the lock, or its key is already in use
   5  no quorum: too few nodes replied or accepted the lock in time
-  6  no node reachable
+  6  no node reachable, or the key's primary in a cluster is unreachable
   7  all reachable nodes deny access or reply READONLY, or --read-only is set
 
 See docs/locking.md.`

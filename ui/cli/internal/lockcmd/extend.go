@@ -54,7 +54,8 @@ func NewCmdExtend(f *cmdutil.Factory) *cobra.Command {
 	}
 	l.registerTTL(c.Flags())
 	by.registerToken(c)
-	c.Flags().Int64Var(&by.fence, "fence", 0, "fencing `token`, to restore the lock on a minority of nodes, except quarantined ones (without --token: $"+envFence+")")
+	c.Flags().Int64Var(&by.fence, "fence", 0,
+		"fencing `token`, to restore the lock on a minority of nodes, except quarantined ones (without --token: $"+envFence+")")
 	return c
 }
 

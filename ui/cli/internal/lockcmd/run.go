@@ -57,7 +57,8 @@ storage can reject values below the highest that it has seen, to block stale
 writes from a paused run. A script without #! is run by /bin/sh.
 
 Signals:
-HUP, INT, QUIT, TERM, USR1, USR2, WINCH, TSTP and CONT are forwarded. The
+HUP, INT, QUIT, TERM, USR1, USR2, WINCH, TSTP and CONT are forwarded, except
+HUP and INT if dlock was started with them ignored, as HUP is by nohup. The
 command runs in its own process group; processes left in it are terminated when
 the command exits. If the lock is lost or --max-hold elapses, the group gets
 SIGTERM, then SIGKILL after --grace. If renewals keep failing, dlock sends both

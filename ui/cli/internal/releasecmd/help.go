@@ -18,14 +18,14 @@ If the lock does not match --hold, nothing is released, even with --yes.
 
 If the value is not unique, such as 1 or a host name, a new holder can have it
 too. On a terminal, dlock then prompts even with --token. With --yes or without
-a terminal, --token alone releases whichever holder has that value now.
+a terminal, --token alone can release whichever holder has that value now.
 "--hold no-ttl" cannot tell such holders apart, and needs the prompt or --yes.
 
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
 the holder's lease. ZooKeeper locks cannot be released safely.
 
 -o json prints one document at the end with the result per key and node, or
-nothing after an early error or a declined prompt. The schema is
+nothing after an early error or if you decline the first prompt. The schema is
 docs/release.schema.json.
 
 Exit codes:

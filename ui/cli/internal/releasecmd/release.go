@@ -100,7 +100,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	flags.BoolVar(&o.ifOverdue, "if-overdue", false, "release only if the lock is overdue (see ls --only overdue)")
 	flags.BoolVar(&o.ifHolderGone, "if-holder-gone", false, "release only if --holder-command reports that the holder is gone and no renewal is seen")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be sent, without sending it")
-	flags.BoolVar(&o.showScript, "show-script", false, "print commands with their Lua source (default if --dry-run is piped)")
+	flags.BoolVar(&o.showScript, "show-script", false, "show Lua source in a dry run or prompt (default if --dry-run is piped)")
 	flags.BoolVar(&o.yes, "yes", false, "do not prompt (the token is still checked)")
 	flags.StringVar(&o.reason, "reason", "", "`text` to record in the audit log")
 	return c

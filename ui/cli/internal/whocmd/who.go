@@ -38,7 +38,8 @@ it also lists the latest holds.
 It samples with MONITOR for 1s, and continues while it expects a renewal or a
 waiter. Use --for 15s if waiters retry less than once a second. Ctrl+C prints
 the results so far. To protect the server, each sample is limited in duration
-and size. Values are not stored or shown, except a holder's name.
+and size. A lock's value may be shown and saved as its holder's name; other
+values are not.
 
 A holder is reported as confirmed, likely or not seen. A client that acquired
 the lock before the sample is not seen if it never renews, or renews with EXPIRE
@@ -54,7 +55,7 @@ The schema of -o json is docs/who.schema.json.
 
 Exit codes:
   1  the capture cannot be read
-  4  no such lock, and no client was seen to use the KEY as one
+  4  the KEY does not exist, and no client was seen to use it as a lock
   6  no node reachable
   7  no node readable; or MONITOR is denied, disabled or unsafe, in which case
      --for still prints what polling showed
