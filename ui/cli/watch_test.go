@@ -148,6 +148,9 @@ func TestWatchEnds(t *testing.T) {
 	denied.Target.Nodes[0].State, denied.Target.Nodes[0].Error = inspect.NodeDenied, "NOAUTH Authentication required."
 	behind := picture(1, nil)
 	behind.Target.Nodes[0].Partial = "is a replica whose link to its primary is down"
+	forbidden, scanning := picture(1, nil), picture(1, nil)
+	forbidden.Complete, forbidden.Findings = false, []inspect.NodeFinding{{Finding: inspect.Finding{ID: "forbidden-keys"}}}
+	scanning.Complete = false
 	for _, c := range []struct {
 		name  string
 		steps []inspect.Snapshot // the end comes after them
@@ -161,6 +164,8 @@ func TestWatchEnds(t *testing.T) {
 		{"not asked yet, then none", []inspect.Snapshot{pending, none}, exit.NoNode, []string{"no node reachable: n1 (127.0.0.1:7001) connection refused"}},
 		{"never asked", []inspect.Snapshot{pending}, exit.Incomplete, []string{"no node replied within --for"}},
 		{"not permitted", []inspect.Snapshot{denied}, exit.Refused, []string{"NOAUTH"}},
+		{"keys are denied", []inspect.Snapshot{forbidden, forbidden}, exit.Incomplete, []string{"some keys could not be read"}},
+		{"keys wait to be read", []inspect.Snapshot{scanning, scanning}, exit.OK, nil},
 		{"no node later on", []inspect.Snapshot{up, none, up}, exit.Incomplete, []string{"some events may be missing", "n3"}},
 		{"a node down at the end", []inspect.Snapshot{up, down}, exit.Incomplete, []string{"some events may be missing", "n2"}},
 		{"a node down all the time", []inspect.Snapshot{down, down}, exit.Incomplete, []string{"incomplete: n2"}},
