@@ -45,15 +45,20 @@ func Merge(traced []Hold, p Polling) []Merger {
 			all[i].End, all[i].Ending, all[i].EndTraced = h.Start, Unknown, -1
 		}
 	}
-	for i := 0; i < len(p.Sightings) && len(all) > 0; i++ {
-		all = p.corrected(all, &p.Sightings[i])
+	for n := range p.Sightings {
+		all = p.corrected(all, n)
 	}
 	corrected := make([]Hold, len(all))
 	for i := range all {
 		corrected[i] = all[i].Hold
 	}
 	for n, s := range p.Sightings {
-		i := Match(corrected, s.Hold)
+		i := slices.IndexFunc(all, func(m Merger) bool { return m.Polled == n })
+		if i >= 0 { // the last of several holds in this sighting, whose start is that of the first
+			s.Start = all[i].Start
+		} else {
+			i = Match(corrected, s.Hold)
+		}
 		if i < 0 || all[i].precedes(&s) {
 			all = append(all, Merger{s.Hold, n, -1, n})
 			continue
@@ -92,8 +97,9 @@ type correction struct {
 	reacquired bool
 }
 
-func (p *Polling) corrected(traced []Merger, s *Sighting) []Merger {
-	c := correction{Sighting: s, lock: p, last: -1}
+// corrected applies the sighting with the index n. If that turns out to be several holds, it sets Polled of the last one.
+func (p *Polling) corrected(traced []Merger, n int) []Merger {
+	c := correction{Sighting: &p.Sightings[n], lock: p, last: -1}
 	for _, h := range traced {
 		wasPolled := func(other Sighting) bool { return other.TokenHash == h.TokenHash && other.overlaps(h.Hold) }
 		switch {
@@ -106,6 +112,9 @@ func (p *Polling) corrected(traced []Merger, s *Sighting) []Merger {
 		}
 	}
 	c.correctEnd()
+	if c.reacquired && c.includes(c.out[c.last].Hold) {
+		c.out[c.last].Polled = n
+	}
 	return c.out
 }
 
@@ -205,7 +214,7 @@ func (c *correction) correctEnd() {
 		if c.End.IsZero() {
 			rest.Start = later(h.End, c.lock.HeldSince)
 		}
-		c.out = slices.Insert(c.out, c.last+1, rest)
+		c.last, c.reacquired, c.out = c.last+1, true, slices.Insert(c.out, c.last+1, rest)
 	default:
 		h.End, h.Ending, h.LateRelease, h.EndTraced = rest.End, rest.Ending, time.Time{}, -1
 	}
