@@ -46,7 +46,7 @@ var layers = []string{
 	"ui/text ui/internal/who ui/internal/mute ui/internal/playback ui/internal/reftest demo",
 	"inspect/record inspect/metrics",
 	"inspect",
-	"inspect/poll inspect/redis inspect/postgres inspect/etcd inspect/zookeeper",
+	"inspect/poll inspect/redis inspect/postgres inspect/mysql inspect/etcd inspect/zookeeper",
 	"inspect/ensemble",
 	"inspect/access inspect/internal/recipe inspect/internal/stall inspect/internal/lockcache",
 	"inspect/judge inspect/store",
