@@ -123,23 +123,25 @@ func TestReleaseByGlobAndOverdueVerdict(t *testing.T) {
 	wantSaid(t, e, "not known to be overdue")
 }
 
-func TestAnOverdueReleaseDoesNotTrustTheSavedAgeOfARewrittenKey(t *testing.T) {
+func TestAnOverdueReleaseTrustsTheSavedAgeOnlyOfAUniqueToken(t *testing.T) {
 	t.Parallel()
 	s, one := newSite(t, lab.Process, 1), []int{1}
-	s.do(one, "SET", "lock:job:8", uniqueToken)
 	ages := agecache.Open(s.state, []string{strings.TrimPrefix(s.urls[0], "redis://")}, time.Now)
 	usual := &inspect.Group{Pattern: "lock:job:*", Endings: inspect.Endings{Released: 50}, Last: time.Now()}
 	ages.Groups(0).Share(inspect.Snapshot{At: time.Now(), Groups: inspect.Groups{usual}})
-	// The idle time cannot tell a write from dlock's own read in the same second.
-	ages.Record(time.Now().Add(-time.Minute), []*inspect.Lock{{
-		ID: inspect.ID{Key: "lock:job:8"}, State: inspect.Held, Expiry: inspect.Expiry{Never: true},
-		Owners: []inspect.Owner{{Token: uniqueToken, Holds: true, Votes: []string{"n1"}}}, HeldSince: time.Now().Add(-time.Hour), HeldIsMinimum: true,
-	}})
+	for key, value := range map[string]string{"lock:job:7": "web-3:4711", "lock:job:8": uniqueToken, "lock:job:9": uniqueToken + ":17"} {
+		ages.Record(time.Now().Add(-time.Minute), []*inspect.Lock{{
+			ID: inspect.ID{Key: key}, State: inspect.Held, Expiry: inspect.Expiry{Never: true},
+			Owners: []inspect.Owner{{Token: value, Holds: true, Votes: []string{"n1"}}}, HeldSince: time.Now().Add(-time.Hour), HeldIsMinimum: true,
+		}})
+		s.do(one, "SET", key, value) // the idle time cannot tell this write from a read
+	}
 	if err := ages.Save(); err != nil {
 		t.Fatal(err)
 	}
-	s.do(one, "DEL", "lock:job:8")
-	s.do(one, "SET", "lock:job:8", uniqueToken)
-	wantSaid(t, s.run("ls", "--only", "overdue"), "lock:job:8") // a warning may rest on that age
-	wantCode(t, s.run("release", "--match", "lock:*", "--if-overdue", "--yes"), exit.NotThere)
+	wantSaid(t, s.run("ls", "--only", "overdue"), "lock:job:8")
+	wantSaid(t, s.run("release", "--match", "lock:*", "--if-overdue", "--yes"), "lock:job:8: released")
+	if s.stored(1, "lock:job:7") == "" || s.stored(1, "lock:job:9") == "" {
+		t.Error("a value that its next holder may write too was released")
+	}
 }

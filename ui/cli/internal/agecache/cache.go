@@ -29,10 +29,12 @@ type Cache struct {
 	addrs            string // quoted; tells deployments apart
 	now              func() time.Time
 	// Strict is set when an irreversible action depends on ages. An earlier run's age then counts only for
-	// a unique token that is certainly the same hold.
+	// a unique token, and only since its expiry last changed.
 	Strict bool
 	// watched is set once ages may rest on more than one poll.
 	watched atomic.Bool
+	// polling is set by [Cache.NotePolling].
+	polling atomic.Bool
 	// unidentified is set by [Cache.NoteUnidentified].
 	unidentified atomic.Bool
 
@@ -106,7 +108,7 @@ func (c *Cache) fileOf(kind string, db int) string {
 // expired reports whether the entry can be dropped.
 func (s entry) expired(now time.Time) bool {
 	if s.ends > 0 {
-		return max(s.ends+evidence.SlowReplySlack.Milliseconds(), s.last+s.watched) < now.UnixMilli()
+		return max(s.ends+evidence.SlowReplySlack.Milliseconds(), s.last+s.watched, s.keptUntil()) < now.UnixMilli()
 	}
 	return s.last < now.Add(-retention).UnixMilli()
 }
@@ -137,13 +139,6 @@ func (s entry) endsAlike(ends inspect.Expiry, now time.Time, slack time.Duration
 // untouched reports whether dlock's last read explains the key's last access.
 func (s entry) untouched(used time.Time) bool {
 	return !used.IsZero() && used.UnixMilli() <= s.last+useSlack
-}
-
-// isSameHold reports whether a hold with this expiry and last access is the stored one. The next hold may
-// have the same token, so the expiry must match, and without a TTL the key must not have been accessed
-// since the last read.
-func (s entry) isSameHold(ends inspect.Expiry, used, now time.Time) bool {
-	return s.endsAlike(ends, now, evidence.OtherClockSlack) && (!ends.Never || s.untouched(used))
 }
 
 // quietSince carries forward the time since which the key has been idle, or returns 0 if a client has
@@ -202,11 +197,12 @@ func (c *Cache) Since(id inspect.ID, token string, ends inspect.Expiry, used tim
 		if !ends.Never && dialect.NamesHolder(token) {
 			ofWord = ofOwn // a running watch takes its new TTL for a renewal too
 		}
+		if c.continuesRenewed(s, ends, now) {
+			ofOwn = min(s.first, cmp.Or(ofOwn, s.first))
+		}
 		return fromMillis(ofOwn), fromMillis(ofWord)
 	}
-	// The server counts idle time in whole seconds, so a key that was written a moment ago can have 1 s.
-	isIdle := now.Sub(used) >= 2*time.Second
-	if s.isSameHold(ends, used, now) && (!ends.Never || isIdle) {
+	if s.endsAlike(ends, now, evidence.OtherClockSlack) {
 		own = fromMillis(s.sure)
 	}
 	return own, word
@@ -230,11 +226,15 @@ func (c *Cache) UsedBefore(id inspect.ID, token string, used time.Time) time.Tim
 // always sets the same TTL, so an expiry that has moved since then shows how much later the last renewal was.
 func (c *Cache) RenewedBefore(id inspect.ID, token string, ends inspect.Expiry) (last time.Time, period time.Duration) {
 	s, _ := c.find(id, token)
-	if c.Strict || s.renewed == 0 || s.ends == 0 || ends.Never {
+	now, renewed := c.now(), s.renewed
+	hasMoved := !s.endsAlike(ends, now, evidence.SlowReplySlack)
+	if hasMoved && c.continuesRenewed(s, ends, now) {
+		renewed = cmp.Or(renewed, s.last) // without a renewal, the age would make the hold look abandoned
+	}
+	if c.Strict || renewed == 0 || s.ends == 0 || ends.Never {
 		return last, 0
 	}
-	now, renewed := c.now(), s.renewed
-	if !s.endsAlike(ends, now, evidence.SlowReplySlack) {
+	if hasMoved {
 		moved := ends.At.UnixMilli() - s.ends
 		if moved < 0 {
 			return last, 0
@@ -298,6 +298,7 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 		} else if again {
 			s = s.afterNewExpiry(before)
 		}
+		s.first = c.firstSeen(before, s, l)
 		if c.unidentified.Load() {
 			s.young = 0
 		}
@@ -383,6 +384,9 @@ func (s entry) afterNewExpiry(before entry) entry {
 	s.sure = min(max(s.sure, cmp.Or(s.used, s.last), before.last+useSlack), s.last)
 	if s.renewed == 0 && before.ends > 0 && s.ends > before.ends { // this run has not seen when that happened
 		s.renewed, s.period = before.last, before.period
+		if before.first != 0 { // beside the age that continues, an early time would make the hold look abandoned
+			s.renewed = min(max(before.last, cmp.Or(before.renewed, before.last)+s.ends-before.ends), s.last)
+		}
 	}
 	return s
 }
@@ -424,8 +428,10 @@ func (c *Cache) continued(before, s entry, l *inspect.Lock) entry {
 	if c.Strict {
 		s.used = cmp.Or(before.quietSince(before.used, used, now), s.used)
 	}
+	// Without a TTL, only the idle time shows that a non-unique value was not written again.
+	mayBeRewritten := l.Expiry.Never && mayRepeat(l) && !before.untouched(used)
 	switch {
-	case before.isSameHold(l.Expiry, used, now):
+	case before.endsAlike(l.Expiry, now, evidence.OtherClockSlack) && !mayBeRewritten:
 		s.sure = before.sure
 	case used.IsZero():
 		s.sure = s.last

@@ -153,8 +153,8 @@ func TestLaterColumnsKeepTheirMeaning(t *testing.T) {
 		"1 1798555849610 1798555861229 1798555889595 1798555859625 0 0 1798555859625 2003": {
 			since: since, last: last, ends: 1798555889595, sure: then, renewed: then, period: 2003,
 		},
-		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":       {since: since, last: last, sure: last, young: 1798555849214},
-		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214 later": {since: since, last: last, sure: last, young: 1798555849214},
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":         {since: since, last: last, sure: last, young: 1798555849214},
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 1798555849610 later": {since: since, last: last, sure: last, first: since},
 	} {
 		_, got, ok := parseEntry(line)
 		if !ok || got != want {
@@ -199,8 +199,8 @@ func TestAWatchSharesItsAges(t *testing.T) {
 	}
 }
 
-func TestAReleaseTrustsNoAgeOfAKeyThatMayHaveJustBeenWritten(t *testing.T) {
-	for idle, trusted := range map[time.Duration]bool{0: false, time.Second: false, 2 * time.Second: true} {
+func TestAReleaseTrustsNoSavedAgeOfANonUniqueValue(t *testing.T) {
+	for _, idle := range []time.Duration{0, time.Second, 2 * time.Second} {
 		now := time.Unix(1_800_000_000, 0)
 		ages := Open(t.TempDir(), []string{"a"}, func() time.Time { return now })
 		l := &inspect.Lock{
@@ -209,8 +209,9 @@ func TestAReleaseTrustsNoAgeOfAKeyThatMayHaveJustBeenWritten(t *testing.T) {
 		}
 		ages.Record(now, []*inspect.Lock{l})
 		ages.Strict, now = true, now.Add(idle)
-		if own, _ := ages.Since(l.ID, "worker-1", l.Expiry, now.Add(-idle)); own.IsZero() == trusted {
-			t.Errorf("with an idle time of %s, the age counts from %v", idle, own)
+		_, word := ages.Since(l.ID, "worker-1", l.Expiry, now.Add(-idle))
+		if !word.IsZero() {
+			t.Errorf("with an idle time of %s, the age counts from %v", idle, word)
 		}
 	}
 }

@@ -18,6 +18,8 @@ type entry struct {
 	renewed, period int64
 	// young is [inspect.Lock.YoungSince] at the last read, or 0.
 	young int64
+	// first is when a unique token was first seen, whatever its renewals since then. It is 0 unless [lastsThroughRenewals].
+	first int64
 }
 
 // entries maps holds to entries in less than half the memory of a plain map, which would be a fifth of what
@@ -56,9 +58,9 @@ func (all *entries) put(h holdHash, s entry) {
 		all.reserve(0)
 		all.origin = s.last
 	}
-	b := make([]byte, 0, 9*binary.MaxVarintLen64)
+	b := make([]byte, 0, 10*binary.MaxVarintLen64)
 	for _, n := range [...]int64{
-		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since, s.watched, s.renewed, s.period, s.young,
+		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first,
 	} {
 		b = binary.AppendVarint(b, n)
 	}
@@ -87,6 +89,7 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 	s.renewed = next()
 	s.period = next()
 	s.young = next()
+	s.first = next()
 	return s, size
 }
 

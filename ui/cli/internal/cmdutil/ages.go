@@ -112,6 +112,7 @@ var errOtherServer = errors.New("the address leads to another server now")
 
 // Watch starts again when a forwarded port leads to another server, which shares no history with the first.
 func (r *cachingInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
+	r.ages.NotePolling()
 	for {
 		if err := r.watchOneServer(ctx, emit); !errors.Is(err, errOtherServer) {
 			return err

@@ -1,0 +1,63 @@
+package agecache
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+)
+
+// This file continues the age of a unique token that was renewed between two runs.
+
+const (
+	// longHold is the age from which a hold is worth following, even if none of its renewals was seen.
+	longHold = 45 * time.Second
+	// Such a hold is kept for keptAges times its age, and at most for maxKept. The file then grows with
+	// the number of locks that are held at once, and not with the number of acquisitions.
+	keptAges, maxKept = 20, 24 * time.Hour
+)
+
+// NotePolling says that this run keeps reading the locks. Only such a run continues an age through renewals. A process may
+// write the same UUID at each acquisition, which polling soon shows, and which would fail a periodic check for good.
+func (c *Cache) NotePolling() { c.polling.Store(true) }
+
+func (c *Cache) followsRenewals() bool { return c.polling.Load() && !c.Strict }
+
+// continuesRenewed reports whether a unique token with this expiry has the age of entry.first.
+func (c *Cache) continuesRenewed(s entry, ends inspect.Expiry, now time.Time) bool {
+	return c.followsRenewals() && s.first != 0 && s.isKeptOrExtended(ends, now)
+}
+
+// isKeptOrExtended is false for an earlier expiry, by which some libraries release.
+func (s entry) isKeptOrExtended(ends inspect.Expiry, now time.Time) bool {
+	return s.endsAlike(ends, now, evidence.SlowReplySlack) || s.ends != 0 && !ends.Never && ends.At.UnixMilli() > s.ends
+}
+
+// firstSeen returns the field first for the new entry s of a lock. before is zero if there was none.
+func (c *Cache) firstSeen(before, s entry, l *inspect.Lock) int64 {
+	if c.followsRenewals() {
+		if lastsThroughRenewals(s, l) {
+			return s.since
+		}
+		return 0
+	}
+	sawAcquisition := !l.HeldSince.IsZero() && !l.HeldIsMinimum
+	if sawAcquisition || !before.isKeptOrExtended(l.Expiry, fromMillis(s.last)) {
+		return 0
+	}
+	return before.first
+}
+
+// lastsThroughRenewals reports whether a later expiry of this token is more likely a renewal than an acquisition.
+func lastsThroughRenewals(s entry, l *inspect.Lock) bool {
+	isLasting := !l.LastRenewal.IsZero() || s.last-s.since >= longHold.Milliseconds()
+	return isLasting && !l.Expiry.Never && !mayRepeat(l)
+}
+
+// keptUntil is until when a hold that may be renewed stays in the file, or 0.
+func (s entry) keptUntil() int64 {
+	if s.first == 0 {
+		return 0
+	}
+	return s.last + min(keptAges*(s.last-s.first), maxKept.Milliseconds())
+}

@@ -1,0 +1,98 @@
+package agecache
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+)
+
+const randomToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+
+func heldLock(token string, since time.Time, ends inspect.Expiry) *inspect.Lock {
+	return &inspect.Lock{
+		ID: inspect.ID{Key: "lock:a"}, Library: dialect.Unknown, Expiry: ends,
+		Owners: []inspect.Owner{{Token: token, Holds: true}}, HeldSince: since, HeldIsMinimum: true,
+	}
+}
+
+func TestAnAgeLastsThroughRenewalsBetweenRuns(t *testing.T) {
+	const s, ttl = time.Second, 30 * time.Second
+	for name, c := range map[string]struct {
+		token           string
+		age, pause      time.Duration
+		renewed         bool
+		ttl             time.Duration
+		single, between bool // the second run reads once; another run does so before it
+		strict          bool
+		want            bool
+	}{
+		"a token that was renewed":     {token: randomToken, age: 15 * s, renewed: true, pause: 4 * time.Minute, ttl: ttl, want: true},
+		"an old token":                 {token: randomToken, age: time.Minute, pause: 10 * s, ttl: ttl, want: true},
+		"after a single read":          {token: randomToken, age: time.Minute, renewed: true, pause: time.Minute, ttl: ttl, between: true, want: true},
+		"a short hold":                 {token: randomToken, age: 15 * s, pause: 10 * s, ttl: ttl},
+		"long after the first run":     {token: randomToken, age: 15 * s, renewed: true, pause: time.Hour, ttl: ttl},
+		"an earlier expiry":            {token: randomToken, age: time.Minute, renewed: true, pause: s, ttl: 2 * s},
+		"a periodic check":             {token: randomToken, age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl, single: true},
+		"a release":                    {token: randomToken, age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl, strict: true},
+		"a constant":                   {token: "1", age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl},
+		"a process":                    {token: "web-2:812", age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl},
+		"a UUID that names its thread": {token: randomToken + ":17", age: time.Minute, renewed: true, pause: 10 * s, ttl: ttl},
+	} {
+		dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
+		open := func(polling bool) *Cache {
+			ages := Open(dir, []string{"a"}, func() time.Time { return now })
+			ages.polling.Store(polling)
+			return ages
+		}
+		record := func(ages *Cache, l *inspect.Lock) {
+			ages.Record(now, []*inspect.Lock{l})
+			if err := ages.Save(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		l := heldLock(c.token, now.Add(-c.age), inspect.Expiry{At: now.Add(ttl)})
+		if c.renewed {
+			l.LastRenewal = now
+		}
+		record(open(true), l)
+		if c.between {
+			now = now.Add(c.pause)
+			record(open(false), heldLock(c.token, now, inspect.Expiry{At: now.Add(ttl)}))
+		}
+		now = now.Add(c.pause)
+		ages, ends := open(!c.single), inspect.Expiry{At: now.Add(c.ttl)}
+		ages.Strict = c.strict
+		own, word := ages.Since(l.ID, c.token, ends, now)
+		if own.Equal(l.HeldSince) != c.want || own.IsZero() == c.want || !word.IsZero() {
+			t.Errorf("%s: a unique token is held since %v, and another value since %v", name, own, word)
+		}
+		renewed, _ := ages.RenewedBefore(l.ID, c.token, ends)
+		if c.want && !renewed.Equal(now) {
+			t.Errorf("%s: last renewed %v ago", name, now.Sub(renewed))
+		}
+	}
+}
+
+func TestAReleaseTrustsTheAgeOfAUniqueTokenWhateverTheIdleTime(t *testing.T) {
+	for _, never := range []bool{false, true} {
+		now := time.Unix(1_800_000_000, 0)
+		began, ends := now, inspect.Expiry{Never: never}
+		if !never {
+			ends.At = now.Add(time.Hour)
+		}
+		ages := Open(t.TempDir(), []string{"a"}, func() time.Time { return now })
+		for range 5 {
+			l := heldLock(randomToken, now, ends)
+			l.Idle = inspect.Known(time.Duration(0))
+			ages.Record(now, []*inspect.Lock{l})
+			now = now.Add(time.Minute)
+		}
+		ages.Strict = true
+		own, word := ages.Since(inspect.ID{Key: "lock:a"}, randomToken, ends, now)
+		if !own.Equal(began) || !word.IsZero() {
+			t.Errorf("without a TTL is %v: a unique token is held since %v, and another value since %v", never, own, word)
+		}
+	}
+}
