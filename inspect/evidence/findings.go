@@ -227,8 +227,8 @@ var (
 	FindingHolderWaits = define("holder-waits", Medium, 0, "The holder is waiting for another lock",
 		"The holder waits for another lock, and a client has waited for one of the two for 10 s (1 s if several wait for a table).")
 	FindingIdleHolder = define("idle-holder", High, IdleHolder, "The holder is idle while clients wait",
-		"A client has waited for 10 s, and the holder's connection has been idle for 10 s. If clients only poll, it must have been idle for 45 s. "+
-			"A leader with waiting standbys looks the same.")
+		"A client has waited for 10 s, and the holder's connection has been idle for 10 s. "+
+			"Low if clients only poll and it has been idle for 45 s, as a leader with standbys is.")
 	FindingIdleInTransaction = define("idle-in-transaction", High, IdleHolder, "The holder is idle in a transaction",
 		"A client has waited for 10 s (1 s if several wait for a table), and the holder has been idle in a transaction for 10 s.")
 	FindingKeyInTheWay = define("key-in-the-way", High, 0, "Clients are blocked by an unrelated key",

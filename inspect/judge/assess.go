@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
 )
 
@@ -160,8 +161,10 @@ func (l *Lock) concludeProblem(a *Assessment) Conclusion {
 	switch {
 	case l.State != Held || !holdLasts:
 		return SeemsFaulty
-	case h.RenewedByWaiters && !h.Alive(), h.Idle:
+	case h.RenewedByWaiters && !h.Alive(), l.hasFinding(evidence.FindingPoolerLeak):
 		return SeemsAbandoned
+	case h.Idle: // its client may be working on another connection
+		return SeemsStuck
 	case h.Alive():
 		return SeemsHung
 	case l.OnRedis() && l.holderSeemsGone(a):

@@ -161,7 +161,7 @@ func (l *Lock) overlapTraced() bool {
 // likelyBlocking is false while an earlier holder may rely on the lock: a guess about waiters must not hide
 // that two clients may be in the critical section.
 func (l *Lock) likelyBlocking() bool {
-	old := l.Has(Stuck) && !l.Renewing() || l.hasStoreFault() || l.Overdue()
+	old := l.Has(Stuck) && !l.Renewing() && !l.lastsWithSession() || l.hasStoreFault() || l.Overdue()
 	awaited := old && l.Demand().Retries() || l.stalled() && l.Demand().Any()
 	likely := awaited || l.hasFinding(evidence.FindingUnrenewed) || l.extendedByWaiters()
 	return likely && l.hasOwnAlarm()

@@ -36,6 +36,8 @@ type catalog struct {
 	sessions map[int32]*session
 	// unmatched are the holders in long transactions that have just tried a lock of unknown number.
 	unmatched []*session
+	// hiddenPollers are the sessions without a lock that have just tried one of unknown number, by database.
+	hiddenPollers map[string][]*session
 }
 
 // claim is a row of pg_locks: a lock that a session holds or waits for.

@@ -253,7 +253,7 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 		Store:   dialect.Postgres,
 		Decoded: dialect.Decoded{Library: cmp.Or(by.name, dialect.Unknown), Confidence: by.confidence, Kind: dialect.Advisory},
 		Session: slices.ContainsFunc(l.holders, func(h hold) bool { return !h.prepared() }),
-		Extra:   dialect.Extra{Waiting: len(l.waiters), WaitingKnown: len(l.waiters) > 0 || len(l.pollers) == 0},
+		Extra:   dialect.Extra{Waiting: len(l.waiters), WaitingKnown: len(l.waiters) > 0 || !c.mayBePolled(l)},
 		HeldBy:  make(map[string]time.Time, len(l.holders)),
 		Remarks: append(c.remarks(l), c.pollingRemarks(l)...),
 		Ending:  l.ending(c.user),

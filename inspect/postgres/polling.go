@@ -20,12 +20,14 @@ var (
 	tryCall = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)pg_try_advisory_(?:xact_)?lock(?:_shared)?\s*\(([^()]*)`)
 	})
+	lockCall      = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)pg_(?:try_)?advisory_(?:xact_)?lock`) })
 	aroundNumbers = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`::\s*\w+|['\s]`) })
 )
 
 // findPollers assigns each session whose last statement tried an advisory lock to that lock.
 func (c *catalog) findPollers(locks []*lock) {
 	byNumber := make(map[string]*lock)
+	c.hiddenPollers = make(map[string][]*session)
 	for _, l := range locks {
 		if l.advisory() {
 			byNumber[l.database+"/"+l.number] = l
@@ -36,20 +38,43 @@ func (c *catalog) findPollers(locks []*lock) {
 		if s.wait != nil || s.idle() && c.long(s.changed) || strings.HasSuffix(s.state, "(aborted)") {
 			continue
 		}
+		hasHiddenNumber := false
 		for _, call := range tryCall().FindAllStringSubmatch(s.query, -1) {
 			number := strings.ToLower(aroundNumbers().ReplaceAllString(call[1], ""))
 			if hash, ok := map[string]int64{"hashtext": s.hash32, "hashtextextended": s.hash64}[number]; ok && s.hashed != "" {
 				number = strconv.FormatInt(hash, 10)
 			}
-			switch l := byNumber[s.database+"/"+number]; {
-			case l != nil && s.polls == nil && l.granted[s] == 0:
+			l := byNumber[s.database+"/"+number]
+			if l != nil && s.polls == nil && l.granted[s] == 0 {
 				l.pollers, s.polls = append(l.pollers, s), l
-			case strings.Trim(number, "-,0123456789") != "" && len(s.holds) > 0 && c.long(s.began) && !slices.Contains(c.unmatched, s):
-				c.unmatched = append(c.unmatched, s)
 			}
+			hasHiddenNumber = hasHiddenNumber || strings.Trim(number, "-,0123456789") != ""
+		}
+		switch {
+		case !hasHiddenNumber:
+		case len(s.holds) == 0: // otherwise its attempt has probably succeeded
+			c.hiddenPollers[s.database] = append(c.hiddenPollers[s.database], s)
+		case c.long(s.began):
+			c.unmatched = append(c.unmatched, s)
 		}
 	}
 }
+
+// possiblePollers are the sessions that may have tried a lock, with a statement that does not show the number. A holder that
+// has just acquired a lock has kept no client waiting, which leaves out most locks of a busy job queue.
+func (c *catalog) possiblePollers(l *lock) []*session {
+	pollers := c.hiddenPollers[l.database]
+	if len(pollers) == 0 || !l.advisory() {
+		return nil
+	}
+	hasJustAcquired := func(h hold) bool { return !c.long(h.changed) && !c.long(h.began) && lockCall().MatchString(h.query) }
+	if slices.ContainsFunc(l.holders, hasJustAcquired) {
+		return nil
+	}
+	return pollers
+}
+
+func (c *catalog) mayBePolled(l *lock) bool { return len(l.pollers)+len(c.possiblePollers(l)) > 0 }
 
 // pollingRemarks are the findings about a lock whose holder or waiters poll.
 func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
@@ -72,27 +97,36 @@ func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
 		out = append(out, evidence.Remark{ID: evidence.FindingPossibleDeadlock, Severity: severity, Text: text, Advice: advice})
 		break
 	}
-	if len(l.pollers) > 0 {
-		out = append(out, c.idleHolderRemark(l)...)
-		who := fmt.Sprintf("%s (backend PID %d)", l.pollers[0].owner(), l.pollers[0].pid)
-		if more := len(l.pollers) - 1; more > 0 {
-			who += fmt.Sprintf(" and %d more", more)
-		}
-		out = append(out, evidence.Remark{ID: evidence.FindingLikelyWaiters, Severity: evidence.Low, Advice: c.progressAdvice(l),
-			Text: "Clients are likely waiting: " + who + " tried to acquire the lock in the last 10s."})
+	if !c.mayBePolled(l) {
+		return out
 	}
-	return out
+	likely := evidence.Remark{ID: evidence.FindingLikelyWaiters, Severity: evidence.Low, Advice: c.progressAdvice(l)}
+	if len(l.pollers) > 0 {
+		likely.Text = "Clients are likely waiting: " + nameSessions(l.pollers) + " tried to acquire the lock in the last 10s."
+	} else {
+		likely.Text = "Clients may be waiting: " + nameSessions(c.possiblePollers(l)) +
+			" tried to acquire an advisory lock in the last 10s, and the query does not show which."
+	}
+	return append(append(out, c.idleHolderRemark(l)...), likely)
 }
 
-// idleHolderRemark is the finding about a holder that does nothing while clients poll. How long they have tried is
-// unknown, so the holder must have been idle for as long as a Redis lock may go without a renewal.
+func nameSessions(all []*session) string {
+	first := fmt.Sprintf("%s (backend PID %d)", all[0].owner(), all[0].pid)
+	if len(all) == 1 {
+		return first
+	}
+	return fmt.Sprintf("%s and %d more", first, len(all)-1)
+}
+
+// idleHolderRemark is the finding about a holder that does nothing while clients poll. It is no alarm: a leader or
+// a migration tool keeps its lock on a connection of its own, and its standbys poll.
 func (c *catalog) idleHolderRemark(l *lock) []evidence.Remark {
 	for _, h := range l.holders {
 		isLongIdle := h.idle() && !h.changed.IsZero() && c.clock.Server.Sub(h.changed) >= holds.MinStuck
 		if isLongIdle && !c.longAwaited(l) { // clients in the queue cause the same finding
 			return []evidence.Remark{{
-				ID: evidence.FindingIdleHolder, Severity: evidence.High, Advice: seeProgress + " " + poolerLeak,
-				Text: "Clients poll the lock, and the holder's connection has been idle for " + c.over(h.changed) + ".",
+				ID: evidence.FindingIdleHolder, Severity: evidence.Low, Advice: seeProgress + " " + poolerLeak,
+				Text: "The holder's connection has been idle for " + c.over(h.changed) + ". A leader with standbys looks the same as a leaked lock.",
 			}}
 		}
 	}

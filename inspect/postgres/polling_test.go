@@ -81,30 +81,57 @@ func TestPollingFindingsDependOnTheAge(t *testing.T) {
 	}
 }
 
-func TestAnIdleHolderBlocksClientsThatPoll(t *testing.T) {
+func TestClientsThatPollRaiseNoAlarm(t *testing.T) {
 	now := time.Now()
 	for name, c := range map[string]struct {
-		state        string
-		quiet, tried time.Duration
-		want         string
+		state, argument, database string
+		quiet, tried              time.Duration
+		want                      string
 	}{
-		"idle for a minute":  {"idle", time.Minute, time.Second, "idle-holder high likely-waiters low"},
-		"idle for seconds":   {"idle", 20 * time.Second, time.Second, "likely-waiters low"},
-		"in a long query":    {"active", time.Minute, time.Second, "likely-waiters low"},
-		"the poller gave up": {"idle", time.Minute, time.Minute, ""},
+		"idle for a minute":             {"idle", "1", "", time.Minute, time.Second, "idle-holder low likely-waiters low"},
+		"idle for seconds":              {"idle", "1", "", 20 * time.Second, time.Second, "likely-waiters low"},
+		"in a long query":               {"active", "1", "", time.Minute, time.Second, "likely-waiters low"},
+		"the poller gave up":            {"idle", "1", "", time.Minute, time.Minute, ""},
+		"another lock":                  {"idle", "2", "", time.Minute, time.Second, ""},
+		"a parameter":                   {"idle", "$1", "", time.Minute, time.Second, "idle-holder low likely-waiters low"},
+		"the hash of a parameter":       {"idle", "hashtext($1)", "", 20 * time.Second, time.Second, "likely-waiters low"},
+		"a parameter, and a young hold": {"idle", "$1", "", time.Second, time.Second, ""},
+		"a parameter, elsewhere":        {"idle", "$1", "other", time.Minute, time.Second, ""},
 	} {
 		cat := &catalog{sessions: map[int32]*session{
 			1: {sessionID: sessionID{1, 1}, state: c.state, changed: now.Add(-c.quiet), query: "select pg_advisory_lock(1)"},
-			2: {sessionID: sessionID{2, 1}, state: "idle", changed: now.Add(-c.tried), query: "select pg_try_advisory_lock(1)"},
+			2: {sessionID: sessionID{2, 1}, state: "idle", database: c.database, changed: now.Add(-c.tried), query: "select pg_try_advisory_lock(" + c.argument + ")"},
 		}}
 		cat.clock.Server = now
 		cat.claims = []claim{{kind: onAdvisory, advisory: single(1), mode: "ExclusiveLock", held: true, pid: 1, virtual: "3/7"}}
 		var got []string
-		for _, r := range cat.listing(cat.locks()[0]).Remarks {
+		listing := cat.listing(cat.locks()[0])
+		for _, r := range listing.Remarks {
 			got = append(got, r.ID, r.Severity)
 		}
-		if strings.Join(got, " ") != c.want {
-			t.Errorf("%s: %q", name, got)
+		if strings.Join(got, " ") != c.want || listing.Extra.WaitingKnown != (c.want == "") {
+			t.Errorf("%s: %q, and that the waiters are known is %v", name, got, listing.Extra.WaitingKnown)
+		}
+	}
+}
+
+func TestALeaderWithStandbysIsOnlyASuspect(t *testing.T) {
+	d := onServer(t)
+	d.client("leader", "select pg_advisory_lock(47011)")
+	d.client("standby", "select pg_try_advisory_lock(47011)")
+	l := d.lock(d.inspector(access.Options{}), "47011")
+	l.HeldSince, l.HeldIsMinimum, l.Flags = time.Now().Add(-24*time.Hour), true, []inspect.Flag{inspect.Stuck}
+	a := l.Assess(nil, time.Now())
+	if a.Status.Problem() || !a.Suspect() {
+		t.Errorf("after a day: %+v", a)
+	}
+	for id, want := range map[string]inspect.Conclusion{
+		"idle-holder": inspect.SeemsStuck, "idle-in-transaction": inspect.SeemsStuck, "pooler-leak": inspect.SeemsAbandoned,
+	} {
+		l.Waiters, l.Findings = inspect.Known(1), []inspect.Finding{{ID: id, Severity: inspect.High}}
+		a = l.Assess(nil, time.Now())
+		if !a.Status.Problem() || a.Conclusion != want {
+			t.Errorf("%s with a blocked client: %+v", id, a)
 		}
 	}
 }
