@@ -496,7 +496,7 @@ func TestHelpListsExactlyTheKeysOfTheView(t *testing.T) {
 		if withLab {
 			c.Lab = &fakeLab{status: demoStatus()}
 		}
-		s := newScreen(t, 120, 70, plain, c)
+		s := newScreen(t, 120, 100, plain, c)
 		s.load(incident())
 		s.tick()
 		s.press("1", "?")

@@ -45,10 +45,9 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 			lines = sc.Paragraph(w, v.NoMatchText(sc, "key"))
 		}
 	} else if w >= 116 { // narrower, three columns would cut their text
-		lines = draw.SideBySide(w, v.keysAndTerms(sc, all, w*62/100-2, 2), legend(sc, w-w*62/100))
+		lines = append(essentials(sc, all, w), draw.SideBySide(w, v.keysAndTerms(sc, all, w*62/100-2, 2), legend(sc, w-w*62/100))...)
 	} else {
-		lines = append(v.keysAndTerms(sc, all, w, 1+w/72), draw.NewLine(w).String())
-		lines = append(lines, legend(sc, w)...)
+		lines = slices.Concat(essentials(sc, all, w), v.keysAndTerms(sc, all, w, 1+w/72), []string{draw.NewLine(w).String()}, legend(sc, w))
 	}
 	v.scroll.Set(len(lines), h-2)
 	return sc.Pane(sc.Layout.Width, h, "Help"+v.Filter.Title(), v.scroll.Position(&sc.Kit, "esc close"), v.scroll.Show(lines))
@@ -110,29 +109,31 @@ func (v *View) keyLines(sc *screen.Context, all []Key, w, columns int) []string 
 	return draw.SideBySide(w, left, right)
 }
 
+func legendRow(sc *screen.Context, w int, st draw.Style, glyph, meaning text.Safe) string {
+	ln := draw.NewLine(w).Add(st, glyph)
+	return ln.Add(sc.Plain, " ").To(13).Add(sc.Plain, sc.Truncate(meaning, ln.Room())).String()
+}
+
 func legend(sc *screen.Context, w int) []string {
 	var out []string
 	head := func(s text.Safe) { out = append(out, draw.NewLine(w).Add(sc.Strong, s).String()) }
-	row := func(st draw.Style, glyph, s text.Safe) {
-		ln := draw.NewLine(w).Add(st, glyph)
-		out = append(out, ln.Add(sc.Plain, " ").To(13).Add(sc.Plain, sc.Truncate(s, ln.Room())).String())
-	}
-	status := func(name inspect.StatusName, means text.Safe) {
+	row := func(st draw.Style, glyph, s text.Safe) { out = append(out, legendRow(sc, w, st, glyph, s)) }
+	status := func(name inspect.StatusName) {
 		st, badge := sc.Badge(inspect.Status{Name: name})
-		row(st, badge, means)
+		row(st, badge, meaning(sc, name))
 	}
 	if !sc.Target().OnRedis() {
-		head("STATES, by severity")
-		status(inspect.StatusBlocking, "has waiters; long hold or wait")
-		status(inspect.StatusNoExpiry, "no session or lease to expire")
-		status(inspect.StatusUnknown, "not reported by server")
-		status(inspect.StatusHeld, "granted by the server")
-		status(inspect.StatusReleased, words.StatusMeaning(inspect.StatusReleased))
+		head("STATUSES, by severity")
+		status(inspect.StatusBlocking)
+		status(inspect.StatusNoExpiry)
+		status(inspect.StatusUnknown)
+		status(inspect.StatusHeld)
+		status(inspect.StatusReleased)
 		row(sc.Plain, "TTL session", "held until unlock or disconnect")
 		row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least 1m")
 		return out
 	}
-	voting := sc.Several || len(sc.Target().Nodes) > 1
+	voting := hasVotes(sc)
 	if voting {
 		head("VOTES")
 		row(sc.Calm, sc.Glyph.This, "has the holder's token")
@@ -144,16 +145,14 @@ func legend(sc *screen.Context, w int) []string {
 		row(st, replica, "replica; has no vote")
 		out = append(out, draw.NewLine(w).String())
 	}
-	head("STATES, by severity")
+	head("STATUSES, by severity")
 	for _, name := range filter.StatusNames {
 		needsVotes := name == inspect.StatusDegraded || name == inspect.StatusSplit || name == inspect.StatusPartial
-		switch means := words.StatusMeaning(name); {
-		case means == "", name == inspect.StatusExpiring:
-		case !voting && name == inspect.StatusHeld:
-			status(name, "the key exists")
+		switch {
+		case words.StatusMeaning(name) == "", name == inspect.StatusExpiring:
 		case !voting && needsVotes && sc.Counts.ByStatus[inspect.Status{Name: name}] == 0: // on one server, only a lock of several keys has votes
 		default:
-			status(name, means)
+			status(name)
 		}
 		if name == inspect.StatusDegraded && voting {
 			row(sc.Plain, "", "with no redundancy left")
@@ -161,7 +160,7 @@ func legend(sc *screen.Context, w int) []string {
 	}
 	row(sc.Dim, "HELD "+sc.Glyph.Expiring, words.StatusMeaning(inspect.StatusExpiring))
 	row(sc.Calm, sc.Glyph.Group+" GROUP", "held, rate, p50/TTL, expired")
-	row(sc.Plain, "LOST?", "? marks an unconfirmed state")
+	row(sc.Plain, "LOST?", "? marks an unconfirmed status")
 	out = append(out, draw.NewLine(w).String())
 	row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least 1m")
 	row(sc.Plain, fn.If[text.Safe](sc.Voice().ASCII, "<=", "≤")+"1m", "at most 1m")
