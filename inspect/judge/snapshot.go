@@ -195,6 +195,8 @@ type Progress struct {
 	// the keys that a search of all keys skipped, because very many similar keys were not locks. Recordings
 	// keep neither.
 	Others, Unread int
+	// Outside counts all names that do not match, if Config.Survey is set. Recordings do not keep it.
+	Outside int
 	// Denied counts the keys outside Match that are named like locks, and that the user may not read. It is
 	// a lower bound. Recordings do not keep it.
 	Denied int

@@ -176,10 +176,10 @@ func (in *inspection) progress() judge.Progress {
 		p.Keys = max(p.Keys, int64(m.scanned.Names))
 		if in.layout.Sharded() {
 			p.Others, p.Unread = p.Others+m.scanned.Others, p.Unread+m.scanned.Unread
-			p.Denied += m.scanned.Denied
+			p.Denied, p.Outside = p.Denied+m.scanned.Denied, p.Outside+m.scanned.Outside
 		} else {
 			p.Others, p.Unread = max(p.Others, m.scanned.Others), max(p.Unread, m.scanned.Unread)
-			p.Denied = max(p.Denied, m.scanned.Denied)
+			p.Denied, p.Outside = max(p.Denied, m.scanned.Denied), max(p.Outside, m.scanned.Outside)
 		}
 		p.Cut = p.Cut || m.scanned.Cut
 		if m.answers() && m.status.State != judge.NodeDenied && (passes < 0 || m.scanned.Passes < passes) {

@@ -20,7 +20,7 @@ const largeKeyspace, firstPages = 100_000, 4
 func (p *probe) discover(ctx context.Context, r *report, s *scanState, f *store.Find, retry bool) (names []string, companions []evidence.Sighting, err error) {
 	if !s.surveyed.IsZero() && s.surveyed.Before(p.known().Restarted) {
 		// The count is of keys that the restart may have lost.
-		s.Others, s.surveyed = 0, time.Time{}
+		s.Others, s.Outside, s.surveyed = 0, 0, time.Time{}
 	}
 	c, limit := &r.cost, f.Limit
 	if f.Interval > 0 {

@@ -36,11 +36,11 @@ type scanState struct {
 	screen    screen
 	// lastSpent is the server time of the last complete pass.
 	lastSpent time.Duration
-	// With survey, some passes (surveying) also fetch the names that do not match, and count in others
-	// those that look like locks.
+	// With survey, some passes (surveying) also fetch the names that do not match, and count them in outside,
+	// and in others those that look like locks.
 	survey, surveying bool
 	surveyed          time.Time
-	others            int
+	others, outside   int
 
 	store.Progress
 	nextDue  time.Time
@@ -107,7 +107,7 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 	if !s.running {
 		s.running, s.others, s.cursor, s.spent, s.Cut, s.started = true, 0, 0, 0, false, start
 		s.surveying = s.survey && start.Sub(s.surveyed) >= surveyEvery
-		s.pages, s.visited = 0, 0
+		s.pages, s.visited, s.outside = 0, 0, 0
 		s.screen.begin(start)
 		if !s.shared {
 			s.seen, s.spare = s.spare, nil
@@ -217,6 +217,7 @@ func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string,
 		inScope := !sweep || dialect.MatchesAny(s.patterns, name) || s.discover && p.discovers(name)
 		switch {
 		case !inScope:
+			s.outside++
 			if s.surveying && (p.of.libraries.Suggests(name) || p.of.libraries.IsUsed(name)) {
 				s.others++
 			}
@@ -244,7 +245,7 @@ func (s *scanState) finish() {
 	s.Passes++
 	s.Unread, s.Denied = s.screen.unread, s.screen.denied
 	if s.surveying {
-		s.Others, s.surveyed = s.others, s.started
+		s.Others, s.Outside, s.surveyed = s.others, s.outside, s.started
 	}
 	if !s.shared {
 		// Reuse the set: the next pass finds about as many names, and growing it is expensive.

@@ -117,6 +117,7 @@ type Progress struct {
 	Over           bool          // this is the last report of a feed
 	Others, Unread int           // see Progress in package judge
 	Denied         int           // likewise
+	Outside        int           // likewise
 	Cursor         any           // the store's private state, to resume from
 
 	Percent   int       // of the pass under way, 0 if not known

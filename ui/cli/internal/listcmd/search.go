@@ -34,6 +34,9 @@ func (r *lister) warnUnlisted(s inspect.Snapshot, listed, perhaps int) {
 		r.Warnf("%s", noneFound(s))
 	case listed == 0 && isTerminal && cmdutil.CompletenessOf(s).Code == exit.OK:
 		r.Warnf("%s; %s", noneFound(s), whatToTry(r.Factory, s.Scan))
+	case isTerminal && listed > 0 && s.Scan.Outside > 0:
+		// Only reading them would show whether they are locks, and that resets their idle times.
+		r.Warnf("%s outside %s not read; --all searches all keys for locks", output.Count(s.Scan.Outside, "key"), output.GlobList(s.Scan))
 	case r.Deployment == "" && len(r.unmatched()) > 0 && cmdutil.CompletenessOf(s).Code == exit.OK:
 		rest := s
 		rest.Scan.Match = r.unmatched()
