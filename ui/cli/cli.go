@@ -81,6 +81,7 @@ func allowSecondInterrupt(ctx context.Context, stop func()) (release func() bool
 func (p *program) run(ctx context.Context, args []string) error {
 	p.Context = ctx
 	root := p.root()
+	args = addressesAsNodes(root, args)
 	// Without arguments of its own cobra reads those of the process.
 	root.SetArgs(append([]string{}, args...))
 	// The shell's question for completions is a command that cobra adds only

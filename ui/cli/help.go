@@ -30,7 +30,8 @@ var commandGroups = []struct{ title, names string }{
 var commonOptions = []string{"node", "profile", "match", "all", "read-only", "output"}
 
 const rootExamples = `  dlock demo
-  dlock --node redis://10.0.0.1:6379
+  dlock redis://10.0.0.1:6379
+  dlock 10.0.0.1:6379 10.0.0.2:6379 10.0.0.3:6379
   REDIS_URL=redis://10.0.0.1:6379 dlock ls --all
   dlock why --node redis://10.0.0.1:6379
   dlock why lock:orders:42

@@ -1,15 +1,49 @@
 package cli
 
 import (
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/option"
 )
+
+// missingCommands says what to do in place of the commands that users expect and dlock lacks.
+var missingCommands = map[string]string{
+	"status": "dlock ls lists the locks, dlock why says whether one is stuck, and dlock doctor checks the servers",
+	"undo":   "only the live view can undo its own release: press u there within a minute",
+}
+
+// mistypedOption is [option.Mistyped] with dlock's form of the options that other tools have.
+func mistypedOption(c *cobra.Command, err error) string {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok {
+		return option.Mistyped(c, err)
+	}
+	name := unknown.GetSpecifiedName()
+	var instead string
+	switch formats := strings.Fields(c.Annotations[cmdutil.TraitFormats]); {
+	case slices.Contains(formats, name):
+		instead = "use -o " + name
+	case name == "json" && slices.Contains(formats, "jsonl"):
+		instead = "use -o jsonl"
+	case name == "json":
+		instead = "this command prints no JSON, but dlock ls -o json and dlock why -o json do"
+	case name == "force" && c.Name() == "release":
+		instead = "dlock release KEY asks and then deletes another client's lock; to skip the question, give its token with --token T"
+	case name == "force":
+		instead = "to free a lock that another client holds, use dlock release KEY"
+	default:
+		return option.Mistyped(c, err)
+	}
+	return "unknown option --" + name + "; " + instead
+}
 
 // nearCommand finds the command that was probably meant, "" if none is near.
 func nearCommand(root *cobra.Command, typed string) string {
@@ -31,6 +65,9 @@ func unknownCommand(root *cobra.Command, err error, args []string) error {
 		if q, err := strconv.QuotedPrefix(q); err == nil {
 			typed, _ = strconv.Unquote(q)
 		}
+	}
+	if instead := missingCommands[typed]; instead != "" {
+		return exit.Usagef("unknown command %s; %s", typed, instead)
 	}
 	plain := option.PlainWord(typed)
 	if near := nearCommand(root, typed); plain && near != "" {

@@ -17,7 +17,6 @@ import (
 	"dlock/ui/cli/internal/watchcmd"
 	"dlock/ui/cli/internal/whocmd"
 	"dlock/ui/cli/internal/whycmd"
-	"dlock/ui/option"
 	"dlock/ui/tui"
 )
 
@@ -64,11 +63,16 @@ func (p *program) root() *cobra.Command {
 	root.SilenceUsage = true
 	root.Args = nil // cobra then looks for a command and reports what is none
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		return exit.Usagef("%s", option.Mistyped(c, err))
+		return exit.Usagef("%s", mistypedOption(c, err))
 	})
 	p.Settings.Register(root.PersistentFlags(), p.Env, tui.Themes())
 	p.RegisterCompletions(root)
-	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error { return p.Prepare(c) }
+	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
+		if err := p.checkAddressOperands(c, args); err != nil {
+			return err
+		}
+		return p.Prepare(c)
+	}
 	root.SetHelpCommand(helpCommand())
 	root.SetHelpFunc(printHelp)
 

@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"dlock/inspect/dialect"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/stores"
+)
+
+// This file handles a server's address that is typed as an argument, as psql and mongosh take it.
+
+// operands returns the indexes of the arguments before -- that are neither an option of c nor its value.
+func operands(c *cobra.Command, args []string) (indexes []int) {
+	c.InheritedFlags() // adds them to c.Flags
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		long, isLong := strings.CutPrefix(args[i], "--")
+		flag := c.Flags().Lookup(long)
+		takesValue := args[i] == "-o" || isLong && flag != nil && flag.NoOptDefVal == ""
+		switch {
+		case takesValue:
+			i++
+		case !strings.HasPrefix(args[i], "-"):
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
+// addressesAsNodes turns the addresses that stand in the place of a command, or follow top, into values of --node.
+func addressesAsNodes(root *cobra.Command, args []string) []string {
+	args = slices.Clone(args)
+	for _, i := range operands(root, args) {
+		switch arg := args[i]; {
+		case arg == "top":
+		case isLocalOrIP(arg):
+			args[i] = "--node=" + net.JoinHostPort(arg, "6379")
+		case strings.Contains(arg, "://") || mayBeHosts(arg):
+			args[i] = "--node=" + arg
+		default:
+			return args
+		}
+	}
+	return args
+}
+
+func isLocalOrIP(host string) bool {
+	_, err := netip.ParseAddr(host)
+	return err == nil || host == "localhost"
+}
+
+// mayBeHosts reports whether an argument is a list of host:port. A port has at least four digits, unlike most IDs in keys.
+func mayBeHosts(arg string) bool {
+	return regexp.MustCompile(`^(([\w.-]+|\[[[:xdigit:]:.]+\]):\d{4,5}(/\d+)?(,|$))+$`).MatchString(arg)
+}
+
+// isStoreURL reports whether an argument is the URL of a store that dlock reads. Keys may be other URLs.
+func isStoreURL(arg string) bool {
+	scheme, _, isURL := strings.Cut(strings.ToLower(arg), "://")
+	isRedis := regexp.MustCompile(`^(redis|valkey)s?([+-]\w+)?$`).MatchString(scheme)
+	return isURL && (isRedis || stores.ForScheme(scheme) != dialect.Redis)
+}
+
+// checkAddressOperands explains addresses that a command would take for keys or globs, as in ls --node A B C.
+// host:port only gets a warning, since it is a plausible key.
+func (p *program) checkAddressOperands(c *cobra.Command, args []string) error {
+	if slices.Contains([]string{"run", "acquire", "extend", "unlock"}, c.Name()) { // a lock may be named after the server that it protects
+		return nil
+	}
+	if dash := c.ArgsLenAtDash(); dash >= 0 {
+		args = args[:dash]
+	}
+	if slices.ContainsFunc(args, isStoreURL) {
+		return exit.Usagef("a URL was given where a name is expected; pass a URL with --node, and several as --node A --node B (if it is a name, put it after --)")
+	}
+	isAddress := func(arg string) bool {
+		host, port, err := net.SplitHostPort(arg)
+		return err == nil && mayBeHosts(arg) && (isLocalOrIP(host) || port == "6379")
+	}
+	if i := slices.IndexFunc(args, isAddress); i >= 0 {
+		p.Warnf("%s is read as a key, not as a server; give servers as --node A --node B (if it is a key, put it after --)", args[i])
+	}
+	return nil
+}

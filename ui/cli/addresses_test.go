@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"dlock/demo/lab"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/tui"
+)
+
+func TestAddressesOpenTheLiveView(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"redis://cache":               "cache:6379",
+		"cache:6380":                  "cache:6380",
+		"localhost":                   "localhost:6379",
+		"::1":                         "[::1]:6379",
+		"a:7001 b:7002 redis://c":     "a:7001 +2",
+		"a:7001 --read-only 10.0.0.3": "a:7001 +1",
+		"--node a:7001 b:7002":        "a:7001 +1",
+		"top --match job:1234 a:7001": "a:7001",
+	} {
+		var title string
+		e := invocation{
+			args: strings.Fields(line), env: []string{"XDG_STATE_HOME=" + t.TempDir()}, inTTY: true, outTTY: true, width: 80,
+			tui: func(_ context.Context, c tui.Config, _ tui.Source) error {
+				title = c.Title
+				return nil
+			},
+		}.run(t)
+		if e.code != exit.OK || title != want {
+			t.Errorf("dlock %s: exit code %d, title %q, stderr %q; want %q", line, e.code, title, e.err, want)
+		}
+	}
+}
+
+func TestAnAddressInThePlaceOfAKeyIsExplained(t *testing.T) {
+	t.Parallel()
+	for line, warned := range map[string]bool{
+		"ls --node a:6379 b:6379":        true,
+		"ls --node a:7001 10.0.0.2:7002": true,
+		"ls order:12345":                 false,
+		"ls https://shop/cart":           false,
+		"ls -- b:6379 redis://b":         false,
+	} {
+		e := invocation{args: strings.Fields(line), fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
+		if e.code != exit.OK || strings.Contains(e.err, "--node A --node B") != warned || len(e.settings.Nodes) != 1 {
+			t.Errorf("dlock %s: exit code %d, nodes %q, stderr %q", line, e.code, e.settings.Nodes, e.err)
+		}
+	}
+}
+
+func TestLsOnATerminalSaysThatOtherKeysWereNotRead(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	hints := func(isTerminal bool) bool {
+		var out, errs strings.Builder
+		p := newProgram([]string{"XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s"}, strings.NewReader(""), &out, &errs)
+		p.Terminal = func(any) (int, bool) { return 120, isTerminal }
+		if code := p.main(t.Context(), []string{"ls", "--node", s.urls[0]}); code != exit.OK {
+			t.Fatalf("exit code %d: %s", code, errs.String())
+		}
+		return strings.Contains(errs.String(), "outside lock:* not read; --all")
+	}
+	s.do([]int{1}, "SET", "lock:stock", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 600)
+	if hints(true) {
+		t.Error("there is a hint without other keys")
+	}
+	s.do([]int{1}, "SET", "order:payment:20261103", "Xk3mPq8ZrT5vWb2nLc9dYf", "EX", 600)
+	if onTerminal, inPipe := hints(true), hints(false); !onTerminal || inPipe {
+		t.Errorf("hint on a terminal: %t, in a pipe: %t", onTerminal, inPipe)
+	}
+}
