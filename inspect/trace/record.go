@@ -246,12 +246,15 @@ func (l *lock) measureWaits() (c holds.Contention) {
 
 // longWait is [holds.Contention.LongWait].
 func (l *lock) longWait(now instant) time.Duration {
+	recent := slices.DeleteFunc(slices.Clone(l.waits), func(w *wait) bool { return !l.isWaiting(w) || now-w.last >= forgetAfter })
 	var lengths []time.Duration
-	for _, w := range l.waits {
-		if l.isWaiting(w) && now-w.last < forgetAfter {
+	for _, waits := range byWaiter(recent) {
+		var longest time.Duration
+		for _, w := range waits {
 			first, _ := w.extent()
-			lengths = append(lengths, w.last-first)
+			longest = max(longest, w.last-first)
 		}
+		lengths = append(lengths, longest)
 	}
 	if len(lengths) < holds.MinConvoy {
 		return 0

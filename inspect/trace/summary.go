@@ -218,6 +218,7 @@ func (l *lock) renewedSince(w *wait) bool {
 func (l *lock) waiters(now instant) (all []Waiter) {
 	covered, current := l.table.period.covered(now), l.current()
 	index := make(map[string]int)
+	var recent []*wait
 	for _, w := range l.waits {
 		first, attempts := w.extent()
 		silent, asleep := covered-w.covered, w.asleep > now
@@ -238,16 +239,38 @@ func (l *lock) waiters(now instant) (all []Waiter) {
 			i, index[w.client.addr] = len(all), len(all)
 			all = append(all, Waiter{Addr: w.client.addr, Confidence: Likely, First: timeOf(first), Last: timeOf(w.last), Overdue: true})
 		}
-		x := &all[i]
-		// Waits that ended before another began may be one waiter's, which gave up and came back.
-		if !listed || now-w.last <= retryGap && now-instantOf(x.Last) <= retryGap {
-			x.Count++
+		if now-w.last <= retryGap {
+			recent = append(recent, w)
 		}
+		x := &all[i]
 		x.Attempts, x.Overdue, x.Last = x.Attempts+attempts, x.Overdue && overdue, timeOf(max(w.last, instantOf(x.Last)))
 		if attempts > 1 || asleep {
 			x.Confidence = Confirmed
 		}
 	}
+	for _, waits := range byWaiter(recent) {
+		all[index[waits[0].client.addr]].Count++
+	}
+	for i := range all {
+		all[i].Count = max(1, all[i].Count)
+	}
 	slices.SortStableFunc(all, func(a, b Waiter) int { return a.First.Compare(b.First) })
 	return all
+}
+
+// byWaiter groups the waits that may be one waiter's. A client that gives up and tries again with a new token never sends the old
+// one again, so a wait continues one of its connection that has had no attempt since it began.
+func byWaiter(waits []*wait) (waiters [][]*wait) {
+	byConnection := make(map[client][]int)
+	for _, w := range waits {
+		endedBefore := func(i int) bool { return waiters[i][len(waiters[i])-1].last < w.first }
+		own := byConnection[w.client]
+		n := slices.IndexFunc(own, endedBefore)
+		if n < 0 {
+			byConnection[w.client], waiters = append(own, len(waiters)), append(waiters, []*wait{w})
+		} else {
+			waiters[own[n]] = append(waiters[own[n]], w)
+		}
+	}
+	return waiters
 }
