@@ -57,6 +57,7 @@ var catalogue = []setting{
 	{flag: "all", variable: "DLOCK_ALL", key: "all", kind: boolValue, reach: looking},
 	{flag: "read-only", variable: "DLOCK_READ_ONLY", key: "read_only", kind: boolValue, reach: looking},
 	{flag: "no-monitor", variable: "DLOCK_NO_MONITOR", key: "no_monitor", kind: boolValue, reach: looking},
+	{flag: "trace", variable: "DLOCK_TRACE", key: "trace", kind: boolValue, reach: looking},
 	{flag: "stuck-after", variable: "DLOCK_STUCK_AFTER", key: "stuck_after", kind: unitValue, reach: looking},
 	{flag: "mute", variable: "DLOCK_MUTE", key: "mute", kind: listValue, reach: looking},
 	{flag: "audit", variable: "DLOCK_AUDIT", key: "audit", reach: looking, file: true},

@@ -19,6 +19,8 @@ tag_color = "red"
 read_only = true
 # Never send MONITOR (disables dlock who).
 # no_monitor = true
+# Start the live view with tracing on, which sends MONITOR.
+# trace = true
 
 # Authentication. Keep passwords in a separate file or in a variable.
 # user = "ops"

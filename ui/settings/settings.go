@@ -37,6 +37,7 @@ type Settings struct {
 	Color    string
 	ASCII    bool
 	Mouse    bool
+	Trace    bool // the live view starts with tracing on
 	Theme    string
 	Debug    string
 	Output   string
@@ -122,6 +123,7 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 	f.BoolVar(&s.Look.All, "all", false, "search all keys; list those that look like locks")
 	f.BoolVar(&s.ReadOnly, "read-only", false, "disable all writes to the configured nodes")
 	f.BoolVar(&s.noMonitor, "no-monitor", false, "never send MONITOR (dlock who --for then only polls)")
+	f.BoolVar(&s.Trace, "trace", false, "start the live view with tracing on, to show holders and waiters (toggle with o)")
 	f.Var(option.Duration(&s.Look.StuckAfter, inspect.DefaultStuckAfter, time.Second), "stuck-after", "minimum age for a lock to be flagged stuck")
 	f.StringArrayVar(&s.Mute, "mute", nil, "key `glob` whose unconfirmed alarms are expected; repeatable")
 	f.StringVar(&s.Audit, "audit", "", "audit log `file` for releases, or none (default $XDG_STATE_HOME/dlock/audit.jsonl)")

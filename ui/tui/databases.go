@@ -91,6 +91,7 @@ func (a *App) showDatabase(db int) cmd {
 	if err := a.conf.Databases.Switch(db); err != nil {
 		return a.complain(words.Prose(err.Error()))
 	}
+	wasSampling := a.sampling != nil || a.traceRequested
 	a.stopSampling()
 	undo := map[int]releasedialog.Dialog{}
 	maps.Copy(undo, a.database.undo)
@@ -102,6 +103,7 @@ func (a *App) showDatabase(db int) cmd {
 	next.ticks, next.every, next.dialogs, next.mutes.globs = a.ticks, a.every, a.dialogs, a.mutes.globs
 	next.locks.Filter, next.locks.By, next.locks.Reverse = a.locks.Filter, a.locks.By, a.locks.Reverse
 	next.locks.SearchAll, next.locks.Widened = a.locks.SearchAll, a.locks.Widened
+	next.traceRequested = wasSampling
 	*a = *next
 	a.resize()
 	if d := a.conf.Databases; d.Recorded && db != d.First {

@@ -15,19 +15,12 @@ import (
 	"dlock/ui/words"
 )
 
-// How the live view listens for holders and waiters. The results come with the snapshots.
-
-// samplingTime covers the renewal periods of common libraries, and the timeouts of waiters in BLPOP.
-const samplingTime = 30 * time.Second
+// How the live view turns tracing on and off. The results come with the snapshots.
 
 const notSampled text.Safe = "Redis only"
 
 // sampling is a call of Config.Sample that has not returned.
-type sampling struct {
-	keys  []string  // none for all locks
-	until time.Time // zero while it stays on
-	stop  context.CancelFunc
-}
+type sampling struct{ stop context.CancelFunc }
 
 type samplingEndedMsg struct {
 	sampling *sampling
@@ -45,7 +38,7 @@ func (a *App) needsTrace() bool {
 
 // noteTrace keeps for each database when a trace of all locks last had results. A trace that was refused has none, and must not reassure.
 func (a *App) noteTrace(s *inspect.Snapshot) {
-	if a.sampling == nil || a.sampling.keys != nil {
+	if a.sampling == nil {
 		return
 	}
 	if slices.ContainsFunc(s.Locks, func(l *inspect.Lock) bool { return isBeingTraced(s, l) }) {
@@ -70,7 +63,7 @@ func (a *App) traceOffer() text.Safe {
 
 // noSampling is why the key does not work.
 func (a *App) noSampling() text.Safe {
-	if a.samplingTag() != "" || a.inOverview() && slices.ContainsFunc(a.onView(), (*App).canSample) {
+	if a.samplingTag() != "" || slices.ContainsFunc(a.onView(), (*App).canSample) {
 		return ""
 	}
 	return cmp.Or(words.Prose(a.conf.NoSample), fn.OnlyIf(a.conf.Sample == nil, notSampled), notLoaded(a))
@@ -84,8 +77,9 @@ func (a *App) allApps() []*App {
 	return []*App{a}
 }
 
-func (a *App) staysSampling() bool {
-	return slices.ContainsFunc(a.allApps(), func(o *App) bool { return o.sampling != nil && o.sampling.until.IsZero() })
+// isSampling reports whether tracing is on for any deployment.
+func (a *App) isSampling() bool {
+	return slices.ContainsFunc(a.allApps(), func(o *App) bool { return o.sampling != nil })
 }
 
 // samplingPaused reports whether sampling is on, and has no reachable node or was refused. It resumes by itself.
@@ -102,87 +96,57 @@ func (a *App) samplingPaused() (paused bool) {
 	return paused
 }
 
-// stopsSampling reports whether the next key press stops sampling.
-func (a *App) stopsSampling() bool { return a.staysSampling() || a.samplingPaused() }
+// nextSamplingStep is the key's hint while tracing is on.
+func (a *App) nextSamplingStep() text.Safe { return fn.OnlyIf(a.isSampling(), "stop trace") }
 
-// nextSamplingStep is the key's hint during a sample.
-func (a *App) nextSamplingStep() text.Safe {
-	return fn.If(a.stopsSampling(), "stop trace", fn.OnlyIf(!a.startsSampling(), "keep tracing"))
-}
-
-// startsSampling reports whether the next key press starts a trace. It also does so during the trace of another lock.
-func (a *App) startsSampling() bool {
-	return a.sampling == nil || !a.stopsSampling() && !a.sampling.covers(a.keysToSample())
-}
-
-func (s *sampling) covers(keys []string) bool { return s.keys == nil || slices.Equal(s.keys, keys) }
-
-// sampleSubject is the lock under the cursor, or nil if the key is about all deployments on the screen.
-func (a *App) sampleSubject() *inspect.Lock {
-	offered := a.traceOffer() != "" // that is about all locks, wherever the cursor is
-	if a.inOverview() || offered {
-		return nil
-	}
-	return a.subject()
-}
-
-// keysToSample is nil for all locks.
-func (a *App) keysToSample() []string {
-	l := a.sampleSubject()
-	// The row that the panel follows is no choice, and the next one may be another.
-	if l == nil || a.view == viewLocks && a.locks.NothingChosen() {
-		return nil
-	}
-	return []string{l.ID.Key}
-}
-
-// toggleSampling listens for a while, then keeps listening, then stops.
+// toggleSampling turns tracing on for all locks of the deployments on the screen, or off for all deployments.
 func (a *App) toggleSampling() cmd {
-	if a.stopsSampling() {
+	if a.isSampling() {
 		for _, o := range a.allApps() {
 			o.stopSampling()
 		}
 		return a.tell("tracing stopped; results are kept until each lock is released or expires")
 	}
-	apps := slices.DeleteFunc(slices.Clone(fn.If(a.sampleSubject() == nil, a.onView(), []*App{a})), func(o *App) bool { return !o.canSample() })
+	apps := slices.DeleteFunc(slices.Clone(a.onView()), func(o *App) bool { return !o.canSample() })
 	if len(apps) == 0 {
 		return a.complain(cmp.Or(words.Prose(a.conf.NoSample), notSampled))
 	}
-	keys, until, what := a.keysToSample(), a.now.Add(samplingTime), text.Safe("all locks")
-	if keys != nil {
-		what = a.styles.TruncateMiddle(screen.Live.Key(keys[0]), 24)
-	}
-	running := apps[0].sampling
-	if running != nil && running.covers(keys) {
-		keys, until = nil, time.Time{}
-		a.tell("tracing all locks continuously (rate-limited); press o to stop")
-	} else {
-		a.tell("MONITOR: tracing " + what + " for " + words.Interval(samplingTime) + "; press o to keep tracing")
-	}
-	return batch(fn.Map(apps, func(o *App) cmd { return o.startSampling(keys, until) })...)
+	a.tell("tracing all locks with MONITOR (rate-limited); press o to stop")
+	return batch(fn.Map(apps, (*App).startSampling)...)
 }
 
-func (a *App) startSampling(keys []string, until time.Time) cmd {
-	a.stopSampling()
+// startRequestedTrace starts the trace that was asked for before the first snapshot, which says what the database is.
+func (a *App) startRequestedTrace() cmd {
+	if !a.traceRequested {
+		return nil
+	}
+	a.traceRequested = false
+	switch {
+	case a.recorded() || a.sampling != nil:
+	case a.canSample():
+		return a.startSampling()
+	case a.conf.NoSample != "":
+		a.focus().complain("not tracing: " + words.Prose(a.conf.NoSample))
+	}
+	return nil
+}
+
+func (a *App) startSampling() cmd {
 	ctx, stop := context.WithCancel(a.backend.ctx)
-	s, sample := &sampling{keys, until, stop}, a.conf.Sample
+	s, sample := &sampling{stop}, a.conf.Sample
 	a.sampling = s
 	if a.traced == nil {
 		a.traced = make(map[int]time.Time)
 	}
-	if keys == nil {
-		a.traced[a.shown.Target.DB] = time.Time{}
-	}
+	a.traced[a.live.Target.DB] = time.Time{}
 	return a.backend.guarded(func() tea.Msg {
 		defer stop()
-		if !until.IsZero() {
-			defer time.AfterFunc(samplingTime, stop).Stop()
-		}
-		return samplingEndedMsg{s, sample(ctx, keys)}
+		return samplingEndedMsg{s, sample(ctx, nil)}
 	})
 }
 
 func (a *App) stopSampling() {
+	a.traceRequested = false
 	if a.sampling != nil {
 		a.sampling.stop()
 		a.sampling = nil
@@ -212,13 +176,5 @@ func (a *App) samplingTag() text.Safe {
 	if a.samplingPaused() {
 		return "TRACE PAUSED"
 	}
-	if a.staysSampling() {
-		return "TRACING"
-	}
-	for _, o := range a.allApps() {
-		if o.sampling != nil {
-			return "TRACING " + words.Coarse(o.sampling.until, a.now)
-		}
-	}
-	return ""
+	return fn.OnlyIf(a.isSampling(), "TRACING")
 }

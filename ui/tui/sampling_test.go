@@ -50,7 +50,7 @@ func TestSamplesOnTheScreen(t *testing.T) {
 			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "blocks 3 clients."},
 			[]string{"10.2.4.17:5122 (confirmed", "3 clients waiting"}, "10.2.4.17"},
 		"likely": {&inspect.Heard{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
-		"not heard": {&inspect.Heard{At: at}, []string{"none in the last MONITOR sample (40s ago)", "unknown (last MONITOR sample 40s ago)", "press o twice"},
+		"not heard": {&inspect.Heard{At: at}, []string{"none in the last MONITOR sample (40s ago)", "unknown (last MONITOR sample 40s ago)", "Press o"},
 			[]string{"ADDRESS   unknown (last MONITOR sample"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestSamplesOnTheScreen(t *testing.T) {
 	}
 }
 
-func TestTheSampleKeyListensKeepsOnAndStops(t *testing.T) {
+func TestTheTraceKeyIsASwitchForAllLocks(t *testing.T) {
 	var asked [][]string
 	s := newScreen(t, 80, 24, plain, Config{Sample: func(ctx context.Context, keys []string) error {
 		asked = append(asked, keys)
@@ -83,17 +83,53 @@ func TestTheSampleKeyListensKeepsOnAndStops(t *testing.T) {
 	}})
 	s.load(sampledLock(nil))
 	s.press("j", "enter")
-	var calls []cmd
-	for _, want := range []string{"TRACING 30s", "o stop", "tracing stopped"} {
-		calls = append(calls, s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}))
-		s.mustShow(want)
-	}
-	for _, call := range calls {
-		s.run(call) // returns only if its sample was stopped
-	}
+	call := s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now})
+	s.now = s.now.Add(time.Hour)
+	s.tick()
+	s.mustShow("TRACING", "o stop")
+	s.press("o")
+	s.mustShow("tracing stopped")
+	s.run(call) // returns only if the trace was stopped
 	s.mustNotShow("TRACING")
-	if !slices.EqualFunc(asked, [][]string{{"lock:report"}, nil}, slices.Equal) {
+	if !slices.EqualFunc(asked, [][]string{nil}, slices.Equal) {
 		t.Errorf("sampled %q", asked)
+	}
+}
+
+func TestTheViewCanStartWithTracingOn(t *testing.T) {
+	var asked [][]string
+	c := traceable(&asked)
+	c.Trace = true
+	s := newScreen(t, 80, 24, plain, c)
+	s.load(sampledLock(nil))
+	s.load(sampledLock(nil))
+	if len(asked) != 1 {
+		t.Errorf("%d traces, want one", len(asked))
+	}
+
+	s = newScreen(t, 80, 24, plain, Config{Trace: true, NoSample: "MONITOR is disabled by --no-monitor"})
+	s.load(sampledLock(nil))
+	s.mustShow("not tracing: MONITOR is disabled by --no-monitor")
+	s.mustNotShow("TRACING")
+}
+
+func TestTracingFollowsASwitchOfDatabases(t *testing.T) {
+	for _, on := range []bool{true, false} {
+		var asked [][]string
+		c := traceable(&asked)
+		c.Trace, c.Databases = !on, &Databases{Switch: func(int) error { return nil }}
+		s := newScreen(t, 80, 24, plain, c)
+		snap := sampledLock(nil)
+		s.load(snap)
+		if on {
+			s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}) // the trace never returns
+		}
+		asked, snap.Target.DB = nil, 1
+		s.app.showDatabase(1)
+		s.load(snap)
+		if (len(asked) == 1) != on {
+			t.Errorf("tracing was on: %v; %d traces after the switch", on, len(asked))
+		}
 	}
 }
 
@@ -112,23 +148,19 @@ func TestTheSampleKeySaysWhyItFails(t *testing.T) {
 func TestSamplingIsPausedWhileNoNodeIsReachable(t *testing.T) {
 	down := sampledLock(nil)
 	down.Target.Nodes[0].State = inspect.NodeDown
-	for presses, tag := range map[int]string{1: "TRACING 30s", 2: "TRACING"} {
-		s := newScreen(t, 120, 36, plain, Config{Sample: func(context.Context, []string) error { return nil }})
-		press := func() { s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}) } // the sample never returns
-		s.load(sampledLock(nil))
-		for range presses {
-			press()
-		}
-		s.load(down)
-		s.mustShow("TRACE PAUSED", "o stop")
-		s.mustNotShow("TRACING")
-		s.load(sampledLock(nil))
-		s.mustShow(tag)
-		s.load(down)
-		press()
-		s.mustShow("tracing stopped")
-		s.mustNotShow("TRACE PAUSED")
-	}
+	s := newScreen(t, 120, 36, plain, Config{Sample: func(context.Context, []string) error { return nil }})
+	press := func() { s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}) } // the sample never returns
+	s.load(sampledLock(nil))
+	press()
+	s.load(down)
+	s.mustShow("TRACE PAUSED", "o stop")
+	s.mustNotShow("TRACING")
+	s.load(sampledLock(nil))
+	s.mustShow("TRACING")
+	s.load(down)
+	press()
+	s.mustShow("tracing stopped")
+	s.mustNotShow("TRACE PAUSED")
 }
 
 func TestConfirmedWaitersReplaceTheLikelyOnesInTheFindings(t *testing.T) {
@@ -150,13 +182,9 @@ func TestAHealthyLockHasAnActionDuringATrace(t *testing.T) {
 	trace := func() { s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}) } // the sample never returns
 	s.load(onNodes(1, plainLock("lock:a", "h", time.Hour), plainLock("lock:b", "h", time.Hour)))
 	s.press("g", "enter")
+	s.mustShow("Details: lock:a", offer, "o trace")
 	trace()
-	s.mustShow("Details: lock:a", condition, "o keep tracing")
-	s.press("]")
-	s.mustShow("Details: lock:b", offer, "o trace")
-	trace()
-	s.mustShow("tracing lock:b", condition, "o keep tracing")
-	trace()
-	s.press("[")
 	s.mustShow("Details: lock:a", condition, "o stop")
+	s.press("]")
+	s.mustShow("Details: lock:b", condition, "o stop")
 }

@@ -136,6 +136,8 @@ type Config struct {
 	// results come in the source's snapshots. It may be nil. NoSample is why it is off.
 	Sample   func(ctx context.Context, keys []string) error
 	NoSample string
+	// Trace starts the screen with tracing on.
+	Trace bool
 	// SamplePaused reports whether Sample is waiting to try again. It may be nil.
 	SamplePaused func() bool
 	// TracedBugs returns all that Sample has found in a database. Snapshots have only the recent bugs of listed locks. It may be nil.

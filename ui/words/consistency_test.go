@@ -53,7 +53,7 @@ func TestTheTextAfterAStateWordExplainsIt(t *testing.T) {
 func TestTracingIsOfferedForWhatItCanFind(t *testing.T) {
 	l, b := heldOnOneServer()
 	mustRead(t, hintOf(b.OfLock(l)), "Press o to find the holder and waiters.")
-	mustRead(t, hintOf(b.OfLock(l.WithHeard(inspect.Heard{At: b.Now}))), "To identify the next holder, press o twice")
+	mustRead(t, hintOf(b.OfLock(l.WithHeard(inspect.Heard{At: b.Now}))), "Press o to identify the next holder")
 	l.Expiry = inspect.Expiry{Never: true}
 	mustRead(t, hintOf(b.OfLock(l)), "Press o to check for waiters.")
 }
@@ -145,8 +145,8 @@ func TestTheTraceHintIsNoPartOfTheAdvice(t *testing.T) {
 		{inspect.Partial, "lost", "", true},
 		{inspect.Partial, "partial", "Press o to find the holder and waiters.", false},
 		{inspect.Held, "retaken", "Press o to find the current holder and waiters.", false},
-		{inspect.Held, "retaken", "To identify the next holder, press o twice (continuous trace).", true},
-		{inspect.Held, "held-long", "To identify the next holder, press o twice (continuous trace).", true},
+		{inspect.Held, "retaken", "Press o to identify the next holder.", true},
+		{inspect.Held, "held-long", "Press o to identify the next holder.", true},
 	} {
 		l, b := heldOnOneServer()
 		l.State, l.Findings = c.state, []inspect.Finding{{ID: c.finding, Severity: inspect.High, Advice: advice}}

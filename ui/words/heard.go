@@ -128,7 +128,7 @@ func (b Briefing) traceHint(l *inspect.Lock) text.Safe {
 	whom := "the " + when(l.Retaken(), "current ") + "holder"
 	switch {
 	case holder && l.Heard != nil:
-		return when(!l.Hot(), "To identify the next holder, press o twice (continuous trace).")
+		return when(!l.Hot(), "Press o to identify the next holder.")
 	case holder:
 		return "Press o to find " + whom + when(waiters, " and waiters") + "."
 	}

@@ -95,6 +95,7 @@ func newScreen(f *cmdutil.Factory) tui.Config {
 		ASCII:      f.OutputOptions(f.Stdout).ASCII,
 		Theme:      f.Settings.Theme,
 		Mouse:      f.Settings.Mouse,
+		Trace:      f.Settings.Trace,
 		Operator:   f.Identity().Name,
 		JSON:       document.WriteSnapshot,
 		Input:      f.Stdin,

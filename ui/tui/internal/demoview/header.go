@@ -39,6 +39,9 @@ func (m *moment) headline(sc *screen.Context) string {
 	if n := len(m.Faults); n > 0 {
 		right.Add(sc.Warn, " "+words.Plural(n, "FAULT", "FAULTS")+" ").Add(sc.Plain, " ")
 	}
+	if sc.Sampling != "" {
+		right.Add(sc.Notice, " "+sc.Sampling+" ").Add(sc.Plain, " ")
+	}
 	if sc.Paused {
 		sc.AddLiveness(right)
 	} else {
