@@ -21,6 +21,10 @@ type Heard struct {
 	Acquisitions, FailedAttempts int
 	// Counted says that Lock.Waiters is the number of certain waiters, which is a lower bound.
 	Counted bool
+	// Continuous says that the trace is running, and has missed no command for longer than waiters take to retry.
+	Continuous bool
+	// Wait is the median time from a failed attempt to the acquisition, or zero if too few were seen.
+	Wait time.Duration
 }
 
 // HeardClient is a traced client: a connection as the server sees it. Its texts are raw bytes.
@@ -61,6 +65,11 @@ func (l *Lock) HeardHolder(token string) (HeardClient, bool) {
 
 // WaitersHeard reports whether Waiters is a lower bound from samples.
 func (l *Lock) WaitersHeard() bool { return l.Heard != nil && l.Heard.Counted }
+
+// TracedWithoutWaiters reports whether a running trace without gaps shows that no client waits for the lock.
+func (l *Lock) TracedWithoutWaiters() bool {
+	return l.Heard != nil && l.Heard.Continuous && len(l.Heard.Waiters) == 0 && !l.Waiters.Known && !l.LikelyAwaited()
+}
 
 // WithHeard returns a copy of the lock with the result of samples, which must be of the
 // present hold. Certain waiters count as the lock's, unless its library records its own.

@@ -145,6 +145,8 @@ var heardFields = tupleOf(1,
 	elementOf(asBool, func(v *inspect.Heard) *bool { return &v.Counted }),
 	elementOf(clientFields.list(), func(v *inspect.Heard) *[]inspect.HeardClient { return &v.Holders }),
 	elementOf(clientFields.list(), func(v *inspect.Heard) *[]inspect.HeardClient { return &v.Waiters }),
+	elementOf(asBool, func(v *inspect.Heard) *bool { return &v.Continuous }),
+	elementOf(asDuration, func(v *inspect.Heard) *time.Duration { return &v.Wait }),
 )
 
 var clientFields = tupleOf(1,

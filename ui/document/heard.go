@@ -16,6 +16,8 @@ type jsonHeard struct {
 	Counted        bool         `json:"waiters_counted"`
 	Holders        []jsonClient `json:"holders"`
 	Waiters        []jsonClient `json:"waiters"`
+	Continuous     bool         `json:"continuous"`
+	WaitMS         int64        `json:"wait_p50_ms"`
 }
 
 type jsonClient struct {
@@ -44,7 +46,10 @@ func (t *jsonText) heard(l *inspect.Lock) {
 	}
 	h, out := l.Heard, new(bytes.Buffer)
 	// These values always can be written.
-	_ = Write(out, jsonHeard{moment(h.At), h.For.Milliseconds(), h.Acquisitions, h.FailedAttempts, h.Counted, clients(h.Holders), clients(h.Waiters)}, false)
+	_ = Write(out, jsonHeard{
+		moment(h.At), h.For.Milliseconds(), h.Acquisitions, h.FailedAttempts, h.Counted, clients(h.Holders), clients(h.Waiters),
+		h.Continuous, h.Wait.Milliseconds(),
+	}, false)
 	t.b = append(member(t.b, "heard"), bytes.TrimSpace(out.Bytes())...)
 }
 
@@ -64,6 +69,6 @@ func (j *jsonHeard) heard() *inspect.Heard {
 	}
 	return &inspect.Heard{
 		At: time.Time(j.At), For: ofMillis(j.HeardMS), Acquisitions: j.Acquisitions, FailedAttempts: j.FailedAttempts, Counted: j.Counted,
-		Holders: clients(j.Holders), Waiters: clients(j.Waiters),
+		Holders: clients(j.Holders), Waiters: clients(j.Waiters), Continuous: j.Continuous, Wait: ofMillis(j.WaitMS),
 	}
 }

@@ -47,15 +47,16 @@ func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, se
 		if len(own) > 0 {
 			srv.listClients(ctx)
 		}
+		acquirers := s.findAcquirers(srv, own, states)
 		for _, key := range own {
-			s.update(r, srv, key, states[key], readings[key], now)
+			s.update(r, srv, key, states[key], readings[key], acquirers[key], now)
 		}
 	}
 	return nil
 }
 
 // update publishes the result for one key, or stops following it. state is nil if the key could not be read.
-func (s *Session) update(r Request, srv *server, key string, state *inspect.Lock, reading trace.Reading, now time.Time) {
+func (s *Session) update(r Request, srv *server, key string, state *inspect.Lock, reading trace.Reading, acquirer Holder, now time.Time) {
 	f, replayed := s.locks[key], srv.replayed[key]
 	// The inspector decides what a key is, as for dlock ls --all.
 	isData, named := state != nil && state.Has(inspect.Data), slices.Contains(r.Keys, key)
@@ -85,6 +86,7 @@ func (s *Session) update(r Request, srv *server, key string, state *inspect.Lock
 	if state != f.last.State {
 		f.read = now
 	}
+	f.acquirer = cmp.Or(acquirer, f.acquirer)
 	f.publish(state, now)
 	if len(stored) == 0 && idle(replayed) && !named {
 		delete(s.locks, key)

@@ -60,12 +60,23 @@ func (f *followed) publish(state *inspect.Lock, now time.Time) {
 		// writes one of dlock's own locks as its holder would.
 		return !slices.Contains(stored, h.TokenHash) || h.Evidence != Renewed && (state.Habits.Enqueued || state.Library == dialect.Dlock)
 	})
+	if f.acquirer.Addr != "" && slices.Equal(stored, []string{f.acquirer.TokenHash}) {
+		h := f.acquirer
+		h.Client = srv.describe(h.Addr, h.At, known[h.Addr])
+		// A renewal says more: the token may have been passed on to another client.
+		if !l.hasCertainHolder(state) && !slices.ContainsFunc(l.Holders, func(h Holder) bool { return h.Evidence == Renewed }) {
+			l.setAcquirer(h)
+		}
+	} else {
+		f.acquirer = Holder{}
+	}
 	for _, h := range l.Holders {
 		if h.Connection == Closed {
 			srv.replay.NoteClosed(srv.db, l.Key, h.Addr)
 		}
 	}
 	l.Blocked = srv.blockedOn(state)
+	l.continuous = srv.isContinuous()
 	f.last = l
 }
 
@@ -146,6 +157,7 @@ func (s *Session) newIncidents(srv *server) []trace.Incident {
 // resultOf drops the errors of a server whose locks have moved, once the other servers have a result of their own.
 func (s *Session) resultOf(srv *server) Server {
 	result := srv.Server
+	result.continuous = srv.isContinuous()
 	if !srv.unneeded {
 		return result
 	}

@@ -137,7 +137,8 @@ type Lock struct {
 	// Group has the statistics of the lock's group, or is nil.
 	Group *inspect.Group
 
-	unique bool // no other client writes the stored token
+	unique     bool // no other client writes the stored token
+	continuous bool // see [server.isContinuous]
 }
 
 // Running returns the hold that has not ended, if one is known.
@@ -193,6 +194,8 @@ type Server struct {
 	Err, ClientsErr error
 	// ReadErr is the server's rejection of a command that reads expiries.
 	ReadErr error
+
+	continuous bool // see [server.isContinuous]
 }
 
 // Report is the result of all samples of a session.
@@ -225,6 +228,20 @@ func (r Report) Sampled() bool {
 // CurrentServers leaves out those that were replaced.
 func (r Report) CurrentServers() []Server {
 	return slices.DeleteFunc(slices.Clone(r.Servers), func(s Server) bool { return s.Replaced })
+}
+
+// unusedLock is the result for a key that no sampled command has used.
+func (r Report) unusedLock() Lock {
+	l := Lock{At: r.At}
+	for _, srv := range r.CurrentServers() {
+		if srv.Shard && !srv.continuous { // one of several independent nodes is enough, but each shard has its own keys
+			return Lock{At: r.At}
+		}
+		if srv.continuous {
+			l.Node, l.Heard, l.continuous = srv.Name, srv.Heard, true
+		}
+	}
+	return l
 }
 
 // Lock finds a lock by its key.

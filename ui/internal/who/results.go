@@ -19,6 +19,8 @@ const (
 	waiterTime = 20 * time.Second
 	// findingTime is for how long a bug is shown after its last incident.
 	findingTime = 5 * time.Minute
+	// leastWaits is the number of waits from which their median is shown.
+	leastWaits = 3
 )
 
 // Results keeps the latest samples of locks, and adds them to snapshots while the sampled
@@ -27,12 +29,15 @@ type Results struct {
 	mu       sync.Mutex
 	locks    map[string]*result
 	findings map[string][]trace.Finding // by key
+	unused   Lock                       // see [Report.unusedLock]
 }
 
 type result struct {
 	Lock
 	// over says that a snapshot has shown the end of the hold. The same token may come back.
 	over bool
+	// earlier has the holds before those of the lock, which the log has dropped.
+	earlier []inspect.TracedHold
 }
 
 // Set takes a session's newest report.
@@ -42,9 +47,9 @@ func (r *Results) Set(report Report) {
 	next := make(map[string]*result, len(report.Locks))
 	for _, l := range report.Locks {
 		old := r.locks[l.Key]
-		next[l.Key] = &result{l, old != nil && old.over && old.At.Equal(l.At)}
+		next[l.Key] = &result{l, old != nil && old.over && old.At.Equal(l.At), old.holdsBefore(l)}
 	}
-	r.locks, r.findings = next, make(map[string][]trace.Finding)
+	r.locks, r.findings, r.unused = next, make(map[string][]trace.Finding), report.unusedLock()
 	for _, f := range report.Findings {
 		r.findings[f.Key] = append(r.findings[f.Key], f)
 	}
@@ -125,6 +130,11 @@ func (x *result) heard(l *inspect.Lock, now time.Time) (h inspect.Heard, ok bool
 	kept, same := false, false
 	sameExpiry := !x.over && l.Expiry.IsKnown() && !l.Expiry.Never && l.Expiry.At.Sub(x.State.Expiry.At).Abs() <= evidence.LatencySlack
 	h = inspect.Heard{At: x.At, For: x.Heard, Acquisitions: x.Acquisitions, FailedAttempts: x.FailedAttempts}
+	// Clients that went to sleep before the trace send nothing while they wait.
+	h.Continuous = x.continuous && now.Sub(x.At) < recentTime && len(x.Blocked) == 0
+	if x.Wait.N >= leastWaits {
+		h.Wait = x.Wait.P50.Duration
+	}
 	sampled, held := storedTokens(x.State), l.State != inspect.Expired && x.State.State != inspect.Expired
 	// Short holds of one value have nearly the same expiry, which then does not identify the holder.
 	shortHolds := x.Hold.N > 1 && x.Hold.P50.Duration < 4*evidence.LatencySlack

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,9 +31,11 @@ type sample struct {
 	size      atomic.Int64           // bytes read so far
 	stopLine  atomic.Pointer[string] // the first line of the next sample
 
+	outputMu sync.Mutex
+	output   strings.Builder
+
 	// The other fields, and sampleReader, may be read once done is closed.
 	done   chan struct{}
-	output strings.Builder
 	closed time.Time
 	err    error
 }
@@ -45,12 +48,21 @@ func (m *sample) read() {
 		if m.output.Len() == 0 {
 			m.firstLine <- line
 		}
+		m.outputMu.Lock()
 		m.output.WriteString(line)
+		m.outputMu.Unlock()
 		m.size.Add(int64(len(line)))
 		stop := m.stopLine.Load() // lines begin with their time, so they sort by it
 		more = m.err == nil && line[0] == '+' && (stop == nil || line < *stop)
 	}
 	m.closed, _ = time.Now(), m.conn.Close()
+}
+
+// text returns the output so far.
+func (m *sample) text() string {
+	m.outputMu.Lock()
+	defer m.outputMu.Unlock()
+	return m.output.String()
 }
 
 // A server that receives large values can be stalled when sampling resumes, and its INFO reports them for
@@ -94,6 +106,7 @@ func (s *server) open(ctx context.Context, r Request, d time.Duration) (*sample,
 	m := &sample{conn: conn, opened: time.Now(), planned: d, cpuBefore: s.cpu, firstLine: make(chan string, 1), done: make(chan struct{})}
 	m.sampleReader = sampleReader{stream: conn, allowed: int64(s.budget.left(m.opened))}
 	go m.read()
+	s.recent.add(recentSample{m, s.Addr, s.db, s.offset})
 	return m, nil
 }
 
@@ -141,7 +154,7 @@ func (s *server) finish(ctx context.Context, r Request, m *sample) string {
 		m.nextOversized = len(first) > maxCommand
 	}
 	<-m.done
-	output := m.output.String()
+	output := m.text()
 	s.budget.spend(m.bytes-charged-s.discount(output), m.closed)
 	if before, _, found := strings.Cut(output, first); found && strings.HasPrefix(first, "+") && !m.cut {
 		return before + "_\r\n" // any reply tells the parser that the last script is complete

@@ -88,6 +88,7 @@ type server struct {
 	// next is the running sample that continues the last one without a gap, or nil. readings were taken during it.
 	next     *sample
 	readings map[string]trace.Reading
+	recent   *Recent // the session's
 
 	replay    *trace.Replay
 	incidents trace.IncidentReader
@@ -115,6 +116,12 @@ type server struct {
 
 func (s *server) index() {
 	s.replayed = s.replay.RecentLocks(s.db, MaxPatience, s.wanted())
+}
+
+// isContinuous reports whether the running sample continues samples that have left no gap for as long as waiters take to retry.
+func (s *server) isContinuous() bool {
+	const longestRetryPause = 2 * time.Second
+	return s.next != nil && s.Err == nil && s.sampled.Sub(s.tracedSince) >= longestRetryPause
 }
 
 func (s *server) setOffset(d time.Duration) {

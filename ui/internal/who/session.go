@@ -65,6 +65,8 @@ type Session struct {
 	Polled Polled
 	// Harmed may be replaced before the first sample, so that the sessions of a server's databases share it.
 	Harmed *Harmed
+	// Recent has the output of the latest samples while a request runs.
+	Recent Recent
 
 	nodes  []*node.Node
 	reader Reader
@@ -91,6 +93,7 @@ type followed struct {
 	countsFrom time.Duration
 	renewals   renewals
 	last       Lock
+	acquirer   Holder    // from [Session.findAcquirers], or zero
 	read       time.Time // when last.State was read
 	expiry     time.Time // as of the last sample, by the server's clock
 	stored     []string  // hashes of the tokens, as last read
@@ -150,6 +153,7 @@ func (s *Session) ResetCounts() {
 
 func (s *Session) run(ctx context.Context, r Request, progress func(Report), enough func(Report) bool) (Report, error) {
 	s.began = cmp.Or(s.began, time.Now())
+	defer s.Recent.clear()
 	if progress == nil {
 		progress = func(Report) {}
 	}
@@ -303,7 +307,7 @@ func (s *Session) newServer(name, addr string, db int) *server {
 		MaxLocks: 10 * maxLocks,
 		Holds:    s.Polled.log,
 	})}
-	srv.harmed = s.Harmed
+	srv.harmed, srv.recent = s.Harmed, &s.Recent
 	return srv
 }
 

@@ -2,8 +2,10 @@ package who
 
 import (
 	"slices"
+	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/trace"
 )
 
 // Traced returns the lock's holds and waits, or nil if it has none.
@@ -31,6 +33,29 @@ func (l Lock) Traced() *inspect.Traced {
 	return t
 }
 
+// traced is [Lock.Traced] with the earlier holds.
+func (x *result) traced() *inspect.Traced {
+	t := x.Traced()
+	if t != nil && len(x.earlier) > 0 {
+		t.Holds = slices.Concat(x.earlier, t.Holds)
+	}
+	return t
+}
+
+// holdsBefore returns the ended holds that a newer result no longer lists, as far as a live view's lanes reach back. x may be nil.
+func (x *result) holdsBefore(newer Lock) []inspect.TracedHold {
+	const mostHolds, longest = 48, 2 * time.Minute
+	if x == nil || len(x.Holds) == 0 || len(newer.Holds) < trace.MaxHistory {
+		return nil
+	}
+	first := newer.Holds[0]
+	earlier := slices.DeleteFunc(x.traced().Holds, func(h inspect.TracedHold) bool {
+		isListed := !h.Start.Before(first.Start) || h.TokenHash == first.TokenHash && h.End.After(first.Start)
+		return isListed || h.End.IsZero() || newer.At.Sub(h.End) > longest
+	})
+	return earlier[max(0, len(earlier)-mostHolds):]
+}
+
 // AddTraced returns the snapshot with the traced holds and waits in its locks. The original is not changed.
 func (r *Results) AddTraced(s inspect.Snapshot) inspect.Snapshot {
 	r.mu.Lock()
@@ -42,7 +67,7 @@ func (r *Results) AddTraced(s inspect.Snapshot) inspect.Snapshot {
 	for i, l := range s.Locks {
 		if x := r.locks[l.ID.Key]; x != nil {
 			with := *l
-			with.Traced = x.Traced()
+			with.Traced = x.traced()
 			s.Locks[i] = &with
 		}
 	}

@@ -94,6 +94,7 @@ func (s *sampler) Watch(ctx context.Context, emit func(inspect.Snapshot)) error 
 		s.interval.Store(int64(snap.Interval))
 		if s.sampling.Load() {
 			s.session.Polled.Observe(snap)
+			s.results.AddNewHolds(snap, &s.session.Recent)
 		}
 		emit(s.results.AddTraced(s.results.AddTo(snap)))
 	})

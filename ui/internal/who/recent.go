@@ -1,0 +1,169 @@
+package who
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/trace"
+)
+
+// recentTime is for how long the output of a sample is searched. By then the sample has been replayed.
+const recentTime = 3 * time.Second
+
+// Recent has the output of the latest samples, also of those that are still running. A read of a key finds a new token up to
+// a sample's length before the replay does, and the command that stored it is in this output. It is safe for concurrent use.
+type Recent struct {
+	mu      sync.Mutex
+	samples []recentSample
+}
+
+type recentSample struct {
+	*sample
+	addr   string // of the server
+	db     int
+	offset time.Duration // the server's clock minus ours
+}
+
+func (r *Recent) add(m recentSample) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.samples = slices.DeleteFunc(r.samples, func(old recentSample) bool { return m.opened.Sub(old.opened) > recentTime })
+	r.samples = append(r.samples, m)
+}
+
+func (r *Recent) clear() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.samples = nil
+}
+
+// attempts returns those on some keys, with times by this process's clock.
+func (r *Recent) attempts(keys map[string]*inspect.Lock) map[string][]trace.Attempt {
+	r.mu.Lock()
+	outputs, latest := make(map[string][]string), make(map[string]recentSample)
+	for _, m := range r.samples {
+		outputs[m.addr], latest[m.addr] = append(outputs[m.addr], m.text()), m
+	}
+	r.mu.Unlock()
+	byKey := make(map[string][]trace.Attempt)
+	for addr, m := range latest {
+		for _, a := range trace.Attempts(func(db int, key string) bool { return db == m.db && keys[key] != nil }, outputs[addr]...) {
+			a.At, a.Expiry = a.At.Add(-m.offset), a.Expiry.Add(-m.offset)
+			byKey[a.Key] = append(byKey[a.Key], a)
+		}
+	}
+	return byKey
+}
+
+// acquirers returns the holders of those locks whose acquisition is in the output. Both maps are by key.
+func (r *Recent) acquirers(locks map[string]*inspect.Lock) map[string]Holder {
+	if len(locks) == 0 {
+		return nil
+	}
+	holders := make(map[string]Holder)
+	for key, attempts := range r.attempts(locks) {
+		h, found := acquirer(locks[key], attempts)
+		if found {
+			holders[key] = h
+		}
+	}
+	return holders
+}
+
+// hasAcquirer reports whether a lock has one holder, and that is the client whose command stored the token.
+func hasAcquirer(l *inspect.Lock) bool {
+	return l.State == inspect.Held && len(l.Holders()) == 1 && !l.Habits.Enqueued && l.Library != dialect.Dlock
+}
+
+// acquirer returns the client that sent the stored token. A constant can look random, so no other host may have sent it,
+// and the last attempt with it must have asked for the stored expiry.
+func acquirer(l *inspect.Lock, attempts []trace.Attempt) (h Holder, found bool) {
+	hash := trace.TokenHash(l.Holders()[0].Token)
+	var last trace.Attempt
+	for _, a := range attempts {
+		switch {
+		case a.TokenHash != hash:
+		case last.Addr != "" && (Client{Addr: last.Addr}).Host() != (Client{Addr: a.Addr}).Host():
+			return h, false
+		case a.At.After(last.At):
+			last = a
+		}
+	}
+	if last.Addr == "" || last.Expiry.Sub(l.Expiry.At).Abs() > evidence.OtherClockSlack {
+		return h, false
+	}
+	return Holder{Client{Addr: last.Addr, Connection: Unchecked}, Certain, Acquired, last.At, hash}, true
+}
+
+// setAcquirer makes a client the lock's holder, which ends its wait. It changes no slice, since reports share them.
+func (l *Lock) setAcquirer(h Holder) {
+	l.Holders, l.unique = []Holder{h}, true
+	i := slices.IndexFunc(l.Waiters, func(w Waiter) bool { return w.Addr == h.Addr && w.Last.Sub(h.At) <= evidence.OtherClockSlack })
+	if i < 0 {
+		return
+	}
+	l.Waiters = slices.Clone(l.Waiters)
+	l.Waiters[i].Count--
+	if l.Waiters[i].Count <= 0 {
+		l.Waiters = slices.Delete(l.Waiters, i, i+1)
+	}
+}
+
+// hasCertainHolder reports whether the client behind a stored token is known.
+func (l *Lock) hasCertainHolder(state *inspect.Lock) bool {
+	stored := storedTokens(state)
+	return slices.ContainsFunc(l.Holders, func(h Holder) bool { return h.Certainty == Certain && slices.Contains(stored, h.TokenHash) })
+}
+
+// findAcquirers searches the recent output for the holders that a replay does not know for certain: they have acquired the
+// lock since the sample, or on a quorum without the sampled node.
+func (s *Session) findAcquirers(srv *server, keys []string, states map[string]*inspect.Lock) map[string]Holder {
+	unnamed := make(map[string]*inspect.Lock)
+	for _, key := range keys {
+		state, replayed := states[key], srv.replayed[key]
+		if state == nil || !hasAcquirer(state) || srv.sampled.Sub(replayed.Last) > recentTime {
+			continue
+		}
+		isKnown := func(h trace.Holder) bool {
+			return h.Confidence == trace.Confirmed && slices.Contains(storedTokens(state), h.TokenHash)
+		}
+		if !slices.ContainsFunc(replayed.Holders, isKnown) {
+			unnamed[key] = state
+		}
+	}
+	return s.Recent.acquirers(unnamed)
+}
+
+// AddNewHolds adds the holds of a snapshot that began after the last report, so that a holder is named in the same snapshot as its token.
+func (r *Results) AddNewHolds(s inspect.Snapshot, recent *Recent) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	unnamed := make(map[string]*inspect.Lock)
+	for _, l := range s.Locks {
+		isNew := l.Hot() || s.At.Sub(l.HeldSince) < recentTime
+		if !isNew || !l.Sure() || !hasAcquirer(l) || len(unnamed) == maxLocks {
+			continue
+		}
+		x := r.locks[l.ID.Key]
+		if x == nil || !x.hasCertainHolder(l) {
+			unnamed[l.ID.Key] = l
+		}
+	}
+	holders := recent.acquirers(unnamed)
+	for key, l := range unnamed {
+		h, named := holders[key]
+		x := r.locks[key]
+		if x == nil && r.locks != nil && (named || r.unused.continuous) {
+			x = &result{Lock: r.unused}
+			x.Key, x.State, r.locks[key] = key, l, x
+		}
+		if x != nil && named {
+			x.State, x.over = l, false
+			x.setAcquirer(h)
+		}
+	}
+}
