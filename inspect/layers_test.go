@@ -42,7 +42,9 @@ var layers = []string{
 	"ui/holder ui/reach",
 	"ui/shell ui/internal/lanes ui/internal/diagnosis",
 	"ui/words ui/internal/stores",
-	"ui/internal/wording ui/internal/cmdline",
+	"ui/internal/wording",
+	"ui/internal/release",
+	"ui/internal/cmdline",
 	"ui/text ui/internal/who ui/internal/mute ui/internal/playback ui/internal/reftest demo",
 	"inspect/record inspect/metrics",
 	"inspect",
@@ -68,6 +70,8 @@ var strangers = map[string]string{
 	"inspect/poll":     "net github.com dlock/lockcore",
 	"inspect/redis":    "dlock/inspect/judge",
 	"ui/tui/draw":      "dlock/inspect dlock/demo",
+
+	"ui/internal/release": "context net os io fmt math/rand github.com dlock/ui/text",
 
 	// The demo has SQLite in it, which doubles the time to link the tests of each view and command.
 	"ui/tui/internal/screen": "dlock/demo",
@@ -143,12 +147,31 @@ func TestJudgingHasNoClockAndAskingNoQuorum(t *testing.T) {
 	const clock = "time.Now time.Since time.Until time.Sleep time.After time.AfterFunc time.Tick time.NewTimer time.NewTicker"
 	barred := map[string]string{
 		"inspect/judge": clock, "inspect/evidence": clock, "inspect/dialect": clock, "inspect/trace": clock, "inspect/redis": "lockcore.Quorum",
+		"ui/internal/release": clock,
 	}
 	for name, file := range sources(t) {
 		words := strings.Fields(barred[path.Dir(name)])
 		for n := range ast.Preorder(file) {
 			if s, ok := n.(*ast.SelectorExpr); ok && len(words) > 0 && slices.Contains(words, exprString(s)) {
 				t.Errorf("%s uses %s", name, exprString(s))
+			}
+		}
+	}
+}
+
+// The order of these methods decides what a release deletes, so one package calls them.
+func TestOnlyPackageReleaseChangesWhatAPlanCompares(t *testing.T) {
+	modifiers := strings.Fields("AsConfirmed ByValue EvenIfActive Guarded IfNoExpiry IfQuiet Overruling Reconfirmed")
+	for name, file := range sources(t) {
+		dir := path.Dir(name)
+		isBelowPlans := strings.HasPrefix(dir, "inspect/") && dir != "inspect/poll" // the stores have fields with these names
+		if isBelowPlans || dir == "ui/internal/release" {
+			continue
+		}
+		for n := range ast.Preorder(file) {
+			s, ok := n.(*ast.SelectorExpr)
+			if ok && slices.Contains(modifiers, s.Sel.Name) {
+				t.Errorf("%s uses %s; leave that to ui/internal/release", name, exprString(s))
 			}
 		}
 	}

@@ -84,7 +84,11 @@ func TestCronAndAKeyThatWasUsed(t *testing.T) {
 		s.do([]int{1}, "SETNX", "lock:a", "next")
 		wantCode(t, s.run("ls", "--fail-on", "stuck"), code)
 		s.leaveAlone("lock:a")
-		wantCode(t, s.run("release", "lock:a", "--token", value, "--if-held-for", "30m", "--yes"), exit.NotThere)
+		release := exit.NotThere
+		if strings.Contains(value, "-") { // only a unique token shows that this is the hold that was seen
+			release = exit.OK
+		}
+		wantCode(t, s.run("release", "lock:a", "--token", value, "--if-held-for", "30m", "--yes"), release)
 	}
 }
 

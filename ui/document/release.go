@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/release"
 	"dlock/ui/words"
 )
 
@@ -36,25 +37,7 @@ type Attempt struct {
 
 // FullPlan is Plan with its steps. Their commands take kilobytes, so a caller with thousands of
 // attempts may set Plan.Steps to nil; they are then planned again from Before and Token.
-func (a *Attempt) FullPlan() inspect.Plan {
-	if a.Plan.Steps != nil {
-		return a.Plan
-	}
-	p, err := inspect.PlanUnread(a.Before, a.Token)
-	if err != nil {
-		return a.Plan
-	}
-	if a.Plan.NoExpiry {
-		p = p.IfNoExpiry()
-	}
-	if a.Plan.Confirmed {
-		p = p.AsConfirmed()
-	}
-	if a.Plan.ValueOnly {
-		p = p.ByValue()
-	}
-	return p.Guarded(a.Plan.Guard)
-}
+func (a *Attempt) FullPlan() inspect.Plan { return release.WithSteps(a.Plan, a.Before, a.Token) }
 
 // NotReleased is the outcome when a condition of the command line does not hold.
 const NotReleased inspect.Outcome = "not released"

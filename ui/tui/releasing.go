@@ -3,9 +3,11 @@ package tui
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/release"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -85,15 +87,16 @@ func (a *App) ownersLocks() (owned lockinfo.Marks, name, why text.Safe) {
 		return owned, "", a.noSubject()
 	}
 	o, ok := l.Holder()
-	if !ok || o.Name == "" {
+	if !ok || o.Called() == "" {
 		return owned, "", "unknown holder: mark the locks individually"
 	}
 	for _, other := range a.shown.Locks {
-		if h, ok := other.Holder(); ok && h.Name == o.Name && other.State != inspect.Expired {
-			owned.Set(other.ID, h.Token)
+		i := slices.IndexFunc(other.Owners, func(one inspect.Owner) bool { return release.OwnedBy(other, one, o.Called()) })
+		if i >= 0 {
+			owned.Set(other.ID, other.Owners[i].Token)
 		}
 	}
-	return owned, words.Name(o.Name), ""
+	return owned, words.Name(o.Called()), ""
 }
 
 // openRelease opens the dialog; the arguments are those of OpenRelease.

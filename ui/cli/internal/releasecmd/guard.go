@@ -10,7 +10,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/cmdline"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/release"
 )
 
 // What a release compares besides the token.
@@ -54,7 +54,7 @@ func (g *keyGuard) watchSelected(ctx context.Context, o options, attempts []atte
 	if g.end != nil || len(selected) == 0 {
 		return nil
 	}
-	watched := wording.KeysToGuard(locks, now)
+	watched := release.KeysToGuard(locks, now)
 	g.watch(ctx, watched)
 	s, err := g.in.Get(ctx, keys...)
 	if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
@@ -69,7 +69,7 @@ func (g *keyGuard) watchSelected(ctx context.Context, o options, attempts []atte
 		}
 		_, isWatched := slices.BinarySearch(watched, key)
 		if planned(*a) && a.Plan.NeedsGuard() && !isWatched {
-			o.left.exclude(a, leftUnwatched)
+			o.left.exclude(a, release.OverLimit)
 		}
 	}
 	return nil
@@ -87,10 +87,10 @@ func (o options) recheck(a *attempt, l *inspect.Lock, at time.Time) {
 	}
 	switch {
 	case mayBeLaterHold && o.needsAge():
-		o.left.exclude(a, leftChanged)
+		o.left.exclude(a, release.Changed)
 	case l.State == inspect.Unknown: // the release finds out
 	case !stillHeld, o.hasStateCondition() && cmdline.HoldOf(&a.Before, a.Token).Changed(l, token) != "":
-		o.left.exclude(a, leftChanged)
+		o.left.exclude(a, release.Changed)
 	}
 }
 
@@ -134,7 +134,7 @@ func (g *keyGuard) apply(attempts []attempt, prompts bool) {
 	}
 	guard := g.guard.ForList(keys)
 	for _, a := range guarded {
-		a.Plan = a.Plan.AsConfirmed().Guarded(guard)
+		a.Plan = release.Shown(a.Plan, guard)
 	}
 }
 
@@ -144,49 +144,16 @@ func (g *keyGuard) close() {
 	}
 }
 
-func (o options) needsAge() bool { return o.ifHeldFor > 0 || o.ifOverdue }
-
-// needsSameHold reports whether a condition rests on the hold that was read, and not only on its token.
-func (o options) needsSameHold() bool { return o.needsAge() || o.ifHolderGone || o.comparesHold() }
-
-// withoutPrompt decides what the plans compare if the user is not asked. A condition on the hold must still be
-// true at the deletion. Without one, activity is ignored: a session that is always busy could not be released
-// otherwise, nor a lock whose TTL is reset all the time; for that the user must have named the value.
+// withoutPrompt completes the plans if the user is not asked.
 func (o options) withoutPrompt(attempts []attempt) {
 	for i := range attempts {
-		p := &attempts[i].Plan
-		if o.needsSameHold() {
-			*p = p.AsConfirmed()
-			continue
-		}
-		if o.hasToken && o.yes {
-			*p = p.ByValue()
-		}
-		if !o.dryRun {
-			*p = p.EvenIfActive()
-		}
+		attempts[i].Plan = o.conditions().Unprompted(attempts[i].Plan, o.hasToken && o.yes, o.dryRun)
 	}
 }
 
-// changeIsFinal reports whether a change of an attempt's hold contradicts the options. A renewal contradicts
-// --if-holder-gone and --hold, and the age of a non-unique value that was written again is unknown. A list
-// by age leaves out the holders that renew, so that the confirmation of the others must not release them.
-func (o options) changeIsFinal(a *attempt) bool {
-	switch a.Change() {
-	case inspect.ChangeHeldBack:
-		return false
-	case inspect.ChangeInBatch: // any other lock shows by its token or expiry that the write was to another key
-		return o.needsSameHold() && a.Plan.NeedsGuard()
-	}
-	contradictsAge := o.needsAge() && (a.Plan.Weak || o.isList)
-	return o.ifHolderGone || o.identifies(*a) || contradictsAge
-}
-
-// mayAskAgain reports whether another confirmation can release an attempt. Without a prompt, a list goes on by
-// itself with the locks that have not changed.
+// mayAskAgain reports whether another confirmation can release an attempt.
 func (o options) mayAskAgain(a *attempt) bool {
-	mayGoOn := o.prompted || a.Change() == inspect.ChangeHeldBack
-	return mayGoOn && a.NeedsReconfirmation() && a.AuditErr == nil && !o.changeIsFinal(a)
+	return a.AuditErr == nil && o.conditions().MayResend(&a.Result, o.prompted)
 }
 
 // adviseOnRenewals says how to release a lock whose TTL is reset all the time, unless a prompt has offered that.
@@ -200,7 +167,7 @@ func adviseOnRenewals(f *cmdutil.Factory, o options, attempts []attempt) {
 		f.Warnf("check the lock again with dlock why")
 	case o.hasToken && o.yes:
 		f.Warnf("if the holder has stopped, remove the --if options to compare only the value")
-	case o.needsSameHold():
+	case o.conditions().NeedsSameHold():
 		f.Warnf("if the holder has stopped, release the key on its own, without a condition")
 	default:
 		f.Warnf("if the holder has stopped, use --token together with --yes to compare only the value")

@@ -3,7 +3,6 @@ package releasecmd
 import (
 	"github.com/spf13/cobra"
 
-	"dlock/inspect"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/cmdline"
 )
@@ -25,16 +24,8 @@ func (o *options) parseHold(c *cobra.Command, given string, keys []string) error
 	return nil
 }
 
-// comparesHold reports whether --hold has anything to compare.
-func (o options) comparesHold() bool { return o.hold != nil && !o.hold.Unknown() }
-
-// requiresNoTTL reports whether the release script must check that the lock has no TTL, even after a second confirmation.
-func (o options) requiresNoTTL(l *inspect.Lock) bool {
-	return o.ifNoExpiry || l.OnRedis() && o.hold != nil && o.hold.OnlyNoTTL()
-}
-
 // identifies reports whether --hold rules out that an attempt is about a later hold.
-func (o options) identifies(a attempt) bool { return o.hold != nil && o.hold.Identifies(a.Plan.Weak) }
+func (o options) identifies(a attempt) bool { return o.conditions().Identifies(&a.Plan) }
 
 // unidentified reports whether --hold was given, and only the user can decide if this is still that hold.
 func (o options) unidentified(a attempt) bool { return planned(a) && o.hold != nil && !o.identifies(a) }

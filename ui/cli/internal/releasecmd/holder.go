@@ -2,14 +2,13 @@ package releasecmd
 
 import (
 	"context"
-	"slices"
 
-	"dlock/inspect"
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/document"
 	"dlock/ui/holder"
+	"dlock/ui/internal/release"
 	"dlock/ui/text"
 )
 
@@ -44,11 +43,8 @@ func checkHolders(ctx context.Context, f *cmdutil.Factory, auditLog *audit.Log, 
 }
 
 func holdOf(a attempt) holder.Hold {
-	h := holder.Hold{ID: a.Before.ID, Library: a.Before.Library, Owner: inspect.Owner{Token: a.Token}}
-	if i := slices.IndexFunc(a.Before.Owners, func(o inspect.Owner) bool { return o.Token == a.Token }); i >= 0 {
-		h.Owner = a.Before.Owners[i]
-	}
-	return h
+	owner, _ := release.OwnerWith(&a.Before, a.Token)
+	return holder.Hold{ID: a.Before.ID, Library: a.Before.Library, Owner: owner}
 }
 
 func holderIsAlive(a attempt) bool { return planned(a) && a.Holder.State == holder.Alive }

@@ -1,6 +1,7 @@
 package releasecmd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -8,38 +9,27 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/release"
 	"dlock/ui/words"
 )
 
-// leftReason is why a lock is left out of a list.
-type leftReason int
-
-const (
-	leftData leftReason = iota
-	leftUnmet
-	leftAgeUnknown
-	leftRenewed
-	leftEstimate
-	leftExpiring
-	leftChanged
-	leftUnwatched
-	leftReasons
-)
-
-// leftClauses are those reasons for one lock. The first two have their details elsewhere.
-var leftClauses = [leftReasons]string{
-	leftAgeUnknown: "its age is unknown; name the keys without --if-held-for, or ask dlock why",
-	leftRenewed:    "its holder renews it",
-	leftEstimate:   "it is overdue only by an estimate of its age",
-	leftExpiring:   "it expires within a minute unless its holder renews it",
-	leftChanged:    "it was released or written after it was first read",
-	leftUnwatched:  "the list is too long to watch its key; run the command again",
+// leftClauses say why one lock is left out.
+var leftClauses = [release.NumReasons]string{
+	release.EndsWithSession: "it is released when its holder's session ends",
+	release.TTLUnknown:      "cannot determine whether it has a TTL",
+	release.NotOverdue:      "it is not known to be overdue, or it is muted; dlock why compares it with its group",
+	release.OtherToken:      "the known hold time is for a different token",
+	release.AgeUnproven:     "its age is unknown; name the keys without --if-held-for, or ask dlock why",
+	release.Renewed:         "its holder renews it",
+	release.Estimated:       "it is overdue only by an estimate of its age",
+	release.Expiring:        "it expires within a minute unless its holder renews it",
+	release.Changed:         "it was released or written after it was first read",
+	release.OverLimit:       "the list is too long to watch its key; run the command again",
 }
 
 // leftovers counts what a release has left out. In a release by glob those keys may be millions, so they are not listed.
 type leftovers struct {
-	counts [leftReasons]int
+	counts [release.NumReasons]int
 	// young are locks whose idle time the scan has reset, and which the next run needs.
 	young []attempt
 }
@@ -57,12 +47,12 @@ func (n *leftovers) takes(l *inspect.Lock, at time.Time, o options) bool {
 	read.Idle = o.idle.of(l, holder.Token, at)
 	switch {
 	case !l.SureWithoutGlob():
-		n.counts[leftData]++
-	case !known || unmet(read, holder, at, o) != "":
+		n.counts[release.MayBeData]++
+	case !known || o.conditions().Check(&read, holder, at) != release.Selected:
 		if o.ifHeldFor > 0 && l.OnRedis() && !read.ProvenAge(at).Known {
-			n.counts[leftAgeUnknown]++
+			n.counts[release.AgeUnproven]++
 		} else {
-			n.counts[leftUnmet]++
+			n.counts[release.OtherHold]++
 		}
 		if o.ifHeldFor > 0 && worthKeeping(&read) && len(n.young) < maxInMemory {
 			n.young = append(n.young, declined(*detached(&read), holder.Token, ""))
@@ -73,32 +63,22 @@ func (n *leftovers) takes(l *inspect.Lock, at time.Time, o options) bool {
 	return false
 }
 
-func (n *leftovers) exclude(a *attempt, why leftReason) {
+func (n *leftovers) exclude(a *attempt, why release.Reason) {
 	*a = declined(a.Before, a.Token, leftClauses[why])
 	n.counts[why]++
 }
 
 // excludeUnproven leaves out the locks that meet a condition on their age only by an estimate, and of a list
 // those whose holder may be running. Then it drops all estimates, so that no prompt shows one.
-func (o options) excludeUnproven(s *inspect.Snapshot, ages *agecache.Cache, attempts []attempt, bulk bool) {
-	reasons := map[wording.Exclusion]leftReason{
-		wording.ExcludedRenewed: leftRenewed, wording.ExcludedEstimate: leftEstimate, wording.ExcludedExpiring: leftExpiring,
-	}
+func (o options) excludeUnproven(s *inspect.Snapshot, ages *agecache.Cache, attempts []attempt) {
 	for i := range attempts {
 		a := &attempts[i]
-		at := s.At
-		if !lastRead(&a.Before).IsZero() { // the end of a long scan would add to the age
-			at = lastRead(&a.Before)
-		}
-		switch {
-		case !planned(*a) || !o.needsAge():
-		case bulk:
-			why := wording.ExclusionOf(s, new(ages.WithRenewals(a.Before)), at, o.ifOverdue)
-			if why != wording.NotExcluded {
-				o.left.exclude(a, reasons[why])
+		at := cmp.Or(lastRead(&a.Before), s.At) // the end of a long scan would add to the age
+		if planned(*a) && o.needsAge() {
+			why := o.conditions().Exclusion(new(ages.WithRenewals(a.Before)), s.Groups.Of(a.Before.ID.Key), at)
+			if why != release.Selected {
+				o.left.exclude(a, why)
 			}
-		case o.ifOverdue && !a.Before.ProvenOverdue(s.Groups.Of(a.Before.ID.Key), at):
-			o.left.exclude(a, leftEstimate)
 		}
 		a.Before = a.Before.WithoutEstimates(at)
 	}
@@ -121,10 +101,10 @@ func (n *leftovers) lines() (lines []string) {
 		locks := output.Count(count, "lock")
 		switch {
 		case count == 0:
-		case leftReason(why) == leftData:
+		case release.Reason(why) == release.MayBeData:
 			lines = append(lines, fmt.Sprintf("left out %s that may be data; release such keys one at a time, "+
 				"or list them under \"locks\" in the config file", output.Count(count, "key")))
-		case leftReason(why) == leftUnmet:
+		case release.Reason(why) == release.OtherHold:
 			lines = append(lines, fmt.Sprintf("left out %s that %s not known to meet the conditions", locks, words.Verb(count, "is", "are")))
 		default:
 			lines = append(lines, fmt.Sprintf("left out %s%s: %s", locks, words.Verb(count, "", ", each for this reason"), leftClauses[why]))

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/lockcore/typed"
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
+	"dlock/ui/internal/release"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -83,19 +83,8 @@ func planOwned(l inspect.Lock, now time.Time, o options) (owned []attempt) {
 
 // selects reports whether --owner, and --token if given, name this owner of a lock.
 func (o options) selects(l *inspect.Lock, owner inspect.Owner) bool {
-	ownerMatches := o.hasOwner && (o.owns(owner) || o.owns(unmasked(l, owner)))
-	return ownerMatches && (!o.hasToken || means(o.token, owner.Token)) && l.State != inspect.Expired
-}
-
-// unmasked is the owner of a confirmed lock as its stored value names it. It is for comparison only.
-func unmasked(l *inspect.Lock, owner inspect.Owner) inspect.Owner {
-	if stored := l.StoredToken(owner.Token); stored != owner.Token && l.Sure() {
-		owner.Token = stored
-		if d, _ := dialect.Recognise(dialect.Text(l.ID.Key, stored)); len(d.Holders) > 0 {
-			owner.Name = d.Holders[0].Owner
-		}
-	}
-	return owner
+	ownerMatches := o.hasOwner && release.OwnedBy(l, owner, o.owner, o.ownerName(), typed.Word(o.owner))
+	return ownerMatches && (!o.hasToken || means(o.token, owner.Token))
 }
 
 // isMissing reports whether no node that was read has an attempt's key.
@@ -138,7 +127,7 @@ func planOne(l inspect.Lock, now time.Time, o options) attempt {
 		return declined(l, o.token, "the token differs from the holder's by a space or a line break; pass it exactly as dlock get prints it")
 	case o.hasToken && !l.MoreOwners() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return shortens(o.token, one.Token) }):
 		return declined(l, o.token, "the token is truncated; use the full token from dlock get")
-	case o.hasToken && !o.ifNoExpiry && !o.needsSameHold():
+	case o.hasToken && !o.ifNoExpiry && !o.conditions().NeedsSameHold():
 		// Of a holder that was not read nothing is known that a condition could go by.
 		if a := planBy(inspect.PlanUnread, l, o.token); planned(a) {
 			return a
@@ -149,17 +138,11 @@ func planOne(l inspect.Lock, now time.Time, o options) attempt {
 
 func planOwner(l inspect.Lock, owner inspect.Owner, now time.Time, o options) attempt {
 	l.Idle = o.idle.of(&l, owner.Token, now)
-	if why := unmet(l, owner, now, o); why != "" {
-		return declined(l, owner.Token, why)
+	why := o.conditions().Check(&l, owner, now)
+	if why != release.Selected {
+		return declined(l, owner.Token, unmet(why, &l, owner, now, o))
 	}
-	a := planBy(inspect.PlanRelease, l, owner.Token)
-	if o.requiresNoTTL(&l) {
-		a.Plan = a.Plan.IfNoExpiry()
-	}
-	if o.comparesHold() {
-		a.Plan = a.Plan.IfQuiet()
-	}
-	return a
+	return planBy(o.conditions().Plan, l, owner.Token)
 }
 
 // declined is an attempt whose lock is not what the command line means.
@@ -250,14 +233,6 @@ func wanted(l inspect.Lock, o options) (inspect.Owner, bool) {
 	return inspect.Owner{}, false
 }
 
-// owns reports whether --owner names this holder, by name or by token. A value such as 1 identifies no holder.
-func (o options) owns(owner inspect.Owner) bool {
-	if name := owner.Called(); name != "" && (name == o.owner || name == o.ownerName()) {
-		return true
-	}
-	return means(o.owner, owner.Token) && !dialect.Filler(owner.Token)
-}
-
 // means reports whether the user's input is this token, raw or quoted as dlock prints it.
 func means(given, token string) bool {
 	decoded, err := text.Unquote(given)
@@ -282,37 +257,6 @@ func shortens(given, token string) bool {
 		}
 	}
 	return len(given) >= longEnough && len(token) >= len(given)+longEnough && strings.HasPrefix(token, given)
-}
-
-// unmet says which condition does not hold, "" when all do.
-func unmet(l inspect.Lock, owner inspect.Owner, now time.Time, o options) string {
-	if o.hold != nil {
-		if why := o.hold.Changed(&l, owner.Token); why != "" {
-			return why + "; check it again with dlock why"
-		}
-	}
-	if o.ifNoExpiry && l.Habits.Session {
-		return "it is released when its holder's session ends"
-	}
-	if o.ifNoExpiry {
-		expiry := owner.Expiry
-		if first, ok := l.Holder(); ok && first.Token == owner.Token {
-			expiry = l.Expiry
-		}
-		if !expiry.Never {
-			if left, known := expiry.Remaining(now); known {
-				return "it has a TTL and expires in " + string(text.Duration(left))
-			}
-			return "cannot determine whether it has a TTL"
-		}
-	}
-	if first, _ := l.Holder(); o.ifOverdue && (first.Token != owner.Token || !l.Is(string(inspect.StatusOverdue), now)) {
-		return "it is not known to be overdue, or it is muted; dlock why compares it with its group"
-	}
-	if o.ifHeldFor > 0 {
-		return tooYoung(l, owner, now, o.ifHeldFor)
-	}
-	return ""
 }
 
 // nameWholeKeys corrects "already gone" where the lock is there under its whole key.

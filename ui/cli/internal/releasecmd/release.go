@@ -16,6 +16,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/document"
 	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/release"
 	"dlock/ui/internal/stores"
 	"dlock/ui/option"
 )
@@ -41,6 +42,15 @@ type options struct {
 	partial  *partialKeys // of a search for an owner's locks, else nil
 	idle     *idleTimes   // nil unless the state directory is known
 }
+
+// conditions are those of the options that no confirmation overrules.
+func (o options) conditions() release.Conditions {
+	return release.Conditions{
+		Hold: o.hold, NoExpiry: o.ifNoExpiry, HeldFor: o.ifHeldFor, Overdue: o.ifOverdue, HolderGone: o.ifHolderGone, List: o.isList,
+	}
+}
+
+func (o options) needsAge() bool { return o.conditions().NeedsAge() }
 
 // conditional reports whether the options alone select the holder, so that no prompt is needed.
 func (o options) conditional() bool {
@@ -88,7 +98,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 			f.Settings.Look.OtherDatabases = len(keys) > 0
 			// A user who gives the hash has not seen the value, and does not expect it in a log.
 			_, f.Settings.Look.MaskNamed = dialect.Masked(typed.Word(o.token))
-			return release(c.Context(), f, o, keys)
+			return run(c.Context(), f, o, keys)
 		},
 	}
 	flags := c.Flags()
@@ -162,7 +172,7 @@ func openAuditLog(f *cmdutil.Factory, o options) (*audit.Log, error) {
 	return log, nil
 }
 
-func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) (err error) {
+func run(ctx context.Context, f *cmdutil.Factory, o options, keys []string) (err error) {
 	ask, unclear := mustAsk(f, o, keys)
 	// Do not send the user looking for a token on a store without a release, such as ZooKeeper.
 	if unclear != nil && !stores.Of(f.Settings.Store()).NoRelease {
@@ -188,6 +198,8 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	o.idle, o.left = loadIdleTimes(f, nodes.Addrs), new(leftovers)
 	mayPrompt := o.unconfirmed() && canAsk(f)
 	keys = withoutLineEnds(ctx, in, keys)
+	bulk := o.bulk(keys)
+	o.isList = bulk
 	guard := keyGuard{in: in}
 	defer guard.close()
 	// Without a prompt too, time passes after the read: the holder command runs then.
@@ -223,9 +235,7 @@ func release(ctx context.Context, f *cmdutil.Factory, o options, keys []string) 
 	if !allowsData(f, o, keys) {
 		refusePossibleData(attempts)
 	}
-	bulk := o.bulk(keys)
-	o.isList = bulk
-	o.excludeUnproven(&s, nodes.State, attempts, bulk)
+	o.excludeUnproven(&s, nodes.State, attempts)
 	restsOnEarlierRead := bulk && o.needsAge() || o.ifHolderGone
 	if mayPrompt || restsOnEarlierRead && !o.dryRun {
 		if err := guard.watchSelected(ctx, o, attempts, mayPrompt, s.At); err != nil {

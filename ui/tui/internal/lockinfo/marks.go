@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/release"
 )
 
 // Marks are the locks that the user has selected for a bulk action. A mark has the lock's identity
@@ -43,7 +43,7 @@ func (m *Marks) AddOverdue(s *inspect.Snapshot, l *inspect.Lock) bool {
 }
 
 func isSelectedAsOverdue(s *inspect.Snapshot, l *inspect.Lock) bool {
-	return wording.ExclusionOf(s, l, s.At, true) == wording.NotExcluded
+	return release.Conditions{Overdue: true, List: true}.Exclusion(l, s.Groups.Of(l.ID.Key), s.At) == release.Selected
 }
 
 func (m *Marks) setOverdue(id inspect.ID) {

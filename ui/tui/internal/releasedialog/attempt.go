@@ -10,7 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/holder"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/release"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -31,13 +31,8 @@ type attempt struct {
 	// lock is the newest fresh read; history is the lock as the live
 	// watching knows it, which has renewals a single read cannot show.
 	lock, history inspect.Lock
-	plan          inspect.Plan
 	why           text.Safe // why the lock is left alone, "" if it is not
-	// shown is the first plan. The confirmation belongs to the hold that it was made from.
-	shown *inspect.Plan
-	// change is what the user was told has happened to the hold since. The plan then ignores it.
-	change inspect.Change
-	guard  *inspect.Guard
+	release.Hold
 	// confirmed is the plan that the user has confirmed, until it is sent.
 	confirmed *inspect.Plan
 
@@ -62,8 +57,6 @@ const (
 
 // wasFree is in the past tense because it stays on the screen while a waiter may acquire the lock.
 const wasFree text.Safe = "the lock was free when checked"
-
-const wasReacquired text.Safe = "it was released and reacquired after it was shown"
 
 // onRead takes a fresh read of the lock, nil if the read does not list the lock.
 // doubt is why the read as a whole is not good enough to act on.
@@ -93,49 +86,11 @@ func (t *attempt) prepare(l *inspect.Lock) {
 		return
 	}
 	t.lock = *l
-	plan, err := inspect.PlanRelease(*l, t.token)
-	if err != nil {
+	if err := t.Read(l, t.token); err != nil {
 		t.stop(stageOvertaken, reason(err))
 		return
 	}
-	plan = plan.AsConfirmed().Guarded(t.guard)
-	t.shown = cmp.Or(t.shown, &plan)
-	if t.shown.HolderActive(l) && !t.hasOwnChange() {
-		t.change = t.shown.ChangeIn(l)
-	}
-	if why := t.whyNotShown(l, &plan); why != "" {
-		t.stop(stageOvertaken, why)
-		return
-	}
-	t.stage, t.plan, t.why = stageReady, *t.shown, ""
-	switch {
-	case t.change.OfList(): // overrule has changed the plan that was shown
-	case t.changed():
-		t.plan = plan.Reconfirmed()
-	case l.OnRedis() && !plan.Weak: // else a later plan might compare with a later hold
-		t.plan = plan
-	}
-}
-
-func (t *attempt) changed() bool { return t.change != inspect.ChangeNone }
-
-// hasOwnChange reports whether the change is known to be that of this lock, and not of another in its list.
-func (t *attempt) hasOwnChange() bool { return t.changed() && !t.change.OfList() }
-
-// overrulesChange reports whether the plan may release a hold that is running, or is not the one that was shown.
-func (t *attempt) overrulesChange() bool { return wording.OverrulesChange(&t.plan, t.change) }
-
-// whyNotShown is why the plan from a later read may end something that was not shown, "" if not.
-func (t *attempt) whyNotShown(l *inspect.Lock, plan *inspect.Plan) text.Safe {
-	if l.OnRedis() {
-		return fn.OnlyIf(t.shown.ChangeIn(l) == inspect.ChangeReacquired, wasReacquired)
-	}
-	if t.changed() { // the user was warned that all the session's locks end
-		return ""
-	}
-	same := slices.EqualFunc(plan.EvenIfActive().Steps, t.shown.EvenIfActive().Steps, func(a, b inspect.Step) bool { return a.Command == b.Command })
-	more := slices.ContainsFunc(plan.Also, func(also string) bool { return !slices.Contains(t.shown.Also, also) })
-	return fn.OnlyIf(!same || more, "the affected locks have changed since they were shown")
+	t.stage, t.why = stageReady, ""
 }
 
 // onWatched takes the lock as the live view knows it, which may show a new hold between two reads.
@@ -147,19 +102,8 @@ func (t *attempt) onWatched(l *inspect.Lock, mayAsk bool) {
 	if t.stage != stageReady && t.stage != stageDoubtful {
 		return
 	}
-	switch change := t.shown.ChangeIn(l); {
-	case change == inspect.ChangeReacquired:
-		t.stop(stageOvertaken, wasReacquired)
-	case change == inspect.ChangeRenewed && t.shown.Weak && !t.hasOwnChange() && mayAsk:
-		t.overrule(change) // the next read may not show it any more
-	}
-}
-
-// overrule makes the plan ignore a change. The caller asks for a new confirmation.
-func (t *attempt) overrule(c inspect.Change) {
-	t.change, t.plan = c, t.plan.Overruling(c)
-	if c.OfList() { // the plan is still about the hold that was shown
-		t.shown = new(t.plan)
+	if err := t.Polled(l, mayAsk); err != nil {
+		t.stop(stageOvertaken, reason(err))
 	}
 }
 
@@ -177,11 +121,13 @@ func (t *attempt) mayBeData() bool { return !t.lock.SureWithoutGlob() || !t.hist
 
 // caution is what has happened to the hold since it was shown, if the user has to decide about it.
 func (t *attempt) caution() text.Safe {
-	if t.changed() && t.stage == stageReady {
-		return words.WhatChanged(t.shown, t.change)
+	if t.Changed() && t.stage == stageReady {
+		return words.WhatChanged(t.Shown, t.Change)
 	}
 	return ""
 }
+
+func (t *attempt) asHold() *release.Hold { return &t.Hold }
 
 func (t *attempt) bothOrAll() text.Safe {
 	return fn.If[text.Safe](len(t.lock.Owners) == 2, "both", "all")
@@ -264,9 +210,9 @@ func (t *attempt) settled() bool {
 // know nothing of that, and would present the new hold as the one that was meant.
 func (t *attempt) leftForChange() bool {
 	if t.stage == stageDone {
-		return t.result.NeedsReconfirmation() && wording.OverrulesChange(&t.result.Plan, t.result.Change())
+		return release.StoppedInUse(&t.result)
 	}
-	return t.stage == stageOvertaken || t.overrulesChange()
+	return t.stage == stageOvertaken || t.MayBeInUse()
 }
 
 // owner is the owner whose token is to be deleted.
@@ -274,12 +220,12 @@ func (t *attempt) owner() inspect.Owner {
 	if i := lockinfo.OwnerIndex(t.lock.Owners, t.token); i >= 0 {
 		return t.lock.Owners[i]
 	}
-	return inspect.Owner{Token: t.token, Name: t.plan.Owner}
+	return inspect.Owner{Token: t.token, Name: t.Plan.Owner}
 }
 
 // recipients are the nodes that the plan has something for.
 func (t *attempt) recipients() (nodes []string) {
-	for _, s := range t.plan.Steps {
+	for _, s := range t.Plan.Steps {
 		if s.Send && !slices.Contains(nodes, s.Node) {
 			nodes = append(nodes, s.Node)
 		}
@@ -296,7 +242,7 @@ func (t *attempt) release() *words.Release {
 // as both are about the same owner.
 func (t *attempt) facts() inspect.Lock {
 	l := t.withHistory()
-	if t.plan.NeedsGuard() { // polling does not see such a lock change hands
+	if t.Plan.NeedsGuard() { // polling does not see such a lock change hands
 		l.HeldSince, l.Idle = time.Time{}, inspect.Maybe[time.Duration]{}
 	}
 	return l
@@ -357,10 +303,10 @@ func (t *attempt) hold() holder.Hold {
 
 // endingFacts is what the user should read before a session or a lease is ended.
 func (t *attempt) endingFacts(sc *screen.Context, p *draw.Page) {
-	if len(t.plan.Also) > 0 {
-		p.Labelled(sc.Weak, sc.Strong, "ALSO", "releases "+screen.Live.Also(&t.plan, len(t.plan.Also)))
+	if len(t.Plan.Also) > 0 {
+		p.Labelled(sc.Weak, sc.Strong, "ALSO", "releases "+screen.Live.Also(&t.Plan, len(t.Plan.Also)))
 	}
-	for i, s := range t.plan.Warnings {
+	for i, s := range t.Plan.Warnings {
 		p.Labelled(sc.Weak, sc.Plain, fn.OnlyIf(i == 0, "WARNING"), words.Prose(s))
 	}
 }

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/release"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
 )
 
-// This file decides which locks a confirmation is for. Those of a list that have changed since they were shown get
-// their own, after the others: with one for both, the user could not free the stuck locks and keep a running hold.
+// This file asks the questions that package release returns.
 
 // asked returns the locks that the next confirmation releases.
 func (d *releaseDialog) asked() []*attempt {
@@ -21,17 +21,7 @@ func (d *releaseDialog) asked() []*attempt {
 
 // partition divides the locks that can be released into those of the next confirmation and those of a later one.
 func (d *releaseDialog) partition() (asked, postponed []*attempt) {
-	for _, t := range d.at(stageReady) {
-		if t.overrulesChange() && !d.oneLock() {
-			postponed = append(postponed, t)
-		} else {
-			asked = append(asked, t)
-		}
-	}
-	if len(asked) == 0 {
-		return postponed, nil
-	}
-	return asked, postponed
+	return release.Next(d.at(stageReady), (*attempt).asHold)
 }
 
 // count is how many locks the next confirmation releases.
@@ -49,7 +39,7 @@ func (d *releaseDialog) recount(before []*attempt, now time.Time) {
 		d.turnTo(releaseDone, now)
 		d.note = ""
 	case slices.Equal(asked, before):
-	case len(asked) > 0 && asked[0].overrulesChange() && !d.oneLock():
+	case len(asked) > 0 && asked[0].MayBeInUse() && !d.oneLock():
 		d.askAgain(asked[0], now) // the word may be the same as for the locks that were asked about until now
 	default:
 		d.askWord()
@@ -68,9 +58,9 @@ func (d *releaseDialog) askAgain(t *attempt, now time.Time) {
 		inspect.ChangeStatement: " session has run a statement",
 		inspect.ChangeInBatch:   " key was written",
 		inspect.ChangeHeldBack:  " key was written",
-	}[t.change]
+	}[t.Change]
 	d.note = fn.If[text.Safe](d.single() != nil, "the", "a") + what + ": confirm again"
-	if slices.ContainsFunc(d.asked(), (*attempt).overrulesChange) {
+	if slices.ContainsFunc(d.asked(), (*attempt).MayBeInUse) {
 		d.note += " to release anyway"
 		d.scroll = draw.Scroller{} // to the rows of the locks that have changed
 	}
@@ -79,9 +69,8 @@ func (d *releaseDialog) askAgain(t *attempt, now time.Time) {
 // askForTheRest follows the last result. It asks about the locks that a change has stopped or postponed, if there are any.
 func (d *releaseDialog) askForTheRest(now time.Time) {
 	for _, t := range d.at(stageDone) {
-		if t.result.NeedsReconfirmation() && t.auditErr == "" {
+		if t.auditErr == "" && t.Reopen(&t.result, true) {
 			t.stage = stageReady
-			t.overrule(t.result.Change())
 		}
 	}
 	asked := d.asked()
@@ -90,23 +79,10 @@ func (d *releaseDialog) askForTheRest(now time.Time) {
 	}
 }
 
-// confirm fixes the plans that are sent. Their guard covers only their own keys, since a write that the
-// user has already seen would otherwise stop them.
+// confirm fixes the plans that are sent.
 func (d *releaseDialog) confirm() {
-	asked, keys := d.asked(), make(map[string]bool)
-	for _, t := range asked {
-		keys[t.id.Key] = true
-	}
-	guards := make(map[int]*inspect.Guard) // by round, in which alone the guards of a dialog differ
-	for _, t := range asked {
-		t.confirmed = new(t.plan)
-		if t.plan.Guard == nil {
-			continue
-		}
-		_, round := t.plan.Guard.Round()
-		if guards[round] == nil {
-			guards[round] = t.plan.Guard.ForList(keys)
-		}
-		t.confirmed.Guard = guards[round]
+	asked := d.asked()
+	for i, plan := range release.Confirm(fn.Map(asked, (*attempt).asHold)) {
+		asked[i].confirmed = &plan
 	}
 }

@@ -87,8 +87,8 @@ func TestReleaseExhaustively(t *testing.T) {
 					t.Fatalf("%q, %s: sent on facts %v old", path, s.name, at.Sub(before.readAt))
 				case at.Sub(before.began) < settle:
 					t.Fatalf("%q, %s: sent %v after the first letter", path, s.name, at.Sub(before.began))
-				case next.single().plan.Token != tuitest.TokenA || next.single().plan.ID.Key != "lock:search:reindex":
-					t.Fatalf("%q, %s: sent for %q", path, s.name, next.single().plan.Token)
+				case next.single().Plan.Token != tuitest.TokenA || next.single().Plan.ID.Key != "lock:search:reindex":
+					t.Fatalf("%q, %s: sent for %q", path, s.name, next.single().Plan.Token)
 				}
 			}
 			if next.single().stage == stageOvertaken && next.armed() {

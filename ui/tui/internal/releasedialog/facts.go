@@ -64,7 +64,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	p.Field("lock", screen.Live.Key(t.id.Key))
 	b, d := t.describe(sc, readAt)
 	age := d.Of(words.FactAge).Short
-	if t.change == inspect.ChangeWritten && t.shown.Weak { // the age may be that of the previous hold
+	if t.Change == inspect.ChangeWritten && t.Shown.Weak { // the age may be that of the previous hold
 		age = "age unknown"
 	}
 	p.Field("holder", words.Join("   ", words.DescribeOwner(b, &t.lock, o).Short, age))
@@ -78,8 +78,8 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	}
 	p.Field(d.Of(words.FactExpiry).Label, d.Of(words.FactExpiry).Text)
 	p.Field(fn.If[text.Safe](words.OthersStay(&t.lock, o), "others", "waiters"), sc.Voice().Successor(&t.lock, o, sc.Wall))
-	p.Styled(fn.If(t.plan.NoUndo == "", sc.Plain, sc.Strong), "undo", words.UndoChance(&t.plan, &t.lock, sc.Wall))
-	if t.plan.Does != "" {
+	p.Styled(fn.If(t.Plan.NoUndo == "", sc.Plain, sc.Strong), "undo", words.UndoChance(&t.Plan, &t.lock, sc.Wall))
+	if t.Plan.Does != "" {
 		gap()
 		t.endingFacts(sc, p)
 		return p.Lines
@@ -89,7 +89,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	if !roomy && !t.mayBeData() {
 		said = append(said, inspect.WarnHolderContinues)
 	}
-	for i, s := range screen.CleanAll(t.plan.WarningsExcept(said...)) {
+	for i, s := range screen.CleanAll(t.Plan.WarningsExcept(said...)) {
 		p.Labelled(sc.Weak, sc.Plain, fn.OnlyIf(i == 0, "WARNING"), s)
 	}
 	if len(t.recipients()) == 0 {
@@ -100,12 +100,12 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 
 // dryRun shows the commands that a release would send, and what they do.
 func (t *attempt) dryRun(sc *screen.Context, p *draw.Page) {
-	sc.AddSteps(p, "command", &t.plan)
-	p.Field("effect", words.Does(&t.plan))
-	if t.plan.Does == "" && len(t.plan.Keys()) > 1 {
-		p.Field("keys", screen.Live.Changes(&t.plan))
+	sc.AddSteps(p, "command", &t.Plan)
+	p.Field("effect", words.Does(&t.Plan))
+	if t.Plan.Does == "" && len(t.Plan.Keys()) > 1 {
+		p.Field("keys", screen.Live.Changes(&t.Plan))
 	}
-	for _, s := range t.plan.WarningsOf(inspect.WarnNotification) {
+	for _, s := range t.Plan.WarningsOf(inspect.WarnNotification) {
 		p.Field("waiters", words.Prose(s))
 	}
 	t.outcomes(sc, p, slices.DeleteFunc(slices.Clone(t.result.Nodes), func(n inspect.NodeOutcome) bool { return n.Outcome == inspect.OutNotSent }))
@@ -146,10 +146,10 @@ func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 		isLeftOut := d.step == releaseDone || d.step == releaseSending && t.confirmed == nil
 		switch {
 		case t.stage == stageReady && isLeftOut:
-			glyph, st, fate = sc.Glyph.Free, sc.Weak, words.Join(". ", "not released", fn.OnlyIf(t.overrulesChange(), t.caution()))
+			glyph, st, fate = sc.Glyph.Free, sc.Weak, words.Join(". ", "not released", fn.OnlyIf(t.MayBeInUse(), t.caution()))
 		case slices.Contains(postponed, t):
 			glyph, st, fate = sc.Glyph.Free, sc.Weak, "not in this release. "+t.caution()
-		case t.stage == stageReady && t.overrulesChange():
+		case t.stage == stageReady && t.MayBeInUse():
 			st, fate = sc.Weak, "may be in use; "+fate
 		}
 		l := table.Row(draw.NewLine(w), *t).Add(st, glyph+" ")
@@ -170,7 +170,7 @@ func (d *releaseDialog) rows() []*attempt {
 	var changed, others []*attempt
 	for i := range d.items {
 		t := &d.items[i]
-		if d.step == releaseConfirming && t.stage == stageReady && t.overrulesChange() {
+		if d.step == releaseConfirming && t.stage == stageReady && t.MayBeInUse() {
 			changed = append(changed, t)
 		} else {
 			others = append(others, t)
@@ -190,8 +190,8 @@ func (d *releaseDialog) warnings(sc *screen.Context, p *draw.Page) {
 	var order []string
 	keys, superseded := make(map[string][]text.Safe), make(map[string]bool)
 	for _, t := range ready {
-		all := t.plan.WarningsExcept(omitted...)
-		if t.caution() != "" && t.change != inspect.ChangeHeldBack { // that is about another lock
+		all := t.Plan.WarningsExcept(omitted...)
+		if t.caution() != "" && t.Change != inspect.ChangeHeldBack { // that is about another lock
 			all, superseded[string(t.caution())] = append(slices.Clip(all), string(t.caution())), true
 		}
 		for _, s := range all {
@@ -222,7 +222,7 @@ func (d *releaseDialog) prospects(sc *screen.Context, p *draw.Page) {
 		free.Owners = nil
 		p.Field("waiters", sc.Voice().Successor(&free, inspect.Owner{}, sc.Wall))
 		p.Styled(sc.Strong, "undo", "not possible: a split lock cannot be restored")
-	case slices.ContainsFunc(ready, func(t *attempt) bool { return t.plan.NoUndo == "" }):
+	case slices.ContainsFunc(ready, func(t *attempt) bool { return t.Plan.NoUndo == "" }):
 		p.Field("undo", "press u within 1m, if the lock is free and its TTL has not expired")
 	}
 }
@@ -273,11 +273,11 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Ti
 	}
 	said = value + ", " +
 		fn.OnlyIf(t.lock.Votes.Of > 1, words.Number(len(t.recipients()))+"/"+words.Number(t.lock.Votes.Of)+" nodes, ") + ttl
-	if t.plan.Does != "" {
-		said = words.Prose(t.plan.Does) + fn.OnlyIf(len(t.plan.Also) > 0, ", along with "+screen.Live.Also(&t.plan, len(t.plan.Also)))
+	if t.Plan.Does != "" {
+		said = words.Prose(t.Plan.Does) + fn.OnlyIf(len(t.Plan.Also) > 0, ", along with "+screen.Live.Also(&t.Plan, len(t.Plan.Also)))
 	}
 	if !t.chosen {
-		said += fn.OnlyIf(t.lock.Waiters.Value > 0, "; "+sc.Voice().Successor(&t.lock, t.owner(), sc.Wall)) + fn.OnlyIf(t.plan.NoUndo != "", "; NO UNDO")
+		said += fn.OnlyIf(t.lock.Waiters.Value > 0, "; "+sc.Voice().Successor(&t.lock, t.owner(), sc.Wall)) + fn.OnlyIf(t.Plan.NoUndo != "", "; NO UNDO")
 	}
 	facts := t.facts()
 	answer, state := sc.HolderFact(&facts, t.owner())

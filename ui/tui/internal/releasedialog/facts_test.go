@@ -11,7 +11,7 @@ import (
 
 func TestAWarningNamesItsLocksUnlessItAppliesToAll(t *testing.T) {
 	d, _ := listing(t, 3)
-	d.items[1].plan.Warnings = append(d.items[1].plan.Warnings, "It was renewed.")
+	d.items[1].Plan.Warnings = append(d.items[1].Plan.Warnings, "It was renewed.")
 	lines := d.list(drawnOn(120, 36), 100)
 	tuitest.LineWith(t, lines, "lock:batch:01: It was renewed.")
 	if all := tuitest.LineWith(t, lines, "Releasing does not stop the holder"); strings.Contains(all, "lock:batch") {

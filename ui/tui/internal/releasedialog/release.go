@@ -9,7 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/holder"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/release"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -109,11 +109,13 @@ type releaseDialog struct {
 func newRelease(what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, now time.Time) (*releaseDialog, Effect) {
 	d := &releaseDialog{what: what}
 	for _, l := range locks {
-		d.items = append(d.items, attempt{id: l.ID, token: cmp.Or(tokens[l.ID], lockinfo.SoleToken(l)), lock: *l, history: *l})
+		t := attempt{id: l.ID, token: cmp.Or(tokens[l.ID], lockinfo.SoleToken(l)), lock: *l, history: *l}
+		t.Conditions.List = what != ""
+		d.items = append(d.items, t)
 	}
 	d.startQuiet(now)
 	e := d.read(now)
-	e.Guard = wording.KeysToGuard(locks, now)
+	e.Guard = release.KeysToGuard(locks, now)
 	return d, e
 }
 
@@ -125,7 +127,7 @@ func (d *releaseDialog) onGuard(g *inspect.Guard) {
 	}
 	g = g.ForList(keys)
 	for i := range d.items {
-		d.items[i].guard = g
+		d.items[i].Guard = g
 	}
 }
 
@@ -193,11 +195,11 @@ func (d *releaseDialog) onSnapshot(locks []*inspect.Lock, now time.Time) {
 		t := &d.items[i]
 		if l := found[t.id]; l != nil {
 			t.history = *l
-			known := t.change
+			known := t.Change
 			if d.step != releaseDryRun { // the read after a dry run has the same history
 				t.onWatched(l, d.step == releaseConfirming)
 			}
-			if t.change != known {
+			if t.Change != known {
 				d.askAgain(t, now)
 			}
 		}
@@ -233,9 +235,9 @@ func (d *releaseDialog) onRead(id int, s inspect.Snapshot, err error, now time.T
 	before, found, doubt := d.asked(), d.among(s.Locks), whyUnreliable(s.Target, err)
 	for i := range d.items {
 		t := &d.items[i]
-		known, listed := t.change, t.lock.Owners
+		known, listed := t.Change, t.lock.Owners
 		t.onRead(found[t.id], doubt)
-		if t.change != known {
+		if t.Change != known {
 			d.askAgain(t, now)
 		}
 		if d.step == releaseChoosing && d.choice < len(listed) { // owners are ordered by votes, which can change
@@ -414,7 +416,7 @@ func (d *releaseDialog) press(now time.Time) Effect {
 func (d *releaseDialog) newRequest(t *attempt) Request {
 	d.nextID++
 	t.pending = d.nextID
-	return Request{t.pending, t.plan}
+	return Request{t.pending, t.Plan}
 }
 
 // sendMore lets as many releases go as may be in flight, and ends the sending when none is left.
@@ -462,10 +464,10 @@ func (d *releaseDialog) onResult(id int, r inspect.Result, auditErr error, now t
 func (d *releaseDialog) commands() string {
 	var sb strings.Builder
 	for _, t := range fn.If(d.single() != nil, []*attempt{d.single()}, d.asked()) {
-		for _, s := range t.plan.Steps {
+		for _, s := range t.Plan.Steps {
 			if s.Send {
 				// Lines may be pasted for one node alone, so each has its database.
-				sb.WriteString(screen.InDatabase(s.Command+"\n", t.plan.ID.DB))
+				sb.WriteString(screen.InDatabase(s.Command+"\n", t.Plan.ID.DB))
 			}
 		}
 	}

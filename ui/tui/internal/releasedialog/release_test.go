@@ -229,8 +229,8 @@ func TestReleaseNeedsTheWordAndEnter(t *testing.T) {
 		t.Fatalf("enter does not send: %+v", eff)
 	}
 	r.want(releaseSending)
-	if r.d.single().plan.Token != tuitest.TokenA {
-		t.Fatalf("the plan is for %q", r.d.single().plan.Token)
+	if r.d.single().Plan.Token != tuitest.TokenA {
+		t.Fatalf("the plan is for %q", r.d.single().Plan.Token)
 	}
 	if eff := r.key("enter"); eff.Sends() {
 		t.Fatal("a second enter sends again")
@@ -550,7 +550,7 @@ func TestReleaseNeverSendsUnarmed(t *testing.T) {
 				rt.Fatalf("sent while not armed: %+v", before)
 			case r.now.Sub(before.readAt) > freshness:
 				rt.Fatalf("sent on facts that are %v old", r.now.Sub(before.readAt))
-			case r.d.single().plan.Token != r.d.single().token:
+			case r.d.single().Plan.Token != r.d.single().token:
 				rt.Fatalf("the plan is for another token")
 			case !before.single().chosen && start.State == inspect.Held && r.d.single().token != tuitest.TokenA:
 				rt.Fatalf("sent for a token nobody saw")
@@ -571,7 +571,7 @@ func TestReleaseDoesNotArmBeforeItIsDrawn(t *testing.T) {
 // A lock of several keys has several steps for a node, which is one node still.
 func TestReleaseCountsEachNodeOnce(t *testing.T) {
 	r := confirming(t)
-	plan := &r.d.single().plan
+	plan := &r.d.single().Plan
 	plan.Steps = append(plan.Steps, plan.Steps...)
 	sc := drawnOn(120, 36)
 	tuitest.LineWith(t, r.d.list(sc, 100), "5/5 nodes")

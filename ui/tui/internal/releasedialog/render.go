@@ -164,7 +164,7 @@ func (d *releaseDialog) renderList(sc *screen.Context, head, body, foot *draw.Pa
 		}
 		foot.Add(draw.NewLine(foot.Width).Add(sc.Weak, d.note).String())
 		return
-	case n > 0 && asked[0].overrulesChange() && !d.allOwners:
+	case n > 0 && asked[0].MayBeInUse() && !d.allOwners:
 		head.Text(sc.Weak, "This releases "+words.Plural(n, "lock", "locks")+" that may be in use: "+words.Verb(n, "it has", "they have")+
 			" or may have changed.")
 		head.Text(sc.Weak, fn.OnlyIf(d.takesFromLiving(), holderIsAlive))
@@ -209,14 +209,14 @@ func (d *releaseDialog) renderSingle(sc *screen.Context, head, body, foot *draw.
 			head.Text(sc.Weak, t.caution())
 		case t.mayBeData():
 			head.Text(sc.Weak, "This key may be data, not a lock: releasing it would delete that data.")
-		case t.plan.Does != "":
-			head.Text(sc.Strong, "This "+words.Prose(t.plan.Does)+
+		case t.Plan.Does != "":
+			head.Text(sc.Strong, "This "+words.Prose(t.Plan.Does)+
 				fn.If[text.Safe](d.takesFromLiving(), ". The holder is ALIVE.", ". The holder may still be running."))
 		case d.takesFromLiving(): // the answer itself may be scrolled out of sight
 			head.Text(sc.Weak, "This releases a lock whose holder is ALIVE.")
 		case len(t.lock.Holders()) > 1:
 			head.Text(sc.Strong, "This removes one of the lock's holders, which may still be running.")
-		case dialect.KeepsKey(t.plan.Library):
+		case dialect.KeepsKey(t.Plan.Library):
 			head.Text(sc.Strong, "This releases the lock but keeps the key. The holder may still be running.")
 		default:
 			head.Text(sc.Strong, "This deletes the key while its holder may still be running.")

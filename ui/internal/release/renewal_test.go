@@ -1,11 +1,10 @@
-package releasecmd
+package release
 
 import (
 	"testing"
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/cli/internal/clitest"
 )
 
 func TestRenewalWait(t *testing.T) {
@@ -15,10 +14,10 @@ func TestRenewalWait(t *testing.T) {
 		{time.Hour, time.Minute, 0},
 		{10 * time.Second, 11200 * time.Millisecond, 8 * time.Second},
 	} {
-		a := attempt{Token: clitest.TokenA}
-		a.Before = clitest.Lock("lock:a", clitest.ExpiresIn(c.ttl), clitest.TokenA)
-		a.Before.Idle = inspect.Known(c.idle)
-		if got := renewalWait(&a, clitest.Now); got != c.want {
+		now := time.Now()
+		l := &inspect.Lock{Owners: []inspect.Owner{{Token: "t", Expiry: inspect.Expiry{At: now.Add(c.ttl)}}}, Idle: inspect.Known(c.idle)}
+		got := RenewalWait(l, "t", now)
+		if got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}

@@ -1,4 +1,4 @@
-package wording
+package release
 
 import (
 	"fmt"
@@ -15,24 +15,24 @@ func TestExclusionOf(t *testing.T) {
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
 	for name, c := range map[string]struct {
 		change func(*inspect.Lock)
-		want   Exclusion
+		want   Reason
 	}{
-		"seen for long": {func(l *inspect.Lock) { l.HeldSince = ago(time.Hour) }, NotExcluded},
-		"estimated":     {func(l *inspect.Lock) { l.EstimatedSince = ago(time.Hour) }, ExcludedEstimate},
-		"expires soon":  {func(l *inspect.Lock) { l.Expiry.At = now.Add(25 * time.Second) }, ExcludedExpiring},
+		"seen for long": {func(l *inspect.Lock) { l.HeldSince = ago(time.Hour) }, Selected},
+		"estimated":     {func(l *inspect.Lock) { l.EstimatedSince = ago(time.Hour) }, Estimated},
+		"expires soon":  {func(l *inspect.Lock) { l.Expiry.At = now.Add(25 * time.Second) }, Expiring},
 		"renewed": {func(l *inspect.Lock) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, ago(time.Second), 10*time.Second
-		}, ExcludedRenewed},
+		}, Renewed},
 		"stopped": {func(l *inspect.Lock) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, ago(time.Minute), 10*time.Second
-		}, NotExcluded},
+		}, Selected},
 	} {
 		l := &inspect.Lock{
 			State: inspect.Held, Expiry: inspect.Expiry{At: now.Add(time.Hour)}, Owners: []inspect.Owner{{Token: "t", Holds: true}},
 			Findings: []inspect.Finding{{ID: evidence.FindingOverdue}},
 		}
 		c.change(l)
-		got := ExclusionOf(&inspect.Snapshot{}, l, now, c.want != ExcludedExpiring)
+		got := Conditions{HeldFor: time.Minute, Overdue: c.want != Expiring, List: true}.Exclusion(l, nil, now)
 		if got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
@@ -60,12 +60,12 @@ func TestOnlyALongListOmitsKeysFromItsGuard(t *testing.T) {
 
 func TestALockThatExpiresSoonIsSelectedIfNoWatchdogRenewsIt(t *testing.T) {
 	now := time.Now()
-	for idle, want := range map[time.Duration]Exclusion{5 * time.Second: ExcludedExpiring, 2 * time.Hour: NotExcluded} {
+	for idle, want := range map[time.Duration]Reason{5 * time.Second: Expiring, 2 * time.Hour: Selected} {
 		l := &inspect.Lock{
 			State: inspect.Held, Expiry: inspect.Expiry{At: now.Add(25 * time.Second)}, Owners: []inspect.Owner{{Token: "t", Holds: true}},
 			Idle: inspect.Known(idle),
 		}
-		got := ExclusionOf(&inspect.Snapshot{}, l, now, false)
+		got := Conditions{HeldFor: time.Minute, List: true}.Exclusion(l, nil, now)
 		if got != want {
 			t.Errorf("idle for %v: got %d, want %d", idle, got, want)
 		}

@@ -1,0 +1,66 @@
+package releasecmd
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/release"
+	"dlock/ui/text"
+)
+
+// unmet says how an owner's hold fails a condition.
+func unmet(why release.Reason, l *inspect.Lock, owner inspect.Owner, now time.Time, o options) string {
+	switch why {
+	case release.OtherHold:
+		return o.hold.Changed(l, owner.Token) + "; check it again with dlock why"
+	case release.HasTTL:
+		first, _ := l.Holder()
+		if first.Token == owner.Token {
+			owner.Expiry = l.Expiry
+		}
+		left, _ := owner.Expiry.Remaining(now)
+		return "it has a TTL and expires in " + string(text.Duration(left))
+	case release.Young, release.AgeUnproven:
+		if l.OnRedis() {
+			return tooYoung(l, now, o.ifHeldFor)
+		}
+		return tooYoungInStore(l, now, o.ifHeldFor)
+	}
+	return leftClauses[why]
+}
+
+// tooYoung says why a lock is not known to have been held for so long.
+func tooYoung(l *inspect.Lock, now time.Time, least time.Duration) string {
+	age := l.ProvenAge(now)
+	const advice = "if the holder is gone, use --token (see dlock get) instead of --if-held-for"
+	only := fmt.Sprintf("known to be held for only %s, less than %s", text.Duration(age.AtLeast), text.Duration(least))
+	idle := "the key's idle time is unknown"
+	if l.Idle.Known {
+		idle = fmt.Sprintf("the key was read or written %s ago", text.Duration(l.Idle.Value))
+	}
+	switch {
+	case !age.Known:
+		only = "the hold time is unknown"
+	case age.Exact:
+		return only + ": the lock was acquired that long ago"
+	}
+	return fmt.Sprintf("%s: %s, and %s; %s", only, cmp.Or(age.Doubt, "the timestamp in the value does not prove a longer hold time"), idle, advice)
+}
+
+// tooYoungInStore is [tooYoung] where the store itself reports the age.
+func tooYoungInStore(l *inspect.Lock, now time.Time, least time.Duration) string {
+	if l.HeldSince.IsZero() {
+		return l.Habits.Store.Name() + " does not report how long it has been held; release with --token instead of --if-held-for"
+	}
+	only := string("known to be held for only " + text.Duration(max(0, now.Sub(l.HeldSince))) + ", less than " + text.Duration(least))
+	if !l.HeldIsMinimum {
+		return only
+	}
+	only += ": " + l.Habits.Store.Name() + " does not report when a lock was acquired"
+	if l.Waiters.Value > 0 {
+		only += ", and the waiters may have waited for an earlier holder"
+	}
+	return only + "; release with --token instead of --if-held-for"
+}

@@ -1,0 +1,113 @@
+package release
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/judge"
+	"dlock/ui/internal/cmdline"
+)
+
+// Conditions select the holds of a release. No confirmation overrules them. The zero value selects any hold.
+type Conditions struct {
+	Hold       *cmdline.Hold // nil for any
+	NoExpiry   bool
+	HeldFor    time.Duration
+	Overdue    bool
+	HolderGone bool // the front end runs the holder command; see [IsRenewed]
+	// List says that several locks are selected together, so that the user cannot weigh each.
+	List bool
+}
+
+// NeedsAge reports whether a condition is about the age of the hold.
+func (c Conditions) NeedsAge() bool { return c.HeldFor > 0 || c.Overdue }
+
+// NeedsSameHold reports whether a condition rests on the hold that was read, and not only on its token.
+func (c Conditions) NeedsSameHold() bool { return c.NeedsAge() || c.HolderGone || c.comparesHold() }
+
+func (c Conditions) comparesHold() bool { return c.Hold != nil && !c.Hold.Unknown() }
+
+// Identifies reports whether Conditions.Hold rules out that a plan is about a later hold.
+func (c Conditions) Identifies(p *inspect.Plan) bool {
+	return c.Hold != nil && c.Hold.Identifies(p.Weak)
+}
+
+// Check returns the first condition that an owner's hold does not meet, as of the time of its read.
+func (c Conditions) Check(l *inspect.Lock, owner inspect.Owner, at time.Time) Reason {
+	first, _ := l.Holder()
+	isFirst, expiry := first.Token == owner.Token, owner.Expiry
+	if isFirst {
+		expiry = l.Expiry
+	}
+	switch {
+	case c.Hold != nil && c.Hold.Changed(l, owner.Token) != "":
+		return OtherHold
+	case c.NoExpiry && l.Habits.Session:
+		return EndsWithSession
+	case c.NoExpiry && !expiry.IsKnown():
+		return TTLUnknown
+	case c.NoExpiry && !expiry.Never:
+		return HasTTL
+	case c.Overdue && (!isFirst || !l.Is(string(inspect.StatusOverdue), at)):
+		return NotOverdue
+	case c.HeldFor == 0:
+		return Selected
+	case !isFirst:
+		return OtherToken
+	}
+	switch age := provenAge(l, at); {
+	case age.AtLeast >= c.HeldFor:
+		return Selected
+	case age.Exact:
+		return Young
+	}
+	return AgeUnproven
+}
+
+func provenAge(l *inspect.Lock, at time.Time) judge.ProvenAge {
+	switch {
+	case l.OnRedis():
+		return l.ProvenAge(at)
+	case l.HeldSince.IsZero():
+		return judge.ProvenAge{}
+	}
+	return judge.ProvenAge{AtLeast: at.Sub(l.HeldSince), Known: true, Exact: !l.HeldIsMinimum}
+}
+
+// Exclusion returns why a lock of the group g is left out although it seems to meet the conditions. g may be nil.
+func (c Conditions) Exclusion(l *inspect.Lock, g *inspect.Group, at time.Time) Reason {
+	if !c.NeedsAge() {
+		return Selected
+	}
+	switch a := l.Assess(g, at); {
+	case c.List && a.Holder.Renews():
+		return Renewed
+	case c.Overdue && !l.ProvenOverdue(g, at):
+		return Estimated
+	case c.Overdue: // that rule has considered the expiry
+	case c.List && a.FreesItself && !a.Holder.Missed() && l.OnRedis():
+		return Expiring
+	}
+	return Selected
+}
+
+// forbids reports whether a change of a plan's hold contradicts the conditions. A renewal contradicts HolderGone and
+// Hold, and the age of a non-unique value that was written again is unknown. A list by age leaves out the holders
+// that renew, so that the confirmation of the others must not release them.
+func (c Conditions) forbids(p *inspect.Plan, change inspect.Change) bool {
+	switch change {
+	case inspect.ChangeHeldBack:
+		return false
+	case inspect.ChangeInBatch: // any other lock shows by its token or expiry that the write was to another key
+		return c.NeedsSameHold() && p.NeedsGuard()
+	}
+	contradictsAge := c.NeedsAge() && (p.Weak || c.List)
+	return c.HolderGone || c.Identifies(p) || contradictsAge
+}
+
+// MayResend reports whether a release that a change has stopped can be sent again, after another confirmation. Unless the
+// user can be asked, only the locks of a list that have not changed themselves are.
+func (c Conditions) MayResend(r *inspect.Result, canAsk bool) bool {
+	mayGoOn := canAsk || r.Change() == inspect.ChangeHeldBack
+	return mayGoOn && r.NeedsReconfirmation() && !c.forbids(&r.Plan, r.Change())
+}

@@ -1,0 +1,25 @@
+package release
+
+// Reason is why a release leaves a lock out.
+type Reason uint8
+
+// The reasons, in the order in which a list counts them.
+const (
+	Selected        Reason = iota // it is not left out
+	MayBeData                     // only a glob suggests that the key is a lock
+	OtherHold                     // it differs from Conditions.Hold
+	EndsWithSession               // so it has no use for a TTL
+	HasTTL
+	TTLUnknown
+	NotOverdue
+	OtherToken  // the age that is known is that of another holder
+	Young       // its age is known, and below the limit
+	AgeUnproven // it may be old enough
+	Renewed
+	Estimated // it is overdue only by an estimate of its age
+	// Expiring covers the watchdogs that one read cannot show: their TTLs are short.
+	Expiring
+	Changed    // it was released or written after it was first read
+	OverLimit  // it needs a guard, and the list has more than MaxGuardedKeys
+	NumReasons // not a reason
+)
