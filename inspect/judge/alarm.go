@@ -103,8 +103,10 @@ type alarm struct {
 	stuck, polled bool
 	waitsFor      string
 	deadlocked    bool
-	leak          *leak // of which it is a member, or nil
-	reported      Cause // by the last event, 0 for none
+	// traced says that a recent trace shows waiters, and traceLapsed that this has ended in the last step for lack of a newer one.
+	traced, traceLapsed bool
+	leak                *leak // of which it is a member, or nil
+	reported            Cause // by the last event, 0 for none
 }
 
 // judgedLock is a lock of the current step that has an alarm. event has its key and holder.
@@ -150,6 +152,8 @@ func (t *History) noteAlarm(l *Lock, s *stuckCase, hold holdID, event Event) {
 	}
 	a.hold, a.stuck, a.polled = hold, s.Stuck(), l.LikelyAwaited()
 	a.waitsFor, a.deadlocked = s.waits.WaitsFor, s.waits.Deadlocked
+	traced := s.waits.Waiters > 0 && s.waits.Current(t.now)
+	a.traced, a.traceLapsed = traced, a.traced && !traced && s.waits.Waiters > 0
 	if s.Overdue && !s.Demand.Any() && !s.Renewing() {
 		t.joinLeak(key, a, s)
 	} else {
@@ -192,14 +196,24 @@ func (t *History) reportAlarm(j judgedLock, cause Cause) {
 		r.Note = f.Text
 	} else {
 		e.Kind, e.Token, e.Owner = AlarmEnded, "", ""
-		was, _ := statusOf(j.alarm.reported)
-		r = Reason{Cause: j.alarm.reported, Note: "no longer " + was.String()}
-		if j.State != Expired {
-			r.Note += "; now " + j.Status().String()
-		}
+		r = Reason{Cause: j.alarm.reported, Note: j.endNote()}
 	}
 	t.Add(*e.withReason(r))
 	j.alarm.reported = cause
+}
+
+// endNote says why an alarm has ended. Only samples show a convoy, and one that is short or follows a pause may miss it.
+func (j judgedLock) endNote() string {
+	was, _ := statusOf(j.alarm.reported)
+	switch {
+	case j.alarm.traceLapsed:
+		return was.String() + " not observed any more; no recent trace of its waiters"
+	case was.Name == StatusConvoy:
+		return was.String() + " not observed any more"
+	case j.State == Expired:
+		return "no longer " + was.String()
+	}
+	return "no longer " + was.String() + "; now " + j.Status().String()
 }
 
 // Forget drops the alarm of a lock that is no longer read.
