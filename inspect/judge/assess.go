@@ -77,7 +77,8 @@ func (l *Lock) Assess(g *Group, now time.Time) Assessment {
 		if a.Age.Earliest.After(a.Age.Latest) { // the lower bound is that of an earlier hold with the same value
 			a.Age.Latest = time.Time{}
 		}
-		a.Holder, a.FreesItself = l.withClients(v.Holder), v.FreesItself
+		holder, _ := l.Holder()
+		a.Holder, a.FreesItself = l.withClient(v.Holder, holder.Token), v.FreesItself
 		a.Age.Estimated = cmp.Or(a.Age.Estimated, v.Since)
 		if !a.Status.Problem() && !l.Muted {
 			a.Due = v.Next
@@ -87,7 +88,7 @@ func (l *Lock) Assess(g *Group, now time.Time) Assessment {
 		}
 	}
 	if l.State == Split {
-		a.Holder = l.splitLiveness(now)
+		a.Holder = holds.Liveliest(l.splitHolders(now))
 		a.FreesItself = a.Holder.Renewal != holds.RenewalOnTime && l.freesQuorumSoon(now)
 	}
 	a.Usual = holds.UsualOf(g, a.Age, now)

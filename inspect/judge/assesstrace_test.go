@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -85,5 +86,35 @@ func TestFailedAttemptsCountOnlyWhileTheHoldLasts(t *testing.T) {
 	_, ended := assessed(tried, gone)
 	if held.Demand.Refused != 3 || ended.Demand.Refused != 0 {
 		t.Errorf("%d attempts while it is held, and %d after its end", held.Demand.Refused, ended.Demand.Refused)
+	}
+}
+
+func TestAMissedRenewalOutweighsAnEarlierTrace(t *testing.T) {
+	for tracedAgo, want := range map[time.Duration]Conclusion{time.Minute: SeemsAbandoned, time.Second: SeemsHung} {
+		traced := func(s *scene) { s.Heard = &Heard{At: before(tracedAgo), Holders: []HeardClient{{Token: "t"}}} }
+		_, a := assessed(usually(time.Second, time.Hour), acquired(5*time.Minute), renewedAgo(26*time.Second, 10*time.Second), traced)
+		if a.Conclusion != want {
+			t.Errorf("traced %v ago: %+v", tracedAgo, a)
+		}
+	}
+}
+
+func TestAnAlarmThatOnlyATraceShowsIsNotRefutedByItsEnd(t *testing.T) {
+	for want, waits := range map[string]holds.Contention{
+		"convoy not observed any more; no recent trace":    {Waiters: 9, Wait: 5 * time.Second, Hold: time.Second / 10, Rate: 10},
+		"blocking? not observed any more; no recent trace": {Waiters: 1},
+	} {
+		s := newServer(t, true, false)
+		s.attempt(1, "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", time.Hour)
+		if !waits.Convoy() {
+			s.wait(holds.MinStuck)
+		}
+		waits.At = s.now
+		s.log.NewTrace().Contended("lock:x", waits, s.now)
+		s.wait(holds.ContentionLasts + time.Second)
+		last := s.track.journal.events[len(s.track.journal.events)-1]
+		if last.Kind != AlarmEnded || !strings.HasPrefix(last.Text, want) {
+			t.Errorf("want %q: %+v", want, s.track.journal.events)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"time"
 
 	"dlock/inspect/dialect"
 )
@@ -38,4 +39,33 @@ func (l *Lock) holdHasEnded(o *Owner) bool {
 		})
 	}
 	return false
+}
+
+// IsWaiterToken reports whether a token of a split lock is what a failed attempt has left: it was written while other
+// tokens already ruled out a quorum, or a trace shows that its client is still trying.
+func (l *Lock) IsWaiterToken(token string) bool {
+	return l.State == Split && (l.cameTooLate(token) || l.isRetrying(token))
+}
+
+func (l *Lock) cameTooLate(token string) bool {
+	var written time.Time
+	for i := range l.Copies {
+		c := &l.Copies[i]
+		if !c.Stores(token) {
+			continue
+		}
+		if c.Change != Taken && c.Change != HandedOver {
+			return false
+		}
+		if written.IsZero() || c.ChangedAt.Before(written) {
+			written = c.ChangedAt
+		}
+	}
+	occupied := countFunc(l.Copies, func(c Copy) bool { return c.HasToken && !c.Stores(token) && c.ChangedAt.Before(written) })
+	return len(l.Copies)-occupied < l.Votes.Need
+}
+
+func (l *Lock) isRetrying(token string) bool {
+	client, traced := l.HeardHolder(token)
+	return traced && slices.ContainsFunc(l.Heard.Waiters, func(w HeardClient) bool { return w.Addr == client.Addr })
 }

@@ -188,17 +188,20 @@ func (l *Lock) hasConstantValue() bool {
 	return false
 }
 
-// withClients adds what a trace or the lock's store has seen of the holder's client.
-func (l *Lock) withClients(h holds.Liveness) holds.Liveness {
-	o, _ := l.Holder()
-	client, traced := l.HeardHolder(o.Token)
-	h.Connected, h.Disconnected = traced && !client.Closed, client.Closed
+// withClient adds what a trace or the lock's store has seen of the client that has a token.
+func (l *Lock) withClient(h holds.Liveness, token string) holds.Liveness {
+	traced, named := l.HeardHolder(token)
+	c := holds.Client{Connected: named && !traced.Closed, Disconnected: traced.Closed}
+	if l.Heard != nil {
+		c.At = l.Heard.At
+	}
 	if l.observed != nil {
-		h.WaitsFor = l.observed.waits.WaitsFor
-		h.Disconnected = !h.Connected && (client.Closed || l.observed.traced.Connection == holds.Closed)
+		c.WaitsFor, c.At = l.observed.waits.WaitsFor, cmp.Or(c.At, l.observed.waits.At)
+		c.Disconnected = c.Disconnected || l.observed.traced.Connection == holds.Closed
 	}
 	// A store reports that the holder's session is in a statement that waits.
-	h.Connected = h.Connected || l.hasFinding(evidence.FindingHolderWaits) || l.hasFinding(evidence.FindingSyncStandby)
+	c.Connected = c.Connected || l.hasFinding(evidence.FindingHolderWaits) || l.hasFinding(evidence.FindingSyncStandby)
+	h = h.With(c)
 	h.RenewedByWaiters = l.hasFinding(evidence.FindingForeignRenewal)
 	h.Idle = slices.ContainsFunc(l.Findings, func(f Finding) bool { return evidence.KindOf(f.ID).Is(evidence.IdleHolder) })
 	listing := l.listing()
@@ -206,32 +209,20 @@ func (l *Lock) withClients(h holds.Liveness) holds.Liveness {
 	return h
 }
 
-// splitLiveness is the evidence that any holder of a split lock is running. [Lock.Renewals] counts only those of a
-// quorum, so it rests on each node's copy.
-func (l *Lock) splitLiveness(now time.Time) holds.Liveness {
-	// A holder that may yet renew counts for more than one that has stopped.
-	precedence := []holds.Renewal{holds.RenewalNotNeeded, holds.RenewalStopped, holds.RenewalUnknown, holds.RenewalOnTime}
-	h := holds.Liveness{Renewal: precedence[0]}
+// splitHolders has the evidence about each copy of a split lock, since [Lock.Renewals] counts only those of a quorum.
+func (l *Lock) splitHolders(now time.Time) (all []holds.Liveness) {
 	for i := range l.Copies {
 		c := &l.Copies[i]
-		if !c.HasToken {
+		if !c.HasToken || l.IsWaiterToken(c.Token) {
 			continue
 		}
 		r := holds.Renewals{NoTTL: c.Expiry.Never, LibraryPeriod: l.Habits.Renews, Late: l.RenewsLate()}
 		if c.Change == Renewed {
 			r.Last, r.Period, r.TTL = c.ChangedAt, c.renewalPeriod, c.Expiry.At.Sub(c.ChangedAt)
 		}
-		one := r.Liveness(now)
-		if slices.Index(precedence, one.Renewal) > slices.Index(precedence, h.Renewal) {
-			h = one
-		}
+		all = append(all, l.withClient(r.Liveness(now), c.Token))
 	}
-	h.RenewedByWaiters = l.hasFinding(evidence.FindingForeignRenewal)
-	h.Connected = slices.ContainsFunc(l.Owners, func(o Owner) bool {
-		client, traced := l.HeardHolder(o.Token)
-		return traced && !client.Closed
-	})
-	return h
+	return all
 }
 
 // freesQuorumSoon reports whether a quorum of nodes will be free so soon that the lock needs no operator.

@@ -105,3 +105,28 @@ func TestAnExpiryThatFreesNoQuorumDoesNotEndASplit(t *testing.T) {
 func storedUntil(token string, end time.Time) says {
 	return func(now time.Time) evidence.Sample { return has(token, end.Sub(now))(now) }
 }
+
+func TestATokenThatCameAfterAQuorumWasRuledOutIsAWaiters(t *testing.T) {
+	s := newStage(t, 3, Rules{})
+	a, b := storedUntil("a", s.now.Add(time.Hour)), storedUntil("b", s.now.Add(time.Hour))
+	atFirst, _ := s.step(a, b, has("c", 5*time.Second))
+	later, _ := s.step(a, b, has("d", 5*time.Second))
+	if atFirst.IsWaiterToken("c") || !later.IsWaiterToken("d") || later.IsWaiterToken("a") || later.IsWaiterToken("b") {
+		t.Errorf("at first %+v, later %+v", atFirst.Copies, later.Copies)
+	}
+	client := HeardClient{Addr: "10.0.0.1:1", Certain: true, Count: 1}
+	holding := func(token string) []HeardClient { return []HeardClient{{Addr: client.Addr, Token: token}} }
+	for _, c := range []struct {
+		name  string
+		lock  *Lock
+		alive bool
+	}{
+		{"a connected holder", atFirst.WithHeard(Heard{At: s.now, Holders: holding("c")}), true},
+		{"it keeps trying", atFirst.WithHeard(Heard{At: s.now, Holders: holding("c"), Waiters: []HeardClient{client}}), false},
+		{"it came too late", later.WithHeard(Heard{At: s.now, Holders: holding("d")}), false},
+	} {
+		if h := c.lock.Assess(nil, s.now).Holder; h.Alive() != c.alive {
+			t.Errorf("%s: %+v", c.name, h)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package holds
 
 import (
 	"cmp"
+	"slices"
 	"time"
 )
 
@@ -45,6 +46,40 @@ func (h Liveness) Alive() bool { return h.Renews() || h.Connected || h.Active ||
 
 // Missed reports whether a renewal is overdue.
 func (h Liveness) Missed() bool { return h.Renewal == RenewalStopped || h.Renewal == RenewalAbsent }
+
+// Client is what a trace or a store has seen of a holder's client.
+type Client struct {
+	Connected, Disconnected bool
+	WaitsFor                string
+	// At is when that was last checked. It is zero for a store, which reports it with each poll.
+	At time.Time
+}
+
+// With adds what was seen of the holder's client. A renewal that was missed later outweighs a sign of life: the trace
+// may have ended before the holder was stopped.
+func (h Liveness) With(c Client) Liveness {
+	isOutdated := h.Renewal == RenewalStopped && !c.At.IsZero() && c.At.Before(h.Due)
+	if !isOutdated {
+		h.Connected, h.WaitsFor = c.Connected, c.WaitsFor
+	}
+	h.Disconnected = c.Disconnected && !c.Connected
+	return h
+}
+
+// Liveliest returns the strongest evidence that any of several holders is running.
+func Liveliest(all []Liveness) Liveness {
+	// A holder that may yet renew counts for more than one that has stopped.
+	precedence := []Renewal{RenewalNotNeeded, RenewalStopped, RenewalAbsent, RenewalUnknown, RenewalOnTime}
+	if len(all) == 0 {
+		return Liveness{Renewal: precedence[0]}
+	}
+	h := slices.MaxFunc(all, func(a, b Liveness) int {
+		return cmp.Compare(slices.Index(precedence, a.Renewal), slices.Index(precedence, b.Renewal))
+	})
+	h.Connected = slices.ContainsFunc(all, func(one Liveness) bool { return one.Connected })
+	h.Disconnected = !slices.ContainsFunc(all, func(one Liveness) bool { return !one.Disconnected })
+	return h
+}
 
 // Renewals is the evidence about the renewals of a hold. What is unknown is zero.
 type Renewals struct {
