@@ -100,7 +100,8 @@ func (c *catalog) remarks(l *lock) (out []evidence.Remark) {
 const (
 	seeProgress = "Check whether the holder is still making progress, possibly on another connection. If not, stop its process or release the lock."
 	poolerLeak  = "Behind a pool or a pooler such as PgBouncer, an earlier client may have leaked the lock."
-	fixPooling  = "Release the lock over a direct connection. With transaction pooling, use pg_advisory_xact_lock instead of session locks."
+	fixPooling  = "Have the pooler reconnect (RECONNECT in PgBouncer), or release the lock over a direct connection. " +
+		"With transaction pooling, use pg_advisory_xact_lock instead of session locks."
 
 	// A statement runs on after its client has exited.
 	seeActiveHolder = "Check whether the holder is making progress. If not, stop its process, and cancel a running statement with pg_cancel_backend."

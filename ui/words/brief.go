@@ -39,11 +39,11 @@ type Briefing struct {
 
 func (b Briefing) findingsKey() text.Safe { return cmp.Or(b.FindingsKey, "4") }
 
-// OfLock is the brief of a lock.
+// OfLock is the brief of a lock. Its only advice is that of a finding: the next step is part of the answer of dlock why.
 func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	status, d := l.Status(), Describe(b, l)
 	r := Brief{Head: Fact{Label: StatusWord(wording.OnScreen(status)), Text: b.Why(b.Snapshot, l, b.Now)}}
-	told := b.diagnose(&r, l, status)
+	told := explain(&r, l, status)
 	r.Do.Label, r.Do.Kind = "action", FactAction
 	// What is unknown gets no line of its own. One hint says how to find it out.
 	hint := Fact{Label: "hint", Kind: FactAction, Text: b.traceHint(l)}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 )
 
 func TestNoTroubleNeedsEvidence(t *testing.T) {
@@ -134,15 +133,6 @@ func TestAnOutageCountsLocksThatNeverExpire(t *testing.T) {
 	}
 }
 
-func TestAWaiterBehindAHolderThatStoppedRenewingNeedsAction(t *testing.T) {
-	l, b := heldOnOneServer()
-	l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Waiters = 5, b.Now.Add(-9*time.Second), 2*time.Second, inspect.Known(1)
-	b.Samples, b.Releases = false, true
-	r := b.OfLock(l)
-	mustRead(t, Join(" ", r.Head.Lead, r.Head.Text), "1 client waiting: the lock is not being renewed")
-	mustRead(t, r.Do.Text, "Check if the holder is still running. If it is dead, press X to release the lock.")
-}
-
 func TestAPossibleLockGetsNoAllClear(t *testing.T) {
 	for flag, want := range map[inspect.Flag]string{inspect.Perhaps: "NO ALERTS", inspect.Data: "NO PROBLEMS"} {
 		l, b := heldOnOneServer()
@@ -154,22 +144,4 @@ func TestAPossibleLockGetsNoAllClear(t *testing.T) {
 			t.Errorf("%s: %v", flag, r)
 		}
 	}
-}
-
-func TestATTLThatWaitersResetIsNoReasonToKeepTheLock(t *testing.T) {
-	l, b := heldOnOneServer()
-	l.HeldSince, l.LastRenewal, l.Renewals, b.Releases = b.Now.Add(-time.Minute), b.Now, 60, true
-	l.Findings = []inspect.Finding{{ID: "foreign-renewal", Severity: inspect.High}}
-	r := b.OfLock(l.WithHeard(inspect.Heard{At: b.Now, Waiters: []inspect.HeardClient{{Certain: true, Count: 1}}}))
-	mustRead(t, r.Head.Label, "BLOCKING?")
-	mustRead(t, r.Do.Text, "Check if the holder is still running. If it is dead, press X")
-}
-
-func TestAdviceNamesNoSessionToEndAmongSeveralHolders(t *testing.T) {
-	l, b := heldOnOneServer()
-	l.Habits.Store, l.Told, b.Releases = dialect.Postgres, &inspect.Told{Does: "terminates the session of backend PID 7"}, true
-	l.Owners = append(l.Owners, inspect.Owner{Token: "other", Holds: true})
-	l.Findings = []inspect.Finding{{ID: "blocking", Severity: inspect.High, Advice: "The root blocker is writer."}}
-	do := b.OfLock(l).Do
-	mustRead(t, cmp.Or(do.Short, do.Text), "The root blocker is writer. X lets you select a holder.")
 }

@@ -1,11 +1,8 @@
 package words
 
 import (
-	"slices"
-
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/inspect/evidence"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
@@ -46,32 +43,6 @@ func whyInStore(l *inspect.Lock) text.Safe {
 }
 
 const connected = "its session is open, but the process could be hung"
-
-// diagnoseInStore is [Briefing.diagnose] by the findings alone, since the store knows the cause best.
-func (b Briefing) diagnoseInStore(r *Brief, l *inspect.Lock) (told string) {
-	i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return f.Severity != inspect.Low && f.ID != evidence.FindingStuck })
-	if i < 0 {
-		r.Do.Text = when(l.State == inspect.Held, "No action needed.")
-		if l.LongAwaited(b.Now) || l.AwaitedUntimed() {
-			r.Do.Text = b.seeProgress(l)
-		}
-		return ""
-	}
-	f := l.Findings[i]
-	r.Head.Text, r.Do.Text = Prose(f.Text), Prose(f.Advice)
-	if f.ID == inspect.WordBlocking {
-		r.Head.Lead, r.Head.Text = b.queue(l), ""
-	}
-	switch {
-	case !b.Releases || l.Told == nil || l.Told.Does == "":
-	case len(l.Holders()) > 1: // the advice says which of them to check
-		r.Do.Text += " X lets you select a holder."
-	default:
-		x := " X " + Prose(l.Told.Does) + "."
-		r.Do.Text, r.Do.Short = r.Do.Text+x, "Check that the holder is making progress."+x
-	}
-	return f.ID
-}
 
 func (b Briefing) seeProgress(l *inspect.Lock) text.Safe {
 	return "Check that " + b.suspect(l) + " is making progress. If not, stop its process."

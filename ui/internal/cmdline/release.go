@@ -1,6 +1,8 @@
 package cmdline
 
 import (
+	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -21,46 +23,81 @@ type Access struct {
 
 // Releases is how to release a lock.
 type Releases struct {
-	// Commands has one for each holder, or each token of a split lock. It is empty if there is none that would work.
+	// Commands has one for each holder, or each token without a quorum. It is empty if there is none that would work.
 	Commands []text.Safe
 	// Note is what the user needs to know besides, in whole sentences. It may be set without Commands.
 	Note text.Safe
+	// Refusal is the sentence that says why dlock cannot release the lock, if that is known.
+	Refusal text.Safe
 }
 
 // maxReleases is how many commands are worth printing for one lock.
 const maxReleases = 3
 
-// Release returns the commands that release the holds of a lock as it was read, and no later ones.
+// Release returns the commands that release the holds of a lock as it was read, and no later ones. Of many holders it takes the oldest.
 func Release(l *inspect.Lock, target inspect.Target, access Access) Releases {
-	if len(l.Owners) > maxReleases || !l.OnRedis() && l.Told == nil {
+	if !l.OnRedis() && (l.Told == nil || len(l.Owners) > maxReleases) {
 		return Releases{}
 	}
 	options, replicaNote, reachable := toPrimary(l, target, access.Options)
+	holders := releasable(l)
 	var commands []text.Safe
 	identified := true
-	for _, o := range l.Owners {
+	for _, o := range holders[:min(len(holders), maxReleases)] {
 		plan, err := inspect.PlanRelease(*l, o.Token)
 		if err != nil {
-			return Releases{}
+			return refused(err)
 		}
-		if o.Holds || l.State == inspect.Split {
-			hold := HoldOf(l, o.Token)
-			identified = identified && hold.Identifies(plan.Weak)
-			own := append(tokenOption(l.ReleaseToken(o.Token)), "--hold", hold.String())
-			commands = append(commands, Command("release", []string{l.ID.Key}, append(own, options...)...))
-		}
+		hold := HoldOf(l, o.Token)
+		identified = identified && hold.Identifies(plan.Weak)
+		own := append(tokenOption(l.ReleaseToken(o.Token)), "--hold", hold.String())
+		commands = append(commands, Command("release", []string{l.ID.Key}, append(own, options...)...))
 	}
 	if len(commands) == 0 {
-		return Releases{}
+		_, err := inspect.PlanRelease(*l, "")
+		return refused(err)
 	}
 	if !reachable {
 		return Releases{Note: replicaNote}
 	}
 	notes := []text.Safe{replicaNote, access.note()}
+	if len(holders) > maxReleases {
+		notes = append(notes, "The commands are for "+text.Count(maxReleases)+" of "+text.Count(len(holders))+" holders, the oldest first.")
+	}
 	if !identified {
 		notes = append(notes, "Nothing tells this hold from the next one, so the release asks for confirmation.")
 	}
-	return Releases{commands, text.Join(slices.DeleteFunc(notes, func(s text.Safe) bool { return s == "" }), " ")}
+	return Releases{Commands: commands, Note: sentences(notes...)}
+}
+
+// ReleaseOverdue returns the command that releases the overdue locks under a glob, of which l is one.
+func ReleaseOverdue(l *inspect.Lock, glob string, target inspect.Target, access Access) Releases {
+	options, replicaNote, reachable := toPrimary(l, target, access.Options)
+	if !reachable {
+		return Releases{Note: replicaNote}
+	}
+	command := Command("release", nil, append([]string{"--match", glob, "--if-overdue"}, options...)...)
+	return Releases{Commands: []text.Safe{command}, Note: sentences(replicaNote, access.note())}
+}
+
+// releasable lists the owners that keep other clients from the lock, the oldest first where their values tell.
+func releasable(l *inspect.Lock) []inspect.Owner {
+	hasNoQuorum := l.State == inspect.Split || l.State == inspect.Partial
+	owners := slices.DeleteFunc(slices.Clone(l.Owners), func(o inspect.Owner) bool { return !o.Holds && !hasNoQuorum || l.IsWaiterToken(o.Token) })
+	slices.SortStableFunc(owners, func(a, b inspect.Owner) int { return cmp.Or(a.Since.Compare(b.Since), a.Until.Compare(b.Until)) })
+	return owners
+}
+
+func refused(err error) Releases {
+	refusal, known := errors.AsType[inspect.ErrCannotRelease](err)
+	if !known {
+		return Releases{}
+	}
+	return Releases{Refusal: "dlock cannot release it: " + text.Clean(strings.TrimSuffix(refusal.Reason, ".")) + "."}
+}
+
+func sentences(all ...text.Safe) text.Safe {
+	return text.Join(slices.DeleteFunc(all, func(s text.Safe) bool { return s == "" }), " ")
 }
 
 func tokenOption(token string) []string {

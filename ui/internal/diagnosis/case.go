@@ -1,7 +1,7 @@
 // Package diagnosis selects, orders and words the answer to "why is work stuck?", for dlock why and the live view.
 //
 // It has no rules about locks: it reads each lock's [inspect.Assessment]. A [Case] is one lock with its assessment, and a
-// [Writer] explains it (sentence.go, evidence.go, steps.go). A [Survey] covers a whole snapshot: its problems and
+// [Writer] explains it (sentence.go, evidence.go, steps*.go). A [Survey] covers a whole snapshot: its problems and
 // suspects (survey.go, overview.go), what could not be seen (gaps.go), and whether to look longer (settled.go).
 package diagnosis
 
@@ -22,6 +22,7 @@ type Case struct {
 	inspect.Assessment
 
 	missing bool // the user has named it, and it was neither stored nor used
+	leaked  int  // the size of the leak that it reports, if a survey has counted that
 }
 
 // Of assesses a lock of a snapshot. It writes no text.
@@ -77,8 +78,11 @@ func (c Case) Cause() *inspect.Finding {
 	if stuck {
 		return &f
 	}
-	named := c.findingWhere(func(f inspect.Finding) bool { return f.ID == string(c.Status.Name) })
-	return cmp.Or(named, c.findingWhere(func(inspect.Finding) bool { return true }))
+	return cmp.Or(c.findingWithID(string(c.Status.Name)), c.findingWhere(func(inspect.Finding) bool { return true }))
+}
+
+func (c Case) findingWithID(id string) *inspect.Finding {
+	return c.findingWhere(func(f inspect.Finding) bool { return f.ID == id })
 }
 
 func (c Case) findingWhere(meets func(inspect.Finding) bool) *inspect.Finding {
@@ -92,6 +96,11 @@ func (c Case) findingWhere(meets func(inspect.Finding) bool) *inspect.Finding {
 // isStuck reports whether the lock's problem is one hold that does not end.
 func (c Case) isStuck() bool {
 	return c.Conclusion == inspect.SeemsHung || c.Conclusion == inspect.SeemsAbandoned || c.Conclusion == inspect.SeemsStuck
+}
+
+// isAdvisory reports whether the application has chosen the lock's number, so that it may outlast its transaction.
+func (c Case) isAdvisory() bool {
+	return c.Lock.Habits.Store == dialect.Postgres && !slices.Contains([]string{dialect.Row, dialect.Table, dialect.Object}, c.Lock.Kind)
 }
 
 // isDenied reports whether the ACL hides the lock's state.

@@ -202,15 +202,23 @@ func (c subject) began() time.Time {
 	return c.Age.Estimated
 }
 
-// claims has a fact for each holder of a split lock.
+// claims has a fact for each token of a split lock.
 func (c subject) claims() (all []Fact) {
 	const most = 4
-	for _, f := range words.Describe(words.Briefing{Voice: c.Voice, Snapshot: c.Snapshot, Now: c.now}, c.Lock).All(words.FactHolder) {
+	holders := *c.Lock
+	holders.Owners = slices.DeleteFunc(slices.Clone(holders.Owners), func(o inspect.Owner) bool { return c.Lock.IsWaiterToken(o.Token) })
+	for _, f := range words.Describe(words.Briefing{Voice: c.Voice, Snapshot: c.Snapshot, Now: c.now}, &holders).All(words.FactHolder) {
 		if len(all) < most {
 			all = append(all, Fact{AboutHolder, words.Join(" ", f.Lead, f.Text)})
 		}
 	}
-	return all
+	var nodes []string
+	for _, o := range c.Lock.Owners {
+		if c.Lock.IsWaiterToken(o.Token) {
+			nodes = append(nodes, o.Votes...)
+		}
+	}
+	return append(all, Fact{AboutAttempt, when(len(nodes) > 0, "a waiter has left its token on "+words.Listed(nodes))})
 }
 
 func (c subject) expires() text.Safe {

@@ -54,15 +54,16 @@ func wantIn(t *testing.T, got string, phrases ...string) {
 }
 
 var (
-	blocking  = inspect.Status{Name: inspect.StatusBlocking}
-	unsure    = inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}
-	split     = inspect.Status{Name: inspect.StatusSplit}
-	wanted    = inspect.Demand{Waiters: 3, Refused: 31, Hosts: 3, Sight: inspect.SightAll}
-	triedOnce = inspect.Demand{Refused: 1, Hosts: 1, Sight: inspect.SightAll}
-	unwanted  = inspect.Demand{Sight: inspect.SightAll}
-	renews    = inspect.Liveness{Renewal: inspect.RenewalOnTime, Quiet: 2 * time.Second}
-	usual     = inspect.Usual{Known: true, P50: 200 * time.Millisecond, Longest: time.Second, Released: 40}
-	exceeded  = inspect.Usual{Known: true, P50: 200 * time.Millisecond, Longest: time.Second, Released: 40, Exceeded: true}
-	longAgo   = inspect.Age{Estimated: now.Add(-20 * time.Minute)}
-	young     = inspect.Age{Earliest: now.Add(-time.Second), Latest: now.Add(-time.Second)}
+	blocking         = inspect.Status{Name: inspect.StatusBlocking}
+	unsure           = inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}
+	split            = inspect.Status{Name: inspect.StatusSplit}
+	wanted           = inspect.Demand{Waiters: 3, Refused: 31, Hosts: 3, Sight: inspect.SightAll}
+	triedOnce        = inspect.Demand{Refused: 1, Hosts: 1, Sight: inspect.SightAll}
+	unwanted         = inspect.Demand{Sight: inspect.SightAll}
+	renews           = inspect.Liveness{Renewal: inspect.RenewalOnTime, Quiet: 2 * time.Second}
+	renewedByWaiters = inspect.Liveness{Renewal: inspect.RenewalOnTime, RenewedByWaiters: true}
+	usual            = inspect.Usual{Known: true, P50: 200 * time.Millisecond, Longest: time.Second, Released: 40}
+	exceeded         = inspect.Usual{Known: true, P50: 200 * time.Millisecond, Longest: time.Second, Released: 40, Exceeded: true}
+	longAgo          = inspect.Age{Estimated: now.Add(-20 * time.Minute)}
+	young            = inspect.Age{Earliest: now.Add(-time.Second), Latest: now.Add(-time.Second)}
 )

@@ -17,7 +17,15 @@ func (c subject) sentence() text.Safe {
 	case c.isStuck():
 		return words.Join(" ", c.key+" "+c.howStuck()+".", c.harm())
 	}
-	return c.fault()
+	return words.Join(" ", c.fault(), when(c.mayAlsoBeAbandoned(), "It may also be abandoned."))
+}
+
+// mayAlsoBeAbandoned reports whether a lock with another problem, such as a bug in its clients, also has a hold that does not end.
+func (c subject) mayAlsoBeAbandoned() bool {
+	l := c.Lock
+	hasOtherProblem := c.Class() == Problem && !c.isStuck() && c.Status.Name != inspect.StatusLeak && c.Status.Name != inspect.StatusDeadlock
+	stays := l.OnRedis() && !c.changesHands() && !l.Hot() && c.isOld(c.now) && !c.Holder.Alive() && !c.FreesItself
+	return hasOtherProblem && stays && (c.Demand.Any() || c.Usual.Exceeded)
 }
 
 // fault is the sentence about a problem that is not one hold that does not end.
@@ -27,11 +35,13 @@ func (c subject) fault() text.Safe {
 	case !c.Status.Problem():
 		return c.key + " has a bug: " + words.Prose(evidence.KindOf(c.harmfulBug().ID).Help) + "."
 	case name == inspect.StatusSplit:
-		return c.key + " is split: " + words.Plural(len(l.Owners), "holder", "holders") + " may be running, and none has a quorum."
+		return c.key + " is split: " + words.Plural(c.splitHolders(), "holder", "holders") + " may be running, and none has a quorum."
 	case name == inspect.StatusDeadlock:
 		return c.key + " is probably in a deadlock."
 	case name == inspect.StatusConvoy:
 		return c.key + " has a convoy: clients wait far longer than they hold it."
+	case name == inspect.StatusLeak && c.leaked > 1:
+		return words.Prose(groupOf(c.Snapshot, l)) + " is leaking: " + text.Count(c.leaked) + " locks were acquired and not released."
 	case name == inspect.StatusLeak:
 		return words.Prose(groupOf(c.Snapshot, l)) + " is leaking: its locks are acquired and not released."
 	case name == inspect.StatusTwoHolders:
@@ -44,6 +54,23 @@ func (c subject) fault() text.Safe {
 	return c.key + " is " + words.StatusWord(c.Status) + ": " + words.StatusMeaning(c.Status.Name) + "."
 }
 
+func (c subject) splitHolders() (n int) {
+	for _, o := range c.Lock.Owners {
+		if !c.Lock.IsWaiterToken(o.Token) {
+			n++
+		}
+	}
+	return n
+}
+
+// liveHolder describes a holder that is seen to be alive. An open connection alone does not show that its process runs.
+func (c subject) liveHolder() text.Safe {
+	if c.Holder.Renewal == inspect.RenewalStopped {
+		return "a holder that has stopped renewing it, but was still connected"
+	}
+	return "a holder that is still running"
+}
+
 func (c subject) howStuck() text.Safe {
 	isAbandoned, hasNoTTL := c.Conclusion == inspect.SeemsAbandoned, c.Lock.Expiry.Never
 	switch {
@@ -52,7 +79,7 @@ func (c subject) howStuck() text.Safe {
 	case !c.Lock.OnRedis():
 		return "is stuck"
 	case c.Conclusion == inspect.SeemsHung:
-		return "is held for too long by a holder that is still running"
+		return "is held for too long by " + c.liveHolder()
 	case isAbandoned && c.Holder.RenewedByWaiters:
 		return "is probably abandoned, and its waiters keep renewing it"
 	case isAbandoned && hasNoTTL:
@@ -108,10 +135,10 @@ func (c subject) withoutProblem() text.Safe {
 
 func (c subject) suspicion() text.Safe {
 	switch {
-	case c.Lock.State != inspect.Held || c.isYoung():
+	case c.changesHands():
 		return "changes hands, but clients keep queueing for it"
 	case c.Usual.Exceeded && c.Holder.Alive():
-		return "is held far longer than usual, by a holder that is still running"
+		return "is held far longer than usual, by " + c.liveHolder()
 	case c.Usual.Exceeded:
 		return "is held far longer than usual, but no problem is certain"
 	case c.Holder.Missed():

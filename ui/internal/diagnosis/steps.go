@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,7 +9,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/cmdline"
-	"dlock/ui/internal/mute"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -21,11 +19,13 @@ type StepKind uint8
 
 // The kinds of steps.
 const (
-	StepDetails StepKind = iota // look at the lock, or at its group
-	StepCheck                   // check the holder's process; no release is offered
-	StepRelease                 // check that the holder is not running, and then release the lock
-	StepWait                    // look for longer, after which there is a verdict
-	StepTrace                   // follow the lock's clients
+	StepDetails     StepKind = iota // read more about the lock
+	StepCheck                       // check the holder's process, and stop it; no release is offered
+	StepRelease                     // check that the holder is not running, and then release the lock
+	StepWait                        // wait for an expiry, or look for longer, after which there is a verdict
+	StepTrace                       // follow the lock's clients
+	StepFix                         // change the code, the servers or the permissions
+	StepReleaseLeak                 // release the overdue locks of a group
 )
 
 // Step is something to do.
@@ -34,6 +34,8 @@ type Step struct {
 	// Advice is whole sentences, or "". Lead follows it and introduces the commands, if there are any.
 	Advice, Lead text.Safe
 	Commands     []text.Safe
+	// Short asks for the same as Advice in fewer words. It is "" for a step that a small screen may leave out beside one that has it.
+	Short text.Safe
 }
 
 // Text is the advice with the lead.
@@ -81,150 +83,69 @@ func (w Writer) ask(c Case) []text.Safe {
 	return w.Why(c.Lock.ID.Key, w.forOption(c.Due)...)
 }
 
+// steps ends in something that the user can do. Only in a list of several locks does it refer to the lock's own answer instead.
 func (c subject) steps() []Step {
-	switch class := c.Class(); {
+	isClearlyAbandoned := c.Conclusion == inspect.SeemsAbandoned && len(c.Lock.Holders()) == 1
+	switch {
 	case c.isDenied():
-		return []Step{{Advice: "Repeat this as a user that may read the key."}}
-	case !c.Named && c.Conclusion != inspect.SeemsAbandoned:
-		return []Step{{StepDetails, c.summaryAdvice(), "For the evidence and the next step:", c.ask(c.Case)}}
+		return []Step{{Kind: StepFix, Advice: "Repeat this as a user that may read the key."}}
+	case c.Status.Name == inspect.StatusLeak:
+		return c.endLeak()
+	case !c.Named && !isClearlyAbandoned:
+		return []Step{{Advice: c.summaryAdvice(), Lead: "For the evidence and the next step:", Commands: c.ask(c.Case)}}
 	case c.awaitsRenewal():
-		return []Step{{StepWait, "Within a minute it frees itself, or a renewal shows that " + c.holderName() + " is running.",
-			"To see which:", c.Why(c.Lock.ID.Key, "--for", "1m")}}
+		return []Step{c.waitAMinute("Within a minute it frees itself, or a renewal shows that " + c.holderName() + " is running.")}
 	case c.isStuck():
-		return []Step{c.endHold()}
-	case class == Problem:
-		return []Step{c.fixFault()}
+		return c.withBugFix(c.endHold())
+	case c.mayAlsoBeAbandoned():
+		return append(c.endHold(), Step{Kind: StepFix, Advice: c.causeAdvice()})
+	case c.Class() == Problem:
+		return c.fixFault()
 	}
 	return c.withoutAlarm()
 }
 
 // summaryAdvice is what a list of problems says before it refers to the lock's own answer.
 func (c subject) summaryAdvice() text.Safe {
-	switch f := c.Cause(); {
+	switch {
 	case c.Conclusion == inspect.SeemsHung:
 		return c.checkProgress()
 	case c.isStuck():
 		return when(c.Lock.OnRedis(), "A long job looks the same.")
-	case c.Status.Name == inspect.StatusSplit && c.fixFault().Kind != StepRelease: // the finding's advice is a release
-		return c.fixFault().Advice
-	case f != nil:
-		return words.Prose(f.Advice)
+	case c.Status.Name == inspect.StatusSplit && c.endSplit().Kind != StepRelease: // the finding's advice is a release
+		return c.endSplit().Advice
 	}
-	return ""
+	return c.causeAdvice()
 }
 
-func (c subject) checkProgress() text.Safe {
-	return "Check that " + c.holderName() + " is making progress, and stop it if not."
+// causeAdvice is that of the finding behind the lock's problem, or "".
+func (c subject) causeAdvice() text.Safe {
+	f := c.Cause()
+	if f == nil {
+		return ""
+	}
+	return words.Prose(f.Advice)
 }
 
-func (c subject) details(advice, lead text.Safe) Step {
-	return Step{StepDetails, advice, lead, c.command("get", []string{c.Lock.ID.Key})}
+// withBugFix adds the change to the code, if the lock's clients have a harmful bug too.
+func (c subject) withBugFix(steps []Step) []Step {
+	bug := c.harmfulBug()
+	if bug == nil {
+		return steps
+	}
+	return append(steps, Step{Kind: StepFix, Advice: words.Prose(bug.Advice)})
+}
+
+func (c subject) details(kind StepKind, advice, lead text.Safe) Step {
+	return Step{Kind: kind, Advice: advice, Lead: lead, Commands: c.command("get", []string{c.Lock.ID.Key})}
 }
 
 func (c subject) follow(advice, lead text.Safe, length string) Step {
-	return Step{StepTrace, advice, lead, c.command("who", []string{asGlob(c.Lock.ID.Key)}, "--for", length)}
+	return Step{Kind: StepTrace, Advice: advice, Lead: lead, Commands: c.command("who", []string{asGlob(c.Lock.ID.Key)}, "--for", length)}
 }
 
-// fixFault is the step for a problem that is not one hold that does not end.
-func (c subject) fixFault() Step {
-	var advice text.Safe
-	f := c.Cause()
-	if f != nil {
-		advice = words.Prose(f.Advice)
-	}
-	switch c.Status.Name {
-	case inspect.StatusLeak:
-		return Step{StepDetails, advice, "To list them:", c.command("ls", []string{mute.GlobOf(groupOf(c.Snapshot, c.Lock))}, "--only", "overdue")}
-	case inspect.StatusDeadlock:
-		return Step{StepCheck, "Stop one holder, such as " + c.deadlocked() + ", and fix the order in which the code acquires these locks.",
-			"Once it has stopped, ask about the lock that it leaves behind:", c.Why(c.Lock.ID.Key)}
-	case inspect.StatusSplit:
-		return c.endSplit(advice)
-	case inspect.StatusPartial, inspect.StatusUnknown, inspect.StatusDegraded:
-		return c.details(advice, "For each node's copy:")
-	}
-	if !c.Lock.OnRedis() {
-		return c.details(advice, "For the details:")
-	}
-	return c.follow(advice, "To follow its clients:", "1m")
-}
-
-// endSplit gives the releases of a split lock, unless a holder is seen to be alive or a minute would show that.
-func (c subject) endSplit(advice text.Safe) Step {
-	switch {
-	case c.Holder.Alive():
-		sign := cmp.Or(when(c.Holder.Renews(), "a token was renewed "+words.Coarse(c.now, c.now.Add(-c.Holder.Quiet))+" ago"), "its connection is open")
-		return Step{StepCheck, "At least one of its holders appears to be running: " + sign + ". A release would not stop it. Stop its holders.",
-			"Then check again:", c.Why(c.Lock.ID.Key)}
-	case c.splitMayBeRenewed() && c.FreesItself:
-		return Step{StepWait, "Within a minute a token expires, or a renewal shows that its holder is running.",
-			"To see which:", c.Why(c.Lock.ID.Key, "--for", "1m")}
-	}
-	releases := cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
-	if len(releases.Commands) > 0 {
-		return Step{StepRelease, words.Join(" ", "Check that none of its holders is running.", releases.Note), "Then:", releases.Commands}
-	}
-	return c.details(advice, "For each node's copy:")
-}
-
-// endHold says how to check the holder, and gives the release unless the holder is seen to be alive.
-func (c subject) endHold() Step {
-	l := c.Lock
-	isWorking := c.Holder.Alive() && !c.Holder.Idle
-	f := c.Cause()
-	switch {
-	case isWorking && !l.OnRedis() && f != nil: // the store may know the root blocker
-		return c.details(words.Prose(f.Advice), "For the details:")
-	case c.Holder.Active:
-		return Step{StepCheck, c.checkProgress() + " Behind a pool, an earlier client may have leaked the lock.",
-			"For its session and last statement:", c.command("get", []string{l.ID.Key})}
-	case isWorking && c.isStuck():
-		return Step{StepCheck, c.checkProgress() + " A release would not stop it.", "Then check again:", c.Why(l.ID.Key)}
-	case isWorking:
-		return Step{Kind: StepCheck, Advice: "A hung process that keeps its lock looks the same. If work is stuck, check that " +
-			c.holderName() + " is making progress, and stop it if not."}
-	case len(l.Holders()) != 1:
-		return c.details("Check that its holders are not running.", "For the details:")
-	}
-	releases := cmdline.Release(l, c.Snapshot.Target, c.Access)
-	check := "Check that " + c.holderName() + " is not running."
-	switch {
-	case l.OnRedis():
-	case f != nil && !c.Holder.Idle:
-		check = words.Prose(f.Advice)
-	case len(releases.Commands) == 0:
-		check = c.checkProgress() + " Its lock ends with its session."
-	default:
-		check = "Check that " + c.holderName() + " is not working."
-	}
-	advice := words.Join(" ", c.doubt(), check, releases.Note)
-	switch {
-	case len(releases.Commands) == 0:
-		return c.details(advice, "For the details:")
-	case l.Told != nil:
-		return Step{StepRelease, advice, "A release " + words.Prose(l.Told.Does) + ":", releases.Commands}
-	}
-	return Step{StepRelease, advice, "Then:", releases.Commands}
-}
-
-// doubt names what else looks like an abandoned lock, and what tells them apart.
-func (c subject) doubt() text.Safe {
-	// Only the sentence about a stuck lock says what it looks like.
-	l, same := c.Lock, "looks the same"+when(!c.isStuck(), " as an abandoned lock")
-	switch {
-	case !l.OnRedis():
-		return ""
-	case c.Usual.Released == 0 && !l.SureWithoutGlob():
-		return "First make sure in the application's code that this is a lock. Data that is set once, such as a daily key, " +
-			"looks the same and must not be deleted."
-	case c.FreesItself:
-		return "It expires soon unless it is renewed, so release it only if work cannot wait."
-	case c.Conclusion == inspect.SeemsAbandoned:
-		return ""
-	case c.Usual.Known || l.Expiry.Never:
-		return "A long job " + same + "."
-	}
-	return "A long job, a leader or a daily key " + same + ". Look at the code that sets this key: should it have been released or renewed by now?"
+func (c subject) waitAMinute(advice text.Safe) Step {
+	return Step{Kind: StepWait, Advice: advice, Lead: "To see which:", Commands: c.Why(c.Lock.ID.Key, "--for", "1m")}
 }
 
 // withoutAlarm has the steps for a lock that the user has chosen, and that is no problem.
@@ -236,30 +157,42 @@ func (c subject) withoutAlarm() (steps []Step) {
 		return nil
 	case c.Conclusion == inspect.SeemsMeantToExpire:
 		return []Step{c.follow("A job that always outlasts its TTL looks the same, but for its late release.", "To look for one:", "10m")}
+	case isData && c.Suspect():
+		const advice = "It is named like data, so do not delete it. If clients wait for it, change the code that sets it to delete it or to use a shorter TTL."
+		return []Step{c.details(StepFix, advice, "For the details:")}
 	case isData:
-		return []Step{c.details("", "For the details:")}
+		return []Step{c.details(StepDetails, "", "For the details:")}
 	case c.Holder.WaitsFor != "":
-		return []Step{{StepDetails, "", "For the lock that it waits for:", c.Why(c.Holder.WaitsFor)}}
-	case l.State != inspect.Held || l.Hot() || c.isYoung():
+		advice := "If work cannot wait until " + c.holderName() + " gets the other lock, stop it."
+		return []Step{{Kind: StepCheck, Advice: advice, Lead: "For the lock that it waits for:", Commands: c.Why(c.Holder.WaitsFor)}}
+	case c.changesHands() || l.Hot():
 		return c.whileChangingHands()
-	case !l.OnRedis() && !c.Demand.Any():
+	case !l.OnRedis() && !c.Demand.Any() && !c.Suspect():
 		return nil
 	}
 	if !c.Due.IsZero() {
 		left := wording.Steady(wording.RoundUp(max(time.Second, c.Due.Sub(c.now)), time.Second))
-		steps = append(steps, Step{StepWait, "If nothing changes, it counts as a problem in " + left + ".", "To wait for that:", c.ask(c.Case)})
+		advice := "If nothing changes, it counts as a problem in " + left + "."
+		steps = append(steps, Step{Kind: StepWait, Advice: advice, Lead: "To wait for that:", Commands: c.ask(c.Case)})
 	}
-	return append(steps, c.endHold())
+	return append(steps, c.endHold()...)
 }
 
-// isYoung reports whether the holder has acquired the lock so recently that it counts as running.
-func (c subject) isYoung() bool {
-	return c.Age.Under(inspect.LongWait, c.now)
+// changesHands reports whether the lock is free, or was acquired so recently that its holder counts as running.
+func (c subject) changesHands() bool {
+	return c.Lock.State != inspect.Held || c.Age.Under(inspect.LongWait, c.now) && c.Holder.Renewal != inspect.RenewalStopped
 }
 
-func (c subject) whileChangingHands() []Step {
-	if !c.Demand.Any() || !c.Lock.OnRedis() {
-		return nil
+func (c subject) whileChangingHands() (steps []Step) {
+	if c.Suspect() {
+		steps = []Step{{Kind: StepFix, Advice: "A release does not help. If clients are slow, shorten the work under the lock, or split the lock by key."}}
 	}
-	return []Step{c.follow("If clients are slow, compare their waits with the time for which they hold it.", "To follow its clients:", "1m")}
+	switch {
+	case !c.Lock.OnRedis():
+	case c.Suspect():
+		steps = append(steps, c.follow("", "To follow its clients:", "1m"))
+	case c.Demand.Any():
+		steps = append(steps, c.follow("If clients are slow, compare their waits with the time for which they hold it.", "To follow its clients:", "1m"))
+	}
+	return steps
 }

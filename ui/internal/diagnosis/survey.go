@@ -70,6 +70,7 @@ func NewSurvey(snapshot inspect.Snapshot, run Run, assess func(*inspect.Lock) in
 		s.ask(run.Keys[0], assess)
 	}
 	s.dropReportedLeaks()
+	s.countLeaks(assess)
 	slices.SortFunc(s.Problems, Compare)
 	slices.SortFunc(s.Suspects, Compare)
 	return s
@@ -105,6 +106,25 @@ func (s *Survey) dropReportedLeaks() {
 	s.Suspects = slices.DeleteFunc(s.Suspects, func(c Case) bool { return c.Status.Name == inspect.StatusLeaked && leaking[s.groupOf(c.Lock)] })
 }
 
+// countLeaks gives each leak its size.
+func (s *Survey) countLeaks(assess func(*inspect.Lock) inspect.Assessment) {
+	if !slices.ContainsFunc(s.Problems, func(c Case) bool { return c.Status.Name == inspect.StatusLeak }) {
+		return
+	}
+	others := make(map[string]int)
+	for _, l := range s.Locks {
+		if assess(l).Status.Name == inspect.StatusLeaked {
+			others[s.groupOf(l)]++
+		}
+	}
+	for i := range s.Problems {
+		s.Problems[i].leaked = 1 + others[s.groupOf(s.Problems[i].Lock)]
+	}
+	if s.Cause != nil {
+		s.Cause.leaked = s.Problems[0].leaked
+	}
+}
+
 // hiddenByOutage leaves out the locks whose state is unknown because of an outage, since the outage is the problem.
 func (s *Survey) hiddenByOutage(c Case) bool {
 	return c.Lock.State == inspect.Unknown && !c.Lock.Contested() && len(s.Blockers) > 0
@@ -138,7 +158,7 @@ func hasKey(key string) func(*inspect.Lock) bool {
 	return func(l *inspect.Lock) bool { return l.ID.Key == key }
 }
 
-// causeOf returns the lock that has the alarm for c: the root of its chain of waits, the first of its leak, or c itself.
+// causeOf returns the lock that has the alarm for c or is suspected: the root of its chain of waits, the first of its leak, or c itself.
 func (s *Survey) causeOf(c *Case, find func(meets func(*inspect.Lock) bool) *Case) *Case {
 	if c.Status.Name == inspect.StatusLeaked {
 		group := s.groupOf(c.Lock)
@@ -150,6 +170,9 @@ func (s *Survey) causeOf(c *Case, find func(meets func(*inspect.Lock) bool) *Cas
 	seen := make(map[string]bool)
 	for link := c; link != nil && !seen[link.Lock.ID.Key]; link = find(hasKey(link.Holder.WaitsFor)) {
 		if link.Status.Problem() && !wording.HasAlarmElsewhere(link.Status) {
+			return link
+		}
+		if link.Holder.WaitsFor == "" && link.Suspect() {
 			return link
 		}
 		if link.Holder.WaitsFor == "" {

@@ -53,7 +53,10 @@ func TestTheAnswerIsAboutTheRootOfAChain(t *testing.T) {
 	s.Add("a", chained("b"))
 	s.Add("b", chained("a"))
 	s.Add("c", chained("unlisted"))
-	for key, want := range map[string]string{"order": "stock", "stock": "stock", "a": "a", "c": "c"} {
+	s.Add("d", chained("e"))
+	s.Add("e", chained("suspect"))
+	s.Add("suspect", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted})
+	for key, want := range map[string]string{"order": "stock", "stock": "stock", "a": "a", "c": "c", "d": "suspect"} {
 		survey := surveyOf(s, 14*time.Second, asking(key))
 		if survey.Cause.Lock.ID.Key != want || (survey.Count() == 1) != (want == "stock") {
 			t.Errorf("%s: cause %s, %d problems", key, survey.Cause.Lock.ID.Key, survey.Count())
@@ -72,6 +75,19 @@ func TestTheLocksOfAReportedLeakAreNoSuspects(t *testing.T) {
 	survey := surveyOf(s, 14*time.Second)
 	if keysOf(survey.Problems) != "job:1" || keysOf(survey.Suspects) != "job:3 mail:2" {
 		t.Errorf("problems %s; suspects %s", keysOf(survey.Problems), keysOf(survey.Suspects))
+	}
+}
+
+func TestALeakHasItsCountAndOneRelease(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("job:1", assessment{Status: inspect.Status{Name: inspect.StatusLeak}, Conclusion: inspect.SeemsFaulty})
+	for _, key := range []string{"job:2", "job:3", "mail:1"} {
+		s.Add(key, assessment{Status: inspect.Status{Name: inspect.StatusLeaked}})
+	}
+	s.Add("job:4", assessment{})
+	all, named := surveyOf(s, 14*time.Second), surveyOf(s, 14*time.Second, asking("job:1"))
+	for _, answer := range []Answer{all.writer().Explain(all.Problems[0]), named.writer().Explain(*named.Cause)} {
+		wantIn(t, string(answer.Sentence)+flat(answer.Steps...), "job:* is leaking: 3 locks", "dlock release --match 'job:*' --if-overdue")
 	}
 }
 

@@ -52,6 +52,7 @@ const (
 	AboutWaiting Topic = "waiting"
 	AboutFrom    Topic = "from"
 	AboutHolder  Topic = "holder"
+	AboutAttempt Topic = "attempt"
 	AboutOldest  Topic = "oldest"
 	AboutExpires Topic = "expires"
 )

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +20,22 @@ const release = "dlock release lock:a --token " + diagnosistest.Token
 
 func adviseRelease(l *inspect.Lock) {
 	l.Findings = []inspect.Finding{{ID: evidence.FindingSplit, Advice: "To release it now, stop its holders."}}
+}
+
+func withForeignRenewal(l *inspect.Lock) {
+	l.Findings = []inspect.Finding{{ID: evidence.FindingForeignRenewal, Advice: "Compare the token."}}
+}
+
+// withHolders replaces the lock's holder with several, the last of which is the oldest.
+func withHolders(n int) func(*inspect.Lock) {
+	return func(l *inspect.Lock) {
+		one := l.Owners[0]
+		l.Owners = nil
+		for i := range n {
+			one.Token, one.Since = fmt.Sprint("h", i), now.Add(-time.Duration(i)*time.Minute)
+			l.Owners = append(l.Owners, one)
+		}
+	}
 }
 
 var answerCases = []struct {
@@ -97,18 +114,52 @@ var answerCases = []struct {
 	},
 	{
 		name: "a convoy", assessment: assessment{Status: inspect.Status{Name: inspect.StatusConvoy}, Conclusion: inspect.SeemsFaulty},
-		sentence: "has a convoy: clients wait far longer than they hold it.", kinds: []StepKind{StepTrace}, steps: []string{"dlock who lock:a --for 1m"},
+		sentence: "has a convoy: clients wait far longer than they hold it.",
+		kinds:    []StepKind{StepFix, StepTrace}, steps: []string{"dlock who lock:a --for 1m"},
 	},
 	{
 		name: "a leak", assessment: assessment{Status: inspect.Status{Name: inspect.StatusLeak}, Conclusion: inspect.SeemsFaulty},
-		sentence: "is leaking: its locks are acquired and not released.", kinds: []StepKind{StepDetails}, steps: []string{"--only overdue"},
+		sentence: "is leaking: its locks are acquired and not released.", kinds: []StepKind{StepReleaseLeak},
+		steps: []string{"dlock release --match lock:a --if-overdue"}, inList: []string{"dlock release --match lock:a --if-overdue"},
 	},
 	{
 		name: "a bug on a lock without a status", assessment: assessment{Conclusion: inspect.SeemsHealthy},
 		change: func(l *inspect.Lock) {
 			l.Findings = []inspect.Finding{{ID: evidence.FindingOverrun, Advice: "Renew it."}}
 		},
-		sentence: "has a bug: ", kinds: []StepKind{StepTrace}, steps: []string{"Renew it."},
+		sentence: "has a bug: ", kinds: []StepKind{StepFix, StepTrace}, steps: []string{"Renew it."},
+	},
+	{
+		name: "a bug on a lock that stays", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, Holder: renewedByWaiters},
+		change:   withForeignRenewal,
+		sentence: "has a bug: an EXPIRE extended another client's lock. It may also be abandoned.",
+		kinds:    []StepKind{StepRelease, StepFix}, steps: []string{release, "Compare the token."},
+	},
+	{
+		name: "a bug on a lock whose holder runs", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, Holder: renews},
+		change:   withForeignRenewal,
+		sentence: "has a bug: ", kinds: []StepKind{StepFix, StepTrace}, steps: []string{"!dlock release"},
+	},
+	{
+		name: "a bug on an abandoned lock", assessment: assessment{Status: unsure, Conclusion: inspect.SeemsAbandoned, Holder: renewedByWaiters},
+		change:   withForeignRenewal,
+		sentence: "is probably abandoned", kinds: []StepKind{StepRelease, StepFix}, steps: []string{"Compare the token."}, inList: []string{release},
+	},
+	{
+		name: "connected, and its renewals have stopped",
+		assessment: assessment{
+			Status: blocking, Conclusion: inspect.SeemsHung, Holder: inspect.Liveness{Renewal: inspect.RenewalStopped, Connected: true},
+		},
+		sentence: "is held for too long by a holder that has stopped renewing it, but was still connected.", kinds: []StepKind{StepCheck},
+	},
+	{
+		name: "a semaphore", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned}, change: withHolders(5),
+		sentence: "is probably abandoned.", kinds: []StepKind{StepRelease},
+		steps: []string{"Check which of its holders", "3 of 5 holders", "--token h4", "--token h2", "!--token h1"},
+	},
+	{
+		name: "no token to compare", assessment: assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned}, change: withHolders(0),
+		sentence: "is probably abandoned.", kinds: []StepKind{StepWait}, steps: []string{"dlock cannot release it: ", "it expires in 40m"},
 	},
 	{
 		name: "a hung holder before the rule applies",
@@ -128,7 +179,7 @@ var answerCases = []struct {
 	},
 	{
 		name: "a queue at a lock whose holds end", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, Age: young, Usual: usual},
-		sentence: "changes hands, but clients keep queueing for it.", kinds: []StepKind{StepTrace}, steps: []string{"!dlock release"},
+		sentence: "changes hands, but clients keep queueing for it.", kinds: []StepKind{StepFix, StepTrace}, steps: []string{"!dlock release"},
 	},
 	{
 		name: "a possible lock that clients keep trying", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted},
@@ -149,7 +200,7 @@ var answerCases = []struct {
 		name:       "hosts that were refused during earlier holds",
 		assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: inspect.Demand{Waiters: 2, Hosts: 3}, Age: young},
 		change:     func(l *inspect.Lock) { l.Heard = &inspect.Heard{Acquisitions: 4} },
-		sentence:   "changes hands, but clients keep queueing for it. It blocks 2 clients.", kinds: []StepKind{StepTrace},
+		sentence:   "changes hands, but clients keep queueing for it. It blocks 2 clients.", kinds: []StepKind{StepFix, StepTrace},
 	},
 	{
 		name: "a suspect whose waiters are only likely", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: inspect.Demand{Polled: true}},
@@ -191,7 +242,7 @@ var answerCases = []struct {
 	{
 		name: "a suspect in a store without releases", assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted},
 		change:   func(l *inspect.Lock) { l.Habits.Store = dialect.ZooKeeper },
-		sentence: "is held and clients want it", kinds: []StepKind{StepDetails}, steps: []string{"stop it if not. Its lock ends with its session.", "!--for"},
+		sentence: "is held and clients want it", kinds: []StepKind{StepCheck}, steps: []string{"stop it if not. Its lock ends with its session.", "!--for"},
 	},
 	{
 		name:       "a holder in a store that waits in turn",
@@ -199,13 +250,13 @@ var answerCases = []struct {
 		change: func(l *inspect.Lock) {
 			l.Habits.Store, l.Findings = dialect.Postgres, []inspect.Finding{{ID: evidence.FindingBlocking, Advice: "Check the root blocker first."}}
 		},
-		sentence: "is stuck.", kinds: []StepKind{StepDetails}, steps: []string{"Check the root blocker first.", "!dlock release"},
+		sentence: "is stuck.", kinds: []StepKind{StepCheck}, steps: []string{"Check the root blocker first.", "!dlock release"},
 	},
 	{
 		name:       "a suspect whose session runs statements",
 		assessment: assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, Holder: inspect.Liveness{Active: true}},
 		change:     func(l *inspect.Lock) { l.Habits.Store = dialect.Postgres },
-		sentence:   "is held and clients want it", kinds: []StepKind{StepCheck}, steps: []string{"dlock get lock:a", "!release"},
+		sentence:   "is held and clients want it", kinds: []StepKind{StepCheck, StepFix}, steps: []string{"RECONNECT", "dlock get lock:a", "!release"},
 	},
 }
 

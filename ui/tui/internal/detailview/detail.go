@@ -138,7 +138,7 @@ func (v *View) summary(sc *screen.Context, p *draw.Page, l *inspect.Lock, verdic
 	if verdict.NoHolder != "" {
 		p.Field("", verdict.NoHolder)
 	}
-	addFacts(p, verdict.About(diagnosis.AboutCause, diagnosis.AboutOldest))
+	addFacts(p, verdict.About(diagnosis.AboutCause, diagnosis.AboutOldest, diagnosis.AboutAttempt))
 	addHolders(sc, p, l, d)
 	addFacts(p, d.All(words.FactAddress))
 	addFacts(p, verdict.About(diagnosis.AboutUsually, diagnosis.AboutUsed))

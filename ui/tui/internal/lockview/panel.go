@@ -75,7 +75,7 @@ func panelOf(sc *screen.Context, l *inspect.Lock) infoPanel {
 		st, _ := stateOf(sc, l)
 		return infoPanel{
 			title: screen.Live.Key(l.ID.Key), remark: lockKeys(sc, l), chip: fn.If(st == sc.Plain, sc.Strong, st),
-			brief: withMuteHint(withAnswers(sc, briefOf(sc, l), l), l), queue: l.WaiterList, chart: chartOf(sc, l),
+			brief: withAnswers(sc, briefOf(sc, l), l), queue: l.WaiterList, chart: chartOf(sc, l),
 		}
 	}
 	p := infoPanel{title: "Summary", chip: sc.Warn, brief: sc.Summary()}
@@ -211,10 +211,11 @@ func (p infoPanel) waiters(sc *screen.Context, w, h int) []string {
 // briefOf has the sentence and the next step of dlock why, and for a problem or a suspect its evidence too.
 func briefOf(sc *screen.Context, l *inspect.Lock) words.Brief {
 	b, v := sc.Briefing().OfLock(l), sc.Verdict(l)
+	b.Do = v.Action
 	if v.Sentence == "" {
 		return b
 	}
-	b.Head, b.Do = words.Fact{Label: b.Head.Label, Text: v.Sentence}, v.Action
+	b.Head = words.Fact{Label: b.Head.Label, Text: v.Sentence}
 	b.Facts = slices.DeleteFunc(b.Facts, func(f words.Fact) bool { return f.Kind == words.FactNote })
 	switch {
 	case v.Class() != diagnosis.Other:
@@ -230,7 +231,10 @@ func briefOf(sc *screen.Context, l *inspect.Lock) words.Brief {
 	for _, f := range v.Notes {
 		b.Facts = append(b.Facts, words.Fact{Label: "note", Text: words.Prose(f.Text), Kind: words.FactNote})
 	}
-	return b
+	if v.OffersMute {
+		return b
+	}
+	return withMuteHint(b, l)
 }
 
 // withEvidence returns the evidence of a verdict, and then those facts of a brief that it lacks. The lines about the holder, the

@@ -15,12 +15,12 @@ import (
 const keyGap = "   "
 
 func lockKeys(sc *screen.Context, l *inspect.Lock) text.Safe {
-	return words.Join(keyGap, fn.OnlyIf(sc.CanSample && traceWouldSettle(l), "o: trace"), fn.OnlyIf(canBeMuted(l), "I: mute"), "enter: details")
+	return words.Join(keyGap, fn.OnlyIf(sc.CanSample && traceWouldSettle(l), "o: trace"), fn.OnlyIf(screen.CanBeMuted(l), "I: mute"), "enter: details")
 }
 
 // groupKeys offers a trace for any group, since polling misses its short holds.
 func groupKeys(sc *screen.Context, g *GroupRow) text.Safe {
-	mutes := g.first != nil && canBeMuted(g.first)
+	mutes := g.first != nil && screen.CanBeMuted(g.first)
 	return words.Join(keyGap, fn.OnlyIf(sc.CanSample, "o: trace"), fn.OnlyIf(mutes, "I: mute"), "enter: open")
 }
 
@@ -36,14 +36,9 @@ func traceWouldSettle(l *inspect.Lock) bool {
 	return suspected || l.Hot() || mayHaveWaiters
 }
 
-// canBeMuted reports whether a mute would end the lock's alarm.
-func canBeMuted(l *inspect.Lock) bool {
-	return l.Status().Problem() && !l.Muted && !l.Mute().Status().Problem()
-}
-
 // withMuteHint says what a mute is for, after the hint about a trace if there is one.
 func withMuteHint(b words.Brief, l *inspect.Lock) words.Brief {
-	if !canBeMuted(l) {
+	if !screen.CanBeMuted(l) {
 		return b
 	}
 	const sentence = "If this is normal for its group, press I to mute it."

@@ -1,7 +1,6 @@
 package screen
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -25,8 +24,9 @@ type Verdict struct {
 	// Notes are the findings that the sentence and the evidence do not cover.
 	Notes []inspect.Finding
 	// Action is the one next step. It has no text if none is known.
-	Action      words.Fact
-	OffersTrace bool // in Action
+	Action words.Fact
+	// OffersTrace and OffersMute say that Action names those keys.
+	OffersTrace, OffersMute bool
 }
 
 // About returns the evidence on some topics, with its labels.
@@ -49,11 +49,12 @@ func EvidenceFact(f diagnosis.Fact) words.Fact {
 
 // Verdict reads a lock's assessment and its answer, and judges nothing itself.
 func (sc *Context) Verdict(l *inspect.Lock) Verdict {
-	v := Verdict{Case: diagnosis.Of(sc.Snap, l), Action: sc.Briefing().OfLock(l).Do}
+	v := Verdict{Case: diagnosis.Of(sc.Snap, l), Action: words.Fact{Label: "action", Kind: words.FactAction}}
 	v.Notes = slices.DeleteFunc(slices.Clone(l.Findings), func(f inspect.Finding) bool { return evidence.KindOf(f.ID).Is(evidence.Restated) })
 	// Without a quorum the outage is the problem, and the state says which nodes are missing.
 	isUnknown := l.State == inspect.Unknown && !l.Hot()
 	if isUnknown || v.Class() == diagnosis.Other && (l.State != inspect.Held || !l.Sure()) {
+		sc.adviseWithoutAnswer(&v)
 		return v
 	}
 	shown := *sc.Snap
@@ -83,28 +84,49 @@ func (sc *Context) Verdict(l *inspect.Lock) Verdict {
 	checked := sc.afterHolderCheck(l)
 	if checked != "" {
 		v.Action.Text, v.Action.Short = checked, ""
+	} else {
+		offerMute(&v)
 	}
 	return v
 }
 
-// nextStep joins the steps of an answer into one action. short stands in for it where it does not fit, unless it is "".
+// CanBeMuted reports whether a mute would end the lock's alarm.
+func CanBeMuted(l *inspect.Lock) bool {
+	return l.Status().Problem() && !l.Muted && !l.Mute().Status().Problem()
+}
+
+// offerMute adds the mute to the action if the alarm may be about a long job.
+func offerMute(v *Verdict) {
+	const offer = "If it is a long job, press I to mute it."
+	v.OffersMute = (v.Conclusion == inspect.SeemsStuck || v.Conclusion == inspect.SeemsHung) && CanBeMuted(v.Lock)
+	if v.OffersMute {
+		v.Action.Text, v.Action.Short = words.Join(" ", v.Action.Text, offer), fn.OnlyIf(v.Action.Short != "", v.Action.Short+" "+offer)
+	}
+}
+
+// adviseWithoutAnswer sets the action for a key that is not held, not certainly a lock, or on unreachable nodes.
+func (sc *Context) adviseWithoutAnswer(v *Verdict) {
+	l := v.Lock
+	v.Action.Text = sc.Briefing().OfLock(l).Do.Text
+	switch isUntraced := l.Heard == nil && l.OnRedis(); {
+	case l.Hot() && l.Sure():
+		sc.adviseWithoutAlarm(v, nil)
+	case l.Has(inspect.Perhaps) && l.State != inspect.Expired && isUntraced && sc.CanSample:
+		v.Action.Short = "Press o to see whether clients use this key as a lock."
+		v.Action.Text = words.Join(" ", v.Action.Short, v.Action.Text)
+	}
+}
+
+// nextStep joins the steps of an answer into one action. short asks for the same where that does not fit, unless it is "".
 func (sc *Context) nextStep(v *Verdict, steps []diagnosis.Step) (long, short text.Safe) {
-	if len(steps) == 0 {
-		return "", ""
-	}
 	for _, s := range steps {
-		long = words.Join(" ", long, s.Advice, sc.keyFor(s, v.Lock))
+		key := sc.keyFor(s, v.Lock)
+		long = words.Join(" ", long, s.Advice, key)
+		if s.Short != "" {
+			short = words.Join(" ", short, s.Short, key)
+		}
 	}
-	switch last := steps[len(steps)-1]; {
-	case last.Kind == diagnosis.StepCheck && v.Holder.Alive():
-		short = fn.If[text.Safe](v.Class() == diagnosis.Problem, "Check", "If work is stuck, check") + " that the holder makes progress."
-	case last.Kind != diagnosis.StepRelease:
-	case v.Conclusion == inspect.SeemsAbandoned && v.Lock.SureWithoutGlob():
-		short = words.Join(" ", "Check that the holder is not running.", sc.keyFor(last, v.Lock))
-	default: // the doubt does not fit, and the release must not stand without it
-		short = "It may be in use. Press enter for what to check before a release."
-	}
-	return cmp.Or(long, v.Action.Text), short
+	return long, short
 }
 
 // keyFor is the sentence that replaces the command of a step, or "".
@@ -112,10 +134,16 @@ func (sc *Context) keyFor(s diagnosis.Step, l *inspect.Lock) text.Safe {
 	switch {
 	case s.Kind == diagnosis.StepTrace && sc.CanSample:
 		return "Press o to trace its clients."
-	case s.Kind != diagnosis.StepRelease || sc.ReadOnly != "":
+	case sc.ReadOnly != "":
+		return ""
+	case s.Kind == diagnosis.StepReleaseLeak:
+		return "Then type :mark overdue, and press X to release them."
+	case s.Kind != diagnosis.StepRelease:
 		return ""
 	case l.Told != nil && l.Told.Does != "":
 		return "Then X " + words.Prose(l.Told.Does) + "."
+	case len(l.Holders()) > 1:
+		return "Then press X to select one."
 	}
 	return "Then press X to release it."
 }

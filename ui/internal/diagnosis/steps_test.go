@@ -1,0 +1,133 @@
+package diagnosis
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+	"dlock/ui/internal/who"
+	"dlock/ui/text"
+)
+
+// assessments yields each status with the conclusions that it can have, and with each kind of holder, demand and age.
+func assessments(yield func(assessment) bool) {
+	holders := []inspect.Liveness{
+		{}, renews, renewedByWaiters, {Renewal: inspect.RenewalStopped}, {Connected: true}, {Idle: true}, {Active: true}, {WaitsFor: "lock:b"},
+	}
+	rest := []assessment{{}, {Demand: wanted}, {Demand: wanted, Age: young}, {Demand: wanted, FreesItself: true}, {Usual: exceeded, Due: now.Add(time.Minute)}}
+	for _, status := range inspect.Statuses() {
+		for conclusion := range conclusionsOf(status) {
+			for _, holder := range holders {
+				for _, a := range rest {
+					a.Status, a.Conclusion, a.Holder = status, conclusion, holder
+					if !yield(a) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+func conclusionsOf(s inspect.Status) iter.Seq[inspect.Conclusion] {
+	switch {
+	case !s.Problem():
+		return slices.Values([]inspect.Conclusion{inspect.SeemsUndecided, inspect.SeemsLeader, inspect.SeemsSuspect})
+	case s.Name == inspect.StatusBlocking || s.Name == inspect.StatusOverdue || s.Name == inspect.StatusNoExpiry:
+		return slices.Values([]inspect.Conclusion{inspect.SeemsHung, inspect.SeemsStuck, inspect.SeemsAbandoned, inspect.SeemsFaulty})
+	}
+	return slices.Values([]inspect.Conclusion{inspect.SeemsFaulty})
+}
+
+func withoutTTL(l *inspect.Lock) {
+	never := inspect.Expiry{Never: true}
+	l.Expiry, l.Copies[0].Expiry = never, never
+	for i := range l.Owners {
+		l.Owners[i].Expiry, l.Owners[i].Loss = never, never
+	}
+}
+
+func inStore(store dialect.Store) func(*inspect.Lock) {
+	return func(l *inspect.Lock) { l.Habits.Store, l.Habits.Session = store, true }
+}
+
+var lockForms = map[string][]func(*inspect.Lock){
+	"plain":            nil,
+	"no TTL":           {withoutTTL},
+	"a bug":            {withForeignRenewal},
+	"five holders":     {withHolders(5)},
+	"no token":         {withHolders(0)},
+	"no token, no TTL": {withHolders(0), withoutTTL},
+	"a possible lock":  {func(l *inspect.Lock) { l.Flags = []inspect.Flag{inspect.Perhaps} }},
+	"named like data":  {func(l *inspect.Lock) { l.Flags, l.ID.Key = []inspect.Flag{inspect.Perhaps}, "cache:a" }},
+	"free":             {func(l *inspect.Lock) { l.State = inspect.Expired }},
+	"PostgreSQL":       {inStore(dialect.Postgres)},
+	"shared in etcd":   {inStore(dialect.Etcd), withHolders(2)},
+	"behind a pooler": {inStore(dialect.Postgres), func(l *inspect.Lock) {
+		l.Findings = []inspect.Finding{{ID: evidence.FindingPoolerLeak, Advice: "Have the pooler reconnect."}}
+	}},
+}
+
+// isAction reports whether a step is a release, a process to stop, a change, or a time to wait, and says which.
+func isAction(s Step) bool {
+	has := func(part string) bool {
+		return slices.ContainsFunc(s.Commands, func(c text.Safe) bool { return strings.Contains(string(c), part) })
+	}
+	switch advice := strings.ToLower(string(s.Advice)); s.Kind {
+	case StepRelease, StepReleaseLeak:
+		return has("dlock release ")
+	case StepCheck:
+		return strings.Contains(advice, "stop")
+	case StepFix:
+		return advice != ""
+	case StepWait:
+		return has(" --for ") || strings.Contains(advice, "expires in ")
+	}
+	return false
+}
+
+func TestEveryPathEndsInAnActionWithinTwoCommands(t *testing.T) {
+	deadEnds, paths := make(map[string]string), 0
+	for form, changes := range lockForms {
+		for a := range assessments {
+			s := diagnosistest.New()
+			l := s.Add("lock:a", a)
+			for _, change := range changes {
+				change(l)
+			}
+			if a.Status.Problem() {
+				l.Findings = append(l.Findings, inspect.Finding{ID: string(a.Status.Name), Advice: "Stop it, or fix the cause. It expires in 40m."})
+			}
+			key := l.ID.Key
+			all := surveyOf(s, 14*time.Second)
+			listed := slices.Concat(all.Problems, all.Suspects)
+			if len(listed) == 0 {
+				continue
+			}
+			paths++
+			steps := all.writer().Explain(listed[0]).Steps
+			if strings.Contains(flat(steps...), "dlock why "+key) {
+				named := surveyOf(s, 14*time.Second, asking(key), func(r *Run) {
+					r.Samples = map[string]who.Lock{key: {FailedAttempts: 1}}
+				})
+				steps = named.writer().Explain(*named.Cause).Steps
+			}
+			if !slices.ContainsFunc(steps, isAction) {
+				deadEnds[form+": "+flat(steps...)] = fmt.Sprintf("%+v", a)
+			}
+		}
+	}
+	for steps, a := range deadEnds {
+		t.Errorf("%s\n\tfor %s", steps, a)
+	}
+	if paths < 10_000 {
+		t.Errorf("only %d paths", paths)
+	}
+}

@@ -1,0 +1,97 @@
+package diagnosis
+
+import (
+	"cmp"
+
+	"dlock/inspect"
+	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/mute"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// fixFault has the steps for a problem that is not one hold that does not end.
+func (c subject) fixFault() []Step {
+	kind, advice := StepFix, c.causeAdvice()
+	switch c.Status.Name {
+	case inspect.StatusDeadlock:
+		return []Step{{
+			Kind: StepCheck, Advice: "Stop one holder, such as " + c.deadlocked() + ", and fix the order in which the code acquires these locks.",
+			Lead: "Once it has stopped, ask about the lock that it leaves behind:", Commands: c.Why(c.Lock.ID.Key),
+			Short: "Stop one holder, and fix the order in which the code acquires these locks.",
+		}}
+	case inspect.StatusSplit:
+		return []Step{c.endSplit()}
+	case inspect.StatusPartial, inspect.StatusNoExpiry:
+		return []Step{c.endPartial()}
+	case inspect.StatusUnknown, inspect.StatusDegraded:
+		return []Step{c.details(StepFix, cmp.Or(advice, "Restore the nodes that lack its token."), "For each node's copy:")}
+	case inspect.StatusLost, inspect.StatusTwoHolders:
+		const check = "Check if the holder is still running, and stop it: other clients can now acquire the lock."
+		kind, advice = StepCheck, cmp.Or(advice, check) // older recordings have no finding for a loss
+	}
+	if !c.Lock.OnRedis() {
+		return []Step{c.details(kind, advice, "For the details:")}
+	}
+	return []Step{{Kind: kind, Advice: advice}, c.follow("", "To follow its clients:", "1m")}
+}
+
+// endLeak offers one release for the group. That command lists the locks whose age is proven, and asks first.
+func (c subject) endLeak() []Step {
+	releases := cmdline.ReleaseOverdue(c.Lock, mute.GlobOf(groupOf(c.Snapshot, c.Lock)), c.Snapshot.Target, c.Access)
+	return []Step{{
+		Kind: StepReleaseLeak, Advice: words.Join(" ", c.causeAdvice(), releases.Note), Commands: releases.Commands,
+		Lead:  when(len(releases.Commands) > 0, "This lists them and asks first:"),
+		Short: "Check that their holders are gone.",
+	}}
+}
+
+// endPartial is for a token without a quorum, which stays until it expires or is released.
+func (c subject) endPartial() Step {
+	const check = "Check that the holder is not running."
+	releases := cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
+	switch {
+	case !c.Lock.Expiry.Never:
+		return c.details(StepWait, cmp.Or(c.causeAdvice(), words.Join(" ", check, c.untilExpiry())), "For each node's copy:")
+	case len(releases.Commands) == 0:
+		return c.withoutRelease(check, releases)
+	}
+	return Step{Kind: StepRelease, Advice: words.Join(" ", check, releases.Note), Lead: "Then:", Commands: releases.Commands}
+}
+
+// endSplit gives the releases of a split lock, unless a holder is seen to be alive or a minute would show that.
+func (c subject) endSplit() Step {
+	const check = "Check that none of its holders is running."
+	switch {
+	case c.Holder.Alive():
+		sign := cmp.Or(when(c.Holder.Renews(), "a token was renewed "+words.Coarse(c.now, c.now.Add(-c.Holder.Quiet))+" ago"), "its connection is open")
+		return Step{
+			Kind: StepCheck, Advice: "At least one of its holders appears to be running: " + sign + ". A release would not stop it. Stop its holders.",
+			Lead: "Then check again:", Commands: c.Why(c.Lock.ID.Key), Short: "Stop its holders: at least one appears to be running.",
+		}
+	case c.splitMayBeRenewed() && c.FreesItself:
+		return c.waitAMinute("Within a minute a token expires, or a renewal shows that its holder is running.")
+	}
+	releases := cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
+	if len(releases.Commands) == 0 {
+		return c.withoutRelease(check, releases)
+	}
+	return Step{Kind: StepRelease, Advice: words.Join(" ", check, releases.Note), Lead: "Then:", Commands: releases.Commands, Short: check}
+}
+
+// withoutRelease says why dlock has no release for a Redis lock, and what ends it instead.
+func (c subject) withoutRelease(check text.Safe, releases cmdline.Releases) Step {
+	kind, end := StepWait, c.untilExpiry()
+	if end == "" {
+		kind, end = StepFix, "It does not expire, so remove it with the program that created it."
+	}
+	step := c.details(kind, words.Join(" ", check, releases.Note, releases.Refusal, end), "For the details:")
+	step.Short = end
+	return step
+}
+
+// untilExpiry is "" for a lock that is not known to expire.
+func (c subject) untilExpiry() text.Safe {
+	left, expires := c.Lock.Ends().Remaining(c.now)
+	return when(expires, "Unless it is renewed, it expires in "+Duration(left)+".")
+}

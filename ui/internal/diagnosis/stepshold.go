@@ -1,0 +1,120 @@
+package diagnosis
+
+import (
+	"cmp"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/cmdline"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// endHold says how to check the holder, and gives the release unless the holder is seen to be alive.
+func (c subject) endHold() []Step {
+	isWorking := c.Holder.Alive() && !c.Holder.Idle
+	switch {
+	case !c.Lock.OnRedis() && (isWorking || c.findingWithID(evidence.FindingPoolerLeak) != nil):
+		return c.stopSession()
+	case isWorking && c.Class() == Problem:
+		return []Step{{
+			Kind: StepCheck, Advice: c.checkProgress() + " A release would not stop it.", Lead: "Then check again:", Commands: c.Why(c.Lock.ID.Key),
+			Short: "Check that the holder is making progress, and stop it if not.",
+		}}
+	case isWorking:
+		return []Step{c.stopIfStuck()}
+	case !c.Lock.OnRedis():
+		return []Step{c.endSession()}
+	}
+	return []Step{c.release()}
+}
+
+func (c subject) checkProgress() text.Safe {
+	return "Check that " + c.holderName() + " is making progress, and stop it if not."
+}
+
+func (c subject) stopIfStuck() Step {
+	return Step{
+		Kind:   StepCheck,
+		Advice: "A hung process that keeps its lock looks the same. If work is stuck, check that " + c.holderName() + " is making progress, and stop it if not.",
+		Short:  "If work is stuck, check the holder, and stop it if it hangs.",
+	}
+}
+
+// stopSession is for a store's session that works, waits, or serves other clients too. The store may know the root blocker.
+func (c subject) stopSession() []Step {
+	// Ending the session would disconnect whichever client it serves at that moment.
+	const endLeak = "To end such a leak, have the pooler reconnect (RECONNECT in PgBouncer), and change the code to use pg_advisory_xact_lock."
+	leak, advice := c.findingWithID(evidence.FindingPoolerLeak), c.causeAdvice()
+	switch {
+	case leak != nil:
+		return []Step{{Kind: StepFix, Advice: words.Prose(leak.Advice)}}
+	case c.Holder.Active && c.isAdvisory():
+		check := cmp.Or(advice, c.checkProgress()+" Behind a pool, an earlier client may have leaked the lock.")
+		return []Step{
+			{Kind: StepCheck, Advice: check, Short: "Check that the holder is making progress, and stop it if not."},
+			c.details(StepFix, endLeak, "For its session and last statement:"),
+		}
+	case c.findingWithID(evidence.FindingHolderWaits) != nil && advice != "":
+		return []Step{c.details(StepCheck, advice+" Stop that client if it is not making progress.", "For the details:")}
+	case advice != "" || c.Holder.Active:
+		return []Step{c.details(StepCheck, cmp.Or(advice, c.checkProgress()), "For the details:")}
+	}
+	return []Step{c.stopIfStuck()}
+}
+
+// endSession is for a store's holder that is not seen to work.
+func (c subject) endSession() Step {
+	l, advice := c.Lock, c.causeAdvice()
+	if len(l.Holders()) != 1 { // the store's advice names the one that matters, if it can
+		return c.details(StepCheck, cmp.Or(advice, "Check that its holders are making progress, and stop those that are not."), "For the details:")
+	}
+	if c.Holder.Idle {
+		advice = ""
+	}
+	releases := cmdline.Release(l, c.Snapshot.Target, c.Access)
+	if len(releases.Commands) == 0 {
+		advice = cmp.Or(advice, c.checkProgress()+" Its lock ends with its session.")
+		return c.details(StepCheck, words.Join(" ", advice, releases.Refusal), "For the details:")
+	}
+	return Step{
+		Kind: StepRelease, Advice: words.Join(" ", cmp.Or(advice, "Check that "+c.holderName()+" is not working."), releases.Note),
+		Lead: "A release " + words.Prose(l.Told.Does) + ":", Commands: releases.Commands, Short: "Check that the holder is not working.",
+	}
+}
+
+// release is for a Redis lock whose holders are not seen to be alive.
+func (c subject) release() Step {
+	var check, short, lead text.Safe = "Check that " + c.holderName() + " is not running.", "Check that the holder is not running.", "Then:"
+	if len(c.Lock.Holders()) > 1 {
+		check, short, lead = "Check which of its holders are not running.", "Check which holders are not running.", "Then, for each of those:"
+	}
+	releases := cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
+	doubt, shortDoubt := c.doubt()
+	if len(releases.Commands) == 0 {
+		return c.withoutRelease(words.Join(" ", when(!c.FreesItself, doubt), check), releases)
+	}
+	return Step{
+		Kind: StepRelease, Advice: words.Join(" ", doubt, check, releases.Note), Lead: lead, Commands: releases.Commands,
+		Short: words.Join(" ", shortDoubt, short),
+	}
+}
+
+// doubt names what else looks like an abandoned lock, and what tells them apart. A release never stands without it.
+func (c subject) doubt() (long, short text.Safe) {
+	// Only the sentence about a stuck lock says what it looks like.
+	l, same := c.Lock, "looks the same"+when(!c.isStuck(), " as an abandoned lock")
+	switch {
+	case c.Usual.Released == 0 && !l.SureWithoutGlob():
+		return "First make sure in the application's code that this is a lock. Data that is set once, such as a daily key, " +
+			"looks the same and must not be deleted.", "Make sure that it is no data."
+	case c.FreesItself:
+		return "It expires soon unless it is renewed, so release it only if work cannot wait.", "Let it expire if work can wait."
+	case c.Conclusion == inspect.SeemsAbandoned:
+		return "", ""
+	case c.Usual.Known || l.Expiry.Never:
+		return "A long job " + same + ".", "It may be in use."
+	}
+	return "A long job, a leader or a daily key " + same + ". Look at the code that sets this key: should it have been released or renewed by now?",
+		"It may be in use."
+}
