@@ -36,7 +36,7 @@ nfpms:
     # A .deb has no standard field for the licence.
     description: |-
       See, hold and release distributed locks
-      An inspector for the locks in Redis, Valkey, PostgreSQL, etcd and ZooKeeper,
+      An inspector for the locks in Redis, Valkey, PostgreSQL, MySQL, etcd and ZooKeeper,
       a lock for cron jobs and scripts, and a demo.
       Licence: no licence chosen yet.
     mtime: "{{ .CommitDate }}"

@@ -9,6 +9,7 @@ const (
 	Postgres
 	Etcd
 	ZooKeeper
+	MySQL // and MariaDB
 )
 
 // The kinds of lock that only a database has. An Object is any other thing that a
@@ -29,6 +30,7 @@ var stores = [...]struct{ word, name string }{
 	Postgres:  {"postgres", "PostgreSQL"},
 	Etcd:      {"etcd", "etcd"},
 	ZooKeeper: {"zookeeper", "ZooKeeper"},
+	MySQL:     {"mysql", "MySQL"},
 }
 
 // String is the store's name in JSON.

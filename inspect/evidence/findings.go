@@ -253,6 +253,8 @@ var (
 		"The server is a standby, which does not show who holds the primary's locks.")
 	FindingSyncStandby = define("sync-standby", High, 0, "The holder is waiting for a synchronous standby",
 		"The holder's `COMMIT` waits for a synchronous standby. This is reported after at most 10 s, if the user can see the holder's session.")
+	FindingUnlistedLocks = define("unlisted-locks", Low, 0, "The server does not list all locks",
+		"Without [`performance_schema`](../stores.md#what-each-server-shows), a named lock is found only by its name or while a client waits for it.")
 
 	// A server that may lack some keys. findings.md describes these below its table of nodes.
 	FindingClusterShard = define("cluster-shard", High, SameOnNodes, "Part of a cluster; other shards are not read", "")

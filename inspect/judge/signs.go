@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
 )
 
@@ -21,7 +22,8 @@ func (l *Lock) Blocking() bool {
 	if l.Waiters.Value <= 0 || l.State != Held || !l.Sure() {
 		return false
 	}
-	return l.Has(Stuck) && !l.isElection() || l.hasStoreFault()
+	mayBeLeader := l.isElection() || l.hasFindingAt(Medium, evidence.FindingIdleHolder)
+	return l.Has(Stuck) && !mayBeLeader || l.hasStoreFault()
 }
 
 // WaitingSince is when the longest wait for the lock began, by that waiter's clock. It is zero if there are

@@ -41,7 +41,12 @@ func (w *wire) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// connect logs in. Its error is an [evidence.Failure].
+// abortedHandshake is a failure after which dlock, and not the server, has closed the connection.
+type abortedHandshake struct{ *evidence.Failure }
+
+func (e abortedHandshake) Unwrap() error { return e.Failure }
+
+// connect logs in. Its error has an [evidence.Failure].
 func (t *target) connect(ctx context.Context) (_ *conn, err error) {
 	config := t.config.Clone()
 	if t.Password != nil {
@@ -70,6 +75,10 @@ func (t *target) connect(ctx context.Context) (_ *conn, err error) {
 		c.close()
 		if t.Refused != nil && f.Cause == evidence.Denied {
 			t.Refused()
+		}
+		_, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
+		if isUnverified || errors.Is(err, driver.ErrNoTLS) || errors.Is(err, driver.ErrCleartextPassword) {
+			return nil, abortedHandshake{f}
 		}
 		return nil, f
 	}
@@ -114,6 +123,7 @@ const (
 	hostDenied             = 1130
 	tableDenied            = 1142
 	columnDenied           = 1143
+	noSuchTable            = 1146
 	tooManyUserConnections = 1203
 	userLimitReached       = 1226
 	privilegeMissing       = 1227

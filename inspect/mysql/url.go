@@ -117,22 +117,24 @@ const (
 )
 
 // tlsParameters has the spellings of the mysql client, the JDBC drivers of MySQL and MariaDB, and Go's driver.
-var tlsParameters = map[string]map[string]tlsMode{
-	"sslmode": {
-		"disabled": disabled, "preferred": preferred, "required": required, "verify_ca": verifyCA, "verify_identity": verifyIdentity,
-		"disable": disabled, "trust": required, "verify-ca": verifyCA, "verify-full": verifyIdentity,
-	},
-	"tls":                     {"false": disabled, "preferred": preferred, "skip-verify": required, "true": verifyIdentity},
-	"usessl":                  {"false": disabled, "true": required},
-	"requiressl":              {"false": unspecified, "true": required},
-	"verifyservercertificate": {"false": unspecified, "true": verifyCA},
+func tlsParameters() map[string]map[string]tlsMode {
+	return map[string]map[string]tlsMode{
+		"sslmode": {
+			"disabled": disabled, "preferred": preferred, "required": required, "verify_ca": verifyCA, "verify_identity": verifyIdentity,
+			"disable": disabled, "trust": required, "verify-ca": verifyCA, "verify-full": verifyIdentity,
+		},
+		"tls":                     {"false": disabled, "preferred": preferred, "skip-verify": required, "true": verifyIdentity},
+		"usessl":                  {"false": disabled, "true": required},
+		"requiressl":              {"false": unspecified, "true": required},
+		"verifyservercertificate": {"false": unspecified, "true": verifyCA},
+	}
 }
 
 // readTLSMode rejects a parameter that may ask for a protection that dlock would not give.
 func readTLSMode(params map[string]string) (tlsMode, error) {
 	strictest := unspecified
 	for name, value := range params {
-		mode, known := tlsParameters[name][strings.ToLower(value)]
+		mode, known := tlsParameters()[name][strings.ToLower(value)]
 		isAboutTLS := slices.ContainsFunc([]string{"ssl", "tls", "cert", "store"}, func(part string) bool { return strings.Contains(name, part) })
 		if isAboutTLS && !known {
 			return 0, errTLSParameter

@@ -10,8 +10,8 @@ import (
 
 // Open makes the configured nodes; nothing is sent yet.
 func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
-	if slices.ContainsFunc(s.Nodes, isMySQL) {
-		return nil, fmt.Errorf("%s: MySQL is not supported; dlock reads locks in Redis, PostgreSQL, etcd and ZooKeeper", s.From("node"))
+	if slices.ContainsFunc(s.Nodes, hasUnknownScheme) {
+		return nil, fmt.Errorf("%s: the URL must start with %s", s.From("node"), knownStores())
 	}
 	tlsConfig, err := s.tlsConfig()
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -23,8 +24,21 @@ func storeOf(raw string) dialect.Store {
 	return dialect.Redis
 }
 
-func isMySQL(raw string) bool {
-	return strings.HasPrefix(raw, "mysql://") || strings.HasPrefix(raw, "mariadb://")
+// hasUnknownScheme leaves a scheme that resembles one of Redis to its parser, which knows the likely mistakes.
+func hasUnknownScheme(raw string) bool {
+	scheme, _, found := strings.Cut(strings.ToLower(raw), "://")
+	isLikeRedis := slices.ContainsFunc([]string{"redis", "valkey", "unix", "sentinel"}, func(word string) bool { return strings.Contains(scheme, word) })
+	return found && !isLikeRedis && storeOf(raw) == dialect.Redis
+}
+
+// knownStores names each store with its scheme.
+func knownStores() string {
+	var all []string
+	for _, s := range stores.All {
+		scheme, _, _ := strings.Cut(s.URL, "://")
+		all = append(all, fmt.Sprintf("%s:// (%s)", scheme, s.Kind.Name()))
+	}
+	return strings.Join(all[:len(all)-1], ", ") + " or " + all[len(all)-1]
 }
 
 // Store is the kind of store that the nodes' URLs name.
@@ -93,8 +107,8 @@ func (s *Settings) roundTripTimeout() time.Duration {
 
 // Where a password stands in a store's URL. A user without a password is usual there.
 var (
-	afterUser = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^([a-z]+://[^:/]*:)(.*)@`) })
-	inQuery   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`([?&](?:ssl)?password=)([^&]*)`) })
+	afterUser = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^((?:jdbc:)?[a-z]+://[^:/]*:)(.*)@`) })
+	inQuery   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)([?&][\w.-]*password\d?=)([^&]*)`) })
 )
 
 // storeSecrets are the passwords in a store's URL, as written and decoded.

@@ -28,7 +28,7 @@ var (
 // up again, or is also a lock bug, what it means in that store is written on the page.
 func TestReferenceOfFindings(t *testing.T) {
 	bySection, described := findingsInSources(t), map[string]bool{}
-	sections := []string{"redis locks", "redis nodes", "other stores", "postgres", "etcd", "zookeeper"}
+	sections := []string{"redis locks", "redis nodes", "other stores", "postgres", "mysql", "etcd", "zookeeper"}
 	if len(bySection) != len(sections) {
 		t.Fatalf("findings are made in %v", slices.Sorted(maps.Keys(bySection)))
 	}

@@ -9,6 +9,7 @@ import (
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
 	"dlock/inspect/etcd"
+	"dlock/inspect/mysql"
 	"dlock/inspect/postgres"
 	"dlock/inspect/zookeeper"
 	"dlock/ui/text"
@@ -62,6 +63,20 @@ var All = []Store{
 		EndsWithConnection: true,
 		NoFence:            true,
 		TransientHoldIDs:   true,
+	},
+	{
+		Kind:     dialect.MySQL,
+		URL:      "mysql://USER@HOST/DB",
+		Summary:  "also MariaDB; GET_LOCK, contended rows and tables",
+		Schemes:  []string{"mysql", "mariadb", "jdbc:mysql", "jdbc:mariadb"},
+		Open:     mysql.Open,
+		LockTool: "mysql and SELECT GET_LOCK(NAME, SECONDS)",
+		Scope: "dlock lists the rows and tables that a client waits for, and the locks of GET_LOCK. " +
+			"Without performance_schema, it sees those only by name or while a client waits.",
+		Unread:             "locks that are rows of a table, such as Liquibase's or ShedLock's, since dlock reads no application tables",
+		EndsWithConnection: true,
+		NoFence:            true,
+		NoRelease:          true,
 	},
 	{
 		Kind:     dialect.Etcd,

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/lockcore/typed"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -25,7 +26,10 @@ func (r *lister) warnUnlisted(s inspect.Snapshot, listed, perhaps int) {
 		return
 	}
 	_, isTerminal := r.Terminal(r.Stdout)
+	unlisted := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingUnlistedLocks })
 	switch others := words.ShowsOthers(s.Scan, "--all"); {
+	case unlisted >= 0 && (isTerminal || listed == 0):
+		r.Warnf("%s %s", words.Prose(s.Findings[unlisted].Text), words.Prose(s.Findings[unlisted].Advice))
 	case others != "" && listed == 0:
 		r.Warnf("%s; %s", noneFound(s), others)
 	case others != "" && (isTerminal || listed == perhaps):

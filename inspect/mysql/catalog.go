@@ -1,0 +1,306 @@
+package mysql
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// catalog is the server's state in one poll. Its times are by the server's clock.
+type catalog struct {
+	sources
+	asked, read time.Time // by our clock
+	clock       evidence.ClockReading
+	queries     int
+	readOnly    bool
+
+	sessions     map[int64]*session // those that wait, and those that may block them
+	transactions []*transaction
+	metadata     []metadataLock
+	namedHolders map[string]int64 // from IS_USED_LOCK, where metadata is incomplete
+	// By the ID of a requested InnoDB lock: the granted locks that block it, and one waiting lock that does.
+	blockedBy    map[string][]grantedLock
+	queuedBehind map[string]string
+	rows         map[string]row // by the ID of a lock on it
+
+	hasUnnamedWaiters bool // see unnamedKey
+}
+
+// transaction is a row of INNODB_TRX.
+type transaction struct {
+	id            string // MariaDB gives 0 to all that have written nothing
+	session       int64  // 0 for a prepared XA transaction that has no session
+	requestedLock string
+	age, waited   time.Duration
+	locks, writes int64
+	isRollingBack bool
+}
+
+type grantedLock struct{ id, transaction string }
+
+// row is what an InnoDB lock is on. index is "" for a whole table.
+type row struct{ table, index, data string }
+
+// metadataLock is a row of metadata_locks.
+type metadataLock struct {
+	kind, schema, name, mode string
+	isGranted                bool
+	session                  int64
+}
+
+// The kinds of metadataLock that have keys of their own form.
+const (
+	userLevelLock = "USER LEVEL LOCK"
+	tableLock     = "TABLE"
+)
+
+// reader fills a catalog. After an error it sends nothing more.
+type reader struct {
+	*catalog
+	conn *conn
+	err  error
+}
+
+func (r *reader) query(ctx context.Context, query string, row func(), columns ...any) {
+	if r.err == nil {
+		r.queries++
+		r.err = r.conn.query(ctx, query, row, columns...)
+	}
+}
+
+// readCatalog reads the costly tables only while clients wait. names are the named locks to ask for if the server does not list them.
+// The sessions come last: otherwise one that has just acquired a lock would seem to have had it for as long as it was idle before.
+func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, names []string) (*catalog, error) {
+	r := &reader{catalog: &catalog{sources: s, asked: time.Now()}, conn: conn}
+	r.readServer(ctx)
+	r.readSessions(ctx, nil)
+	r.readTransactions(ctx)
+	r.readRowLocks(ctx)
+	r.readMetadata(ctx)
+	r.readNamedHolders(ctx, names)
+	involved := r.involved()
+	if len(involved) > 0 {
+		r.readSessions(ctx, involved)
+	}
+	if r.err != nil {
+		return nil, r.err
+	}
+	r.read = time.Now()
+	r.dateSessions(last)
+	return r.catalog, nil
+}
+
+func (r *reader) readServer(ctx context.Context) {
+	var now float64
+	var readOnly, innoDBReadOnly string
+	r.query(ctx, "SELECT UNIX_TIMESTAMP() + MICROSECOND(NOW(6)) / 1e6, @@read_only, @@innodb_read_only", nil, &now, &readOnly, &innoDBReadOnly)
+	half := time.Since(r.asked) / 2
+	r.clock = evidence.ClockReading{Known: true, Server: time.UnixMicro(int64(now * 1e6)), Ours: r.asked.Add(half), Slack: half}
+	r.readOnly = readOnly != "0" && readOnly != "OFF" || innoDBReadOnly != "0"
+}
+
+// readSessions reads those that wait for a lock outside InnoDB, and those with the IDs.
+func (r *reader) readSessions(ctx context.Context, ids []string) {
+	// MySQL subtracts whole seconds, so its time may be almost one too long.
+	elapsed := "GREATEST(time - 1, 0) * 1000"
+	if r.mariaDB {
+		elapsed = "FLOOR(time_ms)"
+	}
+	const waits = "(state = 'User lock' OR state LIKE 'Waiting for % lock' OR state = 'Waiting for table flush')"
+	var s session
+	var millis int64
+	r.sessions = make(map[int64]*session)
+	r.query(ctx, "SELECT id, IFNULL(user, ''), IFNULL(host, ''), IFNULL(db, ''), IFNULL(command, ''), IFNULL(state, ''), IFNULL(LEFT(info, 1000), ''), "+
+		"IFNULL("+elapsed+", 0), "+waits+" IS TRUE FROM "+r.processList+" WHERE "+waits+" OR id IN ("+cmp.Or(strings.Join(ids, ","), "NULL")+")",
+		func() {
+			s.since = r.clock.Server.Add(-time.Duration(millis) * time.Millisecond)
+			s.isWaiting = s.isWaiting && !strings.HasPrefix(s.statement, ownQuery)
+			r.sessions[s.id] = new(s)
+		}, &s.id, &s.user, &s.address, &s.database, &s.command, &s.state, &s.statement, &millis, &s.isWaiting)
+}
+
+func (r *reader) readTransactions(ctx context.Context) {
+	if !r.seesAll {
+		return
+	}
+	// InnoDB reports times in the zone of the operating system, whatever the session's is.
+	const now = "CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')"
+	var t transaction
+	var age, waited int64
+	r.query(ctx, "SELECT trx_id, trx_mysql_thread_id, IFNULL(trx_requested_lock_id, ''), IFNULL(TIMESTAMPDIFF(SECOND, trx_started, "+now+"), 0), "+
+		"IFNULL(TIMESTAMPDIFF(SECOND, trx_wait_started, "+now+"), 0), trx_lock_structs, trx_rows_modified, trx_state = 'ROLLING BACK' "+
+		"FROM information_schema.innodb_trx",
+		func() {
+			t.age, t.waited = time.Duration(age)*time.Second, time.Duration(waited)*time.Second
+			r.transactions = append(r.transactions, new(t))
+		}, &t.id, &t.session, &t.requestedLock, &age, &waited, &t.locks, &t.writes, &t.isRollingBack)
+}
+
+// waitsForRow leaves out the waits of less than a second, which a busy server has all the time.
+func (t *transaction) waitsForRow() bool { return t.requestedLock != "" && t.waited >= time.Second }
+
+// On one row, n waiters make n²/2 waits. To name a row, MySQL before 8.0.40 scans all locks.
+const maxWaits, maxRows = 50_000, 100
+
+func (r *reader) readRowLocks(ctx context.Context) {
+	if r.rowLocks == nil || !slices.ContainsFunc(r.transactions, (*transaction).waitsForRow) {
+		return
+	}
+	isRequested := make(map[string]bool)
+	for _, t := range r.transactions {
+		isRequested[t.requestedLock] = true
+	}
+	r.blockedBy, r.queuedBehind, r.rows = make(map[string][]grantedLock), make(map[string]string), make(map[string]row)
+	var requested string
+	var blocker grantedLock
+	r.query(ctx, r.rowLocks.waits+" LIMIT "+strconv.Itoa(maxWaits), func() {
+		if isRequested[blocker.id] {
+			r.queuedBehind[requested] = cmp.Or(r.queuedBehind[requested], blocker.id)
+		} else {
+			r.blockedBy[requested] = append(r.blockedBy[requested], blocker)
+		}
+	}, &requested, &blocker.id, &blocker.transaction)
+
+	ids := make(map[string]bool)
+	for _, t := range r.transactions {
+		if t.waitsForRow() && len(ids) < maxRows {
+			id, _ := r.rowBlockers(t)
+			ids[quote(id)] = true
+		}
+	}
+	var id string
+	var one row
+	r.query(ctx, fmt.Sprintf(r.rowLocks.rows, strings.Join(slices.Collect(maps.Keys(ids)), ",")), func() { r.rows[id] = one },
+		&id, &one.table, &one.index, &one.data)
+}
+
+// rowBlockers returns the granted locks at the head of a transaction's queue, and the ID of one lock on that row.
+func (c *catalog) rowBlockers(t *transaction) (id string, granted []grantedLock) {
+	id = t.requestedLock
+	for range len(c.queuedBehind) {
+		if len(c.blockedBy[id]) > 0 || c.queuedBehind[id] == "" {
+			break
+		}
+		id = c.queuedBehind[id]
+	}
+	granted = c.blockedBy[id]
+	if len(granted) > 0 {
+		id = granted[0].id
+	}
+	return id, granted
+}
+
+func (r *reader) readMetadata(ctx context.Context) {
+	if !r.listsMetadata {
+		return
+	}
+	wanted := "object_type = '" + userLevelLock + "'"
+	if slices.ContainsFunc(slices.Collect(maps.Values(r.sessions)), (*session).waitsForObject) {
+		wanted = "TRUE"
+	}
+	var m metadataLock
+	r.query(ctx, "SELECT object_type, IFNULL(object_schema, ''), IFNULL(object_name, ''), lock_type, lock_status = 'GRANTED', IFNULL(processlist_id, 0) FROM "+
+		metadataLocks+" WHERE lock_status IN ('GRANTED', 'PENDING') AND "+wanted,
+		func() { r.metadata = append(r.metadata, m) }, &m.kind, &m.schema, &m.name, &m.mode, &m.isGranted, &m.session)
+}
+
+// readNamedHolders asks for the locks whose names are known, from the request or from a waiter's statement.
+func (r *reader) readNamedHolders(ctx context.Context, names []string) {
+	if r.listsMetadata {
+		return
+	}
+	for _, s := range r.sessions {
+		if s.waitsForName() {
+			names = append(names, requestedName(s.statement))
+		}
+	}
+	slices.Sort(names)
+	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool { return !isLockName(name, r.mariaDB) })
+	r.namedHolders = make(map[string]int64)
+	for some := range slices.Chunk(names, 500) {
+		calls, holders, columns := make([]string, len(some)), make([]int64, len(some)), make([]any, len(some))
+		for i, name := range some {
+			calls[i], columns[i] = "IFNULL(IS_USED_LOCK("+quote(name)+"), 0) h", &holders[i]
+		}
+		r.query(ctx, "SELECT "+strings.Join(calls, ", "), nil, columns...)
+		for i, name := range some {
+			if holders[i] != 0 {
+				r.namedHolders[r.lockName(name)] = holders[i]
+			}
+		}
+	}
+}
+
+// lockName is a name as the server stores it.
+func (c *catalog) lockName(name string) string {
+	if c.mariaDB {
+		return name
+	}
+	return strings.ToLower(name)
+}
+
+// involved returns the IDs of the sessions that may hold or await a listed lock.
+func (c *catalog) involved() (ids []string) {
+	all := slices.Collect(maps.Values(c.namedHolders))
+	for _, m := range c.metadata {
+		all = append(all, m.session)
+	}
+	if len(c.sessions) > 0 || slices.ContainsFunc(c.transactions, (*transaction).waitsForRow) {
+		for _, t := range c.transactions {
+			all = append(all, t.session)
+		}
+	}
+	slices.Sort(all)
+	for _, id := range slices.Compact(all) {
+		ids = append(ids, strconv.FormatInt(id, 10))
+	}
+	return ids
+}
+
+// dateSessions links each session to its transaction, and sets when its wait began. For a table or a named lock, the server
+// reports only when the statement began. That is too early for an ALTER that has copied for an hour, which the previous poll shows.
+func (c *catalog) dateSessions(last *catalog) {
+	for _, t := range c.transactions {
+		s := c.sessions[t.session]
+		if s != nil {
+			s.transaction = t
+		}
+	}
+	for id, s := range c.sessions {
+		before := new(session)
+		if last != nil {
+			before = cmp.Or(last.sessions[id], before)
+		}
+		if before.command == s.command && before.statement == s.statement {
+			s.since = steady(s.since, before.since)
+		}
+		switch {
+		case s.waitsForRow():
+			// Both times are whole seconds, and a wait is no older than its statement.
+			began := c.clock.Server.Add(time.Second - s.transaction.waited)
+			s.waitingSince = steady(slices.MaxFunc([]time.Time{began, s.since}, time.Time.Compare), before.waitingSince)
+		case !s.isWaiting:
+		case before.isWaiting && before.since.Equal(s.since):
+			s.waitingSince = before.waitingSince
+		case last != nil && s.since.Before(last.clock.Server):
+			s.waitingSince = last.clock.Server
+		default:
+			s.waitingSince = s.since
+		}
+	}
+}
+
+// steady keeps the previous reading of a time that the server has rounded, since a recording stores each change.
+func steady(at, previous time.Time) time.Time {
+	if at.Sub(previous).Abs() < 1200*time.Millisecond {
+		return previous
+	}
+	return at
+}

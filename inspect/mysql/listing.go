@@ -1,0 +1,150 @@
+package mysql
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// maxDescribed limits the sessions of one lock that are shown in detail.
+const maxDescribed = 5
+
+func (c *catalog) listing(l *lock) *evidence.Listing {
+	hasUnnamedWaiters := l.kind == dialect.Advisory && c.hasUnnamedWaiters
+	out := &evidence.Listing{
+		Store:   dialect.MySQL,
+		Decoded: dialect.Decoded{Library: dialect.Unknown, Kind: l.kind, Anonymous: len(l.holders) == 0},
+		Session: true,
+		Extra:   dialect.Extra{Waiting: len(l.waiters), WaitingKnown: len(l.waiters) > 0 || (c.seesAll || c.listsMetadata) && !hasUnnamedWaiters},
+		HeldBy:  make(map[string]time.Time),
+		Active:  slices.ContainsFunc(l.holders, c.isActive),
+		Remarks: c.remarks(l),
+		Refusal: noRelease + " " + c.howToFree(l),
+	}
+	add := func(label, text string) { out.Details = append(out.Details, evidence.Detail{Label: label, Text: text}) }
+	if l.key == unnamedKey {
+		add("name", l.what)
+	} else if l.what != "" {
+		add(l.kind, l.what)
+	}
+	if l.kind != dialect.Advisory {
+		add("first", l.waiters[0].name()+": "+withoutLiterals(l.waiters[0].statement))
+	}
+	for i, h := range l.holders {
+		token := h.token()
+		if l.kind == dialect.Row && h.id != 0 {
+			token += "/" + h.transaction.id // a pooled connection runs one transaction after another
+		}
+		out.Holders = append(out.Holders, dialect.Holder{Token: token, Owner: h.owner(), Host: h.host(), Count: 1})
+		out.HeldBy[token] = h.inactiveSince()
+		if i < maxDescribed {
+			out.Details = append(out.Details, h.describe()...)
+		}
+	}
+	if len(l.holders) == 0 && l.kind != dialect.Advisory {
+		older := c.olderTransactions(l)
+		for _, s := range older[:min(len(older), maxDescribed)] {
+			add("possible", s.name()+", whose transaction is older than the wait")
+		}
+		if len(older) > maxDescribed {
+			add("possible", fmt.Sprintf("%d more in information_schema.innodb_trx", len(older)-maxDescribed))
+		}
+	}
+	for _, w := range l.waiters[:min(len(l.waiters), dialect.MaxItems)] {
+		out.Extra.Waiters = append(out.Extra.Waiters, dialect.Waiter{Token: w.token(), Owner: w.owner(), Since: w.waitingSince})
+	}
+	return out
+}
+
+// isActive reports whether a session is in a statement that does not wait, or ended one too recently to count as idle.
+func (c *catalog) isActive(s *session) bool {
+	isLongIdle := s.isIdle() && c.isLong(s.since)
+	return !s.isHidden() && !isLongIdle && s.awaits == nil
+}
+
+// olderTransactions are the sessions that may hold a lock whose holder the server does not name. The oldest may be unrelated.
+func (c *catalog) olderTransactions(l *lock) (older []*session) {
+	waited := c.clock.Server.Sub(l.waitingSince())
+	for _, s := range c.sessions {
+		if s.transaction != nil && s.transaction.age >= waited.Truncate(time.Second) && s.awaits != l {
+			older = append(older, s)
+		}
+	}
+	slices.SortFunc(older, c.byBlame)
+	return older
+}
+
+const noRelease = "MySQL cannot check the holder and end its session in one step."
+
+// howToFree has a KILL statement only for a holder that the server has named.
+func (c *catalog) howToFree(l *lock) string {
+	root := l.rootBlocker()
+	switch {
+	case len(l.holders) == 0:
+		return c.whyNoHolder(l)
+	case root == nil:
+		return "The holder is waiting for " + l.holders[0].awaits.key + "; check that lock first."
+	case root.transaction != nil && root.transaction.isRollingBack:
+		return "The holder is rolling back, which cannot be interrupted. The lock is free when that ends."
+	case root.id == 0:
+		return "For a prepared XA transaction, check with its transaction manager, then run XA RECOVER and XA COMMIT or XA ROLLBACK."
+	case !root.isClient():
+		return "The holder is a thread of the server, such as that of replication or of an event."
+	}
+	out := fmt.Sprintf("If %s is not making progress, KILL %d ends its session, frees all its locks and rolls back %s.", root.name(), root.id, root.uncommitted())
+	if root != l.holders[0] {
+		out = "The holder is waiting behind the root blocker. " + out
+	} else if len(l.holders) > 1 {
+		out += " The lock has " + count(len(l.holders)-1, "other holder") + "."
+	}
+	return out
+}
+
+// uncommitted counts the changes of an idle transaction only, since a recording stores each change of the text.
+func (s *session) uncommitted() string {
+	switch {
+	case s.transaction == nil:
+		return "any open transaction"
+	case s.isIdle():
+		return "its transaction (" + count(int(s.transaction.writes), "changed row") + ")"
+	}
+	return "its transaction"
+}
+
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+func (c *catalog) whyNoHolder(l *lock) string {
+	const notOldest = "The oldest open transaction may be unrelated, so check each."
+	switch {
+	case l.key == unnamedKey:
+		return "The server does not report which locks these clients wait for. If you know a name, dlock get NAME shows its holder."
+	case l.kind == dialect.Row && c.rowLocks == nil, l.kind != dialect.Row && !c.listsMetadata:
+		return "The server does not name the holder. " + notOldest + " " + c.howToSeeHolders()
+	}
+	return "The server does not name the holder. " + notOldest
+}
+
+func (c *catalog) howToSeeHolders() string {
+	const settings = "performance_schema=ON and performance_schema_instrument='wait/lock/metadata/sql/mdl=ON'"
+	if c.metadataDenied || c.listsMetadata {
+		return c.grant("SELECT ON performance_schema.*")
+	}
+	return "To see all holders, start the server with " + settings + "."
+}
+
+func (c *catalog) grant(privilege string) string {
+	at := strings.LastIndexByte(c.account, '@')
+	name := func(s string) string { return "`" + strings.ReplaceAll(s, "`", "``") + "`" }
+	account := name(c.account[:max(0, at)]) + "@" + name(cmp.Or(c.account[at+1:], "%"))
+	return "Have an administrator run: GRANT " + privilege + " TO " + account + ";"
+}

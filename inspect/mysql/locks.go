@@ -1,0 +1,264 @@
+package mysql
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
+)
+
+// lock is a named lock, or anything else that a session waits for. It has no holders if the server does not name them.
+type lock struct {
+	key, kind string
+	what      string // which row, table or object it is
+	holders   []*session
+	waiters   []*session // the longest wait first
+}
+
+// unnamedKey gathers the waiters whose statements do not show the lock's name.
+const unnamedKey = "server/unnamed-locks"
+
+type lockSet map[string]*lock
+
+func (set lockSet) add(l lock) *lock {
+	set[l.key] = cmp.Or(set[l.key], &l)
+	return set[l.key]
+}
+
+func (l *lock) grant(s *session) {
+	if s != nil && !slices.Contains(l.holders, s) {
+		l.holders = append(l.holders, s)
+		s.holds++
+	}
+}
+
+func (l *lock) enqueue(s *session) {
+	if s != nil && s.awaits == nil {
+		l.waiters, s.awaits = append(l.waiters, s), l
+	}
+}
+
+// session returns nil for one that has ended since its lock was read.
+func (c *catalog) session(id int64) *session {
+	if c.sessions[id] == nil && !c.seesAll && id != 0 {
+		c.sessions[id] = &session{id: id}
+	}
+	return c.sessions[id]
+}
+
+// locks returns the locks by key, and records in each session what it holds and waits for.
+func (c *catalog) locks() lockSet {
+	set := make(lockSet)
+	for name, id := range c.namedHolders {
+		set.add(lock{key: name, kind: dialect.Advisory}).grant(c.session(id))
+	}
+	c.addMetadataLocks(set)
+	rowHolders := c.rowHolders()
+	for _, s := range slices.SortedFunc(maps.Values(c.sessions), byWait) {
+		switch {
+		case s.awaits != nil:
+		case s.waitsForRow():
+			c.addRowWaiter(set, s, rowHolders)
+		case c.listsMetadata && !c.isLong(s.waitingSince): // its wait began between two queries
+		case s.waitsForName():
+			c.addNamedWaiter(set, s)
+		case s.isWaiting:
+			addObjectWaiter(set, s)
+		}
+	}
+	for key, l := range set {
+		slices.SortFunc(l.waiters, byWait)
+		slices.SortFunc(l.holders, c.byBlame)
+		isChangingHands := l.kind == dialect.Advisory && key != unnamedKey && len(l.holders) == 0
+		if isChangingHands || l.kind != dialect.Advisory && len(l.waiters) == 0 {
+			delete(set, key)
+		}
+	}
+	return set
+}
+
+func byWait(a, b *session) int {
+	return cmp.Or(a.waitingSince.Compare(b.waitingSince), cmp.Compare(a.id, b.id))
+}
+
+// byBlame puts the most likely cause of a wait first. A running statement ends by itself, and a waiter is a victim.
+func (c *catalog) byBlame(a, b *session) int {
+	rank := func(s *session) int {
+		switch {
+		case s.awaits != nil:
+			return 2
+		case s.isIdle() && c.isLong(s.since), s.id == 0:
+			return 0
+		}
+		return 1
+	}
+	return cmp.Or(cmp.Compare(rank(a), rank(b)), a.since.Compare(b.since), strings.Compare(a.token(), b.token()))
+}
+
+func (c *catalog) addNamedWaiter(set lockSet, s *session) {
+	name := c.lockName(requestedName(s.statement))
+	switch l := set[name]; {
+	case name == "":
+		c.hasUnnamedWaiters = true
+		set.add(lock{key: unnamedKey, kind: dialect.Advisory, what: "not reported: the waiters pass it as a parameter or an expression"}).enqueue(s)
+	case l != nil && !slices.Contains(l.holders, s):
+		l.enqueue(s)
+	}
+}
+
+func tableLockOn(t table) lock {
+	return lock{key: t.schema + "/table:" + t.name, kind: dialect.Table, what: t.schema + "." + t.name}
+}
+
+// addObjectWaiter is for a wait that only the process list shows. A statement on several tables probably waits where an earlier one does.
+func addObjectWaiter(set lockSet, s *session) {
+	object := strings.TrimPrefix(s.state, "Waiting for ")
+	if !strings.HasPrefix(object, "table ") {
+		set.add(lock{key: "server/" + strings.ReplaceAll(object, " ", "-"), kind: dialect.Object, what: object}).enqueue(s)
+		return
+	}
+	tables := s.tables()
+	l := tableLockOn(tables[max(0, slices.IndexFunc(tables, func(t table) bool { return set[tableLockOn(t).key] != nil }))])
+	l.what += ", going by the first waiter's statement; it waits for a " + object
+	set.add(l).enqueue(s)
+}
+
+func (m metadataLock) lock() lock {
+	switch m.kind {
+	case userLevelLock:
+		return lock{key: cmp.Or(m.name, m.schema), kind: dialect.Advisory} // MariaDB has the name in place of the schema
+	case tableLock:
+		return tableLockOn(table{m.schema, m.name})
+	}
+	kind := strings.ToLower(m.kind)
+	key := cmp.Or(m.schema, "server") + "/" + strings.TrimSuffix(strings.ReplaceAll(kind, " ", "-")+":"+m.name, ":")
+	return lock{key: key, kind: dialect.Object, what: strings.TrimSpace(kind + " metadata lock " + m.name)}
+}
+
+// conflict reports whether two modes of a metadata lock exclude each other.
+func conflict(a, b string) bool { return excludes(a, b) || excludes(b, a) }
+
+// excludes has each pair of conflicting modes in one direction.
+func excludes(a, b string) bool {
+	writes := b == "SHARED_WRITE" || b == "SHARED_WRITE_LOW_PRIO"
+	switch a {
+	case "INTENTION_EXCLUSIVE":
+		return b == "SHARED"
+	case "SHARED_READ_ONLY":
+		return writes
+	case "SHARED_UPGRADABLE":
+		return b == a
+	case "SHARED_NO_WRITE":
+		return writes || b == a || b == "SHARED_UPGRADABLE"
+	case "SHARED_NO_READ_WRITE":
+		return b != "SHARED" && b != "SHARED_HIGH_PRIO"
+	}
+	return a == "EXCLUSIVE"
+}
+
+// addMetadataLocks leaves out the holders that block no waiter, and those that wait for the same lock, as an ALTER does.
+func (c *catalog) addMetadataLocks(set lockSet) {
+	wanted := make(map[*lock][]string)
+	for _, m := range c.metadata {
+		s := c.session(m.session)
+		if !m.isGranted && s != nil && (s.isWaiting || s.isHidden()) {
+			l := set.add(m.lock())
+			l.enqueue(s)
+			if !slices.Contains(wanted[l], m.mode) {
+				wanted[l] = append(wanted[l], m.mode)
+			}
+		}
+	}
+	for _, m := range c.metadata {
+		l, s := set[m.lock().key], c.session(m.session)
+		switch {
+		case !m.isGranted || s == nil:
+		case m.kind == userLevelLock:
+			set.add(m.lock()).grant(s)
+		case s.awaits != l && slices.ContainsFunc(wanted[l], func(mode string) bool { return conflict(mode, m.mode) }):
+			l.grant(s)
+		}
+	}
+}
+
+// rowHolders maps the ID of each transaction with locks to its session, or to nil if several have that ID.
+func (c *catalog) rowHolders() map[string]*session {
+	holders := make(map[string]*session)
+	for _, t := range c.transactions {
+		_, isAmbiguous := holders[t.id]
+		switch {
+		case t.locks == 0 && t.writes == 0:
+		case isAmbiguous:
+			holders[t.id] = nil
+		case t.session == 0:
+			holders[t.id] = &session{transaction: t}
+		default:
+			holders[t.id] = c.sessions[t.session]
+		}
+	}
+	return holders
+}
+
+func (c *catalog) addRowWaiter(set lockSet, s *session, holders map[string]*session) {
+	id, granted := c.rowBlockers(s.transaction)
+	r, isNamed := c.rows[id]
+	t := s.tables()[0]
+	found := lock{key: t.schema + "/" + t.name + ":" + dialect.Unknown, kind: dialect.Row, what: "not reported; the table is that in the first waiter's statement"}
+	if isNamed {
+		found = r.lock()
+	} else if c.rowLocks != nil && !c.isLong(s.waitingSince) {
+		return // its wait has ended between two queries
+	}
+	l := set.add(found)
+	l.enqueue(s)
+	for _, g := range granted {
+		l.grant(holders[g.transaction])
+	}
+}
+
+// lock shows the values of a primary key only. Other indexes have data such as addresses and tokens.
+func (r row) lock() lock {
+	t := table{name: r.table}
+	m := innoDBTable().FindStringSubmatch(r.table)
+	if m != nil {
+		t = tableOf(m, "")
+	}
+	name, what := strings.NewReplacer("'", "", ", ", ",").Replace(strings.TrimSpace(r.data)), "the row with the primary key "+r.data+", or the gap before it"
+	switch {
+	case r.index == "":
+		return tableLockOn(t)
+	case r.data == "supremum pseudo-record":
+		name, what = r.index+"#gap", "the gap after the last entry of a page of the index "+r.index
+	case r.index != "PRIMARY":
+		digest := sha256.Sum256([]byte(r.data))
+		name, what = fmt.Sprintf("%s#%x", r.index, digest[:4]), "an entry of the index "+r.index+", or the gap before it"
+	}
+	return lock{key: t.schema + "/" + t.name + ":" + name, kind: dialect.Row, what: "in " + t.schema + "." + t.name + ", " + what}
+}
+
+// rootBlocker follows the waits to a holder that does not wait. It is nil in a deadlock, and if a holder is not known.
+func (l *lock) rootBlocker() *session {
+	seen := make(map[*lock]bool)
+	for ; len(l.holders) > 0 && !seen[l]; l = l.holders[0].awaits {
+		if l.holders[0].awaits == nil {
+			return l.holders[0]
+		}
+		seen[l] = true
+	}
+	return nil
+}
+
+// waitingSince is when the longest wait began; zero if that is not known.
+func (l *lock) waitingSince() time.Time {
+	for _, w := range l.waiters {
+		if !w.waitingSince.IsZero() {
+			return w.waitingSince
+		}
+	}
+	return time.Time{}
+}

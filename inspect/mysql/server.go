@@ -1,0 +1,179 @@
+// Package mysql inspects the locks of a MySQL or MariaDB server: named locks, and the rows and tables that a
+// client waits for. It never writes and releases nothing, since KILL cannot check that its session still
+// holds the lock. See docs/stores.md.
+package mysql
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect/access"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+type server struct {
+	target
+	life context.Context
+	stop context.CancelFunc
+
+	// turn is a mutex for the fields below, as a channel so that a wait can be cancelled.
+	turn    chan struct{}
+	conn    *conn
+	sources sources
+	last    *catalog // of the previous poll on this connection
+	// tlsFailure is repeated without a connection until tlsRetry. The server counts each aborted handshake, and
+	// blocks the client's whole host after max_connect_errors.
+	tlsFailure         error
+	tlsSince, tlsRetry time.Time
+}
+
+// Open is the [access.Opener] of mysql:// and mariadb:// URLs, also with the prefix jdbc:.
+func Open(url string, o access.Options) (access.Server, error) {
+	t, err := parse(url, o)
+	if err != nil {
+		return nil, err
+	}
+	s := &server{target: t, turn: make(chan struct{}, 1)}
+	s.life, s.stop = context.WithCancel(context.Background())
+	return s, nil
+}
+
+func (s *server) Describe() store.Description {
+	return store.Description{Name: "n1", Addr: s.addr(), Timeout: s.Timeout, Store: dialect.MySQL}
+}
+
+func (s *server) Release(context.Context, evidence.Action) (dialect.Effect, error) {
+	if s.ReadOnly {
+		return 0, access.ErrReadOnly
+	}
+	return 0, &evidence.Failure{Cause: evidence.Denied, Text: noRelease, Unsent: true}
+}
+
+func (s *server) Look(ctx context.Context, r store.Request) store.Report {
+	c, err := s.poll(ctx, namesIn(r))
+	if err != nil {
+		return store.Report{Err: evidence.FailureOf(err)}
+	}
+	samples := make(map[string]evidence.Sample)
+	for key, l := range c.locks() {
+		samples[key] = c.listing(l).Sample(key)
+	}
+	for _, name := range namesIn(r) {
+		one, isHeld := samples[c.lockName(name)]
+		if isHeld {
+			samples[name] = one
+		}
+	}
+	if !c.listsMetadata {
+		r.Passed = time.Time{} // a named lock may have been held long before a waiter revealed it
+	}
+	report := r.AnswerFrom(samples, &evidence.Trip{Sent: c.asked, Received: time.Now()})
+	report.Facts, report.Commands, report.RTT = c.facts(), c.queries, evidence.Known(2*c.clock.Slack)
+	return report
+}
+
+// namesIn returns the keys that a request names exactly.
+func namesIn(r store.Request) (names []string) {
+	for _, q := range r.About {
+		names = append(names, q.Key)
+	}
+	if r.Find != nil {
+		names = append(names, slices.DeleteFunc(slices.Clone(r.Find.Match), func(glob string) bool { return strings.ContainsAny(glob, `*?[\`) })...)
+	}
+	return names
+}
+
+// innoDBCacheIdle is for how long no client may read INNODB_TRX before the server refreshes it. Faster polls would freeze it for all clients.
+const innoDBCacheIdle = 110 * time.Millisecond
+
+// poll waits for the connection and reads the catalog. Close cancels it.
+func (s *server) poll(ctx context.Context, names []string) (*catalog, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.life, cancel)()
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if err := s.life.Err(); err != nil {
+		return nil, err
+	}
+	if s.last != nil {
+		time.Sleep(time.Until(s.last.read.Add(innoDBCacheIdle)))
+	}
+	isReused := s.conn != nil
+	c, err := s.read(ctx, names)
+	if err != nil && isReused && ctx.Err() == nil && evidence.FailureOf(err).Cause == evidence.Unreachable {
+		return s.read(ctx, names) // the server has closed the connection meanwhile, as after wait_timeout
+	}
+	return c, err
+}
+
+func (s *server) read(ctx context.Context, names []string) (_ *catalog, err error) {
+	if s.conn == nil {
+		if err := s.reconnect(ctx); err != nil {
+			return nil, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	if s.last, err = readCatalog(ctx, s.conn, s.sources, s.last, names); err != nil {
+		return nil, s.disconnect(err)
+	}
+	return s.last, nil
+}
+
+func (s *server) reconnect(ctx context.Context) (err error) {
+	if time.Now().Before(s.tlsRetry) {
+		return s.tlsFailure
+	}
+	if s.conn, err = s.connect(ctx); err != nil {
+		s.delayAfterTLSFailure(err)
+		return err
+	}
+	s.tlsFailure = nil
+	ctx, cancel := context.WithTimeout(ctx, s.DialTimeout)
+	defer cancel()
+	if s.sources, err = findSources(ctx, s.conn); err != nil {
+		return s.disconnect(err)
+	}
+	return nil
+}
+
+// delayAfterTLSFailure doubles the time between attempts.
+func (s *server) delayAfterTLSFailure(err error) {
+	_, isAborted := errors.AsType[abortedHandshake](err)
+	if !isAborted {
+		return
+	}
+	now := time.Now()
+	if s.tlsFailure == nil {
+		s.tlsSince = now
+	}
+	s.tlsFailure, s.tlsRetry = err, now.Add(max(time.Second, now.Sub(s.tlsSince)))
+}
+
+// disconnect closes the connection after an error, which it classifies.
+func (s *server) disconnect(err error) error {
+	failure := s.conn.failure(err)
+	s.conn.close()
+	s.conn, s.last = nil, nil
+	return failure
+}
+
+func (s *server) Close() {
+	s.stop()
+	s.turn <- struct{}{}
+	if s.conn != nil {
+		s.conn.close()
+		s.conn = nil
+	}
+	<-s.turn
+}
