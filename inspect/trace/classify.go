@@ -51,7 +51,7 @@ func (l *lock) inUsedGroup() bool { return l.group.used && l.attempted && l.stor
 // inferred reports whether clients use the key as a lock, which no name or value can show.
 func (l *lock) inferred() bool {
 	const minTurns = 5 // in which a host acquires the key and deletes only its own
-	mayBeFlag := !l.storesTokens && !l.scripted && holds.SignsOfAFlag(int64(l.unreleased), int64(l.ownReleases))
+	mayBeFlag := !l.storesTokens && !l.scripted && holds.SignsOfAFlag(int64(l.unpairedDeletes), int64(l.expiries), int64(l.ownReleases), l.awaited)
 	takesTurns := l.ownReleases >= minTurns && len(l.acquirers) > 1 && l.handovers == 0 && !mayBeFlag
 	// Two hosts have each stored a token and then deleted the key, one of them too late. A one-time code is
 	// deleted only once, and a cache entry is read.

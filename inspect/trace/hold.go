@@ -152,7 +152,7 @@ func (l *lock) expire(h *hold) {
 	l.end(h, ending{state: Expired, ended: h.until})
 	h.doubtful = h.spansGap()
 	if !h.doubtful && h.releasedAt == 0 {
-		l.unreleased++
+		l.expiries++
 		if l.unique(h.token) {
 			l.group.reads.expired++
 		}

@@ -97,8 +97,10 @@ type habits struct {
 	// A job queue's lock is deleted by the worker, not by the client that acquired it.
 	// It is deleted once, so deletedTwice counts against that.
 	ownReleases, handovers, deletedTwice int
-	// unreleased counts the holds that expired, and the DEL commands that followed no attempt.
-	unreleased int
+	// expiries counts the holds that were never released, and unpairedDeletes the DEL commands that followed no attempt.
+	expiries, unpairedDeletes int
+	// awaited is [holds.Awaited].
+	awaited bool
 	// retriesOwn says that a holder has tried to acquire the lock with the token that it had stored.
 	retriesOwn bool
 	ttl        time.Duration // of the last attempt
@@ -349,8 +351,13 @@ func (l *lock) promote(w *wait, success knowledge, member bool) *hold {
 		h.guessed, h.wait = true, w
 	}
 	l.failures = max(0, l.failures-1)
-	if first, attempts := w.extent(); attempts > 1 || w.slept {
+	first, attempts := w.extent()
+	if attempts > 1 || w.slept {
 		l.waitTimes.add(Span{w.last - first, !w.startSeen})
+	}
+	if attempts >= minRetries && !l.awaited {
+		l.awaited = true
+		l.noteSign(holds.Awaited)
 	}
 	l.countAcquisition(h.client, 1)
 	l.insert(h, member)
@@ -612,7 +619,7 @@ func (l *lock) finish(h *hold, o *op) {
 		l.remove(h)
 	}
 	if h.state == Expired && !h.doubtful {
-		l.unreleased = max(0, l.unreleased-1)
+		l.expiries = max(0, l.expiries-1)
 	}
 	if h.evidence == acquired && h.client.is(o.client) {
 		h.connection = holds.ReleasedOnSame

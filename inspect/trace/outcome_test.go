@@ -102,6 +102,29 @@ func TestAFlagThatAnyHostClearsIsNoBug(t *testing.T) {
 	}
 }
 
+func TestFrequentOverrunsMakeNoFlagOfALockThatClientsRetryFor(t *testing.T) {
+	for _, retries := range []bool{false, true} {
+		rows, ms := "0 9 DEL k;", 100
+		for n := range 13 {
+			holder, next, lasts := 1+n%2, 2-n%2, 400
+			rows += fmt.Sprintf("%d %d SET k 1 NX PX 1000;", ms, holder)
+			if retries {
+				rows += every(100, ms+100, ms+300, fmt.Sprintf("%d SET k 1 NX PX 1000", next))
+			}
+			if n%3 == 2 {
+				lasts = 1100
+			} else {
+				rows += fmt.Sprintf("%d %d DEL k;", ms+lasts, holder)
+			}
+			ms += lasts + 50
+		}
+		got := found(replayed(t, rows))
+		if strings.Contains(got, "overrun suspected") != retries {
+			t.Errorf("with retries %v: %q", retries, got)
+		}
+	}
+}
+
 func TestHoldsFromBeforeTheFirstSample(t *testing.T) {
 	r := New(Config{})
 	sample(t, r, 1, "300 "+holdsB+"301 2 DEL k", read(5, "", 600_000))

@@ -290,7 +290,7 @@ func (l *lock) countUnpaired(current *hold, o *op) {
 	default:
 		l.noteSign(holds.FreeDelete)
 	}
-	l.unreleased++
+	l.unpairedDeletes++
 }
 
 // deletesUnseenHold reports whether a DEL comes right after its connection's only attempt, which a hold

@@ -29,6 +29,9 @@ func ExpiryIsAlarm(g *Group, h Hold) bool {
 	case g == nil || h.Enqueued:
 		return false
 	}
+	if h.Constant && g.Awaited { // it is no flag, so most of its holds are released
+		return g.Released >= minConstantReleases
+	}
 	if h.Constant { // the keys of a busy group expire together by chance, so each expiry counts
 		releases := g.Released >= minConstantReleases && g.Released >= habitRatio*(g.Expired-g.Late-1)
 		return releases && g.Watched > minTTLsWatched*h.TTL && !g.endsAtRandom(h.TTL)
@@ -51,13 +54,25 @@ func IsFlag(g *Group) bool {
 	// One DEL of a free key may be the late release of a hold that was not seen.
 	const releasesPerFreeDelete = 20
 	own := max(0, g.Released+g.Late-g.UnpairedDeletes)
-	return releasesPerFreeDelete*g.FreeDeletes > own || SignsOfAFlag(g.UnpairedDeletes+g.Expired-g.Late, own)
+	return releasesPerFreeDelete*g.FreeDeletes > own || SignsOfAFlag(g.UnpairedDeletes, g.Expired-g.Late, own, g.Awaited)
 }
 
-// SignsOfAFlag reports whether so many expiries and unpaired DEL commands outweigh the releases by holders.
-func SignsOfAFlag(signs, releases int64) bool {
+// SignsOfAFlag reports whether unpaired DEL commands and expiries outweigh the releases by holders. If clients retry for
+// the keys, most holds must expire: otherwise a lock would look more like a flag the more often it overruns.
+func SignsOfAFlag(deletes, expiries, releases int64, awaited bool) bool {
 	const releasesPerSign = 4
-	return releasesPerSign*signs > releases
+	if awaited {
+		return releasesPerSign*deletes+expiries > releases
+	}
+	return releasesPerSign*(deletes+expiries) > releases
+}
+
+// UsualLockTTL is the TTL of a group whose keys are acquired and released as locks are, or zero. The group may be nil.
+func UsualLockTTL(g *Group) time.Duration {
+	if !HasHistory(g) || IsFlag(g) {
+		return 0
+	}
+	return g.TTL
 }
 
 // ExpiresByDesign reports whether the statistics show that the group's keys are meant to expire. tried says

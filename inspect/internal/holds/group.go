@@ -76,6 +76,7 @@ type Evidence struct {
 	FreeDeletes     int64 `json:"free_deletes,omitempty"`
 	Upkeep          bool  `json:"upkeep,omitempty"`
 	UsedAsLock      bool  `json:"used_as_lock,omitempty"`
+	Awaited         bool  `json:"awaited,omitempty"`
 }
 
 func (e Evidence) plus(o Evidence) Evidence {
@@ -91,7 +92,7 @@ func (e Evidence) plus(o Evidence) Evidence {
 		e.Longest, e.LongestAt = o.Longest, o.LongestAt
 	}
 	e.LongestTTL = max(e.LongestTTL, o.LongestTTL)
-	e.Upkeep, e.UsedAsLock = e.Upkeep || o.Upkeep, e.UsedAsLock || o.UsedAsLock
+	e.Upkeep, e.UsedAsLock, e.Awaited = e.Upkeep || o.Upkeep, e.UsedAsLock || o.UsedAsLock, e.Awaited || o.Awaited
 	return e
 }
 

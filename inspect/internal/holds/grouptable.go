@@ -144,6 +144,8 @@ func (t *groupTable) note(key string, s Sign, now time.Time) {
 		g.Upkeep = true
 	case UsedAsLock:
 		g.UsedAsLock = true
+	case Awaited:
+		g.Awaited = true
 	case FreeDelete:
 		g.FreeDeletes++
 		g.UnpairedDeletes++
@@ -157,7 +159,7 @@ func (g *Group) has(s Sign) bool {
 	if g == nil {
 		return false
 	}
-	return s == Upkeep && g.Upkeep || s == UsedAsLock && g.UsedAsLock
+	return s == Upkeep && g.Upkeep || s == UsedAsLock && g.UsedAsLock || s == Awaited && g.Awaited
 }
 
 // latest returns an immutable version of a key's group with all updates, or nil.

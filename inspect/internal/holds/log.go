@@ -182,6 +182,8 @@ const (
 	FreeDelete
 	// UsedAsLock says that clients use keys as locks whose name and value do not show that.
 	UsedAsLock
+	// Awaited says that a client has retried until it acquired a key, which a client that sets a flag does not.
+	Awaited
 )
 
 // Note adds a sign to the group of a key.

@@ -235,7 +235,7 @@ type habit struct {
 	keepsConnections, mixedTTLs bool
 	byDesign, byDesignIfTried   bool
 	unique, constant, flag      bool // about an expiry
-	usedAsLock                  bool
+	usedAsLock, hasLockTTL      bool
 }
 
 func habitOf(g *Group, now time.Time) habit {
@@ -247,7 +247,7 @@ func habitOf(g *Group, now time.Time) habit {
 		byDesign: ExpiresByDesign(g, false), byDesignIfTried: ExpiresByDesign(g, true), usedAsLock: g.UsedAsLock,
 	}
 	if h.limit > 0 {
-		h.alarmLimit = alarmLimit(g, now)
+		h.alarmLimit, h.hasLockTTL = alarmLimit(g, now), UsualLockTTL(g) > 0
 	}
 	if g.Expired > 0 {
 		h.unique = ExpiryIsAlarm(g, Hold{Ending: Expired})
