@@ -140,7 +140,8 @@ func (s *Settings) Repeated() []string {
 			options = append(options, "--node", masked)
 		}
 	}
-	for _, name := range []string{"config", "profile", "via", "db", "user", "sentinel-user", "cacert", "cert", "key", "sni", "askpass", "tls", "insecure"} {
+	names := []string{"config", "profile", "via", "db", "user", "sentinel-user", "cacert", "cert", "key", "sni", "askpass", "tls", "insecure", "timeout"}
+	for _, name := range names {
 		switch f := s.flags.Lookup(name); {
 		case !f.Changed:
 		case f.Value.Type() != "bool":

@@ -3,7 +3,9 @@ package settings
 import (
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
+	"dlock/ui/option"
 )
 
 // ConnectTimeout bounds connecting to Redis. The name lookup, TCP and TLS each take round trips.
@@ -18,4 +20,21 @@ func (s *Settings) FirstReplyTimeout() time.Duration {
 		return s.Timeout
 	}
 	return s.Timeout + s.ConnectTimeout()
+}
+
+// AllowSlowServer raises the default timeout for a single node. A diagnosis is most needed while a server is slow, and
+// there are no other nodes whose polls it would delay.
+func (s *Settings) AllowSlowServer() {
+	if len(s.Nodes) <= 1 && s.From("timeout").Kind == FromDefault {
+		s.Timeout = max(s.Timeout, farTimeout)
+	}
+}
+
+// TimeoutOption is the option that other commands need for a server whose poll has taken so long, if any.
+func (s *Settings) TimeoutOption(slowestPoll time.Duration) []string {
+	isRaised := s.From("timeout").Kind == FromDefault && s.Timeout > node.DefaultTimeout && s.Tunnel == nil
+	if !isRaised || slowestPoll < node.DefaultTimeout || s.Store() != dialect.Redis {
+		return nil
+	}
+	return []string{"--timeout", option.ShortDuration(s.Timeout)}
 }

@@ -11,6 +11,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -37,6 +38,8 @@ func CompletenessOf(s inspect.Snapshot) Completeness {
 		return Completeness{exit.Refused, "cannot read this node: " + strings.Join(parts, "; ")}
 	case s.Target.Up() == 0 && refused:
 		return Completeness{exit.Refused, "cannot read any node: " + strings.Join(parts, "; ")}
+	case s.Target.Up() == 0 && slices.ContainsFunc(s.Target.Nodes, wording.RepliesLate):
+		return Completeness{exit.NoNode, "no node reachable: " + strings.Join(parts, "; ") + "; if the server is only slow, raise --timeout"}
 	case s.Target.Up() == 0:
 		return Completeness{exit.NoNode, "no node reachable: " + strings.Join(parts, "; ")}
 	case len(parts) > 0:
