@@ -23,6 +23,7 @@ type Replay struct {
 	// pending has the operations between ReadSample and EndSample.
 	pending []*op
 	flushed bool
+	counter *commandCounter // nil without [Replay.CountCommands]
 }
 
 // period is a stretch of time in which no command was missed.
@@ -88,6 +89,9 @@ func (r *Replay) take(l line, oversized, last bool, s *Stats) bool {
 		s.First = s.Last
 	}
 	s.Commands++
+	if r.counter != nil {
+		r.counter.add(l)
+	}
 	// A filter by key or command leaves no line without arguments, such as MULTI or PING.
 	if strings.TrimSpace(l.rest) == "" {
 		r.table.input = max(r.table.input, wholeCapture)

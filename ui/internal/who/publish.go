@@ -170,11 +170,22 @@ func (s *Session) resultOf(srv *server) Server {
 	return result
 }
 
+func countCommands(all []trace.CommandCount) (sum int) {
+	for _, c := range all {
+		sum += c.Count
+	}
+	return sum
+}
+
 func (s *Session) report() Report {
 	r := Report{Began: s.began, At: time.Now(), Truncated: s.truncated}
 	for _, addr := range slices.Sorted(maps.Keys(s.servers)) {
 		srv := s.servers[addr]
 		r.Servers = append(r.Servers, s.resultOf(srv))
+		commands := srv.replay.Commands()
+		if countCommands(commands) > countCommands(r.Commands) { // clients send the same to each voter
+			r.Commands = commands
+		}
 		findings, more := srv.replay.Findings()
 		r.Truncated, r.MoreFindings = r.Truncated || srv.stats.Truncated, r.MoreFindings || more
 		for _, f := range findings {

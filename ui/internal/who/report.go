@@ -211,6 +211,8 @@ type Report struct {
 	// own reports have none. DroppedIncidents counts the older ones that were left out to bound memory.
 	Incidents        []*Incident
 	DroppedIncidents int
+	// Commands has those on the key [Request.Counted].
+	Commands []trace.CommandCount
 	// Truncated says that there were more locks than a session follows, and MoreFindings that some
 	// bug was found on more locks than are listed.
 	Truncated, MoreFindings bool

@@ -49,6 +49,8 @@ type Request struct {
 	Data    []string
 	// Wanted adds to those the keys that are [trace.Lock.Wanted], as possible locks.
 	Wanted bool
+	// Counted is a key whose commands are counted for [Report.Commands], or "". Only a session's first request can set it.
+	Counted string
 	// Force samples a server that is refused as [Risky].
 	Force bool
 	// Budget raises the bytes per second that each server may send, on average.
@@ -77,6 +79,7 @@ type Session struct {
 	// follows and requested are the key filters of the present request.
 	follows, requested func(key string) bool
 	named              []string // its keys
+	counted            string   // see [Request.Counted]
 	// data has the keys that the inspector has classified as data.
 	data      map[string]bool
 	began     time.Time
@@ -152,7 +155,7 @@ func (s *Session) ResetCounts() {
 }
 
 func (s *Session) run(ctx context.Context, r Request, progress func(Report), enough func(Report) bool) (Report, error) {
-	s.began = cmp.Or(s.began, time.Now())
+	s.began, s.counted = cmp.Or(s.began, time.Now()), cmp.Or(s.counted, r.Counted)
 	defer s.Recent.clear()
 	if progress == nil {
 		progress = func(Report) {}
@@ -308,6 +311,9 @@ func (s *Session) newServer(name, addr string, db int) *server {
 		Holds:    s.Polled.log,
 	})}
 	srv.harmed, srv.recent = s.Harmed, &s.Recent
+	if s.counted != "" {
+		srv.replay.CountCommands(db, s.counted)
+	}
 	return srv
 }
 

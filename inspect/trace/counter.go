@@ -1,0 +1,119 @@
+package trace
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// This file counts the commands on one key as they were sent, whether or not the replay can explain them.
+
+// Command is a kind of command that a host has sent.
+type Command struct {
+	// Host is "" if it is unknown. Name is in upper case.
+	Host, Name string
+	Scripted   bool
+}
+
+// CommandCount is how often a [Command] was seen.
+type CommandCount struct {
+	Command
+	Count int
+}
+
+// Renews reports whether the command sets the TTL of a key that its sender takes to exist.
+func (c Command) Renews() bool { return strings.Contains(c.Name, "EXPIRE") }
+
+// commandCounter counts for one key.
+type commandCounter struct {
+	db  int
+	key string
+	// quoted is a part of each line with the key, which rules out most lines without decoding them.
+	quoted string
+	counts map[Command]int
+	// caller sent the last command, which is the script of the commands that follow it.
+	caller string
+	// inspectors are the connections that read the key as dlock does.
+	inspectors map[string]bool
+}
+
+// CountCommands makes the replay count the commands on a key, for [Replay.Commands].
+func (r *Replay) CountCommands(db int, key string) {
+	isEscaped := func(c rune) bool { return c < ' ' || c > '~' || c == '"' || c == '\\' }
+	quoted := `"` + key + `"`
+	firstEscaped := strings.IndexFunc(key, isEscaped)
+	if firstEscaped >= 0 {
+		quoted = `"` + key[:firstEscaped]
+	}
+	r.counter = &commandCounter{db: db, key: key, quoted: quoted, counts: make(map[Command]int), inspectors: make(map[string]bool)}
+}
+
+// Commands returns those counts by host, and then the most frequent first. It leaves out the reads that dlock sends too.
+func (r *Replay) Commands() (all []CommandCount) {
+	if r.counter == nil {
+		return nil
+	}
+	for command, n := range r.counter.counts {
+		all = append(all, CommandCount{command, n})
+	}
+	slices.SortFunc(all, func(a, b CommandCount) int {
+		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))
+	})
+	return all
+}
+
+func (c *commandCounter) add(l line) {
+	scripted := l.source == "lua"
+	if !scripted {
+		c.caller = l.source
+	}
+	if l.db != c.db || !strings.Contains(l.rest, c.quoted) || !c.isAboutKey(l) {
+		return
+	}
+	if !scripted && isInspection(l.name) {
+		if len(c.inspectors) < maxCached {
+			c.inspectors[strings.Clone(l.source)] = true
+		}
+		return
+	}
+	// dlock falls back on GET where it may not send GETRANGE.
+	if !scripted && l.name == "get" && c.inspectors[l.source] {
+		return
+	}
+	command := Command{parseClient(c.caller).host, strings.ToUpper(l.name), scripted}
+	if c.counts[command] > 0 || len(c.counts) < maxCached {
+		c.counts[command]++
+	}
+}
+
+func (c *commandCounter) isAboutKey(l line) bool {
+	args, _ := l.args()
+	step := keyStep(l.name)
+	switch l.name {
+	case "exists", "mget", "watch", "touch", "blpop", "brpop":
+		step = 1
+	case "object", "memory":
+		return len(args) > 1 && args[1] == c.key
+	case "publish", "spublish", "subscribe", "ssubscribe", "unsubscribe", "keys", "echo", "ping":
+		return false
+	}
+	for i := 0; i < len(args); i += step {
+		if args[i] == c.key {
+			return true
+		}
+		if step <= 0 {
+			break
+		}
+	}
+	return false
+}
+
+// isInspection reports whether dlock reads keys with a command.
+func isInspection(name string) bool {
+	switch name {
+	case "pttl", "object", "memory", "getrange", "type", "hlen", "hgetall", "hscan", "hpttl",
+		"zcard", "zrange", "zscan", "scard", "smembers", "sscan", "llen", "lrange":
+		return true
+	}
+	return false
+}

@@ -1,0 +1,30 @@
+package trace
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestCommandsAreCountedByHost(t *testing.T) {
+	r := New(Config{})
+	r.CountCommands(0, "lock:k")
+	sample(t, r, 1, "0 1 PEXPIRE k 25000; 10 1:2 PEXPIRE k 25000; 20 2 EVALSHA r 1 k $A | get k; 30 2 DEL other k; 31 2 DEL other;"+
+		"40 3 PTTL k; 41 3 OBJECT IDLETIME k; 42 3 GET k; 50 4 GET k; 60 5 SET other k; 70 5 PUBLISH k 1")
+	const want = "[{{10.0.0.1 PEXPIRE false} 2} {{10.0.0.2 DEL false} 1} {{10.0.0.2 GET true} 1} {{10.0.0.4 GET false} 1}]"
+	got := fmt.Sprint(r.Commands())
+	if got != want {
+		t.Error(got)
+	}
+}
+
+func TestCommandsOnABinaryKeyAreCounted(t *testing.T) {
+	const line = `+1700000000.000001 [%d 10.0.0.1:1] "EXPIRE" "a\"\n\xff" "5"` + "\r\n"
+	r := New(Config{})
+	r.CountCommands(3, "a\"\n\xff")
+	_, _, err := r.ReadSample(strings.NewReader(fmt.Sprintf(line+line, 0, 3) + ">3\r\n"))
+	got := r.Commands()
+	if err != nil || len(got) != 1 || got[0].Count != 1 || !got[0].Renews() {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
