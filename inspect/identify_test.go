@@ -345,3 +345,22 @@ func TestALockThatOnlyATraceFindsIsNotTakenForNew(t *testing.T) {
 		t.Errorf("it is taken to be younger than the scan: %+v", age)
 	}
 }
+
+func TestAKeyThatItsGroupShowsToBeALockIsNotTakenForNew(t *testing.T) {
+	t.Parallel()
+	const key = "mutex_fax_2"
+	log := new(HoldLog)
+	f := newField(t, lab.Process, 1, Config{Discover: true, Holds: log})
+	f.exec(1, "SET", key, "1")
+	w := f.watch()
+	w.until("a second scan", func(s Snapshot) bool { return s.Scan.Passes > 1 })
+	traced, now := log.NewTrace(), time.Now()
+	for _, other := range []string{"mutex_fax_3", "mutex_fax_4", "mutex_fax_5"} {
+		h := holds.Hold{Start: now.Add(-time.Second), StartSeen: true, End: now, Ending: holds.Released, TTL: time.Minute}
+		traced.Observe(other, nil, h, now)
+	}
+	l := w.untilLock("listed", key, func(l Lock) bool { return l.State == Held })
+	if !l.Status().Problem() || !l.HeldIsMinimum && !l.HeldSince.IsZero() {
+		t.Errorf("%v, held since %v", l.Status(), l.HeldSince)
+	}
+}

@@ -34,7 +34,7 @@ func onRedis(nodes []*node.Node, c Config, now func() time.Time) *Inspector {
 	searched := slices.DeleteFunc(slices.Clone(c.Match), dialect.Names)
 	o := redis.Options{Prefix: c.Prefix, Locks: slices.Clone(c.Locks), Data: slices.Clone(c.Data), Named: named, Searched: searched, Keep: c.Keep, Member: c.Member, ScanCount: c.ScanCount, MaxKeys: c.MaxKeys, Now: now}
 	if c.Holds != nil {
-		o.Used = c.Holds.UsedAsLock
+		o.Used, o.GroupTTL = c.Holds.UsedAsLock, c.Holds.UsualLockTTL
 	}
 	return poll.New(redis.Open(nodes, o), c, now)
 }

@@ -28,6 +28,8 @@ type Libraries struct {
 	Keep func(Entry) bool
 	// Used reports whether clients were seen to use the keys of this key's group as locks; nil means none.
 	Used func(key string) bool
+	// GroupTTL returns the TTL of a key's group if its keys are acquired and released as locks are, or else 0. It may be nil.
+	GroupTTL func(key string) time.Duration
 }
 
 // What classifies a key: a lock, a possible lock (Perhaps) or data.
@@ -128,7 +130,7 @@ func (l *Libraries) Identify(c Clues) Identity {
 			is.Why = ByGlob
 		}
 	}
-	if is.Is != Lock && l.IsUsed(c.Entry.Key) && l.fitsUse(c) {
+	if is.Is != Lock && l.IsUsed(c.Entry.Key) && l.fitsUse(c) || is.Is == Perhaps && l.lacksOnlyGroupTTL(c) {
 		is = Identity{Lock, ByGlob}
 	}
 	if is.Is == Data && is.Why != Taught && l.Keep != nil && l.Keep(c.Entry) {

@@ -16,6 +16,19 @@ func (l *Libraries) fitsUse(c Clues) bool {
 	return (value == shapeToken || value == shapeMarker) && !MatchesAny(l.Data, key)
 }
 
+// HasGroupTTL reports whether the keys of this key's group have a TTL, and are acquired and released as locks are.
+func (l *Libraries) HasGroupTTL(key string) bool { return l.GroupTTL != nil && l.GroupTTL(key) > 0 }
+
+// lacksOnlyGroupTTL reports whether a key without a TTL would be a lock with that of its group. A client that crashes
+// between SETNX and EXPIRE leaves such a key.
+func (l *Libraries) lacksOnlyGroupTTL(c Clues) bool {
+	if c.Life != Endless || l.GroupTTL == nil {
+		return false
+	}
+	c.Life = l.GroupTTL(c.Entry.Key)
+	return c.Life > 0 && l.Identify(c).Is == Lock
+}
+
 // NamedLikeData reports whether a name is that of a session, a secret, a rate limit, a cache entry,
 // an idempotency key or a setting. Such keys get some of a lock's commands too.
 func NamedLikeData(key string) bool {

@@ -48,6 +48,7 @@ type deployment struct {
 	dynamic   bool // some node has to be looked up
 	// superseded means that the only server is a shard, and its cluster is inspected instead.
 	superseded atomic.Bool
+	withoutTTL keysWithoutTTL
 
 	mu           sync.Mutex
 	layout       *layout
@@ -65,6 +66,7 @@ type Options struct {
 	Searched           []string // likewise
 	Keep               func(dialect.Entry) bool
 	Used               func(key string) bool
+	GroupTTL           func(key string) time.Duration
 	Prefix, Member     string
 	ScanCount          int64
 	MaxKeys            int
@@ -87,7 +89,7 @@ func newDeployment(nodes []*node.Node, o Options) *deployment {
 			Own: dialect.Dlocks(o.Prefix, len(nodes)), Prefix: o.Prefix, Locks: o.Locks, Data: o.Data, Named: o.Named, Searched: o.Searched, Keep: o.Keep,
 		},
 	}
-	d.libraries.Used = o.Used
+	d.libraries.Used, d.libraries.GroupTTL = o.Used, o.GroupTTL
 	switch {
 	case len(nodes) > 1:
 		d.topology = evidence.Redlock

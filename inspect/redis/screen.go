@@ -130,7 +130,7 @@ func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []st
 			s.unread++ // only while the key exists
 		case s.forbidden.Has(name):
 			s.denied++
-		case !s.data.Has(name):
+		case !s.data.Has(name), p.of.withoutTTL.takeDue(name, &p.of.libraries):
 			waiting = append(waiting, candidate{name: name, nameGroups: groupsOf(name)})
 		}
 	}
@@ -226,6 +226,9 @@ func (p *probe) screenValues(ctx context.Context, c *cost, scan *scanState, cand
 			s.denied++
 		case unwanted:
 			s.data.Add(one.name)
+			if is.Is == dialect.Perhaps && sample.Never {
+				p.of.withoutTTL.add(one.name)
+			}
 			if p.of.topology == evidence.Redlock && sample.MayBeRedlock(&p.of.libraries, one.name) { // the other nodes decide
 				s.samples[one.name], locks = sample, append(locks, one.name)
 			}

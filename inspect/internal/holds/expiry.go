@@ -67,8 +67,10 @@ func SignsOfAFlag(deletes, expiries, releases int64, awaited bool) bool {
 	return releasesPerSign*(deletes+expiries) > releases
 }
 
-// UsualLockTTL is the TTL of a group whose keys are acquired and released as locks are, or zero. The group may be nil.
-func UsualLockTTL(g *Group) time.Duration {
+// UsualLockTTL is the TTL of a key's group if its keys are acquired and released as locks are, or zero.
+func (l *Log) UsualLockTTL(key string) time.Duration { return usualLockTTL(l.Group(key)) }
+
+func usualLockTTL(g *Group) time.Duration {
 	if !HasHistory(g) || IsFlag(g) {
 		return 0
 	}

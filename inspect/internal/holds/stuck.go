@@ -247,7 +247,7 @@ func habitOf(g *Group, now time.Time) habit {
 		byDesign: ExpiresByDesign(g, false), byDesignIfTried: ExpiresByDesign(g, true), usedAsLock: g.UsedAsLock,
 	}
 	if h.limit > 0 {
-		h.alarmLimit, h.hasLockTTL = alarmLimit(g, now), UsualLockTTL(g) > 0
+		h.alarmLimit, h.hasLockTTL = alarmLimit(g, now), usualLockTTL(g) > 0
 	}
 	if g.Expired > 0 {
 		h.unique = ExpiryIsAlarm(g, Hold{Ending: Expired})
