@@ -229,7 +229,7 @@ func TestWhySaysWhatItsUserCannotSeeAndShowsNoPassword(t *testing.T) {
 		return strings.Contains(e.out, "database 5 (about 1 lock)") && strings.Contains(e.out, "not allowed to run")
 	})
 	wantCode(t, e, exit.Incomplete)
-	options := fmt.Sprintf(" --node %s --user oncall --askpass", in.server.URL())
+	options := fmt.Sprintf(" --node %s --timeout 10s --user oncall --askpass", in.server.URL())
 	wantOnEitherStream(t, e, "no way to see waiting clients", "which need MONITOR", "dlock doctor --acl who",
 		"1 key that is named like a lock, which the ACL denies",
 		"dlock why lock:invoices"+options, "dlock why --db 5"+options, "!"+password, "!No problem")

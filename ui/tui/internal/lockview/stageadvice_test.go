@@ -1,0 +1,20 @@
+package lockview
+
+import (
+	"strings"
+	"testing"
+
+	"dlock/inspect"
+)
+
+func TestASlowServerIsNotBlamedOnAFirewall(t *testing.T) {
+	for reason, want := range map[string]string{
+		"HELLO: timed out": "--timeout", "timed out": "--timeout", "connect: connection timeout": "firewall", "no route to host": "firewall",
+		"TLS: timed out (the port may not use TLS)": "rediss://",
+	} {
+		got := stageAdvice(inspect.Target{}, &inspect.NodeStatus{State: inspect.NodeDown, Error: reason})
+		if !strings.Contains(string(got), want) {
+			t.Errorf("%s: %s", reason, got)
+		}
+	}
+}
