@@ -45,6 +45,7 @@ func (l *testLog) wantHistory(name, want string) {
 func TestTheLogCountsAHoldOnceInEitherOrder(t *testing.T) {
 	for name, c := range map[string]struct{ traced, polled, want string }{
 		"one hold":            {"A 0..5 released @a:1", "A ~0.5..5.5 released", "A 0..5 released @a:1"},
+		"a late poll":         {"A 0..0.25 released", "A ~0.5..1.5 released", "A 0..0.25 released"},
 		"two tokens":          {"A 0..5 released", "B ~4..6 released", "A 0..5 released, B ~4..6 released"},
 		"one value, later":    {"1 0..2 released", "1 ~4..6 released", "1 0..2 released, 1 ~4..6 released"},
 		"an unknown token":    {"? 0..5 released", "A ~0.5..5.5 released", "A 0..5 released"},
@@ -123,7 +124,7 @@ func TestAForcedReleaseIsNoReleaseOfTheGroup(t *testing.T) {
 		"polling sees the end later":       {after: "A ~0..100.5 released"},
 		"polling saw the end first":        {before: "A ~0..99 released"},
 		"another token ended meanwhile":    {before: "B ~0..99 released", released: 1},
-		"the token was released long ago":  {before: "A ~0..10 released", after: "A ~90..100.5 released", released: 1},
+		"the token was released long ago":  {before: "A ~0..10 released", released: 1},
 		"the token had an unknown end too": {before: "A ~0..90 unknown", after: "A ~95..100.5 released"},
 	} {
 		l := newTestLog(t)
@@ -145,6 +146,7 @@ func TestALossBelongsToTheHoldThatWasStoredWhenTheTraceBroke(t *testing.T) {
 		"one that was released":    {"1 0..8 released, 1 9..10 released", lost, "1 0..8 released, 1 9..10 released"},
 		"one after the restart":    {"1 0..8 released, 1 12..", lost, "1 0..8 released, 1 12.."},
 		"one before the release":   {"A -5.., 1 0..8 released", lost, "A -5.., 1 0..8 released"},
+		"only polling saw it":      {"A 9..", lost, "1 ~0.5..11 lost, A 9.."},
 		"polling saw no loss":      {"1 0..8 released, 1 9..", "1 ~0.5..8.5 released", "1 0..8 released, 1 9.."},
 		"the trace saw no release": {"1 0..8 unknown, 1 9..", lost, "1 0..11 lost, 1 9.."},
 	} {
@@ -222,6 +224,16 @@ func TestAConvoyOutlastsOneCalmMeasurement(t *testing.T) {
 		if _, _, got := l.Traced(loggedKey); (got == c.next) != c.replaced {
 			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+func TestAGroupIsUsedAsALockOnceItIsPublished(t *testing.T) {
+	var l Log
+	l.Groups(start)
+	l.Note("billing:1", UsedAsLock, start)
+	l.Groups(start)
+	if same, other := l.UsedAsLock("billing:2"), l.UsedAsLock("billing:plans"); !same || other {
+		t.Errorf("a key of its group: %t, of another: %t", same, other)
 	}
 }
 

@@ -167,7 +167,7 @@ func (c *correction) addPiece(h Merger) {
 		return
 	case c.last >= 0:
 		c.reacquired = true
-	case !c.reacquired && c.refutesStart(h.Hold):
+	case c.refutesStart(h.Hold):
 		h.StartSeen = false
 	}
 	c.last, c.out = len(c.out), append(c.out, h)

@@ -109,7 +109,8 @@ func TestMergeJoinsThePiecesOfOneHold(t *testing.T) {
 		"a value that polling cannot read, on another host": {
 			traced: "A 0..2 unknown @a:1, B ~6.. @b:1", polled: "? ~0.5.. read=9", want: "A 0..2 unknown @a:1, B ~6.. @b:1",
 		},
-		"a renewal that the trace missed": {traced: "A 0..3 expired, A ~6..", polled: "A ~0.5.. read=9", want: "A 0.."},
+		"a token that the trace could not read": {traced: "? 0..2 unknown, ? ~6..", polled: "A ~0.5.. read=9", want: "A 0.."},
+		"a renewal that the trace missed":       {traced: "A 0..3 expired, A ~6..", polled: "A ~0.5.. read=9", want: "A 0.."},
 		"an expiry that a late release proves": {
 			traced: "A 0..3 expired late=4, A 6..", polled: "A ~0.5.. read=9", want: "A 0..3 expired, A 6..",
 		},
@@ -168,6 +169,7 @@ func TestMergeDropsAttemptsThatPollingRefutes(t *testing.T) {
 		"after a release": {
 			traced: "A -1..3 released, B 3.25..3.5 expired", polled: polled, want: "A -1..3 released, B 3.25..3.5 expired, A ~3.5..",
 		},
+		"a whole hold at the last read":    {traced: "B 8.5..9.25 released", polled: polled, want: "B 8.5..9.25 released, A ~0.."},
 		"after a piece that has not ended": {traced: "A -1..3 unknown, B 3.25..3.5 expired", polled: polled, want: "A -1.."},
 	})
 }
