@@ -44,7 +44,7 @@ var layers = []string{
 	"ui/words ui/internal/stores",
 	"ui/internal/wording",
 	"ui/internal/release",
-	"ui/internal/cmdline",
+	"ui/internal/cmdline ui/internal/lockrows",
 	"ui/text ui/internal/who ui/internal/mute ui/internal/playback ui/internal/reftest demo",
 	"inspect/record inspect/metrics",
 	"inspect",

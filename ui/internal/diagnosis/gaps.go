@@ -35,7 +35,7 @@ func (s *Survey) IsComplete() bool {
 func (s *Survey) Gaps(w Writer) []Gap {
 	all := []Gap{s.interruption(), s.outage(w), s.waiters(), s.deniedKeys(), s.unscannedKeys(w), s.otherDatabases(w), s.limits()}
 	var decisive, others []Gap
-	for _, g := range all {
+	for _, g := range append(all, s.rowGaps(w)...) {
 		if g.isDecisive() {
 			decisive = append(decisive, g)
 		} else if g.What != "" {
@@ -183,7 +183,7 @@ func (s *Survey) inDatabase(w Writer, db int) Step {
 // limits is what no run of this length can see in the store.
 func (s *Survey) limits() Gap {
 	if !s.Target.OnRedis() {
-		return Gap{What: when(s.Asked == nil || s.IsMissing(), stores.Of(s.Target.Store).Unread)}
+		return Gap{What: when(s.Rows.Result == nil && (s.Asked == nil || s.IsMissing()), stores.Of(s.Target.Store).Unread)}
 	}
 	isQuiet := s.Asked == nil && s.Count() == 0 && s.Traced > 0
 	return Gap{What: when(isQuiet, "a stuck lock that clients rarely try (--for looks longer)")}

@@ -14,10 +14,12 @@ func (s *Survey) Headline() text.Safe {
 	gaps := s.Gaps(Writer{Snapshot: &s.Snapshot})
 	decisive := slices.IndexFunc(gaps, Gap.isDecisive)
 	switch {
-	case len(s.Suspects) > 0:
+	case len(s.Suspects)+len(s.Rows.Suspects()) > 0:
 		return "No problem is certain."
 	case decisive >= 0:
 		return "dlock cannot tell whether work is stuck: " + gaps[decisive].Cause + "."
+	case s.unreadTables() > 0:
+		return "No problem was seen, but " + words.Plural(s.unreadTables(), "lock table", "lock tables") + " could not be read."
 	case s.Checked == 0:
 		return "No lock was found, so none was checked."
 	}

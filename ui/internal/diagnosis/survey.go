@@ -33,6 +33,7 @@ type Run struct {
 	Interrupted bool // by the user
 	// DatabaseInURL says that the option --db cannot select another database.
 	DatabaseInURL bool
+	Rows          LockRows
 }
 
 // Survey is the answer about a whole snapshot, or about one named lock in it.
@@ -56,7 +57,7 @@ type Survey struct {
 
 // NewSurvey selects the locks to report. assess is [inspect.Snapshot.Assess], except in tests.
 func NewSurvey(snapshot inspect.Snapshot, run Run, assess func(*inspect.Lock) inspect.Assessment) *Survey {
-	s := &Survey{Snapshot: snapshot, Run: run}
+	s := &Survey{Snapshot: snapshot, Run: run, Checked: run.Rows.Held()}
 	s.Blockers = slices.DeleteFunc(slices.Clone(s.Findings), func(f inspect.NodeFinding) bool { return !stopsLocking(f) })
 	for _, l := range s.Locks {
 		if l.Sure() && l.Companion == nil {

@@ -12,6 +12,7 @@ import (
 	"dlock/inspect/mysql"
 	"dlock/inspect/postgres"
 	"dlock/inspect/zookeeper"
+	"dlock/ui/internal/lockrows"
 	"dlock/ui/text"
 )
 
@@ -31,6 +32,8 @@ type Store struct {
 	Scope text.Safe
 	// Unread names the common locks there that dlock does not list, if any.
 	Unread text.Safe
+	// SQL is set if dlock why reads lock rows there. The server that Open returns is then a [lockrows.Server].
+	SQL lockrows.Syntax
 
 	// EndsWithConnection is set if a lock lasts as long as its holder's connection, so that
 	// there are no renewals to show.
@@ -59,7 +62,8 @@ var All = []Store{
 		Open:               postgres.Open,
 		LockTool:           "psql and SELECT pg_advisory_lock(KEY)",
 		Scope:              "dlock lists the advisory locks of all databases of this server, and the tables, rows and transactions that a client waits for.",
-		Unread:             "locks that are rows of a table, such as Liquibase's or ShedLock's, since dlock reads no application tables",
+		Unread:             "locks that are rows of a table, such as Liquibase's or ShedLock's, which only dlock why reads",
+		SQL:                lockrows.PostgreSQL,
 		EndsWithConnection: true,
 		NoFence:            true,
 		TransientHoldIDs:   true,
@@ -73,7 +77,8 @@ var All = []Store{
 		LockTool: "mysql and SELECT GET_LOCK(NAME, SECONDS)",
 		Scope: "dlock lists the rows and tables that a client waits for, and the locks of GET_LOCK. " +
 			"Without performance_schema, it sees those only by name or while a client waits.",
-		Unread:             "locks that are rows of a table, such as Liquibase's or ShedLock's, since dlock reads no application tables",
+		Unread:             "locks that are rows of a table, such as Liquibase's or ShedLock's, which only dlock why reads",
+		SQL:                lockrows.MySQL,
 		EndsWithConnection: true,
 		NoFence:            true,
 		NoRelease:          true,

@@ -20,6 +20,7 @@ type jsonAnswer struct {
 	Suspects  []jsonVerdict           `json:"suspects"`
 	NotSeen   []jsonGap               `json:"not_seen"`
 	Findings  []doctorcmd.JSONFinding `json:"findings"`
+	Tables    []jsonTable             `json:"tables,omitempty"`
 }
 
 type jsonVerdict struct {
@@ -28,6 +29,7 @@ type jsonVerdict struct {
 	Problem bool   `json:"problem"`
 	Text    string `json:"text"`
 	jsonSteps
+	Row *jsonRow `json:"row,omitempty"`
 }
 
 type jsonGap struct {
@@ -61,7 +63,7 @@ func newDocument(s *diagnosis.Survey, access cmdline.Access) jsonAnswer {
 	w := s.Writer(words.Voice{}, access)
 	verdict := func(c diagnosis.Case) jsonVerdict {
 		answer := w.Explain(c)
-		return jsonVerdict{document.KeyOf(c.Lock.ID.Key), c.Status.String(), s.IsProblem(c), string(answer.Sentence), newSteps(answer.Steps...)}
+		return jsonVerdict{document.KeyOf(c.Lock.ID.Key), c.Status.String(), s.IsProblem(c), string(answer.Sentence), newSteps(answer.Steps...), nil}
 	}
 	for _, f := range s.Blockers {
 		doc.Findings = append(doc.Findings, doctorcmd.JSONFinding{Finding: document.FindingOf(f.Finding), Nodes: document.Texts(f.Nodes)})
@@ -79,6 +81,7 @@ func newDocument(s *diagnosis.Survey, access cmdline.Access) jsonAnswer {
 	for _, c := range s.Suspects {
 		doc.Suspects = append(doc.Suspects, verdict(c))
 	}
+	doc.addRows(s, w)
 	for _, gap := range s.Gaps(w) {
 		doc.NotSeen = append(doc.NotSeen, jsonGap{string(gap.What), gap.Cause != "", newSteps(gap.Step)})
 	}

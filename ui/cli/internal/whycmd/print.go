@@ -66,14 +66,20 @@ func (p printer) writeWith(problems [][]diagnosis.Case, full int) {
 		p.headline(words.Prose(f.Text), output.Warning)
 		p.page.Paragraph(2, words.Prose(f.Advice))
 	}
-	if p.survey.Asked != nil {
+	switch {
+	case p.survey.NamesTable():
+		p.table()
+	case p.survey.Asked != nil:
 		p.one()
-	} else {
+		p.rows()
+	default:
 		p.problems(problems, full)
 		p.others()
+		p.rows()
 	}
+	p.tablesRead()
 	p.gaps()
-	if p.survey.IsMissing() && p.survey.IsComplete() {
+	if p.survey.IsMissing() && !p.survey.NamesTable() && p.survey.IsComplete() {
 		p.similar()
 	}
 }
@@ -109,7 +115,7 @@ func (p printer) others() {
 			list.Title = s.Headline() + " " + list.Title
 		}
 		p.list(list, false)
-	case s.Count() == 0:
+	case s.Count()+len(s.Rows.Suspects()) == 0:
 		p.none()
 	}
 	if len(s.Unverified) > 0 && s.Count()+len(s.Suspects) == 0 {

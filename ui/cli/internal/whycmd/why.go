@@ -35,6 +35,10 @@ suspects: locks that may be stuck, but where a leader or a long job looks the
 same. With a KEY it gives a verdict on that lock, the evidence, and what to do.
 It suggests no release while it sees the holder working.
 
+On PostgreSQL and MySQL it also reads the tables whose columns look like a
+lock's, and lists the rows that stay held as suspects. A KEY of the form
+SCHEMA/TABLE reads any table. dlock never writes to them.
+
 --for looks longer, for clients that retry less than every few seconds, and for
 holds that are too young to judge. Ctrl+C prints the answer so far.
 
@@ -157,8 +161,10 @@ func run(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, reques
 	status.Show("Connecting")
 	var surveyed time.Time
 	var cost time.Duration
+	var rows rowReader
 	report, err := f.Observe(ctx, in, cmdutil.Observation{
 		Request: request, Named: o.run.Keys, Limit: limit, Interval: 250 * time.Millisecond,
+		Connected: func(inspect.Snapshot) { rows.start(ctx, f, o.run.Keys, limit) },
 		Update: func(latest who.Report) (bool, error) {
 			o.take(latest)
 			if duration == 0 && latest.At.Sub(latest.Began)+endingSurveys*cost >= limit {
@@ -171,9 +177,10 @@ func run(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, reques
 			s := o.survey()
 			cost = time.Since(surveyed)
 			status.Show(progress(s, limit))
-			return duration == 0 && s.IsSettled(), nil
+			return duration == 0 && s.IsSettled() && !rows.busy.Load(), nil
 		},
 	})
+	o.run.Rows = rows.wait()
 	status.Clear()
 	if err != nil || report.Polling == nil {
 		return cmp.Or(err, ctx.Err())

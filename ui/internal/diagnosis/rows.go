@@ -1,0 +1,260 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/ui/internal/lockrows"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// LockRows is what was read from an application's tables. Only dlock why reads them.
+type LockRows struct {
+	*lockrows.Result
+	Client lockrows.Client
+}
+
+// mostTableNames is how many tables a sentence names. JSON has all of them.
+const mostTableNames = 12
+
+// NamesTable reports whether the user's key is a table or one of its rows, and no lock of a session.
+func (s *Survey) NamesTable() bool {
+	return s.IsMissing() && s.Rows.Result != nil && len(s.Rows.Tables) > 0
+}
+
+// ExplainRow words the verdict on a row. Its step has the UPDATE, where there is one.
+func (w Writer) ExplainRow(row lockrows.Row) Answer {
+	const noZone = " as stored; without a time zone, "
+	sentence := w.Voice.Key(row.Key) + " stayed held for " + Duration(row.Unchanged) + ". Its row does not show whether the holder is dead or busy."
+	held := when(row.Since != "", "since "+words.Name(row.Since)+noZone+"the age is unknown")
+	if row.Age != nil {
+		held = "for " + Duration(*row.Age)
+	}
+	expires := when(row.Expiry != "", words.Name(row.Expiry)+noZone+"the TTL is unknown")
+	if row.TTL != nil {
+		expires = rowExpiry(row)
+	}
+	evidence := []Fact{{AboutHolder, cmp.Or(words.Name(row.Holder), "not stored")}, {AboutHeld, held}, {AboutExpires, expires}}
+	return Answer{sentence, slices.DeleteFunc(evidence, func(f Fact) bool { return f.Text == "" }), []Step{w.rowStep(row)}}
+}
+
+var vetoes = map[lockrows.Veto]text.Safe{
+	lockrows.HasState:      "another column may mark the work as running, so clearing the lock could hide the row and leave it stuck",
+	lockrows.HeldByRow:     "the lock may last as long as the row exists",
+	lockrows.UnsureColumns: "other columns may be part of the lock",
+	lockrows.NoPrimaryKey:  "the table has no primary key",
+	lockrows.Unprintable:   "a name or value in it cannot be printed exactly",
+}
+
+func (w Writer) rowStep(row lockrows.Row) Step {
+	check := text.Safe("Make sure that the holder is dead: find the process that the row names, and check that it has stopped.")
+	if row.Holder == "" {
+		check = "Make sure that the holder is dead: the row names none, so check every process that uses this table."
+	}
+	if row.Update == "" {
+		instead := " Then release the lock with the application's own tools. dlock prints no UPDATE, since " + vetoes[row.Veto] + "."
+		return Step{Kind: StepCheck, Advice: check + instead}
+	}
+	rows := w.Run.Rows
+	step := Step{Kind: StepRelease, Advice: check, Commands: []text.Safe{rows.Command(rows.Client, row)}}
+	step.Lead = "Then run this as a user that may write to the table" + when(rows.Client.Tunnelled, ", on the host that --via reaches")
+	if row.BareFlag {
+		step.Lead += ". The row has only a flag, so this would also free a new holder's lock:"
+	} else {
+		step.Lead += ". It does nothing if the row has changed:"
+	}
+	return step
+}
+
+// ExplainTable words the result for a table or row that the user has named, if no row stayed held.
+func (w Writer) ExplainTable(t lockrows.Table) text.Safe {
+	table := w.Voice.Key(t.Key)
+	subject, isRow := table, t.Only != ""
+	if isRow {
+		subject = w.Voice.Key(t.Key + ":" + t.Only)
+	}
+	switch {
+	case t.Unread == lockrows.NoLockColumns:
+		return "No client waits for " + table + ", and dlock finds no columns of a lock in that table."
+	case t.Unread != lockrows.WasRead:
+		return "dlock cannot tell whether " + subject + " is held: " + WhyUnread(t) + "."
+	case t.Held > 0 && isRow:
+		return subject + " was released, renewed or acquired again while dlock watched it."
+	case t.Held > 0:
+		return "The held rows of " + table + " were released, renewed or acquired again while dlock watched them."
+	case isRow:
+		return subject + " is not held: that table has no held row of this name."
+	}
+	return "No row of " + table + " is held."
+}
+
+// WhyUnread says why a table was not read, or is "".
+func WhyUnread(t lockrows.Table) text.Safe {
+	switch t.Unread {
+	case lockrows.Denied:
+		return "this user lacks the SELECT privilege"
+	case lockrows.RowSecurity:
+		return "row-level security hides rows from this user"
+	case lockrows.BlocksWriters:
+		return "a scan would block writers in that storage engine"
+	case lockrows.OutOfTime:
+		return "the time ran out"
+	case lockrows.NoLockColumns:
+		return "it has no columns of a lock"
+	case lockrows.Failed:
+		return words.Prose(t.Err.Error())
+	}
+	return ""
+}
+
+// RowsSentence counts the rows that stayed held. There must be some.
+func (s *Survey) RowsSentence() text.Safe {
+	rows := s.Rows.Suspects()
+	return words.Plural(len(rows), "row", "rows") + " stayed held for " + Duration(shortestWatch(rows)) + "."
+}
+
+// RowList is a table of the rows that stayed held.
+type RowList struct {
+	Title text.Safe
+	Lines []RowLine
+	// Omitted counts the rows that have no line.
+	Omitted int
+	Step    Step
+}
+
+// RowLine describes a row. Acquired and Expires are relative if the time has a zone, and else as stored.
+type RowLine struct{ Key, Holder, Acquired, Expires text.Safe }
+
+// RowList lists the first rows of each table. There must be some.
+func (s *Survey) RowList(w Writer) RowList {
+	const mostLines, fewestOfEach = 20, 3
+	all := s.Rows.Suspects()
+	list := RowList{Title: "These rows of lock tables stayed held for " + Duration(shortestWatch(all)) + ":"}
+	tables := slices.DeleteFunc(slices.Clone(s.Rows.Tables), func(t lockrows.Table) bool { return len(t.Rows) == 0 })
+	each := min(fewestOfEach, max(1, mostLines/len(tables)))
+	if s.NamesTable() {
+		each = max(each, mostLines/len(tables))
+	}
+	for _, t := range tables[:min(len(tables), mostLines)] {
+		for _, row := range t.Rows[:min(len(t.Rows), each)] {
+			line := RowLine{Key: w.Voice.Key(row.Key), Holder: cmp.Or(words.Name(row.Holder), "unknown")}
+			line.Acquired, line.Expires = toSeconds(row.Since), rowExpiry(row)
+			if row.Age != nil {
+				line.Acquired = Duration(*row.Age) + " ago"
+			}
+			list.Lines = append(list.Lines, line)
+		}
+	}
+	list.Omitted = len(all) - len(list.Lines)
+	list.Step = Step{Advice: "A dead holder and a busy one leave the same row.", Lead: "If one of these is the stuck work:", Commands: w.Why(all[0].Key)}
+	return list
+}
+
+func shortestWatch(rows []lockrows.Row) time.Duration {
+	return slices.MinFunc(rows, func(a, b lockrows.Row) int { return cmp.Compare(a.Unchanged, b.Unchanged) }).Unchanged
+}
+
+func toSeconds(stored string) text.Safe {
+	return words.Name(stored[:min(len(stored), len(time.DateTime))])
+}
+
+func rowExpiry(row lockrows.Row) text.Safe {
+	switch {
+	case row.TTL == nil:
+		return toSeconds(row.Expiry)
+	case *row.TTL < 0:
+		return Duration(-*row.TTL) + " ago"
+	}
+	return "in " + Duration(*row.TTL)
+}
+
+func (s *Survey) tablesWhere(meets func(lockrows.Table) bool) []lockrows.Table {
+	if s.Rows.Result == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.Rows.Tables), func(t lockrows.Table) bool { return !meets(t) })
+}
+
+func (w Writer) tableNames(tables []lockrows.Table) text.Safe {
+	return wording.Some(tables, mostTableNames, func(t lockrows.Table) text.Safe { return w.Voice.Key(t.Key) })
+}
+
+// TablesRead names the tables that were read, in whole sentences. It is "" if there are none.
+func (s *Survey) TablesRead(w Writer) text.Safe {
+	read := s.tablesWhere(func(t lockrows.Table) bool { return t.Unread == lockrows.WasRead })
+	asUTC := s.tablesWhere(func(t lockrows.Table) bool { return t.ExpiryAsUTC })
+	return words.Join(" ", when(len(read) > 0 && !s.NamesTable(), "Lock tables read: "+w.tableNames(read)+"."),
+		when(len(asUTC) > 0, "The expiries in "+w.tableNames(asUTC)+" have no time zone, and were read as UTC."))
+}
+
+// unreadTables counts the tables that seem to have locks, and were not read.
+func (s *Survey) unreadTables() int {
+	return len(s.tablesWhere(func(t lockrows.Table) bool { return t.Unread != lockrows.WasRead }))
+}
+
+// rowGaps never make the answer incomplete, since a monitoring role may read no table, and its checks must not fail for that.
+func (s *Survey) rowGaps(w Writer) (gaps []Gap) {
+	r := s.Rows.Result
+	switch {
+	case r == nil || s.Asked != nil && !s.IsMissing():
+		return nil
+	case r.Err != nil:
+		return []Gap{{What: "locks that are rows of a table, since the tables could not be listed (" + words.Prose(r.Err.Error()) + ")"}}
+	}
+	var reasons []text.Safe
+	byReason := make(map[text.Safe][]lockrows.Table)
+	for _, t := range s.tablesWhere(func(t lockrows.Table) bool { return t.Unread != lockrows.WasRead && t.Unread != lockrows.NoLockColumns }) {
+		reason := WhyUnread(t)
+		if byReason[reason] == nil {
+			reasons = append(reasons, reason)
+		}
+		byReason[reason] = append(byReason[reason], t)
+	}
+	const mostReasons = 5
+	for _, reason := range reasons[:min(len(reasons), mostReasons)] {
+		tables := byReason[reason]
+		gaps = append(gaps, Gap{What: "the rows of " + w.tableNames(tables) + " (" + reason + ")", Step: w.toRead(tables[0])})
+	}
+	if len(reasons) > mostReasons {
+		gaps = append(gaps, Gap{What: "the rows of further tables, which -o json lists"})
+	}
+	full := s.tablesWhere(func(t lockrows.Table) bool { return t.Truncated })
+	if len(full) > 0 {
+		gaps = append(gaps, Gap{What: "the held rows of " + w.tableNames(full) + " after the first " + text.Count(lockrows.MostRows)})
+	}
+	return append(gaps, s.otherTables())
+}
+
+func (w Writer) toRead(t lockrows.Table) Step {
+	switch {
+	case t.Unread == lockrows.Denied:
+		return Step{Advice: "To see those rows, repeat this as the application's user, or GRANT SELECT on the tables to this one."}
+	case t.Unread == lockrows.RowSecurity:
+		return Step{Advice: "To see rows under row-level security, repeat this as the table's owner, or as a user with BYPASSRLS."}
+	case t.Unread == lockrows.BlocksWriters, t.Unread == lockrows.OutOfTime && len(w.Run.Keys) == 0:
+		return Step{Lead: "To read one of those tables:", Commands: w.Why(t.Key)}
+	case t.TimedOut():
+		return Step{Advice: "A longer --timeout allows a longer scan."}
+	}
+	return Step{}
+}
+
+func (s *Survey) otherTables() Gap {
+	r := s.Rows.Result
+	hidden := when(r.Syntax == lockrows.MySQL, "tables without the SELECT privilege, which the server hides")
+	elsewhere := when(r.Database != "", "other databases than "+text.Argument(r.Database))
+	switch {
+	case r.SeesNoTable:
+		const advice = "If the database has tables, repeat this as the application's user, or GRANT SELECT on them to this one."
+		return Gap{What: "locks that are rows of a table, since this user sees no table", Step: Step{Advice: advice}}
+	case s.NamesTable():
+		return Gap{}
+	case s.Asked != nil:
+		return Gap{What: when(hidden+elsewhere != "", "lock rows in "+words.Join(", or in ", elsewhere, hidden))}
+	}
+	const unpicked = "tables whose columns dlock does not recognise (dlock why SCHEMA/TABLE reads one)"
+	return Gap{What: "lock rows in " + words.Join(", or in ", unpicked, elsewhere, hidden)}
+}
