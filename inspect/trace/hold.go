@@ -16,7 +16,9 @@ import (
 //     while its client may still act as the holder.
 //   - A release by DEL is only presumed, and [lock.reportRemoval] may correct it to Deleted.
 type hold struct {
-	token token
+	// attempt is the wait that it ended, or nil.
+	attempt *wait
+	token   token
 	// alias is the token as it was read, if a library stores more than the token.
 	alias  uint64
 	client client

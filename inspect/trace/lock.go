@@ -54,6 +54,8 @@ type lock struct {
 	waits   []*wait
 	// last is the time of the last operation, tried of the last SET NX, and changed of any other write.
 	last, tried, changed instant
+	// lastRefused is the time of the last attempt that the server refused.
+	lastRefused instant
 	// firstTried is the time of the first attempt since it was changed.
 	firstTried instant
 	// triedUnknown is the time of the first SET NX since a gap or a write, if the content was unknown then.
@@ -339,6 +341,7 @@ func (l *lock) countRefusal(h *hold, o *op) {
 	}
 	l.unitGuessed, l.refusedBy = asked.unitGuessed, o.script
 	l.refusals.Add(timeOf(o.at), asked.Duration)
+	l.lastRefused = o.at
 }
 
 // promote makes a hold of a wait's last attempt, whose success is guessed or proven.
@@ -347,12 +350,13 @@ func (l *lock) promote(w *wait, success knowledge, member bool) *hold {
 	l.assumeFirstHold(w)
 	h := &hold{token: w.token, client: w.client, evidence: acquired, at: w.last, start: w.last, startSeen: true, until: w.until, since: w.last}
 	l.endWait(w)
+	h.attempt = w
 	if success == guessed {
 		h.guessed, h.wait = true, w
 	}
 	l.failures = max(0, l.failures-1)
 	first, attempts := w.extent()
-	if attempts > 1 || w.slept {
+	if w.isTimed() {
 		l.waitTimes.add(Span{w.last - first, !w.startSeen})
 	}
 	if attempts >= minRetries && !l.awaited {
@@ -420,23 +424,28 @@ func (l *lock) assumeEnded(by instant, e ending) (assumed bool) {
 	return true
 }
 
-// retract takes back a guessed hold whose client behaves as if it had failed.
-func (l *lock) retract(h *hold) {
+// unrecord removes a hold that never was one.
+func (l *lock) unrecord(h *hold) {
 	l.remove(h)
 	if h.entry != nil {
 		l.traceOf(l.db).Retract(l.key, h.entry)
 	}
 	l.history = slices.DeleteFunc(l.history, func(other *hold) bool { return other == h })
+	for _, other := range l.holds {
+		if other.next == h {
+			other.next = nil
+		}
+	}
+}
+
+// retract takes back a guessed hold whose client behaves as if it had failed.
+func (l *lock) retract(h *hold) {
+	l.unrecord(h)
 	l.content = unknown
 	if h.wait != nil {
 		l.countAcquisition(h.client, -1)
 		l.failures++
 		h.wait.over, h.wait.result, l.waits = false, undecided, append(l.waits, h.wait)
-	}
-	for _, other := range l.holds {
-		if other.next == h {
-			other.next = nil
-		}
 	}
 }
 
@@ -600,6 +609,10 @@ func (l *lock) noteCheck() { l.checked, l.group.checked = true, true }
 func (l *lock) release(h *hold, o *op) {
 	if o.script != nil && o.kind == opRelease {
 		o.script.purpose, o.script.ambiguous, o.script.getsToken = releases, false, l.carries(o, h.token, h.client)
+	}
+	if l.missedQuorum(h, o) {
+		l.resumeWait(h)
+		return
 	}
 	if o.kind != opDelete && h.startSeen && l.unique(h.token) && l.carries(o, h.token, h.client) {
 		l.noteCheck()

@@ -65,6 +65,12 @@ func (d *durations) add(s Span) {
 	d.n++
 }
 
+// dropLast takes back the last value, except from the maximum.
+func (d *durations) dropLast() {
+	d.n = max(0, d.n-1)
+	d.latest = d.latest[:min(len(d.latest), d.n)]
+}
+
 // recentP50 is the median of the last few values, which follows a change sooner than that of all.
 func (d *durations) recentP50() time.Duration {
 	const recent = 50

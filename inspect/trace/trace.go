@@ -33,6 +33,8 @@ type Config struct {
 	MaxLocks int
 	// Holds, if set, takes the holds of the followed keys, and may have those that polling has seen.
 	Holds *holds.Log
+	// Redlock says that the server is one of several, so that an attempt can succeed on it and still fail.
+	Redlock bool
 }
 
 // Stats describes the input of one call.

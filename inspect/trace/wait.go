@@ -80,6 +80,12 @@ func (w *wait) extent() (first instant, attempts int) {
 	return w.earlierFirst, w.earlier + w.attempts
 }
 
+// isTimed reports whether an acquisition ends a wait whose length counts: an attempt has failed, or its client has blocked.
+func (w *wait) isTimed() bool {
+	_, attempts := w.extent()
+	return attempts > 1 || w.slept
+}
+
 // interval is the mean time between attempts.
 func (w *wait) interval() time.Duration {
 	first, attempts := w.extent()

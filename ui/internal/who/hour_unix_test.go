@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -140,6 +141,7 @@ type simulatedRun struct {
 	*simulation
 	session *Session
 	server  *server
+	results Results
 }
 
 func newSimulatedRun(t testing.TB) *simulatedRun {
@@ -154,10 +156,10 @@ func newSimulatedRun(t testing.TB) *simulatedRun {
 	srv := s.newServer("n1", addr, 0)
 	srv.node, srv.next, srv.replay.Continued = n, new(sample), true
 	s.servers[addr] = srv
-	return &simulatedRun{sim, s, srv}
+	return &simulatedRun{simulation: sim, session: s, server: srv}
 }
 
-// minute does what dlock who --for does in a minute, apart from polling and printing.
+// minute does what dlock who --for and the live view do in a minute, apart from polling and printing.
 func (r *simulatedRun) minute(t testing.TB) (last Report) {
 	s, srv := r.session, r.server
 	for range 60 {
@@ -173,10 +175,39 @@ func (r *simulatedRun) minute(t testing.TB) (last Report) {
 		if err := s.evaluate(t.Context(), request, []*server{srv}, func(string) *server { return srv }); err != nil {
 			t.Fatal(err)
 		}
-		s.Polled.Observe(r.snapshot(slices.Collect(maps.Keys(r.stored))))
-		last = s.Polled.Join(s.report(), nil)
+		polled, report := r.snapshot(slices.Collect(maps.Keys(r.stored))), s.report()
+		s.Polled.Observe(polled)
+		r.results.Set(report)
+		r.results.AddNewHolds(polled, &s.Recent)
+		r.results.AddTraced(r.results.AddTo(polled))
+		last = s.Polled.Join(report, nil)
 	}
 	return last
+}
+
+func heapInUse() int64 {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
+}
+
+// The tables of keys fill within half an hour, at 5 new keys a second. The log then has between one and two generations of them.
+func TestMemoryIsLevelAfterAnHourOfTracing(t *testing.T) {
+	if labtest.Size(true, false) {
+		t.Skip("simulates 90 minutes; set DLOCK_LONG_TESTS=1")
+	}
+	run, before := newSimulatedRun(t), heapInUse()
+	var peaks [3]int64 // of each half hour
+	for minute := range 90 {
+		run.minute(t)
+		peaks[minute/30] = max(peaks[minute/30], heapInUse()-before)
+	}
+	runtime.KeepAlive(run)
+	t.Logf("most bytes in use in each half hour: %d", peaks)
+	if peaks[2] > peaks[1]+peaks[1]/20 {
+		t.Errorf("memory keeps growing: %d bytes", peaks)
+	}
 }
 
 func processTime(t testing.TB) time.Duration {

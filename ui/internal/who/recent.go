@@ -43,6 +43,9 @@ func (r *Recent) clear() {
 
 // attempts returns those on some keys, with times by this process's clock.
 func (r *Recent) attempts(keys map[string]*inspect.Lock) map[string][]trace.Attempt {
+	if len(keys) == 0 {
+		return nil
+	}
 	r.mu.Lock()
 	outputs, latest := make(map[string][]string), make(map[string]recentSample)
 	for _, m := range r.samples {
@@ -57,21 +60,6 @@ func (r *Recent) attempts(keys map[string]*inspect.Lock) map[string][]trace.Atte
 		}
 	}
 	return byKey
-}
-
-// acquirers returns the holders of those locks whose acquisition is in the output. Both maps are by key.
-func (r *Recent) acquirers(locks map[string]*inspect.Lock) map[string]Holder {
-	if len(locks) == 0 {
-		return nil
-	}
-	holders := make(map[string]Holder)
-	for key, attempts := range r.attempts(locks) {
-		h, found := acquirer(locks[key], attempts)
-		if found {
-			holders[key] = h
-		}
-	}
-	return holders
 }
 
 // hasAcquirer reports whether a lock has one holder, and that is the client whose command stored the token.
@@ -135,35 +123,73 @@ func (s *Session) findAcquirers(srv *server, keys []string, states map[string]*i
 			unnamed[key] = state
 		}
 	}
-	return s.Recent.acquirers(unnamed)
+	holders := make(map[string]Holder)
+	for key, attempts := range s.Recent.attempts(unnamed) {
+		holders[key], _ = acquirer(unnamed[key], attempts)
+	}
+	return holders
+}
+
+// addWaiters adds the clients that have retried since the lock's holder acquired it, such as the previous holder.
+func (l *Lock) addWaiters(attempts []trace.Attempt) {
+	if len(l.Holders) != 1 {
+		return
+	}
+	holder, first := l.Holders[0], make(map[[2]string]time.Time)
+	for _, a := range attempts {
+		sender := [2]string{a.Addr, a.TokenHash}
+		began, seen := first[sender]
+		if !seen {
+			first[sender] = a.At
+		}
+		// Samples overlap, so one attempt may be listed twice.
+		isRetry := seen && a.At.Sub(began) > evidence.ServerClockSlack
+		if !isRetry || a.TokenHash == holder.TokenHash || !a.At.After(holder.At) {
+			continue
+		}
+		i := slices.IndexFunc(l.Waiters, func(w Waiter) bool { return w.Addr == a.Addr })
+		switch {
+		case i < 0:
+			l.Waiters = append(slices.Clip(l.Waiters), Waiter{Client{Addr: a.Addr, Connection: Unchecked}, Certain, 1, 2, 1, a.At, began, true})
+		case l.Waiters[i].Certainty != Certain:
+			l.Waiters = slices.Clone(l.Waiters)
+			l.Waiters[i].Certainty = Certain
+		}
+	}
 }
 
 // AddNewHolds adds the holds of a snapshot that began after the last report, so that a holder is named in the same snapshot as its token.
 func (r *Results) AddNewHolds(s inspect.Snapshot, recent *Recent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	unnamed := make(map[string]*inspect.Lock)
+	changed := make(map[string]*inspect.Lock)
 	for _, l := range s.Locks {
 		isNew := l.Hot() || s.At.Sub(l.HeldSince) < recentTime
-		if !isNew || !l.Sure() || !hasAcquirer(l) || len(unnamed) == maxLocks {
+		if !isNew || !l.Sure() || !hasAcquirer(l) || len(changed) == maxLocks || r.locks == nil {
 			continue
 		}
 		x := r.locks[l.ID.Key]
-		if x == nil || !x.hasCertainHolder(l) {
-			unnamed[l.ID.Key] = l
+		if x == nil || x.FailedAttempts > 0 || !x.hasCertainHolder(l) {
+			changed[l.ID.Key] = l
 		}
 	}
-	holders := recent.acquirers(unnamed)
-	for key, l := range unnamed {
-		h, named := holders[key]
+	attempts := recent.attempts(changed)
+	for key, l := range changed {
+		h, named := acquirer(l, attempts[key])
 		x := r.locks[key]
-		if x == nil && r.locks != nil && (named || r.unused.continuous) {
+		if x == nil && (named || r.unused.continuous) {
 			x = &result{Lock: r.unused}
 			x.Key, x.State, r.locks[key] = key, l, x
 		}
-		if x != nil && named {
+		if x == nil {
+			continue
+		}
+		if named && !x.hasCertainHolder(l) {
 			x.State, x.over = l, false
 			x.setAcquirer(h)
+		}
+		if x.hasCertainHolder(l) {
+			x.addWaiters(attempts[key])
 		}
 	}
 }

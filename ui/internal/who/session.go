@@ -309,6 +309,7 @@ func (s *Session) newServer(name, addr string, db int) *server {
 		},
 		MaxLocks: 10 * maxLocks,
 		Holds:    s.Polled.log,
+		Redlock:  len(s.nodes) > 1,
 	})}
 	srv.harmed, srv.recent = s.Harmed, &s.Recent
 	if s.counted != "" {
