@@ -50,6 +50,7 @@ func (a *App) onArranged(r lockview.Arranged) cmd {
 func (a *App) place(r lockview.Arranged) {
 	a.shown, a.loaded, a.counts, a.lost = r.Snap, true, r.Counts, r.Lost
 	a.locks.SetRows(r)
+	a.locks.NoteHandovers(&a.handovers, r.Snap.At)
 	a.detail.SetData(&a.shown, a.shownTime())
 	a.events.SetData(&a.shown)
 	a.fillView()

@@ -86,11 +86,12 @@ func (c *Census) AddHints(l *inspect.Lock, n int) {
 	if wording.IsGone(l) && !l.Hot() && l.Status().Name != inspect.StatusConvoy { // those are only free between two holds
 		return
 	}
+	isTraced := l.Heard != nil && l.Heard.Continuous
 	if l.Status().Name == inspect.StatusPerhaps {
 		h.unsure += n
 	} else if l.LikelyAwaited() {
 		h.likely.add(l, n)
-	} else if waitsUnknown := !l.Waiters.Known || l.Hot() && l.Heard == nil; waitsUnknown && l.Sure() {
+	} else if waitsUnknown := !l.Waiters.Known || l.Hot() && l.Heard == nil; waitsUnknown && !isTraced && l.Sure() {
 		h.hidden += n
 	}
 	switch s := l.Status(); {

@@ -67,7 +67,10 @@ func advising(h headline, head Fact, do text.Safe, note Fact) candidate {
 
 func note(said text.Safe) Fact { return Fact{Label: "note", Text: said} }
 
-const hangAdvice text.Safe = "If a client is blocked, press / to find its lock."
+const (
+	hangAdvice text.Safe = "If a client is blocked, press / to find its lock."
+	traceOffer text.Safe = "Press o to see who holds each lock and who waits."
+)
 
 // OfAll is the brief of a deployment: the worst that applies, with notes on the rest.
 func (b Briefing) OfAll(c Census, lost Loss) Brief {
@@ -92,8 +95,13 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 		which := b.some(sample{c.Silent, l}) + Verb(c.Silent, " is", " are") + " not being renewed"
 		r.Facts = append(r.Facts, Fact{Label: "renewal", Text: which + when(l.Renewals == 0, "; some clients never renew"), Short: which})
 	}
-	if worst.traces && b.Samples && b.Snapshot.Target.OnRedis() {
-		r.Facts = append(r.Facts, Fact{Label: "hint", Kind: FactAction, Text: "Press o to find holders and waiters."})
+	isCalm := r.Level == LevelUnknown
+	switch {
+	case !b.Samples || !b.Snapshot.Target.OnRedis():
+	case worst.LacksOnlyWaiters:
+		r.Do.Text, r.Do.Short = traceOffer, ""
+	case worst.traces || isCalm && c.HiddenWaiters() != "":
+		r.Facts = append(r.Facts, Fact{Label: "hint", Kind: FactAction, Text: traceOffer})
 	}
 	return r
 }

@@ -70,9 +70,12 @@ type Hold struct {
 	Period
 	// Holder names the lane. Holds without one share a lane, so never pass a token that is used only once.
 	Holder text.Safe
+	// Addr is the traced connection whose host is Holder, or "". TokenHash is "" if the token is unknown.
+	Addr, TokenHash string
 	// Tag is a short ASCII name of the holder, such as w4. A lane with several holders shows it within the hold.
 	Tag text.Safe
 	// Series picks the holder's colour, from 1 on. Leave it zero unless clients have colours elsewhere on the screen.
+	// A negative one picks a colour that only tells the hold from its neighbours.
 	Series int
 	// StartUnseen says that the hold may have begun before From.
 	StartUnseen bool
@@ -89,6 +92,9 @@ type Hold struct {
 	WorkedUntil time.Time
 	// Afterwards is how that work ended.
 	Afterwards Afterwards
+
+	// leastCells overrules [Hold.barCells] unless it is zero.
+	leastCells int
 }
 
 // Afterwards is how work ended that went on without the lock.
@@ -112,6 +118,7 @@ type Wait struct {
 	Period
 	// Holder also puts the wait on that client's lane, if it has one.
 	Holder text.Safe
+	Addr   string // see [Hold]
 	// Count is a lower bound of the clients. It is zero if waiters are only likely.
 	Count int
 }

@@ -33,7 +33,7 @@ func (c Chart) Draw(o Options) Picture {
 		}
 	}
 	labelWidth = min(labelWidth, o.Width/2)
-	w := newWindow(c.Now, c.span(o, o.Width-labelWidth), o.Width-labelWidth)
+	w := newWindow(c.Now, c.span(o, o.Width-labelWidth), o.Width-labelWidth).since(o.Since)
 	var rows []*row
 	for _, l := range c.lanes(w, cmp.Or(o.MaxLanes, defaultLanes)) {
 		rows = append(rows, c.laneRows(w, l)...)

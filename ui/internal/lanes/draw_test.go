@@ -43,7 +43,7 @@ func overrun() Chart {
 		{Period: between(14.5, 8), Holder: host(1), Ending: Released},
 		{Period: since(3), Holder: host(0)},
 	}
-	c.Waits = []Wait{{between(20, 14.5), host(1), 1}}
+	c.Waits = []Wait{{between(20, 14.5), host(1), "", 1}}
 	return c
 }
 
@@ -54,7 +54,7 @@ func hungHolder() Chart {
 		c.Holds = append(c.Holds, Hold{Period: between(start, start-0.2), Holder: host(i % 3), Ending: Released})
 	}
 	c.Holds = append(c.Holds, Hold{Period: since(48), Holder: host(1), Problem: "overdue"})
-	c.Waits = []Wait{{since(47), host(0), 1}, {since(40), host(2), 1}, {since(20), host(0), 2}}
+	c.Waits = []Wait{{since(47), host(0), "", 1}, {since(40), host(2), "", 1}, {since(20), host(0), "", 2}}
 	c.Refusals, c.Congested = []Refusal{{between(47, 0), 1260}}, true
 	return c
 }
@@ -64,7 +64,7 @@ func convoy() Chart {
 	for i := range 100 {
 		start := 20 - float64(i)/5
 		c.Holds = append(c.Holds, Hold{Period: between(start, start-0.19), Holder: host(i % 3), Ending: Released})
-		c.Waits = append(c.Waits, Wait{between(start+1, start), host(i % 3), 1})
+		c.Waits = append(c.Waits, Wait{between(start+1, start), host(i % 3), "", 1})
 	}
 	c.Waits = append(c.Waits, Wait{Period: since(1), Count: 4})
 	c.Congested = true

@@ -226,8 +226,13 @@ func (p *past) addRunning(l *inspect.Lock, polledAt, now time.Time) {
 		if i == 0 && h.StartUnseen && !since.IsZero() && since.Before(h.From) {
 			h.From, h.StartUnseen = since, l.HeldIsMinimum
 		}
-		if client, traced := l.HeardHolder(o.Token); traced {
-			h.Holder = cmp.Or(h.Holder, text.Clean(client.Host()))
+		client, traced := l.HeardHolder(o.Token)
+		if traced && h.Holder == "" {
+			h.Holder, h.Addr = text.Clean(client.Host()), client.Addr
+		}
+		// The trace has the time of the acquisition before it lists the hold.
+		if client.Certain && client.At.Before(h.From) && h.From.Sub(client.At) < p.lag {
+			h.From = client.At
 		}
 		p.endHot(h.From)
 	}

@@ -67,10 +67,23 @@ func (r *row) paintHolds(holds []*Hold) {
 	r.paintSeries(holds, leastHolds)
 }
 
+const usualBarCells = 5
+
+// barCells is the length from which a hold is drawn by itself. One with a tag has its holder's name in place of its start.
+func (h *Hold) barCells() int {
+	switch {
+	case h.leastCells > 0:
+		return h.leastCells
+	case h.Tag != "":
+		return 0
+	}
+	return usualBarCells
+}
+
 // paintSeries draws a series of short holds as one texture: their starts and ends would be noise. Free time stays blank,
-// and a hold that ended badly keeps its symbols. So does one with a tag, which has its holder's name instead.
+// and a hold that ended badly keeps its symbols.
 func (r *row) paintSeries(holds []*Hold, leastHolds int) {
-	const mostCells, mostGap = 5, 2
+	const mostGap = 2
 	var series []*Hold
 	end := 0
 	paint := func() {
@@ -83,8 +96,12 @@ func (r *row) paintSeries(holds []*Hold, leastHolds int) {
 	}
 	for _, h := range holds {
 		first, last := r.extent(h.Period)
-		routine := (h.Ending == Released || h.Ending == HandedOver) && !h.alarming() && h.Tag == ""
-		short := routine && last-first < mostCells && !h.onlyEndKnown()
+		routine := (h.Ending == Released || h.Ending == HandedOver) && !h.alarming()
+		cells := last - first
+		if r.cell(h.From) < 0 { // most of a long hold may lie before the window
+			cells = int(h.end(r.now).Sub(h.From) / r.step)
+		}
+		short := routine && cells < h.barCells() && !h.onlyEndKnown()
 		if !short || first-end > mostGap+1 {
 			paint()
 		}
@@ -168,11 +185,17 @@ func (r *row) captionHold(h *Hold) {
 }
 
 // tag writes the holder's short name at the start of a period. A symbol must follow it, or it would touch the next name.
-func (r *row) tag(h *Hold, p Period) {
+func (r *row) tag(h *Hold, p Period) { r.writeAtStart(p, h.Tag) }
+
+// writeAtStart writes the first of some tags that fits.
+func (r *row) writeAtStart(p Period, tags ...text.Safe) {
 	first, last := r.extent(p)
 	at, length := r.longestRun(first, last, acquired, held, working, paused)
-	if h.Tag != "" && isASCII(h.Tag) && len(h.Tag) <= length && at+len(h.Tag) <= last {
-		r.write(at, h.Tag, r.cells[at].tone)
+	for _, tag := range tags {
+		if tag != "" && isASCII(tag) && len(tag) <= length && at+len(tag) <= last {
+			r.write(at, tag, r.cells[at].tone)
+			return
+		}
 	}
 }
 

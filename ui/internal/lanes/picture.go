@@ -18,6 +18,8 @@ type Options struct {
 	LabelWidth int
 	// Span fixes the length of the time axis. By default it fits the latest holds.
 	Span time.Duration
+	// Since is the time at which the axis begins at the earliest. Rows are shorter until Span has passed since then.
+	Since time.Time
 }
 
 // Tone says how much a span matters.

@@ -72,13 +72,24 @@ func (r *row) longestRun(first, last int, of ...symbol) (at, length int) {
 }
 
 // caption writes the first of some texts that fits into the middle of a run of symbols, and leaves a symbol on each side.
-func (r *row) caption(first, last int, over []symbol, texts ...text.Safe) {
+func (r *row) caption(first, last int, over []symbol, texts ...text.Safe) (written bool) {
 	at, length := r.longestRun(first, last, over...)
 	for _, s := range texts {
 		padded := " " + s + " "
 		if s != "" && isASCII(s) && len(padded)+2 <= length {
 			r.write(at+(length-len(padded))/2, padded, r.cells[at].tone)
-			return
+			return true
+		}
+	}
+	return false
+}
+
+// dim makes a symbol less striking than the bars beside it, unless it is part of a problem.
+func (r *row) dim(s symbol) {
+	for i := range r.cells {
+		c := &r.cells[i]
+		if c.symbol == s && c.tone == Plain {
+			c.tone, c.series = Dim, 0
 		}
 	}
 }

@@ -133,7 +133,7 @@ func (c *Chart) addWaiters(l *inspect.Lock, at, blocking time.Time) {
 	}
 	for _, w := range l.WaiterList {
 		if !w.Since.IsZero() {
-			c.Waits = append(c.Waits, Wait{Period{From: w.Since}, holderName(w.Owner, ""), 1})
+			c.Waits = append(c.Waits, Wait{Period: Period{From: w.Since}, Holder: holderName(w.Owner, ""), Count: 1})
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // is a chart from [OfNodes]. o.Span is required. A hold has its holder and its problem, and neither its length nor its renewals.
 func Strips(nodes Chart, charts []Chart, o Options) Picture {
 	labelWidth := min(cmp.Or(o.LabelWidth, maxLabelWidth), o.Width/2)
-	w := newWindow(nodes.Now, o.Span, o.Width-labelWidth)
+	w := newWindow(nodes.Now, o.Span, o.Width-labelWidth).since(o.Since)
 	names := make([]text.Safe, len(charts))
 	for i := range charts {
 		names[i] = charts[i].Name
@@ -22,11 +22,13 @@ func Strips(nodes Chart, charts []Chart, o Options) Picture {
 	var rows []*row
 	for i, c := range charts {
 		c.Name, c.Holds = short.Of(c.Name), slices.Clone(c.Holds)
+		leastCells := c.leastBarCells(w)
 		for n := range c.Holds {
-			c.Holds[n].Renewals = nil
+			c.Holds[n].Renewals, c.Holds[n].leastCells = nil, leastCells
 		}
 		r := c.stripRow(w, (*row).captionHolder)
 		r.paintSeries(c.visibleHolds(w), 1) // among many rows, even single short holds add up to noise
+		r.dim(shortHolds)
 		r.lock, rows = i, append(rows, r)
 		nodes.PollInterval = max(nodes.PollInterval, c.PollInterval)
 	}
@@ -37,7 +39,22 @@ func Strips(nodes Chart, charts []Chart, o Options) Picture {
 	return nodes.picture(w, rows, labelWidth, o)
 }
 
-// captionHolder writes a hold's holder and problem into it, as far as there is room.
+// leastBarCells is the length from which a strip draws a hold by itself. Among holds that are too short for that,
+// a bar that is hardly longer would be noise.
+func (c *Chart) leastBarCells(w window) int {
+	const labelAndEnd = 3
+	holds := c.visibleHolds(w)
+	var total time.Duration
+	for _, h := range holds {
+		total += min(w.span, h.end(c.Now).Sub(h.From))
+	}
+	if total < time.Duration(labelAndEnd*len(holds))*w.step {
+		return usualBarCells
+	}
+	return labelAndEnd
+}
+
+// captionHolder writes a hold's holder and problem into it, as far as there is room, or else its tag.
 func (r *row) captionHolder(h *Hold) {
 	texts := []text.Safe{h.Holder}
 	if h.Problem != "" {
@@ -47,7 +64,9 @@ func (r *row) captionHolder(h *Hold) {
 		}
 	}
 	first, last := r.extent(h.Period)
-	r.caption(first, last, []symbol{held}, texts...)
+	if !r.caption(first, last, []symbol{held}, texts...) && h.Tag != "" {
+		r.writeAtStart(h.Period, h.Tag, h.Tag[1:]) // without its separator
+	}
 }
 
 // OfNodes returns a chart that has only the outages of all nodes.

@@ -101,11 +101,12 @@ type legendEntry struct {
 // legendOf explains the symbols in some rows, except where a row's label does that.
 func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 	var used [symbolCount]bool
-	overlapConfirmed := false
+	overlapConfirmed, coloursTokens := false, false
 	for _, r := range rows {
 		for _, one := range r.cells {
 			used[one.symbol] = used[one.symbol] || one.text == "" && !r.selfExplanatory
 			overlapConfirmed = overlapConfirmed || one.symbol == twoHolders && one.tone == Alarm
+			coloursTokens = coloursTokens || one.series < 0
 		}
 	}
 	used[expiredByDesign] = used[expiredByDesign] && !used[expired] // they look the same, and the weaker claim holds for both
@@ -120,6 +121,9 @@ func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 		if used[s] {
 			entries = append(entries, legendEntry{Span{Text: s.glyph(ascii), Tone: tone}, meaning})
 		}
+	}
+	if coloursTokens {
+		entries = append(entries, legendEntry{meaning: "(new color: new token)"})
 	}
 	if c.PollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
 		entries = append(entries, legendEntry{meaning: "(holds under " + lengthText(c.PollInterval) + " may be missing)"})

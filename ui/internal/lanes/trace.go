@@ -142,7 +142,7 @@ func (c *Chart) addTraced(polled []sighting, at time.Time, t *inspect.Traced, l 
 // not listed, so earlier counts would show any queue as growing.
 func (c *Chart) addTracedWaits(waits []inspect.TracedWait, acquired time.Time) {
 	for _, w := range waits {
-		c.Waits = append(c.Waits, Wait{Period: Period{w.First, w.Last}, Holder: hostOf(w.Addr)})
+		c.Waits = append(c.Waits, Wait{Period: Period{w.First, w.Last}, Holder: hostOf(w.Addr), Addr: w.Addr})
 		if w.Count > 0 {
 			c.Waits = append(c.Waits, Wait{Period: Period{earlier(later(w.First, acquired), w.Last), w.Last}, Count: w.Count})
 		}
@@ -151,9 +151,15 @@ func (c *Chart) addTracedWaits(waits []inspect.TracedWait, acquired time.Time) {
 
 // mergedHold takes the holder's own name and the renewals from polling, and the ending from the source that saw it.
 func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []sighting) Hold {
-	out := Hold{Period: Period{m.Start, m.End}, Holder: hostOf(m.Addr), StartUnseen: !m.StartSeen, Ending: tracedEndings[m.Ending]}
+	out := Hold{
+		Period: Period{m.Start, m.End}, Holder: hostOf(m.Addr), Addr: m.Addr, TokenHash: m.TokenHash, StartUnseen: !m.StartSeen, Ending: tracedEndings[m.Ending],
+	}
 	if m.Polled >= 0 {
-		out.Holder, out.Renewals = cmp.Or(polled[m.Polled].Holder, out.Holder), polled[m.Polled].Renewals
+		s := &polled[m.Polled]
+		out.Renewals = s.Renewals
+		if s.Holder != "" {
+			out.Holder, out.Addr = s.Holder, s.Addr
+		}
 	}
 	switch {
 	case m.EndPolled >= 0:

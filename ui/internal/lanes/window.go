@@ -15,6 +15,8 @@ type window struct {
 	step  time.Duration
 	// rest is the part of the last cell that lies after now.
 	rest time.Duration
+	// skipped counts the cells of span that are left out at its start.
+	skipped int
 }
 
 func newWindow(now time.Time, span time.Duration, cells int) window {
@@ -22,6 +24,14 @@ func newWindow(now time.Time, span time.Duration, cells int) window {
 	step := max(1, span/time.Duration(cells))
 	elapsed := time.Duration(uint64(now.UnixNano()) % uint64(step))
 	return window{now: now, span: span, cells: cells, step: step, rest: step - 1 - elapsed}
+}
+
+// since leaves out the cells before a time, and keeps the scale.
+func (w window) since(start time.Time) window {
+	const leastCells = len("now")
+	skipped := max(0, min(w.cell(start), w.cells-leastCells))
+	w.cells, w.skipped = w.cells-skipped, skipped
+	return w
 }
 
 // cell is -1 for any time before the window, and the last cell for any after it.
@@ -64,7 +74,7 @@ func (w window) axis(dated bool) *row {
 		}
 	}
 	for ago := w.span; ago > 0; ago -= tick {
-		at, label := int((w.span-ago)/w.step), "-"+lengthText(ago)
+		at, label := int((w.span-ago)/w.step)-w.skipped, "-"+lengthText(ago)
 		if at+len(label) < w.cells-len(end) {
 			r.write(at, label, Dim)
 		}

@@ -81,6 +81,8 @@ type Theme struct {
 	spent Style
 	// series are colours that tell clients apart; nil below 256 colours.
 	series []Style
+	// tokens are weaker colours, which tell one token of a lock from the next; nil below 256 colours.
+	tokens []Style
 }
 
 // SeriesColours is the number of colours after which those of [Theme.Series] repeat.
@@ -92,6 +94,14 @@ func (t Theme) Series(i int) (st Style, ok bool) {
 		return Style{}, false
 	}
 	return t.series[i%len(t.series)], true
+}
+
+// Token is the colour of the i-th token of a lock.
+func (t Theme) Token(i int) (st Style, ok bool) {
+	if i < 0 || t.tokens == nil {
+		return Style{}, false
+	}
+	return t.tokens[i%len(t.tokens)], true
 }
 
 // WithoutFaint is the theme with bold column titles, and plain text in place of faint text.
@@ -184,9 +194,12 @@ func newTheme(name string, d Depth) (Theme, error) {
 		for _, c := range [SeriesColours]lipgloss.Color{"37", "135", "34", "168", "33", "142", "103", "170", "72", "137"} {
 			t.series = append(t.series, made(s().Bold(true).Foreground(c)))
 		}
+		for _, c := range []lipgloss.Color{"68", "71", "133", "101"} {
+			t.tokens = append(t.tokens, made(s().Foreground(c)))
+		}
 	}
 	if name == "high-contrast" {
-		t.series = nil
+		t.series, t.tokens = nil, nil
 		t.Dim, t.Frame, t.spent = t.Plain, t.Plain, t.Plain
 		t.Gauge = t.Strong
 		t.Weak, t.Look, t.Other, t.Key = t.Strong, t.Warn, t.Strong, t.Strong

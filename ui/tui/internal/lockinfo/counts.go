@@ -60,7 +60,7 @@ type class struct {
 	status                      inspect.Status
 	gone, sure, allVotes, muted bool
 	waitersKnown, likelyAwaited bool
-	overdue                     bool
+	overdue, continuous         bool
 	findings                    string
 }
 
@@ -71,7 +71,8 @@ func classOf(l *inspect.Lock) (class, bool) {
 	}
 	c := class{
 		status: l.Status(), gone: wording.IsGone(l), sure: l.Sure(), allVotes: l.Votes.Agree == l.Votes.Of,
-		muted: l.Muted, waitersKnown: l.Waiters.Known, likelyAwaited: l.LikelyAwaited(), overdue: IsOverdue(l),
+		muted: l.Muted, waitersKnown: l.Waiters.Known, continuous: l.Heard != nil && l.Heard.Continuous,
+		likelyAwaited: l.LikelyAwaited(), overdue: IsOverdue(l),
 	}
 	for i := range l.Findings {
 		c.findings += l.Findings[i].ID + " " + string(l.Findings[i].Severity) + " "
@@ -126,8 +127,11 @@ func (t *Counts) addQueue(l *inspect.Lock, q Queue, problem bool) {
 	since, ageUnknown := l.WaitingSince(), l.HeldSince.IsZero() || l.HeldIsMinimum
 	// If the library stores no start of the wait, use the time at which it was first seen.
 	q.long = q.long || t.at.Sub(fn.If(since.IsZero(), q.seen, since)) >= inspect.LongWait
-	if l.WaitersHeard() { // they may have waited since the hold began
-		q.long = q.long || ageUnknown || t.at.Sub(l.HeldSince) >= inspect.LongWait
+	if l.WaitersHeard() {
+		// They may have waited since the hold began. While the lock changes hands the queue lasts, but its clients change.
+		changesHands := l.Heard.Acquisitions > 0 && l.Traced != nil
+		heldLong := !l.HeldSince.IsZero() && t.at.Sub(l.HeldSince) >= inspect.LongWait
+		q.long = heldLong || fn.If(changesHands, hasLongWait(l), q.long || ageUnknown)
 	}
 	q.long = q.long && !l.Renewing() // a standby waits on purpose
 	if !l.OnRedis() {
@@ -144,6 +148,11 @@ func (t *Counts) addQueue(l *inspect.Lock, q Queue, problem bool) {
 	if t.Awaited == nil || l.Waiters.Value > t.Awaited.Waiters.Value {
 		t.Awaited = l
 	}
+}
+
+func hasLongWait(l *inspect.Lock) bool {
+	isLong := func(w inspect.TracedWait) bool { return w.Count > 0 && w.Last.Sub(w.First) >= inspect.LongWait }
+	return l.Traced != nil && slices.ContainsFunc(l.Traced.Waits, isLong)
 }
 
 // The groups of the order, the worst first.

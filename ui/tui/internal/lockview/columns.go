@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"dlock/inspect"
 	"dlock/ui/internal/stores"
@@ -110,12 +109,10 @@ func lockColumns(sc *screen.Context, w int, prefix string, seen content) []draw.
 		{Title: "VOTES", Hide: cluster || len(t.Nodes) < 2, Width: votesW, Draw: drawer(sc, drawVotes)},
 		{Title: "NODE", Hide: !cluster, Width: fn.If(wide, 10, 6), Draw: drawer(sc, drawNode)},
 		{Title: "AGE", Width: 5 + text.Width(sc.Glyph.AtLeast), Align: draw.Right, Cell: cell(sc, ageCell)},
-		{Title: "WAITERS", Width: waitW, Align: draw.Right, Cell: func(r row) (draw.Style, text.Safe) {
-			if r.group != nil {
-				return groupWaitersCell(sc, r.group.demand)
-			}
-			return waitersCell(sc, r.lock, waitW)
-		}},
+		{
+			Title: "WAITERS", Before: fn.If(wide && seen.heardWaiters && !seen.groups, 1, 0), Width: waitW, Align: fn.If(seen.heardWaiters, draw.Left, draw.Right),
+			Draw: func(ln *draw.Line, r row, w int) { drawWaiters(sc, ln, r, w, seen) },
+		},
 		{Title: "REFUSED", Width: 7, Align: draw.Right, Cell: func(r row) (draw.Style, text.Safe) {
 			return sc.Strong, fn.OnlyIf(r.refused() > 0, sc.Glyph.AtLeast+text.Count(r.refused()))
 		}},
@@ -169,14 +166,18 @@ func drawHolder(sc *screen.Context, ln *draw.Line, r row, w int) {
 	ln.Add(holderStyle(sc, l, fn.If(hasNamedHolder(l), faded(sc, l), sc.Dim)), sc.Fit(fitOwners(sc.Styles, l, w), w))
 }
 
-// holderStyle is the colour of a lock's only holder. A token has none: it is used once, so two of the same colour would suggest one client.
+// holderStyle is the colour of a lock's only holder, or else that of its token.
 func holderStyle(sc *screen.Context, l *inspect.Lock, otherwise draw.Style) draw.Style {
 	if l.State != inspect.Held || !l.Sure() || len(l.Holders()) != 1 {
 		return otherwise
 	}
 	o, _ := l.Holder()
 	c, _ := l.HeardHolder(o.Token)
-	return sc.HolderStyle(text.CleanMax(cmp.Or(o.Called(), c.Host()), 100), otherwise)
+	name := cmp.Or(text.CleanMax(o.Called(), 100), words.ClientHost(c))
+	if name == "" {
+		return sc.TokenStyle(l.ID, o.Token, otherwise)
+	}
+	return sc.HolderStyle(name, otherwise)
 }
 
 func ttlCell(sc *screen.Context, l *inspect.Lock) (draw.Style, text.Safe) {
@@ -225,33 +226,6 @@ func drawBadge(sc *screen.Context, ln *draw.Line, st draw.Style, badge, note tex
 	}
 	ln.Add(st, badge).Add(sc.Dim, fn.OnlyIf(note != "", screen.Fitting(w-text.Width(badge), " "+note))).To(end)
 	ln.Over = over
-}
-
-func waitersCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.Safe) {
-	if l.Waiters.Value > words.CurrentWaiters(l) {
-		return sc.Dim, "?"
-	}
-	if l.WaitersHeard() {
-		n, age := sc.Glyph.AtLeast+text.Count(l.Waiters.Value), sc.Now.Sub(l.Heard.At)
-		return sc.Strong, screen.FirstWithin(w, n+fn.OnlyIf(age >= 5*time.Second, ", "+words.Steady(age)+" ago"), n)
-	}
-	if l.LikelyAwaited() || words.LikelyWaiters(l) > 0 {
-		return fn.If(l.Status().Problem(), sc.Strong, sc.Plain), "likely"
-	}
-	if l.Waiters.Value == 0 {
-		return sc.Dim, fn.OnlyIf(l.State != inspect.Expired, fn.If[text.Safe](l.Waiters.Known, "none", "?"))
-	}
-	n, since := text.Count(l.Waiters.Value), l.WaitingSince()
-	long := n + " for " + words.Steady(sc.Now.Sub(since))
-	return sc.Strong, fn.If(!since.IsZero() && text.Width(long) <= w, long, n)
-}
-
-// groupWaitersCell is a lower bound, since the waiters of some locks may not be visible.
-func groupWaitersCell(sc *screen.Context, d demand) (draw.Style, text.Safe) {
-	if d.waiters > 0 {
-		return sc.Strong, sc.Glyph.AtLeast + text.Count(d.waiters)
-	}
-	return sc.Plain, fn.OnlyIf(d.likely, "likely")
 }
 
 // renewalCell marks a lock that its holder renews, or should have renewed.

@@ -1,8 +1,13 @@
 package lockview
 
 import (
+	"slices"
+	"time"
+
 	"dlock/inspect"
+	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
 )
 
@@ -12,12 +17,16 @@ type content struct {
 	groups, waiters, waitTimes, heardWaiters, refused bool
 	// namedHolders says that many holders have names, and holderMatters that a problem or a trace has named one.
 	namedHolders, holderMatters bool
+	// handovers says that a lock changes hands often.
+	handovers bool
+	// address is the width of the longest name of a traced client.
+	address int
 }
 
 func (c content) or(o content) content {
 	return content{
 		c.groups || o.groups, c.waiters || o.waiters, c.waitTimes || o.waitTimes, c.heardWaiters || o.heardWaiters, c.refused || o.refused,
-		c.namedHolders || o.namedHolders, c.holderMatters || o.holderMatters,
+		c.namedHolders || o.namedHolders, c.holderMatters || o.holderMatters, c.handovers || o.handovers, max(c.address, o.address),
 	}
 }
 
@@ -28,9 +37,14 @@ func (r row) content() content {
 		return c
 	}
 	l := r.lock
-	c.waiters = l.Waiters.Known || l.LikelyAwaited() || words.LikelyWaiters(l) > 0
+	c.waiters = l.Waiters.Known || l.LikelyAwaited() || words.LikelyWaiters(l) > 0 || l.TracedWithoutWaiters()
 	c.waitTimes, c.heardWaiters = l.Waiters.Known && !l.WaitersHeard(), l.WaitersHeard()
 	c.holderMatters = l.Heard != nil && len(l.Heard.Holders) > 0 || l.Status().Problem() && hasNamedHolder(l)
+	if l.Heard != nil {
+		for _, client := range slices.Concat(l.Heard.Holders, l.Heard.Waiters) {
+			c.address = max(c.address, text.Width(words.ClientHost(client)))
+		}
+	}
 	return c
 }
 
@@ -39,6 +53,12 @@ func (v *View) noteContent() {
 	for _, r := range v.rowsBetween(v.Window()) {
 		v.seen = v.seen.or(r.content())
 	}
+}
+
+// NoteHandovers passes the locks on the screen to h, and adds the column of rates once a lock changes hands often.
+func (v *View) NoteHandovers(h *screen.Handovers, at time.Time) {
+	h.Note(v.visibleLocks(), at)
+	v.seen.handovers = v.seen.handovers || h.Rate(h.Busiest()).Often()
 }
 
 func (v *View) content() content {

@@ -88,6 +88,23 @@ func (f *fitter[R]) widen(title text.Safe, width int, keep nameWidths) bool {
 	return true
 }
 
+// cellsOfTrace is the room that WAITERS and the holders' addresses take, less what a short TTL bar saves.
+func (f *fitter[R]) cellsOfTrace() int {
+	cells := min(f.want.holder, namesBeforeNodes.holder) - namesBeforeTokens.holder - (fullTTLNote - shortTTLNote)
+	waiters := f.column("WAITERS")
+	if !waiters.Hide {
+		cells += waiters.Before + waiters.Width + f.Gap
+	}
+	return max(0, cells)
+}
+
+// nameNodes puts each vote under its node's name, if there is room.
+func (f *fitter[R]) nameNodes(votes screen.VoteColumn, keep nameWidths) {
+	if votes.Named && f.widen("VOTES", votes.Width(0), keep) {
+		f.column("VOTES").Title = votes.Title()
+	}
+}
+
 // shareNames gives the rest of the room to LOCK and HOLDER. The prefix of the keys gets what HOLDER does not need.
 func (f *fitter[R]) shareNames(prefixWidth int) {
 	room, want := f.Spare(), f.want
@@ -123,6 +140,7 @@ func fitLocks[R any](
 	if !seen.namedHolders && !seen.holderMatters {
 		f.want.holder = namesBeforeTokens.holder
 	}
+	f.want.holder = max(f.want.holder, min(seen.address, namesBeforeDetails.holder))
 	if seen.groups {
 		// Their locks come and go and a trace may name the holders, so the measured names must not decide about columns.
 		f.want = nameWidths{max(f.want.lock, namesBeforeTokens.lock), max(f.want.holder, namesBeforeDetails.holder)}
@@ -132,6 +150,16 @@ func fitLocks[R any](
 	f.offer("WAITERS", seen.waiters, namesBeforeColumns)
 	f.widen(ttlNote, shortTTLNote, namesBeforeColumns)
 	f.offer("NODE", true, namesBeforeColumns)
+	// What a trace adds to the table is at the cost of long keys, and not of the names of the nodes.
+	isTraced := seen.refused || seen.address > 0
+	if isTraced && !seen.groups {
+		keep := namesBeforeNodes
+		keep.lock = max(namesBeforeColumns.lock, min(f.want.lock, keep.lock)-f.cellsOfTrace())
+		f.nameNodes(votes, keep)
+	}
+	if seen.heardWaiters && !seen.groups {
+		f.widen("WAITERS", twoNamesWidth(seen), namesBeforeNodes)
+	}
 	f.offer("REFUSED", seen.refused, namesBeforeFigures)
 	if c := f.column("WAITERS"); c != sorted && !seen.waiters {
 		// Among many locks some soon have waiters, and then no column has to move.
@@ -142,9 +170,8 @@ func fitLocks[R any](
 	f.offer("ACQ/MIN", seen.groups, namesBeforeDetails)
 	f.offer("EXPIRED", seen.groups, namesBeforeDetails)
 	f.offer("GROWTH", seen.groups, namesBeforeDetails)
-	if votes.Named && f.widen("VOTES", votes.Width(0), namesBeforeNodes) {
-		f.column("VOTES").Title = votes.Title()
-	}
+	f.nameNodes(votes, namesBeforeNodes)
+	f.offer("ACQ/MIN", seen.handovers, namesBeforeDetails)
 	f.offer("P50", seen.groups, namesBeforeTokens)
 	f.shareNames(prefixWidth)
 	t.Columns = slices.DeleteFunc(t.Columns, func(c draw.Column[R]) bool { return c.Hide })

@@ -62,6 +62,13 @@ func growthCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
 
 func acquisitionsCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
 	n := perMinute(r.acquisitions)
+	if r.lock != nil {
+		rate := sc.Handovers.Rate(r.lock.ID)
+		if rate.PerMinute > 0 && !rate.AtLeast {
+			return sc.Plain, text.Count(rate.PerMinute)
+		}
+		n = max(n, rate.PerMinute)
+	}
 	return sc.Plain, fn.OnlyIf(n > 0, sc.Glyph.AtLeast+text.Count(n))
 }
 

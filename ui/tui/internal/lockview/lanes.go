@@ -66,22 +66,17 @@ func (v *View) laneRows(n int) (rows []row) {
 // hasHolds is false for a key that may be data, and for an auxiliary key without its lock.
 func hasHolds(l *inspect.Lock) bool { return l.Sure() && l.Companion == nil }
 
-// laneSpan is the length of the time axis. It grows with the observed time, so that little of it is unobserved.
-func laneSpan(sc *screen.Context) time.Duration {
-	const leastPolls = 10
-	span := 30 * time.Second
-	for span < sc.Now.Sub(sc.Since) && span < 2*time.Minute || span < leastPolls*sc.Snap.Interval {
-		span *= 2
-	}
-	return span
-}
-
 func (r row) chart(sc *screen.Context) lanes.Chart {
 	if r.group != nil {
 		return lanes.OfGroup(r.name(""), r.group.activity.busy, sc.Since, sc.Now)
 	}
-	c := sc.LockChart(r.lock, lanes.Found{})
+	c := sc.LockChart(r.lock, sc.Handovers.Found(r.lock.ID))
 	c.Name = r.name("")
+	for i, h := range c.Holds {
+		if h.Addr != "" {
+			c.Holds[i].Tag = sc.Holders.Label(h.Holder)
+		}
+	}
 	return c
 }
 
@@ -117,15 +112,20 @@ func (v *View) laneSection(sc *screen.Context, w int) *laneSection {
 	if free < leastLaneLines || len(v.Rows) == 0 {
 		return nil
 	}
-	nodes, span := lanes.OfNodes(sc.Snap, sc.Now), laneSpan(sc)
-	s := &laneSection{rows: v.laneRows(min(mostLanes, free-1-fn.If(nodes.HasOutage(span), 1, 0)))}
+	nodes := lanes.OfNodes(sc.Snap, sc.Now)
+	s := &laneSection{rows: v.laneRows(min(mostLanes, free-1))}
 	if len(s.rows) == 0 {
 		return nil
 	}
+	charts := fn.Map(s.rows, func(r row) lanes.Chart { return r.chart(sc) })
+	span := v.axis.Span(nodes, charts, sc.Since, sc.Snap.Interval)
+	if nodes.HasOutage(span) && len(s.rows) == free-1 { // the outages take the last lane's line
+		s.rows, charts = s.rows[:free-2], charts[:free-2]
+	}
 	// The measured names do not change with the rows, so the axis keeps its place.
 	names := draw.Widest(v.measured, namesBeforeColumns.lock, min(laneLabelWidth, w/3), func(r row) text.Safe { return r.name("") })
-	options := lanes.Options{Width: w - rowIndent, ASCII: sc.ASCII, LabelWidth: names + 2, Span: span}
-	picture := lanes.Strips(nodes, fn.Map(s.rows, func(r row) lanes.Chart { return r.chart(sc) }), options)
+	options := lanes.Options{Width: w - rowIndent, ASCII: sc.ASCII, LabelWidth: names + 2, Span: span, Since: sc.Since}
+	picture := lanes.Strips(nodes, charts, options)
 
 	// What is left when each row has a lane goes first to a few more rows of the table, so that the lanes move seldom.
 	const step, axisAndNodes = 4, 2
@@ -144,7 +144,7 @@ func (v *View) laneSection(sc *screen.Context, w int) *laneSection {
 	}
 	selected := v.SelectedLock(sc.Snap)
 	if selected != nil && hasHolds(selected) && room-legendLines-len(s.lines) >= holderLines {
-		picture = s.addHolders(sc, w, room-legendLines, row{lock: selected}.chart(sc), options).WithLegendOf(picture)
+		picture = s.addHolders(sc, w, room-legendLines, sc.LockChart(selected, sc.Handovers.Found(selected.ID)), options).WithLegendOf(picture)
 	}
 	legend := picture.Legend(options.Width)
 	for _, l := range legend[:max(0, min(len(legend), room-len(s.lines)))] {

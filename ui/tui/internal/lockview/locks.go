@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -40,6 +41,7 @@ type View struct {
 	rates    map[string]float64
 	cases    cases
 	mostRows highWater
+	axis     lanes.Axis
 	// measured are the rows whose names decide the widths of the columns; see [View.Measure].
 	measured []row
 	seen     content
@@ -307,6 +309,16 @@ func (v *View) rowsBetween(from, to int) (rows []row) {
 		rows = append(rows, v.rowAt(i))
 	}
 	return rows
+}
+
+// visibleLocks returns the locks that have a row on the screen.
+func (v *View) visibleLocks() (locks []*inspect.Lock) {
+	for _, r := range v.rowsBetween(v.Window()) {
+		if r.lock != nil {
+			locks = append(locks, r.lock)
+		}
+	}
+	return locks
 }
 
 // nearRows are those whose names must differ. They reach beyond the screen, so that scrolling seldom changes a name.

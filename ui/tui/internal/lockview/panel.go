@@ -24,6 +24,8 @@ type infoPanel struct {
 	brief         words.Brief
 	queue         []dialect.Waiter
 	chart         *lanes.Chart // nil unless the panel is about a lock
+	// clients are the names that have a colour in the brief.
+	clients []text.Safe
 }
 
 // panel is about the selected row, or else about the deployment.
@@ -31,7 +33,9 @@ func (v *View) panel(sc *screen.Context) infoPanel {
 	switch {
 	case v.Overview(sc.Snap, &sc.Counts):
 		p := panelOf(sc, nil)
-		p.brief = v.withSuspects(sc, afterTrace(sc, p.brief))
+		p.brief = afterTrace(sc, p.brief)
+		p.addBusiest(sc, v.visibleLocks())
+		p.brief = v.withSuspects(sc, p.brief)
 		return p
 	case v.SelectedGroup() != nil:
 		return groupPanel(sc, v.SelectedGroup())
@@ -41,9 +45,11 @@ func (v *View) panel(sc *screen.Context) infoPanel {
 
 // afterTrace replaces the summary's reservation about waiters with the result of a trace, if one has covered all locks.
 func afterTrace(sc *screen.Context, b words.Brief) words.Brief {
-	if sc.TracedAt.IsZero() || !b.LacksOnlyWaiters {
+	recallsProblem := b.Level == words.LevelClear && sc.TracedProblem != nil
+	if sc.TracedAt.IsZero() || !b.LacksOnlyWaiters && !recallsProblem {
 		return b
 	}
+	b.Head.Label = words.NoAlarm
 	switch p := sc.TracedProblem; {
 	case p != nil:
 		const longest = 30
@@ -100,9 +106,9 @@ func (p infoPanel) lines(sc *screen.Context, w, h int) []string {
 	x := max(len(" holder A  "), text.Width(head.Label)+3)
 	var long, short [][]string
 	add := func(st draw.Style, f words.Fact) {
-		long = append(long, fact(sc, w, x, st, f))
+		long = append(long, p.fact(sc, w, x, st, f))
 		f.Text = cmp.Or(f.Short, f.Text)
-		short = append(short, fact(sc, w, x, st, f))
+		short = append(short, p.fact(sc, w, x, st, f))
 	}
 	add(p.chip, head)
 	for _, f := range p.brief.Facts {
@@ -130,7 +136,7 @@ func (p infoPanel) lines(sc *screen.Context, w, h int) []string {
 	}
 	if spare < 0 {
 		head.Lead, head.Text = "", sc.Truncate(words.Join(" ", head.Lead, cmp.Or(head.Short, head.Text)), w-x)
-		return sc.CutOff(append(fact(sc, w, x, p.chip, head), short[last]...), w, h)
+		return sc.CutOff(append(p.fact(sc, w, x, p.chip, head), short[last]...), w, h)
 	}
 	for n := range short {
 		i := (n + last) % len(short) // the action is expanded first
@@ -145,7 +151,7 @@ func chartOf(sc *screen.Context, l *inspect.Lock) *lanes.Chart {
 	if !hasHolds(l) {
 		return nil
 	}
-	return new(sc.LockChart(l, lanes.Found{}))
+	return new(sc.LockChart(l, sc.Handovers.Found(l.ID)))
 }
 
 // strip is the line with a lock's latest holds from column x on, or nil.
@@ -171,7 +177,7 @@ func factsAboveStrip(facts []words.Fact) int {
 }
 
 // fact draws a label, and its sentence from column x on with the keys set apart.
-func fact(sc *screen.Context, w, x int, label draw.Style, f words.Fact) (out []string) {
+func (p infoPanel) fact(sc *screen.Context, w, x int, label draw.Style, f words.Fact) (out []string) {
 	if f.Lead+f.Text == "" {
 		return nil
 	}
@@ -183,7 +189,12 @@ func fact(sc *screen.Context, w, x int, label draw.Style, f words.Fact) (out []s
 			end := strings.IndexByte(string(rest)+" ", ' ')
 			word, next := string(rest[:end]), min(len(rest), end+1)
 			st := fn.If(lead > 0, sc.Strong, fn.If(pressed || word == "X" && f.Kind == words.FactAction, sc.Key, sc.Plain))
-			ln.Add(st, rest[:next])
+			name := rest[:len(strings.TrimRight(word, ",;"))]
+			if slices.Contains(p.clients, name) {
+				ln.Add(sc.HolderStyle(name, st), name).Add(st, rest[len(name):next])
+			} else {
+				ln.Add(st, rest[:next])
+			}
 			rest, lead, pressed = rest[next:], lead-end, strings.EqualFold(word, "press")
 		}
 		out, ln = append(out, ln.String()), draw.NewLine(w)

@@ -5,8 +5,10 @@ import (
 	"strconv"
 	"strings"
 
+	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/words"
 )
 
 // The cells that the table of locks shares with the demo's table: a holder's colour, the TTL bar and the votes.
@@ -19,6 +21,8 @@ type HolderColours struct {
 	// lastUse has for each colour the value of uses when it was last drawn.
 	lastUse [draw.SeriesColours]uint64
 	uses    uint64
+	// suffixes counts the names that end in each of their suffixes; see [HolderColours.Label].
+	suffixes map[text.Safe]int
 }
 
 // WorkerIndex is 3 for the demo's worker-4, and -1 for any other name.
@@ -44,15 +48,42 @@ func (c *HolderColours) Index(name text.Safe) int {
 	}
 	if !known {
 		if c.series == nil || len(c.series) >= remembered {
-			c.series = make(map[text.Safe]int)
+			c.series, c.suffixes = make(map[text.Safe]int), make(map[text.Safe]int)
 		}
 		i = slices.Index(c.lastUse[:], slices.Min(c.lastUse[:]))
 		c.series[name] = i
+		for _, suffix := range suffixesOf(name) {
+			c.suffixes[suffix]++
+		}
 	}
 	c.uses++
 	c.lastUse[i%draw.SeriesColours] = c.uses
 	return i
 }
+
+// Label is the shortest end of an address that no other client's has, such as .17 for 10.2.4.17. c may be nil.
+func (c *HolderColours) Label(address text.Safe) text.Safe {
+	c.Index(address)
+	for _, suffix := range suffixesOf(address) {
+		if c == nil || c.suffixes[suffix] < 2 {
+			return suffix
+		}
+	}
+	return address
+}
+
+// suffixesOf returns those that begin with a separator, the shortest first.
+func suffixesOf(address text.Safe) (all []text.Safe) {
+	for i := len(address) - 2; i > 0; i-- {
+		if address[i] == '.' || address[i] == ':' {
+			all = append(all, address[i:])
+		}
+	}
+	return all
+}
+
+// ClientName is what tables and charts call a traced connection, and what its colour goes by.
+func ClientName(addr string) text.Safe { return words.ClientHost(inspect.HeardClient{Addr: addr}) }
 
 // HolderStyle is the colour of a holder, or otherwise if it has no name or the terminal has too few colours.
 func (sc *Context) HolderStyle(name text.Safe, otherwise draw.Style) draw.Style {

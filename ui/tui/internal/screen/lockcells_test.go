@@ -23,3 +23,18 @@ func TestHoldersOnOneScreenHaveDifferentColoursWhileOthersComeAndGo(t *testing.T
 		}
 	}
 }
+
+func TestALabelIsTheShortestEndThatNoOtherClientHas(t *testing.T) {
+	var c HolderColours
+	want := map[text.Safe]text.Safe{
+		"10.2.4.17": ".4.17", "10.2.5.17": ".5.17", "10.2.4.18": ".18", "127.0.0.1:50412": ":50412", "fd00::2a": ":2a", "unix socket": "unix socket",
+	}
+	for address := range want {
+		c.Index(address)
+	}
+	for address, label := range want {
+		if c.Label(address) != label {
+			t.Errorf("%s has the label %s, want %s", address, c.Label(address), label)
+		}
+	}
+}

@@ -1,0 +1,73 @@
+package lanes
+
+import (
+	"slices"
+	"time"
+)
+
+// The lengths of a live view's time axis.
+var axisSpans = []time.Duration{20 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute}
+
+// Axis chooses the length of a live view's time axis. It is the shortest unless that would hide the start of a long hold or
+// an outage. It widens at once, and narrows only when the reason has been gone for a while. The zero value is ready.
+type Axis struct {
+	span time.Duration
+	// neededAt is when a shorter span last would have hidden something.
+	neededAt time.Time
+}
+
+// Span returns the length for some charts and those of [OfNodes]. since is when polling began, and interval its period.
+func (a *Axis) Span(nodes Chart, charts []Chart, since time.Time, interval time.Duration) time.Duration {
+	const leastPolls, narrowsAfter = 10, 30 * time.Second
+	now := nodes.Now
+	at, _ := slices.BinarySearch(axisSpans, now.Sub(later(since, earliestToShow(nodes, charts))))
+	span := axisSpans[min(at, len(axisSpans)-1)]
+	for span < leastPolls*interval {
+		span = max(2*span.Truncate(30*time.Second), axisSpans[1])
+	}
+	if span >= a.span || now.Sub(a.neededAt).Abs() > narrowsAfter {
+		a.span, a.neededAt = span, now
+	}
+	return a.span
+}
+
+// earliestToShow is the start of the longest problem that the shortest axis shows. Healthy long holds and the outage of a minority
+// count only if no lock changes hands often, whose holds would then be too short to draw.
+func earliestToShow(nodes Chart, charts []Chart) time.Time {
+	now := nodes.Now
+	earliest, recent := now, now.Add(-axisSpans[0])
+	include := func(p Period) {
+		if p.end(now).After(recent) {
+			earliest = earlier(earliest, p.From)
+		}
+	}
+	quiet := !slices.ContainsFunc(charts, func(c Chart) bool { return c.changesHandsOften() })
+	for i := range charts {
+		for n := range charts[i].Holds {
+			h := &charts[i].Holds[n]
+			if quiet || h.alarming() {
+				include(h.Period)
+			}
+		}
+	}
+	for _, p := range nodes.NoQuorum {
+		include(p)
+	}
+	for _, o := range nodes.Outages {
+		if quiet {
+			include(o.Period)
+		}
+	}
+	return earliest
+}
+
+func (c *Chart) changesHandsOften() bool {
+	const leastHolds = 3
+	n := 0
+	for i := range c.Holds {
+		if c.Now.Sub(c.Holds[i].From) < axisSpans[1] {
+			n++
+		}
+	}
+	return n >= leastHolds
+}

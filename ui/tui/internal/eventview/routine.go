@@ -1,0 +1,62 @@
+package eventview
+
+import (
+	"cmp"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/trace"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/lockinfo"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/words"
+)
+
+// routineLines are the latest acquisitions and releases, dimmed, for a pane that has nothing notable to show.
+func routineLines(sc *screen.Context, w, h int, listed []text.Safe) []string {
+	kinds := []inspect.EventKind{inspect.Taken, inspect.HandedOver, inspect.Released, inspect.Ended}
+	var events []*inspect.Event
+	for i := len(sc.Snap.Events) - 1; i >= 0 && len(events) < h; i-- {
+		e := &sc.Snap.Events[i]
+		if slices.Contains(kinds, e.Kind) && !e.Perhaps && !e.Hot() {
+			events = append(events, e)
+		}
+	}
+	const subjectAt = len("15:04:05 handover ")
+	subjects := fn.Map(events, eventSubject)
+	short := sc.Shorten(slices.Concat(listed, subjects), w-subjectAt)
+	holderAt := subjectAt + draw.Widest(subjects, 0, w, func(s text.Safe) text.Safe { return s }) + 1
+	return fn.Map(events, func(e *inspect.Event) string {
+		ln := draw.NewLine(w).Add(sc.Dim, words.Clock(e.At, false)+" "+screen.Live.Event(e)+" ").To(subjectAt)
+		ln.Add(sc.Dim, sc.TruncateMiddle(short.Of(eventSubject(e)), ln.Room())).To(holderAt)
+		return ln.Add(sc.Dim, screen.Fitting(ln.Room(), holderNames(sc, e)...)).String()
+	})
+}
+
+// holderNames returns the names of the client that has an event's token, the longest first, or nil.
+func holderNames(sc *screen.Context, e *inspect.Event) []text.Safe {
+	if e.Owner != "" {
+		return []text.Safe{words.Name(e.Owner)}
+	}
+	if sc.TracedAt.IsZero() && sc.Replay == nil { // saves a pass over all locks
+		return nil
+	}
+	l := lockinfo.ByID(sc.Snap, inspect.ID{DB: sc.Snap.Target.DB, Key: e.Key})
+	if l == nil || l.Habits.Enqueued {
+		return nil
+	}
+	holder, _ := l.HeardHolder(e.Token)
+	addr, hash := fn.If(holder.Certain, holder.Addr, ""), trace.TokenHash(e.Token)
+	for _, h := range cmp.Or(l.Traced, new(inspect.Traced)).Holds {
+		if h.TokenHash == hash && !h.Constant {
+			addr = cmp.Or(addr, h.Addr)
+		}
+	}
+	if addr == "" {
+		return nil
+	}
+	name := screen.ClientName(addr)
+	return []text.Safe{name, sc.Holders.Label(name)}
+}

@@ -1,0 +1,84 @@
+package lockview
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/text"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/words"
+)
+
+// addBusiest describes the busiest of some locks in a summary that has no problem to report.
+func (p *infoPanel) addBusiest(sc *screen.Context, locks []*inspect.Lock) {
+	l := fn.Find(locks, func(l *inspect.Lock) bool { return l.ID == sc.Handovers.Busiest() })
+	if l == nil || p.brief.Level != words.LevelClear && p.brief.Level != words.LevelUnknown {
+		return
+	}
+	const longest = 36
+	key := sc.TruncateMiddle(screen.Live.Key(l.ID.Key), longest)
+	facts := []words.Fact{
+		{Label: "busiest", Lead: key, Text: p.heldBy(sc, l)},
+		p.waitingFact(sc, l),
+		{Label: "activity", Text: activityOf(sc, l)},
+	}
+	p.brief.Facts = slices.Concat(facts, p.brief.Facts)
+}
+
+// heldBy follows the key.
+func (p *infoPanel) heldBy(sc *screen.Context, l *inspect.Lock) text.Safe {
+	o, _ := l.Holder()
+	switch {
+	case l.State == inspect.Expired:
+		return "is free"
+	case l.State != inspect.Held:
+		return "is changing hands"
+	case !hasNamedHolder(l):
+		return "is held by an unknown client"
+	}
+	c, _ := l.HeardHolder(o.Token)
+	p.clients = append(p.clients, cmp.Or(text.CleanMax(o.Called(), 100), words.ClientHost(c)))
+	return "is held by " + sc.Voice().HeldBy(l)
+}
+
+// waitingFact is the zero Fact if nothing is known of the waiters.
+func (p *infoPanel) waitingFact(sc *screen.Context, l *inspect.Lock) words.Fact {
+	const named = 2
+	f, waiters := words.Fact{Label: "waiting"}, tracedWaiters(sc, l)
+	others := l.Waiters.Value
+	for i, w := range waiters[:min(named, len(waiters))] {
+		p.clients, others = append(p.clients, w.name), others-w.count
+		waited := fn.OnlyIf(i == 0 && !w.since.IsZero(), " for "+words.Steady(sc.Now.Sub(w.since)))
+		f.Text = words.Join(", ", f.Text, w.name+w.times(sc)+waited)
+	}
+	switch {
+	case len(waiters) > 0:
+		f.Text += fn.OnlyIf(others > 0, " and "+text.Count(others)+" more")
+	case l.TracedWithoutWaiters():
+		f.Text = "none"
+	default:
+		brief := words.Description(sc.Briefing().OfLock(l).Facts).Of(words.FactWaiters)
+		f.Text = cmp.Or(brief.Short, brief.Text)
+	}
+	return f
+}
+
+// activityOf is "" until the lock has changed hands.
+func activityOf(sc *screen.Context, l *inspect.Lock) text.Safe {
+	rate := sc.Handovers.Rate(l.ID)
+	if rate.PerMinute == 0 {
+		return ""
+	}
+	handovers := fn.OnlyIf(rate.AtLeast, "at least ") + words.Plural(rate.PerMinute, "handover", "handovers") + " a minute"
+	switch {
+	case l.Heard != nil && l.Heard.Wait > 0:
+		return handovers + ", usual wait " + diagnosis.Duration(l.Heard.Wait)
+	case l.Stats != nil && l.Stats.Waits > 0:
+		return handovers + ", mean wait " + diagnosis.Duration(l.Stats.WaitTotal/time.Duration(l.Stats.Waits))
+	}
+	return handovers
+}

@@ -1,0 +1,123 @@
+package lockview
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/words"
+)
+
+// The column WAITERS.
+
+// oldTrace is the age from which a trace no longer says who is waiting now.
+const oldTrace = 5 * time.Second
+
+// tracedWaiter is a client that a trace has seen waiting, with all its connections.
+type tracedWaiter struct {
+	name  text.Safe
+	count int
+	since time.Time // zero if unknown
+}
+
+// tracedWaiters returns the clients that are waiting for a lock now, the longest wait first.
+func tracedWaiters(sc *screen.Context, l *inspect.Lock) (all []tracedWaiter) {
+	if !l.WaitersHeard() || words.CurrentWaiters(l) == 0 || sc.Now.Sub(l.Heard.At) >= oldTrace {
+		return nil
+	}
+	waits := cmp.Or(l.Traced, new(inspect.Traced)).Waits
+	for _, c := range l.Heard.Waiters { // sorted by their first attempts
+		if !c.Certain {
+			continue
+		}
+		name := words.ClientHost(c)
+		i := slices.IndexFunc(all, func(w tracedWaiter) bool { return w.name == name })
+		if i < 0 {
+			i, all = len(all), append(all, tracedWaiter{name: name})
+		}
+		all[i].count += c.Count
+		at := slices.IndexFunc(waits, func(w inspect.TracedWait) bool { return w.Addr == c.Addr })
+		if at >= 0 {
+			all[i].since = fn.Earliest(all[i].since, waits[at].First)
+		}
+	}
+	return all
+}
+
+// times follows the name of a client with several waiters.
+func (w tracedWaiter) times(sc *screen.Context) text.Safe {
+	return fn.OnlyIf(w.count > 1, fn.If[text.Safe](sc.ASCII, " x", " ×")+text.Count(w.count))
+}
+
+// twoNamesWidth is the room for the whole names of two waiters.
+func twoNamesWidth(seen content) int { return 2*seen.address + len(", ") }
+
+func drawWaiters(sc *screen.Context, ln *draw.Line, r row, w int, seen content) {
+	var st draw.Style
+	var cell text.Safe
+	switch {
+	case r.group != nil:
+		st, cell = groupWaitersCell(sc, r.group.demand)
+	case drawWaiterNames(sc, ln, r.lock, w, w >= twoNamesWidth(seen)):
+		return
+	default:
+		st, cell = waitersCell(sc, r.lock, w)
+	}
+	ln.Add(st, fn.If(seen.heardWaiters, sc.Fit, sc.FitRight)(cell, w))
+}
+
+// drawWaiterNames draws as many traced waiters as fit, and counts the rest. Unless whole is set, it has their short labels, as the lanes do.
+// It reports false if it has drawn nothing, as where a few labels would only stand for a long queue.
+func drawWaiterNames(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int, whole bool) bool {
+	waiters := tracedWaiters(sc, l)
+	separator := fn.If[text.Safe](whole, ", ", " ")
+	names := fn.Map(waiters, func(c tracedWaiter) text.Safe { return fn.If(whole, c.name, sc.Holders.Label(c.name)) + c.times(sc) })
+	for n := len(waiters); n > 0; n-- {
+		others := l.Waiters.Value
+		for _, c := range waiters[:n] {
+			others -= c.count
+		}
+		rest := fn.OnlyIf(others > 0, " +"+text.Count(others))
+		if text.Width(text.Join(names[:n], separator)+rest) > w || !whole && others > n {
+			continue
+		}
+		for i, c := range waiters[:n] {
+			ln.Add(sc.Plain, fn.OnlyIf(i > 0, separator)).Add(sc.HolderStyle(c.name, sc.Strong), names[i])
+		}
+		ln.Add(sc.Strong, rest)
+		return true
+	}
+	return false
+}
+
+func waitersCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.Safe) {
+	if l.Waiters.Value > words.CurrentWaiters(l) {
+		return sc.Dim, "?"
+	}
+	if l.WaitersHeard() {
+		n, age := sc.Glyph.AtLeast+text.Count(l.Waiters.Value), sc.Now.Sub(l.Heard.At)
+		return sc.Strong, screen.FirstWithin(w, n+fn.OnlyIf(age >= oldTrace, ", "+words.Steady(age)+" ago"), n)
+	}
+	if l.LikelyAwaited() || words.LikelyWaiters(l) > 0 {
+		return fn.If(l.Status().Problem(), sc.Strong, sc.Plain), "likely"
+	}
+	if l.Waiters.Value == 0 {
+		return sc.Dim, fn.OnlyIf(l.State != inspect.Expired, fn.If[text.Safe](l.Waiters.Known || l.TracedWithoutWaiters(), "none", "?"))
+	}
+	n, since := text.Count(l.Waiters.Value), l.WaitingSince()
+	long := n + " for " + words.Steady(sc.Now.Sub(since))
+	return sc.Strong, fn.If(!since.IsZero() && text.Width(long) <= w, long, n)
+}
+
+// groupWaitersCell is a lower bound, since the waiters of some locks may not be visible.
+func groupWaitersCell(sc *screen.Context, d demand) (draw.Style, text.Safe) {
+	if d.waiters > 0 {
+		return sc.Strong, sc.Glyph.AtLeast + text.Count(d.waiters)
+	}
+	return sc.Plain, fn.OnlyIf(d.likely, "likely")
+}
