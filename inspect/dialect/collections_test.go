@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -351,7 +352,7 @@ func TestDlocksUnderAPrefix(t *testing.T) {
 func TestLearn(t *testing.T) {
 	waiter := lockcore.Token{UUID: uuid.New(), Ticket: 1_796_118_050_123_456, Owner: "web-2:7"}.String()
 	asked := time.UnixMicro(1_796_118_050_123_456)
-	refused := error(errNameless)
+	refused := errors.ErrUnsupported
 	thread := bag("orders", "hash", vThread, "1")
 	tests := []struct {
 		name    string
@@ -417,7 +418,7 @@ func TestRedissonReadersWithoutALease(t *testing.T) {
 		{"the second entry is over", []any{"1", nil, nil}, []string{vThread}},
 		{"one has none", []any{nil, nil, "1"}, []string{vOther}},
 		{"nobody has one, and the key exists", []any{nil, nil, nil}, []string{vOther, vThread}},
-		{"refused", errNameless, []string{vOther, vThread}},
+		{"refused", errors.ErrUnsupported, []string{vOther, vThread}},
 	} {
 		d, _ := redisson{}.Recognise(e)
 		questions := redisson{}.Questions(e, d)

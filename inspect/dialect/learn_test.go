@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"errors"
 	"testing"
 	"time"
 )
@@ -36,7 +37,7 @@ func TestBullAsksItsJob(t *testing.T) {
 		{"own prefix and token", "shop", "my-token", older, "bullmq", "", Certain, true, true},
 		{"own prefix, no job", "shop", vClient + ":3", none, Unknown, "", Possible, false, false},
 		{"a hash of something else", "shop", "1", []any{"x", nil, nil}, Unknown, "", Possible, false, true},
-		{"refused", "shop", vClient + ":3", errNameless, "bullmq", vClient, Possible, false, false},
+		{"refused", "shop", vClient + ":3", errors.ErrUnsupported, "bullmq", vClient, Possible, false, false},
 	} {
 		d, by := learnt(Text(tt.prefix+":mail:17:lock", tt.token), map[string]any{"HMGET": tt.job})
 		h := d.Holders[0]
@@ -59,7 +60,7 @@ func TestLaravelCountsBackFromTheEnd(t *testing.T) {
 		{"perhaps a short life", task, 10 * time.Minute, clock, time.Time{}},
 		{"a longer life", task, 25 * time.Hour, clock, time.Time{}},
 		{"no expiry", task, -time.Millisecond, clock, time.Time{}},
-		{"no clock", task, 21 * time.Hour, errNameless, time.Time{}},
+		{"no clock", task, 21 * time.Hour, errors.ErrUnsupported, time.Time{}},
 		{"on one server", task + "0315", 21 * time.Hour, clock, time.Time{}},
 	} {
 		d, _ := learnt(Text(tt.key, "b:1;"), map[string]any{"PTTL": tt.left.Milliseconds(), "TIME": tt.clock})

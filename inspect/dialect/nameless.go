@@ -1,13 +1,7 @@
 package dialect
 
-import "errors"
-
-// errNameless refuses the release of a lock whose value is the same whoever
-// holds it.
-var errNameless = errors.New("the value is the same for every holder, so a release could delete the next holder's lock; stop the holder and let the key expire")
-
 // arq is the Python job queue: a mark that a job is being worked on.
-type arq struct{ unique }
+type arq struct{ repeatingText }
 
 func (arq) Name() string { return "arq" }
 
@@ -17,7 +11,7 @@ func (arq) Recognise(e Entry) (Decoded, bool) {
 	if _, ok := under(e.Key, "arq:in-progress:"); !ok || e.text() != "1" {
 		return Decoded{}, false
 	}
-	return Decoded{Confidence: Certain, Kind: Job, Anonymous: true}, true
+	d := mutex(e, Certain, Holder{})
+	d.Kind, d.Habits = Job, Habits{Consequence: "a worker starts the job again, even if it is still running"}
+	return d, true
 }
-
-func (arq) Release(Entry, Holder) (Release, error) { return Release{}, errNameless }

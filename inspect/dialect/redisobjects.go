@@ -4,7 +4,7 @@ import "strings"
 
 // redisObjects is the Ruby library redis-objects: an empty string under the
 // object that is locked.
-type redisObjects struct{ unique }
+type redisObjects struct{ repeatingText }
 
 func (redisObjects) Name() string { return "redis-objects" }
 
@@ -18,7 +18,7 @@ func (redisObjects) Recognise(e Entry) (Decoded, bool) {
 	if !suffixed || name == "" {
 		return Decoded{}, false
 	}
-	return Decoded{Confidence: Likely, Kind: Mutex, Anonymous: true, Habits: Habits{Careless: true}}, true
+	d := mutex(e, Likely, Holder{})
+	d.Habits = Habits{Careless: true}
+	return d, true
 }
-
-func (redisObjects) Release(Entry, Holder) (Release, error) { return Release{}, errNameless }

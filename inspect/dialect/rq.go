@@ -1,7 +1,5 @@
 package dialect
 
-import "strings"
-
 // rq is the Python job queue: the lock of a queue's scheduler, whose value is
 // the scheduler's name, or its process in older versions, and the mark that a
 // queue's registries were cleaned a short while ago.
@@ -18,7 +16,9 @@ func (rq) Patterns() []string { return []string{rqScheduler + "*", rqClean + "*"
 
 func (rq) Recognise(e Entry) (Decoded, bool) {
 	if _, ok := under(e.Key, rqClean); ok && e.text() == "1" {
-		return Decoded{Confidence: Certain, Kind: Mutex, Anonymous: true, Habits: Habits{Lingers: true}}, true
+		d := mutex(e, Certain, Holder{})
+		d.Habits = Habits{Lingers: true}
+		return d, true
 	}
 	if _, ok := under(e.Key, rqScheduler); !ok {
 		return Decoded{}, false
@@ -36,10 +36,3 @@ func (rq) Recognise(e Entry) (Decoded, bool) {
 
 // repeats: a worker takes its locks again and again by the same name.
 func (rq) repeats(token string) bool { return !isUUID4Hex(token) }
-
-func (r rq) Release(e Entry, h Holder) (Release, error) {
-	if strings.HasPrefix(e.Key, rqClean) {
-		return Release{}, errNameless
-	}
-	return r.text.Release(e, h)
-}

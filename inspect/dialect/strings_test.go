@@ -120,9 +120,10 @@ var stringExamples = []example{
 
 	{"scheduler", Text("rq:scheduler-lock:default", vUUID4Hex), "rq", taken(Certain, Mutex, vUUID4Hex, Holder{}, Habits{Careless: true})},
 	{"process", Text("rq:scheduler-lock:default", "4711"), "rq", taken(Certain, Mutex, "4711", Holder{Owner: "pid 4711", PID: 4711}, Habits{Careless: true})},
-	{"cleaned", Text("rq:clean_registries:default", "1"), "rq", Decoded{Confidence: Certain, Kind: Mutex, Anonymous: true, Habits: Habits{Lingers: true}}},
+	{"cleaned", Text("rq:clean_registries:default", "1"), "rq", taken(Certain, Mutex, "1", Holder{}, Habits{Lingers: true})},
 	{"process without a number", Text("rq:scheduler-lock:default", "0"), Unknown, opaque("0")},
-	{"in progress", Text("arq:in-progress:abc", "1"), "arq", Decoded{Confidence: Certain, Kind: Job, Anonymous: true}},
+	{"in progress", Text("arq:in-progress:abc", "1"), "arq",
+		taken(Certain, Job, "1", Holder{}, Habits{Consequence: "a worker starts the job again, even if it is still running"})},
 	{"other value", Text("arq:in-progress:abc", "2"), Unknown, opaque("2")},
 
 	{"what it runs", Text("medusa_lock:cart_01", "execute:"+vRandomUUID), "medusa", taken(Certain, Mutex, "execute:"+vRandomUUID, Holder{}, Habits{Renews: 20 * time.Second})},
@@ -160,8 +161,8 @@ var stringExamples = []example{
 	{"job", Text("activejob_uniqueness:mail_job:no_arguments", vRandomUUID), "activejob-uniqueness",
 		taken(Certain, Job, vRandomUUID, Holder{}, Habits{Enqueued: true, Careless: true})},
 	{"job without a digest", Text("activejob_uniqueness:mail_job:", vUUID4Hex), Unknown, opaque(vUUID4Hex)},
-	{"lock of an object", Text("account:42:import_lock", ""), "redis-objects", Decoded{Confidence: Likely, Kind: Mutex, Anonymous: true, Habits: Habits{Careless: true}}},
-	{"lock whose type is not known", Entry{Key: "account:42:import_lock", HasValue: true}, "redis-objects", Decoded{Confidence: Likely, Kind: Mutex, Anonymous: true, Habits: Habits{Careless: true}}},
+	{"lock of an object", Text("account:42:import_lock", ""), "redis-objects", taken(Likely, Mutex, "", Holder{}, Habits{Careless: true})},
+	{"lock whose type is not known", Entry{Key: "account:42:import_lock", HasValue: true}, "redis-objects", taken(Likely, Mutex, "", Holder{}, Habits{Careless: true})},
 	{"lock that has a value", Text("account:42:import_lock", "x"), Unknown, opaque("x")},
 	{"empty", Text("orders", ""), Unknown, opaque("")},
 	{"moment", Text("lock.orders", "1796118050123"), "errorception", taken(Possible, Mutex, "1796118050123", Holder{}, Habits{Careless: true})},
