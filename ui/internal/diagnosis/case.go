@@ -2,7 +2,7 @@
 //
 // It has no rules about locks: it reads each lock's [inspect.Assessment]. A [Case] is one lock with its assessment, and a
 // [Writer] explains it (sentence.go, evidence.go, steps*.go). A [Survey] covers a whole snapshot: its problems and
-// suspects (survey.go, overview.go), what could not be seen (gaps.go), and whether to look longer (settled.go).
+// suspects (survey.go, suspicion.go, overview.go), what could not be seen (gaps.go), and whether to look longer (settled.go).
 package diagnosis
 
 import (
@@ -20,18 +20,28 @@ import (
 type Case struct {
 	Lock *inspect.Lock
 	inspect.Assessment
+	Suspicion Suspicion
 
-	missing bool // the user has named it, and it was neither stored nor used
-	leaked  int  // the size of the leak that it reports, if a survey has counted that
+	excess  float64 // see [Case.excessAt]
+	missing bool    // the user has named it, and it was neither stored nor used
+	// alike counts the locks of its group that leak, or are quiet too. Only a survey sets it.
+	alike int
 }
 
 // Of assesses a lock of a snapshot. It writes no text.
-func Of(s *inspect.Snapshot, l *inspect.Lock) Case { return Case{Lock: l, Assessment: s.Assess(l)} }
+func Of(s *inspect.Snapshot, l *inspect.Lock) Case { return newCase(l, s.Assess(l), s.At) }
+
+func newCase(l *inspect.Lock, a inspect.Assessment, now time.Time) Case {
+	c := Case{Lock: l, Assessment: a}
+	c.Suspicion, c.excess = c.suspicionAt(now), c.excessAt(now)
+	return c
+}
 
 // Class is the part of an answer that lists a lock.
 type Class uint8
 
 // The classes, in the order of an answer. A suspect is no alarm: a leader or a long job looks the same.
+// A [Quiet] lock is of the class Other, since most are healthy. A survey lists it with the suspects.
 const (
 	Problem Class = iota
 	Suspect
@@ -49,13 +59,18 @@ func (c Case) Class() Class {
 	return Other
 }
 
-// Compare puts the problems first, the most harmful at the top, and then the suspects, the most wanted at the top.
+// Compare puts the problems first, the most harmful at the top, and then the suspects, the most unusual at the top.
 func Compare(a, b Case) int {
-	class, byStatus := a.Class(), 0
-	if class == Problem {
-		byStatus = cmp.Compare(a.Status.Rank(), b.Status.Rank())
+	var first int
+	switch aIsProblem, bIsProblem := a.Class() == Problem, b.Class() == Problem; {
+	case aIsProblem && bIsProblem:
+		first = cmp.Compare(a.Status.Rank(), b.Status.Rank())
+	case aIsProblem || bIsProblem:
+		first = cmp.Compare(a.Class(), b.Class())
+	default:
+		first = compareSuspects(a, b)
 	}
-	return cmp.Or(cmp.Compare(class, b.Class()), byStatus, a.Demand.Compare(b.Demand), cmp.Compare(a.Lock.ID.Key, b.Lock.ID.Key))
+	return cmp.Or(first, a.Demand.Compare(b.Demand), cmp.Compare(a.Lock.ID.Key, b.Lock.ID.Key))
 }
 
 // harmfulBug returns the worst bug that has let two clients work at once, or nil. A deadlock is a status instead.

@@ -68,7 +68,7 @@ func (s *Survey) outage(w Writer) Gap {
 func (s *Survey) waiters() Gap {
 	reason := when(s.NoTrace != "", " ("+s.NoTrace+")")
 	const needTrace = "addresses, slow waiters, convoys, deadlocks and locks that look like data, which need MONITOR"
-	switch n := len(s.Unverified); {
+	switch n := s.unverified; {
 	case n > 0 && s.Target.OnRedis():
 		return Gap{
 			What:  "the waiters of " + words.Plural(n, "lock", "locks") + " without a usable idle time; " + needTrace + reason,
@@ -186,5 +186,5 @@ func (s *Survey) limits() Gap {
 		return Gap{What: when(s.Rows.Result == nil && (s.Asked == nil || s.IsMissing()), stores.Of(s.Target.Store).Unread)}
 	}
 	isQuiet := s.Asked == nil && s.Count() == 0 && s.Traced > 0
-	return Gap{What: when(isQuiet, "a stuck lock that clients rarely try (--for looks longer)")}
+	return Gap{What: when(isQuiet, "a lock that looks like data and is rarely tried (--for looks longer)")}
 }

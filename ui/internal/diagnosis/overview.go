@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"slices"
+	"strings"
 
 	"dlock/inspect"
 	"dlock/ui/internal/wording"
@@ -14,10 +15,12 @@ func (s *Survey) Headline() text.Safe {
 	gaps := s.Gaps(Writer{Snapshot: &s.Snapshot})
 	decisive := slices.IndexFunc(gaps, Gap.isDecisive)
 	switch {
-	case len(s.Suspects)+len(s.Rows.Suspects()) > 0:
+	case len(s.Rows.Suspects()) > 0, slices.ContainsFunc(s.Suspects, func(c Case) bool { return c.Suspicion != Quiet }):
 		return "No problem is certain."
 	case decisive >= 0:
 		return "dlock cannot tell whether work is stuck: " + gaps[decisive].Cause + "."
+	case len(s.Suspects) > 0:
+		return "No problem is certain."
 	case s.unreadTables() > 0:
 		return "No problem was seen, but " + words.Plural(s.unreadTables(), "lock table", "lock tables") + " could not be read."
 	case s.Checked == 0:
@@ -35,21 +38,22 @@ type List struct {
 	Step    Step
 }
 
-// Row describes the first of the locks that have one group and one status. Others counts the rest.
+// Row describes a lock. Others counts the locks like it in its group that have no row.
 type Row struct {
-	Key, Status, Age, Holder, Usually, Refused text.Safe
-	Others                                     int
+	Key, Status, Age, TTL, Holder, Usually, Refused text.Safe
+	Others                                          int
 }
 
-// Alike splits locks into those of one group that have one problem, or none. It keeps their order.
+// Alike splits locks into those of one group that have one problem or one suspicion. It keeps their order.
 func (s *Survey) Alike(cases []Case) (sets [][]Case) {
 	type kind struct {
-		group   string
-		problem inspect.Status
+		group     string
+		problem   inspect.Status
+		suspicion Suspicion
 	}
 	index := make(map[kind]int)
 	for _, c := range cases {
-		k := kind{group: s.groupOf(c.Lock)}
+		k := kind{group: s.groupOf(c.Lock), suspicion: c.Suspicion}
 		if c.Status.Problem() {
 			k.problem = c.Status
 		}
@@ -65,46 +69,101 @@ func (s *Survey) Alike(cases []Case) (sets [][]Case) {
 // ProblemList lists the problems that get no full answer.
 func (w Writer) ProblemList(sets [][]Case) List {
 	const mostRows = 50
-	list := w.list(sets, mostRows)
-	list.Title, list.Step.Lead = "These locks have a problem too:", "For the evidence and the next step on one of them:"
-	return list
-}
-
-// SuspectList lists the suspects of a survey, which must have some.
-func (s *Survey) SuspectList(w Writer) List {
-	const mostRows = 20
-	list := w.list(s.Alike(s.Suspects), mostRows)
-	list.Title = "Clients want these locks and do not get them:"
-	if slices.ContainsFunc(s.Suspects, func(c Case) bool { return !c.Demand.Any() }) {
-		list.Title = "These locks are wanted by clients, or are held for unusually long:"
+	list := List{Title: "These locks have a problem too:"}
+	list.Step = Step{Lead: "For the evidence and the next step on one of them:", Commands: w.ask(sets[0][0])}
+	for _, set := range sets {
+		list.add(w, set, min(1, mostRows-len(list.Rows)))
 	}
-	list.Step.Advice, list.Step.Lead = "A leader or a long job looks the same.", "If one of these is the stuck work:"
 	return list
 }
 
-// UnverifiedList lists the locks of a survey whose waiters cannot be seen. There must be some.
-func (s *Survey) UnverifiedList(w Writer) List {
-	const mostRows = 5
-	list := w.list(s.Alike(s.Unverified), mostRows)
-	list.Title, list.Step.Lead = "Clients may be waiting for these locks:", "If one of these is the stuck work:"
-	return list
-}
-
-func (w Writer) list(sets [][]Case, mostRows int) (list List) {
-	for i, set := range sets {
-		if i >= mostRows {
-			list.Omitted += len(set)
-			continue
+// SuspectList lists the suspects of a survey, which must have some. Quiet and renewed locks are common on a healthy
+// system, so each of these kinds gets one row for a group, and at most few rows.
+func (s *Survey) SuspectList(w Writer, few int) (list List) {
+	const mostRows, mostOfGroup = 20, 3
+	var rows [NoSuspicion]int
+	for _, set := range s.Alike(s.Suspects) {
+		kind, before := set[0].Suspicion, len(list.Rows)
+		if kind < Quiet {
+			list.add(w, set, min(mostOfGroup, mostRows-before))
+		} else {
+			list.add(w, set, min(1, few-rows[kind]))
 		}
-		c := set[0]
+		rows[kind] += len(list.Rows) - before
+	}
+	first := s.Suspects[0]
+	switch {
+	case rows[Quiet] == len(list.Rows):
+		list.Title = "These locks stay held, and are not renewed:"
+	case !slices.ContainsFunc(s.Suspects, func(c Case) bool { return !c.Demand.Any() }):
+		list.Title = "Clients want these locks and do not get them:"
+	case first.Suspicion >= Quiet:
+		list.Title = "These locks stay held:"
+	default:
+		list.Title = "These locks may be stuck:"
+	}
+	var it text.Safe = "it"
+	if len(list.Rows) > 1 {
+		it = "the first"
+	}
+	list.Step = Step{
+		Advice: words.Join(" ", when(first.Suspicion < Quiet, w.whySuspected(first, it)),
+			when(rows[Quiet] > 0, "A lock that no client was seen to try may belong to a long job, or to a dead one."),
+			when(rows[Renewing] > 0 && first.Suspicion != Renewing, "Those at the end that renew are probably leaders."),
+			when(first.Suspicion == Renewing, "A holder that renews is probably a leader, or a long job.")),
+		Lead: "If " + it + " is the stuck work:", Commands: w.ask(first),
+	}
+	if first.Suspicion == Renewing { // nothing singles one out, and a leader must not be stopped on dlock's word
+		list.Step.Lead, list.Step.Commands = "If you know that work is stuck behind one:", w.Why("KEY")
+	}
+	return list
+}
+
+// whySuspected explains a lock that is unusual or wanted.
+func (w Writer) whySuspected(c Case, it text.Safe) text.Safe {
+	it = text.Clean(strings.ToUpper(string(it[:1]))) + it[1:]
+	switch {
+	case c.Usual.Exceeded:
+		return it + " is held far longer than is usual in its group."
+	case c.Suspicion == Unusual:
+		return it + " was being renewed, and that has stopped."
+	case c.isDenied():
+		return it + " cannot be read by this user."
+	case subject{Case: c, now: w.Snapshot.At}.changesHands():
+		return it + " changes hands, but clients queue for it."
+	case c.Holder.Alive() || !c.Lock.OnRedis():
+		return it + " has a holder that is " + when(c.Holder.Idle, "idle, but ") + "connected; a leader or a long job looks the same."
+	}
+	return it + " is not being renewed; a long job looks the same."
+}
+
+// add gives a row to each of the first locks of a set. The last row counts the rest.
+func (list *List) add(w Writer, set []Case, rows int) {
+	if rows <= 0 {
+		list.Omitted += len(set)
+		return
+	}
+	shown := set[:min(rows, len(set))]
+	for _, c := range shown {
 		list.Rows = append(list.Rows, Row{
-			Key: w.Voice.Key(c.Lock.ID.Key), Others: len(set) - 1, Status: statusCell(c), Holder: holderCell(c.Holder),
+			Key: w.Voice.Key(c.Lock.ID.Key), Status: statusCell(c), Holder: holderCell(c.Holder), TTL: w.ttlCell(c.Lock),
 			Age:     wording.AgeOf(c.Lock, w.Snapshot.At).Cell(w.Snapshot.At, w.Voice.ASCII, true),
 			Usually: w.usualCell(c.Usual), Refused: demandCell(c.Demand, w.Run.Traced > 0),
 		})
 	}
-	list.Step.Commands = w.ask(sets[0][0])
-	return list
+	list.Rows[len(list.Rows)-1].Others = len(set) - len(shown)
+}
+
+// ttlCell is "" for a lock that is free, or ends with its session.
+func (w Writer) ttlCell(l *inspect.Lock) text.Safe {
+	left, expires := l.Ends().Remaining(w.Snapshot.At)
+	switch {
+	case l.Habits.Session || l.State == inspect.Expired:
+		return ""
+	case l.Ends().Never:
+		return "none"
+	}
+	return when(expires, wording.Steady(left))
 }
 
 func statusCell(c Case) text.Safe {

@@ -40,8 +40,8 @@ func (c subject) fault() text.Safe {
 		return c.key + " is probably in a deadlock."
 	case name == inspect.StatusConvoy:
 		return c.key + " has a convoy: clients wait far longer than they hold it."
-	case name == inspect.StatusLeak && c.leaked > 1:
-		return words.Prose(groupOf(c.Snapshot, l)) + " is leaking: " + text.Count(c.leaked) + " locks were acquired and not released."
+	case name == inspect.StatusLeak && c.alike > 1:
+		return words.Prose(groupOf(c.Snapshot, l)) + " is leaking: " + text.Count(c.alike) + " locks were acquired and not released."
 	case name == inspect.StatusLeak:
 		return words.Prose(groupOf(c.Snapshot, l)) + " is leaking: its locks are acquired and not released."
 	case name == inspect.StatusTwoHolders:
@@ -111,6 +111,8 @@ func (c subject) harm() text.Safe {
 func (c subject) withoutProblem() text.Safe {
 	l, isFree := c.Lock, c.Lock.State == inspect.Expired
 	switch {
+	case l.Companion != nil && l.Companion.Of != "":
+		return "is no lock, but the " + words.Prose(string(l.Companion.Role)) + " key of " + c.Voice.Key(l.Companion.Of) + ", which is not held"
 	case c.Holder.WaitsFor != "":
 		return "is held by a client that waits for another lock"
 	case c.Conclusion == inspect.SeemsSuspect:

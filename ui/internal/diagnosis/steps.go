@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
@@ -85,7 +86,7 @@ func (w Writer) ask(c Case) []text.Safe {
 
 // steps ends in something that the user can do. Only in a list of several locks does it refer to the lock's own answer instead.
 func (c subject) steps() []Step {
-	isClearlyAbandoned := c.Conclusion == inspect.SeemsAbandoned && len(c.Lock.Holders()) == 1
+	isClearlyAbandoned := c.Conclusion == inspect.SeemsAbandoned && len(c.Lock.Holders()) == 1 && !c.Several
 	switch {
 	case c.isDenied():
 		return []Step{{Kind: StepFix, Advice: "Repeat this as a user that may read the key."}}
@@ -110,6 +111,8 @@ func (c subject) summaryAdvice() text.Safe {
 	switch {
 	case c.Conclusion == inspect.SeemsHung:
 		return c.checkProgress()
+	case c.Several && c.Conclusion == inspect.SeemsAbandoned:
+		return "Several locks of its group look like this, so check each before a release."
 	case c.isStuck():
 		return when(c.Lock.OnRedis(), "A long job looks the same.")
 	case c.Status.Name == inspect.StatusSplit && c.endSplit().Kind != StepRelease: // the finding's advice is a release
@@ -152,7 +155,10 @@ func (c subject) waitAMinute(advice text.Safe) Step {
 func (c subject) withoutAlarm() (steps []Step) {
 	l := c.Lock
 	isData := !l.Sure() && (!c.Suspect() && !c.mayBeLock() || dialect.NamedLikeData(l.ID.Key))
+	orphan := c.findingWithID(evidence.FindingOrphan)
 	switch {
+	case orphan != nil:
+		return []Step{{Kind: StepFix, Advice: words.Prose(orphan.Advice)}}
 	case l.Muted || c.Conclusion == inspect.SeemsHealthy || l.State == inspect.Expired && !c.Suspect():
 		return nil
 	case c.Conclusion == inspect.SeemsMeantToExpire:

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"dlock/ui/internal/who"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // Run is what a snapshot does not say about the observation that led to it.
@@ -44,15 +46,17 @@ type Survey struct {
 	Blockers []inspect.NodeFinding
 	// Problems and Suspects are sorted by [Compare]. With a named lock they have at most that lock, or the cause of its problem.
 	Problems, Suspects []Case
-	// Unverified has the locks that may stay for long, and whose waiters cannot be seen.
-	Unverified []Case
 	// Asked is the named lock, or nil. Cause is the lock that has the alarm for it, which is mostly the same.
 	Asked, Cause *Case
+	// Companion is set if the user has named a key that belongs to a lock, such as its queue. Asked is then that lock, if it exists.
+	Companion *dialect.Place
 	// Checked counts the locks that were held or used.
 	Checked int
 
 	isOpen    bool // more evidence could change the answer about some lock
 	hasDenied bool // the ACL hides the state of some lock
+	// unverified counts the locks that may stay for long, and whose waiters cannot be seen.
+	unverified int
 }
 
 // NewSurvey selects the locks to report. assess is [inspect.Snapshot.Assess], except in tests.
@@ -64,7 +68,7 @@ func NewSurvey(snapshot inspect.Snapshot, run Run, assess func(*inspect.Lock) in
 			s.Checked++
 		}
 		if len(run.Keys) == 0 {
-			s.add(Case{Lock: l, Assessment: assess(l)})
+			s.add(newCase(l, assess(l), s.At))
 		}
 	}
 	if len(run.Keys) > 0 {
@@ -72,6 +76,7 @@ func NewSurvey(snapshot inspect.Snapshot, run Run, assess func(*inspect.Lock) in
 	}
 	s.dropReportedLeaks()
 	s.countLeaks(assess)
+	s.countQuiet()
 	slices.SortFunc(s.Problems, Compare)
 	slices.SortFunc(s.Suspects, Compare)
 	return s
@@ -86,13 +91,34 @@ func (s *Survey) add(c Case) {
 		return
 	}
 	s.isOpen, s.hasDenied = s.isOpen || s.mayChange(c), s.hasDenied || c.isDenied()
+	beganMeanwhile := c.Age.Earliest.After(s.Began)
 	switch {
 	case s.IsProblem(c):
 		s.Problems = append(s.Problems, c)
-	case c.Class() == Suspect, c.isDenied() && c.Demand.Any():
+	case c.Class() == Suspect:
+		s.Suspects = append(s.Suspects, c)
+	case c.isDenied() && c.Demand.Any():
+		c.Suspicion = Wanted
 		s.Suspects = append(s.Suspects, c)
 	case c.mayStay() && c.Unseen.Has(inspect.UnseenWaiters) && !s.isTraced():
-		s.Unverified = append(s.Unverified, c)
+		c.Suspicion = Quiet
+		s.Suspects, s.unverified = append(s.Suspects, c), s.unverified+1
+	case c.Suspicion == Quiet && !beganMeanwhile:
+		s.Suspects = append(s.Suspects, c)
+	}
+}
+
+// countQuiet tells each quiet lock how many of its group are.
+func (s *Survey) countQuiet() {
+	groups, sizes := make([]string, len(s.Suspects)), make(map[string]int)
+	for i, c := range s.Suspects {
+		if c.Suspicion == Quiet {
+			groups[i] = s.groupOf(c.Lock)
+			sizes[groups[i]]++
+		}
+	}
+	for i, group := range groups {
+		s.Suspects[i].alike = sizes[group]
 	}
 }
 
@@ -119,10 +145,10 @@ func (s *Survey) countLeaks(assess func(*inspect.Lock) inspect.Assessment) {
 		}
 	}
 	for i := range s.Problems {
-		s.Problems[i].leaked = 1 + others[s.groupOf(s.Problems[i].Lock)]
+		s.Problems[i].alike = 1 + others[s.groupOf(s.Problems[i].Lock)]
 	}
 	if s.Cause != nil {
-		s.Cause.leaked = s.Problems[0].leaked
+		s.Cause.alike = s.Problems[0].alike
 	}
 }
 
@@ -143,12 +169,18 @@ func (s *Survey) ask(key string, assess func(*inspect.Lock) inspect.Assessment) 
 		if i < 0 {
 			return nil
 		}
-		return &Case{Lock: s.Locks[i], Assessment: assess(s.Locks[i])}
+		return new(newCase(s.Locks[i], assess(s.Locks[i]), s.At))
 	}
 	s.Asked = find(hasKey(key))
+	place, mayBeCompanion := dialect.LockOf(key)
+	if mayBeCompanion && s.Asked.Lock.State == inspect.Expired {
+		s.Companion = &place
+		of := find(func(l *inspect.Lock) bool { return l.ID.Key == place.Lock && l.State != inspect.Expired })
+		s.Asked = cmp.Or(of, s.Asked)
+	}
 	sampled := s.Samples[key]
-	s.Asked.missing = s.Asked.Lock.State == inspect.Expired && len(sampled.Holds)+sampled.Acquisitions+sampled.FailedAttempts == 0
-	if s.Asked.missing && s.Asked.Lock.Sure() && s.Asked.Lock.Companion == nil {
+	s.Asked.missing = s.Asked.Lock.State == inspect.Expired && s.Asked.Lock.Companion == nil && len(sampled.Holds)+sampled.Acquisitions+sampled.FailedAttempts == 0
+	if s.Asked.missing && s.Asked.Lock.Sure() {
 		s.Checked--
 	}
 	s.Cause = s.causeOf(s.Asked, find)
@@ -196,6 +228,14 @@ func groupOf(s *inspect.Snapshot, l *inspect.Lock) string {
 
 // Count is the number of problems, of locks and of nodes.
 func (s *Survey) Count() int { return len(s.Problems) + len(s.Blockers) }
+
+// Redirection says that the answer is about the lock of the named key, or is "".
+func (s *Survey) Redirection(v words.Voice) text.Safe {
+	if s.Companion == nil || s.Asked.Lock.ID.Key == s.Keys[0] {
+		return ""
+	}
+	return v.Key(s.Keys[0]) + " is the " + words.Prose(string(s.Companion.Role)) + " key of the lock " + v.Key(s.Companion.Lock) + "."
+}
 
 // IsMissing reports whether the named lock was neither stored nor used.
 func (s *Survey) IsMissing() bool { return s.Asked != nil && s.Asked.missing }

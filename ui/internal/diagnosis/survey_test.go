@@ -20,26 +20,73 @@ func keysOf(cases []Case) string {
 	return strings.Join(keys, " ")
 }
 
-func TestProblemsComeByHarmAndSuspectsByRefusals(t *testing.T) {
+func TestProblemsComeByHarmAndSuspectsByHowUnusualTheyAre(t *testing.T) {
+	stopped := inspect.Liveness{Renewal: inspect.RenewalStopped, Period: time.Second, Quiet: time.Minute}
 	s := diagnosistest.New()
 	s.Add("healthy", assessment{Conclusion: inspect.SeemsHealthy, Demand: wanted})
-	s.Add("lone-leader", assessment{Conclusion: inspect.SeemsLeader})
-	s.Add("old", assessment{Conclusion: inspect.SeemsSuspect, Usual: exceeded})
+	s.Add("lone-leader", assessment{Conclusion: inspect.SeemsLeader, Holder: renews})
+	s.Add("leader", assessment{Conclusion: inspect.SeemsLeader, Holder: renews, Demand: inspect.Demand{Refused: 99}})
+	s.Add("job", assessment{Conclusion: inspect.SeemsSuspect, Holder: renews, Demand: triedOnce, Usual: usual})
+	s.Add("quiet", assessment{Demand: unwanted})
 	s.Add("stock:1", assessment{Conclusion: inspect.SeemsSuspect, Demand: triedOnce})
-	s.Add("leader", assessment{Conclusion: inspect.SeemsLeader, Demand: inspect.Demand{Refused: 6}})
 	s.Add("stock:2", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted})
+	s.Add("queue", assessment{Conclusion: inspect.SeemsSuspect, Holder: renews, Demand: inspect.Demand{Waiters: 5}, Age: young})
+	s.Add("hung", assessment{Conclusion: inspect.SeemsSuspect, Holder: renews, Demand: wanted, Usual: exceeded})
+	s.Add("stopped", assessment{Conclusion: inspect.SeemsSuspect, Holder: stopped})
+	s.Add("old", assessment{Conclusion: inspect.SeemsSuspect, Usual: exceeded, Age: longAgo})
 	s.Add("overdue", assessment{Status: inspect.Status{Name: inspect.StatusOverdue}, Demand: wanted})
 	s.Add("blocks-one", assessment{Status: blocking, Demand: triedOnce})
 	s.Add("blocks-three", assessment{Status: blocking, Demand: wanted})
 	survey := surveyOf(s, 14*time.Second)
-	if keysOf(survey.Problems) != "blocks-three blocks-one overdue" || keysOf(survey.Suspects) != "stock:2 leader stock:1 old" || survey.Count() != 3 {
+	const suspects = "old stopped hung stock:2 queue stock:1 quiet job leader"
+	if keysOf(survey.Problems) != "blocks-three blocks-one overdue" || keysOf(survey.Suspects) != suspects || survey.Count() != 3 {
 		t.Errorf("problems %s; suspects %s", keysOf(survey.Problems), keysOf(survey.Suspects))
 	}
-	list := survey.SuspectList(survey.writer())
-	if len(list.Rows) != 3 || list.Rows[0].Key != "stock:2" || list.Rows[0].Others != 1 {
-		t.Errorf("one line for each group: %+v", list.Rows)
+	wantIn(t, flat(survey.SuspectList(survey.writer(), 3).Step), "The first is held far longer", "probably leaders", "dlock why old")
+}
+
+func TestNoCommandSinglesOutALeader(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("leader", assessment{Conclusion: inspect.SeemsLeader, Holder: renews, Demand: wanted})
+	survey := surveyOf(s, 14*time.Second)
+	wantIn(t, flat(survey.SuspectList(survey.writer(), 3).Step), "probably a leader", "dlock why KEY", "!why leader", "!no client")
+}
+
+func TestQuietLocksAreListedByGroupTheSmallestFirst(t *testing.T) {
+	s := diagnosistest.New()
+	for _, key := range []string{"a:1", "a:2", "a:3", "b:1", "b:2", "cron", "d:1", "d:2", "d:3", "d:4"} {
+		s.Add(key, assessment{Demand: unwanted})
 	}
-	wantIn(t, string(list.Title), "unusually long")
+	s.Add("acquired-meanwhile", assessment{Age: inspect.Age{Earliest: now.Add(-12 * time.Second), Latest: now.Add(-12 * time.Second)}})
+	s.Add("just-found", assessment{Age: inspect.Age{Latest: now.Add(-time.Second)}})
+	s.Add("expires-soon", assessment{FreesItself: true})
+	s.Add("renewed", assessment{Holder: renews})
+	s.Add("by-design", assessment{Conclusion: inspect.SeemsMeantToExpire})
+	s.Add("muted", assessment{}).Muted = true
+	s.Add("perhaps", assessment{}).Flags = []inspect.Flag{inspect.Perhaps}
+	s.Add("session", assessment{}).Habits.Session = true
+	for _, survey := range []*Survey{surveyOf(s, 14*time.Second), surveyOf(s, 14*time.Second, untraced)} {
+		list := survey.SuspectList(survey.writer(), 3)
+		var rows []string
+		for _, r := range list.Rows {
+			rows = append(rows, fmt.Sprint(r.Key, "+", r.Others))
+		}
+		if strings.Join(rows, " ") != "cron+0 b:1+1 a:1+2" || list.Omitted != 4 || survey.Count() != 0 || !survey.IsComplete() {
+			t.Errorf("%v and %d more, of %s", rows, list.Omitted, keysOf(survey.Suspects))
+		}
+	}
+}
+
+func TestAQueueKeyIsAnsweredForItsLock(t *testing.T) {
+	const queue = "redisson_lock_queue:{orders}"
+	s := diagnosistest.New()
+	s.Add(queue, assessment{}).State = inspect.Expired
+	lock := s.Add("orders", assessment{Status: blocking})
+	survey := surveyOf(s, 14*time.Second, asking(queue))
+	if survey.Asked.Lock != lock || survey.Count() != 1 {
+		t.Errorf("the answer is about %s", survey.Asked.Lock.ID.Key)
+	}
+	wantIn(t, string(survey.Redirection(survey.writer().Voice)), "is the queue key of the lock orders")
 }
 
 func TestTheAnswerIsAboutTheRootOfAChain(t *testing.T) {
@@ -73,7 +120,7 @@ func TestTheLocksOfAReportedLeakAreNoSuspects(t *testing.T) {
 	s.Add("mail:1", assessment{}).Muted = true
 	s.Add("mail:2", leaked)
 	survey := surveyOf(s, 14*time.Second)
-	if keysOf(survey.Problems) != "job:1" || keysOf(survey.Suspects) != "job:3 mail:2" {
+	if keysOf(survey.Problems) != "job:1" || keysOf(survey.Suspects) != "mail:2 job:3" {
 		t.Errorf("problems %s; suspects %s", keysOf(survey.Problems), keysOf(survey.Suspects))
 	}
 }
@@ -196,7 +243,7 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 		{name: "a slow scan", change: func(s *scene) { s.Scan.Misses = 20 * time.Second }, gaps: []string{"!can be missed"}},
 		{name: "a short trace", run: func(r *Run) { r.Traced = 2 * time.Second }, gaps: []string{"outside the 2.0s that were traced"}},
 		{name: "no trace and no idle time", change: func(s *scene) { s.Add("lock:b", blind) }, run: untraced, cause: "it has no way to see waiting clients"},
-		{name: "no idle time, but a trace", change: func(s *scene) { s.Add("lock:b", blind) }},
+		{name: "no idle time, but a trace", change: func(s *scene) { s.Add("lock:b", assessment{Unseen: inspect.UnseenWaiters, Age: young}) }},
 		{name: "no way to see the waiters of a lock that soon expires", run: untraced,
 			change: func(s *scene) { s.Add("lock:b", assessment{Unseen: inspect.UnseenWaiters, FreesItself: true}) }},
 		{name: "denied keys", change: func(s *scene) { s.Scan.Denied = 2 }, cause: "this user may not read all locks",

@@ -18,6 +18,8 @@ type Writer struct {
 	Snapshot *inspect.Snapshot
 	// Named says that the user has chosen the lock. Only then is a release offered for a holder that may be alive.
 	Named bool
+	// Several says that the answer stands for several locks of a group, of which dlock picks none for a release.
+	Several bool
 	// Subject stands for the key in the sentence, on a screen that shows the key beside it. It may be "".
 	Subject text.Safe
 	// Access is what a command needs to reach the same servers. It and Run may be zero.

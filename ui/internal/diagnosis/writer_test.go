@@ -313,7 +313,7 @@ func TestTheAdvisedRunReachesTheRule(t *testing.T) {
 		s := diagnosistest.New()
 		s.Add("job:*", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, Due: now.Add(c.left)})
 		survey := surveyOf(s, c.ran)
-		got := flat(survey.SuspectList(survey.writer()).Step)
+		got := flat(survey.SuspectList(survey.writer(), 1).Step)
 		if !strings.HasSuffix(got, `dlock why 'job:\*' --for `+c.want) {
 			t.Errorf("after %v with %v left: %s", c.ran, c.left, got)
 		}

@@ -28,6 +28,7 @@ type jsonVerdict struct {
 	Status  string `json:"status"`
 	Problem bool   `json:"problem"`
 	Text    string `json:"text"`
+	Kind    string `json:"kind,omitempty"` // of a suspect
 	jsonSteps
 	Row *jsonRow `json:"row,omitempty"`
 }
@@ -63,7 +64,10 @@ func newDocument(s *diagnosis.Survey, access cmdline.Access) jsonAnswer {
 	w := s.Writer(words.Voice{}, access)
 	verdict := func(c diagnosis.Case) jsonVerdict {
 		answer := w.Explain(c)
-		return jsonVerdict{document.KeyOf(c.Lock.ID.Key), c.Status.String(), s.IsProblem(c), string(answer.Sentence), newSteps(answer.Steps...), nil}
+		return jsonVerdict{
+			Key: document.KeyOf(c.Lock.ID.Key), Status: c.Status.String(), Problem: s.IsProblem(c), Text: string(answer.Sentence),
+			jsonSteps: newSteps(answer.Steps...),
+		}
 	}
 	for _, f := range s.Blockers {
 		doc.Findings = append(doc.Findings, doctorcmd.JSONFinding{Finding: document.FindingOf(f.Finding), Nodes: document.Texts(f.Nodes)})
@@ -79,7 +83,9 @@ func newDocument(s *diagnosis.Survey, access cmdline.Access) jsonAnswer {
 		}
 	}
 	for _, c := range s.Suspects {
-		doc.Suspects = append(doc.Suspects, verdict(c))
+		v := verdict(c)
+		v.Kind = c.Suspicion.String()
+		doc.Suspects = append(doc.Suspects, v)
 	}
 	doc.addRows(s, w)
 	for _, gap := range s.Gaps(w) {

@@ -30,6 +30,7 @@ type printer struct {
 	page   *output.Page
 	survey *diagnosis.Survey
 	access cmdline.Access
+	layout layout
 	// discovers says that the scan was not limited to its globs.
 	discovers bool
 	// ended counts the holds that were seen to end.
@@ -40,27 +41,43 @@ type printer struct {
 
 func (p printer) writer() diagnosis.Writer { return p.survey.Writer(p.page.Voice, p.access) }
 
-// write adds the answer to the page.
+// layout says how much of an answer is printed.
+type layout struct {
+	full     int // problems in full
+	evidence int // lines for each
+	few      int // rows of quiet locks, and of leaders
+}
+
+// layouts has the longest first.
+var layouts = []layout{
+	{1, evidenceLines, 8}, {1, evidenceLines, 6}, {1, evidenceLines, 4},
+	{fullAnswers, fewLines, 8}, {fullAnswers, fewLines, 5}, {fullAnswers, fewLines, 3}, {2, fewLines, 3}, {1, fewLines, 3},
+}
+
+// write adds the answer to the page, in the first layout that fits the screen.
 func (p printer) write() {
-	sets, full := p.survey.Alike(p.survey.Problems), fullAnswers
-	for len(sets) > 1 && full > 1 && p.height(sets, full) > screenLines {
-		full--
+	sets := p.survey.Alike(p.survey.Problems)
+	for _, p.layout = range layouts {
+		isForOneProblem := p.layout.evidence == evidenceLines
+		if (len(sets) <= 1 || !isForOneProblem) && p.height(sets) <= screenLines {
+			break
+		}
 	}
-	p.writeWith(sets, full)
+	p.writeWith(sets)
 }
 
 // height counts the lines that the answer would take on the terminal.
-func (p printer) height(problems [][]diagnosis.Case, full int) (lines int) {
+func (p printer) height(problems [][]diagnosis.Case) (lines int) {
 	width := cmp.Or(p.page.Width, narrowest)
 	p.page = &output.Page{Options: output.Options{Voice: p.page.Voice, Width: width}}
-	p.writeWith(problems, full)
+	p.writeWith(problems)
 	for line := range strings.Lines(p.page.String()) {
 		lines += 1 + (text.Width(text.Clean(strings.TrimSuffix(line, "\n")))-1)/width // a command is not wrapped
 	}
 	return lines
 }
 
-func (p printer) writeWith(problems [][]diagnosis.Case, full int) {
+func (p printer) writeWith(problems [][]diagnosis.Case) {
 	// Why servers grant no locks comes before any lock's own problem.
 	for _, f := range inspect.Shared(p.survey.Blockers) {
 		p.headline(words.Prose(f.Text), output.Warning)
@@ -73,7 +90,7 @@ func (p printer) writeWith(problems [][]diagnosis.Case, full int) {
 		p.one()
 		p.rows()
 	default:
-		p.problems(problems, full)
+		p.problems(problems)
 		p.others()
 		p.rows()
 	}
@@ -95,6 +112,10 @@ func (p printer) headline(s text.Safe, style output.Style) {
 
 func (p printer) one() {
 	asked, cause := p.survey.Asked, p.survey.Cause
+	redirection := p.survey.Redirection(p.page.Voice)
+	if redirection != "" {
+		p.headline(redirection, output.Plain)
+	}
 	if cause != asked {
 		relation := text.Safe(" is held by a client that waits for another lock. The cause:")
 		if asked.Status.Name == inspect.StatusLeaked {
@@ -102,7 +123,7 @@ func (p printer) one() {
 		}
 		p.headline(p.page.Key(asked.Lock.ID.Key)+relation, output.Plain)
 	}
-	p.answer(*cause, evidenceLines)
+	p.answer([]diagnosis.Case{*cause}, evidenceLines)
 }
 
 // others prints the suspects, or else what was checked.
@@ -110,7 +131,7 @@ func (p printer) others() {
 	s := p.survey
 	switch {
 	case len(s.Suspects) > 0:
-		list := s.SuspectList(p.writer())
+		list := s.SuspectList(p.writer(), p.layout.few)
 		if s.Count() == 0 {
 			list.Title = s.Headline() + " " + list.Title
 		}
@@ -118,21 +139,17 @@ func (p printer) others() {
 	case s.Count()+len(s.Rows.Suspects()) == 0:
 		p.none()
 	}
-	if len(s.Unverified) > 0 && s.Count()+len(s.Suspects) == 0 {
-		p.list(s.UnverifiedList(p.writer()), false)
-	}
 }
 
 // problems gives one answer for those of one group with one status.
-func (p printer) problems(sets [][]diagnosis.Case, full int) {
-	lines := evidenceLines
-	if len(sets) > 1 || len(p.survey.Suspects) > 0 {
-		lines = fewLines
-	}
+func (p printer) problems(sets [][]diagnosis.Case) {
+	const mostNamed = 6
+	full := p.layout.full
 	for _, set := range sets[:min(len(sets), full)] {
-		p.answer(set[0], lines)
+		p.answer(set, p.layout.evidence)
 		if len(set) > 1 {
-			p.page.Paragraph(0, "The same applies to "+wording.Some(set[1:], 3, func(c diagnosis.Case) text.Safe { return p.page.Key(c.Lock.ID.Key) })+".")
+			others := wording.Some(set[1:], mostNamed, func(c diagnosis.Case) text.Safe { return p.page.Key(c.Lock.ID.Key) })
+			p.page.Paragraph(0, "The same applies to "+others+".")
 		}
 	}
 	if len(sets) > full {
@@ -140,9 +157,11 @@ func (p printer) problems(sets [][]diagnosis.Case, full int) {
 	}
 }
 
-// answer prints the verdict, as much evidence as fits in so many lines, and the next steps.
-func (p printer) answer(c diagnosis.Case, lines int) {
-	answer, style, spacious := p.writer().Explain(c), output.Bold, lines == evidenceLines
+// answer prints the verdict on the first of some locks that are alike, as much evidence as fits in so many lines, and the next steps.
+func (p printer) answer(alike []diagnosis.Case, lines int) {
+	c, w := alike[0], p.writer()
+	w.Several = len(alike) > 1
+	answer, style, spacious := w.Explain(c), output.Bold, lines == evidenceLines
 	if p.survey.IsProblem(c) {
 		style = output.Warning
 	}
@@ -159,8 +178,8 @@ func (p printer) answer(c diagnosis.Case, lines int) {
 	if p.survey.Asked != nil && c.Lock.Sure() {
 		p.lanes(p.chart(c.Lock))
 	}
-	for _, step := range answer.Steps {
-		if spacious {
+	for i, step := range answer.Steps {
+		if spacious && (i == 0 || step.Advice != "") {
 			p.page.Line("")
 		}
 		p.step(step)
@@ -184,11 +203,11 @@ func (p printer) step(s diagnosis.Step) {
 	}
 }
 
-// list prints one line for each group.
+// list prints a table of locks, and the step that follows it.
 func (p printer) list(list diagnosis.List, ofProblems bool) {
 	const indent, shortestKey = 2, 24
 	table := output.Table{Columns: []output.Column{
-		{Title: "LOCK", MinWidth: shortestKey, CutMiddle: true}, {Title: "STATUS"}, {Title: "AGE"},
+		{Title: "LOCK", MinWidth: shortestKey, CutMiddle: true}, {Title: "STATUS"}, {Title: "AGE"}, {Title: "TTL"},
 		{Title: "HOLDER", DropOrder: 2}, {Title: "USUALLY", DropOrder: 1}, {Title: "REFUSED"},
 	}}
 	for _, r := range list.Rows {
@@ -196,8 +215,11 @@ func (p printer) list(list diagnosis.List, ofProblems bool) {
 			r.Key += " +" + text.Count(r.Others)
 		}
 		table.Rows = append(table.Rows, []output.Cell{
-			{Text: r.Key}, {Text: r.Status, Style: output.Warning}, {Text: r.Age}, {Text: r.Holder}, {Text: r.Usually}, {Text: r.Refused},
+			{Text: r.Key}, {Text: r.Status, Style: output.Warning}, {Text: r.Age}, {Text: r.TTL}, {Text: r.Holder}, {Text: r.Usually}, {Text: r.Refused},
 		})
+	}
+	if !slices.ContainsFunc(list.Rows, func(r diagnosis.Row) bool { return r.TTL != "" }) {
+		table.DropColumn("TTL")
 	}
 	style := output.Warning
 	if !ofProblems {

@@ -31,9 +31,9 @@ dlock finds locks by their names and by how clients use them. It polls them, and
 traces their clients with MONITOR where that is allowed and safe. It only reads.
 
 Without a KEY it lists the problems, the most harmful first, and then the
-suspects: locks that may be stuck, but where a leader or a long job looks the
-same. With a KEY it gives a verdict on that lock, the evidence, and what to do.
-It suggests no release while it sees the holder working.
+suspects, the most unusual first: locks that may be stuck, but where a leader or
+a long job looks the same. With a KEY it gives a verdict on that lock, the
+evidence, and what to do. It suggests no release while the holder is working.
 
 On PostgreSQL and MySQL it also reads the tables whose columns look like a
 lock's, and lists the rows that stay held as suspects. A KEY of the form
@@ -136,6 +136,10 @@ func selectKey(f *cmdutil.Factory, key string) who.Request {
 	f.Settings.Look.Match = append(f.Settings.Globs(), exact)
 	if !dialect.NamedLikeData(key) {
 		f.Settings.Look.Match = append(f.Settings.Look.Match, exact+"*")
+	}
+	place, mayBeCompanion := dialect.LockOf(key)
+	if mayBeCompanion && place.Lock != "" {
+		request.Keys, f.Settings.Look.Match = append(request.Keys, place.Lock), append(f.Settings.Look.Match, cmdutil.EscapeGlob(place.Lock))
 	}
 	return request
 }

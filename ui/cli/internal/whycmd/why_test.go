@@ -53,6 +53,19 @@ func addSuspects(s *diagnosistest.Scene) {
 	s.Add("stock:aisle:11", inspect.Assessment{Conclusion: inspect.SeemsSuspect, Demand: demand(1, 1)})
 }
 
+func addLeaders(s *diagnosistest.Scene, services ...string) {
+	for _, name := range services {
+		s.Add(name+":leader", inspect.Assessment{Conclusion: inspect.SeemsLeader, Demand: demand(6, 2), Holder: renews})
+	}
+}
+
+func addQuiet(s *diagnosistest.Scene, jobs ...string) {
+	for _, name := range jobs {
+		s.Add(name+":lock:1", inspect.Assessment{Demand: demand(0, 0)})
+		s.Add(name+":lock:2", inspect.Assessment{Demand: demand(0, 0)})
+	}
+}
+
 func addSixProblems(s *diagnosistest.Scene) {
 	s.Add("lock:order:7", abandoned)
 	s.Add("lock:order:8", abandoned)
@@ -68,6 +81,16 @@ var scenes = []struct {
 	code  int
 }{
 	{name: "healthy", stage: func(s *diagnosistest.Scene) { s.Add("lock:a", inspect.Assessment{Conclusion: inspect.SeemsHealthy}) }},
+	{name: "a leader", stage: func(s *diagnosistest.Scene) { addLeaders(s, "dispatch") }},
+	{name: "quiet locks", stage: func(s *diagnosistest.Scene) {
+		addQuiet(s, "cleanup")
+		s.Add("backup:lock", inspect.Assessment{Demand: demand(0, 0)}).Expiry = inspect.Expiry{Never: true}
+	}},
+	{name: "a large healthy system", stage: func(s *diagnosistest.Scene) {
+		services := strings.Fields("audit billing cart dispatch export feed import mail payout report search stock")
+		addLeaders(s, services...)
+		addQuiet(s, services...)
+	}},
 	{name: "suspects", stage: addSuspects},
 	{name: "a suspect", stage: addSuspects, run: diagnosis.Run{Keys: []string{"stock:aisle:10"}}},
 	{name: "one problem", stage: func(s *diagnosistest.Scene) { s.Add("lock:invoices", abandoned) }, code: exit.Trouble},
@@ -175,7 +198,7 @@ func TestJSONListsEachProblemAndSuspect(t *testing.T) {
 	}
 	want := []string{
 		"lock:order:7 true release", "lock:order:8 true release", "lock:audit true why", "lock:export true why", "lock:import true why", "lock:mail true why",
-		"lock:payout true why", "stock:aisle:10 false why", "dispatch:leader false why", "qo_shop.invoices false why", "stock:aisle:11 false why",
+		"lock:payout true why", "qo_shop.invoices false why", "stock:aisle:10 false why", "stock:aisle:11 false why", "dispatch:leader false why",
 	}
 	if !slices.Equal(got, want) || len(doc.Verdicts) != 7 {
 		t.Errorf("got %q", got)

@@ -19,17 +19,17 @@ type rankedCase struct {
 	suspect bool
 }
 
-// cases has the problems and suspects of a list. It is replaced for each snapshot, and never changed.
+// cases has the problems, suspects and quiet locks of a list. It is replaced for each snapshot, and never changed.
 type cases map[inspect.ID]*rankedCase
 
-// assess finds the cases of a snapshot. A lock keeps its earlier case until its class, its status or its ranked harm changes.
+// assess finds the cases of a snapshot. A lock keeps its earlier case until its class, suspicion, status or ranked harm changes.
 func (f *folder) assess(s *inspect.Snapshot) {
 	before, members := f.cases, f.members.Values
 	var wanted, others int
 	f.cases = make(cases)
 	for i := range members {
 		m := &members[i]
-		m.isCase = false
+		m.isCase, m.isQuiet = false, false
 		assessed := fn.If(m.wanted, &wanted, &others)
 		if *assessed == mostAssessed || len(members) > mostAssessed && !m.wanted && !m.notable {
 			continue
@@ -37,15 +37,16 @@ func (f *folder) assess(s *inspect.Snapshot) {
 		*assessed++
 		l := s.Locks[i]
 		now, old := diagnosis.Of(s, l), before[l.ID]
-		if now.Class() == diagnosis.Other && old == nil {
+		if now.Class() == diagnosis.Other && now.Suspicion != diagnosis.Quiet && old == nil {
 			continue
 		}
 		c := &rankedCase{now, f.ranking.rank(l.ID, m.demand.harm()), now.Conclusion == inspect.SeemsSuspect}
 		if old != nil && old.keepsPlace(c) {
 			c.Case = old.Case
 		}
-		if c.Class() != diagnosis.Other {
-			f.cases[l.ID], m.isCase = c, true
+		m.isCase, m.isQuiet = c.Class() != diagnosis.Other, c.Suspicion == diagnosis.Quiet
+		if m.isCase || m.isQuiet {
+			f.cases[l.ID] = c
 		}
 	}
 }
@@ -55,7 +56,7 @@ func (c *rankedCase) keepsPlace(next *rankedCase) bool {
 	if c.Class() == diagnosis.Suspect && next.Class() == diagnosis.Other {
 		return next.harm.kind != noHarm
 	}
-	return c.Class() == next.Class() && c.Status == next.Status && c.harm == next.harm
+	return c.Class() == next.Class() && c.Suspicion == next.Suspicion && c.Status == next.Status && c.harm == next.harm
 }
 
 // compareCases puts the rows without a case last.

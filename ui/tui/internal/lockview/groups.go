@@ -85,6 +85,8 @@ type member struct {
 	problem, notable, over, sure, muted bool
 	// wanted says that some client wants the lock, even as a standby, and isCase that it is a problem or a suspect.
 	wanted, isCase bool
+	// isQuiet says that it is a quiet lock of dlock why. That gives it a place, but no row of its own in a folded group.
+	isQuiet bool
 }
 
 func memberOf(l *inspect.Lock) member {

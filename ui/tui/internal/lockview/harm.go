@@ -15,7 +15,8 @@ import (
 	"dlock/ui/words"
 )
 
-// The default order. Problems and suspects have that of dlock why. Of the other rows, first come those that keep clients waiting or grow.
+// The default order. Problems and suspects have that of dlock why. Other rows that keep clients waiting or grow come before its quiet
+// locks and leaders.
 
 // harmKind is a sign that a row without a problem may be the next one. A greater kind is worse.
 type harmKind uint8
@@ -149,6 +150,7 @@ const (
 	ofProblems section = iota
 	ofSuspects
 	ofHarm
+	ofUnlikelySuspects
 	ofQuietLocks
 	ofQuietGroups
 	ofEmptyGroups
@@ -167,11 +169,13 @@ func comparePlaces(a, b place) int {
 	return cmp.Or(cmp.Compare(a.section, b.section), compareCases(a.asked, b.asked), compareHarm(b.harm, a.harm), strings.Compare(a.name, b.name))
 }
 
-// place is that of a lock. c is nil unless it is a problem or a suspect.
+// place is that of a lock. c is nil unless it is a problem, a suspect or a quiet lock of dlock why.
 func (m *member) place(key string, c *rankedCase, h harm) place {
 	switch {
 	case m.sure && m.problem && !m.over, c != nil && c.Class() == diagnosis.Problem:
 		return place{section: ofProblems, asked: c}
+	case c != nil && c.Suspicion >= diagnosis.Quiet:
+		return place{section: ofUnlikelySuspects, asked: c}
 	case c != nil:
 		return place{section: ofSuspects, asked: c}
 	case !m.sure:
@@ -254,7 +258,7 @@ func (f *folder) byHarm(o *Arrangement, all *lockinfo.Counts, l *listing) (_ []i
 			m := &f.members.Values[row]
 			id = s.Locks[row].ID
 			var c *rankedCase
-			if m.isCase {
+			if m.isCase || m.isQuiet {
 				c = f.cases[id]
 			}
 			p = m.place(id.Key, c, f.ranking.rank(id, m.demand.harm())).within(l.unfolded[id])

@@ -146,3 +146,19 @@ func TestThePanelOffersATraceAndAMuteWhereTheyHelp(t *testing.T) {
 		}
 	}
 }
+
+func TestSuspectsHaveTheOrderOfWhy(t *testing.T) {
+	held := func(key string, ttl time.Duration) *inspect.Lock {
+		l := tuitest.PlainLock(key, "h", ttl)
+		l.HeldSince = tuitest.Ago(20 * time.Second)
+		return l
+	}
+	leader, quiet, wanted, stopped := held("a-leader", time.Minute), held("b-quiet", time.Hour), held("c-wanted", time.Hour), held("d-stopped", time.Hour)
+	leader.Refused, leader.Renewals, leader.LastRenewal, leader.RenewalPeriod = 99, 3, tuitest.Now, 5*time.Second
+	wanted.Refused = 1
+	stopped.Renewals, stopped.LastRenewal, stopped.RenewalPeriod = 3, tuitest.Ago(15*time.Second), time.Second
+	got := orderAt(new(View), 0, held("0-expires-soon", time.Second), leader, quiet, wanted, stopped)
+	if got != "d-stopped c-wanted b-quiet a-leader 0-expires-soon" {
+		t.Error(got)
+	}
+}

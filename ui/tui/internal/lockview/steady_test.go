@@ -75,9 +75,11 @@ func TestAcquisitionsDescribeTheRecentPast(t *testing.T) {
 }
 
 func TestALockKeepsItsRowBetweenTwoHolds(t *testing.T) {
-	v, others := new(View), append(groupOfLocks("job", 20), heldLock("a"), heldLock("c"))
+	// With a long TTL, these would become suspects.
+	expiring := func(key string) *inspect.Lock { return tuitest.PlainLock(key, "h", time.Second) }
+	v, others := new(View), append(groupOfLocks("job", 20), expiring("a"), expiring("c"))
 	for second := range 80 {
-		b := fn.If(second < 40 && second%10 < 6, heldLock("b"), endedLock("b", min(second, 39)/10*10+6))
+		b := fn.If(second < 40 && second%10 < 6, expiring("b"), endedLock("b", min(second, 39)/10*10+6))
 		want := fn.If(second < 46, "a b c job:*", "a c job:*")
 		if got := orderAt(v, second, append(slices.Clip(others), b)...); got != want {
 			t.Fatalf("after %d s: %s, want %s", second, got, want)
