@@ -153,13 +153,15 @@ func (s *Survey) otherDatabases(w Writer) Gap {
 		gap.What, gap.Cause = "database "+number+", where the key exists", "the key is in database "+number
 	case first.Locks > 0:
 		gap.Cause = "database " + number + " has locks, and was not checked"
-	case s.Checked == 0:
-		gap.Cause = "no lock was found in database " + words.Number(s.Target.DB) + ", and the others were not checked"
 	default:
 		gap.What += ", where no key was seen to be named like a lock"
-		return gap
 	}
-	gap.Step = s.inDatabase(w, first.Number)
+	if gap.isDecisive() || s.Checked == 0 {
+		gap.Step = s.inDatabase(w, first.Number)
+	}
+	if s.NamesDatabase { // the others may be those of other applications
+		gap.Cause = ""
+	}
 	return gap
 }
 

@@ -57,6 +57,9 @@ func (s *Survey) mayChange(c Case) bool {
 
 // isAnswered reports whether the evidence shows what kind of key this is.
 func (s *Survey) isAnswered(c Case) bool {
+	if c.missing && len(s.Commands) > 0 { // more of them may show a holder
+		return false
+	}
 	if c.missing || !c.Lock.Sure() {
 		return s.Elapsed() >= slowRetry
 	}

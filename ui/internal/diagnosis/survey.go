@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/trace"
 	"dlock/ui/internal/who"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
@@ -35,7 +36,11 @@ type Run struct {
 	Interrupted bool // by the user
 	// DatabaseInURL says that the option --db cannot select another database.
 	DatabaseInURL bool
-	Rows          LockRows
+	// NamesDatabase says that the user has chosen the database, by that option or in the URL.
+	NamesDatabase bool
+	// Commands has those that a trace has seen on the named key.
+	Commands []trace.CommandCount
+	Rows     LockRows
 }
 
 // Survey is the answer about a whole snapshot, or about one named lock in it.
@@ -62,6 +67,7 @@ type Survey struct {
 // NewSurvey selects the locks to report. assess is [inspect.Snapshot.Assess], except in tests.
 func NewSurvey(snapshot inspect.Snapshot, run Run, assess func(*inspect.Lock) inspect.Assessment) *Survey {
 	s := &Survey{Snapshot: snapshot, Run: run, Checked: run.Rows.Held()}
+	assess = awaitingAge(assess, s.At)
 	s.Blockers = slices.DeleteFunc(slices.Clone(s.Findings), func(f inspect.NodeFinding) bool { return !stopsLocking(f) })
 	for _, l := range s.Locks {
 		if l.Sure() && l.Companion == nil {
@@ -182,6 +188,9 @@ func (s *Survey) ask(key string, assess func(*inspect.Lock) inspect.Assessment) 
 	s.Asked.missing = s.Asked.Lock.State == inspect.Expired && s.Asked.Lock.Companion == nil && len(sampled.Holds)+sampled.Acquisitions+sampled.FailedAttempts == 0
 	if s.Asked.missing && s.Asked.Lock.Sure() {
 		s.Checked--
+	}
+	if s.Asked.missing && s.renewingHosts() > 0 { // a session with a sliding expiry looks the same
+		s.Asked.Conclusion, s.Asked.Suspicion = inspect.SeemsSuspect, Unusual
 	}
 	s.Cause = s.causeOf(s.Asked, find)
 	s.add(*s.Cause)

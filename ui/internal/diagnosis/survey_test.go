@@ -254,10 +254,10 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 			}},
 		{name: "locks in another database", change: databases(inspect.Database{Number: 1}, inspect.Database{Number: 5, Locks: 2}),
 			cause: "database 5 has locks", gaps: []string{"databases 5 (about 2 locks), 1", "dlock why --db 5"}},
-		{name: "a URL that names the database", change: databases(inspect.Database{Number: 5, Locks: 2}), run: func(r *Run) { r.DatabaseInURL = true },
-			cause: "database 5 has locks", gaps: []string{"/5 at the end of the URL", "!--db"}},
+		{name: "a URL that names the database", change: databases(inspect.Database{Number: 5, Locks: 2}),
+			run: func(r *Run) { r.DatabaseInURL, r.NamesDatabase = true, true }, gaps: []string{"database 5 (about 2 locks)", "/5 at the end of the URL", "!--db"}},
 		{name: "data in another database", change: databases(inspect.Database{Number: 1, Scanned: true}), gaps: []string{"database 1, where no key"}},
-		{name: "keys only in another database", cause: "no lock was found in database 0", gaps: []string{"dlock why --db 1"},
+		{name: "keys only in another database", gaps: []string{"dlock why --db 1"},
 			change: func(s *scene) { s.Locks, s.Target.Databases = nil, []inspect.Database{{Number: 1, Scanned: true}} }},
 		{name: "an unfinished scan", change: func(s *scene) { s.Scan.Passes, s.Scan.Percent = 0, 20 }, run: func(r *Run) { r.Globs = []string{"billing:*"} },
 			cause: "the scan did not finish", gaps: []string{"dlock why 'billing:*' --for 90s"}},
@@ -280,6 +280,9 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 				changes = append(changes, c.run)
 			}
 			survey, headline := surveyOf(s, 14*time.Second, changes...), "No problem was seen on "
+			if survey.Checked == 0 {
+				headline = "No lock was found"
+			}
 			if c.cause != "" {
 				headline = cannotTell + c.cause
 			}

@@ -57,6 +57,7 @@ const (
 	AboutAttempt Topic = "attempt"
 	AboutOldest  Topic = "oldest"
 	AboutExpires Topic = "expires"
+	AboutTraced  Topic = "traced"
 )
 
 // Fact is one piece of evidence.
@@ -72,7 +73,7 @@ func (w Writer) Explain(c Case) Answer {
 		return Answer{Sentence: s.key + " is free: " + wording.NoHolderLeft + "."}
 	}
 	if c.missing {
-		return Answer{Sentence: s.key + " does not exist, and no client was seen to use it."}
+		return s.withoutKey()
 	}
 	about := s
 	about.key = cmp.Or(w.Subject, s.key)

@@ -21,6 +21,14 @@ type jsonAnswer struct {
 	NotSeen   []jsonGap               `json:"not_seen"`
 	Findings  []doctorcmd.JSONFinding `json:"findings"`
 	Tables    []jsonTable             `json:"tables,omitempty"`
+	Commands  []jsonCommand           `json:"traced_commands,omitempty"`
+}
+
+type jsonCommand struct {
+	Host     string `json:"host"`
+	Name     string `json:"command"`
+	Scripted bool   `json:"in_script"`
+	Count    int    `json:"count"`
 }
 
 type jsonVerdict struct {
@@ -88,6 +96,9 @@ func newDocument(s *diagnosis.Survey, access cmdline.Access) jsonAnswer {
 		doc.Suspects = append(doc.Suspects, v)
 	}
 	doc.addRows(s, w)
+	for _, c := range s.Commands {
+		doc.Commands = append(doc.Commands, jsonCommand{c.Host, string(text.Clean(c.Name)), c.Scripted, c.Count})
+	}
 	for _, gap := range s.Gaps(w) {
 		doc.NotSeen = append(doc.NotSeen, jsonGap{string(gap.What), gap.Cause != "", newSteps(gap.Step)})
 	}

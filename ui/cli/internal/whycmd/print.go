@@ -96,7 +96,7 @@ func (p printer) writeWith(problems [][]diagnosis.Case) {
 	}
 	p.tablesRead()
 	p.gaps()
-	if p.survey.IsMissing() && !p.survey.NamesTable() && p.survey.IsComplete() {
+	if p.survey.IsMissing() && !p.survey.NamesTable() && p.survey.IsComplete() && len(p.survey.Commands) == 0 {
 		p.similar()
 	}
 }
@@ -166,7 +166,8 @@ func (p printer) answer(alike []diagnosis.Case, lines int) {
 		style = output.Warning
 	}
 	p.headline(answer.Sentence, style)
-	if spacious && len(answer.Evidence) > 0 {
+	traced := p.survey.TracedCommands(p.page.Voice)
+	if spacious && (len(answer.Evidence) > 0 || traced != "") {
 		p.page.Line("")
 	}
 	for i, f := range answer.Evidence {
@@ -174,6 +175,9 @@ func (p printer) answer(alike []diagnosis.Case, lines int) {
 		if lines >= 0 || i == 0 {
 			p.page.Prose(string(f.Topic), f.Text, output.Plain)
 		}
+	}
+	if traced != "" {
+		p.page.Prose(string(diagnosis.AboutTraced), traced, output.Plain)
 	}
 	if p.survey.Asked != nil && c.Lock.Sure() {
 		p.lanes(p.chart(c.Lock))

@@ -13,6 +13,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/who"
+	"dlock/ui/settings"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -25,6 +26,8 @@ type observer struct {
 	explain func(error) text.Safe
 	// best is the last report before the servers that are needed stopped replying, or else the last one.
 	best, last who.Report
+	// slowestPoll is the longest time that a node has taken for the replies of one poll.
+	slowestPoll time.Duration
 }
 
 func newObserver(f *cmdutil.Factory, keys, globs []string) *observer {
@@ -32,8 +35,9 @@ func newObserver(f *cmdutil.Factory, keys, globs []string) *observer {
 		u, err := node.ParseURL(raw)
 		return err == nil && u.DB >= 0
 	}
+	inURL := slices.ContainsFunc(f.Settings.Nodes, namesDatabase)
 	return &observer{
-		run:     diagnosis.Run{Keys: keys, Globs: globs, DatabaseInURL: slices.ContainsFunc(f.Settings.Nodes, namesDatabase)},
+		run:     diagnosis.Run{Keys: keys, Globs: globs, DatabaseInURL: inURL, NamesDatabase: inURL || f.Settings.From("db").Kind != settings.FromDefault},
 		mute:    f.Settings.Mute,
 		explain: func(err error) text.Safe { return whyNoTrace(f, err) },
 	}
@@ -52,6 +56,9 @@ func whyNoTrace(f *cmdutil.Factory, err error) text.Safe {
 // take keeps a report. An outage must not discard what was seen before it.
 func (o *observer) take(r who.Report) {
 	o.last = r
+	for _, n := range r.Polling.Last.Target.Nodes {
+		o.slowestPoll = max(o.slowestPoll, n.LookTime)
+	}
 	if !o.isStalled() {
 		o.best = r
 	}
@@ -79,7 +86,7 @@ func (o *observer) survey() *diagnosis.Survey {
 	} else if shard >= 0 && r.Servers[shard].Err != nil {
 		run.NoTrace = text.Clean(r.Servers[shard].Addr) + ": " + o.explain(r.Servers[shard].Err)
 	}
-	run.Samples = make(map[string]who.Lock, len(r.Locks))
+	run.Samples, run.Commands = make(map[string]who.Lock, len(r.Locks)), r.Commands
 	for _, l := range r.Locks {
 		run.Samples[l.Key] = l
 	}

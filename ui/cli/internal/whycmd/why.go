@@ -18,6 +18,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
+	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/who"
@@ -130,7 +131,7 @@ func namedKey(arguments []string) (key string, isKey bool) {
 func selectKey(f *cmdutil.Factory, key string) who.Request {
 	f.EnableDiscovery()
 	request, _ := f.WhoRequest(nil)
-	request.Keys = []string{key}
+	request.Keys, request.Counted = []string{key}, key
 	// The exact name is read in each poll. A glob makes a lock of a token under any name, as the user expects here.
 	exact := cmdutil.EscapeGlob(key)
 	f.Settings.Look.Match = append(f.Settings.Globs(), exact)
@@ -199,18 +200,20 @@ func run(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, reques
 		read, _ := in.Get(ctx, s.Keys[0]) // it searches the other databases, and a failure costs only that
 		s.Target.Databases = read.Target.Databases
 	}
-	err = writeAnswer(f, s, o.best)
+	access := f.Settings.ReleaseAccess()
+	access.Options = append(access.Options, f.Settings.TimeoutOption(o.slowestPoll)...)
+	err = writeAnswer(f, s, o.best, access)
 	if s.NodeTrouble && (s.Count() == 0 || f.Format != "json") {
 		f.Warnf("%s", nodes.Message)
 	}
 	return cmp.Or(err, end(s, f.Format))
 }
 
-func writeAnswer(f *cmdutil.Factory, s *diagnosis.Survey, r who.Report) error {
+func writeAnswer(f *cmdutil.Factory, s *diagnosis.Survey, r who.Report, access cmdline.Access) error {
 	if f.Format == "json" {
-		return document.Write(f.Stdout, newDocument(s, f.Settings.ReleaseAccess()), true)
+		return document.Write(f.Stdout, newDocument(s, access), true)
 	}
-	p := printer{page: f.NewPage(f.Stdout), survey: s, access: f.Settings.ReleaseAccess(), discovers: f.Settings.Look.Discover, ended: r.Polling.Holds}
+	p := printer{page: f.NewPage(f.Stdout), survey: s, access: access, discovers: f.Settings.Look.Discover, ended: r.Polling.Holds}
 	p.chart = func(l *inspect.Lock) lanes.Chart {
 		traced, listed := s.Samples[l.ID.Key]
 		if !listed {

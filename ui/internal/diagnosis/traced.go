@@ -1,0 +1,68 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect/trace"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// This file words the commands that a trace has seen on the named key.
+
+// TracedCommands lists them by host. It is "" without a named key or a trace, and if the verdict says that there were none.
+func (s *Survey) TracedCommands(v words.Voice) text.Safe {
+	const mostHosts, mostKinds = 3, 3
+	if s.Asked == nil || len(s.Commands) == 0 && (s.Traced == 0 || s.IsMissing()) {
+		return ""
+	}
+	var all text.Safe
+	hosts := hostsOf(s.Commands)
+	for _, host := range hosts[:min(len(hosts), mostHosts)] {
+		sent := slices.DeleteFunc(slices.Clone(s.Commands), func(c trace.CommandCount) bool { return c.Host != host })
+		var kinds text.Safe
+		for _, c := range sent[:min(len(sent), mostKinds)] {
+			kinds = words.Join(", ", kinds, text.Count(c.Count)+" "+text.Clean(c.Name)+when(c.Scripted, " (script)"))
+		}
+		all = words.Join("; ", all, when(host == "", "unknown host")+text.Clean(host)+": "+kinds+when(len(sent) > mostKinds, " and others"))
+	}
+	switch {
+	case len(hosts) == 0:
+		all = "no command in " + Duration(s.Traced)
+	case len(hosts) > mostHosts:
+		all += "; and " + words.Plural(len(hosts)-mostHosts, "more host", "more hosts")
+	}
+	return when(s.Cause.Lock.ID.Key != s.Keys[0], "on "+v.Key(s.Keys[0])+", ") + all
+}
+
+func hostsOf(commands []trace.CommandCount) (hosts []string) {
+	for _, c := range commands {
+		hosts = append(hosts, c.Host)
+	}
+	return slices.Compact(hosts)
+}
+
+// renewingHosts counts those that keep setting the TTL of the named key. One such command may have been a holder's last.
+func (r Run) renewingHosts() int {
+	renewals := slices.DeleteFunc(slices.Clone(r.Commands), func(c trace.CommandCount) bool { return !c.Renews() })
+	if len(renewals) == 1 && renewals[0].Count == 1 {
+		return 0
+	}
+	return len(hostsOf(renewals))
+}
+
+// withoutKey is the answer about a named key that was neither stored nor acquired.
+func (c subject) withoutKey() Answer {
+	renewing := c.Run.renewingHosts()
+	switch {
+	case renewing > 0:
+		return Answer{
+			Sentence: c.key + " does not exist, but " + words.Plural(renewing, "host keeps", "hosts keep") + " renewing it.",
+			Steps: []Step{{Kind: StepCheck, Advice: "If it is a lock, those clients work as its holders, and any other can acquire it. " +
+				"Restart them, and make the code stop its work when a renewal finds no key."}},
+		}
+	case len(c.Run.Commands) > 0:
+		return Answer{Sentence: c.key + " does not exist. Clients use it, but none was seen to acquire it."}
+	}
+	return Answer{Sentence: c.key + " does not exist, and no client was seen to use it."}
+}
