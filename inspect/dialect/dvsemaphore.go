@@ -11,8 +11,9 @@ var grabbedSource string
 var grabbedScript = comparing(deniedSource, grabbedSource)
 
 // dvSemaphore is redis-semaphore for Ruby, by dv: the free places are a list
-// that waiters block on, the taken ones a hash of when each was taken.
-type dvSemaphore struct{ unique }
+// that waiters block on, the taken ones a hash of when each was taken. A token is
+// the number of a place, which its next holder has too.
+type dvSemaphore struct{ repeating }
 
 const (
 	dvPrefix  = "SEMAPHORE:"

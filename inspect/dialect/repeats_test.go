@@ -57,7 +57,7 @@ func TestRepeats(t *testing.T) {
 		for _, h := range x.want.Holders {
 			switch x.as {
 			case Unknown, "huey", "rq", "quartz", "celery-singleton", "asynq", "medusa", "dapr",
-				"redisson", "hangfire", "bull", "bullmq", "laravel", "redis-semaphore", "pulp", "juicefs", "arq", "redis-objects":
+				"redisson", "hangfire", "bull", "bullmq", "laravel", "redis-semaphore", "dv-redis-semaphore", "pulp", "juicefs", "arq", "redis-objects":
 			default:
 				if Repeats(d, h.Token) && !isProgram(x.as) {
 					t.Errorf("%s: %q repeats; if that is meant, name the library in the list above", x.as, h.Token)
