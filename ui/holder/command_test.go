@@ -108,7 +108,7 @@ func TestAHolderWithTwoPossibleNamesIsGoneOnlyIfBothAre(t *testing.T) {
 		{"web-3-" + id, "web-3", "web-3", Alive, "web-3"},
 		{"web-3-" + id, "web-3", "web-4", Gone, "web-3 web-3-" + id},
 		{"web-3:" + id, "web-3", "web-4", Gone, "web-3"},
-		{"a:" + id, "a", "web-4", Gone, "a"},
+		{"a:" + id, "a", "web-4", Unknown, "a"},
 	} {
 		log := filepath.Join(t.TempDir(), "log")
 		hold := Hold{Owner: inspect.Owner{Token: c.token, Name: c.name}}

@@ -82,9 +82,23 @@ func namesProcess(library string, o inspect.Owner) bool {
 	if followsID && w.host == "" && !machineName().MatchString(w.name) {
 		return false
 	}
+	if mayBeLabel(library, o) {
+		return false
+	}
 	hasOtherToken := !dialect.Repeats(plainLock(), o.Token)
 	mayBeToken := o.Host == "" && !hasOtherToken && strings.Contains(o.Token, w.name)
-	return !mayBeToken || !hasRandomLetters(w.name)
+	return !mayBeToken || !hasRandomLetters(w.name) && !isShortToken(w.name)
+}
+
+// mayBeLabel reports whether a name is only a word beside the token, as in billing:UUID, and nothing marks it as a host.
+func mayBeLabel(library string, o inspect.Owner) bool {
+	isPart := o.Name != "" && o.Host == "" && o.Name != o.Token && strings.Contains(o.Token, o.Name) && wholeName(o) == ""
+	if !isPart || library == dialect.Dlock {
+		return false
+	}
+	isMarked := slices.ContainsFunc([]string{`"`, "=", "@"}, func(mark string) bool { return strings.Contains(o.Token, mark+o.Name) })
+	isNumbered := strings.TrimRight(o.Name, "0123456789") != o.Name
+	return !isMarked && !isNumbered && !machineName().MatchString(o.Name)
 }
 
 // readsAsProcess reports whether a name is one that people or platforms give to machines and processes.

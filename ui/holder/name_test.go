@@ -40,6 +40,7 @@ func TestWhatNamesNoProcessIsNeverGone(t *testing.T) {
 		"UUID:main", "UUID-main", "UUID:billing-2", "UUID:consumer-24567", "Thread-24567", "UUID:main:1", "UUID:pool-1-thread-123", "UUID:1796118050:main",
 		"5d02c1f08a554c8e9f0e0b7c6f1be8aa:billing", "main:UUID", "Thread-12:UUID", "http-nio-8080-exec-3:UUID", "client-UUID",
 		"main", "MainThread", "scheduling-1", "ForkJoinPool.commonPool-worker-3", "web-3:main",
+		"billing:UUID", "import-orders:UUID", "billing:1796118050123", "qzkvbx", "ab12cd",
 	} {
 		holds = append(holds, holdWith(plainKey, value), holdWith(daprKey, value))
 	}

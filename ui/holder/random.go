@@ -1,6 +1,9 @@
 package holder
 
-import "strings"
+import (
+	"strings"
+	"unicode"
+)
 
 // hasRandomLetters reports whether a name has a word that is unlike those of a language.
 func hasRandomLetters(name string) bool {
@@ -18,6 +21,19 @@ func hasRandomLetters(name string) bool {
 	return false
 }
 
+// isShortToken reports whether a name is one short word that does not read as English with an optional number. So few
+// letters cannot show that they are random, so they have to show that they are not.
+func isShortToken(name string) bool {
+	const longest = 10
+	isOneWord := !strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	if len(name) > longest || !isOneWord || machineName().MatchString(name) {
+		return false
+	}
+	word := strings.ToLower(strings.TrimRight(name, "0123456789"))
+	_, rare := letterPairs(word)
+	return rare > 0 || strings.ContainsAny(word, "0123456789")
+}
+
 // followers has for each letter from a to z those that often follow it in English. These are about half of all pairs.
 var followers = [26]string{
 	"bcdfgiklmnprstuvwxy", "aeijlorstuy", "acehikloqrstuy", "abcdeijlorsuvy", "acdefghijlmnopqrstuvwxy", "aefilorstuy", "aeghilmnorsu",
@@ -29,7 +45,11 @@ var followers = [26]string{
 // hasRareLetterPairs reports whether several pairs of adjacent letters are rare, and more than a quarter of all.
 // A name has such a pair where two of its words meet.
 func hasRareLetterPairs(w string) bool {
-	pairs, rare := 0, 0
+	pairs, rare := letterPairs(w)
+	return rare > 1 && 4*rare > pairs
+}
+
+func letterPairs(w string) (pairs, rare int) {
 	for i := 1; i < len(w); i++ {
 		if w[i-1] < 'a' || w[i] < 'a' {
 			continue // a digit
@@ -39,5 +59,5 @@ func hasRareLetterPairs(w string) bool {
 			rare++
 		}
 	}
-	return rare > 1 && 4*rare > pairs
+	return pairs, rare
 }

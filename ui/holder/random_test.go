@@ -2,6 +2,7 @@ package holder
 
 import (
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"dlock/inspect"
@@ -20,7 +21,7 @@ func ownerOf(value string) inspect.Owner { return holdOf(dialect.Text("lock:a", 
 func TestNamesAreNotRandom(t *testing.T) {
 	names := []string{
 		"mailer", "scheduler", "paymentprocessor", "nightlybackup", "appserver01", "kafkaconsumer", "ImportWorker", "AWSBatchJobRunnerEU-3",
-		"api-bcdfghjklm-xxkqz", "xqzvwkjq:4711", "xqzvwkjq:5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "山田太郎",
+		"api-bcdfghjklm-xxkqz", "xqzvwkjq:4711", "xqzvwkjq-2:5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "山田太郎",
 	}
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 5000 {
@@ -28,8 +29,9 @@ func TestNamesAreNotRandom(t *testing.T) {
 	}
 	for _, name := range names {
 		h := holdOf(dialect.Text("lock:a", name))
-		if h.reliablePlaces()['o'] != h.places()['o'] {
-			t.Errorf("%q is taken for a random token", name)
+		isOnlyUser := strings.HasPrefix(name, h.places()['o']+"@") // the host after it was read as a token
+		if (h.reliablePlaces()['o'] != h.places()['o']) != isOnlyUser {
+			t.Errorf("%q: the reliable name is %q", name, h.reliablePlaces()['o'])
 		}
 	}
 }
@@ -37,7 +39,7 @@ func TestNamesAreNotRandom(t *testing.T) {
 func TestFewRandomTokensPassForNames(t *testing.T) {
 	const tokens, letters = 2000, "abcdefghijklmnopqrstuvwxyz"
 	// Some random letters do form words.
-	for length, toleratedPercent := range map[int]int{8: 12, 10: 14, 16: 5, 20: 3, 32: 1} {
+	for length, toleratedPercent := range map[int]int{5: 10, 6: 6, 8: 3, 10: 2, 16: 5, 20: 3, 32: 1} {
 		for _, alphabet := range []string{letters, letters + "0123456789", "ABCDEFGHIJKLMNOPQRSTUVWXYZ"} {
 			r := rand.New(rand.NewPCG(1, 2))
 			token, passed := make([]byte, length), 0
