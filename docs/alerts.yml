@@ -244,7 +244,7 @@ groups:
             {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks remain until a client
             deletes them. List the locks with `dlock ls --only no-expiry{{ $target }}`. Locks in other groups may have no TTL
             by design. `dlock get KEY{{ $target }}` shows the holder. Only if the holder is gone, run `dlock release KEY
-            --if-no-expiry{{ $target }}`. If a lock is missing from the list, query the exporter, which has a longer history: `curl
+            --if-held-for 5m --watch{{ $target }}`. If a lock is missing from the list, query the exporter, which has a longer history: `curl
             -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls
             --from locks.json --only no-expiry`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknoexpiry'

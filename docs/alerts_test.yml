@@ -450,7 +450,7 @@ tests:
               description: >-
                 These locks remain until a client deletes them. List the locks with `dlock ls --only no-expiry --profile prod`.
                 Locks in other groups may have no TTL by design. `dlock get KEY --profile prod` shows the holder. Only if the
-                holder is gone, run `dlock release KEY --if-no-expiry --profile prod`. If a lock is missing from the list, query the
+                holder is gone, run `dlock release KEY --if-held-for 5m --watch --profile prod`. If a lock is missing from the list, query the
                 exporter, which has a longer history: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls
                 --from locks.json --only no-expiry`.
               runbook_url: https://example.com/docs/monitoring.md#dlocknoexpiry

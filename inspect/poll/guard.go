@@ -25,6 +25,8 @@ type keyWatch struct {
 type guardWatches struct {
 	keys map[judge.NodeKey]keyWatch
 	list *watchedList
+	// queried says that [Inspector.Written] has checked the list, so that only the list knows of earlier writes.
+	queried bool
 }
 
 // guards has the connections of the guards that have not ended.
@@ -61,6 +63,32 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	}
 	i.guards.keep(ctx, g, watches)
 	return g
+}
+
+// Written returns the keys of a guard that have or may have been written since it began, without stopping the release
+// of the others. The change is [judge.ChangeUnknown] for a key whose watch was lost.
+func (i *Inspector) Written(ctx context.Context, g *judge.Guard) map[string]judge.Change {
+	list := i.guards.listToQuery(g)
+	if list == nil {
+		return nil
+	}
+	return list.changes(ctx, g)
+}
+
+// listToQuery returns nil if the guard is nil or has ended.
+func (gs *guards) listToQuery(g *judge.Guard) *watchedList {
+	gs.mu.Lock()
+	defer gs.mu.Unlock()
+	watches, found := gs.watches[g]
+	if !found {
+		return nil
+	}
+	if watches.list == nil {
+		watches.list = listOfEach(watches.keys)
+	}
+	watches.queried = true
+	gs.watches[g] = watches
+	return watches.list
 }
 
 // watchLimit is how many connections a guard can open to every server, and whether they can watch several keys each.
@@ -141,7 +169,7 @@ func (gs *guards) of(g *judge.Guard) guardWatches {
 	gs.mu.Lock()
 	defer gs.mu.Unlock()
 	watches := gs.watches[first]
-	if watches.keys != nil && !g.IsList() {
+	if watches.keys != nil && !g.IsList() && !watches.queried {
 		watches.list = nil
 	}
 	return watches

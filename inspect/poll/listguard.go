@@ -148,6 +148,27 @@ func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
 	return judge.ChangeNone
 }
 
+// changes checks the list before its first confirmation, and returns what all checks have found.
+func (l *watchedList) changes(ctx context.Context, g *judge.Guard) map[string]judge.Change {
+	const beforeFirstRound = -1
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.check(ctx, beforeFirstRound, l.pendingOf(g))
+	changes := make(map[string]judge.Change)
+	for key, b := range l.batchOf {
+		for node := range b.watches {
+			_, watched := l.addrs[node]
+			if !watched {
+				changes[key] = judge.ChangeUnknown
+			}
+		}
+		if b.written {
+			changes[key] = b.change()
+		}
+	}
+	return changes
+}
+
 // pendingOf returns the batches that are still watched and have a key of g.
 func (l *watchedList) pendingOf(g *judge.Guard) (batches []*watchedBatch) {
 	for at := range g.States {
@@ -177,7 +198,7 @@ func (l *watchedList) check(ctx context.Context, round int, batches []*watchedBa
 				if lost {
 					delete(l.addrs, name)
 				} else if err != nil {
-					b.written, l.stopped = true, round+1
+					b.written, l.stopped = true, max(l.stopped, round+1)
 				}
 				results.Unlock()
 				if lost {

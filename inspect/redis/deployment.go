@@ -67,6 +67,7 @@ type Options struct {
 	Keep               func(dialect.Entry) bool
 	Used               func(key string) bool
 	GroupTTL           func(key string) time.Duration
+	Postpone           func(key string, idle time.Duration) bool
 	Prefix, Member     string
 	ScanCount          int64
 	MaxKeys            int

@@ -219,6 +219,8 @@ func (p *probe) screenValues(ctx context.Context, c *cost, scan *scanState, cand
 		unwanted := is.Is == dialect.Data && is.Why != dialect.Sought ||
 			is.Is != dialect.Lock && scan.discover && !dialect.MatchesAny(scan.patterns, one.name)
 		switch {
+		case sample.Presence == evidence.Absent && p.Postpone != nil && one.rank != unhinted:
+			s.count(&one, -1) // its value may not have been read
 		case sample.Presence == evidence.Absent:
 			s.misses[one.family]-- // a key that disappears so soon may have been a lock
 		case unwanted && isDenied(&sample) && p.of.libraries.Suggests(one.name):

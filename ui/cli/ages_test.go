@@ -47,6 +47,9 @@ func TestHolderAndAgeFromTheValue(t *testing.T) {
 				t.Errorf("%s, %s: %s", c.value, command, e.out)
 			}
 		}
+		if c.old { // else dlock would wait for a renewal
+			s.do([]int{1}, "RESTORE", "lock:a", 21*3600_000, s.database(0).Dump(t.Context(), "lock:a").Val(), "REPLACE", "IDLETIME", 60)
+		}
 		e := s.run("release", "--owner", shown, "--if-held-for", "3h", "--yes")
 		if gone := s.stored(1, "lock:a") == ""; gone != c.old {
 			t.Errorf("%s: %+v", c.value, e)

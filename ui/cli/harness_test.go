@@ -191,6 +191,10 @@ func (f *fakeInspector) Execute(_ context.Context, p inspect.Plan, dryRun bool) 
 
 func (f *fakeInspector) Guard(context.Context, ...string) *inspect.Guard { return nil }
 
+func (f *fakeInspector) Written(context.Context, *inspect.Guard) map[string]inspect.Change {
+	return nil
+}
+
 func (f *fakeInspector) Scripting(context.Context, inspect.Target) []inspect.NodeFinding {
 	return f.scripting
 }

@@ -25,7 +25,7 @@ func TestAChangeDuringThePromptNeedsASecondConfirmation(t *testing.T) {
 		{"failed attempts and reads", "lock:a", 1, 0, [][]any{{"SETNX", "lock:a", "1"}, {"GET", "lock:a"}}, ""},
 		{"handover", "lock:a", 1, 0, handover, written},
 		{"handover on three nodes", "lock:a", 3, 0, handover, written},
-		{"handover in a search", "--match lock:* --if-no-expiry", 1, 0, handover, written},
+		{"handover with --if-no-expiry", "lock:a --if-no-expiry", 1, 0, handover, written},
 		{"dropped connection", "lock:a", 1, 0, [][]any{{"CLIENT", "KILL", "TYPE", "normal"}}, lost},
 		{"TTL reset", "lock:a", 1, 600, [][]any{{"EXPIRE", "lock:a", 900}}, renewed},
 	} {

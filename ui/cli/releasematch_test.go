@@ -36,7 +36,7 @@ func TestReleaseByGlobAndCondition(t *testing.T) {
 	wantCode(t, prompted(t, append(env, "DLOCK_MATCH=job:*"), []string{"release", "--if-no-expiry"}, agrees), exit.Usage)
 	e := prompted(t, env, []string{"release", "--match", "job:*", "--if-no-expiry"}, agrees)
 	wantCode(t, e, exit.OK)
-	wantSaid(t, e, "total: 2 released", "left out 1 key that may be data", "left out 1 lock that is not known to meet")
+	wantSaid(t, e, "total: 2 released", "left out 1 key that may be data", "left out 1 lock: it has a TTL")
 	if left := s.database(0).DBSize(t.Context()).Val(); left != 3 || questions != 1 || s.stored(1, "job:1:lock")+s.stored(1, "job:2:lock") != "" {
 		t.Errorf("%d keys are left after %d questions", left, questions)
 	}
@@ -68,7 +68,7 @@ func TestReleaseByAgeSaysWhatToDoAboutAnUnknownAge(t *testing.T) {
 	s.do([]int{1}, "SET", "job:1:lock", "1", "EX", 3600)
 	e := s.run("release", "--match", "job:*", "--if-held-for", "1h", "--yes")
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "left out 1 lock: its age is unknown; name the keys")
+	wantSaid(t, e, "left out 1 lock: its age is unknown", "use --watch with a shorter --if-held-for")
 }
 
 func TestReleaseOfAKeyThatDoesNotExist(t *testing.T) {

@@ -132,16 +132,22 @@ func (w *backend) setVisible(keys []string) cmd {
 }
 
 // readLocks reads keys for a dialog. First it has the servers watch some of them, until dialog ends.
-func (w *backend) readLocks(dialog context.Context, t ticket, keys, watched []string) cmd {
+// Afterwards it queries earlier guards for writes.
+func (w *backend) readLocks(dialog context.Context, t ticket, keys, watched []string, queried []*inspect.Guard) cmd {
 	return w.guarded(func() tea.Msg {
 		var guard *inspect.Guard
-		if source, can := w.source.(guarder); can && watched != nil {
+		source, canGuard := w.source.(guarder)
+		if canGuard && watched != nil {
 			guard = source.Guard(dialog, watched...)
 		}
 		ctx, cancel := context.WithTimeout(w.ctx, readTimeout+time.Duration(len(keys)-1)*readEach)
 		defer cancel()
 		s, err := w.source.Get(ctx, keys...)
-		return lockReadMsg{ticket: t, snap: s, err: err, guard: guard}
+		written := make(map[*inspect.Guard]map[string]inspect.Change)
+		for _, g := range queried {
+			written[g] = source.Written(w.ctx, g)
+		}
+		return lockReadMsg{ticket: t, snap: s, err: err, guard: guard, written: written}
 	})
 }
 

@@ -37,7 +37,7 @@ func commands() []*command {
 		{"sort", "COLUMN [reverse]", oneOf(func(*App) []string { return lockview.OrderWords }), (*App).sortBy},
 		{"lock", "NAME", lockOptions, (*App).openByName},
 		{"mark", "all, none, owner or overdue", fixed("all", "none", "owner", "overdue"), (*App).markBy},
-		{"release", "[marked or owner]", fixed("marked", "owner"), (*App).releaseBy},
+		{"release", "[marked, owner or held TIME [GLOB]]", fixed("marked", "owner", "held"), (*App).releaseBy},
 		{"unmute", "[GROUP]", oneOf(func(a *App) []string { return slices.Compact(a.mutedOnView()) }), (*App).unmuteBy},
 		{"db", "NUMBER", oneOf(databaseOptions), (*App).showDatabaseBy},
 		{"interval", "TIME", fixed("500ms", "1s", "2s", "5s", "10s", "30s"), (*App).setIntervalBy},

@@ -78,9 +78,10 @@ type ticket struct{ dialog, id int }
 // lockReadMsg answers a fresh read of a release dialog.
 type lockReadMsg struct {
 	ticket
-	snap  inspect.Snapshot
-	err   error
-	guard *inspect.Guard // only with the first read
+	snap    inspect.Snapshot
+	err     error
+	guard   *inspect.Guard                               // if one began before the read
+	written map[*inspect.Guard]map[string]inspect.Change // of the guards that were queried after it
 }
 
 // releasedMsg answers an execution, or a dry run, of a release dialog.

@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/lockcore/typed"
 	"dlock/ui/internal/release"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -56,6 +59,10 @@ func (a *App) askRelease() cmd {
 }
 
 func (a *App) releaseBy(arg string) cmd {
+	fields := strings.Fields(arg)
+	if len(fields) > 0 && fields[0] == "held" {
+		return a.releaseByAge(fields[1:])
+	}
 	switch arg {
 	case "":
 		return a.keys.named("release").press(a)
@@ -76,7 +83,44 @@ func (a *App) releaseBy(arg string) cmd {
 		}
 		return a.openRelease(what, owned.Locks(&a.live), owned.Tokens)
 	}
-	return a.complain("usage: release [marked|owner]")
+	return a.complain("usage: release [marked|owner|held TIME [GLOB]]")
+}
+
+// releaseByAge opens the dialog for the locks that match a glob, or else for those of the selected group.
+func (a *App) releaseByAge(args []string) cmd {
+	const usage = "usage: release held TIME [GLOB], with a time that no healthy hold lasts, such as 1m"
+	if len(args) == 0 || len(args) > 2 {
+		return a.complain(usage)
+	}
+	heldFor, err := typed.Duration(args[0])
+	patterns := a.selectedPatterns()
+	var scope string
+	var matches func(key string) bool
+	switch {
+	case err != nil || heldFor < time.Second:
+		return a.complain(usage)
+	case a.forbidden() != "":
+		return a.complain(a.forbidden())
+	case len(args) == 2:
+		scope = typed.Word(args[1])
+		matches = func(key string) bool { return dialect.GlobMatches(scope, key) }
+	case patterns == nil:
+		return a.complain("select a lock or a group first, or add a glob")
+	default:
+		scope = patterns[0]
+		matches = func(key string) bool { return a.mutes.groupOf(key) == scope }
+	}
+	locks := slices.DeleteFunc(slices.Clone(a.live.Locks), func(l *inspect.Lock) bool {
+		return l.Companion != nil || l.State == inspect.Expired || !matches(l.ID.Key)
+	})
+	what := screen.Live.Key(scope) + fn.OnlyIf(a.live.Scan.Passes == 0, " (found so far)")
+	a.dialogs++
+	return a.perform(a.dialog.OpenReleaseByAge(what, locks, heldFor, a.auditNote(), a.asksHolders(), a.now))
+}
+
+// auditNote says where a release is recorded, "" if nowhere.
+func (a *App) auditNote() text.Safe {
+	return fn.OnlyIf(a.conf.Audit != nil, words.Join(" as ", "Recorded in the audit log", words.Prose(a.conf.Operator))+".")
 }
 
 // ownersLocks returns the locks with the same holder name as the selected lock. Each has its token,
@@ -104,9 +148,8 @@ func (a *App) openRelease(what text.Safe, locks []*inspect.Lock, tokens map[insp
 	if why := a.forbidden(); why != "" {
 		return a.complain(why)
 	}
-	recorded := fn.OnlyIf(a.conf.Audit != nil, words.Join(" as ", "Recorded in the audit log", words.Prose(a.conf.Operator))+".")
 	a.dialogs++
-	return a.perform(a.dialog.OpenRelease(what, locks, tokens, recorded, a.asksHolders(), a.now))
+	return a.perform(a.dialog.OpenRelease(what, locks, tokens, a.auditNote(), a.asksHolders(), a.now))
 }
 
 // forbidden is why nothing may be written at all.
@@ -129,9 +172,9 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 		guarding := a.backend.ctx
 		if e.Guard != nil {
 			// Releases that are in flight when the program quits still need their connections.
-			guarding, a.endGuard = context.WithCancel(context.WithoutCancel(guarding))
+			guarding = a.guardContext()
 		}
-		cmds = append(cmds, a.backend.readLocks(guarding, ticket{a.dialogs, e.ID}, e.Read, e.Guard))
+		cmds = append(cmds, a.backend.readLocks(guarding, ticket{a.dialogs, e.ID}, e.Read, e.Guard, e.Query))
 	case e.Copy != "":
 		cmds = append(cmds, a.backend.copyText(e.Copy, "the commands"))
 	case a.forbidden() == "": // the dialog does not open in read-only mode; this is a second check
@@ -145,6 +188,30 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 		cmds = append(cmds, ask)
 	}
 	return batch(cmds...)
+}
+
+// guardContext lasts until the release dialog closes, like those of its earlier guards.
+func (a *App) guardContext() context.Context {
+	guarding, end := context.WithCancel(context.WithoutCancel(a.backend.ctx))
+	if a.endGuard != nil {
+		context.AfterFunc(guarding, a.endGuard)
+	}
+	a.endGuard = end
+	return guarding
+}
+
+// onLocksRead gives the reply to the dialog that has asked for it.
+func (a *App) onLocksRead(m lockReadMsg, at time.Time) cmd {
+	if m.dialog != a.dialogs {
+		return nil
+	}
+	if m.guard != nil {
+		a.dialog.OnGuard(m.guard)
+	}
+	for g, changes := range m.written {
+		a.dialog.OnWritten(g, changes, at)
+	}
+	return a.perform(a.dialog.OnRead(m.id, m.snap, m.err, at))
 }
 
 // dialogKey gives a key to the open dialog, and ends the guard of a release dialog that it closes.

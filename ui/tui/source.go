@@ -38,6 +38,7 @@ type Searcher interface {
 // guarder is a [Source] whose servers can watch keys while a release is being confirmed.
 type guarder interface {
 	Guard(ctx context.Context, keys ...string) *inspect.Guard
+	Written(ctx context.Context, g *inspect.Guard) map[string]inspect.Change
 }
 
 var _ guarder = (*inspect.Inspector)(nil)

@@ -8,6 +8,9 @@ import (
 	"dlock/ui/internal/cmdline"
 )
 
+// shortTime is how long a healthy hold may well last, and how soon a TTL ends that needs no operator.
+const shortTime = time.Minute
+
 // Conditions select the holds of a release. No confirmation overrules them. The zero value selects any hold.
 type Conditions struct {
 	Hold       *cmdline.Hold // nil for any
@@ -15,6 +18,8 @@ type Conditions struct {
 	HeldFor    time.Duration
 	Overdue    bool
 	HolderGone bool // the front end runs the holder command; see [IsRenewed]
+	// Named says that the user has named the holder, by its token or its name.
+	Named bool
 	// List says that several locks are selected together, so that the user cannot weigh each.
 	List bool
 }
@@ -24,6 +29,9 @@ func (c Conditions) NeedsAge() bool { return c.HeldFor > 0 || c.Overdue }
 
 // NeedsSameHold reports whether a condition rests on the hold that was read, and not only on its token.
 func (c Conditions) NeedsSameHold() bool { return c.NeedsAge() || c.HolderGone || c.comparesHold() }
+
+// OnlyNoExpiry reports whether a missing TTL is all that selects a lock, which is true of running holds too.
+func (c Conditions) OnlyNoExpiry() bool { return c.NoExpiry && !c.Named && !c.NeedsSameHold() }
 
 func (c Conditions) comparesHold() bool { return c.Hold != nil && !c.Hold.Unknown() }
 
@@ -60,6 +68,22 @@ func (c Conditions) Check(l *inspect.Lock, owner inspect.Owner, at time.Time) Re
 		return Selected
 	case age.Exact:
 		return Young
+	default:
+		return provable(l, c.HeldFor-age.AtLeast, at)
+	}
+}
+
+// provable returns whether watching a lock for some time can prove its age. Other stores than Redis give
+// the next hold of a session the same token.
+func provable(l *inspect.Lock, wait time.Duration, at time.Time) Reason {
+	left, expires := l.Expiry.Remaining(at)
+	switch {
+	case !l.OnRedis(), !l.Expiry.IsKnown():
+		return Unprovable
+	case expires && left < shortTime:
+		return Expiring
+	case expires && left < wait:
+		return ExpiresFirst
 	}
 	return AgeUnproven
 }
@@ -76,6 +100,9 @@ func provenAge(l *inspect.Lock, at time.Time) judge.ProvenAge {
 
 // Exclusion returns why a lock of the group g is left out although it seems to meet the conditions. g may be nil.
 func (c Conditions) Exclusion(l *inspect.Lock, g *inspect.Group, at time.Time) Reason {
+	if c.List && c.OnlyNoExpiry() && isRecent(l, at) {
+		return Recent
+	}
 	if !c.NeedsAge() {
 		return Selected
 	}
@@ -91,10 +118,14 @@ func (c Conditions) Exclusion(l *inspect.Lock, g *inspect.Group, at time.Time) R
 	return Selected
 }
 
-// forbids reports whether a change of a plan's hold contradicts the conditions. A renewal contradicts HolderGone and
-// Hold, and the age of a non-unique value that was written again is unknown. A list by age leaves out the holders
-// that renew, so that the confirmation of the others must not release them.
-func (c Conditions) forbids(p *inspect.Plan, change inspect.Change) bool {
+func isRecent(l *inspect.Lock, at time.Time) bool {
+	return l.Age(at).Under(shortTime, at) || !l.YoungSince().IsZero()
+}
+
+// Forbids reports whether a change of a plan's hold contradicts the conditions. A renewal contradicts HolderGone and
+// Hold, and the age of a non-unique value that was written again is unknown. A list by age or by NoExpiry leaves
+// out the holds that are seen to be in use, so that the confirmation of the others must not release them.
+func (c Conditions) Forbids(p *inspect.Plan, change inspect.Change) bool {
 	switch change {
 	case inspect.ChangeHeldBack:
 		return false
@@ -102,12 +133,13 @@ func (c Conditions) forbids(p *inspect.Plan, change inspect.Change) bool {
 		return c.NeedsSameHold() && p.NeedsGuard()
 	}
 	contradictsAge := c.NeedsAge() && (p.Weak || c.List)
-	return c.HolderGone || c.Identifies(p) || contradictsAge
+	isRunning := c.List && c.OnlyNoExpiry() && change != inspect.ChangeUnknown
+	return c.HolderGone || c.Identifies(p) || contradictsAge || isRunning
 }
 
 // MayResend reports whether a release that a change has stopped can be sent again, after another confirmation. Unless the
 // user can be asked, only the locks of a list that have not changed themselves are.
 func (c Conditions) MayResend(r *inspect.Result, canAsk bool) bool {
 	mayGoOn := canAsk || r.Change() == inspect.ChangeHeldBack
-	return mayGoOn && r.NeedsReconfirmation() && !c.forbids(&r.Plan, r.Change())
+	return mayGoOn && r.NeedsReconfirmation() && !c.Forbids(&r.Plan, r.Change())
 }

@@ -36,7 +36,7 @@ func (h *Hold) Read(l *inspect.Lock, token string) error {
 	h.Shown = cmp.Or(h.Shown, &plan)
 	if h.Shown.HolderActive(l) && !h.hasOwnChange() {
 		change := h.Shown.ChangeIn(l)
-		if h.Conditions.forbids(h.Shown, change) {
+		if h.Conditions.Forbids(h.Shown, change) {
 			return ErrChanged
 		}
 		h.Change = change
@@ -81,7 +81,7 @@ func (h *Hold) Polled(l *inspect.Lock, canAsk bool) error {
 	case change == inspect.ChangeReacquired:
 		return ErrReacquired
 	case !mayBeNewHold:
-	case h.Conditions.forbids(h.Shown, change):
+	case h.Conditions.Forbids(h.Shown, change):
 		return ErrChanged
 	case canAsk:
 		h.overrule(change) // the next read may not show it any more
@@ -113,6 +113,12 @@ func (h *Hold) hasOwnChange() bool { return h.Changed() && !h.Change.OfList() }
 
 // MayBeInUse reports whether Plan may release a hold that is running, or is not the one that was shown.
 func (h *Hold) MayBeInUse() bool { return mayBeInUse(&h.Plan, h.Change) }
+
+// Unguarded reports whether the hold is one of a list, only a guard could tell it from the next, and a server has none.
+func (h *Hold) Unguarded() bool { return h.Conditions.List && h.Guard.RejectedOn(h.Plan) != nil }
+
+// NeedsOwnQuestion reports whether a confirmation of the unchanged holds of a list must not cover this one.
+func (h *Hold) NeedsOwnQuestion() bool { return h.Conditions.List && h.MayBeInUse() || h.Unguarded() }
 
 // StoppedInUse reports whether a release was stopped because its hold is running, or may not be the one that was shown.
 func StoppedInUse(r *inspect.Result) bool {

@@ -6,8 +6,7 @@ import "dlock/inspect"
 // for both would make a running hold the price of freeing the stuck locks. The holders of one lock are not divided.
 func Next[T any](all []T, holdOf func(T) *Hold) (asked, postponed []T) {
 	for _, item := range all {
-		h := holdOf(item)
-		if h.Conditions.List && h.MayBeInUse() {
+		if holdOf(item).NeedsOwnQuestion() {
 			postponed = append(postponed, item)
 		} else {
 			asked = append(asked, item)

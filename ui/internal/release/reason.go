@@ -7,19 +7,28 @@ type Reason uint8
 const (
 	Selected        Reason = iota // it is not left out
 	MayBeData                     // only a glob suggests that the key is a lock
+	Unread                        // its holder could not be read
 	OtherHold                     // it differs from Conditions.Hold
 	EndsWithSession               // so it has no use for a TTL
 	HasTTL
 	TTLUnknown
 	NotOverdue
-	OtherToken  // the age that is known is that of another holder
-	Young       // its age is known, and below the limit
-	AgeUnproven // it may be old enough
+	OtherToken   // the age that is known is that of another holder
+	Young        // its age is known, and below the limit
+	Recent       // no condition is about its age, but it is as young as a running hold
+	AgeUnproven  // it may be old enough, which a [Watch] can prove
+	ExpiresFirst // it may be old enough, but expires before a Watch could prove that
+	Unprovable   // it may be old enough, but a Watch cannot prove that
 	Renewed
 	Estimated // it is overdue only by an estimate of its age
 	// Expiring covers the watchdogs that one read cannot show: their TTLs are short.
 	Expiring
-	Changed    // it was released or written after it was first read
-	OverLimit  // it needs a guard, and the list has more than MaxGuardedKeys
-	NumReasons // not a reason
+	Changed        // it was released or written after it was first read
+	ChangedInBatch // it needs a guard, and that has seen a write to one of several keys
+	Unguarded      // it needs a guard, and a server does not provide one
+	OverLimit      // it needs a guard, and the list has more than MaxGuardedKeys
+	NumReasons     // not a reason
 )
+
+// Counts has the number of locks for each reason.
+type Counts [NumReasons]int

@@ -28,8 +28,9 @@ func RenewalWait(l *inspect.Lock, token string, at time.Time) time.Duration {
 	if !CanRenew(l, token) {
 		return 0
 	}
-	left, idle := holderExpiry(l, token).Sub(at), max(0, l.Idle.Value-evidence.IdleGrain)
-	return max(0, min((idle+left)/10*9, maxRenewalWait)-idle)
+	left := holderExpiry(l, token).Sub(at)
+	quiet := max(0, l.Idle.Value-evidence.IdleGrain)
+	return max(0, min((quiet+left)/10*9, maxRenewalWait)-quiet)
 }
 
 // IsRenewed reports whether a later read shows that the holder's TTL was extended, and so that it is alive whatever

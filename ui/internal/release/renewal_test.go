@@ -22,3 +22,28 @@ func TestRenewalWait(t *testing.T) {
 		}
 	}
 }
+
+func TestIsRenewed(t *testing.T) {
+	s := stored{key: "a", token: unique, expires: start.Add(time.Hour)}
+	shared := func(l *inspect.Lock) {
+		l.Shared, l.Owners = true, append(l.Owners, inspect.Owner{Token: otherUnique, Holds: true, Votes: []string{"n1"}})
+	}
+	withDeadline := func(l *inspect.Lock) { l.Owners[0].Until = s.expires }
+	extended := s
+	extended.expires = s.expires.Add(time.Second)
+	for name, c := range map[string]struct {
+		before, later        *inspect.Lock
+		renewed, byAnyHolder bool
+	}{
+		"unchanged":        {s.read(start), s.read(start), false, false},
+		"renewed":          {s.read(start), extended.read(start), true, false},
+		"shared before":    {with(s.read(start), shared), extended.read(start), true, true},
+		"shared later":     {s.read(start), with(extended.read(start), shared), true, true},
+		"its own deadline": {with(with(s.read(start), shared), withDeadline), extended.read(start), true, false},
+	} {
+		renewed, byAnyHolder := IsRenewed(c.before, c.later, unique)
+		if renewed != c.renewed || byAnyHolder != c.byAnyHolder {
+			t.Errorf("%s: %v, %v", name, renewed, byAnyHolder)
+		}
+	}
+}

@@ -20,6 +20,7 @@ type Inspector interface {
 	Get(ctx context.Context, keys ...string) (inspect.Snapshot, error)
 	Watch(ctx context.Context, emit func(inspect.Snapshot)) error
 	Guard(ctx context.Context, keys ...string) *inspect.Guard
+	Written(ctx context.Context, g *inspect.Guard) map[string]inspect.Change
 	Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result
 	Scripting(ctx context.Context, t inspect.Target) []inspect.NodeFinding
 	Refresh()

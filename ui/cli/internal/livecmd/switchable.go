@@ -149,6 +149,10 @@ func (s *switchable) Guard(ctx context.Context, keys ...string) *inspect.Guard {
 	return s.shown().Guard(ctx, keys...)
 }
 
+func (s *switchable) Written(ctx context.Context, g *inspect.Guard) map[string]inspect.Change {
+	return s.shown().Written(ctx, g)
+}
+
 func (s *switchable) SetInterval(d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,25 +15,29 @@ import (
 
 // What a release compares besides the token.
 
-// keyGuard has the servers watch the keys of a prompt.
+// keyGuard has the servers watch the keys of a release.
 type keyGuard struct {
-	in    cmdutil.Inspector
-	guard *inspect.Guard
-	end   context.CancelFunc
+	in           cmdutil.Inspector
+	guards       release.Guards
+	hasNamedKeys bool // the keys of the command line were watched before they were read
+	ends         []context.CancelFunc
 }
 
 // watch ends early with ctx. After it has returned, an interrupt leaves the connections open for the
 // releases that are in flight.
-func (g *keyGuard) watch(ctx context.Context, keys []string) {
+func (g *keyGuard) watch(ctx context.Context, keys []string) *inspect.Guard {
 	watching, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, end)()
-	g.guard, g.end = g.in.Guard(watching, keys...), end
+	guard := g.in.Guard(watching, keys...)
+	g.guards, g.ends = append(g.guards, guard), append(g.ends, end)
+	return guard
 }
 
 // watchNamed is called before the keys of the command line are read. Of a longer list, only that read
 // shows which keys to watch.
 func (g *keyGuard) watchNamed(ctx context.Context, keys []string) {
-	if len(keys) > 0 && len(keys) <= inspect.MaxGuarded {
+	g.hasNamedKeys = len(keys) > 0 && len(keys) <= inspect.MaxGuarded
+	if g.hasNamedKeys {
 		g.watch(ctx, keys)
 	}
 }
@@ -47,11 +51,11 @@ func (g *keyGuard) watchSelected(ctx context.Context, o options, attempts []atte
 	for i := range attempts {
 		// Without a prompt, the release follows at once, and compares what it can.
 		a := &attempts[i]
-		if planned(*a) && a.Before.OnRedis() && (prompts || a.Plan.NeedsGuard()) {
+		if planned(*a) && a.Before.OnRedis() && !g.guards.Has(a.Before.ID.Key) && (prompts || a.Plan.NeedsGuard()) {
 			selected, locks, keys = append(selected, a), append(locks, &a.Before), append(keys, a.Before.ID.Key)
 		}
 	}
-	if g.end != nil || len(selected) == 0 {
+	if g.hasNamedKeys || len(selected) == 0 {
 		return nil
 	}
 	watched := release.KeysToGuard(locks, now)
@@ -75,6 +79,26 @@ func (g *keyGuard) watchSelected(ctx context.Context, o options, attempts []atte
 	return nil
 }
 
+// excludeWritten leaves out the locks of a list that were written since their guard began, if no confirmation could release
+// them. They would stop the release of the others.
+func (g *keyGuard) excludeWritten(ctx context.Context, o options, attempts []attempt) {
+	written := make(map[*inspect.Guard]map[string]inspect.Change)
+	for _, guard := range g.guards {
+		written[guard] = g.in.Written(ctx, guard)
+	}
+	for i := range attempts {
+		a := &attempts[i]
+		key := a.Before.ID.Key
+		switch change := written[g.guards.Of(key)][key]; {
+		case !planned(*a) || !o.conditions().Forbids(&a.Plan, change):
+		case change == inspect.ChangeWritten:
+			o.left.exclude(a, release.Changed)
+		case change == inspect.ChangeInBatch:
+			o.left.exclude(a, release.ChangedInBatch)
+		}
+	}
+}
+
 // recheck compares an attempt's lock with a later read.
 func (o options) recheck(a *attempt, l *inspect.Lock, at time.Time) {
 	token := l.ResolveToken(a.Token)
@@ -94,27 +118,35 @@ func (o options) recheck(a *attempt, l *inspect.Lock, at time.Time) {
 	}
 }
 
-// excludeUnwatched leaves out the locks whose watch has failed, if a condition rests on the hold that was read:
-// no confirmation can overrule that. Since nothing is sent for them, the next run still knows their age.
-func (g *keyGuard) excludeUnwatched(o options, attempts []attempt) {
+// excludeUnwatched leaves out the locks whose watch has failed, if a condition rests on the hold that was read: no confirmation
+// can overrule that. So it does for those of a list on a server without WATCH, unless the user can confirm just those.
+// Since nothing is sent for them, the next run still knows their age.
+func (g *keyGuard) excludeUnwatched(o options, attempts []attempt, prompts bool) {
 	if !o.needsAge() && !o.ifHolderGone {
 		return
 	}
 	for i := range attempts {
 		a := &attempts[i]
-		nodes := g.guard.FailedOn(a.Plan)
-		if planned(*a) && nodes != nil {
+		h := release.Hold{Conditions: o.conditions(), Guard: g.guards.Of(a.Before.ID.Key), Plan: a.Plan}
+		switch nodes := h.Guard.FailedOn(a.Plan); {
+		case !planned(*a):
+			continue
+		case nodes != nil:
 			*a = declined(a.Before, a.Token, "its key could not be watched on "+strings.Join(nodes, " ")+
 				", so a new holder would go unnoticed; run the command again, if necessary with a longer --timeout")
-			a.ExitCode = exit.Incomplete
+		case h.Unguarded() && !prompts:
+			*a = declined(a.Before, a.Token, leftClause(release.Unguarded))
+		default:
+			continue
 		}
+		a.ExitCode = exit.Incomplete
 	}
 }
 
 // warnOfRejection is for a user who sees no prompt, and so none of a plan's warnings.
 func (g *keyGuard) warnOfRejection(f *cmdutil.Factory, attempts []attempt) {
 	for i := range attempts {
-		nodes := g.guard.RejectedOn(attempts[i].Plan)
+		nodes := g.guards.Of(attempts[i].Before.ID.Key).RejectedOn(attempts[i].Plan)
 		if planned(attempts[i]) && nodes != nil {
 			f.Warnf("WATCH or MULTI is not allowed on %s, so a new holder with the same value and no TTL would be released too", strings.Join(nodes, " "))
 			return
@@ -128,19 +160,19 @@ func (g *keyGuard) apply(attempts []attempt, prompts bool) {
 	keys := make(map[string]bool)
 	for i := range attempts {
 		a := &attempts[i]
-		if planned(*a) && (prompts || g.guard != nil && a.Plan.NeedsGuard()) {
+		if planned(*a) && (prompts || g.guards.Of(a.Before.ID.Key) != nil && a.Plan.NeedsGuard()) {
 			guarded, keys[a.Before.ID.Key] = append(guarded, a), a.Before.Watchable()
 		}
 	}
-	guard := g.guard.ForList(keys)
+	guards := g.guards.ForList(keys)
 	for _, a := range guarded {
-		a.Plan = release.Shown(a.Plan, guard)
+		a.Plan = release.Shown(a.Plan, guards.Of(a.Before.ID.Key))
 	}
 }
 
 func (g *keyGuard) close() {
-	if g.end != nil {
-		g.end()
+	for _, end := range g.ends {
+		end()
 	}
 }
 

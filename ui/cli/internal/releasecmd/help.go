@@ -13,6 +13,12 @@ To search instead of naming a KEY, give --match with --if-held-for,
 --if-no-expiry or --if-overdue. Or give --owner, which in Redis searches lock:*
 by default. A search, --owner and several keys each need the prompt or --yes.
 
+Any read of a key resets the idle time that proves its age. With --watch,
+dlock watches such locks until --if-held-for is proven, and leaves out those
+that change or are renewed. On a terminal it offers that for a list.
+
+--if-no-expiry alone selects running holds too, so it prompts on a terminal.
+
 If the lock does not match --hold, nothing is released, even with --yes.
 "--hold unknown" compares nothing, so it needs the prompt or --yes.
 
@@ -48,9 +54,9 @@ See docs/releasing.md, and docs/reference/release.md for all checks and prompts.
 
 const releaseExamples = `  dlock release lock:orders:42 --dry-run
   dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
-  dlock release lock:orders:42 --if-no-expiry --reason 'INC-4711, holder died'
+  dlock release lock:orders:42 --if-held-for 10m --reason 'INC-4711, holder died'
   dlock release lock:orders:42 --if-held-for 10m --dry-run
   dlock release lock:orders:42 --if-holder-gone --profile prod
-  dlock release lock:orders:42 lock:orders:43 --if-no-expiry --yes
+  dlock release lock:orders:42 lock:orders:43 --if-held-for 10m --yes
   dlock release --owner 1@worker-8a --match 'task:*' --dry-run
-  dlock release --match 'lock:orders:*' --if-held-for 1h --dry-run`
+  dlock release --match 'lock:orders:*' --if-held-for 1m --watch --dry-run`

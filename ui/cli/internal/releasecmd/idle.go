@@ -72,6 +72,20 @@ func (t *idleTimes) of(l *inspect.Lock, token string, now time.Time) inspect.May
 	return l.Idle
 }
 
+// earlierReads has the seconds since 1970 that an idle time points to if a read of an earlier run has reset it.
+func (t *idleTimes) earlierReads() map[int64]bool {
+	seconds := make(map[int64]bool)
+	if t == nil {
+		return seconds
+	}
+	for _, h := range t.holds {
+		for s := h.Read.Add(-evidence.IdleGrain).Unix(); s <= h.Read.Add(evidence.IdleGrain).Unix(); s++ {
+			seconds[s] = true
+		}
+	}
+	return seconds
+}
+
 func lastRead(l *inspect.Lock) (at time.Time) {
 	for _, c := range l.Copies {
 		if c.SampledAt.After(at) {

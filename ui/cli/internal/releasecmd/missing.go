@@ -64,7 +64,7 @@ func explainMissing(ctx context.Context, f *cmdutil.Factory, c *cmdutil.Connecti
 		case strings.Contains(key, `\`):
 			a.Detail = cmdutil.MissingKeyHint("", key)
 		case strings.ContainsAny(key, "*?"):
-			a.Detail = "to release by pattern, use --match " + text.Shell(key) + " with --if-held-for or --if-no-expiry"
+			a.Detail = "to release by pattern, use --match " + text.Shell(key) + " with --if-held-for"
 		case len(missing) <= maxMistyped && f.Format == "text":
 			if similar := similarLocks(ctx, f, c, key); len(similar) > 0 {
 				a.Outcome, a.Detail = document.NotReleased, "did you mean "+string(wording.Some(similar, 3, text.Argument))+"?"

@@ -1,7 +1,6 @@
 package releasecmd
 
 import (
-	"cmp"
 	"slices"
 
 	"dlock/inspect"
@@ -14,30 +13,30 @@ import (
 )
 
 // writeResults adds the outcomes of the attempts for one key.
-func writeResults(pg *output.Page, attempts []attempt, bulk, script bool) {
+func writeResults(pg *output.Page, attempts []attempt, bulk bool, scripts *scriptPrinter) {
 	var sent []*words.Release
 	for i := range attempts {
 		if a := &attempts[i]; a.Executed && !a.DryRun && a.Plan.Does == "" {
 			sent = append(sent, &a.Release)
 		} else {
-			writeResult(pg, a, bulk, script)
+			writeResult(pg, a, bulk, scripts)
 		}
 	}
 	if len(sent) > 0 {
-		writeResult(pg, &attempt{Release: *words.Combined(sent), Executed: true}, bulk, script)
+		writeResult(pg, &attempt{Release: *words.Combined(sent), Executed: true}, bulk, scripts)
 	}
 }
 
 // writeResult adds the outcome of one release, in total and per node; in bulk, only nodes that add
 // to the total.
-func writeResult(pg *output.Page, r *attempt, bulk, script bool) {
+func writeResult(pg *output.Page, r *attempt, bulk bool, scripts *scriptPrinter) {
 	if !r.Executed {
 		pg.Line("%s: %s", pg.Key(r.Before.ID.Key), whyNot(r))
 		return
 	}
 	pg.Line("%s: %s", pg.Key(r.Plan.ID.Key), pg.Outcome(&r.Release))
 	if r.DryRun {
-		writeSteps(pg, new(r.FullPlan()), script)
+		scripts.writeSteps(pg, new(r.FullPlan()))
 		return
 	}
 	if r.Plan.Does != "" && r.Outcome == inspect.OutReleased {
@@ -76,30 +75,6 @@ func serversOf(a *attempt, t inspect.Target) (addrs []string) {
 		}
 	}
 	return addrs
-}
-
-// writeSteps adds what a plan sends where, and what to think of before. Prose is
-// wrapped, commands are never broken.
-func writeSteps(pg *output.Page, plan *inspect.Plan, script bool) {
-	for _, g := range words.Steps(plan) {
-		if !script {
-			g.Command = words.WithoutScript(g.Command, "see --show-script")
-		}
-		pg.Line("  %s\n    %s", words.Listed(g.Nodes), cmp.Or(g.LeftAlone, text.Escaped(g.Command)))
-	}
-	if plan.Does != "" {
-		pg.Prose("effect", words.Does(plan), output.Plain)
-		pg.Prose("including", pg.Also(plan, len(plan.Also)), output.Warning)
-	} else {
-		pg.Prose("script", words.Does(plan), output.Plain)
-		pg.Prose("keys", pg.Changes(plan), output.Plain)
-		if db := words.Number(plan.ID.DB); plan.ID.DB != 0 {
-			pg.Prose("database", db+" (redis-cli -n "+db+")", output.Plain)
-		}
-	}
-	for _, w := range plan.Warnings {
-		pg.Prose("warning", words.Prose(w), output.Plain)
-	}
 }
 
 func whyNot(a *attempt) text.Safe {

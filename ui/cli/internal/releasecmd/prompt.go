@@ -14,6 +14,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/release"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -36,7 +37,7 @@ func mustAsk(f *cmdutil.Factory, o options, keys []string) (bool, error) {
 	}
 	if o.yes {
 		if !o.conditional() {
-			return false, exit.Usagef("--yes alone does not select a holder; add --token T, --owner NAME, --if-no-expiry or --if-held-for 10m")
+			return false, exit.Usagef("--yes alone does not select a holder; add --token T, --owner NAME or --if-held-for 10m")
 		}
 		return false, nil
 	}
@@ -47,7 +48,7 @@ func mustAsk(f *cmdutil.Factory, o options, keys []string) (bool, error) {
 	case canAsk(f):
 		return true, nil
 	case !o.conditional():
-		return false, exit.Usagef("cannot prompt without a terminal: use --token TOKEN (see dlock get), --if-no-expiry or --if-held-for 10m")
+		return false, exit.Usagef("cannot prompt without a terminal: use --token TOKEN (see dlock get) or --if-held-for 10m")
 	case len(keys) == 0 && !o.hasOwner:
 		return false, exit.Usagef("cannot prompt without a terminal: releasing by --match needs --yes; preview with --dry-run")
 	default:
@@ -87,7 +88,7 @@ func warnOfReplicas(f *cmdutil.Factory, t inspect.Target) {
 
 // listMatched previews what the command line matched and what would happen to it. It goes to
 // stderr, so that stdout has only results.
-func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt, left *leftovers) {
+func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt, o options) {
 	locks := make([]*inspect.Lock, len(attempts))
 	for i := range attempts {
 		locks[i] = &attempts[i].Before
@@ -100,11 +101,14 @@ func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt, left *
 			todo = output.Cell{Text: "no: " + reasonNot(&it), Style: output.Faint}
 		} else if releasesOtherLocks(it) {
 			todo = output.Cell{Text: "yes, and also " + pg.Also(&it.Plan, 3), Style: output.Warning}
+		} else {
+			e, _ := o.watched.Evidence(it.Before.ID.Key)
+			todo.Text = words.Join(": ", todo.Text, wording.Observed(e, s.At))
 		}
 		t.Rows[i] = append(t.Rows[i], todo)
 	}
 	pg.Table(t)
-	for _, line := range left.lines() {
+	for _, line := range o.left.lines(o) {
 		pg.Line("%s", text.Clean(line))
 	}
 }
@@ -113,9 +117,38 @@ func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt, left *
 // that would be sent.
 const planShown = 5
 
+// askFirst asks about the planned attempts. Those that need a question of their own get a second one before anything is sent.
+func askFirst(ctx context.Context, f *cmdutil.Factory, o options, s inspect.Snapshot, attempts []attempt) error {
+	var all []*attempt
+	for i := range attempts {
+		if planned(attempts[i]) {
+			all = append(all, &attempts[i])
+		}
+	}
+	_, postponed := release.Next(all, func(a *attempt) *release.Hold {
+		return &release.Hold{Conditions: o.conditions(), Guard: a.Plan.Guard, Plan: a.Plan}
+	})
+	second := make([]attempt, len(postponed))
+	for i, a := range postponed {
+		second[i] = *a
+		*a = declined(a.Before, a.Token, "it needs its own confirmation: "+string(wording.LeftOut(release.Unguarded)))
+	}
+	if err := askRelease(ctx, f, o, s, attempts); err != nil || len(second) == 0 {
+		return err
+	}
+	f.Warnf("these locks may have a new holder with the same value by the time you answer; if you cancel, only the others are released")
+	o.left = new(leftovers) // the first question has counted them
+	if askRelease(ctx, f, o, s, second) == nil {
+		for i, a := range postponed {
+			*a = second[i]
+		}
+	}
+	return nil
+}
+
 // askRelease shows the locks, the server and the risks, and waits for the user to type something
 // that cannot be typed by accident.
-func askRelease(ctx context.Context, f *cmdutil.Factory, o options, s inspect.Snapshot, attempts []attempt, bulk bool) error {
+func askRelease(ctx context.Context, f *cmdutil.Factory, o options, s inspect.Snapshot, attempts []attempt) error {
 	meant, script := slices.DeleteFunc(slices.Clone(attempts), func(a attempt) bool { return !planned(a) }), o.showScript
 	answers, what := []string{strconv.Itoa(len(meant))}, "to release these "+output.Count(len(meant), "lock")
 	if len(meant) == 1 {
@@ -127,8 +160,8 @@ func askRelease(ctx context.Context, f *cmdutil.Factory, o options, s inspect.Sn
 		if details {
 			writeDetails(pg, &s, meant, script)
 		}
-		if bulk {
-			listMatched(pg, s, attempts, o.left)
+		if o.isList {
+			listMatched(pg, s, attempts, o)
 		}
 		if len(meant) == 1 {
 			pg.Line("%s", lockSummary(pg.Options, &s, &meant[0].Before))
@@ -138,6 +171,9 @@ func askRelease(ctx context.Context, f *cmdutil.Factory, o options, s inspect.Sn
 		}
 		pg.Line("on %s", words.Servers(s.Target, &meant[0].Before, len(meant) == 1, len(s.Target.Nodes)))
 		writeRisks(pg, meant)
+		if o.conditions().OnlyNoExpiry() {
+			pg.Prose("warning", noExpiryRisk+".", output.Warning)
+		}
 		switch answer, err := prompt(ctx, f, pg, answers[0], what+" (? shows details, anything else cancels)"); {
 		case err != nil:
 			return err
@@ -151,6 +187,7 @@ func askRelease(ctx context.Context, f *cmdutil.Factory, o options, s inspect.Sn
 
 // writeDetails adds what is known of the locks and what would be sent.
 func writeDetails(pg *output.Page, s *inspect.Snapshot, meant []attempt, script bool) {
+	scripts := newScriptPrinter(script)
 	for _, it := range meant[:min(planShown, len(meant))] {
 		if len(meant) == 1 {
 			pg.Describe(s, &it.Before)
@@ -158,7 +195,7 @@ func writeDetails(pg *output.Page, s *inspect.Snapshot, meant []attempt, script 
 			pg.Line("%s", pg.Paint(output.Bold, text.Argument(it.Before.ID.Key)))
 		}
 		pg.Line("\n  commands to send (applied only if the token is still %s):", text.Argument(it.Token))
-		writeSteps(pg, new(it.FullPlan()), script)
+		scripts.writeSteps(pg, new(it.FullPlan()))
 		pg.Line("")
 	}
 	if more := len(meant) - planShown; more > 0 {

@@ -31,6 +31,7 @@ type options struct {
 	ifHeldFor    time.Duration
 	ifOverdue    bool
 	ifHolderGone bool
+	watch        bool
 	dryRun       bool
 	showScript   bool
 	yes          bool
@@ -40,13 +41,16 @@ type options struct {
 	prompted bool         // the user has confirmed at a prompt
 	isList   bool         // the result of bulk
 	partial  *partialKeys // of a search for an owner's locks, else nil
-	idle     *idleTimes   // nil unless the state directory is known
+	mayWatch bool         // --watch is given, or can be offered
+	watched  *release.Watch
+	idle     *idleTimes // nil unless the state directory is known
 }
 
 // conditions are those of the options that no confirmation overrules.
 func (o options) conditions() release.Conditions {
 	return release.Conditions{
-		Hold: o.hold, NoExpiry: o.ifNoExpiry, HeldFor: o.ifHeldFor, Overdue: o.ifOverdue, HolderGone: o.ifHolderGone, List: o.isList,
+		Hold: o.hold, NoExpiry: o.ifNoExpiry, HeldFor: o.ifHeldFor, Overdue: o.ifOverdue, HolderGone: o.ifHolderGone,
+		Named: o.hasToken || o.hasOwner, List: o.isList,
 	}
 }
 
@@ -97,7 +101,8 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 			}
 			f.Settings.Look.OtherDatabases = len(keys) > 0
 			// A user who gives the hash has not seen the value, and does not expect it in a log.
-			_, f.Settings.Look.MaskNamed = dialect.Masked(typed.Word(o.token))
+			_, isMasked := dialect.Masked(typed.Word(o.token))
+			f.Settings.Look.MaskNamed = isMasked || len(keys) == 0 // later reads must have the tokens of the search
 			return run(c.Context(), f, o, keys)
 		},
 	}
@@ -105,8 +110,9 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	flags.StringVar(&o.token, "token", "", "release only if the lock has this `value`, as printed by get or ls -o json")
 	flags.StringVar(&hold, "hold", "", "with --token: release only if the hold is still in this `state`, as printed by dlock why")
 	flags.StringVar(&o.owner, "owner", "", "release only locks with this owner `name` (see ls); needs no KEY")
-	flags.BoolVar(&o.ifNoExpiry, "if-no-expiry", false, "release only if the lock has no TTL")
+	flags.BoolVar(&o.ifNoExpiry, "if-no-expiry", false, "release only if the lock has no TTL, even if its holder is running")
 	flags.Var(option.Duration(&o.ifHeldFor, 0, time.Millisecond), "if-held-for", "release only if the lock is known to have been held this long")
+	flags.BoolVar(&o.watch, "watch", false, "with --if-held-for: watch the locks whose age is not proven, until it is")
 	flags.BoolVar(&o.ifOverdue, "if-overdue", false, "release only if the lock is overdue (see ls --only overdue)")
 	flags.BoolVar(&o.ifHolderGone, "if-holder-gone", false, "release only if --holder-command reports that the holder is gone and no renewal is seen")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "show what would be sent, without sending it")
@@ -120,14 +126,16 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 // The glob must be on the command line: with a profile's, an empty shell variable would select every lock.
 func (o options) checkSelection(c *cobra.Command, args []string) error {
 	switch {
+	case o.watch && o.ifHeldFor == 0:
+		return exit.Usagef("--watch needs --if-held-for, with a time that no healthy hold lasts, such as 1m")
 	case o.hasOwner:
 		return nil
 	case len(args) > 0 || !c.Flags().Changed("match"):
 		return cmdutil.RequireKeys(c, args)
 	case o.hasToken:
-		return exit.Usagef("--token needs a key; with --match, select locks by --owner, --if-held-for or --if-no-expiry")
+		return exit.Usagef("--token needs a key; with --match, select locks by --owner or --if-held-for")
 	case !o.hasStateCondition():
-		return exit.Usagef("--match alone would release healthy locks too; add --if-held-for 10m, --if-no-expiry, --if-overdue or --owner NAME")
+		return exit.Usagef("--match alone would release healthy locks too; add --if-held-for 10m, --if-overdue or --owner NAME")
 	}
 	return nil
 }
@@ -135,7 +143,7 @@ func (o options) checkSelection(c *cobra.Command, args []string) error {
 // needsConfirmation reports whether some release has a risk that the user should be asked about.
 func (o options) needsConfirmation(attempts []attempt) bool {
 	return hasWeakToken(attempts) || slices.ContainsFunc(attempts, func(a attempt) bool {
-		mayBeLaterHold := o.unproven(a) || o.unidentified(a)
+		mayBeLaterHold := o.unproven(a) || o.unidentified(a) || o.conditions().OnlyNoExpiry()
 		return releasesOtherLocks(a) || deletesPossibleData(a) || holderIsAlive(a) || mayBeLaterHold
 	})
 }
@@ -144,7 +152,7 @@ func (o options) needsConfirmation(attempts []attempt) bool {
 func warnBeforeRelease(f *cmdutil.Factory, o options, s inspect.Snapshot, attempts []attempt, bulk bool) {
 	if bulk && len(attempts) > 0 {
 		pg := f.NewPage(f.Stderr)
-		listMatched(pg, s, attempts, o.left)
+		listMatched(pg, s, attempts, o)
 		_ = pg.Print(f.Stderr) // there is nowhere else to say that this failed
 	}
 	for _, line := range holderLines(f, attempts) {
@@ -154,6 +162,9 @@ func warnBeforeRelease(f *cmdutil.Factory, o options, s inspect.Snapshot, attemp
 		warnOfData(f, attempts)
 		warnOfWeakToken(f, o, attempts)
 		warnOfSessions(f, attempts)
+		if bulk && o.conditions().OnlyNoExpiry() && slices.ContainsFunc(attempts, planned) {
+			f.Warnf("%s", noExpiryRisk)
+		}
 	}
 }
 
@@ -188,6 +199,10 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, keys []string) (err
 	}
 	// A prompt too must not give a new hold the age of an earlier one.
 	f.StrictAges, f.ChecksAges = true, o.needsAge()
+	unread := new(unreadKeys)
+	if o.needsAge() && !o.dryRun {
+		f.Settings.Look.Postpone = unread.postpone
+	}
 	nodes, err := f.Open(o.dryRun)
 	if err != nil {
 		return err
@@ -199,7 +214,7 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, keys []string) (err
 	mayPrompt := o.unconfirmed() && canAsk(f)
 	keys = withoutLineEnds(ctx, in, keys)
 	bulk := o.bulk(keys)
-	o.isList = bulk
+	o.isList, o.mayWatch = bulk, o.watch || bulk && mayPrompt
 	guard := keyGuard{in: in}
 	defer guard.close()
 	// Without a prompt too, time passes after the read: the holder command runs then.
@@ -207,42 +222,38 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, keys []string) (err
 	if mayPrompt || restsOnOneRead {
 		guard.watchNamed(ctx, keys)
 	}
-	var s inspect.Snapshot
-	found := search{options: o, similar: make(map[string]int)}
-	if len(keys) > 0 {
-		s, err = in.Get(ctx, keys...)
-	} else {
-		s, err = found.run(ctx, f, in)
+	if !guard.hasNamedKeys {
+		unread.begin(o, f.Now)
 	}
-	if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
+	found := search{options: o, unread: unread, similar: make(map[string]int)}
+	s, attempts, err := found.readAndPlan(ctx, f, &guard, keys)
+	if err != nil {
 		return err
 	}
-	warnOfReplicas(f, s.Target)
-
-	var attempts []attempt
 	defer func() { o.idle.save(append(o.left.young, attempts...), o.dryRun || o.ifHeldFor > 0) }()
-	if len(keys) > 0 {
-		attempts = planAll(s, keys, o)
-	} else {
-		attempts = found.plan()
-	}
+	warnOfReplicas(f, s.Target)
 	if unclear != nil && slices.ContainsFunc(attempts, planned) {
 		return unclear
 	}
 	nameWholeKeys(ctx, f, in, s, attempts)
 	elsewhere := inOtherDatabases(s.Target, attempts)
 	explainMissing(ctx, f, nodes, attempts)
-	if !allowsData(f, o, keys) {
+	mayDeleteData := allowsData(f, o, keys)
+	if !mayDeleteData {
 		refusePossibleData(attempts)
 	}
-	o.excludeUnproven(&s, nodes.State, attempts)
+	watcher := watcher{f: f, nodes: nodes, guard: &guard, options: o, snapshot: &s, mayDeleteData: mayDeleteData}
+	o.watched = watcher.run(ctx, attempts)
+	if bulk && mayPrompt && o.needsAge() {
+		guard.excludeWritten(ctx, o, attempts)
+	}
 	restsOnEarlierRead := bulk && o.needsAge() || o.ifHolderGone
 	if mayPrompt || restsOnEarlierRead && !o.dryRun {
 		if err := guard.watchSelected(ctx, o, attempts, mayPrompt, s.At); err != nil {
 			return err
 		}
 	}
-	guard.excludeUnwatched(o, attempts)
+	guard.excludeUnwatched(o, attempts, mayPrompt)
 	if len(keys) == 0 && !o.hasOwner {
 		attempts = o.left.withoutExcluded(attempts)
 	}
@@ -294,7 +305,7 @@ func confirm(
 		o.withoutPrompt(attempts)
 		return false, nil
 	}
-	if err := askRelease(ctx, f, o, s, attempts, bulk); err != nil {
+	if err := askFirst(ctx, f, o, s, attempts); err != nil {
 		return false, err
 	}
 	if o.ifHolderGone { // a holder of that name may have come back during the prompt

@@ -10,6 +10,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/release"
 	"dlock/ui/text"
 )
 
@@ -20,6 +21,7 @@ const maxInMemory = 10_000
 // it keeps only what the messages need, since they may be millions.
 type search struct {
 	options
+	unread  *unreadKeys
 	read    int
 	matches []match
 	similar map[string]int // the number of locks of each owner with a similar name
@@ -30,6 +32,54 @@ type search struct {
 type match struct {
 	lock *inspect.Lock
 	at   time.Time
+}
+
+// readAndPlan reads the named keys, or else searches. The keys that were postponed are read last, under a guard.
+func (r *search) readAndPlan(ctx context.Context, f *cmdutil.Factory, guard *keyGuard, keys []string) (s inspect.Snapshot, attempts []attempt, err error) {
+	if len(keys) > 0 {
+		s, err = guard.in.Get(ctx, keys...)
+	} else {
+		s, err = r.run(ctx, f, guard.in)
+	}
+	if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
+		return s, nil, err
+	}
+	var rest inspect.Snapshot
+	postponed := r.unread.end()
+	if len(postponed) > 0 {
+		guard.watch(ctx, postponed)
+		rest, err = guard.in.Get(ctx, postponed...)
+		if err := cmdutil.SnapshotError(ctx, rest, err); err != nil {
+			return s, nil, err
+		}
+		s.At = rest.At
+	}
+	if len(keys) > 0 {
+		s.Locks = append(slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return r.unread.has(l.ID.Key) }), rest.Locks...)
+		return s, planAll(s, keys, r.options), nil
+	}
+	if len(postponed) > 0 {
+		r.addPostponed(rest)
+	}
+	return s, r.plan(), nil
+}
+
+func (r *search) addPostponed(s inspect.Snapshot) {
+	for _, l := range s.Locks {
+		owner, _ := l.Holder()
+		wasOld := r.unread.keys[l.ID.Key] && r.ifHeldFor > 0
+		wasUsed := wasOld && l.State != inspect.Expired && r.conditions().Check(l, owner, s.At) != release.Selected
+		switch {
+		case l.Has(inspect.Data): // a scan does not list it
+		case wasUsed && !r.hasOwner && !r.watch:
+			r.left.counts[release.Changed]++
+		case r.takes(l, s.At):
+			r.matches = append(r.matches, match{l, s.At})
+		case r.hasOwner:
+			r.countSimilar(l)
+		}
+	}
+	inspect.SortLocks(r.matches, func(m match) *inspect.Lock { return m.lock })
 }
 
 // run scans the nodes. The snapshot has no locks.
@@ -55,6 +105,7 @@ func (r *search) add(at time.Time, locks []*inspect.Lock) {
 	r.read += len(locks)
 	for _, l := range locks {
 		switch {
+		case r.unread.has(l.ID.Key):
 		case r.takes(l, at):
 			r.matches = append(r.matches, match{detached(l), at})
 		case r.hasOwner && len(r.matches) == 0:
@@ -103,7 +154,7 @@ func (r *search) report(f *cmdutil.Factory, s inspect.Snapshot, attempts []attem
 	if r.hasOwner {
 		warnOfPartialKeys(f, r.options, attempts)
 	} else if len(attempts) == 0 {
-		for _, line := range r.left.lines() { // there was no list to show them
+		for _, line := range r.left.lines(r.options) { // there was no list to show them
 			f.Warnf("%s", line)
 		}
 		f.Warnf("nothing to release: no lock was found that matches --match and meets the conditions")

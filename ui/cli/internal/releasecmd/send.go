@@ -69,7 +69,7 @@ func executeAll(
 		}
 	}
 	var servers []inspect.NodeStatus
-	mayAsk := true
+	mayAsk, scripts := true, newScriptPrinter(o.showScript)
 	for i := range attempts {
 		a := &attempts[i]
 		await(i)
@@ -95,7 +95,7 @@ func executeAll(
 		}
 		// The tokens of one key get one verdict, after the last of them.
 		if last := i == len(attempts)-1 || attempts[i+1].Before.ID != a.Before.ID; last && f.Format == "text" {
-			writeResults(pg, attempts[first:i+1], bulk, o.showScript)
+			writeResults(pg, attempts[first:i+1], bulk, scripts)
 			first = i + 1
 			if i > 0 && i == len(attempts)-1 {
 				pg.Line("total: %s", countOutcomes(attempts))

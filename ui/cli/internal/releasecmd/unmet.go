@@ -22,19 +22,22 @@ func unmet(why release.Reason, l *inspect.Lock, owner inspect.Owner, now time.Ti
 		}
 		left, _ := owner.Expiry.Remaining(now)
 		return "it has a TTL and expires in " + string(text.Duration(left))
-	case release.Young, release.AgeUnproven:
+	case release.Young, release.AgeUnproven, release.ExpiresFirst, release.Unprovable, release.Expiring:
 		if l.OnRedis() {
-			return tooYoung(l, now, o.ifHeldFor)
+			return tooYoung(l, now, o.ifHeldFor, why == release.AgeUnproven)
 		}
 		return tooYoungInStore(l, now, o.ifHeldFor)
 	}
-	return leftClauses[why]
+	return leftClause(why)
 }
 
 // tooYoung says why a lock is not known to have been held for so long.
-func tooYoung(l *inspect.Lock, now time.Time, least time.Duration) string {
+func tooYoung(l *inspect.Lock, now time.Time, least time.Duration, provable bool) string {
 	age := l.ProvenAge(now)
-	const advice = "if the holder is gone, use --token (see dlock get) instead of --if-held-for"
+	advice := "if the holder is gone, use --token (see dlock get) instead of --if-held-for"
+	if provable {
+		advice = nextSteps[release.AgeUnproven]
+	}
 	only := fmt.Sprintf("known to be held for only %s, less than %s", text.Duration(age.AtLeast), text.Duration(least))
 	idle := "the key's idle time is unknown"
 	if l.Idle.Known {

@@ -33,6 +33,10 @@ type attempt struct {
 	lock, history inspect.Lock
 	why           text.Safe // why the lock is left alone, "" if it is not
 	release.Hold
+	// In a release by age, firstRead is what that age was first checked on.
+	firstRead *inspect.Lock
+	evidence  release.Evidence
+	leftOut   release.Reason
 	// confirmed is the plan that the user has confirmed, until it is sent.
 	confirmed *inspect.Plan
 
@@ -124,7 +128,7 @@ func (t *attempt) caution() text.Safe {
 	if t.Changed() && t.stage == stageReady {
 		return words.WhatChanged(t.Shown, t.Change)
 	}
-	return ""
+	return fn.OnlyIf(t.stage == stageReady && t.Unguarded(), "Its key cannot be watched, so it may have a new holder with the same value.")
 }
 
 func (t *attempt) asHold() *release.Hold { return &t.Hold }

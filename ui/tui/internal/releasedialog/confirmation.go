@@ -39,7 +39,7 @@ func (d *releaseDialog) recount(before []*attempt, now time.Time) {
 		d.turnTo(releaseDone, now)
 		d.note = ""
 	case slices.Equal(asked, before):
-	case len(asked) > 0 && asked[0].MayBeInUse() && !d.oneLock():
+	case len(asked) > 0 && asked[0].NeedsOwnQuestion():
 		d.askAgain(asked[0], now) // the word may be the same as for the locks that were asked about until now
 	default:
 		d.askWord()
@@ -52,6 +52,7 @@ func (d *releaseDialog) askAgain(t *attempt, now time.Time) {
 	d.turnTo(releaseConfirming, now)
 	d.askWord()
 	what := map[inspect.Change]text.Safe{
+		inspect.ChangeNone:      " key cannot be watched",
 		inspect.ChangeUnknown:   " lock may have changed",
 		inspect.ChangeWritten:   " key was written",
 		inspect.ChangeRenewed:   " lock was renewed or reacquired",

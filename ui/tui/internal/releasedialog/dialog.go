@@ -2,8 +2,8 @@
 // returns an [Effect] for each; it has no client and no clock, so tests can go through every
 // sequence of events.
 //
-// release.go is the state machine of a release, attempt.go that of one lock in it, and undo.go
-// that of the undo. The other files draw.
+// release.go is the state machine of a release, attempt.go that of one lock in it, watch.go that of
+// the watch before a release by age, and undo.go that of the undo. The other files draw.
 package releasedialog
 
 import (
@@ -12,6 +12,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/release"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/lockinfo"
@@ -35,6 +36,8 @@ type Effect struct {
 	ID   int
 	// Guard are keys to watch from before that read until the dialog closes. The result goes to OnGuard.
 	Guard []string
+	// Query are the guards to query for writes after that read. The results go to OnWritten.
+	Query release.Guards
 	// Send are plans to execute, as a dry run if DryRun is set. Each result goes to OnResult.
 	Send   []Request
 	DryRun bool
@@ -81,6 +84,17 @@ func (d *Dialog) OpenRelease(
 	}
 	d.release, e = newRelease(what, locks, tokens, now)
 	d.release.recorded, d.release.asksHolders = recorded, asksHolders
+	return e
+}
+
+// OpenReleaseByAge opens the release dialog for those of the locks that have been held for some time. It first
+// watches the ones whose age is not proven. scope names the locks, such as "lock:orders:*".
+func (d *Dialog) OpenReleaseByAge(scope text.Safe, locks []*inspect.Lock, heldFor time.Duration, recorded text.Safe, asksHolders bool, now time.Time) Effect {
+	r, e := newReleaseByAge(scope, locks, heldFor, now)
+	if r != nil {
+		d.release = r
+		r.recorded, r.asksHolders = recorded, asksHolders
+	}
 	return e
 }
 
@@ -133,10 +147,20 @@ func (d *Dialog) OnGuard(g *inspect.Guard) {
 	}
 }
 
+// OnWritten takes what a guard of Effect.Query has seen, before OnRead takes the read.
+func (d *Dialog) OnWritten(g *inspect.Guard, changes map[string]inspect.Change, now time.Time) {
+	if d.release != nil && d.release.step == releaseWatching {
+		d.release.watch.Written(g, changes, now)
+	}
+}
+
 // OnRead takes the reply to Effect.Read.
 func (d *Dialog) OnRead(id int, s inspect.Snapshot, err error, now time.Time) Effect {
 	if d.release == nil {
 		return Effect{}
+	}
+	if d.release.step == releaseWatching {
+		return d.release.onWatchRead(id, s, err, now)
 	}
 	d.release.onRead(id, s, err, now)
 	return Effect{Inquire: d.release.holdsToQuery(false)}

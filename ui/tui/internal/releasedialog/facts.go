@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -155,6 +156,9 @@ func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 		l := table.Row(draw.NewLine(w), *t).Add(st, glyph+" ")
 		p.Add(draw.Hanging(l, l.Used, st, fate)...)
 	}
+	for _, line := range d.leftOutLines() {
+		p.Text(sc.Plain, line)
+	}
 	if d.step == releaseConfirming && d.count() > 0 {
 		d.prospects(sc, p)
 	}
@@ -279,6 +283,7 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Ti
 	if !t.chosen {
 		said += fn.OnlyIf(t.lock.Waiters.Value > 0, "; "+sc.Voice().Successor(&t.lock, t.owner(), sc.Wall)) + fn.OnlyIf(t.Plan.NoUndo != "", "; NO UNDO")
 	}
+	said = words.Join("; ", said, wording.Observed(t.evidence, readAt))
 	facts := t.facts()
 	answer, state := sc.HolderFact(&facts, t.owner())
 	said = words.Join("; ", said, screen.FactText(answer))

@@ -28,7 +28,7 @@ import (
 //	reading -> refused
 //	reading -> choosing (several owners) -> confirming <-> dry run
 //
-// A change to a lock leads back to confirming; see confirmation.go.
+// A release by age begins with watching; see watch.go. A change to a lock leads back to confirming; see confirmation.go.
 //
 // Nothing is sent before everything has been shown. Each lock is compared and
 // recorded by itself, so that stopping half way leaves nothing half done, and
@@ -38,6 +38,7 @@ type releaseStep int
 
 const (
 	releaseReading    releaseStep = iota // the fresh read is on its way
+	releaseWatching                      // the locks of a release by age are being watched
 	releaseRefused                       // it cannot be done
 	releaseChoosing                      // several tokens: which one?
 	releaseConfirming                    // the facts, and the word to type
@@ -75,6 +76,8 @@ type releaseDialog struct {
 	what text.Safe
 	// allOwners says that the list is of the owners of one lock.
 	allOwners bool
+	guards    release.Guards
+	byAge
 
 	readAt  time.Time // when the newest good read came
 	askedAt time.Time // when the newest read was asked for
@@ -119,15 +122,16 @@ func newRelease(what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]str
 	return d, e
 }
 
-// onGuard takes the guard that began before the first read.
+// onGuard takes a guard that began before the first read of a plan.
 func (d *releaseDialog) onGuard(g *inspect.Guard) {
 	keys := make(map[string]bool)
 	for i := range d.items {
 		keys[d.items[i].id.Key] = true
 	}
-	g = g.ForList(keys)
+	d.guards = append(d.guards, g)
+	guards := d.guards.ForList(keys)
 	for i := range d.items {
-		d.items[i].Guard = g
+		d.items[i].Guard = guards.Of(d.items[i].id.Key)
 	}
 }
 
@@ -218,6 +222,9 @@ func (d *releaseDialog) read(now time.Time) Effect {
 // onTick re-reads the locks of an open dialog periodically. It waits for a pending reply: a stalled
 // node delays it, and a new request would discard it.
 func (d *releaseDialog) onTick(now time.Time) Effect {
+	if d.step == releaseWatching {
+		return d.onWatchTick(now)
+	}
 	open := len(d.at(stageUndecided, stageReady, stageDoubtful)) > 0
 	awaitsUser := d.step == releaseConfirming || d.step == releaseChoosing
 	if awaitsUser && open && d.pending == 0 && now.Sub(d.askedAt) >= reread {
@@ -232,6 +239,9 @@ func (d *releaseDialog) onRead(id int, s inspect.Snapshot, err error, now time.T
 		return
 	}
 	d.pending = 0
+	if d.step == releaseReading && d.watch != nil {
+		d.recheckWatched(s.Locks)
+	}
 	before, found, doubt := d.asked(), d.among(s.Locks), whyUnreliable(s.Target, err)
 	for i := range d.items {
 		t := &d.items[i]
@@ -305,6 +315,8 @@ func (d *releaseDialog) onKey(k draw.Key) Effect {
 		return Effect{Copy: d.commands()}
 	case d.step == releaseDryRun && k.Typed != "":
 		d.note = "typing is ignored here" + fn.OnlyIf(dryRunShown, ": press esc, then type the confirmation")
+	case d.step == releaseWatching && k.Typed != "":
+		d.note = "typing is ignored until the watch has finished"
 	case d.step == releaseReading && k.Typed != "":
 		d.note = "typing is ignored until the recheck has finished"
 	case dryRunShown && k.Name != "":

@@ -84,6 +84,8 @@ func (d *releaseDialog) frame(sc *screen.Context) (title, remark text.Safe, hint
 	switch {
 	case d.step == releaseReading:
 		return title, remark, []screen.Hint{quit}
+	case d.step == releaseWatching:
+		return title, remark, []screen.Hint{cancel, quit}
 	case d.step == releaseChoosing:
 		return title, remark, []screen.Hint{{Key: sc.Glyph.UpDown, Word: "move", Weight: 9}, {Key: "enter", Word: "select", Weight: 8}, cancel}
 	case d.step == releaseDryRun:
@@ -125,13 +127,15 @@ func (d *releaseDialog) lines(sc *screen.Context, w, room int) []string {
 	switch d.step {
 	case releaseConfirming:
 		foot.Add(d.arming(sc, w)...)
-	case releaseReading, releaseChoosing, releaseDryRun:
+	case releaseReading, releaseWatching, releaseChoosing, releaseDryRun:
 		foot.Text(sc.Weak, d.note)
 	}
 	switch t := d.single(); {
 	case d.step == releaseReading:
 		head.Text(sc.Plain, "Rechecking "+cmp.Or(d.what, screen.Live.Key(d.items[0].id.Key))+
 			fn.If[text.Safe](len(sc.Target().Nodes) > 1, " on all nodes.", "."))
+	case d.step == releaseWatching:
+		d.renderWatch(sc, head)
 	case t == nil:
 		d.renderList(sc, head, body, foot)
 	default:

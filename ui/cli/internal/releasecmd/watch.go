@@ -1,0 +1,145 @@
+package releasecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/document"
+	"dlock/ui/internal/release"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// barWidth is that of the progress bar of a watch.
+const barWidth = 20
+
+// watcher runs the [release.Watch] of a command.
+type watcher struct {
+	f     *cmdutil.Factory
+	nodes *cmdutil.Connection
+	guard *keyGuard
+	options
+	snapshot      *inspect.Snapshot // its time moves to that of the last read
+	mayDeleteData bool
+}
+
+// run leaves out the attempts whose holder may be running, and plans those whose age it proves.
+// Then it drops all estimates from their locks, so that no prompt shows one as an age.
+func (w *watcher) run(ctx context.Context, attempts []attempt) *release.Watch {
+	watch, reasons := w.prepare(attempts, w.watch)
+	if !w.watch && w.mayWatch && !slices.Contains(slices.Collect(maps.Values(reasons)), release.Selected) {
+		offered, _ := w.prepare(attempts, true)
+		if !offered.Done() && w.offer(ctx, offered) {
+			watch = offered
+		}
+	}
+	w.poll(ctx, watch)
+	for i := range attempts {
+		a := &attempts[i]
+		a.Before = a.Before.WithoutEstimates(w.readAt(a))
+		why, considered := reasons[a]
+		if considered {
+			w.apply(a, why, watch)
+		}
+	}
+	return watch
+}
+
+// readAt is when an attempt's lock was read. The end of a long scan would add to its age.
+func (w *watcher) readAt(a *attempt) time.Time { return cmp.Or(lastRead(&a.Before), w.snapshot.At) }
+
+// prepare returns the watch that the attempts need, and the reasons so far of those that it has considered.
+// With proves, it includes the locks whose age is not proven.
+func (w *watcher) prepare(attempts []attempt, proves bool) (*release.Watch, map[*attempt]release.Reason) {
+	watch, reasons := &release.Watch{Conditions: w.conditions()}, make(map[*attempt]release.Reason)
+	if !w.needsAge() && !w.conditions().OnlyNoExpiry() {
+		return watch, reasons
+	}
+	for i := range attempts {
+		a := &attempts[i]
+		l, at := w.nodes.State.WithRenewals(a.Before), w.readAt(a)
+		owner, _ := l.Holder()
+		isDeclined := a.Outcome == document.NotReleased && (w.mayDeleteData || l.SureWithoutGlob())
+		lacksOnlyProof := isDeclined && watch.Conditions.Check(&l, owner, at) == release.AgeUnproven
+		if a.Token != owner.Token || !planned(*a) && !lacksOnlyProof {
+			continue
+		}
+		// A dry run cannot send WATCH, and shows what the real run would find with it.
+		guarded := w.dryRun || planned(*a) && (w.nodes.Nodes == nil || w.guard.guards.Has(l.ID.Key))
+		reasons[a] = watch.Add(&l, w.snapshot.Groups.Of(l.ID.Key), at, guarded, proves)
+	}
+	return watch, reasons
+}
+
+// offer asks whether to watch the locks, of which none can be released yet.
+func (w *watcher) offer(ctx context.Context, watch *release.Watch) bool {
+	pg, locks, wait := w.f.NewPage(w.f.Stderr), len(watch.Keys()), wording.Wait(watch.End().Sub(w.f.Now()))
+	pg.Paragraph(0, words.Plural(locks, "lock", "locks")+" may have been held for "+wording.Wait(w.ifHeldFor)+", but that is not proven: any read of "+
+		"a key resets its idle time, also one by dlock ls or an exporter. dlock can watch the keys, and then list the locks that have stayed unchanged. "+
+		"A shorter --if-held-for shortens the wait; keep it above your longest healthy hold.")
+	answer, _ := prompt(ctx, w.f, pg, "yes", "to watch for "+string(wait)+", without releasing anything yet (anything else cancels)")
+	return answer == "yes" || answer == "y"
+}
+
+// poll reads the locks until the watch is done, or ctx ends.
+func (w *watcher) poll(ctx context.Context, watch *release.Watch) {
+	if watch.Done() {
+		return
+	}
+	began, clock := w.f.Now(), time.Now()
+	now := func() time.Time { return began.Add(time.Since(clock)) }
+	if watch.End().Sub(began) > progressDelay {
+		w.f.Warnf("watching %s for %s, to leave out those in use", output.Count(len(watch.Keys()), "lock"), wording.Wait(watch.End().Sub(began)))
+	}
+	progress := newProgress(w.f)
+	defer progress.clear()
+	earlierGuards := len(w.guard.guards)
+	for !watch.Done() {
+		keys := watch.KeysToGuard()
+		if keys != nil {
+			watch.GuardBegan(w.guard.watch(ctx, keys), now())
+			continue
+		}
+		locks, end := len(watch.Keys()), watch.End()
+		for next := now().Add(watch.Pause(now())); now().Before(next); {
+			bar := text.Fitter{ASCII: true}.Bar(now().Sub(began).Seconds()/end.Sub(began).Seconds(), barWidth)
+			progress.show(fmt.Sprintf("watching: [%s] %s left, %d unchanged", bar, wording.Wait(end.Sub(now())), locks))
+			select {
+			case <-ctx.Done():
+				return // nothing is sent after an interrupt
+			case <-time.After(min(redrawEvery, next.Sub(now()))):
+			}
+		}
+		asked := now()
+		s, _ := w.nodes.Get(ctx, watch.Keys()...) // a failure shows in the state of each lock
+		watch.Read(s.Locks, asked)
+		for _, g := range w.guard.guards[earlierGuards:] {
+			watch.Written(g, w.nodes.Written(ctx, g), now())
+		}
+		w.snapshot.At = cmp.Or(s.At, w.snapshot.At)
+	}
+}
+
+// apply gives an attempt the result of the watch, or else the reason that it had before.
+func (w *watcher) apply(a *attempt, why release.Reason, watch *release.Watch) {
+	e, included := watch.Evidence(a.Before.ID.Key)
+	if included {
+		why = e.Reason
+	}
+	switch {
+	case why == release.AgeUnproven && !planned(*a):
+		w.left.count(a, why) // its detail says what is known of the age
+	case why != release.Selected:
+		w.left.exclude(a, why)
+	case e.Lock != nil:
+		*a = planBy(w.conditions().Plan, *e.Lock, a.Token)
+	}
+}

@@ -1,0 +1,69 @@
+package release
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
+)
+
+var start = time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
+
+const (
+	unique, otherUnique = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "0f8fad5b-d9cb-469f-a165-70867728950e"
+	constant            = "locked"
+)
+
+// stored is a key on one node.
+type stored struct {
+	key, token string    // the token is "" if the key is absent
+	expires    time.Time // zero for no TTL
+	idle       time.Duration
+}
+
+func (s stored) read(at time.Time) *inspect.Lock {
+	l := &inspect.Lock{ID: inspect.ID{Key: s.key}, Type: "string", State: inspect.Expired, Votes: inspect.Votes{Need: 1, Of: 1}}
+	c := inspect.Copy{Node: "n1", SampledAt: at, Answer: inspect.AnswerFree}
+	if s.token != "" {
+		l.State, l.Expiry, l.Idle = inspect.Held, inspect.Expiry{At: s.expires, Never: s.expires.IsZero()}, inspect.Known(s.idle)
+		l.Owners = []inspect.Owner{{Token: s.token, Holds: true, Votes: []string{"n1"}, Expiry: l.Expiry}}
+		c.Answer, c.Token, c.HasToken, c.Expiry, c.Type = inspect.AnswerHeld, s.token, true, l.Expiry, "string"
+	}
+	l.Copies = []inspect.Copy{c}
+	return l
+}
+
+// with returns a lock after a change to it.
+func with(l *inspect.Lock, change func(*inspect.Lock)) *inspect.Lock {
+	change(l)
+	return l
+}
+
+func inPostgres(l *inspect.Lock) { l.Habits.Store, l.Habits.Session = dialect.Postgres, true }
+
+func guardOf(state judge.WatchState, keys ...string) *inspect.Guard {
+	g := &inspect.Guard{States: make(map[judge.NodeKey]judge.WatchState), Requested: make(map[string]bool)}
+	for _, key := range keys {
+		g.States[judge.NodeKey{Node: "n1", Key: key}], g.Requested[key] = state, true
+	}
+	return g
+}
+
+func shownHold(t *testing.T, c Conditions, g *inspect.Guard, s stored) *Hold {
+	t.Helper()
+	h := &Hold{Conditions: c, Guard: g}
+	if err := h.Read(s.read(start), s.token); err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+// stoppedBy is the result of a plan that a change has stopped.
+func stoppedBy(p inspect.Plan, c inspect.Change) *inspect.Result {
+	e, _ := judge.NewExecution(p, 1, false, false, start)
+	e.Changed(0, c)
+	e.Finish(nil, start)
+	return &e.Result
+}

@@ -1,0 +1,116 @@
+package release
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/judge"
+)
+
+func TestAListWithoutAGuardAsksSeparatelyAboutHoldsThatNothingIdentifies(t *testing.T) {
+	guard, expires := guardOf(judge.WatchRejected, "a", "b", "c"), start.Add(time.Hour)
+	for _, isList := range []bool{true, false} {
+		var holds []*Hold
+		for _, s := range []stored{{key: "a", token: constant}, {key: "b", token: unique}, {key: "c", token: constant, expires: expires}} {
+			holds = append(holds, shownHold(t, Conditions{List: isList}, guard, s))
+		}
+		asked, postponed := Next(holds, func(h *Hold) *Hold { return h })
+		if slices.Contains(postponed, holds[0]) != isList || len(asked)+len(postponed) != 3 || len(postponed) > 1 {
+			t.Errorf("list %v: %d are asked about, and %d later", isList, len(asked), len(postponed))
+		}
+	}
+}
+
+func TestTheHoldersOfOneLockGetOneQuestion(t *testing.T) {
+	s := stored{key: "a", token: constant}
+	holds := []*Hold{shownHold(t, Conditions{}, nil, s), shownHold(t, Conditions{}, nil, s)}
+	holds[0].Reopen(stoppedBy(holds[0].Plan, inspect.ChangeWritten), true)
+	asked, _ := Next(holds, func(h *Hold) *Hold { return h })
+	if len(asked) != 2 {
+		t.Errorf("%d are asked about", len(asked))
+	}
+}
+
+func TestWhichStoppedHoldsMayBeInUse(t *testing.T) {
+	for _, c := range []struct {
+		token  string
+		change inspect.Change
+		want   bool
+	}{
+		{unique, inspect.ChangeRenewed, true}, {unique, inspect.ChangeReacquired, false},
+		{unique, inspect.ChangeInBatch, false}, {constant, inspect.ChangeInBatch, true}, {constant, inspect.ChangeHeldBack, false},
+	} {
+		h := shownHold(t, Conditions{}, nil, stored{key: "a", token: c.token})
+		if StoppedInUse(stoppedBy(h.Plan, c.change)) != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
+func TestARenewalIsNamedOnce(t *testing.T) {
+	later := start.Add(time.Minute)
+	for name, take := range map[string]func(*Hold, *inspect.Lock) error{
+		"read": func(h *Hold, l *inspect.Lock) error { return h.Read(l, constant) },
+		"poll": func(h *Hold, l *inspect.Lock) error { return h.Polled(l, true) },
+	} {
+		for before, want := range map[inspect.Change]inspect.Change{
+			inspect.ChangeNone: inspect.ChangeRenewed, inspect.ChangeHeldBack: inspect.ChangeRenewed, inspect.ChangeWritten: inspect.ChangeWritten,
+		} {
+			s := stored{key: "a", token: constant, expires: start.Add(time.Hour)}
+			h := shownHold(t, Conditions{}, guardOf(judge.Watching, "a"), s)
+			if before != inspect.ChangeNone {
+				h.Reopen(stoppedBy(h.Plan, before), true)
+			}
+			s.expires = later.Add(time.Hour)
+			err := take(h, s.read(later))
+			if err != nil || h.Change != want || !h.Plan.ValueOnly {
+				t.Errorf("%s after change %d: change %d, %v", name, before, h.Change, err)
+			}
+		}
+	}
+}
+
+func TestAPollLeavesTheRenewalOfAUniqueTokenToTheNextRead(t *testing.T) {
+	s := stored{key: "a", token: unique, expires: start.Add(time.Hour)}
+	h := shownHold(t, Conditions{}, nil, s)
+	s.expires = s.expires.Add(time.Minute)
+	err := h.Polled(s.read(start.Add(time.Minute)), true)
+	if err != nil || h.Changed() {
+		t.Errorf("change %d, %v", h.Change, err)
+	}
+}
+
+func TestAHoldThatWasSeenToEndIsFinal(t *testing.T) {
+	s, later := stored{key: "a", token: constant}, start.Add(time.Minute)
+	l := with(s.read(later), func(l *inspect.Lock) {
+		l.History = []inspect.Event{{At: later, Kind: inspect.Released, Token: constant}}
+	})
+	h := shownHold(t, Conditions{}, nil, s)
+	for _, err := range []error{h.Polled(l, true), h.Read(l, constant)} {
+		if !errors.Is(err, ErrReacquired) {
+			t.Error(err)
+		}
+	}
+}
+
+func TestTheLatestGuardOfAKeyCounts(t *testing.T) {
+	first, second, third := guardOf(judge.Watching, "a", "b"), guardOf(judge.Watching, "b"), guardOf(judge.Watching, "c")
+	guards := Guards{nil, first, second, third, nil}
+	for key, want := range map[string]*inspect.Guard{"a": first, "b": second, "c": third, "other": third} {
+		if guards.Of(key) != want || guards.Has(key) != (key != "other") {
+			t.Errorf("the guard of %s is wrong", key)
+		}
+	}
+}
+
+func TestASharedKeyIsGuardedOnlyAlone(t *testing.T) {
+	shared := with(stored{key: "shared", token: unique}.read(start), func(l *inspect.Lock) { l.Shared = true })
+	alone := KeysToGuard([]*inspect.Lock{shared}, start)
+	inList := KeysToGuard([]*inspect.Lock{shared, stored{key: "a", token: unique}.read(start)}, start)
+	if len(alone) != 1 || !slices.Equal(inList, []string{"a"}) {
+		t.Errorf("%q alone, %q in a list", alone, inList)
+	}
+}

@@ -1,0 +1,269 @@
+package release
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+)
+
+const (
+	// handoverWait is how long a list by NoExpiry alone is watched, which shows the holds of a busy application to end.
+	handoverWait = 3 * time.Second
+	// Reads are at least minReadPause apart, and readPauseEach for each key of a long list.
+	minReadPause, readPauseEach = time.Second, 2 * time.Millisecond
+	// readGrace is how long after its end a watch waits for a lock that cannot be read.
+	readGrace = 5 * time.Second
+	// spareConnections bounds the connections of the guards that follow a write to a batch of keys.
+	spareConnections = 2 * inspect.MaxGuarded
+)
+
+// Watch gathers the evidence that one read cannot give: that a hold stays unchanged until it is old enough, and that
+// its holder does not renew it. It rests on no idle time, which any reader resets. A unique token or an expiry shows
+// that a hold is still the same. For a lock with neither, only a guard does.
+//
+// The caller adds the locks, and until [Watch.Done] repeats: guard the keys of [Watch.KeysToGuard], read
+// [Watch.Keys], query the guards for writes, and wait for [Watch.Pause]. The guards must also cover the release.
+type Watch struct {
+	Conditions Conditions
+
+	holds map[string]*watched
+	keys  []string
+	// firstEnd is when the watch was first expected to end. No hold starts again after that.
+	firstEnd    time.Time
+	connections int // that the spare guards have taken
+}
+
+type watched struct {
+	first  inspect.Plan // for exactly the hold that was first read
+	reason Reason
+	// since is when the hold certainly existed. It is zero if its age needs no proof.
+	since, estimated time.Time
+	quietUntil       time.Time
+	needsGuard       bool           // only a guard can prove its age
+	guard            *inspect.Guard // nil until one has begun, and after it has seen a write to a batch
+	last             *inspect.Lock  // the newest read that showed the hold
+	readAt           time.Time
+}
+
+func (h *watched) awaitsGuard() bool { return h.needsGuard && h.guard == nil }
+
+// Add takes a lock of the group g as it was read at a time, and returns why it is left out. If that is [Selected], or with
+// proves [AgeUnproven], the watch may include it. guarded says that a guard of its key began before any read of it.
+// Otherwise the idle time cannot show a handover right after that read, and so proves no age of a non-unique value.
+func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, proves bool) Reason {
+	c := w.Conditions
+	owner, _ := l.Holder()
+	why := c.Check(l, owner, at)
+	if why != Selected && why != AgeUnproven {
+		return why
+	}
+	excluded := c.Exclusion(l, g, at)
+	if excluded != Selected {
+		return excluded
+	}
+	h := &watched{estimated: l.EstimatedSince, quietUntil: at.Add(c.quietWait(l, owner.Token, at))}
+	// A timestamp that proves no age may be the same for each hold.
+	lacksTimestamp := owner.Since.IsZero() || why == AgeUnproven
+	onlyTokenIdentifies := c.NeedsAge() && !guarded && l.Expiry.Never && lacksTimestamp
+	if why == Selected && !onlyTokenIdentifies && !h.quietUntil.After(at) {
+		return why // most locks of a long list, for which a plan would be wasted
+	}
+	plan, err := c.Plan(*l, owner.Token)
+	if err != nil {
+		return why // the release reports that
+	}
+	h.first, h.needsGuard = Shown(plan, nil), onlyTokenIdentifies && plan.Weak && l.OnRedis()
+	switch {
+	case h.needsGuard && (c.HeldFor == 0 || !l.Watchable()):
+		return Unprovable
+	case h.needsGuard:
+		why, h.since = AgeUnproven, at
+	case why == AgeUnproven:
+		h.since = at.Add(-provenAge(l, at).AtLeast)
+	}
+	if w.end(h).After(at) && (why == Selected || proves) {
+		w.include(l.ID.Key, h)
+	}
+	return why
+}
+
+// quietWait is how long a hold of a list has to stay as it is, whatever its age. A timestamp in its value
+// or an earlier run can prove the age of a hold that is renewed all the time.
+func (c Conditions) quietWait(l *inspect.Lock, token string, at time.Time) time.Duration {
+	switch {
+	case !c.List, !l.OnRedis():
+		return 0
+	case c.NeedsAge():
+		return RenewalWait(l, token, at)
+	case c.OnlyNoExpiry():
+		return max(0, handoverWait-l.Idle.Value)
+	}
+	return 0
+}
+
+func (w *Watch) include(key string, h *watched) {
+	if w.holds == nil {
+		w.holds = make(map[string]*watched)
+	}
+	w.holds[key], w.keys = h, append(w.keys, key)
+	w.firstEnd = later(w.firstEnd, w.end(h))
+}
+
+// end is when a hold has been watched for long enough.
+func (w *Watch) end(h *watched) time.Time {
+	if h.since.IsZero() {
+		return h.quietUntil
+	}
+	return later(h.quietUntil, h.since.Add(w.Conditions.HeldFor))
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+func (w *Watch) keysOf(matches func(*watched) bool) (keys []string) {
+	for _, key := range w.keys {
+		h := w.holds[key]
+		if h.reason == Selected && matches(h) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// Keys are those of the holds that are unchanged so far.
+func (w *Watch) Keys() []string { return w.keysOf(func(*watched) bool { return true }) }
+
+// KeysToGuard are the keys that need a new guard.
+func (w *Watch) KeysToGuard() []string {
+	return w.keysOf((*watched).awaitsGuard)
+}
+
+// GuardBegan takes the guard of those keys, which had begun at a time. It is nil if the store has none.
+func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
+	for _, key := range w.KeysToGuard() {
+		h := w.holds[key]
+		h.guard, h.since = g, at
+		plan := Shown(h.first, g)
+		if slices.ContainsFunc(plan.Steps, func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }) {
+			h.reason = Unguarded
+		}
+	}
+}
+
+// Written takes what one of those guards has seen until now. A write to a batch does not say which key was written, so
+// its keys start again under a guard with smaller batches. That finds the running holds among the dead ones.
+func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now time.Time) {
+	var again []*watched
+	for key, change := range changes {
+		h := w.holds[key]
+		switch {
+		case h == nil || h.reason != Selected || h.guard != g:
+		case change == inspect.ChangeWritten:
+			h.reason = Changed
+		case change == inspect.ChangeInBatch:
+			again = append(again, h)
+		default:
+			h.reason = Unguarded
+		}
+	}
+	w.connections += min(len(again), inspect.MaxGuarded)
+	startsAgain := w.connections <= spareConnections && now.Before(w.firstEnd)
+	for _, h := range again {
+		h.guard, h.since = nil, now
+		if !startsAgain {
+			h.reason = ChangedInBatch
+		}
+	}
+}
+
+// Read takes a read of the keys that began at a time. It need not have the locks that could not be read.
+func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
+	for _, l := range locks {
+		h := w.holds[l.ID.Key]
+		if h == nil || h.reason != Selected || l.State == inspect.Unknown {
+			continue
+		}
+		h.reason = h.compare(l)
+		h.last, h.readAt = l, at
+	}
+	for _, h := range w.holds {
+		if h.reason == Selected && w.isPending(h) && at.After(w.end(h).Add(readGrace)) {
+			h.reason = Unread
+		}
+	}
+}
+
+func (h *watched) compare(l *inspect.Lock) Reason {
+	owner, _ := l.Holder()
+	change := h.first.ChangeIn(l)
+	switch {
+	case l.State == inspect.Expired, owner.Token != h.first.Token:
+		return Changed
+	case change == inspect.ChangeNone:
+		return Selected
+	case change == inspect.ChangeRenewed && !h.first.Weak:
+		return Renewed
+	}
+	return Changed
+}
+
+// IsSameHold reports whether a later read shows a token's hold unchanged.
+func IsSameHold(first, later *inspect.Lock, token string) bool {
+	plan, err := inspect.PlanRelease(*first, token)
+	h := watched{first: Shown(plan, nil)}
+	return err == nil && h.compare(later) == Selected
+}
+
+func (w *Watch) isPending(h *watched) bool { return h.awaitsGuard() || h.readAt.Before(w.end(h)) }
+
+// Done reports whether each hold is proven or left out.
+func (w *Watch) Done() bool { return w.keysOf(w.isPending) == nil }
+
+// End is when the watch is expected to be done, or zero if it is.
+func (w *Watch) End() (end time.Time) {
+	for _, key := range w.keysOf(w.isPending) {
+		end = later(end, w.end(w.holds[key]))
+	}
+	return end
+}
+
+// Pause is how long to wait before the next read.
+func (w *Watch) Pause(now time.Time) time.Duration {
+	pause, left := max(minReadPause, time.Duration(len(w.keys))*readPauseEach), w.End().Sub(now)
+	if left > 0 {
+		return min(pause, left)
+	}
+	return minReadPause / 4 // the last read began too early, or has failed
+}
+
+// Evidence is what a watch has found out about one lock.
+type Evidence struct {
+	Reason Reason
+	// Lock is the last read with the age that is proven, or nil if the lock is left out or its age needed no proof.
+	Lock *inspect.Lock
+	// Estimated is when the hold began according to its TTL, or zero. No condition rests on it.
+	Estimated time.Time
+}
+
+// Evidence returns the result for a key, and whether the watch includes it.
+func (w *Watch) Evidence(key string) (e Evidence, included bool) {
+	h := w.holds[key]
+	switch {
+	case h == nil:
+		return e, false
+	case h.reason != Selected:
+		return Evidence{Reason: h.reason}, true
+	case w.isPending(h):
+		return Evidence{Reason: Unread}, true
+	case !h.since.IsZero():
+		l := h.last.WithoutEstimates(h.readAt)
+		l.HeldSince, l.HeldIsMinimum = h.since, true
+		e.Lock, e.Estimated = &l, h.estimated
+	}
+	return e, true
+}

@@ -1,0 +1,180 @@
+package release
+
+import (
+	"cmp"
+	"slices"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/judge"
+)
+
+var byAge = Conditions{HeldFor: time.Minute, List: true}
+
+func reasonOf(w *Watch, key string) Reason {
+	e, _ := w.Evidence(key)
+	return e.Reason
+}
+
+func TestHowLongALockIsWatched(t *testing.T) {
+	inAnHour := start.Add(time.Hour)
+	timestamp := func(l *inspect.Lock) { l.Owners[0].Since = start.Add(-time.Hour) }
+	old := func(l *inspect.Lock) { l.HeldSince, l.HeldIsMinimum = start.Add(-time.Hour), true }
+	lock := func(token string, expires time.Time, idle time.Duration) *inspect.Lock {
+		return stored{"a", token, expires, idle}.read(start)
+	}
+	var noTTL time.Time
+	noExpiry := Conditions{NoExpiry: true, List: true}
+	for name, c := range map[string]struct {
+		conditions Conditions
+		lock       *inspect.Lock
+		guarded    bool
+		want       Reason
+		wait       time.Duration
+		needsGuard bool
+	}{
+		"proven":                      {byAge, lock(unique, noTTL, time.Hour), false, Selected, 0, false},
+		"partly proven":               {byAge, lock(unique, noTTL, 20*time.Second), false, AgeUnproven, 40 * time.Second, false},
+		"too short a TTL":             {byAge, lock(unique, start.Add(time.Second), 0), false, Expiring, 0, false},
+		"old, but expires soon":       {byAge, with(lock(unique, start.Add(time.Second), 0), old), false, Expiring, 0, false},
+		"old, and may be renewed":     {byAge, with(lock(unique, inAnHour, 0), old), false, Selected, maxRenewalWait, false},
+		"old, and named alone":        {Conditions{HeldFor: time.Minute}, with(lock(unique, inAnHour, 0), old), false, Selected, 0, false},
+		"constant with an expiry":     {byAge, lock(constant, inAnHour, time.Hour), false, Selected, 0, false},
+		"constant, guarded in time":   {byAge, lock(constant, noTTL, time.Hour), true, Selected, 0, false},
+		"constant, read unguarded":    {byAge, lock(constant, noTTL, time.Hour), false, AgeUnproven, time.Minute, true},
+		"constant, dated":             {byAge, with(with(lock(constant, noTTL, time.Hour), timestamp), old), false, Selected, 0, false},
+		"constant, dated in vain":     {byAge, with(lock(constant, noTTL, 0), timestamp), false, AgeUnproven, time.Minute, true},
+		"constant and shared":         {byAge, with(lock(constant, noTTL, time.Hour), func(l *inspect.Lock) { l.Shared = true }), false, Unprovable, 0, false},
+		"no TTL, just accessed":       {noExpiry, lock(constant, noTTL, time.Second), false, Selected, handoverWait - time.Second, false},
+		"no TTL, left alone for long": {noExpiry, lock(constant, noTTL, time.Hour), false, Selected, 0, false},
+	} {
+		w := Watch{Conditions: c.conditions}
+		got := w.Add(c.lock, nil, start, c.guarded, true)
+		wait := cmp.Or(w.End(), start).Sub(start)
+		if got != c.want || wait != c.wait || w.Done() != (wait == 0) || (w.KeysToGuard() != nil) != c.needsGuard {
+			t.Errorf("%s: reason %d, wait %v, to guard %q", name, got, wait, w.KeysToGuard())
+		}
+		unasked := Watch{Conditions: c.conditions}
+		unasked.Add(c.lock, nil, start, c.guarded, false)
+		if unasked.Done() != (c.want != Selected || c.wait == 0) {
+			t.Errorf("%s: without a request to prove its age, done is %v", name, unasked.Done())
+		}
+	}
+}
+
+func TestAWatchKeepsOnlyTheHoldsThatStayUnchanged(t *testing.T) {
+	inAnHour := start.Add(time.Hour)
+	cases := map[string]struct {
+		first, then stored
+		want        Reason
+	}{
+		"dead":              {stored{token: unique}, stored{token: unique}, Selected},
+		"dead with a TTL":   {stored{token: constant, expires: inAnHour}, stored{token: constant, expires: inAnHour}, Selected},
+		"released":          {stored{token: unique}, stored{}, Changed},
+		"handed over":       {stored{token: unique}, stored{token: otherUnique}, Changed},
+		"renewed":           {stored{token: unique, expires: inAnHour}, stored{token: unique, expires: inAnHour.Add(time.Second)}, Renewed},
+		"the same constant": {stored{token: constant, expires: inAnHour}, stored{token: constant, expires: inAnHour.Add(time.Second)}, Changed},
+	}
+	w := Watch{Conditions: byAge}
+	var changed, changedBack []*inspect.Lock
+	for key, c := range cases {
+		c.first.key, c.then.key = key, key
+		w.Add(with(c.first.read(start), func(l *inspect.Lock) { l.EstimatedSince = start.Add(-time.Hour) }), nil, start, false, true)
+		changed, changedBack = append(changed, c.then.read(start.Add(time.Second))), append(changedBack, c.first.read(start.Add(time.Minute)))
+	}
+	w.Read(append(changed, stored{key: "another key"}.read(start)), start.Add(time.Minute-time.Millisecond))
+	if w.Done() || reasonOf(&w, "dead") != Unread || len(w.Keys()) != 2 {
+		t.Fatalf("before the time is up: %q", w.Keys())
+	}
+	w.Read(changedBack, start.Add(time.Minute))
+	for key, c := range cases {
+		e, _ := w.Evidence(key)
+		isProven := e.Lock != nil && e.Lock.HeldSince.Equal(start) && e.Estimated.Equal(start.Add(-time.Hour))
+		if e.Reason != c.want || isProven != (c.want == Selected) || !w.Done() {
+			t.Errorf("%s: %+v", key, e)
+		}
+	}
+}
+
+func TestAWatchGivesUpALockThatCannotBeRead(t *testing.T) {
+	w, end := Watch{Conditions: byAge}, start.Add(time.Minute)
+	read, unread, released := stored{key: "read", token: unique}, stored{key: "unread", token: unique}, stored{key: "released", token: unique}
+	for _, s := range []stored{read, unread, released} {
+		w.Add(s.read(start), nil, start, false, true)
+	}
+	w.Read([]*inspect.Lock{stored{key: "released"}.read(start)}, start)
+	w.Read([]*inspect.Lock{read.read(end), {ID: inspect.ID{Key: "unread"}, State: inspect.Unknown}}, end)
+	if w.Done() || w.Pause(end) <= 0 {
+		t.Error("one failed read ends the watch, or there is no pause before the next")
+	}
+	w.Read(nil, end.Add(readGrace+time.Second))
+	if !w.Done() || reasonOf(&w, "read") != Selected || reasonOf(&w, "unread") != Unread || reasonOf(&w, "released") != Changed {
+		t.Errorf("done %v, with %q", w.Done(), w.Keys())
+	}
+}
+
+// constants is a watch of locks that only a guard can tell from their next holds.
+func constants(keys ...string) (*Watch, *inspect.Guard) {
+	w, g := &Watch{Conditions: byAge}, guardOf(judge.Watching, keys...)
+	for _, key := range keys {
+		w.Add(stored{key: key, token: constant}.read(start), nil, start, false, true)
+	}
+	w.GuardBegan(g, start)
+	return w, g
+}
+
+func TestAWriteToABatchStartsItsKeysAgain(t *testing.T) {
+	const inBatch = inspect.ChangeInBatch
+	w, first := constants("dead", "live", "lost", "other")
+	written, at := map[string]inspect.Change{"dead": inBatch, "live": inBatch, "lost": inspect.ChangeUnknown, "unknown key": inBatch}, start.Add(5*time.Second)
+	w.Written(first, written, at)
+	w.Read([]*inspect.Lock{stored{key: "dead", token: constant}.read(at)}, start.Add(time.Minute+5*time.Second))
+	if !slices.Equal(w.KeysToGuard(), []string{"dead", "live"}) || reasonOf(w, "lost") != Unguarded || reasonOf(w, "dead") == Selected {
+		t.Fatalf("to guard: %q", w.KeysToGuard())
+	}
+	second := guardOf(judge.Watching, "dead", "live")
+	at = at.Add(time.Second)
+	w.GuardBegan(second, at)
+	w.Written(first, written, at)
+	w.Written(second, map[string]inspect.Change{"live": inspect.ChangeWritten}, at)
+	w.Written(second, map[string]inspect.Change{"live": inspect.ChangeUnknown}, at)
+	if !slices.Equal(w.Keys(), []string{"dead", "other"}) || w.KeysToGuard() != nil || reasonOf(w, "live") != Changed || !w.End().Equal(at.Add(time.Minute)) {
+		t.Errorf("%q are watched until %v", w.Keys(), w.End())
+	}
+}
+
+func TestKeysStartAgainOnlyWithinLimits(t *testing.T) {
+	written := map[string]inspect.Change{"a": inspect.ChangeInBatch}
+	late, g := constants("a")
+	late.Written(g, written, start.Add(time.Minute))
+	often, g := constants("a")
+	for range spareConnections + 1 {
+		often.Written(g, written, start)
+		often.GuardBegan(g, start)
+	}
+	if reasonOf(late, "a") != ChangedInBatch || reasonOf(often, "a") != ChangedInBatch {
+		t.Errorf("reason %d after the end, and %d without connections", reasonOf(late, "a"), reasonOf(often, "a"))
+	}
+}
+
+func TestAConstantValueNeedsAGuardOnEachNodeThatHasIt(t *testing.T) {
+	for g, want := range map[*inspect.Guard]int{nil: 0, guardOf(judge.WatchRejected, "a"): 0, guardOf(judge.WatchFailed, "a"): 0, guardOf(judge.Watching, "a"): 1} {
+		l := stored{key: "a", token: constant}.read(start)
+		l.Copies = append(l.Copies, inspect.Copy{Node: "n2", Answer: inspect.AnswerUnreachable})
+		w := Watch{Conditions: byAge}
+		w.Add(l, nil, start, false, true)
+		w.GuardBegan(g, start)
+		if len(w.Keys()) != want {
+			t.Errorf("%+v: %q", g, w.Keys())
+		}
+	}
+}
+
+func TestIsSameHold(t *testing.T) {
+	s, later := stored{key: "a", token: constant, expires: start.Add(time.Hour)}, start.Add(time.Second)
+	next := stored{key: "a", token: constant, expires: later.Add(time.Hour)}
+	if !IsSameHold(s.read(start), s.read(later), constant) || IsSameHold(s.read(start), next.read(later), constant) {
+		t.Error("the expiry does not tell the holds apart")
+	}
+}

@@ -1,0 +1,64 @@
+package wording
+
+import (
+	"time"
+
+	"dlock/ui/internal/release"
+	"dlock/ui/text"
+)
+
+// leftOutClauses say of one lock why a release leaves it out.
+var leftOutClauses = [release.NumReasons]text.Safe{
+	release.MayBeData:       "it may be data",
+	release.Unread:          "its holder could not be read",
+	release.OtherHold:       "it is not the hold that was reported",
+	release.EndsWithSession: "it is released when its holder's session ends",
+	release.HasTTL:          "it has a TTL",
+	release.TTLUnknown:      "cannot determine whether it has a TTL",
+	release.NotOverdue:      "it is not known to be overdue, or it is muted",
+	release.OtherToken:      "the known hold time is for a different token",
+	release.Young:           "it has not been held for that long",
+	release.Recent:          "it was acquired recently, so its holder is probably running",
+	release.AgeUnproven:     "its age is not proven, since its key was read or written recently",
+	release.ExpiresFirst:    "its age is unknown, and it expires before watching could prove it",
+	release.Unprovable:      "its age is unknown, and watching it would not prove it",
+	release.Renewed:         "its holder renews it",
+	release.Estimated:       "it is overdue only by an estimate of its age",
+	release.Expiring:        "it expires within a minute unless its holder renews it",
+	release.Changed:         "it was released or written after it was first read",
+	release.ChangedInBatch:  "it or another key of the list was written, and its value is not unique",
+	release.Unguarded:       "only WATCH could tell it from a new hold with the same value, and that is not available",
+	release.OverLimit:       "the list is too long to watch its key",
+}
+
+// LeftOut says of one lock why a release leaves it out.
+func LeftOut(why release.Reason) text.Safe { return leftOutClauses[why] }
+
+// LeftOutCount says that of several locks.
+func LeftOutCount(why release.Reason, locks int) text.Safe {
+	if locks == 1 {
+		return "left out 1 lock: " + LeftOut(why)
+	}
+	return "left out " + text.Count(locks) + " locks, each for this reason: " + LeftOut(why)
+}
+
+// Observed has the ages of a hold that a watch has proven, and is "" for any other.
+func Observed(e release.Evidence, now time.Time) text.Safe {
+	if e.Lock == nil {
+		return ""
+	}
+	observed := "unchanged for " + text.Duration(now.Sub(e.Lock.HeldSince))
+	if e.Estimated.IsZero() {
+		return observed
+	}
+	return observed + ", estimated age " + text.Duration(now.Sub(e.Estimated))
+}
+
+// Wait is a time to wait, to the second.
+func Wait(d time.Duration) text.Safe {
+	d = max(0, d).Round(time.Second)
+	if d < time.Minute {
+		return text.Count(int(d.Seconds())) + "s"
+	}
+	return text.Duration(d)
+}

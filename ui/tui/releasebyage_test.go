@@ -1,0 +1,78 @@
+package tui
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo/lab/labtest"
+	"dlock/inspect"
+	"dlock/lockcore/node"
+)
+
+// writableScreen is a server screen whose dialogs can release.
+func writableScreen(t *testing.T) *serverScreen {
+	s := newServerScreen(t, 1, inspect.Config{})
+	nodes, err := node.OpenAll(s.lab.URLs(), node.Options{Timeout: labtest.Patience, DialTimeout: labtest.Patience})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { node.CloseAll(nodes) })
+	s.app.backend.source = inspect.New(nodes, inspect.Config{})
+	return s
+}
+
+func TestAReleaseByAgeWatchesTheLocksAndAsksOnce(t *testing.T) {
+	s := writableScreen(t)
+	s.resize(120, 50)
+	server, holds := s.clients[0], 0
+	token := func() string {
+		holds++
+		return fmt.Sprintf("7c9e6679-7425-40de-944b-%012x", holds)
+	}
+	for n := range 10 {
+		s.set(fmt.Sprint("lock:job:1", n), token(), 0)
+		s.set(fmt.Sprint("lock:job:2", n), "1", 0)
+	}
+	s.set("lock:other", token(), 0)
+	s.set("lock:job:30", token(), 0)
+	s.set("lock:job:31", "1", 0)
+	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 23 })
+	s.every(50*time.Millisecond, func(ctx context.Context) {
+		server.SetXX(ctx, "lock:job:30", token(), 0)
+		server.SetXX(ctx, "lock:job:31", "1", 0)
+	})
+	s.now = time.Now() // the watch compares the screen's clock with the times of real reads
+	for _, key := range append(strings.Split(":release held 3s lock:job:*", ""), "enter") {
+		s.pressNow(key)
+	}
+	s.mustShow("Watching to prove the age")
+	labtest.Eventually(t, "the end of the watch", func() bool {
+		s.now = time.Now()
+		s.tick()
+		return strings.Contains(s.view(), "to confirm:")
+	})
+	s.mustShow("unchanged for", "left out 2 locks", `Type "release 20" to confirm:`)
+	s.press(strings.Split("release 20", "")...)
+	s.tick()
+	s.press("enter")
+	left := server.Keys(t.Context(), "*").Val()
+	slices.Sort(left)
+	if !slices.Equal(left, []string{"lock:job:30", "lock:job:31", "lock:other"}) {
+		t.Errorf("%q are left:\n%s", left, s.view())
+	}
+}
+
+func TestReleaseOwnerSelectsLikeTheCommandLine(t *testing.T) {
+	s := writableScreen(t)
+	s.set("lock:a", "web-3", time.Hour)
+	s.set("lock:b", "web-3", time.Hour)
+	s.set("lock:c", "web-4", time.Hour)
+	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 3 })
+	s.typeLine("lock lock:a")
+	s.typeLine("release owner")
+	s.mustShow("2 locks held by web-3")
+}
