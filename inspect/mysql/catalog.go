@@ -38,7 +38,8 @@ type transaction struct {
 	id            string // MariaDB gives 0 to all that have written nothing
 	session       int64  // 0 for a prepared XA transaction that has no session
 	requestedLock string
-	age, waited   time.Duration
+	started       time.Time // it may be two seconds later
+	waited        time.Duration
 	locks, writes int64
 	isRollingBack bool
 }
@@ -138,7 +139,7 @@ func (r *reader) readTransactions(ctx context.Context) {
 		"IFNULL(TIMESTAMPDIFF(SECOND, trx_wait_started, "+now+"), 0), trx_lock_structs, trx_rows_modified, trx_state = 'ROLLING BACK' "+
 		"FROM information_schema.innodb_trx",
 		func() {
-			t.age, t.waited = time.Duration(age)*time.Second, time.Duration(waited)*time.Second
+			t.started, t.waited = r.clock.Server.Add(-time.Duration(age+1)*time.Second), time.Duration(waited)*time.Second
 			r.transactions = append(r.transactions, new(t))
 		}, &t.id, &t.session, &t.requestedLock, &age, &waited, &t.locks, &t.writes, &t.isRollingBack)
 }
@@ -290,7 +291,7 @@ func (c *catalog) dateSessions(last *catalog) {
 		case before.isWaiting && before.since.Equal(s.since):
 			s.waitingSince = before.waitingSince
 		case last != nil && s.since.Before(last.clock.Server):
-			s.waitingSince = last.clock.Server
+			s.waitingSince = c.clock.Server
 		default:
 			s.waitingSince = s.since
 		}

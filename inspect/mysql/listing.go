@@ -49,7 +49,7 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 	if len(l.holders) == 0 && l.kind != dialect.Advisory {
 		older := c.olderTransactions(l)
 		for _, s := range older[:min(len(older), maxDescribed)] {
-			add("possible", s.name()+", whose transaction is older than the wait")
+			add("possible", s.name()+", whose transaction was open when the wait began")
 		}
 		if len(older) > maxDescribed {
 			add("possible", fmt.Sprintf("%d more in information_schema.innodb_trx", len(older)-maxDescribed))
@@ -69,9 +69,8 @@ func (c *catalog) isActive(s *session) bool {
 
 // olderTransactions are the sessions that may hold a lock whose holder the server does not name. The oldest may be unrelated.
 func (c *catalog) olderTransactions(l *lock) (older []*session) {
-	waited := c.clock.Server.Sub(l.waitingSince())
 	for _, s := range c.sessions {
-		if s.transaction != nil && s.transaction.age >= waited.Truncate(time.Second) && s.awaits != l {
+		if s.transaction != nil && s.transaction.started.Before(l.waitingSince()) && s.awaits != l {
 			older = append(older, s)
 		}
 	}
