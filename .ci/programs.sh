@@ -61,6 +61,8 @@ choose_packages() {
       as_root touch /etc/ssh/sshd_not_to_be_run
       to_install+=(openssh-server)
       ;;
+    # These packages have the programs, and mariadb-server has the service.
+    mariadb) has mariadbd && has mariadb-install-db && has my_print_defaults || to_install+=(mariadb-server-core mariadb-client-core) ;;
     postgres)
       [ -n "$(postgres_folder)" ] || to_install+=(postgresql)
       has pgbouncer && return
@@ -108,6 +110,14 @@ prepare() {
       export DLOCK_REQUIRE_SSHD=1
       ;;
     postgres) pgbouncer --version; start_postgres ;;
+    mariadb) mariadbd --version; export DLOCK_REQUIRE_MARIADB=1 ;;
+    mysql) # Debian's mysqld is MariaDB
+      if from_conda mysql-server; then
+        ln -sf "$cache/conda-mysql-server/bin/mysqld" "$cache/bin"
+        "$cache/bin/mysqld" --version
+        export DLOCK_REQUIRE_MYSQL=1
+      fi
+      ;;
     golangci-lint | goreleaser)
       if ! has "$1" && from_conda "$1"; then ln -s "$cache/conda-$1/bin/$1" "$cache/bin"; fi
       ;;
@@ -124,7 +134,7 @@ prepare() {
 # tools that scripts use. Servers and shells on the PATH may come from elsewhere, so their content counts too.
 program_versions() {
   local program
-  for program in redis-server redis-cli etcd etcdctl promtool lua5.4 ssh sshd postgres pgbouncer java python3 sh bash fish zsh; do
+  for program in redis-server redis-cli etcd etcdctl promtool lua5.4 ssh sshd postgres pgbouncer mariadbd mysqld java python3 sh bash fish zsh; do
     if has "$program"; then cksum <"$(command -v "$program")"; else echo "no $program"; fi
   done
   if has dpkg-query; then dpkg-query -W; fi
