@@ -50,7 +50,7 @@ func TestCommandHelpBeginsWithOneSentenceAndTheUsage(t *testing.T) {
 
 func TestHelpTopics(t *testing.T) {
 	for topic, want := range map[string][]string{
-		"connecting":  {"redis://", "postgres://", "etcd://", "zk://", "more than half"},
+		"connecting":  {"redis://", "postgres://", "mysql://", "etcd://", "zk://", "more than half"},
 		"environment": {"DLOCK_NODES", "DLOCK_READ_ONLY", "DLOCK_SCAN_BUDGET", "NO_COLOR"},
 		"exit-codes":  {"  5    no quorum", "  141 "},
 		"options":     {"--via", "--stuck-after", "--version"},
