@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"dlock/inspect/evidence"
+	"dlock/inspect/dialect"
 	"dlock/inspect/internal/holds"
 )
 
@@ -22,7 +22,8 @@ func (l *Lock) Blocking() bool {
 	if l.Waiters.Value <= 0 || l.State != Held || !l.Sure() {
 		return false
 	}
-	mayBeLeader := l.isElection() || l.hasFindingAt(Medium, evidence.FindingIdleHolder)
+	// The standbys of a leader wait for its named lock in MySQL for as long as it lives.
+	mayBeLeader := l.isElection() || l.Habits.Store == dialect.MySQL && l.Kind == dialect.Advisory
 	return l.Has(Stuck) && !mayBeLeader || l.hasStoreFault()
 }
 

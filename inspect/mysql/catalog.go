@@ -3,7 +3,6 @@ package mysql
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -16,38 +15,18 @@ import (
 // catalog is the server's state in one poll. Its times are by the server's clock.
 type catalog struct {
 	sources
-	asked, read time.Time // by our clock
-	clock       evidence.ClockReading
-	queries     int
-	readOnly    bool
+	innoDB
+	asked    time.Time // by our clock
+	clock    evidence.ClockReading
+	queries  int
+	readOnly bool
 
 	sessions     map[int64]*session // those that wait, and those that may block them
-	transactions []*transaction
 	metadata     []metadataLock
 	namedHolders map[string]int64 // from IS_USED_LOCK, where metadata is incomplete
-	// By the ID of a requested InnoDB lock: the granted locks that block it, and one waiting lock that does.
-	blockedBy    map[string][]grantedLock
-	queuedBehind map[string]string
-	rows         map[string]row // by the ID of a lock on it
 
 	hasUnnamedWaiters bool // see unnamedKey
 }
-
-// transaction is a row of INNODB_TRX.
-type transaction struct {
-	id            string // MariaDB gives 0 to all that have written nothing
-	session       int64  // 0 for a prepared XA transaction that has no session
-	requestedLock string
-	started       time.Time // it may be two seconds later
-	waited        time.Duration
-	locks, writes int64
-	isRollingBack bool
-}
-
-type grantedLock struct{ id, transaction string }
-
-// row is what an InnoDB lock is on. index is "" for a whole table.
-type row struct{ table, index, data string }
 
 // metadataLock is a row of metadata_locks.
 type metadataLock struct {
@@ -82,8 +61,11 @@ func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, name
 	r := &reader{catalog: &catalog{sources: s, asked: time.Now()}, conn: conn}
 	r.readServer(ctx)
 	r.readSessions(ctx, nil)
-	r.readTransactions(ctx)
-	r.readRowLocks(ctx)
+	if last != nil && time.Now().Before(last.nextRead) {
+		r.innoDB = last.innoDB
+	} else if r.seesAll {
+		r.readInnoDB(ctx)
+	}
 	r.readMetadata(ctx)
 	r.readNamedHolders(ctx, names)
 	involved := r.involved()
@@ -93,7 +75,6 @@ func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, name
 	if r.err != nil {
 		return nil, r.err
 	}
-	r.read = time.Now()
 	r.dateSessions(last)
 	return r.catalog, nil
 }
@@ -125,77 +106,6 @@ func (r *reader) readSessions(ctx context.Context, ids []string) {
 			s.isWaiting = s.isWaiting && !strings.HasPrefix(s.statement, ownQuery)
 			r.sessions[s.id] = new(s)
 		}, &s.id, &s.user, &s.address, &s.database, &s.command, &s.state, &s.statement, &millis, &s.isWaiting)
-}
-
-func (r *reader) readTransactions(ctx context.Context) {
-	if !r.seesAll {
-		return
-	}
-	// InnoDB reports times in the zone of the operating system, whatever the session's is.
-	const now = "CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')"
-	var t transaction
-	var age, waited int64
-	r.query(ctx, "SELECT trx_id, trx_mysql_thread_id, IFNULL(trx_requested_lock_id, ''), IFNULL(TIMESTAMPDIFF(SECOND, trx_started, "+now+"), 0), "+
-		"IFNULL(TIMESTAMPDIFF(SECOND, trx_wait_started, "+now+"), 0), trx_lock_structs, trx_rows_modified, trx_state = 'ROLLING BACK' "+
-		"FROM information_schema.innodb_trx",
-		func() {
-			t.started, t.waited = r.clock.Server.Add(-time.Duration(age+1)*time.Second), time.Duration(waited)*time.Second
-			r.transactions = append(r.transactions, new(t))
-		}, &t.id, &t.session, &t.requestedLock, &age, &waited, &t.locks, &t.writes, &t.isRollingBack)
-}
-
-// waitsForRow leaves out the waits of less than a second, which a busy server has all the time.
-func (t *transaction) waitsForRow() bool { return t.requestedLock != "" && t.waited >= time.Second }
-
-// On one row, n waiters make n²/2 waits. To name a row, MySQL before 8.0.40 scans all locks.
-const maxWaits, maxRows = 50_000, 100
-
-func (r *reader) readRowLocks(ctx context.Context) {
-	if r.rowLocks == nil || !slices.ContainsFunc(r.transactions, (*transaction).waitsForRow) {
-		return
-	}
-	isRequested := make(map[string]bool)
-	for _, t := range r.transactions {
-		isRequested[t.requestedLock] = true
-	}
-	r.blockedBy, r.queuedBehind, r.rows = make(map[string][]grantedLock), make(map[string]string), make(map[string]row)
-	var requested string
-	var blocker grantedLock
-	r.query(ctx, r.rowLocks.waits+" LIMIT "+strconv.Itoa(maxWaits), func() {
-		if isRequested[blocker.id] {
-			r.queuedBehind[requested] = cmp.Or(r.queuedBehind[requested], blocker.id)
-		} else {
-			r.blockedBy[requested] = append(r.blockedBy[requested], blocker)
-		}
-	}, &requested, &blocker.id, &blocker.transaction)
-
-	ids := make(map[string]bool)
-	for _, t := range r.transactions {
-		if t.waitsForRow() && len(ids) < maxRows {
-			id, _ := r.rowBlockers(t)
-			ids[quote(id)] = true
-		}
-	}
-	var id string
-	var one row
-	r.query(ctx, fmt.Sprintf(r.rowLocks.rows, strings.Join(slices.Collect(maps.Keys(ids)), ",")), func() { r.rows[id] = one },
-		&id, &one.table, &one.index, &one.data)
-}
-
-// rowBlockers returns the granted locks at the head of a transaction's queue, and the ID of one lock on that row.
-func (c *catalog) rowBlockers(t *transaction) (id string, granted []grantedLock) {
-	id = t.requestedLock
-	for range len(c.queuedBehind) {
-		if len(c.blockedBy[id]) > 0 || c.queuedBehind[id] == "" {
-			break
-		}
-		id = c.queuedBehind[id]
-	}
-	granted = c.blockedBy[id]
-	if len(granted) > 0 {
-		id = granted[0].id
-	}
-	return id, granted
 }
 
 func (r *reader) readMetadata(ctx context.Context) {
@@ -284,9 +194,8 @@ func (c *catalog) dateSessions(last *catalog) {
 		}
 		switch {
 		case s.waitsForRow():
-			// Both times are whole seconds, and a wait is no older than its statement.
-			began := c.clock.Server.Add(time.Second - s.transaction.waited)
-			s.waitingSince = steady(slices.MaxFunc([]time.Time{began, s.since}, time.Time.Compare), before.waitingSince)
+			// A wait is no older than its statement.
+			s.waitingSince = steady(slices.MaxFunc([]time.Time{s.transaction.waitingSince, s.since}, time.Time.Compare), before.waitingSince)
 		case !s.isWaiting:
 		case before.isWaiting && before.since.Equal(s.since):
 			s.waitingSince = before.waitingSince

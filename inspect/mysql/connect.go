@@ -181,7 +181,8 @@ func serverFailure(e *driver.MySQLError) *evidence.Failure {
 		f.Cause, f.Text = evidence.Denied, e.Message+"; set DLOCK_PASSWORD, or add --askpass"
 	case secureTransportOnly:
 		f.Cause, f.Text = evidence.Denied, "the server requires TLS; add --tls"
-	case databaseDenied, unknownDatabase, hostBlocked, hostDenied, tableDenied, columnDenied, privilegeMissing, passwordMustChange, passwordExpired, accountLocked:
+	case databaseDenied, unknownDatabase, hostBlocked, hostDenied, tableDenied, columnDenied, privilegeMissing,
+		passwordMustChange, passwordExpired, accountLocked:
 		f.Cause = evidence.Denied
 	case tooManyConnections, tooManyUserConnections, userLimitReached, shuttingDown:
 		f.Cause = evidence.NotServing

@@ -25,7 +25,7 @@ func (c *catalog) over(since time.Time) string {
 
 // remarks has the finding about a lock that clients have waited long for. A named lock raises no alarm:
 // a leader or a migration keeps it on an idle connection while its standbys wait.
-func (c *catalog) remarks(l *lock) []evidence.Remark {
+func (c *catalog) remarks(l *lock, advice string) []evidence.Remark {
 	since := l.waitingSince()
 	if !c.isLong(since) {
 		return nil
@@ -34,7 +34,7 @@ func (c *catalog) remarks(l *lock) []evidence.Remark {
 	if len(l.waiters) > 1 {
 		waiting = count(len(l.waiters), "client") + " are waiting"
 	}
-	holder, advice := new(session), c.howToFree(l)
+	holder := new(session)
 	if len(l.holders) > 0 {
 		holder = l.holders[0]
 	}
@@ -57,7 +57,8 @@ func (c *catalog) remarks(l *lock) []evidence.Remark {
 		return append(out, remark(evidence.FindingIdleInTransaction, evidence.High,
 			waiting+", and the holder has been idle in a transaction for "+c.over(holder.since)+"."))
 	case isIdle: // after LOCK TABLES
-		return append(out, remark(evidence.FindingIdleHolder, evidence.High, waiting+", and the holder's connection has been idle for "+c.over(holder.since)+"."))
+		return append(out, remark(evidence.FindingIdleHolder, evidence.High,
+			waiting+", and the holder's connection has been idle for "+c.over(holder.since)+"."))
 	}
 	return append(out, remark(evidence.FindingBlocking, evidence.High, longest))
 }
@@ -78,7 +79,7 @@ func (c *catalog) facts() evidence.Facts {
 	}
 	if !c.listsMetadata {
 		add(evidence.FindingUnlistedLocks, evidence.Low,
-			"The server does not list named locks that no client is waiting for; dlock get NAME finds one.", c.howToSeeHolders())
+			"The server does not list named locks that no client is waiting for, unless you give their names.", c.howToSeeHolders())
 	} else if c.rowLocks == nil {
 		add(evidence.FindingHidden, evidence.Low, "This user cannot see the holders of rows.", c.howToSeeHolders())
 	}

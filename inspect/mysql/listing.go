@@ -15,6 +15,7 @@ import (
 const maxDescribed = 5
 
 func (c *catalog) listing(l *lock) *evidence.Listing {
+	advice := c.howToFree(l)
 	hasUnnamedWaiters := l.kind == dialect.Advisory && c.hasUnnamedWaiters
 	out := &evidence.Listing{
 		Store:   dialect.MySQL,
@@ -23,8 +24,8 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 		Extra:   dialect.Extra{Waiting: len(l.waiters), WaitingKnown: len(l.waiters) > 0 || (c.seesAll || c.listsMetadata) && !hasUnnamedWaiters},
 		HeldBy:  make(map[string]time.Time),
 		Active:  slices.ContainsFunc(l.holders, c.isActive),
-		Remarks: c.remarks(l),
-		Refusal: noRelease + " " + c.howToFree(l),
+		Remarks: c.remarks(l, advice),
+		Refusal: strings.ToLower(advice[:1]) + advice[1:],
 	}
 	add := func(label, text string) { out.Details = append(out.Details, evidence.Detail{Label: label, Text: text}) }
 	if l.key == unnamedKey {
@@ -78,8 +79,6 @@ func (c *catalog) olderTransactions(l *lock) (older []*session) {
 	return older
 }
 
-const noRelease = "MySQL cannot check the holder and end its session in one step."
-
 // howToFree has a KILL statement only for a holder that the server has named.
 func (c *catalog) howToFree(l *lock) string {
 	root := l.rootBlocker()
@@ -95,7 +94,8 @@ func (c *catalog) howToFree(l *lock) string {
 	case !root.isClient():
 		return "The holder is a thread of the server, such as that of replication or of an event."
 	}
-	out := fmt.Sprintf("If %s is not making progress, KILL %d ends its session, frees all its locks and rolls back %s.", root.name(), root.id, root.uncommitted())
+	out := fmt.Sprintf("If %s is not making progress, KILL %d ends its session, frees all its locks and rolls back %s.",
+		root.name(), root.id, root.uncommitted())
 	if root != l.holders[0] {
 		out = "The holder is waiting behind the root blocker. " + out
 	} else if len(l.holders) > 1 {
@@ -126,7 +126,7 @@ func (c *catalog) whyNoHolder(l *lock) string {
 	const notOldest = "The oldest open transaction may be unrelated, so check each."
 	switch {
 	case l.key == unnamedKey:
-		return "The server does not report which locks these clients wait for. If you know a name, dlock get NAME shows its holder."
+		return "The server does not report which locks these clients wait for. It does name the holder of a lock whose name you give."
 	case l.kind == dialect.Row && c.rowLocks == nil, l.kind != dialect.Row && !c.listsMetadata:
 		return "The server does not name the holder. " + notOldest + " " + c.howToSeeHolders()
 	}

@@ -205,18 +205,19 @@ func (c *catalog) rowHolders() map[string]*session {
 }
 
 func (c *catalog) addRowWaiter(set lockSet, s *session, holders map[string]*session) {
-	id, granted := c.rowBlockers(s.transaction)
-	r, isNamed := c.rows[id]
-	t := s.tables()[0]
-	found := lock{key: t.schema + "/" + t.name + ":" + dialect.Unknown, kind: dialect.Row, what: "not reported; the table is that in the first waiter's statement"}
-	if isNamed {
-		found = r.lock()
-	} else if c.rowLocks != nil && !c.isLong(s.waitingSince) {
-		return // its wait has ended between two queries
+	r, isNamed := c.rows[c.lockOnRow(s.transaction)]
+	if !isNamed {
+		// A short wait has probably ended between two queries. The others may be for different rows, so they have no common holder.
+		if c.rowLocks == nil || c.isLong(s.waitingSince) {
+			t := s.tables()[0]
+			const what = "not reported; the table is that in the first waiter's statement"
+			set.add(lock{key: t.schema + "/" + t.name + ":" + dialect.Unknown, kind: dialect.Row, what: what}).enqueue(s)
+		}
+		return
 	}
-	l := set.add(found)
+	l := set.add(r.lock())
 	l.enqueue(s)
-	for _, g := range granted {
+	for _, g := range c.blockedBy[s.transaction.requestedLock] {
 		l.grant(holders[g.transaction])
 	}
 }

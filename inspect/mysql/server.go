@@ -51,7 +51,7 @@ func (s *server) Release(context.Context, evidence.Action) (dialect.Effect, erro
 	if s.ReadOnly {
 		return 0, access.ErrReadOnly
 	}
-	return 0, &evidence.Failure{Cause: evidence.Denied, Text: noRelease, Unsent: true}
+	return 0, &evidence.Failure{Cause: evidence.Denied, Text: "dlock does not write to MySQL", Unsent: true}
 }
 
 func (s *server) Look(ctx context.Context, r store.Request) store.Report {
@@ -69,10 +69,16 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 			samples[name] = one
 		}
 	}
-	if !c.listsMetadata {
-		r.Passed = time.Time{} // a named lock may have been held long before a waiter revealed it
+	trip := &evidence.Trip{Sent: c.asked, Received: time.Now()}
+	report := r.AnswerFrom(samples, trip)
+	for i, q := range report.Answers {
+		// Earlier polls have not asked for this name, so the lock may have been held long before a waiter revealed it.
+		if !q.Known && c.namedHolders[c.lockName(q.Key)] != 0 {
+			one := samples[q.Key]
+			one.Asked, one.Read = trip, trip
+			report.Answers[i].Before, report.Answers[i].Sample = evidence.Sample{}, one.Succeeds(evidence.Sample{})
+		}
 	}
-	report := r.AnswerFrom(samples, &evidence.Trip{Sent: c.asked, Received: time.Now()})
 	report.Facts, report.Commands, report.RTT = c.facts(), c.queries, evidence.Known(2*c.clock.Slack)
 	return report
 }
@@ -88,9 +94,6 @@ func namesIn(r store.Request) (names []string) {
 	return names
 }
 
-// innoDBCacheIdle is for how long no client may read INNODB_TRX before the server refreshes it. Faster polls would freeze it for all clients.
-const innoDBCacheIdle = 110 * time.Millisecond
-
 // poll waits for the connection and reads the catalog. Close cancels it.
 func (s *server) poll(ctx context.Context, names []string) (*catalog, error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -104,9 +107,6 @@ func (s *server) poll(ctx context.Context, names []string) (*catalog, error) {
 	}
 	if err := s.life.Err(); err != nil {
 		return nil, err
-	}
-	if s.last != nil {
-		time.Sleep(time.Until(s.last.read.Add(innoDBCacheIdle)))
 	}
 	isReused := s.conn != nil
 	c, err := s.read(ctx, names)

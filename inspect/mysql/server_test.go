@@ -128,9 +128,13 @@ func TestANamedLockWithoutWaiters(t *testing.T) {
 		// The server rejects the other names, which must not fail the poll.
 		about := []store.Question{{Key: name}, {Key: d.Name}, {Key: strings.Repeat("x", 200)}, {Key: "\xff"}, {Key: "🔒"}, {Key: ""}}
 		for url, isListed := range map[string]bool{d.URL(): d.Flavor == mysqltest.MySQL, d.UserURL(process): false} {
-			r := open(t, url).Look(t.Context(), store.Request{About: slices.Clone(about)})
+			r := open(t, url).Look(t.Context(), store.Request{About: slices.Clone(about), Passed: time.Now()})
 			if r.Err != nil || r.Answers[0].Sample.Presence != evidence.Present || r.Answers[1].Sample.Presence == evidence.Present {
 				t.Fatalf("%+v", r)
+			}
+			wasFree := r.Answers[0].Before.Asked != nil
+			if wasFree != isListed {
+				t.Errorf("listed: %t, but known to have been free at the previous poll: %t", isListed, wasFree)
 			}
 			unlisted := remarkOf(r.Facts, evidence.FindingUnlistedLocks)
 			if isListed != (unlisted == "") || !isListed && !strings.Contains(unlisted, "performance_schema") {
@@ -283,6 +287,21 @@ func TestMariaDBWithPerformanceSchemaUntilItDies(t *testing.T) {
 	}
 }
 
+func TestASlowReadOfInnoDBIsReused(t *testing.T) {
+	mysqltest.Each(t, func(t *testing.T, d *mysqltest.Database) {
+		s := open(t, d.URL())
+		first, err := s.poll(t.Context(), nil)
+		if err != nil || first.nextRead.Before(first.asked.Add(innoDBCacheIdle)) {
+			t.Fatal(first, err)
+		}
+		first.nextRead = time.Now().Add(time.Hour)
+		second, err := s.poll(t.Context(), nil)
+		if err != nil || second.nextRead != first.nextRead {
+			t.Error(second, err)
+		}
+	})
+}
+
 func TestAReplicaDoesNotShowItsPrimarysLocks(t *testing.T) {
 	c := &catalog{sources: sources{seesAll: true}, readOnly: true}
 	if c.facts().Lacks == "" {
@@ -293,10 +312,11 @@ func TestAReplicaDoesNotShowItsPrimarysLocks(t *testing.T) {
 func TestAFailedHandshakeIsNotRepeatedAtOnce(t *testing.T) {
 	mysqltest.Each(t, func(t *testing.T, d *mysqltest.Database) {
 		dials := 0
-		opened, _ := Open(d.URL(), access.Options{Timeout: patient, TLS: &tls.Config{}, Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
+		dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
 			dials++
 			return new(net.Dialer).DialContext(ctx, network, addr)
-		}})
+		}
+		opened, _ := Open(d.URL(), access.Options{Timeout: patient, TLS: &tls.Config{}, Dial: dial})
 		defer opened.Close()
 		s := opened.(*server)
 		s.tlsFailure, s.tlsSince = context.Canceled, time.Now().Add(-time.Hour)

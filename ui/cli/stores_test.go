@@ -18,7 +18,7 @@ import (
 )
 
 func TestLocksAreHeldInRedisOnly(t *testing.T) {
-	for scheme, tool := range map[string]string{"postgres": "pg_advisory_lock", "etcd": "etcdctl lock", "zk": "Curator"} {
+	for scheme, tool := range map[string]string{"postgres": "pg_advisory_lock", "mysql": "GET_LOCK", "etcd": "etcdctl lock", "zk": "Curator"} {
 		for _, command := range []string{"run a -- true", "acquire a", "extend a --token t", "unlock a --token t"} {
 			end := invocation{args: strings.Fields("--node " + scheme + "://db.invalid " + command)}.run(t)
 			if end.code != exit.Usage || !strings.Contains(end.err, tool) {
@@ -31,9 +31,10 @@ func TestLocksAreHeldInRedisOnly(t *testing.T) {
 func TestPasswordsOfStoresAreNotShown(t *testing.T) {
 	for _, url := range []string{
 		"postgres://ann:hunter2@db.invalid/shop", "postgres://ann@corp:hunter2@db.invalid", "postgres://ann@db.invalid?password=hunter2",
+		"mariadb://ann:hunter2@db.invalid", "jdbc:mysql://ann:hunter2@db.invalid", "jdbc:mysql://ann@db.invalid?trustStorePassword=hunter2",
 	} {
 		end := invocation{args: []string{"config", "--node", url}}.run(t)
-		if strings.Contains(end.out+end.err, "hunter2") || !strings.Contains(end.out, "postgres://ann") || strings.Contains(end.out, "lock:*") {
+		if strings.Contains(end.out+end.err, "hunter2") || !strings.Contains(end.out, "://ann") || strings.Contains(end.out, "lock:*") {
 			t.Error(end.out, end.err)
 		}
 	}

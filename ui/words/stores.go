@@ -36,6 +36,8 @@ func whyInStore(l *inspect.Lock) text.Safe {
 		return "no client holds it"
 	case l.State != inspect.Held:
 		return Store(l) + " is not reporting whether it is held"
+	case len(l.Owners) == 0 && l.Habits.Session:
+		return Store(l) + " does not name its holder"
 	case l.Anonymous:
 		return "no client holds it, and none can acquire it"
 	}

@@ -33,7 +33,7 @@ func (s *Survey) IsComplete() bool {
 
 // Gaps lists what was not seen, first what makes the answer incomplete.
 func (s *Survey) Gaps(w Writer) []Gap {
-	all := []Gap{s.interruption(), s.outage(w), s.waiters(), s.deniedKeys(), s.unscannedKeys(w), s.otherDatabases(w), s.limits()}
+	all := []Gap{s.interruption(), s.outage(w), s.waiters(), s.deniedKeys(), s.unscannedKeys(w), s.otherDatabases(w), s.unlistedLocks(), s.limits()}
 	var decisive, others []Gap
 	for _, g := range append(all, s.rowGaps(w)...) {
 		if g.isDecisive() {
@@ -180,6 +180,15 @@ func (s *Survey) inDatabase(w Writer, db int) Step {
 		step.Commands = w.Why(s.Keys[0], "--db", strconv.Itoa(db))
 	}
 	return step
+}
+
+// unlistedLocks is no reason to call the answer incomplete, since the server lists each lock that a client waits for.
+func (s *Survey) unlistedLocks() Gap {
+	i := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingUnlistedLocks })
+	if i < 0 || s.Asked != nil {
+		return Gap{}
+	}
+	return Gap{What: "the holders of tables, and named locks that no client is waiting for", Step: Step{Advice: words.Prose(s.Findings[i].Advice)}}
 }
 
 // limits is what no run of this length can see in the store.

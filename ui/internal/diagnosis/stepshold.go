@@ -2,10 +2,12 @@ package diagnosis
 
 import (
 	"cmp"
+	"strings"
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/stores"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -14,6 +16,9 @@ import (
 func (c subject) endHold() []Step {
 	isWorking := c.Holder.Alive() && !c.Holder.Idle
 	switch {
+	case stores.Of(c.Lock.Habits.Store).ManualRelease && c.Lock.Told != nil && c.Lock.Told.Refusal != "":
+		refusal := c.Lock.Told.Refusal // it begins in lower case
+		return []Step{c.details(StepCheck, words.Prose(strings.ToUpper(refusal[:1])+refusal[1:]), "For the details:")}
 	case !c.Lock.OnRedis() && (isWorking || c.findingWithID(evidence.FindingPoolerLeak) != nil):
 		return c.stopSession()
 	case isWorking && c.Class() == Problem:

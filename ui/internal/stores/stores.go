@@ -42,6 +42,8 @@ type Store struct {
 	NoFence bool
 	// NoRelease is set if no lock can be released safely.
 	NoRelease bool
+	// ManualRelease is set if a lock's refusal says what to check and how to free it in the store's own client.
+	ManualRelease bool
 	// TransientHoldIDs is set if a hold can be identified only while a client waits for it,
 	// so that the age cache needs every snapshot and not only the last.
 	TransientHoldIDs bool
@@ -82,6 +84,7 @@ var All = []Store{
 		EndsWithConnection: true,
 		NoFence:            true,
 		NoRelease:          true,
+		ManualRelease:      true,
 	},
 	{
 		Kind:     dialect.Etcd,

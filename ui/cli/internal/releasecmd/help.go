@@ -30,7 +30,7 @@ a terminal, --token alone can release whichever holder has that value now.
 web-3, it needs the prompt or --yes.
 
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
-the holder's lease. ZooKeeper locks cannot be released safely.
+the holder's lease. MySQL and ZooKeeper locks cannot be released safely.
 
 -o json prints one document at the end with the result per key and node, or
 nothing after an early error or if you decline the first prompt. The schema is

@@ -259,7 +259,9 @@ func searched(s *inspect.Snapshot) inspect.Progress {
 // nothingInStore is for a store that answers and has no lock.
 func nothingInStore(sc *screen.Context, p *draw.Page) {
 	t, match := sc.Target(), searched(sc.Snap).Match
-	p.Text(sc.Strong, fn.If(len(match) > 0, "No locks match "+words.Names(match)+".", "No locks are held."))
+	hidesLocks := slices.ContainsFunc(sc.Snap.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingUnlistedLocks })
+	none := fn.If[text.Safe](hidesLocks, "No locks were seen.", "No locks are held.")
+	p.Text(sc.Strong, fn.If(len(match) > 0, "No locks match "+words.Names(match)+".", none))
 	for i := range t.Nodes {
 		p.Text(sc.Weak, fn.OnlyIf(t.Nodes[i].Partial != "", "Note: the server "+words.Prose(t.Nodes[i].Partial)+"."))
 	}

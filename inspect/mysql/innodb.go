@@ -1,0 +1,130 @@
+package mysql
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// innoDB is what InnoDB reports of its transactions and their waits.
+type innoDB struct {
+	transactions []*transaction
+	blockedBy    map[string][]grantedLock // by the ID of a requested lock
+	rows         map[string]row           // by the ID of a lock on it
+	// Polls reuse this until nextRead, by our clock.
+	nextRead time.Time
+}
+
+// transaction is a row of INNODB_TRX, whose times are whole seconds.
+type transaction struct {
+	id            string // MariaDB gives 0 to all that have written nothing
+	session       int64  // 0 for a prepared XA transaction that has no session
+	requestedLock string
+	started       time.Time // or up to two seconds later
+	// waitingSince is zero for a wait that began in this second, as many do on a busy server.
+	waitingSince  time.Time
+	locks, writes int64
+	isRollingBack bool
+}
+
+func (t *transaction) waitsForRow() bool { return !t.waitingSince.IsZero() }
+
+type grantedLock struct{ id, transaction string }
+
+// row is what an InnoDB lock is on. index is "" for a whole table.
+type row struct{ table, index, data string }
+
+const (
+	// innoDBCacheIdle is for how long no client may read INNODB_TRX before the server refreshes it. Faster polls would freeze it for all clients.
+	innoDBCacheIdle = 110 * time.Millisecond
+	// pauseFactor spaces slow reads out. The server blocks all row locking during one, and n waiters for a row make n²/2 waits.
+	pauseFactor = 5
+	// maxRows limits the rows to name. For each, MySQL before 8.0.40 scans all locks.
+	maxRows = 100
+)
+
+func (r *reader) readInnoDB(ctx context.Context) {
+	began, queries := time.Now(), r.queries
+	r.readTransactions(ctx)
+	if r.rowLocks != nil && slices.ContainsFunc(r.transactions, (*transaction).waitsForRow) {
+		r.readBlockers(ctx)
+		r.readRows(ctx)
+	}
+	onServer := time.Since(began) - time.Duration(r.queries-queries)*2*r.clock.Slack
+	r.nextRead = time.Now().Add(max(innoDBCacheIdle, pauseFactor*onServer))
+}
+
+func (r *reader) readTransactions(ctx context.Context) {
+	// InnoDB reports times in the zone of the operating system, whatever the session's is.
+	const now = "CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')"
+	ago := func(seconds int64) time.Time { return r.clock.Server.Add(-time.Duration(seconds) * time.Second) }
+	var t transaction
+	var age, waited int64
+	r.query(ctx, "SELECT trx_id, trx_mysql_thread_id, IFNULL(trx_requested_lock_id, ''), IFNULL(TIMESTAMPDIFF(SECOND, trx_started, "+now+"), 0), "+
+		"IFNULL(TIMESTAMPDIFF(SECOND, trx_wait_started, "+now+"), 0), trx_lock_structs, trx_rows_modified, trx_state = 'ROLLING BACK' "+
+		"FROM information_schema.innodb_trx",
+		func() {
+			t.started, t.waitingSince = ago(age+1), time.Time{}
+			if t.requestedLock != "" && waited > 0 {
+				t.waitingSince = ago(waited - 1)
+			}
+			r.transactions = append(r.transactions, new(t))
+		}, &t.id, &t.session, &t.requestedLock, &age, &waited, &t.locks, &t.writes, &t.isRollingBack)
+}
+
+// queryLocks gives MySQL a third of the poll's remaining time, and keeps the rows that came by then. Waiters
+// without their holder say more than a failed poll. MariaDB ignores the hint.
+func (r *reader) queryLocks(ctx context.Context, query string, ids []string, row func(), columns ...any) {
+	if r.err != nil {
+		return
+	}
+	deadline, _ := ctx.Deadline()
+	hint := fmt.Sprintf("SELECT /*+ MAX_EXECUTION_TIME(%d) */", max(1, time.Until(deadline).Milliseconds()/3))
+	r.query(ctx, fmt.Sprintf(strings.Replace(query, "SELECT", hint, 1), strings.Join(ids, ",")), row, columns...)
+	if errorNumber(r.err) == queryTimeout {
+		r.err = nil
+	}
+}
+
+// readBlockers leaves out the locks that wait themselves. The server reports each as a blocker of all later waiters.
+func (r *reader) readBlockers(ctx context.Context) {
+	var waiting []string
+	for _, t := range r.transactions {
+		if t.requestedLock != "" {
+			waiting = append(waiting, quote(t.requestedLock))
+		}
+	}
+	r.blockedBy = make(map[string][]grantedLock)
+	var requested string
+	var blocker grantedLock
+	r.queryLocks(ctx, r.rowLocks.waits, waiting, func() { r.blockedBy[requested] = append(r.blockedBy[requested], blocker) },
+		&requested, &blocker.id, &blocker.transaction)
+}
+
+// lockOnRow returns the ID of a lock on the row that a transaction waits for, if possible one that its other waiters have too.
+func (db *innoDB) lockOnRow(t *transaction) string {
+	granted := db.blockedBy[t.requestedLock]
+	if len(granted) == 0 {
+		return t.requestedLock
+	}
+	return granted[0].id
+}
+
+// readRows names the rows whose holder is known first.
+func (r *reader) readRows(ctx context.Context) {
+	var ids []string
+	for _, hasHolder := range []bool{true, false} {
+		for _, t := range r.transactions {
+			id := quote(r.lockOnRow(t))
+			if t.waitsForRow() && len(r.blockedBy[t.requestedLock]) > 0 == hasHolder && len(ids) < maxRows && !slices.Contains(ids, id) {
+				ids = append(ids, id)
+			}
+		}
+	}
+	r.rows = make(map[string]row)
+	var id string
+	var one row
+	r.queryLocks(ctx, r.rowLocks.rows, ids, func() { r.rows[id] = one }, &id, &one.table, &one.index, &one.data)
+}

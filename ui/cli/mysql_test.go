@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo/lab/labtest"
+	"dlock/inspect/testdata/mysqltest"
+	"dlock/ui/cli/internal/exit"
+)
+
+// A server of its own keeps the polls of other tests from delaying the refresh of InnoDB's tables.
+func TestMariaDBFromListToKill(t *testing.T) {
+	t.Parallel()
+	d := mysqltest.Start(t, mysqltest.MariaDB).NewDatabase(t)
+	url := "jdbc:" + d.UserURL("PROCESS ON *.*")
+	run := func(url string, args ...string) (int, string) {
+		var out bytes.Buffer
+		code := Main(t.Context(), args, []string{"DLOCK_NODES=" + url, "DLOCK_TIMEOUT=1m"}, strings.NewReader(""), &out, &out)
+		return code, out.String()
+	}
+	dlock := func(url string, want int, says string, args ...string) string {
+		t.Helper()
+		code, out := run(url, args...)
+		isUnsafe := strings.Contains(out, mysqltest.Password) || strings.Contains(out, "\x1b")
+		if code != want || !strings.Contains(strings.Join(strings.Fields(out), " "), says) || isUnsafe {
+			t.Fatalf("%v: exit code %d, want %d and %q\n%s", args, code, want, says, out)
+		}
+		return out
+	}
+	dlock(url, exit.OK, "does not list named locks", "ls")
+	dlock(url, exit.OK, "named locks that no client is waiting for", "why")
+	dlock(d.UserURL(), exit.Incomplete, "GRANT PROCESS", "why")
+	dlock(strings.Replace(url, "@", "-wrong@", 1), exit.Refused, "Access denied", "ls")
+
+	d.Exec("CREATE TABLE invoices (id int PRIMARY KEY)", "CREATE TABLE orders (id int)", "INSERT INTO invoices VALUES (1)")
+	holder := d.Session("DO GET_LOCK('nightly', 0)", "BEGIN", "SELECT * FROM orders", "DELETE FROM invoices")
+	d.Session().Start("SELECT GET_LOCK('nightly', 600)")
+	d.Session("SET innodb_lock_wait_timeout = 600").Start("SELECT * FROM invoices WHERE id = 1 /* \x1b[2J */ FOR UPDATE")
+	altered := d.Session().Start("ALTER TABLE orders ADD note int")
+	row, table, kill := d.Name+"/invoices:1", d.Name+"/table:orders", fmt.Sprintf("KILL %d ", holder.ID)
+	labtest.Eventually(t, "a wait of ten seconds", func() bool {
+		time.Sleep(500 * time.Millisecond)
+		_, out := run(url, "ls", "--only", "problem", "-o", "keys")
+		return strings.Contains(out, row) && strings.Contains(out, table)
+	})
+	dlock(url, exit.Trouble, kill, "why", row)
+	dlock(url, exit.Trouble, "does not name the holder", "why", table)
+	dlock(url, exit.OK, kill, "why", "nightly", "--for", "1s", "--stuck-after", "1s")
+	dlock(url, exit.Refused, kill, "release", row, "--yes", "--audit", "none")
+
+	doc, saved := dlock(url, exit.OK, `"mysql"`, "ls", "-o", "json"), filepath.Join(t.TempDir(), "saved")
+	wantJSON(t, "ls", doc)
+	if err := os.WriteFile(saved, []byte(doc), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, from := range [][]string{nil, {"--from", saved}} {
+		dlock(url, exit.OK, "idle in transaction", append([]string{"get", row}, from...)...)
+		dlock(url, exit.OK, "MySQL does not name its holder", append([]string{"get", table}, from...)...)
+	}
+	d.Exec(kill)
+	if err := <-altered; err != nil {
+		t.Error(err)
+	}
+}
