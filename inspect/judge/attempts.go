@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 )
 
 // MayBeAttempt reports whether an owner may only be trying to acquire the lock: too few nodes
@@ -68,4 +69,12 @@ func (l *Lock) cameTooLate(token string) bool {
 func (l *Lock) isRetrying(token string) bool {
 	client, traced := l.HeardHolder(token)
 	return traced && slices.ContainsFunc(l.Heard.Waiters, func(w HeardClient) bool { return w.Addr == client.Addr })
+}
+
+// rewrittenAfterExpiry reports whether a copy got its new TTL only after the old one was seen to run out. A waiter that retries
+// with one token does that on a free node, and a watchdog renews far earlier.
+func rewrittenAfterExpiry(before, after evidence.Sample) bool {
+	left, _ := before.Expiry().Remaining(before.Sent())
+	full, _ := after.Expiry().Remaining(after.Sent())
+	return endKind(before.Expiry(), after.Asked) == Ended && left <= full/3
 }

@@ -130,3 +130,15 @@ func TestATokenThatCameAfterAQuorumWasRuledOutIsAWaiters(t *testing.T) {
 		}
 	}
 }
+
+func TestAWaiterThatRetriesWithOneTokenDoesNotRenewIt(t *testing.T) {
+	for left, isWaiter := range map[time.Duration]bool{time.Second / 2: true, 4 * time.Second: false} {
+		s := newStage(t, 3, Rules{})
+		a, b := storedUntil("a", s.now.Add(time.Hour)), storedUntil("b", s.now.Add(time.Hour))
+		s.step(a, b, has("c", left))
+		l, _ := s.step(a, b, has("c", 5*time.Second))
+		if h := l.Assess(nil, s.now).Holder; l.IsWaiterToken("c") != isWaiter || h.Alive() == isWaiter {
+			t.Errorf("a new TTL with %v left: %+v", left, h)
+		}
+	}
+}

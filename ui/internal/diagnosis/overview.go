@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"slices"
-	"strings"
 
 	"dlock/inspect"
 	"dlock/ui/internal/wording"
@@ -102,16 +101,16 @@ func (s *Survey) SuspectList(w Writer, few int) (list List) {
 	default:
 		list.Title = "These locks may be stuck:"
 	}
-	var it text.Safe = "it"
+	var it, lead text.Safe = "It", "If it is the stuck work:"
 	if len(list.Rows) > 1 {
-		it = "the first"
+		it, lead = "The first", "If the first is the stuck work:"
 	}
 	list.Step = Step{
 		Advice: words.Join(" ", when(first.Suspicion < Quiet, w.whySuspected(first, it)),
 			when(rows[Quiet] > 0, "A lock that no client was seen to try may belong to a long job, or to a dead one."),
 			when(rows[Renewing] > 0 && first.Suspicion != Renewing, "Those at the end that renew are probably leaders."),
 			when(first.Suspicion == Renewing, "A holder that renews is probably a leader, or a long job.")),
-		Lead: "If " + it + " is the stuck work:", Commands: w.ask(first),
+		Lead: lead, Commands: w.ask(first),
 	}
 	if first.Suspicion == Renewing { // nothing singles one out, and a leader must not be stopped on dlock's word
 		list.Step.Lead, list.Step.Commands = "If you know that work is stuck behind one:", w.Why("KEY")
@@ -119,9 +118,8 @@ func (s *Survey) SuspectList(w Writer, few int) (list List) {
 	return list
 }
 
-// whySuspected explains a lock that is unusual or wanted.
+// whySuspected explains a lock that is unusual or wanted. it is the subject of the sentence.
 func (w Writer) whySuspected(c Case, it text.Safe) text.Safe {
-	it = text.Clean(strings.ToUpper(string(it[:1]))) + it[1:]
 	switch {
 	case c.Usual.Exceeded:
 		return it + " is held far longer than is usual in its group."

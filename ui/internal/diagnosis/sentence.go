@@ -74,6 +74,8 @@ func (c subject) liveHolder() text.Safe {
 func (c subject) howStuck() text.Safe {
 	isAbandoned, hasNoTTL := c.Conclusion == inspect.SeemsAbandoned, c.Lock.Expiry.Never
 	switch {
+	case c.findingWithID(evidence.FindingPoolerLeak) != nil:
+		return "was leaked on a session that a pooler shares"
 	case c.Holder.Idle:
 		return "is stuck behind an idle holder"
 	case !c.Lock.OnRedis():
