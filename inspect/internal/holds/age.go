@@ -32,6 +32,8 @@ type Usual struct {
 	Released, Expired int64
 	// Exceeded says that the hold is far older than any that was released. That is no alarm below [MinStuck].
 	Exceeded bool
+	// Limit is the age at which a hold of the group is overdue, or zero without history.
+	Limit time.Duration
 }
 
 // UsualOf compares a hold with its group, which may be nil.
@@ -39,7 +41,7 @@ func UsualOf(g *Group, a Age, now time.Time) Usual {
 	if g == nil {
 		return Usual{}
 	}
-	u := Usual{Known: HasHistory(g), P50: g.P50, Longest: Longest(g, now), Released: g.Released, Expired: g.Expired}
+	u := Usual{Known: HasHistory(g), P50: g.P50, Longest: Longest(g, now), Released: g.Released, Expired: g.Expired, Limit: limit(g, now)}
 	since := a.Since()
 	u.Exceeded = u.Known && !since.IsZero() && now.Sub(since) >= max(LongWait, OverdueFactor*u.Longest)
 	return u

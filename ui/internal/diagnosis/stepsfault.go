@@ -2,10 +2,13 @@ package diagnosis
 
 import (
 	"cmp"
+	"strconv"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/mute"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -36,12 +39,17 @@ func (c subject) fixFault() []Step {
 	return []Step{{Kind: kind, Advice: advice}, c.follow("", "To follow its clients:", "1m")}
 }
 
-// endLeak offers one release for the group. That command lists the locks whose age is proven, and asks first.
+// OverdueAge is the age at which a hold of the lock's group is overdue, in whole minutes, as a release takes it.
+func (c Case) OverdueAge() string {
+	return strconv.Itoa(int(wording.RoundUp(max(time.Minute, c.Usual.Limit), time.Minute).Minutes())) + "m"
+}
+
+// endLeak offers one release for the group. That has to watch the keys: the ages are mostly estimates, and this run has reset the idle times.
 func (c subject) endLeak() []Step {
-	releases := cmdline.ReleaseOverdue(c.Lock, mute.GlobOf(groupOf(c.Snapshot, c.Lock)), c.Snapshot.Target, c.Access)
+	releases := cmdline.ReleaseHeldFor(c.Lock, mute.GlobOf(groupOf(c.Snapshot, c.Lock)), c.OverdueAge(), c.Snapshot.Target, c.Access)
 	return []Step{{
 		Kind: StepReleaseLeak, Advice: words.Join(" ", c.causeAdvice(), releases.Note), Commands: releases.Commands,
-		Lead:  when(len(releases.Commands) > 0, "This lists them and asks first:"),
+		Lead:  when(len(releases.Commands) > 0, "This watches them for up to "+text.Clean(c.OverdueAge())+", lists those that stay, and asks:"),
 		Short: "Check that their holders are gone.",
 	}}
 }

@@ -40,9 +40,10 @@ func (c subject) checkProgress() text.Safe {
 
 func (c subject) stopIfStuck() Step {
 	return Step{
-		Kind:   StepCheck,
-		Advice: "A hung process that keeps its lock looks the same. If work is stuck, check that " + c.holderName() + " is making progress, and stop it if not.",
-		Short:  "If work is stuck, check the holder, and stop it if it hangs.",
+		Kind: StepCheck,
+		Advice: "A hung process that keeps its lock looks the same. If work is stuck, check that " + c.holderName() +
+			" is making progress, and stop it if not.",
+		Short: "If work is stuck, check the holder, and stop it if it hangs.",
 	}
 }
 

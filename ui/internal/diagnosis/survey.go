@@ -185,7 +185,8 @@ func (s *Survey) ask(key string, assess func(*inspect.Lock) inspect.Assessment) 
 		s.Asked = cmp.Or(of, s.Asked)
 	}
 	sampled := s.Samples[key]
-	s.Asked.missing = s.Asked.Lock.State == inspect.Expired && s.Asked.Lock.Companion == nil && len(sampled.Holds)+sampled.Acquisitions+sampled.FailedAttempts == 0
+	isUnused := len(sampled.Holds)+sampled.Acquisitions+sampled.FailedAttempts == 0
+	s.Asked.missing = s.Asked.Lock.State == inspect.Expired && s.Asked.Lock.Companion == nil && isUnused
 	if s.Asked.missing && s.Asked.Lock.Sure() {
 		s.Checked--
 	}

@@ -127,14 +127,14 @@ func TestTheLocksOfAReportedLeakAreNoSuspects(t *testing.T) {
 
 func TestALeakHasItsCountAndOneRelease(t *testing.T) {
 	s := diagnosistest.New()
-	s.Add("job:1", assessment{Status: inspect.Status{Name: inspect.StatusLeak}, Conclusion: inspect.SeemsFaulty})
+	s.Add("job:1", assessment{Status: inspect.Status{Name: inspect.StatusLeak}, Usual: inspect.Usual{Limit: 150 * time.Second}})
 	for _, key := range []string{"job:2", "job:3", "mail:1"} {
 		s.Add(key, assessment{Status: inspect.Status{Name: inspect.StatusLeaked}})
 	}
 	s.Add("job:4", assessment{})
 	all, named := surveyOf(s, 14*time.Second), surveyOf(s, 14*time.Second, asking("job:1"))
 	for _, answer := range []Answer{all.writer().Explain(all.Problems[0]), named.writer().Explain(*named.Cause)} {
-		wantIn(t, string(answer.Sentence)+flat(answer.Steps...), "job:* is leaking: 3 locks", "dlock release --match 'job:*' --if-overdue")
+		wantIn(t, string(answer.Sentence)+flat(answer.Steps...), "job:* is leaking: 3 locks", "dlock release --match 'job:*' --if-held-for 3m --watch")
 	}
 }
 

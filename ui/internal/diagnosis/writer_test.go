@@ -120,7 +120,7 @@ var answerCases = []struct {
 	{
 		name: "a leak", assessment: assessment{Status: inspect.Status{Name: inspect.StatusLeak}, Conclusion: inspect.SeemsFaulty},
 		sentence: "is leaking: its locks are acquired and not released.", kinds: []StepKind{StepReleaseLeak},
-		steps: []string{"dlock release --match lock:a --if-overdue"}, inList: []string{"dlock release --match lock:a --if-overdue"},
+		steps: []string{"dlock release --match lock:a --if-held-for 1m --watch"}, inList: []string{"dlock release --match lock:a --if-held-for 1m --watch"},
 	},
 	{
 		name: "a bug on a lock without a status", assessment: assessment{Conclusion: inspect.SeemsHealthy},

@@ -120,7 +120,7 @@ func (sc *Context) adviseWithoutAnswer(v *Verdict) {
 // nextStep joins the steps of an answer into one action. short asks for the same where that does not fit, unless it is "".
 func (sc *Context) nextStep(v *Verdict, steps []diagnosis.Step) (long, short text.Safe) {
 	for _, s := range steps {
-		key := sc.keyFor(s, v.Lock)
+		key := sc.keyFor(s, v)
 		long = words.Join(" ", long, s.Advice, key)
 		if s.Short != "" {
 			short = words.Join(" ", short, s.Short, key)
@@ -130,14 +130,14 @@ func (sc *Context) nextStep(v *Verdict, steps []diagnosis.Step) (long, short tex
 }
 
 // keyFor is the sentence that replaces the command of a step, or "".
-func (sc *Context) keyFor(s diagnosis.Step, l *inspect.Lock) text.Safe {
-	switch {
+func (sc *Context) keyFor(s diagnosis.Step, v *Verdict) text.Safe {
+	switch l := v.Lock; {
 	case s.Kind == diagnosis.StepTrace && sc.CanSample:
 		return "Press o to trace its clients."
 	case sc.ReadOnly != "":
 		return ""
 	case s.Kind == diagnosis.StepReleaseLeak:
-		return "Then type :mark overdue, and press X to release them."
+		return "Then type :release held " + text.Clean(v.OverdueAge()) + " to release them."
 	case s.Kind != diagnosis.StepRelease:
 		return ""
 	case l.Told != nil && l.Told.Does != "":

@@ -46,7 +46,7 @@ func TestTheActionAsksForTheSameInEveryWidth(t *testing.T) {
 		},
 		"a leak": {
 			change: func(l *inspect.Lock) { l.Findings = finding(evidence.FindingLeak, inspect.Medium) },
-			want:   []string{":mark overdue, and press X"},
+			want:   []string{":release held 1m to release them"},
 		},
 		"several sessions": {
 			change: func(l *inspect.Lock) {
