@@ -64,7 +64,7 @@ func testLockRows(t *testing.T, url, schema string) {
 	row("the age is unknown Make sure that the holder is dead", "if the row has changed", "UPDATE")
 	withStatus(`holder \x1b]0;x\x07`, "dlock prints no UPDATE")
 	named(schema+"/periods:1 stayed held", "UPDATE")
-	free(schema + "/jobs:7 is not held")
+	free("No row with the key "+schema+"/jobs:7 is marked as held", "dlock why")
 
 	out = asJSON()
 	wantJSON(t, "why", out)

@@ -78,7 +78,7 @@ func (w Writer) ExplainTable(t lockrows.Table) text.Safe {
 	}
 	switch {
 	case t.Unread == lockrows.NoLockColumns:
-		return "No client waits for " + table + ", and dlock finds no columns of a lock in that table."
+		return "The table " + table + " has no columns that look like a lock's."
 	case t.Unread != lockrows.WasRead:
 		return "dlock cannot tell whether " + subject + " is held: " + WhyUnread(t) + "."
 	case t.Held > 0 && isRow:
@@ -86,9 +86,9 @@ func (w Writer) ExplainTable(t lockrows.Table) text.Safe {
 	case t.Held > 0:
 		return "The held rows of " + table + " were released, renewed or acquired again while dlock watched them."
 	case isRow:
-		return subject + " is not held: that table has no held row of this name."
+		return "No row with the key " + subject + " is marked as held."
 	}
-	return "No row of " + table + " is held."
+	return "No row of " + table + " is marked as held."
 }
 
 // WhyUnread says why a table was not read, or is "".
@@ -216,7 +216,8 @@ func (s *Survey) rowGaps(w Writer) (gaps []Gap) {
 	const mostReasons = 5
 	for _, reason := range reasons[:min(len(reasons), mostReasons)] {
 		tables := byReason[reason]
-		gaps = append(gaps, Gap{What: "the rows of " + w.tableNames(tables) + " (" + reason + ")", Step: w.toRead(tables[0])})
+		isInHeadline := s.NamesTable() && len(s.Rows.Tables) == 1
+		gaps = append(gaps, Gap{What: "the rows of " + w.tableNames(tables) + when(!isInHeadline, " ("+reason+")"), Step: w.toRead(tables[0])})
 	}
 	if len(reasons) > mostReasons {
 		gaps = append(gaps, Gap{What: "the rows of further tables, which -o json lists"})

@@ -93,7 +93,7 @@ func (s Syntax) equals(c *column, v value) string {
 	switch {
 	case !v.Valid:
 		return left + " IS NULL"
-	case isInteger: // MySQL may compare a number with a string as floating point
+	case c.kind == kindBool && (v.String == "true" || v.String == "false"), isInteger: // MySQL may compare a number with a string as floating point
 		return left + " = " + v.String
 	case isBytes && s == MySQL:
 		return left + " = X'" + v.String + "'"

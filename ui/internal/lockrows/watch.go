@@ -26,6 +26,8 @@ const (
 	scanTime, lastReadTime, usualLimit = 6 * time.Second, 2200 * time.Millisecond, 14200 * time.Millisecond
 	// flagInterval is how often a bare flag is read, since only seeing it clear tells one hold from the next.
 	flagInterval = 500 * time.Millisecond
+	// rowInterval is how often other rows are read in a longer run, so that an interrupted one has a result.
+	rowInterval = usualLimit - scanTime - lastReadTime
 )
 
 // Watch reads the held rows, and later reads them again to return those that have not changed. It returns at once if none is held.
@@ -172,11 +174,16 @@ func (w *watcher) read(ctx context.Context, t *watched) {
 		})
 	}
 	wasLast := t.read != t.scanned && !began.Before(t.end)
-	t.due = t.end
-	if wasLast || len(t.records) == 0 {
+	needsLongScan := !t.dedicated && len(t.primaryKey()) == 0
+	switch {
+	case wasLast || len(t.records) == 0:
 		t.unread = WasRead
-	} else if t.isBareFlag() {
+	case needsLongScan:
+		t.due = t.end
+	case t.isBareFlag():
 		t.due = earlier(t.end, t.read.Add(flagInterval))
+	default:
+		t.due = earlier(t.end, t.read.Add(rowInterval))
 	}
 }
 
@@ -196,6 +203,9 @@ func (w *watcher) wants(t lockTable, r record) bool {
 }
 
 func (w *watcher) resultOf(t *watched) Table {
+	if t.unread == OutOfTime && t.read.Sub(t.scanned) >= rowInterval {
+		t.unread = WasRead
+	}
 	result := Table{Key: t.key(), Only: t.only, Truncated: t.truncated, Unread: t.unread, Err: t.err, Held: t.wasHeld}
 	if t.unread != WasRead {
 		return result

@@ -96,7 +96,7 @@ func (p printer) writeWith(problems [][]diagnosis.Case) {
 	}
 	p.tablesRead()
 	p.gaps()
-	if p.survey.IsMissing() && !p.survey.NamesTable() && p.survey.IsComplete() && len(p.survey.Commands) == 0 {
+	if p.survey.IsMissing() && p.survey.Rows.Held() == 0 && p.survey.IsComplete() && len(p.survey.Commands) == 0 {
 		p.similar()
 	}
 }

@@ -101,7 +101,7 @@ func (p printer) table() {
 
 // rows prints the rows that stayed held, if any.
 func (p printer) rows() {
-	const indent, shortestKey = 2, 24
+	const indent, shortestKey = 2, 34
 	if len(p.survey.Rows.Suspects()) == 0 {
 		return
 	}
