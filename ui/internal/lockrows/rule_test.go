@@ -88,6 +88,17 @@ func TestNoUpdateWhereItCouldHideTheRow(t *testing.T) {
 	}
 }
 
+func TestNoUpdateIfALockColumnCannotBeCleared(t *testing.T) {
+	for i, want := range map[int]Veto{1: HasState, 2: HeldByRow} {
+		jobs := tableOf("jobs id:int4 locked_by:text locked_at:timestamp")
+		jobs.columns[i].nullable = false
+		got := namedTable(jobs, "").veto()
+		if got != want {
+			t.Errorf("%s NOT NULL: veto %d, want %d", jobs.columns[i].name, got, want)
+		}
+	}
+}
+
 func TestKeysNameTables(t *testing.T) {
 	var tables []*table
 	for _, name := range []string{"Jobs", "jobs", "jobs:eu", "TASKS", "periods"} {

@@ -43,6 +43,8 @@ func (t lockTable) veto() Veto {
 		return HasState
 	case t.held == byExistence, t.held == byValue && !t.marker().canBeCleared():
 		return HeldByRow
+	case t.held == byValue && slices.ContainsFunc(t.lockColumns(), func(c *column) bool { return !c.canBeCleared() }):
+		return HasState
 	case t.guessed || t.partial:
 		return UnsureColumns
 	case len(t.primaryKey()) == 0:
