@@ -127,7 +127,7 @@ func layoutOf(t *table) layout {
 
 func matches(c *column, p pattern) bool { return c != nil && p().MatchString(c.snake) }
 
-// pick returns the layout of a table that has the locks of programs. It misses about four such tables in ten on purpose:
+// pick returns the layout of a table that has the locks of programs. It misses many such tables on purpose:
 // suspended accounts, moderated posts and closed accounting periods have locked_by and locked_at too.
 func pick(t *table) (l layout, ok bool) {
 	l = layoutOf(t)
