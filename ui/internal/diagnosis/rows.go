@@ -41,7 +41,7 @@ func (w Writer) ExplainRow(row lockrows.Row) Answer {
 	return Answer{sentence, slices.DeleteFunc(evidence, func(f Fact) bool { return f.Text == "" }), []Step{w.rowStep(row)}}
 }
 
-var vetoes = map[lockrows.Veto]text.Safe{
+var vetoes = [...]text.Safe{
 	lockrows.HasState:      "another column may mark the work as running, so clearing the lock could hide the row and leave it stuck",
 	lockrows.HeldByRow:     "the lock may last as long as the row exists",
 	lockrows.UnsureColumns: "other columns may be part of the lock",

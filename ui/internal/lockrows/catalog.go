@@ -149,9 +149,9 @@ func (t *table) id() tableID { return tableID{t.schema, t.name} }
 
 func idOf(row []value) tableID { return tableID{row[0].String, row[1].String} }
 
-var (
-	nullDefault = compile(`^NULL(::.*)?$`)
-	zeroDefault = compile(`^'?(0(\.0*)?)?'?(::.*)?$`)
+const (
+	nullDefault pattern = `^NULL(::.*)?$`
+	zeroDefault pattern = `^'?(0(\.0*)?)?'?(::.*)?$`
 )
 
 // columnOf reads the fields that both catalogs have: name, type, primary key, nullable and default.
@@ -159,8 +159,8 @@ func columnOf(row []value) *column {
 	c := newColumn(row[2].String, row[3].String)
 	c.primary, c.nullable = row[4].String == "1", row[5].String == "1"
 	switch {
-	case !row[6].Valid || nullDefault().MatchString(row[6].String):
-	case zeroDefault().MatchString(row[6].String):
+	case !row[6].Valid || nullDefault.match(row[6].String):
+	case zeroDefault.match(row[6].String):
 		c.initial = initialZero
 	default:
 		c.initial = initialOther

@@ -16,13 +16,13 @@ type Client struct {
 	Tunnelled bool
 }
 
-var hostsAndDatabase = compile(`(?s)^(.*?:[0-9]+)(?:/(.*))?$`)
+const hostsAndDatabase pattern = `(?s)^(.*?:[0-9]+)(?:/(.*))?$`
 
 // Command is the shell command that runs the row's UPDATE, which is its last word. It has no password.
 func (r *Result) Command(c Client, row Row) text.Safe {
 	var hosts, ports []string
 	database := r.Database
-	parts := hostsAndDatabase().FindStringSubmatch(c.Addr)
+	parts := hostsAndDatabase.regexp().FindStringSubmatch(c.Addr)
 	if parts != nil {
 		for addr := range strings.SplitSeq(parts[1], ",") {
 			host, port, _ := net.SplitHostPort(addr)

@@ -2,14 +2,8 @@ package lockrows
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
-	"sync"
 )
-
-func compile(expr string) pattern {
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
-}
 
 const (
 	// "block", "clock", "unlock", "release" and "please" are other words.
@@ -21,33 +15,33 @@ const (
 )
 
 // Patterns for names in snake_case.
-var (
-	lockTableName    = compile(`(` + lockWord + `|` + leaseWord + `|mutex|semaphore|leader)(e?s)?(_table|_record|_keys)?$|_claimed_`)
-	leaseTableName   = compile(`leases?$`)
-	workTableName    = compile(`job|task|queue|message|outbox|schedul|command`)
-	historyTableName = compile(`(^|_)(hi|history|log|archived?|audit)(_|$)|completed|finished`)
+const (
+	lockTableName    pattern = `(` + lockWord + `|` + leaseWord + `|mutex|semaphore|leader)(e?s)?(_table|_record|_keys)?$|_claimed_`
+	leaseTableName   pattern = `leases?$`
+	workTableName    pattern = `job|task|queue|message|outbox|schedul|command`
+	historyTableName pattern = `(^|_)(hi|history|log|archived?|audit)(_|$)|completed|finished`
 
-	lockColumn    = compile(lockWord + `|` + leaseWord + `|claim|reserved|fetch`)
-	flagColumn    = compile(`^(is_?)?lock(ed)?$`)
-	holderColumn  = compile(`by(_id)?$|owner|holder|host|node|machine|worker|client|instance|process|token|ticket|^xid$`)
-	expiryColumn  = compile(expiryWord)
-	epochColumn   = compile(`_at$|time$|` + expiryWord)
-	startColumn   = compile(`acquir|creat|start`)
-	acquireColumn = compile(`lock|acquir`)
-	nameColumn    = compile(`name$|key|resource`)
-	refColumn     = compile(`._id$`)
-	idColumn      = compile(`^id$`)
-	anyColumn     = compile(``)
-	endColumn     = compile(`^(failed|finished|completed)_at$`)
+	lockColumn    pattern = lockWord + `|` + leaseWord + `|claim|reserved|fetch`
+	flagColumn    pattern = `^(is_?)?lock(ed)?$`
+	holderColumn  pattern = `by(_id)?$|owner|holder|host|node|machine|worker|client|instance|process|token|ticket|^xid$`
+	expiryColumn  pattern = expiryWord
+	epochColumn   pattern = `_at$|time$|` + expiryWord
+	startColumn   pattern = `acquir|creat|start`
+	acquireColumn pattern = `lock|acquir`
+	nameColumn    pattern = `name$|key|resource`
+	refColumn     pattern = `._id$`
+	idColumn      pattern = `^id$`
+	anyColumn     pattern = ``
+	endColumn     pattern = `^(failed|finished|completed)_at$`
 
-	accountColumn   = compile(`passw|e_?mail|failed_(attempts|log)|unlock_token`)
-	lockedByColumn  = compile(`(^|lock\w*_)by_id$`)
-	userColumn      = compile(`user_id$`)
-	workColumn      = compile(`attempt|retr(y|ies)|run_at|next_run|heartbeat`)
-	executionColumn = compile(`execution`)
+	accountColumn   pattern = `passw|e_?mail|failed_(attempts|log)|unlock_token`
+	lockedByColumn  pattern = `(^|lock\w*_)by_id$`
+	userColumn      pattern = `user_id$`
+	workColumn      pattern = `attempt|retr(y|ies)|run_at|next_run|heartbeat`
+	executionColumn pattern = `execution`
 
-	runnerColumn   = compile(`(picked|taken|acquired|held|run|running|processing)_by(_id)?$|(owner|holder|worker|ticket)(_id|_name)?$`)
-	runStartColumn = compile(`acquir|start|picked|heartbeat`)
+	runnerColumn   pattern = `(picked|taken|acquired|held|run|running|processing)_by(_id)?$|(owner|holder|worker|ticket)(_id|_name)?$`
+	runStartColumn pattern = `acquir|start|picked|heartbeat`
 )
 
 // mostLockTableColumns separates a table of locks from one of things called locks or leases.
@@ -89,7 +83,7 @@ func (l layout) marker() *column {
 func (l layout) isBareFlag() bool { return l.flag != nil && len(l.lockColumns()) == 1 }
 
 func isTime(c *column) bool {
-	return c.isTimestamp() || c.isNumber() && epochColumn().MatchString(c.snake)
+	return c.isTimestamp() || c.isNumber() && epochColumn.match(c.snake)
 }
 
 func canBeFlag(c *column) bool {
@@ -98,7 +92,7 @@ func canBeFlag(c *column) bool {
 
 // layoutOf gives roles to the columns of a table, without deciding whether it has locks.
 func layoutOf(t *table) layout {
-	l := layout{dedicated: len(t.columns) <= mostLockTableColumns && lockTableName().MatchString(snakeCase(t.name))}
+	l := layout{dedicated: len(t.columns) <= mostLockTableColumns && lockTableName.match(snakeCase(t.name))}
 	candidates := t.columns
 	if !l.dedicated {
 		candidates = candidates.named(lockColumn)
@@ -125,7 +119,7 @@ func layoutOf(t *table) layout {
 	return l
 }
 
-func matches(c *column, p pattern) bool { return c != nil && p().MatchString(c.snake) }
+func matches(c *column, p pattern) bool { return c != nil && p.match(c.snake) }
 
 // pick returns the layout of a table that has the locks of programs. It misses many such tables on purpose:
 // suspended accounts, moderated posts and closed accounting periods have locked_by and locked_at too.
@@ -135,7 +129,7 @@ func pick(t *table) (l layout, ok bool) {
 	has := func(p pattern) bool { return t.columns.first(p) != nil }
 	refersToUser := func(c *column) bool { return c.kind == kindInteger && matches(c, lockedByColumn) }
 	isHeldByPerson := slices.ContainsFunc(t.columns, refersToUser) || l.dedicated && has(userColumn)
-	isRental := l.holder == nil && leaseTableName().MatchString(name)
+	isRental := l.holder == nil && leaseTableName.match(name)
 	if isHeldByPerson || isRental {
 		return l, false
 	}
@@ -143,11 +137,11 @@ func pick(t *table) (l layout, ok bool) {
 		return l, l.holder != nil || l.expiry != nil || l.flag != nil || matches(l.since, acquireColumn)
 	}
 	when := cmp.Or(l.since, l.expiry)
-	if when == nil || historyTableName().MatchString(name) || has(accountColumn) {
+	if when == nil || historyTableName.match(name) || has(accountColumn) {
 		return l, false
 	}
 	isClaimed := l.holder != nil || matches(when, executionColumn)
-	return l, workTableName().MatchString(name) || isClaimed && has(workColumn)
+	return l, workTableName.match(name) || isClaimed && has(workColumn)
 }
 
 // pickNamed returns the layout of a table that the user says has locks.

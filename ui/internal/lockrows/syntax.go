@@ -80,16 +80,16 @@ func (s Syntax) comparable(c *column) string {
 	return name
 }
 
-var (
-	integerValue = compile(`^-?[0-9]+$`)
-	hexValue     = compile(`^[0-9a-f]*$`)
+const (
+	integerValue pattern = `^-?[0-9]+$`
+	hexValue     pattern = `^[0-9a-f]*$`
 )
 
 // equals is the condition that a column has the value that was read by asText.
 func (s Syntax) equals(c *column, v value) string {
 	left := s.comparable(c)
-	isInteger := (c.kind == kindInteger || c.kind == kindBit) && integerValue().MatchString(v.String)
-	isBytes := c.kind == kindBinary && hexValue().MatchString(v.String)
+	isInteger := (c.kind == kindInteger || c.kind == kindBit) && integerValue.match(v.String)
+	isBytes := c.kind == kindBinary && hexValue.match(v.String)
 	switch {
 	case !v.Valid:
 		return left + " IS NULL"

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // kind is a family of column types.
@@ -29,7 +30,7 @@ const (
 
 // kinds has the type names of both catalogs. MySQL's TIMESTAMP counts as having no zone: the server converts it from the
 // session's zone, which is often not the one that the client meant.
-var kinds = map[kind][]string{
+var kinds = [...][]string{
 	kindText:      {"text", "varchar", "bpchar", "char", "citext", "tinytext", "mediumtext", "longtext"},
 	kindBinary:    {"bytea", "binary", "varbinary", "tinyblob", "blob", "mediumblob", "longblob"},
 	kindBool:      {"bool"},
@@ -44,7 +45,7 @@ var kinds = map[kind][]string{
 func kindOf(typeName string) kind {
 	for k, names := range kinds {
 		if slices.Contains(names, typeName) {
-			return k
+			return kind(k)
 		}
 	}
 	return kindOther
@@ -101,13 +102,13 @@ func (cs columns) without(others ...*column) columns {
 }
 
 func (cs columns) named(p pattern) columns {
-	return cs.where(func(c *column) bool { return p().MatchString(c.snake) })
+	return cs.where(func(c *column) bool { return p.match(c.snake) })
 }
 
 // first returns the first column that matches the earliest possible pattern, or nil.
 func (cs columns) first(patterns ...pattern) *column {
 	for _, p := range patterns {
-		i := slices.IndexFunc(cs, func(c *column) bool { return p().MatchString(c.snake) })
+		i := slices.IndexFunc(cs, func(c *column) bool { return p.match(c.snake) })
 		if i >= 0 {
 			return cs[i]
 		}
@@ -116,7 +117,20 @@ func (cs columns) first(patterns ...pattern) *column {
 }
 
 // pattern is compiled on first use, so that other commands do not pay for it at startup.
-type pattern func() *regexp.Regexp
+type pattern string
+
+var compiled sync.Map // of *regexp.Regexp by pattern
+
+func (p pattern) regexp() *regexp.Regexp {
+	re, isCompiled := compiled.Load(p)
+	if !isCompiled {
+		re = regexp.MustCompile(string(p))
+		compiled.Store(p, re)
+	}
+	return re.(*regexp.Regexp)
+}
+
+func (p pattern) match(s string) bool { return p.regexp().MatchString(s) }
 
 // table is a base table as the catalog describes it.
 type table struct {

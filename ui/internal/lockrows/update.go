@@ -21,9 +21,9 @@ const (
 	Unprintable        // a name cannot be written on a terminal, or a value was not read in full
 )
 
-var (
-	stateColumn   = compile(`(^|_)(status|state)(_|$)`)
-	runningColumn = compile(`running|processing|progress|picked|busy|started`)
+const (
+	stateColumn   pattern = `(^|_)(status|state)(_|$)`
+	runningColumn pattern = `running|processing|progress|picked|busy|started`
 )
 
 // mayKeepLock reports whether a column that the UPDATE leaves alone may be a part of the lock.
@@ -33,7 +33,7 @@ func mayKeepLock(c *column) bool {
 	return isLockPart || isOtherFlag
 }
 
-var claimedColumn = compile(`(^|_)(locked|leased|claimed|reserved|fetched)$`)
+const claimedColumn pattern = `(^|_)(locked|leased|claimed|reserved|fetched)$`
 
 func (t lockTable) veto() Veto {
 	names := append([]string{t.schema, t.name}, t.selected.names()...)
