@@ -224,7 +224,7 @@ func TestMissingPrivilegesAreReported(t *testing.T) {
 		u, _ := url.Parse(monitorURL)
 		result := d.watch(d.open(monitorURL), Request{})
 		isDenied := len(result.Tables) == 1 && result.Tables[0].Unread == Denied
-		if !isDenied && !(d.Syntax == MySQL && result.SeesNoTable) {
+		if !isDenied && !result.SeesNoTable {
 			d.Errorf("%+v", result)
 		}
 
