@@ -56,7 +56,7 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 	var last error
 	var skip skipState
 	var again revotes
-	var waitsLong, withoutMarker bool
+	var withoutMarker bool
 	for yields := 0; ; {
 		// Checked here rather than in a select, which could pick another
 		// ready case first.
@@ -71,8 +71,6 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 		attempts++
 		att := l.newAttempt(cfg, resource, token, least, sequencers)
 		att.skipState, att.entry.values, att.lead = skip, values, lead
-		waitsLong = waitsLong || l.waitsLong(att.entry.keys[0])
-		att.waitsLong = waitsLong
 		if withoutMarker {
 			att.entry.terms.marker = ""
 		}
@@ -159,6 +157,8 @@ func (l *Locker) hold(ctx context.Context, att *attempt, won lease) *Lock {
 	// Nodes that were skipped are free, and no handover will fill them.
 	k.fill.Store(att.missedAny())
 	k.start()
+	l.lists.noteGrant()
+	k.followLateReplies()
 	return k
 }
 

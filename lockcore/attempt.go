@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"dlock/lockcore/node"
@@ -29,8 +28,7 @@ type attempt struct {
 	adopted    bool          // the token was acquired elsewhere, with a TTL that is not known here
 
 	box     mailbox
-	decided atomic.Bool // a quorum has granted; the box is no longer read
-	ballots []ballot    // per node
+	ballots []ballot // per node
 	window  time.Duration
 	fence   int64
 	rounds  int // of asking
@@ -38,7 +36,6 @@ type attempt struct {
 	skipState
 	behind bool // other waiters were ahead in the last round
 
-	waitsLong  bool        // see Locker.waitsLong
 	otherLists []NodeError // nodes that show a holder with another node list
 
 	replicas int // that confirmed, with WithReplicas
@@ -94,19 +91,30 @@ type mailbox struct {
 	// quorum is how many grants must arrive before the reader is woken: fewer decide
 	// nothing. Any other event, and any read, sets it to 0.
 	quorum int
+	holder *Lock // set once the attempt has won, and Acquire has stopped reading
 }
 
-func (m *mailbox) post(e event) {
+// post buffers an event. It returns the lock that the event is too late for, or nil.
+func (m *mailbox) post(e event) (holder *Lock) {
 	m.mu.Lock()
 	m.events = append(m.events, e)
 	if e.pushed || e.vote.err != nil || e.vote.verdict != granted {
 		m.quorum = 0
 	}
-	few := len(m.events) < m.quorum
+	few, holder := len(m.events) < m.quorum, m.holder
 	m.mu.Unlock()
-	if !few {
+	if !few && holder == nil {
 		m.wake()
 	}
+	return holder
+}
+
+// setHolder returns the unread events, for which post has not returned the holder. They stay in the mailbox.
+func (m *mailbox) setHolder(k *Lock) []event {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.holder = k
+	return m.events
 }
 
 func (m *mailbox) wake() {
@@ -200,9 +208,9 @@ func (a *attempt) askNodeLater(i int, least int64, window, limit time.Duration) 
 func (a *attempt) askNode(i int, now time.Time, least int64, window, limit time.Duration) {
 	a.locker.voters[i].acquire(a.entry, least, window, limit, func(got vote) {
 		e := event{node: i, sent: now, vote: got}
-		a.box.post(e)
-		if a.decided.Load() {
-			a.noteExcluded(e)
+		holder := a.box.post(e)
+		if holder != nil {
+			holder.noteLateReply(e)
 		}
 		a.sequencers[i].next()
 	})
@@ -326,30 +334,38 @@ func (a *attempt) refusedByOne(s roundSummary) bool {
 	return false
 }
 
-// decide ends the vote once a quorum has granted. Nodes that may not vote are
-// seen to whether their answers have come already or are still to come.
-func (a *attempt) decide() {
-	a.decided.Store(true)
+// followLateReplies passes the replies that the acquisition has not read to the lock, those that
+// have arrived and those that will.
+func (k *Lock) followLateReplies() {
+	a := k.attempt
 	for i := range a.ballots {
-		a.noteExcluded(event{node: i, vote: a.ballots[i].vote})
+		a.noteAbstention(i, &a.ballots[i].vote)
 	}
-	a.box.mu.Lock()
-	defer a.box.mu.Unlock()
-	for _, e := range a.box.events {
-		a.noteExcluded(e)
+	for _, e := range a.box.setHolder(k) {
+		k.noteLateReply(e)
 	}
 }
 
-func (a *attempt) noteExcluded(e event) {
-	if e.vote.found != "" {
-		_ = a.locker.otherList(e.vote.found) // too late for this acquisition, but the next ones wait long
+// noteLateReply handles the reply of a node that the quorum did not need.
+func (k *Lock) noteLateReply(e event) {
+	if e.pushed || e.vote.err != nil || e.vote.verdict == granted {
+		return
 	}
+	k.attempt.noteAbstention(e.node, &e.vote)
+	k.checkOtherHolder(e.node, e.vote.found)
+	if k.attempt.missed(e.node) && !k.fill.Swap(true) {
+		k.wakeAfter(0)
+	}
+}
+
+// noteAbstention starts the work that lets a node vote again, if its reply says that it cannot.
+func (a *attempt) noteAbstention(i int, v *vote) {
 	switch {
-	case e.pushed || e.vote.err != nil:
-	case e.vote.verdict == uninitialized:
-		a.locker.sawUninitialized(e.node, a.cfg)
-	case e.vote.verdict == quarantined:
-		a.locker.sawQuarantine(e.node)
+	case v.err != nil:
+	case v.verdict == uninitialized:
+		a.locker.sawUninitialized(i, a.cfg)
+	case v.verdict == quarantined:
+		a.locker.sawQuarantine(i)
 	}
 }
 
@@ -404,9 +420,13 @@ func (a *attempt) win(ctx context.Context, nodes []int) (lease, error) {
 	}
 	if a.cfg.replicas > 0 {
 		a.replicas = a.locker.awaitReplicas(ctx, a, nodes)
-		if took := elapsed(won.base, a.cfg.now()); took >= won.length {
-			return lease{}, a.tooLate(took)
-		}
+	}
+	if err := a.checkNodeLists(ctx, won); err != nil {
+		return lease{}, err
+	}
+	took := elapsed(won.base, a.cfg.now())
+	if took >= won.length {
+		return lease{}, a.tooLate(took)
 	}
 	return won, nil
 }

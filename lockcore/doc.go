@@ -19,8 +19,7 @@
 // script sets the key only if it is free, with a unique [Token] and a time to
 // live, in one atomic step, and counts up the resource's fencing token. A
 // quorum of the configured nodes must agree, each within the node timeout; a
-// single Redis is a quorum of one and takes the same path. The other nodes are
-// awaited briefly, in case one shows a holder with another node list. The lock is
+// single Redis is a quorum of one and takes the same path. The lock is
 // then valid for
 //
 //	TTL − (time since before the request was sent) − (1 % of the TTL + 2 ms)

@@ -129,6 +129,7 @@ var Mutations = map[string]Option{
 	"used is new":             func(c *config) { c.faults.usedIsNew = true },
 	"any node list":           func(c *config) { c.faults.anyNodeList = true },
 	"first quorum":            func(c *config) { c.faults.firstQuorum = true },
+	"late list ignored":       func(c *config) { c.faults.lateListIgnored = true },
 	"unclaimed counts":        func(c *config) { c.faults.unclaimedCounts = true },
 	"no eviction record":      func(c *config) { c.faults.noEvictionRecord = true },
 	"undone counts":           func(c *config) { c.faults.undoneCounts = true },

@@ -2,16 +2,34 @@ package lockcore
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"dlock/lockcore/node"
 )
 
 // Two clients exclude each other only if their quorums share a node. That holds if one node list is
-// the other plus one node, and no longer with two more. Different lists matter only where they meet
-// on one lock. So a token says how many nodes its client lists, and an acquisition fails if any node
-// shows a token whose number differs by more than one. model/nodelist.pml checks that.
+// the other plus one node, but not with two more. Such lists are a mistake in the configuration,
+// which is detected and not prevented. A token says how many nodes its client lists. If any reply
+// shows a token whose number differs by more than one, the acquisition fails, or the lock is lost
+// if it has been granted. model/nodelist.pml checks that.
+
+// listCheck decides whether an acquisition waits for the nodes beyond its quorum. A Locker's first
+// does, so that a program which takes one lock finds the mistake before its work starts. So do all
+// that follow the discovery of another list.
+type listCheck struct {
+	hasGranted, sawOtherList atomic.Bool
+}
+
+func (c *listCheck) awaitsAllNodes() bool { return !c.hasGranted.Load() || c.sawOtherList.Load() }
+
+func (c *listCheck) noteGrant() {
+	if !c.hasGranted.Load() { // a write by every caller would make them contend
+		c.hasGranted.Store(true)
+	}
+}
 
 var (
 	firstUseScript = luaFile("firstuse")
@@ -38,7 +56,7 @@ func (l *Locker) otherList(value string) error {
 type listMismatch struct{ callError }
 
 func (l *Locker) metOtherList(owner string, theirs int) error {
-	l.sharesNames.Store(true)
+	l.lists.sawOtherList.Store(true)
 	return listMismatch{callError(fmt.Sprintf("%s has this lock with another node list (length %d, not %d); "+
 		"give all clients of a lock the same list, and change it one node at a time", owner, theirs, len(l.voters)))}
 }
@@ -56,41 +74,100 @@ func (a *attempt) otherListError() error {
 	return &NoQuorumError{Resource: a.resource, Need: a.locker.quorum, Reached: a.reached(), Of: len(a.ballots), Nodes: a.otherLists}
 }
 
-// waitsLong reports whether the acquisition of a lock gives the nodes beyond its quorum the whole node
-// timeout. A name that is used again does not pay for that, unless this Locker has met another list.
-func (l *Locker) waitsLong(key string) bool {
-	return l.quorum < len(l.voters) && (l.sharesNames.Load() || !l.used.has(key))
+// checkNodeLists fails an attempt that has won a lease if a node shows a holder with another list.
+func (a *attempt) checkNodeLists(ctx context.Context, won lease) error {
+	l := a.locker
+	if l.quorum == len(l.voters) {
+		return nil
+	}
+	if l.lists.awaitsAllNodes() && !a.cfg.faults.firstQuorum {
+		if err := a.awaitOtherNodes(ctx, won); err != nil {
+			return err
+		}
+	}
+	return a.checkOlderHolders(ctx)
 }
 
-// repliesDue returns how long an attempt with a quorum still waits for the other nodes, which may show
-// a holder with a shorter list.
-func (a *attempt) repliesDue(ctx context.Context, now time.Time) (left time.Duration) {
-	if a.cfg.faults.firstQuorum {
-		return 0
+// awaitOtherNodes reads the replies that the quorum did not need. It leaves the caller three
+// quarters of the lease, and half of the time until its deadline.
+func (a *attempt) awaitOtherNodes(ctx context.Context, won lease) error {
+	began := a.cfg.now()
+	limit := won.remaining(began) / 4
+	deadline, ok := ctx.Deadline()
+	if ok {
+		limit = min(limit, time.Until(deadline)/2)
 	}
+	timer := time.NewTimer(limit)
+	defer timer.Stop()
+	for {
+		now := a.cfg.now()
+		for _, e := range a.box.take(nil) {
+			a.apply(e, now)
+		}
+		left := min(a.repliesDue(now), limit-elapsed(began, now))
+		if left <= 0 || len(a.otherLists) > 0 {
+			return a.otherListError()
+		}
+		timer.Reset(left)
+		select {
+		case <-a.box.signal:
+		case <-timer.C:
+			limit = 0
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-a.locker.closing:
+			return ErrClosed
+		}
+	}
+}
+
+// repliesDue returns how long the outstanding replies are still awaited. Each node has the node timeout, and
+// its dial timeout for connecting. A node that left its last request unanswered is not awaited again.
+func (a *attempt) repliesDue(now time.Time) (left time.Duration) {
 	for i := range a.ballots {
-		b := &a.ballots[i]
-		if b.inFlight && !b.granted && !b.slow {
-			waited := elapsed(b.sent, now)
-			left = max(left, a.replyLimit(ctx, i, waited)-waited)
+		b, v := &a.ballots[i], &a.locker.voters[i]
+		if b.inFlight && !b.granted && !v.pipeliner.isUnanswered() {
+			left = max(left, v.DialTimeout()+a.cfg.nodeTimeout-elapsed(b.sent, now))
 		}
 	}
 	return left
 }
 
-// replyLimit is how long after its request node i is awaited beyond the quorum. It leaves the votes
-// enough time to count, and the caller half of its time. A node that hangs costs the long wait only once.
-func (a *attempt) replyLimit(ctx context.Context, i int, waited time.Duration) time.Duration {
-	long := min(a.cfg.nodeTimeout, a.cfg.roundLimit/2, a.cfg.ttl/4)
-	short := min(long, DefaultNodeTimeout)
-	if !a.waitsLong || a.locker.voters[i].pipeliner.isUnanswered() {
-		return short
+// checkOtherHolder ends the lock if the value that node i has in place of its token belongs to a
+// client with another list. It does not block.
+func (k *Lock) checkOtherHolder(i int, value string) {
+	l := k.locker
+	if value == "" || k.cfg.faults.lateListIgnored {
+		return
 	}
-	deadline, ok := ctx.Deadline()
-	if ok {
-		return max(short, min(long, (waited+time.Until(deadline))/2))
+	lose := func(cause error) {
+		nodes := []NodeError{{l.voters[i].Name(), cause}}
+		_ = k.lose(&LostError{Resource: k.resource, Reason: LossTaken, Holder: value, At: k.cfg.now(), Nodes: nodes})
 	}
-	return long
+	if err := l.otherList(value); err != nil {
+		lose(err)
+		return
+	}
+	holder, isOlder := l.olderToken(value)
+	if isOlder && k.Err() == nil {
+		l.askIfPredates(i, k.attempt.entry, value, func(predates bool) {
+			if predates {
+				lose(l.metOtherList(holder.Owner, 1))
+			}
+		})
+	}
+}
+
+func (k *Lock) isLostToOtherList() bool {
+	err := k.Err()
+	return err != nil && errors.As(err, new(listMismatch))
+}
+
+// olderToken parses a token that does not say how many nodes its client lists, if predates.lua can tell.
+func (l *Locker) olderToken(value string) (Token, bool) {
+	t, ok := ParseToken(value)
+	canTell := l.marker != "" && !l.cfg.faults.usedIsNew
+	return t, ok && canTell && t.listedNodes() == 0 && !t.isPlaceholder()
 }
 
 // checkOlderHolders is for the tokens of older clients, which have no number. Such a token on a
@@ -98,13 +175,9 @@ func (a *attempt) replyLimit(ctx context.Context, i int, waited time.Duration) t
 // node alone. A node that does not reply in time is passed over, like one that is down.
 func (a *attempt) checkOlderHolders(ctx context.Context) error {
 	l := a.locker
-	if l.marker == "" || l.cfg.faults.usedIsNew {
-		return nil
-	}
 	for i := range a.ballots {
 		b := &a.ballots[i]
-		t, ok := ParseToken(b.vote.found)
-		isOlder := ok && t.listedNodes() == 0 && !t.isPlaceholder()
+		t, isOlder := l.olderToken(b.vote.found)
 		if !isOlder || b.granted || a.wasOnQuorum(b.vote.found) {
 			continue
 		}
@@ -130,17 +203,22 @@ func (a *attempt) wasOnQuorum(value string) bool {
 	return nodes >= a.locker.quorum
 }
 
-func (a *attempt) predatesMarker(ctx context.Context, i int, token string) (bool, error) {
-	l, replies := a.locker, make(chan string, 1)
+// askIfPredates asks node i whether it granted a token before it had a marker. A failure counts as no.
+func (l *Locker) askIfPredates(i int, e *entry, token string, done func(predates bool)) {
 	l.voters[i].pipeliner.send(&call{
-		script: predatesScript, args: []any{4, a.entry.keys[0], a.entry.keys[1], l.marker, firstUseKey(l.cfg.prefix), token},
-		done: func(reply string, _ bool, _ error) { replies <- reply },
+		script: predatesScript, args: []any{4, e.keys[0], e.keys[1], l.marker, firstUseKey(l.cfg.prefix), token},
+		done: func(reply string, _ bool, _ error) { done(reply == "1") },
 	})
+}
+
+func (a *attempt) predatesMarker(ctx context.Context, i int, token string) (bool, error) {
+	replies := make(chan bool, 1)
+	a.locker.askIfPredates(i, a.entry, token, func(predates bool) { replies <- predates })
 	timer := time.NewTimer(a.cfg.nodeTimeout)
 	defer timer.Stop()
 	select {
-	case reply := <-replies:
-		return reply == "1", nil
+	case predates := <-replies:
+		return predates, nil
 	case <-timer.C:
 		return false, nil
 	case <-ctx.Done():

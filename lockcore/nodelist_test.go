@@ -42,7 +42,8 @@ func rejectedWith(err error, cause string) bool {
 	return errors.Is(err, lockcore.ErrNoQuorum) && strings.HasPrefix(err.Error(), "cannot acquire ") && strings.Contains(err.Error(), cause)
 }
 
-// The node with the holder replies last, after the added nodes have given a quorum.
+// The node with the holder replies last, after the added nodes have given a quorum. Connecting to it
+// takes several node timeouts.
 func TestAHolderWithAnotherListIsSeen(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"", "any node list", "first quorum"} {
@@ -53,10 +54,9 @@ func TestAHolderWithAnotherListIsSeen(t *testing.T) {
 				s.is("another name", s.listing(c.then).Do(background, "other", noWork, lockcore.WithWait(time.Minute)), nil)
 				l := s.listing(c.then)
 				for _, link := range s.clients[len(s.clients)-1].links[:c.first] {
-					link.latency = 5 * time.Millisecond
+					link.latency = 15 * time.Millisecond
 				}
 				s.untilVoting(c.then)
-				s.is("the connections", l.Do(background, "other", noWork), nil)
 				for try := range 2 {
 					err := l.Do(background, "job", noWork)
 					seen := rejectedWith(err, fmt.Sprintf("has this lock with another node list (length %d, not %d)", c.first, c.then))
@@ -72,20 +72,94 @@ func TestAHolderWithAnotherListIsSeen(t *testing.T) {
 	}
 }
 
-// Both processes run for long, and the one with three nodes has had the lock before.
-func TestAHolderWithAnotherListIsSeenWhenANameIsUsedAgain(t *testing.T) {
+// lossWithin returns why a lock has ended within a time, or nil.
+func lossWithin(k *lockcore.Lock, limit time.Duration) error {
+	select {
+	case <-k.Done():
+	case <-time.After(limit):
+	}
+	return k.Err()
+}
+
+func isLostTo(err error, cause string) bool {
+	lost, ok := errors.AsType[*lockcore.LostError](err)
+	return ok && lost.Reason == lockcore.LossTaken && strings.Contains(err.Error(), cause)
+}
+
+// otherListHolders have a client that lists only the first node acquire "job".
+var otherListHolders = map[string]func(s *scene){
+	"this version": func(s *scene) {
+		_, err := s.listing(1).Acquire(background, "job", tenMinutes)
+		s.is("the holder", err, nil)
+	},
+	"a token without a number": func(s *scene) {
+		s.is("the entry", s.nodes[0].redis.Set("lock:job", lockcore.Token{UUID: uuid.New(), Owner: "old:1"}.String()), nil)
+		s.is("the counter", s.nodes[0].redis.Set(jobCounter, fmt.Sprint("7 ", time.Now().Add(-time.Hour).UnixMilli())), nil)
+	},
+}
+
+// The process with three nodes has had the lock before, so it returns at its quorum.
+func TestALateReplyWithAnotherListEndsTheLock(t *testing.T) {
 	t.Parallel()
-	playUnused(t, 3, nil, func(s *scene) {
-		one, three := s.listing(1), s.listing(3)
-		s.clients[1].links[0].latency = 5 * time.Millisecond
-		s.is("the first use", three.Do(background, "job", noWork), nil)
-		time.Sleep(time.Minute)
-		s.is("one node", one.Do(background, "job", func(context.Context, int64) error {
-			if err := three.Do(background, "job", noWork); !rejectedWith(err, "(length 1, not 3)") {
-				t.Errorf("the second use: %v", err)
+	for name, hold := range otherListHolders {
+		for _, mutation := range []lockcore.Option{nil, lockcore.Mutations["late list ignored"]} {
+			playUnused(t, 3, mutation, func(s *scene) {
+				three := s.listing(3)
+				s.is("the first use", three.Do(background, "job", noWork), nil)
+				s.untilFree("job")
+				s.clients[0].links[0].latency = 15 * time.Millisecond
+				hold(s)
+				k, err := three.Acquire(background, "job")
+				if err != nil {
+					t.Errorf("%s: %v", name, err)
+					return
+				}
+				loss := lossWithin(k, 500*time.Millisecond) // before the first regular renewal
+				if isLostTo(loss, "(length 1, not 3)") != (mutation == nil) {
+					t.Errorf("%s, mutated: %v: %v", name, mutation != nil, loss)
+				}
+				s.is("the release", k.Release(background), loss)
+				if mutation != nil {
+					return
+				}
+				if err := three.Do(background, "job", noWork); !rejectedWith(err, "(length 1, not 3)") {
+					t.Errorf("%s, the next use: %v", name, err)
+				}
+			})
+		}
+	}
+}
+
+// The first node loses the entry, and grants the lock to a client that lists no other node.
+func TestARenewalThatShowsAnotherListEndsTheLock(t *testing.T) {
+	t.Parallel()
+	for name, hold := range otherListHolders {
+		playUnused(t, 3, nil, func(s *scene) {
+			k := s.acquire("job")
+			s.nodes[0].redis.Del(k.Key())
+			hold(s)
+			loss := lossWithin(k, s.plan.ttl/2)
+			if !isLostTo(loss, "(length 1, not 3)") {
+				t.Errorf("%s: %v", name, loss)
 			}
-			return nil
-		}), nil)
+		})
+	}
+}
+
+// The distant node has a leftover when the acquire arrives, and its reply comes after the quorum.
+func TestANodeThatRefusesLateGetsTheEntry(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 3, nil, func(s *scene) {
+		l := s.process()
+		s.is("the first use", l.Do(background, "other", noWork), nil)
+		s.clients[0].links[0].latency = 5 * time.Millisecond
+		s.leave(0, 40*time.Millisecond)
+		k, err := l.TryAcquire(background, "job")
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		s.until("the put-back", s.plan.ttl/10, func(i int) bool { return s.stored(i, k.Key()) == k.Token().String() })
 	})
 }
 
@@ -125,13 +199,12 @@ func TestAnOlderHolderOnASingleNodeIsSeen(t *testing.T) {
 			grant("lock:job")
 			time.Sleep(time.Second)
 			s.is("another name", s.try("other"), nil)
-			// An attempt that fails with one vote makes the name a used one.
 			l := s.process()
 			s.nodes[2].refuse(outOfMemory)
 			s.is("one vote", l.Do(background, "job", noWork, lockcore.WithWait(0)), lockcore.ErrNotAcquired)
 			s.nodes[2].refuse("")
 			if err := l.Do(background, "job", noWork); rejectedWith(err, "old:1 has this lock") != (mutation == nil) {
-				t.Errorf("mutated: %v, a used name: %v", mutation != nil, err)
+				t.Errorf("mutated: %v, after a failed attempt: %v", mutation != nil, err)
 			}
 			if err := s.try("job"); rejectedWith(err, "old:1 has this lock with another node list (length 1, not 3)") != (mutation == nil) {
 				t.Errorf("mutated: %v: %v", mutation != nil, err)
@@ -142,48 +215,62 @@ func TestAnOlderHolderOnASingleNodeIsSeen(t *testing.T) {
 	}
 }
 
-// playHung plays a scene in which one of three nodes hangs after the Locker has used the name "known".
+// playHung plays a scene in which one of three nodes hangs. l has not acquired a lock yet.
 func playHung(t *testing.T, play func(s *scene, l *lockcore.Locker)) {
 	p := restartPlan(3, nil)
 	p.ttl, p.nodeTimeout = 10*time.Second, 900*time.Millisecond
 	p.play(t, func(s *scene) {
-		l := s.process()
-		s.is("before the hang", l.Do(background, "known", noWork), nil)
-		s.untilFree("known")
 		s.nodes[2].site.hung.close()
 		defer s.nodes[2].site.hung.open()
-		play(s, l)
+		play(s, s.process())
 	})
 }
 
+// The scenes' nodes have a command timeout of a second.
 func TestWhatAHungNodeCostsAnAcquisition(t *testing.T) {
 	t.Parallel()
-	const short = lockcore.DefaultNodeTimeout
-	playHung(t, func(s *scene, l *lockcore.Locker) {
-		for _, c := range []struct {
-			name                 string
-			idle, deadline, want time.Duration
-		}{
-			{name: "known", deadline: time.Hour, want: short},
-			{name: "new, with a deadline", deadline: 400 * time.Millisecond, want: 200 * time.Millisecond},
-			{name: "new", deadline: time.Hour, want: 900 * time.Millisecond},
-			{name: "new, while the node counts as slow", deadline: time.Hour},
-			{name: "new, after a long pause", idle: time.Minute, deadline: time.Hour, want: short},
-		} {
-			time.Sleep(c.idle)
-			ctx, cancel := context.WithTimeout(background, c.deadline)
-			began := time.Now()
-			s.is(c.name, l.Do(ctx, c.name, noWork), nil)
-			took := time.Since(began)
-			cancel()
-			if took < c.want || took > c.want+20*time.Millisecond {
-				t.Errorf("%s: took %v, want %v", c.name, took, c.want)
+	for deadline, first := range map[time.Duration]time.Duration{time.Hour: time.Second, 400 * time.Millisecond: 200 * time.Millisecond} {
+		playHung(t, func(s *scene, l *lockcore.Locker) {
+			for i, want := range []time.Duration{first, 0, 0} {
+				ctx, cancel := context.WithTimeout(background, deadline)
+				began := time.Now()
+				s.is("the work", l.Do(ctx, fmt.Sprint("orders:", i), noWork), nil)
+				took := time.Since(began)
+				cancel()
+				if took < want || took > want+40*time.Millisecond {
+					t.Errorf("deadline %v, acquisition %d: took %v, want %v", deadline, i, took, want)
+				}
+				time.Sleep(time.Duration(i) * time.Minute) // until the node has stopped counting as slow
 			}
+		})
+	}
+}
+
+// The times are those of the bubble.
+func TestOnlyTheFirstAcquisitionWaitsForADistantNode(t *testing.T) {
+	t.Parallel()
+	const oneWay = 50 * time.Millisecond
+	p := restartPlan(3, nil)
+	p.ttl, p.nodeTimeout = 10*time.Second, time.Second
+	p.play(t, func(s *scene) {
+		l := s.process()
+		s.clients[0].links[0].latency = oneWay
+		for i := range 4 {
+			began := time.Now()
+			s.is("the work", l.Do(background, fmt.Sprint("orders:", i), noWork), nil)
+			took := time.Since(began)
+			if took > oneWay != (i == 0) {
+				t.Errorf("acquisition %d took %v", i, took)
+			}
+			time.Sleep(time.Second)
 		}
+		ctx, cancel := context.WithTimeout(background, oneWay/2)
+		defer cancel()
+		s.is("a deadline before the distant reply", l.Do(ctx, "job", noWork), nil)
 	})
 }
 
-// The node that has not replied may show another holder, so the quorum is no grant yet.
+// The node that has not replied may show another holder, so the quorum of a first acquisition is no grant yet.
 func TestGivingUpBeforeAllNodesHaveRepliedIsNoGrant(t *testing.T) {
 	t.Parallel()
 	for _, want := range []error{context.Canceled, lockcore.ErrClosed} {

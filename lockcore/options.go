@@ -301,7 +301,8 @@ type faultInjection struct {
 	slowRelease        bool          // a release clears a placeholder however late it finds that
 	usedIsNew          bool          // an older client's lock from before the node's marker counts as a leftover
 	anyNodeList        bool          // a holder with another node list counts as a leftover
-	firstQuorum        bool          // an acquisition waits only for a quorum
+	firstQuorum        bool          // a Locker's first acquisition waits only for a quorum
+	lateListIgnored    bool          // a holder with another node list counts only until the lock is granted
 	unclaimedCounts    bool          // the short lease of a handover counts as a vote for the whole TTL
 	noEvictionRecord   bool          // a recovery ignores what evictions have recorded
 	undoneCounts       bool          // an eviction counts although the node has the entry again

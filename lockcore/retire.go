@@ -65,12 +65,6 @@ func (u *usedNames) add(key string, fence int64, generation int) (idle map[strin
 	return idle
 }
 
-func (u *usedNames) has(key string) bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return u.recent[key] != 0 || u.older[key] != 0
-}
-
 func (u *usedNames) all() map[string]int64 {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -82,12 +76,11 @@ func (u *usedNames) all() map[string]int64 {
 
 // noteUse follows the end of a lock or an attempt that has counted up to fence.
 func (l *Locker) noteUse(key string, fence int64) {
-	unread := l.cfg.durable && l.quorum == len(l.voters) // by retirement and by waitsLong
-	if fence == 0 || unread {
+	if fence == 0 || l.cfg.durable {
 		return
 	}
 	idle := l.used.add(key, fence, l.cfg.recentNames)
-	if len(idle) > 0 && !l.cfg.durable {
+	if len(idle) > 0 {
 		for _, v := range l.voters {
 			l.background.Go(func() { l.retire(v, idle, deleteCounter, maxBatchSize) })
 		}

@@ -30,7 +30,6 @@ type rounds struct {
 	unreached   int  // consecutive rounds to which no quorum replied
 	markerWaits int  // rounds that were repeated for a node's marker
 	repeated    bool // a round was repeated because it was slow
-	hadQuorum   bool // only the replies of other nodes are awaited, see repliesDue
 }
 
 // run sends rounds of requests until a quorum has granted, by reply or by hand-over,
@@ -45,24 +44,17 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 	for {
 		// The first round is not cut short: without its answers there would be
 		// nothing to say but that no node answers.
-		reason := r.waits.next(ctx, a, r.canExplain() && !r.hadQuorum)
+		reason := r.waits.next(ctx, a, r.canExplain())
 		events = a.box.take(events) // also where it was not worth being woken for
 		now := a.cfg.now()
 		handedOver := r.apply(events, now)
 		if err := a.otherListError(); err != nil {
 			return lease{}, failed, err
 		}
-		if a.includeSlowNodes(r.open && reason == stepOver) || len(events) > 0 || r.hadQuorum {
+		if a.includeSlowNodes(r.open && reason == stepOver) || len(events) > 0 {
 			nodes := a.counting(now)
-			r.hadQuorum = len(nodes) >= a.locker.quorum
-			if r.hadQuorum {
-				left := a.repliesDue(ctx, now)
-				if left <= 0 {
-					return r.win(ctx, nodes)
-				}
-				if r.awaitReplies(left, reason) {
-					continue
-				}
+			if len(nodes) >= a.locker.quorum {
+				return r.win(ctx, nodes)
 			}
 		}
 		if reason == eventArrived && a.mayClaim(now) {
@@ -73,19 +65,6 @@ func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease,
 			return lease{}, result, err
 		}
 	}
-}
-
-// awaitReplies goes on waiting for the nodes beyond the quorum, unless the caller has given up.
-// The wait limit does not end that wait, or a short limit would hide another holder.
-func (r *rounds) awaitReplies(left time.Duration, reason wakeReason) bool {
-	if reason == contextEnded || reason == lockerClosed {
-		return false
-	}
-	if reason == waitOver {
-		r.waits.over.Reset(0) // in case the votes stop counting
-	}
-	r.waits.set(left)
-	return true
 }
 
 // begin starts a round.
@@ -112,14 +91,12 @@ func (r *rounds) apply(events []event, now time.Time) (handedOver bool) {
 
 // win completes an acquisition that a quorum of nodes has granted.
 func (r *rounds) win(ctx context.Context, nodes []int) (lease, outcome, error) {
-	if err := r.a.checkOlderHolders(ctx); err != nil {
-		return lease{}, failed, err
-	}
 	won, err := r.a.win(ctx, nodes)
 	switch {
 	case err == nil:
-		r.a.decide()
 		return won, held, nil
+	case len(r.a.otherLists) > 0:
+		return lease{}, failed, err
 	case context.Cause(ctx) != nil || errors.Is(err, ErrClosed):
 		return lease{}, failed, joined(r.last, err)
 	default:

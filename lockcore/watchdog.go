@@ -335,7 +335,14 @@ func (a *attempt) missed(i int) bool {
 	if a.skipped != nil && a.skipped[i] {
 		return true
 	}
-	return b.answered && !b.granted && !b.queued && b.vote.err == nil && b.vote.verdict == refused
+	if b.granted || b.queued || b.asked.IsZero() {
+		return false
+	}
+	reply := &b.vote
+	if b.inFlight {
+		reply = a.lastVote(i)
+	}
+	return reply != nil && reply.err == nil && reply.verdict == refused
 }
 
 // missedAny reports whether a node has to be filled by a renewal.

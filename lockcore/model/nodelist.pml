@@ -1,5 +1,6 @@
-/* Node lists (nodelist.go): a client is not granted a lock that a client with another list holds, and
- * the leftover of a client with a compatible list keeps nobody out.
+/* Node lists (nodelist.go): a client that has all replies does not hold a lock together with a client
+ * of another list, a Locker's first acquisition is not even granted then, and the leftover of a client
+ * with a compatible list keeps nobody out.
  *
  * A list is the first one, two or three nodes. The first client was granted the lock before the
  * second one asks, and may be an older client, whose token has no number. Replies arrive in any order.
@@ -17,6 +18,7 @@ byte entries;       /* the nodes that have the first client's token */
 bit older, held;
 byte replied, votes;
 bit rejected;
+bit isFirst, granted; /* of the second client's acquisition */
 
 #ifdef ANY_NODE_LIST
 #define OTHER_LIST false
@@ -31,7 +33,12 @@ bit rejected;
 #ifdef FIRST_QUORUM
 #define HEARD true
 #else
-#define HEARD (replied == ALL(second))
+#define HEARD (!isFirst || replied == ALL(second))
+#endif
+#ifdef LATE_LIST_IGNORED
+#define LOST false
+#else
+#define LOST (rejected || PREDATES)
 #endif
 
 inline reply(i) {
@@ -46,12 +53,14 @@ inline reply(i) {
 active proctype world() {
   select(first : 1 .. 3); select(second : 1 .. 3); select(entries : 1 .. 7);
   if :: older = 1 :: skip fi;
+  if :: isFirst = 1 :: skip fi;
   entries = entries & ALL(first);
   held = QUORUM(entries, first) && (entries & 1 || second > 1);
 end:
   do
   :: reply(0) :: reply(1) :: reply(2)
-  :: d_step { QUORUM(votes, second) && HEARD && !rejected && !PREDATES -> assert(held == 0) }
+  :: d_step { QUORUM(votes, second) && HEARD && !rejected && !PREDATES -> granted = 1; assert(!(isFirst && held)) }
+  :: d_step { granted && replied == ALL(second) && !LOST -> assert(held == 0) }
   :: d_step { first == second && QUORUM(votes, second) && (rejected || PREDATES) -> assert(false) }
   od
 }
