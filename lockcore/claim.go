@@ -25,7 +25,7 @@ const (
 
 // withClaim runs the recovery of node i for at most limit, unless another client has the claim.
 // following is how long this client has known of the quarantine.
-func (l *Locker) withClaim(i int, limit, following time.Duration, recovery func(context.Context) error) error {
+func (l *Locker) withClaim(i int, limit, following time.Duration, run func(context.Context) error) error {
 	client, claim := l.voters[i].Client(), CompanionKey(l.cfg.prefix, FenceCompanion, l.marker)
 	longLived := following > l.cfg.brief || l.cfg.faults.anyClaimant
 	if reply, err := l.voters[i].eval(claimScript, claim, leaseRecoveryPause.Milliseconds(), longLived); reply != "1" {
@@ -34,7 +34,7 @@ func (l *Locker) withClaim(i int, limit, following time.Duration, recovery func(
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	result := make(chan error)
-	l.background.Go(func() { result <- recovery(ctx) })
+	l.background.Go(func() { result <- run(ctx) })
 	renew := time.NewTicker(leaseRecoveryPause / 2)
 	defer renew.Stop()
 	closing := l.closing

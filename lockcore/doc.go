@@ -58,6 +58,18 @@
 // queue; where such clients are about, some releases leave the lock free for them
 // for a moment.
 //
+// # Where to read the code
+//
+//   - Redlock's four steps: Locker.acquire in acquire.go.
+//   - SET NX PX: script/free.lua, and script/acquire.lua for a lock that is held or has waiters.
+//   - The release, a compare-and-delete: script/own.lua and script/release.lua, sent by release.go.
+//   - The quorum and the validity: quorum.go. rounds.go counts the votes as they arrive.
+//   - The watchdog: watchdog.go, and Lock.extendRound in lock.go.
+//   - Fencing tokens: fencing.go.
+//   - Waiting: queue.go. Retries: retry.go. Restarted nodes: quarantine.go, admission.go and recovery.go.
+//
+// docs/internals/protocol.md explains why each step is safe.
+//
 // # Errors
 //
 // Acquire and TryAcquire return a [NotAcquiredError], a [NoQuorumError], or an error

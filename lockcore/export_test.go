@@ -27,7 +27,7 @@ func (k *Lock) ValidSince() time.Time {
 const ClockCheck = clockCheck
 
 // Hear has the Locker receive a message as if node had published it.
-func (l *Locker) Hear(node int, payload string) { l.handleHandoff(node, payload) }
+func (l *Locker) Hear(node int, payload string) { l.handleHandover(node, payload) }
 
 // PutBackRequest is how the request ends that puts the lock's entry back where
 // it is missing, on the wire.
@@ -206,11 +206,11 @@ func (l *Locker) LeadLocks(ctx context.Context, name string, work task) error {
 
 // Remembered counts the tokens and alarms that the Locker keeps.
 func (l *Locker) Remembered() int {
-	l.handoffs.mu.Lock()
-	defer l.handoffs.mu.Unlock()
+	l.handovers.mu.Lock()
+	defer l.handovers.mu.Unlock()
 	l.schedule.mu.Lock()
 	defer l.schedule.mu.Unlock()
-	return len(l.handoffs.handlers) + len(l.schedule.alarms)
+	return len(l.handovers.handlers) + len(l.schedule.alarms)
 }
 
 // Held lists the locks that the Locker holds, except those being renewed at this moment.

@@ -31,6 +31,22 @@ const (
 
 var errLeaseRecovery = errors.New("cannot recover this node's locks from the other nodes")
 
+// recovery is one try to shorten a node's quarantine. Its steps are:
+//
+//  1. scan: list the long leases on the node and on the witnesses;
+//  2. restore: delete the node's entries that are over, and copy the others to it;
+//  3. verify: check that enough witnesses have kept their data meanwhile;
+//  4. settle: make the quarantine end when brief leases have expired.
+//
+// The node does not vote during any step, and only the last changes its marker. So a recovery may fail
+// or be repeated at any point.
+type recovery struct {
+	locker     *Locker
+	node       int
+	quarantine quarantine
+	witnesses  witnesses
+}
+
 // recoverLeases copies the long leases of the other nodes to node i, and makes its
 // quarantine end when brief leases have expired. It may take as long as the quarantine lasts.
 func (l *Locker) recoverLeases(i int, q quarantine, following time.Duration) error {
@@ -38,11 +54,13 @@ func (l *Locker) recoverLeases(i int, q quarantine, following time.Duration) err
 	if !l.suffice(others) {
 		return errFewWitnesses
 	}
-	return l.withClaim(i, q.left, following, func(ctx context.Context) error { return l.copyLeases(ctx, i, q, others) })
+	r := recovery{locker: l, node: i, quarantine: q, witnesses: others}
+	return l.withClaim(i, q.left, following, r.copyLeases)
 }
 
-func (l *Locker) copyLeases(ctx context.Context, i int, q quarantine, others witnesses) error {
-	nodes := append([]int{i}, slices.Sorted(maps.Keys(others))...)
+func (r *recovery) copyLeases(ctx context.Context) error {
+	l := r.locker
+	nodes := append([]int{r.node}, slices.Sorted(maps.Keys(r.witnesses))...)
 	keys, err := l.longLeases(ctx, nodes)
 	if kind := node.Classify(err); kind == node.Forbidden || kind == node.Refused {
 		return &Obstacle{}
@@ -60,21 +78,26 @@ func (l *Locker) copyLeases(ctx context.Context, i int, q quarantine, others wit
 	if len(occupied) > 0 {
 		return &Obstacle{Keys: occupied}
 	}
-	// A witness that has restarted meanwhile may have lost a lease before it was read, and a
-	// cursor of its earlier run skips keys.
-	after := l.readMarkers(i)
-	maps.DeleteFunc(others, func(j int, before storedMarker) bool {
+	if !r.verifyWitnesses() {
+		return errFewWitnesses
+	}
+	_, err = l.voters[r.node].eval(settleScript, l.marker, r.quarantine.marker, l.cfg.brief.Milliseconds())
+	return err
+}
+
+// verifyWitnesses drops the witnesses that have restarted, and reports whether enough remain. Such a
+// witness may have lost a lease before it was read, and a cursor of its earlier run skips keys.
+func (r *recovery) verifyWitnesses() bool {
+	l := r.locker
+	after := l.readMarkers(r.node)
+	maps.DeleteFunc(r.witnesses, func(j int, before storedMarker) bool {
 		m, replied := after[j]
 		if l.cfg.faults.anyRun {
 			m.Run = before.Run
 		}
 		return (!replied || !m.follows(before)) && !l.cfg.faults.oldCursor
 	})
-	if !l.suffice(others) {
-		return errFewWitnesses
-	}
-	_, err = l.voters[i].eval(settleScript, l.marker, q.marker, l.cfg.brief.Milliseconds())
-	return err
+	return l.suffice(r.witnesses)
 }
 
 // longLeases lists the keys of the locks that last for longer than brief ones on any of the nodes.

@@ -161,7 +161,7 @@ func (r *pendingRelease) replied(i int, fence int64, late time.Duration, a answe
 	if complete {
 		// Not earlier: a late hand-over message would trigger a second release, and
 		// this one would then find the lock gone.
-		l.handoffs.unregister(att.entry.token)
+		l.handovers.unregister(att.entry.token)
 	}
 	if a.err != nil && att.mayHaveEntry(i) {
 		l.voters[i].unreleased.Store(new(a.err))
@@ -307,7 +307,7 @@ func (k *Lock) keep(ctx context.Context, since time.Time) (kept bool, err error)
 	}
 	// A late hand-over to a token without a handler is answered with a release.
 	token := k.attempt.entry.token
-	time.AfterFunc(min(hold.remaining(k.cfg.now()), k.attempt.tombstone()), func() { l.handoffs.unregister(token) })
+	time.AfterFunc(min(hold.remaining(k.cfg.now()), k.attempt.tombstone()), func() { l.handovers.unregister(token) })
 	switch {
 	case lost != nil:
 		return true, lost

@@ -2,118 +2,88 @@ package lockcore
 
 import (
 	"context"
-	"errors"
+	"slices"
 	"time"
 )
 
-type outcome int
-
-const (
-	undecided outcome = iota // the attempt goes on
-	held
-	failed // there is no point in going on, or no time
-	yield  // give back, and go on with the same ticket
-	rejoin // give back, and go on with a new ticket
-	// unmarkedProbe is for ProbeResource on a new deployment: go on as if each node had a marker.
-	unmarkedProbe
-)
-
-// rounds is the state of one call of [attempt.run]. A round is one request to each node, and their replies.
+// rounds is the state of one call of awaitQuorum. A round is one request to each node, and their replies. It is
+// open until all have come or the node timeout has passed, and then closed until the next poll. A handover
+// can complete a quorum in either state.
 type rounds struct {
-	a     *attempt
-	limit *waitLimit
-	waits waits
-	last  error // why the last round, or an earlier attempt, failed
-	open  bool  // a reply of this round may still come
+	attempt *attempt
+	limit   *waitLimit
+	waits   waits
+	open    bool
 
-	polls       int  // rounds that were followed by a pause
-	unreached   int  // consecutive rounds to which no quorum replied
 	markerWaits int  // rounds that were repeated for a node's marker
 	repeated    bool // a round was repeated because it was slow
 }
 
-// run sends rounds of requests until a quorum has granted, by reply or by hand-over,
-// until the attempt must be abandoned, or until the wait is over. last is why earlier
-// attempts failed.
-func (a *attempt) run(ctx context.Context, limit *waitLimit, last error) (lease, outcome, error) {
-	a.listen()
-	r := rounds{a: a, limit: limit, last: last, waits: waits{timers: &a.locker.timers, until: limit.until}}
+// awaitQuorum counts the votes of the round that askAll has started, and sends more rounds while the attempt
+// waits in the queue. It returns the nodes that have voted, or why the attempt must be abandoned.
+func (a *attempt) awaitQuorum(ctx context.Context, limit *waitLimit) ([]int, *failure) {
+	r := rounds{attempt: a, limit: limit, open: true, waits: waits{timers: &a.locker.timers, until: limit.until, first: a.cfg.nodeTimeout}}
 	defer r.waits.stop()
-	r.begin(ctx)
 	var events []event
 	for {
-		// The first round is not cut short: without its answers there would be
-		// nothing to say but that no node answers.
+		// The wait limit does not end the first round, whose replies say why the lock was not acquired.
 		reason := r.waits.next(ctx, a, r.canExplain())
-		events = a.box.take(events) // also where it was not worth being woken for
+		events = a.box.take(events) // also those that did not wake the reader
 		now := a.cfg.now()
 		handedOver := r.apply(events, now)
 		if err := a.otherListError(); err != nil {
-			return lease{}, failed, err
+			return nil, &failure{giveUp, err}
 		}
 		if a.includeSlowNodes(r.open && reason == stepOver) || len(events) > 0 {
-			nodes := a.counting(now)
-			if len(nodes) >= a.locker.quorum {
-				return r.win(ctx, nodes)
+			votes := a.counting(now)
+			if len(votes) >= a.locker.quorum {
+				return slices.Clone(votes), nil
 			}
 		}
 		if reason == eventArrived && a.mayClaim(now) {
 			r.begin(ctx)
 			continue
 		}
-		if result, err := r.wake(ctx, reason, handedOver); result != undecided {
-			return lease{}, result, err
+		failed := r.wake(ctx, reason, handedOver)
+		if failed != nil {
+			return nil, failed
 		}
 	}
 }
 
-// begin starts a round.
+// begin starts another round.
 func (r *rounds) begin(ctx context.Context) {
 	r.open = true
-	r.waits.set(r.a.cfg.nodeTimeout)
-	r.a.ask(ctx)
+	r.waits.set(r.attempt.cfg.nodeTimeout)
+	r.attempt.askAll(ctx, r.attempt.cfg.now())
 }
 
 // canExplain reports whether some round has ended, so that an error can say why the lock was not acquired.
-func (r *rounds) canExplain() bool { return r.last != nil || !r.open }
+func (r *rounds) canExplain() bool { return r.attempt.lastError != nil || !r.open }
 
-// apply counts the votes, and reports whether one that counts is a hand-over.
+// apply updates the ballots, and reports whether a node that counts has handed the lock over.
 func (r *rounds) apply(events []event, now time.Time) (handedOver bool) {
+	a := r.attempt
 	for _, e := range events {
-		r.a.apply(e, now)
+		a.apply(e, now)
 		if e.vote.verdict == quarantined {
-			r.a.locker.sawQuarantine(e.node)
+			a.locker.sawQuarantine(e.node)
 		}
-		handedOver = handedOver || e.pushed && !r.a.ballots[e.node].slow
+		handedOver = handedOver || e.pushed && !a.ballots[e.node].slow
 	}
 	return handedOver
 }
 
-// win completes an acquisition that a quorum of nodes has granted.
-func (r *rounds) win(ctx context.Context, nodes []int) (lease, outcome, error) {
-	won, err := r.a.win(ctx, nodes)
-	switch {
-	case err == nil:
-		return won, held, nil
-	case len(r.a.otherLists) > 0:
-		return lease{}, failed, err
-	case context.Cause(ctx) != nil || errors.Is(err, ErrClosed):
-		return lease{}, failed, joined(r.last, err)
-	default:
-		return lease{}, yield, err
-	}
-}
-
-// wake does what is due while no quorum has granted.
-func (r *rounds) wake(ctx context.Context, reason wakeReason, handedOver bool) (outcome, error) {
-	a := r.a
+// wake does what is due while no quorum has granted. It returns nil if the attempt goes on.
+func (r *rounds) wake(ctx context.Context, reason wakeReason, handedOver bool) *failure {
+	a := r.attempt
 	switch reason {
 	case eventArrived:
 		if handedOver && !r.open {
 			r.waits.set(verifyPeriod)
 		}
-		if !r.open || !a.complete() {
-			return undecided, nil
+		if !r.open || !a.isRoundComplete() {
+			return nil
 		}
 		return r.end(ctx, false)
 	case stepOver:
@@ -121,78 +91,80 @@ func (r *rounds) wake(ctx context.Context, reason wakeReason, handedOver bool) (
 			return r.poll(ctx)
 		}
 		if a.cfg.faults.silenceIsConsent && a.consent() {
-			return undecided, nil
+			return nil
 		}
 		return r.end(ctx, true)
 	case waitOver:
-		if !a.lastTry && a.alone() {
-			// The lock is free, but left to others for a moment that we have not.
-			a.lastTry = true
+		if !a.queue.isLeaving && a.awaitsGap() {
+			// The lock is free, and a request that does not queue gets it even in a gap.
+			a.queue.isLeaving = true
 			r.begin(ctx)
-			return undecided, nil
+			return nil
 		}
-		if r.last == nil || !r.open {
-			r.last = a.refusal(a.summarize(a.cfg.now(), true))
+		if a.lastError == nil || !r.open {
+			a.lastError = a.refusal(a.summarize(a.cfg.now(), true))
 		}
-		return failed, a.locker.atWaitLimit(r.last, *r.limit)
+		return &failure{giveUp, a.locker.atWaitLimit(a.lastError, *r.limit)}
 	case contextEnded:
-		if s := a.summarize(a.cfg.now(), false); s.refused > 0 && (r.last == nil || !r.open) {
-			r.last = a.refusal(s)
+		s := a.summarize(a.cfg.now(), false)
+		if s.refused > 0 && (a.lastError == nil || !r.open) {
+			a.lastError = a.refusal(s)
 		}
-		return failed, joined(r.last, context.Cause(ctx))
+		return &failure{giveUp, joined(a.lastError, context.Cause(ctx))}
 	default: // lockerClosed
-		return failed, joined(r.last, ErrClosed)
+		return &failure{giveUp, joined(a.lastError, ErrClosed)}
 	}
 }
 
-// poll starts the round after a pause.
-func (r *rounds) poll(ctx context.Context) (outcome, error) {
-	a := r.a
-	// Late replies count too: a round is unreached only if no quorum
-	// has replied since the last request.
-	if a.reached() < a.locker.quorum {
-		r.unreached++
-		if r.unreached >= 2 {
-			return rejoin, r.last
+// isRoundComplete reports whether a round needs no more replies: all have come, or the caller does not
+// wait and too many nodes have refused. These nodes do not end a round early:
+//
+//   - unreachable ones, since the error should say how many of the others replied;
+//   - those without a marker, since the others show whether the deployment is new;
+//   - those in a quarantine that the caller may wait for, see revotes.
+func (a *attempt) isRoundComplete() bool {
+	taken, missing := 0, 0
+	for i := range a.ballots {
+		switch b := &a.ballots[i]; {
+		case b.slow:
+		case b.inFlight:
+			missing++
+		case b.vote.verdict == quarantined && a.cfg.revotes > 0:
+		case !b.granted && b.vote.err == nil && b.vote.verdict != uninitialized:
+			taken++
 		}
-	} else {
-		r.unreached = 0
 	}
-	if r.polls > longSkipPolls || a.shortSkipLeft() == 0 {
-		a.skipped = nil // the holder may have its vote again
-	}
-	r.begin(ctx)
-	return undecided, nil
+	return missing == 0 || a.cfg.wait == 0 && taken > len(a.ballots)-a.locker.quorum
 }
 
-// end evaluates a round without a quorum. It is repeated at once if it says nothing about the lock.
-func (r *rounds) end(ctx context.Context, timedOut bool) (outcome, error) {
-	a := r.a
+// end closes a round without a quorum. The round is repeated at once if it says nothing about the lock.
+func (r *rounds) end(ctx context.Context, timedOut bool) *failure {
+	a := r.attempt
 	r.open = false
 	s := a.summarize(a.cfg.now(), timedOut)
 	if a.resource == ProbeResource && a.isNewDeployment(s.uninitialized) {
-		return unmarkedProbe, nil
+		return &failure{next: probeUnmarked}
 	}
 	if r.awaitMarkers(ctx, s) {
 		r.begin(ctx)
-		return undecided, nil
+		return nil
 	}
-	if a.skipped != nil && s.refused < a.locker.quorum {
-		a.skipped = nil
+	if a.queue.skipped != nil && s.refused < a.locker.quorum {
+		a.queue.skipped = nil
 		r.begin(ctx)
-		return undecided, nil
+		return nil
 	}
 	took := a.lapsed()
 	if took > 0 && took < a.validity() && !r.repeated {
 		// Too slow only for roundLimit, perhaps because the connections were new.
 		r.repeated = true
 		r.begin(ctx)
-		return undecided, nil
+		return nil
 	}
-	r.last = a.refusal(s)
-	a.cfg.observer.refused(ctx, &a.locker.reporter, a.resource, r.last)
+	a.lastError = a.refusal(s)
+	a.cfg.observer.refused(ctx, &a.locker.reporter, a.resource, a.lastError)
 	if took > 0 {
-		return yield, a.tooLate(took)
+		return &failure{yield, a.tooLate(took)}
 	}
 	return r.afterRefusal(s)
 }
@@ -203,8 +175,8 @@ func (r *rounds) awaitMarkers(ctx context.Context, s roundSummary) (waited bool)
 	if len(s.uninitialized) == 0 && s.due <= 0 {
 		return false
 	}
-	l := r.a.locker
-	marked := r.a.mark(s.uninitialized)
+	l := r.attempt.locker
+	marked := r.attempt.mark(s.uninitialized)
 	decisive := s.granted+s.refused < l.quorum || s.granted+s.due >= l.quorum
 	if !decisive || r.markerWaits >= maxMarkerWaits {
 		return false
@@ -221,41 +193,16 @@ func (r *rounds) awaitMarkers(ctx context.Context, s roundSummary) (waited bool)
 	return true
 }
 
-// afterRefusal decides whether to give up, to give the votes back, or to pause and poll.
-func (r *rounds) afterRefusal(s roundSummary) (outcome, error) {
-	a, l := r.a, r.a.locker
-	if a.cfg.wait == 0 || a.lastTry {
-		return failed, l.atWaitLimit(r.last, *r.limit)
-	}
-	if len(s.silent) > len(l.voters)-l.quorum && !a.worthRetrying(s.silent) {
-		return failed, r.last
-	}
-	r.extendForQuarantine()
-	if s.granted > 0 && s.older {
-		a.skipGranted()
-		return yield, r.last
-	}
-	if s.refused > 0 {
-		l.readClocks()
-	}
-	if a.isMisplaced() {
-		return yield, r.last
-	}
-	a.updateSkip(s)
-	r.waits.set(a.nextPoll(s, r.polls))
-	r.polls++
-	return undecided, nil
-}
-
 // extendForQuarantine lengthens the wait, once, if a quarantine is what prevents a quorum.
 func (r *rounds) extendForQuarantine() {
-	limit := r.limit
-	if _, outage := quarantineLeft(r.last); !outage || limit.inQuarantine <= 0 || lacksWitnesses(r.last) {
+	a, limit := r.attempt, r.limit
+	_, outage := quarantineLeft(a.lastError)
+	if !outage || limit.inQuarantine <= 0 || lacksWitnesses(a.lastError) {
 		return
 	}
 	*limit = waitLimit{until: limit.until.Add(limit.inQuarantine), length: limit.length + limit.inQuarantine}
 	r.waits.until = limit.until
 	if r.waits.over != nil {
-		r.waits.over.Reset(limit.until.Sub(r.a.cfg.now()))
+		r.waits.over.Reset(limit.until.Sub(a.cfg.now()))
 	}
 }

@@ -22,7 +22,7 @@ import (
 func BenchmarkServerInstructions(b *testing.B) {
 	server := startCountedServer(b)
 	cfg := &config{prefix: DefaultPrefix, ttl: 10 * time.Second, retention: time.Hour, now: time.Now}
-	marker, channel := NodeKey(cfg.prefix), newHandoffListener(cfg.prefix, 1).channel
+	marker, channel := NodeKey(cfg.prefix), newHandoverListener(cfg.prefix, 1).channel
 	if err := server.pipeliner.client.Set(b.Context(), marker, fmt.Sprintf("0 10000 %040d", 0), 0).Err(); err != nil {
 		b.Fatal(err)
 	}

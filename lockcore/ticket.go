@@ -63,7 +63,9 @@ func (c *nodeClocks) note(i int, least, most time.Duration) {
 }
 
 // isMisplaced reports whether the attempt's ticket was written by a clock that has proved wrong.
-func (a *attempt) isMisplaced() bool { return (a.locker.ticketLead() - a.lead).Abs() > ticketTolerance }
+func (a *attempt) isMisplaced() bool {
+	return (a.locker.ticketLead() - a.queue.lead).Abs() > ticketTolerance
+}
 
 // ticketAt is the ticket of a request that began at a time by our clock. A token has no sign.
 func ticketAt(began time.Time, lead time.Duration) int64 { return max(0, began.Add(lead).UnixMicro()) }

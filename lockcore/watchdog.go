@@ -332,7 +332,7 @@ func (k *Lock) awaitsEviction(i int, counter int64) bool {
 // missed reports whether the lock was won without node i, and no hand-over will follow there.
 func (a *attempt) missed(i int) bool {
 	b := &a.ballots[i]
-	if a.skipped != nil && a.skipped[i] {
+	if a.queue.skips(i) {
 		return true
 	}
 	if b.granted || b.queued || b.asked.IsZero() {

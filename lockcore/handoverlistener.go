@@ -1,0 +1,209 @@
+package lockcore
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/google/uuid"
+
+	"dlock/lockcore/node"
+)
+
+// handoverListener receives the grants that nodes publish when a release hands a lock
+// over to a waiter of this Locker. All waiters share one subscription per node, which
+// the first Acquire that may wait starts. Polling finds the grants that it misses.
+type handoverListener struct {
+	channel string
+	once    sync.Once
+	// ready[i] is true while node i is known to deliver to us. Queueing
+	// earlier would get the waiter dropped for having no subscriber. For the
+	// servers of a cluster, shards has this state.
+	ready  []atomic.Bool
+	shards sync.Map // from *node.Node to *atomic.Bool
+
+	mu       sync.Mutex
+	handlers map[string]func(node int, fence int64) // by token
+}
+
+func newHandoverListener(prefix string, nodes int) *handoverListener {
+	return &handoverListener{
+		channel:  prefix + wakeName + ":" + uuid.NewString(),
+		ready:    make([]atomic.Bool, nodes),
+		handlers: make(map[string]func(int, int64)),
+	}
+}
+
+// register sets the handler for handovers to a token, replacing any earlier one.
+func (h *handoverListener) register(token string, handler func(node int, fence int64)) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.handlers[token] = handler
+}
+
+// unregister removes a token's handler. A later handover to the token is released.
+func (h *handoverListener) unregister(token string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	delete(h.handlers, token)
+}
+
+// isRegistered reports whether a token is one that this Locker holds or is acquiring with.
+func (h *handoverListener) isRegistered(token string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.handlers[token] != nil
+}
+
+// startSubscriptions starts the subscriptions, once, and does not wait for them.
+func (l *Locker) startSubscriptions() {
+	l.handovers.once.Do(func() {
+		for i, v := range l.voters {
+			l.background.Go(func() { l.subscribe(i, v) })
+		}
+	})
+}
+
+// subscribe listens to one node until the Locker is closed. A cluster needs a
+// subscription on each primary: PUBLISH counts only the listeners on the server that
+// hands over, and which server that is depends on the key.
+func (l *Locker) subscribe(i int, v voter) {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	l.background.Go(func() {
+		select {
+		case <-l.closing:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	if v.Topology() != node.Cluster {
+		l.listen(ctx, i, v.Client(), &l.handovers.ready[i])
+		return
+	}
+	listening := make(map[*node.Node]context.CancelFunc)
+	for ctx.Err() == nil {
+		present, changed, err := v.Shards(ctx)
+		if err == nil {
+			for shard, stop := range listening {
+				if !slices.Contains(present, shard) {
+					stop()
+					l.handovers.shards.Delete(shard)
+					delete(listening, shard)
+				}
+			}
+			for _, shard := range present {
+				if listening[shard] != nil {
+					continue
+				}
+				ctx, stop := context.WithCancel(ctx)
+				listening[shard] = stop
+				ready := new(atomic.Bool)
+				l.handovers.shards.Store(shard, ready)
+				l.background.Go(func() { l.listen(ctx, i, shard.Client(), ready) })
+			}
+		}
+		check := time.NewTimer(shardCheck)
+		select {
+		case <-ctx.Done():
+		case <-changed:
+		case <-check.C:
+			var some []string
+			for shard := range listening {
+				some = append(some, shard.Addr())
+				if len(some) == shardsAsked {
+					break
+				}
+			}
+			_, _ = v.Primaries(ctx, some...) // what it finds changes the shards
+		}
+		check.Stop()
+	}
+	for _, stop := range listening {
+		stop()
+	}
+}
+
+// A cluster may gain masters that nothing of ours was sent to: every shardCheck
+// some servers are asked for them.
+const (
+	shardCheck  = 5 * time.Second
+	shardsAsked = 3
+)
+
+// delivers reports whether the server of a key on node i is known to deliver to us.
+func (l *Locker) delivers(i int, key string) bool {
+	if l.voters[i].Topology() != node.Cluster {
+		return l.handovers.ready[i].Load()
+	}
+	ready, ok := l.handovers.shards.Load(l.voters[i].KnownServerFor(key))
+	return ok && ready.(*atomic.Bool).Load()
+}
+
+// listen handles the messages of one server until ctx ends. ready is true while that
+// server delivers.
+func (l *Locker) listen(ctx context.Context, i int, server subscriber, ready *atomic.Bool) {
+	s := subscription{server: server, channel: l.handovers.channel, pingTimeout: max(minPingTimeout, l.voters[i].Timeout())}
+	if l.cfg.faults.noPingTimeout {
+		s.pingTimeout = 24 * time.Hour
+	}
+	deliveries := s.deliveries(ctx)
+	if l.voters[i].Borrowed() {
+		// The program's dialer may heed no context, and must not hold up Close.
+		deliveries = detached(ctx, deliveries)
+	}
+	for d := range deliveries {
+		if d.message == nil {
+			ready.Store(d.subscribed)
+		} else if g := l.voters[i].restartGuard; g == nil || g.trusted() {
+			l.handleHandover(i, d.message.Payload)
+		}
+	}
+	ready.Store(false)
+}
+
+// handleHandover handles a message from serve in common.lua: granted FENCE TOKEN KEY. Any
+// client that may publish can send anything here. A grant to a token without a handler
+// is answered with a release of exactly that token, which is harmless if the token holds
+// nothing.
+func (l *Locker) handleHandover(i int, payload string) {
+	fields := strings.SplitN(payload, " ", 4)
+	if len(fields) != 4 || fields[0] != "granted" {
+		return
+	}
+	fence, err := strconv.ParseInt(fields[1], 10, 64)
+	if err != nil {
+		return
+	}
+	token, ok := ParseToken(fields[2])
+	if !ok {
+		return
+	}
+	l.handovers.mu.Lock()
+	handler := l.handovers.handlers[fields[2]]
+	l.handovers.mu.Unlock()
+	_, mine := strings.CutPrefix(fields[3], l.cfg.prefix)
+	cluster := l.voters[i].Topology() == node.Cluster
+	switch {
+	case handler != nil && !cluster:
+		handler(i, fence)
+		return
+	case !mine:
+		return
+	case handler != nil:
+		// Servers of a cluster pass on what any of them publishes, also where
+		// the one that has the lock found no subscriber and granted nothing.
+		l.voters[i].told(newEntry(&l.cfg, l.marker, fields[3], token, ""), fence, func(ok bool, err error) {
+			if ok {
+				handler(i, fence)
+			}
+		})
+		return
+	}
+	// An abandoned attempt was served after all.
+	l.voters[i].release(newEntry(&l.cfg, l.marker, fields[3], token, ""), 0, 0, noGap, 0, func(answer) {})
+}

@@ -1,0 +1,164 @@
+package lockcore
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/lockcore/node"
+)
+
+const (
+	// pingAfter is how long a subscription may be idle before it is tested.
+	pingAfter = 3 * time.Second
+	// minPingTimeout keeps a short command timeout from replacing subscriptions that are
+	// only slow: handovers are missed meanwhile.
+	minPingTimeout   = time.Second
+	resubscribePause = 100 * time.Millisecond
+)
+
+type subscriber interface {
+	Subscribe(ctx context.Context, channels ...string) *redis.PubSub
+}
+
+// subscription is a channel on one server. The health check of go-redis only writes its
+// PING, which succeeds for many minutes on a connection that a firewall has dropped.
+// This one waits for the reply, and replaces the connection if there is none.
+type subscription struct {
+	server      subscriber
+	channel     string
+	pingTimeout time.Duration
+}
+
+// delivery is a message, or else a change of whether the server delivers.
+type delivery struct {
+	message    *redis.Message
+	subscribed bool
+}
+
+// deliveries yields what the server sends, until ctx ends or the client is closed.
+func (s subscription) deliveries(ctx context.Context) iter.Seq[delivery] {
+	return func(yield func(delivery) bool) {
+		for ctx.Err() == nil && s.receive(ctx, yield) {
+		}
+	}
+}
+
+// receive reads one PubSub, which reconnects by itself after errors that it notices.
+// It reports whether another PubSub is to take over.
+func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bool {
+	ctx, cancel := context.WithCancel(ctx)
+	sub := s.server.Subscribe(ctx) // connects with the first channel, below
+	replied := make(chan struct{}, 1)
+	var subscribed atomic.Bool
+	var helpers sync.WaitGroup
+	defer helpers.Wait()
+	defer cancel()
+	helpers.Go(func() {
+		<-ctx.Done()
+		_ = sub.Close() // ends Receive, and a write that blocks
+	})
+	_ = sub.Subscribe(ctx, s.channel) // after an error Receive connects and subscribes again
+	helpers.Go(func() {
+		defer cancel()
+		s.monitor(ctx, sub, replied, &subscribed)
+	})
+
+	for failures := 0; ; {
+		var got any
+		err := node.CatchHugeReply(func() (err error) { got, err = sub.Receive(ctx); return err })
+		_, refusal := errors.AsType[redis.Error](err)
+		if err == nil || refusal {
+			select {
+			case replied <- struct{}{}:
+			default:
+			}
+		} else if subscribed.Swap(false) && !yield(delivery{}) {
+			return false
+		}
+		if err != nil {
+			if ctx.Err() != nil || isClientClosed(err) {
+				return ctx.Err() != nil
+			}
+			failures++
+			if failures > 1 {
+				select {
+				case <-time.After(resubscribePause):
+				case <-ctx.Done():
+				}
+			}
+			continue
+		}
+		failures = 0
+		var d delivery
+		switch got := got.(type) {
+		case *redis.Subscription:
+			d.subscribed = got.Kind == "subscribe"
+			subscribed.Store(d.subscribed)
+		case *redis.Message:
+			d.message = got
+		default:
+			continue
+		}
+		if !yield(d) {
+			return false
+		}
+	}
+}
+
+// monitor returns when the server has not replied to a probe in time, or ctx ends.
+func (s subscription) monitor(ctx context.Context, sub *redis.PubSub, replied <-chan struct{}, subscribed *atomic.Bool) {
+	timer := time.NewTimer(pingAfter)
+	defer timer.Stop()
+	for probed := false; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-replied:
+			probed = false
+			timer.Reset(pingAfter)
+		case <-timer.C:
+			if probed {
+				return
+			}
+			probed = true
+			// A probe that cannot be sent gets no reply, so its error adds nothing.
+			if subscribed.Load() {
+				_ = sub.Ping(ctx)
+			} else {
+				_ = sub.Subscribe(ctx, s.channel) // a busy server may have refused it
+			}
+			timer.Reset(s.pingTimeout)
+		}
+	}
+}
+
+// detached yields the messages and ends with ctx, without waiting for their source to end.
+func detached(ctx context.Context, messages iter.Seq[delivery]) iter.Seq[delivery] {
+	return func(yield func(delivery) bool) {
+		passed := make(chan delivery)
+		go func() {
+			for message := range messages {
+				select {
+				case passed <- message:
+				case <-ctx.Done():
+				}
+			}
+		}()
+		for {
+			select {
+			case message := <-passed:
+				if !yield(message) {
+					return
+				}
+			case <-ctx.Done():
+				return
+			}
+		}
+	}
+}
