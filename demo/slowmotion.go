@@ -47,6 +47,8 @@ const (
 	// latency from this range for each node.
 	traceLatency, traceSpread = 25 * time.Millisecond, 40 * time.Millisecond
 	traceTimeout              = 100 * time.Millisecond
+	// longestDecision is how far the elapsed time may end after the vote that makes the quorum.
+	longestDecision = traceSpread / 4
 	// longestTraceTimeout ends the retries on a busy machine.
 	longestTraceTimeout = 32 * traceTimeout
 )
@@ -141,7 +143,8 @@ func (t *tracer) disturbed(a Acquisition) bool {
 			return true
 		}
 	}
-	return a.Validity == 0 && countOK(a.Requests) > len(t.nodes)/2
+	decided, hasQuorum := a.quorumVote()
+	return hasQuorum && (a.Validity == 0 || a.Elapsed > decided+longestDecision)
 }
 
 func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies []time.Duration) (Acquisition, error) {
@@ -160,20 +163,21 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 	options := append([]lockcore.Option{
 		lockcore.WithOwner("alice"), lockcore.WithTTL(t.ttl), lockcore.WithNodeTimeout(timeout), lockcore.WithWait(0), lockcore.WithWatchdog(false),
 	}, t.options...)
-	if err := t.warmUp(ctx, nodes, options); err != nil {
-		return Acquisition{}, err
-	}
 	hooks := make([]traceHook, len(nodes))
 	for i, n := range t.nodes {
+		hooks[i].released, hooks[i].skipping = make(chan struct{}, 1), n.State() != lab.Up
 		nodes[i].Client().AddHook(&hooks[i])
+	}
+	locker, err := t.warmUp(ctx, nodes, hooks, options, timeout)
+	if err != nil {
+		return Acquisition{}, err
+	}
+	for i, n := range t.nodes {
+		hooks[i].reset()
 		links[i].Slow(latencies[i] + n.slow)
 		if n.cut {
 			links[i].Cut()
 		}
-	}
-	locker, err := lockcore.New(nodes, options...)
-	if err != nil {
-		return Acquisition{}, err
 	}
 
 	a := Acquisition{TTL: t.ttl.Truncate(time.Millisecond), Timeout: timeout}
@@ -214,8 +218,9 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 }
 
 // warmUp connects, loads the scripts and resets the fencing counters, so that the traced
-// attempt is one round trip to each node.
-func (t *tracer) warmUp(ctx context.Context, nodes []*node.Node, options []lockcore.Option) error {
+// attempt is one round trip to each node. It returns an idle Locker that has had its first
+// acquisition, since that one waits for all nodes.
+func (t *tracer) warmUp(ctx context.Context, nodes []*node.Node, hooks []traceHook, options []lockcore.Option, timeout time.Duration) (*lockcore.Locker, error) {
 	key := lockcore.Key(lockcore.DefaultPrefix, t.resource)
 	for i, n := range t.nodes {
 		if n.State() == lab.Up {
@@ -224,22 +229,44 @@ func (t *tracer) warmUp(ctx context.Context, nodes []*node.Node, options []lockc
 	}
 	locker, err := lockcore.New(nodes, options...)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	// What fails here fails in the traced attempt too, and is shown there.
-	if lock, err := locker.Acquire(ctx, t.resource); err == nil {
-		_ = lock.Release(ctx)
+	lock, err := locker.Acquire(ctx, t.resource)
+	if err != nil {
+		// The traced attempt fails too, and shows why. Close waits for the releases.
+		_ = locker.Close()
+		return lockcore.New(nodes, options...)
 	}
-	return locker.Close()
+	_ = lock.Release(ctx)
+	limit, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for i := range hooks {
+		select {
+		case <-hooks[i].released:
+		case <-limit.Done():
+		}
+	}
+	return locker, nil
 }
 
 // traceHook times the scripts that the lock core sends to one node. The first script is the
 // acquire, and after a failed attempt the other one is the release.
 type traceHook struct {
+	released chan struct{} // signals the end of a release
+
 	mu               sync.Mutex
 	acquireHash      string
 	acquire, release roundTrip
 	last             *roundTrip
+	// skipping keeps the warm-up from a node that is down, where its release would be retried during the traced attempt.
+	skipping bool
+}
+
+// reset ends the warm-up.
+func (h *traceHook) reset() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.acquire, h.release, h.last, h.skipping = roundTrip{}, roundTrip{}, nil, false
 }
 
 type roundTrip struct {
@@ -269,21 +296,34 @@ func (h *traceHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		if !ok {
 			return next(ctx, cmd)
 		}
-		trip := h.begin(script)
-		err := next(ctx, cmd)
+		h.mu.Lock()
+		trip, skipping := h.begin(script), h.skipping
+		h.mu.Unlock()
+		err := redis.ErrClosed // which the lock core does not retry
+		if !skipping {
+			err = next(ctx, cmd)
+		}
 		if trip != nil {
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			trip.done, trip.reply, trip.err = time.Now(), script.Val(), err
+			h.end(trip, script.Val(), err)
 		}
 		return err
 	}
 }
 
-// begin returns the round trip that a command belongs to, or nil.
-func (h *traceHook) begin(cmd *redis.StringCmd) *roundTrip {
+func (h *traceHook) end(trip *roundTrip, reply string, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	trip.done, trip.reply, trip.err = time.Now(), reply, err
+	if trip == &h.release && !redis.HasErrorPrefix(err, "NOSCRIPT") {
+		select {
+		case h.released <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// begin returns the round trip that a command belongs to, or nil. h.mu must be held.
+func (h *traceHook) begin(cmd *redis.StringCmd) *roundTrip {
 	switch cmd.Name() {
 	case "eval": // the source of the last script, which the node did not have
 		return h.last

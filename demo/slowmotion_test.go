@@ -1,6 +1,8 @@
 package demo_test
 
 import (
+	"encoding/json"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -64,6 +66,42 @@ func TestSlowMotionFollowsTheFaults(t *testing.T) {
 			if a.Drift != 102*time.Millisecond || a.Elapsed < votes[2] || a.Elapsed > took || a.Validity != a.TTL-a.Elapsed-a.Drift {
 				t.Errorf("the quorum came after %v, and all took %v: %+v", votes[2], took, a)
 			}
+			if c.faults["n4"] == "cut" {
+				checkEndsAtTheQuorum(t, seen)
+			}
 		})
 	}
+}
+
+// checkEndsAtTheQuorum compares the figures with the sentence that says when Alice stops the clock.
+func checkEndsAtTheQuorum(t *testing.T, seen demo.Seen) {
+	t.Helper()
+	i := slices.IndexFunc(seen.Lines, func(line string) bool { return strings.Contains(line, "without waiting for the rest") })
+	if i < 0 {
+		t.Fatalf("no line says when the elapsed time ends: %q", seen.Lines)
+	}
+	m := seen.Moments[i]
+	votes, pending := 0, 0
+	for _, r := range m.Acquisition.Requests {
+		if r.Done > m.Acquisition.Elapsed {
+			pending++
+		} else if r.OK {
+			votes++
+		}
+	}
+	if votes != m.Need || pending == 0 || m.Acquisition.Shown != m.Acquisition.Elapsed {
+		t.Errorf("%q, with %d votes and %d replies to come: %+v", seen.Lines[i], votes, pending, m.Acquisition)
+	}
+}
+
+func TestTheRecordedAcquisitionEndsAtItsQuorum(t *testing.T) {
+	raw, err := os.ReadFile("testdata/recorded/tour-acquire.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var seen demo.Seen
+	if err := json.Unmarshal(raw, &seen); err != nil {
+		t.Fatal(err)
+	}
+	checkEndsAtTheQuorum(t, seen)
 }

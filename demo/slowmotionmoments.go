@@ -23,13 +23,20 @@ func (a Acquisition) Sum() string {
 	return fmt.Sprintf("validity = TTL %s - elapsed %s - drift %s = %s ms", ms(a.TTL), ms(a.Elapsed), ms(a.Drift), ms(a.Validity))
 }
 
-func countOK(all []Request) (n int) {
-	for _, r := range all {
+// quorumVote returns when the vote arrived that made a quorum, if one did.
+func (a Acquisition) quorumVote() (time.Duration, bool) {
+	var votes []time.Duration
+	for _, r := range a.Requests {
 		if r.OK {
-			n++
+			votes = append(votes, r.Done)
 		}
 	}
-	return n
+	need := len(a.Requests)/2 + 1
+	if len(votes) < need {
+		return 0, false
+	}
+	slices.Sort(votes)
+	return votes[need-1], true
 }
 
 func lastDone(all []Request) (t time.Duration) {
