@@ -17,6 +17,7 @@ var (
 	remoteHandover = scenario{clients: 8, run: handoverTime, delay: remote.delay}
 	waiters        = scenario{clients: 8, run: waitingCost(8)}
 	manyWaiters    = scenario{clients: 8, run: waitingCost(1000)}
+	farContended   = scenario{clients: 4, run: grantRate, far: farNode.far}
 )
 
 // BenchmarkHandover measures the time from a release to the next holder among 8 clients.
@@ -31,6 +32,15 @@ func BenchmarkWaiters(b *testing.B) { waiters.benchmark(b) }
 // BenchmarkManyWaiters is BenchmarkWaiters with 1,000 waiters in those clients. Their joining
 // and leaving the queue counts.
 func BenchmarkManyWaiters(b *testing.B) { manyWaiters.benchmark(b) }
+
+// BenchmarkFarNodeContended measures the grants of one lock among 4 clients, with one of three nodes 100 ms away.
+func BenchmarkFarNodeContended(b *testing.B) { farContended.benchmark(b) }
+
+func grantRate(t *turn, span time.Duration) []figure {
+	start := time.Now()
+	s := t.contend(len(t.clients), span, false)
+	return []figure{{"grants/s", float64(s.total) / time.Since(start).Seconds()}}
+}
 
 func handoverTime(t *turn, span time.Duration) []figure {
 	s := t.contend(len(t.clients), span, true)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"net"
 	"runtime"
 	"slices"
 	"strings"
@@ -29,6 +30,7 @@ func TestMain(m *testing.M) {
 type scenario struct {
 	clients int           // more than one contend for a lock
 	delay   time.Duration // added to each round trip
+	far     time.Duration // added to each round trip to the last of three nodes
 	hung    bool          // the last node is paused
 	ttl     time.Duration // see connect
 	// run measures for about span. The ratios are of its first figure.
@@ -54,12 +56,19 @@ const (
 	turnSpan = 1500 * time.Millisecond
 )
 
-// benchmark runs the scenario on one node and on five.
+// sizes are the numbers of nodes that the scenario runs on.
+func (s scenario) sizes() []int {
+	switch {
+	case s.far > 0:
+		return []int{3}
+	case s.hung:
+		return []int{5}
+	}
+	return []int{1, 5}
+}
+
 func (s scenario) benchmark(b *testing.B) {
-	for _, nodes := range []int{1, 5} {
-		if s.hung && nodes == 1 {
-			continue
-		}
+	for _, nodes := range s.sizes() {
 		b.Run(fmt.Sprint("nodes=", nodes), func(b *testing.B) {
 			turns := s.open(b, nodes, warmUp)
 			for round := 0; b.Loop(); round++ {
@@ -87,6 +96,16 @@ func (s scenario) open(tb testing.TB, nodes int, warm time.Duration) []*turn {
 		link := new(lab.Link)
 		link.Slow(s.delay)
 		c.dial = link.Dial
+	}
+	if s.far > 0 {
+		link, farAddr := new(lab.Link), c.addrs[nodes-1]
+		link.Slow(s.far)
+		c.dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			if addr == farAddr {
+				return link.Dial(ctx, network, addr)
+			}
+			return new(net.Dialer).DialContext(ctx, network, addr)
+		}
 	}
 	var turns []*turn
 	for _, who := range contestants() {
@@ -165,9 +184,9 @@ func TestPercentile(t *testing.T) {
 
 // Each contestant must also exclude the others, which the contended scenarios check.
 func TestEveryScenarioMeasuresEveryContestant(t *testing.T) {
-	all := map[string]scenario{"parallel": parallel, "serial": serial, "remote": remote, "handover": handover, "waiters": waiters}
+	all := map[string]scenario{"parallel": parallel, "serial": serial, "remote": remote, "handover": handover, "waiters": waiters, "far node": farNode}
 	for name, s := range all {
-		for _, nodes := range []int{1, 5} {
+		for _, nodes := range s.sizes() {
 			t.Run(fmt.Sprint(name, "/nodes=", nodes), func(t *testing.T) {
 				for _, turn := range s.open(t, nodes, 10*time.Millisecond) {
 					if first := s.run(turn, 20*time.Millisecond)[0]; !(first.value > 0) {

@@ -17,6 +17,7 @@ var (
 	serial   = scenario{clients: 1, run: latency}
 	remote   = scenario{clients: 1, run: latency, delay: 10 * time.Millisecond}
 	hung     = scenario{clients: 1, run: latency, hung: true}
+	farNode  = scenario{clients: 1, run: newNames, far: 100 * time.Millisecond}
 )
 
 // BenchmarkParallel has 64 callers acquire and release locks of their own.
@@ -30,6 +31,33 @@ func BenchmarkRemote(b *testing.B) { remote.benchmark(b) }
 
 // BenchmarkHungNode is BenchmarkSerial while one of five nodes does not reply.
 func BenchmarkHungNode(b *testing.B) { hung.benchmark(b) }
+
+// BenchmarkFarNode has one caller acquire a new name each time, with one of three nodes 100 ms away.
+func BenchmarkFarNode(b *testing.B) { farNode.benchmark(b) }
+
+// newNames measures only the acquisitions. It pauses between them, or the requests that
+// the far node has not answered yet would use up the other libraries' connection pools.
+func newNames(t *turn, span time.Duration) []figure {
+	const pause = 20 * time.Millisecond
+	ctx, cancel := context.WithTimeout(t.Context(), labtest.Patience)
+	defer cancel()
+	var took []float64
+	for start := time.Now(); len(took) == 0 || time.Since(start) < span; {
+		began := time.Now()
+		g, err := t.clients[0].acquire(ctx, fmt.Sprint(t.name, "-", began.UnixNano()))
+		if err == nil {
+			took = append(took, millis(time.Since(began)))
+			err = g.release(ctx)
+		}
+		if err != nil {
+			t.Logf("%s: %v", t.name, err)
+		}
+		if err := sleep(ctx, pause); err != nil {
+			t.Fatalf("%s acquired no lock", t.name)
+		}
+	}
+	return []figure{{"p50-ms", percentile(took, 50)}, {"p99-ms", percentile(took, 99)}}
+}
 
 // namesPerCaller is how many locks a caller takes in turn. With a single one it
 // would meet its own release on the nodes that the quorum did not need.
