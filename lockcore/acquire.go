@@ -17,8 +17,9 @@ func (l *Locker) TryAcquire(ctx context.Context, resource string, opts ...Option
 
 // Acquire acquires the lock on a resource. It waits until the wait limit is reached (see
 // [WithWait]) or ctx is done, and then returns the error of the last attempt, joined with
-// the cause of ctx if that is done. A later deadline of ctx does not extend the wait. ctx
-// applies to the acquisition only: canceling it later does not release the lock.
+// the cause of ctx if that is done. If ctx ends before a quorum has replied, the error matches
+// [ErrNoQuorum] too, so test for context.Canceled first. A later deadline of ctx does not extend
+// the wait. ctx applies to the acquisition only: canceling it later does not release the lock.
 func (l *Locker) Acquire(ctx context.Context, resource string, opts ...Option) (*Lock, error) {
 	cfg := &l.cfg
 	if len(opts) > 0 {
@@ -28,7 +29,7 @@ func (l *Locker) Acquire(ctx context.Context, resource string, opts ...Option) (
 	asked := cfg.now()
 	k, attempts, err := l.acquire(ctx, cfg, resource, asked)
 	if len(cfg.observer) > 0 {
-		cfg.observer.acquired(ctx, &l.reporter, Acquisition{Resource: resource, Waited: cfg.now().Sub(asked), Attempts: attempts, Err: err})
+		cfg.observer.acquired(ctx, &l.reporter, Acquisition{Resource: resource, Waited: cfg.now().Sub(asked), Attempts: attempts, Err: observedError(err)})
 	}
 	return k, err
 }
@@ -76,8 +77,8 @@ func (l *Locker) check(cfg *config, resource string) error {
 		if err := cfg.validate(); err != nil {
 			return err
 		}
-		if cfg.prefix != l.cfg.prefix || cfg.durable != l.cfg.durable {
-			return errors.New("lockcore: the prefix and durability apply to the whole Locker; pass these options to New")
+		if cfg.prefix != l.cfg.prefix || cfg.durable != l.cfg.durable || cfg.trustRestarts != l.cfg.trustRestarts {
+			return errors.New("lockcore: the prefix, durability and trusted restarts apply to the whole Locker; pass these options to New")
 		}
 	}
 	if err := checkResource(cfg.prefix, resource); err != nil {

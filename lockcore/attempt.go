@@ -121,6 +121,7 @@ func (a *attempt) hold(ctx context.Context, won lease) *Lock {
 	k.fill.Store(a.missedAny())
 	k.start()
 	a.locker.lists.noteGrant()
+	a.noteCreators()
 	k.followLateReplies()
 	return k
 }

@@ -74,7 +74,7 @@
 //
 // Acquire and TryAcquire return a [NotAcquiredError], a [NoQuorumError], or an error
 // that is [ErrExpiredDuringAcquire] or [ErrClosed]; what their context ended with
-// is joined to it, or stands alone if nothing else is known. So
+// is joined to it, or stands alone if nothing was sent or a quorum had granted. So
 // context.DeadlineExceeded means the caller's own deadline; a node that did not answer
 // in time is found as node.ErrTimeout. Lost locks have a [LostError], releases that
 // reached too few nodes a [NotReleasedError]. All are found by errors.Is with the

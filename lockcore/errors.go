@@ -228,22 +228,34 @@ func (e *NoQuorumError) Error() string {
 // context.DeadlineExceeded: that is the caller's own.
 func (e *NoQuorumError) Unwrap() []error { return wrapNodes(ErrNoQuorum, e.Nodes) }
 
-// interruptedError is a renewal whose context ended before a quorum had confirmed it.
+// interruptedError is a request whose context ended before a quorum had replied.
 type interruptedError struct {
+	request     string // "renewal", "acquisition" or "read"
 	unconfirmed *NoQuorumError
 	end, cause  error // of the context
 }
 
-func interrupted(ctx context.Context, unconfirmed *NoQuorumError) error {
-	return &interruptedError{unconfirmed, ctx.Err(), context.Cause(ctx)}
+func interrupted(ctx context.Context, request string, unconfirmed *NoQuorumError) error {
+	return &interruptedError{request, unconfirmed, ctx.Err(), context.Cause(ctx)}
 }
+
+// isCanceled is true for an error that says nothing about the nodes.
+func (e *interruptedError) isCanceled() bool { return errors.Is(e.end, context.Canceled) }
 
 func (e *interruptedError) Error() string {
 	cause := oneline.Text(e.cause.Error())
-	if errors.Is(e.end, context.Canceled) { // which says nothing about the nodes
-		return fmt.Sprintf("renewal of %q not confirmed: %s", e.unconfirmed.Resource, cause)
+	if e.isCanceled() {
+		return fmt.Sprintf("%s of %q not confirmed: %s", e.request, e.unconfirmed.Resource, cause)
 	}
 	return oneline.Text(e.unconfirmed.Error()) + "; " + cause
+}
+
+// observedError is the error of an acquisition for observers, which must not count a cancellation as an outage.
+func observedError(err error) error {
+	if e, ok := err.(*interruptedError); ok && e.isCanceled() {
+		return e.cause
+	}
+	return err
 }
 
 func (e *interruptedError) Unwrap() []error { return []error{e.unconfirmed, e.cause, e.end} }

@@ -69,3 +69,42 @@ func TestACancelledExtendDoesNotBlameTheNodes(t *testing.T) {
 		}
 	})
 }
+
+// The context ends long before the node timeout. With one node that replies, it shows a holder.
+func TestUnreachableNodesAreNoQuorumWhenTheContextEndsFirst(t *testing.T) {
+	t.Parallel()
+	p := restartPlan(3, nil)
+	p.nodeTimeout = 900 * time.Millisecond
+	for _, hung := range []int{2, 3} {
+		for _, end := range []error{context.DeadlineExceeded, context.Canceled} {
+			p.play(t, func(s *scene) {
+				s.leave(2, time.Minute)
+				for _, n := range s.nodes[:hung] {
+					n.site.hung.close()
+					defer n.site.hung.open()
+				}
+				ending := func() context.Context {
+					if end == context.DeadlineExceeded {
+						ctx, cancel := context.WithTimeout(background, 100*time.Millisecond)
+						time.AfterFunc(time.Second, cancel)
+						return ctx
+					}
+					ctx, cancel := context.WithCancel(background)
+					time.AfterFunc(100*time.Millisecond, cancel)
+					return ctx
+				}
+				var observed error
+				observer := lockcore.WithObserver(lockcore.Observer{Acquired: func(a lockcore.Acquisition) { observed = a.Err }})
+				_, acquireErr := s.process().Acquire(ending(), "job", observer)
+				_, holderErr := s.process().Holder(ending(), "job")
+				for _, err := range []error{acquireErr, holderErr} {
+					s.is("the nodes", err, lockcore.ErrNoQuorum)
+					s.is("the context", err, end)
+				}
+				if errors.Is(observed, lockcore.ErrNoQuorum) != (end == context.DeadlineExceeded) {
+					t.Errorf("after %v the observer got %v", end, observed)
+				}
+			})
+		}
+	}
+}

@@ -51,9 +51,12 @@ func (a *attempt) raiseCounters(ctx context.Context, nodes []int, stored int) er
 	timer := time.NewTimer(a.cfg.nodeTimeout)
 	defer timer.Stop()
 	var failed []NodeError
+	tooFew := func() *NoQuorumError {
+		return &NoQuorumError{Resource: a.resource, Need: l.quorum, Reached: stored, Of: len(l.voters), Nodes: failed}
+	}
 	for stored < l.quorum {
 		if raising == 0 {
-			return &NoQuorumError{Resource: a.resource, Need: l.quorum, Reached: stored, Of: len(l.voters), Nodes: failed}
+			return tooFew()
 		}
 		select {
 		case o := <-raises:
@@ -69,9 +72,9 @@ func (a *attempt) raiseCounters(ctx context.Context, nodes []int, stored int) er
 			}
 			failed = append(failed, NodeError{l.voters[o.node].Name(), o.err})
 		case <-timer.C:
-			return &NoQuorumError{Resource: a.resource, Need: l.quorum, Reached: stored, Of: len(l.voters), Nodes: failed}
+			return tooFew()
 		case <-ctx.Done():
-			return context.Cause(ctx)
+			return interrupted(ctx, "acquisition", tooFew())
 		case <-l.closing:
 			return ErrClosed
 		}

@@ -1,7 +1,9 @@
 package lockcore
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"dlock/lockcore/node"
@@ -94,6 +96,11 @@ func (l *Locker) holding(ctx context.Context, name string) (Holding, error) {
 		case <-timer.C:
 			return l.undecided(name, votes)
 		case <-ctx.Done():
+			_, err := l.undecided(name, votes)
+			few, ok := errors.AsType[*NoQuorumError](err)
+			if ok {
+				return Holding{}, interrupted(ctx, "read", few)
+			}
 			return Holding{}, context.Cause(ctx)
 		case <-l.closing:
 			return Holding{}, ErrClosed
@@ -150,6 +157,7 @@ func (l *Locker) undecided(name string, votes []vote) (Holding, error) {
 func (v voter) holder(e *entry, again bool, done func(vote)) {
 	c := e.call(holderScript)
 	c.done = func(reply string, _ bool, err error) {
+		err = cmp.Or(err, v.servers.duplicateError(v.index))
 		switch {
 		case err == nil:
 			done(readVote(reply))

@@ -95,7 +95,7 @@ func (l *Locker) campaign(ctx context.Context, cfg *config, name string, readFir
 	if errors.Is(err, ErrNotAcquired) {
 		return nil, nil
 	}
-	cfg.observer.acquired(ctx, &l.reporter, Acquisition{Resource: name, Waited: cfg.now().Sub(asked), Attempts: attempts, Err: err})
+	cfg.observer.acquired(ctx, &l.reporter, Acquisition{Resource: name, Waited: cfg.now().Sub(asked), Attempts: attempts, Err: observedError(err)})
 	return k, err
 }
 

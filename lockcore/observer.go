@@ -46,7 +46,8 @@ type Acquisition struct {
 	// Attempts counts the tokens it used: 1, and one more each time it gave
 	// back what it had because votes were split or nodes out of reach.
 	Attempts int
-	// Err is what Acquire returned, nil for a grant.
+	// Err is what Acquire returned, nil for a grant. If its context was canceled before a
+	// quorum had replied, it is only the cause of that, without ErrNoQuorum.
 	Err error
 }
 

@@ -55,6 +55,7 @@ type config struct {
 	now         func() time.Time
 	faults      faultInjection
 
+	trustRestarts  bool
 	quarantineWait time.Duration // lengthens the default wait, see waitLimit
 	waitedBefore   time.Duration // what Do and DoAll have taken off wait, for messages
 }
@@ -149,6 +150,19 @@ func WithDrift(share float64) Option { return func(c *config) { c.drift = share 
 // this makes fencing tokens go backwards, and two holders possible. All clients
 // of the nodes must agree on it. It is for New, not for a single grant.
 func WithDurable() Option { return func(c *config) { c.durable = true } }
+
+// WithTrustedRestarts lets a node that restarts with its data vote at once, without a quarantine.
+// Locks then stay available if one node restarts while another is down. A node that comes back
+// empty is still quarantined, and fencing counters still expire, unlike with [WithDurable].
+//
+// A clean shutdown with AOF loses nothing. But after a crash or from a snapshot, a node may lack its
+// latest grants, and this is not detected: a second client can acquire a lock that is held. Its fencing
+// token is still the larger one, unless its clock is behind by more than the time since the first grant.
+// A released lock may also come back, until it expires.
+//
+// Any client without this option starts the quarantine when it connects, and all clients obey that. It is for New,
+// not for a single grant, and has no effect on a single node.
+func WithTrustedRestarts() Option { return func(c *config) { c.trustRestarts = true } }
 
 // WithFenceRetention sets how long the fencing counter of a resource stays on the nodes
 // after its last grant or renewal, at about 190 bytes per name. Default one hour; the

@@ -313,20 +313,20 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 			if strings.HasPrefix(err.Error(), "CROSSSLOT") {
 				p.batchSize.Store(1) // a cluster, although not configured as one
 			}
-			for _, c := range b.calls {
-				again = append(again, &scriptBatch{calls: []*call{c}})
-			}
+			again = append(again, oneByOne(b.calls)...)
 		default:
-			b.finish()
+			again = append(again, oneByOne(b.finish())...)
 		}
 	}
-	if len(again) > 0 {
-		for _, b := range again {
+	for len(again) > 0 {
+		batches := again
+		again = nil
+		for _, b := range batches {
 			b.prepare(ctx, true)
 		}
-		p.exec(ctx, pl, again)
-		for _, b := range again {
-			b.finish()
+		p.exec(ctx, pl, batches)
+		for _, b := range batches {
+			again = append(again, oneByOne(b.finish())...)
 		}
 	}
 }
@@ -562,35 +562,49 @@ func (b *scriptBatch) silent() bool {
 	return true
 }
 
-func (b *scriptBatch) finish() {
+func oneByOne(calls []*call) (batches []*scriptBatch) {
+	for _, c := range calls {
+		batches = append(batches, &scriptBatch{calls: []*call{c}})
+	}
+	return batches
+}
+
+// finish delivers the replies. It returns the calls of a shared run for which an ACL has denied
+// a command: only the error of a single run shows which, see nameDenied.
+func (b *scriptBatch) finish() (denied []*call) {
 	err := b.cmd.Err()
 	if err == redis.Nil {
 		err = errNoReply // else it would look like success
 	}
 	switch cmd := b.cmd.(type) {
 	case *redis.StringCmd:
-		b.calls[0].done(cmd.Val(), true, err)
+		b.calls[0].done(cmd.Val(), true, b.calls[0].nameDenied(err))
 	case *redis.Cmd:
 		reply := cmd.Val() // of all calls, unless it is a list with one for each
 		list, _ := reply.([]any)
 		for i, c := range b.calls {
 			if err != nil {
-				c.done("", true, err)
+				c.done("", true, c.nameDenied(err))
 				continue
 			}
 			if len(list) == len(b.calls) {
 				reply = list[i]
 			}
 			answer, ok := reply.(string)
-			if !ok {
+			text, failed := strings.CutPrefix(answer, "!")
+			switch {
+			case !ok:
 				c.done("", true, errNoReply)
-			} else if text, failed := strings.CutPrefix(answer, "!"); failed {
-				c.done("", true, callError(text))
-			} else {
+			case !failed:
 				c.done(answer, true, nil)
+			case strings.Contains(text, commandDenial):
+				denied = append(denied, c)
+			default:
+				c.done("", true, c.nameDenied(callError(text)))
 			}
 		}
 	}
+	return denied
 }
 
 // sequencer orders the requests of one acquisition to one node: the next step starts

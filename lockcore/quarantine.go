@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"regexp"
 	"slices"
@@ -74,27 +73,40 @@ func (r *runID) load() string {
 	return s
 }
 
-// checkIn starts the quarantine of a server that has restarted. It runs on each new connection
+// checkIn identifies a server, and starts its quarantine if it has restarted. It runs on each new connection
 // to the node, before anything else is sent on it. The connections of before a restart die
 // with the server, so a client that sends something after a restart has checked in first.
-func (l *Locker) checkIn(ctx context.Context, server redis.Cmdable, r *runID) error {
+func (l *Locker) checkIn(ctx context.Context, server redis.Cmdable, v voter) error {
 	// All of it, since servers before 7.0 tell one section or all.
 	info, err := server.Info(ctx).Result()
 	run := infoField(info, "run_id")
 	if err != nil || run == "" {
 		return passRefusal(err)
 	}
-	r.seen.Store(run)
+	v.noteRun(run)
+	if !l.detectsRestarts() {
+		return nil
+	}
 	script := cmp.Or(l.cfg.faults.birth, birthScript)
 	return passRefusal(server.Eval(ctx, script.load().source, []string{l.marker}, 0, 0, run, 1).Err())
+}
+
+// detectsRestarts is false if a node that has its marker votes after a restart.
+func (l *Locker) detectsRestarts() bool { return l.marker != "" && !l.cfg.trustRestarts }
+
+func (v voter) noteRun(run string) {
+	if v.run.seen.Load() != run {
+		v.servers.noteRun(v.index, run) // first, since other connections skip it after the next line
+		v.run.seen.Store(run)
+	}
 }
 
 // checkConnections has each connection to a node check in. Connections that are open already
 // lead to the server's current run or are dead, so one check-in covers them all.
 func (l *Locker) checkConnections(v voter) {
-	v.OnConnect(func(ctx context.Context, cn *redis.Conn) error { return l.checkIn(ctx, cn, v.run) })
+	v.OnConnect(func(ctx context.Context, cn *redis.Conn) error { return l.checkIn(ctx, cn, v) })
 	if v.Connections() > 0 && !l.cfg.faults.noCheckIn {
-		v.pipeliner.checkIn.Store(new(func(ctx context.Context) error { return l.checkIn(ctx, v.Client(), v.run) }))
+		v.pipeliner.checkIn.Store(new(func(ctx context.Context) error { return l.checkIn(ctx, v.Client(), v) }))
 	}
 }
 
@@ -273,7 +285,7 @@ func quarantineLeft(err error) (left time.Duration, ok bool) {
 // therefore begins with a check-in: what follows it runs on the same server.
 type restartGuard struct {
 	locker *Locker
-	run    *runID
+	node   int
 	// unchecked is when a script last ran behind a check-in that the server refused.
 	unchecked atomic.Pointer[time.Time]
 }
@@ -285,7 +297,7 @@ var checkInSource = sync.OnceValue(func() string {
 })
 
 func (g *restartGuard) queueCheckIn(ctx context.Context, pipe redis.Pipeliner) *redis.Cmd {
-	if g.locker.marker == "" {
+	if !g.locker.detectsRestarts() {
 		return pipe.Eval(ctx, checkInSource(), nil)
 	}
 	return pipe.Eval(ctx, checkInSource(), []string{g.locker.marker})
@@ -295,7 +307,7 @@ func (g *restartGuard) queueCheckIn(ctx context.Context, pipe redis.Pipeliner) *
 // redis.Error, since the scripts did run and what they granted must be released.
 func (g *restartGuard) verifyCheckIn(checkIn *redis.Cmd, batches []*scriptBatch) {
 	if run, err := checkIn.Text(); err == nil {
-		g.run.seen.Store(run)
+		g.locker.voters[g.node].noteRun(run)
 	} else if slices.ContainsFunc(batches, func(b *scriptBatch) bool { return b.cmd.Err() == nil }) {
 		g.unchecked.Store(new(time.Now()))
 	}
@@ -316,16 +328,10 @@ func (g *restartGuard) voteError() error {
 	if at := g.unchecked.Load(); at != nil && time.Since(*at) < withDrift(min(longest, longestTTL)) {
 		return errUnchecked
 	}
-	// Addresses cannot show one server behind two clients: a failover client has none.
-	run := g.run.load()
-	for _, v := range g.locker.voters {
-		if run != "" && v.run != g.run && v.run.load() == run {
-			return fmt.Errorf("is the same server as %s; each node must be a separate server", v.Name())
-		}
-	}
 	return nil
 }
 
-// trusted reports whether the node's hand-overs count. Two clients of one server would
-// receive each hand-over twice.
-func (g *restartGuard) trusted() bool { return g.run.seen.Load() != nil && g.voteError() == nil }
+// trusted reports whether the node's handovers count, which arrive without a check-in.
+func (g *restartGuard) trusted() bool {
+	return g.locker.voters[g.node].run.seen.Load() != nil && g.voteError() == nil
+}

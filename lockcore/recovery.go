@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -116,7 +115,7 @@ func (l *Locker) longLeases(ctx context.Context, nodes []int) ([]string, error) 
 // longLeases lists the node's locks that last for longer than brief. Other libraries' keys are
 // left out, however many there are: their clients ignore a quarantine, so it cannot protect them.
 func (v voter) longLeases(ctx context.Context, prefix string, brief time.Duration) (long []string, err error) {
-	pattern := strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(prefix) + "*"
+	pattern := patternUnder(prefix)
 	for cursor, try := uint64(0), 1; ; try++ {
 		page, next, err := v.Client().Scan(ctx, cursor, pattern, scanPage).Result()
 		page = slices.DeleteFunc(page, func(key string) bool {

@@ -37,7 +37,13 @@ func (a *attempt) awaitQuorum(ctx context.Context, limit *waitLimit) ([]int, *fa
 		if a.includeSlowNodes(r.open && reason == stepOver) || len(events) > 0 {
 			votes := a.counting(now)
 			if len(votes) >= a.locker.quorum {
-				return slices.Clone(votes), nil
+				separate := a.separateVotes(ctx, slices.Clone(votes))
+				if len(separate) >= a.locker.quorum {
+					return separate, nil
+				}
+				if ctx.Err() != nil {
+					reason = contextEnded
+				}
 			}
 		}
 		if reason == eventArrived && a.mayClaim(now) {
@@ -106,14 +112,27 @@ func (r *rounds) wake(ctx context.Context, reason wakeReason, handedOver bool) *
 		}
 		return &failure{giveUp, a.locker.atWaitLimit(a.lastError, *r.limit)}
 	case contextEnded:
-		s := a.summarize(a.cfg.now(), false)
-		if s.refused > 0 && (a.lastError == nil || !r.open) {
-			a.lastError = a.refusal(s)
-		}
-		return &failure{giveUp, joined(a.lastError, context.Cause(ctx))}
+		return &failure{giveUp, r.contextError(ctx)}
 	default: // lockerClosed
 		return &failure{giveUp, joined(a.lastError, ErrClosed)}
 	}
+}
+
+// contextError is the error of an attempt whose context has ended. If no round has ended yet, the
+// nodes that have not replied count as unreachable.
+func (r *rounds) contextError(ctx context.Context) error {
+	a := r.attempt
+	s := a.summarize(a.cfg.now(), true)
+	if !r.canExplain() {
+		few, ok := a.refusal(s).(*NoQuorumError)
+		if ok {
+			return interrupted(ctx, "acquisition", few)
+		}
+	}
+	if s.refused > 0 && (a.lastError == nil || !r.open) {
+		a.lastError = a.refusal(s)
+	}
+	return joined(a.lastError, context.Cause(ctx))
 }
 
 // isRoundComplete reports whether a round needs no more replies: all have come, or the caller does not

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -62,6 +63,9 @@ func (s snapshot) load(c *redis.Client) error {
 	return nil
 }
 
+// identified counts the nodes that report a run ID, so that each has its own.
+var identified atomic.Int64
+
 // identify has the node report a run id and an uptime, which miniredis does not. Without
 // them no client notices a restart with data.
 func (n *bubbleNode) identify() {
@@ -70,7 +74,7 @@ func (n *bubbleNode) identify() {
 		panic(err)
 	}
 	_ = conn.Close()
-	n.run, n.started = 1, time.Now()
+	n.run, n.started = 1_000_000*int(identified.Add(1)), time.Now()
 	n.redis.Server().SetPreHook(func(peer *server.Peer, command string, args ...string) bool {
 		n.runMu.Lock()
 		refusal, run, up := n.refusal, n.run, time.Since(n.started)
@@ -98,10 +102,10 @@ func (s *site) isDown() bool {
 // refuse has the node answer each command with an error, or none for "".
 func (n *bubbleNode) refuse(text string) {
 	n.runMu.Lock()
-	identified := n.run > 0
+	hasRunID := n.run > 0
 	n.refusal = text
 	n.runMu.Unlock()
-	if !identified {
+	if !hasRunID {
 		n.redis.SetError(text) // replaces the hook of identify
 	}
 }

@@ -26,6 +26,9 @@ end
 local fence, since = counter()
 local wanted = tonumber(least)
 if not fence or not (math.max(fence + 1, floor + 1, wanted) <= LARGEST) then
+  if not fence and not string.find(redis.pcall('GET', FENCE).err or 'WRONGTYPE', 'WRONGTYPE') then
+    redis.call('GET', FENCE) -- fails with the cause, such as an ACL
+  end
   return redis.error_reply('ERR the fencing counter is spent or no number; set it to the last number that was granted and a 0, as in "41 0"')
 end
 local holder = holder_of()

@@ -1,7 +1,7 @@
 -- Start the quarantine of a server that was restarted, as Locker.checkIn does with
 -- birth.lua. This script asks the server itself, so that it can lead a pipeline.
 --
--- KEYS[1] the marker, see birth.lua; none where nodes are durable
+-- KEYS[1] the marker, see birth.lua; none where restarts start no quarantine
 --
 -- Answers the server's run id, '' if the server does not tell.
 local info = redis.pcall('INFO', 'server')

@@ -66,6 +66,7 @@ func NewCmdAcquire(f *cmdutil.Factory) *cobra.Command {
 	}
 	l.registerTTL(c.Flags())
 	l.registerWait(c.Flags())
+	l.registerRestarts(c.Flags())
 	return c
 }
 

@@ -38,6 +38,13 @@ type Lease struct {
 	TTL   time.Duration
 	Wait  time.Duration
 	owner string
+
+	trustRestarts bool
+}
+
+// registerRestarts is for every command that connects the lock core, since any of them would start a quarantine.
+func (l *Lease) registerRestarts(f *pflag.FlagSet) {
+	f.BoolVar(&l.trustRestarts, "trust-restarts", false, "let a Redlock node that restarts with its data vote at once; a crash can then allow two holders")
 }
 
 func (l *Lease) registerTTL(f *pflag.FlagSet) {
@@ -80,6 +87,9 @@ func OpenLocker(f *cmdutil.Factory, l Lease) (*Locker, error) {
 	}
 	if l.owner != "" {
 		opts = append(opts, lockcore.WithOwner(l.owner))
+	}
+	if l.trustRestarts {
+		opts = append(opts, lockcore.WithTrustedRestarts())
 	}
 	locker, err := lockcore.New(nodes, opts...)
 	if err != nil {

@@ -123,6 +123,7 @@ func NewCmdRun(f *cmdutil.Factory) *cobra.Command {
 	o.registerWait(flags)
 	flags.BoolVarP(&o.noWait, "no-wait", "n", false, "fail if the lock is held (the default)")
 	o.registerTTL(flags)
+	o.registerRestarts(flags)
 	flags.Var(option.Duration(&o.minHold, 0, time.Millisecond), "min-hold", "keep the lock this long even if the command exits earlier")
 	flags.Var(option.Duration(&o.maxHold, 0, time.Millisecond), "max-hold", "terminate the command after this long (default: no limit)")
 	flags.Var(option.Duration(&o.grace, defaultGrace, 0), "grace", "time between SIGTERM and SIGKILL")

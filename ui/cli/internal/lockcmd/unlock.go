@@ -32,7 +32,10 @@ const unlockExamples = `  dlock unlock orders:42 --token "$TOKEN"
 
 // NewCmdUnlock returns dlock unlock.
 func NewCmdUnlock(f *cmdutil.Factory) *cobra.Command {
-	var by claim
+	var (
+		by claim
+		l  Lease
+	)
 	c := &cobra.Command{
 		Use:               "unlock RESOURCE --token T [options]",
 		Short:             "Release a lock that you hold, by token (Redis only)",
@@ -44,15 +47,16 @@ func NewCmdUnlock(f *cmdutil.Factory) *cobra.Command {
 			if err := cmp.Or(requireRedis(f), by.read(c, args, f.Settings.Prefix(), f.Env)); err != nil {
 				return err
 			}
-			return unlock(c.Context(), f, by)
+			return unlock(c.Context(), f, by, l)
 		},
 	}
 	by.registerToken(c)
+	l.registerRestarts(c.Flags())
 	return c
 }
 
-func unlock(ctx context.Context, f *cmdutil.Factory, by claim) error {
-	locker, err := OpenLocker(f, Lease{})
+func unlock(ctx context.Context, f *cmdutil.Factory, by claim, l Lease) error {
+	locker, err := OpenLocker(f, l)
 	if err != nil {
 		return err
 	}
