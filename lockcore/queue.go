@@ -21,6 +21,7 @@ type waiter struct {
 	lead   time.Duration // the ticketLead that its ticket includes
 	skipState
 
+	hasYielded    bool   // in an earlier attempt
 	isLeaving     bool   // the wait is over, so the last request asks for no place in the queue
 	behind        bool   // other waiters were ahead in the last round
 	polls         int    // rounds that were followed by a pause
@@ -53,7 +54,11 @@ func (r *rounds) afterRefusal(s roundSummary) *failure {
 	}
 	r.extendForQuarantine()
 	if s.granted > 0 && s.older {
-		a.skipGranted()
+		// After split votes the winner is queued on these nodes, and gets them from this release. Only a
+		// node that is granted again is one that the holder lacks.
+		if a.queue.hasYielded && s.refused >= l.quorum {
+			a.skipGranted()
+		}
 		return &failure{yield, a.lastError}
 	}
 	if s.refused > 0 {

@@ -118,7 +118,7 @@ func (r *retrier) requeue(ctx context.Context, a *attempt, step retryStep) error
 			pause = pollPause(r.yields)
 		}
 		r.yields++
-		r.queue.skipState = a.queue.skipState
+		r.queue.skipState, r.queue.hasYielded = a.queue.skipState, true
 	}
 	pause = min(pause, r.limit.until.Sub(r.cfg.now()))
 	if pause > 0 {

@@ -79,3 +79,40 @@ func TestWaitersRarelyAskANodeThatStaysFree(t *testing.T) {
 		s.is("the release", k.Release(background), nil)
 	})
 }
+
+// Clients that start together split the votes. If those that yield skipped their nodes, each grant would
+// lack a node from then on: it would take two attempts, and wait for a distant node.
+func TestSplitVotesMakeNoWaiterSkipANode(t *testing.T) {
+	t.Parallel()
+	const clients, each = 3, 10
+	p := restartPlan(3, nil)
+	p.latency = 100 * time.Microsecond
+	p.play(t, func(s *scene) {
+		var attempts atomic.Int64
+		count := lockcore.WithObserver(lockcore.Observer{Acquired: func(a lockcore.Acquisition) { attempts.Add(int64(a.Attempts)) }})
+		for range clients {
+			s.is("the connections", s.process().Do(background, "other", noWork), nil)
+		}
+		for _, c := range s.clients {
+			for _, link := range c.links {
+				link.latency = p.latency
+			}
+		}
+		s.clients[0].links[2].latency = 5 * p.latency / 2 // the second client is there first
+		time.Sleep(time.Second)
+		work := func(context.Context, int64) error { time.Sleep(10 * time.Millisecond); return nil }
+		var working sync.WaitGroup
+		for _, c := range s.clients {
+			working.Go(func() {
+				for range each {
+					s.is("the work", c.locker.Do(background, "job", work, count), nil)
+				}
+			})
+			time.Sleep(10 * time.Microsecond)
+		}
+		working.Wait()
+		if got := attempts.Load(); got > clients*each*3/2 {
+			t.Errorf("%d attempts for %d grants", got, clients*each)
+		}
+	})
+}
