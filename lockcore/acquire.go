@@ -54,7 +54,7 @@ func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, aske
 
 		// 3. Count the votes until a quorum has granted, and check that some validity is left.
 		var won lease
-		quorum, failed := a.awaitQuorum(ctx, &retries.limit)
+		quorum, failed := a.awaitQuorum(ctx)
 		if failed == nil {
 			won, failed = a.confirm(ctx, quorum)
 		}

@@ -33,6 +33,7 @@ type attempt struct {
 	ballots    []ballot // per node
 	rounds     int      // sent so far, see excludeSlowNodes
 	queue      waiter
+	limit      waitLimit
 	lastError  error       // why the last round failed, of this attempt or an earlier one
 	otherLists []NodeError // nodes that show a holder with another node list
 	contended  bool        // another client wants the lock too

@@ -308,7 +308,7 @@ type LostError struct {
 	Holder string
 	// At is when that was noticed, by our clock.
 	At time.Time
-	// Nodes are the reasons why renewals failed, if they did.
+	// Nodes are the reasons why renewals failed, if they did, or the node that shows a holder with another node list.
 	Nodes []NodeError
 }
 

@@ -47,7 +47,7 @@ const (
 func (r *rounds) afterRefusal(s roundSummary) *failure {
 	a, l := r.attempt, r.attempt.locker
 	if a.cfg.wait == 0 || a.queue.isLeaving {
-		return &failure{giveUp, l.atWaitLimit(a.lastError, *r.limit)}
+		return &failure{giveUp, l.atWaitLimit(a.lastError, a.limit)}
 	}
 	if len(s.silent) > len(l.voters)-l.quorum && !a.worthRetrying(s.silent) {
 		return &failure{giveUp, a.lastError}

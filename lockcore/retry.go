@@ -77,7 +77,7 @@ func (r *retrier) nextAttempt(ctx context.Context) (*attempt, error) {
 	}
 	r.attempts++
 	a := r.locker.newAttempt(r.cfg, r.resource, r.token, r.least, r.sequencers)
-	a.queue, a.lastError, a.entry.values = r.queue, r.lastError, valuesOf(ctx)
+	a.queue, a.limit, a.lastError, a.entry.values = r.queue, r.limit, r.lastError, valuesOf(ctx)
 	if r.withoutMarker {
 		a.entry.terms.marker = ""
 	}
@@ -88,6 +88,7 @@ func (r *retrier) nextAttempt(ctx context.Context) (*attempt, error) {
 // pauseAfter prepares the attempt that follows an abandoned one, and waits until it is due.
 // If there is to be none, it returns the error of the acquisition.
 func (r *retrier) pauseAfter(ctx context.Context, a *attempt, failed *failure) error {
+	r.limit = a.limit // a quarantine may have extended it
 	if failed.next == probeUnmarked {
 		r.withoutMarker = true
 		r.replaceToken()

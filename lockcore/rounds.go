@@ -11,7 +11,6 @@ import (
 // can complete a quorum in either state.
 type rounds struct {
 	attempt *attempt
-	limit   *waitLimit
 	waits   waits
 	open    bool
 
@@ -21,8 +20,8 @@ type rounds struct {
 
 // awaitQuorum counts the votes of the round that askAll has started, and sends more rounds while the attempt
 // waits in the queue. It returns the nodes that have voted, or why the attempt must be abandoned.
-func (a *attempt) awaitQuorum(ctx context.Context, limit *waitLimit) ([]int, *failure) {
-	r := rounds{attempt: a, limit: limit, open: true, waits: waits{timers: &a.locker.timers, until: limit.until, first: a.cfg.nodeTimeout}}
+func (a *attempt) awaitQuorum(ctx context.Context) ([]int, *failure) {
+	r := rounds{attempt: a, open: true, waits: waits{timers: &a.locker.timers, until: a.limit.until, first: a.cfg.nodeTimeout}}
 	defer r.waits.stop()
 	var events []event
 	for {
@@ -110,7 +109,7 @@ func (r *rounds) wake(ctx context.Context, reason wakeReason, handedOver bool) *
 		if a.lastError == nil || !r.open {
 			a.lastError = a.refusal(a.summarize(a.cfg.now(), true))
 		}
-		return &failure{giveUp, a.locker.atWaitLimit(a.lastError, *r.limit)}
+		return &failure{giveUp, a.locker.atWaitLimit(a.lastError, a.limit)}
 	case contextEnded:
 		return &failure{giveUp, r.contextError(ctx)}
 	default: // lockerClosed
@@ -214,7 +213,7 @@ func (r *rounds) awaitMarkers(ctx context.Context, s roundSummary) (waited bool)
 
 // extendForQuarantine lengthens the wait, once, if a quarantine is what prevents a quorum.
 func (r *rounds) extendForQuarantine() {
-	a, limit := r.attempt, r.limit
+	a, limit := r.attempt, &r.attempt.limit
 	_, outage := quarantineLeft(a.lastError)
 	if !outage || limit.inQuarantine <= 0 || lacksWitnesses(a.lastError) {
 		return
