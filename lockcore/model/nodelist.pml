@@ -59,7 +59,7 @@ active proctype world() {
 end:
   do
   :: reply(0) :: reply(1) :: reply(2)
-  :: d_step { QUORUM(votes, second) && HEARD && !rejected && !PREDATES -> granted = 1; assert(!(isFirst && held)) }
+  :: d_step { QUORUM(votes, second) && HEARD && !rejected && !PREDATES -> granted = 1; assert(isFirst == 0 || held == 0) }
   :: d_step { granted && replied == ALL(second) && !LOST -> assert(held == 0) }
   :: d_step { first == second && QUORUM(votes, second) && (rejected || PREDATES) -> assert(false) }
   od
