@@ -68,7 +68,9 @@ func (l *Lock) WaitersHeard() bool { return l.Heard != nil && l.Heard.Counted }
 
 // TracedWithoutWaiters reports whether a running trace without gaps shows that no client waits for the lock.
 func (l *Lock) TracedWithoutWaiters() bool {
-	return l.Heard != nil && l.Heard.Continuous && len(l.Heard.Waiters) == 0 && !l.Waiters.Known && !l.LikelyAwaited()
+	hasOtherEvidence := l.Waiters.Known || l.LikelyAwaited()
+	// Without a quorum the traced node grants each attempt, so none looks like a wait.
+	return l.Heard != nil && l.Heard.Continuous && len(l.Heard.Waiters) == 0 && !hasOtherEvidence && l.State != Unknown
 }
 
 // WithHeard returns a copy of the lock with the result of samples, which must be of the

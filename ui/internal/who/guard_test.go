@@ -300,3 +300,32 @@ func TestTheLoadOfValkeyWithIOThreads(t *testing.T) {
 		}
 	}
 }
+
+func TestAPersistentTraceSendsNoMONITORToASaturatedServer(t *testing.T) {
+	t.Parallel()
+	began, monitors := time.Now(), new(atomic.Int32)
+	addr := labtest.Answering(t, func(words []string) (string, bool) {
+		switch strings.ToUpper(words[0]) {
+		case "HELLO":
+			return "%1\r\n+proto\r\n:3\r\n", true
+		case "INFO":
+			return bulk(strings.Replace(fullInfo, "used_cpu_user:1", fmt.Sprintf("used_cpu_user:%f", 2*time.Since(began).Seconds()), 1)), true
+		case "MONITOR":
+			monitors.Add(1)
+		}
+		return "+OK\r\n", true
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), labtest.Patience)
+	defer cancel()
+	refusals := 0
+	_, err := openSession(t, node.Options{}, "redis://"+addr).Follow(ctx, Request{Any: true, Persistent: true}, func(r Report) {
+		wantRefusal(t, r.Err, Risky, "100% busy")
+		refusals++
+		if refusals == 2 {
+			cancel()
+		}
+	})
+	if err != nil || refusals < 2 || monitors.Load() > 0 {
+		t.Errorf("%d refusals, MONITOR was sent %d times: %v", refusals, monitors.Load(), err)
+	}
+}

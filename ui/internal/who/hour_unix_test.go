@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -194,8 +195,8 @@ func heapInUse() int64 {
 
 // The tables of keys fill within half an hour, at 5 new keys a second. The log then has between one and two generations of them.
 func TestMemoryIsLevelAfterAnHourOfTracing(t *testing.T) {
-	if labtest.Size(true, false) {
-		t.Skip("simulates 90 minutes; set DLOCK_LONG_TESTS=1")
+	if os.Getenv("DLOCK_SOAK") == "" {
+		t.Skip("simulates 90 minutes; set DLOCK_SOAK")
 	}
 	run, before := newSimulatedRun(t), heapInUse()
 	var peaks [3]int64 // of each half hour

@@ -76,7 +76,7 @@ func (f *followed) publish(state *inspect.Lock, now time.Time) {
 		}
 	}
 	l.Blocked = srv.blockedOn(state)
-	l.continuous = srv.isContinuous()
+	l.server, l.continuous = srv.Addr, srv.isContinuous()
 	f.last = l
 }
 

@@ -1,6 +1,7 @@
 package who
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -41,8 +42,9 @@ func (r *Recent) clear() {
 	r.samples = nil
 }
 
-// attempts returns those on some keys, with times by this process's clock.
-func (r *Recent) attempts(keys map[string]*inspect.Lock) map[string][]trace.Attempt {
+// attempts returns those on some keys, by key and the server's address, with times by this process's clock.
+// A client has another connection to each node, so those of two servers must not be mixed.
+func (r *Recent) attempts(keys map[string]*inspect.Lock) map[string]map[string][]trace.Attempt {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -52,11 +54,14 @@ func (r *Recent) attempts(keys map[string]*inspect.Lock) map[string][]trace.Atte
 		outputs[m.addr], latest[m.addr] = append(outputs[m.addr], m.text()), m
 	}
 	r.mu.Unlock()
-	byKey := make(map[string][]trace.Attempt)
+	byKey := make(map[string]map[string][]trace.Attempt)
 	for addr, m := range latest {
 		for _, a := range trace.Attempts(func(db int, key string) bool { return db == m.db && keys[key] != nil }, outputs[addr]...) {
+			if byKey[a.Key] == nil {
+				byKey[a.Key] = make(map[string][]trace.Attempt)
+			}
 			a.At, a.Expiry = a.At.Add(-m.offset), a.Expiry.Add(-m.offset)
-			byKey[a.Key] = append(byKey[a.Key], a)
+			byKey[a.Key][addr] = append(byKey[a.Key][addr], a)
 		}
 	}
 	return byKey
@@ -125,7 +130,7 @@ func (s *Session) findAcquirers(srv *server, keys []string, states map[string]*i
 	}
 	holders := make(map[string]Holder)
 	for key, attempts := range s.Recent.attempts(unnamed) {
-		holders[key], _ = acquirer(unnamed[key], attempts)
+		holders[key], _ = acquirer(unnamed[key], attempts[srv.Addr])
 	}
 	return holders
 }
@@ -175,21 +180,24 @@ func (r *Results) AddNewHolds(s inspect.Snapshot, recent *Recent) {
 	}
 	attempts := recent.attempts(changed)
 	for key, l := range changed {
-		h, named := acquirer(l, attempts[key])
 		x := r.locks[key]
-		if x == nil && (named || r.unused.continuous) {
-			x = &result{Lock: r.unused}
-			x.Key, x.State, r.locks[key] = key, l, x
-		}
 		if x == nil {
-			continue
+			x = &result{Lock: r.unused}
+			x.Key, x.State = key, l
+			if len(attempts[key]) > 0 && attempts[key][x.server] == nil {
+				x.server = slices.Min(slices.Collect(maps.Keys(attempts[key])))
+			}
+		}
+		h, named := acquirer(l, attempts[key][x.server])
+		if named || x.continuous {
+			r.locks[key] = x
 		}
 		if named && !x.hasCertainHolder(l) {
 			x.State, x.over = l, false
 			x.setAcquirer(h)
 		}
 		if x.hasCertainHolder(l) {
-			x.addWaiters(attempts[key])
+			x.addWaiters(attempts[key][x.server])
 		}
 	}
 }

@@ -39,7 +39,11 @@ func TestANewHolderIsNamedInTheSnapshotThatHasItsToken(t *testing.T) {
 		polled := heldLock(c.stored, 11200*time.Millisecond, 1800*time.Millisecond)
 		polled.Flags, polled.HeldSince = nil, second(1.8)
 		s := inspect.Snapshot{At: second(1.8), Locks: []*inspect.Lock{polled}}
-		r.AddNewHolds(s, running(c.rows))
+		// The same clients have other connections to a second node.
+		recent, other := running(c.rows), running(strings.NewReplacer(" 1 SET", " 1:1 SET", " 2 SET", " 2:1 SET").Replace(c.rows)).samples[0]
+		other.addr = "n2"
+		recent.samples = append(recent.samples, other)
+		r.AddNewHolds(s, recent)
 		got := heardSummary(r.AddTo(s).Locks[0])
 		if got != c.want || len(l.Waiters) != 2 {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)

@@ -137,8 +137,9 @@ type Lock struct {
 	// Group has the statistics of the lock's group, or is nil.
 	Group *inspect.Group
 
-	unique     bool // no other client writes the stored token
-	continuous bool // see [server.isContinuous]
+	server     string // the address of Node
+	unique     bool   // no other client writes the stored token
+	continuous bool   // see [server.isContinuous]
 }
 
 // Running returns the hold that has not ended, if one is known.
@@ -239,8 +240,8 @@ func (r Report) unusedLock() Lock {
 		if srv.Shard && !srv.continuous { // one of several independent nodes is enough, but each shard has its own keys
 			return Lock{At: r.At}
 		}
-		if srv.continuous {
-			l.Node, l.Heard, l.continuous = srv.Name, srv.Heard, true
+		if srv.continuous && !l.continuous {
+			l.Node, l.server, l.Heard, l.continuous = srv.Name, srv.Addr, srv.Heard, true
 		}
 	}
 	return l
