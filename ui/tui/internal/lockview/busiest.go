@@ -7,16 +7,23 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
 )
 
-// addBusiest describes the busiest of some locks in a summary that has no problem to report.
-func (p *infoPanel) addBusiest(sc *screen.Context, locks []*inspect.Lock) {
-	l := fn.Find(locks, func(l *inspect.Lock) bool { return l.ID == sc.Handovers.Busiest() })
-	if l == nil || p.brief.Level != words.LevelClear && p.brief.Level != words.LevelUnknown {
+// busiest is nil if no lock on the screen has waiters or changes hands often.
+func (v *View) busiest(sc *screen.Context) *inspect.Lock {
+	return fn.Find(v.visibleLocks(), func(l *inspect.Lock) bool { return l.ID == sc.Handovers.Busiest() })
+}
+
+// addBusiest describes a lock, which may be nil, in a summary that has no problem with a lock to report.
+func (p *infoPanel) addBusiest(sc *screen.Context, l *inspect.Lock) {
+	isCalm := p.brief.Level == words.LevelClear || p.brief.Level == words.LevelUnknown
+	onlyNodesFail := p.brief.Level == words.LevelWarning && len(wording.Failed(sc.Target())) > 0 && sc.Counts.Awaited == nil
+	if l == nil || !isCalm && !onlyNodesFail {
 		return
 	}
 	const longest = 36
@@ -26,13 +33,16 @@ func (p *infoPanel) addBusiest(sc *screen.Context, locks []*inspect.Lock) {
 		p.waitingFact(sc, l),
 		{Label: "activity", Text: activityOf(sc, l)},
 	}
-	p.brief.Facts = slices.Concat(facts, p.brief.Facts)
+	p.brief.Facts = fn.If(isCalm, slices.Concat(facts, p.brief.Facts), slices.Concat(p.brief.Facts, facts))
 }
 
 // heldBy follows the key.
 func (p *infoPanel) heldBy(sc *screen.Context, l *inspect.Lock) text.Safe {
 	o, _ := l.Holder()
+	twiceEachRefresh := time.Duration(sc.Handovers.Rate(l.ID).PerMinute)*sc.Snap.Interval >= 2*time.Minute
 	switch {
+	case l.Hot() && (l.Heard == nil || twiceEachRefresh):
+		return "changes hands too fast to follow"
 	case l.State == inspect.Expired:
 		return "is free"
 	case l.State != inspect.Held:
@@ -76,7 +86,7 @@ func activityOf(sc *screen.Context, l *inspect.Lock) text.Safe {
 	handovers := fn.OnlyIf(rate.AtLeast, "at least ") + words.Plural(rate.PerMinute, "handover", "handovers") + " a minute"
 	switch {
 	case l.Heard != nil && l.Heard.Wait > 0:
-		return handovers + ", usual wait " + diagnosis.Duration(l.Heard.Wait)
+		return handovers + ", usual wait " + diagnosis.Duration(max(time.Millisecond, l.Heard.Wait.Round(time.Millisecond)))
 	case l.Stats != nil && l.Stats.Waits > 0:
 		return handovers + ", mean wait " + diagnosis.Duration(l.Stats.WaitTotal/time.Duration(l.Stats.Waits))
 	}

@@ -163,6 +163,13 @@ func drawHolder(sc *screen.Context, ln *draw.Line, r row, w int) {
 		ln.Add(st, sc.Fit(size, w))
 		return
 	}
+	if l.State == inspect.Expired && len(l.Owners) > 0 && l.Owners[0].Called() == "" {
+		last := sc.Handovers.ClientOf(l.ID, l.Owners[0].Token)
+		if last != "" {
+			ln.Add(sc.Dim, sc.Fit(screen.FirstWithin(w, "last: "+last, "last: "+sc.Holders.Label(last)), w))
+			return
+		}
+	}
 	ln.Add(holderStyle(sc, l, fn.If(hasNamedHolder(l), faded(sc, l), sc.Dim)), sc.Fit(fitOwners(sc.Styles, l, w), w))
 }
 

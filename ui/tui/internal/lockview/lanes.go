@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -143,6 +144,9 @@ func (v *View) laneSection(sc *screen.Context, w int) *laneSection {
 		return s
 	}
 	selected := v.SelectedLock(sc.Snap)
+	if v.Overview(sc.Snap, &sc.Counts) { // the lock that the summary describes
+		selected = cmp.Or(v.busiest(sc), selected)
+	}
 	if selected != nil && hasHolds(selected) && room-legendLines-len(s.lines) >= holderLines {
 		picture = s.addHolders(sc, w, room-legendLines, sc.LockChart(selected, sc.Handovers.Found(selected.ID)), options).WithLegendOf(picture)
 	}

@@ -34,7 +34,7 @@ func (v *View) panel(sc *screen.Context) infoPanel {
 	case v.Overview(sc.Snap, &sc.Counts):
 		p := panelOf(sc, nil)
 		p.brief = afterTrace(sc, p.brief)
-		p.addBusiest(sc, v.visibleLocks())
+		p.addBusiest(sc, v.busiest(sc))
 		p.brief = v.withSuspects(sc, p.brief)
 		return p
 	case v.SelectedGroup() != nil:

@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/trace"
 	"dlock/ui/internal/lanes"
+	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/words"
 )
@@ -164,6 +165,12 @@ func (h *Handovers) find(id inspect.ID, hash string) (token seenToken, place int
 		return token, -1
 	}
 	return t.tokens[i], t.now.tokens - len(t.tokens) + i
+}
+
+// ClientOf returns the name of the client that a trace has confirmed for a token of a lock, or "".
+func (h *Handovers) ClientOf(id inspect.ID, token string) text.Safe {
+	seen, _ := h.find(id, trace.TokenHash(token))
+	return ClientName(seen.client.Addr)
 }
 
 // Found returns the hold that a lock had when it came on the screen.
