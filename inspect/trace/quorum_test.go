@@ -26,7 +26,8 @@ func TestAGrantWithoutAQuorumIsAFailedAttempt(t *testing.T) {
 		{"Redlock", race + retries("180", "187", "194"), true, 1, "3 waits×1 confirmed"},
 		{"one node", race + retries("180", "187", "194"), false, 4, ""},
 		{"long after the last refusal", race + retries("900", "907"), true, 3, ""},
-		{"holds that are always short", "0 9 DEL k; 10 1 SET k $A NX EX 10; 11 2 SET k $B NX EX 10; 13 1 EVALSHA r 1 k $A | get k | del k;" + retries("40", "47"),
+		{"holds that are always short",
+			"0 9 DEL k; 10 1 SET k $A NX EX 10; 11 2 SET k $B NX EX 10; 13 1 EVALSHA r 1 k $A | get k | del k;" + retries("40", "47"),
 			true, 3, ""},
 	} {
 		r := New(Config{Redlock: c.redlock})

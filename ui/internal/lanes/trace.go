@@ -152,7 +152,8 @@ func (c *Chart) addTracedWaits(waits []inspect.TracedWait, acquired time.Time) {
 // mergedHold takes the holder's own name and the renewals from polling, and the ending from the source that saw it.
 func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []sighting) Hold {
 	out := Hold{
-		Period: Period{m.Start, m.End}, Holder: hostOf(m.Addr), Addr: m.Addr, TokenHash: m.TokenHash, StartUnseen: !m.StartSeen, Ending: tracedEndings[m.Ending],
+		Period: Period{m.Start, m.End}, Holder: hostOf(m.Addr), Addr: m.Addr, TokenHash: m.TokenHash,
+		StartUnseen: !m.StartSeen, Ending: tracedEndings[m.Ending],
 	}
 	if m.Polled >= 0 {
 		s := &polled[m.Polled]

@@ -110,8 +110,9 @@ func lockColumns(sc *screen.Context, w int, prefix string, seen content) []draw.
 		{Title: "NODE", Hide: !cluster, Width: fn.If(wide, 10, 6), Draw: drawer(sc, drawNode)},
 		{Title: "AGE", Width: 5 + text.Width(sc.Glyph.AtLeast), Align: draw.Right, Cell: cell(sc, ageCell)},
 		{
-			Title: "WAITERS", Before: fn.If(wide && seen.heardWaiters && !seen.groups, 1, 0), Width: waitW, Align: fn.If(seen.heardWaiters, draw.Left, draw.Right),
-			Draw: func(ln *draw.Line, r row, w int) { drawWaiters(sc, ln, r, w, seen) },
+			Title: "WAITERS", Before: fn.If(wide && seen.heardWaiters && !seen.groups, 1, 0), Width: waitW,
+			Align: fn.If(seen.heardWaiters, draw.Left, draw.Right),
+			Draw:  func(ln *draw.Line, r row, w int) { drawWaiters(sc, ln, r, w, seen) },
 		},
 		{Title: "REFUSED", Width: 7, Align: draw.Right, Cell: func(r row) (draw.Style, text.Safe) {
 			return sc.Strong, fn.OnlyIf(r.refused() > 0, sc.Glyph.AtLeast+text.Count(r.refused()))

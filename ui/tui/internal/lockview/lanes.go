@@ -131,8 +131,11 @@ func (v *View) laneSection(sc *screen.Context, w int) *laneSection {
 	// What is left when each row has a lane goes first to a few more rows of the table, so that the lanes move seldom.
 	const step, axisAndNodes = 4, 2
 	slack, spare := step-most%step, free-axisAndNodes-min(mostLanes, most)-legendLines
-	if !sc.Layout.Boxed || spare < slack {
+	switch {
+	case !sc.Layout.Boxed:
 		slack = 0
+	case spare < slack:
+		slack = min(1, max(0, spare))
 	}
 	spaced := spare-slack >= most+holderLines
 	s.lines = append(draw.Fill(nil, w, most-len(v.Rows)+slack), laneRule(sc, w, "Holds", picture.Axis))
