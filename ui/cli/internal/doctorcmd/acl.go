@@ -62,48 +62,51 @@ func setUser(user string, rules ...string) (lines []string) {
 	return lines
 }
 
-var acls = []aclRole{
-	{
-		name:    "look",
-		lines:   setUser("dlock-look", append([]string{"reset resetchannels on >PASSWORD ~lock:* +scan +pttl"}, inspecting...)...),
-		cluster: setUser("dlock-look", "+cluster|slots", "+cluster|nodes", "+asking"),
-		risky:   setUser("dlock-look", "+config|get"),
-	},
-	{
-		name: "release",
-		lines: []string{
-			// The categories grant HPTTL where it exists. Servers before Redis 7.4 reject a rule that names it.
-			"ACL SETUSER dlock-release reset resetchannels on >PASSWORD ~lock:* &lock:wake:* +@hash -@write +select +scan +eval +evalsha +get +getrange +set " +
-				"+del +exists +type +pttl +object|idletime +hget +hdel +zcard +zrange +zrem +time +publish +watch +multi +exec",
-			"ACL SETUSER dlock-release +hlen +hgetall +hscan +hmget +mget +scard +smembers +sscan +sismember +zscore +zrevrange +llen +lrange +lindex +lpos",
-			"ACL SETUSER dlock-release +hset +srem +zadd +lpush +lpop +rpoplpush +incr +decrby +pexpire +pexpireat",
-			"ACL SETUSER dlock-release ~lock-signal:* ~redisson_lock_queue:* ~redisson_lock_timeout:* ~*:rwlock_timeout:* &redisson_* &mutex-channel*",
+func acls() []aclRole {
+	return []aclRole{
+		{
+			name:    "look",
+			lines:   setUser("dlock-look", append([]string{"reset resetchannels on >PASSWORD ~lock:* +scan +pttl"}, inspecting...)...),
+			cluster: setUser("dlock-look", "+cluster|slots", "+cluster|nodes", "+asking"),
+			risky:   setUser("dlock-look", "+config|get"),
 		},
-		cluster: []string{"ACL SETUSER dlock-release +cluster|slots", "ACL SETUSER dlock-release +cluster|nodes", "ACL SETUSER dlock-release +asking"},
-	},
-	{
-		name: "lock",
-		lines: []string{"ACL SETUSER dlock-lock reset resetchannels on >PASSWORD ~lock:* " +
-			"&lock:wake:* +select +eval +evalsha +get +set +del +exists +type +pttl +pexpire " +
-			"+hget +hgetall +hset +hdel +zadd +zrange +zrank +zrem +time +publish +subscribe +unsubscribe +ping +getrange +scan",
-			"ACL SETUSER dlock-lock +info", "ACL SETUSER dlock-lock +wait"},
-		cluster: []string{"ACL SETUSER dlock-lock +cluster|slots", "ACL SETUSER dlock-lock +asking"},
-	},
-	{
-		name:    "who",
-		lines:   setUser("dlock-who", "reset resetchannels on >PASSWORD ~lock:* +scan +pttl "+who.Permissions, strings.Join(inspecting, " ")),
-		cluster: []string{"ACL SETUSER dlock-who +cluster|slots", "ACL SETUSER dlock-who +cluster|nodes", "ACL SETUSER dlock-who +asking"},
-	},
-	{
-		name: "sentinel",
-		lines: setUser("dlock-sentinel", "reset resetchannels on >PASSWORD +sentinel|get-master-addr-by-name +sentinel|master",
-			"&* +sentinel|sentinels +sentinel|replicas +subscribe +unsubscribe +ping"),
-	},
+		{
+			name: "release",
+			lines: []string{
+				// The categories grant HPTTL where it exists. Servers before Redis 7.4 reject a rule that names it.
+				"ACL SETUSER dlock-release reset resetchannels on >PASSWORD ~lock:* &lock:wake:* +@hash -@write +select +scan +eval +evalsha +get +getrange " +
+					"+set +del +exists +type +pttl +object|idletime +hget +hdel +zcard +zrange +zrem +time +publish +watch +multi +exec",
+				"ACL SETUSER dlock-release +hlen +hgetall +hscan +hmget +mget +scard +smembers +sscan +sismember +zscore +zrevrange " +
+					"+llen +lrange +lindex +lpos",
+				"ACL SETUSER dlock-release +hset +srem +zadd +lpush +lpop +rpoplpush +incr +decrby +pexpire +pexpireat",
+				"ACL SETUSER dlock-release ~lock-signal:* ~redisson_lock_queue:* ~redisson_lock_timeout:* ~*:rwlock_timeout:* &redisson_* &mutex-channel*",
+			},
+			cluster: []string{"ACL SETUSER dlock-release +cluster|slots", "ACL SETUSER dlock-release +cluster|nodes", "ACL SETUSER dlock-release +asking"},
+		},
+		{
+			name: "lock",
+			lines: []string{"ACL SETUSER dlock-lock reset resetchannels on >PASSWORD ~lock:* " +
+				"&lock:wake:* +select +eval +evalsha +get +set +del +exists +type +pttl +pexpire " +
+				"+hget +hgetall +hset +hdel +zadd +zrange +zrank +zrem +time +publish +subscribe +unsubscribe +ping +getrange +scan",
+				"ACL SETUSER dlock-lock +info", "ACL SETUSER dlock-lock +wait"},
+			cluster: []string{"ACL SETUSER dlock-lock +cluster|slots", "ACL SETUSER dlock-lock +asking"},
+		},
+		{
+			name:    "who",
+			lines:   setUser("dlock-who", "reset resetchannels on >PASSWORD ~lock:* +scan +pttl "+who.Permissions, strings.Join(inspecting, " ")),
+			cluster: []string{"ACL SETUSER dlock-who +cluster|slots", "ACL SETUSER dlock-who +cluster|nodes", "ACL SETUSER dlock-who +asking"},
+		},
+		{
+			name: "sentinel",
+			lines: setUser("dlock-sentinel", "reset resetchannels on >PASSWORD +sentinel|get-master-addr-by-name +sentinel|master",
+				"&* +sentinel|sentinels +sentinel|replicas +subscribe +unsubscribe +ping"),
+		},
+	}
 }
 
 func aclRoles() []string {
 	var names []string
-	for _, r := range acls {
+	for _, r := range acls() {
 		names = append(names, r.name)
 	}
 	return names
@@ -111,7 +114,8 @@ func aclRoles() []string {
 
 // printACL prints a role's lines. It connects to nothing.
 func printACL(f *cmdutil.Factory, name string) error {
-	role := acls[slices.IndexFunc(acls, func(r aclRole) bool { return r.name == name })]
+	roles := acls()
+	role := roles[slices.IndexFunc(roles, func(r aclRole) bool { return r.name == name })]
 	lines := role.lines
 	if len(role.cluster) > 0 && f.Settings.OnCluster() {
 		lines = append(slices.Clone(lines), role.cluster...)

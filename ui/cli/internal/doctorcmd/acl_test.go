@@ -14,7 +14,7 @@ func TestReferenceOfPermissions(t *testing.T) {
 		}
 	}
 	var cluster []string
-	for _, role := range acls {
+	for _, role := range acls() {
 		section(role.name, role.lines)
 		section(role.name+", not printed", role.risky)
 		cluster = append(cluster, role.cluster...)
