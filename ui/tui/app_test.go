@@ -94,6 +94,7 @@ func TestReadOnlyNeverExecutes(t *testing.T) {
 	s := loaded(t, 120, 36, Config{ReadOnly: "--read-only"})
 	s.press("X")
 	s.mustShow("release is disabled: --read-only", "READ-ONLY")
+	s.resize(120, 100)
 	s.press("?")
 	s.mustShow("disabled: release is")
 }

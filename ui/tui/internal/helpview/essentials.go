@@ -23,10 +23,11 @@ func essentials(sc *screen.Context, all []Key, w int) []string {
 		return nil
 	}
 	blank := []string{draw.NewLine(w).String()}
-	keys, statuses := essentialKeyLines(sc, all, keysWidth), essentialStatusLines(sc, min(w, max(statusesWidth, w-keysWidth)))
-	both := slices.Concat(draw.SideBySide(w, keys, nil), blank, statuses)
+	var both []string
 	if w >= keysWidth+statusesWidth {
-		both = draw.SideBySide(w, keys, statuses)
+		both = draw.SideBySide(w, essentialKeyLines(sc, all, keysWidth), essentialStatusLines(sc, w-keysWidth))
+	} else {
+		both = slices.Concat(essentialKeyLines(sc, all, w), blank, essentialStatusLines(sc, w))
 	}
 	return slices.Concat(both, blank, []string{draw.NewLine(w).Add(sc.Dim, "All keys, filter terms and symbols are below.").String()}, blank)
 }
