@@ -66,7 +66,7 @@ func TestAWatchFindsTheDeadLocksAmongLiveOnes(t *testing.T) {
 				return true
 			})
 			wantCode(t, e, exit.OK)
-			wantSaid(t, e, "total: 30 released", "yes: unchanged for", "left out 1 lock: its holder renews it", "left out 4 locks")
+			wantSaid(t, e, "total: 30 released", "yes, unchanged", "left out 1 lock: its holder renews it", "left out 4 locks")
 			if server.Exists(ctx, live...).Val() != 4 || server.DBSize(ctx).Val() != 5 || questions != c.questions {
 				t.Errorf("%d keys are left after %d questions:\n%s", server.DBSize(ctx).Val(), questions, e.err)
 			}

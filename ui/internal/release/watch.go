@@ -35,14 +35,14 @@ type Watch struct {
 }
 
 type watched struct {
-	first  inspect.Plan // for exactly the hold that was first read
+	first  *inspect.Plan // for exactly the hold that was first read
 	reason Reason
 	// since is when the hold certainly existed. It is zero if its age needs no proof.
 	since, estimated time.Time
 	quietUntil       time.Time
 	needsGuard       bool           // only a guard can prove its age
 	guard            *inspect.Guard // nil until one has begun, and after it has seen a write to a batch
-	last             *inspect.Lock  // the newest read that showed the hold
+	last             *inspect.Lock  // the newest read, if the age needs proof
 	readAt           time.Time
 }
 
@@ -69,11 +69,16 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 	if why == Selected && !onlyTokenIdentifies && !h.quietUntil.After(at) {
 		return why // most locks of a long list, for which a plan would be wasted
 	}
+	if c.OnlyNoExpiry() { // a read can show no more than another token, and a plan takes kilobytes
+		h.first = &inspect.Plan{Token: owner.Token}
+		w.include(l.ID.Key, h)
+		return why
+	}
 	plan, err := c.Plan(*l, owner.Token)
 	if err != nil {
 		return why // the release reports that
 	}
-	h.first, h.needsGuard = Shown(plan, nil), onlyTokenIdentifies && plan.Weak && l.OnRedis()
+	h.first, h.needsGuard = new(Shown(plan, nil)), onlyTokenIdentifies && plan.Weak
 	switch {
 	case h.needsGuard && (c.HeldFor == 0 || !l.Watchable()):
 		return Unprovable
@@ -148,7 +153,7 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 	for _, key := range w.KeysToGuard() {
 		h := w.holds[key]
 		h.guard, h.since = g, at
-		plan := Shown(h.first, g)
+		plan := Shown(*h.first, g)
 		if slices.ContainsFunc(plan.Steps, func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }) {
 			h.reason = Unguarded
 		}
@@ -188,8 +193,10 @@ func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 		if h == nil || h.reason != Selected || l.State == inspect.Unknown {
 			continue
 		}
-		h.reason = h.compare(l)
-		h.last, h.readAt = l, at
+		h.reason, h.readAt = h.compare(l), at
+		if !h.since.IsZero() {
+			h.last = l
+		}
 	}
 	for _, h := range w.holds {
 		if h.reason == Selected && w.isPending(h) && at.After(w.end(h).Add(readGrace)) {
@@ -215,7 +222,7 @@ func (h *watched) compare(l *inspect.Lock) Reason {
 // IsSameHold reports whether a later read shows a token's hold unchanged.
 func IsSameHold(first, later *inspect.Lock, token string) bool {
 	plan, err := inspect.PlanRelease(*first, token)
-	h := watched{first: Shown(plan, nil)}
+	h := watched{first: new(Shown(plan, nil))}
 	return err == nil && h.compare(later) == Selected
 }
 

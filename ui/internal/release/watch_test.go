@@ -36,6 +36,7 @@ func TestHowLongALockIsWatched(t *testing.T) {
 	}{
 		"proven":                      {byAge, lock(unique, noTTL, time.Hour), false, Selected, 0, false},
 		"partly proven":               {byAge, lock(unique, noTTL, 20*time.Second), false, AgeUnproven, 40 * time.Second, false},
+		"unproven, with a TTL":        {byAge, lock(unique, inAnHour, 45*time.Second), false, AgeUnproven, 15 * time.Second, false},
 		"too short a TTL":             {byAge, lock(unique, start.Add(time.Second), 0), false, Expiring, 0, false},
 		"old, but expires soon":       {byAge, with(lock(unique, start.Add(time.Second), 0), old), false, Expiring, 0, false},
 		"old, and may be renewed":     {byAge, with(lock(unique, inAnHour, 0), old), false, Selected, maxRenewalWait, false},

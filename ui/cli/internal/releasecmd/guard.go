@@ -42,6 +42,22 @@ func (g *keyGuard) watchNamed(ctx context.Context, keys []string) {
 	}
 }
 
+// cover watches the selected keys if time passes before their release, and leaves out the locks that a guard cannot protect.
+func (g *keyGuard) cover(ctx context.Context, o options, attempts []attempt, prompts bool, now time.Time) error {
+	isListByAge := o.isList && o.needsAge()
+	if isListByAge && prompts {
+		g.excludeWritten(ctx, o, attempts)
+	}
+	restsOnEarlierRead := isListByAge || o.ifHolderGone
+	if prompts || restsOnEarlierRead && !o.dryRun {
+		if err := g.watchSelected(ctx, o, attempts, prompts, now); err != nil {
+			return err
+		}
+	}
+	g.excludeUnwatched(o, attempts, prompts)
+	return nil
+}
+
 // watchSelected is for locks that were read before they could be watched. It watches them, and then reads
 // them again, so that the evidence about each is either carried over to the watched hold or dropped.
 func (g *keyGuard) watchSelected(ctx context.Context, o options, attempts []attempt, prompts bool, now time.Time) error {

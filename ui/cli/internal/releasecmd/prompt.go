@@ -103,7 +103,7 @@ func listMatched(pg *output.Page, s inspect.Snapshot, attempts []attempt, o opti
 			todo = output.Cell{Text: "yes, and also " + pg.Also(&it.Plan, 3), Style: output.Warning}
 		} else {
 			e, _ := o.watched.Evidence(it.Before.ID.Key)
-			todo.Text = words.Join(": ", todo.Text, wording.Observed(e, s.At))
+			todo.Text = words.Join(", ", todo.Text, watchNote(e, s.At))
 		}
 		t.Rows[i] = append(t.Rows[i], todo)
 	}

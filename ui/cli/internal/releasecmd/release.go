@@ -244,16 +244,9 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, keys []string) (err
 	}
 	watcher := watcher{f: f, nodes: nodes, guard: &guard, options: o, snapshot: &s, mayDeleteData: mayDeleteData}
 	o.watched = watcher.run(ctx, attempts)
-	if bulk && mayPrompt && o.needsAge() {
-		guard.excludeWritten(ctx, o, attempts)
+	if err := guard.cover(ctx, o, attempts, mayPrompt, s.At); err != nil {
+		return err
 	}
-	restsOnEarlierRead := bulk && o.needsAge() || o.ifHolderGone
-	if mayPrompt || restsOnEarlierRead && !o.dryRun {
-		if err := guard.watchSelected(ctx, o, attempts, mayPrompt, s.At); err != nil {
-			return err
-		}
-	}
-	guard.excludeUnwatched(o, attempts, mayPrompt)
 	if len(keys) == 0 && !o.hasOwner {
 		attempts = o.left.withoutExcluded(attempts)
 	}

@@ -143,3 +143,14 @@ func (w *watcher) apply(a *attempt, why release.Reason, watch *release.Watch) {
 		*a = planBy(w.conditions().Plan, *e.Lock, a.Token)
 	}
 }
+
+// watchNote marks a row whose age a watch has proven. It is short, since the row has that age already.
+func watchNote(e release.Evidence, now time.Time) text.Safe {
+	switch {
+	case e.Lock == nil:
+		return ""
+	case e.Estimated.IsZero():
+		return "unchanged"
+	}
+	return "est. age " + text.Duration(now.Sub(e.Estimated))
+}
