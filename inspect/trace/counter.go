@@ -22,7 +22,9 @@ type CommandCount struct {
 }
 
 // Renews reports whether the command sets the TTL of a key that its sender takes to exist.
-func (c Command) Renews() bool { return strings.Contains(c.Name, "EXPIRE") }
+func (c Command) Renews() bool {
+	return strings.Contains(c.Name, "EXPIRE") && !strings.HasSuffix(c.Name, "EXPIRETIME")
+}
 
 // commandCounter counts for one key.
 type commandCounter struct {

@@ -28,3 +28,11 @@ func TestCommandsOnABinaryKeyAreCounted(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 }
+
+func TestReadingAnExpiryIsNoRenewal(t *testing.T) {
+	for name, want := range map[string]bool{"EXPIRE": true, "PEXPIREAT": true, "EXPIRETIME": false, "PEXPIRETIME": false, "TTL": false} {
+		if (Command{Name: name}).Renews() != want {
+			t.Errorf("%s renews: want %v", name, want)
+		}
+	}
+}

@@ -70,13 +70,13 @@ func Release(l *inspect.Lock, target inspect.Target, access Access) Releases {
 	return Releases{Commands: commands, Note: sentences(notes...)}
 }
 
-// ReleaseHeldFor returns the command that releases the locks under a glob, of which l is one, once their holds are proven to be so old.
-func ReleaseHeldFor(l *inspect.Lock, glob, age string, target inspect.Target, access Access) Releases {
+// ReleaseList returns the command that releases the locks under a glob, of which l is one, if they meet the conditions.
+func ReleaseList(l *inspect.Lock, glob string, conditions []string, target inspect.Target, access Access) Releases {
 	options, replicaNote, reachable := toPrimary(l, target, access.Options)
 	if !reachable {
 		return Releases{Note: replicaNote}
 	}
-	command := Command("release", nil, append([]string{"--match", glob, "--if-held-for", age, "--watch"}, options...)...)
+	command := Command("release", nil, slices.Concat([]string{"--match", glob}, conditions, options)...)
 	return Releases{Commands: []text.Safe{command}, Note: sentences(replicaNote, access.note())}
 }
 

@@ -91,8 +91,10 @@ func (s *Survey) SuspectList(w Writer, few int) (list List) {
 		rows[kind] += len(list.Rows) - before
 	}
 	first := s.Suspects[0]
+	// Where waiters cannot be seen, a renewed lock is listed as quiet too.
+	someRenew := slices.ContainsFunc(s.Suspects, func(c Case) bool { return c.Holder.Renews() })
 	switch {
-	case rows[Quiet] == len(list.Rows):
+	case rows[Quiet] == len(list.Rows) && !someRenew:
 		list.Title = "These locks stay held, and are not renewed:"
 	case !slices.ContainsFunc(s.Suspects, func(c Case) bool { return !c.Demand.Any() }):
 		list.Title = "Clients want these locks and do not get them:"

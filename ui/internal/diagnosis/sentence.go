@@ -34,6 +34,8 @@ func (c subject) fault() text.Safe {
 	switch name := c.Status.Name; {
 	case !c.Status.Problem():
 		return c.key + " has a bug: " + words.Prose(evidence.KindOf(c.harmfulBug().ID).Help) + "."
+	case name == inspect.StatusSplit && c.splitHolders() == 0:
+		return c.key + " is split: failed attempts have left their tokens, and none has a quorum."
 	case name == inspect.StatusSplit:
 		return c.key + " is split: " + words.Plural(c.splitHolders(), "holder", "holders") + " may be running, and none has a quorum."
 	case name == inspect.StatusDeadlock:

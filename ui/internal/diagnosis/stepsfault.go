@@ -2,10 +2,12 @@ package diagnosis
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/mute"
 	"dlock/ui/internal/wording"
@@ -46,12 +48,26 @@ func (c Case) OverdueAge() string {
 
 // endLeak offers one release for the group. That has to watch the keys: the ages are mostly estimates, and this run has reset the idle times.
 func (c subject) endLeak() []Step {
-	releases := cmdline.ReleaseHeldFor(c.Lock, mute.GlobOf(groupOf(c.Snapshot, c.Lock)), c.OverdueAge(), c.Snapshot.Target, c.Access)
+	group := groupOf(c.Snapshot, c.Lock)
+	glob, conditions := mute.GlobOf(group), []string{"--if-held-for", c.OverdueAge(), "--watch"}
+	if matchesOtherGroups(c.Snapshot, glob, group) { // their healthy holds may last longer
+		conditions = append(conditions, "--if-overdue")
+	}
+	releases := cmdline.ReleaseList(c.Lock, glob, conditions, c.Snapshot.Target, c.Access)
 	return []Step{{
 		Kind: StepReleaseLeak, Advice: words.Join(" ", c.causeAdvice(), releases.Note), Commands: releases.Commands,
 		Lead:  when(len(releases.Commands) > 0, "This watches them for up to "+text.Clean(c.OverdueAge())+", lists those that stay, and asks:"),
 		Short: "Check that their holders are gone.",
 	}}
+}
+
+// matchesOtherGroups reports whether the glob of a group covers others too, as lock:job:* does lock:job:export:7.
+func matchesOtherGroups(s *inspect.Snapshot, glob, group string) bool {
+	isOtherLock := func(l *inspect.Lock) bool {
+		return l.Companion == nil && dialect.GlobMatches(glob, l.ID.Key) && groupOf(s, l) != group
+	}
+	isOtherGroup := func(g *inspect.Group) bool { return g.Pattern != group && dialect.GlobMatches(glob, g.Pattern) }
+	return slices.ContainsFunc(s.Locks, isOtherLock) || slices.ContainsFunc(s.Groups, isOtherGroup)
 }
 
 // endPartial is for a token without a quorum, which stays until it expires or is released.

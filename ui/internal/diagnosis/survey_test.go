@@ -332,3 +332,37 @@ func TestANamedLockNeedsOnlyItsOwnEvidence(t *testing.T) {
 		wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence)+flat(survey.Gaps(survey.writer())[0].Step), want)
 	}
 }
+
+func TestTheReleaseOfALeakSparesOtherGroupsUnderItsGlob(t *testing.T) {
+	for other, want := range map[string]string{"job:export:7": "--watch --if-overdue", "job:2": "!--if-overdue", "mail:1": "!--if-overdue"} {
+		for _, isHeld := range []bool{true, false} {
+			s := diagnosistest.New()
+			s.Add("job:1", assessment{Status: inspect.Status{Name: inspect.StatusLeak}})
+			if isHeld {
+				s.Add(other, assessment{})
+			} else {
+				s.Groups = s.Groups.Including([]string{dialect.GroupOf(other)})
+			}
+			survey := surveyOf(s, 14*time.Second)
+			wantIn(t, flat(survey.writer().Explain(survey.Problems[0]).Steps...), "--match 'job:*' --if-held-for 1m --watch", want)
+		}
+	}
+}
+
+func TestARenewedLockIsNotListedAsUnrenewed(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("lock:a", assessment{Holder: renews, Usual: usual, Unseen: inspect.UnseenWaiters})
+	survey := surveyOf(s, 14*time.Second, untraced)
+	wantIn(t, string(survey.SuspectList(survey.writer(), 3).Title), "stay held", "!not renewed")
+}
+
+func TestASplitBetweenWaitersHasNoHolders(t *testing.T) {
+	s := diagnosistest.New()
+	l := s.Add("lock:a", assessment{Status: split, Conclusion: inspect.SeemsFaulty})
+	l.State = inspect.Split
+	l.Heard = &inspect.Heard{
+		Holders: []inspect.HeardClient{{Addr: "10.0.0.1:1", Token: diagnosistest.Token}}, Waiters: []inspect.HeardClient{{Addr: "10.0.0.1:1"}},
+	}
+	survey := surveyOf(s, 14*time.Second)
+	wantIn(t, string(survey.writer().Explain(survey.Problems[0]).Sentence), "failed attempts", "!holder")
+}

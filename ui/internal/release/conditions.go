@@ -106,10 +106,12 @@ func (c Conditions) Exclusion(l *inspect.Lock, g *inspect.Group, at time.Time) R
 	if !c.NeedsAge() {
 		return Selected
 	}
-	switch a := l.Assess(g, at); {
+	a := l.Assess(g, at)
+	heldForProvesOverdue := a.Usual.Known && c.HeldFor >= a.Usual.Limit
+	switch {
 	case c.List && a.Holder.Renews():
 		return Renewed
-	case c.Overdue && !l.ProvenOverdue(g, at):
+	case c.Overdue && !heldForProvesOverdue && !l.ProvenOverdue(g, at):
 		return Estimated
 	case c.Overdue: // that rule has considered the expiry
 	case c.List && a.FreesItself && !a.Holder.Missed() && l.OnRedis():

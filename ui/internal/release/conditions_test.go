@@ -190,3 +190,24 @@ func TestOwnedBy(t *testing.T) {
 		}
 	}
 }
+
+func TestAWatchCanProveALockOverdue(t *testing.T) {
+	g := &inspect.Group{Endings: inspect.Endings{Released: 50}, Last: start}
+	l := stored{key: "a", token: unique, expires: start.Add(time.Hour)}.read(start)
+	l.EstimatedSince = start.Add(-time.Hour)
+	for _, c := range []struct {
+		heldFor   time.Duration
+		isOverdue bool
+		want      Reason
+	}{{time.Minute, true, AgeUnproven}, {10 * time.Second, true, Estimated}, {0, true, Estimated}, {time.Minute, false, NotOverdue}} {
+		l.Findings = nil
+		if c.isOverdue {
+			l.Findings = []inspect.Finding{{ID: evidence.FindingOverdue}}
+		}
+		w := Watch{Conditions: Conditions{HeldFor: c.heldFor, Overdue: true, List: true}}
+		got := w.Add(l, g, start, false, true)
+		if got != c.want || (len(w.Keys()) == 1) != (c.want == AgeUnproven) {
+			t.Errorf("%+v: reason %d, watching %q", c, got, w.Keys())
+		}
+	}
+}
