@@ -77,7 +77,8 @@ func (p *program) checkAddressOperands(c *cobra.Command, args []string) error {
 		args = args[:dash]
 	}
 	if slices.ContainsFunc(args, isStoreURL) {
-		return exit.Usagef("a URL was given where a name is expected; pass a URL with --node, and several as --node A --node B (if it is a name, put it after --)")
+		return exit.Usagef("a URL was given where a name is expected; pass a URL with --node, and several as --node A --node B" +
+			" (if it is a name, put it after --)")
 	}
 	isAddress := func(arg string) bool {
 		host, port, err := net.SplitHostPort(arg)
