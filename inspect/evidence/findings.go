@@ -77,13 +77,13 @@ var (
 	FindingAnonymous = define("anonymous", Low, 0, "The library does not record holders",
 		"The key does not say who holds the lock, usually because the library does not record holders.")
 	FindingBlocking = define("blocking", High, Restated, "Clients are blocked by this lock",
-		"The lock is stuck and has known waiters, and dlock does not [take it for a leader's](states.md#stuck-locks). Its holder may still be renewing it.")
+		"The lock is stuck, has known waiters, and is not renewed like a leader's. Clients in the queue of dlock's own lock do not count as a leader's standbys.")
 	FindingCareless = define("careless", Low, 0, "The library releases without a token check",
 		"The library's release does not check the token, or not atomically, so an old holder can delete the next holder's lock.")
 	FindingChained = define("chained", Low, 0, "The holder waits for another lock",
-		"The lock's holder [waits for another lock](states.md#deadlocks-and-chains) in a chain or a deadlock. The problem is reported on another lock.")
+		"The lock's holder waits for another lock in a chain or a deadlock. The problem is reported on another lock.")
 	FindingConvoy = define("convoy", Medium, Ambiguous, "Clients wait far longer than they hold the lock",
-		"A trace has measured [waits of many times the hold time](states.md#convoys).")
+		"A trace has measured waits of many times the hold time.")
 	FindingCut = define("cut", Low, 0, "Too many holders to read them all",
 		"The key has more entries than dlock reads, so some holders may not be shown.")
 	FindingData = define("data", Low, 0, "The key does not look like a lock",
@@ -93,32 +93,32 @@ var (
 	FindingDefaultLife = define("default-life", Low, 0, "A task is running or has crashed",
 		"A task is running or has crashed. The finding estimates its start from [the library's default TTL](libraries.md#findings-from-library-defaults).")
 	FindingDegraded = define("degraded", Medium, 0, "May lose quorum if one more node fails",
-		"dlock found the token on exactly a quorum and not on all nodes, so [one more failure may lose the lock](states.md#degraded-locks).")
+		"dlock found the token on exactly a quorum and not on all nodes, so one more failure may lose the lock.")
 	FindingEnqueued = define("enqueued", Low, 0, "The holder may be a job that is still queued",
 		"The library locks when a job is queued, so the holder may not be running.")
 	FindingHeldLong = define("held-long", Medium, 0, "Held much longer than usual",
 		"The hold has lasted more than twice as long as the longest of at least three earlier holds of this key that dlock has timed.")
 	FindingHot = define("hot", Low, 0, "The holder changes faster than dlock refreshes",
-		"dlock keeps finding new holders, and [their holds are too short to time](states.md#hot-locks).")
+		"dlock keeps finding new holders, and their holds are too short to time.")
 	FindingLeak = define("leak", Medium, Ambiguous, "A group has many overdue locks",
-		"Five or more locks of one group are overdue, and dlock sees no renewals or waiters: [a leak](states.md#leaks). One of them has this finding.")
+		"Five or more locks of one group are overdue, and dlock sees no renewals or waiters: a leak. One of them has this finding.")
 	FindingLeaked = define("leaked", Low, 0, "One of many overdue locks of its group",
-		"The lock is part of a [leak](states.md#leaks).")
+		"The lock is part of a leak.")
 	FindingLeftover = define("leftover", Low, 0, "Token mismatch on a minority of nodes",
 		"The lock is held, but some nodes store another token or value.")
 	FindingLikelyWaiters = define("likely-waiters", Medium, Ambiguous|Restated, "Clients are likely waiting",
-		"A client accesses the key about once per second or more, which [suggests polling waiters](states.md#likely-waiters).")
+		"A client accesses the key about once per second or more, which [suggests polling waiters](tracing.md#waiters).")
 	FindingLingers = define("lingers", Low, 0, "The key is kept after the work is done",
 		"The library can keep the key after the work is done.")
 	FindingNoExpiry = define("no-expiry", High, Restated, "The lock has no TTL and never expires",
 		"The lock has no TTL. The severity is lower if dlock knows that this is normal for the library, "+
-			"or that the hold is [young](states.md#locks-without-a-ttl).")
+			"or that the hold is young.")
 	FindingNoExpiryCopy = define("no-expiry-copy", Low, 0, "The key has no TTL on some nodes",
 		"The lock has a TTL, but its copy on some nodes has none.")
 	FindingOrphan = define("orphan", Medium, 0, "A wait queue exists without its lock",
 		"A queue or other waiter key exists, but dlock did not find its lock.")
 	FindingOverdue = define("overdue", Medium, Ambiguous, "Held far longer than the others of its group",
-		"The hold's measured or estimated age is [far above that of the others in its group](states.md#overdue-holds), "+
+		"The hold's measured or estimated age is [far above that of the others in its group](detection.md#overdue-holds), "+
 			"or unlike them it has outlived its holder's connection.")
 	FindingPartial = define("partial", Medium, 0, "Stored on fewer nodes than the quorum",
 		"Too few nodes, or keys of a multi-key lock, store the token for a quorum.")
@@ -129,19 +129,20 @@ var (
 	FindingRecreates = define("recreates", Low, 0, "The library recreates deleted keys",
 		"The library recreates a deleted key at the next renewal.")
 	FindingRenewalStopped = define("renewal-stopped", High, Ambiguous|Restated, "The holder is not renewing the lock",
-		"An expected [renewal](states.md#renewals) did not come. High if [a watchdog has stopped](states.md#stopped-watchdogs) long before the lock expires.")
+		"An expected renewal did not come. High if a watchdog has stopped long before the lock expires.")
 	FindingRenewedForever = define("renewed-forever", Low, Restated, "Renewed for an unusually long time",
 		"dlock has seen ten renewals, and the hold has lasted a minute and more than ten times its TTL.")
 	FindingRenewing = define("renewing", Low, 0, "Held for long, and renewed on time",
 		"A stuck lock is renewed on time, like a leader's.")
 	FindingReserved = define("reserved", Medium, 0, "Reserved for the first waiter in the queue",
-		"A free fair lock is [reserved for the first waiter](states.md#reserved-locks). Use `dlock get KEY` to check for this.")
+		"A free Redisson fair lock is reserved for the first waiter. If that waiter is dead, no client gets the lock until it times out, "+
+			"by default after five minutes for each dead waiter. `dlock get KEY` reports this, and exits with code 4.")
 	FindingRetaken = define("retaken", High, Ambiguous, "Two holders possible: reacquired, not released",
-		"The lock [expired](states.md#expired-and-reacquired) or was lost, and was then acquired again. Two holders may be running.")
+		"The lock expired or was lost, and was then acquired again. Two holders may be running.")
 	FindingSplit = define("split", High, Restated, "Several tokens, and none has quorum",
 		"Different values are stored, and none can have a quorum.")
 	FindingStuck = define("stuck", Medium, Ambiguous|Restated, "Held longer than --stuck-after",
-		"As far as dlock can tell, the lock has been [held for `--stuck-after`](states.md#stuck-locks) or longer; see the [runbook](../runbook.md).")
+		"As far as dlock can tell, the lock has been held for `--stuck-after` or longer; see the [runbook](../runbook.md).")
 	FindingTTLApart = define("ttl-apart", Low, 0, "The TTL differs between nodes",
 		"The TTL differs between nodes by more than clock drift explains.")
 	FindingUnknown = define("unknown", High, 0, "Cannot determine whether the lock is held",
@@ -149,9 +150,9 @@ var (
 	FindingUnreadable = define("unreadable", Low, 0, "The value cannot be read",
 		"dlock cannot read the lock's value, usually for lack of a permission.")
 	FindingUnrenewed = define("unrenewed", Medium, Ambiguous|Restated, "Clients wait for a lock that is not renewed",
-		"Clients appear to wait for a lock with a long TTL or none, and it has [gone 45 s without a renewal](states.md#unrenewed-locks).")
+		"Clients appear to wait for a lock with a long TTL or none, and it has gone 45 s without a renewal.")
 	FindingUsuallyExpires = define("usually-expires", Low, 0, "Keys of its group expire by design",
-		"The key's [group](states.md#groups) expires by design.")
+		"The key's [group](detection.md#groups) expires by design.")
 	FindingWaiters = define("waiters", Medium, Restated, "The wait queue is long or growing",
 		"The lock's library records more than 10 waiters, or their number has risen repeatedly without a drop.")
 	FindingWaiting = define("waiting", Low, Restated, "Clients are waiting for the lock",
@@ -178,7 +179,7 @@ var (
 	FindingForgot = define("forgot", High, StopsLocking, "Quarantined after data loss or a first start",
 		"A Redlock node has lost its data or is new, and is [quarantined](../concepts.md#quarantine).")
 	FindingHasReplicas = define("has-replicas", Low, SameOnNodes, "A failover can lose locks",
-		"The primary has replicas, so a [failover](states.md#failover) can lose locks.")
+		"The primary has replicas, so a [failover](../concepts.md#quorum) can lose locks.")
 	FindingLookupFailed = define("lookup-failed", Medium, 0, "Cannot look up the current servers",
 		"No sentinel reports the primary, or no cluster node reports the slots.")
 	FindingMisconf = define("misconf", High, SameOnNodes|StopsLocking, "Rejects writes: cannot write to disk",
