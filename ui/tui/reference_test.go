@@ -11,14 +11,19 @@ import (
 )
 
 func TestReferenceOfKeys(t *testing.T) {
-	const page = "../../docs/reference/keys.md"
+	const docs, page = "../../docs/", "../../docs/reference/live-view.md"
 	live := keyEntries(newKeyMap(false, false, false))
 	reftest.Section(t, page, "live view", func(string) string { return keysTable(live) })
-	for name, m := range map[string]keyMap{
-		"demo": newKeyMap(true, false, false), "tour": newKeyMap(false, true, false), "replay": newKeyMap(false, false, true),
+	for _, mode := range []struct {
+		page, section string
+		keys          keyMap
+	}{
+		{"reference/demo.md", "demo", newKeyMap(true, false, false)},
+		{"reference/demo.md", "tour", newKeyMap(false, true, false)},
+		{"recording.md", "replay", newKeyMap(false, false, true)},
 	} {
-		own := slices.DeleteFunc(keyEntries(m), func(e keyEntry) bool { return slices.Contains(live, e) })
-		reftest.Section(t, page, name, func(string) string { return keysTable(own) })
+		own := slices.DeleteFunc(keyEntries(mode.keys), func(e keyEntry) bool { return slices.Contains(live, e) })
+		reftest.Section(t, docs+mode.page, mode.section, func(string) string { return keysTable(own) })
 	}
 	reftest.Section(t, page, "commands", func(string) string {
 		var list string
