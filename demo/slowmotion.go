@@ -220,7 +220,7 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 // warmUp connects, loads the scripts and resets the fencing counters, so that the traced
 // attempt is one round trip to each node. It returns an idle Locker that has had its first
 // acquisition, since that one waits for all nodes.
-func (t *tracer) warmUp(ctx context.Context, nodes []*node.Node, hooks []traceHook, options []lockcore.Option, timeout time.Duration) (*lockcore.Locker, error) {
+func (t *tracer) warmUp(ctx context.Context, nodes []*node.Node, hooks []traceHook, options []lockcore.Option, wait time.Duration) (*lockcore.Locker, error) {
 	key := lockcore.Key(lockcore.DefaultPrefix, t.resource)
 	for i, n := range t.nodes {
 		if n.State() == lab.Up {
@@ -238,7 +238,7 @@ func (t *tracer) warmUp(ctx context.Context, nodes []*node.Node, hooks []traceHo
 		return lockcore.New(nodes, options...)
 	}
 	_ = lock.Release(ctx)
-	limit, cancel := context.WithTimeout(ctx, timeout)
+	limit, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for i := range hooks {
 		select {
