@@ -93,7 +93,7 @@ func refused(err error) Releases {
 	if !known {
 		return Releases{}
 	}
-	return Releases{Refusal: "dlock cannot release it: " + text.Clean(strings.TrimSuffix(refusal.Reason, ".")) + "."}
+	return Releases{Refusal: "dlock cannot release it: " + text.Clean(strings.TrimRight(refusal.Reason, ".;")) + "."}
 }
 
 func sentences(all ...text.Safe) text.Safe {

@@ -136,7 +136,7 @@ func (c subject) waiting() text.Safe {
 	case l.Heard != nil || c.Run.Traced > 0:
 		return "none seen in " + Duration(cmp.Or(c.Run.Traced, cmp.Or(l.Heard, new(inspect.Heard)).For)) + c.traceAge()
 	case d.Sight == inspect.SightAll:
-		return "none"
+		return "none" + when(hiddenSessions(c.Snapshot) != nil, " blocked")
 	case d.Sight == inspect.SightIdleTime:
 		return "unknown: only clients that poll every second show without a trace"
 	}

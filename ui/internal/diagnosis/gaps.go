@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/stores"
 	"dlock/ui/internal/wording"
@@ -33,7 +34,9 @@ func (s *Survey) IsComplete() bool {
 
 // Gaps lists what was not seen, first what makes the answer incomplete.
 func (s *Survey) Gaps(w Writer) []Gap {
-	all := []Gap{s.interruption(), s.outage(w), s.waiters(), s.deniedKeys(), s.unscannedKeys(w), s.otherDatabases(w), s.unlistedLocks(), s.limits()}
+	all := []Gap{
+		s.interruption(), s.outage(w), s.waiters(), s.deniedKeys(), s.unscannedKeys(w), s.otherDatabases(w), s.unlistedLocks(), s.pollers(), s.limits(),
+	}
 	var decisive, others []Gap
 	for _, g := range append(all, s.rowGaps(w)...) {
 		if g.isDecisive() {
@@ -191,11 +194,29 @@ func (s *Survey) unlistedLocks() Gap {
 	return Gap{What: "the holders of tables, and named locks that no client is waiting for", Step: Step{Advice: words.Prose(s.Findings[i].Advice)}}
 }
 
+// pollers does not make the answer incomplete: each blocked client is seen, and one that polls makes a lock only a suspect.
+func (s *Survey) pollers() Gap {
+	hidden := hiddenSessions(&s.Snapshot)
+	if hidden == nil || s.Checked == 0 {
+		return Gap{}
+	}
+	return Gap{What: "idle holders and clients that poll, since this user cannot see other users' sessions", Step: Step{Advice: words.Prose(hidden.Advice)}}
+}
+
+// hiddenSessions is the finding that PostgreSQL hides the state and query of other users' sessions, or nil.
+func hiddenSessions(s *inspect.Snapshot) *inspect.NodeFinding {
+	i := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingHidden })
+	if i < 0 || s.Target.Store != dialect.Postgres {
+		return nil
+	}
+	return &s.Findings[i]
+}
+
 // limits is what no run of this length can see in the store.
 func (s *Survey) limits() Gap {
 	if !s.Target.OnRedis() {
 		return Gap{What: when(s.Rows.Result == nil && (s.Asked == nil || s.IsMissing()), stores.Of(s.Target.Store).Unread)}
 	}
 	isQuiet := s.Asked == nil && s.Count() == 0 && s.Traced > 0
-	return Gap{What: when(isQuiet, "a lock that looks like data and is rarely tried (--for looks longer)")}
+	return Gap{What: when(isQuiet, "a rarely tried lock that looks like data (give its glob, or --for)")}
 }

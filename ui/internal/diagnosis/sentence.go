@@ -1,6 +1,8 @@
 package diagnosis
 
 import (
+	"time"
+
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
@@ -67,8 +69,14 @@ func (c subject) splitHolders() (n int) {
 
 // liveHolder describes a holder that is seen to be alive. An open connection alone does not show that its process runs.
 func (c subject) liveHolder() text.Safe {
-	if c.Holder.Renewal == inspect.RenewalStopped {
+	const slack = 2 * time.Second // polling notices a renewal late
+	h := c.Holder
+	isRenewalLate := h.Renews() && h.Period > 0 && h.Quiet > h.Period+slack
+	switch {
+	case h.Renewal == inspect.RenewalStopped:
 		return "a holder that has stopped renewing it, but was still connected"
+	case isRenewalLate && !h.Connected:
+		return "a holder that was running " + words.Coarse(c.now, c.now.Add(-h.Quiet)) + " ago, and has missed a renewal since"
 	}
 	return "a holder that is still running"
 }
@@ -189,6 +197,8 @@ func (c subject) undecided() text.Safe {
 		return "is held and clients want it, but the hold is young"
 	case isUnseen:
 		return "is held, and dlock cannot see whether clients wait for it"
+	case hiddenSessions(c.Snapshot) != nil:
+		return "is held, and no client is blocked on it, but this user cannot see clients that poll"
 	case !l.OnRedis():
 		return "is held, and no client waits for it"
 	}

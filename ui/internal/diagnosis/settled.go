@@ -45,6 +45,8 @@ func (s *Survey) mayChange(c Case) bool {
 		return s.Elapsed() < shortest
 	case c.Conclusion == inspect.SeemsStuck && l.Expiry.Never && !c.isOld(s.At): // its holder may be about to release it
 		return true
+	case c.Conclusion == inspect.SeemsHung && c.Holder.Renews() && c.Holder.Quiet > s.Elapsed(): // it may have been stopped since the last run
+		return true
 	case c.Status.Problem():
 		// A client may yet try it, or a release in its group show that it is no long job.
 		lacksEvidence := !c.Demand.Any() || c.Conclusion == inspect.SeemsStuck

@@ -113,6 +113,8 @@ func (c subject) summaryAdvice() text.Safe {
 		return c.checkProgress()
 	case c.Several && c.Conclusion == inspect.SeemsAbandoned:
 		return "Several locks of its group look like this, so check each before a release."
+	case c.isStuck() && c.Lock.OnRedis() && c.Lock.Expiry.Never:
+		return "Its holder may be gone. A long job looks the same."
 	case c.isStuck():
 		return when(c.Lock.OnRedis(), "A long job looks the same.")
 	case c.Status.Name == inspect.StatusSplit && c.endSplit().Kind != StepRelease: // the finding's advice is a release

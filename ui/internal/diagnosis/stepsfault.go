@@ -54,10 +54,23 @@ func (c subject) endLeak() []Step {
 		conditions = append(conditions, "--if-overdue")
 	}
 	releases := cmdline.ReleaseList(c.Lock, glob, conditions, c.Snapshot.Target, c.Access)
-	return []Step{{
+	return append(c.declareLocks(glob), Step{
 		Kind: StepReleaseLeak, Advice: words.Join(" ", c.causeAdvice(), releases.Note), Commands: releases.Commands,
 		Lead:  when(len(releases.Commands) > 0, "This watches them for up to "+text.Clean(c.OverdueAge())+", lists those that stay, and asks:"),
 		Short: "Check that their holders are gone.",
+	})
+}
+
+// declareLocks is the step without which a list leaves out the keys that only their use or the user's glob shows to be locks.
+func (c subject) declareLocks(glob string) []Step {
+	if c.Lock.SureWithoutGlob() {
+		return nil
+	}
+	return []Step{{
+		Kind: StepFix,
+		Advice: "By their names these keys could be data, which dlock does not release in bulk. If they are locks, first put locks = [" +
+			text.Clean(strconv.Quote(glob)) + "] under [profile.NAME] in the config file (see dlock config), and run dlock with --profile NAME.",
+		Short: `First list their glob under "locks" in the profile.`,
 	}}
 }
 

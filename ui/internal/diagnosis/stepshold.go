@@ -84,8 +84,8 @@ func (c subject) endSession() Step {
 		return c.details(StepCheck, words.Join(" ", advice, releases.Refusal), "For the details:")
 	}
 	return Step{
-		Kind: StepRelease, Advice: words.Join(" ", cmp.Or(advice, "Check that "+c.holderName()+" is not working."), releases.Note),
-		Lead: "A release " + words.Prose(l.Told.Does) + ":", Commands: releases.Commands, Short: "Check that the holder is not working.",
+		Kind: StepRelease, Advice: words.Join(" ", cmp.Or(advice, "Check that "+c.holderName()+" has no work in progress."), releases.Note),
+		Lead: "A release " + words.Prose(l.Told.Does) + ":", Commands: releases.Commands, Short: "Check that the holder has no work in progress.",
 	}
 }
 

@@ -235,7 +235,7 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 		cause string
 		gaps  []string
 	}{
-		{name: "all seen", gaps: []string{"--for looks longer"}},
+		{name: "all seen", gaps: []string{"its glob, or --for"}},
 		{name: "no trace", run: untraced, gaps: []string{"which need MONITOR (the server does not support MONITOR)"}},
 		{name: "no trace and no lock", change: func(s *scene) { s.Locks = nil }, run: untraced,
 			cause: "no lock was found by its name", gaps: []string{"give their prefix"}},
@@ -365,4 +365,42 @@ func TestASplitBetweenWaitersHasNoHolders(t *testing.T) {
 	}
 	survey := surveyOf(s, 14*time.Second)
 	wantIn(t, string(survey.writer().Explain(survey.Problems[0]).Sentence), "failed attempts", "!holder")
+}
+
+func TestALeakOfKeysThatMayBeDataSaysHowToDeclareThem(t *testing.T) {
+	for want, flags := range map[string][]inspect.Flag{`locks = ["job:*"] under [profile.NAME]`: {inspect.Perhaps}, "!profile": nil} {
+		s := diagnosistest.New()
+		s.Add("job:1", assessment{Status: inspect.Status{Name: inspect.StatusLeak}}).Flags = flags
+		survey := surveyOf(s, 14*time.Second)
+		wantIn(t, flat(survey.writer().Explain(survey.Problems[0]).Steps...), "dlock release --match 'job:*'", want)
+	}
+}
+
+func TestAHolderThatWasStoppedAfterTheLastRunIsNotCalledRunning(t *testing.T) {
+	for quiet, isRunning := range map[time.Duration]bool{3 * time.Second: true, 9 * time.Second: false} {
+		s := diagnosistest.New()
+		holder := inspect.Liveness{Renewal: inspect.RenewalOnTime, Period: 5 * time.Second, Quiet: quiet}
+		s.Add("lock:a", assessment{Status: blocking, Conclusion: inspect.SeemsHung, Holder: holder, Demand: wanted})
+		survey := surveyOf(s, 7*time.Second, asking("lock:a"))
+		sentence := string(survey.writer().Explain(*survey.Asked).Sentence)
+		if strings.Contains(sentence, "still running") != isRunning || survey.IsSettled() != isRunning {
+			t.Errorf("renewed %v ago: settled is %v: %s", quiet, survey.IsSettled(), sentence)
+		}
+	}
+}
+
+func TestAUserWhoCannotSeeSessionsIsNotToldThatNoClientWaits(t *testing.T) {
+	s := diagnosistest.New()
+	inStore(dialect.Postgres)(s.Add("shop/42", assessment{Demand: unwanted}))
+	s.Target.Store = dialect.Postgres
+	s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: evidence.FindingHidden, Advice: "GRANT pg_read_all_stats"}}}
+	all, named := surveyOf(s, time.Second), surveyOf(s, time.Second, asking("shop/42"))
+	wantIn(t, string(named.writer().Explain(*named.Asked).Sentence), "cannot see clients that poll")
+	for _, survey := range []*Survey{all, named} {
+		gap := survey.Gaps(survey.writer())[0]
+		wantIn(t, string(gap.What)+flat(gap.Step), "clients that poll", "GRANT")
+		if !survey.IsComplete() {
+			t.Error("a check of a healthy system would fail")
+		}
+	}
 }
