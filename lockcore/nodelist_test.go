@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -107,6 +108,7 @@ func TestALateReplyWithAnotherListEndsTheLock(t *testing.T) {
 				three := s.listing(3)
 				s.is("the first use", three.Do(background, "job", noWork), nil)
 				s.untilFree("job")
+				synctest.Wait() // until nothing reads the latency
 				s.clients[0].links[0].latency = 15 * time.Millisecond
 				hold(s)
 				k, err := three.Acquire(background, "job")
@@ -151,8 +153,9 @@ func TestANodeThatRefusesLateGetsTheEntry(t *testing.T) {
 	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		l := s.process()
+		s.clients[0].links[0].latency = 3 * time.Millisecond
 		s.is("the first use", l.Do(background, "other", noWork), nil)
-		s.clients[0].links[0].latency = 5 * time.Millisecond
+		time.Sleep(time.Second)
 		s.leave(0, 40*time.Millisecond)
 		k, err := l.TryAcquire(background, "job")
 		if err != nil {

@@ -90,15 +90,16 @@ func TestSplitVotesMakeNoWaiterSkipANode(t *testing.T) {
 	p.play(t, func(s *scene) {
 		var attempts atomic.Int64
 		count := lockcore.WithObserver(lockcore.Observer{Acquired: func(a lockcore.Acquisition) { attempts.Add(int64(a.Attempts)) }})
-		for range clients {
-			s.is("the connections", s.process().Do(background, "other", noWork), nil)
-		}
-		for _, c := range s.clients {
+		for i := range clients {
+			c := s.newClient()
 			for _, link := range c.links {
 				link.latency = p.latency
 			}
+			if i == 0 {
+				c.links[2].latency = 5 * p.latency / 2 // the second client is there first
+			}
+			s.is("the connections", c.locker.Do(background, "other", noWork), nil)
 		}
-		s.clients[0].links[2].latency = 5 * p.latency / 2 // the second client is there first
 		time.Sleep(time.Second)
 		work := func(context.Context, int64) error { time.Sleep(10 * time.Millisecond); return nil }
 		var working sync.WaitGroup
