@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
+	"context"
 	"crypto/sha1"
 	"fmt"
 	"regexp"
@@ -117,6 +119,67 @@ func TestAHandoverRightAfterTheFirstReadIsNoticed(t *testing.T) {
 		})
 		args := strings.Fields("release --if-held-for 1h " + patientTimeout + " " + selection)
 		h.check(prompted(t, []string{"DLOCK_NODES=" + url, "DLOCK_AUDIT=none"}, args, func() bool { return true }), allOf)
+	}
+}
+
+func TestAListByAgeIsNotStoppedByItsOwnReleases(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for n := range 20 {
+		(&holdHistory{t: t, server: s.database(0), word: "locked"}).fill(fmt.Sprintf("lock:%02d:a", n), 1)
+		(&holdHistory{t: t, server: s.database(0), word: uniqueToken}).fill(fmt.Sprintf("lock:%02d:b", n), 1)
+	}
+	e := s.run("release", "--match", "lock:*", "--if-held-for", "1h", "--yes")
+	wantCode(t, e, exit.OK)
+	wantOnEitherStream(t, e, "total: 40 released")
+}
+
+// After a dry run, the keys of dead and of running holds have the same idle time.
+func TestAListByAgeIsNotStoppedByRunningHoldsAfterADryRun(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	server := s.database(0)
+	h := &holdHistory{t: t, server: server, word: "locked"}
+	h.fill("lock:", 40)
+	handover := func([]byte) { server.Set(t.Context(), "lock:020:running", "locked", 0) }
+	url := beforeRequests(t, strings.TrimPrefix(s.urls[0], "redis://"), handover)
+	env := []string{"DLOCK_NODES=" + url, "DLOCK_AUDIT=none", "XDG_STATE_HOME=" + t.TempDir()}
+	run := func(option string) ending {
+		return prompted(t, env, []string{"release", "--match", "lock:*", "--if-held-for", "1h", option}, nil)
+	}
+	wantCode(t, run("--dry-run"), exit.OK)
+	h.check(run("--yes"), allOf)
+}
+
+// Redis shares one object, and so one idle time, among the keys with the value 1.
+func TestAnIdleTimeThatProvesNothingLeadsToTheWatch(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	(&holdHistory{t: t, server: s.database(0), word: "1"}).fill("lock:", 2)
+	e := s.run("release", "--match", "lock:*", "--if-held-for", "1h", "--dry-run")
+	if e.code == exit.OK {
+		t.Skip("this server has an idle time for each key")
+	}
+	(&holdHistory{t: t, server: s.database(0), word: "1"}).fill("lock:", 2)
+	wantSaid(t, s.run("release", "--match", "lock:*", "--if-held-for", "1h", "--yes"), "add --watch")
+}
+
+func TestAnInterruptEndsAWatch(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", "lock:a", "locked")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	url := beforeRequests(t, strings.TrimPrefix(s.urls[0], "redis://"), func(request []byte) {
+		if bytes.Contains(request, []byte("watch")) {
+			interrupt()
+		}
+	})
+	var out bytes.Buffer
+	p := newProgram([]string{"DLOCK_NODES=" + url, "DLOCK_AUDIT=none", "DLOCK_TIMEOUT=10s"}, strings.NewReader(""), &out, &out)
+	code := p.main(ctx, strings.Fields("release --match lock:* --if-held-for 1h --watch --yes"))
+	if code != exit.Interrupted || strings.Contains(out.String(), "left out") || s.stored(1, "lock:a") == "" {
+		t.Errorf("exit code %d:\n%s", code, &out)
 	}
 }
 

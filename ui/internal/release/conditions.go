@@ -90,12 +90,26 @@ func provable(l *inspect.Lock, wait time.Duration, at time.Time) Reason {
 
 func provenAge(l *inspect.Lock, at time.Time) judge.ProvenAge {
 	switch {
+	case l.OnRedis() && mayHaveChangedHands(l):
+		age := l.ProvenAge(at)
+		age.AtLeast, age.Exact = min(age.AtLeast, max(l.Idle.Value, at.Sub(l.LastRenewal))), false
+		return age
 	case l.OnRedis():
 		return l.ProvenAge(at)
 	case l.HeldSince.IsZero():
 		return judge.ProvenAge{}
 	}
 	return judge.ProvenAge{AtLeast: at.Sub(l.HeldSince), Known: true, Exact: !l.HeldIsMinimum}
+}
+
+// mayHaveChangedHands reports whether a renewal that polling has seen may have been a new holder with the same value.
+func mayHaveChangedHands(l *inspect.Lock) bool {
+	owner, _ := l.Holder()
+	if l.LastRenewal.IsZero() || !owner.Since.IsZero() {
+		return false
+	}
+	plan, err := inspect.PlanRelease(*l, owner.Token)
+	return err == nil && plan.Weak
 }
 
 // Exclusion returns why a lock of the group g is left out although it seems to meet the conditions. g may be nil.

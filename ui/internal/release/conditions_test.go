@@ -211,3 +211,18 @@ func TestAWatchCanProveALockOverdue(t *testing.T) {
 		}
 	}
 }
+
+func TestAConstantValueIsNoOlderThanItsLastRenewal(t *testing.T) {
+	for _, c := range []struct {
+		token   string
+		renewed time.Duration
+		want    Reason
+	}{{constant, 40 * time.Second, AgeUnproven}, {constant, 2 * time.Minute, Selected}, {unique, 40 * time.Second, Selected}} {
+		l := stored{key: "a", token: c.token, expires: start.Add(time.Hour)}.read(start)
+		l.HeldSince, l.Renewals, l.LastRenewal = start.Add(-time.Hour), 9, start.Add(-c.renewed)
+		got := Conditions{HeldFor: time.Minute}.Check(l, l.Owners[0], start)
+		if got != c.want {
+			t.Errorf("%+v: reason %d", c, got)
+		}
+	}
+}

@@ -190,7 +190,11 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 	for _, l := range locks {
 		h := w.holds[l.ID.Key]
-		if h == nil || h.reason != Selected || l.State == inspect.Unknown {
+		if h == nil || h.reason != Selected {
+			continue
+		}
+		_, hasToken := OwnerWith(l, h.first.Token)
+		if l.State == inspect.Unknown && !hasToken { // with a node down, a minority of copies is all that can be read
 			continue
 		}
 		h.reason, h.readAt = h.compare(l), at

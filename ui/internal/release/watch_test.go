@@ -179,3 +179,19 @@ func TestIsSameHold(t *testing.T) {
 		t.Error("the expiry does not tell the holds apart")
 	}
 }
+
+func TestAWatchReadsALockWhoseOtherNodesAreDown(t *testing.T) {
+	minority := func(l *inspect.Lock) { l.State = inspect.Unknown }
+	w, s := Watch{Conditions: Conditions{NoExpiry: true, List: true}}, stored{key: "a", token: unique}
+	w.Add(with(s.read(start), minority), nil, start, false, false)
+	end := w.End()
+	w.Read([]*inspect.Lock{with(stored{key: "a"}.read(end), minority)}, end)
+	if w.Done() {
+		t.Fatal("a read without the token has ended the watch")
+	}
+	w.Read([]*inspect.Lock{with(s.read(end), minority)}, end)
+	e, _ := w.Evidence("a")
+	if e.Reason != Selected {
+		t.Errorf("reason %d", e.Reason)
+	}
+}

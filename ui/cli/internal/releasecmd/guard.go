@@ -2,6 +2,7 @@ package releasecmd
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +21,9 @@ type keyGuard struct {
 	in           cmdutil.Inspector
 	guards       release.Guards
 	hasNamedKeys bool // the keys of the command line were watched before they were read
-	ends         []context.CancelFunc
+	// postponed is the guard that began before the first read of the [unreadKeys], or nil.
+	postponed *inspect.Guard
+	ends      []context.CancelFunc // of the guards
 }
 
 // watch ends early with ctx. After it has returned, an interrupt leaves the connections open for the
@@ -39,6 +42,49 @@ func (g *keyGuard) watchNamed(ctx context.Context, keys []string) {
 	g.hasNamedKeys = len(keys) > 0 && len(keys) <= inspect.MaxGuarded
 	if g.hasNamedKeys {
 		g.watch(ctx, keys)
+	}
+}
+
+// beganBeforeRead reports whether a key was watched before it was first read.
+func (g *keyGuard) beganBeforeRead(key string) bool {
+	return g.guards.Has(key) || g.postponed != nil && g.postponed.Requested[key]
+}
+
+// narrow replaces the guard of the postponed keys by one of those whose release uses it. Keys share connections, so a write
+// to any other would stop that release, even dlock's own deletion. The new guard begins before the old one is queried.
+func (g *keyGuard) narrow(ctx context.Context, o options, attempts []attempt, prompts bool) {
+	if g.postponed == nil {
+		return
+	}
+	var kept []*attempt
+	keys := make(map[string]bool)
+	for i := range attempts {
+		a := &attempts[i]
+		key := a.Before.ID.Key
+		switch {
+		case !planned(*a) || !g.postponed.Requested[key]:
+		case g.postponed.FailedOn(a.Plan) != nil:
+			return // a later guard must not hide that
+		case a.Plan.NeedsGuard(), prompts && a.Before.Watchable():
+			kept, keys[key] = append(kept, a), true
+		}
+	}
+	if len(keys) == len(g.postponed.Requested) {
+		return
+	}
+	defer g.ends[0]() // there is no other guard yet
+	g.guards, g.ends = nil, nil
+	if len(keys) == 0 {
+		return
+	}
+	g.watch(ctx, slices.Sorted(maps.Keys(keys)))
+	written := g.in.Written(ctx, g.postponed)
+	for _, a := range kept {
+		change := written[a.Before.ID.Key]
+		if change == inspect.ChangeUnknown && a.Plan.NeedsGuard() {
+			o.left.exclude(a, release.Unguarded)
+		}
+		o.excludeIfWritten(a, change)
 	}
 }
 
@@ -105,13 +151,17 @@ func (g *keyGuard) excludeWritten(ctx context.Context, o options, attempts []att
 	for i := range attempts {
 		a := &attempts[i]
 		key := a.Before.ID.Key
-		switch change := written[g.guards.Of(key)][key]; {
-		case !planned(*a) || !o.conditions().Forbids(&a.Plan, change):
-		case change == inspect.ChangeWritten:
-			o.left.exclude(a, release.Changed)
-		case change == inspect.ChangeInBatch:
-			o.left.exclude(a, release.ChangedInBatch)
-		}
+		o.excludeIfWritten(a, written[g.guards.Of(key)][key])
+	}
+}
+
+func (o options) excludeIfWritten(a *attempt, change inspect.Change) {
+	switch {
+	case !planned(*a) || !o.conditions().Forbids(&a.Plan, change):
+	case change == inspect.ChangeWritten:
+		o.left.exclude(a, release.Changed)
+	case change == inspect.ChangeInBatch:
+		o.left.exclude(a, release.ChangedInBatch)
 	}
 }
 

@@ -33,6 +33,8 @@ type idleTimes struct {
 }
 
 type idleTime struct {
+	// Key is a hash of the key alone, which is known before the value is read. It may be "".
+	Key     string    `json:"key,omitempty"`
 	Used    time.Time `json:"used"` // the last use of the key by a client
 	Read    time.Time `json:"read"` // the last read by dlock release
 	Expires time.Time `json:"expires,omitzero"`
@@ -72,18 +74,29 @@ func (t *idleTimes) of(l *inspect.Lock, token string, now time.Time) inspect.May
 	return l.Idle
 }
 
-// earlierReads has the seconds since 1970 that an idle time points to if a read of an earlier run has reset it.
-func (t *idleTimes) earlierReads() map[int64]bool {
-	seconds := make(map[int64]bool)
-	if t == nil {
-		return seconds
+func hashOfKey(key string) string {
+	sum := sha256.Sum256([]byte(key))
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+// earlierReads returns a function that reports whether the last use of a key may be the read of an earlier run.
+func (t *idleTimes) earlierReads() func(key string, used time.Time) bool {
+	type read struct {
+		key    string
+		second int64
 	}
+	if t == nil || len(t.holds) == 0 {
+		return func(string, time.Time) bool { return false }
+	}
+	reads := make(map[read]bool)
 	for _, h := range t.holds {
 		for s := h.Read.Add(-evidence.IdleGrain).Unix(); s <= h.Read.Add(evidence.IdleGrain).Unix(); s++ {
-			seconds[s] = true
+			reads[read{h.Key, s}] = true
 		}
 	}
-	return seconds
+	return func(key string, used time.Time) bool {
+		return reads[read{"", used.Unix()}] || reads[read{hashOfKey(key), used.Unix()}]
+	}
 }
 
 func lastRead(l *inspect.Lock) (at time.Time) {
@@ -127,7 +140,8 @@ func (t *idleTimes) save(attempts []attempt, keep bool) {
 		} else if keep && worthKeeping(l) && a.Token != "" {
 			read := lastRead(l)
 			t.holds[hash] = idleTime{
-				Used: read.Add(-l.Idle.Value), Read: cmp.Or(t.reread[l.ID.Key], read), Expires: l.Expiry.At, Reads: t.holds[hash].Reads + 1,
+				Key: hashOfKey(l.ID.Key), Used: read.Add(-l.Idle.Value), Read: cmp.Or(t.reread[l.ID.Key], read),
+				Expires: l.Expiry.At, Reads: t.holds[hash].Reads + 1,
 			}
 			t.changed = true
 		}

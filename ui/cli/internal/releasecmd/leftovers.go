@@ -101,7 +101,7 @@ var nextSteps = [release.NumReasons]string{
 	release.Renewed:        "stop that first",
 	release.Estimated:      "use --if-held-for with --watch to prove the age",
 	release.ChangedInBatch: "run the command again",
-	release.Unguarded:      "name the key, and confirm on a terminal",
+	release.Unguarded:      "name the key without a condition, and confirm on a terminal",
 	release.OverLimit:      "run the command again",
 }
 

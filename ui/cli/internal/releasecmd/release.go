@@ -242,8 +242,12 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, keys []string) (err
 	if !mayDeleteData {
 		refusePossibleData(attempts)
 	}
+	guard.narrow(ctx, o, attempts, mayPrompt)
 	watcher := watcher{f: f, nodes: nodes, guard: &guard, options: o, snapshot: &s, mayDeleteData: mayDeleteData}
-	o.watched = watcher.run(ctx, attempts)
+	o.watched, err = watcher.run(ctx, attempts)
+	if err != nil {
+		return err
+	}
 	if err := guard.cover(ctx, o, attempts, mayPrompt, s.At); err != nil {
 		return err
 	}

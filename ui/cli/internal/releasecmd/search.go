@@ -47,7 +47,7 @@ func (r *search) readAndPlan(ctx context.Context, f *cmdutil.Factory, guard *key
 	var rest inspect.Snapshot
 	postponed := r.unread.end()
 	if len(postponed) > 0 {
-		guard.watch(ctx, postponed)
+		guard.postponed = guard.watch(ctx, postponed)
 		rest, err = guard.in.Get(ctx, postponed...)
 		if err := cmdutil.SnapshotError(ctx, rest, err); err != nil {
 			return s, nil, err
@@ -68,7 +68,8 @@ func (r *search) addPostponed(s inspect.Snapshot) {
 	for _, l := range s.Locks {
 		owner, _ := l.Holder()
 		wasOld := r.unread.keys[l.ID.Key] && r.ifHeldFor > 0
-		wasUsed := wasOld && l.State != inspect.Expired && r.conditions().Check(l, owner, s.At) != release.Selected
+		idleWasReset := wasOld && l.Idle.Known && l.Idle.Value < r.ifHeldFor
+		wasUsed := idleWasReset && l.State != inspect.Expired && r.conditions().Check(l, owner, s.At) != release.Selected
 		switch {
 		case l.Has(inspect.Data): // a scan does not list it
 		case wasUsed && !r.hasOwner && !r.watch:

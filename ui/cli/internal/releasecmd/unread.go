@@ -19,16 +19,17 @@ const minOverdue = 45 * time.Second
 type unreadKeys struct {
 	mu sync.Mutex
 	// isOld and mayBeOld select by the idle time. They are nil while no key is postponed.
-	isOld, mayBeOld func(idle time.Duration) bool
-	keys            map[string]bool // true if isOld
+	isOld    func(idle time.Duration) bool
+	mayBeOld func(key string, idle time.Duration) bool
+	keys     map[string]bool // true if isOld
 }
 
 func (u *unreadKeys) begin(o options, now func() time.Time) {
-	limit, earlierReads := cmp.Or(o.ifHeldFor, minOverdue), o.idle.earlierReads()
+	limit, wasReadAt := cmp.Or(o.ifHeldFor, minOverdue), o.idle.earlierReads()
 	u.keys = make(map[string]bool)
 	u.isOld = func(idle time.Duration) bool { return idle >= limit }
-	u.mayBeOld = func(idle time.Duration) bool {
-		return idle+evidence.IdleGrain >= limit || earlierReads[now().Add(-idle).Unix()]
+	u.mayBeOld = func(key string, idle time.Duration) bool {
+		return idle+evidence.IdleGrain >= limit || wasReadAt(key, now().Add(-idle))
 	}
 }
 
@@ -40,7 +41,7 @@ func (u *unreadKeys) postpone(key string, idle time.Duration) bool {
 		return false
 	}
 	_, found := u.keys[key]
-	if found || len(u.keys) >= release.MaxGuardedKeys || !u.mayBeOld(idle) {
+	if found || len(u.keys) >= release.MaxGuardedKeys || !u.mayBeOld(key, idle) {
 		return found
 	}
 	u.keys[key] = u.isOld(idle)

@@ -32,8 +32,8 @@ type watcher struct {
 }
 
 // run leaves out the attempts whose holder may be running, and plans those whose age it proves.
-// Then it drops all estimates from their locks, so that no prompt shows one as an age.
-func (w *watcher) run(ctx context.Context, attempts []attempt) *release.Watch {
+// Then it drops all estimates from their locks, so that no prompt shows one as an age. It fails only if it is interrupted.
+func (w *watcher) run(ctx context.Context, attempts []attempt) (*release.Watch, error) {
 	watch, reasons := w.prepare(attempts, w.watch)
 	if !w.watch && w.mayWatch && !slices.Contains(slices.Collect(maps.Values(reasons)), release.Selected) {
 		offered, _ := w.prepare(attempts, true)
@@ -42,6 +42,9 @@ func (w *watcher) run(ctx context.Context, attempts []attempt) *release.Watch {
 		}
 	}
 	w.poll(ctx, watch)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
 	for i := range attempts {
 		a := &attempts[i]
 		a.Before = a.Before.WithoutEstimates(w.readAt(a))
@@ -50,7 +53,7 @@ func (w *watcher) run(ctx context.Context, attempts []attempt) *release.Watch {
 			w.apply(a, why, watch)
 		}
 	}
-	return watch
+	return watch, nil
 }
 
 // readAt is when an attempt's lock was read. The end of a long scan would add to its age.
@@ -73,7 +76,7 @@ func (w *watcher) prepare(attempts []attempt, proves bool) (*release.Watch, map[
 			continue
 		}
 		// A dry run cannot send WATCH, and shows what the real run would find with it.
-		guarded := w.dryRun || planned(*a) && (w.nodes.Nodes == nil || w.guard.guards.Has(l.ID.Key))
+		guarded := w.dryRun || planned(*a) && (w.nodes.Nodes == nil || w.guard.beganBeforeRead(l.ID.Key))
 		reasons[a] = watch.Add(&l, w.snapshot.Groups.Of(l.ID.Key), at, guarded, proves)
 	}
 	return watch, reasons
@@ -114,7 +117,7 @@ func (w *watcher) poll(ctx context.Context, watch *release.Watch) {
 			progress.show(fmt.Sprintf("watching: [%s] %s left, %d unchanged", bar, wording.Wait(end.Sub(now())), locks))
 			select {
 			case <-ctx.Done():
-				return // nothing is sent after an interrupt
+				return
 			case <-time.After(min(redrawEvery, next.Sub(now()))):
 			}
 		}
