@@ -2,6 +2,7 @@ package judge
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect/evidence"
@@ -211,9 +212,9 @@ func (j judgedLock) endNote() string {
 	case was.Name == StatusConvoy:
 		return was.String() + " not observed any more"
 	case j.State == Expired:
-		return "no longer " + was.String()
+		return "the lock is free; it was " + strings.ToUpper(was.String())
 	}
-	return "no longer " + was.String() + "; now " + j.Status().String()
+	return "the status changed from " + strings.ToUpper(was.String()) + " to " + strings.ToUpper(j.Status().String())
 }
 
 // Forget drops the alarm of a lock that is no longer read.

@@ -80,7 +80,7 @@ func (a *App) noMute() text.Safe {
 	case a.paused:
 		return "the screen is paused; press Z to resume"
 	case a.subject() != nil && a.subject().Muted && !a.selectedIsMuted():
-		return "this lock is muted by the setting mute"
+		return "this lock is muted by --mute or the profile"
 	}
 	return ""
 }

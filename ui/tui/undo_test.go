@@ -88,7 +88,7 @@ func TestUndoOfManyLocks(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.press("u", "y")
-	s.mustShow("2 of 3 locks restored", "etl/batch-4:2207 had it when checked")
+	s.mustShow("2 of 3 locks restored", "another client (etl/batch-4:2207)")
 	m.CheckGet(t, "lock:a", tokenA)
 	m.CheckGet(t, "lock:b", "etl/batch-4:2207")
 	m.CheckGet(t, "lock:c", tokenA)

@@ -138,9 +138,9 @@ func (c subject) waiting() text.Safe {
 	case d.Sight == inspect.SightAll:
 		return "none" + when(hiddenSessions(c.Snapshot) != nil, " blocked")
 	case d.Sight == inspect.SightIdleTime:
-		return "unknown: only clients that poll every second show without a trace"
+		return "unknown: without a trace, dlock sees only clients that retry every second"
 	}
-	return "unknown: no client shows without a trace"
+	return "unknown: only a trace can show waiters"
 }
 
 func (c subject) waitingHosts() text.Safe {

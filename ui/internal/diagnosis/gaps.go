@@ -52,7 +52,7 @@ func (s *Survey) interruption() Gap {
 	if !s.Interrupted {
 		return Gap{}
 	}
-	return Gap{What: "whatever takes longer to show, since dlock was interrupted after " + Duration(s.Elapsed()), Cause: "it was interrupted"}
+	return Gap{What: "problems that take longer to detect, since dlock was interrupted after " + Duration(s.Elapsed()), Cause: "it was interrupted"}
 }
 
 func (s *Survey) outage(w Writer) Gap {
@@ -61,11 +61,27 @@ func (s *Survey) outage(w Writer) Gap {
 	case s.Stalled:
 		return Gap{"anything after the first " + Duration(s.Elapsed()) + ", when the server stopped replying", "the server stopped replying", doctor}
 	case s.NodeTrouble:
-		return Gap{"the locks of a node that could not be read in full", "a node could not be read", doctor}
+		return Gap{s.unreadNodes(), "a node could not be read", doctor}
 	case s.Unpolled >= time.Second:
 		return Gap{What: "what happened during " + Duration(s.Unpolled) + " without replies"}
 	}
 	return Gap{}
+}
+
+// unreadNodes names the nodes whose locks may be missing, and the reason.
+func (s *Survey) unreadNodes() text.Safe {
+	var down, others []string
+	for _, n := range s.Target.Nodes {
+		switch {
+		case n.State == inspect.NodeDown:
+			down = append(down, n.Addr)
+		case !n.Up() || n.Partial != "":
+			others = append(others, n.Addr)
+		}
+	}
+	unreachable := when(len(down) > 0, "the locks on "+words.Listed(down)+", which "+words.Verb(len(down), "is", "are")+" unreachable")
+	unread := when(len(others) > 0, "the locks on "+words.Listed(others)+" that dlock could not read")
+	return cmp.Or(words.Join("; ", unreachable, unread), "the locks on a node that dlock could not read")
 }
 
 func (s *Survey) waiters() Gap {

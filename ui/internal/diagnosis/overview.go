@@ -103,9 +103,9 @@ func (s *Survey) SuspectList(w Writer, few int) (list List) {
 	default:
 		list.Title = "These locks may be stuck:"
 	}
-	var it, lead text.Safe = "It", "If it is the stuck work:"
+	var it, lead text.Safe = "It", "If this lock belongs to the work that is stuck:"
 	if len(list.Rows) > 1 {
-		it, lead = "The first", "If the first is the stuck work:"
+		it, lead = "The first", "If the first lock belongs to the work that is stuck:"
 	}
 	list.Step = Step{
 		Advice: words.Join(" ", when(first.Suspicion < Quiet, w.whySuspected(first, it)),

@@ -124,7 +124,7 @@ func (c subject) withoutProblem() text.Safe {
 	l, isFree := c.Lock, c.Lock.State == inspect.Expired
 	switch {
 	case l.Companion != nil && l.Companion.Of != "":
-		return "is no lock, but the " + words.Prose(string(l.Companion.Role)) + " key of " + c.Voice.Key(l.Companion.Of) + ", which is not held"
+		return "is not a lock; it is the " + words.Prose(string(l.Companion.Role)) + " key of " + c.Voice.Key(l.Companion.Of) + ", which is not held"
 	case c.Holder.WaitsFor != "":
 		return "is held by a client that waits for another lock"
 	case c.Conclusion == inspect.SeemsSuspect:
@@ -136,13 +136,13 @@ func (c subject) withoutProblem() text.Safe {
 	case l.Muted:
 		return "is muted, so its unconfirmed alarms are not shown"
 	case c.Conclusion == inspect.SeemsHealthy && c.Demand.Sight != inspect.SightAll && c.Run.Traced == 0:
-		return when(isFree, "is free now, and ") + "is acquired and released; only a trace could show how long clients wait"
+		return when(isFree, "is free now, and ") + "changes holders normally. Wait times are unknown without MONITOR"
 	case c.Conclusion == inspect.SeemsHealthy:
 		return when(isFree, "is free now, and ") + "looks healthy: clients acquire and release it"
 	case c.Conclusion == inspect.SeemsLeader:
 		return c.leader()
 	case c.Conclusion == inspect.SeemsMeantToExpire:
-		return "expires without a release, as a key does that is meant to"
+		return "is probably meant to expire without a release"
 	}
 	return c.undecided()
 }
@@ -188,13 +188,13 @@ func (c subject) undecided() text.Safe {
 	l, isUnseen := c.Lock, c.Unseen.Has(inspect.UnseenWaiters) && c.Run.Traced == 0
 	switch {
 	case l.Hot() && l.Heard == nil:
-		return "changes hands quickly; only a trace could show how long clients wait"
+		return "changes holders quickly. Wait times are unknown without MONITOR"
 	case l.State == inspect.Expired:
 		return "is free now"
 	case l.State != inspect.Held:
 		return "changes hands"
 	case c.Demand.Any():
-		return "is held and clients want it, but the hold is young"
+		return "is held and clients want it, but it was acquired only recently"
 	case isUnseen:
 		return "is held, and dlock cannot see whether clients wait for it"
 	case hiddenSessions(c.Snapshot) != nil:

@@ -164,7 +164,7 @@ func (c subject) withoutAlarm() (steps []Step) {
 	case l.Muted || c.Conclusion == inspect.SeemsHealthy || l.State == inspect.Expired && !c.Suspect():
 		return nil
 	case c.Conclusion == inspect.SeemsMeantToExpire:
-		return []Step{c.follow("A job that always outlasts its TTL looks the same, but for its late release.", "To look for one:", "10m")}
+		return []Step{c.follow("A job that always outlasts its TTL looks the same, except that it sends a late release.", "To look for one:", "10m")}
 	case isData && c.Suspect():
 		const advice = "It is named like data, so do not delete it. If clients wait for it, change the code that sets it to delete it or to use a shorter TTL."
 		return []Step{c.details(StepFix, advice, "For the details:")}

@@ -22,7 +22,7 @@ func (c subject) fixFault() []Step {
 	case inspect.StatusDeadlock:
 		return []Step{{
 			Kind: StepCheck, Advice: "Stop one holder, such as " + c.deadlocked() + ", and fix the order in which the code acquires these locks.",
-			Lead: "Once it has stopped, ask about the lock that it leaves behind:", Commands: c.Why(c.Lock.ID.Key),
+			Lead: "Once it has stopped, check the lock that it leaves behind:", Commands: c.Why(c.Lock.ID.Key),
 			Short: "Stop one holder, and fix the order in which the code acquires these locks.",
 		}}
 	case inspect.StatusSplit:

@@ -113,7 +113,7 @@ func (c subject) doubt() (long, short text.Safe) {
 	switch {
 	case c.Usual.Released == 0 && !l.SureWithoutGlob():
 		return "First make sure in the application's code that this is a lock. Data that is set once, such as a daily key, " +
-			"looks the same and must not be deleted.", "Make sure that it is no data."
+			"looks the same and must not be deleted.", "Make sure that the key is a lock, not data."
 	case c.FreesItself:
 		return "It expires soon unless it is renewed, so release it only if work cannot wait.", "Let it expire if work can wait."
 	case c.Conclusion == inspect.SeemsAbandoned:

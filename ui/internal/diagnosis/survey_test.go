@@ -265,7 +265,11 @@ func TestWhatWasNotSeenDecidesTheAnswer(t *testing.T) {
 		{name: "a stall at the end", run: func(r *Run) { r.Stalled, r.NodeTrouble = true, true },
 			cause: "the server stopped replying", gaps: []string{"dlock doctor"}},
 		{name: "a stall that ended", run: func(r *Run) { r.Unpolled = 3 * time.Second }, gaps: []string{"3.0s without replies"}},
-		{name: "a node is down", run: func(r *Run) { r.NodeTrouble = true }, cause: "a node could not be read"},
+		{name: "a node is down", run: func(r *Run) { r.NodeTrouble = true }, cause: "a node could not be read",
+			change: func(s *scene) {
+				s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{Addr: "b:6379", State: inspect.NodeDown})
+			},
+			gaps: []string{"the locks on b:6379, which is unreachable"}},
 		{name: "Ctrl+C", run: func(r *Run) { r.Interrupted = true }, cause: "it was interrupted"},
 		{name: "PostgreSQL", change: func(s *scene) { s.Target.Store = dialect.Postgres }, run: untraced, gaps: []string{"Liquibase", "!MONITOR"}},
 	} {

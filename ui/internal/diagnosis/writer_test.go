@@ -221,7 +221,7 @@ var answerCases = []struct {
 	},
 	{
 		name: "a young hold without history", assessment: assessment{Demand: triedOnce, Age: young},
-		sentence: "is held and clients want it, but the hold is young.", kinds: []StepKind{StepTrace}, steps: []string{"!dlock release"},
+		sentence: "is held and clients want it, but it was acquired only recently.", kinds: []StepKind{StepTrace}, steps: []string{"!dlock release"},
 	},
 	{
 		name: "held, and not wanted", assessment: assessment{Demand: unwanted},
@@ -296,7 +296,7 @@ func TestNoLockIsHealthyWhileItsWaitersCannotBeSeen(t *testing.T) {
 	s := diagnosistest.New()
 	s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Age: young})
 	survey := surveyOf(s, 14*time.Second, asking("lock:a"), untraced)
-	wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "only a trace could show", "!healthy")
+	wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "Wait times are unknown", "!healthy")
 }
 
 // A new run gathers the evidence again, so it must last as long as this one would have to.

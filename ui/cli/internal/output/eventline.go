@@ -14,15 +14,19 @@ const eventClock = "15:04:05.000  "
 // That is one line, except on a terminal that would break the line inside a word.
 func (pg *Page) EventLine(lead string, e *inspect.Event, subject text.Safe) {
 	const kindCells = len(inspect.GainedNode) // the longest
-	line := lead + e.At.Format(eventClock) + pg.Paint(eventStyle(e.Kind), pg.Event(e))
+	name := pg.Event(e)
+	if e.Kind == inspect.Taken && pg.Width > 0 { // scripts rely on the released name in a pipe
+		name = words.LiveEventName(e.Kind)
+	}
+	line := lead + e.At.Format(eventClock) + pg.Paint(eventStyle(e.Kind), name)
 	rest := words.Join("  ", subject, pg.EventDetail(e))
 	if rest == "" {
 		pg.Line("%s", line)
 		return
 	}
-	gap := text.Repeat(" ", kindCells-len(e.Kind)) + "  "
+	gap := text.Repeat(" ", kindCells-text.Width(name)) + "  "
 	indent := text.Width(text.Clean(lead)) + len(eventClock)
-	used := indent + text.Width(pg.Event(e)+gap)
+	used := indent + text.Width(name+gap)
 	line += string(gap)
 	// The subject is never broken, so that a key with spaces can be pasted.
 	pieces := strings.SplitAfter(string(rest[len(subject):]), " ")

@@ -93,11 +93,11 @@ func confirmAgain(ctx context.Context, f *cmdutil.Factory, asked, postponed []*r
 		pg.Paragraph(0, why)
 	}
 	if len(spared) > 0 {
-		pg.Paragraph(0, "Not released whatever you answer, since the hold has or may have changed: "+wording.Some(spared, 5, text.Argument))
+		pg.Paragraph(0, "These will not be released, since their holder may have changed: "+wording.Some(spared, 5, text.Argument))
 	}
 	if len(postponed) > 0 {
 		key := func(r *reopened) text.Safe { return text.Argument(r.attempt.Before.ID.Key) }
-		pg.Paragraph(0, "Left for a question of their own, since the hold has or may have changed: "+wording.Some(postponed, 5, key))
+		pg.Paragraph(0, "These need a separate confirmation, since their holder may have changed: "+wording.Some(postponed, 5, key))
 	}
 	what := "to release the locks that are not released yet"
 	if asked[0].hold.MayBeInUse() {

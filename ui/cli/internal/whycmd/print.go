@@ -259,7 +259,7 @@ func (p printer) none() {
 		p.page.Prose("traced", "for "+diagnosis.Duration(s.Traced)+"; "+words.Plural(p.ended, "hold", "holds")+" ended", output.Plain)
 	}
 	if slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.Severity != inspect.Low }) {
-		p.page.Prose("setup", "dlock doctor has findings about the server, which block no lock now", output.Plain)
+		p.page.Prose("setup", "dlock doctor has findings about the server, but none blocks a lock now", output.Plain)
 	}
 }
 

@@ -111,7 +111,7 @@ func NewCmdWhy(f *cmdutil.Factory) *cobra.Command {
 			return run(c.Context(), f, in, request, o, duration)
 		},
 	}
-	c.Flags().Var(option.Duration(&duration, 0, time.Second), "for", "how long to look (default: until the evidence is clear, at most 15s)")
+	c.Flags().Var(option.Duration(&duration, 0, time.Second), "for", "how long to watch (default: until the evidence is clear, at most 15s)")
 	return c
 }
 
