@@ -128,7 +128,7 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"top"}, []string{"stdout is not a terminal", "dlock ls"}},
 		{[]string{"demo"}, []string{"stdout is not a terminal", "--headless"}},
 		{[]string{"ls", "--password", "p"}, []string{"unknown option --password", "DLOCK_PASSWORD", "--askpass"}},
-		{[]string{"why", "--node", "mongodb://h/shop"}, []string{"--node: the URL must start with redis://", "postgres://", "mysql://", "etcd://", "zk://"}},
+		{[]string{"why", "--node", "mongodb://h/shop"}, []string{"--node: node 1: the URL must start with redis://", "postgres://", "mysql://", "etcd://", "zk://"}},
 		{[]string{"ls", "--node", "jdbc:mysql://h1,h2/shop"}, []string{"--node: the URL lists several hosts, but each MySQL server"}},
 		{[]string{"ls", "--node", "h"}, []string{"--node: node 1: the URL must start with redis://"}},
 		{[]string{"ls", "--node", "redis://h:99999"}, []string{"--node: node 1", "port"}},

@@ -10,8 +10,8 @@ import (
 
 // Open makes the configured nodes; nothing is sent yet.
 func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
-	if slices.ContainsFunc(s.Nodes, hasUnknownScheme) {
-		return nil, fmt.Errorf("%s: the URL must start with %s", s.From("node"), knownStores())
+	if i := slices.IndexFunc(s.Nodes, hasUnknownScheme); i >= 0 {
+		return nil, fmt.Errorf("%s: node %d: the URL must start with %s", s.From("node"), i+1, knownStores())
 	}
 	tlsConfig, err := s.tlsConfig()
 	if err != nil {
