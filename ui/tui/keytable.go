@@ -129,7 +129,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks | viewTour | viewSlowMotion},
 				group: groupShow, label: "pause the screen", hint: "pause", weight: 32,
 				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return fn.OnlyIf(a.paused, "resume") }},
-			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupWrite, label: "toggle MONITOR trace", hint: "trace", weight: 61,
+			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupWrite, label: "trace holders and waiters", hint: "trace", weight: 61,
 				do: (*App).toggleSampling, off: (*App).noSampling, undo: (*App).nextSamplingStep,
 				idle: func(a *App) bool { return a.sampling == nil && (a.shown.Target.Up() == 0 || !a.shown.Target.Samples()) }},
 			{name: "alive", keys: keys{"i"}, in: viewLocks | viewDetail, group: groupWrite, label: "check holder liveness", hint: "check", weight: 63,

@@ -118,7 +118,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 		Facts: []Fact{
 			{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means},
 		},
-		Do: Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Release is disabled until then.")},
+		Do: Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Release needs a quorum.")},
 	}
 	if !t.OnRedis() {
 		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}

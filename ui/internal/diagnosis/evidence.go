@@ -74,7 +74,7 @@ func (c subject) usually() text.Safe {
 	case u.Released+u.Expired > 0:
 		return text.Count(u.Released) + " released and " + text.Count(u.Expired) + " expired so far in its group"
 	}
-	return "unknown: no hold of its group was seen to end"
+	return "unknown: no similar hold was seen to end"
 }
 
 // typicalHold is the usual hold time of a group. Polling times a hold that it sees once as one interval, although it may have been

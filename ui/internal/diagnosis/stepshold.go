@@ -41,7 +41,7 @@ func (c subject) checkProgress() text.Safe {
 func (c subject) stopIfStuck() Step {
 	return Step{
 		Kind: StepCheck,
-		Advice: "A hung process that keeps its lock looks the same. If work is stuck, check that " + c.holderName() +
+		Advice: "A hung process can keep its lock too. If work is stuck, check that " + c.holderName() +
 			" is making progress, and stop it if not.",
 		Short: "If work is stuck, check the holder, and stop it if it hangs.",
 	}

@@ -229,7 +229,7 @@ var answerCases = []struct {
 	},
 	{
 		name: "meant to expire", assessment: assessment{Conclusion: inspect.SeemsMeantToExpire, Demand: wanted},
-		sentence: "expires without a release", kinds: []StepKind{StepTrace}, steps: []string{"!dlock release"},
+		sentence: "is probably meant to expire without a release", kinds: []StepKind{StepTrace}, steps: []string{"!dlock release"},
 	},
 	{
 		name: "muted", assessment: assessment{Demand: wanted}, change: func(l *inspect.Lock) { l.Muted = true }, sentence: "is muted",

@@ -109,7 +109,7 @@ func NewCmdRelease(f *cmdutil.Factory) *cobra.Command {
 	flags := c.Flags()
 	flags.StringVar(&o.token, "token", "", "release only if the lock has this `value`, as printed by get or ls -o json")
 	flags.StringVar(&hold, "hold", "", "with --token: release only if the hold is still in this `state`, as printed by dlock why")
-	flags.StringVar(&o.owner, "owner", "", "release only locks with this owner `name` (see ls); needs no KEY")
+	flags.StringVar(&o.owner, "owner", "", "release only locks whose holder has this `name` (see ls); needs no KEY")
 	flags.BoolVar(&o.ifNoExpiry, "if-no-expiry", false, "release only if the lock has no TTL, even if its holder is running")
 	flags.Var(option.Duration(&o.ifHeldFor, 0, time.Millisecond), "if-held-for", "release only if the lock is known to have been held this long")
 	flags.BoolVar(&o.watch, "watch", false, "with --if-held-for: watch the locks whose age is not proven, until it is")
