@@ -140,9 +140,9 @@ func TestTheLiveViewSaysWhyItCannotSample(t *testing.T) {
 				t.Errorf("large writes have ended the trace: %v", err)
 			}
 		})
-		for notice := ""; !strings.Contains(notice, "over 1 MB"); {
+		for tick := time.Tick(20 * time.Millisecond); !strings.Contains(c.SampleFailure(), "over 1 MB"); {
 			select {
-			case notice = <-c.Notices:
+			case <-tick:
 			case <-ctx.Done():
 				return errors.New("no notice of the large writes")
 			}

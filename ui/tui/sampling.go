@@ -20,7 +20,10 @@ import (
 const notSampled text.Safe = "Redis only"
 
 // sampling is a call of Config.Sample that has not returned.
-type sampling struct{ stop context.CancelFunc }
+type sampling struct {
+	stop    context.CancelFunc
+	failure text.Safe // the last notice from Config.SampleFailure
+}
 
 type samplingEndedMsg struct {
 	sampling *sampling
@@ -133,7 +136,7 @@ func (a *App) startRequestedTrace() cmd {
 
 func (a *App) startSampling() cmd {
 	ctx, stop := context.WithCancel(a.backend.ctx)
-	s, sample := &sampling{stop}, a.conf.Sample
+	s, sample := &sampling{stop: stop}, a.conf.Sample
 	a.sampling = s
 	if a.traced == nil {
 		a.traced = make(map[int]time.Time)
@@ -159,8 +162,33 @@ func (a *App) onSamplingEnded(m samplingEndedMsg) {
 	}
 	a.sampling = nil
 	if m.err != nil { // the offer stays away: the next attempt would most likely fail too
-		a.focus().say(notice{text: fn.OnlyIf(a.fleet != nil, a.name()+": ") + words.Prose(m.err.Error()), bad: true, waits: true})
+		a.focus().say(notice{text: a.withDeployment(m.err.Error()), bad: true, waits: true})
 	}
+}
+
+// showSamplingFailure says once why a running trace cannot sample, and withdraws that notice when it can again.
+func (a *App) showSamplingFailure() {
+	if a.sampling == nil || a.conf.SampleFailure == nil {
+		return
+	}
+	why := a.conf.SampleFailure()
+	failure, earlier := fn.OnlyIf(why != "", a.withDeployment(why)), a.sampling.failure
+	a.sampling.failure = failure
+	switch {
+	case failure == earlier:
+	case failure != "":
+		a.focus().say(notice{text: failure, bad: true, waits: true})
+	default:
+		for _, o := range a.allApps() {
+			if o.notice.text == earlier {
+				o.notice = notice{}
+			}
+		}
+	}
+}
+
+func (a *App) withDeployment(sentence string) text.Safe {
+	return fn.OnlyIf(a.fleet != nil, a.name()+": ") + words.Prose(sentence)
 }
 
 // focus is the App whose message line is on the screen.

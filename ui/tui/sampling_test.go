@@ -163,6 +163,30 @@ func TestSamplingIsPausedWhileNoNodeIsReachable(t *testing.T) {
 	s.mustNotShow("TRACE PAUSED")
 }
 
+func TestTheNoticeOfAFailedSampleEndsWhenTracingResumes(t *testing.T) {
+	const why = "cannot sample Redis: it is saturated"
+	var failure string
+	s := newScreen(t, 80, 24, plain, Config{Sample: func(context.Context, []string) error { return nil }, SampleFailure: func() string { return failure }})
+	after := func(next string) {
+		failure, s.now = next, s.now.Add(time.Minute)
+		s.tick()
+	}
+	s.load(sampledLock(nil))
+	s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}) // the sample never returns
+	after(why)
+	after(why)
+	s.mustShow(why)
+	after("")
+	s.mustNotShow(why)
+
+	after(why)
+	s.mustShow(why)
+	s.send(timed{noticedMsg{notice{text: "recording stopped", bad: true, waits: true}}, s.now})
+	after(why)
+	after("")
+	s.mustShow("recording stopped")
+}
+
 func TestConfirmedWaitersReplaceTheLikelyOnesInTheFindings(t *testing.T) {
 	snap := sampledLock(nil)
 	l := snap.Locks[0]

@@ -141,6 +141,8 @@ type Config struct {
 	Trace bool
 	// SamplePaused reports whether Sample is waiting to try again. It may be nil.
 	SamplePaused func() bool
+	// SampleFailure says why a running Sample cannot sample some server at present, or returns "". It may be nil.
+	SampleFailure func() string
 	// TracedBugs returns all that Sample has found in a database. Snapshots have only the recent bugs of listed locks. It may be nil.
 	TracedBugs func(db int) []trace.Finding
 	// BeforeSuspend is called before the process is stopped. It may be nil.

@@ -43,14 +43,14 @@ func Show(
 // live runs the live view over a source for each deployment, whose watching is recorded
 // if that was asked for. If recording fails, the screen says so, and the last line after it.
 func live(ctx context.Context, f *cmdutil.Factory, run Runner, o cmdutil.RecordOptions, sources ...liveSource) (end error) {
-	notices := make(chan string, 3*len(sources))
+	notices := make(chan string, 2*len(sources))
 	var all []tui.Other
 	for i, d := range f.Deployments() {
 		var failed string
 		if warning := d.Settings.ConflictWarning(); warning != "" {
 			notices <- warning // the screen hides standard error
 		}
-		in, disconnect := withServers(d, &sources[i], withSamples(d, &sources[i], notices))
+		in, disconnect := withServers(d, &sources[i], withSamples(d, &sources[i]))
 		defer disconnect()
 		in, done, err := d.Record(in, o, func(sentence string) {
 			failed = sentence

@@ -32,23 +32,17 @@ type sampler struct {
 // samplers has a sampler for each database of a deployment that was shown.
 type samplers struct {
 	factory *cmdutil.Factory
-	warn    func(sentence string)
 	shown   func() (db int)
 	byDB    sync.Map
-	harmed  who.Harmed  // MONITOR affects a whole server, whichever database is shown
-	paused  atomic.Bool // the last attempt to sample has failed
+	harmed  who.Harmed   // MONITOR affects a whole server, whichever database is shown
+	paused  atomic.Bool  // the last attempt to sample has failed
+	failure atomic.Value // a string; see [sampler.failureOf]
 }
 
 // withSamples lets a live view sample its nodes, or passes to the screen why it may not.
-func withSamples(f *cmdutil.Factory, s *liveSource, notices chan<- string) cmdutil.Inspector {
-	all := &samplers{factory: f, shown: func() int { return s.nodes.Nodes[0].DB() }, warn: func(sentence string) {
-		if len(notices) < cap(notices)/2 { // the rest is for recorders, which must not wait
-			select {
-			case notices <- f.WithDeployment(sentence):
-			default:
-			}
-		}
-	}}
+func withSamples(f *cmdutil.Factory, s *liveSource) cmdutil.Inspector {
+	all := &samplers{factory: f, shown: func() int { return s.nodes.Nodes[0].DB() }}
+	all.failure.Store("")
 	s.samplers = all
 	if s.nodes == nil || len(s.nodes.Nodes) == 0 {
 		return s.in
@@ -58,6 +52,7 @@ func withSamples(f *cmdutil.Factory, s *liveSource, notices chan<- string) cmdut
 		return s.in
 	}
 	s.screen.SamplePaused = all.paused.Load
+	s.screen.SampleFailure = func() string { return all.failure.Load().(string) }
 	s.screen.Sample = func(ctx context.Context, keys []string) error {
 		one, _ := all.byDB.Load(all.shown())
 		return one.(*sampler).sample(ctx, keys)
@@ -118,28 +113,17 @@ func (s *sampler) sample(ctx context.Context, keys []string) error {
 	defer s.sampling.Store(false)
 	s.session.ResetCounts()
 	defer s.paused.Store(false)
+	defer s.failure.Store("")
 	request, look := who.Request{Keys: keys, Persistent: true}, s.factory.Settings.Look
 	if len(keys) == 0 {
 		request.Globs, request.Any = s.factory.Settings.Globs(), len(look.Match) == 0 || look.All
 		request.Retried, request.Data = true, look.Data
 	}
-	warned := make(map[string]bool)
 	var shown time.Time
-	var wasRefused bool
 	_, err := s.session.Follow(ctx, request, func(r who.Report) {
 		s.results.Set(r)
-		// The header shows an outage.
-		_, refused := errors.AsType[*who.Refusal](r.Err)
-		if newlyPaused := !s.paused.Swap(r.Err != nil) && r.Err != nil; refused && !wasRefused || newlyPaused && !r.Sampled() {
-			s.warn(s.explain("Redis", r.Err))
-		}
-		wasRefused = refused || wasRefused && r.Err != nil
-		for _, srv := range r.Servers {
-			if srv.Shard && srv.Err != nil && !warned[srv.Addr] { // Redlock nodes replace each other
-				warned[srv.Addr] = true
-				s.warn(s.explain(srv.Addr, srv.Err))
-			}
-		}
+		s.paused.Store(r.Err != nil)
+		s.failure.Store(s.failureOf(r))
 		// Results come with the next snapshot, which a long interval would delay.
 		const soon = 5 * time.Second
 		if time.Duration(s.interval.Load()) > soon && time.Since(shown) > soon {
@@ -151,6 +135,20 @@ func (s *sampler) sample(ctx context.Context, keys []string) error {
 		return nil
 	}
 	return errors.New(s.explain("Redis", err))
+}
+
+// failureOf says why a running trace cannot sample a server, or is "". It leaves an outage to the header.
+func (s *sampler) failureOf(r who.Report) string {
+	_, refused := errors.AsType[*who.Refusal](r.Err)
+	if refused || r.Err != nil && !r.Sampled() {
+		return s.explain("Redis", r.Err)
+	}
+	for _, srv := range r.Servers {
+		if srv.Shard && srv.Err != nil { // Redlock nodes replace each other
+			return s.explain(srv.Addr, srv.Err)
+		}
+	}
+	return ""
 }
 
 // explain makes a sentence for the message line, which has room for the cause alone.
