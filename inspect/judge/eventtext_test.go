@@ -126,3 +126,11 @@ func TestAPossibleLockIsNeverBlocking(t *testing.T) {
 		}
 	}
 }
+
+func TestPlainEventsAreReadWithoutAllocating(t *testing.T) {
+	for _, e := range []Event{{Kind: Taken, Text: "5 of 5 nodes"}, {Kind: Released}, {Kind: Ended}} {
+		if n := testing.AllocsPerRun(10, func() { e.Status() }); n > 0 {
+			t.Errorf("%s: %v allocations", e.Kind, n)
+		}
+	}
+}
