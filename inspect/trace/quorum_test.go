@@ -1,8 +1,10 @@
 package trace
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestAGrantWithoutAQuorumIsAFailedAttempt(t *testing.T) {
@@ -37,6 +39,28 @@ func TestAGrantWithoutAQuorumIsAFailedAttempt(t *testing.T) {
 		l := r.Locks()[0]
 		if l.Acquisitions != c.acquisitions || len(r.History(0, "lock:k")) != c.acquisitions || clients(r) != c.want || found(r) != "" {
 			t.Errorf("%s: %d acquisitions, clients %q, findings %q", c.name, l.Acquisitions, clients(r), found(r))
+		}
+	}
+}
+
+func TestAttemptsDuringAnOutageAreNeitherHoldsNorALongWait(t *testing.T) {
+	const usualHold = "10 1 SET k $A NX EX 10; 1510 1 EVALSHA r 1 k $A | get k | del k;"
+	for earlier, acquisitions := range map[string]int{usualHold: 1, "": 0} {
+		rows := "0 9 DEL k;" + earlier
+		for ms := 2000; ms < 20_000; ms += 250 {
+			rows += fmt.Sprintf("%d 3 SET k $C NX EX 10; %d 3 EVALSHA r 1 k $C | get k | del k;", ms, ms+2)
+		}
+		r := New(Config{Redlock: true})
+		r.SetQuorumLost(true)
+		if _, err := r.ReadCapture(strings.NewReader(capture(rows))); err != nil {
+			t.Fatal(err)
+		}
+		l := r.Locks()[0]
+		if l.Acquisitions != acquisitions || len(r.History(0, "lock:k")) != acquisitions || clients(r) != "3 waits×1 confirmed" {
+			t.Fatalf("%d acquisitions, want %d; clients %q", l.Acquisitions, acquisitions, clients(r))
+		}
+		if waited := l.Waiters[0].Last.Sub(l.Waiters[0].First); waited > time.Second {
+			t.Errorf("the wait includes %v of the outage", waited)
 		}
 	}
 }

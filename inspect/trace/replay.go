@@ -264,6 +264,9 @@ func (r *Replay) Observe(readings []Reading) {
 	r.table.recordAll(false)
 }
 
+// SetQuorumLost says whether too few nodes of a Redlock are reachable for any acquisition to succeed.
+func (r *Replay) SetQuorumLost(lost bool) { r.table.quorumLost = lost }
+
 // ResetCounts makes each lock's counts start again. Holders, waiters and findings are kept.
 func (r *Replay) ResetCounts() {
 	r.table.period.countsFrom = r.table.period.covered(r.table.period.now)

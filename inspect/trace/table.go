@@ -33,10 +33,11 @@ type table struct {
 	groups map[string]*group
 	// explained has the token hashes of holds whose failed release is no new incident: they may have ended
 	// before their expiry, or were reported already.
-	explained map[string]bool
-	input     input
-	traces    map[int]*holds.Trace // by database
-	offset    time.Duration        // see [Replay.SetOffset]
+	explained  map[string]bool
+	input      input
+	traces     map[int]*holds.Trace // by database
+	offset     time.Duration        // see [Replay.SetOffset]
+	quorumLost bool                 // see [Replay.SetQuorumLost]
 }
 
 // input is the kind of MONITOR output. It only rises.

@@ -92,6 +92,16 @@ func (w *wait) interval() time.Duration {
 	return (w.last - first) / time.Duration(max(1, attempts-1))
 }
 
+// keepLastTwoAttempts shortens the wait to one interval, which still shows that its client retries.
+func (w *wait) keepLastTwoAttempts() {
+	first := w.last - w.interval()
+	if w.attempts > 1 {
+		w.first, w.attempts, w.earlier = first, 2, 0
+	} else if w.earlier > 0 {
+		w.earlierFirst, w.earlier = first, 1
+	}
+}
+
 // waitOf returns the latest wait with an operation's token, preferably on its connection.
 func (l *lock) waitOf(o *op) (found *wait) {
 	for _, w := range slices.Backward(l.waits) {

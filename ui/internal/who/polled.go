@@ -146,6 +146,14 @@ func (p *Polled) noteGap(e *inspect.Event, last *inspect.Snapshot) {
 	}
 }
 
+// lacksQuorum reports whether the last snapshot, if there is one, had too few reachable nodes.
+func (p *Polled) lacksQuorum() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t := p.polling.Last.Target
+	return len(t.Nodes) > 0 && t.Up() < t.Needed()
+}
+
 // locks returns those of the last snapshot, by key.
 func (p *Polled) locks() map[string]*inspect.Lock {
 	p.mu.Lock()

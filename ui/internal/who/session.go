@@ -328,6 +328,7 @@ func (s *Session) round(ctx context.Context, r Request) (evaluated bool, err err
 	var running sync.WaitGroup
 	for srv, d := range lengths {
 		s.Polled.confirmExpiries(srv)
+		srv.replay.SetQuorumLost(s.Polled.lacksQuorum())
 		running.Go(func() {
 			var err error
 			if srv.began, err = srv.takeSample(ctx, r, d); ctx.Err() == nil {
