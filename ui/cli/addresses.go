@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -33,15 +34,19 @@ func operands(c *cobra.Command, args []string) (indexes []int) {
 	return indexes
 }
 
-// addressesAsNodes turns the addresses that stand in the place of a command, or follow top, into values of --node.
+// addressesAsNodes turns the addresses that stand in the place of a command, or follow top or doctor, into values of --node.
 func addressesAsNodes(root *cobra.Command, args []string) []string {
 	args = slices.Clone(args)
+	takesGlobs := false
 	for _, i := range operands(root, args) {
 		switch arg := args[i]; {
 		case arg == "top":
+		case arg == "doctor": // a check of the default server would seem to be of the one that was named
+			takesGlobs = true
+		case takesGlobs && !isAddress(arg) && !isStoreURL(arg):
 		case isLocalOrIP(arg):
 			args[i] = "--node=" + net.JoinHostPort(arg, "6379")
-		case strings.Contains(arg, "://") || mayBeHosts(arg):
+		case strings.Contains(arg, "://") || mayBeHosts(arg) || isAddress(arg):
 			args[i] = "--node=" + arg
 		default:
 			return args
@@ -58,6 +63,17 @@ func isLocalOrIP(host string) bool {
 // mayBeHosts reports whether an argument is a list of host:port. A port has at least four digits, unlike most IDs in keys.
 func mayBeHosts(arg string) bool {
 	return regexp.MustCompile(`^(([\w.-]+|\[[[:xdigit:]:.]+\]):\d{4,5}(/\d+)?(,|$))+$`).MatchString(arg)
+}
+
+// isAddress reports whether an argument is a host:port that is unlikely to be a key.
+func isAddress(arg string) bool {
+	host, port, err := net.SplitHostPort(arg)
+	return err == nil && (isLocalOrIP(host) && isPort(port) || port == "6379" && mayBeHosts(arg))
+}
+
+func isPort(s string) bool {
+	_, err := strconv.ParseUint(s, 10, 16)
+	return err == nil
 }
 
 // isStoreURL reports whether an argument is the URL of a store that dlock reads. Keys may be other URLs.
@@ -79,10 +95,6 @@ func (p *program) checkAddressOperands(c *cobra.Command, args []string) error {
 	if slices.ContainsFunc(args, isStoreURL) {
 		return exit.Usagef("a URL was given where a name is expected; pass a URL with --node, and several as --node A --node B" +
 			" (if it is a name, put it after --)")
-	}
-	isAddress := func(arg string) bool {
-		host, port, err := net.SplitHostPort(arg)
-		return err == nil && mayBeHosts(arg) && (isLocalOrIP(host) || port == "6379")
 	}
 	if i := slices.IndexFunc(args, isAddress); i >= 0 {
 		p.Warnf("%s is read as a key, not as a server; give servers as --node A --node B (if it is a key, put it after --)", args[i])

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"io"
 	"strings"
 	"testing"
 
@@ -15,6 +16,7 @@ func TestAddressesOpenTheLiveView(t *testing.T) {
 	for line, want := range map[string]string{
 		"redis://cache":               "cache:6379",
 		"cache:6380":                  "cache:6380",
+		"127.0.0.1:80":                "127.0.0.1:80",
 		"localhost":                   "localhost:6379",
 		"::1":                         "[::1]:6379",
 		"a:7001 b:7002 redis://c":     "a:7001 +2",
@@ -48,6 +50,21 @@ func TestAnAddressInThePlaceOfAKeyIsExplained(t *testing.T) {
 		e := invocation{args: strings.Fields(line), fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
 		if e.code != exit.OK || strings.Contains(e.err, "--node A --node B") != warned || len(e.settings.Nodes) != 1 {
 			t.Errorf("dlock %s: exit code %d, nodes %q, stderr %q", line, e.code, e.settings.Nodes, e.err)
+		}
+	}
+}
+
+func TestDoctorChecksTheServerThatIsNamed(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"doctor 127.0.0.1:6380":          "doctor --node=127.0.0.1:6380",
+		"doctor order:12345 redis://b":   "doctor order:12345 --node=redis://b",
+		"doctor localhost -- cache:6379": "doctor localhost -- cache:6379",
+		"get doctor 127.0.0.1:6380":      "get doctor 127.0.0.1:6380",
+	} {
+		root := newProgram(nil, strings.NewReader(""), io.Discard, io.Discard).root()
+		if got := strings.Join(addressesAsNodes(root, strings.Fields(line)), " "); got != want {
+			t.Errorf("dlock %s is read as %q, want %q", line, got, want)
 		}
 	}
 }

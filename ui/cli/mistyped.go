@@ -16,8 +16,10 @@ import (
 
 // missingCommands says what to do in place of the commands that users expect and dlock lacks.
 var missingCommands = map[string]string{
-	"status": "dlock ls lists the locks, dlock why says whether one is stuck, and dlock doctor checks the servers",
-	"undo":   "only the live view can undo its own release: press u there within a minute",
+	"status":  "dlock ls lists the locks, dlock why says whether one is stuck, and dlock doctor checks the servers",
+	"trace":   "dlock --trace opens the live view with tracing on, and dlock who prints the result of a trace",
+	"connect": "dlock HOST:PORT opens the live view, and dlock help connecting has the other forms",
+	"undo":    "only the live view can undo its own release: press u there within a minute",
 }
 
 // mistypedOption is [option.Mistyped] with dlock's form of the options that other tools have.
@@ -68,6 +70,9 @@ func unknownCommand(root *cobra.Command, err error, args []string) error {
 	}
 	if instead := missingCommands[typed]; instead != "" {
 		return exit.Usagef("unknown command %s; %s", typed, instead)
+	}
+	if isPort(typed) {
+		return exit.Usagef("unknown command; for a port, give the host too: dlock localhost:PORT")
 	}
 	plain := option.PlainWord(typed)
 	if near := nearCommand(root, typed); plain && near != "" {

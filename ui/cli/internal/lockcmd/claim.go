@@ -45,7 +45,11 @@ func (by *claim) read(c *cobra.Command, args []string, prefix string, env settin
 		return exit.Usagef("--fence must be a non-negative integer")
 	}
 	if by.typed == "" {
-		return exit.Usagef("%s needs the lock's token: use --token T, or set %s", c.CommandPath(), envToken)
+		var other string
+		if c.Name() == "unlock" {
+			other = "; to free a lock that another client holds, use dlock release KEY"
+		}
+		return exit.Usagef("%s needs the lock's token: use --token T, or set %s%s", c.CommandPath(), envToken, other)
 	}
 	token, ok := lockcore.ParseToken(typed.Word(by.typed))
 	if _, broken := lockcore.ParseToken(typed.Unbroken(by.typed)); !ok && broken {
