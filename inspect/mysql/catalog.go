@@ -21,7 +21,7 @@ type catalog struct {
 	queries  int
 	readOnly bool
 
-	sessions     map[int64]*session // those that wait, and those that may block them
+	sessions     map[int64]*session // those that wait, and those that may block them; the next poll reads it concurrently
 	metadata     []metadataLock
 	namedHolders map[string]int64 // from IS_USED_LOCK, where metadata is incomplete
 
@@ -64,7 +64,7 @@ func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, name
 	if last != nil && time.Now().Before(last.nextRead) {
 		r.innoDB = last.innoDB
 	} else if r.seesAll {
-		r.readInnoDB(ctx)
+		r.readInnoDB(ctx, last)
 	}
 	r.readMetadata(ctx)
 	r.readNamedHolders(ctx, names)
@@ -75,6 +75,7 @@ func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, name
 	if r.err != nil {
 		return nil, r.err
 	}
+	r.addHiddenSessions(involved)
 	r.dateSessions(last)
 	return r.catalog, nil
 }
@@ -89,7 +90,11 @@ func (r *reader) readServer(ctx context.Context) {
 }
 
 // readSessions reads those that wait for a lock outside InnoDB, and those with the IDs.
-func (r *reader) readSessions(ctx context.Context, ids []string) {
+func (r *reader) readSessions(ctx context.Context, ids []int64) {
+	list := []string{"NULL"}
+	for _, id := range ids {
+		list = append(list, strconv.FormatInt(id, 10))
+	}
 	// MySQL subtracts whole seconds, so its time may be almost one too long.
 	elapsed := "GREATEST(time - 1, 0) * 1000"
 	if r.mariaDB {
@@ -100,7 +105,7 @@ func (r *reader) readSessions(ctx context.Context, ids []string) {
 	var millis int64
 	r.sessions = make(map[int64]*session)
 	r.query(ctx, "SELECT id, IFNULL(user, ''), IFNULL(host, ''), IFNULL(db, ''), IFNULL(command, ''), IFNULL(state, ''), IFNULL(LEFT(info, 1000), ''), "+
-		"IFNULL("+elapsed+", 0), "+waits+" IS TRUE FROM "+r.processList+" WHERE "+waits+" OR id IN ("+cmp.Or(strings.Join(ids, ","), "NULL")+")",
+		"IFNULL("+elapsed+", 0), "+waits+" IS TRUE FROM "+r.processList+" WHERE "+waits+" OR id IN ("+strings.Join(list, ",")+")",
 		func() {
 			s.since = r.clock.Server.Add(-time.Duration(millis) * time.Millisecond)
 			s.isWaiting = s.isWaiting && !strings.HasPrefix(s.statement, ownQuery)
@@ -158,7 +163,7 @@ func (c *catalog) lockName(name string) string {
 }
 
 // involved returns the IDs of the sessions that may hold or await a listed lock.
-func (c *catalog) involved() (ids []string) {
+func (c *catalog) involved() []int64 {
 	all := slices.Collect(maps.Values(c.namedHolders))
 	for _, m := range c.metadata {
 		all = append(all, m.session)
@@ -169,10 +174,16 @@ func (c *catalog) involved() (ids []string) {
 		}
 	}
 	slices.Sort(all)
-	for _, id := range slices.Compact(all) {
-		ids = append(ids, strconv.FormatInt(id, 10))
+	return slices.Compact(all)
+}
+
+// addHiddenSessions adds those that the process list omits for a user without PROCESS. With it, a missing session has ended.
+func (c *catalog) addHiddenSessions(ids []int64) {
+	for _, id := range ids {
+		if !c.seesAll && id != 0 && c.sessions[id] == nil {
+			c.sessions[id] = &session{id: id}
+		}
 	}
-	return ids
 }
 
 // dateSessions links each session to its transaction, and sets when its wait began. For a table or a named lock, the server

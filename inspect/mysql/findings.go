@@ -74,7 +74,8 @@ func (c *catalog) facts() evidence.Facts {
 		f.Role, f.Lacks = "replica", "is read-only; a replica does not show its primary's locks"
 	}
 	if !c.seesAll {
-		f.Lacks = "hides other users' sessions and all waits for rows from this user. " + strings.TrimSuffix(c.grant("PROCESS ON *.*"), ";")
+		hides := "hides other users' sessions and all waits for rows from this user. " + strings.TrimSuffix(c.grant("PROCESS ON *.*"), ";")
+		f.Lacks = strings.TrimPrefix(f.Lacks+". It also "+hides, ". It also ")
 		add(evidence.FindingHidden, evidence.Low, "This user cannot see the sessions of other users, nor any wait for a row.", c.grant("PROCESS ON *.*"))
 	}
 	if !c.listsMetadata {

@@ -33,7 +33,7 @@ func (t *transaction) waitsForRow() bool { return !t.waitingSince.IsZero() }
 
 type grantedLock struct{ id, transaction string }
 
-// row is what an InnoDB lock is on. index is "" for a whole table.
+// row is what an InnoDB lock is on. index is "" for a whole table, and data for a row whose page is not in the buffer pool.
 type row struct{ table, index, data string }
 
 const (
@@ -45,12 +45,12 @@ const (
 	maxRows = 100
 )
 
-func (r *reader) readInnoDB(ctx context.Context) {
+func (r *reader) readInnoDB(ctx context.Context, last *catalog) {
 	began, queries := time.Now(), r.queries
 	r.readTransactions(ctx)
 	if r.rowLocks != nil && slices.ContainsFunc(r.transactions, (*transaction).waitsForRow) {
 		r.readBlockers(ctx)
-		r.readRows(ctx)
+		r.readRows(ctx, last)
 	}
 	onServer := time.Since(began) - time.Duration(r.queries-queries)*2*r.clock.Slack
 	r.nextRead = time.Now().Add(max(innoDBCacheIdle, pauseFactor*onServer))
@@ -112,8 +112,8 @@ func (db *innoDB) lockOnRow(t *transaction) string {
 	return granted[0].id
 }
 
-// readRows names the rows whose holder is known first.
-func (r *reader) readRows(ctx context.Context) {
+// readRows names the rows whose holder is known first. A row keeps its name when its page leaves the buffer pool.
+func (r *reader) readRows(ctx context.Context, last *catalog) {
 	var ids []string
 	for _, hasHolder := range []bool{true, false} {
 		for _, t := range r.transactions {
@@ -126,5 +126,10 @@ func (r *reader) readRows(ctx context.Context) {
 	r.rows = make(map[string]row)
 	var id string
 	var one row
-	r.queryLocks(ctx, r.rowLocks.rows, ids, func() { r.rows[id] = one }, &id, &one.table, &one.index, &one.data)
+	r.queryLocks(ctx, r.rowLocks.rows, ids, func() {
+		if one.data == "" && last != nil {
+			one.data = last.rows[id].data
+		}
+		r.rows[id] = one
+	}, &id, &one.table, &one.index, &one.data)
 }

@@ -50,7 +50,7 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 	if len(l.holders) == 0 && l.kind != dialect.Advisory {
 		older := c.olderTransactions(l)
 		for _, s := range older[:min(len(older), maxDescribed)] {
-			add("possible", s.name()+", whose transaction was open when the wait began")
+			add("possible", c.describePossible(s))
 		}
 		if len(older) > maxDescribed {
 			add("possible", fmt.Sprintf("%d more in information_schema.innodb_trx", len(older)-maxDescribed))
@@ -79,12 +79,21 @@ func (c *catalog) olderTransactions(l *lock) (older []*session) {
 	return older
 }
 
+// describePossible has what tells the possible holders apart.
+func (c *catalog) describePossible(s *session) string {
+	out := s.name() + " from " + cmp.Or(s.address, "the server itself") + ", whose transaction was open when the wait began"
+	if s.isIdle() && c.isLong(s.since) {
+		out += "; idle for " + c.over(s.since) + ", " + count(int(s.transaction.writes), "changed row")
+	}
+	return out
+}
+
 // howToFree has a KILL statement only for a holder that the server has named.
 func (c *catalog) howToFree(l *lock) string {
 	root := l.rootBlocker()
 	switch {
 	case len(l.holders) == 0:
-		return c.whyNoHolder(l)
+		return c.whyNoHolder(l) + l.howToEndQueue()
 	case root == nil:
 		return "The holder is waiting for " + l.holders[0].awaits.key + "; check that lock first."
 	case root.transaction != nil && root.transaction.isRollingBack:
@@ -122,8 +131,16 @@ func count(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
+// howToEndQueue names the ALTER that other statements are queued behind, if there is one.
+func (l *lock) howToEndQueue() string {
+	if l.kind != dialect.Table || len(l.waiters) < 2 || !strings.HasPrefix(strings.ToUpper(strings.TrimSpace(l.waiters[0].statement)), "ALTER") {
+		return ""
+	}
+	return fmt.Sprintf(" Cancelling the ALTER of connection %d lets the statements that wait only for it continue.", l.waiters[0].id)
+}
+
 func (c *catalog) whyNoHolder(l *lock) string {
-	const notOldest = "The oldest open transaction may be unrelated, so check each."
+	const notOldest = "dlock get lists the older transactions. The oldest may be unrelated, so check each."
 	switch {
 	case l.key == unnamedKey:
 		return "The server does not report which locks these clients wait for. It does name the holder of a lock whose name you give."

@@ -16,6 +16,8 @@ import (
 type lock struct {
 	key, kind string
 	what      string // which row, table or object it is
+	table     table  // of a table or a row
+	isUnnamed bool   // a row whose key the server does not report
 	holders   []*session
 	waiters   []*session // the longest wait first
 }
@@ -33,7 +35,6 @@ func (set lockSet) add(l lock) *lock {
 func (l *lock) grant(s *session) {
 	if s != nil && !slices.Contains(l.holders, s) {
 		l.holders = append(l.holders, s)
-		s.holds++
 	}
 }
 
@@ -43,19 +44,11 @@ func (l *lock) enqueue(s *session) {
 	}
 }
 
-// session returns nil for one that has ended since its lock was read.
-func (c *catalog) session(id int64) *session {
-	if c.sessions[id] == nil && !c.seesAll && id != 0 {
-		c.sessions[id] = &session{id: id}
-	}
-	return c.sessions[id]
-}
-
-// locks returns the locks by key, and records in each session what it holds and waits for.
+// locks returns the locks by key, and records in each session what it waits for.
 func (c *catalog) locks() lockSet {
 	set := make(lockSet)
 	for name, id := range c.namedHolders {
-		set.add(lock{key: name, kind: dialect.Advisory}).grant(c.session(id))
+		set.add(lock{key: name, kind: dialect.Advisory}).grant(c.sessions[id])
 	}
 	c.addMetadataLocks(set)
 	rowHolders := c.rowHolders()
@@ -112,7 +105,7 @@ func (c *catalog) addNamedWaiter(set lockSet, s *session) {
 }
 
 func tableLockOn(t table) lock {
-	return lock{key: t.schema + "/table:" + t.name, kind: dialect.Table, what: t.schema + "." + t.name}
+	return lock{key: t.schema + "/table:" + t.name, kind: dialect.Table, what: t.schema + "." + t.name, table: t}
 }
 
 // addObjectWaiter is for a wait that only the process list shows. A statement on several tables probably waits where an earlier one does.
@@ -165,7 +158,7 @@ func excludes(a, b string) bool {
 func (c *catalog) addMetadataLocks(set lockSet) {
 	wanted := make(map[*lock][]string)
 	for _, m := range c.metadata {
-		s := c.session(m.session)
+		s := c.sessions[m.session]
 		if !m.isGranted && s != nil && (s.isWaiting || s.isHidden()) {
 			l := set.add(m.lock())
 			l.enqueue(s)
@@ -175,7 +168,7 @@ func (c *catalog) addMetadataLocks(set lockSet) {
 		}
 	}
 	for _, m := range c.metadata {
-		l, s := set[m.lock().key], c.session(m.session)
+		l, s := set[m.lock().key], c.sessions[m.session]
 		switch {
 		case !m.isGranted || s == nil:
 		case m.kind == userLevelLock:
@@ -205,17 +198,18 @@ func (c *catalog) rowHolders() map[string]*session {
 }
 
 func (c *catalog) addRowWaiter(set lockSet, s *session, holders map[string]*session) {
-	r, isNamed := c.rows[c.lockOnRow(s.transaction)]
+	id := c.lockOnRow(s.transaction)
+	r, isNamed := c.rows[id]
 	if !isNamed {
 		// A short wait has probably ended between two queries. The others may be for different rows, so they have no common holder.
 		if c.rowLocks == nil || c.isLong(s.waitingSince) {
 			t := s.tables()[0]
 			const what = "not reported; the table is that in the first waiter's statement"
-			set.add(lock{key: t.schema + "/" + t.name + ":" + dialect.Unknown, kind: dialect.Row, what: what}).enqueue(s)
+			set.add(lock{key: t.rowKey(dialect.Unknown), kind: dialect.Row, what: what, table: t, isUnnamed: true}).enqueue(s)
 		}
 		return
 	}
-	l := set.add(r.lock())
+	l := set.add(r.lock(id))
 	l.enqueue(s)
 	for _, g := range c.blockedBy[s.transaction.requestedLock] {
 		l.grant(holders[g.transaction])
@@ -223,7 +217,7 @@ func (c *catalog) addRowWaiter(set lockSet, s *session, holders map[string]*sess
 }
 
 // lock shows the values of a primary key only. Other indexes have data such as addresses and tokens.
-func (r row) lock() lock {
+func (r row) lock(id string) lock {
 	t := table{name: r.table}
 	m := innoDBTable().FindStringSubmatch(r.table)
 	if m != nil {
@@ -233,13 +227,21 @@ func (r row) lock() lock {
 	switch {
 	case r.index == "":
 		return tableLockOn(t)
+	case r.data == "": // the lock's ID keeps such rows apart, and so their holders
+		name, what = hashed(dialect.Unknown, id), "a row that the server does not name, since its page is not in the buffer pool"
 	case r.data == "supremum pseudo-record":
 		name, what = r.index+"#gap", "the gap after the last entry of a page of the index "+r.index
 	case r.index != "PRIMARY":
-		digest := sha256.Sum256([]byte(r.data))
-		name, what = fmt.Sprintf("%s#%x", r.index, digest[:4]), "an entry of the index "+r.index+", or the gap before it"
+		name, what = hashed(r.index, r.data), "an entry of the index "+r.index+", or the gap before it"
 	}
-	return lock{key: t.schema + "/" + t.name + ":" + name, kind: dialect.Row, what: "in " + t.schema + "." + t.name + ", " + what}
+	return lock{key: t.rowKey(name), kind: dialect.Row, what: "in " + t.schema + "." + t.name + ", " + what, table: t, isUnnamed: r.data == ""}
+}
+
+func (t table) rowKey(name string) string { return t.schema + "/" + t.name + ":" + name }
+
+func hashed(prefix, data string) string {
+	digest := sha256.Sum256([]byte(data))
+	return fmt.Sprintf("%s#%x", prefix, digest[:4])
 }
 
 // rootBlocker follows the waits to a holder that does not wait. It is nil in a deadlock, and if a holder is not known.

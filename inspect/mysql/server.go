@@ -59,14 +59,20 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 	if err != nil {
 		return store.Report{Err: evidence.FailureOf(err)}
 	}
-	samples := make(map[string]evidence.Sample)
-	for key, l := range c.locks() {
+	samples, locks := make(map[string]evidence.Sample), c.locks()
+	for key, l := range locks {
 		samples[key] = c.listing(l).Sample(key)
 	}
 	for _, name := range namesIn(r) {
 		one, isHeld := samples[c.lockName(name)]
 		if isHeld {
 			samples[name] = one
+		}
+	}
+	for _, l := range locks {
+		s.addShortNames(samples, l, r)
+		if l.isUnnamed && c.isLong(l.waitingSince()) {
+			markRowsUnknown(samples, l, r)
 		}
 	}
 	trip := &evidence.Trip{Sent: c.asked, Received: time.Now()}
@@ -81,6 +87,37 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 	}
 	report.Facts, report.Commands, report.RTT = c.facts(), c.queries, evidence.Known(2*c.clock.Slack)
 	return report
+}
+
+// addShortNames lets a user who knows only a table's name ask for its lock. A glob would list the lock twice, so only exact names count.
+func (s *server) addShortNames(samples map[string]evidence.Sample, l *lock, r store.Request) {
+	if l.kind != dialect.Table {
+		return
+	}
+	names := []string{l.table.schema + "/" + l.table.name, l.table.schema + "." + l.table.name}
+	if l.table.schema == s.config.DBName {
+		names = append(names, l.table.name)
+	}
+	for _, name := range names {
+		_, isTaken := samples[name]
+		if !isTaken && slices.Contains(namesIn(r), name) {
+			samples[name] = samples[l.key]
+		}
+	}
+}
+
+// markRowsUnknown keeps the rows that a user asks for from counting as free, since any of them may be the unnamed one.
+func markRowsUnknown(samples map[string]evidence.Sample, unnamed *lock, r store.Request) {
+	for _, name := range namesIn(r) {
+		_, isListed := samples[name]
+		wasDecided := func(q store.Question) bool {
+			return q.Key == name && q.Known && q.Before.Presence != evidence.Forbidden
+		}
+		if !isListed && strings.HasPrefix(name, unnamed.table.rowKey("")) && !slices.ContainsFunc(r.About, wasDecided) {
+			reason := "it may be the row that clients wait for, which the server does not name; see " + unnamed.key
+			samples[name] = evidence.Sample{Presence: evidence.Forbidden, Reading: &evidence.Reading{Err: reason}}
+		}
+	}
 }
 
 // namesIn returns the keys that a request names exactly.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -183,10 +184,19 @@ func testChain(t *testing.T, d *mysqltest.Database, namesTableHolders bool) {
 	if !strings.Contains(all, "(1 changed row)") || !strings.Contains(all, "ALTER TABLE") || strings.Contains(all, "secret") {
 		t.Error(all)
 	}
+	for _, short := range []string{d.Name + "/orders", d.Name + ".orders", "orders"} {
+		r := s.Look(t.Context(), store.Request{About: []store.Question{{Key: short}}})
+		if r.Err != nil || r.Answers[0].Sample.Presence != evidence.Present {
+			t.Errorf("%s does not name the table's lock: %+v", short, r)
+		}
+	}
 	if namesTableHolders {
 		check(t, v.listings[table], "high blocking", root, middle)
 	} else {
 		check(t, v.listings[table], "high blocking", nil)
+		if !strings.Contains(v.listings[table].Refusal, fmt.Sprintf("the ALTER of connection %d ", alter.ID)) {
+			t.Error(v.listings[table].Refusal)
+		}
 		for _, open := range []*mysqltest.Session{bystander, middle} {
 			if !slices.ContainsFunc(v.olderTransactions(v.sessions[alter.ID].awaits), func(s *session) bool { return s.id == open.ID }) {
 				t.Errorf("the transaction of %d is not listed", open.ID)
@@ -211,7 +221,7 @@ func TestRowsBehindOtherIndexesAndSharedLocks(t *testing.T) {
 		inserter := d.Session("BEGIN", "INSERT INTO invoices VALUES (3, 'eve@example.org', 0)")
 		d.Session(waitLong).Start("INSERT INTO invoices VALUES (4, 'eve@example.org', 0)")
 		data := map[mysqltest.Flavor]string{mysqltest.MariaDB: "'eve@example.org'", mysqltest.MySQL: "'eve@example.org', 3"}[d.Flavor]
-		key := row{"`" + d.Name + "`.`invoices`", "email", data}.lock().key
+		key := row{"`" + d.Name + "`.`invoices`", "email", data}.lock("").key
 		l := await(t, d, s, key, 1).listings[key]
 		check(t, l, "high idle-in-transaction", inserter, inserter)
 		if strings.Contains(key+fmt.Sprint(*l), "eve@") {
@@ -231,6 +241,39 @@ func TestRowsBehindOtherIndexesAndSharedLocks(t *testing.T) {
 			check(t, l, "high blocking", nil)
 		}
 	})
+}
+
+func TestRowsOutsideTheBufferPool(t *testing.T) {
+	t.Parallel()
+	d := mysqltest.Start(t, mysqltest.MariaDB, "--innodb-buffer-pool-size=6M", "--innodb-old-blocks-time=0").NewDatabase(t)
+	d.Exec(createRows, insertRows)
+	var holders []*mysqltest.Session
+	earlier := open(t, d.URL())
+	for _, id := range []string{"1", "2"} {
+		holders = append(holders, d.Session("BEGIN", "UPDATE invoices SET total = 5 WHERE id = "+id))
+		d.Session(waitLong).Start("UPDATE invoices SET total = 6 WHERE id = " + id)
+		await(t, d, earlier, d.Name+"/invoices:"+id, 1)
+	}
+	d.Exec("CREATE TABLE large (id int PRIMARY KEY, filler text)", "INSERT INTO large SELECT seq, REPEAT('x', 2000) FROM seq_1_to_6000")
+	var c *catalog
+	labtest.Eventually(t, "the eviction of the rows' page", func() bool {
+		d.Exec("SELECT SUM(LENGTH(filler)) FROM large")
+		time.Sleep(innoDBCacheIdle)
+		c, _ = open(t, d.URL()).poll(t.Context(), nil)
+		return c != nil && len(c.rows) == 2 && !slices.ContainsFunc(slices.Collect(maps.Values(c.rows)), func(r row) bool { return r.data != "" })
+	})
+	locks, samples := c.locks(), make(map[string]evidence.Sample)
+	for key, l := range locks {
+		if len(locks) != 2 || len(l.holders) != 1 || !l.isUnnamed || !strings.HasPrefix(key, d.Name+"/invoices:unknown#") {
+			t.Errorf("%d locks, with %+v", len(locks), l)
+		}
+		markRowsUnknown(samples, l, store.Request{Find: &store.Find{Match: []string{d.Name + "/invoices:1", d.Name + "/large:1"}}})
+	}
+	if len(samples) != 1 || samples[d.Name+"/invoices:1"].Presence != evidence.Forbidden {
+		t.Errorf("only the rows of invoices are unknown: %+v", samples)
+	}
+	earlier.last.nextRead = time.Time{}
+	check(t, await(t, d, earlier, d.Name+"/invoices:2", 1).listings[d.Name+"/invoices:2"], "high idle-in-transaction", holders[1], holders[1])
 }
 
 func TestMissingPrivilegesAreNamed(t *testing.T) {
@@ -303,9 +346,12 @@ func TestASlowReadOfInnoDBIsReused(t *testing.T) {
 }
 
 func TestAReplicaDoesNotShowItsPrimarysLocks(t *testing.T) {
-	c := &catalog{sources: sources{seesAll: true}, readOnly: true}
-	if c.facts().Lacks == "" {
-		t.Error("its list counts as complete")
+	for _, seesAll := range []bool{true, false} {
+		c := &catalog{sources: sources{seesAll: seesAll}, readOnly: true}
+		lacks := c.facts().Lacks
+		if !strings.Contains(lacks, "replica") || strings.Contains(lacks, "GRANT") == seesAll {
+			t.Errorf("with PROCESS: %t, %q", seesAll, lacks)
+		}
 	}
 }
 

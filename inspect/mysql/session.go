@@ -21,7 +21,6 @@ type session struct {
 	transaction               *transaction // nil if none is known
 
 	awaits *lock
-	holds  int // listed locks
 }
 
 func (s *session) isHidden() bool { return s.command == "" }

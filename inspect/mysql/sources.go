@@ -34,13 +34,13 @@ var (
 	inPerformanceSchema = rowLockQueries{
 		waits: "SELECT requesting_engine_lock_id, blocking_engine_lock_id, blocking_engine_transaction_id FROM performance_schema.data_lock_waits " +
 			"WHERE blocking_engine_lock_id NOT IN (%s)",
-		rows: "SELECT engine_lock_id, CONCAT('`', object_schema, '`.`', object_name, '`'), IFNULL(index_name, ''), IFNULL(LEFT(lock_data, 200), 'unknown') " +
+		rows: "SELECT engine_lock_id, CONCAT('`', object_schema, '`.`', object_name, '`'), IFNULL(index_name, ''), IFNULL(LEFT(lock_data, 200), '') " +
 			"FROM performance_schema.data_locks WHERE engine = 'INNODB' AND engine_lock_id IN (%s)",
 	}
 	// MariaDB, and MySQL 5.7.
 	inInformationSchema = rowLockQueries{
 		waits: "SELECT requested_lock_id, blocking_lock_id, blocking_trx_id FROM information_schema.innodb_lock_waits WHERE blocking_lock_id NOT IN (%s)",
-		rows: "SELECT lock_id, lock_table, IFNULL(lock_index, ''), IFNULL(LEFT(lock_data, 200), 'unknown') " +
+		rows: "SELECT lock_id, lock_table, IFNULL(lock_index, ''), IFNULL(LEFT(lock_data, 200), '') " +
 			"FROM information_schema.innodb_locks WHERE lock_id IN (%s)",
 	}
 )

@@ -51,6 +51,7 @@ func TestMariaDBFromListToKill(t *testing.T) {
 	})
 	dlock(url, exit.Trouble, kill, "why", row)
 	dlock(url, exit.Trouble, "does not name the holder", "why", table)
+	dlock(url, exit.Trouble, "does not name the holder", "why", d.Name+"/orders")
 	dlock(url, exit.OK, kill, "why", "nightly", "--for", "1s", "--stuck-after", "1s")
 	dlock(url, exit.Refused, kill, "release", row, "--yes", "--audit", "none")
 
@@ -66,5 +67,23 @@ func TestMariaDBFromListToKill(t *testing.T) {
 	d.Exec(kill)
 	if err := <-altered; err != nil {
 		t.Error(err)
+	}
+}
+
+func TestARowIsNotFreeWhileMySQLHidesWhichIsAwaited(t *testing.T) {
+	t.Parallel()
+	d := mysqltest.Shared(t, mysqltest.MySQL).NewDatabase(t)
+	d.Exec("CREATE TABLE invoices (id int PRIMARY KEY)", "INSERT INTO invoices VALUES (1)")
+	d.Session("BEGIN", "DELETE FROM invoices")
+	d.Session("SET innodb_lock_wait_timeout = 600").Start("DELETE FROM invoices")
+	env := []string{"DLOCK_NODES=" + d.UserURL("PROCESS ON *.*"), "DLOCK_TIMEOUT=1m"}
+	var out bytes.Buffer
+	labtest.Eventually(t, "a wait of ten seconds", func() bool {
+		time.Sleep(time.Second)
+		out.Reset()
+		return Main(t.Context(), []string{"why", d.Name + "/invoices:1"}, env, strings.NewReader(""), &out, &out) == exit.Incomplete
+	})
+	if !strings.Contains(out.String(), d.Name+"/invoices:unknown") || strings.Contains(out.String(), "ACL") {
+		t.Error(&out)
 	}
 }

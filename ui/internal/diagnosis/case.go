@@ -14,6 +14,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/stores"
 	"dlock/ui/internal/who"
 )
 
@@ -122,6 +123,11 @@ func (c Case) isAdvisory() bool {
 // isDenied reports whether the ACL hides the lock's state.
 func (c Case) isDenied() bool {
 	return who.IsDenied(c.Lock)
+}
+
+// isUnreported reports whether an SQL server cannot tell the lock's state, as a standby cannot. It has no ACL for locks.
+func (c Case) isUnreported() bool {
+	return c.isDenied() && stores.Of(c.Lock.Habits.Store).SQL != 0
 }
 
 // mayStay reports whether the lock is held, and nothing shows that the hold will soon end or is in order.

@@ -135,6 +135,8 @@ func (c subject) waiting() text.Safe {
 		return "likely (the key is being polled)"
 	case l.Heard != nil || c.Run.Traced > 0:
 		return "none seen in " + Duration(cmp.Or(c.Run.Traced, cmp.Or(l.Heard, new(inspect.Heard)).For)) + c.traceAge()
+	case !l.OnRedis() && d.Sight != inspect.SightAll:
+		return "unknown"
 	case d.Sight == inspect.SightAll:
 		return "none" + when(hiddenSessions(c.Snapshot) != nil, " blocked")
 	case d.Sight == inspect.SightIdleTime:

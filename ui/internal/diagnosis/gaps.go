@@ -119,6 +119,8 @@ func (s *Survey) deniedKeys() Gap {
 	what := words.Denied(s.Scan)
 	earlier := Gap{What: when(s.Denied >= time.Second, "what happened to some locks during "+Duration(s.Denied)+" after the ACL denied their keys")}
 	switch {
+	case s.Asked != nil && s.Asked.isUnreported():
+		return Gap{What: "its holder", Cause: "the server does not report this lock"}
 	case s.Asked != nil && s.Asked.isDenied():
 		return Gap{What: "its holder and its TTL", Cause: "the ACL denies the key"}
 	case s.Asked != nil:

@@ -12,6 +12,8 @@ import (
 
 func (c subject) sentence() text.Safe {
 	switch {
+	case c.isUnreported():
+		return "dlock cannot tell whether " + c.key + " is held: " + words.Prose(c.Lock.Copies[0].Error) + "."
 	case c.isDenied():
 		return c.key + " cannot be read: the ACL denies it to this user."
 	case c.Class() != Problem:

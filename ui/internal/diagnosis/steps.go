@@ -88,6 +88,8 @@ func (w Writer) ask(c Case) []text.Safe {
 func (c subject) steps() []Step {
 	isClearlyAbandoned := c.Conclusion == inspect.SeemsAbandoned && len(c.Lock.Holders()) == 1 && !c.Several
 	switch {
+	case c.isUnreported(): // the store's reason says what to do
+		return nil
 	case c.isDenied():
 		return []Step{{Kind: StepFix, Advice: "Repeat this as a user that may read the key."}}
 	case c.Status.Name == inspect.StatusLeak:
