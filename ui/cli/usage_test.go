@@ -132,6 +132,7 @@ func TestWrongUsage(t *testing.T) {
 		{[]string{"top"}, []string{"stdout is not a terminal", "dlock ls"}},
 		{[]string{"demo"}, []string{"stdout is not a terminal", "--headless"}},
 		{[]string{"ls", "--password", "p"}, []string{"unknown option --password", "DLOCK_PASSWORD", "--askpass"}},
+		{[]string{"why", "--node", "jdbc:postgresql://h/shop?user=look"}, []string{"--node: write this JDBC URL as postgres://USER@HOST"}},
 		{[]string{"why", "--node", "mongodb://h/shop"}, []string{"--node: node 1: the URL must start with redis://", "postgres://", "mysql://", "etcd://", "zk://"}},
 		{[]string{"ls", "--node", "jdbc:mysql://h1,h2/shop"}, []string{"--node: the URL lists several hosts, but each MySQL server"}},
 		{[]string{"ls", "--node", "h"}, []string{"--node: node 1: the URL must start with redis://"}},

@@ -17,6 +17,9 @@ func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	if slices.ContainsFunc(s.Nodes, isPostgresJDBC) {
+		return nil, fmt.Errorf("%s: %w", s.From("node"), errPostgresJDBC)
+	}
 	if err := s.anonymous(); err != nil {
 		return nil, err
 	}

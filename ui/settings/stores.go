@@ -3,6 +3,7 @@ package settings
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/url"
 	"regexp"
@@ -28,8 +29,13 @@ func storeOf(raw string) dialect.Store {
 func hasUnknownScheme(raw string) bool {
 	scheme, _, found := strings.Cut(strings.ToLower(raw), "://")
 	isLikeRedis := slices.ContainsFunc([]string{"redis", "valkey", "unix", "sentinel"}, func(word string) bool { return strings.Contains(scheme, word) })
-	return found && !isLikeRedis && storeOf(raw) == dialect.Redis
+	return found && !isLikeRedis && !isPostgresJDBC(raw) && storeOf(raw) == dialect.Redis
 }
+
+// errPostgresJDBC has the right form, since the parameters of that driver are not those of libpq.
+var errPostgresJDBC = errors.New("write this JDBC URL as postgres://USER@HOST:5432/DATABASE, without the driver's parameters")
+
+func isPostgresJDBC(raw string) bool { return strings.HasPrefix(raw, "jdbc:postgresql:") }
 
 // knownStores names each store with its scheme.
 func knownStores() string {
