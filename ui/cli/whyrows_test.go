@@ -63,7 +63,7 @@ func testLockRows(t *testing.T, url, schema string) {
 	}
 	row("the age is unknown Make sure that the holder is dead", "if the row has changed", "UPDATE")
 	withStatus(`holder \x1b]0;x\x07`, "dlock prints no UPDATE")
-	named(schema+"/periods:1 stayed held", "UPDATE")
+	named(schema+"/periods:1 stayed held", "that this is a lock", "UPDATE")
 	free("No row with the key "+schema+"/jobs:7 is marked as held", "dlock why")
 
 	out = asJSON()

@@ -29,6 +29,9 @@ func (s *Survey) NamesTable() bool {
 func (w Writer) ExplainRow(row lockrows.Row) Answer {
 	const noZone = " as stored; without a time zone, "
 	sentence := w.Voice.Key(row.Key) + " stayed held for " + Duration(row.Unchanged) + ". Its row does not show whether the holder is dead or busy."
+	if row.ExpiredIfUTC {
+		sentence = w.Voice.Key(row.Key) + " has expired if its expiry is in UTC. In a time zone west of UTC, it may still be held."
+	}
 	held := when(row.Since != "", "since "+words.Name(row.Since)+noZone+"the age is unknown")
 	if row.Age != nil {
 		held = "for " + Duration(*row.Age)
@@ -53,6 +56,10 @@ func (w Writer) rowStep(row lockrows.Row) Step {
 	check := text.Safe("Make sure that the holder is dead: find the process that the row names, and check that it has stopped.")
 	if row.Holder == "" {
 		check = "Make sure that the holder is dead: the row names none, so check every process that uses this table."
+	}
+	check = when(row.MayBeData, "First make sure in the application's code that this is a lock, and not data such as a closed period. ") + check
+	if row.Veto == lockrows.ReadOnlyServer {
+		return Step{Kind: StepCheck, Advice: check + " This server is read-only; for the UPDATE, repeat this on the primary."}
 	}
 	if row.Update == "" {
 		instead := " Then release the lock with the application's own tools. dlock prints no UPDATE, since " + vetoes[row.Veto] + "."
@@ -187,7 +194,8 @@ func (s *Survey) TablesRead(w Writer) text.Safe {
 	read := s.tablesWhere(func(t lockrows.Table) bool { return t.Unread == lockrows.WasRead })
 	asUTC := s.tablesWhere(func(t lockrows.Table) bool { return t.ExpiryAsUTC })
 	return words.Join(" ", when(len(read) > 0 && !s.NamesTable(), "Lock tables read: "+w.tableNames(read)+"."),
-		when(len(asUTC) > 0, "The expiries in "+w.tableNames(asUTC)+" have no time zone, and were read as UTC."))
+		when(len(asUTC) > 0, "The expiries in "+w.tableNames(asUTC)+" have no time zone, and were read as UTC."),
+		when(len(asUTC) > 0 && asUTC[0].Only == "", "If they are in another zone, a held row can be missing; dlock why SCHEMA/TABLE:NAME shows it."))
 }
 
 // unreadTables counts the tables that seem to have locks, and were not read.

@@ -24,6 +24,8 @@ type session struct {
 	Syntax
 	database  string // "" if the URL names none
 	isMariaDB bool
+	// isReadOnly says that the server may be a replica.
+	isReadOnly bool
 	// skew is how far the server's clock is ahead.
 	skew time.Duration
 }
@@ -43,11 +45,11 @@ func (s *session) query(ctx context.Context, width int, statement string) ([][]v
 
 func newSession(ctx context.Context, server Server, syntax Syntax) (*session, error) {
 	s := &session{Server: server, Syntax: syntax}
-	statement := "SELECT current_database(), version(), extract(epoch FROM clock_timestamp())"
+	statement := "SELECT current_database(), version(), extract(epoch FROM clock_timestamp()), pg_is_in_recovery()::int"
 	if syntax == MySQL {
-		statement = "SELECT DATABASE(), VERSION(), UNIX_TIMESTAMP(NOW(3))"
+		statement = "SELECT DATABASE(), VERSION(), UNIX_TIMESTAMP(NOW(3)), CAST(@@read_only AS char) NOT IN ('0', 'OFF')"
 	}
-	rows, err := s.query(ctx, 3, statement)
+	rows, err := s.query(ctx, 4, statement)
 	if err != nil {
 		return nil, err
 	}
@@ -59,6 +61,7 @@ func newSession(ctx context.Context, server Server, syntax Syntax) (*session, er
 		return nil, errReply
 	}
 	s.database, s.isMariaDB = rows[0][0].String, strings.Contains(rows[0][1].String, "MariaDB")
+	s.isReadOnly = rows[0][3].String == "1"
 	s.skew = time.Until(time.UnixMilli(int64(seconds * 1000)))
 	return s, nil
 }

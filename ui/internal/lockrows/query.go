@@ -13,6 +13,8 @@ const (
 	MostRows = 200
 	// longestValue bounds what is read from a column outside the primary key, in characters.
 	longestValue = 500
+	// westernmostZone is how far behind UTC a client can write a time without a zone.
+	westernmostZone = -12 * time.Hour
 )
 
 // lockTable is a table that is to be read.
@@ -89,6 +91,9 @@ func (s Syntax) selectHeld(t lockTable, now time.Time, known []record) string {
 	case byValue:
 		conditions = append(conditions, s.isSet(t.marker()))
 	case byExpiry:
+		if t.only != "" && t.expiry.kind == kindTime {
+			now = now.Add(westernmostZone)
+		}
 		conditions = append(conditions, s.isAfter(t.expiry, now))
 	case byExistence:
 		conditions = append(conditions, "true")

@@ -69,6 +69,10 @@ type Row struct {
 	Unchanged time.Duration
 	// BareFlag says that the row of the next holder would be the same.
 	BareFlag bool
+	// ExpiredIfUTC says that the row is held only if its expiry was written in a zone west of UTC. Only a row that was asked for can be.
+	ExpiredIfUTC bool
+	// MayBeData says that the rule would not pick the table, which the user has named.
+	MayBeData bool
 	// Update releases the lock if the row is still the same. It is "" if there is a Veto.
 	Update string
 	Veto   Veto

@@ -36,7 +36,7 @@ func (t *table) matchesRow(globs []string, key string) bool {
 }
 
 // find returns the tables that a key names. SCHEMA/TABLE[:NAME] is the form that dlock prints. If no table has it, what
-// a user would type is accepted too: another case, SCHEMA.TABLE, DATABASE/TABLE, and the bare name of a table that the rule picks.
+// a user would type is accepted too: another case, SCHEMA.TABLE, DATABASE/TABLE, and the bare name of a table with lock columns.
 func find(tables []*table, database, key string) []lockTable {
 	found := findAs(tables, key, func(a, b string) bool { return a == b }, func(t *table) []string { return []string{t.key()} })
 	if len(found) > 0 {
@@ -47,8 +47,8 @@ func find(tables []*table, database, key string) []lockTable {
 		if database != "" {
 			names = append(names, database+"/"+t.name, database+"/"+t.schema+"."+t.name)
 		}
-		_, isPicked := pick(t)
-		if isPicked {
+		_, hasLockColumns := pickNamed(t)
+		if hasLockColumns {
 			names = append(names, t.name)
 		}
 		return names

@@ -212,6 +212,7 @@ func (w *watcher) resultOf(t *watched) Table {
 	}
 	result.ExpiryAsUTC = t.held == byExpiry && t.expiry.kind == kindTime
 	now := w.now()
+	_, isPicked := pick(t.table)
 	for _, r := range t.records {
 		row := Row{Key: t.keyOf(r), Holder: t.valueOf(r, t.holder).String, Unchanged: t.read.Sub(t.scanned), BareFlag: t.isBareFlag()}
 		since, expiry := t.valueOf(r, t.since), t.valueOf(r, t.expiry)
@@ -223,7 +224,12 @@ func (w *watcher) resultOf(t *watched) Table {
 		if !ends.IsZero() {
 			row.TTL = new(ends.Sub(now))
 		}
+		row.ExpiredIfUTC = result.ExpiryAsUTC && t.only != "" && expiry.String < now.UTC().Format(time.DateTime)
+		row.MayBeData = !isPicked
 		row.Update, row.Veto = w.update(t.lockTable, r)
+		if row.Veto == NoVeto && w.isReadOnly {
+			row.Update, row.Veto = "", ReadOnlyServer
+		}
 		result.Rows = append(result.Rows, row)
 	}
 	// The times of one column sort as text, with or without a zone.

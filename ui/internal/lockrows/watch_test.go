@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/inspect/testdata/mysqltest"
 	"dlock/ui/text"
 )
 
@@ -84,6 +85,35 @@ func TestHeldRowsAreListedAndTheirUpdatesReleaseThem(t *testing.T) {
 			d.Error("a stale UPDATE released the next holder's lock")
 		}
 	})
+}
+
+func TestANamedRowIsShownIfItsZoneDecides(t *testing.T) {
+	onEachServer(t, func(d *database) {
+		d.exec("CREATE TABLE shedlock (name varchar(9) PRIMARY KEY, lock_until timestamp NULL, locked_by text)")
+		for name, left := range map[string]time.Duration{"held": time.Hour, "west": -3 * time.Hour, "old": -13 * time.Hour} {
+			d.exec(fmt.Sprintf("INSERT INTO shedlock VALUES ('%s', '%s', 'x')", name, time.Now().Add(left).UTC().Format(time.DateTime)))
+		}
+		server := d.open(d.url)
+		for key, want := range map[string]string{
+			"shedlock": "shedlock:held", "shedlock:held": "shedlock:held", "shedlock:west": "shedlock:west", "shedlock:old": "",
+		} {
+			result := d.watch(server, Request{Key: key})
+			if d.keys(result) != want || want != "" && result.Suspects()[0].ExpiredIfUTC != (key == "shedlock:west") {
+				d.Errorf("%s: %+v", key, result.Tables)
+			}
+		}
+	})
+}
+
+func TestNoUpdateForAReadOnlyServer(t *testing.T) {
+	t.Parallel()
+	db := mysqltest.Start(t, mysqltest.MariaDB, "--read-only").NewDatabase(t)
+	db.Exec("CREATE TABLE a_lock (n int PRIMARY KEY, is_locked int)", "INSERT INTO a_lock VALUES (1, 1)")
+	d := &database{T: t, Syntax: MySQL}
+	rows := d.watch(d.open(db.URL()), Request{}).Suspects()
+	if len(rows) != 1 || rows[0].Update != "" || rows[0].Veto != ReadOnlyServer {
+		t.Errorf("%+v", rows)
+	}
 }
 
 func TestRowsThatChangeAreNoSuspects(t *testing.T) {

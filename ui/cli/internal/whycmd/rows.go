@@ -192,6 +192,9 @@ func (doc *jsonAnswer) addRows(s *diagnosis.Survey, w diagnosis.Writer) {
 		for _, row := range t.Rows {
 			answer := w.ExplainRow(row)
 			v := jsonVerdict{Key: document.KeyOf(row.Key), Status: string(inspect.StatusHeld), Text: string(answer.Sentence)}
+			if row.ExpiredIfUTC {
+				v.Status = string(inspect.StatusUnknown)
+			}
 			v.jsonSteps = newSteps(answer.Steps...)
 			v.Row = &jsonRow{
 				Table: *table.Value, Holder: orNull(row.Holder), Acquired: orNull(row.Since), Expires: orNull(row.Expiry),
