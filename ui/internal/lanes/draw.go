@@ -36,7 +36,11 @@ func (c Chart) Draw(o Options) Picture {
 	w := newWindow(c.Now, c.span(o, o.Width-labelWidth), o.Width-labelWidth).since(o.Since)
 	var rows []*row
 	for _, l := range c.lanes(w, cmp.Or(o.MaxLanes, defaultLanes)) {
-		rows = append(rows, c.laneRows(w, l)...)
+		own := c.laneRows(w, l)
+		namedLanesShowAll := l.mixed && len(rows) > 0 && len(own) == 1 && own[0].empty()
+		if !namedLanesShowAll {
+			rows = append(rows, own...)
+		}
 	}
 	others := []*row{c.overlapRow(w), c.waitRow(w), c.refusalRow(w), c.nodeRow(w)}
 	return c.picture(w, append(rows, slices.DeleteFunc(others, (*row).empty)...), labelWidth, o)

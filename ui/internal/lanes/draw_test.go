@@ -250,3 +250,14 @@ func TestADeletionIsAWarningOnlyIfTheHolderWentOn(t *testing.T) {
 		}
 	}
 }
+
+func TestABusyTimeThatNamedHoldsFillHasNoLane(t *testing.T) {
+	c := watched(60)
+	c.Holds = []Hold{{Period: between(50, 20), Holder: host(0), Ending: Released}, {Period: since(20), Holder: host(1)}}
+	for busy, want := range map[Period]int{between(40, 10): 2, between(58, 10): 3} {
+		c.Busy = []Period{busy}
+		if got := len(c.Draw(Options{Width: 80, Span: time.Minute}).Rows); got != want {
+			t.Errorf("busy since %v: %d lanes, want %d", now.Sub(busy.From), got, want)
+		}
+	}
+}
