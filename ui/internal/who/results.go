@@ -38,6 +38,20 @@ type result struct {
 	over bool
 	// earlier has the holds before those of the lock, which the log has dropped.
 	earlier []inspect.TracedHold
+	// inherited says that the holder was seen on another node.
+	inherited bool
+}
+
+// keepHolder takes the confirmed holder of an earlier result, which may be nil, if the lock has since moved to another node
+// of a Redlock. That node's samples began after the acquisition.
+func (x *result) keepHolder(old *result) {
+	moved := old != nil && (old.server != x.server || old.inherited)
+	if !moved || len(x.Holders) > 0 || len(old.Holders) != 1 || !old.hasCertainHolder(x.State) {
+		return
+	}
+	h := old.Holders[0]
+	h.Connection, x.inherited = Unchecked, true
+	x.setAcquirer(h)
 }
 
 // Set takes a session's newest report.
@@ -47,7 +61,9 @@ func (r *Results) Set(report Report) {
 	next := make(map[string]*result, len(report.Locks))
 	for _, l := range report.Locks {
 		old := r.locks[l.Key]
-		next[l.Key] = &result{l, old != nil && old.over && old.At.Equal(l.At), old.holdsBefore(l)}
+		x := &result{Lock: l, over: old != nil && old.over && old.At.Equal(l.At), earlier: old.holdsBefore(l)}
+		x.keepHolder(old)
+		next[l.Key] = x
 	}
 	r.locks, r.findings, r.unused = next, make(map[string][]trace.Finding), report.unusedLock()
 	for _, f := range report.Findings {

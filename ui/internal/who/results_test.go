@@ -188,3 +188,23 @@ func TestTracedWaitersMakeAStuckLockBlocking(t *testing.T) {
 		}
 	}
 }
+
+func TestAHolderStaysNamedWhenItsLockIsTracedOnAnotherNode(t *testing.T) {
+	const token, addr = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "10.0.0.7:4000"
+	var results Results
+	holderAfter := func(server, stored string, holders ...Holder) string {
+		now := time.Now()
+		state := &inspect.Lock{ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Owners: []inspect.Owner{{Token: stored, Holds: true}}}
+		results.Set(Report{At: now, Locks: []Lock{{Key: "lock:a", State: state, At: now, Holders: holders, server: server, unique: len(holders) > 0}}})
+		c, _ := results.AddTo(inspect.Snapshot{At: now, Locks: []*inspect.Lock{state}}).Locks[0].HeardHolder(stored)
+		return c.Addr
+	}
+	confirmed := Holder{Client{Addr: addr}, Certain, Acquired, time.Now(), trace.TokenHash(token)}
+	got := []string{
+		holderAfter("n1", token, confirmed), holderAfter("n3", token), holderAfter("n3", token), holderAfter("n3", "another"),
+		holderAfter("n3", token, confirmed), holderAfter("n3", token), // the replay has withdrawn it
+	}
+	if want := []string{addr, addr, addr, "", addr, ""}; !slices.Equal(got, want) {
+		t.Errorf("holders %q, want %q", got, want)
+	}
+}
