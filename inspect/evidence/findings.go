@@ -77,7 +77,8 @@ var (
 	FindingAnonymous = define("anonymous", Low, 0, "The library does not record holders",
 		"The key does not say who holds the lock, usually because the library does not record holders.")
 	FindingBlocking = define("blocking", High, Restated, "Clients are blocked by this lock",
-		"The lock is stuck, has known waiters, and is not renewed like a leader's. Clients in the queue of dlock's own lock do not count as a leader's standbys.")
+		"The lock is stuck, has known waiters, and is not renewed like a leader's. "+
+			"Clients in the queue of dlock's own lock do not count as a leader's standbys.")
 	FindingCareless = define("careless", Low, 0, "The library releases without a token check",
 		"The library's release does not check the token, or not atomically, so an old holder can delete the next holder's lock.")
 	FindingChained = define("chained", Low, 0, "The holder waits for another lock",

@@ -100,7 +100,8 @@ func TestClientsThatPollRaiseNoAlarm(t *testing.T) {
 	} {
 		cat := &catalog{sessions: map[int32]*session{
 			1: {sessionID: sessionID{1, 1}, state: c.state, changed: now.Add(-c.quiet), query: "select pg_advisory_lock(1)"},
-			2: {sessionID: sessionID{2, 1}, state: "idle", database: c.database, changed: now.Add(-c.tried), query: "select pg_try_advisory_lock(" + c.argument + ")"},
+			2: {sessionID: sessionID{2, 1}, state: "idle", database: c.database, changed: now.Add(-c.tried),
+				query: "select pg_try_advisory_lock(" + c.argument + ")"},
 		}}
 		cat.clock.Server = now
 		cat.claims = []claim{{kind: onAdvisory, advisory: single(1), mode: "ExclusiveLock", held: true, pid: 1, virtual: "3/7"}}

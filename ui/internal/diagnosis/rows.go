@@ -156,7 +156,10 @@ func (s *Survey) RowList(w Writer) RowList {
 		}
 	}
 	list.Omitted = len(all) - len(list.Lines)
-	list.Step = Step{Advice: "A dead holder and a busy one leave the same row.", Lead: "If one of these belongs to the work that is stuck:", Commands: w.Why(all[0].Key)}
+	list.Step = Step{
+		Advice: "A dead holder and a busy one leave the same row.",
+		Lead:   "If one of these belongs to the work that is stuck:", Commands: w.Why(all[0].Key),
+	}
 	return list
 }
 

@@ -106,7 +106,8 @@ func TestKeysNameTables(t *testing.T) {
 	}
 	for key, want := range map[string]string{
 		"s/jobs": "jobs=", "s/jobs:7": "jobs=7", "s/jobs:eu": "jobs:eu=", "s/jobs:eu:a:b": "jobs:eu=a:b", "s/JOBS": "Jobs= jobs=",
-		"shop/tasks:1": "TASKS=1", "s.tasks": "TASKS=", "tasks": "TASKS=", "s/periods": "periods=", "periods": "periods=", "s/job": "", "s/jobs2": "", "x/jobs": "",
+		"shop/tasks:1": "TASKS=1", "s.tasks": "TASKS=", "tasks": "TASKS=", "s/periods": "periods=", "periods": "periods=",
+		"s/job": "", "s/jobs2": "", "x/jobs": "",
 	} {
 		got := join(find(tables, "shop", key), " ", func(t lockTable) string { return t.name + "=" + t.only })
 		if got != want {
