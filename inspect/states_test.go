@@ -128,6 +128,9 @@ func TestServerStates(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if n := snap.Target.Nodes[2]; n.RepliesLate != (c.says == "timed out") {
+				t.Errorf("RepliesLate is %t for %q", n.RepliesLate, n.Error)
+			}
 			check := func(snap Snapshot) {
 				t.Helper()
 				n := snap.Target.Nodes[2]

@@ -9,6 +9,8 @@ type Failure struct {
 	Text string
 	// Unsent is set if the request certainly did not reach the server.
 	Unsent bool
+	// Unconnected is set if the failure is known to precede an established connection, including its TLS handshake.
+	Unconnected bool
 }
 
 // Cause is a kind of [Failure].

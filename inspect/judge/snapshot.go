@@ -138,6 +138,9 @@ type NodeStatus struct {
 	Since time.Time
 	// Error is why the node is down or denied, else "". It may contain raw bytes from the server.
 	Error string
+	// RepliesLate says that the node is down because it did not reply in time, and not for lack of a connection.
+	// Recordings do not keep it.
+	RepliesLate bool
 	// Partial is why a reachable node may lack existing keys, as the rest of a sentence about it: it is one
 	// shard of a cluster and was scanned, is a replica without a link to its primary, is loading, or has
 	// come back and its locks are still being read again. It is "" if nothing suggests that.

@@ -133,6 +133,7 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 		state = judge.NodeDenied
 	}
 	in.become(m, state, f.Text, now)
+	m.status.RepliesLate = f.Cause == evidence.TimedOut && !f.Unconnected
 }
 
 // busy reports whether a server that rejects dlock is running with its data: it is in a
@@ -145,7 +146,7 @@ func busy(reply string) bool {
 // event.
 func (in *inspection) become(m *member, state judge.NodeState, why string, now time.Time) {
 	old, since := m.status.State, m.status.Since
-	m.status.Error = why
+	m.status.Error, m.status.RepliesLate = why, false
 	if state == old {
 		return
 	}

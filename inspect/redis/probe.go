@@ -251,7 +251,8 @@ func commandError(command string, err error) string {
 // failure converts a client's error to an [evidence.Failure].
 func failure(err error) error {
 	f := &evidence.Failure{Cause: evidence.OtherCause, Text: node.Explain(err)}
-	_, f.Unsent = errors.AsType[*node.StageError](err)
+	setup, inSetup := errors.AsType[*node.StageError](err)
+	f.Unsent, f.Unconnected = inSetup, inSetup && slices.Contains([]node.Stage{node.Dial, node.Via, node.TLS}, setup.Stage)
 	switch node.Classify(err) {
 	case node.Unreachable:
 		f.Cause = evidence.Unreachable

@@ -2,7 +2,6 @@ package wording
 
 import (
 	"slices"
-	"strings"
 
 	"dlock/inspect"
 )
@@ -20,9 +19,4 @@ func LostQuorumWith(t inspect.Target) (n inspect.NodeStatus) {
 		return nodes[spare]
 	}
 	return n
-}
-
-// RepliesLate reports whether a node has accepted a connection, and then not replied in time.
-func RepliesLate(n inspect.NodeStatus) bool {
-	return n.State == inspect.NodeDown && strings.HasSuffix(n.Error, "timed out")
 }

@@ -11,7 +11,6 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -38,7 +37,7 @@ func CompletenessOf(s inspect.Snapshot) Completeness {
 		return Completeness{exit.Refused, "cannot read this node: " + strings.Join(parts, "; ")}
 	case s.Target.Up() == 0 && refused:
 		return Completeness{exit.Refused, "cannot read any node: " + strings.Join(parts, "; ")}
-	case s.Target.Up() == 0 && slices.ContainsFunc(s.Target.Nodes, wording.RepliesLate):
+	case s.Target.Up() == 0 && slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.RepliesLate }):
 		return Completeness{exit.NoNode, "no node reachable: " + strings.Join(parts, "; ") + "; if the server is only slow, raise --timeout"}
 	case s.Target.Up() == 0:
 		return Completeness{exit.NoNode, "no node reachable: " + strings.Join(parts, "; ")}

@@ -8,7 +8,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/stores"
-	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
@@ -204,7 +203,7 @@ func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 	switch {
 	case n.State == inspect.NodeDenied:
 		return fn.OnlyIf(words.Remedy(t, n) != "", "Access denied: "+words.Remedy(t, n)+".")
-	case wording.RepliesLate(*n):
+	case n.RepliesLate:
 		return "The server is slow or hung. To wait longer for its replies, start dlock with --timeout 5s."
 	case has("server name"): // of a certificate; it has resolved
 		return "TLS: the certificate is for another hostname. Connect by that name, or set it with --sni."

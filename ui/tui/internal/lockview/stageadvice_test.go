@@ -12,7 +12,7 @@ func TestASlowServerIsNotBlamedOnAFirewall(t *testing.T) {
 		"HELLO: timed out": "--timeout", "timed out": "--timeout", "connect: connection timeout": "firewall", "no route to host": "firewall",
 		"TLS: timed out (the port may not use TLS)": "rediss://",
 	} {
-		got := stageAdvice(inspect.Target{}, &inspect.NodeStatus{State: inspect.NodeDown, Error: reason})
+		got := stageAdvice(inspect.Target{}, &inspect.NodeStatus{State: inspect.NodeDown, Error: reason, RepliesLate: want == "--timeout"})
 		if !strings.Contains(string(got), want) {
 			t.Errorf("%s: %s", reason, got)
 		}
