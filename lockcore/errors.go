@@ -252,7 +252,8 @@ func (e *interruptedError) Error() string {
 
 // observedError is the error of an acquisition for observers, which must not count a cancellation as an outage.
 func observedError(err error) error {
-	if e, ok := err.(*interruptedError); ok && e.isCanceled() {
+	e, ok := errors.AsType[*interruptedError](err)
+	if ok && e.isCanceled() {
 		return e.cause
 	}
 	return err

@@ -108,3 +108,20 @@ func TestUnreachableNodesAreNoQuorumWhenTheContextEndsFirst(t *testing.T) {
 		}
 	}
 }
+
+// WithoutWait would make another attempt for the emptied node, and that must not replace the error.
+func TestAContextThatEndsBeforeARetryKeepsNoQuorum(t *testing.T) {
+	t.Parallel()
+	p := restartPlan(3, nil)
+	p.nodeTimeout = 900 * time.Millisecond
+	p.play(t, func(s *scene) {
+		s.forget(0)
+		s.nodes[1].site.hung.close()
+		defer s.nodes[1].site.hung.open()
+		ctx, cancel := context.WithTimeout(background, 100*time.Millisecond)
+		defer cancel()
+		_, err := s.process().Acquire(ctx, "job", lockcore.WithoutWait())
+		s.is("the nodes", err, lockcore.ErrNoQuorum)
+		s.is("the context", err, context.DeadlineExceeded)
+	})
+}

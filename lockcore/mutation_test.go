@@ -63,7 +63,9 @@ var weather = map[string]func(*plan){
 var quickMutations = []string{"late base", "no ping timeout"}
 
 // playedMutations have a test of their own: random schedules hardly ever catch them.
-var playedMutations = []string{"first quorum", "no epoch", "stored seed", "quarantine confirms", "early recovery", "stale handover", "used is new", "any node list", "late list ignored"}
+var playedMutations = []string{
+	"first quorum", "no epoch", "stored seed", "quarantine confirms", "early recovery", "stale handover", "used is new", "any node list", "late list ignored",
+}
 
 // Each way to break the protocol is noticed within the seeds of a normal run,
 // and the unbroken protocol passes the same schedules.

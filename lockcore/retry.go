@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"time"
 )
@@ -88,6 +89,10 @@ func (r *retrier) nextAttempt(ctx context.Context) (*attempt, error) {
 // pauseAfter prepares the attempt that follows an abandoned one, and waits until it is due.
 // If there is to be none, it returns the error of the acquisition.
 func (r *retrier) pauseAfter(ctx context.Context, a *attempt, failed *failure) error {
+	cause := context.Cause(ctx)
+	if cause != nil && errors.Is(failed.err, cause) {
+		return failed.err // nextAttempt would report the cause alone
+	}
 	r.limit = a.limit // a quarantine may have extended it
 	if failed.next == probeUnmarked {
 		r.withoutMarker = true
