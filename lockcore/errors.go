@@ -210,9 +210,14 @@ func lacksWitnesses(err error) bool {
 	return ok && few.LacksWitnesses()
 }
 
+// ShowsOtherNodeList reports whether Nodes show a holder whose client has another node list. The
+// acquisition then fails however many nodes reply, so their count would mislead.
+func (e *NoQuorumError) ShowsOtherNodeList() bool {
+	return len(e.Nodes) > 0 && errors.As(e.Nodes[0].Err, new(listMismatch))
+}
+
 func (e *NoQuorumError) Error() string {
-	// Such an attempt fails however many nodes reply, so their count would mislead.
-	if len(e.Nodes) > 0 && errors.As(e.Nodes[0].Err, new(listMismatch)) {
+	if e.ShowsOtherNodeList() {
 		return fmt.Sprintf("cannot acquire %q (%s)", e.Resource, joinNodes(e.Nodes))
 	}
 	got := fmt.Sprintf("reached %d", e.Reached)

@@ -43,7 +43,7 @@ func (r *run) observer() lockcore.Observer {
 func (r *run) expiring() failure {
 	sentence := fmt.Sprintf("the lock on %s is about to be lost: it could not be renewed", text.Argument(r.options.resource))
 	if few := r.unrenewed.Load(); few != nil && len(few.Nodes) > 0 {
-		sentence += ": " + r.locker.reasons(few.Nodes)
+		sentence += ": " + r.locker.reasons(few.Nodes) + r.locker.aclHint(few)
 	}
 	return failure{code: exit.NotThere, outcome: outcomeLost, sentence: sentence}
 }

@@ -55,21 +55,20 @@ func (l *Locker) why(resource string, err error) failure {
 			sentence: fmt.Sprintf("the lock on %s was lost: %s", text.Argument(resource), l.loss(lost))}
 	case errors.As(err, &kept):
 		f := l.nodeFailure(kept.Nodes, exit.NoQuorum, outcomeNotReleased)
-		f.sentence = fmt.Sprintf("the lock on %s could not be released: %s", text.Argument(resource), l.reasons(kept.Nodes))
+		f.sentence = fmt.Sprintf("the lock on %s could not be released: %s", text.Argument(resource), l.reasons(kept.Nodes)) + l.aclHint(kept)
 		return f
 	case errors.As(err, &few):
 		f := l.nodeFailure(few.Nodes, exit.NoQuorum, outcomeNoQuorum)
 		switch {
+		case few.ShowsOtherNodeList():
+			f.sentence = fmt.Sprintf("cannot acquire %s: %s", text.Argument(resource), l.reasons(few.Nodes))
 		case f.code == exit.NoNode && l.knowsClusterPrimary(resource):
 			f.sentence = fmt.Sprintf("the cluster's primary for %s is unreachable: %s; restore it, or retry after a failover",
 				text.Argument(resource), l.reasons(few.Nodes))
 		case f.code == exit.NoNode:
 			f.sentence = "no node reachable: " + l.reasons(few.Nodes)
 		case f.code == exit.Refused:
-			f.sentence = "no node accepts the lock: " + l.reasons(few.Nodes)
-			if FailedWith(few, node.Forbidden) {
-				f.sentence += "; " + l.ACLCommand + " prints the required permissions"
-			}
+			f.sentence = "no node accepts the lock: " + l.reasons(few.Nodes) + l.aclHint(few)
 		case l.onCluster():
 			f.sentence = fmt.Sprintf("the cluster rejects %s: %s", text.Argument(resource), l.reasons(few.Nodes))
 		case few.Of == 1:
@@ -79,11 +78,11 @@ func (l *Locker) why(resource string, err error) failure {
 			if few.Answered() > few.Reached {
 				what = fmt.Sprintf("replied but %d can vote", few.Reached)
 			}
+			if few.LacksWitnesses() { // before the nodes' countdowns, which suggest waiting
+				what += ", and no quarantine ends until more nodes reply, whatever time is left, so restore those that are down"
+			}
 			f.sentence = fmt.Sprintf("no quorum for %s: need %d of %d nodes; %d %s: %s",
 				text.Argument(resource), few.Need, few.Of, few.Answered(), what, l.reasons(few.Nodes))
-			if few.LacksWitnesses() {
-				f.sentence += "; whatever time is left, no quarantine ends until more nodes reply, so restore those that are down"
-			}
 		}
 		return f
 	case errors.As(err, &taken):
@@ -96,6 +95,14 @@ func (l *Locker) why(resource string, err error) failure {
 		return failure{code: exit.Usage, sentence: wrong}
 	}
 	return failure{code: exit.Failure, outcome: outcomeFailed, sentence: l.secrets.Redact(err.Error())}
+}
+
+// aclHint ends the message of an error that an ACL has caused, and is "" for any other.
+func (l *Locker) aclHint(err error) string {
+	if !FailedWith(err, node.Forbidden) {
+		return ""
+	}
+	return "; " + l.ACLCommand + " prints the required permissions"
 }
 
 func (l *Locker) onCluster() bool { return len(l.nodes) == 1 && l.nodes[0].Topology() == node.Cluster }

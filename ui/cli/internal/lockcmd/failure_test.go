@@ -76,6 +76,7 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 			4, "lost", "could be renewed: n1 (h1:1) connection refused"},
 		"kept":            {&lockcore.NotReleasedError{Nodes: at(down, slow)}, 5, "not-released", "could not be released: n1"},
 		"kept by all":     {&lockcore.NotReleasedError{Nodes: at(down, slow, down)}, 6, "no-node", "could not be released: n1"},
+		"release forbid":  {&lockcore.NotReleasedError{Nodes: at(noperm, noperm)}, 5, "not-released", "prints the required permissions"},
 		"wrong parameter": {errors.New("lockcore: the owner label is empty"), 2, "", "the owner label is empty"},
 		"anything":        {errors.New("hunter22 is out"), 1, "failed", "[hidden] is out"},
 	} {

@@ -44,7 +44,8 @@ type Lease struct {
 
 // registerRestarts is for every command that connects the lock core, since any of them would start a quarantine.
 func (l *Lease) registerRestarts(f *pflag.FlagSet) {
-	f.BoolVar(&l.trustRestarts, "trust-restarts", false, "let a Redlock node that restarts with its data vote at once; a crash can then allow two holders")
+	f.BoolVar(&l.trustRestarts, "trust-restarts", false,
+		"let a Redlock node that restarts with its data vote at once, unless a client without this option has connected; a crash can then allow two holders")
 }
 
 func (l *Lease) registerTTL(f *pflag.FlagSet) {
