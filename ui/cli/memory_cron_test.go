@@ -27,7 +27,7 @@ func (s *site) backdate(look time.Duration) {
 		var out []byte
 		for line := range strings.Lines(string(lines)) {
 			columns := strings.Fields(line)
-			for i, by := range []time.Duration{time.Hour, look, 0, time.Hour, time.Hour}[:len(columns)-1] {
+			for i, by := range []time.Duration{time.Hour, look, 0, time.Hour, time.Hour}[:min(5, len(columns)-1)] {
 				if n, _ := strconv.ParseInt(columns[i+1], 10, 64); n != 0 {
 					columns[i+1] = fmt.Sprint(n - by.Milliseconds())
 				}
@@ -84,11 +84,7 @@ func TestCronAndAKeyThatWasUsed(t *testing.T) {
 		s.do([]int{1}, "SETNX", "lock:a", "next")
 		wantCode(t, s.run("ls", "--fail-on", "stuck"), code)
 		s.leaveAlone("lock:a")
-		release := exit.NotThere
-		if strings.Contains(value, "-") { // only a unique token shows that this is the hold that was seen
-			release = exit.OK
-		}
-		wantCode(t, s.run("release", "lock:a", "--token", value, "--if-held-for", "30m", "--yes"), release)
+		wantCode(t, s.run("release", "lock:a", "--token", value, "--if-held-for", "30m", "--yes"), exit.NotThere)
 	}
 }
 

@@ -129,8 +129,12 @@ func TestAnOverdueReleaseTrustsTheSavedAgeOnlyOfAUniqueToken(t *testing.T) {
 	ages := agecache.Open(s.state, []string{strings.TrimPrefix(s.urls[0], "redis://")}, time.Now)
 	usual := &inspect.Group{Pattern: "lock:job:*", Endings: inspect.Endings{Released: 50}, Last: time.Now()}
 	ages.Groups(0).Share(inspect.Snapshot{At: time.Now(), Groups: inspect.Groups{usual}})
-	for key, value := range map[string]string{"lock:job:7": "web-3:4711", "lock:job:8": uniqueToken, "lock:job:9": uniqueToken + ":17"} {
-		ages.Record(time.Now().Add(-time.Minute), []*inspect.Lock{{
+	for key, value := range map[string]string{"lock:job:6": uniqueToken, "lock:job:7": "web-3:4711", "lock:job:8": uniqueToken, "lock:job:9": uniqueToken + ":17"} {
+		unseenFor := 5 * time.Second
+		if key == "lock:job:6" {
+			unseenFor = 5 * time.Minute
+		}
+		ages.Record(time.Now().Add(-unseenFor), []*inspect.Lock{{
 			ID: inspect.ID{Key: key}, State: inspect.Held, Expiry: inspect.Expiry{Never: true},
 			Owners: []inspect.Owner{{Token: value, Holds: true, Votes: []string{"n1"}}}, HeldSince: time.Now().Add(-time.Hour), HeldIsMinimum: true,
 		}})
@@ -141,7 +145,7 @@ func TestAnOverdueReleaseTrustsTheSavedAgeOnlyOfAUniqueToken(t *testing.T) {
 	}
 	wantSaid(t, s.run("ls", "--only", "overdue"), "lock:job:8")
 	wantSaid(t, s.run("release", "--match", "lock:*", "--if-overdue", "--yes"), "lock:job:8: released")
-	if s.stored(1, "lock:job:7") == "" || s.stored(1, "lock:job:9") == "" {
+	if s.stored(1, "lock:job:6") == "" || s.stored(1, "lock:job:7") == "" || s.stored(1, "lock:job:9") == "" {
 		t.Error("a value that its next holder may write too was released")
 	}
 }

@@ -35,6 +35,8 @@ type Cache struct {
 	watched atomic.Bool
 	// polling is set by [Cache.NotePolling].
 	polling atomic.Bool
+	// releasing is set by [Cache.NoteReleasing].
+	releasing atomic.Bool
 	// unidentified is set by [Cache.NoteUnidentified].
 	unidentified atomic.Bool
 
@@ -202,7 +204,7 @@ func (c *Cache) Since(id inspect.ID, token string, ends inspect.Expiry, used tim
 		}
 		return fromMillis(ofOwn), fromMillis(ofWord)
 	}
-	if s.endsAlike(ends, now, evidence.OtherClockSlack) {
+	if s.endsAlike(ends, now, evidence.OtherClockSlack) && !s.mayBeReacquired(used, now) {
 		own = fromMillis(s.sure)
 	}
 	return own, word
@@ -270,6 +272,7 @@ func (c *Cache) Record(at time.Time, locks []*inspect.Lock) {
 
 func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duration) {
 	for _, l := range locks {
+		c.endEarlierHold(at, l)
 		if watched > 0 && (l.HeldSince.IsZero() || at.Sub(l.HeldSince) < shareEvery) {
 			continue // most holds are short, and would only fill the file
 		}
@@ -299,6 +302,9 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 			s = s.afterNewExpiry(before)
 		}
 		s.first = c.firstSeen(before, s, l)
+		if l.Expiry.Never && !mayRepeat(l) {
+			s.key = hashOfKey(l.ID)
+		}
 		if c.unidentified.Load() {
 			s.young = 0
 		}
@@ -312,14 +318,11 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 }
 
 // Forget ends the age of a hold that dlock may have released. The next holder may write the same token
-// too soon for the idle time to show it. The entry expires now instead of being deleted, since a merge
-// with the file would restore it.
+// too soon for the idle time to show it.
 func (c *Cache) Forget(id inspect.ID, token string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := c.now().UnixMilli()
-	c.known.put(hashOfHold(id, token), entry{since: now, last: now, ends: now, sure: now})
-	c.unsaved = cmp.Or(c.unsaved, now)
+	c.end(hashOfHold(id, token), c.now())
 }
 
 // RecordWatched records a snapshot of a watch, after which ages may rest on several polls.
@@ -429,7 +432,7 @@ func (c *Cache) continued(before, s entry, l *inspect.Lock) entry {
 		s.used = cmp.Or(before.quietSince(before.used, used, now), s.used)
 	}
 	// Without a TTL, only the idle time shows that a non-unique value was not written again.
-	mayBeRewritten := l.Expiry.Never && mayRepeat(l) && !before.untouched(used)
+	mayBeRewritten := l.Expiry.Never && mayRepeat(l) && !before.untouched(used) || before.mayBeReacquired(used, now)
 	switch {
 	case before.endsAlike(l.Expiry, now, evidence.OtherClockSlack) && !mayBeRewritten:
 		s.sure = before.sure

@@ -20,6 +20,8 @@ type entry struct {
 	young int64
 	// first is when a unique token was first seen, whatever its renewals since then. It is 0 unless [lastsThroughRenewals].
 	first int64
+	// key is a hash of the key alone for a unique token without a TTL, and else 0.
+	key int64
 }
 
 // entries maps holds to entries in less than half the memory of a plain map, which would be a fifth of what
@@ -28,6 +30,7 @@ type entries struct {
 	places map[[8]byte]uint32 // a key of bytes needs no padding
 	packed []byte             // the times of each hold, as short differences
 	origin int64
+	ofKey  map[int64]holdHash // the latest hold with each entry.key
 }
 
 func (h holdHash) bytes() (b [8]byte) {
@@ -58,9 +61,12 @@ func (all *entries) put(h holdHash, s entry) {
 		all.reserve(0)
 		all.origin = s.last
 	}
-	b := make([]byte, 0, 10*binary.MaxVarintLen64)
+	if s.key != 0 {
+		all.index(h, s)
+	}
+	b := make([]byte, 0, 11*binary.MaxVarintLen64)
 	for _, n := range [...]int64{
-		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first,
+		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key,
 	} {
 		b = binary.AppendVarint(b, n)
 	}
@@ -72,6 +78,16 @@ func (all *entries) put(h holdHash, s entry) {
 	}
 	all.places[h.bytes()] = uint32(len(all.packed))
 	all.packed = append(all.packed, b...)
+}
+
+func (all *entries) index(h holdHash, s entry) {
+	if all.ofKey == nil {
+		all.ofKey = make(map[int64]holdHash)
+	}
+	other, _ := all.get(all.ofKey[s.key])
+	if other.key != s.key || s.last >= other.last {
+		all.ofKey[s.key] = h
+	}
 }
 
 func (all *entries) unpack(place uint32) (s entry, size int) {
@@ -90,6 +106,7 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 	s.period = next()
 	s.young = next()
 	s.first = next()
+	s.key = next()
 	return s, size
 }
 

@@ -58,12 +58,12 @@ func (c *Cache) read(file string, into *entries, was os.FileInfo) os.FileInfo {
 func parseEntry(line string) (holdHash, entry, bool) {
 	column, line, _ := strings.Cut(line, " ")
 	h, err := strconv.ParseUint(column, 16, 64)
-	var n [10]int64
+	var n [11]int64
 	for i := 0; i < len(n) && line != "" && err == nil; i++ {
 		column, line, _ = strings.Cut(line, " ")
 		n[i], err = strconv.ParseInt(column, 10, 64)
 	}
-	s := entry{since: n[0], last: n[1], ends: n[2], sure: n[3], used: n[4], watched: n[5], renewed: n[6], period: n[7], young: n[8], first: n[9]}
+	s := entry{since: n[0], last: n[1], ends: n[2], sure: n[3], used: n[4], watched: n[5], renewed: n[6], period: n[7], young: n[8], first: n[9], key: n[10]}
 	return holdHash(h), s, err == nil && 0 <= s.first && s.first <= s.last && 0 < s.since && s.since <= s.sure && s.sure <= s.last
 }
 
@@ -84,7 +84,7 @@ func (c *Cache) save() error {
 		w := bufio.NewWriter(out)
 		for _, e := range c.worthKeeping() {
 			line := strconv.AppendUint(w.AvailableBuffer(), uint64(e.holdHash), 16)
-			columns := []int64{e.since, e.last, e.ends, e.sure, e.used, e.watched, e.renewed, e.period, e.young, e.first}
+			columns := []int64{e.since, e.last, e.ends, e.sure, e.used, e.watched, e.renewed, e.period, e.young, e.first, e.key}
 			for len(columns) > 5 && columns[len(columns)-1] == 0 {
 				columns = columns[:len(columns)-1]
 			}

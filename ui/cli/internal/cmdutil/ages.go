@@ -81,6 +81,7 @@ func (r *cachingInspector) Get(ctx context.Context, keys ...string) (inspect.Sna
 	r.servers.follow(ctx)
 	s, err := r.Inspector.Get(ctx, keys...)
 	r.ages.Record(s.At, s.Locks)
+	s.Locks = r.ages.ForRelease(s.Locks)
 	return s, err
 }
 

@@ -99,6 +99,7 @@ func openLiveSource(f *cmdutil.Factory) (liveSource, error) {
 	c.Title = title(in.Addrs)
 	if in.State != nil {
 		c.LoadMuted, c.SaveMuted = in.State.Muted, in.State.SaveMuted
+		in.State.NoteReleasing()
 	}
 	c.Env, c.EnvColor = f.Settings.Tag, f.Settings.TagColor
 	if f.Settings.InsecureBy() != "" {

@@ -1,0 +1,71 @@
+package agecache
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+)
+
+// This file ends the saved age of a unique token without a TTL. A process may write the same UUID at each acquisition,
+// and there is no expiry to tell its holds apart.
+
+// maxUnseen is how long such a key may go unseen while clients access it, before a release takes it for a new hold.
+// It spans the pauses of a running watch, and those between the commands of an operator.
+const maxUnseen = 2 * time.Minute
+
+// mayBeReacquired reports whether the key of an entry may have had a new hold with the same unique token since it was last read.
+func (s entry) mayBeReacquired(used, now time.Time) bool {
+	return s.ends == 0 && !s.untouched(used) && now.UnixMilli()-s.last > maxUnseen.Milliseconds()
+}
+
+// hashOfKey is entry.key.
+func hashOfKey(id inspect.ID) int64 { return int64(hashOfHold(id, "") >> 1) }
+
+// endEarlierHold ends the age of the hold that is saved for a lock's key, if the lock shows that it is over.
+func (c *Cache) endEarlierHold(at time.Time, l *inspect.Lock) {
+	if len(c.known.ofKey) == 0 {
+		return
+	}
+	h, found := c.known.ofKey[hashOfKey(l.ID)]
+	s, _ := c.known.get(h)
+	if !found || s.key == 0 || s.last >= at.UnixMilli() {
+		return
+	}
+	isSaved := func(o inspect.Owner) bool { return hashOfHold(l.ID, l.StoredToken(o.Token)) == h }
+	isFree := l.State == inspect.Expired && !c.Strict // a release reports the keys whose read it postpones as free
+	hasOtherHolder := l.State == inspect.Held && len(l.Owners) > 0 && !l.MoreOwners() && !slices.ContainsFunc(l.Owners, isSaved)
+	isReacquired := !l.HeldIsMinimum && l.HeldSince.UnixMilli() > s.last
+	if isFree || hasOtherHolder || isReacquired {
+		c.end(h, at)
+	}
+}
+
+// end makes an entry expire instead of deleting it, since a merge with the file would restore it.
+func (c *Cache) end(h holdHash, at time.Time) {
+	now := at.UnixMilli()
+	c.known.put(h, entry{since: now, last: now, ends: now, sure: now})
+	c.unsaved = cmp.Or(c.unsaved, now)
+}
+
+// NoteReleasing says that this run is not Strict, but makes its single reads for a release, as the live view does.
+func (c *Cache) NoteReleasing() { c.releasing.Store(true) }
+
+// ForRelease returns locks that were just recorded. After [Cache.NoteReleasing], they have only the ages that Strict accepts.
+func (c *Cache) ForRelease(locks []*inspect.Lock) []*inspect.Lock {
+	if !c.releasing.Load() {
+		return locks
+	}
+	locks = slices.Clone(locks)
+	for i, l := range locks {
+		o, _ := l.Holder()
+		s, found := c.find(l.ID, l.StoredToken(o.Token))
+		mayBeRecalled := l.OnRedis() && l.HeldIsMinimum && !l.HeldSince.IsZero() && o.Since.IsZero()
+		if found && mayBeRecalled && s.sure > l.HeldSince.UnixMilli() {
+			locks[i] = new(*l)
+			locks[i].HeldSince = fromMillis(s.sure)
+		}
+	}
+	return locks
+}
