@@ -39,7 +39,8 @@ func TestHolderAndAgeFromTheValue(t *testing.T) {
 		{fmt.Sprint("web-1:7:", then.Unix()), "web-1:7", false},               // the process may have begun then
 		{"ana@" + then.Format(time.DateTime), "ana", false},                   // it is that time now further west
 	} {
-		s.do([]int{1}, "SET", "lock:a", c.value, "EX", 21*3600)
+		expires := time.Now().Add(21 * time.Hour)
+		s.do([]int{1}, "SET", "lock:a", c.value, "PXAT", expires.UnixMilli())
 		shown := string(text.Word(c.owner))
 		for command, owner := range map[string]string{"ls": shown + " ", "get lock:a": "holder    " + c.owner, "ls -o jsonl": `"owner":"` + c.owner + `"`} {
 			e := s.run(strings.Fields(command)...)
@@ -48,7 +49,8 @@ func TestHolderAndAgeFromTheValue(t *testing.T) {
 			}
 		}
 		if c.old { // else dlock would wait for a renewal
-			s.do([]int{1}, "RESTORE", "lock:a", 21*3600_000, s.database(0).Dump(t.Context(), "lock:a").Val(), "REPLACE", "IDLETIME", 60)
+			dump := s.database(0).Dump(t.Context(), "lock:a").Val()
+			s.do([]int{1}, "RESTORE", "lock:a", expires.UnixMilli(), dump, "REPLACE", "ABSTTL", "IDLETIME", 60)
 		}
 		e := s.run("release", "--owner", shown, "--if-held-for", "3h", "--yes")
 		if gone := s.stored(1, "lock:a") == ""; gone != c.old {

@@ -35,9 +35,10 @@ func TestAWatchFindsTheDeadLocksAmongLiveOnes(t *testing.T) {
 		args      string
 		questions int
 	}{
-		"unique tokens, offered": {"", "", 2},
-		"constant value":         {"1", "--watch", 1},
-		"in a script":            {"1", "--watch --yes", 0},
+		"unique tokens, offered":  {"", "", 2},
+		"constant value":          {"1", "--watch", 1},
+		"a UUID for each process": {uniqueToken, "--watch --yes", 0},
+		"in a script":             {"1", "--watch --yes", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

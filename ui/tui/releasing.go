@@ -209,7 +209,7 @@ func (a *App) onLocksRead(m lockReadMsg, at time.Time) cmd {
 		a.dialog.OnGuard(m.guard)
 	}
 	for g, changes := range m.written {
-		a.dialog.OnWritten(g, changes, at)
+		a.dialog.OnWritten(g, changes)
 	}
 	return a.perform(a.dialog.OnRead(m.id, m.snap, m.err, at))
 }

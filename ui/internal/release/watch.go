@@ -20,7 +20,8 @@ const (
 
 // Watch gathers the evidence that one read cannot give: that a hold stays unchanged until it is old enough, and that
 // its holder does not renew it. It rests on no idle time, which any reader resets. A unique token or an expiry shows
-// that a hold is still the same. For a lock with neither, only a guard does.
+// that a hold is still the same. For a lock with neither, only a guard does. A unique token without a TTL gets a guard
+// too if there is one, since a process may write the same UUID at each acquisition.
 //
 // The caller adds the locks, and until [Watch.Done] repeats: guard the keys of [Watch.KeysToGuard], read
 // [Watch.Keys], query the guards for writes, and wait for [Watch.Pause]. The guards must also cover the release.
@@ -30,8 +31,9 @@ type Watch struct {
 	holds map[string]*watched
 	keys  []string
 	// firstEnd is when the watch was first expected to end. No hold starts again after that.
-	firstEnd    time.Time
-	connections int // that the spare guards have taken
+	firstEnd time.Time
+	// connections are those that the spare guards have taken, of the holds that need a guard and of the others.
+	connections, connectionsOfUnique int
 }
 
 type watched struct {
@@ -41,12 +43,13 @@ type watched struct {
 	since, estimated time.Time
 	quietUntil       time.Time
 	needsGuard       bool           // only a guard can prove its age
+	wantsGuard       bool           // its token is unique, and a guard can show that it is reused
 	guard            *inspect.Guard // nil until one has begun, and after it has seen a write to a batch
 	last             *inspect.Lock  // the newest read, if the age needs proof
 	readAt           time.Time
 }
 
-func (h *watched) awaitsGuard() bool { return h.needsGuard && h.guard == nil }
+func (h *watched) awaitsGuard() bool { return (h.needsGuard || h.wantsGuard) && h.guard == nil }
 
 // Add takes a lock of the group g as it was read at a time, and returns why it is left out. If that is [Selected], or with
 // proves [AgeUnproven], the watch may include it. guarded says that a guard of its key began before any read of it.
@@ -87,6 +90,12 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 	case why == AgeUnproven:
 		h.since = at.Add(-provenAge(l, at).AtLeast)
 	}
+	if onlyTokenIdentifies && !plan.Weak && l.Watchable() {
+		h.wantsGuard = true
+		if c.List {
+			h.quietUntil = at.Add(c.reuseWait() - l.Idle.Value)
+		}
+	}
 	if w.end(h).After(at) && (why == Selected || proves) {
 		w.include(l.ID.Key, h)
 	}
@@ -106,6 +115,9 @@ func (c Conditions) quietWait(l *inspect.Lock, token string, at time.Time) time.
 	}
 	return 0
 }
+
+// reuseWait is how long a unique token without a TTL has to stay unwritten, however long earlier runs have seen it.
+func (c Conditions) reuseWait() time.Duration { return min(c.HeldFor, maxRenewalWait) }
 
 func (w *Watch) include(key string, h *watched) {
 	if w.holds == nil {
@@ -143,8 +155,13 @@ func (w *Watch) keysOf(matches func(*watched) bool) (keys []string) {
 // Keys are those of the holds that are unchanged so far.
 func (w *Watch) Keys() []string { return w.keysOf(func(*watched) bool { return true }) }
 
-// KeysToGuard are the keys that need a new guard.
+// KeysToGuard are the keys for the next guard. Unique tokens get their own, since their release may not use it and
+// would look like a write to the other keys.
 func (w *Watch) KeysToGuard() []string {
+	keys := w.keysOf(func(h *watched) bool { return h.needsGuard && h.guard == nil })
+	if keys != nil {
+		return keys
+	}
 	return w.keysOf((*watched).awaitsGuard)
 }
 
@@ -152,36 +169,61 @@ func (w *Watch) KeysToGuard() []string {
 func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 	for _, key := range w.KeysToGuard() {
 		h := w.holds[key]
-		h.guard, h.since = g, at
+		h.guard = g
+		if h.needsGuard {
+			h.since = at
+		}
 		plan := Shown(*h.first, g)
-		if slices.ContainsFunc(plan.Steps, func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }) {
-			h.reason = Unguarded
+		if g == nil || slices.ContainsFunc(plan.Steps, func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }) {
+			h.loseGuard()
 		}
 	}
 }
 
+func (h *watched) loseGuard() {
+	h.wantsGuard, h.guard = false, nil
+	if h.needsGuard {
+		h.reason = Unguarded
+	}
+}
+
 // Written takes what one of those guards has seen until now. A write to a batch does not say which key was written, so
-// its keys start again under a guard with smaller batches. That finds the running holds among the dead ones.
+// its keys start again under a guard with smaller batches. That finds the running holds among the dead ones. Unique tokens keep
+// their age if the last read has found a change, which explains the write.
 func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now time.Time) {
 	var again []*watched
+	isExplained := false
 	for key, change := range changes {
 		h := w.holds[key]
 		switch {
-		case h == nil || h.reason != Selected || h.guard != g:
+		case h == nil || h.guard != g:
+		case h.reason != Selected:
+			h.guard, isExplained = nil, true
 		case change == inspect.ChangeWritten:
-			h.reason = Changed
+			h.reason, h.guard = Changed, nil
 		case change == inspect.ChangeInBatch:
 			again = append(again, h)
 		default:
-			h.reason = Unguarded
+			h.loseGuard()
 		}
 	}
-	w.connections += min(len(again), inspect.MaxGuarded)
-	startsAgain := w.connections <= spareConnections && now.Before(w.firstEnd)
+	connections := &w.connections
+	if len(again) > 0 && again[0].wantsGuard {
+		connections = &w.connectionsOfUnique
+	}
+	*connections += min(len(again), inspect.MaxGuarded)
+	startsAgain := *connections <= spareConnections && now.Before(w.firstEnd)
 	for _, h := range again {
-		h.guard, h.since = nil, now
-		if !startsAgain {
+		h.guard = nil
+		switch {
+		case h.wantsGuard && isExplained:
+			h.wantsGuard = startsAgain
+		case !startsAgain:
 			h.reason = ChangedInBatch
+		case h.since.IsZero():
+			h.quietUntil = now.Add(w.Conditions.reuseWait())
+		default:
+			h.since = now
 		}
 	}
 }

@@ -35,7 +35,8 @@ func TestHowLongALockIsWatched(t *testing.T) {
 		needsGuard bool
 	}{
 		"proven":                      {byAge, lock(unique, noTTL, time.Hour), false, Selected, 0, false},
-		"partly proven":               {byAge, lock(unique, noTTL, 20*time.Second), false, AgeUnproven, 40 * time.Second, false},
+		"partly proven":               {byAge, lock(unique, noTTL, 20*time.Second), false, AgeUnproven, 40 * time.Second, true},
+		"old, and may be reused":      {byAge, with(lock(unique, noTTL, time.Second), old), false, Selected, maxRenewalWait - time.Second, true},
 		"unproven, with a TTL":        {byAge, lock(unique, inAnHour, 45*time.Second), false, AgeUnproven, 15 * time.Second, false},
 		"too short a TTL":             {byAge, lock(unique, start.Add(time.Second), 0), false, Expiring, 0, false},
 		"old, but expires soon":       {byAge, with(lock(unique, start.Add(time.Second), 0), old), false, Expiring, 0, false},
@@ -84,6 +85,7 @@ func TestAWatchKeepsOnlyTheHoldsThatStayUnchanged(t *testing.T) {
 		w.Add(with(c.first.read(start), func(l *inspect.Lock) { l.EstimatedSince = start.Add(-time.Hour) }), nil, start, false, true)
 		changed, changedBack = append(changed, c.then.read(start.Add(time.Second))), append(changedBack, c.first.read(start.Add(time.Minute)))
 	}
+	w.GuardBegan(nil, start)
 	w.Read(append(changed, stored{key: "another key"}.read(start)), start.Add(time.Minute-time.Millisecond))
 	if w.Done() || reasonOf(&w, "dead") != Unread || len(w.Keys()) != 2 {
 		t.Fatalf("before the time is up: %q", w.Keys())
@@ -104,6 +106,7 @@ func TestAWatchGivesUpALockThatCannotBeRead(t *testing.T) {
 	for _, s := range []stored{read, unread, released} {
 		w.Add(s.read(start), nil, start, false, true)
 	}
+	w.GuardBegan(nil, start)
 	w.Read([]*inspect.Lock{stored{key: "released"}.read(start)}, start)
 	w.Read([]*inspect.Lock{read.read(end), {ID: inspect.ID{Key: "unread"}, State: inspect.Unknown}}, end)
 	if w.Done() || w.Pause(end) <= 0 {
@@ -193,5 +196,30 @@ func TestAWatchReadsALockWhoseOtherNodesAreDown(t *testing.T) {
 	e, _ := w.Evidence("a")
 	if e.Reason != Selected {
 		t.Errorf("reason %d", e.Reason)
+	}
+}
+
+func TestAGuardFindsAUniqueTokenThatIsReused(t *testing.T) {
+	const inBatch = inspect.ChangeInBatch
+	w, end := Watch{Conditions: byAge}, start.Add(time.Minute)
+	for _, key := range []string{"dead", "handed over", "reused"} {
+		w.Add(stored{key: key, token: unique}.read(start), nil, start, false, true)
+	}
+	guard := func(at time.Time) *inspect.Guard {
+		g := guardOf(judge.Watching, w.KeysToGuard()...)
+		w.GuardBegan(g, at)
+		return g
+	}
+	first, at := guard(start), start.Add(time.Second)
+	w.Read([]*inspect.Lock{stored{key: "handed over", token: otherUnique}.read(at)}, at)
+	w.Written(first, map[string]inspect.Change{"dead": inBatch, "handed over": inBatch, "reused": inBatch}, at)
+	second := guard(at)
+	if !w.End().Equal(end) || len(second.Requested) != 2 {
+		t.Fatalf("after a write that a read explains, %v are watched until %v", second.Requested, w.End())
+	}
+	w.Written(second, map[string]inspect.Change{"dead": inBatch, "reused": inBatch}, at)
+	w.Written(guard(at), map[string]inspect.Change{"reused": inspect.ChangeWritten}, at)
+	if !w.End().Equal(at.Add(time.Minute)) || !slices.Equal(w.Keys(), []string{"dead"}) {
+		t.Errorf("%q are watched until %v", w.Keys(), w.End())
 	}
 }

@@ -98,10 +98,10 @@ var nextSteps = [release.NumReasons]string{
 	release.AgeUnproven:    "add --watch to prove it by watching the key",
 	release.ExpiresFirst:   "use --watch with a shorter --if-held-for",
 	release.Unprovable:     "check it with dlock why",
-	release.Renewed:        "stop that first",
+	release.Renewed:        "if that holder hangs, stop it",
 	release.Estimated:      "use --if-held-for with --watch to prove the age",
 	release.ChangedInBatch: "run the command again",
-	release.Unguarded:      "name the key without a condition, and confirm on a terminal",
+	release.Unguarded:      "allow WATCH, or name the key without a condition and confirm on a terminal",
 	release.OverLimit:      "run the command again",
 }
 

@@ -87,7 +87,7 @@ func (w *watcher) offer(ctx context.Context, watch *release.Watch) bool {
 	pg, locks, wait := w.f.NewPage(w.f.Stderr), len(watch.Keys()), wording.Wait(watch.End().Sub(w.f.Now()))
 	pg.Paragraph(0, words.Plural(locks, "lock", "locks")+" may have been held for "+wording.Wait(w.ifHeldFor)+", but that is not proven: any read of "+
 		"a key resets its idle time, also one by dlock ls or an exporter. dlock can watch the keys, and then list the locks that have stayed unchanged. "+
-		"A shorter --if-held-for shortens the wait; keep it above your longest healthy hold.")
+		"A shorter --if-held-for shortens the wait, except up to 30s for a renewal; keep it above your longest healthy hold.")
 	answer, _ := prompt(ctx, w.f, pg, "yes", "to watch for "+string(wait)+", without releasing anything yet (anything else cancels)")
 	return answer == "yes" || answer == "y"
 }

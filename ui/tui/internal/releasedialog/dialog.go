@@ -148,9 +148,9 @@ func (d *Dialog) OnGuard(g *inspect.Guard) {
 }
 
 // OnWritten takes what a guard of Effect.Query has seen, before OnRead takes the read.
-func (d *Dialog) OnWritten(g *inspect.Guard, changes map[string]inspect.Change, now time.Time) {
+func (d *Dialog) OnWritten(g *inspect.Guard, changes map[string]inspect.Change) {
 	if d.release != nil && d.release.step == releaseWatching {
-		d.release.watch.Written(g, changes, now)
+		d.release.written = append(d.release.written, guardWrites{g, changes})
 	}
 }
 

@@ -25,9 +25,16 @@ type byAge struct {
 	leftOut release.Counts
 	// The watch began at watchBegan, and its next read is due at nextRead.
 	watchBegan, nextRead time.Time
-	isGuarding           bool // the pending read starts a guard
-	guardsBefore         int  // how many there were before it
-	isPrepared           bool // the watch has had its first read
+	isGuarding           bool          // the pending read starts a guard
+	guardsBefore         int           // how many there were before it
+	isPrepared           bool          // the watch has had its first read
+	written              []guardWrites // for the pending read, which the watch has to take first
+}
+
+// guardWrites is what a guard has seen.
+type guardWrites struct {
+	guard   *inspect.Guard
+	changes map[string]inspect.Change
 }
 
 // newReleaseByAge returns no dialog if the live view shows that none of the locks can be released.
@@ -93,6 +100,10 @@ func (d *releaseDialog) onWatchRead(id int, s inspect.Snapshot, err error, now t
 	default:
 		d.watch.Read(s.Locks, d.askedAt)
 	}
+	for _, w := range d.written {
+		d.watch.Written(w.guard, w.changes, now)
+	}
+	d.written = nil
 	keys := d.watch.KeysToGuard()
 	// The next guard must cover all keys that need one by then, so this read queries none.
 	d.isGuarding, d.nextRead = keys != nil, now.Add(d.watch.Pause(now))
