@@ -29,7 +29,7 @@ func (s *testScreen) prose() string {
 
 func TestTheViewOffersATraceUntilOneHasRun(t *testing.T) {
 	t.Parallel()
-	const offer = "Waiters and locks under other names are not known: press o to trace"
+	const offer = "Press o to see waiters, and locks that are not named like locks"
 	for _, snap := range []inspect.Snapshot{onNodes(1), sampledLock(nil)} {
 		var asked [][]string
 		s := newScreen(t, 80, 24, plain, traceable(&asked))

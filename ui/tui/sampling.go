@@ -59,9 +59,9 @@ func (a *App) traceOffer() text.Safe {
 	case a.view != viewLocks || a.help != nil || !slices.ContainsFunc(apps, (*App).needsTrace):
 		return ""
 	case a.fleet == nil && a.counts.Locks > 0 && a.counts.HiddenWaiters() == "":
-		return "Locks under other names and their waiters are not known: press o to trace"
+		return "Press o to find locks that are not named like locks, and their waiters"
 	}
-	return "Waiters and locks under other names are not known: press o to trace"
+	return "Press o to see waiters, and locks that are not named like locks"
 }
 
 // noSampling is why the key does not work.
