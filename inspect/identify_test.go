@@ -32,8 +32,8 @@ func (f *field) load(file string) map[string]string {
 	for line := range bytes.Lines(lines) {
 		var kind, key, class string
 		var value any
-		var life time.Duration
-		if err := json.Unmarshal(line, &[]any{&kind, &key, &value, &life, &class}); err != nil {
+		var ttl time.Duration
+		if err := json.Unmarshal(line, &[]any{&kind, &key, &value, &ttl, &class}); err != nil {
 			f.t.Fatalf("%s: %v", line, err)
 		}
 		key = stored(key)
@@ -48,8 +48,8 @@ func (f *field) load(file string) map[string]string {
 			command = append(command, stored(item.(string)))
 		}
 		pipe.Do(ctx, command...)
-		if life > 0 {
-			pipe.PExpire(ctx, key, max(life*time.Millisecond, 30*time.Second)) // so that it is there to be found
+		if ttl > 0 {
+			pipe.PExpire(ctx, key, max(ttl*time.Millisecond, 30*time.Second)) // so that it is there to be found
 		}
 		classes[key] = class
 	}

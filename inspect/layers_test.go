@@ -177,18 +177,18 @@ func TestOnlyPackageReleaseChangesWhatAPlanCompares(t *testing.T) {
 	}
 }
 
-// What turns note of keys and members is theirs alone, so the rest of poll can be read
-// without them.
+// What watchScheduler notes of keys and members is private to it, so the rest of poll can be read
+// without it.
 func TestManyLocksStayBehindTheAgenda(t *testing.T) {
 	for name, file := range sources(t) {
 		if path.Dir(name) != "inspect/poll" || strings.HasPrefix(path.Base(name), "turns") {
 			continue
 		}
 		for n := range ast.Preorder(file) {
-			if s, ok := n.(*ast.SelectorExpr); ok && (s.Sel.Name == "turn" || s.Sel.Name == "backlog") {
+			if s, ok := n.(*ast.SelectorExpr); ok && (s.Sel.Name == "schedule" || s.Sel.Name == "backlog") {
 				t.Errorf("%s uses %s", name, exprString(s))
 			}
-			if id, ok := n.(*ast.Ident); ok && (id.Name == "turns" || id.Name == "everyLook") {
+			if id, ok := n.(*ast.Ident); ok && (id.Name == "watchScheduler" || id.Name == "everyLook") {
 				t.Errorf("%s uses %s", name, id.Name)
 			}
 		}

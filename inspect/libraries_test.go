@@ -40,7 +40,7 @@ func TestWhatTheDefaultsOfALibraryTell(t *testing.T) {
 		key, value string
 		left       time.Duration
 		words      string
-		said       bool
+		reported   bool
 	}{
 		{"redbeat::lock", beat, 14 * time.Minute, "the lock has not been renewed", true},
 		{"redbeat::lock", beat, 24 * time.Minute, "the lock has not been renewed", false},
@@ -55,7 +55,7 @@ func TestWhatTheDefaultsOfALibraryTell(t *testing.T) {
 			t.Fatal(err)
 		}
 		findings := got.Locks[0].Findings
-		if slices.ContainsFunc(findings, func(f Finding) bool { return strings.Contains(f.Text, tt.words) }) != tt.said {
+		if slices.ContainsFunc(findings, func(f Finding) bool { return strings.Contains(f.Text, tt.words) }) != tt.reported {
 			t.Errorf("%s with %s left: %+v", tt.key, tt.left, findings)
 		}
 	}

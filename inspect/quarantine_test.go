@@ -59,11 +59,11 @@ func TestAQuarantineIsSeen(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var told []string
+		var reported []string
 		for _, f := range s.Findings {
-			told = append(told, f.ID+"/"+strings.Join(f.Nodes, "+"))
+			reported = append(reported, f.ID+"/"+strings.Join(f.Nodes, "+"))
 		}
-		return strings.Join(told, " ")
+		return strings.Join(reported, " ")
 	}
 	if got := look(); !strings.Contains(got, "forgot/n2") {
 		t.Errorf("after a loss of data: %s", got)

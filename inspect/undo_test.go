@@ -181,12 +181,12 @@ func TestUndoOfOwnLocks(t *testing.T) {
 		}
 
 		// A holder that was told stays told.
-		told := ownLock(t, i, f.lab.URLs(), "b")
+		holder := ownLock(t, i, f.lab.URLs(), "b")
 		r = forced(t, i, "lock:b")
-		lost := told.Extend(t.Context())
+		lost := holder.Extend(t.Context())
 		undone(t, i, r, OutPutBack)
-		if !errors.Is(lost, lockcore.ErrLost) || told.Valid() {
-			t.Errorf("%v, valid %v", lost, told.Valid())
+		if !errors.Is(lost, lockcore.ErrLost) || holder.Valid() {
+			t.Errorf("%v, valid %v", lost, holder.Valid())
 		}
 	})
 }

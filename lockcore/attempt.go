@@ -134,21 +134,21 @@ func (a *attempt) abandon() {
 	if slices.ContainsFunc(a.ballots, func(b ballot) bool { return b.granted }) {
 		a.locker.noteUse(a.entry.keys[0], a.highest())
 	}
-	tally := a.tallyRelease(0) // the token has never held the lock
+	replies := a.followRelease(0) // the token has never held the lock
 	for i := range a.locker.voters {
 		b := &a.ballots[i]
 		if b.asked.IsZero() {
-			tally.add(i, nil)
+			replies.add(i, nil)
 			continue
 		}
 		if !b.inFlight && !b.lost && !b.queued && !b.granted && b.vote.err == nil && b.vote.found != a.entry.token {
-			tally.add(i, nil)
+			replies.add(i, nil)
 			continue // the node has replied that it stores nothing for this token
 		}
 		a.sequencers[i].then(func(done func()) {
 			late := a.late(i)
 			a.locker.voters[i].release(a.entry, 0, late, noGap, 0, func(got answer) {
-				tally.add(i, got.err)
+				replies.add(i, got.err)
 				done()
 				a.locker.afterRelease(i, a.entry, 0, late, got)
 			})

@@ -17,9 +17,9 @@ func TestWhichHandOversAreBelieved(t *testing.T) {
 	late := func(e event) event { e.sent = time.UnixMilli(5000); return e }
 	misled := false
 	for name, c := range map[string]struct {
-		news []event
-		want bool
-		has  int64
+		incoming []event
+		want     bool
+		has      int64
 	}{
 		"the first news":                          {[]event{pushed(5)}, true, 5},
 		"after a refusal":                         {[]event{answer(refused, 4), pushed(5)}, true, 5},
@@ -46,7 +46,7 @@ func TestWhichHandOversAreBelieved(t *testing.T) {
 			can := &attempt{
 				locker: &Locker{marker: "lock:node"}, cfg: &cfg, window: cfg.queueWindow(), ballots: []ballot{{asked: time.UnixMilli(0), queued: true}},
 			}
-			for i, e := range c.news {
+			for i, e := range c.incoming {
 				e.sent = cmp.Or(e.sent, time.UnixMilli(int64(i)))
 				can.apply(e, e.sent)
 			}

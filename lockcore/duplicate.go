@@ -179,12 +179,12 @@ func (l *Locker) compareServers(ctx context.Context, nodes []int, limit time.Dur
 		text string
 		err  error
 	}
-	key, life := internalCounter(l.cfg.prefix, uuid.NewString()), limit+roundLimit
+	key, ttl := internalCounter(l.cfg.prefix, uuid.NewString()), limit+roundLimit
 	replies, unanswered := make(chan reply, len(nodes)), make(map[int]error)
 	for _, i := range nodes {
 		unanswered[i] = errNodeTimeout
 		l.voters[i].pipeliner.send(&call{
-			script: duplicateScript, args: []any{1, key, i, life.Milliseconds()},
+			script: duplicateScript, args: []any{1, key, i, ttl.Milliseconds()},
 			done: func(text string, _ bool, err error) { replies <- reply{i, text, err} },
 		})
 	}

@@ -127,11 +127,11 @@ func (h *failovers) agree() {
 			if err != nil {
 				return false
 			}
-			told := owners(slots)
+			reported := owners(slots)
 			if i == 0 {
-				first = told
+				first = reported
 			}
-			if told != first {
+			if reported != first {
 				return false
 			}
 		}

@@ -18,8 +18,8 @@ var (
 	leftoverScript = luaFile("leftover")
 )
 
-// releaseTally follows the first replies to the release of one token.
-type releaseTally struct {
+// releaseReplies follows the first replies to the release of one token.
+type releaseReplies struct {
 	attempt *attempt
 	need    int // the nodes that must reply for the token to be over
 
@@ -31,19 +31,19 @@ type releaseTally struct {
 	had      bool  // one of them has granted it
 }
 
-// tallyRelease returns nil for a lease that no recovery copies.
-func (a *attempt) tallyRelease(need int) *releaseTally {
+// followRelease returns nil for a lease that no recovery copies.
+func (a *attempt) followRelease(need int) *releaseReplies {
 	isBrief := a.cfg.ttl <= a.cfg.brief && !a.adopted
 	if a.locker.marker == "" || isBrief || a.cfg.faults.noReleaseRecord {
 		return nil
 	}
-	return &releaseTally{attempt: a, need: need, missing: len(a.ballots)}
+	return &releaseReplies{attempt: a, need: need, missing: len(a.ballots)}
 }
 
 // add counts node i's reply, as a step of its sequencer. After the last one it has the token
 // recorded if a node may keep the entry. A release that reached no quorum is not recorded: its
 // token may still hold the lock, and be attached.
-func (t *releaseTally) add(i int, err error) {
+func (t *releaseReplies) add(i int, err error) {
 	if t == nil {
 		return
 	}
@@ -73,7 +73,7 @@ func (a *attempt) isWorthRecording(i int) bool {
 }
 
 // record ignores errors: without a record the lock is only blocked for longer.
-func (t *releaseTally) record() {
+func (t *releaseReplies) record() {
 	a := t.attempt
 	ms, had := a.entry.terms.ttl, int64(0)
 	if t.had {

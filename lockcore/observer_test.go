@@ -10,19 +10,19 @@ import (
 	"dlock/lockcore"
 )
 
-// told notes what the Observers of a test were told, in order.
-type told struct {
+// eventLog notes what the Observers of a test were told, in order.
+type eventLog struct {
 	mu   sync.Mutex
 	what []string
 }
 
-func (n *told) add(what string) {
+func (n *eventLog) add(what string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.what = append(n.what, what)
 }
 
-func (n *told) take() []string {
+func (n *eventLog) take() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	what := n.what
@@ -30,7 +30,7 @@ func (n *told) take() []string {
 	return what
 }
 
-func (n *told) observer(name string) lockcore.Observer {
+func (n *eventLog) observer(name string) lockcore.Observer {
 	return lockcore.Observer{
 		Refused:  func(string, error) { n.add(name + " refused") },
 		Acquired: func(lockcore.Acquisition) { n.add(name + " acquired") },
@@ -41,7 +41,7 @@ func (n *told) observer(name string) lockcore.Observer {
 
 func TestAllObserversAreTold(t *testing.T) {
 	d := deploy(t, lab.Embedded, 1)
-	var n told
+	var n eventLog
 	metrics, log, own := n.observer("metrics"), n.observer("log"), n.observer("own")
 	l := d.locker(lockcore.WithObserver(metrics), lockcore.WithObserver(log), lockcore.WithWatchdog(false))
 

@@ -101,8 +101,8 @@ func (v voter) acquireInSteps(e *entry, least int64) vote {
 	claim := newToken(t.Ticket, t.Owner).String()
 	// Long enough for the other steps. A claim that arrives after its client has
 	// given up blocks the lock for no longer than this.
-	life := min(e.terms.ttl, (2 * (v.Timeout() + v.DialTimeout())).Milliseconds())
-	r, err := v.step(claimStep, e, claim, e.token, life)()
+	ttl := min(e.terms.ttl, (2 * (v.Timeout() + v.DialTimeout())).Milliseconds())
+	r, err := v.step(claimStep, e, claim, e.token, ttl)()
 	if err != nil {
 		if node.Classify(err).Unanswered() {
 			_, _ = v.step(releaseStep, e, claim)()

@@ -490,12 +490,12 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 		args = append(args, &first.floor)
 	}
 	terms := [...]any{&t.life, &t.ttl, &first.window, &t.channel}
-	numbers, told := first.script.own-1, first.script.terms
+	numbers, termCount := first.script.own-1, first.script.terms
 	if b.plain() {
-		numbers, told = 0, 0
+		numbers, termCount = 0, 0
 	}
 	if n == 1 {
-		b.args = append(first.own(args, numbers), terms[:told]...)
+		b.args = append(first.own(args, numbers), terms[:termCount]...)
 		b.cmd = redis.NewStringCmd(ctx, b.args...)
 		return
 	}

@@ -129,10 +129,10 @@ func TestWhatALateAnswerSaves(t *testing.T) {
 	const fence = 7
 	failed := errors.New("gone")
 	for name, c := range map[string]struct {
-		ballot ballot
-		news   *vote
-		raise  int64
-		late   bool
+		ballot   ballot
+		incoming *vote
+		raise    int64
+		late     bool
 	}{
 		"granted before":          {ballot{granted: true, vote: vote{fence: fence}}, nil, 0, false},
 		"granted less before":     {ballot{granted: true, vote: vote{fence: fence - 1}}, nil, fence, false},
@@ -147,8 +147,8 @@ func TestWhatALateAnswerSaves(t *testing.T) {
 	} {
 		can := &attempt{cfg: &config{ttl: time.Second}, fence: fence, ballots: []ballot{{}, c.ballot}}
 		can.box.events = []event{{node: 0, vote: vote{verdict: granted, fence: 99}}, {node: 1, pushed: true, vote: vote{verdict: granted, fence: 99}}}
-		if c.news != nil {
-			can.box.events = append(can.box.events, event{node: 1, vote: *c.news})
+		if c.incoming != nil {
+			can.box.events = append(can.box.events, event{node: 1, vote: *c.incoming})
 		}
 		if got := can.raiseOn(1); got != c.raise {
 			t.Errorf("%s: raises %d, want %d", name, got, c.raise)

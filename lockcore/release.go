@@ -102,7 +102,7 @@ func (k *Lock) release(ctx context.Context, since time.Time) error {
 type pendingRelease struct {
 	lock    *Lock
 	attempt *attempt
-	tally   *releaseTally
+	replies *releaseReplies
 	entry   *entry
 	gap     gap
 	limit   time.Duration // for which the caller waits
@@ -117,7 +117,9 @@ type pendingRelease struct {
 // the key. The caller will wait for limit.
 func (k *Lock) releaseAll(e *entry, limit time.Duration) *pendingRelease {
 	l := k.locker
-	out := &pendingRelease{lock: k, attempt: k.attempt, tally: k.attempt.tallyRelease(l.quorum), entry: e, gap: k.gap(), limit: limit, missing: len(l.voters)}
+	out := &pendingRelease{
+		lock: k, attempt: k.attempt, replies: k.attempt.followRelease(l.quorum), entry: e, gap: k.gap(), limit: limit, missing: len(l.voters),
+	}
 	out.round.got = make([]*answer, len(l.voters))
 	for i := range l.voters {
 		if turn := &k.attempt.sequencers[i]; turn.enter() {
@@ -147,7 +149,7 @@ func (r *pendingRelease) release(i int) {
 // replied ends the release on node i.
 func (r *pendingRelease) replied(i int, fence int64, late time.Duration, a answer) {
 	att, l := r.attempt, r.attempt.locker
-	r.tally.add(i, a.err)
+	r.replies.add(i, a.err)
 	r.mu.Lock()
 	if !r.closed {
 		r.round.add(indexedAnswer{i, a})

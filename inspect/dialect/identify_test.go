@@ -23,7 +23,7 @@ func TestLockIsAWholeWord(t *testing.T) {
 func TestIdentify(t *testing.T) {
 	for _, c := range []struct {
 		key, value string
-		life       time.Duration
+		ttl        time.Duration
 		want       What
 	}{
 		{"import_lock", "1", time.Hour, Lock},
@@ -66,7 +66,7 @@ func TestIdentify(t *testing.T) {
 		var of Libraries
 		e := Text(c.key, c.value)
 		d, by := of.Recognise(e)
-		if got := of.Identify(Clues{Entry: e, Decoded: d, By: by, Life: c.life, Process: d.Holders[0].PID != 0, Signed: d.Holders[0].Owner != ""}); got.Is !=
+		if got := of.Identify(Clues{Entry: e, Decoded: d, By: by, Life: c.ttl, Process: d.Holders[0].PID != 0, Signed: d.Holders[0].Owner != ""}); got.Is !=
 			c.want || (got.Why == noDoubt) != (c.want == Lock) {
 			t.Errorf("%+v is %d: %s", c, got.Is, got.Why)
 		}
@@ -78,8 +78,8 @@ func TestIdentify(t *testing.T) {
 func FuzzIdentify(f *testing.F) {
 	f.Add("bull:a:1:lock", `"`, int64(0))
 	f.Add("qo_A\xffLock", "{}", int64(Endless))
-	f.Fuzz(func(t *testing.T, key, value string, life int64) {
-		c := Clues{Entry: Text(key, value), Life: time.Duration(life)}
+	f.Fuzz(func(t *testing.T, key, value string, ttl int64) {
+		c := Clues{Entry: Text(key, value), Life: time.Duration(ttl)}
 		c.Decoded, c.By = Recognise(c.Entry)
 		every := []string{"*"}
 		if (&Libraries{Named: every}).Identify(c).Is == Data || (&Libraries{Locks: every}).Identify(c).Is != Lock ||

@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-func identityOf(of Libraries, e Entry, life time.Duration) Identity {
-	c := Clues{Entry: e, Life: life}
+func identityOf(of Libraries, e Entry, ttl time.Duration) Identity {
+	c := Clues{Entry: e, Life: ttl}
 	c.Decoded, c.By = of.Recognise(e)
 	if len(c.Decoded.Holders) > 0 {
 		h := c.Decoded.Holders[0]
@@ -47,9 +47,9 @@ func TestLocksWithALongTTLOrNone(t *testing.T) {
 		{"user:7:id", vRandomUUID, Data},
 		{"login:lock:bob", "1", Data},
 	} {
-		for _, life := range []time.Duration{48 * time.Hour, Endless} {
-			if got := identityOf(Libraries{}, Text(c.key, c.value), life); got.Is != c.want {
-				t.Errorf("%+v with a TTL of %v is %d: %s", c, life, got.Is, got.Why)
+		for _, ttl := range []time.Duration{48 * time.Hour, Endless} {
+			if got := identityOf(Libraries{}, Text(c.key, c.value), ttl); got.Is != c.want {
+				t.Errorf("%+v with a TTL of %v is %d: %s", c, ttl, got.Is, got.Why)
 			}
 		}
 	}
@@ -77,12 +77,12 @@ func TestOneDecisionForAllCommands(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := anyEntry(t)
 		e.Key += rapid.SampledFrom([]string{"", "_lock", ":lock:account", ":lock_wait_ms", ":job", ":lock:config"}).Draw(t, "end")
-		life := rapid.SampledFrom([]time.Duration{time.Second, time.Hour, Endless}).Draw(t, "TTL")
-		found := identityOf(Libraries{}, e, life)
-		if given := identityOf(Libraries{Named: []string{globbed(e.Key)}}, e, life); given != found {
+		ttl := rapid.SampledFrom([]time.Duration{time.Second, time.Hour, Endless}).Draw(t, "TTL")
+		found := identityOf(Libraries{}, e, ttl)
+		if given := identityOf(Libraries{Named: []string{globbed(e.Key)}}, e, ttl); given != found {
 			t.Fatalf("%+v is %v when found and %v when given", e, found, given)
 		}
-		if searched := identityOf(Libraries{Searched: []string{"*e*", "*o*"}}, e, life); searched.Is != found.Is {
+		if searched := identityOf(Libraries{Searched: []string{"*e*", "*o*"}}, e, ttl); searched.Is != found.Is {
 			t.Fatalf("%+v is %v when found and %v when searched for by a word", e, found, searched)
 		}
 		if found.Is == Data && new(Libraries).Suggests(e.Key) {

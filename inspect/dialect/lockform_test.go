@@ -39,11 +39,11 @@ func TestAnIDFieldIsNoSureLock(t *testing.T) {
 		"orders:4:lease": Lock, "orders:lock:paid": Lock, "orders:lock:user_id:7": Lock,
 		"orders:lock:x7qId": Lock, "lock:next_id": Lock, "taught:lease_id": Lock,
 	} {
-		for _, life := range []time.Duration{time.Minute, Endless} {
-			c := Clues{Entry: Text(key, vRandomUUID), Life: life}
+		for _, ttl := range []time.Duration{time.Minute, Endless} {
+			c := Clues{Entry: Text(key, vRandomUUID), Life: ttl}
 			c.Decoded, c.By = of.Recognise(c.Entry)
 			if got := of.Identify(c); got.Is != want {
-				t.Errorf("%s for %s is %d: %s", key, life, got.Is, got.Why)
+				t.Errorf("%s for %s is %d: %s", key, ttl, got.Is, got.Why)
 			}
 		}
 	}

@@ -9,7 +9,7 @@ func TestAPrefixWithoutALockWordMakesNoLock(t *testing.T) {
 	of := Libraries{Prefix: "orders:", Named: []string{"orders:job:*"}}
 	for _, c := range []struct {
 		key, value string
-		life       time.Duration
+		ttl        time.Duration
 		want       What
 	}{
 		{"orders:1001", `{"id":1001,"user":"jane"}`, Endless, Perhaps},
@@ -22,7 +22,7 @@ func TestAPrefixWithoutALockWordMakesNoLock(t *testing.T) {
 		{"orders:job:7", "w1", time.Minute, Lock},
 		{"users:7", "w1", time.Minute, Data},
 	} {
-		clues := Clues{Entry: Text(c.key, c.value), Life: c.life}
+		clues := Clues{Entry: Text(c.key, c.value), Life: c.ttl}
 		clues.Decoded, clues.By = of.Recognise(clues.Entry)
 		clues.Process = clues.Decoded.Holders[0].PID != 0
 		if got := of.Identify(clues); got.Is != c.want {

@@ -16,7 +16,7 @@ func (pulp) Name() string { return "pulp" }
 
 func (pulp) Patterns() []string { return []string{pulpResource + "*", pulpTask + "*-*-*-*-*"} }
 
-var pulpHabits = Habits{
+var pulpBehaviour = Habits{
 	Endless:     true,
 	Consequence: "a task stays blocked until both its task: key and its resource locks are free; --owner releases all locks of a worker",
 }
@@ -29,12 +29,12 @@ func (pulp) Recognise(e Entry) (Decoded, bool) {
 		if (h.PID == 0 || strings.Count(h.Host, ".") == 1) && h.Token != "immediate-"+id {
 			return Decoded{}, false
 		}
-		return Decoded{Confidence: Likely, Kind: Job, Holders: []Holder{h}, Habits: pulpHabits}, true
+		return Decoded{Confidence: Likely, Kind: Job, Holders: []Holder{h}, Habits: pulpBehaviour}, true
 	}
 	if _, ok := under(e.Key, pulpResource); !ok {
 		return Decoded{}, false
 	}
-	d := Decoded{Confidence: Certain, Kind: ReadWrite, Habits: pulpHabits}
+	d := Decoded{Confidence: Certain, Kind: ReadWrite, Habits: pulpBehaviour}
 	if e.Type == "set" {
 		for _, i := range e.Items {
 			d.Holders = append(d.Holders, pulpHolder(i.Name, "read"))

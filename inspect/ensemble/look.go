@@ -65,7 +65,7 @@ type Looker struct {
 // Look implements [store.Server].
 func (l *Looker) Look(ctx context.Context, q store.Request) store.Report {
 	began, sent := time.Now(), l.Source.Requests()
-	r, err := l.look(ctx, q)
+	r, err := l.poll(ctx, q)
 	if err != nil {
 		r = store.Report{Err: Failure(err)}
 	} else if q.Facts && (q.Retry || !q.Answered || l.factsDue()) {
@@ -103,7 +103,7 @@ func (l *Looker) knownNames() *knownNames {
 	return l.known
 }
 
-func (l *Looker) look(ctx context.Context, q store.Request) (r store.Report, err error) {
+func (l *Looker) poll(ctx context.Context, q store.Request) (r store.Report, err error) {
 	began := time.Now()
 	if err := l.Source.Ping(ctx); err != nil {
 		return r, err

@@ -218,7 +218,7 @@ func TestUsers(t *testing.T) {
 	r.ctl("--user root:r user delete look", "--user root:r user add look:other", "--user root:r user grant-role look look")
 	l := r.get(in, "own:b")
 	// Older servers tell anybody the keys of a lease.
-	if told := fmt.Sprint(l.Findings); !strings.Contains(told, "cannot see") && !strings.Contains(told, "attached to other/") ||
+	if findings := fmt.Sprint(l.Findings); !strings.Contains(findings, "cannot see") && !strings.Contains(findings, "attached to other/") ||
 		r.get(in, "other").State != inspect.Unknown {
 		t.Errorf("%+v", l)
 	}

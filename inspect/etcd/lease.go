@@ -19,7 +19,7 @@ import (
 
 // lease is what one poll has read about an etcd lease. The zero value is no lease.
 type lease struct {
-	life    time.Duration // remaining TTL at the start of the poll
+	ttl     time.Duration // remaining TTL at the start of the poll
 	granted time.Duration // 0: the lease has ended since its key was read
 	overdue bool          // more than half is used up, and clients renew at a third
 	keys    []string      // sorted
@@ -43,7 +43,7 @@ func (s *server) lease(ctx context.Context, id int64, at time.Time) (l lease, er
 	// A member that has only just become the leader reports an unlimited TTL.
 	left := time.Duration(max(0, min(reply.Left, 2*reply.Granted))) * time.Second
 	end := s.ends.note(id, left, evidence.Trip{Sent: sent, Received: time.Now()})
-	l.life = cmp.Or(end.Sub(at), 1) // 0 would mean no expiry
+	l.ttl = cmp.Or(end.Sub(at), 1) // 0 would mean no expiry
 	for _, key := range reply.Keys {
 		l.keys = append(l.keys, string(key))
 	}

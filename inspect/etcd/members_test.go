@@ -34,12 +34,12 @@ func (r *rig) start(args ...string) {
 
 // says waits until a listing's result has the text.
 func (r *rig) says(in *inspect.Inspector, text string) {
-	var said string
-	defer func() { r.Log(said) }()
+	var message string
+	defer func() { r.Log(message) }()
 	labtest.Eventually(r, text, func() bool {
 		snap, err := in.Look(r.Context())
-		said = fmt.Sprintf("%+v %v", snap, err)
-		return strings.Contains(said, text)
+		message = fmt.Sprintf("%+v %v", snap, err)
+		return strings.Contains(message, text)
 	})
 }
 

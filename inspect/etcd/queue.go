@@ -62,7 +62,7 @@ func (l *lockQueue) listing(first lease) *evidence.Listing {
 	if l.patroni {
 		decoded = recipe.Patroni()
 	}
-	out := &evidence.Listing{Store: dialect.Etcd, Decoded: decoded, Life: first.life}
+	out := &evidence.Listing{Store: dialect.Etcd, Decoded: decoded, Life: first.ttl}
 	kv, held := l.holder()
 	if !held {
 		l.describeBlocked(name, out)

@@ -24,17 +24,17 @@ func (c *Case) heldSince() (since time.Time, minimum, assumed bool) {
 	if !since.IsZero() && !minimum {
 		return since, false, false
 	}
-	told, exact := c.recordedSince()
+	recorded, exact := c.recordedSince()
 	fromTTL := dialect.AgeIsFromTTL(c.lock.Library)
 	switch {
-	case told.IsZero(), told.After(c.now):
+	case recorded.IsZero(), recorded.After(c.now):
 	// The value has no timestamp, or has a deadline, or the holder's clock is ahead.
-	case evidence.MomentOf(told) < tr.absentAt:
+	case evidence.MomentOf(recorded) < tr.absentAt:
 	// The lock was seen without this token later: the token is older than the hold.
 	case fromTTL && c.waitersAskOtherTTL():
 	// The application has changed the default.
-	case since.IsZero(), told.Before(since):
-		return told, !exact, fromTTL
+	case since.IsZero(), recorded.Before(since):
+		return recorded, !exact, fromTTL
 	}
 	return since, minimum, false
 }
@@ -47,11 +47,11 @@ func (c *Case) waitersAskOtherTTL() bool {
 // recordedSince is when the subject already had the lock, according to a timestamp in its value or in the store.
 func (c *Case) recordedSince() (at time.Time, exact bool) {
 	tr := c.track
-	if tr.subject.tokenUnknown {
+	if tr.tracked.tokenUnknown {
 		if read := c.ballots.anyReading(); read.Usable() && !read.Recognised().KnownForm() {
 			at, exact = dialect.HashHeldBy(read.Entry(), c.now)
 		}
-	} else if h, ok := tr.lastRead.Holder(tr.subject.token); ok {
+	} else if h, ok := tr.lastRead.Holder(tr.tracked.token); ok {
 		what := tr.lastRead.Recognised() // the library, and so the time, may be known from an auxiliary key
 		at, exact = dialect.HeldBy(what.Releaser(what.Dialect), c.id.Key, h, c.now)
 	}
@@ -72,7 +72,7 @@ func (c *Case) recordedSince() (at time.Time, exact bool) {
 // recallEarlierRuns applies what earlier dlock runs know about the age of a subject that predates our first poll.
 func (c *Case) recallEarlierRuns() {
 	tr := c.track
-	token, used := tr.subject.token, c.lastUse()
+	token, used := tr.tracked.token, c.lastUse()
 	if c.Store != dialect.Redis {
 		token = c.holdName()
 		if token == "" {
@@ -104,7 +104,7 @@ func (c *Case) recallEarlierRuns() {
 // A saved time may be too early, so it can show that the holder renews on time, but not that it has stopped.
 func (c *Case) recallRenewal(heldAt time.Time) {
 	tr, expiry := c.track, c.verdict.Expiry
-	last, period := c.RenewedBefore(c.id, tr.subject.token, expiry)
+	last, period := c.RenewedBefore(c.id, tr.tracked.token, expiry)
 	if last.Before(heldAt) || expiry.At.IsZero() {
 		return
 	}
@@ -139,7 +139,7 @@ func (l *Lock) YoungSince() time.Time {
 // restartedSince reports whether the subject is a non-unique value without a TTL, and too many of its nodes
 // have had an outage since at to prove that it is still the same hold.
 func (c *Case) restartedSince(at time.Time) bool {
-	return c.verdict.Expiry.Never && c.interrupted(c.track.subject, func(n int) bool { return !at.Before(c.lastOutage[c.ballots[n].Node.Name]) })
+	return c.verdict.Expiry.Never && c.interrupted(c.track.tracked, func(n int) bool { return !at.Before(c.lastOutage[c.ballots[n].Node.Name]) })
 }
 
 // mayBeReacquired reports whether the subject is a non-unique value whose copies may have been
@@ -216,13 +216,13 @@ func (tr *openTrack) resetAge(now time.Time) {
 
 // lastUse is the latest access to a copy of the first owner according to idle times, or zero if unknown.
 func (c *Case) lastUse() (used time.Time) {
-	tallies := c.verdict.Tallies
+	tokenVotes := c.verdict.Tallies
 	for _, b := range c.ballots {
 		s := &b.Sample
 		if !b.Answers || !b.Sampled || s.Presence != evidence.Present || !s.IdleAsked {
 			continue
 		}
-		if at := s.TouchedAt(); at.After(used) && (len(tallies) == 0 || b.stores(tallies[0].Token)) {
+		if at := s.TouchedAt(); at.After(used) && (len(tokenVotes) == 0 || b.stores(tokenVotes[0].Token)) {
 			used = at
 		}
 	}
@@ -231,7 +231,7 @@ func (c *Case) lastUse() (used time.Time) {
 
 // seenSince is when the subject acquired the lock according to dlock's own observations.
 func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since time.Time, minimum bool) {
-	if tr.subject.tokenUnknown {
+	if tr.tracked.tokenUnknown {
 		// Without the token, a change of holder would go unnoticed.
 		return time.Time{}, false
 	}
@@ -254,12 +254,12 @@ func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since tim
 // rememberAge updates the subject's age from idle times and from the acquisition time in fencing keys.
 func (c *Case) rememberAge() {
 	tr := c.track
-	if tr.subject.tokenUnknown {
+	if tr.tracked.tokenUnknown {
 		return
 	}
 	c.rememberListed()
 	var few [fewNodes]time.Time
-	touched := kthTime(c.ballots.collect(few[:0], tr.subject, func(b *Ballot) time.Time {
+	touched := kthTime(c.ballots.collect(few[:0], tr.tracked, func(b *Ballot) time.Time {
 		if b.Sample.Touched == nil {
 			return time.Time{}
 		}
@@ -272,7 +272,7 @@ func (c *Case) rememberAge() {
 	if tr.granted != 0 {
 		return
 	}
-	granted := kthTime(c.ballots.collect(few[:0], tr.subject, func(b *Ballot) time.Time {
+	granted := kthTime(c.ballots.collect(few[:0], tr.tracked, func(b *Ballot) time.Time {
 		at, _ := b.toLocalTime(b.Sample.Beside.GrantedAt())
 		return at
 	}), c.Quorum)

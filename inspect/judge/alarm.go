@@ -93,7 +93,7 @@ func statusOf(c Cause) (status Status, found bool) {
 
 // holdID tells one hold of a key from the next, even if both store the same value.
 type holdID struct {
-	subject   holder
+	holder    holder
 	firstSeen evidence.Moment
 }
 
@@ -110,8 +110,8 @@ type alarm struct {
 	reported            Cause // by the last event, 0 for none
 }
 
-// judgedLock is a lock of the current step that has an alarm. event has its key and holder.
-type judgedLock struct {
+// alarmedLock is a lock of the current step that has an alarm. event has its key and holder.
+type alarmedLock struct {
 	*Lock
 	alarm *alarm
 	event Event
@@ -120,7 +120,7 @@ type judgedLock struct {
 // waitersGone is the idle time that shows that the likely waiters of a stuck lock have given up.
 const waitersGone = 20 * time.Second
 
-func (c *Case) holdID() holdID { return holdID{c.track.subject, c.track.firstSeen} }
+func (c *Case) holdID() holdID { return holdID{c.track.tracked, c.track.firstSeen} }
 
 // alarmOfHold returns the alarm about the present hold, or nil.
 func (c *Case) alarmOfHold() *alarm {
@@ -137,7 +137,7 @@ func (c *Case) trackAlarm() {
 		return
 	}
 	if len(l.Findings) > 0 || c.alarms[c.id.Key] != nil || c.stuck.waits.Deadlocked {
-		c.noteAlarm(l, &c.stuck, c.holdID(), Event{Token: c.shownToken(c.track.subject), Owner: c.ownerName(c.track.subject)})
+		c.noteAlarm(l, &c.stuck, c.holdID(), Event{Token: c.shownToken(c.track.tracked), Owner: c.ownerName(c.track.tracked)})
 	}
 }
 
@@ -161,17 +161,17 @@ func (t *History) noteAlarm(l *Lock, s *stuckCase, hold holdID, event Event) {
 		t.leaveLeak(key, a)
 	}
 	event.Key = key
-	t.judged = append(t.judged, judgedLock{l, a, event})
+	t.alarmed = append(t.alarmed, alarmedLock{l, a, event})
 }
 
 // endAlarms completes the locks of the current step that have an alarm, and adds the events for changes. It
 // returns the keys that need another step.
 func (t *History) endAlarms() (again []string) {
 	again = t.updateLeaks()
-	for _, j := range t.judged {
+	for _, j := range t.alarmed {
 		t.relate(j)
 	}
-	for _, j := range t.judged {
+	for _, j := range t.alarmed {
 		a, cause := j.alarm, causeOf(j.Status())
 		switch {
 		case cause == a.reported:
@@ -184,12 +184,12 @@ func (t *History) endAlarms() (again []string) {
 			delete(t.alarms, j.ID.Key)
 		}
 	}
-	clear(t.judged)
-	t.judged = t.judged[:0]
+	clear(t.alarmed)
+	t.alarmed = t.alarmed[:0]
 	return again
 }
 
-func (t *History) reportAlarm(j judgedLock, cause Cause) {
+func (t *History) reportAlarm(j alarmedLock, cause Cause) {
 	e := j.event
 	e.At, e.Kind = t.now, AlarmRaised
 	r := Reason{Cause: cause}
@@ -204,7 +204,7 @@ func (t *History) reportAlarm(j judgedLock, cause Cause) {
 }
 
 // endNote says why an alarm has ended. Only samples show a convoy, and one that is short or follows a pause may miss it.
-func (j judgedLock) endNote() string {
+func (j alarmedLock) endNote() string {
 	was, _ := statusOf(j.alarm.reported)
 	switch {
 	case j.alarm.traceLapsed:

@@ -64,8 +64,8 @@ func usually(longest, ttl time.Duration) change {
 	}
 }
 
-func library(name string, habits dialect.Habits) change {
-	return func(s *scene) { s.Library, s.Habits = name, habits }
+func library(name string, behaviour dialect.Habits) change {
+	return func(s *scene) { s.Library, s.Habits = name, behaviour }
 }
 
 func withFinding(id string) change {
@@ -92,7 +92,7 @@ func assessed(changes ...change) (*Lock, Assessment) {
 	t.now = assessedAt
 	c := Case{History: t, track: new(new(Track).open()), lock: l, grouped: evidence.Known(s.group), stuck: stuckCase{now: assessedAt}}
 	l.Flags = append(l.Flags, c.flags()...)
-	c.judgeRunning()
+	c.classifyRunning()
 	l.Findings = append(c.findings(), s.added...)
 	l.raiseBlocking()
 	return l, l.Assess(s.group, assessedAt)

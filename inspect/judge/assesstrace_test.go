@@ -58,9 +58,9 @@ func TestDataThatClientsKeepTryingIsOnlyASuspect(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	waiter := []HeardClient{{Addr: "10.0.0.1:1", Certain: true, Count: 1}}
 	for _, c := range []struct {
-		key   string
-		heard Heard
-		want  bool
+		key    string
+		traced Heard
+		want   bool
 	}{
 		{"shop.invoices", Heard{FailedAttempts: 9, Waiters: waiter}, true},
 		{"shop.invoices", Heard{FailedAttempts: 1}, true},
@@ -72,10 +72,10 @@ func TestDataThatClientsKeepTryingIsOnlyASuspect(t *testing.T) {
 			ID: ID{Key: c.key}, State: Held, Flags: []Flag{Data}, Owners: []Owner{{Token: "1", Holds: true}},
 			Expiry: evidence.Expiry{Never: true}, HeldSince: now.Add(-time.Hour), HeldIsMinimum: true,
 		}
-		c.heard.At = now
-		a := data.WithHeard(c.heard).Assess(nil, now)
+		c.traced.At = now
+		a := data.WithHeard(c.traced).Assess(nil, now)
 		if a.Suspect() != c.want || a.Status.Problem() || !data.Has(Data) {
-			t.Errorf("%s, %+v: %+v", c.key, c.heard, a)
+			t.Errorf("%s, %+v: %+v", c.key, c.traced, a)
 		}
 	}
 }
@@ -112,9 +112,9 @@ func TestAnAlarmThatOnlyATraceShowsIsNotRefutedByItsEnd(t *testing.T) {
 		waits.At = s.now
 		s.log.NewTrace().Contended("lock:x", waits, s.now)
 		s.wait(holds.ContentionLasts + time.Second)
-		last := s.track.journal.events[len(s.track.journal.events)-1]
+		last := s.track.eventLog.events[len(s.track.eventLog.events)-1]
 		if last.Kind != AlarmEnded || !strings.HasPrefix(last.Text, want) {
-			t.Errorf("want %q: %+v", want, s.track.journal.events)
+			t.Errorf("want %q: %+v", want, s.track.eventLog.events)
 		}
 	}
 }

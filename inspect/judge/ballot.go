@@ -173,11 +173,11 @@ func (b *Ballot) find(token string) (dialect.Holder, evidence.Expiry, bool) {
 
 // lastExpiry is when the node's last holder expires. Deadlines in the value count, since the key may have no TTL.
 func (b *Ballot) lastExpiry() evidence.Expiry {
-	end, told := evidence.Expiry{}, false
+	end, known := evidence.Expiry{}, false
 	for _, e := range b.holders() {
-		end, told = evidence.Later(end, e), true
+		end, known = evidence.Later(end, e), true
 	}
-	if !told {
+	if !known {
 		return b.Sample.Expiry()
 	}
 	return end

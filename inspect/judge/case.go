@@ -62,24 +62,24 @@ func (t *History) Step(track *Track, id ID, ballots Ballots) Ruling {
 	}
 	c.hasNewSample = c.anyNewSample()
 
-	told, shown := len(t.pending), tr.identified && tr.identity.Is != dialect.Data
-	c.identify()                    // identity.go: whether the key is a lock at all
-	c.classifyValues()              // mask.go: whether its value may be shown
-	c.decide()                      // verdict.go: who holds the lock
-	c.trackTurnover()               // hot.go: whether it changes hands faster than it is read
-	c.events()                      // events.go: what happened since the last step
-	c.trackLoss(c.pending[told:])   // lost.go: whether a hold ended early without a release
-	c.trackEnding(c.pending[told:]) // habit.go: the record of the hold that has ended
-	c.trackExpiry(c.pending[told:]) // retaken.go: whether two holders may overlap
-	c.trackFailover()               // failover.go: whether the hold survived a change of primary
-	c.remember()                    // track.go: what the next step compares with
-	c.reviewRenewal()               // reacquired.go: whether a trace shows the last renewal to be an acquisition
-	c.fill()                        // fill.go: the Lock, with its flags and findings
-	c.reportNoTTL()                 // events.go: whether a hold without a TTL is no longer young
-	c.trackAlarm()                  // alarm.go: whether it has become stuck, or is no longer
+	firstEvent, shown := len(t.pending), tr.identified && tr.identity.Is != dialect.Data
+	c.identify()                          // identity.go: whether the key is a lock at all
+	c.classifyValues()                    // mask.go: whether its value may be shown
+	c.decide()                            // verdict.go: who holds the lock
+	c.trackTurnover()                     // hot.go: whether it changes hands faster than it is read
+	c.events()                            // events.go: what happened since the last step
+	c.trackLoss(c.pending[firstEvent:])   // lost.go: whether a hold ended early without a release
+	c.trackEnding(c.pending[firstEvent:]) // habit.go: the record of the hold that has ended
+	c.trackExpiry(c.pending[firstEvent:]) // retaken.go: whether two holders may overlap
+	c.trackFailover()                     // failover.go: whether the hold survived a change of primary
+	c.remember()                          // track.go: what the next step compares with
+	c.reviewRenewal()                     // reacquired.go: whether a trace shows the last renewal to be an acquisition
+	c.fill()                              // fill.go: the Lock, with its flags and findings
+	c.reportNoTTL()                       // events.go: whether a hold without a TTL is no longer young
+	c.trackAlarm()                        // alarm.go: whether it has become stuck, or is no longer
 	unwanted := tr.identity.Is != dialect.Lock && c.Sought != nil && !c.Sought(id.Key)
 	if unwanted || tr.identity.Is == dialect.Data && !shown && !c.Libraries.Lists(id.Key) {
-		t.pending = t.pending[:told]
+		t.pending = t.pending[:firstEvent]
 	}
 
 	cont, dispute := tr.contention(), ballots.Dispute()

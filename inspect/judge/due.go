@@ -121,6 +121,6 @@ func (tr *Track) becomesExpiring(l *Lock, at time.Time) bool {
 }
 
 // Repeat records the TTL from an otherwise unchanged sample.
-func (tr *Track) Repeat(voter int, life time.Duration, asked *evidence.Trip) {
-	tr.nodes[voter].ttl, tr.nodes[voter].asked = life, asked
+func (tr *Track) Repeat(voter int, ttl time.Duration, asked *evidence.Trip) {
+	tr.nodes[voter].ttl, tr.nodes[voter].asked = ttl, asked
 }

@@ -32,7 +32,7 @@ func TestNoNameChangesTheCausesOfAnEvent(t *testing.T) {
 		s := newStage(t, 1, Rules{})
 		s.step(has(lockcore.Token{UUID: uuid.New(), Ticket: s.now.UnixMicro(), Owner: name}.String(), time.Minute))
 		l, _ := s.step(has("77bebbbb-93aa-4c1e-8e0b-55d1c02f0142", time.Minute))
-		e := s.track.journal.events[0]
+		e := s.track.eventLog.events[0]
 		if r := e.Why(); e.Kind != HandedOver || r.Cause != 0 || r.Unseen != 0 || r.From == "" || l.Retaken() {
 			t.Errorf("a handover from %q: %+v, %+v", name, e, r)
 		}

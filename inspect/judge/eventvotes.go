@@ -26,14 +26,14 @@ type voteLoss struct {
 // fewer than a quorum are reachable, that applies to every lock, and the node events report it.
 func (c *Case) addVoteEvents(changes nodeChanges, h holder) {
 	tr := c.track
-	told := countFunc(c.ballots, (*Ballot).voteKnown)
+	knownVotes := countFunc(c.ballots, (*Ballot).voteKnown)
 	have := countFunc(c.ballots, func(b *Ballot) bool { return b.voteKnown() && b.has(h) })
 	open := c.verdict.State == Unknown
-	telling := !open || told >= c.Quorum
+	conclusive := !open || knownVotes >= c.Quorum
 	switch {
 	case len(changes.lost) > 0 && tr.voteLoss != nil:
 		tr.voteLoss = &voteLoss{tr.voteLoss.since, slices.Concat(tr.voteLoss.nodes, changes.lost)}
-	case len(changes.lost) > 0, tr.voteLoss == nil && open && telling && !tr.doubtReported:
+	case len(changes.lost) > 0, tr.voteLoss == nil && open && conclusive && !tr.doubtReported:
 		tr.voteLoss = &voteLoss{c.now, changes.lost}
 	case tr.voteLoss != nil && !open && len(tr.voteLoss.nodes) == 0:
 		tr.voteLoss = nil
@@ -41,7 +41,7 @@ func (c *Case) addVoteEvents(changes nodeChanges, h holder) {
 	back := len(changes.gained) > 0 && (changes.late || tr.voteLoss != nil && len(tr.voteLoss.nodes) > 0)
 	l := tr.voteLoss
 	regained := l != nil && back && len(l.nodes) > 0
-	outlived := l != nil && telling && c.now.Sub(l.since) >= propagationTime && c.hasNewSample
+	outlived := l != nil && conclusive && c.now.Sub(l.since) >= propagationTime && c.hasNewSample
 	if regained || outlived {
 		text, nodes := fmt.Sprintf("now on %d of %d nodes", have-len(changes.gained), len(c.ballots)), l.nodes
 		if len(nodes) > 0 {

@@ -42,21 +42,21 @@ func TestNodeByNodeIsOneEvent(t *testing.T) {
 		}
 		n := rapid.SampledFrom([]int{1, 3, 5}).Draw(rt, "nodes")
 		s := newStage(t, n, Rules{})
-		const life = 8 * time.Second
+		const ttl = 8 * time.Second
 		nodes := make([]written, n)
 		at := s.now.Add(3 * time.Second)
-		everywhere := func(life time.Duration) {
+		everywhere := func(ttl time.Duration) {
 			one := at
 			for i := range nodes {
-				nodes[i] = append(nodes[i], struct{ at, end time.Time }{one, one.Add(life)})
+				nodes[i] = append(nodes[i], struct{ at, end time.Time }{one, one.Add(ttl)})
 				one = one.Add(ms(120, "until the next node"))
 			}
 		}
-		everywhere(life)
+		everywhere(ttl)
 		want := []EventKind{Taken}
 		for range rapid.IntRange(0, 3).Draw(rt, "renewals") {
 			at = at.Add(3*time.Second + ms(1000, "period"))
-			everywhere(life)
+			everywhere(ttl)
 			want = append(want, Renewed)
 		}
 		if rapid.Bool().Draw(rt, "released") {
@@ -64,19 +64,19 @@ func TestNodeByNodeIsOneEvent(t *testing.T) {
 			everywhere(0)
 			want = append(want, Released)
 		} else {
-			at = at.Add(life)
+			at = at.Add(ttl)
 			want = append(want, Ended)
 		}
 		interval := 100*time.Millisecond + ms(900, "interval")
 		var got []EventKind
 		for s.now.Before(at.Add(3 * time.Second)) {
-			look := interval + ms(50, "late")
+			poll := interval + ms(50, "late")
 			answers := make([]says, n)
 			for i := range answers {
 				late := ms(80, "answer")
 				answers[i] = func(now time.Time) evidence.Sample { return nodes[i].says(now.Add(-late), now.Add(-late/2), now) }
 			}
-			_, events := s.after(look, answers...)
+			_, events := s.after(poll, answers...)
 			got = append(got, events...)
 		}
 		if !slices.Equal(got, want) {
@@ -90,9 +90,9 @@ func TestNodeByNodeIsOneEvent(t *testing.T) {
 func TestTremblingEndIsNoRenewal(t *testing.T) {
 	s := newStage(t, 5, Rules{})
 	for i := range 20 {
-		life := time.Minute - time.Duration(i)*time.Second
-		answers := all(5, has("aaaa", life))
-		answers[i%5] = has("aaaa", life+100*time.Millisecond)
+		ttl := time.Minute - time.Duration(i)*time.Second
+		answers := all(5, has("aaaa", ttl))
+		answers[i%5] = has("aaaa", ttl+100*time.Millisecond)
 		if l, events := s.step(answers...); len(events) != 0 || l.Renewals != 0 {
 			t.Fatalf("look %d: %v, %d renewals", i+1, events, l.Renewals)
 		}
@@ -102,15 +102,15 @@ func TestTremblingEndIsNoRenewal(t *testing.T) {
 // What is told while nobody can tell who holds a lock claims neither that it is held
 // nor that it is free, and says on whose word it hangs.
 func TestDoubtIsTold(t *testing.T) {
-	life := func(d time.Duration) says { return has("aaaa", d*time.Second) }
+	withTTL := func(d time.Duration) says { return has("aaaa", d*time.Second) }
 	s := newStage(t, 5, Rules{})
-	s.step(life(10), life(10), life(10), free, nil)
-	s.step(life(9), life(9), free, free, nil)
-	s.step(life(8), life(8), free, free, nil)
-	s.step(life(7), life(7), free, free, life(7))
-	s.step(life(6), life(6), nil, free, nil)
-	s.step(life(5), life(5), nil, free, nil)
-	events := s.track.journal.events
+	s.step(withTTL(10), withTTL(10), withTTL(10), free, nil)
+	s.step(withTTL(9), withTTL(9), free, free, nil)
+	s.step(withTTL(8), withTTL(8), free, free, nil)
+	s.step(withTTL(7), withTTL(7), free, free, withTTL(7))
+	s.step(withTTL(6), withTTL(6), nil, free, nil)
+	s.step(withTTL(5), withTTL(5), nil, free, nil)
+	events := s.track.eventLog.events
 	want := []Event{
 		{Kind: LostNode, Node: "n3", Text: "now on 2 of 5 nodes; missing on n3; n5 cannot be read, so the state is unknown"},
 		{Kind: GainedNode, Text: "now on 3 of 5 nodes"},
@@ -151,7 +151,7 @@ func TestReplicaIsNoVoteThatIsMissing(t *testing.T) {
 	s.master = map[int]string{4: "n1"}
 	s.step(all(5, free)...)
 	s.step(all(5, a)...)
-	if e := s.track.journal.events; len(e) != 1 || e[0].Text != "4 of 5 nodes" {
+	if e := s.track.eventLog.events; len(e) != 1 || e[0].Text != "4 of 5 nodes" {
 		t.Errorf("%+v", e)
 	}
 	for range 3 {

@@ -72,27 +72,27 @@ func (p Plan) ByValue() Plan {
 // compareShown makes a step compare the expiry of its copy. A node that did not report one is compared with
 // the owner's other copies.
 func (s *Step) compareShown(l *Lock, c Copy, o Owner) {
-	expiry, life := c.Expiry, seenTTL{at: c.SampledAt, rtt: c.RTT, clock: c.clock}
-	if !expiry.IsKnown() || life.at.IsZero() {
-		expiry, life = o.Expiry, seenTTL{at: lastRead(l)}
+	expiry, seen := c.Expiry, seenTTL{at: c.SampledAt, rtt: c.RTT, clock: c.clock}
+	if !expiry.IsKnown() || seen.at.IsZero() {
+		expiry, seen = o.Expiry, seenTTL{at: lastRead(l)}
 	}
-	if expiry.IsKnown() && !life.at.IsZero() {
-		life.never, life.left = expiry.Never, expiry.At.Sub(life.at)
-		s.compare(life)
+	if expiry.IsKnown() && !seen.at.IsZero() {
+		seen.never, seen.left = expiry.Never, expiry.At.Sub(seen.at)
+		s.compare(seen)
 	}
 }
 
-func (s *Step) compare(life seenTTL) {
-	a, ok := s.action.Unchanged(life.shown())
+func (s *Step) compare(seen seenTTL) {
+	a, ok := s.action.Unchanged(seen.shown())
 	if !ok {
 		return
 	}
 	// The script allows for an error of a second, and the read accounts for up to half its round trip.
-	if life.clock != 0 && !life.never && life.rtt < time.Second {
-		a = a.ExpiringAt(life.at.Add(life.left + life.rtt/2 + life.clock.ahead()))
+	if seen.clock != 0 && !seen.never && seen.rtt < time.Second {
+		a = a.ExpiringAt(seen.at.Add(seen.left + seen.rtt/2 + seen.clock.ahead()))
 	}
 	s.plain = cmp.Or(s.plain, s.action)
-	s.action, s.seen, s.Command = &a, &life, a.Command
+	s.action, s.seen, s.Command = &a, &seen, a.Command
 }
 
 // nodeClock is a node's ClockOffset, packed to keep [Copy] small: 2 × milliseconds + 1, or 0 if unknown.

@@ -35,7 +35,7 @@ func (c *Case) fill() {
 	l.Flags = c.flagPossibleLock(c.confirmedFlags(c.flags()))
 	l.byGlob = c.track.identity.Why == dialect.ByGlob
 	c.trackTrends()
-	c.judgeRunning()
+	c.classifyRunning()
 	l.Findings = c.findings()
 	l.raiseBlocking()
 	if v.State == Expired {
@@ -137,10 +137,10 @@ func (c *Case) fillOwners() {
 	if len(v.Tallies) > 0 {
 		l.Owners = c.Room.owners.Take(len(v.Tallies))[:0]
 	}
-	for n, tally := range v.Tallies {
+	for n, tokenVotes := range v.Tallies {
 		var o Owner
 		for _, b := range c.ballots {
-			if h, _, ok := b.find(tally.Token); ok && b.Answers {
+			if h, _, ok := b.find(tokenVotes.Token); ok && b.Answers {
 				o = ownerOf(h)
 				if n == 0 && l.Library == "" {
 					l.describe(b.Sample.Reading)
@@ -148,8 +148,8 @@ func (c *Case) fillOwners() {
 				break
 			}
 		}
-		o.Token, o.Expiry, o.Loss, o.Holds = tally.Token, tally.Expiry, tally.Loss, n < v.Holders
-		o.Votes = c.votes(tally)
+		o.Token, o.Expiry, o.Loss, o.Holds = tokenVotes.Token, tokenVotes.Expiry, tokenVotes.Loss, n < v.Holders
+		o.Votes = c.votes(tokenVotes)
 		if l.Library == dialect.Unknown && o.Since.After(c.now) {
 			o.Since = time.Time{} // a future timestamp is a deadline
 		}
@@ -188,15 +188,15 @@ func (c *Case) fillOwners() {
 }
 
 // votes returns the names of the nodes that store a token. Most locks are on the same nodes and share one slice.
-func (c *Case) votes(tally Tally) []string {
-	if len(tally.Nodes) == 0 {
+func (c *Case) votes(tokenVotes Tally) []string {
+	if len(tokenVotes.Nodes) == 0 {
 		return nil
 	}
-	if slices.EqualFunc(c.voted, tally.Nodes, func(name string, i int) bool { return name == c.ballots[i].Node.Name }) {
+	if slices.EqualFunc(c.voted, tokenVotes.Nodes, func(name string, i int) bool { return name == c.ballots[i].Node.Name }) {
 		return c.voted
 	}
-	c.voted = make([]string, len(tally.Nodes))
-	for n, i := range tally.Nodes {
+	c.voted = make([]string, len(tokenVotes.Nodes))
+	for n, i := range tokenVotes.Nodes {
 		c.voted[n] = c.ballots[i].Node.Name
 	}
 	return c.voted
@@ -236,8 +236,8 @@ func (c *Case) fillCompanions() {
 			l.Waiters = evidence.Known(max(l.Waiters.Value, x.Waiting))
 			l.WaiterList, l.WaitersAreProcesses = x.Waiters, x.WaitingProcesses
 		}
-		storesSubject := len(c.verdict.Tallies) == 0 || b.stores(c.verdict.Tallies[0].Token)
-		if storesSubject && x.FenceKnown {
+		storesHolder := len(c.verdict.Tallies) == 0 || b.stores(c.verdict.Tallies[0].Token)
+		if storesHolder && x.FenceKnown {
 			counters = append(counters, x.Fence)
 		}
 	}
@@ -253,13 +253,13 @@ func (c *Case) fillCompanions() {
 // fillHistory sets what comes from earlier polls: the full TTL, renewals, age, idle time and events.
 func (c *Case) fillHistory() {
 	l, tr, v := c.lock, c.track, &c.verdict
-	if tr.subject != (holder{}) && l.State != Expired && (len(l.Owners) == 0 || l.Owners[0].Token == tr.subject.token) {
+	if tr.tracked != (holder{}) && l.State != Expired && (len(l.Owners) == 0 || l.Owners[0].Token == tr.tracked.token) {
 		l.FullTTL = tr.fullTTL
 		l.Renewals, l.LastRenewal = int(tr.renewals), tr.lastRenewal.Time()
 		l.RenewalPeriod = tr.renewalTimer.period()
 	}
 	// If no reachable node has the token, the hold may have ended long ago.
-	holderStillSeen := v.Agree > 0 && tr.holder.held && tr.holder == tr.subject
+	holderStillSeen := v.Agree > 0 && tr.holder.held && tr.holder == tr.tracked
 	if l.State == Held || l.State == Unknown && holderStillSeen {
 		var assumed bool
 		l.HeldSince, l.HeldIsMinimum, assumed = c.heldSince()

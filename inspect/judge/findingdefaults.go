@@ -20,9 +20,9 @@ func (c *Case) defaultRenewalText() string {
 
 // mayHaveDefaultTTL reports whether the library never renews the lock, and its TTL may be the default one.
 func (c *Case) mayHaveDefaultTTL() bool {
-	l, life := c.lock, c.defaultTTL()
+	l, ttl := c.lock, c.defaultTTL()
 	neverRenewed := c.held() && l.Habits.Renews == 0
-	return life > 0 && neverRenewed && !l.Expiry.At.IsZero() && l.FullTTL <= life
+	return ttl > 0 && neverRenewed && !l.Expiry.At.IsZero() && l.FullTTL <= ttl
 }
 
 func (c *Case) defaultTTLText() string {

@@ -26,9 +26,9 @@ const (
 	minRenewalsForever = 10
 	// longTTL is the TTL above which milliseconds were probably passed as seconds.
 	longTTL = 24 * time.Hour
-	// endlessTTL is the TTL above which a library that needs none means "never", as malkusch/lock does.
+	// neverExpiresTTL is the TTL above which a library that needs none means "never", as malkusch/lock does.
 	// A TTL is read as 100 years at most.
-	endlessTTL = 90 * 365 * 24 * time.Hour
+	neverExpiresTTL = 90 * 365 * 24 * time.Hour
 	// longIdle is the shortest idle time worth reporting. A shorter one is mostly the time since a waiter
 	// or another dlock read the key.
 	longIdle = time.Minute
@@ -154,7 +154,7 @@ func (c *Case) renewalStopped() bool { return c.lock.renews() > 0 && c.stuck.Hol
 
 // renewedRegularly excludes a value such as 1, for which each new TTL may have been a new hold.
 func (c *Case) renewedRegularly() bool {
-	token := c.track.subject.token
+	token := c.track.tracked.token
 	return c.lock.RenewalPeriod != 0 && (dialect.NamesHolder(token) || !c.track.lastRead.Repeats(token))
 }
 
@@ -186,7 +186,7 @@ func (c *Case) ttlsDifferText() string {
 
 func (c *Case) wrongUnit() bool {
 	h := &c.lock.Habits
-	longByDesign := h.Lingers || h.Enqueued || h.Endless && c.left() > endlessTTL
+	longByDesign := h.Lingers || h.Enqueued || h.Endless && c.left() > neverExpiresTTL
 	return c.left() > longTTL && c.lock.State != Unknown && !longByDesign && !c.usuallyExpires()
 }
 

@@ -26,7 +26,7 @@ func TestLockFindings(t *testing.T) {
 		change(&l)
 		return l
 	}
-	habits := dialect.Habits{Renews: 10 * time.Second}
+	behaviour := dialect.Habits{Renews: 10 * time.Second}
 	usual := &Stats{Holds: 5, Total: 10 * time.Second, Longest: 3 * time.Second}
 	tests := []struct {
 		name string
@@ -56,13 +56,17 @@ func TestLockFindings(t *testing.T) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Expiry = 5, ago(14*time.Second), 10*time.Second, in(16*time.Second)
 		}), Track{samples: 70}, "", ""},
 		{"its library renews, and this one was not used",
-			base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(22*time.Second), in(8*time.Second) }),
+			base(func(l *Lock) {
+				l.Habits, l.Idle, l.Expiry = behaviour, evidence.Known(22*time.Second), in(8*time.Second)
+			}),
 			Track{samples: 1}, "renewal-stopped low", "redisson renews a lock every 10s"},
 		{"a guessed library", base(func(l *Lock) { l.Confidence, l.Flags, l.Habits.Careless = dialect.Possible, []Flag{NoExpiry}, true }),
 			Track{}, "careless low", "redisson (assumed) releases"},
 		{"its library renews, and this one was used",
-			base(func(l *Lock) { l.Habits, l.Idle, l.Expiry = habits, evidence.Known(8*time.Second), in(22*time.Second) }), Track{samples: 1}, "", ""},
-		{"its library renews, and we watched it run down", base(func(l *Lock) { l.Habits, l.Expiry = habits, in(8*time.Second) }),
+			base(func(l *Lock) {
+				l.Habits, l.Idle, l.Expiry = behaviour, evidence.Known(8*time.Second), in(22*time.Second)
+			}), Track{samples: 1}, "", ""},
+		{"its library renews, and we watched it run down", base(func(l *Lock) { l.Habits, l.Expiry = behaviour, in(8*time.Second) }),
 			Track{samples: 22, firstSeen: evidence.MomentOf(ago(22 * time.Second))}, "renewal-stopped low", "Not renewed for 22s"},
 		{"ends far apart", base(func(l *Lock) {
 			l.Copies = append(l.Copies, Copy{Node: "n2", Answer: AnswerHeld, Expiry: in(20 * time.Second)},
@@ -95,7 +99,7 @@ func TestLockFindings(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			c := Case{History: &History{locks: newLockHistories(maxLockEvents), now: now}, track: new(tt.e.open()), lock: &tt.lock}
-			c.judgeRunning()
+			c.classifyRunning()
 			// Flags have findings of their own.
 			got := slices.DeleteFunc(c.findings(), func(f Finding) bool { return tt.lock.Has(Flag(f.ID)) })
 			if tt.want == "" {
@@ -226,23 +230,23 @@ func TestLapsedParts(t *testing.T) {
 	d := dialect.Decoded{Kind: dialect.Semaphore, Holders: []dialect.Holder{
 		{Token: "a", Until: now.Add(-time.Second)}, {Token: "b", Until: now.Add(10 * time.Second)}, {Token: "c"},
 	}}
-	tell := func(offset evidence.Maybe[time.Duration]) Observation {
+	observe := func(offset evidence.Maybe[time.Duration]) Observation {
 		s := evidence.Sample{Presence: evidence.Present, Reading: evidence.Listed(dialect.Entry{Type: "zset"}, d, nil), Life: time.Minute, Asked: when(now)}
 		r := Ballot{Node: &NodeStatus{ClockOffset: offset}, Answers: true, Sampled: true, Sample: s}
 		return r.observe()
 	}
-	if o := tell(evidence.Known(time.Duration(0))); o.Token != "b" || !o.Expiry.At.Equal(now.Add(10*time.Second)) ||
+	if o := observe(evidence.Known(time.Duration(0))); o.Token != "b" || !o.Expiry.At.Equal(now.Add(10*time.Second)) ||
 		len(o.Others) != 1 || !o.Others[0].Expiry.At.Equal(now.Add(time.Minute)) {
 		t.Errorf("%+v", o)
 	}
-	if o := tell(evidence.Known(11 * time.Second)); o.Token != "c" || len(o.Others) != 0 {
+	if o := observe(evidence.Known(11 * time.Second)); o.Token != "c" || len(o.Others) != 0 {
 		t.Errorf("%+v by a clock that is ahead", o)
 	}
-	if o := tell(evidence.Maybe[time.Duration]{}); o.Token != "a" || len(o.Others) != 2 {
+	if o := observe(evidence.Maybe[time.Duration]{}); o.Token != "a" || len(o.Others) != 2 {
 		t.Errorf("%+v by a clock that is not known", o)
 	}
 	d.Holders = d.Holders[:1]
-	if o := tell(evidence.Known(time.Duration(0))); o.Reply != Free {
+	if o := observe(evidence.Known(time.Duration(0))); o.Reply != Free {
 		t.Errorf("%+v", o)
 	}
 }

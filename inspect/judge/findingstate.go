@@ -54,18 +54,18 @@ func (c *Case) splitText() string {
 // contestedText says which nodes store which token, and which token could still have a quorum.
 func (c *Case) contestedText() string {
 	l := c.lock
-	untold := l.Untold()
+	unknownNodes := l.Untold()
 	wrong, what := c.ballots.noToken()
 	var could []string
 	for _, o := range l.Owners {
-		if len(o.Votes)+len(untold) >= l.Votes.Need {
+		if len(o.Votes)+len(unknownNodes) >= l.Votes.Need {
 			could = append(could, "the one on "+list(o.Votes))
 		}
 	}
 	if len(could) == len(l.Owners) && len(could) > 1 {
 		could = []string{"any of these tokens"}
 	}
-	if len(wrong) > 0 && len(wrong)+len(untold) >= l.Votes.Need {
+	if len(wrong) > 0 && len(wrong)+len(unknownNodes) >= l.Votes.Need {
 		could = append(could, what)
 	}
 	return c.disagreementText() + fmt.Sprintf("; %s, so %s might have quorum (%d of %d).",
@@ -98,11 +98,11 @@ const freeSplit = "To release it now, stop its holders, which may still be runni
 
 // unknownVotesText names the nodes whose vote is unknown. A node that rejects dlock is reachable.
 func (c *Case) unknownVotesText() string {
-	untold := c.lock.Untold()
-	if down := c.lock.nodes(func(c *Copy) bool { return c.Answer == AnswerUnreachable }); len(down) < len(untold) {
-		return list(untold) + " cannot be read"
+	unknownNodes := c.lock.Untold()
+	if down := c.lock.nodes(func(c *Copy) bool { return c.Answer == AnswerUnreachable }); len(down) < len(unknownNodes) {
+		return list(unknownNodes) + " cannot be read"
 	}
-	return list(untold) + plural(len(untold), " is", " are") + " unreachable"
+	return list(unknownNodes) + plural(len(unknownNodes), " is", " are") + " unreachable"
 }
 
 func (c *Case) unknownText() string {
@@ -123,8 +123,8 @@ func (c *Case) unknownText() string {
 // allCopiesExpired reports whether all known copies have expired, unless they were renewed since they were read.
 func (c *Case) allCopiesExpired() bool {
 	seen := slices.ContainsFunc(c.lock.Copies, func(one Copy) bool { return one.Expiry.IsKnown() })
-	lives := slices.ContainsFunc(c.lock.Copies, func(one Copy) bool { return one.Expiry.Never || one.Expiry.At.After(c.now) })
-	return seen && !lives
+	hasTTL := slices.ContainsFunc(c.lock.Copies, func(one Copy) bool { return one.Expiry.Never || one.Expiry.At.After(c.now) })
+	return seen && !hasTTL
 }
 
 func (c *Case) unknownVotesAdvice() string {

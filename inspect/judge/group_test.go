@@ -77,9 +77,9 @@ func TestAnExpiryIsJudgedByItsGroup(t *testing.T) {
 		}
 		s.hold(c.value, ttl, ttl)
 		l, _ := s.step(has(strings.Replace(c.value, "a", "b", 1), ttl))
-		e := s.track.journal.events[len(s.track.journal.events)-1]
-		said := slices.ContainsFunc(l.Findings, func(f Finding) bool { return strings.Contains(f.Text, c.alarm) })
-		if want := c.alarm != ""; l.Status().Problem() != want || e.Retaken() != want || want && !said {
+		e := s.track.eventLog.events[len(s.track.eventLog.events)-1]
+		reported := slices.ContainsFunc(l.Findings, func(f Finding) bool { return strings.Contains(f.Text, c.alarm) })
+		if want := c.alarm != ""; l.Status().Problem() != want || e.Retaken() != want || want && !reported {
 			t.Errorf("%s: %v, %v, %+v", name, l.Status(), l.Findings, e)
 		}
 		if !e.Why().Has(CauseAfterExpiry) || !strings.Contains(e.Text, "expired") {
@@ -174,7 +174,7 @@ func TestALockPastItsExpiryDoesNotAge(t *testing.T) {
 }
 
 func TestTheMostSevereFindingGivesTheStatusAndOnlyUnconfirmedOnesAreMuted(t *testing.T) {
-	retaken, likely, endless := Finding{ID: evidence.FindingRetaken, Severity: Medium},
+	retaken, likely, unexpiring := Finding{ID: evidence.FindingRetaken, Severity: Medium},
 		Finding{ID: evidence.FindingUnrenewed, Severity: Medium}, Finding{ID: "no-expiry", Severity: High}
 	overrun, afterLoss := Finding{ID: "overrun", Severity: High}, Finding{ID: evidence.FindingRetaken, Severity: High}
 	for _, c := range []struct {
@@ -187,15 +187,15 @@ func TestTheMostSevereFindingGivesTheStatusAndOnlyUnconfirmedOnesAreMuted(t *tes
 		{Held, []Finding{{ID: evidence.FindingLeaked, Severity: Low}, {ID: evidence.FindingOverdue, Severity: Low}}, "leaked", "held"},
 		{Held, []Finding{{ID: evidence.FindingChained, Severity: Low}, likely}, "chained", "held"},
 		{Expired, []Finding{{ID: evidence.FindingLost, Severity: Medium}}, "lost?", "expired"},
-		{Held, []Finding{endless, retaken}, "no-expiry", "no-expiry"},
-		{Held, []Finding{endless, likely}, "blocking?", "no-expiry"},
+		{Held, []Finding{unexpiring, retaken}, "no-expiry", "no-expiry"},
+		{Held, []Finding{unexpiring, likely}, "blocking?", "no-expiry"},
 		{Held, []Finding{overrun, likely}, "two-holders", "two-holders"},
-		{Held, []Finding{afterLoss, endless, likely}, "two-holders?", "two-holders?"},
+		{Held, []Finding{afterLoss, unexpiring, likely}, "two-holders?", "two-holders?"},
 		{Partial, []Finding{{ID: evidence.FindingLost, Severity: High}, retaken, likely}, "lost", "lost"},
 		{Split, []Finding{retaken}, "split", "split"},
 	} {
 		l := &Lock{State: c.state, Findings: slices.Clone(c.findings)}
-		if slices.Contains(c.findings, endless) {
+		if slices.Contains(c.findings, unexpiring) {
 			l.Flags = []Flag{NoExpiry}
 		}
 		if muted := l.Mute(); l.Status().String() != c.status || muted.Status().String() != c.muted || !slices.Equal(l.Findings, c.findings) {
@@ -226,7 +226,7 @@ func TestAFailoverIsReportedOnceWithItsHolds(t *testing.T) {
 		if len(found) != 1 || !strings.Contains(found[0].Text, c.holds) || l.Status().String() != c.status {
 			t.Errorf("%s: %v, %v", name, l.Status(), found)
 		}
-		if e := s.track.journal.events[0]; !strings.Contains(e.Text+".", c.holds) {
+		if e := s.track.eventLog.events[0]; !strings.Contains(e.Text+".", c.holds) {
 			t.Errorf("%s: %+v", name, e)
 		}
 		s.after(lossShown, free)

@@ -55,15 +55,15 @@ func (c *Case) wasRenewed() bool {
 
 // recordEnding makes the observation of the hold that an event ends.
 func (c *Case) recordEnding(event *Event) {
-	tr, habits := c.track, c.track.lastRead.Recognised().Habits
+	tr, behaviour := c.track, c.track.lastRead.Recognised().Habits
 	h := holds.Hold{
 		Start: event.Earliest(), End: c.untilExpiry(tr.expiry), Ending: c.endingOf(event), TTL: tr.fullTTL, NoTTL: tr.expiry.Never,
-		Constant: tr.lastRead.Repeats(tr.holder.token), Renewed: c.wasRenewed(), Enqueued: habits.Enqueued, Lingers: habits.Lingers,
+		Constant: tr.lastRead.Repeats(tr.holder.token), Renewed: c.wasRenewed(), Enqueued: behaviour.Enqueued, Lingers: behaviour.Lingers,
 	}
 	if !tr.holder.tokenUnknown {
 		h.TokenHash = trace.TokenHash(tr.holder.token)
 	}
-	if since, minimum := tr.seenSince(c.now, c.interval); !since.IsZero() && tr.holder == tr.subject {
+	if since, minimum := tr.seenSince(c.now, c.interval); !since.IsZero() && tr.holder == tr.tracked {
 		h.Start, h.StartSeen, h.New = since, !minimum && !event.Late(), tr.absentAt != 0
 	}
 	if h.Start.IsZero() || h.Start.After(h.End) {

@@ -44,9 +44,9 @@ type Rules struct {
 // refresh, or step, calls Begin, then Step for each lock, then End.
 type History struct {
 	Rules
-	journal journal
-	locks   *lockHistories
-	steps   int
+	eventLog eventLog
+	locks    *lockHistories
+	steps    int
 	// now and interval are those of the current step.
 	now      time.Time
 	interval time.Duration
@@ -81,7 +81,7 @@ type History struct {
 	extract        bool // it is a copy, and must not add to the log what the original adds too
 	alarms         map[string]*alarm
 	leaks          map[string]*leak // by pattern
-	judged         []judgedLock
+	alarmed        []alarmedLock
 }
 
 func NewHistory(r Rules) *History {
@@ -90,7 +90,7 @@ func NewHistory(r Rules) *History {
 	}
 	r.Holds.Seed(r.Groups)
 	return &History{
-		Rules: r, journal: journal{size: r.EventRing}, locks: newLockHistories(maxLockEvents),
+		Rules: r, eventLog: eventLog{size: r.EventRing}, locks: newLockHistories(maxLockEvents),
 		lastOutage: map[string]time.Time{}, started: map[string]time.Time{}, kept: map[string]time.Time{}, failovers: map[string]*Failover{},
 		evicted: map[string]period{}, flushed: map[string]flush{}, noExpiry: map[string]period{}, failoverReports: map[string]*failoverReport{},
 		alarms: map[string]*alarm{}, leaks: map[string]*leak{},
@@ -152,7 +152,7 @@ func (t *History) End() (changed []string) {
 			r.Note = clauses(r.Note, in.holds())
 			e.withReason(r)
 		}
-		t.journal.add(e)
+		t.eventLog.add(e)
 		if e.Key != "" {
 			t.locks.add(e)
 			changed = append(changed, e.Key)
@@ -198,4 +198,4 @@ func (t *History) RanOn(node string) { delete(t.lastOutage, node) }
 func (t *History) ShowGroups(s *Snapshot) { s.Groups, s.Endings = t.groups, t.endings }
 
 // ShowEvents sets the snapshot's events.
-func (t *History) ShowEvents(s *Snapshot) { t.journal.show(s) }
+func (t *History) ShowEvents(s *Snapshot) { t.eventLog.show(s) }

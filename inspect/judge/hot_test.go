@@ -20,7 +20,7 @@ func hotStage(t *testing.T) *stage {
 	for n := range hotAfter + 1 {
 		l, _ = s.step(caughtMidway(7 * n)...)
 	}
-	if last := l.History; !l.Hot() || !s.track.journal.events[hotAfter-1].Hot() {
+	if last := l.History; !l.Hot() || !s.track.eventLog.events[hotAfter-1].Hot() {
 		t.Fatalf("not hot: %+v, %+v", l.Findings, last)
 	}
 	return s
@@ -150,7 +150,7 @@ func TestRetaken(t *testing.T) {
 		for _, read := range c.reads {
 			l, _ = st.step(read)
 		}
-		events := st.track.journal.events
+		events := st.track.eventLog.events
 		if last := events[len(events)-1]; l.Retaken() != c.want || last.Retaken() != c.want || c.want != strings.Contains(last.Text, "may still be working") {
 			t.Errorf("%s: findings %v, event %+v", name, l.Findings, last)
 		}

@@ -23,7 +23,7 @@ func (c *Case) identify() {
 			tr.identity.Is = dialect.Perhaps
 		}
 	}
-	tr.identified = tr.identified && (slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.has(tr.subject) }) || c.isHiddenLock())
+	tr.identified = tr.identified && (slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.has(tr.tracked) }) || c.isHiddenLock())
 	for _, b := range c.ballots {
 		if c.Libraries == nil || tr.identified && tr.identity.Is == dialect.Lock {
 			return

@@ -2,17 +2,17 @@ package judge
 
 import "slices"
 
-// journal is the bounded event log of a Watch. Beyond the newest events, it keeps older ones that are
+// eventLog is the bounded event log of a Watch. Beyond the newest events, it keeps older ones that are
 // [EventKind.Rare] or were displaced only by renewals. Slices that it has returned stay valid: it only
 // appends after them, or moves to new arrays.
-type journal struct {
+type eventLog struct {
 	size    int // the minimum number of newest events to keep; up to 1.5 times as many are kept
 	events  []Event
 	apart   []uint64 // see Snapshot.EventsApart
 	dropped uint64
 }
 
-func (j *journal) add(e Event) {
+func (j *eventLog) add(e Event) {
 	if len(j.events)-len(j.apart) > j.size+j.size/2 {
 		j.shrink()
 	}
@@ -21,7 +21,7 @@ func (j *journal) add(e Event) {
 
 // shrink keeps the newest events and, of the older ones, the newest rare ones. The remaining space goes to
 // the newest other events, one for each renewal that is kept.
-func (j *journal) shrink() {
+func (j *eventLog) shrink() {
 	var all Snapshot
 	j.show(&all)
 	total, from := all.EventCount(), len(j.events)-j.size
@@ -54,6 +54,6 @@ func (j *journal) shrink() {
 }
 
 // show copies the events into a snapshot.
-func (j *journal) show(s *Snapshot) {
+func (j *eventLog) show(s *Snapshot) {
 	s.Events, s.EventsApart, s.EventsDropped = j.events[:len(j.events):len(j.events)], j.apart, j.dropped
 }

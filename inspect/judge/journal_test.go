@@ -13,7 +13,7 @@ import (
 // delivered once, in order, or counted as missed; and what was handed out stays.
 func TestJournal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		j := journal{size: rapid.IntRange(1, 12).Draw(t, "size")}
+		j := eventLog{size: rapid.IntRange(1, 12).Draw(t, "size")}
 		var all []Event
 		var views, copies []Snapshot
 		seen, delivered, missed := uint64(0), uint64(0), uint64(0)
@@ -85,7 +85,7 @@ func TestNodesOutliveLocks(t *testing.T) {
 	}
 	tr.End()
 	var s Snapshot
-	tr.journal.show(&s)
+	tr.eventLog.show(&s)
 	events, missed := s.NewEvents(0)
 	if events[0].Kind != NodeFell || uint64(len(events))+missed != 100_001 || len(events) > 10_001 {
 		t.Errorf("%d events, first %+v; %d missed", len(events), events[0], missed)
@@ -93,7 +93,7 @@ func TestNodesOutliveLocks(t *testing.T) {
 }
 
 func TestRenewalsPushNothingOut(t *testing.T) {
-	j := journal{size: 100}
+	j := eventLog{size: 100}
 	for range 50 {
 		j.add(Event{Kind: Taken})
 		for range 70 {

@@ -43,7 +43,7 @@ func TestHoldLostInARestart(t *testing.T) {
 			}
 			l, _ = s.step(read...)
 		}
-		events := s.track.journal.events
+		events := s.track.eventLog.events
 		if severityOf(l, evidence.FindingLost) != c.lost || severityOf(l, evidence.FindingRetaken) != c.retaken ||
 			events[len(events)-1].Retaken() != (c.retaken != "") {
 			t.Errorf("%s: findings %v, events %v", name, l.Findings, events)
@@ -98,9 +98,9 @@ func TestALossIsReportedWhileItsHolderMayRelyOnTheLock(t *testing.T) {
 			s.step(read...)
 		}
 		l, _ := s.after(max(c.pause, time.Second), c.last...)
-		forgotten := slices.ContainsFunc(s.track.journal.events, func(e Event) bool { return e.Forgotten() })
+		forgotten := slices.ContainsFunc(s.track.eventLog.events, func(e Event) bool { return e.Forgotten() })
 		if l.hasFinding(evidence.FindingLost) || severityOf(l, evidence.FindingRetaken) != c.retaken || forgotten == c.noLoss {
-			t.Errorf("%s: findings %v, events %v", name, l.Findings, s.track.journal.events)
+			t.Errorf("%s: findings %v, events %v", name, l.Findings, s.track.eventLog.events)
 		}
 	}
 }
@@ -115,7 +115,7 @@ func TestAWaiterWithTheSameValueIsNotTakenForTheHolder(t *testing.T) {
 		s.step(nil, nil, nil, rest, rest)
 	}
 	s.step(all(5, free)...)
-	if events := s.track.journal.events; !events[len(events)-1].Forgotten() {
+	if events := s.track.eventLog.events; !events[len(events)-1].Forgotten() {
 		t.Errorf("events %v", events)
 	}
 }
@@ -147,7 +147,7 @@ func TestPossiblyEvicted(t *testing.T) {
 		s.step(c.before)
 		s.track.Evicted("n1", s.now.Add(c.evictedAt))
 		l, _ := s.step(c.after)
-		if e := s.track.journal.events[0]; e.PossiblyEvicted() != c.want || e.Forgotten() || e.Retaken() != c.retaken || l.Retaken() != c.retaken {
+		if e := s.track.eventLog.events[0]; e.PossiblyEvicted() != c.want || e.Forgotten() || e.Retaken() != c.retaken || l.Retaken() != c.retaken {
 			t.Errorf("%s: %+v, findings %v", name, e, l.Findings)
 		}
 	}
@@ -192,7 +192,7 @@ func TestACopyThatExpiredDuringAnOutageIsNotLost(t *testing.T) {
 			s.track.Away(n.Name, s.now)
 		}
 		s.after(2*time.Second, c.back...)
-		last := s.track.journal.events[len(s.track.journal.events)-1]
+		last := s.track.eventLog.events[len(s.track.eventLog.events)-1]
 		if last.Kind != Released || last.Forgotten() != (c.lost != "") || !strings.HasSuffix(last.Text, c.lost) {
 			t.Errorf("%s: %+v", name, last)
 		}
@@ -250,8 +250,8 @@ func TestAReleaseAfterARestartDoesNotHideTheLoss(t *testing.T) {
 			}
 			s.step(read...)
 		}
-		if lost := slices.ContainsFunc(s.track.journal.events, func(e Event) bool { return e.Forgotten() }); lost != c.lost {
-			t.Errorf("%s: events %v", name, s.track.journal.events)
+		if lost := slices.ContainsFunc(s.track.eventLog.events, func(e Event) bool { return e.Forgotten() }); lost != c.lost {
+			t.Errorf("%s: events %v", name, s.track.eventLog.events)
 		}
 		if l, _ := s.step(all(3, has("77bebbbb-93aa-4c1e-8e0b-55d1c02f0142", time.Minute))...); l.Retaken() {
 			t.Errorf("%s: the next holder came after the release: %v", name, l.Findings)
@@ -313,7 +313,7 @@ func TestHoldLostInAFlush(t *testing.T) {
 			}
 			s.step(read)
 		}
-		events := s.track.journal.events
+		events := s.track.eventLog.events
 		lost := slices.ContainsFunc(events, func(e Event) bool { return e.Forgotten() && e.Why().Loss() == "possibly lost in a flush" })
 		if lost != c.lost || slices.ContainsFunc(events, func(e Event) bool { return e.Forgotten() }) != c.lost {
 			t.Errorf("%s: %v", name, events)

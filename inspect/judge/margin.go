@@ -145,10 +145,10 @@ func (c *Case) degradedText() string {
 func (c *Case) degradedAdvice() string {
 	l := c.lock
 	advice := "Do not restart any node that stores it."
-	switch unread, untold := l.unread(), l.Untold(); {
+	switch unread, unknownNodes := l.unread(), l.Untold(); {
 	case len(unread) > 0:
 		return "Do not restart any node that stores it until dlock can read the others."
-	case len(untold) > 0:
+	case len(unknownNodes) > 0:
 		advice = "Restore the unreachable nodes, and do not restart any others."
 	}
 	switch {

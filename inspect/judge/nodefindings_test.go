@@ -369,7 +369,7 @@ func TestQuarantineFindings(t *testing.T) {
 		s.Facts.Marker.Run, s.Facts.RunID, s.Facts.At, s.Facts.Uptime = "before", "now", now, evidence.Known(ago)
 		return s
 	}
-	witnessed := func(name string, left time.Duration) ServerFacts {
+	withLock := func(name string, left time.Duration) ServerFacts {
 		s := marked(name, left)
 		s.Facts.Marker.Witnessed = true
 		return s
@@ -417,8 +417,8 @@ func TestQuarantineFindings(t *testing.T) {
 			"quarantine/medium/n1+n2", "may have to wait about 13 s"},
 		{"one whose time is over", []ServerFacts{marked("n1", -time.Minute), marked("n2", 0), marked("n3", 0)},
 			"quarantine/medium/n1", "until a dlock client admits it"},
-		{"witnessed, and one is down", []ServerFacts{down, witnessed("n2", 9*time.Second), marked("n3", 0)}, "quarantine/high/n2", "locks until 21:00:09"},
-		{"witnessed, and its time is over", []ServerFacts{down, witnessed("n2", -time.Minute), marked("n3", 0)}, "", ""},
+		{"witnessed, and one is down", []ServerFacts{down, withLock("n2", 9*time.Second), marked("n3", 0)}, "quarantine/high/n2", "locks until 21:00:09"},
+		{"witnessed, and its time is over", []ServerFacts{down, withLock("n2", -time.Minute), marked("n3", 0)}, "", ""},
 		{"without a marker", []ServerFacts{marked("n1", 0), marked("n2", 0), blank("n3")}, "forgot/medium/n3",
 			"n3 is quarantined (data loss or first start) until a dlock client admits it"},
 	} {
@@ -429,8 +429,8 @@ func TestQuarantineFindings(t *testing.T) {
 				got = append(got, NodeFinding{Finding{ID: id, Severity: severity, Text: text, Advice: advice}, nodes})
 				return &got[len(got)-1].Finding
 			}, now)
-			if told := strings.Join(ids(got), " "); told != c.want {
-				t.Fatalf("got %s, want %s", told, c.want)
+			if gotIDs := strings.Join(ids(got), " "); gotIDs != c.want {
+				t.Fatalf("got %s, want %s", gotIDs, c.want)
 			}
 			if len(got) > 0 && !strings.Contains(got[0].Text, c.says) {
 				t.Errorf("%q does not say %q", got[0].Text, c.says)
@@ -464,8 +464,8 @@ func TestALostQuorumIsAFinding(t *testing.T) {
 			got = append(got, NodeFinding{Finding{ID: id, Severity: severity, Text: text, Advice: advice}, nodes})
 			return &got[len(got)-1].Finding
 		})
-		if told := strings.Join(ids(got), " "); told != c.want {
-			t.Errorf("%s: got %s, want %s", c.what, told, c.want)
+		if gotIDs := strings.Join(ids(got), " "); gotIDs != c.want {
+			t.Errorf("%s: got %s, want %s", c.what, gotIDs, c.want)
 		}
 	}
 }

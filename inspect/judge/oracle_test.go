@@ -182,8 +182,8 @@ func TestJudgeAgainstOracle(t *testing.T) {
 					t.Fatalf("%s, %q: %s, want %s", name, names, v.State, want)
 				}
 				var got []string
-				for _, tally := range v.Tallies[:v.Holders] {
-					got = append(got, tally.Token)
+				for _, tokenVotes := range v.Tallies[:v.Holders] {
+					got = append(got, tokenVotes.Token)
 				}
 				slices.Sort(got)
 				if !slices.Equal(got, holders) {
@@ -292,12 +292,12 @@ func TestJudgeTimeToLoss(t *testing.T) {
 			}
 		}
 		v := Judge(answers, quorum)
-		for i, tally := range v.Tallies {
-			exactly("the last copy", tally.Expiry, tally.Token, 1)
+		for i, tokenVotes := range v.Tallies {
+			exactly("the last copy", tokenVotes.Expiry, tokenVotes.Token, 1)
 			if i < v.Holders {
-				exactly("the quorum", tally.Loss, tally.Token, quorum)
-			} else if tally.Loss.IsKnown() {
-				t.Fatalf("%s has no quorum to lose: %+v", tally.Token, tally)
+				exactly("the quorum", tokenVotes.Loss, tokenVotes.Token, quorum)
+			} else if tokenVotes.Loss.IsKnown() {
+				t.Fatalf("%s has no quorum to lose: %+v", tokenVotes.Token, tokenVotes)
 			}
 		}
 		if v.Holders > 1 {

@@ -20,7 +20,7 @@ func SumParts(keys []string, samples []evidence.Sample) (evidence.Sample, *Parts
 	p := &Parts{}
 	var there []evidence.Sample
 	count := make(map[string]int)
-	first, untold, last := "", -1, 0
+	first, unknownAt, last := "", -1, 0
 	for n, s := range samples {
 		one := Part{Key: keys[n]}
 		switch {
@@ -36,7 +36,7 @@ func SumParts(keys []string, samples []evidence.Sample) (evidence.Sample, *Parts
 			one.Expiry, one.read = s.Expiry(), s.Reading
 		default:
 			one.Expiry = s.Expiry()
-			untold = n
+			unknownAt = n
 		}
 		last = n
 		there = append(there, s)
@@ -55,9 +55,9 @@ func SumParts(keys []string, samples []evidence.Sample) (evidence.Sample, *Parts
 		return samples[0], p
 	case len(mine) >= need:
 		return mine[need-1], p
-	case untold >= 0:
+	case unknownAt >= 0:
 		// Whether the lock is held depends on a key whose token is unknown.
-		return samples[untold], p
+		return samples[unknownAt], p
 	}
 	p.torn = true
 	for token := range count {

@@ -33,7 +33,7 @@ func (c *Case) polled() bool {
 	}
 	return slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
 		polled := b.Sample.Polled() && (!c.ManyKeys || b.Sample.PolledFor() >= polledAmongMany)
-		return b.Answers && polled && (!c.held() || b.has(c.track.subject))
+		return b.Answers && polled && (!c.held() || b.has(c.track.tracked))
 	})
 }
 

@@ -16,7 +16,7 @@ const traceDelay = 5 * time.Second
 // traceMayRefuteRenewal reports whether the subject's last renewal may have been an acquisition, and a trace could show that.
 func (c *Case) traceMayRefuteRenewal() bool {
 	tr := c.track
-	return tr.beforeRenewal != 0 && tr.lastRead.Repeats(tr.subject.token) && c.Holds.HasTrace()
+	return tr.beforeRenewal != 0 && tr.lastRead.Repeats(tr.tracked.token) && c.Holds.HasTrace()
 }
 
 // reviewRenewal begins a new hold at the last renewal, if a trace has seen the value removed just before that.
@@ -26,7 +26,7 @@ func (c *Case) reviewRenewal() {
 		return
 	}
 	acquired := tr.lastRenewal.Time()
-	if c.Holds.RemovedBetween(c.id.Key, trace.TokenHash(tr.subject.token), tr.beforeRenewal.Time(), acquired) {
+	if c.Holds.RemovedBetween(c.id.Key, trace.TokenHash(tr.tracked.token), tr.beforeRenewal.Time(), acquired) {
 		tr.resetRenewals(c.now)
 		tr.resetAge(acquired)
 		tr.fullTTL = 0

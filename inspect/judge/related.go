@@ -151,7 +151,7 @@ const (
 )
 
 // relate adds the findings that depend on other locks, to a lock that is not published yet.
-func (t *History) relate(j judgedLock) {
+func (t *History) relate(j alarmedLock) {
 	key, a := j.ID.Key, j.alarm
 	path, cycle := t.waitPath(key)
 	root := path[len(path)-1]

@@ -54,7 +54,7 @@ func TestAHoldThatEndsAtItsExpiry(t *testing.T) {
 				l, more = s.step(all(nodes, read)...)
 				events = append(events, more...)
 			}
-			last := s.track.journal.events[len(s.track.journal.events)-1]
+			last := s.track.eventLog.events[len(s.track.eventLog.events)-1]
 			warned := slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingRetaken && strings.Contains(f.Text, c.finding) })
 			if want := c.finding != ""; !slices.Equal(events, c.events) || warned != want || last.Retaken() != want || want && l.Renewals > 0 {
 				t.Errorf("%s, %d nodes: events %v, findings %v", name, nodes, events, l.Findings)
@@ -92,7 +92,7 @@ func TestALossNamesItsFailover(t *testing.T) {
 		s.step(nil)
 		s.track.Add(c.back(s.now))
 		l, _ := s.step(has(secondToken, time.Hour))
-		e := s.track.journal.events[len(s.track.journal.events)-1]
+		e := s.track.eventLog.events[len(s.track.eventLog.events)-1]
 		if e.Why().Loss() != c.want || len(l.Findings) == 0 || !strings.Contains(l.Findings[0].Text, c.want) ||
 			!strings.Contains(l.Findings[0].Text, firstToken) {
 			t.Errorf("want %s: %+v, %v", c.want, e, l.Findings)

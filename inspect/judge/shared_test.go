@@ -33,9 +33,9 @@ func TestShared(t *testing.T) {
 		of("paused", "n1 has paused writes.", "n1"),
 		of("paused", "n2 has paused writes.", "n2"),
 	})
-	var said []string
+	var messages []string
 	for _, s := range got {
-		said = append(said, s.Sentence())
+		messages = append(messages, s.Sentence())
 	}
 	want := []string{
 		"n1 was started 3s ago. Also affects n2 and n6.",
@@ -49,7 +49,7 @@ func TestShared(t *testing.T) {
 		"n7 restarted 4s ago. Also affects n8.",
 		"n1 has paused writes. Also affects n2.",
 	}
-	if !reflect.DeepEqual(said, want) {
-		t.Errorf("%q", said)
+	if !reflect.DeepEqual(messages, want) {
+		t.Errorf("%q", messages)
 	}
 }

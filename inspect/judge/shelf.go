@@ -7,8 +7,8 @@ type Shelf[T any] struct {
 	free   []T // the unused rest of the block before
 }
 
-// shelfBlock is the number of values by which a shelf grows.
-const shelfBlock = 256
+// arenaBlock is the number of values by which a shelf grows.
+const arenaBlock = 256
 
 // Take allocates a slice of n zero values.
 func (s *Shelf[T]) Take(n int) []T {
@@ -17,7 +17,7 @@ func (s *Shelf[T]) Take(n int) []T {
 	}
 	for ; len(s.free) < n; s.next++ {
 		if s.next == len(s.blocks) {
-			s.blocks = append(s.blocks, make([]T, max(n, shelfBlock)))
+			s.blocks = append(s.blocks, make([]T, max(n, arenaBlock)))
 		}
 		s.free = s.blocks[s.next]
 	}

@@ -7,7 +7,7 @@ import (
 
 func TestShelfReusesItsMemoryOnlyAfterAReset(t *testing.T) {
 	var s Shelf[int]
-	sizes := []int{1, 5, shelfBlock - 7, 2, 3 * shelfBlock, 1, shelfBlock}
+	sizes := []int{1, 5, arenaBlock - 7, 2, 3 * arenaBlock, 1, arenaBlock}
 	blocks := 0
 	for round := range 2 {
 		var taken [][]int

@@ -41,9 +41,9 @@ func TestSign(t *testing.T) {
 		if got := l.Sign(now); got != c.want || l.Is(WordSilent, now) != c.want.Silent() {
 			t.Errorf("%s: sign %d, want %d", name, got, c.want)
 		}
-		endless, shared, split := l, l, l
-		endless.Expiry, shared.Owners, split.State = evidence.Expiry{Never: true}, []Owner{{Holds: true}, {Holds: true}}, Split
-		if endless.Sign(now) != SignEndless || shared.Sign(now) != SignSeveral || split.Sign(now) != SignNoHolder {
+		unexpiring, shared, split := l, l, l
+		unexpiring.Expiry, shared.Owners, split.State = evidence.Expiry{Never: true}, []Owner{{Holds: true}, {Holds: true}}, Split
+		if unexpiring.Sign(now) != SignEndless || shared.Sign(now) != SignSeveral || split.Sign(now) != SignNoHolder {
 			t.Errorf("%s: a sign where none can be known", name)
 		}
 	}

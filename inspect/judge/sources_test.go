@@ -149,7 +149,7 @@ func (s *server) poll() {
 	}
 	var kinds []EventKind
 	s.last, kinds = s.after(0, answer)
-	events := s.track.journal.events
+	events := s.track.eventLog.events
 	for _, e := range events[len(events)-len(kinds):] {
 		withdrawn := e.Kind == AlarmEnded && e.Why().Cause == 0
 		s.overrun = e.Retaken() || s.overrun && !withdrawn
@@ -405,7 +405,7 @@ func TestAnAlarmLastsUntilItsHoldEnds(t *testing.T) {
 	s.waiter = nil
 	s.wait(3 * time.Second)
 	var alarms []EventKind
-	for _, e := range s.track.journal.events {
+	for _, e := range s.track.eventLog.events {
 		if e.Kind == AlarmRaised || e.Kind == AlarmEnded {
 			alarms = append(alarms, e.Kind)
 		}

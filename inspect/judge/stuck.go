@@ -54,7 +54,7 @@ func (c *Case) fillTraced() {
 // tracedStart is a time at which the present hold had not begun according to a trace, or zero. A trace may take a failed
 // attempt for an acquisition, which the proven age of a unique token refutes.
 func (c *Case) tracedStart(present *holds.Hold) (at time.Time) {
-	token, since := c.track.subject.token, c.lock.HeldSince
+	token, since := c.track.tracked.token, c.lock.HeldSince
 	if present.StartSeen {
 		at = present.Start
 	} else if present.Start.IsZero() {
@@ -69,10 +69,10 @@ func (c *Case) tracedStart(present *holds.Hold) (at time.Time) {
 // isPresentHold reports whether a traced hold is the one that was polled. The trace may have ended long ago.
 func (c *Case) isPresentHold(h *holds.Hold) bool {
 	tr, l := c.track, c.lock
-	if l.State != Held || tr.subject.tokenUnknown || h.TokenHash != trace.TokenHash(tr.subject.token) {
+	if l.State != Held || tr.tracked.tokenUnknown || h.TokenHash != trace.TokenHash(tr.tracked.token) {
 		return false
 	}
-	if !tr.lastRead.Repeats(tr.subject.token) {
+	if !tr.lastRead.Repeats(tr.tracked.token) {
 		return true
 	}
 	began := tr.absentAt.Time()
@@ -92,8 +92,8 @@ func (c *Case) demand() holds.Demand {
 // tried reports whether clients keep trying to acquire the lock, or probably do.
 func (c *Case) tried() bool { return c.lock.running(c.demand(), c.now).Demand.Persistent(c.now) }
 
-// judgeRunning decides whether the present hold is stuck. It needs the lock's flags.
-func (c *Case) judgeRunning() {
+// classifyRunning decides whether the present hold is stuck. It needs the lock's flags.
+func (c *Case) classifyRunning() {
 	l, s := c.lock, &c.stuck
 	if l.State != Held {
 		return

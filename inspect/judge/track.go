@@ -13,15 +13,15 @@ import (
 // Track is the state of one lock that is kept between steps. There may be a million of them, so rarely used
 // fields are in details, and small fields are adjacent to avoid padding.
 type Track struct {
-	everPresent bool // some node has had the key at some time
-	settled     bool // the holder, or that there is none, was known at some time
-	noTTL       bool
-	noTTLUntold bool // the hold was acquired without a TTL, and has no event for that yet
-	identity    dialect.Identity
-	identified  bool
-	opaque      bool // its value has no known form, see [Case.classifyValues]
-	masked      bool // the holder's value was masked
-	endless     bool // with expiresAt, the stored form of openTrack.expiry
+	everPresent     bool // some node has had the key at some time
+	settled         bool // the holder, or that there is none, was known at some time
+	noTTL           bool
+	noTTLUnreported bool // the hold was acquired without a TTL, and has no event for that yet
+	identity        dialect.Identity
+	identified      bool
+	opaque          bool // its value has no known form, see [Case.classifyValues]
+	masked          bool // the holder's value was masked
+	withoutTTL      bool // with expiresAt, the stored form of openTrack.expiry
 	// samples and renewals count for the subject. samples saturates at its maximum.
 	samples  int16
 	renewals int32
@@ -158,8 +158,8 @@ func (v *Verdict) holder() (h holder, settled bool) {
 	}
 }
 
-// subject returns the token whose age and renewals are tracked: the one with most votes, even without a quorum.
-func (v *Verdict) subject() (holder, bool) {
+// trackedHolder returns the token whose age and renewals are tracked: the one with most votes, even without a quorum.
+func (v *Verdict) trackedHolder() (holder, bool) {
 	if len(v.Tallies) > 0 {
 		return holder{held: true, token: v.Tallies[0].Token}, true
 	}
@@ -178,13 +178,13 @@ func (c *Case) remember() {
 		}
 	} else if v.State != Unknown || c.ballots.anyPresent() {
 		if tr.gone {
-			tr.subject = holder{}
+			tr.tracked = holder{}
 		}
 		tr.gone, tr.goneAt = false, 0
 	}
-	if s, ok := v.subject(); ok {
-		if s != tr.subject {
-			tr.subject = s
+	if s, ok := v.trackedHolder(); ok {
+		if s != tr.tracked {
+			tr.tracked = s
 			tr.firstSeen, tr.samples, tr.fullTTL = evidence.MomentOf(c.now), 0, 0
 			tr.heldAt, tr.granted, tr.usedBefore, tr.absentBefore = 0, 0, 0, 0
 			tr.resetRenewals(c.now)
@@ -241,7 +241,7 @@ func (tr *Track) RenewalPeriod(token string) time.Duration {
 		return 0
 	}
 	open := tr.open()
-	if open.subject != (holder{held: true, token: token}) {
+	if open.tracked != (holder{held: true, token: token}) {
 		return 0
 	}
 	// One renewal gives no period, but the TTL is an upper bound.
@@ -306,7 +306,7 @@ func expiryRange(l *Lock) (earliest, latest time.Time) {
 // quorumTTL is the TTL that the subject's quorum had when it was sampled.
 func (c *Case) quorumTTL(h holder) time.Duration {
 	var few [fewNodes]time.Duration
-	lives := few[:0]
+	ttls := few[:0]
 	for _, b := range c.ballots {
 		if !b.Answers || !b.has(h) {
 			continue
@@ -316,16 +316,16 @@ func (c *Case) quorumTTL(h holder) time.Duration {
 			end, _ = b.expiryOf(h.token)
 		}
 		if !end.Never {
-			lives = append(lives, max(0, end.At.Sub(b.Sample.Sent())))
+			ttls = append(ttls, max(0, end.At.Sub(b.Sample.Sent())))
 		}
 	}
 	k := 1
 	if c.verdict.State == Held {
 		k = c.Quorum
 	}
-	if len(lives) < k {
+	if len(ttls) < k {
 		return 0
 	}
-	slices.Sort(lives)
-	return lives[len(lives)-k]
+	slices.Sort(ttls)
+	return ttls[len(ttls)-k]
 }

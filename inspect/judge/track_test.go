@@ -32,9 +32,9 @@ type says func(now time.Time) evidence.Sample
 
 func free(now time.Time) evidence.Sample { return evidence.Sample{Asked: when(now)} }
 
-func has(value string, life time.Duration) says {
+func has(value string, ttl time.Duration) says {
 	return func(now time.Time) evidence.Sample {
-		return evidence.Sample{Presence: evidence.Present, Reading: text(value), Life: life, Asked: when(now)}
+		return evidence.Sample{Presence: evidence.Present, Reading: text(value), Life: ttl, Asked: when(now)}
 	}
 }
 
@@ -80,14 +80,14 @@ func (s *stage) after(d time.Duration, answers ...says) (Lock, []EventKind) {
 		}
 		ballots[n] = b
 	}
-	before := s.track.journal.events
+	before := s.track.eventLog.events
 	s.track.Begin(s.now, time.Second)
 	r := s.track.Step(s.lock, ID{Key: "lock:x"}, ballots)
 	if r.Over {
 		s.lock = &Track{}
 	}
 	s.track.End()
-	events := s.track.journal.events
+	events := s.track.eventLog.events
 	var kinds []EventKind
 	for _, e := range events[len(before):] {
 		kinds = append(kinds, e.Kind)
@@ -341,7 +341,7 @@ func TestOnlyARestartThatCostTheQuorumIsToBlame(t *testing.T) {
 			}
 		}
 		s.step(tt.after...)
-		events := s.track.journal.events
+		events := s.track.eventLog.events
 		if len(events) == 0 || events[len(events)-1].Forgotten() != tt.blamed {
 			t.Errorf("%s: %+v", tt.name, events)
 		}
@@ -371,7 +371,7 @@ func TestAnEndThatNobodySawHasNoLength(t *testing.T) {
 			s.after(tt.after, all(3, nil)...)
 		}
 		s.after(tt.after, all(3, free)...)
-		events := s.track.journal.events
+		events := s.track.eventLog.events
 		last := events[len(events)-1]
 		if last.Late() != tt.late || last.Held.Known == tt.late || (s.track.locks.of("lock:x").stats.Holds == 0) != tt.late {
 			t.Errorf("%s: %+v", tt.name, last)
@@ -405,7 +405,7 @@ func TestWhatNodesForgetOneByOneIsLost(t *testing.T) {
 		s.after(3*time.Second, tt.left, nil, nil)
 		s.after(3*time.Second, tt.left, free, nil)
 		s.step(tt.left, free, free)
-		events := s.track.journal.events
+		events := s.track.eventLog.events
 		last := events[len(events)-1]
 		if last.Kind != tt.kind || last.Forgotten() != tt.lost || last.Text != tt.text {
 			t.Errorf("%s: %+v", tt.name, last)
@@ -452,7 +452,7 @@ func TestEventWords(t *testing.T) {
 	s.step(has(first, 9*time.Second), has(first, 9*time.Second), has(first, 9*time.Second), has(first, 9*time.Second), free)
 	l, _ := s.step(has(first, 8*time.Second), has(first, 8*time.Second), has(first, 8*time.Second), has(first, 8*time.Second), free)
 	s.step(all(5, has(second, 10*time.Second))...)
-	events := s.track.journal.events
+	events := s.track.eventLog.events
 	want := []Event{
 		{Kind: Taken, Token: first, Owner: "web-1:10"},
 		{Kind: LostNode, Token: first, Owner: "web-1:10", Node: "n5"},
@@ -538,7 +538,7 @@ func TestHistory(t *testing.T) {
 		s.step(all(3, has("aaaa", 800*time.Millisecond))...)
 		s.after(100*time.Millisecond, all(3, has("aaaa", 700*time.Millisecond))...)
 		s.after(3*time.Second, all(3, free)...)
-		events := s.track.journal.events
+		events := s.track.eventLog.events
 		if last := events[len(events)-1]; last.Kind != Ended || last.Held != evidence.Known(800*time.Millisecond) {
 			t.Errorf("%+v", last)
 		}
@@ -1000,12 +1000,12 @@ func TestEventsOfAHoldWithADeadline(t *testing.T) {
 }
 
 func TestEndOfASplitIsToldOnce(t *testing.T) {
-	for life, want := range map[time.Duration]EventKind{time.Minute: Released, time.Second: Ended} {
-		a, b := has("aaaa", life), has("bbbb", life)
+	for ttl, want := range map[time.Duration]EventKind{time.Minute: Released, time.Second: Ended} {
+		a, b := has("aaaa", ttl), has("bbbb", ttl)
 		for _, rest := range []says{free, a} {
 			s := newStage(t, 3, Rules{})
 			s.step(a, b, free)
-			if l, events := s.step(rest, free, free); !slices.Equal(events, []EventKind{want}) || !s.track.journal.events[0].EndsSplit() {
+			if l, events := s.step(rest, free, free); !slices.Equal(events, []EventKind{want}) || !s.track.eventLog.events[0].EndsSplit() {
 				t.Errorf("%s: %v, want %s", l.State, events, want)
 			}
 			if _, events := s.step(all(3, free)...); len(events) > 0 {

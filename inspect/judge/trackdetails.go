@@ -22,7 +22,7 @@ type details struct {
 	lastOwner string // the last subject's token, to show when no node is reachable
 
 	// The remaining fields are about the subject: the holder whose age and renewals are tracked.
-	subject       holder
+	tracked       holder
 	granted       evidence.Moment // when the quorum was granted, from the fencing keys
 	absentBefore  evidence.Moment // like Track.absentAt, according to an earlier run
 	lastRenewal   evidence.Moment
@@ -43,11 +43,11 @@ func (tr *Track) usualDetails() details {
 		return details{}
 	}
 	h := holder{held: true, token: tr.lastRead.OnlyToken()}
-	return details{holder: h, lastOwner: h.token, subject: h, round: tr.firstSeen}
+	return details{holder: h, lastOwner: h.token, tracked: h, round: tr.firstSeen}
 }
 
 func (tr *Track) open() openTrack {
-	expiry := evidence.Expiry{At: tr.expiresAt, Never: tr.endless}
+	expiry := evidence.Expiry{At: tr.expiresAt, Never: tr.withoutTTL}
 	if tr.unusual != nil {
 		return openTrack{tr, *tr.unusual, expiry}
 	}
@@ -55,7 +55,7 @@ func (tr *Track) open() openTrack {
 }
 
 func (tr *openTrack) close() {
-	tr.expiresAt, tr.endless = tr.expiry.At, tr.expiry.Never
+	tr.expiresAt, tr.withoutTTL = tr.expiry.At, tr.expiry.Never
 	switch {
 	case tr.details == tr.usualDetails():
 		tr.unusual = nil

@@ -32,7 +32,7 @@ func (t *History) Restored(undo Result, now time.Time) {
 func (c *Case) restoreAge() {
 	tr := c.track
 	r, ok := c.restored[c.id.Key]
-	if !ok || tr.subject.token != r.token || tr.firstSeen.Time().Sub(r.at) > longPause(c.interval) {
+	if !ok || tr.tracked.token != r.token || tr.firstSeen.Time().Sub(r.at) > longPause(c.interval) {
 		return
 	}
 	tr.heldAt, tr.absentAt, tr.absentBefore = evidence.MomentOf(r.was.HeldSince), 0, 0

@@ -89,19 +89,19 @@ type Verdict struct {
 // Judge counts the votes, one observation per configured node. quorum is at least 1. It is a pure function.
 // An unreachable node never counts as free, and a minority never holds the lock.
 func Judge(answers []Observation, quorum int) Verdict {
-	return new(verdictBuffers).judge(answers, quorum)
+	return new(verdictBuffers).decide(answers, quorum)
 }
 
 // verdictBuffers has buffers that are reused for each verdict, which is therefore valid only until the next.
 type verdictBuffers struct {
-	tallies []Tally
-	nodes   []int
+	tokenVotes []Tally
+	nodes      []int
 }
 
-func (b *verdictBuffers) judge(answers []Observation, quorum int) Verdict {
-	v := Verdict{Tallies: b.tallies[:0]}
+func (b *verdictBuffers) decide(answers []Observation, quorum int) Verdict {
+	v := Verdict{Tallies: b.tokenVotes[:0]}
 	b.nodes = b.nodes[:0]
-	var untold []evidence.Expiry // of copies whose token is not known
+	var unknownExpiries []evidence.Expiry // of copies whose token is not known
 	blind, foreign, strange := 0, 0, 0
 	alike := quorumSharesToken(answers, quorum)
 	exclusive := false // some node stores a lock that only one client may hold
@@ -117,10 +117,10 @@ func (b *verdictBuffers) judge(answers []Observation, quorum int) Verdict {
 			exclusive = true
 		case o.Reply == Blind:
 			blind++
-			untold = append(untold, o.Expiry)
+			unknownExpiries = append(unknownExpiries, o.Expiry)
 		case o.Reply == Foreign, o.Reply == Separate:
 			foreign++
-			untold = append(untold, o.Expiry)
+			unknownExpiries = append(unknownExpiries, o.Expiry)
 			if o.Reply == Foreign {
 				strange++
 			}
@@ -147,7 +147,7 @@ func (b *verdictBuffers) judge(answers []Observation, quorum int) Verdict {
 	switch {
 	case v.Holders > 0:
 		v.State = Held
-	case quorum == 1 && len(untold) > 0:
+	case quorum == 1 && len(unknownExpiries) > 0:
 		v.State, v.Agree = Held, 1
 	case max(v.maxPossibleVotes(answers), foreign)+blind+v.Silent >= quorum:
 		// The most frequent value could have a quorum if all unknown votes are for it.
@@ -161,13 +161,13 @@ func (b *verdictBuffers) judge(answers []Observation, quorum int) Verdict {
 	}
 	switch {
 	case len(v.Tallies) == 0:
-		v.Expiry = kthLargest(untold, 1)
+		v.Expiry = kthLargest(unknownExpiries, 1)
 	case v.State == Held && v.Holders > 0:
 		v.Expiry = v.Tallies[0].Loss
 	default:
 		v.Expiry = v.Tallies[0].Expiry
 	}
-	b.tallies = v.Tallies
+	b.tokenVotes = v.Tallies
 	return v
 }
 
@@ -259,8 +259,8 @@ func kthLargest(copies []evidence.Expiry, k int) evidence.Expiry {
 
 // decide is [Judge], taking the lock's history into account.
 func (c *Case) decide() {
-	c.verdict = c.buffers.judge(c.answers, c.Quorum)
-	c.verdict.prefer(c.track.subject.token)
+	c.verdict = c.buffers.decide(c.answers, c.Quorum)
+	c.verdict.prefer(c.track.tracked.token)
 	if c.track.gone && c.verdict.State == Unknown && !c.ballots.anyHolds() {
 		// The lock was seen to be gone before the nodes became unreachable.
 		c.verdict.State = Expired

@@ -127,13 +127,13 @@ func TestJudgeEveryCombination(t *testing.T) {
 			if len(v.Tallies) != len(votes) || v.Silent != silent {
 				t.Fatalf("%v: %+v", answers, v)
 			}
-			for i, tally := range v.Tallies {
-				if len(tally.Nodes) != votes[tally.Token] {
+			for i, tokenVotes := range v.Tallies {
+				if len(tokenVotes.Nodes) != votes[tokenVotes.Token] {
 					t.Fatalf("%v: %+v", answers, v)
 				}
 				if i > 0 {
 					before := v.Tallies[i-1]
-					if len(before.Nodes) < len(tally.Nodes) || len(before.Nodes) == len(tally.Nodes) && before.Token >= tally.Token {
+					if len(before.Nodes) < len(tokenVotes.Nodes) || len(before.Nodes) == len(tokenVotes.Nodes) && before.Token >= tokenVotes.Token {
 						t.Fatalf("%v: wrong order in %+v", answers, v)
 					}
 				}
@@ -158,11 +158,11 @@ func TestJudgeIsHonest(t *testing.T) {
 	for _, n := range []int{1, 2, 3, 5} {
 		quorum := n/2 + 1
 		every(n, choices, func(answers []Observation) {
-			told := Judge(answers, quorum)
-			if told.Silent == 0 || told.Silent == n {
+			partial := Judge(answers, quorum)
+			if partial.Silent == 0 || partial.Silent == n {
 				return
 			}
-			every(told.Silent, spoken, func(fill []Observation) {
+			every(partial.Silent, spoken, func(fill []Observation) {
 				full := slices.Clone(answers)
 				next := 0
 				for i := range full {
@@ -175,11 +175,11 @@ func TestJudgeIsHonest(t *testing.T) {
 				if truth.State == Unknown {
 					t.Fatalf("%v: unknown though all nodes told", full)
 				}
-				if told.State == Held && (truth.State != Held || truth.Tallies[0].Token != told.Tallies[0].Token) {
+				if partial.State == Held && (truth.State != Held || truth.Tallies[0].Token != partial.Tallies[0].Token) {
 					t.Fatalf("%v said held, with %v it is %s", answers, full, truth.State)
 				}
-				if (told.State == Expired || told.State == Partial || told.State == Split) && truth.State == Held {
-					t.Fatalf("%v said %s, with %v it is held", answers, told.State, full)
+				if (partial.State == Expired || partial.State == Partial || partial.State == Split) && truth.State == Held {
+					t.Fatalf("%v said %s, with %v it is held", answers, partial.State, full)
 				}
 			})
 		})

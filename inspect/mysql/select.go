@@ -13,7 +13,7 @@ const lockWaitTimeout = 1205
 func (s *server) Select(ctx context.Context, query string) ([][]sql.NullString, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(s.life, cancel)()
+	defer context.AfterFunc(s.lifetime, cancel)()
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()

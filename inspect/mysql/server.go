@@ -18,8 +18,8 @@ import (
 
 type server struct {
 	target
-	life context.Context
-	stop context.CancelFunc
+	lifetime context.Context
+	stop     context.CancelFunc
 
 	// turn is a mutex for the fields below, as a channel so that a wait can be cancelled.
 	turn    chan struct{}
@@ -39,7 +39,7 @@ func Open(url string, o access.Options) (access.Server, error) {
 		return nil, err
 	}
 	s := &server{target: t, turn: make(chan struct{}, 1)}
-	s.life, s.stop = context.WithCancel(context.Background())
+	s.lifetime, s.stop = context.WithCancel(context.Background())
 	return s, nil
 }
 
@@ -135,14 +135,14 @@ func namesIn(r store.Request) (names []string) {
 func (s *server) poll(ctx context.Context, names []string) (*catalog, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(s.life, cancel)()
+	defer context.AfterFunc(s.lifetime, cancel)()
 	select {
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if err := s.life.Err(); err != nil {
+	if err := s.lifetime.Err(); err != nil {
 		return nil, err
 	}
 	isReused := s.conn != nil

@@ -12,10 +12,10 @@ import (
 	"dlock/inspect/store"
 )
 
-// agenda decides which keys are read and which are classified again. It hides the optimisations for very
-// many locks: an agenda saves work and never changes a verdict. [everything] is the simple one, a Watch
-// uses [turns], and a Stream is its own.
-type agenda interface {
+// scheduler decides which keys are read and which are classified again. It hides the optimisations for very
+// many locks: an agenda saves work and never changes a verdict. [fullScheduler] is the simple one, a Watch
+// uses [watchScheduler], and a Stream is its own.
+type scheduler interface {
 	// next returns a job for each member, for the poll that begins.
 	next(now time.Time) []job
 	// idle may launch more jobs between two polls.
@@ -28,48 +28,48 @@ type agenda interface {
 	sampled(k *knownKey, from *member, voter int, before evidence.Sample)
 	reported(*member, *store.Report)
 	changed(*knownKey)
-	// unjudged yields the keys that may have changed since the last snapshot.
-	unjudged(yield func(*knownKey) bool)
+	// unclassified yields the keys that may have changed since the last snapshot.
+	unclassified(yield func(*knownKey) bool)
 
 	// due lists the keys to classify for a snapshot. judged is called with each ruling and the key's
 	// previous lock. finish completes and sorts the snapshot's locks, and drops the ended keys.
 	due(*draft) []*knownKey
-	judged(k *knownKey, before *judge.Lock, r judge.Ruling)
+	classified(k *knownKey, before *judge.Lock, r judge.Ruling)
 	finish(*draft)
 }
 
-// everything is the agenda that reads and classifies all keys in each poll.
-type everything struct{ *inspection }
+// fullScheduler is the agenda that reads and classifies all keys in each poll.
+type fullScheduler struct{ *inspection }
 
-func (e everything) next(time.Time) (jobs []job) {
+func (e fullScheduler) next(time.Time) (jobs []job) {
 	for _, keys := range e.shares(e.allKeys()) {
 		jobs = append(jobs, job{keys: keys, budget: e.inspector.config.ScanBudget})
 	}
 	return jobs
 }
 
-func (e everything) unjudged(yield func(*knownKey) bool) { maps.Values(e.known)(yield) }
+func (e fullScheduler) unclassified(yield func(*knownKey) bool) { maps.Values(e.known)(yield) }
 
-func (e everything) due(*draft) []*knownKey { return byName(e.allKeys()) }
+func (e fullScheduler) due(*draft) []*knownKey { return byName(e.allKeys()) }
 
-func (e everything) finish(p *draft) {
+func (e fullScheduler) finish(p *draft) {
 	judge.Sort(p.Locks)
 	for _, key := range p.over {
 		e.drop(key)
 	}
 }
 
-func (everything) defers(*member, int) bool                         { return false }
-func (everything) idle(context.Context)                             {}
-func (everything) sampled(*knownKey, *member, int, evidence.Sample) {}
-func (everything) reported(*member, *store.Report)                  {}
-func (everything) changed(*knownKey)                                {}
-func (everything) judged(*knownKey, *judge.Lock, judge.Ruling)      {}
+func (fullScheduler) defers(*member, int) bool                         { return false }
+func (fullScheduler) idle(context.Context)                             {}
+func (fullScheduler) sampled(*knownKey, *member, int, evidence.Sample) {}
+func (fullScheduler) reported(*member, *store.Report)                  {}
+func (fullScheduler) changed(*knownKey)                                {}
+func (fullScheduler) classified(*knownKey, *judge.Lock, judge.Ruling)  {}
 
 // named is the agenda of a Get. It also reads parts and the locks of companions, but classifies only the
 // requested keys.
 type named struct {
-	everything
+	fullScheduler
 	keys []string
 }
 

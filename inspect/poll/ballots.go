@@ -49,7 +49,7 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 
 // masterOf returns the name of the member that m replicates, or "". A replica of a server outside the
 // deployment votes in place of that server.
-func (r *roster) masterOf(m *member) string {
+func (r *memberList) masterOf(m *member) string {
 	if r.layout.Topology != evidence.Redlock || m.status.State != judge.NodeReplica {
 		return ""
 	}

@@ -41,7 +41,7 @@ func (in *inspection) copyFromWatch(live *inspection, keys []string) {
 
 // queueForWatch queues this inspection's samples for a running Watch, and reports whether any of them differs from
 // what the Watch has.
-func (t *table) queueForWatch(live *inspection, keys []string) (news bool) {
+func (t *table) queueForWatch(live *inspection, keys []string) (changed bool) {
 	if live == nil {
 		return false
 	}
@@ -66,10 +66,10 @@ func (t *table) queueForWatch(live *inspection, keys []string) (news bool) {
 			}
 			to.inbox[theirs] = one
 			before, _ := theirs.sample(live.place(to, key))
-			news = news || !evidence.SameValue(before, one)
+			changed = changed || !evidence.SameValue(before, one)
 		}
 	}
-	return news
+	return changed
 }
 
 // applyQueued applies the samples that a concurrent Get has queued for a node. The node must not be busy: the

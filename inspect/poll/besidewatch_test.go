@@ -19,7 +19,7 @@ func TestAGetKnowsANewOwnerOfASlotBeforeTheWatch(t *testing.T) {
 	live, get := ownedBy(0, forWatch), ownedBy(1, forGet)
 	held := heldFor(time.Hour)
 	held.Asked = when(time.Now())
-	tell(live, 0, store.Report{Answers: said(map[string]evidence.Sample{key: held})})
+	sendReport(live, 0, store.Report{Answers: sampled(map[string]evidence.Sample{key: held})})
 	get.copyFromWatch(live, []string{key})
 	if _, copied := get.known[key].sample(0); copied || !live.known[key].there() {
 		t.Error("the old owner's sample counts for the new one")

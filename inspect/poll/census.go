@@ -5,8 +5,8 @@ import (
 	"dlock/inspect/judge"
 )
 
-// census keeps running counts of the classified keys, so that a snapshot need not visit them all.
-type census struct {
+// keyCounts keeps running counts of the classified keys, so that a snapshot need not visit them all.
+type keyCounts struct {
 	// By member: the number of locks, and of those that it denies access to.
 	locks, denied []int
 	// elsewhere counts the keys that a cluster node has redirected to another.
@@ -26,17 +26,17 @@ type pattern struct {
 	as   string // one byte for each standing
 }
 
-type standing uint8
+type keyPresence uint8
 
 const (
-	notThere standing = iota
+	notThere keyPresence = iota
 	there
 	denied
 	elsewhere
 )
 
-// add counts a key by its ballots. base is as [roster.voters] returns it.
-func (c *census) add(k *knownKey, base int, ballots judge.Ballots) {
+// add counts a key by its ballots. base is as [memberList.voters] returns it.
+func (c *keyCounts) add(k *knownKey, base int, ballots judge.Ballots) {
 	all := make([]byte, 0, 8)
 	for _, b := range ballots {
 		as := denied
@@ -57,7 +57,7 @@ func (c *census) add(k *knownKey, base int, ballots judge.Ballots) {
 	c.count(k, 1)
 }
 
-func (c *census) number(p pattern) counted {
+func (c *keyCounts) number(p pattern) counted {
 	if c.numbers[p] == 0 {
 		if c.numbers == nil {
 			c.numbers = make(map[pattern]counted)
@@ -68,18 +68,18 @@ func (c *census) number(p pattern) counted {
 	return c.numbers[p]
 }
 
-func (c *census) remove(k *knownKey) {
+func (c *keyCounts) remove(k *knownKey) {
 	c.count(k, -1)
 	k.counted = 0
 }
 
-func (c *census) count(k *knownKey, by int) {
+func (c *keyCounts) count(k *knownKey, by int) {
 	if k.counted == 0 {
 		return
 	}
 	p := c.patterns[k.counted-1]
 	for n := range len(p.as) {
-		as := standing(p.as[n])
+		as := keyPresence(p.as[n])
 		if as != notThere {
 			c.locks[p.base+n] += by
 		}

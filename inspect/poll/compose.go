@@ -35,7 +35,7 @@ func (in *inspection) compose() draft {
 	}
 	in.sweep()
 
-	work := in.agenda.due(&p)
+	work := in.scheduler.due(&p)
 	p.Locks = make([]*judge.Lock, 0, len(work))
 	in.history.ManyKeys = len(in.known) > manyKeys
 	in.history.Begin(p.At, p.Interval)
@@ -48,7 +48,7 @@ func (in *inspection) compose() draft {
 		if r.Lock != nil {
 			p.Locks = append(p.Locks, r.Lock)
 		}
-		in.agenda.judged(k, before, r)
+		in.scheduler.classified(k, before, r)
 	}
 	for _, key := range in.history.End() {
 		in.mark(in.known[key]) // so that its lock includes the new events and its alarm
@@ -61,7 +61,7 @@ func (in *inspection) compose() draft {
 	if in.purpose != forStream { // which rescans at its end
 		in.showMigrations(&p.Snapshot)
 	}
-	in.agenda.finish(&p)
+	in.scheduler.finish(&p)
 	decisive := p.Locks
 	if in.purpose == forWatch {
 		decisive = in.nodeLocks.pick(p.Locks, nodes.Servers)
@@ -77,7 +77,7 @@ func (in *inspection) compose() draft {
 // rule classifies a key. The ruling's Lock is nil if the key is not to be listed.
 func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 	id, named := judge.ID{DB: in.layout.DB, Key: k.key}, in.purpose == forGet
-	in.census.remove(k)
+	in.keyCounts.remove(k)
 	if _, part := in.related.partOf[k.key]; part && !named {
 		return judge.Ruling{}
 	}
@@ -110,7 +110,7 @@ func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 		return judge.Ruling{}
 	}
 	base, _ := in.voters(k.key)
-	in.census.add(k, base, ballots)
+	in.keyCounts.add(k, base, ballots)
 	if k.track == nil {
 		k.track = in.allocators.tracks.One()
 	}
@@ -124,13 +124,13 @@ func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 	}
 	r.Lock.Companions = in.related.companionsOf(k.key)
 	if in.purpose == forWatch && overdue(r.Lock, p.At) {
-		in.census.remove(k)
+		in.keyCounts.remove(k)
 	}
 	if r.Over {
 		k.track, k.over, p.over = nil, true, append(p.over, k.key)
 	}
 	if r.Lock.Has(judge.Data) && !named && !in.layout.Libraries.Lists(k.key) {
-		in.census.remove(k)
+		in.keyCounts.remove(k)
 		r.Lock = nil
 	} else if tombstone := in.purpose == forWatch && !r.Passed; r.Lock.State == judge.Expired && !tombstone && !named {
 		r.Lock = nil
@@ -142,26 +142,26 @@ func (in *inspection) rule(p *draft, k *knownKey) judge.Ruling {
 func (in *inspection) addNodes(p *draft) judge.DeploymentFacts {
 	d := judge.DeploymentFacts{Store: p.Target.Store, Topology: p.Target.Topology, Quorum: p.Target.Quorum, Uncovered: in.layout.Slots(-1)}
 	d.Lost, d.Why = in.inspector.deployment.Trouble()
-	p.Complete = !p.Scan.Cut && p.Scan.Pending == 0 && d.Uncovered == 0 && in.census.elsewhere == 0
+	p.Complete = !p.Scan.Cut && p.Scan.Pending == 0 && d.Uncovered == 0 && in.keyCounts.elsewhere == 0
 	for n, m := range in.members {
 		st := m.status
 		if m.notices != nil {
 			st.Notices = m.notices.Count()
 		}
 		if st.Up() {
-			st.Locks = evidence.Known(in.census.locks[n])
+			st.Locks = evidence.Known(in.keyCounts.locks[n])
 		}
 		if !m.back.IsZero() && st.Partial == "" {
 			st.Partial = "is back, and its locks are still being rescanned"
 		}
 		unscanned := in.purpose != forGet && m.scanned.Passes == 0
-		if !st.Up() || st.Partial != "" || unscanned || in.census.denied[n] > 0 {
+		if !st.Up() || st.Partial != "" || unscanned || in.keyCounts.denied[n] > 0 {
 			p.Complete = false
 		}
 		p.Target.Nodes = append(p.Target.Nodes, st)
 		d.Servers = append(d.Servers, judge.ServerFacts{
 			Name: st.Name, Addr: st.Addr, Answers: m.answers(), Down: st.State == judge.NodeDown, Refusal: m.refusal,
-			Facts: m.facts, Slots: in.layout.Slots(n), Barred: in.census.denied[n], Lost: m.lost, Earlier: &m.earlier,
+			Facts: m.facts, Slots: in.layout.Slots(n), Barred: in.keyCounts.denied[n], Lost: m.lost, Earlier: &m.earlier,
 			Forgot: m.restart.lostLocks(&m.facts),
 		})
 		p.Target.Nodes[n].QuarantineEnds = d.Servers[n].Resting(p.At)

@@ -24,9 +24,9 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 	if in.purpose != forWatch {
 		rounds = confirmMost
 	}
-	said := make(map[*knownKey]string)
+	before := make(map[*knownKey]string)
 	for round := range rounds {
-		missing, disputed := in.needConfirming(said, round >= confirmRounds)
+		missing, disputed := in.needConfirming(before, round >= confirmRounds)
 		again := make(map[*knownKey]struct{}, len(disputed))
 		for _, k := range disputed {
 			again[k] = struct{}{}
@@ -48,7 +48,7 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 		}
 		in.awaitReplies(ctx)
 	}
-	if len(said) > 0 {
+	if len(before) > 0 {
 		in.recheck(ctx, plain)
 	}
 }
@@ -56,11 +56,11 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 // needConfirming returns the keys for confirm: by member, those that it lacks a sample of, and those to reread
 // everywhere. A key with a missing sample is not disputed yet. said records each disagreement; with
 // onlyChanged, only those that differ from the recorded one count.
-func (in *inspection) needConfirming(said map[*knownKey]string, onlyChanged bool) (missing [][]*knownKey, disputed []*knownKey) {
+func (in *inspection) needConfirming(before map[*knownKey]string, onlyChanged bool) (missing [][]*knownKey, disputed []*knownKey) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	missing, now := make([][]*knownKey, len(in.members)), in.inspector.now()
-	for k := range in.agenda.unjudged {
+	for k := range in.scheduler.unclassified {
 		disagree, unasked, asked := false, false, false
 		var first evidence.Sample
 		_, voters := in.voters(k.key)
@@ -70,7 +70,7 @@ func (in *inspection) needConfirming(said map[*knownKey]string, onlyChanged bool
 			}
 			one, ok := k.sample(n)
 			switch {
-			case !ok && in.agenda.defers(m, len(missing[m.at])):
+			case !ok && in.scheduler.defers(m, len(missing[m.at])):
 				unasked = true // it is read later
 			case !ok, in.purpose == forStream && one.RanOut(now): // it expired while it waited for its batch
 				unasked = true
@@ -86,10 +86,10 @@ func (in *inspection) needConfirming(said map[*knownKey]string, onlyChanged bool
 		case unasked, in.related.hides(k.key):
 		case disagree && len(disputed) < confirmKeys:
 			what := in.ballots(k).Dispute()
-			if k.track.Dispute() != what && (!onlyChanged || said[k] != what) {
+			if k.track.Dispute() != what && (!onlyChanged || before[k] != what) {
 				disputed = append(disputed, k)
 			}
-			said[k] = what
+			before[k] = what
 		}
 	}
 	if onlyChanged {

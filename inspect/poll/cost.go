@@ -21,7 +21,7 @@ func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 	case tracked:
 		background.TTL = inTurn
 	case !hasScreen:
-		background.TTL = max(inTurn, 1.0/restPolls)
+		background.TTL = max(inTurn, 1.0/pollsPerRead)
 	}
 	if !hasScreen {
 		return background

@@ -44,7 +44,7 @@ func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judg
 	detached, start := context.WithoutCancel(ctx), i.now()
 	for _, at := range e.LooksBack(i.renewalPeriod(p.ID.Key, p.Token)) {
 		stopped := store.Sleep(ctx, max(0, at-i.now().Sub(start))) != nil
-		i.lookBack(detached, e)
+		i.readBack(detached, e)
 		if stopped || e.Settled() {
 			break
 		}
@@ -168,8 +168,8 @@ func act(ctx context.Context, server store.Server, a evidence.Action) (dialect.E
 	return server.Release(ctx, a)
 }
 
-// lookBack reads each step's key once.
-func (i *Inspector) lookBack(ctx context.Context, e *judge.Execution) {
+// readBack reads each step's key once.
+func (i *Inspector) readBack(ctx context.Context, e *judge.Execution) {
 	reads := make([]func() (*evidence.Sample, *evidence.Facts, error), len(e.Plan.Steps))
 	failingOver := i.lookUp(ctx)
 	layout := i.deployment.Layout()

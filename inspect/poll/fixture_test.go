@@ -32,8 +32,8 @@ func text(value string) *evidence.Reading {
 	return evidence.Decode(dialect.Text("lock:x", value), dialect.Libraries{})
 }
 
-// said is a report's part about keys of which samples were taken.
-func said(samples map[string]evidence.Sample) []store.Question {
+// sampled is a report's part about keys of which samples were taken.
+func sampled(samples map[string]evidence.Sample) []store.Question {
 	var out []store.Question
 	for key, one := range samples {
 		out = append(out, store.Question{Key: key, Sample: one})

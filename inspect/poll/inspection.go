@@ -42,7 +42,7 @@ type inspection struct {
 
 func newInspection(i *Inspector, p purpose) *inspection {
 	in := &inspection{inspector: i, purpose: p, match: i.globs(), history: i.newHistory(), replies: make(chan reply), migrations: make(map[int]migration)}
-	in.known, in.maxKeys, in.related, in.agenda = make(map[string]*knownKey), i.config.MaxKeys, newRelatedKeys(), everything{in}
+	in.known, in.maxKeys, in.related, in.scheduler = make(map[string]*knownKey), i.config.MaxKeys, newRelatedKeys(), fullScheduler{in}
 	in.noServer = []*member{
 		{status: judge.NodeStatus{Name: "no server", State: judge.NodeDown, Since: i.now(), Error: "no cluster node serves this key's slot"}},
 	}
@@ -79,7 +79,7 @@ type reply struct {
 // startPoll launches the agenda's job, amended by amend, on each member that is ready.
 func (in *inspection) startPoll(ctx context.Context, amend func(*member, *job)) {
 	now := in.inspector.now()
-	for n, j := range in.agenda.next(now) {
+	for n, j := range in.scheduler.next(now) {
 		if m := in.members[n]; !m.waits(now) {
 			j.facts = true
 			amend(m, &j)
@@ -207,7 +207,7 @@ func (in *inspection) applyReply(ctx context.Context, r reply) {
 		in.mark(in.admit(key))
 	}
 	in.applyQueued(m)
-	in.agenda.reported(m, &r.Report)
+	in.scheduler.reported(m, &r.Report)
 	in.addRelated(r.Companions, now)
 	in.succeeded(m, &r, now)
 }
@@ -239,5 +239,5 @@ func (in *inspection) storeSample(m *member, a *store.Question) {
 			in.addPart(k.key, part)
 		}
 	}
-	in.agenda.sampled(k, m, at, before)
+	in.scheduler.sampled(k, m, at, before)
 }

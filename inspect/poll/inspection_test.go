@@ -45,25 +45,25 @@ func inspectorOf(servers int, c Config) *Inspector {
 	return New(l, c, time.Now)
 }
 
-// turnsOf makes what a Watch has.
-func turnsOf(i *Inspector) *turns {
-	t := newTurns(newInspection(i, forWatch))
-	t.agenda = t
+// schedulerOf makes what a Watch has.
+func schedulerOf(i *Inspector) *watchScheduler {
+	t := newWatchScheduler(newInspection(i, forWatch))
+	t.scheduler = t
 	return t
 }
 
-// tell has a member report.
-func tell(in *inspection, member int, r store.Report) {
+// sendReport has a member report.
+func sendReport(in *inspection, member int, r store.Report) {
 	in.members[member].launched = time.Now()
 	in.applyReply(context.Background(), reply{Report: r, from: in.members[member]})
 }
 
-func showTo(t *turns, emit func(judge.Snapshot)) {
+func showTo(t *watchScheduler, emit func(judge.Snapshot)) {
 	(&watch{inspection: t.inspection, emit: emit}).show(context.Background())
 }
 
-func heldFor(life time.Duration) evidence.Sample {
-	return evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: life}
+func heldFor(ttl time.Duration) evidence.Sample {
+	return evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: ttl}
 }
 
 func TestNoBudgetIsMoreThanAllTime(t *testing.T) {
@@ -77,13 +77,13 @@ func TestAServerThatWasAwayIsAskedAnew(t *testing.T) {
 	in := newInspection(inspectorOf(1, Config{}), forLook)
 	server := in.members[0].server.(*scripted)
 	for n, step := range []struct {
-		err  error
-		anew bool
+		err      error
+		restarts bool
 	}{{nil, false}, {errors.New("gone"), false}, {nil, true}, {nil, false}} {
 		server.err = step.err
 		in.launch(t.Context(), in.members[0], job{find: &store.Find{}})
 		in.awaitReplies(t.Context())
-		if server.last.Retry != step.anew || server.last.Find.Anew != step.anew {
+		if server.last.Retry != step.restarts || server.last.Find.Anew != step.restarts {
 			t.Errorf("request %d: %+v", n, server.last)
 		}
 	}
@@ -182,8 +182,8 @@ func TestCorrectionsOfAWatch(t *testing.T) {
 	}
 	live, get := newInspection(i, forWatch), newInspection(i, forWatch)
 	m := live.members[0]
-	tell(live, 0, store.Report{Answers: said(map[string]evidence.Sample{"lock:a": at("old", 1, 1)})})
-	tell(get, 0, store.Report{Answers: said(map[string]evidence.Sample{"lock:a": at("new", 2, 2), "lock:other": at("x", 2, 2)})})
+	sendReport(live, 0, store.Report{Answers: sampled(map[string]evidence.Sample{"lock:a": at("old", 1, 1)})})
+	sendReport(get, 0, store.Report{Answers: sampled(map[string]evidence.Sample{"lock:a": at("new", 2, 2), "lock:other": at("x", 2, 2)})})
 	value := func() string { return live.known["lock:a"].samples[0].Reading.Entry().Value }
 	m.busy = true
 	if !get.queueForWatch(live, []string{"lock:a", "lock:other", "lock:none"}) {
@@ -193,14 +193,14 @@ func TestCorrectionsOfAWatch(t *testing.T) {
 	if value() != "old" {
 		t.Error("changed under a job")
 	}
-	tell(live, 0, store.Report{Answers: said(map[string]evidence.Sample{"lock:a": at("old", 3, 1)})})
+	sendReport(live, 0, store.Report{Answers: sampled(map[string]evidence.Sample{"lock:a": at("old", 3, 1)})})
 	if value() != "new" || len(live.known) != 1 || len(m.inbox) != 0 {
 		t.Errorf("%+v", live.known)
 	}
 	if get.queueForWatch(live, []string{"lock:a"}) {
 		t.Error("what is known is news")
 	}
-	tell(live, 0, store.Report{Answers: said(map[string]evidence.Sample{"lock:a": at("newest", 4, 4)})})
+	sendReport(live, 0, store.Report{Answers: sampled(map[string]evidence.Sample{"lock:a": at("newest", 4, 4)})})
 	if value() != "newest" {
 		t.Error("an older reading undid a newer one")
 	}
@@ -212,10 +212,10 @@ func TestAServerThatRanOnHasForgottenNothing(t *testing.T) {
 		in := newInspection(inspectorOf(1, Config{}), forWatch)
 		one := heldFor(time.Hour)
 		one.Asked = when(time.Now().Add(-time.Millisecond))
-		tell(in, 0, store.Report{Facts: evidence.Facts{RunID: "one"}, Answers: said(map[string]evidence.Sample{"lock:a": one})})
+		sendReport(in, 0, store.Report{Facts: evidence.Facts{RunID: "one"}, Answers: sampled(map[string]evidence.Sample{"lock:a": one})})
 		in.compose()
-		tell(in, 0, store.Report{Err: errors.New("gone")})
-		tell(in, 0, store.Report{Facts: evidence.Facts{RunID: run}, Answers: said(map[string]evidence.Sample{"lock:a": {Asked: when(time.Now())}})})
+		sendReport(in, 0, store.Report{Err: errors.New("gone")})
+		sendReport(in, 0, store.Report{Facts: evidence.Facts{RunID: run}, Answers: sampled(map[string]evidence.Sample{"lock:a": {Asked: when(time.Now())}})})
 		events := in.compose().Events
 		if end := events[len(events)-1]; end.Kind != judge.Released || end.Forgotten() != forgets {
 			t.Errorf("run %q: %+v", run, events)
@@ -231,12 +231,12 @@ func TestRefreshWhileANodeIsAskedIsNotLost(t *testing.T) {
 	m := s.members[0]
 	m.failures, m.busy = 4, true
 	(&watch{inspection: s}).skipBackoffs()
-	tell(s, 0, store.Report{Err: errors.New("no answer in time")})
+	sendReport(s, 0, store.Report{Err: errors.New("no answer in time")})
 	if next := m.status.NextTry; next.After(i.now()) {
 		t.Errorf("asked again only in %v", next.Sub(i.now()))
 	}
 	m.busy = true
-	tell(s, 0, store.Report{Err: errors.New("no answer in time")})
+	sendReport(s, 0, store.Report{Err: errors.New("no answer in time")})
 	if next := m.status.NextTry; !next.After(i.now()) {
 		t.Error("a node that is down is asked without a pause")
 	}
@@ -245,11 +245,11 @@ func TestRefreshWhileANodeIsAskedIsNotLost(t *testing.T) {
 func TestFailedNodeHasNoMeasurements(t *testing.T) {
 	in := newInspection(inspectorOf(1, Config{}), forWatch)
 	facts := evidence.Facts{Lag: evidence.Known(time.Second)}
-	tell(in, 0, store.Report{Facts: facts, Commands: 7, Wire: time.Millisecond})
+	sendReport(in, 0, store.Report{Facts: facts, Commands: 7, Wire: time.Millisecond})
 	if n := in.compose().Target.Nodes[0]; n.Commands != 7 || n.LookTime != time.Millisecond || !n.ReplicaLag.Known {
 		t.Fatalf("while up: %+v", n)
 	}
-	tell(in, 0, store.Report{Facts: facts, Err: errors.New("gone")})
+	sendReport(in, 0, store.Report{Facts: facts, Err: errors.New("gone")})
 	if n := in.compose().Target.Nodes[0]; n.Commands != 0 || n.LookTime != 0 || n.ReplicaLag.Known {
 		t.Errorf("while down: %d commands in %v, lag %v", n.Commands, n.LookTime, n.ReplicaLag)
 	}

@@ -130,7 +130,7 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 	i.deployment.LookUp(ctx, nil)
 	wanted := slices.Compact(slices.Sorted(slices.Values(keys)))
 	in, live := newInspection(i, forGet), i.live.Load()
-	in.agenda = named{everything{in}, wanted}
+	in.scheduler = named{fullScheduler{in}, wanted}
 	in.copyFromWatch(live, wanted)
 	in.history.Mask, in.history.Sought = found || live != nil, nil
 	for _, key := range in.expect(live, wanted) {

@@ -8,8 +8,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// Reads that notifications trigger are noticeGap apart, and have at most noticeLook keys.
-const noticeGap, noticeLook = MinInterval, 200
+// Reads that notifications trigger are noticeGap apart, and have at most noticeKeys keys.
+const noticeGap, noticeKeys = MinInterval, 200
 
 // listen subscribes to writes of known locks, on the servers that send notifications.
 func (w *watch) listen(ctx context.Context) {
@@ -60,7 +60,7 @@ func (w *watch) listened() []*knownKey {
 // reread reads notified keys on all servers, as many as the budget allows, and reports whether more
 // are pending.
 func (w *watch) reread(ctx context.Context) (more bool) {
-	most := noticeLook
+	most := noticeKeys
 	for _, m := range w.members {
 		if one := m.pace.visible; one > 0 {
 			budget := float64(noticeGap) * w.inspector.config.ScanBudget

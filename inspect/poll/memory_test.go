@@ -17,8 +17,8 @@ import (
 )
 
 // populated is what a Watch knows of many locks, each held on all nodes.
-func populated(locks, n int) *turns {
-	s := turnsOf(inspectorOf(n, Config{}))
+func populated(locks, n int) *watchScheduler {
+	s := schedulerOf(inspectorOf(n, Config{}))
 	own := dialect.Libraries{Own: dialect.Dlocks("lock:", n)}
 	tokens := make([]string, locks)
 	for i := range tokens {
@@ -38,7 +38,7 @@ func populated(locks, n int) *turns {
 			one.Beside = evidence.BesideOf(dialect.Extra{Fence: int64(i), FenceKnown: true, Granted: now})
 			r.Answers[i] = store.Question{Key: key, Sample: one}
 		}
-		tell(s.inspection, m, r)
+		sendReport(s.inspection, m, r)
 	}
 	return s
 }
@@ -58,11 +58,11 @@ func BenchmarkMemory(b *testing.B) {
 	for b.Loop() {
 		before := heap()
 		s := populated(locks, 5)
-		told := heap() - before
+		stored := heap() - before
 		s.compose()
 		whole := heap() - before
 		s.shown = nil
-		b.ReportMetric(told/locks, "B/lock-told")
+		b.ReportMetric(stored/locks, "B/lock-told")
 		b.ReportMetric((heap()-before)/locks, "B/lock-remembered")
 		b.ReportMetric(whole/locks, "B/lock")
 		runtime.KeepAlive(s)
@@ -75,7 +75,7 @@ func BenchmarkOutage(b *testing.B) {
 	s := populated(100_000, 5)
 	s.compose()
 	b.ReportAllocs()
-	var told time.Duration
+	var elapsed time.Duration
 	for down := true; b.Loop(); down = !down {
 		state := judge.NodeUp
 		if down {
@@ -88,7 +88,7 @@ func BenchmarkOutage(b *testing.B) {
 				first = time.Since(start)
 			}
 		})
-		told += first
+		elapsed += first
 	}
-	b.ReportMetric(told.Seconds()*1000/float64(b.N), "ms-to-first")
+	b.ReportMetric(elapsed.Seconds()*1000/float64(b.N), "ms-to-first")
 }

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	witnessesMost = 256
+	maxEarlierLocks = 256
 	// steadyHold is the age of a lock that is unlikely to be released just around a restart.
 	steadyHold = time.Minute
 )
@@ -19,23 +19,25 @@ const (
 type restart struct {
 	at      time.Time             // when the restart was noticed
 	aofSize evidence.Maybe[int64] // before the restart
-	open    []witness
+	open    []earlierLock
 
 	kept, missing, steadyMissing bool // of some witness
 	proven                       bool
 }
 
-// witness is a lock that the server had before the restart.
-type witness struct {
+// earlierLock is a lock that the server had before the restart.
+type earlierLock struct {
 	key    *knownKey
 	voter  int
 	before evidence.Sample
 	steady bool
 }
 
-func (w witness) livesAt(at time.Time) bool { return w.before.Never || w.before.Expiry().At.After(at) }
+func (w earlierLock) unexpiredAt(at time.Time) bool {
+	return w.before.Never || w.before.Expiry().At.After(at)
+}
 
-func (w witness) storedIn(one evidence.Sample) bool {
+func (w earlierLock) storedIn(one evidence.Sample) bool {
 	return one.Presence == evidence.Present && one.Reading.Equal(w.before.Reading)
 }
 
@@ -49,10 +51,10 @@ func (t *table) restartOf(m *member, now time.Time) restart {
 			continue
 		}
 		since := k.lock.HeldSince
-		if w := (witness{k, voter, one, !since.IsZero() && one.Received().Sub(since) >= steadyHold}); w.livesAt(now) {
+		if w := (earlierLock{k, voter, one, !since.IsZero() && one.Received().Sub(since) >= steadyHold}); w.unexpiredAt(now) {
 			r.open = append(r.open, w)
 		}
-		if len(r.open) == witnessesMost {
+		if len(r.open) == maxEarlierLocks {
 			break
 		}
 	}
@@ -75,7 +77,7 @@ func (r *restart) lostLocks(f *evidence.Facts) bool {
 }
 
 // settle records whether a witness survived the restart, and returns false while that is unknown.
-func (r *restart) settle(w witness) bool {
+func (r *restart) settle(w earlierLock) bool {
 	after, ok := w.key.sample(w.voter)
 	switch {
 	case !ok || !after.Received().After(w.before.Received()):
@@ -83,7 +85,7 @@ func (r *restart) settle(w witness) bool {
 	case w.storedIn(after):
 		r.kept = true
 		return true
-	case after.Presence == evidence.Forbidden || !w.livesAt(after.Received().Add(time.Second)):
+	case after.Presence == evidence.Forbidden || !w.unexpiredAt(after.Received().Add(time.Second)):
 		return true
 	}
 	awaited := false

@@ -29,7 +29,7 @@ func TestAReleaseAroundARestartIsNoLoss(t *testing.T) {
 		"others not asked yet":  {samples{lacks, had, had}, 120, true, false},
 		"others still have it":  {samples{lacks, had, has}, 120, false, true},
 	} {
-		r := restart{at: at, aofSize: evidence.Known[int64](100), open: []witness{{&knownKey{samples: c.now}, 0, had, c.steady}}}
+		r := restart{at: at, aofSize: evidence.Known[int64](100), open: []earlierLock{{&knownKey{samples: c.now}, 0, had, c.steady}}}
 		if got := r.lostLocks(&evidence.Facts{AOFSize: evidence.Maybe[int64]{Value: c.aofSize, Known: c.aofSize > 0}}); got != c.want {
 			t.Errorf("%s: forgot is %v", name, got)
 		}

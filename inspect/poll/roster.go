@@ -8,8 +8,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// roster lists the servers of an inspection, and maps keys to them.
-type roster struct {
+// memberList lists the servers of an inspection, and maps keys to them.
+type memberList struct {
 	layout   *store.Layout
 	members  []*member // one per server of the layout, in its order
 	noServer []*member // a placeholder for keys whose slot has no server
@@ -20,8 +20,8 @@ type roster struct {
 func (w *watch) followServers(ctx context.Context) {
 	i := w.inspector
 	d := i.deployment
-	due := d.Due(w.hurry)
-	w.hurry = false
+	due := d.Due(w.urgent)
+	w.urgent = false
 	if !due {
 		w.adopt(d.Layout())
 		return
@@ -53,7 +53,7 @@ func (in *inspection) adopt(l *store.Layout) {
 		return
 	}
 	in.compareSlots(l)
-	old := in.roster
+	old := in.memberList
 	in.layout, in.members = l, nil
 	for n, server := range l.Servers {
 		m := old.at(server)
@@ -79,7 +79,7 @@ func (in *inspection) adopt(l *store.Layout) {
 			m.unlisten()
 		}
 	}
-	in.census = census{locks: make([]int, len(in.members)), denied: make([]int, len(in.members))}
+	in.keyCounts = keyCounts{locks: make([]int, len(in.members)), denied: make([]int, len(in.members))}
 	for _, k := range in.known {
 		k.counted = 0
 	}
@@ -99,7 +99,7 @@ func (m *member) replace(before *member) {
 }
 
 // at returns the member of a server, or nil.
-func (r *roster) at(s store.Server) *member {
+func (r *memberList) at(s store.Server) *member {
 	for _, m := range r.members {
 		if m.server == s {
 			return m
@@ -110,7 +110,7 @@ func (r *roster) at(s store.Server) *member {
 
 // voters returns the members that are queried for a key: all, or in a cluster the slot's owner. base is the
 // index of the first, or -1 if the slot has no owner.
-func (r *roster) voters(key string) (base int, voters []*member) {
+func (r *memberList) voters(key string) (base int, voters []*member) {
 	if !r.layout.Sharded() {
 		return 0, r.members
 	}
@@ -122,7 +122,7 @@ func (r *roster) voters(key string) (base int, voters []*member) {
 }
 
 // place returns a member's index among the voters of a key, or -1.
-func (r *roster) place(m *member, key string) int {
+func (r *memberList) place(m *member, key string) int {
 	if !r.layout.Sharded() {
 		return m.at
 	}
@@ -133,7 +133,7 @@ func (r *roster) place(m *member, key string) int {
 }
 
 // shares returns the keys that each member is queried for.
-func (r *roster) shares(keys []*knownKey) [][]*knownKey {
+func (r *memberList) shares(keys []*knownKey) [][]*knownKey {
 	if !r.layout.Sharded() {
 		return slices.Repeat([][]*knownKey{keys}, len(r.members))
 	}
@@ -146,7 +146,7 @@ func (r *roster) shares(keys []*knownKey) [][]*knownKey {
 	return out
 }
 
-func (r *roster) up() int {
+func (r *memberList) up() int {
 	up := 0
 	for _, m := range r.members {
 		if m.answers() {
@@ -158,7 +158,7 @@ func (r *roster) up() int {
 
 // sorter returns the Sort of a [store.Find]: it sets apart the keys of other shards, and ask turns the rest
 // into questions.
-func (r *roster) sorter(m *member, ask func(*member, []string) []store.Question) func([]string) ([]store.Question, []string) {
+func (r *memberList) sorter(m *member, ask func(*member, []string) []store.Question) func([]string) ([]store.Question, []string) {
 	l := r.layout
 	return func(names []string) (about []store.Question, others []string) {
 		if l.Sharded() {

@@ -108,7 +108,7 @@ func (o *emitter) close() error {
 
 // stream is a running Stream and its agenda: keys are classified in the order in which they were found.
 type stream struct {
-	everything
+	fullScheduler
 	once  *store.NameSet
 	out   *emitter
 	feeds map[*member]store.Feed // of the reachable nodes
@@ -133,10 +133,10 @@ func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, e
 		return snap, cmp.Or(out.put(all), err)
 	}
 	f := &stream{
-		everything: everything{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed),
+		fullScheduler: fullScheduler{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed),
 		later: make(map[string]string), partial: make(map[string]string), beside: newRelatedKeys(),
 	}
-	in.agenda, in.allocators, in.history.Room = f, newKeyAllocators(), out.room()
+	in.scheduler, in.allocators, in.history.Room = f, newKeyAllocators(), out.room()
 	in.startPoll(ctx, func(*member, *job) {})
 	in.awaitReplies(ctx)
 	scan := func(members []*member) error { return f.scan(ctx, members) }
@@ -221,8 +221,8 @@ func (f *stream) receiveRound(ctx context.Context) (more bool) {
 func (f *stream) sampled(k *knownKey, _ *member, _ int, _ evidence.Sample) { f.changed(k) }
 
 func (f *stream) changed(k *knownKey) {
-	if !k.news {
-		k.news = true
+	if !k.dirty {
+		k.dirty = true
 		f.order = append(f.order, k)
 	}
 }

@@ -39,7 +39,7 @@ func TestALockIsLostOnlyIfTheServerMayHaveLostItsWrite(t *testing.T) {
 			end := now.Add(time.Hour)
 			i := inspectorOf(1, Config{})
 			i.now = func() time.Time { return now }
-			s := turnsOf(i)
+			s := schedulerOf(i)
 			poll := func(f evidence.Facts, rewritten string, held ...string) judge.Snapshot {
 				now = now.Add(time.Second)
 				r := store.Report{Facts: f, Progress: &store.Progress{Passes: 1}}
@@ -69,7 +69,7 @@ func TestALockIsLostOnlyIfTheServerMayHaveLostItsWrite(t *testing.T) {
 			}
 			if seenDown {
 				now = now.Add(time.Second)
-				tell(s.inspection, 0, store.Report{Err: &evidence.Failure{Cause: evidence.Unreachable, Text: "gone"}})
+				sendReport(s.inspection, 0, store.Report{Err: &evidence.Failure{Cause: evidence.Unreachable, Text: "gone"}})
 				s.compose()
 			}
 			after := c.after

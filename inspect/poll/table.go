@@ -13,15 +13,15 @@ import (
 // table stores each member's last sample of each key. Only the inspection's own goroutine changes it.
 // Running scans and a concurrent Get read it, under mu.
 type table struct {
-	roster
-	agenda agenda // is notified of changes
+	memberList
+	scheduler scheduler // is notified of changes
 
 	mu         sync.Mutex
 	known      map[string]*knownKey
 	maxKeys    int  // the limit for len(known)
 	overrun    bool // keys were left out because of that limit
 	related    relatedKeys
-	census     census
+	keyCounts  keyCounts
 	allocators keyAllocators
 	scratch    judge.Ballots // reused by ballots
 }
@@ -29,15 +29,15 @@ type table struct {
 // knownKey is the state of one key. There may be a million, so it is kept small.
 type knownKey struct {
 	key string // raw bytes
-	// samples has each voter's last sample, in the order of [roster.voters].
-	samples []evidence.Sample
-	track   *judge.Track // nil until it is classified
-	lock    *judge.Lock  // as listed in the last snapshot, or nil
-	turn    keyTurn      // used only by [turns]
-	counted counted
-	rank    uint32 // the number of keys that were known when it was found
-	news    bool   // the agenda has queued it for classification
-	dropped bool   // removed from the table
+	// samples has each voter's last sample, in the order of [memberList.voters].
+	samples  []evidence.Sample
+	track    *judge.Track // nil until it is classified
+	lock     *judge.Lock  // as listed in the last snapshot, or nil
+	schedule keySchedule  // used only by [watchScheduler]
+	counted  counted
+	rank     uint32 // the number of keys that were known when it was found
+	dirty    bool   // the agenda has queued it for classification
+	dropped  bool   // removed from the table
 	// over says that its lock has ended and no node has had the key since. An agenda may keep reading it,
 	// but it is not classified: without its track, unreachable nodes would make it unknown.
 	over bool
@@ -113,7 +113,7 @@ func (t *table) drop(key string) {
 	delete(t.related.parts, key)
 	delete(t.related.orphans, key)
 	if k, ok := t.known[key]; ok {
-		t.census.remove(k)
+		t.keyCounts.remove(k)
 		k.dropped = true
 		delete(t.known, key)
 	}
@@ -154,7 +154,7 @@ func (t *table) recall(m *member, names []string) []store.Question {
 // mark queues a key, which may be nil, for classification in the next snapshot.
 func (t *table) mark(k *knownKey) {
 	if k != nil && !k.dropped {
-		t.agenda.changed(k)
+		t.scheduler.changed(k)
 	}
 }
 

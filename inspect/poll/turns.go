@@ -14,11 +14,11 @@ import (
 // reads the visible keys and a share of the others.
 const maxKeysEachPoll = 4000
 
-// turns is the [agenda] of a Watch. It reads as many keys as the budget allows, in rotation, and classifies
+// watchScheduler is the [scheduler] of a Watch. It reads as many keys as the budget allows, in rotation, and classifies
 // only those that changed or whose deadline has passed.
-type turns struct {
-	everything
-	looks    uint32
+type watchScheduler struct {
+	fullScheduler
+	polls    uint32
 	rotation rotation
 	// Of this poll: whether SetVisible was ever called, whether a user has requested the poll, and in how many
 	// polls the companions of a lock in the background are read once.
@@ -26,9 +26,9 @@ type turns struct {
 	companionPolls        uint32
 	picks                 uint32 // counts the calls of turn
 
-	news           []*knownKey // changed since the last snapshot
+	dirty          []*knownKey // changed since the last snapshot
 	repeated       []repeated  // unchanged replies since then
-	aged           []*knownKey // whose locks are unchanged but due to be rebuilt; see [turns.rebuildAged]
+	aged           []*knownKey // whose locks are unchanged but due to be rebuilt; see [watchScheduler.rebuildAged]
 	agedSince      time.Time
 	deadlines      deadlines
 	began          time.Time     // when all keys were last classified
@@ -44,23 +44,23 @@ type turns struct {
 	ended          int // locks that are listed although they have ended
 }
 
-type keyTurn struct {
-	due     time.Duration // when time alone changes its lock, relative to turns.began
-	at      int32         // its 1-based index in turns.deadlines, or 0
-	judged  uint32        // the number of classifications
-	seen    uint32        // the last poll in which it was visible
-	picked  uint32        // the value of turns.picks when it was last picked
-	ask     bool          // it must be read again when it is due
-	hurried bool          // it is in rotation.front
-	retired bool          // it is in turns.lingering
-	late    bool          // it was found after the first scan
+type keySchedule struct {
+	due             time.Duration // when time alone changes its lock, relative to turns.began
+	at              int32         // its 1-based index in turns.deadlines, or 0
+	classifications uint32        // the number of classifications
+	seen            uint32        // the last poll in which it was visible
+	picked          uint32        // the value of turns.picks when it was last picked
+	ask             bool          // it must be read again when it is due
+	prioritised     bool          // it is in rotation.front
+	retired         bool          // it is in turns.lingering
+	late            bool          // it was found after the first scan
 }
 
-func newTurns(in *inspection) *turns {
-	return &turns{everything: everything{in}, looks: 1, companionPolls: 1}
+func newWatchScheduler(in *inspection) *watchScheduler {
+	return &watchScheduler{fullScheduler: fullScheduler{in}, polls: 1, companionPolls: 1}
 }
 
-func (t *turns) next(now time.Time) []job {
+func (t *watchScheduler) next(now time.Time) []job {
 	interval, shards := t.inspector.currentInterval(), 1
 	t.markVisible(interval)
 	if t.layout.Sharded() {
@@ -71,12 +71,12 @@ func (t *turns) next(now time.Time) []job {
 		return t.rotate(now, interval)
 	}
 	for _, k := range t.rotation.front {
-		k.turn.hurried = false
+		k.schedule.prioritised = false
 	}
-	jobs := t.everything.next(now)
-	if t.mayRest() {
-		rests := func(k *knownKey) bool { return t.rests(k, now, interval) }
-		for n, keys := range t.shares(slices.DeleteFunc(t.allKeys(), rests)) {
+	jobs := t.fullScheduler.next(now)
+	if t.maySkip() {
+		skips := func(k *knownKey) bool { return t.skips(k, now, interval) }
+		for n, keys := range t.shares(slices.DeleteFunc(t.allKeys(), skips)) {
 			jobs[n].keys = keys
 		}
 	}
@@ -91,7 +91,7 @@ func (t *turns) next(now time.Time) []job {
 	return jobs
 }
 
-func (t *turns) sampled(k *knownKey, from *member, voter int, before evidence.Sample) {
+func (t *watchScheduler) sampled(k *knownKey, from *member, voter int, before evidence.Sample) {
 	if one := k.samples[voter]; !k.lingers(before, one) && !t.repeats(from, k, voter, before, one) {
 		t.changed(k)
 	}
@@ -100,15 +100,15 @@ func (t *turns) sampled(k *knownKey, from *member, voter int, before evidence.Sa
 	}
 }
 
-func (t *turns) changed(k *knownKey) {
-	if !k.news {
-		k.news = true
-		t.news = append(t.news, k)
+func (t *watchScheduler) changed(k *knownKey) {
+	if !k.dirty {
+		k.dirty = true
+		t.dirty = append(t.dirty, k)
 	}
 }
 
-func (t *turns) unjudged(yield func(*knownKey) bool) {
-	for _, k := range t.news {
+func (t *watchScheduler) unclassified(yield func(*knownKey) bool) {
+	for _, k := range t.dirty {
 		if !k.dropped && !yield(k) {
 			return
 		}
@@ -117,7 +117,7 @@ func (t *turns) unjudged(yield func(*knownKey) bool) {
 
 // due returns all keys when a node fails or returns. Classifying very many is slow, so the visible ones get
 // a snapshot first, and the others one that follows at once.
-func (t *turns) due(p *draft) []*knownKey {
+func (t *watchScheduler) due(p *draft) []*knownKey {
 	t.overdue.now = p.At
 	seen := t.conditions(p.Interval)
 	t.all = false
@@ -128,42 +128,42 @@ func (t *turns) due(p *draft) []*knownKey {
 		t.onScreen(t.mark)
 	default:
 		t.all, t.behind, t.began, t.seen = true, false, p.At, seen
-		t.news, t.repeated, t.aged, t.deadlines = nil, nil, nil, nil
+		t.dirty, t.repeated, t.aged, t.deadlines = nil, nil, nil, nil
 		for _, k := range t.known {
-			k.turn.at, k.news = 0, false
+			k.schedule.at, k.dirty = 0, false
 		}
-		return t.everything.due(p)
+		return t.fullScheduler.due(p)
 	}
 	t.dropOverdue(p) // first, while only replies have marked keys as changed
-	for len(t.deadlines) > 0 && t.deadlines[0].turn.due <= p.At.Sub(t.began) {
+	for len(t.deadlines) > 0 && t.deadlines[0].schedule.due <= p.At.Sub(t.began) {
 		k := heap.Pop(&t.deadlines).(*knownKey)
 		t.mark(k)
-		if k.turn.ask {
-			t.rotation.hurry(k)
+		if k.schedule.ask {
+			t.rotation.prioritise(k)
 		}
 	}
 	for key := range t.related.orphans {
 		t.mark(t.known[key])
 	}
 	t.rebuildAged(p.At)
-	for n := 0; n < len(t.news); n++ {
-		if lock, part := t.related.partOf[t.news[n].key]; part {
+	for n := 0; n < len(t.dirty); n++ {
+		if lock, part := t.related.partOf[t.dirty[n].key]; part {
 			t.mark(t.known[lock])
 		}
 	}
-	work := t.news
-	t.news = nil
+	work := t.dirty
+	t.dirty = nil
 	for _, k := range work {
-		k.news = false
+		k.dirty = false
 	}
 	return byName(work)
 }
 
-func (t *turns) judged(k *knownKey, before *judge.Lock, r judge.Ruling) {
-	if k.turn.judged == 0 {
-		k.turn.late = t.overdue.scanned
+func (t *watchScheduler) classified(k *knownKey, before *judge.Lock, r judge.Ruling) {
+	if k.schedule.classifications == 0 {
+		k.schedule.late = t.overdue.scanned
 	}
-	k.turn.judged++
+	k.schedule.classifications++
 	if before != nil && !t.all {
 		t.gone = append(t.gone, before)
 	}
@@ -171,19 +171,19 @@ func (t *turns) judged(k *knownKey, before *judge.Lock, r judge.Ruling) {
 		t.sharedFindings.share(r.Lock)
 	}
 	if r.Disputed {
-		t.rotation.hurry(k)
+		t.rotation.prioritise(k)
 	}
 	t.noteOverdue(k)
 	t.noteSuspect(k)
 	t.countTombstones(before, r.Lock)
 	t.deadlines.remove(k)
 	if !r.Due.IsZero() {
-		k.turn.due, k.turn.ask = r.Due.Sub(t.began), r.AskFirst
+		k.schedule.due, k.schedule.ask = r.Due.Sub(t.began), r.AskFirst
 		heap.Push(&t.deadlines, k)
 	}
 }
 
-func (t *turns) finish(p *draft) {
+func (t *watchScheduler) finish(p *draft) {
 	t.takeRepeated()
 	judge.Sort(p.Locks)
 	if !t.all {
@@ -210,7 +210,7 @@ type nodeConditions struct {
 	since   evidence.Moment // shows a node that failed and returned between two snapshots
 }
 
-func (t *turns) conditions(interval time.Duration) conditions {
+func (t *watchScheduler) conditions(interval time.Duration) conditions {
 	o := conditions{layout: t.layout, interval: interval}
 	for _, m := range t.members {
 		o.nodes = append(o.nodes,
@@ -253,26 +253,26 @@ func merge(before, gone, fresh []*judge.Lock) []*judge.Lock {
 type deadlines []*knownKey
 
 func (d *deadlines) remove(k *knownKey) {
-	if k.turn.at > 0 {
-		heap.Remove(d, int(k.turn.at-1))
+	if k.schedule.at > 0 {
+		heap.Remove(d, int(k.schedule.at-1))
 	}
 }
 
 func (d deadlines) Len() int           { return len(d) }
-func (d deadlines) Less(a, b int) bool { return d[a].turn.due < d[b].turn.due }
+func (d deadlines) Less(a, b int) bool { return d[a].schedule.due < d[b].schedule.due }
 func (d deadlines) Swap(a, b int) {
 	d[a], d[b] = d[b], d[a]
-	d[a].turn.at, d[b].turn.at = int32(a+1), int32(b+1)
+	d[a].schedule.at, d[b].schedule.at = int32(a+1), int32(b+1)
 }
 func (d *deadlines) Push(x any) {
 	k := x.(*knownKey)
-	k.turn.at = int32(len(*d) + 1)
+	k.schedule.at = int32(len(*d) + 1)
 	*d = append(*d, k)
 }
 func (d *deadlines) Pop() any {
 	last := len(*d) - 1
 	k := (*d)[last]
 	(*d)[last] = nil
-	*d, k.turn.at = (*d)[:last], 0
+	*d, k.schedule.at = (*d)[:last], 0
 	return k
 }

@@ -24,7 +24,7 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 		now := time.Now()
 		i := inspectorOf(3, Config{StuckAfter: 20 * time.Second})
 		i.now = func() time.Time { return now }
-		kept, plain := turnsOf(i).inspection, newInspection(i, forWatch)
+		kept, plain := schedulerOf(i).inspection, newInspection(i, forWatch)
 		keys := []string{"lock:a", "lock:b", "lock:c", "lock:d", "lock:part"}
 		values := []*evidence.Reading{text("one"), text("two"), text("three")}
 		renewing := values[0].Decoded()
@@ -34,7 +34,7 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 		used := make(map[string]*evidence.Trip)
 		// Ends are the same or far apart: what is shown may be a little off.
 		began := now
-		life := func(d time.Duration) time.Duration { return d - now.Sub(began)%(100*time.Millisecond) }
+		ttl := func(d time.Duration) time.Duration { return d - now.Sub(began)%(100*time.Millisecond) }
 		both := func(do func(s *inspection)) {
 			do(kept)
 			do(plain)
@@ -44,7 +44,7 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 			switch at := rapid.IntRange(0, 2).Draw(t, "node"); rapid.IntRange(0, 9).Draw(t, "what") {
 			case 0:
 				both(func(s *inspection) {
-					tell(s, at, store.Report{Err: errors.New("gone")})
+					sendReport(s, at, store.Report{Err: errors.New("gone")})
 				})
 			case 1:
 				companion := evidence.Sighting{
@@ -54,7 +54,7 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 					companion = evidence.Sighting{Companion: evidence.Companion{Key: "lock:part", Of: "lock:a", Role: dialect.RolePart}}
 				}
 				both(func(s *inspection) {
-					tell(s, at, store.Report{Companions: []evidence.Sighting{companion}})
+					sendReport(s, at, store.Report{Companions: []evidence.Sighting{companion}})
 				})
 			case 2:
 				e := judge.Event{At: now, Kind: judge.Operator, Key: rapid.SampledFrom(keys).Draw(t, "key")}
@@ -75,12 +75,12 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 						one.Presence, one.Reading = evidence.Present, values[0]
 						one.Life = ends[key].Sub(now)
 						if one.Life <= 0 {
-							one.Life = life(10 * time.Second)
+							one.Life = ttl(10 * time.Second)
 							ends[key] = now.Add(one.Life)
 						}
 					default:
 						one.Presence, one.Reading = evidence.Present, rapid.SampledFrom(values).Draw(t, "value")
-						one.Life = life(time.Duration(rapid.IntRange(1, 300).Draw(t, "life")) * 100 * time.Millisecond)
+						one.Life = ttl(time.Duration(rapid.IntRange(1, 300).Draw(t, "life")) * 100 * time.Millisecond)
 					}
 					if one.Presence == evidence.Present && rapid.Bool().Draw(t, "idle") {
 						if used[key] == nil || rapid.IntRange(0, 9).Draw(t, "used") == 0 {
@@ -97,7 +97,7 @@ func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 				both(func(s *inspection) {
 					for n := range s.members {
 						if n == at || every {
-							tell(s, n, store.Report{Answers: said(samples)})
+							sendReport(s, n, store.Report{Answers: sampled(samples)})
 						}
 					}
 				})
@@ -172,19 +172,19 @@ func TestLocksThatWereHandedOutStay(t *testing.T) {
 	s.compose()
 	first := s.compose().Snapshot
 	copied := slices.Clone(first.Locks)
-	hear(s, time.Now(), keys[:10])
+	reportKeys(s, time.Now(), keys[:10])
 	second := s.compose().Snapshot
 	if !reflect.DeepEqual(first.Locks, copied) {
 		t.Error("a snapshot has changed since")
 	}
-	anew := 0
+	fresh := 0
 	for n := range second.Locks {
 		if &second.Locks[n].Copies[0] != &first.Locks[n].Copies[0] {
-			anew++
+			fresh++
 		}
 	}
-	if anew != 10 {
-		t.Errorf("%d of %d locks were made anew, where there was something new about 10", anew, len(keys))
+	if fresh != 10 {
+		t.Errorf("%d of %d locks were made anew, where there was something new about 10", fresh, len(keys))
 	}
 }
 
@@ -200,16 +200,16 @@ func TestMerge(t *testing.T) {
 		before, fresh := locks.Draw(t, "before"), locks.Draw(t, "fresh")
 		judge.Sort(before)
 		judge.Sort(fresh)
-		anew := make(map[string]struct{})
+		changed := make(map[string]struct{})
 		for _, l := range fresh {
-			anew[l.ID.Key] = struct{}{}
+			changed[l.ID.Key] = struct{}{}
 		}
 		for _, key := range rapid.SliceOf(rapid.StringMatching("[a-e]{1,2}")).Draw(t, "gone") {
-			anew[key] = struct{}{}
+			changed[key] = struct{}{}
 		}
 		var want, gone []*judge.Lock
 		for _, l := range before {
-			if _, again := anew[l.ID.Key]; again {
+			if _, again := changed[l.ID.Key]; again {
 				gone = append(gone, l)
 			} else {
 				want = append(want, l)
@@ -269,8 +269,8 @@ func TestCompanionsHaveTheirTurn(t *testing.T) {
 	s.compose()
 	s.inspector.SetVisible([]string{"lock:7"})
 	asked := make(map[string]int)
-	const looks = int(companionsAge / time.Second)
-	for range looks {
+	const polls = int(companionsAge / time.Second)
+	for range polls {
 		s.markVisible(time.Second)
 		for _, key := range keys {
 			if s.companionsDue(s.known[key]) {
@@ -281,10 +281,10 @@ func TestCompanionsHaveTheirTurn(t *testing.T) {
 	for _, key := range keys {
 		want := 1
 		if key == "lock:7" {
-			want = looks
+			want = polls
 		}
 		if asked[key] != want {
-			t.Errorf("%s: %d times in %d looks, want %d", key, asked[key], looks, want)
+			t.Errorf("%s: %d times in %d looks, want %d", key, asked[key], polls, want)
 		}
 	}
 }
@@ -294,20 +294,20 @@ func TestOutageBetweenTwoSnapshotsHasAllLocksJudged(t *testing.T) {
 	now := time.Now()
 	i := inspectorOf(3, Config{})
 	i.now = func() time.Time { return now }
-	agenda := turnsOf(i)
-	for n := range agenda.members {
-		tell(agenda.inspection, n, store.Report{})
+	scheduler := schedulerOf(i)
+	for n := range scheduler.members {
+		sendReport(scheduler.inspection, n, store.Report{})
 	}
-	agenda.compose()
+	scheduler.compose()
 	now = now.Add(time.Second)
-	agenda.compose()
-	if agenda.all {
+	scheduler.compose()
+	if scheduler.all {
 		t.Fatal("all locks were judged although nothing changed")
 	}
-	tell(agenda.inspection, 0, store.Report{Err: errors.New("gone")})
-	tell(agenda.inspection, 0, store.Report{})
-	agenda.compose()
-	if !agenda.all {
+	sendReport(scheduler.inspection, 0, store.Report{Err: errors.New("gone")})
+	sendReport(scheduler.inspection, 0, store.Report{})
+	scheduler.compose()
+	if !scheduler.all {
 		t.Error("locks were not judged after the outage")
 	}
 }

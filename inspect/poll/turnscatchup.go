@@ -20,10 +20,12 @@ type backlog struct {
 	behind bool
 }
 
-func (t *turns) defers(m *member, keys int) bool { return m.backlog.behind && keys >= maxKeysEachPoll }
+func (t *watchScheduler) defers(m *member, keys int) bool {
+	return m.backlog.behind && keys >= maxKeysEachPoll
+}
 
 // idle launches the next chunk on each node that is behind.
-func (t *turns) idle(ctx context.Context) {
+func (t *watchScheduler) idle(ctx context.Context) {
 	for _, m := range t.members {
 		if m.backlog.behind && !m.busy && m.failures == 0 && len(m.backlog.owed) > 0 {
 			t.launch(ctx, m, job{rotated: m.nextChunk(), betweenPolls: true})
@@ -50,7 +52,7 @@ func (m *member) nextChunk() []*knownKey {
 
 // reported updates a node's backlog after a reply: the first one since an outage, or that for the last
 // chunk. The caller holds t.mu.
-func (t *turns) reported(m *member, r *store.Report) {
+func (t *watchScheduler) reported(m *member, r *store.Report) {
 	t.noteWritten(m, r.Written)
 	if m.backlog.behind && len(m.backlog.owed) > 0 {
 		if !m.answers() {

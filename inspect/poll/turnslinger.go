@@ -13,10 +13,10 @@ const lingerMost = 500
 // retire drops ended locks. The same keys are acquired again and again, and in a large keyspace a scan
 // needs many polls to find one. There the newest ended keys stay in each poll, as long as the table is
 // small.
-func (t *turns) retire(over []string) {
+func (t *watchScheduler) retire(over []string) {
 	t.lingering = slices.DeleteFunc(t.lingering, func(k *knownKey) bool {
-		k.turn.retired = !k.dropped && k.track == nil
-		return !k.turn.retired
+		k.schedule.retired = !k.dropped && k.track == nil
+		return !k.schedule.retired
 	})
 	slow := t.scansSlowly()
 	for _, key := range over {
@@ -25,8 +25,8 @@ func (t *turns) retire(over []string) {
 			t.drop(key)
 			continue
 		}
-		if !k.turn.retired {
-			k.turn.retired = true
+		if !k.schedule.retired {
+			k.schedule.retired = true
 			t.lingering = append(t.lingering, k)
 		}
 	}
@@ -42,7 +42,7 @@ func (t *turns) retire(over []string) {
 }
 
 // scansSlowly reports whether a Watch needs several refreshes to find a new key.
-func (t *turns) scansSlowly() bool {
+func (t *watchScheduler) scansSlowly() bool {
 	interval := t.inspector.currentInterval()
 	return slices.ContainsFunc(t.members, func(m *member) bool { return m.scanned.Every > interval })
 }

@@ -29,19 +29,19 @@ func TestLockThatIsOverStaysAway(t *testing.T) {
 			now := time.Now()
 			i := inspectorOf(c.nodes, Config{})
 			i.now = func() time.Time { return now }
-			s := turnsOf(i)
+			s := schedulerOf(i)
 			say := func(nodes int, one evidence.Sample) {
 				now = now.Add(time.Second)
 				one.Asked = when(now)
 				for n := range nodes {
-					tell(s.inspection, n, store.Report{
-						Answers: said(map[string]evidence.Sample{key: one}), Progress: &store.Progress{Passes: 1, Every: time.Minute},
+					sendReport(s.inspection, n, store.Report{
+						Answers: sampled(map[string]evidence.Sample{key: one}), Progress: &store.Progress{Passes: 1, Every: time.Minute},
 					})
 				}
 			}
 			fail := func(nodes []int) {
 				for _, n := range nodes {
-					tell(s.inspection, n, store.Report{Err: errors.New("gone")})
+					sendReport(s.inspection, n, store.Report{Err: errors.New("gone")})
 				}
 			}
 			noRow := func(when string) {

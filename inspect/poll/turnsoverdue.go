@@ -30,22 +30,22 @@ func overdue(l *judge.Lock, now time.Time) bool {
 
 // droppable spares the locks that were there from the start or were seen renewed: their number
 // does not grow with the churn, and they would lose their age.
-func (t *turns) droppable(k *knownKey, now time.Time) bool {
-	if k.dropped || k.lock == nil || !k.turn.late || k.turn.seen == t.looks {
+func (t *watchScheduler) droppable(k *knownKey, now time.Time) bool {
+	if k.dropped || k.lock == nil || !k.schedule.late || k.schedule.seen == t.polls {
 		return false
 	}
 	return k.lock.Renewals == 0 && overdue(k.lock, now)
 }
 
-func (t *turns) noteOverdue(k *knownKey) {
+func (t *watchScheduler) noteOverdue(k *knownKey) {
 	if t.rotation.on && t.droppable(k, t.overdue.now) {
-		t.rotation.hurry(k)
+		t.rotation.prioritise(k)
 		t.overdue.keys = append(t.overdue.keys, k)
 	}
 }
 
 // dropOverdue drops the locks that this refresh should have read and has not.
-func (t *turns) dropOverdue(p *draft) {
+func (t *watchScheduler) dropOverdue(p *draft) {
 	o, count := &t.overdue, 0
 	for ; len(o.keys) > 0; o.keys = o.keys[1:] {
 		k := o.keys[0]
@@ -55,7 +55,7 @@ func (t *turns) dropOverdue(p *draft) {
 		if p.At.Sub(k.lock.Expiry.At) < p.Interval {
 			break
 		}
-		if !k.news {
+		if !k.dirty {
 			t.history.Unread(k.lock, p.At)
 			t.gone = append(t.gone, k.lock)
 			t.drop(k.key)
@@ -76,7 +76,7 @@ func (t *turns) dropOverdue(p *draft) {
 
 // countTombstones shortens Config.Tombstone while very many ended locks are listed. Under heavy
 // churn they would take most of the memory and of the budget for reads.
-func (t *turns) countTombstones(before, after *judge.Lock) {
+func (t *watchScheduler) countTombstones(before, after *judge.Lock) {
 	if before != nil && before.State == judge.Expired {
 		t.ended--
 	}

@@ -56,7 +56,7 @@ func TestChurnBeyondTheBudgetStaysBounded(t *testing.T) {
 		i := New(layout, Config{StuckAfter: 3 * time.Second, Tombstone: time.Second}, time.Now)
 		_ = i.Watch(ctx, func(s judge.Snapshot) {
 			last = s
-			if slices.ContainsFunc(i.live.Load().agenda.(*turns).deadlines, func(k *knownKey) bool { return k.dropped }) {
+			if slices.ContainsFunc(i.live.Load().scheduler.(*watchScheduler).deadlines, func(k *knownKey) bool { return k.dropped }) {
 				t.Error("a dropped lock stays in memory until its next deadline")
 				stop()
 			}

@@ -18,17 +18,17 @@ import (
 //   - Without such reports and without a screen, a settled lock that is old rests between its reads.
 
 const (
-	// restPolls is the number of polls in which a resting lock is read once. After a longer pause its events
+	// pollsPerRead is the number of polls in which a resting lock is read once. After a longer pause its events
 	// would count as late.
-	restPolls = 3
-	// restAfterPolls is the age from which a lock rests, so that the pause is under a tenth of its hold.
-	restAfterPolls = 10 * restPolls
+	pollsPerRead = 3
+	// skipAfterPolls is the age from which a lock rests, so that the pause is under a tenth of its hold.
+	skipAfterPolls = 10 * pollsPerRead
 	// An expiry is uncertain by the length of its round trip. After a slowReply it is measured again.
 	slowReply = 250 * time.Millisecond
 )
 
 // inBackground reports whether no user is looking at a key. A screen can show any of a few keys at once.
-func (t *turns) inBackground(k *knownKey) bool {
+func (t *watchScheduler) inBackground(k *knownKey) bool {
 	if t.hasScreen && len(t.known) <= visibleUsual {
 		return false
 	}
@@ -37,8 +37,8 @@ func (t *turns) inBackground(k *knownKey) bool {
 
 // inForeground reports whether a key is visible. Without a screen, the first locks of the list count as
 // visible only while they may show something that their TTL does not.
-func (t *turns) inForeground(k *knownKey) bool {
-	if k.turn.seen != t.looks {
+func (t *watchScheduler) inForeground(k *knownKey) bool {
+	if k.schedule.seen != t.polls {
 		return false
 	}
 	l := k.lock
@@ -50,11 +50,11 @@ func (t *turns) inForeground(k *knownKey) bool {
 }
 
 // isSettled reports whether only a write can change a key of the background within the next polls.
-func (t *turns) isSettled(k *knownKey, now time.Time, interval time.Duration) bool {
+func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Duration) bool {
 	if len(k.samples) == 0 || t.companionsDue(k) {
 		return false
 	}
-	l, horizon := k.lock, now.Add(restPolls*interval)
+	l, horizon := k.lock, now.Add(pollsPerRead*interval)
 	if l == nil || l.State == judge.Expired {
 		return !slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Asked == nil || s.Presence != evidence.Absent })
 	}
@@ -68,21 +68,21 @@ func (t *turns) isSettled(k *knownKey, now time.Time, interval time.Duration) bo
 }
 
 // mustReadBy reports whether the judge needs a new sample of a key by some time, for example to say that a renewal is missing.
-func (t *turns) mustReadBy(k *knownKey, at time.Time) bool {
-	return k.turn.at > 0 && k.turn.ask && k.turn.due <= at.Sub(t.began)
+func (t *watchScheduler) mustReadBy(k *knownKey, at time.Time) bool {
+	return k.schedule.at > 0 && k.schedule.ask && k.schedule.due <= at.Sub(t.began)
 }
 
-// mayRest reports whether settled locks may be left out of a poll. Where all servers report writes, that would save nothing.
-func (t *turns) mayRest() bool {
+// maySkip reports whether settled locks may be left out of a poll. Where all servers report writes, that would save nothing.
+func (t *watchScheduler) maySkip() bool {
 	isUntracked := func(m *member) bool { return m.answers() && m.scanned.Tracked.IsZero() }
 	isBack := func(m *member) bool { return m.needsAllKeys() && !m.waits(t.inspector.now()) }
 	return !t.hasScreen && slices.ContainsFunc(t.members, isUntracked) && !slices.ContainsFunc(t.members, isBack)
 }
 
-// rests reports whether a lock is left out of this poll.
-func (t *turns) rests(k *knownKey, now time.Time, interval time.Duration) bool {
-	l, pause := k.lock, restPolls*interval
-	if l == nil || l.State != judge.Held || l.HeldSince.IsZero() || now.Sub(l.HeldSince) < restAfterPolls*interval {
+// skips reports whether a lock is left out of this poll.
+func (t *watchScheduler) skips(k *knownKey, now time.Time, interval time.Duration) bool {
+	l, pause := k.lock, pollsPerRead*interval
+	if l == nil || l.State != judge.Held || l.HeldSince.IsZero() || now.Sub(l.HeldSince) < skipAfterPolls*interval {
 		return false
 	}
 	// Renewals are timed only while each poll reads the lock, and none may be missed afterwards.

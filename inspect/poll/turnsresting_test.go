@@ -12,7 +12,7 @@ import (
 
 func TestOnlyOldQuietLocksRest(t *testing.T) {
 	const key, polls = "lock:a", 2 * companionPollsAmongFew
-	const resting, inTurn = polls / restPolls, polls / companionPollsAmongFew
+	const resting, inTurn = polls / pollsPerRead, polls / companionPollsAmongFew
 	for _, c := range []struct {
 		name              string
 		age               int           // polls before those that are counted
@@ -37,7 +37,7 @@ func TestOnlyOldQuietLocksRest(t *testing.T) {
 		if c.screen {
 			i.SetVisible([]string{key})
 		}
-		s, reading, progress := turnsOf(i), text("5d2c1e9f4b4a7c8d3e6f1a2b4c5d6e7f"), store.Progress{Passes: 1}
+		s, reading, progress := schedulerOf(i), text("5d2c1e9f4b4a7c8d3e6f1a2b4c5d6e7f"), store.Progress{Passes: 1}
 		s.members[0].launched = now
 		if c.tracked {
 			progress.Tracked = start
@@ -53,7 +53,7 @@ func TestOnlyOldQuietLocksRest(t *testing.T) {
 				}
 				one := evidence.Sample{Presence: evidence.Present, Reading: reading, Life: c.ttl - sinceWrite, Asked: when(now)}
 				one.Beside = evidence.BesideOf(dialect.Extra{Waiting: c.waiters, WaitingKnown: true})
-				r.Answers = said(map[string]evidence.Sample{key: one})
+				r.Answers = sampled(map[string]evidence.Sample{key: one})
 			}
 			if poll >= c.age && len(r.Answers) > 0 {
 				reads++
@@ -61,7 +61,7 @@ func TestOnlyOldQuietLocksRest(t *testing.T) {
 					companions++
 				}
 			}
-			tell(s.inspection, 0, r)
+			sendReport(s.inspection, 0, r)
 			s.compose()
 		}
 		if reads != c.reads || companions != c.companions {

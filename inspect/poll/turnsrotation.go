@@ -18,14 +18,14 @@ type rotation struct {
 	began  time.Time   // when the pass began
 	oldest time.Time   // the time of the oldest sample
 	front  []*knownKey // read before those of the pass
-	// written are read in the next poll, whatever the budget: see [turns.noteWritten].
+	// written are read in the next poll, whatever the budget: see [watchScheduler.noteWritten].
 	written []*knownKey
 }
 
-// hurry schedules a key for one of the next refreshes.
-func (r *rotation) hurry(k *knownKey) {
-	if r.on && !k.turn.hurried {
-		k.turn.hurried = true
+// prioritise schedules a key for one of the next refreshes.
+func (r *rotation) prioritise(k *knownKey) {
+	if r.on && !k.schedule.prioritised {
+		k.schedule.prioritised = true
 		r.front = append(r.front, k)
 	}
 }
@@ -33,7 +33,7 @@ func (r *rotation) hurry(k *knownKey) {
 // noteWritten schedules the keys that a member has reported as written, unless the same poll has read them.
 // Otherwise short locks would be found faster than the rotation sees them end, and pile up. The budget for
 // notifications includes these reads.
-func (t *turns) noteWritten(m *member, names []string) {
+func (t *watchScheduler) noteWritten(m *member, names []string) {
 	for _, name := range names {
 		if k := t.known[name]; k != nil && t.rotation.on {
 			if one, _ := k.sample(t.place(m, name)); one.Presence == evidence.Present && one.Sent().Before(m.launched) {
@@ -43,7 +43,7 @@ func (t *turns) noteWritten(m *member, names []string) {
 	}
 }
 
-func (t *turns) rotate(now time.Time, interval time.Duration) []job {
+func (t *watchScheduler) rotate(now time.Time, interval time.Duration) []job {
 	hot := make(map[*knownKey]struct{})
 	var visible []*knownKey
 	add := func(k *knownKey) {
@@ -54,7 +54,7 @@ func (t *turns) rotate(now time.Time, interval time.Duration) []job {
 	}
 	t.eachSuspect(add)
 	t.onScreen(add)
-	keys, rotated := t.shares(visible), t.shares(t.turn(hot, now, interval))
+	keys, rotated := t.shares(visible), t.shares(t.nextInRotation(hot, now, interval))
 	all := sync.OnceValue(func() [][]*knownKey { return t.shares(t.allKeys()) })
 	jobs := make([]job, len(t.members))
 	for n, m := range t.members {
@@ -72,9 +72,9 @@ func (t *turns) rotate(now time.Time, interval time.Duration) []job {
 	return jobs
 }
 
-// turn picks the next keys of the rotation that are not in hot, as many as every server's budget allows.
+// nextInRotation picks the next keys of the rotation that are not in hot, as many as every server's budget allows.
 // All servers are queried for the same keys at the same time, so that their replies can be compared.
-func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Duration) []*knownKey {
+func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Time, interval time.Duration) []*knownKey {
 	capacity := make([]int, len(t.members))
 	for n, m := range t.members {
 		capacity[n] = m.keysPerPoll(interval, t.inspector.config.ScanBudget)
@@ -96,7 +96,7 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 		if _, done := hot[k]; done {
 			return true
 		}
-		if k.turn.picked == t.picks {
+		if k.schedule.picked == t.picks {
 			return true
 		}
 		at := 0
@@ -110,7 +110,7 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 			return false
 		}
 		pick := func(k *knownKey) {
-			k.turn.picked = t.picks
+			k.schedule.picked = t.picks
 			keys = append(keys, k)
 			capacity[at]--
 		}
@@ -128,7 +128,7 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 	r.written = nil
 	n := 0
 	for n < len(r.front) && take(r.front[n], first) {
-		r.front[n].turn.hurried = false
+		r.front[n].schedule.prioritised = false
 		n++
 	}
 	r.front = r.front[n:]
@@ -157,7 +157,7 @@ func (t *turns) turn(hot map[*knownKey]struct{}, now time.Time, interval time.Du
 
 // byAge lists all known keys, oldest sample first. The keys of one round trip keep the order in which they
 // were found, which is their order in memory: among many keys, cache misses dominate the cost of a poll.
-func (t *turns) byAge() []*knownKey {
+func (t *watchScheduler) byAge() []*knownKey {
 	type aged struct {
 		key *knownKey
 		at  int64
@@ -176,7 +176,7 @@ func (t *turns) byAge() []*knownKey {
 
 // askedAt returns the time of a key's oldest sample on a reachable node. A denied read does not count: it
 // is retried rarely on purpose.
-func (t *turns) askedAt(k *knownKey) time.Time {
+func (t *watchScheduler) askedAt(k *knownKey) time.Time {
 	var oldest time.Time
 	_, voters := t.voters(k.key)
 	for n, m := range voters {

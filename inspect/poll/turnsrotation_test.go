@@ -13,18 +13,18 @@ import (
 )
 
 // crew is a Watch of some servers that know many locks, without any I/O.
-func crew(servers, locks int) (*turns, []string) {
-	s := turnsOf(inspectorOf(servers, Config{}))
+func crew(servers, locks int) (*watchScheduler, []string) {
+	s := schedulerOf(inspectorOf(servers, Config{}))
 	keys := make([]string, locks)
 	for n := range keys {
 		keys[n] = fmt.Sprintf("lock:%d", n)
 	}
-	hear(s, time.Now().Add(-time.Minute), keys)
+	reportKeys(s, time.Now().Add(-time.Minute), keys)
 	return s, keys
 }
 
-// hear has each member say that it has some keys.
-func hear(s *turns, now time.Time, keys []string) {
+// reportKeys has each member say that it has some keys.
+func reportKeys(s *watchScheduler, now time.Time, keys []string) {
 	for n := range s.members {
 		var r store.Report
 		for _, key := range keys {
@@ -32,7 +32,7 @@ func hear(s *turns, now time.Time, keys []string) {
 				Key: key, Sample: evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Hour, Asked: when(now)},
 			})
 		}
-		tell(s.inspection, n, r)
+		sendReport(s.inspection, n, r)
 	}
 }
 
@@ -42,17 +42,17 @@ func TestRotationAsksAboutAll(t *testing.T) {
 	s.compose()
 	visible := []string{"lock:17", "lock:none", "lock:9999"}
 	s.inspector.SetVisible(visible)
-	hurried := []string{keys[locks-2], keys[locks-3]}
+	prioritised := []string{keys[locks-2], keys[locks-3]}
 	now := time.Now()
 	s.next(now)
-	for _, key := range hurried {
-		s.rotation.hurry(s.known[key])
-		s.rotation.hurry(s.known[key])
+	for _, key := range prioritised {
+		s.rotation.prioritise(s.known[key])
+		s.rotation.prioritise(s.known[key])
 	}
 	s.rotation.pass = nil
 	asked := make(map[string]int)
-	looks, pass := 0, time.Time{}
-	for ; len(asked) < locks && looks < locks; looks++ {
+	polls, pass := 0, time.Time{}
+	for ; len(asked) < locks && polls < locks; polls++ {
 		now = now.Add(time.Second)
 		q := s.next(now)
 		if pass.IsZero() {
@@ -66,8 +66,8 @@ func TestRotationAsksAboutAll(t *testing.T) {
 		if !slices.Equal(keysOf(q[0].keys), []string{"lock:17", "lock:9999"}) {
 			t.Fatalf("asked in each look: %q", keysOf(q[0].keys))
 		}
-		if looks == 0 && !slices.Equal(keysOf(q[0].rotated[:2]), hurried) {
-			t.Errorf("first %q, want %q", keysOf(q[0].rotated[:2]), hurried)
+		if polls == 0 && !slices.Equal(keysOf(q[0].rotated[:2]), prioritised) {
+			t.Errorf("first %q, want %q", keysOf(q[0].rotated[:2]), prioritised)
 		}
 		if owed := s.members[0].backlog.owed; owed != nil {
 			t.Fatalf("%d are owed", len(owed))
@@ -75,11 +75,11 @@ func TestRotationAsksAboutAll(t *testing.T) {
 		for _, key := range keysOf(append(slices.Clone(q[0].keys), q[0].rotated...)) {
 			asked[key]++
 		}
-		hear(s, now, keysOf(q[0].keys))
-		hear(s, now, keysOf(q[0].rotated))
+		reportKeys(s, now, keysOf(q[0].keys))
+		reportKeys(s, now, keysOf(q[0].rotated))
 	}
-	if len(asked) != locks || looks < 3 {
-		t.Fatalf("%d of %d locks in %d looks", len(asked), locks, looks)
+	if len(asked) != locks || polls < 3 {
+		t.Fatalf("%d of %d locks in %d looks", len(asked), locks, polls)
 	}
 	for _, key := range keys {
 		if n := asked[key]; n > 1 && !slices.Contains(visible, key) {
@@ -162,11 +162,11 @@ func TestRotationCatchesUp(t *testing.T) {
 
 // Reading new locks can use up the budget, which leaves turns for fewer keys than are found.
 func TestShortLocksDoNotPileUp(t *testing.T) {
-	const lasting, perLook = maxKeysEachPoll + 1, 9 * minKeysPerPoll
+	const lasting, perPoll = maxKeysEachPoll + 1, 9 * minKeysPerPoll
 	s, _ := crew(1, lasting)
 	s.compose()
 	var held, released []string
-	for look := range 6 {
+	for poll := range 6 {
 		s.members[0].pace = pace{rotated: time.Second, wall: time.Second}
 		began := time.Now()
 		released, held = held, nil
@@ -178,8 +178,8 @@ func TestShortLocksDoNotPileUp(t *testing.T) {
 			}
 			r.Answers = append(r.Answers, store.Question{Key: key, Sample: one})
 		}
-		for n := range perLook {
-			held = append(held, fmt.Sprintf("lock:short:%d:%d", look, n))
+		for n := range perPoll {
+			held = append(held, fmt.Sprintf("lock:short:%d:%d", poll, n))
 			r.Answers = append(r.Answers, store.Question{
 				Key: held[n], Sample: evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Hour, Asked: when(began)},
 			})
@@ -187,11 +187,11 @@ func TestShortLocksDoNotPileUp(t *testing.T) {
 		r.Written, s.members[0].launched = slices.Concat(held, released), began
 		s.applyReply(t.Context(), reply{Report: r, from: s.members[0]})
 		if len(s.rotation.written) > len(released) {
-			t.Errorf("look %d: %d keys are to be read for %d releases", look, len(s.rotation.written), len(released))
+			t.Errorf("look %d: %d keys are to be read for %d releases", poll, len(s.rotation.written), len(released))
 		}
 		// A release is reported in one look, and read in the next.
-		if n := s.compose().Target.Nodes[0].Locks.Value - lasting; n > 2*perLook {
-			t.Fatalf("look %d: %d short locks are counted, and %d are held", look, n, perLook)
+		if n := s.compose().Target.Nodes[0].Locks.Value - lasting; n > 2*perPoll {
+			t.Fatalf("look %d: %d short locks are counted, and %d are held", poll, n, perPoll)
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestUnchangedFirstLocksAreRebuiltEachPollOnlyOnScreen(t *testing.T) {
 				t.Fatalf("visible %q: %s is not read", c.visible, key)
 			}
 			one := evidence.Sample{Presence: evidence.Present, Reading: text(token), Life: expiry.Sub(now), Asked: when(now)}
-			tell(s.inspection, 0, store.Report{Answers: []store.Question{{Key: key, Sample: one}}})
+			sendReport(s.inspection, 0, store.Report{Answers: []store.Question{{Key: key, Sample: one}}})
 			s.compose()
 			return s.known[key].lock
 		}
@@ -240,7 +240,7 @@ func TestUnchangedFirstLocksAreRebuiltEachPollOnlyOnScreen(t *testing.T) {
 
 func TestKeysOfOneRoundTripKeepTheirOrder(t *testing.T) {
 	s, keys := crew(1, 1000)
-	hear(s, time.Now(), keys[:400])
+	reportKeys(s, time.Now(), keys[:400])
 	if got, want := keysOf(s.byAge()), slices.Concat(keys[400:], keys[:400]); !slices.Equal(got, want) {
 		t.Errorf("the pass begins with %q, want %q", got[:5], want[:5])
 	}

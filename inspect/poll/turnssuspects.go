@@ -14,7 +14,7 @@ import (
 const maxSuspects, maxProvenSuspects = 400, 800
 
 // suspicion reports whether a key is worth a read in each poll, and whether there is more evidence than one access.
-func (t *turns) suspicion(k *knownKey) (suspect, proven bool) {
+func (t *watchScheduler) suspicion(k *knownKey) (suspect, proven bool) {
 	if k.dropped || k.lock == nil || !k.lock.Suspect(t.overdue.now) {
 		return false, false
 	}
@@ -24,7 +24,7 @@ func (t *turns) suspicion(k *knownKey) (suspect, proven bool) {
 	return slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Active() }), false
 }
 
-func (t *turns) noteSuspect(k *knownKey) {
+func (t *watchScheduler) noteSuspect(k *knownKey) {
 	if !t.rotation.on {
 		return
 	}
@@ -38,7 +38,7 @@ func (t *turns) noteSuspect(k *knownKey) {
 }
 
 // eachSuspect yields the keys that are still suspects, and drops the others.
-func (t *turns) eachSuspect(yield func(*knownKey)) {
+func (t *watchScheduler) eachSuspect(yield func(*knownKey)) {
 	for k := range t.suspects {
 		if suspect, _ := t.suspicion(k); suspect {
 			yield(k)

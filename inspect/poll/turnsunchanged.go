@@ -16,25 +16,25 @@ const (
 	shownMost = 5 * time.Minute
 	// companionsAge is how often the companions of a lock that is not visible are read.
 	companionsAge = 10 * time.Second
-	// companionPollsAmongFew shortens that for a few locks. As a multiple of restPolls it adds no read of a resting lock.
-	companionPollsAmongFew = 3 * restPolls
+	// companionPollsAmongFew shortens that for a few locks. As a multiple of pollsPerRead it adds no read of a resting lock.
+	companionPollsAmongFew = 3 * pollsPerRead
 )
 
 // repeated is a reply that shows no change. It is applied to the lock's history after the changed locks are
 // classified, so that those are compared with the previous samples.
 type repeated struct {
-	key    *knownKey
-	judged uint32 // keyTurn.judged when the reply came
-	from   *member
-	at     int // among the voters
-	life   time.Duration
-	asked  *evidence.Trip
+	key             *knownKey
+	classifications uint32 // keySchedule.judged when the reply came
+	from            *member
+	at              int // among the voters
+	ttl             time.Duration
+	asked           *evidence.Trip
 }
 
 // repeats reports whether a member's reply agrees with the last snapshot, so that the lock needs no new
 // classification. If so, it queues the reply for the lock's history.
-func (t *turns) repeats(m *member, k *knownKey, at int, before, one evidence.Sample) bool {
-	rebuilt := k.turn.seen == t.looks && t.rebuildVisible
+func (t *watchScheduler) repeats(m *member, k *knownKey, at int, before, one evidence.Sample) bool {
+	rebuilt := k.schedule.seen == t.polls && t.rebuildVisible
 	if k.track == nil || k.lock == nil || rebuilt || m.outdated(before) || !k.track.Stands(k.lock, at, before, one) {
 		return false
 	}
@@ -48,21 +48,21 @@ func (t *turns) repeats(m *member, k *knownKey, at int, before, one evidence.Sam
 		}
 		t.aged = append(t.aged, k)
 	}
-	t.repeated = append(t.repeated, repeated{k, k.turn.judged, m, at, one.Life, one.Asked})
+	t.repeated = append(t.repeated, repeated{k, k.schedule.classifications, m, at, one.Life, one.Asked})
 	return true
 }
 
-func (t *turns) reuseFor() time.Duration {
+func (t *watchScheduler) reuseFor() time.Duration {
 	return min(shownMost, time.Duration(1+len(t.known)/maxKeysEachPoll)*shownFor)
 }
 
 // agedWait is how much longer an aged lock may wait for others.
-func (t *turns) agedWait() time.Duration { return t.reuseFor() / 10 }
+func (t *watchScheduler) agedWait() time.Duration { return t.reuseFor() / 10 }
 
 // rebuildAged queues the aged locks in one batch, or along with other changes. Each snapshot with a rebuilt
 // lock needs a new list of all locks, which among very many is most of the garbage.
-func (t *turns) rebuildAged(now time.Time) {
-	if len(t.news) == 0 && now.Sub(t.agedSince) < t.agedWait() {
+func (t *watchScheduler) rebuildAged(now time.Time) {
+	if len(t.dirty) == 0 && now.Sub(t.agedSince) < t.agedWait() {
 		return
 	}
 	for _, k := range t.aged {
@@ -73,10 +73,10 @@ func (t *turns) rebuildAged(now time.Time) {
 
 // takeRepeated applies the unchanged replies to the histories, except for locks that were classified with
 // them.
-func (t *turns) takeRepeated() {
+func (t *watchScheduler) takeRepeated() {
 	for _, r := range t.repeated {
-		if tr := r.key.track; tr != nil && r.judged == r.key.turn.judged && r.from.answers() {
-			tr.Repeat(r.at, r.life, r.asked)
+		if tr := r.key.track; tr != nil && r.classifications == r.key.schedule.classifications && r.from.answers() {
+			tr.Repeat(r.at, r.ttl, r.asked)
 		}
 	}
 	clear(t.repeated)
@@ -84,14 +84,14 @@ func (t *turns) takeRepeated() {
 }
 
 // markVisible begins a poll: it marks the visible keys.
-func (t *turns) markVisible(interval time.Duration) {
-	t.looks++
-	t.onScreen(func(k *knownKey) { k.turn.seen = t.looks })
+func (t *watchScheduler) markVisible(interval time.Duration) {
+	t.polls++
+	t.onScreen(func(k *knownKey) { k.schedule.seen = t.polls })
 	t.hasScreen = t.inspector.hasScreen.Load()
 	t.refreshing = slices.ContainsFunc(t.members, func(m *member) bool { return m.fresh })
 	t.companionPolls = uint32(companionPolls(len(t.known), interval))
 	// Without a screen, a new list of very many locks in each poll would only update sample times.
-	t.rebuildVisible = !t.rotation.on || len(t.inspector.nowVisible()) > 0 || t.looks%t.companionPolls == 0
+	t.rebuildVisible = !t.rotation.on || len(t.inspector.nowVisible()) > 0 || t.polls%t.companionPolls == 0
 }
 
 // companionPolls is the number of polls in which a Watch of so many keys reads the companions and the idle
@@ -105,6 +105,6 @@ func companionPolls(keys int, interval time.Duration) int {
 }
 
 // companionsDue reports whether this poll reads the companions of a key.
-func (t *turns) companionsDue(k *knownKey) bool {
-	return t.inForeground(k) || (store.Scatter(k.key)+t.looks)%t.companionPolls == 0
+func (t *watchScheduler) companionsDue(k *knownKey) bool {
+	return t.inForeground(k) || (store.Scatter(k.key)+t.polls)%t.companionPolls == 0
 }

@@ -12,7 +12,7 @@ import (
 
 // unchangedWatch is a Watch of one server whose locks all expire at one time, with a manual clock.
 type unchangedWatch struct {
-	*turns
+	*watchScheduler
 	keys     []string
 	now, end time.Time
 	value    *evidence.Reading
@@ -23,7 +23,7 @@ func newUnchangedWatch(locks int) *unchangedWatch {
 	w.end = w.now.Add(time.Hour)
 	i := inspectorOf(1, Config{StuckAfter: 2 * time.Hour})
 	i.now = func() time.Time { return w.now }
-	w.turns = turnsOf(i)
+	w.watchScheduler = schedulerOf(i)
 	for n := range locks {
 		w.keys = append(w.keys, "lock:"+strconv.Itoa(n))
 	}
@@ -41,7 +41,7 @@ func (w *unchangedWatch) reply(keys []string, rtt, ttl time.Duration) {
 	for _, key := range keys {
 		r.Answers = append(r.Answers, store.Question{Key: key, Sample: evidence.Sample{Presence: evidence.Present, Reading: w.value, Life: ttl, Asked: trip}})
 	}
-	tell(w.inspection, 0, r)
+	sendReport(w.inspection, 0, r)
 }
 
 func TestAgedLocksAreRebuiltTogether(t *testing.T) {

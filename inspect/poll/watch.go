@@ -28,15 +28,15 @@ import (
 // scan causes no false state such as partial.
 func (i *Inspector) Watch(ctx context.Context, emit func(judge.Snapshot)) error {
 	in := newInspection(i, forWatch)
-	in.agenda = newTurns(in)
+	in.scheduler = newWatchScheduler(in)
 	return (&watch{inspection: in, emit: emit}).run(ctx)
 }
 
 type watch struct {
 	*inspection
-	emit  func(judge.Snapshot)
-	wake  chan struct{} // a server has reported a write
-	hurry bool          // a Refresh requests an immediate lookup of the servers
+	emit   func(judge.Snapshot)
+	wake   chan struct{} // a server has reported a write
+	urgent bool          // a Refresh requests an immediate lookup of the servers
 }
 
 func (w *watch) run(ctx context.Context) error {
@@ -134,7 +134,7 @@ func (w *watch) pause(ctx context.Context, start time.Time) {
 		now := i.now()
 		wait := max(interval/10-now.Sub(begin), interval-now.Sub(start), 0)
 		if wait > interval/4 {
-			w.agenda.idle(ctx)
+			w.scheduler.idle(ctx)
 		}
 		select {
 		case <-time.After(wait):
@@ -171,7 +171,7 @@ func (w *watch) pause(ctx context.Context, start time.Time) {
 func (w *watch) skipBackoffs() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.hurry = true
+	w.urgent = true
 	for _, m := range w.members {
 		m.fresh, m.eager = true, m.busy
 		if !m.busy {

@@ -229,7 +229,7 @@ func (c *catalog) facts() evidence.Facts {
 	var unlisted []string
 	for i := range c.claims {
 		if one := &c.claims[i]; c.long(one.since) && !one.listed() {
-			unlisted = append(unlisted, one.subject())
+			unlisted = append(unlisted, one.describeClaim())
 		}
 	}
 	if len(unlisted) > 0 {

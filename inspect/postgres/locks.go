@@ -72,8 +72,8 @@ func (l *lock) grant(h hold) {
 	l.holders = append(l.holders, h)
 }
 
-// subject describes a claim that belongs to no listed lock.
-func (c *claim) subject() string {
+// describeClaim describes a claim that belongs to no listed lock.
+func (c *claim) describeClaim() string {
 	if c.kind == onTable {
 		return "a lock on table " + c.table
 	}

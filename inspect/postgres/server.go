@@ -26,8 +26,8 @@ type server struct {
 	// released has the keys that a release was sent for, see markUnknown.
 	released map[string]bool
 
-	life context.Context
-	stop context.CancelFunc
+	lifetime context.Context
+	stop     context.CancelFunc
 }
 
 // Open is the [access.Opener] of postgres:// URLs.
@@ -37,7 +37,7 @@ func Open(url string, o access.Options) (access.Server, error) {
 		return nil, err
 	}
 	s := &server{target: t, turn: make(chan struct{}, 1), ended: make(map[sessionID]guard), released: make(map[string]bool)}
-	s.life, s.stop = context.WithCancel(context.Background())
+	s.lifetime, s.stop = context.WithCancel(context.Background())
 	return s, nil
 }
 
@@ -110,12 +110,12 @@ func (s *server) acquireConn(ctx context.Context) (_ context.Context, done func(
 	case <-ctx.Done():
 		return nil, nil, ctx.Err()
 	}
-	if err := s.life.Err(); err != nil {
+	if err := s.lifetime.Err(); err != nil {
 		<-s.turn
 		return nil, nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(s.life, cancel)
+	stop := context.AfterFunc(s.lifetime, cancel)
 	return ctx, func() { stop(); cancel(); <-s.turn }, nil
 }
 

@@ -145,7 +145,7 @@ func (s *session) chain() string {
 	for at := s; at.wait != nil; {
 		blockers := at.blockers()
 		if len(blockers) == 0 {
-			links = append(links, at.wait.subject())
+			links = append(links, at.wait.describeClaim())
 			break
 		}
 		if len(links) == most {

@@ -18,12 +18,12 @@ type HeardUse struct {
 	From   time.Time
 }
 
-// heardKept bounds the holders, and the waiters, that a summary keeps of one lock. The one
+// maxTracedClients bounds the holders, and the waiters, that a summary keeps of one lock. The one
 // that was seen for the shortest time makes room.
-const heardKept = 20
+const maxTracedClients = 20
 
-// heard adds the trace results that a lock has in one snapshot.
-func (m *summing) heard(l *inspect.Lock) {
+// addTracedClients adds the trace results that a lock has in one snapshot.
+func (m *summing) addTracedClients(l *inspect.Lock) {
 	for _, c := range l.Heard.Holders {
 		m.addUse(HeardUse{c, l.ID.Key, true, c.At})
 	}
@@ -39,7 +39,7 @@ func (m *summing) addUse(use HeardUse) {
 		uses[i].HeardClient = use.HeardClient
 		return
 	}
-	if sameRole := slices.DeleteFunc(slices.Clone(uses), func(u HeardUse) bool { return u.Holder != use.Holder }); len(sameRole) >= heardKept {
+	if sameRole := slices.DeleteFunc(slices.Clone(uses), func(u HeardUse) bool { return u.Holder != use.Holder }); len(sameRole) >= maxTracedClients {
 		briefest := slices.MinFunc(sameRole, func(a, b HeardUse) int { return cmp.Compare(a.At.Sub(a.From), b.At.Sub(b.From)) })
 		uses, m.out.HeardCut = slices.DeleteFunc(uses, func(u HeardUse) bool { return u == briefest }), true
 	}

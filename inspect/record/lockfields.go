@@ -26,7 +26,7 @@ var lockFields = []lockField{
 	field("s", asString[inspect.State](asWord), func(l *inspect.Lock) *inspect.State { return &l.State }),
 	field("g", asFlags, func(l *inspect.Lock) *[]inspect.Flag { return &l.Flags }),
 	field("cs", asCompanions, func(l *inspect.Lock) *[]inspect.Companion { return &l.Companions }),
-	field("to", asTold, func(l *inspect.Lock) **inspect.Told { return &l.Told }),
+	field("to", asStoreDetails, func(l *inspect.Lock) **inspect.Told { return &l.Told }),
 	field("F", asDuration, func(l *inspect.Lock) *time.Duration { return &l.FullTTL }),
 	field("hs", asTime, func(l *inspect.Lock) *time.Time { return &l.HeldSince }),
 	field("hm", asBool, func(l *inspect.Lock) *bool { return &l.HeldIsMinimum }),
@@ -62,7 +62,7 @@ var lockFields = []lockField{
 	field("es", asTime, func(l *inspect.Lock) *time.Time { return &l.EstimatedSince }),
 	field("rf", asInt, func(l *inspect.Lock) *int { return &l.Refused }),
 	field("ro", asBool, func(l *inspect.Lock) *bool { return &l.RefusedAtOnce }),
-	field("hd", heardFields.optional(), func(l *inspect.Lock) **inspect.Heard { return &l.Heard }),
+	field("hd", traceResultFields.optional(), func(l *inspect.Lock) **inspect.Heard { return &l.Heard }),
 	{key: "tr", same: sameTraced, write: writeTraced, read: readTraced},
 }
 

@@ -13,9 +13,9 @@ const seriesEvents = 1000
 // Series builds a recording from a number (looks) of separately saved snapshots, which look loads, oldest
 // first. The events are their differences. lost is the number of snapshots that the caller could not read.
 // At most two snapshots are in memory at a time.
-func Series(looks, lost int, look func(n int) (inspect.Snapshot, error)) (*Recording, error) {
-	if looks == 1 {
-		s, err := look(0)
+func Series(count, lost int, load func(n int) (inspect.Snapshot, error)) (*Recording, error) {
+	if count == 1 {
+		s, err := load(0)
 		r := Moment(s)
 		r.lost = lost
 		return r, err
@@ -25,7 +25,7 @@ func Series(looks, lost int, look func(n int) (inspect.Snapshot, error)) (*Recor
 		return nil, err
 	}
 	r := &Recording{pos: -1, lost: lost, files: []*part{{tidied: f}}}
-	if err = writeSeries(f, looks, look); err == nil {
+	if err = writeSeries(f, count, load); err == nil {
 		err = r.index(r.files[0], 0)
 	}
 	if err != nil {
@@ -35,12 +35,12 @@ func Series(looks, lost int, look func(n int) (inspect.Snapshot, error)) (*Recor
 	return r, nil
 }
 
-func writeSeries(f *textfile.Scratch, looks int, look func(n int) (inspect.Snapshot, error)) error {
+func writeSeries(f *textfile.Scratch, count int, load func(n int) (inspect.Snapshot, error)) error {
 	w := &Writer{file: f.File, most: 1 << 60, enc: newEncoder()}
 	var seen inspect.Sightings
 	var before inspect.Snapshot
-	for n := range looks {
-		s, err := look(n)
+	for n := range count {
+		s, err := load(n)
 		if err != nil {
 			return err
 		}

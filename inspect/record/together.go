@@ -51,11 +51,11 @@ func neighbour(r *Recording, n, step int) int {
 }
 
 // nearest is the time of the closest snapshot that find returns in any recording; step is 1 or -1.
-func (c *clock) nearest(moment time.Time, step int, find finder) (at time.Time, found bool) {
+func (c *clock) nearest(target time.Time, step int, find finder) (at time.Time, found bool) {
 	for _, p := range c.players {
-		n := p.rec.Index(moment)
+		n := p.rec.Index(target)
 		// The moment is that of another recording, so the snapshot that is shown counts too.
-		if len(c.players) > 1 && p.rec.Time(n).Compare(moment) == step {
+		if len(c.players) > 1 && p.rec.Time(n).Compare(target) == step {
 			n -= step
 		}
 		n = find(p.rec, n, step)
@@ -73,11 +73,11 @@ const maxStartSkew = 2 * time.Second
 const notYet = -1
 
 // index is the number of the snapshot to show at a moment, or notYet.
-func (p *Player) index(moment time.Time) int {
-	if len(p.players) > 1 && moment.Before(p.rec.Time(0).Add(-maxStartSkew)) {
+func (p *Player) index(target time.Time) int {
+	if len(p.players) > 1 && target.Before(p.rec.Time(0).Add(-maxStartSkew)) {
 		return notYet
 	}
-	return p.rec.Index(moment)
+	return p.rec.Index(target)
 }
 
 // snapshot is the n-th. Before the first, all nodes are pending.

@@ -9,17 +9,17 @@ import (
 
 func TestPlayersShareAClock(t *testing.T) {
 	// The event of a recording comes with its second look.
-	recorded := func(looks ...int) *Recording {
+	recorded := func(polls ...int) *Recording {
 		name := filepath.Join(t.TempDir(), "r")
 		w, err := Create(name, MinMax, "test")
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer w.Close()
-		for i, n := range looks {
+		for i, n := range polls {
 			s := steady(n)
 			if i > 0 {
-				s.Events = []inspect.Event{{At: steady(looks[1]).At, Kind: inspect.Taken, Key: "k"}}
+				s.Events = []inspect.Event{{At: steady(polls[1]).At, Kind: inspect.Taken, Key: "k"}}
 			}
 			if err := w.Add(s); err != nil {
 				t.Fatal(err)
@@ -34,7 +34,7 @@ func TestPlayersShareAClock(t *testing.T) {
 	}
 	for i, c := range []struct {
 		do   func()
-		look int
+		poll int
 	}{
 		{func() { a.Step(1) }, 10},
 		{func() { b.ToEvent(1) }, 20},
@@ -47,7 +47,7 @@ func TestPlayersShareAClock(t *testing.T) {
 	} {
 		c.do()
 		for _, p := range all {
-			if got, want := p.Position().Moment, steady(c.look).At; !got.Equal(want) {
+			if got, want := p.Position().Moment, steady(c.poll).At; !got.Equal(want) {
 				t.Fatalf("move %d leads to %v, want %v", i, got, want)
 			}
 		}

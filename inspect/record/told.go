@@ -2,10 +2,10 @@ package record
 
 import "dlock/inspect"
 
-// asTold encodes the lock details that stores other than Redis report. nil is an empty list.
-var asTold = codec[*inspect.Told]{same: (*inspect.Told).Equal, write: (*encoder).told, read: (*state).readTold}
+// asStoreDetails encodes the lock details that stores other than Redis report. nil is an empty list.
+var asStoreDetails = codec[*inspect.Told]{same: (*inspect.Told).Equal, write: (*encoder).storeDetails, read: (*state).readStoreDetails}
 
-func (*encoder) told(o *line, t *inspect.Told) {
+func (*encoder) storeDetails(o *line, t *inspect.Told) {
 	o.open('[')
 	if t != nil {
 		o.text(t.Does)
@@ -18,7 +18,7 @@ func (*encoder) told(o *line, t *inspect.Told) {
 	o.close(']')
 }
 
-func (*state) readTold(in *scanner) (t *inspect.Told) {
+func (*state) readStoreDetails(in *scanner) (t *inspect.Told) {
 	in.list(func(n int) {
 		switch text := in.text(); {
 		case n == 0:

@@ -137,7 +137,7 @@ var statsFields = tupleOf(1,
 	elementOf(asDuration, func(v *inspect.Stats) *time.Duration { return &v.LongestWait }),
 )
 
-var heardFields = tupleOf(1,
+var traceResultFields = tupleOf(1,
 	elementOf(asTime, func(v *inspect.Heard) *time.Time { return &v.At }),
 	elementOf(asDuration, func(v *inspect.Heard) *time.Duration { return &v.For }),
 	elementOf(asInt, func(v *inspect.Heard) *int { return &v.Acquisitions }),

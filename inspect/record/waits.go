@@ -41,7 +41,7 @@ type Wait struct {
 // queue accumulates a Wait. To is when it was last seen, and Cut says that there was a seam since.
 type queue struct {
 	Wait
-	look     int
+	poll     int
 	waiting  map[string]*Hold // by token
 	holder   *Hold
 	blockers []*Hold // before holder
@@ -52,7 +52,7 @@ func awaitedOrTraced(l *inspect.Lock) bool { return l.Waiters.Value > 0 || l.Hea
 func (m *summing) waits(f *Frame) {
 	f.where(awaitedOrTraced, func(l *inspect.Lock) {
 		if l.Heard != nil {
-			m.heard(l)
+			m.addTracedClients(l)
 		}
 		if l.Waiters.Value == 0 || l.WaitersHeard() { // a sample does not show when a wait begins or ends
 			return
@@ -69,11 +69,11 @@ func (m *summing) waits(f *Frame) {
 		}
 		q.heldBy(holder)
 		q.see(l.WaiterList, holder, f.At)
-		q.look, q.To, q.Cut = m.out.Looks, f.At, false
+		q.poll, q.To, q.Cut = m.out.Looks, f.At, false
 		q.Most, q.Processes = max(q.Most, l.Waiters.Value), l.WaitersAreProcesses
 	})
 	for key, q := range m.queues {
-		if q.look == m.out.Looks {
+		if q.poll == m.out.Looks {
 			continue
 		}
 		// Unreachable nodes, or a run that has not read the lock yet, do not show that its queue is empty.

@@ -31,14 +31,14 @@ var collections = map[string]collectionCommands{
 	"list": {size: "LLEN", whole: "LRANGE", bounded: true},
 }
 
-// askSize reads the lengths and memory usage of the collections, before any of their items.
-func (p *probe) askSize(ctx context.Context, c *cost, questions []*question) error {
+// querySize reads the lengths and memory usage of the collections, before any of their items.
+func (p *probe) querySize(ctx context.Context, c *cost, questions []*question) error {
 	b := p.batch()
 	for _, q := range questions {
 		if q.collection == "" {
 			continue
 		}
-		p.askIdle(b, q)
+		p.queryIdle(b, q)
 		if size := collections[q.collection].size; p.allowed(size) {
 			q.size = b.ask(ctx, size, q.Key)
 		}
@@ -91,8 +91,8 @@ func (p *probe) number(q *question, command string, cmd *redis.Cmd, at *evidence
 	return n
 }
 
-// askItems reads the collections, and the server's clock to compare their deadlines with.
-func (p *probe) askItems(ctx context.Context, c *cost, questions []*question) error {
+// queryItems reads the collections, and the server's clock to compare their deadlines with.
+func (p *probe) queryItems(ctx context.Context, c *cost, questions []*question) error {
 	var rest []*question
 	for _, q := range questions {
 		switch {
@@ -109,10 +109,10 @@ func (p *probe) askItems(ctx context.Context, c *cost, questions []*question) er
 			bytes += max(rest[n].bytes, 1024)
 			n++
 		}
-		if err := p.askItemsOf(ctx, c, rest[:n]); err != nil {
+		if err := p.queryItemsOf(ctx, c, rest[:n]); err != nil {
 			return err
 		}
-		if err := p.askFieldTTLs(ctx, c, rest[:n]); err != nil {
+		if err := p.queryFieldTTLs(ctx, c, rest[:n]); err != nil {
 			return err
 		}
 		rest = rest[n:]
@@ -120,7 +120,7 @@ func (p *probe) askItems(ctx context.Context, c *cost, questions []*question) er
 	return nil
 }
 
-func (p *probe) askItemsOf(ctx context.Context, c *cost, questions []*question) error {
+func (p *probe) queryItemsOf(ctx context.Context, c *cost, questions []*question) error {
 	b := p.batch()
 	const most = dialect.MaxItems
 	asked, members := make([]string, len(questions)), make([]*redis.Cmd, len(questions))
@@ -144,7 +144,7 @@ func (p *probe) askItemsOf(ctx context.Context, c *cost, questions []*question) 
 		asked[n] = args[0].(string)
 		q.items = b.ask(ctx, args...)
 		if p.Member != "" && !small {
-			members[n] = p.askMember(ctx, b, q)
+			members[n] = p.queryMember(ctx, b, q)
 		}
 	}
 	var clock *redis.Cmd
@@ -182,7 +182,7 @@ func (p *probe) whyUnread(kind string) string {
 	return "the server rejects " + strings.Join(rejected, " and ") + ", which dlock needs to read a " + kind
 }
 
-// readItems parses the reply with a collection's items, and that to [probe.askMember] if it was sent.
+// readItems parses the reply with a collection's items, and that to [probe.queryMember] if it was sent.
 func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dialect.Entry, at *evidence.Trip) {
 	how := collections[q.collection]
 	reply, err := q.items.Result()

@@ -154,10 +154,10 @@ func (d *deployment) markStale() {
 }
 
 // Due reports whether a lookup is due, and reserves it for the caller if so.
-func (d *deployment) Due(hurry bool) bool {
+func (d *deployment) Due(urgent bool) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if hurry {
+	if urgent {
 		d.asked, d.failed = time.Time{}, 0
 	}
 	if !d.dynamic || d.busy {

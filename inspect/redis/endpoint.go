@@ -31,8 +31,8 @@ func (e *endpoint) undecided() bool {
 	return e.cluster.Load() == nil && (!e.queried.Load() || e.single.layout.probes[0].known().Cluster)
 }
 
-func (e *endpoint) Due(hurry bool) bool {
-	return e.undecided() && !e.busy.Swap(true) || e.current().Due(hurry)
+func (e *endpoint) Due(urgent bool) bool {
+	return e.undecided() && !e.busy.Swap(true) || e.current().Due(urgent)
 }
 
 func (e *endpoint) LookUp(ctx context.Context, healthy []string) (changed bool) {

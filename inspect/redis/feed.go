@@ -19,7 +19,7 @@ type feed struct {
 	// between batches to limit the server's load.
 	unthrottled bool
 	thorough    bool          // see store.Find
-	rested      time.Duration // the part of scan.spent that pauses have made up for
+	compensated time.Duration // the part of scan.spent that pauses have made up for
 	most        int           // names per batch; the last page may exceed it
 	batches     chan report
 	ending      atomic.Bool
@@ -70,7 +70,7 @@ func (f *feed) run(ctx context.Context) {
 		for more := true; more && !f.ending.Load(); {
 			r := f.find(ctx)
 			f.ask(ctx, &r)
-			more = put(ctx, f.batches, r) && f.rest(ctx)
+			more = put(ctx, f.batches, r) && f.throttle(ctx)
 		}
 		return
 	}
@@ -148,7 +148,7 @@ func (f *feed) find(ctx context.Context) report {
 	names, companions, err := f.probe.search(ctx, &r.cost, &f.scan, limit)
 	r.Companions, r.Err = companions, err
 	r.Answers, r.Others = f.sort(names)
-	f.scan.screen.attachSamples(r.Answers)
+	f.scan.filter.attachSamples(r.Answers)
 	r.Progress = new(f.scan.Progress)
 	r.Progress.Over = !f.scan.running
 	if r.Err == nil && f.probe.reconnected() {
@@ -175,10 +175,10 @@ func (f *feed) ask(ctx context.Context, r *report) {
 	}
 }
 
-// rest pauses for as long as the scan has used the server since the last pause, unless it is short.
-func (f *feed) rest(ctx context.Context) bool {
-	pause := f.scan.spent - f.rested
-	f.rested = f.scan.spent
+// throttle pauses for as long as the scan has used the server since the last pause, unless it is short.
+func (f *feed) throttle(ctx context.Context) bool {
+	pause := f.scan.spent - f.compensated
+	f.compensated = f.scan.spent
 	if f.scan.spent < shortScan {
 		return ctx.Err() == nil
 	}

@@ -9,9 +9,9 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// askFieldTTLs finds the expiry of hashes that have no TTL while all their fields have one. Such a
+// queryFieldTTLs finds the expiry of hashes that have no TTL while all their fields have one. Such a
 // hash is deleted with its last field, which PTTL does not show.
-func (p *probe) askFieldTTLs(ctx context.Context, c *cost, questions []*question) error {
+func (p *probe) queryFieldTTLs(ctx context.Context, c *cost, questions []*question) error {
 	if !p.allowed("HPTTL") || !p.fieldsMayExpire() {
 		return nil
 	}
@@ -37,10 +37,10 @@ func (p *probe) askFieldTTLs(ctx context.Context, c *cost, questions []*question
 	for s, cmd := range asked {
 		if err := cmd.Err(); err != nil && !nilReply(err) {
 			p.note("HPTTL", err)
-		} else if life, ok := longestField(cmd.Val()); ok {
+		} else if ttl, ok := longestField(cmd.Val()); ok {
 			read := *s.Reading
 			read.FieldsEnd = true
-			s.Never, s.Life, s.Asked, s.Reading = false, clampTTL(life), at, &read
+			s.Never, s.Life, s.Asked, s.Reading = false, clampTTL(ttl), at, &read
 		}
 	}
 	return nil
@@ -48,15 +48,15 @@ func (p *probe) askFieldTTLs(ctx context.Context, c *cost, questions []*question
 
 // longestField parses the reply to HPTTL; ok means that every field expires.
 func longestField(reply any) (ms int64, ok bool) {
-	lives, _ := reply.([]any)
-	for _, one := range lives {
-		life, isNumber := one.(int64)
-		if !isNumber || life == -1 {
+	ttls, _ := reply.([]any)
+	for _, one := range ttls {
+		ttl, isNumber := one.(int64)
+		if !isNumber || ttl == -1 {
 			return 0, false
 		}
-		ms = max(ms, life) // -2 is a field that has just expired
+		ms = max(ms, ttl) // -2 is a field that has just expired
 	}
-	return ms, len(lives) > 0
+	return ms, len(ttls) > 0
 }
 
 // fieldsMayExpire is false for a server that is known to be too old for HPTTL (Redis 7.4). Servers

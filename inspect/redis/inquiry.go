@@ -14,8 +14,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// inquiry has the extra queries of a lock's library format, about its companions and channels.
-type inquiry struct {
+// extraQueries has the extra queries of a lock's library format, about its companions and channels.
+type extraQueries struct {
 	about   *evidence.Reading
 	answers []*answer
 }
@@ -29,9 +29,9 @@ type answer struct {
 
 var errNotPermitted = errors.New("the server does not permit this command")
 
-// inquire adds a lock's extra queries to a batch. They do not access the lock's own key.
-func (p *probe) inquire(ctx context.Context, b *batch, about *evidence.Reading) inquiry {
-	q := inquiry{about: about}
+// addExtraQueries adds a lock's extra queries to a batch. They do not access the lock's own key.
+func (p *probe) addExtraQueries(ctx context.Context, b *batch, about *evidence.Reading) extraQueries {
+	q := extraQueries{about: about}
 	if about == nil || about.Content != evidence.Legible {
 		return q
 	}
@@ -64,7 +64,7 @@ func (p *probe) question(ctx context.Context, b *batch, words []string) *answer 
 		b.pubsub[last] = a
 	}
 	if p.allowed(a.command) {
-		a.cmd = b.askWords(ctx, words)
+		a.cmd = b.queryWords(ctx, words)
 	}
 	return a
 }
@@ -83,12 +83,12 @@ func (a *answer) noSubscribers() bool {
 	return err == nil
 }
 
-// askExtras sends the extra queries for the locks that were just read.
-func (p *probe) askExtras(ctx context.Context, c *cost, questions []*question) error {
+// queryExtras sends the extra queries for the locks that were just read.
+func (p *probe) queryExtras(ctx context.Context, c *cost, questions []*question) error {
 	b := p.batch()
 	for _, q := range questions {
 		if q.Sample.Presence == evidence.Present && !p.ofAnotherHolder(q.Sample.Reading) {
-			q.extras = p.inquire(ctx, b, q.Sample.Reading)
+			q.extras = p.addExtraQueries(ctx, b, q.Sample.Reading)
 		}
 	}
 	if _, _, err := p.send(ctx, c, b); err != nil {
@@ -166,7 +166,7 @@ func plain(reply any) any {
 
 func (p *probe) Queue(ctx context.Context, was *evidence.Reading) []dialect.Waiter {
 	q := &question{Question: &store.Question{Sample: evidence.Sample{Presence: evidence.Present, Reading: was}}}
-	if p.askExtras(ctx, &cost{}, []*question{q}) != nil {
+	if p.queryExtras(ctx, &cost{}, []*question{q}) != nil {
 		return nil
 	}
 	return q.Sample.Beside.Extra().Waiters

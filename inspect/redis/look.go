@@ -24,7 +24,7 @@ type report struct {
 
 func (p *probe) Look(ctx context.Context, q store.Request) store.Report {
 	r := report{cost: cost{answered: q.Answered}}
-	r.Err = p.look(ctx, q, &r)
+	r.Err = p.poll(ctx, q, &r)
 	return p.finish(&r)
 }
 
@@ -44,8 +44,8 @@ func (p *probe) finish(r *report) store.Report {
 	return r.Report
 }
 
-// look serves one request: it scans, reads the keys, and then reads the server's facts.
-func (p *probe) look(ctx context.Context, q store.Request, r *report) error {
+// poll serves one request: it scans, reads the keys, and then reads the server's facts.
+func (p *probe) poll(ctx context.Context, q store.Request, r *report) error {
 	if p.broken != nil {
 		return failure(p.broken)
 	}
@@ -126,7 +126,7 @@ func (p *probe) find(ctx context.Context, q store.Request, r *report) error {
 	}
 	r.unchanged = p.newUnchangedKeys(s, f, began, lastDrained, r.Written)
 	found, others := f.Sort(names)
-	s.screen.attachSamples(found)
+	s.filter.attachSamples(found)
 	r.Others = others
 	if len(r.Answers) == 0 {
 		r.Answers = found // avoids copying up to a million

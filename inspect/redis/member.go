@@ -14,8 +14,8 @@ import (
 // listSearched bounds LPOS, the only one of these commands whose cost grows with the key.
 const listSearched = 10_000
 
-// askMember looks Options.Member up in a collection. It returns nil if the command is not permitted.
-func (p *probe) askMember(ctx context.Context, b *batch, q *question) *redis.Cmd {
+// queryMember looks Options.Member up in a collection. It returns nil if the command is not permitted.
+func (p *probe) queryMember(ctx context.Context, b *batch, q *question) *redis.Cmd {
 	command := map[string]string{"set": "SISMEMBER", "zset": "ZSCORE", "hash": "HGET", "list": "LPOS"}[q.collection]
 	switch {
 	case !p.allowed(command):

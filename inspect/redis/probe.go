@@ -167,8 +167,8 @@ func (b *batch) ask(ctx context.Context, args ...any) *redis.Cmd {
 	return cmd
 }
 
-// askWords is ask for a library format's query.
-func (b *batch) askWords(ctx context.Context, words []string) *redis.Cmd {
+// queryWords is ask for a library format's query.
+func (b *batch) queryWords(ctx context.Context, words []string) *redis.Cmd {
 	args := make([]any, len(words))
 	for n, w := range words {
 		args[n] = w

@@ -39,7 +39,7 @@ func (p *probe) answersTo(ctx context.Context, questions [][]string) ([]any, err
 	b, asked := p.batch(), make([]*redis.Cmd, len(questions))
 	for n, words := range questions {
 		if p.allowed(words[0]) {
-			asked[n] = b.askWords(ctx, words)
+			asked[n] = b.queryWords(ctx, words)
 		}
 	}
 	if _, _, err := p.send(ctx, &cost{}, b); err != nil {

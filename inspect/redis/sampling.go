@@ -50,7 +50,7 @@ type question struct {
 	// collection is "hash", "set", "zset", "list" or "". length and bytes are its size, -1 if unknown.
 	collection    string
 	length, bytes int64
-	extras        inquiry
+	extras        extraQueries
 	idleIsRecent  bool  // the previous idle time is recent enough
 	plain         bool  // no idle time is wanted
 	once          bool  // see sampleOptions
@@ -153,13 +153,13 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 	if how.plain || how.early {
 		p.plan(questions, how.plain)
 	}
-	if err := p.askTTLs(ctx, c, questions, detailed); err != nil {
+	if err := p.queryTTLs(ctx, c, questions, detailed); err != nil {
 		return err
 	}
 	reads := slices.DeleteFunc(slices.Clone(questions), func(q *question) bool { return !q.read })
-	steps := []func(context.Context, *cost, []*question) error{p.askValues, p.askKind, p.askSize, p.askItems, p.askScripts}
+	steps := []func(context.Context, *cost, []*question) error{p.queryValues, p.queryKind, p.querySize, p.queryItems, p.queryScripts}
 	if !how.plain {
-		steps = append(steps, p.askExtras)
+		steps = append(steps, p.queryExtras)
 	}
 	// A key whose type has changed is read once more. After a second change it waits for the next poll.
 	for range 2 {
@@ -192,9 +192,9 @@ func (p *probe) sampleChunk(ctx context.Context, c *cost, about []store.Question
 	return nil
 }
 
-// askTTLs is the first round trip. It reads each key's TTL and, without accessing the key, its idle
+// queryTTLs is the first round trip. It reads each key's TTL and, without accessing the key, its idle
 // time and companions.
-func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, detailed bool) error {
+func (p *probe) queryTTLs(ctx context.Context, c *cost, questions []*question, detailed bool) error {
 	b := p.batch()
 	idle, early, bytes := p.allowed("OBJECT"), 0, 0
 	b.cmds = make([]redis.Cmder, 0, len(questions))
@@ -203,14 +203,14 @@ func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, det
 		q.first.about(q.Key)
 		b.add(q.first.pttl)
 		if q.planIdleTime(detailed, shuffle) && idle {
-			q.askIdle(b)
+			q.queryIdle(b)
 		}
 		if q.early { // after the idle time, which it resets
 			b.add(q.first.value)
 			early++
 		}
 		if q.Companions {
-			q.extras = p.inquire(ctx, b, q.Before.Reading)
+			q.extras = p.addExtraQueries(ctx, b, q.Before.Reading)
 		}
 	}
 	sent, received, err := p.send(ctx, c, b)
@@ -221,7 +221,7 @@ func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, det
 	now, clock := &evidence.Trip{Sent: sent, Received: received}, p.nodeTime(received)
 	for _, q := range questions {
 		q.Sample.Asked = now
-		life, err := q.first.pttl.Result()
+		ttl, err := q.first.pttl.Result()
 		switch {
 		case node.Classify(err) == node.Moved:
 			q.moved = err
@@ -233,12 +233,12 @@ func (p *probe) askTTLs(ctx context.Context, c *cost, questions []*question, det
 		case err != nil:
 			q.Sample.Presence, q.Sample.Reading = evidence.Forbidden, &evidence.Reading{Err: commandError("PTTL", err)}
 			continue
-		case life == -2:
+		case ttl == -2:
 			continue
 		}
 		q.Sample.Presence = evidence.Present
-		q.Sample.Never = life < 0
-		q.Sample.Life = clampTTL(life)
+		q.Sample.Never = ttl < 0
+		q.Sample.Life = clampTTL(ttl)
 		p.readIdle(q, now)
 		if p.postpones(q) {
 			q.Sample = evidence.Sample{Asked: now}
@@ -311,9 +311,9 @@ func (p *probe) readIdle(q *question, at *evidence.Trip) {
 	q.lastTouch = q.Sample.TouchedAt()
 }
 
-// askValues reads the strings, in as many round trips as their size needs. GETRANGE fetches only
+// queryValues reads the strings, in as many round trips as their size needs. GETRANGE fetches only
 // enough to see that a value is longer than any token. GET is the fallback if GETRANGE is rejected.
-func (p *probe) askValues(ctx context.Context, c *cost, questions []*question) error {
+func (p *probe) queryValues(ctx context.Context, c *cost, questions []*question) error {
 	rest := make([]*question, 0, len(questions))
 	for _, q := range questions {
 		if _, ok := collections[q.Before.Reading.Type()]; ok && q.Before.Content() == evidence.Legible && !q.typeChanged {
@@ -331,7 +331,7 @@ func (p *probe) askValues(ctx context.Context, c *cost, questions []*question) e
 			command = "GET"
 		}
 		n := min(p.batchSize(command), len(rest))
-		if err := p.askValue(ctx, c, command, rest[:n]); err != nil {
+		if err := p.queryValue(ctx, c, command, rest[:n]); err != nil {
 			return err
 		}
 		asked := rest[:n]
@@ -348,11 +348,11 @@ func (p *probe) askValues(ctx context.Context, c *cost, questions []*question) e
 	return nil
 }
 
-func (p *probe) askValue(ctx context.Context, c *cost, command string, questions []*question) error {
+func (p *probe) queryValue(ctx context.Context, c *cost, command string, questions []*question) error {
 	b, allowed := p.batch(), p.allowed(command)
 	b.cmds = make([]redis.Cmder, 0, len(questions))
 	for _, q := range questions {
-		p.askIdle(b, q)
+		p.queryIdle(b, q)
 		switch {
 		case !allowed:
 		case command == "GET":
@@ -390,14 +390,14 @@ func (p *probe) askValue(ctx context.Context, c *cost, command string, questions
 	return nil
 }
 
-// askIdle reads the idle time of a key whose value is about to be read, unless that was done.
-func (p *probe) askIdle(b *batch, q *question) {
+// queryIdle reads the idle time of a key whose value is about to be read, unless that was done.
+func (p *probe) queryIdle(b *batch, q *question) {
 	if q.idle == nil && !q.plain && p.allowed("OBJECT") {
-		q.askIdle(b)
+		q.queryIdle(b)
 	}
 }
 
-func (q *question) askIdle(b *batch) {
+func (q *question) queryIdle(b *batch) {
 	q.idle = q.first.idle
 	b.add(q.idle)
 }
@@ -461,9 +461,9 @@ func (p *probe) nodeTime(at time.Time) time.Time {
 	return at.Round(0).Add(clock.Offset())
 }
 
-// askKind reads the type of keys that are not strings. It also sends GET where GETRANGE has returned
+// queryKind reads the type of keys that are not strings. It also sends GET where GETRANGE has returned
 // "", which can mean an empty value or a missing key.
-func (p *probe) askKind(ctx context.Context, c *cost, questions []*question) error {
+func (p *probe) queryKind(ctx context.Context, c *cost, questions []*question) error {
 	b := p.batch()
 	for _, q := range questions {
 		s := &q.Sample

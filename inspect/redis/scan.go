@@ -33,7 +33,7 @@ type scanState struct {
 	found     []string            // a reused buffer for the result of scan
 	spent     time.Duration       // of the server's time, in this pass
 	costs     stall.ScanCosts
-	screen    screen
+	filter    keyFilter
 	// lastSpent is the server time of the last complete pass.
 	lastSpent time.Duration
 	// With survey, some passes (surveying) also fetch the names that do not match, and count them in outside,
@@ -108,7 +108,7 @@ func (p *probe) scan(ctx context.Context, c *cost, s *scanState, limit store.Lim
 		s.running, s.others, s.cursor, s.spent, s.Cut, s.started = true, 0, 0, 0, false, start
 		s.surveying = s.survey && start.Sub(s.surveyed) >= surveyEvery
 		s.pages, s.visited, s.outside = 0, 0, 0
-		s.screen.begin(start)
+		s.filter.begin(start)
 		if !s.shared {
 			s.seen, s.spare = s.spare, nil
 			if s.seen == nil {
@@ -206,7 +206,7 @@ func reached[T int | time.Duration](used, limit T) bool { return limit > 0 && us
 // givesUp reports whether the names exceed Find.GiveUp. A search that has read locks continues, since
 // a second search would find their idle times reset.
 func (s *scanState) givesUp(found []string) bool {
-	return s.giveUp > 0 && len(found) > s.giveUp && len(s.screen.samples) == 0
+	return s.giveUp > 0 && len(found) > s.giveUp && len(s.filter.samples) == 0
 }
 
 // pick returns the names of a page that are to be read as locks. sweep means that the server has not
@@ -230,7 +230,7 @@ func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string,
 			unexpected = append(unexpected, name)
 		}
 	}
-	screened, err := p.screen(ctx, c, s, unexpected)
+	screened, err := p.filterKeys(ctx, c, s, unexpected)
 	return append(locks, screened...), err
 }
 
@@ -243,7 +243,7 @@ func (p *probe) discovers(name string) bool {
 func (s *scanState) finish() {
 	s.running = false
 	s.Passes++
-	s.Unread, s.Denied = s.screen.unread, s.screen.denied
+	s.Unread, s.Denied = s.filter.unread, s.filter.denied
 	if s.surveying {
 		s.Others, s.Outside, s.surveyed = s.others, s.outside, s.started
 	}

@@ -28,9 +28,9 @@ const (
 	dataAge = time.Minute
 )
 
-// screen filters data keys out of a search among all keys, with a bounded number of reads. Package
+// keyFilter filters data keys out of a search among all keys, with a bounded number of reads. Package
 // dialect decides what a key is.
-type screen struct {
+type keyFilter struct {
 	locks, before *store.NameSet // of this pass and of the last
 	data          *store.NameSet
 	dataSince     time.Time
@@ -50,11 +50,11 @@ type screen struct {
 }
 
 // begin resets the counts for a new pass.
-func (s *screen) begin(now time.Time) {
+func (s *keyFilter) begin(now time.Time) {
 	if s.data == nil || now.Sub(s.dataSince) > dataAge {
 		s.data, s.dataSince, s.skipped, s.forbidden = store.NewNameSet(), now, store.NewNameSet(), store.NewNameSet()
 	}
-	*s = screen{
+	*s = keyFilter{
 		locks: store.NewNameSet(), before: s.locks, data: s.data, dataSince: s.dataSince,
 		samples: make(map[string]evidence.Sample), misses: make(map[uint64]int),
 		idle: make(map[uint64]int), skipped: s.skipped, forbidden: s.forbidden,
@@ -81,7 +81,7 @@ type candidate struct {
 }
 
 // admit reports whether a key may be read, and if so counts it as a miss until it proves to be a lock.
-func (s *screen) admit(one *candidate, of *dialect.Libraries) bool {
+func (s *keyFilter) admit(one *candidate, of *dialect.Libraries) bool {
 	bounded, misses := s.missed[unhinted]+s.missed[hinted]+s.missed[calledLock] >= missesFree, s.misses[one.family]
 	if bounded && misses >= missesOfFamily {
 		return false
@@ -97,8 +97,8 @@ func (s *screen) admit(one *candidate, of *dialect.Libraries) bool {
 	}
 	one.firstOfFamily = bounded && misses == 0
 	if one.firstOfFamily {
-		for n, clan := range one.clans {
-			if s.misses[mix(clan, uint64(one.rank))] >= familiesOfClan[n] {
+		for n, wideGroup := range one.wideGroups {
+			if s.misses[mix(wideGroup, uint64(one.rank))] >= familiesPerWideGroup[n] {
 				return false
 			}
 		}
@@ -107,19 +107,19 @@ func (s *screen) admit(one *candidate, of *dialect.Libraries) bool {
 	return true
 }
 
-func (s *screen) count(one *candidate, misses int) {
+func (s *keyFilter) count(one *candidate, misses int) {
 	s.misses[one.family] += misses
 	s.missed[one.rank] += misses
 	if one.firstOfFamily {
-		for _, clan := range one.clans {
-			s.misses[mix(clan, uint64(one.rank))] += misses
+		for _, wideGroup := range one.wideGroups {
+			s.misses[mix(wideGroup, uint64(one.rank))] += misses
 		}
 	}
 }
 
-// screen returns the names that are locks or possible locks.
-func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []string) (locks []string, err error) {
-	s := &scan.screen
+// filterKeys returns the names that are locks or possible locks.
+func (p *probe) filterKeys(ctx context.Context, c *cost, scan *scanState, names []string) (locks []string, err error) {
+	s := &scan.filter
 	waiting := make([]candidate, 0, len(names))
 	for _, name := range names {
 		switch {
@@ -150,10 +150,10 @@ func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []st
 		if len(admitted) == 0 {
 			break
 		}
-		if admitted, err = p.screenTTLs(ctx, c, s, admitted); err != nil {
+		if admitted, err = p.filterByTTL(ctx, c, s, admitted); err != nil {
 			return nil, err
 		}
-		if locks, err = p.screenValues(ctx, c, scan, admitted, locks); err != nil {
+		if locks, err = p.filterByValue(ctx, c, scan, admitted, locks); err != nil {
 			return nil, err
 		}
 	}
@@ -162,25 +162,25 @@ func (p *probe) screen(ctx context.Context, c *cost, scan *scanState, names []st
 }
 
 // admitIdle reports whether a key with a long TTL or none may be read, and counts it if so.
-func (s *screen) admitIdle(one *candidate) bool {
+func (s *keyFilter) admitIdle(one *candidate) bool {
 	const firstWord = 2 // of kin.clans
-	clan := one.clans[firstWord]
-	crowded := s.idle[one.family] >= idleReadsOfFamily || s.idle[clan] >= familiesOfClan[firstWord]
+	wideGroup := one.wideGroups[firstWord]
+	crowded := s.idle[one.family] >= idleReadsOfFamily || s.idle[wideGroup] >= familiesPerWideGroup[firstWord]
 	if s.idleReads >= maxIdleReads || s.idleReads >= idleReadsFree && crowded {
 		return false
 	}
 	s.idleReads++
 	s.idle[one.family]++
-	s.idle[clan]++
+	s.idle[wideGroup]++
 	return true
 }
 
-// screenTTLs drops the keys that are not worth reading. PTTL does not reset the idle time.
-func (p *probe) screenTTLs(ctx context.Context, c *cost, s *screen, candidates []candidate) ([]candidate, error) {
-	b, lives := p.batch(), make([]*redis.Cmd, len(candidates))
+// filterByTTL drops the keys that are not worth reading. PTTL does not reset the idle time.
+func (p *probe) filterByTTL(ctx context.Context, c *cost, s *keyFilter, candidates []candidate) ([]candidate, error) {
+	b, ttls := p.batch(), make([]*redis.Cmd, len(candidates))
 	for n, one := range candidates {
 		if one.rank == unhinted {
-			lives[n] = b.ask(ctx, "pttl", one.name)
+			ttls[n] = b.ask(ctx, "pttl", one.name)
 		}
 	}
 	if _, _, err := p.send(ctx, c, b); err != nil {
@@ -189,7 +189,7 @@ func (p *probe) screenTTLs(ctx context.Context, c *cost, s *screen, candidates [
 	worth := candidates[:0]
 	for n, one := range candidates {
 		if one.rank == unhinted {
-			ms, err := lives[n].Int64()
+			ms, err := ttls[n].Int64()
 			idle := ms == -1 || clampTTL(ms) > dialect.LeaseMost
 			_, migrating := node.Redirected(err) // reading the key follows the redirect
 			if err != nil && !migrating || idle && !s.admitIdle(&one) {
@@ -203,9 +203,9 @@ func (p *probe) screenTTLs(ctx context.Context, c *cost, s *screen, candidates [
 	return worth, nil
 }
 
-// screenValues reads keys, and appends those that are not data to locks.
-func (p *probe) screenValues(ctx context.Context, c *cost, scan *scanState, candidates []candidate, locks []string) ([]string, error) {
-	s, about := &scan.screen, make([]store.Question, len(candidates))
+// filterByValue reads keys, and appends those that are not data to locks.
+func (p *probe) filterByValue(ctx context.Context, c *cost, scan *scanState, candidates []candidate, locks []string) ([]string, error) {
+	s, about := &scan.filter, make([]store.Question, len(candidates))
 	for n, one := range candidates {
 		about[n].Key = one.name
 	}
@@ -251,7 +251,7 @@ func isDenied(s *evidence.Sample) bool {
 }
 
 // attachSamples makes the samples taken while screening the previous samples of their keys.
-func (s *screen) attachSamples(about []store.Question) {
+func (s *keyFilter) attachSamples(about []store.Question) {
 	if len(s.samples) == 0 {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestIdsOfLettersCrowdOutNoLock(t *testing.T) {
-	var s screen
+	var s keyFilter
 	s.begin(time.Now())
 	admit := func(name string) bool {
 		return s.admit(&candidate{name: name, nameGroups: groupsOf(name)}, &dialect.Libraries{})
@@ -38,14 +38,14 @@ func TestIdsOfLettersCrowdOutNoLock(t *testing.T) {
 
 func TestAPassCountsOnlyTheSkippedKeysThatItFinds(t *testing.T) {
 	var scan scanState
-	scan.screen.begin(time.Now())
-	began := scan.screen.dataSince
-	scan.screen.skipped.Add("user:1")
-	scan.screen.skipped.Add("user:2")
+	scan.filter.begin(time.Now())
+	began := scan.filter.dataSince
+	scan.filter.skipped.Add("user:1")
+	scan.filter.skipped.Add("user:2")
 	for _, names := range [][]string{{"user:1", "user:2"}, {"user:2"}, nil} {
-		scan.screen.begin(began)
-		if _, err := new(probe).screen(t.Context(), nil, &scan, names); err != nil || scan.screen.unread != len(names) {
-			t.Errorf("%q: %d skipped, %v", names, scan.screen.unread, err)
+		scan.filter.begin(began)
+		if _, err := new(probe).filterKeys(t.Context(), nil, &scan, names); err != nil || scan.filter.unread != len(names) {
+			t.Errorf("%q: %d skipped, %v", names, scan.filter.unread, err)
 		}
 	}
 }

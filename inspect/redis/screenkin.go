@@ -4,13 +4,13 @@ package redis
 // differ only in IDs. An ID of letters, such as a user name, looks like a word and gives each key its
 // own family. Clans are wider groups that hold such families together, wherever the ID is.
 type nameGroups struct {
-	family uint64
-	clans  [len(familiesOfClan)]uint64
+	family     uint64
+	wideGroups [len(familiesPerWideGroup)]uint64
 }
 
-// familiesOfClan limits the data families that are read per clan. A clan's names have the same number
+// familiesPerWideGroup limits the data families that are read per clan. A clan's names have the same number
 // of colons, and the same first two words, first and last word, first word, last word, or length.
-var familiesOfClan = [...]int{100, 100, 400, 400, 1000}
+var familiesPerWideGroup = [...]int{100, 100, 400, 400, 1000}
 
 func mix(hash, with uint64) uint64 { return (hash ^ hash>>32 ^ with) * 1099511628211 }
 
@@ -42,8 +42,8 @@ func groupsOf(name string) nameGroups {
 		}
 	}
 	k := nameGroups{family, [...]uint64{mix(first, second), mix(first, last), first, last, uint64(len(name))}}
-	for n, clan := range k.clans {
-		k.clans[n] = mix(mix(uint64(n+1), colons<<8), clan)
+	for n, wideGroup := range k.wideGroups {
+		k.wideGroups[n] = mix(mix(uint64(n+1), colons<<8), wideGroup)
 	}
 	return k
 }

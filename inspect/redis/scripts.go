@@ -24,9 +24,9 @@ type scripts struct {
 	ran   func(library string) bool // nil: nothing is known
 }
 
-// askScripts narrows down the library of ambiguous locks by the scripts that the server has cached.
+// queryScripts narrows down the library of ambiguous locks by the scripts that the server has cached.
 // One command covers all of them; it reads no data and loads no script.
-func (p *probe) askScripts(ctx context.Context, c *cost, questions []*question) error {
+func (p *probe) queryScripts(ctx context.Context, c *cost, questions []*question) error {
 	if !slices.ContainsFunc(questions, func(q *question) bool { return q.Sample.Presence == evidence.Present && q.Sample.Reading.Ambiguous() }) {
 		return nil
 	}

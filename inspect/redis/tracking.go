@@ -56,7 +56,7 @@ type tracker struct {
 	mu                 sync.Mutex
 	started            time.Time // when the server confirmed, zero before
 	since              time.Time // the start of tracking without a gap
-	heard              time.Time // when the server last sent anything, which it does at the end of each lease
+	lastReceived       time.Time // when the server last sent anything, which it does at the end of each lease
 	tracks, subscribed bool
 	names              map[string]struct{}
 	bytes              int
@@ -118,7 +118,7 @@ func (t *tracker) confirm(l *node.Listener) (why string) {
 	if t.why != "" || !t.tracks && !t.subscribed {
 		return trackingRefused
 	}
-	t.started, t.since, t.heard = t.now(), t.now(), t.now()
+	t.started, t.since, t.lastReceived = t.now(), t.now(), t.now()
 	close(t.settled)
 	return ""
 }
@@ -128,7 +128,7 @@ func (t *tracker) add(n node.Notice) (why string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.now()
-	t.heard = now
+	t.lastReceived = now
 	flushed := n.Written != nil && len(n.Written) == 0 // the server names no keys then
 	switch {
 	case !t.tracked.spend(len(n.Written), now):
@@ -195,7 +195,7 @@ func (t *tracker) tracking() (since time.Time, why string) {
 func (t *tracker) coverage(drained time.Time) coverage {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.why != "" || !t.tracks || drained.Sub(t.heard) > longestLease/2 {
+	if t.why != "" || !t.tracks || drained.Sub(t.lastReceived) > longestLease/2 {
 		return coverage{}
 	}
 	return coverage{prefixes: t.prefixes, since: t.since, drained: drained}

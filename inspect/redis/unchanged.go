@@ -81,7 +81,7 @@ func (u *unchangedKeys) covers(key string, from time.Time) bool {
 // passWouldFind reports whether the pass of this poll would have returned a key as a lock if it existed.
 func (u *unchangedKeys) passWouldFind(key string) bool {
 	s, p := u.scan, u.probe
-	if u.pass == nil || s.screen.data.Has(key) {
+	if u.pass == nil || s.filter.data.Has(key) {
 		return false
 	}
 	_, isCompanion := p.of.libraries.Place(key)

@@ -42,10 +42,10 @@ func TestOnlyProvenKeysGoUnread(t *testing.T) {
 		{"ended on a shard", []change{ended, func(u *unchangedKeys, _ *store.Question) { u.probe.of.topology = evidence.Cluster }}, false},
 		{"ended and not found by a pass", []change{scanned}, true},
 		{"outside that pass", []change{scanned, func(u *unchangedKeys, _ *store.Question) { u.scan.patterns = []string{"job:*"} }}, false},
-		{"skipped by that pass", []change{scanned, func(u *unchangedKeys, _ *store.Question) { u.scan.screen.data.Add(key) }}, false},
+		{"skipped by that pass", []change{scanned, func(u *unchangedKeys, _ *store.Question) { u.scan.filter.data.Add(key) }}, false},
 	} {
 		scan := &scanState{patterns: []string{"lock:*"}, coverage: coverage{prefixes: []string{"lock:"}, since: start, drained: at(11)}}
-		scan.screen.begin(start)
+		scan.filter.begin(start)
 		u := &unchangedKeys{probe: &probe{of: new(deployment)}, scan: scan, written: make(map[string]struct{}), lastDrained: at(10)}
 		before := evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Minute, Asked: when(at(10))}
 		a := &store.Question{Key: key, Known: true, Before: before, Background: true, Settled: true}
@@ -63,7 +63,7 @@ func TestOnlyProvenKeysGoUnread(t *testing.T) {
 func TestATrackerCoversOnlyWhatItMustHaveHeard(t *testing.T) {
 	start := time.Now()
 	now := start
-	tr := &tracker{prefixes: []string{"lock:"}, tracks: true, since: start, heard: start, now: func() time.Time { return now }}
+	tr := &tracker{prefixes: []string{"lock:"}, tracks: true, since: start, lastReceived: start, now: func() time.Time { return now }}
 	now = now.Add(longestLease)
 	if c := tr.coverage(now); c.prefixes != nil {
 		t.Errorf("a silent connection covers %+v", c)

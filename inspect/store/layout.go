@@ -12,7 +12,7 @@ type Deployment interface {
 	// Layout returns the result of the last lookup: the same pointer until the servers change.
 	Layout() *Layout
 	// Due reports whether a lookup is due; hurry is a user's refresh. If so, the caller must call LookUp.
-	Due(hurry bool) bool
+	Due(urgent bool) bool
 	// LookUp finds the servers, and reports whether they have changed. healthy has the addresses of
 	// servers that are known to reply.
 	LookUp(ctx context.Context, healthy []string) (changed bool)

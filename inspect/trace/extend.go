@@ -103,7 +103,7 @@ func (l *lock) checkRenewers(h *hold, o *op) {
 			confidence = Suspected
 		}
 		if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&l.renewers.reported)); f != nil {
-			f.Summary = fmt.Sprintf("%s and %s both keep renewing the lock, so each acts as its holder.", o.client.subject(), r[0].client.name())
+			f.Summary = fmt.Sprintf("%s and %s both keep renewing the lock, so each acts as its holder.", o.client.capitalName(), r[0].client.name())
 			f.Fix = foreignRenewalFix
 			f.step(r[1].at, r[1].client, unchecked("set the TTL", o))
 			f.step(r[0].at, r[0].client, unchecked("set the TTL", o))
@@ -118,7 +118,7 @@ func (l *lock) reportSplit(attempt instant, o *op) {
 		return
 	}
 	if f := l.report(evidence.FindingNonAtomicAcquire, byCommand, Confirmed, o, o.at-attempt, true); f != nil {
-		f.Summary = o.client.subject() + " sets the TTL in a second command. If it crashes in between, the lock never expires."
+		f.Summary = o.client.capitalName() + " sets the TTL in a second command. If it crashes in between, the lock never expires."
 		f.Fix = acquireFix
 		f.step(attempt, o.client, "sent SETNX without a TTL")
 		f.step(o.at, o.client, fmt.Sprintf("sent EXPIRE, %s later", brief(o.at-attempt)))
@@ -135,7 +135,7 @@ func (l *lock) extendLate(former, current *hold, o *op) {
 		return
 	}
 	if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&former.renewedOther)); f != nil {
-		f.Summary = fmt.Sprintf("%s no longer held the lock, and its EXPIRE extended that of %s.", o.client.subject(), current.client.name())
+		f.Summary = fmt.Sprintf("%s no longer held the lock, and its EXPIRE extended that of %s.", o.client.capitalName(), current.client.name())
 		f.Fix = foreignRenewalFix
 		f.describeChange(former, current, o, unchecked("set the TTL", o))
 	}
@@ -143,7 +143,7 @@ func (l *lock) extendLate(former, current *hold, o *op) {
 
 // extendWaiting takes an EXPIRE that follows its sender's attempt.
 func (l *lock) extendWaiting(w *wait, current *hold, o *op) {
-	const habitual = 3 // fewer may be a holder's renewals on a connection that a waiter shares
+	const minRepeats = 3 // fewer may be a holder's renewals on a connection that a waiter shares
 	w.extensions, w.extended = w.extensions+1, o.at
 	confidence := Likely
 	switch {
@@ -156,11 +156,11 @@ func (l *lock) extendWaiting(w *wait, current *hold, o *op) {
 	case !current.guessed && current.client.onOtherHost(o.client):
 		confidence = Confirmed
 	}
-	if w.extensions < habitual && (confidence < Confirmed || w.until != never) {
+	if w.extensions < minRepeats && (confidence < Confirmed || w.until != never) {
 		return
 	}
 	if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&l.renewers.reported)); f != nil {
-		f.Summary = o.client.subject() + " sets the TTL even after a failed attempt. If the holder crashes, its waiters keep the lock from ever expiring."
+		f.Summary = o.client.capitalName() + " sets the TTL even after a failed attempt. If the holder crashes, its waiters keep the lock from ever expiring."
 		if current != nil {
 			f.describeHold(current, current.client)
 		}

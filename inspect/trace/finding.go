@@ -81,7 +81,7 @@ func (l *lock) report(id string, b basis, confidence Confidence, o *op, weight t
 		i, l.findings = len(l.findings), append(l.findings, Finding{ID: id, DB: l.db, Key: l.key, Severity: SeverityOf(id), basis: b})
 	}
 	f := &l.findings[i]
-	f.sightings++
+	f.occurrences++
 	if fresh || f.Count == 0 {
 		f.Count++
 	}
@@ -152,8 +152,8 @@ func (f *Finding) describeChange(former, current *hold, o *op, action string) {
 	f.step(o.at, o.client, action)
 }
 
-func (c client) name() string    { return cmp.Or(c.addr, "another client") }
-func (c client) subject() string { return cmp.Or(c.addr, "Another client") }
+func (c client) name() string        { return cmp.Or(c.addr, "another client") }
+func (c client) capitalName() string { return cmp.Or(c.addr, "Another client") }
 
 func brief(d time.Duration) string {
 	switch {
@@ -234,7 +234,7 @@ func (l *lock) lacksEvidence(f Finding, c credibility) bool {
 	case byStrayRelease:
 		return !c.certain || l.group.releasesUnheld || l.cannotExpire()
 	}
-	return f.Confidence == Suspected && f.ID != evidence.FindingDeadlock && f.sightings < pattern
+	return f.Confidence == Suspected && f.ID != evidence.FindingDeadlock && f.occurrences < pattern
 }
 
 // graded lowers a finding's confidence by the doubts about the key and the input.

@@ -222,11 +222,11 @@ func TestALeaderDoesNotWaitForItself(t *testing.T) {
 }
 
 func TestClientsThatGiveUpCountTowardsAConvoy(t *testing.T) {
-	for patience, want := range map[int]bool{6000: true, 2000: false} {
+	for timeout, want := range map[int]bool{6000: true, 2000: false} {
 		// Client 1 gets the lock each second at its first attempt. Five others give up, and five more have just begun to wait.
 		rows := every(1000, 0, 8000, "1 SET k $A# NX PX 8000") + every(1000, 900, 8000, "1 DEL k")
 		for n := range 5 {
-			rows += every(200, 10+n, patience, fmt.Sprintf("2:%d SET k $B%d NX PX 8000", n, n))
+			rows += every(200, 10+n, timeout, fmt.Sprintf("2:%d SET k $B%d NX PX 8000", n, n))
 			rows += every(200, 7010+n, 8500, fmt.Sprintf("3:%d SET k $C%d NX PX 8000", n, n))
 		}
 		sorted := strings.Split(strings.TrimSuffix(rows, ";"), ";")
@@ -234,7 +234,7 @@ func TestClientsThatGiveUpCountTowardsAConvoy(t *testing.T) {
 		slices.SortStableFunc(sorted, func(a, b string) int { return timeOfRow(a) - timeOfRow(b) })
 		_, _, waits := replayed(t, strings.Join(sorted, ";")).Holds(0).Traced("lock:k")
 		if waits.Convoy() != want {
-			t.Errorf("clients give up after %d ms: %+v", patience, waits)
+			t.Errorf("clients give up after %d ms: %+v", timeout, waits)
 		}
 	}
 }

@@ -144,13 +144,13 @@ func (l *lock) summarize(h *hold, f Finding) Finding {
 	switch {
 	case f.ID == evidence.FindingForeignRelease:
 		culprit, f.Confidence = h.by, h.blamed
-		f.Summary = fmt.Sprintf("%s deleted the lock while %s held it.", h.by.subject(), victim)
+		f.Summary = fmt.Sprintf("%s deleted the lock while %s held it.", h.by.capitalName(), victim)
 	case f.ID == IDLost:
 		f.Summary = fmt.Sprintf(lossTexts[h.cause].summary, victim)
 	case f.basis == byOutcome && l.library.Enqueued:
 		f.Summary, f.Confidence = "A job's lock expired without a release. The job was still queued or running, or its worker crashed.", Suspected
 	case f.basis == byOutcome:
-		f.Summary, f.Confidence = fmt.Sprintf("The lock expired without a release. %s overran the TTL or crashed.", h.client.subject()), Suspected
+		f.Summary, f.Confidence = fmt.Sprintf("The lock expired without a release. %s overran the TTL or crashed.", h.client.capitalName()), Suspected
 	default:
 		f.Summary = fmt.Sprintf("The lock expired while %s still used it.", victim)
 		if second != nil && h.releasedAt != 0 && second.start > h.releasedAt {
@@ -168,9 +168,9 @@ func (l *lock) summarize(h *hold, f Finding) Finding {
 	case l.library.Enqueued:
 		f.Summary += " A second job was then queued."
 	case f.Overlap > 0:
-		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.", second.client.subject(), brief(f.Overlap))
+		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.", second.client.capitalName(), brief(f.Overlap))
 	default:
-		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.subject())
+		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.capitalName())
 	}
 	if second != nil && !l.library.Enqueued {
 		clients = append(clients, second.client)
@@ -186,15 +186,15 @@ func (l *lock) summarize(h *hold, f Finding) Finding {
 // Read returns the incidents that are new or have changed since the last call, by the rules of [Replay.Findings].
 func (r *IncidentReader) Read() (changed []Incident) {
 	for _, in := range r.order {
-		l, judged := in.lock, in.Incident
+		l, incident := in.lock, in.Incident
 		c := l.credibility()
 		whole := l.findings[l.findingOf(in.ID, in.basis)]
-		judged.Refuted = !l.isLock() || l.isIdiom(whole, c) || l.lacksEvidence(whole, c)
-		judged.Finding = l.graded(in.Finding, c)
-		if in.unread || judged.Refuted != in.Refuted {
-			changed = append(changed, judged)
+		incident.Refuted = !l.isLock() || l.isIdiom(whole, c) || l.lacksEvidence(whole, c)
+		incident.Finding = l.graded(in.Finding, c)
+		if in.unread || incident.Refuted != in.Refuted {
+			changed = append(changed, incident)
 		}
-		in.Refuted, in.unread = judged.Refuted, false
+		in.Refuted, in.unread = incident.Refuted, false
 	}
 	r.order = slices.DeleteFunc(r.order, func(in *openIncident) bool { return !in.inMemory })
 	return changed

@@ -68,7 +68,7 @@ type lock struct {
 	// presumed has the latest holds that ended with a DEL which was taken as their client's release.
 	presumed []*hold
 
-	habits
+	usage
 	counts
 	retries  retries
 	renewers renewers
@@ -86,8 +86,8 @@ type lock struct {
 	contention holds.Contention
 }
 
-// habits are what a lock's clients were seen to do.
-type habits struct {
+// usage are what a lock's clients were seen to do.
+type usage struct {
 	attempted    bool // acquire it
 	storesTokens bool // write more than a constant or a number
 	scripted     bool // compare the value to release it
@@ -254,13 +254,13 @@ func (l *lock) apply(o *op) {
 }
 
 // noteExpiry takes an expiry that was read or asked for, which is 0 if it is unknown.
-func (h *habits) noteExpiry(until instant) {
+func (h *usage) noteExpiry(until instant) {
 	h.hadTTL = h.hadTTL || until != 0 && until != never
 	h.hadNoTTL = h.hadNoTTL || until == never
 }
 
 // cannotExpire reports whether the key was only seen without a TTL.
-func (h *habits) cannotExpire() bool { return h.hadNoTTL && !h.hadTTL }
+func (h *usage) cannotExpire() bool { return h.hadNoTTL && !h.hadTTL }
 
 // forget makes the state unknown, with all that could lead to a finding.
 func (l *lock) forget() {

@@ -86,7 +86,7 @@ func (l *lock) reportLoss(h *hold, o *op, a action) {
 		f.step(h.ended, h.by, "flushed the database")
 	}
 	if second != nil {
-		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.subject())
+		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.capitalName())
 		f.describeSuccessor(second)
 	}
 	if a != noAction {

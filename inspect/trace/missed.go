@@ -191,7 +191,7 @@ func (l *lock) strayRelease(o *op) {
 	}
 	l.explain(t.String())
 	if f := l.report(IDOverrun, byStrayRelease, Suspected, o, 0, true); f != nil {
-		f.Summary = o.client.subject() + " tried to release a lock that it no longer held. Its acquisition was not seen: " +
+		f.Summary = o.client.capitalName() + " tried to release a lock that it no longer held. Its acquisition was not seen: " +
 			"the lock had expired, or another client had deleted it."
 		f.step(o.at, o.client, string(failedRelease))
 		f.Fix = strayReleaseFix(l.settings())

@@ -106,7 +106,7 @@ func (f *Finding) describeOverrun(in overrun) {
 	case in.second == nil:
 		f.Summary += " No second holder was seen."
 	default:
-		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.", in.second.client.subject(), brief(in.overlap))
+		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.", in.second.client.capitalName(), brief(in.overlap))
 	}
 	if in.action == onlyLateRead {
 		f.Summary += " Its holders send GET only after the expiry, as when a release finds its token gone and skips the DEL."
@@ -146,7 +146,7 @@ func (l *lock) checkMargin(h *hold, o *op) {
 			f.describeJob(h, "a job")
 		} else {
 			f.Summary = fmt.Sprintf("%s held the lock for %.0f%% of its TTL without renewing it. Slightly slower work would lose the lock.",
-				o.client.subject(), percent)
+				o.client.capitalName(), percent)
 			f.describeHold(h, o.client)
 		}
 		f.step(o.at, o.client, fmt.Sprintf("released the lock with %s left", brief(max(0, ttl-used))))

@@ -135,14 +135,14 @@ func (l *lock) reportRemoval(h *hold, o *op, a action, confidence Confidence) {
 	if f == nil {
 		return
 	}
-	f.Summary, f.Fix = fmt.Sprintf("%s deleted the lock while %s held it.", first.by.subject(), first.client.name()), l.removalFix(first)
+	f.Summary, f.Fix = fmt.Sprintf("%s deleted the lock while %s held it.", first.by.capitalName(), first.client.name()), l.removalFix(first)
 	f.describeHold(first, first.client)
 	if first.refused != 0 {
 		f.step(first.refused, first.by, "failed to acquire the lock")
 	}
 	f.step(first.ended, first.by, "deleted the lock without checking the token")
 	if second := l.successor(first); second != nil {
-		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.subject())
+		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.capitalName())
 		f.describeSuccessor(second)
 	}
 	if first != h {

@@ -83,7 +83,7 @@ func (s *simulation) setTTL() {
 	s.until = s.now.Truncate(time.Millisecond) + simulatedTTL + time.Millisecond
 }
 
-func (s *simulation) try(client int, token string, patience int) {
+func (s *simulation) try(client int, token string, timeout int) {
 	if token == "" || s.freshTokens {
 		token = fmt.Sprintf("%016x%016x", s.rand.Uint64(), s.rand.Uint64())
 	}
@@ -108,10 +108,10 @@ func (s *simulation) try(client int, token string, patience int) {
 	if s.cleansUp {
 		s.after(0, func() { s.unlock(client, token) })
 	}
-	if s.givesUp && patience == 0 {
+	if s.givesUp && timeout == 0 {
 		s.rest(client)
 	} else {
-		s.after(50*time.Millisecond, func() { s.try(client, token, patience-1) })
+		s.after(50*time.Millisecond, func() { s.try(client, token, timeout-1) })
 	}
 }
 

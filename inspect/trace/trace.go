@@ -204,9 +204,9 @@ type Finding struct {
 
 	weight time.Duration // of the described incident
 	basis  basis
-	// sightings counts the evidence, of which one incident may have much.
-	sightings int
-	hold      Hold // of the described incident, for the basis byOutcome
+	// occurrences counts the evidence, of which one incident may have much.
+	occurrences int
+	hold        Hold // of the described incident, for the basis byOutcome
 }
 
 // Step is one line of evidence. Client is empty for the server, and for an unknown client.

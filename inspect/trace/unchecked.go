@@ -153,7 +153,7 @@ func (l *lock) deleteSuccessor(former, current *hold, o *op, confidence Confiden
 	l.end(current, ending{state: Deleted, ended: o.at, by: o.client, blamed: confidence})
 	// If the sender's own lock was removed, this DEL is a consequence of that incident.
 	if f := l.report(evidence.FindingForeignRelease, byCommand, confidence, o, 0, former.blamed == 0); f != nil {
-		f.Summary = fmt.Sprintf("%s no longer held the lock, and its DEL removed that of %s.", o.client.subject(), current.client.name())
+		f.Summary = fmt.Sprintf("%s no longer held the lock, and its DEL removed that of %s.", o.client.capitalName(), current.client.name())
 		f.Fix = l.lateDeleteFix()
 		f.describeChange(former, current, o, unchecked("deleted the lock", o))
 	}
@@ -330,7 +330,8 @@ func (l *lock) checkRead(h *hold, o *op) {
 		return
 	}
 	if f := l.report(evidence.FindingNonAtomicRelease, byCommand, Confirmed, o, o.at-read, true); f != nil {
-		f.Summary = o.client.subject() + " checks the token and deletes the lock in two commands. If the lock expires in between, it deletes the next holder's."
+		f.Summary = o.client.capitalName() +
+			" checks the token and deletes the lock in two commands. If the lock expires in between, it deletes the next holder's."
 		f.Fix = "Compare and delete in one script, or with DELEX IFEQ (Redis 8.4) or DELIFEQ (Valkey 9)."
 		f.step(read, o.client, "sent GET")
 		f.step(o.at, o.client, fmt.Sprintf("sent DEL, %s later", brief(o.at-read)))

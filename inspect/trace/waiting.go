@@ -62,7 +62,7 @@ func (l *lock) checkPace(w *wait, o *op) {
 			confidence = Confirmed
 		}
 		if f := l.report(evidence.FindingBusyPolling, byCommand, confidence, o, time.Duration(rate), !p.reported); f != nil {
-			f.Summary = fmt.Sprintf("%s makes about %.0f attempts a second while it waits.", o.client.subject(), rate)
+			f.Summary = fmt.Sprintf("%s makes about %.0f attempts a second while it waits.", o.client.capitalName(), rate)
 			f.Fix = "Pause for 50 ms or more between attempts, with random jitter."
 			f.step(o.at, o.client, fmt.Sprintf("made %d attempts in %s", p.attempts, brief(elapsed)))
 		}

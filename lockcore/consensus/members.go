@@ -78,11 +78,11 @@ var (
 // Members asks all members of the URL.
 func (c *ZooKeeper) Members(ctx context.Context) []Member {
 	return askEach(ctx, &c.access, c.url.Addrs, func(ctx context.Context, addr string) Member {
-		said, err := c.fourLetters(ctx, addr, "srvr")
+		message, err := c.fourLetters(ctx, addr, "srvr")
 		m := Member{Addr: addr, Err: err}
-		if version := zkVersion().FindStringSubmatch(said); version != nil {
+		if version := zkVersion().FindStringSubmatch(message); version != nil {
 			m.Version = version[1]
-		} else if strings.Contains(said, "not currently serving") {
+		} else if strings.Contains(message, "not currently serving") {
 			m.Err = &Error{Kind: node.NotServing, Text: "it is not part of a quorum"}
 		}
 		return m
@@ -98,8 +98,8 @@ type Session struct {
 // Sessions lists, by id, the clients of those members of the URL that permit the command cons.
 func (c *ZooKeeper) Sessions(ctx context.Context) map[int64]Session {
 	answers := askEach(ctx, &c.access, c.url.Addrs, func(ctx context.Context, addr string) string {
-		said, _ := c.fourLetters(ctx, addr, "cons")
-		return said
+		message, _ := c.fourLetters(ctx, addr, "cons")
+		return message
 	})
 	all := make(map[int64]Session)
 	for _, m := range zkConnection().FindAllStringSubmatch(strings.Join(answers, "\n"), -1) {

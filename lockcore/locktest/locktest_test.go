@@ -190,10 +190,10 @@ func TestChangesWhileLocksAreHandedOver(t *testing.T) {
 // witness takes down a failure in place of the test.
 type witness struct {
 	testing.TB
-	said string
+	message string
 }
 
-func (w *witness) Errorf(format string, args ...any) { w.said += fmt.Sprintf(format, args...) }
+func (w *witness) Errorf(format string, args ...any) { w.message += fmt.Sprintf(format, args...) }
 func (w *witness) Fatalf(format string, args ...any) { w.Errorf(format, args...); runtime.Goexit() }
 
 func TestMistakesFailTheTest(t *testing.T) {
@@ -212,8 +212,8 @@ func TestMistakesFailTheTest(t *testing.T) {
 			mistake(w)
 		}()
 		<-done
-		if !strings.Contains(w.said, want) {
-			t.Errorf("said %q; want %q", w.said, want)
+		if !strings.Contains(w.message, want) {
+			t.Errorf("said %q; want %q", w.message, want)
 		}
 	}
 }

@@ -139,11 +139,11 @@ func (n *Node) bound(ctx context.Context, r request, next sender) error {
 		return nil
 	}
 	// A hook that turns a pipeline down need not tell the commands.
-	told := slices.ContainsFunc(r.cmds, func(cmd redis.Cmder) bool { return cmd.Err() != nil })
+	hasError := slices.ContainsFunc(r.cmds, func(cmd redis.Cmder) bool { return cmd.Err() != nil })
 	if op, ok := err.(*net.OpError); ok && op.Op == "dial" && n.cluster == nil {
-		err, told = &StageError{Dial, err}, false
+		err, hasError = &StageError{Dial, err}, false
 	}
-	if !told {
+	if !hasError {
 		return r.fail(err)
 	}
 	return err

@@ -19,15 +19,15 @@ import (
 
 // network is servers that answer what a test says, at addresses of its own.
 type network struct {
-	t       *testing.T
-	mu      sync.Mutex
-	servers map[string]string   // where each really listens
-	dialed  map[string]bool     // every address that somebody connected to
-	heard   map[string][]string // commands by server, without those that set a connection up
+	t        *testing.T
+	mu       sync.Mutex
+	servers  map[string]string   // where each really listens
+	dialed   map[string]bool     // every address that somebody connected to
+	received map[string][]string // commands by server, without those that set a connection up
 }
 
 func newNetwork(t *testing.T) *network {
-	return &network{t: t, servers: make(map[string]string), dialed: make(map[string]bool), heard: make(map[string][]string)}
+	return &network{t: t, servers: make(map[string]string), dialed: make(map[string]bool), received: make(map[string][]string)}
 }
 
 // serve adds a server that answers with lines of the protocol. An empty answer is
@@ -44,7 +44,7 @@ func (w *network) serve(addr string, answer func(words []string) string) {
 		case "cluster":
 		default:
 			w.mu.Lock()
-			w.heard[addr] = append(w.heard[addr], strings.ToLower(words[0]))
+			w.received[addr] = append(w.received[addr], strings.ToLower(words[0]))
 			w.mu.Unlock()
 		}
 		reply := answer(words)
@@ -79,7 +79,7 @@ func (w *network) open(url string) *node.Node {
 func (w *network) commands(addr string) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Clone(w.heard[addr])
+	return slices.Clone(w.received[addr])
 }
 
 func (w *network) addresses() []string {

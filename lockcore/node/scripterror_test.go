@@ -17,8 +17,8 @@ func TestErrorsOfScripts(t *testing.T) {
 		frame = "ERR Error running script (call to f_8eb052f979563f9cec0368d3c88ae02464ed9039): @user_script:43: " // Redis 6.2
 	)
 	for _, c := range []struct {
-		said, want string
-		kind       Kind
+		message, want string
+		kind          Kind
 	}{
 		// Of redis.call.
 		{"OOM command not allowed when used memory > 'maxmemory'." + trace, "OOM command not allowed when used memory > 'maxmemory'", NotServing},
@@ -69,11 +69,11 @@ func TestErrorsOfScripts(t *testing.T) {
 		{"ERR the script: 8eb0, on @user_script:43. and something after that", "ERR the script: 8eb0, on @user_script:43. and something after that", Refused},
 		{"ERR no user_script:OOM", "ERR no user_script:OOM", Refused},
 	} {
-		if got := Explain(reply(c.said)); got != c.want {
-			t.Errorf("%q is explained as %q", c.said, got)
+		if got := Explain(reply(c.message)); got != c.want {
+			t.Errorf("%q is explained as %q", c.message, got)
 		}
-		if got := Classify(reply(c.said)); got != c.kind {
-			t.Errorf("%q is %d, want %d", c.said, got, c.kind)
+		if got := Classify(reply(c.message)); got != c.kind {
+			t.Errorf("%q is %d, want %d", c.message, got, c.kind)
 		}
 	}
 }

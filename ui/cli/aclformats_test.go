@@ -63,8 +63,8 @@ func corpusFormats(t *testing.T) (all []format) {
 		for line := range bytes.Lines(lines) {
 			var kind, key, class string
 			var value any
-			var life int
-			if err := json.Unmarshal(line, &[]any{&kind, &key, &value, &life, &class}); err != nil {
+			var ttl int
+			if err := json.Unmarshal(line, &[]any{&kind, &key, &value, &ttl, &class}); err != nil {
 				t.Fatal(err)
 			}
 			items, many := value.([]any)
@@ -75,7 +75,7 @@ func corpusFormats(t *testing.T) (all []format) {
 			}
 			write := append([]any{map[string]string{"string": "set", "hash": "hset", "list": "rpush", "set": "sadd", "zset": "zadd"}[kind], key}, items...)
 			if class != "data" && !strings.Contains(fmt.Sprint(items), "@ms") && (kind != "zset" || !strings.Contains(fmt.Sprint(items), "@now")) {
-				all = append(all, format{write, {"pexpire", key, 600_000}}[:1+min(1, max(0, life))])
+				all = append(all, format{write, {"pexpire", key, 600_000}}[:1+min(1, max(0, ttl))])
 			}
 		}
 	}

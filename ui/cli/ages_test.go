@@ -65,7 +65,7 @@ func TestAnEarlyTimeGetsNoFreshLockReleased(t *testing.T) {
 	hour := time.Now().Add(-3 * time.Hour).Truncate(time.Hour).Unix()
 	for _, c := range []struct {
 		value string
-		life  int
+		ttl   int
 		why   string
 	}{
 		{fmt.Sprint("ana::", hour+7), 600, "predate this lock"},
@@ -74,7 +74,7 @@ func TestAnEarlyTimeGetsNoFreshLockReleased(t *testing.T) {
 		{fmt.Sprint("web-1:7:", hour+7), 80_000, "when the holder started"},
 		{"web-1", 600, "does not show when"},
 	} {
-		s.do([]int{1}, "SET", "lock:a", c.value, "EX", c.life)
+		s.do([]int{1}, "SET", "lock:a", c.value, "EX", c.ttl)
 		if e := s.run("release", "lock:a", "--if-held-for", "1h"); !strings.Contains(e.out, c.why) || s.stored(1, "lock:a") == "" {
 			t.Errorf("%s: %+v", c.value, e)
 		}
@@ -115,11 +115,11 @@ func TestAnAgeFromTheDefaultTTLIsShownAsAnEstimate(t *testing.T) {
 	s.do([]int{1}, "SET", key, "Krzv2R3r1XD2qOaf", "EX", 13*3600-30)
 	s.run("release", key, "--token", "Krzv2R3r1XD2qOaf", "--if-held-for", "1h", "--dry-run") // it saves the age
 	e := s.run("get", key)
-	for said, want := range map[string]bool{
+	for message, want := range map[string]bool{
 		"HELD,stuck": true, "held      for about 11h": true, "Held for about 11h": true, "at least 11h": false, "client clock": false,
 	} {
-		if strings.Contains(e.out, said) != want {
-			t.Errorf("want %q to be %v in:\n%s", said, want, e.out)
+		if strings.Contains(e.out, message) != want {
+			t.Errorf("want %q to be %v in:\n%s", message, want, e.out)
 		}
 	}
 	if e := s.run("get", key, "-o", "json"); !strings.Contains(e.out, `"held_ms": 396`) || !strings.Contains(e.out, `"held_estimate_ms": 396`) {

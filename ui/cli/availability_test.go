@@ -17,9 +17,9 @@ import (
 // begins with ! must not be there.
 func wantOnEitherStream(t *testing.T, e ending, phrases ...string) {
 	t.Helper()
-	said := strings.Join(strings.Fields(e.out+" "+e.err), " ")
+	message := strings.Join(strings.Fields(e.out+" "+e.err), " ")
 	for _, phrase := range phrases {
-		if phrase, not := strings.CutPrefix(phrase, "!"); strings.Contains(said, phrase) == not {
+		if phrase, not := strings.CutPrefix(phrase, "!"); strings.Contains(message, phrase) == not {
 			t.Errorf("%q is said: %v\n%s%s", phrase, not, e.out, e.err)
 		}
 	}
@@ -166,13 +166,13 @@ func TestSuggestedCommandsGoToTheSameNodes(t *testing.T) {
 		"dlock doctor --acl lock prints those":  false,
 		"no such lock: lock:a, says dlock here": false,
 	} {
-		var said strings.Builder
-		p := newProgram(nil, strings.NewReader(""), &strings.Builder{}, &said)
+		var out strings.Builder
+		p := newProgram(nil, strings.NewReader(""), &strings.Builder{}, &out)
 		if err := p.run(t.Context(), []string{"config", "--node", url}); err != nil {
 			t.Fatal(err)
 		}
 		p.Warnf("%s", message)
-		if got := said.String(); strings.HasSuffix(got, fmt.Sprintln("the same --node options)")) != reminds {
+		if got := out.String(); strings.HasSuffix(got, fmt.Sprintln("the same --node options)")) != reminds {
 			t.Errorf("%q", got)
 		}
 	}

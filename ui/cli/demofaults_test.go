@@ -13,7 +13,7 @@ import (
 
 // demoWithFaults runs a fake demo of 5 s with a file of faults, and returns the script that
 // the demo was given and the warnings.
-func demoWithFaults(t *testing.T, file string) (script, said string) {
+func demoWithFaults(t *testing.T, file string) (script, message string) {
 	t.Helper()
 	d := finished()
 	d.done = make(chan struct{})
@@ -30,8 +30,8 @@ func TestFileOfFaultsThatNeverHappen(t *testing.T) {
 	for script, want := range map[string]string{
 		"": "no faults", "# 1s kill n1": "no faults", "1s kill n1\n9s kill n2": "1 of 2 faults; the last is at 9s", "1s kill n1": "",
 	} {
-		if _, said := demoWithFaults(t, clitest.TempFile(t, script)); !strings.Contains(said, want) || want == "" && said != "" {
-			t.Errorf("%q: %s", script, said)
+		if _, message := demoWithFaults(t, clitest.TempFile(t, script)); !strings.Contains(message, want) || want == "" && message != "" {
+			t.Errorf("%q: %s", script, message)
 		}
 	}
 }
@@ -40,8 +40,8 @@ func TestFileFormsOfFaults(t *testing.T) {
 	const script = "# one\n1s kill n1"
 	for form, saved := range clitest.Encodings(script) {
 		t.Run(form, func(t *testing.T) {
-			if got, said := demoWithFaults(t, clitest.TempFile(t, saved)); got != script {
-				t.Errorf("the script is %q; %s", got, said)
+			if got, message := demoWithFaults(t, clitest.TempFile(t, saved)); got != script {
+				t.Errorf("the script is %q; %s", got, message)
 			}
 		})
 	}

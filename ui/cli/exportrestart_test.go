@@ -13,10 +13,10 @@ import (
 func durableNodes(t *testing.T, n int) (*lab.Lab, *served) {
 	t.Helper()
 	l := labtest.Start(t, lab.Config{Kind: lab.Process, Nodes: n, Args: []string{"--appendonly", "yes"}})
-	var said strings.Builder
+	var out strings.Builder
 	env := []string{"DLOCK_TIMEOUT=10s", "DLOCK_NODES=" + strings.Join(l.URLs(), " ")}
-	if code := Main(t.Context(), []string{"acquire", "job", "--ttl", "1h"}, env, strings.NewReader(""), &said, &said); code != exit.OK {
-		t.Fatal(said.String())
+	if code := Main(t.Context(), []string{"acquire", "job", "--ttl", "1h"}, env, strings.NewReader(""), &out, &out); code != exit.OK {
+		t.Fatal(out.String())
 	}
 	x := exportNodes(t, l.URLs()...)
 	for _, node := range l.Nodes() {

@@ -64,7 +64,7 @@ func formsOfJSON(s string) map[string]string {
 }
 
 func TestFileFormsOfAudits(t *testing.T) {
-	rec := recordRuns(t, []inspect.Snapshot{queuedLook(0, "batch", 0), queuedLook(9, "web", 8)})
+	rec := recordRuns(t, []inspect.Snapshot{queuedAt(0, "batch", 0), queuedAt(9, "web", 8)})
 	report := func(audit string) []string {
 		return []string{"replay", rec, "--export", "-", "--audit", fileHolding(t, audit)}
 	}
@@ -76,11 +76,11 @@ func TestFileFormsOfAudits(t *testing.T) {
 			t.Errorf("%s: %s", form, got)
 		}
 	}
-	for content, said := range map[string]string{
+	for content, message := range map[string]string{
 		s[:len(s)-9]: "1 line", `{"schema":1,` + "\n" + s: "1 line", "\x00\x00\n" + s: "1 line",
 		strings.ReplaceAll(s, "hangs", "h\xe4ngt"): "code page",
 	} {
-		wantPhrases(t, invocation{args: report(content)}.run(t).err, said)
+		wantPhrases(t, invocation{args: report(content)}.run(t).err, message)
 	}
 
 }
@@ -92,12 +92,12 @@ func TestFileOfLinesPasted(t *testing.T) {
 			t.Errorf("%q reads as %q, %v", content, got, err)
 		}
 	}
-	for content, said := range map[string]string{
+	for content, message := range map[string]string{
 		clitest.Gzip(s): "gzip", "> " + s: "mail", `{\rtf1 ` + s: "RTF", "  1\t" + s: "line numbers", "\"# one\"\n": "spreadsheet",
 	} {
 		name := fileHolding(t, content)
-		wantPhrases(t, invocation{args: []string{"demo", "--headless", "--faults", name}}.run(t).err, said)
-		wantPhrases(t, invocation{args: []string{"config", "--config", name}}.run(t).err, said)
+		wantPhrases(t, invocation{args: []string{"demo", "--headless", "--faults", name}}.run(t).err, message)
+		wantPhrases(t, invocation{args: []string{"config", "--config", name}}.run(t).err, message)
 	}
 }
 
@@ -119,8 +119,8 @@ func TestFileFaultsAreNamed(t *testing.T) {
 	doc, rec := contentOf(t, storedFolder+"json-1/ls.json"), contentOf(t, incident(t))
 	lines, packed := strings.SplitAfter(rec, "\n"), clitest.Gzip(rec)
 	for _, c := range []struct {
-		content, said string
-		code          int
+		content, message string
+		code             int
 	}{
 		{"", "is empty", exit.Usage},
 		{"PK\x03\x04", "zip", exit.Usage},
@@ -141,12 +141,12 @@ func TestFileFaultsAreNamed(t *testing.T) {
 		{rec[:len(rec)-9], "truncated", exit.OK},
 		{packed[:len(packed)-20], "truncated", exit.OK},
 	} {
-		t.Run(c.said, func(t *testing.T) {
+		t.Run(c.message, func(t *testing.T) {
 			e := invocation{args: []string{"ls", "--from", fileHolding(t, c.content)}}.run(t)
 			if c.code != exit.OK { // else that of the look before
 				wantCode(t, e, c.code)
 			}
-			wantPhrases(t, e.err, c.said)
+			wantPhrases(t, e.err, c.message)
 		})
 	}
 }
@@ -172,7 +172,7 @@ func TestFileOfSeveralLooks(t *testing.T) {
 		l.Owners[0].Holds = true
 		return l
 	}
-	looks := []inspect.Snapshot{
+	snapshots := []inspect.Snapshot{
 		picture(3, []inspect.Lock{held("lock:a", "1"), held("lock:b", "1")}),
 		picture(3, nil, 0, 1), // which shows the end of no lock
 		picture(3, []inspect.Lock{held("lock:a", "2"), held("lock:b", "1")}),
@@ -180,10 +180,10 @@ func TestFileOfSeveralLooks(t *testing.T) {
 	}
 	var one, two strings.Builder
 	for _, n := range []int{0, 3, 1, 2} {
-		s := later(looks[n], time.Duration(n)*time.Minute)
+		s := later(snapshots[n], time.Duration(n)*time.Minute)
 		_ = document.WriteSnapshot(&one, s)
 		_ = document.WriteParts(&two, []document.Part{
-			{Deployment: "eu", Snapshot: s}, {Deployment: "us", Snapshot: later(looks[0], time.Duration(n)*time.Minute)},
+			{Deployment: "eu", Snapshot: s}, {Deployment: "us", Snapshot: later(snapshots[0], time.Duration(n)*time.Minute)},
 		})
 		one.WriteString("dlock: found 1 lock stuck (lock:{a})\n")
 	}

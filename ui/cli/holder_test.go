@@ -23,9 +23,9 @@ func twoHolders() *fakeInspector {
 func TestReleaseAsksAboutTheHolder(t *testing.T) {
 	const one, gone = "lock:orders:42 ", "--if-holder-gone "
 	for _, c := range []struct {
-		command, args string
-		code, sent    int
-		said, audit   string
+		command, args  string
+		code, sent     int
+		message, audit string
 	}{
 		{": %o", one + gone, exit.OK, 1, "the holder is GONE", `"state":"gone"`},
 		{": %o", one + gone + "--if-held-for 100h", exit.NotThere, 0, "hold time", ""},
@@ -47,7 +47,7 @@ func TestReleaseAsksAboutTheHolder(t *testing.T) {
 			}.run(t)
 			wantCode(t, e, c.code)
 			audit, _ := os.ReadFile(file)
-			if all := e.out + e.err; len(fake.executed) != c.sent || !strings.Contains(all, c.said) || strings.Contains(all+string(audit), "hunter2") {
+			if all := e.out + e.err; len(fake.executed) != c.sent || !strings.Contains(all, c.message) || strings.Contains(all+string(audit), "hunter2") {
 				t.Errorf("%d sent:\n%s", len(fake.executed), all)
 			}
 			if c.code == exit.Usage {
@@ -99,15 +99,15 @@ func TestAHolderWhoIsBackAfterTheQuestionKeepsTheLock(t *testing.T) {
 
 func TestTheLiveViewAsksByTheProfile(t *testing.T) {
 	config := writeConfig(t, "[profile.prod]\nholder_command = \"echo pod/%o\"\n")
-	var said string
+	var message string
 	e := invocation{
 		args: []string{"top", "--config", config, "--profile", "prod", "--read-only"}, inTTY: true, outTTY: true,
 		tui: func(ctx context.Context, _ tui.Config, s tui.Source) error {
-			said = s.(tui.HolderAsker).AskHolders(ctx, []holder.Hold{{Owner: inspect.Owner{Name: "web"}}})[0].Said
+			message = s.(tui.HolderAsker).AskHolders(ctx, []holder.Hold{{Owner: inspect.Owner{Name: "web"}}})[0].Said
 			return nil
 		},
 	}.run(t)
-	if said != "pod/web" {
-		t.Errorf("%q\n%s", said, e.err)
+	if message != "pod/web" {
+		t.Errorf("%q\n%s", message, e.err)
 	}
 }

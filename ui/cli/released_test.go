@@ -83,18 +83,18 @@ func (c *contest) grant(build string, lock int, long bool) {
 	cmd := exec.Command(c.builds[build], "run", fmt.Sprint("job-", lock), "--wait", labtest.Patience.String(), "--ttl", ttl.String(), "-o", "json",
 		"--", "sh", "-c", script, "sh", build, c.journal(lock))
 	cmd.Env = c.env
-	var told bytes.Buffer
-	cmd.Stderr = &told
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	if err := cmd.Run(); err != nil {
-		c.t.Errorf("%s: %v: %s", build, err, &told)
+		c.t.Errorf("%s: %v: %s", build, err, &stderr)
 		return
 	}
 	var report struct{ Renewals int }
-	if err := json.Unmarshal(told.Bytes(), &report); err != nil {
-		c.t.Errorf("%s: %v: %s", build, err, &told)
+	if err := json.Unmarshal(stderr.Bytes(), &report); err != nil {
+		c.t.Errorf("%s: %v: %s", build, err, &stderr)
 	}
 	if long && report.Renewals == 0 {
-		c.t.Errorf("%s held a lock for longer than it lives and did not renew it: %s", build, &told)
+		c.t.Errorf("%s held a lock for longer than it lives and did not renew it: %s", build, &stderr)
 	}
 }
 

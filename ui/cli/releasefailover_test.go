@@ -71,7 +71,7 @@ func TestAReleaseDuringAFailoverIsNotConfirmed(t *testing.T) {
 			url := "redis+sentinel://" + strings.Join(hosts, ",") + "/main"
 			e := (&site{t: t, state: t.TempDir(), urls: []string{url}}).run("release", key, "--if-no-expiry")
 			wantCode(t, e, c.code)
-			wantSaid(t, e, c.says)
+			wantText(t, e, c.says)
 			if deleted() != c.deleted {
 				t.Errorf("deleted: %v, want %v", deleted(), c.deleted)
 			}

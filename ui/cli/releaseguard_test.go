@@ -55,7 +55,7 @@ func TestAChangeDuringThePromptNeedsASecondConfirmation(t *testing.T) {
 				if askedAgain := questions == 2; askedAgain != (c.says != "") {
 					t.Fatalf("%d questions:\n%s", questions, e.err)
 				}
-				wantSaid(t, e, c.says)
+				wantText(t, e, c.says)
 				wantUnsaid(t, e, "--yes")
 			}
 		})
@@ -71,7 +71,7 @@ func TestALockThatEndsDuringThePromptIsAlreadyGone(t *testing.T) {
 		return true
 	})
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "lock:a: already gone")
+	wantText(t, e, "lock:a: already gone")
 }
 
 func TestThePromptSaysWhenTheKeyCannotBeWatched(t *testing.T) {
@@ -83,7 +83,7 @@ func TestThePromptSaysWhenTheKeyCannotBeWatched(t *testing.T) {
 		s.do([]int{1}, "SET", "lock:a", "1")
 		e := prompted(t, env, []string{"release", "lock:a"}, func() bool { return true })
 		wantCode(t, e, exit.OK)
-		wantSaid(t, e, "WATCH or MULTI is not allowed on n1")
+		wantText(t, e, "WATCH or MULTI is not allowed on n1")
 	}
 }
 
@@ -158,7 +158,7 @@ func TestAWatchThatFailsDoesNotLeaveAReleaseUnprotected(t *testing.T) {
 			return questions <= confirmations
 		})
 		wantCode(t, e, want)
-		wantSaid(t, e, "needs a second confirmation")
+		wantText(t, e, "needs a second confirmation")
 		released := s.stored(1, "lock:a:000") == ""
 		if released != (confirmations == 2) {
 			t.Errorf("released %v after %d confirmations", released, confirmations)
@@ -174,6 +174,6 @@ func TestAProxyThatClosesTheConnectionOnWatchCanRelease(t *testing.T) {
 	h.fill("lock:", 1)
 	e := s.run("release", h.keys[0], "--if-held-for", "1h", "--yes", "--node", url)
 	wantCode(t, e, exit.OK)
-	wantSaid(t, e, "WATCH or MULTI is not allowed on n1")
+	wantText(t, e, "WATCH or MULTI is not allowed on n1")
 	h.check(e, allOf)
 }

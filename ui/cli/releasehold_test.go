@@ -123,7 +123,7 @@ func (h *holdHistory) pasteLater(site *site, changes int) {
 	if h.word != "" && h.server.TTL(h.t.Context(), h.keys[0]).Val() < 0 { // nothing identifies the hold
 		e := site.run(args...)
 		wantCode(h.t, e, exit.NotThere)
-		wantSaid(h.t, e, "add --yes")
+		wantText(h.t, e, "add --yes")
 		h.check(e, func(deleted, _ int) bool { return deleted == 0 })
 		clear(h.changed)
 	}
@@ -159,7 +159,7 @@ func (h *holdHistory) releaseList(url, glob string, changes int, duringScan bool
 	case stopped && !goesOn:
 		h.check(e, func(deleted, _ int) bool { return deleted == 0 })
 	case duringScan && changes > 0:
-		wantSaid(h.t, e, fmt.Sprint("left out ", len(h.changed), " lock"), "written after it was first read")
+		wantText(h.t, e, fmt.Sprint("left out ", len(h.changed), " lock"), "written after it was first read")
 		fallthrough
 	default:
 		h.check(e, allOf)
@@ -209,7 +209,7 @@ func TestAListByAgeGoesOnWithoutALockThatIsRenewedDuringThePrompt(t *testing.T) 
 			return questions == 1 || !cancelsFirst
 		})
 		wantCode(t, e, exit.NotThere)
-		wantSaid(t, e, "may have changed: lock:job:007\n")
+		wantText(t, e, "may have changed: lock:job:007\n")
 		wantUnsaid(t, e, "anyway")
 		if cancelsFirst { // the first run has reset the idle times, so the second needs the ages that it saved
 			e = prompted(t, env, args, func() bool { return true })
@@ -245,7 +245,7 @@ func TestAReleaseOnAReplicaNamesThePrimary(t *testing.T) {
 	replica := &fake.snapshot.Target.Nodes[0]
 	replica.State, replica.Primary = inspect.NodeReplica, "10.0.0.7:6379"
 	e := invocation{args: strings.Fields("release lock:a --if-no-expiry --audit none"), fake: fake}.run(t)
-	wantSaid(t, e, "must be released on its primary, 10.0.0.7:6379")
+	wantText(t, e, "must be released on its primary, 10.0.0.7:6379")
 }
 
 func TestAHandoverWithANodeDownIsNotReportedAsUnreachable(t *testing.T) {
@@ -260,7 +260,7 @@ func TestAHandoverWithANodeDownIsNotReportedAsUnreachable(t *testing.T) {
 		return questions == 1
 	})
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "may have a new holder")
+	wantText(t, e, "may have a new holder")
 	wantUnsaid(t, e, "run the command again")
 }
 

@@ -36,7 +36,7 @@ func TestReleaseByGlobAndCondition(t *testing.T) {
 	wantCode(t, prompted(t, append(env, "DLOCK_MATCH=job:*"), []string{"release", "--if-no-expiry"}, agrees), exit.Usage)
 	e := prompted(t, env, []string{"release", "--match", "job:*", "--if-no-expiry"}, agrees)
 	wantCode(t, e, exit.OK)
-	wantSaid(t, e, "total: 2 released", "left out 1 key that may be data", "left out 1 lock: it has a TTL")
+	wantText(t, e, "total: 2 released", "left out 1 key that may be data", "left out 1 lock: it has a TTL")
 	if left := s.database(0).DBSize(t.Context()).Val(); left != 3 || questions != 1 || s.stored(1, "job:1:lock")+s.stored(1, "job:2:lock") != "" {
 		t.Errorf("%d keys are left after %d questions", left, questions)
 	}
@@ -45,7 +45,7 @@ func TestReleaseByGlobAndCondition(t *testing.T) {
 	}
 	e = s.run("release", "--match", "job:*", "--if-no-expiry", "--yes")
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "nothing to release")
+	wantText(t, e, "nothing to release")
 }
 
 func TestReleaseByGlobAndAge(t *testing.T) {
@@ -57,9 +57,9 @@ func TestReleaseByGlobAndAge(t *testing.T) {
 		s.do([]int{1}, "RESTORE", key, 0, dump, "REPLACE", "IDLETIME", int(idle.Seconds()))
 	}
 	// The reads of each run reset the idle times that the next one needs.
-	wantSaid(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "1h", "--dry-run"), "lock:job:old: dry run", "left out 1 lock")
-	wantSaid(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "1h", "--yes"), "lock:job:old: released", "left out 1 lock")
-	wantSaid(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "20m", "--yes"), "lock:job:younger: released")
+	wantText(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "1h", "--dry-run"), "lock:job:old: dry run", "left out 1 lock")
+	wantText(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "1h", "--yes"), "lock:job:old: released", "left out 1 lock")
+	wantText(t, s.run("release", "--match", "lock:job:*", "--if-held-for", "20m", "--yes"), "lock:job:younger: released")
 }
 
 func TestReleaseByAgeSaysWhatToDoAboutAnUnknownAge(t *testing.T) {
@@ -68,7 +68,7 @@ func TestReleaseByAgeSaysWhatToDoAboutAnUnknownAge(t *testing.T) {
 	s.do([]int{1}, "SET", "job:1:lock", "1", "EX", 3600)
 	e := s.run("release", "--match", "job:*", "--if-held-for", "1h", "--yes")
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "left out 1 lock: its age is unknown", "use --watch with a shorter --if-held-for")
+	wantText(t, e, "left out 1 lock: its age is unknown", "use --watch with a shorter --if-held-for")
 }
 
 func TestReleaseOfAKeyThatDoesNotExist(t *testing.T) {
@@ -87,7 +87,7 @@ func TestReleaseOfAKeyThatDoesNotExist(t *testing.T) {
 	} {
 		e := s.run("release", key, "--if-no-expiry")
 		wantCode(t, e, exit.NotThere)
-		wantSaid(t, e, "no such key: "+says)
+		wantText(t, e, "no such key: "+says)
 	}
 }
 
@@ -114,13 +114,13 @@ func TestReleaseByGlobAndOverdueVerdict(t *testing.T) {
 	usual := &inspect.Group{Pattern: "lock:job:*", Endings: inspect.Endings{Released: 50}, Max: time.Second, Last: time.Now()}
 	usual.Longest, usual.LongestAt = time.Second, time.Now()
 	groups.Share(inspect.Snapshot{At: time.Now(), Groups: inspect.Groups{usual}, Endings: map[string]inspect.Endings{usual.Pattern: usual.Endings}})
-	wantSaid(t, s.run("release", "--match", "lock:*", "--if-overdue", "--dry-run"), "total: 2 would be released")
+	wantText(t, s.run("release", "--match", "lock:*", "--if-overdue", "--dry-run"), "total: 2 would be released")
 	e := s.run("release", "--match", "lock:*", "--if-overdue", "--yes")
 	wantCode(t, e, exit.OK)
-	wantSaid(t, e, "lock:job:1: released", "lock:job:2: released", "left out 2 locks")
+	wantText(t, e, "lock:job:1: released", "lock:job:2: released", "left out 2 locks")
 	e = s.run("release", "lock:job:3", "--if-overdue")
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "not known to be overdue")
+	wantText(t, e, "not known to be overdue")
 }
 
 func TestAnOverdueReleaseTrustsTheSavedAgeOnlyOfAUniqueToken(t *testing.T) {
@@ -143,8 +143,8 @@ func TestAnOverdueReleaseTrustsTheSavedAgeOnlyOfAUniqueToken(t *testing.T) {
 	if err := ages.Save(); err != nil {
 		t.Fatal(err)
 	}
-	wantSaid(t, s.run("ls", "--only", "overdue"), "lock:job:8")
-	wantSaid(t, s.run("release", "--match", "lock:*", "--if-overdue", "--yes"), "lock:job:8: released")
+	wantText(t, s.run("ls", "--only", "overdue"), "lock:job:8")
+	wantText(t, s.run("release", "--match", "lock:*", "--if-overdue", "--yes"), "lock:job:8: released")
 	if s.stored(1, "lock:job:6") == "" || s.stored(1, "lock:job:7") == "" || s.stored(1, "lock:job:9") == "" {
 		t.Error("a value that its next holder may write too was released")
 	}

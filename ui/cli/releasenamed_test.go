@@ -36,7 +36,7 @@ func TestReleaseOfAnOwnerInLargeCollections(t *testing.T) {
 	for _, last := range []string{"--dry-run", "--yes"} {
 		e := s.run("release", "--owner", dead, "--all", last)
 		wantCode(t, e, exit.Refused)
-		wantSaid(t, e, "workers: refused", "beats: refused", "tasks: refused", "queue: refused", "; 4 refused",
+		wantText(t, e, "workers: refused", "beats: refused", "tasks: refused", "queue: refused", "; 4 refused",
 			"2 keys could only be partly read and may still list "+dead+": lock:others, log\n")
 	}
 }
@@ -53,7 +53,7 @@ func TestAnOwnerThatWasNotReadIsNotRuledOut(t *testing.T) {
 	s.do([]int{1}, readers...)
 	e := s.run("release", "lock:rw", "--owner", client+":299", "--yes")
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "use --token instead of --owner")
+	wantText(t, e, "use --token instead of --owner")
 	wantUnsaid(t, e, "different holder")
 	wantCode(t, s.run("release", "lock:rw", "--token", client+":299", "--yes"), exit.OK)
 }
@@ -64,7 +64,7 @@ func TestATokenThatIsNotUniqueGetsAWarning(t *testing.T) {
 	s := newSite(t, lab.Embedded, 1)
 	s.do([]int{1}, "SET", "lock:job", "locked", "EX", 300)
 	s.do([]int{1}, "SET", "lock:own", uniqueToken, "EX", 300)
-	wantSaid(t, s.run("release", "lock:job", "--token", "locked"), warning, "lock:job: released")
+	wantText(t, s.run("release", "lock:job", "--token", "locked"), warning, "lock:job: released")
 	wantUnsaid(t, s.run("release", "lock:own", "--token", uniqueToken), warning)
 }
 
@@ -76,7 +76,7 @@ func TestReleaseOfAKeyInAnotherDatabase(t *testing.T) {
 	}
 	e := s.run("release", "lock:y", "--token", uniqueToken)
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "lock:y is in database 2, not in 0; use --db 2")
+	wantText(t, e, "lock:y is in database 2, not in 0; use --db 2")
 	wantUnsaid(t, e, "already gone")
 	wantCode(t, s.run("release", "lock:y", "--token", uniqueToken, "--db", "2"), exit.OK)
 }
@@ -88,7 +88,7 @@ func TestReleaseOfMaskedValues(t *testing.T) {
 	for key, value := range map[string]string{"vault:lease:db": secret, "api_key:42": "SECRET8f04a5c97e61b20040ec5c19"} {
 		s.do([]int{1}, "SET", key, value, "EX", 300)
 		listed := s.run("ls", "--all", "-o", "json")
-		wantSaid(t, listed, dialect.Mask(value))
+		wantText(t, listed, dialect.Mask(value))
 		wantUnsaid(t, listed, "SECRET")
 		for _, options := range []string{"--dry-run", "--dry-run -o json", "-o json"} {
 			e := s.run(append([]string{"release", key, "--token", dialect.Mask(value)}, strings.Fields(options)...)...)
@@ -100,7 +100,7 @@ func TestReleaseOfMaskedValues(t *testing.T) {
 	s.do([]int{1}, "SET", "import_lock", "billing", "EX", 300)
 	s.do([]int{1}, "SET", "export_lock", "billing:SECRET9Qm2Lp7Zt5Rw8", "EX", 300)
 	e := s.run("release", "--owner", "billing", "--all", "--yes")
-	wantSaid(t, e, "total: 2 released")
+	wantText(t, e, "total: 2 released")
 	wantUnsaid(t, e, "SECRET")
 }
 

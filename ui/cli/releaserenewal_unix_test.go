@@ -16,7 +16,7 @@ func TestRenewalOutweighsTheHolderCommand(t *testing.T) {
 	short := in(300 * time.Millisecond)
 	for name, c := range map[string]struct {
 		first, later inspect.Lock
-		said         string
+		message      string
 		sent         int
 	}{
 		"renewed":     {lockOf("lock:a", in(time.Hour), tokenA), lockOf("lock:a", in(2*time.Hour), tokenA), "just renewed", 0},
@@ -25,7 +25,7 @@ func TestRenewalOutweighsTheHolderCommand(t *testing.T) {
 	} {
 		fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{c.first}), later: new(picture(1, []inspect.Lock{c.later}))}
 		e := invocation{args: []string{"release", "lock:a", "--if-holder-gone", "--holder-command", ": %o", "--audit", "none"}, fake: fake}.run(t)
-		if len(fake.executed) != c.sent || !strings.Contains(e.out, c.said) || (e.code == exit.OK) != (c.sent == 1) {
+		if len(fake.executed) != c.sent || !strings.Contains(e.out, c.message) || (e.code == exit.OK) != (c.sent == 1) {
 			t.Errorf("%s: %d sent, exit code %d\n%s%s", name, len(fake.executed), e.code, e.out, e.err)
 		}
 	}
@@ -47,7 +47,7 @@ func TestRenewalOfASharedLock(t *testing.T) {
 	short, long, longer := in(300*time.Millisecond), in(time.Hour), in(2*time.Hour)
 	for name, c := range map[string]struct {
 		first, later inspect.Lock
-		said         string
+		message      string
 		sent         int
 	}{
 		"renewed":            {readers(long, shared, tokenA, tokenB), readers(longer, shared, tokenA, tokenB), "share one TTL", 0},
@@ -58,7 +58,7 @@ func TestRenewalOfASharedLock(t *testing.T) {
 		fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{c.first}), later: new(picture(1, []inspect.Lock{c.later}))}
 		args := []string{"release", "lock:a", "--token", tokenA, "--if-holder-gone", "--holder-command", ": %o", "--audit", "none"}
 		e := invocation{args: args, fake: fake}.run(t)
-		if len(fake.executed) != c.sent || !strings.Contains(e.out, c.said) || (e.code == exit.OK) != (c.sent == 1) {
+		if len(fake.executed) != c.sent || !strings.Contains(e.out, c.message) || (e.code == exit.OK) != (c.sent == 1) {
 			t.Errorf("%s: %d sent, exit code %d\n%s%s", name, len(fake.executed), e.code, e.out, e.err)
 		}
 	}

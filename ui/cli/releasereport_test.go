@@ -251,7 +251,7 @@ func TestFailoverBetweenTheDeletionAndTheReport(t *testing.T) {
 			})}}
 			e := s.run("release", key, "--if-no-expiry")
 			wantCode(t, e, c.code)
-			wantSaid(t, e, c.says, "on "+both[0].Options().Addr+", db 0\n")
+			wantText(t, e, c.says, "on "+both[0].Options().Addr+", db 0\n")
 		})
 	}
 }
@@ -271,7 +271,7 @@ func TestOneSecondQuestionCoversAllRenewedLocks(t *testing.T) {
 			setOn(t, server, "lock:c", uniqueToken, time.Duration(1+questions)*time.Hour)
 			return questions == 1 || agrees
 		})
-		wantSaid(t, e, total, "renewed or reacquired")
+		wantText(t, e, total, "renewed or reacquired")
 		wantQuestions := map[bool]int{true: 3, false: 2}[agrees] // the lock that was held back has its own
 		if left := server[0].Exists(t.Context(), keys...).Val(); questions != wantQuestions || (left == 0) != agrees || (e.code == exit.OK) != agrees {
 			t.Errorf("%d questions, %d locks left, exit code %d\n%s%s", questions, left, e.code, e.err, e.out)
@@ -372,7 +372,7 @@ func TestAVariableAgainstAProfileForbidsWriting(t *testing.T) {
 		} {
 			e, _ := run(strings.Replace(args, "TOKEN", uniqueToken+"/1772600767000000/web-3:4711", 1))
 			wantCode(t, e, exit.Refused)
-			wantSaid(t, e, "rejected by the conflict between")
+			wantText(t, e, "rejected by the conflict between")
 		}
 	}
 }
@@ -415,7 +415,7 @@ func TestALockLeakedOnABusySessionIsReleased(t *testing.T) {
 			work(fmt.Sprintf("commit; begin; select pg_advisory_xact_lock(8813, %d) from pg_class limit 1", questions))
 			return questions == 1 || agrees
 		})
-		wantSaid(t, e, "rolls back whatever it is running", "8813,1")
+		wantText(t, e, "rolls back whatever it is running", "8813,1")
 		if ended := session.Ping(t.Context()) != nil; questions != 2 || ended != agrees || (e.code == exit.OK) != agrees {
 			t.Fatalf("%d questions, ended %v, exit code %d\n%s%s", questions, ended, e.code, e.out, e.err)
 		}

@@ -113,15 +113,15 @@ func TestReleaseDeletesOnlyWhatWasConfirmed(t *testing.T) {
 					}
 				}
 			}
-			wantSaid(t, e, fmt.Sprintf("on %s, db %d\n", addr, db), data[1]+": refused")
+			wantText(t, e, fmt.Sprintf("on %s, db %d\n", addr, db), data[1]+": refused")
 			if db != 0 {
-				wantSaid(t, e, fmt.Sprint("redis-cli -n ", db))
+				wantText(t, e, fmt.Sprint("redis-cli -n ", db))
 			}
 			for _, key := range event.changes {
 				if confirmsAgain || len(event.changes) == len(locks) {
-					wantSaid(t, e, key+": not released yet")
+					wantText(t, e, key+": not released yet")
 				} else {
-					wantSaid(t, e, "may have changed: "+key)
+					wantText(t, e, "may have changed: "+key)
 				}
 			}
 			if log, _ := os.ReadFile(audit); !strings.Contains(string(log), `"servers":["`+addr+`"]`) ||

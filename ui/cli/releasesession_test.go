@@ -93,7 +93,7 @@ func TestAStatementDuringThePromptIsAskedAbout(t *testing.T) {
 			questions++
 			return questions == 1 || agrees
 		})
-		wantSaid(t, e, "may have reacquired the lock")
+		wantText(t, e, "may have reacquired the lock")
 		if ended := worker.Ping(t.Context()) != nil; questions != 2 || ended != agrees || (e.code == exit.OK) != agrees {
 			t.Errorf("%d questions, ended %v, exit code %d\n%s%s", questions, ended, e.code, e.out, e.err)
 		}
@@ -130,7 +130,7 @@ func TestAPrintedCommandSparesASessionThatHasLockedAgain(t *testing.T) {
 	env := []string{"DLOCK_NODES=" + url, "DLOCK_AUDIT=none"}
 	e := prompted(t, env, append(earlier, "--yes"), func() bool { return true })
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "has run another statement")
+	wantText(t, e, "has run another statement")
 	wantCode(t, prompted(t, env, present, func() bool { return false }), exit.OK)
 }
 

@@ -12,9 +12,9 @@ import (
 
 const uniqueToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 
-func wantSaid(t *testing.T, e ending, said ...string) {
+func wantText(t *testing.T, e ending, messages ...string) {
 	t.Helper()
-	for _, s := range said {
+	for _, s := range messages {
 		if !strings.Contains(e.out+e.err, s) {
 			t.Errorf("%q is not in:\n%s%s", s, e.out, e.err)
 		}
@@ -33,14 +33,14 @@ func TestNameWithoutItsPrefix(t *testing.T) {
 		} {
 			e := s.run(args...)
 			wantCode(t, e, exit.NotThere)
-			wantSaid(t, e, string(text.Argument(key))+" exists; use the full key")
+			wantText(t, e, string(text.Argument(key))+" exists; use the full key")
 			if strings.Contains(e.out, name+": already gone") || s.stored(1, key) == "" {
 				t.Errorf("%q: %s", args, e.out)
 			}
 		}
 	}
-	wantSaid(t, s.run("release", "lock:absent", "--token", uniqueToken), "lock:absent: no such key: it is already gone")
-	wantSaid(t, s.run("release", "lock:s*", "--token", uniqueToken), "to release by pattern")
+	wantText(t, s.run("release", "lock:absent", "--token", uniqueToken), "lock:absent: no such key: it is already gone")
+	wantText(t, s.run("release", "lock:s*", "--token", uniqueToken), "to release by pattern")
 }
 
 func TestDataUnderAPrefixWithoutALockWord(t *testing.T) {
@@ -61,7 +61,7 @@ func TestDataUnderAPrefixWithoutALockWord(t *testing.T) {
 	} {
 		e := s.run(strings.Fields("release --prefix orders: " + args)...)
 		wantCode(t, e, exit.Refused)
-		wantSaid(t, e, "refused: it may be data", "with --token or at the prompt")
+		wantText(t, e, "refused: it may be data", "with --token or at the prompt")
 	}
 	if s.stored(1, "orders:1001") == "" || s.stored(1, "orders:1003:assignee") == "" {
 		t.Fatal("data was deleted")
@@ -113,7 +113,7 @@ func TestReleaseOfAnOwnerListsWhatStillNamesIt(t *testing.T) {
 	s.do(one, "SET", "task:18", alive)
 	e := s.run("release", "--owner", dead, "--all", "--yes")
 	wantCode(t, e, exit.Refused)
-	wantSaid(t, e, "app:resource_lock:repo: released", "task:17: refused: it may be data", "app:resource_lock:domain: refused", "total: 2 refused; 1 released")
+	wantText(t, e, "app:resource_lock:repo: released", "task:17: refused: it may be data", "app:resource_lock:domain: refused", "total: 2 refused; 1 released")
 	if strings.Contains(e.out+e.err, "task:18") || s.stored(1, "task:17") != dead {
 		t.Errorf("%s%s", e.out, e.err)
 	}
@@ -140,7 +140,7 @@ func TestAnExpiredLockWhoseKeyRemains(t *testing.T) {
 	for _, args := range [][]string{{"get", key}, {"release", key, "--token", deadline}, {"release", key, "--if-no-expiry"}} {
 		e := s.run(args...)
 		wantCode(t, e, exit.NotThere)
-		wantSaid(t, e, "the key exists, but its value shows that the lock has expired")
+		wantText(t, e, "the key exists, but its value shows that the lock has expired")
 		if strings.Contains(e.out, "no such key") || s.stored(1, key) != deadline {
 			t.Errorf("%q: %s", args, e.out)
 		}

@@ -69,7 +69,7 @@ func TestAWatchFindsTheDeadLocksAmongLiveOnes(t *testing.T) {
 				return true
 			})
 			wantCode(t, e, exit.OK)
-			wantSaid(t, e, "total: 30 released", "yes, unchanged", "left out 1 lock: its holder renews it", "left out 4 locks")
+			wantText(t, e, "total: 30 released", "yes, unchanged", "left out 1 lock: its holder renews it", "left out 4 locks")
 			if server.Exists(ctx, live...).Val() != 4 || server.DBSize(ctx).Val() != 5 || questions != c.questions {
 				t.Errorf("%d keys are left after %d questions:\n%s", server.DBSize(ctx).Val(), questions, e.err)
 			}
@@ -89,7 +89,7 @@ func TestWithoutAWatchAnUnprovenAgeSelectsNothing(t *testing.T) {
 	args := strings.Fields("release --match lock:* --if-held-for 1h")
 	e := prompted(t, []string{"DLOCK_NODES=" + s.urls[0], "DLOCK_AUDIT=none"}, args, func() bool { return false })
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "to watch for", "nothing to release")
+	wantText(t, e, "to watch for", "nothing to release")
 	wantCode(t, s.run("release", "lock:a", "--watch"), exit.Usage)
 	wantCode(t, s.run("release", "lock:a", "--if-held-for", "2s", "--watch"), exit.OK)
 }
@@ -102,7 +102,7 @@ func TestTheFirstReleaseByAgeWaitsForARenewal(t *testing.T) {
 	keepsRunning(t, func() { server.Expire(t.Context(), "lock:a", 9*time.Hour) })
 	e := s.run("release", "--match", "lock:*", "--if-held-for", "1h", "--yes")
 	wantCode(t, e, exit.NotThere)
-	wantSaid(t, e, "watching 1 lock", "left out 1 lock")
+	wantText(t, e, "watching 1 lock", "left out 1 lock")
 }
 
 // The idle time cannot tell a handover from dlock's own read just before it.
@@ -162,7 +162,7 @@ func TestAnIdleTimeThatProvesNothingLeadsToTheWatch(t *testing.T) {
 		t.Skip("this server has an idle time for each key")
 	}
 	(&holdHistory{t: t, server: s.database(0), word: "1"}).fill("lock:", 2)
-	wantSaid(t, s.run("release", "--match", "lock:*", "--if-held-for", "1h", "--yes"), "add --watch")
+	wantText(t, s.run("release", "--match", "lock:*", "--if-held-for", "1h", "--yes"), "add --watch")
 }
 
 func TestAnInterruptEndsAWatch(t *testing.T) {
@@ -204,7 +204,7 @@ func TestIfNoExpirySparesHoldsThatAreSeenToRun(t *testing.T) {
 		server.Set(t.Context(), "lock:002", uniqueToken, 0)
 		return true
 	})
-	wantSaid(t, e, "left out 1 lock: it was acquired recently", "left out 1 lock: it was released or written", "selects running holds too")
+	wantText(t, e, "left out 1 lock: it was acquired recently", "left out 1 lock: it was released or written", "selects running holds too")
 	wantUnsaid(t, e, "anyway")
 	if server.Exists(t.Context(), "lock:000", "lock:001").Val() != 0 || server.Exists(t.Context(), "lock:002", "lock:young").Val() != 2 {
 		t.Errorf("%q are left:\n%s%s", server.Keys(t.Context(), "*").Val(), e.err, e.out)

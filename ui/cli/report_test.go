@@ -18,8 +18,8 @@ import (
 
 func atSecond(n int) time.Time { return fixedNow.Add(time.Duration(n) * time.Second) }
 
-// queuedLook is a look at lock:pay. Names are tokens too, and all waiters came in second 0.
-func queuedLook(second int, holder string, since int, waiters ...string) inspect.Snapshot {
+// queuedAt is a look at lock:pay. Names are tokens too, and all waiters came in second 0.
+func queuedAt(second int, holder string, since int, waiters ...string) inspect.Snapshot {
 	l := lockOf("lock:pay", in(time.Hour), holder)
 	l.Owners[0].Name, l.Owners[0].Holds, l.HeldSince, l.Waiters = holder, true, atSecond(since), inspect.Known(len(waiters))
 	for _, w := range waiters {
@@ -72,9 +72,9 @@ func exportReport(t *testing.T, rec, audit string, code int) string {
 func TestReportOfSeveralRuns(t *testing.T) {
 	type run = []inspect.Snapshot
 	handOver := inspect.Event{At: atSecond(22), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1", Owner: "web-1"}
-	first := run{queuedLook(0, "batch", 0), queuedLook(3, "batch", 0, "web-1", "web-2")}
-	second := run{queuedLook(20, "batch", 0, "web-1", "web-2"), withEvents(queuedLook(22, "web-1", 22, "web-2"), 0, handOver)}
-	third := run{queuedLook(40, "cron", 35), queuedLook(42, "cron", 35)}
+	first := run{queuedAt(0, "batch", 0), queuedAt(3, "batch", 0, "web-1", "web-2")}
+	second := run{queuedAt(20, "batch", 0, "web-1", "web-2"), withEvents(queuedAt(22, "web-1", 22, "web-2"), 0, handOver)}
+	third := run{queuedAt(40, "cron", 35), queuedAt(42, "cron", 35)}
 	released := auditedAt(21, "batch", "sending") + auditedAt(21, "batch", "released")
 	all := recordRuns(t, first, second, third)
 	want := exportReport(t, all, released, exit.OK)
@@ -86,9 +86,9 @@ func TestReportOfSeveralRuns(t *testing.T) {
 
 	own := func(sent int, by string) string {
 		forced := inspect.Event{At: atSecond(sent), Kind: inspect.Operator, Key: "lock:pay", Token: "batch", Text: "force-release: released" + by}
-		return recordRuns(t, run{second[0], second[1], withEvents(queuedLook(24, "web-1", 22), 0, handOver, forced)})
+		return recordRuns(t, run{second[0], second[1], withEvents(queuedAt(24, "web-1", 22), 0, handOver, forced)})
 	}
-	nextFile := queuedLook(4, "batch", 0)
+	nextFile := queuedAt(4, "batch", 0)
 	nextFile.Seq = 3
 	for name, c := range map[string]struct{ rec, audit, has, lacks string }{
 		"no audit file":      {all, "", "Where no operator is listed", "was force-released"},
@@ -115,8 +115,8 @@ func TestReportOfSeveralRuns(t *testing.T) {
 func TestWatchOfSeveralRuns(t *testing.T) {
 	handOver := inspect.Event{At: atSecond(22), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1"}
 	forced := inspect.Event{At: atSecond(21), Kind: inspect.Operator, Key: "lock:pay", Token: "batch", Text: "force-release: released"}
-	rec := recordRuns(t, []inspect.Snapshot{queuedLook(0, "batch", 0), queuedLook(3, "batch", 0)}, []inspect.Snapshot{
-		queuedLook(20, "batch", 0), withEvents(queuedLook(22, "web-1", 22), 0, handOver), withEvents(queuedLook(24, "web-1", 22), 0, handOver, forced),
+	rec := recordRuns(t, []inspect.Snapshot{queuedAt(0, "batch", 0), queuedAt(3, "batch", 0)}, []inspect.Snapshot{
+		queuedAt(20, "batch", 0), withEvents(queuedAt(22, "web-1", 22), 0, handOver), withEvents(queuedAt(24, "web-1", 22), 0, handOver, forced),
 	})
 	const gap, release = `\S+ +gap +not recorded for 17.0s, since 05:06:10\n`, `\S+ +operator .*\n\S+ +handed-over .*\n`
 	for _, c := range []struct {

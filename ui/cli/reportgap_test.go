@@ -11,8 +11,8 @@ import (
 
 func TestReportSaysWhoGotTheLockInAGap(t *testing.T) {
 	type run = []inspect.Snapshot
-	before := run{queuedLook(0, "batch", 0), queuedLook(3, "batch", 0, "web-1", "web-2")}
-	granted, inferred := queuedLook(20, "web-1", 10, "web-2"), queuedLook(20, "web-1", 15)
+	before := run{queuedAt(0, "batch", 0), queuedAt(3, "batch", 0, "web-1", "web-2")}
+	granted, inferred := queuedAt(20, "web-1", 10, "web-2"), queuedAt(20, "web-1", 15)
 	granted.Locks[0].HeldSince = atSecond(10).Add(20 * time.Millisecond)
 	inferred.Locks[0].HeldIsMinimum = true
 	for name, c := range map[string]struct {
@@ -26,7 +26,7 @@ func TestReportSaysWhoGotTheLockInAGap(t *testing.T) {
 			[]string{
 				"| ≤ 15.0s | acquired the lock during a gap, at 05:06:22 or earlier", "before a gap. The next holder seen was web-1", "| 12.0s | *unknown*",
 			}},
-		"taken by a client that had not waited": {queuedLook(20, "cron", 10), "", "acquired the lock", []string{"The next holder seen was cron"}},
+		"taken by a client that had not waited": {queuedAt(20, "cron", 10), "", "acquired the lock", []string{"The next holder seen was cron"}},
 	} {
 		got := exportReport(t, recordRuns(t, before, run{c.after}), c.audit, exit.OK)
 		for _, want := range c.has {

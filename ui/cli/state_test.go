@@ -60,7 +60,7 @@ func TestSavedStateDoesNotPassToAnotherServerBehindTheSamePort(t *testing.T) {
 	if err := agecache.Open(s.state, []string{addr}, time.Now).SaveMuted([]string{"lock:cron:*"}); err != nil {
 		t.Fatal(err)
 	}
-	wantSaid(t, s.run("config"), "lock:cron:*")
+	wantText(t, s.run("config"), "lock:cron:*")
 	current.Store(1)
 	s.do([]int{2}, "GET", "lock:a") // only the saved age could show that it is old
 	if stuck() {
@@ -71,7 +71,7 @@ func TestSavedStateDoesNotPassToAnotherServerBehindTheSamePort(t *testing.T) {
 	if !stuck() {
 		t.Error("the first server's lock has lost its age")
 	}
-	wantSaid(t, s.run("config", "-o", "json"), "lock:cron:*")
+	wantText(t, s.run("config", "-o", "json"), "lock:cron:*")
 }
 
 func TestACheckSaysThatAgesCannotBeSaved(t *testing.T) {
@@ -83,7 +83,7 @@ func TestACheckSaysThatAgesCannotBeSaved(t *testing.T) {
 		t.Fatal(err)
 	}
 	const warning = "ages cannot be saved"
-	wantSaid(t, s.run("ls", "--fail-on", "stuck"), warning)
-	wantSaid(t, s.run("release", "lock:a", "--if-held-for", "1h", "--audit", "none"), warning)
+	wantText(t, s.run("ls", "--fail-on", "stuck"), warning)
+	wantText(t, s.run("release", "lock:a", "--if-held-for", "1h", "--audit", "none"), warning)
 	wantUnsaid(t, s.run("ls", "--fail-on", "no-expiry"), warning)
 }

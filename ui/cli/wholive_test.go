@@ -167,8 +167,8 @@ func TestAnEmptyListNamesLocksUnderOtherNames(t *testing.T) {
 	s := newSite(t, lab.Process, 1)
 	s.database(0).Set(t.Context(), "myapp:lock:import", "zfaY5ErJ/3P7VIvRRK2S5Q==", 0)
 	for _, args := range [][]string{{"ls"}, {"who", "--for", "500ms", "--prefix", "lock:"}} {
-		if said := s.run(args...).err; !strings.Contains(said, "about 1 more lock with other key names: --all shows it") {
-			t.Errorf("%s: %q", args[0], said)
+		if message := s.run(args...).err; !strings.Contains(message, "about 1 more lock with other key names: --all shows it") {
+			t.Errorf("%s: %q", args[0], message)
 		}
 	}
 }

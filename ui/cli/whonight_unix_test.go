@@ -107,11 +107,11 @@ func TestWhoSaysThatAHangupCutItShort(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	e := n.wait()
-	for _, said := range []string{e.out, n.log()} {
-		last := lastParagraph(said)
-		if !strings.HasPrefix(said, "Started ") || !strings.Contains(said, n.logName()) || !strings.Contains(said, "\nSummary\n") ||
+	for _, message := range []string{e.out, n.log()} {
+		last := lastParagraph(message)
+		if !strings.HasPrefix(message, "Started ") || !strings.Contains(message, n.logName()) || !strings.Contains(message, "\nSummary\n") ||
 			!strings.HasPrefix(last, "Cut short (hangup") || !strings.HasSuffix(last, " of 24h.") {
-			t.Errorf("exit code %d:\n%s%s", e.code, said, e.err)
+			t.Errorf("exit code %d:\n%s%s", e.code, message, e.err)
 		}
 	}
 	if info, err := os.Stat(n.logName()); err != nil || info.Mode().Perm() != 0o600 || strings.Contains(n.log(), overnightPassword) {

@@ -15,19 +15,19 @@ type Groups struct {
 
 // Group is the statistics of a group of keys. What is not known is null.
 type Group struct {
-	Deployment string   `json:"deployment,omitempty"`
-	Pattern    string   `json:"pattern"`
-	Held       int      `json:"held"`
-	Holds      int64    `json:"holds"`
-	Released   int64    `json:"released"`
-	Expired    int64    `json:"expired"`
-	Lost       int64    `json:"lost"`
-	Unknown    int64    `json:"unknown"`
-	P50MS      *int64   `json:"hold_p50_ms"`
-	MaxMS      *int64   `json:"hold_max_ms"`
-	TTLMS      *int64   `json:"ttl_ms"`
-	PerSecond  *float64 `json:"holds_per_second"`
-	LastEnded  *moment  `json:"last_ended_at"`
+	Deployment string     `json:"deployment,omitempty"`
+	Pattern    string     `json:"pattern"`
+	Held       int        `json:"held"`
+	Holds      int64      `json:"holds"`
+	Released   int64      `json:"released"`
+	Expired    int64      `json:"expired"`
+	Lost       int64      `json:"lost"`
+	Unknown    int64      `json:"unknown"`
+	P50MS      *int64     `json:"hold_p50_ms"`
+	MaxMS      *int64     `json:"hold_max_ms"`
+	TTLMS      *int64     `json:"ttl_ms"`
+	PerSecond  *float64   `json:"holds_per_second"`
+	LastEnded  *timestamp `json:"last_ended_at"`
 }
 
 // GroupOf describes a group of which so many locks are held.
@@ -43,7 +43,7 @@ func GroupOf(deployment string, g *inspect.Group, held int) Group {
 		out.PerSecond = &rate
 	}
 	if !g.Last.IsZero() {
-		out.LastEnded = new(moment(g.Last))
+		out.LastEnded = new(timestamp(g.Last))
 	}
 	return out
 }

@@ -7,9 +7,9 @@ import (
 	"dlock/inspect"
 )
 
-// jsonHeard is the trace result of a lock that the live view has sampled.
-type jsonHeard struct {
-	At             moment       `json:"at"`
+// jsonTraceResult is the trace result of a lock that the live view has sampled.
+type jsonTraceResult struct {
+	At             timestamp    `json:"at"`
 	HeardMS        int64        `json:"heard_ms"`
 	Acquisitions   int          `json:"acquisitions"`
 	FailedAttempts int          `json:"failed_attempts"`
@@ -21,22 +21,22 @@ type jsonHeard struct {
 }
 
 type jsonClient struct {
-	Addr    string  `json:"addr"`
-	User    *string `json:"user"`
-	Name    *string `json:"name"`
-	Library *string `json:"library"`
-	Certain bool    `json:"certain"`
-	Closed  bool    `json:"connection_closed"`
-	At      moment  `json:"at"`
+	Addr    string    `json:"addr"`
+	User    *string   `json:"user"`
+	Name    *string   `json:"name"`
+	Library *string   `json:"library"`
+	Certain bool      `json:"certain"`
+	Closed  bool      `json:"connection_closed"`
+	At      timestamp `json:"at"`
 	token
 	Count int `json:"count"`
 }
 
-func (t *jsonText) heard(l *inspect.Lock) {
+func (t *jsonText) traceResult(l *inspect.Lock) {
 	clients := func(all []inspect.HeardClient) []jsonClient {
 		out := make([]jsonClient, len(all))
 		for i, c := range all {
-			out[i] = (jsonClient{Prose(c.Addr), Text(c.User), Text(c.Name), Text(c.Library), c.Certain, c.Closed, moment(c.At), token{}, c.Count})
+			out[i] = (jsonClient{Prose(c.Addr), Text(c.User), Text(c.Name), Text(c.Library), c.Certain, c.Closed, timestamp(c.At), token{}, c.Count})
 			if c.Token != "" {
 				value, b64 := Bytes(l.ReleaseToken(c.Token))
 				out[i].token = token{&value, b64}
@@ -46,15 +46,15 @@ func (t *jsonText) heard(l *inspect.Lock) {
 	}
 	h, out := l.Heard, new(bytes.Buffer)
 	// These values always can be written.
-	_ = Write(out, jsonHeard{
-		moment(h.At), h.For.Milliseconds(), h.Acquisitions, h.FailedAttempts, h.Counted, clients(h.Holders), clients(h.Waiters),
+	_ = Write(out, jsonTraceResult{
+		timestamp(h.At), h.For.Milliseconds(), h.Acquisitions, h.FailedAttempts, h.Counted, clients(h.Holders), clients(h.Waiters),
 		h.Continuous, h.Wait.Milliseconds(),
 	}, false)
 	t.b = append(member(t.b, "heard"), bytes.TrimSpace(out.Bytes())...)
 }
 
-// heard is the inverse of [jsonText.heard].
-func (j *jsonHeard) heard() *inspect.Heard {
+// traceResult is the inverse of [jsonText.traceResult].
+func (j *jsonTraceResult) traceResult() *inspect.Heard {
 	if j == nil {
 		return nil
 	}

@@ -6,7 +6,7 @@ import "dlock/ui/holder"
 type HolderAnswer struct {
 	State holder.State `json:"state"`
 	Said  *string      `json:"said"`
-	At    moment       `json:"at"`
+	At    timestamp    `json:"at"`
 }
 
 // HolderAnswerOf returns nil if the command was not asked.
@@ -14,5 +14,5 @@ func HolderAnswerOf(a holder.Answer) *HolderAnswer {
 	if a.State == "" {
 		return nil
 	}
-	return &HolderAnswer{a.State, Text(a.Said), moment(a.At)}
+	return &HolderAnswer{a.State, Text(a.Said), timestamp(a.At)}
 }

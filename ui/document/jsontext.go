@@ -63,13 +63,13 @@ func (t *jsonText) truthIf(name string, yes bool) {
 	}
 }
 
-// moment writes null for the zero time.
-func (t *jsonText) moment(name string, at time.Time) {
+// timestamp writes null for the zero time.
+func (t *jsonText) timestamp(name string, at time.Time) {
 	if at.IsZero() {
 		t.null(name)
 		return
 	}
-	t.b = appendMoment(member(t.b, name), at)
+	t.b = appendTimestamp(member(t.b, name), at)
 }
 
 // prose writes text that may have bytes of a server in it.
@@ -132,8 +132,8 @@ func bare(b []byte, s string) []byte {
 	return append(b, '"')
 }
 
-// appendMoment writes RFC 3339 in UTC with milliseconds, quoted.
-func appendMoment(b []byte, at time.Time) []byte {
+// appendTimestamp writes RFC 3339 in UTC with milliseconds, quoted.
+func appendTimestamp(b []byte, at time.Time) []byte {
 	at = at.UTC()
 	b = append(b, '"')
 	b = at.AppendFormat(b, time.RFC3339) // for which the library has a short way

@@ -40,22 +40,22 @@ type jsonLock struct {
 
 	// Owners are all tokens that nodes store, whether or not one has a
 	// quorum; Holder is the first where that is a holder.
-	Owners      []jsonOwner     `json:"owners"`
-	Shared      bool            `json:"shared"`
-	Candidates  []string        `json:"candidates"`
-	Confidence  *string         `json:"confidence"`
-	WaiterList  []jsonWaiter    `json:"waiter_list"`
-	Heard       *jsonHeard      `json:"heard,omitempty"`
-	Status      string          `json:"status"`
-	Problem     bool            `json:"problem"`
-	Muted       bool            `json:"muted,omitempty"`
-	Overdue     bool            `json:"overdue,omitempty"`
-	EstimatedMS *int64          `json:"held_estimate_ms,omitempty"`
-	Refused     int             `json:"refused,omitempty"`
-	AtOnce      bool            `json:"refused_at_once,omitempty"`
-	CompanionOf *Key            `json:"companion_of"`
-	Companions  []jsonCompanion `json:"companions"`
-	Store       *jsonStore      `json:"store,omitempty"`
+	Owners      []jsonOwner      `json:"owners"`
+	Shared      bool             `json:"shared"`
+	Candidates  []string         `json:"candidates"`
+	Confidence  *string          `json:"confidence"`
+	WaiterList  []jsonWaiter     `json:"waiter_list"`
+	Heard       *jsonTraceResult `json:"heard,omitempty"`
+	Status      string           `json:"status"`
+	Problem     bool             `json:"problem"`
+	Muted       bool             `json:"muted,omitempty"`
+	Overdue     bool             `json:"overdue,omitempty"`
+	EstimatedMS *int64           `json:"held_estimate_ms,omitempty"`
+	Refused     int              `json:"refused,omitempty"`
+	AtOnce      bool             `json:"refused_at_once,omitempty"`
+	CompanionOf *Key             `json:"companion_of"`
+	Companions  []jsonCompanion  `json:"companions"`
+	Store       *jsonStore       `json:"store,omitempty"`
 }
 
 type jsonLease struct {
@@ -66,28 +66,28 @@ type jsonLease struct {
 
 type jsonHolder struct {
 	token
-	Owner *string `json:"owner"`
-	Host  *string `json:"host"`
-	PID   *int    `json:"pid"`
-	Since *moment `json:"since"`
-	Count *int    `json:"count"`
+	Owner *string    `json:"owner"`
+	Host  *string    `json:"host"`
+	PID   *int       `json:"pid"`
+	Since *timestamp `json:"since"`
+	Count *int       `json:"count"`
 }
 
 type jsonOwner struct {
 	jsonHolder
-	Thread *string  `json:"thread"`
-	Mode   *string  `json:"mode"`
-	Until  *moment  `json:"until"`
-	Holds  bool     `json:"holds"`
-	TTLMS  *int64   `json:"ttl_ms"`
-	Nodes  []string `json:"nodes"`
+	Thread *string    `json:"thread"`
+	Mode   *string    `json:"mode"`
+	Until  *timestamp `json:"until"`
+	Holds  bool       `json:"holds"`
+	TTLMS  *int64     `json:"ttl_ms"`
+	Nodes  []string   `json:"nodes"`
 }
 
 type jsonWaiter struct {
 	token
-	Owner *string `json:"owner"`
-	Since *moment `json:"since"`
-	Until *moment `json:"until"`
+	Owner *string    `json:"owner"`
+	Since *timestamp `json:"since"`
+	Until *timestamp `json:"until"`
 }
 
 type jsonCompanion struct {
@@ -198,7 +198,7 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		}
 		t.proseOr("thread", o.Thread)
 		t.proseOr("mode", o.Mode)
-		t.moment("until", o.Until)
+		t.timestamp("until", o.Until)
 		t.truth("holds", o.Holds)
 		ends := o.Expiry
 		if o.Holds && o.Loss.IsKnown() {
@@ -218,13 +218,13 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		t.item()
 		t.raw("token", "token_b64", w.Token)
 		t.proseOr("owner", w.Owner)
-		t.moment("since", w.Since)
-		t.moment("until", w.Until)
+		t.timestamp("since", w.Since)
+		t.timestamp("until", w.Until)
 		t.end('}')
 	}
 	t.end(']')
 	if l.Heard != nil {
-		t.heard(l)
+		t.traceResult(l)
 	}
 	status := l.Status()
 	t.prose("status", status.String())
@@ -285,7 +285,7 @@ func (t *jsonText) identity(l *inspect.Lock, o *inspect.Owner) (from, to int) {
 	t.proseOr("owner", o.Called())
 	t.proseOr("host", o.Host)
 	t.numberOr("pid", int64(o.PID), o.PID != 0)
-	t.moment("since", o.Since)
+	t.timestamp("since", o.Since)
 	t.numberOr("count", int64(o.Count), o.Count != 0)
 	return from, len(t.b)
 }
@@ -345,7 +345,7 @@ func answerName(a inspect.Answer) string {
 func (j *jsonLock) lock(at time.Time) inspect.Lock {
 	l := inspect.Lock{
 		ID: inspect.ID{Key: j.raw()}, Resource: j.Resource, Library: j.Library, Kind: valueOf(j.Kind), Type: valueOf(j.Type),
-		Candidates: j.Candidates, Shared: j.Shared, Muted: j.Muted, State: inspect.State(j.State), Heard: j.Heard.heard(),
+		Candidates: j.Candidates, Shared: j.Shared, Muted: j.Muted, State: inspect.State(j.State), Heard: j.Heard.traceResult(),
 		Votes:    inspect.Votes(j.Votes),
 		Renewals: valueOf(j.Renewals), HeldIsMinimum: valueOf(j.HeldIsMinimum),
 		Fence: maybeOf(j.Fence, same[int64]), Waiters: maybeOf(j.Waiters, same[int]), Idle: maybeOf(j.IdleMS, ofMillis),
@@ -366,10 +366,10 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 	if j.Doubt != nil {
 		l.Flags = append(l.Flags, inspect.Flag(*j.Doubt))
 	}
-	endless := l.Has(inspect.NoExpiry)
+	noTTL := l.Has(inspect.NoExpiry)
 	ends := func(ms *int64, there bool) inspect.Expiry {
 		if ms == nil {
-			return inspect.Expiry{Never: endless && there}
+			return inspect.Expiry{Never: noTTL && there}
 		}
 		return inspect.Expiry{At: at.Add(ofMillis(*ms))}
 	}
@@ -421,7 +421,7 @@ func (j jsonOwner) owner(ends func(*int64, bool) inspect.Expiry) inspect.Owner {
 
 func (t *jsonText) findingFacts(f *inspect.Finding) {
 	if f.At != 0 {
-		t.moment("happened_at", f.At.Time())
+		t.timestamp("happened_at", f.At.Time())
 	}
 	if ms := f.Threshold.Milliseconds(); ms != 0 {
 		t.number("threshold_ms", ms)

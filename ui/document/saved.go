@@ -76,8 +76,8 @@ func OpenSaved(f io.ReaderAt) (*Saved, error) {
 		s.Close()
 		return nil, err
 	}
-	for _, looks := range s.Looks {
-		slices.SortStableFunc(looks, func(a, b SavedLook) int { return a.Head.At.Compare(b.Head.At) })
+	for _, snapshots := range s.Looks {
+		slices.SortStableFunc(snapshots, func(a, b SavedLook) int { return a.Head.At.Compare(b.Head.At) })
 	}
 	return s, nil
 }

@@ -33,10 +33,10 @@ func Rows(parts []Part) (rows []Row) {
 
 // Deployment is one entry of a list, in place of the target of a single deployment's document.
 type Deployment struct {
-	Name     string `json:"deployment"`
-	At       moment `json:"at"`
-	Complete bool   `json:"complete"`
-	Target   Target `json:"target"`
+	Name     string    `json:"deployment"`
+	At       timestamp `json:"at"`
+	Complete bool      `json:"complete"`
+	Target   Target    `json:"target"`
 }
 
 // Several begins a document about several deployments, each of which a D describes.
@@ -55,7 +55,7 @@ func SeveralOf[D any](parts []Part, describe func(i int, d Deployment) D) Severa
 			newest = p.At
 		}
 		out.Complete = out.Complete && p.Complete
-		out.Deployments = append(out.Deployments, describe(i, Deployment{p.Deployment, moment(p.At), p.Complete, TargetOf(p.Snapshot)}))
+		out.Deployments = append(out.Deployments, describe(i, Deployment{p.Deployment, timestamp(p.At), p.Complete, TargetOf(p.Snapshot)}))
 	}
 	out.Head = HeadAt(newest)
 	return out

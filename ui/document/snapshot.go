@@ -44,13 +44,13 @@ type Finding struct {
 	Text     string `json:"text"`
 	Advice   string `json:"advice"`
 
-	Happened     moment `json:"happened_at,omitzero"`
-	ThresholdMS  int64  `json:"threshold_ms,omitempty"`
-	Growing      bool   `json:"growing,omitempty"`
-	Restart      bool   `json:"restart,omitempty"`
-	DataLoss     bool   `json:"data_loss,omitempty"`
-	PossibleLoss bool   `json:"possible_loss,omitempty"`
-	Unconfirmed  bool   `json:"unconfirmed,omitempty"`
+	Happened     timestamp `json:"happened_at,omitzero"`
+	ThresholdMS  int64     `json:"threshold_ms,omitempty"`
+	Growing      bool      `json:"growing,omitempty"`
+	Restart      bool      `json:"restart,omitempty"`
+	DataLoss     bool      `json:"data_loss,omitempty"`
+	PossibleLoss bool      `json:"possible_loss,omitempty"`
+	Unconfirmed  bool      `json:"unconfirmed,omitempty"`
 }
 
 // jsonNodeFinding is about some nodes, or about all if Nodes is empty.
@@ -98,7 +98,7 @@ func TargetOf(s inspect.Snapshot) Target {
 func FindingOf(f inspect.Finding) Finding {
 	return Finding{
 		ID: f.ID, Severity: string(f.Severity), Text: Prose(f.Text), Advice: Prose(f.Advice),
-		Happened: moment(f.At.Time()), ThresholdMS: f.Threshold.Milliseconds(), Growing: f.Growing, Restart: f.Restart,
+		Happened: timestamp(f.At.Time()), ThresholdMS: f.Threshold.Milliseconds(), Growing: f.Growing, Restart: f.Restart,
 		DataLoss: f.DataLoss, PossibleLoss: f.PossibleLoss, Unconfirmed: f.Unconfirmed,
 	}
 }

@@ -20,14 +20,14 @@ type jsonDetail struct {
 }
 
 func (t *jsonText) store(l *inspect.Lock) {
-	told := valueOf(l.Told)
+	details := valueOf(l.Told)
 	t.begin("store", '{')
 	t.prose("name", l.Habits.Store.String())
 	t.truth("while_connected", l.Habits.Session)
-	t.proseOr("release", told.Does)
-	t.proseOr("refusal", told.Refusal)
+	t.proseOr("release", details.Does)
+	t.proseOr("refusal", details.Refusal)
 	t.begin("details", '[')
-	for _, d := range told.Details {
+	for _, d := range details.Details {
 		t.item()
 		t.prose("label", d.Label)
 		t.prose("text", d.Text)

@@ -17,27 +17,27 @@ const Schema = 1
 
 // Head begins a document.
 type Head struct {
-	Schema int    `json:"schema"`
-	At     moment `json:"at"`
+	Schema int       `json:"schema"`
+	At     timestamp `json:"at"`
 }
 
 // HeadAt is the head of a document about a moment.
-func HeadAt(at time.Time) Head { return Head{Schema, moment(at)} }
+func HeadAt(at time.Time) Head { return Head{Schema, timestamp(at)} }
 
-// moment prints RFC 3339 in UTC with milliseconds.
-type moment time.Time
+// timestamp prints RFC 3339 in UTC with milliseconds.
+type timestamp time.Time
 
-func (t moment) MarshalJSON() ([]byte, error) { return appendMoment(nil, time.Time(t)), nil }
+func (t timestamp) MarshalJSON() ([]byte, error) { return appendTimestamp(nil, time.Time(t)), nil }
 
 // UnmarshalJSON reads what MarshalJSON writes, also as other programs spell it.
-func (t *moment) UnmarshalJSON(b []byte) error {
+func (t *timestamp) UnmarshalJSON(b []byte) error {
 	var s string
 	if json.Unmarshal(b, &s) == nil && s == "" {
 		return nil
 	}
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700"} {
 		if at, err := time.Parse(layout, strings.Replace(s, " ", "T", 1)); err == nil {
-			*t = moment(at.Local())
+			*t = timestamp(at.Local())
 			return nil
 		}
 	}

@@ -30,10 +30,10 @@ func command(t *testing.T, line string) *Command {
 func TestAnswers(t *testing.T) {
 	pod := inspect.Owner{Name: "web-24567", Host: "web", PID: 24567}
 	for _, c := range []struct {
-		line  string
-		owner inspect.Owner
-		state State
-		said  string
+		line    string
+		owner   inspect.Owner
+		state   State
+		message string
 	}{
 		{"echo; echo %o %h %p; echo more", web, Alive, "web-3 web-3 4711"},
 		{": %o", web, Gone, ""},
@@ -50,7 +50,7 @@ func TestAnswers(t *testing.T) {
 		{": %o", inspect.Owner{Token: "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"}, Unknown, "the command was not run, since the value for %o is unknown"},
 		{": %o", inspect.Owner{Name: "unknown-host:7", Host: "unknown-host", PID: 7}, Unknown, "the command was not run, since the value for %o is unknown"},
 	} {
-		if a := command(t, c.line).Ask(t.Context(), []Hold{{Owner: c.owner}}, time.Now)[0]; a.State != c.state || a.Said != c.said {
+		if a := command(t, c.line).Ask(t.Context(), []Hold{{Owner: c.owner}}, time.Now)[0]; a.State != c.state || a.Said != c.message {
 			t.Errorf("%s about %q: %+v", c.line, c.owner.Called(), a)
 		}
 	}

@@ -16,9 +16,9 @@ import (
 // mostRemembered is how many earlier passwords stay hidden in what is shown.
 const mostRemembered = 8
 
-// fetchPatience is how long a fetch may delay connections that could try the last password instead. That password may
+// fetchTimeout is how long a fetch may delay connections that could try the last password instead. That password may
 // have expired, which would make a healthy node look down, so a slower command gets twice the time of its last success.
-const fetchPatience = 2 * time.Second
+const fetchTimeout = 2 * time.Second
 
 // Source gives a password that may change. It is a [node.PasswordSource], and safe for
 // concurrent use.
@@ -82,20 +82,20 @@ func (s *Source) Password(ctx context.Context) (string, error) {
 			go s.renew()
 		}
 		// Neither polling nor a renewal can wait for a slow command, and the last password may do.
-		var hurry <-chan time.Time
+		var urgent <-chan time.Time
 		if s.usable() {
-			wait := max(fetchPatience, 2*s.took) - time.Since(s.began)
+			wait := max(fetchTimeout, 2*s.took) - time.Since(s.began)
 			deadline, limited := ctx.Deadline()
 			if limited {
 				wait = min(wait, time.Until(deadline)/4)
 			}
-			hurry = time.After(wait)
+			urgent = time.After(wait)
 		}
 		done := s.fetching
 		s.mu.Unlock()
 		select {
 		case <-done:
-		case <-hurry:
+		case <-urgent:
 		case <-ctx.Done():
 		}
 		s.mu.Lock()

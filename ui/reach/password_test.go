@@ -73,10 +73,10 @@ func TestASlowCommandDoesNotStopConnectionsWithoutADeadline(t *testing.T) {
 		}
 		want("at first", "token-1", 0)
 		time.Sleep(time.Hour)
-		want("after its time", "token-1", fetchPatience)
+		want("after its time", "token-1", fetchTimeout)
 		want("the next connection", "token-1", 0)
 		s.Refused()
-		want("refused", "token-2", time.Minute-fetchPatience)
+		want("refused", "token-2", time.Minute-fetchTimeout)
 		time.Sleep(time.Hour)
 		want("faster than the last time", "token-3", 3*time.Second)
 		time.Sleep(time.Hour)

@@ -118,8 +118,8 @@ func TestAURLTurnsCheckingOff(t *testing.T) {
 }
 
 func TestAnIgnoredProxyIsSaid(t *testing.T) {
-	for args, said := range map[string]bool{"--node h:1": true, "--node 127.0.0.1:1": false, "--node h:1 --via none": false} {
-		if got := resolved(t, strings.Fields(args), []string{"ALL_PROXY=socks5://p:1"}, false).IgnoredProxy(); (got != "") != said {
+	for args, reported := range map[string]bool{"--node h:1": true, "--node 127.0.0.1:1": false, "--node h:1 --via none": false} {
+		if got := resolved(t, strings.Fields(args), []string{"ALL_PROXY=socks5://p:1"}, false).IgnoredProxy(); (got != "") != reported {
 			t.Errorf("%s: %q", args, got)
 		}
 	}

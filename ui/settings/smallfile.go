@@ -15,8 +15,8 @@ import (
 	"dlock/ui/option"
 )
 
-// patience is how long a pipe that was given in place of a file may take.
-const patience = 5 * time.Second
+// pipeTimeout is how long a pipe that was given in place of a file may take.
+const pipeTimeout = 5 * time.Second
 
 // ReadSmall reads up to max bytes of a file that the user has named. It does not hang on endless
 // input: a device is cut off, and a pipe, as from the shell's <(…), has a time limit. It decodes
@@ -40,11 +40,11 @@ func ReadSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 		return nil, nil, errors.New("it is a directory")
 	}
 	// Only what can wait takes a deadline; a regular file needs none.
-	_ = f.SetReadDeadline(time.Now().Add(patience))
+	_ = f.SetReadDeadline(time.Now().Add(pipeTimeout))
 	data, err := io.ReadAll(io.LimitReader(f, max+1))
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, nil, fmt.Errorf("reading timed out after %s", option.ShortDuration(patience))
+		return nil, nil, fmt.Errorf("reading timed out after %s", option.ShortDuration(pipeTimeout))
 	case err != nil:
 		return nil, nil, err
 	case int64(len(data)) > max:

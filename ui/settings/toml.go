@@ -16,7 +16,7 @@ var errTOML = errors.New(`invalid TOML; a value must be a "string" in quotes, a 
 // parseTOML reads a document and returns the line of each key and table in it. With an error the
 // line is that of the fault. No error repeats what is in the document, which may hold a password.
 func parseTOML(data []byte) (root map[string]any, lines map[string]int, line int, err error) {
-	root, data = make(map[string]any), []byte(mendTOML(string(data)))
+	root, data = make(map[string]any), []byte(repairTOML(string(data)))
 	// The limits come first: the decoder's time is quadratic in the number of keys.
 	keys := keyLines{lines: make(map[string]int), line: 1}
 	if err := keys.read(data); err != nil {

@@ -14,8 +14,8 @@ import (
 // tomlPieces matches texts in quotes, a comment, or a word.
 const tomlPieces = `(?s)"""(?:\\.|[^\\])*?"{3,5}|'''.*?'{3,5}|"(?:\\[^\n]|[^"\\\n])*"|'[^'\n]*'|#[^\n]*|[\pL\pM\pN_-]+|\p{Zs}`
 
-// mendTOML rewrites what is not TOML but can mean only one thing. Lines keep their numbers.
-func mendTOML(doc string) string {
+// repairTOML rewrites what is not TOML but can mean only one thing. Lines keep their numbers.
+func repairTOML(doc string) string {
 	return regexp.MustCompile(`\b(?:\w+_file|cacert|cert|key|audit)[\t\p{Zs}]*=[\t\p{Zs}]*"[^"/\n]*[^"/\\\n]"|`+tomlPieces).ReplaceAllStringFunc(doc,
 		func(piece string) string {
 			switch first, _ := utf8.DecodeRuneInString(piece); {
@@ -45,13 +45,13 @@ func windowsPath(s string) string {
 
 // tomlFault names the cause of a parser's complaint about a line, and repeats neither.
 func tomlFault(complaint error, line string) error {
-	said := func(words string) bool { return strings.Contains(complaint.Error(), words) }
+	mentions := func(words string) bool { return strings.Contains(complaint.Error(), words) }
 	switch rewritten := textfile.Rewritten([]byte(line)); {
 	case rewritten != nil:
 		return fmt.Errorf("invalid TOML: %w", rewritten)
 	case !utf8.ValidString(line) || strings.Contains(line, "\x00"):
 		return errors.New("this line is not valid UTF-8; save the file as UTF-8")
-	case said("already"):
+	case mentions("already"):
 		return errors.New("duplicate key or table; remove one of them")
 	case strings.ContainsAny(line, "“”„‘’"):
 		return errors.New(`this line has curly quotes; use "straight" ones`)

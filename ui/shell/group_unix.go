@@ -51,7 +51,7 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	starting.Lock()
 	defer starting.Unlock()
 	g := &group{asks: make(chan struct{}, 1), exited: make(chan struct{})}
-	heeded, err := g.startGuard()
+	notIgnored, err := g.startGuard()
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	// tmux starts programs with these ignored. A command that inherited that would not be
 	// stopped at the terminal, and would write over the screen. A caught signal is not inherited.
 	for name, s := range map[string]os.Signal{"TTIN": syscall.SIGTTIN, "TTOU": syscall.SIGTTOU} {
-		if !strings.Contains(heeded, name) {
+		if !strings.Contains(notIgnored, name) {
 			signal.Notify(make(chan os.Signal, 1), s)
 			defer signal.Ignore(s)
 		}
@@ -78,7 +78,7 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 }
 
 // startGuard returns what the guard prints, once it has set its traps.
-func (g *group) startGuard() (heeded string, err error) {
+func (g *group) startGuard() (notIgnored string, err error) {
 	guard := exec.Command(sh, "-c", guardScript)
 	guard.Env = []string{"PATH=/usr/bin:/bin"}
 	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -93,8 +93,8 @@ func (g *group) startGuard() (heeded string, err error) {
 		return "", err
 	}
 	g.guard, g.id = guard, guard.Process.Pid
-	heeded, _ = bufio.NewReader(ready).ReadString('\n')
-	return heeded, nil
+	notIgnored, _ = bufio.NewReader(ready).ReadString('\n')
+	return notIgnored, nil
 }
 
 func (g *group) wait(p *os.Process) {

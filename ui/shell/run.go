@@ -86,18 +86,18 @@ func (r Runner) run(ctx context.Context, j job) error {
 	l := &loan{from: r.Terminal}
 	defer l.end()
 	for ctx.Err() == nil {
-		said, err := newTail(4 << 10)
+		stderr, err := newTail(4 << 10)
 		if err != nil {
 			return notStarted(err)
 		}
-		g, err := startGroup(j, r.Env, said.w)
+		g, err := startGroup(j, r.Env, stderr.w)
 		if err != nil {
-			said.finish()
+			stderr.finish()
 			return notStarted(err)
 		}
 		err = r.attend(ctx, j, g, l)
 		g.end()
-		words := lastWords(said.finish())
+		words := lastWords(stderr.finish())
 		if failed, ok := errors.AsType[*Error](err); ok {
 			failed.Said = words
 		}

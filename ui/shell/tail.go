@@ -55,11 +55,11 @@ func (t *tail) finish() string {
 
 // lastWords joins the last lines that fit into a message. Banners come first, and
 // causes last.
-func lastWords(said string) string {
+func lastWords(message string) string {
 	const mostLines, mostBytes = 3, 200
 	login := regexp.MustCompile(`://\S*@`) // the user and password in a URL, such as a proxy's
 	var lines []string
-	for line := range strings.Lines(login.ReplaceAllString(said, "://[hidden]@")) {
+	for line := range strings.Lines(login.ReplaceAllString(message, "://[hidden]@")) {
 		line = strings.TrimSuffix(strings.TrimSpace(line), ".")
 		if line != "" {
 			lines = append(lines, strings.ToValidUTF8(line[:min(len(line), mostBytes)], ""))

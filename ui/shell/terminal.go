@@ -49,13 +49,13 @@ func (t *Terminal) Offer(ctx context.Context, try func() (timedOut bool)) {
 
 // AwaitLull returns when done is closed, or no command has had the terminal for a lull. An answer
 // restarts the lull, since one prompt often leads to the next.
-func (t *Terminal) AwaitLull(done <-chan struct{}, lull time.Duration) {
+func (t *Terminal) AwaitLull(done <-chan struct{}, quiet time.Duration) {
 	for {
 		before := t.loans()
 		select {
 		case <-done:
 			return
-		case <-time.After(lull):
+		case <-time.After(quiet):
 		}
 		if t != nil {
 			t.turn <- struct{}{}

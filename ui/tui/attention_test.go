@@ -16,8 +16,8 @@ import (
 // withHighFinding has a HIGH finding on the last node, and lesser ones on the first.
 func withHighFinding(locks ...*inspect.Lock) inspect.Snapshot {
 	s := onNodes(5, locks...)
-	about := func(node, id string, severity inspect.Severity, said, advice string) inspect.NodeFinding {
-		return inspect.NodeFinding{Nodes: []string{node}, Finding: inspect.Finding{ID: id, Severity: severity, Text: said, Advice: advice}}
+	about := func(node, id string, severity inspect.Severity, message, advice string) inspect.NodeFinding {
+		return inspect.NodeFinding{Nodes: []string{node}, Finding: inspect.Finding{ID: id, Severity: severity, Text: message, Advice: advice}}
 	}
 	s.Findings = []inspect.NodeFinding{
 		about("n5", "eviction", inspect.High, "n5 evicts any key (allkeys-lru) when memory is full: a lock can be evicted before it expires.",

@@ -52,15 +52,15 @@ func contendedAt(second int, traced bool) inspect.Snapshot {
 	if !traced {
 		return s
 	}
-	heard := inspect.Heard{
+	traceResult := inspect.Heard{
 		At: at, For: at.Sub(t0), Acquisitions: present, Continuous: true, Wait: 2 * turn,
 		Holders: []inspect.HeardClient{{Addr: clientOfTurn(present), Token: tokenOfTurn(present), Certain: true, At: l.HeldSince}},
 	}
 	for n := present + 1; n <= present+2; n++ {
-		heard.Waiters = append(heard.Waiters, inspect.HeardClient{Addr: clientOfTurn(n), Certain: true, Count: 1, At: at})
+		traceResult.Waiters = append(traceResult.Waiters, inspect.HeardClient{Addr: clientOfTurn(n), Certain: true, Count: 1, At: at})
 		past.Waits = append(past.Waits, inspect.TracedWait{Addr: clientOfTurn(n), First: startOf(n - 2), Last: at, Count: 1})
 	}
-	s.Locks[0] = l.WithHeard(heard)
+	s.Locks[0] = l.WithHeard(traceResult)
 	s.Locks[0].Traced = past
 	return s
 }

@@ -103,8 +103,8 @@ func (f *fleet) message(sc *screen.Context) string {
 		if words.QuorumLost(t) && !panel {
 			return sc.MessageLine(sc.Alarm, a.name()+": "+a.counts.Quorum(&a.shown))
 		}
-		if said := cmp.Or(a.broken, a.lost.Text(sc.Now), fn.OnlyIf(!panel && a.view != viewFindings, a.screenContext().NodeTrouble())); said != "" {
-			return sc.MessageLine(sc.Weak, a.name()+": "+said)
+		if message := cmp.Or(a.broken, a.lost.Text(sc.Now), fn.OnlyIf(!panel && a.view != viewFindings, a.screenContext().NodeTrouble())); message != "" {
+			return sc.MessageLine(sc.Weak, a.name()+": "+message)
 		}
 	}
 	return f.focus.restingLine(sc)

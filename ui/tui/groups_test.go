@@ -157,13 +157,13 @@ func TestMutingAGroupFromTheScreen(t *testing.T) {
 }
 
 func TestOnlyASavedMuteIsSaidToLast(t *testing.T) {
-	for said, c := range map[string]Config{
+	for message, c := range map[string]Config{
 		"muted unconfirmed alarms, also in later runs, of lock:order:*": {SaveMuted: func([]string) error { return nil }},
 		"muted unconfirmed alarms of lock:order:*":                      {},
 	} {
 		s := foldedScreen(t, 120, 36, c, shop(1000, 0))
 		s.press("G", "I")
-		s.mustShow(said)
+		s.mustShow(message)
 	}
 }
 

@@ -25,8 +25,8 @@ type HolderAsker interface {
 }
 
 type holdersAnsweredMsg struct {
-	inquiry *screen.Inquiry
-	answers map[screen.HoldID]holder.Answer
+	holderCheck *screen.Inquiry
+	answers     map[screen.HoldID]holder.Answer
 }
 
 func (a *App) asksHolders() bool {
@@ -34,8 +34,8 @@ func (a *App) asksHolders() bool {
 	return can
 }
 
-// noInquiry is why the holder command cannot be run for the selected lock.
-func (a *App) noInquiry() text.Safe {
+// noHolderCheck is why the holder command cannot be run for the selected lock.
+func (a *App) noHolderCheck() text.Safe {
 	switch l := a.subject(); {
 	case !a.asksHolders():
 		return "set --holder-command to check holders"
@@ -59,11 +59,11 @@ func (a *App) askHolder() cmd {
 	if len(holds) == 0 {
 		return nil
 	}
-	_, ask := a.inquire(holds)
+	_, ask := a.checkHolders(holds)
 	return ask
 }
 
-func (a *App) inquire(holds []holder.Hold) (*screen.Inquiry, cmd) {
+func (a *App) checkHolders(holds []holder.Hold) (*screen.Inquiry, cmd) {
 	if a.inquiries == nil {
 		a.inquiries = make(screen.Inquiries)
 	}
@@ -84,8 +84,8 @@ func (a *App) inquire(holds []holder.Hold) (*screen.Inquiry, cmd) {
 }
 
 func (a *App) onHoldersAnswered(m holdersAnsweredMsg) {
-	m.inquiry.Answers = m.answers
-	a.dialog.OnAnswers(m.inquiry)
+	m.holderCheck.Answers = m.answers
+	a.dialog.OnAnswers(m.holderCheck)
 	if l := a.subject(); l != nil && !a.asking() && a.view == viewLocks && !a.showsPanel() {
 		a.say(notice{text: words.Join("; ", fn.Map(a.screenContext().HolderFacts(l), screen.FactText)...)})
 	}

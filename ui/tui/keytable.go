@@ -133,7 +133,7 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 				do: (*App).toggleSampling, off: (*App).noSampling, undo: (*App).nextSamplingStep,
 				idle: func(a *App) bool { return a.sampling == nil && (a.shown.Target.Up() == 0 || !a.shown.Target.Samples()) }},
 			{name: "alive", keys: keys{"i"}, in: viewLocks | viewDetail, group: groupWrite, label: "check holder liveness", hint: "check", weight: 63,
-				do: (*App).askHolder, off: (*App).noInquiry},
+				do: (*App).askHolder, off: (*App).noHolderCheck},
 			{name: "all", keys: keys{"a"}, in: viewLocks, group: groupFind, label: "search all keys", do: (*App).toggleSearch, off: (*App).noSearch},
 			{name: "next-db", keys: keys{"b"}, in: viewLocks, group: groupFind, label: "next database", do: (*App).nextDatabase, off: (*App).noDatabases},
 			{name: "refresh", keys: keys{"r", "ctrl+r"}, group: groupShow, label: "refresh now", hint: "refresh", weight: 20, do: (*App).readAgain},

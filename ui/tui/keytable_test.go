@@ -101,12 +101,12 @@ func TestKeysThatSort(t *testing.T) {
 }
 
 func TestKeysWithNothingToDoSaySo(t *testing.T) {
-	for keys, said := range map[string]string{
+	for keys, message := range map[string]string{
 		"G n": "no problems below; press N to search up", "g N": "no problems above; press n to search down",
 	} {
 		s := loaded(t, 80, 24, Config{})
 		s.press(strings.Fields(keys)...)
-		s.mustShow(said)
+		s.mustShow(message)
 	}
 }
 

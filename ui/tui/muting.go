@@ -124,9 +124,9 @@ func (a *App) unmuteBy(arg string) cmd {
 	return batch(next...)
 }
 
-func (a *App) setMutes(globs []string, said text.Safe) cmd {
+func (a *App) setMutes(globs []string, message text.Safe) cmd {
 	a.mutes.globs, a.mutes.series = globs, nil
-	a.tell(said)
+	a.tell(message)
 	save := a.conf.SaveMuted
 	return batch(a.fillLocks(), a.backend.guarded(func() tea.Msg {
 		if save == nil {

@@ -183,7 +183,7 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 		}
 	}
 	if e.Inquire != nil {
-		q, ask := a.inquire(e.Inquire)
+		q, ask := a.checkHolders(e.Inquire)
 		a.dialog.OnInquiry(q)
 		cmds = append(cmds, ask)
 	}

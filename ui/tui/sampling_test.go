@@ -13,7 +13,7 @@ import (
 )
 
 // sampledLock is a snapshot with one stuck lock whose token names no owner.
-func sampledLock(heard *inspect.Heard) inspect.Snapshot {
+func sampledLock(traced *inspect.Heard) inspect.Snapshot {
 	const token = "zfaY5ErJ/3P7VIvRRK2S5Q=="
 	expiry := inspect.Expiry{At: t0.Add(time.Hour)}
 	l := &inspect.Lock{
@@ -22,11 +22,11 @@ func sampledLock(heard *inspect.Heard) inspect.Snapshot {
 		Owners: []inspect.Owner{{Token: token, Holds: true, Count: 1, Votes: []string{"n1"}, Loss: expiry, Expiry: expiry}},
 		Copies: []inspect.Copy{{Node: "n1", Answer: inspect.AnswerHeld, Token: token, HasToken: true, Type: "string", Expiry: expiry, SampledAt: t0}},
 	}
-	if heard != nil {
-		for i := range heard.Holders {
-			heard.Holders[i].Token = token
+	if traced != nil {
+		for i := range traced.Holders {
+			traced.Holders[i].Token = token
 		}
-		l = l.WithHeard(*heard)
+		l = l.WithHeard(*traced)
 	}
 	nodes := []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp, SampledAt: t0}}
 	return inspect.Snapshot{
@@ -41,7 +41,7 @@ func TestSamplesOnTheScreen(t *testing.T) {
 		return []inspect.HeardClient{{Addr: "10.2.4.17:5122", Certain: certain, At: at, Name: "web\x1b[2J"}}
 	}
 	for name, c := range map[string]struct {
-		heard        *inspect.Heard
+		traced       *inspect.Heard
 		list, detail []string
 		addr         string
 	}{
@@ -56,7 +56,7 @@ func TestSamplesOnTheScreen(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range [][2]int{{80, 24}, {120, 36}} {
 				s := newScreen(t, size[0], size[1], plain, Config{Sample: func(context.Context, []string) error { return nil }})
-				s.load(sampledLock(c.heard))
+				s.load(sampledLock(c.traced))
 				s.press("j")
 				for _, want := range c.list {
 					s.mustShow(want)

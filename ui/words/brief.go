@@ -43,7 +43,7 @@ func (b Briefing) findingsKey() text.Safe { return cmp.Or(b.FindingsKey, "4") }
 func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	status, d := l.Status(), Describe(b, l)
 	r := Brief{Head: Fact{Label: StatusWord(wording.OnScreen(status)), Text: b.Why(b.Snapshot, l, b.Now)}}
-	told := explain(&r, l, status)
+	explained := explain(&r, l, status)
 	r.Do.Label, r.Do.Kind = "action", FactAction
 	// What is unknown gets no line of its own. One hint says how to find it out.
 	hint := Fact{Label: "hint", Kind: FactAction, Text: b.traceHint(l)}
@@ -84,7 +84,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 		r.Facts = append(r.Facts, Fact{Label: "group", Text: wording.GroupSummary(g, b.Snapshot.Interval)})
 	}
 	for _, f := range l.Findings {
-		if f.ID != told && !evidence.KindOf(f.ID).Is(evidence.Restated) {
+		if f.ID != explained && !evidence.KindOf(f.ID).Is(evidence.Restated) {
 			r.Facts = append(r.Facts, Fact{Kind: FactNote, Label: "note", Text: Prose(f.Text)})
 		}
 	}
@@ -112,7 +112,7 @@ func (b Briefing) knownWaiters(l *inspect.Lock) Fact {
 
 // waiting names who is next in line.
 func (b Briefing) waiting(l *inspect.Lock) Fact {
-	if f, ok := b.heardWaiting(l); ok {
+	if f, ok := b.tracedWaiting(l); ok {
 		return f
 	}
 	f, n := Fact{Label: "waiters"}, l.Waiters.Value

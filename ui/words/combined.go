@@ -19,13 +19,13 @@ func Combined(releases []*Release) *Release {
 		}
 		for _, n := range r.Nodes {
 			i := slices.IndexFunc(all.Nodes, func(o inspect.NodeOutcome) bool { return o.Node == n.Node && o.Key == n.Key })
-			if i >= 0 && r.Planned(n) && (!all.Planned(n) || graver(n.Outcome, all.Nodes[i].Outcome)) {
+			if i >= 0 && r.Planned(n) && (!all.Planned(n) || moreSerious(n.Outcome, all.Nodes[i].Outcome)) {
 				all.Nodes[i] = n
 			}
 		}
 		all.Plan.Steps = append(all.Plan.Steps, r.Plan.Steps...)
 		all.Reacquired = all.Reacquired || r.Reacquired && !all.Freed
-		if graver(r.Outcome, all.Outcome) {
+		if moreSerious(r.Outcome, all.Outcome) {
 			all.Outcome = r.Outcome
 		}
 	}
@@ -35,9 +35,9 @@ func Combined(releases []*Release) *Release {
 	return &all
 }
 
-// graver reports whether outcome a must be reported rather than b: a token that may still
+// moreSerious reports whether outcome a must be reported rather than b: a token that may still
 // be there comes before one that was deleted.
-func graver(a, b inspect.Outcome) bool {
+func moreSerious(a, b inspect.Outcome) bool {
 	order := []inspect.Outcome{inspect.OutAlreadyGone, inspect.OutReleased, inspect.OutChanged, inspect.OutNotReached, inspect.OutRefused, inspect.OutCameBack}
 	return slices.Index(order, a) > slices.Index(order, b)
 }

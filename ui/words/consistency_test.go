@@ -105,8 +105,8 @@ func TestAnUndoIsNoSignOfLife(t *testing.T) {
 	l, b := heldOnOneServer()
 	l.History = []inspect.Event{{At: l.HeldSince.Add(-time.Second), Kind: inspect.Operator, Token: l.Owners[0].Token, Text: "undo: restored on 1 of 1 nodes"}}
 	mustRead(t, SignText(l, b.Now), "unknown: lock restored by undo 1s ago")
-	if life, said := Alive(l, time.Time{}, b.Now); life != LifeUnknown {
-		t.Error(said)
+	if liveness, message := Alive(l, time.Time{}, b.Now); liveness != LifeUnknown {
+		t.Error(message)
 	}
 	l.History[0].Text = "undo: not restored; too late"
 	mustRead(t, SignText(l, b.Now), "unknown: no renewal observed yet; acquired 1s ago")

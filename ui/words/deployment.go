@@ -65,7 +65,7 @@ func advising(h headline, head Fact, do text.Safe, note Fact) candidate {
 	return candidate{headline: h, Brief: Brief{Head: head, Do: Fact{Text: do}}, note: note}
 }
 
-func note(said text.Safe) Fact { return Fact{Label: "note", Text: said} }
+func note(message text.Safe) Fact { return Fact{Label: "note", Text: message} }
 
 const (
 	hangAdvice text.Safe = "If a client is blocked, press / to find its lock."
@@ -138,10 +138,10 @@ func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 		all = append(all, advising(headBareQuorum, head, Prose(f.Advice), Fact{}))
 	}
 	if found := b.Snapshot.Findings; len(found) > 0 && found[0].Severity == inspect.High {
-		said := Prose(found[0].Text)
-		short := b.Fitter().Truncate(said, 55)
-		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said, Short: short},
-			"Press "+b.findingsKey()+" to view findings.", Fact{Label: "note", Text: said, Short: short}))
+		message := Prose(found[0].Text)
+		short := b.Fitter().Truncate(message, 55)
+		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: message, Short: short},
+			"Press "+b.findingsKey()+" to view findings.", Fact{Label: "note", Text: message, Short: short}))
 	}
 	return all
 }
@@ -169,8 +169,8 @@ func (b Briefing) lockCandidates(c Census) (all []candidate) {
 		all = append(all, polled)
 	}
 	if s := c.hints.severe; s.n > 0 {
-		said := b.some(s) + Verb(s.n, " has", " have") + " a HIGH finding"
-		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: said}, "Press "+b.findingsKey()+" to view findings.", note(said)))
+		message := b.some(s) + Verb(s.n, " has", " have") + " a HIGH finding"
+		all = append(all, advising(headFinding, Fact{Label: "WARNING", Text: message}, "Press "+b.findingsKey()+" to view findings.", note(message)))
 	}
 	switch s, status := c.hints.worst, c.hints.status; {
 	case s.n == 0:
@@ -178,9 +178,9 @@ func (b Briefing) lockCandidates(c Census) (all []candidate) {
 		all = append(all, advising(headProblem, Fact{Label: StatusWord(status), Text: b.some(s) + ": " + meanings[status.Name]}, details[1:], Fact{}))
 	default:
 		oldest := b.Fitter().TruncateMiddle(b.Key(s.oldest.ID.Key), 30) + " held for " + b.HeldSteady(s.oldest, b.Now)
-		said := oldest + when(s.n > 1, "; state:long-held lists all "+text.Count(s.n))
-		long := advising(headLongHeld, Fact{Label: StatusWord(status), Text: said, Short: oldest},
-			"If clients are blocked, check if "+b.suspect(s.oldest)+" is still running.", Fact{Label: "longest", Text: said, Short: b.some(s)})
+		message := oldest + when(s.n > 1, "; state:long-held lists all "+text.Count(s.n))
+		long := advising(headLongHeld, Fact{Label: StatusWord(status), Text: message, Short: oldest},
+			"If clients are blocked, check if "+b.suspect(s.oldest)+" is still running.", Fact{Label: "longest", Text: message, Short: b.some(s)})
 		long.traces = true
 		all = append(all, long)
 	}
@@ -227,8 +227,8 @@ func (b Briefing) gapCandidates(c Census) (all []candidate) {
 		all = append(all, unseen)
 	}
 	if n := c.hints.unsure; n > 0 {
-		said := "waiters unknown for " + Plural(n, "possible lock", "possible locks")
-		unsure := advising(headUnseen, Fact{Label: NoAlarm, Text: said}, hangAdvice, Fact{})
+		message := "waiters unknown for " + Plural(n, "possible lock", "possible locks")
+		unsure := advising(headUnseen, Fact{Label: NoAlarm, Text: message}, hangAdvice, Fact{})
 		unsure.traces = true
 		all = append(all, unsure)
 	}

@@ -63,12 +63,12 @@ var AllConditions = []Condition{
 //
 // Deprecated: Use [inspect.Lock.Status].
 func ConditionRank(l *inspect.Lock) int {
-	const contended, atRisk, reacquired, perhaps, expired = 2, 3, 9, 14, 15
+	const contended, atRisk, reacquired, possible, expired = 2, 3, 9, 14, 15
 	switch s := l.Status(); {
 	case l.State == inspect.Expired && s.Name != inspect.StatusHot:
 		return expired
 	case !l.Sure():
-		return perhaps
+		return possible
 	case s.Name == inspect.StatusBlocking && s.Unconfirmed:
 		return contended
 	case s.Name == inspect.StatusTwoHolders && (!s.Unconfirmed || findingOf(l, evidence.FindingRetaken).Severity == inspect.High):
@@ -164,13 +164,13 @@ const (
 //
 // Deprecated: Use [inspect.Lock.Sign], and the [FactLiveness] of [Describe].
 func Alive(l *inspect.Lock, _, now time.Time) (Life, text.Safe) {
-	life := LifeUnknown
+	liveness := LifeUnknown
 	if sign := l.Sign(now); sign.Alive() {
-		life = LifeAlive
+		liveness = LifeAlive
 	} else if sign.Silent() {
-		life = LifeSilent
+		liveness = LifeSilent
 	}
-	return life, SignText(l, now)
+	return liveness, SignText(l, now)
 }
 
 // whose is the letter of a token's owner, with a space; "" if the lock has one owner only, or none

@@ -90,8 +90,8 @@ func DescribeOwner(b Briefing, l *inspect.Lock, o inspect.Owner) Fact {
 
 // tracedAddress names an owner whose value has no name by what a trace has shown, if anything.
 func tracedAddress(l *inspect.Lock, o inspect.Owner) text.Safe {
-	c, heard := l.HeardHolder(o.Token)
-	return when(heard && o.Called() == "" && len(o.Votes) > 0, when(!c.Certain, "likely ")+ClientHost(c))
+	c, traced := l.HeardHolder(o.Token)
+	return when(traced && o.Called() == "" && len(o.Votes) > 0, when(!c.Certain, "likely ")+ClientHost(c))
 }
 
 // HeldBy is [Voice.Owners], with a traced address or a labelled token in place of the only name.
@@ -175,8 +175,8 @@ func (b Briefing) expiry(l *inspect.Lock) Fact {
 // Facts returns the facts about a lock that `dlock get` and the detail view print alike, after
 // their own. A label has at most 9 lower-case letters.
 func Facts(l *inspect.Lock, now time.Time) []Fact {
-	habits, kind := l.Habits, Fact{Label: "library", Text: Join(", ", Kind(l)...)}
-	habits.Endless = habits.Endless && l.Expiry.Never // such libraries also accept a TTL
+	behaviour, kind := l.Habits, Fact{Label: "library", Text: Join(", ", Kind(l)...)}
+	behaviour.Endless = behaviour.Endless && l.Expiry.Never // such libraries also accept a TTL
 	if l.Has(inspect.Data) {
 		kind = Fact{Label: "type", Text: Prose(l.Type)}
 	}
@@ -190,7 +190,7 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 		{Label: "accessed", Text: when(idle, wholeSeconds(l.Idle.Value)+" ago (possibly by dlock)")},
 		kind,
 		{Kind: FactGuess, Text: when(!l.Has(inspect.Data), Doubt(l))},
-		{Label: "behavior", Text: when(l.State != inspect.Expired, Habits(habits))},
+		{Label: "behavior", Text: when(l.State != inspect.Expired, Habits(behaviour))},
 		{Kind: FactStats, Label: "stats", Text: Stats(l.Stats) + when(wasHot && Stats(l.Stats) != "", "; excludes holds shorter than a refresh")},
 	}, func(f Fact) bool { return f.Text == "" })
 }

@@ -64,8 +64,8 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 // LikelyWaiters counts the traced waiters, if the lock has no confirmed ones.
 func LikelyWaiters(l *inspect.Lock) int { return l.Demand().LikelyWaiters }
 
-// heardWaiting is the fact about waiters, if samples show more than the lock does.
-func (b Briefing) heardWaiting(l *inspect.Lock) (f Fact, ok bool) {
+// tracedWaiting is the fact about waiters, if samples show more than the lock does.
+func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	h := l.Heard
 	if fromLibrary := l.Waiters.Known && !l.WaitersHeard(); h == nil || fromLibrary || len(h.Waiters) == 0 && l.LikelyAwaited() {
 		return f, false

@@ -124,8 +124,8 @@ func TestAliveHint(t *testing.T) {
 	idle := forever
 	idle.Idle = inspect.Known(time.Hour)
 	// Its time to live says nothing about how often its holder shows up.
-	habit, stopped := base, renewed
-	habit.FullTTL, habit.Habits.Renews = 10*time.Minute, 15*time.Second
+	usual, stopped := base, renewed
+	usual.FullTTL, usual.Habits.Renews = 10*time.Minute, 15*time.Second
 	stopped.FullTTL, stopped.RenewalPeriod, stopped.LastRenewal = 10*time.Minute, 10*time.Second, ago(time.Minute)
 	newcomer := base
 	newcomer.HeldSince = ago(2 * time.Second)
@@ -140,8 +140,8 @@ func TestAliveHint(t *testing.T) {
 		"renewed long ago":    {quietOne, ago(time.Hour), LifeSilent},
 		"never renewed":       {base, ago(time.Hour), LifeUnknown},
 		"just began to look":  {base, ago(time.Second), LifeUnknown},
-		"renews by habit":     {habit, ago(40 * time.Second), LifeUnknown},
-		"habit, just looked":  {habit, ago(10 * time.Second), LifeUnknown},
+		"renews by habit":     {usual, ago(40 * time.Second), LifeUnknown},
+		"habit, just looked":  {usual, ago(10 * time.Second), LifeUnknown},
 		"renewals stopped":    {stopped, ago(time.Hour), LifeSilent},
 		"no expiry":           {forever, ago(time.Hour), LifeUnknown},
 		"no expiry and idle":  {idle, ago(time.Hour), LifeUnknown},

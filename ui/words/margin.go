@@ -36,25 +36,25 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 		return members
 	}
 	n, up, votes := len(t.Nodes), t.Up(), s.Voting()
-	said := Number(up) + " of " + Number(n) + noun + cmp.Or(when(t.Unreadable() > 0, " readable"), " up")
+	message := Number(up) + " of " + Number(n) + noun + cmp.Or(when(t.Unreadable() > 0, " readable"), " up")
 	if t.Topology == inspect.Sentinel && n == 1 && t.Nodes[0].Replicas.Known && up == 1 {
 		return "primary up, " + Plural(t.Nodes[0].Replicas.Value, "replica", "replicas")
 	}
 	if n == 1 || t.Topology == inspect.Cluster {
-		return said
+		return message
 	}
-	said += when(votes < up, ", "+Number(votes)+" can vote") + ", quorum " + Number(t.Quorum)
+	message += when(votes < up, ", "+Number(votes)+" can vote") + ", quorum " + Number(t.Quorum)
 	switch spare, exception := votes-t.Quorum, c.exception(s); {
 	case Pending(t):
-		return said
+		return message
 	case exception != "":
-		return said + ": " + exception
+		return message + ": " + exception
 	case spare < 0:
-		return said + ": " + Outage(t)
+		return message + ": " + Outage(t)
 	case spare == 0:
-		return said + ": no redundancy" + when(votes < n, " left") + forDlockClients(s)
+		return message + ": no redundancy" + when(votes < n, " left") + forDlockClients(s)
 	default:
-		return said + ": tolerates " + Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures") + forDlockClients(s)
+		return message + ": tolerates " + Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures") + forDlockClients(s)
 	}
 }
 

@@ -91,13 +91,13 @@ func (v Voice) Outcome(r *Release) text.Safe {
 	case r.Outcome == inspect.OutNotReached && r.FailedOver():
 		return when(!v.Live, "not confirmed. ") + "A failover interrupted the release; check the lock and try again after the failover."
 	case v.Live:
-		return Join(" ", r.done(where), v.aftermath(r))
+		return Join(" ", r.done(where), v.stateAfter(r))
 	}
 	if deleted := r.Count(inspect.OutReleased); deleted > 0 && r.Plan.Does == "" && (r.Outcome == inspect.OutNotReached || r.Outcome == inspect.OutRefused) {
 		// The outcome is that of most nodes, and would read as if nothing had changed.
-		return Join(". ", "released on only "+Number(deleted)+" of "+Number(len(r.Nodes))+" nodes", v.aftermath(r))
+		return Join(". ", "released on only "+Number(deleted)+" of "+Number(len(r.Nodes))+" nodes", v.stateAfter(r))
 	}
-	return Join(". ", Prose(string(r.Outcome))+where, v.aftermath(r))
+	return Join(". ", Prose(string(r.Outcome))+where, v.stateAfter(r))
 }
 
 // WhySuperseded is [WhatChanged] for a holder that was active after the lock was read.
@@ -171,8 +171,8 @@ func (r *Release) done(where text.Safe) text.Safe {
 	return "No node was reachable."
 }
 
-// aftermath says whether the lock is free now, or who holds it.
-func (v Voice) aftermath(r *Release) text.Safe {
+// stateAfter says whether the lock is free now, or who holds it.
+func (v Voice) stateAfter(r *Release) text.Safe {
 	deleted, silent, others := r.Count(inspect.OutReleased), r.Count(inspect.OutNotReached), v.Others(r)
 	next, _ := r.After.Holder()
 	old := next.Token == r.Plan.Token || slices.ContainsFunc(r.Before.Owners, func(o inspect.Owner) bool { return o.Token == next.Token })

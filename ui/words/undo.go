@@ -51,16 +51,16 @@ func UndoChance(p *inspect.Plan, l *inspect.Lock, now time.Time) text.Safe {
 
 // UndoCaveat says what an undo cannot do for these plans.
 func UndoCaveat(plans ...inspect.Plan) text.Safe {
-	said := text.Safe("The holder is not notified. If it has already stopped, ")
+	message := text.Safe("The holder is not notified. If it has already stopped, ")
 	if slices.ContainsFunc(plans, func(p inspect.Plan) bool { return p.Lease.Never }) {
-		said += "a restored lock with no TTL blocks other clients until it is released again."
+		message += "a restored lock with no TTL blocks other clients until it is released again."
 	} else {
-		said += "the restored lock blocks other clients until it expires or is released again."
+		message += "the restored lock blocks other clients until it expires or is released again."
 	}
 	if slices.ContainsFunc(plans, func(p inspect.Plan) bool { return p.Library != dialect.Dlock }) {
-		said += " Another client may have held it in the meantime."
+		message += " Another client may have held it in the meantime."
 	}
-	return said
+	return message
 }
 
 // LeaseLeft says for how long an undo puts a lock back.
@@ -91,12 +91,12 @@ func (v Voice) Undone(r *inspect.Result, now time.Time) text.Safe {
 			failed = grouped(failed, StepGroup{LeftAlone: Prose(n.Detail) + copyLeft(n.Expiry, now)}, n.Node)
 		}
 	}
-	said := Join(": ", "not restored", Prose(r.Why))
+	message := Join(": ", "not restored", Prose(r.Why))
 	if len(takenBack) > 0 {
-		said += ". Writes to " + Listed(takenBack) + " were rolled back"
+		message += ". Writes to " + Listed(takenBack) + " were rolled back"
 	}
 	for _, g := range failed {
-		said += ". " + Listed(g.Nodes) + ": " + g.LeftAlone
+		message += ". " + Listed(g.Nodes) + ": " + g.LeftAlone
 	}
-	return said
+	return message
 }

@@ -53,16 +53,16 @@ const RefusalAdvice text.Safe = "set DLOCK_PASSWORD, and --user where the server
 
 // Remedy is what to do about a node that dlock cannot read, "" if its error does not tell.
 func Remedy(t inspect.Target, n *inspect.NodeStatus) text.Safe {
-	switch said := strings.ToLower(n.Error); {
-	case strings.Contains(said, "auth"), strings.Contains(said, "wrongpass"):
+	switch message := strings.ToLower(n.Error); {
+	case strings.Contains(message, "auth"), strings.Contains(message, "wrongpass"):
 		return "set DLOCK_PASSWORD, and --user if the server has user accounts"
 	case !t.OnRedis():
 		return ""
-	case strings.Contains(said, "busy "):
+	case strings.Contains(message, "busy "):
 		return "wait for the script, or stop it with SCRIPT KILL"
-	case strings.Contains(said, "max number of clients"):
+	case strings.Contains(message, "max number of clients"):
 		return "close idle connections, or raise maxclients"
-	case strings.Contains(said, "noperm"):
+	case strings.Contains(message, "noperm"):
 		return "grant this user SCAN and PTTL on the lock keys"
 	}
 	return ""

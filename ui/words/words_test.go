@@ -33,8 +33,8 @@ func TestArmWordCanBeTyped(t *testing.T) {
 }
 
 func TestWhyClaimsNoMoreThanIsKnown(t *testing.T) {
-	unknown := func(untold int, copies ...inspect.Copy) inspect.Lock {
-		return inspect.Lock{State: inspect.Unknown, Copies: copies, Votes: inspect.Votes{Of: len(copies), Need: len(copies)/2 + 1, Unreachable: untold}}
+	unknown := func(unknownVotes int, copies ...inspect.Copy) inspect.Lock {
+		return inspect.Lock{State: inspect.Unknown, Copies: copies, Votes: inspect.Votes{Of: len(copies), Need: len(copies)/2 + 1, Unreachable: unknownVotes}}
 	}
 	beside := func(c inspect.Companion, found ...inspect.Finding) inspect.Lock {
 		return inspect.Lock{State: inspect.Expired, Companion: &c, Findings: found}

@@ -9,8 +9,8 @@ import (
 // them apart by the other holds of the group. They are functions, since Group's methods are a released API.
 
 const (
-	// habitRatio is the factor by which the usual ending must outnumber the other.
-	habitRatio = 9
+	// usualEndingRatio is the factor by which the usual ending must outnumber the other.
+	usualEndingRatio = 9
 	// minConstantReleases is how many releases show that keys with a constant value are meant to be released.
 	minConstantReleases = 5
 	// minTTLsWatched is for how long such keys must have been watched. Releases come sooner than expiries,
@@ -33,11 +33,11 @@ func ExpiryIsAlarm(g *Group, h Hold) bool {
 		return g.Released >= minConstantReleases
 	}
 	if h.Constant { // the keys of a busy group expire together by chance, so each expiry counts
-		releases := g.Released >= minConstantReleases && g.Released >= habitRatio*(g.Expired-g.Late-1)
+		releases := g.Released >= minConstantReleases && g.Released >= usualEndingRatio*(g.Expired-g.Late-1)
 		return releases && g.Watched > minTTLsWatched*h.TTL && !g.endsAtRandom(h.TTL)
 	}
 	givenUp := g.Released + g.Late
-	nearlyAllExpire := g.abandoned()-1 >= habitRatio*max(1, givenUp)
+	nearlyAllExpire := g.abandoned()-1 >= usualEndingRatio*max(1, givenUp)
 	return (givenUp > 0 || g.Upkeep) && !nearlyAllExpire
 }
 
@@ -84,7 +84,7 @@ func ExpiresByDesign(g *Group, tried bool) bool {
 		return false
 	}
 	// Polling misses short holds, and so sees only the crashes of a fast job. That counts as one release.
-	need := habitRatio * (g.Released + g.Late + 1)
+	need := usualEndingRatio * (g.Released + g.Late + 1)
 	if tried {
 		need *= 2
 	}

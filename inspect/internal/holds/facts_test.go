@@ -181,7 +181,7 @@ func TestWhatKeepsARuleFromDeciding(t *testing.T) {
 		"an estimate and retries":     {0, estimated(Demand{Refused: 2}), true},
 		"a watchdog that has stopped": {0, func(r *Running) { r.Renewals.Last, r.Renewals.LibraryPeriod = h.now.Add(-m), 10*s }, true},
 	} {
-		if v := h.judge(c.age, c.change); v.Stuck() != c.stuck {
+		if v := h.verdict(c.age, c.change); v.Stuck() != c.stuck {
 			t.Errorf("%s: %+v", name, v)
 		}
 	}

@@ -17,8 +17,8 @@ func (c *contribution) learnFromRelease(g *Group, h *Hold, now time.Time) {
 	g.LastRelease = later(g.LastRelease, h.End)
 	d := h.duration()
 	// A second observation of the hold must not be compared with the first.
-	if !c.judged {
-		c.judged, c.outlier = true, g.isOutlier(h, now) && !g.repeatsOutlier(h)
+	if !c.compared {
+		c.compared, c.outlier = true, g.isOutlier(h, now) && !g.repeatsOutlier(h)
 	}
 	if c.outlier {
 		if !h.Start.Before(g.OutlierAt) || g.Outlier == 0 { // otherwise slow jobs that overlap would never repeat one

@@ -105,11 +105,11 @@ func TestOneLongHoldEndsNoAlarm(t *testing.T) {
 	const s = time.Second
 	alarmed := func(r *Running) { r.Alarmed = true }
 	h := released(s, s, s, 44*s)
-	if !h.judge(time.Minute, alarmed).Overdue || h.judge(time.Minute, nil).Overdue {
+	if !h.verdict(time.Minute, alarmed).Overdue || h.verdict(time.Minute, nil).Overdue {
 		t.Errorf("after one long hold: %+v", h.group())
 	}
 	h.end(40*s, Released)
-	if h.judge(time.Minute, alarmed).Overdue {
+	if h.verdict(time.Minute, alarmed).Overdue {
 		t.Errorf("after two: %+v", h.group())
 	}
 }

@@ -22,7 +22,7 @@ const (
 type groupTable struct {
 	groups Groups
 	edited map[string]*Group // copies, changed since the last publish
-	// changed has the patterns of the published groups whose [habit] has changed.
+	// changed has the patterns of the published groups whose [verdictInputs] has changed.
 	changed map[string]struct{}
 	// ttlVotes is by how many holds a group's usual TTL leads others, up to maxTTLVotes.
 	ttlVotes map[string]int
@@ -41,7 +41,7 @@ type contribution struct {
 	longest, longestBefore time.Duration
 	// These are about a release: judged says that it was compared with the limit, with the result outlier, and
 	// conclusive that it counts towards the group's history.
-	judged, outlier, conclusive bool
+	compared, outlier, conclusive bool
 }
 
 // Count returns n with one more hold.
@@ -230,7 +230,7 @@ func (t *groupTable) publish(now time.Time) {
 	all := slices.DeleteFunc(slices.Clone(t.groups), func(g *Group) bool { return t.edited[g.Pattern] != nil })
 	for _, g := range t.edited {
 		all = append(all, g.withMedian())
-		if habitOf(g, now) != habitOf(t.groups.named(g.Pattern), now) {
+		if verdictInputsOf(g, now) != verdictInputsOf(t.groups.named(g.Pattern), now) {
 			t.markChanged(g.Pattern)
 		}
 	}

@@ -229,8 +229,8 @@ func (c Contention) Convoy() bool {
 	return c.Waiters >= MinConvoy && c.Rate > 0 && c.Hold > 0 && max(c.Wait, c.LongWait) >= max(minConvoyWait, convoyFactor*c.Hold)
 }
 
-// habit is all that the verdicts take from a group. Its locks need a new verdict when that changes.
-type habit struct {
+// verdictInputs is all that the verdicts take from a group. Its locks need a new verdict when that changes.
+type verdictInputs struct {
 	limit, alarmLimit, ttl      time.Duration
 	keepsConnections, mixedTTLs bool
 	byDesign, byDesignIfTried   bool
@@ -238,11 +238,11 @@ type habit struct {
 	usedAsLock, hasLockTTL      bool
 }
 
-func habitOf(g *Group, now time.Time) habit {
+func verdictInputsOf(g *Group, now time.Time) verdictInputs {
 	if g == nil {
-		return habit{}
+		return verdictInputs{}
 	}
-	h := habit{
+	h := verdictInputs{
 		limit: limit(g, now), ttl: g.agreedTTL(), keepsConnections: g.keepsConnections(), mixedTTLs: g.MixedTTLs,
 		byDesign: ExpiresByDesign(g, false), byDesignIfTried: ExpiresByDesign(g, true), usedAsLock: g.UsedAsLock,
 	}

@@ -33,8 +33,8 @@ func released(durations ...time.Duration) *history {
 	return h
 }
 
-// judge is the verdict on a hold of this age with a TTL of a day, after change.
-func (h *history) judge(age time.Duration, change func(*Running)) Verdict {
+// verdict is the verdict on a hold of this age with a TTL of a day, after change.
+func (h *history) verdict(age time.Duration, change func(*Running)) Verdict {
 	r := Running{Hold: Hold{Start: h.now.Add(-age), StartSeen: true, TTL: 24 * time.Hour, Expiry: h.now.Add(24*time.Hour - age)}}
 	r.Renewals = Renewals{Quiet: age, TTL: r.TTL}
 	if change != nil {
@@ -76,7 +76,7 @@ func TestWhenAHoldIsStuck(t *testing.T) {
 		"such an age, and a newer TTL":   {nil, 90 * s, cachedAge(24*time.Hour - 80*s), ""},
 		"a closed connection alone":      {long, 2 * m, func(r *Running) { r.Connection = Closed }, ""},
 	} {
-		v := released(c.released...).judge(c.age, c.change)
+		v := released(c.released...).verdict(c.age, c.change)
 		if v.Overdue != (c.want == "overdue") || v.Unrenewed != (c.want == "unrenewed") {
 			t.Errorf("%s: %+v", name, v)
 		}
@@ -94,7 +94,7 @@ func TestAClosedConnectionShortensTheLimitWhereConnectionsStayOpen(t *testing.T)
 				TokenHash: fmt.Sprint(i), Start: began, End: h.now, StartSeen: true, Ending: Released, Connection: connection,
 			}, h.now)
 		}
-		if v := h.judge(time.Minute, func(r *Running) { r.Connection = Closed }); v.Overdue != want {
+		if v := h.verdict(time.Minute, func(r *Running) { r.Connection = Closed }); v.Overdue != want {
 			t.Errorf("%v: %+v", connection, v)
 		}
 	}
@@ -107,7 +107,7 @@ func TestOnlyAClientsReleaseRaisesTheLimit(t *testing.T) {
 			h.Force("lock:job:5", "5", h.now.Add(10*time.Minute))
 		}
 		h.end(10*time.Minute, Released)
-		if v := h.judge(5*time.Minute, nil); v.Overdue != want {
+		if v := h.verdict(5*time.Minute, nil); v.Overdue != want {
 			t.Errorf("forced %v: %+v", forced, v)
 		}
 	}
@@ -117,7 +117,7 @@ func TestAnOldMaximumFades(t *testing.T) {
 	h := released(time.Hour, time.Second, time.Second, time.Second)
 	for days, want := range map[time.Duration]bool{1: false, 10: true} {
 		h.now = start.Add(days * 24 * time.Hour)
-		if v := h.judge(5*time.Minute, nil); v.Overdue != want {
+		if v := h.verdict(5*time.Minute, nil); v.Overdue != want {
 			t.Errorf("after %d days: %+v", days, v)
 		}
 	}
@@ -133,7 +133,7 @@ func TestLongTailsRaiseFewAlarms(t *testing.T) {
 		h, random, alarms := &history{now: start}, rand.New(rand.NewPCG(1, 2)), 0
 		for h.now.Sub(start) < 7*24*time.Hour {
 			lasted := time.Duration(draw(random) * float64(time.Second))
-			if h.judge(lasted, awaited).Overdue {
+			if h.verdict(lasted, awaited).Overdue {
 				alarms++
 			}
 			h.end(lasted, Released)
@@ -164,7 +164,7 @@ func TestTheEstimateNeedsTTLsThatAgree(t *testing.T) {
 		"too few holds":         {three[:2], 0, 0},
 	} {
 		h := released(c.released...)
-		v := h.judge(0, older(c.asked))
+		v := h.verdict(0, older(c.asked))
 		if v.Since.IsZero() != (c.want == 0) || c.want != 0 && h.now.Sub(v.Since) != c.want {
 			t.Errorf("%s: %+v", name, v)
 		}

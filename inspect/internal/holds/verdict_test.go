@@ -17,7 +17,7 @@ func TestOnlyAnExpiringHoldThatIsNotRenewedHasNoNextVerdict(t *testing.T) {
 		"it has a session": {func(r *Running) { r.Expiry = time.Time{} }, true, false},
 		"it expires soon":  {func(r *Running) { r.Expiry = r.Start.Add(40 * s) }, false, true},
 	} {
-		v := released(2*s, 4*s, 3*s).judge(10*s, func(r *Running) {
+		v := released(2*s, 4*s, 3*s).verdict(10*s, func(r *Running) {
 			c.change(r)
 			r.TTL = max(0, r.Expiry.Sub(r.Start))
 		})

@@ -14,7 +14,7 @@ import (
 )
 
 // evidence lists the facts behind the verdict, the most important first. Some may have no text.
-func (c subject) evidence() []Fact {
+func (c explainedLock) evidence() []Fact {
 	l, cause := c.Lock, Fact{Topic: AboutCause}
 	f := c.Cause()
 	if f != nil {
@@ -45,7 +45,7 @@ func (c subject) evidence() []Fact {
 	return []Fact{{AboutUsed, c.use()}, held, usually, waiting, holder, expires}
 }
 
-func (c subject) renewal() text.Safe {
+func (c explainedLock) renewal() text.Safe {
 	switch h := c.Holder; {
 	case !c.Lock.OnRedis() || h.Renewal == inspect.RenewalNotNeeded:
 		return ""
@@ -65,7 +65,7 @@ func (c subject) renewal() text.Safe {
 	return "no renewal seen"
 }
 
-func (c subject) usually() text.Safe {
+func (c explainedLock) usually() text.Safe {
 	switch u := c.Usual; {
 	case u.Known && u.Longest == 0:
 		return "shorter than a poll (" + words.Plural(int(u.Released), "release", "releases") + ")"
@@ -88,23 +88,23 @@ func (w Writer) typicalHold(u inspect.Usual, about text.Safe) text.Safe {
 }
 
 // use says how often the lock changed hands, or is "".
-func (c subject) use() text.Safe {
+func (c explainedLock) use() text.Safe {
 	l, ended := c.Lock, 0
 	for _, h := range cmp.Or(l.Traced, new(inspect.Traced)).Holds {
 		if h.Ending == trace.Released || h.Ending == trace.Expired {
 			ended++
 		}
 	}
-	heard, waits := cmp.Or(l.Heard, new(inspect.Heard)), c.Run.Samples[l.ID.Key].Wait
-	if heard.Acquisitions > 1 || heard.Acquisitions > 0 && ended > 0 {
-		return words.Join("; ", words.Plural(heard.Acquisitions, "acquisition", "acquisitions")+" in "+Duration(heard.For),
+	traced, waits := cmp.Or(l.Heard, new(inspect.Heard)), c.Run.Samples[l.ID.Key].Wait
+	if traced.Acquisitions > 1 || traced.Acquisitions > 0 && ended > 0 {
+		return words.Join("; ", words.Plural(traced.Acquisitions, "acquisition", "acquisitions")+" in "+Duration(traced.For),
 			when(waits.N > 0, "p50 wait "+Duration(waits.P50.Duration))) + c.traceAge()
 	}
 	return when(ended > 0, "at least "+words.Plural(ended, "hold", "holds")+" ended")
 }
 
 // traceAge dates what a trace has shown. It is "" if the trace is running or has just ended.
-func (c subject) traceAge() text.Safe {
+func (c explainedLock) traceAge() text.Safe {
 	const recent = 10 * time.Second
 	at := cmp.Or(c.Lock.Heard, new(inspect.Heard)).At
 	// The waits outlast the sample if a renewal may have been another hold of the same value.
@@ -119,7 +119,7 @@ func (c subject) traceAge() text.Safe {
 	return " (traced " + words.Coarse(c.now, at) + " ago)"
 }
 
-func (c subject) waiting() text.Safe {
+func (c explainedLock) waiting() text.Safe {
 	l, d := c.Lock, c.Demand
 	var period text.Safe = " during this hold"
 	if l.Heard != nil && l.Heard.Acquisitions == 0 {
@@ -145,7 +145,7 @@ func (c subject) waiting() text.Safe {
 	return "unknown: only a trace can show waiters"
 }
 
-func (c subject) waitingHosts() text.Safe {
+func (c explainedLock) waitingHosts() text.Safe {
 	var hosts []string
 	for _, w := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Waits {
 		hosts = append(hosts, who.Client{Addr: w.Addr}.Host())
@@ -159,7 +159,7 @@ func (c subject) waitingHosts() text.Safe {
 	return words.Listed(hosts)
 }
 
-func (c subject) holder() text.Safe {
+func (c explainedLock) holder() text.Safe {
 	l := c.Lock
 	if len(l.Holders()) > 1 || !l.OnRedis() {
 		isActive := c.Holder.Active && len(l.Holders()) == 1
@@ -180,7 +180,7 @@ func (c subject) holder() text.Safe {
 
 // laterWaiters says that all waiters connected after the acquisition, or is "". That is evidence of a restart
 // and no proof. Connections that are younger than the run do not count: some clients open one for each attempt.
-func (c subject) laterWaiters() text.Safe {
+func (c explainedLock) laterWaiters() text.Safe {
 	const clockError = 3 * time.Second
 	began, waiters := c.began(), c.Run.Samples[c.Lock.ID.Key].Waiters
 	if began.IsZero() || len(waiters) == 0 {
@@ -197,7 +197,7 @@ func (c subject) laterWaiters() text.Safe {
 }
 
 // began is when the hold began, by proof or by its TTL. It is zero if there is only a lower bound of the age.
-func (c subject) began() time.Time {
+func (c explainedLock) began() time.Time {
 	if c.Age.Exact() {
 		return c.Age.Latest
 	}
@@ -205,7 +205,7 @@ func (c subject) began() time.Time {
 }
 
 // claims has a fact for each token of a split lock.
-func (c subject) claims() (all []Fact) {
+func (c explainedLock) claims() (all []Fact) {
 	const most = 4
 	holders := *c.Lock
 	holders.Owners = slices.DeleteFunc(slices.Clone(holders.Owners), func(o inspect.Owner) bool { return c.Lock.IsWaiterToken(o.Token) })
@@ -223,7 +223,7 @@ func (c subject) claims() (all []Fact) {
 	return append(all, Fact{AboutAttempt, when(len(nodes) > 0, "a waiter has left its token on "+words.Listed(nodes))})
 }
 
-func (c subject) expires() text.Safe {
+func (c explainedLock) expires() text.Safe {
 	end := c.Lock.Ends()
 	left, known := end.Remaining(c.now)
 	if end.Never {
@@ -233,7 +233,7 @@ func (c subject) expires() text.Safe {
 }
 
 // holderName names the holder as well as the evidence allows.
-func (c subject) holderName() text.Safe {
+func (c explainedLock) holderName() text.Safe {
 	o, _ := c.Lock.Holder()
 	client, traced := c.Lock.HeardHolder(o.Token)
 	switch {
@@ -251,7 +251,7 @@ func (c subject) holderName() text.Safe {
 }
 
 // deadlocked names the holder of a lock in a deadlock, which shows as a waiter for the next one.
-func (c subject) deadlocked() text.Safe {
+func (c explainedLock) deadlocked() text.Safe {
 	own, next := c.Run.Samples[c.Lock.ID.Key], c.Run.Samples[c.Holder.WaitsFor]
 	if len(own.Holders) == 0 && len(next.Waiters) == 1 {
 		return "the client at " + text.Clean(next.Waiters[0].Addr)

@@ -129,7 +129,7 @@ func (w Writer) whySuspected(c Case, it text.Safe) text.Safe {
 		return it + " was being renewed, and that has stopped."
 	case c.isDenied():
 		return it + " cannot be read by this user."
-	case subject{Case: c, now: w.Snapshot.At}.changesHands():
+	case explainedLock{Case: c, now: w.Snapshot.At}.changesHands():
 		return it + " changes hands, but clients queue for it."
 	case c.Holder.Alive() || !c.Lock.OnRedis():
 		return it + " has a holder that is " + when(c.Holder.Idle, "idle, but ") + "connected; a leader or a long job looks the same."

@@ -79,21 +79,21 @@ func (w Writer) rowStep(row lockrows.Row) Step {
 // ExplainTable words the result for a table or row that the user has named, if no row stayed held.
 func (w Writer) ExplainTable(t lockrows.Table) text.Safe {
 	table := w.Voice.Key(t.Key)
-	subject, isRow := table, t.Only != ""
+	name, isRow := table, t.Only != ""
 	if isRow {
-		subject = w.Voice.Key(t.Key + ":" + t.Only)
+		name = w.Voice.Key(t.Key + ":" + t.Only)
 	}
 	switch {
 	case t.Unread == lockrows.NoLockColumns:
 		return "The table " + table + " has no columns that look like a lock's."
 	case t.Unread != lockrows.WasRead:
-		return "dlock cannot tell whether " + subject + " is held: " + WhyUnread(t) + "."
+		return "dlock cannot tell whether " + name + " is held: " + WhyUnread(t) + "."
 	case t.Held > 0 && isRow:
-		return subject + " was released, renewed or acquired again while dlock watched it."
+		return name + " was released, renewed or acquired again while dlock watched it."
 	case t.Held > 0:
 		return "The held rows of " + table + " were released, renewed or acquired again while dlock watched them."
 	case isRow:
-		return "No row with the key " + subject + " is marked as held."
+		return "No row with the key " + name + " is marked as held."
 	}
 	return "No row of " + table + " is marked as held."
 }

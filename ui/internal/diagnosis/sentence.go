@@ -10,7 +10,7 @@ import (
 	"dlock/ui/words"
 )
 
-func (c subject) sentence() text.Safe {
+func (c explainedLock) sentence() text.Safe {
 	switch {
 	case c.isUnreported():
 		return "dlock cannot tell whether " + c.key + " is held: " + words.Prose(c.Lock.Copies[0].Error) + "."
@@ -25,7 +25,7 @@ func (c subject) sentence() text.Safe {
 }
 
 // mayAlsoBeAbandoned reports whether a lock with another problem, such as a bug in its clients, also has a hold that does not end.
-func (c subject) mayAlsoBeAbandoned() bool {
+func (c explainedLock) mayAlsoBeAbandoned() bool {
 	l := c.Lock
 	hasOtherProblem := c.Class() == Problem && !c.isStuck() && c.Status.Name != inspect.StatusLeak && c.Status.Name != inspect.StatusDeadlock
 	stays := l.OnRedis() && !c.changesHands() && !l.Hot() && c.isOld(c.now) && !c.Holder.Alive() && !c.FreesItself
@@ -33,7 +33,7 @@ func (c subject) mayAlsoBeAbandoned() bool {
 }
 
 // fault is the sentence about a problem that is not one hold that does not end.
-func (c subject) fault() text.Safe {
+func (c explainedLock) fault() text.Safe {
 	l := c.Lock
 	switch name := c.Status.Name; {
 	case !c.Status.Problem():
@@ -60,7 +60,7 @@ func (c subject) fault() text.Safe {
 	return c.key + " is " + words.StatusWord(c.Status) + ": " + words.StatusMeaning(c.Status.Name) + "."
 }
 
-func (c subject) splitHolders() (n int) {
+func (c explainedLock) splitHolders() (n int) {
 	for _, o := range c.Lock.Owners {
 		if !c.Lock.IsWaiterToken(o.Token) {
 			n++
@@ -70,7 +70,7 @@ func (c subject) splitHolders() (n int) {
 }
 
 // liveHolder describes a holder that is seen to be alive. An open connection alone does not show that its process runs.
-func (c subject) liveHolder() text.Safe {
+func (c explainedLock) liveHolder() text.Safe {
 	const slack = 2 * time.Second // polling notices a renewal late
 	h := c.Holder
 	isRenewalLate := h.Renews() && h.Period > 0 && h.Quiet > h.Period+slack
@@ -83,7 +83,7 @@ func (c subject) liveHolder() text.Safe {
 	return "a holder that is still running"
 }
 
-func (c subject) howStuck() text.Safe {
+func (c explainedLock) howStuck() text.Safe {
 	isAbandoned, hasNoTTL := c.Conclusion == inspect.SeemsAbandoned, c.Lock.Expiry.Never
 	switch {
 	case c.findingWithID(evidence.FindingPoolerLeak) != nil:
@@ -109,7 +109,7 @@ func (c subject) howStuck() text.Safe {
 }
 
 // harm says whom the lock keeps waiting, or is "".
-func (c subject) harm() text.Safe {
+func (c explainedLock) harm() text.Safe {
 	switch d := c.Demand; {
 	case d.Waiters > 0:
 		return "It blocks " + words.Plural(c.waiters(), "client", "clients") + "."
@@ -122,7 +122,7 @@ func (c subject) harm() text.Safe {
 }
 
 // withoutProblem is the verdict on a lock that raises no alarm. It follows the key.
-func (c subject) withoutProblem() text.Safe {
+func (c explainedLock) withoutProblem() text.Safe {
 	l, isFree := c.Lock, c.Lock.State == inspect.Expired
 	switch {
 	case l.Companion != nil && l.Companion.Of != "":
@@ -149,7 +149,7 @@ func (c subject) withoutProblem() text.Safe {
 	return c.undecided()
 }
 
-func (c subject) suspicion() text.Safe {
+func (c explainedLock) suspicion() text.Safe {
 	switch {
 	case c.changesHands():
 		return "changes hands, but clients keep queueing for it"
@@ -168,7 +168,7 @@ func (c subject) suspicion() text.Safe {
 }
 
 // leader calls a holder a leader only if it has had the lock all the time, and its group does not usually release.
-func (c subject) leader() text.Safe {
+func (c explainedLock) leader() text.Safe {
 	var holder text.Safe = "a leader or a long job"
 	switch {
 	case c.Lock.Kind == dialect.Election:
@@ -186,7 +186,7 @@ func (c subject) leader() text.Safe {
 	return words.Join(", ", "is held by "+holder, c.renewal(), standbys)
 }
 
-func (c subject) undecided() text.Safe {
+func (c explainedLock) undecided() text.Safe {
 	l, isUnseen := c.Lock, c.Unseen.Has(inspect.UnseenWaiters) && c.Run.Traced == 0
 	switch {
 	case l.Hot() && l.Heard == nil:

@@ -85,7 +85,7 @@ func (w Writer) ask(c Case) []text.Safe {
 }
 
 // steps ends in something that the user can do. Only in a list of several locks does it refer to the lock's own answer instead.
-func (c subject) steps() []Step {
+func (c explainedLock) steps() []Step {
 	isClearlyAbandoned := c.Conclusion == inspect.SeemsAbandoned && len(c.Lock.Holders()) == 1 && !c.Several
 	switch {
 	case c.isUnreported(): // the store's reason says what to do
@@ -109,7 +109,7 @@ func (c subject) steps() []Step {
 }
 
 // summaryAdvice is what a list of problems says before it refers to the lock's own answer.
-func (c subject) summaryAdvice() text.Safe {
+func (c explainedLock) summaryAdvice() text.Safe {
 	switch {
 	case c.Conclusion == inspect.SeemsHung:
 		return c.checkProgress()
@@ -126,7 +126,7 @@ func (c subject) summaryAdvice() text.Safe {
 }
 
 // causeAdvice is that of the finding behind the lock's problem, or "".
-func (c subject) causeAdvice() text.Safe {
+func (c explainedLock) causeAdvice() text.Safe {
 	f := c.Cause()
 	if f == nil {
 		return ""
@@ -135,7 +135,7 @@ func (c subject) causeAdvice() text.Safe {
 }
 
 // withBugFix adds the change to the code, if the lock's clients have a harmful bug too.
-func (c subject) withBugFix(steps []Step) []Step {
+func (c explainedLock) withBugFix(steps []Step) []Step {
 	bug := c.harmfulBug()
 	if bug == nil {
 		return steps
@@ -143,20 +143,20 @@ func (c subject) withBugFix(steps []Step) []Step {
 	return append(steps, Step{Kind: StepFix, Advice: words.Prose(bug.Advice)})
 }
 
-func (c subject) details(kind StepKind, advice, lead text.Safe) Step {
+func (c explainedLock) details(kind StepKind, advice, lead text.Safe) Step {
 	return Step{Kind: kind, Advice: advice, Lead: lead, Commands: c.command("get", []string{c.Lock.ID.Key})}
 }
 
-func (c subject) follow(advice, lead text.Safe, length string) Step {
+func (c explainedLock) follow(advice, lead text.Safe, length string) Step {
 	return Step{Kind: StepTrace, Advice: advice, Lead: lead, Commands: c.command("who", []string{asGlob(c.Lock.ID.Key)}, "--for", length)}
 }
 
-func (c subject) waitAMinute(advice text.Safe) Step {
+func (c explainedLock) waitAMinute(advice text.Safe) Step {
 	return Step{Kind: StepWait, Advice: advice, Lead: "To see which:", Commands: c.Why(c.Lock.ID.Key, "--for", "1m")}
 }
 
 // withoutAlarm has the steps for a lock that the user has chosen, and that is no problem.
-func (c subject) withoutAlarm() (steps []Step) {
+func (c explainedLock) withoutAlarm() (steps []Step) {
 	l := c.Lock
 	isData := !l.Sure() && (!c.Suspect() && !c.mayBeLock() || dialect.NamedLikeData(l.ID.Key))
 	orphan := c.findingWithID(evidence.FindingOrphan)
@@ -189,11 +189,11 @@ func (c subject) withoutAlarm() (steps []Step) {
 }
 
 // changesHands reports whether the lock is free, or was acquired so recently that its holder counts as running.
-func (c subject) changesHands() bool {
+func (c explainedLock) changesHands() bool {
 	return c.Lock.State != inspect.Held || c.Age.Under(inspect.LongWait, c.now) && c.Holder.Renewal != inspect.RenewalStopped
 }
 
-func (c subject) whileChangingHands() (steps []Step) {
+func (c explainedLock) whileChangingHands() (steps []Step) {
 	if c.Suspect() {
 		steps = []Step{{Kind: StepFix, Advice: "A release does not help. If clients are slow, shorten the work under the lock, or split the lock by key."}}
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // fixFault has the steps for a problem that is not one hold that does not end.
-func (c subject) fixFault() []Step {
+func (c explainedLock) fixFault() []Step {
 	kind, advice := StepFix, c.causeAdvice()
 	switch c.Status.Name {
 	case inspect.StatusDeadlock:
@@ -47,7 +47,7 @@ func (c Case) OverdueAge() string {
 }
 
 // endLeak offers one release for the group. That has to watch the keys: the ages are mostly estimates, and this run has reset the idle times.
-func (c subject) endLeak() []Step {
+func (c explainedLock) endLeak() []Step {
 	group := groupOf(c.Snapshot, c.Lock)
 	glob, conditions := mute.GlobOf(group), []string{"--if-held-for", c.OverdueAge(), "--watch"}
 	if matchesOtherGroups(c.Snapshot, glob, group) { // their healthy holds may last longer
@@ -62,7 +62,7 @@ func (c subject) endLeak() []Step {
 }
 
 // declareLocks is the step without which a list leaves out the keys that only their use or the user's glob shows to be locks.
-func (c subject) declareLocks(glob string) []Step {
+func (c explainedLock) declareLocks(glob string) []Step {
 	if c.Lock.SureWithoutGlob() {
 		return nil
 	}
@@ -84,7 +84,7 @@ func matchesOtherGroups(s *inspect.Snapshot, glob, group string) bool {
 }
 
 // endPartial is for a token without a quorum, which stays until it expires or is released.
-func (c subject) endPartial() Step {
+func (c explainedLock) endPartial() Step {
 	const check = "Check that the holder is not running."
 	releases := cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
 	switch {
@@ -97,7 +97,7 @@ func (c subject) endPartial() Step {
 }
 
 // endSplit gives the releases of a split lock, unless a holder is seen to be alive or a minute would show that.
-func (c subject) endSplit() Step {
+func (c explainedLock) endSplit() Step {
 	const check = "Check that none of its holders is running."
 	switch {
 	case c.Holder.Alive():
@@ -117,7 +117,7 @@ func (c subject) endSplit() Step {
 }
 
 // withoutRelease says why dlock has no release for a Redis lock, and what ends it instead.
-func (c subject) withoutRelease(check text.Safe, releases cmdline.Releases) Step {
+func (c explainedLock) withoutRelease(check text.Safe, releases cmdline.Releases) Step {
 	kind, end := StepWait, c.untilExpiry()
 	if end == "" {
 		kind, end = StepFix, "It does not expire, so remove it with the program that created it."
@@ -128,7 +128,7 @@ func (c subject) withoutRelease(check text.Safe, releases cmdline.Releases) Step
 }
 
 // untilExpiry is "" for a lock that is not known to expire.
-func (c subject) untilExpiry() text.Safe {
+func (c explainedLock) untilExpiry() text.Safe {
 	left, expires := c.Lock.Ends().Remaining(c.now)
 	return when(expires, "Unless it is renewed, it expires in "+Duration(left)+".")
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // endHold says how to check the holder, and gives the release unless the holder is seen to be alive.
-func (c subject) endHold() []Step {
+func (c explainedLock) endHold() []Step {
 	isWorking := c.Holder.Alive() && !c.Holder.Idle
 	switch {
 	case stores.Of(c.Lock.Habits.Store).ManualRelease && c.Lock.Told != nil && c.Lock.Told.Refusal != "":
@@ -34,11 +34,11 @@ func (c subject) endHold() []Step {
 	return []Step{c.release()}
 }
 
-func (c subject) checkProgress() text.Safe {
+func (c explainedLock) checkProgress() text.Safe {
 	return "Check that " + c.holderName() + " is making progress, and stop it if not."
 }
 
-func (c subject) stopIfStuck() Step {
+func (c explainedLock) stopIfStuck() Step {
 	return Step{
 		Kind: StepCheck,
 		Advice: "A hung process can keep its lock too. If work is stuck, check that " + c.holderName() +
@@ -48,7 +48,7 @@ func (c subject) stopIfStuck() Step {
 }
 
 // stopSession is for a store's session that works, waits, or serves other clients too. The store may know the root blocker.
-func (c subject) stopSession() []Step {
+func (c explainedLock) stopSession() []Step {
 	// Ending the session would disconnect whichever client it serves at that moment.
 	const endLeak = "To end such a leak, have the pooler reconnect (RECONNECT in PgBouncer), and change the code to use pg_advisory_xact_lock."
 	leak, advice := c.findingWithID(evidence.FindingPoolerLeak), c.causeAdvice()
@@ -70,7 +70,7 @@ func (c subject) stopSession() []Step {
 }
 
 // endSession is for a store's holder that is not seen to work.
-func (c subject) endSession() Step {
+func (c explainedLock) endSession() Step {
 	l, advice := c.Lock, c.causeAdvice()
 	if len(l.Holders()) != 1 { // the store's advice names the one that matters, if it can
 		return c.details(StepCheck, cmp.Or(advice, "Check that its holders are making progress, and stop those that are not."), "For the details:")
@@ -90,7 +90,7 @@ func (c subject) endSession() Step {
 }
 
 // release is for a Redis lock whose holders are not seen to be alive.
-func (c subject) release() Step {
+func (c explainedLock) release() Step {
 	var check, short, lead text.Safe = "Check that " + c.holderName() + " is not running.", "Check that the holder is not running.", "Then:"
 	if len(c.Lock.Holders()) > 1 {
 		check, short, lead = "Check which of its holders are not running.", "Check which holders are not running.", "Then, for each of those:"
@@ -107,7 +107,7 @@ func (c subject) release() Step {
 }
 
 // doubt names what else looks like an abandoned lock, and what tells them apart. A release never stands without it.
-func (c subject) doubt() (long, short text.Safe) {
+func (c explainedLock) doubt() (long, short text.Safe) {
 	// Only the sentence about a stuck lock says what it looks like.
 	l, same := c.Lock, "looks the same"+when(!c.isStuck(), " as an abandoned lock")
 	switch {

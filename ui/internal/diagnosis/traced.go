@@ -52,7 +52,7 @@ func (r Run) renewingHosts() int {
 }
 
 // withoutKey is the answer about a named key that was neither stored nor acquired.
-func (c subject) withoutKey() Answer {
+func (c explainedLock) withoutKey() Answer {
 	renewing := c.Run.renewingHosts()
 	switch {
 	case renewing > 0:

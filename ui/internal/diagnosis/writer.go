@@ -28,8 +28,8 @@ type Writer struct {
 }
 
 // Writer returns the writer of a survey's answers.
-func (s *Survey) Writer(voice words.Voice, access cmdline.Access) Writer {
-	return Writer{Voice: voice, Snapshot: &s.Snapshot, Named: s.Asked != nil, Access: access, Run: s.Run}
+func (s *Survey) Writer(style words.Voice, access cmdline.Access) Writer {
+	return Writer{Voice: style, Snapshot: &s.Snapshot, Named: s.Asked != nil, Access: access, Run: s.Run}
 }
 
 // Answer is the verdict on one lock.
@@ -68,7 +68,7 @@ type Fact struct {
 
 // Explain words the assessment of a lock.
 func (w Writer) Explain(c Case) Answer {
-	s := subject{Writer: w, Case: c, key: w.Voice.Key(c.Lock.ID.Key), now: w.Snapshot.At}
+	s := explainedLock{Writer: w, Case: c, key: w.Voice.Key(c.Lock.ID.Key), now: w.Snapshot.At}
 	if c.missing && wording.KeyOutlivesLock(c.Lock) {
 		return Answer{Sentence: s.key + " is free: " + wording.NoHolderLeft + "."}
 	}
@@ -80,8 +80,8 @@ func (w Writer) Explain(c Case) Answer {
 	return Answer{about.sentence(), slices.DeleteFunc(s.evidence(), func(f Fact) bool { return f.Text == "" }), s.steps()}
 }
 
-// subject is the lock that a writer explains.
-type subject struct {
+// explainedLock is the lock that a writer explains.
+type explainedLock struct {
 	Writer
 	Case
 	key text.Safe

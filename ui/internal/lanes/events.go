@@ -14,7 +14,7 @@ import (
 
 // past is what a lock's events say about its holds. The events have the verdicts, and this only pairs them.
 type past struct {
-	holds []sighting
+	holds []observedHold
 	// first is the time of the first event, busy has the times in which the lock was hot, and unseen those in which it was not read.
 	first        time.Time
 	busy, unseen []Period
@@ -101,8 +101,8 @@ func (p *past) read(e *inspect.Event, shared bool) {
 }
 
 // add begins a hold that was acquired at some time before at.
-func (p *past) add(token, owner string, at time.Time) *sighting {
-	h := sighting{Hold: Hold{Period: Period{From: at}, StartUnseen: true, Holder: holderName(owner, token)}}
+func (p *past) add(token, owner string, at time.Time) *observedHold {
+	h := observedHold{Hold: Hold{Period: Period{From: at}, StartUnseen: true, Holder: holderName(owner, token)}}
 	if token != "" {
 		h.tokenHash = trace.TokenHash(token)
 	}
@@ -117,7 +117,7 @@ func holderName(owner, token string) text.Safe {
 }
 
 // running returns the hold with a token that has not ended, or nil. Unless the lock is shared there is only one.
-func (p *past) running(token string, shared bool) *sighting {
+func (p *past) running(token string, shared bool) *observedHold {
 	hash := trace.TokenHash(token)
 	for i := range slices.Backward(p.holds) {
 		h := &p.holds[i]
@@ -131,7 +131,7 @@ func (p *past) running(token string, shared bool) *sighting {
 	return nil
 }
 
-func (p *past) holdOf(e *inspect.Event, shared bool) *sighting {
+func (p *past) holdOf(e *inspect.Event, shared bool) *observedHold {
 	if h := p.running(e.Token, shared); h != nil {
 		return h
 	}
@@ -164,7 +164,7 @@ func (p *past) raiseLastExpiry() {
 	}
 }
 
-func (p *past) end(h *sighting, e *inspect.Event, how Ending) {
+func (p *past) end(h *observedHold, e *inspect.Event, how Ending) {
 	p.blocking, p.split = time.Time{}, time.Time{}
 	h.lastRead = later(h.lastRead, e.Earliest().Add(-p.lag))
 	h.To, h.Ending, h.EndUnseen = e.At, how, e.Late()

@@ -67,15 +67,15 @@ func (c *Chart) unobserve(gap Period) {
 
 func hostOf(addr string) text.Safe { return text.Clean(who.Client{Addr: addr}.Host()) }
 
-// sighting is a hold with the hash of its token, by which two sources' sightings of one hold are matched.
-type sighting struct {
+// observedHold is a hold with the hash of its token, by which two sources' sightings of one hold are matched.
+type observedHold struct {
 	Hold
 	tokenHash string
 	// lastRead is a time at which polling still found the token stored, or zero.
 	lastRead time.Time
 }
 
-func (s sighting) record() inspect.PolledHold {
+func (s observedHold) record() inspect.PolledHold {
 	h := trace.Hold{TokenHash: s.tokenHash, Start: s.From, End: s.To, StartSeen: !s.StartUnseen}
 	// Merging asks only whether the ending is known. The chart takes its kind from the sighting.
 	if s.Ending == Unknown {
@@ -87,7 +87,7 @@ func (s sighting) record() inspect.PolledHold {
 }
 
 // dropAcquisitions drops the first renewal after each traced removal of the token, since that was the next acquisition.
-func (s *sighting) dropAcquisitions(traced []inspect.TracedHold, pollInterval time.Duration) {
+func (s *observedHold) dropAcquisitions(traced []inspect.TracedHold, pollInterval time.Duration) {
 	var renewals []time.Time
 	since := s.From
 	if s.StartUnseen { // the renewal may be its first event, which follows an earlier read
@@ -107,7 +107,7 @@ func (s *sighting) dropAcquisitions(traced []inspect.TracedHold, pollInterval ti
 }
 
 // addTraced adds the holds that polling has seen until a time and those of a trace, which may be nil, with its waits and refused attempts.
-func (c *Chart) addTraced(polled []sighting, at time.Time, t *inspect.Traced, l *inspect.Lock) {
+func (c *Chart) addTraced(polled []observedHold, at time.Time, t *inspect.Traced, l *inspect.Lock) {
 	t = cmp.Or(t, new(inspect.Traced))
 	var traced []trace.Hold
 	for _, h := range t.Holds {
@@ -150,7 +150,7 @@ func (c *Chart) addTracedWaits(waits []inspect.TracedWait, acquired time.Time) {
 }
 
 // mergedHold takes the holder's own name and the renewals from polling, and the ending from the source that saw it.
-func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []sighting) Hold {
+func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []observedHold) Hold {
 	out := Hold{
 		Period: Period{m.Start, m.End}, Holder: hostOf(m.Addr), Addr: m.Addr, TokenHash: m.TokenHash,
 		StartUnseen: !m.StartSeen, Ending: tracedEndings[m.Ending],

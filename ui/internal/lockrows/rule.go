@@ -129,8 +129,8 @@ func pick(t *table) (l layout, ok bool) {
 	has := func(p pattern) bool { return t.columns.first(p) != nil }
 	refersToUser := func(c *column) bool { return c.kind == kindInteger && matches(c, lockedByColumn) }
 	isHeldByPerson := slices.ContainsFunc(t.columns, refersToUser) || l.dedicated && has(userColumn)
-	isRental := l.holder == nil && leaseTableName.match(name)
-	if isHeldByPerson || isRental {
+	isLeaseTable := l.holder == nil && leaseTableName.match(name)
+	if isHeldByPerson || isLeaseTable {
 		return l, false
 	}
 	if l.dedicated { // without any of these, its rows may be permanent ones for SELECT FOR UPDATE

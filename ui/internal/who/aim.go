@@ -19,20 +19,20 @@ const (
 	opening = 15 * time.Second
 )
 
-// aim is a lock that samples are timed for, because its holder may overrun the TTL or has done so.
-type aim struct {
+// sampleTarget is a lock that samples are timed for, because its holder may overrun the TTL or has done so.
+type sampleTarget struct {
 	key string
 	// expiry is set for a hold that lasts unusually long, and until for one that has had a successor.
 	expiry, until time.Time
 	ended         trace.Hold // of the latter
 }
 
-// aimAt finds the holds that outlast those of their group without a renewal.
-func (p *Polled) aimAt(s inspect.Snapshot) {
-	p.aims = slices.DeleteFunc(p.aims, func(a aim) bool { return s.At.After(a.until) })
+// targetLongHolds finds the holds that outlast those of their group without a renewal.
+func (p *Polled) targetLongHolds(s inspect.Snapshot) {
+	p.targets = slices.DeleteFunc(p.targets, func(a sampleTarget) bool { return s.At.After(a.until) })
 	for _, l := range s.Locks {
-		if len(p.aims) < maxAimed && outlastsItsGroup(l, s.Groups, s.At) {
-			p.aims = append(p.aims, aim{key: l.ID.Key, expiry: l.Expiry.At})
+		if len(p.targets) < maxTargets && outlastsItsGroup(l, s.Groups, s.At) {
+			p.targets = append(p.targets, sampleTarget{key: l.ID.Key, expiry: l.Expiry.At})
 		}
 	}
 }
@@ -49,11 +49,11 @@ func outlastsItsGroup(l *inspect.Lock, groups inspect.Groups, now time.Time) boo
 	return g.Released >= g.Expired && (lastFifth || g.P50 > 0 && now.Sub(l.HeldSince) > 2*g.P50)
 }
 
-// aimAfter waits for the late command of a hold that has had a successor, for twice as long as it lasted.
-func (p *Polled) aimAfter(key string, now time.Time, h trace.Hold) {
+// targetLateCommand waits for the late command of a hold that has had a successor, for twice as long as it lasted.
+func (p *Polled) targetLateCommand(key string, now time.Time, h trace.Hold) {
 	const shortest, longest = 5 * time.Second, 5 * time.Minute
-	a := aim{key: key, ended: h, until: now.Add(min(max(shortest, 2*h.End.Sub(h.Start)), longest))}
-	p.aims = slices.Insert(p.aims[:min(len(p.aims), maxAimed-1)], 0, a)
+	a := sampleTarget{key: key, ended: h, until: now.Add(min(max(shortest, 2*h.End.Sub(h.Start)), longest))}
+	p.targets = slices.Insert(p.targets[:min(len(p.targets), maxTargets-1)], 0, a)
 }
 
 // keep is the share of its budget that a sample of a server must leave now. has selects the server's keys.
@@ -64,7 +64,7 @@ func (p *Polled) keep(now time.Time, has func(key string) bool) float64 {
 		return 0
 	}
 	share := keepRoutinely
-	for _, a := range p.aims {
+	for _, a := range p.targets {
 		switch {
 		case !has(a.key):
 		case a.expiry.IsZero():
@@ -82,7 +82,7 @@ func (p *Polled) keep(now time.Time, has func(key string) bool) float64 {
 func (p *Polled) confirmExpiries(srv *server) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, a := range p.aims {
+	for _, a := range p.targets {
 		if h := a.ended; h.Ending == trace.Expired {
 			srv.replay.ConfirmExpiry(srv.node.DB(), a.key, h.TokenHash, h.End.Add(srv.offset))
 		} else if h.Ending == trace.Lost {
@@ -107,7 +107,7 @@ func (p *Polled) addKeys(r Request) Request {
 		return r
 	}
 	keys := slices.Clone(p.visible)
-	for _, a := range p.aims {
+	for _, a := range p.targets {
 		keys = append(keys, a.key)
 	}
 	if r.Retried {

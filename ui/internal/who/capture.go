@@ -34,7 +34,7 @@ func FromCapture(in io.Reader, name string, r Request) (Report, trace.Stats, err
 			}
 		}
 	}
-	collector.ledger().addTo(&report)
+	collector.incidentLog().addTo(&report)
 	sortFindings(report.Findings)
 	locks := slices.DeleteFunc(replay.Locks(), idle)
 	if len(locks) > maxLocks {
@@ -71,10 +71,10 @@ func (c *collectingReader) Read(p []byte) (int, error) {
 	return c.in.Read(p[:min(len(p), leastBytes+bytesPerLock*c.replay.LockCount())])
 }
 
-// ledger returns the incidents, judged by the whole capture.
-func (c *collectingReader) ledger() *ledger {
+// incidentLog returns the incidents, judged by the whole capture.
+func (c *collectingReader) incidentLog() *incidentLog {
 	c.incidents.Collect(c.replay)
-	all := new(ledger)
+	all := new(incidentLog)
 	for _, in := range c.incidents.Read() {
 		all.note("capture", in)
 	}

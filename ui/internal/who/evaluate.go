@@ -146,7 +146,7 @@ func (s *Session) observeGap(ctx context.Context, srv *server) {
 		l := srv.replayed[key] // reading a quiet lock would reset its idle time
 		return srv.sampled.Sub(l.Last) > activeTime || l.Acquisitions+l.FailedAttempts == 0
 	})
-	keys = keys[:min(len(keys), maxAimed)]
+	keys = keys[:min(len(keys), maxTargets)]
 	if len(keys) == 0 {
 		return
 	}
@@ -232,7 +232,7 @@ func (s *Session) selectKeys(r Request, sampled []*server, serverOf func(string)
 			unknown = append(unknown, srv.replay.Undecided()...)
 		}
 		unknown = slices.DeleteFunc(unknown, func(key string) bool { return s.data[key] || !r.Retried || locks[key].Key != "" })
-		for _, key := range unknown[:min(len(unknown), maxAimed)] {
+		for _, key := range unknown[:min(len(unknown), maxTargets)] {
 			locks[key] = trace.Lock{Key: key, Free: true}
 		}
 	}

@@ -165,7 +165,7 @@ func (r *simulatedRun) minute(t testing.TB) (last Report) {
 	s, srv := r.session, r.server
 	for range 60 {
 		request := s.Polled.addKeys(Request{Any: true, Retried: true, Persistent: true})
-		s.aim(request)
+		s.sampleTargets(request)
 		began, output := r.second()
 		if _, _, err := srv.replay.ReadSample(strings.NewReader(output)); err != nil {
 			t.Fatal(err)

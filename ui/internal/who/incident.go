@@ -35,14 +35,14 @@ const (
 	byFinding = "finding"
 )
 
-// ledger merges what polling and each server's trace say about one hold into one incident.
-type ledger struct {
+// incidentLog merges what polling and each server's trace say about one hold into one incident.
+type incidentLog struct {
 	entries []*entry // in the order in which they were found
-	// byKind has them by finding and key, and bySighting by each source's own number.
-	byKind     map[kind][]*entry
-	bySighting map[sightingID]*entry
-	numbers    int
-	dropped    int
+	// byKind has them by finding and key, and byObservation by each source's own number.
+	byKind        map[kind][]*entry
+	byObservation map[observationID]*entry
+	numbers       int
+	dropped       int
 }
 
 type kind struct {
@@ -53,29 +53,29 @@ type kind struct {
 
 func kindOf(f trace.Finding) kind { return kind{f.ID, f.DB, f.Key} }
 
-type sightingID struct {
+type observationID struct {
 	source string
 	serial int
 }
 
 type entry struct {
 	*Incident
-	kind      kind
-	sightings map[string]trace.Incident // by source
+	kind         kind
+	observations map[string]trace.Incident // by source
 }
 
 // note takes a source's latest description of an incident, with times by this process's clock.
-func (g *ledger) note(source string, in trace.Incident) {
-	id := sightingID{source, in.Serial}
-	e := g.bySighting[id]
+func (g *incidentLog) note(source string, in trace.Incident) {
+	id := observationID{source, in.Serial}
+	e := g.byObservation[id]
 	if e == nil && in.Refuted {
 		return
 	}
 	if e == nil {
 		e = g.match(source, in)
-		g.bySighting[id] = e
+		g.byObservation[id] = e
 	}
-	e.sightings[source] = in
+	e.observations[source] = in
 	e.publish()
 	if k := kindOf(in.Finding); k != e.kind { // a stuck lock has another status now
 		g.byKind[e.kind] = slices.DeleteFunc(g.byKind[e.kind], func(other *entry) bool { return other == e })
@@ -87,11 +87,11 @@ func (g *ledger) note(source string, in trace.Incident) {
 }
 
 // match returns the entry in which another source has the same hold, or else a new one.
-func (g *ledger) match(source string, in trace.Incident) *entry {
+func (g *incidentLog) match(source string, in trace.Incident) *entry {
 	k := kindOf(in.Finding)
 	var nearest *entry
 	for _, e := range g.byKind[k] {
-		_, taken := e.sightings[source]
+		_, taken := e.observations[source]
 		nearer := nearest == nil || e.At.Sub(in.Hold.End).Abs() < nearest.At.Sub(in.Hold.End).Abs()
 		if !taken && nearer && e.isAbout(in) {
 			nearest = e
@@ -101,7 +101,7 @@ func (g *ledger) match(source string, in trace.Incident) *entry {
 		return nearest
 	}
 	if g.byKind == nil {
-		g.byKind, g.bySighting = make(map[kind][]*entry), make(map[sightingID]*entry)
+		g.byKind, g.byObservation = make(map[kind][]*entry), make(map[observationID]*entry)
 	}
 	g.numbers++
 	e := &entry{&Incident{Number: g.numbers, Group: dialect.GroupOf(in.Key)}, k, make(map[string]trace.Incident)}
@@ -110,7 +110,7 @@ func (g *ledger) match(source string, in trace.Incident) *entry {
 }
 
 func (e *entry) isAbout(in trace.Incident) bool {
-	for _, other := range e.sightings {
+	for _, other := range e.observations {
 		a, b := other.Hold, in.Hold
 		if in.ID == trace.IDLost && inspect.SameHold([]trace.Hold{a}, b) == 0 { // no source sees exactly when a lock was lost
 			return true
@@ -126,7 +126,7 @@ func (e *entry) isAbout(in trace.Incident) bool {
 // publish describes the incident by its most certain sighting. Among equals, a trace has the exact times.
 func (e *entry) publish() {
 	rank := func(source string) int {
-		in := e.sightings[source]
+		in := e.observations[source]
 		switch {
 		case in.Refuted:
 			return 0
@@ -135,29 +135,29 @@ func (e *entry) publish() {
 		}
 		return 2*int(in.Confidence) + 1
 	}
-	best := e.sightings[slices.MaxFunc(slices.Sorted(maps.Keys(e.sightings)), func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })]
+	best := e.observations[slices.MaxFunc(slices.Sorted(maps.Keys(e.observations)), func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })]
 	e.Incident = &Incident{Finding: best.Finding, Number: e.Number, At: best.Hold.End, Group: e.Group, Victim: best.Hold.Addr, Withdrawn: best.Refuted}
 }
 
 // noteFindings makes an incident of each finding that has none, and withdraws it when the finding is gone.
 // all says that no finding was left out.
-func (g *ledger) noteFindings(findings []trace.Finding, all bool) {
-	standing := make(map[kind]bool, len(findings))
+func (g *incidentLog) noteFindings(findings []trace.Finding, all bool) {
+	current := make(map[kind]bool, len(findings))
 	for _, f := range findings {
 		k := kindOf(f)
-		standing[k] = true
+		current[k] = true
 		switch entries, known := g.byKind[k]; {
 		case !known:
 			g.note(byFinding, trace.Incident{Finding: f, Serial: g.numbers + 1, Hold: trace.Hold{End: f.Last}})
 		case len(entries) == 1 && entries[0].onlyFinding():
-			in := entries[0].sightings[byFinding]
+			in := entries[0].observations[byFinding]
 			in.Finding, in.Refuted = f, false
 			g.note(byFinding, in)
 		}
 	}
 	for _, e := range g.entries {
-		if all && !e.Withdrawn && e.onlyFinding() && !standing[e.kind] {
-			in := e.sightings[byFinding]
+		if all && !e.Withdrawn && e.onlyFinding() && !current[e.kind] {
+			in := e.observations[byFinding]
 			in.Refuted = true
 			g.note(byFinding, in)
 		}
@@ -165,12 +165,12 @@ func (g *ledger) noteFindings(findings []trace.Finding, all bool) {
 }
 
 func (e *entry) onlyFinding() bool {
-	_, has := e.sightings[byFinding]
-	return has && len(e.sightings) == 1
+	_, has := e.observations[byFinding]
+	return has && len(e.observations) == 1
 }
 
 // trim drops the older incidents of the bugs that have the most in one group, so that a frequent bug does not push out a rare one.
-func (g *ledger) trim() {
+func (g *incidentLog) trim() {
 	type bugOfGroup struct{ bug, group string }
 	newer, counts := make(map[*entry]int, len(g.entries)), make(map[bugOfGroup]int)
 	for _, e := range slices.Backward(g.entries) {
@@ -187,14 +187,14 @@ func (g *ledger) trim() {
 		}
 	}
 	g.entries = slices.DeleteFunc(g.entries, func(e *entry) bool { return gone[e] })
-	maps.DeleteFunc(g.bySighting, func(_ sightingID, e *entry) bool { return gone[e] })
+	maps.DeleteFunc(g.byObservation, func(_ observationID, e *entry) bool { return gone[e] })
 	for k, entries := range g.byKind {
 		g.byKind[k] = slices.DeleteFunc(entries, func(e *entry) bool { return gone[e] })
 	}
 }
 
 // addTo sets the incidents of a report whose findings are final. A finding then counts those of all sources.
-func (g *ledger) addTo(r *Report) {
+func (g *incidentLog) addTo(r *Report) {
 	g.noteFindings(r.Findings, !r.MoreFindings)
 	r.Incidents, r.DroppedIncidents = make([]*Incident, len(g.entries)), g.dropped
 	for i, e := range g.entries {

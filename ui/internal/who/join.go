@@ -44,13 +44,13 @@ func (p *Polled) Join(r Report, named []string) Report {
 			in.ofJob = in.ofJob || l.jobQueue
 			l.raiseMax(in.hold)
 			r.Findings = joinFinding(r.Findings, in.finding(id, p.lockID(l.Key)))
-			p.ledger.note(byPolling, in.sighting(id, p.lockID(l.Key)))
+			p.incidentLog.note(byPolling, in.observation(id, p.lockID(l.Key)))
 		}
 		if stuck := p.stuck[l.Key]; stuck != nil {
 			r.Findings = append(r.Findings, stuck.finding())
 		}
 	}
-	p.ledger.addTo(&r)
+	p.incidentLog.addTo(&r)
 	sortFindings(r.Findings)
 	return r
 }
@@ -66,9 +66,9 @@ func (p *Polled) review() {
 			if p.stands(key, id, in) {
 				continue
 			}
-			refuted := in.sighting(id, p.lockID(key))
+			refuted := in.observation(id, p.lockID(key))
 			refuted.Refuted = true
-			p.ledger.note(byPolling, refuted)
+			p.incidentLog.note(byPolling, refuted)
 			if in.earlier != nil {
 				incidents[id] = in.earlier
 			} else {
@@ -122,8 +122,8 @@ func (in *incident) name(holds []trace.Hold) {
 	}
 }
 
-// sighting is the incident alone, where its finding also counts the earlier ones.
-func (in *incident) sighting(id string, l inspect.ID) trace.Incident {
+// observation is the incident alone, where its finding also counts the earlier ones.
+func (in *incident) observation(id string, l inspect.ID) trace.Incident {
 	f := in.finding(id, l)
 	f.Count = 1
 	return trace.Incident{Finding: f, Serial: in.serial, Hold: in.hold}

@@ -21,17 +21,17 @@ const maxPolled, maxIncidents = 4 * maxLocks, 200
 type Polled struct {
 	log *inspect.HoldLog
 
-	mu        sync.Mutex
-	polling   Polling
-	incidents map[string]map[string]*incident // by key and finding
-	stuck     map[string]*stuckLock
-	ledger    ledger
-	serials   int            // of incidents and stuck locks
-	gaps      map[string]Gap // in which a key's last hold ended
-	aims      []aim
-	visible   []string
-	dropped   bool      // there were more keys with findings
-	blindAt   time.Time // when Polling.Blind last grew
+	mu          sync.Mutex
+	polling     Polling
+	incidents   map[string]map[string]*incident // by key and finding
+	stuck       map[string]*stuckLock
+	incidentLog incidentLog
+	serials     int            // of incidents and stuck locks
+	gaps        map[string]Gap // in which a key's last hold ended
+	targets     []sampleTarget
+	visible     []string
+	dropped     bool      // there were more keys with findings
+	blindAt     time.Time // when Polling.Blind last grew
 }
 
 // Polling is what a Watch has covered.
@@ -111,7 +111,7 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 		}
 	}
 	p.noteStuck(s)
-	p.aimAt(s)
+	p.targetLongHolds(s)
 }
 
 // IsDenied reports whether the ACL hides the lock's state.
@@ -201,11 +201,11 @@ func (p *Polled) note(e *inspect.Event, status inspect.Status) {
 	switch {
 	case e.Kind == inspect.Taken || e.Kind == inspect.HandedOver:
 		in.next = trace.Hold{Start: e.At, StartSeen: true, TokenHash: trace.TokenHash(e.Token)}
-		p.aimAfter(e.Key, e.At, hold)
+		p.targetLateCommand(e.Key, e.At, hold)
 	case e.Kind == inspect.AlarmRaised && i+1 < len(history):
 		in.next = history[i+1]
 	}
-	p.ledger.note(byPolling, in.sighting(id, p.lockID(e.Key)))
+	p.incidentLog.note(byPolling, in.observation(id, p.lockID(e.Key)))
 }
 
 // settingsOf returns the library's names for its settings. They are zero unless the library is at least likely.
@@ -235,6 +235,6 @@ func (p *Polled) noteTraced(addr string, incidents []trace.Incident) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, in := range incidents {
-		p.ledger.note(addr, in)
+		p.incidentLog.note(addr, in)
 	}
 }

@@ -44,7 +44,7 @@ func TestANewHolderIsNamedInTheSnapshotThatHasItsToken(t *testing.T) {
 		other.addr = "n2"
 		recent.samples = append(recent.samples, other)
 		r.AddNewHolds(s, recent)
-		got := heardSummary(r.AddTo(s).Locks[0])
+		got := traceSummary(r.AddTo(s).Locks[0])
 		if got != c.want || len(l.Waiters) != 2 {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}

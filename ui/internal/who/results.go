@@ -91,7 +91,7 @@ func (r *Results) AddTo(s inspect.Snapshot) inspect.Snapshot {
 	s.Locks = slices.Clone(s.Locks)
 	for i, l := range s.Locks {
 		if x := r.locks[l.ID.Key]; x != nil {
-			if h, ok := x.heard(l, s.At); ok {
+			if h, ok := x.traceResult(l, s.At); ok {
 				s.Locks[i] = l.WithHeard(h)
 			}
 		}
@@ -102,7 +102,7 @@ func (r *Results) AddTo(s inspect.Snapshot) inspect.Snapshot {
 
 // withSamples returns the lock's state with its traced holders and waiters, as the live view has it.
 func (l Lock) withSamples() *inspect.Lock {
-	h, applies := (&result{Lock: l}).heard(l.State, l.At)
+	h, applies := (&result{Lock: l}).traceResult(l.State, l.At)
 	if !applies {
 		return l.State
 	}
@@ -140,8 +140,8 @@ func inDeadlock(l *inspect.Lock) bool {
 	return name == inspect.StatusDeadlock || name == inspect.StatusChained
 }
 
-// heard returns the part of the sampled result that still applies to the lock.
-func (x *result) heard(l *inspect.Lock, now time.Time) (h inspect.Heard, ok bool) {
+// traceResult returns the part of the sampled result that still applies to the lock.
+func (x *result) traceResult(l *inspect.Lock, now time.Time) (h inspect.Heard, ok bool) {
 	// kept says that a sampled token is still stored, and same that it is still that hold.
 	kept, same := false, false
 	sameExpiry := !x.over && l.Expiry.IsKnown() && !l.Expiry.Never && l.Expiry.At.Sub(x.State.Expiry.At).Abs() <= evidence.LatencySlack
@@ -164,7 +164,7 @@ func (x *result) heard(l *inspect.Lock, now time.Time) (h inspect.Heard, ok bool
 		kept, same = true, !x.over && (x.unique || sameExpiry || l.Expiry.Never)
 		for _, c := range x.Holders {
 			if c.TokenHash == hash && sameHolder {
-				holder := c.heard(c.Certainty, c.At)
+				holder := c.traceResult(c.Certainty, c.At)
 				holder.Token = o.Token
 				h.Holders = append(h.Holders, holder)
 			}
@@ -181,7 +181,7 @@ func (x *result) heard(l *inspect.Lock, now time.Time) (h inspect.Heard, ok bool
 	for _, certainty := range []Certainty{Certain, Likely} {
 		for _, w := range x.Waiters {
 			if w.Certainty == certainty && w.retrying && x.At.Sub(w.Last) <= waiterTime {
-				waiter := w.heard(certainty, w.Last)
+				waiter := w.traceResult(certainty, w.Last)
 				// After a change of hands one of them may be the holder.
 				waiter.Count, waiter.Certain = w.Count, waiter.Certain && same
 				h.Waiters = append(h.Waiters, waiter)
@@ -191,7 +191,7 @@ func (x *result) heard(l *inspect.Lock, now time.Time) (h inspect.Heard, ok bool
 	return h, true
 }
 
-func (c Client) heard(certainty Certainty, at time.Time) inspect.HeardClient {
+func (c Client) traceResult(certainty Certainty, at time.Time) inspect.HeardClient {
 	return inspect.HeardClient{
 		Addr: c.Addr, User: c.User, Name: c.Name, Library: c.Library, Certain: certainty == Certain, Closed: c.Connection == Closed, At: at,
 	}

@@ -23,7 +23,7 @@ func heldLock(token string, ttl, at time.Duration) *inspect.Lock {
 	return l
 }
 
-func heardSummary(l *inspect.Lock) string {
+func traceSummary(l *inspect.Lock) string {
 	if l.Heard == nil {
 		return "nothing"
 	}
@@ -81,7 +81,7 @@ func TestResultsLastAsLongAsTheirHold(t *testing.T) {
 		r.Set(Report{Locks: []Lock{l}})
 		for i, step := range c.steps {
 			before := inspect.Snapshot{At: epoch.Add(step.at), Locks: []*inspect.Lock{heldLock(step.token, step.ttl, step.at)}}
-			if got := heardSummary(r.AddTo(before).Locks[0]); got != step.want || before.Locks[0].Heard != nil {
+			if got := traceSummary(r.AddTo(before).Locks[0]); got != step.want || before.Locks[0].Heard != nil {
 				t.Errorf("%s, step %d: %q, want %q", c.name, i, got, step.want)
 			}
 		}
@@ -96,7 +96,7 @@ func TestAWaiterThatStopsRetryingIsNotCounted(t *testing.T) {
 		l.Key, l.State, l.At = "k", heldLock(tokenA, time.Minute, 0), epoch.Add(time.Duration(n+2)*time.Second)
 		var r Results
 		r.Set(Report{Locks: []Lock{l}})
-		if got := heardSummary(r.AddTo(inspect.Snapshot{At: l.At, Locks: []*inspect.Lock{l.State}}).Locks[0]); got != want {
+		if got := traceSummary(r.AddTo(inspect.Snapshot{At: l.At, Locks: []*inspect.Lock{l.State}}).Locks[0]); got != want {
 			t.Errorf("after %d s: %q, want %q", n+2, got, want)
 		}
 	}
@@ -105,9 +105,9 @@ func TestAWaiterThatStopsRetryingIsNotCounted(t *testing.T) {
 func TestListeningGoesOnWhileARenewalIsDue(t *testing.T) {
 	const s = time.Second
 	for _, c := range []struct {
-		name         string
-		since, first time.Duration
-		heard, want  bool
+		name           string
+		since, first   time.Duration
+		extended, want bool
 	}{
 		{"a TTL of 30 s", s, 29 * s, false, true},
 		{"a TTL of 10 min", s, 600 * s, false, false},
@@ -115,7 +115,7 @@ func TestListeningGoesOnWhileARenewalIsDue(t *testing.T) {
 		{"renewed by a bare EXPIRE", s, 10 * s, true, false},
 		{"a later hold", 11 * s, 21 * s, false, false},
 	} {
-		f := followed{since: epoch.Add(c.since), firstExpiry: heldLock("", c.first, 0).Expiry, replayed: trace.Lock{Extended: c.heard}}
+		f := followed{since: epoch.Add(c.since), firstExpiry: heldLock("", c.first, 0).Expiry, replayed: trace.Lock{Extended: c.extended}}
 		if got := f.renewalExpected(epoch); got != c.want {
 			t.Errorf("%s: %v", c.name, got)
 		}

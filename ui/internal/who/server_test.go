@@ -75,7 +75,7 @@ func TestTheBudgetBoundsContinuousSampling(t *testing.T) {
 		raised.spend(int64(raised.rate), now)
 	}
 	for _, rate := range []float64{1e3, 9e4, 5e5, 2e6, 3e7} {
-		b, now, total, heard := budget{rate: rate}, epoch, 0.0, time.Duration(0)
+		b, now, total, sampled := budget{rate: rate}, epoch, 0.0, time.Duration(0)
 		for now.Sub(epoch) < 10*time.Minute {
 			d, full := b.affords(now)
 			if !full {
@@ -83,11 +83,11 @@ func TestTheBudgetBoundsContinuousSampling(t *testing.T) {
 				continue
 			}
 			bytes := min(rate*d.Seconds(), b.left(now))
-			now, total, heard = now.Add(d), total+bytes, heard+d
+			now, total, sampled = now.Add(d), total+bytes, sampled+d
 			b.spend(int64(bytes), now)
 		}
-		if total > burstBytes+601*refillRate || rate < refillRate && heard < 10*time.Minute || heard == 0 {
-			t.Errorf("at %g B/s: %g bytes in %s", rate, total, heard)
+		if total > burstBytes+601*refillRate || rate < refillRate && sampled < 10*time.Minute || sampled == 0 {
+			t.Errorf("at %g B/s: %g bytes in %s", rate, total, sampled)
 		}
 	}
 }
@@ -97,8 +97,8 @@ func TestTheNextRenewalIsPredicted(t *testing.T) {
 	var r renewals
 	for at := time.Second; at < 2*period; at += pollInterval {
 		r.observe(epoch.Add(at/period*period+ttl), epoch.Add(at))
-		if r.due(epoch.Add(at), aimedTime) {
-			if at+aimedTime < 2*period+pollInterval {
+		if r.due(epoch.Add(at), targetedTime) {
+			if at+targetedTime < 2*period+pollInterval {
 				t.Errorf("a sample at %s ends too early", at)
 			}
 			return

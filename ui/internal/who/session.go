@@ -24,10 +24,10 @@ const (
 	holderWait, MaxPatience = 12 * time.Second, 32 * time.Second
 	// maxLocks bounds the locks that are followed, and so those read after each sample.
 	maxLocks = 500
-	// While the budget refills, the TTLs of up to maxAimed locks are read each pollInterval, to
-	// start a sample of aimedTime just before a renewal.
-	maxAimed, pollInterval = 20, 100 * time.Millisecond
-	aimedTime              = 500 * time.Millisecond
+	// While the budget refills, the TTLs of up to maxTargets locks are read each pollInterval, to
+	// start a sample of targetedTime just before a renewal.
+	maxTargets, pollInterval = 20, 100 * time.Millisecond
+	targetedTime             = 500 * time.Millisecond
 )
 
 // Reader reads locks by their keys, as an inspector does.
@@ -169,9 +169,9 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 	s.chooseVoters(ctx, s.Polled.addKeys(r))
 	report, sampled := s.report(), false
 	for failures := 0; ctx.Err() == nil; {
-		aimed := s.Polled.addKeys(r)
-		s.aim(aimed)
-		evaluated, err := s.round(ctx, aimed)
+		targeted := s.Polled.addKeys(r)
+		s.sampleTargets(targeted)
+		evaluated, err := s.round(ctx, targeted)
 		// Clients send to all voters, so another will do. After the last, wait for a failover.
 		if v := &s.voters; v.failed[v.main] {
 			v.main = (v.main + 1) % len(s.nodes)
@@ -209,7 +209,7 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 	return report, nil
 }
 
-func (s *Session) aim(r Request) {
+func (s *Session) sampleTargets(r Request) {
 	s.follows, s.requested, s.named = r.follows(), r.filter(), r.Keys
 }
 
@@ -372,8 +372,8 @@ func (s *Session) schedule(ctx context.Context, r Request, servers []*server, se
 			switch {
 			case full:
 				lengths[srv] = max(d, shortestSample)
-			case s.renewalDue(ctx, r, srv, min(d, aimedTime)) && d >= shortestSample:
-				lengths[srv] = min(d, aimedTime)
+			case s.renewalDue(ctx, r, srv, min(d, targetedTime)) && d >= shortestSample:
+				lengths[srv] = min(d, targetedTime)
 			default:
 				s.observeGap(ctx, srv)
 			}
@@ -387,7 +387,7 @@ func (s *Session) schedule(ctx context.Context, r Request, servers []*server, se
 
 func (s *Session) renewalDue(ctx context.Context, r Request, srv *server, d time.Duration) (due bool) {
 	keys := slices.DeleteFunc(s.unnamed(r), func(key string) bool { return s.locks[key].server != srv })
-	for key, reading := range srv.expiries(ctx, keys[:min(len(keys), maxAimed)]) {
+	for key, reading := range srv.expiries(ctx, keys[:min(len(keys), maxTargets)]) {
 		if next := &s.locks[key].renewals; reading.TTL > 0 {
 			next.observe(expiryOf(reading), reading.To)
 			due = due || next.due(reading.To, d)

@@ -61,7 +61,7 @@ func (s *Session) Conclude(r Report) Report {
 			r.Findings = append(r.Findings, f)
 		}
 	}
-	s.Polled.ledger.addTo(&r)
+	s.Polled.incidentLog.addTo(&r)
 	sortFindings(r.Findings)
 	return r
 }
@@ -100,11 +100,11 @@ func (p *Polled) noteStuck(s inspect.Snapshot) {
 				now.serial = p.serials
 			}
 			p.stuck[l.ID.Key] = now
-			p.ledger.note(byStatus, now.sighting(false))
+			p.incidentLog.note(byStatus, now.observation(false))
 		case known.ended || l.State == inspect.Unknown:
 		case l.State == inspect.Held && holder.Token == known.token && known.ID != string(inspect.StatusConvoy):
 			delete(p.stuck, l.ID.Key)
-			p.ledger.note(byStatus, known.sighting(true))
+			p.incidentLog.note(byStatus, known.observation(true))
 		default:
 			p.endStuck(known)
 		}
@@ -117,7 +117,7 @@ func (p *Polled) noteStuck(s inspect.Snapshot) {
 func (p *Polled) endStuck(k *stuckLock) {
 	if !k.ended {
 		k.ended = true
-		p.ledger.note(byStatus, k.sighting(false))
+		p.incidentLog.note(byStatus, k.observation(false))
 	}
 }
 
@@ -136,7 +136,7 @@ func (p *Polled) makeRoomForStuck() bool {
 	return false
 }
 
-func (k *stuckLock) sighting(refuted bool) trace.Incident {
+func (k *stuckLock) observation(refuted bool) trace.Incident {
 	f := k.finding()
 	f.Count = 1
 	return trace.Incident{Finding: f, Serial: k.serial, Hold: trace.Hold{End: k.since}, Refuted: refuted}

@@ -36,19 +36,19 @@ func MedianBound(g *inspect.Group, interval time.Duration) time.Duration {
 
 // GroupSummary is "1 of 240 observed holds expired; p50 at most 2.0s, TTL 30.0s". interval is that of the refreshes.
 func GroupSummary(g *inspect.Group, interval time.Duration) text.Safe {
-	said, separator := text.Count(g.Expired)+" of "+text.Count(g.Holds())+" observed holds expired", text.Safe("; ")
+	message, separator := text.Count(g.Expired)+" of "+text.Count(g.Holds())+" observed holds expired", text.Safe("; ")
 	bound := MedianBound(g, interval)
 	if bound > 0 {
 		p50 := text.Duration(bound)
 		if bound < 100*time.Millisecond {
 			p50 = text.Latency(bound)
 		}
-		said, separator = said+separator+"p50 at most "+p50, ", "
+		message, separator = message+separator+"p50 at most "+p50, ", "
 	}
 	if ttl := GroupTTL(g); ttl > 0 {
-		said += separator + "TTL " + text.Duration(ttl)
+		message += separator + "TTL " + text.Duration(ttl)
 	}
-	return said
+	return message
 }
 
 // GroupTTL is the TTL that a group's clients set. It is zero until a hold was seen from its start to its end:

@@ -47,17 +47,17 @@ func (r Rows) Len() int { return r.Locks + r.Possible + r.Gone }
 
 // Text is "36 locks + 1 possible + 3 gone".
 func (r Rows) Text() text.Safe {
-	said := text.Count(r.Locks) + " lock"
+	message := text.Count(r.Locks) + " lock"
 	if r.Locks != 1 {
-		said += "s"
+		message += "s"
 	}
 	if r.Possible > 0 {
-		said += " + " + text.Count(r.Possible) + " possible"
+		message += " + " + text.Count(r.Possible) + " possible"
 	}
 	if r.Gone > 0 {
-		said += " + " + text.Count(r.Gone) + " gone"
+		message += " + " + text.Count(r.Gone) + " gone"
 	}
-	return said
+	return message
 }
 
 // OnScreen is a status as the live view names it. EXPIRING is only a mark on a held lock there.

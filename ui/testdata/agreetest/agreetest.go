@@ -50,9 +50,9 @@ func found(id string, severity inspect.Severity, flags ...inspect.Flag) func(*in
 	}
 }
 
-func ended(kind inspect.EventKind, said string) func(*inspect.Lock) {
+func ended(kind inspect.EventKind, message string) func(*inspect.Lock) {
 	return func(l *inspect.Lock) {
-		l.History = []inspect.Event{{At: l.GoneAt, Kind: kind, Key: l.ID.Key, Token: l.Owners[0].Token, Owner: l.Owners[0].Name, Text: said}}
+		l.History = []inspect.Event{{At: l.GoneAt, Kind: kind, Key: l.ID.Key, Token: l.Owners[0].Token, Owner: l.Owners[0].Name, Text: message}}
 	}
 }
 

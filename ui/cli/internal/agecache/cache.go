@@ -281,8 +281,8 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 			continue
 		}
 		o, ok := l.Holder()
-		tellsItsAge := !o.Since.IsZero() && l.Age(at).Exact()
-		nothingToSave := tellsItsAge && l.LastRenewal.IsZero() && !c.Strict
+		hasExactAge := !o.Since.IsZero() && l.Age(at).Exact()
+		nothingToSave := hasExactAge && l.LastRenewal.IsZero() && !c.Strict
 		if !ok || !o.Holds || nothingToSave || !l.Expiry.IsKnown() {
 			continue
 		}

@@ -22,7 +22,7 @@ func TestMemoryOfAWord(t *testing.T) {
 				ages := Open(t.TempDir(), []string{"a"}, func() time.Time { return now })
 				began := now.Add(-time.Hour)
 				used := began
-				for look := range 30 {
+				for poll := range 30 {
 					if taken {
 						// Between two looks, or for long ones after a second.
 						began = now.Add(-max(every/2, every-1500*time.Millisecond))
@@ -43,7 +43,7 @@ func TestMemoryOfAWord(t *testing.T) {
 						l.HeldSince = used
 					}
 					if age, truly := now.Sub(l.HeldSince), now.Sub(began); age > truly+time.Second || !taken && age < truly-time.Second {
-						t.Errorf("never %v, looks every %v, taken anew %v: at look %d it is %v old, and truly %v", never, every, taken, look, age, truly)
+						t.Errorf("never %v, looks every %v, taken anew %v: at look %d it is %v old, and truly %v", never, every, taken, poll, age, truly)
 						break
 					}
 					ages.Record(now, []*inspect.Lock{l})

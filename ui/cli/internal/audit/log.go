@@ -189,11 +189,11 @@ func (log *Log) RecordHolder(h holder.Hold, answer holder.Answer) {
 }
 
 // withoutToken is for what a command says: it may repeat an owner's name that is the token.
-func withoutToken(said, token string) string {
-	if !output.ContainsWord(said, token) {
-		return said
+func withoutToken(message, token string) string {
+	if !output.ContainsWord(message, token) {
+		return message
 	}
-	return strings.ReplaceAll(said, token, "(the token)")
+	return strings.ReplaceAll(message, token, "(the token)")
 }
 
 // recordSending records that a plan is about to be carried out.

@@ -44,11 +44,11 @@ func (r *AuditedInspector) Execute(ctx context.Context, p inspect.Plan, dryRun b
 
 // AskHolders runs the holder command, and keeps the answers for the audit lines of a release.
 func (f *Factory) AskHolders(ctx context.Context, auditLog *audit.Log, holds []holder.Hold) []holder.Answer {
-	const mostSaid = 500 // bytes; cut after redacting, or half a secret would stay
+	const maxOutput = 500 // bytes; cut after redacting, or half a secret would stay
 	answers, secrets := f.Settings.Holder.Ask(ctx, holds, f.Now), f.redactor()
 	for i, h := range holds {
-		said := secrets.Redact(answers[i].Said)
-		answers[i].Said = said[:min(len(said), mostSaid)]
+		message := secrets.Redact(answers[i].Said)
+		answers[i].Said = message[:min(len(message), maxOutput)]
 		if ctx.Err() == nil {
 			auditLog.RecordHolder(h, answers[i])
 		}

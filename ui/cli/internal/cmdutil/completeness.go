@@ -29,7 +29,7 @@ func CompletenessOf(s inspect.Snapshot) Completeness {
 	for _, n := range s.Target.Nodes {
 		refused = refused || n.State == inspect.NodeDenied
 		if NodeIncomplete(n) {
-			parts = append(parts, nodeTrouble(n))
+			parts = append(parts, nodeProblem(n))
 		}
 	}
 	switch {
@@ -54,7 +54,7 @@ func CompletenessOf(s inspect.Snapshot) Completeness {
 // NodeIncomplete reports whether locks of a node may be missing from a snapshot.
 func NodeIncomplete(n inspect.NodeStatus) bool { return !n.Up() || n.Partial != "" }
 
-func nodeTrouble(n inspect.NodeStatus) string {
+func nodeProblem(n inspect.NodeStatus) string {
 	reason := n.Error
 	if n.Up() {
 		reason = n.Partial

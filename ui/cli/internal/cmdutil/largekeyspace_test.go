@@ -22,13 +22,13 @@ func (i skippingInspector) Watch(_ context.Context, emit func(inspect.Snapshot))
 }
 
 func TestAWatchReportsSkippedKeysOnce(t *testing.T) {
-	var said strings.Builder
+	var out strings.Builder
 	in := Connections{{Inspector: skippingInspector{skipped: []int{0, 570, 580}}, databases: new(databases)}}
-	NewFactory(nil, nil, nil, &said).MonitorScans(in)
+	NewFactory(nil, nil, nil, &out).MonitorScans(in)
 	if err := in[0].Watch(t.Context(), func(inspect.Snapshot) {}); err != nil {
 		t.Fatal(err)
 	}
-	if got := said.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "skipped 570 likely non-lock keys") {
+	if got := out.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "skipped 570 likely non-lock keys") {
 		t.Errorf("got %q", got)
 	}
 }

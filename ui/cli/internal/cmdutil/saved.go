@@ -44,12 +44,12 @@ func (f *Factory) openSaved(name string) error {
 // savedRecording makes a recording of this deployment's saved snapshots. One without locks serves
 // to choose a time.
 func (f *Factory) savedRecording(withLocks bool) (*record.Recording, error) {
-	looks := f.saved.Looks[f.Deployment]
-	return record.Series(len(looks), f.saved.Lost, func(n int) (inspect.Snapshot, error) {
+	snapshots := f.saved.Looks[f.Deployment]
+	return record.Series(len(snapshots), f.saved.Lost, func(n int) (inspect.Snapshot, error) {
 		if err := f.Context.Err(); err != nil || !withLocks {
-			return looks[n].Head, err
+			return snapshots[n].Head, err
 		}
-		s, err := looks[n].Snapshot(nil)
+		s, err := snapshots[n].Snapshot(nil)
 		slices.SortStableFunc(s.Locks, inspect.CompareLocks) // jq may have sorted them otherwise
 		return s, err
 	})
@@ -58,8 +58,8 @@ func (f *Factory) savedRecording(withLocks bool) (*record.Recording, error) {
 // savedInspector reads one saved document, and keeps only the requested locks.
 type savedInspector struct {
 	*replayInspector
-	look document.SavedLook
-	most int // see inspect.Config.LookMost
+	snapshot document.SavedLook
+	most     int // see inspect.Config.LookMost
 }
 
 func (i *savedInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
@@ -77,10 +77,10 @@ func (i *savedInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
 }
 
 func (i *savedInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
-	s, lot := i.look.Head, make([]*inspect.Lock, 0, 1000)
+	s, lot := i.snapshot.Head, make([]*inspect.Lock, 0, 1000)
 	s.Scan.Match, s.Scan.Explicit = i.match, true
 	var ended error
-	err := i.look.Each(func(l *inspect.Lock) error {
+	err := i.snapshot.Each(func(l *inspect.Lock) error {
 		if MatchesGlobs(i.match, l.ID.Key) {
 			lot = append(lot, l)
 		}
@@ -106,6 +106,6 @@ func openError(err error) error {
 
 func (i *savedInspector) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) {
 	sorted := slices.Sorted(slices.Values(keys))
-	s, err := i.look.Snapshot(func(key string) bool { _, found := slices.BinarySearch(sorted, key); return found })
+	s, err := i.snapshot.Snapshot(func(key string) bool { _, found := slices.BinarySearch(sorted, key); return found })
 	return record.Only(s, keys), openError(err)
 }

@@ -200,11 +200,11 @@ func (t results) write(w io.Writer) error {
 func (t results) writeDetails(b *strings.Builder) {
 	modes := t.Modes
 	if len(modes) > modesAbreast {
-		writeFigures(b, modes[:(len(modes)+1)/2])
+		writeMetrics(b, modes[:(len(modes)+1)/2])
 		b.WriteByte('\n')
 		modes = modes[(len(modes)+1)/2:]
 	}
-	writeFigures(b, modes)
+	writeMetrics(b, modes)
 	for _, m := range t.Modes {
 		note := func(s string) { fmt.Fprintf(b, "%s\n", wrapAt(m.Mode+": "+s, 2)) }
 		if info, _ := demo.Mode(m.Mode).Info(); info.Locks() && !info.Fenced && m.LostUpdates > 0 && m.Sale == nil {
@@ -228,8 +228,8 @@ func (t results) writeDetails(b *strings.Builder) {
 // modesAbreast is how many modes fit into 120 columns.
 const modesAbreast = 8
 
-// writeFigures writes a column for each mode, and leaves out the rows that are zero in all of them.
-func writeFigures(b *strings.Builder, modes []demoModeJSON) {
+// writeMetrics writes a column for each mode, and leaves out the rows that are zero in all of them.
+func writeMetrics(b *strings.Builder, modes []demoModeJSON) {
 	rows := []struct {
 		title string
 		value func(m demoModeJSON) string

@@ -137,18 +137,18 @@ func writeFeatures(pg *output.Page, features []feature, failures []error) {
 					nodes = append(nodes, f.Node)
 				}
 			}
-			said := o.name + ": " + string(state) + " on " + strings.Join(nodes, " ")
+			message := o.name + ": " + string(state) + " on " + strings.Join(nodes, " ")
 			if state != available {
-				said += ". Without: " + o.without + "."
+				message += ". Without: " + o.without + "."
 			}
 			if state == removed && o.name == "CONFIG" {
-				said += " That is usual on managed Redis: change settings in the provider's console or parameter group."
+				message += " That is usual on managed Redis: change settings in the provider's console or parameter group."
 			}
 			if state == off && o.name == "WAIT" {
-				said += " A replica rejects it: connect to the primary."
+				message += " A replica rejects it: connect to the primary."
 			}
 			if len(nodes) > 0 {
-				pg.Paragraph(2, text.Clean(said))
+				pg.Paragraph(2, text.Clean(message))
 			}
 		}
 	}

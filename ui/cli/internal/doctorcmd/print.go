@@ -145,7 +145,7 @@ func nodeTable(s inspect.Snapshot) *output.Table {
 	}}
 	word := func(s string) text.Safe { return cmp.Or(text.CleanMax(s, 300), "?") }
 	for _, n := range s.Target.Nodes {
-		st, trouble := output.Plain, cmp.Or(text.CleanMax(n.Error, 300), "-")
+		st, problem := output.Plain, cmp.Or(text.CleanMax(n.Error, 300), "-")
 		if n.State != inspect.NodeUp {
 			st = output.Warning
 		}
@@ -154,7 +154,7 @@ func nodeTable(s inspect.Snapshot) *output.Table {
 			{Text: word(wording.Role(n.Role)), Style: output.Plain}, {Text: word(n.Version), Style: output.Plain},
 			{Text: output.OrUnknown(n.RTT, text.Latency), Style: output.Plain},
 			{Text: words.Offset(n.ClockOffset), Style: output.Plain},
-			{Text: output.OrUnknown(n.Locks, words.Number), Style: output.Plain}, {Text: trouble, Style: output.Faint},
+			{Text: output.OrUnknown(n.Locks, words.Number), Style: output.Plain}, {Text: problem, Style: output.Faint},
 		})
 	}
 	for title, known := range map[text.Safe]func(inspect.NodeStatus) bool{

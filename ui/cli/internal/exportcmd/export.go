@@ -153,10 +153,10 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 			served <- server.Serve(listener)
 		}
 	}()
-	looking, stop := context.WithCancel(ctx)
-	looked := make(chan error, len(in))
+	polling, stop := context.WithCancel(ctx)
+	polled := make(chan error, len(in))
 	for i := range in {
-		go func() { looked <- cmdutil.SaveMemory(in[i]).Watch(looking, e.all[i].observe) }()
+		go func() { polled <- cmdutil.SaveMemory(in[i]).Watch(polling, e.all[i].observe) }()
 	}
 
 	var failed error
@@ -164,8 +164,8 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 	case <-ctx.Done():
 	case failed = <-served:
 		served <- nil
-	case failed = <-looked:
-		looked <- nil
+	case failed = <-polled:
+		polled <- nil
 	}
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
@@ -175,7 +175,7 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 	stop()
 	<-served
 	for range in {
-		<-looked
+		<-polled
 	}
 	if ctx.Err() != nil {
 		return nil // a signal is the normal way to stop an exporter

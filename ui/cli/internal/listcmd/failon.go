@@ -54,9 +54,9 @@ const maxNamedKeys = 3
 
 // listCounts counts the locks of a list, which may come a few at a time.
 type listCounts struct {
-	listed, perhaps int
-	muted           int
-	data            int // those among perhaps that have the state DATA
+	listed, possible int
+	muted            int
+	data             int // those among perhaps that have the state DATA
 	// For each word of --fail-on: of how many locks it is true, and the first of those.
 	failOn []string
 	found  []int
@@ -77,7 +77,7 @@ func (t *listCounts) add(s inspect.Snapshot) *listCounts {
 			t.muted++
 		}
 		if !l.Sure() {
-			t.perhaps++
+			t.possible++
 		}
 	}
 	for i, word := range t.failOn {

@@ -144,8 +144,8 @@ func endGet(f *cmdutil.Factory, s inspect.Snapshot, found []*inspect.Lock, missi
 		}
 	}
 	// Where all nodes answer, what may not be read was said already.
-	said := code == exit.Refused && s.Target.Up() == len(s.Target.Nodes)
-	if gap.Code != exit.OK && !said && !elsewhere {
+	reported := code == exit.Refused && s.Target.Up() == len(s.Target.Nodes)
+	if gap.Code != exit.OK && !reported && !elsewhere {
 		f.Warnf("%s", gap.Message)
 		if code != exit.Refused {
 			// A lock that the other nodes do not have may still be there.

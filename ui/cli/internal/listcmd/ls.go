@@ -224,17 +224,17 @@ func listsLines(f *cmdutil.Factory) bool { return f.Format == "jsonl" || f.Forma
 
 // endList says what there is to say after a list, and returns the command's end.
 func (r *lister) endList(s inspect.Snapshot, counts *listCounts) error {
-	listed, perhaps := counts.listed, counts.perhaps
+	listed, possible := counts.listed, counts.possible
 	warnMiscounted(r.Factory, s)
 	warnQuorum(r.Factory, &s)
-	r.warnUnlisted(s, listed, perhaps)
+	r.warnUnlisted(s, listed, possible)
 	if err := checkFailOn(r.Factory, s, counts); err != nil {
 		return err
 	}
 	if _, isTerminal := r.Terminal(r.Stdout); isTerminal && r.Format == "table" {
-		perhaps -= counts.data
-		if perhaps > 0 {
-			r.Warnf("%s: %s; dlock get KEY shows why", words.Perhaps, words.Unsure(perhaps))
+		possible -= counts.data
+		if possible > 0 {
+			r.Warnf("%s: %s; dlock get KEY shows why", words.Perhaps, words.Unsure(possible))
 		}
 		if counts.muted > 0 {
 			r.Warnf("%s muted by %s", output.Count(counts.muted, "lock"), r.Settings.From("mute"))

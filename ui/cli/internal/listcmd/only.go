@@ -46,9 +46,9 @@ func (r *lister) warnNoneMatch(s inspect.Snapshot) {
 		r.WarnUnread(s)
 		return
 	}
-	said := "no lock matches --only " + strings.Join(r.only, ",")
+	message := "no lock matches --only " + strings.Join(r.only, ",")
 	if len(s.Scan.Match) > 0 { // a saved document has no globs
-		said += "; " + string(output.ScanScope(s.Scan))
+		message += "; " + string(output.ScanScope(s.Scan))
 	}
-	r.Warnf("%s", said)
+	r.Warnf("%s", message)
 }

@@ -17,7 +17,7 @@ import (
 
 // warnUnlisted warns of what a list lacks. In a pipe it warns only if the list would mislead, since
 // cron mails every line.
-func (r *lister) warnUnlisted(s inspect.Snapshot, listed, perhaps int) {
+func (r *lister) warnUnlisted(s inspect.Snapshot, listed, possible int) {
 	if listed == 0 && (len(r.only) == 0 || s.Scan.Keys == 0) {
 		defer r.WarnOtherDatabases(s.Target)
 	}
@@ -32,7 +32,7 @@ func (r *lister) warnUnlisted(s inspect.Snapshot, listed, perhaps int) {
 		r.Warnf("%s %s", words.Prose(s.Findings[unlisted].Text), words.Prose(s.Findings[unlisted].Advice))
 	case others != "" && listed == 0:
 		r.Warnf("%s; %s", noneFound(s), others)
-	case others != "" && (isTerminal || listed == perhaps):
+	case others != "" && (isTerminal || listed == possible):
 		r.Warnf("%s", others)
 	case listed == 0 && isTerminal && cmdutil.CompletenessOf(s).Code == exit.OK && !s.Target.OnRedis() && words.AllKeys(s.Scan):
 		r.Warnf("%s", noneFound(s))

@@ -134,14 +134,14 @@ func play(ctx context.Context, f *cmdutil.Factory, run Runner, all []*record.Rec
 		r, screen := all[i], newScreen(d)
 		screen.Title = filepath.Base(name)
 		shown, largest = append(shown, tui.Other{Config: screen, Source: replayed{players[i], mute.Globs(f.Settings.Mute)}}), largest+r.Largest()
-		told := cmp.Or(output.MissingStart(r), output.Overlap(r))
+		warning := cmp.Or(output.MissingStart(r), output.Overlap(r))
 		if n := r.Damaged(); n > 0 {
-			told = text.Clean(damagedText(n))
+			warning = text.Clean(damagedText(n))
 		} else if r == oldest {
-			told = cmp.Or(outside, told)
+			warning = cmp.Or(outside, warning)
 		}
-		if told != "" {
-			notices <- d.WithDeployment(string(told))
+		if warning != "" {
+			notices <- d.WithDeployment(string(warning))
 		}
 	}
 	// Each snapshot is rebuilt, and collecting garbage meanwhile would double the time. So collect

@@ -122,8 +122,8 @@ func TestLacksWitnesses(t *testing.T) {
 }
 
 func TestAWaitForAQuarantineIsReportedOnce(t *testing.T) {
-	var said strings.Builder
-	f, now := cmdutil.NewFactory(nil, nil, nil, &said), clitest.Now
+	var out strings.Builder
+	f, now := cmdutil.NewFactory(nil, nil, nil, &out), clitest.Now
 	f.Now = func() time.Time { return now }
 	refused := new(Locker).quarantineNotice(f).Refused
 	few := func(err error) error {
@@ -135,8 +135,8 @@ func TestAWaitForAQuarantineIsReportedOnce(t *testing.T) {
 		lines  int
 	}{{quarantine, 0}, {&lockcore.NotAcquiredError{}, 0}, {few(syscall.ECONNREFUSED), 0}, {quarantine, 1}, {quarantine, 1}} {
 		refused("job", step.reason)
-		if got := strings.Count(said.String(), "waiting for a quarantine"); got != step.lines {
-			t.Errorf("step %d: %q", i, said.String())
+		if got := strings.Count(out.String(), "waiting for a quarantine"); got != step.lines {
+			t.Errorf("step %d: %q", i, out.String())
 		}
 		now = now.Add(quietWait)
 	}

@@ -56,14 +56,14 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		}
 		pg.Field("ttl", pg.TimeLeft(l, s.At), Plain)
 	}
-	if said := words.UnrecordedWaiters(l); said == "" {
+	if message := words.UnrecordedWaiters(l); message == "" {
 		pg.waiters(l, s.At)
 	} else if l.State == inspect.Held && l.Sure() {
 		noIdleTime := slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return slices.Contains(n.Denied, "OBJECT") })
 		if l.OnRedis() && !l.LikelyAwaited() && !noIdleTime {
-			said += ": one read cannot see them; dlock doctor and the live view can"
+			message += ": one read cannot see them; dlock doctor and the live view can"
 		}
-		pg.Field("waiters", said, Plain)
+		pg.Field("waiters", message, Plain)
 	}
 	for _, f := range words.Facts(l, s.At) {
 		pg.Prose(string(f.Label), f.Text, Plain)
@@ -151,9 +151,9 @@ func (pg *Page) copies(s *inspect.Snapshot, l *inspect.Lock) {
 	}}
 	for _, c := range l.Copies {
 		answer, token, ttl := pg.Copy(l, &c, s.At)
-		said := cmp.Or(words.Join(": ", token, text.CleanMax(wording.Display(c.Error), 300)), "-")
+		message := cmp.Or(words.Join(": ", token, text.CleanMax(wording.Display(c.Error), 300)), "-")
 		t.Rows = append(t.Rows, []Cell{
-			{text.Clean(c.Node), Plain}, {text.Clean(addr[c.Node]), Faint}, {answer, answerStyles[c.Answer]}, {ttl, Plain}, {said, Plain},
+			{text.Clean(c.Node), Plain}, {text.Clean(addr[c.Node]), Faint}, {answer, answerStyles[c.Answer]}, {ttl, Plain}, {message, Plain},
 		})
 	}
 	pg.Table(t)

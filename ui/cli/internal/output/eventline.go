@@ -12,14 +12,14 @@ const eventClock = "15:04:05.000  "
 
 // EventLine adds an event after lead: when, what, the subject if there is one, who, and more.
 // That is one line, except on a terminal that would break the line inside a word.
-func (pg *Page) EventLine(lead string, e *inspect.Event, subject text.Safe) {
+func (pg *Page) EventLine(lead string, e *inspect.Event, about text.Safe) {
 	const kindCells = len(inspect.GainedNode) // the longest
 	name := pg.Event(e)
 	if e.Kind == inspect.Taken && pg.Width > 0 { // scripts rely on the released name in a pipe
 		name = words.LiveEventName(e.Kind)
 	}
 	line := lead + e.At.Format(eventClock) + pg.Paint(eventStyle(e.Kind), name)
-	rest := words.Join("  ", subject, pg.EventDetail(e))
+	rest := words.Join("  ", about, pg.EventDetail(e))
 	if rest == "" {
 		pg.Line("%s", line)
 		return
@@ -29,8 +29,8 @@ func (pg *Page) EventLine(lead string, e *inspect.Event, subject text.Safe) {
 	used := indent + text.Width(name+gap)
 	line += string(gap)
 	// The subject is never broken, so that a key with spaces can be pasted.
-	pieces := strings.SplitAfter(string(rest[len(subject):]), " ")
-	pieces[0] = string(subject) + pieces[0]
+	pieces := strings.SplitAfter(string(rest[len(about):]), " ")
+	pieces[0] = string(about) + pieces[0]
 	for i, piece := range pieces {
 		word := rest[:len(strings.TrimRight(piece, " "))]
 		if pg.Width > 0 && i > 0 && word != "" && used+text.Width(word) > pg.Width {

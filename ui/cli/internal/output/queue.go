@@ -30,11 +30,11 @@ func (q *Queue) Add(write func()) {
 
 // Flush waits for all writes, and reports whether they are done. Once ctx has ended, or
 // with hurry, it waits for flushTimeout at most.
-func (q *Queue) Flush(ctx context.Context, hurry bool) bool {
+func (q *Queue) Flush(ctx context.Context, urgent bool) bool {
 	if q.last == nil {
 		return true
 	}
-	if !hurry {
+	if !urgent {
 		select {
 		case <-q.last:
 			return true

@@ -51,13 +51,13 @@ func holderIsAlive(a attempt) bool { return planned(a) && a.Holder.State == hold
 
 // holderLines are the answers about the holders who are to lose a lock, each once.
 func holderLines(f *cmdutil.Factory, attempts []attempt) (lines []text.Safe) {
-	voice, now, told := f.OutputOptions(f.Stderr).Voice, f.Now(), make(map[text.Safe]bool)
+	style, now, printed := f.OutputOptions(f.Stderr).Voice, f.Now(), make(map[text.Safe]bool)
 	for _, a := range attempts {
 		if !planned(a) || a.Holder.State == "" {
 			continue
 		}
-		if line := voice.Owner(holdOf(a).Owner) + ": " + a.Holder.Text(now); !told[line] {
-			lines, told[line] = append(lines, line), true
+		if line := style.Owner(holdOf(a).Owner) + ": " + a.Holder.Text(now); !printed[line] {
+			lines, printed[line] = append(lines, line), true
 		}
 	}
 	return lines

@@ -26,8 +26,8 @@ func TestPlanOne(t *testing.T) {
 	// that a minority has just stored.
 	leftover := clitest.Lock("lock:a", clitest.ExpiresIn(8*time.Second), clitest.TokenA, clitest.TokenA, clitest.TokenB)
 	leftover.HeldSince, leftover.Idle = clitest.Now.Add(-11*time.Minute), inspect.Known(11*time.Minute)
-	untold := held
-	untold.Expiry, untold.Owners = inspect.Expiry{}, []inspect.Owner{{Token: clitest.TokenA}}
+	unknown := held
+	unknown.Expiry, unknown.Owners = inspect.Expiry{}, []inspect.Owner{{Token: clitest.TokenA}}
 
 	token := func(s string) options { return options{token: s, hasToken: true} }
 	for _, c := range []struct {
@@ -54,7 +54,7 @@ func TestPlanOne(t *testing.T) {
 
 		{"no expiry", forever, options{ifNoExpiry: true}, "t", "", "", 0},
 		{"has an expiry", held, options{ifNoExpiry: true}, "", "not released", "has a TTL and expires in 8.0s", exit.NotThere},
-		{"expiry not known", untold, options{ifNoExpiry: true}, "", "not released", "cannot determine", exit.NotThere},
+		{"expiry not known", unknown, options{ifNoExpiry: true}, "", "not released", "cannot determine", exit.NotThere},
 		{"held long enough", old, options{ifHeldFor: 10 * time.Minute}, clitest.TokenA, "", "", 0},
 		{"not held long enough", old, options{ifHeldFor: 12 * time.Minute}, "", "not released", "only 11m00s, less than 12m00s", exit.NotThere},
 		{"idle long enough", idle, options{ifHeldFor: 10 * time.Minute}, "t", "", "", 0},

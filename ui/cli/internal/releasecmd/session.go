@@ -61,14 +61,14 @@ func (o options) refuseUnproven(attempts []attempt) {
 // warnOfSessions prints the warnings about ending a session before it is ended, each once,
 // for a user who is not shown the plan. The one about the holder is printed with the result.
 func warnOfSessions(f *cmdutil.Factory, attempts []attempt) {
-	said := make(map[text.Safe]bool)
+	printed := make(map[text.Safe]bool)
 	for _, a := range attempts {
 		if !planned(a) || !a.Before.Habits.Session {
 			continue
 		}
 		for _, w := range a.Plan.WarningsExcept(inspect.WarnHolderContinues) {
-			if line := words.Prose(w); !said[line] {
-				said[line] = true
+			if line := words.Prose(w); !printed[line] {
+				printed[line] = true
 				f.Warnf("%s", line)
 			}
 		}

@@ -25,7 +25,7 @@ func unseenStart(s *record.Summary, h record.Hold) string {
 
 // gaps writes "What was not seen".
 func (r report) gaps(s *record.Summary) {
-	ended := slices.ContainsFunc(s.Locks, endedByAnybody)
+	ended := slices.ContainsFunc(s.Locks, mayBeEndedByForce)
 	if len(s.Gaps)+len(s.Breaks)+len(s.Outages) == 0 && s.Missed == 0 && !ended {
 		return
 	}

@@ -10,8 +10,8 @@ import (
 	"dlock/ui/words"
 )
 
-// shortHeard names, for the locks with most waiters, the clients that MONITOR samples showed.
-func (r report) shortHeard(s *record.Summary, stuck []record.LockSummary) {
+// shortTracedClients names, for the locks with most waiters, the clients that MONITOR samples showed.
+func (r report) shortTracedClients(s *record.Summary, stuck []record.LockSummary) {
 	var keys []string
 	for _, u := range s.Heard {
 		if !u.Holder && u.Certain && !slices.Contains(keys, u.Key) {
@@ -39,8 +39,8 @@ func (r report) shortHeard(s *record.Summary, stuck []record.LockSummary) {
 	r.seeBelow(len(keys), "such lock")
 }
 
-// heard lists the clients that MONITOR samples showed.
-func (r report) heard(s *record.Summary) {
+// tracedClients lists the clients that MONITOR samples showed.
+func (r report) tracedClients(s *record.Summary) {
 	if len(s.Heard) == 0 {
 		return
 	}

@@ -30,7 +30,7 @@ func (r report) overview(s *record.Summary) {
 	r.shortSerious(s, stuck)
 	r.shortOutages(s)
 	r.shortWaits(s)
-	r.shortHeard(s, stuck)
+	r.shortTracedClients(s, stuck)
 	r.shortStuck(s, "long-held lock", locksWith(s, func(status inspect.Status) bool { return status.Name == inspect.StatusLongHeld }))
 	r.shortReleases(s)
 	r.shortGaps(s)
@@ -304,13 +304,13 @@ func (r report) shortReleases(s *record.Summary) {
 	if unseen > 0 {
 		r.line("* The audit log has %s whose holder is not in the recording, possibly from another deployment; see below", output.Count(unseen, "release"))
 	}
-	if !r.audited && slices.ContainsFunc(s.Locks, endedByAnybody) {
+	if !r.audited && slices.ContainsFunc(s.Locks, mayBeEndedByForce) {
 		r.line("* No audit log was read, so force-releases may be missing; see \"Missing data\"")
 	}
 }
 
-// endedByAnybody reports whether a hold has ended that another process may have ended by force.
-func endedByAnybody(l record.LockSummary) bool {
+// mayBeEndedByForce reports whether a hold has ended that another process may have ended by force.
+func mayBeEndedByForce(l record.LockSummary) bool {
 	return l.Count > len(l.Holds) || slices.ContainsFunc(l.Holds, func(h record.Hold) bool {
 		return !ending(h).Forgotten() && (h.Ended == inspect.Released || h.Ended == inspect.HandedOver || h.Ended == inspect.Gap)
 	})
@@ -328,17 +328,17 @@ func (r report) shortGaps(s *record.Summary) {
 }
 
 func (r report) totals(s *record.Summary) {
-	locks, holds, handOvers, perhaps := 0, 0, 0, 0
+	locks, holds, handOvers, possible := 0, 0, 0, 0
 	for _, l := range s.Locks {
 		if l.Perhaps() {
-			perhaps++
+			possible++
 		} else {
 			locks, holds, handOvers = locks+1, holds+l.Count, handOvers+l.HandOvers
 		}
 	}
 	r.line("* Total observed: %s, %s, %s", output.Count(locks, "lock"), output.Count(holds, "acquisition"), output.Count(handOvers, "handover"))
-	if perhaps > 0 {
-		r.line("* Also listed: %s", words.Unsure(perhaps))
+	if possible > 0 {
+		r.line("* Also listed: %s", words.Unsure(possible))
 	}
 }
 

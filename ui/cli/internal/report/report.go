@@ -60,7 +60,7 @@ func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary
 	r.target(s)
 	r.overview(s)
 	r.waits(s)
-	r.heard(s)
+	r.tracedClients(s)
 	r.nodes(s)
 	r.actions(s)
 	r.findings(s)

@@ -13,8 +13,8 @@ const maxQueued = 10_000
 // eventQueue passes events from one goroutine to another. When it is full it drops
 // the older half of them, except for some rare ones. It is safe for concurrent use.
 type eventQueue struct {
-	most int
-	news sync.Cond // something was added, or the queue was closed
+	most    int
+	changed sync.Cond // something was added, or the queue was closed
 
 	mu     sync.Mutex
 	events []inspect.Event
@@ -25,7 +25,7 @@ type eventQueue struct {
 
 func newEventQueue(most int) *eventQueue {
 	q := &eventQueue{most: most}
-	q.news.L = &q.mu
+	q.changed.L = &q.mu
 	return q
 }
 
@@ -45,7 +45,7 @@ func (q *eventQueue) add(e inspect.Event) {
 	}
 	q.events = append(q.events, e)
 	q.mu.Unlock()
-	q.news.Signal()
+	q.changed.Signal()
 }
 
 // close makes take return false once everything was taken.
@@ -53,7 +53,7 @@ func (q *eventQueue) close() {
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()
-	q.news.Signal()
+	q.changed.Signal()
 }
 
 // take waits for events and returns all that are there, led by a gap event if some were dropped. It
@@ -62,7 +62,7 @@ func (q *eventQueue) take() (events []inspect.Event, ok bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for len(q.events) == 0 && !q.closed {
-		q.news.Wait()
+		q.changed.Wait()
 	}
 	events = q.events
 	if q.missed > 0 {

@@ -49,7 +49,7 @@ func (f *renewalFold) rest() []inspect.Event {
 	if f.n == 0 {
 		return nil
 	}
-	said := output.Count(f.n, "renewal") + " since " + f.first.Format(time.TimeOnly) + "; --renewals shows each one"
+	message := output.Count(f.n, "renewal") + " since " + f.first.Format(time.TimeOnly) + "; --renewals shows each one"
 	f.n = 0
-	return []inspect.Event{{At: f.last, Kind: inspect.Renewed, Text: said}}
+	return []inspect.Event{{At: f.last, Kind: inspect.Renewed, Text: message}}
 }

@@ -93,7 +93,7 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 		r.cutShort, code = context.Cause(c.Context()), exit.Incomplete
 		f.Warnf("cut short (%s), so the rest of the capture was not read", r.cutShort)
 	}
-	j := &journal{Factory: f}
+	j := &runLog{Factory: f}
 	r.print(j, code == exit.OK)
 	if j.outputErr != nil {
 		return j.outputErr

@@ -15,17 +15,17 @@ import (
 
 // follower is dlock who --for: it polls all the time, samples where it may, and prints what it finds.
 type follower struct {
-	*journal
+	*runLog
 	status                  *cmdutil.StatusLine
-	news                    news
+	announcer               announcer
 	warned, paused, refused bool
 }
 
 var errOutputClosed = errors.New("the output was closed")
 
 // follow runs until ctx ends or the time is over. It sets the report and the span of r.
-func (r *result) follow(ctx context.Context, j *journal, in *cmdutil.Connection, request who.Request) (err error) {
-	w := follower{journal: j, status: j.NewStatusLine()}
+func (r *result) follow(ctx context.Context, j *runLog, in *cmdutil.Connection, request who.Request) (err error) {
+	w := follower{runLog: j, status: j.NewStatusLine()}
 	running, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	r.Report, err = j.Observe(running, in, cmdutil.Observation{
@@ -89,7 +89,7 @@ func (w *follower) update(r who.Report, limit time.Duration) {
 // announce prints the incidents that are new, confirmed or withdrawn.
 func (w *follower) announce(r who.Report) {
 	mute(w.Factory, &r)
-	if items := w.news.since(r); len(items) > 0 {
-		w.show(func(page *output.Page) { printer{Page: page, result: result{Report: r}}.news(items) })
+	if items := w.announcer.since(r); len(items) > 0 {
+		w.show(func(page *output.Page) { printer{Page: page, result: result{Report: r}}.announcements(items) })
 	}
 }

@@ -16,8 +16,8 @@ import (
 // maxGroups bounds the groups of the summary.
 const maxGroups = 50
 
-// standing returns the incidents that were not withdrawn, oldest first.
-func standing(r who.Report) []*who.Incident {
+// notWithdrawn returns the incidents that were not withdrawn, oldest first.
+func notWithdrawn(r who.Report) []*who.Incident {
 	all := slices.DeleteFunc(slices.Clone(r.Incidents), func(in *who.Incident) bool { return in.Withdrawn })
 	slices.SortStableFunc(all, func(a, b *who.Incident) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Key, b.Key)) })
 	return all
@@ -56,7 +56,7 @@ func groupOf(in *who.Incident) groupID { return groupID{in.DB, in.Group} }
 
 // incidents lists them by group, since the keys of a group belong to one application and have one fix.
 func (p printer) incidents() {
-	groups := partition(standing(p.Report), groupOf)
+	groups := partition(notWithdrawn(p.Report), groupOf)
 	for _, group := range groups[:min(len(groups), maxGroups)] {
 		p.Line("%s", p.Paint(output.Bold, p.key(group[0].DB, group[0].Group)+safef(": %s", output.Count(len(group), "incident"))))
 		for _, alike := range partition(group, func(in *who.Incident) string { return in.ID }) {

@@ -17,9 +17,9 @@ import (
 // logWidth is where the lines of a log are wrapped.
 const logWidth = 120
 
-// journal is the output of dlock who. With --for it writes everything to a log first, which does not depend
+// runLog is the output of dlock who. With --for it writes everything to a log first, which does not depend
 // on the terminal or a pipe.
-type journal struct {
+type runLog struct {
 	*cmdutil.Factory
 	log *logFile // nil if there is none
 	// outputErr is the first failure of standard output, which is not written to again.
@@ -27,7 +27,7 @@ type journal struct {
 }
 
 // openLog warns if it fails, since the run is of use without a log too.
-func (j *journal) openLog(now time.Time) {
+func (j *runLog) openLog(now time.Time) {
 	log, err := createLog(j.Settings.StateDir, now)
 	if err != nil {
 		j.Warnf("findings are only printed, and not kept in a file: %s", settings.OSReason(err))
@@ -37,14 +37,14 @@ func (j *journal) openLog(now time.Time) {
 }
 
 // logName is "" without a log.
-func (j *journal) logName() string {
+func (j *runLog) logName() string {
 	if j.log == nil {
 		return ""
 	}
 	return j.log.name()
 }
 
-func (j *journal) closeLog() {
+func (j *runLog) closeLog() {
 	if j.log == nil {
 		return
 	}
@@ -55,7 +55,7 @@ func (j *journal) closeLog() {
 }
 
 // keep adds a page to the log only.
-func (j *journal) keep(write func(*output.Page)) {
+func (j *runLog) keep(write func(*output.Page)) {
 	if j.log == nil {
 		return
 	}
@@ -78,7 +78,7 @@ func (j *journal) keep(write func(*output.Page)) {
 
 // show adds a page to the log, and prints it. With -o json it goes to standard error, since standard
 // output is one document.
-func (j *journal) show(write func(*output.Page)) {
+func (j *runLog) show(write func(*output.Page)) {
 	j.keep(write)
 	page := j.NewPage(j.Stdout)
 	if j.Format == "json" {
@@ -98,7 +98,7 @@ func (j *journal) show(write func(*output.Page)) {
 }
 
 // Warnf also adds the message to the log.
-func (j *journal) Warnf(format string, args ...any) {
+func (j *runLog) Warnf(format string, args ...any) {
 	message := j.Settings.Secrets().Redact(fmt.Sprintf(format, args...)) // before escaping, which would hide a secret from keep
 	j.keep(func(page *output.Page) { page.Line("dlock: %s", text.Escaped(message)) })
 	j.Factory.Warnf(format, args...)
@@ -106,7 +106,7 @@ func (j *journal) Warnf(format string, args ...any) {
 
 // mustStop reports whether a failure of standard output ends the run. With a log it goes on, unless
 // its reader has left as head does. Under nohup, a reader such as tee has only died with the terminal.
-func (j *journal) mustStop() bool {
+func (j *runLog) mustStop() bool {
 	readerHasEnough := exit.IsBrokenPipe(j.outputErr) && !signal.Ignored(syscall.SIGHUP)
 	return j.outputErr != nil && (j.log == nil || readerHasEnough)
 }

@@ -183,7 +183,7 @@ func newDocument(r result, secrets node.Secrets, complete bool) jsonReport {
 		}
 		doc.Findings = append(doc.Findings, out)
 	}
-	for _, in := range standing(r.Report) {
+	for _, in := range notWithdrawn(r.Report) {
 		doc.Incidents = append(doc.Incidents, jsonIncident{
 			stamp(in.At), in.ID, document.KeyOf(in.Key), in.DB, document.Prose(in.Group), in.Severity, who.ConfidenceWord(in.Confidence), in.Count,
 			document.Text(in.Victim), append([]string{}, in.Clients...), in.Summary,
@@ -202,10 +202,10 @@ func newDocument(r result, secrets node.Secrets, complete bool) jsonReport {
 }
 
 func newLock(r result, l who.Lock) jsonLock {
-	client := func(c who.Client, certainty who.Certainty, heard time.Time) jsonClient {
+	client := func(c who.Client, certainty who.Certainty, lastSeen time.Time) jsonClient {
 		return jsonClient{
 			c.Addr, c.Host(), document.Text(c.User), document.Text(c.Name), document.Text(c.Library),
-			c.Connection, certainty, max(0, r.At.Sub(heard).Milliseconds()),
+			c.Connection, certainty, max(0, r.At.Sub(lastSeen).Milliseconds()),
 		}
 	}
 	out := jsonLock{

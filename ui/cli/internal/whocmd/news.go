@@ -17,9 +17,9 @@ const (
 	burstIncidents, refillTime = 200, time.Minute
 )
 
-// news decides what dlock who --for prints while it runs: each incident once, and one line when it is
+// announcer decides what dlock who --for prints while it runs: each incident once, and one line when it is
 // confirmed or withdrawn. The zero value is ready to use.
-type news struct {
+type announcer struct {
 	incidents map[int]*announced // by number
 	bugs      map[bugID]*allowance
 }
@@ -68,7 +68,7 @@ type item struct {
 }
 
 // since returns what a report adds to those before it.
-func (n *news) since(r who.Report) (items []item) {
+func (n *announcer) since(r who.Report) (items []item) {
 	if n.incidents == nil {
 		n.incidents, n.bugs = make(map[int]*announced), make(map[bugID]*allowance)
 	}
@@ -96,7 +96,7 @@ func (n *news) since(r who.Report) (items []item) {
 }
 
 // admit takes an incident that was not printed yet. A risk of medium or low severity is printed once for its group.
-func (n *news) admit(in *who.Incident, a *announced, now time.Time) []item {
+func (n *announcer) admit(in *who.Incident, a *announced, now time.Time) []item {
 	id, kind := bugID{groupOf(in), in.ID}, anotherIncident
 	if n.bugs[id] == nil {
 		n.bugs[id] = &allowance{left: burstIncidents, at: now}
@@ -139,7 +139,7 @@ func (a *announced) change(in *who.Incident) []item {
 	return []item{{kind: kind, Incident: in, first: a.at}}
 }
 
-func (p printer) news(items []item) {
+func (p printer) announcements(items []item) {
 	for _, it := range items {
 		name := safef("%s on %s at %s", it.ID, p.key(it.DB, it.Key), p.clock(it.first))
 		switch it.kind {

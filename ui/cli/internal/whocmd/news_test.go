@@ -23,11 +23,11 @@ func refuted(in *who.Incident) *who.Incident {
 }
 
 // printed passes a report for each second to n, and returns the lines that it prints.
-func printed(n *news, from time.Time, reports ...[]*who.Incident) string {
+func printed(n *announcer, from time.Time, reports ...[]*who.Incident) string {
 	page := new(output.Page)
 	for i, incidents := range reports {
 		r := who.Report{Began: midnight, At: from.Add(time.Duration(i) * time.Second), Incidents: incidents}
-		printer{Page: page, result: result{Report: r}}.news(n.since(r))
+		printer{Page: page, result: result{Report: r}}.announcements(n.since(r))
 	}
 	return strings.ReplaceAll(page.String(), "\n\n", "\n")
 }
@@ -58,14 +58,14 @@ func TestAnIncidentIsPrintedOnce(t *testing.T) {
 			whole("confirmed") + "00:00:00  overrun  lock:a  (high, confirmed)\n  Summary.\n",
 		},
 	} {
-		if got := printed(new(news), midnight, c.reports...); got != c.want {
+		if got := printed(new(announcer), midnight, c.reports...); got != c.want {
 			t.Errorf("%s:\n%swant\n%s", name, got, c.want)
 		}
 	}
 }
 
 func TestAFloodOfIncidentsDoesNotFillTheLog(t *testing.T) {
-	var n news
+	var n announcer
 	var all []*who.Incident
 	for i := range burstIncidents + 50 {
 		all = append(all, overrun(i, trace.Confirmed))

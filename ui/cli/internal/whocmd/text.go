@@ -36,7 +36,7 @@ func (p printer) summary(globs []string) {
 	p.deletedByOthers()
 	p.neverReleased()
 	p.servers(globs)
-	if len(r.Findings)+len(standing(r.Report)) == 0 {
+	if len(r.Findings)+len(notWithdrawn(r.Report)) == 0 {
 		p.Paragraph(0, p.coverage(globs))
 	}
 	p.Line("")

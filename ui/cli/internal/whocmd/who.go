@@ -152,7 +152,7 @@ func (r *result) noteReport(latest who.Report) {
 }
 
 // print leaves a failure in j.outputErr.
-func (r *result) print(j *journal, complete bool) {
+func (r *result) print(j *runLog, complete bool) {
 	if n := mute(j.Factory, &r.Report); n > 0 {
 		j.Warnf("--mute hides %s", output.Count(n, "unconfirmed finding"))
 	}
@@ -185,7 +185,7 @@ func (r result) missing() []string {
 }
 
 // exit ends with code, unless a finding of --fail-on was reported.
-func (r result) exit(f *journal, o options, code int) error {
+func (r result) exit(f *runLog, o options, code int) error {
 	if r.Truncated {
 		f.Warnf("there were more locks than dlock keeps, so finished and uncontended ones were dropped; specify a KEY or a narrower GLOB for those")
 	}
@@ -240,7 +240,7 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	}
 	request, named := f.WhoRequest(globs)
 	request.Force, request.Budget = o.force, o.budget
-	j := &journal{Factory: f}
+	j := &runLog{Factory: f}
 	defer j.closeLog()
 	r := result{named: named, span: span{planned: o.duration}, existed: make(map[string]bool)}
 	switch {
@@ -367,7 +367,7 @@ func incomplete(r result) bool {
 }
 
 // conclude warns of what is missing, and returns the exit code.
-func conclude(ctx context.Context, f *journal, in *cmdutil.Connection, r result) int {
+func conclude(ctx context.Context, f *runLog, in *cmdutil.Connection, r result) int {
 	if len(r.Servers) == 0 && r.Err != nil {
 		f.Warnf("%s", r.Err)
 	}
@@ -449,5 +449,5 @@ func progress(r who.Report, limit time.Duration) string {
 	}
 	return fmt.Sprintf("%s, %s of up to %s: %d of %s, %s, %s. Ctrl+C stops.",
 		activity, text.Duration(r.At.Sub(r.Began).Truncate(time.Second)), text.Duration(limit), named,
-		output.Count(held, "holder"), output.Count(waiters, "waiter"), output.Count(len(standing(r)), "incident"))
+		output.Count(held, "holder"), output.Count(waiters, "waiter"), output.Count(len(notWithdrawn(r)), "incident"))
 }

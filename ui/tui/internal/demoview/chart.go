@@ -23,7 +23,7 @@ var chartSpans = []time.Duration{20 * time.Second, 5 * time.Second, time.Second}
 const fullVisits = 1900
 
 // chartSpan is the longest span for which the demo remembers all visits, or else the shortest.
-func (m *moment) chartSpan() time.Duration {
+func (m *demoStatus) chartSpan() time.Duration {
 	for _, span := range chartSpans {
 		if !m.forgottenUntil().After(fn.Later(m.Since, m.now.Add(-span))) {
 			return span
@@ -33,14 +33,14 @@ func (m *moment) chartSpan() time.Duration {
 }
 
 // forgottenUntil is the time up to which visits may be missing, zero if none is.
-func (m *moment) forgottenUntil() time.Time {
+func (m *demoStatus) forgottenUntil() time.Time {
 	if len(m.Inside) < fullVisits {
 		return time.Time{}
 	}
 	return m.Inside[0].To
 }
 
-func (m *moment) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
+func (m *demoStatus) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
 	// Before the first mode nothing was held. The holds of an earlier mode are left out.
 	known := fn.Later(m.forgottenUntil(), fn.If(len(m.Table) > 1, m.Since, m.now.Add(-2*chartSpans[0])))
 	outages := m.outages()
@@ -67,7 +67,7 @@ func (m *moment) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
 }
 
 // hold describes a visit. later are the visits that began after it.
-func (m *moment) hold(sc *screen.Context, x *demo.Visit, later []*demo.Visit) lanes.Hold {
+func (m *demoStatus) hold(sc *screen.Context, x *demo.Visit, later []*demo.Visit) lanes.Hold {
 	index := screen.WorkerIndex(x.Worker)
 	h := lanes.Hold{
 		Period: lanes.Period{From: x.From, To: x.To}, Ending: fn.If(x.To.IsZero(), lanes.StillHeld, lanes.Released),
@@ -100,7 +100,7 @@ func (m *moment) hold(sc *screen.Context, x *demo.Visit, later []*demo.Visit) la
 }
 
 // endAfterCrash is when and how the lock of a crashed worker ended.
-func (m *moment) endAfterCrash(x *demo.Visit, later []*demo.Visit) (time.Time, lanes.Ending) {
+func (m *demoStatus) endAfterCrash(x *demo.Visit, later []*demo.Visit) (time.Time, lanes.Ending) {
 	if !m.leased() {
 		return x.To, lanes.Lost
 	}
@@ -118,7 +118,7 @@ func (m *moment) endAfterCrash(x *demo.Visit, later []*demo.Visit) (time.Time, l
 }
 
 // overlaps are the times with two workers in the critical section of a lock.
-func (m *moment) overlaps(l lockRow) (all []lanes.Overlap) {
+func (m *demoStatus) overlaps(l lockRow) (all []lanes.Overlap) {
 	if !m.modeInfo.Locks() {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (m *moment) overlaps(l lockRow) (all []lanes.Overlap) {
 	return all
 }
 
-func (m *moment) waits(sc *screen.Context, l lockRow) (all []lanes.Wait) {
+func (m *demoStatus) waits(sc *screen.Context, l lockRow) (all []lanes.Wait) {
 	// A shorter wait is only the round trip of an acquisition.
 	const shortest = 50 * time.Millisecond
 	add := func(worker string, from, to time.Time) {
@@ -156,7 +156,7 @@ func (m *moment) waits(sc *screen.Context, l lockRow) (all []lanes.Wait) {
 var outageStates = map[string]lab.State{"kill": lab.Down, "pause": lab.Paused, "cut": lab.Up}
 
 // outages are those faults on the nodes that keep the locks. Until is zero while one lasts.
-func (m *moment) outages() []demo.HealedFault {
+func (m *demoStatus) outages() []demo.HealedFault {
 	active := fn.Map(m.Faults, func(f demo.ActiveFault) demo.HealedFault { return demo.HealedFault{ActiveFault: f} })
 	return slices.DeleteFunc(slices.Concat(m.Healed, active), func(f demo.HealedFault) bool {
 		_, isOutage := outageStates[f.Name]
@@ -165,7 +165,7 @@ func (m *moment) outages() []demo.HealedFault {
 }
 
 // withoutQuorum has the times in which the outages left too few votes.
-func (m *moment) withoutQuorum(outages []demo.HealedFault) (all []lanes.Period) {
+func (m *demoStatus) withoutQuorum(outages []demo.HealedFault) (all []lanes.Period) {
 	var changes []time.Time
 	for _, f := range outages {
 		changes = append(changes, f.Since, f.Until)

@@ -18,7 +18,7 @@ const chartLabelWidth = 23
 
 // chartPanel has a lane for each lock. For the lock under the cursor, or the only one, it has a
 // lane for each holder instead, with the waits and the refused attempts.
-func (m *moment) chartPanel(sc *screen.Context, locks []lockRow, cursor int) panel {
+func (m *demoStatus) chartPanel(sc *screen.Context, locks []lockRow, cursor int) panel {
 	options := lanes.Options{Width: sc.Layout.Inner() - 2, ASCII: sc.ASCII, LabelWidth: chartLabelWidth, Span: m.chartSpan()}
 	last := " (last " + words.Number(int(options.Span/time.Second)) + "s)"
 	n := len(locks)
@@ -82,7 +82,7 @@ func overviewRows(rows []lanes.Row, h int, spaced bool) (out []lanes.Line) {
 
 // chartLines puts the axis above the rows and the legend below them, as far as h lines go.
 // If the legend does not fit there, its start is the remark beside the title.
-func (m *moment) chartLines(sc *screen.Context, title text.Safe, picture lanes.Picture, rows []lanes.Line, h int) (out []string, remark text.Safe) {
+func (m *demoStatus) chartLines(sc *screen.Context, title text.Safe, picture lanes.Picture, rows []lanes.Line, h int) (out []string, remark text.Safe) {
 	w := sc.Layout.Inner()
 	if len(rows) < h {
 		rows = slices.Insert(rows, 0, picture.Axis)

@@ -27,7 +27,7 @@ func workerStyle(sc *screen.Context, name string, otherwise draw.Style) draw.Sty
 
 // workerLetter stands in for the worker's colour: D for worker-4. It is "" where there are
 // colours, or more workers than letters.
-func (m *moment) workerLetter(sc *screen.Context, name string) text.Safe {
+func (m *demoStatus) workerLetter(sc *screen.Context, name string) text.Safe {
 	const letters text.Safe = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	i := screen.WorkerIndex(name)
 	if _, coloured := sc.Series(i); coloured || i < 0 || max(i+1, len(m.Workers)) > len(letters) {
@@ -37,7 +37,7 @@ func (m *moment) workerLetter(sc *screen.Context, name string) text.Safe {
 }
 
 // workerLabel is the worker's name, behind its letter if it has one.
-func (m *moment) workerLabel(sc *screen.Context, name string) text.Safe {
+func (m *demoStatus) workerLabel(sc *screen.Context, name string) text.Safe {
 	return words.Join(" ", m.workerLetter(sc, name), words.Name(name))
 }
 

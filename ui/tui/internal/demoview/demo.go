@@ -34,10 +34,10 @@ type View struct {
 
 	// Latest is the newest status and shown the one on the screen; they differ while
 	// the screen is frozen.
-	Latest demo.Status
-	shown  moment
-	Known  bool
-	news   news
+	Latest      demo.Status
+	shown       demoStatus
+	Known       bool
+	explanation explanation
 	// changing are the modes and scenarios that were requested and have not started yet.
 	changing []text.Safe
 }
@@ -46,8 +46,8 @@ type View struct {
 func (v *View) SetData(s demo.Status, now time.Time, frozen bool) {
 	if !frozen || !v.Known {
 		before := v.shown
-		v.shown = newMoment(s, now)
-		v.news = v.shown.nextNews(v.news, &before)
+		v.shown = newDemoStatus(s, now)
+		v.explanation = v.shown.nextExplanation(v.explanation, &before)
 	}
 	v.Latest, v.Known = s, true
 	v.rows()
@@ -131,7 +131,7 @@ func (v *View) panels(sc *screen.Context) []panel {
 		out = append(out, m.chartPanel(sc, shown, cursor))
 	}
 	compared := sc.Layout.Boxed && sc.Layout.Height >= 34 && len(modeResults(&m.Status)) > 1
-	out = append(out, v.newsPanel(sc, !compared))
+	out = append(out, v.explanationPanel(sc, !compared))
 	if sc.Layout.Width >= 160 && sc.Layout.Height >= 40 && !v.ByWorker {
 		out = append(out, v.workersPanel(sc, workers))
 	}
@@ -163,17 +163,17 @@ func (v *View) choose(sc *screen.Context, locks []lockRow, most int) (shown []lo
 	return shown, -1, fn.OnlyIf(len(locks) > most, words.Number(most)+" of "+words.Number(len(locks))+", most contended; "+sc.Glyph.UpDown+" scroll")
 }
 
-// newsPanel is the Explanation panel: what is happening and what to press next. Spare lines
+// explanationPanel is the Explanation panel: what is happening and what to press next. Spare lines
 // list the active faults and the latest events.
-func (v *View) newsPanel(sc *screen.Context, withTally bool) panel {
-	m, n := &v.shown, v.news
+func (v *View) explanationPanel(sc *screen.Context, withResults bool) panel {
+	m, n := &v.shown, v.explanation
 	if len(v.changing) > 0 {
-		n = news{text: "Switching to " + v.changing[len(v.changing)-1] + ": the workers release their locks first."}
+		n = explanation{text: "Switching to " + v.changing[len(v.changing)-1] + ": the workers release their locks first."}
 	}
 	line := func() *draw.Line { return draw.NewLine(sc.Layout.Inner()).To(1) }
 	lines := draw.Hanging(line(), 1, sc.Plain, n.text)
 	var last []string
-	if withTally {
+	if withResults {
 		last = m.soFar(sc)
 	}
 	// The tips that lead to the sales and the examples get their lines before other panels get theirs.
@@ -188,7 +188,7 @@ func (v *View) newsPanel(sc *screen.Context, withTally bool) panel {
 	for i, t := range n.tips {
 		lines = append(lines, line().Add(sc.Dim, fn.If[text.Safe](i == 0, "press ", "      ")).Add(sc.Key, t.keys).Add(sc.Plain, "  "+t.does).String())
 	}
-	want := max(len(lines)+len(last), fn.If(sc.Layout.Height >= 34 && withTally || sc.Layout.Height >= 40, 6, 4))
+	want := max(len(lines)+len(last), fn.If(sc.Layout.Height >= 34 && withResults || sc.Layout.Height >= 40, 6, 4))
 	return panel{title: "Explanation", least: least, want: want, rank: 1, draw: func(h int) ([]string, text.Safe) {
 		h -= len(last)
 		if h >= 7 {
@@ -207,7 +207,7 @@ func (v *View) newsPanel(sc *screen.Context, withTally bool) panel {
 }
 
 // faultsText lists the active faults in at most w cells.
-func (m *moment) faultsText(w int) text.Safe {
+func (m *demoStatus) faultsText(w int) text.Safe {
 	all := fn.Map(m.Faults, faultText)
 	return screen.FirstWithin(w, "injected faults: "+cmp.Or(text.Join(all, ", "), "none"), words.Plural(len(all), "fault", "faults")+" injected; F lists them")
 }

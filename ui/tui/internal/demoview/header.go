@@ -33,7 +33,7 @@ func (v *View) Header(sc *screen.Context) []string {
 	return []string{m.headline(sc), m.nodesLine(sc, way), about}[:lines]
 }
 
-func (m *moment) headline(sc *screen.Context) string {
+func (m *demoStatus) headline(sc *screen.Context) string {
 	w := sc.Layout.Width
 	right := draw.NewLine(w)
 	if n := len(m.Faults); n > 0 {
@@ -69,7 +69,7 @@ const (
 )
 
 // nodesLine is the most detailed line of the nodes that fits.
-func (m *moment) nodesLine(sc *screen.Context, way text.Safe) string {
+func (m *demoStatus) nodesLine(sc *screen.Context, way text.Safe) string {
 	w := sc.Layout.Width
 	for detail := nodesInFull; ; detail++ {
 		right := draw.NewLine(w).Add(sc.Key, "[m]").Add(sc.Dim, " mode: ").Add(sc.Strong, way+" ")
@@ -91,9 +91,9 @@ func (m *moment) nodesLine(sc *screen.Context, way text.Safe) string {
 	}
 }
 
-func (m *moment) addNode(sc *screen.Context, ln *draw.Line, n lab.Status, detail int) {
+func (m *demoStatus) addNode(sc *screen.Context, ln *draw.Line, n lab.Status, detail int) {
 	ln.Add(sc.Plain, fn.OnlyIf(detail < nodesAsGlyphs, text.CleanMax(n.Name, 16)+" "))
-	said := nodeWords(&m.Status, n)
+	message := nodeWords(&m.Status, n)
 	well := n.State == lab.Up && !slices.ContainsFunc(m.Faults, func(f demo.ActiveFault) bool { return f.Target == n.Name })
 	switch {
 	case !m.Reaches(n):
@@ -107,12 +107,12 @@ func (m *moment) addNode(sc *screen.Context, ln *draw.Line, n lab.Status, detail
 	}
 	ln.Add(sc.Dim, fn.OnlyIf(n.Name == m.Leader && detail <= nodesWithWords, " leader"))
 	if !well && detail <= nodesWithWords {
-		ln.Add(sc.Plain, " ").Add(sc.Look, said)
+		ln.Add(sc.Plain, " ").Add(sc.Look, message)
 	}
 }
 
 // quorumForms say how many nodes a lock needs, the longest form first.
-func (m *moment) quorumForms() []text.Safe {
+func (m *demoStatus) quorumForms() []text.Safe {
 	need, up := words.Number(m.quorum()), words.Number(m.up())+" up, "
 	quorum := "quorum is " + need + " of " + words.Number(len(m.voters))
 	switch {

@@ -36,9 +36,9 @@ func (v *View) locksPanel(sc *screen.Context, locks []lockRow, cursor int, part 
 }
 
 // queues reports whether waiters get the lock in the order in which they came.
-func (m *moment) queues() bool { return m.modeInfo.Locks() && m.Mode != demo.Naive }
+func (m *demoStatus) queues() bool { return m.modeInfo.Locks() && m.Mode != demo.Naive }
 
-func (m *moment) leaseRemark(sc *screen.Context, w int) text.Safe {
+func (m *demoStatus) leaseRemark(sc *screen.Context, w int) text.Safe {
 	ttl := words.Interval(m.TTL)
 	switch {
 	case !m.modeInfo.Locks():
@@ -56,7 +56,7 @@ func (m *moment) leaseRemark(sc *screen.Context, w int) text.Safe {
 		"a lock expires after "+ttl+" (TTL) unless renewed", "holders renew the TTL", "")
 }
 
-func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
+func (m *demoStatus) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 	type column = draw.Column[lockRow]
 	// Widths go by all names, so that columns stand still.
 	name := column{
@@ -99,15 +99,15 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 		lease.Title, lease.Width = "EXPIRES", fn.If(sc.Layout.Width < 80, 9, 15)
 	}
 	columns := []column{name, {Title: "HOLDER", Width: workerW, Cell: func(l lockRow) (draw.Style, text.Safe) {
-		nobody := text.Safe("none")
+		none := text.Safe("none")
 		switch {
 		case m.noQuorum():
 		case l.Passing:
-			nobody = "changing"
+			none = "changing"
 		case l.splitAmongWaiters():
-			nobody = "-"
+			none = "-"
 		}
-		return sc.CellOr(nobody, l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))
+		return sc.CellOr(none, l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))
 	}}, lease}
 	if m.modeInfo.Service != "" { // its members vote among themselves
 		return columns
@@ -115,12 +115,12 @@ func (m *moment) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 	return append(columns, votes)
 }
 
-func (m *moment) nameWidth(sc *screen.Context) int {
+func (m *demoStatus) nameWidth(sc *screen.Context) int {
 	return draw.Widest(m.Locks, 4, fn.If(sc.Layout.Width < 80, 15, 22), words.Name)
 }
 
 // addLease adds the time left, and a bar whose full length is the TTL.
-func (m *moment) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w int) {
+func (m *demoStatus) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w int) {
 	switch left := min(m.TTL, l.Until.Sub(m.now)); {
 	case l.Holder == "":
 	case m.Mode == demo.Advisory:
@@ -142,7 +142,7 @@ func (m *moment) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w int) 
 const noQuorumWord text.Safe = "no quorum"
 
 // addVotes adds a glyph for each node, and where the nodes are named their count.
-func (m *moment) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nodes []lab.Status, layout screen.VoteColumn) {
+func (m *demoStatus) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nodes []lab.Status, layout screen.VoteColumn) {
 	agree, known := 0, true
 	layout.Add(ln, func(i int) (draw.Style, text.Safe) {
 		n := nodes[i]
@@ -175,7 +175,7 @@ func (m *moment) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nodes [
 }
 
 // waitersText names as many waiters as fit into w cells, two at most.
-func (m *moment) waitersText(all []demo.Worker, w int) text.Safe {
+func (m *demoStatus) waitersText(all []demo.Worker, w int) text.Safe {
 	timed := func(n int) text.Safe {
 		return text.Join(fn.Map(all[:min(n, len(all))], func(k demo.Worker) text.Safe {
 			return words.Name(k.Name) + " (" + words.Age(m.now, k.Since) + ")"

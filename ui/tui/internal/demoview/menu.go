@@ -347,24 +347,24 @@ func active(s *demo.Status, fault, target string) bool {
 }
 
 func nodeWords(s *demo.Status, n lab.Status) text.Safe {
-	said := []text.Safe{fn.If(n.State == lab.Up, "up", words.Prose(strings.ToUpper(string(n.State))))}
+	messages := []text.Safe{fn.If(n.State == lab.Up, "up", words.Prose(strings.ToUpper(string(n.State))))}
 	for _, a := range s.Faults {
 		if a.Target != n.Name {
 			continue
 		}
 		switch a.Name {
 		case "cut":
-			said = append(said, "PARTITIONED")
+			messages = append(messages, "PARTITIONED")
 		case "slow":
-			said = append(said, "SLOW "+words.Prose(a.By.String()))
+			messages = append(messages, "SLOW "+words.Prose(a.By.String()))
 		case "clock":
-			said = append(said, "CLOCK "+fn.If[text.Safe](a.By < 0, "", "+")+words.Prose(a.By.String()))
+			messages = append(messages, "CLOCK "+fn.If[text.Safe](a.By < 0, "", "+")+words.Prose(a.By.String()))
 		}
 	}
-	if len(said) > 1 && n.State == lab.Up {
-		said = said[1:]
+	if len(messages) > 1 && n.State == lab.Up {
+		messages = messages[1:]
 	}
-	return words.Join(" ", said...)
+	return words.Join(" ", messages...)
 }
 
 // modeKey is a mode's number in the menu, or its first letter where the digits are used up.
@@ -438,11 +438,11 @@ func (m *Menu) Render(sc *screen.Context, status *demo.Status, below []string) [
 		sentence = max(sentence, len(c.description(sc, status, w)))
 	}
 	var lines []string
-	var figures *draw.Table[*demo.ModeTally]
+	var table *draw.Table[*demo.ModeTally]
 	// The rows describe the modes until there are results to compare.
 	if results := modeResults(status); m.Kind == MenuModes && len(results) > 1 {
-		figures = modesTable(sc, results, w, 8+nameW)
-		lines = append(lines, figures.Head().String())
+		table = modesTable(sc, results, w, 8+nameW)
+		lines = append(lines, table.Head().String())
 	}
 	m.list.SetHeight(min(len(choices), max(1, sc.Layout.Height-2-2-sentence-len(lines))))
 	from, to := m.list.Window()
@@ -452,23 +452,23 @@ func (m *Menu) Render(sc *screen.Context, status *demo.Status, below []string) [
 		ln.Add(sc.Key, text.Fit(words.Prose(c.key), 3)).Add(st, sc.FitMiddle(c.name, nameW)+"  ")
 		ln.Add(sc.Dim, fn.OnlyIf(aboutW > 0, text.Fit(c.about, aboutW)+"  "))
 		switch t, ran := resultOfMode(status, c.action.Mode); {
-		case ran && figures != nil:
-			figures.Row(ln, &t)
+		case ran && table != nil:
+			table.Row(ln, &t)
 		case c.state != "":
 			ln.Add(fn.If(c.on, sc.Weak, sc.Dim), screen.FirstWithin(ln.Room(), c.state, fn.If(c.on, "active", c.state)))
-		case figures != nil && c.action.Mode != "":
+		case table != nil && c.action.Mode != "":
 			ln.Add(sc.Dim, fn.If[text.Safe](c.why == "", "not run yet", "unavailable"))
 		case m.Kind != MenuFailures:
 			ln.Add(st, screen.Fitting(ln.Room(), c.does))
 		}
 		lines = append(lines, ln.String())
 	}
-	var told []string
+	var description []string
 	if m.list.Cursor < len(choices) {
-		told = choices[m.list.Cursor].description(sc, status, w)
+		description = choices[m.list.Cursor].description(sc, status, w)
 	}
-	lines = append(lines, draw.Fill(told, w, sentence)...)
-	title := words.Join(": ", m.title(), fn.OnlyIf(figures != nil, neededRate(modeResults(status))))
+	lines = append(lines, draw.Fill(description, w, sentence)...)
+	title := words.Join(": ", m.title(), fn.OnlyIf(table != nil, neededRate(modeResults(status))))
 	box := sc.Pane(w+4, len(lines)+2, title, m.list.Position("esc "+m.escWord()), lines)
 	// Beside the box, only pieces of the words below would be left.
 	box = text.Overlay(draw.Fill(nil, sc.Layout.Width, len(box)), box, (sc.Layout.Width-w-4)/2, 0)
@@ -483,7 +483,7 @@ func (m *Menu) Render(sc *screen.Context, status *demo.Status, below []string) [
 func (c choice) description(sc *screen.Context, status *demo.Status, w int) []string {
 	st, s := sc.Plain, c.does+c.more
 	if t, ran := resultOfMode(status, c.action.Mode); ran {
-		_, _, what := promise(sc, &t)
+		_, _, what := guarantee(sc, &t)
 		s += fn.OnlyIf(what != "", ". Last result: "+what) + fn.OnlyIf(t.Why != "", " ("+words.Prose(t.Why)+")")
 	}
 	if c.why != "" {

@@ -13,8 +13,8 @@ import (
 	"dlock/ui/tui/internal/fn"
 )
 
-// moment is a status of the demo, sorted by lock.
-type moment struct {
+// demoStatus is a status of the demo, sorted by lock.
+type demoStatus struct {
 	demo.Status
 	now      time.Time
 	modeInfo demo.ModeInfo
@@ -34,8 +34,8 @@ type lockRow struct {
 	waiting []demo.Worker // the longest first
 }
 
-func newMoment(s demo.Status, now time.Time) moment {
-	m := moment{Status: s, now: now, voters: s.Voters()}
+func newDemoStatus(s demo.Status, now time.Time) demoStatus {
+	m := demoStatus{Status: s, now: now, voters: s.Voters()}
 	m.modeInfo, _ = s.Mode.Info()
 	m.result, _ = resultOfMode(&s, s.Mode)
 	m.Mode = s.Mode.Base() // modeInfo has the full name
@@ -68,18 +68,18 @@ func newMoment(s demo.Status, now time.Time) moment {
 	return m
 }
 
-func (m *moment) quorum() int    { return len(m.voters)/2 + 1 }
-func (m *moment) noQuorum() bool { return len(m.voters) > 0 && m.up() < m.quorum() }
+func (m *demoStatus) quorum() int    { return len(m.voters)/2 + 1 }
+func (m *demoStatus) noQuorum() bool { return len(m.voters) > 0 && m.up() < m.quorum() }
 
 // up counts the votes that workers can get now.
-func (m *moment) up() int {
+func (m *demoStatus) up() int {
 	stopped := slices.DeleteFunc(slices.Clone(m.missing), func(n lab.Status) bool { return n.State == lab.Up })
 	return m.votesLeft(len(m.missing), len(stopped))
 }
 
 // votesLeft counts the votes that workers can get while some nodes are missing, of which some do not run.
 // Through one member of a service they get those of all that run.
-func (m *moment) votesLeft(missing, stopped int) int {
+func (m *demoStatus) votesLeft(missing, stopped int) int {
 	reached := len(m.voters) - missing
 	if reached > 0 && m.modeInfo.Service != "" {
 		return len(m.voters) - stopped
@@ -88,15 +88,15 @@ func (m *moment) votesLeft(missing, stopped int) int {
 }
 
 // nodes are those of the current mode, whether or not they all store locks.
-func (m *moment) nodes() []lab.Status {
+func (m *demoStatus) nodes() []lab.Status {
 	return fn.If(m.modeInfo.Service != "", m.Members, fn.If(m.Mode == demo.Replica, m.Pair, m.Nodes))
 }
 
 // leased reports whether locks end by themselves. In PostgreSQL they end with the connection.
-func (m *moment) leased() bool { return m.modeInfo.Locks() && m.Mode != demo.Advisory }
+func (m *demoStatus) leased() bool { return m.modeInfo.Locks() && m.Mode != demo.Advisory }
 
 // end is how far a visit has come.
-func (m *moment) end(x *demo.Visit) time.Time { return cmp.Or(x.To, m.now) }
+func (m *demoStatus) end(x *demo.Visit) time.Time { return cmp.Or(x.To, m.now) }
 
 // paused reports whether a worker is paused in the critical section.
 func (l lockRow) paused() bool { return slices.ContainsFunc(l.inside, standsStill) }

@@ -12,11 +12,11 @@ import (
 	"dlock/ui/words"
 )
 
-// news is the content of the Explanation panel.
-type news struct {
+// explanation is the content of the Explanation panel.
+type explanation struct {
 	text text.Safe
 	tips []tip
-	// rank is the index in newsSources, since is when the text appeared, and lock is the
+	// rank is the index in explainers, since is when the text appeared, and lock is the
 	// lock that it describes.
 	rank  int
 	since time.Time
@@ -32,28 +32,28 @@ type tip struct{ keys, does text.Safe }
 // readingTime is how long news stays unless something worse comes.
 const readingTime = 8 * time.Second
 
-// newsSources each explain one kind of event, or return no text. The most serious comes first.
-var newsSources = []func(*moment) news{
-	(*moment).promiseBroken, (*moment).updateLost, (*moment).writeRefused, (*moment).twoInside,
-	(*moment).quorumLost, (*moment).deadlock, (*moment).holderHalted, (*moment).locksLost,
-	(*moment).nodeMissing, (*moment).nodeDegraded,
+// explainers each explain one kind of event, or return no text. The most serious comes first.
+var explainers = []func(*demoStatus) explanation{
+	(*demoStatus).guaranteeBroken, (*demoStatus).updateLost, (*demoStatus).writeRefused, (*demoStatus).twoInside,
+	(*demoStatus).quorumLost, (*demoStatus).deadlock, (*demoStatus).holderHalted, (*demoStatus).locksLost,
+	(*demoStatus).nodeMissing, (*demoStatus).nodeDegraded,
 }
 
-// nextNews chooses the explanation for this status, given the one for the previous status.
-func (m *moment) nextNews(old news, before *moment) news {
+// nextExplanation chooses the explanation for this status, given the one for the previous status.
+func (m *demoStatus) nextExplanation(old explanation, before *demoStatus) explanation {
 	if m.Mode == "" {
-		return news{text: "Switching mode: the workers release their locks first."}
+		return explanation{text: "Switching mode: the workers release their locks first."}
 	}
 	if before.Mode == m.Mode && before.Since.Equal(m.Since) {
 		m.newlyLost = m.result.Store.Lost - before.result.Store.Lost
 	} else {
-		old = news{}
+		old = explanation{}
 	}
 	if isSale(&m.Status) {
-		return m.saleOrOutageNews()
+		return m.explainSaleOrOutage()
 	}
 	unread := m.recent(old.since)
-	for rank, source := range newsSources {
+	for rank, source := range explainers {
 		n := source(m)
 		n.rank, n.since = rank, m.now
 		if unread && old.rank == rank && old.afterwards != "" {
@@ -65,21 +65,23 @@ func (m *moment) nextNews(old news, before *moment) news {
 		}
 	}
 	n := m.contention(fn.If(unread, old.lock, ""))
-	n.rank, n.since = len(newsSources), fn.If(unread && n.lock == old.lock, old.since, m.now)
+	n.rank, n.since = len(explainers), fn.If(unread && n.lock == old.lock, old.since, m.now)
 	return n
 }
 
-func (m *moment) recent(t time.Time) bool { return m.now.Sub(t) < readingTime }
+func (m *demoStatus) recent(t time.Time) bool { return m.now.Sub(t) < readingTime }
 
 // happened is news that stays true.
-func happened(s text.Safe, tips ...tip) news { return news{text: s, afterwards: s, tips: tips} }
+func happened(s text.Safe, tips ...tip) explanation {
+	return explanation{text: s, afterwards: s, tips: tips}
+}
 
 func modeKeys(way demo.Mode) text.Safe {
 	return "m " + modeKey(way)
 }
 
 // nodeKeys are the keys that do a fault to a node, or end that fault.
-func (m *moment) nodeKeys(fault string, n lab.Status) text.Safe {
+func (m *demoStatus) nodeKeys(fault string, n lab.Status) text.Safe {
 	f, _ := demo.FindFault(fault)
 	place := 1 + slices.Index(breakable(&m.Status), n)
 	return "F " + words.Prose(f.Key) + fn.OnlyIf(place <= 9, " "+words.Number(place))
@@ -98,7 +100,7 @@ var classicFailures = tip{"c", "to step through a paused holder, a split vote an
 var splitVote = tip{failureKeys("split-vote"), "to see two clients split the votes, step by step"}
 
 // betterMode leads to the mode that prevents the present one's damage.
-func (m *moment) betterMode() []tip {
+func (m *demoStatus) betterMode() []tip {
 	switch {
 	case m.modeInfo.PromisesStore:
 		return nil
@@ -108,16 +110,16 @@ func (m *moment) betterMode() []tip {
 	return []tip{{modeKeys(demo.Fenced), "to enable fencing tokens, which reject stale writes"}, {pauseKeys, "to pause a holder"}}
 }
 
-func (m *moment) promiseBroken() news {
+func (m *demoStatus) guaranteeBroken() explanation {
 	if len(m.result.Broken) == 0 {
-		return news{}
+		return explanation{}
 	}
-	return news{text: "GUARANTEE VIOLATED: " + words.Prose(m.result.Broken[0]) + "."}
+	return explanation{text: "GUARANTEE VIOLATED: " + words.Prose(m.result.Broken[0]) + "."}
 }
 
-func (m *moment) updateLost() news {
+func (m *demoStatus) updateLost() explanation {
 	if m.result.Store.Lost == 0 { // the store is counted once a second, and "none lost" must not stand beside this
-		return news{}
+		return explanation{}
 	}
 	type version struct {
 		item   string
@@ -144,14 +146,14 @@ func (m *moment) updateLost() news {
 	if m.newlyLost > 0 { // where much happens, the visits are forgotten already
 		return happened("LOST UPDATE: a worker overwrote another worker's write.", m.betterMode()...)
 	}
-	return news{}
+	return explanation{}
 }
 
 func wroteText(x *demo.Visit) text.Safe {
 	return words.Name(x.Worker) + fn.OnlyIf(!x.WokenAt.IsZero(), " resumed and") + " wrote " + words.Number(x.Outcome.Wrote)
 }
 
-func (m *moment) writeRefused() news {
+func (m *demoStatus) writeRefused() explanation {
 	for _, l := range m.locks {
 		for _, x := range slices.Backward(l.visits) {
 			if o := &x.Outcome; o.RefusedFor > 0 && m.recent(o.At) {
@@ -161,10 +163,10 @@ func (m *moment) writeRefused() news {
 			}
 		}
 	}
-	return news{}
+	return explanation{}
 }
 
-func (m *moment) twoInside() news {
+func (m *demoStatus) twoInside() explanation {
 	for _, l := range m.locks {
 		if len(l.inside) < 2 || !l.inside[1].Double || !m.modeInfo.Excludes {
 			continue
@@ -180,25 +182,25 @@ func (m *moment) twoInside() news {
 		}
 		return n
 	}
-	return news{}
+	return explanation{}
 }
 
-func (m *moment) missingText() text.Safe {
+func (m *demoStatus) missingText() text.Safe {
 	dead := !slices.ContainsFunc(m.missing, func(n lab.Status) bool { return n.State != lab.Down })
 	names := fn.Map(m.missing, func(n lab.Status) string { return n.Name })
 	return words.Listed(names) + fn.If[text.Safe](len(names) == 1, " is ", " are ") + fn.If[text.Safe](dead, "down", "unreachable")
 }
 
 // bringBack is the tip that ends the fault of the first node that is missing.
-func (m *moment) bringBack() tip {
+func (m *demoStatus) bringBack() tip {
 	n := m.missing[0]
 	fault := map[lab.State]string{lab.Down: "kill", lab.Paused: "pause", lab.Up: "cut"}[n.State]
 	return tip{m.nodeKeys(fault, n), "to restore " + words.Name(n.Name)}
 }
 
-func (m *moment) quorumLost() news {
+func (m *demoStatus) quorumLost() explanation {
 	if !m.noQuorum() {
-		return news{}
+		return explanation{}
 	}
 	why, back := text.Safe(", and no other node stores the locks."), m.bringBack()
 	if len(m.voters) > 1 {
@@ -209,18 +211,21 @@ func (m *moment) quorumLost() news {
 	if m.Mode == demo.Advisory {
 		then = fn.If[text.Safe](m.missing[0].State == lab.Down,
 			" Its locks are lost; each holder detects this at its next query.", " Holders keep their locks while they stay connected.")
-		return news{text: m.missingText() + why + then, tips: []tip{back, healAll}}
+		return explanation{text: m.missingText() + why + then, tips: []tip{back, healAll}}
 	}
 	if slices.ContainsFunc(m.locks, func(l lockRow) bool { return l.Holder != "" }) && m.queues() {
 		then = " Held locks expire within " + words.Interval(m.TTL) + "."
 	}
-	return news{text: m.missingText() + why + " No worker can acquire or renew a lock." + cmp.Or(then, " The workers are waiting."), tips: []tip{back, healAll}}
+	return explanation{
+		text: m.missingText() + why + " No worker can acquire or renew a lock." + cmp.Or(then, " The workers are waiting."),
+		tips: []tip{back, healAll},
+	}
 }
 
-func (m *moment) deadlock() news {
+func (m *demoStatus) deadlock() explanation {
 	circle := fn.Map(m.Circle, func(w demo.Wait) string { return w.Worker })
 	if len(circle) == 0 {
-		return news{}
+		return explanation{}
 	}
 	const most = 5 // workers that are named
 	cycle := words.Name(circle[0])
@@ -229,7 +234,7 @@ func (m *moment) deadlock() news {
 	}
 	cycle += fn.OnlyIf(len(circle) > most, " -> ...") + " -> " + words.Name(circle[0])
 	ordered := 1 + slices.IndexFunc(demo.Scenarios, func(s demo.Scenario) bool { return s.Name == "philosophers" })
-	return news{
+	return explanation{
 		text:       "DEADLOCK: " + cycle + ". Each holds one lock and waits for the next worker's, until one times out.",
 		afterwards: "DEADLOCK: " + cycle + ". Each held one lock and waited for the next worker's, until one timed out.",
 		tips:       []tip{{"s " + words.Number(ordered), "to see the fix: all acquire their locks in the same order"}},
@@ -237,11 +242,11 @@ func (m *moment) deadlock() news {
 }
 
 // holderHalted explains a holder that is paused or has crashed, or is about to.
-func (m *moment) holderHalted() (n news) {
+func (m *demoStatus) holderHalted() (n explanation) {
 	for _, l := range m.locks {
 		lock := words.Name(l.name)
 		if m.result.Stuck > 0 && l.Votes != nil && l.Holder != "" && l.Until.IsZero() && len(l.inside) == 0 {
-			return news{
+			return explanation{
 				text: words.Name(l.Holder) + " crashed or lost its connection between SETNX and EXPIRE. " + lock + " has no TTL, so it is never released.",
 				tips: []tip{{modeKeys(demo.Single), "to set the lock and its TTL in one command"}},
 			}
@@ -257,17 +262,18 @@ func (m *moment) holderHalted() (n news) {
 				if m.Mode == demo.Advisory {
 					then = fn.OnlyIf(l.Holder == x.Worker, " Its connection stays open, so it keeps the lock until it resumes.")
 				}
-				return news{
+				return explanation{
 					text: words.Name(x.Worker) + " is paused while working on " + lock + ", as in a long GC pause." + fn.OnlyIf(m.modeInfo.Locks(), then),
 					tips: []tip{{"H", "to resume it and heal all faults"}},
 				}
 			case x.Died && m.Mode == demo.Advisory && m.recent(x.To):
-				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + ". " +
+				n = explanation{text: words.Name(x.Worker) + " crashed while holding " + lock + ". " +
 					"Its connection closed, and PostgreSQL released the lock immediately."}
 			case x.Died && last && l.Holder == x.Worker:
-				n = news{text: words.Name(x.Worker) + " crashed while holding " + lock + " and cannot release the lock. It is freed when its TTL expires."}
+				n = explanation{text: words.Name(x.Worker) + " crashed while holding " + lock +
+					" and cannot release the lock. It is freed when its TTL expires."}
 			case resumedAfterExpiry && finishedAlone:
-				n = news{
+				n = explanation{
 					text: words.Name(x.Worker) + " resumed after its lock had expired. No other worker acquired " + lock + ", so no update is lost.",
 					tips: []tip{{pauseKeys, "to pause another holder"}},
 				}
@@ -277,7 +283,7 @@ func (m *moment) holderHalted() (n news) {
 	for _, f := range m.Faults {
 		if f.Pending {
 			who := fn.If(f.Target == demo.Holder, "The next worker", words.Name(f.Target))
-			return news{
+			return explanation{
 				text: who + fn.If[text.Safe](f.Name == "crash", " will crash", " will be paused") + " as soon as it enters the critical section.",
 				tips: []tip{healAll},
 			}
@@ -287,33 +293,33 @@ func (m *moment) holderHalted() (n news) {
 }
 
 // locksLost explains the instantaneous faults that remove locks: a wipe, an eviction or a failover.
-func (m *moment) locksLost() news {
+func (m *demoStatus) locksLost() explanation {
 	for i, e := range slices.Backward(m.Events) {
 		if !m.recent(e.At) || e.At.Before(m.Since) {
 			break
 		}
 		switch e.Fault {
 		case "empty":
-			return news{text: words.Name(e.Target) + " restarted without its data and has lost its locks."}
+			return explanation{text: words.Name(e.Target) + " restarted without its data and has lost its locks."}
 		case "evict":
-			return news{text: words.Name(e.Target) + " was evicted. Its holder is not notified."}
+			return explanation{text: words.Name(e.Target) + " was evicted. Its holder is not notified."}
 		case "failover":
 			lost := m.Events[max(0, i-1)]
-			return news{
+			return explanation{
 				text: words.Prose("Failover: " + fn.If(lost.Fault == e.Fault && lost.Target != "", lost.Text, "the replica was promoted") + "."),
 				tips: []tip{twoHolders, healAll},
 			}
 		}
 	}
-	return news{}
+	return explanation{}
 }
 
-func (m *moment) nodeMissing() news {
+func (m *demoStatus) nodeMissing() explanation {
 	if len(m.missing) == 0 {
-		return news{}
+		return explanation{}
 	}
 	if len(m.missing) > len(m.voters)-m.up() {
-		return news{
+		return explanation{
 			text: m.missingText() + ". A member partitioned only from the workers still votes, and the workers switch to another member.",
 			tips: []tip{m.bringBack(), healAll},
 		}
@@ -324,7 +330,7 @@ func (m *moment) nodeMissing() news {
 	if m.modeInfo.Service == "" {
 		tips = append(tips, splitVote)
 	}
-	return news{
+	return explanation{
 		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes remain and quorum is " + words.Number(m.quorum()) +
 			", so the workers can still acquire locks." +
 			fn.OnlyIf(len(m.Members) > 1, fn.If(m.Leader == "", " The members must elect a leader first.", " "+words.Name(m.Leader)+" is the leader.")),
@@ -333,7 +339,7 @@ func (m *moment) nodeMissing() news {
 }
 
 // nodeDegraded explains a node that votes, but slowly or with a wrong clock.
-func (m *moment) nodeDegraded() news {
+func (m *demoStatus) nodeDegraded() explanation {
 	for _, f := range slices.Backward(m.Faults) {
 		node, by := words.Name(f.Target), words.Prose(f.By.String())
 		switch {
@@ -342,20 +348,20 @@ func (m *moment) nodeDegraded() news {
 			then := fn.If(len(m.voters) == 1, "No other node stores the locks, so every worker depends on "+node+".",
 				"A lock needs "+words.Number(m.quorum())+" votes.")
 			then += fn.OnlyIf(m.modeInfo.Lock && m.queues(), " A reply after the timeout is not a vote.")
-			return news{text: node + "'s replies are delayed by " + by + ". " + then, tips: []tip{healAll}}
+			return explanation{text: node + "'s replies are delayed by " + by + ". " + then, tips: []tip{healAll}}
 		case f.Name == "clock":
-			return news{
+			return explanation{
 				text: node + "'s clock has jumped by " + by + ". Its existing keys will expire at the wrong time.",
 				tips: []tip{{failureKeys("clock"), "to see a clock jump cause two holders, step by step"}, healAll},
 			}
 		}
 	}
-	return news{}
+	return explanation{}
 }
 
 // contention names the holder of the lock with the most waiters. It keeps the lock stay while that has waiters.
-func (m *moment) contention(stay string) news {
-	n := news{text: words.Prose("Scenario " + m.Scenario.Name + ": " + m.Scenario.Does + "."), tips: append([]tip{firstSale}, m.faultTips()...)}
+func (m *demoStatus) contention(stay string) explanation {
+	n := explanation{text: words.Prose("Scenario " + m.Scenario.Name + ": " + m.Scenario.Does + "."), tips: append([]tip{firstSale}, m.faultTips()...)}
 	if !m.modeInfo.Locks() || len(m.locks) == 0 {
 		n.text = words.Prose("Mode " + string(m.Mode) + ": " + m.modeInfo.Does + ".")
 		return n
@@ -385,7 +391,7 @@ func (m *moment) contention(stay string) news {
 }
 
 // faultTips suggest faults to inject while none is active.
-func (m *moment) faultTips() []tip {
+func (m *demoStatus) faultTips() []tip {
 	if len(m.voters) == 0 {
 		return []tip{classicFailures, {modeKeys(demo.Redlock), "to try it with Redis locks"}, {pauseKeys, "to pause a worker in the critical section"}}
 	}

@@ -20,10 +20,10 @@ func isSale(s *demo.Status) bool { return s.Scenario.Rate > 0 }
 // acquisitions is unreadable, so the one race that matters stands in its place.
 func (v *View) salePanels(sc *screen.Context, locks []lockRow, most int) []panel {
 	m := &v.shown
-	news := v.newsPanel(sc, false)
+	explained := v.explanationPanel(sc, false)
 	// Fixed heights keep the panels still while their text changes.
-	news.least = max(news.least, fn.If(sc.Layout.Height < 24, 0, fn.If(sc.Layout.Boxed && sc.Layout.Height < 30, 3, 4)))
-	news.want = news.least
+	explained.least = max(explained.least, fn.If(sc.Layout.Height < 24, 0, fn.If(sc.Layout.Boxed && sc.Layout.Height < 30, 3, 4)))
+	explained.want = explained.least
 	out := []panel{m.stockPanel(sc), m.racePanel(sc)}
 	switch {
 	case m.Mode == "" || presentSale(&m.Status, m.modeInfo.Mode) >= 0:
@@ -31,7 +31,7 @@ func (v *View) salePanels(sc *screen.Context, locks []lockRow, most int) []panel
 	case len(modeResults(&m.Status)) > 1:
 		out = append(out, v.modesPanel(sc))
 	}
-	out = append(out, news)
+	out = append(out, explained)
 	spare := panelsHeight(sc)
 	for _, p := range out {
 		spare -= p.least + sc.Layout.Chrome()
@@ -48,7 +48,7 @@ func (v *View) salePanels(sc *screen.Context, locks []lockRow, most int) []panel
 	return out
 }
 
-func (m *moment) saleFaultsLine(sc *screen.Context) string {
+func (m *demoStatus) saleFaultsLine(sc *screen.Context) string {
 	w := sc.Layout.Width - 3
 	if m.Scenario.Weather == "" {
 		return sc.MessageLine(sc.Plain, m.faultsText(w))
@@ -57,7 +57,7 @@ func (m *moment) saleFaultsLine(sc *screen.Context) string {
 		"injected faults: one holder pauses past its TTL and then writes; one crashes", "injected faults: one holder pauses, one crashes"))
 }
 
-func (m *moment) stockPanel(sc *screen.Context) panel {
+func (m *demoStatus) stockPanel(sc *screen.Context) panel {
 	s, w := m.Sale, sc.Layout.Inner()
 	stock := s.Phones - s.Sold
 	title := "Flash sale: " + words.Number(s.Phones) + " phones, " + grouped(int64(m.result.Needed)) + " requests/s" +
@@ -140,7 +140,7 @@ func largeNumber(n int64, dot string, dotWidth int) (rows [digitHeight]text.Safe
 }
 
 // racePanel puts two buyers and the database on one time axis.
-func (m *moment) racePanel(sc *screen.Context) panel {
+func (m *demoStatus) racePanel(sc *screen.Context) panel {
 	r, w := m.Sale.Race, sc.Layout.Inner()
 	const height = 3
 	p := panel{title: "Race condition", rank: 3, least: height, want: height}
@@ -191,35 +191,35 @@ func (m *moment) racePanel(sc *screen.Context) panel {
 
 // saleColumns compare the modes by the worst sale of each.
 func saleColumns(sc *screen.Context) []draw.Column[*demo.ModeTally] {
-	type tally = *demo.ModeTally
-	return []draw.Column[tally]{
-		{Title: "FAULTS", Before: 1, Width: 6, Pad: 1, Cell: func(t tally) (draw.Style, text.Safe) {
+	type result = *demo.ModeTally
+	return []draw.Column[result]{
+		{Title: "FAULTS", Before: 1, Width: 6, Pad: 1, Cell: func(t result) (draw.Style, text.Safe) {
 			return sc.CellOr("no", t.Weather != "", sc.Plain, "yes")
 		}},
-		{Title: "SOLD", Width: 4, Align: draw.Right, Cell: func(t tally) (draw.Style, text.Safe) { return sc.Plain, words.Number(t.Sale.Sold) }},
-		{Title: "VERDICT", Before: 2, Align: draw.Rest, Draw: func(ln *draw.Line, t tally, _ int) {
-			st, word, why := promise(sc, t)
+		{Title: "SOLD", Width: 4, Align: draw.Right, Cell: func(t result) (draw.Style, text.Safe) { return sc.Plain, words.Number(t.Sale.Sold) }},
+		{Title: "VERDICT", Before: 2, Align: draw.Rest, Draw: func(ln *draw.Line, t result, _ int) {
+			st, word, why := guarantee(sc, t)
 			causeAt := ln.Used + len("OVERSOLD")
 			ln.Add(st, word).To(causeAt).Add(sc.Plain, screen.Fitting(ln.Room(), "  "+why))
 		}},
 	}
 }
 
-// saleOrOutageNews explains the sale unless a node needs explaining first.
-func (m *moment) saleOrOutageNews() news {
-	for _, n := range []news{m.promiseBroken(), m.quorumLost(), m.nodeMissing(), m.nodeDegraded()} {
+// explainSaleOrOutage explains the sale unless a node needs explaining first.
+func (m *demoStatus) explainSaleOrOutage() explanation {
+	for _, n := range []explanation{m.guaranteeBroken(), m.quorumLost(), m.nodeMissing(), m.nodeDegraded()} {
 		if n.text != "" {
 			return n
 		}
 	}
-	return m.saleNews()
+	return m.explainSale()
 }
 
-func (m *moment) saleNews() news {
+func (m *demoStatus) explainSale() explanation {
 	s, r := m.Sale, m.Sale.Race
 	late, first, read, wrote := words.Name(r.Late), words.Name(r.First), words.Number(r.Read), words.Number(r.Read-1)
 	lost := fn.If[text.Safe](m.Mode == demo.Advisory, " lost its connection, and so its lock,", "'s lock expired")
-	n := news{tips: m.saleTips()}
+	n := explanation{tips: m.saleTips()}
 	switch {
 	case s.Stuck:
 		n.text = "A holder crashed or lost its connection between SETNX and EXPIRE. Its lock has no TTL and is never released, so all sales are blocked."

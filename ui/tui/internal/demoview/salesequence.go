@@ -27,7 +27,7 @@ var sales = []Sale{
 	{demo.Fenced, true, "lock + pause + fencing", "with the same pause, and fencing tokens"},
 }
 
-func (x Sale) is(m demo.Mode, weather string) bool { return x.Mode == m && x.Faults == (weather != "") }
+func (x Sale) is(m demo.Mode, faults string) bool { return x.Mode == m && x.Faults == (faults != "") }
 
 // presentSale is the index in sales of what runs in a mode, or -1.
 func presentSale(s *demo.Status, m demo.Mode) int {
@@ -43,7 +43,7 @@ func (v *View) NextSale() *Sale {
 }
 
 // saleTips lead to the next of the sales. In another mode they lead to its lock with the other fencing.
-func (m *moment) saleTips() []tip {
+func (m *demoStatus) saleTips() []tip {
 	at := presentSale(&m.Status, m.modeInfo.Mode)
 	tips := []tip{{"n", "to rerun the sale " + sales[(at+1)%len(sales)].does}}
 	if at == len(sales)-1 {
@@ -57,7 +57,7 @@ func (m *moment) saleTips() []tip {
 	return tips
 }
 
-func (m *moment) salesPanel(sc *screen.Context) panel {
+func (m *demoStatus) salesPanel(sc *screen.Context) panel {
 	w := sc.Layout.Inner()
 	// The last title is the longest, and the columns before it leave it room if they can.
 	column := max(len("> lock + pause "), min(26, (w-text.Width(sales[len(sales)-1].title)-2)/(len(sales)-1)))

@@ -77,8 +77,8 @@ var otherAnomalies = []struct {
 
 // modesTable has the metrics of modes, behind indent cells for their names.
 func modesTable(sc *screen.Context, rows []*demo.ModeTally, w, indent int) *draw.Table[*demo.ModeTally] {
-	type tally = *demo.ModeTally
-	t := &draw.Table[tally]{Kit: &sc.Kit, Width: w, Indent: indent}
+	type result = *demo.ModeTally
+	t := &draw.Table[result]{Kit: &sc.Kit, Width: w, Indent: indent}
 	if len(rows) > 0 && rows[0].Sale.Number > 0 {
 		t.Columns = saleColumns(sc)
 		return t
@@ -86,35 +86,35 @@ func modesTable(sc *screen.Context, rows []*demo.ModeTally, w, indent int) *draw
 	const verdictW = 8
 	room, gap := w-indent-verdictW, fn.If(w < 100, 1, 2)
 	// add adds a column if that leaves some cells for the promise.
-	add := func(title text.Safe, leave int, cell func(tally) (draw.Style, text.Safe)) {
-		width := gap + draw.Widest(rows, text.Width(title), w, func(t tally) text.Safe { _, s := cell(t); return s })
+	add := func(title text.Safe, leave int, cell func(result) (draw.Style, text.Safe)) {
+		width := gap + draw.Widest(rows, text.Width(title), w, func(t result) text.Safe { _, s := cell(t); return s })
 		if width+leave <= room {
 			room -= width
-			t.Columns = append(t.Columns, draw.Column[tally]{Title: title, Width: width, Align: draw.Right, Cell: cell})
+			t.Columns = append(t.Columns, draw.Column[result]{Title: title, Width: width, Align: draw.Right, Cell: cell})
 		}
 	}
-	mishaps := func(title text.Safe, of func(tally) int64) {
-		add(title, 0, func(t tally) (draw.Style, text.Safe) { return sc.CellOr("0", of(t) > 0, sc.Weak, text.Count(of(t))) })
+	addCount := func(title text.Safe, of func(result) int64) {
+		add(title, 0, func(t result) (draw.Style, text.Safe) { return sc.CellOr("0", of(t) > 0, sc.Weak, text.Count(of(t))) })
 	}
-	race := slices.ContainsFunc(rows, func(t tally) bool { return t.Needed > 0 })
-	add(fn.If[text.Safe](race, "SERVED", "UPDATES"), 0, func(t tally) (draw.Style, text.Safe) { return sc.Plain, text.Count(workDone(t)) })
-	add("OPS/S", fn.If(race, 0, 78), func(t tally) (draw.Style, text.Safe) {
+	race := slices.ContainsFunc(rows, func(t result) bool { return t.Needed > 0 })
+	add(fn.If[text.Safe](race, "SERVED", "UPDATES"), 0, func(t result) (draw.Style, text.Safe) { return sc.Plain, text.Count(workDone(t)) })
+	add("OPS/S", fn.If(race, 0, 78), func(t result) (draw.Style, text.Safe) {
 		return sc.CellOr("-", t.Ran >= time.Second, sc.Plain, rateText(t))
 	})
-	mishaps("LOST", func(t tally) int64 { return t.Store.Lost })
-	add("OVERLAPS", 0, func(t tally) (draw.Style, text.Safe) {
+	addCount("LOST", func(t result) int64 { return t.Store.Lost })
+	add("OVERLAPS", 0, func(t result) (draw.Style, text.Safe) {
 		info, _ := t.Mode.Info()
 		return sc.CellOr(fn.If[text.Safe](info.Excludes, "0", "allowed"), t.DoubleEntries > 0, sc.Weak, text.Count(t.DoubleEntries))
 	})
 	for _, x := range otherAnomalies {
-		if slices.ContainsFunc(rows, func(t tally) bool { return x.of(t) > 0 }) {
-			mishaps(x.title, x.of)
+		if slices.ContainsFunc(rows, func(t result) bool { return x.of(t) > 0 }) {
+			addCount(x.title, x.of)
 		}
 	}
-	mishaps(fn.If[text.Safe](room >= 62, "STALE WRITES REJECTED", "REJECTED"), func(t tally) int64 { return int64(t.Refused) })
-	add("WAIT P99", 0, func(t tally) (draw.Style, text.Safe) { return sc.Plain, waitText(t.WaitP99) })
-	t.Columns = append(t.Columns, draw.Column[tally]{Title: "VERDICT", Before: gap, Align: draw.Rest, Cell: func(t tally) (draw.Style, text.Safe) {
-		st, verdict, what := promise(sc, t)
+	addCount(fn.If[text.Safe](room >= 62, "STALE WRITES REJECTED", "REJECTED"), func(t result) int64 { return int64(t.Refused) })
+	add("WAIT P99", 0, func(t result) (draw.Style, text.Safe) { return sc.Plain, waitText(t.WaitP99) })
+	t.Columns = append(t.Columns, draw.Column[result]{Title: "VERDICT", Before: gap, Align: draw.Rest, Cell: func(t result) (draw.Style, text.Safe) {
+		st, verdict, what := guarantee(sc, t)
 		return st, screen.FirstWithin(room+verdictW-gap, words.Join(": ", verdict, what), verdict)
 	}})
 	return t
@@ -139,9 +139,9 @@ func neededRate(rows []*demo.ModeTally) text.Safe {
 	return "the flash sale needs " + grouped(int64(rows[0].Needed)) + " requests/s"
 }
 
-// promise is a mode's verdict and its cause. Lost updates come before a guarantee that was
+// guarantee is a mode's verdict and its cause. Lost updates come before a guarantee that was
 // kept: mutual exclusion does not cover a write after the TTL.
-func promise(sc *screen.Context, t *demo.ModeTally) (st draw.Style, verdict, what text.Safe) {
+func guarantee(sc *screen.Context, t *demo.ModeTally) (st draw.Style, verdict, what text.Safe) {
 	info, _ := t.Mode.Info()
 	switch {
 	case len(t.Broken) > 0:
@@ -166,7 +166,7 @@ func promise(sc *screen.Context, t *demo.ModeTally) (st draw.Style, verdict, wha
 }
 
 // soFar summarises the current mode's results, for a screen without the table of modes.
-func (m *moment) soFar(sc *screen.Context) []string {
+func (m *demoStatus) soFar(sc *screen.Context) []string {
 	if m.Mode == "" {
 		return nil
 	}
@@ -187,7 +187,7 @@ func (m *moment) soFar(sc *screen.Context) []string {
 		add(x.of(t) > 0, words.Plural(x.of(t), x.one, x.many), "")
 	}
 	// The other verdicts repeat the figures.
-	_, verdict, what := promise(sc, t)
+	_, verdict, what := guarantee(sc, t)
 	add(len(t.Broken) == 0 && t.Store.Lost == 0 && (len(t.Voided) > 0 || t.Shortfall != ""), verdict+": "+what, "")
 	return flow(sc.Layout.Inner(), all)
 }

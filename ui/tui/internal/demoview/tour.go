@@ -73,14 +73,14 @@ func (v *Tour) Render(sc *screen.Context) []string {
 		about = "Unexpected result: " + words.Prose(s.Err.Error())
 	}
 	inner, room := sc.Layout.Inner(), h-sc.Layout.Chrome()
-	var told []string
+	var description []string
 	if list := stepList(sc, s.Step, room); inner-text.AnsiWidth(list[0]) >= tourWidth && len(list) <= room {
-		told = draw.SideBySide(inner, list, v.render(sc, inner-text.AnsiWidth(list[0]), room, about, s.Seen, s.Running))
+		description = draw.SideBySide(inner, list, v.render(sc, inner-text.AnsiWidth(list[0]), room, about, s.Seen, s.Running))
 	} else {
-		told = v.render(sc, inner, room, about, s.Seen, s.Running)
+		description = v.render(sc, inner, room, about, s.Seen, s.Running)
 	}
 	remark := cmp.Or(v.state(s.Seen), fn.OnlyIf(s.Running, "playing"), fn.If(s.Step == s.Of-1, "finished; q to quit", sc.Glyph.Arrow+" next step"))
-	return sc.FramedIn(h, words.Number(s.Step+1)+". "+words.Prose(s.Title), remark, told)
+	return sc.FramedIn(h, words.Number(s.Step+1)+". "+words.Prose(s.Title), remark, description)
 }
 
 // chapters are the headings of the list of steps, by the name of their first step.

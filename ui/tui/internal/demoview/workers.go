@@ -53,7 +53,7 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 }
 
 // why says why a worker does what it does.
-func (m *moment) why(k demo.Worker) text.Safe {
+func (m *demoStatus) why(k demo.Worker) text.Safe {
 	// A waiter's own note names the holder of the moment in which the waiter came.
 	if h := m.Holds[k.Resource]; k.State == demo.Waiting && h.Holder != "" && h.Holder != k.Name && !m.noQuorum() {
 		return words.Name(h.Holder) + " holds the lock"

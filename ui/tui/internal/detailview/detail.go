@@ -229,12 +229,12 @@ func addHolders(sc *screen.Context, p *draw.Page, l *inspect.Lock, d words.Descr
 	if !l.Sure() && len(l.Owners) == 1 { // the value has its own line, and may be no token
 		who = []text.Safe{words.DescribeOwner(sc.Briefing(), l, l.Owners[0]).Lead}
 	}
-	if said := words.Join("   ", words.Join(", ", who...), d.Of(words.FactAge).Short); said != "" {
+	if message := words.Join("   ", words.Join(", ", who...), d.Of(words.FactAge).Short); message != "" {
 		label := words.Verb(max(1, len(who), len(l.Holders())), "HOLDER", "HOLDERS")
 		if len(l.Owners) > 0 && !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return words.InPlaceOfHolder(l, &o) == "" }) {
 			label = wording.Capitals(words.InPlaceOfHolder(l, &l.Owners[0]))
 		}
-		p.Field(label, said)
+		p.Field(label, message)
 	}
 }
 

@@ -111,9 +111,9 @@ func TestOneNodeDoesNotTellOfARelease(t *testing.T) {
 	l := tuitest.LockOf("k", "hhf", inspect.Held, 9*time.Second)
 	l.Copies[2].Change, l.Copies[2].ChangedAt = inspect.Released, tuitest.Ago(time.Second)
 	snap := tuitest.Incident()
-	said := strings.Join(copiesTable(tuitest.ContextOf(&snap, 120, 36), &l, 116), "\n")
-	if !strings.Contains(said, " gone") || strings.Contains(said, "released") {
-		t.Error(said)
+	message := strings.Join(copiesTable(tuitest.ContextOf(&snap, 120, 36), &l, 116), "\n")
+	if !strings.Contains(message, " gone") || strings.Contains(message, "released") {
+		t.Error(message)
 	}
 }
 

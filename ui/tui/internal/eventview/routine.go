@@ -24,13 +24,13 @@ func routineLines(sc *screen.Context, w, h int, listed []text.Safe) []string {
 			events = append(events, e)
 		}
 	}
-	const subjectAt = len("15:04:05 handover ")
-	subjects := fn.Map(events, eventSubject)
-	short := sc.Shorten(slices.Concat(listed, subjects), w-subjectAt)
-	holderAt := subjectAt + draw.Widest(subjects, 0, w, func(s text.Safe) text.Safe { return s }) + 1
+	const targetAt = len("15:04:05 handover ")
+	targets := fn.Map(events, eventTarget)
+	short := sc.Shorten(slices.Concat(listed, targets), w-targetAt)
+	holderAt := targetAt + draw.Widest(targets, 0, w, func(s text.Safe) text.Safe { return s }) + 1
 	return fn.Map(events, func(e *inspect.Event) string {
-		ln := draw.NewLine(w).Add(sc.Dim, words.Clock(e.At, false)+" "+screen.Live.Event(e)+" ").To(subjectAt)
-		ln.Add(sc.Dim, sc.TruncateMiddle(short.Of(eventSubject(e)), ln.Room())).To(holderAt)
+		ln := draw.NewLine(w).Add(sc.Dim, words.Clock(e.At, false)+" "+screen.Live.Event(e)+" ").To(targetAt)
+		ln.Add(sc.Dim, sc.TruncateMiddle(short.Of(eventTarget(e)), ln.Room())).To(holderAt)
 		return ln.Add(sc.Dim, screen.Fitting(ln.Room(), holderNames(sc, e)...)).String()
 	})
 }

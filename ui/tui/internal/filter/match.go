@@ -90,8 +90,8 @@ const tokenPart = 8
 // hasName reports whether a holder's name or traced address contains the term.
 func hasName(l *inspect.Lock, t *Term) bool {
 	return slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool {
-		c, heard := l.HeardHolder(o.Token)
-		return t.Contains(words.Called(&o)) || heard && t.Contains(c.Addr)
+		c, traced := l.HeardHolder(o.Token)
+		return t.Contains(words.Called(&o)) || traced && t.Contains(c.Addr)
 	})
 }
 

@@ -157,7 +157,7 @@ func hasLongWait(l *inspect.Lock) bool {
 
 // The groups of the order, the worst first.
 const (
-	rankTrouble = iota
+	rankProblem = iota
 	rankAwaited
 	rankLikelyAwaited
 	rankSilent
@@ -185,7 +185,7 @@ func (t *Counts) Rank(l *inspect.Lock) int64 {
 	case !l.Sure():
 		return rank(rankMaybe, 0, 0)
 	case s.Problem(), wording.HasAlarmElsewhere(s): // as dlock why orders them
-		return rank(rankTrouble, s.Rank(), int64(mostFirst))
+		return rank(rankProblem, s.Rank(), int64(mostFirst))
 	case awaited && t.Queues[l.ID].long:
 		return rank(rankAwaited, mostFirst, 0)
 	case l.LikelyAwaited():

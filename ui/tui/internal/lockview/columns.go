@@ -95,7 +95,7 @@ func lockColumns(sc *screen.Context, w int, prefix string, seen content) []draw.
 	// The nodes of a cluster do not vote on a lock: one of them has the lock.
 	cluster := t.Topology == inspect.Cluster
 	// Beside the figures of groups, room for the age of a trace would move the other columns.
-	waitersHaveTimes := seen.waitTimes || seen.heardWaiters && !seen.groups
+	waitersHaveTimes := seen.waitTimes || seen.tracedWaiters && !seen.groups
 	waitW := fn.If(wide && waitersHaveTimes, 11, 7)
 	votesW := fn.If(len(t.Nodes) > screen.MaxStrip || w < screen.UsualTable, 5, max(5, len(t.Nodes)))
 	return append([]draw.Column[row]{
@@ -110,8 +110,8 @@ func lockColumns(sc *screen.Context, w int, prefix string, seen content) []draw.
 		{Title: "NODE", Hide: !cluster, Width: fn.If(wide, 10, 6), Draw: drawer(sc, drawNode)},
 		{Title: "AGE", Width: 5 + text.Width(sc.Glyph.AtLeast), Align: draw.Right, Cell: cell(sc, ageCell)},
 		{
-			Title: "WAITERS", Before: fn.If(wide && seen.heardWaiters && !seen.groups, 1, 0), Width: waitW,
-			Align: fn.If(seen.heardWaiters, draw.Left, draw.Right),
+			Title: "WAITERS", Before: fn.If(wide && seen.tracedWaiters && !seen.groups, 1, 0), Width: waitW,
+			Align: fn.If(seen.tracedWaiters, draw.Left, draw.Right),
 			Draw:  func(ln *draw.Line, r row, w int) { drawWaiters(sc, ln, r, w, seen) },
 		},
 		{Title: "REFUSED", Width: 7, Align: draw.Right, Cell: func(r row) (draw.Style, text.Safe) {
@@ -310,11 +310,11 @@ func drawNode(sc *screen.Context, ln *draw.Line, l *inspect.Lock, w int) {
 	}
 }
 
-// heardHolder is the address of a lock's only holder, if its token has no name. Else it is "".
-func heardHolder(k *screen.Styles, l *inspect.Lock, w int) text.Safe {
+// tracedHolder is the address of a lock's only holder, if its token has no name. Else it is "".
+func tracedHolder(k *screen.Styles, l *inspect.Lock, w int) text.Safe {
 	o, _ := l.Holder()
-	c, heard := l.HeardHolder(o.Token)
-	if !heard || o.Called() != "" || len(o.Votes) == 0 || l.Disputed() || len(l.Holders()) > 1 {
+	c, traced := l.HeardHolder(o.Token)
+	if !traced || o.Called() != "" || len(o.Votes) == 0 || l.Disputed() || len(l.Holders()) > 1 {
 		return ""
 	}
 	host := words.ClientHost(c)
@@ -330,8 +330,8 @@ func fitOwners(k *screen.Styles, l *inspect.Lock, w int) text.Safe {
 	if slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return words.InPlaceOfHolder(l, &o) != "" }) {
 		return k.Truncate(k.Voice().Owners(l), w) // a shorter form would drop the word
 	}
-	if heard := heardHolder(k, l, w); heard != "" {
-		return heard
+	if addr := tracedHolder(k, l, w); addr != "" {
+		return addr
 	}
 	parts := k.Voice().Claimants(l)
 	all := words.Join(" + ", parts...)

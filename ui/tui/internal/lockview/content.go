@@ -14,7 +14,7 @@ import (
 // content says what the optional columns have to show. What was seen once stays set:
 // a column that came and went with its content would move all others. Groups stay folded for a while in any case.
 type content struct {
-	groups, waiters, waitTimes, heardWaiters, refused bool
+	groups, waiters, waitTimes, tracedWaiters, refused bool
 	// namedHolders says that many holders have names, and holderMatters that a problem or a trace has named one.
 	namedHolders, holderMatters bool
 	// handovers says that a lock changes hands often.
@@ -25,7 +25,7 @@ type content struct {
 
 func (c content) or(o content) content {
 	return content{
-		c.groups || o.groups, c.waiters || o.waiters, c.waitTimes || o.waitTimes, c.heardWaiters || o.heardWaiters, c.refused || o.refused,
+		c.groups || o.groups, c.waiters || o.waiters, c.waitTimes || o.waitTimes, c.tracedWaiters || o.tracedWaiters, c.refused || o.refused,
 		c.namedHolders || o.namedHolders, c.holderMatters || o.holderMatters, c.handovers || o.handovers, max(c.address, o.address),
 	}
 }
@@ -38,7 +38,7 @@ func (r row) content() content {
 	}
 	l := r.lock
 	c.waiters = l.Waiters.Known || l.LikelyAwaited() || words.LikelyWaiters(l) > 0 || l.TracedWithoutWaiters()
-	c.waitTimes, c.heardWaiters = l.Waiters.Known && !l.WaitersHeard(), l.WaitersHeard()
+	c.waitTimes, c.tracedWaiters = l.Waiters.Known && !l.WaitersHeard(), l.WaitersHeard()
 	c.holderMatters = l.Heard != nil && len(l.Heard.Holders) > 0 || l.Status().Problem() && hasNamedHolder(l)
 	if l.Heard != nil {
 		for _, client := range slices.Concat(l.Heard.Holders, l.Heard.Waiters) {

@@ -171,15 +171,15 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 			p.Add(ln.Add(sc.Plain, fn.If[text.Safe](n.Up(), "reachable", "connecting")).String())
 			continue
 		}
-		said, retry := cmp.Or(words.Prose(strings.TrimRight(n.Error, ". ")), "no reply"), fn.OnlyIf(n.State == inspect.NodeDown, screen.RetryText(sc, &n))
+		message, retry := cmp.Or(words.Prose(strings.TrimRight(n.Error, ". ")), "no reply"), fn.OnlyIf(n.State == inspect.NodeDown, screen.RetryText(sc, &n))
 		after := fn.OnlyIf(retry != "", "  "+retry)
 		room := max(12, ln.Room()-text.Width(after))
-		if text.Width(said) > room && len(t.Nodes) <= screen.FewNodes {
-			below := draw.Hanging(draw.NewLine(p.Width), nameW+3, sc.Strong, said)
+		if text.Width(message) > room && len(t.Nodes) <= screen.FewNodes {
+			below := draw.Hanging(draw.NewLine(p.Width), nameW+3, sc.Strong, message)
 			p.Add(ln.Add(sc.Dim, retry).String())
 			p.Add(below[:min(len(below), 3)]...)
 		} else {
-			p.Add(ln.Add(sc.Strong, sc.Truncate(said, room)).Add(sc.Dim, after).String())
+			p.Add(ln.Add(sc.Strong, sc.Truncate(message, room)).Add(sc.Dim, after).String())
 		}
 		if a := stageAdvice(t, &n); a != "" && t.OnRedis() && !slices.Contains(advice, a) {
 			advice = append(advice, a)
@@ -196,9 +196,9 @@ func (v *View) unreached(sc *screen.Context, p *draw.Page, h int) {
 
 // stageAdvice is what to look at, given the stage at which a connection failed.
 func stageAdvice(t inspect.Target, n *inspect.NodeStatus) text.Safe {
-	said := strings.ToLower(n.Error)
+	message := strings.ToLower(n.Error)
 	has := func(words ...string) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(said, word) })
+		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(message, word) })
 	}
 	switch {
 	case n.State == inspect.NodeDenied:

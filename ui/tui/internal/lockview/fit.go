@@ -29,7 +29,7 @@ type nameWidths struct{ lock, holder int }
 var (
 	namesBeforeAll     = nameWidths{8, 9} // a shortened token stays whole
 	namesBeforeColumns = nameWidths{14, 12}
-	namesBeforeFigures = nameWidths{20, 12}
+	namesBeforeMetrics = nameWidths{20, 12}
 	namesBeforeDetails = nameWidths{24, 16} // an IPv4 address stays whole
 	namesBeforeNodes   = nameWidths{40, 16}
 	namesBeforeTokens  = nameWidths{40, 9}
@@ -38,7 +38,7 @@ var (
 // widthsOf is what the names of these rows need, with room for those of later rows.
 func widthsOf(sc *screen.Context, rows []row, prefix string) nameWidths {
 	inSteps := func(n int) int { return (n + 3) / 4 * 4 }
-	least := fn.If(len(rows) > 0, namesBeforeAll, namesBeforeFigures).lock
+	least := fn.If(len(rows) > 0, namesBeforeAll, namesBeforeMetrics).lock
 	return nameWidths{
 		inSteps(draw.Widest(rows, least, sc.Layout.Width, func(r row) text.Safe { return r.name(prefix) })),
 		inSteps(draw.Widest(rows, namesBeforeColumns.holder, 32, func(r row) text.Safe {
@@ -157,10 +157,10 @@ func fitLocks[R any](
 		keep.lock = max(namesBeforeColumns.lock, min(f.want.lock, keep.lock)-f.cellsOfTrace())
 		f.nameNodes(votes, keep)
 	}
-	if seen.heardWaiters && !seen.groups {
+	if seen.tracedWaiters && !seen.groups {
 		f.widen("WAITERS", twoNamesWidth(seen), namesBeforeNodes)
 	}
-	f.offer("REFUSED", seen.refused, namesBeforeFigures)
+	f.offer("REFUSED", seen.refused, namesBeforeMetrics)
 	if c := f.column("WAITERS"); c != sorted && !seen.waiters {
 		// Among many locks some soon have waiters, and then no column has to move.
 		f.offer("WAITERS", seen.groups, namesBeforeDetails)

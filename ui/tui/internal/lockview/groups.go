@@ -92,7 +92,7 @@ type member struct {
 func memberOf(l *inspect.Lock) member {
 	return member{
 		pattern: dialect.GroupOf(l.ID.Key), demand: demandOf(l),
-		problem: troubled(l.Status()), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted,
+		problem: hasProblem(l.Status()), notable: notable(l), over: ended(l), sure: l.Sure(), muted: l.Muted,
 		wanted: l.Demand().Any(),
 	}
 }
@@ -102,11 +102,11 @@ func notable(l *inspect.Lock) bool {
 	status := l.Status()
 	awaited := l.LikelyAwaited() || l.LongAwaited(lockinfo.ReadAt(l))
 	severe := len(l.Findings) > 0 && l.Findings[0].Severity == inspect.High
-	return troubled(status) || status.Name == inspect.StatusLongHeld || awaited || severe
+	return hasProblem(status) || status.Name == inspect.StatusLongHeld || awaited || severe
 }
 
-// troubled reports whether locks with a status must not be counted in the row of a healthy group.
-func troubled(s inspect.Status) bool { return s.Problem() || wording.HasAlarmElsewhere(s) }
+// hasProblem reports whether locks with a status must not be counted in the row of a healthy group.
+func hasProblem(s inspect.Status) bool { return s.Problem() || wording.HasAlarmElsewhere(s) }
 
 // ended leaves out the keys that remain without their lock, such as a queue of waiters.
 func ended(l *inspect.Lock) bool { return wording.IsOver(l) && l.Status().Name != inspect.StatusNoLock }

@@ -90,12 +90,12 @@ const (
 // ranking remembers the harm of rows from one snapshot to the next, so that the order holds still while
 // the numbers change.
 type ranking struct {
-	rows  map[inspect.ID]standing
+	rows  map[inspect.ID]rowRank
 	since time.Time
 }
 
-// standing has the harm that gives a row its place, and the worst since the last ranking.
-type standing struct {
+// rowRank has the harm that gives a row its place, and the worst since the last ranking.
+type rowRank struct {
 	ranked, peak harm
 	confirmed    time.Time // when the peak was last about as bad as ranked
 }
@@ -107,7 +107,7 @@ func muchWorse(a, b harm) bool { return compareHarm(a, harm{b.kind, 2 * b.amount
 func (r *ranking) advance(now time.Time) {
 	passed := now.Sub(r.since)
 	if r.rows == nil || passed >= calmFor { // the first snapshot, or a jump in a recording
-		*r = ranking{make(map[inspect.ID]standing), now}
+		*r = ranking{make(map[inspect.ID]rowRank), now}
 		return
 	}
 	if passed < rankEvery {

@@ -132,14 +132,14 @@ func TestOnlyASteadyRiseIsGrowth(t *testing.T) {
 }
 
 func TestThePanelOffersATraceAndAMuteWhereTheyHelp(t *testing.T) {
-	overdue, endless := heldLock("overdue"), withWaiters("endless", 0)
+	overdue, noTTL := heldLock("overdue"), withWaiters("endless", 0)
 	overdue.Findings = []inspect.Finding{{ID: "overdue", Severity: inspect.Medium}}
-	endless.Flags, endless.Expiry = []inspect.Flag{inspect.NoExpiry}, inspect.Expiry{Never: true}
+	noTTL.Flags, noTTL.Expiry = []inspect.Flag{inspect.NoExpiry}, inspect.Expiry{Never: true}
 	snap := tuitest.Incident()
 	sc := tuitest.ContextOf(&snap, 80, 24)
 	sc.CanSample = true
 	for l, want := range map[*inspect.Lock]string{
-		overdue: "o: trace   I: mute   enter: details", endless: "enter: details", heldLock("quiet"): "enter: details",
+		overdue: "o: trace   I: mute   enter: details", noTTL: "enter: details", heldLock("quiet"): "enter: details",
 	} {
 		if got := string(panelOf(sc, l).remark); got != want {
 			t.Errorf("%s: %q, want %q", l.ID.Key, got, want)

@@ -93,12 +93,12 @@ func TestPanelHasNoAdviceWithoutItsReason(t *testing.T) {
 			snap := tuitest.Incident()
 			snap.Locks = []*inspect.Lock{&l}
 			sc := tuitest.ContextOf(&snap, size[0], size[1])
-			said := strings.Join(strings.Fields(strings.Join(panelOf(sc, &l).lines(sc, size[0], sc.Layout.Below), " ")), " ")
-			if strings.Contains(said, "Check that its holder") && !strings.Contains(said, "40 clients wait") {
-				t.Errorf("%s, %dx%d: %s", severity, size[0], size[1], said)
+			message := strings.Join(strings.Fields(strings.Join(panelOf(sc, &l).lines(sc, size[0], sc.Layout.Below), " ")), " ")
+			if strings.Contains(message, "Check that its holder") && !strings.Contains(message, "40 clients wait") {
+				t.Errorf("%s, %dx%d: %s", severity, size[0], size[1], message)
 			}
-			if severity == inspect.Medium && size[1] > 16 && !strings.Contains(said, "40 clients wait") {
-				t.Errorf("%dx%d: a trouble is not told: %s", size[0], size[1], said)
+			if severity == inspect.Medium && size[1] > 16 && !strings.Contains(message, "40 clients wait") {
+				t.Errorf("%dx%d: a trouble is not told: %s", size[0], size[1], message)
 			}
 		}
 	}

@@ -68,7 +68,7 @@ func drawWaiters(sc *screen.Context, ln *draw.Line, r row, w int, seen content) 
 	default:
 		st, cell = waitersCell(sc, r.lock, w)
 	}
-	ln.Add(st, fn.If(seen.heardWaiters, sc.Fit, sc.FitRight)(cell, w))
+	ln.Add(st, fn.If(seen.tracedWaiters, sc.Fit, sc.FitRight)(cell, w))
 }
 
 // drawWaiterNames draws as many traced waiters as fit, and counts the rest. Unless whole is set, it has their short labels, as the lanes do.

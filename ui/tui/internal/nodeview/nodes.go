@@ -115,7 +115,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	p.Text(st, sc.Counts.Quorum(sc.Snap))
 	// Those that do not answer are what people come for. A small screen has room
 	// for one: that under the cursor, or else the first.
-	told, few := 0, screen.FewNodes
+	described, few := 0, screen.FewNodes
 	if h < 16 {
 		few = 1
 		if v.Cursor < len(nodes) && nodeSentence(sc, &nodes[v.Cursor]) != "" {
@@ -123,9 +123,9 @@ func (v *View) Render(sc *screen.Context) []string {
 		}
 	}
 	for i := range nodes {
-		if s := nodeSentence(sc, &nodes[i]); s != "" && (i == v.Cursor || told < few) {
+		if s := nodeSentence(sc, &nodes[i]); s != "" && (i == v.Cursor || described < few) {
 			p.Text(sc.Plain, s)
-			told++
+			described++
 		}
 	}
 	if n, ok := v.SelectedNode(sc.Snap); ok {
@@ -237,7 +237,7 @@ func (v *View) findings(sc *screen.Context, all []findingview.Row, w, h int) []s
 type nodeRow struct {
 	*inspect.NodeStatus
 	agreement
-	heard, compared bool
+	replied, compared bool
 }
 
 // nodeColumns are the columns of the table of nodes, for an inner width.
@@ -248,7 +248,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 	nameW := draw.Widest(t.Nodes, 4, 14, func(n inspect.NodeStatus) text.Safe { return text.CleanMax(n.Name, 40) })
 	count := func(title text.Safe, width int, st draw.Style, of func(nodeRow) int) draw.Column[nodeRow] {
 		return draw.Column[nodeRow]{Title: title, From: 94, Hide: !voting, Width: width, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.CellOr("?", n.heard && n.compared, fn.If(of(n) == 0, sc.Dim, st), text.Count(of(n)))
+			return sc.CellOr("?", n.replied && n.compared, fn.If(of(n) == 0, sc.Dim, st), text.Count(of(n)))
 		}}
 	}
 	return []draw.Column[nodeRow]{
@@ -262,13 +262,13 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 		}},
 		{Title: "SINCE", Width: 6, Most: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) { return sc.Dim, sc.NodeAge(n.NodeStatus) }},
 		{Title: "LATENCY", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.CellOr("-", n.heard, sc.Plain, words.RTT(n.RTT))
+			return sc.CellOr("-", n.replied, sc.Plain, words.RTT(n.RTT))
 		}},
 		{Title: "SKEW", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.CellOr("?", n.heard, about(sc, n, evidence.FindingClockOffset, evidence.FindingClockJump), words.Offset(n.ClockOffset))
+			return sc.CellOr("?", n.replied, about(sc, n, evidence.FindingClockOffset, evidence.FindingClockJump), words.Offset(n.ClockOffset))
 		}},
 		{Title: "LOCKS", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.CellOr("?", n.heard && n.Locks.Known, sc.Plain, text.Count(n.Locks.Value))
+			return sc.CellOr("?", n.replied && n.Locks.Known, sc.Plain, text.Count(n.Locks.Value))
 		}},
 		count("AGREE", 6, sc.Plain, func(n nodeRow) int { return n.agree }),
 		count("DIFFER", 6, sc.Weak, func(n nodeRow) int { return n.differ }),
@@ -303,7 +303,7 @@ func about(sc *screen.Context, n nodeRow, ids ...string) draw.Style {
 
 func (v *View) table(sc *screen.Context, w int) []string {
 	rows := fn.Map(sc.Target().Nodes, func(n inspect.NodeStatus) nodeRow {
-		return nodeRow{NodeStatus: &n, heard: n.State != inspect.NodeDown && n.State != inspect.NodePending}
+		return nodeRow{NodeStatus: &n, replied: n.State != inspect.NodeDown && n.State != inspect.NodePending}
 	})
 	for i := range min(len(rows), len(v.agree)) {
 		rows[i].agreement, rows[i].compared = v.agree[i], true

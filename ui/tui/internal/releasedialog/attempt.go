@@ -288,7 +288,7 @@ func (t *attempt) describe(sc *screen.Context, readAt time.Time) (words.Briefing
 
 // alive says whether the holder is alive, in the words of the lock list. active reports a renewal
 // or an acquisition within the last TTL: no proof of life, but a reason to warn.
-func (t *attempt) alive(sc *screen.Context, readAt time.Time) (said text.Safe, active bool) {
+func (t *attempt) alive(sc *screen.Context, readAt time.Time) (message text.Safe, active bool) {
 	b, d := t.describe(sc, readAt)
 	l, at := t.facts(), b.Snapshot.At
 	last := l.LastRenewal

@@ -149,7 +149,7 @@ func TestReadsGoOnAfterOneWasOvertakenByTheConfirmation(t *testing.T) {
 
 func TestALiveHolderIsReportedInTheQuestionAboutItsLock(t *testing.T) {
 	d, _, now := withOneRenewed(t, 3)
-	d.inquiry = &screen.Inquiry{Answers: map[screen.HoldID]holder.Answer{screen.HoldIDOf(d.items[0].hold()): {State: holder.Alive}}}
+	d.holderCheck = &screen.Inquiry{Answers: map[screen.HoldID]holder.Answer{screen.HoldIDOf(d.items[0].hold()): {State: holder.Alive}}}
 	for _, want := range [][]bool{{false, false}, {true, true}} {
 		shown := firstScreen(d)
 		got := []bool{strings.Contains(shown, "ALIVE and would lose"), strings.Contains(shown, "that may be in use")}

@@ -125,7 +125,7 @@ func (d *Dialog) OnKey(k draw.Key, marks *lockinfo.Marks) Effect {
 }
 
 func (d *Dialog) closeRelease(marks *lockinfo.Marks) {
-	if q := d.release.inquiry; q != nil {
+	if q := d.release.holderCheck; q != nil {
 		q.Stop()
 	}
 	d.release.updateMarks(marks)
@@ -175,7 +175,7 @@ func (d *Dialog) OnSnapshot(locks []*inspect.Lock, now time.Time) {
 
 // OnInquiry takes the query that was started for Effect.Inquire.
 func (d *Dialog) OnInquiry(q *screen.Inquiry) {
-	d.release.inquiry, d.release.impatient = q, false
+	d.release.holderCheck, d.release.impatient = q, false
 }
 
 // OnAnswers takes the result of a holder query, also of one that the dialog did not start.

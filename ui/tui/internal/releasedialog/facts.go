@@ -74,7 +74,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	}
 	alive, active := t.alive(sc, readAt)
 	// Silence tells less than an answer, but a sign of life is always shown.
-	if said := sc.AddAnswer(p, "check", &facts, o); active || said != holder.Alive && said != holder.Gone {
+	if status := sc.AddAnswer(p, "check", &facts, o); active || status != holder.Alive && status != holder.Gone {
 		p.Styled(fn.If(active, sc.Weak, sc.Strong), "liveness", alive)
 	}
 	p.Field(d.Of(words.FactExpiry).Label, d.Of(words.FactExpiry).Text)
@@ -86,11 +86,11 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 		return p.Lines
 	}
 	gap()
-	said := []inspect.WarningKind{inspect.WarnMayBeData, inspect.WarnNotification} // by the first line, and by the dry run
+	shown := []inspect.WarningKind{inspect.WarnMayBeData, inspect.WarnNotification} // by the first line, and by the dry run
 	if !roomy && !t.mayBeData() {
-		said = append(said, inspect.WarnHolderContinues)
+		shown = append(shown, inspect.WarnHolderContinues)
 	}
-	for i, s := range screen.CleanAll(t.Plan.WarningsExcept(said...)) {
+	for i, s := range screen.CleanAll(t.Plan.WarningsExcept(shown...)) {
 		p.Labelled(sc.Weak, sc.Plain, fn.OnlyIf(i == 0, "WARNING"), s)
 	}
 	if len(t.recipients()) == 0 {
@@ -143,24 +143,24 @@ func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 	p.Add(head.Add(sc.Dim, text.Fit(title, head.Room())).String())
 	_, postponed := d.partition()
 	for _, t := range d.rows() {
-		glyph, st, fate := t.outcomeCell(sc, d.allOwners, d.readAt)
+		glyph, st, outcome := t.outcomeCell(sc, d.allOwners, d.readAt)
 		isLeftOut := d.step == releaseDone || d.step == releaseSending && t.confirmed == nil
 		switch {
 		case t.stage == stageReady && isLeftOut:
-			glyph, st, fate = sc.Glyph.Free, sc.Weak, words.Join(". ", "not released", fn.OnlyIf(t.MayBeInUse(), t.caution()))
+			glyph, st, outcome = sc.Glyph.Free, sc.Weak, words.Join(". ", "not released", fn.OnlyIf(t.MayBeInUse(), t.caution()))
 		case slices.Contains(postponed, t):
-			glyph, st, fate = sc.Glyph.Free, sc.Weak, "not in this release. "+t.caution()
+			glyph, st, outcome = sc.Glyph.Free, sc.Weak, "not in this release. "+t.caution()
 		case t.stage == stageReady && t.MayBeInUse():
-			st, fate = sc.Weak, "may be in use; "+fate
+			st, outcome = sc.Weak, "may be in use; "+outcome
 		}
 		l := table.Row(draw.NewLine(w), *t).Add(st, glyph+" ")
-		p.Add(draw.Hanging(l, l.Used, st, fate)...)
+		p.Add(draw.Hanging(l, l.Used, st, outcome)...)
 	}
 	for _, line := range d.leftOutLines() {
 		p.Text(sc.Plain, line)
 	}
 	if d.step == releaseConfirming && d.count() > 0 {
-		d.prospects(sc, p)
+		d.outlook(sc, p)
 	}
 	if d.step == releaseConfirming {
 		d.warnings(sc, p)
@@ -214,10 +214,10 @@ func (d *releaseDialog) warnings(sc *screen.Context, p *draw.Page) {
 	}
 }
 
-// prospects says of a list who comes next, and whether the release can be undone.
-func (d *releaseDialog) prospects(sc *screen.Context, p *draw.Page) {
+// outlook says of a list who comes next, and whether the release can be undone.
+func (d *releaseDialog) outlook(sc *screen.Context, p *draw.Page) {
 	ready := d.asked()
-	if d.asksHolders && d.inquiry == nil {
+	if d.asksHolders && d.holderCheck == nil {
 		p.Field("liveness", "press ctrl+r to run the holder command for each holder")
 	}
 	switch {
@@ -249,7 +249,7 @@ func (d *releaseDialog) verdict(sc *screen.Context) text.Safe {
 
 // outcomeCell is what would become, or has become, of a lock. With tokenOnly it leaves open whether
 // the lock is free, which depends on the other rows.
-func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Time) (glyph text.Safe, st draw.Style, said text.Safe) {
+func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Time) (glyph text.Safe, st draw.Style, message text.Safe) {
 	outcome := func() text.Safe {
 		if tokenOnly {
 			return words.Prose(string(t.result.Outcome))
@@ -275,30 +275,30 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Ti
 	if dialect.Filler(t.token) { // "token lock" would not be recognized as the value "locked"
 		value = "value " + sc.Voice().ShortToken(&t.lock, t.token)
 	}
-	said = value + ", " +
+	message = value + ", " +
 		fn.OnlyIf(t.lock.Votes.Of > 1, words.Number(len(t.recipients()))+"/"+words.Number(t.lock.Votes.Of)+" nodes, ") + ttl
 	if t.Plan.Does != "" {
-		said = words.Prose(t.Plan.Does) + fn.OnlyIf(len(t.Plan.Also) > 0, ", along with "+screen.Live.Also(&t.Plan, len(t.Plan.Also)))
+		message = words.Prose(t.Plan.Does) + fn.OnlyIf(len(t.Plan.Also) > 0, ", along with "+screen.Live.Also(&t.Plan, len(t.Plan.Also)))
 	}
 	if !t.chosen {
-		said += fn.OnlyIf(t.lock.Waiters.Value > 0, "; "+sc.Voice().Successor(&t.lock, t.owner(), sc.Wall)) + fn.OnlyIf(t.Plan.NoUndo != "", "; NO UNDO")
+		message += fn.OnlyIf(t.lock.Waiters.Value > 0, "; "+sc.Voice().Successor(&t.lock, t.owner(), sc.Wall)) + fn.OnlyIf(t.Plan.NoUndo != "", "; NO UNDO")
 	}
-	said = words.Join("; ", said, wording.Observed(t.evidence, readAt))
+	message = words.Join("; ", message, wording.Observed(t.evidence, readAt))
 	facts := t.facts()
 	answer, state := sc.HolderFact(&facts, t.owner())
-	said = words.Join("; ", said, screen.FactText(answer))
+	message = words.Join("; ", message, screen.FactText(answer))
 	if state == holder.Alive {
-		return sc.Glyph.This, sc.Weak, said
+		return sc.Glyph.This, sc.Weak, message
 	}
 	if alive, active := t.alive(sc, readAt); active {
-		return sc.Glyph.This, sc.Weak, said + "; " + fn.OnlyIf(!facts.Sign(sc.Wall).Alive(), "liveness ") + alive
+		return sc.Glyph.This, sc.Weak, message + "; " + fn.OnlyIf(!facts.Sign(sc.Wall).Alive(), "liveness ") + alive
 	}
-	return sc.Glyph.This, sc.Plain, said
+	return sc.Glyph.This, sc.Plain, message
 }
 
 // summary counts the outcomes.
 func (d *releaseDialog) summary() text.Safe {
-	var released, gone, anew, alone, left, inFlight, waiting int
+	var released, gone, newHold, alone, left, inFlight, waiting int
 	for _, it := range d.items {
 		switch {
 		case it.stage == stageSent:
@@ -306,7 +306,7 @@ func (d *releaseDialog) summary() text.Safe {
 		case it.stage == stageDone && it.result.Outcome == inspect.OutReleased:
 			released++
 		case it.settled() && it.result.Outcome == inspect.OutChanged:
-			anew++
+			newHold++
 		case it.settled():
 			gone++
 		case d.step == releaseSending && it.stage == stageReady && it.confirmed != nil:
@@ -318,7 +318,7 @@ func (d *releaseDialog) summary() text.Safe {
 		}
 	}
 	some := func(n int, are text.Safe) text.Safe { return fn.OnlyIf(n > 0, ", "+text.Count(n)+" "+are) }
-	s := text.Count(released) + " released" + some(gone, "already gone") + some(anew, "reacquired") + some(alone, "skipped") +
+	s := text.Count(released) + " released" + some(gone, "already gone") + some(newHold, "reacquired") + some(alone, "skipped") +
 		some(inFlight, "in flight") + some(waiting, "pending") + some(left, "not released") + "."
 	if d.step == releaseDone && left > 0 && !d.allOwners {
 		s += " " + words.Verb(left, "It stays", "They stay") + " marked; press X to retry."

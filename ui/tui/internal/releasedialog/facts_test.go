@@ -26,9 +26,9 @@ func TestRecentActivityWarnsEvenIfItDoesNotProveLife(t *testing.T) {
 	} {
 		a := attempt{lock: tuitest.HeldLock(), token: tuitest.TokenA}
 		change(&a.lock)
-		if said, active := a.alive(drawnOn(80, 24), tuitest.Now); !active ||
-			!strings.HasPrefix(string(said), "unknown") || !strings.HasSuffix(string(said), " ago") {
-			t.Errorf("%s: %s, active %v", name, said, active)
+		if message, active := a.alive(drawnOn(80, 24), tuitest.Now); !active ||
+			!strings.HasPrefix(string(message), "unknown") || !strings.HasSuffix(string(message), " ago") {
+			t.Errorf("%s: %s, active %v", name, message, active)
 		}
 	}
 }

@@ -38,11 +38,11 @@ type modelRedis struct {
 	hold  modelHold
 	ended []modelHold
 	// rejectsWatch makes it a proxy without WATCH. connection changes when all connections drop.
-	rejectsWatch  bool
-	connection    int
-	confirmed     modelHold
-	told          bool // a reply has differed from the confirmed hold
-	toldBeforeEnd bool
+	rejectsWatch      bool
+	connection        int
+	confirmed         modelHold
+	differed          bool // a reply has differed from the confirmed hold
+	differedBeforeEnd bool
 }
 
 // modelWatch is a connection that has sent WATCH. Every write changes a hold's id or its end.
@@ -103,7 +103,7 @@ func (m *modelRedis) Look(_ context.Context, q store.Request) store.Report {
 				Reading: evidence.Decode(dialect.Text(modelKey, h.value), dialect.Libraries{}),
 			}
 		}
-		m.told = m.told || m.hold.differs(m.confirmed)
+		m.differed = m.differed || m.hold.differs(m.confirmed)
 	})
 	return q.AnswerFrom(locks, &evidence.Trip{Sent: now, Received: now})
 }
@@ -122,7 +122,7 @@ func (m *modelRedis) Release(_ context.Context, a evidence.Action) (effect diale
 		case strict && (h.end.IsZero() != (most < 0) || most >= 0 && time.Until(h.end).Milliseconds() > most):
 			effect = dialect.Anew
 		default:
-			m.toldBeforeEnd = m.told
+			m.differedBeforeEnd = m.differed
 			effect, m.ended, m.hold = dialect.Deleted, append(m.ended, h), modelHold{}
 		}
 	})
@@ -185,9 +185,9 @@ func (g *guardRun) resetTTL() {
 // otherOperator releases the lock with another dlock, and a waiter then writes the same value and TTL.
 func (g *guardRun) otherOperator() {
 	in := inspect.Open([]store.Server{g.redis}, inspect.Config{})
-	told := false
-	g.redis.with(func() { told = g.redis.told })
-	defer g.redis.with(func() { g.redis.told = told }) // the person does not see these replies
+	differed := false
+	g.redis.with(func() { differed = g.redis.differed })
+	defer g.redis.with(func() { g.redis.differed = differed }) // the person does not see these replies
 	guard := in.Guard(g.t.Context(), modelKey)
 	s, _ := in.Get(g.t.Context(), modelKey) // the model never fails
 	holder, _ := s.Locks[0].Holder()
@@ -209,7 +209,7 @@ func (g *guardRun) execute(p inspect.Plan) inspect.Result {
 	g.redis.with(func() {
 		m := g.redis
 		for _, h := range m.ended {
-			noticeable := !m.rejectsWatch || m.toldBeforeEnd || h.differs(m.confirmed)
+			noticeable := !m.rejectsWatch || m.differedBeforeEnd || h.differs(m.confirmed)
 			if h.id != m.confirmed.id && noticeable {
 				g.t.Errorf("confirmed %+v, ended %+v", m.confirmed, h)
 			}
@@ -228,7 +228,7 @@ func (g *guardRun) decideAgain() (same bool) {
 
 // show reads the lock for the person, who confirms the hold that it shows.
 func (g *guardRun) show() inspect.Snapshot {
-	g.redis.with(func() { g.redis.confirmed, g.redis.told = g.redis.hold, false })
+	g.redis.with(func() { g.redis.confirmed, g.redis.differed = g.redis.hold, false })
 	return g.read()
 }
 

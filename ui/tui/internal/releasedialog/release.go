@@ -96,9 +96,9 @@ type releaseDialog struct {
 	seen bool
 	quietPeriod
 
-	// inquiry is the dialog's newest question about its holders, where asksHolders.
+	// holderCheck is the dialog's newest question about its holders, where asksHolders.
 	// impatient says that enter was pressed once before the answer.
-	inquiry                *screen.Inquiry
+	holderCheck            *screen.Inquiry
 	asksHolders, impatient bool
 
 	// recorded says where a release is recorded, "" if nowhere.
@@ -410,7 +410,7 @@ func (d *releaseDialog) press(now time.Time) Effect {
 		d.step = releaseClosed
 	case now.Sub(d.began) < settle:
 		d.note = "paste detected: press enter again to confirm"
-	case d.inquiry.Open() && !d.impatient:
+	case d.holderCheck.Open() && !d.impatient:
 		d.impatient, d.began = true, now
 		d.note = "holder check still running: wait, or press enter again"
 	case now.Sub(d.readAt) > freshness:
@@ -512,15 +512,15 @@ func (q *quietPeriod) ignores(now time.Time) bool {
 
 // takesFromLiving reports whether the holder command found one of the holders of the next confirmation alive.
 func (d *releaseDialog) takesFromLiving() bool {
-	return d.inquiry != nil && slices.ContainsFunc(append(d.asked(), d.at(stageDoubtful)...), func(t *attempt) bool {
-		return d.inquiry.Answers[screen.HoldIDOf(t.hold())].State == holder.Alive
+	return d.holderCheck != nil && slices.ContainsFunc(append(d.asked(), d.at(stageDoubtful)...), func(t *attempt) bool {
+		return d.holderCheck.Answers[screen.HoldIDOf(t.hold())].State == holder.Alive
 	})
 }
 
 // holdsToQuery are the holds to ask the holder command about: once unprompted if they are
 // few, and whenever the user requests it.
 func (d *releaseDialog) holdsToQuery(requested bool) []holder.Hold {
-	if due := d.inquiry == nil || requested; !due || !d.asksHolders || d.step != releaseConfirming || d.inquiry.Open() {
+	if due := d.holderCheck == nil || requested; !due || !d.asksHolders || d.step != releaseConfirming || d.holderCheck.Open() {
 		return nil
 	}
 	holds := fn.Map(d.at(stageReady, stageDoubtful), (*attempt).hold)
@@ -529,7 +529,7 @@ func (d *releaseDialog) holdsToQuery(requested bool) []holder.Hold {
 
 // onAnswers takes the confirmation back if it was typed before a holder was known to be alive.
 func (d *releaseDialog) onAnswers(q *screen.Inquiry) {
-	if d.inquiry == q && d.step == releaseConfirming && d.typed != "" && d.takesFromLiving() {
+	if d.holderCheck == q && d.step == releaseConfirming && d.typed != "" && d.takesFromLiving() {
 		d.askWord()
 		d.note = fn.If[text.Safe](d.single() != nil, "the", "a") + " holder is ALIVE: confirm again to release anyway"
 	}

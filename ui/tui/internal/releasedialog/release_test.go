@@ -148,8 +148,8 @@ func TestReleaseIsRefused(t *testing.T) {
 	for i := range unreadable.Copies {
 		unreadable.Copies[i].Type, unreadable.Copies[i].HasToken = "hash", false
 	}
-	anew := tuitest.OtherOwner()
-	anew.Owners[0].Name = tuitest.HeldLock().Owners[0].Name
+	newHold := tuitest.OtherOwner()
+	newHold.Owners[0].Name = tuitest.HeldLock().Owners[0].Name
 	silent := tuitest.HeldLock()
 	silent.Owners, silent.State = nil, inspect.Unknown
 	for i := range silent.Copies {
@@ -168,7 +168,7 @@ func TestReleaseIsRefused(t *testing.T) {
 		"gone":               {tuitest.Fresh(5, gone), nil, "was free when checked"},
 		"not listed":         {tuitest.Fresh(5), nil, "was free when checked"},
 		"another owner":      {tuitest.Fresh(5, tuitest.OtherOwner()), nil, "the holder changed (reacquired by api-2:88)"},
-		"same owner anew":    {tuitest.Fresh(5, anew), nil, "(reacquired by worker-7f9c:4411)"},
+		"same owner anew":    {tuitest.Fresh(5, newHold), nil, "(reacquired by worker-7f9c:4411)"},
 		"value not read":     {tuitest.Fresh(5, unreadable), nil, "cannot release this safely: the key is a hash"},
 		"only silent stores": {tuitest.Fresh(3, silent), nil, "not found on any reachable node"},
 	} {

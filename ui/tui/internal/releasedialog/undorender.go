@@ -26,11 +26,11 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 	switch n := len(plans); {
 	case d.done:
 		hints = []screen.Hint{{Key: "esc", Word: "close", Weight: 10}}
-		said := words.Number(n) + " of " + words.Plural(len(d.items), "lock", "locks") + " restored."
+		message := words.Number(n) + " of " + words.Plural(len(d.items), "lock", "locks") + " restored."
 		if len(d.items) == 1 {
-			said = fn.If[text.Safe](n == 1, "Lock restored.", "Lock not restored.")
+			message = fn.If[text.Safe](n == 1, "Lock restored.", "Lock not restored.")
 		}
-		head.Text(sc.Strong, said)
+		head.Text(sc.Strong, message)
 	case d.agreed:
 		hints = []screen.Hint{{Key: "esc", Word: "stop", Weight: 10}}
 		head.Text(sc.Strong, "Restoring locks that are still free.")
@@ -54,8 +54,8 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 			name = ""
 		}
 		l := draw.NewLine(w).Add(sc.Plain, sc.Fit(name, nameW)+"  ")
-		st, said := d.outcomeCell(sc, &d.items[i])
-		body.Add(draw.Hanging(l, l.Used, st, said)...)
+		st, message := d.outcomeCell(sc, &d.items[i])
+		body.Add(draw.Hanging(l, l.Used, st, message)...)
 	}
 	if len(plans) > 0 && d.done {
 		body.Paragraph(sc.Plain, "Check that the holder is still running: it may have stopped after losing the lock.")

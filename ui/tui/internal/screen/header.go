@@ -121,7 +121,7 @@ func (sc *Context) AddLiveness(l *draw.Line) {
 // replayed says what moment of a recording is shown, and whether it moves.
 func (sc *Context) replayed(l *draw.Line) {
 	p := sc.Replay
-	l.Add(sc.Notice, " REPLAY ").Add(sc.Strong, " "+momentText(sc.Now))
+	l.Add(sc.Notice, " REPLAY ").Add(sc.Strong, " "+timestampText(sc.Now))
 	switch {
 	case p.Following:
 		l.Add(sc.Plain, "  following, "+words.Coarse(sc.RealNow, p.To)+" old")
@@ -144,7 +144,7 @@ func (sc *Context) replayed(l *draw.Line) {
 	}
 	switch {
 	case sc.Layout.Width >= 120:
-		l.Add(sc.Dim, "  of "+momentText(p.From)+" to "+momentText(p.To)+text.Clean(p.To.Format(" MST")))
+		l.Add(sc.Dim, "  of "+timestampText(p.From)+" to "+timestampText(p.To)+text.Clean(p.To.Format(" MST")))
 	case sc.Layout.Width >= 80 && !p.Following && p.From.Before(p.To):
 		l.Add(sc.Dim, "  "+text.Duration(sc.Now.Sub(p.From))+" of "+text.Duration(p.To.Sub(p.From)))
 	}
@@ -160,8 +160,8 @@ func (sc *Context) ReplayLags() bool {
 	return sc.Now.Sub(sc.Snap.At) > late
 }
 
-// momentText is a moment of a recording, which may be of any day.
-func momentText(t time.Time) text.Safe { return text.Clean(t.Format("Jan _2 15:04:05")) }
+// timestampText is a moment of a recording, which may be of any day.
+func timestampText(t time.Time) text.Safe { return text.Clean(t.Format("Jan _2 15:04:05")) }
 
 // addCounts adds the numbers of locks, worst first. Where the line is short
 // the healthy end is left out, never the bad one.

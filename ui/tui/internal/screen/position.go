@@ -16,13 +16,13 @@ type Position = playback.Position
 func OutsideRecording(p Position, at time.Time) text.Safe {
 	switch {
 	case at.After(p.To.Add(time.Second)):
-		return "nothing was recorded after " + momentText(p.To)
+		return "nothing was recorded after " + timestampText(p.To)
 	case !at.Before(p.From.Truncate(time.Second)):
 		return ""
 	case !p.Began.IsZero():
-		return "data from " + momentText(p.Began) + " to " + momentText(p.From) + " is no longer available"
+		return "data from " + timestampText(p.Began) + " to " + timestampText(p.From) + " is no longer available"
 	}
-	return "nothing was recorded before " + momentText(p.From)
+	return "nothing was recorded before " + timestampText(p.From)
 }
 
 // SpeedText is "x2", "x0.25".

@@ -59,8 +59,8 @@ func (sc *Context) CursorAt(row int) func(int) *draw.Line {
 }
 
 // CellOr is a cell where there is something to tell, else a faint sign in its place.
-func (sc *Context) CellOr(sign text.Safe, told bool, st draw.Style, s text.Safe) (draw.Style, text.Safe) {
-	return fn.If(told, st, sc.Dim), fn.If(told, s, sign)
+func (sc *Context) CellOr(sign text.Safe, known bool, st draw.Style, s text.Safe) (draw.Style, text.Safe) {
+	return fn.If(known, st, sc.Dim), fn.If(known, s, sign)
 }
 
 // CleanAll makes each string safe to show.
@@ -76,11 +76,11 @@ func FirstWithin(w int, forms ...text.Safe) text.Safe {
 // about stands before its text, if it is not empty.
 func (sc *Context) FindingLines(w int, f *inspect.Finding, about text.Safe) []string {
 	st, word := sc.Severity(f.Severity)
-	said := words.Prose(f.Text)
+	message := words.Prose(f.Text)
 	if about != "" {
-		said = sc.TruncateMiddle(about, max(16, w-draw.LabelWidth)) + ": " + said
+		message = sc.TruncateMiddle(about, max(16, w-draw.LabelWidth)) + ": " + message
 	}
-	out := draw.Hanging(draw.NewLine(w).Add(st, word), draw.LabelWidth, sc.Strong, said)
+	out := draw.Hanging(draw.NewLine(w).Add(st, word), draw.LabelWidth, sc.Strong, message)
 	if f.Advice == "" {
 		return out
 	}

@@ -61,19 +61,19 @@ func (sc *Context) Verdict(l *inspect.Lock) Verdict {
 	shown.At = sc.Now // ages and TTLs agree with the table, which counts between two refreshes
 	answer := diagnosis.Writer{Voice: sc.Voice(), Snapshot: &shown, Named: true, Subject: fn.If[text.Safe](l.Sure(), "This lock", "This key")}.Explain(v.Case)
 	v.Sentence, v.Evidence = answer.Sentence, answer.Evidence
-	told := v.Cause()
+	cause := v.Cause()
 	if v.Class() == diagnosis.Other {
-		told = seriousFinding(l)
+		cause = seriousFinding(l)
 	}
-	if told != nil {
-		v.Notes = slices.DeleteFunc(v.Notes, func(f inspect.Finding) bool { return f.ID == told.ID })
+	if cause != nil {
+		v.Notes = slices.DeleteFunc(v.Notes, func(f inspect.Finding) bool { return f.ID == cause.ID })
 	}
 	switch {
 	case v.Class() != diagnosis.Other:
 		v.Action.Text, v.Action.Short = sc.nextStep(&v, answer.Steps)
-	case told != nil:
-		v.Sentence = words.Prose(told.Text)
-		v.Action.Text, v.Action.Short = words.Prose(told.Advice), ""
+	case cause != nil:
+		v.Sentence = words.Prose(cause.Text)
+		v.Action.Text, v.Action.Short = words.Prose(cause.Advice), ""
 	default:
 		sc.adviseWithoutAlarm(&v, answer.Steps)
 	}

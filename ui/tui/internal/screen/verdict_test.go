@@ -63,10 +63,10 @@ func TestTheActionAsksForTheSameInEveryWidth(t *testing.T) {
 		s := tuitest.Fresh(5, *l)
 		s.At = tuitest.Now
 		action := tuitest.ContextOf(&s, 80, 24).Verdict(s.Locks[0]).Action
-		for _, said := range []text.Safe{action.Text, cmp.Or(action.Short, action.Text)} {
+		for _, message := range []text.Safe{action.Text, cmp.Or(action.Short, action.Text)} {
 			for _, want := range c.want {
-				if !strings.Contains(string(said), want) || c.unwanted != "" && strings.Contains(string(said), c.unwanted) {
-					t.Errorf("%s: want %q and not %q in: %s", name, want, c.unwanted, said)
+				if !strings.Contains(string(message), want) || c.unwanted != "" && strings.Contains(string(message), c.unwanted) {
+					t.Errorf("%s: want %q and not %q in: %s", name, want, c.unwanted, message)
 				}
 			}
 		}

@@ -58,18 +58,18 @@ func NewCrashGuard(in io.Reader, out io.Writer) *CrashGuard {
 		return nil
 	}
 	defer func() { _ = read.Close() }()
-	ready, told, err := os.Pipe()
+	ready, readyWriter, err := os.Pipe()
 	if err != nil {
 		_ = write.Close()
 		return nil
 	}
 	defer func() { _ = ready.Close() }()
 	c := exec.Command(shell, "-c", crashScript)
-	c.Stdin, c.Stdout, c.Stderr = keys, told, display
+	c.Stdin, c.Stdout, c.Stderr = keys, readyWriter, display
 	c.ExtraFiles = []*os.File{read}
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // what ends or stops the job is not meant for it
 	err = c.Start()
-	_ = told.Close()
+	_ = readyWriter.Close()
 	if err != nil {
 		_ = write.Close()
 		return nil

@@ -14,10 +14,10 @@ import (
 
 var errNotStopped = errors.New("cannot suspend: no shell to return to")
 
-// stopPatience is how long a stop may take to happen. Where no shell watches
+// stopTimeout is how long a stop may take to happen. Where no shell watches
 // over this process the system ignores the wish to stop, and nothing would
 // ever wake it.
-const stopPatience = 500 * time.Millisecond
+const stopTimeout = 500 * time.Millisecond
 
 // Jobs takes part in the shell's job control: it suspends the process once the terminal is
 // restored, and reports when it continues.
@@ -84,7 +84,7 @@ func (j *Jobs) Stop() error {
 	if err := syscall.Kill(0, stopSignal); err != nil {
 		return err
 	}
-	timer := time.NewTimer(stopPatience)
+	timer := time.NewTimer(stopTimeout)
 	defer timer.Stop()
 	select {
 	case <-woken:
