@@ -54,7 +54,7 @@ func TestTheDeadlockNamesItsCircle(t *testing.T) {
 	}
 }
 
-// Nobody gets in, which keeps every promise. The row says so and why, and the
+// No worker gets in, which keeps every guarantee. The row says so and why, and the
 // mode can be left while the node hangs.
 func TestAStandstillIsTold(t *testing.T) {
 	t.Parallel()
@@ -101,7 +101,7 @@ func TestEveryModeMeetsTheSameFaults(t *testing.T) {
 	}
 }
 
-// A node alone has nobody to tell it what it has forgotten.
+// A node alone has no other node to restore the locks that it has lost.
 func TestQuarantineCoversOnlyAQuorum(t *testing.T) {
 	t.Parallel()
 	for mode, node := range map[demo.Mode]string{demo.Redlock: "n1", demo.Single: "n1", demo.Replica: "r1"} {

@@ -7,7 +7,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// orphans finds the naive locks that nobody will release: a key without a TTL whose worker has crashed,
+// orphans finds the naive locks that no client will release: a key without a TTL whose worker has crashed,
 // has not received the reply to SETNX, or has failed to send both EXPIRE and DEL. It is safe for concurrent use.
 type orphans struct {
 	mu sync.Mutex

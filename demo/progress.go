@@ -17,7 +17,7 @@ const shortestStandstill = 500 * time.Millisecond
 const shortestRateRun = time.Second
 
 // progress tracks which workers wait and which work. A lock that is never granted violates
-// no guarantee, so liveness is measured separately. The mutex of its tally guards it.
+// no guarantee, so liveness is measured separately. The mutex of its results guards it.
 type progress struct {
 	waiting map[int]time.Time // since when, by worker
 	waits   histogram         // those that are over

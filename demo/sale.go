@@ -26,7 +26,7 @@ type Sale struct {
 	StaleAccepted, StaleRejected int64
 	// Race is the race condition that explains the result best.
 	Race Race
-	// Stuck says that a lock without a TTL, which nobody will release, blocks the sale.
+	// Stuck says that a lock without a TTL, which no client will release, blocks the sale.
 	Stuck bool
 	// SoldOut is when a buyer first read a stock of 0, and Restock when the next sale
 	// opens. Both are zero before that.

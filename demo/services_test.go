@@ -13,7 +13,7 @@ import (
 	"dlock/lockcore/node"
 )
 
-// grows waits until a figure of the newest tally has grown.
+// grows waits until a metric of the newest results has grown.
 func grows(t *testing.T, d *demo.Demo, what string, figure func(demo.ModeTally) uint64) {
 	t.Helper()
 	table := d.Status().Table

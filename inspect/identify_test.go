@@ -267,7 +267,7 @@ func TestLocksOfWellKnownPrograms(t *testing.T) {
 	}
 }
 
-// Whatever is in a Redis can be watched from its first look to its end.
+// Whatever is in a Redis can be watched from its first poll to its end.
 func TestAllKindsOfKeysAreWatched(t *testing.T) {
 	t.Parallel()
 	for _, file := range []string{"keys.jsonl", "second.jsonl", "stuck.jsonl", "ordinary.jsonl"} {

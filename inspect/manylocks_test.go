@@ -25,7 +25,7 @@ func TestWatchManyLocks(t *testing.T) {
 	f.set("lock:7", "another", time.Hour, 1, 2, 3)
 	f.set(hidden, "another", time.Hour, 1, 2, 3)
 	changed := time.Now()
-	// The look under way may not show it, and the next one does.
+	// The poll under way may not show it, and the next one does.
 	for tries := 0; ; tries++ {
 		s := w.until("the next", func(Snapshot) bool { return true })
 		l := lock(t, s, "lock:7")

@@ -32,7 +32,7 @@ func TestAnOpenSlotIsFoundAndClosed(t *testing.T) {
 }
 
 // What the page of permissions lists is enough to lock in an open slot. Who may not
-// follow the keys to the other server is told so.
+// follow the keys to the other server gets an error that says so.
 func TestLeastUserLocksInAnOpenSlot(t *testing.T) {
 	t.Parallel()
 	const user = "dlock-lock"
@@ -79,7 +79,7 @@ func TestLeastUserLocksInAnOpenSlot(t *testing.T) {
 	}
 }
 
-// A forced release needs no more than the lock's own key. Whoever waits finds the lock
+// A forced release needs no more than the lock's own key. A waiter finds the lock
 // free by asking.
 func TestReleaseInAnOpenSlot(t *testing.T) {
 	t.Parallel()

@@ -13,7 +13,7 @@ import (
 	"dlock/lockcore/node"
 )
 
-// What is told of a quarantine is what the lock core does.
+// What is reported of a quarantine is what the lock core does.
 func TestAQuarantineIsSeen(t *testing.T) {
 	t.Parallel()
 	l := labtest.Start(t, lab.Config{Nodes: 3})

@@ -170,7 +170,7 @@ func TestUndoOfOwnLocks(t *testing.T) {
 			t.Errorf("fence %d after %d", second.Fence(), first.Fence())
 		}
 
-		// Somebody had the lock meanwhile, on two nodes. The third cannot know.
+		// Another client had the lock meanwhile, on two nodes. The third cannot know.
 		r := forced(t, i, "lock:a")
 		giveBack(ownLock(t, i, f.lab.URLs()[:2], "a"))
 		if u := undone(t, i, r, OutNotPutBack, OutNotPutBack, OutNotPutBack, OutTakenBack); !strings.Contains(u.Why, "it was acquired in the meantime") {
@@ -180,7 +180,7 @@ func TestUndoOfOwnLocks(t *testing.T) {
 			t.Errorf("something is left: %v", err)
 		}
 
-		// A holder that was told stays told.
+		// A holder that has learned of the loss does not get the lock back.
 		holder := ownLock(t, i, f.lab.URLs(), "b")
 		r = forced(t, i, "lock:b")
 		lost := holder.Extend(t.Context())

@@ -9,7 +9,7 @@ import (
 
 // What a node tells comes on two connections, and so in any order. A hand-over
 // that comes late must not bring back a grant that has ended since: the lease
-// would count from the newest answer, when somebody else had the lock.
+// would count from the newest answer, when another client had the lock.
 func TestWhichHandOversAreBelieved(t *testing.T) {
 	pushed := func(fence int64) event { return event{pushed: true, vote: vote{verdict: granted, fence: fence}} }
 	answer := func(v verdict, fence int64) event { return event{vote: vote{verdict: v, fence: fence}} }

@@ -78,7 +78,7 @@ func TestOneServerNeverVotesTwice(t *testing.T) {
 	}
 }
 
-// The waiter hears the one handover on both of its subscriptions.
+// The waiter receives the one handover on both of its subscriptions.
 func TestAHandoverOfOneServerIsOneVote(t *testing.T) {
 	t.Parallel()
 	d := deploy(t, lab.Process, 2)

@@ -12,8 +12,8 @@ import (
 	"dlock/lockcore/node"
 )
 
-// A caller whose own context has no end must not be told that its deadline has
-// passed; and one whose deadline has passed is told so, whatever the nodes do.
+// A caller whose own context has no end must not get an error that its deadline has
+// passed; and one whose deadline has passed gets that error, whatever the nodes do.
 func TestDeadlineIsTheCallersOwn(t *testing.T) {
 	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {

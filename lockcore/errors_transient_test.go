@@ -12,7 +12,7 @@ import (
 	"dlock/lockcore"
 )
 
-// A node that this program has closed does not come back, so nobody waits for it.
+// A node that this program has closed does not come back, so no call waits for it.
 func TestAcquireDoesNotWaitForClosedNodes(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes, closed int
@@ -49,7 +49,7 @@ func TestAcquireDoesNotWaitForClosedNodes(t *testing.T) {
 	}
 }
 
-// Whoever waits when the nodes are closed hears of it, too.
+// A call that waits when the nodes are closed gets the error, too.
 func TestWaitingEndsWhenTheNodesAreClosed(t *testing.T) {
 	d := deploy(t, lab.Embedded, 3)
 	holder, asked := d.locker(), make(chan struct{}, 100)

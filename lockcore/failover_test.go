@@ -116,7 +116,7 @@ func (h *failovers) nemesis(clients []*client) {
 func (h *failovers) upTo(d time.Duration) time.Duration { return time.Duration(h.rng.Int64N(int64(d))) }
 
 // agree waits until all servers tell the same of who has which slots. A replica that has
-// not heard yet that a slot has moved away would take it back with a fail-over, and so
+// not learned yet that a slot has moved away would take it back with a fail-over, and so
 // lose what is in it.
 func (h *failovers) agree() {
 	h.t.Helper()

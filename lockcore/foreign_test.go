@@ -16,13 +16,13 @@ import (
 // huge is larger than what a node may send or read in the time that it has.
 const huge = 50 << 20
 
-// A value that somebody has stored under a lock's key may be of any size. It is in the
+// A value that a client has stored under a lock's key may be of any size. It is in the
 // way, and neither read as a whole nor sent.
 func TestAHugeValueIsAHolder(t *testing.T) {
 	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process})
 	client := labtest.Client(t, l.Nodes()[0])
 	// This user may read all of a companion and not all of a lock, so that the server
-	// notes it when somebody tries.
+	// notes it when a client tries.
 	if err := client.Do(background, "ACL", "SETUSER", "thrifty", "on", ">pw", "~*", "&*", "+@all", "-get", "(+get ~lock:fence:*)").Err(); err != nil {
 		t.Fatal(err)
 	}

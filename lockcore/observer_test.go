@@ -10,7 +10,7 @@ import (
 	"dlock/lockcore"
 )
 
-// eventLog notes what the Observers of a test were told, in order.
+// eventLog notes the calls of a test's Observers, in order.
 type eventLog struct {
 	mu   sync.Mutex
 	what []string

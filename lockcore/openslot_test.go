@@ -69,7 +69,7 @@ func TestLocksInAnOpenSlot(t *testing.T) {
 				fence = k.Fence()
 				renew(k)
 			}
-			// handOver releases a lock that somebody else waits for by then.
+			// handOver releases a lock that another client waits for by then.
 			handOver := func(k *lockcore.Lock) *lockcore.Lock {
 				t.Helper()
 				for len(refused) > 0 {
@@ -133,7 +133,7 @@ func TestLocksInAnOpenSlot(t *testing.T) {
 }
 
 // Clients contend while the slot of their lock goes round the cluster, key by key.
-// Nobody ever holds the lock beside somebody else, and fences grow from grant to
+// No client ever holds the lock beside another client, and fences grow from grant to
 // grant.
 func TestALockIsNobodyElsesWhileItsSlotMoves(t *testing.T) {
 	t.Parallel()
@@ -192,7 +192,7 @@ func TestALockIsNobodyElsesWhileItsSlotMoves(t *testing.T) {
 			set.MoveKeys(t, from, to, keys[i])
 			goOn()
 		}
-		// The server makes no key anew in a slot that leaves, so none is there.
+		// The server creates no key in a slot that leaves, so none is there.
 		set.CloseSlot(t, slot, to)
 		goOn()
 		from = to
@@ -242,7 +242,7 @@ func TestAWaiterLeavesTheLineThatItFindsInAnOpenSlot(t *testing.T) {
 	}
 }
 
-// A claim becomes a lock only while it stands: whoever was granted the lock after it
+// A claim becomes a lock only while it stands: a client that was granted the lock after it
 // has a larger number.
 func TestAClaimThatIsOverBecomesNoLock(t *testing.T) {
 	d := deploy(t, lab.Process, 1)

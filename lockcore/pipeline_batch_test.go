@@ -172,7 +172,7 @@ func TestABundleDoesWhatItsCallsDo(t *testing.T) {
 				Draw(t, "what")
 			common = someTerms.Draw(t, "common terms")
 			window = rapid.SampledFrom([]int64{0, 1000}).Draw(t, "window")
-			if what == "foreign" { // somebody else's hand in our keys
+			if what == "foreign" { // another client's write to our keys
 				e := entries(t)
 				k := rapid.SampledFrom(e.keys[:]).Draw(t, "of")
 				list := rapid.Bool().Draw(t, "list")

@@ -10,7 +10,7 @@ import (
 type testKey struct{}
 
 // What several callers ask for goes out together. Whose values it has is settled, and
-// nobody's end ends it.
+// no caller's cancellation ends it.
 func TestSharedCommandsCarryTheFirstValues(t *testing.T) {
 	var calls []*call
 	add := func(ctx context.Context) {

@@ -59,7 +59,7 @@ func TestNodeThatForgotIsBroughtBackWhileTheOthersDecide(t *testing.T) {
 
 // A quorum of nodes that forgot is no new deployment as long as one remembers,
 // however slow it is to say so: they must not help to elect a second holder.
-// Whoever asks only once, as a program that is started for it, gets them on
+// A client that tries only once, as a program that is started for it, gets them on
 // their way back all the same.
 func TestNodesThatForgotAreNotNew(t *testing.T) {
 	t.Parallel()
@@ -88,7 +88,7 @@ func TestNodesThatForgotAreNotNew(t *testing.T) {
 	})
 }
 
-// A new node cannot be told from one that lost its data while the others are unreachable.
+// A new node cannot be distinguished from one that lost its data while the others are unreachable.
 // It does not vote, and gets no marker that would make the others look emptied.
 func TestNewMinorityWaitsWithoutClaimingARestart(t *testing.T) {
 	t.Parallel()

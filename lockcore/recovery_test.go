@@ -75,7 +75,7 @@ func TestALongLeaseDoesNotStopTheOtherLocks(t *testing.T) {
 }
 
 // A node that has lost its data is given the long leases back that the others have,
-// votes soon, and helps nobody to a second lease of them.
+// votes soon, and grants no client a second lease of them.
 func TestANodeThatForgotIsGivenLongLeasesBack(t *testing.T) {
 	t.Parallel()
 	onEach(t, 3, func(t *testing.T, d *deployment) {
@@ -139,7 +139,7 @@ func TestARefusedAttemptIsNotRemembered(t *testing.T) {
 	})
 }
 
-// A quarantine that is over stays over, also when somebody asks for a longer lease
+// A quarantine that is over stays over, also when a client requests a longer lease
 // than anybody before.
 func TestALongLeaseDoesNotBringAQuarantineBack(t *testing.T) {
 	t.Parallel()
@@ -155,7 +155,7 @@ func TestALongLeaseDoesNotBringAQuarantineBack(t *testing.T) {
 	})
 }
 
-// A node that has forgotten a lock is told of it by others. Too few of them, or such as
+// A node that has lost a lock gets it back from others. Too few of them, or such as
 // tell of two locks of one name, must not end its quarantine: it would help to a second
 // holder. Random schedules hardly ever come to this, so it is played.
 func TestARecallIsNotRash(t *testing.T) {

@@ -245,7 +245,7 @@ func TestAClientThatDoesNotQueueIsNoticed(t *testing.T) {
 				close(leaves)
 				asking.Wait()
 
-				during() // there are some gaps yet that nobody uses
+				during() // there are some gaps yet that no client uses
 				during()
 				after := during()
 				crew.end()
@@ -264,7 +264,7 @@ func TestAClientThatDoesNotQueueIsNoticed(t *testing.T) {
 	}
 }
 
-// gap makes a gap as a release does, of a client that is not heard of again.
+// gap makes a gap as a release does, of a client that sends nothing more.
 func (b *bubble) gap() {
 	const wait = "lock:wait:{lock:job}"
 	for _, n := range b.nodes {
@@ -278,7 +278,7 @@ func (b *bubble) gap() {
 
 const gapLength = 20 * time.Millisecond
 
-// A gap keeps the lock from those who can wait, and from nobody for longer than it
+// A gap keeps the lock from those who can wait, and from no client for longer than it
 // lasts.
 func TestAGapCostsNobodyTheLock(t *testing.T) {
 	for _, n := range []int{1, 3} {

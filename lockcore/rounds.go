@@ -174,7 +174,7 @@ func (r *rounds) end(ctx context.Context, timedOut bool) *failure {
 	}
 	took := a.lapsed()
 	if took > 0 && took < a.validity() && !r.repeated {
-		// Too slow only for roundLimit, perhaps because the connections were new.
+		// Too slow only for roundLimit, possibly because the connections were new.
 		r.repeated = true
 		r.begin(ctx)
 		return nil
@@ -188,7 +188,7 @@ func (r *rounds) end(ctx context.Context, timedOut bool) *failure {
 }
 
 // awaitMarkers gives a marker to the nodes that lack one, and waits for that if their votes could decide the round.
-// Once the markers are there or admitted, perhaps by others, the nodes vote, or the error can name the quarantine.
+// Once the markers are there or admitted, possibly by others, the nodes vote, or the error can name the quarantine.
 func (r *rounds) awaitMarkers(ctx context.Context, s roundSummary) (waited bool) {
 	if len(s.uninitialized) == 0 && s.due <= 0 {
 		return false

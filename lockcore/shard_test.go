@@ -23,7 +23,7 @@ type shard struct {
 }
 
 // role is what a server takes itself for, master or slave, and how much of the shard's
-// writes it has; follows says that it is a replica and hears its primary.
+// writes it has; follows says that it is a replica and is connected to its primary.
 func (s *shard) role(i int) (name string, offset int64, follows bool) {
 	ctx, cancel := context.WithTimeout(background, time.Second)
 	defer cancel()

@@ -213,7 +213,7 @@ func TestGocraftSubtractsADeadPool(t *testing.T) {
 		s.frees(r, "w:jobs:a  second first", "w:jobs:a:lock 1", "w:jobs:a:lock_info  "+vOtherPool+" 1", "w:worker_pools:"+vPool+"  heartbeat_at 1")
 		s.spares(r, Other)
 
-		// No heartbeat, and a counter that somebody has lowered.
+		// No heartbeat, and a counter that a client has lowered.
 		s.do("DEL", "w:jobs:a", "w:worker_pools:"+vPool)
 		r, _ = s.look()
 		s.do("HSET", s.key+"_info", vOtherPool, "2")

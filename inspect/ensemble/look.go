@@ -34,7 +34,7 @@ type Source interface {
 
 // Found is the result of a search.
 type Found struct {
-	Names  []string // in any order, and perhaps several times
+	Names  []string // in any order, and possibly several times
 	Lacks  string   // see [evidence.Facts]
 	Costly bool     // the search read too many keys to repeat in every poll
 }

@@ -10,7 +10,7 @@ import (
 	"dlock/inspect/internal/holds"
 )
 
-// heldSince estimates when the subject acquired the lock; minimum is set if it may have been earlier, and assumed
+// heldSince estimates when the tracked holder acquired the lock; minimum is set if it may have been earlier, and assumed
 // if it rests on the library's default TTL. Every age that is displayed, flagged or used to select locks for release comes from here.
 func (c *Case) heldSince() (since time.Time, minimum, assumed bool) {
 	tr := c.track
@@ -44,7 +44,7 @@ func (c *Case) waitersAskOtherTTL() bool {
 	return holds.AskOtherTTL(traced.Refused, c.defaultTTL())
 }
 
-// recordedSince is when the subject already had the lock, according to a timestamp in its value or in the store.
+// recordedSince is when the tracked holder already had the lock, according to a timestamp in its value or in the store.
 func (c *Case) recordedSince() (at time.Time, exact bool) {
 	tr := c.track
 	if tr.tracked.tokenUnknown {
@@ -69,7 +69,7 @@ func (c *Case) recordedSince() (at time.Time, exact bool) {
 	return at.Add(behind), exact
 }
 
-// recallEarlierRuns applies what earlier dlock runs know about the age of a subject that predates our first poll.
+// recallEarlierRuns applies what earlier dlock runs know about the age of a tracked holder that predates our first poll.
 func (c *Case) recallEarlierRuns() {
 	tr := c.track
 	token, used := tr.tracked.token, c.lastUse()
@@ -136,13 +136,13 @@ func (l *Lock) YoungSince() time.Time {
 	return l.observed.notBefore
 }
 
-// restartedSince reports whether the subject is a non-unique value without a TTL, and too many of its nodes
+// restartedSince reports whether the tracked holder is a non-unique value without a TTL, and too many of its nodes
 // have had an outage since at to prove that it is still the same hold.
 func (c *Case) restartedSince(at time.Time) bool {
 	return c.verdict.Expiry.Never && c.interrupted(c.track.tracked, func(n int) bool { return !at.Before(c.lastOutage[c.ballots[n].Node.Name]) })
 }
 
-// mayBeReacquired reports whether the subject is a non-unique value whose copies may have been
+// mayBeReacquired reports whether the tracked holder is a non-unique value whose copies may have been
 // written again since the last step. An unchanged expiry rules that out, even across a restart.
 func (c *Case) mayBeReacquired(h holder) bool {
 	return c.interrupted(h, func(n int) bool {
@@ -200,14 +200,14 @@ func (c *Case) interrupted(h holder, kept func(node int) bool) bool {
 	return unbroken < min(copies, c.Quorum) && c.track.lastRead.Repeats(h.token)
 }
 
-// noteHeldAt records that the subject already held the lock at a time, unless an earlier one is known.
+// noteHeldAt records that the tracked holder already held the lock at a time, unless an earlier one is known.
 func (tr *Track) noteHeldAt(at evidence.Moment) {
 	if tr.heldAt == 0 || at < tr.heldAt {
 		tr.heldAt = at
 	}
 }
 
-// resetAge drops the evidence of the subject's age, which may be about an earlier hold with the
+// resetAge drops the evidence of the tracked holder's age, which may be about an earlier hold with the
 // same value. So may later idle times: they are not read again after each write.
 func (tr *openTrack) resetAge(now time.Time) {
 	tr.firstSeen, tr.reset = evidence.MomentOf(now), true
@@ -229,7 +229,7 @@ func (c *Case) lastUse() (used time.Time) {
 	return used
 }
 
-// seenSince is when the subject acquired the lock according to dlock's own observations.
+// seenSince is when the tracked holder acquired the lock according to dlock's own observations.
 func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since time.Time, minimum bool) {
 	if tr.tracked.tokenUnknown {
 		// Without the token, a change of holder would go unnoticed.
@@ -251,7 +251,7 @@ func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since tim
 	return first.Time(), true
 }
 
-// rememberAge updates the subject's age from idle times and from the acquisition time in fencing keys.
+// rememberAge updates the tracked holder's age from idle times and from the acquisition time in fencing keys.
 func (c *Case) rememberAge() {
 	tr := c.track
 	if tr.tracked.tokenUnknown {

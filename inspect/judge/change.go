@@ -63,7 +63,7 @@ func (p Plan) reconfirmable(c Change) bool {
 	return p.Confirmed && c != ChangeNone && c != ChangeGainedTTL && c != ChangeReacquired
 }
 
-// Overruling returns the plan for a user who was told of this change and has confirmed again. It still
+// Overruling returns the plan for a user who was shown this change and has confirmed again. It still
 // compares what the change says nothing about.
 func (p Plan) Overruling(c Change) Plan {
 	switch {

@@ -6,5 +6,5 @@
 //
 // Start with [History.Step] in case.go. ballot.go interprets one node's reply, and verdict.go counts the
 // votes. A hold is the time from one acquisition to its end, a copy is the key on one node, a [Track] is a
-// lock's history, and the subject is the token with the most votes, whether or not it has a quorum.
+// lock's history, and the tracked holder is the token with the most votes, whether or not it has a quorum.
 package judge

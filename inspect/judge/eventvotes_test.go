@@ -10,7 +10,7 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// written is what a node was told about a key, in the order of time: from when on it
+// written is what was written to a key on a node, in the order of time: from when on it
 // has it, and until when. What is deleted ends when it begins.
 type written []struct{ at, end time.Time }
 
@@ -33,7 +33,7 @@ func (w written) says(sent, reached, received time.Time) evidence.Sample {
 	return s
 }
 
-// What a client does on one node after the other is one event, however the looks
+// What a client does on one node after the other is one event, however the polls
 // fall in between and however late single answers come.
 func TestNodeByNodeIsOneEvent(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
@@ -99,7 +99,7 @@ func TestTremblingEndIsNoRenewal(t *testing.T) {
 	}
 }
 
-// What is told while nobody can tell who holds a lock claims neither that it is held
+// What is reported while the holder of a lock is unknown claims neither that it is held
 // nor that it is free, and says on whose word it hangs.
 func TestDoubtIsTold(t *testing.T) {
 	withTTL := func(d time.Duration) says { return has("aaaa", d*time.Second) }

@@ -40,7 +40,7 @@ func (p Plan) AsConfirmed() Plan {
 	return p
 }
 
-// Reconfirmed returns the plan for a user who was told of a [Change] and has confirmed again. On Redis that
+// Reconfirmed returns the plan for a user who was shown a [Change] and has confirmed again. On Redis that
 // is [Plan.ByValue], if the plan was confirmed.
 func (p Plan) Reconfirmed() Plan {
 	switch {

@@ -118,7 +118,7 @@ func TestLockFindings(t *testing.T) {
 	}
 }
 
-// A library that locks without expiry as a matter of course makes that a lesser
+// A library that locks without expiry by design makes that a lesser
 // finding, with its name.
 func TestNoExpiryOfAnEndlessLibrary(t *testing.T) {
 	const madeIn2020 = "4a7b8c002c2911ea8000020000000001"
@@ -251,7 +251,7 @@ func TestLapsedParts(t *testing.T) {
 	}
 }
 
-// One look tells of a queue without its lock only if its idle time shows that it
+// One poll reports a queue without its lock only if its idle time shows that it
 // has been so for a while.
 func TestOrphanInOneLook(t *testing.T) {
 	now := time.Now()

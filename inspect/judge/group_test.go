@@ -220,7 +220,7 @@ func TestAFailoverIsReportedOnceWithItsHolds(t *testing.T) {
 		s.track.Away("n1", s.now.Add(time.Millisecond))
 		s.track.Add(NodeReplaced("n1", Failover{From: "a:1", To: "b:2"}, s.now.Add(time.Second)))
 		s.step(c.after)
-		l, _ := s.after(time.Millisecond, c.after) // a lock is judged again after its events
+		l, _ := s.after(time.Millisecond, c.after) // a lock is classified again after its events
 		promoted := []NodeFinding{{Finding{ID: "promoted", Severity: Low}, []string{"n1"}}}
 		found := s.track.WithFailovers(slices.Clone(promoted))
 		if len(found) != 1 || !strings.Contains(found[0].Text, c.holds) || l.Status().String() != c.status {

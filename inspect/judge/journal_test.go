@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// However many events there are in a look and however seldom somebody looks: the
+// However many events there are in a poll and however seldom they are read: the
 // newest are there, and the rare ones that the others would push out; each is
 // delivered once, in order, or counted as missed; and what was handed out stays.
 func TestJournal(t *testing.T) {
@@ -74,8 +74,8 @@ func TestJournal(t *testing.T) {
 	})
 }
 
-// An outage tells thousands of locks something in one look: whoever follows the
-// events is told of the node all the same.
+// An outage gives thousands of locks an event in one poll: a reader who follows the
+// events gets that of the node all the same.
 func TestNodesOutliveLocks(t *testing.T) {
 	tr := NewHistory(usual(Rules{}, 3))
 	now := time.Unix(1, 0)

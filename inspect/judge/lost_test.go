@@ -284,7 +284,7 @@ func TestALostLockHasOneExplanationWithOrWithoutCopies(t *testing.T) {
 			}
 			l, _ = s.step(read...)
 		}
-		l, _ = s.step(c.reads[len(c.reads)-1]...) // a lock is judged again after its events
+		l, _ = s.step(c.reads[len(c.reads)-1]...) // a lock is classified again after its events
 		guesses := slices.ContainsFunc(l.Findings, func(f Finding) bool { return strings.Contains(f.Text, "did not finish") })
 		if severityOf(l, evidence.FindingLost) != c.lost || guesses != c.guesses {
 			t.Errorf("%s: findings %v, history %v", name, l.Findings, l.History)
@@ -374,7 +374,7 @@ func TestYoungHoldLostInAFlushOfTwoNodes(t *testing.T) {
 			s.step(read...)
 		}
 		facts.FlushedBy = s.now.Add(900 * time.Millisecond)
-		for _, read := range append(c.after, c.after[len(c.after)-1]) { // a lock is judged again after its events
+		for _, read := range append(c.after, c.after[len(c.after)-1]) { // a lock is classified again after its events
 			s.track.Counted("n1", facts)
 			s.track.Counted("n2", facts)
 			l, _ = s.step(read...)

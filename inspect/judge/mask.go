@@ -64,7 +64,7 @@ func (c *Case) maskValues() {
 	}
 }
 
-// masksHolder is masks for the subject of an event, which may be the key's previous value.
+// masksHolder is masks for the token of an event, which may be the key's previous value.
 // That one keeps the form in which it was shown, so that the end of a hold matches its start.
 func (c *Case) masksHolder(h holder) bool {
 	if h.held && h == c.track.holder {

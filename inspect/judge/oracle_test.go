@@ -47,7 +47,7 @@ func (a answer) observe() Observation {
 }
 
 // worlds are all ways in which a node may be in truth, given its word: the sets
-// of tokens that it stores. "?" is a token that nobody has seen, "!" something
+// of tokens that it stores. "?" is a token that was never read, "!" something
 // that is no token. A silent node of an exclusive lock has at most one.
 func (a answer) worlds(seen []string, alien bool) [][]string {
 	var out [][]string
@@ -97,7 +97,7 @@ func oracle(answers []answer, quorum int) (state State, holders []string) {
 		exclusive = exclusive || a.alien || a.partial || len(a.holds) > 0 && !a.shared
 	}
 	if len(answers) == 1 && (alien || opaque) {
-		return Held, nil // whoever it is, on one server he has it
+		return Held, nil // on one server, any token has the lock
 	}
 	always := slices.Clone(seen)
 	sometimes := false

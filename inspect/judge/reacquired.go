@@ -13,7 +13,7 @@ import (
 // traceDelay is how long after a poll a trace may pass on the commands from before it.
 const traceDelay = 5 * time.Second
 
-// traceMayRefuteRenewal reports whether the subject's last renewal may have been an acquisition, and a trace could show that.
+// traceMayRefuteRenewal reports whether the tracked holder's last renewal may have been an acquisition, and a trace could show that.
 func (c *Case) traceMayRefuteRenewal() bool {
 	tr := c.track
 	return tr.beforeRenewal != 0 && tr.lastRead.Repeats(tr.tracked.token) && c.Holds.HasTrace()

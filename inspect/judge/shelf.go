@@ -7,7 +7,7 @@ type Shelf[T any] struct {
 	free   []T // the unused rest of the block before
 }
 
-// arenaBlock is the number of values by which a shelf grows.
+// arenaBlock is the number of values by which a [Shelf] grows.
 const arenaBlock = 256
 
 // Take allocates a slice of n zero values.

@@ -214,7 +214,7 @@ func capturedHold(h holds.Hold, d holds.Demand, now time.Time) holds.Running {
 	return holds.Running{Hold: h, Demand: d, Renewals: renewals}
 }
 
-// StuckInCapture judges the running holds of a log that only a trace has written, as of a time. It returns
+// StuckInCapture classifies the running holds of a log that only a trace has written, as of a time. It returns
 // the locks that have a [Lock.StuckFinding].
 func StuckInCapture(log *HoldLog, now time.Time) (stuck []*Lock) {
 	t := NewHistory(Rules{Holds: log})

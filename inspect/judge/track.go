@@ -22,7 +22,7 @@ type Track struct {
 	opaque          bool // its value has no known form, see [Case.classifyValues]
 	masked          bool // the holder's value was masked
 	withoutTTL      bool // with expiresAt, the stored form of openTrack.expiry
-	// samples and renewals count for the subject. samples saturates at its maximum.
+	// samples and renewals count for the tracked holder. samples saturates at its maximum.
 	samples  int16
 	renewals int32
 
@@ -34,7 +34,7 @@ type Track struct {
 	// details because a node failure can set it for all locks.
 	lastQuorum evidence.Moment
 
-	// The remaining fields are about the subject.
+	// The remaining fields are about the tracked holder.
 	firstSeen  evidence.Moment
 	heldAt     evidence.Moment // it already held the lock at this time; see [Track.noteHeldAt]
 	absentAt   evidence.Moment // it did not have its quorum yet at this time
@@ -303,7 +303,7 @@ func expiryRange(l *Lock) (earliest, latest time.Time) {
 	return earliest, latest
 }
 
-// quorumTTL is the TTL that the subject's quorum had when it was sampled.
+// quorumTTL is the TTL that the tracked holder's quorum had when it was sampled.
 func (c *Case) quorumTTL(h holder) time.Duration {
 	var few [fewNodes]time.Duration
 	ttls := few[:0]

@@ -349,7 +349,7 @@ func TestOnlyARestartThatCostTheQuorumIsToBlame(t *testing.T) {
 }
 
 // How long a lock was held is known only if its end was seen, and not if it had ended at
-// some time while nobody looked or the nodes were silent.
+// some time while nothing polled or the nodes were unreachable.
 func TestAnEndThatNobodySawHasNoLength(t *testing.T) {
 	short := has("aaaa", 4*time.Second)
 	for _, tt := range []struct {
@@ -830,7 +830,7 @@ func TestDegradedAdvice(t *testing.T) {
 	}
 }
 
-// A key that is no token is told as what it is: no finding speaks of nodes that
+// A key that is no token is reported as what it is: no finding speaks of nodes that
 // do not tell, and none advises a release that dlock does not do.
 func TestFindingsOfWrongTypes(t *testing.T) {
 	never := func(kind, err string) says {
@@ -917,7 +917,7 @@ func TestWhoHeldItBeforeTheNodesFellSilent(t *testing.T) {
 	}
 }
 
-// A split is told once, also when a node falls silent meanwhile.
+// A split is reported once, also when a node becomes unreachable meanwhile.
 func TestSplitIsToldOnce(t *testing.T) {
 	a, b := has("aaaa", time.Minute), has("bbbb", time.Minute)
 	s := newStage(t, 5, Rules{})

@@ -9,19 +9,19 @@ type details struct {
 	split            bool  // the last known state was Split
 	ttlsDiffer       bool  // at the last step
 	doubtReported    bool  // an event has reported that the holder may have lost its quorum
-	reset            bool  // the subject's age was reset, see [openTrack.resetAge]
+	reset            bool  // the tracked holder's age was reset, see [openTrack.resetAge]
 	ttlDifferSamples uint8 // consecutive samples in which the TTLs differed, up to minTTLDifferSamples
 
 	goneAt    evidence.Moment
-	bareSince evidence.Moment // firstSeen, if a reachable node left the subject a bare quorum; survives resetAge
+	bareSince evidence.Moment // firstSeen, if a reachable node left the tracked holder a bare quorum; survives resetAge
 	voteLoss  *voteLoss       // nil if there is none, or once it has an event
 	contended *contention     // nil for none
 	turnover  *turnover       // nil unless its tokens have changed quickly
 
 	holder    holder // the last known holder
-	lastOwner string // the last subject's token, to show when no node is reachable
+	lastOwner string // the last tracked holder's token, to show when no node is reachable
 
-	// The remaining fields are about the subject: the holder whose age and renewals are tracked.
+	// The remaining fields are about the holder whose age and renewals are tracked.
 	tracked       holder
 	granted       evidence.Moment // when the quorum was granted, from the fencing keys
 	absentBefore  evidence.Moment // like Track.absentAt, according to an earlier run

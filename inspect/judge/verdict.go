@@ -74,7 +74,7 @@ type Verdict struct {
 	State State
 	// Tallies has one entry per token, sorted by most votes, then by token. It is empty if no token could be read.
 	Tallies []Tally
-	// Holders is how many leading tallies have a quorum. Only a shared lock has more than one.
+	// Holders is how many leading entries of Tallies have a quorum. Only a shared lock has more than one.
 	Holders int
 	// Agree counts the nodes that store the first token. It is 1 for a single node whose value cannot be
 	// read, since any value there holds the lock.

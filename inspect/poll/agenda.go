@@ -13,7 +13,7 @@ import (
 )
 
 // scheduler decides which keys are read and which are classified again. It hides the optimisations for very
-// many locks: an agenda saves work and never changes a verdict. [fullScheduler] is the simple one, a Watch
+// many locks: a scheduler saves work and never changes a verdict. [fullScheduler] is the simple one, a Watch
 // uses [watchScheduler], and a Stream is its own.
 type scheduler interface {
 	// next returns a job for each member, for the poll that begins.
@@ -31,14 +31,14 @@ type scheduler interface {
 	// unclassified yields the keys that may have changed since the last snapshot.
 	unclassified(yield func(*knownKey) bool)
 
-	// due lists the keys to classify for a snapshot. judged is called with each ruling and the key's
+	// due lists the keys to classify for a snapshot. classified is called with each ruling and the key's
 	// previous lock. finish completes and sorts the snapshot's locks, and drops the ended keys.
 	due(*draft) []*knownKey
 	classified(k *knownKey, before *judge.Lock, r judge.Ruling)
 	finish(*draft)
 }
 
-// fullScheduler is the agenda that reads and classifies all keys in each poll.
+// fullScheduler is the scheduler that reads and classifies all keys in each poll.
 type fullScheduler struct{ *inspection }
 
 func (e fullScheduler) next(time.Time) (jobs []job) {
@@ -66,7 +66,7 @@ func (fullScheduler) reported(*member, *store.Report)                  {}
 func (fullScheduler) changed(*knownKey)                                {}
 func (fullScheduler) classified(*knownKey, *judge.Lock, judge.Ruling)  {}
 
-// named is the agenda of a Get. It also reads parts and the locks of companions, but classifies only the
+// named is the scheduler of a Get. It also reads parts and the locks of companions, but classifies only the
 // requested keys.
 type named struct {
 	fullScheduler

@@ -17,10 +17,10 @@ type keyCounts struct {
 	last     counted // the pattern of the previous key, which saves most map lookups
 }
 
-// counted is a key's 1-based index in census.patterns, or 0 while it is not counted.
+// counted is a key's 1-based index in keyCounts.patterns, or 0 while it is not counted.
 type counted uint32
 
-// pattern is a key's standing on each voter. A few patterns cover all keys.
+// pattern is a key's presence on each voter. A few patterns cover all keys.
 type pattern struct {
 	base int    // the first voter's index in the members
 	as   string // one byte for each standing

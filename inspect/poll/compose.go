@@ -11,7 +11,7 @@ import (
 type draft struct {
 	judge.Snapshot
 	over  []string // keys to drop; they still count in this snapshot
-	again bool     // the agenda has deferred work to another snapshot, which must follow at once
+	again bool     // the scheduler has deferred work to another snapshot, which must follow at once
 }
 
 // compose classifies the keys that are due and builds the next snapshot.

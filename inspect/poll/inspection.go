@@ -76,7 +76,7 @@ type reply struct {
 	slots        *slotCheck // nil unless the job has ended a scan of a shard
 }
 
-// startPoll launches the agenda's job, amended by amend, on each member that is ready.
+// startPoll launches the scheduler's job, amended by amend, on each member that is ready.
 func (in *inspection) startPoll(ctx context.Context, amend func(*member, *job)) {
 	now := in.inspector.now()
 	for n, j := range in.scheduler.next(now) {

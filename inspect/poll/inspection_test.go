@@ -144,7 +144,7 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// Nodes may be looked through for very different times. What one told long before the
+// Nodes may be scanned for very different times. What one reported long before the
 // others were ready may have ended by then.
 func TestLookAsksAnewAboutWhatWasToldLongAgo(t *testing.T) {
 	s := newInspection(inspectorOf(1, Config{}), forLook)

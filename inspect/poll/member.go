@@ -29,7 +29,7 @@ type member struct {
 	fresh          bool                          // a user's refresh: the next poll reads all values
 	notices        store.Notices                 // nil without a subscription
 	unlisten       context.CancelFunc
-	backlog        backlog // only turns read it
+	backlog        backlog // only [watchScheduler] reads it
 
 	// Of a shard: when the last two scans began that were followed by a slot check, and when the feed did.
 	checked, previous, feedBegan time.Time
@@ -211,7 +211,7 @@ func (in *inspection) rerun(m *member, now time.Time) {
 	m.run = *f
 }
 
-// noteSurvivors tells the judge what a reply shows of the writes that a member kept through its last outage.
+// noteSurvivors passes to package judge what a reply shows of the writes that a member kept through its last outage.
 func (in *inspection) noteSurvivors(m *member, answers []store.Question) {
 	if m.survival.resumed.IsZero() {
 		return

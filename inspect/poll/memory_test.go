@@ -44,7 +44,7 @@ func populated(locks, n int) *watchScheduler {
 }
 
 // BenchmarkMemory tells how many bytes a lock on five nodes takes in a Watch:
-// what the nodes told, with what is remembered of it, and with its row in the
+// what the nodes replied, with what is remembered of it, and with its row in the
 // snapshot.
 func BenchmarkMemory(b *testing.B) {
 	const locks = 100_000
@@ -70,7 +70,7 @@ func BenchmarkMemory(b *testing.B) {
 }
 
 // BenchmarkOutage is what happens when one of five nodes falls silent or comes
-// back: the snapshot with the locks on screen, and the one with all judged anew.
+// back: the snapshot with the locks on screen, and the one with all classified again.
 func BenchmarkOutage(b *testing.B) {
 	s := populated(100_000, 5)
 	s.compose()

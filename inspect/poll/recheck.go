@@ -20,7 +20,7 @@ const (
 )
 
 // recheck reads keys on which the nodes newly disagree once more after a pause, so that
-// the judge can tell tokens that persist from a lock that changes hands.
+// package judge can tell tokens that persist from a lock that changes hands.
 func (in *inspection) recheck(ctx context.Context, plain bool) {
 	for round := range recheckRounds {
 		if in.purpose == forStream && in.rechecks >= streamRechecks {

@@ -21,7 +21,7 @@ type restart struct {
 	aofSize evidence.Maybe[int64] // before the restart
 	open    []earlierLock
 
-	kept, missing, steadyMissing bool // of some witness
+	kept, missing, steadyMissing bool // of some [earlierLock]
 	proven                       bool
 }
 
@@ -41,7 +41,7 @@ func (w earlierLock) storedIn(one evidence.Sample) bool {
 	return one.Presence == evidence.Present && one.Reading.Equal(w.before.Reading)
 }
 
-// restartOf picks the witnesses. It must run before any reply of the restarted server is stored.
+// restartOf picks the earlier locks. It must run before any reply of the restarted server is stored.
 func (t *table) restartOf(m *member, now time.Time) restart {
 	r := restart{at: now, aofSize: m.run.AOFSize}
 	for _, k := range t.known {
@@ -76,7 +76,7 @@ func (r *restart) lostLocks(f *evidence.Facts) bool {
 	return r.proven
 }
 
-// settle records whether a witness survived the restart, and returns false while that is unknown.
+// settle records whether an earlier lock survived the restart, and returns false while that is unknown.
 func (r *restart) settle(w earlierLock) bool {
 	after, ok := w.key.sample(w.voter)
 	switch {

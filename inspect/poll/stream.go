@@ -106,7 +106,7 @@ func (o *emitter) close() error {
 	return o.err
 }
 
-// stream is a running Stream and its agenda: keys are classified in the order in which they were found.
+// stream is a running Stream and its scheduler: keys are classified in the order in which they were found.
 type stream struct {
 	fullScheduler
 	once  *store.NameSet
@@ -247,7 +247,7 @@ func (f *stream) reported(_ *member, r *store.Report) {
 
 func (f *stream) due(*draft) []*knownKey { return f.order }
 
-// finish drops no key: emitRound clears the table at once, and the keys stay in the census.
+// finish drops no key: emitRound clears the table at once, and the keys stay in the key counts.
 func (f *stream) finish(p *draft) {
 	// A caller that sets LookMost sorts a longer list itself.
 	if most := f.inspector.config.LookMost; !f.plain && (most == 0 || f.once.Len() <= most) {

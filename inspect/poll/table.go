@@ -36,9 +36,9 @@ type knownKey struct {
 	schedule keySchedule  // used only by [watchScheduler]
 	counted  counted
 	rank     uint32 // the number of keys that were known when it was found
-	dirty    bool   // the agenda has queued it for classification
+	dirty    bool   // the scheduler has queued it for classification
 	dropped  bool   // removed from the table
-	// over says that its lock has ended and no node has had the key since. An agenda may keep reading it,
+	// over says that its lock has ended and no node has had the key since. A scheduler may keep reading it,
 	// but it is not classified: without its track, unreachable nodes would make it unknown.
 	over bool
 }
@@ -132,7 +132,7 @@ func (t *table) take(k *knownKey, voter int, one evidence.Sample) {
 }
 
 // recall turns the keys that a member's scan has found into questions. It skips those that the member is
-// known to have: the agenda schedules them.
+// known to have: the scheduler has them read.
 func (t *table) recall(m *member, names []string) []store.Question {
 	t.mu.Lock()
 	defer t.mu.Unlock()

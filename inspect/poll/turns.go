@@ -24,7 +24,7 @@ type watchScheduler struct {
 	// polls the companions of a lock in the background are read once.
 	hasScreen, refreshing bool
 	companionPolls        uint32
-	picks                 uint32 // counts the calls of turn
+	picks                 uint32 // counts the calls of nextInRotation
 
 	dirty          []*knownKey // changed since the last snapshot
 	repeated       []repeated  // unchanged replies since then
@@ -45,11 +45,11 @@ type watchScheduler struct {
 }
 
 type keySchedule struct {
-	due             time.Duration // when time alone changes its lock, relative to turns.began
+	due             time.Duration // when time alone changes its lock, relative to watchScheduler.began
 	at              int32         // its 1-based index in turns.deadlines, or 0
 	classifications uint32        // the number of classifications
 	seen            uint32        // the last poll in which it was visible
-	picked          uint32        // the value of turns.picks when it was last picked
+	picked          uint32        // the value of watchScheduler.picks when it was last picked
 	ask             bool          // it must be read again when it is due
 	prioritised     bool          // it is in rotation.front
 	retired         bool          // it is in turns.lingering

@@ -17,8 +17,8 @@ import (
 	"dlock/inspect/store"
 )
 
-// Judging only what is new, or what time changes, gives the same locks as judging
-// all of them each time, and as judging all of them anew in the end.
+// Classifying only what is new, or what time changes, gives the same locks as classifying
+// all of them each time, and as classifying all of them again in the end.
 func TestKeptLocksEqualRecomputedOnes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Now()
@@ -141,7 +141,7 @@ func sameLocks(t *rapid.T, got, want judge.Snapshot) {
 }
 
 // differ tells in what two locks differ, apart from what is put into words and
-// counted as of the moment when they were judged, and from when that was.
+// counted as of the moment when they were classified, and from when that was.
 func differ(a, b judge.Lock) string {
 	for _, l := range []*judge.Lock{&a, &b} {
 		l.Idle.Value, l.Copies, l.Findings = 0, slices.Clone(l.Copies), slices.Clone(l.Findings)
@@ -226,7 +226,7 @@ func TestMerge(t *testing.T) {
 }
 
 // When nodes fall, the next snapshot has the locks on screen as they are now,
-// also among so many that judging all takes long, and all others follow at once.
+// also among so many that classifying all takes long, and all others follow at once.
 func TestFallenNodesAreToldFirst(t *testing.T) {
 	const locks = maxKeysEachPoll + 1000
 	s, keys := crew(3, locks)
@@ -262,7 +262,7 @@ func TestFallenNodesAreToldFirst(t *testing.T) {
 	}
 }
 
-// Companions of what is on screen are asked in each look, and those of every other
+// Companions of what is on screen are queried in each poll, and those of every other
 // lock often enough.
 func TestCompanionsHaveTheirTurn(t *testing.T) {
 	s, keys := crew(1, 1000)

@@ -15,13 +15,13 @@ import (
 //   - A key in the background has its idle time and companions read only when it is their turn.
 //   - A settled key is in the background, and only a write can change it before the next polls. It is not
 //     read while its server reports writes.
-//   - Without such reports and without a screen, a settled lock that is old rests between its reads.
+//   - Without such reports and without a screen, a settled lock that is old is skipped between its reads.
 
 const (
-	// pollsPerRead is the number of polls in which a resting lock is read once. After a longer pause its events
+	// pollsPerRead is the number of polls in which a skipped lock is read once. After a longer pause its events
 	// would count as late.
 	pollsPerRead = 3
-	// skipAfterPolls is the age from which a lock rests, so that the pause is under a tenth of its hold.
+	// skipAfterPolls is the age from which a lock is skipped, so that the pause is under a tenth of its hold.
 	skipAfterPolls = 10 * pollsPerRead
 	// An expiry is uncertain by the length of its round trip. After a slowReply it is measured again.
 	slowReply = 250 * time.Millisecond
@@ -67,7 +67,7 @@ func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Dur
 	return l.State == judge.Held && !l.Shared && !t.mustReadBy(k, now.Add(interval)) && !slices.ContainsFunc(k.samples, mayChange)
 }
 
-// mustReadBy reports whether the judge needs a new sample of a key by some time, for example to say that a renewal is missing.
+// mustReadBy reports whether package judge needs a new sample of a key by some time, for example to say that a renewal is missing.
 func (t *watchScheduler) mustReadBy(k *knownKey, at time.Time) bool {
 	return k.schedule.at > 0 && k.schedule.ask && k.schedule.due <= at.Sub(t.began)
 }

@@ -189,7 +189,7 @@ func TestShortLocksDoNotPileUp(t *testing.T) {
 		if len(s.rotation.written) > len(released) {
 			t.Errorf("look %d: %d keys are to be read for %d releases", poll, len(s.rotation.written), len(released))
 		}
-		// A release is reported in one look, and read in the next.
+		// A release is reported in one poll, and read in the next.
 		if n := s.compose().Target.Nodes[0].Locks.Value - lasting; n > 2*perPoll {
 			t.Fatalf("look %d: %d short locks are counted, and %d are held", poll, n, perPoll)
 		}

@@ -16,7 +16,7 @@ const (
 	shownMost = 5 * time.Minute
 	// companionsAge is how often the companions of a lock that is not visible are read.
 	companionsAge = 10 * time.Second
-	// companionPollsAmongFew shortens that for a few locks. As a multiple of pollsPerRead it adds no read of a resting lock.
+	// companionPollsAmongFew shortens that for a few locks. As a multiple of pollsPerRead it adds no read of a skipped lock.
 	companionPollsAmongFew = 3 * pollsPerRead
 )
 
@@ -24,7 +24,7 @@ const (
 // classified, so that those are compared with the previous samples.
 type repeated struct {
 	key             *knownKey
-	classifications uint32 // keySchedule.judged when the reply came
+	classifications uint32 // keySchedule.classifications when the reply came
 	from            *member
 	at              int // among the voters
 	ttl             time.Duration

@@ -112,7 +112,7 @@ func (w *watch) search(m *member, j *job) {
 	}
 }
 
-// show builds and emits a snapshot, and another one if the agenda has deferred work.
+// show builds and emits a snapshot, and another one if the scheduler has deferred work.
 func (w *watch) show(ctx context.Context) {
 	w.applyAllQueued()
 	for again := ctx.Err() == nil; again; {

@@ -75,7 +75,7 @@ func (m *summing) heldBefore(f *Frame) {
 	}
 }
 
-// resume reports whether the hold from before a seam goes on with this token, and ends
+// resume reports whether the hold from before a discontinuity goes on with this token, and ends
 // the hold if not. since is when the token says it was taken, if it does.
 func (m *summing) resume(key, token string, since time.Time) bool {
 	h := m.carried[key]
@@ -91,7 +91,7 @@ func (m *summing) resume(key, token string, since time.Time) bool {
 	return true
 }
 
-// drop ends a hold that was not seen again after a seam.
+// drop ends a hold that was not seen again after a discontinuity.
 func (m *summing) drop(key string, h *Hold) {
 	delete(m.carried, key)
 	h.Ended = inspect.Gap

@@ -14,7 +14,7 @@ type Break struct {
 	Damaged  bool
 }
 
-// course follows the snapshots to find seams. A seam is a discontinuity between two snapshots that
+// course follows the snapshots to find discontinuities: breaks between two snapshots that
 // no events cover: another run begins, or lines are lost.
 type course struct {
 	starts  map[int64]bool // the times of the snapshots that follow a header
@@ -70,7 +70,7 @@ func (r *Recording) Breaks() func(*Frame) (Break, bool) {
 	}
 }
 
-// seam reports whether there is a seam before a frame, and ends what cannot be followed
+// seam reports whether there is a discontinuity before a frame, and ends what cannot be followed
 // across it.
 func (m *summing) seam(f *Frame) bool {
 	c, s := &m.course, m.out

@@ -10,7 +10,7 @@ import (
 // seriesEvents is how many of the earlier events a snapshot of a series keeps.
 const seriesEvents = 1000
 
-// Series builds a recording from a number (looks) of separately saved snapshots, which look loads, oldest
+// Series builds a recording from count separately saved snapshots, which load returns, oldest
 // first. The events are their differences. lost is the number of snapshots that the caller could not read.
 // At most two snapshots are in memory at a time.
 func Series(count, lost int, load func(n int) (inspect.Snapshot, error)) (*Recording, error) {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestPlayersShareAClock(t *testing.T) {
-	// The event of a recording comes with its second look.
+	// The event of a recording comes with its second poll.
 	recorded := func(polls ...int) *Recording {
 		name := filepath.Join(t.TempDir(), "r")
 		w, err := Create(name, MinMax, "test")

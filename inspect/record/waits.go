@@ -38,7 +38,7 @@ type Wait struct {
 	Named   int
 }
 
-// queue accumulates a Wait. To is when it was last seen, and Cut says that there was a seam since.
+// queue accumulates a Wait. To is when it was last seen, and Cut says that there was a discontinuity since.
 type queue struct {
 	Wait
 	poll     int
@@ -150,7 +150,7 @@ func (q *queue) granted(stay, holder *Hold) bool {
 	return holder != nil && (holder.Token == stay.Token || sameOwner && holder.From.After(q.waitedUntil(stay)))
 }
 
-// waitedUntil is the earliest time at which a waiter can have got the lock. Without a seam a grant
+// waitedUntil is the earliest time at which a waiter can have got the lock. Without a discontinuity a grant
 // may be seen one poll before the queue shows it.
 func (q *queue) waitedUntil(stay *Hold) time.Time {
 	if q.Cut {

@@ -47,7 +47,7 @@ func feedOf(p *probe, glob string, budget float64) *feed {
 }
 
 // Only locks that are listed count as listed, however the names are looked for: what is
-// left of others is told.
+// left of others is reported.
 func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
 	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 1)
 	client.Set(t.Context(), "jobs", "token", time.Hour)
@@ -60,7 +60,7 @@ func TestStreamRemembersOnlyWhatItIsAskedFor(t *testing.T) {
 	}
 }
 
-// Whoever takes the locks may let them wait, as a pager does. What has ended by then is
+// The consumer of the locks may let them wait, as a pager does. What has ended by then is
 // not handed on as if it were there.
 func TestLotsThatWaitedAreAskedAboutAnew(t *testing.T) {
 	p, _, client := probeOn(t, lab.Config{Kind: lab.Embedded}, 2)
@@ -128,7 +128,7 @@ func TestFeedEndsThoughConnectionsDoNotLast(t *testing.T) {
 	}
 }
 
-// Where there is nothing but other keys, a server has its rests all the same.
+// Where there is nothing but other keys, a server has its pauses all the same.
 func TestFeedRestsWithoutLocks(t *testing.T) {
 	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process}, 20_000)
 	p.ScanCount = 10

@@ -41,7 +41,7 @@ type keyFilter struct {
 	samples map[string]evidence.Sample
 
 	// Of this pass.
-	misses    map[uint64]int // by family and by clan
+	misses    map[uint64]int // by family and by wide group
 	missed    [ranks]int
 	idleReads int
 	idle      map[uint64]int // idleReads by family and by first word
@@ -72,12 +72,12 @@ const (
 	ranks
 )
 
-// candidate is a name that is being screened.
+// candidate is a name that is being filtered.
 type candidate struct {
 	nameGroups
 	name          string
 	rank          rank
-	firstOfFamily bool // it is the first of its family, and counts against its clans
+	firstOfFamily bool // it is the first of its family, and counts against its wide groups
 }
 
 // admit reports whether a key may be read, and if so counts it as a miss until it proves to be a lock.
@@ -163,7 +163,7 @@ func (p *probe) filterKeys(ctx context.Context, c *cost, scan *scanState, names 
 
 // admitIdle reports whether a key with a long TTL or none may be read, and counts it if so.
 func (s *keyFilter) admitIdle(one *candidate) bool {
-	const firstWord = 2 // of kin.clans
+	const firstWord = 2 // of nameGroups.wideGroups
 	wideGroup := one.wideGroups[firstWord]
 	crowded := s.idle[one.family] >= idleReadsOfFamily || s.idle[wideGroup] >= familiesPerWideGroup[firstWord]
 	if s.idleReads >= maxIdleReads || s.idleReads >= idleReadsFree && crowded {
@@ -250,7 +250,7 @@ func isDenied(s *evidence.Sample) bool {
 	return s.Barred || s.Presence == evidence.Forbidden && !redirected
 }
 
-// attachSamples makes the samples taken while screening the previous samples of their keys.
+// attachSamples makes the samples taken while filtering the previous samples of their keys.
 func (s *keyFilter) attachSamples(about []store.Question) {
 	if len(s.samples) == 0 {
 		return

@@ -2,13 +2,13 @@ package redis
 
 // nameGroups has the hashes of the groups that a key name belongs to. A family is the names that
 // differ only in IDs. An ID of letters, such as a user name, looks like a word and gives each key its
-// own family. Clans are wider groups that hold such families together, wherever the ID is.
+// own family. Wide groups hold such families together, wherever the ID is.
 type nameGroups struct {
 	family     uint64
 	wideGroups [len(familiesPerWideGroup)]uint64
 }
 
-// familiesPerWideGroup limits the data families that are read per clan. A clan's names have the same number
+// familiesPerWideGroup limits the data families that are read per wide group. Such a group's names have the same number
 // of colons, and the same first two words, first and last word, first word, last word, or length.
 var familiesPerWideGroup = [...]int{100, 100, 400, 400, 1000}
 

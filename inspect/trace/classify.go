@@ -85,7 +85,7 @@ func (l *lock) isWanted() bool {
 type group struct {
 	// used says that clients use some of its keys as locks, and checked that they compare a unique token.
 	used, checked bool
-	// noted says that the record of holds was told of that use, since a scan would miss one of its keys.
+	// noted says that the record of holds has that use, since a scan would miss one of its keys.
 	noted bool
 	// sameConnection counts the DEL commands on the holder's connection. pooled says that one came on
 	// another connection of that host, or that a holder's connection also carried an attempt.

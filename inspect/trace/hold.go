@@ -56,7 +56,7 @@ type hold struct {
 	deadlocked, renewedOther bool
 	connection               holds.Connection
 	refusals                 holds.Attempts // set when it ends; see lock.refusals
-	// entry is its place in the record of holds, and recorded what that was last told.
+	// entry is its place in the record of holds, and recorded what was last passed to it.
 	entry    *holds.Record
 	recorded Hold
 

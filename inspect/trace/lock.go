@@ -44,7 +44,7 @@ type lock struct {
 	// period is the number of the period to which the state belongs.
 	period  int
 	content knowledge
-	// read is the number of the last period in which a reading finds the key, perhaps later on.
+	// read is the number of the last period in which a reading finds the key, possibly later on.
 	read int
 	// vacant is an expiry so close to an attempt that the attempt's result is open.
 	vacant instant
@@ -86,7 +86,7 @@ type lock struct {
 	contention holds.Contention
 }
 
-// usage are what a lock's clients were seen to do.
+// usage is what a lock's clients were seen to do.
 type usage struct {
 	attempted    bool // acquire it
 	storesTokens bool // write more than a constant or a number

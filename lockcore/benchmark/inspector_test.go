@@ -51,7 +51,7 @@ func TestTheInspectorKnowsTheLocksOfOthers(t *testing.T) {
 			}
 			owner, _ := lock.Holder()
 
-			// Somebody else's token releases nothing, the one that was seen does.
+			// Another client's token releases nothing, the one that was seen does.
 			if other, err := inspect.PlanRelease(lock, owner.Token+"x"); err == nil {
 				if r := inspector.Execute(t.Context(), other, false); r.Outcome == inspect.OutReleased {
 					t.Error("released with another token")

@@ -85,7 +85,7 @@ func borrowClient(c *redis.Client, o Options) (*Node, error) {
 }
 
 // Borrowed reports whether the node was made by [FromClient]. The program makes
-// connections that such a node never hears of, so [Node.OnConnect] and
+// connections that such a node is never notified of, so [Node.OnConnect] and
 // [Node.Connections] do not work. Never close the [Node.Client] of such a node.
 func (n *Node) Borrowed() bool { return n.borrowed }
 

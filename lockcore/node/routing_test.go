@@ -22,7 +22,7 @@ type network struct {
 	t        *testing.T
 	mu       sync.Mutex
 	servers  map[string]string   // where each really listens
-	dialed   map[string]bool     // every address that somebody connected to
+	dialed   map[string]bool     // every address that a client connected to
 	received map[string][]string // commands by server, without those that set a connection up
 }
 
@@ -130,7 +130,7 @@ func script(n *node.Node, key string) error {
 }
 
 // Whatever form the servers give an address, the one that is meant is asked and no
-// other one even connected to: it would be told the password.
+// other one even connected to: it would be sent the password.
 func TestAddressesThatServersTell(t *testing.T) {
 	const asked, other = "10.0.0.5:7000", "10.0.0.5:7001"
 	for _, c := range []struct{ name, own, others string }{
@@ -191,7 +191,7 @@ func TestTheClientHasTheSameMap(t *testing.T) {
 	}
 }
 
-// A slot that nobody has is nobody's: the script goes to no server at all.
+// A slot that no server has is not routed: the script goes to no server at all.
 func TestASlotWithoutAServer(t *testing.T) {
 	half := strings.Replace(slots("10.0.0.5:7000"), ":16383", ":8191", 1)
 	w := newNetwork(t)

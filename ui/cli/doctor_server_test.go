@@ -8,7 +8,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 )
 
-// Where scripts are forbidden no lock can be taken: that is trouble, and none for a
+// Where scripts are forbidden no lock can be taken: that is a problem, and none for a
 // user who only looks.
 func TestDoctorWhereScriptsAreForbidden(t *testing.T) {
 	t.Parallel()

@@ -143,7 +143,7 @@ func TestFileFaultsAreNamed(t *testing.T) {
 	} {
 		t.Run(c.message, func(t *testing.T) {
 			e := invocation{args: []string{"ls", "--from", fileHolding(t, c.content)}}.run(t)
-			if c.code != exit.OK { // else that of the look before
+			if c.code != exit.OK { // else that of the snapshot before
 				wantCode(t, e, c.code)
 			}
 			wantPhrases(t, e.err, c.message)

@@ -44,7 +44,7 @@ func TestNamesThatLookLikeOthers(t *testing.T) {
 			t.Errorf("%q was not released", name)
 		}
 	}
-	// Whoever writes the character so that it is seen means it.
+	// A user who writes the character so that it is seen means it.
 	wantCode(t, s.run("acquire", `"nightly\r"`), exit.OK)
 	wantCode(t, s.run("acquire", "\"nightly\u200b\""), exit.Usage)
 	wantCode(t, s.run("acquire", "nightly report 👩\u200d💻"), exit.OK)

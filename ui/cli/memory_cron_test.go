@@ -15,7 +15,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 )
 
-// backdate makes all remembered holds an hour older, and the last look so much.
+// backdate makes all remembered holds an hour older, and the last poll by the given time.
 func (s *site) backdate(look time.Duration) {
 	s.t.Helper()
 	files, _ := filepath.Glob(filepath.Join(s.state, "dlock", "seen*"))
@@ -43,7 +43,7 @@ func (s *site) backdate(look time.Duration) {
 // hideUptime keeps dlock from seeing that the server is younger than a backdated hold.
 func (s *site) hideUptime() { s.do([]int{1}, "ACL", "SETUSER", "default", "-info") }
 
-// leaveAlone makes a key one that nobody has used for five minutes.
+// leaveAlone makes a key one that no client has used for five minutes.
 func (s *site) leaveAlone(key string) {
 	dump := labtest.Client(s.t, s.lab.Nodes()[0]).Dump(s.t.Context(), key).Val()
 	s.do([]int{1}, "RESTORE", key, 0, dump, "REPLACE", "IDLETIME", 302) // the server counts whole seconds, so 300 can read as 4m59s

@@ -8,7 +8,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 )
 
-// Of an owner's locks, those that cannot be released are told and not passed over.
+// Of an owner's locks, those that cannot be released are reported and not passed over.
 func TestReleaseOfAnOwnerInCollections(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Embedded, 1)

@@ -18,7 +18,7 @@ import (
 
 func atSecond(n int) time.Time { return fixedNow.Add(time.Duration(n) * time.Second) }
 
-// queuedAt is a look at lock:pay. Names are tokens too, and all waiters came in second 0.
+// queuedAt is a snapshot of lock:pay. Names are tokens too, and all waiters came in second 0.
 func queuedAt(second int, holder string, since int, waiters ...string) inspect.Snapshot {
 	l := lockOf("lock:pay", in(time.Hour), holder)
 	l.Owners[0].Name, l.Owners[0].Holds, l.HeldSince, l.Waiters = holder, true, atSecond(since), inspect.Known(len(waiters))

@@ -85,7 +85,7 @@ func unsaid(out string, want []string) []string {
 	return slices.DeleteFunc(slices.Clone(want), func(s string) bool { return strings.Contains(out, s) })
 }
 
-// recordingOfOne is a recording of a single look at one lock of everyKind.
+// recordingOfOne is a recording of a single snapshot of one lock of everyKind.
 func recordingOfOne(t *testing.T, key string) string {
 	name := filepath.Join(t.TempDir(), "one.rec")
 	w, err := record.Create(name, record.MinMax, "test")
@@ -120,7 +120,7 @@ func wantInLiveView(t *testing.T, rec, key string, want []string) {
 		shown, opened := "", false
 		for lines := bufio.NewScanner(ptm); lines.Scan(); {
 			shown += ansi.Strip(lines.Text()) + "\n"
-			// The row is right once the player has told which moment is shown.
+			// The row is right once the player has reported which time is shown.
 			if !opened && strings.Contains(shown, key) && strings.Contains(shown, fixedNow.Format("Jan _2 15:04:05")) {
 				_, err := io.WriteString(ptm, "\r")
 				opened = err == nil

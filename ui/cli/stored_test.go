@@ -13,7 +13,7 @@ import (
 )
 
 // testdata/stored has a folder for each version of a format, with files that a released
-// dlock wrote. They are never written anew.
+// dlock wrote. They are never rewritten.
 const storedFolder = "testdata/stored/"
 
 func storedOf(t *testing.T, glob string) []string {

@@ -32,7 +32,7 @@ var (
 
 // BenchmarkWatchCost runs the live view, export and watch side by side on a server with plain
 // locks that do not change. It reports the steady CPU use of each in percent of a core, and its
-// peak resident size since the start. An unchanged lock is judged again every four minutes, so a
+// peak resident size since the start. An unchanged lock is classified again every four minutes, so a
 // shorter measurement misses some of the work.
 //
 //	go test ./ui/cli -run - -bench WatchCost -benchtime 1x -cli.watchbeside /path/to/older/dlock

@@ -154,7 +154,7 @@ func (l SavedLook) Each(take func(*inspect.Lock) error) error {
 	}))
 }
 
-// Snapshot reads the look with those locks whose keys are wanted; nil wants all. What the
+// Snapshot reads the snapshot with those locks whose keys are wanted; nil wants all. What the
 // document does not say is not known in the snapshot.
 func (l SavedLook) Snapshot(wanted func(key string) bool) (inspect.Snapshot, error) {
 	s := l.Head

@@ -21,7 +21,7 @@ type setting struct {
 type scope int
 
 const (
-	// looking is how we look at the locks. The value of a profile always counts.
+	// looking is how locks are inspected. The value of a profile always counts.
 	looking scope = iota
 	// reaching is how the nodes are reached, and as which user. The value of a
 	// profile is meant for the profile's own nodes only: credentials must go to no

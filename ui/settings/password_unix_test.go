@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// What never ends or never begins keeps nobody waiting.
+// What never ends or never begins does not block the command.
 func TestPasswordFilesThatAreNone(t *testing.T) {
 	if _, err := (&Settings{}).PasswordFile("/dev/zero", "it"); err == nil || !strings.Contains(err.Error(), "larger than") {
 		t.Errorf("/dev/zero: %v", err)

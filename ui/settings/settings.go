@@ -24,7 +24,7 @@ const DefaultURL = "redis://127.0.0.1:6379"
 type Settings struct {
 	// TypedMatch is Look.Match as it was given, without what else those globs may mean.
 	TypedMatch []string
-	// typedPrefix is Look.Prefix as it was given, perhaps in quotes.
+	// typedPrefix is Look.Prefix as it was given, possibly in quotes.
 	typedPrefix string
 
 	Access

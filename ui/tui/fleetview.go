@@ -13,7 +13,7 @@ import (
 
 // The header and the lists of several deployments. Each row is drawn by its own deployment.
 
-// contexts has the context of each App, in the size and the look of the screen.
+// contexts has the context of each App, in the size and the style of the screen.
 func (f *fleet) contexts(frame *screen.Context) []*screen.Context {
 	return fn.Map(f.apps, func(a *App) *screen.Context {
 		sc := a.screenContext()

@@ -22,7 +22,7 @@ type Brief struct {
 	LacksOnlyWaiters bool
 }
 
-// Briefing is what a brief depends on besides its subject.
+// Briefing is what a brief depends on besides its lock or deployment.
 type Briefing struct {
 	Voice
 	Snapshot *inspect.Snapshot

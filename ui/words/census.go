@@ -12,7 +12,7 @@ import (
 // Census is what the brief of a deployment tells of all its locks.
 type Census struct {
 	Locks int // all but those that are gone or may be data
-	// Silent counts the locks whose holder gives no sign of life, and Oldest is one of them.
+	// Silent counts the locks whose holder does not renew them, and Oldest is one of them.
 	Silent int
 	Oldest *inspect.Lock
 	// Waiting counts the known waiters of all locks, and WaitingSince is when the first began.

@@ -54,7 +54,7 @@ func Missed(p inspect.Progress) text.Safe {
 	return when(p.Misses > 0, "locks held under "+wholeSeconds((p.Misses+step-1).Truncate(step))+" can be missed")
 }
 
-// Unsure counts keys that are only perhaps locks.
+// Unsure counts keys that are only possible locks.
 func Unsure(n int) text.Safe {
 	return Plural(n, "key that may be a lock or data", "keys that may be locks or data")
 }

@@ -78,7 +78,7 @@ func (v Voice) Undone(r *inspect.Result, now time.Time) text.Safe {
 	}
 	if r.Taker.Token != "" {
 		// The result stays on the screen while the lock changes hands, hence the past tense.
-		// Taker has no votes, so the live voice would name it as a former holder.
+		// Taker has no votes, so a live view's [Voice] would name it as a former holder.
 		return "not restored: another client (" + Voice{ASCII: v.ASCII}.Owner(r.Taker) + ") had acquired the lock"
 	}
 	var takenBack []string

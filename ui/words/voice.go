@@ -17,7 +17,7 @@ type Voice struct {
 	Letters *Letters
 }
 
-// Fitter cuts and pads with the voice's marks.
+// Fitter cuts and pads with the marks of v.
 func (v Voice) Fitter() text.Fitter { return text.Fitter{ASCII: v.ASCII} }
 
 func (v Voice) choose(unicode, ascii text.Safe) text.Safe {

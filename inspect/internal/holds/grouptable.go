@@ -22,7 +22,7 @@ const (
 type groupTable struct {
 	groups Groups
 	edited map[string]*Group // copies, changed since the last publish
-	// changed has the patterns of the published groups whose [verdictInputs] has changed.
+	// changed has the patterns of the published groups whose [verdictInputs] have changed.
 	changed map[string]struct{}
 	// ttlVotes is by how many holds a group's usual TTL leads others, up to maxTTLVotes.
 	ttlVotes map[string]int
@@ -39,7 +39,7 @@ type contribution struct {
 	recent             time.Duration // in Group.Recent
 	// It has set Evidence.Longest to longest, from longestBefore.
 	longest, longestBefore time.Duration
-	// These are about a release: judged says that it was compared with the limit, with the result outlier, and
+	// These are about a release: compared says that it was compared with the limit, with the result outlier, and
 	// conclusive that it counts towards the group's history.
 	compared, outlier, conclusive bool
 }

@@ -55,7 +55,7 @@ type Client struct {
 	At time.Time
 }
 
-// With adds what was seen of the holder's client. A renewal that was missed later outweighs a sign of life: the trace
+// With adds what was seen of the holder's client. A renewal that was missed later outweighs evidence that it is alive: the trace
 // may have ended before the holder was stopped.
 func (h Liveness) With(c Client) Liveness {
 	isOutdated := h.Renewal == RenewalStopped && !c.At.IsZero() && c.At.Before(h.Due)

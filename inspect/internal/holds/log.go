@@ -55,7 +55,7 @@ func (r *Record) hold() (h Hold) {
 	return h
 }
 
-// Contention is what a trace has measured of the waits for a lock, whoever holds it.
+// Contention is what a trace has measured of the waits for a lock, for any holder.
 type Contention struct {
 	At time.Time // of the measurement; zero for none
 	// Waiters counts the clients that keep trying, or are blocked until a release.
@@ -366,7 +366,7 @@ func (l *Log) Groups(now time.Time) Groups {
 }
 
 // Changes returns what may have changed a verdict since the last call: the keys for which a trace has new
-// evidence of waiters, and the patterns of the groups that are judged differently as of the last call of Groups.
+// evidence of waiters, and the patterns of the groups that are classified differently as of the last call of Groups.
 func (l *Log) Changes() (keys, patterns []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

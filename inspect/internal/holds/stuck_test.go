@@ -33,7 +33,7 @@ func released(durations ...time.Duration) *history {
 	return h
 }
 
-// verdict is the verdict on a hold of this age with a TTL of a day, after change.
+// verdict classifies a hold of this age with a TTL of a day, after change.
 func (h *history) verdict(age time.Duration, change func(*Running)) Verdict {
 	r := Running{Hold: Hold{Start: h.now.Add(-age), StartSeen: true, TTL: 24 * time.Hour, Expiry: h.now.Add(24*time.Hour - age)}}
 	r.Renewals = Renewals{Quiet: age, TTL: r.TTL}

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 )
 
-// Holder draws the name of a pod, a container, a cloud instance or a machine, perhaps with a user,
+// Holder draws the name of a pod, a container, a cloud instance or a machine, possibly with a user,
 // a PID or a thread. A process writes the same name at each acquisition.
 func Holder(r *rand.Rand) string {
 	const hex, kubernetes = "0123456789abcdef", "bcdfghjklmnpqrstvwxz2456789"

@@ -67,7 +67,7 @@ func (c *Chart) unobserve(gap Period) {
 
 func hostOf(addr string) text.Safe { return text.Clean(who.Client{Addr: addr}.Host()) }
 
-// observedHold is a hold with the hash of its token, by which two sources' sightings of one hold are matched.
+// observedHold is a hold with the hash of its token, by which two sources' observations of one hold are matched.
 type observedHold struct {
 	Hold
 	tokenHash string
@@ -77,7 +77,7 @@ type observedHold struct {
 
 func (s observedHold) record() inspect.PolledHold {
 	h := trace.Hold{TokenHash: s.tokenHash, Start: s.From, End: s.To, StartSeen: !s.StartUnseen}
-	// Merging asks only whether the ending is known. The chart takes its kind from the sighting.
+	// Merging asks only whether the ending is known. The chart takes its kind from the observation.
 	if s.Ending == Unknown {
 		h.Ending = trace.Unknown
 	} else if s.Ending != StillHeld {

@@ -22,7 +22,7 @@ type Hold struct {
 
 	Plan   inspect.Plan   // what the next confirmation sends
 	Shown  *inspect.Plan  // the first plan; a confirmation belongs to the hold that it was made from
-	Change inspect.Change // what the user was told has happened since; Plan ignores it
+	Change inspect.Change // what the user was shown has happened since; Plan ignores it
 }
 
 // Read updates the hold from a read of its lock. The user has to confirm again if that sets Change.
@@ -105,7 +105,7 @@ func (h *Hold) overrule(c inspect.Change) {
 	}
 }
 
-// Changed reports whether the user was told of a change.
+// Changed reports whether the user was shown a change.
 func (h *Hold) Changed() bool { return h.Change != inspect.ChangeNone }
 
 // hasOwnChange reports whether the change is known to be that of this lock, and not of another in its list.

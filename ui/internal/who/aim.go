@@ -98,7 +98,7 @@ func (p *Polled) SetVisible(keys []string) {
 	p.visible = keys
 }
 
-// addKeys adds to a request for globs the visible locks, those that samples are aimed at, and with
+// addKeys adds to a request for globs the visible locks, those that samples are timed for, and with
 // Request.Retried some of those that exist.
 func (p *Polled) addKeys(r Request) Request {
 	p.mu.Lock()

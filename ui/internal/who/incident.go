@@ -123,7 +123,7 @@ func (e *entry) isAbout(in trace.Incident) bool {
 	return false
 }
 
-// publish describes the incident by its most certain sighting. Among equals, a trace has the exact times.
+// publish describes the incident by its most certain observation. Among equals, a trace has the exact times.
 func (e *entry) publish() {
 	rank := func(source string) int {
 		in := e.observations[source]

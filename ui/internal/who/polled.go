@@ -218,7 +218,7 @@ func (p *Polled) settingsOf(key string) dialect.Settings {
 	return dialect.Settings{}
 }
 
-// dropOldestKey makes room for the findings of another key. The ledger keeps the incidents.
+// dropOldestKey makes room for the findings of another key. The incident log keeps the incidents.
 func (p *Polled) dropOldestKey() {
 	latest := func(key string) (at time.Time) {
 		for _, in := range p.incidents[key] {

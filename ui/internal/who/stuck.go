@@ -121,7 +121,7 @@ func (p *Polled) endStuck(k *stuckLock) {
 	}
 }
 
-// makeRoomForStuck reports whether another stuck lock can be kept. It may drop one that is no longer stuck, which the ledger has.
+// makeRoomForStuck reports whether another stuck lock can be kept. It may drop one that is no longer stuck, which the incident log has.
 func (p *Polled) makeRoomForStuck() bool {
 	if len(p.stuck) < maxIncidents {
 		return true

@@ -73,7 +73,7 @@ func ending(style string) string {
 	return resetStyle
 }
 
-// styledGlyph is one cell of a terminal, with the sequences that give the cell its look.
+// styledGlyph is one cell of a terminal, with the sequences that give the cell its style.
 type styledGlyph struct {
 	r     rune
 	style string

@@ -30,7 +30,7 @@ func (k *Kit) Screen(lines []string) string {
 }
 
 // NewRow begins a row of a list with two cells: the cursor if the row is selected,
-// and a mark. The whole of a selected row has the cursor's look.
+// and a mark. The whole of a selected row has the cursor's style.
 func (k *Kit) NewRow(w int, selected bool, mark text.Safe) *Line {
 	ln := NewLine(w)
 	if !selected {

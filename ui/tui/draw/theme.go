@@ -110,7 +110,7 @@ func (t Theme) WithoutFaint() Theme {
 	return t
 }
 
-// Tag is the look of the environment's tag.
+// Tag is the style of the environment's tag.
 func (t Theme) Tag(color string) Style {
 	if s, ok := t.tags[color]; ok {
 		return s

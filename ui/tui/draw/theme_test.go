@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Each colour of the environment's tag has a look of its own where there are
+// Each colour of the environment's tag has a style of its own where there are
 // colours, and is a warning otherwise.
 func TestColoursOfTheTag(t *testing.T) {
 	colours := []string{"red", "orange", "green", "blue", "purple", "grey"}

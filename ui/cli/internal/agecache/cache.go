@@ -247,7 +247,7 @@ func (c *Cache) RenewedBefore(id inspect.ID, token string, ends inspect.Expiry) 
 }
 
 // YoungSince returns a time at which a hold without a TTL had not begun, or zero. Each run replaces that time, so it
-// is gone once a run has found the lock to be a problem, perhaps by evidence that the next one lacks.
+// is gone once a run has found the lock to be a problem, possibly by evidence that the next one lacks.
 func (c *Cache) YoungSince(id inspect.ID, token string) time.Time {
 	if c.unidentified.Load() {
 		return time.Time{}

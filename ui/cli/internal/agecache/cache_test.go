@@ -11,7 +11,7 @@ import (
 	"dlock/inspect"
 )
 
-// A lock that is taken again and again by the same name gets no older from one look to
+// A lock that is taken again and again by the same name gets no older from one poll to
 // the next, and one that stays does.
 func TestMemoryOfAWord(t *testing.T) {
 	const key, hold = "lock:a", time.Minute
@@ -24,7 +24,7 @@ func TestMemoryOfAWord(t *testing.T) {
 				used := began
 				for poll := range 30 {
 					if taken {
-						// Between two looks, or for long ones after a second.
+						// Between two polls, or for long ones after a second.
 						began = now.Add(-max(every/2, every-1500*time.Millisecond))
 						if every > 10*time.Second {
 							began = now.Add(-every + 5*time.Second)

@@ -9,7 +9,7 @@ import (
 	"dlock/ui/settings"
 )
 
-// Redacting makes a copy: snapshots are shared with whoever else got them.
+// Redacting makes a copy: snapshots are shared with their other receivers.
 func TestRedactingLeavesTheSnapshotAlone(t *testing.T) {
 	s := clitest.Snapshot(2, []inspect.Lock{clitest.Lock("lock:a", clitest.ExpiresIn(1e9), "t", "!")}, 1)
 	s.Target.Nodes[1].Error = "AUTH hunter22 refused"

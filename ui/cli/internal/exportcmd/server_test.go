@@ -17,7 +17,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 )
 
-// An exporter whose looks have stopped says so to whoever may start it anew.
+// An exporter whose polls have stopped reports that, so that it can be restarted.
 func TestExportHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newExporter(0, time.Now, []string{""}).all[0]

@@ -56,7 +56,7 @@ const maxNamedKeys = 3
 type listCounts struct {
 	listed, possible int
 	muted            int
-	data             int // those among perhaps that have the state DATA
+	data             int // those among possible that have the state DATA
 	// For each word of --fail-on: of how many locks it is true, and the first of those.
 	failOn []string
 	found  []int

@@ -10,7 +10,7 @@ import (
 
 const eventClock = "15:04:05.000  "
 
-// EventLine adds an event after lead: when, what, the subject if there is one, who, and more.
+// EventLine adds an event after lead: when, what, the key or node if there is one, who, and more.
 // That is one line, except on a terminal that would break the line inside a word.
 func (pg *Page) EventLine(lead string, e *inspect.Event, about text.Safe) {
 	const kindCells = len(inspect.GainedNode) // the longest
@@ -28,7 +28,7 @@ func (pg *Page) EventLine(lead string, e *inspect.Event, about text.Safe) {
 	indent := text.Width(text.Clean(lead)) + len(eventClock)
 	used := indent + text.Width(name+gap)
 	line += string(gap)
-	// The subject is never broken, so that a key with spaces can be pasted.
+	// That name is never broken, so that a key with spaces can be pasted.
 	pieces := strings.SplitAfter(string(rest[len(about):]), " ")
 	pieces[0] = string(about) + pieces[0]
 	for i, piece := range pieces {

@@ -39,7 +39,7 @@ func notIgnored(signals ...os.Signal) []os.Signal {
 	return kept
 }
 
-// Event is news of the command: it was stopped, or it has exited.
+// Event is a change of the command's state: it was stopped, or it has exited.
 type Event struct {
 	Exited bool
 	Signal syscall.Signal // that stopped or ended it, 0 for none

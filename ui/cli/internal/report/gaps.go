@@ -12,7 +12,7 @@ import (
 func unseenStart(s *record.Summary, h record.Hold) string {
 	by := ", from the lock's timestamp)"
 	if h.Before {
-		by = ", inferred)" // from an idle time, an earlier look or a time that is no grant's
+		by = ", inferred)" // from an idle time, an earlier poll or a time that is no grant's
 	}
 	switch {
 	case h.From.Before(s.From):

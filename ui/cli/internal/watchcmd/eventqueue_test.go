@@ -57,7 +57,7 @@ func TestEventQueueIsBounded(t *testing.T) {
 	})
 }
 
-// Who reads slowly is told of the node whose fall many locks were hit by.
+// A slow reader still gets the event of a node whose failure affected many locks.
 func TestEventQueueKeepsRareEvents(t *testing.T) {
 	q := newEventQueue(10)
 	q.add(inspect.Event{Kind: inspect.NodeFell})

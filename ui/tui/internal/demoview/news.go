@@ -29,7 +29,7 @@ type explanation struct {
 // tip suggests keys to press next, and says what they do.
 type tip struct{ keys, does text.Safe }
 
-// readingTime is how long news stays unless something worse comes.
+// readingTime is how long an explanation stays unless something worse comes.
 const readingTime = 8 * time.Second
 
 // explainers each explain one kind of event, or return no text. The most serious comes first.
@@ -71,7 +71,7 @@ func (m *demoStatus) nextExplanation(old explanation, before *demoStatus) explan
 
 func (m *demoStatus) recent(t time.Time) bool { return m.now.Sub(t) < readingTime }
 
-// happened is news that stays true.
+// happened is an explanation that stays true.
 func happened(s text.Safe, tips ...tip) explanation {
 	return explanation{text: s, afterwards: s, tips: tips}
 }

@@ -96,7 +96,7 @@ func TestReleaseIsShownNodeByNode(t *testing.T) {
 	tuitest.LineWith(t, releaseLines(sc, &nobody, 116), "dlock cannot release this safely")
 }
 
-// Where no node that answers has the lock, nobody claims it.
+// Where no node that answers has the lock, no client claims it.
 func TestLastOwnerSeenClaimsNothing(t *testing.T) {
 	l := tuitest.LockOf("k", "uuuff", inspect.Unknown, 9*time.Second)
 	l.Owners = []inspect.Owner{{Token: tuitest.TokenA, Name: "worker-7f9c:4411", Count: 1}}

@@ -26,7 +26,7 @@ type View struct {
 	rows []Row // parallel to IDs
 }
 
-// findingID is what a finding is, over snapshots: the remark and its subject. What
+// findingID is what a finding is, over snapshots: its kind and what it is about. What
 // several nodes have in common goes by the first of them.
 type findingID struct {
 	id   string

@@ -7,7 +7,7 @@ import (
 	"dlock/ui/words"
 )
 
-// A bug that a trace has found is still there while nobody holds the lock.
+// A bug that a trace has found is still there while no client holds the lock.
 func TestAHighFindingIsAnAlertBetweenTwoHolds(t *testing.T) {
 	s := inspect.Snapshot{Scan: inspect.Progress{Match: []string{"lock:*"}, Passes: 1}}
 	s.Target = inspect.Target{Topology: inspect.Single, Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}}}

@@ -291,7 +291,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 	}
 }
 
-// about is the look of what one of these findings about the node is about.
+// about is the style of what one of these findings about the node is about.
 func about(sc *screen.Context, n nodeRow, ids ...string) draw.Style {
 	for i := range sc.Snap.Findings {
 		if f := &sc.Snap.Findings[i]; slices.Contains(ids, f.ID) && slices.Contains(f.Nodes, n.Name) {

@@ -287,7 +287,7 @@ func (t *attempt) describe(sc *screen.Context, readAt time.Time) (words.Briefing
 }
 
 // alive says whether the holder is alive, in the words of the lock list. active reports a renewal
-// or an acquisition within the last TTL: no proof of life, but a reason to warn.
+// or an acquisition within the last TTL: no proof that it is alive, but a reason to warn.
 func (t *attempt) alive(sc *screen.Context, readAt time.Time) (message text.Safe, active bool) {
 	b, d := t.describe(sc, readAt)
 	l, at := t.facts(), b.Snapshot.At

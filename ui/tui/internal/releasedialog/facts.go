@@ -73,7 +73,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 		p.Field(from.Label, words.Join(" ", from.Lead, fn.If(roomy, from.Text, from.Short)))
 	}
 	alive, active := t.alive(sc, readAt)
-	// Silence tells less than an answer, but a sign of life is always shown.
+	// A missing renewal shows less than the holder command's answer, but evidence of a live holder is always shown.
 	if status := sc.AddAnswer(p, "check", &facts, o); active || status != holder.Alive && status != holder.Gone {
 		p.Styled(fn.If(active, sc.Weak, sc.Strong), "liveness", alive)
 	}

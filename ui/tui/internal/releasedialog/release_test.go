@@ -52,7 +52,7 @@ func TestSumOfAReleaseThatDidNotFree(t *testing.T) {
 	if got := sc.Voice().Outcome(d.release()); got != `Key deleted. It is not free for all clients: only b\x1b can take it.` {
 		t.Errorf("%q", got)
 	}
-	// Whoever has taken it meanwhile is not to be released next.
+	// A client that has acquired it meanwhile is not to be released next.
 	d.result.Plan.Token = "old"
 	d.history = inspect.Lock{State: inspect.Held, Owners: []inspect.Owner{{Token: "new", Name: "worker-9", Holds: true, Votes: []string{"n1"}}}}
 	if got := sc.Voice().Outcome(d.release()); got != "Key deleted. worker-9 is the new holder; do not release it." {
@@ -332,7 +332,7 @@ func TestReleaseCollectsNothingWhileDisarmed(t *testing.T) {
 
 func TestReleaseIgnoresKeysInFlight(t *testing.T) {
 	r := confirming(t)
-	for range 8 { // somebody leans on a key: every 100 ms another
+	for range 8 { // a key is held down: every 100 ms another
 		r.wait(100 * time.Millisecond)
 		r.keyNow("r")
 	}
@@ -444,7 +444,7 @@ func TestReleaseOfOneOfSeveralOwners(t *testing.T) {
 	}
 }
 
-// With a node silent, several tokens may be told of while it could give one of
+// With a node unreachable, several tokens may be reported while it could give one of
 // them the quorum: which one is meant is asked as for a split.
 func TestReleaseAsksWhichTokenWhileAnyCouldHoldIt(t *testing.T) {
 	l := tuitest.LockOf("lock:search:reindex", "hhoou", inspect.Unknown, 20*time.Second)

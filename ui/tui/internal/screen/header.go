@@ -57,7 +57,7 @@ func (sc *Context) Headline() string {
 	title := words.Prose(sc.Title)
 	left.Add(sc.Strong, sc.Truncate(title, max(8, w-left.Used-tags.Used-right.Used-2)))
 	left.Raw(tags.Piece(), tags.Used)
-	// A low header has no line for findings, and the message line may have other news.
+	// A low header has no line for findings, and the message line may have another message.
 	if sc.Layout.Header < 3 && sc.OffersFindings && sc.NodeTrouble() != "" && !words.QuorumLost(sc.Target()) {
 		hint := Fitting(w-left.Used-right.Used-4, "node warning: press "+sc.FindingsKey, "warning: press "+sc.FindingsKey)
 		left.Add(sc.Plain, fn.OnlyIf(hint != "", "  ")).Add(sc.Look, hint)

@@ -12,7 +12,7 @@ import (
 
 // What the views that list things have in common.
 
-// row begins a row of a list: the cursor's mark and look if it is the one under
+// row begins a row of a list: the cursor's mark and style if it is the one under
 // the cursor.
 func (sc *Context) row(w int, selected bool) *draw.Line { return sc.MarkedRow(w, selected, " ") }
 

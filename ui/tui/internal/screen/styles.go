@@ -16,10 +16,10 @@ type Styles struct{ draw.Kit }
 // Voice is how the live view says things, with these glyphs.
 func (k *Styles) Voice() words.Voice { return words.Voice{ASCII: k.ASCII, Live: true} }
 
-// Live is that voice for what has no marks, such as a key.
+// Live is that [words.Voice] for what has no marks, such as a key.
 var Live = words.Voice{Live: true}
 
-// AnswerGlyph is the look and the glyph of one node's answer.
+// AnswerGlyph is the style and the glyph of one node's answer.
 func (k *Styles) AnswerGlyph(a inspect.Answer) (draw.Style, text.Safe) {
 	st := k.Weak
 	switch a {
@@ -73,7 +73,7 @@ func (k *Styles) problemStyle(s inspect.Status) draw.Style {
 	return k.Minor
 }
 
-// Badge is the look of a status, and its word after its glyph. Only a problem has a background.
+// Badge is the style of a status, and its word after its glyph. Only a problem has a background.
 func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 	s = wording.OnScreen(s)
 	st, glyph := k.Dim, k.Glyph.Gone
@@ -103,12 +103,12 @@ func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 	return st, glyph + " " + words.StatusWord(s)
 }
 
-// Severity is the look and the word of a severity.
+// Severity is the style and the word of a severity.
 func (k *Styles) Severity(s inspect.Severity) (draw.Style, text.Safe) {
 	return []draw.Style{k.Alarm, k.Weak, k.Dim}[s.Rank()], wording.Capitals(s)
 }
 
-// OutcomeGlyph is the look of what happened to a node or to a lock.
+// OutcomeGlyph is the style of what happened to a node or to a lock.
 func (k *Styles) OutcomeGlyph(o inspect.Outcome) (text.Safe, draw.Style) {
 	switch o {
 	case inspect.OutReleased:
@@ -125,7 +125,7 @@ func (k *Styles) OutcomeGlyph(o inspect.Outcome) (text.Safe, draw.Style) {
 	return k.Glyph.Unknown, k.Weak
 }
 
-// EventStyle is the look of an event's word. What locks do all day is plain.
+// EventStyle is the style of an event's word. What locks do all day is plain.
 func (k *Styles) EventStyle(e *inspect.Event) draw.Style {
 	switch _, alarm := e.Status(); {
 	case alarm, e.Kind == inspect.Operator, e.Kind == inspect.NodeFell, e.Kind == inspect.WentSplit:
