@@ -181,7 +181,8 @@ func TestOnlyPackageReleaseChangesWhatAPlanCompares(t *testing.T) {
 // without it.
 func TestManyLocksStayBehindTheAgenda(t *testing.T) {
 	for name, file := range sources(t) {
-		if path.Dir(name) != "inspect/poll" || strings.HasPrefix(path.Base(name), "turns") {
+		isOfWatchScheduler := strings.HasPrefix(path.Base(name), "schedule") && path.Base(name) != "scheduler.go"
+		if path.Dir(name) != "inspect/poll" || isOfWatchScheduler {
 			continue
 		}
 		for n := range ast.Preorder(file) {

@@ -37,7 +37,7 @@ var proseAllowed = map[string]int{
 	"ui/cli/internal/exportcmd/auth.go":   1,
 	"ui/cli/internal/exportcmd/export.go": 1,
 	"ui/cli/mistyped.go":                  1,
-	"ui/settings/tomlslips.go":            1,
+	"ui/settings/tomlrepair.go":           1,
 	// An error of the lock core, which names no option or address. These may only shrink.
 	"ui/cli/internal/cmdutil/completeness.go": 1,
 	"ui/cli/internal/lockcmd/failure.go":      3,

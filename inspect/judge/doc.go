@@ -4,7 +4,7 @@
 //
 // The rules that compare a hold with its group are in package holds, since a trace needs them too.
 //
-// Start with [History.Step] in case.go. ballot.go interprets one node's reply, and verdict.go counts the
+// Start with [History.Step] in step.go. ballot.go interprets one node's reply, and verdict.go counts the
 // votes. A hold is the time from one acquisition to its end, a copy is the key on one node, a [Track] is a
 // lock's history, and the tracked holder is the token with the most votes, whether or not it has a quorum.
 package judge

@@ -7,7 +7,7 @@ const screenRows = 30
 type Reads struct{ TTL, IdleTime, Companions float64 }
 
 // QuietReads estimates the reads of an old lock that no client touches, among so many locks of one
-// server. It follows the rules of turnsresting.go. c must have its defaults.
+// server. It follows the rules of scheduleskip.go. c must have its defaults.
 func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 	inTurn := 1 / float64(companionPolls(locks, c.Interval))
 	background := Reads{TTL: 1, IdleTime: inTurn, Companions: inTurn}

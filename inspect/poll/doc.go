@@ -3,7 +3,7 @@
 // meaning of a token.
 //
 // Each call of an [Inspector] is one loop: query (inspection.go), then classify and build a snapshot
-// (compose.go). The optimisations for very many locks are behind the interface in agenda.go.
+// (snapshot.go). The optimisations for very many locks are behind the interface in scheduler.go.
 //
 // A Watch reads all locks in each poll while a server has up to 4,000. Beyond that it reads the visible
 // ones ([Inspector.SetVisible]) in each poll and the others in rotation, as fast as Config.ScanBudget

@@ -1,5 +1,5 @@
 // Package redis reads lock keys from Redis servers, sends releases, and follows sentinels and
-// clusters. It has no quorum logic and no lock history. A request begins in look.go.
+// clusters. It has no quorum logic and no lock history. A request begins in poll.go.
 //
 // Inspecting needs only SCAN and PTTL. A node that rejects another command is not sent it on each
 // poll. Inspecting never sends KEYS, MONITOR or CONFIG SET, and loads no script.
@@ -13,8 +13,8 @@
 // BLPOP.
 //
 // Where a scan takes longer than one poll, a Watch also reads the keys that CLIENT TRACKING
-// reports: hints.go decides when, and tracking.go has the connection. Keyspace notifications
-// arrive on it too, see notices.go.
+// reports: trackingpolicy.go decides when, and tracking.go has the connection. Keyspace notifications
+// arrive on it too, see notifications.go.
 //
 // Where several libraries write the same format, an occasional SCRIPT EXISTS shows whose scripts the
 // server has cached. Companions (a lock's auxiliary keys) are read on each poll for locks on screen,

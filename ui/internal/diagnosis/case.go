@@ -1,6 +1,6 @@
 // Package diagnosis selects, orders and words the answer to "why is work stuck?", for dlock why and the live view.
 //
-// It raises no alarms: it reads each lock's [inspect.Assessment], and postpones one problem (young.go).
+// It raises no alarms: it reads each lock's [inspect.Assessment], and postpones one problem (minage.go).
 // A [Case] is one lock with its assessment, and a [Writer] explains it (sentence.go, evidence.go, steps*.go).
 // A [Survey] covers a whole snapshot: its problems and suspects (survey.go, suspicion.go, overview.go),
 // what could not be seen (gaps.go), and whether to observe longer (settled.go).

@@ -4,7 +4,7 @@
 // A [Session] schedules the samples (session.go), takes them within a byte budget (sample.go), and
 // reads the locks after each (evaluate.go). Package trace replays the commands, and adds the holds to
 // the log that the inspector judges. [Polled] keeps the inspector's alarms, times samples for suspicious
-// holds (aim.go), and lists the findings of both (join.go, stuck.go). An [incidentLog] merges what they say about one
+// holds (sampletargets.go), and lists the findings of both (join.go, stuck.go). An [incidentLog] merges what they say about one
 // hold into one [Incident] (incident.go). This package has no verdicts of its own.
 //
 // Keys, user names, client names and error texts are raw bytes from a server.

@@ -1,5 +1,5 @@
 // Package lockview is the table of locks, with the panel about the selected lock. A column is one
-// entry in columns.go, fit.go decides which columns have room, groups.go folds rows, harm.go ranks them
+// entry in columns.go, fit.go decides which columns have room, groups.go folds rows, ranking.go ranks them
 // and lanes.go fills the lines that are left. Sorting is an [Arrangement], a value that can run outside the event loop.
 package lockview
 

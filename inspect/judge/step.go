@@ -69,12 +69,12 @@ func (t *History) Step(track *Track, id ID, ballots Ballots) Ruling {
 	c.trackTurnover()                     // hot.go: whether it changes hands faster than it is read
 	c.events()                            // events.go: what happened since the last step
 	c.trackLoss(c.pending[firstEvent:])   // lost.go: whether a hold ended early without a release
-	c.trackEnding(c.pending[firstEvent:]) // habit.go: the record of the hold that has ended
-	c.trackExpiry(c.pending[firstEvent:]) // retaken.go: whether two holders may overlap
+	c.trackEnding(c.pending[firstEvent:]) // polledholds.go: the record of the hold that has ended
+	c.trackExpiry(c.pending[firstEvent:]) // overrun.go: whether two holders may overlap
 	c.trackFailover()                     // failover.go: whether the hold survived a change of primary
 	c.remember()                          // track.go: what the next step compares with
 	c.reviewRenewal()                     // reacquired.go: whether a trace shows the last renewal to be an acquisition
-	c.fill()                              // fill.go: the Lock, with its flags and findings
+	c.fill()                              // buildlock.go: the Lock, with its flags and findings
 	c.reportNoTTL()                       // events.go: whether a hold without a TTL is no longer young
 	c.trackAlarm()                        // alarm.go: whether it has become stuck, or is no longer
 	unwanted := tr.identity.Is != dialect.Lock && c.Sought != nil && !c.Sought(id.Key)

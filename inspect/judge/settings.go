@@ -1,0 +1,37 @@
+package judge
+
+import (
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// Rules are the settings for classifying locks. Config in package poll documents them.
+type Rules struct {
+	Store                 dialect.Store
+	Quorum                int
+	Prefix                string
+	StuckAfter, Tombstone time.Duration
+	EventRing             int
+	Earlier               func(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
+	UsedBefore            func(id ID, token string, used time.Time) time.Time
+	YoungSince            func(id ID, token string) time.Time
+	RenewedBefore         func(id ID, token string, ends evidence.Expiry) (last time.Time, period time.Duration)
+	// Libraries decide which keys are locks; nil means that all are.
+	Libraries *dialect.Libraries
+	// Data has the globs of keys that the user has declared data. On Redis, Libraries apply them.
+	Data []string
+	// Muted has the globs of keys that the caller will mute.
+	Muted []string
+	// Mask replaces the value of a key that may not be a lock with its hash.
+	Mask bool
+	// Groups are the statistics of earlier runs.
+	Groups Groups
+	// Holds takes the holds that end, and may have those of a trace. If it is nil, the History has its own.
+	Holds *HoldLog
+	// Sought reports whether a key is listed even if it is only a possible lock; nil means that all are.
+	Sought func(key string) bool
+	// ManyKeys says that so many keys are read that a rare coincidence will occur on one of them.
+	ManyKeys bool
+}
