@@ -129,7 +129,9 @@ func TestAnOverdueReleaseTrustsTheSavedAgeOnlyOfAUniqueToken(t *testing.T) {
 	ages := agecache.Open(s.state, []string{strings.TrimPrefix(s.urls[0], "redis://")}, time.Now)
 	usual := &inspect.Group{Pattern: "lock:job:*", Endings: inspect.Endings{Released: 50}, Last: time.Now()}
 	ages.Groups(0).Share(inspect.Snapshot{At: time.Now(), Groups: inspect.Groups{usual}})
-	for key, value := range map[string]string{"lock:job:6": uniqueToken, "lock:job:7": "web-3:4711", "lock:job:8": uniqueToken, "lock:job:9": uniqueToken + ":17"} {
+	for key, value := range map[string]string{
+		"lock:job:6": uniqueToken, "lock:job:7": "web-3:4711", "lock:job:8": uniqueToken, "lock:job:9": uniqueToken + ":17",
+	} {
 		unseenFor := 5 * time.Second
 		if key == "lock:job:6" {
 			unseenFor = 5 * time.Minute

@@ -296,7 +296,7 @@ func (w *Watch) Pause(now time.Time) time.Duration {
 
 // Evidence is what a watch has found out about one lock.
 type Evidence struct {
-	Reason Reason
+	LeftOut Reason
 	// Lock is the last read with the age that is proven, or nil if the lock is left out or its age needed no proof.
 	Lock *inspect.Lock
 	// Estimated is when the hold began according to its TTL, or zero. No condition rests on it.
@@ -310,9 +310,9 @@ func (w *Watch) Evidence(key string) (e Evidence, included bool) {
 	case h == nil:
 		return e, false
 	case h.reason != Selected:
-		return Evidence{Reason: h.reason}, true
+		return Evidence{LeftOut: h.reason}, true
 	case w.isPending(h):
-		return Evidence{Reason: Unread}, true
+		return Evidence{LeftOut: Unread}, true
 	case !h.since.IsZero():
 		l := h.last.WithoutEstimates(h.readAt)
 		l.HeldSince, l.HeldIsMinimum = h.since, true

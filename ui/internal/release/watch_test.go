@@ -14,7 +14,7 @@ var byAge = Conditions{HeldFor: time.Minute, List: true}
 
 func reasonOf(w *Watch, key string) Reason {
 	e, _ := w.Evidence(key)
-	return e.Reason
+	return e.LeftOut
 }
 
 func TestHowLongALockIsWatched(t *testing.T) {
@@ -94,7 +94,7 @@ func TestAWatchKeepsOnlyTheHoldsThatStayUnchanged(t *testing.T) {
 	for key, c := range cases {
 		e, _ := w.Evidence(key)
 		isProven := e.Lock != nil && e.Lock.HeldSince.Equal(start) && e.Estimated.Equal(start.Add(-time.Hour))
-		if e.Reason != c.want || isProven != (c.want == Selected) || !w.Done() {
+		if e.LeftOut != c.want || isProven != (c.want == Selected) || !w.Done() {
 			t.Errorf("%s: %+v", key, e)
 		}
 	}
@@ -163,7 +163,9 @@ func TestKeysStartAgainOnlyWithinLimits(t *testing.T) {
 }
 
 func TestAConstantValueNeedsAGuardOnEachNodeThatHasIt(t *testing.T) {
-	for g, want := range map[*inspect.Guard]int{nil: 0, guardOf(judge.WatchRejected, "a"): 0, guardOf(judge.WatchFailed, "a"): 0, guardOf(judge.Watching, "a"): 1} {
+	for g, want := range map[*inspect.Guard]int{
+		nil: 0, guardOf(judge.WatchRejected, "a"): 0, guardOf(judge.WatchFailed, "a"): 0, guardOf(judge.Watching, "a"): 1,
+	} {
 		l := stored{key: "a", token: constant}.read(start)
 		l.Copies = append(l.Copies, inspect.Copy{Node: "n2", Answer: inspect.AnswerUnreachable})
 		w := Watch{Conditions: byAge}
@@ -194,8 +196,8 @@ func TestAWatchReadsALockWhoseOtherNodesAreDown(t *testing.T) {
 	}
 	w.Read([]*inspect.Lock{with(s.read(end), minority)}, end)
 	e, _ := w.Evidence("a")
-	if e.Reason != Selected {
-		t.Errorf("reason %d", e.Reason)
+	if e.LeftOut != Selected {
+		t.Errorf("reason %d", e.LeftOut)
 	}
 }
 

@@ -135,7 +135,7 @@ func (w *watcher) poll(ctx context.Context, watch *release.Watch) {
 func (w *watcher) apply(a *attempt, why release.Reason, watch *release.Watch) {
 	e, included := watch.Evidence(a.Before.ID.Key)
 	if included {
-		why = e.Reason
+		why = e.LeftOut
 	}
 	switch {
 	case why == release.AgeUnproven && !planned(*a):

@@ -158,8 +158,8 @@ func (d *releaseDialog) endWatch(now time.Time) Effect {
 	for _, t := range d.at(stageUnread) {
 		t.evidence, _ = d.watch.Evidence(t.id.Key)
 		switch {
-		case t.evidence.Reason != release.Selected:
-			t.leaveOut(t.evidence.Reason)
+		case t.evidence.LeftOut != release.Selected:
+			t.leaveOut(t.evidence.LeftOut)
 		case !d.guards.Has(t.id.Key):
 			unguarded = append(unguarded, &t.lock)
 		}
