@@ -133,7 +133,7 @@ func checkWatch(t *testing.T, scene agreetest.Scene, match func(where, got, patt
 				e.Reason = &inspect.Reason{Cause: inspect.CauseAfterExpiry}
 				e.Text = e.Reason.Text(e.Kind)
 			}
-			s.Events, lines[want.Key] = append(s.Events, e), "^"+l.HeldSince.Format(time.TimeOnly)+`\S* +taken +`+rest
+			s.Events, lines[want.Key] = append(s.Events, e), "^"+l.HeldSince.Format(time.TimeOnly)+`\S* +acquired +`+rest
 		}
 	}
 	res := invocation{args: []string{"watch", "--for", "50ms", "--color", "never"}, fake: watched(s), outTTY: true, width: 300}.run(t)
