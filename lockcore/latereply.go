@@ -73,6 +73,16 @@ func (a *attempt) raiseOn(i int) int64 {
 	return a.fence
 }
 
+// counterOn is the counter that node i has after the release. A late grant may have counted past the fencing
+// token, since the node's floor has risen meanwhile. Call it only where late may be called.
+func (a *attempt) counterOn(i int) int64 {
+	v := a.lastVote(i)
+	if v != nil && v.err == nil && v.verdict == granted {
+		return max(a.fence, v.fence)
+	}
+	return a.fence
+}
+
 // lastVote is the reply to the request to node i that was in flight when the
 // voting ended, or nil if there is none yet.
 func (a *attempt) lastVote(i int) *vote {

@@ -151,12 +151,17 @@ func (r *pendingRelease) replied(i int, fence int64, late time.Duration, a answe
 	att, l := r.attempt, r.attempt.locker
 	r.replies.add(i, a.err)
 	r.mu.Lock()
-	if !r.closed {
+	afterQuorum := r.closed
+	if !afterQuorum {
 		r.round.add(indexedAnswer{i, a})
 	}
 	r.missing--
 	complete := r.missing == 0
 	r.mu.Unlock()
+	if afterQuorum && a.err == nil {
+		// The name's retirement may have overtaken the requests to a node that lags, so it is repeated.
+		l.noteUse(r.lock.Key(), att.counterOn(i))
+	}
 	if r.decided() {
 		att.box.wake()
 	}

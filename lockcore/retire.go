@@ -56,7 +56,7 @@ func (u *usedNames) add(key string, fence int64, generation int) (idle map[strin
 	if u.recent == nil {
 		u.recent = make(map[string]int64)
 	}
-	u.recent[key] = fence
+	u.recent[key] = max(fence, u.recent[key], u.older[key])
 	if len(u.recent) <= generation {
 		return nil
 	}

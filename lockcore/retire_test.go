@@ -3,9 +3,13 @@ package lockcore_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
@@ -200,6 +204,53 @@ func TestServersKeepNoCounterPerName(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestACounterIsRetiredOnANodeThatGrantsItsLockLate(t *testing.T) {
+	t.Parallel()
+	onEachWithTimeout(t, 3, stallTimeout, func(t *testing.T, d *deployment) {
+		var delayed, sent atomic.Bool
+		resume := make(chan struct{})
+		lagging := d.nodes[2].Client()
+		lagging.AddHook(programHook(func(cmds []redis.Cmder, send func() error) error {
+			isLate := slices.ContainsFunc(cmds, func(c redis.Cmder) bool {
+				return slices.ContainsFunc(c.Args(), func(arg any) bool {
+					key, isString := arg.(*string)
+					return isString && *key == "lock:late"
+				})
+			})
+			if isLate && delayed.CompareAndSwap(false, true) {
+				<-resume
+				defer sent.Store(true)
+			}
+			return send()
+		}))
+		l, names := d.stallProofLocker(lockcore.WithRecentNames(1)), 0
+		use := func(name string) int64 {
+			k := d.acquire(l, name)
+			if err := k.Release(background); err != nil {
+				t.Error(err)
+			}
+			return k.Fence()
+		}
+		useOthersUntil := func(what string, done func() bool) {
+			labtest.Eventually(t, what, func() bool {
+				names++
+				use(fmt.Sprint("order:", names))
+				return done()
+			})
+		}
+		use("first")
+		fence := use("late")
+		useOthersUntil("the floor passes the fencing token", func() bool {
+			var floor int64
+			_, _ = fmt.Sscan(lagging.Get(background, "lock:fence:lock:dlock-floor:{0}").Val(), &floor)
+			return floor > fence
+		})
+		close(resume)
+		labtest.Eventually(t, "the late grant", sent.Load)
+		useOthersUntil("the counter is retired", func() bool { return lagging.Exists(background, "lock:fence:{lock:late}").Val() == 0 })
+	})
 }
 
 func TestAClusterHasAFloorInEachSlot(t *testing.T) {
