@@ -53,7 +53,7 @@ func Merge(traced []Hold, p Polling) []Merger {
 		corrected[i] = all[i].Hold
 	}
 	for n, s := range p.Sightings {
-		i := slices.IndexFunc(all, func(m Merger) bool { return m.Polled == n })
+		i := slices.IndexFunc(all[:len(corrected)], func(m Merger) bool { return m.Polled == n })
 		if i >= 0 { // the last of several holds in this sighting, whose start is that of the first
 			s.Start = all[i].Start
 		} else {
@@ -99,7 +99,7 @@ type correction struct {
 
 // corrected applies the sighting with the index n. If that turns out to be several holds, it sets Polled of the last one.
 func (p *Polling) corrected(traced []Merger, n int) []Merger {
-	c := correction{Sighting: &p.Sightings[n], lock: p, last: -1}
+	c := correction{Sighting: &p.Sightings[n], lock: p, out: traced[:0], last: -1} // in place: the live view merges for each frame
 	for _, h := range traced {
 		wasPolled := func(other Sighting) bool { return other.TokenHash == h.TokenHash && other.overlaps(h.Hold) }
 		switch {
