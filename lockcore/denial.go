@@ -10,13 +10,15 @@ import (
 	"dlock/lockcore/node"
 )
 
-// Before Redis 7.2, a server does not say which of a script's commands or keys an ACL denies. The
+// A server does not say which key an ACL denies, nor before Redis 7.2 which of a script's commands. The
 // client knows the keys, and finds the command in the line of the script that the error names.
 
-const (
-	commandDenial = "can't run this command"
-	keyDenial     = "one of the keys"
-)
+const commandDenial = "can't run this command"
+
+// isKeyDenial knows the texts from before and since Redis 7.2.
+func isKeyDenial(text string) bool {
+	return strings.Contains(text, "one of the keys") || strings.Contains(text, "to access a key")
+}
 
 var (
 	scriptLine    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`@user_script: ?(\d+)`) })
@@ -32,7 +34,7 @@ func (c *call) nameDenied(err error) error {
 	switch text := err.Error(); {
 	case strings.Contains(text, commandDenial):
 		missing = strings.Join(c.script.commandsAt(text), " or ")
-	case strings.Contains(text, keyDenial) && c.entry != nil:
+	case isKeyDenial(text) && c.entry != nil:
 		missing = c.entry.keyPermission()
 	}
 	if missing == "" {

@@ -580,6 +580,9 @@ func (b *scriptBatch) finish() (denied []*call) {
 	case *redis.StringCmd:
 		b.calls[0].done(cmd.Val(), true, b.calls[0].nameDenied(err))
 	case *redis.Cmd:
+		if err != nil && strings.Contains(err.Error(), commandDenial) { // in the part that the calls share
+			return b.calls
+		}
 		reply := cmd.Val() // of all calls, unless it is a list with one for each
 		list, _ := reply.([]any)
 		for i, c := range b.calls {
