@@ -111,9 +111,23 @@ func (p *lockHistories) hold(key string, d time.Duration, wait evidence.Maybe[ti
 // shrink drops the oldest entries until the limit is met, but keeps the newest.
 func (p *lockHistories) shrink() {
 	for p.events > p.limit && p.order.Len() > 1 {
-		s := p.order.Remove(p.order.Back()).(*lockHistory)
-		delete(p.byKey, s.key)
-		p.events -= lockHistoryCost + len(s.ring.events)
+		p.remove(p.order.Back())
+	}
+}
+
+func (p *lockHistories) remove(e *ordered.Element) {
+	s := p.order.Remove(e).(*lockHistory)
+	delete(p.byKey, s.key)
+	p.events -= lockHistoryCost + len(s.ring.events)
+}
+
+// dropIdle removes the entries of some locks, unless their latest event is not the release: they are then held again.
+func (p *lockHistories) dropIdle(keys []string) {
+	for _, key := range keys {
+		s := p.of(key)
+		if s != nil && len(s.ring.events) > 0 && s.ring.events[len(s.ring.events)-1].Kind == Released {
+			p.remove(p.byKey[key])
+		}
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"dlock/inspect/internal/holds"
+
 	"pgregory.net/rapid"
 )
 
@@ -115,4 +117,28 @@ func TestRing(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestTheEventsOfAnOrderAreDroppedWithItsHold(t *testing.T) {
+	h, began := NewHistory(usual(Rules{}, 1)), time.Now()
+	step := func(at time.Time, events ...Event) {
+		h.Begin(at, time.Second)
+		for _, e := range events {
+			h.Add(e)
+		}
+		h.End()
+	}
+	for i := range 2000 {
+		key := fmt.Sprint("lock:order:", i)
+		h.Holds.Polled(key, holds.Hold{Start: began, End: began, Ending: holds.Released}, began, time.Second)
+		step(began, Event{At: began, Kind: Taken, Key: key}, Event{At: began, Kind: Released, Key: key})
+	}
+	step(began.Add(5*time.Minute), Event{At: began.Add(5 * time.Minute), Kind: Taken, Key: "lock:order:7"})
+	if n := len(h.locks.byKey); n != 2000 {
+		t.Errorf("%d locks are left after five minutes", n)
+	}
+	step(began.Add(11 * time.Minute))
+	if n := len(h.locks.byKey); n != 1 || h.locks.of("lock:order:7") == nil {
+		t.Errorf("%d locks are left, want only the one that is held again", n)
+	}
 }

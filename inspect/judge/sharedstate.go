@@ -128,6 +128,9 @@ func (t *History) End() (changed []string) {
 		}
 	}
 	t.pending = nil
+	if !t.extract {
+		t.locks.dropIdle(t.Holds.DropObsolete(t.now))
+	}
 	return changed
 }
 

@@ -206,6 +206,25 @@ func TestFinishedLocksAreDroppedFirst(t *testing.T) {
 	}
 }
 
+func TestSamplesDropFinishedOrdersAfterTenMinutes(t *testing.T) {
+	r := New(Config{})
+	sample(t, r, 1, "0 1 SET lock:order:99999 $A NX EX 3600; 10 2 SET k $B NX EX 30; 20 2 DEL k")
+	sample(t, r, 3, every(1, 1000, 2999, "3 SET lock:order:# $C NX EX 30", "3 DEL lock:order:#"))
+	sample(t, r, 500, "")
+	if n := r.LockCount(); n < 2000 {
+		t.Errorf("%d keys are left after eight minutes", n)
+	}
+	sample(t, r, 700, "")
+	var left []string
+	for _, l := range r.Locks() {
+		left = append(left, l.Key)
+	}
+	slices.Sort(left)
+	if want := []string{"lock:k", "lock:order:99999"}; !slices.Equal(left, want) {
+		t.Errorf("%d keys are left, want only %q", len(left), want)
+	}
+}
+
 func TestManyConnectionsDoNotHideLaterAttempts(t *testing.T) {
 	r := replayed(t, "0 9 DEL k; 0 1 SET k 1 NX;"+every(1, 1, maxWaits+10, "2 SET k token-#-a1b2c3d4 NX"))
 	if l := r.table.locks[lockID{0, "lock:k"}]; l.failures != maxWaits+10 || len(l.waits) > maxWaits {

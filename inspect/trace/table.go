@@ -26,6 +26,7 @@ type table struct {
 	// added counts the holds and waits since the last trim.
 	added     int
 	truncated bool
+	sweeper   holds.Sweeper
 	// waiting has the latest wait of each connection and token.
 	waiting map[party]*wait
 	// past has the findings of locks that were dropped, by ID.
@@ -132,11 +133,29 @@ func (t *table) trim() {
 		if len(t.locks) <= keep && records <= maxRecords {
 			break
 		}
-		t.truncated = t.truncated || l.isLock()
-		t.keepFindings(l)
-		delete(t.locks, l.lockID)
+		t.drop(l)
 		records -= len(l.holds) + len(l.waits)
 	}
 	t.added = 0
 	clear(t.waiting)
+}
+
+// dropObsolete drops the finished locks of [holds.IsObsolete]. It is for samples, which may go on for days.
+func (t *table) dropObsolete() {
+	if !t.sweeper.Due(len(t.locks), timeOf(t.period.now)) {
+		return
+	}
+	for _, l := range t.locks {
+		finished := l.rank(t.period.now) == 0 && len(l.findings) == 0
+		if finished && holds.IsObsolete(l.key, t.period.now-l.last) {
+			t.drop(l)
+		}
+	}
+	maps.DeleteFunc(t.waiting, func(_ party, w *wait) bool { return w.over }) // they refer to their locks
+}
+
+func (t *table) drop(l *lock) {
+	t.truncated = t.truncated || l.isLock()
+	t.keepFindings(l)
+	delete(t.locks, l.lockID)
 }

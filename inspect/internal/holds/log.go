@@ -20,6 +20,7 @@ const (
 type Log struct {
 	mu           sync.Mutex
 	newer, older map[string]*keyLog
+	sweeper      Sweeper
 	table        groupTable
 	seeded       bool
 	traces       int
