@@ -71,12 +71,19 @@ func (c *Chart) captionUndecided(r *row) {
 	r.caption(first, len(r.cells)-1, []symbol{unobserved}, c.Undecided)
 }
 
+// enoughEvents are more than the holds that a line can tell apart. Reading more would make each frame slower for as long as the view runs.
+const enoughEvents = 200
+
 // eventsOf returns the latest events of a lock, with none missing between them. Lock.History is soon full of
 // renewals, and may lack the newest event. The snapshot's events are soon full of other locks'.
 func eventsOf(s *inspect.Snapshot, l *inspect.Lock) []inspect.Event {
 	var older, newer []inspect.Event
 	consecutive := s.Events[min(len(s.EventsApart), len(s.Events)):]
-	for i := range consecutive {
+	axisStart := s.At.Add(-axisSpans[len(axisSpans)-1])
+	for i := range slices.Backward(consecutive) {
+		if len(older) >= enoughEvents && older[len(older)-1].At.Before(axisStart) {
+			break
+		}
 		switch e := &consecutive[i]; {
 		case e.Key != l.ID.Key:
 		case len(l.History) == 0 || e.At.Before(l.History[0].At):
@@ -85,6 +92,8 @@ func eventsOf(s *inspect.Snapshot, l *inspect.Lock) []inspect.Event {
 			newer = append(newer, *e)
 		}
 	}
+	slices.Reverse(older)
+	slices.Reverse(newer)
 	return slices.Concat(older, l.History, newer)
 }
 

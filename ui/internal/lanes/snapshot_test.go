@@ -116,6 +116,24 @@ func TestChartsOfSnapshots(t *testing.T) {
 	}
 }
 
+func TestAChartDoesNotGrowWithTheTimeWatched(t *testing.T) {
+	chartAfter := func(seconds int) Chart {
+		var events []inspect.Event
+		for at := float64(seconds); at > 0; at-- {
+			events = append(events, event(at, inspect.Taken, "a", 0), event(at-0.5, inspect.Released, "a", 0))
+		}
+		s, l := polled(1, "", events...)
+		return FromSnapshot(s, l, ago(float64(seconds)), now)
+	}
+	short, long := chartAfter(300), chartAfter(3000)
+	if len(long.Holds) != len(short.Holds) {
+		t.Errorf("%d holds after 50 minutes, and %d after five", len(long.Holds), len(short.Holds))
+	}
+	if first := long.Observed[0].From; first.After(ago(120)) || first.Before(long.Holds[0].From) {
+		t.Errorf("observed for %v, with holds for %v", now.Sub(first), now.Sub(long.Holds[0].From))
+	}
+}
+
 func TestHoldOfUnknownLengthIsNotDrawnAsShort(t *testing.T) {
 	s, l := polled(1, "b", event(20, inspect.Released, "a", 0), event(10, inspect.Taken, "b", 0))
 	c, o := FromSnapshot(s, l, ago(60), now), Options{Width: 76, Span: 30 * time.Second}
