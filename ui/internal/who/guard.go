@@ -42,7 +42,7 @@ func (h *Harmed) refusal(addr string) error {
 
 // guards is what the checks before a sample remember of a server.
 type guards struct {
-	cpu        float64 // seconds used, as of cpuAt
+	cpu, loop  float64 // seconds of CPU time and of [eventLoopTime], as of cpuAt
 	cpuAt      time.Time
 	resetWorks bool
 	longest    time.Duration // the longest sample that the free memory allows, 0 for any
@@ -161,9 +161,10 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 		cpu = active
 	}
 	spins := info["valkey_version"] != "" && info["io_threads_active"] == "1" && info["used_active_time_main_thread"] == ""
-	elapsed, used := now.Sub(s.cpuAt), cpu-s.cpu
+	loop := eventLoopTime(info)
+	elapsed, used := now.Sub(s.cpuAt), max(cpu-s.cpu, loop-s.loop)
 	if elapsed >= cpuInterval {
-		s.cpu, s.cpuAt = cpu, now
+		s.cpu, s.loop, s.cpuAt = cpu, loop, now
 	}
 	busy := elapsed >= cpuInterval && used/elapsed.Seconds() > maxCPU
 	blocked := s.stalled != nil && cpu-s.stalled.cpuBefore >= stallCPU.Seconds()
@@ -199,6 +200,17 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy", min(100, 100*used/elapsed.Seconds())), ", and MONITOR slows every command"}
 	}
 	return nil
+}
+
+// eventLoopTime is the seconds for which the server has worked, or 0 before Redis 7.2. Unlike CPU time, it includes
+// the time in which a CPU limit or a busy host kept the server from running.
+func eventLoopTime(info map[string]string) float64 {
+	field := "eventloop_duration_sum"
+	if info["aof_enabled"] == "1" { // the loop may wait for fsync, which MONITOR does not prolong
+		field = "eventloop_duration_cmd_sum"
+	}
+	micros, _ := strconv.ParseFloat(info[field], 64)
+	return micros / 1e6
 }
 
 // checkWithoutInfo refuses the servers that [whyUnsupported] would. No ACL can deny HELLO, which has

@@ -301,6 +301,25 @@ func TestTheLoadOfValkeyWithIOThreads(t *testing.T) {
 	}
 }
 
+func TestTheLoadOfAServerWithACPULimit(t *testing.T) {
+	t.Parallel()
+	for info, want := range map[string]string{
+		"eventloop_duration_sum:900000000\n":                                                   "100% busy",
+		"eventloop_duration_sum:100000\n":                                                      "",
+		"eventloop_duration_sum:900000000\neventloop_duration_cmd_sum:100000\naof_enabled:1\n": "",
+		"eventloop_duration_cmd_sum:900000000\naof_enabled:1\n":                                "100% busy",
+	} {
+		url, _ := imitation(t, map[string]string{"INFO": bulk(fullInfo + info)})
+		noCPUTimeSince := guards{harmed: new(Harmed), cpu: 900, cpuAt: time.Now().Add(-time.Second)}
+		srv := server{node: openSession(t, node.Options{}, url).nodes[0], guards: noCPUTimeSince}
+		if err := srv.checkInfo(t.Context(), false); want != "" {
+			wantRefusal(t, err, Risky, want)
+		} else if err != nil {
+			t.Errorf("%q: %v", info, err)
+		}
+	}
+}
+
 func TestAPersistentTraceSendsNoMONITORToASaturatedServer(t *testing.T) {
 	t.Parallel()
 	began, monitors := time.Now(), new(atomic.Int32)
