@@ -23,7 +23,8 @@ func (l *Lock) isUnproven(o *Owner) bool {
 	}
 	unreachable := countFunc(l.Copies, func(c Copy) bool { return c.Answer == AnswerUnreachable })
 	stored := countFunc(l.Copies, func(c Copy) bool { return c.Stores(o.Token) })
-	wasHeld := stored >= l.Votes.Need || !l.HeldSince.IsZero() && len(l.Owners) > 0 && o.Token == l.Owners[0].Token
+	firstWasHeld := l.hadQuorum || !l.HeldSince.IsZero() // a recording has only the time
+	wasHeld := stored >= l.Votes.Need || firstWasHeld && len(l.Owners) > 0 && o.Token == l.Owners[0].Token
 	return l.Votes.Of-unreachable < l.Votes.Need && !wasHeld
 }
 

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -57,6 +58,23 @@ func TestAFormerHolderIsNoAttempt(t *testing.T) {
 		o := &l.Owners[0]
 		if l.IsFormerHolder(o) != tt.former || l.MayBeAttempt(o) == tt.former {
 			t.Errorf("%s: former %v, attempt %v", tt.name, l.IsFormerHolder(o), l.MayBeAttempt(o))
+		}
+	}
+}
+
+func TestAHolderThatReleasesDuringAnOutageIsNoAttempt(t *testing.T) {
+	a := has("aaaa", time.Hour)
+	outage := [][]says{{nil, a, a, a, a}, {nil, nil, nil, a, a}, {nil, nil, nil, free, free}, {nil, nil, nil, free, free}}
+	for name, before := range map[string][][]says{
+		"its acquisition was seen": {all(5, free), {nil, free, free, free, free}},
+		"it was found held":        nil,
+	} {
+		s := newStage(t, 5, Rules{})
+		for i, answers := range slices.Concat(before, outage) {
+			l, _ := s.step(answers...)
+			if len(l.Owners) > 0 && l.MayBeAttempt(&l.Owners[0]) {
+				t.Errorf("%s: an attempt in step %d", name, i)
+			}
 		}
 	}
 }

@@ -258,6 +258,7 @@ func (c *Case) fillHistory() {
 		l.Renewals, l.LastRenewal = int(tr.renewals), tr.lastRenewal.Time()
 		l.RenewalPeriod = tr.renewalTimer.period()
 	}
+	l.hadQuorum = l.State == Unknown && tr.holder.held && len(l.Owners) > 0 && l.Owners[0].Token == tr.holder.token
 	// If no reachable node has the token, the hold may have ended long ago.
 	holderStillSeen := v.Agree > 0 && tr.holder.held && tr.holder == tr.tracked
 	if l.State == Held || l.State == Unknown && holderStillSeen {
