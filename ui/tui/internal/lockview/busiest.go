@@ -86,7 +86,8 @@ func activityOf(sc *screen.Context, l *inspect.Lock) text.Safe {
 	handovers := fn.OnlyIf(rate.AtLeast, "at least ") + words.Plural(rate.PerMinute, "handover", "handovers") + " a minute"
 	switch {
 	case l.Heard != nil && l.Heard.Wait > 0:
-		return handovers + ", usual wait " + diagnosis.Duration(max(time.Millisecond, l.Heard.Wait.Round(time.Millisecond)))
+		hasGaps := !l.Heard.Continuous // in which waits begin unseen
+		return handovers + ", usual wait " + fn.OnlyIf(hasGaps, "at least ") + diagnosis.Duration(max(time.Millisecond, l.Heard.Wait.Round(time.Millisecond)))
 	case l.Stats != nil && l.Stats.Waits > 0:
 		return handovers + ", mean wait " + diagnosis.Duration(l.Stats.WaitTotal/time.Duration(l.Stats.Waits))
 	}
