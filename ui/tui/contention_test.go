@@ -145,6 +145,28 @@ func TestAQueueWhoseClientsChangeIsNoLongWait(t *testing.T) {
 	s.mustNotShow("NO PROBLEMS")
 }
 
+func TestTheUsualWaitIsALowerBoundInATraceWithGaps(t *testing.T) {
+	t.Parallel()
+	s := watchContention(t, 120, 36, plain, true)
+	s.mustNotShow("usual wait at least")
+	sampled := contendedAt(32, true)
+	sampled.Locks[0].Heard.Continuous = false
+	s.now = sampled.At
+	s.load(sampled)
+	s.mustShow("usual wait at least 4.0s")
+}
+
+func TestTheLastHolderKeepsItsAddressWithoutAQuorum(t *testing.T) {
+	t.Parallel()
+	s := watchContention(t, 120, 36, plain, true)
+	outage := contendedAt(31, false)
+	outage.Locks[0].State, outage.Locks[0].Owners[0].Votes, outage.Locks[0].Owners[0].Holds = inspect.Unknown, nil, false
+	s.load(outage)
+	if row, _ := rowAndLane(s); !strings.Contains(row, "last: .11") {
+		t.Errorf("the row lacks the address:\n%s", s.view())
+	}
+}
+
 func TestWaitersAreNoneOnlyInAnUnbrokenTrace(t *testing.T) {
 	t.Parallel()
 	for continuous, want := range map[bool]string{true: "none", false: "?"} {

@@ -164,7 +164,7 @@ func drawHolder(sc *screen.Context, ln *draw.Line, r row, w int) {
 		ln.Add(st, sc.Fit(size, w))
 		return
 	}
-	if l.State == inspect.Expired && len(l.Owners) > 0 && l.Owners[0].Called() == "" {
+	if hasOnlyLastToken(l) {
 		last := sc.Handovers.ClientOf(l.ID, l.Owners[0].Token)
 		if last != "" {
 			ln.Add(sc.Dim, sc.Fit(screen.FirstWithin(w, "last: "+last, "last: "+sc.Holders.Label(last)), w))
@@ -172,6 +172,15 @@ func drawHolder(sc *screen.Context, ln *draw.Line, r row, w int) {
 		}
 	}
 	ln.Add(holderStyle(sc, l, fn.If(hasNamedHolder(l), faded(sc, l), sc.Dim)), sc.Fit(fitOwners(sc.Styles, l, w), w))
+}
+
+// hasOnlyLastToken reports whether no reachable node stores the token of a lock's last holder, which has no name.
+func hasOnlyLastToken(l *inspect.Lock) bool {
+	if len(l.Owners) == 0 || l.Owners[0].Called() != "" {
+		return false
+	}
+	o := &l.Owners[0]
+	return l.State == inspect.Expired || l.State == inspect.Unknown && len(o.Votes) == 0 && words.InPlaceOfHolder(l, o) == ""
 }
 
 // holderStyle is the colour of a lock's only holder, or else that of its token.
