@@ -153,7 +153,7 @@ func TestWaitersLeaveAloneANodeThatTheHolderLost(t *testing.T) {
 	k := d.acquire(d.locker(lockcore.WithTTL(time.Minute)), "job")
 	d.do([]int{3}, "DEL", "lock:job")
 	const waiters = 3
-	before := d.calls(0, "evalsha")
+	before := d.calls(3, "del")
 	done := make(chan error, waiters)
 	for range waiters {
 		l := d.locker()
@@ -173,9 +173,8 @@ func TestWaitersLeaveAloneANodeThatTheHolderLost(t *testing.T) {
 		}
 		return true
 	}
-	// Each waiter takes the free node twice, before and after its short skip. On the other
-	// nodes that is six calls, up to the request that queues it again.
-	eventually(t, "the short skips to end", func() bool { return d.calls(0, "evalsha") >= before+7*waiters })
+	// Each waiter acquires and releases the free node three times: as after split votes, and before and after its short skip.
+	eventually(t, "the short skips to end", func() bool { return d.calls(3, "del") >= before+3*waiters })
 	eventually(t, "all waiters to be in line where the holder is", queued)
 	away := 0
 	for range 4 {
