@@ -4,6 +4,7 @@ import (
 	"crypto/sha1"
 	"embed"
 	"encoding/hex"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -91,8 +92,8 @@ func lockScript(own []string, terms int, once prelude, each ...string) *luaScrip
 	params := strings.Join(own, ", ")
 	s := newScript(func() string {
 		return "local CLOCK, QUIET\n" +
-			"local " + keys + ", MARKER = unpack(KEYS)\n" +
-			"local " + params + ", " + sharedTerms + " = unpack(ARGV)\n" +
+			"local KEYS, ARGV, redis, string = KEYS, ARGV, redis, string\n" +
+			localsOf("KEYS", keys+", MARKER") + localsOf("ARGV", params+", "+sharedTerms) +
 			body(once.always...) + body(each...)
 	})
 	s.own, s.terms = len(own), terms
@@ -106,6 +107,15 @@ func lockScript(own []string, terms int, once prelude, each ...string) *luaScrip
 			body("each")
 	})
 	return s
+}
+
+// localsOf declares the first elements of a table under some names. Indexing costs less than a call of unpack.
+func localsOf(table, names string) string {
+	elements := make([]string, 1+strings.Count(names, ","))
+	for i := range elements {
+		elements[i] = table + "[" + strconv.Itoa(i+1) + "]"
+	}
+	return "local " + names + " = " + strings.Join(elements, ", ") + "\n"
 }
 
 // prelude is the files that come before the first call: in each run, and in a run

@@ -4,7 +4,8 @@
 -- FLOOR is the last key, behind MARKER if there is one; only its name ends with a brace. It is
 -- nil for a client that cannot use it.
 local FLOOR, floor, listed = KEYS[#KEYS], 0, '0'
-if #KEYS % 4 == 0 or string.byte(FLOOR, -1) ~= 125 then
+local shared_keys = #KEYS % 4
+if shared_keys == 0 or shared_keys == 1 and string.byte(FLOOR, -1) ~= 125 then
   FLOOR = nil
 else
   if MARKER == FLOOR then
