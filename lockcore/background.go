@@ -2,7 +2,6 @@ package lockcore
 
 import (
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -15,12 +14,12 @@ import (
 // about as much as the command that it sends.
 type background struct {
 	quit <-chan struct{}
-	more chan func()
-	free atomic.Int32 // how many wait for more
 
 	mu   sync.Mutex
 	idle sync.Cond
 	n    int
+	// free has a channel for each goroutine that waits for more. The last to finish is used first: its stack is still in the CPU's cache.
+	free []chan func()
 }
 
 // mostFree is how many goroutines wait for more to do at most.
@@ -28,35 +27,45 @@ const mostFree = 64
 
 // Go runs f in a goroutine of its own.
 func (b *background) Go(f func()) {
-	select {
-	case b.more <- f:
-		return
-	default:
-	}
 	b.mu.Lock()
-	b.n++
+	last := len(b.free) - 1
+	if last < 0 {
+		b.n++
+		b.mu.Unlock()
+		go b.run(f)
+		return
+	}
+	more := b.free[last]
+	b.free = b.free[:last]
 	b.mu.Unlock()
-	go b.run(f)
+	more <- f
 }
 
 func (b *background) run(f func()) {
 	defer b.done()
-	for {
+	more := make(chan func(), 1)
+	for ; f != nil; f = <-more {
 		f()
-		if b.quit == nil {
-			return
-		}
-		if b.free.Add(1) > mostFree {
-			b.free.Add(-1)
-			return
-		}
-		select {
-		case f = <-b.more:
-			b.free.Add(-1)
-		case <-b.quit:
+		if !b.addFree(more) {
 			return
 		}
 	}
+}
+
+// addFree adds a goroutine to those that wait for more, unless it is to end.
+func (b *background) addFree(more chan func()) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	select {
+	case <-b.quit:
+		return false
+	default:
+	}
+	if b.quit == nil || len(b.free) >= mostFree {
+		return false
+	}
+	b.free = append(b.free, more)
+	return true
 }
 
 func (b *background) done() {
@@ -67,10 +76,14 @@ func (b *background) done() {
 	}
 }
 
-// Wait returns when no goroutine is left.
+// Wait returns when no goroutine is left. If quit is set, it must be closed.
 func (b *background) Wait() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	for _, more := range b.free {
+		close(more)
+	}
+	b.free = nil
 	for b.n > 0 {
 		b.idle.Wait()
 	}

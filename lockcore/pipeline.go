@@ -285,8 +285,7 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 	}
 	// The sockets have time limits too, but not what else may take time: the
 	// wait for a connection, and making one.
-	ctx := pl.limit.start(carried(fresh), limit)
-	defer pl.limit.stop()
+	ctx := pl.limit.start(carried(fresh), start, limit)
 	if checkIn := p.checkIn.Load(); checkIn != nil {
 		if err := (*checkIn)(ctx); err != nil {
 			for _, c := range fresh {
@@ -303,6 +302,9 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 	p.exec(ctx, pl, pl.batches)
 	p.observe(start, time.Now(), !node.Classify(pl.batches[0].cmd.Err()).Unanswered())
 
+	if len(fresh) == 1 && pl.batches[0].cmd.Err() == nil {
+		p.reopen(pl)
+	}
 	var again []*scriptBatch
 	for _, b := range pl.batches {
 		switch err := b.cmd.Err(); {
@@ -329,6 +331,14 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 			again = append(again, oneByOne(b.finish())...)
 		}
 	}
+}
+
+// reopen has a pipeline whose reply has come take the next calls. A reply often causes one, such as the
+// release on a node that the quorum did not need, which then needs no other goroutine.
+func (p *pipeliner) reopen(pl *pipeline) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	pl.size = 0
 }
 
 // exec sends the batches' commands. Errors are stored in the commands.
@@ -704,25 +714,27 @@ func carried(calls []*call) context.Context {
 type limit struct {
 	over  chan struct{}
 	timer *time.Timer
+	end   time.Time
 }
 
-// start returns a context that ends d from now, with the values of another one.
-func (l *limit) start(values context.Context, d time.Duration) context.Context {
-	if l.timer == nil {
-		over := make(chan struct{})
-		l.over = over
-		l.timer = time.AfterFunc(d, func() { close(over) })
-	} else {
-		l.timer.Reset(d)
+// start returns a context with the values of another one. It ends d after now, or up to 1% sooner,
+// so that pipelines in quick succession need not set the timer.
+func (l *limit) start(values context.Context, now time.Time, d time.Duration) context.Context {
+	early := d - l.end.Sub(now)
+	if l.timer == nil || early < 0 || early > d/100 {
+		l.set(now.Add(d))
 	}
-	return &limited{values, time.Now().Add(d), l.over}
+	return &limited{values, l.end, l.over}
 }
 
-// stop ends the use of the last context.
-func (l *limit) stop() {
-	if !l.timer.Stop() {
-		l.timer = nil
+func (l *limit) set(end time.Time) {
+	l.end = end
+	if l.timer != nil && l.timer.Stop() {
+		l.timer.Reset(time.Until(end))
+		return
 	}
+	over := make(chan struct{})
+	l.over, l.timer = over, time.AfterFunc(time.Until(end), func() { close(over) })
 }
 
 // limited is a context with a deadline. It never changes, since a callee may keep it.

@@ -1,9 +1,11 @@
 package lockcore
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -157,4 +159,39 @@ func TestWhatALateAnswerSaves(t *testing.T) {
 			t.Errorf("%s: late %v, want %v", name, got, c.late)
 		}
 	}
+}
+
+func TestEachPipelineGetsItsOwnTimeLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l limit
+		for _, c := range []struct {
+			name         string
+			pause, limit time.Duration
+			awaitEnd     bool
+		}{
+			{"the first", 0, time.Second, false},
+			{"one right after it", time.Millisecond, time.Second, true},
+			{"one after a limit was reached", 0, time.Second, false},
+			{"a shorter one", 0, 50 * time.Millisecond, true},
+			{"a short one again", 0, 50 * time.Millisecond, false},
+			{"a longer one", 0, time.Second, false},
+			{"one after a pause", 20 * time.Millisecond, time.Second, false},
+			{"one after the timer has fired unused", time.Minute, time.Second, true},
+		} {
+			time.Sleep(c.pause)
+			began := time.Now()
+			ctx := l.start(context.Background(), began, c.limit)
+			end, _ := ctx.Deadline()
+			if left := end.Sub(began); ctx.Err() != nil || left > c.limit || left < c.limit*99/100 {
+				t.Errorf("%s: %v left of %v, error %v", c.name, left, c.limit, ctx.Err())
+			}
+			if !c.awaitEnd {
+				continue
+			}
+			<-ctx.Done()
+			if !time.Now().Equal(end) {
+				t.Errorf("%s: done %v after its deadline", c.name, time.Since(end))
+			}
+		}
+	})
 }
