@@ -208,7 +208,7 @@ func TestFinishedLocksAreDroppedFirst(t *testing.T) {
 
 func TestSamplesDropFinishedOrdersAfterTenMinutes(t *testing.T) {
 	r := New(Config{})
-	sample(t, r, 1, "0 1 SET lock:order:99999 $A NX EX 3600; 10 2 SET k $B NX EX 30; 20 2 DEL k")
+	sample(t, r, 1, "0 1 SET lock:order:99999 $A NX EX 3600; 10 2 SET k $B NX EX 30; 20 2 DEL k; 30 4 SET lock:order:88888 $1 NX EX 30; 40 5 SET lock:order:77777 $2 NX")
 	sample(t, r, 3, every(1, 1000, 2999, "3 SET lock:order:# $C NX EX 30", "3 DEL lock:order:#"))
 	sample(t, r, 500, "")
 	if n := r.LockCount(); n < 2000 {
@@ -220,7 +220,7 @@ func TestSamplesDropFinishedOrdersAfterTenMinutes(t *testing.T) {
 		left = append(left, l.Key)
 	}
 	slices.Sort(left)
-	if want := []string{"lock:k", "lock:order:99999"}; !slices.Equal(left, want) {
+	if want := []string{"lock:k", "lock:order:77777", "lock:order:99999"}; !slices.Equal(left, want) {
 		t.Errorf("%d keys are left, want only %q", len(left), want)
 	}
 }

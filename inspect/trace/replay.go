@@ -242,8 +242,7 @@ func (r *Replay) EndSample(began, ended time.Time, during []Reading) Stats {
 	}
 	r.pending, t.period.now = nil, to
 	t.trim()
-	t.dropObsolete()
-	s := Stats{Covered: to - from, Truncated: t.truncated}
+	s := Stats{Covered: to - from}
 	for _, l := range t.locks {
 		if l.period == t.period.number { // an expiry within the sample is certain, unlike one in the next gap
 			l.advance(to)
@@ -253,6 +252,8 @@ func (r *Replay) EndSample(began, ended time.Time, during []Reading) Stats {
 		}
 	}
 	t.recordAll(false)
+	t.dropObsolete()
+	s.Truncated = t.truncated
 	return s
 }
 

@@ -146,12 +146,19 @@ func (t *table) dropObsolete() {
 		return
 	}
 	for _, l := range t.locks {
-		finished := l.rank(t.period.now) == 0 && len(l.findings) == 0
-		if finished && holds.IsObsolete(l.key, t.period.now-l.last) {
+		if holds.IsObsolete(l.key, t.period.now-l.last) && l.wasUsedOnce(t.period.now) {
 			t.drop(l)
 		}
 	}
 	maps.DeleteFunc(t.waiting, func(_ party, w *wait) bool { return w.over }) // they refer to their locks
+}
+
+// wasUsedOnce reports whether a lock had at most one hold, which is over and showed no bug. A release often falls between two samples.
+func (l *lock) wasUsedOnce(now instant) bool {
+	isAhead := func(expiry instant) bool { return expiry == 0 || expiry > now }
+	mayLast := slices.ContainsFunc(l.holds, func(h *hold) bool { return h.stored() && isAhead(h.until) })
+	mayHoldOrWait := slices.ContainsFunc(l.waits, func(w *wait) bool { return w.result == undecided && isAhead(w.until) || w.asleep > now })
+	return l.acquisitions <= 1 && len(l.findings) == 0 && !mayLast && !mayHoldOrWait
 }
 
 func (t *table) drop(l *lock) {
