@@ -157,11 +157,11 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	// Only Linux reports the main thread's share.
 	cpu, now := number("used_cpu_sys_main_thread", "used_cpu_sys")+number("used_cpu_user_main_thread", "used_cpu_user"), time.Now()
 	// With I/O threads, Valkey's main thread spins while it waits for work. Newer versions report the rest.
+	loop := eventLoopTime(info)
 	if active, err := strconv.ParseFloat(info["used_active_time_main_thread"], 64); err == nil {
-		cpu = active
+		cpu, loop = active, active
 	}
 	spins := info["valkey_version"] != "" && info["io_threads_active"] == "1" && info["used_active_time_main_thread"] == ""
-	loop := eventLoopTime(info)
 	elapsed, used := now.Sub(s.cpuAt), max(cpu-s.cpu, loop-s.loop)
 	if elapsed >= cpuInterval {
 		s.cpu, s.loop, s.cpuAt = cpu, loop, now

@@ -284,7 +284,7 @@ func TestABlockedServerIsNotSampledForAnotherDatabase(t *testing.T) {
 
 func TestTheLoadOfValkeyWithIOThreads(t *testing.T) {
 	t.Parallel()
-	spinning := strings.Replace(fullInfo, "used_cpu_user:1", "used_cpu_user:900", 1) + "valkey_version:9.0.0\n"
+	spinning := strings.Replace(fullInfo, "used_cpu_user:1", "used_cpu_user:900", 1) + "valkey_version:9.0.0\neventloop_duration_sum:900000000\n"
 	for info, want := range map[string]string{
 		"io_threads_active:0\n":                                   "100% busy",
 		"io_threads_active:1\n":                                   "I/O threads hide how busy it is",
