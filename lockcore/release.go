@@ -3,6 +3,7 @@ package lockcore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
@@ -177,15 +178,17 @@ func (r *pendingRelease) replied(i int, fence int64, late time.Duration, a answe
 	l.afterRelease(i, r.entry, fence, late, a)
 }
 
-// mayHaveEntry is false for a node that has been unreachable since the acquisition. It is
-// asked when late is.
+// mayHaveEntry is false for a node that has been unreachable since the acquisition, or to which no
+// connection could be set up for it. It is asked when late is.
 func (a *attempt) mayHaveEntry(i int) bool {
 	b := &a.ballots[i]
 	err := b.vote.err
 	if v := a.lastVote(i); v != nil {
 		err = v.err
 	}
-	return b.granted || b.putBack || node.Classify(err) != node.Unreachable
+	_, setupFailed := errors.AsType[*node.StageError](err)
+	neverSent := setupFailed && b.sent.Equal(b.asked) // in the only round
+	return b.granted || b.putBack || node.Classify(err) != node.Unreachable && !neverSent
 }
 
 // Unreleased lists the nodes on which a release has failed at least once. A release succeeds

@@ -41,6 +41,20 @@ func TestUnlockNamesTheNodesThatMayKeepTheKey(t *testing.T) {
 	}
 }
 
+func TestRunDoesNotNameANodeThatHungBeforeItConnected(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Embedded, 3)
+	if e := s.run("run", "job", "--", "/bin/sh", "-c", ":"); e.code != exit.OK {
+		t.Fatalf("exit code %d: %s", e.code, e.err)
+	}
+	if err := s.lab.Nodes()[2].Pause(); err != nil {
+		t.Fatal(err)
+	}
+	if e := s.run("run", "job", "--timeout=1s", "--ttl=1h", "--wait=1m", "--", "/bin/sh", "-c", ":"); e.code != exit.OK || strings.Contains(e.err, "may stay") {
+		t.Errorf("exit code %d: %s", e.code, e.err)
+	}
+}
+
 func TestRunNamesOnlyNodesThatHadTheKey(t *testing.T) {
 	t.Parallel()
 	for _, downBefore := range []bool{false, true} {
