@@ -81,7 +81,7 @@ func (l *Locker) why(resource string, err error) failure {
 			if few.LacksWitnesses() { // before the nodes' countdowns, which suggest waiting
 				what += ", and no quarantine ends until more nodes reply, whatever time is left, so restore those that are down"
 			}
-			f.sentence = fmt.Sprintf("no quorum for %s: need %d of %d nodes; %d %s: %s",
+			f.sentence = fmt.Sprintf("no quorum for %s: need %d of %d nodes, %d %s; %s",
 				text.Argument(resource), few.Need, few.Of, few.Answered(), what, l.reasons(few.Nodes))
 		}
 		return f
@@ -211,25 +211,37 @@ func (l *Locker) nodeFailure(nodes []lockcore.NodeError, code int, outcome strin
 	return failure{code: code, outcome: outcome}
 }
 
-// reasons lists nodes with their addresses and why they do not count.
+// reasons lists nodes with their addresses and why they do not count. Successive nodes with one reason share it.
 func (l *Locker) reasons(nodes []lockcore.NodeError) string {
-	parts := make([]string, len(nodes))
-	for i, n := range nodes {
-		reason := n.Error()
-		for _, known := range l.nodes {
-			if known.Name() != n.Node {
-				continue
+	var parts []string
+	for len(nodes) > 0 {
+		var names []string
+		_, shared := l.nameAndReason(nodes[0])
+		for ; len(nodes) > 0; nodes = nodes[1:] {
+			name, reason := l.nameAndReason(nodes[0])
+			if reason != shared {
+				break
 			}
-			if rest, ok := strings.CutPrefix(reason, n.Node+": "); ok {
-				reason = n.Node + " (" + known.Addr() + ") " + rest
-			} else if server := " (" + node.ServerOf(n.Err) + ")"; strings.HasPrefix(reason, n.Node+server+": ") {
-				// Of a cluster, the server that it was.
-				reason = n.Node + server + reason[len(n.Node+server+":"):]
-			}
-			break
+			names = append(names, name)
 		}
 		// Redacted first: once it is escaped, a password may not be found.
-		parts[i] = string(text.CleanMax(cmdutil.WithOptionHint(l.secrets.Redact(reason)), 500))
+		clean := func(s string) string { return string(text.CleanMax(cmdutil.WithOptionHint(l.secrets.Redact(s)), 500)) }
+		parts = append(parts, clean(strings.Join(names, ", "))+" "+clean(shared))
 	}
 	return strings.Join(parts, "; ")
+}
+
+// nameAndReason returns a node's name with its address, which in a cluster is that of the server that failed.
+func (l *Locker) nameAndReason(n lockcore.NodeError) (name, reason string) {
+	name = n.Node
+	server := node.ServerOf(n.Err)
+	reason = strings.TrimPrefix(strings.TrimPrefix(n.Error(), name+" ("+server+"): "), name+": ")
+	known := slices.IndexFunc(l.nodes, func(one *node.Node) bool { return one.Name() == name })
+	if server == "" && known >= 0 {
+		server = l.nodes[known].Addr()
+	}
+	if server != "" {
+		name += " (" + server + ")"
+	}
+	return name, reason
 }

@@ -117,7 +117,7 @@ func (l *Locker) checkIndependent(ctx context.Context) error {
 	}
 	for _, p := range l.Check(ctx) {
 		if p.Unfit {
-			return exit.Usagef("%s", text.Escaped(l.secrets.Redact(p.String())))
+			return exit.Usagef("%s", l.reasons([]lockcore.NodeError{{Node: p.Node, Err: errors.New(p.Text)}}))
 		}
 	}
 	return ctx.Err()
