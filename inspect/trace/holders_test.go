@@ -208,7 +208,8 @@ func TestFinishedLocksAreDroppedFirst(t *testing.T) {
 
 func TestSamplesDropFinishedOrdersAfterTenMinutes(t *testing.T) {
 	r := New(Config{})
-	sample(t, r, 1, "0 1 SET lock:order:99999 $A NX EX 3600; 10 2 SET k $B NX EX 30; 20 2 DEL k; 30 4 SET lock:order:88888 $1 NX EX 30; 40 5 SET lock:order:77777 $2 NX")
+	sample(t, r, 1, "0 1 SET lock:order:99999 $A NX EX 3600; 10 2 SET k $B NX EX 30; 20 2 DEL k;"+
+		"30 4 SET lock:order:88888 $1 NX EX 30; 40 5 SET lock:order:77777 $2 NX")
 	sample(t, r, 3, every(1, 1000, 2999, "3 SET lock:order:# $C NX EX 30", "3 DEL lock:order:#"))
 	sample(t, r, 500, "")
 	if n := r.LockCount(); n < 2000 {

@@ -193,7 +193,7 @@ func heapInUse() int64 {
 	return int64(stats.HeapAlloc)
 }
 
-// The tables of keys fill within half an hour, at 5 new keys a second. The log then has between one and two generations of them.
+// The tables of keys reach their size within half an hour, at 5 new keys a second.
 func TestMemoryIsLevelAfterAnHourOfTracing(t *testing.T) {
 	if os.Getenv("DLOCK_SOAK") == "" {
 		t.Skip("simulates 90 minutes; set DLOCK_SOAK")
