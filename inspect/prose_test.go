@@ -40,7 +40,7 @@ var proseAllowed = map[string]int{
 	"ui/settings/tomlrepair.go":           1,
 	// An error of the lock core, which names no option or address. These may only shrink.
 	"ui/cli/internal/cmdutil/completeness.go": 1,
-	"ui/cli/internal/lockcmd/failure.go":      3,
+	"ui/cli/internal/lockcmd/failure.go":      2,
 	"ui/cli/internal/lockcmd/locker.go":       1,
 	"ui/tui/internal/lockview/empty.go":       1,
 }
