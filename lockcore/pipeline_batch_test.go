@@ -65,12 +65,13 @@ func (n *stillNode) answers(calls []*call) []string {
 	return out
 }
 
-// withFence writes out the fencing token of a grant, which only the fast path abbreviates.
+// withFence writes out a grant, which only the fast path abbreviates.
 func withFence(c *call, reply string) string {
-	if rest, ok := strings.CutPrefix(reply, fmt.Sprint("1 ", exactlyLeast, " ")); ok && c.script == acquireScript {
-		return fmt.Sprint("1 ", c.numbers[0], " ", rest)
+	if c.script != acquireScript || !strings.HasPrefix(reply, grantedAsAsked) {
+		return reply
 	}
-	return reply
+	v := c.vote(reply)
+	return fmt.Sprintf("%d %d %d %d %d %s", v.verdict, v.fence, v.left.Milliseconds(), v.ahead, v.longest.Milliseconds(), v.found)
 }
 
 // The fast path compares a counter with the requested token as text.

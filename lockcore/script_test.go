@@ -518,6 +518,9 @@ func (n *scriptNode) check(t *rapid.T) {
 			}
 			life := life.Draw(t, "life")
 			got := n.run(t, "acquire", 2, c.token, least, life, ttl, window, channel(c))
+			if got == "1 -1" {
+				got = fmt.Sprintf("1 -1 -1 0 %d ", ttl)
+			}
 			if rest, asAsked := strings.CutPrefix(got, "1 -1 "); asAsked {
 				got = fmt.Sprint("1 ", least, " ", rest)
 			}

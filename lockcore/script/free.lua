@@ -14,8 +14,8 @@ if votes and (QUIET or redis.call('EXISTS', QUEUE, WAIT) == 0) then
     next = wanted > 0 and (wanted >= latest - 3659000000 or LIFE == '0') and least
   elseif stored.err then
     next = false
-  -- Numbers with as many digits compare as their texts do.
-  elseif not (stored < least and string.match(stored, '^[1-9]%d*() 0%d*$') == #least + 1) then
+  -- Numbers with as many digits compare as their texts do. %d would call the C library for each.
+  elseif not (stored < least and string.match(stored, '^[1-9][0-9]*() 0[0-9]*$') == #least + 1) then
     local digits, since = string.match(stored, '^([1-9]%d*) (%d)%d*$')
     local fence = tonumber(digits or '')
     if since ~= '0' then
