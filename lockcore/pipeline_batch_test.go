@@ -107,6 +107,27 @@ func TestTheFastPathReadsCountersAsTheFullScriptDoes(t *testing.T) {
 	}
 }
 
+// The fast path compares a marker's longest TTL with the requested one as text.
+func TestTheFastPathReadsMarkersAsTheFullScriptDoes(t *testing.T) {
+	n := newStillNode(t, 1)
+	full := lockScript([]string{"token", "least"}, 4, prelude{always: []string{"floor"}}, "common", "gap", "acquire")
+	for _, marker := range []string{"", "x", "0 1000 run", "0 1000 ", "0 100 run", "0 10000 run", "0 01000 run", "0 100 0 run", "10 1000 run", "00 1000 run"} {
+		outcome := func(script *luaScript) string {
+			n.FlushAll()
+			n.SetTime(fenceEpoch)
+			e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "lock:node", "lock:a", Token{Ticket: 1, Owner: "o"}, "")
+			if marker != "" {
+				_ = n.Set(e.terms.marker, marker)
+			}
+			return fmt.Sprintf("%q\n%s", n.answers([]*call{e.call(script, 7)}), n.contents())
+		}
+		fast, want := outcome(acquireScript), outcome(full)
+		if fast != want {
+			t.Errorf("marker %q:\n%s\nwant\n%s", marker, fast, want)
+		}
+	}
+}
+
 // contents is all that the server stores.
 func (n *stillNode) contents() string {
 	all := n.Dump()
