@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
+	"dlock/lockcore/locktest/port"
 )
 
 // StartServer starts a redis-server on an address of this machine where no lab
@@ -22,9 +23,9 @@ func StartServer(t testing.TB, addr string, args ...string) {
 	if err != nil {
 		t.Skipf("nothing can listen on %s here: %v", addr, err)
 	}
-	_ = free.Close()
-	host, port, _ := net.SplitHostPort(addr)
-	runServer(t, append([]string{"--bind", host, "--port", port, "--dir", t.TempDir(), "--save", ""}, args...)...)
+	port.CloseListener(free)
+	host, number, _ := net.SplitHostPort(addr)
+	runServer(t, append([]string{"--bind", host, "--port", number, "--dir", t.TempDir(), "--save", ""}, args...)...)
 	c := ClientAt(t, addr)
 	Eventually(t, "the server on "+addr+" to answer", func() bool {
 		var reply redis.Error // usually NOAUTH

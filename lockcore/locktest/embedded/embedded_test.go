@@ -7,6 +7,8 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
+	"sync"
 	"testing"
 	"time"
 
@@ -152,5 +154,33 @@ func TestKillLetsRunningCommandsEnd(t *testing.T) {
 	e.Kill()
 	if !<-had {
 		t.Error("the server was gone before the command ended")
+	}
+}
+
+// Between fork and exec, each child process has a copy of the server's listener.
+func TestKillFreesThePortWhileProgramsAreStarted(t *testing.T) {
+	program, err := exec.LookPath("true")
+	if err != nil {
+		t.Skip(err)
+	}
+	var starters sync.WaitGroup
+	t.Cleanup(starters.Wait)
+	for range 2 {
+		starters.Go(func() {
+			for t.Context().Err() == nil {
+				_ = exec.Command(program).Run()
+			}
+		})
+	}
+	e, _ := start(t)
+	for i := range 200 {
+		e.Kill()
+		if conn, err := net.Dial("tcp", port.Addr(e.config.Port)); err == nil {
+			_ = conn.Close()
+			t.Fatalf("after kill %d, the port accepts a connection", i)
+		}
+		if err := e.Start(t.Context(), false); err != nil {
+			t.Fatalf("after kill %d: %v", i, err)
+		}
 	}
 }

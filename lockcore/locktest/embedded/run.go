@@ -6,6 +6,8 @@ import (
 	"time"
 
 	redisserver "github.com/alicebob/miniredis/v2/server"
+
+	"dlock/lockcore/locktest/port"
 )
 
 // run is the time from a start to the next kill.
@@ -28,7 +30,7 @@ type run struct {
 // kill ends the run and returns when none of its connections is left.
 func (r *run) kill() {
 	close(r.over)
-	r.listener.Close()
+	port.CloseListener(r.listener)
 	r.commands.breakDown()
 	r.replies.breakDown()
 

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"strconv"
 	"time"
 )
@@ -70,7 +71,7 @@ func Reserve() (*Port, error) {
 			last = err
 			continue
 		}
-		probe.Close()
+		CloseListener(probe)
 		return &Port{Number: number, mark: mark}, nil
 	}
 	return nil, fmt.Errorf("no free port between %d and %d on %s: %w", firstPort, lastPort, Host, last)
@@ -78,6 +79,24 @@ func Reserve() (*Port, error) {
 
 // Release gives the port back. It may be called more than once.
 func (p *Port) Release() { p.mark.Close() }
+
+// CloseListener closes a TCP listener, and waits until its port refuses connections and can be bound again.
+// Close alone does not ensure that: if another goroutine is starting a program, the child process has
+// a copy of the listener between fork and exec.
+func CloseListener(l net.Listener) {
+	_ = l.Close()
+	if runtime.GOOS == "windows" { // which does not fork, and takes seconds to refuse a connection
+		return
+	}
+	conn, err := net.DialTimeout("tcp", l.Addr().String(), lingering)
+	if err != nil {
+		return
+	}
+	// Nobody accepts this connection. It is reset when the last copy of the listener is closed.
+	_ = conn.SetReadDeadline(time.Now().Add(lingering))
+	_, _ = conn.Read(make([]byte, 1))
+	_ = conn.Close()
+}
 
 // Take reserves a port and has start listen there. It tries another port after [ErrTaken].
 func Take(start func(number int) error) (p *Port, err error) {
