@@ -21,10 +21,11 @@ const Host = "127.0.0.1"
 // The ports of nodes lie below the range from which systems pick the ports of
 // outgoing connections, and so do those on which the nodes of a cluster speak to
 // each other, which are higher by 10000. Otherwise a client's connection could
-// take the port of a node that is down, and the node could not come back.
+// take the port of a node that is down, and the node could not come back. For the
+// same reason the range ends where the cluster bus ports begin.
 const (
 	firstPort = 11000
-	lastPort  = 21999
+	lastPort  = 20999
 )
 
 const (
