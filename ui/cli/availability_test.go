@@ -150,7 +150,7 @@ func TestDoctorPromisesAQuarantineOnlyAmongSeveralNodes(t *testing.T) {
 
 func TestSuggestedCommandsGoToTheSameNodes(t *testing.T) {
 	t.Parallel()
-	addr := closedAddr(t)
+	addr := labtest.FreeAddr(t)
 	url := "redis://" + addr
 	ls := func(args ...string) ending { // only a terminal gets a suggestion
 		fake := &fakeInspector{snapshot: picture(1, nil)}

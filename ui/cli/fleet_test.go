@@ -13,6 +13,7 @@ import (
 
 	"github.com/alicebob/miniredis/v2"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/tui"
 )
@@ -20,7 +21,7 @@ import (
 // deployed starts eu, which is read-only, and us, each with a password of its own. The
 // profiles down and gone have no server, and denied and barred no password.
 func deployed(t *testing.T) (env []string, eu, us *miniredis.Miniredis) {
-	config := fmt.Sprintf("[profile.bare]\n[profile.down]\nnodes = ['redis://%s']\n[profile.gone]\nnodes = ['redis://%[1]s']\n", closedAddr(t))
+	config := fmt.Sprintf("[profile.bare]\n[profile.down]\nnodes = ['redis://%s']\n[profile.gone]\nnodes = ['redis://%[1]s']\n", labtest.FreeAddr(t))
 	start := func(name string) *miniredis.Miniredis {
 		m := miniredis.RunT(t)
 		m.RequireAuth("secret-" + name)
@@ -83,7 +84,7 @@ func TestFleetCommands(t *testing.T) {
 		{"us,eu acquire x", 2, `one deployment`},
 		{"eu,bare ls", 2, `bare has no nodes`},
 		{"eu, ls", 2, `no such profile`},
-		{"eu,us ls --node redis://" + closedAddr(t), 2, `remove --node`},
+		{"eu,us ls --node redis://" + labtest.FreeAddr(t), 2, `remove --node`},
 	} {
 		wantPrinted(t, invocation{args: strings.Fields("--profile " + c.line), env: env}.run(t), c.code, c.pattern)
 	}

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"io"
-	"net"
 	"strings"
 	"sync"
 	"testing"
@@ -224,17 +223,6 @@ func wantSentence(t *testing.T, e ending, words ...string) {
 			t.Errorf("stderr does not say %q: %q", w, e.err)
 		}
 	}
-}
-
-// closedAddr is an address at which nothing listens any more.
-func closedAddr(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func newRedactor(urls []string, password string) node.Secrets {

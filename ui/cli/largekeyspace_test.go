@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 )
 
@@ -18,7 +19,7 @@ func TestWatchExplainsALongFirstScan(t *testing.T) {
 		}
 		return nil
 	}}
-	e := invocation{args: []string{"watch", "--node", "redis://" + closedAddr(t)}, fake: fake, outTTY: true}.run(t)
+	e := invocation{args: []string{"watch", "--node", "redis://" + labtest.FreeAddr(t)}, fake: fake, outTTY: true}.run(t)
 	for _, want := range []string{"0 locks found so far", "not reported as", "the first scan is complete"} {
 		if strings.Count(e.err, want) != 1 {
 			t.Errorf("want %q once: %s", want, e.err)

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/creack/pty"
+
+	"dlock/demo/lab/labtest"
 )
 
 // askpassChild is set in a process that runs the command line on its terminal.
@@ -23,7 +25,7 @@ func TestAskpassChild(t *testing.T) {
 		t.Skip("is run by another test")
 	}
 	var errs bytes.Buffer
-	p := newProgram([]string{"DLOCK_NODES=redis://" + closedAddr(t)}, strings.NewReader(""), &errs, &errs)
+	p := newProgram([]string{"DLOCK_NODES=redis://" + labtest.FreeAddr(t)}, strings.NewReader(""), &errs, &errs)
 	code := p.main(context.Background(), []string{"ls", "--askpass"})
 	fmt.Printf("code %d, %d bytes, %s", code, len(p.Settings.Password), errs.String())
 }

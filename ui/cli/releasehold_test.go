@@ -252,7 +252,7 @@ func TestAHandoverWithANodeDownIsNotReportedAsUnreachable(t *testing.T) {
 	t.Parallel()
 	s, up := newSite(t, lab.Process, 3), []int{1, 2}
 	s.do(up, "SET", "lock:a", "1")
-	s.urls[2] = "redis://" + closedAddr(t)
+	s.urls[2] = "redis://" + labtest.FreeAddr(t)
 	questions := 0
 	e := prompted(t, []string{"DLOCK_NODES=" + strings.Join(s.urls, ","), "DLOCK_AUDIT=none"}, []string{"release", "lock:a"}, func() bool {
 		s.do(up, "SET", "lock:a", "1")

@@ -76,7 +76,7 @@ func noneIsPrinted(t *testing.T, password, echo, blurt, wrong string) {
 	audit, debug := filepath.Join(state, "audit"), filepath.Join(state, "debug")
 	escaped := url.QueryEscape(password)
 	userinfo := url.UserPassword("", password).String()
-	nobody := closedAddr(t)
+	nobody := labtest.FreeAddr(t)
 	raws := map[string][]string{}
 	for name, addr := range map[string]string{"echo": echo, "blurt": blurt, "wrong": wrong, "nobody": nobody} {
 		raws[name] = []string{

@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +18,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/lockcore/locktest/port"
 )
 
 // Flavor is a server program. A test that lacks it is skipped, or fails if DLOCK_REQUIRE_MARIADB or DLOCK_REQUIRE_MYSQL is 1.
@@ -39,6 +40,7 @@ type Server struct {
 	// Dir has the socket, and the data in its folder data.
 	Dir string
 
+	port     *port.Port
 	guardian *exec.Cmd
 	lifeline io.Closer
 }
@@ -75,6 +77,7 @@ func Start(t testing.TB, flavor Flavor, args ...string) *Server {
 func (s *Server) Kill() {
 	_ = s.lifeline.Close()
 	_ = s.guardian.Wait()
+	s.port.Release()
 }
 
 func need(t testing.TB, flavor Flavor) {
@@ -139,15 +142,13 @@ func start(flavor Flavor, args ...string) (*Server, error) {
 }
 
 func (s *Server) run(command []string) error {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
+	var err error
+	if s.port, err = port.Reserve(); err != nil {
 		return err
 	}
-	s.Addr = free.Addr().String()
-	_ = free.Close()
-	_, port, _ := net.SplitHostPort(s.Addr)
+	s.Addr = port.Addr(s.port.Number)
 	s.guardian = exec.Command("sh", slices.Concat([]string{"-c", guardian, s.Dir}, command,
-		[]string{"--bind-address=127.0.0.1", "--port=" + port, "--socket=" + s.Dir + "/socket", "--max-connections=500"})...)
+		[]string{"--bind-address=" + port.Host, "--port=" + strconv.Itoa(s.port.Number), "--socket=" + s.Dir + "/socket", "--max-connections=500"})...)
 	if s.lifeline, err = s.guardian.StdinPipe(); err != nil {
 		return err
 	}
