@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
@@ -262,6 +264,32 @@ func TestAClientThatDoesNotQueueIsNoticed(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A node that grants nothing to the holders must not keep the gaps going.
+func TestGapsAreCountedOnANodeThatTheHolderLacks(t *testing.T) {
+	t.Parallel()
+	played(t, 3, 3*time.Second, func(t *testing.T, b *bubble) {
+		const wait = "lock:wait:{lock:job}"
+		for _, n := range b.nodes {
+			n.redis.HSet(wait, "shared", fmt.Sprintf("shared %d 0 5", time.Now().Add(time.Hour).UnixMilli()))
+			n.redis.SetTTL(wait, time.Hour)
+		}
+		if err := b.nodes[2].redis.Set("lock:job", uuid.NewString()+"/1/other:1"); err != nil {
+			t.Fatal(err)
+		}
+		c := b.actor(0)
+		defer c.close()
+		for range 150 { // one release in four leaves a gap
+			c.take("job", time.Minute).release()
+		}
+		for i, n := range b.nodes {
+			record := n.redis.HGet(wait, "shared")
+			if record != "" && !strings.HasSuffix(record, " 0") {
+				t.Errorf("node %d still asks for gaps: %q", i, record)
+			}
+		}
+	})
 }
 
 // gap makes a gap as a release does, of a client that sends nothing more.

@@ -290,17 +290,22 @@ func (m *nodeModel) tell() string {
 
 func (m *nodeModel) release(c contender, fence int64, late bool, gap int) string {
 	m.leave(c, fence, late)
+	if m.holder != c.token {
+		delete(m.waiters, c.token)
+	}
+	leavesGap := gap == 1 || gap == 2 && len(m.waiters) > 0
+	if leavesGap {
+		_, gaps := m.gap()
+		m.shared = &sharing{open: true, gaps: max(gaps-1, 0)}
+	}
 	if m.holder == c.token {
 		m.holder = ""
-		if gap == 1 || gap == 2 && len(m.waiters) > 0 {
-			_, gaps := m.gap()
-			m.shared = &sharing{open: true, gaps: max(gaps-1, 0)}
+		if leavesGap {
 			return "1 -1 "
 		}
 		m.serve(1 << 62)
 		return "1 0 "
 	}
-	delete(m.waiters, c.token)
 	if m.holder == "" {
 		if open, _ := m.gap(); open {
 			return "0 -1 "

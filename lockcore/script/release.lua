@@ -23,15 +23,22 @@ local holder = holder_of()
 if holder == token then
   -- Whoever holds it is not queued for it: the grant saw to that.
   redis.call('DEL', LOCK)
-  if gap == '1' or gap == '2' and redis.call('EXISTS', QUEUE) == 1 then
-    local _, _, gaps = gap_left()
-    share(gaps > 1 and LATELY or GAP, now() + GAP, math.max(gaps - 1, 0))
+else
+  leave_queue(token)
+end
+-- A node that lacks our entry counts the gap too, or it would ask for more of them
+-- after the other nodes have stopped.
+if gap == '1' or gap == '2' and redis.call('EXISTS', QUEUE) == 1 then
+  local _, _, gaps = gap_left()
+  share(gaps > 1 and LATELY or GAP, now() + GAP, math.max(gaps - 1, 0))
+  if holder == token then
     return '1 ' .. GAP .. ' '
   end
+end
+if holder == token then
   serve(math.huge)
   return '1 0 '
 end
-leave_queue(token)
 if not holder then
   local left = gap_left()
   if left == 0 then
