@@ -51,6 +51,7 @@ type history struct {
 	lab   *lab.Lab
 	admin []*redis.Client
 	lasts time.Duration
+	torn  sync.Map // of tornQueue
 }
 
 // Whatever goes wrong with real servers, within what is promised for: no two
@@ -199,6 +200,9 @@ func (h *history) leftovers() []string {
 		}
 		for _, k := range keys {
 			if k == "lock:node" || strings.HasPrefix(k, "lock:fence:") {
+				continue
+			}
+			if _, isTorn := h.torn.Load(tornQueue{i, k}); isTorn && c.PTTL(background, k).Val() == -1 {
 				continue
 			}
 			if strings.HasPrefix(k, "lock:wait:") {

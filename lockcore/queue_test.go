@@ -327,6 +327,21 @@ func TestADeadWaiterHoldsNobodyUp(t *testing.T) {
 	})
 }
 
+// Redis can restore a queue without its TTL and its waiter's record, see tornQueue.
+func TestAQueueWithoutATTLIsRemovedByTheNextAcquisition(t *testing.T) {
+	onEach(t, 1, func(t *testing.T, d *deployment) {
+		d.do([]int{0}, "ZADD", queueKey("lock:job"), 1, uuid.NewString()+"/1/dead:1")
+		k, err := d.locker().TryAcquire(background, "job")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := k.Release(background); err != nil {
+			t.Error(err)
+		}
+		d.nothingLeft("lock:job")
+	})
+}
+
 // Whoever comes later does not get past those who wait, even when the lock is
 // free at that moment because its holder, a foreign client, just deleted it.
 func TestANewcomerDoesNotOvertakeTheQueue(t *testing.T) {

@@ -1,6 +1,7 @@
 package lockcore_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math"
@@ -8,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -222,6 +224,30 @@ func TestRandomSchedulesWithSnapshots(t *testing.T) {
 	}
 }
 
+// tornQueue is a queue that may have no TTL, because a node's append-only file was cut between a script's
+// ZADD and its PEXPIREAT. Redis skips that half of a transaction when it starts, but leaves it in the file,
+// and runs it at the next start as part of the transaction that follows. No script can prevent that; the
+// next acquisition removes the queue (TestAQueueWithoutATTLIsRemovedByTheNextAcquisition).
+type tornQueue struct {
+	node int
+	key  string
+}
+
+var queueWrite = regexp.MustCompile(`\r\nZADD\r\n\$\d+\r\n(lock:queue:\S+)\r\n`)
+
+// noteTornQueues records the queues of the unfinished transaction at the end of node i's append-only file.
+func (h *history) noteTornQueues(i int, file string) error {
+	commands, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	unfinished := commands[max(0, bytes.LastIndex(commands, []byte("\r\nEXEC\r\n"))):]
+	for _, match := range queueWrite.FindAllSubmatch(unfinished, -1) {
+		h.torn.Store(tornQueue{i, string(match[1])}, true)
+	}
+	return nil
+}
+
 // restartFromSnapshot kills node i and starts it with the data of an earlier moment, by
 // cutting its append-only file. share, from 0 to 1, selects the age. It returns when the
 // node votes again.
@@ -243,6 +269,9 @@ func (h *history) restartFromSnapshot(i int, share float64, down time.Duration) 
 	// From the last few commands to all of them, each order of magnitude equally often.
 	lost := int64(math.Pow(float64(info.Size()), 0.4+0.6*share))
 	if err := os.Truncate(file, info.Size()-lost); err != nil {
+		return err
+	}
+	if err := h.noteTornQueues(i, file); err != nil {
 		return err
 	}
 	h.pause(down)
