@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 	"pgregory.net/rapid"
 
+	"dlock/lockcore/locktest/port"
 	"dlock/lockcore/node"
 )
 
@@ -23,9 +24,24 @@ type stillNode struct {
 	pipeliner *pipeliner
 }
 
+// asTaken marks miniredis's failure to listen as one that package port retries.
+func asTaken(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", port.ErrTaken, err)
+}
+
 func newStillNode(t *testing.T, bundled int) *stillNode {
 	t.Helper()
-	redis := miniredis.RunT(t)
+	redis := miniredis.NewMiniRedis()
+	// A reserved port, since a test closes the server and starts it again.
+	reserved, err := port.Take(func(number int) error { return asTaken(redis.StartAddr(port.Addr(number))) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(reserved.Release)
+	t.Cleanup(redis.Close)
 	redis.SetTime(fenceEpoch) // when small fencing tokens were current
 	n, err := node.Open("redis://"+redis.Addr(), node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {

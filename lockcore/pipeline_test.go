@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"dlock/lockcore/locktest/port"
 )
 
 func TestWhenALaneStartsAnotherPipeline(t *testing.T) {
@@ -116,7 +118,7 @@ func TestOnlyAnswersTellTheRoundTrip(t *testing.T) {
 	if n.pipeliner.rtt != 0 {
 		t.Errorf("%v from a node that is down", n.pipeliner.rtt)
 	}
-	if err := n.Restart(); err != nil {
+	if err := port.WhenFree(t.Context(), func() error { return asTaken(n.Restart()) }); err != nil {
 		t.Fatal(err)
 	}
 	ask()

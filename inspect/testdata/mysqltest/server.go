@@ -69,6 +69,7 @@ func Start(t testing.TB, flavor Flavor, args ...string) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(s.port.Release) // not in Kill, after which a test expects that nothing answers
 	t.Cleanup(s.Kill)
 	return s
 }
@@ -77,7 +78,6 @@ func Start(t testing.TB, flavor Flavor, args ...string) *Server {
 func (s *Server) Kill() {
 	_ = s.lifeline.Close()
 	_ = s.guardian.Wait()
-	s.port.Release()
 }
 
 func need(t testing.TB, flavor Flavor) {
