@@ -13,7 +13,8 @@
 -- Asking twice with one token answers the same grant, so that a lost reply
 -- does not turn the caller's own key into somebody else's.
 --
--- free.lua has done this already where the lock is free and nobody waits.
+-- free.lua has done this already where the lock is free and nobody waits. Its answer may
+-- end after the fence, see as_asked in votes.lua.
 local out, longest = quarantine()
 if out < 0 then
   if redis.call('EXISTS', MARKER) == 1 then
