@@ -267,7 +267,7 @@ func TestAClientThatDoesNotQueueIsNoticed(t *testing.T) {
 }
 
 // A node that grants nothing to the holders must not keep the gaps going.
-func TestGapsAreCountedOnANodeThatTheHolderLacks(t *testing.T) {
+func TestGapsAreCountedOnANodeWithoutTheHoldersEntry(t *testing.T) {
 	t.Parallel()
 	played(t, 3, 3*time.Second, func(t *testing.T, b *bubble) {
 		const wait = "lock:wait:{lock:job}"

@@ -296,7 +296,7 @@ func (m *nodeModel) release(c contender, fence int64, late bool, gap int) string
 	leavesGap := gap == 1 || gap == 2 && len(m.waiters) > 0
 	if leavesGap {
 		_, gaps := m.gap()
-		m.shared = &sharing{open: true, gaps: max(gaps-1, 0)}
+		m.shared = &sharing{open: m.holder == "" || m.holder == c.token, gaps: max(gaps-1, 0)}
 	}
 	if m.holder == c.token {
 		m.holder = ""

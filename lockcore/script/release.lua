@@ -27,10 +27,11 @@ else
   leave_queue(token)
 end
 -- A node that lacks our entry counts the gap too, or it would ask for more of them
--- after the other nodes have stopped.
+-- after the other nodes have stopped. It opens the gap unless another client has the lock.
 if gap == '1' or gap == '2' and redis.call('EXISTS', QUEUE) == 1 then
   local _, _, gaps = gap_left()
-  share(gaps > 1 and LATELY or GAP, now() + GAP, math.max(gaps - 1, 0))
+  local is_free = not holder or holder == token
+  share(gaps > 1 and LATELY or GAP, is_free and now() + GAP or 0, math.max(gaps - 1, 0))
   if holder == token then
     return '1 ' .. GAP .. ' '
   end
