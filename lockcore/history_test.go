@@ -51,7 +51,7 @@ type history struct {
 	lab   *lab.Lab
 	admin []*redis.Client
 	lasts time.Duration
-	torn  sync.Map // of tornQueue
+	torn  sync.Map // of tornWaiter
 }
 
 // Whatever goes wrong with real servers, within what is promised for: no two
@@ -199,10 +199,7 @@ func (h *history) leftovers() []string {
 			return []string{err.Error()}
 		}
 		for _, k := range keys {
-			if k == "lock:node" || strings.HasPrefix(k, "lock:fence:") {
-				continue
-			}
-			if _, isTorn := h.torn.Load(tornQueue{i, k}); isTorn && c.PTTL(background, k).Val() == -1 {
+			if k == "lock:node" || strings.HasPrefix(k, "lock:fence:") || h.isTornQueue(i, k) {
 				continue
 			}
 			if strings.HasPrefix(k, "lock:wait:") {

@@ -327,7 +327,7 @@ func TestADeadWaiterHoldsNobodyUp(t *testing.T) {
 	})
 }
 
-// Redis can restore a queue without its TTL and its waiter's record, see tornQueue.
+// Redis can restore a queue without its TTL and its waiter's record, see tornWaiter.
 func TestAQueueWithoutATTLIsRemovedByTheNextAcquisition(t *testing.T) {
 	onEach(t, 1, func(t *testing.T, d *deployment) {
 		d.do([]int{0}, "ZADD", queueKey("lock:job"), 1, uuid.NewString()+"/1/dead:1")

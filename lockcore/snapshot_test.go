@@ -224,28 +224,40 @@ func TestRandomSchedulesWithSnapshots(t *testing.T) {
 	}
 }
 
-// tornQueue is a queue that may have no TTL, because a node's append-only file was cut between a script's
-// ZADD and its PEXPIREAT. Redis skips that half of a transaction when it starts, but leaves it in the file,
-// and runs it at the next start as part of the transaction that follows. No script can prevent that; the
-// next acquisition removes the queue (TestAQueueWithoutATTLIsRemovedByTheNextAcquisition).
-type tornQueue struct {
-	node int
-	key  string
+// tornWaiter is a token whose ZADD was in the unfinished transaction at which a node's append-only file was cut.
+// Redis skips that half of a transaction when it starts, but leaves it in the file, and runs it at the next
+// start as part of the transaction that follows. The queue then has no TTL if the PEXPIREAT was cut off. No script
+// can prevent that; the next acquisition removes the queue (TestAQueueWithoutATTLIsRemovedByTheNextAcquisition).
+type tornWaiter struct {
+	node  int
+	token string
 }
 
-var queueWrite = regexp.MustCompile(`\r\nZADD\r\n\$\d+\r\n(lock:queue:\S+)\r\n`)
+// queueWrite matches ZADD with its key, score and member.
+var queueWrite = regexp.MustCompile(`\r\nZADD\r\n(?:\$\d+\r\n\S+\r\n){2}\$\d+\r\n([^\r]+)\r\n`)
 
-// noteTornQueues records the queues of the unfinished transaction at the end of node i's append-only file.
-func (h *history) noteTornQueues(i int, file string) error {
+// noteTornWaiters records the waiters of the unfinished transaction at the end of node i's append-only file.
+func (h *history) noteTornWaiters(i int, file string) error {
 	commands, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
 	unfinished := commands[max(0, bytes.LastIndex(commands, []byte("\r\nEXEC\r\n"))):]
 	for _, match := range queueWrite.FindAllSubmatch(unfinished, -1) {
-		h.torn.Store(tornQueue{i, string(match[1])}, true)
+		h.torn.Store(tornWaiter{i, string(match[1])}, true)
 	}
 	return nil
+}
+
+// isTornQueue reports whether a key on node i is a queue without a TTL that has only torn waiters.
+func (h *history) isTornQueue(i int, key string) bool {
+	tokens := h.admin[i].ZRange(background, key, 0, -1).Val()
+	for _, token := range tokens {
+		if _, isTorn := h.torn.Load(tornWaiter{i, token}); !isTorn {
+			return false
+		}
+	}
+	return len(tokens) > 0 && h.admin[i].PTTL(background, key).Val() == -1
 }
 
 // restartFromSnapshot kills node i and starts it with the data of an earlier moment, by
@@ -271,7 +283,7 @@ func (h *history) restartFromSnapshot(i int, share float64, down time.Duration) 
 	if err := os.Truncate(file, info.Size()-lost); err != nil {
 		return err
 	}
-	if err := h.noteTornQueues(i, file); err != nil {
+	if err := h.noteTornWaiters(i, file); err != nil {
 		return err
 	}
 	h.pause(down)
