@@ -161,6 +161,7 @@ func (s *Server) run(command []string) error {
 		log, _ := os.ReadFile(s.Dir + "/log")
 		if time.Now().After(deadline) || strings.Contains(string(log), "Aborting") {
 			s.Kill()
+			s.port.Release()
 			return errors.New(string(log))
 		}
 	}
