@@ -164,14 +164,17 @@ func TestAFencingTokenIsStoredOnAQuorum(t *testing.T) {
 func TestATokenCountsForOneEpochOnly(t *testing.T) {
 	t.Parallel()
 	// The pauses between attempts are random, so the late reply comes at several moments.
+	// In one pass of 50, none of them shows the mutation.
 	noticed := 0
-	for late := 250 * time.Millisecond; late < time.Second; late += 125 * time.Millisecond {
-		for _, what := range lateNews(t, late, nil) {
-			t.Errorf("%v late: %s", late, what)
-		}
-		if bad := lateNews(t, late, lockcore.Mutations["no epoch"]); strings.Contains(strings.Join(bad, "\n"), "before the end of") {
-			t.Logf("without epochs, %v late: %s", late, bad[0])
-			noticed++
+	for pass := 0; pass < 5 && noticed == 0; pass++ {
+		for late := 250 * time.Millisecond; late < time.Second; late += 125 * time.Millisecond {
+			for _, what := range lateNews(t, late, nil) {
+				t.Errorf("%v late: %s", late, what)
+			}
+			if bad := lateNews(t, late, lockcore.Mutations["no epoch"]); strings.Contains(strings.Join(bad, "\n"), "before the end of") {
+				t.Logf("without epochs, %v late: %s", late, bad[0])
+				noticed++
+			}
 		}
 	}
 	if noticed == 0 {
