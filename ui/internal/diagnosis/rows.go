@@ -135,7 +135,7 @@ type RowList struct {
 // RowLine describes a row. Acquired and Expires are relative if the time has a zone, and else as stored.
 type RowLine struct{ Key, Holder, Acquired, Expires text.Safe }
 
-// RowList lists the first rows of each table. There must be some.
+// RowList lists the oldest and newest rows of each table. There must be some.
 func (s *Survey) RowList(w Writer) RowList {
 	const mostLines, fewestOfEach = 20, 3
 	all := s.Rows.Suspects()
@@ -146,7 +146,7 @@ func (s *Survey) RowList(w Writer) RowList {
 		each = max(each, mostLines/len(tables))
 	}
 	for _, t := range tables[:min(len(tables), mostLines)] {
-		for _, row := range t.Rows[:min(len(t.Rows), each)] {
+		for _, row := range oldestAndNewest(t.Rows, each) {
 			line := RowLine{Key: w.Voice.Key(row.Key), Holder: cmp.Or(words.Name(row.Holder), "unknown")}
 			line.Acquired, line.Expires = toSeconds(row.Since), rowExpiry(row)
 			if row.Age != nil {
@@ -161,6 +161,14 @@ func (s *Survey) RowList(w Writer) RowList {
 		Lead:   "If one of these belongs to the work that is stuck:", Commands: w.Why(all[0].Key),
 	}
 	return list
+}
+
+// oldestAndNewest returns at most n rows. The oldest alone may be leftovers that block nothing.
+func oldestAndNewest(rows []lockrows.Row, n int) []lockrows.Row {
+	if len(rows) <= n {
+		return rows
+	}
+	return slices.Concat(rows[:n-n/2], rows[len(rows)-n/2:])
 }
 
 func shortestWatch(rows []lockrows.Row) time.Duration {
@@ -235,7 +243,10 @@ func (s *Survey) rowGaps(w Writer) (gaps []Gap) {
 	}
 	full := s.tablesWhere(func(t lockrows.Table) bool { return t.Truncated })
 	if len(full) > 0 {
-		gaps = append(gaps, Gap{What: "the held rows of " + w.tableNames(full) + " after the first " + text.Count(lockrows.MostRows)})
+		gaps = append(gaps, Gap{
+			What: "further held rows of " + w.tableNames(full) + ", since a scan stops after " + text.Count(lockrows.MostRows),
+			Step: Step{Advice: "The stuck row may be among those; dlock why SCHEMA/TABLE:NAME reads any row."},
+		})
 	}
 	return append(gaps, s.otherTables())
 }

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// MostRows is how many held rows are read from one table.
+	// MostRows is how many held rows one scan of a table returns.
 	MostRows = 200
 	// longestValue bounds what is read from a column outside the primary key, in characters.
 	longestValue = 500
@@ -53,7 +53,17 @@ func newLockTable(t *table, l layout, only string) lockTable {
 }
 
 // ends has the columns that say that a job is over. Some libraries leave the lock columns set then.
-func (t lockTable) ends() columns { return t.columns.named(endColumn) }
+func (t lockTable) ends() columns {
+	return t.columns.named(endColumn).where(func(c *column) bool { return c.isTimestamp() || c.isNumber() || matches(c, epochColumn) })
+}
+
+// hasEnded is the condition that one of those columns has a time. A small number in "failed" counts attempts.
+func (s Syntax) hasEnded(c *column) string {
+	if c.isNumber() && !isTime(c) {
+		return s.identifier(c.name) + " >= " + strconv.Itoa(firstEpochSecond)
+	}
+	return s.isSet(c)
+}
 
 func (t lockTable) valueOf(r record, c *column) value {
 	if c == nil {
@@ -84,6 +94,16 @@ func (s Syntax) bounded(c *column) string {
 
 // selectHeld is the statement that reads the held rows. With known rows it reads only those, by their primary key if there is one.
 func (s Syntax) selectHeld(t lockTable, now time.Time, known []record) string {
+	return fmt.Sprintf("%s LIMIT %d", s.heldRows(t, now, known), max(MostRows, len(known)))
+}
+
+// selectNewest reads the rows that were acquired last.
+func (s Syntax) selectNewest(t lockTable, now time.Time) string {
+	since := s.tableName(t.table) + "." + s.identifier(t.since.name)
+	return fmt.Sprintf("%s AND %s IS NOT NULL ORDER BY %[2]s DESC LIMIT %d", s.heldRows(t, now, nil), since, MostRows)
+}
+
+func (s Syntax) heldRows(t lockTable, now time.Time, known []record) string {
 	var conditions []string
 	switch t.held {
 	case byFlag:
@@ -99,7 +119,7 @@ func (s Syntax) selectHeld(t lockTable, now time.Time, known []record) string {
 		conditions = append(conditions, "true")
 	}
 	for _, c := range t.ends() {
-		conditions = append(conditions, "("+s.isSet(c)+") IS NOT TRUE")
+		conditions = append(conditions, "("+s.hasEnded(c)+") IS NOT TRUE")
 	}
 	primary := t.primaryKey()
 	if len(known) > 0 && len(primary) > 0 {
@@ -111,14 +131,13 @@ func (s Syntax) selectHeld(t lockTable, now time.Time, known []record) string {
 		}
 		conditions = append(conditions, name+" = "+s.text(t.only))
 	}
-	return fmt.Sprintf("SELECT %s FROM %s WHERE %s LIMIT %d", join(t.selected, ", ", s.bounded), s.tableName(t.table),
-		strings.Join(conditions, " AND "), MostRows)
+	return fmt.Sprintf("SELECT %s FROM %s WHERE %s", join(t.selected, ", ", s.bounded), s.tableName(t.table), strings.Join(conditions, " AND "))
 }
 
 // A number counts from the Unix epoch in the largest of these units that puts it before lastEpochSecond, in the year 5138.
 var epochUnits = []time.Duration{time.Second, time.Millisecond, time.Microsecond, time.Nanosecond}
 
-const lastEpochSecond = 1e11
+const firstEpochSecond, lastEpochSecond = 946684800, 1e11
 
 // isAfter is the condition that a column has a later time. One without a zone is taken as UTC.
 func (s Syntax) isAfter(c *column, at time.Time) string {
@@ -137,7 +156,6 @@ func (s Syntax) isAfter(c *column, at time.Time) string {
 
 // instant returns the time in a column, or zero if it has no zone. Numbers before the year 2000 are durations or placeholders.
 func instant(c *column, v value) time.Time {
-	const firstEpochSecond = 946684800
 	if !v.Valid {
 		return time.Time{}
 	}

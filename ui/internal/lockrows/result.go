@@ -29,7 +29,7 @@ type Table struct {
 	// Unread says why Rows is unknown. Err is set with [Failed].
 	Unread Unread
 	Err    error
-	// Held counts the rows that were held at first. Truncated says that the scan stopped at [MostRows].
+	// Held counts the rows that were held at first. Truncated says that the scan stopped at [MostRows], to which the newest rows may be added.
 	Held      int
 	Truncated bool
 	// Rows has those of them that did not change, the oldest first.

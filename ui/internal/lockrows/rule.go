@@ -32,7 +32,7 @@ const (
 	refColumn     pattern = `._id$`
 	idColumn      pattern = `^id$`
 	anyColumn     pattern = ``
-	endColumn     pattern = `^(failed|finished|completed)_at$`
+	endColumn     pattern = `^(failed|finished|completed)(_at|_on|_time)?$`
 
 	accountColumn   pattern = `passw|e_?mail|failed_(attempts|log)|unlock_token`
 	lockedByColumn  pattern = `(^|lock\w*_)by_id$`

@@ -69,17 +69,22 @@ func TestTablesArePickedByTheirColumns(t *testing.T) {
 func TestNoUpdateWhereItCouldHideTheRow(t *testing.T) {
 	const job = "jobs id:int4 locked_by:text locked_at:timestamp "
 	for definition, want := range map[string]Veto{
-		job + "lock_version:int4 started_at:timestamp": NoVeto,
-		job + "status:text":                            HasState,
-		job + "jobState:int4":                          HasState,
-		job + "is_running:bool":                        HasState,
-		job + "claimed:bool":                           HasState,
-		job + "lock_token:text":                        HasState,
-		"locks name:text owner:text created_at:date":   HeldByRow,
-		"runs id:int4 worker:text":                     UnsureColumns,
-		"jobs- locked_by:text locked_at:timestamp":     NoPrimaryKey,
-		"jobs\x1b id:int4 locked_at:timestamp":         Unprintable,
-		`jobs id\!:int4 locked_at:timestamp`:           Unprintable,
+		job + "lock_version:int4 started_at:timestamp":  NoVeto,
+		job + "status:text":                             HasState,
+		job + "jobState:int4":                           HasState,
+		job + "is_running:bool":                         HasState,
+		job + "claimed:bool":                            HasState,
+		job + "lock_token:text":                         HasState,
+		"locks name:text owner:text created_at:date":    HeldByRow,
+		"locks name:text locked_by:text locked_at:date": HeldByRow,
+		"locks locked:bool locked_by:text":              HeldByRow,
+		"locks expires_at:date owner:text":              HeldByRow,
+		"locks name:text locked:bool":                   NoVeto,
+		"locks name:text expires_at:date":               NoVeto,
+		"runs id:int4 worker:text":                      UnsureColumns,
+		"jobs- locked_by:text locked_at:timestamp":      NoPrimaryKey,
+		"jobs\x1b id:int4 locked_at:timestamp":          Unprintable,
+		`jobs id\!:int4 locked_at:timestamp`:            Unprintable,
 	} {
 		got := namedTable(tableOf(definition), "").veto()
 		if got != want {

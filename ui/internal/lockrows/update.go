@@ -42,7 +42,7 @@ func (t lockTable) veto() Veto {
 	switch {
 	case t.columns.first(stateColumn) != nil, t.held != byExpiry && slices.ContainsFunc(others, mayKeepLock):
 		return HasState
-	case t.held == byExistence, t.held == byValue && !t.marker().canBeCleared():
+	case t.dedicated && !t.hasFreeRows(), t.held == byValue && !t.marker().canBeCleared():
 		return HeldByRow
 	case t.held == byValue && slices.ContainsFunc(t.lockColumns(), func(c *column) bool { return !c.canBeCleared() }):
 		return HasState
@@ -54,6 +54,11 @@ func (t lockTable) veto() Veto {
 		return Unprintable
 	}
 	return NoVeto
+}
+
+// hasFreeRows reports whether a row can say that its lock is free. Otherwise the application may acquire it with INSERT.
+func (l layout) hasFreeRows() bool {
+	return l.held == byFlag && !l.flag.primary || l.held == byExpiry && !l.expiry.primary
 }
 
 // canBeCleared reports whether the table's definition shows what the column has in a free row.

@@ -160,6 +160,11 @@ func (w *watcher) read(ctx context.Context, t *watched) {
 	}
 	t.read = time.Now()
 	if t.scanned.IsZero() {
+		t.truncated = len(rows) == MostRows
+		if t.truncated {
+			rows = w.withNewest(ctx, t.lockTable, rows)
+			t.read = time.Now()
+		}
 		for _, r := range rows {
 			if w.wants(t.lockTable, r) {
 				t.records = append(t.records, r)
@@ -167,7 +172,6 @@ func (w *watcher) read(ctx context.Context, t *watched) {
 		}
 		t.wasHeld, t.scanned = len(t.records), t.read
 		t.end = earlier(t.read.Add(w.window), w.lastRead)
-		t.truncated = len(rows) == MostRows
 	} else {
 		t.records = slices.DeleteFunc(t.records, func(r record) bool {
 			return !slices.ContainsFunc(rows, func(again []value) bool { return slices.Equal(again, r) })
@@ -185,6 +189,20 @@ func (w *watcher) read(ctx context.Context, t *watched) {
 	default:
 		t.due = earlier(t.end, t.read.Add(rowInterval))
 	}
+}
+
+// withNewest adds to a truncated scan, whose rows may all be leftovers from long ago. Without a primary key, further rows could not be read again.
+func (w *watcher) withNewest(ctx context.Context, t lockTable, rows [][]value) [][]value {
+	if t.since == nil || len(t.primaryKey()) == 0 {
+		return rows
+	}
+	newest, _ := w.query(ctx, len(t.selected), w.selectNewest(t, w.now())) // the table is reported as truncated either way
+	for _, r := range newest {
+		if !slices.ContainsFunc(rows, func(scanned []value) bool { return slices.Equal(scanned, r) }) {
+			rows = append(rows, r)
+		}
+	}
+	return rows
 }
 
 func earlier(a, b time.Time) time.Time {

@@ -285,7 +285,7 @@ func TestLimitsAreReported(t *testing.T) {
 	server := d.open(d.url)
 	result := watch(t.Context(), server, PostgreSQL, Request{Limit: time.Minute}, 0, time.Millisecond)
 	first := result.Tables[0]
-	if !first.Truncated || len(first.Rows) != MostRows || first.Rows[0].Veto != Unprintable || result.Tables[1].Unread != OutOfTime {
+	if !first.Truncated || len(first.Rows) < MostRows || first.Rows[0].Veto != Unprintable || result.Tables[1].Unread != OutOfTime {
 		t.Fatalf("%+v", result)
 	}
 	if first.Rows[0].Age.Round(time.Hour) != time.Hour {
@@ -294,4 +294,36 @@ func TestLimitsAreReported(t *testing.T) {
 	if d.keys(d.watch(server, Request{Key: "a_jobs:300"})) != "a_jobs:300" {
 		t.Error("a row after the limit is not found by its key")
 	}
+}
+
+func TestOldRowsDoNotHideAStuckJob(t *testing.T) {
+	onEachServer(t, func(d *database) {
+		var finished []string
+		for id := range 3 * MostRows {
+			finished = append(finished, fmt.Sprintf("(%d, '2024-01-02', '2024-01-03', 0)", id))
+		}
+		d.exec("CREATE TABLE jobs (id int PRIMARY KEY, fetched timestamp NULL, completed timestamp NULL, failed int)",
+			"INSERT INTO jobs VALUES "+strings.Join(finished, ", ")+", (777, '2025-01-02', NULL, 2)")
+		server := d.open(d.url)
+		result := d.watch(server, Request{})
+		if d.keys(result) != "jobs:777" || result.Tables[0].Truncated {
+			d.Errorf("with end times: %s", d.keys(result))
+		}
+		d.exec("ALTER TABLE jobs DROP completed")
+		result = d.watch(server, Request{})
+		if !strings.HasSuffix(d.keys(result), " jobs:777") || !result.Tables[0].Truncated {
+			d.Errorf("without them: %s", d.keys(result))
+		}
+	})
+}
+
+func TestNoUpdateForALockThatIsAcquiredByInsert(t *testing.T) {
+	onEachServer(t, func(d *database) {
+		d.exec("CREATE TABLE deploy_locks (id int PRIMARY KEY, locked_by text, locked_at timestamp NULL)")
+		d.holdJob("deploy_locks", 1, "ci-7")
+		rows := d.watch(d.open(d.url), Request{}).Suspects()
+		if len(rows) != 1 || rows[0].Update != "" || rows[0].Veto != HeldByRow {
+			d.Errorf("%+v", rows)
+		}
+	})
 }
