@@ -28,6 +28,8 @@ type Listing struct {
 	Statements map[string]time.Time
 	// Active says that the session of a holder is running a statement, or has just run one.
 	Active bool
+	// Idle says that the sessions of all holders have run no statement for long.
+	Idle bool
 	// Details are shown with the lock, and Remarks become its findings. A remark replaces dlock's own
 	// finding with the same ID.
 	Details []Detail

@@ -54,6 +54,14 @@ func (t *target) connect(ctx context.Context) (_ *conn, err error) {
 			return nil, &evidence.Failure{Cause: evidence.Denied, Text: "no password: " + err.Error()}
 		}
 	}
+	defer func() {
+		if err != nil && t.Refused != nil && evidence.FailureOf(err).Cause == evidence.Denied {
+			t.Refused()
+		}
+	}()
+	if err := t.login.Check(config.Passwd); err != nil {
+		return nil, err
+	}
 	dial := t.Dial
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
@@ -73,8 +81,11 @@ func (t *target) connect(ctx context.Context) (_ *conn, err error) {
 	if err := c.start(ctx, t); err != nil {
 		f := c.failure(err)
 		c.close()
-		if t.Refused != nil && f.Cause == evidence.Denied {
-			t.Refused()
+		switch errorNumber(err) {
+		case loginDenied, loginDeniedNoPassword, tooManyFailedLogins:
+			t.login.Reject(config.Passwd, f)
+		case databaseDenied:
+			f.Text += "; GRANT SELECT on that database to this user, or leave it out of the URL"
 		}
 		_, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
 		if isUnverified || errors.Is(err, driver.ErrNoTLS) || errors.Is(err, driver.ErrCleartextPassword) {
@@ -134,6 +145,7 @@ const (
 	queryTimeout           = 3024 // MySQL
 	accountLocked          = 3118
 	secureTransportOnly    = 3159
+	tooManyFailedLogins    = 3955
 )
 
 // errorNumber is 0 for an error that the server did not send.
@@ -182,7 +194,7 @@ func serverFailure(e *driver.MySQLError) *evidence.Failure {
 	case secureTransportOnly:
 		f.Cause, f.Text = evidence.Denied, "the server requires TLS; add --tls"
 	case databaseDenied, unknownDatabase, hostBlocked, hostDenied, tableDenied, columnDenied, privilegeMissing,
-		passwordMustChange, passwordExpired, accountLocked:
+		passwordMustChange, passwordExpired, accountLocked, tooManyFailedLogins:
 		f.Cause = evidence.Denied
 	case tooManyConnections, tooManyUserConnections, userLimitReached, shuttingDown:
 		f.Cause = evidence.NotServing

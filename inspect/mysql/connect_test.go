@@ -13,6 +13,7 @@ import (
 
 	"dlock/inspect/access"
 	"dlock/inspect/evidence"
+	"dlock/inspect/store"
 	"dlock/inspect/testdata/mysqltest"
 )
 
@@ -73,6 +74,24 @@ func TestPasswords(t *testing.T) {
 		_, f = login(t, d.URL()+"_missing", access.Options{})
 		wantFailure(t, f, evidence.Denied, "Unknown database")
 	})
+}
+
+func TestAMistypedPasswordDoesNotLockTheAccount(t *testing.T) {
+	t.Parallel()
+	d := mysqltest.Shared(t, mysqltest.MySQL).NewDatabase(t)
+	d.Exec("CREATE USER " + d.Name + " IDENTIFIED BY 'right' FAILED_LOGIN_ATTEMPTS 3 PASSWORD_LOCK_TIME 1")
+	password := "typo"
+	s, _ := Open("mysql://"+d.Name+"@"+d.Addr, access.Options{Timeout: patient, Password: func(context.Context) (string, error) { return password, nil }})
+	defer s.Close()
+	for i := range 10 {
+		wantFailure(t, evidence.FailureOf(s.Look(t.Context(), store.Request{Retry: true, Refresh: i == 5}).Err), evidence.Denied, "--askpass")
+	}
+	password = "right"
+	if err := s.Look(t.Context(), store.Request{}).Err; err != nil {
+		t.Error(err)
+	}
+	_, f := login(t, "mysql://"+d.Name+":right@"+d.Addr+"/"+d.Name, access.Options{})
+	wantFailure(t, f, evidence.Denied, "GRANT SELECT")
 }
 
 // MySQL generates a CA and a certificate without a host name. MariaDB before 11.4 has no TLS by default.

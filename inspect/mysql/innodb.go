@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,6 +27,7 @@ type transaction struct {
 	// waitingSince is zero for a wait that began in this second, as many do on a busy server.
 	waitingSince  time.Time
 	locks, writes int64
+	lockedRows    int64 // one of its locks covers a page of rows
 	isRollingBack bool
 }
 
@@ -41,8 +43,11 @@ const (
 	innoDBCacheIdle = 110 * time.Millisecond
 	// pauseFactor spaces slow reads out. The server blocks all row locking during one, and n waiters for a row make n²/2 waits.
 	pauseFactor = 5
-	// maxRows limits the rows to name. For each, MySQL before 8.0.40 scans all locks.
+	// maxRows limits the rows to name in one poll.
 	maxRows = 100
+	// For each row to name, data_locks may scan all locked rows, at about a microsecond each. That blocks all writes, and no
+	// time limit interrupts it. maxLockedRows bounds one scan, and maxScannedRows all those of a poll.
+	maxLockedRows, maxScannedRows = 10_000, 50_000
 )
 
 func (r *reader) readInnoDB(ctx context.Context, last *catalog) {
@@ -63,15 +68,15 @@ func (r *reader) readTransactions(ctx context.Context) {
 	var t transaction
 	var age, waited int64
 	r.query(ctx, "SELECT trx_id, trx_mysql_thread_id, IFNULL(trx_requested_lock_id, ''), IFNULL(TIMESTAMPDIFF(SECOND, trx_started, "+now+"), 0), "+
-		"IFNULL(TIMESTAMPDIFF(SECOND, trx_wait_started, "+now+"), 0), trx_lock_structs, trx_rows_modified, trx_state = 'ROLLING BACK' "+
-		"FROM information_schema.innodb_trx",
+		"IFNULL(TIMESTAMPDIFF(SECOND, trx_wait_started, "+now+"), 0), trx_lock_structs, trx_rows_locked, trx_rows_modified, "+
+		"trx_state = 'ROLLING BACK' FROM information_schema.innodb_trx",
 		func() {
 			t.started, t.waitingSince = ago(age+1), time.Time{}
 			if t.requestedLock != "" && waited > 0 {
 				t.waitingSince = ago(waited - 1)
 			}
 			r.transactions = append(r.transactions, new(t))
-		}, &t.id, &t.session, &t.requestedLock, &age, &waited, &t.locks, &t.writes, &t.isRollingBack)
+		}, &t.id, &t.session, &t.requestedLock, &age, &waited, &t.locks, &t.lockedRows, &t.writes, &t.isRollingBack)
 }
 
 // queryLocks gives MySQL a third of the poll's remaining time, and keeps the rows that came by then. Waiters
@@ -112,24 +117,54 @@ func (db *innoDB) lockOnRow(t *transaction) string {
 	return granted[0].id
 }
 
-// readRows names the rows whose holder is known first. A row keeps its name when its page leaves the buffer pool.
+// rowsToName is how many rows can be named without stalling the server.
+func (c *catalog) rowsToName() int {
+	if !c.rowLocks.scansAllLocks {
+		return maxRows
+	}
+	locked, isListed := int64(1), make(map[string]bool)
+	for _, t := range c.transactions {
+		locked += t.locks + t.lockedRows
+		isListed[t.id] = true
+	}
+	for _, granted := range c.blockedBy {
+		// INNODB_TRX is stale or truncated, so it does not show how many locks there are.
+		if slices.ContainsFunc(granted, func(g grantedLock) bool { return !isListed[g.transaction] }) {
+			return 0
+		}
+	}
+	if locked > maxLockedRows {
+		return 0
+	}
+	return int(min(maxRows, maxScannedRows/locked))
+}
+
+// readRows names the rows whose holder is known first. A row keeps its name when it is not read again, or its page leaves the buffer pool.
 func (r *reader) readRows(ctx context.Context, last *catalog) {
 	var ids []string
+	limit := r.rowsToName()
+	r.rows = make(map[string]row)
 	for _, hasHolder := range []bool{true, false} {
 		for _, t := range r.transactions {
-			id := quote(r.lockOnRow(t))
-			if t.waitsForRow() && len(r.blockedBy[t.requestedLock]) > 0 == hasHolder && len(ids) < maxRows && !slices.Contains(ids, id) {
-				ids = append(ids, id)
+			if !t.waitsForRow() || len(r.blockedBy[t.requestedLock]) > 0 != hasHolder {
+				continue
+			}
+			id := r.lockOnRow(t)
+			if last != nil && last.rows[id] != (row{}) {
+				r.rows[id] = last.rows[id]
+			}
+			if len(ids) < limit && !slices.Contains(ids, quote(id)) {
+				ids = append(ids, quote(id))
 			}
 		}
 	}
-	r.rows = make(map[string]row)
+	if len(ids) == 0 {
+		return
+	}
 	var id string
 	var one row
 	r.queryLocks(ctx, r.rowLocks.rows, ids, func() {
-		if one.data == "" && last != nil {
-			one.data = last.rows[id].data
-		}
+		one.data = cmp.Or(one.data, r.rows[id].data)
 		r.rows[id] = one
 	}, &id, &one.table, &one.index, &one.data)
 }

@@ -200,20 +200,33 @@ func (c *catalog) rowHolders() map[string]*session {
 func (c *catalog) addRowWaiter(set lockSet, s *session, holders map[string]*session) {
 	id := c.lockOnRow(s.transaction)
 	r, isNamed := c.rows[id]
-	if !isNamed {
-		// A short wait has probably ended between two queries. The others may be for different rows, so they have no common holder.
-		if c.rowLocks == nil || c.isLong(s.waitingSince) {
-			t := s.tables()[0]
-			const what = "not reported; the table is that in the first waiter's statement"
-			set.add(lock{key: t.rowKey(dialect.Unknown), kind: dialect.Row, what: what, table: t, isUnnamed: true}).enqueue(s)
+	blockers := c.blockedBy[s.transaction.requestedLock]
+	var l *lock
+	switch {
+	case isNamed:
+		l = set.add(r.lock(id))
+	case len(blockers) > 0:
+		var transactions []string
+		for _, g := range blockers {
+			transactions = append(transactions, g.transaction)
 		}
+		slices.Sort(transactions)
+		name := hashed(dialect.Unknown, strings.Join(slices.Compact(transactions), ","))
+		l = set.add(unnamedRows(s, name, "one or more, not named since that can stall a server with many locks"))
+	case c.rowLocks == nil || c.isLong(s.waitingSince): // they may wait for different rows, so they have no common holder
+		l = set.add(unnamedRows(s, dialect.Unknown, "not reported"))
+	default: // a short wait has probably ended between two queries
 		return
 	}
-	l := set.add(r.lock(id))
 	l.enqueue(s)
-	for _, g := range c.blockedBy[s.transaction.requestedLock] {
+	for _, g := range blockers {
 		l.grant(holders[g.transaction])
 	}
+}
+
+func unnamedRows(waiter *session, name, why string) lock {
+	t := waiter.tables()[0]
+	return lock{key: t.rowKey(name), kind: dialect.Row, what: why + "; the table is that in the first waiter's statement", table: t, isUnnamed: true}
 }
 
 // lock shows the values of a primary key only. Other indexes have data such as addresses and tokens.

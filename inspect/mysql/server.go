@@ -32,7 +32,7 @@ type server struct {
 	tlsSince, tlsRetry time.Time
 }
 
-// Open is the [access.Opener] of mysql:// and mariadb:// URLs, also with the prefix jdbc:.
+// Open is the [access.Opener] of mysql:// and mariadb:// URLs. It ignores the scheme, which may name a driver.
 func Open(url string, o access.Options) (access.Server, error) {
 	t, err := parse(url, o)
 	if err != nil {
@@ -55,7 +55,7 @@ func (s *server) Release(context.Context, evidence.Action) (dialect.Effect, erro
 }
 
 func (s *server) Look(ctx context.Context, r store.Request) store.Report {
-	c, err := s.poll(ctx, namesIn(r))
+	c, err := s.poll(ctx, r)
 	if err != nil {
 		return store.Report{Err: evidence.FailureOf(err)}
 	}
@@ -71,7 +71,7 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 	}
 	for _, l := range locks {
 		s.addShortNames(samples, l, r)
-		if l.isUnnamed && c.isLong(l.waitingSince()) {
+		if l.isUnnamed && (len(l.holders) > 0 || c.isLong(l.waitingSince())) {
 			markRowsUnknown(samples, l, r)
 		}
 	}
@@ -132,7 +132,7 @@ func namesIn(r store.Request) (names []string) {
 }
 
 // poll waits for the connection and reads the catalog. Close cancels it.
-func (s *server) poll(ctx context.Context, names []string) (*catalog, error) {
+func (s *server) poll(ctx context.Context, r store.Request) (*catalog, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.lifetime, cancel)()
@@ -145,7 +145,8 @@ func (s *server) poll(ctx context.Context, names []string) (*catalog, error) {
 	if err := s.lifetime.Err(); err != nil {
 		return nil, err
 	}
-	isReused := s.conn != nil
+	s.login.AllowRetry(r)
+	isReused, names := s.conn != nil, namesIn(r)
 	c, err := s.read(ctx, names)
 	if err != nil && isReused && ctx.Err() == nil && evidence.FailureOf(err).Cause == evidence.Unreachable {
 		return s.read(ctx, names) // the server has closed the connection meanwhile, as after wait_timeout

@@ -51,7 +51,7 @@ func await(t *testing.T, d *mysqltest.Database, s *server, key string, waiters i
 		turn.Lock()
 		defer turn.Unlock()
 		time.Sleep(innoDBCacheIdle)
-		c, err := s.poll(t.Context(), names)
+		c, err := s.poll(t.Context(), store.Request{Find: &store.Find{Match: names}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -259,7 +259,7 @@ func TestRowsOutsideTheBufferPool(t *testing.T) {
 	labtest.Eventually(t, "the eviction of the rows' page", func() bool {
 		d.Exec("SELECT SUM(LENGTH(filler)) FROM large")
 		time.Sleep(innoDBCacheIdle)
-		c, _ = open(t, d.URL()).poll(t.Context(), nil)
+		c, _ = open(t, d.URL()).poll(t.Context(), store.Request{})
 		return c != nil && len(c.rows) == 2 && !slices.ContainsFunc(slices.Collect(maps.Values(c.rows)), func(r row) bool { return r.data != "" })
 	})
 	locks, samples := c.locks(), make(map[string]evidence.Sample)
@@ -274,6 +274,39 @@ func TestRowsOutsideTheBufferPool(t *testing.T) {
 	}
 	earlier.last.nextRead = time.Time{}
 	check(t, await(t, d, earlier, d.Name+"/invoices:2", 1).listings[d.Name+"/invoices:2"], "high idle-in-transaction", holders[1], holders[1])
+}
+
+// This test is not parallel, since no row of the shared server is named while it runs.
+func TestALargeTransactionIsNamedWithoutReadingItsLocks(t *testing.T) {
+	d := mysqltest.Shared(t, mysqltest.MySQL).NewDatabase(t)
+	d.Exec("CREATE TABLE large (id int PRIMARY KEY)", "SET cte_max_recursion_depth = 100000",
+		fmt.Sprintf("INSERT INTO large WITH RECURSIVE s(n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < %d) SELECT n FROM s", maxLockedRows))
+	holder := d.Session("BEGIN", "SELECT SUM(id) FROM large FOR UPDATE")
+	defer holder.Exec("ROLLBACK")
+	for _, id := range []string{"1", "9000"} {
+		d.Session(waitLong).Start("DELETE FROM large WHERE id = " + id)
+	}
+	s, key := open(t, d.URL()), ""
+	labtest.Eventually(t, "a lock on the table's rows", func() bool {
+		time.Sleep(innoDBCacheIdle)
+		c, err := s.poll(t.Context(), store.Request{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for key = range c.locks() {
+			if strings.HasPrefix(key, d.Name+"/large:unknown#") {
+				return true
+			}
+		}
+		return false
+	})
+	check(t, await(t, d, s, key, 2).listings[key], "high idle-in-transaction", holder, holder)
+	var reads int
+	err := holder.QueryRowContext(t.Context(), "SELECT COUNT(*) FROM performance_schema.events_statements_summary_by_digest "+
+		"WHERE schema_name = DATABASE() AND digest_text LIKE '%lock_data%'").Scan(&reads)
+	if err != nil || reads > 0 {
+		t.Errorf("%d reads of data_locks, %v", reads, err)
+	}
 }
 
 func TestMissingPrivilegesAreNamed(t *testing.T) {
@@ -333,12 +366,12 @@ func TestMariaDBWithPerformanceSchemaUntilItDies(t *testing.T) {
 func TestASlowReadOfInnoDBIsReused(t *testing.T) {
 	mysqltest.Each(t, func(t *testing.T, d *mysqltest.Database) {
 		s := open(t, d.URL())
-		first, err := s.poll(t.Context(), nil)
+		first, err := s.poll(t.Context(), store.Request{})
 		if err != nil || first.nextRead.Before(first.asked.Add(innoDBCacheIdle)) {
 			t.Fatal(first, err)
 		}
 		first.nextRead = time.Now().Add(time.Hour)
-		second, err := s.poll(t.Context(), nil)
+		second, err := s.poll(t.Context(), store.Request{})
 		if err != nil || second.nextRead != first.nextRead {
 			t.Error(second, err)
 		}

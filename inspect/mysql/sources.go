@@ -27,7 +27,11 @@ type sources struct {
 }
 
 // rowLockQueries read InnoDB's lock waits, and what locks are on. Each has a %s for a list of lock IDs.
-type rowLockQueries struct{ waits, rows string }
+type rowLockQueries struct {
+	waits, rows string
+	// scansAllLocks says that the cost of rows grows with all locks, and not only with those that have waiters.
+	scansAllLocks bool
+}
 
 var (
 	// MySQL 8 and later.
@@ -36,6 +40,7 @@ var (
 			"WHERE blocking_engine_lock_id NOT IN (%s)",
 		rows: "SELECT engine_lock_id, CONCAT('`', object_schema, '`.`', object_name, '`'), IFNULL(index_name, ''), IFNULL(LEFT(lock_data, 200), '') " +
 			"FROM performance_schema.data_locks WHERE engine = 'INNODB' AND engine_lock_id IN (%s)",
+		scansAllLocks: true,
 	}
 	// MariaDB, and MySQL 5.7.
 	inInformationSchema = rowLockQueries{

@@ -16,6 +16,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 
 	"dlock/inspect/access"
+	"dlock/inspect/internal/sqlstore"
 )
 
 const defaultTimeout = 2 * time.Second
@@ -33,12 +34,15 @@ var (
 type target struct {
 	access.Options
 	config *driver.Config
+	login  sqlstore.Login
 }
 
 func parse(raw string, o access.Options) (target, error) {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
 	o.DialTimeout = cmp.Or(o.DialTimeout, 2*o.Timeout)
-	raw = strings.TrimPrefix(raw, "jdbc:")
+	if err := sqlstore.CheckParameters(raw); err != nil {
+		return target{}, err
+	}
 	base, rawQuery, _ := strings.Cut(raw, "?")
 	_, rest, _ := strings.Cut(base, "://")
 	authority, path, _ := strings.Cut(rest, "/")
@@ -51,7 +55,7 @@ func parse(raw string, o access.Options) (target, error) {
 	if strings.Contains(hosts, ",") {
 		return target{}, errSeveralHosts
 	}
-	u, err := url.Parse(base)
+	u, err := url.Parse("mysql://" + rest)
 	if err != nil || strings.Contains(hosts, "(") {
 		return target{}, errURL
 	}
@@ -116,7 +120,7 @@ const (
 	verifyIdentity
 )
 
-// tlsParameters has the spellings of the mysql client, the JDBC drivers of MySQL and MariaDB, and Go's driver.
+// tlsParameters has the spellings of the mysql client, the JDBC drivers of MySQL and MariaDB, Go's driver and Prisma.
 func tlsParameters() map[string]map[string]tlsMode {
 	return map[string]map[string]tlsMode{
 		"sslmode": {
@@ -124,6 +128,7 @@ func tlsParameters() map[string]map[string]tlsMode {
 			"disable": disabled, "trust": required, "verify-ca": verifyCA, "verify-full": verifyIdentity,
 		},
 		"tls":                     {"false": disabled, "preferred": preferred, "skip-verify": required, "true": verifyIdentity},
+		"sslaccept":               {"accept_invalid_certs": required, "strict": verifyIdentity},
 		"usessl":                  {"false": disabled, "true": required},
 		"requiressl":              {"false": unspecified, "true": required},
 		"verifyservercertificate": {"false": unspecified, "true": verifyCA},

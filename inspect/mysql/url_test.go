@@ -12,6 +12,8 @@ import (
 func TestURLs(t *testing.T) {
 	for raw, want := range map[string]string{
 		"mysql://app:p%40ss@db1/shop":                                          "app p@ss db1:3306/shop",
+		"mysql2://app:a;b=c@db1/shop?pool=5":                                   "app a;b=c db1:3306/shop",
+		"mysql+py_driver://app@db1/a%3Db":                                      "app  db1:3306/a=b",
 		"mariadb://app@[::1]:3307":                                             "app  [::1]:3307",
 		"mysql://db1/shop?charset=utf8mb4&parseTime=true":                      "look  db1:3306/shop",
 		"jdbc:mysql://db1:3307/shop?user=a@b&password=p%26&serverTimezone=UTC": "a@b p& db1:3307/shop",

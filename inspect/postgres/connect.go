@@ -19,6 +19,7 @@ import (
 
 	"dlock/inspect/access"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/sqlstore"
 	"dlock/lockcore/oneline"
 )
 
@@ -33,11 +34,16 @@ type target struct {
 	config *pgx.ConnConfig
 	hosts  []host
 	addr   string
+	login  sqlstore.Login
 }
 
 func parse(raw string, o access.Options) (target, error) {
 	o.Timeout = cmp.Or(o.Timeout, defaultTimeout)
 	o.DialTimeout = cmp.Or(o.DialTimeout, 2*o.Timeout)
+	if err := sqlstore.CheckParameters(raw); err != nil {
+		return target{}, err
+	}
+	raw = withoutDriver(raw)
 	base, rawQuery, _ := strings.Cut(raw, "?")
 	_, rest, _ := strings.Cut(base, "://")
 	authority, path, _ := strings.Cut(rest, "/")
@@ -83,6 +89,15 @@ func parse(raw string, o access.Options) (target, error) {
 		return target{}, err
 	}
 	return t, t.applyParams(params)
+}
+
+// withoutDriver turns SQLAlchemy's postgresql+DRIVER:// into a scheme that pgx accepts.
+func withoutDriver(raw string) string {
+	scheme, rest, isURL := strings.Cut(raw, "://")
+	if isURL && strings.Contains(scheme, "+") {
+		return "postgres://" + rest
+	}
+	return raw
 }
 
 // withParam sets a parameter of a URL, whatever the URL says elsewhere.
@@ -185,11 +200,22 @@ func (t *target) connect(ctx context.Context) (conn *pgx.Conn, err error) {
 			return c, err
 		}
 	}
-	conn, err = t.connectAny(ctx, config, password)
+	if err = t.login.Check(password); err == nil {
+		conn, err = t.connectAny(ctx, config, password)
+		if isRejectedPassword(err) {
+			t.login.Reject(password, err)
+		}
+	}
 	if err != nil && t.Refused != nil && failure(err).Cause == evidence.Denied {
 		t.Refused()
 	}
 	return conn, err
+}
+
+// isRejectedPassword includes LDAP, PAM and PgBouncer, whose error codes have other causes too.
+func isRejectedPassword(err error) bool {
+	e, isReply := errors.AsType[*pgconn.PgError](err)
+	return isReply && (e.Code == "28P01" || e.Routine == "auth_failed" || strings.Contains(e.Message, "authentication failed"))
 }
 
 var errNotPreferred = errors.New("the server is not a standby")

@@ -24,6 +24,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect/access"
+	"dlock/inspect/store"
 )
 
 func must[T any](v T, err error) T {
@@ -68,6 +69,7 @@ func TestOnAServerWithTLSAndOtherEncodings(t *testing.T) {
 	d.admin = d.client("admin", "create role ann login password 'right'")
 	t.Run("encodings", func(t *testing.T) { testEncodings(d.sub(t)) })
 	t.Run("tunnel", func(t *testing.T) { testTunnelWithoutTLS(d.sub(t)) })
+	t.Run("rejected password", func(t *testing.T) { testRejectedPassword(d.sub(t)) })
 	t.Run("parameters", func(t *testing.T) { testParameters(d.sub(t)) })
 }
 
@@ -120,6 +122,28 @@ func testTunnelWithoutTLS(d *database) {
 		if !errors.Is(logins[0].Close(), net.ErrClosed) {
 			d.Errorf("sslmode=%s: the tunnel was left open", mode)
 		}
+	}
+}
+
+func testRejectedPassword(d *database) {
+	password, logins := "typo", 0
+	s := must(Open("postgresql+psycopg2://ann@"+d.url.Host+"/postgres?schema=public&connection_limit=5", access.Options{
+		Timeout:  time.Minute,
+		Password: func(context.Context) (string, error) { return password, nil },
+		Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
+			logins++
+			return new(net.Dialer).DialContext(ctx, network, addr)
+		},
+	}))
+	defer s.Close()
+	for i := range 10 {
+		if s.Look(d.Context(), store.Request{Retry: true, Refresh: i == 5}).Err == nil {
+			d.Fatal("a wrong password was accepted")
+		}
+	}
+	password = "right"
+	if err := s.Look(d.Context(), store.Request{}).Err; err != nil || logins != 3 {
+		d.Errorf("%d logins, want the first, a refresh and the new password; %v", logins, err)
 	}
 }
 

@@ -51,6 +51,7 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 		return store.Report{Err: failure(err)}
 	}
 	defer done()
+	s.login.AllowRetry(r)
 	var c *catalog
 	if err := s.read(ctx, func(ctx context.Context) (err error) {
 		c, err = readCatalog(ctx, s.conn)

@@ -25,6 +25,7 @@ type Request struct {
 	Plain                 bool // read only TTLs and values
 	Once                  bool // no poll follows, so a key that is read again must keep its idle time
 	Retry                 bool // retry what was rejected or postponed
+	Refresh               bool // the user has asked for this poll
 	Answered              bool // the server replied to the previous request
 }
 

@@ -30,12 +30,29 @@ func TestLocksAreHeldInRedisOnly(t *testing.T) {
 
 func TestPasswordsOfStoresAreNotShown(t *testing.T) {
 	for _, url := range []string{
-		"postgres://ann:hunter2@db.invalid/shop", "postgres://ann@corp:hunter2@db.invalid", "postgres://ann@db.invalid?password=hunter2",
-		"mariadb://ann:hunter2@db.invalid", "jdbc:mysql://ann:hunter2@db.invalid", "jdbc:mysql://ann@db.invalid?trustStorePassword=hunter2",
+		"postgres://ann:hunter2@db.invalid/shop", "postgresql+psycopg2://ann:hunter2@db.invalid", "postgres://ann@db.invalid?password=hunter2",
+		"mariadb://ann:hunter2@db.invalid", "jdbc:mysql://ann:hunter2@db.invalid", "mysql2://ann:hunter2@db.invalid", "mysql://ann@db.invalid?pwd=hunter2",
 	} {
 		end := invocation{args: []string{"config", "--node", url}}.run(t)
 		if strings.Contains(end.out+end.err, "hunter2") || !strings.Contains(end.out, "://ann") || strings.Contains(end.out, "lock:*") {
 			t.Error(end.out, end.err)
+		}
+	}
+}
+
+func TestAnInvalidSQLURLIsNotRepeated(t *testing.T) {
+	for _, url := range []string{
+		"postgres://ann@corp:hunter2@127.0.0.1:1", "jdbc:mysql://ann@127.0.0.1:1?trustStorePassword=hunter2",
+		"jdbc:mysql://127.0.0.1:1/shop;user=ann;password=hunter2", "jdbc:mysql://127.0.0.1:1;Password=p@hunter2",
+		"mysql://127.0.0.1:1/shop&key=hunter2", "mysql://127.0.0.1:1/shop?user=ann?password=hunter2", "mysql://127.0.0.1:1?user=ann;pw=hunter2",
+		"postgres://127.0.0.1:1/shop;password=hunter2", "postgres://127.0.0.1:1/shop?user=ann,pwd=hunter2",
+	} {
+		for command, want := range map[string]int{"config": exit.OK, "ls": exit.Usage} {
+			var out bytes.Buffer
+			code := Main(t.Context(), []string{command, "--node", url}, nil, strings.NewReader(""), &out, &out)
+			if code != want || strings.Contains(out.String(), "hunter2") {
+				t.Errorf("%s %s: exit code %d\n%s", command, url, code, &out)
+			}
 		}
 	}
 }

@@ -41,7 +41,7 @@ func (a Access) Secrets() node.Secrets {
 // userinfo is the part before the hosts of a node's URL, nil if it is missing or invalid. net/url
 // cannot parse a whole URL with several hosts.
 func userinfo(raw string) *url.Userinfo {
-	scheme, rest, found := strings.Cut(raw, "://")
+	_, rest, found := strings.Cut(raw, "://")
 	if !found {
 		return nil
 	}
@@ -52,7 +52,7 @@ func userinfo(raw string) *url.Userinfo {
 	if at < 0 {
 		return nil
 	}
-	u, err := url.Parse(scheme + "://" + rest[:at] + "@h")
+	u, err := url.Parse("//" + rest[:at] + "@h")
 	if err != nil {
 		return nil
 	}

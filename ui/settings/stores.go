@@ -113,8 +113,10 @@ func (s *Settings) roundTripTimeout() time.Duration {
 
 // Where a password stands in a store's URL. A user without a password is usual there.
 var (
-	afterUser = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^((?:jdbc:)?[a-z]+://[^:/]*:)(.*)@`) })
-	inQuery   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)([?&][\w.-]*password\d?=)([^&]*)`) })
+	afterUser = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^((?:jdbc:)?[^:/]+://[^:/]*:)(.*)@`) })
+	inQuery   = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)([?&][\w.-]*(?:password\d?|passwd|pass|pwd|secret|token)=)([^&]*)`)
+	})
 )
 
 // storeSecrets are the passwords in a store's URL, as written and decoded.
@@ -126,7 +128,16 @@ func storeSecrets(raw string) (secrets []string) {
 	return secrets
 }
 
+// maskStore shows nothing of an SQL URL that cannot be parsed, since a password may be anywhere in it.
 func maskStore(raw string) string {
+	store := stores.Of(storeOf(raw))
+	if store.SQL != 0 {
+		server, err := store.Open(raw, access.Options{})
+		if err != nil {
+			return "(" + err.Error() + ")"
+		}
+		server.Close()
+	}
 	return afterUser().ReplaceAllString(inQuery().ReplaceAllString(raw, "${1}***"), "${1}***@")
 }
 

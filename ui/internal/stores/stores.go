@@ -5,6 +5,7 @@ package stores
 
 import (
 	"slices"
+	"strings"
 
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
@@ -74,7 +75,7 @@ var All = []Store{
 		Kind:     dialect.MySQL,
 		URL:      "mysql://USER@HOST/DB",
 		Summary:  "also MariaDB; GET_LOCK, contended rows and tables",
-		Schemes:  []string{"mysql", "mariadb", "jdbc:mysql", "jdbc:mariadb"},
+		Schemes:  []string{"mysql", "mysql2", "mariadb", "jdbc:mysql", "jdbc:mariadb"},
 		Open:     mysql.Open,
 		LockTool: "mysql and SELECT GET_LOCK(NAME, SECONDS)",
 		Scope: "dlock lists the rows and tables that a client waits for, and the locks of GET_LOCK. " +
@@ -122,8 +123,9 @@ func Of(kind dialect.Store) Store {
 // ForScheme returns the store that a URL's scheme names. A scheme that no row lists is left
 // to Redis, whose parser accepts it or reports the error.
 func ForScheme(scheme string) dialect.Store {
+	withoutDriver, _, _ := strings.Cut(scheme, "+") // SQLAlchemy writes STORE+DRIVER
 	for _, s := range All {
-		if slices.Contains(s.Schemes, scheme) {
+		if slices.Contains(s.Schemes, scheme) || s.SQL != 0 && slices.Contains(s.Schemes, withoutDriver) {
 			return s.Kind
 		}
 	}
