@@ -368,3 +368,34 @@ func TestALockThatIsAProblemIsNotPassedOnAsYoung(t *testing.T) {
 		t.Errorf("%s since %v, %s since %v", quiet.Status(), quiet.YoungSince(), wanted.Status(), wanted.YoungSince())
 	}
 }
+
+func TestHealthyWorkIsNoSuspect(t *testing.T) {
+	const s, h = time.Second, time.Hour
+	type all = []change
+	running := func(age time.Duration) change { return func(sc *scene) { acquired(age)(sc); ttlOf(h-age, h)(sc) } }
+	job, wanted, shedLock := usually(14*s, h), refused(3, s, h), library("shedlock", dialect.Habits{Lingers: true})
+	for name, c := range map[string]struct {
+		changes all
+		suspect bool
+	}{
+		"as long as usual":          {all{job, running(13 * s), wanted}, false},
+		"that, with a queue":        {all{job, running(13 * s), queued(12 * s)}, false},
+		"a little longer":           {all{job, running(20 * s), wanted}, false},
+		"half as long again":        {all{job, running(21 * s), wanted}, true},
+		"a wait for several holds":  {all{job, running(s), queued(30 * s)}, true},
+		"without history":           {all{running(13 * s), wanted}, true},
+		"a lost race":               {all{running(30 * s), refused(1, 29*s, h)}, false},
+		"that, with a watchdog":     {all{running(30 * s), refused(1, 29*s, h), renewedAgo(s, 10*s)}, false},
+		"that, and a client waits":  {all{running(30 * s), refused(1, 29*s, h), queued(5 * s)}, true},
+		"an attempt after the race": {all{running(30 * s), refused(1, 28*s, h)}, true},
+		"a hold of unknown start":   {all{heldAtLeast(30 * s), refused(1, 29*s, 0)}, true},
+		"kept after the work":       {all{shedLock, acquired(15 * s), ttlOf(5*s, 20*s), wanted}, false},
+		"that, in another library":  {all{acquired(15 * s), ttlOf(5*s, 20*s), wanted}, true},
+		"kept for long":             {all{shedLock, running(15 * s), wanted}, true},
+	} {
+		_, a := assessed(c.changes...)
+		if a.Suspect() != c.suspect || a.Status.Problem() {
+			t.Errorf("%s: %+v", name, a)
+		}
+	}
+}

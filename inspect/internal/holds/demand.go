@@ -75,3 +75,18 @@ func (d Demand) Compare(o Demand) int {
 
 // AtOnce reports whether there were several attempts, all within a second.
 func AtOnce(a Attempts) bool { return a.Count > 1 && a.Last.Sub(a.First) < time.Second }
+
+// NormalWait is for how long one healthy hold of a group may keep a client waiting.
+func NormalWait(u Usual) time.Duration {
+	if !u.Known {
+		return LongWait
+	}
+	return max(LongWait, u.Longest*3/2)
+}
+
+// LostRace reports whether all attempts came as the hold began, as those of the other hosts of a cron job do.
+func LostRace(d Demand, a Age) bool {
+	const raceTime = 2 * time.Second
+	isTimed := !d.LastRefused.IsZero() && !a.Earliest.IsZero()
+	return isTimed && d.Waiters == 0 && !d.Polled && d.LastRefused.Sub(a.Earliest) < raceTime
+}
