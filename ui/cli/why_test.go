@@ -232,7 +232,7 @@ func TestWhySaysWhatItsUserCannotSeeAndShowsNoPassword(t *testing.T) {
 	options := fmt.Sprintf(" --node %s --timeout 10s --user oncall --askpass", in.server.URL())
 	wantOnEitherStream(t, e, "no way to see waiting clients", "which need MONITOR", "dlock doctor --acl who",
 		"1 key that is named like a lock, which the ACL denies",
-		"dlock why lock:invoices"+options, "dlock why --db 5"+options, "!"+password, "!No problem")
+		"lock:invoices", "!dlock why lock:invoices", "dlock why --db 5"+options, "!"+password, "!No problem")
 
 	e = why("mail_lock")
 	wantCode(t, e, exit.Incomplete)

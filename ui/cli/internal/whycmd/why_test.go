@@ -117,6 +117,22 @@ var scenes = []struct {
 		},
 	},
 	{
+		name: "a leader and another database", code: exit.Incomplete,
+		stage: func(s *diagnosistest.Scene) {
+			addLeaders(s, "dispatch")
+			s.Target.Databases = []inspect.Database{{Number: 5, Locks: 3}}
+		},
+	},
+	{
+		name: "a leak that blocks a client", code: exit.Trouble,
+		stage: func(s *diagnosistest.Scene) {
+			addLeaders(s, "dispatch")
+			s.Add("lock:wallet:1", abandoned)
+			s.Add("lock:wallet:2", inspect.Assessment{Status: inspect.Status{Name: inspect.StatusLeak}})
+			s.Add("lock:wallet:3", inspect.Assessment{Status: inspect.Status{Name: inspect.StatusLeaked}})
+		},
+	},
+	{
 		name: "a typo", run: diagnosis.Run{Keys: []string{"dispatch:leeder"}},
 		stage: func(s *diagnosistest.Scene) {
 			addSuspects(s)
@@ -156,6 +172,9 @@ func TestScreens(t *testing.T) {
 		}
 		if lines > screenLines {
 			t.Errorf("%s: %d lines", c.name, lines)
+		}
+		if s.Asked == nil && strings.Count(screen(s), "\n  dlock ") > 1 {
+			t.Errorf("%s: several commands", c.name)
 		}
 		fmt.Fprintf(&all, "==== %s\n%s", c.name, screen(s))
 	}
