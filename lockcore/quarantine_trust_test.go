@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/lab"
 	"dlock/lockcore"
 )
 
@@ -64,4 +67,58 @@ func TestTrustedRestartsAreNoOptionOfOneGrant(t *testing.T) {
 			t.Error("the option was accepted")
 		}
 	})
+}
+
+func TestTheFirstClientAfterARestartDecidesForAll(t *testing.T) {
+	t.Parallel()
+	for _, trustingFirst := range []bool{true, false} {
+		playRestarts(t, 3, nil, func(s *scene) {
+			s.nodes[2].site.crash()
+			s.nodes[0].restart(s.nodes[0].save())
+			for _, trusts := range []bool{trustingFirst, !trustingFirst} {
+				s.plan.mutation = nil
+				if trusts {
+					s.plan.mutation = trusting
+				}
+				if got := s.granted("job", 20*time.Second); got != trustingFirst {
+					t.Errorf("the first client trusts: %v, this one: %v, granted: %v", trustingFirst, trusts, got)
+				}
+			}
+		})
+	}
+}
+
+func TestATrustedRestartEndsNoQuarantine(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 3, trusting, func(s *scene) {
+		s.nodes[2].site.crash()
+		s.forget(0)
+		for range 2 {
+			if s.granted("job", 20*time.Second) {
+				t.Error("an emptied node votes without witnesses")
+			}
+			s.nodes[0].restart(s.nodes[0].save())
+		}
+	})
+}
+
+func TestABorrowedClientRecordsATrustedRestart(t *testing.T) {
+	t.Parallel()
+	d := deploy(t, lab.Process, 3)
+	d.do([]int{0, 1, 2}, "SET", "lock:node", "0 1 earlier")
+	d.kill(2)
+	clients := d.programClients(t, redis.Options{})
+	l, err := lockcore.FromClients(clients, trusting, lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(10*time.Second))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	d.acquire(l, "job")
+	for i, c := range clients[:2] {
+		m, ok := lockcore.ParseMarker(c.Get(background, "lock:node").Val())
+		if !ok || !m.Until.IsZero() || m.Run == "earlier" {
+			t.Errorf("node %d has the marker %+v", i, m)
+		}
+	}
+	d.acquire(borrowing(t, clients...), "other")
 }

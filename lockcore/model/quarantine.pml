@@ -8,7 +8,8 @@
  * A restart loads a snapshot of any age. One node at a time is in quarantine; it is called
  * node 0, and the nodes are renamed while all vote. A restart that loses nothing only removes
  * a vote, and is left out. With ONE_TTL any nodes may lose everything at any time, and the
- * deployment begins as a new one. */
+ * deployment begins as a new one. With TRUSTED a restart that loses nothing may also be seen
+ * first by a client that trusts it, even during a quarantine. */
 
 #define ROUND 1 /* roundLimit, in ticks */
 #define LONGEST 3
@@ -110,6 +111,15 @@ active proctype world() {
        restart(0)
 #endif
      }
+
+#ifdef TRUSTED
+  /* The check-in changes only the marker's run ID, so no later client starts a quarantine. */
+  :: d_step {
+#ifdef TRUSTED_LOSS
+       entry[0] = 0;
+#endif
+       end_admission() }
+#endif
 
   /* Admission: read the node's marker, then the others, then run admit.lua. */
   :: d_step {

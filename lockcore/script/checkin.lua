@@ -1,7 +1,8 @@
 -- Start the quarantine of a server that was restarted, as Locker.checkIn does with
 -- birth.lua. This script asks the server itself, so that it can lead a pipeline.
 --
--- KEYS[1] the marker, see birth.lua; none where restarts start no quarantine
+-- KEYS[1] the marker, see birth.lua; none where the nodes have no markers
+-- ARGV[1] 1: the client trusts restarts, so a new run id is only recorded
 --
 -- Answers the server's run id, '' if the server does not tell.
 local info = redis.pcall('INFO', 'server')
@@ -13,7 +14,7 @@ local birth, longest, was = string.match(redis.call('GET', KEYS[1]) or '', '^(%d
 if not birth or was == run then
   return run
 end
-if was ~= '' then
+if was ~= '' and ARGV[1] ~= '1' then
   local time = redis.call('TIME')
   birth = string.format('%.0f', time[1] * 1000 + math.floor(time[2] / 1000))
 end

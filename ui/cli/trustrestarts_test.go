@@ -32,5 +32,10 @@ func TestTrustRestartsKeepsLocksAvailable(t *testing.T) {
 	want(exit.OK, "extend", "job", "--token", token, "--trust-restarts")
 	want(exit.OK, "unlock", "job", "--token", token, "--trust-restarts")
 	want(exit.NotAcquired, "run", "held", "--trust-restarts", "--", os.Args[0])
-	want(exit.NoQuorum, "acquire", "job")
+	want(exit.OK, "acquire", "job") // the restart was trusted for all clients
+
+	if err := s.lab.Nodes()[0].Restart(t.Context(), false); err != nil {
+		t.Fatal(err)
+	}
+	want(exit.NoQuorum, "acquire", "other")
 }

@@ -45,7 +45,7 @@ type Lease struct {
 // registerRestarts is for every command that connects the lock core, since any of them would start a quarantine.
 func (l *Lease) registerRestarts(f *pflag.FlagSet) {
 	f.BoolVar(&l.trustRestarts, "trust-restarts", false,
-		"let a Redlock node that restarts with its data vote at once, unless a client without this option has connected; a crash can then allow two holders")
+		"let a Redlock node that restarts with its data vote at once; the first client to connect decides for all, and a crash can then allow two holders")
 }
 
 func (l *Lease) registerTTL(f *pflag.FlagSet) {
