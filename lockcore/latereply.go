@@ -27,6 +27,9 @@ func (k *Lock) noteLateReply(e event) {
 	if k.attempt.missed(e.node) && !k.fill.Swap(true) {
 		k.wakeAfter(0)
 	}
+	if k.attempt.ballots[e.node].awaitsHandover() && !k.stillQueued.Swap(true) {
+		k.wakeAfter(0)
+	}
 }
 
 // noteAbstention starts the work that lets a node vote again, if its reply says that it cannot.

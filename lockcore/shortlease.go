@@ -53,8 +53,7 @@ func (k *Lock) acceptHandovers() {
 	k.locker.handovers.register(att.entry.token, func(node int, _ int64) { k.claimOn(node) })
 	for i := range att.ballots {
 		// The message may have gone to the attempt's handler, which is no longer read.
-		b := &att.ballots[i]
-		if att.contended && b.queued && !b.granted {
+		if att.contended && att.ballots[i].awaitsHandover() {
 			k.claimOn(i)
 		}
 	}
