@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
 )
 
 // reliablePlaces returns the placeholder values from which "gone" can be concluded: those that name a machine or
@@ -82,23 +83,12 @@ func namesProcess(library string, o inspect.Owner) bool {
 	if followsID && w.host == "" && !machineName().MatchString(w.name) {
 		return false
 	}
-	if mayBeLabel(library, o) {
+	if wording.MayBeLabel(library, o) && wholeName(o) == "" { // a longer name is checked as well
 		return false
 	}
 	hasOtherToken := !dialect.Repeats(plainLock(), o.Token)
 	mayBeToken := o.Host == "" && !hasOtherToken && strings.Contains(o.Token, w.name)
 	return !mayBeToken || !hasRandomLetters(w.name) && !isShortToken(w.name)
-}
-
-// mayBeLabel reports whether a name is only a word beside the token, as in billing:UUID, and nothing marks it as a host.
-func mayBeLabel(library string, o inspect.Owner) bool {
-	isPart := o.Name != "" && o.Host == "" && o.Name != o.Token && strings.Contains(o.Token, o.Name) && wholeName(o) == ""
-	if !isPart || library == dialect.Dlock {
-		return false
-	}
-	isMarked := slices.ContainsFunc([]string{`"`, "=", "@"}, func(mark string) bool { return strings.Contains(o.Token, mark+o.Name) })
-	isNumbered := strings.TrimRight(o.Name, "0123456789") != o.Name
-	return !isMarked && !isNumbered && !machineName().MatchString(o.Name)
 }
 
 // readsAsProcess reports whether a name is one that people or platforms give to machines and processes.
@@ -130,16 +120,7 @@ var (
 	// leadingID matches the end of a UUID or of another long ID, and the separator after it.
 	leadingID = anyOf(`(-[[:xdigit:]]{12}|[[:alnum:]]{12,})[-_:|#.,;/+ ]+`)
 
-	// machineName matches the names that platforms generate, which may look random.
-	machineName = anyOf(
-		`-[bcdfghjklmnpqrstvwxz0-9]{8,10}-[bcdfghjklmnpqrstvwxz2456789]{5}$`, // a pod of a Deployment or a CronJob
-		`\b([a-z]{2,}\d{1,3}){2,4}[a-z]?\b`,                                  // a numbered machine, such as web01prod02
-		`(^|@|^main-)[0-9a-f]{12}$`,                                          // a container, also in n8n's ID
-		`\bi-[0-9a-f]{17}\b`,                                                 // an EC2 instance
-		`\bip(-\d{1,3}){4}\b`,
-		`\b\d{1,3}(\.\d{1,3}){3}\b`,
-		`\.(internal|local|lan|com|net|org)$`, // a host with its domain
-	)
+	machineName = wording.MachineName
 
 	// otherName matches words that name no machine and no process.
 	otherName = anyOf(
