@@ -17,6 +17,28 @@ var (
 	withRedlockRB = []string{"redlock-rb", "activejob-uniqueness"}
 )
 
+// The scripts that renew a lock, and cannot acquire one.
+const (
+	renewRueidislock      = "852ba6ec6104340ced36643283c856d4698569e4"
+	renewRedisPy          = "a4e8783852e6b949f9ef3a97212805108459a890"
+	renewRedisPyReacquire = "1cac51482acf5858da00f6d685d68f886cd6b6b2"
+	renewPythonRedisLock  = "fed16109024d968d9496e4140fe1355bac05ebff"
+	renewPottery          = "ba015a80261b616e7a62d35df0b8e3edbe6c9414"
+	renewNodeRedlock4     = "ce46f80993d5dac20dd066eb301a4e37994bdbed"
+	renewNodeRedlock5     = "aed6f382e410db8ba7926d4e5e9aab410bf2a78a"
+	renewElixirRedlock    = "4196d8ada32b6e55d7d1b989bfe626215b911ac7"
+	renewRslock           = "17a49af0c4b1a9034503fa84f3570f5ca76c4cbf"
+	renewLaravel          = "d5f94f1848f0c54fff99d99dbc4d54184a157c02"
+)
+
+// OnlyRenews reports whether the script with this hash is known to renew a lock, and never to acquire one.
+func OnlyRenews(sha1 string) bool {
+	return slices.Contains([]string{
+		renewRueidislock, renewRedisPy, renewRedisPyReacquire, renewPythonRedisLock, renewPottery,
+		renewNodeRedlock4, renewNodeRedlock5, renewElixirRedlock, renewRslock, renewLaravel,
+	}, sha1)
+}
+
 // fingerprints leaves out scripts that do nothing but compare the token and delete the
 // key, or prolong it, as the manual of Redis has them: whoever writes a lock of his own
 // copies those, so they are evidence of no library, though several send them.
@@ -31,35 +53,35 @@ var fingerprints = []Fingerprint{
 	{"3875d208d9e377969d2022550302cc83ad17b584", []string{"rueidislock"}}, // acquire until
 	{"fa3d1aaa7e4145457755016a3d5daf72fa7a11bf", []string{"rueidislock"}}, // acquire for
 	{"9eb62214c9af87ae5f9a9f12bb4520281c0d2ae1", []string{"rueidislock"}}, // delete
-	{"852ba6ec6104340ced36643283c856d4698569e4", []string{"rueidislock"}}, // extend
+	{renewRueidislock, []string{"rueidislock"}},                           // extend
 
 	{"dbecad63894903ddf755d05d73a3eb7432ef75c0", []string{"go-zero"}}, // lock
 	{"08741c111900b6318ee3f60cb3c2fa1f6c74d859", []string{"dapr"}},    // unlock
 
 	{"c3f8721cbb97f72bc19e972846bd7aaf91901658", withRedisPy},                   // release
-	{"a4e8783852e6b949f9ef3a97212805108459a890", withRedisPy},                   // extend
-	{"1cac51482acf5858da00f6d685d68f886cd6b6b2", withRedisPy},                   // reacquire
+	{renewRedisPy, withRedisPy},                                                 // extend
+	{renewRedisPyReacquire, withRedisPy},                                        // reacquire
 	{"90da91872223f85eb1376a17e3c4df21ace8c54b", []string{"python-redis-lock"}}, // unlock
-	{"fed16109024d968d9496e4140fe1355bac05ebff", []string{"python-redis-lock"}}, // extend
+	{renewPythonRedisLock, []string{"python-redis-lock"}},                       // extend
 	{"afbc8014508f92e446b56567e8ba600e811c1bd5", []string{"python-redis-lock"}}, // reset
 	{"f5f7bd3a3aa4a63c507c1155c5ea1219b350d992", []string{"pottery"}},           // acquired
-	{"ba015a80261b616e7a62d35df0b8e3edbe6c9414", []string{"pottery"}},           // extend
+	{renewPottery, []string{"pottery"}},                                         // extend
 	{"a4aada0b36710970eedaaaeec4a6b7d8c78c4f80", []string{"pottery"}},           // release
 	{"c75a9bf1538efcdb1f383acc3e273c5089d57e58", []string{"aioredlock"}},        // set
 	{"241e4ca540a1cc4ec1f32d9eb9f879e607d7e6e5", []string{"aioredlock"}},        // unset
 
 	{"e5a322e2634ef59a516e8ea150cb085afafee684", []string{"node-redlock"}}, // lock, 4
 	{"0f0f23b9048b36752b5be114f357ba083449f908", []string{"node-redlock"}}, // unlock, 4
-	{"ce46f80993d5dac20dd066eb301a4e37994bdbed", []string{"node-redlock"}}, // extend, 4
+	{renewNodeRedlock4, []string{"node-redlock"}},                          // extend, 4
 	{"96da70f7716f27d278a5218544df37fd8b0a5e4c", []string{"node-redlock"}}, // acquire, 5
-	{"aed6f382e410db8ba7926d4e5e9aab410bf2a78a", []string{"node-redlock"}}, // extend, 5
+	{renewNodeRedlock5, []string{"node-redlock"}},                          // extend, 5
 	{"e4612211c9f8f51c257e26e056b0a654b3187242", []string{"node-redlock"}}, // release, 5
 
 	{"ceb2b2062e40c51a2b3963fd078bc71f11bdc65c", withRedlockRB},              // lock
 	{"78d2ca48a6dc9ef6892059792a3a0c5237733d64", withRedlockRB},              // remaining life
-	{"4196d8ada32b6e55d7d1b989bfe626215b911ac7", []string{"elixir-redlock"}}, // extend
-	{"17a49af0c4b1a9034503fa84f3570f5ca76c4cbf", []string{"rslock"}},         // extend
-	{"d5f94f1848f0c54fff99d99dbc4d54184a157c02", []string{"laravel"}},        // refresh
+	{renewElixirRedlock, []string{"elixir-redlock"}},                         // extend
+	{renewRslock, []string{"rslock"}},                                        // extend
+	{renewLaravel, []string{"laravel"}},                                      // refresh
 	{"9bdce90060b1eb1923ba581ffba7051865f063d7", []string{"php-redis-lock"}}, // release
 	{"b414769872ec8518662b9f29e83fc691b0349f45", []string{"php-redis-lock"}}, // update
 

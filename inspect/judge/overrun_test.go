@@ -144,3 +144,34 @@ func TestAShortHoldOnABareQuorumIsNotDegraded(t *testing.T) {
 		}
 	}
 }
+
+func TestAHolderIsNotToldToRenewIfAnEarlierOneDid(t *testing.T) {
+	const ttl = 3 * time.Second
+	s := newStage(t, 1, Rules{})
+	for range 4 {
+		s.step(has(secondToken, ttl))
+	}
+	s.step(has(firstToken, ttl))
+	s.after(ttl-ttl/10, has(firstToken, ttl/10))
+	l, _ := s.step(has(secondToken, ttl))
+	if !slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingRetaken && strings.Contains(f.Advice, "a pause") }) {
+		t.Error(l.Findings)
+	}
+}
+
+func TestFractionsAndBytesThatDifferAreTokens(t *testing.T) {
+	const ttl = 3 * time.Second
+	for _, form := range []string{"0.123456789012345", "\xff\x01\x9c\xe1\x07\x88\xfe\x10\x93"} {
+		for expiring, isToken := range map[string]bool{"1": false, "2": true} {
+			s := newStage(t, 1, Rules{})
+			for _, read := range []says{free, has(form+"1", ttl), has(form+"1", ttl-time.Second), free, has(form+expiring, ttl)} {
+				s.step(read)
+			}
+			s.after(ttl-ttl/10, has(form+expiring, ttl/10))
+			l, _ := s.step(has(form+"3", ttl))
+			if l.Retaken() != isToken {
+				t.Errorf("%q after %q: %v", form+expiring, form+"1", l.Findings)
+			}
+		}
+	}
+}

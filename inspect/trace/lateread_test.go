@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,6 +28,7 @@ func TestAJobThatAlwaysOutlastsItsTTL(t *testing.T) {
 	perOrder := "200 1 SET lock:o:1 $A NX PX 1000; 1700 1 GET lock:o:1; 1700 1 SET lock:o:2 $B NX PX 1000; 3200 1 GET lock:o:2;"
 	for _, c := range []struct{ name, rows, want string }{
 		{"two workers overlap", late, "overrun suspected"},
+		{"numbers that differ", strings.ReplaceAll(late, "a1b2c3d4-", ""), "overrun suspected"},
 		{"a key for each order", "0 9 DEL lock:o:1; 0 9 DEL lock:o:2;" + perOrder, "overrun suspected"},
 		{"a holder from before the start", late + "500 3 GET k;", "overrun suspected"},
 		{"an attempt of an unknown client", late + "1500 3 EVALSHA s 1 k | set k other NX PX 1000;", "overrun suspected"},
@@ -43,7 +45,7 @@ func TestAJobThatAlwaysOutlastsItsTTL(t *testing.T) {
 		{"other clients read it too", late + every(700, 300, 7000, "3 GET k"), ""},
 		{"only another connection reads it", runs("1:2 GET k", "2:2 GET k"), ""},
 		{"most holds are never read", every(2400, 200, 17000, "1"+acquire) + every(2400, 1400, 18200, "2"+acquire) + "1700 1 GET k; 4100 1 GET k;", ""},
-		{"a constant", strings.ReplaceAll(late, "a1b2c3d4-", ""), ""},
+		{"a constant", regexp.MustCompile(`a1b2c3d4-\d+`).ReplaceAllString(late, "200"), ""},
 		{"releases are scripts", "0 9 DEL lock:o:1; 0 9 DEL lock:o:2; 10 2 SET lock:o:3 $C NX PX 1000;" +
 			"20 2 EVALSHA r 1 lock:o:3 $C | get lock:o:3 | del lock:o:3;" + perOrder, ""},
 		{"a rate limit", strings.ReplaceAll(late, " k", " lock:ratelimit"), ""},

@@ -89,7 +89,7 @@ func (l *lock) reportOverrun(h *hold, o *op, a action, confidence Confidence) {
 	if f == nil {
 		return
 	}
-	f.Overlap, f.Fix = in.overlap, l.overrunFix(in)
+	f.Overlap, f.Fix, f.pauseFix = in.overlap, l.overrunFix(in, l.reliesOnRenewals(h)), l.overrunFix(in, true)
 	if l.library.Enqueued {
 		f.describeJobOverrun(in)
 	} else {

@@ -70,6 +70,8 @@ func classOf(value string) tokenClass {
 		return random // the most common tokens, such as UUIDs, are spared the slow tests
 	case value == "" || dialect.Filler(value):
 		return filler
+	case dialect.IsRandomFraction(value):
+		return random
 	case dialect.OnlyTime(value):
 		return timestamp
 	case dialect.Chosen(value) != "":

@@ -77,6 +77,7 @@ type incident struct {
 	hold, next trace.Hold // next is zero until a client has acquired the lock
 	reason     inspect.Reason
 	settings   dialect.Settings // of the lock's library
+	renews     bool             // other holds of the lock were renewed
 	ofJob      bool             // the trace shows that workers release what producers acquire
 	confidence trace.Confidence
 	at         time.Time
@@ -197,6 +198,7 @@ func (p *Polled) note(e *inspect.Event, status inspect.Status) {
 		in = &incident{serial: p.serials, hold: hold, reason: reason, settings: p.settingsOf(e.Key), count: in.count + 1, earlier: last}
 		p.incidents[e.Key][id] = in
 	}
+	in.renews = in.renews || p.log.WasRenewed(e.Key)
 	in.at, in.confidence = e.At, max(in.confidence, confidenceOf(status))
 	switch {
 	case e.Kind == inspect.Taken || e.Kind == inspect.HandedOver:
