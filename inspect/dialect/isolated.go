@@ -1,0 +1,56 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+)
+
+// The lock of a cron job is often only the job's name with a random token, and no client may try it for an hour. Sessions
+// have such values too, but come in thousands. An isolated key is one of this form with few or no similar names beside it.
+// This file has the rules for its name and value; the scan counts the similar names.
+
+// IsIsolated reports whether a scan has found the key to be isolated. l may be nil.
+func (l *Libraries) IsIsolated(key string) bool {
+	return l != nil && l.Isolated != nil && l.Isolated(key)
+}
+
+// These suggest data only where nothing else suggests a lock. The parts also occur in compounds, such as stripekey.
+var (
+	secretParts = []string{"key", "token", "cred", "private", "signing", "signature", "crypt", "licen", "bearer", "session", "passphrase", "passcode"}
+	secretWords = vocabularyOf("pass pw psk sk pat salt pepper seed hmac cert certificate dsn api authorization")
+	dataWords   = vocabularyOf("sha commit rev revision fingerprint identity identifier guid uid cursor checkpoint")
+)
+
+// MayNameJob reports whether a name suggests neither a secret nor other data, so that the key may be read to see if it is isolated.
+func (l *Libraries) MayNameJob(key string) bool {
+	name, lower := cluesOfName(key), strings.ToLower(key)
+	hasSecretPart := slices.ContainsFunc(secretParts, func(part string) bool { return strings.Contains(lower, part) })
+	isSecret := hasSecretPart || name.has(saysSecret|saysLockout) || namesSecret(key) || hasWordOf(key, secretWords)
+	isData := NamedLikeData(key) || name.has(saysReference|saysSetting) || hasWordOf(key, dataWords) || MatchesAny(l.Data, key)
+	return !isSecret && !isData && legible(key)
+}
+
+// hasWordOf splits a name into words as [cluesOfName] does.
+func hasWordOf(key string, words vocabulary) bool {
+	for from, to := 0, 1; from < len(key); from, to = to, to+1 {
+		for isLetter(key[from]) && to < len(key) && isLetter(key[to]) && !beginsWord(key, to) {
+			to++
+		}
+		if words.has(key[from:to]) {
+			return true
+		}
+	}
+	return false
+}
+
+// StoresRandomToken reports whether a key is a string whose value seems to be made at random.
+func StoresRandomToken(c Clues) bool {
+	e := c.Entry
+	if !e.HasValue {
+		return false
+	}
+	if IsRandomFraction(e.Value) { // a computed ratio looks the same
+		return cluesOfName(e.Key).has(saysLock | saysWork | saysJob)
+	}
+	return shapeOf(c) == shapeToken && Chosen(e.Value) == "" || IsRawBytes(e.Value)
+}

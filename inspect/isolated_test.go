@@ -1,0 +1,58 @@
+package inspect
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/inspect/dialect"
+)
+
+const cronToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+
+func TestIsolatedKeysAreListedOnlyOnRequestAndAsPossibleLocks(t *testing.T) {
+	t.Parallel()
+	for isolated, want := range map[bool][]string{false: nil, true: {"billing_run", "invoices"}} {
+		f := newField(t, lab.Process, 1, Config{Discover: true, Isolated: isolated})
+		for _, key := range strings.Fields("billing_run stripe_key order:17 cart:al cart:bo cart:cy cart:di cart:ed cart:flo") {
+			f.set(key, cronToken, time.Hour, 1)
+		}
+		f.exec(1, "SET", "invoices", cronToken)
+		f.exec(1, "SET", "greeting", "hello")
+		f.exec(1, "SADD", "queues", cronToken)
+		f.set("brief", cronToken, 50*time.Second, 1)
+		var got []string
+		for _, l := range f.watch().until("a second scan", func(s Snapshot) bool { return s.Scan.Passes > 1 }).Locks {
+			got = append(got, l.ID.Key)
+			if !l.Isolated() || l.Sure() || l.Status().Problem() || l.Owners[0].Token != dialect.Mask(cronToken) {
+				t.Errorf("%+v", l)
+			}
+			retried := l.WithHeard(Heard{At: time.Now(), Waiters: []HeardClient{{Certain: true, Count: 1}}})
+			if retried.Status().Problem() {
+				t.Errorf("a repeated SET NX makes %s a problem", l.ID.Key)
+			}
+		}
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
+			t.Errorf("Isolated %v: %q", isolated, got)
+		}
+	}
+}
+
+func TestTheSearchForIsolatedKeysReadsFewValues(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{Discover: true, Isolated: true})
+	for n := range 100 {
+		word := fmt.Sprintf("q%c%c", 'a'+n/10, 'a'+n%10)
+		f.set(word+"_"+word, cronToken, time.Hour, 1)
+	}
+	f.set("weekly_run", cronToken, time.Hour, 1)
+	s := f.watch().until("a second scan", func(s Snapshot) bool { return s.Scan.Passes > 1 })
+	// Each of these keys is listed if it is read.
+	if len(s.Locks) != 20 || !slices.ContainsFunc(s.Locks, func(l *Lock) bool { return l.ID.Key == "weekly_run" }) {
+		t.Errorf("%d keys are listed", len(s.Locks))
+	}
+}
