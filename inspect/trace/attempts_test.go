@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
 )
 
 // stuck replays a sample on a key that another client holds throughout, and that expires at a time. K stands for the key.
@@ -273,5 +274,28 @@ func TestOneAttemptOnAConstantThatWasReadBeforeIsRefused(t *testing.T) {
 	running, _, _ := r.Holds(0).Traced("lock:k")
 	if running.Refused.Count != 1 || !running.Refused.First.Equal(at(4100)) {
 		t.Errorf("%+v", running.Refused)
+	}
+}
+
+func TestOneReleaseHasTheGroupFollowed(t *testing.T) {
+	const hold = "100 2 SETNX K1 1; 101 2 EXPIRE K1 300; 900 2 DEL K1"
+	for name, c := range map[string]struct {
+		prefix, rows string
+		want         bool
+	}{
+		"SETNX and EXPIRE": {"sync:", hold, true},
+		"SET with NX":      {"sync:", "100 2 SET K1 $A NX EX 300; 900 2 DEL K1", true},
+		"no TTL":           {"sync:", "100 2 SETNX K1 1; 900 2 DEL K1", false},
+		"no release":       {"sync:", "100 2 SET K1 1 NX EX 300", false},
+		"a plain write":    {"sync:", "100 2 SET K1 1 EX 300; 900 2 DEL K1", false},
+		"named like data":  {"cache:", hold, false},
+		"most keys stay":   {"sync:", "10 3 SETNX K2 1; 20 3 SETNX K3 1; 30 3 SETNX K4 1; 40 3 SETNX K5 1; " + hold, false},
+	} {
+		log := new(holds.Log)
+		sample(t, New(Config{Holds: log}), 1, strings.ReplaceAll(c.rows, " K", " "+c.prefix))
+		followed, usesTTL := log.Followed(c.prefix + "9")
+		if followed != c.want || usesTTL != c.want {
+			t.Errorf("%s: followed %v, with a TTL %v", name, followed, usesTTL)
+		}
 	}
 }

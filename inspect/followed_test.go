@@ -1,0 +1,52 @@
+package inspect
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/inspect/internal/holds"
+)
+
+func TestAKeyWithoutTheTTLOfItsSiblingsIsASuspectBeforeTheNextScan(t *testing.T) {
+	t.Parallel()
+	const key = "sync:22"
+	log := new(HoldLog)
+	f := newField(t, lab.Process, 1, Config{Discover: true, Holds: log, ScanBudget: 1e-7, Data: []string{"sync:24"}})
+	f.exec(1, "MSET", key, "1", "sync:23", `{"items": [1, 2]}`, "sync:24", "1", "sync:22:done", "1")
+	w := f.watch()
+	w.until("a scan", func(s Snapshot) bool { return s.Scan.Passes > 0 })
+	holds.Follow(log, "sync:11", true)
+	s := w.until("a suspect", func(s Snapshot) bool {
+		return slices.ContainsFunc(s.Locks, func(l *Lock) bool { return s.Assess(l).Suspect() })
+	})
+	l := lock(t, s, key)
+	a := s.Assess(&l)
+	if len(s.Locks) != 1 || l.Sure() || !a.LacksTTL || a.Status.Problem() || !a.Age.Earliest.IsZero() {
+		t.Errorf("%d locks; %+v", len(s.Locks), a)
+	}
+}
+
+func TestALeftoverInAFollowedGroupIsAProblemOnlyWithoutAFreeQuorum(t *testing.T) {
+	t.Parallel()
+	const key = "payout:site:2"
+	log := new(HoldLog)
+	f := newField(t, lab.Process, 3, Config{Discover: true, Holds: log})
+	f.set(key, "3iugijqmPof/fCaPmt798w==", time.Hour, 1)
+	f.set("payout:site:1", "9bTq0xLmZk4/aEwYc51RnA==", time.Hour, 1, 2, 3)
+	w := f.watch()
+	isHarmless := func(l Lock) bool { return l.State == Partial && l.Has(Perhaps) && !l.Status().Problem() }
+	w.untilLock("listed", key, isHarmless)
+
+	log.Note(key, holds.UsedAsLock, time.Now()) // which alone would make it a lock
+	last := f.lab.Nodes()[2]
+	if err := last.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	w.untilLock("a problem", key, func(l Lock) bool { return l.State == Unknown && l.Status().Problem() })
+	if err := last.Restart(t.Context(), false); err != nil {
+		t.Fatal(err)
+	}
+	w.untilLock("harmless again", key, isHarmless)
+}

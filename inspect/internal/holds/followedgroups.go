@@ -1,0 +1,50 @@
+package holds
+
+import (
+	"maps"
+	"slices"
+
+	"dlock/inspect/dialect"
+)
+
+// followedGroups are those in which polling has found a lock, or a trace a release. That is too little to make locks of their
+// other keys, so they get no statistics and are not saved. A scan tests every key name against them. It is immutable.
+type followedGroups struct {
+	usesTTL  map[string]bool // by pattern
+	prefixes PrefixSet
+}
+
+// Follow has searches list the keys of this key's group. usesTTL says that a client has acquired the key with a TTL, and released it.
+func Follow(l *Log, key string, usesTTL bool) {
+	const maxFollowed = 256
+	pattern := dialect.GroupOf(key)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var before map[string]bool
+	f := l.followed.Load()
+	if f != nil {
+		before = f.usesTTL
+	}
+	usedTTL, known := before[pattern]
+	// Without a prefix, a scan would have to find the group of every key.
+	isAdded := !known && len(before) < maxFollowed && Prefix(pattern) != ""
+	isChanged := known && usesTTL && !usedTTL
+	if !isAdded && !isChanged {
+		return
+	}
+	l.table.markChanged(pattern)
+	all := make(map[string]bool, len(before)+1)
+	maps.Copy(all, before)
+	all[pattern] = usesTTL
+	l.followed.Store(&followedGroups{all, Prefixes(slices.Collect(maps.Keys(all)))})
+}
+
+// Followed is [dialect.Libraries.Followed].
+func (l *Log) Followed(key string) (followed, usesTTL bool) {
+	f := l.followed.Load()
+	if f == nil || !f.prefixes.Match(key) {
+		return false, false
+	}
+	usesTTL, followed = f.usesTTL[dialect.GroupOf(key)]
+	return followed, usesTTL
+}

@@ -1,0 +1,65 @@
+package redis
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+)
+
+// scannedNames has some names of each family from the first pass of a search. Most groups are followed only seconds after that
+// pass has left out their keys, and the next one may take minutes.
+type scannedNames struct {
+	names  []string
+	counts map[uint64]int // by family and by first word
+	// keptUntil is when the names are dropped, unless the first pass is still running.
+	keptUntil time.Time
+}
+
+func newScannedNames(now time.Time) *scannedNames {
+	return &scannedNames{counts: make(map[uint64]int), keptUntil: now.Add(time.Minute)}
+}
+
+func (s *scannedNames) add(name string) {
+	const maxNames, maxOfFirstWord, maxOfFamily = 20_000, 2000, 64
+	const firstWord = 2 // of nameGroups.wideGroups
+	const maxLength = 256
+	// A name without a digit is the only one of its group.
+	if len(s.names) >= maxNames || len(name) > maxLength || !strings.ContainsAny(name, "0123456789") {
+		return
+	}
+	groups := groupsOf(name)
+	if s.counts[groups.family] < maxOfFamily && s.counts[groups.wideGroups[firstWord]] < maxOfFirstWord {
+		s.counts[groups.family]++
+		s.counts[groups.wideGroups[firstWord]]++
+		s.names = append(s.names, name)
+	}
+}
+
+// remember takes a name that the scan may leave out.
+func (s *scanState) remember(name string) {
+	if s.firstNames != nil && s.Passes == 0 {
+		s.firstNames.add(name)
+	}
+}
+
+// findFollowed adds to found the keys that the first pass has left out, and whose groups are followed by now.
+func (p *probe) findFollowed(ctx context.Context, c *cost, s *scanState, found []string) ([]string, error) {
+	if s.firstNames == nil {
+		return found, nil
+	}
+	var due []string
+	s.firstNames.names = slices.DeleteFunc(s.firstNames.names, func(name string) bool {
+		followed := p.of.libraries.IsFollowed(name)
+		if followed && !s.filter.locks.Has(name) && !slices.Contains(found, name) {
+			due = append(due, name)
+		}
+		return followed
+	})
+	if s.Passes > 0 && p.Now().After(s.firstNames.keptUntil) {
+		s.firstNames = nil
+	}
+	slices.Sort(due)
+	locks, err := p.filterKeys(ctx, c, s, slices.Compact(due))
+	return append(found, locks...), err
+}
