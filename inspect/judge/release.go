@@ -181,6 +181,7 @@ type NodeOutcome struct {
 	cleared      string // the address of such a primary that was seen without it
 	taken        bool   // the last follow-up read showed a new hold
 	hasToken     bool   // that read showed the plan's token
+	otherEnded   bool   // that read no longer showed the other token that the node had before
 	tokenRemains bool   // the token is still there, possibly from another holder: OutChanged
 	change       Change // why the step was stopped, if tokenRemains
 	unsure       bool   // the release was sent but got no reply: OutNotReached
@@ -188,6 +189,9 @@ type NodeOutcome struct {
 	confirmed    bool   // the node replied that it executed the whole release
 	midFailover  bool   // a failover was in progress: OutNotReached
 }
+
+// OtherTokenEnded reports whether the node had another token than the plan's, which a follow-up read no longer showed.
+func (o *NodeOutcome) OtherTokenEnded() bool { return o.otherEnded }
 
 func (o *NodeOutcome) replacedAtSameAddress() bool { return o.successor != "" && o.successor == o.Addr }
 

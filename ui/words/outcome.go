@@ -221,12 +221,23 @@ func (v Voice) stateAfter(r *Release) text.Safe {
 	return "It is not free yet: too many nodes still have the key."
 }
 
-// leftBehind tells of the other tokens of a split, which may be free before all are released.
+// mayHold reports whether a token had a quorum when the lock was read, or may have had one with the nodes that did not reply.
+func mayHold(l *inspect.Lock, token string) bool {
+	return slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool {
+		return o.Token == token && (o.Holds || len(o.Votes)+l.Votes.Unreachable >= l.Votes.Need)
+	})
+}
+
+// leftBehind tells of the other tokens of a split, which may be free before all are released. It leaves out
+// those of the next holder and of waiters.
 func (r *Release) leftBehind() text.Safe {
 	var nodes []string
 	for _, n := range r.Nodes {
-		token := slices.ContainsFunc(r.Before.Copies, func(c inspect.Copy) bool { return c.Node == n.Node && c.HasToken })
-		if token && n.Outcome == inspect.OutChanged && !r.Planned(n) && !slices.Contains(nodes, n.Node) {
+		hadLeftover := slices.ContainsFunc(r.Before.Copies, func(c inspect.Copy) bool {
+			return c.Node == n.Node && c.HasToken && !mayHold(&r.Before, c.Token) && !mayHold(&r.After, c.Token) && !r.Before.IsWaiterToken(c.Token)
+		})
+		remains := n.Outcome == inspect.OutChanged && !r.Planned(n) && !n.OtherTokenEnded()
+		if hadLeftover && remains && !slices.Contains(nodes, n.Node) {
 			nodes = append(nodes, n.Node)
 		}
 	}
