@@ -102,7 +102,7 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 		case watches[n].lost:
 			e.Sent(n, 0, errWatchedNodeDown)
 		case watches[n].watch != nil:
-			i.sendWatched(detached, e, n, watches[n].watch)
+			i.sendWatched(detached, e, n, server, watches[n].watch)
 		default:
 			effect, err := i.send(detached, server, e.Action(n, i.now()))
 			if i.throttle.worthResending(err) {

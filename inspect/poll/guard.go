@@ -19,6 +19,7 @@ const MaxGuarded = 16
 type keyWatch struct {
 	store.KeyWatch
 	addr string
+	end  context.CancelFunc // closes its connection
 }
 
 // guardWatches are the connections of one guard: one for each key and server, or else only those of a list.
@@ -66,7 +67,8 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 }
 
 // Written returns the keys of a guard that have or may have been written since it began, without stopping the release
-// of the others. The change is [judge.ChangeUnknown] for a key whose watch was lost.
+// of the others. The change is [judge.ChangeUnknown] for a key whose watch was lost. It closes the connections that
+// have seen a write, since they can show nothing more.
 func (i *Inspector) Written(ctx context.Context, g *judge.Guard) map[string]judge.Change {
 	list := i.guards.listToQuery(g)
 	if list == nil {
@@ -122,13 +124,16 @@ func watchEach(ctx context.Context, layout *store.Layout, keys []string, g *judg
 				continue
 			}
 			requests = append(requests, &watchRequest{keys: []string{key}, open: func() error {
-				w, err := watcher.WatchKey(ctx, key)
+				watching, end := context.WithCancel(ctx)
+				w, err := watcher.WatchKey(watching, key)
+				if err != nil {
+					end()
+					return err
+				}
 				mu.Lock()
 				defer mu.Unlock()
-				if err == nil {
-					watches[judge.NodeKey{Node: name, Key: key}] = keyWatch{w, addressOf(server)}
-				}
-				return err
+				watches[judge.NodeKey{Node: name, Key: key}] = keyWatch{w, addressOf(server), end}
+				return nil
 			}})
 		}
 		opening.Go(func() { openWatches(ctx, requests, enterState(g, &mu, name)) })
@@ -184,6 +189,7 @@ type begunWatch struct {
 // beginWatches checks all of a plan's watches before any step is sent, so that a lost one does not leave
 // the lock released on only some nodes. A needed watch that could not be started counts as lost. routed is
 // the plan with the servers that are responsible now. change is what the guard of a list has against the plan.
+// A unique token is sent without a watch that is lost, since the release compares it.
 func (i *Inspector) beginWatches(ctx context.Context, p, routed judge.Plan) (begun []begunWatch, change judge.Change) {
 	begun = make([]begunWatch, len(p.Steps))
 	if p.Guard == nil {
@@ -208,6 +214,9 @@ func (i *Inspector) beginWatches(ctx context.Context, p, routed judge.Plan) (beg
 			addr, watched := watchedAt[s.Node]
 			begun[n].lost = !watched || addr != addressOf(server)
 		}
+		if begun[n].lost && !p.Weak {
+			begun[n] = begunWatch{}
+		}
 	})
 	return begun, change
 }
@@ -226,10 +235,13 @@ func lostOnReachableNode(p judge.Plan, begun []begunWatch, l *judge.Lock) bool {
 
 var errWatchedNodeDown = &evidence.Failure{Cause: evidence.Unreachable, Text: "not sent, since the node is unreachable", Unsent: true}
 
-func (i *Inspector) sendWatched(ctx context.Context, e *judge.Execution, step int, w store.KeyWatch) {
+func (i *Inspector) sendWatched(ctx context.Context, e *judge.Execution, step int, server store.Server, w store.KeyWatch) {
 	switch effect, err := w.Release(ctx, e.Action(step, i.now())); {
 	case errors.Is(err, store.ErrWritten):
 		e.Changed(step, judge.ChangeWritten)
+	case errors.Is(err, store.ErrWatchLost) && !e.Plan.Weak:
+		effect, err = i.send(ctx, server, e.Action(step, i.now()))
+		e.Sent(step, effect, err)
 	case errors.Is(err, store.ErrWatchLost):
 		e.Changed(step, judge.ChangeUnknown)
 	default:

@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -24,11 +25,13 @@ type watchingServer struct {
 
 	mu      sync.Mutex
 	addr    string
+	value   string // instead of 1
 	held    map[string]bool
 	writes  map[string]int
 	drops   int // of all connections
 	down    bool
 	watches int
+	closed  int
 	// failures are the errors of the next requests for a watch.
 	failures []error
 }
@@ -51,8 +54,9 @@ func (s *watchingServer) Look(_ context.Context, q store.Request) store.Report {
 		return store.Report{Err: &evidence.Failure{Cause: evidence.Unreachable, Text: "down"}}
 	}
 	locks := make(map[string]evidence.Sample)
+	value := cmp.Or(s.value, "1")
 	for key := range s.held {
-		locks[key] = evidence.Sample{Presence: evidence.Present, Never: true, Reading: evidence.Decode(dialect.Text(key, "1"), dialect.Libraries{})}
+		locks[key] = evidence.Sample{Presence: evidence.Present, Never: true, Reading: evidence.Decode(dialect.Text(key, value), dialect.Libraries{})}
 	}
 	return q.AnswerFrom(locks, when(time.Now()))
 }
@@ -67,15 +71,16 @@ func (s *watchingServer) Release(_ context.Context, a evidence.Action) (dialect.
 
 func (s *watchingServer) MaxWatches() int { return s.limit }
 
-func (s *watchingServer) WatchKey(_ context.Context, key string) (store.KeyWatch, error) {
-	return s.watch([]string{key})
+func (s *watchingServer) WatchKey(ctx context.Context, key string) (store.KeyWatch, error) {
+	return s.watch(ctx, []string{key})
 }
 
-func (s *watchingServer) WatchList(_ context.Context, keys []string) (store.ListWatch, error) {
-	return s.watch(keys)
+func (s *watchingServer) WatchList(ctx context.Context, keys []string) (store.ListWatch, error) {
+	return s.watch(ctx, keys)
 }
 
-func (s *watchingServer) watch(keys []string) (w *serverWatch, err error) {
+func (s *watchingServer) watch(ctx context.Context, keys []string) (w *serverWatch, err error) {
+	context.AfterFunc(ctx, func() { s.with(func() { s.closed++ }) })
 	w = &serverWatch{server: s, keys: keys}
 	s.with(func() {
 		w.writes, w.drops, s.watches = maps.Clone(s.writes), s.drops, s.watches+1
@@ -130,6 +135,10 @@ type guardedList struct {
 }
 
 func confirmList(t *testing.T, topology evidence.Topology, locks, limit int, failuresOfN2 ...error) *guardedList {
+	return confirmListOf(t, "1", topology, locks, limit, failuresOfN2...)
+}
+
+func confirmListOf(t *testing.T, value string, topology evidence.Topology, locks, limit int, failuresOfN2 ...error) *guardedList {
 	g, layout := &guardedList{t: t}, &store.Layout{Topology: topology}
 	if topology == evidence.Cluster {
 		layout.Owners, layout.Slot = []int16{0, 1, 2}, func(key string) int { return int(key[len(key)-1]) % 3 }
@@ -137,6 +146,7 @@ func confirmList(t *testing.T, topology evidence.Topology, locks, limit int, fai
 	keys := make([]string, locks)
 	for n := range 3 {
 		s := &watchingServer{name: fmt.Sprint("n", n+1), addr: fmt.Sprint("host", n), limit: limit, held: map[string]bool{}, writes: map[string]int{}}
+		s.value = value
 		for i := range keys {
 			keys[i] = fmt.Sprintf("lock:%03d", i)
 			if !layout.Sharded() || layout.Owner(keys[i]) == n {
@@ -155,7 +165,7 @@ func confirmList(t *testing.T, topology evidence.Topology, locks, limit int, fai
 		t.Fatal(err)
 	}
 	for _, key := range keys {
-		p, err := judge.PlanRelease(lock(t, s, key), "1")
+		p, err := judge.PlanRelease(lock(t, s, key), value)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -252,7 +262,7 @@ func TestAGuardKeepsToItsConnections(t *testing.T) {
 	}
 }
 
-func TestALostWatchStopsAReleaseUnlessItsNodeIsDown(t *testing.T) {
+func TestALostWatchStopsAReleaseUnlessItsNodeIsDownOrItsTokenUnique(t *testing.T) {
 	for name, c := range map[string]struct {
 		happen func(g *guardedList)
 		want   judge.Change
@@ -272,6 +282,11 @@ func TestALostWatchStopsAReleaseUnlessItsNodeIsDown(t *testing.T) {
 					c.happen(g)
 					synctest.Wait()
 					g.want(c.want, 0, locks)
+
+					g = confirmListOf(t, "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", evidence.Redlock, locks, 0)
+					c.happen(g)
+					synctest.Wait()
+					g.want(judge.ChangeNone, 0, locks)
 				})
 			})
 		}
@@ -361,6 +376,24 @@ func TestWatchesOfALongListAreOpenedInTurnAndRetried(t *testing.T) {
 					t.Errorf("states %v, want %v; %d replies are left", got, c.want, len(c.replies))
 				}
 			})
+		})
+	}
+}
+
+func TestAQueryClosesTheConnectionsThatHaveSeenAWrite(t *testing.T) {
+	for locks, change := range map[int]judge.Change{3: judge.ChangeWritten, 32: judge.ChangeInBatch} {
+		synctest.Test(t, func(t *testing.T) {
+			g := confirmList(t, evidence.Redlock, locks, 0)
+			g.write(1, 0)
+			g.in.Written(t.Context(), g.plans[0].Guard)
+			synctest.Wait()
+			for _, s := range g.servers {
+				if s.closed != 1 {
+					t.Errorf("%d connections to %s are closed", s.closed, s.name)
+				}
+			}
+			g.want(change, 0, 1)
+			g.want(judge.ChangeNone, 2, locks)
 		})
 	}
 }

@@ -30,6 +30,7 @@ type watchedList struct {
 // watchedBatch is consecutive keys of a list.
 type watchedBatch struct {
 	watches map[string]store.ListWatch // by node
+	ends    []context.CancelFunc       // close their connections
 	// alone says that it is one key with its own connections, whose release is a transaction.
 	alone   bool
 	written bool
@@ -38,6 +39,13 @@ type watchedBatch struct {
 }
 
 func (b *watchedBatch) pending() bool { return !b.written && b.admitted == nil }
+
+func (b *watchedBatch) close() {
+	for _, end := range b.ends {
+		end()
+	}
+	b.ends = nil
+}
 
 // change is what a write to the batch says about each of its keys.
 func (b *watchedBatch) change() judge.Change {
@@ -59,6 +67,7 @@ func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
 			l.batchOf[at.Key] = &watchedBatch{watches: make(map[string]store.ListWatch), alone: true}
 		}
 		l.batchOf[at.Key].watches[at.Node], l.addrs[at.Node] = checkable, w.addr
+		l.batchOf[at.Key].ends = append(l.batchOf[at.Key].ends, w.end)
 	}
 	return l
 }
@@ -88,14 +97,17 @@ func watchList(ctx context.Context, layout *store.Layout, keys []string, connect
 }
 
 func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.Server, keys []string) error {
-	w, err := server.(store.ListWatcher).WatchList(ctx, keys)
+	watching, end := context.WithCancel(ctx)
+	w, err := server.(store.ListWatcher).WatchList(watching, keys)
 	if err != nil {
+		end()
 		return err
 	}
 	name := server.Describe().Name
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	b.watches[name], l.addrs[name] = w, addressOf(server)
+	b.ends = append(b.ends, end)
 	return nil
 }
 
@@ -164,6 +176,7 @@ func (l *watchedList) changes(ctx context.Context, g *judge.Guard) map[string]ju
 		}
 		if b.written {
 			changes[key] = b.change()
+			b.close()
 		}
 	}
 	return changes

@@ -161,8 +161,8 @@ func TestReleaseReportsWhatTheServersDid(t *testing.T) {
 			t.Parallel()
 			r, s, value := rand.New(rand.NewPCG(uint64(seed), 60)), stages[seed%3](t, seed), values[seed%4]
 			weak, retaken, confirmsAgain, awaited := value == "locked", r.IntN(3) == 0, r.IntN(2) == 0, r.IntN(3) > 0
-			// The server that takes over has not watched the key.
-			asksAgain := retaken || s.before[0] != s.after[0]
+			// The server that takes over has not watched the key, which a unique token does not need.
+			asksAgain := retaken || weak && s.before[0] != s.after[0]
 			deleted, next := !asksAgain || confirmsAgain, value
 			if !weak {
 				next = "6" + uniqueToken[1:]
