@@ -212,7 +212,7 @@ func TestAListByAgeGoesOnWithoutALockThatIsRenewedDuringThePrompt(t *testing.T) 
 		wantText(t, e, "may have changed: lock:job:007\n")
 		wantUnsaid(t, e, "anyway")
 		if cancelsFirst { // the first run has reset the idle times, so the second needs the ages that it saved
-			e = prompted(t, env, args, func() bool { return true })
+			e = prompted(t, env, args, func() bool { return h.server.DBSize(t.Context()).Val() > 1 }) // but not to a watch of the rest
 		}
 		h.check(e, allOf)
 	}

@@ -93,17 +93,17 @@ func TestBulkOfOneOwner(t *testing.T) {
 	snap := fresh(5, append(several(3), taken(lockOf("lock:z", "h", inspect.Held, time.Minute)))...)
 	s.source.snap = snap
 	s.load(snap)
-	s.typeLine("release owner")
+	s.releaseOwner()
 	s.mustShow("Force-release 3 locks held by worker-7f9c:4411")
 	s.mustShow("This releases 3 locks")
 	s.mustNotShow("skipped")
 	s.press("esc")
-	s.typeLine("release owner")
+	s.releaseOwner()
 	s.mustShow("Force-release 3 locks held by worker-7f9c:4411 (found so far)")
 	s.press("esc")
 	snap.Scan.Passes = 1
 	s.load(snap)
-	s.typeLine("release owner")
+	s.releaseOwner()
 	s.mustShow("Force-release 3 locks held by worker-7f9c:4411 (")
 }
 
@@ -127,6 +127,7 @@ func TestBulkOfOneOwnerLeavesTheLocksOfOthers(t *testing.T) {
 				s.press(k)
 			}
 		}
+		s.skipWatch()
 		s.mustShow("skipped: the holder changed", "This releases 2 locks", "release 2")
 	}
 
@@ -136,7 +137,7 @@ func TestBulkOfOneOwnerLeavesTheLocksOfOthers(t *testing.T) {
 	s.source.snap = snap
 	s.load(snap)
 	s.press("G")
-	s.typeLine("release owner")
+	s.releaseOwner()
 	s.mustShow("Force-release 3 locks held by worker-7f9c:4411")
 	s.mustNotShow("api-2:88")
 }
@@ -182,7 +183,7 @@ func TestReleaseOfALockWithSeveralHolders(t *testing.T) {
 	s.mustHaveReleased("token-40")
 
 	s = open()
-	s.typeLine("release owner")
+	s.releaseOwner()
 	s.mustShow("Force-release 1 lock held by reader-00", "release 1")
 	// Going on after a failure is about the same holder's part.
 	s.source.result = inspect.Result{Outcome: inspect.OutNotReached}

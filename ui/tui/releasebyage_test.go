@@ -76,3 +76,15 @@ func TestReleaseOwnerSelectsLikeTheCommandLine(t *testing.T) {
 	s.typeLine("release owner")
 	s.mustShow("2 locks held by web-3")
 }
+
+// releaseOwner opens the list of the selected lock's holder.
+func (s *testScreen) releaseOwner() {
+	s.typeLine("release owner")
+	s.skipWatch()
+}
+
+// skipWatch lets the time pass in which a list waits for renewals.
+func (s *testScreen) skipWatch() {
+	s.now = s.now.Add(30 * time.Second)
+	s.tick()
+}

@@ -81,7 +81,11 @@ func (a *App) releaseBy(arg string) cmd {
 		if a.live.Scan.Passes == 0 {
 			what += " (found so far)"
 		}
-		return a.openRelease(what, owned.Locks(&a.live), owned.Tokens)
+		if a.forbidden() != "" {
+			return a.complain(a.forbidden())
+		}
+		a.dialogs++
+		return a.perform(a.dialog.OpenReleaseByOwner(what, owned.Locks(&a.live), owned.Tokens, a.auditNote(), a.asksHolders(), a.now))
 	}
 	return a.complain("usage: release [marked|owner|held TIME [GLOB]]")
 }
@@ -217,7 +221,7 @@ func (a *App) onLocksRead(m lockReadMsg, at time.Time) cmd {
 // dialogKey gives a key to the open dialog, and ends the guard of a release dialog that it closes.
 func (a *App) dialogKey(k draw.Key) releasedialog.Effect {
 	e := a.dialog.OnKey(k, &a.marks)
-	if a.endGuard != nil && !a.dialog.Releasing() {
+	if a.endGuard != nil && (e.EndGuards || !a.dialog.Releasing()) {
 		a.endGuard()
 		a.endGuard = nil
 	}

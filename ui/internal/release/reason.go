@@ -1,5 +1,7 @@
 package release
 
+import "slices"
+
 // Reason is why a release leaves a lock out.
 type Reason uint8
 
@@ -23,12 +25,21 @@ const (
 	Estimated // it is overdue only by an estimate of its age
 	// Expiring covers the watchdogs that one read cannot show: their TTLs are short.
 	Expiring
+	Ended          // it expired or was released while it was watched for a renewal
 	Changed        // it was released or written after it was first read
 	ChangedInBatch // it needs a guard, and that has seen a write to one of several keys
 	Unguarded      // it needs a guard, and a server does not provide one
+	GuardLost      // it needs a guard, whose connection could not be opened or kept open
 	OverLimit      // it needs a guard, and the list has more than MaxGuardedKeys
 	NumReasons     // not a reason
 )
 
-// Counts has the number of locks for each reason.
-type Counts [NumReasons]int
+// WatchCanSettle reports whether a new [Watch] may yet select a lock that was left out for this reason.
+func (r Reason) WatchCanSettle() bool {
+	return r == AgeUnproven || r == ChangedInBatch || r == GuardLost
+}
+
+// Undecided reports whether the reason is a lack of proof, so that the lock may be as dead as those that are released.
+func (r Reason) Undecided() bool {
+	return r.WatchCanSettle() || slices.Contains([]Reason{ExpiresFirst, Unprovable, Estimated, Unguarded, OverLimit}, r)
+}

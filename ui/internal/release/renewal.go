@@ -1,6 +1,7 @@
 package release
 
 import (
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -9,6 +10,9 @@ import (
 
 // maxRenewalWait covers the usual watchdogs, which renew at a third of a TTL of up to 90 s.
 const maxRenewalWait = 30 * time.Second
+
+// OwnerRenewalWait bounds the wait of [Watch.AddOwned]. It is a variable so that tests can shorten it.
+var OwnerRenewalWait = maxRenewalWait
 
 // holderExpiry is the expiry that a renewal by this token's holder moves; zero if there is none.
 func holderExpiry(l *inspect.Lock, token string) time.Time {
@@ -43,4 +47,59 @@ func IsRenewed(before, later *inspect.Lock, token string) (renewed, byAnyHolder 
 	owner, _ := OwnerWith(before, token)
 	hasOthers := len(before.Holders()) > 1 || len(later.Holders()) > 1
 	return holderExpiry(later, token).After(holderExpiry(before, token).Add(slack)), hasOthers && owner.Until.IsZero()
+}
+
+// KnownToRenew reports whether earlier reads have shown that this token's holder renews a lock of the group g, which may be nil.
+// The renewals of a lock with several holders may be those of another.
+func KnownToRenew(l *inspect.Lock, token string, g *inspect.Group, at time.Time) bool {
+	holders := l.Holders()
+	return len(holders) == 1 && holders[0].Token == token && l.Assess(g, at).Holder.Renews()
+}
+
+// AddOwned is [Watch.Add] for a hold that is selected by its holder's name, which a restarted process may have again. The watch
+// looks only for a renewal.
+func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at time.Time) Reason {
+	if KnownToRenew(l, token, g, at) {
+		return Renewed
+	}
+	h, wait := w.holds[l.ID.Key], min(RenewalWait(l, token, at), OwnerRenewalWait)
+	_, byAnyHolder := IsRenewed(l, l, token)
+	switch {
+	case wait == 0, byAnyHolder:
+	case h == nil:
+		w.include(l.ID.Key, &watched{first: &inspect.Plan{Token: token}, owned: l, tokens: []string{token}, quietUntil: at.Add(wait)}, at)
+	default:
+		h.tokens, h.quietUntil = append(h.tokens, token), later(h.quietUntil, at.Add(wait))
+	}
+	return Selected
+}
+
+// compareOwned notes the tokens that a read shows to be renewed. The release itself finds a token that is gone.
+func (h *watched) compareOwned(l *inspect.Lock) Reason {
+	for _, token := range h.tokens {
+		renewed, byAnyHolder := IsRenewed(h.owned, l, token)
+		if renewed && !byAnyHolder && !slices.Contains(h.renewed, token) {
+			h.renewed = append(h.renewed, token)
+		}
+	}
+	switch {
+	case len(h.renewed) == len(h.tokens):
+		return Renewed
+	case l.State == inspect.Expired:
+		return Ended
+	}
+	return Selected
+}
+
+// EvidenceOf is [Watch.Evidence] for one of a lock's tokens. A name can have both a dead and a running hold of a shared lock.
+func (w *Watch) EvidenceOf(key, token string) (e Evidence, included bool) {
+	h := w.holds[key]
+	switch {
+	case h == nil, h.owned == nil:
+	case !slices.Contains(h.tokens, token):
+		return e, false
+	case slices.Contains(h.renewed, token):
+		return Evidence{LeftOut: Renewed}, true
+	}
+	return w.Evidence(key)
 }

@@ -47,3 +47,64 @@ func TestIsRenewed(t *testing.T) {
 		}
 	}
 }
+
+func TestAListByOwnerLeavesOutRenewedHolds(t *testing.T) {
+	inAnHour, end := start.Add(time.Hour), start.Add(maxRenewalWait)
+	lock := func(expires time.Time, idle time.Duration) *inspect.Lock {
+		return stored{"a", "web-3", expires, idle}.read(start)
+	}
+	fresh := func() *inspect.Lock { return lock(inAnHour, 0) }
+	extended := func() *inspect.Lock { return lock(inAnHour.Add(time.Minute), 0) }
+	shared := func(l *inspect.Lock) { l.Owners = append(l.Owners, inspect.Owner{Token: "web-4", Holds: true}) }
+	renews := func(l *inspect.Lock) { l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, start, 10*time.Second }
+	for name, c := range map[string]struct {
+		first, then *inspect.Lock // then is nil if there is no need to wait
+		want        Reason
+	}{
+		"no TTL":                   {lock(time.Time{}, 0), nil, Selected},
+		"idle":                     {lock(inAnHour, time.Hour), nil, Selected},
+		"known to renew":           {with(fresh(), renews), nil, Renewed},
+		"a TTL that is shared":     {with(with(fresh(), renews), shared), nil, Selected},
+		"another holder renews":    {with(stored{"a", "web-4", inAnHour, 0}.read(start), renews), nil, Selected},
+		"dead, and just read":      {fresh(), fresh(), Selected},
+		"renewed":                  {fresh(), extended(), Renewed},
+		"extended by a new reader": {fresh(), with(extended(), shared), Selected},
+		"released":                 {fresh(), stored{key: "a"}.read(end), Ended},
+	} {
+		var w Watch
+		got := w.AddOwned(c.first, "web-3", nil, start)
+		if w.Done() != (c.then == nil) {
+			t.Fatalf("%s: it is watched until %v", name, w.End())
+		}
+		if c.then != nil {
+			w.Read([]*inspect.Lock{c.then}, end)
+			got = reasonOf(&w, "a")
+		}
+		if got != c.want {
+			t.Errorf("%s: reason %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyTheRenewedPermitOfAnOwnerIsLeftOut(t *testing.T) {
+	permits := func(extension time.Duration) *inspect.Lock {
+		l := stored{key: "a", token: unique}.read(start)
+		l.Owners = nil
+		for token, until := range map[string]time.Time{"dead": start.Add(time.Hour), "running": start.Add(time.Hour + extension)} {
+			l.Owners = append(l.Owners, inspect.Owner{Token: token, Holds: true, Until: until, Expiry: inspect.Expiry{At: until}})
+		}
+		return l
+	}
+	var w Watch
+	w.AddOwned(permits(0), "dead", nil, start)
+	w.AddOwned(permits(0), "running", nil, start)
+	for range 2 {
+		w.Read([]*inspect.Lock{permits(time.Minute)}, start.Add(maxRenewalWait))
+	}
+	dead, _ := w.EvidenceOf("a", "dead")
+	running, _ := w.EvidenceOf("a", "running")
+	_, hasOther := w.EvidenceOf("a", "other")
+	if dead.LeftOut != Selected || running.LeftOut != Renewed || hasOther {
+		t.Errorf("%+v, %+v, %v", dead, running, hasOther)
+	}
+}

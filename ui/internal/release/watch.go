@@ -1,7 +1,6 @@
 package release
 
 import (
-	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -14,8 +13,6 @@ const (
 	minReadPause, readPauseEach = time.Second, 2 * time.Millisecond
 	// readGrace is how long after its end a watch waits for a lock that cannot be read.
 	readGrace = 5 * time.Second
-	// spareConnections bounds the connections of the guards that follow a write to a batch of keys.
-	spareConnections = 2 * inspect.MaxGuarded
 )
 
 // Watch gathers the evidence that one read cannot give: that a hold stays unchanged until it is old enough, and that
@@ -30,10 +27,10 @@ type Watch struct {
 
 	holds map[string]*watched
 	keys  []string
-	// firstEnd is when the watch was first expected to end. No hold starts again after that.
-	firstEnd time.Time
-	// connections are those that the spare guards have taken, of the holds that need a guard and of the others.
-	connections, connectionsOfUnique int
+	// lastRestart is when the watch has taken twice as long as first expected. No hold starts again after that.
+	lastRestart time.Time
+	// abandoned counts the connections of guards that have lost one node. They stay open on the others.
+	abandoned float64
 }
 
 type watched struct {
@@ -42,14 +39,13 @@ type watched struct {
 	// since is when the hold certainly existed. It is zero if its age needs no proof.
 	since, estimated time.Time
 	quietUntil       time.Time
-	needsGuard       bool           // only a guard can prove its age
-	wantsGuard       bool           // its token is unique, and a guard can show that it is reused
-	guard            *inspect.Guard // nil until one has begun, and after it has seen a write to a batch
-	last             *inspect.Lock  // the newest read, if the age needs proof
-	readAt           time.Time
+	guarding
+	last   *inspect.Lock // the newest read, if the age needs proof
+	readAt time.Time
+	// For [Watch.AddOwned], owned is the first read, and renewed are those of its tokens that were renewed since.
+	owned           *inspect.Lock
+	tokens, renewed []string
 }
-
-func (h *watched) awaitsGuard() bool { return (h.needsGuard || h.wantsGuard) && h.guard == nil }
 
 // Add takes a lock of the group g as it was read at a time, and returns why it is left out. If that is [Selected], or with
 // proves [AgeUnproven], the watch may include it. guarded says that a guard of its key began before any read of it.
@@ -74,7 +70,7 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 	}
 	if c.OnlyNoExpiry() { // a read can show no more than another token, and a plan takes kilobytes
 		h.first = &inspect.Plan{Token: owner.Token}
-		w.include(l.ID.Key, h)
+		w.include(l.ID.Key, h, at)
 		return why
 	}
 	plan, err := c.Plan(*l, owner.Token)
@@ -97,7 +93,7 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 		}
 	}
 	if w.end(h).After(at) && (why == Selected || proves) {
-		w.include(l.ID.Key, h)
+		w.include(l.ID.Key, h, at)
 	}
 	return why
 }
@@ -119,12 +115,12 @@ func (c Conditions) quietWait(l *inspect.Lock, token string, at time.Time) time.
 // reuseWait is how long a unique token without a TTL has to stay unwritten, however long earlier runs have seen it.
 func (c Conditions) reuseWait() time.Duration { return min(c.HeldFor, maxRenewalWait) }
 
-func (w *Watch) include(key string, h *watched) {
+func (w *Watch) include(key string, h *watched, at time.Time) {
 	if w.holds == nil {
 		w.holds = make(map[string]*watched)
 	}
 	w.holds[key], w.keys = h, append(w.keys, key)
-	w.firstEnd = later(w.firstEnd, w.end(h))
+	w.lastRestart = later(w.lastRestart, w.end(h).Add(w.end(h).Sub(at)))
 }
 
 // end is when a hold has been watched for long enough.
@@ -155,79 +151,6 @@ func (w *Watch) keysOf(matches func(*watched) bool) (keys []string) {
 // Keys are those of the holds that are unchanged so far.
 func (w *Watch) Keys() []string { return w.keysOf(func(*watched) bool { return true }) }
 
-// KeysToGuard are the keys for the next guard. Unique tokens get their own, since their release may not use it and
-// would look like a write to the other keys.
-func (w *Watch) KeysToGuard() []string {
-	keys := w.keysOf(func(h *watched) bool { return h.needsGuard && h.guard == nil })
-	if keys != nil {
-		return keys
-	}
-	return w.keysOf((*watched).awaitsGuard)
-}
-
-// GuardBegan takes the guard of those keys, which had begun at a time. It is nil if the store has none.
-func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
-	for _, key := range w.KeysToGuard() {
-		h := w.holds[key]
-		h.guard = g
-		if h.needsGuard {
-			h.since = at
-		}
-		plan := Shown(*h.first, g)
-		if g == nil || slices.ContainsFunc(plan.Steps, func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }) {
-			h.loseGuard()
-		}
-	}
-}
-
-func (h *watched) loseGuard() {
-	h.wantsGuard, h.guard = false, nil
-	if h.needsGuard {
-		h.reason = Unguarded
-	}
-}
-
-// Written takes what one of those guards has seen until now. A write to a batch does not say which key was written, so
-// its keys start again under a guard with smaller batches. That finds the running holds among the dead ones. Unique tokens keep
-// their age if the last read has found a change, which explains the write.
-func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now time.Time) {
-	var again []*watched
-	isExplained := false
-	for key, change := range changes {
-		h := w.holds[key]
-		switch {
-		case h == nil || h.guard != g:
-		case h.reason != Selected:
-			h.guard, isExplained = nil, true
-		case change == inspect.ChangeWritten:
-			h.reason, h.guard = Changed, nil
-		case change == inspect.ChangeInBatch:
-			again = append(again, h)
-		default:
-			h.loseGuard()
-		}
-	}
-	connections := &w.connections
-	if len(again) > 0 && again[0].wantsGuard {
-		connections = &w.connectionsOfUnique
-	}
-	*connections += min(len(again), inspect.MaxGuarded)
-	startsAgain := *connections <= spareConnections && now.Before(w.firstEnd)
-	for _, h := range again {
-		h.guard = nil
-		switch {
-		case h.wantsGuard && isExplained:
-			h.wantsGuard = startsAgain
-		case !startsAgain:
-			h.reason = ChangedInBatch
-		case h.since.IsZero():
-			h.quietUntil = now.Add(w.Conditions.reuseWait())
-		default:
-			h.since = now
-		}
-	}
-}
-
 // Read takes a read of the keys that began at a time. It need not have the locks that could not be read.
 func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 	for _, l := range locks {
@@ -252,6 +175,9 @@ func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 }
 
 func (h *watched) compare(l *inspect.Lock) Reason {
+	if h.owned != nil {
+		return h.compareOwned(l)
+	}
 	owner, _ := l.Holder()
 	change := h.first.ChangeIn(l)
 	switch {

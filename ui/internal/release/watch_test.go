@@ -134,7 +134,7 @@ func TestAWriteToABatchStartsItsKeysAgain(t *testing.T) {
 	written, at := map[string]inspect.Change{"dead": inBatch, "live": inBatch, "lost": inspect.ChangeUnknown, "unknown key": inBatch}, start.Add(5*time.Second)
 	w.Written(first, written, at)
 	w.Read([]*inspect.Lock{stored{key: "dead", token: constant}.read(at)}, start.Add(time.Minute+5*time.Second))
-	if !slices.Equal(w.KeysToGuard(), []string{"dead", "live"}) || reasonOf(w, "lost") != Unguarded || reasonOf(w, "dead") == Selected {
+	if !slices.Equal(w.KeysToGuard(), []string{"dead", "live", "lost"}) || reasonOf(w, "dead") == Selected {
 		t.Fatalf("to guard: %q", w.KeysToGuard())
 	}
 	second := guardOf(judge.Watching, "dead", "live")
@@ -151,27 +151,28 @@ func TestAWriteToABatchStartsItsKeysAgain(t *testing.T) {
 func TestKeysStartAgainOnlyWithinLimits(t *testing.T) {
 	written := map[string]inspect.Change{"a": inspect.ChangeInBatch}
 	late, g := constants("a")
-	late.Written(g, written, start.Add(time.Minute))
+	late.Written(g, written, start.Add(2*time.Minute))
 	often, g := constants("a")
-	for range spareConnections + 1 {
+	for range maxRestarts + 1 {
 		often.Written(g, written, start)
 		often.GuardBegan(g, start)
 	}
 	if reasonOf(late, "a") != ChangedInBatch || reasonOf(often, "a") != ChangedInBatch {
-		t.Errorf("reason %d after the end, and %d without connections", reasonOf(late, "a"), reasonOf(often, "a"))
+		t.Errorf("reason %d after the end, and %d after many restarts", reasonOf(late, "a"), reasonOf(often, "a"))
 	}
 }
 
 func TestAConstantValueNeedsAGuardOnEachNodeThatHasIt(t *testing.T) {
-	for g, want := range map[*inspect.Guard]int{
-		nil: 0, guardOf(judge.WatchRejected, "a"): 0, guardOf(judge.WatchFailed, "a"): 0, guardOf(judge.Watching, "a"): 1,
+	for g, want := range map[*inspect.Guard]Reason{
+		nil: Unguarded, guardOf(judge.WatchRejected, "a"): Unguarded, guardOf(judge.WatchFailed, "a"): GuardLost, guardOf(judge.Watching, "a"): Selected,
 	} {
 		l := stored{key: "a", token: constant}.read(start)
 		l.Copies = append(l.Copies, inspect.Copy{Node: "n2", Answer: inspect.AnswerUnreachable})
 		w := Watch{Conditions: byAge}
 		w.Add(l, nil, start, false, true)
 		w.GuardBegan(g, start)
-		if len(w.Keys()) != want {
+		w.Read([]*inspect.Lock{l}, start.Add(time.Minute))
+		if reasonOf(&w, "a") != want {
 			t.Errorf("%+v: %q", g, w.Keys())
 		}
 	}

@@ -25,9 +25,11 @@ var leftOutClauses = [release.NumReasons]text.Safe{
 	release.Renewed:         "its holder renews it",
 	release.Estimated:       "it is overdue only by an estimate of its age",
 	release.Expiring:        "it expires within a minute unless its holder renews it",
+	release.Ended:           "it expired or was released meanwhile",
 	release.Changed:         "it was released or written after it was first read",
 	release.ChangedInBatch:  "it or another key of the list was written, and its value is not unique",
 	release.Unguarded:       "only WATCH could tell it from a new hold with the same value, and that is not available",
+	release.GuardLost:       "its value is not unique, and the connection that watched its key failed",
 	release.OverLimit:       "the list is too long to watch its key",
 }
 
@@ -40,6 +42,24 @@ func LeftOutCount(why release.Reason, locks int) text.Safe {
 		return "left out 1 lock: " + LeftOut(why)
 	}
 	return "left out " + text.Count(locks) + " locks, each for this reason: " + LeftOut(why)
+}
+
+// LeftOutNames names the locks that were left out, with what is known of their waiters.
+func LeftOutNames(g release.Omission, keyText func(string) text.Safe) text.Safe {
+	names := Some(g.Named, len(g.Named), func(one release.Omitted) text.Safe {
+		key := keyText(one.Lock.ID.Key)
+		switch {
+		case one.Demand.Certain():
+			return key + " (has waiters)"
+		case one.Demand.Any():
+			return key + " (likely has waiters)"
+		}
+		return key
+	})
+	if g.Count > len(g.Named) {
+		names += " and " + text.Count(g.Count-len(g.Named)) + " more"
+	}
+	return names
 }
 
 // Observed has the ages of a hold that a watch has proven, and is "" for any other.

@@ -13,9 +13,13 @@ To search instead of naming a KEY, give --match with --if-held-for,
 --if-no-expiry or --if-overdue. Or give --owner, which in Redis searches lock:*
 by default. A search, --owner and several keys each need the prompt or --yes.
 
-Any read of a key resets the idle time that proves its age. With --watch,
-dlock watches such locks until --if-held-for is proven, and leaves out those
-that change or are renewed. On a terminal it offers that for a list.
+Any access to a key, also a waiter's retry, resets the idle time that proves its
+age. A list releases the proven locks first, and names the rest. With --watch,
+dlock then watches those until --if-held-for is proven, and leaves out any that
+change. On a terminal it offers that.
+
+A search leaves out holds that are being renewed, and waits up to 30s to see a
+renewal. To release such a hold, name its key.
 
 --if-no-expiry alone selects running holds too, so it prompts on a terminal.
 

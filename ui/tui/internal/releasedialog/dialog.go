@@ -3,7 +3,7 @@
 // sequence of events.
 //
 // release.go is the state machine of a release, attempt.go that of one lock in it, watch.go that of
-// the watch before a release by age, and undo.go that of the undo. The other files draw.
+// the watch before a release of a list, and undo.go that of the undo. The other files draw.
 package releasedialog
 
 import (
@@ -13,6 +13,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/holder"
 	"dlock/ui/internal/release"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/lockinfo"
@@ -36,6 +37,8 @@ type Effect struct {
 	ID   int
 	// Guard are keys to watch from before that read until the dialog closes. The result goes to OnGuard.
 	Guard []string
+	// EndGuards says that the guards so far are no longer needed.
+	EndGuards bool
 	// Query are the guards to query for writes after that read. The results go to OnWritten.
 	Query release.Guards
 	// Send are plans to execute, as a dry run if DryRun is set. Each result goes to OnResult.
@@ -75,22 +78,33 @@ func (d *Dialog) TakesText() bool { return d.release != nil && d.release.step ==
 // "" if nowhere, and asksHolders that there is a holder command.
 func (d *Dialog) OpenRelease(
 	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, recorded text.Safe, asksHolders bool, now time.Time,
-) (e Effect) {
+) Effect {
+	return d.open(len(locks), recorded, asksHolders, func() (*releaseDialog, Effect) { return newRelease(what, locks, tokens, now) })
+}
+
+// OpenReleaseByOwner is OpenRelease for the locks of one holder's name. It leaves out those that it sees renewed.
+func (d *Dialog) OpenReleaseByOwner(
+	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, recorded text.Safe, asksHolders bool, now time.Time,
+) Effect {
+	return d.open(len(locks), recorded, asksHolders, func() (*releaseDialog, Effect) { return newReleaseByOwner(what, locks, tokens, now) })
+}
+
+func (d *Dialog) open(locks int, recorded text.Safe, asksHolders bool, create func() (*releaseDialog, Effect)) (e Effect) {
 	switch {
-	case len(locks) == 0:
+	case locks == 0:
 		return Effect{Refusal: "no locks to release"}
-	case len(locks) > maxBulk:
+	case locks > maxBulk:
 		return Effect{Refusal: "at most " + words.Number(maxBulk) + " locks can be reviewed and released at once; mark fewer"}
 	}
-	d.release, e = newRelease(what, locks, tokens, now)
+	d.release, e = create()
 	d.release.recorded, d.release.asksHolders = recorded, asksHolders
 	return e
 }
 
-// OpenReleaseByAge opens the release dialog for those of the locks that have been held for some time. It first
-// watches the ones whose age is not proven. scope names the locks, such as "lock:orders:*".
+// OpenReleaseByAge opens the release dialog for those of the locks that have been held for some time. It watches
+// them first if the age of none is proven. scope names the locks, such as "lock:orders:*".
 func (d *Dialog) OpenReleaseByAge(scope text.Safe, locks []*inspect.Lock, heldFor time.Duration, recorded text.Safe, asksHolders bool, now time.Time) Effect {
-	r, e := newReleaseByAge(scope, locks, heldFor, now)
+	r, e := newReleaseByAge(scope+" held for "+wording.Wait(heldFor), locks, heldFor, now)
 	if r != nil {
 		d.release = r
 		r.recorded, r.asksHolders = recorded, asksHolders
@@ -114,6 +128,12 @@ func (d *Dialog) OnKey(k draw.Key, marks *lockinfo.Marks) Effect {
 	if r.step == releaseDone && k.Name == "u" && len(r.released.results) > 0 {
 		d.closeRelease(marks)
 		return Effect{Forward: true}
+	}
+	if k.Name == "w" && r.canWatchRest() {
+		d.closeRelease(marks)
+		next, e := r.watchRest(k.At)
+		d.release, e.EndGuards = next, true
+		return e
 	}
 	e := r.onKey(k)
 	if r.step == releaseClosed {

@@ -1,0 +1,151 @@
+package release
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+)
+
+// The keys of a [Watch] share connections, and a server does not say which of them was written. So the keys of a written batch
+// start again in smaller batches, until each running hold has a connection of its own.
+
+const (
+	// maxConnections bounds those that the guards of a watch keep open to each server.
+	maxConnections = 8 * inspect.MaxGuarded
+	// maxRestarts is enough to halve the largest batch down to one key.
+	maxRestarts = 12
+)
+
+// guarding is what a watch knows of a hold's guard.
+type guarding struct {
+	needsGuard bool           // only a guard can prove its age
+	wantsGuard bool           // its token is unique, and a guard can show that it is reused
+	guard      *inspect.Guard // nil until one has begun, and after it has seen a write or was lost
+	// batch is how many keys shared a connection of its last guard, and maxBatch how many may in the next; 0 for any number.
+	batch, maxBatch int
+	restarts        int
+	// ifUnguarded is its reason if it gets no further guard.
+	ifUnguarded Reason
+}
+
+func (h *watched) awaitsGuard() bool { return (h.needsGuard || h.wantsGuard) && h.guard == nil }
+
+// KeysToGuard are the keys for the next guard. Unique tokens get their own, since their release may not use it and
+// would look like a write to the other keys.
+func (w *Watch) KeysToGuard() []string {
+	keys := w.keysOf(func(h *watched) bool { return h.needsGuard && h.guard == nil })
+	if keys == nil {
+		keys = w.keysOf((*watched).awaitsGuard)
+	}
+	limit := len(keys)
+	for n, key := range keys {
+		if w.holds[key].maxBatch > 0 {
+			limit = min(limit, w.holds[key].maxBatch*inspect.MaxGuarded)
+		}
+		if n >= limit {
+			return keys[:n]
+		}
+	}
+	return keys
+}
+
+// GuardBegan takes the guard of those keys, which had begun at a time. It is nil if the store has none.
+func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
+	keys := w.KeysToGuard()
+	for _, key := range keys {
+		h := w.holds[key]
+		h.guard, h.batch = g, (len(keys)+inspect.MaxGuarded-1)/inspect.MaxGuarded
+		if h.needsGuard {
+			h.since = at
+		}
+		plan := Shown(*h.first, g)
+		switch {
+		case g != nil && !slices.ContainsFunc(plan.Steps, func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }):
+		case !h.needsGuard:
+			h.stopGuarding(h.ifUnguarded)
+		case g.FailedOn(plan) != nil:
+			h.stopGuarding(GuardLost)
+		default:
+			h.stopGuarding(Unguarded)
+		}
+	}
+	w.limitConnections()
+}
+
+func (h *watched) stopGuarding(why Reason) { h.reason, h.wantsGuard, h.guard = why, false, nil }
+
+// Written takes what one of those guards has seen until now. Unique tokens keep their age if a connection was lost, or if the
+// last read has found a change, which explains the write.
+func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now time.Time) {
+	again := make(map[*watched]inspect.Change)
+	isExplained := false
+	for key, change := range changes {
+		h := w.holds[key]
+		if h == nil || h.guard != g {
+			continue
+		}
+		h.guard = nil
+		if change == inspect.ChangeUnknown {
+			w.abandoned += 1 / float64(h.batch)
+		}
+		switch {
+		case h.reason != Selected:
+			isExplained = true
+		case change == inspect.ChangeWritten:
+			h.reason = Changed
+		default:
+			again[h] = change
+		}
+	}
+	hasSpareConnections := w.connections() < maxConnections/2
+	for h, change := range again {
+		switch isLost := change == inspect.ChangeUnknown; {
+		case h.wantsGuard && (isLost || isExplained):
+			h.ifUnguarded, h.wantsGuard = Selected, hasSpareConnections
+		case isLost:
+			h.ifUnguarded = GuardLost
+		default:
+			h.ifUnguarded, h.maxBatch = ChangedInBatch, (h.batch+1)/2
+		}
+		w.restart(h, now)
+	}
+	if len(again) > 0 {
+		w.limitConnections()
+	}
+}
+
+func (w *Watch) restart(h *watched, now time.Time) {
+	h.restarts++
+	switch {
+	case h.restarts > maxRestarts || !now.Before(w.lastRestart):
+		h.stopGuarding(h.ifUnguarded)
+	case h.ifUnguarded == Selected:
+	case h.since.IsZero():
+		h.quietUntil = now.Add(w.Conditions.reuseWait())
+	default:
+		h.since = now
+	}
+}
+
+// connections is about how many are open to each server. The inspector closes those that have seen a write.
+func (w *Watch) connections() int {
+	open := w.abandoned
+	for _, h := range w.holds {
+		if h.guard != nil {
+			open += 1 / float64(h.batch)
+		}
+	}
+	return int(math.Round(open))
+}
+
+// limitConnections gives up the holds that wait to start again, if the next guard would take too many connections.
+func (w *Watch) limitConnections() {
+	if w.connections()+min(len(w.KeysToGuard()), inspect.MaxGuarded) <= maxConnections {
+		return
+	}
+	for _, key := range w.keysOf((*watched).awaitsGuard) {
+		w.holds[key].stopGuarding(w.holds[key].ifUnguarded)
+	}
+}

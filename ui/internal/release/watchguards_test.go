@@ -1,0 +1,126 @@
+package release
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/judge"
+)
+
+// watchAmongBusy watches constant values, of which the busy ones are written every so many seconds. It returns
+// the finished watch, and the most connections that were open.
+func watchAmongBusy(keys []string, busy map[string]int) (w *Watch, peak int) {
+	type connection struct {
+		guard *inspect.Guard
+		keys  []string
+	}
+	var open []connection
+	var locks []*inspect.Lock
+	var guards []*inspect.Guard
+	w = &Watch{Conditions: byAge}
+	for _, key := range keys {
+		locks = append(locks, stored{key: key, token: constant}.read(start))
+		w.Add(locks[len(locks)-1], nil, start, false, true)
+	}
+	for second := 0; !w.Done(); second++ {
+		now, changes := start.Add(time.Duration(second)*time.Second), make(map[*inspect.Guard]map[string]inspect.Change)
+		if !now.Before(w.End()) {
+			w.Read(locks, now)
+		}
+		for _, g := range guards {
+			changes[g] = make(map[string]inspect.Change)
+		}
+		open = slices.DeleteFunc(open, func(c connection) bool {
+			if !slices.ContainsFunc(c.keys, func(key string) bool { return busy[key] > 0 && second%busy[key] == 0 }) {
+				return false
+			}
+			for _, key := range c.keys {
+				changes[c.guard][key] = inspect.ChangeInBatch
+				if len(c.guard.Requested) <= inspect.MaxGuarded {
+					changes[c.guard][key] = inspect.ChangeWritten
+				}
+			}
+			return true
+		})
+		for _, g := range guards {
+			w.Written(g, changes[g], now)
+		}
+		for next := w.KeysToGuard(); next != nil; next = w.KeysToGuard() {
+			g := guardOf(judge.Watching, next...)
+			for batch := range slices.Chunk(next, (len(next)+inspect.MaxGuarded-1)/inspect.MaxGuarded) {
+				open = append(open, connection{g, batch})
+			}
+			guards, peak = append(guards, g), max(peak, len(open))
+			w.GuardBegan(g, now)
+		}
+	}
+	return w, peak
+}
+
+func TestBusyLocksDoNotKeepTheirNeighbours(t *testing.T) {
+	for _, c := range []struct{ locks, busy, passes int }{{220, 20, 2}, {40, 30, 1}, {400, 80, 4}} {
+		for seed := range uint64(3) {
+			r, busy := rand.New(rand.NewPCG(seed, 1)), make(map[string]int)
+			var keys []string
+			for n, rank := range r.Perm(c.locks) {
+				keys = append(keys, fmt.Sprint("lock:", n))
+				if rank < c.busy {
+					busy[keys[n]] = 1 + r.IntN(7)
+				}
+			}
+			proven := 0
+			for range c.passes {
+				w, peak := watchAmongBusy(keys, busy)
+				if peak > maxConnections || slices.ContainsFunc(w.Keys(), func(key string) bool { return busy[key] > 0 }) {
+					t.Fatalf("%+v: %d connections have selected %q", c, peak, w.Keys())
+				}
+				proven += len(w.Keys())
+				keys = slices.DeleteFunc(keys, func(key string) bool { return !reasonOf(w, key).WatchCanSettle() })
+			}
+			if proven != c.locks-c.busy {
+				t.Errorf("%+v, seed %d: %d are proven", c, seed, proven)
+			}
+		}
+	}
+}
+
+func TestALostConnectionCostsOnlyAConstantValueItsAge(t *testing.T) {
+	lost, at := map[string]inspect.Change{"a": inspect.ChangeUnknown}, start.Add(30*time.Second)
+	for token, want := range map[string]struct {
+		since  time.Time
+		reason Reason // if no connection lasts
+	}{unique: {start, Selected}, constant: {at, GuardLost}} {
+		w, l := Watch{Conditions: byAge}, stored{key: "a", token: token}.read(start)
+		w.Add(l, nil, start, false, true)
+		for n := 0; w.KeysToGuard() != nil; n++ {
+			g := guardOf(judge.Watching, "a")
+			w.GuardBegan(g, at)
+			if !w.End().Equal(want.since.Add(time.Minute)) || n > maxRestarts {
+				t.Fatalf("%s: guard %d is watched until %v", token, n, w.End())
+			}
+			w.Written(g, lost, at)
+		}
+		w.Read([]*inspect.Lock{l}, at.Add(time.Minute))
+		got := reasonOf(&w, "a")
+		if got != want.reason || got.WatchCanSettle() != (token == constant) {
+			t.Errorf("%s: reason %d", token, got)
+		}
+	}
+}
+
+func TestConstantValuesAreGuardedApartFromUniqueTokens(t *testing.T) {
+	w := Watch{Conditions: byAge}
+	for _, token := range []string{unique, constant} {
+		w.Add(stored{key: token, token: token}.read(start), nil, start, false, true)
+	}
+	for _, want := range []string{constant, unique} {
+		if !slices.Equal(w.KeysToGuard(), []string{want}) {
+			t.Fatalf("%q instead of %s", w.KeysToGuard(), want)
+		}
+		w.GuardBegan(guardOf(judge.Watching, want), start)
+	}
+}

@@ -1,0 +1,80 @@
+package releasedialog
+
+import (
+	"dlock/ui/internal/release"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/words"
+)
+
+// What the dialog says of a watch, and of the locks that it leaves out.
+
+func (d *releaseDialog) leftOutLines() (lines []text.Safe) {
+	for _, g := range d.leftOut.ByReason() {
+		lines = append(lines, wording.LeftOutCount(g.Reason, g.Count)+": "+wording.LeftOutNames(g, screen.Live.Key))
+	}
+	return lines
+}
+
+// renderRest names the locks that may be stuck too, and offers to watch them.
+func (d *releaseDialog) renderRest(sc *screen.Context, p *draw.Page) {
+	if d.step == releaseDone {
+		renderUndecided(sc, p, d.leftOut.Undecided())
+	}
+	rest := words.Plural(len(d.rest), "lock", "locks") + " whose age is not proven"
+	switch {
+	case d.canWatchRest():
+		p.Text(sc.Strong, "Press w to watch "+rest+", for about "+wording.Wait(d.watch.Conditions.HeldFor)+".")
+	case len(d.rest) > 0:
+		p.Text(sc.Plain, "Afterwards you can watch "+rest+".")
+	}
+}
+
+func renderUndecided(sc *screen.Context, p *draw.Page, undecided release.Omission) {
+	if undecided.Count == 0 {
+		return
+	}
+	shortKey := func(key string) text.Safe { return sc.TruncateMiddle(screen.Live.Key(key), p.Width/2) }
+	p.Text(sc.Weak, "May be stuck, but not proven: "+wording.LeftOutNames(undecided, shortKey))
+	for i, one := range undecided.Suggested() {
+		if i == 0 {
+			p.Text(sc.Plain, "If you know that its holder has stopped, press esc and release it by key:")
+		}
+		p.Text(sc.Plain, ":lock "+text.Argument(one.Lock.ID.Key)+" and then X")
+	}
+}
+
+func (d *releaseDialog) renderWatch(sc *screen.Context, p *draw.Page) {
+	const barWidth = 30
+	if !d.isPrepared {
+		p.Text(sc.Plain, "Reading "+words.Plural(len(d.items), "lock", "locks")+".")
+		return
+	}
+	end, unproven := fn.Later(d.watch.End(), sc.Wall), d.stillUnproven()
+	purpose := text.Safe("Watching for locks that are in use.")
+	if unproven.Count > 0 {
+		purpose = "Watching to prove the age of the locks."
+	}
+	p.Paragraph(sc.Strong, purpose+" Nothing is released until you confirm.")
+	p.Text(sc.Plain, "Locks that change or are renewed are left out.")
+	p.Gap()
+	bar := draw.NewLine(p.Width)
+	sc.AddBar(bar, sc.Strong, sc.Wall.Sub(d.watchBegan).Seconds()/end.Sub(d.watchBegan).Seconds(), barWidth)
+	p.Add(bar.Add(sc.Plain, "  "+wording.Wait(end.Sub(sc.Wall))+" left, "+words.Number(len(d.watch.Keys()))+" unchanged").String())
+	renderUndecided(sc, p, unproven)
+}
+
+// stillUnproven are the locks whose age the watch is to prove, without those that have changed.
+func (d *releaseDialog) stillUnproven() release.Omission {
+	var unproven release.Omissions
+	for _, t := range d.at(stageUnread) {
+		e, _ := d.watch.Evidence(t.id.Key)
+		if e.LeftOut == release.Unread {
+			unproven.Add(&t.history, t.leftOut)
+		}
+	}
+	return unproven.Undecided()
+}
