@@ -148,7 +148,7 @@ func TestReleaseReportsWhatTheServersDid(t *testing.T) {
 			}}
 		},
 	}
-	// Each stage meets each value. All but the first pass for unique.
+	// Each stage meets each value. The third may name a thread, and so is no more unique than the first.
 	values := []string{"locked", uniqueToken, `"` + uniqueToken + `:57"`, "57:" + uniqueToken}
 	var waiters, reported atomic.Int32
 	t.Cleanup(func() {
@@ -162,7 +162,8 @@ func TestReleaseReportsWhatTheServersDid(t *testing.T) {
 			r, s, value := rand.New(rand.NewPCG(uint64(seed), 60)), stages[seed%3](t, seed), values[seed%4]
 			weak, retaken, confirmsAgain, awaited := value == "locked", r.IntN(3) == 0, r.IntN(2) == 0, r.IntN(3) > 0
 			// The server that takes over has not watched the key, which a unique token does not need.
-			asksAgain := retaken || weak && s.before[0] != s.after[0]
+			mayRepeat := weak || value == values[2]
+			asksAgain := retaken || mayRepeat && s.before[0] != s.after[0]
 			deleted, next := !asksAgain || confirmsAgain, value
 			if !weak {
 				next = "6" + uniqueToken[1:]

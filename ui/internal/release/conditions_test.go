@@ -226,3 +226,51 @@ func TestAConstantValueIsNoOlderThanItsLastRenewal(t *testing.T) {
 		}
 	}
 }
+
+func TestATimestampShowsThatARenewalWasNoHandover(t *testing.T) {
+	l := stored{key: "a", token: constant, expires: start.Add(9 * time.Hour)}.read(start)
+	l.HeldSince = start.Add(-time.Second)
+	if byAge.Check(l, l.Owners[0], start) != Young {
+		t.Error("the age of a hold that was never renewed is in doubt")
+	}
+	l.Owners[0].Since, l.HeldSince, l.LastRenewal = start.Add(-time.Hour), start.Add(-time.Hour), start
+	if byAge.Check(l, l.Owners[0], start) != Selected {
+		t.Error("a renewal has ended the age")
+	}
+}
+
+func TestOverdueNeedsAUsualHoldTimeOrAProvenAge(t *testing.T) {
+	l := stored{key: "a", token: unique, expires: start.Add(time.Hour)}.read(start)
+	l.Findings = []inspect.Finding{{ID: evidence.FindingOverdue}}
+	c := Conditions{Overdue: true, HeldFor: time.Hour}
+	proven := c.Exclusion(l, nil, start)
+	l.EstimatedSince = start.Add(-time.Hour)
+	estimated := c.Exclusion(l, nil, start)
+	if proven != Selected || estimated != Estimated {
+		t.Errorf("reason %d without an estimate, and %d with one", proven, estimated)
+	}
+}
+
+func TestAListByAgeTakesAnExpiringLockWhoseRenewalsHaveStopped(t *testing.T) {
+	l := stored{key: "a", token: unique, expires: start.Add(20 * time.Second)}.read(start)
+	l.Renewals, l.LastRenewal, l.RenewalPeriod = 9, start.Add(-10*time.Second), time.Second
+	got := byAge.Exclusion(l, nil, start)
+	if got != Selected {
+		t.Errorf("reason %d", got)
+	}
+}
+
+func TestAHoldWithATTLIsNotRequiredToHaveNone(t *testing.T) {
+	l := stored{key: "a", token: constant, expires: start.Add(time.Hour)}.read(start)
+	p, err := Conditions{Hold: new(cmdline.HoldOf(l, constant))}.Plan(*l, constant)
+	if err != nil || p.NoExpiry {
+		t.Errorf("%+v, %v", p, err)
+	}
+}
+
+func TestAWriteToABatchDoesNotForbidAHoldWithAnExpiry(t *testing.T) {
+	h := shownHold(t, byAge, guardOf(judge.Watching, "a"), stored{key: "a", token: constant, expires: start.Add(time.Hour)})
+	if byAge.Forbids(&h.Plan, inspect.ChangeInBatch) {
+		t.Error("it is forbidden")
+	}
+}

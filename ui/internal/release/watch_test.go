@@ -48,6 +48,8 @@ func TestHowLongALockIsWatched(t *testing.T) {
 		"constant, dated":             {byAge, with(with(lock(constant, noTTL, time.Hour), timestamp), old), false, Selected, 0, false},
 		"constant, dated in vain":     {byAge, with(lock(constant, noTTL, 0), timestamp), false, AgeUnproven, time.Minute, true},
 		"constant and shared":         {byAge, with(lock(constant, noTTL, time.Hour), func(l *inspect.Lock) { l.Shared = true }), false, Unprovable, 0, false},
+		"unique and shared":           {byAge, with(lock(unique, noTTL, 0), func(l *inspect.Lock) { l.Shared = true }), false, AgeUnproven, time.Minute, false},
+		"no condition on its age":     {Conditions{List: true}, lock(constant, noTTL, 0), false, Selected, 0, false},
 		"no TTL, just accessed":       {noExpiry, lock(constant, noTTL, time.Second), false, Selected, handoverWait - time.Second, false},
 		"no TTL, left alone for long": {noExpiry, lock(constant, noTTL, time.Hour), false, Selected, 0, false},
 	} {
