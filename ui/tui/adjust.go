@@ -119,7 +119,7 @@ func (a *App) toProblem(d int) cmd {
 
 func (a *App) toggleFolding() cmd {
 	a.locks.Unfolded = !a.locks.Unfolded
-	a.tell(fn.If[text.Safe](a.locks.Unfolded, "listing each lock; press v to fold groups", "folding the groups that do not fit; press v to list each lock"))
+	a.tell(fn.If[text.Safe](a.locks.Unfolded, "listing each lock; press v to fold groups", "folding large and busy groups; press v to list each lock"))
 	return a.fillLocks()
 }
 

@@ -14,6 +14,9 @@ const manyLocks = 4000
 // an open dialog and a resting hand rows do not move.
 func (a *App) arrangement(s inspect.Snapshot, fresh bool) lockview.Arrangement {
 	a.locks.OtherLists = len(a.onView()) - 1
+	if len(s.Locks) < manyLocks { // it reads each lock, in the event loop
+		s = a.locks.WithFreeLocks(s)
+	}
 	return a.locks.Arrangement(a.dismissed.apply(a.mutes.apply(s, a.locks.Folds)), !fresh && (a.asking() || a.locks.CursorJustMoved(a.now)))
 }
 
@@ -52,6 +55,9 @@ func (a *App) place(r lockview.Arranged) {
 	a.locks.SetRows(r)
 	a.locks.NoteHandovers(&a.handovers, r.Snap.At)
 	a.detail.SetData(&a.shown, a.shownTime())
+	if a.traced != nil || a.recorded() {
+		a.events.NoteClients(&a.shown)
+	}
 	a.events.SetData(&a.shown)
 	a.fillView()
 }

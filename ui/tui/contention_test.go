@@ -199,3 +199,17 @@ func TestATraceLeavesTheNamesOfTheNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestEventsKeepTheAddressesOfATrace(t *testing.T) {
+	t.Parallel()
+	s := watchContention(t, 120, 36, plain, true)
+	gone := contendedAt(31, false)
+	gone.Locks = nil
+	s.load(gone)
+	s.press("3")
+	s.mustShow("10.2.4.11", "10.2.4.12", "10.2.4.13")
+	s.mustNotShow("token ")
+	s.app.setFilter("10.2.4.12")
+	s.mustShow("acquired")
+	s.mustNotShow("10.2.4.11")
+}

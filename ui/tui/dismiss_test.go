@@ -32,7 +32,7 @@ func TestALostLockCanBeDismissed(t *testing.T) {
 func TestLowNodeFindingsHaveNoHint(t *testing.T) {
 	s, snap := newScreen(t, 120, 36, plain, Config{}), sampledLock(nil)
 	found := func(severity inspect.Severity) inspect.Snapshot {
-		snap.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "no-persistence", Severity: severity}, Nodes: []string{"n1"}}}
+		snap.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "clock-offset", Severity: severity}, Nodes: []string{"n1"}}}
 		return snap
 	}
 	s.load(found(inspect.Low))

@@ -155,15 +155,16 @@ func TestWorstFirst(t *testing.T) {
 	}
 }
 
-func TestAwaitedLockStaysUpUntilNobodyWaits(t *testing.T) {
+func TestShortWaitsDoNotMoveALock(t *testing.T) {
 	s := onCallScreen(t, "well", 80, 24, plain)
 	for i, step := range []struct {
 		waiters int
 		longest time.Duration
 		first   bool
-	}{{2, 9 * time.Second, false}, {2, 11 * time.Second, true}, {2, time.Second, true}, {0, 0, false}, {2, time.Second, false}} {
+	}{{2, time.Second, false}, {2, 2 * time.Minute, true}, {2, time.Second, false}, {0, 0, false}} {
 		snap := onCall("well")
 		l := queueUp(snap.Locks[3], step.waiters, step.longest)
+		l.HeldSince, l.HeldIsMinimum = snap.At.Add(-step.longest), false
 		s.load(snap)
 		if (s.app.locks.IDs[0] == l.ID) != step.first || strings.Contains(s.lines()[1], "2 clients wait") != (step.waiters > 0) {
 			t.Errorf("step %d:\n%s", i, s.view())

@@ -45,7 +45,7 @@ func TestSamplesOnTheScreen(t *testing.T) {
 		list, detail []string
 		addr         string
 	}{
-		"not sampled": {nil, []string{"press o to find the holder"}, nil, ""},
+		"not sampled": {nil, []string{"Press o to see waiters"}, nil, ""},
 		"certain": {&inspect.Heard{At: at, Holders: holder(true), Waiters: waiters},
 			[]string{"BLOCKING", "10.2.4.17:5122 (confirmed, seen 40s ago", "blocks 3 clients."},
 			[]string{"10.2.4.17:5122 (confirmed", "3 clients waiting"}, "10.2.4.17"},

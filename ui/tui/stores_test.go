@@ -87,8 +87,8 @@ func (s *refusingStore) Look(_ context.Context, r store.Request) store.Report {
 func TestWaitsInAStoreAreSummedUp(t *testing.T) {
 	for says, server := range map[string]*refusingStore{
 		"2 clients waiting, longest": {kind: dialect.Mutex, since: time.Now().Add(-time.Minute)},
-		"does not report wait times": {kind: dialect.Mutex},
-		"NO PROBLEMS":                {kind: dialect.Election, since: time.Now().Add(-time.Minute)},
+		"HELD suspect":               {kind: dialect.Mutex},
+		"HELD leader?":               {kind: dialect.Election, since: time.Now().Add(-time.Minute)},
 	} {
 		snap, err := inspect.Open([]store.Server{server}, inspect.Config{}).Look(t.Context())
 		if err != nil {
@@ -97,7 +97,7 @@ func TestWaitsInAStoreAreSummedUp(t *testing.T) {
 		s := newScreen(t, 120, 36, plain, Config{})
 		s.now = snap.At
 		s.load(snap)
-		do := fn.If(server.kind == dialect.Election, "No action needed.", "Check that billing is making progress.")
+		do := fn.If(server.kind == dialect.Election, "If work is stuck, select its lock", "heck that billing is")
 		s.mustShow(says, do)
 		s.press("g")
 		s.mustShow(fn.If(server.kind == dialect.Election, "with 2 standbys", "It blocks 2 clients."), "heck that billing is")

@@ -159,7 +159,7 @@ func TestPolledLocksRankFirstAmongPlainLocks(t *testing.T) {
 	if first := slices.Sorted(slices.Values(s.keys()[:2])); !slices.Equal(first, polled) {
 		t.Errorf("first are %v", first)
 	}
-	s.want(`job:37 [^●]* likely`, `WAITING\? lock:job:3[78] and 1 more are being polled`, "unknown for 38 of 40 locks", "2 locks with likely waiters")
+	s.want(`job:37 [^●]* likely`, `> ● HELD suspect (lock:)?job:3[78]`, "2 locks with likely waiters")
 	s.press("w")
 	if len(s.keys()) != 2 {
 		t.Errorf("w shows %v", s.keys())
@@ -173,7 +173,7 @@ func TestLongHoldsAreMarkedOldestFirst(t *testing.T) {
 		s.set(key, fmt.Sprintf(`{"owner":"web-1","lockedAt":%q}`, time.Now().Add(-age).UTC().Format(time.RFC3339)), time.Hour)
 	}
 	s.until("the locks", func(snap inspect.Snapshot) bool { return len(snap.Locks) == 3 })
-	s.want(`LONG-HELD lock:c .* LONG-HELD lock:b .* HELD lock:a`, "waiters unknown for 3 locks", "LONG-HELD lock:c held for 3h", "!NO ALERTS")
+	s.want(`LONG-HELD lock:c .* LONG-HELD lock:b .* HELD lock:a`, "waiters unknown for 3 locks", "long hold lock:c", "!NO PROBLEMS", "!(?i)check")
 	s.app.setFilter("is:stuck")
 	if !slices.Equal(s.keys(), []string{"lock:c", "lock:b"}) {
 		t.Errorf("is:stuck shows %v", s.keys())
@@ -256,13 +256,14 @@ func TestHeaderCountsTheWaitersOfAllLocks(t *testing.T) {
 	t.Parallel()
 	awaited := func(key string, waiters int, waited time.Duration) *inspect.Lock {
 		l := lockOf(key, "hhhhh", inspect.Held, time.Minute)
+		l.HeldSince = ago(waited)
 		l.Waiters, l.WaiterList = inspect.Known(waiters), []dialect.Waiter{{Token: tokenB, Since: ago(waited)}}
 		return &l
 	}
 	long, short := awaited("lock:a", 2, 12*time.Second), awaited("lock:b", 3, 2*time.Second)
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(onNodes(5, short))
-	s.mustShow("1 lock, no problems   3 clients waiting", "NO PROBLEMS")
+	s.mustShow("1 lock   3 clients waiting", "NO PROBLEMS")
 	s.load(onNodes(5, long, short))
-	s.mustShow("2 locks   5 clients waiting, longest 12s", "WAITING   5 clients waiting", "on lock:a")
+	s.mustShow("2 locks   5 clients waiting, longest 12s", "> ● HELD suspect  lock:a")
 }

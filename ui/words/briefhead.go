@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/text"
 )
 
 // explain puts the finding behind a lock's status at the head of its brief, with that finding's advice. It returns the
@@ -61,21 +60,4 @@ func nodeFinding(s *inspect.Snapshot, id string) *inspect.NodeFinding {
 		return &s.Findings[i]
 	}
 	return nil
-}
-
-// suspect names the holder for advice, such as "reports-cron on batch-2".
-func (b Briefing) suspect(l *inspect.Lock) text.Safe {
-	const longest = 40 // cells of a name that leave room for the advice around it
-	o, _ := l.Holder()
-	name := Name(o.Called())
-	if c, _ := l.HeardHolder(o.Token); name == "" && c.Certain && len(l.Holders()) < 2 {
-		return "the holder at " + ClientHost(c)
-	}
-	if name == "" || text.Width(name) > longest || len(l.Holders()) > 1 {
-		return "the holder"
-	}
-	if label, host := LabelAndHost(name); label != "" {
-		return label + " on " + host
-	}
-	return name
 }

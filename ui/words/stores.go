@@ -45,7 +45,3 @@ func whyInStore(l *inspect.Lock) text.Safe {
 }
 
 const connected = "its session is open, but the process could be hung"
-
-func (b Briefing) seeProgress(l *inspect.Lock) text.Safe {
-	return "Check that " + b.suspect(l) + " is making progress. If not, stop its process."
-}

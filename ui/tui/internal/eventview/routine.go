@@ -1,11 +1,9 @@
 package eventview
 
 import (
-	"cmp"
 	"slices"
 
 	"dlock/inspect"
-	"dlock/inspect/trace"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -44,16 +42,10 @@ func holderNames(sc *screen.Context, e *inspect.Event) []text.Safe {
 		return nil
 	}
 	l := lockinfo.ByID(sc.Snap, inspect.ID{DB: sc.Snap.Target.DB, Key: e.Key})
-	if l == nil || l.Habits.Enqueued {
+	if l == nil {
 		return nil
 	}
-	holder, _ := l.HeardHolder(e.Token)
-	addr, hash := fn.If(holder.Certain, holder.Addr, ""), trace.TokenHash(e.Token)
-	for _, h := range cmp.Or(l.Traced, new(inspect.Traced)).Holds {
-		if h.TokenHash == hash && !h.Constant {
-			addr = cmp.Or(addr, h.Addr)
-		}
-	}
+	addr := addressOf(l, e.Token, e.At, sc.Snap.Interval)
 	if addr == "" {
 		return nil
 	}

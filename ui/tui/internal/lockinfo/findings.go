@@ -10,7 +10,7 @@ import (
 	"dlock/ui/words"
 )
 
-// What the list of findings has a row for. The header counts by the same rules.
+// What the list of findings has a row for. The header counts those rows that need attention now.
 
 // FewLocks is how many locks may each have a row for the same finding. One cause,
 // such as a node that is down, would otherwise hide all others.
@@ -25,19 +25,27 @@ type FindingKind struct {
 // KindOf returns the kind of a finding.
 func KindOf(f *inspect.Finding) FindingKind { return FindingKind{f.ID, f.Severity} }
 
-// Findings counts the rows of the list of findings, and those of high severity.
-func (t *Counts) Findings(s *inspect.Snapshot) (all, high, low int) {
+// needsAttention reports whether a finding is severe, or explains what is wrong now. A healthy system has many of
+// the others, such as a long job or a client that could be safer.
+func needsAttention(f *inspect.Finding, ofProblem bool) bool {
+	return f.Severity == inspect.High || f.Severity == inspect.Medium && ofProblem
+}
+
+// Findings counts the rows of the list of findings that need attention now, and those of high severity among them.
+func (t *Counts) Findings(s *inspect.Snapshot) (all, high int) {
 	add := func(severity inspect.Severity, rows int) {
 		all, high = all+rows, high+fn.If(severity == inspect.High, rows, 0)
-		low += fn.If(severity == inspect.Low, rows, 0)
 	}
 	for _, f := range NodeFindings(s) {
-		add(f.Severity, 1)
+		isAboutWorkingNode := f.ID == evidence.FindingNoPersistence || f.ID == evidence.FindingRestarted
+		if needsAttention(&f.Finding, !isAboutWorkingNode) {
+			add(f.Severity, 1)
+		}
 	}
 	for kind, locks := range t.findings {
 		add(kind.severity, fn.If(locks > FewLocks, 1, locks))
 	}
-	return all, high, low
+	return all, high
 }
 
 // NodeFindings are the rows about nodes.

@@ -8,14 +8,23 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/tuitest"
 )
 
-func heldLock(key string) *inspect.Lock { return tuitest.PlainLock(key, "h", time.Hour) }
+// heldLock expires too soon to be a suspect.
+func heldLock(key string) *inspect.Lock { return tuitest.PlainLock(key, "h", 30*time.Second) }
+
+// oldLock is a quiet suspect.
+func oldLock(key string) *inspect.Lock {
+	l := tuitest.PlainLock(key, "h", time.Hour)
+	l.HeldSince = tuitest.Ago(5 * time.Minute)
+	return l
+}
 
 func withWaiters(key string, n int) *inspect.Lock {
-	l := heldLock(key)
+	l := oldLock(key)
 	l.Waiters = inspect.Known(n)
 	return l
 }
@@ -34,17 +43,17 @@ func orderAt(v *View, second int, locks ...*inspect.Lock) string {
 	if height == 0 {
 		v.SetHeight(12)
 	}
-	v.SetRows(v.Arrangement(s, false).Arrange())
+	v.SetRows(v.Arrangement(v.WithFreeLocks(s), false).Arrange())
 	return strings.Join(fn.Map(v.rowsBetween(0, len(v.Rows)), func(r row) string { return string(r.name("")) }), " ")
 }
 
-func TestRowsAreRankedByHarm(t *testing.T) {
-	problem, refusing, polled := heldLock("problem"), heldLock("refusing"), heldLock("polled")
+func TestOnlyProblemsAndSuspectsLeaveTheirPlace(t *testing.T) {
+	problem, refusing, polled := heldLock("problem"), oldLock("refusing"), oldLock("polled")
 	problem.Flags, problem.Expiry = []inspect.Flag{inspect.NoExpiry}, inspect.Expiry{Never: true}
 	refusing.Refused = 40
 	polled.Findings = []inspect.Finding{{ID: "likely-waiters", Severity: inspect.Low}}
 	steady := slices.Concat(
-		[]*inspect.Lock{heldLock("quiet"), polled, refusing, withWaiters("few", 2), withWaiters("many", 9), problem},
+		[]*inspect.Lock{heldLock("a"), oldLock("quiet"), polled, refusing, withWaiters("few", 2), withWaiters("many", 9), problem},
 		groupOfLocks("calm", 20), groupOfLocks("queued", 20),
 	)
 	v, got := new(View), ""
@@ -56,7 +65,7 @@ func TestRowsAreRankedByHarm(t *testing.T) {
 		}
 		got = orderAt(v, second, slices.Concat(steady, young, groupOfLocks("growing", 10+second))...)
 	}
-	want := "problem refusing many few polled busy queued:* growing:* quiet calm:*"
+	want := "problem refusing many few polled quiet a busy calm:* growing:* queued:*"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -88,8 +97,11 @@ func TestTheOrderHoldsStillWhileWaitersComeAndGo(t *testing.T) {
 		if second >= 100 {
 			b, c = 0, 0
 		}
-		if second >= 240 {
-			want = "a b c"
+		if second >= 125 && second < 130 { // one after the other becomes a quiet lock
+			continue
+		}
+		if second >= 130 {
+			want = "b c a"
 		}
 		if got := orderAt(v, second, heldLock("a"), withWaiters("b", b), withWaiters("c", c)); got != want {
 			t.Fatalf("after %d s: %s, want %s", second, got, want)
@@ -150,7 +162,7 @@ func TestThePanelOffersATraceAndAMuteWhereTheyHelp(t *testing.T) {
 func TestSuspectsHaveTheOrderOfWhy(t *testing.T) {
 	held := func(key string, ttl time.Duration) *inspect.Lock {
 		l := tuitest.PlainLock(key, "h", ttl)
-		l.HeldSince = tuitest.Ago(20 * time.Second)
+		l.HeldSince = tuitest.Ago(2 * time.Minute)
 		return l
 	}
 	leader, quiet, wanted, stopped := held("a-leader", time.Minute), held("b-quiet", time.Hour), held("c-wanted", time.Hour), held("d-stopped", time.Hour)
@@ -159,6 +171,35 @@ func TestSuspectsHaveTheOrderOfWhy(t *testing.T) {
 	stopped.Renewals, stopped.LastRenewal, stopped.RenewalPeriod = 3, tuitest.Ago(15*time.Second), time.Second
 	got := orderAt(new(View), 0, held("0-expires-soon", time.Second), leader, quiet, wanted, stopped)
 	if got != "d-stopped c-wanted b-quiet a-leader 0-expires-soon" {
+		t.Error(got)
+	}
+}
+
+func TestADeadLockIsFirstInAListOfAnyKind(t *testing.T) {
+	for name, c := range map[string]struct {
+		view   View
+		key    string
+		others int
+	}{
+		"in a folded group":     {View{}, "order:9999", 40},
+		"among very many locks": {View{}, "tariff-import", 3 * mostAssessed},
+		"without folding":       {View{Unfolded: true}, "tariff-import", 40},
+		"with a filter":         {View{Filter: filter.Parse("or")}, "tariff-import", 40},
+	} {
+		got := strings.Fields(orderAt(&c.view, 0, append(groupOfLocks("order", c.others), oldLock(c.key))...))
+		if got[0] != c.key {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestTheFirstSuspectsOfAFoldedGroupHaveItsRows(t *testing.T) {
+	locks := append(groupOfLocks("order", 20), heldLock("a"))
+	for n := 1; n <= 6; n++ {
+		locks = append(locks, withWaiters(fmt.Sprint("order:", n), n), oldLock(fmt.Sprint("seat:", n)), oldLock(fmt.Sprint("seat:1", n)))
+	}
+	got := orderAt(new(View), 0, locks...)
+	if got != "order:6 order:5 order:4 seat:* a order:*" {
 		t.Error(got)
 	}
 }

@@ -40,8 +40,8 @@ type ranked struct {
 	rank int64
 }
 
-func rankedAt(locks []*inspect.Lock, i int, by Order, all *lockinfo.Counts) ranked {
-	return ranked{int32(i), wording.IsOver(locks[i]), rank(locks[i], by, all)}
+func rankedAt(locks []*inspect.Lock, i int, by Order) ranked {
+	return ranked{int32(i), wording.IsOver(locks[i]), rank(locks[i], by)}
 }
 
 // compareRanked orders equal locks by key.
@@ -71,10 +71,10 @@ func compareRanked(locks []*inspect.Lock, a, b ranked, by Order, reverse bool) i
 
 // rank is what a column sorts by, smallest first: what ends first, what is
 // held longest, what most wait for.
-func rank(l *inspect.Lock, by Order, all *lockinfo.Counts) int64 {
+func rank(l *inspect.Lock, by Order) int64 {
 	switch by {
 	case ByTrouble:
-		return all.Rank(l)
+		return lockinfo.Rank(l)
 	case ByTTL:
 		switch end, _ := l.LeaseEnd(); {
 		case l.State == inspect.Expired:

@@ -19,17 +19,21 @@ func sortedRows(locks []*inspect.Lock, f filter.Filter, by Order, reverse bool) 
 	return v.Arrangement(inspect.Snapshot{Locks: locks}, false).Arrange().matching
 }
 
-// arrangeFromScratch reads and sorts every lock.
-func arrangeFromScratch(o Arrangement) (rows []int, counts lockinfo.Counts) {
+// arrangeFromScratch reads and sorts every lock. It takes the cases as given, since those depend on earlier snapshots.
+func arrangeFromScratch(o Arrangement, known cases) (rows []int, counts lockinfo.Counts) {
 	locks, counts := o.Snap.Locks, lockinfo.Count(&o.Snap, o.queues)
 	for i, l := range locks {
-		if o.filter.MatchLock(l) && (!ended(l) || o.listsEnded || l.ID == o.selected) {
+		if o.filter.MatchLock(l) && (!ended(l) || known[l.ID] != nil || o.listsEnded || l.ID == o.selected) {
 			rows = append(rows, i)
 		}
 	}
 	slices.SortFunc(rows, func(a, b int) int {
-		return compareRanked(locks, rankedAt(locks, a, o.by, &counts), rankedAt(locks, b, o.by, &counts), o.by, o.reverse)
+		return compareRanked(locks, rankedAt(locks, a, o.by), rankedAt(locks, b, o.by), o.by, o.reverse)
 	})
+	if o.by == ByTrouble && !o.reverse {
+		placeOf := func(i int) place { return new(memberOf(locks[i])).place(known[locks[i].ID], nil, false) }
+		slices.SortStableFunc(rows, func(a, b int) int { return comparePlaces(placeOf(a), placeOf(b)) })
+	}
 	if o.before != nil {
 		rows, _ = keepOrder(o.before, rows, fn.Map(rows, func(i int) inspect.ID { return locks[i].ID }))
 	}
@@ -58,7 +62,7 @@ func TestIncrementalArrangementEqualsOneFromScratch(t *testing.T) {
 			}
 			o := v.Arrangement(s, random.IntN(8) == 0)
 			got := o.Arrange()
-			rows, counts := arrangeFromScratch(o)
+			rows, counts := arrangeFromScratch(o, got.cases)
 			ids := fn.Map(rows, func(i int) inspect.ID { return s.Locks[i].ID })
 			if !reflect.DeepEqual(got.Counts, counts) {
 				t.Fatalf("seed %d, snapshot %d: counts\n got %+v\nwant %+v", seed, s.Seq, got.Counts, counts)

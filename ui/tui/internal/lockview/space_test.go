@@ -9,7 +9,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/tui/draw"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"
 )
@@ -21,12 +20,12 @@ func TestOnlyTheGroupsThatDoNotFitAreFolded(t *testing.T) {
 		return strings.Fields(orderAt(v, second, slices.Concat(groupOfLocks("a", 5), groupOfLocks("b", large), []*inspect.Lock{heldLock("z")})...))
 	}
 	got := rows(0, 10)
-	if len(got) != 16 || got[0] != "z" || v.content().groups {
+	if len(got) != 16 || got[0] != "z" || len(v.groups) > 0 {
 		t.Errorf("all fit, and the locks of groups stand last: %s", got)
 	}
 	for second, large := range []int{11, 10, 6} { // and it stays folded when it would fit again
 		got := rows(1+second, large)
-		if len(got) != 7 || got[6] != "b:*" || !v.content().groups {
+		if len(got) != 7 || got[1] != "b:*" || len(v.groups) == 0 {
 			t.Errorf("with %d locks in the larger group: %s", large, got)
 		}
 	}
@@ -54,52 +53,25 @@ func TestAGroupOfThreeLocksIsNotFolded(t *testing.T) {
 	}
 }
 
-func TestAnEndedLockNeverPushesAHeldOneOffTheScreen(t *testing.T) {
-	var locks []*inspect.Lock
-	for i, key := range strings.Fields("a b c d e f g h i j") {
-		if i < 5 {
-			locks = append(locks, endedLock(key, i))
-		} else {
-			locks = append(locks, heldLock(key))
-		}
+func TestNamesThatAreUsedOnceDoNotFillTheList(t *testing.T) {
+	locks := []*inspect.Lock{endedLock("recurring", 0), heldLock("z")}
+	locks[0].Stats = &inspect.Stats{Holds: 2}
+	for i := range mostFreeRows + 5 {
+		locks = append(locks, endedLock(fmt.Sprintf("%c:%c", 'k'+i/6, 'k'+i%6), 1+i))
 	}
-	for height, want := range map[int]string{10: "a b c d e f g h i j", 7: "d e f g h i j", 5: "f g h i j", 3: "f g h i j"} {
-		v := new(View)
-		v.SetHeight(height)
-		got := orderAt(v, 5, locks...)
-		if got != want {
-			t.Errorf("in %d rows: %s, want %s", height, got, want)
-		}
+	got := strings.Fields(orderAt(new(View), 40, locks...))
+	if len(got) != mostFreeRows+1 || !slices.Contains(got, "recurring") || slices.Contains(got, "k:k") {
+		t.Error(got)
 	}
 }
 
-func TestAGroupWithoutLocksNeverPushesAHeldLockOffTheScreen(t *testing.T) {
-	for name, c := range map[string]struct{ single, groups, want string }{
-		"all fit":             {"x", "c d", "x a:* b:* c:* d:*"},
-		"one must go":         {"x y", "c d", "x y a:* c:* d:* b:*"},
-		"both must go":        {"x y z", "c d", "x y z c:* d:* a:* b:*"},
-		"only empty are off":  {"x y z", "b", "x y z a:* b:* c:* d:*"},
-		"no group is visible": {"v w x y z", "c d", "v w x y z a:* b:* c:* d:*"},
-	} {
-		locksOf := func(groups string) []*inspect.Lock {
-			locks := fn.Map(strings.Fields(c.single), heldLock)
-			for _, group := range strings.Fields(groups) {
-				locks = append(locks, groupOfLocks(group, 20)...)
-			}
-			return locks
-		}
-		v := new(View)
-		v.SetHeight(5)
-		orderAt(v, 0, locksOf("a b c d")...)
-		got := orderAt(v, 1, locksOf(c.groups)...)
-		if got != c.want {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
-		}
-		for i := 1; i < len(v.Rows); i++ {
-			if v.CompareRows(i-1, v, i) >= 0 {
-				t.Errorf("%s: the rows of several deployments would have %d and %d in another order", name, i-1, i)
-			}
-		}
+func TestAGroupWithoutLocksKeepsItsPlace(t *testing.T) {
+	v := new(View)
+	v.SetHeight(2)
+	orderAt(v, 0, slices.Concat(groupOfLocks("a", 20), groupOfLocks("b", 20), groupOfLocks("c", 20))...)
+	got := orderAt(v, 1, slices.Concat(groupOfLocks("b", 20), groupOfLocks("c", 20))...)
+	if got != "a:* b:* c:*" {
+		t.Error(got)
 	}
 }
 

@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -30,7 +31,7 @@ func snapshotAt(second int, locks ...*inspect.Lock) inspect.Snapshot {
 func show(v *View, s inspect.Snapshot, w, h int) *screen.Context {
 	sc := tuitest.ContextOf(&s, w, h)
 	v.Resize(sc.Layout)
-	v.SetRows(v.Arrangement(s, false).Arrange())
+	v.SetRows(v.Arrangement(v.WithFreeLocks(s), false).Arrange())
 	return sc
 }
 
@@ -75,13 +76,23 @@ func TestAcquisitionsDescribeTheRecentPast(t *testing.T) {
 }
 
 func TestALockKeepsItsRowBetweenTwoHolds(t *testing.T) {
-	// With a long TTL, these would become suspects.
-	expiring := func(key string) *inspect.Lock { return tuitest.PlainLock(key, "h", time.Second) }
-	v, others := new(View), append(groupOfLocks("job", 20), expiring("a"), expiring("c"))
-	for second := range 80 {
-		b := fn.If(second < 40 && second%10 < 6, expiring("b"), endedLock("b", min(second, 39)/10*10+6))
-		want := fn.If(second < 46, "a b c job:*", "a c job:*")
-		if got := orderAt(v, second, append(slices.Clip(others), b)...); got != want {
+	v := new(View)
+	for second := range 200 {
+		locks, endedAt := append(groupOfLocks("job", 20), heldLock("a"), heldLock("c")), min(second, 59)/30*30+6
+		if second < endedAt {
+			locks = append(locks, heldLock("b"))
+		} else if second < endedAt+10 { // after that, snapshots do not list it
+			locks = append(locks, endedLock("b", endedAt))
+		}
+		want := "a b c job:*"
+		if second >= 156 {
+			want = "a c job:*"
+		}
+		if second >= 20 {
+			locks, want = append(locks, heldLock("added")), want+" added"
+		}
+		got := orderAt(v, second, locks...)
+		if got != want {
 			t.Fatalf("after %d s: %s, want %s", second, got, want)
 		}
 		for i := 1; i < len(v.Rows); i++ {
@@ -119,21 +130,45 @@ func TestAMuchLongerQueueRises(t *testing.T) {
 	}
 }
 
-func TestATraceAndAKeyPressLeaveTheHolderInPlace(t *testing.T) {
-	v, group := new(View), groupOfLocks("lock:job", 20)
-	before := tableLines(v, show(v, snapshotAt(0, append(slices.Clip(group), heldLock("lock:a"))...), 120, 36))[0]
-	traced := heldLock("lock:a-name-that-is-longer-than-the-first-ones")
-	traced.Heard, traced.Waiters = &inspect.Heard{FailedAttempts: 3, Counted: true}, inspect.Known(1)
-	for _, holders := range [][]inspect.HeardClient{nil, {{Addr: "192.168.100.200:5000", Certain: true, Token: tuitest.PlainToken}}} {
-		traced.Heard.Holders = holders
-		sc := show(v, snapshotAt(1, append(slices.Clip(group), new(*traced))...), 120, 36)
-		v.Measure()
-		lines := tableLines(v, sc)
-		if kept, _, _ := strings.Cut(before, "AGE"); !strings.Contains(kept, "HOLDER") || !strings.HasPrefix(lines[0], kept) {
-			t.Errorf("the columns moved:\n%s\n%s", before, lines[0])
+func TestAFreeRowDoesNotOutlastAGapInTheSnapshots(t *testing.T) {
+	for next, want := range map[int]string{6: "a b", 60: "b", 4: "b"} {
+		v := new(View)
+		orderAt(v, 5, endedLock("a", 0), heldLock("b"))
+		got := orderAt(v, next, heldLock("b"))
+		if got != want {
+			t.Errorf("at %d s: %s, want %s", next, got, want)
 		}
-		if holders != nil {
-			tuitest.LineWith(t, lines, "192.168.100.200")
+	}
+}
+
+func TestShortHoldsOfAGroupShareARow(t *testing.T) {
+	for median, shares := range map[time.Duration]bool{0: true, 2 * time.Second: true, time.Minute: false} {
+		v := new(View)
+		for second := range 30 {
+			s := snapshotAt(second, heldLock("lock:a"), heldLock(fmt.Sprint("lock:order:", second)))
+			s.Groups = inspect.Groups{{Pattern: "lock:order:*", P50: median, Endings: inspect.Endings{Released: int64(second)}}}
+			s.Locks[1].HeldSince = s.At
+			show(v, s, 120, 36)
+			if second > handful && (len(v.Rows) != 2 || (v.groupAt(1) != nil) != shares) {
+				t.Fatalf("holds of %s, after %d s: %v", median, second, v.IDs)
+			}
+		}
+	}
+}
+
+func TestNoNameIsCutForAColumnThatIsMostlyEmpty(t *testing.T) {
+	const key, host = "lock:a-name-that-is-longer-than-the-first", "2001:db8:85a3::8a2e:370:7334"
+	traced := heldLock(key)
+	traced.Refused, traced.Waiters = 3, inspect.Known(1)
+	traced.Heard = &inspect.Heard{Counted: true, Holders: []inspect.HeardClient{{Addr: "[" + host + "]:5000", Certain: true, Token: tuitest.PlainToken}}}
+	for w := 80; w <= 158; w += 2 {
+		v, others := new(View), append(groupOfLocks("lock:job", 20), heldLock("lock:a"), heldLock("lock:b"))
+		show(v, snapshotAt(0, others...), w, 36)
+		table := strings.Join(tableLines(v, show(v, snapshotAt(1, append(slices.Clip(others), traced)...), w, 36)), "\n")
+		isWhole := strings.Contains(table, strings.TrimPrefix(key, "lock:")) && strings.Contains(table, host)
+		hasSparse := strings.Contains(table, "WAITERS") || strings.Contains(table, "REFUSED")
+		if hasSparse && !isWhole || w == 158 && !hasSparse {
+			t.Errorf("%d columns:\n%s", w, table)
 		}
 	}
 }

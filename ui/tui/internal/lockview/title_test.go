@@ -23,3 +23,12 @@ func TestTheTitleOfAFilteredList(t *testing.T) {
 		t.Error(title)
 	}
 }
+
+func TestTheTitleCutsNoPattern(t *testing.T) {
+	for w, want := range map[int]string{40: "lock:* job-lock:default:* wallet:*", 30: "lock:* and 2 more patterns", 20: "3 patterns"} {
+		got := patternsWithin(w, []string{"lock:*", "job-lock:default:*", "wallet:*"})
+		if string(got) != want {
+			t.Errorf("in %d cells: %s", w, got)
+		}
+	}
+}
