@@ -29,7 +29,7 @@ func essentials(sc *screen.Context, all []Key, w int) []string {
 	} else {
 		both = slices.Concat(essentialKeyLines(sc, all, w), blank, essentialStatusLines(sc, w))
 	}
-	return slices.Concat(both, blank, []string{draw.NewLine(w).Add(sc.Dim, "All keys, filter terms and symbols are below.").String()}, blank)
+	return slices.Concat(both, blank, []string{draw.NewLine(w).Add(sc.Dim, "All keys, filter terms, columns and symbols are below.").String()}, blank)
 }
 
 func essentialKeyLines(sc *screen.Context, all []Key, w int) []string {
@@ -79,6 +79,10 @@ func meaning(sc *screen.Context, name inspect.StatusName) text.Safe {
 		return storeMeanings[name]
 	case name == inspect.StatusHeld && !hasVotes(sc):
 		return "the key exists"
+	case name == inspect.StatusData:
+		return "does not look like a lock"
+	case name == inspect.StatusNoLock:
+		return "a helper key without its lock"
 	}
 	return words.StatusMeaning(name)
 }

@@ -1,4 +1,4 @@
-// Package helpview is the help screen: the keys that it is given, the filter terms, and a legend
+// Package helpview is the help screen: the keys that it is given, the filter terms, the words of the table, and a legend
 // of states and glyphs.
 package helpview
 
@@ -39,7 +39,7 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 	w, h := sc.Layout.Width-4, sc.Layout.Body()
 	var lines []string
 	if !v.Filter.Empty() {
-		lines = append(v.keyLines(sc, all, w, 1), v.filterHelp(sc, w)...)
+		lines = slices.Concat(v.keyLines(sc, all, w, 1), v.filterHelp(sc, w), v.matchingStatuses(sc, w), v.tableHelp(sc, w))
 		if len(lines) == 0 {
 			v.Unfiltered = len(all)
 			lines = sc.Paragraph(w, v.NoMatchText(sc, "key"))
@@ -54,7 +54,7 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 }
 
 func (v *View) keysAndTerms(sc *screen.Context, all []Key, w, columns int) []string {
-	return slices.Concat(v.keyLines(sc, all, w, columns), []string{draw.NewLine(w).String()}, v.filterHelp(sc, w))
+	return slices.Concat(v.keyLines(sc, all, w, columns), []string{draw.NewLine(w).String()}, v.filterHelp(sc, w), v.tableHelp(sc, w))
 }
 
 // keyLines lists the bindings by group, in one column or two.
@@ -114,6 +114,12 @@ func legendRow(sc *screen.Context, w int, st draw.Style, glyph, meaning text.Saf
 	return ln.Add(sc.Plain, " ").To(13).Add(sc.Plain, sc.Truncate(meaning, ln.Room())).String()
 }
 
+// onlyOnRedis are the statuses that need votes, a trace, or keys that may be data.
+var onlyOnRedis = []inspect.StatusName{
+	inspect.StatusSplit, inspect.StatusPartial, inspect.StatusDegraded, inspect.StatusConvoy,
+	inspect.StatusExpiring, inspect.StatusPerhaps, inspect.StatusData, inspect.StatusNoLock,
+}
+
 func legend(sc *screen.Context, w int) []string {
 	var out []string
 	head := func(s text.Safe) { out = append(out, draw.NewLine(w).Add(sc.Strong, s).String()) }
@@ -122,15 +128,13 @@ func legend(sc *screen.Context, w int) []string {
 		st, badge := sc.Badge(inspect.Status{Name: name})
 		row(st, badge, meaning(sc, name))
 	}
-	if !sc.Target().OnRedis() {
+	if !sc.Target().OnRedis() && !sc.Several {
 		head("STATUSES, by severity")
-		status(inspect.StatusBlocking)
-		status(inspect.StatusNoExpiry)
-		status(inspect.StatusUnknown)
-		status(inspect.StatusHeld)
-		status(inspect.StatusReleased)
-		row(sc.Plain, "TTL session", "held until unlock or disconnect")
-		row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least 1m")
+		for _, name := range filter.StatusNames {
+			if !slices.Contains(onlyOnRedis, name) {
+				status(name)
+			}
+		}
 		return out
 	}
 	voting := hasVotes(sc)
@@ -149,7 +153,7 @@ func legend(sc *screen.Context, w int) []string {
 	for _, name := range filter.StatusNames {
 		needsVotes := name == inspect.StatusDegraded || name == inspect.StatusSplit || name == inspect.StatusPartial
 		switch {
-		case words.StatusMeaning(name) == "", name == inspect.StatusExpiring:
+		case name == inspect.StatusExpiring:
 		case !voting && needsVotes && sc.Counts.ByStatus[inspect.Status{Name: name}] == 0: // on one server, only a lock of several keys has votes
 		default:
 			status(name)
@@ -159,16 +163,8 @@ func legend(sc *screen.Context, w int) []string {
 		}
 	}
 	row(sc.Dim, "HELD "+sc.Glyph.Expiring, words.StatusMeaning(inspect.StatusExpiring))
-	row(sc.Calm, sc.Glyph.Group+" GROUP", "held, rate, p50/TTL, expired")
 	row(sc.Plain, "LOST?", "? marks an unconfirmed status")
 	out = append(out, draw.NewLine(w).String())
-	row(sc.Plain, sc.Glyph.AtLeast+"1m", "at least 1m")
-	row(sc.Plain, fn.If[text.Safe](sc.Voice().ASCII, "<=", "≤")+"1m", "at most 1m")
-	row(sc.Plain, "TTL", "time left unless renewed")
-	row(sc.Plain, "7s "+sc.Glyph.Renewing, "TTL is being renewed")
-	row(sc.Plain, "no "+sc.Glyph.Renewing, "no renewal observed")
-	row(sc.Plain, "0s?", "TTL elapsed; not verified")
-	row(sc.Plain, "WAITERS ?", "unknown")
 	if voting {
 		row(sc.Plain, "quorum", "more than half of the nodes")
 	}

@@ -1,0 +1,123 @@
+package helpview
+
+import (
+	"dlock/inspect"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/filter"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/words"
+)
+
+// term is a word or sign of the table of locks.
+type term struct {
+	word, meaning text.Safe
+	// applies is false if the deployments on the screen cannot show it.
+	applies bool
+}
+
+// tableColumns has for each column its title, and then the words of its cells. The legend has the statuses and the votes.
+func tableColumns(sc *screen.Context) [][]term {
+	redis := sc.Several || sc.Target().OnRedis()
+	otherStore, redlock := sc.Several || !redis, redis && hasVotes(sc)
+	atMost, times := fn.If[text.Safe](sc.ASCII, "<=", "≤"), fn.If[text.Safe](sc.ASCII, "x", "×")
+	return [][]term{
+		{
+			{"STATE", "the lock's status; problems and suspects are listed first", true},
+			{"suspect", "may be stuck, but no problem is certain", true},
+			{"leader?", "its holder is alive, and the waiters may be standbys", true},
+			{"muted", "unconfirmed alarms are off for its group", true},
+			{"GROUP", "keys that differ only in an ID; enter lists them", true},
+		},
+		{{"LOCK", "the key, or the pattern of a group", true}},
+		{
+			{"HOLDER", "the holder's name, else its address, else what the key stores", true},
+			{"token", "a value that identifies one hold", true},
+			{"value", "a constant, or the sha256 hash of what may be a secret", redis},
+			{"(empty)", "the value is an empty string", redis},
+			{"likely, ?", "with an address: the trace has not confirmed it", redis},
+			{"last:", "the last holder that dlock saw", true},
+			{words.Attempt, "a token that was never seen with a quorum", redlock},
+			{"former", "its hold has ended, but a node still has its token", redlock},
+			{"(r) (w)", "a reader, a writer; other lock modes are named", true},
+			{"+2", "two more holders", true},
+			{"(not recorded)", "the lock does not store its holder", true},
+			{"queue key for", "a helper key, such as a queue of waiters, without its lock", redis},
+			{"5 locks", "held in a group; " + sc.Glyph.More + " if the number is rising", true},
+			{"5 possible", "keys of a group that may be locks or data", redis},
+		},
+		{
+			{"TTL", "time left unless renewed; the bar is its share of the full TTL", true},
+			{"none", "never expires", true},
+			{"session", "held until unlock or disconnect", otherStore},
+			{"7s " + sc.Glyph.Renewing, "TTL is being renewed", true},
+			{"no " + sc.Glyph.Renewing, "no renewal observed", true},
+			{"0s?", "TTL elapsed; not verified", true},
+			{"5s ago", "when the last hold that dlock saw ended", true},
+		},
+		{
+			{"VOTES", "the nodes that store the holder's token", redlock},
+			{"no quorum", "too few nodes are reachable to grant or read the lock", redlock},
+		},
+		{{"NODE", "the cluster node that has the key", sc.Several || sc.Target().Topology == inspect.Cluster}},
+		{
+			{"AGE", "how long the holder has had the lock", true},
+			{sc.Glyph.AtLeast + "1m", "at least 1m", true},
+			{atMost + "1m", "at most 1m", true},
+			{"~1m", "an estimate", true},
+		},
+		{
+			{"WAITERS", "clients that wait; without this column some may still wait", true},
+			{"?", "unknown", true},
+			{"none", "no client is waiting", true},
+			{"likely", "clients seem to be polling for the lock", true},
+			{"6 for 2m", "six clients, the first of them for 2m", true},
+			{".17 " + times + "3", "three waiters at the address that ends in .17", redis},
+			{"9s ago", "when a trace last saw them", redis},
+			{"gave up", "a client stopped trying without getting the lock", redis},
+		},
+		{{"REFUSED", "attempts that a trace saw fail during this hold", redis}},
+		{{"GROWTH", "how fast a group's number of locks rises", true}},
+		{{"ACQ/MIN", "recent acquisitions per minute", true}},
+		{{"EXPIRED", "the share of holds that expired without a release", true}},
+		{{"P50", "the median hold time", true}},
+	}
+}
+
+// tableHelp explains the columns and their words, as far as they pass the help's filter.
+func (v *View) tableHelp(sc *screen.Context, w int) (out []string) {
+	const wordCells = 17
+	for _, column := range tableColumns(sc) {
+		for i, t := range column {
+			matches := v.Filter.Match(func(f *filter.Term) bool {
+				return f.Contains(string(column[0].word), string(t.word), string(t.meaning))
+			})
+			if !t.applies || !matches {
+				continue
+			}
+			ln := draw.NewLine(w)
+			if i == 0 {
+				ln.Add(sc.Strong, t.word)
+			} else {
+				ln.Add(sc.Plain, "  "+t.word)
+			}
+			out = append(out, draw.Hanging(ln, wordCells, sc.Plain, t.meaning)...)
+		}
+	}
+	if out == nil {
+		return nil
+	}
+	return append([]string{draw.NewLine(w).String(), draw.NewLine(w).Add(sc.Strong, "TABLE OF LOCKS").String()}, out...)
+}
+
+// matchingStatuses explains the statuses that the help's filter names.
+func (v *View) matchingStatuses(sc *screen.Context, w int) (out []string) {
+	for _, name := range filter.StatusNames {
+		if name != inspect.StatusExpiring && v.Filter.Match(func(f *filter.Term) bool { return f.Contains(string(name)) }) {
+			st, badge := sc.Badge(inspect.Status{Name: name})
+			out = append(out, legendRow(sc, w, st, badge, meaning(sc, name)))
+		}
+	}
+	return out
+}
