@@ -41,11 +41,13 @@ func TestAddressesOpenTheLiveView(t *testing.T) {
 func TestAnAddressInThePlaceOfAKeyIsExplained(t *testing.T) {
 	t.Parallel()
 	for line, warned := range map[string]bool{
-		"ls --node a:6379 b:6379":        true,
-		"ls --node a:7001 10.0.0.2:7002": true,
-		"ls order:12345":                 false,
-		"ls https://shop/cart":           false,
-		"ls -- b:6379 redis://b":         false,
+		"ls --node a:6379 b:6379":             true,
+		"ls --node a:7001 10.0.0.2:7002":      true,
+		"ls order:12345":                      false,
+		"ls https://shop/cart":                false,
+		"ls --node redis://a mysql://db/shop": true,
+		"ls --node redis://a redis://b":       true,
+		"ls -- b:6379 redis://b":              false,
 	} {
 		e := invocation{args: strings.Fields(line), fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
 		if e.code != exit.OK || strings.Contains(e.err, "--node A --node B") != warned || len(e.settings.Nodes) != 1 {

@@ -68,10 +68,10 @@ func (p *program) root() *cobra.Command {
 	p.Settings.Register(root.PersistentFlags(), p.Env, tui.Themes())
 	p.RegisterCompletions(root)
 	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
-		if err := p.checkAddressOperands(c, args); err != nil {
+		if err := p.Prepare(c); err != nil {
 			return err
 		}
-		return p.Prepare(c)
+		return p.checkAddressOperands(c, args)
 	}
 	root.SetHelpCommand(helpCommand())
 	root.SetHelpFunc(printHelp)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dlock/lockcore/typed"
+	"dlock/ui/internal/stores"
 	"dlock/ui/text"
 )
 
@@ -22,5 +23,5 @@ func Command(name string, keys []string, options ...string) text.Safe {
 
 // needsSeparator reports whether a key would be taken for an option or a server's URL unless -- precedes it.
 func needsSeparator(key string) bool {
-	return strings.HasPrefix(key, "-") || typed.LongDash(key) || text.HasCredentials(key)
+	return strings.HasPrefix(key, "-") || typed.LongDash(key) || text.HasCredentials(key) || stores.IsURL(key)
 }
