@@ -18,6 +18,8 @@ type Result struct {
 	SeesNoTable bool
 	// Tables has those that were picked, or that the key names.
 	Tables []Table
+	// Similar has the keys of some tables whose names contain a key that names none.
+	Similar []string
 }
 
 // Table is the result for one table.

@@ -36,7 +36,8 @@ func (t *table) matchesRow(globs []string, key string) bool {
 }
 
 // find returns the tables that a key names. SCHEMA/TABLE[:NAME] is the form that dlock prints. If no table has it, what
-// a user would type is accepted too: another case, SCHEMA.TABLE, DATABASE/TABLE, and the bare name of a table with lock columns.
+// a user would type is accepted too: another case, SCHEMA.TABLE, DATABASE/TABLE, and the bare name of a table.
+// Without lock columns, TABLE:NAME is more likely the name of a session's lock.
 func find(tables []*table, database, key string) []lockTable {
 	found := findAs(tables, key, func(a, b string) bool { return a == b }, func(t *table) []string { return []string{t.key()} })
 	if len(found) > 0 {
@@ -48,7 +49,7 @@ func find(tables []*table, database, key string) []lockTable {
 			names = append(names, database+"/"+t.name, database+"/"+t.schema+"."+t.name)
 		}
 		_, hasLockColumns := pickNamed(t)
-		if hasLockColumns {
+		if hasLockColumns || strings.EqualFold(key, t.name) {
 			names = append(names, t.name)
 		}
 		return names

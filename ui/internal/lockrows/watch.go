@@ -57,7 +57,7 @@ func watch(ctx context.Context, server Server, syntax Syntax, r Request, forScan
 	result.SeesNoTable = syntax == MySQL && len(tables) == 0
 	var selected []lockTable
 	if r.Key != "" {
-		selected = find(tables, w.database, r.Key)
+		selected, result.Similar = w.findNamed(ctx, tables, r.Key)
 	} else {
 		selected = pickAll(tables, r.Globs)
 	}
