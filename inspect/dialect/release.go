@@ -134,6 +134,8 @@ type Release struct {
 	// crossSlot is sent instead, with the first key and the same arguments, if a cluster has the
 	// keys in different slots; nil if there is nothing.
 	crossSlot *script
+	// secret is an argument that Command masks, or "".
+	secret string
 }
 
 // Keys lists the keys that the release may change, the lock's own first. They
@@ -214,6 +216,9 @@ func (r Release) Command() string {
 	words := make([]string, 0, 2+len(r.keys)+len(r.args))
 	words = append(words, r.script.built().eval, strconv.Itoa(len(r.keys)))
 	for _, word := range slices.Concat(r.keys, r.args) {
+		if word == r.secret {
+			word = Mask(word)
+		}
 		words = append(words, Quote(word))
 	}
 	return strings.Join(words, " ")

@@ -48,5 +48,7 @@ func (k *knownNames) resolve(name string, s evidence.Sample) evidence.Sample {
 	case known:
 		return evidence.Sample{}
 	}
-	return Unknown(s.Reading.Err)
+	unknown := Unknown(s.Reading.Err)
+	unknown.Reading.Unrecognised = true
+	return unknown
 }

@@ -23,6 +23,8 @@ type lockQueue struct {
 	// unrecognised describes the keys of a name that has no contenders.
 	unrecognised string
 	patroni      bool
+	// isLeased says that unknown describes a key with a lease.
+	isLeased bool
 }
 
 func (l *lockQueue) add(name string, kv consensus.KV) {

@@ -26,13 +26,14 @@ const (
 // Reading is a key's value together with its decoded library and holders. It is immutable, and shared by
 // the samples of all nodes that store the same value.
 type Reading struct {
-	Err         string // why it could not be read
-	Elsewhere   bool   // because another server of the cluster has the key
-	FieldsEnd   bool   // the expiry is that of a hash's last field; the key itself has no TTL
-	Content     Content
-	recognition *Recognition // nil before it was decoded
-	compact     compactValue
-	full        *fullValue // set instead of the compact form, else nil
+	Err          string // why it could not be read
+	Elsewhere    bool   // because another server of the cluster has the key
+	FieldsEnd    bool   // the expiry is that of a hash's last field; the key itself has no TTL
+	Unrecognised bool   // it exists in a store other than Redis, and matches no lock recipe
+	Content      Content
+	recognition  *Recognition // nil before it was decoded
+	compact      compactValue
+	full         *fullValue // set instead of the compact form, else nil
 }
 
 // compactValue is the compact form of a string that is the token of the lock's only holder. Nearly all locks have
@@ -161,6 +162,12 @@ func (r *Reading) Recognised() *Recognition {
 	return r.recognition
 }
 
+// Raw returns the entries of a key that was read raw, or nil.
+func (r *Reading) Raw() *dialect.Raw {
+	raw, _ := r.Recognised().Dialect.(*dialect.Raw)
+	return raw
+}
+
 // Decoded returns the full result of decoding, including the holders.
 func (r *Reading) Decoded() dialect.Decoded {
 	d := r.Recognised().Decoded
@@ -203,6 +210,9 @@ func (r *Reading) Equal(o *Reading) bool {
 	}
 	if r.Recognised().Listing != o.Recognised().Listing || r.Recognised().release != nil && !r.Decoded().Equal(o.Decoded()) {
 		return false // a listing is not derived from the entry
+	}
+	if r.Raw() != o.Raw() {
+		return false // its values are not in the entry
 	}
 	a, b := r.Entry(), o.Entry()
 	return a.Key == b.Key && a.Type == b.Type && a.Value == b.Value && a.HasValue == b.HasValue && a.Cut == b.Cut &&

@@ -17,6 +17,8 @@ func (r *Reading) Undo(key, token string, fence int64, fenced bool) (dialect.Und
 		return dialect.Undo{}, errors.New("in this store only the holder itself can acquire the lock")
 	case r.FieldsEnd:
 		return dialect.Undo{}, errors.New("its fields have their own TTLs")
+	case r.Raw() != nil:
+		return r.Raw().Undo(token)
 	}
 	return a.Script.Undo(r.Entry(), r.Decoded(), fenced)
 }

@@ -8,11 +8,8 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// The limits on how much of a collection is shown: items, and characters per name or value.
-const (
-	itemsShown = 8
-	itemLength = 80
-)
+// itemsShown limits how much of a collection is shown.
+const itemsShown = 8
 
 // contents returns a sentence, with a leading space, that lists the items of a collection in an unknown
 // format: process and job IDs help to find the program that wrote it. It is "" if there is none.
@@ -24,15 +21,15 @@ func (ballots Ballots) contents() string {
 	e := ballots[n].Sample.Reading.Entry()
 	var shown []string
 	for _, i := range e.Items[:min(itemsShown, len(e.Items))] {
-		switch name := excerpt(i.Name); {
+		switch name := dialect.Excerpt(i.Name); {
 		case e.Type == "zset":
-			shown = append(shown, name+" (score "+excerpt(i.Value)+")")
+			shown = append(shown, name+" (score "+dialect.Excerpt(i.Value)+")")
 		case e.Type != "hash":
 			shown = append(shown, name)
-		case confidential(i.Name):
+		case dialect.Confidential(i.Name):
 			shown = append(shown, name+" (not shown)")
 		default:
-			shown = append(shown, name+"="+excerpt(i.Value))
+			shown = append(shown, name+"="+dialect.Excerpt(i.Value))
 		}
 	}
 	rest := ""
@@ -42,22 +39,4 @@ func (ballots Ballots) contents() string {
 		rest = fmt.Sprintf(" and %d more", more)
 	}
 	return fmt.Sprintf(" The %s on %s contains %s%s.", e.Type, ballots[n].Node.Name, strings.Join(shown, ", "), rest)
-}
-
-// excerpt truncates s. The result is raw bytes, like all server data in findings.
-func excerpt(s string) string {
-	if s == "" {
-		return dialect.Quote(s)
-	}
-	if head := fmt.Sprintf("%.*s", itemLength, s); len(head) < len(s) {
-		return head + "..."
-	}
-	return s
-}
-
-// confidential reports whether a field's value must stay out of logs and recordings: the hash may be user data.
-func confidential(field string) bool {
-	field = strings.ToLower(field)
-	return slices.ContainsFunc([]string{"pass", "pwd", "secret", "token", "key", "credential", "cookie"},
-		func(word string) bool { return strings.Contains(field, word) })
 }

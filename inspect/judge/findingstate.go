@@ -145,6 +145,8 @@ func (c *Case) unknownVotesAdvice() string {
 		return "The lock may still be held. Query the whole cluster with a redis+cluster:// URL."
 	case silent:
 		return "The lock may still be held. Restore " + restore + wait + "."
+	case slices.ContainsFunc(c.lock.Copies, Copy.Unrecognised):
+		return "Check in the application's code whether this is a lock."
 	case refuses:
 		return "The lock may still be held. Fix the error that " + cause + " reports" + wait + "."
 	case follows:

@@ -228,6 +228,8 @@ func stepOf(l *Lock, c Copy, key string, read *evidence.Reading, made *actions, 
 		if !step.Expiry.IsKnown() {
 			step.Expiry = owner.Expiry
 		}
+	case c.Answer == AnswerFree && c.Raw() != nil:
+		step.Send, step.Why, step.skipOutcome = false, "stores other content", OutChanged
 	case c.Answer == AnswerFree:
 		step.Send, step.Why, step.skipOutcome = false, "key not found", OutAlreadyGone
 	case c.cut(): // the token may be among those that were not read
@@ -260,7 +262,7 @@ func whyNoOwner(l Lock) string {
 			return c.Error + "."
 		case c.Type != "" && c.Type != "string":
 			return fmt.Sprintf("the key is a %s, not a string with a token, and its library is unknown, "+
-				"so there is nothing to compare before deleting.", c.Type)
+				"so there is nothing to compare before deleting. dlock why KEY shows its entries, and how to remove one.", c.Type)
 		}
 	}
 	for _, c := range l.Copies {

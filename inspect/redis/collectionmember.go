@@ -11,9 +11,6 @@ import (
 	"dlock/lockcore/typed"
 )
 
-// listSearched bounds LPOS, the only one of these commands whose cost grows with the key.
-const listSearched = 10_000
-
 // queryMember looks Options.Member up in a collection. It returns nil if the command is not permitted.
 func (p *probe) queryMember(ctx context.Context, b *batch, q *question) *redis.Cmd {
 	command := map[string]string{"set": "SISMEMBER", "zset": "ZSCORE", "hash": "HGET", "list": "LPOS"}[q.collection]
@@ -21,7 +18,7 @@ func (p *probe) queryMember(ctx context.Context, b *batch, q *question) *redis.C
 	case !p.allowed(command):
 		return nil
 	case q.collection == "list":
-		return b.ask(ctx, command, q.Key, p.Member, "maxlen", listSearched)
+		return b.ask(ctx, command, q.Key, p.Member, "maxlen", dialect.ListSearched)
 	}
 	return b.ask(ctx, command, q.Key, p.Member)
 }

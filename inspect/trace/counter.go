@@ -19,6 +19,8 @@ type Command struct {
 type CommandCount struct {
 	Command
 	Count int
+	// Entry is the field or member that the command has named most often, if it named one repeatedly.
+	Entry string
 }
 
 // Renews reports whether the command sets the TTL of a key that its sender takes to exist.
@@ -31,12 +33,18 @@ type commandCounter struct {
 	db  int
 	key string
 	// quoted is a part of each line with the key, which rules out most lines without decoding them.
-	quoted string
-	counts map[Command]int
+	quoted  string
+	counts  map[Command]int
+	entries map[commandEntry]int
 	// caller sent the last command, which is the script of the commands that follow it.
 	caller string
 	// inspectors are the connections that read the key as dlock does.
 	inspectors map[string]bool
+}
+
+type commandEntry struct {
+	Command
+	name string
 }
 
 // CountCommands makes the replay count the commands on a key, for [Replay.Commands].
@@ -48,6 +56,7 @@ func (r *Replay) CountCommands(db int, key string) {
 		quoted = `"` + key[:firstEscaped]
 	}
 	r.counter = &commandCounter{db: db, key: key, quoted: quoted, counts: make(map[Command]int), inspectors: make(map[string]bool)}
+	r.counter.entries = make(map[commandEntry]int)
 }
 
 // Commands returns those counts by host, and then the most frequent first. It leaves out the reads that dlock sends too.
@@ -55,8 +64,9 @@ func (r *Replay) Commands() (all []CommandCount) {
 	if r.counter == nil {
 		return nil
 	}
+	repeated := r.counter.mostRepeatedEntries()
 	for command, n := range r.counter.counts {
-		all = append(all, CommandCount{command, n})
+		all = append(all, CommandCount{command, n, repeated[command].name})
 	}
 	slices.SortFunc(all, func(a, b CommandCount) int {
 		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))
@@ -86,6 +96,37 @@ func (c *commandCounter) add(l line) {
 	if c.counts[command] > 0 || len(c.counts) < maxCached {
 		c.counts[command]++
 	}
+	c.countEntry(command, l)
+}
+
+// countEntry counts the commands with which a client tries or checks a lock that is one entry of a collection.
+func (c *commandCounter) countEntry(command Command, l line) {
+	const longest = 256
+	if !slices.Contains([]string{"hsetnx", "hexists", "hget", "sadd", "sismember", "zadd", "zscore"}, l.name) {
+		return
+	}
+	args, _ := l.args()
+	if len(args) < 2 {
+		return
+	}
+	name := args[1]
+	if l.name == "zadd" {
+		name = args[len(args)-1]
+	}
+	if len(name) <= longest && (c.entries[commandEntry{command, name}] > 0 || len(c.entries) < maxCached) {
+		c.entries[commandEntry{command, strings.Clone(name)}]++
+	}
+}
+
+func (c *commandCounter) mostRepeatedEntries() map[Command]commandEntry {
+	most := make(map[Command]commandEntry)
+	for e, n := range c.entries {
+		best := most[e.Command]
+		if n > 1 && cmp.Or(cmp.Compare(n, c.entries[best]), cmp.Compare(best.name, e.name)) > 0 {
+			most[e.Command] = e
+		}
+	}
+	return most
 }
 
 func (c *commandCounter) isAboutKey(l line) bool {

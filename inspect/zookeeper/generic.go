@@ -108,11 +108,19 @@ func (s *server) readSingle(ctx context.Context, name string) (l lock, err error
 	return l, nil
 }
 
+func (s *server) describeSession(ctx context.Context, id int64) string {
+	name, addr := fmt.Sprintf("session %#x", uint64(id)), s.sessions.find(ctx, id).Addr
+	if addr == "" {
+		return name
+	}
+	return name + " from " + addr
+}
+
 // unrecognised describes a node that is no held lock. It returns "" for what a free lock leaves behind.
 func (s *server) unrecognised(ctx context.Context, name string, node consensus.ZNode, children []string) (string, error) {
 	if len(children) == 0 {
 		if node.EphemeralOwner != 0 {
-			return fmt.Sprintf("this node belongs to session %#x, but matches no known lock recipe", uint64(node.EphemeralOwner)), nil
+			return "this node belongs to " + s.describeSession(ctx, node.EphemeralOwner) + ", but matches no known lock recipe", nil
 		}
 		node, err := s.client.Get(ctx, name)
 		if errors.Is(err, consensus.ErrGone) {

@@ -163,7 +163,7 @@ func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 	runs.Go(func() {
 		for _, key := range []string{idempotent, "config:site-id"} {
 			e := in.run("why", key, "--for", "4s")
-			if e.code != exit.OK || strings.Contains(e.out, "dlock release") {
+			if e.code != exit.OK || !strings.Contains(e.out, "It is named like data, which must not be deleted.") {
 				t.Errorf("data that is set once: exit code %d\n%s%s", e.code, e.out, e.err)
 			}
 		}

@@ -24,6 +24,7 @@ var lockTables = []string{
 	"INSERT INTO jobs VALUES ('\x1b[2J$(id)', 'running', '\x1b]0;x\a', '2024-01-02 03:04:05')",
 	"CREATE TABLE periods (id int PRIMARY KEY, locked_by text, locked_at date)",
 	"INSERT INTO periods VALUES (1, 'ann', '2024-01-02')",
+	"CREATE TABLE nightly_totals (id int PRIMARY KEY, total int)",
 }
 
 // startWhy runs dlock why in the background, since it watches rows for seconds. The function that it returns waits for
@@ -65,6 +66,10 @@ func testLockRows(t *testing.T, url, schema string) {
 	withStatus(`holder \x1b]0;x\x07`, "dlock prints no UPDATE")
 	named(schema+"/periods:1 stayed held", "that this is a lock", "UPDATE")
 	free("No row with the key "+schema+"/jobs:7 is marked as held", "dlock why")
+
+	bare, part := startWhy(t, url, "nightly_totals"), startWhy(t, url, "NIGHTLY_tot")
+	bare("The table " + schema + "/nightly_totals has no columns")
+	part("Similar names: ", schema+"/nightly_totals")
 
 	out = asJSON()
 	wantJSON(t, "why", out)

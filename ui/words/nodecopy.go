@@ -28,6 +28,9 @@ func (v Voice) Mark(a inspect.Answer) text.Safe {
 // is "" if the node has none and is not known to have had one.
 func (v Voice) Copy(l *inspect.Lock, c *inspect.Copy, now time.Time) (answer, token, ttl text.Safe) {
 	answer = Prose(string(c.Answer))
+	if c.Unrecognised() {
+		answer = "exists"
+	}
 	if c.Answer == inspect.AnswerUnreachable {
 		answer = "down"
 	}

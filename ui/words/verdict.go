@@ -182,7 +182,7 @@ func WhyNoOwner(l *inspect.Lock) text.Safe {
 		case c.HasToken && recognised(l):
 			s = "its library writes a different token to each node, so the number of holders is unknown"
 		case c.Type != "" && c.Type != "string":
-			return "the key is a " + Prose(c.Type) + " (another library's lock?): dlock shows it but cannot release it"
+			return "the key is a " + Prose(c.Type) + " (another library's lock?): dlock why KEY shows how to release it"
 		case !c.HasToken && c.Error != "" && s == "":
 			s = "its value cannot be read (" + Prose(c.Error) + "): dlock shows it but cannot release it"
 		}

@@ -41,7 +41,7 @@ func (w Writer) ExplainRow(row lockrows.Row) Answer {
 		expires = rowExpiry(row)
 	}
 	evidence := []Fact{{AboutHolder, cmp.Or(words.Name(row.Holder), "not stored")}, {AboutHeld, held}, {AboutExpires, expires}}
-	return Answer{sentence, slices.DeleteFunc(evidence, func(f Fact) bool { return f.Text == "" }), []Step{w.rowStep(row)}}
+	return Answer{Sentence: sentence, Evidence: slices.DeleteFunc(evidence, func(f Fact) bool { return f.Text == "" }), Steps: []Step{w.rowStep(row)}}
 }
 
 var vetoes = [...]text.Safe{

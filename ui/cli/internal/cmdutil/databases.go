@@ -1,10 +1,12 @@
 package cmdutil
 
 import (
+	"context"
 	"strings"
 	"sync"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/agecache"
 )
@@ -50,6 +52,20 @@ func (f *Factory) OnlyGlobs(c *Connection, globs []string) Inspector {
 	config.Discover, config.Holds = false, c.Holds
 	config.UsedBefore = nil // it would hide waiters while another dlock is watching
 	return f.presenting(caching(d.ages, d.nodes[0].DB(), d.nodes, config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
+}
+
+// GetRaw reads the entries of one key on c's nodes. It returns nil after a failure, and without Redis nodes.
+func (f *Factory) GetRaw(ctx context.Context, c *Connection, r dialect.RawRequest) *inspect.Lock {
+	d := c.databases
+	if d == nil {
+		return nil
+	}
+	config := inspect.Config{Raw: &r, Prefix: d.config.Prefix, Data: d.config.Data}
+	s, err := f.presenting(inspect.New(d.nodes, config)).Get(ctx, r.Key)
+	if err != nil {
+		return nil
+	}
+	return LocksByKey(s.Locks)[r.Key]
 }
 
 // Discovering returns an inspector of c's nodes that also finds the locks under other names. It is nil

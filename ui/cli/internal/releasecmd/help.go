@@ -33,6 +33,10 @@ a terminal, --token alone can release whichever holder has that value now.
 "--hold no-ttl" cannot tell such holders apart. With a value such as 1 or
 web-3, it needs the prompt or --yes.
 
+For a key in an unknown format, dlock why KEY prints a token that starts with
+"entry:". It removes one entry, if its content is unchanged. After the prompt
+you can undo that for a minute; the exit code is then 4, or 1 if the undo fails.
+
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
 the holder's lease. MySQL and ZooKeeper locks cannot be released safely.
 

@@ -1,0 +1,89 @@
+package dialect
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file decides what may be printed of a key in an unknown format, which may be user data.
+
+// Excerpt truncates a name or a value. The result is raw bytes.
+func Excerpt(s string) string {
+	const most = 80
+	if s == "" {
+		return Quote(s)
+	}
+	head := fmt.Sprintf("%.*s", most, s)
+	if len(head) < len(s) {
+		return head + "..."
+	}
+	return s
+}
+
+// Confidential reports whether a field's value must stay out of logs and recordings.
+func Confidential(field string) bool {
+	field = strings.ToLower(field)
+	return slices.ContainsFunc([]string{"pass", "pwd", "secret", "token", "key", "credential", "cookie"},
+		func(word string) bool { return strings.Contains(field, word) })
+}
+
+func (r *Raw) isNamedLikeSecret() bool {
+	return Confidential(r.Key) || namesSecret(r.Key) || cluesOfName(r.Key).has(saysSecret)
+}
+
+// mayContainSecret reports a record with a confidential field, or a URL with a user.
+func mayContainSecret(s string) bool {
+	return strings.ContainsAny(s, `"= `) && Confidential(s) || strings.Contains(s, "://") && strings.Contains(s, "@")
+}
+
+// hidesName reports whether a name is too long for a command line, or may be a secret, as a member of a set of sessions is.
+func (r *Raw) hidesName(e RawEntry) bool {
+	const longest = 256
+	isLabel := r.Type == "stream" || r.Type == "hash" && (SaysLock(e.Name) || !strings.ContainsAny(e.Name, "0123456789"))
+	return len(e.Name) > longest || mayContainSecret(e.Name) || r.isNamedLikeSecret() && !isLabel
+}
+
+// Shown returns an entry's name and value, truncated, or as a [Mask] if they may be secrets. Each is "" if the type has none.
+func (r *Raw) Shown(e RawEntry) (name, value string) {
+	if r.hidesName(e) {
+		name = Mask(e.Name)
+	} else if r.Length > 0 {
+		name = Excerpt(e.Name)
+	}
+	isOpaque := r.Type == "string" && !strings.ContainsAny(e.Value, " {[") && (!LockForm(e.Value) || hasRandomToken(e.Value))
+	isDump := r.Length == 0 && r.Type != "string"
+	switch {
+	case r.Type == "set" || r.Type == "list":
+		return name, ""
+	case r.Type == "zset":
+		return name, e.Value
+	case isOpaque, isDump, r.isNamedLikeSecret(), Confidential(e.Name), mayContainSecret(e.Value):
+		return name, Excerpt(Mask(e.Value))
+	}
+	return name, Excerpt(e.Value)
+}
+
+// RestoreCommands returns the lines for redis-cli that write the entry of a token again, unless it exists. expires is zero
+// for no TTL. There are none if [Raw.Shown] does not show all of the entry, or if no command restores its position.
+func (r *Raw) RestoreCommands(token string, expires time.Time) []string {
+	e, _ := r.Find(token)
+	name, value := r.Shown(e)
+	write := r.write(e)
+	if write == nil || name != e.Name || value != e.Value && r.Type != "list" || e.Index > 0 {
+		return nil
+	}
+	ifAbsent := map[string][]string{"SET": {"SETNX", r.Key}, "HSET": {"HSETNX", r.Key}, "ZADD": {"ZADD", r.Key, "NX"}}[write[0]]
+	if ifAbsent == nil {
+		ifAbsent = []string{write[0], r.Key}
+	}
+	line := ifAbsent[0]
+	for _, word := range slices.Concat(ifAbsent[1:], write[1:]) {
+		line += " " + Quote(word)
+	}
+	if r.Length > 1 || expires.IsZero() {
+		return []string{line}
+	}
+	return []string{line, fmt.Sprintf("PEXPIREAT %s %d", Quote(r.Key), expires.UnixMilli())}
+}

@@ -1,0 +1,210 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-zookeeper/zk"
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/exit"
+)
+
+// send runs commands without quotes, separated by semicolons, on all nodes.
+func (s *site) send(commands string) {
+	s.t.Helper()
+	for command := range strings.SplitSeq(commands, ";") {
+		var args []any
+		for word := range strings.SplitSeq(command, " ") {
+			args = append(args, word)
+		}
+		for n := range s.urls {
+			s.do([]int{n + 1}, args...)
+		}
+	}
+}
+
+// content describes a key on the first node, and whether it has a TTL.
+func (s *site) content(key string) string {
+	c, ctx := s.database(0), s.t.Context()
+	return fmt.Sprint(c.Type(ctx, key).Val(), c.PTTL(ctx, key).Val() > 0, c.Get(ctx, key).Val(), c.HGetAll(ctx, key).Val(), c.SMembersMap(ctx, key).Val(),
+		c.ZRangeWithScores(ctx, key, 0, -1).Val(), c.LRange(ctx, key, 0, -1).Val(), c.XRange(ctx, key, "-", "+").Val())
+}
+
+// whyStored returns the answer about a key in an unknown format, and the arguments of its releases.
+func (s *site) whyStored(args ...string) (e ending, releases [][]string) {
+	s.t.Helper()
+	e = s.run(slices.Concat([]string{"why", "--for", "1s"}, args)...)
+	wantOnEitherStream(s.t, e, "cannot tell whether it is a lock or data", "!dlock get")
+	for line := range strings.Lines(e.out) {
+		if strings.HasPrefix(line, "  dlock release ") {
+			releases = append(releases, strings.Fields(strings.ReplaceAll(line, "'", ""))[1:])
+		}
+	}
+	return e, releases
+}
+
+// typedLines answers each prompt with the result of the next function.
+type typedLines []func() string
+
+func (l *typedLines) Read(p []byte) (int, error) {
+	if len(*l) == 0 {
+		return 0, io.EOF
+	}
+	next := (*l)[0]
+	*l = (*l)[1:]
+	return copy(p, next()+"\n"), nil
+}
+
+// releaseAndUndo confirms a release on a terminal, calls between, and undoes the release.
+func (s *site) releaseAndUndo(args []string, between func()) ending {
+	var out, errs bytes.Buffer
+	lines := typedLines{func() string { return args[1] }, func() string { between(); return "undo" }}
+	p := newProgram([]string{"DLOCK_NODES=" + strings.Join(s.urls, " "), "XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s", "NO_COLOR=1"}, &lines, &out, &errs)
+	p.Terminal = func(any) (int, bool) { return 200, true }
+	return ending{code: p.main(s.t.Context(), args), out: out.String(), err: errs.String()}
+}
+
+func TestNamedKeyOfAnyTypeIsReleasedAndRestored(t *testing.T) {
+	t.Parallel()
+	const fill = "EVAL for\ti=1,3000\tdo\tredis.call(ARGV[1],KEYS[1],i,string.rep('r',700)..i)\tend\treturn(1) 1 "
+	// rest builds what must remain of the key k, and next is what the next holder writes.
+	for name, c := range map[string]struct{ setup, entry, rest, next string }{
+		"string":       {setup: `SET k [[17,"a"]]`, next: `SET k [[18,"b"]]`},
+		"long string":  {setup: "SETRANGE k 9000 a", next: "SETRANGE k 9000 b"},
+		"hash":         {setup: "HSET k index 417;EXPIRE k 3600", next: "HSET k index 418"},
+		"same content": {setup: "HSET k on 1;EXPIRE k 3600", next: "HSET k on 1;EXPIRE k 7200"},
+		"field":        {setup: "HSET k a 1 b:c% 2 d 3", entry: "b:c%", rest: "HSET rest a 1 d 3", next: "HSET k b:c% 4"},
+		"large hash":   {setup: fill + "k HSET;HSET k app.lock.sync 1", rest: fill + "rest HSET", next: "HSET k app.lock.sync 2"},
+		"set":          {setup: "SADD k a", next: "SADD k b"},
+		"large set":    {setup: fill + "k SADD;SADD k w", entry: "w", rest: fill + "rest SADD"},
+		"sorted set":   {setup: "ZADD k 1.1 a 2 b;EXPIRE k 3600", entry: "a", rest: "ZADD rest 2 b;EXPIRE rest 3600", next: "ZADD k 3 a"},
+		"list":         {setup: "RPUSH k a a b c b", entry: "b", rest: "RPUSH rest a a c b", next: "RPUSH k b b"},
+		"empty stream": {setup: "XGROUP CREATE k g $ MKSTREAM", next: "XADD k * a 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t, lab.Process, 1)
+			s.send(strings.TrimSuffix(c.setup+";"+c.rest, ";"))
+			args, before := []string{"k"}, s.content("k")
+			wantContent := func(after, want string) {
+				got := s.content("k")
+				if got != want {
+					t.Errorf("after %s: %.200s, want %.200s", after, got, want)
+				}
+			}
+			if c.entry != "" {
+				args = append(args, "--entry", c.entry)
+			}
+			e, releases := s.whyStored(args...)
+			if len(releases) != 1 {
+				t.Fatal(e.out, e.err)
+			}
+			wantCode(t, s.run(append(releases[0], "--dry-run")...), exit.OK)
+			wantContent("a dry run", before)
+
+			e = s.releaseAndUndo(releases[0], func() { wantContent("the release", s.content("rest")) })
+			wantOnEitherStream(t, e, "removes", "k: released", "k: restored")
+			wantContent("the undo", before)
+			audit, _ := os.ReadFile(filepath.Join(s.state, "dlock", "audit.jsonl"))
+			if !bytes.Contains(audit, []byte(`"released"`)) || !bytes.Contains(audit, []byte(`"put back"`)) {
+				t.Errorf("audit log:\n%s", audit)
+			}
+			if c.next == "" {
+				return
+			}
+
+			_, releases = s.whyStored(args...) // an undo restores the expiry only approximately
+			e = s.releaseAndUndo(releases[0], func() { s.send(c.next); before = s.content("k") })
+			wantOnEitherStream(t, e, "k: not restored")
+			wantCode(t, s.run(append(releases[0], "--yes")...), exit.NotThere)
+			wantContent("both were repeated against the next holder", before)
+		})
+	}
+}
+
+func TestNamedEntryIsReleasedOnlyByItsToken(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 3)
+	s.send("HSET lock:k owner web-1 password hunter2;XADD events 1-1 a 1;XADD events 1-2 a 2")
+	before := s.content("lock:k")
+	e, releases := s.whyStored("lock:k")
+	wantOnEitherStream(t, e, "owner = web-1", "password = sha256:", "!hunter2")
+	if len(releases) != 2 {
+		t.Fatal(e.out)
+	}
+	config := filepath.Join(t.TempDir(), "config.toml")
+	if err := os.WriteFile(config, []byte("[profile.p]\ndata = [\"lock:k\"]\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	printed := strings.Join(releases[0], " ")
+	for _, line := range []string{
+		"release lock:k --token owner --yes", "release lock:k --if-no-expiry --yes", "release --match * --if-no-expiry --yes", "release --owner owner --yes",
+		"release lock:k other --yes --token " + releases[0][3], printed, printed + " --yes --read-only", printed + " --yes --profile p --config " + config,
+		"why lock:* --for 1s",
+	} {
+		e = s.run(strings.Fields(line)...)
+		if s.content("lock:k") != before || strings.Contains(e.out, "--token entry:") || e.code == exit.Usage {
+			t.Fatalf("%s:\n%s%s", line, e.out, e.err)
+		}
+	}
+	wantOnEitherStream(t, s.run(append(releases[0], "--yes")...), "The rest of the key was kept.", "n3 deleted", "HSETNX ")
+	wantOnEitherStream(t, s.run(append(releases[1], "--dry-run")...), "HDEL", "!hunter2")
+	wantOnEitherStream(t, s.run(append(releases[1], "--yes")...), "The key is gone.", "!hunter2")
+
+	e, releases = s.whyStored("events", "--entry", "1-2")
+	wantOnEitherStream(t, e, "cannot be undone")
+	wantCode(t, s.run(append(releases[0], "--yes")...), exit.OK)
+	s.send("XADD rest 1-1 a 1")
+	if s.content("events") != s.content("rest") {
+		t.Error(s.content("events"))
+	}
+}
+
+func TestNamedKeyWithoutAReleaseSaysWhatToDo(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.send("SADD app:Tenants a b c d;SETRANGE blob 2000000 a")
+	for args, want := range map[string]string{"app:Tenants": "--entry NAME", "app:Tenants --entry x": "has no entry x", "blob": "larger than 1 MiB"} {
+		e, _ := s.whyStored(strings.Fields(args)...)
+		wantOnEitherStream(t, e, want, "!dlock release")
+	}
+	wantJSON(t, "why", s.run("why", "app:Tenants", "--for", "1s", "-o", "json").out)
+	wantOnEitherStream(t, s.run("why", "tenants"), "Similar names: app:Tenants.")
+}
+
+func TestNamedHashOffersTheFieldThatClientsTry(t *testing.T) {
+	in := newClientSite(t)
+	in.admin.Eval(t.Context(), "for i = 1, 3000 do redis.call('HSET', 'jobs', 'job-' .. i, 1) end", nil)
+	in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.HSetNX(ctx, "jobs", "job-1234", 1) })
+	wantOnEitherStream(t, in.why(":job-1234 --hold", "jobs"), "HSETNX", "3000 entries")
+}
+
+func TestNamedZNodeOfAnUnknownRecipeExists(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.ZooKeeper, 1)
+	conn, _, err := zk.Connect([]string{s.lab.Nodes()[0].Addr()}, labtest.Patience, zk.WithLogger(log.New(io.Discard, "", 0)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	labtest.Eventually(t, "the node", func() bool {
+		_, _ = conn.Create("/nightly", nil, 0, zk.WorldACL(zk.PermAll)) // a server that is starting may drop the reply
+		exists, _, _ := conn.Exists("/nightly")
+		return exists
+	})
+	wantOnEitherStream(t, s.run("why", "/nightly"), "/nightly exists", "zkCli.sh", "!ACL", "!dlock get")
+	wantOnEitherStream(t, s.run("why", "nightly"), "its full path", "!ACL")
+	wantOnEitherStream(t, s.run("get", "/nightly"), "exists", "!denied")
+}
