@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"dlock/lockcore/typed"
-	"dlock/ui/internal/stores"
 	"dlock/ui/text"
 )
 
@@ -23,5 +22,7 @@ func Command(name string, keys []string, options ...string) text.Safe {
 
 // needsSeparator reports whether a key would be taken for an option or a server's URL unless -- precedes it.
 func needsSeparator(key string) bool {
-	return strings.HasPrefix(key, "-") || typed.LongDash(key) || text.HasCredentials(key) || stores.IsURL(key)
+	scheme, _, isURL := strings.Cut(key, "://")
+	mayBeStoreURL := isURL && !strings.Contains(scheme, "http")
+	return strings.HasPrefix(key, "-") || typed.LongDash(key) || text.HasCredentials(key) || mayBeStoreURL
 }
