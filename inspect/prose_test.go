@@ -31,7 +31,7 @@ var proseAllowed = map[string]int{
 	"ui/words/unreadable.go":     4,
 	// The error of a library, or the output of a user's command.
 	"demo/store/postgres.go":              2,
-	"inspect/postgres/connect.go":         1,
+	"inspect/postgres/connect.go":         2, // and a reply of PgBouncer
 	"inspect/postgres/urlerrors.go":       1,
 	"ui/cli/internal/audit/log.go":        2,
 	"ui/cli/internal/exportcmd/auth.go":   1,

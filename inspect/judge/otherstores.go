@@ -56,6 +56,15 @@ func (l *Lock) listing() *evidence.Listing {
 	return l.Copies[0].read.Recognised().Listing
 }
 
+// AdvisoryName is the name from which the number in the lock's key was derived. It is "" if unknown, and in a recording.
+func (l *Lock) AdvisoryName() string {
+	listing := l.listing()
+	if listing == nil {
+		return ""
+	}
+	return listing.Name
+}
+
 // listing is the store's current report of the lock. It is nil if there is none, and on Redis.
 func (c *Case) listing() *evidence.Listing {
 	if c.Store == dialect.Redis || !c.ballots[0].Answers {

@@ -25,6 +25,7 @@ type catalog struct {
 	metadata     []metadataLock
 	namedHolders map[string]int64 // from IS_USED_LOCK, where metadata is incomplete
 
+	earlier           []awaitedLock
 	hasUnnamedWaiters bool // see unnamedKey
 }
 
@@ -57,8 +58,8 @@ func (r *reader) query(ctx context.Context, query string, row func(), columns ..
 
 // readCatalog reads the costly tables only while clients wait. names are the named locks to ask for if the server does not list them.
 // The sessions come last: otherwise one that has just acquired a lock would seem to have had it for as long as it was idle before.
-func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, names []string) (*catalog, error) {
-	r := &reader{catalog: &catalog{sources: s, asked: time.Now()}, conn: conn}
+func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, earlier []awaitedLock, names []string) (*catalog, error) {
+	r := &reader{catalog: &catalog{sources: s, earlier: earlier, asked: time.Now()}, conn: conn}
 	r.readServer(ctx)
 	r.readSessions(ctx, nil)
 	if last != nil && time.Now().Before(last.nextRead) {
@@ -168,8 +169,12 @@ func (c *catalog) involved() []int64 {
 	for _, m := range c.metadata {
 		all = append(all, m.session)
 	}
-	if len(c.sessions) > 0 || slices.ContainsFunc(c.transactions, (*transaction).waitsForRow) {
-		for _, t := range c.transactions {
+	for _, l := range c.earlier {
+		all = append(all, l.blockers...)
+	}
+	hasWaiters := len(c.sessions) > 0 || slices.ContainsFunc(c.transactions, (*transaction).waitsForRow)
+	for _, t := range c.transactions {
+		if hasWaiters || c.isLong(t.started) {
 			all = append(all, t.session)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
+	"dlock/inspect/internal/sqlstore"
 )
 
 // isLong reports whether a wait or idle period that began then is no longer normal for a database.
@@ -14,53 +15,32 @@ func (c *catalog) isLong(since time.Time) bool {
 	return !since.IsZero() && c.clock.Server.Sub(since) >= holds.LongWait
 }
 
-// over formats the time since an event, coarsely, because a recording stores each change of the text.
-func (c *catalog) over(since time.Time) string {
-	d := c.clock.Server.Sub(since)
-	if d < time.Minute {
-		return "over " + d.Truncate(holds.LongWait).String()
-	}
-	return "over " + strings.TrimSuffix(d.Truncate(time.Minute).String(), "0s")
-}
+func (c *catalog) over(since time.Time) string { return sqlstore.Over(c.clock.Server.Sub(since)) }
 
-// remarks has the finding about a lock that clients have waited long for. A named lock raises no alarm:
+// remarks has the findings about a lock that clients want. A named lock raises no alarm:
 // a leader or a migration keeps it on an idle connection while its standbys wait.
-func (c *catalog) remarks(l *lock, advice string) []evidence.Remark {
-	since := l.waitingSince()
-	if !c.isLong(since) {
-		return nil
+func (c *catalog) remarks(l *lock, advice string) (out []evidence.Remark) {
+	isLongWait := c.isLong(l.waitingSince())
+	if l.hadWaiter() {
+		out = append(out, l.lastWaiter.Remark(advice))
 	}
-	waiting := "1 client is waiting"
-	if len(l.waiters) > 1 {
-		waiting = count(len(l.waiters), "client") + " are waiting"
-	}
-	holder := new(session)
-	if len(l.holders) > 0 {
-		holder = l.holders[0]
-	}
-	remark := func(id, severity, text string) evidence.Remark {
-		return evidence.Remark{ID: id, Severity: severity, Text: text, Advice: advice}
-	}
-	isIdle, longest := holder.isIdle() && c.isLong(holder.since), waiting+". The longest wait is "+c.over(since)+"."
-	var out []evidence.Remark
-	if holder.awaits != nil {
+	if isLongWait && len(l.holders) > 0 && l.holders[0].awaits != nil {
 		out = append(out, evidence.Remark{ID: evidence.FindingHolderWaits, Severity: evidence.Medium,
-			Text: "The holder itself is waiting for " + holder.awaits.key + ".", Advice: "Check that lock first."})
+			Text: "The holder itself is waiting for " + l.holders[0].awaits.key + ".", Advice: "Check that lock first."})
 	}
+	r := c.idleRemark(l)
+	longest := sqlstore.ClientsWait(len(l.waiters)) + ". The longest wait is " + c.over(l.waitingSince()) + "."
 	switch {
-	case l.kind == dialect.Advisory && isIdle:
-		return append(out, remark(evidence.FindingIdleHolder, evidence.Medium,
-			waiting+", and the holder's connection has been idle for "+c.over(holder.since)+". A leader with standbys looks the same as a leaked lock."))
+	case r.ID != "":
+	case !isLongWait:
+		return out
 	case l.kind == dialect.Advisory:
-		return append(out, remark(evidence.FindingWaiting, evidence.Low, longest))
-	case isIdle && holder.transaction != nil:
-		return append(out, remark(evidence.FindingIdleInTransaction, evidence.High,
-			waiting+", and the holder has been idle in a transaction for "+c.over(holder.since)+"."))
-	case isIdle: // after LOCK TABLES
-		return append(out, remark(evidence.FindingIdleHolder, evidence.High,
-			waiting+", and the holder's connection has been idle for "+c.over(holder.since)+"."))
+		r = evidence.Remark{ID: evidence.FindingWaiting, Severity: evidence.Low, Text: longest}
+	default:
+		r = evidence.Remark{ID: evidence.FindingBlocking, Severity: evidence.High, Text: longest}
 	}
-	return append(out, remark(evidence.FindingBlocking, evidence.High, longest))
+	r.Advice = advice
+	return append(out, r)
 }
 
 // facts describes the server, with what it hides from this user.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/sqlstore"
 )
 
 // lock is a named lock, or anything else that a session waits for. It has no holders if the server does not name them.
@@ -20,6 +21,8 @@ type lock struct {
 	isUnnamed bool   // a row whose key the server does not report
 	holders   []*session
 	waiters   []*session // the longest wait first
+
+	lastWaiter sqlstore.Waiter // of an earlier poll
 }
 
 // unnamedKey gathers the waiters whose statements do not show the lock's name.
@@ -72,6 +75,7 @@ func (c *catalog) locks() lockSet {
 			delete(set, key)
 		}
 	}
+	c.addEarlierWaits(set)
 	return set
 }
 
@@ -85,7 +89,7 @@ func (c *catalog) byBlame(a, b *session) int {
 		switch {
 		case s.awaits != nil:
 			return 2
-		case s.isIdle() && c.isLong(s.since), s.id == 0:
+		case c.isLongIdle(s), s.id == 0:
 			return 0
 		}
 		return 1

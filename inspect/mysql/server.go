@@ -6,13 +6,16 @@ package mysql
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/sqlstore"
 	"dlock/inspect/store"
 )
 
@@ -20,6 +23,7 @@ type server struct {
 	target
 	lifetime context.Context
 	stop     context.CancelFunc
+	awaited  atomic.Pointer[[]awaitedLock]
 
 	// turn is a mutex for the fields below, as a channel so that a wait can be cancelled.
 	turn    chan struct{}
@@ -39,6 +43,7 @@ func Open(url string, o access.Options) (access.Server, error) {
 		return nil, err
 	}
 	s := &server{target: t, turn: make(chan struct{}, 1)}
+	s.awaited.Store(new([]awaitedLock))
 	s.lifetime, s.stop = context.WithCancel(context.Background())
 	return s, nil
 }
@@ -60,6 +65,12 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 		return store.Report{Err: evidence.FailureOf(err)}
 	}
 	samples, locks := make(map[string]evidence.Sample), c.locks()
+	s.awaited.Store(new(c.awaited(locks)))
+	for _, l := range c.idleTransactions() {
+		if sqlstore.ListsTransaction(r, l.key) {
+			locks.add(*l)
+		}
+	}
 	for key, l := range locks {
 		samples[key] = c.listing(l).Sample(key)
 	}
@@ -147,6 +158,9 @@ func (s *server) poll(ctx context.Context, r store.Request) (*catalog, error) {
 	}
 	s.login.AllowRetry(r)
 	isReused, names := s.conn != nil, namesIn(r)
+	if r.Find != nil && r.Find.Discover {
+		names = slices.AppendSeq(names, maps.Keys(migrationLocks(s.config.DBName)))
+	}
 	c, err := s.read(ctx, names)
 	if err != nil && isReused && ctx.Err() == nil && evidence.FailureOf(err).Cause == evidence.Unreachable {
 		return s.read(ctx, names) // the server has closed the connection meanwhile, as after wait_timeout
@@ -162,7 +176,7 @@ func (s *server) read(ctx context.Context, names []string) (_ *catalog, err erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
-	if s.last, err = readCatalog(ctx, s.conn, s.sources, s.last, names); err != nil {
+	if s.last, err = readCatalog(ctx, s.conn, s.sources, s.last, *s.awaited.Load(), names); err != nil {
 		return nil, s.disconnect(err)
 	}
 	return s.last, nil

@@ -51,7 +51,7 @@ func await(t *testing.T, d *mysqltest.Database, s *server, key string, waiters i
 		turn.Lock()
 		defer turn.Unlock()
 		time.Sleep(innoDBCacheIdle)
-		c, err := s.poll(t.Context(), store.Request{Find: &store.Find{Match: names}})
+		c, err := s.poll(t.Context(), store.Request{Find: &store.Find{Match: names, Discover: true}})
 		if err != nil {
 			t.Fatal(err)
 		}

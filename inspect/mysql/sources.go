@@ -13,6 +13,7 @@ import (
 // because a rejected query counts in the server's statistics and audit log.
 type sources struct {
 	mariaDB bool
+	isRDS   bool // also Aurora
 	version string
 	account string // user@host
 	started time.Time
@@ -82,7 +83,8 @@ func findSources(ctx context.Context, c *conn) (s sources, err error) {
 	}
 	var hasPerformanceSchema bool
 	var uptime int64
-	if err := c.query(ctx, "SELECT CURRENT_USER(), @@performance_schema", nil, &s.account, &hasPerformanceSchema); err != nil {
+	const about = "SELECT CURRENT_USER(), @@performance_schema, (@@basedir LIKE '/rdsdbbin/%') IS TRUE"
+	if err := c.query(ctx, about, nil, &s.account, &hasPerformanceSchema, &s.isRDS); err != nil {
 		return s, err
 	}
 	if err := c.query(ctx, "SHOW GLOBAL STATUS LIKE 'Uptime'", nil, new(sql.RawBytes), &uptime); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/sqlstore"
 )
 
 // longWait is the time after which a wait or an idle session is no longer normal for a database.
@@ -55,17 +56,6 @@ func (c *catalog) progressAdvice(l *lock) string {
 	return seeProgress
 }
 
-// over formats the time since an event, coarsely, because a recording stores each change of the text.
-func (c *catalog) over(since time.Time) string {
-	d := c.clock.Server.Sub(since)
-	if d < longWait {
-		return "over " + longTableWait.String()
-	} else if d < time.Minute {
-		return "over " + d.Truncate(longWait).String()
-	}
-	return "over " + strings.TrimSuffix(d.Truncate(time.Minute).String(), "0s")
-}
-
 // remarks are the findings about a lock: for each kind, that of the first holder that has it.
 func (c *catalog) remarks(l *lock) (out []evidence.Remark) {
 	since := l.waitingSince()
@@ -86,7 +76,8 @@ func (c *catalog) remarks(l *lock) (out []evidence.Remark) {
 	// The wait alone decides the severity. Else each query of the holder would end the alarm.
 	if longAwaited && !slices.ContainsFunc(out, func(r evidence.Remark) bool { return r.Severity == evidence.High }) {
 		out = append(out, evidence.Remark{ID: evidence.FindingBlocking, Severity: evidence.High, Advice: advice,
-			Text: clientsWait(len(l.waiters)) + ". The longest wait is " + c.over(since) + ", and may have begun under an earlier holder."})
+			Text: sqlstore.ClientsWait(len(l.waiters)) + ". The longest wait is " + sqlstore.Over(c.clock.Server.Sub(since)) +
+				", and may have begun under an earlier holder."})
 	}
 	// The waiters of a table are easily taken for the cause, the first of them above all.
 	if high := slices.IndexFunc(out, func(r evidence.Remark) bool { return r.Severity == evidence.High }); high >= 0 && l.target != "" {
@@ -145,21 +136,18 @@ func (c *catalog) remark(l *lock, h hold, longAwaited bool) evidence.Remark {
 	case h.pooled && !longAwaited:
 		return evidence.Remark{ID: evidence.FindingPoolerLeak, Severity: evidence.Medium, Text: leakText, Advice: fixPooling}
 	case h.pooled:
-		return evidence.Remark{ID: evidence.FindingPoolerLeak, Severity: evidence.High, Text: clientsWait(waiters) + ". " + leakText, Advice: fixPooling}
+		return evidence.Remark{ID: evidence.FindingPoolerLeak, Severity: evidence.High,
+			Text: sqlstore.ClientsWait(waiters) + ". " + leakText, Advice: fixPooling}
 	case h.wait != nil && (longAwaited || c.inLongWait(h.session)):
 		return evidence.Remark{ID: evidence.FindingHolderWaits, Severity: evidence.Medium,
 			Text: "The holder itself is waiting for " + h.chain() + ".", Advice: h.chainAdvice()}
-	case !longAwaited, !h.idle() || !c.long(h.changed):
-	case h.state == "idle":
-		return evidence.Remark{ID: evidence.FindingIdleHolder, Severity: evidence.High,
-			Text:   clientsWait(waiters) + ", and the holder's connection has been idle for " + c.over(h.changed) + ".",
-			Advice: seeProgress + " " + poolerLeak}
-	default:
-		return evidence.Remark{ID: evidence.FindingIdleInTransaction, Severity: evidence.High,
-			Text:   clientsWait(waiters) + ", and the holder has been idle in a transaction for " + c.over(h.changed) + ".",
-			Advice: seeProgress + " idle_in_transaction_session_timeout terminates abandoned transactions."}
 	}
-	return evidence.Remark{}
+	r := c.holdOf(l, h, longAwaited).IdleRemark()
+	r.Advice = seeProgress + " " + poolerLeak
+	if r.ID == evidence.FindingIdleInTransaction {
+		r.Advice = seeProgress + " idle_in_transaction_session_timeout terminates abandoned transactions."
+	}
+	return r
 }
 
 const leakText = "A pooler assigned the holder's session to dlock, so the client that acquired the lock left it on a shared session."
@@ -172,13 +160,6 @@ func (c *catalog) standbyRemark() evidence.Remark {
 	return evidence.Remark{ID: evidence.FindingSyncStandby, Severity: evidence.High, Text: text,
 		Advice: "Restore the standby, or remove it from synchronous_standby_names. " +
 			"A release does not undo the commit, and the next holder's COMMIT will wait too."}
-}
-
-func clientsWait(n int) string {
-	if n == 1 {
-		return "1 client is waiting"
-	}
-	return strconv.Itoa(n) + " clients are waiting"
 }
 
 func (s *session) preparedAdvice() string {
@@ -233,7 +214,8 @@ func (c *catalog) facts() evidence.Facts {
 		}
 	}
 	if len(unlisted) > 0 {
-		add(evidence.FindingOtherWaits, evidence.High, clientsWait(len(unlisted))+" for locks that dlock does not list, such as "+slices.Min(unlisted)+".",
+		add(evidence.FindingOtherWaits, evidence.High,
+			sqlstore.ClientsWait(len(unlisted))+" for locks that dlock does not list, such as "+slices.Min(unlisted)+".",
 			"To find the blockers: SELECT pid, pg_blocking_pids(pid), query FROM pg_stat_activity WHERE wait_event_type = 'Lock';")
 	}
 	return f

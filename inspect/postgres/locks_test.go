@@ -60,7 +60,8 @@ func TestFindings(t *testing.T) {
 		{"idle", old, old, nil, "high idle-holder: 1 client is waiting, and the holder's connection has been idle for over 12m."},
 		{"idle in transaction", old, old, nil, "high idle-in-transaction"},
 		{"idle", now, old, nil, "high blocking: 1 client is waiting. The longest wait is over 12m"},
-		{"idle", old, now, nil, "none"},
+		{"idle", old, now, nil, "low idle-holder"},
+		{"idle", now, now, nil, "none"},
 		{"active", old, old, nil, "high blocking"},
 		{"active", old, old, []claim{{kind: "relation", table: "orders", pid: 1}},
 			"medium holder-waits: The holder itself is waiting for a lock on table orders."},
@@ -79,7 +80,7 @@ func TestFindings(t *testing.T) {
 		got := "none"
 		if all := c.remarks(c.locks()[0]); len(all) > 0 {
 			got = all[0].Severity + " " + all[0].ID + ": " + all[0].Text
-			if last := all[len(all)-1]; last.Severity != evidence.High || last.Advice != all[0].Advice {
+			if last := all[len(all)-1]; (last.Severity == evidence.High) != one.waiting.Equal(old) || last.Advice != all[0].Advice {
 				t.Errorf("a long wait is not high, or has two kinds of advice: %+v", all)
 			}
 		}

@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/holds"
 )
 
 // A client that polls with pg_try_advisory_lock is in no queue, and the server's deadlock
@@ -74,7 +73,9 @@ func (c *catalog) possiblePollers(l *lock) []*session {
 	return pollers
 }
 
-func (c *catalog) mayBePolled(l *lock) bool { return len(l.pollers)+len(c.possiblePollers(l)) > 0 }
+func (c *catalog) mayBePolled(l *lock) bool {
+	return len(l.pollers)+len(c.possiblePollers(l)) > 0 || l.hadWaiter()
+}
 
 // pollingRemarks are the findings about a lock whose holder or waiters poll.
 func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
@@ -101,13 +102,16 @@ func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
 		return out
 	}
 	likely := evidence.Remark{ID: evidence.FindingLikelyWaiters, Severity: evidence.Low, Advice: c.progressAdvice(l)}
-	if len(l.pollers) > 0 {
+	switch {
+	case len(l.pollers) > 0:
 		likely.Text = "Clients are likely waiting: " + nameSessions(l.pollers) + " tried to acquire the lock in the last 10s."
-	} else {
+	case l.hadWaiter():
+		likely = l.lastWaiter.Remark(likely.Advice)
+	default:
 		likely.Text = "Clients may be waiting: " + nameSessions(c.possiblePollers(l)) +
 			" tried to acquire an advisory lock in the last 10s, and the query does not show which."
 	}
-	return append(append(out, c.idleHolderRemark(l)...), likely)
+	return append(out, likely)
 }
 
 func nameSessions(all []*session) string {
@@ -116,21 +120,6 @@ func nameSessions(all []*session) string {
 		return first
 	}
 	return fmt.Sprintf("%s and %d more", first, len(all)-1)
-}
-
-// idleHolderRemark is the finding about a holder that does nothing while clients poll. It is no alarm: a leader or
-// a migration tool keeps its lock on a connection of its own, and its standbys poll.
-func (c *catalog) idleHolderRemark(l *lock) []evidence.Remark {
-	for _, h := range l.holders {
-		isLongIdle := h.idle() && !h.changed.IsZero() && c.clock.Server.Sub(h.changed) >= holds.MinStuck
-		if isLongIdle && !c.longAwaited(l) { // clients in the queue cause the same finding
-			return []evidence.Remark{{
-				ID: evidence.FindingIdleHolder, Severity: evidence.Low, Advice: seeProgress + " " + poolerLeak,
-				Text: "The holder's connection has been idle for " + c.over(h.changed) + ". A leader with standbys looks the same as a leaked lock.",
-			}}
-		}
-	}
-	return nil
 }
 
 // waitsForItself follows both the queues and the polling from a session.

@@ -89,12 +89,12 @@ func TestClientsThatPollRaiseNoAlarm(t *testing.T) {
 		want                      string
 	}{
 		"idle for a minute":             {"idle", "1", "", time.Minute, time.Second, "idle-holder low likely-waiters low"},
-		"idle for seconds":              {"idle", "1", "", 20 * time.Second, time.Second, "likely-waiters low"},
+		"idle for seconds":              {"idle", "1", "", 5 * time.Second, time.Second, "likely-waiters low"},
 		"in a long query":               {"active", "1", "", time.Minute, time.Second, "likely-waiters low"},
 		"the poller gave up":            {"idle", "1", "", time.Minute, time.Minute, ""},
 		"another lock":                  {"idle", "2", "", time.Minute, time.Second, ""},
 		"a parameter":                   {"idle", "$1", "", time.Minute, time.Second, "idle-holder low likely-waiters low"},
-		"the hash of a parameter":       {"idle", "hashtext($1)", "", 20 * time.Second, time.Second, "likely-waiters low"},
+		"the hash of a parameter":       {"idle", "hashtext($1)", "", 20 * time.Second, time.Second, "idle-holder low likely-waiters low"},
 		"a parameter, and a young hold": {"idle", "$1", "", time.Second, time.Second, ""},
 		"a parameter, elsewhere":        {"idle", "$1", "other", time.Minute, time.Second, ""},
 	} {

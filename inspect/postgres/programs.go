@@ -86,7 +86,7 @@ func (l *lock) name() (string, program) {
 	if !l.advisory() || l.program.name != "" {
 		return "", l.program
 	}
-	sessions := slices.Clone(l.waiters)
+	sessions := slices.Concat(l.waiters, l.pollers)
 	for _, h := range l.holders {
 		sessions = append(sessions, h.session)
 	}

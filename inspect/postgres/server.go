@@ -13,6 +13,7 @@ import (
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/sqlstore"
 	"dlock/inspect/store"
 )
 
@@ -25,6 +26,7 @@ type server struct {
 	ended map[sessionID]guard // the sessions that we have ended, and for which lock
 	// released has the keys that a release was sent for, see markUnknown.
 	released map[string]bool
+	awaited  []lock // see catalog.earlier
 
 	lifetime context.Context
 	stop     context.CancelFunc
@@ -60,7 +62,15 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 		return store.Report{Err: failure(err)}
 	}
 	samples := make(map[string]evidence.Sample)
-	for _, l := range c.locks() {
+	c.earlier = s.awaited
+	locks := c.locks()
+	s.awaited = c.awaited(locks)
+	for _, l := range c.idleTransactions() {
+		if sqlstore.ListsTransaction(r, l.key) {
+			locks = append(locks, l)
+		}
+	}
+	for _, l := range locks {
 		one := c.listing(l).Sample(l.key)
 		samples[l.key] = one
 		shorts := l.aliases

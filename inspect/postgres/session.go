@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -81,9 +82,15 @@ func (s *session) owner() string {
 	return name
 }
 
+// notInHolds is the place of a lock that session.holds does not have.
+const notInHolds = -1
+
 // others returns the keys of the session's locks except the n-th. holds lists them twice, so that
 // this needs no copy.
 func (s *session) others(n int) []string {
+	if n == notInHolds {
+		return slices.Clip(s.holds[:len(s.holds)/2])
+	}
 	end := n + len(s.holds)/2
 	return s.holds[n+1 : end : end]
 }

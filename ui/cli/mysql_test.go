@@ -40,6 +40,7 @@ func TestMariaDBFromListToKill(t *testing.T) {
 
 	d.Exec("CREATE TABLE invoices (id int PRIMARY KEY)", "CREATE TABLE orders (id int)", "INSERT INTO invoices VALUES (1)")
 	holder := d.Session("DO GET_LOCK('nightly', 0)", "BEGIN", "SELECT * FROM orders", "DELETE FROM invoices")
+	migration := d.Session("DO GET_LOCK(CONCAT(2053462845 * CRC32(DATABASE())), 0), GET_LOCK('prisma_migrate', 0)")
 	d.Session().Start("SELECT GET_LOCK('nightly', 600)")
 	d.Session("SET innodb_lock_wait_timeout = 600").Start("SELECT * FROM invoices WHERE id = 1 /* \x1b[2J */ FOR UPDATE")
 	altered := d.Session().Start("ALTER TABLE orders ADD note int")
@@ -53,6 +54,11 @@ func TestMariaDBFromListToKill(t *testing.T) {
 	dlock(url, exit.Trouble, "does not name the holder", "why", table)
 	dlock(url, exit.Trouble, "does not name the holder", "why", d.Name+"/orders")
 	dlock(url, exit.OK, kill, "why", "nightly", "--for", "1s", "--stuck-after", "1s")
+	dlock(url, exit.OK, kill, "why", fmt.Sprintf("%s/transaction:%d", d.Name, holder.ID))
+	once := dlock(url, exit.OK, kill, "get", row)
+	if strings.Count(once, "KILL") != 1 {
+		t.Error(once)
+	}
 	dlock(url, exit.Refused, kill, "release", row, "--yes", "--audit", "none")
 
 	doc, saved := dlock(url, exit.OK, `"mysql"`, "ls", "-o", "json"), filepath.Join(t.TempDir(), "saved")
@@ -68,6 +74,11 @@ func TestMariaDBFromListToKill(t *testing.T) {
 	if err := <-altered; err != nil {
 		t.Error(err)
 	}
+	labtest.Eventually(t, "the leaked migration lock as a suspect", func() bool {
+		code, out := run(url, "why", "--for", "1s")
+		return code == exit.OK && strings.Contains(out, "(rails-migrations)") && !strings.Contains(out, "performance_schema")
+	})
+	dlock(url, exit.OK, fmt.Sprintf("KILL %d ", migration.ID), "why", "prisma_migrate")
 }
 
 func TestARowIsNotFreeWhileMySQLHidesWhichIsAwaited(t *testing.T) {

@@ -125,7 +125,7 @@ func TestNoFindingIsComparedWithALiteral(t *testing.T) {
 // sectionOf names the section of the page that lists the findings of a source file.
 func sectionOf(file string) string {
 	switch dir, base := path.Dir(file), path.Base(file); {
-	case dir == "inspect/ensemble", dir == "inspect/internal/recipe", file == "inspect/judge/otherstores.go":
+	case dir == "inspect/ensemble", dir == "inspect/internal/recipe", dir == "inspect/internal/sqlstore", file == "inspect/judge/otherstores.go":
 		return "other stores"
 	case dir == "ui/cli/internal/doctorcmd", dir == "inspect/judge" && (strings.HasPrefix(base, "node") || base == "margin.go"):
 		return "redis nodes"

@@ -245,7 +245,7 @@ func (s *Survey) rowGaps(w Writer) (gaps []Gap) {
 	if len(full) > 0 {
 		gaps = append(gaps, Gap{
 			What: "further held rows of " + w.tableNames(full) + ", since a scan stops after " + text.Count(lockrows.MostRows),
-			Step: Step{Advice: "The stuck row may be among those; dlock why SCHEMA/TABLE:NAME reads any row."},
+			Step: Step{Advice: "The stuck row may be one that was not read; dlock why SCHEMA/TABLE:NAME reads any row."},
 		})
 	}
 	return append(gaps, s.otherTables())

@@ -10,6 +10,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
+	"dlock/ui/internal/stores"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -45,8 +46,14 @@ func writeDiagnosis(pg *output.Page, d diagnosis) {
 		pg.Line("")
 		pr.write(pg)
 	}
+	advised := make(map[string]bool)
 	for _, group := range alike(found) {
 		writeFindings(pg, group)
+		advice := group[0].Advice
+		if !advised[advice] {
+			pg.Paragraph(2, text.Clean(advice))
+		}
+		advised[advice] = stores.Of(d.Target.Store).ManualRelease // all findings about one holder have its KILL statement
 	}
 	pg.Line("")
 	writeScope(pg, d)
@@ -90,8 +97,7 @@ func alike(found []finding) [][]finding {
 	return groups
 }
 
-// writeFindings adds findings that are alike: what they are, where, the evidence of
-// each and what to do.
+// writeFindings adds findings that are alike: what they are, where, and the evidence of each.
 func writeFindings(pg *output.Page, group []finding) {
 	first := group[0]
 	title := pg.Paint(output.SeverityStyle(first.Severity), output.FindingTitle(first.Finding))
@@ -109,7 +115,6 @@ func writeFindings(pg *output.Page, group []finding) {
 	if more := len(group) - maxAlike; more > 0 {
 		pg.Paragraph(2, "and "+words.Number(more)+" more; -o json lists all")
 	}
-	pg.Paragraph(2, text.Clean(first.Advice))
 }
 
 func (a finding) where() text.Safe {

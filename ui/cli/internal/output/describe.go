@@ -78,9 +78,13 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.EventLine(label(name), &e, "")
 		name = ""
 	}
+	var advised []string
 	for _, f := range shownFindings(l) {
 		pg.Prose("finding", FindingTitle(f)+": "+text.Clean(f.Text), SeverityStyle(f.Severity))
-		pg.Prose("", text.Clean(f.Advice), Plain)
+		if l.OnRedis() || !slices.Contains(advised, f.Advice) { // a store gives several findings its own advice
+			pg.Prose("", text.Clean(f.Advice), Plain)
+		}
+		advised = append(advised, f.Advice)
 	}
 	if l.OnRedis() {
 		pg.Line("")

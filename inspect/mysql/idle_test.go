@@ -1,0 +1,80 @@
+package mysql
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect/testdata/mysqltest"
+)
+
+func TestAMigrationLockIsFoundWithoutAWaiter(t *testing.T) {
+	mysqltest.Each(t, func(t *testing.T, d *mysqltest.Database) {
+		var name string
+		holder := d.Session()
+		if err := holder.QueryRowContext(t.Context(), "SELECT 2053462845 * CRC32(DATABASE())").Scan(&name); err != nil {
+			t.Fatal(err)
+		}
+		holder.Exec("DO GET_LOCK('" + name + "', 0)")
+		v := await(t, d, open(t, d.UserURL(process)), name, 0)
+		check(t, v.listings[name], "", holder, holder)
+		if !v.listings[name].Idle || v.listings[name].Library != "rails-migrations" {
+			t.Errorf("%+v", v.listings[name])
+		}
+		v.isRDS = true
+		advice := v.howToFree(v.locks()[name])
+		if !strings.Contains(advice, fmt.Sprintf("CALL mysql.rds_kill(%d) ", holder.ID)) || strings.Contains(advice, "KILL") {
+			t.Error(advice)
+		}
+	})
+}
+
+// Each poll is a second after the previous one.
+func TestAnAlterThatRetriesBehindATransaction(t *testing.T) {
+	const key = "shop/table:orders"
+	start := time.Unix(1_000_000, 0)
+	for name, c := range map[string]struct {
+		namesHolder, hasLongQuery bool
+		idle                      time.Duration
+		want                      string // while it waits, in two polls after that, and after a statement of the holder
+	}{
+		"named":                 {true, false, time.Minute, "high high high unlisted"},
+		"named, briefly idle":   {true, false, time.Second, "none unlisted unlisted unlisted"},
+		"unnamed":               {false, false, time.Minute, "high low low unlisted"},
+		"unnamed, with a query": {false, true, time.Minute, "none unlisted unlisted unlisted"},
+	} {
+		var got []string
+		var earlier []awaitedLock
+		for poll := range 4 {
+			old := &transaction{started: start.Add(-time.Hour)}
+			holder := &session{id: 1, command: "Sleep", since: start.Add(-c.idle), transaction: old}
+			cat := &catalog{sources: sources{listsMetadata: c.namesHolder}, earlier: earlier, sessions: map[int64]*session{1: holder}}
+			cat.clock.Server = start.Add(time.Duration(poll) * time.Second)
+			if c.hasLongQuery {
+				cat.sessions[3] = &session{id: 3, command: "Query", transaction: old}
+			}
+			switch poll {
+			case 0:
+				cat.sessions[2] = &session{id: 2, command: "Query", state: "Waiting for table metadata lock", statement: "ALTER TABLE shop.orders ADD n int",
+					isWaiting: true, waitingSince: start.Add(-time.Second)}
+			case 3:
+				holder.since = cat.clock.Server
+			}
+			if poll == 0 && c.namesHolder {
+				cat.metadata = []metadataLock{{tableLock, "shop", "orders", "SHARED_READ", true, 1}, {tableLock, "shop", "orders", "EXCLUSIVE", false, 2}}
+			}
+			locks, severity := cat.locks(), "unlisted"
+			if locks[key] != nil {
+				severity = "none"
+				for _, r := range cat.listing(locks[key]).Remarks {
+					severity = r.Severity
+				}
+			}
+			got, earlier = append(got, severity), cat.awaited(locks)
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: %v, want %s", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package postgres
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"dlock/demo/lab/labtest"
+	"dlock/inspect"
+	"dlock/inspect/access"
+	"dlock/inspect/store"
+)
+
+func TestAnIdleTransactionBehindAMigrationThatGivesUp(t *testing.T) {
+	d := onServer(t)
+	d.exec(d.admin, "create table "+d.name+" (id int)")
+	d.Cleanup(func() { d.exec(d.admin, "drop table "+d.name) })
+	reader := d.client(d.name, "begin; select from "+d.name)
+	s := must(Open(d.url.String(), access.Options{Timeout: time.Minute}))
+	defer s.Close()
+	plain, searching := d.inspector(access.Options{}), inspect.Open([]store.Server{s}, inspect.Config{Discover: true})
+	heldByReader := func(in *inspect.Inspector) []*inspect.Lock {
+		return slices.DeleteFunc(slices.Clone(must(in.Look(t.Context())).Locks), func(l *inspect.Lock) bool {
+			return len(l.Owners) == 0 || l.Owners[0].Name != d.name+"/"+l.Owners[0].Host
+		})
+	}
+	labtest.Eventually(t, "a long idle period", func() bool {
+		time.Sleep(500 * time.Millisecond)
+		return len(heldByReader(searching)) > 0
+	})
+	transaction := heldByReader(searching)[0]
+	if transaction.Status().Problem() || !transaction.Assess(nil, time.Now()).Holder.Idle || len(heldByReader(plain)) > 0 {
+		t.Errorf("without a waiter: %+v", transaction)
+	}
+
+	migration := d.client("migrate", "select 1")
+	failed := d.wait(migration, "alter table "+d.name+" add note int")
+	waiting := d.lock(plain, "table:"+d.name)
+	if err := migration.PgConn().CancelRequest(t.Context()); err != nil || <-failed == nil {
+		t.Fatalf("the ALTER was not cancelled: %v", err)
+	}
+	for i, l := range []inspect.Lock{waiting, d.lock(plain, "table:"+d.name), d.lock(plain, "table:"+d.name)} {
+		if !l.Status().Problem() || finding(l, "idle-in-transaction").ID == "" {
+			t.Errorf("poll %d: %v, %+v", i, l.Status(), l.Findings)
+		}
+	}
+
+	d.release(searching, d.plan(*transaction), inspect.OutReleased)
+	if reader.Ping(t.Context()) == nil || len(heldByReader(plain)) > 0 {
+		t.Error("the reader is still connected, or still listed")
+	}
+}
