@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"dlock/inspect/internal/holds"
 )
 
 func TestMayBeAttempt(t *testing.T) {
@@ -76,5 +78,50 @@ func TestAHolderThatReleasesDuringAnOutageIsNoAttempt(t *testing.T) {
 				t.Errorf("%s: an attempt in step %d", name, i)
 			}
 		}
+	}
+}
+
+func TestWithoutAQuorumAKeyIsListedWhileItIsStoredOrWanted(t *testing.T) {
+	a, outage := has("aaaa", time.Hour), []says{free, nil, nil}
+	for _, tt := range []struct {
+		name          string
+		before        [][]says
+		waiters       int
+		state         State
+		onlyAttempted bool
+	}{
+		{"an attempt that was cleaned up", [][]says{{a, nil, nil}}, 0, Unknown, true},
+		{"a client keeps trying", [][]says{{a, nil, nil}}, 1, Unknown, false},
+		{"held before the outage", [][]says{all(3, a)}, 0, Unknown, false},
+		{"last seen on an unreachable node", [][]says{{free, a, nil}}, 0, Unknown, false},
+		{"free before the outage", [][]says{all(3, a), all(3, free)}, 0, Expired, false},
+		{"free before the outage, and wanted", [][]says{all(3, a), all(3, free)}, 1, Unknown, false},
+	} {
+		s := newStage(t, 3, Rules{})
+		for _, answers := range tt.before {
+			s.step(answers...)
+		}
+		s.track.Holds.NewTrace().Contended("lock:x", holds.Contention{At: s.now, Waiters: tt.waiters}, s.now)
+		l, _ := s.step(outage...)
+		if l.State != tt.state || s.ruling.OnlyAttempted != tt.onlyAttempted {
+			t.Errorf("%s: %s, only attempted %v", tt.name, l.State, s.ruling.OnlyAttempted)
+		}
+		l, _ = s.after(holds.ContentionLasts, outage...)
+		if tt.waiters > 0 && l.State == Unknown && !s.ruling.OnlyAttempted {
+			t.Errorf("%s: it is still listed after the last attempt", tt.name)
+		}
+	}
+}
+
+func TestTheAgeOfAHoldLeavesOutItsFailedAttempts(t *testing.T) {
+	s, a := newStage(t, 3, Rules{}), has("aaaa", time.Hour)
+	s.step(all(3, free)...)
+	s.step(a, nil, nil)
+	s.step(free, nil, nil)
+	cleanedUp := s.now
+	s.step(all(3, a)...)
+	l, _ := s.step(all(3, a)...)
+	if l.HeldSince.Before(cleanedUp) {
+		t.Errorf("held for %v", s.now.Sub(l.HeldSince))
 	}
 }

@@ -224,6 +224,17 @@ func TestSharedEvents(t *testing.T) {
 	}
 }
 
+func TestTheAgeOfALaterHolderOfASharedLockIsALowerBound(t *testing.T) {
+	s := newStage(t, 1, Rules{})
+	var l Lock
+	for _, answer := range []says{free, holding("a"), holding("a", "b"), holding("a", "b"), holding("b"), holding("b")} {
+		l, _ = s.step(answer)
+	}
+	if !l.HeldIsMinimum {
+		t.Errorf("held for exactly %v", s.now.Sub(l.HeldSince))
+	}
+}
+
 // A part that lapses before its key does no longer counts, by the node's clock.
 func TestLapsedParts(t *testing.T) {
 	now := time.Now()

@@ -182,6 +182,9 @@ func (c *Case) remember() {
 		}
 		tr.gone, tr.goneAt = false, 0
 	}
+	if c.attemptWasWithdrawn() { // its client may succeed with the same token later, and the age begins then
+		tr.tracked = holder{}
+	}
 	if s, ok := v.trackedHolder(); ok {
 		if s != tr.tracked {
 			tr.tracked = s
@@ -190,6 +193,9 @@ func (c *Case) remember() {
 			tr.resetRenewals(c.now)
 			tr.ttlDifferSamples, tr.reset, tr.bareSince = 0, false, 0
 			tr.absentAt = evidence.MomentOf(c.notBefore(s))
+			if slices.ContainsFunc(tr.contention().otherHolders, func(h Hold) bool { return h.Token == s.token }) {
+				tr.absentAt = 0 // it has shared the lock for an unknown time, and only now comes first
+			}
 		} else if c.mayBeReacquired(s) && !c.renewedByHolder(s) {
 			tr.resetAge(c.now)
 		}

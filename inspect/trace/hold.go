@@ -11,7 +11,7 @@ import (
 
 // hold is one acquisition. Its state changes only in [lock.end] and [lock.insert]. Invariants:
 //
-//   - Its ending is zero exactly in the state StillHeld, and such a hold is in lock.holds.
+//   - Its ending is zero exactly in the state StillHeld, and such a hold is in lock.holds or is lock.elsewhere.
 //   - A hold that is Released or Unknown is not in lock.holds. One that ended otherwise stays there
 //     while its client may still act as the holder.
 //   - A release by DEL is only presumed, and [lock.reportRemoval] may correct it to Deleted.
@@ -59,6 +59,8 @@ type hold struct {
 	// entry is its place in the record of holds, and recorded what was last passed to it.
 	entry    *holds.Record
 	recorded Hold
+	// provisional says that it is kept out of that record; see [lock.awaitQuorum].
+	provisional bool
 
 	// The reasons why it may not be as it was replayed. They are independent of each other.
 	guessed    bool // no command has proven that its attempt succeeded

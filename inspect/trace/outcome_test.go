@@ -13,7 +13,7 @@ func checkInvariants(t *testing.T, r *Replay) {
 	t.Helper()
 	for _, l := range r.table.locks {
 		for _, h := range slices.Concat(l.holds, l.history) {
-			followed := slices.Contains(l.holds, h)
+			followed := slices.Contains(l.allHolds(), h)
 			if h.stored() != (h.ended == 0) || h.stored() && !followed || followed && (h.state == Released || h.state == Unknown) ||
 				h.state != Deleted && (h.refused != 0 || h.blamed != 0) || (h.noticed != 0) != (h.state == Lost) {
 				t.Fatalf("followed %v: %+v", followed, *h)

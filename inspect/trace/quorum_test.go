@@ -46,11 +46,12 @@ func TestAGrantWithoutAQuorumIsAFailedAttempt(t *testing.T) {
 func TestAttemptsDuringAnOutageAreNeitherHoldsNorALongWait(t *testing.T) {
 	const usualHold = "10 1 SET k $A NX EX 10; 1510 1 EVALSHA r 1 k $A | get k | del k;"
 	for earlier, acquisitions := range map[string]int{usualHold: 1, "": 0} {
-		rows := "0 9 DEL k;" + earlier
+		rows := ""
 		for ms := 2000; ms < 20_000; ms += 250 {
 			rows += fmt.Sprintf("%d 3 SET k $C NX EX 10; %d 3 EVALSHA r 1 k $C | get k | del k;", ms, ms+2)
 		}
 		r := New(Config{Redlock: true})
+		sample(t, r, 2, "0 9 DEL k;"+earlier)
 		r.SetQuorumLost(true)
 		if _, err := r.ReadCapture(strings.NewReader(capture(rows))); err != nil {
 			t.Fatal(err)
@@ -61,6 +62,107 @@ func TestAttemptsDuringAnOutageAreNeitherHoldsNorALongWait(t *testing.T) {
 		}
 		if waited := l.Waiters[0].Last.Sub(l.Waiters[0].First); waited > time.Second {
 			t.Errorf("the wait includes %v of the outage", waited)
+		}
+	}
+}
+
+// redlockReplay is the replay of continuous samples of one node, on which k is free after the first.
+func redlockReplay(t *testing.T, first string) *Replay {
+	t.Helper()
+	r := New(Config{Redlock: true})
+	r.SetHeldElsewhere(0, nil)
+	sample(t, r, 1, "0 9 DEL k;"+first)
+	r.SetHeldElsewhere(0, nil)
+	r.Continued = true
+	return r
+}
+
+// grantsIn has four acquisitions of client 3 in the nth second, each released after some milliseconds.
+func grantsIn(n, lasts int, acquire string) (rows string) {
+	for ms := 1000*n - 990; ms < 1000*n-100; ms += 240 {
+		rows += fmt.Sprintf("%d 3 %s; %d 3 EVALSHA r 1 k $C | get k | del k;", ms, acquire, ms+lasts)
+	}
+	return rows
+}
+
+const plainAttempt, scriptedAttempt = "SET k $C NX EX 10", "EVALSHA a 1 k $C 10000 | exists k | set k $C PX 10000"
+
+func releasedHolds(r *Replay) int64 {
+	g := r.Holds(0).Group("lock:k")
+	if g == nil {
+		return 0
+	}
+	return g.Released
+}
+
+func TestNoAttemptIsLearnedBesideAHolderOnOtherNodes(t *testing.T) {
+	for _, acquire := range []string{plainAttempt, scriptedAttempt} {
+		for _, lasts := range []int{2, 200} { // a client may wait for a slow node before it cleans up
+			r := redlockReplay(t, "")
+			for n := 2; n <= 5; n++ {
+				sample(t, r, n, grantsIn(n, lasts, acquire)+fmt.Sprintf("%d 1 EVALSHA e 1 k $A 10000 | get k;", 1000*n-5))
+				r.SetHeldElsewhere(0, map[string]Elsewhere{"lock:k": {tokenA, n > 2}})
+				if releasedHolds(r) != 0 {
+					t.Fatalf("%s for %d ms: holds were recorded in sample %d", acquire, lasts, n)
+				}
+			}
+			l := r.Locks()[0]
+			if clients(r) != "1 renewed confirmed, 3 waits×1 confirmed" || found(r) != "" || !l.Held || l.Acquisitions != 0 || l.FailedAttempts != 16 {
+				t.Errorf("%s for %d ms: clients %q, findings %q, %+v", acquire, lasts, clients(r), found(r), l)
+			}
+			r.SetHeldElsewhere(0, nil)
+			history := r.Holds(0).History("lock:k")
+			if len(history) != 1 || history[0].Ending != Unknown {
+				t.Errorf("%s for %d ms: only polling can tell the end of %+v", acquire, lasts, history)
+			}
+		}
+	}
+}
+
+func TestShortHoldsAreRecordedOnceAReadAllowsIt(t *testing.T) {
+	for lost, want := range map[bool]int64{false: 8, true: 0} {
+		r := redlockReplay(t, "")
+		sample(t, r, 2, grantsIn(2, 2, plainAttempt))
+		r.SetHeldElsewhere(0, map[string]Elsewhere{"lock:k": {Token: tokenC}}) // read during a release
+		sample(t, r, 3, grantsIn(3, 2, plainAttempt))
+		r.SetQuorumLost(lost)
+		r.SetHeldElsewhere(0, nil)
+		if releasedHolds(r) != want || int64(r.Locks()[0].Acquisitions) != want {
+			t.Errorf("quorum lost %v: %d holds, %+v", lost, releasedHolds(r), r.Locks())
+		}
+	}
+}
+
+func TestAHoldThatOnlyTheTracedNodeHasLostIsNoOverrun(t *testing.T) {
+	r := redlockReplay(t, "10 1 SET k $A NX PX 2000; 900 1 EVALSHA e 1 k $A 2000 | get k | pexpire k 2000;")
+	r.Continued = false
+	r.SetHeldElsewhere(0, map[string]Elsewhere{"lock:k": {tokenA, true}})
+	sample(t, r, 9, grantsIn(9, 2, plainAttempt)+"8900 1 EVALSHA e 1 k $A 2000 | get k;")
+	if clients(r) != "1 renewed confirmed, 3 waits×1 confirmed" || found(r) != "" || len(r.Holds(0).History("lock:k")) != 1 {
+		t.Errorf("clients %q, findings %q, %+v", clients(r), found(r), r.Holds(0).History("lock:k"))
+	}
+}
+
+func TestSlowAttemptsDuringAnOutageKeepTheirWaiter(t *testing.T) {
+	for _, acquire := range []string{plainAttempt, scriptedAttempt} {
+		r := redlockReplay(t, "")
+		r.SetQuorumLost(true)
+		sample(t, r, 2, grantsIn(2, 200, acquire)+"1950 3 "+acquire, read(1960, tokenC, 11950))
+		if clients(r) != "3 waits×1 confirmed" || len(r.History(0, "lock:k")) != 0 {
+			t.Errorf("%s: clients %q, %+v", acquire, clients(r), r.History(0, "lock:k"))
+		}
+	}
+}
+
+func TestAHolderDoesNotWaitWithTheTokenThatItGaveUp(t *testing.T) {
+	const rows = "0 9 DEL k; 10 " + holdsA + "100 2 SET k $C NX EX 10; 200 2 SET k $C NX EX 10; 250 " + releasesA + "300 " + holdsB
+	for then, want := range map[string]string{
+		"":                        "2 acquired confirmed",
+		"310 2 SET k $C NX EX 10": "2 acquired confirmed, 2 waits×1 confirmed", // another task on its connection
+	} {
+		got := clients(replayed(t, rows+then))
+		if got != want {
+			t.Errorf("then %q: %q, want %q", then, got, want)
 		}
 	}
 }

@@ -26,6 +26,9 @@ func (t *table) observe(in Reading) {
 	if l == nil || l.changed >= from || in.Free && l.tried >= from { // it may be outdated
 		return
 	}
+	if l.Redlock && l.mayShowAttempt(in) {
+		return
+	}
 	l.advance(to)
 	r := reading{at: from}
 	switch {

@@ -91,6 +91,7 @@ func TestAnyOrderOfCommandsIsReplayed(t *testing.T) {
 	values := []string{tokenA, tokenB, tokenC, "1", "web-1"}
 	for seed := range uint64(300) {
 		random, r, all := rand.New(rand.NewPCG(seed, 1)), New(Config{}), ""
+		redlock := New(Config{Redlock: true})
 		for second := range 4 {
 			rows := ""
 			for ms := 1000 * second; ms < 1000*second+999; ms += []int{0, 1, 20, 100, 150}[random.IntN(5)] {
@@ -100,12 +101,20 @@ func TestAnyOrderOfCommandsIsReplayed(t *testing.T) {
 			sample(t, r, second+1, rows, read(1000*second+5, "", 1000*second+100))
 			r.Observe([]Reading{read(1000*second+1000, values[random.IntN(len(values))], 1000*second+1200)})
 			all += rows
+			votes := seed >> (2 * second) // each series of four results
+			redlock.Continued = second > 0
+			redlock.SetQuorumLost(votes%4 == 3)
+			redlock.SetHeldElsewhere(0, map[string]Elsewhere{"lock:k": {values[seed%5], votes%4 == 1}})
+			if votes%4 == 2 {
+				redlock.SetHeldElsewhere(0, nil)
+			}
+			sample(t, redlock, second+1, rows)
 		}
 		jobs := New(Config{Libraries: new(dialect.Libraries)})
 		if _, err := jobs.ReadCapture(strings.NewReader(strings.ReplaceAll(capture(all), "lock:k", singletonKey))); err != nil {
 			t.Fatal(err)
 		}
-		for _, r := range []*Replay{r, replayed(t, all), jobs} {
+		for _, r := range []*Replay{r, replayed(t, all), jobs, redlock} {
 			checkInvariants(t, r)
 			findings, _ := r.Findings()
 			for _, f := range findings {

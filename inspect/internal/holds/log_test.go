@@ -74,7 +74,26 @@ func TestAPolledHoldCompletesTheTracedOneThatItOverlapsMost(t *testing.T) {
 	l.wantHistory("the second", "1 0..2 unknown, 1 2.5..6.5 expired, 1 6.25..9 unknown")
 }
 
-func TestOnlyTheFirstTraceOfAHoldChangesIt(t *testing.T) {
+func TestAnotherNodeContinuesARunningHold(t *testing.T) {
+	l := newTestLog(t)
+	traces, records := []*Trace{l.trace, l.NewTrace()}, make([]*Record, 2)
+	for i, step := range []struct {
+		hold         string
+		refused, all int
+	}{{"A 0..", 5, 5}, {"A ~1..", 2, 7}, {"A 0..", 6, 8}, {"A ~1..", 4, 10}} {
+		h := parseHold(t, step.hold)
+		h.Refused = Attempts{Count: step.refused, Last: second(float64(i))}
+		records[i%2] = traces[i%2].Observe(loggedKey, records[i%2], h, h.Refused.Last)
+		got, _, _ := l.Traced(loggedKey)
+		if got.Refused.Count != step.all || !got.Refused.Last.Equal(h.Refused.Last) {
+			t.Errorf("step %d: %+v", i, got.Refused)
+		}
+	}
+	traces[1].Observe(loggedKey, records[1], parseHold(t, "A ~1..5 released"), second(5))
+	l.wantHistory("the other node saw the release", "A 0..5 released")
+}
+
+func TestANodeThatLostItsCopyDoesNotEndAHold(t *testing.T) {
 	l := newTestLog(t)
 	first, otherNode := l.traced("A 0.."), l.NewTrace()
 	copyOnOtherNode := otherNode.Observe(loggedKey, nil, parseHold(t, "A 0..1 lost"), second(1))

@@ -169,6 +169,8 @@ func (c *correction) addPiece(h Merger) {
 		c.reacquired = true
 	case c.refutesStart(h.Hold):
 		h.StartSeen = false
+	case c.lock.Redlock && c.StartSeen && !h.StartSeen && c.Start.Sub(h.Start) > 2*PollDelay:
+		h.Start, h.StartSeen = c.Start, true // the traced node stored the token before a quorum did
 	}
 	c.last, c.out = len(c.out), append(c.out, h)
 }

@@ -207,3 +207,11 @@ func TestMergeSaysWhichObservationHasTheEnding(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestAHoldOfARedlockBeginsWithItsQuorum(t *testing.T) {
+	polled := Sighting{parseHold(t, "A 10..12 released"), second(11)}
+	got := Merge([]Hold{parseHold(t, "A ~0..12 released")}, Polling{Sightings: []Sighting{polled}, Redlock: true})
+	if len(got) != 1 || !got[0].Start.Equal(polled.Start) {
+		t.Errorf("%+v", got)
+	}
+}

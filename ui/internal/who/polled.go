@@ -147,12 +147,12 @@ func (p *Polled) noteGap(e *inspect.Event, last *inspect.Snapshot) {
 	}
 }
 
-// lacksQuorum reports whether the last snapshot, if there is one, had too few reachable nodes.
-func (p *Polled) lacksQuorum() bool {
+// lacksQuorum reports whether the last snapshot had too few reachable nodes, and whether there is one.
+func (p *Polled) lacksQuorum() (lacks, polled bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t := p.polling.Last.Target
-	return len(t.Nodes) > 0 && t.Up() < t.Needed()
+	return len(t.Nodes) > 0 && t.Up() < t.Needed(), len(t.Nodes) > 0
 }
 
 // locks returns those of the last snapshot, by key.

@@ -1,0 +1,120 @@
+package trace
+
+import (
+	"cmp"
+	"slices"
+)
+
+// This file follows a hold that the other nodes of a Redlock store, and the traced one does not.
+
+// Elsewhere is a token that the traced server lacks, and that enough other nodes store to deny any other client a quorum.
+type Elsewhere struct {
+	Token string
+	// Confirmed says that two reads in a row have found that. One alone may have met a release on its way through the nodes.
+	Confirmed bool
+}
+
+// SetHeldElsewhere takes the result of reading all nodes of a Redlock, by key. Call it before the first sample and after
+// each: a hold that ends before any such read is recorded only when the next one allows it.
+func (r *Replay) SetHeldElsewhere(db int, tokens map[string]Elsewhere) {
+	t := &r.table
+	t.readsQuorum = true
+	for key := range tokens {
+		t.find(db, key, opNone) // so that it applies to the key's first command
+	}
+	for _, l := range t.locks {
+		if l.db != db {
+			continue
+		}
+		read, found := tokens[l.key]
+		if l.elsewhere != nil && (!found || l.elsewhere.token.hash != storedToken(read.Token).hash) {
+			l.endElsewhere(t.period.now)
+		}
+		if read.Confirmed && l.elsewhere == nil {
+			l.beginElsewhere(storedToken(read.Token))
+		}
+		if read.Confirmed || !found || t.quorumLost {
+			l.settleProvisional()
+		}
+	}
+	t.recordAll(false)
+}
+
+// beginElsewhere starts to follow such a hold, and takes back what this server has granted during it.
+func (l *lock) beginElsewhere(stored token) {
+	h := l.detachHold(stored)
+	for _, other := range slices.Concat(l.provisional, l.holds) {
+		cameLater := other.attempt != nil && (!h.startSeen || other.start > h.start)
+		if cameLater && (other.provisional || other.stored()) {
+			l.resumeWait(other)
+		}
+	}
+	l.drop((*hold).stored)
+	l.elsewhere, l.content, l.vacant, l.dirty = h, unknown, 0, true
+	l.decideWaits()
+}
+
+// detachHold returns the hold of a token, with all that this server has shown of it. It is no longer among l.holds or l.waits.
+func (l *lock) detachHold(stored token) *hold {
+	h := &hold{token: stored}
+	if !l.unique(stored) {
+		return h
+	}
+	i := slices.IndexFunc(l.holds, func(own *hold) bool { return own.token.hash == stored.hash })
+	if i >= 0 { // only this server has lost it
+		h = l.holds[i]
+		l.holds = slices.Delete(l.holds, i, i+1)
+		h.ending, h.next, h.until, h.since, h.releasedAt = ending{}, nil, 0, 0, 0
+		h.guessed, h.assumed, h.unverified, h.doubtful = false, false, false, false
+	}
+	w := l.waitOf(&op{tokens: [3]token{stored}})
+	if w == nil {
+		return h
+	}
+	l.endWaitsOfWinner(w)
+	h.client, h.evidence, h.at, h.start = w.client, tried, w.last, cmp.Or(h.start, w.last)
+	isAcquisition := i < 0 && (w.script == nil || w.script.acquires) // and not a renewal, which fails here in the same way
+	if isAcquisition {
+		h.evidence, h.startSeen = acquired, w.period == l.table.period.number
+		l.countAcquisition(w.client, 1)
+		l.failures = max(0, l.failures-1)
+	}
+	return h
+}
+
+// endElsewhere stops following the hold. Only polling can tell how it has ended.
+func (l *lock) endElsewhere(at instant) {
+	h := l.elsewhere
+	l.elsewhere = nil
+	l.explain(h.token.String())
+	if h.start != 0 {
+		l.end(h, ending{state: Unknown, ended: at})
+		l.record(h)
+	}
+}
+
+// replayHolderElsewhere takes a command with the token of the hold, and reports whether that is all there is to replay.
+func (l *lock) replayHolderElsewhere(o *op) bool {
+	h := l.elsewhere
+	isRelease := o.kind == opReleaseIf || o.script != nil && o.script.purpose == releases && !o.timed
+	switch {
+	case slices.Contains([]opKind{opTake, opGrant, opStore, opRenew, opRelease}, o.kind): // this server has the token again
+		l.elsewhere = nil
+		l.insert(h, o.member)
+		return false
+	case isRelease: // it may only have left a queue, so the next read decides
+		l.endElsewhere(o.at)
+	case o.client.addr != "":
+		h.passedOn = h.passedOn || h.client.onOtherHost(o.client)
+		h.client, h.evidence, h.at = o.client, renewed, o.at
+	}
+	return true
+}
+
+// allHolds returns l.holds with the hold elsewhere, once a command has met that.
+func (l *lock) allHolds() []*hold {
+	if l.elsewhere == nil || l.elsewhere.start == 0 {
+		return l.holds
+	}
+	return append(slices.Clip(l.holds), l.elsewhere)
+}
