@@ -20,6 +20,9 @@ const (
 
 // GroupFile keeps the statistics of one database's groups between runs. It is safe for concurrent use.
 type GroupFile struct {
+	// Redlock says that the deployment has several nodes. Set it before the first use.
+	Redlock bool
+
 	cache *Cache
 	db    int
 	now   func() time.Time
@@ -47,6 +50,8 @@ type storedGroup struct {
 	Last     time.Time       `json:"last"`
 	Recent   []time.Duration `json:"recent"`
 	inspect.GroupEvidence
+	// ByQuorum says that the holds of a Redlock were checked against all its nodes; see [storedGroup.dropAttempts].
+	ByQuorum bool `json:"by_quorum,omitempty"`
 }
 
 // Groups returns the file of a database. It does no I/O.
@@ -73,6 +78,9 @@ func (f *GroupFile) read() (groups inspect.Groups) {
 		return nil
 	}
 	for _, g := range stored {
+		if f.Redlock {
+			g.dropAttempts()
+		}
 		if f.now().Sub(g.Last) < retention && min(g.Released, g.Expired, g.Lost, g.Unknown) >= 0 {
 			groups = append(groups, &inspect.Group{
 				Pattern: g.Pattern, Folded: g.Folded, P50: g.P50, Max: g.Max, TTL: g.TTL, Watched: g.Watched, Last: g.Last, Recent: g.Recent,
@@ -121,7 +129,7 @@ func (f *GroupFile) save() {
 	var stored []storedGroup
 	for _, g := range f.groups.Merged(f.read()) {
 		stored = append(stored,
-			storedGroup{g.Pattern, g.Folded, g.Released, g.Expired, g.Lost, g.Unknown, g.P50, g.Max, g.TTL, g.Watched, g.Last, g.Recent, g.Evidence})
+			storedGroup{g.Pattern, g.Folded, g.Released, g.Expired, g.Lost, g.Unknown, g.P50, g.Max, g.TTL, g.Watched, g.Last, g.Recent, g.Evidence, f.Redlock})
 	}
 	_ = replaceFile(f.file, func(w io.Writer) error { return json.NewEncoder(w).Encode(stored) })
 	f.unsaved, f.saveAt = false, f.now().Add(saveGroupsEvery)

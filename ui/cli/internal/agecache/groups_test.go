@@ -55,3 +55,33 @@ func TestAGroupFileWithoutEvidenceStillGivesALimit(t *testing.T) {
 		t.Errorf("%+v", g)
 	}
 }
+
+func TestAttemptsThatAnEarlierVersionSavedAsHoldsGiveNoLimit(t *testing.T) {
+	const attempts, mixed = `"longest":9000000,"recent":[8000000,9000000,8500000]`, `"longest":4000000000,"recent":[8000000,2000000000,3000000000,4000000000]`
+	now := time.Unix(1_800_000_000, 0)
+	for name, c := range map[string]struct {
+		redlock  bool
+		fields   string
+		released int64
+		p50      time.Duration
+	}{
+		"only attempts":      {true, attempts + `,"same_connection":90`, 0, 0},
+		"attempts and holds": {true, mixed + `,"other_connection":90`, 3, 3 * time.Second},
+		"one node":           {false, attempts + `,"same_connection":90`, 90, 8500 * time.Microsecond},
+		"never traced":       {true, attempts, 90, 8500 * time.Microsecond},
+		"checked":            {true, attempts + `,"same_connection":90,"by_quorum":true`, 90, 8500 * time.Microsecond},
+	} {
+		file := Open(t.TempDir(), []string{"a:1"}, func() time.Time { return now }).Groups(0)
+		file.Redlock = c.redlock
+		stored := fmt.Sprintf(`[{"pattern":"lock:leader","released":90,"lost":1,"p50":8500000,"last":%q,%s}]`, now.Format(time.RFC3339), c.fields)
+		if err := replaceFile(file.file, func(w io.Writer) error { _, err := io.WriteString(w, stored); return err }); err != nil {
+			t.Fatal(err)
+		}
+		file.Share(inspect.Snapshot{At: now, Groups: inspect.Groups{{Pattern: "lock:other", Last: now}}}) // rewrites the file
+		g := file.read().Of("lock:leader")
+		_, hasLimit := inspect.UsualHold(g, now)
+		if g.Released != c.released || g.P50 != c.p50 || g.Lost != 1 || hasLimit != (c.released > 0) {
+			t.Errorf("%s: %+v", name, g)
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package agecache
+
+import (
+	"slices"
+	"time"
+)
+
+// Earlier versions took a failed attempt on the traced node of a Redlock for a hold, and its cleanup for a release. Beside
+// those, any real hold looks overdue. They cannot be told from real short holds, but such holds are soon learned again.
+
+// longestAttempt allows for a client that waits for an unreachable node before it cleans up.
+const longestAttempt = time.Second
+
+// dropAttempts removes the traced releases that may have been such cleanups.
+func (g *storedGroup) dropAttempts() {
+	mayBeAttempt := func(d time.Duration) bool { return d < longestAttempt }
+	traced := g.SameConnection + g.OtherConnection
+	if g.ByQuorum || traced == 0 || !slices.ContainsFunc(g.Recent, mayBeAttempt) {
+		return
+	}
+	g.Recent = slices.DeleteFunc(g.Recent, mayBeAttempt)
+	g.Released = max(g.Released-traced, int64(len(g.Recent)))
+	g.Inconclusive = g.Released - int64(len(g.Recent))
+	g.SameConnection, g.OtherConnection, g.P50 = 0, 0, 0
+	if len(g.Recent) > 0 {
+		g.P50 = slices.Sorted(slices.Values(g.Recent))[len(g.Recent)/2]
+	}
+	if mayBeAttempt(g.Longest) {
+		g.Longest, g.LongestAt = 0, time.Time{}
+	}
+	if mayBeAttempt(g.Max) {
+		g.Max = 0
+	}
+	if g.Released == 0 {
+		g.LastRelease = time.Time{}
+	}
+}
