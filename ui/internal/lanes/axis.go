@@ -9,7 +9,8 @@ import (
 var axisSpans = []time.Duration{20 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute}
 
 // Axis chooses the length of a live view's time axis. It is the shortest unless that would hide the start of a long hold or
-// an outage. It widens at once, and narrows only when the reason has been gone for a while. The zero value is ready.
+// an outage. It widens at once, and narrows only when the reason has been gone for a while. It is never so long that the holds of
+// a busy lock lose their holders. The zero value is ready.
 type Axis struct {
 	span time.Duration
 	// neededAt is when a shorter span last would have hidden something.
@@ -21,14 +22,40 @@ func (a *Axis) Span(nodes Chart, charts []Chart, since time.Time, interval time.
 	const leastPolls, narrowsAfter = 10, 30 * time.Second
 	now := nodes.Now
 	at, _ := slices.BinarySearch(axisSpans, now.Sub(later(since, earliestToShow(nodes, charts))))
-	span := axisSpans[min(at, len(axisSpans)-1)]
+	legible := longestLegible(charts)
+	span := min(axisSpans[min(at, len(axisSpans)-1)], legible)
 	for span < leastPolls*interval {
 		span = max(2*span.Truncate(30*time.Second), axisSpans[1])
 	}
-	if span >= a.span || now.Sub(a.neededAt).Abs() > narrowsAfter {
+	if span >= a.span || a.span > legible || now.Sub(a.neededAt).Abs() > narrowsAfter {
 		a.span, a.neededAt = span, now
 	}
 	return a.span
+}
+
+// longestLegible is the longest span on which the usual hold of each busy lock is still drawn by itself.
+func longestLegible(charts []Chart) time.Duration {
+	const leastHolds, holdsPerSpan = 3, 15
+	const tooShort = 500 * time.Millisecond // for any span
+	at := len(axisSpans) - 1
+	for i := range charts {
+		var lengths []time.Duration
+		for n := range charts[i].Holds {
+			h := &charts[i].Holds[n]
+			if h.Ending != StillHeld && charts[i].Now.Sub(h.From) < axisSpans[len(axisSpans)-1] {
+				lengths = append(lengths, h.To.Sub(h.From))
+			}
+		}
+		if len(lengths) < leastHolds {
+			continue
+		}
+		slices.Sort(lengths)
+		usual := lengths[len(lengths)/2]
+		for at > 0 && usual >= tooShort && axisSpans[at] > holdsPerSpan*usual {
+			at--
+		}
+	}
+	return axisSpans[at]
 }
 
 // earliestToShow is the start of the longest problem that the shortest axis shows. Healthy long holds and the outage of a minority

@@ -37,8 +37,10 @@ func TestTheAxisWidensOnlyForALongHoldOrAnOutage(t *testing.T) {
 		"short holds":                     {up, []Chart{busyLock()}, 600, s, 20 * s},
 		"short holds beside a leader":     {up, []Chart{heldFor(500, false), busyLock()}, 600, s, 20 * s},
 		"short holds with a node down":    {nodeDown, []Chart{busyLock()}, 600, s, 20 * s},
-		"short holds beside an overdue":   {up, []Chart{heldFor(45, true), busyLock()}, 600, s, 60 * s},
-		"no quorum":                       {noQuorum, []Chart{busyLock()}, 600, s, 60 * s},
+		"short holds beside an overdue":   {up, []Chart{heldFor(45, true), busyLock()}, 600, s, 20 * s},
+		"an overdue hold":                 {up, []Chart{heldFor(45, true)}, 600, s, 60 * s},
+		"no quorum":                       {noQuorum, []Chart{heldFor(5, false)}, 600, s, 60 * s},
+		"short holds without a quorum":    {noQuorum, []Chart{busyLock()}, 600, s, 20 * s},
 		"a long hold":                     {up, []Chart{heldFor(500, false)}, 600, s, 120 * s},
 		"a long hold, soon after a start": {up, []Chart{heldFor(500, false)}, 25, s, 30 * s},
 		"a node down":                     {nodeDown, []Chart{heldFor(5, false)}, 600, s, 60 * s},
@@ -48,6 +50,15 @@ func TestTheAxisWidensOnlyForALongHoldOrAnOutage(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestTheAxisNarrowsAtOnceWhenALockIsBusyAgain(t *testing.T) {
+	var a Axis
+	nodes := Chart{Now: now, NoQuorum: []Period{since(300)}}
+	during, after := a.Span(nodes, nil, ago(600), time.Second), a.Span(nodes, []Chart{busyLock()}, ago(600), time.Second)
+	if during != 2*time.Minute || after != 20*time.Second {
+		t.Errorf("%v, then %v", during, after)
 	}
 }
 

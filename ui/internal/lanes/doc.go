@@ -20,5 +20,6 @@
 //	picture := chart.Draw(lanes.Options{Width: w, ASCII: sc.ASCII})
 //	lines := sc.Lanes(w, picture.Lines())
 //
-// The package decides no verdict: what is a problem is part of the data.
+// The package decides no verdict: what is a problem is part of the data. The log of package holds serves verdicts, and
+// events serve display: a recording has no log, so polled holds are drawn from their events.
 package lanes

@@ -168,11 +168,15 @@ func (p *past) end(h *observedHold, e *inspect.Event, how Ending) {
 	p.blocking, p.split = time.Time{}, time.Time{}
 	h.lastRead = later(h.lastRead, e.Earliest().Add(-p.lag))
 	h.To, h.Ending, h.EndUnseen = e.At, how, e.Late()
+	for i := range p.holds {
+		p.holds[i].outlasted = p.holds[i].outlasted || p.holds[i].Ending == StillHeld
+	}
 	switch {
 	case e.Forgotten(), e.SurelyEvicted():
 		h.Ending = Lost
 	case e.PossiblyEvicted(), e.Late():
 		h.Ending = Unknown
+	case h.outlasted: // in older recordings, Held counts only from when it became the first holder
 	case e.Held.Known && h.StartUnseen:
 		h.From, h.StartUnseen = earlier(h.From, e.At.Add(-e.Held.Value)), false
 	case e.Held.Known: // it stops at the expiry, which the poll came after

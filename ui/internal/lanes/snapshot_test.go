@@ -186,3 +186,14 @@ func TestChartOfACapture(t *testing.T) {
 	// The axis has the local time of day.
 	golden.RequireEqual(t, joined(FromTrace(r, l).Draw(Options{Width: 76}).Lines()[1:]))
 }
+
+func TestTheLastReaderKeepsItsWholeHold(t *testing.T) {
+	last := event(2, inspect.Released, "b", 0)
+	last.Held = inspect.Known(6 * time.Second) // as earlier versions recorded it
+	s, l := polled(1, "", event(25, inspect.Taken, "a", 0), event(20, inspect.Taken, "b", 0), event(8, inspect.Released, "a", 0), last)
+	l.Shared = true
+	holds := FromSnapshot(s, l, ago(60), now).Holds
+	if len(holds) != 2 || holds[0].Period != between(25, 8) || holds[1].Period != between(20, 2) {
+		t.Errorf("%+v", holds)
+	}
+}

@@ -70,6 +70,8 @@ func hostOf(addr string) text.Safe { return text.Clean(who.Client{Addr: addr}.Ho
 // observedHold is a hold with the hash of its token, by which two sources' observations of one hold are matched.
 type observedHold struct {
 	Hold
+	// outlasted says that another holder of a shared lock has left during it.
+	outlasted bool
 	tokenHash string
 	// lastRead is a time at which polling still found the token stored, or zero.
 	lastRead time.Time
