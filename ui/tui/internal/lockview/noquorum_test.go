@@ -1,0 +1,59 @@
+package lockview
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+func TestARowWithoutAQuorum(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		answers string
+		// The unreachable nodes last stored that token, with that TTL.
+		token string
+		ttl   time.Duration
+		want  []string
+	}{
+		"free":                        {"--uuu", "", 0, []string{"no quorum"}},
+		"an attempt":                  {"oouuu", "", 0, []string{"no quorum"}},
+		"a running hold":              {"hhuuu", tuitest.TokenA, 7 * s, []string{"4411", " 7s"}},
+		"a hold beside an attempt":    {"ohuuu", tuitest.TokenA, 7 * s, []string{"4411", " 7s"}},
+		"a hold behind an attempt":    {"oouuu", tuitest.PlainToken, 7 * s, []string{"e9fb", " 7s"}},
+		"an attempt after its expiry": {"oouuu", tuitest.TokenA, -s, []string{"no quorum"}},
+	} {
+		l := tuitest.LockOf("lock:a", c.answers, inspect.Unknown, c.ttl)
+		l.HeldSince = time.Time{}
+		for i := range l.Copies {
+			one := &l.Copies[i]
+			if one.Answer == inspect.AnswerUnreachable {
+				one.Token, one.HasToken = c.token, c.token != ""
+			} else {
+				one.Change, one.ChangedAt = inspect.Taken, tuitest.Now
+			}
+		}
+		waiter := inspect.HeardClient{Addr: "10.0.0.12:5000", Certain: true, Count: 1}
+		snap := snapshotAt(0, l.WithHeard(inspect.Heard{At: tuitest.Now, Waiters: []inspect.HeardClient{waiter}}))
+		snap.Target = tuitest.Fresh(2).Target
+		v := new(View)
+		_, cells, _ := strings.Cut(tuitest.LineWith(t, tableLines(v, show(v, snap, 120, 36)), "UNKNOWN"), "UNKNOWN")
+		for _, want := range append(c.want, ".12") {
+			if strings.Count(cells, want) != 1 || strings.Contains(cells, "?") {
+				t.Errorf("%s: want %q once and no question mark in %q", name, want, cells)
+			}
+		}
+	}
+}
+
+func TestWaitersThatWereRefusedHaveGivenUp(t *testing.T) {
+	for refused, want := range map[int]string{0: "none", 131: "gave up"} {
+		l := tuitest.PlainLock("lock:a", "h", time.Minute).WithHeard(inspect.Heard{Continuous: true})
+		l.Refused = refused
+		if string(withoutWaiters(l)) != want {
+			t.Errorf("%d refused attempts: %q", refused, withoutWaiters(l))
+		}
+	}
+}
