@@ -44,14 +44,15 @@ func (t *table) flush(o *op) {
 }
 
 // vanished takes a command that shows a stored hold to be gone. It reports whether that is a loss.
-// Between two samples it is far more often a release, and the poller sees restarts and evictions.
+// Between two samples it is far more often a release, and the poller sees restarts and evictions. It also
+// sees whether the other nodes of a Redlock have kept the token.
 func (l *lock) vanished(h *hold, o *op) bool {
 	mayBeReleased := h.spansGap() && (l.input == samples || l.group.releasesUnheld)
 	// A reading can pair the token of one hold with the expiry of the next.
 	onlyRead := h.evidence != acquired && h.evidence != renewed
 	uncertain := onlyRead || h.guessed || !l.unique(h.token)
 	mayHaveExpired := h.until == 0 || h.expiredBy(o.at)
-	if uncertain || mayHaveExpired || mayBeReleased {
+	if uncertain || mayHaveExpired || mayBeReleased || l.readsQuorum {
 		return false
 	}
 	l.end(h, ending{state: Lost, ended: max(h.start, h.at), cause: unexplained, noticed: o.at})

@@ -166,3 +166,28 @@ func TestAHolderDoesNotWaitWithTheTokenThatItGaveUp(t *testing.T) {
 		}
 	}
 }
+
+func TestALongAttemptIsAHoldOnlyIfItGetsAQuorum(t *testing.T) {
+	for stillBelow, want := range map[string]int64{"lock:k": 0, "lock:other": 1} {
+		r := redlockReplay(t, "10 1 SET k $A NX EX 10")
+		r.SetBelowQuorum(0, map[string]string{"lock:k": tokenA})
+		sample(t, r, 2, "1500 9 PING")
+		r.SetBelowQuorum(0, map[string]string{stillBelow: tokenA})
+		sample(t, r, 3, "2100 "+releasesA)
+		r.SetHeldElsewhere(0, nil)
+		if releasedHolds(r) != want || int64(len(r.Holds(0).History("lock:k"))) != want {
+			t.Errorf("%d holds, want %d", releasedHolds(r), want)
+		}
+	}
+}
+
+func TestOneNodeWithoutTheTokenShowsNoBugOfARedlock(t *testing.T) {
+	for _, rows := range []string{"500 " + failsA, "10 1 SET k $A NX EX 10; 500 " + failsA} {
+		single := New(Config{})
+		sample(t, single, 1, "0 9 DEL k;"+rows)
+		got := found(redlockReplay(t, rows))
+		if got != "" || found(single) == "" {
+			t.Errorf("%s: %q, and on a single server %q", rows, got, found(single))
+		}
+	}
+}

@@ -26,7 +26,7 @@ func withLastHolder(l *inspect.Lock) *inspect.Lock {
 	candidates := slices.Clone(l.Owners)
 	for _, c := range l.Copies {
 		if c.HasToken {
-			candidates = append(candidates, inspect.Owner{Token: c.Token})
+			candidates = append(candidates, inspect.Owner{Token: c.Token, Name: nameInHistory(l, c.Token)})
 		}
 	}
 	i := slices.IndexFunc(candidates, func(o inspect.Owner) bool { return !l.MayBeAttempt(&o) && !l.IsFormerHolder(&o) })
@@ -36,6 +36,15 @@ func withLastHolder(l *inspect.Lock) *inspect.Lock {
 	held := *l
 	held.Owners, held.Expiry = candidates[i:i+1], candidates[i].Expiry
 	return &held
+}
+
+func nameInHistory(l *inspect.Lock, token string) string {
+	for i := range l.History {
+		if l.History[i].Token == token {
+			return l.History[i].Owner
+		}
+	}
+	return ""
 }
 
 // saysNoQuorum reports whether a row has no hold to show.
