@@ -61,6 +61,8 @@ type hold struct {
 	recorded Hold
 	// provisional says that it is kept out of that record; see [lock.awaitQuorum].
 	provisional bool
+	// belowQuorum says that it has ended as a token of [Replay.SetBelowQuorum].
+	belowQuorum bool
 
 	// The reasons why it may not be as it was replayed. They are independent of each other.
 	guessed    bool // no command has proven that its attempt succeeded
@@ -145,6 +147,7 @@ func (h *hold) overlap(now instant) time.Duration {
 func (l *lock) end(h *hold, e ending) {
 	if h.stored() {
 		h.refusals, l.refusals = l.refusals, holds.Attempts{}
+		h.belowQuorum = l.isBelowQuorum(h)
 	}
 	h.ending, l.renewers, l.dirty = e, renewers{}, true
 	if h.connection == holds.Closed {

@@ -191,3 +191,12 @@ func TestOneNodeWithoutTheTokenShowsNoBugOfARedlock(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAttemptThatIsLeftToExpireIsNoHold(t *testing.T) {
+	r := redlockReplay(t, "10 "+holdsA)
+	r.SetBelowQuorum(0, map[string]string{"lock:k": tokenA})
+	sample(t, r, 2, "1500 9 PING")
+	if len(r.Holds(0).History("lock:k")) != 0 {
+		t.Errorf("%+v", r.Holds(0).History("lock:k"))
+	}
+}
