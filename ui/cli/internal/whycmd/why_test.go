@@ -181,6 +181,17 @@ func TestScreens(t *testing.T) {
 	golden.RequireEqual(t, all.String())
 }
 
+func TestNoCommandForAGapFollowsAFix(t *testing.T) {
+	got := screen(surveyOf(func(s *diagnosistest.Scene) {
+		l := s.Add("lock:rollup", inspect.Assessment{Conclusion: inspect.SeemsHealthy})
+		l.Findings = []inspect.Finding{{ID: "overrun", Severity: inspect.High, Advice: "Raise the TTL."}}
+		s.Scan.Passes, s.Scan.Percent = 0, 92
+	}, diagnosis.Run{}))
+	if !strings.Contains(got, "Raise the TTL.") || !strings.Contains(got, "92%") || strings.Contains(got, "dlock why") {
+		t.Error(got)
+	}
+}
+
 func exitCode(err error) int {
 	end, failed := errors.AsType[*exit.Error](err)
 	if !failed {
