@@ -21,9 +21,9 @@ type Omissions struct{ byReason [NumReasons]Omission }
 
 // Omission is the locks that were left out for one reason.
 type Omission struct {
-	Reason Reason
-	Count  int
-	Named  []Omitted // the most wanted first
+	Why   Reason
+	Count int
+	Named []Omitted // the most wanted first
 }
 
 // Omitted is one of those locks.
@@ -46,7 +46,7 @@ func (a Omitted) idle() time.Duration {
 
 // Add counts a lock. It copies what it keeps.
 func (o *Omissions) Add(l *inspect.Lock, why Reason) {
-	o.byReason[why].Reason = why
+	o.byReason[why].Why = why
 	o.byReason[why].Count++
 	o.byReason[why].name(Omitted{l, l.Demand()})
 }
@@ -83,10 +83,10 @@ func (o *Omissions) ByReason() []Omission {
 	return groups
 }
 
-// Undecided combines the locks whose reason is [Reason.Undecided]. The result has no Reason.
+// Undecided combines the locks whose reason is [Reason.Undecided]. Its Why is not set.
 func (o *Omissions) Undecided() (all Omission) {
 	for _, g := range o.byReason {
-		if g.Reason.Undecided() {
+		if g.Why.Undecided() {
 			all.Count += g.Count
 			for _, one := range g.Named {
 				all.name(one)

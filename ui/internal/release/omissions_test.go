@@ -41,7 +41,7 @@ func TestOmissionsNameTheWantedLocksFirst(t *testing.T) {
 	wantNamed(t, o.Undecided().Named, "queued", "99", "retried", "0", "1")
 	wantNamed(t, o.Undecided().Suggested(), "queued", "99")
 	groups := o.ByReason()
-	if len(groups) != 3 || groups[0].Reason != ExpiresFirst || groups[1].Count != 101 || o.Undecided().Count != 102 {
+	if len(groups) != 3 || groups[0].Why != ExpiresFirst || groups[1].Count != 101 || o.Undecided().Count != 102 {
 		t.Errorf("%+v", groups)
 	}
 }

@@ -268,3 +268,14 @@ func TestListsLeaveOutRenewedHolds(t *testing.T) {
 	r.mustShow("its holder renews it: known, running")
 	r.mustRelease("dead")
 }
+
+func TestAnOldLockThatMayBeInUseIsNotListedAtOnce(t *testing.T) {
+	r := newWatchRig(t, map[string]storedLock{
+		"old": oldLock, "constant": {token: "1", idle: time.Hour}, "expiring": {token: uniqueToken, ttl: 20 * time.Second, adjust: func(l *inspect.Lock) {
+			l.HeldSince = tuitest.Now.Add(-time.Hour)
+		}},
+	})
+	r.perform(r.byAge())
+	r.mustShow("recently: constant", "renews it: expiring")
+	r.mustRelease("old")
+}

@@ -14,7 +14,7 @@ import (
 
 func (d *releaseDialog) leftOutLines() (lines []text.Safe) {
 	for _, g := range d.leftOut.ByReason() {
-		lines = append(lines, wording.LeftOutCount(g.Reason, g.Count)+": "+wording.LeftOutNames(g, screen.Live.Key))
+		lines = append(lines, wording.LeftOutCount(g.Why, g.Count)+": "+wording.LeftOutNames(g, screen.Live.Key))
 	}
 	return lines
 }
