@@ -16,7 +16,7 @@ import (
 
 const (
 	// A search of a large collection ends after rawSearchPages or rawSearchTime.
-	rawSearchPages, rawSearchCount, rawSearchTime = 500, 1000, time.Second
+	rawSearchPages, rawSearchCount, rawSearchTime = 500, 1000, 3 * time.Second
 
 	whyRawTooLarge = "it is larger than 1 MiB, the most that dlock compares"
 )
@@ -270,7 +270,10 @@ func (r *rawReader) searchLockWord(ctx context.Context) {
 		}
 		matches += int64(len(items))
 		if cursor == 0 || matches >= r.fitting(dialect.MaxItems) || r.Now().Sub(began) > rawSearchTime {
-			return
+			break
 		}
+	}
+	if cursor != 0 {
+		r.raw.Problem = cmp.Or(r.raw.Problem, `only a part was searched for names with "lock"`)
 	}
 }
