@@ -63,3 +63,16 @@ func TestAStandbysAttemptsMayFallBetweenSamples(t *testing.T) {
 		t.Error(found(r))
 	}
 }
+
+func TestATokenThatIsNotRenewedShowsAStaleHolderOnlyOnASingleServer(t *testing.T) {
+	for redlock, want := range map[bool]string{false: "overrun likely", true: ""} {
+		r := New(Config{Redlock: redlock})
+		for second := 1; second < 8; second++ {
+			ms := 1000 * second
+			sample(t, r, second, every(500, ms-800, ms-300, failsWith(knownRenewal))+row(ms-1, "9", "PING"), read(ms-900, tokenA, 60_000))
+		}
+		if found(r) != want {
+			t.Errorf("Redlock %v: %q", redlock, found(r))
+		}
+	}
+}
