@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/inspect/dialect"
+	"dlock/lockcore/node"
 )
 
 const cronToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
@@ -54,5 +56,17 @@ func TestTheSearchForIsolatedKeysReadsFewValues(t *testing.T) {
 	// Each of these keys is listed if it is read.
 	if len(s.Locks) != 20 || !slices.ContainsFunc(s.Locks, func(l *Lock) bool { return l.ID.Key == "weekly_run" }) {
 		t.Errorf("%d keys are listed", len(s.Locks))
+	}
+}
+
+func TestIsolatedKeysAreFoundThroughOneNodeOfACluster(t *testing.T) {
+	t.Parallel()
+	const key = "billing_run"
+	f := fieldOn(t, labtest.StartCluster(t, 3), Config{})
+	f.set(key, cronToken, time.Hour, f.shardOf(key)+1)
+	shard := open(t, []string{"redis://" + f.lab.Nodes()[0].Addr()}, node.Options{Timeout: 10 * time.Second})
+	s, err := New(shard, Config{Discover: true, Isolated: true}).Look(t.Context())
+	if err != nil || len(s.Locks) != 1 || !s.Locks[0].Isolated() {
+		t.Errorf("%+v, %v", s.Locks, err)
 	}
 }

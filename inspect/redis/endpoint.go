@@ -48,6 +48,7 @@ func (e *endpoint) LookUp(ctx context.Context, healthy []string) (changed bool) 
 		return false
 	}
 	d := newDeployment([]*node.Node{whole}, e.single.options)
+	d.isolated = e.single.isolated // a running inspection keeps the libraries of the first layout
 	d.LookUp(ctx, nil)
 	e.single.superseded.Store(true)
 	return e.cluster.CompareAndSwap(nil, d)
