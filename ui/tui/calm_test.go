@@ -10,6 +10,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 )
 
 // healthyCompany has a leader with standbys, a long job, a free lock, and short holds of wallets.
@@ -64,4 +65,36 @@ func TestAnOutageComesBeforeAnUntracedSuspect(t *testing.T) {
 	snap := onNodes(5, l)
 	snap.Target.Nodes[4].State = inspect.NodeDown
 	foldedScreen(t, 120, 36, Config{}, snap).mustShow("Restore n5", "suspect   lock:a")
+}
+
+func TestTheHeadlineOfATraceStaysWhileGapsComeAndGo(t *testing.T) {
+	t.Parallel()
+	traced := plainLock("lock:a", "h", time.Minute).WithHeard(inspect.Heard{At: t0, Continuous: true})
+	s := foldedScreen(t, 160, 36, traceable(new([][]string)), onNodes(1, traced))
+	s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}) // the trace never returns
+	for _, snap := range []inspect.Snapshot{onNodes(1, traced), onNodes(1, traced, plainLock("lock:b", "h", time.Minute))} {
+		snap.Scan.AsOf = ago(20 * time.Second)
+		s.load(snap)
+		s.mustShow("NO ALERTS  the trace has shown no problem so far", "note       locks acquired in the last")
+	}
+}
+
+func TestThePanelCountsALeakAsWhyDoes(t *testing.T) {
+	t.Parallel()
+	snap := shop(1000, 0)
+	for _, l := range snap.Locks[1:8] {
+		l.Findings = []inspect.Finding{{ID: "leaked", Severity: inspect.Low}}
+	}
+	snap.Locks[8].Findings = []inspect.Finding{{ID: "leak", Severity: inspect.Medium}}
+	foldedScreen(t, 120, 36, Config{}, snap).mustShow("lock:order:* is leaking: 8 locks")
+}
+
+func TestThePanelSaysThatNoClientCanGetALockWhileNodesAreDown(t *testing.T) {
+	t.Parallel()
+	l := lockOf("payout:site:2", "hffuu", inspect.Unknown, time.Hour)
+	snap := onNodes(5, &l)
+	snap.Target.Nodes[3].State, snap.Target.Nodes[4].State = inspect.NodeDown, inspect.NodeDown
+	s := foldedScreen(t, 120, 36, Config{}, snap)
+	s.mustShow("cannot be acquired by any client")
+	s.mustNotShow("locking still works")
 }
