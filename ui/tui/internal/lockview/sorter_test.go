@@ -31,8 +31,8 @@ func arrangeFromScratch(o Arrangement, known cases) (rows []int, counts lockinfo
 		return compareRanked(locks, rankedAt(locks, a, o.by), rankedAt(locks, b, o.by), o.by, o.reverse)
 	})
 	if o.by == ByTrouble && !o.reverse {
-		placeOf := func(i int) place { return new(memberOf(locks[i])).place(known[locks[i].ID], nil, false) }
-		slices.SortStableFunc(rows, func(a, b int) int { return comparePlaces(placeOf(a), placeOf(b)) })
+		places := fn.Map(locks, func(l *inspect.Lock) place { return new(memberOf(l)).place(known[l.ID], nil, false) })
+		slices.SortStableFunc(rows, func(a, b int) int { return comparePlaces(places[a], places[b]) })
 	}
 	if o.before != nil {
 		rows, _ = keepOrder(o.before, rows, fn.Map(rows, func(i int) inspect.ID { return locks[i].ID }))
