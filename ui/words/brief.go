@@ -20,6 +20,8 @@ type Brief struct {
 	Level Level // of a deployment
 	// LacksOnlyWaiters says that the head of a deployment's brief is that some waiters cannot be seen.
 	LacksOnlyWaiters bool
+	// SaysNoAlarm says that its head is [NoAlarm]: no problem is known, but none is ruled out.
+	SaysNoAlarm bool
 }
 
 // Briefing is what a brief depends on besides its lock or deployment.
