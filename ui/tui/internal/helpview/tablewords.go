@@ -38,6 +38,7 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"(empty)", "the value is an empty string", redis},
 			{"likely, ?", "with an address: the trace has not confirmed it", redis},
 			{"last:", "the last holder that dlock saw", true},
+			{"no quorum", "too few nodes are reachable to grant or read the lock", redlock},
 			{words.Attempt, "a token that was never seen with a quorum", redlock},
 			{"former", "its hold has ended, but a node still has its token", redlock},
 			{"(r) (w)", "a reader, a writer; other lock modes are named", true},
@@ -56,10 +57,7 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"0s?", "TTL elapsed; not verified", true},
 			{"5s ago", "when the last hold that dlock saw ended", true},
 		},
-		{
-			{"VOTES", "the nodes that store the holder's token", redlock},
-			{"no quorum", "too few nodes are reachable to grant or read the lock", redlock},
-		},
+		{{"VOTES", "the nodes that store the holder's token", redlock}},
 		{{"NODE", "the cluster node that has the key", sc.Several || sc.Target().Topology == inspect.Cluster}},
 		{
 			{"AGE", "how long the holder has had the lock", true},

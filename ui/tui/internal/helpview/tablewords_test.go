@@ -20,6 +20,7 @@ var word = regexp.MustCompile(`[A-Za-z]{2,}`)
 var cellSources = map[string][]string{
 	"../lockview/columns.go":      nil,
 	"../lockview/groupcolumns.go": nil,
+	"../lockview/noquorum.go":     nil,
 	"../lockview/waiters.go":      nil,
 	"../lockview/grouprow.go":     {"badge"},
 	"../../../words/row.go":       {"HeldSteady", "Countdown"},
