@@ -17,7 +17,7 @@ import (
 	"dlock/lockcore/node"
 )
 
-// grants are the ACL lines that docs/acl.md gives a role: what it cannot do
+// grants are the ACL lines that docs/reference/acl.md gives a role: what it cannot do
 // without, and what may be added.
 type grants struct {
 	needed   []string
@@ -28,7 +28,7 @@ const aclPassword = "pw-of-the-test"
 
 func grantsFor(t *testing.T, user string) grants {
 	t.Helper()
-	text, err := os.ReadFile("../docs/acl.md")
+	text, err := os.ReadFile("../docs/reference/acl.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func grantsFor(t *testing.T, user string) grants {
 		}
 	}
 	if len(g.needed) == 0 || len(g.optional) == 0 {
-		t.Fatalf("docs/acl.md has no lines for %s", user)
+		t.Fatalf("docs/reference/acl.md has no lines for %s", user)
 	}
 	return g
 }

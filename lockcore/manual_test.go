@@ -20,13 +20,13 @@ func TestTheManualGuardsACronJob(t *testing.T) {
 	}
 	t.Parallel()
 	testdeps.Sources(t, "dlock/lockcore/locktest")
-	page, err := os.ReadFile("../docs/library.md")
+	page, err := os.ReadFile("../docs/locking.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	blocks := regexp.MustCompile("(?s)```go\n(package main\n.*?)```").FindAllSubmatch(page, -1)
 	if len(blocks) != 2 {
-		t.Fatalf("%d Go files in docs/library.md, want the guard and its test", len(blocks))
+		t.Fatalf("%d Go files in docs/locking.md, want the guard and its test", len(blocks))
 	}
 	dir, args := t.TempDir(), []string{"test", "-v", "-vet=off", "-count=1", "-timeout=2m"}
 	for i, name := range []string{"main.go", "main_test.go"} {

@@ -3,7 +3,18 @@
 //	locker, err := lockcore.Open(urls, lockcore.WithObserver(locklog.Observer(logger)))
 //
 // No record has a password, or a token, with which a reader could release the lock.
-// docs/reference/go.md lists the records.
+//
+// Each record has the attribute "lock", and a failure has "reason". The messages and their
+// other attributes are:
+//
+//	lock acquired, lock not acquired             waited, attempts
+//	lock renewed, lock not renewed               took
+//	lock released, lock lost                     held, unless the release found the loss
+//	lock attempt rejected, lock release failed
+//
+// "lock released" means that the program gave up the lock, so "lock release failed" or "lock lost"
+// can follow it. These three are written in the background, and can be missing if the program
+// exits at once. ReleaseToken writes no record.
 package locklog
 
 import (

@@ -15,5 +15,18 @@
 // however the locker was made. Commands and connections are given at least 3 s.
 // A timeout from lockcore.WithNodeTimeout stays as it is.
 //
-// docs/reference/locktest.md tells where the nodes differ from real servers.
+// Use a TTL of several seconds, since a process that stalls for a whole TTL loses its lock.
+// Resume a paused node before closing a locker, which would wait for it. After Restart, a
+// locker may need a second to dial the node again.
+//
+// # Losing a lock
+//
+// If all nodes are emptied, the holder notices at its next renewal. If a majority is killed or
+// paused, it notices when its TTL ends. To simulate a crash, call Acquire and close the locker.
+//
+// # Differences from real servers
+//
+// A restarted node votes at once, so use Empty to cause a quarantine. There is no Sentinel,
+// Cluster, replication, TLS or ACL, and scripts are too slow for benchmarks. The nodes listen on
+// loopback ports from 11000 to 20999, so they do not work in a testing/synctest bubble.
 package locktest

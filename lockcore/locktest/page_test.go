@@ -53,17 +53,17 @@ func TestWorkStopsWhenTheLockIsLost(t *testing.T) {
 }
 
 func TestThePageShowsThisFile(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/locktest.md")
+	page, err := os.ReadFile("../../docs/locking.md")
 	must(t, err)
 	code, err := os.ReadFile("page_test.go")
 	must(t, err)
-	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	blocks := regexp.MustCompile("(?s)```go\n(func Test.*?)```").FindAllStringSubmatch(string(page), -1)
 	if len(blocks) == 0 {
 		t.Fatal("the page has no Go")
 	}
 	for _, b := range blocks {
 		if !strings.Contains(string(code), b[1]) {
-			t.Errorf("docs/reference/locktest.md shows what is not tested:\n%s", b[1])
+			t.Errorf("docs/locking.md shows what is not tested:\n%s", b[1])
 		}
 	}
 }

@@ -25,7 +25,7 @@ import (
 // among those that it says may be added.
 func TestACLIsThatOfThePage(t *testing.T) {
 	roles := complete(t, invocation{args: []string{"doctor", "--acl", ""}})
-	page, err := os.ReadFile("../../docs/acl.md")
+	page, err := os.ReadFile("../../docs/reference/acl.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 func TestDetectionExamplesOfTheManual(t *testing.T) {
 	t.Parallel()
 	s, examples := newSite(t, lab.Embedded, 1), 0
-	for line := range strings.Lines(clitest.ReadFile(t, "../../docs/reference/detection.md")) {
+	for line := range strings.Lines(clitest.ReadFile(t, "../../docs/limits.md")) {
 		cells := strings.Split(strings.ReplaceAll(line, "`", ""), " | ")
 		if len(cells) != 5 || !strings.HasPrefix(line, "| `") {
 			continue

@@ -30,7 +30,7 @@ func TestWhoPrintsWhatTheGuideShows(t *testing.T) {
 	e := invocation{args: []string{"who", "--from", guideCapture, "--color", "never"}, outTTY: true, width: 80}.run(t)
 	wantCode(t, e, exit.OK)
 	zone := regexp.MustCompile(`\d\d:\d\d:`)
-	const page = "docs/who.md"
+	const page = "docs/job-ran-twice.md"
 	_, shown, _ := strings.Cut(readText(t, "../../"+page), "dlock who --from docs/job-ran-twice.log\n")
 	shown, _, _ = strings.Cut(shown, "```")
 	if shown == "" || !strings.HasPrefix(zone.ReplaceAllString(e.out, ""), zone.ReplaceAllString(shown, "")) {

@@ -11,7 +11,7 @@ import (
 )
 
 func TestReferenceOfKeys(t *testing.T) {
-	const docs, page = "../../docs/", "../../docs/reference/live-view.md"
+	const docs, page = "../../docs/", "../../docs/reference/keys.md"
 	live := keyEntries(newKeyMap(false, false, false))
 	reftest.Section(t, page, "live view", func(string) string { return keysTable(live) })
 	for _, mode := range []struct {
@@ -20,7 +20,7 @@ func TestReferenceOfKeys(t *testing.T) {
 	}{
 		{"reference/demo.md", "demo", newKeyMap(true, false, false)},
 		{"reference/demo.md", "tour", newKeyMap(false, true, false)},
-		{"recording.md", "replay", newKeyMap(false, false, true)},
+		{"reference/keys.md", "replay", newKeyMap(false, false, true)},
 	} {
 		own := slices.DeleteFunc(keyEntries(mode.keys), func(e keyEntry) bool { return slices.Contains(live, e) })
 		reftest.Section(t, docs+mode.page, mode.section, func(string) string { return keysTable(own) })

@@ -30,18 +30,18 @@ func TestThePageShowsThesePrograms(t *testing.T) {
 		must(t, err)
 		return string(text)
 	}
-	page := read("../../../docs/reference/comparison.md")
+	page := read("../../../docs/limits.md")
 	shown := ""
 	for _, block := range regexp.MustCompile("(?s)```go(\n.*?)```").FindAllStringSubmatch(page, -1) {
 		shown += block[1]
 	}
 	if _, code, _ := strings.Cut(read("programs_test.go"), "\n)\n"); shown != code {
-		t.Errorf("docs/reference/comparison.md differs from programs_test.go, and shows:%s", shown)
+		t.Errorf("docs/limits.md differs from programs_test.go, and shows:%s", shown)
 	}
 	for _, library := range []string{"redsync", "redislock"} {
 		version := regexp.MustCompile(library + `\S* v(\S+)`).FindStringSubmatch(read("../go.mod"))[1]
 		if !strings.Contains(page, library+" "+version) {
-			t.Errorf("check the table in docs/reference/comparison.md against %s %s, and name that version there", library, version)
+			t.Errorf("check the table in docs/limits.md against %s %s, and name that version there", library, version)
 		}
 	}
 }

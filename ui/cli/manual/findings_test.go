@@ -72,7 +72,7 @@ func TestEveryRuleHasItsRowInTheTableOfFindings(t *testing.T) {
 }
 
 func TestTheManualAndTheRulesHaveEveryLockBug(t *testing.T) {
-	page, rules := string(repositoryFile(t, "docs/reference/tracing.md")), ""
+	page, rules := string(repositoryFile(t, "docs/job-ran-twice.md")), ""
 	for _, name := range filesUnder(t, "inspect/trace", ".go") {
 		if !strings.HasSuffix(name, "_test.go") {
 			rules += string(repositoryFile(t, name))
@@ -80,7 +80,7 @@ func TestTheManualAndTheRulesHaveEveryLockBug(t *testing.T) {
 	}
 	for _, id := range evidence.LockBugs() {
 		if !strings.Contains(page, "| `"+id+"` | "+evidence.KindOf(id).Severity+" |") {
-			t.Errorf("docs/reference/tracing.md has no row for %s with its severity", id)
+			t.Errorf("docs/job-ran-twice.md has no row for %s with its severity", id)
 		}
 	}
 	for _, m := range regexp.MustCompile(`l\.report\("([^"]*)"`).FindAllStringSubmatch(rules, -1) {
@@ -92,7 +92,7 @@ func TestTheManualAndTheRulesHaveEveryLockBug(t *testing.T) {
 
 func TestThePageOfStatusesListsThemInTheirOrder(t *testing.T) {
 	row := regexp.MustCompile("(?m)^\\| `\\S ([A-Z?-]+)` \\|")
-	problems, others, _ := strings.Cut(repositoryFile(t, "docs/reference/states.md"), "The other statuses are not problems")
+	problems, others, _ := strings.Cut(repositoryFile(t, "docs/live-view.md"), "The other statuses are not problems")
 	want := map[bool][]string{}
 	for _, s := range judge.Statuses() {
 		want[s.Problem()] = append(want[s.Problem()], strings.ToUpper(s.String()))
@@ -103,7 +103,7 @@ func TestThePageOfStatusesListsThemInTheirOrder(t *testing.T) {
 			listed = append(listed, m[1])
 		}
 		if !slices.Equal(listed, want[isProblem]) {
-			t.Errorf("states.md lists %v, want %v", listed, want[isProblem])
+			t.Errorf("docs/live-view.md lists %v, want %v", listed, want[isProblem])
 		}
 	}
 }

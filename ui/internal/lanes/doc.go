@@ -1,5 +1,5 @@
 // Package lanes draws who held a lock and when. Every chart of holds in dlock is drawn here, so a symbol
-// means the same in each. docs/reference/live-view.md describes the result for users.
+// means the same in each.
 //
 //	             -20s        -15s        -10s        -5s          now
 //	10.0.0.1      ┣━━━━━ 10s ━━━━━━━━━━━━×~~~~~~~~~~┫

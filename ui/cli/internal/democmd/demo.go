@@ -55,7 +55,7 @@ all keys. docs/reference/demo.md lists the scenarios, modes and faults.
 
 With --headless, the exit code is 9 if a mode violated its guarantee.
 
-See docs/demo.md.`
+See docs/install.md.`
 
 // rareOptions are named in one line of the help. The reference and the man page describe them.
 var rareOptions = []string{"etcd", "quarantine", "rate", "record", "record-max", "resources", "seed", "shared-locker", "store", "zookeeper"}

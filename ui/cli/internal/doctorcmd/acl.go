@@ -14,7 +14,7 @@ import (
 )
 
 // aclRole is a role and the lines for redis-cli that make a user with the
-// permissions it needs. The lines in docs/acl.md are generated from these.
+// permissions it needs. The lines in docs/reference/acl.md are generated from these.
 type aclRole struct {
 	name  string
 	lines []string

@@ -10,7 +10,7 @@ import (
 func TestReferenceOfPermissions(t *testing.T) {
 	section := func(name string, lines []string) {
 		if len(lines) > 0 {
-			reftest.Section(t, "../../../../docs/acl.md", name, func(string) string { return "```\n" + strings.Join(lines, "\n") + "\n```" })
+			reftest.Section(t, "../../../../docs/reference/acl.md", name, func(string) string { return "```\n" + strings.Join(lines, "\n") + "\n```" })
 		}
 	}
 	var cluster []string

@@ -61,7 +61,7 @@ Exit codes:
   2  FILE cannot be opened, or the report file cannot be written
   8  --export: some lines cannot be read
 
-See docs/recording.md.`
+See docs/monitoring.md.`
 
 const replayExamples = `  dlock --record incident.rec
   dlock replay incident.rec

@@ -58,7 +58,7 @@ Exit codes:
 
 With several locks, some may have been released even if the code is not 0.
 
-See docs/releasing.md, and docs/reference/release.md for all checks and prompts.`
+See docs/runbook.md.`
 
 const releaseExamples = `  dlock release lock:orders:42 --dry-run
   dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa

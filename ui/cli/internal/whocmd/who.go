@@ -63,7 +63,7 @@ Exit codes:
      could not be sampled, or the capture is damaged or was not read to its end
   9  a finding of --fail-on was reported
 
-See docs/who.md, and docs/reference/tracing.md for the limits of a trace.`
+See docs/job-ran-twice.md.`
 
 const whoExamples = `  dlock who
   dlock who lock:invoices
