@@ -17,17 +17,21 @@ func (l *Libraries) IsIsolated(key string) bool {
 // These suggest data only where nothing else suggests a lock. The parts also occur in compounds, such as stripekey.
 var (
 	secretParts = []string{"key", "token", "cred", "private", "signing", "signature", "crypt", "licen", "bearer", "session", "passphrase", "passcode"}
-	secretWords = vocabularyOf("pass pw psk sk pat salt pepper seed hmac cert certificate dsn api authorization")
+	secretWords = vocabularyOf("pass pw psk sk pat salt pepper seed hmac cert certificate dsn api auth authorization jwt otp totp pin")
 	dataWords   = vocabularyOf("sha commit rev revision fingerprint identity identifier guid uid cursor checkpoint")
 )
 
 // MayNameJob reports whether a name suggests neither a secret nor other data, so that the key may be read to see if it is isolated.
 func (l *Libraries) MayNameJob(key string) bool {
-	name, lower := cluesOfName(key), strings.ToLower(key)
-	hasSecretPart := slices.ContainsFunc(secretParts, func(part string) bool { return strings.Contains(lower, part) })
-	isSecret := hasSecretPart || name.has(saysSecret|saysLockout) || namesSecret(key) || hasWordOf(key, secretWords)
+	name := cluesOfName(key)
+	isSecret := hasSecretWord(key) || name.has(saysSecret|saysLockout)
 	isData := NamedLikeData(key) || name.has(saysReference|saysSetting) || hasWordOf(key, dataWords) || MatchesAny(l.Data, key)
 	return !isSecret && !isData && legible(key)
+}
+
+func hasSecretWord(s string) bool {
+	lower := strings.ToLower(s)
+	return namesSecret(s) || hasWordOf(s, secretWords) || slices.ContainsFunc(secretParts, func(part string) bool { return strings.Contains(lower, part) })
 }
 
 // hasWordOf splits a name into words as [cluesOfName] does.

@@ -25,6 +25,24 @@ func TestRawSecretsAreNotPrinted(t *testing.T) {
 	}
 }
 
+func TestRawShowsWhatIdentifiesAHolder(t *testing.T) {
+	const random, record = "ab_live_51HxQ9zKd8fJ2mN7pR", `{"host":"worker-5d8f7c9b6d-x2k4p","at":1767135600123456}`
+	for _, c := range []struct{ key, name, value, want string }{
+		{"app", "payments", random, "payments " + Mask(random)},
+		{"app", "run", `[17,"` + random + `"]`, `run [17,"` + Mask(random) + `"]`},
+		{"app", "salt", "abc", "salt " + Mask("abc")},
+		{"app", "header", "Bearer abc", "header " + Mask("Bearer abc")},
+		{"sessions", "abcdefQWERTYzxcv", "1", Mask("abcdefQWERTYzxcv") + " 1"},
+		{"app", "sync.lock", random, "sync.lock " + random},
+		{"app", "run", record, "run " + record},
+	} {
+		name, value := (&Raw{Key: c.key, Type: "hash", Length: 1}).Shown(RawEntry{Item: Item{c.name, c.value}})
+		if name+" "+value != c.want {
+			t.Errorf("%v: %s %s", c, name, value)
+		}
+	}
+}
+
 func FuzzRawTokenSelectsItsEntry(f *testing.F) {
 	for _, name := range []string{"", "a:b", "a b%zz", "\x00\xff\n", strings.Repeat("n", 300)} {
 		f.Add(name, "1")

@@ -2,8 +2,10 @@ package dialect
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -29,19 +31,22 @@ func Confidential(field string) bool {
 		func(word string) bool { return strings.Contains(field, word) })
 }
 
+func suggestsSecret(s string) bool { return Confidential(s) || hasSecretWord(s) }
+
 func (r *Raw) isNamedLikeSecret() bool {
-	return Confidential(r.Key) || namesSecret(r.Key) || cluesOfName(r.Key).has(saysSecret)
+	return suggestsSecret(r.Key) || cluesOfName(r.Key).has(saysSecret)
 }
 
 // mayContainSecret reports a record with a confidential field, or a URL with a user.
 func mayContainSecret(s string) bool {
-	return strings.ContainsAny(s, `"= `) && Confidential(s) || strings.Contains(s, "://") && strings.Contains(s, "@")
+	return strings.ContainsAny(s, `"= `) && suggestsSecret(s) || strings.Contains(s, "://") && strings.Contains(s, "@")
 }
 
 // hidesName reports whether a name is too long for a command line, or may be a secret, as a member of a set of sessions is.
 func (r *Raw) hidesName(e RawEntry) bool {
-	const longest = 256
-	isLabel := r.Type == "stream" || r.Type == "hash" && (SaysLock(e.Name) || !strings.ContainsAny(e.Name, "0123456789"))
+	const longest, longestWord = 256, 15
+	isWord := len(e.Name) <= longestWord && !strings.ContainsAny(e.Name, "0123456789")
+	isLabel := r.Type == "stream" || r.Type == "hash" && (SaysLock(e.Name) || isWord)
 	return len(e.Name) > longest || mayContainSecret(e.Name) || r.isNamedLikeSecret() && !isLabel
 }
 
@@ -59,10 +64,24 @@ func (r *Raw) Shown(e RawEntry) (name, value string) {
 		return name, ""
 	case r.Type == "zset":
 		return name, e.Value
-	case isOpaque, isDump, r.isNamedLikeSecret(), Confidential(e.Name), mayContainSecret(e.Value):
+	case isOpaque, isDump, r.isNamedLikeSecret(), suggestsSecret(e.Name), mayContainSecret(e.Value):
 		return name, Excerpt(Mask(e.Value))
+	case SaysLock(r.Key) || SaysLock(e.Name):
+		return name, Excerpt(e.Value)
 	}
-	return name, Excerpt(e.Value)
+	return name, Excerpt(maskRandomParts(e.Value))
+}
+
+var longWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[\w+/-]{16,}`) })
+
+// maskRandomParts masks what may be an API key under any name. It keeps the hosts, times and UUIDs that help to find a holder.
+func maskRandomParts(value string) string {
+	return longWord().ReplaceAllStringFunc(value, func(word string) string {
+		if !LockForm(word) && (looksUnique(word) || scrambled(word)) {
+			return Mask(word)
+		}
+		return word
+	})
 }
 
 // RestoreCommands returns the lines for redis-cli that write the entry of a token again, unless it exists. expires is zero
