@@ -10,13 +10,14 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/store"
 )
 
 // This file reads the key of Options.Raw, whatever its type and size. Each query is bounded.
 
 const (
 	// A search of a large collection ends after rawSearchPages or rawSearchTime.
-	rawSearchPages, rawSearchCount, rawSearchTime = 500, 1000, 3 * time.Second
+	rawSearchPages, rawSearchCount, rawSearchTime = 500, 1000, 5 * time.Second
 
 	whyRawTooLarge = "it is larger than 1 MiB, the most that dlock compares"
 )
@@ -155,7 +156,8 @@ func (r *rawReader) readCollection(ctx context.Context) {
 	for _, name := range r.Raw.Names {
 		r.lookUp(ctx, name)
 	}
-	if lists && count > 0 && (r.raw.Type == "hash" || r.raw.Type == "set") {
+	isFound := (r.Raw.Only || r.Raw.Token != "") && slices.ContainsFunc(r.raw.Entries, r.isSelected)
+	if lists && !isFound && count > 0 && (r.raw.Type == "hash" || r.raw.Type == "set") {
 		r.searchLockWord(ctx)
 	}
 }
@@ -259,17 +261,26 @@ func (r *rawReader) lookUp(ctx context.Context, name string) {
 
 // searchLockWord finds the locks that a library keeps among its data.
 func (r *rawReader) searchLockWord(ctx context.Context) {
-	how, began, matches := collections[r.raw.Type], r.Now(), int64(0)
+	how, began, matches, bytes := collections[r.raw.Type], r.Now(), int64(0), 0
 	var cursor uint64
 	for range rawSearchPages {
 		var page any
+		before := *r.cost
 		cursor, page, _ = readCursorPage(r.query(ctx, how.page, cursor, "match", "*[lL][oO][cC][kK]*", "count", r.fitting(rawSearchCount)))
 		items, _ := readItemList(page, how.pairs)
+		for _, i := range items {
+			bytes += len(i.Name) + len(i.Value)
+		}
+		items = slices.DeleteFunc(items, func(i dialect.Item) bool { return !dialect.SaysLock(i.Name) }) // the glob matches block:1 too
 		for _, i := range items[:min(len(items), dialect.MaxItems)] {
 			r.add(i.Name, i.Value)
 		}
 		matches += int64(len(items))
-		if cursor == 0 || matches >= r.fitting(dialect.MaxItems) || r.Now().Sub(began) > rawSearchTime {
+		if cursor == 0 || matches >= dialect.MaxItems || bytes > dialect.MaxRawBytes || r.Now().Sub(began) > rawSearchTime {
+			break
+		}
+		// As in a scan of the keys, other clients get at least half of the server's time.
+		if store.Sleep(ctx, r.cost.since(before, 0).Server) != nil {
 			break
 		}
 	}
