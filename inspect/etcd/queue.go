@@ -56,7 +56,8 @@ func waiting(waiters []consensus.KV) dialect.Extra {
 }
 
 // findProcessHint contains no lease ID, so that doctor can print it once for many locks.
-const findProcessHint = "To find the process, search for the lease ID from dlock get in the client logs, or in ETCD_LOCK_KEY of a command run by etcdctl lock."
+const findProcessHint = "To find the process, search for the lease ID (the holder's token up to the slash) in the client logs, " +
+	"or in ETCD_LOCK_KEY of a command run by etcdctl lock."
 
 // listing describes a queue that has contenders. first is the lease of its oldest key.
 func (l *lockQueue) listing(first lease) *evidence.Listing {

@@ -105,7 +105,7 @@ func orphanRow(id ID, c evidence.Companion, locked bool, ballots Ballots, quorum
 			clock(l.Expiry.At, now))
 	}
 	if dialect.IsFairQueue(c.Key, c.Of) {
-		advice = fmt.Sprintf("Run dlock get on %s, with the same connection options, to see which waiter is next, if any. %s", dialect.Quote(c.Of), advice)
+		advice = fmt.Sprintf("Run dlock why on %s, with the same connection options, to see which waiter is next, if any. %s", dialect.Quote(c.Of), advice)
 	}
 	l.Findings = []Finding{{
 		ID: evidence.FindingOrphan, Severity: severity, Advice: advice,

@@ -79,6 +79,7 @@ func (s *site) releaseAndUndo(args []string, between func()) ending {
 func TestNamedKeyOfAnyTypeIsReleasedAndRestored(t *testing.T) {
 	t.Parallel()
 	const fill = "EVAL for\ti=1,3000\tdo\tredis.call(ARGV[1],KEYS[1],i,string.rep('r',700)..i)\tend\treturn(1) 1 "
+	const blocks = "EVAL for\ti=1,3000\tdo\tredis.call('HSET',KEYS[1],'block:'..i,i)\tend\treturn(1) 1 "
 	// rest builds what must remain of the key k, and next is what the next holder writes.
 	for name, c := range map[string]struct{ setup, entry, rest, next string }{
 		"string":       {setup: `SET k [[17,"a"]]`, next: `SET k [[18,"b"]]`},
@@ -87,6 +88,7 @@ func TestNamedKeyOfAnyTypeIsReleasedAndRestored(t *testing.T) {
 		"same content": {setup: "HSET k on 1;EXPIRE k 3600", next: "HSET k on 1;EXPIRE k 7200"},
 		"field":        {setup: "HSET k a 1 b:c% 2 d 3", entry: "b:c%", rest: "HSET rest a 1 d 3", next: "HSET k b:c% 4"},
 		"large hash":   {setup: fill + "k HSET;HSET k app.lock.sync 1", rest: fill + "rest HSET", next: "HSET k app.lock.sync 2"},
+		"among blocks": {setup: blocks + "k;HSET k sync.lock 1", rest: blocks + "rest"},
 		"set":          {setup: "SADD k a", next: "SADD k b"},
 		"large set":    {setup: fill + "k SADD;SADD k w", entry: "w", rest: fill + "rest SADD"},
 		"sorted set":   {setup: "ZADD k 1.1 a 2 b;EXPIRE k 3600", entry: "a", rest: "ZADD rest 2 b;EXPIRE rest 3600", next: "ZADD k 3 a"},
@@ -182,6 +184,29 @@ func TestNamedKeyWithoutAReleaseSaysWhatToDo(t *testing.T) {
 	}
 	wantJSON(t, "why", s.run("why", "app:Tenants", "--for", "1s", "-o", "json").out)
 	wantOnEitherStream(t, s.run("why", "tenants"), "Similar names: app:Tenants.")
+}
+
+func TestNamedEntryWithoutAnUndoNeedsConfirmation(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.send("SET session:1 5050fcbe-1914-43b4-998e-da56d5737358 EX 3600")
+	e, releases := s.whyStored("session:1")
+	if len(releases) != 1 {
+		t.Fatal(e.out)
+	}
+	wantOnEitherStream(t, s.run(releases[0]...), "could not be restored", "add --yes")
+	wantOnEitherStream(t, s.releaseAndUndo(releases[0], func() {}), "session:1: restored")
+	_, releases = s.whyStored("session:1")
+	wantOnEitherStream(t, s.run(append(releases[0], "--yes")...), "The key is gone.")
+}
+
+func TestNamedFairLockShowsItsNextWaiter(t *testing.T) {
+	t.Parallel()
+	const waiter = "5050fcbe-1914-43b4-998e-da56d5737358:1"
+	s := newSite(t, lab.Process, 1)
+	s.send(fmt.Sprintf("RPUSH redisson_lock_queue:{k} %s;ZADD redisson_lock_timeout:{k} %d %[1]s", waiter, time.Now().Add(time.Hour).UnixMilli()))
+	wantOnEitherStream(t, s.run("why", "redisson_lock_queue:{k}"), "dlock why on k", "!dlock get")
+	wantOnEitherStream(t, s.run("why", "k"), "reserved for a waiter", "5050fcbe", "!Similar names")
 }
 
 func TestNamedHashOffersTheFieldThatClientsTry(t *testing.T) {
