@@ -24,7 +24,8 @@ var (
 // MayNameJob reports whether a name suggests neither a secret nor other data, so that the key may be read to see if it is isolated.
 func (l *Libraries) MayNameJob(key string) bool {
 	name := cluesOfName(key)
-	isSecret := hasSecretWord(key) || name.has(saysSecret|saysLockout)
+	isWebhookSecret := strings.HasSuffix(strings.ToLower(key), "webhook") // unlike webhook_retry or send_webhooks
+	isSecret := hasSecretWord(key) || isWebhookSecret || name.has(saysSecret|saysLockout)
 	isData := NamedLikeData(key) || name.has(saysReference|saysSetting) || hasWordOf(key, dataWords) || MatchesAny(l.Data, key)
 	return !isSecret && !isData && legible(key)
 }

@@ -30,6 +30,7 @@ func TestRawShowsWhatIdentifiesAHolder(t *testing.T) {
 	for _, c := range []struct{ key, name, value, want string }{
 		{"app", "payments", random, "payments " + Mask(random)},
 		{"app", "run", `[17,"` + random + `"]`, `run [17,"` + Mask(random) + `"]`},
+		{"user:1", "pw", "abc", "pw " + Mask("abc")},
 		{"app", "salt", "abc", "salt " + Mask("abc")},
 		{"app", "header", "Bearer abc", "header " + Mask("Bearer abc")},
 		{"sessions", "abcdefQWERTYzxcv", "1", Mask("abcdefQWERTYzxcv") + " 1"},

@@ -12,8 +12,8 @@ import (
 
 func TestOnlyTheNamesOfJobsAreRare(t *testing.T) {
 	jobs := strings.Fields("billing_run invoices app:cron:billing app:cron:reports s3_upload :1:send_reminders NightlyReport cache_warmup_job")
-	names := slices.Concat(jobs, strings.Fields("stripe_key stripeKey STRIPEKEY jwt_secret github:token backup_password sync_api deploySalt session_job "+
-		"instance_id last_run cache:home config:tenant deployed_commit report:7 order_4711 cart:guest mine:data"))
+	names := slices.Concat(jobs, strings.Fields("slack_webhook stripe_key stripeKey STRIPEKEY jwt_secret github:token backup_password sync_api deploySalt "+
+		"session_job instance_id last_run cache:home config:tenant deployed_commit report:7 order_4711 cart:guest mine:data"))
 	random := rand.New(rand.NewPCG(1, 2))
 	for n := range 1000 {
 		user := randomWord(random)
