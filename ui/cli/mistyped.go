@@ -19,7 +19,7 @@ var missingCommands = map[string]string{
 	"status":  "dlock ls lists the locks, dlock why says whether one is stuck, and dlock doctor checks the servers",
 	"trace":   "dlock --trace opens the live view with tracing on, and dlock who prints the result of a trace",
 	"connect": "dlock HOST:PORT opens the live view, and dlock help connecting has the other forms",
-	"undo":    "only the live view can undo its own release: press u there within a minute",
+	"undo":    "the live view can undo its own release: press u there within a minute; dlock release offers an undo only for a key in an unknown format",
 }
 
 // mistypedOption is [option.Mistyped] with dlock's form of the options that other tools have.

@@ -67,10 +67,10 @@ func (l *typedLines) Read(p []byte) (int, error) {
 	return copy(p, next()+"\n"), nil
 }
 
-// releaseAndUndo confirms a release on a terminal, calls between, and undoes the release.
+// releaseAndUndo confirms a release on a terminal, calls between, and undoes the release after a typo.
 func (s *site) releaseAndUndo(args []string, between func()) ending {
 	var out, errs bytes.Buffer
-	lines := typedLines{func() string { return args[1] }, func() string { between(); return "undo" }}
+	lines := typedLines{func() string { return args[1] }, func() string { between(); return "u" }, func() string { return "undo" }}
 	p := newProgram([]string{"DLOCK_NODES=" + strings.Join(s.urls, " "), "XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s", "NO_COLOR=1"}, &lines, &out, &errs)
 	p.Terminal = func(any) (int, bool) { return 200, true }
 	return ending{code: p.main(s.t.Context(), args), out: out.String(), err: errs.String()}
@@ -198,6 +198,20 @@ func TestNamedEntryWithoutAnUndoNeedsConfirmation(t *testing.T) {
 	wantOnEitherStream(t, s.releaseAndUndo(releases[0], func() {}), "session:1: restored")
 	_, releases = s.whyStored("session:1")
 	wantOnEitherStream(t, s.run(append(releases[0], "--yes")...), "The key is gone.")
+}
+
+func TestNamedEntryThatDiffersBetweenNodes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 3)
+	s.send("HSET h job first;RPUSH l a b a")
+	s.do([]int{3}, "HSET", "h", "job", "other")
+	s.do([]int{3}, "LPOP", "l")
+	e, releases := s.whyStored("h")
+	wantOnEitherStream(t, e, "job = first (on n1, n2)", "job = other (on n3)", "Command 2 cannot be undone", "!Command 1")
+	wantOnEitherStream(t, s.run(append(releases[0], "--yes")...), "gone from a quorum")
+	e, releases = s.whyStored("l", "--entry", "a")
+	wantOnEitherStream(t, e, "a (the first of 2 equal elements)")
+	wantOnEitherStream(t, s.run(append(releases[0], "--yes")...), "The rest of the key was kept.")
 }
 
 func TestNamedFairLockShowsItsNextWaiter(t *testing.T) {

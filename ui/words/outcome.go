@@ -187,8 +187,10 @@ func (v Voice) stateAfter(r *Release) text.Safe {
 	case r.Outcome == inspect.OutCameBack && !r.Freed:
 		// A failover does not show if INFO is denied, or if a proxy keeps the connection open.
 		return "Its holder has written it again, unless a failover undid the release. If the holder is running, stop it before you try again."
-	case r.Plan.Raw() != nil && !r.Freed && deleted == len(r.Nodes) && (r.Plan.Raw().Length > 1 || r.Plan.Type == "stream"):
+	case r.Plan.Raw() != nil && !r.Freed && deleted > len(r.Nodes)/2 && (r.Plan.Raw().Length > 1 || r.Plan.Type == "stream"):
 		return "The rest of the key was kept."
+	case r.Plan.Raw() != nil && r.Freed && deleted+r.Count(inspect.OutAlreadyGone) < len(r.Nodes):
+		return "The key is gone from a quorum of the nodes."
 	case r.Freed && (r.Before.Has(inspect.Data) || r.Plan.Raw() != nil):
 		return "The key is gone."
 	case r.Freed && dialect.ListedWhileAwaited(r.Before.Kind):

@@ -17,7 +17,7 @@ func RawEntry(raw *dialect.Raw, e dialect.RawEntry, redact func(string) string) 
 	case raw.Type == "zset":
 		return text.Clean(name + " (score " + value + ")")
 	case raw.Type == "list" && e.Value != "1":
-		return text.Clean(name + " (" + e.Value + " times)")
+		return text.Clean(name + " (the first of " + e.Value + " equal elements)")
 	case name != "" && value != "":
 		return text.Clean(name + " = " + value)
 	}
