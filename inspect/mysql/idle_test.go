@@ -30,6 +30,26 @@ func TestAMigrationLockIsFoundWithoutAWaiter(t *testing.T) {
 	})
 }
 
+func TestAnIdleTransactionIsNotBlamedForABackup(t *testing.T) {
+	now := time.Unix(1_000_000, 0)
+	for statement, want := range map[string]bool{
+		"/* app */ INSERT INTO shop.orders VALUES (1)": false,
+		"select * from shop.orders":                    false,
+		"/* app */ ALTER TABLE shop.orders ADD n int":  true,
+		"CREATE INDEX n ON shop.orders (n)":            true,
+	} {
+		c := &catalog{sessions: map[int64]*session{
+			1: {id: 1, command: "Sleep", since: now.Add(-time.Hour), transaction: &transaction{started: now.Add(-time.Hour)}},
+			2: {id: 2, command: "Query", state: "Waiting for table metadata lock", statement: statement, isWaiting: true, waitingSince: now.Add(-time.Second)},
+		}}
+		c.clock.Server = now
+		l := c.listing(c.locks()["shop/table:orders"])
+		if l.Idle != want || (len(l.Remarks) > 0) != want {
+			t.Errorf("%s: idle is %t, %+v", statement, l.Idle, l.Remarks)
+		}
+	}
+}
+
 // Each poll is a second after the previous one.
 func TestAnAlterThatRetriesBehindATransaction(t *testing.T) {
 	const key = "shop/table:orders"

@@ -26,6 +26,9 @@ var (
 		return regexp.MustCompile(`(?i)(?:\b(?:TABLES?|FROM|JOIN|INTO|INDEX\s+\S+\s+ON)|^\s*(?:UPDATE|TRUNCATE(?:\s+TABLE)?))` +
 			`\s+(?:IF\s+EXISTS\s+|IGNORE\s+|LOW_PRIORITY\s+)*` + identifier + `(?:\.` + identifier + `)?`)
 	})
+	dataStatement = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^[\s(]*(?:SELECT|INSERT|UPDATE|DELETE|REPLACE|WITH)\b`)
+	})
 	innoDBTable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + identifier + `\.` + identifier) })
 )
 
@@ -71,6 +74,12 @@ func (s *session) tables() (all []table) {
 		return []table{{s.database, dialect.Unknown}}
 	}
 	return slices.Compact(all)
+}
+
+// mayWaitForTransaction reports whether an open transaction can explain a wait for a table. A statement that only reads or
+// writes rows waits for an ALTER, or for LOCK TABLES as in a backup.
+func (s *session) mayWaitForTransaction() bool {
+	return s.state == "Waiting for table metadata lock" && !dataStatement().MatchString(commentOrString().ReplaceAllString(s.statement, " "))
 }
 
 // withoutLiterals cuts a statement at its first string, which may be a password or a person's data, and at 400 characters.
