@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,7 +44,7 @@ func parse(raw string, o access.Options) (target, error) {
 	if err := sqlstore.CheckParameters(raw); err != nil {
 		return target{}, err
 	}
-	raw = withoutDriver(raw)
+	raw = withSSLMode(withoutDriver(raw))
 	base, rawQuery, _ := strings.Cut(raw, "?")
 	_, rest, _ := strings.Cut(base, "://")
 	authority, path, _ := strings.Cut(rest, "/")
@@ -98,6 +99,14 @@ func withoutDriver(raw string) string {
 		return "postgres://" + rest
 	}
 	return raw
+}
+
+// withSSLMode renames asyncpg's parameter ssl, unless the URL has sslmode too.
+func withSSLMode(raw string) string {
+	if strings.Contains(raw, "sslmode=") {
+		return raw
+	}
+	return regexp.MustCompile(`(\?(?:.*&)?ssl)(=(?:disable|allow|prefer|require|verify-))`).ReplaceAllString(raw, "${1}mode$2")
 }
 
 // withParam sets a parameter of a URL, whatever the URL says elsewhere.

@@ -125,6 +125,15 @@ func testTunnelWithoutTLS(d *database) {
 	}
 }
 
+func TestTheSSLParameterOfAsyncpg(t *testing.T) {
+	for query, wantTLS := range map[string]bool{"ssl=require": true, "schema=public&ssl=disable": false} {
+		c := must(parse("postgresql+asyncpg://ann@127.0.0.1/shop?"+query, access.Options{})).config
+		if (c.TLSConfig != nil) != wantTLS || len(c.Fallbacks) > 0 || c.RuntimeParams["ssl"] != "" {
+			t.Errorf("%s: %+v", query, c.Config)
+		}
+	}
+}
+
 func testRejectedPassword(d *database) {
 	password, logins := "typo", 0
 	s := must(Open("postgresql+psycopg2://ann@"+d.url.Host+"/postgres?schema=public&connection_limit=5", access.Options{
