@@ -57,7 +57,7 @@ func TestFindings(t *testing.T) {
 		more          []claim
 		want          string
 	}{
-		{"idle", old, old, nil, "high idle-holder: 1 client is waiting, and the holder's connection has been idle for over 12m."},
+		{"idle", old, old, nil, "high idle-holder: 1 client is waiting, and the holder's connection has been idle for over 12m. A leader"},
 		{"idle in transaction", old, old, nil, "high idle-in-transaction"},
 		{"idle", now, old, nil, "high blocking: 1 client is waiting. The longest wait is over 12m"},
 		{"idle", old, now, nil, "low idle-holder"},

@@ -17,6 +17,7 @@ func TestTheHolderDecides(t *testing.T) {
 		{IsNamed: true, Idle: long}:                                                    "",
 		{IsNamed: true, Idle: long, Waiters: 1}:                                        "low idle-holder",
 		{IsNamed: true, Idle: long, InTransaction: true, IsRetried: true}:              "low idle-holder",
+		{IsNamed: true, Idle: long, Waiters: 1, IsLongWait: true}:                      "high idle-holder",
 		{IsNamed: true, Idle: long, Waiters: 1, IsLongWait: true, StandbysBlock: true}: "medium idle-holder",
 	} {
 		r := h.IdleRemark()
