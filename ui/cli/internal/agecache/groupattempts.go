@@ -18,9 +18,17 @@ func (g *storedGroup) dropAttempts() {
 	if g.ByQuorum || traced == 0 || !slices.ContainsFunc(g.Recent, mayBeAttempt) {
 		return
 	}
+	recent, released := int64(len(g.Recent)), g.Released
 	g.Recent = slices.DeleteFunc(g.Recent, mayBeAttempt)
-	g.Released = max(g.Released-traced, int64(len(g.Recent)))
-	g.Inconclusive = g.Released - int64(len(g.Recent))
+	kept := int64(len(g.Recent))
+	g.Released = max(released-traced*(recent-kept)/recent, kept)
+	// Verdicts compare these with the releases. Left alone, a few crashes would read as keys that are meant to expire.
+	share := float64(g.Released) / float64(max(released, g.Released, 1))
+	for _, n := range []*int64{&g.Expired, &g.Late, &g.Simultaneous, &g.BurstSize, &g.UnpairedDeletes, &g.FreeDeletes} {
+		*n = int64(share * float64(*n))
+	}
+	g.Watched = time.Duration(share * float64(g.Watched))
+	g.Inconclusive = g.Released - kept
 	g.SameConnection, g.OtherConnection, g.P50 = 0, 0, 0
 	if len(g.Recent) > 0 {
 		g.P50 = slices.Sorted(slices.Values(g.Recent))[len(g.Recent)/2]

@@ -66,7 +66,7 @@ func TestAttemptsThatAnEarlierVersionSavedAsHoldsGiveNoLimit(t *testing.T) {
 		p50      time.Duration
 	}{
 		"only attempts":      {true, attempts + `,"same_connection":90`, 0, 0},
-		"attempts and holds": {true, mixed + `,"other_connection":90`, 3, 3 * time.Second},
+		"attempts and holds": {true, mixed + `,"other_connection":90`, 68, 3 * time.Second},
 		"one node":           {false, attempts + `,"same_connection":90`, 90, 8500 * time.Microsecond},
 		"never traced":       {true, attempts, 90, 8500 * time.Microsecond},
 		"checked":            {true, attempts + `,"same_connection":90,"by_quorum":true`, 90, 8500 * time.Microsecond},
@@ -82,6 +82,20 @@ func TestAttemptsThatAnEarlierVersionSavedAsHoldsGiveNoLimit(t *testing.T) {
 		_, hasLimit := inspect.UsualHold(g, now)
 		if g.Released != c.released || g.P50 != c.p50 || g.Lost != 1 || hasLimit != (c.released > 0) {
 			t.Errorf("%s: %+v", name, g)
+		}
+	}
+}
+
+func TestDroppingAttemptsKeepsTheShareOfExpiries(t *testing.T) {
+	const short, long = 8 * time.Millisecond, 3 * time.Second
+	for _, c := range []struct {
+		recent            []time.Duration
+		released, expired int64
+	}{{[]time.Duration{short, long, long, long}, 6000, 30}, {[]time.Duration{short, short}, 0, 0}} {
+		g := storedGroup{Released: 8000, Expired: 40, Recent: c.recent, GroupEvidence: inspect.GroupEvidence{SameConnection: 8000}}
+		g.dropAttempts()
+		if g.Released != c.released || g.Expired != c.expired {
+			t.Errorf("%d released and %d expired, want %d and %d", g.Released, g.Expired, c.released, c.expired)
 		}
 	}
 }
