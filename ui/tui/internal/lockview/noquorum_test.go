@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -19,7 +20,7 @@ func TestARowWithoutAQuorum(t *testing.T) {
 		want  []string
 	}{
 		"free":                        {"--uuu", "", 0, []string{"no quorum"}},
-		"an attempt":                  {"oouuu", "", 0, []string{"no quorum"}},
+		"an attempt":                  {"oouuu", "", 7 * s, []string{"no quorum"}},
 		"a running hold":              {"hhuuu", tuitest.TokenA, 7 * s, []string{"4411", " 7s"}},
 		"a hold beside an attempt":    {"ohuuu", tuitest.TokenA, 7 * s, []string{"4411", " 7s"}},
 		"a hold behind an attempt":    {"oouuu", tuitest.PlainToken, 7 * s, []string{"e9fb", " 7s"}},
@@ -38,6 +39,10 @@ func TestARowWithoutAQuorum(t *testing.T) {
 		waiter := inspect.HeardClient{Addr: "10.0.0.12:5000", Certain: true, Count: 1}
 		snap := snapshotAt(0, l.WithHeard(inspect.Heard{At: tuitest.Now, Waiters: []inspect.HeardClient{waiter}}))
 		snap.Target = tuitest.Fresh(2).Target
+		nextExpiry := lockinfo.Count(&snap, nil).FirstEnd
+		if nextExpiry.IsZero() != (c.want[0] == "no quorum") {
+			t.Errorf("%s: the summary's next expiry is %v", name, nextExpiry)
+		}
 		v := new(View)
 		_, cells, _ := strings.Cut(tuitest.LineWith(t, tableLines(v, show(v, snap, 120, 36)), "UNKNOWN"), "UNKNOWN")
 		for _, want := range append(c.want, ".12") {

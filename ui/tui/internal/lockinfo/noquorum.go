@@ -1,0 +1,52 @@
+package lockinfo
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/internal/wording"
+)
+
+// Without a quorum, the remaining nodes store attempts beside the holds that may still be running.
+
+// WithLastHolder returns the lock with only the owner that the nodes' last replies give a quorum, if an attempt on the
+// remaining nodes has taken that owner's place.
+func WithLastHolder(l *inspect.Lock) *inspect.Lock {
+	if l.Votes.Unreachable == l.Votes.Of || l.Shared || !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return l.MayBeAttempt(&o) }) {
+		return l
+	}
+	candidates := slices.Clone(l.Owners)
+	for _, c := range l.Copies {
+		if c.HasToken {
+			candidates = append(candidates, inspect.Owner{Token: c.Token, Name: nameInHistory(l, c.Token)})
+		}
+	}
+	i := slices.IndexFunc(candidates, func(o inspect.Owner) bool { return !l.MayBeAttempt(&o) && !l.IsFormerHolder(&o) })
+	if i < 0 {
+		return l
+	}
+	held := *l
+	held.Owners, held.Expiry = candidates[i:i+1], candidates[i].Expiry
+	return &held
+}
+
+func nameInHistory(l *inspect.Lock, token string) string {
+	for i := range l.History {
+		if l.History[i].Token == token {
+			return l.History[i].Owner
+		}
+	}
+	return ""
+}
+
+// IsFailedAttempt reports whether an owner's token was written after the quorum was lost.
+func IsFailedAttempt(s *inspect.Snapshot, l *inspect.Lock, o *inspect.Owner) bool {
+	if !l.MayBeAttempt(o) {
+		return false
+	}
+	// A poll finds a token some time after it was written.
+	lost := wording.LostQuorumWith(s.Target).Since.Add(2 * s.Interval)
+	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
+		return c.Stores(o.Token) && (c.Change == inspect.Taken || c.Change == inspect.HandedOver) && c.ChangedAt.After(lost)
+	})
+}
