@@ -30,6 +30,9 @@ func (r *Replay) SetHeldElsewhere(db int, tokens map[string]Elsewhere) {
 		if l.elsewhere != nil && (!found || l.elsewhere.token.hash != storedToken(read.Token).hash) {
 			l.endElsewhere(t.period.now)
 		}
+		if l.elsewhere != nil {
+			l.elsewhere.deletion = nil // it did not reach the other nodes
+		}
 		if read.Confirmed && l.elsewhere == nil {
 			l.beginElsewhere(storedToken(read.Token))
 		}
@@ -82,15 +85,30 @@ func (l *lock) detachHold(stored token) *hold {
 	return h
 }
 
-// endElsewhere stops following the hold. Only polling can tell how it has ended.
+// noteDeleteElsewhere takes a DEL that may have removed the hold from the other nodes. The next read decides.
+func (l *lock) noteDeleteElsewhere(o *op) {
+	h := l.elsewhere
+	mayCleanUp := slices.ContainsFunc(l.waits, func(w *wait) bool { return w.client.host == o.client.host && o.at-w.last < retryGap })
+	if h.client.onOtherHost(o.client) && !mayCleanUp && l.unique(h.token) {
+		h.deletion = &ending{state: Deleted, ended: o.at, by: o.client}
+	}
+}
+
+// endElsewhere stops following the hold. Without such a DEL, only polling can tell how it has ended.
 func (l *lock) endElsewhere(at instant) {
 	h := l.elsewhere
 	l.elsewhere = nil
 	l.explain(h.token.String())
-	if h.start != 0 {
+	switch {
+	case h.start == 0:
+		return
+	case h.deletion != nil: // it is a finding once its client acts as the holder
+		l.end(h, *h.deletion)
+		l.holds, h.assumed, h.deletion = append(l.holds, h), true, nil
+	default:
 		l.end(h, ending{state: Unknown, ended: at})
-		l.record(h)
 	}
+	l.record(h)
 }
 
 // replayHolderElsewhere takes a command with the token of the hold, and reports whether that is all there is to replay.
@@ -99,10 +117,11 @@ func (l *lock) replayHolderElsewhere(o *op) bool {
 	isRelease := o.kind == opReleaseIf || o.script != nil && o.script.purpose == releases && !o.timed
 	switch {
 	case slices.Contains([]opKind{opTake, opGrant, opStore, opRenew, opRelease}, o.kind): // this server has the token again
-		l.elsewhere = nil
+		l.elsewhere, h.deletion = nil, nil
 		l.insert(h, o.member)
 		return false
 	case isRelease: // it may only have left a queue, so the next read decides
+		h.deletion = nil
 		l.endElsewhere(o.at)
 	case o.client.addr != "":
 		h.passedOn = h.passedOn || h.client.onOtherHost(o.client)

@@ -63,6 +63,10 @@ type hold struct {
 	provisional bool
 	// belowQuorum says that it has ended as a token of [Replay.SetBelowQuorum].
 	belowQuorum bool
+	// hadQuorum says that a read has found it as the only holder of a Redlock.
+	hadQuorum bool
+	// deletion is that of [lock.noteDeleteElsewhere], until the next read.
+	deletion *ending
 
 	// The reasons why it may not be as it was replayed. They are independent of each other.
 	guessed    bool // no command has proven that its attempt succeeded

@@ -200,3 +200,56 @@ func TestAnAttemptThatIsLeftToExpireIsNoHold(t *testing.T) {
 		t.Errorf("%+v", r.Holds(0).History("lock:k"))
 	}
 }
+
+func TestAHandoverInAQueueWithoutAQuorumIsNoHold(t *testing.T) {
+	const rows = "1010 1 EVALSHA a 1 k $A 10000 | exists k | set k $A PX 10000; 1015 2 EVALSHA a 1 k $B 10000 | exists k;" +
+		"1020 1 EVALSHA r 1 k $A | get k | del k | set k $B PX 10000; 1030 2 EVALSHA r 1 k $B | get k | del k;"
+	for name, c := range map[string]struct {
+		lostBefore, lostAfter bool
+		holds                 int
+	}{"outage": {true, true, 0}, "outage found by the next read": {false, true, 0}, "quorum": {false, false, 2}} {
+		r := redlockReplay(t, "")
+		r.SetQuorumLost(c.lostBefore)
+		sample(t, r, 2, rows)
+		r.SetQuorumLost(c.lostAfter)
+		r.SetHeldElsewhere(0, nil)
+		if releasedHolds(r) != int64(c.holds) || r.Locks()[0].Acquisitions != c.holds {
+			t.Errorf("%s: %d holds, %+v", name, releasedHolds(r), r.Locks())
+		}
+	}
+}
+
+func TestAForeignReleaseOfAHoldOnOtherNodes(t *testing.T) {
+	held := map[string]Elsewhere{"lock:k": {tokenA, true}}
+	for name, c := range map[string]struct {
+		rows  string
+		after map[string]Elsewhere
+		want  string
+	}{
+		"on all nodes":            {"1500 3 DEL k", nil, "foreign-release likely"},
+		"on the traced node only": {"1500 3 DEL k", held, ""},
+		"by the holder":           {"1500 1 DEL k", nil, ""},
+		"cleanup of an attempt":   {"1490 3 " + plainAttempt + "; 1500 3 DEL k", nil, ""},
+	} {
+		r := redlockReplay(t, "10 2 SET k $B NX EX 10; 20 1 SET k $A NX EX 10; 30 2 EVALSHA r 1 k $B | get k | del k;")
+		r.SetHeldElsewhere(0, held)
+		sample(t, r, 2, c.rows)
+		r.SetHeldElsewhere(0, c.after)
+		r.SetHeldElsewhere(0, nil)
+		sample(t, r, 3, "2500 "+failsA)
+		if found(r) != c.want {
+			t.Errorf("%s: %q, want %q", name, found(r), c.want)
+		}
+	}
+}
+
+func TestAFailedReleaseIsSuspectedOnceAnotherTokenHasTheQuorum(t *testing.T) {
+	for belowQuorum, want := range map[string]string{"lock:k": "", "lock:other": "overrun suspected"} {
+		r := redlockReplay(t, "10 2 SET k $B NX EX 10")
+		r.SetBelowQuorum(0, map[string]string{belowQuorum: tokenB})
+		sample(t, r, 2, "1500 "+failsA, read(1100, tokenB, 10010))
+		if found(r) != want {
+			t.Errorf("%q, want %q", found(r), want)
+		}
+	}
+}

@@ -51,7 +51,9 @@ func (t *table) observe(in Reading) {
 		l.retries.n, l.refusals = 0, holds.Attempts{}
 	case len(r.tokens) > 0:
 		for _, stored := range r.tokens[:min(len(r.tokens), maxHolds)] {
-			kept = append(kept, l.identify(r, stored))
+			h := l.identify(r, stored)
+			h.hadQuorum = l.readsQuorum && !l.quorumLost && len(r.tokens) == 1 && !l.isBelowQuorum(h)
+			kept = append(kept, h)
 		}
 		l.retries.read(r.tokens)
 	default:
