@@ -253,3 +253,15 @@ func TestAFailedReleaseIsSuspectedOnceAnotherTokenHasTheQuorum(t *testing.T) {
 		}
 	}
 }
+
+func TestAPoolOfConnectionsIsOneWaiterDuringAnOutage(t *testing.T) {
+	for cleansUp, want := range map[string]int{"3:2": 1, "3": 2} {
+		r := redlockReplay(t, "")
+		r.SetQuorumLost(true)
+		sample(t, r, 2, "1100 3 SET k $A NX EX 10; 1110 "+cleansUp+" EVALSHA r 1 k $A | get k | del k; 1300 3:2 SET k $B NX EX 10")
+		waiters := r.Locks()[0].Waiters
+		if len(waiters) != want || waiters[0].Count != 1 {
+			t.Errorf("cleanup by %s: %+v", cleansUp, waiters)
+		}
+	}
+}

@@ -28,6 +28,7 @@ func TestAStaleHolderIsNoWaiterAndAStandbyIsNoHolder(t *testing.T) {
 		{"a waiter on its host", "500 2:2 SET k $C NX PX 9000;" + both(knownRenewal, "2:2 SET k $C NX PX 9000"), stale, standby},
 
 		{"a script that may also acquire", both(unknownScript), "", standby},
+		{"a script that has sent SET NX", "500 1 EVALSHA s 1 k $A 9000 | set k $A NX PX 9000;" + both(unknownScript), "", standby},
 		{"a script whose text acquires", both("EVAL call('get'),call('pexpire'),call('set')"), "", standby},
 		{"a standby", both(knownRenewal, "2 SET k $B NX PX 9000"), "", standby},
 		{"a standby with a pool and new tokens", both(knownRenewal, "2:2 SET k 8743c9c0a795b907c7fd6c719a6b# NX PX 9000"), "", standby},
