@@ -206,6 +206,9 @@ func (c *Chart) paintBusy(r *row) {
 			continue
 		}
 		listed := newRow(r.window, "")
+		for _, outage := range c.NoQuorum { // no hold begins then
+			listed.fill(outage, cellOf(noQuorum))
+		}
 		for i := range c.Holds {
 			if c.Holds[i].end(c.Now).After(p.From) {
 				listed.fill(c.Holds[i].Period, cellOf(held))

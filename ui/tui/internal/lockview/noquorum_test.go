@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lanes"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/tuitest"
 )
@@ -60,5 +61,21 @@ func TestWaitersThatWereRefusedHaveGivenUp(t *testing.T) {
 		if string(withoutWaiters(l)) != want {
 			t.Errorf("%d refused attempts: %q", refused, withoutWaiters(l))
 		}
+	}
+}
+
+func TestAGroupsLaneHasNoHoldsWithoutAQuorum(t *testing.T) {
+	began := tuitest.Now.Add(-time.Minute)
+	snap := snapshotAt(0)
+	snap.Target = inspect.Target{Quorum: 2, Nodes: []inspect.NodeStatus{
+		{Name: "n1", State: inspect.NodeUp}, {Name: "n2", State: inspect.NodeDown, Since: began}, {Name: "n3", State: inspect.NodeDown, Since: began},
+	}}
+	sc := show(new(View), snap, 120, 36)
+	group := &GroupRow{Pattern: "lock:order:*"}
+	group.activity.noteBusy(true, began)
+	picture := lanes.Strips(lanes.OfNodes(&snap, sc.Now), []lanes.Chart{row{group: group}.chart(sc)}, lanes.Options{Width: 100, Span: 20 * time.Second})
+	lane := string(picture.Rows[0].Line.Text())
+	if !strings.Contains(lane, "no quorum") || strings.Contains(lane, "╍") {
+		t.Error(lane)
 	}
 }
