@@ -124,3 +124,13 @@ func TestAQuarantineCountsOnlyTheNodesThatAcceptWrites(t *testing.T) {
 		t.Errorf("got %v", f)
 	}
 }
+
+func TestNoRenewalIsPromisedToReplaceAnotherToken(t *testing.T) {
+	for answer, want := range map[Answer]string{AnswerFree: "A renewal restores", AnswerOther: "vote of n3 until another token"} {
+		copies := []Copy{{Node: "n1", Answer: AnswerHeld}, {Node: "n2", Answer: AnswerHeld}, {Node: "n3", Answer: answer}}
+		c := Case{lock: &Lock{Library: dialect.Dlock, Confidence: dialect.Likely, Copies: copies}}
+		if !strings.Contains(c.degradedAdvice(), want) {
+			t.Errorf("%s: %s", answer, c.degradedAdvice())
+		}
+	}
+}
