@@ -72,7 +72,7 @@ func TestAListByOwnerKeepsTheHoldOfARestartedProcess(t *testing.T) {
 	})
 	e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
 	wantCode(t, e, exit.NotThere)
-	wantText(t, e, "lock:dead: released", "lock:live: not released: its holder renews it")
+	wantText(t, e, "lock:dead: released", "lock:live: not released: its holder renews it", "can go unnoticed")
 	wantText(t, s.run("release", "lock:live", "--owner", "web-3", "--yes", "--node", url), "lock:live: released")
 }
 

@@ -37,6 +37,12 @@ func RenewalWait(l *inspect.Lock, token string, at time.Time) time.Duration {
 	return max(0, min((quiet+left)/10*9, maxRenewalWait)-quiet)
 }
 
+// MayRenewLater reports whether a watchdog that renews at a third of the TTL would not be due within [RenewalWait].
+func MayRenewLater(l *inspect.Lock, token string, at time.Time) bool {
+	period := (l.Idle.Value + holderExpiry(l, token).Sub(at)) / 3
+	return CanRenew(l, token) && period > max(l.Idle.Value, maxRenewalWait)
+}
+
 // IsRenewed reports whether a later read shows that the holder's TTL was extended, and so that it is alive whatever
 // a holder command says. byAnyHolder says that the lock's holders share that TTL.
 func IsRenewed(before, later *inspect.Lock, token string) (renewed, byAnyHolder bool) {
@@ -64,17 +70,19 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 	}
 	h, wait := w.holds[l.ID.Key], min(RenewalWait(l, token, at), OwnerRenewalWait)
 	_, byAnyHolder := IsRenewed(l, l, token)
+	// Such a hold needs no wait, but may end during that for the others.
+	expiresSoon := CanRenew(l, token) && holderExpiry(l, token).Before(at.Add(maxRenewalWait+readGrace))
 	switch {
-	case wait == 0, byAnyHolder:
+	case wait == 0 && !expiresSoon, byAnyHolder:
 	case h == nil:
-		w.include(l.ID.Key, &watched{first: &inspect.Plan{Token: token}, owned: l, tokens: []string{token}, quietUntil: at.Add(wait)}, at)
+		w.include(l.ID.Key, &watched{first: &inspect.Plan{Token: token}, owned: l, tokens: []string{token}, readAt: at, quietUntil: at.Add(wait)}, at)
 	default:
 		h.tokens, h.quietUntil = append(h.tokens, token), later(h.quietUntil, at.Add(wait))
 	}
 	return Selected
 }
 
-// compareOwned notes the tokens that a read shows to be renewed. The release itself finds a token that is gone.
+// compareOwned notes the tokens that a read shows to be renewed.
 func (h *watched) compareOwned(l *inspect.Lock) Reason {
 	for _, token := range h.tokens {
 		renewed, byAnyHolder := IsRenewed(h.owned, l, token)
@@ -85,10 +93,19 @@ func (h *watched) compareOwned(l *inspect.Lock) Reason {
 	switch {
 	case len(h.renewed) == len(h.tokens):
 		return Renewed
-	case l.State == inspect.Expired:
+	case l.State == inspect.Expired, h.hasPassedToOthers(l):
 		return Ended
 	}
 	return Selected
+}
+
+// hasPassedToOthers reports whether a complete read shows only new tokens. A lock with waiters is never seen free.
+func (h *watched) hasPassedToOthers(l *inspect.Lock) bool {
+	isComplete := len(l.Owners) > 0 && l.Votes.Unreachable == 0 && !l.MoreOwners()
+	return isComplete && !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool {
+		_, wasThere := OwnerWith(h.owned, o.Token)
+		return wasThere
+	})
 }
 
 // EvidenceOf is [Watch.Evidence] for one of a lock's tokens. A name can have both a dead and a running hold of a shared lock.

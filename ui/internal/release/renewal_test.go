@@ -70,6 +70,8 @@ func TestAListByOwnerLeavesOutRenewedHolds(t *testing.T) {
 		"renewed":                  {fresh(), extended(), Renewed},
 		"extended by a new reader": {fresh(), with(extended(), shared), Selected},
 		"released":                 {fresh(), stored{key: "a"}.read(end), Ended},
+		"acquired by a waiter":     {fresh(), stored{"a", "web-4", inAnHour, 0}.read(end), Ended},
+		"perhaps on a silent node": {fresh(), with(stored{"a", "web-4", inAnHour, 0}.read(end), func(l *inspect.Lock) { l.Votes.Unreachable = 1 }), Selected},
 	} {
 		var w Watch
 		got := w.AddOwned(c.first, "web-3", nil, start)
@@ -106,5 +108,32 @@ func TestOnlyTheRenewedPermitOfAnOwnerIsLeftOut(t *testing.T) {
 	_, hasOther := w.EvidenceOf("a", "other")
 	if dead.LeftOut != Selected || running.LeftOut != Renewed || hasOther {
 		t.Errorf("%+v, %+v, %v", dead, running, hasOther)
+	}
+}
+
+func TestAnIdleHoldMayExpireWhileOthersAreWatched(t *testing.T) {
+	var w Watch
+	w.AddOwned(stored{"a", "web-3", start.Add(5 * time.Second), time.Hour}.read(start), "web-3", nil, start)
+	if !w.Done() || reasonOf(&w, "a") != Selected {
+		t.Fatalf("on its own it is watched until %v", w.End())
+	}
+	end := start.Add(maxRenewalWait)
+	w.Read([]*inspect.Lock{stored{key: "a"}.read(end)}, end)
+	if reasonOf(&w, "a") != Ended {
+		t.Errorf("reason %d", reasonOf(&w, "a"))
+	}
+}
+
+func TestMayRenewLater(t *testing.T) {
+	for lock, want := range map[stored]bool{
+		{"short TTL", unique, start.Add(time.Minute), 0}:            false,
+		{"long TTL", unique, start.Add(3 * time.Minute), 0}:         true,
+		{"not due", unique, start.Add(time.Hour), 10 * time.Minute}: true,
+		{"renewal missed", unique, start.Add(time.Hour), time.Hour}: false,
+		{"no TTL", unique, time.Time{}, 0}:                          false,
+	} {
+		if MayRenewLater(lock.read(start), unique, start) != want {
+			t.Errorf("%s: want %v", lock.key, want)
+		}
 	}
 }
