@@ -68,6 +68,26 @@ func TestAGuardThatIsLostOnOneNodeStopsTheReleaseOnAll(t *testing.T) {
 	})
 }
 
+func TestAGuardOfAListCountsTheFreeConnectionsOfTheFullestNode(t *testing.T) {
+	t.Parallel()
+	const maxClients = 60
+	f, i := hand(t, lab.Process, 3)
+	if err := f.clients[1].Do(t.Context(), "config", "set", "maxclients", maxClients).Err(); err != nil {
+		t.Fatal(err)
+	}
+	var keys []string
+	for n := range 2 * MaxGuarded {
+		keys = append(keys, "lock:"+strings.Repeat("a", n))
+	}
+	isReported := strings.Contains(f.clients[1].Info(t.Context(), "clients").Val(), "maxclients:")
+	labtest.Eventually(t, "the count", func() bool { // a request that times out leaves its node out
+		ctx, end := context.WithCancel(t.Context())
+		defer end()
+		free := i.Guard(ctx, keys...).FreeConnections
+		return free.Known == isReported && (free.Value > 0) == isReported && free.Value < maxClients-MaxGuarded
+	})
+}
+
 func TestAReleaseEndsTheAgeInAWatch(t *testing.T) {
 	t.Parallel()
 	f, i := hand(t, lab.Process, 1)

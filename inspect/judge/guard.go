@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"dlock/inspect/evidence"
 )
 
 // Neither value nor expiry can tell two holds of SETNX key 1 apart. A server that watches the key can.
@@ -14,6 +16,9 @@ type Guard struct {
 	States map[NodeKey]WatchState
 	// Requested has the keys that were to be watched. One may lack a state on a node that was found only later.
 	Requested map[string]bool
+	// FreeConnections is how many more clients the fullest server could accept after the guard had begun. It is read
+	// only if keys share connections.
+	FreeConnections evidence.Maybe[int]
 
 	first  *Guard // the one that this guard is derived from, or nil
 	round  int

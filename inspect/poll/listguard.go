@@ -90,10 +90,31 @@ func watchList(ctx context.Context, layout *store.Layout, keys []string, connect
 	}
 	var opening sync.WaitGroup
 	for n, server := range layout.Servers {
-		opening.Go(func() { openWatches(ctx, requests[n], enterState(g, &l.mu, server.Describe().Name)) })
+		opening.Go(func() {
+			openWatches(ctx, requests[n], enterState(g, &l.mu, server.Describe().Name))
+			l.noteFreeConnections(ctx, server, g)
+		})
 	}
 	opening.Wait()
 	return l
+}
+
+// noteFreeConnections asks only a server that has accepted a watch, since any other may be down.
+func (l *watchedList) noteFreeConnections(ctx context.Context, server store.Server, g *judge.Guard) {
+	counter, canCount := server.(store.ConnectionCounter)
+	name := server.Describe().Name
+	l.mu.Lock()
+	_, isWatching := l.addrs[name]
+	l.mu.Unlock()
+	if !canCount || !isWatching {
+		return
+	}
+	free := counter.FreeConnections(ctx)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if free.Known && (!g.FreeConnections.Known || free.Value < g.FreeConnections.Value) {
+		g.FreeConnections = free
+	}
 }
 
 func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.Server, keys []string) error {

@@ -3,6 +3,7 @@ package redis
 import (
 	"context"
 	"errors"
+	"strconv"
 	"sync/atomic"
 
 	"github.com/redis/go-redis/v9"
@@ -37,6 +38,20 @@ func (p *probe) MaxWatches() int {
 		return 0
 	}
 	return p.node.MaxWatches()
+}
+
+func (p *probe) FreeConnections(ctx context.Context) (free evidence.Maybe[int]) {
+	if p.broken != nil {
+		return free
+	}
+	info := redis.NewInfoCmd(ctx, "info", "clients")
+	_ = p.node.Client().Process(ctx, info) // a failure leaves no fields
+	limit, _ := strconv.Atoi(info.Item("Clients", "maxclients"))
+	connected, err := strconv.Atoi(info.Item("Clients", "connected_clients"))
+	if err != nil || limit <= 0 {
+		return free
+	}
+	return evidence.Known(max(0, limit-connected))
 }
 
 // listWatch is a connection that has sent WATCH for several keys.

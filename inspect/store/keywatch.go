@@ -30,6 +30,11 @@ type ListWatcher interface {
 	WatchList(ctx context.Context, keys []string) (ListWatch, error)
 }
 
+// ConnectionCounter is a server that can tell how many more clients it accepts.
+type ConnectionCounter interface {
+	FreeConnections(context.Context) evidence.Maybe[int]
+}
+
 // ListWatch shows that one of its keys was written, but not which.
 type ListWatch interface {
 	// Check covers the time since the watch began or was last checked. Its error is [ErrWritten] or [ErrWatchLost].

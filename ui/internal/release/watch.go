@@ -31,6 +31,8 @@ type Watch struct {
 	lastRestart time.Time
 	// abandoned counts the connections of guards that have lost one node. They stay open on the others.
 	abandoned float64
+	// available is how many connections the fullest server would have free without the watch.
+	available inspect.Maybe[int]
 }
 
 type watched struct {

@@ -14,6 +14,8 @@ import (
 const (
 	// maxConnections bounds those that the guards of a watch keep open to each server.
 	maxConnections = 8 * inspect.MaxGuarded
+	// safetyConnections may be open on any server for holds that would else be released without a guard.
+	safetyConnections = 3 * inspect.MaxGuarded
 	// maxRestarts is enough to halve the largest batch down to one key.
 	maxRestarts = 12
 )
@@ -25,6 +27,7 @@ type guarding struct {
 	guard      *inspect.Guard // nil until one has begun, and after it has seen a write or was lost
 	// batch is how many keys shared a connection of its last guard, and maxBatch how many may in the next; 0 for any number.
 	batch, maxBatch int
+	sharing         int // how many keys share its own connection, fewer than batch for the last
 	restarts        int
 	// ifUnguarded is its reason if it gets no further guard.
 	ifUnguarded Reason
@@ -54,9 +57,10 @@ func (w *Watch) KeysToGuard() []string {
 // GuardBegan takes the guard of those keys, which had begun at a time. It is nil if the store has none.
 func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 	keys := w.KeysToGuard()
-	for _, key := range keys {
+	batch := (len(keys) + inspect.MaxGuarded - 1) / inspect.MaxGuarded
+	for n, key := range keys {
 		h := w.holds[key]
-		h.guard, h.batch = g, (len(keys)+inspect.MaxGuarded-1)/inspect.MaxGuarded
+		h.guard, h.batch, h.sharing = g, batch, min(batch, len(keys)-n/batch*batch)
 		if h.needsGuard {
 			h.since = at
 		}
@@ -70,6 +74,9 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 		default:
 			h.stopGuarding(Unguarded)
 		}
+	}
+	if g != nil && g.FreeConnections.Known {
+		w.available = inspect.Known(g.FreeConnections.Value + w.connections())
 	}
 	w.limitConnections()
 }
@@ -88,7 +95,7 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 		}
 		h.guard = nil
 		if change == inspect.ChangeUnknown {
-			w.abandoned += 1 / float64(h.batch)
+			w.abandoned += 1 / float64(h.sharing)
 		}
 		switch {
 		case h.reason != Selected:
@@ -134,18 +141,30 @@ func (w *Watch) connections() int {
 	open := w.abandoned
 	for _, h := range w.holds {
 		if h.guard != nil {
-			open += 1 / float64(h.batch)
+			open += 1 / float64(h.sharing)
 		}
 	}
 	return int(math.Round(open))
 }
 
+// connectionLimit leaves half of a server's free connections to the application, since a watch can last for hours.
+func (w *Watch) connectionLimit() int {
+	if !w.available.Known {
+		return maxConnections
+	}
+	return min(maxConnections, max(inspect.MaxGuarded, w.available.Value/2))
+}
+
 // limitConnections gives up the holds that wait to start again, if the next guard would take too many connections.
 func (w *Watch) limitConnections() {
-	if w.connections()+min(len(w.KeysToGuard()), inspect.MaxGuarded) <= maxConnections {
+	needed := w.connections() + min(len(w.KeysToGuard()), inspect.MaxGuarded)
+	if needed <= w.connectionLimit() {
 		return
 	}
 	for _, key := range w.keysOf((*watched).awaitsGuard) {
-		w.holds[key].stopGuarding(w.holds[key].ifUnguarded)
+		h := w.holds[key]
+		if h.ifUnguarded != Selected || needed > safetyConnections {
+			h.stopGuarding(h.ifUnguarded)
+		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // watchAmongBusy watches constant values, of which the busy ones are written every so many seconds. It returns
-// the finished watch, and the most connections that were open.
-func watchAmongBusy(keys []string, busy map[string]int) (w *Watch, peak int) {
+// the finished watch, and the most connections that were open. free is how many the server has left, or 0 if it does not tell.
+func watchAmongBusy(keys []string, busy map[string]int, free int) (w *Watch, peak int) {
 	type connection struct {
 		guard *inspect.Guard
 		keys  []string
@@ -54,6 +54,7 @@ func watchAmongBusy(keys []string, busy map[string]int) (w *Watch, peak int) {
 			for batch := range slices.Chunk(next, (len(next)+inspect.MaxGuarded-1)/inspect.MaxGuarded) {
 				open = append(open, connection{g, batch})
 			}
+			g.FreeConnections = inspect.Maybe[int]{Value: free - len(open), Known: free > 0}
 			guards, peak = append(guards, g), max(peak, len(open))
 			w.GuardBegan(g, now)
 		}
@@ -62,7 +63,10 @@ func watchAmongBusy(keys []string, busy map[string]int) (w *Watch, peak int) {
 }
 
 func TestBusyLocksDoNotKeepTheirNeighbours(t *testing.T) {
-	for _, c := range []struct{ locks, busy, passes int }{{220, 20, 2}, {40, 30, 1}, {400, 80, 4}} {
+	for _, c := range []struct{ locks, busy, passes, free, limit int }{
+		{220, 20, 2, 0, maxConnections}, {40, 30, 1, 0, maxConnections}, {400, 80, 4, 10_000, maxConnections},
+		{220, 20, 6, 80, 40}, {220, 20, 12, 20, inspect.MaxGuarded},
+	} {
 		for seed := range uint64(3) {
 			r, busy := rand.New(rand.NewPCG(seed, 1)), make(map[string]int)
 			var keys []string
@@ -74,8 +78,8 @@ func TestBusyLocksDoNotKeepTheirNeighbours(t *testing.T) {
 			}
 			proven := 0
 			for range c.passes {
-				w, peak := watchAmongBusy(keys, busy)
-				if peak > maxConnections || slices.ContainsFunc(w.Keys(), func(key string) bool { return busy[key] > 0 }) {
+				w, peak := watchAmongBusy(keys, busy, c.free)
+				if peak > c.limit || slices.ContainsFunc(w.Keys(), func(key string) bool { return busy[key] > 0 }) {
 					t.Fatalf("%+v: %d connections have selected %q", c, peak, w.Keys())
 				}
 				proven += len(w.Keys())
@@ -122,5 +126,19 @@ func TestConstantValuesAreGuardedApartFromUniqueTokens(t *testing.T) {
 			t.Fatalf("%q instead of %s", w.KeysToGuard(), want)
 		}
 		w.GuardBegan(guardOf(judge.Watching, want), start)
+	}
+}
+
+func TestUniqueTokensGetTheirGuardOnAFullServer(t *testing.T) {
+	w := Watch{Conditions: byAge}
+	for n := range inspect.MaxGuarded {
+		w.Add(stored{key: fmt.Sprint(n), token: constant}.read(start), nil, start, false, true)
+	}
+	w.Add(stored{key: "a", token: unique}.read(start), nil, start, false, true)
+	g := guardOf(judge.Watching, w.KeysToGuard()...)
+	g.FreeConnections = inspect.Known(2)
+	w.GuardBegan(g, start)
+	if !slices.Equal(w.KeysToGuard(), []string{"a"}) {
+		t.Errorf("the next guard is for %q", w.KeysToGuard())
 	}
 }
