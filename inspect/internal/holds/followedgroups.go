@@ -3,6 +3,8 @@ package holds
 import (
 	"maps"
 	"slices"
+	"strings"
+	"unicode"
 
 	"dlock/inspect/dialect"
 )
@@ -17,7 +19,7 @@ type followedGroups struct {
 // Follow has searches list the keys of this key's group. usesTTL says that a client has acquired the key with a TTL, and released it.
 func Follow(l *Log, key string, usesTTL bool) {
 	const maxFollowed = 256
-	pattern := dialect.GroupOf(key)
+	pattern := siblingPattern(key)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var before map[string]bool
@@ -45,6 +47,19 @@ func (l *Log) Followed(key string) (followed, usesTTL bool) {
 	if f == nil || !f.prefixes.Match(key) {
 		return false, false
 	}
-	usesTTL, followed = f.usesTTL[dialect.GroupOf(key)]
+	usesTTL, followed = f.usesTTL[siblingPattern(key)]
 	return followed, usesTTL
+}
+
+// siblingPattern is the pattern of a key's group, except that an ID between two fixed words includes its letters. So
+// sync:eu1:running and sync:us2:running are siblings, while app:job1 and app:user1 are not.
+func siblingPattern(key string) string {
+	pattern := dialect.GroupOf(key)
+	before, after, _ := strings.Cut(pattern, "*")
+	prefix, suffix := strings.TrimRightFunc(before, unicode.IsLetter), strings.TrimLeftFunc(after, unicode.IsLetter)
+	hasLetters := prefix != before || suffix != after
+	if hasLetters && strings.ContainsFunc(prefix, unicode.IsLetter) && strings.ContainsFunc(suffix, unicode.IsLetter) {
+		return prefix + "*" + suffix
+	}
+	return pattern
 }
