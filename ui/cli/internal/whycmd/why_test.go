@@ -18,6 +18,7 @@ import (
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 	"dlock/ui/internal/lanes"
+	"dlock/ui/internal/lockrows"
 	"dlock/ui/internal/who"
 	"dlock/ui/text"
 )
@@ -96,6 +97,12 @@ var scenes = []struct {
 	{name: "one problem", stage: func(s *diagnosistest.Scene) { s.Add("lock:invoices", abandoned) }, code: exit.Trouble},
 	{name: "six problems", stage: addSixProblems, code: exit.Trouble},
 	{name: "a problem and suspects", stage: func(s *diagnosistest.Scene) { s.Add("lock:mail", stuck); addSuspects(s) }, code: exit.Trouble},
+	{
+		name: "a problem and rows", stage: func(s *diagnosistest.Scene) { s.Add("lock:mail", stuck) }, code: exit.Trouble,
+		run: diagnosis.Run{Rows: diagnosis.LockRows{Result: &lockrows.Result{Tables: []lockrows.Table{
+			{Key: "app/jobs", Held: 2, Rows: []lockrows.Row{{Key: "app/jobs/1"}, {Key: "app/jobs/2"}}},
+		}}}},
+	},
 	{
 		name: "a chain", run: diagnosis.Run{Keys: []string{"lock:order"}}, code: exit.Trouble,
 		stage: func(s *diagnosistest.Scene) {
