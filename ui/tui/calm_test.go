@@ -98,3 +98,19 @@ func TestThePanelSaysThatNoClientCanGetALockWhileNodesAreDown(t *testing.T) {
 	s.mustShow("cannot be acquired by any client")
 	s.mustNotShow("locking still works")
 }
+
+func TestTheBlockingLocksOfALeakShareOneRow(t *testing.T) {
+	t.Parallel()
+	snap := shop(1000, 0)
+	var blocking inspect.Lock
+	for _, l := range onCall("blocking").Locks {
+		if l.Status().Name == inspect.StatusBlocking {
+			blocking = *l
+		}
+	}
+	for _, l := range snap.Locks[1:8] {
+		l.Flags, l.Findings, l.Waiters = blocking.Flags, blocking.Findings, blocking.Waiters
+	}
+	snap.Locks[8].Findings = []inspect.Finding{{ID: "leak", Severity: inspect.Medium}}
+	foldedScreen(t, 120, 36, Config{}, snap).mustShow(" 7 locks")
+}

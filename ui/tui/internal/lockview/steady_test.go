@@ -189,3 +189,14 @@ func TestKeysAreWholeIfAllFit(t *testing.T) {
 		tuitest.LineWith(t, tableLines(v, show(v, snapshotAt(0, heldLock("lock:p"), heldLock(other)), 80, 24)), want)
 	}
 }
+
+func TestAFreeRowCountsFromTheLastTracedHold(t *testing.T) {
+	l := endedLock("lock:a", 0)
+	l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{{Start: after(24), End: after(25)}}}
+	sc := tuitest.ContextOf(new(snapshotAt(27, l)), 80, 24)
+	sc.Now = after(27)
+	_, cell := ttlCell(sc, l)
+	if cell != "2s" {
+		t.Error(cell)
+	}
+}
