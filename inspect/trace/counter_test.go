@@ -11,7 +11,7 @@ func TestCommandsAreCountedByHost(t *testing.T) {
 	r.CountCommands(0, "lock:k")
 	sample(t, r, 1, "0 1 PEXPIRE k 25000; 10 1:2 PEXPIRE k 25000; 20 2 EVALSHA r 1 k $A | get k; 30 2 DEL other k; 31 2 DEL other;"+
 		"40 3 PTTL k; 41 3 OBJECT IDLETIME k; 42 3 GET k; 50 4 GET k; 60 5 SET other k; 70 5 PUBLISH k 1")
-	const want = "[{{10.0.0.1 PEXPIRE false} 2} {{10.0.0.2 DEL false} 1} {{10.0.0.2 GET true} 1} {{10.0.0.4 GET false} 1}]"
+	const want = "[{{10.0.0.1 PEXPIRE false} 2 } {{10.0.0.2 DEL false} 1 } {{10.0.0.2 GET true} 1 } {{10.0.0.4 GET false} 1 }]"
 	got := fmt.Sprint(r.Commands())
 	if got != want {
 		t.Error(got)
