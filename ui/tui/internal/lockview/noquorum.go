@@ -2,6 +2,7 @@ package lockview
 
 import (
 	"slices"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/text"
@@ -29,4 +30,24 @@ func mayStillHold(sc *screen.Context, l *inspect.Lock, o *inspect.Owner) bool {
 	end, _ := l.LeaseEnd()
 	left, expires := end.Remaining(sc.Now)
 	return len(o.Votes) > 0 || !l.IsFormerHolder(o) && (!expires || left > 0)
+}
+
+// hasLapsed reports whether a lock without a quorum is past its last known expiry, on no reachable node, and not wanted.
+// It stays unknown, since its holder may reach nodes that dlock cannot, but it needs no row beside that of its group.
+func hasLapsed(l *inspect.Lock, now time.Time) bool {
+	if !lacksQuorum(l) || l.Votes.Agree > 0 || l.Demand().Any() {
+		return false
+	}
+	end, _ := l.LeaseEnd()
+	left, expires := end.Remaining(now)
+	return expires && left <= 0
+}
+
+// withoutEmptyGroups drops the empty row of each group that has another one. Without a quorum, no lock is healthy.
+func withoutEmptyGroups(rows []int, groups []*GroupRow, more map[likeness]*GroupRow) []int {
+	empty := make(map[*GroupRow]bool)
+	for k := range more {
+		empty[k.group.row] = k.group.row.held+k.group.row.possible == 0
+	}
+	return slices.DeleteFunc(rows, func(row int) bool { return row < 0 && empty[groups[-1-row]] })
 }

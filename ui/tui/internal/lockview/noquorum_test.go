@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,5 +78,28 @@ func TestAGroupsLaneHasNoHoldsWithoutAQuorum(t *testing.T) {
 	lane := string(picture.Rows[0].Line.Text())
 	if !strings.Contains(lane, "no quorum") || strings.Contains(lane, "╍") {
 		t.Error(lane)
+	}
+}
+
+func TestWithoutAQuorumAGroupHasOneRowForItsExpiredHolds(t *testing.T) {
+	unknown := func(key string, ttl time.Duration) *inspect.Lock {
+		l := tuitest.LockOf(key, "--uuu", inspect.Unknown, ttl)
+		l.Expiry = inspect.Expiry{At: tuitest.Now.Add(ttl)}
+		return &l
+	}
+	wanted := unknown("order:1002", -time.Second)
+	wanted.Waiters = inspect.Known(1)
+	v := new(View)
+	orderAt(v, 0, groupOfLocks("order", 30)...)
+	snap := snapshotAt(1, unknown("leader", -time.Second), unknown("order:1000", -time.Second), unknown("order:1001", time.Minute), wanted)
+	snap.Target = tuitest.Fresh(2).Target
+	v.SetRows(v.Arrangement(snap, false).Arrange())
+	var names []string
+	for _, r := range v.rowsBetween(0, len(v.Rows)) {
+		names = append(names, string(r.name("")))
+	}
+	slices.Sort(names)
+	if !slices.Equal(names, []string{"leader", "order:*", "order:1001", "order:1002"}) {
+		t.Error(names)
 	}
 }
