@@ -125,3 +125,14 @@ func TestTheAgeOfAHoldLeavesOutItsFailedAttempts(t *testing.T) {
 		t.Errorf("held for %v", s.now.Sub(l.HeldSince))
 	}
 }
+
+func TestAnAttemptDoesNotHideTheLastHolder(t *testing.T) {
+	s, a, b := newStage(t, 5, Rules{}), has("aaaa", time.Hour), has("bbbb", time.Hour)
+	s.step(nil, a, a, a, a)
+	for i, remaining := range [][]says{{free, free}, {free, b}, {free, free}, {b, b}} {
+		l, _ := s.step(append(all(3, nil), remaining...)...)
+		if l.MayBeAttempt(&Owner{Token: "aaaa"}) || !l.MayBeAttempt(&Owner{Token: "bbbb"}) {
+			t.Errorf("step %d confuses the holder and the attempt", i)
+		}
+	}
+}

@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/ui/internal/wording"
 )
 
 // Without a quorum, the remaining nodes store attempts beside the holds that may still be running.
 
-// WithLastHolder returns the lock with only the owner that the nodes' last replies give a quorum, if an attempt on the
+// WithLastHolder returns the lock with only the owner that was last seen with a quorum, if an attempt on the
 // remaining nodes has taken that owner's place.
 func WithLastHolder(l *inspect.Lock) *inspect.Lock {
 	if l.Votes.Unreachable == l.Votes.Of || l.Shared || !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return l.MayBeAttempt(&o) }) {
@@ -18,7 +19,7 @@ func WithLastHolder(l *inspect.Lock) *inspect.Lock {
 	candidates := slices.Clone(l.Owners)
 	for _, c := range l.Copies {
 		if c.HasToken {
-			candidates = append(candidates, inspect.Owner{Token: c.Token, Name: nameInHistory(l, c.Token)})
+			candidates = append(candidates, inspect.Owner{Token: c.Token, Name: nameInHistory(l, c.Token), Expiry: lastExpiry(l, c.Token)})
 		}
 	}
 	i := slices.IndexFunc(candidates, func(o inspect.Owner) bool { return !l.MayBeAttempt(&o) && !l.IsFormerHolder(&o) })
@@ -28,6 +29,15 @@ func WithLastHolder(l *inspect.Lock) *inspect.Lock {
 	held := *l
 	held.Owners, held.Expiry = candidates[i:i+1], candidates[i].Expiry
 	return &held
+}
+
+func lastExpiry(l *inspect.Lock, token string) (end inspect.Expiry) {
+	for _, c := range l.Copies {
+		if c.Stores(token) {
+			end = evidence.Later(end, c.Expiry)
+		}
+	}
+	return end
 }
 
 func nameInHistory(l *inspect.Lock, token string) string {
