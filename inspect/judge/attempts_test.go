@@ -1,10 +1,13 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
 )
 
@@ -133,6 +136,39 @@ func TestAnAttemptDoesNotHideTheLastHolder(t *testing.T) {
 		l, _ := s.step(append(all(3, nil), remaining...)...)
 		if l.MayBeAttempt(&Owner{Token: "aaaa"}) || !l.MayBeAttempt(&Owner{Token: "bbbb"}) {
 			t.Errorf("step %d confuses the holder and the attempt", i)
+		}
+	}
+}
+
+func TestATokenWrittenInAQuarantineIsAnAttempt(t *testing.T) {
+	own, plain := has("5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa/1772600767000000/web-3:4711", time.Hour), has("aaaa", time.Hour)
+	for name, tt := range map[string]struct {
+		before      [][]says
+		quarantined []string
+		token       says
+		want        bool
+	}{
+		"a new token":              {[][]says{{plain, free, free}}, []string{"n2", "n3"}, own, true},
+		"a quorum can vote":        {[][]says{{plain, free, free}}, []string{"n3"}, own, false},
+		"another library":          {[][]says{{own, free, free}}, []string{"n2", "n3"}, plain, false},
+		"a token from before":      {[][]says{{own, free, free}}, []string{"n2", "n3"}, own, false},
+		"a holder writes it again": {[][]says{all(3, own), {plain, free, free}}, []string{"n2", "n3"}, own, false},
+	} {
+		s := newStage(t, 3, Rules{})
+		for _, answers := range tt.before {
+			s.step(answers...)
+		}
+		s.step(tt.before[len(tt.before)-1][0], nil, nil)
+		s.track.NoteQuarantine(&Snapshot{At: s.now.Add(-time.Second / 2), Target: Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes}})
+		s.step(tt.token, nil, nil)
+		s.step(tt.token, free, free)
+		s.track.NoteQuarantine(&Snapshot{
+			At: s.now, Target: Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes},
+			Findings: []NodeFinding{{Finding{ID: evidence.FindingQuarantine}, tt.quarantined}},
+		})
+		l, _ := s.step(tt.token, free, free)
+		if l.MayBeAttempt(&l.Owners[0]) != tt.want || strings.Contains(fmt.Sprint(l.Findings), "Wait for the quarantine") != tt.want {
+			t.Errorf("%s: attempt %v, findings %v", name, l.MayBeAttempt(&l.Owners[0]), l.Findings)
 		}
 	}
 }

@@ -193,6 +193,9 @@ func (c *Case) leftoverAdvice() string {
 }
 
 func (c *Case) partialAdvice() string {
+	if c.lock.attemptedInQuarantine {
+		return "Wait for the quarantine to end."
+	}
 	check := "Check whether the holder is still running. "
 	if c.lossExplainsMinority() {
 		check = "" // the finding about the loss says what to do
@@ -261,6 +264,9 @@ func (c *Case) partialText() string {
 	text := fmt.Sprintf("The %s exists on %s; quorum is %d.", what, outOf(names, l.Votes.Of), l.Votes.Need)
 	if c.lossExplainsMinority() {
 		return text
+	}
+	if l.attemptedInQuarantine {
+		return text + " A client wrote it while too few nodes could vote, and is probably waiting."
 	}
 	return text + " An acquire or release did not finish, or a holder lost its quorum and may still be running."
 }

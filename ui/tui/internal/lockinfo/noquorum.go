@@ -13,7 +13,8 @@ import (
 // WithLastHolder returns the lock with only the owner that was last seen with a quorum, if an attempt on the
 // remaining nodes has taken that owner's place.
 func WithLastHolder(l *inspect.Lock) *inspect.Lock {
-	if l.Votes.Unreachable == l.Votes.Of || l.Shared || !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return l.MayBeAttempt(&o) }) {
+	inOutage := l.LacksQuorum() && l.Votes.Unreachable < l.Votes.Of
+	if !inOutage || l.Shared || !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return l.MayBeAttempt(&o) }) {
 		return l
 	}
 	candidates := slices.Clone(l.Owners)
