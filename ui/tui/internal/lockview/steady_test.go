@@ -200,3 +200,78 @@ func TestAFreeRowCountsFromTheLastTracedHold(t *testing.T) {
 		t.Error(cell)
 	}
 }
+
+func TestANewRowIsAddedBelowTheOthers(t *testing.T) {
+	possible := heldLock("a")
+	possible.Flags = []inspect.Flag{inspect.Perhaps}
+	for name, c := range map[string]struct {
+		first, others []*inspect.Lock
+		added         string
+	}{
+		"of a listed group":    {others: []*inspect.Lock{heldLock("job:73"), heldLock("z")}, added: "job:433"},
+		"of an unfolded group": {others: groupOfLocks("job", 9), added: "job:1"},
+		"a possible lock":      {first: []*inspect.Lock{possible}, others: []*inspect.Lock{heldLock("z")}, added: "a"},
+	} {
+		v := new(View)
+		want := orderAt(new(View), 0, c.others...) + " " + c.added
+		orderAt(v, 0, slices.Concat(c.first, c.others)...)
+		for second := 1; second < 3; second++ {
+			got := orderAt(v, second, append(slices.Clip(c.others), heldLock(c.added))...)
+			if got != want {
+				t.Errorf("%s: %s, want %s", name, got, want)
+			}
+		}
+	}
+}
+
+func releasedBy(key, holder string) *inspect.Lock {
+	l := endedLock(key, 0)
+	l.Owners = []inspect.Owner{{Name: holder, Token: tuitest.PlainToken}}
+	return l
+}
+
+func TestABusyLockKeepsItsRowAndNamesItsLastTracedHolder(t *testing.T) {
+	v, l := new(View), releasedBy("lock:a", "")
+	l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{{Addr: "10.0.0.7:5000", Start: after(298), End: after(299)}}}
+	tuitest.LineWith(t, tableLines(v, show(v, snapshotAt(300, l), 120, 36)), "last: 10.0.0.7")
+}
+
+func TestALongNameIsStillMarkedAsTheLastHolder(t *testing.T) {
+	for w := 60; w <= 120; w += 10 {
+		v, l := new(View), releasedBy("job-lock:default:expireReservations", "billing-7d9c6b5f4-93crg")
+		tuitest.LineWith(t, tableLines(v, show(v, snapshotAt(1, l), w, 24)), "last: b")
+	}
+}
+
+func TestFreeRowsKeepNeitherWaitersNorTheBarBesideACutName(t *testing.T) {
+	for key, fits := range map[string]bool{"lock:a": true, "job-lock:default:monthlyStatements:europe:west": false} {
+		v, locks := new(View), []*inspect.Lock{heldLock(key), endedLock("lock:b", 0), endedLock("lock:c", 0)}
+		for _, l := range locks {
+			l.Waiters = inspect.Known(0)
+		}
+		table := strings.Join(tableLines(v, show(v, snapshotAt(1, locks...), 80, 24)), "\n")
+		if strings.Contains(table, "WAITERS") != fits || strings.Contains(table, "━") != fits {
+			t.Errorf("\n%s", table)
+		}
+	}
+}
+
+func TestAColumnDoesNotComeAndGoWithHalfOfTheLocks(t *testing.T) {
+	v := new(View)
+	for step, c := range []struct {
+		held   int
+		hasBar bool
+	}{{2, true}, {1, false}, {2, false}, {3, true}, {2, true}} {
+		var locks []*inspect.Lock
+		for i, key := range []string{"job-lock:default:monthlyStatements:europe:west", "lock:b", "lock:c", "lock:d"} {
+			locks = append(locks, endedLock(key, 0))
+			if i < c.held {
+				locks[i] = heldLock(key)
+			}
+		}
+		table := strings.Join(tableLines(v, show(v, snapshotAt(20*step, locks...), 80, 24)), "\n")
+		if strings.Contains(table, "━") != c.hasBar {
+			t.Errorf("step %d:\n%s", step, table)
+		}
+	}
+}
