@@ -12,6 +12,13 @@ type earlierTrace struct {
 	Hold  // with only the attempts that this trace has counted
 }
 
+func (r *Record) earlierTraces() []earlierTrace {
+	if r.earlier == nil {
+		return nil
+	}
+	return *r.earlier
+}
+
 // moveTo lets another trace continue the record, and reports whether it does. A node on which the hold has ended may
 // only have lost its copy.
 func (r *Record) moveTo(t *Trace, next *Hold) bool {
@@ -20,17 +27,17 @@ func (r *Record) moveTo(t *Trace, next *Hold) bool {
 		return false
 	}
 	last := earlierTrace{r.trace, *r.traced}
-	for _, e := range r.earlier {
+	for _, e := range r.earlierTraces() {
 		last.Refused.Count -= e.Refused.Count
 	}
 	// A trace that returns still has its own count.
-	r.earlier = append(slices.DeleteFunc(r.earlier, func(e earlierTrace) bool { return e.trace == t }), last)
+	r.earlier = new(append(slices.DeleteFunc(r.earlierTraces(), func(e earlierTrace) bool { return e.trace == t }), last))
 	return true
 }
 
 // addEarlier completes an observation with those of other nodes.
 func (r *Record) addEarlier(h *Hold) {
-	for _, e := range slices.Backward(r.earlier) {
+	for _, e := range slices.Backward(r.earlierTraces()) {
 		if e.Start.Before(h.Start) {
 			h.Start, h.StartSeen, h.New = e.Start, e.StartSeen, e.New
 		}
