@@ -76,6 +76,22 @@ func TestAListByOwnerKeepsTheHoldOfARestartedProcess(t *testing.T) {
 	wantText(t, s.run("release", "lock:live", "--owner", "web-3", "--yes", "--node", url), "lock:live: released")
 }
 
+func TestAListByOwnerShowsTheCurrentTTLOfARenewedHold(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	server := s.database(0)
+	server.Set(t.Context(), "lock:dead", "web-3:"+uniqueToken, time.Hour)
+	server.Set(t.Context(), "lock:live", "web-3:"+uniqueToken, time.Hour)
+	var reads atomic.Int64
+	url := beforeRequests(t, strings.TrimPrefix(s.urls[0], "redis://"), func(request []byte) {
+		if bytes.Contains(bytes.ToLower(request), []byte("pttl\r\n$9\r\nlock:live")) {
+			server.Expire(t.Context(), "lock:live", time.Duration(reads.Add(1))*time.Hour+30*time.Minute)
+		}
+	})
+	e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
+	wantText(t, e, "its holder renews it", fmt.Sprintf(" %dh", reads.Load()))
+}
+
 func TestClosedConnectionsDoNotStopTheReleaseOfUniqueTokens(t *testing.T) {
 	t.Parallel()
 	for _, locks := range []int{1, 3, 40} {
