@@ -48,7 +48,7 @@ func TestGetSaysWhoseTurnItIs(t *testing.T) {
 				t.Errorf("%s: %q, %q", key, e.out, e.err)
 			}
 		}
-		if e := s.run("get", "redisson_lock_queue:{pay}"); !strings.Contains(e.out, "dlock get on") {
+		if e := s.run("get", "redisson_lock_queue:{pay}"); !strings.Contains(e.out, "dlock why on") {
 			t.Errorf("the queue does not lead to its lock: %s", e.out)
 		}
 		if kind != lab.Embedded {
