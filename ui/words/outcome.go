@@ -187,7 +187,7 @@ func (v Voice) stateAfter(r *Release) text.Safe {
 	case r.Outcome == inspect.OutCameBack && !r.Freed:
 		// A failover does not show if INFO is denied, or if a proxy keeps the connection open.
 		return "Its holder has written it again, unless a failover undid the release. If the holder is running, stop it before you try again."
-	case r.Plan.Raw() != nil && !r.Freed && deleted > len(r.Nodes)/2 && (r.Plan.Raw().Length > 1 || r.Plan.Type == "stream"):
+	case r.keptRestOfKey():
 		return "The rest of the key was kept."
 	case r.Plan.Raw() != nil && r.Freed && deleted+r.Count(inspect.OutAlreadyGone) < len(r.Nodes):
 		return "The key is gone from a quorum of the nodes."
@@ -223,6 +223,13 @@ func (v Voice) stateAfter(r *Release) text.Safe {
 		return "It is not free yet: too many nodes may still have the key."
 	}
 	return "It is not free yet: too many nodes still have the key."
+}
+
+// keptRestOfKey reports whether a quorum removed one entry of an unrecognised key that outlasts that entry.
+func (r *Release) keptRestOfKey() bool {
+	raw := r.Plan.Raw()
+	outlastsEntry := raw != nil && (raw.Length > 1 || r.Plan.Type == "stream")
+	return outlastsEntry && !r.Freed && r.Count(inspect.OutReleased) > len(r.Nodes)/2
 }
 
 // mayHold reports whether a token had a quorum when the lock was read, or may have had one with the nodes that did not reply.
