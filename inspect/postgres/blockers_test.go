@@ -42,10 +42,9 @@ func (d *database) only(in *inspect.Inspector, prefix string) inspect.Lock {
 	return *found[0]
 }
 
-// The database is the test's own, since CREATE INDEX CONCURRENTLY waits for all transactions in it.
 func TestQueuesAndTheirRootBlockers(t *testing.T) {
 	server := onServer(t)
-	own := server.in(server.name, "")
+	own := server.in(server.name+"own", "")
 
 	t.Run("behind a migration", func(t *testing.T) {
 		d := own.sub(t)
@@ -206,8 +205,7 @@ func TestBlockersFollowTheQueue(t *testing.T) {
 }
 
 func TestTheHolderThatBlocksTheFirstWaiterComesFirst(t *testing.T) {
-	server := onServer(t)
-	d := server.in(server.name, "")
+	d := onServer(t)
 	d.exec(d.admin, "create table t (id int)")
 	d.client("reader", "begin; select from t")
 	writer := d.client("writer", "begin; insert into t values (1)")

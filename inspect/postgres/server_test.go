@@ -21,7 +21,7 @@ import (
 	"dlock/inspect/store"
 )
 
-// database is the tests' server. Others may use it meanwhile, so each test has numbers and names of its own.
+// database is a test's own, so that tests that run in parallel may use the same lock numbers. Roles are shared by the whole server.
 type database struct {
 	*testing.T
 	url   *url.URL
@@ -41,7 +41,7 @@ func onServer(t *testing.T) *database {
 	t.Parallel()
 	d := &database{T: t, url: u, name: "t" + strings.ToLower(rand.Text()[:10])}
 	d.admin = d.client("admin", "select 1")
-	return d
+	return d.in(d.name, "")
 }
 
 func (d *database) exec(c *pgx.Conn, sql string) {
