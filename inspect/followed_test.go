@@ -50,3 +50,29 @@ func TestALeftoverInAFollowedGroupIsAProblemOnlyWithoutAFreeQuorum(t *testing.T)
 	}
 	w.untilLock("harmless again", key, isHarmless)
 }
+
+func TestAKeyThatOutlastsItsNamedSiblingsIsListedBeforeTheNextScan(t *testing.T) {
+	t.Parallel()
+	const prefix, token = "shop_cache_:push-", "tfi2Qx7LmR0adWsk"
+	log := new(HoldLog)
+	f := newField(t, lab.Process, 1, Config{Discover: true, Holds: log, ScanBudget: 1e-7, Data: []string{"*-declared"}})
+	for _, name := range []string{"initech", "secret", "declared", "acme-result"} {
+		f.set(prefix+name, token, 45*time.Minute, 1)
+	}
+	f.set(prefix+"enabled", "1", 45*time.Minute, 1)
+	f.set(prefix+"daily", token, 2*time.Hour, 1)
+	w := f.watch()
+	w.until("a scan", func(s Snapshot) bool { return s.Scan.Passes > 0 })
+	now := time.Now()
+	for _, name := range []string{"acme", "globex"} {
+		log.NewTrace().Observe(prefix+name, nil, holds.Hold{
+			Start: now.Add(-time.Second), End: now, StartSeen: true, New: true, TTL: time.Hour, Ending: holds.Released, Connection: holds.ReleasedOnSame,
+		}, now)
+	}
+	s := w.until("a lock", func(s Snapshot) bool { return len(s.Locks) > 0 })
+	l := lock(t, s, prefix+"initech")
+	a := s.Assess(&l)
+	if len(s.Locks) != 1 || l.Sure() || !a.OutlastsSimilar || a.Status.Problem() {
+		t.Errorf("%d locks; %+v", len(s.Locks), a)
+	}
+}

@@ -399,3 +399,29 @@ func TestHealthyWorkIsNoSuspect(t *testing.T) {
 		}
 	}
 }
+
+func TestOneShortHoldTellsAHungHolderFromALeader(t *testing.T) {
+	const s = time.Second
+	type all = []change
+	ended := func(held time.Duration, endings Endings) change {
+		return func(sc *scene) { usually(held, 30*s)(sc); sc.group.Endings = endings }
+	}
+	once, wanted, watched := ended(2*s, Endings{Released: 1}), refused(3, 4*s, 30*s), heldAtLeast(14*s)
+	for name, c := range map[string]struct {
+		changes all
+		want    Conclusion
+	}{
+		"one short hold":      {all{once, wanted, watched}, SeemsSuspect},
+		"no release":          {all{ended(0, Endings{}), wanted, watched}, SeemsLeader},
+		"no waiter":           {all{once, watched}, SeemsLeader},
+		"just found":          {all{once, wanted, heldAtLeast(5 * s)}, SeemsLeader},
+		"known to be young":   {all{once, wanted, acquired(30 * s)}, SeemsLeader},
+		"an earlier leader":   {all{ended(time.Minute, Endings{Released: 1}), wanted, heldAtLeast(5 * time.Minute)}, SeemsLeader},
+		"another one expired": {all{ended(2*s, Endings{Released: 1, Expired: 1}), wanted, watched}, SeemsLeader},
+	} {
+		_, a := assessed(append(c.changes, ttlOf(25*s, 30*s), renewedAgo(5*s, 10*s))...)
+		if a.Conclusion != c.want || a.Status.Problem() {
+			t.Errorf("%s: %+v", name, a)
+		}
+	}
+}
