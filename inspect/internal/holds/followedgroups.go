@@ -51,14 +51,15 @@ func (l *Log) Followed(key string) (followed, usesTTL bool) {
 	return followed, usesTTL
 }
 
-// siblingPattern is the pattern of a key's group, except that an ID between two fixed words includes its letters. So
-// sync:eu1:running and sync:us2:running are siblings, while app:job1 and app:user1 are not.
+// siblingPattern is the pattern of a key's group, except that an ID between two fixed words includes up to two letters. So
+// sync:eu1:running and sync:us2:running are siblings, while app:job1:owner and app:doc1:owner are not.
 func siblingPattern(key string) string {
 	pattern := dialect.GroupOf(key)
 	before, after, _ := strings.Cut(pattern, "*")
 	prefix, suffix := strings.TrimRightFunc(before, unicode.IsLetter), strings.TrimLeftFunc(after, unicode.IsLetter)
-	hasLetters := prefix != before || suffix != after
-	if hasLetters && strings.ContainsFunc(prefix, unicode.IsLetter) && strings.ContainsFunc(suffix, unicode.IsLetter) {
+	letters := len(before) - len(prefix) + len(after) - len(suffix)
+	isCode := letters == 1 || letters == 2
+	if isCode && strings.ContainsFunc(prefix, unicode.IsLetter) && strings.ContainsFunc(suffix, unicode.IsLetter) {
 		return prefix + "*" + suffix
 	}
 	return pattern

@@ -13,6 +13,7 @@ func TestTheSiblingsOfAFollowedKey(t *testing.T) {
 		{"job1:running", "job2:running", true},
 		{"sync:eu1:running", "sync:eu1:done", false},
 		{"app:job1", "app:user1", false},
+		{"app:job1:owner", "app:doc1:owner", false},
 		{"job1:active", "user1:active", false},
 	} {
 		log := new(Log)
