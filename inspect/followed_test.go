@@ -53,26 +53,32 @@ func TestALeftoverInAFollowedGroupIsAProblemOnlyWithoutAFreeQuorum(t *testing.T)
 
 func TestAKeyThatOutlastsItsNamedSiblingsIsListedBeforeTheNextScan(t *testing.T) {
 	t.Parallel()
-	const prefix, token = "shop_cache_:push-", "tfi2Qx7LmR0adWsk"
+	const prefix, records, secrets, token = "shop_cache_:push-", "shop_cache_:cart-", "oauth:token:", "tfi2Qx7LmR0adWsk"
 	log := new(HoldLog)
-	f := newField(t, lab.Process, 1, Config{Discover: true, Holds: log, ScanBudget: 1e-7, Data: []string{"*-declared"}})
-	for _, name := range []string{"initech", "secret", "declared", "acme-result"} {
-		f.set(prefix+name, token, 45*time.Minute, 1)
+	f := newField(t, lab.Process, 1, Config{Discover: true, Isolated: true, Holds: log, ScanBudget: 1e-7, Data: []string{"*-declared"}})
+	for _, key := range []string{prefix + "initech", prefix + "secret", prefix + "declared", prefix + "acme-result", secrets + "stripe"} {
+		f.set(key, token, 45*time.Minute, 1)
 	}
-	f.set(prefix+"enabled", "1", 45*time.Minute, 1)
+	for _, letter := range "ghijklmnopq" {
+		f.set(records+string(letter)+"en", token, 45*time.Minute, 1)
+	}
+	f.set(prefix+"hooli", "1", 45*time.Minute, 1)
 	f.set(prefix+"daily", token, 2*time.Hour, 1)
+	f.set(prefix+"backup", token, 30*time.Minute, 1)
 	w := f.watch()
 	w.until("a scan", func(s Snapshot) bool { return s.Scan.Passes > 0 })
 	now := time.Now()
-	for _, name := range []string{"acme", "globex"} {
-		log.NewTrace().Observe(prefix+name, nil, holds.Hold{
+	for _, key := range []string{records + "ann", records + "bob", secrets + "lock", secrets + "mutex", prefix + "acme", prefix + "globex"} {
+		log.NewTrace().Observe(key, nil, holds.Hold{
 			Start: now.Add(-time.Second), End: now, StartSeen: true, New: true, TTL: time.Hour, Ending: holds.Released, Connection: holds.ReleasedOnSame,
 		}, now)
 	}
-	s := w.until("a lock", func(s Snapshot) bool { return len(s.Locks) > 0 })
-	l := lock(t, s, prefix+"initech")
-	a := s.Assess(&l)
-	if len(s.Locks) != 1 || l.Sure() || !a.OutlastsSimilar || a.Status.Problem() {
-		t.Errorf("%d locks; %+v", len(s.Locks), a)
+	s := w.until("two locks", func(s Snapshot) bool { return len(s.Locks) >= 2 })
+	for name, outlasts := range map[string]bool{"initech": true, "backup": false} {
+		l := lock(t, s, prefix+name)
+		a := s.Assess(&l)
+		if len(s.Locks) != 2 || !l.Isolated() || a.OutlastsSimilar != outlasts || a.Status.Problem() {
+			t.Errorf("%s, of %d locks: %+v", name, len(s.Locks), a)
+		}
 	}
 }

@@ -23,11 +23,13 @@ var (
 
 // MayNameJob reports whether a name suggests neither a secret nor other data, so that the key may be read to see if it is isolated.
 func (l *Libraries) MayNameJob(key string) bool {
-	name := cluesOfName(key)
+	isData := NamedLikeData(key) || cluesOfName(key).has(saysReference|saysSetting) || hasWordOf(key, dataWords) || MatchesAny(l.Data, key)
+	return !mayNameSecret(key) && !isData && legible(key)
+}
+
+func mayNameSecret(key string) bool {
 	isWebhookSecret := strings.HasSuffix(strings.ToLower(key), "webhook") // unlike webhook_retry or send_webhooks
-	isSecret := hasSecretWord(key) || isWebhookSecret || name.has(saysSecret|saysLockout)
-	isData := NamedLikeData(key) || name.has(saysReference|saysSetting) || hasWordOf(key, dataWords) || MatchesAny(l.Data, key)
-	return !isSecret && !isData && legible(key)
+	return hasSecretWord(key) || isWebhookSecret || cluesOfName(key).has(saysSecret|saysLockout)
 }
 
 func hasSecretWord(s string) bool {

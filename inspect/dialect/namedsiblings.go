@@ -22,25 +22,15 @@ func SiblingPrefix(key string) string {
 	return prefix
 }
 
-// ttlOfSiblings is 0 for a key whose last word suggests data or a secret, so that no search reads it.
-func (l *Libraries) ttlOfSiblings(key string) time.Duration {
+// TTLOfSiblings is [Libraries.SiblingTTL], but 0 for a name that suggests a secret or data, which no search may read.
+// The siblings show that a word such as cache in the prefix does not mean data. l may be nil.
+func (l *Libraries) TTLOfSiblings(key string) time.Duration {
 	if l == nil || l.SiblingTTL == nil {
 		return 0
 	}
 	ttl := l.SiblingTTL(key)
-	if ttl == 0 || MatchesAny(l.Data, key) || !l.MayNameJob(key[len(SiblingPrefix(key)):]) {
+	if ttl == 0 || MatchesAny(l.Data, key) || mayNameSecret(key) || !l.MayNameJob(key[len(SiblingPrefix(key)):]) {
 		return 0
 	}
 	return ttl
-}
-
-// OutlastsSiblings reports whether clients release a key's named siblings within seconds, while by their TTL this one was
-// already a minute old when it was first read. clues is called only for a key that has such siblings.
-func (l *Libraries) OutlastsSiblings(key string, clues func() Clues) bool {
-	ttl := l.ttlOfSiblings(key)
-	if ttl == 0 {
-		return false
-	}
-	c := clues()
-	return c.Life <= ttl-time.Minute && StoresRandomToken(c)
 }

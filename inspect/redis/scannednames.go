@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"dlock/inspect/dialect"
 )
 
 // scannedNames has some names of each family from the first pass of a search. Most groups are followed only seconds after that
@@ -26,7 +24,8 @@ func (s *scannedNames) add(name string) {
 	const maxNames, maxOfFirstWord, maxOfFamily = 20_000, 2000, 64
 	const firstWord = 2 // of nameGroups.wideGroups
 	const maxLength = 256
-	if len(s.names) >= maxNames || len(name) > maxLength || !mayHaveSiblings(name) {
+	// A name without a digit is the only one of its group.
+	if len(s.names) >= maxNames || len(name) > maxLength || !strings.ContainsAny(name, "0123456789") {
 		return
 	}
 	groups := groupsOf(name)
@@ -35,10 +34,6 @@ func (s *scannedNames) add(name string) {
 		s.counts[groups.wideGroups[firstWord]]++
 		s.names = append(s.names, name)
 	}
-}
-
-func mayHaveSiblings(name string) bool {
-	return strings.ContainsAny(name, "0123456789") || dialect.SiblingPrefix(name) != ""
 }
 
 // remember takes a name that the scan may leave out.

@@ -22,6 +22,7 @@ type siblingCounter struct {
 	counts map[namePattern]int
 	// hinted has the names with a word such as job, which the others must not crowd out.
 	hinted, others []string
+	named          namedSiblings
 }
 
 // namePattern is a name without one of its words.
@@ -69,6 +70,9 @@ func (s *siblingCounter) isCommon(p namePattern) bool {
 func (s *siblingCounter) add(name string, of *dialect.Libraries) {
 	var buffer [maxNameWords]namePattern
 	patterns, hasID := patternsOf(name, buffer[:0])
+	if len(patterns) > 0 && !hasID {
+		s.named.add(name)
+	}
 	if len(patterns) == 0 || slices.ContainsFunc(patterns, s.isCommon) {
 		return
 	}

@@ -1,0 +1,65 @@
+package redis
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/store"
+)
+
+// namedSiblings keeps the names without an ID until a trace shows that clients use their siblings as locks. Such a key is
+// isolated too, even if its prefix suggests data, as that of every Laravel lock does.
+type namedSiblings struct {
+	byPrefix map[string][]string // by [dialect.SiblingPrefix]
+	taken    int                 // names that were due, maxIsolatedReads at most
+}
+
+// maxNamedSiblings is how many keys of one prefix may exist at a time. Locks with short holds are few; more are records.
+const maxNamedSiblings = 10
+
+func (s *namedSiblings) add(name string) {
+	prefix := dialect.SiblingPrefix(name)
+	names := s.byPrefix[prefix]
+	isFull := len(names) > maxNamedSiblings || names == nil && len(s.byPrefix) >= maxRareNames
+	if prefix == "" || isFull || slices.Contains(names, name) {
+		return
+	}
+	if s.byPrefix == nil {
+		s.byPrefix = make(map[string][]string)
+	}
+	s.byPrefix[prefix] = append(names, name)
+}
+
+// takeDue removes and returns the names whose siblings are known to be locks by now.
+func (s *namedSiblings) takeDue(of *dialect.Libraries) (due []string) {
+	for prefix, names := range s.byPrefix {
+		if len(names) > maxNamedSiblings || of.SiblingTTL == nil || of.SiblingTTL(names[0]) == 0 {
+			continue
+		}
+		delete(s.byPrefix, prefix)
+		due = append(due, slices.DeleteFunc(names, func(name string) bool { return of.TTLOfSiblings(name) == 0 })...)
+	}
+	slices.Sort(due)
+	due = due[:min(len(due), maxIsolatedReads-s.taken)]
+	s.taken += len(due)
+	return due
+}
+
+// findNamedSiblings adds to found the keys that store a random token, and by the TTL of their siblings have done so for a minute.
+func (p *probe) findNamedSiblings(ctx context.Context, c *cost, s *scanState, found []string) ([]string, error) {
+	due := s.named.takeDue(&p.of.libraries)
+	if len(due) == 0 {
+		return found, nil
+	}
+	due, err := p.worthReading(ctx, c, s, due)
+	if err != nil {
+		return found, err
+	}
+	isolated, err := p.readIsolated(ctx, c, s, due, func(a *store.Question) bool {
+		isOld := !a.Sample.Never && a.Sample.Life <= p.of.libraries.TTLOfSiblings(a.Key)-time.Minute
+		return isOld && a.Sample.StoresRandomToken(a.Key)
+	})
+	return append(found, isolated...), err
+}
