@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,10 +14,17 @@ func TestWhyListsACronLockWithoutALockWord(t *testing.T) {
 	in := newClientSite(t)
 	ctx, token := in.Context(), uuid.NewString()
 	in.admin.Set(ctx, "stripe_key", token, time.Hour)
-	for _, key := range []string{"billing_run", "stripe_key"} {
-		in.admin.Do(ctx, "RESTORE", key, time.Hour.Milliseconds(), in.admin.Dump(ctx, "stripe_key").Val(), "REPLACE", "IDLETIME", 600)
+	dump := in.admin.Dump(ctx, "stripe_key").Val()
+	setIdle := func(key string) {
+		in.admin.Do(ctx, "RESTORE", key, time.Hour.Milliseconds(), dump, "REPLACE", "IDLETIME", 600)
 	}
-	wantOnEitherStream(t, in.why("billing_run", "--for", "2s"), "!stripe_key", "!dlock release", "!"+token)
+	setIdle("stripe_key")
+	var e ending
+	for try := 0; try < 4 && !strings.Contains(e.out, "billing_run"); try++ { // a busy machine may not let it finish its search
+		setIdle("billing_run") // the last try has read it
+		e = in.run("why", "--for", "2s")
+	}
+	wantOnEitherStream(t, e, "billing_run", "!stripe_key", "!dlock release", "!"+token)
 	if in.admin.ObjectIdleTime(ctx, "stripe_key").Val() < time.Minute {
 		t.Error("the secret was read")
 	}

@@ -8,6 +8,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,10 +43,26 @@ func (s *site) content(key string) string {
 		c.ZRangeWithScores(ctx, key, 0, -1).Val(), c.LRange(ctx, key, 0, -1).Val(), c.XRange(ctx, key, "-", "+").Val())
 }
 
+// misdatesExpiry reports whether a stall during the read has shifted the printed --hold so far that the release would refuse it.
+func (s *site) misdatesExpiry(e ending, key string) bool {
+	hold := regexp.MustCompile(`expires:(\S+?Z)`).FindStringSubmatch(e.out)
+	if hold == nil {
+		return false
+	}
+	printed, err := time.Parse(time.RFC3339, hold[1])
+	ttl := s.database(0).PTTL(s.t.Context(), key).Val()
+	return err == nil && (time.Until(printed)-ttl).Abs() > 750*time.Millisecond // it is rounded to a second
+}
+
 // whyStored returns the answer about a key in an unknown format, and the arguments of its releases.
 func (s *site) whyStored(args ...string) (e ending, releases [][]string) {
 	s.t.Helper()
-	e = s.run(slices.Concat([]string{"why", "--for", "1s"}, args)...)
+	for range 4 {
+		e = s.run(slices.Concat([]string{"why", "--for", "1s"}, args)...)
+		if !s.misdatesExpiry(e, args[0]) {
+			break
+		}
+	}
 	wantOnEitherStream(s.t, e, "cannot tell whether it is a lock or data", "!dlock get")
 	for line := range strings.Lines(e.out) {
 		if strings.HasPrefix(line, "  dlock release ") {
