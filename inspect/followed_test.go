@@ -67,11 +67,8 @@ func TestAKeyThatOutlastsItsNamedSiblingsIsListedBeforeTheNextScan(t *testing.T)
 	f.set(prefix+"backup", token, 30*time.Minute, 1)
 	w := f.watch()
 	w.until("a scan", func(s Snapshot) bool { return s.Scan.Passes > 0 })
-	now := time.Now()
 	for _, key := range []string{records + "ann", records + "bob", secrets + "lock", secrets + "mutex", prefix + "acme", prefix + "globex"} {
-		log.NewTrace().Observe(key, nil, holds.Hold{
-			Start: now.Add(-time.Second), End: now, StartSeen: true, New: true, TTL: time.Hour, Ending: holds.Released, Connection: holds.ReleasedOnSame,
-		}, now)
+		holds.NoteSibling(log, key, time.Second, time.Hour)
 	}
 	s := w.until("two locks", func(s Snapshot) bool { return len(s.Locks) >= 2 })
 	for name, outlasts := range map[string]bool{"initech": true, "backup": false} {

@@ -299,3 +299,18 @@ func TestOneReleaseHasTheGroupFollowed(t *testing.T) {
 		}
 	}
 }
+
+func TestLocksThatAreNamedLikeACacheHaveSiblingsWithoutContention(t *testing.T) {
+	const acquire = "100 2 SET K-acme $A EX 3600 NX; 200 3 SET K-globex $B EX 3600 NX;"
+	for release, want := range map[string]time.Duration{
+		"800 2 EVALSHA r 1 K-acme $A | get K-acme | del K-acme; 900 3 EVALSHA r 1 K-globex $B | get K-globex | del K-globex": time.Hour,
+		"800 2 DEL K-acme; 900 3 DEL K-globex": 0,
+	} {
+		log := new(holds.Log)
+		sample(t, New(Config{Holds: log}), 1, strings.ReplaceAll(acquire+release, " K", " shop_cache_:push"))
+		got := log.SiblingTTL("shop_cache_:push-initech")
+		if got != want {
+			t.Errorf("%s: %v", release, got)
+		}
+	}
+}

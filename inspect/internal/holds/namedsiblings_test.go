@@ -27,15 +27,10 @@ func TestNamedSiblingsNeedShortHoldsWithOneTTL(t *testing.T) {
 		"they soon expire":  {"app:push-", []release{{"acme", time.Second, time.Minute}, {"globex", time.Second, time.Minute}}, 0},
 		"fields of records": {"order:42:", []release{acme, globex}, 0},
 	} {
-		log, now := new(Log), time.Now()
-		trace := log.NewTrace()
+		log := new(Log)
 		for _, r := range c.releases {
-			now = now.Add(time.Minute)
-			trace.Observe(c.prefix+r.word, nil, Hold{
-				Start: now.Add(-r.held), End: now, StartSeen: true, New: true, TTL: r.ttl, Ending: Released, Connection: ReleasedOnSame,
-			}, now)
+			NoteSibling(log, c.prefix+r.word, r.held, r.ttl)
 		}
-		log.Groups(now)
 		got := log.SiblingTTL(c.prefix + "initech")
 		if got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)

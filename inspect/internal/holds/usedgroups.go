@@ -3,7 +3,6 @@ package holds
 import (
 	"slices"
 	"strings"
-	"time"
 )
 
 // Prefix is the start that the keys of a group share.
@@ -41,12 +40,10 @@ type usedGroups struct {
 	of       Groups // from which they were picked
 	groups   Groups
 	prefixes PrefixSet
-	// siblingTTLs is the result of [siblingTTLs] for all groups.
-	siblingTTLs map[string]time.Duration
 }
 
 func newUsedGroups(all Groups) *usedGroups {
-	u := &usedGroups{of: all, siblingTTLs: siblingTTLs(all)}
+	u := &usedGroups{of: all}
 	var patterns []string
 	for _, g := range all {
 		if g.UsedAsLock {
