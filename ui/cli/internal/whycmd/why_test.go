@@ -95,6 +95,10 @@ var scenes = []struct {
 	{name: "suspects", stage: addSuspects},
 	{name: "a suspect", stage: addSuspects, run: diagnosis.Run{Keys: []string{"stock:aisle:10"}}},
 	{name: "one problem", stage: func(s *diagnosistest.Scene) { s.Add("lock:invoices", abandoned) }, code: exit.Trouble},
+	{
+		name: "a named lock with a node down", stage: func(s *diagnosistest.Scene) { s.Add("lock:invoices", abandoned) }, code: exit.Trouble,
+		run: diagnosis.Run{Keys: []string{"lock:invoices"}, NodeTrouble: true},
+	},
 	{name: "six problems", stage: addSixProblems, code: exit.Trouble},
 	{name: "a problem and suspects", stage: func(s *diagnosistest.Scene) { s.Add("lock:mail", stuck); addSuspects(s) }, code: exit.Trouble},
 	{
