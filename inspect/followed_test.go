@@ -63,6 +63,7 @@ func TestAKeyThatOutlastsItsNamedSiblingsIsListedBeforeTheNextScan(t *testing.T)
 		f.set(records+string(letter)+"en", token, 45*time.Minute, 1)
 	}
 	f.set(prefix+"hooli", "1", 45*time.Minute, 1)
+	f.exec(1, "SET", prefix+"forever", token)
 	f.set(prefix+"daily", token, 2*time.Hour, 1)
 	f.set(prefix+"backup", token, 30*time.Minute, 1)
 	w := f.watch()

@@ -420,7 +420,7 @@ func TestOneShortHoldTellsAHungHolderFromALeader(t *testing.T) {
 		"another one expired": {all{ended(2*s, Endings{Released: 1, Expired: 1}), wanted, watched}, SeemsLeader},
 	} {
 		_, a := assessed(append(c.changes, ttlOf(25*s, 30*s), renewedAgo(5*s, 10*s))...)
-		if a.Conclusion != c.want || a.Status.Problem() {
+		if a.Conclusion != c.want || a.OutlastsSimilar != (c.want == SeemsSuspect) || a.Status.Problem() {
 			t.Errorf("%s: %+v", name, a)
 		}
 	}

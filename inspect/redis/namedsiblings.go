@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/store"
 )
 
 // namedSiblings keeps the names without an ID until a trace shows that clients use their siblings as locks. Such a key is
@@ -53,13 +52,10 @@ func (p *probe) findNamedSiblings(ctx context.Context, c *cost, s *scanState, fo
 	if len(due) == 0 {
 		return found, nil
 	}
-	due, err := p.worthReading(ctx, c, s, due)
+	due, err := p.worthReading(ctx, c, s, due, func(name string) time.Duration { return p.of.libraries.TTLOfSiblings(name) - time.Minute })
 	if err != nil {
 		return found, err
 	}
-	isolated, err := p.readIsolated(ctx, c, s, due, func(a *store.Question) bool {
-		isOld := !a.Sample.Never && a.Sample.Life <= p.of.libraries.TTLOfSiblings(a.Key)-time.Minute
-		return isOld && a.Sample.StoresRandomToken(a.Key)
-	})
+	isolated, err := p.readIsolated(ctx, c, s, due)
 	return append(found, isolated...), err
 }
