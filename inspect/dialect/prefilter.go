@@ -90,7 +90,8 @@ type stringFormat struct {
 }
 
 // stringFormats are in the order of [dialects].
-var stringFormats = func() (formats []stringFormat) {
+var stringFormats = func() []stringFormat {
+	formats := make([]stringFormat, 0, len(dialects))
 	for _, d := range dialects {
 		f := prefilters[d]
 		if _, byNameOnly := d.(shared); !f.never && !byNameOnly {
