@@ -14,9 +14,9 @@ type slowOnce struct {
 // Do runs f unless an earlier call has, and returns when that one run has ended.
 func (o *slowOnce) Do(f func()) {
 	o.mu.Lock()
-	first := !o.started
+	first, running := !o.started, o.started && !o.done
 	o.started = true
-	if !first && !o.done && o.finished == nil {
+	if running && o.finished == nil {
 		o.finished = make(chan struct{})
 	}
 	finished := o.finished
@@ -24,7 +24,7 @@ func (o *slowOnce) Do(f func()) {
 	if first {
 		defer o.finish()
 		f()
-	} else if finished != nil {
+	} else if running {
 		<-finished
 	}
 }
