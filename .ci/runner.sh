@@ -65,6 +65,12 @@ require_all_ran_except() {
   [ -z "${!background[*]}" ] || fail "run_all does not await ${!background[*]}"
 }
 
+# keep_output COMMAND... runs tests, and keeps their output for repeat_failures.
+keep_output() { "$@" 2>&1 | tee -a "$work/test-output"; }
+
+# The goroutine dump after a timeout has thousands of lines, and the test's name comes before them.
+repeat_failures() { grep -saE -m 8 -A 5 '^(--- FAIL|panic:|fatal error:)' "$work/test-output" | cut -c1-300; }
+
 clean_up() {
   local pid job
   set +e
@@ -75,6 +81,7 @@ clean_up() {
   # A step of theirs may have failed too.
   for job in "${!background[@]}"; do cat "$work/$job.log"; done
   stop_postgres
+  repeat_failures
   printf '\n== %s in all\n' "$(clock $SECONDS)"
   cat "$work/times"
   rm -rf "$work"
