@@ -44,6 +44,7 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 			b.Sample, b.Parts = judge.SumParts(keys, samples)
 		}
 	}
+	discountLate(voters, out)
 	return out
 }
 
@@ -83,16 +84,19 @@ func (in *inspection) awaitsFirstReplies(k *knownKey, ballots judge.Ballots) boo
 		if b.Answers && !b.Sampled {
 			return true
 		}
-		starting = starting || b.Node.State == judge.NodePending && voters[n].busy
+		starting = starting || b.Node.State == judge.NodePending && voters[n].busy || voters[n].late && !b.Answers
 	}
 	return starting && ballots.State(in.inspector.quorum) != judge.Held
 }
 
-// awaitsSample reports whether a node's first sample of a key is still to come.
+// awaitsSample reports whether a node's first sample of a key, or a late node's current one, is still to come.
 func (t *table) awaitsSample(key string, ballots judge.Ballots) bool {
 	_, voters := t.voters(key)
 	for n, b := range ballots {
 		if !b.Sampled && (b.Answers || voters[n].busy) {
+			return true
+		}
+		if voters[n].late && !b.Answers {
 			return true
 		}
 	}

@@ -31,6 +31,9 @@ type member struct {
 	unlisten       context.CancelFunc
 	backlog        backlog // only [watchScheduler] reads it
 
+	late    bool          // a Watch has stopped waiting for its job
+	jobTime time.Duration // how long its slowest recent job took
+
 	// Of a shard: when the last two scans began that were followed by a slot check, and when the feed did.
 	checked, previous, feedBegan time.Time
 	unchecked                    bool // the last slot check failed

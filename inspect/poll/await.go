@@ -1,0 +1,127 @@
+package poll
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+)
+
+const (
+	// timeoutGrace is added to a server's timeout when a Watch waits for it, so that both a reply and a timeout are
+	// reported in the poll that caused them.
+	timeoutGrace = 50 * time.Millisecond
+	// minLateAfter is above a TCP retransmission or a fork.
+	minLateAfter = 500 * time.Millisecond
+)
+
+// awaitReplies receives replies until no member is busy or ctx ends. A Watch waits for at most the longest timeout,
+// and less for a minority that is far slower than usual. Those members are then late: their jobs go on, and only a
+// timeout makes them down.
+func (in *inspection) awaitReplies(ctx context.Context) {
+	began := in.inspector.now()
+	var deadline, late <-chan time.Time
+	if in.purpose == forWatch {
+		deadline = time.After(max(in.inspector.currentInterval()/4, in.longestTimeout()) + timeoutGrace)
+	}
+	for slices.ContainsFunc(in.members, in.awaits) {
+		if in.purpose == forWatch && late == nil && in.hasEnoughReplies() {
+			late = time.After(in.lateAfter(in.inspector.now().Sub(began)))
+		}
+		select {
+		case r := <-in.replies:
+			in.applyReply(ctx, r)
+		case <-late:
+			in.markLate()
+		case <-deadline:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// awaits leaves out the members of a Watch that are down or late, since they would slow every poll.
+func (in *inspection) awaits(m *member) bool {
+	if in.purpose != forWatch {
+		return m.busy
+	}
+	return m.busy && m.failures == 0 && !m.late
+}
+
+func (in *inspection) longestTimeout() (longest time.Duration) {
+	for _, m := range in.members {
+		if in.awaits(m) {
+			longest = max(longest, m.server.Describe().Timeout)
+		}
+	}
+	return longest
+}
+
+// hasEnoughReplies reports whether locks can be classified without the busy members: by a quorum, or on any shard.
+func (in *inspection) hasEnoughReplies() bool {
+	replied := 0
+	for _, m := range in.members {
+		if !m.busy && m.answers() {
+			replied++
+		}
+	}
+	return replied >= max(1, in.inspector.quorum)
+}
+
+// lateAfter is how much longer to wait once enough members have replied. It allows for a link that is slow for all,
+// for a member that is always slow, and for a user who has raised the timeout.
+func (in *inspection) lateAfter(othersTook time.Duration) time.Duration {
+	wait := max(minLateAfter, othersTook, in.longestTimeout()/4)
+	for _, m := range in.members {
+		if in.awaits(m) {
+			wait = max(wait, m.jobTime*3/2-othersTook)
+		}
+	}
+	return wait
+}
+
+func (in *inspection) markLate() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, m := range in.members {
+		if in.awaits(m) {
+			m.late = true
+		}
+	}
+}
+
+func (m *member) noteReply(now time.Time, err error) {
+	m.late = false
+	if err == nil {
+		m.jobTime = max(now.Sub(m.launched), m.jobTime-m.jobTime/16)
+	}
+}
+
+// discountLate makes a late voter count as unreachable for a key unless another voter confirms its sample. Otherwise
+// each lock that has changed since its last reply would seem to have left a key there.
+func discountLate(voters []*member, ballots judge.Ballots) {
+	if len(voters) == 1 {
+		return
+	}
+	for n, m := range voters {
+		if m.late && !isConfirmed(ballots[n], voters, ballots) {
+			ballots[n].Answers = false
+		}
+	}
+}
+
+func isConfirmed(old *judge.Ballot, voters []*member, ballots judge.Ballots) bool {
+	if !old.Sampled {
+		return false
+	}
+	for n, b := range ballots {
+		isCurrent := !voters[n].late && b.Answers && b.Sampled
+		if isCurrent && evidence.SameValue(old.Sample, b.Sample) {
+			return true
+		}
+	}
+	return false
+}
