@@ -17,9 +17,6 @@ const (
 	defaultCommandTimeout = 15 * time.Second
 	// defaultPasswordTTL is well below the 15 minutes of a token of AWS.
 	defaultPasswordTTL = 5 * time.Minute
-	// farTimeout is the default of --timeout with --via: the way is long, and each timeout
-	// costs a login.
-	farTimeout = 2 * time.Second
 )
 
 // Runner runs the commands of these settings.
@@ -45,9 +42,6 @@ func (s *Settings) resolveVia() (err error) {
 	}
 	if s.Tunnel, err = reach.NewTunnel(s.Via, s.Runner()); err != nil {
 		return fmt.Errorf("%s: %w", s.From("via"), err)
-	}
-	if s.From("timeout").Kind == FromDefault {
-		s.Timeout = farTimeout
 	}
 	return s.trusted(s.From("via"))
 }

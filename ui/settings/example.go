@@ -71,7 +71,7 @@ read_only = true
 # mute = ["lock:cron:*"]
 
 # Polling, audit log and display.
-# timeout = "300ms"
+# timeout = "2s"
 # interval = "1s"
 # scan_budget = "2%"
 # stuck_after = "10m"

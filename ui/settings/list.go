@@ -72,7 +72,7 @@ func (s *Settings) List() Listing {
 			from, numbers := s.databases()
 			addFrom("db", from, false, numbers...)
 		case "timeout":
-			add("timeout", false, option.ShortDuration(s.roundTripTimeout()))
+			add("timeout", false, option.ShortDuration(s.Timeout))
 		case "match":
 			add("match", false, s.Globs()...)
 		case "mute":

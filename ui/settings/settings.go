@@ -111,8 +111,8 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 	f.StringVar(&s.key, "key", "", "private key `file` for --cert")
 	f.StringVar(&s.sni, "sni", "", "server `name` to expect in TLS certificates, if not the hostname")
 	f.BoolVar(&s.Insecure, "insecure", false, "skip TLS certificate verification")
-	f.Var(option.Duration(&s.Timeout, node.DefaultTimeout, time.Millisecond),
-		"timeout", "timeout per round trip to a node; 2s with --via or a store other than Redis, and in why with one node")
+	f.Var(option.Duration(&s.Timeout, defaultTimeout, time.Millisecond),
+		"timeout", "timeout per round trip to a node; when locking, 300ms if most nodes reply that fast")
 	f.Var(option.Duration(&s.Look.Interval, inspect.DefaultInterval, inspect.MinInterval), "interval",
 		"refresh interval; 400ms in watch, who and why")
 	f.Var(option.Share(&s.Look.ScanBudget, inspect.DefaultScanBudget), "scan-budget",

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
@@ -82,7 +81,7 @@ func (s *Settings) OpenStore(readOnly bool) (access.Server, error) {
 }
 
 func (s *Settings) storeOptions(readOnly bool) (o access.Options, err error) {
-	o = access.Options{Timeout: s.roundTripTimeout(), User: s.User, ReadOnly: readOnly || s.ReadOnly}
+	o = access.Options{Timeout: s.Timeout, User: s.User, ReadOnly: readOnly || s.ReadOnly}
 	o.DialTimeout = 2 * o.Timeout // a login takes several round trips
 	if o.TLS, err = s.tlsConfig(); o.TLS == nil && s.TLS {
 		o.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
@@ -98,17 +97,6 @@ func (s *Settings) storeOptions(readOnly bool) (o access.Options, err error) {
 		o.Dial, o.DialTimeout = s.Tunnel.Dial, o.DialTimeout+s.commandTimeout
 	}
 	return o, err
-}
-
-// storeTimeout is the default of --timeout for a store that lists all its locks in one answer.
-const storeTimeout = 2 * time.Second
-
-// roundTripTimeout is --timeout, or its default for the store in use.
-func (s *Settings) roundTripTimeout() time.Duration {
-	if s.Store() != dialect.Redis && s.From("timeout").Kind == FromDefault {
-		return storeTimeout
-	}
-	return s.Timeout
 }
 
 // Where a password stands in a store's URL. A user without a password is usual there.

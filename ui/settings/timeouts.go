@@ -3,10 +3,11 @@ package settings
 import (
 	"time"
 
-	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
-	"dlock/ui/option"
 )
+
+// defaultTimeout allows for a tunnel, a slow link and a server in trouble, none of which is an outage.
+const defaultTimeout = 2 * time.Second
 
 // ConnectTimeout bounds connecting to Redis. The name lookup, TCP and TLS each take round trips.
 func (s *Settings) ConnectTimeout() time.Duration {
@@ -22,19 +23,17 @@ func (s *Settings) FirstReplyTimeout() time.Duration {
 	return s.Timeout + s.ConnectTimeout()
 }
 
-// AllowSlowServer raises the default timeout for a single node. A diagnosis is most needed while a server is slow, and
-// there are no other nodes whose polls it would delay.
-func (s *Settings) AllowSlowServer() {
-	if len(s.Nodes) <= 1 && s.From("timeout").Kind == FromDefault {
-		s.Timeout = max(s.Timeout, farTimeout)
-	}
-}
-
-// TimeoutOption is the option that other commands need for a server whose poll has taken so long, if any.
-func (s *Settings) TimeoutOption(slowestPoll time.Duration) []string {
-	isRaised := s.From("timeout").Kind == FromDefault && s.Timeout > node.DefaultTimeout && s.Tunnel == nil
-	if !isRaised || slowestPoll < node.DefaultTimeout || s.Store() != dialect.Redis {
+// ForNearbyLock returns the settings with which a locking command first tries its nodes. Time spent on a hung node
+// counts against the lock's validity, so their timeout is shorter than an inspection's. It returns nil if the user has
+// set the timeout, or with --via, where each timeout costs a login.
+func (s *Settings) ForNearbyLock() *Settings {
+	if s.From("timeout").Kind != FromDefault || s.Tunnel != nil {
 		return nil
 	}
-	return []string{"--timeout", option.ShortDuration(s.Timeout)}
+	nearby := *s
+	nearby.Timeout = node.DefaultTimeout
+	return &nearby
 }
+
+// TimeoutOption is empty, since all inspections have the same default.
+func (s *Settings) TimeoutOption(time.Duration) []string { return nil }

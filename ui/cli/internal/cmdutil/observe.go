@@ -21,7 +21,6 @@ func (f *Factory) OpenObserved() (*Connection, error) {
 	if f.Settings.From("interval").Kind == settings.FromDefault {
 		f.Settings.Look.Interval = pollInterval
 	}
-	f.Settings.AllowSlowServer()
 	return f.Open(true)
 }
 

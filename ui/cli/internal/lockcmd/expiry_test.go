@@ -44,10 +44,10 @@ func TestALockOnTheDefaultAddressIsReported(t *testing.T) {
 		f := cmdutil.NewFactory(nil, strings.NewReader(""), io.Discard, &stderr)
 		flags := pflag.NewFlagSet("dlock", pflag.ContinueOnError)
 		f.Settings.Register(flags, f.Env, draw.Themes())
-		if err := errors.Join(flags.Parse(strings.Fields(named)), f.Settings.Resolve(false)); err != nil {
+		if err := errors.Join(flags.Parse(strings.Fields(named+" --timeout=10s")), f.Settings.Resolve(false)); err != nil {
 			t.Fatal(err)
 		}
-		f.Settings.Nodes, f.Settings.Timeout = urls, 10*time.Second
+		f.Settings.Nodes = urls
 		self, err := os.Executable()
 		if err != nil {
 			t.Fatal(err)

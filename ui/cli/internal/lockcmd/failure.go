@@ -56,6 +56,7 @@ func (l *Locker) why(resource string, err error) failure {
 	case errors.As(err, &kept):
 		f := l.nodeFailure(kept.Nodes, exit.NoQuorum, outcomeNotReleased)
 		f.sentence = fmt.Sprintf("the lock on %s could not be released: %s", text.Argument(resource), l.reasons(kept.Nodes)) + l.aclHint(kept)
+		f.sentence += l.timeoutHint(kept)
 		return f
 	case errors.As(err, &few):
 		f := l.nodeFailure(few.Nodes, exit.NoQuorum, outcomeNoQuorum)
@@ -84,6 +85,7 @@ func (l *Locker) why(resource string, err error) failure {
 			f.sentence = fmt.Sprintf("no quorum for %s: need %d of %d nodes, %d %s; %s",
 				text.Argument(resource), few.Need, few.Of, few.Answered(), what, l.reasons(few.Nodes))
 		}
+		f.sentence += l.timeoutHint(few)
 		return f
 	case errors.As(err, &taken):
 		return l.notAcquired(resource, taken)
@@ -103,6 +105,17 @@ func (l *Locker) aclHint(err error) string {
 		return ""
 	}
 	return "; " + l.ACLCommand + " prints the required permissions"
+}
+
+// timeoutHint ends the message of an error in which a node has timed out, and is "" for any other.
+func (l *Locker) timeoutHint(err error) string {
+	switch {
+	case !FailedWith(err, node.TimedOut):
+		return ""
+	case l.limitedByTTL:
+		return "; if the link or the server is only slow, raise --ttl, since a node must reply within half of it"
+	}
+	return "; if the link or the server is only slow, raise --timeout"
 }
 
 func (l *Locker) onCluster() bool { return len(l.nodes) == 1 && l.nodes[0].Topology() == node.Cluster }

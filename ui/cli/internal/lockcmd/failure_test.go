@@ -62,6 +62,8 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 		"split votes":         {&lockcore.NotAcquiredError{Votes: 1}, 3, "not-acquired", "held by several clients at once"},
 		"interrupted too":     {errors.Join(&lockcore.NotAcquiredError{Holder: token, Owner: "a:1"}, context.Canceled), 3, "not-acquired", "held by a:1"},
 		"two down":            {few(down, slow), 5, "no-quorum", "need 2 of 3 nodes, 1 replied; n1 (h1:1) connection refused; n2 (h2:2) timed out"},
+		"all slow":            {few(slow, slow, slow), 6, "no-node", "only slow, raise --timeout"},
+		"slow release":        {&lockcore.NotReleasedError{Nodes: at(slow, slow)}, 5, "not-released", "raise --timeout"},
 		"all down":            {few(down, down, slow), 6, "no-node", "no node reachable: n1 (h1:1)"},
 		"all forbid":          {few(noperm, noperm, noperm), 7, "refused", `n1 (h1:1), n2 (h2:2), n3 (h3:3) NOPERM no [hidden]\x1b[2J`},
 		"a shard forbids":     {few(shard, shard, shard), 7, "refused", `n3 (h9:9\x07) NOPERM no [hidden]`},

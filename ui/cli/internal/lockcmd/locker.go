@@ -65,6 +65,9 @@ type Locker struct {
 	prefix     string
 	repeated   []string // the options that a suggested command needs
 	ACLCommand string
+	timeout    time.Duration // of a round trip
+	// limitedByTTL says that half the TTL ends the wait for a node before the timeout does.
+	limitedByTTL bool
 }
 
 // OpenLocker connects the lock core to the configured nodes. Close the result.
@@ -75,7 +78,12 @@ func OpenLocker(f *cmdutil.Factory, l Lease) (*Locker, error) {
 	if err := requireRedis(f); err != nil {
 		return nil, err
 	}
-	nodes, err := f.Settings.Open(false)
+	return openForLink(f, l)
+}
+
+// openWith takes the timeouts from s, which otherwise equals the settings of f.
+func openWith(f *cmdutil.Factory, s *settings.Settings, l Lease) (*Locker, error) {
+	nodes, err := s.Open(false)
 	if err != nil {
 		return nil, exit.Usagef("%s", err)
 	}
@@ -84,7 +92,7 @@ func OpenLocker(f *cmdutil.Factory, l Lease) (*Locker, error) {
 		lockcore.WithPrefix(f.Settings.Prefix()),
 		lockcore.WithTTL(ttl),
 		lockcore.WithWait(l.Wait),
-		lockcore.WithNodeTimeout(min(f.Settings.FirstReplyTimeout(), ttl/2)),
+		lockcore.WithNodeTimeout(min(s.FirstReplyTimeout(), ttl/2)),
 	}
 	if l.owner != "" {
 		opts = append(opts, lockcore.WithOwner(l.owner))
@@ -100,6 +108,7 @@ func OpenLocker(f *cmdutil.Factory, l Lease) (*Locker, error) {
 	opened := &Locker{
 		Locker: locker, nodes: nodes, secrets: f.Settings.Secrets(),
 		prefix: f.Settings.Prefix(), repeated: f.Settings.Repeated(), ACLCommand: aclCommand(f),
+		timeout: s.Timeout, limitedByTTL: ttl/2 < s.Timeout,
 	}
 	// After New, which adds what is to be done on each connection.
 	if err := f.Preconnect(nodes, settings.ToLock); err != nil {

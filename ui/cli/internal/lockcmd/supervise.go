@@ -55,7 +55,7 @@ func (r *run) supervise(g *procgroup.Group) int {
 		g.Kill()
 		grace = time.After(max(r.options.grace, time.Second))
 	}
-	margin, early := killMargin(r.options.TTL), graceBeforeExpiry(r.options.grace, r.options.TTL, r.Settings.Timeout)
+	margin, early := killMargin(r.options.TTL), graceBeforeExpiry(r.options.grace, r.options.TTL, r.locker.timeout)
 	expiry := time.NewTimer(r.lock.Remaining() - margin - early)
 	defer expiry.Stop()
 	lost := r.lock.Done()
