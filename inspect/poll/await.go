@@ -100,7 +100,7 @@ func (m *member) noteReply(now time.Time, err error) {
 	}
 }
 
-// discountLate makes a late voter count as unreachable for a key unless another voter confirms its sample. Otherwise
+// discountLate leaves out the sample of a late voter unless another voter confirms it. Otherwise
 // each lock that has changed since its last reply would seem to have left a key there.
 func discountLate(voters []*member, ballots judge.Ballots) {
 	if len(voters) == 1 {

@@ -40,7 +40,7 @@ func TestASlowNodeDoesNotDelayTheOthers(t *testing.T) {
 	const handover = 5 * time.Second
 	for name, c := range map[string]struct {
 		slowFrom, delay time.Duration
-		unreachable     int // copies of the lock in the end
+		uncounted       int // votes in the end
 	}{
 		"hung from the start":    {0, time.Hour, 1},
 		"hung since a handover":  {handover, time.Hour, 1},
@@ -68,8 +68,8 @@ func TestASlowNodeDoesNotDelayTheOthers(t *testing.T) {
 					}
 					last = s
 				})
-				if got := last.Locks[0].Votes.Unreachable; got != c.unreachable {
-					t.Errorf("%d copies are unreachable, want %d", got, c.unreachable)
+				if got := 3 - last.Locks[0].Votes.Agree; got != c.uncounted {
+					t.Errorf("%d votes are not counted, want %d", got, c.uncounted)
 				}
 			})
 		})
