@@ -40,6 +40,7 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 	var lines []string
 	if !v.Filter.Empty() {
 		lines = slices.Concat(v.keyLines(sc, all, w, 1), v.filterHelp(sc, w), v.matchingStatuses(sc, w), v.tableHelp(sc, w))
+		lines = append(lines, v.laneHelp(sc, w)...)
 		if len(lines) == 0 {
 			v.Unfiltered = len(all)
 			lines = sc.Paragraph(w, v.NoMatchText(sc, "key"))
@@ -54,7 +55,8 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 }
 
 func (v *View) keysAndTerms(sc *screen.Context, all []Key, w, columns int) []string {
-	return slices.Concat(v.keyLines(sc, all, w, columns), []string{draw.NewLine(w).String()}, v.filterHelp(sc, w), v.tableHelp(sc, w))
+	keys := append(v.keyLines(sc, all, w, columns), draw.NewLine(w).String())
+	return slices.Concat(keys, v.filterHelp(sc, w), v.tableHelp(sc, w), v.laneHelp(sc, w))
 }
 
 // keyLines lists the bindings by group, in one column or two.
