@@ -40,7 +40,8 @@ type fakeDemo struct {
 	modeErrs  map[demo.Mode]error
 }
 
-func (f *fakeDemo) Status() demo.Status { return f.status }
+func (f *fakeDemo) Status() demo.Status              { return f.status }
+func (f *fakeDemo) Look(context.Context) demo.Status { return f.status }
 func (f *fakeDemo) URLs() []string {
 	return []string{"redis://127.0.0.1:7101", "redis://127.0.0.1:7102"}
 }
@@ -112,6 +113,11 @@ redlock+fence: slowed by n1: n1 was late
 redlock+fence: its guarantee does not cover evict
 events:
      2.0s  kill n2
+
+Checker's verdict for none: two workers were in one critical section 7 times,
+  and the database lost 4 updates.
+Checker's verdict for redlock+fence: no two workers were ever in one critical
+  section.
 `
 				if e.out != want {
 					t.Errorf("%s", e.out)

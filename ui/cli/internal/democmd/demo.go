@@ -45,7 +45,7 @@ func (opts options) canShareLocker() bool {
 }
 
 const demoHelp = `Start Redis nodes, a database and workers that contend for locks, and show them
-live.
+live, or print them if there is no terminal.
 
 The defaults above are those of the scenario contention. The demo stops its
 servers and removes its temporary files when it exits.
@@ -99,40 +99,21 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 		Long:        demoHelp,
 		Example:     demoExamples,
 		Annotations: cmdutil.Traits{cmdutil.TraitFormats: "text json", cmdutil.TraitNeeds: cmdutil.NeedsAppearance},
-		Args:        cmdutil.NoArgs,
+		Args:        noArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			changed := c.Flags().Changed
-			if changed("node") {
-				return exit.Usagef("dlock demo starts its own nodes; omit --node, or use dlock top to watch yours")
-			}
-			// A profile's read_only is about its nodes, which the demo does not use.
-			readOnly, _ := c.Flags().GetBool("read-only")
-			if readOnly && conf.Store+conf.Etcd+conf.ZooKeeper != "" {
-				return exit.Usagef("the demo writes to the server of --store, --etcd or --zookeeper; omit that option or --read-only")
-			}
-			if !headless && changed("duration") {
-				return exit.Usagef("--duration requires --headless; the live view runs until you quit")
-			}
-			if !headless && f.Settings.Output != "" {
-				return exit.Usagef("-o requires --headless; the live view has no output formats")
-			}
-			if headless && record.File != "" {
-				return exit.Usagef("--record requires the live view; omit --headless")
-			}
-			if tour {
-				for _, name := range []string{
-					"scenario", "mode", "faults", "store", "etcd", "zookeeper",
-					"nodes", "workers", "resources", "rate", "ttl", "quarantine", "shared-locker", "duration",
-				} {
-					if changed(name) {
-						return exit.Usagef("--%s cannot be used with --tour", name)
-					}
-				}
+			if err := checkOptions(c, f, *conf, record); err != nil {
+				return err
 			}
 			if kind != kindAuto {
 				conf.Kind = lab.Kind(kind)
 			}
-			if tour && !headless {
+			noTerminal := livecmd.RequireTerminal(f, "omit --record, which requires the live view")
+			if noTerminal != nil && record.File != "" {
+				return noTerminal
+			}
+			live := !headless && noTerminal == nil
+			if tour && live {
 				return tourLive(c.Context(), f, run, *conf, record, nil)
 			}
 			// Unless given, these are the scenario's.
@@ -164,10 +145,10 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			if conf.SharedLocker && (!headless || !opts.canShareLocker()) {
 				return exit.Usagef("--shared-locker requires --headless, --scenario cost, the modes single or redlock, and no --faults")
 			}
-			if !headless {
-				if len(opts.modes) > 1 {
-					return exit.Usagef("multiple modes require --headless; the live view takes one mode")
-				}
+			if !headless && len(opts.modes) > 1 {
+				return exit.Usagef("multiple modes require --headless; the live view takes one mode")
+			}
+			if live {
 				conf.Paced = true
 				if scenario.Rate > 0 && !changed("mode") {
 					conf.Mode = demo.None // the first of the four sales
@@ -176,6 +157,9 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			}
 			if tour {
 				return demoTour(c.Context(), f, *conf)
+			}
+			if fitsStages(c) {
+				return demoPrinted(c.Context(), f, start, *conf)
 			}
 			opts.oneSale = scenario.Rate > 0 && len(opts.modes) > 1 && !changed("duration") && conf.Faults == ""
 			conf.ScriptOnce = opts.spansModes()

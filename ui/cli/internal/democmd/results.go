@@ -193,6 +193,7 @@ func (t results) write(w io.Writer) error {
 		}
 		fmt.Fprintf(&b, "%s\n", wrapAt(m.Mode+": skipped: "+why, 2))
 	}
+	t.writeVerdict(&b)
 	_, err := io.WriteString(w, b.String())
 	return err
 }

@@ -19,6 +19,7 @@ import (
 // Demo is what the commands need of demo.Demo.
 type Demo interface {
 	tui.Lab
+	Look(ctx context.Context) demo.Status
 	URLs() []string
 	LockURLs() []string
 	SetMode(ctx context.Context, m demo.Mode) error
@@ -40,9 +41,6 @@ func Start(ctx context.Context, c demo.Config) (Demo, error) {
 }
 
 func demoLive(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, start Starter, conf demo.Config, record cmdutil.RecordOptions) (err error) {
-	if err := livecmd.RequireTerminal(f, "use dlock demo --headless"); err != nil {
-		return err
-	}
 	d, err := startOrExplain(ctx, f, start, conf)
 	if err != nil {
 		return err
@@ -140,24 +138,47 @@ func demoHeadless(ctx context.Context, f *cmdutil.Factory, start Starter, opts o
 			awaitSale(ctx, d)
 			continue
 		}
-		select {
-		case <-time.After(opts.duration):
-		case <-d.Done():
-		case <-ctx.Done():
-		}
+		runsFor(ctx, d, opts.duration)
 	}
-	// An interrupted run prints its results too.
+	return finish(ctx, f, d, opts.conf, func(res results) error {
+		res.LeftOut = leftOut
+		res.oneSale = opts.oneSale
+		res.SharedLocker = opts.conf.SharedLocker
+		if f.Format == "json" {
+			return document.Write(f.Stdout, res, true)
+		}
+		return res.write(f.Stdout)
+	})
+}
+
+// runsFor lets the demo run for some time, and reports whether it has not ended by then.
+func runsFor(ctx context.Context, d Demo, length time.Duration) bool {
+	select {
+	case <-time.After(length):
+	case <-d.Done():
+	case <-ctx.Done():
+	}
+	return !hasEnded(ctx, d)
+}
+
+// hasEnded reports whether the demo has stopped by itself or was interrupted.
+func hasEnded(ctx context.Context, d Demo) bool {
+	select {
+	case <-d.Done():
+		return true
+	default:
+		return ctx.Err() != nil
+	}
+}
+
+// finish ends the workers and prints the results, also those of an interrupted run.
+func finish(ctx context.Context, f *cmdutil.Factory, d Demo, conf demo.Config, write func(results) error) error {
 	status, err := d.Finish(context.WithoutCancel(ctx))
 	if err != nil {
 		return exit.Errorf(exit.Failure, "the demo stopped unexpectedly: %s", err)
 	}
-	res := newResults(status, opts.conf, f.Now())
-	res.LeftOut, res.oneSale, res.SharedLocker = leftOut, opts.oneSale, opts.conf.SharedLocker
-	if f.Format == "json" {
-		err = document.Write(f.Stdout, res, true)
-	} else {
-		err = res.write(f.Stdout)
-	}
+	res := newResults(status, conf, f.Now())
+	err = write(res)
 	switch {
 	case err != nil:
 		return err

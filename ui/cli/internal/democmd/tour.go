@@ -58,9 +58,6 @@ const tourPace = 2 * time.Second
 
 // tourLive shows the guided tour, a step at a time. backToDemo is nil if no demo is running.
 func tourLive(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, conf demo.Config, record cmdutil.RecordOptions, backToDemo func()) (err error) {
-	if err := livecmd.RequireTerminal(f, "use dlock demo --tour --headless"); err != nil {
-		return err
-	}
 	tour, err := demo.StartTour(ctx, demo.TourConfig{Kind: conf.Kind, Seed: conf.Seed, Pace: tourPace})
 	if err != nil {
 		return exit.Errorf(exit.Failure, "cannot start the tour: %s", err)

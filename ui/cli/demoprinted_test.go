@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"context"
+	"regexp"
+	"strings"
+	"testing"
+
+	"dlock/demo"
+	"dlock/ui/cli/internal/democmd"
+	"dlock/ui/cli/internal/exit"
+)
+
+func TestDemoWithoutATerminalPrintsItsLocks(t *testing.T) {
+	t.Parallel()
+	e := invocation{args: []string{"demo", "--ascii"}}.run(t)
+	wantCode(t, e, exit.OK)
+	wantSilentStderr(t, e)
+	want := []string{
+		`10 workers contend for 6 locks on 5 `,
+		`^Contention: .*LOCK +HOLDER +TTL .*worker-\d+ +[\d.]+m?s .*5 of 5`,
+		`^Two nodes down: .* x +x +3 of 5`,
+		`^Quorum lost: .*no worker can.* x +x +x `,
+		`^Healed: .*acquire locks again.*5 of 5`,
+		`^Checker's verdict for redlock: `,
+	}
+	paragraphs := strings.Split(e.out, "\n\n")
+	if len(paragraphs) != len(want) || strings.Contains(e.out, "\x1b") {
+		t.Fatalf("want %d paragraphs of plain text:\n%s", len(want), e.out)
+	}
+	for i, pattern := range want {
+		if !regexp.MustCompile("(?s)" + pattern).MatchString(paragraphs[i]) {
+			t.Errorf("no match for %s:\n%s", pattern, paragraphs[i])
+		}
+	}
+}
+
+func TestDemoPrintsWhereverItCannotBeShownLive(t *testing.T) {
+	const tables, headless = "prints its table", "ops/s"
+	for name, c := range map[string]struct {
+		invocation
+		want string
+	}{
+		"a pipe":           {invocation{inTTY: true}, tables},
+		"no keyboard":      {invocation{outTTY: true}, tables},
+		"a dumb terminal":  {invocation{inTTY: true, outTTY: true, env: []string{"TERM=dumb"}}, tables},
+		"a seed":           {invocation{args: []string{"--seed=1"}}, tables},
+		"other nodes":      {invocation{args: []string{"--nodes=3"}}, headless},
+		"another scenario": {invocation{args: []string{"--scenario=cron"}}, headless},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			d := finished()
+			c.ctx = ctx
+			c.args = append([]string{"demo"}, c.args...)
+			c.demo = func(context.Context, demo.Config) (democmd.Demo, error) {
+				interrupt()
+				return d, nil
+			}
+			e := c.run(t)
+			wantCode(t, e, exit.Interrupted)
+			wantText(t, e, c.want, "Checker's verdict")
+			if d.stopped != 1 {
+				t.Errorf("stopped %d times", d.stopped)
+			}
+		})
+	}
+}

@@ -1,0 +1,170 @@
+package democmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"dlock/demo"
+	"dlock/inspect"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/tui"
+)
+
+// This file prints the demo where it cannot be shown live.
+
+// stage is some faults and the table that shows their effect.
+type stage struct {
+	faults demo.Script
+	// cause is always true after the faults. effect completes the sentence, if shows has confirmed it.
+	cause, effect string
+	// shows compares a status with the one directly after the faults.
+	shows func(start, now demo.Status) bool
+}
+
+const (
+	// A stage lasts for stageLength, and then until its effect is visible or stageLimit has passed.
+	stageLength = 3500 * time.Millisecond
+	stageLimit  = 30 * time.Second
+	stagePoll   = 100 * time.Millisecond
+)
+
+func stages() []stage {
+	return []stage{
+		{
+			cause:  "Contention: all 5 nodes are up",
+			effect: "each lock has at most one holder while other workers wait",
+			shows:  func(_, now demo.Status) bool { return hasWaiter(now) && hasHolderWith(now, 5) },
+		},
+		{
+			faults: onNodes("kill", "n4", "n5"),
+			cause:  "Two nodes down: n4 and n5 were killed",
+			effect: "workers still acquire locks with the quorum of 3 votes",
+			shows:  func(start, now demo.Status) bool { return acquiredSince(start, now) && hasHolderWith(now, 3) },
+		},
+		{
+			faults: onNodes("kill", "n3"),
+			cause:  "Quorum lost: n3 was killed too",
+			effect: "no worker can acquire a lock or keep one beyond its TTL",
+			shows:  func(start, now demo.Status) bool { return now.NoQuorum > start.NoQuorum },
+		},
+		{
+			faults: onNodes("restart", "n3", "n4", "n5"),
+			cause:  "Healed: the three nodes were restarted",
+			effect: "workers acquire locks again",
+			shows:  func(start, now demo.Status) bool { return acquiredSince(start, now) && hasHolderWith(now, 5) },
+		},
+	}
+}
+
+// fitsStages reports whether the options leave the demo as the stages describe it.
+func fitsStages(c *cobra.Command) bool {
+	fits := true
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Changed && f.Name != "kind" && f.Name != "seed" {
+			fits = false
+		}
+	})
+	return fits
+}
+
+func onNodes(fault string, nodes ...string) (script demo.Script) {
+	for _, name := range nodes {
+		script = append(script, demo.Act{Fault: fault, Target: name})
+	}
+	return script
+}
+
+func acquiredSince(start, now demo.Status) bool { return now.Table[0].Visits > start.Table[0].Visits }
+
+func hasWaiter(s demo.Status) bool {
+	return slices.ContainsFunc(s.Workers, func(w demo.Worker) bool {
+		holder := s.Holds[w.Resource].Holder
+		return w.State == demo.Waiting && holder != "" && holder != w.Name
+	})
+}
+
+func hasHolderWith(s demo.Status, votes int) bool {
+	for _, hold := range s.Holds {
+		count := 0
+		for _, vote := range hold.Votes {
+			if vote == demo.VoteHolder {
+				count++
+			}
+		}
+		if count == votes {
+			return true
+		}
+	}
+	return false
+}
+
+// play injects the faults, and prints the table once it shows their effect. If the demo ends first, it prints nothing.
+func (st stage) play(ctx context.Context, f *cmdutil.Factory, d Demo) error {
+	for _, act := range st.faults {
+		if err := d.Inject(ctx, act.Fault, act.Target, act.By); err != nil {
+			return exit.Errorf(exit.Failure, "the demo cannot %s %s: %s", act.Fault, act.Target, err)
+		}
+	}
+	start := d.Status()
+	deadline := time.Now().Add(stageLimit)
+	for pause := stageLength; runsFor(ctx, d, pause); pause = stagePoll {
+		now := d.Look(ctx)
+		if st.shows(start, now) {
+			return printStage(f, now, st.cause+", and "+st.effect)
+		}
+		if time.Now().After(deadline) {
+			return printStage(f, now, st.cause)
+		}
+	}
+	return nil
+}
+
+func printStage(f *cmdutil.Factory, s demo.Status, sentence string) error {
+	table := tui.DemoTable(s, time.Now(), f.OutputOptions(f.Stdout).ASCII)
+	_, err := fmt.Fprintf(f.Stdout, "\n%s.\n%s", sentence, table)
+	return err
+}
+
+const printedIntro = `The interactive demo needs a terminal, so this run prints its table four times in about 15 s.
+%d workers contend for %d locks on %d %s nodes, with a TTL of %s.
+Under each node, a letter is a vote for the holder, %s for another worker, %s is free and %s is down.
+`
+
+func demoPrinted(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.Config) (err error) {
+	d, err := startOrExplain(ctx, f, start, conf)
+	if err != nil {
+		return err
+	}
+	defer func() { err = stopDemo(d.Stop, err) }()
+
+	s := d.Status()
+	mark := f.OutputOptions(f.Stdout).Mark
+	_, err = fmt.Fprintf(f.Stdout, printedIntro, len(s.Workers), len(s.Locks), len(s.Nodes), s.Kind, s.TTL,
+		mark(inspect.AnswerOther), mark(inspect.AnswerFree), mark(inspect.AnswerUnreachable))
+	if err != nil {
+		return err
+	}
+	for _, st := range stages() {
+		err := st.play(ctx, f, d)
+		if hasEnded(ctx, d) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return finish(ctx, f, d, conf, func(res results) error {
+		var b strings.Builder
+		res.writeVerdict(&b)
+		_, err := io.WriteString(f.Stdout, b.String())
+		return err
+	})
+}

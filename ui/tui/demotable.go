@@ -1,0 +1,24 @@
+package tui
+
+import (
+	"strings"
+	"time"
+
+	"dlock/demo"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/demoview"
+	"dlock/ui/tui/internal/screen"
+)
+
+// DemoTable returns the demo's table of locks as lines of plain text, for a status from [demo.Demo.Look].
+func DemoTable(s demo.Status, now time.Time, ascii bool) string {
+	// From this width on, the table names the nodes and counts their votes.
+	const width = 100
+	kit, _ := draw.NewKit("", draw.DepthNone, ascii) // the default theme exists
+	sc := &screen.Context{Styles: &screen.Styles{Kit: kit}, Layout: screen.Layout{Width: width}}
+	var b strings.Builder
+	for _, line := range demoview.LockTable(sc, s, now) {
+		b.WriteString(strings.TrimRight(line, " ") + "\n")
+	}
+	return b.String()
+}
