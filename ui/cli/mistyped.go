@@ -29,6 +29,9 @@ func mistypedOption(c *cobra.Command, err error) string {
 		return option.Mistyped(c, err)
 	}
 	name := unknown.GetSpecifiedName()
+	if unknown.GetSpecifiedShortnames() == "w" && printsLocksOnce(c) {
+		return "unknown option -w; " + howToWatch
+	}
 	var instead string
 	switch formats := strings.Fields(c.Annotations[cmdutil.TraitFormats]); {
 	case slices.Contains(formats, name):
@@ -41,10 +44,22 @@ func mistypedOption(c *cobra.Command, err error) string {
 		instead = "dlock release KEY asks and then deletes another client's lock; to skip the question, give its token with --token T"
 	case name == "force":
 		instead = "to free a lock that another client holds, use dlock release KEY"
+	case (name == "watch" || name == "follow") && printsLocksOnce(c):
+		instead = howToWatch
+	case hasSubcommand(c, name):
+		instead = "use dlock " + name
 	default:
 		return option.Mistyped(c, err)
 	}
 	return "unknown option --" + name + "; " + instead
+}
+
+const howToWatch = "dlock watch prints each change, and dlock without a command opens the live view"
+
+func printsLocksOnce(c *cobra.Command) bool { return c.Name() == "ls" || c.Name() == "get" }
+
+func hasSubcommand(c *cobra.Command, name string) bool {
+	return slices.ContainsFunc(c.Commands(), func(sub *cobra.Command) bool { return sub.Name() == name })
 }
 
 // nearCommand finds the command that was probably meant, "" if none is near.

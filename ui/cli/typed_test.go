@@ -53,3 +53,35 @@ func TestWordsAsPeopleTypeThem(t *testing.T) {
 		}
 	}
 }
+
+func TestMistakesAreAnsweredWithTheCommandThatWasMeant(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Embedded, 1)
+	s.do([]int{1}, "SET", "lock:orders:42", uniqueToken, "EX", 3600)
+	for _, c := range []struct {
+		args, says string
+		code       int
+	}{
+		{"--demo", "use dlock demo", exit.Usage},
+		{"--why", "use dlock why", exit.Usage},
+		{"demo|flash-sale", "use dlock demo --scenario flash-sale", exit.Usage},
+		{"demo|single", "use dlock demo --mode single", exit.Usage},
+		{"demo|tour", "use dlock demo --tour", exit.Usage},
+		{"ls|-w", "dlock watch", exit.Usage},
+		{"get|lock:a|--watch", "dlock watch", exit.Usage},
+		{"ls|orders:*|billing:*", "add the prefix: dlock ls 'lock:orders:*'\n", exit.OK},
+		{"ls|orders:42", "add the prefix: dlock ls lock:orders:42", exit.OK},
+		{"ls|billing:*", "!prefix", exit.OK},
+		{"ls|orders:*|--fail-on|stuck", "!prefix", exit.OK},
+		{"run|job|--|echo $HOME && sleep 1", "-- sh -c 'echo $HOME && sleep 1'", exit.NoCommand},
+		{"run|job|--|./report.sh --all", "-- sh -c './report.sh --all'", exit.NoCommand},
+		{"run|job|--|true\ntrue", "-- sh -c 'LINE'", exit.NoCommand},
+		{"run|job|--|no-such-program", "!sh -c", exit.NoCommand},
+	} {
+		e := s.run(strings.Split(c.args, "|")...)
+		phrase, unwanted := strings.CutPrefix(c.says, "!")
+		if e.code != c.code || strings.Contains(e.err, phrase) == unwanted {
+			t.Errorf("%s: %+v", c.args, e)
+		}
+	}
+}
