@@ -30,6 +30,8 @@ type Listing struct {
 	Active bool
 	// Idle says that the sessions of all holders have run no statement for long.
 	Idle bool
+	// OldTransaction says that a holder's transaction, or that of a possible holder, has been open for long.
+	OldTransaction bool
 	// Name is what the number of an advisory lock was derived from, if that is known.
 	Name string
 	// Details are shown with the lock, and Remarks become its findings. A remark replaces dlock's own

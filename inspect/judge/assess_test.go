@@ -56,6 +56,8 @@ func queued(ago time.Duration) change {
 	return func(s *scene) { s.Waiters, s.WaiterList = evidence.Known(1), []dialect.Waiter{{Since: before(ago)}} }
 }
 
+func longQueue(s *scene) { s.Waiters = evidence.Known(holds.MinConvoy) }
+
 // usually gives the lock a group whose holds are released within a time, and have one TTL.
 func usually(longest, ttl time.Duration) change {
 	return func(s *scene) {
@@ -118,7 +120,7 @@ func TestAssessment(t *testing.T) {
 		"nothing is known":                  {nil, "held", SeemsUndecided},
 		"young, in a group that releases":   {all{short, acquired(s), ttlOf(h, h)}, "held", SeemsHealthy},
 		"young and wanted":                  {all{short, acquired(s), ttlOf(h, h), refused(2, s/4, h)}, "held", SeemsHealthy},
-		"young, behind a long wait":         {all{short, acquired(s), ttlOf(h, h), queued(20 * s)}, "held", SeemsSuspect},
+		"young, behind a long wait":         {all{short, acquired(s), ttlOf(h, h), queued(20 * s)}, "held", SeemsHealthy},
 		"young, without history":            {all{acquired(s), ttlOf(h, h), refused(1, s, h)}, "held", SeemsUndecided},
 		"of unknown age, with history":      {all{short, ttlOf(h, h)}, "held", SeemsUndecided},
 		"free, in a group that releases":    {all{short, gone}, "expired", SeemsHealthy},
@@ -382,7 +384,8 @@ func TestHealthyWorkIsNoSuspect(t *testing.T) {
 		"that, with a queue":        {all{job, running(13 * s), queued(12 * s)}, false},
 		"a little longer":           {all{job, running(20 * s), wanted}, false},
 		"half as long again":        {all{job, running(21 * s), wanted}, true},
-		"a wait for several holds":  {all{job, running(s), queued(30 * s)}, true},
+		"a wait for several holds":  {all{job, running(s), queued(30 * s)}, false},
+		"that, in a long queue":     {all{job, running(s), queued(30 * s), longQueue}, true},
 		"without history":           {all{running(13 * s), wanted}, true},
 		"a lost race":               {all{running(30 * s), refused(1, 29*s, h)}, false},
 		"that, with a watchdog":     {all{running(30 * s), refused(1, 29*s, h), renewedAgo(s, 10*s)}, false},
@@ -406,12 +409,15 @@ func TestOneShortHoldTellsAHungHolderFromALeader(t *testing.T) {
 	ended := func(held time.Duration, endings Endings) change {
 		return func(sc *scene) { usually(held, 30*s)(sc); sc.group.Endings = endings }
 	}
+	sibling := func(sc *scene) { sc.hasBriefSiblings = true }
 	once, wanted, watched := ended(2*s, Endings{Released: 1}), refused(3, 4*s, 30*s), heldAtLeast(14*s)
 	for name, c := range map[string]struct {
 		changes all
 		want    Conclusion
 	}{
 		"one short hold":      {all{once, wanted, watched}, SeemsSuspect},
+		"a named sibling":     {all{sibling, wanted, watched}, SeemsSuspect},
+		"that, but no waiter": {all{sibling, watched}, SeemsLeader},
 		"no release":          {all{ended(0, Endings{}), wanted, watched}, SeemsLeader},
 		"no waiter":           {all{once, watched}, SeemsLeader},
 		"just found":          {all{once, wanted, heldAtLeast(5 * s)}, SeemsLeader},

@@ -30,7 +30,7 @@ func TestWhatATraceAddsToAnAssessment(t *testing.T) {
 	}{
 		"a short queue":      {queue(holds.MinConvoy-1, time.Second), SeemsHealthy},
 		"a long queue":       {queue(holds.MinConvoy, time.Second), SeemsSuspect},
-		"a long wait":        {queue(1, LongWait), SeemsSuspect},
+		"a long wait":        {queue(1, LongWait), SeemsHealthy},
 		"no confirmed waits": {queue(0, LongWait), SeemsHealthy},
 	} {
 		a := c.lock.Assess(usual, now)
@@ -115,6 +115,32 @@ func TestAnAlarmThatOnlyATraceShowsIsNotRefutedByItsEnd(t *testing.T) {
 		last := s.track.eventLog.events[len(s.track.eventLog.events)-1]
 		if last.Kind != AlarmEnded || !strings.HasPrefix(last.Text, want) {
 			t.Errorf("want %q: %+v", want, s.track.eventLog.events)
+		}
+	}
+}
+
+func TestARenewalThatOnlyATraceSawCounts(t *testing.T) {
+	for lingers, renews := range map[bool]bool{false: true, true: false} {
+		l, _ := assessed(heldAtLeast(6*time.Second), ttlOf(23*time.Second, 29*time.Second))
+		l.Habits.Lingers = lingers
+		a := l.WithTracedRenewal(before(7*time.Second)).Assess(nil, assessedAt)
+		if a.Holder.Renews() != renews || l.Renewals != 0 {
+			t.Errorf("lingers is %t: %+v", lingers, a.Holder)
+		}
+	}
+}
+
+func TestALateReleaseOfADeletedHoldIsNotHealthy(t *testing.T) {
+	for released, want := range map[time.Time]Conclusion{
+		before(time.Second): SeemsSuspect,
+		before(time.Hour):   SeemsHealthy,
+		{}:                  SeemsHealthy,
+	} {
+		_, a := assessed(usually(time.Second, time.Hour), gone, func(s *scene) {
+			s.Traced = &Traced{Holds: []TracedHold{{Ending: holds.Deleted, LateRelease: released}}}
+		})
+		if a.Conclusion != want {
+			t.Errorf("released at %v: %+v", released, a)
 		}
 	}
 }

@@ -37,3 +37,14 @@ func TestNamedSiblingsNeedShortHoldsWithOneTTL(t *testing.T) {
 		}
 	}
 }
+
+func TestOneBriefSiblingCountsUntilAnotherDiffers(t *testing.T) {
+	log := new(Log)
+	NoteSibling(log, "claims:lock:acme", time.Second, time.Minute)
+	before := BriefSiblingTTL(log, "claims:lock:initech")
+	NoteSibling(log, "claims:lock:all", LongWait, time.Minute)
+	after := BriefSiblingTTL(log, "claims:lock:initech")
+	if before != time.Minute || after != 0 {
+		t.Errorf("%v, and %v after a long hold", before, after)
+	}
+}
