@@ -151,10 +151,12 @@ func ClientsWait(n int, longest text.Safe) text.Safe {
 	return Plural(n, "client waiting", "clients waiting") + when(longest != "", Verb(n, " for ", ", longest ")+longest)
 }
 
-// clock is a time of day in the zone of the screen, with the day if that is far off.
+// clock is a time of day in the zone of the screen, with the date unless that is today's.
 func (b Briefing) clock(t time.Time) text.Safe {
-	t = t.In(b.Now.Location())
-	return when(b.Now.Sub(t).Abs() > 12*time.Hour, text.Clean(t.Format("Jan 2 "))) + Clock(t, false)
+	if t.IsZero() {
+		return Clock(t, false)
+	}
+	return wording.TimeOfDay(t, b.Now, time.TimeOnly)
 }
 
 // when is s where the condition holds, else "".

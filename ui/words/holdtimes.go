@@ -55,11 +55,11 @@ func Held(l *inspect.Lock, now time.Time) text.Safe {
 	case since.IsZero():
 		return "for an unknown time"
 	case !age.Estimated.IsZero():
-		return "for about " + Coarse(now, since) + ", since " + Clock(since, false) + " (from its TTL)"
+		return "for about " + Coarse(now, since) + ", since " + wording.TimeOfDay(since, now, time.TimeOnly) + " (from its TTL)"
 	case l.HeldIsMinimum:
 		return "for at least " + Coarse(now, l.HeldSince)
 	default:
-		return "for " + Coarse(now, l.HeldSince) + ", since " + Clock(l.HeldSince, false)
+		return "for " + Coarse(now, l.HeldSince) + ", since " + wording.TimeOfDay(l.HeldSince, now, time.TimeOnly)
 	}
 }
 
