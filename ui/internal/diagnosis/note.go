@@ -1,0 +1,39 @@
+package diagnosis
+
+import (
+	"dlock/inspect"
+	"dlock/ui/text"
+)
+
+// The notes on suspects, in dlock why and in the live view.
+const (
+	NoteNoTTL      text.Safe = "no TTL"
+	NoteLeader     text.Safe = "leader?"
+	noteTwoHolders text.Safe = "two holders?"
+	noteStuck      text.Safe = "may be stuck"
+	noteWaiters    text.Safe = "clients wait"
+	noteData       text.Safe = "may be data"
+	noteHeld       text.Safe = "still held"
+)
+
+// Note says in a few words why a lock is a suspect. It is "" for any other lock.
+func (c Case) Note() text.Safe {
+	neverExpires := c.Lock.Sure() && c.Lock.OnRedis() && c.Lock.Expiry.Never
+	switch {
+	case c.Suspicion == NoSuspicion:
+		return ""
+	case c.mayOverlap():
+		return noteTwoHolders
+	case c.LacksTTL, neverExpires:
+		return NoteNoTTL
+	case c.Suspicion == Unusual, c.OutlastsSimilar:
+		return noteStuck
+	case c.Conclusion == inspect.SeemsLeader:
+		return NoteLeader
+	case !c.isQuiet():
+		return noteWaiters
+	case !c.Lock.Sure():
+		return noteData
+	}
+	return noteHeld
+}

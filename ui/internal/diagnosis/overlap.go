@@ -1,0 +1,63 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// This file has the signs of two holders. They come and go, so a run that misses them does not refute an earlier one.
+
+// showsOverlap reports whether this run has evidence that two clients have held the lock at once.
+func (c Case) showsOverlap() bool {
+	return c.ReleasedLate || c.Status.Name == inspect.StatusTwoHolders || c.harmfulBug() != nil
+}
+
+// Overlaps returns the locks with such evidence, for [Run.EarlierOverlap] of a later run.
+func (s *Survey) Overlaps() (keys []string) {
+	for _, c := range slices.Concat(s.Problems, s.Suspects) {
+		if c.showsOverlap() {
+			keys = append(keys, c.Lock.ID.Key)
+		}
+	}
+	return keys
+}
+
+// recallOverlap makes a suspect of the named lock if an earlier run has seen an overlap. It is no problem, since the
+// second holder may have been stopped since.
+func (s *Survey) recallOverlap() {
+	c := s.Asked
+	if s.EarlierOverlap.IsZero() || c.Class() == Problem || c.Lock.Muted {
+		return
+	}
+	c.earlierOverlap = s.EarlierOverlap
+	c.Conclusion = inspect.SeemsSuspect
+	c.Suspicion = Unusual
+	c.missing = c.missing && s.renewingHosts() > 0 // the answer about those hosts says more
+}
+
+// mayOverlap reports whether the lock is a suspect because it may have had two holders.
+func (c Case) mayOverlap() bool {
+	return c.Conclusion == inspect.SeemsSuspect && (c.ReleasedLate || !c.earlierOverlap.IsZero())
+}
+
+// overlapVerdict follows the key.
+func (c explainedLock) overlapVerdict() text.Safe {
+	const verdict = "may have had two holders at once: "
+	if c.ReleasedLate {
+		return verdict + "a client released it after another had deleted it"
+	}
+	ago := words.Coarse(c.now, c.earlierOverlap)
+	return verdict + "dlock why saw evidence of that " + ago + " ago, although this run saw none"
+}
+
+func (c explainedLock) overlapSteps() []Step {
+	const advice = "Check whether two clients have done the same work."
+	steps := []Step{c.follow(advice, "To find the cause:", "2m")}
+	if c.changesHands() || c.Lock.Hot() || c.Holder.Alive() {
+		return steps
+	}
+	return append(steps, c.endHold()...)
+}

@@ -1,0 +1,69 @@
+package diagnosis
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+)
+
+func TestTheOldestOfEqualProblemsComesFirst(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("a", assessment{Status: blocking, Demand: inspect.Demand{Waiters: 1, Refused: 16}})
+	s.Add("b", assessment{Status: blocking, Demand: inspect.Demand{Waiters: 1, Refused: 15}, Age: longAgo})
+	s.Add("c", assessment{Status: blocking, Demand: inspect.Demand{Waiters: 1, Refused: 14}, Age: heldFor(time.Hour)})
+	s.Add("d", assessment{Status: blocking, Demand: wanted})
+	wantIn(t, keysOf(surveyOf(s, 14*time.Second).Problems), "d c b a")
+}
+
+func TestAHungHolderRanksBetweenADeadOneAndALeader(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("leader", assessment{Conclusion: inspect.SeemsLeader, Holder: renews, Demand: wanted})
+	s.Add("hung", assessment{Conclusion: inspect.SeemsSuspect, Holder: renews, Demand: wanted, OutlastsSimilar: true})
+	s.Add("dead", assessment{Conclusion: inspect.SeemsSuspect, Demand: triedOnce})
+	wantIn(t, keysOf(surveyOf(s, 14*time.Second).Suspects), "dead hung leader")
+}
+
+func TestARowNamesItsHolder(t *testing.T) {
+	for want, holder := range map[string]inspect.Liveness{
+		"web-1":           renews,
+		"web-1 (idle)":    {Idle: true},
+		"web-1 (stopped)": {Renewal: inspect.RenewalStopped},
+	} {
+		s := diagnosistest.New()
+		l := s.Add("nightly", assessment{Conclusion: inspect.SeemsSuspect, Holder: holder, Demand: wanted})
+		l.Owners[0].Name = "web-1"
+		survey := surveyOf(s, 14*time.Second)
+		got := survey.SuspectList(survey.writer(), 3).Rows[0].Holder
+		if string(got) != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestATimeFromAnotherDayHasItsDate(t *testing.T) {
+	for want, age := range map[string]time.Duration{"00:20": 3 * time.Hour, "Mar 1 23:20": 4 * time.Hour} {
+		s := diagnosistest.New()
+		s.Add("nightly", assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned, Age: heldFor(age)})
+		survey := surveyOf(s, 14*time.Second)
+		wantIn(t, fmt.Sprint(survey.writer().Explain(survey.Problems[0])), "since "+want+":00", "the job from "+want)
+	}
+}
+
+func TestALongReportIsOneQuietRow(t *testing.T) {
+	const key = "shop/transaction:3/9"
+	s := diagnosistest.New()
+	l := s.Add(key, assessment{Holder: inspect.Liveness{Active: true}, Demand: unwanted, InOldTransaction: true})
+	l.Kind = dialect.Object
+	inPostgres(s, l)
+	all := surveyOf(s, 14*time.Second)
+	if all.Count() != 0 || !all.IsComplete() || len(all.Suspects) != 1 || all.Suspects[0].Kind() != "quiet" {
+		t.Fatalf("%d problems, suspects %+v", all.Count(), all.Suspects)
+	}
+	wantIn(t, fmt.Sprint(all.SuspectList(all.writer(), 3)), "still held", "!not renewed")
+	named := surveyOf(s, 14*time.Second, asking(key))
+	wantIn(t, fmt.Sprint(named.writer().Explain(*named.Asked)), "long-running", "making progress", "!dlock release")
+}
