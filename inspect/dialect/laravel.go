@@ -86,6 +86,21 @@ func (laravel) Recognise(e Entry) (Decoded, bool) {
 	return Decoded{}, false
 }
 
+// laravelPrefixes are how the default prefixes of the database and of the cache end, in newer and older versions.
+var laravelPrefixes = [...]struct{ database, cache string }{{"-database-", "-cache-"}, {"_database_", "_cache"}}
+
+// CutCachePrefix returns a key without Laravel's default prefixes, under which Cache::lock stores its locks among the
+// cache entries. Cached strings are serialized there, and a lock's token is not.
+func CutCachePrefix(key string) (name string, found bool) {
+	for _, prefix := range laravelPrefixes {
+		if _, rest, ok := strings.Cut(key, prefix.database); ok {
+			_, name, found = strings.Cut(rest, prefix.cache)
+			return name, found
+		}
+	}
+	return "", false
+}
+
 // isLaravelMark reports what older versions write instead of a token: 1 or true, plain
 // or as PHP and igbinary serialize them.
 func isLaravelMark(value string) bool {

@@ -200,6 +200,8 @@ type Progress struct {
 	Others, Unread int
 	// Outside counts all names that do not match, if Config.Survey is set. Recordings do not keep it.
 	Outside int
+	// Unsurveyed says that Others is unknown, because the link is too slow for the names. Recordings do not keep it.
+	Unsurveyed bool
 	// Denied counts the keys outside Match that are named like locks, and that the user may not read. It is
 	// a lower bound. Recordings do not keep it.
 	Denied int
@@ -218,6 +220,9 @@ type Progress struct {
 
 	// Percent estimates the progress of the first pass, and is 0 if that is finished or unknown.
 	Percent int
+	// MatchPercent and LockNamesPercent are that progress for the names that match Config.Match, and for those that
+	// contain "lock". On a slow link those are scanned sooner. Both are 0 after the first pass.
+	MatchPercent, LockNamesPercent int
 	// AsOf is when the last complete scan began, if locks taken since then may be missing.
 	// It is zero while new locks are found within two intervals.
 	AsOf time.Time

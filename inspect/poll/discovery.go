@@ -23,6 +23,8 @@ func (i *Inspector) Suspend() {
 func (in *inspection) discovery(p *judge.Progress) {
 	now, recent := in.inspector.now(), 2*in.inspector.currentInterval()
 	asked, tracked, percent := 0, 0, 100
+	matchPercent := 100
+	lockNamesPercent := 100
 	for _, m := range in.members {
 		if !m.answers() || m.status.State == judge.NodeDenied {
 			continue
@@ -34,6 +36,8 @@ func (in *inspection) discovery(p *judge.Progress) {
 		}
 		if s.Passes == 0 {
 			percent = min(percent, s.Percent)
+			matchPercent = min(matchPercent, s.MatchPercent)
+			lockNamesPercent = min(lockNamesPercent, s.LockNamesPercent)
 		}
 		p.Untracked = cmp.Or(p.Untracked, s.Untracked)
 		// Only a scan that began after tracking did finds what was written before.
@@ -47,6 +51,10 @@ func (in *inspection) discovery(p *judge.Progress) {
 		}
 	}
 	p.Tracking, p.Percent = tracked > 0 && tracked == asked, percent%100
+	if percent < 100 {
+		p.MatchPercent = matchPercent
+		p.LockNamesPercent = lockNamesPercent
+	}
 }
 
 // keepNames lets the next Watch of a Redis read the present locks before its scan reaches them.

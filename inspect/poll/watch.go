@@ -102,6 +102,7 @@ func (w *watch) search(m *member, j *job) {
 	}
 	j.find = &store.Find{Budget: j.budget, Limit: store.Limit{Wall: interval / 4, Server: time.Duration(float64(interval) * share)}}
 	j.find.Interval, j.find.OtherDatabases = interval, w.inspector.config.OtherDatabases
+	j.find.SlotsMoved = m.rescanning
 	j.find.Background = !w.inspector.hasScreen.Load()
 	if m.launched.IsZero() {
 		j.presumedNames = w.earlierNames()

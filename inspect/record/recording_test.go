@@ -251,6 +251,8 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Scan.Percent, s.Scan.Tracking, s.Scan.Untracked = 0, false, "" // AsOf tells what may be missing
 	s.Target.DB, s.Target.Databases = 0, nil                         // each lock has its database
 	s.Scan.Others, s.Scan.Unread, s.Scan.Outside = 0, 0, 0           // hints for who can search again
+	s.Scan.Unsurveyed = false                                        // likewise
+	s.Scan.MatchPercent, s.Scan.LockNamesPercent = 0, 0              // like Percent
 	s.Scan.Explicit = false                                          // a command that reads the recording has its own globs
 	s.Scan.Denied = 0                                                // likewise
 	s.Target.Nodes[0].QuarantineEnds = time.Time{}                   // a finding tells it

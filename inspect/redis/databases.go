@@ -122,10 +122,10 @@ type counter struct {
 
 // count is the state of one database's scan.
 type count struct {
-	cursor      uint64 // 0 between passes
-	found, last int    // in this pass, and in the last complete one
+	pass
+	keys        int64 // in the database
+	found, last int   // in this pass, and in the last complete one
 	complete    bool
-	spent       time.Duration
 	due         time.Time
 }
 
@@ -144,9 +144,10 @@ func (p *probe) countOthers(ctx context.Context, s *scanState, f *store.Find, li
 	for i := range others {
 		db := &others[i]
 		one := cmp.Or(c.scans[db.Number], new(count))
+		one.keys = db.Keys
 		scans[db.Number] = one
 		for !failed() && !start.Before(one.due) && spent < limit.Server && p.Now().Sub(start) < limit.Wall {
-			took, err := p.countPage(ctx, f, db.Number, one)
+			took, err := p.countPage(ctx, s.pacer, f, db.Number, one)
 			spent += took
 			if err != nil {
 				kind := node.Classify(err)
@@ -161,56 +162,74 @@ func (p *probe) countOthers(ctx context.Context, s *scanState, f *store.Find, li
 	return spent
 }
 
-func (p *probe) countPage(ctx context.Context, f *store.Find, db int, one *count) (took time.Duration, err error) {
+// connectCounter opens the counter's connection if it has none, and measures its round trip.
+func (p *probe) connectCounter(ctx context.Context, db int) error {
 	c := &p.counter
 	if c.node == nil || c.done != ctx.Done() {
 		n, err := p.node.InDatabase(0)
 		if err != nil {
-			return 0, err
+			return err
 		}
 		context.AfterFunc(ctx, func() { _ = n.Close() })
-		c.node, c.done = n, ctx.Done()
+		c.node = n
+		c.done = ctx.Done()
 	}
-	if c.rtt == 0 {
-		// The first round trip connects, and the second one measures the network.
-		for range 2 {
-			sent := p.Now()
-			if _, err := inDatabase(ctx, c.node, db); err != nil {
-				return 0, err
-			}
-			c.rtt = p.Now().Sub(sent)
+	if c.rtt > 0 {
+		return nil
+	}
+	// The first round trip connects, and the second one measures the network.
+	for range 2 {
+		sent := p.Now()
+		if _, err := inDatabase(ctx, c.node, db); err != nil {
+			return err
 		}
+		c.rtt = p.Now().Sub(sent)
 	}
-	globs := slices.DeleteFunc(slices.Clone(f.Match), func(glob string) bool { return glob == "*" })
-	anyName, pattern := f.Survey || f.Discover || len(globs) < len(f.Match), "*"
-	if !anyName && len(globs) == 1 {
-		pattern = globs[0]
-	}
-	stalls := stall.StartMeter(p.Now)
-	defer stalls.Stop()
-	sent := p.Now()
-	replies, err := inDatabase(ctx, c.node, db, []any{"scan", one.cursor, "match", pattern, "count", p.ScanCount})
-	if err = cmp.Or(err, replies[0].Err()); err != nil {
+	return nil
+}
+
+// countPage counts the locks on the next page of a database, and returns the server time that it took.
+func (p *probe) countPage(ctx context.Context, pace *pacer, f *store.Find, db int, one *count) (time.Duration, error) {
+	if err := p.connectCounter(ctx, db); err != nil {
 		return 0, err
 	}
-	received := p.Now()
-	cursor, names, ok := readPage(replies[0].Val())
-	if !ok {
-		return 0, errBadPage
+	globs := slices.DeleteFunc(slices.Clone(f.Match), func(glob string) bool { return glob == allNames })
+	anyName := f.Survey || f.Discover || len(globs) < len(f.Match)
+	one.match(p.countingPattern(globs, anyName, one.keys))
+	fetched, err := p.fetchOtherPage(ctx, db, pace.request(&one.pass))
+	if err != nil {
+		return 0, err
 	}
-	for _, name := range names {
+
+	for _, name := range fetched.names {
 		if p.namedLikeLock(name, globs, anyName) {
 			one.found++
 		}
 	}
-	c.rtt = min(c.rtt, received.Sub(sent))
-	took = max(pageFloor, c.costs.Charge(received.Sub(sent)-c.rtt, stalls.Take()))
-	one.cursor, one.spent = cursor, one.spent+took
-	if cursor == 0 {
+	one.advance(fetched)
+	if !one.running {
 		rest := max(f.Interval, time.Duration(float64(one.spent)/f.Budget))
-		*one = count{last: one.found, complete: true, due: received.Add(rest)}
+		*one = count{last: one.found, complete: true, due: p.Now().Add(rest)}
 	}
-	return took, nil
+	return fetched.server, nil
+}
+
+func (p *probe) fetchOtherPage(ctx context.Context, db int, request pageRequest) (*page, error) {
+	c := &p.counter
+	stalls := stall.StartMeter(p.Now)
+	defer stalls.Stop()
+	sent := p.Now()
+	replies, err := inDatabase(ctx, c.node, db, request.commands()...)
+	if err != nil {
+		return nil, err
+	}
+	roundTrip := p.Now().Sub(sent)
+	c.rtt = min(c.rtt, roundTrip)
+	fetched, err := request.read(replies, roundTrip, c.rtt)
+	if err == nil && !fetched.timed {
+		fetched.server = max(pageFloor, c.costs.Charge(fetched.server, stalls.Take()))
+	}
+	return fetched, err
 }
 
 func (p *probe) namedLikeLock(name string, globs []string, anyName bool) bool {

@@ -12,6 +12,11 @@
 // 8.0 and Valkey 8.1 crash during a slot migration, and when a release wakes a client that waits in
 // BLPOP.
 //
+// A scan has one main pass (scan.go), and on a slow link matched passes ahead of it (matchedpass.go).
+// passchoice.go chooses them and their patterns, pacer.go sizes and spaces their pages, and pick.go
+// decides which names are read. readahead.go fetches pages between the polls of a Watch, and resume.go
+// keeps a cursor through an outage.
+//
 // Where a scan takes longer than one poll, a Watch also reads the keys that CLIENT TRACKING
 // reports: trackingpolicy.go decides when, and tracking.go has the connection. Keyspace notifications
 // arrive on it too, see notifications.go.

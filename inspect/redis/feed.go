@@ -12,17 +12,13 @@ import (
 // feed scans one node for a Stream and reads the locks in batches. It runs ahead of the Stream as far
 // as its buffer allows, also while the Stream is busy or waits for another node.
 type feed struct {
-	probe *probe
-	scan  scanState
-	sort  func([]string) ([]store.Question, []string) // see store.Find
-	// unthrottled lets the scan continue while earlier batches are read. Otherwise the feed pauses
-	// between batches to limit the server's load.
-	unthrottled bool
-	thorough    bool          // see store.Find
-	compensated time.Duration // the part of scan.spent that pauses have made up for
-	most        int           // names per batch; the last page may exceed it
-	batches     chan report
-	ending      atomic.Bool
+	probe    *probe
+	scan     scanState
+	sort     func([]string) ([]store.Question, []string) // see store.Find
+	thorough bool                                        // see store.Find
+	most     int                                         // names per batch; the last page may exceed it
+	batches  chan report
+	ending   atomic.Bool
 	// runID is the server's run ID when the scan began. Without one, any connection opened after
 	// connectedAt may mean a restart.
 	runID       string
@@ -37,8 +33,6 @@ const concurrentBatches = 3
 const (
 	// batchTime bounds the scan for one batch, however few names it finds: other nodes may be waiting.
 	batchTime = time.Second
-	// A throttled feed pauses after each scanSlice of server time, once it has used shortScan.
-	scanSlice, shortScan = 20 * time.Millisecond, 50 * time.Millisecond
 	// maxRestarts bounds how often a scan starts over after a possible restart. Behind a proxy that keeps
 	// closing connections it would never end; it is then reported as incomplete.
 	maxRestarts = 10
@@ -52,25 +46,35 @@ func (p *probe) Feed(ctx context.Context, find store.Find, seen *store.NameSet) 
 
 func newFeed(p *probe, find store.Find, seen *store.NameSet) *feed {
 	f := &feed{
-		probe: p, scan: newScan(p, find.Match, find.Budget), sort: find.Sort, unthrottled: find.Budget >= 1, most: find.Limit.Names, thorough: find.Thorough,
-		runID: p.known().RunID, connectedAt: p.lastConnect(), batches: make(chan report, 1),
+		probe:       p,
+		scan:        newScan(p, find.Match, find.Budget),
+		sort:        find.Sort,
+		most:        find.Limit.Names,
+		thorough:    find.Thorough,
+		runID:       p.known().RunID,
+		connectedAt: p.lastConnect(),
+		batches:     make(chan report, 1),
 	}
-	f.scan.seen, f.scan.shared, f.scan.survey = seen, true, find.Survey
-	if usual := f.scan.count; f.unthrottled && int64(f.most) >= 2*usual {
+	f.scan.seen = seen
+	f.scan.shared = true
+	f.scan.survey.wanted = find.Survey
+	f.scan.unthrottled = find.Budget >= 1
+	if f.scan.unthrottled && int64(f.most) >= 2*p.ScanCount {
 		// Fewer, larger pages, since each one queues behind the reads of earlier batches.
-		f.scan.count = 2 * usual
+		f.scan.pacer.count *= 2
 	}
 	return f
 }
 
-// run produces batches until the scan is over, a command fails or ctx ends.
+// run produces batches until the scan is over, a command fails or ctx ends. An unthrottled scan continues
+// while earlier batches are read.
 func (f *feed) run(ctx context.Context) {
 	defer close(f.batches)
-	if !f.unthrottled {
+	if !f.scan.unthrottled {
 		for more := true; more && !f.ending.Load(); {
 			r := f.find(ctx)
 			f.ask(ctx, &r)
-			more = put(ctx, f.batches, r) && f.throttle(ctx)
+			more = put(ctx, f.batches, r)
 		}
 		return
 	}
@@ -142,9 +146,6 @@ func (f *feed) find(ctx context.Context) report {
 	// A feed starts only on a node that has replied.
 	r := report{Report: store.Report{Plain: !f.thorough && f.scan.seen.Len() > maxDetailedKeys}, cost: cost{answered: true}}
 	limit := store.Limit{Names: f.most, Wall: batchTime}
-	if !f.unthrottled {
-		limit.Server = scanSlice
-	}
 	names, companions, err := f.probe.search(ctx, &r.cost, &f.scan, limit)
 	r.Companions, r.Err = companions, err
 	r.Answers, r.Others = f.sort(names)
@@ -173,16 +174,6 @@ func (f *feed) ask(ctx context.Context, r *report) {
 		r.at = f.probe.Now()
 		r.Err = f.probe.sample(ctx, &r.cost, r.Answers, sampleOptions{plain: r.Plain, quiet: f.thorough, early: f.thorough, once: true})
 	}
-}
-
-// throttle pauses for as long as the scan has used the server since the last pause, unless it is short.
-func (f *feed) throttle(ctx context.Context) bool {
-	pause := f.scan.spent - f.compensated
-	f.compensated = f.scan.spent
-	if f.scan.spent < shortScan {
-		return ctx.Err() == nil
-	}
-	return store.Sleep(ctx, pause) == nil
 }
 
 // Next returns the next batch. One that has waited long for a slow consumer is read again.

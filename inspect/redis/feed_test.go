@@ -127,22 +127,3 @@ func TestFeedEndsThoughConnectionsDoNotLast(t *testing.T) {
 		}
 	}
 }
-
-// Where there is nothing but other keys, a server has its pauses all the same.
-func TestFeedRestsWithoutLocks(t *testing.T) {
-	p, _, _ := probeOn(t, lab.Config{Kind: lab.Process}, 20_000)
-	p.ScanCount = 10
-	feed := feedOf(p, "nothing:*", 0.02)
-	stretches := 0
-	for over := false; !over; stretches++ {
-		r := feed.find(t.Context())
-		if r.Err != nil || len(r.Answers) > 0 {
-			t.Fatalf("%+v", r)
-		}
-		over = r.Progress.Over
-	}
-	// There are nearly 2000 pages, and each counts as pageFloor at least.
-	if stretches < 3 {
-		t.Errorf("%d stretches without a rest in between", stretches)
-	}
-}

@@ -36,6 +36,7 @@ type probe struct {
 
 	hints    hints
 	counter  counter
+	pacer    atomic.Pointer[pacer] // of the latest scan of a Watch
 	releases store.Batcher[*redis.Cmd, struct{}]
 
 	mu           sync.Mutex
@@ -43,8 +44,9 @@ type probe struct {
 	sizes        map[string]replySize
 	facts        evidence.Facts
 	scripts      scripts
-	connectedAt  time.Time // see lastConnect
-	redirectedAt time.Time // when a key was last read on the server that a redirect named
+	rtt          time.Duration // see shortestRTT
+	connectedAt  time.Time     // see lastConnect
+	redirectedAt time.Time     // when a key was last read on the server that a redirect named
 }
 
 // cost is what a request has used so far.
@@ -223,7 +225,8 @@ func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received
 	_, whole := b.pipe.Exec(ctx)
 	received = p.Now()
 	c.add(len(b.cmds), received.Sub(sent))
-	if p.node.Connections() != made {
+	connected := p.node.Connections() != made
+	if connected {
 		p.mu.Lock()
 		p.connectedAt = sent
 		p.mu.Unlock()
@@ -239,8 +242,39 @@ func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received
 		// The connection setup failed. go-redis reports that for the pipeline, and not in its commands.
 		return sent, received, failure(whole)
 	}
+	if !connected {
+		p.noteRTT(received.Sub(sent))
+	}
 	return sent, received, nil
 }
+
+// sendAll is [probe.send] for a list of commands.
+func (p *probe) sendAll(ctx context.Context, c *cost, commands [][]any) ([]*redis.Cmd, time.Duration, error) {
+	b := p.batch()
+	replies := make([]*redis.Cmd, len(commands))
+	for n, args := range commands {
+		replies[n] = b.ask(ctx, args...)
+	}
+	sent, received, err := p.send(ctx, c, b)
+	return replies, received.Sub(sent), err
+}
+
+func (p *probe) noteRTT(took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.rtt == 0 || took < p.rtt {
+		p.rtt = max(1, took)
+	}
+}
+
+// shortestRTT is the shortest round trip on an open connection, or 0 before the first.
+func (p *probe) shortestRTT() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.rtt
+}
+
+func (p *probe) isFar() bool { return p.shortestRTT() >= farRTT }
 
 func nilReply(err error) bool { return errors.Is(err, redis.Nil) }
 
@@ -274,4 +308,9 @@ func (c *cost) since(before cost, keys int) store.Spending {
 	}
 	server := wire - time.Duration(trips)*c.rtt.Value
 	return store.Spending{Keys: keys, Wall: wire, Server: max(server, time.Duration(trips)*pageFloor)}
+}
+
+// readTime is the server time of the small reads after the earlier value before, without the delays of a slow link.
+func (c *cost) readTime(before cost) time.Duration {
+	return min(c.since(before, 0).Server, time.Duration(c.commands-before.commands)*readCost)
 }

@@ -167,8 +167,10 @@ func TestClampLife(t *testing.T) {
 func TestScanBudget(t *testing.T) {
 	start := time.Unix(1000, 0)
 	for budget, pause := range map[float64]time.Duration{0.02: 50 * time.Second, 0.5: 2 * time.Second, 1: time.Second} {
-		s := scanState{seen: store.NewNameSet(), budget: budget, running: true, started: start, spent: time.Second}
-		s.finish()
+		s := scanState{pass: pass{running: true, started: start, spent: time.Second}}
+		s.seen = store.NewNameSet()
+		s.budget = budget
+		s.finish(0)
 		if got := s.nextDue.Sub(start); got != pause {
 			t.Errorf("with a budget of %v the next pass is due after %v, not %v", budget, got, pause)
 		}

@@ -141,7 +141,7 @@ func TestOwnStallsDoNotDelayTheNextScan(t *testing.T) {
 				var one count
 				for !one.complete {
 					p.counter.rtt = 1 // 0 would be measured again
-					if _, err := p.countPage(t.Context(), &store.Find{Budget: budget}, 1, &one); err != nil {
+					if _, err := p.countPage(t.Context(), newScan(p, nil, budget).pacer, &store.Find{Budget: budget}, 1, &one); err != nil {
 						t.Fatal(err)
 					}
 				}

@@ -44,7 +44,8 @@ func TestOnlyProvenKeysGoUnread(t *testing.T) {
 		{"outside that pass", []change{scanned, func(u *unchangedKeys, _ *store.Question) { u.scan.patterns = []string{"job:*"} }}, false},
 		{"skipped by that pass", []change{scanned, func(u *unchangedKeys, _ *store.Question) { u.scan.filter.data.Add(key) }}, false},
 	} {
-		scan := &scanState{patterns: []string{"lock:*"}, coverage: coverage{prefixes: []string{"lock:"}, since: start, drained: at(11)}}
+		scan := &scanState{coverage: coverage{prefixes: []string{"lock:"}, since: start, drained: at(11)}}
+		scan.patterns = []string{"lock:*"}
 		scan.filter.begin(start)
 		u := &unchangedKeys{probe: &probe{of: new(deployment)}, scan: scan, written: make(map[string]struct{}), lastDrained: at(10)}
 		before := evidence.Sample{Presence: evidence.Present, Reading: text("token"), Life: time.Minute, Asked: when(at(10))}

@@ -69,9 +69,10 @@ type Find struct {
 	// GiveUp, if above 0, lets a [Streamer] abort a search that has found more names and has read none of
 	// their keys. It then reads none, and sets Report.GaveUp.
 	GiveUp int
-	// Last is the progress so far. Anew restarts the current pass, after an outage of the server.
-	Last Progress
-	Anew bool
+	// Last is the progress so far. Anew follows an outage, and restarts the current pass unless the server is
+	// known to be the same. With SlotsMoved it always does.
+	Last             Progress
+	Anew, SlotsMoved bool
 	// Sort splits found names into keys to read here and names for another server. Names that the caller
 	// need not read are in neither list.
 	Sort func(names []string) (about []Question, others []string)
@@ -119,7 +120,10 @@ type Progress struct {
 	Others, Unread int           // see Progress in package judge
 	Denied         int           // likewise
 	Outside        int           // likewise
+	Unsurveyed     bool          // likewise
 	Cursor         any           // the store's private state, to resume from
+
+	MatchPercent, LockNamesPercent int // see Progress in package judge
 
 	Percent   int       // of the pass under way, 0 if not known
 	Tracked   time.Time // since when the server reports written keys, zero if it does not

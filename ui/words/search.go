@@ -64,12 +64,33 @@ const NotWithMany text.Safe = "it may be data"
 
 // NotPolled says which locks a Watch has left out so far, "" if it knows of none.
 func NotPolled(p inspect.Progress) text.Safe {
-	unscanned := when(p.Passes == 0, "locks that no client used, among the keys that the scan had not reached")
-	if p.Passes == 0 && p.Percent > 0 {
-		unscanned += " (it was at " + Number(p.Percent) + "%)"
-	}
 	skipped := when(p.Unread > 0, Plural(p.Unread, "key", "keys")+" that the scan skipped as likely data (a glob such as 'NAME:*' skips none)")
-	return Join("; ", unscanned, Denied(p), skipped, ShowsOthers(p, "--all"), Missed(p))
+	return Join("; ", unscanned(p), Denied(p), skipped, ShowsOthers(p, "--all"), Missed(p))
+}
+
+// unscanned says what a first scan has not reached, and what it has covered. It is "" after that scan.
+func unscanned(p inspect.Progress) text.Safe {
+	if p.Passes > 0 {
+		return ""
+	}
+	part := func(percent int) text.Safe {
+		if percent == 100 {
+			return "all"
+		}
+		return Number(percent) + "% of the"
+	}
+	var covered []text.Safe
+	if p.MatchPercent > max(p.Percent, p.LockNamesPercent) && len(p.Match) > 0 {
+		covered = append(covered, part(p.MatchPercent)+" keys that match "+Names(p.Match[:1]))
+	}
+	if p.LockNamesPercent > p.Percent {
+		covered = append(covered, part(p.LockNamesPercent)+` names with "lock"`)
+	}
+	if p.Percent > 0 {
+		covered = append(covered, part(p.Percent)+when(len(covered) > 0, " other")+" keys")
+	}
+	const missing = "locks that no client used, among the keys that the scan had not reached"
+	return missing + when(len(covered) > 0, " (it covered "+Join(", ", covered...)+")")
 }
 
 // Refused counts the attempts to acquire a lock that failed, "" for none.

@@ -209,7 +209,7 @@ func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
 		Target: document.TargetOf(s), Findings: make([]JSONFinding, 0, len(found)),
 		Scan: jsonScan{Match: document.Texts(s.Scan.Match), Unread: s.Scan.Unread},
 	}
-	if f.Settings.Look.Survey {
+	if f.Settings.Look.Survey && !s.Scan.Unsurveyed {
 		d.Scan.Others = &s.Scan.Others
 	}
 	for _, a := range found {

@@ -1,0 +1,36 @@
+package redis
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// cpuReading is the processor time that a server had used at a time on its own clock. The zero value is no reading.
+type cpuReading struct {
+	at      time.Time
+	seconds float64
+}
+
+// readCPU parses the reply to INFO cpu. It prefers the main thread, which runs all commands.
+func readCPU(info string, at time.Time) cpuReading {
+	var process, mainThread float64
+	for line := range strings.FieldsSeq(info) {
+		name, value, _ := strings.Cut(line, ":")
+		seconds, _ := strconv.ParseFloat(value, 64)
+		switch name {
+		case "used_cpu_sys", "used_cpu_user":
+			process += seconds
+		case "used_cpu_sys_main_thread", "used_cpu_user_main_thread":
+			mainThread += seconds
+		}
+	}
+	return cpuReading{at: at, seconds: cmp.Or(mainThread, process)}
+}
+
+// isSaturatedSince reports whether the server had almost no idle time after an earlier reading.
+func (c cpuReading) isSaturatedSince(earlier cpuReading) bool {
+	const busyShare = 0.85
+	return earlier.seconds > 0 && c.seconds-earlier.seconds > busyShare*c.at.Sub(earlier.at).Seconds()
+}

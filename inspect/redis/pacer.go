@@ -1,0 +1,215 @@
+package redis
+
+import (
+	"cmp"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// A server is far if its shortest round trip is at least farRTT. Round trips and bytes then limit a scan more
+	// than the server's time does.
+	farRTT = 10 * time.Millisecond
+	// A page blocks the server, and is to take at most 10 ms. pageTime is less, since it applies to the fastest
+	// of the recent pages.
+	pageTime = 8500 * time.Microsecond
+	// These bound the COUNT of a page, and how much larger it is than the one before.
+	minPageKeys, maxPageKeys, pageGrowth = 100, 25_000, 5
+	// The pages of all nodes share one link with the reads of locks. Together they have urgentPageBytes while a
+	// user waits, and else backgroundPageBytes. They shrink if they take longer than maxTransfer to arrive.
+	urgentPageBytes, backgroundPageBytes = 128 << 10, 32 << 10
+	maxTransfer                          = 250 * time.Millisecond
+	// Among more than largeKeyspace keys, the first pass of a Watch has pages of at least firstPages times
+	// the usual size: by default 2,000 keys, or about 2 ms of the server's time.
+	largeKeyspace, firstPages = 100_000, 4
+	// singleScanShare is the share of the server's time for a scan that is not repeated.
+	singleScanShare = 0.5
+	// A server without idle time gives scans 1/saturatedDivisor of their share. That is checked every cpuInterval.
+	saturatedDivisor, cpuInterval = 3, 500 * time.Millisecond
+)
+
+// recentPages is what the last pages of a pass have cost.
+type recentPages struct {
+	perKey [4]time.Duration // server time, the newest first
+
+	// Of the newest.
+	count, bytes int64
+	outside      time.Duration // the part of its round trip that was not the server's work
+	timed        bool
+}
+
+func (r *recentPages) add(one *page) {
+	copy(r.perKey[1:], r.perKey[:])
+	r.perKey[0] = max(1, one.server/time.Duration(max(1, one.count)))
+	r.count = one.count
+	r.bytes = one.bytes
+	r.outside = one.roundTrip - one.server
+	r.timed = one.timed
+}
+
+// costPerKey takes the fastest page, since a busy machine can only lengthen a measurement.
+func (r *recentPages) costPerKey() time.Duration {
+	least := r.perKey[0]
+	for _, cost := range r.perKey {
+		if cost > 0 {
+			least = min(least, cost)
+		}
+	}
+	if !r.timed {
+		return max(least, scanCost)
+	}
+	return least
+}
+
+// allowance is what the passes of a scan may use at present.
+type allowance struct {
+	share     float64       // of the server's time, for all passes together
+	perPoll   time.Duration // the server time of one poll, 0 without polls
+	count     int64         // the usual COUNT
+	pageBytes int64
+}
+
+// pacer sizes the pages of all passes of one scan, and spaces them. It is safe for concurrent use.
+type pacer struct {
+	probe *probe
+	// replaced ends the readers of a scan that no poll continues.
+	replaced atomic.Bool
+
+	mu sync.Mutex
+	allowance
+	free      time.Time // when the server time used so far is within the share
+	cpu       cpuReading
+	cpuAsked  time.Time
+	saturated bool
+}
+
+func (p *pacer) allow(a allowance) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.allowance = a
+}
+
+// request returns the next page of a pass.
+func (p *pacer) request(of *pass) pageRequest {
+	facts := p.probe.known()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r := pageRequest{cursor: of.cursor, pattern: of.pattern, count: p.count}
+	if p.probe.SizePages && of.recent.count > 0 {
+		r.count = p.size(&of.recent)
+	}
+
+	// Short pages nearby are measured well enough by their round trips.
+	isWorthTiming := p.count > p.probe.ScanCount || p.probe.isFar()
+	r.timed = isWorthTiming && facts.Clock.Known
+	now := p.probe.Now()
+	isCPUDue := of.pages > 0 && now.Sub(p.cpuAsked) >= cpuInterval
+	if r.timed && isCPUDue && p.probe.allowed("INFO") {
+		r.withCPU = true
+		p.cpuAsked = now
+	}
+	return r
+}
+
+// size returns the COUNT that follows some pages.
+func (p *pacer) size(last *recentPages) int64 {
+	perKey := last.costPerKey()
+	count := p.count
+	if p.probe.isFar() {
+		count = min(int64(p.timePerPage()/perKey), pageGrowth*last.count, maxPageKeys)
+		count = min(count, last.count*p.bytesPerPage(last)/max(1, last.bytes))
+		count = max(count, p.probe.ScanCount)
+	}
+	if last.timed {
+		count = min(count, max(minPageKeys, int64(pageTime/perKey)))
+	}
+	return count
+}
+
+// timePerPage is the server time of a far server's page. It grows with the round trip that it saves.
+func (p *pacer) timePerPage() time.Duration {
+	return min(pageTime, p.probe.shortestRTT()/4, cmp.Or(p.perPoll, pageTime))
+}
+
+func (p *pacer) bytesPerPage(last *recentPages) int64 {
+	const tooFewToDelay = 8 << 10
+	transfer := last.outside - p.probe.shortestRTT()
+	if transfer <= 0 || last.bytes < tooFewToDelay {
+		return p.pageBytes
+	}
+	return min(p.pageBytes, last.bytes*int64(maxTransfer)/int64(transfer))
+}
+
+// charge counts server time against the share, and returns how long the work must wait for earlier work. A negative
+// time corrects an earlier estimate.
+func (p *pacer) charge(server time.Duration, began time.Time) (wait time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	share := p.share
+	if p.saturated {
+		share /= saturatedDivisor
+	}
+	if p.free.Before(began) {
+		p.free = began
+	}
+	wait = p.free.Sub(began)
+	p.free = p.free.Add(time.Duration(float64(server) / share))
+	return wait
+}
+
+// slowDown takes note of the server's load, and postpones all passes by as long as a reply was late. Either the
+// server or the link is then busy with something else.
+func (p *pacer) slowDown(one *page) {
+	rtt := p.probe.shortestRTT()
+	late := one.roundTrip - one.server - rtt
+	usualJitter := rtt / 2
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if one.cpu.seconds > 0 {
+		p.saturated = one.cpu.isSaturatedSince(p.cpu)
+		p.cpu = one.cpu
+	}
+	// A large reply is late by its own transfer.
+	excess := late - usualJitter - time.Duration(one.bytes)*timePerByte
+	if excess <= 0 {
+		return
+	}
+	if now := p.probe.Now(); p.free.Before(now) {
+		p.free = now
+	}
+	p.free = p.free.Add(excess)
+}
+
+// debt is how long the next page has to wait.
+func (p *pacer) debt() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.free.Sub(p.probe.Now())
+}
+
+// Estimates assume a link of 1 MB/s to a far server, and names of usual length.
+const timePerByte, bytesPerName = time.Microsecond, 40
+
+// estimate is how long a pass with a pattern would take for so many keys.
+func (p *pacer) estimate(pattern string, keys int64) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	perKey := scanCost
+	if pattern != allNames && pattern[0] == '*' {
+		perKey *= 2 // the server tries it at each position of a name
+	}
+	work := time.Duration(keys) * perKey
+	byShare := time.Duration(float64(work) / p.share)
+	if !p.probe.isFar() {
+		return byShare
+	}
+
+	pages := int64(work / p.timePerPage())
+	var transfer time.Duration
+	if pattern == allNames {
+		pages = max(pages, keys*bytesPerName/p.pageBytes)
+		transfer = time.Duration(keys*bytesPerName*p.probe.of.servers()) * timePerByte
+	}
+	return max(byShare, work+transfer+time.Duration(pages)*p.probe.shortestRTT())
+}

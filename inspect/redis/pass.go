@@ -1,0 +1,163 @@
+package redis
+
+import (
+	"errors"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// pass is one iteration of SCAN over a database. The cursor does not depend on the pattern, so a pass may change
+// its pattern, and a copy of a pass may go on with another one.
+type pass struct {
+	pattern string
+	cursor  uint64
+	running bool
+	started time.Time
+	pages   int64
+	visited int64         // about how many keys those pages went through
+	spent   time.Duration // of the server's time
+	recent  recentPages
+}
+
+// start goes back to cursor 0. What is known of the cost of pages stays.
+func (p *pass) start(now time.Time) {
+	*p = pass{pattern: p.pattern, recent: p.recent, running: true, started: now}
+}
+
+// match sets the pattern of the following pages, on which their cost depends.
+func (p *pass) match(pattern string) {
+	if pattern != p.pattern {
+		p.pattern = pattern
+		p.recent = recentPages{}
+	}
+}
+
+// advance moves past a page. Only cursor 0 ends a pass; an empty page does not.
+func (p *pass) advance(one *page) {
+	p.cursor = one.cursor
+	p.running = one.cursor != 0
+	p.pages++
+	p.visited += one.count
+	p.spent += one.server
+	if p.running { // the last page has fewer keys than its COUNT
+		p.recent.add(one)
+	}
+}
+
+// percent estimates the progress of a running pass over so many keys. It is 0 if their number is unknown.
+func (p *pass) percent(keys int64) int {
+	if keys == 0 {
+		return 0
+	}
+	return int(min(99, max(1, 100*p.visited/keys)))
+}
+
+// pageRequest is one SCAN, with the commands that measure it.
+type pageRequest struct {
+	cursor  uint64
+	pattern string
+	count   int64
+	// timed puts TIME before and after the SCAN. On a slow link the round trip says little about the server's work.
+	timed   bool
+	withCPU bool
+}
+
+func (r pageRequest) commands() [][]any {
+	scan := []any{"scan", r.cursor, "match", r.pattern, "count", r.count}
+	if !r.timed {
+		return [][]any{scan}
+	}
+	commands := [][]any{{"time"}, scan, {"time"}}
+	if r.withCPU {
+		commands = append(commands, []any{"info", "cpu"})
+	}
+	return commands
+}
+
+// page is the reply to a [pageRequest].
+type page struct {
+	cursor    uint64
+	names     []string
+	count     int64
+	bytes     int64
+	roundTrip time.Duration
+	// server is the server's part of the round trip. Unless timed is set, it includes all delays.
+	server time.Duration
+	timed  bool
+	cpu    cpuReading
+}
+
+var errBadPage = errors.New("invalid reply to SCAN")
+
+const (
+	// pageFloor is the least server time charged for a page, since round trip minus latency is an estimate.
+	pageFloor = 50 * time.Microsecond
+	// nameFraming is about how many bytes the protocol adds to a name.
+	nameFraming = 7
+)
+
+// read parses the replies to the request's commands. network is the time of a round trip without work. The error is
+// the server's, or errBadPage.
+func (r pageRequest) read(replies []*redis.Cmd, roundTrip, network time.Duration) (*page, error) {
+	scan := replies[0]
+	if r.timed {
+		scan = replies[1]
+	}
+	if err := scan.Err(); err != nil {
+		return nil, err
+	}
+	cursor, names, ok := readPage(scan.Val())
+	if !ok {
+		return nil, errBadPage
+	}
+
+	one := &page{cursor: cursor, names: names, count: r.count, roundTrip: roundTrip}
+	one.server = max(pageFloor, roundTrip-network)
+	for _, name := range names {
+		one.bytes += int64(len(name)) + nameFraming
+	}
+	if r.timed {
+		r.readTiming(one, replies)
+	}
+	return one, nil
+}
+
+// readTiming ignores impossible times: a proxy may reply to TIME itself, and a clock may be stepped.
+func (r pageRequest) readTiming(one *page, replies []*redis.Cmd) {
+	const leastPerKey = 20 * time.Nanosecond
+	before, hasBefore := readTime(replies[0].Val())
+	after, hasAfter := readTime(replies[2].Val())
+	if !hasBefore || !hasAfter {
+		return
+	}
+	least := time.Duration(r.count) * leastPerKey
+	if one.cursor == 0 {
+		least = 0
+	}
+	if took := after.Sub(before); took >= least && took <= one.roundTrip {
+		one.server = max(pageFloor, took)
+		one.timed = true
+	}
+	if r.withCPU {
+		info, _ := replies[3].Val().(string)
+		one.cpu = readCPU(info, after)
+	}
+}
+
+func readPage(reply any) (cursor uint64, names []string, ok bool) {
+	cursor, items, ok := readCursorPage(reply)
+	list, isList := items.([]any)
+	if !ok || !isList {
+		return 0, nil, false
+	}
+	names = make([]string, 0, len(list))
+	for _, item := range list {
+		name, isString := item.(string)
+		if !isString {
+			return 0, nil, false
+		}
+		names = append(names, name)
+	}
+	return cursor, names, true
+}

@@ -1,0 +1,124 @@
+package redis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/store"
+)
+
+// This file chooses the passes of a scan. One main pass is the authority on which keys exist. If that needs all names
+// and is slow, matched passes run ahead of it. Matching saves round trips and bytes, but none of the server's time.
+
+const (
+	// A pass over all names needs no help if it ends within soon, which is well within a run of dlock why.
+	soon = 8 * time.Second
+	// A survey only serves a hint, so it may lengthen a scan to surveyTime, or bring surveyNames over a slow link.
+	surveyTime, surveyNames = 4 * time.Second, 50_000
+	// surveyEvery is how often a Watch counts the locks that do not match.
+	surveyEvery = time.Minute
+)
+
+// isMuchFaster leaves a margin for the error of an estimate.
+func isMuchFaster(one, other time.Duration) bool { return one < other/3*2 }
+
+// needsAllNames reports whether no pattern can stand for the keys that the scan is to find.
+func (p *probe) needsAllNames(s *scanState) bool {
+	return s.discover || p.Scanned != nil || s.covering == allNames
+}
+
+// expectedKeys is the size of the database. If the server does not report it, a long pass is assumed to go on.
+func (p *probe) expectedKeys(of *pass) int64 {
+	const assumedFactor = 10
+	if keys := p.keyCount(); keys > 0 {
+		return keys
+	}
+	return assumedFactor * of.visited
+}
+
+// mainPattern returns the pattern for the next page of the main pass. It only narrows during a pass.
+func (p *probe) mainPattern(s *scanState) string {
+	switch {
+	case p.needsAllNames(s):
+		return allNames
+	case !s.survey.running || s.survey.givenUp:
+		return s.covering
+	case !p.isFar():
+		return allNames
+	}
+
+	keys := p.expectedKeys(&s.pass)
+	if s.pacer.estimate(allNames, keys) <= surveyTime || s.isRepeated && keys <= surveyNames {
+		return allNames
+	}
+	hasTime := s.isRepeated || s.pacer.estimate(lockNames, keys) <= surveyTime
+	if hasTime && areLockNames(s.patterns) && s.survey.outside < surveyNames {
+		return lockNames
+	}
+	return s.covering
+}
+
+// countingPattern returns the pattern with which the locks of another database are counted. anyName includes those
+// that match no glob.
+func (p *probe) countingPattern(globs []string, anyName bool, keys int64) string {
+	switch {
+	case !anyName:
+		return coveringPattern(globs)
+	case p.isFar() && keys > surveyNames && areLockNames(globs):
+		return lockNames
+	}
+	return allNames
+}
+
+// readsAhead reports whether the main pass goes on between polls. A user waits for the first one.
+func (p *probe) readsAhead(s *scanState) bool {
+	return s.Passes == 0 && (p.isFar() || p.expectedKeys(&s.pass) > largeKeyspace)
+}
+
+// matchedPatterns returns the patterns that may run ahead of a pass over all names. The globs have a pass of their
+// own, since the server tests a prefix twice as fast as it searches for a word.
+func matchedPatterns(s *scanState) (patterns []string) {
+	globs := slices.DeleteFunc(slices.Clone(s.patterns), func(glob string) bool { return glob == allNames })
+	if covering := coveringPattern(globs); covering != allNames {
+		patterns = append(patterns, covering)
+	}
+	if s.discover || len(globs) < len(s.patterns) {
+		patterns = append(patterns, lockNames)
+	}
+	return patterns
+}
+
+// isWorthMatching reports whether a pass with a pattern would end well before the main pass does.
+func (p *probe) isWorthMatching(s *scanState, pattern string) bool {
+	const measurableAfter = 2 * time.Second
+	keysLeft := max(0, p.expectedKeys(&s.pass)-s.visited)
+	timeLeft := s.pacer.estimate(allNames, keysLeft)
+	matchedTime := s.pacer.estimate(pattern, keysLeft)
+	if !p.isFar() {
+		// Nearby, the passes compete for one share of the server's time.
+		matchedTime *= time.Duration(1 + len(s.matched))
+	}
+	if elapsed := p.Now().Sub(s.started); elapsed >= measurableAfter && s.visited > 0 {
+		timeLeft = max(timeLeft, elapsed/time.Duration(s.visited)*time.Duration(keysLeft))
+	}
+	return timeLeft > soon && isMuchFaster(matchedTime, timeLeft)
+}
+
+// allowanceOf returns what the passes of a Watch may use until the next poll.
+func (p *probe) allowanceOf(s *scanState, f *store.Find) allowance {
+	perPoll := max(1, f.Limit.Server)
+	a := allowance{
+		share:     float64(perPoll) / float64(f.Interval),
+		perPoll:   perPoll,
+		count:     p.ScanCount,
+		pageBytes: backgroundPageBytes,
+	}
+	if s.Passes > 0 {
+		return a
+	}
+	a.pageBytes = urgentPageBytes / p.of.servers()
+	if p.keyCount() > largeKeyspace {
+		a.count *= firstPages
+	}
+	return a
+}

@@ -1,0 +1,109 @@
+package redis
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// maxNames bounds the names of a pass. A Stream keeps none of its locks, and so has no bound.
+func (p *probe) maxNames(s *scanState) int {
+	if s.shared {
+		return math.MaxInt
+	}
+	return p.MaxKeys
+}
+
+// pick returns the names from the main pass that are to be read as locks. It reuses the slice.
+func (p *probe) pick(ctx context.Context, c *cost, s *scanState, names []string) ([]string, error) {
+	libraries := &p.of.libraries
+	serverHasMatched := len(s.patterns) == 1 && s.pattern == s.patterns[0]
+	locks := names[:0]
+	var unexpected []string
+	for _, name := range names {
+		if s.siblings != nil {
+			s.siblings.add(name, libraries)
+		}
+		if p.Scanned != nil {
+			p.Scanned(name)
+		}
+		inScope := serverHasMatched || p.isInScope(s, name)
+		isSampled := !inScope && s.discover && s.cacheSample.picks(name, libraries)
+		if inScope {
+			s.survey.inside++
+		}
+		switch {
+		case libraries.IsIsolated(name):
+			locks = append(locks, name)
+		case !inScope && !isSampled:
+			p.leaveOut(s, name)
+		case len(s.sightings) >= p.maxNames(s):
+			s.Cut = true
+		case p.noteCompanion(s, name):
+		case libraries.Expects(name):
+			locks = append(locks, name)
+		default:
+			s.remember(name)
+			unexpected = append(unexpected, name)
+		}
+	}
+	filtered, err := p.filterKeys(ctx, c, s, unexpected)
+	return append(locks, filtered...), err
+}
+
+// pickEarly is pick for the names from a matched pass. It counts nothing, since the main pass gets them too.
+func (p *probe) pickEarly(ctx context.Context, c *cost, s *scanState, names []string) ([]string, error) {
+	var locks, unexpected []string
+	for _, name := range names {
+		if p.Scanned != nil {
+			p.Scanned(name)
+		}
+		switch {
+		case !p.isInScope(s, name), p.noteCompanion(s, name):
+		case p.of.libraries.Expects(name):
+			locks = append(locks, name)
+		default:
+			unexpected = append(unexpected, name)
+		}
+	}
+	unread := s.filter.unread
+	denied := s.filter.denied
+	filtered, err := p.filterKeys(ctx, c, s, unexpected)
+	s.filter.unread = unread
+	s.filter.denied = denied
+	return append(locks, filtered...), err
+}
+
+func (p *probe) isInScope(s *scanState, name string) bool {
+	if dialect.MatchesAny(s.patterns, name) {
+		return true
+	}
+	return s.discover && (p.discovers(name) || p.of.libraries.IsFollowed(name))
+}
+
+// discovers reports whether a name outside the globs is worth reading. On several independent nodes any
+// name is, since the same token on two of them shows a lock.
+func (p *probe) discovers(name string) bool {
+	return p.of.topology == evidence.Redlock || p.of.libraries.Discovers(name)
+}
+
+func (p *probe) leaveOut(s *scanState, name string) {
+	s.remember(name)
+	s.survey.outside++
+	if s.survey.running && (p.of.libraries.Suggests(name) || p.of.libraries.IsUsed(name)) {
+		s.survey.others++
+	}
+}
+
+// union returns the names of both lists, each once.
+func union(names, more []string) []string {
+	if len(more) == 0 {
+		return names
+	}
+	names = slices.Concat(names, more)
+	slices.Sort(names)
+	return slices.Compact(names)
+}

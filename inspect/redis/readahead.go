@@ -1,0 +1,139 @@
+package redis
+
+import (
+	"context"
+	"time"
+
+	"dlock/inspect/internal/stall"
+	"dlock/inspect/store"
+)
+
+const (
+	// maxQueuedPages is about what a nearby server sends in a second.
+	maxQueuedPages = 128
+	// namesPerBatch is how many names are filtered together, which saves round trips.
+	namesPerBatch = 10_000
+	// The pause after a failure doubles from firstReaderPause to maxReaderPause.
+	firstReaderPause, maxReaderPause = time.Second, time.Minute
+)
+
+// pageReader fetches the pages of a pass between polls, on a connection of its own. It works on a copy of the pass,
+// and the poll advances the original. So it may stop at any time without losing anything, and it does so on any error.
+type pageReader struct {
+	pages   chan *page // nil while it is not running
+	cancel  context.CancelFunc
+	pause   time.Duration
+	nextTry time.Time
+}
+
+func (r *pageReader) isRunning() bool { return r.pages != nil }
+
+// start does nothing while the reader runs or pauses. The reader ends if no page is taken for maxIdle.
+func (r *pageReader) start(ctx context.Context, pace *pacer, from pass, maxIdle time.Duration) {
+	if r.isRunning() || pace.probe.Now().Before(r.nextTry) {
+		return
+	}
+	ctx, r.cancel = context.WithCancel(ctx)
+	r.pages = make(chan *page, maxQueuedPages)
+	go readAhead(ctx, pace, from, r.pages, maxIdle)
+}
+
+// stop drops the pages that were not taken.
+func (r *pageReader) stop() {
+	if r.isRunning() {
+		r.cancel()
+		r.pages = nil
+	}
+}
+
+// take returns the next pages that have arrived, and their names.
+func (r *pageReader) take(now time.Time) (pages []*page, names []string) {
+	for r.isRunning() && len(names) < namesPerBatch {
+		select {
+		case one, ok := <-r.pages:
+			if !ok {
+				r.fail(now)
+				return pages, names
+			}
+			r.pause = 0
+			pages = append(pages, one)
+			names = append(names, one.names...)
+			if one.cursor == 0 {
+				r.stop()
+			}
+		default:
+			return pages, names
+		}
+	}
+	return pages, names
+}
+
+func (r *pageReader) fail(now time.Time) {
+	r.stop()
+	r.pause = min(max(firstReaderPause, 2*r.pause), maxReaderPause)
+	r.nextTry = now.Add(r.pause)
+}
+
+func readAhead(ctx context.Context, pace *pacer, at pass, pages chan<- *page, maxIdle time.Duration) {
+	defer close(pages)
+	own, err := pace.probe.withOwnConnection()
+	if err != nil {
+		return
+	}
+	defer func() { _ = own.node.Close() }()
+	// Connecting must not count as a slow page.
+	if err := own.ping(ctx, new(cost)); err != nil {
+		return
+	}
+	connections := own.node.Connections()
+
+	for at.running && !pace.replaced.Load() {
+		one, err := fetchPaced(ctx, own, pace, &at)
+		// A new connection may lead to another server, for which the cursor means nothing.
+		if err != nil || own.node.Connections() != connections {
+			return
+		}
+		at.advance(one)
+		select {
+		case pages <- one:
+		case <-time.After(maxIdle):
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// fetchPaced reserves the server time of a page beforehand, so that concurrent passes take turns.
+func fetchPaced(ctx context.Context, from *probe, pace *pacer, of *pass) (*page, error) {
+	request := pace.request(of)
+	expected := time.Duration(request.count) * of.recent.costPerKey()
+	reserved := from.Now()
+	if err := store.Sleep(ctx, pace.charge(expected, reserved)); err != nil {
+		return nil, err
+	}
+
+	stalls := stall.StartMeter(from.Now)
+	defer stalls.Stop()
+	replies, roundTrip, err := from.sendAll(ctx, new(cost), request.commands())
+	if err != nil {
+		return nil, err
+	}
+	one, err := request.read(replies, max(0, roundTrip-stalls.Take()), pace.probe.shortestRTT())
+	if err != nil {
+		return nil, err
+	}
+	pace.charge(one.server-expected, reserved)
+	pace.slowDown(one)
+	return one, nil
+}
+
+// withOwnConnection returns a probe of the same server whose commands do not queue behind those of polls. The caller
+// closes its node.
+func (p *probe) withOwnConnection() (*probe, error) {
+	n, err := p.node.InDatabase(p.node.DB())
+	if err != nil {
+		return nil, err
+	}
+	return &probe{name: p.name, node: n, of: p.of, Options: p.Options, facts: p.known()}, nil
+}

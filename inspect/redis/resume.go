@@ -1,0 +1,66 @@
+package redis
+
+import (
+	"context"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// cursorOrigin identifies the server process that a cursor is from. On any other, a pass would skip keys.
+type cursorOrigin struct {
+	runID       string // "" if it is unknown
+	connections int64  // the node's count when runID was last confirmed
+	hadOutage   bool
+}
+
+// undelivered is what the last poll has found. If that poll fails later on, the next one reports it again.
+type undelivered struct {
+	names      []string
+	companions []evidence.Sighting
+}
+
+// resume continues the pass after a failed poll if the server is provably the same, and otherwise abandons it.
+func (p *probe) resume(ctx context.Context, c *cost, s *scanState, f *store.Find) error {
+	if !s.running || s.origin.runID == "" || f.SlotsMoved {
+		s.abandon()
+		return nil
+	}
+	s.origin.hadOutage = true
+	same, err := p.isSameServer(ctx, c, s)
+	if err == nil && !same {
+		s.abandon()
+	}
+	return err
+}
+
+// isSameServer reports whether the cursor is valid, as far as is known. That costs a round trip after a new connection.
+func (p *probe) isSameServer(ctx context.Context, c *cost, s *scanState) (bool, error) {
+	connections := p.node.Connections()
+	if s.origin.runID == "" || connections == s.origin.connections {
+		return true, nil
+	}
+	if err := p.readFacts(ctx, c); err != nil {
+		return false, err
+	}
+	s.origin.connections = connections
+	return p.known().RunID == s.origin.runID, nil
+}
+
+// noteOrigin follows the first page of a longer pass. The facts that it may read also serve to size the pages.
+func (p *probe) noteOrigin(ctx context.Context, c *cost, s *scanState) error {
+	if s.shared { // a feed watches for restarts itself, also between passes
+		return nil
+	}
+	s.origin.connections = p.node.Connections()
+	if !p.known().At.IsZero() && p.reconnected() {
+		if err := p.readFacts(ctx, c); err != nil {
+			return err
+		}
+	}
+	if err := p.readFirstFacts(ctx, c); err != nil {
+		return err
+	}
+	s.origin.runID = p.known().RunID
+	return nil
+}
