@@ -214,6 +214,8 @@ type Report struct {
 	DroppedIncidents int
 	// Commands has those on the key [Request.Counted].
 	Commands []trace.CommandCount
+	// RetriedIn has the other databases in which clients keep trying to acquire a key.
+	RetriedIn []int
 	// Truncated says that there were more locks than a session follows, and MoreFindings that some
 	// bug was found on more locks than are listed.
 	Truncated, MoreFindings bool
