@@ -34,6 +34,3 @@ func (s *Settings) ForNearbyLock() *Settings {
 	nearby.Timeout = node.DefaultTimeout
 	return &nearby
 }
-
-// TimeoutOption is empty, since all inspections have the same default.
-func (s *Settings) TimeoutOption(time.Duration) []string { return nil }
