@@ -23,7 +23,7 @@ func (w delayingWriter) Write(b []byte) (int, error) {
 }
 
 // forwardSlowly returns the URL of a forwarded port, through which a round trip to the server takes rtt.
-func forwardSlowly(t *testing.T, url string, rtt time.Duration) string {
+func forwardSlowly(t testing.TB, url string, rtt time.Duration) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
