@@ -57,16 +57,16 @@ func TestAnAlterThatRetriesBehindATransaction(t *testing.T) {
 	for name, c := range map[string]struct {
 		namesHolder, hasLongQuery bool
 		idle                      time.Duration
-		want                      string // while it waits, in two polls after that, and after a statement of the holder
+		want                      string // while it waits, in two polls after that, after a statement of the holder, and in a new transaction
 	}{
-		"named":                 {true, false, time.Minute, "high high high unlisted"},
-		"named, briefly idle":   {true, false, time.Second, "none unlisted unlisted unlisted"},
-		"unnamed":               {false, false, time.Minute, "high low low unlisted"},
-		"unnamed, with a query": {false, true, time.Minute, "none unlisted unlisted unlisted"},
+		"named":                 {true, false, time.Minute, "high high high low unlisted"},
+		"named, briefly idle":   {true, false, time.Second, "none low low low unlisted"},
+		"unnamed":               {false, false, time.Minute, "high low low low unlisted"},
+		"unnamed, with a query": {false, true, time.Minute, "none low low low unlisted"},
 	} {
 		var got []string
 		var earlier []awaitedLock
-		for poll := range 4 {
+		for poll := range 5 {
 			old := &transaction{started: start.Add(-time.Hour)}
 			holder := &session{id: 1, command: "Sleep", since: start.Add(-c.idle), transaction: old}
 			cat := &catalog{sources: sources{listsMetadata: c.namesHolder}, earlier: earlier, sessions: map[int64]*session{1: holder}}
@@ -80,6 +80,9 @@ func TestAnAlterThatRetriesBehindATransaction(t *testing.T) {
 					isWaiting: true, waitingSince: start.Add(-time.Second)}
 			case 3:
 				holder.since = cat.clock.Server
+			case 4:
+				holder.since = cat.clock.Server
+				old.started = cat.clock.Server
 			}
 			if poll == 0 && c.namesHolder {
 				cat.metadata = []metadataLock{{tableLock, "shop", "orders", "SHARED_READ", true, 1}, {tableLock, "shop", "orders", "EXCLUSIVE", false, 2}}
@@ -96,5 +99,23 @@ func TestAnAlterThatRetriesBehindATransaction(t *testing.T) {
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: %v, want %s", name, got, c.want)
 		}
+	}
+}
+
+func TestABusyTransactionIsListedByItsAge(t *testing.T) {
+	now := time.Unix(1_000_000, 0)
+	c := &catalog{sessions: map[int64]*session{
+		1: {id: 1, command: "Query", since: now, transaction: &transaction{started: now.Add(-time.Hour)}},
+		2: {id: 2, command: "Query", since: now, transaction: &transaction{started: now.Add(-time.Second)}},
+	}}
+	c.clock.Server = now
+	old := c.oldTransactions()
+	if len(old) != 1 {
+		t.Fatalf("%d transactions", len(old))
+	}
+	l := c.listing(old[0])
+	age := now.Sub(l.HeldBy["1"]).Round(time.Minute)
+	if !l.Active || !l.OldTransaction || len(l.Remarks) > 0 || age != time.Hour {
+		t.Errorf("%+v", l)
 	}
 }

@@ -66,7 +66,7 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 	}
 	samples, locks := make(map[string]evidence.Sample), c.locks()
 	s.awaited.Store(new(c.awaited(locks)))
-	for _, l := range c.idleTransactions() {
+	for _, l := range c.oldTransactions() {
 		if sqlstore.ListsTransaction(r, l.key) {
 			locks.add(*l)
 		}

@@ -248,3 +248,10 @@ func TestProtectionsThatCannotBeGivenAreRejected(t *testing.T) {
 		})
 	}
 }
+
+func TestSymfonysParametersAreNotSentToTheServer(t *testing.T) {
+	settings := must(parse("postgresql://app@127.0.0.1/app?serverVersion=16&charset=utf8", access.Options{})).config.RuntimeParams
+	if settings["serverVersion"] != "" || settings["charset"] != "" {
+		t.Error(settings)
+	}
+}

@@ -50,3 +50,39 @@ func TestAnIdleTransactionBehindAMigrationThatGivesUp(t *testing.T) {
 		t.Error("the reader is still connected, or still listed")
 	}
 }
+
+func TestABusyTransactionBehindAMigrationThatGivesUp(t *testing.T) {
+	d := onServer(t)
+	d.exec(d.admin, "create table "+d.name+" (id int)")
+	d.Cleanup(func() { d.exec(d.admin, "drop table "+d.name) })
+	report := d.client(d.name, "begin; select from "+d.name)
+	s := must(Open(d.url.String(), access.Options{Timeout: time.Minute}))
+	defer s.Close()
+	in := inspect.Open([]store.Server{s}, inspect.Config{Discover: true})
+	var transaction *inspect.Lock
+	labtest.Eventually(t, "an old transaction", func() bool {
+		d.exec(report, "select pg_sleep(0.5)")
+		for _, l := range must(in.Look(t.Context())).Locks {
+			if len(l.Owners) > 0 && l.Owners[0].Name == d.name+"/"+l.Owners[0].Host {
+				transaction = l
+			}
+		}
+		return transaction != nil
+	})
+	alone := transaction.Assess(nil, time.Now())
+	if alone.Status.Problem() || alone.Suspect() || !alone.InOldTransaction {
+		t.Errorf("without a waiter: %+v", alone)
+	}
+
+	migration := d.client("migrate", "select 1")
+	failed := d.wait(migration, "alter table "+d.name+" add note int")
+	d.lock(in, "table:"+d.name)
+	if err := migration.PgConn().CancelRequest(t.Context()); err != nil || <-failed == nil {
+		t.Fatalf("the ALTER was not cancelled: %v", err)
+	}
+	d.exec(report, "select 1")
+	table := d.lock(in, "table:"+d.name)
+	if !table.Assess(nil, time.Now()).Suspect() {
+		t.Errorf("between two attempts: %+v", table)
+	}
+}

@@ -21,9 +21,9 @@ var clientParams = map[string]string{
 	"gssencmode": "PGGSSENCMODE", "gsslib": "", "gssdelegation": "", "requirepeer": "PGREQUIREPEER", "requiressl": "PGREQUIRESSL",
 	"sslcompression": "", "sslcrl": "PGSSLCRL", "sslcrldir": "PGSSLCRLDIR",
 	"ssl_min_protocol_version": "PGSSLMINPROTOCOLVERSION", "ssl_max_protocol_version": "PGSSLMAXPROTOCOLVERSION",
-	// Those of Prisma and Rails.
+	// Those of Prisma, Rails and Symfony.
 	"schema": "", "connection_limit": "", "pool_timeout": "", "socket_timeout": "", "pgbouncer": "", "statement_cache_size": "",
-	"pool": "", "encoding": "", "prepared_statements": "",
+	"pool": "", "encoding": "", "prepared_statements": "", "serverVersion": "", "charset": "",
 }
 
 // takeClientParams removes the clientParams from the settings and returns their values.

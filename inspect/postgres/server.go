@@ -65,7 +65,7 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 	c.earlier = s.awaited
 	locks := c.locks()
 	s.awaited = c.awaited(locks)
-	for _, l := range c.idleTransactions() {
+	for _, l := range c.oldTransactions() {
 		if sqlstore.ListsTransaction(r, l.key) {
 			locks = append(locks, l)
 		}

@@ -37,6 +37,9 @@ func TestHowLongAWaiterCounts(t *testing.T) {
 		{Hold{Idle: 2 * time.Hour}, time.Hour, true},
 		{Hold{Idle: time.Minute}, time.Hour, false},
 		{Hold{Idle: 2 * time.Second}, time.Second, false},
+		{Hold{Open: time.Minute}, time.Second, true},
+		{Hold{Open: 2 * time.Second}, time.Second, false},
+		{Hold{Open: 2 * time.Hour}, time.Hour, false},
 		{Hold{IsNamed: true}, time.Second, true},
 		{Hold{IsNamed: true}, time.Hour, false},
 	} {
