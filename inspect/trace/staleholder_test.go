@@ -23,7 +23,7 @@ func TestAStaleHolderIsNoWaiterAndAStandbyIsNoHolder(t *testing.T) {
 	for _, c := range []struct{ name, rows, findings, clients string }{
 		{"a known script", both(knownRenewal), stale, holder},
 		{"a script whose text cannot acquire", both(loadedRenewal), stale, holder},
-		{"two failed renewals", every(5000, 1000, 8000, failsWith(knownRenewal), renewsWith(knownRenewal)), stale, holder},
+		{"two failed renewals", every(5000, 1000, 8000, renewsWith(knownRenewal), failsWith(knownRenewal)), stale, holder},
 		{"SET IFEQ", every(1000, 1000, 8000, renewsWith(unknownScript), "2 SET k $B IFEQ $B PX 9000"), stale, holder},
 		{"others acquire with SET NX", both(unknownScript, "3 SET k $C NX PX 9000"), stale, holder + ", 3 waits×1 confirmed"},
 		{"a waiter on its host", "500 2:2 SET k $C NX PX 9000;" + both(knownRenewal, "2:2 SET k $C NX PX 9000"), stale, standby},

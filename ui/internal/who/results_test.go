@@ -208,3 +208,27 @@ func TestAHolderStaysNamedWhenItsLockIsTracedOnAnotherNode(t *testing.T) {
 		t.Errorf("holders %q, want %q", got, want)
 	}
 }
+
+func TestATracedRenewalIsAddedOnlyToItsOwnHold(t *testing.T) {
+	const renewal = "0 1 SET k $A IFEQ $A PX 30000"
+	for _, c := range []struct {
+		rows, polled string
+		renewals     int
+	}{
+		{renewal, tokenA, 1},
+		{renewal, tokenB, 0},
+		{"0 1 SET k $A NX PX 30000", tokenA, 0},
+	} {
+		l := play(t, newReplay(), 1, c.rows, tokenA, 30000)
+		l.Key = "k"
+		l.State = heldLock(tokenA, 30*time.Second, time.Second)
+		l.At = epoch.Add(time.Second)
+		var r Results
+		r.Set(Report{Locks: []Lock{l}})
+		polled := heldLock(c.polled, 30*time.Second, time.Second)
+		got := r.AddTo(inspect.Snapshot{At: l.At, Locks: []*inspect.Lock{polled}}).Locks[0].Renewals
+		if got != c.renewals {
+			t.Errorf("%+v: %d renewals", c, got)
+		}
+	}
+}
