@@ -58,6 +58,10 @@ type Evidence struct {
 	// Outlier is the last released hold that may have been stuck, and OutlierAt when it ended. It raises no limit.
 	Outlier   time.Duration `json:"outlier,omitempty"`
 	OutlierAt time.Time     `json:"outlier_at,omitzero"`
+	// OutlierRepeats counts the similar outliers in a row before that one.
+	OutlierRepeats int `json:"outlier_repeats,omitempty"`
+	// cleanup applies for seconds only, so it is not saved.
+	cleanup cleanup
 	// Longest is the longest hold that its client released, and LongestAt when that was.
 	Longest   time.Duration `json:"longest,omitempty"`
 	LongestAt time.Time     `json:"longest_at,omitzero"`

@@ -18,12 +18,10 @@ func (c *contribution) learnFromRelease(g *Group, h *Hold, now time.Time) {
 	d := h.duration()
 	// A second observation of the hold must not be compared with the first.
 	if !c.compared {
-		c.compared, c.outlier = true, g.isOutlier(h, now) && !g.repeatsOutlier(h)
+		c.compared = true
+		c.outlier = g.noteOutlier(h, now)
 	}
-	if c.outlier {
-		if !h.Start.Before(g.OutlierAt) || g.Outlier == 0 { // otherwise slow jobs that overlap would never repeat one
-			g.Outlier, g.OutlierAt = d, h.End
-		}
+	if c.outlier || g.endedInCleanup(h, now) {
 		return
 	}
 	c.conclusive = c.conclusive || g.noteRelease(h)
@@ -64,23 +62,6 @@ func (g *Group) noteRelease(h *Hold) (conclusive bool) {
 	}
 	g.LastConclusive = h.End
 	return true
-}
-
-// isOutlier reports whether a released hold may have been stuck. An operator's DEL, or a force-release by
-// another process, looks like its holder's release.
-func (g *Group) isOutlier(h *Hold, now time.Time) bool {
-	if HasHistory(g) {
-		return h.duration() >= limit(g, now)
-	}
-	mayBeAbandoned := !h.StartSeen && !h.New && !h.Renewed
-	return mayBeAbandoned && h.duration() >= MinStuck
-}
-
-// repeatsOutlier reports whether a hold began after the last outlier and lasted about as long. That shows a
-// slow kind of work, while the time until an operator acts varies.
-func (g *Group) repeatsOutlier(h *Hold) bool {
-	d := h.duration()
-	return !h.Start.Before(g.OutlierAt) && max(d, g.Outlier) <= 2*min(d, g.Outlier)
 }
 
 // noteExpiry reports whether a hold expired in a burst with the last ones, as the locks of a dead worker do.

@@ -49,31 +49,9 @@ func TestWhichReleasesGiveAHistory(t *testing.T) {
 	}
 }
 
-func TestAnOutlierRaisesTheLimitOnlyIfItRepeats(t *testing.T) {
-	const m = time.Minute
-	for name, c := range map[string]struct {
-		secondAt, second, want time.Duration
-	}{
-		"one is freed":               {0, 0, MinStuck},
-		"two are freed together":     {21 * m, 11 * m, MinStuck},
-		"a much longer one follows":  {90 * m, 30 * m, MinStuck},
-		"a much shorter one follows": {90 * m, 2 * m, MinStuck},
-		"a similar one follows":      {90 * m, 12 * m, 36 * m},
-	} {
-		h := released(time.Second, time.Second, time.Second)
-		h.ended(20*m, 10*m, Released, nil)
-		if c.second > 0 {
-			h.ended(c.secondAt, c.second, Released, nil)
-		}
-		if got := limit(h.group(), h.now); got != c.want {
-			t.Errorf("%s: %v", name, got)
-		}
-	}
-}
-
 func TestSlowJobsThatOverlapRaiseTheLimit(t *testing.T) {
 	h := released(time.Second, time.Second, time.Second)
-	for n := range time.Duration(12) {
+	for n := range time.Duration(22) {
 		h.ended(time.Hour+n*time.Minute, 10*time.Minute, Released, nil)
 	}
 	if got := limit(h.group(), h.now); got != 30*time.Minute {
@@ -171,7 +149,7 @@ func TestRunMarkersAreNotInTheGroupOfTheirLock(t *testing.T) {
 }
 
 func TestAnOutlierIsComparedWithTheLatestOne(t *testing.T) {
-	h := released(time.Second, time.Second, time.Second, time.Hour, 2*time.Minute, 2*time.Minute)
+	h := released(time.Second, time.Second, time.Second, time.Hour, 2*time.Minute, 2*time.Minute, 2*time.Minute)
 	if got := limit(h.group(), h.now); got != 6*time.Minute {
 		t.Error(got)
 	}

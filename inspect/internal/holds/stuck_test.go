@@ -102,9 +102,9 @@ func TestAClosedConnectionShortensTheLimitWhereConnectionsStayOpen(t *testing.T)
 
 func TestOnlyAClientsReleaseRaisesTheLimit(t *testing.T) {
 	for forced, want := range map[bool]bool{false: false, true: true} {
-		h := released(time.Second, time.Second, time.Second, 10*time.Minute)
+		h := released(time.Second, time.Second, time.Second, 10*time.Minute, 10*time.Minute)
 		if forced {
-			h.Force("lock:job:5", "5", h.now.Add(10*time.Minute))
+			h.Force("lock:job:6", "6", h.now.Add(10*time.Minute))
 		}
 		h.end(10*time.Minute, Released)
 		if v := h.verdict(5*time.Minute, nil); v.Overdue != want {
