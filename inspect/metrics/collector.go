@@ -30,6 +30,7 @@ type Collector struct {
 	classes lockcache.Classes[class]
 	match   []string
 	ended   map[string]int64 // holds, by group that has a place
+	read    lastRead
 
 	mu     sync.Mutex
 	last   *inspect.Snapshot // without its locks and events; nil before the first
@@ -88,6 +89,7 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	if scanned {
 		t = c.countGroups(&s)
 	}
+	c.read.keepProblems(&t, &s)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ranked, c.tally = ranked || scanned, t
@@ -327,6 +329,9 @@ func (out sink) tally(t tally) {
 		out.number(descMuted, inspect.Maybe[int]{Value: g.muted, Known: g.muted > 0}, name)
 		out.number(descWaiters, g.waiters, name)
 		out.seconds(descOldestHold, g.oldest, name)
+	}
+	for name, n := range t.unreadSuspects {
+		out.gauge(descSuspect, float64(n), name)
 	}
 	for p, n := range t.problems {
 		out.gauge(descStatus, float64(n), p.group, p.status.String())

@@ -22,6 +22,8 @@ type tally struct {
 	leaked   map[string]int // by group
 	// urgencies has the worst problem of each group that has one, even if it counts as "other".
 	urgencies map[string]int
+	// unreadSuspects has the last groupTally.suspect of the groups that are missing during a stall.
+	unreadSuspects map[string]int
 }
 
 type problem struct {
