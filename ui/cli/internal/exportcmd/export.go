@@ -9,11 +9,14 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"dlock/inspect"
+	"dlock/inspect/dialect"
 	groups "dlock/lockcore/metrics/group"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -38,6 +41,7 @@ const exportHelp = `Serve lock metrics to Prometheus over HTTP until interrupted
 
 It exports the locks that match a GLOB: by default <prefix>* (lock:*) in Redis,
 and all locks in other stores. --all searches all keys, even if a GLOB is given.
+A key that you name exactly counts as a lock, even if it looks like data.
 The exporter never writes to the nodes.
 
 Endpoints:
@@ -109,6 +113,9 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 		return err
 	}
 	f.EnableSurvey()
+	for _, d := range f.Deployments() {
+		declareNamedKeys(&d.Settings.Look)
+	}
 	in, err := f.OpenEach(cmdutil.OpenReadOnly)
 	if err != nil {
 		return err
@@ -181,6 +188,17 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 		return nil // a signal is the normal way to stop an exporter
 	}
 	return failed
+}
+
+// declareNamedKeys makes a lock of each key that is named exactly. Other commands can answer that such a key
+// looks like data, but an exporter would only fail to alert.
+func declareNamedKeys(c *inspect.Config) {
+	for _, glob := range c.Match {
+		_, isKey := dialect.GlobName(glob)
+		if isKey {
+			c.Locks = append(slices.Clip(c.Locks), glob)
+		}
+	}
 }
 
 // listenAddr returns the address to listen on. One that other machines can reach must be allowed
