@@ -15,6 +15,7 @@ type lockSum struct {
 	holds   []*Hold
 	longest *Hold
 	waits   []*queue
+	stuck   []*stuckHold
 }
 
 func (l *lockSum) summary() LockSummary {
@@ -43,36 +44,55 @@ func holderToken(l *inspect.Lock) string {
 // complete, as when a node is down from the start.
 const maxInitialFrames = 30
 
-// heldBefore finds the locks that were held when a run began. They have no event, and with many
-// keys the first snapshot is incomplete.
+// heldBefore finds the locks that were held before dlock first read them. They have no event. With many
+// keys the first snapshot is incomplete, and a trace or a wider search may find a lock at any time.
 func (m *summing) heldBefore(f *Frame) {
+	open := func(l *inspect.Lock) { m.openWithoutEvent(l, f.At) }
 	if m.early >= maxInitialFrames {
+		f.where(m.foundLate, open)
 		return
 	}
-	f.Locks(func(l *inspect.Lock) {
-		key := l.ID.Key
-		o, ok := l.Holder()
-		if !ok || !o.Holds || l.Hot() || m.open[key] != nil || m.resume(key, o.Token, o.Since) {
-			return
-		}
-		h := &Hold{Owner: o.Name, Token: o.Token, From: l.HeldSince, Before: l.HeldIsMinimum}
-		if h.From.IsZero() {
-			h.From, h.Before = f.At, true
-		}
-		// A new run may take a token's timestamp for the acquisition, although the previous run saw
-		// another holder at that time.
-		if old := m.of(key).holds; len(old) > 0 && !l.Shared {
-			if last := old[len(old)-1]; h.From.Before(last.To) && last.To.Before(f.At) {
-				h.From, h.Before = f.At, true
-			}
-		}
-		m.open[key] = h
-	})
+	f.Locks(open)
 	m.early++
 	if f.state.complete || m.early == maxInitialFrames {
 		m.early = maxInitialFrames
 		m.dropCarried()
 	}
+}
+
+// foundLate reports whether a lock has a hold that the summary lacks. A snapshot may still show a hold after
+// the event of its force-release.
+func (m *summing) foundLate(l *inspect.Lock) bool {
+	if l.State != inspect.Held || m.open[l.ID.Key] != nil {
+		return false
+	}
+	known := m.locks[l.ID.Key]
+	if known == nil || len(known.holds) == 0 {
+		return true
+	}
+	last := known.holds[len(known.holds)-1]
+	return last.Ended == inspect.Gap || last.Token != holderToken(l)
+}
+
+// openWithoutEvent begins or resumes the hold that a lock has at a time.
+func (m *summing) openWithoutEvent(l *inspect.Lock, at time.Time) {
+	key := l.ID.Key
+	o, ok := l.Holder()
+	if !ok || !o.Holds || l.Hot() || m.open[key] != nil || m.resume(key, o.Token, o.Since) {
+		return
+	}
+	h := &Hold{Owner: o.Name, Token: o.Token, From: l.HeldSince, Before: l.HeldIsMinimum}
+	if h.From.IsZero() {
+		h.From, h.Before = at, true
+	}
+	// A new run may take a token's timestamp for the acquisition, although the previous run saw
+	// another holder at that time.
+	if old := m.of(key).holds; len(old) > 0 && !l.Shared {
+		if last := old[len(old)-1]; h.From.Before(last.To) && last.To.Before(at) {
+			h.From, h.Before = at, true
+		}
+	}
+	m.open[key] = h
 }
 
 // resume reports whether the hold from before a discontinuity goes on with this token, and ends
@@ -151,10 +171,11 @@ func (m *summing) brokenSince(at time.Time) bool {
 
 func (m *summing) add(key string, h *Hold) {
 	l := m.of(key)
+	l.noteNextHold(h)
 	l.Count++
 	l.Total += h.For()
 	l.Longer, l.Shorter = l.Longer || h.Longer(), l.Shorter || h.Late
-	if l.Count == 1 || h.For() > l.longest.For() {
+	if l.Count == 1 || h.likelyDuration() > l.longest.likelyDuration() {
 		l.longest = h
 	}
 	l.holds = append(l.holds[max(0, len(l.holds)+1-holdsKept):], h)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -24,6 +25,8 @@ type Summary struct {
 	// forgotten by nodes or released by an operator before others, then by their
 	// longest hold.
 	Locks []LockSummary
+	// Stuck has the holds that were a problem, the worst status first and then the longest.
+	Stuck []StuckHold
 	// Shortages are when too few nodes answered, oldest first: no lock, or in a
 	// cluster not every lock, could be taken or renewed.
 	Shortages []Shortage
@@ -48,6 +51,17 @@ type Summary struct {
 	Breaks []Break
 	// Missed counts the events that were not recorded.
 	Missed uint64
+
+	groups inspect.Groups // at the end
+}
+
+// GroupOf returns the pattern of a key's group.
+func (s *Summary) GroupOf(key string) string {
+	g := s.groups.Of(key)
+	if g != nil {
+		return g.Pattern
+	}
+	return dialect.GroupOf(key)
 }
 
 // holdsKept is how many holds of one lock a summary lists.
@@ -97,6 +111,8 @@ type Hold struct {
 	Ended        inspect.EventKind
 	Text         string
 	Reason       *inspect.Reason
+	// Estimated is a start before From that follows from the lock's TTL, or zero.
+	Estimated time.Time
 }
 
 // For is how long it was held, within the recording.
@@ -243,6 +259,8 @@ func (m *summing) frame(f *Frame, first, fresh bool) {
 	}
 	s.Target = f.Target()
 	s.Target.Nodes = slices.Clone(s.Target.Nodes)
+	s.groups = f.state.groups
+	m.stuckHolds(f)
 	m.waits(f)
 	m.findings(f, fresh || seam, seam)
 	m.course.pass(f)
@@ -411,6 +429,7 @@ func (m *summing) end() {
 		h.To = m.course.last
 		m.add(key, h)
 	}
+	m.endStuck()
 	m.endWaits()
 	m.endHeard()
 	m.endReleases()
@@ -455,7 +474,8 @@ func (m *summing) end() {
 		return 7
 	}
 	slices.SortFunc(s.Locks, func(a, b LockSummary) int {
-		return cmp.Or(trouble(&a)-trouble(&b), cmp.Compare(b.Longest.For(), a.Longest.For()), strings.Compare(a.Key, b.Key))
+		longestFirst := cmp.Compare(b.Longest.likelyDuration(), a.Longest.likelyDuration())
+		return cmp.Or(trouble(&a)-trouble(&b), longestFirst, strings.Compare(a.Key, b.Key))
 	})
 }
 

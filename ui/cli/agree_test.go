@@ -77,13 +77,15 @@ func TestAllCommandsAgree(t *testing.T) {
 		checkDoctor(t, scene, match)
 		report := run("replay", file, "--export", "-")
 		table := regexp.MustCompile("(?m)^\\| `lock:job:\\d+`( \\(possible lock\\))? \\| (\\d+|-) \\|").FindAllString(report, -1)
-		match("report", report, fmt.Sprintf("Total observed: %d locks?,", len(table)-scene.Possible))
+		match("report", report, fmt.Sprintf("Total observed: %d locks?,", len(table)+omittedLocks(report)-scene.Possible))
 		if at := strings.Index(report, "| LONG-HELD |"); at >= 0 && strings.Contains(report[at:], "| BLOCKING? |") {
 			t.Errorf("seed %d: problem locks do not come first:\n%s", seed, report)
 		}
 		for _, want := range scene.Wants {
 			at := slices.IndexFunc(scene.Locks, func(l *inspect.Lock) bool { return l.ID.Key == want.Key })
-			if len(scene.Locks[at].Findings) > 0 {
+			hasOtherExamples := !strings.Contains(strings.Join(table, ""), want.Key) &&
+				strings.Count(lockTable(report), "| "+want.Status+" |") == 3
+			if len(scene.Locks[at].Findings) > 0 && !hasOtherExamples {
 				match("report", report, "`"+want.Key+"` .*\\| "+regexp.QuoteMeta(want.Status)+" \\|")
 			}
 			if want.Status == "BLOCKING?" && strings.Contains(report, "No waiters were recorded") {

@@ -18,6 +18,21 @@ func isLockBug(f inspect.Finding) bool {
 	return bug && f.Severity != inspect.Low
 }
 
+// provenBugs is the set of the lock bugs that were proven at least once in their group.
+func provenBugs(s *record.Summary) map[topic]bool {
+	proven := make(map[topic]bool)
+	for _, f := range s.Findings {
+		if isProvenBug(f) {
+			proven[topic{s.GroupOf(f.Key), f.ID}] = true
+		}
+	}
+	return proven
+}
+
+func isProvenBug(f record.Found) bool {
+	return isLockBug(f.Finding) && f.Severity == inspect.High && !f.Unconfirmed
+}
+
 // isStuck reports whether a status says that a lock keeps clients out, or may do so. The other problems are lock bugs or follow from outages.
 func isStuck(s inspect.Status) bool {
 	switch s.Name {
@@ -38,6 +53,7 @@ func saysStuck(f inspect.Finding) bool {
 func lockBugsFirst(s *record.Summary) *record.Summary {
 	out, buggy := *s, make(map[string]bool)
 	out.Findings = moveToFront(s.Findings, func(f record.Found) bool { return isLockBug(f.Finding) })
+	out.Findings = moveToFront(out.Findings, isProvenBug)
 	for _, f := range out.Findings {
 		if isLockBug(f.Finding) {
 			buggy[f.Key] = true

@@ -15,6 +15,7 @@ func unseenStart(s *record.Summary, h record.Hold) string {
 		by = ", inferred)" // from an idle time, an earlier poll or a time that is no grant's
 	}
 	switch {
+	case s.Looks == 1: // an exporter that wrote this snapshot may have seen the start
 	case h.From.Before(s.From):
 		return " (before the first scan" + by
 	case slices.ContainsFunc(s.Breaks, func(b record.Break) bool { return h.From.After(b.From) && h.From.Before(b.To) }):

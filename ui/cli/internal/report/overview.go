@@ -18,55 +18,73 @@ import (
 // Waits follow, since a healthy lock has them too.
 func (r report) overview(s *record.Summary) {
 	r.heading("Summary")
-	provenBug := func(f *record.Found) bool {
-		return isLockBug(f.Finding) && f.Severity == inspect.High && !f.Unconfirmed
+	if len(s.Locks) == 0 {
+		r.line("* **No lock was recorded**. Locks with other names than those that were watched may still have been held")
 	}
-	stuck := locksWith(s, isStuck)
-	r.shortFindings(s, "lock bug", provenBug)
-	r.shortStuck(s, "stuck lock", stuck)
-	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) && !provenBug(f) })
+	stuck := stuckKeys(s)
+	stuckWithoutHold := withoutStuckHold(s, stuck)
+	proven := provenBugs(s)
+	isProven := func(f *record.Found) bool { return proven[topic{s.GroupOf(f.Key), f.ID}] }
+	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) && isProven(f) })
+	r.shortStuck(s)
+	r.shortFindings(s, "stuck lock", func(f *record.Found) bool { return stuckWithoutHold[f.Key] && saysStuck(f.Finding) })
+	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) && !isProven(f) })
 	r.shortShortages(s)
 	r.shortLosses(s)
-	r.shortSerious(s, stuck)
+	r.shortSerious(s, stuck, stuckWithoutHold)
 	r.shortOutages(s)
 	r.shortWaits(s)
 	r.shortTracedClients(s, stuck)
-	r.shortStuck(s, "long-held lock", locksWith(s, func(status inspect.Status) bool { return status.Name == inspect.StatusLongHeld }))
+	r.shortLongHeld(s)
 	r.shortReleases(s)
 	r.shortGaps(s)
 	r.totals(s)
 }
 
-// locksWith returns the locks that had a wanted status, the worst status first and then the longest hold.
-func locksWith(s *record.Summary, wanted func(inspect.Status) bool) []record.LockSummary {
-	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l record.LockSummary) bool { return !wanted(l.Status) || l.Count == 0 })
-	slices.SortStableFunc(locks, func(a, b record.LockSummary) int {
-		return cmp.Or(cmp.Compare(a.Status.Rank(), b.Status.Rank()), cmp.Compare(b.Longest.For(), a.Longest.For()))
-	})
-	return locks
+// withoutStuckHold is the set of the stuck locks whose problem was not that of one hold, as in a split or a convoy.
+func withoutStuckHold(s *record.Summary, stuck map[string]bool) map[string]bool {
+	keys := make(map[string]bool)
+	for _, l := range s.Locks {
+		if isStuck(l.Status) && !stuck[l.Key] {
+			keys[l.Key] = true
+		}
+	}
+	return keys
 }
 
-func (r report) shortStuck(s *record.Summary, thing string, locks []record.LockSummary) {
-	for _, l := range firstFew(locks) {
+func (r report) shortLongHeld(s *record.Summary) {
+	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l record.LockSummary) bool {
+		return l.Status.Name != inspect.StatusLongHeld || l.Count == 0
+	})
+	slices.SortStableFunc(locks, func(a, b record.LockSummary) int { return cmp.Compare(b.Longest.For(), a.Longest.For()) })
+	groups := partition(locks, func(l record.LockSummary) string { return s.GroupOf(l.Key) })
+	for _, same := range firstFew(groups) {
+		l := same[0]
 		h := l.Longest
 		r.line("* **%s was %s**. Its longest hold lasted %s, from %s, by %s. %s",
 			keyInMarkdown(l.Key), inMarkdown(words.StatusWord(l.Status)), r.holdFor(h), r.holdStart(s, h), r.client(h.Owner, h.Token), r.holdEnd(h))
+		r.moreInGroup(s, l.Key, len(same)-1, "more such lock")
 	}
-	r.seeBelow(len(locks), thing)
+	r.seeBelow(len(groups), "long-held lock")
+}
+
+// moreInGroup says how many things in a key's group are like the one in the line above.
+func (r report) moreInGroup(s *record.Summary, key string, more int, thing string) {
+	if more > 0 {
+		r.line("  * %s in %s", output.Count(more, thing), keyInMarkdown(s.GroupOf(key)))
+	}
 }
 
 // shortSerious lists the serious findings that no other line of the summary has.
-func (r report) shortSerious(s *record.Summary, stuck []record.LockSummary) {
+func (r report) shortSerious(s *record.Summary, stuck, stuckWithoutHold map[string]bool) {
 	r.shortFindings(s, "serious finding", func(f *record.Found) bool {
 		repeatsShortage := f.ID == evidence.FindingNoQuorum && len(s.Shortages) > 0
 		return f.Severity == inspect.High && f.Key == "" && !repeatsShortage
 	})
-	listed := make(map[string]bool, len(stuck))
-	for _, l := range stuck {
-		listed[l.Key] = true
-	}
 	r.shortFindings(s, "serious finding", func(f *record.Found) bool {
-		repeatsStatus := f.ID == inspect.WordBlocking || listed[f.Key] && saysStuck(f.Finding)
+		repeatsHold := stuck[f.Key] && f.ID != evidence.FindingSplit
+		isListed := repeatsHold || stuckWithoutHold[f.Key]
+		repeatsStatus := f.ID == inspect.WordBlocking || isListed && saysStuck(f.Finding)
 		reported := isLockBug(f.Finding) || repeatsStatus || duringShortage(s, f)
 		return f.Severity == inspect.High && f.Key != "" && !reported
 	})
@@ -80,6 +98,7 @@ func (r report) shortWaits(s *record.Summary) {
 	switch {
 	case more > 0:
 		r.line("* Not listed here: %s", output.Count(more, "shorter wait"))
+	case len(s.Stuck) > 0: // each has a line about its waiters
 	case s.WaitCount > 0 || slices.ContainsFunc(s.Heard, func(u record.HeardUse) bool { return !u.Holder && u.Certain }):
 	case slices.ContainsFunc(s.Findings, func(f record.Found) bool { return f.ID == evidence.FindingLikelyWaiters }):
 		r.line("* Clients were likely waiting, but their names and number were not recorded; see the finding likely-waiters below")
@@ -89,6 +108,9 @@ func (r report) shortWaits(s *record.Summary) {
 }
 
 func (r report) holdStart(s *record.Summary, h record.Hold) string {
+	if !h.Estimated.IsZero() {
+		return "about " + r.clock(h.Estimated) + " (from its TTL)"
+	}
 	since := r.clock(h.From)
 	if h.Before {
 		since += " or earlier"
@@ -254,7 +276,9 @@ func (r report) dataLosses(s *record.Summary, event string, missing func(record.
 
 func (r report) shortFindings(s *record.Summary, thing string, wanted func(*record.Found) bool) {
 	serious := slices.DeleteFunc(slices.Clone(s.Findings), func(f record.Found) bool { return !wanted(&f) })
-	for _, f := range firstFew(serious) {
+	distinct := sameFindings(s, serious)
+	for _, same := range firstFew(distinct) {
+		f := same[0]
 		when := r.while(f.From, f.To, f.Over, f.Cut)
 		if f.Once {
 			when = "at " + r.clock(f.From)
@@ -266,9 +290,9 @@ func (r report) shortFindings(s *record.Summary, thing string, wanted func(*reco
 		case f.ID == evidence.FindingUnknown:
 			what = "state unknown"
 		}
-		r.line("* %s: %s %s", r.about(&f), what, when)
+		r.line("* %s: %s %s%s", r.about(&f), what, when, r.recurrence(s, same))
 	}
-	r.seeBelow(len(serious), thing)
+	r.seeBelow(len(distinct), thing)
 }
 
 func (r report) shortReleases(s *record.Summary) {
@@ -284,7 +308,9 @@ func (r report) shortReleases(s *record.Summary) {
 			done = append(done, e)
 		}
 	}
-	for _, e := range firstFew(done) {
+	actions := partition(done, releaseTopic(s))
+	for _, same := range firstFew(actions) {
+		e := same[0]
 		who, did, more := prose(e.Operator), "force-released "+keyInMarkdown(e.Key), ""
 		if e.Undo {
 			did = "undid the release of " + keyInMarkdown(e.Key)
@@ -295,9 +321,10 @@ func (r report) shortReleases(s *record.Summary) {
 		if e.Reason != "" {
 			more += `. Reason: "` + prose(e.Reason) + `"`
 		}
-		r.line("* **%s %s** at %s. The holder was %s%s", who, did, r.clock(e.At), r.client(e.Owner, e.Token), more)
+		r.line("* **%s %s** at %s. The holder was %s%s", who, did, r.clock(e.At), r.releasedHolder(s, e), more)
+		r.moreInGroup(s, e.Key, len(same)-1, "more such action")
 	}
-	r.seeBelow(len(done), "release")
+	r.seeBelow(len(actions), "release")
 	if failed > 0 {
 		r.line("* %s by an operator may not have succeeded, see below", output.Count(failed, "attempt"))
 	}
@@ -307,6 +334,35 @@ func (r report) shortReleases(s *record.Summary) {
 	if !r.audited && slices.ContainsFunc(s.Locks, mayBeEndedByForce) {
 		r.line("* No audit log was read, so force-releases may be missing; see \"Missing data\"")
 	}
+}
+
+// releaseTopic is the same for the releases of one cleanup.
+func releaseTopic(s *record.Summary) func(record.Release) topic {
+	return func(e record.Release) topic {
+		return topic{s.GroupOf(e.Key), fmt.Sprintf("%q %q %t %t", e.Operator, e.Reason, e.Undo, e.Done)}
+	}
+}
+
+// endedBy reports whether a release of a hold's lock has ended that hold. Other holds may have the same token.
+func endedBy(h record.Hold, e record.Release) bool {
+	const maxDelay = 10 * time.Second
+	isRelease := e.Done && !e.Undo
+	return isRelease && h.Ended == inspect.Operator && h.Token == e.Token && h.To.Sub(e.At).Abs() < maxDelay
+}
+
+// releasedHolder names the holder that a release was for, and its start. A short recording may not show it to be stuck.
+func (r report) releasedHolder(s *record.Summary, e record.Release) string {
+	holder := r.client(e.Owner, e.Token)
+	at := slices.IndexFunc(s.Locks, func(l record.LockSummary) bool { return l.Key == e.Key })
+	if at < 0 {
+		return holder
+	}
+	for _, h := range append(slices.Clip(s.Locks[at].Holds), s.Locks[at].Longest) {
+		if endedBy(h, e) {
+			return holder + ", since " + r.holdStart(s, h)
+		}
+	}
+	return holder
 }
 
 // mayBeEndedByForce reports whether a hold has ended that another process may have ended by force.

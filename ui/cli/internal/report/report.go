@@ -32,6 +32,8 @@ type report struct {
 	b *bytes.Buffer
 	// day is the layout of moments: with the date if there are several.
 	day string
+	// start is when the recording begins.
+	start time.Time
 	// audited says that an audit file was read.
 	audited bool
 }
@@ -39,7 +41,7 @@ type report struct {
 // Write writes the report of a recording of that name. notes say what is to be
 // known of the recording itself; empty ones are left out.
 func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary, audited bool) {
-	r := report{b: b, day: "15:04:05", audited: audited}
+	r := report{b: b, day: "15:04:05", start: s.From, audited: audited}
 	if s.From.Format(time.DateOnly) != s.To.Format(time.DateOnly) {
 		r.day = "2006-01-02 15:04:05"
 	}
@@ -59,6 +61,7 @@ func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary
 	s = lockBugsFirst(s)
 	r.target(s)
 	r.overview(s)
+	r.stuckHolds(s)
 	r.waits(s)
 	r.tracedClients(s)
 	r.nodes(s)
@@ -217,7 +220,13 @@ func (r report) waitEnd(s *record.Summary, w record.Hold) string {
 	return "left the queue at " + r.clock(w.To) + "; not seen holding the lock"
 }
 
-func (r report) clock(at time.Time) string { return at.Format(r.day) }
+// clock adds the date to a time from another day, such as the start of an old hold.
+func (r report) clock(at time.Time) string {
+	if at.Format(time.DateOnly) != r.start.Format(time.DateOnly) {
+		return at.Format(time.DateTime)
+	}
+	return at.Format(r.day)
+}
 
 func (r report) actions(s *record.Summary) {
 	if len(s.Releases) == 0 {
@@ -225,7 +234,9 @@ func (r report) actions(s *record.Summary) {
 	}
 	r.heading("Operator actions")
 	r.table("Sent", "Lock", "Holder", "Operator", "Reason", "Outcome")
-	for _, e := range s.Releases[:min(maxEvents, len(s.Releases))] {
+	shown := examples(s.Releases, releaseTopic(s))
+	shown = shown[:min(maxEvents, len(shown))]
+	for _, e := range shown {
 		holder, outcome := r.who(e.Owner, e.Token), prose(wording.Display(e.Outcome))
 		if !e.Seen {
 			holder += " (not in the recording)"
@@ -235,7 +246,7 @@ func (r report) actions(s *record.Summary) {
 		}
 		r.row(r.clock(e.At), keyInMarkdown(e.Key), holder, cmp.Or(prose(e.Operator), "unknown"), cmp.Or(prose(e.Reason), "-"), outcome)
 	}
-	r.more(maxEvents, len(s.Releases))
+	r.more(len(shown), len(s.Releases))
 }
 
 // prose is a sentence from outside, for a report.
@@ -291,9 +302,11 @@ func (r report) findings(s *record.Summary) {
 		return
 	}
 	r.heading("Findings")
-	r.line("Each finding is shown as of its start time.\n")
+	r.line("Each finding is shown as of its start time, and once for each group of locks.\n")
 	r.table("Start", "Duration", "Severity", "Subject", "Finding", "Action")
-	for _, f := range listed[:min(maxFindings, len(listed))] {
+	distinct := sameFindings(s, listed)
+	for _, same := range distinct[:min(maxFindings, len(distinct))] {
+		f := same[0]
 		lasted := r.lasted(f.To.Sub(f.From), f.Over, f.Cut)
 		if f.Once {
 			lasted = "-"
@@ -312,10 +325,10 @@ func (r report) findings(s *record.Summary) {
 				f.Advice = "Only if it was a restart: " + f.Advice
 			}
 		}
-		r.row(f.From.Format(r.day), lasted, inMarkdown(text.Clean(string(f.Severity))), r.about(&f),
+		r.row(f.From.Format(r.day), lasted, inMarkdown(text.Clean(string(f.Severity))), r.about(&f)+r.recurrence(s, same),
 			id+inMarkdown(text.CleanMax(f.Text, 500)), inMarkdown(text.CleanMax(f.Advice, 500)))
 	}
-	r.more(maxFindings, len(listed))
+	r.more(maxFindings, len(distinct))
 }
 
 func (r report) locks(s *record.Summary) {
@@ -323,9 +336,12 @@ func (r report) locks(s *record.Summary) {
 		return
 	}
 	r.heading("Locks")
-	r.line("Problem locks come first, then the locks with the longest hold times. HELD includes locks that came close to expiry.\n")
+	r.line("Problem locks come first, then the locks with the longest hold times: up to %d of a group for each status. "+
+		"HELD includes locks that came close to expiry.\n", maxExamples)
 	r.table("Lock", "Acquisitions", "Total held", "Longest hold", "Longest holder", "Handovers", "Worst status", "Worst finding")
-	for _, l := range s.Locks[:min(maxLocks, len(s.Locks))] {
+	shown := exampleLocks(s)
+	shown = shown[:min(maxLocks, len(shown))]
+	for _, l := range shown {
 		held, all, longest, by := "-", "-", "-", "-"
 		if l.Count > 0 {
 			held, all = fmt.Sprint(l.Count), string(words.Lasted(l.Total, l.Longer, l.Shorter))
@@ -339,7 +355,7 @@ func (r report) locks(s *record.Summary) {
 		}
 		r.row(key, held, all, longest, by, fmt.Sprint(l.HandOvers), cmp.Or(inMarkdown(words.StatusWord(worstStatus(l))), "-"), cmp.Or(worst, "-"))
 	}
-	r.more(maxLocks, len(s.Locks))
+	r.more(len(shown), len(s.Locks))
 }
 
 // worstStatus goes by a lock's holds if it had no finding, since the summary then has no status.
@@ -356,24 +372,34 @@ func worstStatus(l record.LockSummary) inspect.Status {
 
 // holdFor is how long a hold lasted, as far as was seen.
 func (r report) holdFor(h record.Hold) string {
+	if !h.Estimated.IsZero() {
+		return "about " + string(text.Duration(h.To.Sub(h.Estimated)))
+	}
 	return string(words.Lasted(h.For(), h.Longer(), h.Late))
 }
 
-// holds lists the successive holders of the locks that the report details.
+// needsHolders reports whether the succession of a lock's holders may explain something. That of a stuck lock does
+// not, unless they queued or had another problem.
+func needsHolders(l record.LockSummary, hasStuckHold bool) bool {
+	if l.Forgotten || evicted(l) || l.Awaited || isLockBug(l.Worst) {
+		return true
+	}
+	hasFinding := l.Worst.ID != "" && l.Worst.Severity != inspect.Low && !l.Perhaps()
+	return !hasStuckHold && (l.Acted || hasFinding)
+}
+
+// holds lists the successive holders of one lock for each group and problem.
 func (r report) holds(s *record.Summary) {
-	shown := 0
-	for _, l := range s.Locks {
-		if shown == maxDetails {
-			break
-		}
-		hasFinding := l.Worst.ID != "" && !l.Perhaps()
-		if problem := l.Acted || l.Forgotten || evicted(l) || l.Awaited || hasFinding; !problem || len(l.Holds) == 0 {
-			continue
-		}
-		if shown == 0 {
-			r.heading("Holders of problem locks")
-		}
-		shown++
+	stuck := stuckKeys(s)
+	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l record.LockSummary) bool {
+		return len(l.Holds) == 0 || !needsHolders(l, stuck[l.Key])
+	})
+	problems := partition(locks, func(l record.LockSummary) topic { return topic{s.GroupOf(l.Key), l.Worst.ID} })
+	if len(problems) > 0 {
+		r.heading("Holders of problem locks")
+	}
+	for _, same := range problems[:min(maxDetails, len(problems))] {
+		l := same[0]
 		r.line("### %s\n", keyInMarkdown(l.Key))
 		if l.Count > len(l.Holds) {
 			r.line("The last %d of %s.\n", len(l.Holds), output.Count(l.Count, "acquisition"))
@@ -383,7 +409,11 @@ func (r report) holds(s *record.Summary) {
 			if n > 0 {
 				r.breaksBetween(s, l.Holds[n-1], h)
 			}
-			r.row(r.clock(h.From)+unseenStart(s, h), r.holdFor(h), r.who(h.Owner, h.Token), inMarkdown(words.HoldOutcome(ending(h))))
+			start := r.clock(h.From) + unseenStart(s, h)
+			if !h.Estimated.IsZero() {
+				start = r.holdStart(s, h)
+			}
+			r.row(start, r.holdFor(h), r.who(h.Owner, h.Token), inMarkdown(words.HoldOutcome(ending(h))))
 		}
 		r.line("")
 	}

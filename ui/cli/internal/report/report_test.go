@@ -153,6 +153,9 @@ func TestTheSummaryBeginsWithTheWorstProblem(t *testing.T) {
 		},
 		Waits: []record.Wait{{Key: "busy", Most: 1, Holds: 1, Holders: busy.Holds}},
 	}
+	for _, l := range slices.Backward(s.Locks[2:]) {
+		s.Stuck = append(s.Stuck, record.StuckHold{Key: l.Key, Hold: l.Longest, Status: l.Status})
+	}
 	var b bytes.Buffer
 	Write(&b, "a.rec", nil, s, false)
 	_, rest, _ := strings.Cut(b.String(), "## Summary\n\n")
@@ -175,6 +178,7 @@ func TestTheSummaryHasEachProblemOnceAndBeforeHealthyWaits(t *testing.T) {
 			{Key: "lost", Count: 1, Forgotten: true},
 			{Key: "stuck", Count: 1, Longest: hold, Status: inspect.Status{Name: inspect.StatusOverdue}},
 		},
+		Stuck: []record.StuckHold{{Key: "stuck", Hold: hold, Status: inspect.Status{Name: inspect.StatusOverdue}}},
 		Findings: []record.Found{
 			{Key: "stuck", Finding: inspect.Finding{ID: "overdue", Severity: inspect.High}},
 			{Key: "stuck", Finding: inspect.Finding{ID: "unrenewed", Severity: inspect.High}},
@@ -192,7 +196,7 @@ func TestTheSummaryHasEachProblemOnceAndBeforeHealthyWaits(t *testing.T) {
 	lines := slices.DeleteFunc(strings.Split(summary, "\n"), func(line string) bool { return !strings.HasPrefix(line, "* ") })
 	for i, want := range []string{
 		"`stuck` was OVERDUE", "The server was unreachable", "lost in a node restart", "`other`: unrenewed", "waited for `busy`",
-		"seen waiting for `stuck`", "seen waiting for `busy`",
+		"seen waiting for `busy`",
 	} {
 		if i >= len(lines) || !strings.Contains(lines[i], want) {
 			t.Fatalf("item %d lacks %q:\n%s", i+1, want, summary)

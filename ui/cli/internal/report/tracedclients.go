@@ -2,7 +2,9 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dlock/inspect/record"
@@ -11,32 +13,70 @@ import (
 )
 
 // shortTracedClients names, for the locks with most waiters, the clients that MONITOR samples showed.
-func (r report) shortTracedClients(s *record.Summary, stuck []record.LockSummary) {
+// A stuck lock has its own lines, since its other holders are not to blame.
+func (r report) shortTracedClients(s *record.Summary, stuck map[string]bool) {
 	var keys []string
 	for _, u := range s.Heard {
-		if !u.Holder && u.Certain && !slices.Contains(keys, u.Key) {
+		if !u.Holder && u.Certain && !stuck[u.Key] && !slices.Contains(keys, u.Key) {
 			keys = append(keys, u.Key)
 		}
 	}
-	keys = moveToFront(keys, func(key string) bool {
-		return slices.ContainsFunc(stuck, func(l record.LockSummary) bool { return l.Key == key })
-	})
-	for _, key := range firstFew(keys) {
-		hosts := func(holder bool) string {
-			var all []string
-			for _, u := range s.Heard {
-				if host := inMarkdown(words.ClientHost(u.HeardClient)); u.Key == key && u.Holder == holder && u.Certain && !slices.Contains(all, host) {
-					all = append(all, host)
-				}
-			}
-			if len(all) > maxInOverview {
-				all = append(firstFew(all), "and others")
-			}
-			return cmp.Or(strings.Join(all, ", "), "not confirmed")
-		}
-		r.line("* **Clients were seen waiting for %s**: %s. Holders: %s", keyInMarkdown(key), hosts(false), hosts(true))
+	groups := partition(keys, func(key string) string { return s.GroupOf(key) })
+	for _, same := range firstFew(groups) {
+		key := same[0]
+		waiters := tracedHosts(s, func(u record.HeardUse) bool { return u.Key == key && !u.Holder })
+		r.line("* **Clients were seen waiting for %s**: %s%s", keyInMarkdown(key), waiters, r.longestHold(s, key))
+		r.moreInGroup(s, key, len(same)-1, "more such lock")
 	}
-	r.seeBelow(len(keys), "such lock")
+	r.seeBelow(len(groups), "such lock")
+}
+
+// tracedHosts lists the first few hosts of the selected clients that a trace has confirmed.
+func tracedHosts(s *record.Summary, selected func(record.HeardUse) bool) string {
+	var hosts []string
+	for _, u := range s.Heard {
+		if !u.Certain || !selected(u) {
+			continue
+		}
+		host := inMarkdown(words.ClientHost(u.HeardClient))
+		if !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	if len(hosts) > maxInOverview {
+		hosts = append(firstFew(hosts), "and others")
+	}
+	return strings.Join(hosts, ", ")
+}
+
+// longestHold returns the sentences about a lock's longest hold, or "". A list of all holders would include the waiters.
+func (r report) longestHold(s *record.Summary, key string) string {
+	i := slices.IndexFunc(s.Locks, func(l record.LockSummary) bool { return l.Key == key && l.Count > 0 })
+	if i < 0 {
+		return ""
+	}
+	h := s.Locks[i].Longest
+	holder := r.client(h.Owner, h.Token)
+	hosts := tracedHosts(s, func(u record.HeardUse) bool {
+		isDuringHold := u.From.Before(h.To) && !u.At.Before(h.From)
+		return u.Key == key && u.Holder && u.Token == h.Token && isDuringHold
+	})
+	if hosts != "" {
+		holder += ", at " + hosts
+	}
+	return fmt.Sprintf(". Its longest hold lasted %s, from %s, by %s. %s", r.holdFor(h), r.holdStart(s, h), holder, r.holdEnd(h))
+}
+
+// exampleClients returns a few holders and waiters of each group: first those of stuck locks, then those seen longest.
+func exampleClients(s *record.Summary) []record.HeardUse {
+	stuck := stuckKeys(s)
+	uses := slices.SortedStableFunc(slices.Values(s.Heard), func(a, b record.HeardUse) int {
+		return cmp.Compare(b.At.Sub(b.From), a.At.Sub(a.From))
+	})
+	uses = moveToFront(uses, func(u record.HeardUse) bool { return stuck[u.Key] })
+	uses = examples(uses, func(u record.HeardUse) topic { return topic{s.GroupOf(u.Key), strconv.FormatBool(u.Holder)} })
+	uses = slices.Concat(partition(uses, func(u record.HeardUse) string { return u.Key })...)
+	return uses[:min(maxEvents, len(uses))]
 }
 
 // tracedClients lists the clients that MONITOR samples showed.
@@ -47,7 +87,8 @@ func (r report) tracedClients(s *record.Summary) {
 	r.heading("Sampled holders and waiters")
 	r.line("These are from MONITOR samples, so a client may have held or waited for longer. Behind a proxy the address is the proxy's.\n")
 	r.table("Lock", "Role", "Address", "Certainty", "First seen", "Last seen", "Client")
-	for _, u := range s.Heard[:min(maxEvents, len(s.Heard))] {
+	shown := exampleClients(s)
+	for _, u := range shown {
 		role := "waiter"
 		if u.Holder {
 			role = "holder of " + r.who("", u.Token)
@@ -59,7 +100,7 @@ func (r report) tracedClients(s *record.Summary) {
 		r.row(keyInMarkdown(u.Key), role, inMarkdown(text.CleanMax(u.Addr, 60)),
 			string(words.Certainty(u.HeardClient)), r.clock(u.From), r.clock(u.At), inMarkdown(about))
 	}
-	r.more(maxEvents, len(s.Heard))
+	r.more(len(shown), len(s.Heard))
 	if s.HeardCut {
 		r.line("\nFor locks with many clients, the clients observed most briefly are omitted.")
 	}

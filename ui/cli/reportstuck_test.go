@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/exit"
+)
+
+func firstScreen(report string) string {
+	lines := strings.Split(report, "\n")
+	return strings.Join(lines[:min(16, len(lines))], "\n")
+}
+
+func lockTable(report string) string {
+	_, rest, _ := strings.Cut(report, "\n## Locks\n")
+	table, _, _ := strings.Cut(rest, "\n## ")
+	return table
+}
+
+func omittedLocks(report string) (n int) {
+	_, note, _ := strings.Cut(lockTable(report), "The recording has ")
+	_, _ = fmt.Sscan(note, &n) // without the note, none are omitted
+	return n
+}
+
+func TestReportOfAHungHolderThatWasNotYetOverdue(t *testing.T) {
+	hung := queuedAt(10, "batch", 0)
+	l := hung.Locks[0]
+	l.LastRenewal = atSecond(9)
+	l.Findings = []inspect.Finding{{ID: "waiting", Severity: inspect.Low}}
+	l.Heard = &inspect.Heard{
+		At:      hung.At,
+		Holders: []inspect.HeardClient{{Addr: "10.0.0.5:4711", Certain: true, Token: "batch", At: hung.At}},
+		Waiters: []inspect.HeardClient{{Addr: "10.0.0.7:4711", Certain: true, Count: 1}},
+	}
+	handOver := inspect.Event{At: atSecond(12), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1"}
+	rec := recordRuns(t, []inspect.Snapshot{hung, withEvents(queuedAt(12, "web-1", 12), 0, handOver)})
+	wantPhrases(t, firstScreen(exportReport(t, rec, auditedAt(12, "batch", "released"), exit.OK)),
+		"**`lock:pay` was force-released**", "by batch, at 10.0.0.5", "last renewed at 05:06:16", "Waiters: 10.0.0.7")
+	wantPhrases(t, firstScreen(exportReport(t, rec, "", exit.OK)),
+		"waiting for `lock:pay`**: 10.0.0.7. Its longest hold lasted 12.0s", "by batch, at 10.0.0.5")
+}
+
+func TestReportNamesTheStuckHoldAndNotTheNext(t *testing.T) {
+	// A trace finds the lock after the first scan, so no event says that it was acquired.
+	stuck := queuedAt(10, "batch", 10)
+	l := stuck.Locks[0]
+	l.HeldIsMinimum = true
+	l.EstimatedSince = atSecond(-630)
+	l.Refused = 40
+	l.Findings = []inspect.Finding{{ID: "overdue", Severity: inspect.High}}
+	l.Heard = &inspect.Heard{At: stuck.At, Waiters: []inspect.HeardClient{
+		{Addr: "10.0.0.7:4711", Certain: true, Count: 1}, {Addr: "10.0.0.8:4711", Count: 1},
+	}}
+	handOver := inspect.Event{At: atSecond(30), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1", Owner: "web-1"}
+	rec := recordRuns(t, []inspect.Snapshot{
+		picture(1, nil),
+		stuck,
+		withEvents(queuedAt(30, "web-1", 30), 0, handOver),
+		withEvents(queuedAt(900, "web-1", 30), 0, handOver), // the healthy hold is the longer one
+	})
+	for audit, end := range map[string]string{
+		"":                                 "End: released or deleted at 05:06:37",
+		auditedAt(30, "batch", "released"): "End: force-released at 05:06:37 by ",
+	} {
+		screen := firstScreen(exportReport(t, rec, audit, exit.OK))
+		wantPhrases(t, screen,
+			"**`lock:pay` was BLOCKING**. It was held for about 11m00s by batch",
+			"Since: about 04:55:37 (from its TTL)",
+			"Waiters: 10.0.0.7; at least 40 attempts refused",
+			end, "The next hold seen began at 05:06:37")
+		if strings.Contains(screen, "web-1") {
+			t.Errorf("the next holder is named:\n%s", screen)
+		}
+	}
+}
+
+func TestReportHasAProblemOfAGroupOnce(t *testing.T) {
+	var locks []inspect.Lock
+	add := func(key, finding string, age time.Duration) {
+		l := *queuedAt(0, "web-1", 0).Locks[0]
+		l.ID.Key = key
+		l.HeldSince = fixedNow.Add(-age)
+		l.Findings = []inspect.Finding{{ID: finding, Severity: inspect.High, Advice: "Fix " + finding}}
+		locks = append(locks, l)
+	}
+	for n := range 200 {
+		add(fmt.Sprint("lock:mail:", n), "foreign-release", time.Second)
+		add(fmt.Sprint("lock:order:", n), "leaked", time.Hour)
+	}
+	add("lock:order:900", "leak", 48*time.Hour)
+	add("lock:order:901", "overdue", time.Hour)
+	add("lock:sync:1", "foreign-release", time.Second)
+	report := exportReport(t, recordRuns(t, []inspect.Snapshot{picture(1, locks)}), "", exit.OK)
+	wantPhrases(t, firstScreen(report),
+		"found on 200 locks in `lock:mail:*`", "`lock:sync:1`: foreign-release",
+		"**`lock:order:*` had a LEAK of 202 locks**. `lock:order:900`", "Since: 2026-03-02 05:06:07",
+		"201 still held at the end")
+	if strings.Count(report, "Fix foreign-release") != 2 || len(strings.Fields(report)) > 1000 {
+		t.Errorf("the report repeats itself:\n%s", report)
+	}
+}
