@@ -225,12 +225,11 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are split between holders ({{ $value }})'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}No holder has a quorum, and no client can
-            acquire these locks. List the locks with `dlock ls --only split{{ $target }}`. `dlock get KEY{{ $target }}` shows the
-            holders and when their tokens expire. Wait for that, or stop the holders and run `dlock release KEY --token
-            TOKEN{{ $target }}` for each token. If a lock is missing from the list, query the exporter, which has a longer history:
-            `curl -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock
-            ls --from locks.json --only split`.
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}No
+            holder has a quorum, and no client can acquire these locks. For the keys, run `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
+            locks.json --only split`. `dlock get KEY --from locks.json` shows when the tokens expire, and prints a
+            release for each. Wait, or stop the holders and run those with{{ $target }}.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocksplit'
       - alert: DlockNoExpiry
         expr: dlock_locks_no_expiry_suspect > 0
@@ -241,12 +240,12 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} have no expiry ({{ $value }})'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks remain until a client
-            deletes them. List the locks with `dlock ls --only no-expiry{{ $target }}`. Locks in other groups may have no TTL
-            by design. `dlock get KEY{{ $target }}` shows the holder. Only if the holder is gone, run `dlock release KEY
-            --if-held-for 5m --watch{{ $target }}`. If a lock is missing from the list, query the exporter, which has a longer history: `curl
-            -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls
-            --from locks.json --only no-expiry`.
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These
+            locks remain until a client deletes them. For the keys, run `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
+            locks.json --only no-expiry`. Locks in other groups may have no TTL by design. `dlock get KEY --from
+            locks.json` shows the holder and its token. Only if the holder is gone, run `dlock release KEY --token TOKEN
+            --if-held-for 5m --watch{{ $target }}`.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlocknoexpiry'
       - alert: DlockBlocking
         expr: sum without (status) (dlock_locks_problem{status="blocking"}) > 0
@@ -256,11 +255,13 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are blocking clients ({{ $value }})'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks have been held too long
-            and clients are waiting. For the keys, run `curl -fsS -o locks.json
-            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
-            --only problem`. `dlock get KEY{{ $target }}` shows the holder and the waiters. If the holder is not making progress,
-            stop it. If the lock remains, run `dlock release KEY{{ $target }}`.
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These
+            locks have been held too long and clients are waiting. For the keys, run `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
+            locks.json --only problem`. `dlock get KEY --from locks.json` shows the evidence, and prints a release for
+            that hold only. Once the holder has stopped, run it with{{ $target }}. `dlock why KEY{{ $target }}` helps to
+            find the holder, but lacks the exporter's history and may see no problem. In stores other than Redis, it
+            prints the release.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockblocking'
       - alert: DlockHolderAtRisk
         expr: dlock_locks_problem{status=~"two-holders[?]?|lost[?]?"} > 0
@@ -269,9 +270,10 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} have the status {{ $labels.status }} ({{ $value }})'
           description: >-
-            A holder may be running without its lock. Only the exporter saw this. For the holders and the evidence, run `curl -fsS -o
-            locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
-            locks.json --only problem -o wide`.
+            A holder may be running without its lock. Only the exporter saw this. For the holders and the evidence, run
+            `curl -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}'
+            && dlock ls --from locks.json --only problem -o wide`. Do not release these locks: that would hit the next
+            holder.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockholderatrisk'
       # The sum keeps one alert while waiters come and go and change the status. The delay lets a job of a
       # minute finish: until its group has a history, it is blocking? after 45s.
@@ -284,10 +286,14 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are stuck ({{ $value }})'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These locks have been held far longer
-            than usual, or clients are waiting for a holder that does not renew. For the keys and their findings, run `curl -fsS -o locks.json
-            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
-            --only problem -o wide`. Check the holder with `dlock why KEY{{ $target }}` before you release a lock.
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}These
+            locks have been held far longer than usual, or clients are waiting for a holder that does not renew. For the
+            keys, run `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
+            locks.json --only problem`. `dlock get KEY --from locks.json` shows the evidence, and prints a release for
+            that hold only. Once the holder has stopped, run it with{{ $target }}. `dlock why KEY{{ $target }}` helps to
+            find the holder, but lacks the exporter's history and may see no problem. In stores other than Redis, it
+            prints the release.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockstuck'
       - alert: DlockLeak
         expr: dlock_locks_leaked > 0
@@ -297,9 +303,13 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are not being released ({{ $value }} overdue)'
           description: >-
-            Look for a deploy or a crash at the time of the oldest lock, and for a code path that skips the release. To find that lock, run
-            `curl -fsS -o locks.json 'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls
-            --from locks.json --only leak -o wide`.
+            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}Look
+            for a deploy or a crash at the time of the oldest lock, and for a code path that skips the release. To find
+            that lock, run `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
+            locks.json --only leak`. `dlock get KEY --from locks.json` shows the group's GLOB and how long its holds
+            last. Once the holders have stopped, run `dlock release --match 'GLOB' --if-held-for AGE
+            --watch{{ $target }}` with an AGE that no healthy job reaches.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockleak'
       - alert: DlockDegraded
         expr: dlock_locks_flagged{flag="degraded"} > 0
@@ -309,12 +319,10 @@ groups:
         annotations:
           summary: '{{ or $labels.deployment $labels.instance }}: locks in {{ $labels.group }} are held by a bare quorum ({{ $value }})'
           description: >-
-            {{ $target := or (and $labels.deployment (print " --profile " $labels.deployment)) " <your --node options>" }}Each lock loses quorum if one more of its nodes fails. List
-            the locks with `dlock ls --only degraded{{ $target }}`. `dlock get KEY{{ $target }}` shows which nodes lack the
-            lock. Do not restart other nodes: most libraries do not restore a lost copy. If a lock is missing from the list,
-            query the exporter, which has a longer history: `curl -fsS -o locks.json
-            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from locks.json
-            --only degraded`.
+            Each lock loses quorum if one more of its nodes fails. For the keys, run `curl -fsS -o locks.json
+            'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
+            locks.json --only degraded`. `dlock get KEY --from locks.json` shows which nodes lack the lock. It needs no
+            release. Do not restart other nodes: most libraries do not restore a lost copy.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockdegraded'
 
   - name: dlock-holders

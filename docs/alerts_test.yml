@@ -435,11 +435,10 @@ tests:
             exp_annotations:
               summary: 'prod: locks in order:* are split between holders (1)'
               description: >-
-                No holder has a quorum, and no client can acquire these locks. List the locks with `dlock ls --only split --profile
-                prod`. `dlock get KEY --profile prod` shows the holders and when their tokens expire. Wait for that, or stop the
-                holders and run `dlock release KEY --token TOKEN --profile prod` for each token. If a lock is missing from the
-                list, query the exporter, which has a longer history: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod'
-                && dlock ls --from locks.json --only split`.
+                No holder has a quorum, and no client can acquire these locks. For the keys, run `curl -fsS -o
+                locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only split`. `dlock get
+                KEY --from locks.json` shows when the tokens expire, and prints a release for each. Wait, or stop the
+                holders and run those with --profile prod.
               runbook_url: https://example.com/docs/monitoring.md#dlocksplit
       - eval_time: 20m
         alertname: DlockNoExpiry
@@ -448,11 +447,10 @@ tests:
             exp_annotations:
               summary: 'prod: locks in order:* have no expiry (1)'
               description: >-
-                These locks remain until a client deletes them. List the locks with `dlock ls --only no-expiry --profile prod`.
-                Locks in other groups may have no TTL by design. `dlock get KEY --profile prod` shows the holder. Only if the
-                holder is gone, run `dlock release KEY --if-held-for 5m --watch --profile prod`. If a lock is missing from the list, query the
-                exporter, which has a longer history: `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls
-                --from locks.json --only no-expiry`.
+                These locks remain until a client deletes them. For the keys, run `curl -fsS -o locks.json
+                'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only no-expiry`. Locks in other
+                groups may have no TTL by design. `dlock get KEY --from locks.json` shows the holder and its token. Only
+                if the holder is gone, run `dlock release KEY --token TOKEN --if-held-for 5m --watch --profile prod`.
               runbook_url: https://example.com/docs/monitoring.md#dlocknoexpiry
       - eval_time: 20m
         alertname: DlockBlocking
@@ -462,9 +460,10 @@ tests:
               summary: 'prod: locks in order:* are blocking clients (1)'
               description: >-
                 These locks have been held too long and clients are waiting. For the keys, run `curl -fsS -o locks.json
-                'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only problem`. `dlock get KEY --profile prod`
-                shows the holder and the waiters. If the holder is not making progress, stop it. If the lock remains, run `dlock
-                release KEY --profile prod`.
+                'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only problem`. `dlock get KEY
+                --from locks.json` shows the evidence, and prints a release for that hold only. Once the holder has
+                stopped, run it with --profile prod. `dlock why KEY --profile prod` helps to find the holder, but lacks
+                the exporter's history and may see no problem. In stores other than Redis, it prints the release.
               runbook_url: https://example.com/docs/monitoring.md#dlockblocking
       - eval_time: 20m
         alertname: DlockHolderAtRisk
@@ -473,8 +472,9 @@ tests:
             exp_annotations:
               summary: 'prod: locks in order:* have the status two-holders? (1)'
               description: >-
-                A holder may be running without its lock. Only the exporter saw this. For the holders and the evidence, run
-                `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only problem -o wide`.
+                A holder may be running without its lock. Only the exporter saw this. For the holders and the evidence,
+                run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only
+                problem -o wide`. Do not release these locks: that would hit the next holder.
               runbook_url: https://example.com/docs/monitoring.md#dlockholderatrisk
       - eval_time: 20m
         alertname: DlockStuck
@@ -483,9 +483,12 @@ tests:
             exp_annotations:
               summary: 'prod: locks in order:* are stuck (3)'
               description: >-
-                These locks have been held far longer than usual, or clients are waiting for a holder that does not renew. For the
-                keys and their findings, run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
-                locks.json --only problem -o wide`. Check the holder with `dlock why KEY --profile prod` before you release a lock.
+                These locks have been held far longer than usual, or clients are waiting for a holder that does not
+                renew. For the keys, run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls
+                --from locks.json --only problem`. `dlock get KEY --from locks.json` shows the evidence, and prints a
+                release for that hold only. Once the holder has stopped, run it with --profile prod. `dlock why KEY
+                --profile prod` helps to find the holder, but lacks the exporter's history and may see no problem. In
+                stores other than Redis, it prints the release.
               runbook_url: https://example.com/docs/monitoring.md#dlockstuck
       - eval_time: 20m
         alertname: DlockLeak
@@ -494,9 +497,11 @@ tests:
             exp_annotations:
               summary: 'prod: locks in mail:* are not being released (2817 overdue)'
               description: >-
-                Look for a deploy or a crash at the time of the oldest lock, and for a code path that skips the release. To find that
-                lock, run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
-                locks.json --only leak -o wide`.
+                Look for a deploy or a crash at the time of the oldest lock, and for a code path that skips the release.
+                To find that lock, run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
+                locks.json --only leak`. `dlock get KEY --from locks.json` shows the group's GLOB and how long its holds
+                last. Once the holders have stopped, run `dlock release --match 'GLOB' --if-held-for AGE --watch
+                --profile prod` with an AGE that no healthy job reaches.
               runbook_url: https://example.com/docs/monitoring.md#dlockleak
       - eval_time: 20m
         alertname: DlockDegraded
@@ -505,9 +510,10 @@ tests:
             exp_annotations:
               summary: 'prod: locks in order:* are held by a bare quorum (1)'
               description: >-
-                Each lock loses quorum if one more of its nodes fails. List the locks with `dlock ls --only degraded --profile prod`. `dlock get KEY
-                --profile prod` shows which nodes lack the lock. Do not restart other nodes: most libraries do not restore a lost copy. If a lock is missing from the list, query the exporter, which has a longer history: `curl -fsS -o
-                locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only degraded`.
+                Each lock loses quorum if one more of its nodes fails. For the keys, run `curl -fsS -o locks.json
+                'http://e:9187/locks?deployment=prod' && dlock ls --from locks.json --only degraded`. `dlock get KEY
+                --from locks.json` shows which nodes lack the lock. It needs no release. Do not restart other nodes:
+                most libraries do not restore a lost copy.
               runbook_url: https://example.com/docs/monitoring.md#dlockdegraded
       - eval_time: 20m
         alertname: DlockLockLost

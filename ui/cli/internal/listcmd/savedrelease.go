@@ -1,0 +1,36 @@
+package listcmd
+
+import (
+	"dlock/inspect"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/cmdline"
+)
+
+// savedRelease adds the commands that release a stuck lock from a file. An exporter's verdict rests on history
+// that a new dlock why lacks, so that may print no release.
+func savedRelease(pg *output.Page, l *inspect.Lock) {
+	if !l.OnRedis() || !releaseHelps(l.Status()) {
+		return
+	}
+	commands := cmdline.ReleaseSaved(l)
+	if len(commands) == 0 {
+		return
+	}
+	pg.Line("")
+	if l.Renewals > 0 {
+		pg.Paragraph(0, "Another renewal outdates this command, so save the locks after its holder has stopped.")
+	}
+	pg.Paragraph(0, "Check that its holder is not running. Then, with your --node or --profile:")
+	for _, command := range commands {
+		pg.Line("  %s", command)
+	}
+}
+
+func releaseHelps(s inspect.Status) bool {
+	switch s.Name {
+	case inspect.StatusSplit, inspect.StatusBlocking, inspect.StatusOverdue, inspect.StatusNoExpiry,
+		inspect.StatusLeak, inspect.StatusLeaked:
+		return true
+	}
+	return false
+}
