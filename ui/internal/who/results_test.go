@@ -210,7 +210,7 @@ func TestAHolderStaysNamedWhenItsLockIsTracedOnAnotherNode(t *testing.T) {
 }
 
 func TestATracedRenewalIsAddedOnlyToItsOwnHold(t *testing.T) {
-	const renewal = "0 1 SET k $A IFEQ $A PX 30000"
+	const renewal = "0 1 EVALSHA s 1 k $A 30000; 0 lua get k; 0 lua pexpire k 30000; 5 9 PING"
 	for _, c := range []struct {
 		rows, polled string
 		renewals     int
