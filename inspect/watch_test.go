@@ -17,43 +17,36 @@ func TestWatchEvents(t *testing.T) {
 	t.Parallel()
 	bothKinds(t, func(t *testing.T, kind lab.Kind) {
 		f := newField(t, kind, 3, Config{Interval: MinInterval})
-		f.set("lock:old", "before", time.Minute, 1, 2, 3)
+		f.set("lock:old", "before", time.Hour, 1, 2, 3)
 		w := f.watch()
-		first := w.until("the first snapshot", func(Snapshot) bool { return true })
-		if !first.Complete || len(first.Locks) != 1 || len(first.Events) != 0 || first.Interval != MinInterval {
+		first := w.until("the first complete snapshot", func(s Snapshot) bool { return s.Complete })
+		if len(first.Locks) != 1 || len(withoutGaps(first.Events)) != 0 || first.Interval != MinInterval {
 			t.Errorf("%+v", first)
 		}
 
-		f.set("lock:a", "one", time.Minute, 1, 2, 3)
+		w.betweenPolls(func() { f.set("lock:a", "one", time.Hour, 1, 2, 3) })
 		w.untilLock("lock:a held by all", "lock:a", func(l Lock) bool { return l.State == Held && l.Votes.Agree == 3 })
-		// The taking of a lock is seen if it was missing shortly before. On a busy
-		// machine the look before may be too old to tell; the next one is another
-		// chance.
-		for tries := 1; ; tries++ {
-			key := fmt.Sprint("lock:new:", tries)
-			f.set(key, "one", time.Minute, 1, 2, 3)
-			l := w.untilLock(key+" held by all", key, func(l Lock) bool { return l.State == Held && l.Votes.Agree == 3 })
-			if !l.HeldIsMinimum && !l.HeldSince.IsZero() {
-				break
-			}
-			if tries == 30 {
-				t.Fatalf("no taking was seen: %v %v", l.HeldSince, l.HeldIsMinimum)
-			}
-		}
+		// The start of a hold is known only between two polls that are close together, so each poll gets a new hold.
+		w.until("a hold with a known start", func(s Snapshot) bool {
+			f.set("lock:new", fmt.Sprint("hold-", s.Seq), time.Hour, 1, 2, 3)
+			return slices.ContainsFunc(s.Locks, func(l *Lock) bool { return !l.HeldIsMinimum && !l.HeldSince.IsZero() })
+		})
 		old := w.untilLock("lock:old", "lock:old", func(l Lock) bool { return !l.HeldSince.IsZero() })
 		if !old.HeldIsMinimum {
 			t.Error("lock:old was there before us")
 		}
 
-		for n := range f.clients {
-			f.clients[n].PExpire(t.Context(), "lock:a", 2*time.Minute)
-		}
+		w.betweenPolls(func() {
+			for n := range f.clients {
+				f.clients[n].PExpire(t.Context(), "lock:a", 2*time.Hour)
+			}
+		})
 		l := w.untilLock("a renewal", "lock:a", func(l Lock) bool { return l.Renewals == 1 })
-		if l.FullTTL < 110*time.Second || l.LastRenewal.IsZero() {
+		if l.FullTTL < 110*time.Minute || l.LastRenewal.IsZero() {
 			t.Errorf("%+v", l)
 		}
 
-		f.set("lock:a", "two", time.Minute, 1, 2, 3)
+		w.betweenPolls(func() { f.set("lock:a", "two", time.Hour, 1, 2, 3) })
 		w.untilLock("another owner", "lock:a", func(l Lock) bool {
 			o, _ := l.Holder()
 			return l.State == Held && o.Token == "two" && l.Votes.Agree == 3
@@ -61,11 +54,15 @@ func TestWatchEvents(t *testing.T) {
 
 		f.del("lock:a", 3)
 		w.until("a node less", func(s Snapshot) bool { return hasEvent(s.Events, "lock:a", LostNode) })
-		f.del("lock:a", 1, 2)
+		w.betweenPolls(func() { f.del("lock:a", 1, 2) })
 		w.untilLock("gone", "lock:a", func(l Lock) bool { return l.State == Expired && !l.GoneAt.IsZero() })
 
-		f.set("lock:short", "three", 3*time.Second, 1, 2, 3) // long enough to be seen on a busy machine
-		last := w.until("lock:short expired", func(s Snapshot) bool { return hasEvent(s.Events, "lock:short", Ended) })
+		last := w.until("lock:short expired", func(s Snapshot) bool {
+			if !hasEvent(s.Events, "lock:short", Taken) { // its holder stays until a poll has seen it
+				f.set("lock:short", "three", 3*time.Second, 1, 2, 3)
+			}
+			return hasEvent(s.Events, "lock:short", Ended)
+		})
 		if got := kinds(last.Events, "lock:old"); len(got) != 0 {
 			t.Errorf("lock:old: %v", got)
 		}
@@ -74,7 +71,8 @@ func TestWatchEvents(t *testing.T) {
 		// once.
 		got := slices.DeleteFunc(kinds(last.Events, "lock:a"), func(k EventKind) bool { return k == GainedNode || k == LostNode })
 		// Across a gap, a hand-over is reported as a release and an acquisition.
-		acrossGap := hasEvent(last.Events, "", Gap) && slices.Equal(got, []EventKind{Taken, Renewed, Released, Taken, Released})
+		seenLate := slices.ContainsFunc(last.Events, func(e Event) bool { return e.Key == "lock:a" && e.Late() })
+		acrossGap := seenLate && slices.Equal(got, []EventKind{Taken, Renewed, Released, Taken, Released})
 		if want := []EventKind{Taken, Renewed, HandedOver, Released}; !slices.Equal(got, want) && !acrossGap {
 			t.Errorf("lock:a: %v, want %v", got, want)
 		}
@@ -84,7 +82,7 @@ func TestWatchEvents(t *testing.T) {
 		if last.Seq <= first.Seq || !last.At.After(first.At) {
 			t.Errorf("%d %v after %d %v", last.Seq, last.At, first.Seq, first.At)
 		}
-		if len(first.Locks) != 1 || len(first.Events) != 0 {
+		if len(first.Locks) != 1 || len(withoutGaps(first.Events)) != 0 {
 			t.Error("the first snapshot has changed since")
 		}
 	})

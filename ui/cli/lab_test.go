@@ -12,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/exit"
@@ -33,14 +31,17 @@ func newSite(t *testing.T, kind lab.Kind, nodes int, args ...string) *site {
 	return &site{t: t, lab: l, urls: l.URLs(), state: t.TempDir()}
 }
 
-// run runs the program as main does, with the lab's nodes in the environment.
-// The timeout leaves room for a busy machine: nothing here waits for it except
+// env has the lab's nodes. The timeout leaves room for a busy machine: nothing here waits for it except
 // where a node is paused.
+func (s *site) env() []string {
+	return []string{"DLOCK_NODES=" + strings.Join(s.urls, " "), "XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s"}
+}
+
+// run runs the program as main does, with the lab's nodes in the environment.
 func (s *site) run(args ...string) ending {
 	s.t.Helper()
 	var out, errs bytes.Buffer
-	env := []string{"DLOCK_NODES=" + strings.Join(s.urls, " "), "XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s"}
-	code := Main(s.t.Context(), args, env, strings.NewReader(""), &out, &errs)
+	code := Main(s.t.Context(), args, s.env(), strings.NewReader(""), &out, &errs)
 	return ending{code: code, out: out.String(), err: errs.String()}
 }
 
@@ -269,36 +270,11 @@ type auditForTest struct{ Outcome string }
 func TestReleaseOfALockThatComesBack(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Embedded, 3)
-	var clients []*redis.Client
-	for _, n := range s.lab.Nodes() {
-		clients = append(clients, labtest.Client(t, n))
+	for i, n := range s.lab.Nodes() {
+		holder := labtest.Client(t, n)
+		s.urls[i] = beforeRequests(t, n.Addr(), func([]byte) { holder.Set(t.Context(), "lock:a", tokenA, time.Minute) })
 	}
-	stop, taken, done := make(chan struct{}), make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(done)
-		tick := time.NewTicker(time.Millisecond)
-		defer tick.Stop()
-		for first := true; ; first = false {
-			for _, c := range clients {
-				c.Set(t.Context(), "lock:a", tokenA, time.Minute)
-			}
-			if first {
-				close(taken)
-			}
-			select {
-			case <-stop:
-				return
-			case <-tick.C:
-			}
-		}
-	}()
-	defer func() { close(stop); <-done }()
-	<-taken
-	// A stalled machine may keep the holder away for as long as the release checks.
 	e := s.run("release", "lock:a", "--token", tokenA)
-	for try := 0; try < 3 && !strings.Contains(e.out, "token is back"); try++ {
-		e = s.run("release", "lock:a", "--token", tokenA)
-	}
 	wantCode(t, e, exit.NotThere)
 	if !strings.Contains(e.out, "the same token is back") {
 		t.Errorf("%s", e.out)

@@ -3,11 +3,11 @@ package cli
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -32,22 +32,27 @@ func onManagedRedis(t *testing.T, shards int, removed ...string) {
 	samples := len(removed) == 0
 	// One key for each shard. The other shard rejects it.
 	keys, token := []string{"lock:a", "lock:b"}, "5d2c1e9f4b4a7c8d3e6f1a2b4c5d6e7f"
-	onAll := func(do func(c *redis.Client)) {
+	onAll := func(command ...any) {
 		for _, n := range m.Lab.Nodes() {
-			do(labtest.Client(t, n))
+			c := labtest.Client(t, n)
+			// The idle timeout may close even a new connection before its first command.
+			labtest.Eventually(t, "the server's reply", func() bool {
+				err := c.Do(t.Context(), command...).Err()
+				_, isReply := errors.AsType[redis.Error](err)
+				return err == nil || isReply
+			})
 		}
 	}
 
 	watch := func(ctx context.Context, _ tui.Config, source tui.Source) error {
 		until, stop := snapshotsOf(t, ctx, source)
 		defer stop()
-		onAll(func(c *redis.Client) {
-			c.Eval(ctx, "for n = 1, 3000 do redis.pcall('set', 'cache:{' .. ARGV[1] .. '}' .. n, 'x') end", nil, keys[0])
-			c.Eval(ctx, "for n = 1, 3000 do redis.pcall('set', 'cache:{' .. ARGV[1] .. '}' .. n, 'x') end", nil, keys[1])
-		})
+		for _, key := range keys {
+			onAll("EVAL", "for n = 1, 3000 do redis.pcall('set', 'cache:{' .. ARGV[1] .. '}' .. n, 'x') end", 0, key)
+		}
 		until("tracking without CONFIG", func(s inspect.Snapshot) bool { return s.Scan.Tracking && s.Target.Samples() == samples })
 		for _, key := range keys {
-			onAll(func(c *redis.Client) { c.Set(ctx, key, token, time.Hour) })
+			onAll("SET", key, token, "EX", 3600)
 		}
 		until("both locks", func(s inspect.Snapshot) bool { return len(s.Locks) == 2 && len(s.Target.Nodes) == shards })
 		return nil
@@ -73,10 +78,8 @@ func onManagedRedis(t *testing.T, shards int, removed ...string) {
 	}
 	var who ending
 	m.WithIdleTimeout(t, func() {
-		labtest.Eventually(t, "a run of who that had time to sample", func() bool {
-			who = run("who", "--for", "2s", keys[0], keys[1])
-			return !samples || who.code != exit.Incomplete
-		})
+		args := []string{"who", "--cacert", m.CAFile, "--for", "2s", keys[0], keys[1]}
+		who = runAwaiting(t, s.env(), args, tracedIfPossible, keyPolled(keys[0]), keyPolled(keys[1]))
 	})
 	if samples && (who.code != exit.OK || !regexp.MustCompile(`(?s)lock:a.*lock:b|lock:b.*lock:a`).MatchString(who.out)) {
 		t.Errorf("who: %+v", who)

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -193,42 +195,59 @@ func TestReleaseDeletesOnlyTheHoldThatWasJudged(t *testing.T) {
 	}
 }
 
+// renewedDuringPrompt is a release of 40 old locks, one of which is renewed during the first question.
+type renewedDuringPrompt struct {
+	*holdHistory
+	env, args []string
+	state     string
+}
+
+func newRenewedDuringPrompt(t *testing.T) renewedDuringPrompt {
+	s := newSite(t, lab.Process, 1)
+	h := &holdHistory{t: t, rand: rand.New(rand.NewPCG(1, 2)), server: s.database(0), ttl: time.Hour}
+	h.changed = map[string]bool{"lock:job:007": true}
+	h.fill("lock:job:", 40)
+	return renewedDuringPrompt{h, s.env(), strings.Fields("release --match lock:job:* --if-held-for 1h"), s.state}
+}
+
+func (r renewedDuringPrompt) run(goesOn bool) ending {
+	questions := 0
+	e := prompted(r.t, r.env, r.args, func() bool {
+		questions++
+		if questions == 1 {
+			r.server.Expire(r.t.Context(), "lock:job:007", 2*time.Hour)
+		}
+		return questions == 1 || goesOn
+	})
+	wantCode(r.t, e, exit.NotThere)
+	wantText(r.t, e, "may have changed: lock:job:007\n")
+	wantUnsaid(r.t, e, "anyway")
+	return e
+}
+
 func TestAListByAgeGoesOnWithoutALockThatIsRenewedDuringThePrompt(t *testing.T) {
 	t.Parallel()
-	play := func(cancelsFirst bool) (*holdHistory, ending) {
-		s := newSite(t, lab.Process, 1)
-		h := &holdHistory{t: t, rand: rand.New(rand.NewPCG(1, 2)), server: s.database(0), ttl: time.Hour, changed: map[string]bool{"lock:job:007": true}}
-		h.fill("lock:job:", 40)
-		env := []string{"DLOCK_NODES=" + s.urls[0], "DLOCK_AUDIT=none", "XDG_STATE_HOME=" + t.TempDir()}
-		args, questions := []string{"release", "--match", "lock:job:*", "--if-held-for", "1h"}, 0
-		e := prompted(t, env, args, func() bool {
-			questions++
-			if questions == 1 {
-				h.server.Expire(t.Context(), "lock:job:007", 2*time.Hour)
-			}
-			return questions == 1 || !cancelsFirst
-		})
-		wantCode(t, e, exit.NotThere)
-		wantText(t, e, "may have changed: lock:job:007\n")
-		wantUnsaid(t, e, "anyway")
-		if cancelsFirst { // the first run has reset the idle times, so the second needs the ages that it saved
-			e = prompted(t, env, args, func() bool { return h.server.DBSize(t.Context()).Val() > 1 }) // but not to a watch of the rest
-		}
-		return h, e
-	}
-	h, e := play(false)
-	h.check(e, allOf)
+	r := newRenewedDuringPrompt(t)
+	r.check(r.run(true), allOf)
+}
 
-	// After a stall during a read, dlock cannot tell that read from a client's access, and rightly drops the saved age.
-	for range 4 {
-		h, e = play(true)
-		keptOthers := false
-		h.check(e, func(deleted, of int) bool { keptOthers = deleted < of; return true }) // the renewed lock must stay in each try
-		if !keptOthers || !strings.Contains(e.err, "its age is unknown") {
-			break
+// The first run has reset the idle times, so the second needs the ages that it saved.
+func TestACancelledListByAgeSavesTheAgesForTheNextRun(t *testing.T) {
+	t.Parallel()
+	r := newRenewedDuringPrompt(t)
+	var e ending
+	stall := longestStall(t.Context(), r.server, func() {
+		r.run(false)
+		saved, err := os.ReadFile(filepath.Join(r.state, "dlock", "idle.json"))
+		if err != nil || strings.Count(string(saved), `"used"`) < 39 {
+			t.Errorf("saved ages: %s, %v", saved, err)
 		}
-	}
-	h.check(e, allOf)
+		agreesExceptToAWatch := func() bool { return r.server.DBSize(t.Context()).Val() > 1 }
+		e = prompted(t, r.env, r.args, agreesExceptToAWatch)
+	})
+	// dlock cannot tell a stalled read of its own from a client's access, and then rightly drops the saved age.
+	droppedAges := stall > 100*time.Millisecond && strings.Contains(e.err, "its age is unknown")
+	r.check(e, func(deleted, of int) bool { return deleted == of || droppedAges })
 }
 
 func TestTheRestOfAListCanBeReleasedWithoutTheHoldThatMayBeNew(t *testing.T) {

@@ -3,9 +3,14 @@
 package cli
 
 import (
+	"net"
 	"os"
+	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
@@ -32,10 +37,19 @@ func TestUnlockNamesTheNodesThatMayKeepTheKey(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Embedded, 3)
 	token := strings.TrimSpace(s.run("acquire", "job", "--ttl=1h").out)
-	if err := s.lab.Nodes()[2].Pause(); err != nil {
-		t.Fatal(err)
-	}
-	e := s.run("unlock", "job", "--token", token, "--timeout=2s")
+	nodes := s.lab.Nodes()
+	quorum := []*redis.Client{labtest.Client(t, nodes[0]), labtest.Client(t, nodes[1])}
+	hasKey := func(c *redis.Client) bool { return c.Exists(t.Context(), "lock:job").Val() == 1 }
+	// n3 hangs until the others have released the lock, and then fails. A short timeout would apply to them too.
+	s.urls[2] = interceptRequests(t, nodes[2].Addr(), func(client net.Conn, _ []byte) bool {
+		poll := time.Tick(10 * time.Millisecond)
+		for slices.ContainsFunc(quorum, hasKey) {
+			<-poll
+		}
+		_ = client.Close()
+		return false
+	})
+	e := s.run("unlock", "job", "--token", token)
 	if e.code != exit.OK || !strings.Contains(e.err, "may stay on other nodes until it expires: n3") || strings.Contains(e.err, "n2") {
 		t.Errorf("exit code %d: %s", e.code, e.err)
 	}

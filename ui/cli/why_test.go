@@ -27,6 +27,8 @@ type clientSite struct {
 	server  *lab.Node
 	admin   *redis.Client
 	clients sync.WaitGroup
+	// evidence is what why awaits besides a scan and a trace.
+	evidence []awaited
 }
 
 func newClientSite(t *testing.T) *clientSite {
@@ -77,23 +79,21 @@ func (in *clientSite) holdAndWait(job, held, wanted string) {
 	})
 }
 
-func (in *clientSite) run(args ...string) ending {
-	var out, errs strings.Builder
+func (in *clientSite) run(args ...string) ending { return in.runAwaiting(args) }
+
+func (in *clientSite) runAwaiting(args []string, evidence ...awaited) ending {
 	args = append(args, "--node", in.server.URL(), "--timeout", "10s")
-	code := Main(in.Context(), args, nil, strings.NewReader(""), &out, &errs)
-	return ending{code: code, out: out.String(), err: errs.String()}
+	return runAwaiting(in.T, nil, args, evidence...)
 }
 
-// why repeats the command until its answer has a phrase, since a busy machine may not let it sample.
-func (in *clientSite) why(phrase string, args ...string) (e ending) {
+// why runs the command until it has the site's evidence. Its answer must have a phrase.
+func (in *clientSite) why(phrase string, args ...string) ending {
 	in.Helper()
-	for range 4 {
-		e = in.run(append([]string{"why"}, args...)...)
-		if strings.Contains(e.out, phrase) {
-			return e
-		}
+	evidence := append([]awaited{scanFinished, tracedIfPossible}, in.evidence...)
+	e := in.runAwaiting(append([]string{"why"}, args...), evidence...)
+	if !strings.Contains(e.out, phrase) {
+		in.Fatalf("%q is missing from:\n%s%s", phrase, e.out, e.err)
 	}
-	in.Fatalf("%q is missing from:\n%s%s", phrase, e.out, e.err)
 	return e
 }
 
@@ -104,6 +104,7 @@ func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 	in := newClientSite(t)
 	const key = "billing:run 7" // no lock word, and a space
 	token := in.abandon(key, 3)
+	in.evidence = []awaited{attemptsTraced(60, key)}
 	all := in.why("may be abandoned. It blocks 3 clients.")
 	wantCode(t, all, exit.Trouble)
 	wantOnEitherStream(t, all, "for about 20m", "(from its TTL); not renewed", "attempts refused", "dlock why 'billing:run 7' --node ", "!dlock release")
@@ -162,18 +163,21 @@ func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 	defer runs.Wait()
 	runs.Go(func() {
 		for _, key := range []string{idempotent, "config:site-id"} {
-			e := in.run("why", key, "--for", "4s")
+			e := in.runAwaiting([]string{"why", key, "--for", "4s"}, scanFinished, tracedIfPossible, commandRepeated)
 			if e.code != exit.OK || !strings.Contains(e.out, "It is named like data, which must not be deleted.") {
 				t.Errorf("data that is set once: exit code %d\n%s%s", e.code, e.out, e.err)
 			}
 		}
 	})
 	const want = `problems App\Billing:close[eu] lock:cart lock:stock; suspects lock:leader lock:order lock:user shop.invoices`
-	got, e := "", ending{}
-	for try := 0; try < 4 && got != want; try++ { // a busy machine may not let it sample
-		e = in.run("why", "-o", "json")
-		got = listedByWhy(t, e)
+	in.evidence = []awaited{
+		attemptsTraced(30, "lock:cart", "lock:user", "lock:stock", "lock:order", "lock:leader"),
+		attemptsTraced(5, "shop.invoices"),
+		attemptsTraced(2, scheduled),
+		renewalsPolled(5, "lock:leader"),
 	}
+	e := in.why("verdicts", "-o", "json")
+	got := listedByWhy(t, e)
 	if got != want {
 		t.Fatalf("%s in:\n%s", got, e.out)
 	}

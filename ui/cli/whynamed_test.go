@@ -43,26 +43,40 @@ func (s *site) content(key string) string {
 		c.ZRangeWithScores(ctx, key, 0, -1).Val(), c.LRange(ctx, key, 0, -1).Val(), c.XRange(ctx, key, "-", "+").Val())
 }
 
-// misdatesExpiry reports whether a stall during the read has shifted the printed --hold so far that the release would refuse it.
-func (s *site) misdatesExpiry(e ending, key string) bool {
-	hold := regexp.MustCompile(`expires:(\S+?Z)`).FindStringSubmatch(e.out)
-	if hold == nil {
-		return false
+// expiryOf is when a key expires on the first node. It goes by the server's clock, so that no stall shifts it.
+func (s *site) expiryOf(key string) time.Time {
+	ctx := s.t.Context()
+	tx := s.database(0).TxPipeline()
+	now := tx.Time(ctx)
+	ttl := tx.PTTL(ctx, key)
+	if _, err := tx.Exec(ctx); err != nil {
+		s.t.Fatal(err)
 	}
+	return now.Val().Add(ttl.Val())
+}
+
+// withoutReadDelay corrects a printed --hold that a slow read has shifted, since the release would refuse it.
+// The test fails if the shift is more than a read of that length explains.
+func (s *site) withoutReadDelay(answer, key string, longestRead time.Duration) string {
+	const rounding = 510 * time.Millisecond
+	hold := regexp.MustCompile(`expires:(\S+?Z)`).FindStringSubmatch(answer)
+	if hold == nil {
+		return answer
+	}
+	expiry := s.expiryOf(key)
 	printed, err := time.Parse(time.RFC3339, hold[1])
-	ttl := s.database(0).PTTL(s.t.Context(), key).Val()
-	return err == nil && (time.Until(printed)-ttl).Abs() > 750*time.Millisecond // it is rounded to a second
+	if err != nil || printed.Sub(expiry).Abs() > rounding+longestRead {
+		s.t.Fatalf("the key expires at %v:\n%s", expiry, answer)
+	}
+	return strings.ReplaceAll(answer, hold[1], expiry.UTC().Round(time.Second).Format(time.RFC3339))
 }
 
 // whyStored returns the answer about a key in an unknown format, and the arguments of its releases.
 func (s *site) whyStored(args ...string) (e ending, releases [][]string) {
 	s.t.Helper()
-	for range 4 {
-		e = s.run(slices.Concat([]string{"why", "--for", "1s"}, args)...)
-		if !s.misdatesExpiry(e, args[0]) {
-			break
-		}
-	}
+	earliestRead := time.Now().Add(time.Second) // the key is read after the observation
+	e = runAwaiting(s.t, s.env(), slices.Concat([]string{"why", "--for", "1s"}, args), scanFinished)
+	e.out = s.withoutReadDelay(e.out, args[0], time.Since(earliestRead))
 	wantOnEitherStream(s.t, e, "cannot tell whether it is a lock or data", "!dlock get")
 	for line := range strings.Lines(e.out) {
 		if strings.HasPrefix(line, "  dlock release ") {
@@ -244,6 +258,7 @@ func TestNamedHashOffersTheFieldThatClientsTry(t *testing.T) {
 	in := newClientSite(t)
 	in.admin.Eval(t.Context(), "for i = 1, 3000 do redis.call('HSET', 'jobs', 'job-' .. i, 1) end", nil)
 	in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.HSetNX(ctx, "jobs", "job-1234", 1) })
+	in.evidence = []awaited{commandRepeated}
 	wantOnEitherStream(t, in.why(":job-1234 --hold", "jobs"), "HSETNX", "3000 entries")
 }
 

@@ -10,6 +10,7 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/cli/internal/procgroup"
 	"dlock/ui/document"
+	"dlock/ui/internal/who"
 	"dlock/ui/settings"
 	"dlock/ui/shell"
 	"dlock/ui/words"
@@ -30,6 +31,9 @@ type Factory struct {
 	Connect  func(readOnly bool) (*Connection, error)
 	// ReadSecret prompts on the terminal without echo.
 	ReadSecret func(ctx context.Context, prompt string) (string, error)
+	// AwaitReport, if not nil, keeps an observation from ending until it has returned true.
+	// With it, a test awaits evidence that a busy machine does not deliver within the time limit.
+	AwaitReport func(who.Report) bool
 
 	// Context ends when the program is asked to.
 	Context  context.Context

@@ -83,7 +83,12 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 			o.Connected(s)
 		}
 	}
-	defer time.AfterFunc(o.Limit, stop).Stop()
+	limit, cancelLimit := context.WithTimeout(watching, o.Limit)
+	defer cancelLimit()
+	awaiting := f.AwaitReport != nil
+	if !awaiting {
+		context.AfterFunc(limit, stop)
+	}
 
 	var sampled atomic.Pointer[who.Report]
 	sampled.Store(&who.Report{Err: forbidden})
@@ -97,11 +102,16 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 	for tick := time.Tick(o.Interval); ; {
 		select {
 		case <-tick:
-			enough, err := o.Update(session.Polled.Join(*sampled.Load(), o.Named))
+			report := session.Polled.Join(*sampled.Load(), o.Named)
+			if awaiting && f.AwaitReport(report) {
+				awaiting = false
+				context.AfterFunc(limit, stop)
+			}
+			enough, err := o.Update(report)
 			if err != nil {
 				return who.Report{}, err
 			}
-			if enough {
+			if enough && !awaiting {
 				stop()
 			}
 		case <-watching.Done():

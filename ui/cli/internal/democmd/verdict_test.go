@@ -18,7 +18,8 @@ func TestTheVerdictNamesOnlyWhatWasChecked(t *testing.T) {
 			"two workers were in one critical section 2 times, and the database lost 1 update",
 		},
 	} {
-		if got := c.mode.verdict(); got != c.want {
+		got := c.mode.verdict()
+		if got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
