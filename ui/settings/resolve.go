@@ -168,9 +168,28 @@ func splitAll(lists []string) (urls []string) {
 		if len(parts) == 0 {
 			parts = []string{""}
 		}
-		urls = append(urls, parts...)
+		for _, part := range parts {
+			urls = append(urls, splitAddresses(part)...)
+		}
 	}
 	return urls
+}
+
+// splitAddresses takes host:port,host:port apart. Any other text stays whole: a comma may also be in
+// a password, or between the hosts of one URL.
+func splitAddresses(list string) (addresses []string) {
+	isNoAddress := func(word string) bool {
+		_, err := node.ParseURL(word)
+		return err != nil || strings.Contains(word, "://")
+	}
+	for part := range strings.SplitSeq(list, ",") {
+		words := strings.Fields(part)
+		if len(words) == 0 || slices.ContainsFunc(words, isNoAddress) {
+			return []string{list}
+		}
+		addresses = append(addresses, words...)
+	}
+	return addresses
 }
 
 // resolveTag settles how the environment is called on screen: the profile's
