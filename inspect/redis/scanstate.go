@@ -39,10 +39,11 @@ type scanScope struct {
 
 // passSchedule keeps repeated passes within their budget.
 type passSchedule struct {
-	budget    float64 // the share of the server's time
-	costs     stall.ScanCosts
-	lastSpent time.Duration // the server time of the last complete pass
-	nextDue   time.Time
+	budget     float64 // the share of the server's time
+	costs      stall.ScanCosts
+	lastSpent  time.Duration // the server time of the last complete pass
+	lastPasses recentPasses
+	nextDue    time.Time
 }
 
 // passNames is what a scan keeps of the names that it gets.
@@ -181,7 +182,7 @@ func (s *scanState) finish(keys int64) {
 		s.Began = s.started
 	}
 
-	spent := s.spent
+	spent := s.lastPasses.charge(timedPass{s.started, s.spent}, keys)
 	if s.pages == 1 {
 		// One late reply must not hide the new locks of a small keyspace for long. A slow
 		// server is slow in the pass before too.
