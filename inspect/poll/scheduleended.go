@@ -12,16 +12,21 @@ const lingerMost = 500
 
 // retire drops ended locks. The same keys are acquired again and again, and in a large keyspace a scan
 // needs many polls to find one. There the newest ended keys stay in each poll, as long as the table is
-// small.
+// small. A key on the screen always stays, since its row says that the lock is free.
 func (t *watchScheduler) retire(over []string) {
 	t.lingering = slices.DeleteFunc(t.lingering, func(k *knownKey) bool {
 		k.schedule.retired = !k.dropped && k.track == nil
 		return !k.schedule.retired
 	})
 	slow := t.scansSlowly()
+	visible := make(map[string]bool)
+	for _, key := range t.inspector.nowVisible() {
+		visible[key] = true
+	}
 	for _, key := range over {
 		k := t.known[key]
-		if k == nil || !slow || len(t.related.parts[key]) > 0 {
+		isWanted := slow || visible[key]
+		if k == nil || !isWanted || len(t.related.parts[key]) > 0 {
 			t.drop(key)
 			continue
 		}
@@ -31,14 +36,18 @@ func (t *watchScheduler) retire(over []string) {
 		}
 	}
 	limit := lingerMost
-	if len(t.known)-len(t.lingering) > min(maxKeysEachPoll, t.maxKeys)/2 {
+	if !slow || len(t.known)-len(t.lingering) > min(maxKeysEachPoll, t.maxKeys)/2 {
 		limit = 0
 	}
-	more := max(0, len(t.lingering)-limit)
-	for _, k := range t.lingering[:more] {
+	excess := len(t.lingering) - limit
+	t.lingering = slices.DeleteFunc(t.lingering, func(k *knownKey) bool {
+		if excess <= 0 || visible[k.key] {
+			return false
+		}
+		excess--
 		t.drop(k.key)
-	}
-	t.lingering = slices.Delete(t.lingering, 0, more)
+		return true
+	})
 }
 
 // scansSlowly reports whether a Watch needs several refreshes to find a new key.

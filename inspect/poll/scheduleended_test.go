@@ -2,6 +2,7 @@ package poll
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -73,5 +74,43 @@ func TestLockThatIsOverStaysAway(t *testing.T) {
 				t.Errorf("acquired again, it is %s", l.State)
 			}
 		})
+	}
+}
+
+func TestAnEndedLockIsReadWhileItIsVisible(t *testing.T) {
+	const key = "lock:nightly"
+	now := time.Now()
+	i := inspectorOf(1, Config{})
+	i.now = func() time.Time { return now }
+	s := schedulerOf(i)
+	report := func(one evidence.Sample, keys ...string) {
+		now = now.Add(time.Second)
+		one.Asked = when(now)
+		samples := make(map[string]evidence.Sample)
+		for _, key := range keys {
+			samples[key] = one
+		}
+		slowScan := &store.Progress{Passes: 1, Every: time.Minute}
+		sendReport(s.inspection, 0, store.Report{Answers: sampled(samples), Progress: slowScan})
+		s.compose()
+	}
+	keys := []string{key}
+	for n := range maxKeysEachPoll {
+		keys = append(keys, fmt.Sprint("lock:seat:", n))
+	}
+	report(heldFor(time.Hour), keys...)
+
+	i.SetVisible([]string{key})
+	report(evidence.Sample{}, key)
+	now = now.Add(i.config.Tombstone)
+	s.compose()
+	if s.known[key] == nil {
+		t.Fatal("the visible key is not read")
+	}
+
+	i.SetVisible(nil)
+	s.compose()
+	if s.known[key] != nil {
+		t.Error("the key is still read after it has left the screen")
 	}
 }

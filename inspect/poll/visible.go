@@ -15,7 +15,7 @@ const (
 // others in rotation. If keys is empty, it reads the first locks of the last snapshot in each poll, and
 // updates the sample times of unchanged ones every ten seconds. Keys after the first thousand, and keys
 // that are not locks, are ignored. It does not block, may be called from any goroutine, and applies from
-// the next poll until the next call.
+// the next poll until the next call. A lock that ends is read for as long as it stays visible.
 //
 // Until the first call a Watch takes it that there is no screen, and sends fewer commands. It reads idle times
 // and companions in one of nine polls, except for locks that have waiters. If a server does not report writes,
