@@ -15,6 +15,8 @@ type Ballot struct {
 	Sampled bool   // the node has been queried for this key at least once
 	// InCluster says that the node is part of a Redis Cluster, whichever URL has led to it.
 	InCluster bool
+	// FoundByWrite says that the key was first read when a server reported a write to it.
+	FoundByWrite bool
 	// Sample is that of the lock's key. For a lock with several keys it represents them all; see [SumParts].
 	Sample evidence.Sample
 	Parts  *Parts // nil for a lock with one key

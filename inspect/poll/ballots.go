@@ -17,6 +17,7 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 	for n, m := range voters {
 		b := out[n]
 		*b = judge.Ballot{Node: &m.status, Answers: m.answers() && m.master == "", Master: m.master, InCluster: m.facts.Cluster || t.layout.Sharded()}
+		b.FoundByWrite = k.foundByWrite
 		if base >= 0 {
 			b.Sample, b.Sampled = k.sample(n)
 		}

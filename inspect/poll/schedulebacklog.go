@@ -54,6 +54,7 @@ func (m *member) nextChunk() []*knownKey {
 // chunk. The caller holds t.mu.
 func (t *watchScheduler) reported(m *member, r *store.Report) {
 	t.noteWritten(m, r.Written)
+	t.noteFoundByWrite(r.Written)
 	if m.backlog.behind && len(m.backlog.owed) > 0 {
 		if !m.answers() {
 			m.back = m.launched

@@ -40,7 +40,8 @@ type knownKey struct {
 	dropped  bool   // removed from the table
 	// over says that its lock has ended and no node has had the key since. A scheduler may keep reading it,
 	// but it is not classified: without its track, unreachable nodes would make it unknown.
-	over bool
+	over         bool
+	foundByWrite bool // see [judge.Ballot]
 }
 
 // share deduplicates a sample's reading with an equal one from another node, to save memory.
@@ -129,6 +130,16 @@ func (t *table) take(k *knownKey, voter int, one evidence.Sample) {
 	}
 	k.samples[voter] = one
 	k.over = k.over && one.Presence != evidence.Present
+}
+
+// noteFoundByWrite marks those of the written keys that have not been classified yet.
+func (t *table) noteFoundByWrite(written []string) {
+	for _, name := range written {
+		k := t.known[name]
+		if k != nil && k.track == nil {
+			k.foundByWrite = true
+		}
+	}
 }
 
 // recall turns the keys that a member's scan has found into questions. It skips those that the member is
