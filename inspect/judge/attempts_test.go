@@ -172,3 +172,37 @@ func TestATokenWrittenInAQuarantineIsAnAttempt(t *testing.T) {
 		}
 	}
 }
+
+func TestARecoveredCopyIsNoVoteForAWaiter(t *testing.T) {
+	own := has("5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa/1772600767000000/web-3:4711", time.Hour)
+	other := has("aaaa", time.Hour)
+	for name, tt := range map[string]struct {
+		before []says
+		want   State
+		votes  int
+	}{
+		"a waiter":                   {[]says{other, free, free}, Partial, 1},
+		"a holder":                   {all(3, own), Held, 3},
+		"a token that may have held": {[]says{own, free, free}, Held, 3},
+	} {
+		s := newStage(t, 3, Rules{})
+		target := Target{Topology: evidence.Redlock, Quorum: 2, Nodes: s.nodes}
+		s.step(tt.before...)
+		s.step(tt.before[0], nil, nil)
+		s.track.NoteQuarantine(&Snapshot{At: s.now.Add(-time.Second / 2), Target: target})
+		s.step(own, free, free)
+
+		s.nodes[1].QuarantineEnds = s.now.Add(2 * time.Second)
+		s.nodes[2].QuarantineEnds = s.now.Add(time.Minute)
+		l, _ := s.step(all(3, own)...)
+		isWaiter := tt.want == Partial
+		if l.State != tt.want || l.Votes.Agree != tt.votes || l.MayBeAttempt(&l.Owners[0]) != isWaiter {
+			t.Errorf("%s: %s with %d votes", name, l.State, l.Votes.Agree)
+		}
+
+		l, events := s.step(all(3, own)...)
+		if l.State != Held || slices.Contains(events, Taken) != isWaiter {
+			t.Errorf("%s, once a quorum can vote: %s, events %v", name, l.State, events)
+		}
+	}
+}

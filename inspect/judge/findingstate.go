@@ -266,7 +266,8 @@ func (c *Case) partialText() string {
 		return text
 	}
 	if l.attemptedInQuarantine {
-		return text + " A client wrote it while too few nodes could vote, and is probably waiting."
+		votes := fmt.Sprintf("The token has the votes of %s; quorum is %d.", outOf(names, l.Votes.Of), l.Votes.Need)
+		return votes + " A client wrote it while too few nodes could vote, and is probably waiting."
 	}
 	return text + " An acquire or release did not finish, or a holder lost its quorum and may still be running."
 }

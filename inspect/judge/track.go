@@ -198,6 +198,9 @@ func (c *Case) remember() {
 			}
 		} else if c.mayBeReacquired(s) && !c.renewedByHolder(s) {
 			tr.resetAge(c.now)
+		} else if c.isAttemptInQuarantine() { // its hold has not begun
+			tr.resetAge(c.now)
+			tr.absentAt = tr.firstSeen
 		}
 		if tr.samples == 0 || c.hasNewSample && tr.samples < math.MaxInt16 {
 			tr.samples++

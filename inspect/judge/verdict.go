@@ -261,6 +261,7 @@ func kthLargest(copies []evidence.Expiry, k int) evidence.Expiry {
 func (c *Case) decide() {
 	c.verdict = c.buffers.decide(c.answers, c.Quorum)
 	c.verdict.prefer(c.track.tracked.token)
+	c.discountRecoveredCopies()
 	if c.track.gone && c.verdict.State == Unknown && !c.ballots.anyHolds() && c.awaitedUntil().IsZero() {
 		// The lock was seen to be gone before the nodes became unreachable, and no client is known to have tried since.
 		c.verdict.State = Expired
