@@ -2,6 +2,7 @@ package releasedialog
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -278,4 +279,19 @@ func TestAnOldLockThatMayBeInUseIsNotListedAtOnce(t *testing.T) {
 	r.perform(r.byAge())
 	r.mustShow("recently: constant", "renews it: expiring")
 	r.mustRelease("old")
+}
+
+func TestAReleaseByAgeTakesALeakOfAnySize(t *testing.T) {
+	for size, want := range map[int][]string{
+		2500:         {"This releases 2500 locks"},
+		maxByAge + 7: {"This releases 5000 locks", "no room for 7 more locks"},
+	} {
+		stored := make(map[string]storedLock)
+		for n := range size {
+			stored[fmt.Sprint("order:", n)] = oldLock
+		}
+		r := newWatchRig(t, stored)
+		r.perform(r.byAge())
+		r.mustShow(want...)
+	}
 }

@@ -24,6 +24,10 @@ func (d *releaseDialog) renderRest(sc *screen.Context, p *draw.Page) {
 	if d.step == releaseDone {
 		renderUndecided(sc, p, d.leftOut.Undecided())
 	}
+	if d.overflow > 0 {
+		more := words.Plural(d.overflow, "more lock", "more locks")
+		p.Text(sc.Strong, "The list has no room for "+more+": repeat the command afterwards.")
+	}
 	rest := words.Plural(len(d.rest), "lock", "locks") + " whose age is not proven"
 	switch {
 	case d.canWatchRest():
