@@ -14,7 +14,9 @@ const manyLocks = 4000
 // an open dialog and a resting hand rows do not move.
 func (a *App) arrangement(s inspect.Snapshot, fresh bool) lockview.Arrangement {
 	a.locks.OtherLists = len(a.onView()) - 1
-	if len(s.Locks) < manyLocks { // it reads each lock, in the event loop
+	// A recorder may have stopped reading a free key, and then finds its next hold only by the scan.
+	mayLackHolds := a.recorded() && !s.Scan.AsOf.IsZero()
+	if len(s.Locks) < manyLocks && !mayLackHolds { // it reads each lock, in the event loop
 		s = a.locks.WithFreeLocks(s)
 	}
 	return a.locks.Arrangement(a.dismissed.apply(a.mutes.apply(s, a.locks.Folds)), !fresh && (a.asking() || a.locks.CursorJustMoved(a.now)))

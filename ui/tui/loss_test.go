@@ -118,6 +118,23 @@ func TestQuarantineIsSaidToBindOnlyDlockClients(t *testing.T) {
 	s.mustShow("tolerates 1 more failure for dlock clients")
 }
 
+func TestAQuarantineIsStatedOnceInTheHeaderAndOnceInThePanel(t *testing.T) {
+	waiter := heldLock()
+	waiter.State = inspect.Partial
+	snap := onNodes(5, &waiter)
+	finding := inspect.Finding{ID: "quarantine", Severity: inspect.High, Text: "They are quarantined."}
+	snap.Findings = []inspect.NodeFinding{{Nodes: []string{"n1", "n2", "n3"}, Finding: finding}}
+	for n, left := range []time.Duration{20 * time.Second, 9 * time.Second, time.Minute} {
+		snap.Target.Nodes[n].QuarantineEnds = ago(-left)
+	}
+	for _, size := range [][2]int{{80, 24}, {120, 36}} {
+		s := newScreen(t, size[0], size[1], plain, Config{})
+		s.load(snap)
+		s.mustShow("QUARANTINE  dlock clients cannot acquire locks for about 9s")
+		s.mustNotShow("They are quarantined", "quorum 3: dlock")
+	}
+}
+
 func TestTheLossMessageAndTheCountOfNodeFindingsAt80Columns(t *testing.T) {
 	snap := onNodes(5, refs(heldLock())...)
 	snap.Events = nil

@@ -45,7 +45,7 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 	}
 	message += when(votes < up, ", "+Number(votes)+" can vote") + ", quorum " + Number(t.Quorum)
 	switch spare, exception := votes-t.Quorum, c.exception(s); {
-	case Pending(t):
+	case Pending(t), NoNewLocks(s) != "": // the latter has its own banner
 		return message
 	case exception != "":
 		return message + ": " + exception
@@ -69,9 +69,7 @@ func forDlockClients(s *inspect.Snapshot) text.Safe {
 func (c Census) exception(s *inspect.Snapshot) text.Safe {
 	t := s.Target
 	spare := s.Voting() - t.Quorum
-	switch blocked := NoNewLocks(s); {
-	case blocked != "":
-		return blocked
+	switch {
 	case spare <= 0 && t.Unreadable() > 0 && spare+t.Unreadable() >= 0:
 		return cannotRead(t)
 	case spare < 0:

@@ -148,7 +148,7 @@ func legend(sc *screen.Context, w int) []string {
 		row(sc.Weak, sc.Glyph.Silent, "unreachable")
 		row(sc.Weak, sc.Glyph.Unknown, "not readable")
 		replica, st := sc.NodeGlyph(inspect.NodeReplica)
-		row(st, replica, "replica; has no vote")
+		row(st, replica, "replica or quarantined")
 		out = append(out, draw.NewLine(w).String())
 	}
 	head("STATUSES, by severity")

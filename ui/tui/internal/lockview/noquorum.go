@@ -51,3 +51,11 @@ func withoutEmptyGroups(rows []int, groups []*GroupRow, more map[likeness]*Group
 	}
 	return slices.DeleteFunc(rows, func(row int) bool { return row < 0 && empty[groups[-1-row]] })
 }
+
+// isRecoveredAttempt reports whether a node that stores a waiter's token is in quarantine, and has not voted for it.
+func isRecoveredAttempt(l *inspect.Lock, node int) bool {
+	if l.State == inspect.Held || len(l.Owners) != 1 {
+		return false
+	}
+	return !slices.Contains(l.Owners[0].Votes, l.Copies[node].Node)
+}

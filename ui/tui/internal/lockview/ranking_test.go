@@ -203,3 +203,45 @@ func TestTheFirstSuspectsOfAFoldedGroupHaveItsRows(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestLocksOnFailedNodesKeepTheirOrder(t *testing.T) {
+	for state, answers := range map[inspect.State][]string{
+		inspect.Unknown: {"hhuuu", "houuu", "--uuu"},
+		inspect.Partial: {"hh---", "h----", "hh---"},
+	} {
+		v := new(View)
+		for second := range 6 {
+			s := snapshotAt(second)
+			s.Target = tuitest.Fresh(5 - strings.Count(answers[0], "u")).Target
+			for n, key := range []string{"a", "b", "c"} {
+				turn := (second + n) % 3
+				l := tuitest.LockOf(key, answers[turn], state, time.Minute)
+				l.Waiters = inspect.Known(turn)
+				s.Locks = append(s.Locks, &l)
+			}
+			show(v, s, 120, 36)
+			got := fn.Map(v.IDs, func(id inspect.ID) string { return id.Key })
+			if !slices.Equal(got, []string{"a", "b", "c"}) {
+				t.Errorf("%s, after %d s: %v", state, second, got)
+			}
+		}
+	}
+}
+
+func TestALargeLeakIsCountedInFull(t *testing.T) {
+	locks := groupOfLocks("order", 2500)
+	for _, l := range locks {
+		l.Findings = []inspect.Finding{{ID: "leaked", Severity: inspect.Low}}
+	}
+	locks[2000].HeldSince = tuitest.Ago(time.Hour)
+	first := locks[2499]
+	first.Findings = []inspect.Finding{{ID: "leak", Severity: inspect.Medium}}
+
+	v := new(View)
+	sc := show(v, snapshotAt(0, locks...), 120, 36)
+	sc.CaseOf = v.CaseOf
+	panel := strings.Join(v.panel(sc).lines(sc, 120, 12), "\n")
+	if !strings.Contains(panel, "2500 locks") || !strings.Contains(panel, locks[2000].ID.Key) {
+		t.Errorf("the panel lacks the leak's size or its oldest lock:\n%s", panel)
+	}
+}

@@ -159,3 +159,16 @@ func TestAWorseStatusNeverHasAWeakerBadge(t *testing.T) {
 		last = now
 	}
 }
+
+func TestAKeyIsTheLastThingToShrink(t *testing.T) {
+	l := tuitest.PlainLock("lock:inventory:sku:55-0192", "hhhhh", time.Minute)
+	l.Owners[0].Name = "checkout-worker-10"
+	l.Waiters = inspect.Known(2)
+	l.Refused = 4
+	s := snapshotAt(0, l)
+	s.Target = tuitest.Fresh(5).Target
+	for w := 80; w <= 200; w++ {
+		v := new(View)
+		tuitest.LineWith(t, tableLines(v, show(v, s, w, 36)), "inventory:sku:55-0192")
+	}
+}

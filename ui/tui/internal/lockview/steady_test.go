@@ -275,3 +275,12 @@ func TestAColumnDoesNotComeAndGoWithHalfOfTheLocks(t *testing.T) {
 		}
 	}
 }
+
+func TestAYoungLockWithoutATTLHasANote(t *testing.T) {
+	l := heldLock("lock:a")
+	l.Flags = []inspect.Flag{inspect.NoExpiry}
+	l.Expiry = inspect.Expiry{Never: true}
+	l.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.Low}}
+	v := new(View)
+	tuitest.LineWith(t, tableLines(v, show(v, snapshotAt(0, l), 80, 24)), "HELD no TTL")
+}

@@ -32,3 +32,12 @@ func TestTheTitleCutsNoPattern(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTitleCountsTheFreeRows(t *testing.T) {
+	v := new(View)
+	s := snapshotAt(1, heldLock("lock:a"), endedLock("lock:b", 0), endedLock("lock:c", 0))
+	title, _, _ := v.lines(show(v, s, 80, 24), 80, 20)
+	if title != "1 lock + 2 free in lock:*" {
+		t.Error(title)
+	}
+}

@@ -1,0 +1,46 @@
+package words
+
+import (
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/wording"
+)
+
+// withoutNewLocks is the brief of a deployment whose readable nodes reject new locks.
+func (b Briefing) withoutNewLocks() Brief {
+	s := b.Snapshot
+	r := Brief{
+		Head: Fact{Label: NoNewLocksWord(s), Text: NoNewLocks(s)},
+		Do:   Fact{Text: "Press " + b.findingsKey() + " for the cause and the fix."},
+	}
+	scope, effect, _ := s.Rejects()
+	if scope != inspect.RejectsDlock {
+		return r
+	}
+
+	r.Head.Text = Prose(effect)
+	end := wording.QuarantineEnd(s)
+	if end.After(b.Now) {
+		r.Head.Text += " for about " + wording.SteadyBound(end.Sub(b.Now))
+		r.Do.Text = "Wait, or press " + b.findingsKey() + " for details."
+	}
+	r.Facts = []Fact{{
+		Label: "note",
+		Text:  "other clients (plain SET NX) can still acquire locks",
+		Short: "other clients can still acquire locks",
+	}}
+	return r
+}
+
+// severeNodeFinding returns the worst finding about the nodes that the head of the brief does not state, or nil.
+func severeNodeFinding(s *inspect.Snapshot) *inspect.NodeFinding {
+	scope, _, _ := s.Rejects()
+	for i, f := range s.Findings {
+		isQuarantine := f.ID == evidence.FindingQuarantine || f.ID == evidence.FindingForgot
+		isStated := isQuarantine && scope == inspect.RejectsDlock
+		if f.Severity == inspect.High && !isStated {
+			return &s.Findings[i]
+		}
+	}
+	return nil
+}
