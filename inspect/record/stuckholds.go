@@ -35,6 +35,8 @@ type StuckHold struct {
 	LikelyAwaited bool
 	// Next is the next hold that was seen, or nil.
 	Next *Hold
+
+	wasLeaked bool // at some time, whatever its worst status
 }
 
 // stuckHold accumulates a StuckHold. How its hold ended is known only later.
@@ -108,6 +110,7 @@ func (s *stuckHold) observe(l *inspect.Lock, status inspect.Status) {
 	if s.Status.Name == "" || status.Rank() < s.Status.Rank() {
 		s.Status = status
 	}
+	s.wasLeaked = s.wasLeaked || status.Name == inspect.StatusLeak
 	s.LastRenewal = later(s.LastRenewal, l.LastRenewal)
 	s.MostWaiters = max(s.MostWaiters, l.Waiters.Value)
 	s.Refused = max(s.Refused, l.Refused)
@@ -140,7 +143,7 @@ func (h Hold) likelyDuration() time.Duration { return h.To.Sub(cmp.Or(h.Estimate
 func (s *Summary) mergeLeaks() {
 	leaking := make(map[string]bool)
 	for _, h := range s.Stuck {
-		if h.Status.Name == inspect.StatusLeak {
+		if h.wasLeaked {
 			leaking[s.GroupOf(h.Key)] = true
 		}
 	}

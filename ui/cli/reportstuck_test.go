@@ -104,3 +104,14 @@ func TestReportHasAProblemOfAGroupOnce(t *testing.T) {
 		t.Errorf("the report repeats itself:\n%s", report)
 	}
 }
+
+func TestReportOfALeakWhoseCleanupLooksLikeWaiters(t *testing.T) {
+	leaking := queuedAt(0, "web-1", -600)
+	leaking.Locks[0].Findings = []inspect.Finding{{ID: "leak"}, {ID: "overdue"}}
+	polled := queuedAt(1, "web-1", -600)
+	polled.Locks[0].Waiters = inspect.Maybe[int]{}
+	polled.Locks[0].Findings = []inspect.Finding{{ID: "overdue"}, {ID: "likely-waiters"}}
+	report := exportReport(t, recordRuns(t, []inspect.Snapshot{leaking, polled}), "", exit.OK)
+	wantPhrases(t, firstScreen(report), "had a LEAK")
+	wantPhrases(t, lockTable(report), "| BLOCKING? |")
+}
