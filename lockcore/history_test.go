@@ -68,6 +68,10 @@ func TestHistoriesOnRedisServer(t *testing.T) {
 		// A restarted node is told of what it may have forgotten, and votes sooner.
 		"recalled": {ttl: 600 * time.Millisecond, brief: 150 * time.Millisecond, guarded: true, skew: *historySkew},
 	} {
+		isShortForm := labtest.Quick() && *historyTime == defaultHistoryTime()
+		if isShortForm && name != "quarantined" {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			if *historyTime > time.Minute { // short ones do not have their grants in time if they share the processors
 				t.Parallel()

@@ -163,6 +163,12 @@ func TestAFencingTokenIsStoredOnAQuorum(t *testing.T) {
 // played.
 func TestATokenCountsForOneEpochOnly(t *testing.T) {
 	t.Parallel()
+	if labtest.Quick() {
+		for _, what := range lateNews(t, 500*time.Millisecond, nil) {
+			t.Error(what)
+		}
+		return
+	}
 	// The pauses between attempts are random, so the late reply comes at several moments.
 	// In one pass of 50, none of them shows the mutation.
 	noticed := 0

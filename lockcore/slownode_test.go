@@ -15,11 +15,11 @@ func TestALaggardCostsNoMoreThanADeadNode(t *testing.T) {
 	if labtest.UnderRace {
 		t.Skip("the histories have laggards under the race detector; counting them takes a minute there")
 	}
+	if labtest.Quick() {
+		t.Skip("the comparison needs hundreds of simulated grants; set DLOCK_LONG_TESTS=1")
+	}
 	t.Parallel()
 	for name, wait := range map[string]time.Duration{"asking once": 0, "waiting": time.Second} {
-		if labtest.Quick() && wait == 0 {
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			grants := func(fault string) int64 {
@@ -44,7 +44,7 @@ func TestALaggardCostsNoMoreThanADeadNode(t *testing.T) {
 					}
 					var all sync.WaitGroup
 					// The counts vary with the random pauses. Among under 100 grants, chance alone reaches the limit below.
-					end := time.Now().Add(labtest.Size(1500*time.Millisecond, 2*time.Second))
+					end := time.Now().Add(2 * time.Second)
 					for _, c := range clients {
 						all.Go(func() {
 							for time.Now().Before(end) {
