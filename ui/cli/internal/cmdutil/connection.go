@@ -114,7 +114,8 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 		d.config.Earlier, d.config.UsedBefore, d.config.YoungSince = d.ages.Since, d.ages.UsedBefore, d.ages.YoungSince
 		d.config.RenewedBefore = d.ages.RenewedBefore
 	}
-	c.Inspector = d.inspect(nodes, c.Holds)
+	d.config.ScanProgress = f.noteScanProgress
+	c.Inspector = progressInspector{d.inspect(nodes, c.Holds), f}
 	return c, nil
 }
 

@@ -50,6 +50,7 @@ type Factory struct {
 	opened []io.Closer // closed at the end
 	// readsRecording says that the nodes are those of a recording, so that --node does not apply.
 	readsRecording bool
+	scanProgress   *scanProgress
 
 	Interrupted procgroup.Interruption // set by run alone
 
@@ -76,6 +77,7 @@ func NewFactory(env []string, stdin io.Reader, stdout, stderr io.Writer) *Factor
 		Debug:      slog.New(slog.DiscardHandler),
 	}
 	f.Connect = f.connectNodes
+	f.scanProgress = new(scanProgress)
 	f.Context, f.Settings.Terminal = context.Background(), shell.NewTerminal()
 	return f
 }
