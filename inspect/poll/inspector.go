@@ -83,10 +83,14 @@ func (i *Inspector) newHistory() *judge.History {
 // [ErrNoNode] if no node replied, or is that of ctx; the Snapshot holds what is known in either case. A
 // node that denies access has replied; its NodeStatus has the reason. The error's text may hold bytes from
 // a server. Canceling ctx returns at once, even while a node hangs; the request to that node ends in the
-// background, at its timeout or when the node is closed.
+// background, at its timeout or when the node is closed. Config.ReadAfterCancel changes that.
 func (i *Inspector) Look(ctx context.Context) (judge.Snapshot, error) {
 	i.deployment.LookUp(ctx, nil)
-	return newInspection(i, forLook).look(ctx)
+	in := newInspection(i, forLook)
+	if i.config.ReadAfterCancel > 0 && ctx.Err() == nil {
+		return in.lookBeyondCancel(ctx)
+	}
+	return in.look(ctx)
 }
 
 func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
@@ -95,7 +99,7 @@ func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
 	}
 	in.startPoll(ctx, func(_ *member, j *job) { j.find = find() })
 	in.awaitReplies(ctx)
-	if !in.tooManyKeys {
+	if !in.tooManyKeys && !in.isScanCanceled() {
 		_ = in.rescan(ctx, func(members []*member) error {
 			for _, m := range members {
 				m.interrupted = true

@@ -11,13 +11,16 @@ import (
 	"dlock/ui/document"
 )
 
-// snapshotAll asks all deployments at once. A part whose end is not nil has no locks.
+// snapshotAll asks all deployments at once. A part whose end is not nil has no locks, unless ctx has ended.
 func snapshotAll(ctx context.Context, f *cmdutil.Factory, look func(i int) (inspect.Snapshot, error)) (parts []document.Part, ends []error) {
 	parts = make([]document.Part, len(f.Deployments()))
 	return parts, f.ForEach(func(i int, d *cmdutil.Factory) error {
 		s, err := look(i)
 		if err = cmdutil.SnapshotError(ctx, s, err); err != nil {
-			s.Locks, s.Complete = nil, false
+			s.Complete = false
+		}
+		if err != nil && ctx.Err() == nil {
+			s.Locks = nil
 		}
 		parts[i] = document.Part{Deployment: d.Deployment, Snapshot: s}
 		return err
@@ -32,6 +35,9 @@ func lsAll(ctx context.Context, f *cmdutil.Factory, all []*lister, in cmdutil.Co
 		return endLists(ctx, f, all, f.ForEach(func(i int, _ *cmdutil.Factory) error { return all[i].ls(ctx, in[i], false, failOn) }))
 	}
 	parts, ends := snapshotAll(ctx, f, func(i int) (inspect.Snapshot, error) { return in[i].Look(ctx) })
+	if ctx.Err() != nil {
+		return printInterrupted(ctx, f, false, parts...)
+	}
 	if slices.Contains(ends, nil) {
 		if err := printLocks(f, false, parts...); err != nil {
 			return err

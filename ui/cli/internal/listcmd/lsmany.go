@@ -1,6 +1,7 @@
 package listcmd
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -34,6 +35,10 @@ func (r *lister) lsMany(ctx context.Context, in cmdutil.Inspector, begun inspect
 		list.Add(at, locks)
 		return nil
 	})
+	if ctx.Err() != nil && counts.listed > 0 && len(s.Target.Nodes) > 0 {
+		s.Complete = false
+		return s, cmp.Or(list.Print(s), interruptedList())
+	}
 	if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
 		return s, err
 	}

@@ -1,0 +1,54 @@
+package poll
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"dlock/inspect/judge"
+	"dlock/inspect/store"
+)
+
+// partialScan is a cursor that has the names which a canceled request had found.
+type partialScan interface{ Found() []string }
+
+// lookBeyondCancel is a look with Config.ReadAfterCancel.
+func (in *inspection) lookBeyondCancel(ctx context.Context) (judge.Snapshot, error) {
+	in.scanContext = ctx
+	reading, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() {
+		_ = store.Sleep(reading, in.inspector.config.ReadAfterCancel)
+		cancel()
+	})
+	defer stop()
+	s, err := in.look(reading)
+	s.Complete = s.Complete && ctx.Err() == nil
+	return s, cmp.Or(ctx.Err(), err)
+}
+
+func (in *inspection) isScanCanceled() bool {
+	return in.scanContext != nil && in.scanContext.Err() != nil
+}
+
+// request sends q to a server. If only its scan is canceled, a second request reads the keys that were found.
+func (in *inspection) request(ctx context.Context, server store.Server, q store.Request) store.Report {
+	if in.scanContext == nil || q.Find == nil {
+		return server.Look(ctx, q)
+	}
+	scan := server.Look(in.scanContext, q)
+	if scan.Err == nil || scan.Progress == nil || !in.isScanCanceled() {
+		return scan
+	}
+	partial, ok := scan.Progress.Cursor.(partialScan)
+	if !ok {
+		return scan
+	}
+	found, others := q.Find.Sort(partial.Found())
+	q.About = slices.Concat(found, q.About)
+	q.Find = nil
+	read := server.Look(ctx, q)
+	read.Progress = scan.Progress
+	read.Others = others
+	return read
+}
