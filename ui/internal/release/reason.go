@@ -22,7 +22,8 @@ const (
 	ExpiresFirst // it may be old enough, but expires before a Watch could prove that
 	Unprovable   // it may be old enough, but a Watch cannot prove that
 	Renewed
-	Estimated // it is overdue only by an estimate of its age
+	OwnerRunning // its holder has used some lock during the watch, and it is not proven old
+	Estimated    // it is overdue only by an estimate of its age
 	// Expiring covers the watchdogs that one read cannot show: their TTLs are short.
 	Expiring
 	Ended          // it expired or was released while it was watched for a renewal

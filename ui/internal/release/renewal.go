@@ -63,17 +63,25 @@ func KnownToRenew(l *inspect.Lock, token string, g *inspect.Group, at time.Time)
 }
 
 // AddOwned is [Watch.Add] for a hold that is selected by its holder's name, which a restarted process may have again. The watch
-// looks only for a renewal.
+// looks only for signs of that.
 func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at time.Time) Reason {
 	if KnownToRenew(l, token, g, at) {
+		w.owner.isRunning = true
 		return Renewed
 	}
-	h, wait := w.holds[l.ID.Key], min(RenewalWait(l, token, at), OwnerRenewalWait)
+	isOld := w.owner.add(l, token, g, at)
+	mayBeJob := !isOld && l.OnRedis()
+	wait := RenewalWait(l, token, at)
+	if mayBeJob && l.Expiry.Never {
+		wait = max(wait, handoverWait-l.Idle.Value)
+	}
+	wait = min(wait, OwnerRenewalWait)
+	h := w.holds[l.ID.Key]
 	_, byAnyHolder := IsRenewed(l, l, token)
 	// Such a hold needs no wait, but may end during that for the others.
 	expiresSoon := CanRenew(l, token) && holderExpiry(l, token).Before(at.Add(maxRenewalWait+readGrace))
 	switch {
-	case wait == 0 && !expiresSoon, byAnyHolder:
+	case wait == 0 && !expiresSoon && !mayBeJob, byAnyHolder:
 	case h == nil:
 		w.include(l.ID.Key, &watched{first: &inspect.Plan{Token: token}, owned: l, tokens: []string{token}, readAt: at, quietUntil: at.Add(wait)}, at)
 	default:
@@ -110,6 +118,15 @@ func (h *watched) hasPassedToOthers(l *inspect.Lock) bool {
 
 // EvidenceOf is [Watch.Evidence] for one of a lock's tokens. A name can have both a dead and a running hold of a shared lock.
 func (w *Watch) EvidenceOf(key, token string) (e Evidence, included bool) {
+	e, included = w.ownEvidence(key, token)
+	if e.LeftOut == Selected && w.owner.spares(key, token) {
+		return Evidence{LeftOut: OwnerRunning}, true
+	}
+	return e, included
+}
+
+// ownEvidence leaves out what the holder's other locks have shown.
+func (w *Watch) ownEvidence(key, token string) (e Evidence, included bool) {
 	h := w.holds[key]
 	switch {
 	case h == nil, h.owned == nil:

@@ -61,7 +61,8 @@ func TestAListByOwnerLeavesOutRenewedHolds(t *testing.T) {
 		first, then *inspect.Lock // then is nil if there is no need to wait
 		want        Reason
 	}{
-		"no TTL":                   {lock(time.Time{}, 0), nil, Selected},
+		"no TTL":                   {lock(time.Time{}, handoverWait), nil, Selected},
+		"no TTL, and just used":    {lock(time.Time{}, 0), lock(time.Time{}, 0), Selected},
 		"idle":                     {lock(inAnHour, time.Hour), nil, Selected},
 		"known to renew":           {with(fresh(), renews), nil, Renewed},
 		"a TTL that is shared":     {with(with(fresh(), renews), shared), nil, Selected},
@@ -88,7 +89,7 @@ func TestAListByOwnerLeavesOutRenewedHolds(t *testing.T) {
 	}
 }
 
-func TestOnlyTheRenewedPermitOfAnOwnerIsLeftOut(t *testing.T) {
+func TestEachPermitOfAnOwnerHasItsOwnReason(t *testing.T) {
 	permits := func(extension time.Duration) *inspect.Lock {
 		l := stored{key: "a", token: unique}.read(start)
 		l.Owners = nil
@@ -106,7 +107,7 @@ func TestOnlyTheRenewedPermitOfAnOwnerIsLeftOut(t *testing.T) {
 	dead, _ := w.EvidenceOf("a", "dead")
 	running, _ := w.EvidenceOf("a", "running")
 	_, hasOther := w.EvidenceOf("a", "other")
-	if dead.LeftOut != Selected || running.LeftOut != Renewed || hasOther {
+	if dead.LeftOut != OwnerRunning || running.LeftOut != Renewed || hasOther {
 		t.Errorf("%+v, %+v, %v", dead, running, hasOther)
 	}
 }

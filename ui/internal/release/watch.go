@@ -27,6 +27,7 @@ type Watch struct {
 
 	holds map[string]*watched
 	keys  []string
+	owner ownerActivity // for [Watch.AddOwned]
 	// lastRestart is when the watch has taken twice as long as first expected. No hold starts again after that.
 	lastRestart time.Time
 	// abandoned counts the connections of guards that have lost one node. They stay open on the others.
@@ -155,6 +156,7 @@ func (w *Watch) Keys() []string { return w.keysOf(func(*watched) bool { return t
 
 // Read takes a read of the keys that began at a time. It need not have the locks that could not be read.
 func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
+	w.NoteAcquisitions(locks, at)
 	for _, l := range locks {
 		h := w.holds[l.ID.Key]
 		if h == nil || h.reason != Selected {
@@ -165,6 +167,9 @@ func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 			continue
 		}
 		h.reason, h.readAt = h.compare(l), at
+		if h.showsRunningOwner() {
+			w.owner.isRunning = true
+		}
 		if !h.since.IsZero() {
 			h.last = l
 		}

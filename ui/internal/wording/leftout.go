@@ -23,6 +23,7 @@ var leftOutClauses = [release.NumReasons]text.Safe{
 	release.ExpiresFirst:    "its age is unknown, and it expires before watching could prove it",
 	release.Unprovable:      "its age is unknown, and watching it would not prove it",
 	release.Renewed:         "its holder renews it",
+	release.OwnerRunning:    "its holder seems to be running, and this hold may be new",
 	release.Estimated:       "it is overdue only by an estimate of its age",
 	release.Expiring:        "it expires within a minute unless its holder renews it",
 	release.Ended:           "it expired or was released meanwhile",

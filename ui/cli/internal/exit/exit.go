@@ -56,7 +56,7 @@ func Silent(code int) error {
 
 // urgency orders exit codes for a command that did several things: the most urgent is first. Codes
 // that are not listed come before all.
-var urgency = []int{NoNode, Refused, NotThere, Incomplete, OK}
+var urgency = []int{NoNode, Refused, Incomplete, NotThere, OK}
 
 // Worse returns the more urgent of two exit codes.
 func Worse(a, b int) int {

@@ -82,7 +82,8 @@ func (d *Dialog) OpenRelease(
 	return d.open(len(locks), recorded, asksHolders, func() (*releaseDialog, Effect) { return newRelease(what, locks, tokens, now) })
 }
 
-// OpenReleaseByOwner is OpenRelease for the locks of one holder's name. It leaves out those that it sees renewed.
+// OpenReleaseByOwner is OpenRelease for the locks of one holder's name. If that holder is seen running, it
+// lists only the holds that are proven old.
 func (d *Dialog) OpenReleaseByOwner(
 	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, recorded text.Safe, asksHolders bool, now time.Time,
 ) Effect {

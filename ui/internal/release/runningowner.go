@@ -1,0 +1,124 @@
+package release
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+)
+
+// A restarted process may have its old name again. One hold that it renews, acquires or releases during a watch shows
+// that, and then only their age tells the holds of the dead process from the jobs of the running one.
+
+// ownerActivity is what a watch knows of the holder whose name has selected its locks.
+type ownerActivity struct {
+	isRunning bool
+	began     time.Time
+	names     []string
+	// listed has all holds of the watch's locks, and unproven those of the owner that are not proven old.
+	listed, unproven map[holdID]bool
+	// rewritable are the locks of unproven holds that look the same after another acquisition.
+	rewritable []*inspect.Lock
+}
+
+type holdID struct{ key, token string }
+
+// add takes a hold of the owner, and reports whether it is proven old.
+func (a *ownerActivity) add(l *inspect.Lock, token string, g *inspect.Group, at time.Time) (isOld bool) {
+	if a.listed == nil {
+		a.began = at
+		a.listed = make(map[holdID]bool)
+		a.unproven = make(map[holdID]bool)
+	}
+	for _, o := range l.Owners {
+		a.listed[holdID{l.ID.Key, o.Token}] = true
+	}
+	owner, _ := OwnerWith(l, token)
+	if owner.Called() != "" && !slices.Contains(a.names, owner.Called()) {
+		a.names = append(a.names, owner.Called())
+	}
+	if ageOfHold(l, token, at) >= max(shortTime, l.Assess(g, at).Usual.Limit) {
+		return true
+	}
+	a.unproven[holdID{l.ID.Key, token}] = true
+	if l.Expiry.Never && l.Watchable() {
+		a.rewritable = append(a.rewritable, l)
+	}
+	return false
+}
+
+// ageOfHold is how long a token has certainly held a lock.
+func ageOfHold(l *inspect.Lock, token string, at time.Time) time.Duration {
+	first, _ := l.Holder()
+	age := provenAge(l, at).AtLeast
+	if first.Token != token || age > l.Idle.Value && hidesHandovers(l, first) {
+		return l.Idle.Value
+	}
+	return age
+}
+
+// hidesHandovers reports whether polling would take several holds in a row for one.
+func hidesHandovers(l *inspect.Lock, owner inspect.Owner) bool {
+	if !l.OnRedis() || !l.Expiry.Never || !owner.Since.IsZero() {
+		return false
+	}
+	plan, err := inspect.PlanRelease(*l, owner.Token)
+	return err != nil || plan.Weak
+}
+
+// OwnerIsInDoubt reports whether a sign that the owner is running would leave out more holds.
+func (w *Watch) OwnerIsInDoubt() bool { return !w.owner.isRunning && len(w.owner.unproven) > 0 }
+
+// OwnedKeysToGuard are the keys on which only a guard can see the owner's next acquisition.
+// Pass what it has seen to [Watch.Written].
+func (w *Watch) OwnedKeysToGuard() []string {
+	if !w.OwnerIsInDoubt() {
+		return nil
+	}
+	return KeysToGuard(w.owner.rewritable, w.owner.began)
+}
+
+// NoteAcquisitions looks among any locks for holds that the owner has acquired since the watch began.
+func (w *Watch) NoteAcquisitions(locks []*inspect.Lock, at time.Time) {
+	if !w.OwnerIsInDoubt() {
+		return
+	}
+	for _, l := range locks {
+		for _, o := range l.Owners {
+			if w.isNewHold(l, o, at) {
+				w.owner.isRunning = true
+				return
+			}
+		}
+	}
+}
+
+func (w *Watch) isNewHold(l *inspect.Lock, o inspect.Owner, at time.Time) bool {
+	if w.owner.listed[holdID{l.ID.Key, o.Token}] || !l.Sure() || !OwnedBy(l, o, w.owner.names...) {
+		return false
+	}
+	// A scan that is still running finds old holds too.
+	return ageOfHold(l, o.Token, at) <= at.Sub(w.owner.began)+evidence.IdleGrain
+}
+
+// showsRunningOwner reports whether the last read has found an owned hold renewed, or gone before its expiry.
+func (h *watched) showsRunningOwner() bool {
+	endedEarly := func(token string) bool {
+		owner, _ := OwnerWith(h.owned, token)
+		return owner.Expiry.Never || owner.Expiry.At.After(h.readAt.Add(readGrace))
+	}
+	return len(h.renewed) > 0 || h.reason == Ended && slices.ContainsFunc(h.tokens, endedEarly)
+}
+
+// noteWrite takes what a guard has seen of a key.
+func (a *ownerActivity) noteWrite(change inspect.Change) {
+	if change == inspect.ChangeWritten || change == inspect.ChangeInBatch {
+		a.isRunning = true
+	}
+}
+
+// spares reports whether a hold may be a job of the running owner.
+func (a *ownerActivity) spares(key, token string) bool {
+	return a.isRunning && a.unproven[holdID{key, token}]
+}

@@ -1,0 +1,53 @@
+package release
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect"
+)
+
+func ofWeb3(l *inspect.Lock) { l.Owners[0].Name = "web-3" }
+
+func TestWhatShowsThatAnOwnerIsRunning(t *testing.T) {
+	inAnHour := start.Add(time.Hour)
+	end := start.Add(maxRenewalWait)
+	job := stored{"job", unique, inAnHour, 0}
+	for name, c := range map[string]struct {
+		then *inspect.Lock
+		want Reason
+	}{
+		"nothing changes":          {with(stored{"a", unique, inAnHour, 0}.read(end), ofWeb3), Selected},
+		"a hold expires":           {stored{key: "short"}.read(end), Selected},
+		"another holder acquires":  {stored{"b", otherUnique, inAnHour, 0}.read(end), Selected},
+		"a scan finds an old hold": {with(stored{"b", otherUnique, inAnHour, time.Hour}.read(end), ofWeb3), Selected},
+		"a renewal":                {stored{"a", unique, inAnHour.Add(time.Minute), 0}.read(end), OwnerRunning},
+		"a release":                {stored{key: "a"}.read(end), OwnerRunning},
+		"a new token":              {with(stored{"short", otherUnique, inAnHour, 0}.read(end), ofWeb3), OwnerRunning},
+		"a new key":                {with(stored{"b", otherUnique, inAnHour, 0}.read(end), ofWeb3), OwnerRunning},
+	} {
+		var w Watch
+		for _, s := range []stored{
+			job, {"a", unique, inAnHour, 0}, {"short", unique, start.Add(time.Second), 0}, {"old", unique, inAnHour, time.Hour},
+		} {
+			w.AddOwned(with(s.read(start), ofWeb3), unique, nil, start)
+		}
+		w.Read([]*inspect.Lock{job.read(end), c.then}, end)
+		young, _ := w.EvidenceOf("job", unique)
+		old, _ := w.EvidenceOf("old", unique)
+		if young.LeftOut != c.want || old.LeftOut != Selected {
+			t.Errorf("%s: reasons %d and %d, want %d and none", name, young.LeftOut, old.LeftOut, c.want)
+		}
+	}
+}
+
+func TestPollingProvesNoAgeOfAConstantWithoutATTL(t *testing.T) {
+	for token, want := range map[string]time.Duration{constant: time.Second, unique: time.Hour} {
+		l := stored{key: "a", token: token, idle: time.Second}.read(start)
+		l.HeldSince = start.Add(-time.Hour)
+		got := ageOfHold(l, token, start)
+		if got != want {
+			t.Errorf("%s: %v, want %v", token, got, want)
+		}
+	}
+}
