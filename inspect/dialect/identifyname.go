@@ -103,6 +103,9 @@ func cluesOfName(key string) (clues nameClues) {
 	return clues
 }
 
+// MentionsLock is [SaysLock] for words such as "locked" too, which are more often used of accounts than of work.
+func MentionsLock(key string) bool { return cluesOfName(key).has(saysLock | saysLocked) }
+
 // clueOfWord takes a word of a name in lower case, and the rest of the name after it.
 func clueOfWord(word []byte, rest string) nameClues {
 	clue, known := clueWords()[string(word)]

@@ -65,6 +65,8 @@ type RawEntry struct {
 	Item
 	// Index is the first position of a list's element.
 	Index int64
+	// QuotedFields has the fields of a stream's entry as redis-cli reads them. Value does not show where each ends.
+	QuotedFields string
 }
 
 // Raw is the [Dialect] of one key that was read raw. It must not be modified once it is in use.

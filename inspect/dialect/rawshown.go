@@ -33,8 +33,9 @@ func Confidential(field string) bool {
 
 func suggestsSecret(s string) bool { return Confidential(s) || hasSecretWord(s) }
 
-func (r *Raw) isNamedLikeSecret() bool {
-	return suggestsSecret(r.Key) || cluesOfName(r.Key).has(saysSecret)
+// NamedLikeSecret reports whether any value under this key may be a secret, unless the key is certainly a lock.
+func NamedLikeSecret(key string) bool {
+	return suggestsSecret(key) || cluesOfName(key).has(saysSecret)
 }
 
 // mayContainSecret reports a record with a confidential field, or a URL with a user.
@@ -47,7 +48,7 @@ func (r *Raw) hidesName(e RawEntry) bool {
 	const longest, longestWord = 256, 15
 	isWord := len(e.Name) <= longestWord && !strings.ContainsAny(e.Name, "0123456789")
 	isLabel := r.Type == "stream" || r.Type == "hash" && (SaysLock(e.Name) || isWord)
-	return len(e.Name) > longest || mayContainSecret(e.Name) || r.isNamedLikeSecret() && !isLabel
+	return len(e.Name) > longest || mayContainSecret(e.Name) || NamedLikeSecret(r.Key) && !isLabel
 }
 
 // Shown returns an entry's name and value, truncated, or as a [Mask] if they may be secrets. Each is "" if the type has none.
@@ -64,7 +65,7 @@ func (r *Raw) Shown(e RawEntry) (name, value string) {
 		return name, ""
 	case r.Type == "zset":
 		return name, e.Value
-	case isOpaque, isDump, r.isNamedLikeSecret(), suggestsSecret(e.Name), mayContainSecret(e.Value):
+	case isOpaque, isDump, NamedLikeSecret(r.Key), suggestsSecret(e.Name), mayContainSecret(e.Value):
 		return name, Excerpt(Mask(e.Value))
 	case SaysLock(r.Key) || SaysLock(e.Name):
 		return name, Excerpt(e.Value)

@@ -223,7 +223,10 @@ func (r *rawReader) addStreamEntries(reply any) {
 		for _, f := range fields {
 			words = append(words, f.Name)
 		}
-		r.add(id, strings.Join(words, " "))
+		if !r.has(id) {
+			item := dialect.Item{Name: id, Value: strings.Join(words, " ")}
+			r.raw.Entries = append(r.raw.Entries, dialect.RawEntry{Item: item, QuotedFields: dialect.QuoteAll(words)})
+		}
 	}
 }
 

@@ -70,7 +70,8 @@ func TestAListByOwnerKeepsTheHoldOfARestartedProcess(t *testing.T) {
 	const token = "web-3:" + uniqueToken
 	s := newSite(t, lab.Process, 1)
 	server := s.database(0)
-	server.Set(t.Context(), "lock:dead", token, time.Hour)
+	s.setIdle("lock:dead", token, time.Hour)
+	server.Set(t.Context(), "lock:new", token, time.Hour)
 	server.Set(t.Context(), "lock:live", token, time.Hour)
 	var renewals atomic.Int64
 	url := beforeRequests(t, strings.TrimPrefix(s.urls[0], "redis://"), func([]byte) {
@@ -79,6 +80,7 @@ func TestAListByOwnerKeepsTheHoldOfARestartedProcess(t *testing.T) {
 	e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
 	wantCode(t, e, exit.NotThere)
 	wantText(t, e, "lock:dead: released", "lock:live: not released: its holder renews it", "can go unnoticed")
+	wantText(t, e, "lock:new: not released: its holder seems to be running")
 	wantText(t, s.run("release", "lock:live", "--owner", "web-3", "--yes", "--node", url), "lock:live: released")
 }
 

@@ -125,6 +125,7 @@ type Options struct {
 	Command    string
 	Reason     string
 	Now        func() time.Time
+	Redact     func(string) string // removes dlock's own credentials
 }
 
 // Open checks that lines can be appended to the named file. public reports that every
@@ -264,6 +265,10 @@ func (log *Log) RecordNotSent(tried *document.Attempt, at time.Time) error {
 }
 
 func (log *Log) newEntry(id inspect.ID, library, owner, token string, at time.Time) entry {
+	isEntryName := dialect.RawRequestFor(id.Key, token) != nil
+	if isEntryName {
+		owner = dialect.LoggedName(log.options.Redact(owner))
+	}
 	rec := entry{
 		Head:       document.HeadAt(at),
 		Operator:   document.Prose(log.options.Operator.Name),

@@ -24,6 +24,7 @@ func (f *Factory) OpenAudit(command, reason string) (*audit.Log, error) {
 	log, public, err := audit.Open(name, audit.Options{
 		Managed: f.Settings.Audit == "", Operator: f.Identity(), Version: f.Version,
 		Deployment: f.Settings.Deployment(), Command: command, Reason: reason, Now: f.Now,
+		Redact: f.Settings.Secrets().Redact,
 	})
 	if public {
 		f.Warnf("other users can read or write the audit log; restrict it (chmod 600)")

@@ -52,6 +52,7 @@ func (f *Factory) Prepare(c *cobra.Command) error {
 	if err := f.Settings.Resolve(need == NeedsAppearance); err != nil {
 		return exit.Usagef("%s", err)
 	}
+	f.pruneSavedEntries()
 	if warning := f.Settings.ConflictWarning(); warning != "" && f.Settings.Several() == nil {
 		f.Warnf("%s", warning)
 	}

@@ -19,7 +19,9 @@ dlock then watches those until --if-held-for is proven, and leaves out any that
 change. On a terminal it offers that.
 
 A search leaves out holds that are being renewed, and waits up to 30s to see a
-renewal. To release such a hold, name its key.
+renewal. To release such a hold, name its key. If the holder in --owner renews,
+acquires or releases any lock meanwhile, only its holds that are proven to be
+at least a minute old are released.
 
 --if-no-expiry alone selects running holds too, so it prompts on a terminal.
 
@@ -36,6 +38,8 @@ web-3, it needs the prompt or --yes.
 For a key in an unknown format, dlock why KEY prints a token that starts with
 "entry:". It removes one entry, if its content is unchanged. After the prompt
 you can undo that for a minute; the exit code is then 4, or 1 if the undo fails.
+Before dlock deletes such an entry, or a string that may be data, it saves a
+private copy for 3 days and prints the command that restores it.
 
 In PostgreSQL, a release terminates the holder's session; in etcd, it revokes
 the holder's lease. MySQL and ZooKeeper locks cannot be released safely.
@@ -57,6 +61,7 @@ Exit codes:
      key again
 
 With several locks, some may have been released even if the code is not 0.
+If both 8 and 4 apply, it is 8.
 
 See docs/runbook.md.`
 

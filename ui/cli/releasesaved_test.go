@@ -1,0 +1,159 @@
+package cli
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/ui/cli/internal/exit"
+)
+
+// setIdle writes a key that no client has used for two hours. A ttl of 0 is none.
+func (s *site) setIdle(key, value string, ttl time.Duration) {
+	s.do([]int{1}, "SET", key, value)
+	dump := s.database(0).Dump(s.t.Context(), key).Val()
+	s.do([]int{1}, "RESTORE", key, ttl.Milliseconds(), dump, "REPLACE", "IDLETIME", 7200)
+}
+
+// restoreSaved runs the commands that a release has printed for its saved copy.
+func (s *site) restoreSaved(e ending) {
+	s.t.Helper()
+	commands := regexp.MustCompile(`(?m)^  redis-cli .*`).FindAllString(e.err, -1)
+	if len(commands) != len(s.urls) {
+		s.t.Fatal(e.out, e.err)
+	}
+	if _, err := exec.LookPath("redis-cli"); err != nil {
+		s.t.Skip("redis-cli is not installed")
+	}
+	out, err := exec.CommandContext(s.t.Context(), "sh", "-ec", strings.Join(commands, "\n")).CombinedOutput()
+	if err != nil {
+		s.t.Fatalf("%v: %s", err, out)
+	}
+}
+
+func (s *site) savedFiles() []string {
+	files, _ := filepath.Glob(filepath.Join(s.state, "dlock", "removed", "*"))
+	return files
+}
+
+func TestSavedCopyRestoresAnEntryOfAnyType(t *testing.T) {
+	t.Parallel()
+	for name, setup := range map[string]string{
+		"binary string": "SET k \x00\xff\"\n'$(x) EX 3600",
+		"long string":   "SETRANGE k 90000 a",
+		"hash":          "HSET k a 1 b 2",
+		"set":           "SADD k a;EXPIRE k 3600",
+		"sorted set":    "ZADD k 1.1 a 2 b",
+		"list":          "RPUSH k a b c",
+		"empty stream":  "XGROUP CREATE k g $ MKSTREAM",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t, lab.Process, 1)
+			s.send(setup)
+			before := s.content("k")
+			_, releases := s.whyStored("k")
+			e := s.run(append(releases[len(releases)-1], "--yes")...)
+			wantCode(t, e, exit.OK)
+			for range 2 {
+				s.restoreSaved(e)
+				if s.content("k") != before {
+					t.Errorf("%.200q, want %.200q", s.content("k"), before)
+				}
+			}
+		})
+	}
+}
+
+func TestSavedCopyOfAStreamEntryKeepsItsFields(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 3)
+	s.do([]int{1, 2, 3}, "XADD", "k", "1-1", "a b", "c d")
+	_, releases := s.whyStored("k")
+	s.restoreSaved(s.run(append(releases[0], "--yes")...))
+	entries := s.database(0).XRange(t.Context(), "k", "-", "+").Val()
+	if len(entries) != 1 || entries[0].Values["a b"] != "c d" {
+		t.Error(entries)
+	}
+}
+
+func TestSavedCopyOutlastsAFailedUndo(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.send("SET k " + uniqueToken)
+	_, releases := s.whyStored("k")
+	e := s.releaseAndUndo(releases[0], func() { s.send("SET k next") })
+	wantOnEitherStream(t, e, "not restored", "the old content is at the end of", "!"+uniqueToken)
+	for _, want := range []string{"next", uniqueToken} {
+		s.restoreSaved(e)
+		got := s.database(0).GetDel(t.Context(), "k").Val()
+		if got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestSavedCopyIsPrivateAndShortLived(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.send("MSET stamp " + uniqueToken + " lock:a " + uniqueToken)
+	wantCode(t, s.run("release", "lock:a", "--token", uniqueToken), exit.OK)
+	wantCode(t, s.run("release", "stamp", "--token", uniqueToken, "--dry-run"), exit.OK)
+	wantCode(t, s.run("release", "stamp", "--token", uniqueToken), exit.OK)
+	files := s.savedFiles()
+	if len(files) != 1 {
+		t.Fatal(files)
+	}
+	info, err := os.Stat(files[0])
+	if err != nil || info.Mode().Perm() != 0o600 {
+		t.Error(info, err)
+	}
+	for _, c := range []struct {
+		age  time.Duration
+		kept int
+	}{{71 * time.Hour, 1}, {73 * time.Hour, 0}} {
+		if err := os.Chtimes(files[0], time.Time{}, time.Now().Add(-c.age)); err != nil {
+			t.Fatal(err)
+		}
+		s.run("ls")
+		if len(s.savedFiles()) != c.kept {
+			t.Errorf("after %v: %q", c.age, s.savedFiles())
+		}
+	}
+}
+
+func TestSavedCopyThatFailsDoesNotStopTheRelease(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.send("SET stamp " + uniqueToken)
+	if err := os.WriteFile(filepath.Join(s.state, "dlock"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	e := s.run("release", "stamp", "--token", uniqueToken, "--audit", "none")
+	wantCode(t, e, exit.OK)
+	wantOnEitherStream(t, e, "without a saved copy", "stamp: released", "!redis-cli")
+}
+
+func TestAuditLogMasksEntryNames(t *testing.T) {
+	t.Parallel()
+	const password = "own-password"
+	s := newSite(t, lab.Process, 1)
+	s.send("ACL SETUSER ops on >" + password + " ~* +@all")
+	url := strings.Replace(s.urls[0], "://", "://ops:"+password+"@", 1)
+	for key, member := range map[string]string{"tokens": "hunter2", "partners": "ab_live_51HxQ9zKd8fJ2mN7pR", "words": password} {
+		s.send("SADD " + key + " " + member)
+		_, releases := s.whyStored(key)
+		wantCode(t, s.run(append(releases[0], "--node", url)...), exit.NotThere)
+		wantCode(t, s.run(append(releases[0], "--node", url, "--yes")...), exit.OK)
+		log, err := os.ReadFile(filepath.Join(s.state, "dlock", "audit.jsonl"))
+		if err != nil || bytes.Contains(log, []byte(member)) {
+			t.Errorf("%s: %v\n%s", key, err, log)
+		}
+	}
+}
