@@ -25,6 +25,16 @@ func TestRawSecretsAreNotPrinted(t *testing.T) {
 	}
 }
 
+func TestRawMasksHexThatResemblesALock(t *testing.T) {
+	const secret = "8027eb78783abfec67b0d7ede0ff3910"
+	for value, want := range map[string]string{secret: Mask(secret), "web-3:4711": "web-3:4711"} {
+		_, got := (&Raw{Key: "webhook", Type: "string"}).Shown(RawEntry{Item: Item{Value: value}})
+		if got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
+
 func TestRawShowsWhatIdentifiesAHolder(t *testing.T) {
 	const random, record = "ab_live_51HxQ9zKd8fJ2mN7pR", `{"host":"worker-5d8f7c9b6d-x2k4p","at":1767135600123456}`
 	for _, c := range []struct{ key, name, value, want string }{

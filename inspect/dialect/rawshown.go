@@ -58,7 +58,7 @@ func (r *Raw) Shown(e RawEntry) (name, value string) {
 	} else if r.Length > 0 {
 		name = Excerpt(e.Name)
 	}
-	isOpaque := r.Type == "string" && !strings.ContainsAny(e.Value, " {[") && (!LockForm(e.Value) || hasRandomToken(e.Value))
+	isOpaque := r.Type == "string" && !strings.ContainsAny(e.Value, " {[") && mayBeRandom(e.Value)
 	isDump := r.Length == 0 && r.Type != "string"
 	switch {
 	case r.Type == "set" || r.Type == "list":
@@ -71,6 +71,14 @@ func (r *Raw) Shown(e RawEntry) (name, value string) {
 		return name, Excerpt(e.Value)
 	}
 	return name, Excerpt(maskRandomParts(e.Value))
+}
+
+// mayBeRandom is false only for the forms that name a holder. Random digits can resemble a time, so a long run of
+// letters and digits counts whatever it contains.
+func mayBeRandom(value string) bool {
+	const longRun = 16
+	isOneRun := len(value) >= longRun && all(value, len(value), isAlnum) && !OnlyTime(value)
+	return isOneRun || !LockForm(value) || hasRandomToken(value)
 }
 
 var longWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[\w+/-]{16,}`) })

@@ -21,6 +21,17 @@ func (s *site) setIdle(key, value string, ttl time.Duration) {
 	s.do([]int{1}, "RESTORE", key, ttl.Milliseconds(), dump, "REPLACE", "IDLETIME", 7200)
 }
 
+// lastEntryRelease returns the answer about a key, and its last release without --hold, which a stall can misdate.
+func (s *site) lastEntryRelease(key string) (e ending, args []string) {
+	s.t.Helper()
+	e = s.run("why", key, "--for", "1s")
+	tokens := regexp.MustCompile(`entry:[\w:]+`).FindAllString(e.out, -1)
+	if len(tokens) == 0 {
+		s.t.Fatal(e.out, e.err)
+	}
+	return e, []string{"release", key, "--token", tokens[len(tokens)-1]}
+}
+
 // restoreSaved runs the commands that a release has printed for its saved copy.
 func (s *site) restoreSaved(e ending) {
 	s.t.Helper()
@@ -58,8 +69,8 @@ func TestSavedCopyRestoresAnEntryOfAnyType(t *testing.T) {
 			s := newSite(t, lab.Process, 1)
 			s.send(setup)
 			before := s.content("k")
-			_, releases := s.whyStored("k")
-			e := s.run(append(releases[len(releases)-1], "--yes")...)
+			_, release := s.lastEntryRelease("k")
+			e := s.run(append(release, "--yes")...)
 			wantCode(t, e, exit.OK)
 			for range 2 {
 				s.restoreSaved(e)

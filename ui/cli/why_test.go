@@ -111,7 +111,7 @@ func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 
 	one := in.why("may be abandoned. It blocks 3 clients.", key)
 	wantCode(t, one, exit.Trouble)
-	wantOnEitherStream(t, one, "daily key", "still held", "dlock release 'billing:run 7' --token "+token+" --hold ")
+	wantOnEitherStream(t, one, "daily key", "dlock release 'billing:run 7' --token entry:", "!"+token)
 	lines := 0
 	for line := range strings.Lines(one.out) {
 		lines += max(1, len(text.Wrap(text.Clean(strings.TrimSuffix(line, "\n")), 80)))
@@ -119,8 +119,8 @@ func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 	if lines > 23 {
 		t.Errorf("%d lines:\n%s", lines, one.out)
 	}
-	hold := regexp.MustCompile(`--hold (\S+)`).FindStringSubmatch(one.out)[1]
-	wantCode(t, in.run("release", key, "--token", token, "--hold", hold, "--audit", "none"), exit.OK)
+	printed := regexp.MustCompile(`--token (\S+) --hold (\S+)`).FindStringSubmatch(one.out)
+	wantCode(t, in.run("release", key, "--token", printed[1], "--hold", printed[2], "--yes", "--audit", "none"), exit.OK)
 }
 
 // One run has all that takes many seconds to show.

@@ -156,7 +156,6 @@ func (w *Watch) Keys() []string { return w.keysOf(func(*watched) bool { return t
 
 // Read takes a read of the keys that began at a time. It need not have the locks that could not be read.
 func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
-	w.NoteAcquisitions(locks, at)
 	for _, l := range locks {
 		h := w.holds[l.ID.Key]
 		if h == nil || h.reason != Selected {
@@ -167,6 +166,7 @@ func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 			continue
 		}
 		h.reason, h.readAt = h.compare(l), at
+		w.NoteAcquisitions([]*inspect.Lock{l}, at)
 		if h.showsRunningOwner() {
 			w.owner.isRunning = true
 		}

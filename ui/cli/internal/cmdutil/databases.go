@@ -68,6 +68,13 @@ func (f *Factory) GetRaw(ctx context.Context, c *Connection, r dialect.RawReques
 	return LocksByKey(s.Locks)[r.Key]
 }
 
+// GetOnce reads Redis keys that a scan has passed. It masks their values, and keeps nothing for later runs.
+func (f *Factory) GetOnce(ctx context.Context, c *Connection, keys []string) (inspect.Snapshot, error) {
+	d := c.databases
+	config := inspect.Config{Prefix: d.config.Prefix, Locks: d.config.Locks, Data: d.config.Data, MaskNamed: true}
+	return f.presenting(inspect.New(d.nodes, config)).Get(ctx, keys...)
+}
+
 // Discovering returns an inspector of c's nodes that also finds the locks under other names. It is nil
 // without Redis nodes, and if the user has chosen the keys.
 func (f *Factory) Discovering(c *Connection) Inspector {
