@@ -260,13 +260,56 @@ func TestListsLeaveOutRenewedHolds(t *testing.T) {
 	r.perform(r.OpenRelease("", r.locks()[1:2], nil, "", false, r.now))
 	r.mustRelease("known")
 
+	stored["new"] = stored["dead"]
+	stored["dead"] = storedLock{token: "web-3", ttl: time.Hour, idle: time.Hour}
 	r = newWatchRig(t, stored)
 	r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now))
 	r.wait(20 * time.Second)
 	r.mustShow("Watching for locks that are in use")
 	r.stored["running"] = storedLock{token: "web-3", ttl: 2 * time.Hour}
 	r.wait(10 * time.Second)
-	r.mustShow("its holder renews it: known, running")
+	r.mustShow("its holder renews it: known, running", "this hold may be new: new")
+	r.mustRelease("dead")
+}
+
+func TestARunningOwnerKeepsItsNewHolds(t *testing.T) {
+	named := func(l *inspect.Lock) { l.Owners[0].Name = "web-3" }
+	job := storedLock{token: "web-3", adjust: named}
+	for name, c := range map[string]struct {
+		meanwhile func(*watchRig)
+		released  []string
+	}{
+		"no sign of it": {func(*watchRig) {}, []string{"dead", "job"}},
+		"it acquires the key again": {
+			func(r *watchRig) { r.written = map[string]inspect.Change{"job": inspect.ChangeWritten} }, []string{"dead"},
+		},
+		"it acquires another key": {func(r *watchRig) { r.stored["next"] = job }, []string{"dead"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newWatchRig(t, map[string]storedLock{"dead": {token: "web-3", idle: time.Hour}, "job": job})
+			r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now))
+			c.meanwhile(r)
+			r.OnSnapshot(r.locks(), r.now)
+			delete(r.stored, "next")
+			r.wait(3 * time.Second)
+			r.mustRelease(c.released...)
+		})
+	}
+}
+
+func TestAnOwnerThatIsKnownToRenewNeedsNoWatch(t *testing.T) {
+	renews := func(l *inspect.Lock) {
+		l.Renewals = 2
+		l.LastRenewal = tuitest.Now
+		l.RenewalPeriod = time.Minute
+	}
+	r := newWatchRig(t, map[string]storedLock{
+		"dead":   {token: "web-3", idle: time.Hour},
+		"job":    {token: "web-3", idle: 20 * time.Second},
+		"leader": {token: "web-3", ttl: time.Hour, adjust: renews},
+	})
+	r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now))
+	r.mustShow("skipped: its holder seems to be running")
 	r.mustRelease("dead")
 }
 
