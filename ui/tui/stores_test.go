@@ -65,7 +65,7 @@ func TestALockThatEndsWithItsSession(t *testing.T) {
 	shows("Released. The lock is free")
 	s.press("esc")
 	look()
-	shows("No locks are held.", "advisory locks")
+	shows("No locks were seen.", "advisory locks", "Not shown: locks that are rows")
 }
 
 // refusingStore has one lock that two wait for, and no release.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 )
 
 func TestNoTroubleNeedsEvidence(t *testing.T) {
@@ -142,6 +143,17 @@ func TestAPossibleLockGetsNoAllClear(t *testing.T) {
 		c.AddHints(l, 1)
 		if r := b.OfAll(c, Loss{}); string(r.Head.Label) != want || strings.HasPrefix(string(hintOf(r)), "Press o") != (flag == inspect.Perhaps) {
 			t.Errorf("%s: %v", flag, r)
+		}
+	}
+}
+
+func TestTheSummaryOfADatabaseRefersToWhyForLockTables(t *testing.T) {
+	for store, hasTables := range map[dialect.Store]bool{dialect.Postgres: true, dialect.MySQL: true, dialect.Etcd: false} {
+		s := inspect.Snapshot{At: now, Scan: inspect.Progress{Passes: 1}}
+		s.Target = inspect.Target{Store: store, Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}}}
+		r := Briefing{Snapshot: &s, Now: now}.OfAll(Census{Locks: 1}, LossOf(&s))
+		if strings.Contains(string(r.Do.Text), "dlock why") != hasTables || (r.Level == LevelClear) == hasTables {
+			t.Errorf("%s: %v", store, r)
 		}
 	}
 }
