@@ -217,6 +217,7 @@ func TestATracedRenewalIsAddedOnlyToItsOwnHold(t *testing.T) {
 	}{
 		{renewal, tokenA, 1},
 		{renewal, tokenB, 0},
+		{"0 1 SET k $A NX PX 300000;" + renewal, tokenA, 0},
 		{"0 1 SET k $A NX PX 30000", tokenA, 0},
 	} {
 		l := play(t, newReplay(), 1, c.rows, tokenA, 30000)
