@@ -34,8 +34,8 @@ func TestMariaDBFromListToKill(t *testing.T) {
 		return out
 	}
 	dlock(url, exit.OK, "does not list named locks", "ls")
-	dlock(url, exit.OK, "named locks that no client is waiting for", "why")
-	dlock(d.UserURL(), exit.Incomplete, "GRANT PROCESS", "why")
+	dlock(url, exit.OK, "named locks that no client is waiting for", "why", "--for", "1s")
+	dlock(d.UserURL(), exit.Incomplete, "GRANT PROCESS", "why", "--for", "1s")
 	dlock(strings.Replace(url, "@", "-wrong@", 1), exit.Refused, "Access denied", "ls")
 
 	d.Exec("CREATE TABLE invoices (id int PRIMARY KEY)", "CREATE TABLE orders (id int)", "INSERT INTO invoices VALUES (1)")
@@ -54,7 +54,7 @@ func TestMariaDBFromListToKill(t *testing.T) {
 	dlock(url, exit.Trouble, "does not name the holder", "why", table)
 	dlock(url, exit.Trouble, "does not name the holder", "why", d.Name+"/orders")
 	dlock(url, exit.OK, kill, "why", "nightly", "--for", "1s", "--stuck-after", "1s")
-	dlock(url, exit.OK, kill, "why", fmt.Sprintf("%s/transaction:%d", d.Name, holder.ID))
+	dlock(url, exit.OK, kill, "why", fmt.Sprintf("%s/transaction:%d", d.Name, holder.ID), "--for", "1s")
 	once := dlock(url, exit.OK, kill, "get", row)
 	if strings.Count(once, "KILL") != 1 {
 		t.Error(once)
@@ -78,8 +78,8 @@ func TestMariaDBFromListToKill(t *testing.T) {
 		code, out := run(url, "why", "--for", "1s")
 		return code == exit.OK && strings.Contains(out, "(rails-migrations)") && !strings.Contains(out, "performance_schema")
 	})
-	dlock(url, exit.OK, "Similar names", "why", "rails-migrations")
-	dlock(url, exit.OK, fmt.Sprintf("KILL %d ", migration.ID), "why", "prisma_migrate")
+	dlock(url, exit.OK, "Similar names", "why", "rails-migrations", "--for", "2s")
+	dlock(url, exit.OK, fmt.Sprintf("KILL %d ", migration.ID), "why", "prisma_migrate", "--for", "1s")
 }
 
 func TestARowIsNotFreeWhileMySQLHidesWhichIsAwaited(t *testing.T) {
@@ -93,7 +93,8 @@ func TestARowIsNotFreeWhileMySQLHidesWhichIsAwaited(t *testing.T) {
 	labtest.Eventually(t, "a wait of ten seconds", func() bool {
 		time.Sleep(time.Second)
 		out.Reset()
-		return Main(t.Context(), []string{"why", d.Name + "/invoices:1"}, env, strings.NewReader(""), &out, &out) == exit.Incomplete
+		args := []string{"why", d.Name + "/invoices:1", "--for", "1s"}
+		return Main(t.Context(), args, env, strings.NewReader(""), &out, &out) == exit.Incomplete
 	})
 	if !strings.Contains(out.String(), d.Name+"/invoices:unknown") || strings.Contains(out.String(), "ACL") {
 		t.Error(&out)

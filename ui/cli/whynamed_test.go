@@ -71,6 +71,12 @@ func (s *site) withoutReadDelay(answer, key string, longestRead time.Duration) s
 	return strings.ReplaceAll(answer, hold[1], expiry.UTC().Round(time.Second).Format(time.RFC3339))
 }
 
+// briefWhy ends once the scan has finished, where a run without a problem would take its full time.
+func (s *site) briefWhy(key string) ending {
+	s.t.Helper()
+	return runAwaiting(s.t, s.env(), []string{"why", key, "--for", "1s"}, scanFinished)
+}
+
 // whyStored returns the answer about a key in an unknown format, and the arguments of its releases.
 func (s *site) whyStored(args ...string) (e ending, releases [][]string) {
 	s.t.Helper()
@@ -214,7 +220,7 @@ func TestNamedKeyWithoutAReleaseSaysWhatToDo(t *testing.T) {
 		wantOnEitherStream(t, e, want, "!dlock release")
 	}
 	wantJSON(t, "why", s.run("why", "app:Tenants", "--for", "1s", "-o", "json").out)
-	wantOnEitherStream(t, s.run("why", "tenants"), "Similar names: app:Tenants.")
+	wantOnEitherStream(t, s.briefWhy("tenants"), "Similar names: app:Tenants.")
 }
 
 func TestNamedEntryWithoutAnUndoNeedsConfirmation(t *testing.T) {
@@ -250,8 +256,8 @@ func TestNamedFairLockShowsItsNextWaiter(t *testing.T) {
 	const waiter = "5050fcbe-1914-43b4-998e-da56d5737358:1"
 	s := newSite(t, lab.Process, 1)
 	s.send(fmt.Sprintf("RPUSH redisson_lock_queue:{k} %s;ZADD redisson_lock_timeout:{k} %d %[1]s", waiter, time.Now().Add(time.Hour).UnixMilli()))
-	wantOnEitherStream(t, s.run("why", "redisson_lock_queue:{k}"), "dlock why on k", "!dlock get")
-	wantOnEitherStream(t, s.run("why", "k"), "reserved for a waiter", "5050fcbe", "!Similar names")
+	wantOnEitherStream(t, s.briefWhy("redisson_lock_queue:{k}"), "dlock why on k", "!dlock get")
+	wantOnEitherStream(t, s.briefWhy("k"), "reserved for a waiter", "5050fcbe", "!Similar names")
 }
 
 func TestNamedHashOffersTheFieldThatClientsTry(t *testing.T) {
@@ -259,7 +265,7 @@ func TestNamedHashOffersTheFieldThatClientsTry(t *testing.T) {
 	in.admin.Eval(t.Context(), "for i = 1, 3000 do redis.call('HSET', 'jobs', 'job-' .. i, 1) end", nil)
 	in.repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.HSetNX(ctx, "jobs", "job-1234", 1) })
 	in.evidence = []awaited{commandRepeated}
-	wantOnEitherStream(t, in.why(":job-1234 --hold", "jobs"), "HSETNX", "3000 entries")
+	wantOnEitherStream(t, in.why(":job-1234 --hold", "jobs", "--for", "2s"), "HSETNX", "3000 entries")
 }
 
 func TestNamedZNodeOfAnUnknownRecipeExists(t *testing.T) {
@@ -275,7 +281,7 @@ func TestNamedZNodeOfAnUnknownRecipeExists(t *testing.T) {
 		exists, _, _ := conn.Exists("/nightly")
 		return exists
 	})
-	wantOnEitherStream(t, s.run("why", "/nightly"), "/nightly exists", "zkCli.sh", "!ACL", "!dlock get")
-	wantOnEitherStream(t, s.run("why", "nightly"), "its full path", "!ACL")
+	wantOnEitherStream(t, s.briefWhy("/nightly"), "/nightly exists", "zkCli.sh", "!ACL", "!dlock get")
+	wantOnEitherStream(t, s.briefWhy("nightly"), "its full path", "!ACL")
 	wantOnEitherStream(t, s.run("get", "/nightly"), "exists", "!denied")
 }

@@ -56,6 +56,8 @@ func testLockRows(t *testing.T, url, schema string) {
 	migration := schema + "/migration_lock:1"
 	list, asJSON, row := startWhy(t, url, schema+"/*"), startWhy(t, url, schema+"/*", "-o", "json"), startWhy(t, url, migration)
 	withStatus, named, free := startWhy(t, url, schema+"/jobs"), startWhy(t, url, schema+"/periods"), startWhy(t, url, schema+"/jobs:7")
+	bare := startWhy(t, url, "nightly_totals")
+	part := startWhy(t, url, "NIGHTLY_tot")
 
 	out := list("No problem is certain.", migration+" deploy-7 2024-01-02 03:04:05", "dlock why "+migration,
 		"Lock tables read: "+schema+"/migration_lock, "+schema+"/jobs.", "dlock why SCHEMA/TABLE")
@@ -67,7 +69,6 @@ func testLockRows(t *testing.T, url, schema string) {
 	named(schema+"/periods:1 stayed held", "that this is a lock", "UPDATE")
 	free("No row with the key "+schema+"/jobs:7 is marked as held", "dlock why")
 
-	bare, part := startWhy(t, url, "nightly_totals"), startWhy(t, url, "NIGHTLY_tot")
 	bare("The table " + schema + "/nightly_totals has no columns")
 	part("Similar names: ", schema+"/nightly_totals")
 
@@ -121,10 +122,11 @@ func TestWhyReadsLockRowsInPostgres(t *testing.T) {
 	t.Cleanup(func() { run(server, "DROP DATABASE "+name+" WITH (FORCE)", "DROP ROLE "+name) })
 	u.Path = "/" + name
 	run(u.String(), lockTables...)
-	testLockRows(t, u.String(), "public")
+	asOwner := u.String()
 
 	u.User = url.UserPassword(name, mysqltest.Password)
 	list, named := startWhy(t, u.String(), "public/*"), startWhy(t, u.String(), "public/jobs", "-o", "json")
+	testLockRows(t, asOwner, "public")
 	list("2 lock tables could not be read", "public/jobs (this user lacks the SELECT privilege)", "GRANT SELECT")
 	wantJSON(t, "why", named(`"complete": true`, `"status": "unknown"`, `"read": false`))
 }
