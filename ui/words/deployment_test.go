@@ -33,6 +33,8 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 		"all is known":             {nil, "NO PROBLEMS", nil},
 		"a database without locks": {changes{database(inspect.Database{Number: 1, Keys: 9, Scanned: true})}, "NO PROBLEMS", nil},
 		"the first scan":           {changes{firstScan}, "INCOMPLETE", []string{"the first scan is not complete (40%)", "Wait for the scan"}},
+		"a late scan":              {changes{func(s *inspect.Snapshot) { s.Scan.Misses = 3 * time.Second }}, "NO ALERTS", []string{"under 5s"}},
+		"rare scans":               {changes{func(s *inspect.Snapshot) { s.Scan.Misses = 40 * time.Second }}, "INCOMPLETE", []string{"under 40s"}},
 		"a scan cut short":         {changes{func(s *inspect.Snapshot) { s.Scan.Cut = true }}, "INCOMPLETE", []string{"stopped early"}},
 		"locks in database 1":      {changes{locked}, "INCOMPLETE", []string{"database 1 has unchecked locks (press b)"}},
 		"locks under other names": {changes{func(s *inspect.Snapshot) { s.Scan.Others = 1 }, locked},
