@@ -32,6 +32,9 @@ func runAwaiting(t *testing.T, env, args []string, evidence ...awaited) ending {
 		}
 		return missing < 0
 	}
+	if len(evidence) == 0 {
+		p.AwaitReport = nil
+	}
 	code := p.main(t.Context(), args)
 	return ending{code: code, out: out.String(), err: errs.String()}
 }
@@ -75,4 +78,20 @@ func renewalsPolled(renewals int, key string) awaited {
 // commandRepeated awaits a client's repeated command on the key that why was given.
 func commandRepeated(r who.Report) bool {
 	return slices.ContainsFunc(r.Commands, func(c trace.CommandCount) bool { return c.Count >= 10 })
+}
+
+// waitersConfirmed awaits a client that is known to wait, for each of some keys.
+func waitersConfirmed(keys ...string) awaited {
+	isCertain := func(w who.Waiter) bool { return w.Certainty == who.Certain }
+	return func(r who.Report) bool {
+		return !slices.ContainsFunc(keys, func(key string) bool {
+			l, _ := r.Lock(key)
+			return !slices.ContainsFunc(l.Waiters, isCertain)
+		})
+	}
+}
+
+// deadlockTraced awaits a cycle of waits that has lasted.
+func deadlockTraced(r who.Report) bool {
+	return slices.ContainsFunc(r.Findings, func(f trace.Finding) bool { return f.ID == "deadlock" })
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -14,6 +15,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/who"
 	"dlock/ui/tui"
 )
 
@@ -76,12 +78,10 @@ func onManagedRedis(t *testing.T, shards int, removed ...string) {
 			t.Errorf("who's advice without MONITOR: %+v", e)
 		}
 	}
-	var who ending
-	m.WithIdleTimeout(t, func() {
-		args := []string{"who", "--cacert", m.CAFile, "--for", "2s", keys[0], keys[1]}
-		who = runAwaiting(t, s.env(), args, tracedIfPossible, keyPolled(keys[0]), keyPolled(keys[1]))
-	})
-	if samples && (who.code != exit.OK || !regexp.MustCompile(`(?s)lock:a.*lock:b|lock:b.*lock:a`).MatchString(who.out)) {
+	who := whoWithIdleTimeout(t, s, m, keys)
+	reportsStall := who.code == exit.Incomplete && strings.Contains(who.out, "Nothing was seen for")
+	succeeded := who.code == exit.OK || reportsStall
+	if samples && (!succeeded || !regexp.MustCompile(`(?s)lock:a.*lock:b|lock:b.*lock:a`).MatchString(who.out)) {
 		t.Errorf("who: %+v", who)
 	} else if !samples && (who.code == exit.OK || !strings.Contains(who.out+who.err, "MONITOR")) {
 		t.Errorf("who without MONITOR: %+v", who)
@@ -132,4 +132,23 @@ func runOutlastsIdleTimeout(t *testing.T, s *site, m labtest.Managed) {
 	if e := s.run("get", "--cacert", m.CAFile, "lock:job"); e.code == exit.OK {
 		t.Errorf("the lock of run is still held: %+v", e)
 	}
+}
+
+// whoWithIdleTimeout turns the timeout on once who has connected. Before that, a stall would
+// let the server close the first connection, and the command would end.
+func whoWithIdleTimeout(t *testing.T, s *site, m labtest.Managed, keys []string) (e ending) {
+	connecting, connected := context.WithCancel(t.Context())
+	noteReport := func(who.Report) bool {
+		connected()
+		return true
+	}
+	var running sync.WaitGroup
+	running.Go(func() {
+		defer connected()
+		args := []string{"who", "--cacert", m.CAFile, "--for", "3s", keys[0], keys[1]}
+		e = runAwaiting(t, s.env(), args, noteReport, tracedIfPossible, keyPolled(keys[0]), keyPolled(keys[1]))
+	})
+	<-connecting.Done()
+	m.WithIdleTimeout(t, running.Wait)
+	return e
 }

@@ -31,7 +31,7 @@ type Factory struct {
 	Connect  func(readOnly bool) (*Connection, error)
 	// ReadSecret prompts on the terminal without echo.
 	ReadSecret func(ctx context.Context, prompt string) (string, error)
-	// AwaitReport, if not nil, keeps an observation from ending until it has returned true.
+	// AwaitReport, if not nil, prolongs an observation until it accepts a report, which is then the result.
 	// With it, a test awaits evidence that a busy machine does not deliver within the time limit.
 	AwaitReport func(who.Report) bool
 

@@ -85,8 +85,7 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 	}
 	limit, cancelLimit := context.WithTimeout(watching, o.Limit)
 	defer cancelLimit()
-	awaiting := f.AwaitReport != nil
-	if !awaiting {
+	if f.AwaitReport == nil {
 		context.AfterFunc(limit, stop)
 	}
 
@@ -103,16 +102,16 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 		select {
 		case <-tick:
 			report := session.Polled.Join(*sampled.Load(), o.Named)
-			if awaiting && f.AwaitReport(report) {
-				awaiting = false
-				context.AfterFunc(limit, stop)
-			}
 			enough, err := o.Update(report)
 			if err != nil {
 				return who.Report{}, err
 			}
-			if enough && !awaiting {
-				stop()
+			if enough {
+				cancelLimit()
+			}
+			hasEvidence := f.AwaitReport != nil && f.AwaitReport(report)
+			if hasEvidence && limit.Err() != nil {
+				return report, nil
 			}
 		case <-watching.Done():
 			running.Wait()
