@@ -95,3 +95,11 @@ func waitersConfirmed(keys ...string) awaited {
 func deadlockTraced(r who.Report) bool {
 	return slices.ContainsFunc(r.Findings, func(f trace.Finding) bool { return f.ID == "deadlock" })
 }
+
+// polledAsLock awaits the poll after a trace has shown that a key is a lock.
+func polledAsLock(key string) awaited {
+	return func(r who.Report) bool {
+		isLock := func(l *inspect.Lock) bool { return l.ID.Key == key && l.Sure() }
+		return r.Polling != nil && slices.ContainsFunc(r.Polling.Last.Locks, isLock)
+	}
+}

@@ -33,21 +33,17 @@ func TestAListNamesTheLockThatItLeavesOut(t *testing.T) {
 	wantText(t, s.run(strings.Fields(command)...), "lock:wanted: released")
 }
 
+// A stalled reply counts as idle time, so package releasecmd tests on fake time that new holds come later too.
 func TestAListNamesARetriedLockBeforeManyOthers(t *testing.T) {
 	t.Parallel()
-	const namedFirst = "not proven: lock:wanted"
-	var e ending
-	// The delay of a reply counts as idle time, so a stall during a read hides the retries.
-	for try := 0; try < 4 && !strings.Contains(e.err, namedFirst); try++ {
-		s, env := retriedAmongDead(t)
-		for n := range 20 {
-			s.do([]int{1}, "SET", fmt.Sprint("lock:new:", n), uniqueToken)
-		}
-		e = prompted(t, env, strings.Fields("release --match lock:* --if-held-for 1h --yes"), nil)
-		wantText(t, e, "21 remaining locks", "and 16 more")
-		wantUnsaid(t, e, "dlock release lock:new")
+	s, env := retriedAmongDead(t)
+	value := s.database(0).Dump(t.Context(), "lock:wanted").Val()
+	for n := range 20 {
+		s.do([]int{1}, "RESTORE", fmt.Sprint("lock:new:", n), 0, value, "IDLETIME", 600)
 	}
-	wantText(t, e, namedFirst)
+	e := prompted(t, env, strings.Fields("release --match lock:* --if-held-for 1h --yes"), nil)
+	wantText(t, e, "21 remaining locks", "not proven: lock:wanted", "and 16 more")
+	wantUnsaid(t, e, "dlock release lock:new")
 }
 
 func TestAListWatchesTheRestAfterItHasReleasedTheProvenLocks(t *testing.T) {

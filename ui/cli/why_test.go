@@ -174,6 +174,9 @@ func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 		attemptsTraced(30, "lock:cart", "lock:user", "lock:stock", "lock:order", "lock:leader"),
 		attemptsTraced(5, "shop.invoices"),
 		attemptsTraced(2, scheduled),
+		polledAsLock(scheduled),
+		waitersConfirmed("lock:cart", "lock:user", "lock:stock", "lock:order", "lock:leader"),
+		deadlockTraced,
 		renewalsPolled(5, "lock:leader"),
 	}
 	e := in.why("verdicts", "-o", "json")
