@@ -26,19 +26,27 @@ func (l *Locker) Acquire(ctx context.Context, resource string, opts ...Option) (
 		changed := l.cfg.with(opts)
 		cfg = &changed
 	}
+
 	asked := cfg.now()
 	k, attempts, err := l.acquire(ctx, cfg, resource, asked)
 	if len(cfg.observer) > 0 {
-		cfg.observer.acquired(ctx, &l.reporter, Acquisition{Resource: resource, Waited: cfg.now().Sub(asked), Attempts: attempts, Err: observedError(err)})
+		cfg.observer.acquired(ctx, &l.reporter, Acquisition{
+			Resource: resource,
+			Waited:   cfg.now().Sub(asked),
+			Attempts: attempts,
+			Err:      observedError(err),
+		})
 	}
 	return k, err
 }
 
-// acquire is Redlock, repeated until the lock is granted or the retrier gives up. It also returns the number of attempts.
+// acquire is Redlock, repeated until the lock is granted or the retrier gives up. It also returns the
+// number of attempts.
 func (l *Locker) acquire(ctx context.Context, cfg *config, resource string, asked time.Time) (*Lock, int, error) {
 	if err := l.check(cfg, resource); err != nil {
 		return nil, 0, err
 	}
+
 	retries := l.newRetrier(cfg, resource, asked)
 	for {
 		a, err := retries.nextAttempt(ctx)
@@ -78,9 +86,11 @@ func (l *Locker) check(cfg *config, resource string) error {
 			return err
 		}
 		if cfg.prefix != l.cfg.prefix || cfg.durable != l.cfg.durable || cfg.trustRestarts != l.cfg.trustRestarts {
-			return errors.New("lockcore: the prefix, durability and trusted restarts apply to the whole Locker; pass these options to New")
+			return errors.New("lockcore: the prefix, durability and trusted restarts apply to the whole Locker; " +
+				"pass these options to New")
 		}
 	}
+
 	if err := checkResource(cfg.prefix, resource); err != nil {
 		return fmt.Errorf("lockcore: %w", err)
 	}

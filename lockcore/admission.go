@@ -54,8 +54,13 @@ func (l *Locker) tooSlow(cfg *config, since, now time.Time) bool {
 	if l.marker == "" || elapsed(since, now) <= cfg.roundLimit || cfg.faults.slowRounds {
 		return false
 	}
+	if cfg.ttl > cfg.brief {
+		return true
+	}
+
 	known := l.recorded.Load()
-	return cfg.ttl > cfg.brief || known == nil || known.ttl < cfg.ttl || elapsed(since, known.at) > cfg.roundLimit
+	recordedInTime := known != nil && known.ttl >= cfg.ttl && elapsed(since, known.at) <= cfg.roundLimit
+	return !recordedInTime
 }
 
 // withDrift lengthens a time by a hundredth, for clocks that run at different rates.
@@ -81,6 +86,7 @@ func (l *Locker) sawQuarantine(i int) {
 	if !a.running.CompareAndSwap(false, true) {
 		return
 	}
+
 	l.background.Go(func() {
 		defer a.running.Store(false)
 		defer a.obstacle.Store(nil)
@@ -114,18 +120,25 @@ func (l *Locker) followQuarantine(i int, began time.Time) (again bool) {
 	case l.consultWitnesses(i, q, time.Since(began)) == nil:
 		pause = shortestPause
 	}
-	return l.sleep(context.Background(), pause) == nil && (err == nil || mayPass(err) && !l.cfg.faults.oneTry)
+
+	if l.sleep(context.Background(), pause) != nil {
+		return false
+	}
+	return err == nil || mayPass(err) && !l.cfg.faults.oneTry
 }
 
 // consultWitnesses does all that the quarantine of node i needs the other nodes for, so that
 // the node votes on time even if this client exits and another node fails.
 func (l *Locker) consultWitnesses(i int, q quarantine, following time.Duration) error {
-	if wait := time.Until(q.landed); wait > 0 && !l.cfg.faults.earlyRecovery && l.sleep(context.Background(), wait) != nil {
+	wait := time.Until(q.landed)
+	mustWait := wait > 0 && !l.cfg.faults.earlyRecovery
+	if mustWait && l.sleep(context.Background(), wait) != nil {
 		if l.leavesLocks {
 			return ErrClosed // the wait would use up the TTL of a lock that is handed on
 		}
 		time.Sleep(time.Until(q.landed)) // otherwise Close waits, see followQuarantine
 	}
+
 	if l.isLong(q.left) {
 		failure := l.recoverLeases(i, q, following)
 		l.noteObstacle(i, failure)
@@ -152,16 +165,20 @@ func (l *Locker) admit(i int) (quarantine, error) {
 	if err != nil || !own.valid || own.votes() {
 		return quarantine{}, err
 	}
+
 	inFlight := withDrift(l.cfg.roundLimit) - own.age
 	q := quarantine{landed: time.Now().Add(inFlight)}
-	longest, mayEnd := own.Longest, true
+	longest := own.Longest
+	mayEnd := true
 	if !own.Witnessed || l.cfg.faults.witnessesAgain {
 		l.admissions[i].witnessed.Store(false)
 		if !l.suffice(l.readMarkers(i)) {
 			return quarantine{}, errFewWitnesses
 		}
-		longest, mayEnd = max(time.Duration(l.longest.Load()), l.cfg.roundLimit), inFlight <= 0
+		longest = max(time.Duration(l.longest.Load()), l.cfg.roundLimit)
+		mayEnd = inFlight <= 0
 	}
+
 	if l.cfg.faults.noAdmission {
 		mayEnd = false
 	}
@@ -169,12 +186,16 @@ func (l *Locker) admit(i int) (quarantine, error) {
 		longest = 0
 	}
 	if l.cfg.faults.earlyAdmission {
-		longest, mayEnd = time.Duration(l.longest.Load()), true
+		longest = time.Duration(l.longest.Load())
+		mayEnd = true
 	}
-	reply, err := l.voters[i].eval(admitScript, l.marker, own.text, longest.Milliseconds(), mayEnd, l.briefQuarantine().Milliseconds())
+
+	reply, err := l.voters[i].eval(admitScript, l.marker,
+		own.text, longest.Milliseconds(), mayEnd, l.briefQuarantine().Milliseconds())
 	if err != nil {
 		return quarantine{}, err
 	}
+
 	r := replyReader{rest: reply}
 	q.left = r.ms()
 	q.marker = r.rest
@@ -262,7 +283,8 @@ func (v voter) eval(script *luaScript, key string, args ...any) (reply string, e
 		v.pipeliner.send(&call{
 			script: script, args: append([]any{1, key}, args...),
 			done: func(text string, _ bool, failure error) {
-				reply, err = text, failure
+				reply = text
+				err = failure
 				close(done)
 			},
 		})

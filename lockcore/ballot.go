@@ -46,7 +46,9 @@ func (a *attempt) apply(e event, now time.Time) {
 		a.applyHandover(b, e.vote.fence)
 		return
 	}
-	b.inFlight, b.answered = false, true
+
+	b.inFlight = false
+	b.answered = true
 	b.slow = b.slow && now.Sub(e.sent) > a.cfg.nodeTimeout
 	b.lost = b.lost || e.vote.twice
 	if e.vote.err == nil {
@@ -64,6 +66,7 @@ func (a *attempt) applyHandover(b *ballot, fence int64) {
 		b.handed = !b.granted
 		return
 	}
+
 	// Handovers have their own connection, and may arrive after the grant has expired and
 	// a reply has reported later ones. The lease would then count from that reply.
 	// After a reset only replies count.
@@ -72,7 +75,8 @@ func (a *attempt) applyHandover(b *ballot, fence int64) {
 	if isNewest && mayVote && !b.reset {
 		b.granted = true
 		b.counter = fence
-		b.vote.fence, b.vote.err = fence, nil
+		b.vote.fence = fence
+		b.vote.err = nil
 	}
 }
 
@@ -82,26 +86,32 @@ func (a *attempt) applyReply(b *ballot, e event, now time.Time) {
 			a.rejectNode(e.node, err)
 		}
 	}
+
 	b.counter = max(b.counter, e.vote.fence)
 	a.contended = a.contended || e.vote.verdict == refused
 	a.shared = a.shared || e.vote.shared
 	if b.queued && !a.cfg.durable && !a.cfg.faults.trustCounter {
 		// A silence that outlasts a vote may hide a whole quarantine, or a counter's retirement.
-		b.reset = b.reset || e.vote.verdict == quarantined || e.vote.verdict == uninitialized || !a.inTime(b.since(), now)
+		lostData := e.vote.verdict == quarantined || e.vote.verdict == uninitialized
+		b.reset = b.reset || lostData || !a.inTime(b.since(), now)
 	}
+
 	if a.cfg.faults.lateBase {
 		e.sent = now
 	}
 	if e.sent.After(b.base) {
 		b.base = e.sent
 	}
+
 	// Replies and handovers arrive on different connections, so a refusal may be older than a handover.
 	isOlderRefusal := e.vote.verdict == refused && e.vote.fence < b.vote.fence
-	if b.granted && b.queued && !b.reset && isOlderRefusal {
+	mayBeHandedOver := b.granted && b.queued && !b.reset
+	if mayBeHandedOver && isOlderRefusal {
 		return
 	}
 	b.granted = e.vote.verdict == granted
-	b.vote, b.handed = e.vote, b.handed && !b.granted
+	b.vote = e.vote
+	b.handed = b.handed && !b.granted
 	if b.vote.verdict != uninitialized && b.vote.longest > 0 {
 		a.locker.sawMarker(b.vote.longest)
 	}

@@ -26,15 +26,19 @@ const (
 // withClaim runs the recovery of node i for at most limit, unless another client has the claim.
 // following is how long this client has known of the quarantine.
 func (l *Locker) withClaim(i int, limit, following time.Duration, run func(context.Context) error) error {
-	client, claim := l.voters[i].Client(), CompanionKey(l.cfg.prefix, FenceCompanion, l.marker)
+	client := l.voters[i].Client()
+	claim := CompanionKey(l.cfg.prefix, FenceCompanion, l.marker)
 	longLived := following > l.cfg.brief || l.cfg.faults.anyClaimant
-	if reply, err := l.voters[i].eval(claimScript, claim, leaseRecoveryPause.Milliseconds(), longLived); reply != "1" {
+	reply, err := l.voters[i].eval(claimScript, claim, leaseRecoveryPause.Milliseconds(), longLived)
+	if reply != "1" {
 		return cmp.Or(err, errLeaseRecovery)
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	result := make(chan error)
 	l.background.Go(func() { result <- run(ctx) })
+
 	renew := time.NewTicker(leaseRecoveryPause / 2)
 	defer renew.Stop()
 	closing := l.closing
@@ -44,7 +48,8 @@ func (l *Locker) withClaim(i int, limit, following time.Duration, run func(conte
 		case <-renew.C:
 			client.PExpire(ctx, claim, leaseRecoveryPause)
 		case <-closing:
-			closing, stop = nil, time.After(l.cfg.brief)
+			closing = nil
+			stop = time.After(l.cfg.brief)
 			if l.leavesLocks {
 				stop = time.After(l.slowest()) // the wait uses up the TTL of a lock that is handed on
 			}

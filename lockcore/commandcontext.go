@@ -46,9 +46,9 @@ func carried(calls []*call) context.Context {
 	return context.Background()
 }
 
-// limit makes contexts that end after a while, one after the other. One of package
-// context costs a command five allocations, most of them for a timer, which is used
-// again here for as long as no limit was reached. The zero value is ready.
+// limit makes contexts with a timeout, one after the other. context.WithTimeout would cost each
+// command five allocations, most of them for a timer. A limit reuses its timer until that fires.
+// The zero value is ready to use.
 type limit struct {
 	over  chan struct{}
 	timer *time.Timer
@@ -72,7 +72,8 @@ func (l *limit) set(end time.Time) {
 		return
 	}
 	over := make(chan struct{})
-	l.over, l.timer = over, time.AfterFunc(time.Until(end), func() { close(over) })
+	l.over = over
+	l.timer = time.AfterFunc(time.Until(end), func() { close(over) })
 }
 
 // limited is a context with a deadline. It never changes, since a callee may keep it.

@@ -30,6 +30,7 @@ func (c *call) nameDenied(err error) error {
 	if node.Classify(err) != node.Forbidden {
 		return err
 	}
+
 	var missing string
 	switch text := err.Error(); {
 	case strings.Contains(text, commandDenial):
@@ -40,6 +41,7 @@ func (c *call) nameDenied(err error) error {
 	if missing == "" {
 		return err
 	}
+
 	named := callError(node.Explain(err) + ": " + missing)
 	server := node.ServerOf(err)
 	if server != "" {

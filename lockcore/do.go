@@ -21,11 +21,14 @@ import (
 // nodes: the work ran under the lock, which expires with its TTL.
 //
 // Locks are not reentrant: if work acquires its own lock, it waits like any other client.
-func (l *Locker) Do(ctx context.Context, name string, work func(ctx context.Context, fence int64) error, opts ...Option) error {
+func (l *Locker) Do(
+	ctx context.Context, name string, work func(ctx context.Context, fence int64) error, opts ...Option,
+) error {
 	if work == nil {
 		return errNoWork
 	}
-	return l.do(ctx, []string{name}, func(ctx context.Context, locks []*Lock) error { return work(ctx, locks[0].Fence()) }, opts)
+	withFence := func(ctx context.Context, locks []*Lock) error { return work(ctx, locks[0].Fence()) }
+	return l.do(ctx, []string{name}, withFence, opts)
 }
 
 // DoAll is like [Locker.Do] for several locks. work receives the fencing token of each name,
@@ -35,7 +38,12 @@ func (l *Locker) Do(ctx context.Context, name string, work func(ctx context.Cont
 // DoAll holds earlier locks while it waits for a later one, and [WithWait] limits the total
 // wait. If a lock cannot be acquired, or is lost before all are acquired, the others are
 // released immediately and work is not called.
-func (l *Locker) DoAll(ctx context.Context, names []string, work func(ctx context.Context, fences map[string]int64) error, opts ...Option) error {
+func (l *Locker) DoAll(
+	ctx context.Context,
+	names []string,
+	work func(ctx context.Context, fences map[string]int64) error,
+	opts ...Option,
+) error {
 	if work == nil {
 		return errNoWork
 	}
@@ -65,6 +73,7 @@ func (l *Locker) do(ctx context.Context, names []string, work task, opts []Optio
 			return err
 		}
 	}
+
 	g := guard{ctx: ctx}
 	asked := cfg.now()
 	for _, name := range names {
@@ -73,7 +82,8 @@ func (l *Locker) do(ctx context.Context, names []string, work task, opts []Optio
 			waited := cfg.now().Sub(asked)
 			c.wait -= waited
 			if c.wait <= 0 { // an earlier lock may have met a quarantine
-				c.wait, c.quarantineWait = max(0, c.wait+c.quarantineWait), 0
+				c.wait = max(0, c.wait+c.quarantineWait)
+				c.quarantineWait = 0
 			}
 			if cfg.wait > 0 {
 				c.waitedBefore = waited
@@ -86,6 +96,7 @@ func (l *Locker) do(ctx context.Context, names []string, work task, opts []Optio
 		}
 		g.add(k)
 	}
+
 	worked, ended := g.run(work)
 	if errors.Is(worked, ErrNotAcquired) {
 		worked = &WorkError{worked}
@@ -100,11 +111,12 @@ func (l *Locker) do(ctx context.Context, names []string, work task, opts []Optio
 type guard struct {
 	ctx   context.Context // ends with any of the locks
 	locks []*Lock
-	began time.Time // of the work; zero before
+	began time.Time // when the work began; zero until then
 }
 
 func (g *guard) add(k *Lock) {
-	g.ctx, g.locks = k.Within(g.ctx), append(g.locks, k)
+	g.ctx = k.Within(g.ctx)
+	g.locks = append(g.locks, k)
 }
 
 // run calls work unless it is too late for that, and releases the locks. It returns the
@@ -115,6 +127,7 @@ func (g *guard) run(work task) (worked, ended error) {
 			ended = err
 		}
 	}()
+
 	for _, k := range g.locks {
 		if !k.Valid() {
 			k.runWatchdog() // ends the lock, whose alarm is late after a pause of the process
@@ -126,6 +139,7 @@ func (g *guard) run(work task) (worked, ended error) {
 	if err := context.Cause(g.ctx); err != nil {
 		return nil, err
 	}
+
 	g.began = g.locks[0].cfg.now()
 	return work(g.ctx, g.locks), nil
 }
@@ -142,6 +156,7 @@ func (g *guard) release() error {
 		one(0)
 		return errs[0]
 	}
+
 	var all sync.WaitGroup
 	for i := range g.locks {
 		all.Go(func() { one(i) })

@@ -42,7 +42,12 @@ func (a answer) inDoubt() bool {
 func (k *Lock) renewOn(i int, e *entry, attaching bool, done func(answer)) {
 	v := k.locker.voters[i]
 	v.extend(e, k.Fence(), false, func(a answer) {
-		if !a.inDoubt() || (attaching || !k.Valid()) && !k.cfg.faults.anyReclaim {
+		if !a.inDoubt() {
+			done(a)
+			return
+		}
+		isValid := !attaching && k.Valid()
+		if !isValid && !k.cfg.faults.anyReclaim {
 			done(a)
 			return
 		}
@@ -60,7 +65,8 @@ func (k *Lock) mayClear(a answer) bool {
 	return elapsed(k.lastValid, k.cfg.now()) < k.cfg.roundLimit || k.cfg.faults.slowRelease
 }
 
-// reclaim replaces a placeholder on node i with the lock's token. The request that then sends shows the result.
+// reclaim replaces a placeholder on node i with the lock's token, and calls then. It ignores the
+// reply: the caller's next request shows the result.
 func (k *Lock) reclaim(i int, placeholder string, then func()) {
 	e := k.attempt.entry
 	k.locker.voters[i].pipeliner.send(&call{

@@ -46,7 +46,7 @@ func newServerSet(nodes []*node.Node) *serverSet {
 	return s
 }
 
-// update follows each change. s.mu must be held.
+// update recomputes allSeparate after a change. s.mu must be held.
 func (s *serverSet) update() {
 	all := make([]int, len(s.runs))
 	for i := range all {
@@ -78,6 +78,7 @@ func (s *serverSet) noteRun(i int, run string) {
 	if run == "" || run == s.runs[i] {
 		return
 	}
+
 	s.runs[i] = run
 	s.compareRuns(i)
 	for j := range s.runs {
@@ -179,8 +180,11 @@ func (l *Locker) compareServers(ctx context.Context, nodes []int, limit time.Dur
 		text string
 		err  error
 	}
-	key, ttl := internalCounter(l.cfg.prefix, uuid.NewString()), limit+roundLimit
-	replies, unanswered := make(chan reply, len(nodes)), make(map[int]error)
+
+	key := internalCounter(l.cfg.prefix, uuid.NewString())
+	ttl := limit + roundLimit
+	replies := make(chan reply, len(nodes))
+	unanswered = make(map[int]error)
 	for _, i := range nodes {
 		unanswered[i] = errNodeTimeout
 		l.voters[i].pipeliner.send(&call{
@@ -188,6 +192,7 @@ func (l *Locker) compareServers(ctx context.Context, nodes []int, limit time.Dur
 			done: func(text string, _ bool, err error) { replies <- reply{i, text, err} },
 		})
 	}
+
 	var separate []int
 	defer func() { l.servers.noteSeparate(separate) }()
 	timer := time.NewTimer(limit)
@@ -235,9 +240,11 @@ func (a *attempt) separateVotes(ctx context.Context, votes []int) []int {
 	if a.locker.servers.allSeparate.Load() {
 		return votes
 	}
+
 	rejected := a.locker.rejectDuplicates(ctx, votes, a.cfg.nodeTimeout)
 	for i, err := range rejected {
-		a.ballots[i].granted, a.ballots[i].vote = false, vote{err: err}
+		a.ballots[i].granted = false
+		a.ballots[i].vote = vote{err: err}
 	}
 	return slices.DeleteFunc(votes, func(i int) bool { return rejected[i] != nil })
 }
@@ -253,6 +260,7 @@ func (k *Lock) separateConfirmations(ctx context.Context, round *roundResult) {
 			confirming = append(confirming, i)
 		}
 	}
+
 	for i, err := range k.locker.rejectDuplicates(ctx, confirming, min(k.cfg.nodeTimeout, k.Remaining())) {
 		round.got[i] = &answer{err: err}
 		round.ours--

@@ -15,6 +15,7 @@ func (a *attempt) agreeOnFence(ctx context.Context, nodes []int) error {
 	for _, i := range nodes {
 		a.fence = max(a.fence, a.ballots[i].vote.fence)
 	}
+
 	stored := 0
 	for _, i := range nodes {
 		if a.ballots[i].vote.fence == a.fence {
@@ -27,15 +28,19 @@ func (a *attempt) agreeOnFence(ctx context.Context, nodes []int) error {
 	return a.raiseCounters(ctx, nodes, stored)
 }
 
-// raiseCounters stores the fencing token on the nodes that lack it, until a quorum has it. stored is how many have it already.
+// raiseCounters stores the fencing token on the nodes that lack it, until a quorum has it. stored is
+// how many have it already.
 func (a *attempt) raiseCounters(ctx context.Context, nodes []int, stored int) error {
-	l, fence := a.locker, a.fence
+	l := a.locker
+	fence := a.fence
 	type raised struct {
 		node int
 		ok   bool
 		err  error
 	}
-	raises, raising := make(chan raised, len(nodes)), 0
+
+	raises := make(chan raised, len(nodes))
+	raising := 0
 	for _, i := range nodes {
 		if a.ballots[i].vote.fence == fence {
 			continue
@@ -48,6 +53,7 @@ func (a *attempt) raiseCounters(ctx context.Context, nodes []int, stored int) er
 			})
 		})
 	}
+
 	timer := time.NewTimer(a.cfg.nodeTimeout)
 	defer timer.Stop()
 	var failed []NodeError
@@ -64,7 +70,8 @@ func (a *attempt) raiseCounters(ctx context.Context, nodes []int, stored int) er
 			if o.ok {
 				stored++
 				b := &a.ballots[o.node]
-				b.vote.fence, b.counter = fence, max(b.counter, fence)
+				b.vote.fence = fence
+				b.counter = max(b.counter, fence)
 				continue
 			}
 			if o.err == nil {

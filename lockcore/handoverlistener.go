@@ -81,32 +81,23 @@ func (l *Locker) subscribe(i int, v voter) {
 		case <-ctx.Done():
 		}
 	})
+
 	if v.Topology() != node.Cluster {
 		l.listen(ctx, i, v.Client(), &l.handovers.ready[i])
 		return
 	}
+	l.subscribeToShards(ctx, i, v)
+}
+
+// subscribeToShards keeps a subscription on each primary of a cluster until ctx ends.
+func (l *Locker) subscribeToShards(ctx context.Context, i int, v voter) {
 	listening := make(map[*node.Node]context.CancelFunc)
 	for ctx.Err() == nil {
 		present, changed, err := v.Shards(ctx)
 		if err == nil {
-			for shard, stop := range listening {
-				if !slices.Contains(present, shard) {
-					stop()
-					l.handovers.shards.Delete(shard)
-					delete(listening, shard)
-				}
-			}
-			for _, shard := range present {
-				if listening[shard] != nil {
-					continue
-				}
-				ctx, stop := context.WithCancel(ctx)
-				listening[shard] = stop
-				ready := new(atomic.Bool)
-				l.handovers.shards.Store(shard, ready)
-				l.background.Go(func() { l.listen(ctx, i, shard.Client(), ready) })
-			}
+			l.updateListeners(ctx, i, listening, present)
 		}
+
 		check := time.NewTimer(shardCheck)
 		select {
 		case <-ctx.Done():
@@ -128,8 +119,32 @@ func (l *Locker) subscribe(i int, v voter) {
 	}
 }
 
-// A cluster may gain masters that nothing of ours was sent to: every shardCheck
-// some servers are asked for them.
+// updateListeners stops listening to the shards that are gone, and starts listening to new ones.
+func (l *Locker) updateListeners(
+	ctx context.Context, i int, listening map[*node.Node]context.CancelFunc, present []*node.Node,
+) {
+	for shard, stop := range listening {
+		if !slices.Contains(present, shard) {
+			stop()
+			l.handovers.shards.Delete(shard)
+			delete(listening, shard)
+		}
+	}
+
+	for _, shard := range present {
+		if listening[shard] != nil {
+			continue
+		}
+		ctx, stop := context.WithCancel(ctx)
+		listening[shard] = stop
+		ready := new(atomic.Bool)
+		l.handovers.shards.Store(shard, ready)
+		l.background.Go(func() { l.listen(ctx, i, shard.Client(), ready) })
+	}
+}
+
+// A cluster may gain primaries to which this client has sent nothing. So shardsAsked servers are
+// queried for the primaries every shardCheck.
 const (
 	shardCheck  = 5 * time.Second
 	shardsAsked = 3
@@ -147,10 +162,15 @@ func (l *Locker) delivers(i int, key string) bool {
 // listen handles the messages of one server until ctx ends. ready is true while that
 // server delivers.
 func (l *Locker) listen(ctx context.Context, i int, server subscriber, ready *atomic.Bool) {
-	s := subscription{server: server, channel: l.handovers.channel, pingTimeout: max(minPingTimeout, l.voters[i].Timeout())}
+	s := subscription{
+		server:      server,
+		channel:     l.handovers.channel,
+		pingTimeout: max(minPingTimeout, l.voters[i].Timeout()),
+	}
 	if l.cfg.faults.noPingTimeout {
 		s.pingTimeout = 24 * time.Hour
 	}
+
 	deliveries := s.deliveries(ctx)
 	if l.voters[i].Borrowed() {
 		// The program's dialer may heed no context, and must not hold up Close.
@@ -183,9 +203,11 @@ func (l *Locker) handleHandover(i int, payload string) {
 	if !ok {
 		return
 	}
+
 	l.handovers.mu.Lock()
 	handler := l.handovers.handlers[fields[2]]
 	l.handovers.mu.Unlock()
+
 	_, mine := strings.CutPrefix(fields[3], l.cfg.prefix)
 	cluster := l.voters[i].Topology() == node.Cluster
 	switch {

@@ -53,6 +53,7 @@ func (l *Locker) Holder(ctx context.Context, name string) (Holding, error) {
 		return Holding{}, ErrClosed
 	default:
 	}
+
 	for try := 0; ; try++ {
 		h, err := l.holding(ctx, name)
 		if !awaitsAdmission(err) || try == maxMarkerWaits {
@@ -67,7 +68,8 @@ func (l *Locker) Holder(ctx context.Context, name string) (Holding, error) {
 // holding is one round of Holder.
 func (l *Locker) holding(ctx context.Context, name string) (Holding, error) {
 	e := newEntry(&l.cfg, l.marker, Key(l.cfg.prefix, name), Token{}, "").carrying(ctx)
-	answers, votes := make(chan event, len(l.voters)), make([]vote, len(l.voters))
+	answers := make(chan event, len(l.voters))
+	votes := make([]vote, len(l.voters))
 	for i, v := range l.voters {
 		votes[i].err = errNodeTimeout
 		v.holder(e, true, func(got vote) {
@@ -80,6 +82,7 @@ func (l *Locker) holding(ctx context.Context, name string) (Holding, error) {
 			answers <- event{node: i, vote: got}
 		})
 	}
+
 	timer := time.NewTimer(max(l.cfg.nodeTimeout, l.slowest()))
 	defer timer.Stop()
 	for range votes {
@@ -111,15 +114,18 @@ func (l *Locker) holding(ctx context.Context, name string) (Holding, error) {
 
 // agreed reports whether a quorum says what one node said.
 func (l *Locker) agreed(votes []vote, said vote) (Holding, bool) {
-	same, left := 0, said.left
+	same := 0
+	left := said.left
 	for _, v := range votes {
-		if v.err == nil && v.verdict == said.verdict && v.found == said.found && v.kind == said.kind {
+		sameReply := v.verdict == said.verdict && v.found == said.found && v.kind == said.kind
+		if v.err == nil && sameReply {
 			same++
 			if left < 0 || v.left >= 0 && v.left < left {
 				left = v.left
 			}
 		}
 	}
+
 	if same < l.quorum && !l.cfg.faults.firstAnswer {
 		return Holding{}, false
 	}
@@ -146,14 +152,21 @@ func (l *Locker) undecided(name string, votes []vote) (Holding, error) {
 			silent = append(silent, NodeError{l.voters[i].Name(), l.quarantineError(i, v.left)})
 		}
 	}
+
 	if reached := len(votes) - len(silent); reached < l.quorum {
-		return Holding{}, &NoQuorumError{Resource: name, Need: l.quorum, Reached: reached, Of: len(votes), Nodes: silent}
+		return Holding{}, &NoQuorumError{
+			Resource: name,
+			Need:     l.quorum,
+			Reached:  reached,
+			Of:       len(votes),
+			Nodes:    silent,
+		}
 	}
 	return Holding{Split: fresh < l.quorum}, nil
 }
 
-// holder asks what the node has under the lock's key. again is to ask once more if the
-// connection breaks, see acquire.
+// holder reads what the node has under the lock's key. If again is set, it retries once after a
+// broken connection, see acquire.
 func (v voter) holder(e *entry, again bool, done func(vote)) {
 	c := e.call(holderScript)
 	c.done = func(reply string, _ bool, err error) {

@@ -69,7 +69,7 @@ func (a *attempt) raiseOn(i int) int64 {
 	if b.inFlight {
 		// A node that the quorum did not need has granted meanwhile.
 		v := a.lastVote(i)
-		if v != nil && v.err == nil && v.verdict == granted && v.fence >= a.fence {
+		if isGrant(v) && v.fence >= a.fence {
 			return 0
 		}
 	}
@@ -80,11 +80,13 @@ func (a *attempt) raiseOn(i int) int64 {
 // token, since the node's floor has risen meanwhile. Call it only where late may be called.
 func (a *attempt) counterOn(i int) int64 {
 	v := a.lastVote(i)
-	if v != nil && v.err == nil && v.verdict == granted {
+	if isGrant(v) {
 		return max(a.fence, v.fence)
 	}
 	return a.fence
 }
+
+func isGrant(v *vote) bool { return v != nil && v.err == nil && v.verdict == granted }
 
 // lastVote is the reply to the request to node i that was in flight when the
 // voting ended, or nil if there is none yet.

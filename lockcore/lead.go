@@ -32,19 +32,26 @@ const (
 // or twice a second, and more often with a TTL below 3 s. An [Observer] is notified of grants,
 // losses and outages; a poll is not reported as a failed acquisition. WithMaxHold limits a term.
 // WithWait, WithMinHold and WithWatchdog are ignored.
-func (l *Locker) Lead(ctx context.Context, name string, work func(ctx context.Context, fence int64) error, opts ...Option) error {
+func (l *Locker) Lead(
+	ctx context.Context, name string, work func(ctx context.Context, fence int64) error, opts ...Option,
+) error {
 	if work == nil {
 		return errNoWork
 	}
-	return l.lead(ctx, name, func(ctx context.Context, locks []*Lock) error { return work(ctx, locks[0].Fence()) }, opts)
+	withFence := func(ctx context.Context, locks []*Lock) error { return work(ctx, locks[0].Fence()) }
+	return l.lead(ctx, name, withFence, opts)
 }
 
 func (l *Locker) lead(ctx context.Context, name string, work task, opts []Option) error {
 	cfg := l.cfg.with(opts)
-	cfg.wait, cfg.revotes, cfg.minHold, cfg.watchdog = 0, 0, 0, true
+	cfg.wait = 0
+	cfg.revotes = 0
+	cfg.minHold = 0
+	cfg.watchdog = true
 	if err := l.check(&cfg, name); err != nil {
 		return err
 	}
+
 	served := false
 	var rejected time.Time // since when; zero while the nodes do not reject us
 	for {
@@ -58,6 +65,7 @@ func (l *Locker) lead(ctx context.Context, name string, work task, opts []Option
 		case !served || cfg.now().Sub(rejected) >= rejectedFor:
 			return err
 		}
+
 		if k != nil {
 			g := guard{ctx: ctx}
 			g.add(k)
@@ -72,6 +80,7 @@ func (l *Locker) lead(ctx context.Context, name string, work task, opts []Option
 				return worked
 			}
 		}
+
 		pause := min(standbyPause, cfg.ttl/3)
 		if err := l.sleep(ctx, pause/2+rand.N(pause/2+1)); err != nil {
 			return err
@@ -90,12 +99,18 @@ func (l *Locker) campaign(ctx context.Context, cfg *config, name string, readFir
 			return nil, nil
 		}
 	}
+
 	asked := cfg.now()
 	k, attempts, err := l.acquire(ctx, cfg, name, asked)
 	if errors.Is(err, ErrNotAcquired) {
 		return nil, nil
 	}
-	cfg.observer.acquired(ctx, &l.reporter, Acquisition{Resource: name, Waited: cfg.now().Sub(asked), Attempts: attempts, Err: observedError(err)})
+	cfg.observer.acquired(ctx, &l.reporter, Acquisition{
+		Resource: name,
+		Waited:   cfg.now().Sub(asked),
+		Attempts: attempts,
+		Err:      observedError(err),
+	})
 	return k, err
 }
 
@@ -105,6 +120,7 @@ func (l *Locker) rejects(err error) bool {
 	if !errors.As(err, &few) {
 		return false
 	}
+
 	lasting := 0
 	for _, n := range few.Nodes {
 		_, waits := n.Err.(*QuarantineError)

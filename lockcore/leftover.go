@@ -48,6 +48,7 @@ func (t *releaseReplies) add(i int, err error) {
 		return
 	}
 	leftover := err != nil && t.attempt.isWorthRecording(i) // reads the clock, which may block in tests
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err == nil {
@@ -57,6 +58,7 @@ func (t *releaseReplies) add(i int, err error) {
 		t.had = t.had || t.attempt.ballots[i].granted || t.attempt.ballots[i].putBack
 	}
 	t.leftover = t.leftover || leftover
+
 	t.missing--
 	isOver := len(t.replied) >= t.need || t.attempt.cfg.faults.earlyReleaseRecord
 	if t.missing == 0 && t.leftover && isOver {
@@ -75,13 +77,15 @@ func (a *attempt) isWorthRecording(i int) bool {
 // record ignores errors: without a record the lock is only blocked for longer.
 func (t *releaseReplies) record() {
 	a := t.attempt
-	ms, had := a.entry.terms.ttl, int64(0)
+	ms := a.entry.terms.ttl
+	had := int64(0)
 	if t.had {
 		had = 1
 	}
 	if a.adopted {
 		ms = 0
 	}
+
 	for _, i := range t.replied {
 		c := a.entry.call(overScript, ms, t.missed, had)
 		c.done = func(string, bool, error) {}
@@ -91,7 +95,8 @@ func (t *releaseReplies) record() {
 
 // finishReleases releases the entries under the keys whose token any of the nodes has recorded.
 func (l *Locker) finishReleases(nodes []int, keys []string) error {
-	replies, errs := make([]string, len(keys)*len(nodes)), make(chan error, len(keys)*len(nodes))
+	replies := make([]string, len(keys)*len(nodes))
+	errs := make(chan error, len(keys)*len(nodes))
 	for k, key := range keys {
 		for n, j := range nodes {
 			l.voters[j].pipeliner.send(&call{
@@ -106,17 +111,20 @@ func (l *Locker) finishReleases(nodes []int, keys []string) error {
 	if err := firstError(errs, len(replies)); err != nil {
 		return err
 	}
+
 	sent := 0
 	for k, key := range keys {
 		var stored, released []string
 		for _, reply := range replies[k*len(nodes):][:len(nodes)] {
 			words := strings.Split(reply, " ")
-			stored, released = append(stored, words[0]), append(released, words[1:]...)
+			stored = append(stored, words[0])
+			released = append(released, words[1:]...)
 		}
 		for n, value := range stored {
 			if token, ok := ParseToken(value); ok && slices.Contains(released, value) {
 				sent++
-				l.voters[nodes[n]].release(newEntry(&l.cfg, l.marker, key, token, ""), 0, 0, noGap, 0, func(a answer) { errs <- a.err })
+				e := newEntry(&l.cfg, l.marker, key, token, "")
+				l.voters[nodes[n]].release(e, 0, 0, noGap, 0, func(a answer) { errs <- a.err })
 			}
 		}
 	}

@@ -33,8 +33,10 @@ func (m *mailbox) post(e event) (holder *Lock) {
 	if e.pushed || e.vote.err != nil || e.vote.verdict != granted {
 		m.quorum = 0
 	}
-	few, holder := len(m.events) < m.quorum, m.holder
+	few := len(m.events) < m.quorum
+	holder = m.holder
 	m.mu.Unlock()
+
 	if !few && holder == nil {
 		m.wake()
 	}
@@ -70,7 +72,8 @@ func (m *mailbox) take(buffer []event) []event {
 	events := m.events
 	if buffer == nil {
 		// What is left has room for the nodes that the quorum did not need.
-		events, buffer = slices.Clip(events), events[len(events):]
+		buffer = events[len(events):]
+		events = slices.Clip(events)
 	}
 	m.events = buffer[:0]
 	return events

@@ -45,8 +45,14 @@ func firstUseKey(prefix string) string { return internalCounter(prefix, "first-u
 // otherList returns the cause if a value is the token of a client whose quorums may share no node with ours.
 func (l *Locker) otherList(value string) error {
 	t, ok := ParseToken(value)
-	theirs, ours := t.listedNodes(), len(l.voters)
-	if !ok || theirs == 0 || max(theirs-ours, ours-theirs) <= 1 || l.cfg.faults.anyNodeList {
+	theirs := t.listedNodes()
+	if !ok || theirs == 0 {
+		return nil
+	}
+
+	ours := len(l.voters)
+	quorumsOverlap := max(theirs-ours, ours-theirs) <= 1
+	if quorumsOverlap || l.cfg.faults.anyNodeList {
 		return nil
 	}
 	return l.metOtherList(t.Owner, theirs)
@@ -71,7 +77,13 @@ func (a *attempt) otherListError() error {
 	if len(a.otherLists) == 0 {
 		return nil
 	}
-	return &NoQuorumError{Resource: a.resource, Need: a.locker.quorum, Reached: a.reached(), Of: len(a.ballots), Nodes: a.otherLists}
+	return &NoQuorumError{
+		Resource: a.resource,
+		Need:     a.locker.quorum,
+		Reached:  a.reached(),
+		Of:       len(a.ballots),
+		Nodes:    a.otherLists,
+	}
 }
 
 // checkNodeLists fails an attempt that has won a lease if a node shows a holder with another list.
@@ -97,6 +109,7 @@ func (a *attempt) awaitOtherNodes(ctx context.Context, won lease) error {
 	if ok {
 		limit = min(limit, time.Until(deadline)/2)
 	}
+
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
 	for {
@@ -108,6 +121,7 @@ func (a *attempt) awaitOtherNodes(ctx context.Context, won lease) error {
 		if left <= 0 || len(a.otherLists) > 0 {
 			return a.otherListError()
 		}
+
 		timer.Reset(left)
 		select {
 		case <-a.box.signal:
@@ -125,7 +139,8 @@ func (a *attempt) awaitOtherNodes(ctx context.Context, won lease) error {
 // its dial timeout for connecting. A node that left its last request unanswered is not awaited again.
 func (a *attempt) repliesDue(now time.Time) (left time.Duration) {
 	for i := range a.ballots {
-		b, v := &a.ballots[i], &a.locker.voters[i]
+		b := &a.ballots[i]
+		v := &a.locker.voters[i]
 		if b.inFlight && !b.granted && !v.pipeliner.isUnanswered() {
 			left = max(left, v.DialTimeout()+a.cfg.nodeTimeout-elapsed(b.sent, now))
 		}
@@ -140,6 +155,7 @@ func (k *Lock) checkOtherHolder(i int, value string) {
 	if value == "" || k.cfg.faults.lateListIgnored {
 		return
 	}
+
 	lose := func(cause error) {
 		nodes := []NodeError{{l.voters[i].Name(), cause}}
 		_ = k.lose(&LostError{Resource: k.resource, Reason: LossTaken, Holder: value, At: k.cfg.now(), Nodes: nodes})
@@ -148,6 +164,7 @@ func (k *Lock) checkOtherHolder(i int, value string) {
 		lose(err)
 		return
 	}
+
 	holder, isOlder := l.olderToken(value)
 	if isOlder && k.Err() == nil {
 		l.askIfPredates(i, k.attempt.entry, value, func(predates bool) {
@@ -167,7 +184,8 @@ func (k *Lock) isLostToOtherList() bool {
 func (l *Locker) olderToken(value string) (Token, bool) {
 	t, ok := ParseToken(value)
 	canTell := l.marker != "" && !l.cfg.faults.usedIsNew
-	return t, ok && canTell && t.listedNodes() == 0 && !t.isPlaceholder()
+	isOlder := t.listedNodes() == 0 && !t.isPlaceholder()
+	return t, ok && isOlder && canTell
 }
 
 // checkOlderHolders is for the tokens of older clients, which have no number. Such a token on a
@@ -214,6 +232,7 @@ func (l *Locker) askIfPredates(i int, e *entry, token string, done func(predates
 func (a *attempt) predatesMarker(ctx context.Context, i int, token string) (bool, error) {
 	replies := make(chan bool, 1)
 	a.locker.askIfPredates(i, a.entry, token, func(predates bool) { replies <- predates })
+
 	timer := time.NewTimer(a.cfg.nodeTimeout)
 	defer timer.Stop()
 	select {
@@ -229,7 +248,8 @@ func (a *attempt) predatesMarker(ctx context.Context, i int, token string) (bool
 // markNode gives node i a marker if it has none, and first has it record the time. That is a
 // request of its own, so that an ACL which forbids its key does not prevent the marker.
 func (l *Locker) markNode(i int, nothingForgotten bool, longest time.Duration, done func()) {
-	v, marker := l.voters[i], NodeKey(l.cfg.prefix)
+	v := l.voters[i]
+	marker := NodeKey(l.cfg.prefix)
 	v.pipeliner.send(&call{
 		script: firstUseScript, args: []any{2, marker, firstUseKey(l.cfg.prefix), firstUseLife.Milliseconds()},
 		done: func(_ string, _ bool, err error) {

@@ -42,15 +42,18 @@ func (o *Obstacle) Error() string {
 	if len(o.Keys) == 0 {
 		return "a node rejects SCAN; allow it with ACL SETUSER USER +scan"
 	}
-	return fmt.Sprintf("it has another library's value under %.80q; delete that with dlock release KEY --token VALUE", o.Keys)
+	return fmt.Sprintf("it has another library's value under %.80q; delete that with dlock release KEY --token VALUE",
+		o.Keys)
 }
 
-// noteObstacle follows a recovery of node i that ended with failure, or nil. Errors are
-// ignored: only messages depend on this.
+// noteObstacle stores, deletes or reads the obstacle of node i after a recovery. failure is nil if
+// that has succeeded. Errors are ignored: only messages depend on this.
 func (l *Locker) noteObstacle(i int, failure error) {
 	ctx, cancel := context.WithTimeout(context.Background(), l.slowest())
 	defer cancel()
-	client, key := l.voters[i].Client(), ObstacleKey(l.cfg.prefix)
+
+	client := l.voters[i].Client()
+	key := ObstacleKey(l.cfg.prefix)
 	o, met := errors.AsType[*Obstacle](failure)
 	switch {
 	case met:

@@ -14,13 +14,15 @@ type slowOnce struct {
 // Do runs f unless an earlier call has, and returns when that one run has ended.
 func (o *slowOnce) Do(f func()) {
 	o.mu.Lock()
-	first, running := !o.started, o.started && !o.done
+	first := !o.started
+	running := o.started && !o.done
 	o.started = true
 	if running && o.finished == nil {
 		o.finished = make(chan struct{})
 	}
 	finished := o.finished
 	o.mu.Unlock()
+
 	if first {
 		defer o.finish()
 		f()

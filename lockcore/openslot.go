@@ -60,8 +60,9 @@ func (v voter) slotIsOpen(err error) bool {
 }
 
 // errNowhere is the error of a step that each server sends on to another one.
-const errNowhere = callError("TRYAGAIN the lock's cluster slot is migrating between two servers, and neither serves it: " +
-	"grant this user the ASKING command, or finish the resharding, for example with redis-cli --cluster fix HOST:PORT")
+const errNowhere = callError("TRYAGAIN the lock's cluster slot is migrating between two servers, " +
+	"and neither serves it: grant this user the ASKING command, or finish the resharding, " +
+	"for example with redis-cli --cluster fix HOST:PORT")
 
 // step sends a step and returns a function that waits for the answer.
 func (v voter) step(s step, e *entry, args ...any) func() (*replyReader, error) {
@@ -109,12 +110,15 @@ func (v voter) acquireInSteps(e *entry, least int64) vote {
 		}
 		return vote{err: err}
 	}
+
 	claimed := r.int()
 	if claimed == 0 {
 		out := vote{verdict: refused, left: r.ms(), unqueued: true}
-		out.found, out.err = r.rest, r.err
+		out.found = r.rest
+		out.err = r.err
 		return out
 	}
+
 	fence, err := v.countInSteps(e, least)
 	if err == nil {
 		r, err = v.step(holdStep, e, claim, e.token, e.terms.ttl)()
@@ -125,7 +129,9 @@ func (v voter) acquireInSteps(e *entry, least int64) vote {
 			err = errNodeTimeout // the claim was over by then
 		}
 	}
-	if claimed == 1 { // and not ours already, since the answer to an earlier request was lost
+
+	// There is no claim if the lock was ours already, by an earlier request whose reply was lost.
+	if claimed == 1 {
 		_, _ = v.step(releaseStep, e, claim)()
 	}
 	return vote{err: err}
@@ -139,10 +145,13 @@ func (v voter) countInSteps(e *entry, least int64) (fence int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	counted, left := v.step(countStep, e, max(least, floor+1), e.terms.life), v.leaveInSteps(e)
+
+	counted := v.step(countStep, e, max(least, floor+1), e.terms.life)
+	left := v.leaveInSteps(e)
 	r, err := counted()
 	if err == nil {
-		fence, err = r.int(), r.err
+		fence = r.int()
+		err = r.err
 	}
 	if failed := left(); err == nil {
 		err = failed
@@ -175,9 +184,10 @@ func (v voter) releaseInSteps(e *entry, late time.Duration) answer {
 			return answer{err: err}
 		}
 	}
+
 	a := standingAfter(v.step(releaseStep, e, e.token)())
 	if a.err == nil && a.standing != isOurs {
-		// One who is still queued and waits no more gives back what is handed over.
+		// An error is ignored: a client that stays queued without waiting releases what is handed over.
 		_ = v.leaveInSteps(e)()
 	}
 	return a
@@ -189,6 +199,7 @@ func standingAfter(r *replyReader, err error) answer {
 		return answer{err: err}
 	}
 	out := answer{standing: standing(r.int())}
-	out.found, out.err = r.rest, r.err
+	out.found = r.rest
+	out.err = r.err
 	return out
 }

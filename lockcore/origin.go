@@ -31,14 +31,18 @@ func (l *Locker) origins(nodes []int, first, second [][]storedLease) []origin {
 	var uncounted []int
 	for k := range first {
 		reads := slices.Concat(first[k], second[k])
-		if !slices.ContainsFunc(reads, func(s storedLease) bool { return s.fence > 0 }) && !l.cfg.faults.anyPrefix {
-			origins[k], uncounted = unknownPrefix, append(uncounted, k)
+		hasCounter := slices.ContainsFunc(reads, func(s storedLease) bool { return s.fence > 0 })
+		if !hasCounter && !l.cfg.faults.anyPrefix {
+			origins[k] = unknownPrefix
+			uncounted = append(uncounted, k)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), l.slowest())
 	defer cancel()
 	for _, j := range nodes {
-		pipe, found := l.voters[j].Client().Pipeline(), make(map[*redis.IntCmd]int)
+		pipe := l.voters[j].Client().Pipeline()
+		found := make(map[*redis.IntCmd]int)
 		for _, k := range uncounted {
 			for _, counter := range otherCounters(l.cfg.prefix, first[k][0].key) {
 				found[pipe.Exists(ctx, counter)] = k // one command each, since an ACL may forbid some

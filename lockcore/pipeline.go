@@ -41,7 +41,7 @@ type pipeliner struct {
 	// The round trip, and what it is taken from; see observe.
 	rtt, lately, before time.Duration
 	since               time.Time
-	newest              roundTrip // of the pipelines that are over, that which left last
+	newest              roundTrip // the finished pipeline that was sent last
 }
 
 // pipeline is the calls of one round trip, in flight or about to be sent. Later
@@ -61,7 +61,8 @@ func (p *pipeliner) newPipeline(left time.Time, calls int) *pipeline {
 	if pl == nil {
 		pl = new(pipeline)
 	}
-	pl.started, pl.size = left, calls
+	pl.started = left
+	pl.size = calls
 	return pl
 }
 
@@ -69,11 +70,11 @@ func (p *pipeliner) newPipeline(left time.Time, calls int) *pipeline {
 // pipeliner or of the caller, and must not block.
 type call struct {
 	script  *luaScript
-	entry   *entry   // of a script on locks, which one
+	entry   *entry   // the lock, for a script on locks
 	numbers [3]int64 // the script's arguments after the token
 	window  int64    // how long to stay queued without asking again, ms; 0 is not to queue
 	floor   string   // the key that a script with floor.lua gets besides, "" for none
-	args    []any    // of any other script: what EVAL has behind it
+	args    []any    // for any other script: the arguments of EVAL after the script
 
 	queued time.Time
 	done   func(reply string, sent bool, err error)
@@ -85,13 +86,13 @@ var errNotSent = context.DeadlineExceeded
 
 const (
 	slowestFast = time.Millisecond      // round trip up to which a link counts as fast
-	longestFast = 20 * time.Millisecond // after which a pipeline on such a link is taken to hang
-	mostHanging = 8                     // of which no more are sent beside them
+	longestFast = 20 * time.Millisecond // a pipeline on a fast link counts as hanging after this time
+	mostHanging = 8                     // no pipeline starts while this many hang
 	rttSpan     = 5 * time.Second       // how far back the round trip is remembered, and up to twice that
-	fastWindow  = 3                     // pipelines on their way that do not hang
-	slowWindow  = 32
-	largestPipe = 512 // calls in one pipeline
-	fullPipe    = 32  // calls that are worth a pipeline of their own on a fast link
+	fastWindow  = 3                     // pipelines in flight on a fast link, not counting those that hang
+	slowWindow  = 32                    // pipelines in flight on a slow link
+	largestPipe = 512                   // calls in one pipeline
+	fullPipe    = 32                    // calls that are worth a pipeline of their own on a fast link
 
 	// Bounds of gather. In a program that keeps its processors busy one yield takes long.
 	mostYields    = 5
@@ -99,7 +100,14 @@ const (
 )
 
 func newPipeliner(v voter, b *background) *pipeliner {
-	p := &pipeliner{client: v.Client(), timeout: v.Timeout(), dialing: v.DialTimeout(), background: b, restartGuard: v.restartGuard, full: fullPipe}
+	p := &pipeliner{
+		client:       v.Client(),
+		timeout:      v.Timeout(),
+		dialing:      v.DialTimeout(),
+		background:   b,
+		restartGuard: v.restartGuard,
+		full:         fullPipe,
+	}
 	if !v.alone {
 		p.full *= 2 // the client has work for the other nodes while this one is busy
 	}
@@ -117,7 +125,9 @@ func newPipeliner(v voter, b *background) *pipeliner {
 func (p *pipeliner) do(c *call, limit time.Duration) {
 	c.queued = time.Now()
 	p.mu.Lock()
-	if len(p.inFlight) > 0 || len(p.queue) > 0 || p.rtt == 0 || p.rtt > slowestFast {
+	isIdle := len(p.inFlight) == 0 && len(p.queue) == 0
+	isFast := p.rtt != 0 && p.rtt <= slowestFast
+	if !isIdle || !isFast {
 		p.mu.Unlock()
 		p.send(c)
 		return
@@ -125,8 +135,10 @@ func (p *pipeliner) do(c *call, limit time.Duration) {
 	pl := p.newPipeline(c.queued, 1)
 	p.inFlight = append(p.inFlight, pl)
 	p.mu.Unlock()
+
 	pl.calls = append(pl.calls, c)
 	p.flush(pl, min(p.timeout, limit))
+
 	p.mu.Lock()
 	if len(p.queue) > 0 { // others have come meanwhile
 		p.mu.Unlock()
@@ -167,7 +179,9 @@ func (p *pipeliner) mayStart(now time.Time) bool {
 	if p.rtt > slowestFast {
 		return len(p.inFlight) < slowWindow
 	}
-	active, calls := 0, 0
+
+	active := 0
+	calls := 0
 	for _, pl := range p.inFlight {
 		if now.Sub(pl.started) <= longestFast {
 			if pl.size == 0 && len(p.queue) < p.full {
@@ -177,10 +191,12 @@ func (p *pipeliner) mayStart(now time.Time) bool {
 			calls += pl.size
 		}
 	}
+
 	if len(p.inFlight)-active >= mostHanging {
 		return false
 	}
-	return active == 0 || active < fastWindow && (2*len(p.queue) >= calls || len(p.queue) >= p.full)
+	isWorthSending := 2*len(p.queue) >= calls || len(p.queue) >= p.full
+	return active == 0 || active < fastWindow && isWorthSending
 }
 
 // retire returns a finished pipeline to the pool. p.mu must be held.
@@ -207,8 +223,11 @@ func (p *pipeliner) run(pl *pipeline) {
 			p.mu.Unlock()
 			return
 		}
+
 		batch = p.dequeue(batch[:0])
-		pl.started, pl.size, pl.calls = time.Now(), len(batch), batch
+		pl.started = time.Now()
+		pl.size = len(batch)
+		pl.calls = batch
 		p.usual = max(len(batch), p.usual/2)
 		p.unlockAndStart(pl.started)
 		p.flush(pl, p.timeout+p.dialing)
@@ -233,10 +252,14 @@ func (p *pipeliner) capacity() int {
 func (p *pipeliner) dequeue(spare []*call) (calls []*call) {
 	most := p.capacity()
 	if len(p.queue) <= most {
-		calls, p.queue = p.queue, spare
+		calls = p.queue
+		p.queue = spare
 		return calls
 	}
-	calls, rest, script := spare, p.queue[:0], p.queue[0].script
+
+	calls = spare
+	rest := p.queue[:0]
+	script := p.queue[0].script
 	for _, c := range p.queue {
 		if c.script == script && len(calls) < most {
 			calls = append(calls, c)
@@ -271,17 +294,11 @@ func (p *pipeliner) gather() {
 // flush sends a pipeline's calls and delivers their replies, within limit.
 func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 	start := time.Now()
-	fresh := pl.calls[:0]
-	for _, c := range pl.calls {
-		if start.Sub(c.queued) > p.timeout {
-			c.done("", false, errNotSent)
-			continue
-		}
-		fresh = append(fresh, c)
-	}
+	fresh := p.dropOverdue(pl.calls, start)
 	if len(fresh) == 0 {
 		return
 	}
+
 	// The sockets have time limits too, but not what else may take time: the
 	// wait for a connection, and making one.
 	ctx := pl.limit.start(carried(fresh), start, limit)
@@ -294,6 +311,7 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 		}
 		p.checkIn.Store(nil)
 	}
+
 	pl.batches = p.groupCalls(fresh, pl.batches)
 	for _, b := range pl.batches {
 		b.prepare(ctx, false)
@@ -304,8 +322,26 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 	if len(fresh) == 1 && pl.batches[0].cmd.Err() == nil {
 		p.reopen(pl)
 	}
-	var again []*scriptBatch
-	for _, b := range pl.batches {
+	p.resend(ctx, pl, p.deliver(pl.batches))
+}
+
+// dropOverdue fails the calls that were queued for longer than their timeout, and returns the
+// others in the same slice.
+func (p *pipeliner) dropOverdue(calls []*call, now time.Time) []*call {
+	fresh := calls[:0]
+	for _, c := range calls {
+		if now.Sub(c.queued) > p.timeout {
+			c.done("", false, errNotSent)
+			continue
+		}
+		fresh = append(fresh, c)
+	}
+	return fresh
+}
+
+// deliver passes the replies to their calls, and returns the batches that must be sent again.
+func (p *pipeliner) deliver(batches []*scriptBatch) (again []*scriptBatch) {
+	for _, b := range batches {
 		switch err := b.cmd.Err(); {
 		case err != nil && strings.HasPrefix(err.Error(), "NOSCRIPT"):
 			// The node was restarted, or its scripts were flushed.
@@ -319,6 +355,11 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 			again = append(again, oneByOne(b.finish())...)
 		}
 	}
+	return again
+}
+
+// resend sends batches with their scripts' sources, until every call has a reply.
+func (p *pipeliner) resend(ctx context.Context, pl *pipeline, again []*scriptBatch) {
 	for len(again) > 0 {
 		batches := again
 		again = nil
@@ -346,6 +387,7 @@ func (p *pipeliner) exec(ctx context.Context, pl *pipeline, batches []*scriptBat
 		_ = p.client.Process(ctx, batches[0].cmd)
 		return
 	}
+
 	if pl.pipe == nil {
 		pl.pipe = p.client.Pipeline()
 	}
@@ -353,6 +395,7 @@ func (p *pipeliner) exec(ctx context.Context, pl *pipeline, batches []*scriptBat
 		checkIn := p.restartGuard.queueCheckIn(ctx, pl.pipe)
 		defer p.restartGuard.verifyCheckIn(checkIn, batches)
 	}
+
 	for _, b := range batches {
 		_ = pl.pipe.Process(ctx, b.cmd)
 	}
@@ -367,9 +410,8 @@ func (p *pipeliner) exec(ctx context.Context, pl *pipeline, batches []*scriptBat
 	}
 }
 
-// observe follows the round trip of the link: the shortest time that a pipeline
-// took lately, since the others are made long by what waits on both sides, as
-// they all are when the machine is busy.
+// observe estimates the round trip of the link as the shortest time of a recent pipeline. Longer
+// times include queueing on both sides, especially on a busy machine.
 func (p *pipeliner) observe(start, end time.Time, answered bool) {
 	took := end.Sub(start)
 	p.mu.Lock()
@@ -380,8 +422,11 @@ func (p *pipeliner) observe(start, end time.Time, answered bool) {
 	if !answered {
 		return // a connection that is refused is no round trip
 	}
+
 	if end.Sub(p.since) > rttSpan {
-		p.since, p.before, p.lately = end, p.lately, took
+		p.since = end
+		p.before = p.lately
+		p.lately = took
 	}
 	p.lately = min(p.lately, took)
 	p.rtt = p.lately

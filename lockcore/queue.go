@@ -45,13 +45,15 @@ const (
 
 // afterRefusal decides whether to give up, to yield, or to pause and poll.
 func (r *rounds) afterRefusal(s roundSummary) *failure {
-	a, l := r.attempt, r.attempt.locker
+	a := r.attempt
+	l := a.locker
 	if a.cfg.wait == 0 || a.queue.isLeaving {
 		return &failure{giveUp, l.atWaitLimit(a.lastError, a.limit)}
 	}
 	if len(s.silent) > len(l.voters)-l.quorum && !a.worthRetrying(s.silent) {
 		return &failure{giveUp, a.lastError}
 	}
+
 	r.extendForQuarantine()
 	if s.granted > 0 && s.older {
 		// After split votes the winner is queued on these nodes, and gets them from this release. Only a
@@ -61,12 +63,14 @@ func (r *rounds) afterRefusal(s roundSummary) *failure {
 		}
 		return &failure{yield, a.lastError}
 	}
+
 	if s.refused > 0 {
 		l.readClocks()
 	}
 	if a.isMisplaced() {
 		return &failure{yield, a.lastError}
 	}
+
 	a.updateSkip(s)
 	r.waits.set(a.nextPoll(s))
 	a.queue.polls++
@@ -75,7 +79,8 @@ func (r *rounds) afterRefusal(s roundSummary) *failure {
 
 // poll starts the round after a pause.
 func (r *rounds) poll(ctx context.Context) *failure {
-	a, w := r.attempt, &r.attempt.queue
+	a := r.attempt
+	w := &a.queue
 	// Late replies count too: a round is unreached only if no quorum
 	// has replied since the last request.
 	if a.reached() < a.locker.quorum {
@@ -86,6 +91,7 @@ func (r *rounds) poll(ctx context.Context) *failure {
 	} else {
 		w.unreached = 0
 	}
+
 	if w.polls > longSkipPolls || a.shortSkipLeft() == 0 {
 		w.skipped = nil // the holder may have its vote again
 	}
@@ -102,6 +108,7 @@ func (a *attempt) nextPoll(s roundSummary) time.Duration {
 	w := &a.queue
 	period := min(pollPeriod+pollPeriod*time.Duration(s.ahead)/8, a.cfg.ttl/3, longestPoll)
 	period = period*9/10 + rand.N(period/5+1)
+
 	if s.queued < a.locker.quorum || s.foreign || len(s.uninitialized) > 0 {
 		// No handover will come: we are not queued yet, or the holder uses
 		// another library.

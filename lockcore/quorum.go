@@ -33,7 +33,8 @@ func (a *attempt) inTime(since, now time.Time) bool {
 // tooLate is the error of a quorum that did not grant in time.
 func (a *attempt) tooLate(took time.Duration) error {
 	if took < a.validity() {
-		return fmt.Errorf("%w: %q: a quorum took %v, and the limit is %v for a TTL above %v and for the first use of a TTL",
+		return fmt.Errorf("%w: %q: a quorum took %v, "+
+			"and the limit is %v for a TTL above %v and for the first use of a TTL",
 			ErrExpiredDuringAcquire, a.resource, took.Round(time.Millisecond), a.cfg.roundLimit, a.cfg.brief)
 	}
 	return &expiredError{resource: a.resource, ttl: a.cfg.ttl, took: took}
@@ -60,6 +61,7 @@ func (a *attempt) leaseOf(ctx context.Context, nodes []int) (lease, error) {
 	if err := a.agreeOnFence(ctx, nodes); err != nil {
 		return lease{}, err
 	}
+
 	bases := make([]time.Time, 0, 8) // a constant size stays on the stack
 	for _, n := range nodes {
 		bases = append(bases, a.ballots[n].since())
@@ -70,6 +72,7 @@ func (a *attempt) leaseOf(ctx context.Context, nodes []int) (lease, error) {
 	if !a.inTime(won.base, now) {
 		return lease{}, a.tooLate(elapsed(won.base, now))
 	}
+
 	if a.entry.terms.marker != "" { // or no node has recorded the TTL
 		a.locker.sawQuorum(a.cfg)
 	}
@@ -79,6 +82,7 @@ func (a *attempt) leaseOf(ctx context.Context, nodes []int) (lease, error) {
 	if err := a.checkNodeLists(ctx, won); err != nil {
 		return lease{}, err
 	}
+
 	took := elapsed(won.base, a.cfg.now())
 	if took >= won.length {
 		return lease{}, a.tooLate(took)
@@ -89,7 +93,8 @@ func (a *attempt) leaseOf(ctx context.Context, nodes []int) (lease, error) {
 // lapsed returns how long a quorum took if it has granted too late for its votes to count, and otherwise 0.
 func (a *attempt) lapsed() time.Duration {
 	now := a.cfg.now()
-	granted, took := 0, time.Duration(0)
+	granted := 0
+	took := time.Duration(0)
 	for i := range a.ballots {
 		b := &a.ballots[i]
 		if b.granted && !b.slow {
@@ -97,6 +102,7 @@ func (a *attempt) lapsed() time.Duration {
 			took = max(took, elapsed(b.since(), now))
 		}
 	}
+
 	if granted < a.locker.quorum || len(a.counting(now)) >= a.locker.quorum {
 		return 0
 	}

@@ -63,9 +63,11 @@ func (r *recovery) copyLeases(ctx context.Context) error {
 	keys, err := l.longLeases(ctx, nodes)
 	if kind := node.Classify(err); kind == node.Forbidden || kind == node.Refused {
 		return &Obstacle{}
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
+
 	var occupied []string
 	for some := range slices.Chunk(keys, leaseRecoveryChunk) {
 		foreign, err := l.restore(nodes, some)
@@ -77,6 +79,7 @@ func (r *recovery) copyLeases(ctx context.Context) error {
 	if len(occupied) > 0 {
 		return &Obstacle{Keys: occupied}
 	}
+
 	if !r.verifyWitnesses() {
 		return errFewWitnesses
 	}
@@ -101,7 +104,8 @@ func (r *recovery) verifyWitnesses() bool {
 
 // longLeases lists the keys of the locks that last for longer than brief ones on any of the nodes.
 func (l *Locker) longLeases(ctx context.Context, nodes []int) ([]string, error) {
-	found, errs := make([][]string, len(nodes)), make([]error, len(nodes))
+	found := make([][]string, len(nodes))
+	errs := make([]error, len(nodes))
 	var scans sync.WaitGroup
 	for n, j := range nodes {
 		scans.Go(func() { found[n], errs[n] = l.voters[j].longLeases(ctx, l.cfg.prefix, l.cfg.brief) })
@@ -127,11 +131,14 @@ func (v voter) longLeases(ctx context.Context, prefix string, brief time.Duratio
 		}
 		if node.Classify(err) == node.TimedOut && try < pageTries {
 			continue
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, err
 		}
+
 		long = append(long, page...)
-		cursor, try = next, 0
+		cursor = next
+		try = 0
 		if cursor == 0 {
 			return long, nil
 		}
@@ -196,6 +203,7 @@ func (l *Locker) reconcile(nodes []int, keys []string) (live []storedLease, err 
 	if err := l.finishReleases(nodes, keys); err != nil {
 		return nil, err
 	}
+
 	began := time.Now()
 	first, err := l.readLeases(nodes, keys)
 	second := first
@@ -205,6 +213,7 @@ func (l *Locker) reconcile(nodes []int, keys []string) (live []storedLease, err 
 	if err != nil || time.Since(began) > l.cfg.brief {
 		return nil, cmp.Or(err, errLeaseRecovery)
 	}
+
 	var stale []storedLease
 	for k, whose := range l.origins(nodes, first, second) {
 		if whose == otherPrefix {
@@ -216,17 +225,20 @@ func (l *Locker) reconcile(nodes []int, keys []string) (live []storedLease, err 
 			stale = append(stale, own)
 			own.token = Token{}
 		}
+
 		lease, doubt := l.possibleLease(own.token, first[k], second[k])
 		if doubt && (whose == unknownPrefix || l.cfg.faults.doubtFails) {
 			return nil, errLeaseRecovery
 		}
 		if doubt && !l.cfg.faults.eitherToken {
-			lease.token, lease.left = newPlaceholder(l.cfg.now()), lease.left+l.cfg.faults.longerDoubt
+			lease.token = newPlaceholder(l.cfg.now())
+			lease.left += l.cfg.faults.longerDoubt
 		}
 		if lease.left > 0 {
 			live = append(live, lease)
 		}
 	}
+
 	_, err = l.sendEach(nodes[0], stale, func(e *entry, lease storedLease) *call {
 		return e.call(cmp.Or(l.cfg.faults.discard, discardScript), (lease.read + lease.left).Milliseconds())
 	})
@@ -237,14 +249,23 @@ func (l *Locker) reconcile(nodes []int, keys []string) (live []storedLease, err 
 // doubt reports that one token cannot stand for them and for own, the token on the recovered node.
 func (l *Locker) possibleLease(own Token, first, second []storedLease) (merged storedLease, doubt bool) {
 	for n, lease := range second {
-		// A new entry needs no lost vote.
-		if n == 0 || lease.token == (Token{}) || lease.left <= l.cfg.brief ||
-			!lease.token.mayBeSameLease(first[n].token) || l.isOver(lease.token, first, second) {
+		isLongOnWitness := n != 0 && lease.token != (Token{}) && lease.left > l.cfg.brief
+		if !isLongOnWitness {
 			continue
 		}
+		isNew := !lease.token.mayBeSameLease(first[n].token) // a new entry needs no lost vote
+		if isNew || l.isOver(lease.token, first, second) {
+			continue
+		}
+
 		own = cmp.Or(own, lease.token)
 		doubt = doubt || lease.token != own || lease.token.isPlaceholder()
-		merged = storedLease{key: lease.key, token: lease.token, left: max(merged.left, lease.left), fence: max(merged.fence, lease.fence)}
+		merged = storedLease{
+			key:   lease.key,
+			token: lease.token,
+			left:  max(merged.left, lease.left),
+			fence: max(merged.fence, lease.fence),
+		}
 	}
 	return merged, doubt
 }
@@ -259,8 +280,10 @@ func (l *Locker) isOver(token Token, first, second []storedLease) bool {
 		if evicted && l.cfg.faults.undoneCounts {
 			return true
 		}
-		return !has && (s.votes || evicted || l.cfg.faults.quarantineDenies)
+		wouldKnow := s.votes || evicted || l.cfg.faults.quarantineDenies
+		return !has && wouldKnow
 	}
+
 	lacking := 0
 	for n := range first {
 		if lacks(first[n]) && lacks(second[n]) {
@@ -272,8 +295,11 @@ func (l *Locker) isOver(token Token, first, second []storedLease) bool {
 
 // sendEach sends node i one call for each lease, and returns the keys for which the script
 // replies that it found a foreign value. Any other reply but 1 is an error.
-func (l *Locker) sendEach(i int, leases []storedLease, build func(*entry, storedLease) *call) (foreign []string, err error) {
-	replies, errs := make([]string, len(leases)), make(chan error, len(leases))
+func (l *Locker) sendEach(
+	i int, leases []storedLease, build func(*entry, storedLease) *call,
+) (foreign []string, err error) {
+	replies := make([]string, len(leases))
+	errs := make(chan error, len(leases))
 	for n, lease := range leases {
 		c := build(newEntry(&l.cfg, l.marker, lease.key, lease.token, ""), lease)
 		c.done = func(reply string, _ bool, err error) {
@@ -282,6 +308,7 @@ func (l *Locker) sendEach(i int, leases []storedLease, build func(*entry, stored
 		}
 		l.voters[i].pipeliner.send(c)
 	}
+
 	err = firstError(errs, len(leases))
 	for n, reply := range replies {
 		if reply == "-1" {

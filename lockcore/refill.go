@@ -61,9 +61,12 @@ func (k *Lock) startRefill(i int) {
 
 // refill polls node i until it has the entry or the lock ends, and puts the entry back when the node is free.
 func (k *Lock) refill(i int) {
-	l, ctx, token := k.locker, k.Context(), k.attempt.entry.token
+	l := k.locker
+	ctx := k.Context()
+	token := k.attempt.entry.token
 	read := newEntry(k.cfg, l.marker, k.Key(), Token{}, "")
 	replies := make(chan vote, 1)
+
 	for pause := minRefillPause; l.sleep(ctx, pause) == nil; pause = min(2*pause, maxRefillPause) {
 		l.voters[i].holder(read, false, func(v vote) { replies <- v })
 		reply := <-replies
@@ -76,6 +79,7 @@ func (k *Lock) refill(i int) {
 		if reply.verdict != granted {
 			continue
 		}
+
 		// The lock may have been force-released since the last renewal.
 		holding, err := l.holding(ctx, k.resource)
 		if err == nil && holding.Value == token {

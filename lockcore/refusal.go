@@ -40,6 +40,7 @@ func (a *attempt) summarize(now time.Time, timedOut bool) roundSummary {
 			s.silent = append(s.silent, NodeError{name, b.vote.err})
 			continue
 		}
+
 		switch b.vote.verdict {
 		case uninitialized:
 			s.uninitialized = append(s.uninitialized, i)
@@ -66,15 +67,19 @@ func (a *attempt) addRefusal(s *roundSummary, b *ballot) {
 	if b.queued && !b.vote.unqueued {
 		s.queued++
 	}
+
 	t, ours := ParseToken(b.vote.found)
 	if !ours {
-		s.foreign, s.holder = true, b.vote.found
+		s.foreign = true
+		s.holder = b.vote.found
 	}
+
 	// Coarse clocks give equal tickets; a queue orders those by token.
 	queuedFirst := t.Ticket < a.token.Ticket || t.Ticket == a.token.Ticket && b.vote.found < a.entry.token
 	// A holder may have the younger ticket, and must get the node that this attempt has.
 	holdsLock := s.granted > 0 && b.vote.found != a.entry.token && a.refusedFor(b.vote.found) >= a.locker.quorum
-	s.older = s.older || !ours || queuedFirst || holdsLock
+	goesFirst := !ours || queuedFirst || holdsLock
+	s.older = s.older || goesFirst
 }
 
 // refusedFor counts the nodes that have refused in this round because of a value.
@@ -93,8 +98,20 @@ func (a *attempt) refusedFor(value string) int {
 func (a *attempt) refusal(s roundSummary) error {
 	l := a.locker
 	if len(s.silent) > len(l.voters)-l.quorum {
-		return &NoQuorumError{Resource: a.resource, Need: l.quorum, Reached: s.granted + s.refused, Of: len(l.voters), Nodes: s.silent}
+		return &NoQuorumError{
+			Resource: a.resource,
+			Need:     l.quorum,
+			Reached:  s.granted + s.refused,
+			Of:       len(l.voters),
+			Nodes:    s.silent,
+		}
 	}
+	return a.notAcquired(s)
+}
+
+// notAcquired names the value that most nodes show, and its longest TTL.
+func (a *attempt) notAcquired(s roundSummary) *NotAcquiredError {
+	l := a.locker
 	taken := &NotAcquiredError{Resource: a.resource, Votes: s.granted, Need: l.quorum, Of: len(l.voters)}
 	votes := make(map[string]int)
 	for i := range a.ballots {
@@ -104,9 +121,11 @@ func (a *attempt) refusal(s roundSummary) error {
 		}
 		votes[b.vote.found]++
 		if taken.Holder == "" || votes[b.vote.found] > votes[taken.Holder] {
-			taken.Holder, taken.Type = b.vote.found, b.vote.kind
+			taken.Holder = b.vote.found
+			taken.Type = b.vote.kind
 		}
 	}
+
 	for i := range a.ballots {
 		b := &a.ballots[i]
 		if !b.isRefused() || b.vote.found != taken.Holder {
@@ -118,6 +137,7 @@ func (a *attempt) refusal(s roundSummary) error {
 			taken.Remaining = max(taken.Remaining, b.vote.left)
 		}
 	}
+
 	t, ok := ParseToken(taken.Holder)
 	if ok {
 		taken.Owner = t.Owner

@@ -40,7 +40,9 @@ const (
 
 var (
 	retireScript = lockScript([]string{"token", "fence", "how"}, 0, prelude{always: []string{"floor"}}, "retire")
-	floorScript  = newScript(func() string { return "local MARKER\n" + body("floor") + "return string.format('%.0f', floor)" })
+	floorScript  = newScript(func() string {
+		return "local MARKER\n" + body("floor") + "return string.format('%.0f', floor)"
+	})
 )
 
 // usedNames has the last fencing token by lock key, in two generations.
@@ -60,7 +62,10 @@ func (u *usedNames) add(key string, fence int64, generation int) (idle map[strin
 	if len(u.recent) <= generation {
 		return nil
 	}
-	idle, u.older, u.recent = u.older, u.recent, nil
+
+	idle = u.older
+	u.older = u.recent
+	u.recent = nil
 	maps.DeleteFunc(idle, func(key string, _ int64) bool { return u.older[key] != 0 })
 	return idle
 }
@@ -74,7 +79,7 @@ func (u *usedNames) all() map[string]int64 {
 	return all
 }
 
-// noteUse follows the end of a lock or an attempt that has counted up to fence.
+// noteUse records that a lock or an attempt has ended, and has counted up to fence.
 func (l *Locker) noteUse(key string, fence int64) {
 	if fence == 0 || l.cfg.durable {
 		return
@@ -104,10 +109,12 @@ func (l *Locker) retireAll() {
 // retire sends one batch at a time, so that it delays no lock for longer than that. It gives up
 // when the node does not reply: a counter that stays expires with the retention.
 func (l *Locker) retire(v voter, idle map[string]int64, how retirement, batch int) {
-	replies, probe := make(chan error, batch), Key(l.cfg.prefix, ProbeResource)
+	replies := make(chan error, batch)
+	probe := Key(l.cfg.prefix, ProbeResource)
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(idle)), batch) {
 		for _, key := range keys {
-			c := (&entry{keys: lockKeys(l.cfg.prefix, key)}).call(cmp.Or(l.cfg.faults.retire, retireScript), idle[key], int64(how))
+			e := &entry{keys: lockKeys(l.cfg.prefix, key)}
+			c := e.call(cmp.Or(l.cfg.faults.retire, retireScript), idle[key], int64(how))
 			if key == probe {
 				c.numbers[1] = int64(discardCounter)
 			}

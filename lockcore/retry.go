@@ -52,7 +52,11 @@ func (l *Locker) newRetrier(cfg *config, resource string, asked time.Time) retri
 	}
 	r := retrier{
 		locker: l, cfg: cfg, resource: resource, asked: asked,
-		limit:      waitLimit{until: asked.Add(cfg.wait), length: cfg.wait + cfg.waitedBefore, inQuarantine: cfg.quarantineWait},
+		limit: waitLimit{
+			until:        asked.Add(cfg.wait),
+			length:       cfg.wait + cfg.waitedBefore,
+			inQuarantine: cfg.quarantineWait,
+		},
 		sequencers: make([]sequencer, len(l.voters)),
 		queue:      waiter{joined: asked, lead: l.ticketLead()},
 	}
@@ -76,9 +80,13 @@ func (r *retrier) nextAttempt(ctx context.Context) (*attempt, error) {
 	if r.locker.isClosed() {
 		return nil, joined(r.lastError, ErrClosed)
 	}
+
 	r.attempts++
 	a := r.locker.newAttempt(r.cfg, r.resource, r.token, r.least, r.sequencers)
-	a.queue, a.limit, a.lastError, a.entry.values = r.queue, r.limit, r.lastError, valuesOf(ctx)
+	a.queue = r.queue
+	a.limit = r.limit
+	a.lastError = r.lastError
+	a.entry.values = valuesOf(ctx)
 	if r.withoutMarker {
 		a.entry.terms.marker = ""
 	}
@@ -93,12 +101,14 @@ func (r *retrier) pauseAfter(ctx context.Context, a *attempt, failed *failure) e
 	if cause != nil && errors.Is(failed.err, cause) {
 		return failed.err // nextAttempt would report the cause alone
 	}
+
 	r.limit = a.limit // a quarantine may have extended it
 	if failed.next == probeUnmarked {
 		r.withoutMarker = true
 		r.replaceToken()
 		return nil
 	}
+
 	r.lastError = failed.err
 	pause, again := r.revotes.pause(a, failed.err, r.asked)
 	if again {
@@ -124,8 +134,10 @@ func (r *retrier) requeue(ctx context.Context, a *attempt, step retryStep) error
 			pause = pollPause(r.yields)
 		}
 		r.yields++
-		r.queue.skipState, r.queue.hasYielded = a.queue.skipState, true
+		r.queue.skipState = a.queue.skipState
+		r.queue.hasYielded = true
 	}
+
 	pause = min(pause, r.limit.until.Sub(r.cfg.now()))
 	if pause > 0 {
 		if err := r.locker.sleep(ctx, pause); err != nil {
@@ -135,6 +147,7 @@ func (r *retrier) requeue(ctx context.Context, a *attempt, step retryStep) error
 	if r.cfg.now().After(r.limit.until) {
 		return r.locker.atWaitLimit(r.lastError, r.limit)
 	}
+
 	if step == rejoin {
 		r.queue.joined = r.cfg.now()
 	}
@@ -160,7 +173,8 @@ func (l *Locker) atWaitLimit(last error, limit waitLimit) error {
 	switch e := last.(type) {
 	case *NotAcquiredError:
 		final := *e
-		final.waited, final.ownLock = limit.length, limit.length > 0 && l.handovers.isRegistered(e.Holder)
+		final.waited = limit.length
+		final.ownLock = limit.length > 0 && l.handovers.isRegistered(e.Holder)
 		return &final
 	case *NoQuorumError:
 		final := *e
@@ -189,7 +203,8 @@ func pollPause(try int) time.Duration {
 // worthRetrying reports whether nodes that could not vote may do so a little later. A rejection of
 // the user or by the wrong kind of server is permanent, and so is a client that the program has closed.
 func (a *attempt) worthRetrying(silent []NodeError) bool {
-	closed, later := 0, len(silent) == 0
+	closed := 0
+	later := len(silent) == 0
 	for _, n := range silent {
 		if isClientClosed(n.Err) {
 			closed++

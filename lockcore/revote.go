@@ -41,12 +41,14 @@ func (r *revotes) pauseForQuarantine(att *attempt, refusal error, asked time.Tim
 	if !ok || endsTooLate {
 		return 0, false
 	}
+
 	// One such attempt is not final: a witness may only have been slow, or be restarting.
 	wasStuck := r.stuck
 	r.stuck = lacksWitnesses(refusal)
 	if r.stuck && wasStuck {
 		return 0, false
 	}
+
 	// Other clients' attempts change from round to round. A value that stays may be the minimum hold of a
 	// host that has just run this job, so waiting until it expires would run the job twice.
 	before := r.found
@@ -60,6 +62,7 @@ func (r *revotes) pauseForQuarantine(att *attempt, refusal error, asked time.Tim
 			r.found = append(r.found, b.vote.found)
 		}
 	}
+
 	least := max(shortestPause, waited/100) // a node may await its admission for long
 	if len(r.found) > 0 {
 		least = longestPause

@@ -21,8 +21,13 @@ type rounds struct {
 // awaitQuorum counts the votes of the round that askAll has started, and sends more rounds while the attempt
 // waits in the queue. It returns the nodes that have voted, or why the attempt must be abandoned.
 func (a *attempt) awaitQuorum(ctx context.Context) ([]int, *failure) {
-	r := rounds{attempt: a, open: true, waits: waits{timers: &a.locker.timers, until: a.limit.until, first: a.cfg.nodeTimeout}}
+	r := rounds{
+		attempt: a,
+		open:    true,
+		waits:   waits{timers: &a.locker.timers, until: a.limit.until, first: a.cfg.nodeTimeout},
+	}
 	defer r.waits.stop()
+
 	var events []event
 	for {
 		// The wait limit does not end the first round, whose replies say why the lock was not acquired.
@@ -33,6 +38,7 @@ func (a *attempt) awaitQuorum(ctx context.Context) ([]int, *failure) {
 		if err := a.otherListError(); err != nil {
 			return nil, &failure{giveUp, err}
 		}
+
 		if a.includeSlowNodes(r.open && reason == stepOver) || len(events) > 0 {
 			votes := a.counting(now)
 			if len(votes) >= a.locker.quorum {
@@ -45,6 +51,7 @@ func (a *attempt) awaitQuorum(ctx context.Context) ([]int, *failure) {
 				}
 			}
 		}
+
 		if reason == eventArrived && a.mayClaim(now) {
 			r.begin(ctx)
 			continue
@@ -141,7 +148,8 @@ func (r *rounds) contextError(ctx context.Context) error {
 //   - those without a marker, since the others show whether the deployment is new;
 //   - those in a quarantine that the caller may wait for, see revotes.
 func (a *attempt) isRoundComplete() bool {
-	taken, missing := 0, 0
+	taken := 0
+	missing := 0
 	for i := range a.ballots {
 		switch b := &a.ballots[i]; {
 		case b.slow:
@@ -172,6 +180,7 @@ func (r *rounds) end(ctx context.Context, timedOut bool) *failure {
 		r.begin(ctx)
 		return nil
 	}
+
 	took := a.lapsed()
 	if took > 0 && took < a.validity() && !r.repeated {
 		// Too slow only for roundLimit, possibly because the connections were new.
@@ -179,6 +188,7 @@ func (r *rounds) end(ctx context.Context, timedOut bool) *failure {
 		r.begin(ctx)
 		return nil
 	}
+
 	a.lastError = a.refusal(s)
 	a.cfg.observer.refused(ctx, &a.locker.reporter, a.resource, a.lastError)
 	if took > 0 {
@@ -199,6 +209,7 @@ func (r *rounds) awaitMarkers(ctx context.Context, s roundSummary) (waited bool)
 	if !decisive || r.markerWaits >= maxMarkerWaits {
 		return false
 	}
+
 	r.markerWaits++
 	wait := time.NewTimer(markerWaitPause)
 	defer wait.Stop()
@@ -213,7 +224,8 @@ func (r *rounds) awaitMarkers(ctx context.Context, s roundSummary) (waited bool)
 
 // extendForQuarantine lengthens the wait, once, if a quarantine is what prevents a quorum.
 func (r *rounds) extendForQuarantine() {
-	a, limit := r.attempt, &r.attempt.limit
+	a := r.attempt
+	limit := &a.limit
 	_, outage := quarantineLeft(a.lastError)
 	if !outage || limit.inQuarantine <= 0 || lacksWitnesses(a.lastError) {
 		return

@@ -15,18 +15,20 @@ import (
 var scriptFiles embed.FS
 
 var (
-	acquireScript = lockScript([]string{"token", "least"}, 4, prelude{always: []string{"floor", "votes"}, many: []string{"quiet"}},
+	acquireScript = lockScript([]string{"token", "least"}, 4,
+		prelude{always: []string{"floor", "votes"}, many: []string{"quiet"}},
 		"free", "common", "gap", "acquire")
 	extendScript  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "still", "common", "extend")
 	raiseScript   = lockScript([]string{"token", "fence"}, 1, prelude{}, "common", "raise")
-	releaseScript = lockScript([]string{"token", "fence", "late", "gap"}, 1, prelude{many: []string{"allown"}}, "own", "common", "gap", "release")
+	releaseScript = lockScript([]string{"token", "fence", "late", "gap"}, 1, prelude{many: []string{"allown"}},
+		"own", "common", "gap", "release")
 	restoreScript = lockScript([]string{"token", "fence", "left"}, 1, prelude{}, "common", "restore")
 	discardScript = lockScript([]string{"token", "ends"}, 0, prelude{}, "common", "discard")
 	attachScript  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "common", "attach", "extend")
 	toldScript    = lockScript([]string{"token", "fence"}, 0, prelude{}, "common", "told")
 
-	// The same without the common case, which reads all of the value that is there:
-	// for a token that is not known to hold the lock.
+	// These are for a token that is not known to hold the lock. They leave out the fast path, which
+	// reads the whole stored value.
 	warilyExtend  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "common", "extend")
 	warilyRelease = lockScript([]string{"token", "fence", "late", "gap"}, 1, prelude{}, "common", "gap", "release")
 
@@ -78,10 +80,9 @@ func (s *luaScript) load() *luaScript {
 	return s
 }
 
-// lockScript makes a script on locks of its files, see script/common.lua: what a run
-// finds out once, if anything, and what it does for each call. own are the names
-// of each call's own arguments, the token first; terms is how many of the
-// sharedTerms it needs.
+// lockScript assembles a script on locks from files, see script/common.lua. The files of once are
+// executed once per run, and those of each for every call. own names the arguments of one call,
+// the token first. terms is how many of the sharedTerms the script needs.
 //
 // One run serves one call or many: what a server does around a script (finding
 // it, reading the command, counting it) and what a client does around a command
@@ -96,10 +97,13 @@ func lockScript(own []string, terms int, once prelude, each ...string) *luaScrip
 			localsOf("KEYS", keys+", MARKER") + localsOf("ARGV", params+", "+sharedTerms) +
 			body(once.always...) + body(each...)
 	})
-	s.own, s.terms = len(own), terms
+	s.own = len(own)
+	s.terms = terms
+
 	s.many = newScript(func() string {
 		return "local CLOCK, QUIET\n" +
-			"local KEYS, ARGV, redis, string, pcall, type = KEYS, ARGV, redis, string, pcall, type\n" + // globals cost a look-up each time
+			// A global costs a look-up each time.
+			"local KEYS, ARGV, redis, string, pcall, type = KEYS, ARGV, redis, string, pcall, type\n" +
 			"local CALLS, " + sharedTerms + " = tonumber(ARGV[1]), unpack(ARGV, 2, 5)\n" +
 			"local MARKER = KEYS[4 * CALLS + 1]\n" +
 			body(once.always...) + body(once.many...) +

@@ -34,35 +34,47 @@ func (p *pipeliner) groupCalls(calls []*call, earlier []*scriptBatch) []*scriptB
 		}
 		if i < 0 || len(all[i].calls) >= int(p.batchSize.Load()) || !all[i].calls[0].alike(c) {
 			i = len(all)
-			if i < cap(all) {
-				all = all[:i+1]
-			} else {
-				all = append(all, nil)
-			}
-			if all[i] == nil {
-				all[i] = new(scriptBatch)
-			}
-			all[i].calls = all[i].calls[:0]
+			all = appendEmptyBatch(all)
 		}
 		all[i].calls = append(all[i].calls, c)
 	}
 	return all
 }
 
+// appendEmptyBatch reuses a batch beyond the slice's length, if there is one.
+func appendEmptyBatch(all []*scriptBatch) []*scriptBatch {
+	i := len(all)
+	if i < cap(all) {
+		all = all[:i+1]
+	} else {
+		all = append(all, nil)
+	}
+	if all[i] == nil {
+		all[i] = new(scriptBatch)
+	}
+	all[i].calls = all[i].calls[:0]
+	return all
+}
+
 // alike reports whether two calls of a script can share a run of it.
 func (c *call) alike(d *call) bool {
-	return c.entry != nil && c.window == d.window && c.floor == d.floor && c.entry.terms == d.entry.terms
+	if c.entry == nil {
+		return false
+	}
+	return c.window == d.window && c.floor == d.floor && c.entry.terms == d.entry.terms
 }
 
 // prepare builds the batch's command; whole sends the script's source instead of its
 // hash. Strings and numbers are passed as pointers, which need no allocation.
 func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
-	first, n := b.calls[0], len(b.calls)
+	first := b.calls[0]
+	n := len(b.calls)
 	script := first.script
 	if n > 1 {
 		script = script.many
 	}
 	script.load()
+
 	args := slices.Grow(b.args[:0], 11+7*n)
 	if whole {
 		args = append(args, "eval", &script.source)
@@ -73,8 +85,35 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 		b.cmd = redis.NewStringCmd(ctx, append(args, first.args...)...)
 		return
 	}
+
+	args = b.appendKeys(args)
 	t := &first.entry.terms
-	keys := 4 * n
+	terms := [...]any{&t.life, &t.ttl, &first.window, &t.channel}
+	numbers := first.script.own - 1
+	termCount := first.script.terms
+	if b.plain() {
+		numbers = 0
+		termCount = 0
+	}
+	if n == 1 {
+		b.args = append(first.own(args, numbers), terms[:termCount]...)
+		b.cmd = redis.NewStringCmd(ctx, b.args...)
+		return
+	}
+
+	args = append(append(args, n), terms[:]...)
+	for _, c := range b.calls {
+		args = c.own(args, numbers)
+	}
+	b.args = args
+	b.cmd = redis.NewCmd(ctx, b.args...)
+}
+
+// appendKeys appends the number of keys and the keys of a script on locks.
+func (b *scriptBatch) appendKeys(args []any) []any {
+	first := b.calls[0]
+	t := &first.entry.terms
+	keys := 4 * len(b.calls)
 	if t.marker != "" {
 		keys++
 	}
@@ -82,6 +121,7 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 		keys++
 	}
 	args = append(args, keys)
+
 	for i := range first.entry.keys {
 		for _, c := range b.calls {
 			args = append(args, &c.entry.keys[i])
@@ -93,27 +133,12 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 	if first.floor != "" {
 		args = append(args, &first.floor)
 	}
-	terms := [...]any{&t.life, &t.ttl, &first.window, &t.channel}
-	numbers, termCount := first.script.own-1, first.script.terms
-	if b.plain() {
-		numbers, termCount = 0, 0
-	}
-	if n == 1 {
-		b.args = append(first.own(args, numbers), terms[:termCount]...)
-		b.cmd = redis.NewStringCmd(ctx, b.args...)
-		return
-	}
-	args = append(append(args, n), terms[:]...)
-	for _, c := range b.calls {
-		args = c.own(args, numbers)
-	}
-	b.args = args
-	b.cmd = redis.NewCmd(ctx, b.args...)
+	return args
 }
 
-// plain reports whether the calls are releases with nothing to say but their tokens,
-// see script/own.lua. They have no script of their own: a server would then not know
-// the other one when answers get lost, which is when that is needed.
+// plain reports whether the calls are releases whose only argument is the token, see
+// script/own.lua. They have no script of their own: a server would then not have the full script
+// cached when replies get lost, which is when that is needed.
 //
 // The same release twice is not plain, since allown.lua would confirm both.
 func (b *scriptBatch) plain() bool {
@@ -135,9 +160,8 @@ func (c *call) own(args []any, numbers int) []any {
 	return args
 }
 
-// refused reports whether the server would not run a command of many calls for what
-// may be wrong with one of them, or with their being together: it judges all keys
-// of a command at once.
+// refused reports whether the server has rejected a command of many calls. It checks all keys of a
+// command at once, so the cause may be one of the calls, or only their combination.
 func (b *scriptBatch) refused() bool {
 	if len(b.calls) == 1 {
 		return false
@@ -152,7 +176,7 @@ type callError string
 
 func (e callError) Error() string { return string(e) }
 
-// RedisError marks it.
+// RedisError implements redis.Error.
 func (callError) RedisError() {}
 
 // silent reports whether the batch got no reply. No script returns an empty one.

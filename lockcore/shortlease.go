@@ -31,7 +31,8 @@ func (a *attempt) isHandedAny() bool {
 // mayClaim reports whether a new round is likely to find a quorum. An earlier round would find the
 // last holder on the other nodes, and yield.
 func (a *attempt) mayClaim(now time.Time) bool {
-	handed, idle := 0, false
+	handed := 0
+	idle := false
 	for i := range a.ballots {
 		b := &a.ballots[i]
 		if b.handed && !b.slow {

@@ -32,7 +32,8 @@ func (a *attempt) skipGranted() {
 	w := &a.queue
 	w.askAgain = time.Time{}
 	if !w.backOff {
-		w.askAgain, w.backOff = a.cfg.now().Add(shortSkip), true
+		w.askAgain = a.cfg.now().Add(shortSkip)
+		w.backOff = true
 	}
 	if w.skipped == nil {
 		w.skipped = make([]bool, len(a.ballots))

@@ -35,12 +35,15 @@ func (a *attempt) excludeSlowNodes() {
 func (a *attempt) includeSlowNodes(timedOut bool) (changed bool) {
 	able := 0
 	for i := range a.ballots {
-		switch b := &a.ballots[i]; {
-		case b.slow:
-		case b.granted, b.inFlight && !timedOut, !b.inFlight && b.vote.err == nil && b.vote.verdict == refused:
+		b := &a.ballots[i]
+		mayReply := b.inFlight && !timedOut
+		hasRefused := !b.inFlight && b.isRefused()
+		canVote := b.granted || mayReply || hasRefused
+		if canVote && !b.slow {
 			able++
 		}
 	}
+
 	for i := 0; i < len(a.ballots) && able < a.locker.quorum; i++ {
 		changed = changed || a.ballots[i].slow
 		a.ballots[i].slow = false

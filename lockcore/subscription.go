@@ -59,6 +59,7 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bo
 	var helpers sync.WaitGroup
 	defer helpers.Wait()
 	defer cancel()
+
 	helpers.Go(func() {
 		<-ctx.Done()
 		_ = sub.Close() // ends Receive, and a write that blocks
@@ -71,7 +72,10 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bo
 
 	for failures := 0; ; {
 		var got any
-		err := node.CatchHugeReply(func() (err error) { got, err = sub.Receive(ctx); return err })
+		err := node.CatchHugeReply(func() (err error) {
+			got, err = sub.Receive(ctx)
+			return err
+		})
 		_, refusal := errors.AsType[redis.Error](err)
 		if err == nil || refusal {
 			select {
@@ -81,6 +85,7 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bo
 		} else if subscribed.Swap(false) && !yield(delivery{}) {
 			return false
 		}
+
 		if err != nil {
 			if ctx.Err() != nil || isClientClosed(err) {
 				return ctx.Err() != nil
@@ -94,6 +99,7 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bo
 			}
 			continue
 		}
+
 		failures = 0
 		var d delivery
 		switch got := got.(type) {
@@ -112,7 +118,9 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bo
 }
 
 // monitor returns when the server has not replied to a probe in time, or ctx ends.
-func (s subscription) monitor(ctx context.Context, sub *redis.PubSub, replied <-chan struct{}, subscribed *atomic.Bool) {
+func (s subscription) monitor(
+	ctx context.Context, sub *redis.PubSub, replied <-chan struct{}, subscribed *atomic.Bool,
+) {
 	timer := time.NewTimer(pingAfter)
 	defer timer.Stop()
 	for probed := false; ; {

@@ -22,7 +22,7 @@ const (
 var clockScript = luaFile("clock")
 
 type nodeClocks struct {
-	lead atomic.Int64 // of the median over our clock, in ns
+	lead atomic.Int64 // how far the median clock is ahead of ours, in ns
 
 	mu    sync.Mutex
 	read  time.Time
@@ -34,21 +34,30 @@ func (l *Locker) ticketLead() time.Duration { return time.Duration(l.clocks.lead
 
 // readClocks updates ticketLead in the background, unless that was done lately.
 func (l *Locker) readClocks() {
-	c, sent := &l.clocks, l.cfg.now()
+	c := &l.clocks
+	sent := l.cfg.now()
 	c.mu.Lock()
 	due := elapsed(c.read, sent).Abs() >= clockAge
 	if due {
 		c.read = sent
 	}
 	c.mu.Unlock()
-	for i := 0; due && i < len(l.voters); i++ {
+	if !due {
+		return
+	}
+
+	for i := range l.voters {
 		// The key makes all clients of a cluster read the same server.
-		l.voters[i].pipeliner.send(&call{script: clockScript, args: []any{1, NodeKey(l.cfg.prefix)}, done: func(reply string, _ bool, err error) {
-			r := replyReader{rest: reply}
-			if there := time.UnixMicro(r.int()); err == nil && r.err == nil {
-				c.note(i, there.Sub(l.cfg.now()), there.Sub(sent))
-			}
-		}})
+		l.voters[i].pipeliner.send(&call{
+			script: clockScript,
+			args:   []any{1, NodeKey(l.cfg.prefix)},
+			done: func(reply string, _ bool, err error) {
+				r := replyReader{rest: reply}
+				if there := time.UnixMicro(r.int()); err == nil && r.err == nil {
+					c.note(i, there.Sub(l.cfg.now()), there.Sub(sent))
+				}
+			},
+		})
 	}
 }
 

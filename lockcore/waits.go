@@ -21,7 +21,7 @@ const (
 type waits struct {
 	timers *timers
 	until  time.Time     // when the wait is over
-	first  time.Duration // of step, while there is none yet
+	first  time.Duration // the duration with which step will be started
 	step   *time.Timer
 	over   *time.Timer
 }
@@ -42,6 +42,7 @@ func (w *waits) next(ctx context.Context, att *attempt, limited bool) wakeReason
 		return eventArrived
 	default:
 	}
+
 	if w.step == nil {
 		w.step = w.timers.start(w.first)
 	}
@@ -52,6 +53,7 @@ func (w *waits) next(ctx context.Context, att *attempt, limited bool) wakeReason
 		}
 		over = w.over.C
 	}
+
 	select {
 	case <-att.box.signal:
 		return eventArrived

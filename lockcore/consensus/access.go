@@ -28,14 +28,19 @@ func newAccess(scheme, rawURL string, o node.Options) (access, error) {
 	if u.Scheme != scheme {
 		return access{}, fmt.Errorf("the URL must begin with %s:// or %[1]ss://", scheme)
 	}
-	o.Username, o.Password, o.TLS = cmp.Or(u.Username, o.Username), cmp.Or(u.Password, o.Password), u.TLS || o.TLS
-	o.Timeout, o.DialTimeout = cmp.Or(o.Timeout, node.DefaultTimeout), cmp.Or(o.DialTimeout, node.DefaultDialTimeout)
+
+	o.Username = cmp.Or(u.Username, o.Username)
+	o.Password = cmp.Or(u.Password, o.Password)
+	o.TLS = u.TLS || o.TLS
+	o.Timeout = cmp.Or(o.Timeout, node.DefaultTimeout)
+	o.DialTimeout = cmp.Or(o.DialTimeout, node.DefaultDialTimeout)
 	if u.Password != "" {
 		o.PasswordSource = nil
 	}
 	if o.Via != nil {
 		o.Dialer = o.Via
 	}
+
 	if (o.Username == "") != (o.Password == "" && o.PasswordSource == nil) {
 		return access{}, fmt.Errorf("a login needs both a user and a password; use %s://user:password@host", scheme)
 	}
@@ -72,6 +77,7 @@ func (a *access) redact(text string) string {
 func (a *access) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, a.options.DialTimeout)
 	defer cancel()
+
 	dial := a.options.Dialer
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
@@ -83,6 +89,7 @@ func (a *access) dial(ctx context.Context, network, addr string) (net.Conn, erro
 	if !a.options.TLS {
 		return conn, nil
 	}
+
 	config := cmp.Or(a.options.TLSConfig, &tls.Config{MinVersion: tls.VersionTLS12}).Clone()
 	if config.ServerName == "" {
 		config.ServerName, _, _ = net.SplitHostPort(addr)

@@ -38,7 +38,11 @@ func OpenEtcd(rawURL string, o node.Options) (*Etcd, error) {
 		return nil, err
 	}
 	c := &Etcd{access: a}
-	c.transport = &http.Transport{DialContext: c.dial, MaxIdleConnsPerHost: cmp.Or(o.PoolSize, 16), DisableCompression: true}
+	c.transport = &http.Transport{
+		DialContext:         c.dial,
+		MaxIdleConnsPerHost: cmp.Or(o.PoolSize, 16),
+		DisableCompression:  true,
+	}
 	return c, nil
 }
 
@@ -53,9 +57,9 @@ func (c *Etcd) Member() string { return c.url.Addrs[c.member.Load()] }
 
 type endpoint struct {
 	path   string
-	reads  bool // passes read-only
-	repeat bool // may go to the next member after it was sent without an answer
-	waits  bool // only the caller limits the wait
+	reads  bool // it is permitted in read-only mode
+	repeat bool // it may be sent to the next member after it got no reply
+	waits  bool // it has no timeout but the caller's
 }
 
 // object is a request. Keys and values in it are []byte, which JSON writes as base64.
@@ -69,7 +73,9 @@ func (c *Etcd) call(ctx context.Context, e endpoint, in object, out any) (err er
 	if c.options.ReadOnly && !e.reads {
 		return node.ErrReadOnly
 	}
-	first, members := c.member.Load(), int64(len(c.url.Addrs))
+
+	first := c.member.Load()
+	members := int64(len(c.url.Addrs))
 	var answered error // says more than the silence of a later member
 	for n := range members {
 		at := (first + n) % members
@@ -77,8 +83,11 @@ func (c *Etcd) call(ctx context.Context, e endpoint, in object, out any) (err er
 		if !KindOf(err).Transient() {
 			return err
 		}
+
 		c.member.CompareAndSwap(at, (at+1)%members)
-		if _, unsent := errors.AsType[*node.StageError](err); ctx.Err() != nil || !e.repeat && !unsent && !errors.Is(err, errLearner) {
+		_, unsent := errors.AsType[*node.StageError](err)
+		mayRepeat := e.repeat || unsent || errors.Is(err, errLearner)
+		if ctx.Err() != nil || !mayRepeat {
 			return err
 		}
 		if KindOf(err) == node.NotServing && (answered == nil || !errors.Is(err, errLearner)) {
@@ -98,18 +107,21 @@ func (c *Etcd) callMember(ctx context.Context, addr string, e endpoint, in objec
 			return err
 		}
 	}
+
 	password, err := c.password(ctx)
 	if err != nil {
 		return err
 	}
 	var login struct{ Token string }
-	err = c.post(ctx, addr, "", endpoint{path: "auth/authenticate"}, object{"name": c.options.Username, "password": password}, &login)
+	credentials := object{"name": c.options.Username, "password": password}
+	err = c.post(ctx, addr, "", endpoint{path: "auth/authenticate"}, credentials, &login)
 	if source := c.options.PasswordSource; source != nil && KindOf(err) == node.Unauthorized {
 		source.Refused()
 	}
 	if err != nil && !errors.Is(err, errNoUsers) {
 		return err
 	}
+
 	c.token.Store(&login.Token)
 	return c.post(ctx, addr, login.Token, e, in, out)
 }
@@ -119,6 +131,7 @@ func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in obje
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if !e.waits {
@@ -131,6 +144,7 @@ func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in obje
 			}
 		}})
 	}
+
 	// TLS is the dialer's, and the bare transport follows neither proxies nor redirects.
 	to := url.URL{Scheme: "http", Host: addr, Path: "/v3/" + e.path}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to.String(), bytes.NewReader(body))
@@ -142,19 +156,16 @@ func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in obje
 	if token != "" {
 		req.Header.Set("Authorization", token)
 	}
+
 	var conn net.Conn
-	req = req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { conn = got.Conn }}))
+	noteConn := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { conn = got.Conn }}
+	req = req.WithContext(httptrace.WithClientTrace(ctx, noteConn))
 	c.requests.Add(1)
 	resp, err := c.transport.RoundTrip(req)
 	if err != nil {
-		if strings.Contains(err.Error(), "malformed HTTP") {
-			return errNoEtcd
-		}
-		if errors.Is(err, io.EOF) && !c.options.TLS {
-			return &Error{node.Unreachable, "the server closed the connection; it may be shutting down, require TLS (etcds://), or not be etcd", err}
-		}
-		return c.broken(cmp.Or(context.Cause(ctx), err))
+		return c.roundTripError(ctx, err)
 	}
+
 	defer func() { _ = resp.Body.Close() }()
 	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxReplySize))
 	switch {
@@ -163,20 +174,39 @@ func (c *Etcd) post(ctx context.Context, addr, token string, e endpoint, in obje
 	case resp.StatusCode == http.StatusServiceUnavailable && gatewayRejected(conn, answer):
 		return errGatewayRejected
 	case resp.StatusCode != http.StatusOK:
-		return etcdRefusal(resp.StatusCode, answer, func(s string) string { return node.NewSecrets(token).Redact(c.redact(s)) })
+		return etcdRefusal(resp.StatusCode, answer, func(s string) string {
+			return node.NewSecrets(token).Redact(c.redact(s))
+		})
 	case !bytes.Contains(answer, []byte(`"header"`)) || json.Unmarshal(answer, out) != nil:
 		return errNoEtcd
 	}
 	return nil
 }
 
-var errNoEtcd error = &Error{Kind: node.Unreachable, Text: "not a valid etcd reply; check the port, and whether it requires TLS (etcds://)"}
+// roundTripError explains a request that got no HTTP reply.
+func (c *Etcd) roundTripError(ctx context.Context, err error) error {
+	if strings.Contains(err.Error(), "malformed HTTP") {
+		return errNoEtcd
+	}
+	if errors.Is(err, io.EOF) && !c.options.TLS {
+		const text = "the server closed the connection; it may be shutting down, require TLS (etcds://), or not be etcd"
+		return &Error{node.Unreachable, text, err}
+	}
+	return c.broken(cmp.Or(context.Cause(ctx), err))
+}
+
+var errNoEtcd error = &Error{
+	Kind: node.Unreachable,
+	Text: "not a valid etcd reply; check the port, and whether it requires TLS (etcds://)",
+}
 
 var errNoUsers error = &Error{Kind: node.Refused, Text: "etcd has no users"}
 
-var errGatewayRejected error = &Error{Kind: node.NotServing,
+var errGatewayRejected error = &Error{
+	Kind: node.NotServing,
 	Text: "etcd's JSON gateway cannot connect to etcd; with --client-cert-auth, " +
-		"the server's certificate needs the key usage clientAuth and a CA in --trusted-ca-file"}
+		"the server's certificate needs the key usage clientAuth and a CA in --trusted-ca-file",
+}
 
 // gatewayRejected reports whether the gateway, which connects to its own member with the
 // server's certificate, was rejected there. Often it reports only a closed connection.
@@ -185,13 +215,20 @@ func gatewayRejected(conn net.Conn, answer []byte) bool {
 	if !ok || bytes.Contains(answer, []byte("etcdserver: ")) {
 		return false
 	}
+	if bytes.Contains(answer, []byte("remote error: tls:")) {
+		return true
+	}
+
 	chain := secure.ConnectionState().PeerCertificates
-	return bytes.Contains(answer, []byte("remote error: tls:")) ||
-		len(chain) > 0 && len(chain[0].ExtKeyUsage) > 0 && !slices.Contains(chain[0].ExtKeyUsage, x509.ExtKeyUsageClientAuth)
+	limitsUsage := len(chain) > 0 && len(chain[0].ExtKeyUsage) > 0
+	return limitsUsage && !slices.Contains(chain[0].ExtKeyUsage, x509.ExtKeyUsageClientAuth)
 }
 
 // errLearner rejects a request before it has any effect.
-var errLearner error = &Error{Kind: node.NotServing, Text: "this etcd member is a learner; use a voting member in the URL"}
+var errLearner error = &Error{
+	Kind: node.NotServing,
+	Text: "this etcd member is a learner; use a voting member in the URL",
+}
 
 // etcdRefusals are matched by message text, since the codes differ between its services.
 var etcdRefusals = []struct {
@@ -206,7 +243,9 @@ var etcdRefusals = []struct {
 	{"invalid auth token", &Error{Kind: node.Unauthorized, Text: "the etcd login has expired; try again"}},
 	{"revision of auth store is old", &Error{Kind: node.Unauthorized, Text: "etcd's users have changed; try again"}},
 	{"CommonName of client", &Error{
-		Kind: node.Unauthorized, Text: "etcd accepts a certificate with a CommonName only over gRPC; use a certificate without one, plus a user and password",
+		Kind: node.Unauthorized,
+		Text: "etcd accepts a certificate with a CommonName only over gRPC; " +
+			"use a certificate without one, plus a user and password",
 	}},
 	{"permission denied", &Error{Kind: node.Forbidden, Text: "etcd denied permission to this user; see etcdctl role grant-permission"}},
 	{"no leader", &Error{Kind: node.NotServing, Text: "etcd has no leader; a majority of its members must be up"}},
@@ -222,8 +261,12 @@ func etcdRefusal(status int, answer []byte, redact func(string) string) error {
 		}
 	}
 	if status == http.StatusNotFound {
-		return &Error{Kind: node.Refused, Text: "etcd's JSON gateway was not found; check the port, and start etcd with --enable-grpc-gateway"}
+		return &Error{
+			Kind: node.Refused,
+			Text: "etcd's JSON gateway was not found; check the port, and start etcd with --enable-grpc-gateway",
+		}
 	}
+
 	var said struct{ Message string }
 	_ = json.Unmarshal(answer, &said) // some refusals are no JSON
 	text := oneline.Text(redact(cmp.Or(strings.TrimPrefix(said.Message, "etcdserver: "), http.StatusText(status))))

@@ -41,39 +41,57 @@ func (c *Etcd) Keys(ctx context.Context, prefix string, each func(KV)) error {
 	grpc := grpcTransport(c.access)
 	defer grpc.CloseIdleConnections()
 	useGRPC := c.options.Dialer == nil // a further connection would start another tunnel
-	depth, widen, inRange := len(prefix), 1, 0
+
+	depth := len(prefix)
+	widen := 1
+	inRange := 0
 	for from := []byte(max(prefix, "\x00")); ; {
 		var p Page
 		depth = max(len(prefix), min(depth, len(from)))
 		end := prefixEnd(string(from[:depth]))
-		first := revision == 0 // which is all of most listings, and logs in and finds a member
+		// The first page uses the gateway, which logs in and finds a member. Most listings have no other.
+		first := revision == 0
 		if !first && useGRPC {
 			p, useGRPC = c.keysOverGRPC(ctx, grpc, from, end, revision)
 		}
 		if first || !useGRPC {
 			p = Page{}
-			in := object{"key": from, "range_end": end, "keys_only": true, "limit": pageKeys, "revision": number(revision)}
+			in := object{
+				"key":       from,
+				"range_end": end,
+				"keys_only": true,
+				"limit":     pageKeys,
+				"revision":  number(revision),
+			}
 			if err := c.call(ctx, rangeCall, in, &p); err != nil {
 				return err
 			}
 		}
+
 		for _, kv := range p.KVs {
 			each(kv)
 		}
 		if first {
 			revision = p.Header.Revision
 		}
+
 		inRange += len(p.KVs)
 		switch {
 		case p.More && len(p.KVs) > 0:
 			last := p.KVs[len(p.KVs)-1].Key
-			from, depth, widen = append(bytes.Clone(last), 0), commonPrefix(p.KVs[0].Key, last), 1
+			from = append(bytes.Clone(last), 0)
+			depth = commonPrefix(p.KVs[0].Key, last)
+			widen = 1
 		case bytes.Equal(end, prefixEnd(prefix)):
 			return nil
 		case inRange < pageKeys/2:
-			from, depth, widen, inRange = end, depth-widen, 2*widen, 0
+			from = end
+			depth -= widen
+			widen *= 2
+			inRange = 0
 		default:
-			from, inRange = end, 0
+			from = end
+			inRange = 0
 		}
 	}
 }
@@ -92,19 +110,26 @@ const BatchMost = 64
 func (c *Etcd) Below(ctx context.Context, prefixes []string) ([]Page, error) {
 	var ranges []object
 	for _, p := range prefixes {
-		ranges = append(ranges, object{"request_range": object{"key": []byte(p), "range_end": prefixEnd(p), "limit": 100}})
+		ranges = append(ranges, object{"request_range": object{
+			"key":       []byte(p),
+			"range_end": prefixEnd(p),
+			"limit":     100,
+		}})
 	}
+
 	var out struct {
 		Responses []struct {
 			Page Page `json:"response_range"`
 		}
 	}
-	if err := c.call(ctx, endpoint{path: "kv/txn", reads: true, repeat: true}, object{"success": ranges}, &out); err != nil {
+	txn := endpoint{path: "kv/txn", reads: true, repeat: true}
+	if err := c.call(ctx, txn, object{"success": ranges}, &out); err != nil {
 		return nil, err
 	}
 	if len(out.Responses) != len(prefixes) {
 		return nil, errNoEtcd
 	}
+
 	pages := make([]Page, len(prefixes))
 	for n, r := range out.Responses {
 		pages[n] = r.Page
@@ -145,7 +170,8 @@ type Lease struct {
 
 // Lease reads a lease, or returns [ErrGone]. To get its keys, a user must be permitted to read them all.
 func (c *Etcd) Lease(ctx context.Context, id int64, keys bool) (l Lease, err error) {
-	err = c.call(ctx, endpoint{path: "lease/timetolive", reads: true, repeat: true}, object{"ID": number(id), "keys": keys}, &l)
+	timeToLive := endpoint{path: "lease/timetolive", reads: true, repeat: true}
+	err = c.call(ctx, timeToLive, object{"ID": number(id), "keys": keys}, &l)
 	if err == nil && l.Granted == 0 {
 		err = ErrGone
 	}
@@ -158,7 +184,8 @@ func (c *Etcd) Grant(ctx context.Context, ttl time.Duration) (lease int64, grant
 		ID  int64 `json:"ID,string"`
 		TTL int64 `json:"TTL,string"`
 	}
-	err = c.call(ctx, endpoint{path: "lease/grant", repeat: true}, object{"TTL": int64((ttl + time.Second - 1) / time.Second)}, &out)
+	seconds := int64((ttl + time.Second - 1) / time.Second)
+	err = c.call(ctx, endpoint{path: "lease/grant", repeat: true}, object{"TTL": seconds}, &out)
 	return out.ID, time.Duration(out.TTL) * time.Second, err
 }
 
@@ -182,7 +209,8 @@ func (c *Etcd) Revoke(ctx context.Context, lease int64) error {
 // line: call Lock again, or give the lease up.
 func (c *Etcd) Lock(ctx context.Context, name string, lease int64) (Hold, error) {
 	var out struct{ Key []byte }
-	if err := c.call(ctx, endpoint{path: "lock/lock", waits: true}, object{"name": []byte(name), "lease": number(lease)}, &out); err != nil {
+	in := object{"name": []byte(name), "lease": number(lease)}
+	if err := c.call(ctx, endpoint{path: "lock/lock", waits: true}, in, &out); err != nil {
 		return Hold{}, err
 	}
 	// The answer lacks the fence, and may come though the lease has ended in the line.

@@ -29,6 +29,7 @@ func askEach[T any](ctx context.Context, a *access, addrs []string, ask func(ctx
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+
 	answers := make([]T, len(addrs))
 	var wg sync.WaitGroup
 	for n, addr := range addrs {
@@ -50,7 +51,8 @@ func (c *Etcd) Members(ctx context.Context, all bool) []Member {
 			Errors  []string
 		}
 		err := c.callMember(ctx, addr, endpoint{path: "maintenance/status"}, object{}, &out)
-		return Member{addr, out.Version, slices.DeleteFunc(out.Errors, func(e string) bool { return !strings.Contains(e, "alarm") }), err}
+		alarms := slices.DeleteFunc(out.Errors, func(e string) bool { return !strings.Contains(e, "alarm") })
+		return Member{addr, out.Version, alarms, err}
 	})
 }
 
@@ -101,6 +103,7 @@ func (c *ZooKeeper) Sessions(ctx context.Context) map[int64]Session {
 		message, _ := c.fourLetters(ctx, addr, "cons")
 		return message
 	})
+
 	all := make(map[int64]Session)
 	for _, m := range zkConnection().FindAllStringSubmatch(strings.Join(answers, "\n"), -1) {
 		id, _ := strconv.ParseUint(m[2], 16, 64)
@@ -118,6 +121,7 @@ func (c *ZooKeeper) fourLetters(ctx context.Context, addr, word string) (string,
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+
 	c.requests.Add(1)
 	var said []byte
 	if _, err = io.WriteString(conn, word); err == nil {

@@ -44,27 +44,32 @@ func Parse(raw string) (URL, error) {
 	if defaultPorts[u.Scheme] == "" {
 		return URL{}, errors.New("the URL must begin with etcd://, etcds://, zk:// or zks://")
 	}
+
 	if at := strings.LastIndexByte(rest, '@'); at >= 0 {
 		user, password, _ := strings.Cut(rest[:at], ":")
 		var badUser, badPassword error
 		u.Username, badUser = url.PathUnescape(user)
 		u.Password, badPassword = url.PathUnescape(password)
 		if badUser != nil || badPassword != nil || strings.ContainsAny(rest[:at], "/?#") {
-			return URL{}, errors.New("the URL's user and password cannot be parsed; write % as %25, / as %2F, ? as %3F, # as %23 and @ as %40")
+			return URL{}, errors.New("the URL's user and password cannot be parsed; " +
+				"write % as %25, / as %2F, ? as %3F, # as %23 and @ as %40")
 		}
 		rest = rest[at+1:]
 	}
 	if strings.ContainsAny(rest, "?#") {
 		return URL{}, fmt.Errorf("%s:// takes no parameters; remove everything after ? or #", u.Scheme)
 	}
+
 	hosts, root, _ := strings.Cut(rest, "/")
 	for host := range strings.SplitSeq(hosts, ",") {
 		addr, ok := address(host, defaultPorts[u.Scheme])
 		if !ok {
-			return URL{}, fmt.Errorf("the URL has an invalid host or port; use %s://host1:%s,host2:%[2]s", u.Scheme, defaultPorts[u.Scheme])
+			return URL{}, fmt.Errorf("the URL has an invalid host or port; use %s://host1:%s,host2:%[2]s",
+				u.Scheme, defaultPorts[u.Scheme])
 		}
 		u.Addrs = append(u.Addrs, addr)
 	}
+
 	switch root, err := url.PathUnescape(root); {
 	case err != nil || strings.ContainsFunc(root, unicode.IsControl):
 		return URL{}, errors.New("the URL has an invalid path; write % as %25, and remove control characters")

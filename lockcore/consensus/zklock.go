@@ -21,6 +21,7 @@ func (c *ZooKeeper) Lock(ctx context.Context, dir, owner string) (h Hold, err er
 	if c.options.ReadOnly {
 		return Hold{}, node.ErrReadOnly
 	}
+
 	// By this name the node is found again if the answer to making it was lost.
 	stem := "_c_" + uuid.NewString() + "-lock-"
 	if err = c.join(ctx, dir, stem, owner); err == nil || KindOf(err).Transient() {
@@ -29,6 +30,7 @@ func (c *ZooKeeper) Lock(ctx context.Context, dir, owner string) (h Hold, err er
 			return err
 		})
 	}
+
 	if err != nil {
 		_ = c.leave(ctx, func(ctx context.Context) error {
 			names, at, err := c.line(ctx, dir, stem)
@@ -78,10 +80,15 @@ func (c *ZooKeeper) line(ctx context.Context, dir, stem string) (names []string,
 	if names, err = c.Children(ctx, dir); errors.Is(err, ErrGone) {
 		err = nil
 	}
-	place := func(name string) string { _, n, _ := strings.Cut(name, "-lock-"); return n }
+
+	place := func(name string) string {
+		_, n, _ := strings.Cut(name, "-lock-")
+		return n
+	}
 	names = slices.DeleteFunc(names, func(n string) bool { return place(n) == "" })
 	slices.SortFunc(names, func(a, b string) int { return strings.Compare(place(a), place(b)) })
-	return names, slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(n, stem) }), err
+	at = slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(n, stem) })
+	return names, at, err
 }
 
 func (c *ZooKeeper) await(ctx context.Context, dir, stem, owner string) (Hold, error) {
@@ -111,6 +118,7 @@ func (c *ZooKeeper) claim(ctx context.Context, dir, stem string, line []string) 
 			}
 		}
 	}
+
 	key := path.Join(dir, line[0])
 	return ask(ctx, c, func(conn *zk.Conn) (Hold, error) {
 		_, stat, err := conn.Get(key)

@@ -55,6 +55,7 @@ func (s *zkSession) dial(network, addr string, _ time.Duration) (net.Conn, error
 		s.why.Store(&err)
 		return nil, err
 	}
+
 	w := &zkWire{Conn: conn, session: s}
 	s.wire.Swap(w).cut() // the library forgets the connection on which a session has expired
 	if s.life.Err() != nil {
@@ -109,7 +110,8 @@ func (m *zkMembers) Len() int          { return len(m.addrs) }
 func (m *zkMembers) Connected()        { m.failed = 0 }
 
 func (m *zkMembers) Next() (addr string, allFailed bool) {
-	addr, allFailed = m.addrs[m.next%len(m.addrs)], m.failed > 0 && m.failed%len(m.addrs) == 0
+	addr = m.addrs[m.next%len(m.addrs)]
+	allFailed = m.failed > 0 && m.failed%len(m.addrs) == 0
 	m.next++
 	m.failed++
 	return addr, allFailed
@@ -121,7 +123,7 @@ type zkWire struct {
 	net.Conn
 	session *zkSession
 	greeted bool
-	packet  []byte // what is left to be read of it
+	packet  []byte // the unread rest of the current packet
 }
 
 func (w *zkWire) cut() {
@@ -151,7 +153,10 @@ func (w *zkWire) greeting() error {
 	case !limit.Stop():
 		err = node.ErrTimeout
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
-		err = &Error{Kind: node.NotServing, Text: "the server closed the connection; it may lack a quorum, require TLS (zks://), or not be ZooKeeper"}
+		err = &Error{
+			Kind: node.NotServing,
+			Text: "the server closed the connection; it may lack a quorum, require TLS (zks://), or not be ZooKeeper",
+		}
 	}
 	if err != nil {
 		w.session.why.Store(&err)
@@ -169,6 +174,7 @@ func (w *zkWire) receive(most uint32) error {
 	if size < header || size > most {
 		return &Error{Kind: node.Unreachable, Text: "not a valid ZooKeeper reply; check the port"}
 	}
+
 	packet := append(length[:], make([]byte, size)...)
 	if _, err := io.ReadFull(w.Conn, packet[len(length):]); err != nil {
 		return err

@@ -79,12 +79,15 @@ func ask[T any](ctx context.Context, c *ZooKeeper, request func(*zk.Conn) (T, er
 	if err != nil {
 		return none, err
 	}
-	patience, wire := c.Patience()+c.options.Timeout, s.wire.Load()
+
+	patience := c.Patience() + c.options.Timeout
+	wire := s.wire.Load()
 	if s.conn.State() == zk.StateHasSession {
 		patience = c.options.Timeout
 	}
 	limit := time.NewTimer(patience)
 	defer limit.Stop()
+
 	c.requests.Add(1)
 	var answer T
 	done := make(chan error, 1)
@@ -95,6 +98,7 @@ func ask[T any](ctx context.Context, c *ZooKeeper, request func(*zk.Conn) (T, er
 		}
 		done <- err
 	}()
+
 	select {
 	case err := <-done:
 		if err != nil {
@@ -114,12 +118,18 @@ func (c *ZooKeeper) failure(s *zkSession, err error) error {
 	case errors.Is(err, zk.ErrNoNode), errors.Is(err, zk.ErrInvalidPath):
 		return ErrGone
 	case errors.Is(err, zk.ErrNoAuth):
-		return &Error{Kind: node.Forbidden, Text: "the node's ACL does not permit this; check the user and password in zk://user:password@host"}
+		return &Error{
+			Kind: node.Forbidden,
+			Text: "the node's ACL does not permit this; check the user and password in zk://user:password@host",
+		}
 	case errors.Is(err, zk.ErrAuthFailed):
 		c.drop(s)
-		return &Error{Kind: node.Unauthorized, Text: "ZooKeeper rejected the digest login, and dlock does not support SASL"}
+		return &Error{
+			Kind: node.Unauthorized,
+			Text: "ZooKeeper rejected the digest login, and dlock does not support SASL",
+		}
 	case errors.Is(err, zk.ErrNoServer):
-		// Servers that have lost their data refuse a session for good that has seen later data.
+		// Servers that have lost their data permanently reject a session that has seen newer data.
 		if c.options.ReadOnly || s.lapsed(c.timeout) {
 			c.drop(s)
 		}

@@ -32,7 +32,8 @@ import (
 // another client holds have info, node failures have warn, and a lost lock has error.
 func Observer(logger *slog.Logger) lockcore.Observer {
 	log := func(level slog.Level, message, resource string, err error, more ...slog.Attr) {
-		to, ctx := cmp.Or(logger, slog.Default()), context.Background()
+		to := cmp.Or(logger, slog.Default())
+		ctx := context.Background()
 		if !to.Enabled(ctx, level) {
 			return
 		}
@@ -43,49 +44,67 @@ func Observer(logger *slog.Logger) lockcore.Observer {
 		}
 		to.LogAttrs(ctx, level, message, attrs...)
 	}
+
 	return lockcore.Observer{
 		Refused: func(resource string, reason error) {
 			log(slog.LevelDebug, "lock attempt rejected", resource, reason)
 		},
 		Acquired: func(a lockcore.Acquisition) {
-			level, message := slog.LevelInfo, "lock acquired"
+			level := slog.LevelInfo
+			message := "lock acquired"
 			if a.Err != nil {
-				level, message = levelOf(a.Err, slog.LevelInfo), "lock not acquired"
+				level = levelOf(a.Err, slog.LevelInfo)
+				message = "lock not acquired"
 			}
 			log(level, message, a.Resource, a.Err, slog.Duration("waited", a.Waited), slog.Int("attempts", a.Attempts))
 		},
 		Renewed: func(resource string, took time.Duration, err error) {
-			level, message := slog.LevelDebug, "lock renewed"
+			level := slog.LevelDebug
+			message := "lock renewed"
 			if err != nil {
 				message = "lock not renewed"
 			}
-			if err != nil && !errors.Is(err, context.Canceled) { // which is ErrNoQuorum too, however healthy the nodes are
+			// A canceled renewal matches ErrNoQuorum too, however healthy the nodes are.
+			if err != nil && !errors.Is(err, context.Canceled) {
 				level = levelOf(err, slog.LevelDebug)
 			}
 			log(level, message, resource, err, slog.Duration("took", took))
 		},
 		Ended: func(resource string, held time.Duration, cause error) {
-			level, message := slog.LevelError, "lock lost"
+			level := slog.LevelError
+			message := "lock lost"
 			if errors.Is(cause, lockcore.ErrReleased) {
-				level, message, cause = slog.LevelInfo, "lock released", nil
-			} else if lost, ok := errors.AsType[*lockcore.LostError](cause); ok && (lost.Reason == lockcore.LossClosed || lost.Reason == lockcore.LossMaxHold) {
-				level = slog.LevelWarn // the program's own doing
+				level = slog.LevelInfo
+				message = "lock released"
+				cause = nil
+			} else if isEndedByProgram(cause) {
+				level = slog.LevelWarn
 			}
 			log(level, message, resource, cause, slog.Duration("held", held))
 		},
 		ReleaseFailed: func(resource string, err error) {
-			level, message := slog.LevelWarn, "lock release failed"
+			level := slog.LevelWarn
+			message := "lock release failed"
 			if errors.Is(err, lockcore.ErrLost) {
-				level, message = slog.LevelError, "lock lost"
+				level = slog.LevelError
+				message = "lock lost"
 			}
 			log(level, message, resource, err)
 		},
 	}
 }
 
+func isEndedByProgram(cause error) bool {
+	lost, ok := errors.AsType[*lockcore.LostError](cause)
+	return ok && (lost.Reason == lockcore.LossClosed || lost.Reason == lockcore.LossMaxHold)
+}
+
 // levelOf is calm for a failure that healthy programs have or that gets a record of its own.
 func levelOf(err error, calm slog.Level) slog.Level {
-	for _, usual := range []error{lockcore.ErrNotAcquired, lockcore.ErrReleased, lockcore.ErrLost, lockcore.ErrClosed, context.Canceled} {
+	usualErrors := []error{
+		lockcore.ErrNotAcquired, lockcore.ErrReleased, lockcore.ErrLost, lockcore.ErrClosed, context.Canceled,
+	}
+	for _, usual := range usualErrors {
 		if errors.Is(err, usual) && !errors.Is(err, lockcore.ErrNoQuorum) {
 			return calm
 		}

@@ -47,12 +47,14 @@ func Start(t testing.TB, count int) *Nodes {
 	if err != nil {
 		t.Fatalf("locktest: the scripts could not be compiled: %v", err)
 	}
+
 	n := &Nodes{t: t}
 	t.Cleanup(n.close)
 	for i := range count {
 		p, s, err := startServer(scripts)
 		if err == nil {
-			n.ports, n.servers = append(n.ports, p), append(n.servers, s)
+			n.ports = append(n.ports, p)
+			n.servers = append(n.servers, s)
 			rig.AddNode(port.Addr(p.Number))
 		}
 		if err == nil && count > 1 {
@@ -117,6 +119,7 @@ func (n *Nodes) Locker(opts ...lockcore.Option) *lockcore.Locker {
 		}
 		return conn, err
 	}
+
 	nodes, err := node.OpenAll(n.URLs(), node.Options{PoolSize: poolSize, Dialer: dial})
 	if err != nil {
 		n.t.Fatalf("locktest: %v", err)
@@ -126,6 +129,7 @@ func (n *Nodes) Locker(opts ...lockcore.Option) *lockcore.Locker {
 		node.CloseAll(nodes)
 		n.t.Fatalf("locktest: %v", err)
 	}
+
 	n.t.Cleanup(func() {
 		locker.Close()
 		node.CloseAll(nodes)

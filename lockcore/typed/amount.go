@@ -40,10 +40,12 @@ func Duration(s string) (time.Duration, error) {
 	if d, err := time.ParseDuration(s); err == nil {
 		return d, nil
 	}
+
 	s, negative := strings.CutPrefix(s, "-")
 	if !negative {
 		s = strings.TrimPrefix(s, "+")
 	}
+
 	var sum float64
 	var before time.Duration
 	for more := true; more; more = s != "" {
@@ -61,8 +63,11 @@ func Duration(s string) (time.Duration, error) {
 		if unit == 0 || math.IsNaN(number) {
 			return 0, errDuration
 		}
-		sum, before, s = sum+math.Round(number*float64(unit)), unit, rest
+		sum += math.Round(number * float64(unit))
+		before = unit
+		s = rest
 	}
+
 	switch {
 	case sum >= math.MaxInt64:
 		return 0, errTooLong
@@ -112,10 +117,12 @@ func Size(s string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	unit := map[string]float64{
 		"k": 1e3, "m": 1e6, "g": 1e9, "t": 1e12, "ki": 1 << 10, "mi": 1 << 20, "gi": 1 << 30, "ti": 1 << 40,
 	}[strings.TrimSuffix(strings.ToLower(name), "b")]
-	if unit == 0 || rest != "" || math.IsNaN(number) || number*unit >= math.MaxInt64 {
+	isWellFormed := unit != 0 && rest == "" && !math.IsNaN(number)
+	if !isWellFormed || number*unit >= math.MaxInt64 {
 		return 0, errSize
 	}
 	return int64(math.Round(number * unit)), nil

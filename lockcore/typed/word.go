@@ -45,7 +45,8 @@ func Globs(globs []string) (all []string) {
 	for _, glob := range globs {
 		for _, meant := range append([]string{glob}, Parts(glob)...) {
 			if !seen[meant] {
-				seen[meant], all = true, append(all, meant)
+				seen[meant] = true
+				all = append(all, meant)
 			}
 		}
 	}
@@ -55,7 +56,9 @@ func Globs(globs []string) (all []string) {
 // Parts returns the words between the commas of a glob, nil if that is just the glob. A comma
 // behind a backslash, in brackets or in the braces of a hash tag parts nothing.
 func Parts(glob string) (parts []string) {
-	s, from, depth := Word(glob), 0, 0
+	s := Word(glob)
+	from := 0
+	depth := 0
 	for i := 0; i < len(s); i++ {
 		switch s[i] {
 		case '\\':
@@ -66,11 +69,14 @@ func Parts(glob string) (parts []string) {
 			depth = max(0, depth-1)
 		case ',':
 			if depth == 0 {
-				parts, from = append(parts, Word(s[from:i])), i+1
+				parts = append(parts, Word(s[from:i]))
+				from = i + 1
 			}
 		}
 	}
-	parts = slices.DeleteFunc(append(parts, Word(s[from:])), func(part string) bool { return part == "" || part == glob })
+	parts = append(parts, Word(s[from:]))
+
+	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" || part == glob })
 	if len(parts) == 0 {
 		return nil
 	}

@@ -54,11 +54,11 @@ type Server struct {
 	// the node touch it and run.
 	redis   *miniredis.Miniredis
 	run     *run
-	emptied bool // during this pause
+	emptied bool // Empty was called during this pause
 
 	ageing sync.Mutex
 	aged   time.Time     // until when times to live have been counted down
-	ahead  time.Duration // of the machine's clock
+	ahead  time.Duration // how far the server's clock is ahead of the machine's
 
 	mu  sync.Mutex
 	now State
@@ -79,6 +79,7 @@ func (e *Server) Start(ctx context.Context, wipe bool) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", port.ErrTaken, err)
 	}
+
 	if wipe || e.redis == nil {
 		e.redis = miniredis.NewMiniRedis()
 		e.aged = time.Now()
@@ -189,10 +190,9 @@ func (e *Server) age(redis *miniredis.Miniredis) {
 	e.ageNow(redis)
 }
 
-// ageIfDue is age where a busy machine keeps the ticker waiting. What a command is
-// about to store would else be charged with the time before it came, and a lock
-// would be over on the node before its holder knows; and what it asks about would
-// seem to have been renewed.
+// ageIfDue calls age before a command if a busy machine has delayed the ticker. Otherwise a new key
+// would be charged with the time before the command, so that a lock would expire before its holder
+// expects it. And a key that the command reads would seem to have been renewed.
 func (e *Server) ageIfDue(redis *miniredis.Miniredis) {
 	e.ageing.Lock()
 	defer e.ageing.Unlock()
@@ -217,6 +217,7 @@ func (e *Server) Jump(d time.Duration) {
 	e.age(e.redis)
 	e.ageing.Lock()
 	defer e.ageing.Unlock()
+
 	if d > 0 {
 		e.redis.FastForward(d)
 	} else {
@@ -229,6 +230,7 @@ func (e *Server) Jump(d time.Duration) {
 			}
 		}
 	}
+
 	e.ahead += d
 	if e.ahead == 0 {
 		e.redis.SetTime(time.Time{})

@@ -41,7 +41,8 @@ func (g *gate) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.shut {
-		g.shut, g.open = true, make(chan struct{})
+		g.shut = true
+		g.open = make(chan struct{})
 	}
 }
 

@@ -18,7 +18,7 @@ type run struct {
 	replies  *gate
 	clients  sync.Map          // *redisserver.Peer of connections, as opposed to those of scripts
 	over     chan struct{}     // closed by the kill
-	age      func()            // if it is due
+	age      func()            // updates the TTLs if that is due
 	scripts  map[string]string // see Config
 	wg       sync.WaitGroup
 
@@ -91,6 +91,7 @@ func (r *run) holdCommand(p *redisserver.Peer, command string, args ...string) (
 		r.clients.Store(p, nil)
 		p.OnDisconnect(func() { r.clients.Delete(p) })
 	}
+
 	if r.commands.pass() {
 		if command == "EVALSHA" && len(args) > 0 && r.scripts[args[0]] != "" {
 			// SCRIPT LOAD would parse each script again for each server.

@@ -81,9 +81,9 @@ func Reserve() (*Port, error) {
 // Release gives the port back. It may be called more than once.
 func (p *Port) Release() { p.mark.Close() }
 
-// CloseListener closes a TCP listener, and waits up to a few seconds until its port refuses connections and can be bound again.
-// Close alone does not ensure that: if another goroutine is starting a program, the child process has
-// a copy of the listener between fork and exec.
+// CloseListener closes a TCP listener, and waits up to a few seconds until its port refuses connections
+// and can be bound again. Close alone does not ensure that: if another goroutine is starting a program,
+// the child process has a copy of the listener between fork and exec.
 func CloseListener(l net.Listener) {
 	_ = l.Close()
 	if runtime.GOOS == "windows" { // which does not fork, and takes seconds to refuse a connection

@@ -1,0 +1,100 @@
+package lockcore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+)
+
+var (
+	keepScript = lockScript([]string{"token", "fence", "late"}, 2, prelude{}, "common", "keep")
+	// lengthenScript renews a lock whose least hold is longer than its TTL.
+	lengthenScript = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "common", "lengthen", "extend")
+)
+
+// keepRounds is how often the nodes are asked to keep a lock. The process may be about to
+// end, so that cannot be left to the background.
+const keepRounds = 3
+
+// keep leaves the entry on the nodes until the least hold is over, which counts from
+// since. It reports false if the entry is to be released after all: the time is over, or
+// the lock is lost, and its remains would only take votes from the next holder.
+func (k *Lock) keep(ctx context.Context, since time.Time) (kept bool, err error) {
+	l := k.locker
+	lost, _ := k.Err().(*LostError)
+	if lost != nil && lost.Reason != LossMaxHold && lost.Reason != LossClosed {
+		return false, nil
+	}
+	hold := lease{base: since, length: k.cfg.minHold}
+	if hold.remaining(k.cfg.now()) <= 0 {
+		return false, nil
+	}
+
+	round := k.keepAll(k.entry(ctx), hold)
+	if k.gone(round) != nil {
+		return false, nil
+	}
+	// From here on a missing entry shows no loss: the first round may have had it expire.
+	for try := 1; try < keepRounds && round.ours < l.quorum && hold.remaining(k.cfg.now()) > 0; try++ {
+		round = k.keepAll(k.entry(ctx), hold)
+	}
+
+	// A late hand-over to a token without a handler is answered with a release.
+	token := k.attempt.entry.token
+	time.AfterFunc(min(hold.remaining(k.cfg.now()), k.attempt.tombstone()), func() { l.handovers.unregister(token) })
+	switch {
+	case lost != nil:
+		return true, lost
+	case round.ours < l.quorum:
+		return true, fmt.Errorf(
+			"%w: %q may expire in less than %v, because only %d of %d nodes confirmed that TTL (%s)",
+			ErrNotKept, k.resource, k.cfg.minHold, round.ours, len(l.voters), joinNodes(k.silent(round.got)))
+	}
+	return true, nil
+}
+
+// keepAll is one round of keep. Nothing renews the entry afterwards, so the nodes beyond
+// the quorum get a node timeout, too.
+func (k *Lock) keepAll(e *entry, hold lease) roundResult {
+	l := k.locker
+	att := k.attempt
+	answers := make(chan indexedAnswer, len(l.voters))
+	for i, v := range l.voters {
+		att.sequencers[i].then(func(done func()) {
+			send := func(replied func(answer)) {
+				rest := *e
+				rest.terms.ttl = max(0, hold.remaining(k.cfg.now()).Milliseconds()) + 1
+				script := cmp.Or(k.cfg.faults.keep, keepScript)
+				v.setExpiry(rest.call(script, att.raiseOn(i), att.late(i).Milliseconds()), replied)
+			}
+			report := func(a answer) {
+				answers <- indexedAnswer{i, a}
+				done()
+			}
+			send(func(a answer) {
+				if k.mayClear(a) {
+					k.reclaim(i, a.found, func() { send(report) })
+				} else {
+					report(a)
+				}
+			})
+		})
+	}
+
+	timer := time.NewTimer(max(k.cfg.nodeTimeout, l.slowest()))
+	defer timer.Stop()
+	round := roundResult{got: make([]*answer, len(l.voters))}
+	for !all(round.got) {
+		select {
+		case a := <-answers:
+			round.add(a)
+			if a.answer.standing == isOurs && round.ours == l.quorum {
+				timer.Reset(k.cfg.nodeTimeout)
+			}
+		case <-timer.C:
+			return round
+		}
+	}
+	return round
+}
