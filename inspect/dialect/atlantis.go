@@ -43,7 +43,10 @@ func atlantisCommand(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Certain, Holder{Since: since})
-	d.Habits = Habits{Endless: true, Consequence: "apply is enabled again for all pull requests, although it was disabled on purpose"}
+	d.Habits = Habits{
+		Endless:     true,
+		Consequence: "apply is enabled again for all pull requests, although it was disabled on purpose",
+	}
 	return d, true
 }
 
@@ -55,9 +58,13 @@ func atlantisProject(e Entry) (Decoded, bool) {
 		Workspace string
 		Time      time.Time
 	}
-	if json.Unmarshal([]byte(e.text()), &lock) != nil || lock.Project.RepoFullName == "" || lock.Workspace == "" || !plausible(lock.Time) {
+	if json.Unmarshal([]byte(e.text()), &lock) != nil {
 		return Decoded{}, false
 	}
+	if lock.Project.RepoFullName == "" || lock.Workspace == "" || !plausible(lock.Time) {
+		return Decoded{}, false
+	}
+
 	h := Holder{Owner: lock.User.Username, Since: lock.Time.UTC()}
 	if lock.Pull.Num > 0 {
 		h.Mode = Purpose + "pull request " + strconv.Itoa(lock.Pull.Num)

@@ -17,6 +17,9 @@ func (dogpile) Recognise(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Likely, h)
-	d.Habits = Habits{Endless: true, Consequence: "a holder still running gets LockNotOwnedError after creating its value"}
+	d.Habits = Habits{
+		Endless:     true,
+		Consequence: "a holder still running gets LockNotOwnedError after creating its value",
+	}
 	return d, true
 }

@@ -8,23 +8,28 @@ import (
 // GlobMatches reports whether a key matches a Redis glob: * for any bytes, ? for one, [a-z] and
 // [^a-z] for a class, and a backslash to escape. Time is at most the product of the lengths.
 func GlobMatches(glob, key string) bool {
-	g, k := 0, 0
-	star, from := -1, 0 // the last star, and the key's offset to backtrack to
+	g := 0
+	k := 0
+	star := -1 // the offset of the last star in the glob
+	from := 0  // the key's offset to backtrack to
 	for k < len(key) {
 		if g < len(glob) && glob[g] == '*' {
-			star, from = g, k
+			star = g
+			from = k
 			g++
 			continue
 		}
 		if next, ok := globByte(glob, g, key[k]); ok {
-			g, k = next, k+1
+			g = next
+			k++
 			continue
 		}
 		if star < 0 {
 			return false
 		}
 		from++
-		g, k = star+1, from
+		g = star + 1
+		k = from
 	}
 	return strings.TrimLeft(glob[g:], "*") == ""
 }
@@ -60,11 +65,13 @@ func globByte(glob string, g int, b byte) (next int, ok bool) {
 	case glob[g] != '[':
 		return g + 1, glob[g] == b
 	}
+
 	g++
 	not := g < len(glob) && glob[g] == '^'
 	if not {
 		g++
 	}
+
 	in := false
 	for ; g < len(glob) && glob[g] != ']'; g++ {
 		if glob[g] == '\\' && g+1 < len(glob) {

@@ -25,7 +25,8 @@ const (
 	gocraftPoolID = 24      // hexadecimal digits
 )
 
-var errGocraftShares = errors.New("the key appears to count running gocraft/work jobs, and deleting it would let too many run at once; " +
+var errGocraftShares = errors.New("the key appears to count running gocraft/work jobs, " +
+	"and deleting it would let too many run at once; " +
 	"dlock only subtracts a worker pool's share, and found none in the related :lock_info hash (read with HSCAN)")
 
 func (gocraft) Name() string { return "gocraft-work" }
@@ -83,11 +84,13 @@ func (gocraft) Learn(e Entry, d *Decoded, answers []any) Extra {
 		*d = Decoded{Library: Unknown, Holders: []Holder{{Token: e.Value, Count: 1}}}
 		return Extra{}
 	}
+
 	page := wordsIn(answers[0]) // the cursor, then pools and shares
 	for i := 1; i+1 < len(page) && len(d.Holders) < MaxItems; i += 2 {
 		if share, _ := countIn(page[i+1]); share > 0 && isHex(page[i], gocraftPoolID) {
 			d.Holders = append(d.Holders, Holder{Token: page[i], Owner: page[i], Count: share})
-			d.Confidence, d.Anonymous = Certain, false
+			d.Confidence = Certain
+			d.Anonymous = false
 		}
 	}
 	sortByToken(d.Holders)
@@ -111,11 +114,18 @@ func (g gocraft) Release(e Entry, h Holder) (Release, error) {
 	case !ok || !isHex(h.Token, gocraftPoolID):
 		return Release{}, errGocraftShares
 	}
+
 	namespace, _ := gocraftNamespace(e.Key)
 	queue := strings.TrimSuffix(e.Key, gocraftLock)
 	return Release{
 		script: gocraftScript, reads: 1,
-		keys: []string{e.Key, e.Key + gocraftInfo, queue + ":" + h.Token + ":inprogress", queue, namespace + "worker_pools:" + h.Token},
+		keys: []string{
+			e.Key,
+			e.Key + gocraftInfo,
+			queue + ":" + h.Token + ":inprogress",
+			queue,
+			namespace + "worker_pools:" + h.Token,
+		},
 		args: []string{h.Token, strconv.Itoa(h.Count)},
 	}, nil
 }

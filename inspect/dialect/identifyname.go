@@ -33,9 +33,10 @@ func (c nameClues) has(anyOf nameClues) bool { return c&anyOf != 0 }
 var clueWords = sync.OnceValue(func() map[string]nameClues {
 	words := make(map[string]nameClues)
 	for clue, list := range map[nameClues]string{
-		saysLock: "lock locks lck mutex mutexes lease leases semaphore redlock dlock rwlock spinlock lockkey lockfile lockfiles",
-		saysWork | saysRunning: "running processing executing syncing building rebuilding refreshing generating loading inflight inprogress busy locking " +
-			"indexing scanning importing exporting migrating deploying",
+		saysLock: "lock locks lck mutex mutexes lease leases semaphore redlock dlock rwlock spinlock " +
+			"lockkey lockfile lockfiles",
+		saysWork | saysRunning: "running processing executing syncing building rebuilding refreshing generating loading " +
+			"inflight inprogress busy locking indexing scanning importing exporting migrating deploying",
 		saysWork:      "leader election singleton exclusive overlap guard cron scheduler migration migrations locker",
 		saysJob:       "job jobs task tasks cronjob run sync import export backup deploy deployment workflow pipeline",
 		saysUnique:    "unique uniq uniqueness solo loner loners singleton claim claimed fence",
@@ -50,10 +51,12 @@ var clueWords = sync.OnceValue(func() map[string]nameClues {
 		saysLocked: "locked",
 		saysLockout: "login logins signin lockout otp totp mfa captcha " +
 			"attempt attempts nonce cooldown throttle ratelimit resend dedup dedupe",
-		saysMaybeLockout:              "account ip sms idem idempotency idempotent",
-		saysMaybeLockout | saysSecret: "pin password pwd fail fails failed failures ban banned seen sent notified used door screen",
-		saysSecret: "session sessions sess sid token tokens secret cookie csrf xsrf etag hash digest checksum code verify verifier verification " +
-			"confirm reset auth oauth sso jwt jti ticket state challenge pkce invite magic activation unsubscribe apikey access version latest last result " +
+		saysMaybeLockout: "account ip sms idem idempotency idempotent",
+		saysMaybeLockout | saysSecret: "pin password pwd fail fails failed failures ban banned " +
+			"seen sent notified used door screen",
+		saysSecret: "session sessions sess sid token tokens secret cookie csrf xsrf etag hash digest checksum code " +
+			"verify verifier verification confirm reset auth oauth sso jwt jti ticket state challenge pkce " +
+			"invite magic activation unsubscribe apikey access version latest last result " +
 			"socket conn connection presence online heartbeat",
 		saysMetadata: "timeout ttl version count counter counters hits views visits stats metrics " +
 			"config settings enabled duration history log owners reason fence fencing seq last",
@@ -79,24 +82,34 @@ func cluesOfName(key string) (clues nameClues) {
 			i++
 			continue
 		}
+
 		word := room[:0]
 		for more := true; more; more = i < len(key) && isLetter(key[i]) && !beginsWord(key, i) {
-			word, i = append(word, key[i]|0x20), i+1
+			word = append(word, key[i]|0x20)
+			i++
 		}
+
 		clue := clueOfWord(word, key[i:])
 		if otherSense {
 			clue &^= saysLock
 		}
 		otherSense = changesSense(word, key[i:])
 		// lock_version and lock:a:fence are about locks, while version:lock is the lock of a version.
-		if clue.has(saysMetadata) && !last.has(saysLock) && (!clues.has(saysLock) || strings.Contains(key[i:], ":")) {
-			clue &^= saysMetadata
+		if clue.has(saysMetadata) && !last.has(saysLock) {
+			endsLockName := clues.has(saysLock) && !strings.Contains(key[i:], ":")
+			if !endsLockName {
+				clue &^= saysMetadata
+			}
 		}
 		if !compound {
 			clue &^= saysMetric
 		}
-		clues, last, compound = clues|clue, clue, compound || clue.has(saysLock)
+
+		clues |= clue
+		last = clue
+		compound = compound || clue.has(saysLock)
 	}
+
 	if clues.has(saysUnique) && clues.has(saysJob) {
 		clues |= saysWork | saysRunning
 	}
@@ -151,15 +164,19 @@ func endsInLockWord(word string) bool {
 		return strings.HasSuffix(word, "mutex")
 	}
 	switch stem {
-	case "dead", "war", "sher", "pad", "grid", "hem", "wed", "air", "caps", "num", "time", "door", "screen", "smart", "login", "pol", "bul":
+	case "dead", "war", "sher", "pad", "grid", "hem", "wed", "air", "caps", "num",
+		"time", "door", "screen", "smart", "login", "pol", "bul":
 		return false
 	case "my": // shorter than other stems, but the name that many examples use
 		return true
 	}
-	if slices.ContainsFunc([]string{"job", "sync", "run"}, func(end string) bool { return strings.HasSuffix(stem, end) }) {
+
+	endsIn := func(end string) bool { return strings.HasSuffix(stem, end) }
+	if slices.ContainsFunc([]string{"job", "sync", "run"}, endsIn) {
 		return true
 	}
-	return len(stem) >= 3 && !strings.HasSuffix(stem, "b") && !strings.HasSuffix(stem, "c") && !strings.HasSuffix(stem, "un")
+	isOtherWord := endsIn("b") || endsIn("c") || endsIn("un") // block, clock, unlock
+	return len(stem) >= 3 && !isOtherWord
 }
 
 // endsInID reports a name that ends like a field with an ID: lease_id, lock:uuid, leaseId.

@@ -21,7 +21,8 @@ const (
 const maxCustomToken = 128
 
 func shapeOf(c Clues) shape {
-	e, d := c.Entry, c.Decoded
+	e := c.Entry
+	d := c.Decoded
 	switch {
 	case e.Type != "" && e.Type != "string":
 		if c.Process && d.Library == Unknown {
@@ -31,11 +32,14 @@ func shapeOf(c Clues) shape {
 	case !e.HasValue:
 		return shapeUnread
 	}
+
 	v := strings.Trim(e.Value, `"`)
 	switch strings.ToLower(v[:min(len(v), 12)]) {
-	case "0", "false", "no", "off", "done", "free", "open", "unlocked", "released", "disabled", "none", "null", "b:0;", "i:0;":
+	case "0", "false", "no", "off", "done", "free", "open", "unlocked", "released", "disabled",
+		"none", "null", "b:0;", "i:0;":
 		return shapeOff
 	}
+
 	_, notNumber := strconv.ParseFloat(v, 64)
 	switch {
 	case v == "" || notNumber == nil:
@@ -44,7 +48,7 @@ func shapeOf(c Clues) shape {
 		return shapeHolderRecord
 	case isHex(v, 64) && d.Library == Unknown:
 		return shapeMarker // a digest more often than a token
-	case len(v) > maxCustomToken, strings.ContainsAny(v[:1], "{[<") && isText(v), strings.HasPrefix(v, "eyJ"), strings.Contains(v, "://"):
+	case len(v) > maxCustomToken, isDocumentOrURL(v):
 		return shapeRecord
 	case c.Process, d.Library != Unknown, len(d.Candidates) > 0:
 		return shapeToken
@@ -63,8 +67,15 @@ func shapeOf(c Clues) shape {
 	}
 }
 
-// hasRandomForm reports whether a value is random by its alphabet and length. Unlike [looksUnique] it does not depend on
-// where chance has put the digits, so that all keys of one application get the same class.
+// isDocumentOrURL reports JSON, XML, a JWT or a URL. v must not be empty.
+func isDocumentOrURL(v string) bool {
+	isMarkup := strings.ContainsAny(v[:1], "{[<") && isText(v)
+	return isMarkup || strings.HasPrefix(v, "eyJ") || strings.Contains(v, "://")
+}
+
+// hasRandomForm reports whether a value is random by its alphabet and length. Unlike [looksUnique] it
+// does not depend on where chance has put the digits, so that all keys of one application get the same
+// class.
 func hasRandomForm(v string) bool {
 	const shortestHex, shortestMixed = 10, 16
 	if strings.ContainsAny(v, " @.") {
@@ -72,7 +83,8 @@ func hasRandomForm(v string) bool {
 	}
 	for at := 0; at < len(v) && v[0] != '/'; at++ {
 		word := wordAt(v, at)
-		if len(word) >= shortestHex && isHex(word, len(word)) || len(word) >= shortestMixed && byChance(word) {
+		isLongHex := len(word) >= shortestHex && isHex(word, len(word))
+		if isLongHex || len(word) >= shortestMixed && byChance(word) {
 			return true
 		}
 		at += len(word)
@@ -105,6 +117,7 @@ func isAmount(v string) bool {
 	for _, code := range [...]string{"USD", "EUR", "GBP", "JPY", "CNY", "INR", "CHF"} {
 		number = strings.TrimSpace(strings.TrimSuffix(strings.TrimPrefix(number, code), code))
 	}
+
 	n := leadingDigits(number)
 	if n == 0 || n > 9 {
 		return false
@@ -137,16 +150,22 @@ func looksUnique(token string) bool {
 	if !legible(token) {
 		return len(token) >= binaryLeast
 	}
-	digits, run, changes := 0, 0, 0
+
+	digits := 0
+	run := 0
+	changes := 0
 	var before byte
 	for _, c := range []byte(token) {
 		if c == '-' || c == '_' {
 			continue // random tokens contain them too
 		}
 		if !isAlnum(c) {
-			digits, run, changes = 0, 0, 0
+			digits = 0
+			run = 0
+			changes = 0
 			continue
 		}
+
 		if run > 0 && isDigit(c) != isDigit(before) {
 			changes++
 		}

@@ -28,6 +28,9 @@ func (infrahub) Recognise(e Entry) (Decoded, bool) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Likely, Holder{Owner: worker, Since: since.UTC()})
-	d.Habits = Habits{Endless: true, Consequence: "a holder still running may fail with LockNotOwnedError when its work is done"}
+	d.Habits = Habits{
+		Endless:     true,
+		Consequence: "a holder still running may fail with LockNotOwnedError when its work is done",
+	}
 	return d, true
 }

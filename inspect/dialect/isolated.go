@@ -5,9 +5,10 @@ import (
 	"strings"
 )
 
-// The lock of a cron job is often only the job's name with a random token, and no client may try it for an hour. Sessions
-// have such values too, but come in thousands. An isolated key is one of this form with few or no similar names beside it.
-// This file has the rules for its name and value; the scan counts the similar names.
+// The lock of a cron job is often only the job's name with a random token, and no client may try it for
+// an hour. Sessions have such values too, but come in thousands. An isolated key is one of this form
+// with few or no similar names beside it. This file has the rules for its name and value; the scan
+// counts the similar names.
 
 // IsIsolated reports whether a scan has found the key to be isolated. l may be nil.
 func (l *Libraries) IsIsolated(key string) bool {
@@ -16,15 +17,23 @@ func (l *Libraries) IsIsolated(key string) bool {
 
 // These suggest data only where nothing else suggests a lock. The parts also occur in compounds, such as stripekey.
 var (
-	secretParts = []string{"key", "token", "cred", "private", "signing", "signature", "crypt", "licen", "bearer", "session", "passphrase", "passcode"}
-	secretWords = vocabularyOf("pass pw psk sk pat salt pepper seed hmac cert certificate dsn api auth authorization jwt otp totp pin")
-	dataWords   = vocabularyOf("sha commit rev revision fingerprint identity identifier guid uid cursor checkpoint")
+	secretParts = []string{
+		"key", "token", "cred", "private", "signing", "signature", "crypt", "licen",
+		"bearer", "session", "passphrase", "passcode",
+	}
+	secretWords = vocabularyOf("pass pw psk sk pat salt pepper seed hmac cert certificate " +
+		"dsn api auth authorization jwt otp totp pin")
+	dataWords = vocabularyOf("sha commit rev revision fingerprint identity identifier guid uid cursor checkpoint")
 )
 
-// MayNameJob reports whether a name suggests neither a secret nor other data, so that the key may be read to see if it is isolated.
+// MayNameJob reports whether a name suggests neither a secret nor other data, so that the key may be
+// read to see if it is isolated.
 func (l *Libraries) MayNameJob(key string) bool {
-	isData := NamedLikeData(key) || cluesOfName(key).has(saysReference|saysSetting) || hasWordOf(key, dataWords) || MatchesAny(l.Data, key)
-	return !mayNameSecret(key) && !isData && legible(key)
+	suggestsData := NamedLikeData(key) || cluesOfName(key).has(saysReference|saysSetting) || hasWordOf(key, dataWords)
+	if suggestsData || MatchesAny(l.Data, key) {
+		return false
+	}
+	return !mayNameSecret(key) && legible(key)
 }
 
 func mayNameSecret(key string) bool {
@@ -34,13 +43,15 @@ func mayNameSecret(key string) bool {
 
 func hasSecretWord(s string) bool {
 	lower := strings.ToLower(s)
-	return namesSecret(s) || hasWordOf(s, secretWords) || slices.ContainsFunc(secretParts, func(part string) bool { return strings.Contains(lower, part) })
+	contains := func(part string) bool { return strings.Contains(lower, part) }
+	return namesSecret(s) || hasWordOf(s, secretWords) || slices.ContainsFunc(secretParts, contains)
 }
 
 // hasWordOf splits a name into words as [cluesOfName] does.
 func hasWordOf(key string, words vocabulary) bool {
+	continuesWord := func(i int) bool { return i < len(key) && isLetter(key[i]) && !beginsWord(key, i) }
 	for from, to := 0, 1; from < len(key); from, to = to, to+1 {
-		for isLetter(key[from]) && to < len(key) && isLetter(key[to]) && !beginsWord(key, to) {
+		for isLetter(key[from]) && continuesWord(to) {
 			to++
 		}
 		if words.has(key[from:to]) {

@@ -30,10 +30,12 @@ func (juiceFS) Patterns() []string { return []string{"lock[fp][0-9]*", "{*}lock[
 func juiceKey(key string) (prefix string, posix, ok bool) {
 	prefix, rest, _ := strings.Cut(key, "lock")
 	tagged := len(prefix) > 2 && prefix[0] == '{' && prefix[len(prefix)-1] == '}'
-	if prefix != "" && !tagged || rest == "" || !isDigits(rest[1:]) {
+	hasOtherPrefix := prefix != "" && !tagged
+	if hasOtherPrefix || rest == "" || !isDigits(rest[1:]) {
 		return "", false, false
 	}
-	return prefix, rest[0] == 'p', rest[0] == 'p' || rest[0] == 'f'
+	posix = rest[0] == 'p'
+	return prefix, posix, posix || rest[0] == 'f'
 }
 
 func (juiceFS) Recognise(e Entry) (Decoded, bool) {
@@ -44,6 +46,7 @@ func (juiceFS) Recognise(e Entry) (Decoded, bool) {
 	if !ok {
 		return Decoded{}, false
 	}
+
 	d := Decoded{Confidence: Certain, Kind: ReadWrite, Habits: Habits{
 		Endless:     true,
 		Consequence: "a process that still has the file open is not notified and may keep writing",
@@ -67,6 +70,7 @@ func juiceHolder(i Item, posix bool) (Holder, bool) {
 	if !isDigits(session) || !isHex(strings.ToLower(owner), 16) {
 		return Holder{}, false
 	}
+
 	h := Holder{Token: i.Name, Owner: "session " + session, Mode: "read", Count: 1}
 	if !posix {
 		if i.Value == "W" {
@@ -74,6 +78,7 @@ func juiceHolder(i Item, posix bool) (Holder, bool) {
 		}
 		return h, i.Value == "R" || i.Value == "W"
 	}
+
 	if i.Value == "" || len(i.Value)%juiceRange != 0 {
 		return Holder{}, false
 	}
@@ -99,10 +104,12 @@ func juiceSessions(d Decoded) (sessions []string) {
 // Questions asks which sessions are registered, and where they run.
 func (juiceFS) Questions(e Entry, d Decoded) [][]string {
 	prefix, _, _ := juiceKey(e.Key)
-	sessions, all := juiceSessions(d), prefix+"allSessions"
+	sessions := juiceSessions(d)
+	all := prefix + "allSessions"
 	if len(sessions) == 0 {
 		return nil
 	}
+
 	questions := [][]string{{"ZCARD", all}, append([]string{"HMGET", prefix + "sessionInfos"}, sessions...)}
 	if len(sessions) > maxJuiceScores {
 		return append(questions, append([]string{"ZMSCORE", all}, sessions...))
@@ -118,12 +125,15 @@ func (juiceFS) Learn(_ Entry, d *Decoded, answers []any) Extra {
 	if len(answers) < 2 {
 		return Extra{}
 	}
-	infos, scores := wordsIn(answers[1]), answers[2:]
+
+	infos := wordsIn(answers[1])
+	scores := answers[2:]
 	if len(sessions) > maxJuiceScores && len(scores) == 1 {
 		scores, _ = scores[0].([]any)
 	}
 	// Old versions have no such list, so an empty one says nothing.
 	registered, _ := countIn(answers[0])
+
 	d.Holders = slices.Clone(d.Holders)
 	for n := range d.Holders {
 		h := &d.Holders[n]
@@ -132,6 +142,7 @@ func (juiceFS) Learn(_ Entry, d *Decoded, answers []any) Extra {
 		if at < 0 {
 			continue
 		}
+
 		var mount struct {
 			HostName  string
 			ProcessID uint32
@@ -143,7 +154,8 @@ func (juiceFS) Learn(_ Entry, d *Decoded, answers []any) Extra {
 			if h.PID == 0 { // flock does not record its process; this is the mount's
 				h.PID = int(mount.ProcessID & (1<<31 - 1))
 			}
-			h.Owner, h.Host = mount.HostName+":"+strconv.Itoa(h.PID), mount.HostName
+			h.Owner = mount.HostName + ":" + strconv.Itoa(h.PID)
+			h.Host = mount.HostName
 		}
 	}
 	return Extra{}

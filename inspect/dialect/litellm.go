@@ -16,7 +16,8 @@ func (liteLLM) Patterns() []string { return []string{"*" + liteLLMPrefix + "*"} 
 func (liteLLM) Recognise(e Entry) (Decoded, bool) {
 	pod, opened := strings.CutPrefix(e.text(), `"`)
 	pod, closed := strings.CutSuffix(pod, `"`)
-	if !opened || !closed || !strings.Contains(e.Key, liteLLMPrefix) || !isUUID(pod) {
+	isQuoted := opened && closed
+	if !isQuoted || !strings.Contains(e.Key, liteLLMPrefix) || !isUUID(pod) {
 		return Decoded{}, false
 	}
 	d := mutex(e, Likely, Holder{Owner: pod})

@@ -12,10 +12,15 @@ import (
 // not enough, since vault:lease:db has one too: the key must be where the user keeps locks, or its
 // value must have the format of a library or a [LockForm].
 func (l *Libraries) Shows(e Entry, d Decoded) bool {
-	if !e.HasValue || l.inLockPrefix(e.Key) || MatchesAny(l.Named, e.Key) || MatchesAny(l.Locks, e.Key) {
+	if !e.HasValue {
 		return true
 	}
-	return (d.Library != Unknown || len(d.Candidates) > 0 || LockForm(e.Value)) && !namesSecret(e.Key)
+	if l.inLockPrefix(e.Key) || MatchesAny(l.Named, e.Key) || MatchesAny(l.Locks, e.Key) {
+		return true
+	}
+
+	hasLockFormat := d.Library != Unknown || len(d.Candidates) > 0 || LockForm(e.Value)
+	return hasLockFormat && !namesSecret(e.Key)
 }
 
 // namesSecret reports a key whose value may be a secret in a lock's form: an API key can be a UUID.
@@ -26,7 +31,9 @@ func namesSecret(key string) bool {
 }
 
 // numberedHost matches names such as web-1 and api-5d8f7-x2k4p.prod. Any other word may be a password.
-var numberedHost = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z][a-z0-9]*([-._][a-z0-9]+)+$`) })
+var numberedHost = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[a-z][a-z0-9]*([-._][a-z0-9]+)+$`)
+})
 
 // LockForm reports whether a value has a form that applications give to their own locks: a
 // filler, a time, a process, a host, or a name beside a UUID or a time.
@@ -34,7 +41,10 @@ func LockForm(value string) bool {
 	const pidDigits = 7
 	v := unwrapped(value)
 	mayBePID := len(v) <= pidDigits && leadingDigits(v) == len(v)
-	if _, err := netip.ParseAddr(v); err == nil || Filler(value) || OnlyTime(v) || mayBePID {
+	if _, err := netip.ParseAddr(v); err == nil {
+		return true
+	}
+	if Filler(value) || OnlyTime(v) || mayBePID {
 		return true
 	}
 	if len(v) > maxCustomToken || !legible(v) {
@@ -43,6 +53,7 @@ func LockForm(value string) bool {
 	if readValue("", v).PID != 0 {
 		return true
 	}
+
 	marked := numberedHost().MatchString(v) && strings.ContainsAny(v, "0123456789")
 	for at := 0; at < len(v); at++ {
 		n := uuidLength(v[at:])

@@ -26,6 +26,7 @@ func (magento) Recognise(e Entry) (Decoded, bool) {
 	if e.Type != "hash" || !strings.HasPrefix(e.Key, magentoPrefix) {
 		return Decoded{}, false
 	}
+
 	lock, _ := e.Item("lock")
 	process, _ := e.Item("pid")
 	request, hasRequest := e.Item("req")
@@ -38,11 +39,14 @@ func (magento) Recognise(e Entry) (Decoded, bool) {
 	if attempts == 0 || attempts == 1 && !hasRequest {
 		return Decoded{}, false
 	}
+
 	h, ok := processIn(process, '|')
 	if !ok {
 		return Decoded{}, false
 	}
-	h.Token, h.Count, h.Mode = process, 1, forRequest(request)
+	h.Token = process
+	h.Count = 1
+	h.Mode = forRequest(request)
 	return Decoded{Confidence: Certain, Kind: Mutex, Holders: []Holder{h}, Habits: Habits{
 		Consequence: "the session is kept, and only its lock field is set to 0; " +
 			"once another request acquires the lock, the old request cannot save its changes",

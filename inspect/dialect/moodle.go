@@ -17,6 +17,7 @@ func (moodle) Recognise(e Entry) (Decoded, bool) {
 	if !strings.HasSuffix(e.Key, ".lock") {
 		return Decoded{}, false
 	}
+
 	const mark = "[pid "
 	head, rest, _ := strings.Cut(e.text(), mark)
 	igbinary := strings.HasPrefix(head, "\x00\x00\x00\x02") && len(head) <= 7 // version, type, length
@@ -27,12 +28,14 @@ func (moodle) Recognise(e Entry) (Decoded, bool) {
 			return Decoded{}, false
 		}
 	}
+
 	pid, rest, _ := strings.Cut(rest, "] ")
 	host, request, _ := strings.Cut(rest, ":")
 	h, ok := processOn(host, pid)
 	if !ok || request == "" {
 		return Decoded{}, false
 	}
+
 	h.Mode = forRequest(request)
 	d := mutex(e, Certain, h)
 	d.Habits.Careless = true

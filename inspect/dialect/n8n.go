@@ -23,7 +23,8 @@ func (n8n) Recognise(e Entry) (Decoded, bool) {
 	d := mutex(e, Certain, Holder{Owner: e.Value})
 	d.Habits = Habits{
 		Renews: 3 * time.Second, Recreates: true, Careless: true,
-		Consequence: "the leader stops its triggers and pollers, and the next main process to acquire the lock starts them",
+		Consequence: "the leader stops its triggers and pollers, " +
+			"and the next main process to acquire the lock starts them",
 	}
 	return d, true
 }

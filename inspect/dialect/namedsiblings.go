@@ -6,10 +6,12 @@ import (
 	"unicode"
 )
 
-// Locks for each tenant or partner differ by a word, and not by an ID: push-acme and push-globex. The locks of unrelated jobs
-// differ in the same way, so such named siblings share no statistics and raise no alarm. They only point to a suspect.
+// Locks for each tenant or partner differ by a word, and not by an ID: push-acme and push-globex. The
+// locks of unrelated jobs differ in the same way, so such named siblings share no statistics and raise
+// no alarm. They only point to a suspect.
 
-// SiblingPrefix returns a name without its last word. It is "" if the rest is only a namespace, such as app: or laravel_cache_:.
+// SiblingPrefix returns a name without its last word. It is "" if the rest is only a namespace, such as
+// app: or laravel_cache_:.
 func SiblingPrefix(key string) string {
 	prefix := strings.TrimRightFunc(key, unicode.IsLetter)
 	if prefix == key || prefix == "" || isDigit(prefix[len(prefix)-1]) {
@@ -29,7 +31,11 @@ func (l *Libraries) TTLOfSiblings(key string) time.Duration {
 		return 0
 	}
 	ttl := l.SiblingTTL(key)
-	if ttl == 0 || MatchesAny(l.Data, key) || mayNameSecret(key) || !l.MayNameJob(key[len(SiblingPrefix(key)):]) {
+	if ttl == 0 || MatchesAny(l.Data, key) || mayNameSecret(key) {
+		return 0
+	}
+	lastWord := key[len(SiblingPrefix(key)):]
+	if !l.MayNameJob(lastWord) {
 		return 0
 	}
 	return ttl

@@ -18,19 +18,24 @@ func (nextcloud) Recognise(e Entry) (Decoded, bool) {
 	if at < 0 || !strings.HasSuffix(e.Key[:at], nextcloudFiles) || !isHex(e.Key[at:], 32) {
 		return Decoded{}, false
 	}
+
 	d := Decoded{Confidence: Certain, Kind: ReadWrite, Habits: Habits{Careless: true}}
 	h := Holder{Token: e.Value, Count: 1}
 	switch readers, counted := countIn(e.text()); {
 	case e.text() == `"exclusive"`:
-		h.Mode, d.Habits.Consequence = "write", "only this file is unlocked; other files and the cache are not affected"
+		h.Mode = "write"
+		d.Habits.Consequence = "only this file is unlocked; other files and the cache are not affected"
 	case !counted:
 		return Decoded{}, false
 	case readers == 0:
 		return d, true
 	case readers == 1:
-		h.Mode, h.Owner = "read", "1 reader"
+		h.Mode = "read"
+		h.Owner = "1 reader"
 	default:
-		h.Mode, h.Owner, h.Count = "read", e.Value+" readers", readers
+		h.Mode = "read"
+		h.Owner = e.Value + " readers"
+		h.Count = readers
 		d.Habits.Consequence = "all readers of this file lose their locks, because the key only stores a count"
 	}
 	d.Holders = []Holder{h}
@@ -38,5 +43,6 @@ func (nextcloud) Recognise(e Entry) (Decoded, bool) {
 }
 
 func (nextcloud) lostExpiry() string {
-	return "Nextcloud usually sets a one-hour TTL, so the request probably died before setting it: a release unlocks only this file, and no FLUSHALL is needed."
+	return "Nextcloud usually sets a one-hour TTL, so the request probably died before setting it: " +
+		"a release unlocks only this file, and no FLUSHALL is needed."
 }

@@ -4,14 +4,18 @@ import "strings"
 
 // calendarWords occur in dates as date, HTTP, Java, JavaScript and Go print them.
 var calendarWords = vocabularyOf(`mon tue wed thu fri sat sun monday tuesday wednesday thursday friday saturday sunday
-	jan feb mar apr may jun jul aug sep oct nov dec january february march april june july august september october november december
-	am pm t z m at since until utc gmt cet cest eet eest bst msk ist jst kst sgt hkt aest aedt brt est edt cst cdt mst mdt pst pdt
+	jan feb mar apr may jun jul aug sep oct nov dec
+	january february march april june july august september october november december
+	am pm t z m at since until
+	utc gmt cet cest eet eest bst msk ist jst kst sgt hkt aest aedt brt est edt cst cdt mst mdt pst pdt
 	coordinated universal central eastern pacific european china standard daylight summer time`)
 
 // OnlyTime reports a value that is a time, alone or beside a word such as locked. It identifies no holder.
 func OnlyTime(value string) bool {
 	s := unwrapped(value)
-	stamp, clock, other := false, false, false
+	stamp := false
+	clock := false
+	other := false
 	for at := 0; at < len(s); {
 		n := 1
 		switch rest := s[at:]; {
@@ -19,10 +23,12 @@ func OnlyTime(value string) bool {
 			n = leadingDigits(rest)
 			if n <= 4 {
 				timeOfDay := n <= 2 && hasDigitPattern(rest[n:], ":00:00")
-				clock = clock || timeOfDay || hasDigitPattern(rest, "0000-00-00") || hasDigitPattern(rest, "0000/00/00")
+				isDate := hasDigitPattern(rest, "0000-00-00") || hasDigitPattern(rest, "0000/00/00")
+				clock = clock || timeOfDay || isDate
 				other = true
 			} else if _, length, _ := timeAt(rest); length > 0 {
-				stamp, n = true, length
+				stamp = true
+				n = length
 			} else if !clock { // else a fraction of a second
 				return false
 			}
@@ -30,9 +36,10 @@ func OnlyTime(value string) bool {
 			for n < len(rest) && isLetter(rest[n]) {
 				n++
 			}
-			// In jan:TIME, Jan is a person.
 			word := rest[:n]
-			if !fillers.has(word) && (!calendarWords.has(word) || at == 0 && !strings.HasPrefix(strings.TrimPrefix(rest[n:], ","), " ")) {
+			// In jan:TIME, Jan is a person.
+			mayBeName := at == 0 && !strings.HasPrefix(strings.TrimPrefix(rest[n:], ","), " ")
+			if !fillers.has(word) && (mayBeName || !calendarWords.has(word)) {
 				return false
 			}
 		case strings.IndexByte(" :-+/.,_=()", rest[0]) < 0, strings.HasPrefix(rest, "::"):
@@ -46,7 +53,11 @@ func OnlyTime(value string) bool {
 // hasDigitPattern reports whether s begins with form, in which 0 matches any digit. No digit may follow.
 func hasDigitPattern(s, form string) bool {
 	for i := range len(form) {
-		if i == len(s) || s[i] != form[i] && (form[i] != '0' || !isDigit(s[i])) {
+		if i == len(s) {
+			return false
+		}
+		matches := s[i] == form[i] || form[i] == '0' && isDigit(s[i])
+		if !matches {
 			return false
 		}
 	}

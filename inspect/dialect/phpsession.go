@@ -13,7 +13,7 @@ func (phpSession) Name() string { return "phpredis-session" }
 func (phpSession) Patterns() []string { return []string{"PHPREDIS_SESSION:*_LOCK"} }
 
 func (phpSession) Recognise(e Entry) (Decoded, bool) {
-	const shortestID = 22 // that PHP makes; the prefix is a setting
+	const shortestID = 22 // the shortest session ID that PHP makes; the key's prefix is configurable
 	session, ok := strings.CutSuffix(e.Key, "_LOCK")
 	if !ok || len(session) < shortestID && !strings.HasPrefix(session, "PHPREDIS_SESSION:") {
 		return Decoded{}, false
@@ -29,5 +29,6 @@ func (phpSession) Recognise(e Entry) (Decoded, bool) {
 }
 
 func (phpSession) lostExpiry() string {
-	return "PHP sets no TTL if redis.session.lock_expire and max_execution_time are 0: release the lock if its process is gone, and set one of them."
+	return "PHP sets no TTL if redis.session.lock_expire and max_execution_time are 0: " +
+		"release the lock if its process is gone, and set one of them."
 }

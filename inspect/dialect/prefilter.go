@@ -81,7 +81,10 @@ var prefilters = map[library]prefilter{
 // passes reports whether the library may recognise a string. keyBytes are those of key.
 func (f *prefilter) passes(key, value string, keyBytes byteSet) bool {
 	lengthFits := f.length == 0 || f.length == len(value)
-	return lengthFits && keyBytes.covers(f.keyBytes) && strings.Contains(key, f.key) && strings.Contains(value, f.value)
+	if !lengthFits || !keyBytes.covers(f.keyBytes) {
+		return false
+	}
+	return strings.Contains(key, f.key) && strings.Contains(value, f.value)
 }
 
 type stringFormat struct {

@@ -17,8 +17,9 @@ func (pulp) Name() string { return "pulp" }
 func (pulp) Patterns() []string { return []string{pulpResource + "*", pulpTask + "*-*-*-*-*"} }
 
 var pulpBehaviour = Habits{
-	Endless:     true,
-	Consequence: "a task stays blocked until both its task: key and its resource locks are free; --owner releases all locks of a worker",
+	Endless: true,
+	Consequence: "a task stays blocked until both its task: key and its resource locks are free; " +
+		"--owner releases all locks of a worker",
 }
 
 func (pulp) Recognise(e Entry) (Decoded, bool) {
@@ -31,6 +32,7 @@ func (pulp) Recognise(e Entry) (Decoded, bool) {
 		}
 		return Decoded{Confidence: Likely, Kind: Job, Holders: []Holder{h}, Habits: pulpBehaviour}, true
 	}
+
 	if _, ok := under(e.Key, pulpResource); !ok {
 		return Decoded{}, false
 	}
@@ -55,7 +57,8 @@ func pulpHolder(name, mode string) Holder {
 	h.Owner = name
 	number, host, _ := strings.Cut(name, "@")
 	if pid, ok := pidOf(number); ok && mayBeHost(host) {
-		h.Host, h.PID = host, pid
+		h.Host = host
+		h.PID = pid
 	}
 	return h
 }

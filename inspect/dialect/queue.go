@@ -17,7 +17,8 @@ type Queue struct {
 // QueueQuestions are the commands that read the queue of a free lock. The first counts
 // the waiters; where there are none the others need not be sent.
 func QueueQuestions(lock string) [][]string {
-	tag, last := redissonTag(lock), strconv.Itoa(maxQueueRead-1)
+	tag := redissonTag(lock)
+	last := strconv.Itoa(maxQueueRead - 1)
 	return [][]string{
 		{"LLEN", redissonQueue + tag},
 		{"LRANGE", redissonQueue + tag, "0", last},
@@ -30,10 +31,12 @@ func QueueIn(answers []any) Queue {
 	if len(answers) < 3 {
 		return Queue{}
 	}
+
 	deadlines := make(map[string]string)
 	for words := wordsIn(answers[2]); len(words) >= 2; words = words[2:] {
 		deadlines[words[0]] = words[1]
 	}
+
 	threads := wordsIn(answers[1])
 	length, _ := countIn(answers[0])
 	q := Queue{Library: redisson{}.Name(), Length: max(length, len(threads))}

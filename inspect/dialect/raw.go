@@ -37,7 +37,8 @@ const (
 // RawRequest selects the key to read raw.
 type RawRequest struct {
 	Key string
-	// Names are the entries to look up in a collection. With Only there is one, which may be a [Mask], and no other entry is returned.
+	// Names are the entries to look up in a collection. With Only there is one, which may be a [Mask],
+	// and no other entry is returned.
 	Names []string
 	Only  bool
 	// Token, unless empty, selects the one entry that has it.
@@ -54,7 +55,8 @@ func RawRequestFor(key, token string) *RawRequest {
 	}
 	r := &RawRequest{Key: key, Token: token}
 	if hasName {
-		r.Names, r.Only = []string{name}, true
+		r.Names = []string{name}
+		r.Only = true
 	}
 	return r
 }
@@ -72,7 +74,8 @@ type RawEntry struct {
 // Raw is the [Dialect] of one key that was read raw. It must not be modified once it is in use.
 type Raw struct {
 	Key, Type string
-	// Length counts all entries of a collection. It is 0 for a key with one whole value, which is its DUMP unless it is a string.
+	// Length counts all entries of a collection. It is 0 for a key with one whole value, which is its
+	// DUMP unless it is a string.
 	Length int64
 	// Entries has those that were read.
 	Entries []RawEntry
@@ -125,26 +128,41 @@ func (r *Raw) repeats(token string) bool {
 	return !isTimedMember && (len(e.Value) > MaxToken || !hasRandomToken(e.Value))
 }
 
-// Release removes one entry, if its content is unchanged. The script gets a hash of the value, which may be large or a secret.
+// Release removes one entry, if its content is unchanged. The script gets a hash of the value, which
+// may be large or a secret.
 func (r *Raw) Release(_ Entry, h Holder) (Release, error) {
 	e, found := r.Find(h.Token)
 	if !found {
 		return Release{}, errors.New("the key has no such entry; check it again")
 	}
-	commands := map[string][]string{
-		"hash": {"HGET", "HDEL"}, "set": {"SISMEMBER", "SREM"}, "zset": {"ZSCORE", "ZREM"}, "list": {"LLEN", "LREM"}, "stream": {"XLEN", "XDEL"},
-	}[r.Type]
-	if r.Type == "string" {
-		commands = []string{"GET", "DEL"}
-	} else if r.Length == 0 {
-		commands = []string{"DUMP", "DEL"}
-	}
+
 	sum := sha1.Sum([]byte(e.Value)) // the only hash that scripts have
-	release := Release{script: rawRemoveScript, keys: []string{r.Key}, args: append(commands, hex.EncodeToString(sum[:]), e.Name)}
+	release := Release{
+		script: rawRemoveScript,
+		keys:   []string{r.Key},
+		args:   append(r.removeCommands(), hex.EncodeToString(sum[:]), e.Name),
+	}
 	if r.hidesName(e) {
 		release.secret = e.Name
 	}
 	return release, nil
+}
+
+// removeCommands returns the command that reads an entry, and the one that removes it.
+func (r *Raw) removeCommands() []string {
+	switch {
+	case r.Type == "string":
+		return []string{"GET", "DEL"}
+	case r.Length == 0:
+		return []string{"DUMP", "DEL"}
+	}
+	return map[string][]string{
+		"hash":   {"HGET", "HDEL"},
+		"set":    {"SISMEMBER", "SREM"},
+		"zset":   {"ZSCORE", "ZREM"},
+		"list":   {"LLEN", "LREM"},
+		"stream": {"XLEN", "XDEL"},
+	}[r.Type]
 }
 
 // Undo returns what restores the entry of a token. The error is a clause that says why nothing can.
@@ -157,7 +175,11 @@ func (r *Raw) Undo(token string) (Undo, error) {
 	case r.Length <= 1: // the release deletes the key, so any key of that name is a later holder's
 		return Undo{script: undoScript, keys: []string{r.Key}, args: write}, nil
 	}
-	return Undo{script: rawUndoScript, keys: []string{r.Key}, args: []string{r.Type, e.Name, e.Value, strconv.FormatInt(e.Index, 10)}}, nil
+	return Undo{
+		script: rawUndoScript,
+		keys:   []string{r.Key},
+		args:   []string{r.Type, e.Name, e.Value, strconv.FormatInt(e.Index, 10)},
+	}, nil
 }
 
 // write returns the command that creates an entry, without the key, or nil.
@@ -169,6 +191,9 @@ func (r *Raw) write(e RawEntry) []string {
 		return []string{"RESTORE", "0", e.Value}
 	}
 	return map[string][]string{
-		"hash": {"HSET", e.Name, e.Value}, "set": {"SADD", e.Name}, "zset": {"ZADD", e.Value, e.Name}, "list": {"LPUSH", e.Name},
+		"hash": {"HSET", e.Name, e.Value},
+		"set":  {"SADD", e.Name},
+		"zset": {"ZADD", e.Value, e.Name},
+		"list": {"LPUSH", e.Name},
 	}[r.Type]
 }

@@ -40,25 +40,33 @@ func NamedLikeSecret(key string) bool {
 
 // mayContainSecret reports a record with a confidential field, or a URL with a user.
 func mayContainSecret(s string) bool {
-	return strings.ContainsAny(s, `"= `) && suggestsSecret(s) || strings.Contains(s, "://") && strings.Contains(s, "@")
+	isSecretRecord := strings.ContainsAny(s, `"= `) && suggestsSecret(s)
+	isURLWithUser := strings.Contains(s, "://") && strings.Contains(s, "@")
+	return isSecretRecord || isURLWithUser
 }
 
-// hidesName reports whether a name is too long for a command line, or may be a secret, as a member of a set of sessions is.
+// hidesName reports whether a name is too long for a command line, or may be a secret, as a member of a
+// set of sessions is.
 func (r *Raw) hidesName(e RawEntry) bool {
 	const longest, longestWord = 256, 15
 	isWord := len(e.Name) <= longestWord && !strings.ContainsAny(e.Name, "0123456789")
-	isLabel := r.Type == "stream" || r.Type == "hash" && (SaysLock(e.Name) || isWord)
-	return len(e.Name) > longest || mayContainSecret(e.Name) || NamedLikeSecret(r.Key) && !isLabel
+	isFieldName := r.Type == "hash" && (SaysLock(e.Name) || isWord)
+	isLabel := r.Type == "stream" || isFieldName
+	isPartOfSecret := NamedLikeSecret(r.Key) && !isLabel
+	return len(e.Name) > longest || mayContainSecret(e.Name) || isPartOfSecret
 }
 
-// Shown returns an entry's name and value, truncated, or as a [Mask] if they may be secrets. Each is "" if the type has none.
+// Shown returns an entry's name and value, truncated, or as a [Mask] if they may be secrets. Each is ""
+// if the type has none.
 func (r *Raw) Shown(e RawEntry) (name, value string) {
 	if r.hidesName(e) {
 		name = Mask(e.Name)
 	} else if r.Length > 0 {
 		name = Excerpt(e.Name)
 	}
-	isOpaque := r.Type == "string" && !strings.ContainsAny(e.Value, " {[") && mayBeRandom(e.Value)
+
+	isBareString := r.Type == "string" && !strings.ContainsAny(e.Value, " {[")
+	isOpaque := isBareString && mayBeRandom(e.Value)
 	isDump := r.Length == 0 && r.Type != "string"
 	switch {
 	case r.Type == "set" || r.Type == "list":
@@ -83,7 +91,8 @@ func mayBeRandom(value string) bool {
 
 var longWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[\w+/-]{16,}`) })
 
-// maskRandomParts masks what may be an API key under any name. It keeps the hosts, times and UUIDs that help to find a holder.
+// maskRandomParts masks what may be an API key under any name. It keeps the hosts, times and UUIDs that
+// help to find a holder.
 func maskRandomParts(value string) string {
 	return longWord().ReplaceAllStringFunc(value, func(word string) string {
 		if !LockForm(word) && (looksUnique(word) || scrambled(word)) {
@@ -93,19 +102,27 @@ func maskRandomParts(value string) string {
 	})
 }
 
-// RestoreCommands returns the lines for redis-cli that write the entry of a token again, unless it exists. expires is zero
-// for no TTL. There are none if [Raw.Shown] does not show all of the entry, or if no command restores its position.
+// RestoreCommands returns the lines for redis-cli that write the entry of a token again, unless it
+// exists. expires is zero for no TTL. There are none if [Raw.Shown] does not show all of the entry, or
+// if no command restores its position.
 func (r *Raw) RestoreCommands(token string, expires time.Time) []string {
 	e, _ := r.Find(token)
 	name, value := r.Shown(e)
 	write := r.write(e)
-	if write == nil || name != e.Name || value != e.Value && r.Type != "list" || e.Index > 0 {
+	isShownWhole := name == e.Name && (value == e.Value || r.Type == "list")
+	if write == nil || !isShownWhole || e.Index > 0 {
 		return nil
 	}
-	ifAbsent := map[string][]string{"SET": {"SETNX", r.Key}, "HSET": {"HSETNX", r.Key}, "ZADD": {"ZADD", r.Key, "NX"}}[write[0]]
+
+	ifAbsent := map[string][]string{
+		"SET":  {"SETNX", r.Key},
+		"HSET": {"HSETNX", r.Key},
+		"ZADD": {"ZADD", r.Key, "NX"},
+	}[write[0]]
 	if ifAbsent == nil {
 		ifAbsent = []string{write[0], r.Key}
 	}
+
 	line := ifAbsent[0]
 	for _, word := range slices.Concat(ifAbsent[1:], write[1:]) {
 		line += " " + Quote(word)

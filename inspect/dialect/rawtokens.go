@@ -22,7 +22,9 @@ func IsRandomFraction(value string) bool {
 }
 
 // serializations are how values begin that Python's pickle, Java, Ruby's Marshal, PHP's igbinary and gzip write.
-var serializations = []string{"\x80\x02", "\x80\x03", "\x80\x04", "\x80\x05", "\xac\xed", "\x04\x08", "\x00\x00", "\x1f\x8b"}
+var serializations = []string{
+	"\x80\x02", "\x80\x03", "\x80\x04", "\x80\x05", "\xac\xed", "\x04\x08", "\x00\x00", "\x1f\x8b",
+}
 
 // IsRawBytes reports whether a value has the length of a token, and is neither text nor a serialized object.
 func IsRawBytes(value string) bool {

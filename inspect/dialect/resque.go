@@ -32,6 +32,7 @@ func (resqueScheduler) Recognise(e Entry) (Decoded, bool) {
 }
 
 func (resqueScheduler) lostExpiry() string {
-	return "The scheduler sets the TTL right after it acquires the lock, so it probably died between SETNX and EXPIRE: " +
+	return "The scheduler sets the TTL right after it acquires the lock, " +
+		"so it probably died between SETNX and EXPIRE: " +
 		"nothing is scheduled until the lock is released."
 }

@@ -49,8 +49,11 @@ func (r Release) Undo(e Entry, d Decoded, fenced bool) (Undo, error) {
 	case bullMQ, bull:
 		return Undo{}, errors.New("the queue may immediately assign the job to another worker")
 	}
-	switch hasOtherItems := is(removeScript) && len(e.Items) != 1; {
-	case len(d.Holders) != 1 || e.Cut || d.Kind == Counter || hasOtherItems:
+
+	hasOtherItems := is(removeScript) && len(e.Items) != 1
+	mayHaveOtherHolders := len(d.Holders) != 1 || e.Cut || d.Kind == Counter
+	switch {
+	case mayHaveOtherHolders || hasOtherItems:
 		return Undo{}, errors.New("the key is shared with other holders")
 	case is(evictScript) && d.Holders[0].Fence > 0:
 		return Undo{script: undoEvictScript, keys: r.keys, args: r.args}, nil
@@ -59,6 +62,11 @@ func (r Release) Undo(e Entry, d Decoded, fenced bool) (Undo, error) {
 	case !slices.ContainsFunc(reversible, is) || is(redissonRWScript) && d.Holders[0].Mode != "write":
 		return Undo{}, fmt.Errorf("dlock cannot restore this %s lock exactly", d.Library)
 	}
+	return rewriteOf(e)
+}
+
+// rewriteOf returns the undo that writes an entry again as it was read.
+func rewriteOf(e Entry) (Undo, error) {
 	u := Undo{script: undoScript, keys: []string{e.Key}}
 	switch e.Type {
 	case "string":
@@ -93,6 +101,7 @@ func (u Undo) Run(ctx context.Context, c redis.Scripter, now func() time.Time) (
 		}
 		end = max(1, clock+(u.Left-now().Sub(began)).Milliseconds()-1)
 	}
+
 	args := []any{end}
 	for _, a := range u.args {
 		args = append(args, a)
@@ -101,6 +110,7 @@ func (u Undo) Run(ctx context.Context, c redis.Scripter, now func() time.Time) (
 	if err != nil {
 		return 0, err
 	}
+
 	effect, ok := map[int64]Effect{1: Restored, 0: Gone, -1: Other, -3: Anew}[n]
 	if !ok {
 		return 0, fmt.Errorf("unexpected reply %d from the undo script", n)

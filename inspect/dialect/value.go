@@ -22,8 +22,10 @@ func readValue(key, value string) parsedValue {
 	if strings.ContainsAny(value, `"{[`) || !legible(value) || scrambled(value) {
 		return parsedValue{}
 	}
+
 	s := readParts(key, value)
-	if s.Owner != "" && s.PID == 0 && !s.meaning.number && OnlyTime(value) {
+	mayBeZone := s.Owner != "" && s.PID == 0 && !s.meaning.number
+	if mayBeZone && OnlyTime(value) {
 		s.Owner = "" // the name of a zone
 	}
 	return s
@@ -48,39 +50,56 @@ func unwrapped(value string) string {
 // readParts reads a value such as "worker-7:<uuid>" or "ana::<time>". The name is what is
 // left between times and random numbers.
 func readParts(key, value string) (s parsedValue) {
-	from, afterUUID, ofName := 0, false, false
+	from := 0
+	afterUUID := false
+	ofName := false
 	for at := 0; at < len(value); at++ {
 		word := wordAt(value, at)
 		n := uuidLength(value[at:])
 		uuid := n > 0
 		glued := at > 0 && (value[at-1] == '-' || value[at-1] == '_')
 		if when, length, how := timeAt(value[at:]); !uuid && length > 0 {
-			n, ofName = length, ofName || glued
+			n = length
+			ofName = ofName || glued
 			// A time that is in the key too says what is locked. Of several times the last
 			// cannot make the lock too old.
 			if !strings.Contains(key, value[at:at+n]) && when.After(s.Since) {
-				s.Since, s.meaning = when, how
+				s.Since = when
+				s.meaning = how
 			}
-		} else if container := at == 0 && isHex(word, 12); !uuid && !glued && !container && byChance(word) &&
-			!strings.ContainsAny(value[:at], "+/") && endsPart(value, at+len(word)) {
+		} else if !uuid && !glued && isRandomPart(value, at, word) {
 			n = len(word)
 		}
 		if n == 0 {
 			at += len(word)
 			continue
 		}
+
 		s.name(key, value[from:at], uuid || afterUUID)
 		at += n
-		from, afterUUID = at, uuid
+		from = at
+		afterUUID = uuid
 	}
+
 	if from > 0 {
 		s.name(key, value[from:], afterUUID)
 	} else if host, pid := process(value); pid != 0 && mayName(value) {
-		s.Owner, s.Host, s.PID = value, host, pid
+		s.Owner = value
+		s.Host = host
+		s.PID = pid
 	}
 	// host:pid:time and worker-time may also name a process for its whole lifetime.
 	s.meaning.early = s.meaning.early || s.PID != 0 || ofName
 	return s
+}
+
+// isRandomPart reports whether the word at an offset of a value is a random part of its own.
+func isRandomPart(value string, at int, word string) bool {
+	isContainerID := at == 0 && isHex(word, 12)
+	if isContainerID || !byChance(word) {
+		return false
+	}
+	return !strings.ContainsAny(value[:at], "+/") && endsPart(value, at+len(word))
 }
 
 // endsPart reports the end of a value, or a mark that no random token has inside.
@@ -95,13 +114,21 @@ func (s *parsedValue) name(key, part string, besideUUID bool) {
 	if s.Owner != "" || !mayName(part) || containsWord(key, part) { // the lock's own name says nothing
 		return
 	}
-	if host, pid := process(part); pid != 0 || readsAsName(part) || besideUUID && strings.ContainsFunc(part, unicode.IsLetter) {
-		s.Owner, s.Host, s.PID = part, host, pid
+	host, pid := process(part)
+	isWordBesideUUID := besideUUID && strings.ContainsFunc(part, unicode.IsLetter)
+	if pid != 0 || readsAsName(part) || isWordBesideUUID {
+		s.Owner = part
+		s.Host = host
+		s.PID = pid
 	}
 }
 
 // containsWord reports whether part occurs in key, and not inside a longer word.
 func containsWord(key, part string) bool {
 	before, after, ok := strings.Cut(key, part)
-	return ok && (before == "" || !isAlnum(before[len(before)-1])) && wordAt(after, 0) == ""
+	if !ok {
+		return false
+	}
+	startsWord := before == "" || !isAlnum(before[len(before)-1])
+	return startsWord && wordAt(after, 0) == ""
 }

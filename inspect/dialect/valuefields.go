@@ -14,15 +14,18 @@ import (
 var (
 	// ownerLabels name the holder, the more specific ones first.
 	ownerLabels = []vocabulary{
-		vocabularyOf("owner ownername holder holdername holderidentity lockedby lockedbyname heldby acquiredby claimedby lockowner by who"),
-		vocabularyOf("user username userusername userlogin useremail editor editorname worker workername leader instance client"),
+		vocabularyOf("owner ownername holder holdername holderidentity lockedby lockedbyname " +
+			"heldby acquiredby claimedby lockowner by who"),
+		vocabularyOf("user username userusername userlogin useremail editor editorname " +
+			"worker workername leader instance client"),
 		vocabularyOf("ownerid holderid lockedbyid userid editorid workerid instanceid clientid nodeid"),
 	}
 	hostLabels = vocabularyOf("host hostname machine machinename server node pod podname ownerhost holderhost")
 	pidLabels  = vocabularyOf("pid processid ownerpid holderpid")
 	// takenLabels say that the lock was taken then, and timeLabels that the value was
 	// written then. What has started or was created may be the process or what is locked.
-	takenLabels = vocabularyOf("lockedat lockedon lockedsince acquired acquiredat acquiredatms acquiretime acquiredtime takenat claimedat heldsince")
+	takenLabels = vocabularyOf("lockedat lockedon lockedsince acquired acquiredat acquiredatms " +
+		"acquiretime acquiredtime takenat claimedat heldsince")
 	timeLabels  = vocabularyOf("time timestamp ts at since locktime")
 	startLabels = vocabularyOf("start started startedat starttime created createdat createtime")
 )
@@ -38,7 +41,8 @@ func labelledFields(value string) (fields []Item) {
 		}
 		return flattened(nil, "", object)
 	}
-	if !strings.Contains(strings.TrimRight(value, "="), "=") { // base64 ends so
+
+	if !strings.Contains(strings.TrimRight(value, "="), "=") { // base64 may end in =
 		return nil
 	}
 	for _, pair := range strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune(" ,;&|", r) }) {
@@ -76,6 +80,7 @@ func readFields(fields []Item) (s parsedValue) {
 		}
 		return ""
 	}
+
 	for _, labels := range ownerLabels {
 		s.Owner = cmp.Or(s.Owner, find(labels))
 	}
@@ -92,13 +97,15 @@ func readFields(fields []Item) (s parsedValue) {
 	default:
 		s.Owner = s.Host + ":" + strconv.Itoa(s.PID)
 	}
+
 	dated := func(labels vocabulary) bool {
 		content := find(labels)
 		when, n, how := timeAt(content)
 		if n == 0 || n < len(content) {
 			return false
 		}
-		s.Since, s.meaning = when, timeMeaning{zoneless: how.zoneless}
+		s.Since = when
+		s.meaning = timeMeaning{zoneless: how.zoneless}
 		return true
 	}
 	switch {

@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,7 +19,7 @@ type timeMeaning struct {
 }
 
 const (
-	// westmost is how far a local time is behind UTC at most.
+	// maxBehindUTC is how far a local time is behind UTC at most.
 	maxBehindUTC = 12 * time.Hour
 	// maxNumberAge is the age beyond which a bare number is more likely an ID than a time.
 	maxNumberAge = 365 * 24 * time.Hour
@@ -64,7 +65,8 @@ func AgeIsEstimate(library string) bool {
 	return library == infrahub{}.Name() || AgeIsFromTTL(library)
 }
 
-// AgeIsFromTTL reports a library whose [Holder.Since] is not stored, but derived from the remaining TTL and [DefaultLife].
+// AgeIsFromTTL reports a library whose [Holder.Since] is not stored, but derived from the remaining TTL
+// and [DefaultLife].
 func AgeIsFromTTL(library string) bool { return library == laravel{}.Name() }
 
 // HashHeldBy is [HeldBy] for a hash of an unknown program. Its fields may be written at
@@ -92,14 +94,17 @@ func timeAt(s string) (when time.Time, length int, how timeMeaning) {
 	if n == 4 {
 		return dateAt(s)
 	}
+
 	// Unix time in seconds, milliseconds, microseconds or nanoseconds, up to 2039.
-	if unixLength := n == 10 || n == 13 || n == 16 || n == 19; !unixLength || s[:2] < "14" || s[:2] > "21" {
+	hasUnixLength := slices.Contains([]int{10, 13, 16, 19}, n)
+	if !hasUnixLength || s[:2] < "14" || s[:2] > "21" {
 		return when, 0, how
 	}
 	length = n + fractionLength(s[n:])
 	if wordAt(s, length) != "" {
 		return when, 0, how
 	}
+
 	fraction := s[10:n]
 	if n == 10 && length > n {
 		fraction = s[n+1 : length]
@@ -119,9 +124,13 @@ func timeAt(s string) (when time.Time, length int, how timeMeaning) {
 // dateAt is [timeAt] for ISO 8601, also with spaces as Ruby, Go and SQL print it.
 func dateAt(s string) (when time.Time, length int, how timeMeaning) {
 	length = len(time.DateTime)
-	if len(s) < length || s[4] != '-' || s[10] != 'T' && s[10] != ' ' {
+	if len(s) < length || s[4] != '-' {
 		return when, 0, how
 	}
+	if s[10] != 'T' && s[10] != ' ' {
+		return when, 0, how
+	}
+
 	length += fractionLength(s[length:])
 	layout := time.DateOnly + s[10:11] + time.TimeOnly
 	for _, zone := range []string{"-07:00", " -07:00", "-0700", " -0700", "-07", "Z", " UTC", ""} {
@@ -130,7 +139,9 @@ func dateAt(s string) (when time.Time, length int, how timeMeaning) {
 			continue
 		}
 		if t, err := time.Parse(layout+zone, s[:end]); err == nil && plausible(t) {
-			if name := wordAt(s, min(end+1, len(s))); zone == " -0700" && name != "" && s[end] == ' ' && name == strings.ToUpper(name) {
+			name := wordAt(s, min(end+1, len(s)))
+			isNameAfterOffset := zone == " -0700" && name != "" && s[end] == ' '
+			if isNameAfterOffset && name == strings.ToUpper(name) {
 				end += 1 + len(name) // the zone's name is not the holder's
 			}
 			return time.Unix(0, t.UnixNano()), end, timeMeaning{zoneless: zone == ""}

@@ -27,7 +27,8 @@ func thenSignal(source string) func() string {
 func deleteAndSignal(e Entry, h Holder) (Release, error) {
 	r, err := compareAndDelete(e, h)
 	if name, ok := under(e.Key, pythonRedisLockPrefix); ok && err == nil {
-		r.script, r.signal = deleteSignalScript, pythonRedisLockSignal+name
+		r.script = deleteSignalScript
+		r.signal = pythonRedisLockSignal + name
 		r.args = append(r.args, r.signal)
 	}
 	return r, err

@@ -47,14 +47,17 @@ func (r *Reading) Release(key, token string, fence int64) (Action, error) {
 
 // action is Release without rendering a script's Command, which takes kilobytes.
 func (r *Reading) action(key, token string, fence int64) (Action, error) {
-	a, e := Action{Key: key, Token: token}, r.Entry()
+	a := Action{Key: key, Token: token}
+	e := r.Entry()
 	e.Key = key
 	h, read := r.Holder(token)
 	if !read {
 		h = dialect.Holder{Token: token, Count: 1}
 	}
-	a.Token, a.masked = h.Token, h.Token != token
+	a.Token = h.Token
+	a.masked = h.Token != token
 	h.Fence = max(h.Fence, fence)
+
 	var script dialect.Release
 	var err error
 	switch what := r.Recognised(); {

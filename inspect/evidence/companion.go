@@ -42,11 +42,15 @@ type Beside struct {
 // BesideOf converts x to its compact form.
 func BesideOf(x dialect.Extra) *Beside {
 	t := &Beside{
-		fence: x.Fence, fenceKnown: x.FenceKnown,
-		waiting: int32(min(max(x.Waiting, 0), math.MaxInt32)), waitingKnown: x.WaitingKnown, processes: x.WaitingProcesses,
+		fence:        x.Fence,
+		fenceKnown:   x.FenceKnown,
+		waiting:      int32(min(max(x.Waiting, 0), math.MaxInt32)),
+		waitingKnown: x.WaitingKnown,
+		processes:    x.WaitingProcesses,
 	}
 	if !x.Granted.IsZero() {
-		t.granted, t.grantedKnown = x.Granted.UnixMicro(), true
+		t.granted = x.Granted.UnixMicro()
+		t.grantedKnown = true
 	}
 	if len(x.Waiters) > 0 {
 		t.waiters = &x.Waiters
@@ -79,10 +83,16 @@ func (t *Beside) equal(o *Beside) bool {
 	if t == nil || o == nil {
 		return false
 	}
+
 	a, b := *t, *o
 	a.waiters, b.waiters = nil, nil
-	sameWaiters := t.waiters == o.waiters || t.waiters != nil && o.waiters != nil && slices.Equal(*t.waiters, *o.waiters)
-	return a == b && sameWaiters
+	if a != b {
+		return false
+	}
+	if t.waiters == nil || o.waiters == nil {
+		return t.waiters == o.waiters
+	}
+	return t.waiters == o.waiters || slices.Equal(*t.waiters, *o.waiters)
 }
 
 // Extra is the inverse of [BesideOf].

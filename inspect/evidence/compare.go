@@ -19,7 +19,8 @@ func SameGrant(before, after Sample) bool {
 
 // Renewed reports whether the TTL was extended between two samples of one value.
 func Renewed(before, after Sample) bool {
-	if before.Presence != Present || after.Presence != Present || before.Never || after.Never {
+	bothPresent := before.Presence == Present && after.Presence == Present
+	if !bothPresent || before.Never || after.Never {
 		return false
 	}
 	return after.earliest().After(before.latest().Add(RenewalStep))
@@ -63,8 +64,14 @@ func SameValue(a, b Sample) bool {
 
 // SameAnswer reports whether two replies of a node are equal, apart from the remaining TTL and the timestamps.
 func SameAnswer(a, b Sample) bool {
-	return a.Presence == b.Presence && a.Presence != Forbidden && a.Never == b.Never && a.Reading == b.Reading &&
-		a.IdleAsked == b.IdleAsked && a.TouchedAt().Equal(b.TouchedAt()) && a.Beside.equal(b.Beside) && a.Polled() == b.Polled()
+	if a.Presence != b.Presence || a.Presence == Forbidden {
+		return false
+	}
+	if a.Never != b.Never || a.Reading != b.Reading {
+		return false
+	}
+	sameIdleTime := a.IdleAsked == b.IdleAsked && a.TouchedAt().Equal(b.TouchedAt())
+	return sameIdleTime && a.Beside.equal(b.Beside) && a.Polled() == b.Polled()
 }
 
 // Succeeds returns s with the history of its value carried over from the previous sample.
@@ -75,14 +82,19 @@ func (s Sample) Succeeds(before Sample) Sample {
 		}
 		return s
 	}
-	s.Missed, s.polling = before.Missed, nextPolling(&before, &s)
+
+	s.Missed = before.Missed
+	s.polling = nextPolling(&before, &s)
 	s.Gap = before.Gap
 	if !before.ReadAt().IsZero() && s.ReadAt().After(before.ReadAt()) {
 		s.Gap = max(s.Gap, s.ReadAt().Sub(before.ReadAt()))
 	}
-	if s.IdleAsked && before.Touched != nil && !TouchedBetween(before, s.TouchedAt()) && !s.hidesAccesses(&before) {
+
+	bothHaveIdleTime := s.IdleAsked && before.Touched != nil
+	if bothHaveIdleTime && !TouchedBetween(before, s.TouchedAt()) && !s.hidesAccesses(&before) {
 		// The last access was our own read, or the one that is already known.
-		s.Idle, s.Touched = before.Idle, before.Touched
+		s.Idle = before.Idle
+		s.Touched = before.Touched
 	}
 	return s
 }

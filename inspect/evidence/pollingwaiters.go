@@ -22,7 +22,7 @@ const (
 type polling struct {
 	since, proven, renewed Moment
 	samples, proofs        uint8
-	accessed               bool // by another client, which left value and expiry as they were
+	accessed               bool // another client has accessed the key, and left its value and expiry unchanged
 	likely                 bool
 }
 
@@ -83,6 +83,7 @@ func nextPolling(before, s *Sample) *polling {
 	if !s.IdleAsked || s.Touched == before.Touched || s.Idle > limit {
 		return nil
 	}
+
 	now := MomentOf(s.Sent())
 	p := polling{since: now}
 	if before.polling != nil {
@@ -93,8 +94,11 @@ func nextPolling(before, s *Sample) *polling {
 	case !SameGrant(*before, *s):
 		p.renewed = now
 	case TouchedBetween(*before, access) && !p.followsRenewal(access):
-		p.proofs, p.proven, p.accessed = min(p.proofs+1, pollingProofs), now, true
+		p.proofs = min(p.proofs+1, pollingProofs)
+		p.proven = now
+		p.accessed = true
 	}
+
 	if time.Duration(now-p.proven) > proofAge {
 		p.proofs = 0
 	}

@@ -61,7 +61,9 @@ type fullValue struct {
 // Decode identifies the library and the holders of an entry.
 func Decode(e dialect.Entry, of dialect.Libraries) *Reading {
 	if e.Type != "list" {
-		slices.SortFunc(e.Items, func(a, b dialect.Item) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Value, b.Value)) })
+		slices.SortFunc(e.Items, func(a, b dialect.Item) int {
+			return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Value, b.Value))
+		})
 	}
 	r := &Reading{Content: Legible}
 	r.Recognise(e, of)
@@ -83,7 +85,8 @@ func (r *Reading) Take(e dialect.Entry, d dialect.Decoded, by dialect.Dialect) {
 		r.full = nil
 		return
 	}
-	r.compact, r.full = compactValue{}, &fullValue{e, d.Holders}
+	r.compact = compactValue{}
+	r.full = &fullValue{e, d.Holders}
 }
 
 // compactValueOf returns the compact form of an entry, if that loses nothing. The node's time is dropped: it only
@@ -94,7 +97,13 @@ func compactValueOf(e dialect.Entry, holders []dialect.Holder) (s compactValue, 
 	}
 	h := holders[0]
 	s = compactValue{key: e.Key, value: e.Value}
-	d := tokenDetails{owner: h.Owner, host: int32(min(len(h.Host), len(h.Owner))), pid: int32(h.PID), since: MomentOf(h.Since), fence: h.Fence}
+	d := tokenDetails{
+		owner: h.Owner,
+		host:  int32(min(len(h.Host), len(h.Owner))),
+		pid:   int32(h.PID),
+		since: MomentOf(h.Since),
+		fence: h.Fence,
+	}
 	if d != (tokenDetails{}) {
 		s.details = new(d)
 	}
@@ -106,7 +115,15 @@ func (s *compactValue) holder() dialect.Holder {
 	if d == nil {
 		return dialect.Holder{Token: s.value, Count: 1}
 	}
-	return dialect.Holder{Token: s.value, Owner: d.owner, Host: d.owner[:d.host], PID: int(d.pid), Since: d.since.Time(), Count: 1, Fence: d.fence}
+	return dialect.Holder{
+		Token: s.value,
+		Owner: d.owner,
+		Host:  d.owner[:d.host],
+		PID:   int(d.pid),
+		Since: d.since.Time(),
+		Count: 1,
+		Fence: d.fence,
+	}
 }
 
 // Entry returns the raw value. If the value is unknown, it has only key and type.
@@ -205,24 +222,38 @@ func (r *Reading) Equal(o *Reading) bool {
 	if r == o {
 		return true
 	}
-	if r == nil || o == nil || r.Content != o.Content || r.Err != o.Err || r.FieldsEnd != o.FieldsEnd {
+	if r == nil || o == nil {
 		return false
 	}
-	if r.Recognised().Listing != o.Recognised().Listing || r.Recognised().release != nil && !r.Decoded().Equal(o.Decoded()) {
+	if r.Content != o.Content || r.Err != o.Err || r.FieldsEnd != o.FieldsEnd {
+		return false
+	}
+
+	mine, other := r.Recognised(), o.Recognised()
+	if mine.Listing != other.Listing || mine.release != nil && !r.Decoded().Equal(o.Decoded()) {
 		return false // a listing is not derived from the entry
 	}
 	if r.Raw() != o.Raw() {
 		return false // its values are not in the entry
 	}
-	a, b := r.Entry(), o.Entry()
-	return a.Key == b.Key && a.Type == b.Type && a.Value == b.Value && a.HasValue == b.HasValue && a.Cut == b.Cut &&
-		slices.Equal(a.Items, b.Items) && r.Recognised().Kind == o.Recognised().Kind && r.Recognised().Library == o.Recognised().Library
+	return sameEntry(r.Entry(), o.Entry()) && mine.Kind == other.Kind && mine.Library == other.Library
+}
+
+func sameEntry(a, b dialect.Entry) bool {
+	if a.Key != b.Key || a.Type != b.Type {
+		return false
+	}
+	sameValue := a.Value == b.Value && a.HasValue == b.HasValue
+	return sameValue && a.Cut == b.Cut && slices.Equal(a.Items, b.Items)
 }
 
 // Is reports whether decoding e would give r again: the string is the same, and nothing in it depends on
 // the node's clock.
 func (r *Reading) Is(e dialect.Entry) bool {
-	return r.Usable() && r.compact.value != "" && e.Type == "string" && r.compact.value == e.Value && r.compact.key == e.Key
+	if !r.Usable() || r.compact.value == "" {
+		return false
+	}
+	return e.Type == "string" && r.compact.value == e.Value && r.compact.key == e.Key
 }
 
 // Holder returns the holder with this token. The token may be masked; see [dialect.Mask].

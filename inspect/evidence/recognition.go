@@ -46,8 +46,10 @@ func recognitionOf(d dialect.Decoded, by dialect.Dialect) *Recognition {
 			return last
 		}
 	}
+
 	d.Candidates = slices.Clone(d.Candidates)
 	one := &Recognition{Decoded: d, Dialect: by}
+
 	recognitions.mu.Lock()
 	defer recognitions.mu.Unlock()
 	next := make(map[recognitionKey]*Recognition)

@@ -106,12 +106,15 @@ func (f Facts) Started() time.Time { return f.At.Add(-f.Uptime.Value - time.Seco
 func (f Facts) TookOverFrom(before *Facts) bool {
 	sameData := before.ReplID != "" && (f.FormerReplID == before.ReplID || f.ReplID == before.ReplID)
 	ranBeside := f.Uptime.Known && f.At.Add(-f.Uptime.Value+time.Second).Before(before.At)
-	return sameData && (f.Promoted || ranBeside && before.Role == "master")
+	ranBesidePrimary := ranBeside && before.Role == "master"
+	return sameData && (f.Promoted || ranBesidePrimary)
 }
 
 // Forgets reports whether persistence is known to be off.
 func (f Facts) Forgets() bool {
-	return f.AOF.Known && !f.AOF.Value && f.Save.Known && f.Save.Value == ""
+	noAOF := f.AOF.Known && !f.AOF.Value
+	noSnapshots := f.Save.Known && f.Save.Value == ""
+	return noAOF && noSnapshots
 }
 
 // Partial says why a reachable server may lack some keys, "" if no fact suggests that.
@@ -134,7 +137,8 @@ func (f *Facts) Partial(t Topology) string {
 // primary or another replica of that.
 func (f Facts) Copies(other Facts, addr string) bool {
 	samePrimary := f.Master != "" && (f.Master == addr || f.Master == other.Master)
-	return f.Role == "replica" && (samePrimary || f.ReplID != "" && f.ReplID == other.ReplID)
+	sameHistory := f.ReplID != "" && f.ReplID == other.ReplID
+	return f.Role == "replica" && (samePrimary || sameHistory)
 }
 
 // ClockReading compares a server's clock with the local one.
