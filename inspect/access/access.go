@@ -38,4 +38,8 @@ type Server interface {
 type Opener func(url string, o Options) (Server, error)
 
 // ErrReadOnly is the result of a release under [Options.ReadOnly].
-var ErrReadOnly error = &evidence.Failure{Cause: evidence.Denied, Text: "dlock is read-only, so nothing was sent", Unsent: true}
+var ErrReadOnly error = &evidence.Failure{
+	Cause:  evidence.Denied,
+	Text:   "dlock is read-only, so nothing was sent",
+	Unsent: true,
+}

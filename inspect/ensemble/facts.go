@@ -17,17 +17,21 @@ func FactsOf(members []consensus.Member) (facts evidence.Facts) {
 		facts.Version = cmp.Or(facts.Version, m.Version)
 		peer := evidence.Peer{Addr: m.Addr}
 		if consensus.KindOf(m.Err).Transient() {
-			down, peer.Up = append(down, m.Addr+" ("+m.Err.Error()+")"), evidence.Known(false)
+			down = append(down, m.Addr+" ("+m.Err.Error()+")")
+			peer.Up = evidence.Known(false)
 		} else if m.Version != "" { // one that rejects the query may be cut off from the others
 			peer.Up = evidence.Known(true)
 		}
 		*facts.Peers = append(*facts.Peers, peer)
 	}
 	if len(down) > 0 && len(down) < len(members) {
-		Remark(&facts, evidence.Remark{ID: evidence.FindingMemberDown, Severity: evidence.Medium,
+		Remark(&facts, evidence.Remark{
+			ID:       evidence.FindingMemberDown,
+			Severity: evidence.Medium,
 			Text: fmt.Sprintf("Only %d of the URL's %d members are responding; no response from %s.",
 				len(members)-len(down), len(members), strings.Join(down, ", ")),
-			Advice: "The locks are safe. Restore the members: without a majority, no lock can be acquired or released."})
+			Advice: "The locks are safe. Restore the members: without a majority, no lock can be acquired or released.",
+		})
 	}
 	return facts
 }

@@ -23,7 +23,9 @@ func (k *knownNames) add(names ...string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.recent == nil || time.Since(k.rotated) > knownFor {
-		k.recent, k.older, k.rotated = make(map[string]bool), k.recent, time.Now()
+		k.older = k.recent
+		k.recent = make(map[string]bool)
+		k.rotated = time.Now()
 	}
 	for _, name := range names {
 		k.recent[name] = true

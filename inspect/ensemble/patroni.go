@@ -8,7 +8,9 @@ import (
 	"dlock/inspect/internal/recipe"
 )
 
-var patroniLeader = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^/service/[^/]+(/\d+)?/leader$`) })
+var patroniLeader = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^/service/[^/]+(/\d+)?/leader$`)
+})
 
 // Patroni decodes the leader's key of Patroni in its usual namespace: one key without a queue, in either store.
 func Patroni(key string) (d dialect.Decoded, ok bool) {

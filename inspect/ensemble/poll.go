@@ -43,7 +43,8 @@ const (
 	// WaitersNamed is how many waiters of a lock are read; all are counted.
 	WaitersNamed = 20
 
-	factsEvery      = 30 * time.Second // if reading them is slow: a member that hangs delays the whole poll
+	// Facts are read less often if that is slow, since a member that hangs delays the whole poll.
+	factsEvery      = 30 * time.Second
 	quickFactsEvery = 5 * time.Second
 	maxSearchPause  = time.Minute
 )
@@ -64,20 +65,37 @@ type Looker struct {
 
 // Look implements [store.Server].
 func (l *Looker) Look(ctx context.Context, q store.Request) store.Report {
-	began, sent := time.Now(), l.Source.Requests()
+	began := time.Now()
+	sent := l.Source.Requests()
 	r, err := l.poll(ctx, q)
 	if err != nil {
 		r = store.Report{Err: Failure(err)}
-	} else if q.Facts && (q.Retry || !q.Answered || l.factsDue()) {
-		asked := time.Now()
-		facts := l.Source.Facts(ctx)
-		facts.At = time.Now()
-		l.mu.Lock()
-		l.facts, l.due = facts, facts.At.Add(min(factsEvery, quickFactsEvery+10*facts.At.Sub(asked)))
-		l.mu.Unlock()
+	} else if l.wantsFacts(q) {
+		l.refreshFacts(ctx)
 	}
-	r.Facts, r.Commands, r.Wire = l.cachedFacts(), l.Source.Requests()-sent, time.Since(began)
+
+	r.Facts = l.cachedFacts()
+	r.Commands = l.Source.Requests() - sent
+	r.Wire = time.Since(began)
 	return r
+}
+
+func (l *Looker) wantsFacts(q store.Request) bool {
+	if !q.Facts {
+		return false
+	}
+	return q.Retry || !q.Answered || l.factsDue()
+}
+
+func (l *Looker) refreshFacts(ctx context.Context) {
+	asked := time.Now()
+	facts := l.Source.Facts(ctx)
+	facts.At = time.Now()
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.facts = facts
+	l.due = facts.At.Add(min(factsEvery, quickFactsEvery+10*facts.At.Sub(asked)))
 }
 
 func (l *Looker) factsDue() bool {
@@ -108,10 +126,11 @@ func (l *Looker) poll(ctx context.Context, q store.Request) (r store.Report, err
 	if err := l.Source.Ping(ctx); err != nil {
 		return r, err
 	}
-	rtt, known := time.Since(began), l.knownNames()
+	rtt := time.Since(began)
+	known := l.knownNames()
 
 	var progress *store.Progress
-	if f := q.Find; f != nil && (f.Anew || q.Retry || time.Since(f.Last.Began) >= f.Last.Every) {
+	if f := q.Find; f != nil && isSearchDue(f, q.Retry) {
 		var names []string
 		if names, progress, err = l.search(ctx, f); err != nil {
 			return r, err
@@ -138,15 +157,23 @@ func (l *Looker) poll(ctx context.Context, q store.Request) (r store.Report, err
 		return r, err
 	}
 	trip.Received = time.Now()
+
 	locks := make(map[string]evidence.Sample, len(names))
 	for n, name := range names {
 		locks[name] = known.resolve(name, samples[n])
 	}
 	r = q.AnswerFrom(locks, trip)
-	r.Progress, r.RTT = progress, evidence.Known(rtt)
+	r.Progress = progress
+	r.RTT = evidence.Known(rtt)
+
 	each := trip.Received.Sub(trip.Sent) / time.Duration(max(1, len(names)))
-	r.Spent, r.SpentInTurn = spending(len(names)-q.InTurn, each), spending(q.InTurn, each)
+	r.Spent = spending(len(names)-q.InTurn, each)
+	r.SpentInTurn = spending(q.InTurn, each)
 	return r, nil
+}
+
+func isSearchDue(f *store.Find, retry bool) bool {
+	return f.Anew || retry || time.Since(f.Last.Began) >= f.Last.Every
 }
 
 // spending estimates the server's time at 0.1 ms per lock at most, and attributes the rest to the network.
@@ -167,12 +194,17 @@ func (l *Looker) search(ctx context.Context, f *store.Find) ([]string, *store.Pr
 	if err != nil {
 		return nil, nil, err
 	}
+
 	slices.Sort(found.Names)
-	names := slices.DeleteFunc(slices.Compact(found.Names), func(name string) bool { return !dialect.MatchesAny(f.Match, name) })
+	names := slices.DeleteFunc(slices.Compact(found.Names), func(name string) bool {
+		return !dialect.MatchesAny(f.Match, name)
+	})
 	p.Names = len(names)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if took := l.costs.Charge(now().Sub(p.Began), stalls.Take()); found.Costly && f.Budget > 0 {
+	took := l.costs.Charge(now().Sub(p.Began), stalls.Take())
+	if found.Costly && f.Budget > 0 {
 		p.Every = min(time.Duration(float64(took)/f.Budget), took+maxSearchPause)
 	}
 	l.lacks = found.Lacks

@@ -30,6 +30,7 @@ func (s *server) lease(ctx context.Context, id int64, at time.Time) (l lease, er
 	if id == 0 {
 		return l, nil
 	}
+
 	sent := time.Now()
 	reply, err := s.client.Lease(ctx, id, true)
 	l.hidden = ensemble.Forbidden(err)
@@ -39,11 +40,14 @@ func (s *server) lease(ctx context.Context, id int64, at time.Time) (l lease, er
 	if err != nil && !errors.Is(err, consensus.ErrGone) {
 		return l, err
 	}
-	l.granted, l.overdue = time.Duration(reply.Granted)*time.Second, reply.Left+1 < reply.Granted/2
+
+	l.granted = time.Duration(reply.Granted) * time.Second
+	l.overdue = reply.Left+1 < reply.Granted/2
 	// A member that has only just become the leader reports an unlimited TTL.
 	left := time.Duration(max(0, min(reply.Left, 2*reply.Granted))) * time.Second
 	end := s.ends.note(id, left, evidence.Trip{Sent: sent, Received: time.Now()})
 	l.ttl = cmp.Or(end.Sub(at), 1) // 0 would mean no expiry
+
 	for _, key := range reply.Keys {
 		l.keys = append(l.keys, string(key))
 	}
@@ -57,29 +61,51 @@ func (l lease) describe(kv consensus.KV, out *evidence.Listing) {
 		out.Refusal = "the holder's lease just expired. Check again."
 		return
 	}
-	out.Details = append(out.Details, evidence.Detail{Label: "session", Text: fmt.Sprintf("lease %x, TTL %.0fs", kv.Lease, l.granted.Seconds())})
+
+	out.Details = append(out.Details, evidence.Detail{
+		Label: "session",
+		Text:  fmt.Sprintf("lease %x, TTL %.0fs", kv.Lease, l.granted.Seconds()),
+	})
 	out.Ending = func(dialect.Holder) (evidence.Ending, error) { return l.ending(kv), nil }
+
 	if l.overdue {
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingRenewalStopped, Severity: evidence.Medium,
+		out.Remarks = append(out.Remarks, evidence.Remark{
+			ID:       evidence.FindingRenewalStopped,
+			Severity: evidence.Medium,
 			Text: "More than half of the lease's TTL has elapsed, and etcd clients renew after a third: " +
 				"the holder is dead, is stalled, or acquired the lock for a fixed time.",
-			Advice: "The lock is released when the lease expires."})
+			Advice: "The lock is released when the lease expires.",
+		})
 	}
+
 	if l.hidden {
 		const grant = "Connect as a user that can read all keys: etcdctl role grant-permission ROLE --prefix read ''."
 		out.Refusal = "revoking the lease would delete keys that this user cannot see. " + grant
 		out.Remarks = append(out.Remarks, evidence.Remark{
-			ID: evidence.FindingHidden, Severity: evidence.Low, Text: "The lease has keys that this user cannot see.", Advice: grant,
+			ID:       evidence.FindingHidden,
+			Severity: evidence.Low,
+			Text:     "The lease has keys that this user cannot see.",
+			Advice:   grant,
 		})
 	}
+	if len(l.keys) > 1 {
+		out.Remarks = append(out.Remarks, l.otherKeysRemark(kv))
+	}
+}
+
+// otherKeysRemark names the first of the lease's keys besides kv.
+func (l lease) otherKeysRemark(kv consensus.KV) evidence.Remark {
 	const named = 3
-	if some := without(l.keys[:min(len(l.keys), named)], kv); len(l.keys) > 1 {
-		text := strings.Join(some, ", ")
-		if more := len(l.keys) - 1 - len(some); more > 0 {
-			text += fmt.Sprintf(" and %d more", more)
-		}
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingSessionHasMore, Severity: evidence.Low,
-			Text: "The holder's lease is also attached to " + text + ".", Advice: "A release deletes all keys attached to the lease."})
+	some := without(l.keys[:min(len(l.keys), named)], kv)
+	text := strings.Join(some, ", ")
+	if more := len(l.keys) - 1 - len(some); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return evidence.Remark{
+		ID:       evidence.FindingSessionHasMore,
+		Severity: evidence.Low,
+		Text:     "The holder's lease is also attached to " + text + ".",
+		Advice:   "A release deletes all keys attached to the lease.",
 	}
 }
 
@@ -102,17 +128,20 @@ type leaseEnd struct{ earliest, latest, asked time.Time }
 func (e *leaseEnds) note(id int64, left time.Duration, trip evidence.Trip) time.Time {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	now := leaseEnd{trip.Sent.Add(left), trip.Received.Add(left + time.Second), trip.Sent}
 	was, known := e.ends[id]
 	// An overdue lease has 0 left until etcd revokes it. The 10 ms allow for drift.
 	renewed := left > 0 && now.earliest.After(was.latest.Add(10*time.Millisecond))
-	if known && !renewed && (left == 0 || now.latest.After(was.earliest)) {
+	fitsKnownEnd := left == 0 || now.latest.After(was.earliest)
+	if known && !renewed && fitsKnownEnd {
 		now.earliest = was.earliest
 		// Clock drift widens the old bound.
 		if bound := was.latest.Add(trip.Sent.Sub(was.asked) / 1000); bound.Before(now.latest) {
 			now.latest = bound
 		}
 	}
+
 	if e.ends == nil {
 		e.ends = make(map[int64]leaseEnd)
 	}

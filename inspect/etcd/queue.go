@@ -29,7 +29,9 @@ type lockQueue struct {
 
 func (l *lockQueue) add(name string, kv consensus.KV) {
 	if of, _, ok := lockOf(kv); ok && of == name {
-		at, _ := slices.BinarySearchFunc(l.contenders, kv, func(a, b consensus.KV) int { return cmp.Compare(a.Created, b.Created) })
+		at, _ := slices.BinarySearchFunc(l.contenders, kv, func(a, b consensus.KV) int {
+			return cmp.Compare(a.Created, b.Created)
+		})
 		l.contenders = slices.Insert(l.contenders, at, kv)
 	} else if l.foreignKey == nil || kv.Created < l.foreignKey.Created {
 		l.foreignKey = &kv
@@ -56,8 +58,8 @@ func waiting(waiters []consensus.KV) dialect.Extra {
 }
 
 // findProcessHint contains no lease ID, so that doctor can print it once for many locks.
-const findProcessHint = "To find the process, search for the lease ID (the holder's token up to the slash) in the client logs, " +
-	"or in ETCD_LOCK_KEY of a command run by etcdctl lock."
+const findProcessHint = "To find the process, search for the lease ID (the holder's token up to the slash) " +
+	"in the client logs, or in ETCD_LOCK_KEY of a command run by etcdctl lock."
 
 // listing describes a queue that has contenders. first is the lease of its oldest key.
 func (l *lockQueue) listing(first lease) *evidence.Listing {
@@ -71,16 +73,22 @@ func (l *lockQueue) listing(first lease) *evidence.Listing {
 		l.describeBlocked(name, out)
 		return out
 	}
-	out.Holders = []dialect.Holder{{Token: tokenOf(kv), Owner: ensemble.Owner(recipe.Printable(kv.Value)), Count: 1, Fence: kv.Created}}
+
+	out.Holders = []dialect.Holder{{
+		Token: tokenOf(kv),
+		Owner: ensemble.Owner(recipe.Printable(kv.Value)),
+		Count: 1,
+		Fence: kv.Created,
+	}}
 	out.Extra = waiting(l.contenders[1:])
-	out.Extra.Fence, out.Extra.FenceKnown = kv.Created, true
+	out.Extra.Fence = kv.Created
+	out.Extra.FenceKnown = true
+
 	out.Details = []evidence.Detail{{Label: "key", Text: string(kv.Key)}}
 	if len(kv.Value) == 0 && kv.Lease != 0 && decoded.Library == "etcd" {
-		out.Trace = findProcessHint
-		out.Details = append(out.Details,
-			evidence.Detail{Label: "client", Text: "unknown: etcd's mutex stores no name or address"},
-			evidence.Detail{Label: "find", Text: fmt.Sprintf("on the client hosts, for a command run by etcdctl lock: grep -ls %x /proc/*/environ", kv.Lease)})
+		describeUnnamedHolder(kv, out)
 	}
+
 	single := string(kv.Key) == name // its clients do not queue
 	out.Extra.WaitingKnown = !single
 	isPatroni := decoded.Library == "patroni"
@@ -88,12 +96,11 @@ func (l *lockQueue) listing(first lease) *evidence.Listing {
 	case kv.Lease != 0:
 		first.describe(kv, out)
 	case isPatroni:
-		out.Remarks = []evidence.Remark{{ID: evidence.FindingNoExpiry, Severity: evidence.Low,
-			Text:   "Patroni's leader key has no lease, so it never expires and there is no automatic failover. That is normal in pause mode.",
-			Advice: "Do not delete the key. Check with patronictl list whether the cluster is paused; patronictl resume ends the pause."}}
+		describeLeaselessPatroni(out)
 	default:
 		describeLeaseless(kv, out)
 	}
+
 	if isPatroni {
 		out.Refusal = ensemble.PatroniRefusal
 	} else if single && kv.Lease == 0 {
@@ -102,27 +109,63 @@ func (l *lockQueue) listing(first lease) *evidence.Listing {
 	return out
 }
 
+func describeUnnamedHolder(kv consensus.KV, out *evidence.Listing) {
+	find := fmt.Sprintf("on the client hosts, for a command run by etcdctl lock: grep -ls %x /proc/*/environ", kv.Lease)
+	out.Trace = findProcessHint
+	out.Details = append(out.Details,
+		evidence.Detail{Label: "client", Text: "unknown: etcd's mutex stores no name or address"},
+		evidence.Detail{Label: "find", Text: find})
+}
+
+func describeLeaselessPatroni(out *evidence.Listing) {
+	out.Remarks = []evidence.Remark{{
+		ID:       evidence.FindingNoExpiry,
+		Severity: evidence.Low,
+		Text: "Patroni's leader key has no lease, so it never expires and there is no automatic failover. " +
+			"That is normal in pause mode.",
+		Advice: "Do not delete the key. Check with patronictl list whether the cluster is paused; " +
+			"patronictl resume ends the pause.",
+	}}
+}
+
 func describeLeaseless(kv consensus.KV, out *evidence.Listing) {
-	advice := "Make sure that its process has exited, then run etcdctl del " + recipe.ShellWord(string(kv.Key), "KEY") + "."
-	out.Refusal = "the key has no lease, and deleting it would allow two holders if its process is still running. " + advice
+	key := recipe.ShellWord(string(kv.Key), "KEY")
+	advice := "Make sure that its process has exited, then run etcdctl del " + key + "."
+	out.Refusal = "the key has no lease, and deleting it would allow two holders if its process is still running. " +
+		advice
 	out.Remarks = append(out.Remarks, evidence.Remark{
-		ID: evidence.FindingNoExpiry, Severity: evidence.High, Text: "The holder's key has no lease, so it never expires.", Advice: advice,
+		ID:       evidence.FindingNoExpiry,
+		Severity: evidence.High,
+		Text:     "The holder's key has no lease, so it never expires.",
+		Advice:   advice,
 	})
 }
 
 // describeBlocked describes a lock without a holder, whose clients all wait for a foreign key.
 func (l *lockQueue) describeBlocked(name string, out *evidence.Listing) {
 	key := string(l.foreignKey.Key)
-	advice := "Use a lock name with no data under it, or change the application that owns that key to store it elsewhere."
+	advice := "Use a lock name with no data under it, " +
+		"or change the application that owns that key to store it elsewhere."
 	if other, _, ok := lockOf(*l.foreignKey); ok {
 		advice = "That key belongs to the lock " + other + "; check that lock."
 	}
-	out.Anonymous, out.Extra = true, waiting(l.contenders)
+
+	out.Anonymous = true
+	out.Extra = waiting(l.contenders)
 	out.Refusal = "no client holds this lock: all are waiting for the key " + key + ". " + advice
-	out.Remarks = []evidence.Remark{{ID: evidence.FindingKeyInTheWay, Severity: evidence.High, Advice: advice,
-		Text: fmt.Sprintf("No client holds this lock. All are waiting for the key %s, because etcd clients wait for every older key under %s/.", key, name)}}
+	out.Remarks = []evidence.Remark{{
+		ID:       evidence.FindingKeyInTheWay,
+		Severity: evidence.High,
+		Advice:   advice,
+		Text: fmt.Sprintf("No client holds this lock. All are waiting for the key %s, "+
+			"because etcd clients wait for every older key under %s/.", key, name),
+	}}
 	if l.foreignKey.Lease == 0 {
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingNoExpiry, Severity: evidence.High, Advice: advice,
-			Text: "The key " + key + " has no lease, so the clients wait until it is deleted."})
+		out.Remarks = append(out.Remarks, evidence.Remark{
+			ID:       evidence.FindingNoExpiry,
+			Severity: evidence.High,
+			Advice:   advice,
+			Text:     "The key " + key + " has no lease, so the clients wait until it is deleted.",
+		})
 	}
 }

@@ -23,6 +23,7 @@ func lockOf(kv consensus.KV) (name string, d dialect.Decoded, ok bool) {
 	if inKubernetes && kv.Lease == 0 {
 		return key, d, false
 	}
+
 	if at := strings.LastIndexByte(key, '/'); at >= 0 {
 		if d, ok := queued(key[:at], key[at+1:], kv); ok {
 			return key[:at], d, true
@@ -31,6 +32,7 @@ func lockOf(kv consensus.KV) (name string, d dialect.Decoded, ok bool) {
 	if d, ok := ensemble.Patroni(key); ok {
 		return key, d, true
 	}
+
 	switch {
 	case inKubernetes:
 		return key, d, false
@@ -50,9 +52,13 @@ func queued(name, id string, kv consensus.KV) (d dialect.Decoded, ok bool) {
 	switch {
 	case kv.Lease == 0:
 		// A put without the lease detaches a holder's key from it. Directly below locks/, an ID names a lock instead.
-		dir := path.Base(name)
 		d.Confidence = dialect.Likely
-		return d, looksLikeLeaseID(id) && recipe.Kind(name) != "" && (!recipe.SaysLock(dir) || !strings.HasSuffix(dir, "s"))
+		if !looksLikeLeaseID(id) || recipe.Kind(name) == "" {
+			return d, false
+		}
+		dir := path.Base(name)
+		isLocksFolder := recipe.SaysLock(dir) && strings.HasSuffix(dir, "s")
+		return d, !isLocksFolder
 	case id == strconv.FormatInt(kv.Lease, 16):
 		return d, true
 	case id != strconv.FormatInt(kv.Lease, 10):
@@ -70,6 +76,7 @@ func withGuessedLease(kv consensus.KV) consensus.KV {
 	if kv.Lease != 0 {
 		return kv
 	}
+
 	const decimalDigits = 14 // of a lease that etcd has chosen, at least
 	id := kv.Key[bytes.LastIndexByte(kv.Key, '/')+1:]
 	if looksLikeLeaseID(string(id)) {

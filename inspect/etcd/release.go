@@ -25,9 +25,12 @@ func (l lease) ending(kv consensus.KV) evidence.Ending {
 		Also:    without(l.keys, kv),
 		Guard:   &leaseGuard{l.keys},
 		Warnings: []string{
-			fmt.Sprintf("The next waiter acquires the lock immediately. The old holder only finds out at its next renewal, within about %.0fs, "+
-				"and is not stopped: a command run by etcdctl lock runs to completion.", math.Ceil(l.granted.Seconds()/3)),
-			"dlock does not just delete the key: the old holder would never find out, and the lock would have two holders indefinitely.",
+			fmt.Sprintf("The next waiter acquires the lock immediately. "+
+				"The old holder only finds out at its next renewal, within about %.0fs, "+
+				"and is not stopped: a command run by etcdctl lock runs to completion.",
+				math.Ceil(l.granted.Seconds()/3)),
+			"dlock does not just delete the key: the old holder would never find out, " +
+				"and the lock would have two holders indefinitely.",
 		},
 	}
 }
@@ -43,6 +46,7 @@ func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect
 	if !ok {
 		return 0, refused("the release plan is not for etcd; create a new plan")
 	}
+
 	queues, err := s.queues(ctx, []string{a.Key})
 	if err != nil {
 		return 0, unsent(err)
@@ -56,6 +60,7 @@ func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect
 	case !held || tokenOf(kv) != a.Token:
 		return dialect.Other, nil
 	}
+
 	now, err := s.client.Lease(ctx, kv.Lease, true)
 	if errors.Is(err, consensus.ErrGone) {
 		return dialect.Gone, nil
@@ -64,10 +69,15 @@ func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect
 	}
 	for _, key := range now.Keys {
 		if _, was := slices.BinarySearch(guard.keys, string(key)); !was {
-			return 0, refused("the lease now has another key, " + string(key) + "; release again to see all affected keys")
+			return 0, refused("the lease now has another key, " + string(key) +
+				"; release again to see all affected keys")
 		}
 	}
-	switch err := s.client.Revoke(ctx, kv.Lease); {
+	return s.revoke(ctx, kv.Lease)
+}
+
+func (s *server) revoke(ctx context.Context, lease int64) (dialect.Effect, error) {
+	switch err := s.client.Revoke(ctx, lease); {
 	case errors.Is(err, consensus.ErrGone):
 		return dialect.Gone, nil
 	case ensemble.Forbidden(err):

@@ -59,9 +59,12 @@ func (s *server) Facts(ctx context.Context) evidence.Facts {
 	facts := ensemble.WithSize(ensemble.FactsOf(members), s.client.Size(ctx))
 	for _, m := range members {
 		if len(m.Alarms) > 0 {
-			ensemble.Remark(&facts, evidence.Remark{ID: evidence.FindingAlarm, Severity: evidence.High,
-				Text:   "etcd has raised an alarm and may reject new locks: " + strings.TrimSpace(m.Alarms[0]) + ".",
-				Advice: "See etcdctl alarm list. For NOSPACE: compact, defrag, then alarm disarm."})
+			ensemble.Remark(&facts, evidence.Remark{
+				ID:       evidence.FindingAlarm,
+				Severity: evidence.High,
+				Text:     "etcd has raised an alarm and may reject new locks: " + strings.TrimSpace(m.Alarms[0]) + ".",
+				Advice:   "See etcdctl alarm list. For NOSPACE: compact, defrag, then alarm disarm.",
+			})
 			break
 		}
 	}
@@ -73,7 +76,8 @@ func (s *server) Facts(ctx context.Context) evidence.Facts {
 const fewKeys = 2000
 
 func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.Found, err error) {
-	keys, leased := 0, false
+	keys := 0
+	leased := false
 	var guessed []string // lock names to use if no key has a lease, since etcd 3.7 omits leases from listings
 	for _, prefix := range prefixes {
 		err := s.client.Keys(ctx, prefix, func(kv consensus.KV) {
@@ -89,12 +93,14 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 			}
 		})
 		if ensemble.Forbidden(err) {
-			found.Lacks = fmt.Sprintf("does not let this user read all of '%s*' (specify a permitted prefix with --match 'PREFIX*', or: "+
+			found.Lacks = fmt.Sprintf("does not let this user read all of '%s*' "+
+				"(specify a permitted prefix with --match 'PREFIX*', or: "+
 				"etcdctl role grant-permission ROLE --prefix read %s)", prefix, recipe.ShellWord(prefix, "PREFIX"))
 		} else if err != nil {
 			return found, err
 		}
 	}
+
 	if !leased {
 		found.Names = append(found.Names, guessed...)
 	}

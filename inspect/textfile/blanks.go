@@ -10,7 +10,8 @@ import (
 // megabytes of gzip or a preallocated file hold gigabytes of them.
 const maxBlankRun = 64 << 20
 
-var errBlankRun = fmt.Errorf("it has more than %d MiB of consecutive whitespace or zero bytes; remove them", maxBlankRun>>20)
+var errBlankRun = fmt.Errorf("it has more than %d MiB of consecutive whitespace or zero bytes; remove them",
+	maxBlankRun>>20)
 
 // blankLimiter fails once the text has had more than maxBlankRun blanks in a row. It counts only reads that
 // are blank throughout, so the check of ordinary text stops at its first byte.

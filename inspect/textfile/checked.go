@@ -7,7 +7,8 @@ import (
 
 // NotUTF8 continues a sentence about a file that dlock wrote and an editor saved again. The bytes
 // do not show which code page the editor chose, so none is guessed.
-const NotUTF8 = "has text that is not UTF-8, as from a Windows code page, so names with letters outside ASCII are wrong; save the file as UTF-8"
+const NotUTF8 = "has text that is not UTF-8, as from a Windows code page, " +
+	"so names with letters outside ASCII are wrong; save the file as UTF-8"
 
 // Checked is a reader that records the offset of the first invalid UTF-8.
 type Checked struct {
@@ -30,13 +31,16 @@ func (c *Checked) Read(b []byte) (int, error) {
 		c.good += int64(n)
 		return n, err
 	}
-	for c.rest = append(c.rest, b[:n]...); utf8.FullRune(c.rest); {
+
+	c.rest = append(c.rest, b[:n]...)
+	for utf8.FullRune(c.rest) {
 		r, size := utf8.DecodeRune(c.rest)
 		c.bad = r == utf8.RuneError && size == 1
 		if c.bad {
 			break
 		}
-		c.good, c.rest = c.good+int64(size), c.rest[size:]
+		c.good += int64(size)
+		c.rest = c.rest[size:]
 	}
 	return n, err
 }

@@ -12,8 +12,12 @@ import (
 // count, up to where beginsLine detects the next record. Text after a code fence is dropped up to the next
 // brace.
 func Compact(w io.Writer, r io.Reader, beginsLine func([]byte) bool) (read int64, err error) {
-	in, out := bufio.NewReaderSize(r, 1<<16), bufio.NewWriterSize(w, 1<<16)
-	depth, quoted, escaped, afterFence := 0, false, false, false
+	in := bufio.NewReaderSize(r, 1<<16)
+	out := bufio.NewWriterSize(w, 1<<16)
+	depth := 0
+	quoted := false
+	escaped := false
+	afterFence := false
 	for ; ; read++ {
 		c, err := in.ReadByte()
 		if errors.Is(err, io.EOF) {
@@ -21,19 +25,27 @@ func Compact(w io.Writer, r io.Reader, beginsLine func([]byte) bool) (read int64
 		} else if err != nil {
 			return read, cmp.Or(out.Flush(), err)
 		}
-		stillAfterFence := afterFence && c != '{' && c != '}'
-		afterFence = stillAfterFence || depth == 0 && c == '`' && skip(in, "``")
+
+		staysAfterFence := afterFence && c != '{' && c != '}'
+		if !staysAfterFence {
+			afterFence = depth == 0 && c == '`' && skip(in, "``")
+		}
 		if afterFence && c != '\n' {
 			continue
 		}
+
 		switch {
 		case c == '\n' || c == '\r':
 			if next, _ := in.Peek(32); depth > 0 && !quoted && !beginsLine(next) {
 				continue
 			}
-			c, depth, quoted, escaped = '\n', 0, false, false
+			c = '\n'
+			depth = 0
+			quoted = false
+			escaped = false
 		case quoted:
-			quoted, escaped = escaped || c != '"', !escaped && c == '\\'
+			quoted = escaped || c != '"'
+			escaped = !escaped && c == '\\'
 		case c == ' ' || c == '\t':
 			continue
 		case depth == 0 && strings.IndexByte("[],`"+invisible, c) >= 0: // left by jq -s, a chat tool or joining files

@@ -15,7 +15,12 @@ import (
 const maxCopySize = 8 << 30
 
 var archiveMagic = [][2]string{
-	{"\x1f\x8b", "gzip"}, {"PK\x03\x04", "zip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\xfd7zXZ", "xz"}, {"BZh", "bzip2"}, {"7z\xbc\xaf", "7z"},
+	{"\x1f\x8b", "gzip"},
+	{"PK\x03\x04", "zip"},
+	{"\x28\xb5\x2f\xfd", "zstd"},
+	{"\xfd7zXZ", "xz"},
+	{"BZh", "bzip2"},
+	{"7z\xbc\xaf", "7z"},
 	{"\x04\x22\x4d\x18", "lz4"},
 }
 
@@ -42,20 +47,24 @@ const bufferSize = 64 << 10
 
 // unpack returns a text without gzip and in UTF-8. same says that it is the input's own bytes.
 func unpack(in io.Reader) (text *bufio.Reader, same bool, err error) {
-	text, same = bufio.NewReaderSize(in, bufferSize), true
+	text = bufio.NewReaderSize(in, bufferSize)
+	same = true
 	if start, _ := text.Peek(2); string(start) == "\x1f\x8b" {
 		unpacked, err := gzip.NewReader(text)
 		if err != nil {
 			return nil, false, errors.New("it is a damaged gzip file; copy it again")
 		}
-		text, same = bufio.NewReaderSize(&blankLimiter{r: unpacked}, bufferSize), false
+		text = bufio.NewReaderSize(&blankLimiter{r: unpacked}, bufferSize)
+		same = false
 	}
+
 	start, _ := text.Peek(StartBytes)
 	if err := Packed(start); err != nil {
 		return nil, false, err
 	}
 	if wide := Wide(start); wide != nil {
-		text, same = bufio.NewReaderSize(wide.NewDecoder().Reader(text), bufferSize), false
+		text = bufio.NewReaderSize(wide.NewDecoder().Reader(text), bufferSize)
+		same = false
 	}
 	return text, same, nil
 }
@@ -67,7 +76,8 @@ func Read(f io.ReaderAt) (text *bufio.Reader, same bool, err error) {
 		return nil, false, err
 	}
 	if plain := unpaste(text); plain != nil {
-		text, same = bufio.NewReaderSize(plain, bufferSize), false
+		text = bufio.NewReaderSize(plain, bufferSize)
+		same = false
 	}
 	return text, same, nil
 }
@@ -78,8 +88,11 @@ func Stream(in io.Reader) (*bufio.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	start, _ := text.Peek(StartBytes)
-	if cr := bytes.IndexByte(start, '\r'); 0 <= cr && cr < len(start)-2 && !bytes.Contains(start, []byte("\n")) {
+	cr := bytes.IndexByte(start, '\r')
+	endsLinesWithCR := 0 <= cr && cr < len(start)-2 && !bytes.Contains(start, []byte("\n"))
+	if endsLinesWithCR {
 		text = bufio.NewReaderSize(crLines{text}, bufferSize)
 	}
 	return text, nil
@@ -112,7 +125,8 @@ func NewScratch() (*Scratch, error) {
 
 func scratchError(err error) error {
 	if path, ok := errors.AsType[*os.PathError](err); ok {
-		return fmt.Errorf("cannot write a temporary file (%s); set TMPDIR to a directory with free space", path.Err.Error())
+		return fmt.Errorf("cannot write a temporary file (%s); set TMPDIR to a directory with free space",
+			path.Err.Error())
 	}
 	return err
 }
@@ -139,6 +153,7 @@ func Copy(text io.Reader, pass func(io.Writer, io.Reader) (int64, error)) (s *Sc
 	if s, err = NewScratch(); err != nil {
 		return nil, false, err
 	}
+
 	limited := &io.LimitedReader{R: text, N: maxCopySize}
 	_, err = pass(struct{ io.Writer }{s}, limited) // hides ReadFrom, which would bypass Scratch.Write
 	cut = errors.Is(err, io.ErrUnexpectedEOF)

@@ -41,9 +41,10 @@ func Rewritten(text []byte) error {
 // pasted reads JSON without colour codes, margins and a spreadsheet's quotes around lines.
 // No key or token can change by that, since JSON escapes line ends and ESC in its texts.
 type pasted struct {
-	in            *bufio.Reader
-	cells         bool // a quote that begins a line is a spreadsheet's
-	begun, inCell bool // of this line
+	in     *bufio.Reader
+	cells  bool // a quote that begins a line is a spreadsheet's
+	begun  bool // the current line's margin has been passed
+	inCell bool // the current line is inside a spreadsheet's quotes
 }
 
 // unpaste returns nil if the beginning of a text shows nothing to take out.
@@ -51,7 +52,9 @@ func unpaste(in *bufio.Reader) *pasted {
 	start, _ := in.Peek(4 << 10)
 	start = bytes.TrimPrefix(start, []byte(Mark))
 	cells := regexp.MustCompile(lineStart + `"[ \t{]*""\w+"":`).Match(start)
-	if cells || regexp.MustCompile(`\x1b\[[\d;]*m[{\[]|`+lineStart+` *[>\x{a0}`+invisible+`][`+margin+`]*[{"]`).Match(start) {
+	const colour = `\x1b\[[\d;]*m[{\[]`
+	const indented = lineStart + ` *[>\x{a0}` + invisible + `][` + margin + `]*[{"]`
+	if cells || regexp.MustCompile(colour+`|`+indented).Match(start) {
 		return &pasted{in: in, cells: cells}
 	}
 	return nil
@@ -64,12 +67,14 @@ func (p *pasted) Read(b []byte) (n int, err error) {
 			if err != nil {
 				return n, err
 			}
-			p.begun, p.inCell = !strings.ContainsRune(margin, r), p.cells && r == '"'
+			p.begun = !strings.ContainsRune(margin, r)
+			p.inCell = p.cells && r == '"'
 			if p.begun && !p.inCell {
 				_ = p.in.UnreadRune() // cannot fail after ReadRune
 			}
 			continue
 		}
+
 		c, err := p.in.ReadByte()
 		switch {
 		case err != nil:

@@ -25,8 +25,13 @@ func Wide(start []byte) encoding.Encoding {
 	has := func(mark string) bool { return bytes.HasPrefix(start, []byte(mark)) }
 	// Without a mark, two letters of ASCII show the order.
 	letters := func(at int) bool {
-		return len(start) >= 4 && start[1-at] == 0 && start[3-at] == 0 && start[at]-1 < 127 && start[at+2]-1 < 127
+		if len(start) < 4 {
+			return false
+		}
+		highBytesAreZero := start[1-at] == 0 && start[3-at] == 0
+		return highBytesAreZero && start[at]-1 < 127 && start[at+2]-1 < 127
 	}
+
 	switch {
 	case has("\xff\xfe\x00\x00"):
 		return utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)

@@ -36,10 +36,12 @@ func queueOf(dir string, children []string) (queue []contender) {
 
 // queueKind decides by its first node whether a queue is a lock.
 func queueKind(node string, ephemeral bool) (l lock, ok bool) {
-	kind, saysLock := recipe.Kind(path.Dir(node)), recipe.SaysLock(path.Base(node))
+	kind := recipe.Kind(path.Dir(node))
+	saysLock := recipe.SaysLock(path.Base(node))
 	if kind == "" || saysLock {
 		kind = recipe.Kind(path.Base(node))
 	}
+
 	l.Decoded = recipe.Unnamed(kind)
 	switch {
 	case saysLock, ephemeral && kind != "":
@@ -56,17 +58,21 @@ func (s *server) readQueue(ctx context.Context, dir string, queue []contender) (
 	if len(queue) == 0 {
 		return lock{}, nil
 	}
-	// One node decides, so that a long queue of data costs one request. If it has just gone, it may have been a holder's.
+
+	// One node decides, so that a long queue of data costs one request. If it has just gone, it may
+	// have been a holder's.
 	first, err := s.load(ctx, []contender{queue[0]}, 1)
 	kind, ok := queueKind(queue[0].path, !slices.ContainsFunc(first, contender.persistent))
 	if err != nil || !ok {
 		return lock{}, err
 	}
+
 	l, err := s.readContenders(ctx, dir, queue)
 	if l.Kind == dialect.ReadWrite || l.Kind == dialect.Semaphore {
 		kind.Kind = l.Kind
 	}
-	l.Decoded, l.doubt = kind.Decoded, kind.doubt
+	l.Decoded = kind.Decoded
+	l.doubt = kind.doubt
 	return l, err
 }
 
@@ -82,26 +88,36 @@ func mayBeSingle(name string, node consensus.ZNode) bool {
 
 // readSingle reads a lock that is one node, for which clients do not queue.
 func (s *server) readSingle(ctx context.Context, name string) (l lock, err error) {
-	if l.holders, err = s.load(ctx, []contender{{path: name}}, 1); err != nil || len(l.holders) == 0 {
+	l.holders, err = s.load(ctx, []contender{{path: name}}, 1)
+	if err != nil || len(l.holders) == 0 {
 		return lock{}, err
 	}
-	c, base := l.holders[0], path.Base(name)
-	l.Decoded, l.noQueue = recipe.Unnamed(recipe.Kind(name)), true
-	switch _, broker := brokerOf(c.Data); {
-	case base == "controller" && (broker || name == "/controller" && !c.persistent()):
-		l.Library, l.Kind = kafka, dialect.Election
+
+	c := l.holders[0]
+	base := path.Base(name)
+	l.Decoded = recipe.Unnamed(recipe.Kind(name))
+	l.noQueue = true
+	_, namesBroker := brokerOf(c.Data)
+	isAtKafkaPath := name == "/controller" && !c.persistent()
+	switch {
+	case base == "controller" && (namesBroker || isAtKafkaPath):
+		l.Library = kafka
+		l.Kind = dialect.Election
 	case c.persistent() && !recipe.MayBeLock(name):
 		return lock{}, nil
 	case c.persistent():
 		l.doubt = "it is named like a lock, but it is not ephemeral"
 	case base == hadoopLock:
-		l.Library, l.Confidence, l.Kind = hadoop, dialect.Certain, dialect.Election
+		l.Library = hadoop
+		l.Confidence = dialect.Certain
+		l.Kind = dialect.Election
 	case base == "leader":
 		siblings, err := s.children(ctx, path.Dir(name))
 		if err != nil && !ensemble.Forbidden(err) {
 			return lock{}, err
 		}
-		if _, usual := ensemble.Patroni(name); usual || slices.Contains(siblings, "members") || slices.Contains(siblings, "initialize") {
+		_, usual := ensemble.Patroni(name)
+		if usual || slices.Contains(siblings, "members") || slices.Contains(siblings, "initialize") {
 			l.Decoded = recipe.Patroni()
 		}
 	}
@@ -109,7 +125,8 @@ func (s *server) readSingle(ctx context.Context, name string) (l lock, err error
 }
 
 func (s *server) describeSession(ctx context.Context, id int64) string {
-	name, addr := fmt.Sprintf("session %#x", uint64(id)), s.sessions.find(ctx, id).Addr
+	name := fmt.Sprintf("session %#x", uint64(id))
+	addr := s.sessions.find(ctx, id).Addr
 	if addr == "" {
 		return name
 	}
@@ -117,20 +134,11 @@ func (s *server) describeSession(ctx context.Context, id int64) string {
 }
 
 // unrecognised describes a node that is no held lock. It returns "" for what a free lock leaves behind.
-func (s *server) unrecognised(ctx context.Context, name string, node consensus.ZNode, children []string) (string, error) {
+func (s *server) unrecognised(
+	ctx context.Context, name string, node consensus.ZNode, children []string,
+) (string, error) {
 	if len(children) == 0 {
-		if node.EphemeralOwner != 0 {
-			return "this node belongs to " + s.describeSession(ctx, node.EphemeralOwner) + ", but matches no known lock recipe", nil
-		}
-		node, err := s.client.Get(ctx, name)
-		if errors.Is(err, consensus.ErrGone) {
-			return "", nil
-		}
-		// kazoo's semaphore keeps the number of its permits.
-		if _, notNumber := strconv.Atoi(string(node.Data)); node.Cversion > 0 && (len(node.Data) == 0 || notNumber == nil) {
-			return "", err
-		}
-		return "this node exists, but matches no known lock recipe", err
+		return s.unrecognisedLeaf(ctx, name, node)
 	}
 	for _, child := range children {
 		if part := "/" + child; part == curatorLeases || part == curatorQueue {
@@ -140,8 +148,29 @@ func (s *server) unrecognised(ctx context.Context, name string, node consensus.Z
 				continue
 			}
 		}
-		return fmt.Sprintf("this node has children that match no known lock recipe, such as %s; dlock ls %s lists the locks under it",
-			child, recipe.ShellWord(strings.TrimSuffix(name, "/")+"/*", "'PATH/*'")), nil
+		glob := recipe.ShellWord(strings.TrimSuffix(name, "/")+"/*", "'PATH/*'")
+		return fmt.Sprintf("this node has children that match no known lock recipe, such as %s; "+
+			"dlock ls %s lists the locks under it", child, glob), nil
 	}
 	return "", nil
+}
+
+// unrecognisedLeaf is unrecognised for a node without children.
+func (s *server) unrecognisedLeaf(ctx context.Context, name string, node consensus.ZNode) (string, error) {
+	if node.EphemeralOwner != 0 {
+		session := s.describeSession(ctx, node.EphemeralOwner)
+		return "this node belongs to " + session + ", but matches no known lock recipe", nil
+	}
+
+	node, err := s.client.Get(ctx, name)
+	if errors.Is(err, consensus.ErrGone) {
+		return "", nil
+	}
+	// kazoo's semaphore keeps the number of its permits.
+	_, notNumber := strconv.Atoi(string(node.Data))
+	isLeftBehind := node.Cversion > 0 && (len(node.Data) == 0 || notNumber == nil)
+	if isLeftBehind {
+		return "", err
+	}
+	return "this node exists, but matches no known lock recipe", err
 }

@@ -16,7 +16,8 @@ import (
 	"dlock/lockcore/consensus"
 )
 
-const noRelease = "deleting the node would allow two holders, because the holder is not notified and a ZooKeeper client cannot close another client's session."
+const noRelease = "deleting the node would allow two holders, because the holder is not notified " +
+	"and a ZooKeeper client cannot close another client's session."
 
 // lock is a ZooKeeper path as read: its recipe, and the nodes of its holders and waiters.
 type lock struct {
@@ -52,19 +53,27 @@ func (c contender) token() string {
 
 // listing describes a lock that has holders.
 func (l lock) listing(sessionOf func(int64) consensus.Session) *evidence.Listing {
-	out := &evidence.Listing{Store: dialect.ZooKeeper, Decoded: l.Decoded, Session: true, HeldBy: make(map[string]time.Time)}
+	out := &evidence.Listing{
+		Store:   dialect.ZooKeeper,
+		Decoded: l.Decoded,
+		Session: true,
+		HeldBy:  make(map[string]time.Time),
+	}
 	for n, c := range l.holders {
 		session := sessionOf(c.EphemeralOwner)
 		h := l.holder(c, session)
-		out.Holders, out.HeldBy[h.Token] = append(out.Holders, h), l.heldBy
+		out.Holders = append(out.Holders, h)
+		out.HeldBy[h.Token] = l.heldBy
 		if n < ensemble.WaitersNamed && c.EphemeralOwner != 0 {
 			out.Details = append(out.Details, evidence.Detail{Label: "session", Text: l.sessionText(c, session)})
 		}
 	}
+
 	first := l.holders[0]
 	out.Extra = dialect.Extra{Waiting: len(l.waiters), WaitingKnown: !l.noQueue}
 	if len(l.holders) == 1 && first.known() {
-		out.Extra.Fence, out.Extra.FenceKnown = first.Czxid, true
+		out.Extra.Fence = first.Czxid
+		out.Extra.FenceKnown = true
 		if out.Holders[0].Since.IsZero() {
 			out.Details = append(out.Details, evidence.Detail{
 				Label: "queued", Text: first.arrived().UTC().Format(time.DateTime) + " UTC; acquired then or later",
@@ -72,14 +81,23 @@ func (l lock) listing(sessionOf func(int64) consensus.Session) *evidence.Listing
 		}
 	}
 	for _, c := range l.waiters[:min(len(l.waiters), ensemble.WaitersNamed)] {
-		out.Extra.Waiters = append(out.Extra.Waiters, dialect.Waiter{Token: c.token(), Owner: l.owner(c), Since: c.arrived()})
+		out.Extra.Waiters = append(out.Extra.Waiters, dialect.Waiter{
+			Token: c.token(),
+			Owner: l.owner(c),
+			Since: c.arrived(),
+		})
 	}
+
 	if l.permits > 0 {
 		out.Details = append(out.Details, evidence.Detail{Label: "permits", Text: strconv.Itoa(l.permits)})
 	}
 	if first.permit() && l.Library == dialect.Unknown {
-		out.Details = append(out.Details, evidence.Detail{Label: "permits", Text: "not stored; the last holders shown may be waiting"})
+		out.Details = append(out.Details, evidence.Detail{
+			Label: "permits",
+			Text:  "not stored; the last holders shown may be waiting",
+		})
 	}
+
 	l.advise(out, sessionOf(first.EphemeralOwner))
 	if l.doubt != "" {
 		recipe.Doubt(out, l.doubt)
@@ -93,7 +111,8 @@ func (l lock) holder(c contender, session consensus.Session) dialect.Holder {
 	if h.Host == "" {
 		h.Host, _, _ = net.SplitHostPort(session.Addr)
 	}
-	if l.noQueue || c.number == "" || c.number == "0000000000" { // it did not wait after it had made this node
+	didNotWait := l.noQueue || c.number == "" || c.number == "0000000000"
+	if didNotWait {
 		h.Since = c.arrived()
 	}
 	if c.reads() {
@@ -127,8 +146,10 @@ func (l lock) sessionText(c contender, session consensus.Session) string {
 func (l lock) advise(out *evidence.Listing, session consensus.Session) {
 	switch orphan := slices.IndexFunc(l.holders, contender.persistent); {
 	case orphan >= 0:
-		advice := cmp.Or(l.ownRelease(true), "Make sure that its process has exited, then delete "+l.holders[orphan].path+" with zkCli.sh.")
-		out.Session, out.Refusal = false, "deleting the node would allow two holders if its process is still running. "+advice
+		byHand := "Make sure that its process has exited, then delete " + l.holders[orphan].path + " with zkCli.sh."
+		advice := cmp.Or(l.ownRelease(true), byHand)
+		out.Session = false
+		out.Refusal = "deleting the node would allow two holders if its process is still running. " + advice
 		out.Remarks = append(out.Remarks, evidence.Remark{
 			ID: evidence.FindingNoExpiry, Severity: evidence.High,
 			Text: "The holder's node is not ephemeral, so this lock does not expire with a session.", Advice: advice,
@@ -138,12 +159,18 @@ func (l lock) advise(out *evidence.Listing, session consensus.Session) {
 	case l.ownRelease(false) != "":
 		out.Refusal = "dlock does not write to ZooKeeper. " + l.ownRelease(false)
 	case session.Addr != "" && len(l.holders) == 1:
-		out.Refusal = fmt.Sprintf("%s Stop the process connected from %s; its lock expires about %v later.", noRelease, session.Addr, session.Timeout)
+		out.Refusal = fmt.Sprintf("%s Stop the process connected from %s; its lock expires about %v later.",
+			noRelease, session.Addr, session.Timeout)
 	default:
 		out.Refusal = noRelease + " Stop the holder's process; its lock is released when its session times out."
 	}
+
 	if slices.ContainsFunc(l.holders, func(c contender) bool { return c.Hidden }) {
-		out.Remarks = append(out.Remarks, evidence.Remark{ID: evidence.FindingHidden, Severity: evidence.Low,
-			Text: "The node's ACL hides the holder's name from this user.", Advice: "Log in as a user with READ on the node: zk://user:password@host."})
+		out.Remarks = append(out.Remarks, evidence.Remark{
+			ID:       evidence.FindingHidden,
+			Severity: evidence.Low,
+			Text:     "The node's ACL hides the holder's name from this user.",
+			Advice:   "Log in as a user with READ on the node: zk://user:password@host.",
+		})
 	}
 }

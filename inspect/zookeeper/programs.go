@@ -58,7 +58,8 @@ func protoStrings(message []byte) (fields []string) {
 			break
 		}
 		message = message[1+n:]
-		fields, message = append(fields, string(message[:size])), message[size:]
+		fields = append(fields, string(message[:size]))
+		message = message[size:]
 	}
 	return fields
 }
@@ -74,9 +75,11 @@ func (l lock) ownRelease(persistent bool) string {
 	case l.Library == hadoop:
 		return "Use hdfs haadmin -failover, or stop the active ResourceManager."
 	case l.Library == hive && persistent:
-		return "LOCK TABLE or LOCK DATABASE acquired this lock. Run UNLOCK for " + path.Base(path.Dir(node)) + " in Hive."
+		return "LOCK TABLE or LOCK DATABASE acquired this lock. " +
+			"Run UNLOCK for " + path.Base(path.Dir(node)) + " in Hive."
 	case l.Library == hive:
-		return "Cancel the holder's query in Hive. If it has already finished, delete its node under " + path.Dir(node) + " with zkCli.sh."
+		return "Cancel the holder's query in Hive. " +
+			"If it has already finished, delete its node under " + path.Dir(node) + " with zkCli.sh."
 	}
 	return ""
 }

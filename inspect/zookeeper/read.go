@@ -38,6 +38,7 @@ func (s *server) sample(ctx context.Context, name string) (none evidence.Sample,
 			return recipe.Unrecognised("this node is part of the semaphore " + whole), nil
 		}
 	}
+
 	l, err := s.read(ctx, name)
 	switch {
 	case ensemble.Forbidden(err):
@@ -47,7 +48,8 @@ func (s *server) sample(ctx context.Context, name string) (none evidence.Sample,
 	case err != nil || len(l.holders) == 0:
 		return none, err
 	}
-	return l.listing(func(id int64) consensus.Session { return s.sessions.find(ctx, id) }).Sample(name), nil
+	sessionOf := func(id int64) consensus.Session { return s.sessions.find(ctx, id) }
+	return l.listing(sessionOf).Sample(name), nil
 }
 
 // read tries the recipes on a path in turn: a library's queue, a semaphore, one node, any sequential queue.
@@ -58,6 +60,7 @@ func (s *server) read(ctx context.Context, name string) (l lock, err error) {
 	} else if err != nil {
 		return l, err
 	}
+
 	if queue := recipeQueue(name, children); len(queue) > 0 {
 		return s.readContenders(ctx, name, queue)
 	}
@@ -93,9 +96,11 @@ func (s *server) load(ctx context.Context, queue []contender, front int) ([]cont
 		if c := &queue[n]; n < front || n == len(queue)-1 {
 			switch c.ZNode, err = s.client.Get(ctx, c.path); {
 			case errors.Is(err, consensus.ErrGone):
-				c.path, err = "", nil
+				c.path = ""
+				err = nil
 			case ensemble.Forbidden(err):
-				c.Hidden, err = true, nil
+				c.Hidden = true
+				err = nil
 			}
 		}
 		return err
@@ -125,10 +130,14 @@ func (s *server) readContenders(ctx context.Context, dir string, queue []contend
 	if len(queue) == 0 { // the lock changes hands faster than it is read, which does not make it free
 		queue = listed
 	}
-	l := lock{Decoded: recipeOf(queue), holders: queue[:countHolders(queue)], waiters: queue[countHolders(queue):]}
+
+	holding := countHolders(queue)
+	l := lock{Decoded: recipeOf(queue), holders: queue[:holding], waiters: queue[holding:]}
 	if l.Library == hive { // a client that does not get the lock deletes its node and retries
-		l.noQueue, l.waiters = true, nil
+		l.noQueue = true
+		l.waiters = nil
 	}
+
 	// If the queue's last change was an arrival, no client has left since, so the holders already held then.
 	parent, err := s.client.Get(ctx, dir)
 	if last := queue[len(queue)-1]; err == nil && parent.Pzxid == last.Czxid {
@@ -138,7 +147,8 @@ func (s *server) readContenders(ctx context.Context, dir string, queue []contend
 }
 
 func (s *server) readCuratorSemaphore(ctx context.Context, name string) (l lock, err error) {
-	if l.holders, err = s.loadQueue(ctx, name+curatorLeases); err != nil || len(l.holders) == 0 || l.holders[0].word != "lease-" {
+	l.holders, err = s.loadQueue(ctx, name+curatorLeases)
+	if err != nil || len(l.holders) == 0 || l.holders[0].word != "lease-" {
 		return lock{}, err
 	}
 	l.Decoded = recipeOf(l.holders)
@@ -163,6 +173,7 @@ func (s *server) readKazooSemaphore(ctx context.Context, name string, children [
 	if l.permits < len(children) {
 		return lock{}, nil
 	}
+
 	slices.Sort(children)
 	for _, child := range children {
 		l.holders = append(l.holders, contender{path: path.Join(name, child)})
@@ -170,7 +181,9 @@ func (s *server) readKazooSemaphore(ctx context.Context, name string, children [
 	if l.holders, err = s.load(ctx, l.holders, len(l.holders)); err != nil {
 		return l, err
 	}
-	l.Decoded, l.holders = dialect.Decoded{Library: "kazoo", Confidence: dialect.Likely, Kind: dialect.Semaphore}, ephemeral(l.holders)
+	l.Decoded = dialect.Decoded{Library: "kazoo", Confidence: dialect.Likely, Kind: dialect.Semaphore}
+	l.holders = ephemeral(l.holders)
+
 	l.waiters, err = s.loadQueue(ctx, name+kazooQueue)
 	for n, w := range l.waiters {
 		// kazoo writes these names as Python prints bytes.

@@ -17,7 +17,8 @@ var (
 	// recipeNode matches a queue entry: the client's random ID, the recipe's word and the sequence number.
 	recipeNode = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^(_c_[0-9a-f-]{36}-|_c_[0-9a-f]{32}-|[0-9a-f]{32}|)` +
-			`(lock-|lease-|latch-|__lock__|__rlock__|__READ__|__WRIT__|LOCK-(?:EXCLUSIVE|SHARED|SEMI_SHARED)-)(\d{10}|-\d{9,10})$`)
+			`(lock-|lease-|latch-|__lock__|__rlock__|__READ__|__WRIT__|LOCK-(?:EXCLUSIVE|SHARED|SEMI_SHARED)-)` +
+			`(\d{10}|-\d{9,10})$`)
 	})
 	// kazooLease is a holder of kazoo's semaphore, if it is ephemeral and its parent has a number.
 	kazooLease = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9a-f]{32}$`) })
@@ -77,7 +78,9 @@ func recipeQueue(dir string, children []string) (queue []contender) {
 	}
 	slices.SortFunc(queue, inOrder)
 	// A writer does not wait for its own read node.
-	return slices.CompactFunc(queue, func(a, b contender) bool { return a.number == b.number && a.reads() != b.reads() })
+	return slices.CompactFunc(queue, func(a, b contender) bool {
+		return a.number == b.number && a.reads() != b.reads()
+	})
 }
 
 // countHolders counts the holders of a queue: the first node, or all readers before the first writer.
@@ -95,14 +98,17 @@ func recipeOf(queue []contender) dialect.Decoded {
 	d := dialect.Decoded{Library: "curator", Confidence: dialect.Certain, Kind: dialect.Mutex}
 	switch {
 	case strings.HasPrefix(first.word, "LOCK-"):
-		d.Library, d.Kind = hive, dialect.ReadWrite
+		d.Library = hive
+		d.Kind = dialect.ReadWrite
 	case first.id == "":
-		d.Library, d.Confidence = dialect.Unknown, dialect.Likely
+		d.Library = dialect.Unknown
+		d.Confidence = dialect.Likely
 	case !strings.HasPrefix(first.id, "_c_"):
 		d.Library = "kazoo"
 	case strings.Count(first.id, "-") == 1:
 		d.Library = "go-zookeeper"
 	}
+
 	switch {
 	case first.word == "latch-":
 		d.Kind = dialect.Election

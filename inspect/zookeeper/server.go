@@ -74,9 +74,12 @@ func (s *server) Facts(ctx context.Context) evidence.Facts {
 	}
 	facts := ensemble.WithSize(ensemble.FactsOf(members), s.client.Size(ctx))
 	if _, err := s.client.Get(ctx, s.client.Root()); errors.Is(err, consensus.ErrGone) {
-		ensemble.Remark(&facts, evidence.Remark{ID: evidence.FindingNoSuchPath, Severity: evidence.Medium,
-			Text:   "ZooKeeper has no node " + s.client.Root() + ".",
-			Advice: "Check the path in the URL. Curator's paths are removed when they contain no locks."})
+		ensemble.Remark(&facts, evidence.Remark{
+			ID:       evidence.FindingNoSuchPath,
+			Severity: evidence.Medium,
+			Text:     "ZooKeeper has no node " + s.client.Root() + ".",
+			Advice:   "Check the path in the URL. Curator's paths are removed when they contain no locks.",
+		})
 	}
 	return facts
 }

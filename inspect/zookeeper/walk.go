@@ -23,10 +23,14 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 	for level := []string{s.client.Root()}; len(level) > 0; {
 		walked += len(level)
 		if walked > maxNodes {
-			found.Lacks = fmt.Sprintf("has more than %d nodes to search (specify the lock path, as in zk://host/locks)", maxNodes)
+			found.Lacks = fmt.Sprintf("has more than %d nodes to search (specify the lock path, as in zk://host/locks)",
+				maxNodes)
 			break
 		}
-		nodes, children, closed := make([]consensus.ZNode, len(level)), make([][]string, len(level)), make([]bool, len(level))
+
+		nodes := make([]consensus.ZNode, len(level))
+		children := make([][]string, len(level))
+		closed := make([]bool, len(level))
 		err := ensemble.Each(len(level), width, func(n int) (err error) {
 			nodes[n], children[n], err = s.client.List(ctx, level[n])
 			closed[n] = ensemble.Forbidden(err)
@@ -39,8 +43,10 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 			return found, err
 		}
 		if n := slices.Index(closed, true); n >= 0 && found.Lacks == "" {
-			found.Lacks = "does not let this user read " + level[n] + " (check the user, password and path in zk://user:password@host/path)"
+			found.Lacks = "does not let this user read " + level[n] +
+				" (check the user, password and path in zk://user:password@host/path)"
 		}
+
 		var next []string
 		for n, dir := range level {
 			found.Names = append(found.Names, candidates(dir, nodes[n], children[n])...)
@@ -53,14 +59,19 @@ func (s *server) Search(ctx context.Context, prefixes []string) (found ensemble.
 		slices.Sort(next)
 		level = next
 	}
+
 	found.Costly = walked > fewNodes
 	return found, nil
 }
 
 // wanted reports whether a name with one of the prefixes can be at or below a path.
 func wanted(dir string, prefixes []string) bool {
-	return dir != "/zookeeper/quota" && dir != "/zookeeper/config" &&
-		slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(dir, p) || strings.HasPrefix(p, dir+"/") })
+	if dir == "/zookeeper/quota" || dir == "/zookeeper/config" {
+		return false
+	}
+	return slices.ContainsFunc(prefixes, func(p string) bool {
+		return strings.HasPrefix(dir, p) || strings.HasPrefix(p, dir+"/")
+	})
 }
 
 // candidates returns the paths that may be locks, judging by one node and its children.
@@ -75,7 +86,9 @@ func candidates(dir string, node consensus.ZNode, children []string) (names []st
 	} else if len(children) == 0 && mayBeSingle(dir, node) {
 		return []string{dir}
 	}
-	if !slices.ContainsFunc(children, func(c string) bool { return recipeNode().MatchString(c) || kazooLease().MatchString(c) }) {
+
+	isContender := func(c string) bool { return recipeNode().MatchString(c) || kazooLease().MatchString(c) }
+	if !slices.ContainsFunc(children, isContender) {
 		return names
 	}
 	if whole, ok := semaphoreOf(dir); ok {

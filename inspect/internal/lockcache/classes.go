@@ -14,7 +14,7 @@ import (
 type Classes[K comparable] struct {
 	table   Table[member]
 	now     evidence.Moment
-	origin  evidence.Moment // of member.until
+	origin  evidence.Moment // the time from which member.until counts
 	numbers map[classKey[K]]int32
 	classes []class[K]
 	unused  []int32 // numbers of classes that lost their last member
@@ -23,7 +23,7 @@ type Classes[K comparable] struct {
 // member has no pointers, so the garbage collector need not read the table.
 type member struct {
 	since evidence.Moment // HeldSince
-	class int32           // or alone
+	class int32           // an index of Classes.classes, or alone
 	until uint32          // the second after Classes.origin from which it must be classified again
 }
 
@@ -51,10 +51,15 @@ func (c *Classes[K]) Update(locks []*judge.Lock, now time.Time, classify func(*j
 	back := c.numbers == nil || at < c.now // a recording or the clock can go back
 	c.now = at
 	if back {
-		c.origin, c.numbers, c.classes, c.unused = at, make(map[classKey[K]]int32), nil, nil
+		c.origin = at
+		c.numbers = make(map[classKey[K]]int32)
+		c.classes = nil
+		c.unused = nil
 	}
+
 	second := c.second(0)
-	e := c.table.Update(locks, func(m *member) bool { return back || m.until <= second }, func(l *judge.Lock) member {
+	isStale := func(m *member) bool { return back || m.until <= second }
+	e := c.table.Update(locks, isStale, func(l *judge.Lock) member {
 		key, ok := classify(l)
 		if !ok {
 			return member{class: alone}
@@ -64,7 +69,8 @@ func (c *Classes[K]) Update(locks []*judge.Lock, now time.Time, classify func(*j
 			until = min(until, c.second(min(left, time.Hour)))
 		}
 		since := evidence.MomentOf(l.HeldSince)
-		return member{since, c.number(classKey[K]{key, silent, Overdue(l, now), since != 0}), until}
+		full := classKey[K]{key, silent, Overdue(l, now), since != 0}
+		return member{since, c.number(full), until}
 	})
 	c.count()
 	return e
@@ -103,12 +109,16 @@ func (c *Classes[K]) number(key classKey[K]) int32 {
 	if ok {
 		return n
 	}
+
 	if last := len(c.unused) - 1; last >= 0 {
-		n, c.unused = c.unused[last], c.unused[:last]
+		n = c.unused[last]
+		c.unused = c.unused[:last]
 	} else {
-		n, c.classes = int32(len(c.classes)), append(c.classes, class[K]{})
+		n = int32(len(c.classes))
+		c.classes = append(c.classes, class[K]{})
 	}
-	c.numbers[key], c.classes[n].key = n, key
+	c.numbers[key] = n
+	c.classes[n].key = key
 	return n
 }
 
@@ -124,11 +134,15 @@ func (c *Classes[K]) count() {
 		k := &c.classes[m.class]
 		k.size++
 		if k.size == 1 {
-			k.first, k.oldest, k.since = i, i, m.since
+			k.first = i
+			k.oldest = i
+			k.since = m.since
 		} else if m.since < k.since {
-			k.oldest, k.since = i, m.since
+			k.oldest = i
+			k.since = m.since
 		}
 	}
+
 	for _, n := range c.numbers {
 		if k := &c.classes[n]; k.size == 0 {
 			delete(c.numbers, k.key)

@@ -29,8 +29,10 @@ type Table[T any] struct {
 // correct, and the order of a snapshot is fast.
 func (t *Table[T]) Update(locks []*judge.Lock, stale func(*T) bool, derive func(*judge.Lock) T) Edit {
 	e := t.diff(locks, stale)
-	t.removed, t.added = len(e.Removed), len(e.Added)
-	t.locks, t.Values = locks, Insert(remove(t.Values, e.Removed), e.Added)
+	t.removed = len(e.Removed)
+	t.added = len(e.Added)
+	t.locks = locks
+	t.Values = Insert(remove(t.Values, e.Removed), e.Added)
 	for _, i := range e.Added {
 		t.Values[i] = derive(locks[i])
 	}
@@ -38,10 +40,13 @@ func (t *Table[T]) Update(locks []*judge.Lock, stale func(*T) bool, derive func(
 }
 
 func (t *Table[T]) diff(locks []*judge.Lock, stale func(*T) bool) (e Edit) {
-	if stale == nil && len(locks) > 0 && len(locks) == len(t.locks) && &locks[0] == &t.locks[0] {
+	isSameList := len(locks) > 0 && len(locks) == len(t.locks) && &locks[0] == &t.locks[0]
+	if stale == nil && isSameList {
 		return e // snapshots without a change share their list
 	}
-	e.Removed, e.Added = slices.Grow(e.Removed, t.removed), slices.Grow(e.Added, t.added)
+
+	e.Removed = slices.Grow(e.Removed, t.removed)
+	e.Added = slices.Grow(e.Added, t.added)
 	for i, j := 0, 0; i < len(t.locks) || j < len(locks); {
 		order := 0
 		switch {
@@ -52,14 +57,17 @@ func (t *Table[T]) diff(locks []*judge.Lock, stale func(*T) bool) (e Edit) {
 		case t.locks[i] != locks[j]:
 			order = judge.Compare(t.locks[i], locks[j])
 		case stale == nil || !stale(&t.Values[i]):
-			i, j = i+1, j+1
+			i++
+			j++
 			continue
 		}
 		if order <= 0 {
-			e.Removed, i = append(e.Removed, i), i+1
+			e.Removed = append(e.Removed, i)
+			i++
 		}
 		if order >= 0 {
-			e.Added, j = append(e.Added, j), j+1
+			e.Added = append(e.Added, j)
+			j++
 		}
 	}
 	return e

@@ -22,11 +22,14 @@ func Kind(path string) string {
 	if last > 0 && slices.ContainsFunc(words(segments[last-1]), isRegistryWord) && len(words(segments[last])) > 1 {
 		return ""
 	}
+
 	for n, segment := range slices.Backward(segments) {
-		switch w := words(segment); {
+		w := words(segment)
+		endsInLeaderWord := n == last && len(w) > 0 && isLeaderWord(w[len(w)-1])
+		switch {
 		case slices.ContainsFunc(w, isLockWord):
 			return dialect.Mutex
-		case n == last && len(w) > 0 && isLeaderWord(w[len(w)-1]), n >= last-1 && slices.ContainsFunc(w, isElectionWord):
+		case endsInLeaderWord, n >= last-1 && slices.ContainsFunc(w, isElectionWord):
 			return dialect.Election
 		case slices.ContainsFunc(w, isRegistryWord):
 			return ""
@@ -42,7 +45,12 @@ func MayBeLock(path string) bool {
 		return false
 	}
 	segments := strings.Split(strings.Trim(path, "/"), "/")
-	return !slices.Contains(segments, "config") && slices.ContainsFunc(segments[max(0, len(segments)-2):], func(segment string) bool {
+	if slices.Contains(segments, "config") {
+		return false
+	}
+
+	lastTwo := segments[max(0, len(segments)-2):]
+	return slices.ContainsFunc(lastTwo, func(segment string) bool {
 		w := words(segment)
 		return len(w) > 0 && isLockWord(w[len(w)-1])
 	})
@@ -62,8 +70,8 @@ func Registry(path string) bool { return slices.ContainsFunc(words(path), isRegi
 // mayNameLock rules out most keys of a large store without splitting them.
 func mayNameLock(path string) bool {
 	lower := strings.ToLower(path)
-	return slices.ContainsFunc([]string{"lock", "mutex", "semaphore", "leader", "elect", "master", "primary", "active", "controller"},
-		func(piece string) bool { return strings.Contains(lower, piece) })
+	pieces := []string{"lock", "mutex", "semaphore", "leader", "elect", "master", "primary", "active", "controller"}
+	return slices.ContainsFunc(pieces, func(piece string) bool { return strings.Contains(lower, piece) })
 }
 
 func isLockWord(w string) bool {
@@ -76,7 +84,7 @@ func isLockWord(w string) bool {
 }
 
 func isLeaderWord(w string) bool {
-	return w == "master" || w == "primary" || w == "active" || w == "controller"
+	return slices.Contains([]string{"master", "primary", "active", "controller"}, w)
 }
 
 func isElectionWord(w string) bool {
@@ -84,18 +92,23 @@ func isElectionWord(w string) bool {
 }
 
 func isRegistryWord(w string) bool {
-	return slices.Contains([]string{"member", "members", "nodes", "instance", "instances", "services", "server", "servers", "workers", "brokers",
-		"replicas", "peers", "endpoints", "providers", "consumers", "registry", "discovery", "heartbeat", "heartbeats"}, w)
+	return slices.Contains([]string{
+		"member", "members", "nodes", "instance", "instances", "services", "server", "servers", "workers", "brokers",
+		"replicas", "peers", "endpoints", "providers", "consumers", "registry", "discovery", "heartbeat", "heartbeats",
+	}, w)
 }
 
 // words splits a name at all but letters and at capitals, and returns the parts in lower case.
 func words(name string) (out []string) {
-	for field := range strings.FieldsFuncSeq(name, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) }) {
+	isSeparator := func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) }
+	for field := range strings.FieldsFuncSeq(name, isSeparator) {
 		capital := func(i int) bool { return field[i] <= 'Z' }
 		start := 0
 		for i := 1; i < len(field); i++ {
-			if capital(i) && (!capital(i-1) || i+1 < len(field) && !capital(i+1)) {
-				out, start = append(out, strings.ToLower(field[start:i])), i
+			lowerCaseFollows := i+1 < len(field) && !capital(i+1)
+			if capital(i) && (!capital(i-1) || lowerCaseFollows) {
+				out = append(out, strings.ToLower(field[start:i]))
+				start = i
 			}
 		}
 		out = append(out, strings.ToLower(field[start:]))

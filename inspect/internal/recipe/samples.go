@@ -28,8 +28,12 @@ func Patroni() dialect.Decoded {
 // The listing must have its refusal, whose advice is safe only for a lock.
 func Doubt(l *evidence.Listing, why string) {
 	l.Refusal = "this key may be data, so first check how the application uses it. If it is a lock, " + l.Refusal
-	l.Remarks = []evidence.Remark{{ID: evidence.FindingPerhaps, Severity: evidence.Low, Text: "This key may be a lock or data: " + why + ".",
-		Advice: "Check how the application uses this key."}}
+	l.Remarks = []evidence.Remark{{
+		ID:       evidence.FindingPerhaps,
+		Severity: evidence.Low,
+		Text:     "This key may be a lock or data: " + why + ".",
+		Advice:   "Check how the application uses this key.",
+	}}
 }
 
 // Printable returns a binary UUID in hex, and any other value as it is.

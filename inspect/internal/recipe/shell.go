@@ -5,7 +5,10 @@ import "strings"
 // ShellWord writes a key as one argument of a command that advice suggests. Advice is prose, whose backslashes and
 // unprintable bytes are escaped for display, so a key that single quotes alone cannot protect becomes the placeholder.
 func ShellWord(key, placeholder string) string {
-	needsEscape := func(r rune) bool { return r < ' ' || r > '~' || r == '\'' || r == '\\' }
+	needsEscape := func(r rune) bool {
+		isPrintable := ' ' <= r && r <= '~'
+		return !isPrintable || r == '\'' || r == '\\'
+	}
 	switch {
 	case strings.HasPrefix(key, "-"), strings.ContainsFunc(key, needsEscape):
 		return placeholder
