@@ -90,5 +90,7 @@ func (c *checker) seated() int {
 // awaitTable waits until every philosopher has a fork, with a timeout in case one has crashed.
 // Without this barrier the workers drift apart, and a deadlock is rare.
 func (w *worker) awaitTable(ctx context.Context) {
-	poll(ctx, secondLock, 10*time.Millisecond, func() bool { return w.demo.checker.seated() >= min(w.round.workers, w.round.resources) })
+	poll(ctx, secondLock, 10*time.Millisecond, func() bool {
+		return w.demo.checker.seated() >= min(w.round.workers, w.round.resources)
+	})
 }

@@ -33,22 +33,26 @@ var Failures = []Failure{
 	},
 	{
 		Name: "clock", Title: "A node's clock jumps 500 ms ahead", play: playClock,
-		Intro:  "Alice and Bob each sell one of 10 phones under a lock that needs 3 of 5 nodes. Each node expires its key by its own clock.",
+		Intro: "Alice and Bob each sell one of 10 phones under a lock that needs 3 of 5 nodes. " +
+			"Each node expires its key by its own clock.",
 		Broken: "Redlock without fencing tokens", Fixed: "Redlock with fencing tokens",
 	},
 	{
 		Name: "paused-holder", Title: "A paused holder sends a stale write", play: playPausedHolder,
-		Intro:  "Alice and Bob each sell one of 10 phones under a lock. A paused process cannot renew its lock, and does not notice that the lock expires.",
+		Intro: "Alice and Bob each sell one of 10 phones under a lock. " +
+			"A paused process cannot renew its lock, and does not notice that the lock expires.",
 		Broken: "Redlock without fencing tokens", Fixed: "Redlock with fencing tokens",
 	},
 	{
 		Name: "plain-del", Title: "A plain DEL removes another client's lock", play: playPlainDel,
-		Intro:  "Bob and Carol each sell one of 10 phones under a single-node lock. Alice acquires it first, and her work takes longer than the TTL.",
+		Intro: "Bob and Carol each sell one of 10 phones under a single-node lock. " +
+			"Alice acquires it first, and her work takes longer than the TTL.",
 		Broken: "release with DEL", Fixed: "release with compare-and-delete",
 	},
 	{
 		Name: "pool", Title: "Database locks exhaust a connection pool", play: playPool,
-		Intro:  "10 buyers contend for one row. They share a pool of 10 database connections with the rest of the shop, including its home page.",
+		Intro: "10 buyers contend for one row. " +
+			"They share a pool of 10 database connections with the rest of the shop, including its home page.",
 		Broken: "wait in the database", Fixed: "wait in Redis",
 	},
 	{
@@ -118,12 +122,14 @@ func (d *Demo) Reproduce(ctx context.Context, name string, fixed bool) (Trace, e
 	if err != nil {
 		return Trace{}, err
 	}
+
 	// Stop takes this lock too, so it returns only when the servers of the run are gone.
 	d.switching.Lock()
 	defer d.switching.Unlock()
 	if d.life.Err() != nil {
 		return Trace{}, errStopped
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, reproduceLimit)
 	defer cancel()
 	defer context.AfterFunc(d.life, cancel)()
@@ -133,7 +139,8 @@ func (d *Demo) Reproduce(ctx context.Context, name string, fixed bool) (Trace, e
 func findFailure(name string) (Failure, error) {
 	i := slices.IndexFunc(Failures, func(f Failure) bool { return f.Name == name })
 	if i < 0 {
-		return Failure{}, fmt.Errorf("unknown failure; use %s", listed(Failures, func(f Failure) string { return f.Name }))
+		names := listed(Failures, func(f Failure) string { return f.Name })
+		return Failure{}, fmt.Errorf("unknown failure; use %s", names)
 	}
 	return Failures[i], nil
 }
@@ -192,5 +199,11 @@ func (r *recorder) step(from, to, format string, args ...any) {
 	if r.started.IsZero() {
 		r.started = time.Now()
 	}
-	r.trace.Steps = append(r.trace.Steps, TraceStep{time.Since(r.started), fmt.Sprintf(format, args...), from, to, slices.Clone(r.cells)})
+	r.trace.Steps = append(r.trace.Steps, TraceStep{
+		At:    time.Since(r.started),
+		Text:  fmt.Sprintf(format, args...),
+		From:  from,
+		To:    to,
+		Cells: slices.Clone(r.cells),
+	})
 }

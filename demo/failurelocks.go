@@ -21,12 +21,14 @@ func playFailover(ctx context.Context, r *recorder, fixed bool) error {
 	}
 	r.cleanup(p.close)
 	r.trace.On = fmt.Sprintf("2 %s nodes", r.kind)
+
 	primary, replica := p.both()
 	s := openShop(ctx, r, false)
 	s.addNodes("primary", primary)
 	s.addNodes("replica", replica)
 	// Bob connects after the failover, when clients are sent to the replica.
-	a, b := s.addSeller("Alice", []*lab.Node{primary}), s.addSeller("Bob", []*lab.Node{replica})
+	a := s.addSeller("Alice", []*lab.Node{primary})
+	b := s.addSeller("Bob", []*lab.Node{replica})
 	s.addStorage()
 
 	s.do(func() error { return p.detach(ctx) })
@@ -35,7 +37,8 @@ func playFailover(ctx context.Context, r *recorder, fixed bool) error {
 
 	s.acquire(a, shopTTL)
 	s.await("a-")
-	s.step(a.name, "primary", "Alice acquires the lock and reads stock=%d. The replica does not get the key.", s.readStock(a))
+	s.step(a.name, "primary", "Alice acquires the lock and reads stock=%d. The replica does not get the key.",
+		s.readStock(a))
 
 	s.do(primary.Kill)
 	s.await("x-")
@@ -55,7 +58,8 @@ func (s *shop) sellTwice(first, second *seller) {
 	s.step(first.name, storageLane, "%s sells a phone and writes stock=%d.", first.title, wrote)
 	wrote, _ = s.sell(second)
 	s.mark(second, LaneHarm, fmt.Sprint("write ", wrote), "based on a stale read")
-	s.step(second.name, storageLane, "%s sells a phone and also writes stock=%d, overwriting %s's update.", second.title, wrote, first.title)
+	s.step(second.name, storageLane, "%s sells a phone and also writes stock=%d, overwriting %s's update.",
+		second.title, wrote, first.title)
 }
 
 func playNodeLoss(ctx context.Context, r *recorder) error {
@@ -63,7 +67,8 @@ func playNodeLoss(ctx context.Context, r *recorder) error {
 	nodes := s.startNodes(5, r.kind)
 	s.addNodes("n1", nodes[0])
 	s.addNodes("n2-n5", nodes[1:]...)
-	a, b := s.addSeller("Alice", nodes), s.addSeller("Bob", nodes)
+	a := s.addSeller("Alice", nodes)
+	b := s.addSeller("Bob", nodes)
 	s.addStorage()
 
 	s.acquire(a, shopTTL)
@@ -110,13 +115,15 @@ func playClock(ctx context.Context, r *recorder, fixed bool) error {
 	s.addNodes("n1, n2", nodes[:2]...)
 	s.addNodes("n3", nodes[2])
 	s.addNodes("n4, n5", nodes[3:]...)
-	a, b := s.addSeller("Alice", nodes), s.addSeller("Bob", nodes)
+	a := s.addSeller("Alice", nodes)
+	b := s.addSeller("Bob", nodes)
 	s.addStorage()
 	s.partition(a, 3)
 
 	s.acquire(a, r.ttl)
 	s.await("aa-")
-	s.step(a.name, "n1, n2", "Alice cannot reach n4, n5. She acquires the lock on n1-n3%s and reads stock=%d.", s.withToken(a), s.readStock(a))
+	s.step(a.name, "n1, n2", "Alice cannot reach n4, n5. She acquires the lock on n1-n3%s and reads stock=%d.",
+		s.withToken(a), s.readStock(a))
 
 	s.do(func() error {
 		s.cleanup(func() error { return nodes[2].JumpClock(-clockError) }) // the tour keeps its nodes
@@ -139,7 +146,8 @@ func playClock(ctx context.Context, r *recorder, fixed bool) error {
 		return s.conclude("Redlock's drift allowance, 1% of the TTL, does not cover a clock jump.")
 	}
 	wrote, newest := s.sell(a)
-	s.step(a.name, storageLane, "Alice writes stock=%d%s. The database has seen token %d, so it rejects the write.", wrote, s.withToken(a), newest)
+	s.step(a.name, storageLane, "Alice writes stock=%d%s. The database has seen token %d, so it rejects the write.",
+		wrote, s.withToken(a), newest)
 	wrote, _ = s.sell(b)
 	s.step(b.name, storageLane, "Bob writes stock=%d%s. The database accepts it.", wrote, s.withToken(b))
 	return s.conclude(fencingLesson)
@@ -150,7 +158,8 @@ func playPausedHolder(ctx context.Context, r *recorder, fixed bool) error {
 	s := openShop(ctx, r, fixed)
 	nodes := s.startNodes(5, r.kind)
 	s.addNodes(service, nodes...)
-	a, b := s.addSeller("Alice", nodes), s.addSeller("Bob", nodes)
+	a := s.addSeller("Alice", nodes)
+	b := s.addSeller("Bob", nodes)
 	s.addStorage()
 
 	ifFixed := func(remark string) string {
@@ -167,7 +176,8 @@ func playPausedHolder(ctx context.Context, r *recorder, fixed bool) error {
 	stock := s.readStock(a)
 	s.stillHolds(a)
 	s.set(a.name, LaneHolds, fmt.Sprint("read ", stock))
-	s.step(a.name, storageLane, "Alice reads stock=%d%s.%s", stock, s.withToken(a), ifFixed(" The database records the highest token."))
+	s.step(a.name, storageLane, "Alice reads stock=%d%s.%s",
+		stock, s.withToken(a), ifFixed(" The database records the highest token."))
 
 	s.await("-")
 	s.set(service, LaneIdle, "expired")
@@ -176,15 +186,19 @@ func playPausedHolder(ctx context.Context, r *recorder, fixed bool) error {
 
 	s.acquire(b, shopTTL)
 	s.await("b")
-	s.step(b.name, service, "Bob acquires the lock%s.%s", s.withToken(b), ifFixed(" Each new holder gets a higher token."))
+	s.step(b.name, service, "Bob acquires the lock%s.%s",
+		s.withToken(b), ifFixed(" Each new holder gets a higher token."))
 
 	stock = s.readStock(b)
 	wrote, _ := s.sell(b)
-	s.step(b.name, storageLane, "Bob reads stock=%d, sells a phone and writes stock=%d%s.", stock, wrote, s.withToken(b))
+	s.step(b.name, storageLane, "Bob reads stock=%d, sells a phone and writes stock=%d%s.",
+		stock, wrote, s.withToken(b))
 
 	wrote, newest := s.sell(a)
 	if fixed {
-		s.step(a.name, storageLane, "Alice resumes and writes%s. The database has seen token %d, so it rejects the write.", s.withToken(a), newest)
+		s.step(a.name, storageLane,
+			"Alice resumes and writes%s. The database has seen token %d, so it rejects the write.",
+			s.withToken(a), newest)
 		return s.conclude(fencingLesson)
 	}
 	s.mark(a, LaneHarm, fmt.Sprint("write ", wrote), "without a lock, based on a stale read")
@@ -205,7 +219,9 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	key := s.key()
 	nodes := s.startNodes(1, r.kind)
 	s.addNodes(service, nodes...)
-	a, b, c := s.addSeller("Alice", nodes), s.addSeller("Bob", nodes), s.addSeller("Carol", nodes)
+	a := s.addSeller("Alice", nodes)
+	b := s.addSeller("Bob", nodes)
+	c := s.addSeller("Carol", nodes)
 	s.addStorage()
 
 	// setNX sends SET NX PX. The pattern of the next await checks its effect.
@@ -251,15 +267,18 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 
 		setNX(c, shopTTL)
 		s.await("c")
-		s.step(c.name, service, "Carol acquires the lock and reads stock=%d while Bob is still working.", s.readStock(c))
+		s.step(c.name, service, "Carol acquires the lock and reads stock=%d while Bob is still working.",
+			s.readStock(c))
 
 		s.sellTwice(c, b)
 		return s.conclude("A client must compare the value and delete the key atomically.")
 	}
+
 	r.trace.Code = compareAndDelete
 	s.await("b")
 	s.set(a.name, LaneIdle, "script")
-	s.step(a.name, service, "Alice runs the Lua script. It finds Bob's value and returns %d. Bob's lock stays.", deleted)
+	s.step(a.name, service, "Alice runs the Lua script. It finds Bob's value and returns %d. Bob's lock stays.",
+		deleted)
 
 	setNX(c, shopTTL)
 	s.await("b")
@@ -274,7 +293,8 @@ func playPlainDel(ctx context.Context, r *recorder, fixed bool) error {
 	s.await("c")
 	stock := s.readStock(c)
 	wrote, _ = s.sell(c)
-	s.step(c.name, storageLane, "Bob runs the script, which returns %d: released. Carol acquires the lock, reads stock=%d and writes %d.",
+	s.step(c.name, storageLane,
+		"Bob runs the script, which returns %d: released. Carol acquires the lock, reads stock=%d and writes %d.",
 		deleted, stock, wrote)
 	return s.conclude("A late release cannot delete another client's lock.")
 }

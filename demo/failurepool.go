@@ -19,7 +19,10 @@ const (
 	// pageItem is a row that no buyer locks.
 	pageItem = "home page"
 
-	holderLane, waitersLane, poolLane, pageLane = "buyer 1", "9 buyers", "pool", "home page"
+	holderLane  = "buyer 1"
+	waitersLane = "9 buyers"
+	poolLane    = "pool"
+	pageLane    = "home page"
 )
 
 // pooledShop is an application whose buyers and page views share one connection pool.
@@ -94,9 +97,11 @@ func playPool(ctx context.Context, r *recorder, fixed bool) error {
 
 	s.do(func() error {
 		books, err := s.store.Audit(ctx, 0)
-		r.trace.Result = fmt.Sprintf("%d sold, and the home page stayed up. Only the holder needs a connection.", books.Entries)
+		r.trace.Result = fmt.Sprintf("%d sold, and the home page stayed up. Only the holder needs a connection.",
+			books.Entries)
 		if r.trace.Damaged {
-			r.trace.Result = fmt.Sprintf("%d sold, but the home page was down. Every client waiting for a database lock holds a connection.", books.Entries)
+			r.trace.Result = fmt.Sprintf("%d sold, but the home page was down. "+
+				"Every client waiting for a database lock holds a connection.", books.Entries)
 		}
 		return err
 	})
@@ -133,7 +138,8 @@ func (s *pooledShop) buy(i int, pay func()) {
 	s.buyers.Go(func() {
 		if s.locker != nil {
 			queued := sync.OnceFunc(func() { s.queued.Add(1) })
-			lock, err := s.locker.Acquire(s.ctx, shopItem, lockcore.WithTTL(shopTTL), lockcore.WithWait(shopTTL), lockcore.WithNodeTimeout(s.ttl),
+			lock, err := s.locker.Acquire(s.ctx, shopItem,
+				lockcore.WithTTL(shopTTL), lockcore.WithWait(shopTTL), lockcore.WithNodeTimeout(s.ttl),
 				lockcore.WithObserver(lockcore.Observer{Refused: func(string, error) { queued() }}))
 			s.errs[i] = err
 			if err != nil {
@@ -141,6 +147,7 @@ func (s *pooledShop) buy(i int, pay func()) {
 			}
 			defer func() { _ = lock.Release(s.ctx) }() // the node is removed after the run
 		}
+
 		s.errs[i] = s.store.Exclusive(s.ctx, 0, shopItem, func(row store.Access) error {
 			read, err := row.Read(s.ctx)
 			if err != nil {
@@ -153,7 +160,8 @@ func (s *pooledShop) buy(i int, pay func()) {
 }
 
 func (s *pooledShop) showPool() {
-	n, state := s.inUse(), LaneIdle
+	n := s.inUse()
+	state := LaneIdle
 	if n == poolSize {
 		state = LaneHarm
 	}

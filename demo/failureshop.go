@@ -87,15 +87,7 @@ func (s *shop) startNodes(count int, kind lab.Kind) []*lab.Node {
 	s.do(func() error {
 		if len(s.given) >= count && kind == s.kind {
 			nodes = s.given[:count]
-			for _, n := range nodes {
-				if n.State() != lab.Up { // an earlier step or attempt has killed it
-					s.do(func() error { return n.Restart(s.ctx, true) })
-				}
-			}
-			readers, _ := s.connect(nodes)
-			for _, n := range readers { // an earlier attempt may have left its locks
-				s.do(func() error { return n.Client().FlushAll(s.ctx).Err() })
-			}
+			s.resetNodes(nodes)
 			return s.err
 		}
 		l, err := lab.Start(s.ctx, lab.Config{Nodes: count, Kind: kind})
@@ -105,11 +97,25 @@ func (s *shop) startNodes(count int, kind lab.Kind) []*lab.Node {
 		}
 		return err
 	})
+
 	s.trace.On = fmt.Sprintf("%d %s nodes", count, kind)
 	if count == 1 {
 		s.trace.On = fmt.Sprintf("1 %s node", kind)
 	}
 	return nodes
+}
+
+// resetNodes makes nodes that were used before run, and be empty.
+func (s *shop) resetNodes(nodes []*lab.Node) {
+	for _, n := range nodes {
+		if n.State() != lab.Up { // an earlier step or attempt has killed it
+			s.do(func() error { return n.Restart(s.ctx, true) })
+		}
+	}
+	readers, _ := s.connect(nodes)
+	for _, n := range readers { // an earlier attempt may have left its locks
+		s.do(func() error { return n.Client().FlushAll(s.ctx).Err() })
+	}
 }
 
 // connect opens a connection to each node, over a link of its own.
@@ -123,8 +129,12 @@ func (s *shop) connect(nodes []*lab.Node) (opened []*node.Node, links []*gatedLi
 			if err != nil {
 				return err
 			}
-			s.cleanup(func() error { _ = c.Close(); return nil })
-			opened, links = append(opened, c), append(links, link)
+			s.cleanup(func() error {
+				_ = c.Close()
+				return nil
+			})
+			opened = append(opened, c)
+			links = append(links, link)
 			return c.Client().Ping(s.ctx).Err()
 		})
 	}
@@ -150,10 +160,15 @@ func (s *shop) newSeller(title string, nodes []*lab.Node) *seller {
 	if !s.quarantine {
 		options = append(options, lockcore.WithDurable())
 	}
+
 	s.do(func() (err error) {
 		if c.locker, err = lockcore.New(c.nodes, options...); err == nil {
 			// The connections go first, so that nothing waits on a link that is cut.
-			s.cleanup(func() error { node.CloseAll(c.nodes); _ = c.locker.Close(); return nil })
+			s.cleanup(func() error {
+				node.CloseAll(c.nodes)
+				_ = c.locker.Close()
+				return nil
+			})
 		}
 		return err
 	})
@@ -163,7 +178,8 @@ func (s *shop) newSeller(title string, nodes []*lab.Node) *seller {
 func (s *shop) addSeller(title string, nodes []*lab.Node) *seller {
 	c := s.newSeller(title, nodes)
 	s.lanes(c.name)
-	s.sellers, s.need = append(s.sellers, c), lockcore.Quorum(len(nodes))
+	s.sellers = append(s.sellers, c)
+	s.need = lockcore.Quorum(len(nodes))
 	return c
 }
 
@@ -183,6 +199,7 @@ func (s *shop) mark(c *seller, state LaneState, label, note string) {
 // step records a step, and the tour's picture of it.
 func (s *shop) step(from, to, format string, args ...any) {
 	s.recorder.step(from, to, format, args...)
+
 	m := Moment{Resource: s.resource, Need: s.need, Votes: s.votes}
 	add := func(lane, note string) {
 		if i := slices.Index(s.trace.Lanes, lane); i >= 0 {
@@ -190,7 +207,12 @@ func (s *shop) step(from, to, format string, args ...any) {
 			if c.State == LaneHolds {
 				c.Label = "HOLDS " + s.resource
 			}
-			m.Roles = append(m.Roles, Role{Name: lane, Does: cmp.Or(c.Label, "idle"), Note: note, Harm: c.State == LaneHarm})
+			m.Roles = append(m.Roles, Role{
+				Name: lane,
+				Does: cmp.Or(c.Label, "idle"),
+				Note: note,
+				Harm: c.State == LaneHarm,
+			})
 		}
 	}
 	for _, c := range s.sellers {
@@ -228,7 +250,8 @@ func (s *shop) read(nodes []stageNode, pattern string) []NodeVote {
 	s.until("the expected votes", func() bool {
 		for i, n := range nodes {
 			votes[i], differs = n.vote(s.ctx, s.key())
-			if differs == nil && !votes[i].Dead && pattern[i] != '?' && votes[i].letter() != pattern[i] {
+			isExpected := votes[i].Dead || pattern[i] == '?' || votes[i].letter() == pattern[i]
+			if differs == nil && !isExpected {
 				differs = fmt.Errorf("%s reports %q", n.Name(), votes[i].Word())
 			}
 			if differs != nil {
@@ -246,12 +269,14 @@ func (s *shop) await(pattern string) {
 	var nodes []stageNode
 	var want string
 	for i, g := range s.groups {
-		nodes, want = append(nodes, g.nodes...), want+strings.Repeat(pattern[i:i+1], len(g.nodes))
+		nodes = append(nodes, g.nodes...)
+		want += strings.Repeat(pattern[i:i+1], len(g.nodes))
 	}
 	s.votes = withoutCountdown(s.read(nodes, want))
 	if s.err != nil {
 		return
 	}
+
 	first := 0
 	for _, g := range s.groups {
 		v := &s.votes[first]
@@ -272,9 +297,13 @@ func (s *shop) await(pattern string) {
 
 // tryLock makes one attempt, for a lock that nothing renews, unless more says otherwise.
 func (s *shop) tryLock(c *seller, ttl time.Duration, more ...lockcore.Option) (err error) {
-	c.lock, err = c.locker.Acquire(s.ctx, s.resource, append([]lockcore.Option{
-		lockcore.WithTTL(ttl), lockcore.WithNodeTimeout(min(ttl, longLease/2) * 3 / 4), lockcore.WithWait(0), lockcore.WithWatchdog(false),
-	}, more...)...)
+	options := []lockcore.Option{
+		lockcore.WithTTL(ttl),
+		lockcore.WithNodeTimeout(min(ttl, longLease/2) * 3 / 4),
+		lockcore.WithWait(0),
+		lockcore.WithWatchdog(false),
+	}
+	c.lock, err = c.locker.Acquire(s.ctx, s.resource, append(options, more...)...)
 	return err
 }
 
@@ -372,12 +401,14 @@ func (s *shop) audit() error {
 	if err != nil {
 		return err
 	}
+
 	s.set(storageLane, LaneIdle, fmt.Sprint("stock ", item.Amount))
 	s.trace.Result = fmt.Sprintf("No lost update: %d sold, stock %d.", books.Entries, item.Amount)
 	s.trace.Damaged = books.Damaged()
 	if s.trace.Damaged {
 		s.set(storageLane, LaneHarm, fmt.Sprintf("%d (expected %d)", item.Amount, shopStock-books.Entries))
-		s.trace.Result = fmt.Sprintf("Lost update: %d sold, but the stock fell by %d.", books.Entries, shopStock-item.Amount)
+		s.trace.Result = fmt.Sprintf("Lost update: %d sold, but the stock fell by %d.",
+			books.Entries, shopStock-item.Amount)
 	}
 	return nil
 }

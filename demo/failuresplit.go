@@ -30,6 +30,7 @@ func (s *shop) race(c *seller, waiting lockcore.Option) *racer {
 	for i, link := range c.links {
 		link.gated.Store(!s.votes[i].Dead)
 	}
+
 	observer := lockcore.Observer{Refused: func(_ string, reason error) {
 		if refusal, ok := errors.AsType[*lockcore.NotAcquiredError](reason); ok {
 			r.refusal.CompareAndSwap(nil, refusal)
@@ -43,6 +44,7 @@ func (s *shop) race(c *seller, waiting lockcore.Option) *racer {
 			lockcore.WithTTL(shopTTL), lockcore.WithNodeTimeout(reproduceLimit), lockcore.WithWatchdog(false))
 		r.ended.Store(true)
 	}()
+
 	s.cleanup(func() error {
 		cancel()
 		r.endDelay()
@@ -101,7 +103,8 @@ func playSplitVote(ctx context.Context, r *recorder, fixed bool) error {
 		s.addNodes(nodeName(i), n)
 	}
 	bob := s.addSeller("Bob", nodes)
-	nearAlice, nearBob := []int{0, 1}, []int{3, 4}
+	nearAlice := []int{0, 1}
+	nearBob := []int{3, 4}
 	s.do(nodes[2].Kill)
 	s.await("--x--")
 
@@ -109,7 +112,8 @@ func playSplitVote(ctx context.Context, r *recorder, fixed bool) error {
 	if fixed {
 		waiting = lockcore.WithoutWait()
 	}
-	a, b := s.race(alice, waiting), s.race(bob, waiting)
+	a := s.race(alice, waiting)
+	b := s.race(bob, waiting)
 
 	s.deliver(a, nearAlice)
 	s.await("aax--")
@@ -138,9 +142,11 @@ func playSplitVote(ctx context.Context, r *recorder, fixed bool) error {
 		s.mark(alice, LaneHarm, "gives up", "")
 		s.mark(bob, LaneHarm, "gives up", "")
 		s.step("", "", "Both release their votes and give up, although the lock is free.")
-		s.trace.Result, s.trace.Damaged = "Neither client acquired the lock, so neither runs the job.", true
+		s.trace.Result = "Neither client acquired the lock, so neither runs the job."
+		s.trace.Damaged = true
 		return s.conclude("A rejection does not prove that another client has a quorum.")
 	}
+
 	s.mark(alice, LaneIdle, "backs off", "will retry")
 	s.mark(bob, LaneIdle, "backs off", "will retry")
 	s.step("", "", "Both back off: they release their votes and pause for a random time.")

@@ -55,17 +55,20 @@ func (h *history) addWait(w Waited) {
 func (h *history) addRefusal(resource string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	now, series := time.Now(), h.refusals[resource]
+	now := time.Now()
+	series := h.refusals[resource]
 	// A series is cut after a second, so that the start of a chart never lies far within one.
 	if n := len(series) - 1; n >= 0 && now.Sub(series[n].To) <= seriesGap && now.Sub(series[n].From) < time.Second {
 		series[n].To = now
 		series[n].Count++
 		return
 	}
+
 	if h.refusals == nil {
 		h.refusals = make(map[string][]Refusals)
 	}
-	h.refusals[resource] = recent(append(series, Refusals{resource, now, now, 1}), func(r Refusals) time.Time { return r.To })
+	series = append(series, Refusals{resource, now, now, 1})
+	h.refusals[resource] = recent(series, func(r Refusals) time.Time { return r.To })
 }
 
 // addHealed records the faults that were active before a change, and are not after it.
@@ -74,7 +77,8 @@ func (h *history) addHealed(before, after []ActiveFault) {
 	defer h.mu.Unlock()
 	for _, f := range before {
 		if !slices.Contains(after, f) {
-			h.healed = recent(append(h.healed, HealedFault{f, time.Now()}), func(f HealedFault) time.Time { return f.Until })
+			h.healed = append(h.healed, HealedFault{f, time.Now()})
+			h.healed = recent(h.healed, func(f HealedFault) time.Time { return f.Until })
 		}
 	}
 }
@@ -83,7 +87,8 @@ func (h *history) addHealed(before, after []ActiveFault) {
 func (h *history) fill(s *Status) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s.Waits, s.Healed = slices.Clone(h.waits), slices.Clone(h.healed)
+	s.Waits = slices.Clone(h.waits)
+	s.Healed = slices.Clone(h.healed)
 	for _, name := range s.Locks {
 		s.Refusals = append(s.Refusals, h.refusals[name]...)
 	}

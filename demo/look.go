@@ -71,7 +71,8 @@ func (d *Demo) LockURLs() []string {
 
 // Reaches reports whether workers get answers from a node.
 func (s Status) Reaches(n lab.Status) bool {
-	return n.State == lab.Up && !slices.ContainsFunc(s.Faults, func(f ActiveFault) bool { return f.Name == "cut" && f.Target == n.Name })
+	isCut := func(f ActiveFault) bool { return f.Name == "cut" && f.Target == n.Name }
+	return n.State == lab.Up && !slices.ContainsFunc(s.Faults, isCut)
 }
 
 // lookTimeout is how long Look waits for a node. It is short because the screen waits for Look.
@@ -82,34 +83,30 @@ const lookTimeout = 250 * time.Millisecond
 func (d *Demo) Look(ctx context.Context) Status {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
-	before, began := d.Status(), time.Now()
+
+	before := d.Status()
+	began := time.Now()
 	if info, _ := before.Mode.Info(); info.Service != "" {
 		if r := d.presentRound(); r != nil && r.started.Equal(before.Since) {
 			before.Holds = r.holds()
 		}
 		return before
 	}
-	voters, servers := before.Voters(), d.lockServers()
-	read := make([][]lockCopy, len(voters))
-	var wg sync.WaitGroup
-	for i, n := range voters {
-		if j := slices.IndexFunc(servers, func(s *node.Node) bool { return s.Name() == n.Name }); j >= 0 && before.Reaches(n) {
-			wg.Go(func() { read[i] = readCopies(ctx, servers[j], before.Locks) })
-		} else {
-			read[i] = slices.Repeat([]lockCopy{{vote: VoteMissing}}, len(before.Locks))
-		}
-	}
-	wg.Wait()
+
+	voters := before.Voters()
+	read := d.readVoters(ctx, before, voters)
 	s := d.Status()
 	if len(voters) == 0 || !s.Since.Equal(before.Since) {
 		return s
 	}
+
 	moved := make(map[string]bool)
 	for i := range s.Inside {
 		if v := &s.Inside[i]; v.From.After(began) || v.To.After(began) {
 			moved[v.Resource] = true
 		}
 	}
+
 	s.Holds = make(map[string]Hold, len(before.Locks))
 	for i, name := range before.Locks {
 		copies := make(map[string]lockCopy, len(voters))
@@ -121,6 +118,23 @@ func (d *Demo) Look(ctx context.Context) Status {
 	return s
 }
 
+// readVoters reads the locks of a status on all voters at once. The result is by voter, then by lock.
+func (d *Demo) readVoters(ctx context.Context, before Status, voters []lab.Status) [][]lockCopy {
+	servers := d.lockServers()
+	read := make([][]lockCopy, len(voters))
+	var wg sync.WaitGroup
+	for i, n := range voters {
+		j := slices.IndexFunc(servers, func(s *node.Node) bool { return s.Name() == n.Name })
+		if j >= 0 && before.Reaches(n) {
+			wg.Go(func() { read[i] = readCopies(ctx, servers[j], before.Locks) })
+		} else {
+			read[i] = slices.Repeat([]lockCopy{{vote: VoteMissing}}, len(before.Locks))
+		}
+	}
+	wg.Wait()
+	return read
+}
+
 // lockCopy is what one node stores of a lock.
 type lockCopy struct {
 	vote  Vote // VoteOther for any token: only all copies together tell the holder
@@ -130,23 +144,28 @@ type lockCopy struct {
 
 func readCopies(ctx context.Context, n *node.Node, locks []string) []lockCopy {
 	pipe := n.Client().Pipeline()
-	values, lives := make([]*redis.StringCmd, len(locks)), make([]*redis.DurationCmd, len(locks))
+	values := make([]*redis.StringCmd, len(locks))
+	lives := make([]*redis.DurationCmd, len(locks))
 	for i, name := range locks {
 		key := lockcore.Key(lockcore.DefaultPrefix, name)
-		values[i], lives[i] = pipe.Get(ctx, key), pipe.PTTL(ctx, key)
+		values[i] = pipe.Get(ctx, key)
+		lives[i] = pipe.PTTL(ctx, key)
 	}
 	asked := time.Now()
 	_, _ = pipe.Exec(ctx) // each command has its own error
+
 	copies := make([]lockCopy, len(locks))
 	for i := range copies {
 		const noKey, noExpiry = -2, -1
-		c, value := &copies[i], values[i].Val()
+		c := &copies[i]
+		value := values[i].Val()
 		switch left := lives[i].Val(); {
 		case left == 0: // no answer
 		case value == "" || left == noKey:
 			c.vote = VoteFree
 		default:
-			c.vote, c.owner = VoteOther, value
+			c.vote = VoteOther
+			c.owner = value
 			if token, ok := lockcore.ParseToken(value); ok {
 				c.owner = token.Owner
 			}
@@ -167,7 +186,9 @@ func holdOf(copies map[string]lockCopy, leased Hold, moved bool) Hold {
 			ends[c.owner] = append(ends[c.owner], c.until)
 		}
 	}
-	h, quorum := leased, len(copies)/2+1
+
+	h := leased
+	quorum := len(copies)/2 + 1
 	h.Passing = moved
 	for owner, until := range ends {
 		if len(until) >= quorum {
@@ -175,6 +196,7 @@ func holdOf(copies map[string]lockCopy, leased Hold, moved bool) Hold {
 			h = Hold{Holder: owner, Until: until[len(until)-quorum]}
 		}
 	}
+
 	h.Votes = make(map[string]Vote, len(copies))
 	for name, c := range copies {
 		if c.vote == VoteOther && c.owner == h.Holder {

@@ -11,7 +11,8 @@ import (
 // has not received the reply to SETNX, or has failed to send both EXPIRE and DEL. It is safe for concurrent use.
 type orphans struct {
 	mu sync.Mutex
-	// steps counts the starts and ends of attempts, so it is odd during one. An attempt lasts from SETNX to its refusal, or to DEL.
+	// steps counts the starts and ends of attempts, so it is odd during one. An attempt lasts from
+	// SETNX to its refusal, or to DEL.
 	steps map[claim]uint64
 	found sync.Map // the resources whose current lock has been counted
 }
@@ -42,7 +43,10 @@ func (o *orphans) check(ctx context.Context, client redis.UniversalClient, key s
 	if err != nil || left != pttlEndless {
 		return false, false
 	}
-	return true, before%2 == 0 && client.Get(ctx, key).Val() == c.worker && o.stepsOf(c) == before
+
+	wasIdle := before%2 == 0
+	orphan = wasIdle && client.Get(ctx, key).Val() == c.worker && o.stepsOf(c) == before
+	return true, orphan
 }
 
 // describeHolder returns the note of a worker that waits for a naive lock, and records the lock if it is an orphan.

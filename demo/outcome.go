@@ -25,9 +25,12 @@ type Outcome struct {
 
 // Overwrote reports whether a visit wrote over an update that it had not seen.
 func (v *Visit) Overwrote(other *Visit) bool {
-	late, early := &v.Outcome, &other.Outcome
-	return late.Item == early.Item && late.Read == early.Read && late.RefusedFor == 0 && early.RefusedFor == 0 &&
-		early.At.After(v.From) && late.At.After(early.At)
+	late := &v.Outcome
+	early := &other.Outcome
+	readSameRow := late.Item == early.Item && late.Read == early.Read
+	bothAccepted := late.RefusedFor == 0 && early.RefusedFor == 0
+	otherWroteMeanwhile := early.At.After(v.From) && late.At.After(early.At)
+	return readSameRow && bothAccepted && otherWroteMeanwhile
 }
 
 // witnessed wraps the access to a row, and records the outcome of the write in its [Visit].

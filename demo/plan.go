@@ -33,12 +33,15 @@ func parseFaults(c Config) (faults, error) {
 func (f faults) run(d *Demo) {
 	played := 0
 	d.eachRound(func(r *round) {
-		acts, start := slices.Values(f.script), r.started
+		acts := slices.Values(f.script)
+		start := r.started
 		if f.random {
 			acts = randomActs(d.config, r.setup, f.rough)
 		} else if d.config.ScriptOnce {
-			acts, start = slices.Values(f.script[played:]), d.started
+			acts = slices.Values(f.script[played:])
+			start = d.started
 		}
+
 		for act := range acts {
 			if !sleep(r.ctx, time.Until(start.Add(act.At))) {
 				return
@@ -57,6 +60,7 @@ func (d *Demo) performIn(r *round, act Act) {
 		d.note(act.String() + " skipped: it requires replica mode")
 		return
 	}
+
 	if r.mode.Mode == Replica && act.Target == nodeName(0) {
 		act.Target = d.thePair().lab.Nodes()[0].Name()
 	}
@@ -71,6 +75,7 @@ func (d *Demo) performIn(r *round, act Act) {
 		}
 		act.Target = r.members[i]
 	}
+
 	done := Act{Fault: act.Fault, Target: act.Target}
 	if d.perform(act) && !slices.Contains(r.planned, done) {
 		r.planned = append(r.planned, done)
@@ -90,7 +95,9 @@ func (d *Demo) perform(act Act) bool {
 // undoPlanned heals the scripted and random faults of a finished round. Manually injected faults stay.
 func (d *Demo) undoPlanned(r *round) {
 	// A fault that cannot be healed is logged, and stays active.
-	_ = d.healThose(d.life, func(a ActiveFault) bool { return slices.Contains(r.planned, Act{Fault: a.Name, Target: a.Target}) })
+	_ = d.healThose(d.life, func(a ActiveFault) bool {
+		return slices.Contains(r.planned, Act{Fault: a.Name, Target: a.Target})
+	})
 }
 
 // randomActs is an infinite fault script. It depends on the seed and not on the results
@@ -128,12 +135,13 @@ func nextRandom(r *rand.Rand, c Config, u setup, active []ActiveFault, rough boo
 		f, _ := FindFault(a.Name)
 		return Act{Fault: f.HealedBy, Target: a.Target}
 	}
+
 	var choices []FaultInfo
 	for _, f := range Faults {
 		ok := f.Random || rough && f.Rough
 		switch {
 		case f.Target == OnNode && minority == 0,
-			f.Name == "failover" && broken[""], // no heir is left
+			f.Name == "failover" && broken[""], // no replica is left to promote
 			f.Name == "clock" && c.Kind != lab.Embedded:
 			ok = false
 		}
@@ -144,6 +152,7 @@ func nextRandom(r *rand.Rand, c Config, u setup, active []ActiveFault, rough boo
 	if len(choices) == 0 {
 		return Act{}
 	}
+
 	f := choices[r.IntN(len(choices))]
 	a := Act{Fault: f.Name}
 	switch f.Target {

@@ -62,7 +62,8 @@ func (p *progress) work(more int, now time.Time) {
 	case still && p.stillSince.IsZero():
 		p.stillSince = now
 	case !still:
-		p.still, p.stillSince = p.standstill(now), time.Time{}
+		p.still = p.standstill(now)
+		p.stillSince = time.Time{}
 	}
 }
 
@@ -79,7 +80,9 @@ func (p *progress) fill(s *ModeTally, now time.Time) {
 	for _, since := range p.waiting {
 		all.addWait(now.Sub(since))
 	}
-	s.WaitP50, s.WaitP99, s.WaitMax = all.waits.quantile(0.50), all.waits.quantile(0.99), all.longest
+	s.WaitP50 = all.waits.quantile(0.50)
+	s.WaitP99 = all.waits.quantile(0.99)
+	s.WaitMax = all.longest
 	s.Unserved += uint64(len(p.waiting))
 	s.Standstill = p.standstill(now)
 }
@@ -100,6 +103,7 @@ func (t *tally) shortfall(s ModeTally) (what, why string) {
 	default:
 		return "", ""
 	}
+
 	switch {
 	case s.Stuck > 0:
 		why = "a lock has no TTL and is never released"
@@ -124,25 +128,23 @@ func (d *Demo) noteOutage() {
 	if r == nil || !r.mode.Locks() {
 		return
 	}
-	only, nodes := nodeName(0), d.config.Nodes
-	switch {
-	case len(r.members) == 1:
-		only = r.members[0]
-	case r.servers != nil:
-		only, nodes = "", len(r.members)
-	case r.mode.Mode == Replica:
-		only = d.pair.primary().Name()
-	case d.outvotes(r.mode.Mode):
-		only = ""
-	}
+
+	only, nodes := d.neededNodes(r)
+
 	var last ActiveFault
 	ill := make(map[string]bool)
 	for _, a := range d.active {
-		if outageVerbs[a.Name] != "" && (a.Target == only || only == "" && d.standsOn(r, a.Target)) {
-			last, ill[a.Target] = a, true
+		if outageVerbs[a.Name] == "" {
+			continue
+		}
+		if a.Target == only || only == "" && d.standsOn(r, a.Target) {
+			last = a
+			ill[a.Target] = true
 		}
 	}
-	well, need := nodes-len(ill), lockcore.Quorum(nodes)
+
+	well := nodes - len(ill)
+	need := lockcore.Quorum(nodes)
 	if r.servers != nil && well > 0 { // a member that only the workers do not reach still votes
 		members, _ := r.servers.status()
 		well = len(slices.DeleteFunc(members, func(n lab.Status) bool { return n.State != lab.Up }))
@@ -155,9 +157,11 @@ func (d *Demo) noteOutage() {
 	if len(ill) == 0 || only == "" && well >= need {
 		return
 	}
+
 	why := fmt.Sprintf("its only node, %s, %s", only, outageVerbs[last.Name])
 	if only == "" {
-		why = fmt.Sprintf("needs %d of %d nodes but has %d, because %s %s", need, nodes, well, last.Target, outageVerbs[last.Name])
+		why = fmt.Sprintf("needs %d of %d nodes but has %d, because %s %s",
+			need, nodes, well, last.Target, outageVerbs[last.Name])
 	}
 	r.count(func(t *tally) {
 		if last.Name == "slow" {
@@ -169,6 +173,22 @@ func (d *Demo) noteOutage() {
 		}
 		t.outage = why
 	})
+}
+
+// neededNodes returns the one node that the round's locks depend on. If they need a majority
+// instead, only is "" and nodes is how many vote. The caller holds mu.
+func (d *Demo) neededNodes(r *round) (only string, nodes int) {
+	switch {
+	case len(r.members) == 1:
+		return r.members[0], d.config.Nodes
+	case r.servers != nil:
+		return "", len(r.members)
+	case r.mode.Mode == Replica:
+		return d.pair.primary().Name(), d.config.Nodes
+	case d.outvotes(r.mode.Mode):
+		return "", d.config.Nodes
+	}
+	return nodeName(0), d.config.Nodes
 }
 
 // outageVerbs describe the faults that keep a node from replying in time.

@@ -154,10 +154,13 @@ const restockDelay = 10 * time.Second
 
 // soldOut rejects a buyer that found no stock. The first such buyer ends the sale and opens the next.
 func (s *sale) soldOut(w *worker) {
-	r, first, delay := s.round, false, time.Duration(0)
+	r := s.round
+	first := false
+	delay := time.Duration(0)
 	if r.paced {
 		delay = restockDelay
 	}
+
 	s.update(func() {
 		s.Rejected++
 		first = s.SoldOut.IsZero()
@@ -169,6 +172,7 @@ func (s *sale) soldOut(w *worker) {
 	if !first {
 		return
 	}
+
 	w.demo.set(w, Idle, "", 0, "")
 	for sleep(r.ctx, delay) && r.openSale(r.ctx, w.demo.store, s.shelf, s.Number+1) != nil {
 		delay = time.Second
@@ -193,6 +197,7 @@ func buy(w *worker) job {
 	if w.round.paced { // about 30 orders a second under a lock
 		checkout = w.between(20*time.Millisecond, 40*time.Millisecond)
 	}
+
 	gone := false
 	j := one(w.round.item(shelf), checkout, func(read store.Item) (store.Entry, bool) {
 		gone = read.Amount <= 0
@@ -213,7 +218,8 @@ func (p *purchase) through(in inside) store.Access {
 		return in.rows
 	}
 	p.sale.update(func() {
-		p.Access, p.paused = in.rows, false
+		p.Access = in.rows
+		p.paused = false
 		if p.sale.round.mode.Fenced {
 			p.token = in.fence
 		}
@@ -243,15 +249,27 @@ func (p *purchase) Write(ctx context.Context, read store.Item, e store.Entry) er
 
 // count records the reply to a write. The caller holds mu.
 func (s *sale) count(p *purchase, read store.Item, err error) {
-	accepted, rejected := err == nil, errors.Is(err, fence.ErrStale) || errors.Is(err, store.ErrConflict)
-	stale, first := rejected || accepted && read.Writes != s.version, s.sellers[read.Writes]
+	accepted := err == nil
+	rejected := errors.Is(err, fence.ErrStale) || errors.Is(err, store.ErrConflict)
+	stale := rejected || accepted && read.Writes != s.version
+	first := s.sellers[read.Writes]
 	if stale || accepted && p.paused {
-		race := Race{Late: p.worker, LateToken: p.token, Read: read.Amount, Found: s.Stock, Paused: p.paused, Accepted: accepted, Rejected: rejected}
+		race := Race{
+			Late:      p.worker,
+			LateToken: p.token,
+			Read:      read.Amount,
+			Found:     s.Stock,
+			Paused:    p.paused,
+			Accepted:  accepted,
+			Rejected:  rejected,
+		}
 		if stale && first != nil {
-			race.First, race.FirstToken = first.worker, first.token
+			race.First = first.worker
+			race.FirstToken = first.token
 		}
 		s.explainBy(race)
 	}
+
 	if rejected {
 		s.StaleRejected++
 	}
@@ -261,19 +279,28 @@ func (s *sale) count(p *purchase, read store.Item, err error) {
 	if stale {
 		s.StaleAccepted++
 	}
+
 	if first == nil {
 		s.sellers[read.Writes] = p
 	}
-	if r := &s.Race; r.Paused && !r.Accepted && !r.Rejected && r.First == "" && r.Read == read.Amount {
-		r.First, r.FirstToken = p.worker, p.token
+	r := &s.Race
+	isStillPaused := r.Paused && !r.Accepted && !r.Rejected
+	if isStillPaused && r.First == "" && r.Read == read.Amount {
+		r.First = p.worker
+		r.FirstToken = p.token
 	}
-	s.Sold, s.Stock, s.version, s.Stuck = s.Sold+1, read.Amount-1, read.Writes+1, false
+
+	s.Sold++
+	s.Stock = read.Amount - 1
+	s.version = read.Writes + 1
+	s.Stuck = false
 }
 
 // explainBy keeps the first race that did damage, and otherwise prefers that of a paused buyer.
 // The caller holds mu.
 func (s *sale) explainBy(race Race) {
-	if s.StaleAccepted == 0 && (race.Paused || race.Accepted || s.Race.Late == "") {
+	explainsBetter := race.Paused || race.Accepted || s.Race.Late == ""
+	if s.StaleAccepted == 0 && explainsBetter {
 		s.Race = race
 	}
 }

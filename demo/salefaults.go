@@ -33,6 +33,7 @@ func (w *worker) takeOrder(early bool) order {
 	if p == nil {
 		return o
 	}
+
 	s := p.sale
 	s.update(func() {
 		if !o.crash && o.stop == 0 && w.round.Weather != "" {
@@ -48,21 +49,27 @@ func (w *worker) takeOrder(early bool) order {
 
 // defaultFault is the fault that is due. The caller holds mu.
 func (s *sale) defaultFault(w *worker, canCrash, canStop bool) order {
-	f, r := &s.faults, s.round
+	f := &s.faults
+	r := s.round
+	isCrashDue := f.resumed && !f.crashed && s.Sold >= crashAtOrder
+
 	switch {
 	case f.paused == nil && s.Sold >= pauseAtOrder && canStop:
-		f.paused, f.resumeAt = w.purchase, s.Sold+ordersDuringPause
-		f.resume, f.written = make(chan struct{}), make(chan struct{})
+		f.paused = w.purchase
+		f.resumeAt = s.Sold + ordersDuringPause
+		f.resume = make(chan struct{})
+		f.written = make(chan struct{})
 		if r.mode.Mode == Advisory {
 			// An advisory lock has no TTL. Its connection ends after the same time, as with idle_session_timeout.
 			f.stopTimeout = time.AfterFunc(r.ttl, w.client.endSession).Stop
 		}
+
 		limit := 10*r.ttl + time.Minute
 		if r.mode.Mode == Pessimistic || r.workers <= r.resources { // no other buyer can sell meanwhile
 			limit = r.ttl * 3 / 2
 		}
 		return order{stop: limit, resume: f.resume}
-	case f.resumed && !f.crashed && s.Sold >= crashAtOrder && canCrash:
+	case isCrashDue && canCrash:
 		f.crashed = true
 		return order{crash: true}
 	}
@@ -73,7 +80,8 @@ func (s *sale) defaultFault(w *worker, canCrash, canStop bool) order {
 // thus arrives between two orders. Left to chance it often arrives during an order, whose own
 // write then hides most of the damage.
 func (p *purchase) afterWrite(ctx context.Context) {
-	s, f := p.sale, &p.sale.faults
+	s := p.sale
+	f := &s.faults
 	var written <-chan struct{}
 	s.mu.Lock()
 	switch {
@@ -82,12 +90,15 @@ func (p *purchase) afterWrite(ctx context.Context) {
 			f.stopTimeout()
 		}
 		close(f.written)
-		f.resumed, f.written = true, nil
+		f.resumed = true
+		f.written = nil
 	case f.paused != nil && !f.resumed && s.Sold >= f.resumeAt:
 		close(f.resume)
-		f.resumed, written = true, f.written
+		f.resumed = true
+		written = f.written
 	}
 	s.mu.Unlock()
+
 	if written != nil {
 		select {
 		case <-written:

@@ -96,8 +96,10 @@ func (d *Demo) needServers(ctx context.Context, m Mode) (s *servers, err error) 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(d.life, cancel)()
+
 	s = &servers{space: "dlock-demo-" + strings.ToLower(rand.Text()[:10]), links: make(map[string]*lab.Link)}
-	url, kind := d.config.urlFor(m), serverKinds[m].kind
+	url := d.config.urlFor(m)
+	kind := serverKinds[m].kind
 	if url == "" {
 		if s.lab, err = lab.Start(ctx, lab.Config{Kind: kind, Prefix: string(kind[:1])}); err != nil {
 			return nil, err
@@ -107,6 +109,7 @@ func (d *Demo) needServers(ctx context.Context, m Mode) (s *servers, err error) 
 			s.links[n.Addr()] = new(lab.Link)
 		}
 	}
+
 	switch m {
 	case Advisory:
 		s.Service = service.Postgres{URL: url, Space: s.space, Schema: cmp.Or(d.store.Schema(), "public")}
@@ -115,6 +118,7 @@ func (d *Demo) needServers(ctx context.Context, m Mode) (s *servers, err error) 
 	default:
 		s.Service = service.ZooKeeper{URL: url, Space: s.space}
 	}
+
 	ctx, giveUp := context.WithTimeout(ctx, serviceTimeout)
 	defer giveUp()
 	if err := s.Prepare(ctx); err != nil {
@@ -123,6 +127,7 @@ func (d *Demo) needServers(ctx context.Context, m Mode) (s *servers, err error) 
 		}
 		return nil, fmt.Errorf("cannot use the server given with %s: %w", serverKinds[m].option, err)
 	}
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.services[m] = s

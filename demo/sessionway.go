@@ -22,13 +22,20 @@ type grant struct {
 }
 
 // sessionWay is a lock of PostgreSQL, etcd or ZooKeeper.
-func sessionWay(ctx context.Context, w *worker, resource, item string, patience time.Duration, visit func(context.Context, inside) error) error {
+func sessionWay(
+	ctx context.Context,
+	w *worker,
+	resource, item string,
+	patience time.Duration,
+	visit func(context.Context, inside) error,
+) error {
 	r := w.round
 	g, err := w.queueForLock(ctx, resource, patience)
 	if err != nil {
 		return err
 	}
 	r.grants.Store(resource, g)
+
 	in := inside{fence: g.Fence, valid: g.session.Valid, rows: w.demo.store.Plain(r.run, item)}
 	if r.mode.Fenced {
 		in.rows = w.demo.store.Fenced(r.run, item, g.Fence)
@@ -37,6 +44,7 @@ func sessionWay(ctx context.Context, w *worker, resource, item string, patience 
 	if errors.Is(err, errCrashed) {
 		return err
 	}
+
 	r.grants.CompareAndDelete(resource, g)
 	if why := g.session.Unlock(g.Hold); why != nil && r.ctx.Err() == nil {
 		r.count(func(t *tally) { t.Losses++ })
@@ -57,7 +65,8 @@ func (w *worker) queueForLock(ctx context.Context, resource string, patience tim
 	// The run number keeps locks left by an earlier round from blocking this one.
 	name := fmt.Sprintf("%d/%s", w.round.run, resource)
 	for {
-		if err = nil; patience == 0 {
+		err = nil
+		if patience == 0 {
 			err = w.client.needSession(w.round)
 		}
 		if err == nil {
@@ -87,15 +96,20 @@ func (k *client) needSession(r *round) error {
 		cable = &k.kernel
 	}
 	dial := k.untilHangUp(func(ctx context.Context, network, addr string) (net.Conn, error) {
-		return cable.Over(ctx, func(ctx context.Context) (net.Conn, error) { return r.servers.dial(ctx, network, addr) })
+		return cable.Over(ctx, func(ctx context.Context) (net.Conn, error) {
+			return r.servers.dial(ctx, network, addr)
+		})
 	})
+
 	ctx, end := context.WithCancel(r.ctx)
 	s, err := service.Open(ctx, r.servers.Service, service.Options{Owner: k.name, TTL: r.ttl, Dial: dial})
 	if err != nil {
 		end()
 		return err
 	}
-	k.session, k.endSession = s, end
+
+	k.session = s
+	k.endSession = end
 	k.sessions.Go(func() {
 		defer end()
 		s.Keep()
@@ -119,7 +133,8 @@ func (r *round) holds() map[string]Hold {
 	for _, name := range r.names() {
 		h := Hold{Votes: map[string]Vote{}}
 		if g, ok := r.granted(name); ok && !gone {
-			h.Holder, h.Until = g.worker, g.session.Expires()
+			h.Holder = g.worker
+			h.Until = g.session.Expires()
 		}
 		all[name] = h
 	}

@@ -5,12 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
-	"strings"
-	"sync"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
 	"dlock/lockcore"
@@ -80,6 +75,7 @@ func (d *Demo) SlowMotion(ctx context.Context, fail bool) (Seen, error) {
 	if d.life.Err() != nil {
 		return Seen{}, errStopped
 	}
+
 	t := tracer{resource: "slow-motion", ttl: d.present().ttl}
 	if !d.config.Quarantine {
 		t.options = append(t.options, lockcore.WithDurable())
@@ -91,6 +87,7 @@ func (d *Demo) SlowMotion(ctx context.Context, fail bool) (Seen, error) {
 	if fail {
 		t.cutToMinority()
 	}
+
 	a, err := t.run(ctx, rand.New(rand.NewPCG(rand.Uint64(), 0)))
 	if err != nil {
 		return Seen{}, err
@@ -119,6 +116,7 @@ func (t *tracer) run(ctx context.Context, r *rand.Rand) (Acquisition, error) {
 	for i, place := range r.Perm(len(t.nodes)) {
 		latencies[i] = traceLatency + step*time.Duration(place) + time.Duration(r.Int64N(int64(step/3)))
 	}
+
 	for timeout := traceTimeout; ; timeout *= 2 {
 		a, err := t.attempt(ctx, timeout, latencies)
 		if err != nil || !t.disturbed(a) || 2*timeout > min(longestTraceTimeout, t.ttl*3/4) {
@@ -130,7 +128,9 @@ func (t *tracer) run(ctx context.Context, r *rand.Rand) (Acquisition, error) {
 // disturbed reports whether an attempt shows something that no fault explains.
 func (t *tracer) disturbed(a Acquisition) bool {
 	for i, n := range t.nodes {
-		r, failed := a.Requests[i], a.Releases != nil
+		r := a.Requests[i]
+		failed := a.Releases != nil
+		lacksTimelyVote := !r.OK || r.Done >= a.Timeout
 		switch {
 		case r.Result == "", failed && !r.Replied && a.Releases[i].Result == "": // it waited too long to be sent
 			return true
@@ -139,10 +139,11 @@ func (t *tracer) disturbed(a Acquisition) bool {
 			if r.Result != resultTimeout { // the warm-up left no connection
 				return true
 			}
-		case !r.OK || r.Done >= a.Timeout || failed && !a.Releases[i].OK:
+		case lacksTimelyVote || failed && !a.Releases[i].OK:
 			return true
 		}
 	}
+
 	decided, hasQuorum := a.quorumVote()
 	return hasQuorum && (a.Validity == 0 || a.Elapsed > decided+longestDecision)
 }
@@ -153,21 +154,29 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 	defer func() { node.CloseAll(nodes) }()
 	for i, n := range t.nodes {
 		o := linked(n.Name(), links[i].Dial)
-		o.Timeout, o.DialTimeout = timeout, timeout
+		o.Timeout = timeout
+		o.DialTimeout = timeout
 		opened, err := node.Open(n.URL(), o)
 		if err != nil {
 			return Acquisition{}, err
 		}
 		nodes = append(nodes, opened)
 	}
+
 	options := append([]lockcore.Option{
-		lockcore.WithOwner("alice"), lockcore.WithTTL(t.ttl), lockcore.WithNodeTimeout(timeout), lockcore.WithWait(0), lockcore.WithWatchdog(false),
+		lockcore.WithOwner("alice"),
+		lockcore.WithTTL(t.ttl),
+		lockcore.WithNodeTimeout(timeout),
+		lockcore.WithWait(0),
+		lockcore.WithWatchdog(false),
 	}, t.options...)
 	hooks := make([]traceHook, len(nodes))
 	for i, n := range t.nodes {
-		hooks[i].released, hooks[i].skipping = make(chan struct{}, 1), n.State() != lab.Up
+		hooks[i].released = make(chan struct{}, 1)
+		hooks[i].skipping = n.State() != lab.Up
 		nodes[i].Client().AddHook(&hooks[i])
 	}
+
 	locker, err := t.warmUp(ctx, nodes, hooks, options, timeout)
 	if err != nil {
 		return Acquisition{}, err
@@ -179,35 +188,47 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 			links[i].Cut()
 		}
 	}
+	return t.measure(ctx, locker, hooks, timeout)
+}
 
+// measure makes the traced attempt, and closes the Locker.
+func (t *tracer) measure(
+	ctx context.Context, locker *lockcore.Locker, hooks []traceHook, timeout time.Duration,
+) (Acquisition, error) {
 	a := Acquisition{TTL: t.ttl.Truncate(time.Millisecond), Timeout: timeout}
 	a.Drift = (time.Duration(float64(t.ttl)*lockcore.DefaultDrift) + lockcore.DriftFloor).Truncate(time.Millisecond)
 	start := time.Now()
 	lock, err := locker.Acquire(ctx, t.resource)
 	a.Elapsed = time.Since(start)
-	var earliest, latest time.Time // of the lock core's own start time, if the sum is right
+
+	// These bound the lock core's own start time, if the validity is TTL - elapsed - drift.
+	var earliest, latest time.Time
 	if err == nil {
 		before := time.Now()
 		a.Validity = lock.Remaining().Truncate(time.Millisecond)
 		if a.Validity > 0 {
 			const rounding = 2 * time.Millisecond
 			a.Elapsed = a.TTL - a.Drift - a.Validity
-			earliest, latest = before.Add(-a.Elapsed), time.Now().Add(rounding-a.Elapsed)
+			earliest = before.Add(-a.Elapsed)
+			latest = time.Now().Add(rounding - a.Elapsed)
 		}
 		if !t.keep {
 			_ = lock.Release(ctx) // or it expires
 		}
 	}
+
 	// Close waits for the replies that the quorum did not need, and for the releases.
 	if err := errors.Join(locker.Close(), context.Cause(ctx)); err != nil {
 		return Acquisition{}, err
 	}
 	if a.Validity > 0 {
 		if latest.Before(start) || earliest.After(lastSent(hooks).Add(time.Millisecond)) {
-			return Acquisition{}, fmt.Errorf("the validity of %v does not equal TTL - elapsed - drift; did the system clock change?", a.Validity)
+			return Acquisition{}, fmt.Errorf("the validity of %v does not equal TTL - elapsed - drift; "+
+				"did the system clock change?", a.Validity)
 		}
 		start = earliest
 	}
+
 	for i, n := range t.nodes {
 		a.Requests = append(a.Requests, hooks[i].acquire.since(start, n.Name()))
 		if a.Validity == 0 {
@@ -220,13 +241,16 @@ func (t *tracer) attempt(ctx context.Context, timeout time.Duration, latencies [
 // warmUp connects, loads the scripts and resets the fencing counters, so that the traced
 // attempt is one round trip to each node. It returns an idle Locker that has had its first
 // acquisition, since that one waits for all nodes.
-func (t *tracer) warmUp(ctx context.Context, nodes []*node.Node, hooks []traceHook, options []lockcore.Option, wait time.Duration) (*lockcore.Locker, error) {
+func (t *tracer) warmUp(
+	ctx context.Context, nodes []*node.Node, hooks []traceHook, options []lockcore.Option, wait time.Duration,
+) (*lockcore.Locker, error) {
 	key := lockcore.Key(lockcore.DefaultPrefix, t.resource)
 	for i, n := range t.nodes {
 		if n.State() == lab.Up {
 			nodes[i].Client().Del(ctx, key, lockcore.CompanionKey(lockcore.DefaultPrefix, lockcore.FenceCompanion, key))
 		}
 	}
+
 	locker, err := lockcore.New(nodes, options...)
 	if err != nil {
 		return nil, err
@@ -238,6 +262,7 @@ func (t *tracer) warmUp(ctx context.Context, nodes []*node.Node, hooks []traceHo
 		return lockcore.New(nodes, options...)
 	}
 	_ = lock.Release(ctx)
+
 	limit, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for i := range hooks {
@@ -247,137 +272,4 @@ func (t *tracer) warmUp(ctx context.Context, nodes []*node.Node, hooks []traceHo
 		}
 	}
 	return locker, nil
-}
-
-// traceHook times the scripts that the lock core sends to one node. The first script is the
-// acquire, and after a failed attempt the other one is the release.
-type traceHook struct {
-	released chan struct{} // signals the end of a release
-
-	mu               sync.Mutex
-	acquireHash      string
-	acquire, release roundTrip
-	last             *roundTrip
-	// skipping keeps the warm-up from a node that is down, where its release would be retried during the traced attempt.
-	skipping bool
-}
-
-// reset ends the warm-up.
-func (h *traceHook) reset() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.acquire, h.release, h.last, h.skipping = roundTrip{}, roundTrip{}, nil, false
-}
-
-type roundTrip struct {
-	sent, done time.Time
-	reply      string
-	err        error
-}
-
-func lastSent(hooks []traceHook) (t time.Time) {
-	for i := range hooks {
-		if sent := hooks[i].acquire.sent; sent.After(t) {
-			t = sent
-		}
-	}
-	return t
-}
-
-func (*traceHook) DialHook(next redis.DialHook) redis.DialHook { return next }
-
-func (*traceHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
-	return next
-}
-
-func (h *traceHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
-	return func(ctx context.Context, cmd redis.Cmder) error {
-		script, ok := cmd.(*redis.StringCmd)
-		if !ok {
-			return next(ctx, cmd)
-		}
-		h.mu.Lock()
-		trip, skipping := h.begin(script), h.skipping
-		h.mu.Unlock()
-		err := redis.ErrClosed // which the lock core does not retry
-		if !skipping {
-			err = next(ctx, cmd)
-		}
-		if trip != nil {
-			h.end(trip, script.Val(), err)
-		}
-		return err
-	}
-}
-
-func (h *traceHook) end(trip *roundTrip, reply string, err error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	trip.done, trip.reply, trip.err = time.Now(), reply, err
-	if trip == &h.release && !redis.HasErrorPrefix(err, "NOSCRIPT") {
-		select {
-		case h.released <- struct{}{}:
-		default:
-		}
-	}
-}
-
-// begin returns the round trip that a command belongs to, or nil. h.mu must be held.
-func (h *traceHook) begin(cmd *redis.StringCmd) *roundTrip {
-	switch cmd.Name() {
-	case "eval": // the source of the last script, which the node did not have
-		return h.last
-	case "evalsha":
-	default:
-		return nil
-	}
-	hash, ok := cmd.Args()[1].(*string)
-	switch {
-	case !ok:
-		return nil
-	case h.acquireHash == "" || h.acquireHash == *hash:
-		h.acquireHash, h.acquire.sent, h.last = *hash, time.Now(), &h.acquire
-	case h.release.sent.IsZero() && locksKey(cmd):
-		h.release.sent, h.last = time.Now(), &h.release
-	default:
-		h.last = nil // a retry, or the upkeep of a quarantine
-	}
-	return h.last
-}
-
-// locksKey reports whether a script is about a lock, and not about the node's marker.
-func locksKey(cmd *redis.StringCmd) bool {
-	return slices.ContainsFunc(cmd.Args(), func(arg any) bool {
-		s, ok := arg.(*string)
-		if ok {
-			_, ok = lockcore.ParseToken(*s)
-		}
-		return ok
-	})
-}
-
-const resultQuarantined, resultTimeout = "quarantined", "timeout"
-
-func (t roundTrip) since(start time.Time, name string) Request {
-	if t.sent.IsZero() {
-		return Request{Node: name}
-	}
-	r := Request{Node: name, Sent: max(0, t.sent.Sub(start)), Done: max(0, t.done.Sub(start)), Replied: t.err == nil}
-	// The codes are those of acquire.lua and release.lua.
-	code, _, _ := strings.Cut(t.reply, " ")
-	switch kind := node.Classify(t.err); {
-	case kind == node.TimedOut:
-		r.Result = resultTimeout
-	case kind == node.Unreachable:
-		r.Result = "unreachable"
-	case t.err != nil:
-		r.Result = "error"
-	case code == "1" || code == "6":
-		r.Result, r.OK = "OK", true
-	case code == "2" || code == "3":
-		r.Result = resultQuarantined
-	default:
-		r.Result = "not holder"
-	}
-	return r
 }

@@ -20,7 +20,8 @@ func (a Acquisition) Sum() string {
 		}
 		return s
 	}
-	return fmt.Sprintf("validity = TTL %s - elapsed %s - drift %s = %s ms", ms(a.TTL), ms(a.Elapsed), ms(a.Drift), ms(a.Validity))
+	return fmt.Sprintf("validity = TTL %s - elapsed %s - drift %s = %s ms",
+		ms(a.TTL), ms(a.Elapsed), ms(a.Drift), ms(a.Validity))
 }
 
 // quorumVote returns when the vote arrived that made a quorum, if one did.
@@ -53,26 +54,24 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 	need := of/2 + 1
 	add := func(shown time.Duration, format string, args ...any) {
 		a.Shown = max(a.Shown, shown)
-		m := Moment{Resource: resource, Need: need, Acquisition: new(a)}
-		for i, r := range a.Requests {
-			v := NodeVote{Node: r.Node}
-			released := a.Releases != nil && a.Releases[i].OK && a.Releases[i].Done <= a.Shown
-			if r.OK && r.Done <= a.Shown && !released {
-				v.Owner, v.Left = "alice", a.TTL
-			}
-			m.Votes = append(m.Votes, v)
-		}
-		lines, moments = append(lines, fmt.Sprintf(format, args...)), append(moments, m)
+		lines = append(lines, fmt.Sprintf(format, args...))
+		moments = append(moments, a.moment(resource, need))
 	}
-	replies := slices.SortedStableFunc(slices.Values(a.Requests), func(x, y Request) int { return cmp.Compare(x.Done, y.Done) })
+
+	replies := slices.SortedStableFunc(slices.Values(a.Requests), func(x, y Request) int {
+		return cmp.Compare(x.Done, y.Done)
+	})
 	add(0, "Alice records the start time.")
-	add(replies[0].Done*2/3, "Alice sends SET to all nodes in parallel. Each stores her token with a TTL (PX) if the key does not exist (NX).")
+	add(replies[0].Done*2/3, "Alice sends SET to all nodes in parallel. "+
+		"Each stores her token with a TTL (PX) if the key does not exist (NX).")
+
 	votes := 0
 	for ; len(replies) > 0 && votes < need; replies = replies[1:] {
 		switch r := replies[0]; {
 		case r.OK && votes+1 == need && a.Validity > 0:
 			votes++
-			add(max(r.Done, a.Elapsed), "She now has %d of %d votes: a quorum. Alice measures the elapsed time without waiting for the rest.", need, of)
+			add(max(r.Done, a.Elapsed), "She now has %d of %d votes: a quorum. "+
+				"Alice measures the elapsed time without waiting for the rest.", need, of)
 		case r.OK:
 			votes++
 			add(r.Done, "A node stores the key and replies OK (%d of %d required votes).", votes, need)
@@ -85,14 +84,17 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 			add(r.Done, "An unreachable node cannot vote.")
 		}
 	}
+
 	if a.Validity > 0 {
 		if len(replies) > 0 {
 			add(lastDone(replies), "The other nodes reply or fail in the background. She already has a quorum.")
 		}
 		a.Decided = true
-		add(0, "Alice holds the lock, but for less than the TTL. She must finish her work or renew the lock within the validity time.")
+		add(0, "Alice holds the lock, but for less than the TTL. "+
+			"She must finish her work or renew the lock within the validity time.")
 		return lines, moments
 	}
+
 	a.Decided = true
 	add(a.Elapsed, "The attempt fails: no quorum was reached in time. Alice does not enter the critical section.")
 	to := "every node"
@@ -101,4 +103,19 @@ func (a Acquisition) moments(resource string) (lines []string, moments []Moment)
 	}
 	add(lastDone(a.Releases), "She releases on %s, even those that timed out: they may have stored the key.", to)
 	return lines, moments
+}
+
+// moment is the picture of the attempt as far as it is shown.
+func (a Acquisition) moment(resource string, need int) Moment {
+	m := Moment{Resource: resource, Need: need, Acquisition: new(a)}
+	for i, r := range a.Requests {
+		v := NodeVote{Node: r.Node}
+		released := a.Releases != nil && a.Releases[i].OK && a.Releases[i].Done <= a.Shown
+		if r.OK && r.Done <= a.Shown && !released {
+			v.Owner = "alice"
+			v.Left = a.TTL
+		}
+		m.Votes = append(m.Votes, v)
+	}
+	return m
 }

@@ -64,6 +64,7 @@ func (m Moment) Caption() string {
 	if m.Need == 1 {
 		return "holder of " + m.Resource
 	}
+
 	var owners []string
 	count := map[string]int{}
 	for _, v := range m.Votes {
@@ -72,13 +73,15 @@ func (m Moment) Caption() string {
 			owners = append(owners, v.Owner)
 		}
 	}
+
 	for i, o := range owners {
 		owners[i] = fmt.Sprintf("%s has %d", o, count[o])
 	}
 	if owners == nil {
 		owners = []string{"none"}
 	}
-	return fmt.Sprintf("votes on %s (quorum %d of %d): %s", m.Resource, m.Need, len(m.Votes), strings.Join(owners, ", "))
+	return fmt.Sprintf("votes on %s (quorum %d of %d): %s",
+		m.Resource, m.Need, len(m.Votes), strings.Join(owners, ", "))
 }
 
 // is sets what a participant is doing, from the next snapshot on.
@@ -106,13 +109,17 @@ func (n stageNode) vote(ctx context.Context, key string) (NodeVote, error) {
 	if v.Dead {
 		return v, nil
 	}
+
 	pipe := n.client.TxPipeline()
-	values, left := pipe.MGet(ctx, key, lockcore.NodeKey(lockcore.DefaultPrefix)), pipe.PTTL(ctx, key)
+	values := pipe.MGet(ctx, key, lockcore.NodeKey(lockcore.DefaultPrefix))
+	left := pipe.PTTL(ctx, key)
 	if _, err := pipe.Exec(ctx); err != nil {
 		return v, err
 	}
+
 	if value, ok := values.Val()[0].(string); ok {
-		v.Owner, v.Left = value, left.Val()
+		v.Owner = value
+		v.Left = left.Val()
 		if v.Left >= 0 {
 			v.Expires = time.Now().Add(v.Left)
 		}
@@ -166,13 +173,21 @@ func (s *stage) end(pattern, format string, args ...any) {
 
 func (s *stage) tell(votes []NodeVote, format string, args ...any) {
 	if s.err == nil {
-		s.add(fmt.Sprintf(format, args...), Moment{Resource: s.resource, Need: s.need, Votes: votes, Roles: slices.Clone(s.roles)})
+		s.add(fmt.Sprintf(format, args...), Moment{
+			Resource: s.resource,
+			Need:     s.need,
+			Votes:    votes,
+			Roles:    slices.Clone(s.roles),
+		})
 	}
 }
 
 func (s *stage) add(line string, m Moment) {
 	s.unfollow()
-	s.tour.tell(func(t *TourStatus) { t.Lines, t.Moments = append(t.Lines, line), append(t.Moments, m) })
+	s.tour.tell(func(t *TourStatus) {
+		t.Lines = append(t.Lines, line)
+		t.Moments = append(t.Moments, m)
+	})
 }
 
 // follow keeps the expiry times of the newest moment up to date, until unfollow.
@@ -180,15 +195,20 @@ func (s *stage) follow() {
 	const period = 100 * time.Millisecond
 	ctx, cancel := context.WithCancel(context.Background())
 	var readers sync.WaitGroup
-	s.unfollow = func() { cancel(); readers.Wait() }
+	s.unfollow = func() {
+		cancel()
+		readers.Wait()
+	}
+
 	key := s.key()
 	for i, n := range s.nodes {
 		readers.Go(func() {
 			for sleep(ctx, period) {
 				now, err := n.vote(ctx, key)
 				s.tour.tell(func(t *TourStatus) {
+					v := &t.Moments[len(t.Moments)-1].Votes[i]
 					// Less than a period is the noise of reading, and no renewal.
-					if v := &t.Moments[len(t.Moments)-1].Votes[i]; err == nil && now.Owner == v.Owner && now.Expires.Sub(v.Expires) > period {
+					if err == nil && now.Owner == v.Owner && now.Expires.Sub(v.Expires) > period {
 						v.Expires = now.Expires
 					}
 				})

@@ -31,7 +31,11 @@ type stage struct {
 
 func (t *Tour) raise(ctx context.Context, step uint64, lease time.Duration) *stage {
 	s := &stage{
-		shop: &shop{recorder: &recorder{kind: t.lab.Kind(), given: t.lab.Nodes(), ttl: lease}, ctx: ctx, resource: "tour:order"},
+		shop: &shop{
+			recorder: &recorder{kind: t.lab.Kind(), given: t.lab.Nodes(), ttl: lease},
+			ctx:      ctx,
+			resource: "tour:order",
+		},
 		tour: t, rand: rand.New(rand.NewPCG(t.config.Seed, step)), pace: t.config.Pace, unfollow: func() {},
 		roles: []Role{{Name: "alice", Does: "idle"}, {Name: "bob", Does: "idle"}},
 	}
@@ -41,7 +45,10 @@ func (t *Tour) raise(ctx context.Context, step uint64, lease time.Duration) *sta
 }
 
 // cast creates new clients for Alice and Bob.
-func (s *stage) cast() { s.alice, s.bob = s.addSeller("Alice", s.given), s.addSeller("Bob", s.given) }
+func (s *stage) cast() {
+	s.alice = s.addSeller("Alice", s.given)
+	s.bob = s.addSeller("Bob", s.given)
+}
 
 // take has a client acquire the lock.
 func (s *stage) take(c *seller, ttl time.Duration, more ...lockcore.Option) {
@@ -92,7 +99,8 @@ func (s *stage) expire(note string) {
 		case <-s.ctx.Done():
 			return s.ctx.Err()
 		}
-		if lost, ok := errors.AsType[*lockcore.LostError](s.alice.lock.Err()); !ok || lost.Reason != lockcore.LossExpired {
+		lost, ok := errors.AsType[*lockcore.LostError](s.alice.lock.Err())
+		if !ok || lost.Reason != lockcore.LossExpired {
 			return fmt.Errorf("the lock did not expire: %w", s.alice.lock.Err())
 		}
 		return nil

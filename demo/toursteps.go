@@ -16,13 +16,19 @@ import (
 // the attempt is over already: the screen plays them at its own pace.
 func inSlowMotion(fail bool) func(*stage) {
 	return func(s *stage) {
-		t := tracer{resource: s.resource, ttl: lockcore.DefaultTTL, options: []lockcore.Option{lockcore.WithDurable()}, keep: true}
+		t := tracer{
+			resource: s.resource,
+			ttl:      lockcore.DefaultTTL,
+			options:  []lockcore.Option{lockcore.WithDurable()},
+			keep:     true,
+		}
 		for _, n := range s.given {
 			t.nodes = append(t.nodes, tracedNode{Node: n})
 		}
 		if fail {
 			t.cutToMinority()
 		}
+
 		var a Acquisition
 		s.do(func() (err error) {
 			if a, err = t.run(s.ctx, s.rand); err == nil && t.disturbed(a) {
@@ -44,6 +50,7 @@ func showRefusal(s *stage) {
 	s.refused()
 	s.is("bob", "REJECTED", "lock held by alice")
 	s.say("aaaaa", "Bob is rejected: Alice holds the lock.")
+
 	got := make(chan error, 1)
 	if s.err == nil {
 		go func() { got <- s.tryLock(s.bob, longLease, lockcore.WithWait(tourPatience)) }()
@@ -54,6 +61,7 @@ func showRefusal(s *stage) {
 	})
 	s.is("bob", "WAITING", "first in the queue")
 	s.say("aaaaa", "Bob waits. The nodes add him to a queue.")
+
 	s.release(s.alice)
 	s.do(func() error { return <-got })
 	s.is("alice", "DONE", "")
@@ -73,7 +81,10 @@ func showRenewal(s *stage) {
 	s.settle(s.ttl, lockcore.WithWatchdog(true))
 	began := time.Now()
 	s.say("aaaaa", "Alice acquires the lock with the same short TTL and starts working.")
-	s.until("her work takes longer than the TTL", func() bool { return time.Since(began) > s.ttl && s.alice.lock.Renewals() > 0 })
+
+	s.until("her work takes longer than the TTL", func() bool {
+		return time.Since(began) > s.ttl && s.alice.lock.Renewals() > 0
+	})
 	s.stillHolds(s.alice)
 	s.holds("alice", "renewed by the watchdog")
 	s.say("aaaaa", "Without renewal, the lock would have expired by now.") // the renewals stay visible
@@ -84,8 +95,10 @@ func showDeadHolder(s *stage) {
 	s.partition(s.alice, 0)
 	s.is("alice", "PARTITIONED", "cannot renew or release")
 	s.say("aaaaa", "Alice is partitioned. Her keys stay for the rest of the TTL.")
+
 	s.expire("must stop working")
 	s.say("-----", "The TTL expires. Her program is still running and detects the expiry.")
+
 	s.bobTakesOver()
 	s.end("bbbbb", "Bob acquires the lock.")
 }
@@ -93,9 +106,11 @@ func showDeadHolder(s *stage) {
 func showMinority(s *stage) {
 	s.settle(longLease)
 	s.say("aaaaa", "%s are down.", s.kill(2))
+
 	s.do(func() error { return s.alice.lock.Extend(s.ctx) })
 	s.holds("alice", "quorum reached (3 of 5)")
 	s.say("aaaaa", "Alice renews her lock on the other three.")
+
 	s.resource = "tour:invoice"
 	s.take(s.bob, longLease)
 	s.end("bbbbb", "Bob acquires another lock, %s, on the same three.", s.resource)
@@ -105,8 +120,10 @@ func showNoQuorum(s *stage) {
 	s.settle(2*s.ttl, lockcore.WithWatchdog(true)) // it has to last for two moments
 	s.is("alice", "CANNOT RENEW", "lock held until its TTL expires")
 	s.say("aaaaa", "%s are down.", s.kill(3))
+
 	s.do(func() error {
-		_, err := s.bob.locker.TryAcquire(s.ctx, "tour:invoice", lockcore.WithTTL(longLease), lockcore.WithNodeTimeout(s.ttl/2))
+		_, err := s.bob.locker.TryAcquire(s.ctx, "tour:invoice",
+			lockcore.WithTTL(longLease), lockcore.WithNodeTimeout(s.ttl/2))
 		if !errors.Is(err, lockcore.ErrNoQuorum) {
 			return oneline.Join(errors.New("bob's attempt did not report a missing quorum"), err)
 		}
@@ -114,6 +131,7 @@ func showNoQuorum(s *stage) {
 	})
 	s.is("bob", "CANNOT ACQUIRE", "tour:invoice is free, but there is no quorum")
 	s.say("aaaaa", "Bob cannot acquire another lock: %d of %d nodes must reply.", s.need, tourNodes)
+
 	s.expire("quorum not reached (2 of 5)")
 	// Her attempts to renew may keep the two votes alive for one more lease.
 	s.end("?????", "Two votes are too few to renew, so Alice loses the lock.")
@@ -134,6 +152,7 @@ func replay(name string, fixed bool) func(*stage) {
 			if trace.Damaged == fixed {
 				return fmt.Errorf("unexpected result: %s", trace.Result)
 			}
+
 			for i, step := range trace.Steps {
 				s.add(step.Text, trace.moments[i])
 				if !sleep(s.ctx, s.pace) {
@@ -166,28 +185,38 @@ func showEmptyNode(s *stage) {
 
 func showQuarantine(s *stage) {
 	// Two moments must fit into the usual lease: a longer lock would be copied back to n3.
-	s.pace, s.quarantine = min(s.pace, lockcore.DefaultTTL/4), true
+	s.pace = min(s.pace, lockcore.DefaultTTL/4)
+	s.quarantine = true
 	s.cast()
+
 	// A first lock marks the nodes as in use. A node without that mark has lost its data.
 	s.settle(lockcore.DefaultTTL, lockcore.WithWait(lockcore.DefaultWait))
 	s.release(s.alice)
 	s.read(s.nodes, "-----")
+
 	s.loseData(lockcore.DefaultTTL)
 	s.refused()
 	s.stillHolds(s.alice) // or the refusal proves nothing
 	s.holds("alice", "lock still valid")
 	s.is("bob", "REJECTED", "quorum not reached")
-	s.end("aaq--", "Bob tries to acquire the lock. n3 is empty, so it is quarantined. Two votes are not a quorum, so he deletes his keys.")
+	s.end("aaq--", "Bob tries to acquire the lock. n3 is empty, so it is quarantined. "+
+		"Two votes are not a quorum, so he deletes his keys.")
 }
 
 func showTwoSteps(s *stage) {
-	s.nodes, s.need, s.resource, s.roles[0].Name = s.nodes[:1], 1, "tour:report", "carol"
+	s.nodes = s.nodes[:1]
+	s.need = 1
+	s.resource = "tour:report"
+	s.roles[0].Name = "carol"
 	server := s.nodes[0].client
+
 	s.do(func() error { return server.SetNX(s.ctx, s.key(), "carol", 0).Err() })
 	s.holds("carol", "about to send EXPIRE")
 	s.say("c", "SETNX stores Carol's name, without a TTL.")
+
 	s.is("carol", "CRASHED", "EXPIRE was never sent")
 	s.say("c", "Carol crashes. Her lock has no TTL, so it never expires.")
+
 	s.do(func() error { return server.SetNX(s.ctx, s.key(), "bob", longLease).Err() })
 	s.plays(Role{Name: "bob", Does: "REJECTED", Note: "until the key is deleted manually", Harm: true})
 	s.end("c", "Bob is blocked forever. The fix is one atomic command that also sets the TTL: SET key value NX PX ttl.")
@@ -197,9 +226,12 @@ func showSummary(s *stage) {
 	s.onBareQuorum(s.ttl)
 	hers := s.alice.token()
 	s.holds("alice", fmt.Sprint("fencing token ", hers))
-	s.say("aaa--", "QUORUM: a majority of the nodes. Alice has 3 of 5 votes, so no other client can have 3. This works even if two nodes are down.")
+	s.say("aaa--", "QUORUM: a majority of the nodes. Alice has 3 of 5 votes, so no other client can have 3. "+
+		"This works even if two nodes are down.")
+
 	s.expire(fmt.Sprint("fencing token ", hers))
 	s.say("-----", "TTL: the time after which a lock expires. Alice did not renew hers, so the lock is free again.")
+
 	s.bobTakesOver()
 	s.holds("bob", fmt.Sprint("fencing token ", s.bob.token()))
 	s.end("bbbbb", "FENCING TOKEN: a number that increases with each holder. "+

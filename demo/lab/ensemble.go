@@ -63,10 +63,12 @@ func memberCommand(kind Kind) ([]string, error) {
 		}
 		return []string{path}, nil
 	}
+
 	java, err := exec.LookPath("java")
 	jars := zooKeeperJars()
 	if err != nil || jars == "" {
-		return nil, errors.New("ZooKeeper or java is not installed; apt install zookeeper, brew install zookeeper, or set ZOOKEEPER_HOME")
+		return nil, errors.New("ZooKeeper or java is not installed; " +
+			"apt install zookeeper, brew install zookeeper, or set ZOOKEEPER_HOME")
 	}
 	return []string{java, "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
 		"-cp", jars, "org.apache.zookeeper.server.quorum.QuorumPeerMain"}, nil
@@ -96,10 +98,13 @@ func (l *Lab) startEnsemble(ctx context.Context, c Config) (*Lab, error) {
 	if err := l.placeMembers(c); err != nil {
 		return nil, oneline.Join(err, l.Close())
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, memberStartLimit, fmt.Errorf("%s did not respond within %v", c.Kind, memberStartLimit))
+
+	tooSlow := fmt.Errorf("%s did not respond within %v", c.Kind, memberStartLimit)
+	ctx, cancel := context.WithTimeoutCause(ctx, memberStartLimit, tooSlow)
 	defer cancel()
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
+
 	var wg sync.WaitGroup
 	for _, n := range l.nodes {
 		wg.Go(func() {
@@ -127,6 +132,7 @@ func (l *Lab) placeMembers(c Config) error {
 	if l.site, err = openSite(command[0], nil); err != nil {
 		return err
 	}
+
 	for range 2 * len(l.nodes) {
 		p, err := port.Reserve()
 		if err != nil {
@@ -134,6 +140,7 @@ func (l *Lab) placeMembers(c Config) error {
 		}
 		e.peers = append(e.peers, p)
 	}
+
 	for i := range l.nodes {
 		p, err := port.Reserve()
 		if err != nil {

@@ -27,7 +27,8 @@ func (n *Node) leads(ctx context.Context, kind Kind) bool {
 }
 
 func (n *Node) leadsEtcd(ctx context.Context) bool {
-	_, body, _ := bytes.Cut(n.ask(ctx, "POST /v3/maintenance/status HTTP/1.0\r\nContent-Length: 2\r\n\r\n{}"), []byte("\r\n\r\n"))
+	reply := n.ask(ctx, "POST /v3/maintenance/status HTTP/1.0\r\nContent-Length: 2\r\n\r\n{}")
+	_, body, _ := bytes.Cut(reply, []byte("\r\n\r\n"))
 	var status struct {
 		Leader string
 		Header struct {

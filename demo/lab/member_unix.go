@@ -49,21 +49,27 @@ func (m member) etcdArgs(dir string) []string {
 	for i, n := range m.nodes {
 		all = append(all, n.name+"="+peer(i))
 	}
+
 	n := m.nodes[m.index]
 	return []string{"--name", n.name, "--data-dir", filepath.Join(dir, "data"),
 		"--listen-client-urls", "http://" + n.addr, "--advertise-client-urls", "http://" + n.addr,
-		"--listen-peer-urls", peer(m.index), "--initial-advertise-peer-urls", peer(m.index), "--initial-cluster", strings.Join(all, ","),
+		"--listen-peer-urls", peer(m.index), "--initial-advertise-peer-urls", peer(m.index),
+		"--initial-cluster", strings.Join(all, ","),
 		"--heartbeat-interval", "50", "--election-timeout", "500", "--pre-vote", "--auto-compaction-retention", "1m",
 		"--unsafe-no-fsync", "--logger", "zap", "--log-level", "error"}
 }
 
 func (m member) zooKeeperConfig(dir string) string {
-	lines := []string{"dataDir=" + dir, "clientPortAddress=" + host, fmt.Sprint("clientPort=", m.nodes[m.index].port.Number),
+	lines := []string{
+		"dataDir=" + dir, "clientPortAddress=" + host, fmt.Sprint("clientPort=", m.nodes[m.index].port.Number),
 		"tickTime=100", "initLimit=200", "syncLimit=20", "maxSessionTimeout=600000", "maxClientCnxns=0",
-		"forceSync=no", "preAllocSize=1024", "autopurge.purgeInterval=1", "admin.enableServer=false", "4lw.commands.whitelist=srvr,cons"}
+		"forceSync=no", "preAllocSize=1024", "autopurge.purgeInterval=1", "admin.enableServer=false",
+		"4lw.commands.whitelist=srvr,cons",
+	}
 	if len(m.nodes) > 1 {
 		for i := range m.nodes {
-			lines = append(lines, fmt.Sprintf("server.%d=%s:%d:%d", i+1, host, m.peers[2*i].Number, m.peers[2*i+1].Number))
+			line := fmt.Sprintf("server.%d=%s:%d:%d", i+1, host, m.peers[2*i].Number, m.peers[2*i+1].Number)
+			lines = append(lines, line)
 		}
 	}
 	return strings.Join(append(lines, m.args...), "\n") + "\n"
@@ -77,6 +83,7 @@ func (m member) ready(ctx context.Context, _ *process, _ int) (bool, error) {
 		return false, nil
 	}
 	defer func() { _ = conn.Close() }()
+
 	up := 1
 	for _, n := range m.nodes {
 		if n.State() == Up {
@@ -86,9 +93,12 @@ func (m member) ready(ctx context.Context, _ *process, _ int) (bool, error) {
 	if m.formed.Load() && up <= len(m.nodes)/2 {
 		return true, nil
 	}
-	question, serves := "srvr", "Mode: "
+
+	question := "srvr"
+	serves := "Mode: "
 	if m.kind == Etcd {
-		question, serves = "GET /health HTTP/1.0\r\n\r\n", `"health":"true"`
+		question = "GET /health HTTP/1.0\r\n\r\n"
+		serves = `"health":"true"`
 	}
 	// What fails here shows as a missing answer.
 	_ = conn.SetDeadline(time.Now().Add(answerLimit))

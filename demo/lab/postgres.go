@@ -13,11 +13,15 @@ const Postgres Kind = "postgres"
 // postgresPrograms finds initdb and postgres, which most packages keep outside the PATH.
 func postgresPrograms() ([]string, error) {
 	places := []string{"initdb"}
-	for _, pattern := range []string{"/usr/lib/postgresql/*", "/usr/pgsql-*", "/opt/homebrew/opt/postgresql*", "/usr/local/opt/postgresql*"} {
+	patterns := []string{
+		"/usr/lib/postgresql/*", "/usr/pgsql-*", "/opt/homebrew/opt/postgresql*", "/usr/local/opt/postgresql*",
+	}
+	for _, pattern := range patterns {
 		found, _ := filepath.Glob(pattern + "/bin/initdb")
 		slices.Reverse(found)
 		places = append(places, found...)
 	}
+
 	for _, place := range places {
 		if initdb, err := exec.LookPath(place); err == nil {
 			if server, err := exec.LookPath(filepath.Join(filepath.Dir(initdb), "postgres")); err == nil {

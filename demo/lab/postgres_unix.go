@@ -47,14 +47,23 @@ const postgresScript = `export LC_ALL=C
 exec "$@"`
 
 func (p *postgres) commandLine(dir string) ([]string, error) {
-	data, password := filepath.Join(dir, "data"), filepath.Join(dir, "password")
+	data := filepath.Join(dir, "data")
+	password := filepath.Join(dir, "password")
 	err := oneline.Join(os.MkdirAll(data, 0o700), os.WriteFile(password, []byte(p.password), 0o600))
 	if err == nil && p.user != nil {
-		err = oneline.Join(os.Chown(data, nobody, nobody), os.Chown(password, nobody, nobody), os.Chmod(dir, 0o711), os.Chmod(filepath.Dir(dir), 0o711))
+		err = oneline.Join(
+			os.Chown(data, nobody, nobody),
+			os.Chown(password, nobody, nobody),
+			os.Chmod(dir, 0o711),
+			os.Chmod(filepath.Dir(dir), 0o711),
+		)
 	}
+
 	return slices.Concat([]string{"/bin/sh", "-c", postgresScript}, p.command, []string{
-		"-D", "data", "-h", host, "-p", strconv.Itoa(p.nodes[0].port.Number), "--unix_socket_directories=", "--fsync=off",
-		"--max_connections=450", "--shared_buffers=16MB", "--dynamic_shared_memory_type=mmap", "--log_min_messages=fatal",
+		"-D", "data", "-h", host, "-p", strconv.Itoa(p.nodes[0].port.Number),
+		"--unix_socket_directories=", "--fsync=off",
+		"--max_connections=450", "--shared_buffers=16MB", "--dynamic_shared_memory_type=mmap",
+		"--log_min_messages=fatal",
 	}, p.args), err
 }
 

@@ -26,7 +26,9 @@ func (p Postgres) dial(ctx context.Context, o Options) (*pgx.Conn, error) {
 	if err != nil { // the driver's error repeats parts of the URL
 		return nil, errors.New("invalid PostgreSQL URL; use postgres://user@host:port/database")
 	}
-	config.ConnectTimeout, config.RuntimeParams["application_name"] = 10*time.Second, "dlock demo "+o.Owner
+
+	config.ConnectTimeout = 10 * time.Second
+	config.RuntimeParams["application_name"] = "dlock demo " + o.Owner
 	if o.Dial != nil {
 		config.DialFunc = o.Dial
 	}
@@ -99,13 +101,16 @@ func (c *postgresConn) renew(ctx context.Context) error {
 func (c *postgresConn) lock(ctx context.Context, name string, patience time.Duration) (Hold, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	h := Hold{Key: c.Space + "/" + name}
 	var b pgx.Batch
 	// The server ends the wait: a context would end the connection, with the locks that it has.
 	b.Queue("SELECT set_config('lock_timeout', $1, true)", strconv.FormatInt(patience.Milliseconds(), 10))
 	b.Queue("SELECT pg_advisory_lock(hashtextextended($1, 0))", h.Key)
 	// A statement of its own, so that the token is drawn under the lock.
-	b.Queue(fmt.Sprintf("SELECT nextval('%s')", c.sequence())).QueryRow(func(r pgx.Row) error { return r.Scan(&h.Fence) })
+	b.Queue(fmt.Sprintf("SELECT nextval('%s')", c.sequence())).QueryRow(func(r pgx.Row) error {
+		return r.Scan(&h.Fence)
+	})
 	err := c.conn.SendBatch(ctx, &b).Close()
 	return h, brief(err)
 }
@@ -114,7 +119,8 @@ func (c *postgresConn) unlock(ctx context.Context, h Hold) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var had bool
-	if err := c.conn.QueryRow(ctx, "SELECT pg_advisory_unlock(hashtextextended($1, 0))", h.Key).Scan(&had); err != nil || !had {
+	err := c.conn.QueryRow(ctx, "SELECT pg_advisory_unlock(hashtextextended($1, 0))", h.Key).Scan(&had)
+	if err != nil || !had {
 		return consensus.ErrGone
 	}
 	return nil

@@ -11,6 +11,9 @@ func (s *Store) Pooled(size int) (pooled *Store, inUse func() int, err error) {
 	db.SetMaxOpenConns(size)
 	db.SetMaxIdleConns(size)
 	p := *s
-	p.db, p.patient, p.turn, p.drop = db, db, nil, db.Close
+	p.db = db
+	p.patient = db
+	p.turn = nil
+	p.drop = db.Close
 	return &p, func() int { return db.Stats().InUse }, nil
 }

@@ -31,14 +31,18 @@ func StartBastion(t testing.TB, passphrase string) *Bastion {
 		t.Skip("sshd is not in PATH")
 	}
 	must(t, err)
+
 	dir := t.TempDir()
 	for name, phrase := range map[string]string{"host": "", "id": passphrase} {
-		must(t, exec.Command("ssh-keygen", "-q", "-a", "1", "-t", "ed25519", "-N", phrase, "-f", filepath.Join(dir, name)).Run())
+		file := filepath.Join(dir, name)
+		must(t, exec.Command("ssh-keygen", "-q", "-a", "1", "-t", "ed25519", "-N", phrase, "-f", file).Run())
 	}
 	// Under root sshd needs an account and a folder on the machine.
-	if out, err := exec.Command(sshd, "-t", "-f", os.DevNull, "-h", dir+"/host").CombinedOutput(); err != nil && os.Getenv("DLOCK_REQUIRE_SSHD") == "" {
+	out, err := exec.Command(sshd, "-t", "-f", os.DevNull, "-h", dir+"/host").CombinedOutput()
+	if err != nil && os.Getenv("DLOCK_REQUIRE_SSHD") == "" {
 		t.Skipf("sshd cannot run here: %s", out)
 	}
+
 	who, err := user.Current()
 	must(t, err)
 	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
@@ -49,6 +53,7 @@ func StartBastion(t testing.TB, passphrase string) *Bastion {
 		_ = l.Close()
 		served.Wait()
 	})
+
 	served.Go(func() {
 		for {
 			conn, err := l.AcceptTCP()
@@ -57,17 +62,24 @@ func StartBastion(t testing.TB, passphrase string) *Bastion {
 			}
 			b.Logins.Add(1)
 			socket, _ := conn.File()
-			cmd := exec.CommandContext(t.Context(), sshd, "-i", "-e", "-f", os.DevNull, "-h", dir+"/host", "-oAuthorizedKeysFile="+dir+"/id.pub",
+			cmd := exec.CommandContext(t.Context(), sshd, "-i", "-e", "-f", os.DevNull,
+				"-h", dir+"/host", "-oAuthorizedKeysFile="+dir+"/id.pub",
 				"-oStrictModes=no", "-oAuthenticationMethods=publickey", "-oPermitOpen=127.0.0.1:*", "-oMaxSessions=0")
-			cmd.Stdin, cmd.Stdout, cmd.Stderr = socket, socket, t.Output()
+			cmd.Stdin = socket
+			cmd.Stdout = socket
+			cmd.Stderr = t.Output()
 			if err := cmd.Start(); err != nil && t.Context().Err() == nil {
 				t.Error(err)
 			}
-			_, _ = socket.Close(), conn.Close()
+			_ = socket.Close()
+			_ = conn.Close()
 			served.Go(func() { _ = cmd.Wait() })
 		}
 	})
-	must(t, os.WriteFile(dir+"/config", fmt.Appendf(nil, "HostName 127.0.0.1\nPort %d\nUser %s\nIdentityFile %[3]s/id\nUserKnownHostsFile %[3]s/known\n"+
-		"IdentityAgent none\nStrictHostKeyChecking accept-new\nKexAlgorithms curve25519-sha256\n", l.Addr().(*net.TCPAddr).Port, who.Username, dir), 0o600))
+
+	const config = "HostName 127.0.0.1\nPort %d\nUser %s\nIdentityFile %[3]s/id\nUserKnownHostsFile %[3]s/known\n" +
+		"IdentityAgent none\nStrictHostKeyChecking accept-new\nKexAlgorithms curve25519-sha256\n"
+	port := l.Addr().(*net.TCPAddr).Port
+	must(t, os.WriteFile(dir+"/config", fmt.Appendf(nil, config, port, who.Username, dir), 0o600))
 	return b
 }

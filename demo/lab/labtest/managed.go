@@ -28,20 +28,25 @@ type Managed struct {
 // without CONFIG and the removed commands, and with a maxmemory of 250 MB and volatile-lru.
 func StartManaged(t testing.TB, shards int, removed ...string) Managed {
 	t.Helper()
-	args := []string{"--maxmemory", "250mb", "--maxmemory-policy", "volatile-lru", "--rename-command", "CONFIG", OperatorConfig}
+	args := []string{
+		"--maxmemory", "250mb", "--maxmemory-policy", "volatile-lru", "--rename-command", "CONFIG", OperatorConfig,
+	}
 	for _, command := range removed {
 		args = append(args, "--rename-command", command, "")
 	}
+
 	ca := NewAuthority(t)
 	m := Managed{CAFile: filepath.Join(t.TempDir(), "ca.pem"), TLS: &tls.Config{RootCAs: ca.Pool()}}
 	must(t, os.WriteFile(m.CAFile, ca.PEM, 0o600))
 	pair, err := tls.X509KeyPair(ca.Issue(t, "127.0.0.1", time.Hour))
 	must(t, err)
+
 	if shards == 1 {
 		m.Lab = Start(t, lab.Config{Nodes: 1, Kind: lab.Process, Args: args})
 	} else {
 		m.Lab = startCluster(t, shards, 0, OperatorConfig, args).Lab
 	}
+
 	for _, n := range m.Lab.Nodes() {
 		addr := TLSFront(t, &tls.Config{Certificates: []tls.Certificate{pair}}, n.Addr())
 		m.URL = "rediss://" + addr
@@ -64,7 +69,9 @@ func (m Managed) WithIdleTimeout(t testing.TB, do func()) {
 	set := func(seconds int) {
 		for _, n := range m.Lab.Nodes() {
 			c := Client(t, n)
-			Eventually(t, "the idle timeout to be set", func() bool { return c.Do(t.Context(), OperatorConfig, "set", "timeout", seconds).Err() == nil })
+			Eventually(t, "the idle timeout to be set", func() bool {
+				return c.Do(t.Context(), OperatorConfig, "set", "timeout", seconds).Err() == nil
+			})
 			_ = c.Close()
 		}
 	}
