@@ -21,7 +21,7 @@ type course struct {
 	last    time.Time
 	seq     uint64
 	pause   time.Duration // the longest normal interval between two snapshots
-	damaged bool          // since last
+	damaged bool          // lines were unreadable since the last snapshot
 }
 
 func (r *Recording) starts() map[int64]bool {
@@ -43,14 +43,17 @@ func (c *course) stale(f *Frame) bool {
 }
 
 func (c *course) pass(f *Frame) {
-	c.last, c.damaged = f.At, false
-	c.seq, c.pause = f.state.seq, 3*f.state.interval+time.Second
+	c.last = f.At
+	c.damaged = false
+	c.seq = f.state.seq
+	c.pause = 3*f.state.interval + time.Second
 }
 
 func (c *course) seam(f *Frame) bool {
 	// A run also writes a header when its file is full, but then continues its sequence numbers.
 	newRun := c.starts[f.state.at] && (f.state.seq <= c.seq || f.At.Sub(c.last) > c.pause)
-	return newRun || c.damaged || f.At.Before(c.last) || f.state.seq < c.seq
+	wentBack := f.At.Before(c.last) || f.state.seq < c.seq
+	return newRun || c.damaged || wentBack
 }
 
 // Breaks returns a function that is given each frame of one [Recording.Scan], and reports whether a
@@ -63,7 +66,8 @@ func (r *Recording) Breaks() func(*Frame) (Break, bool) {
 		if !first && c.stale(f) {
 			return Break{}, false
 		}
-		b, broken := Break{From: seen, To: f.At, Damaged: c.damaged}, !first && c.seam(f) && f.At.After(seen)
+		b := Break{From: seen, To: f.At, Damaged: c.damaged}
+		broken := !first && c.seam(f) && f.At.After(seen)
 		seen = later(seen, f.At)
 		c.pass(f)
 		return b, broken
@@ -73,36 +77,47 @@ func (r *Recording) Breaks() func(*Frame) (Break, bool) {
 // seam reports whether there is a discontinuity before a frame, and ends what cannot be followed
 // across it.
 func (m *summing) seam(f *Frame) bool {
-	c, s := &m.course, m.out
+	c := &m.course
+	s := m.out
 	if !c.seam(f) {
 		return false
 	}
 	if f.At.After(s.To) {
 		s.Breaks = append(s.Breaks, Break{From: s.To, To: f.At, Damaged: c.damaged})
 	}
+
 	for key, h := range m.open {
-		h.To, m.carried[key] = c.last, h
+		h.To = c.last
+		m.carried[key] = h
 	}
 	for _, q := range m.queues {
 		q.Cut = true
 	}
 	for _, o := range m.down {
-		o.To, o.Over, o.Cut = c.last, true, true
+		o.To = c.last
+		o.Over = true
+		o.Cut = true
 		s.Outages = append(s.Outages, *o)
 	}
 	if o := m.short; o != nil {
-		o.To, o.Over, o.Cut = c.last, true, true
+		o.To = c.last
+		o.Over = true
+		o.Cut = true
 		s.Shortages = append(s.Shortages, *o)
 	}
+
 	clear(m.open)
 	clear(m.down)
-	m.short, m.early = nil, 0
+	m.short = nil
+	m.early = 0
 	return true
 }
 
 // pending reports whether a node has not replied yet, as when a run begins.
 func (f *Frame) pending() bool {
-	return slices.ContainsFunc(f.Target().Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending })
+	return slices.ContainsFunc(f.Target().Nodes, func(n inspect.NodeStatus) bool {
+		return n.State == inspect.NodePending
+	})
 }
 
 func later(a, b time.Time) time.Time {

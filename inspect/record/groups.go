@@ -28,7 +28,9 @@ var groupFields = tupleOf(1,
 )
 
 func findGroup(groups inspect.Groups, pattern string) (at int, found bool) {
-	return slices.BinarySearchFunc(groups, pattern, func(g *inspect.Group, pattern string) int { return cmp.Compare(g.Pattern, pattern) })
+	return slices.BinarySearchFunc(groups, pattern, func(g *inspect.Group, pattern string) int {
+		return cmp.Compare(g.Pattern, pattern)
+	})
 }
 
 // groups writes the groups that have changed, and only the pattern of those that are gone.

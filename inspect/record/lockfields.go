@@ -130,7 +130,9 @@ var (
 		read:  func(_ *state, in *scanner) int64 { return in.int64() },
 	}
 	asTime     = codec[time.Time]{same: sameTime, write: (*encoder).when, read: (*state).when}
-	asDuration = via(asInt64, time.Duration.Milliseconds, func(n int64) time.Duration { return time.Duration(n) * time.Millisecond })
+	asDuration = via(asInt64, time.Duration.Milliseconds, func(n int64) time.Duration {
+		return time.Duration(n) * time.Millisecond
+	})
 	// asAverage is for a duration that varies a little on each line, which is not worth recording.
 	asAverage = codec[time.Duration]{
 		same:  func(a, b time.Duration) bool { return (a-b).Abs() <= jitter && (a == 0) == (b == 0) },
@@ -144,10 +146,13 @@ var (
 		read:  func(_ *state, in *scanner) string { return in.text() },
 	}
 	asWord   = codec[string]{same: equal[string], write: (*encoder).word, read: (*state).word}
-	asMicros = via(asInt64, time.Duration.Microseconds, func(n int64) time.Duration { return time.Duration(n) * time.Microsecond })
-	asBit    = via(asInt64, bit, func(n int64) bool { return n != 0 })
+	asMicros = via(asInt64, time.Duration.Microseconds, func(n int64) time.Duration {
+		return time.Duration(n) * time.Microsecond
+	})
+	asBit = via(asInt64, bit, func(n int64) bool { return n != 0 })
 	// asStats writes zeros for nil.
-	asStats = via(statsFields.optional(), func(st *inspect.Stats) *inspect.Stats { return cmp.Or(st, &statsFields.zero) },
+	asStats = via(statsFields.optional(),
+		func(st *inspect.Stats) *inspect.Stats { return cmp.Or(st, &statsFields.zero) },
 		func(st *inspect.Stats) *inspect.Stats {
 			if st == nil || *st == statsFields.zero {
 				return nil
@@ -227,7 +232,8 @@ func bit(set bool) int64 {
 
 // finding leaves out the facts that the text implies, as with the reason of an event.
 func (e *encoder) finding(o *line, f inspect.Finding) {
-	if bare := (inspect.Finding{ID: f.ID, Severity: f.Severity, Text: f.Text, Advice: f.Advice}); bare.Recovered(e.st.time(e.st.at)) == f {
+	bare := inspect.Finding{ID: f.ID, Severity: f.Severity, Text: f.Text, Advice: f.Advice}
+	if bare.Recovered(e.st.time(e.st.at)) == f {
 		f = bare
 	}
 	findingFields.write(e, o, &f)

@@ -10,7 +10,8 @@ import "dlock/inspect"
 // that held its lock before, "" if that is not known.
 func impliedReason(e *inspect.Event, holder string) *inspect.Reason {
 	bare := inspect.Event{Kind: e.Kind, Text: e.Text}
-	if e.Kind != inspect.HandedOver || holder == "" || holder == e.Token || bare.Hot() {
+	hadOtherHolder := holder != "" && holder != e.Token
+	if e.Kind != inspect.HandedOver || !hadOtherHolder || bare.Hot() {
 		return nil
 	}
 	r := bare.Why()
@@ -28,10 +29,12 @@ func (e *encoder) needsReason(ev *inspect.Event, holder string, repeated bool) b
 	if ev.Reason == nil {
 		return false
 	}
+
 	read := new(inspect.Event{Kind: ev.Kind, Text: ev.Text, Token: ev.Token})
 	read.Reason = impliedReason(read, holder)
 	why := read.Why()
-	if repeated && ev.Reason.Cause == 0 && why.FromToken == "" && ev.Reason.FromToken != "" {
+	losesToken := why.FromToken == "" && ev.Reason.FromToken != ""
+	if repeated && ev.Reason.Cause == 0 && losesToken {
 		e.spareTokens--
 		if e.spareTokens < 0 {
 			why.FromToken = ev.Reason.FromToken

@@ -14,10 +14,13 @@ import (
 // This file opens recordings that another program has compressed, re-encoded or reformatted.
 
 var (
-	errReordered = errors.New("its JSON fields were reordered (for example by jq -S), and recordings depend on field order; use the original file")
+	errReordered = errors.New("its JSON fields were reordered (for example by jq -S), " +
+		"and recordings depend on field order; use the original file")
 	errHeader    = errors.New("its first line is damaged, or a program has rewritten its values; use the original file")
-	errRewritten = errors.New("no snapshot in it can be read: it is damaged, or an email client or terminal wrapped its long lines; use the original file")
-	errHeadless  = errors.New(`its first line, which starts with {"dlock":"recording", is missing; use the complete file`)
+	errRewritten = errors.New("no snapshot in it can be read: it is damaged, " +
+		"or an email client or terminal wrapped its long lines; use the original file")
+	errHeadless = errors.New(`its first line, which starts with {"dlock":"recording", is missing; ` +
+		`use the complete file`)
 )
 
 // olderOf is the name of a recording's older part, also after gzip has compressed both.
@@ -39,7 +42,9 @@ func (p *part) text() io.ReaderAt {
 func (p *part) tidy() error {
 	in, err := reshaped(p.file)
 	if err == nil && in != nil {
-		p.tidied, p.cut, err = textfile.Copy(in, func(w io.Writer, r io.Reader) (int64, error) { return textfile.Compact(w, r, beginsLine) })
+		p.tidied, p.cut, err = textfile.Copy(in, func(w io.Writer, r io.Reader) (int64, error) {
+			return textfile.Compact(w, r, beginsLine)
+		})
 	}
 	return err
 }
@@ -50,17 +55,21 @@ func reshaped(f io.ReaderAt) (io.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	start, _ := in.Peek(in.Size())
 	first, _, _ := bytes.Cut(start, []byte("\n"))
 	if _, ok, _ := readHeader(first); ok && same {
 		return nil, nil
 	}
-	if err := textfile.Rewritten(first); err != nil && bytes.Contains(start, headerStart) && !bytes.HasPrefix(first, []byte("$ ")) {
+	isPrompt := bytes.HasPrefix(first, []byte("$ "))
+	if err := textfile.Rewritten(first); err != nil && bytes.Contains(start, headerStart) && !isPrompt {
 		return nil, err
 	}
+
 	found := regexp.MustCompile(`[{,]\s*"dlock"\s*:\s*"recording"`).FindIndex(start)
+	startsWithHeader := found != nil && found[0] == 0 || bytes.HasPrefix(start, headerStart)
 	switch {
-	case beginsLine(start) && (found == nil || found[0] > 0) && !bytes.HasPrefix(start, headerStart):
+	case beginsLine(start) && !startsWithHeader:
 		return nil, errHeadless
 	case found == nil && regexp.MustCompile(`^[^{]*\{\s*"dlock"\s*:[^{}]*"schema"|\{"t":\d+,"k":1,`).Match(start):
 		return nil, errHeader

@@ -20,6 +20,7 @@ func Series(count, lost int, load func(n int) (inspect.Snapshot, error)) (*Recor
 		r.lost = lost
 		return r, err
 	}
+
 	f, err := textfile.NewScratch()
 	if err != nil {
 		return nil, err
@@ -44,13 +45,16 @@ func writeSeries(f *textfile.Scratch, count int, load func(n int) (inspect.Snaps
 		if err != nil {
 			return err
 		}
+
 		fresh := seen.Next(&s)
 		events := slices.Concat(before.Events[max(0, len(before.Events)-seriesEvents):], fresh)
-		s.Seq, s.Events = uint64(n+1), events[max(0, len(events)-maxEvents/2):]
+		s.Seq = uint64(n + 1)
+		s.Events = events[max(0, len(events)-maxEvents/2):]
 		s.EventsDropped = before.EventCount() + uint64(len(fresh)) - uint64(len(s.Events))
 		if n > 0 {
 			s.Interval = s.At.Sub(before.At)
 		}
+
 		if err := w.add(s); err != nil {
 			return err
 		}

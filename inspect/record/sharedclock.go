@@ -13,7 +13,7 @@ type clock struct {
 	now     func() time.Time
 
 	mu      sync.Mutex
-	moment  time.Time // at since, while playing
+	moment  time.Time // the position; while playing, as it was at the time since
 	since   time.Time
 	playing bool
 	follows bool // plays the end, whatever moment and speed say
@@ -60,7 +60,8 @@ func (c *clock) nearest(target time.Time, step int, find finder) (at time.Time, 
 		}
 		n = find(p.rec, n, step)
 		if n >= 0 && (!found || at.Compare(p.rec.Time(n)) == step) {
-			at, found = p.rec.Time(n), true
+			at = p.rec.Time(n)
+			found = true
 		}
 	}
 	return at, found
@@ -86,9 +87,16 @@ func (p *Player) snapshot(n int) (inspect.Snapshot, error) {
 	if n != notYet {
 		return s, err
 	}
-	blank := inspect.Snapshot{At: s.At, Target: inspect.Target{Store: s.Target.Store, Topology: s.Target.Topology, Quorum: s.Target.Quorum}}
+	blank := inspect.Snapshot{
+		At:     s.At,
+		Target: inspect.Target{Store: s.Target.Store, Topology: s.Target.Topology, Quorum: s.Target.Quorum},
+	}
 	for _, node := range s.Target.Nodes {
-		blank.Target.Nodes = append(blank.Target.Nodes, inspect.NodeStatus{Name: node.Name, Addr: node.Addr, State: inspect.NodePending})
+		blank.Target.Nodes = append(blank.Target.Nodes, inspect.NodeStatus{
+			Name:  node.Name,
+			Addr:  node.Addr,
+			State: inspect.NodePending,
+		})
 	}
 	return blank, err
 }

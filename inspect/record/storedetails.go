@@ -3,7 +3,11 @@ package record
 import "dlock/inspect"
 
 // asStoreDetails encodes the lock details that stores other than Redis report. nil is an empty list.
-var asStoreDetails = codec[*inspect.Told]{same: (*inspect.Told).Equal, write: (*encoder).storeDetails, read: (*state).readStoreDetails}
+var asStoreDetails = codec[*inspect.Told]{
+	same:  (*inspect.Told).Equal,
+	write: (*encoder).storeDetails,
+	read:  (*state).readStoreDetails,
+}
 
 func (*encoder) storeDetails(o *line, t *inspect.Told) {
 	o.open('[')

@@ -34,14 +34,20 @@ func (m *summing) addTracedClients(l *inspect.Lock) {
 
 func (m *summing) addUse(use HeardUse) {
 	uses := m.uses[use.Key]
-	if i := slices.IndexFunc(uses, func(u HeardUse) bool { return u.Holder == use.Holder && u.Addr == use.Addr && u.Token == use.Token }); i >= 0 {
+	isSameClient := func(u HeardUse) bool { return u.Holder == use.Holder && u.Addr == use.Addr && u.Token == use.Token }
+	if i := slices.IndexFunc(uses, isSameClient); i >= 0 {
 		use.Certain = use.Certain || uses[i].Certain && !use.Holder // a waiter that was confirmed once stays confirmed
 		uses[i].HeardClient = use.HeardClient
 		return
 	}
-	if sameRole := slices.DeleteFunc(slices.Clone(uses), func(u HeardUse) bool { return u.Holder != use.Holder }); len(sameRole) >= maxTracedClients {
-		briefest := slices.MinFunc(sameRole, func(a, b HeardUse) int { return cmp.Compare(a.At.Sub(a.From), b.At.Sub(b.From)) })
-		uses, m.out.HeardCut = slices.DeleteFunc(uses, func(u HeardUse) bool { return u == briefest }), true
+
+	sameRole := slices.DeleteFunc(slices.Clone(uses), func(u HeardUse) bool { return u.Holder != use.Holder })
+	if len(sameRole) >= maxTracedClients {
+		briefest := slices.MinFunc(sameRole, func(a, b HeardUse) int {
+			return cmp.Compare(a.At.Sub(a.From), b.At.Sub(b.From))
+		})
+		uses = slices.DeleteFunc(uses, func(u HeardUse) bool { return u == briefest })
+		m.out.HeardCut = true
 	}
 	m.uses[use.Key] = append(uses, use)
 }
@@ -54,7 +60,9 @@ func (m *summing) endHeard() {
 			waiters[key] += u.Count
 		}
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(waiters), func(a, b string) int { return cmp.Or(waiters[b]-waiters[a], cmp.Compare(a, b)) }) {
+
+	byWaiters := func(a, b string) int { return cmp.Or(waiters[b]-waiters[a], cmp.Compare(a, b)) }
+	for _, key := range slices.SortedFunc(maps.Keys(waiters), byWaiters) {
 		m.out.Heard = append(m.out.Heard, m.uses[key]...)
 	}
 }

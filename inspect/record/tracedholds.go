@@ -36,7 +36,10 @@ var asTracedHolds, asTracedWaits = tracedHoldFields.list(), tracedWaitFields.lis
 
 func sameTraced(_ *encoder, l, old *inspect.Lock) bool {
 	a, b := l.Traced, old.Traced
-	return a == b || a != nil && b != nil && asTracedHolds.same(a.Holds, b.Holds) && asTracedWaits.same(a.Waits, b.Waits)
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a == b || asTracedHolds.same(a.Holds, b.Holds) && asTracedWaits.same(a.Waits, b.Waits)
 }
 
 func tracedHolds(l *inspect.Lock) []inspect.TracedHold {
@@ -52,10 +55,12 @@ func writeTraced(e *encoder, o *line, l, old *inspect.Lock) {
 	if l.Traced == nil {
 		return
 	}
+
 	o.open('[')
 	for i := range l.Traced.Holds {
 		h := &l.Traced.Holds[i]
-		if at := slices.IndexFunc(tracedHolds(old), func(was inspect.TracedHold) bool { return tracedHoldFields.same(&was, h) }); at >= 0 {
+		isSame := func(was inspect.TracedHold) bool { return tracedHoldFields.same(&was, h) }
+		if at := slices.IndexFunc(tracedHolds(old), isSame); at >= 0 {
 			o.int(int64(at))
 		} else {
 			tracedHoldFields.write(e, o, h)
@@ -66,7 +71,8 @@ func writeTraced(e *encoder, o *line, l, old *inspect.Lock) {
 }
 
 func readTraced(s *state, in *scanner, l *inspect.Lock) {
-	before, t := tracedHolds(l), new(inspect.Traced)
+	before := tracedHolds(l)
+	t := new(inspect.Traced)
 	readHold := func(int) {
 		var h inspect.TracedHold
 		if in.peek() == '[' {
@@ -76,6 +82,7 @@ func readTraced(s *state, in *scanner, l *inspect.Lock) {
 		}
 		t.Holds = append(t.Holds, h)
 	}
+
 	l.Traced = nil
 	in.list(func(n int) {
 		l.Traced = t

@@ -127,7 +127,12 @@ func (t *tuple[T]) list() codec[[]T] {
 // optional writes an empty array for nil.
 func (t *tuple[T]) optional() codec[*T] {
 	return codec[*T]{
-		same: func(a, b *T) bool { return a == b || a != nil && b != nil && t.same(a, b) },
+		same: func(a, b *T) bool {
+			if a == nil || b == nil {
+				return a == b
+			}
+			return a == b || t.same(a, b)
+		},
 		write: func(e *encoder, o *line, v *T) {
 			o.open('[')
 			if v == nil {

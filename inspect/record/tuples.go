@@ -62,7 +62,9 @@ var findingFields = tupleOf(4,
 	elementOf(asString[inspect.Severity](asWord), func(v *inspect.Finding) *inspect.Severity { return &v.Severity }),
 	elementOf(asWord, func(v *inspect.Finding) *string { return &v.Text }),
 	elementOf(asWord, func(v *inspect.Finding) *string { return &v.Advice }),
-	elementOf(via(asTime, evidence.Moment.Time, evidence.MomentOf), func(v *inspect.Finding) *evidence.Moment { return &v.At }),
+	elementOf(via(asTime, evidence.Moment.Time, evidence.MomentOf), func(v *inspect.Finding) *evidence.Moment {
+		return &v.At
+	}),
 	elementOf(asDuration, func(v *inspect.Finding) *time.Duration { return &v.Threshold }),
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.Growing }),
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.Restart }),
@@ -169,7 +171,9 @@ var kindFields = tupleOf(8,
 	elementOf(asNumber[dialect.Confidence](), func(v *kind) *dialect.Confidence { return &v.confidence }),
 	bitsOf(func(v *kind) []*bool {
 		h := &v.habits
-		return []*bool{&v.shared, &v.anonymous, &h.Endless, &h.Recreates, &h.Careless, &h.Enqueued, &h.Lingers, &h.Session}
+		return []*bool{
+			&v.shared, &v.anonymous, &h.Endless, &h.Recreates, &h.Careless, &h.Enqueued, &h.Lingers, &h.Session,
+		}
 	}),
 	elementOf(asDuration, func(v *kind) *time.Duration { return &v.habits.Renews }),
 	elementOf(asWord, func(v *kind) *string { return &v.habits.Consequence }),

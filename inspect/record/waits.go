@@ -57,21 +57,9 @@ func (m *summing) waits(f *Frame) {
 		if l.Waiters.Value == 0 || l.WaitersHeard() { // a sample does not show when a wait begins or ends
 			return
 		}
-		key := l.ID.Key
-		q, holder := m.queues[key], m.open[key]
-		if q != nil && q.Cut && !q.continues(l, holder) {
-			m.endWait(q, f.At)
-			q = nil
-		}
-		if q == nil {
-			q = &queue{Wait: Wait{Key: key, From: f.At}}
-			m.queues[key] = q
-		}
-		q.heldBy(holder)
-		q.see(l.WaiterList, holder, f.At)
-		q.poll, q.To, q.Cut = m.out.Looks, f.At, false
-		q.Most, q.Processes = max(q.Most, l.Waiters.Value), l.WaitersAreProcesses
+		m.followQueue(l, f.At)
 	})
+
 	for key, q := range m.queues {
 		if q.poll == m.out.Looks {
 			continue
@@ -84,6 +72,29 @@ func (m *summing) waits(f *Frame) {
 			m.endWait(q, f.At)
 		}
 	}
+}
+
+// followQueue begins or continues the wait of a lock that has waiters at a time.
+func (m *summing) followQueue(l *inspect.Lock, at time.Time) {
+	key := l.ID.Key
+	q := m.queues[key]
+	holder := m.open[key]
+	if q != nil && q.Cut && !q.continues(l, holder) {
+		m.endWait(q, at)
+		q = nil
+	}
+	if q == nil {
+		q = &queue{Wait: Wait{Key: key, From: at}}
+		m.queues[key] = q
+	}
+
+	q.heldBy(holder)
+	q.see(l.WaiterList, holder, at)
+	q.poll = m.out.Looks
+	q.To = at
+	q.Cut = false
+	q.Most = max(q.Most, l.Waiters.Value)
+	q.Processes = l.WaitersAreProcesses
 }
 
 func (q *queue) continues(l *inspect.Lock, holder *Hold) bool {
@@ -118,26 +129,31 @@ func (q *queue) see(list []dialect.Waiter, holder *Hold, at time.Time) {
 		if stay == nil {
 			stay = &Hold{Owner: w.Owner, Token: w.Token, From: w.Since}
 			if w.Since.IsZero() || w.Since.After(at) {
-				stay.From, stay.Before = at, true
+				stay.From = at
+				stay.Before = true
 			}
 			q.Named++
 			if stay.From.Before(q.From) {
 				q.From = stay.From
 			}
 		}
-		stay.To, now[w.Token] = at, stay
+		stay.To = at
+		now[w.Token] = stay
 	}
+
 	for token, stay := range q.waiting {
 		switch {
 		case now[token] != nil:
 			continue
 		case q.granted(stay, holder):
-			stay.Ended, stay.To = inspect.Taken, later(q.waitedUntil(stay), holder.From)
+			stay.Ended = inspect.Taken
+			stay.To = later(q.waitedUntil(stay), holder.From)
 			stay.Late = q.Cut && holder.Before
 		case q.Cut:
 			stay.Ended = inspect.Gap
 		default:
-			stay.Ended, stay.To = inspect.Released, at
+			stay.Ended = inspect.Released
+			stay.To = at
 		}
 		q.keep(*stay)
 	}
@@ -146,8 +162,11 @@ func (q *queue) see(list []dialect.Waiter, holder *Hold, at time.Time) {
 
 // granted reports whether a waiter that has left the queue is the holder.
 func (q *queue) granted(stay, holder *Hold) bool {
-	sameOwner := holder != nil && holder.Owner != "" && holder.Owner == stay.Owner
-	return holder != nil && (holder.Token == stay.Token || sameOwner && holder.From.After(q.waitedUntil(stay)))
+	if holder == nil {
+		return false
+	}
+	sameOwner := holder.Owner != "" && holder.Owner == stay.Owner
+	return holder.Token == stay.Token || sameOwner && holder.From.After(q.waitedUntil(stay))
 }
 
 // waitedUntil is the earliest time at which a waiter can have got the lock. Without a discontinuity a grant
@@ -161,7 +180,9 @@ func (q *queue) waitedUntil(stay *Hold) time.Time {
 
 func (q *queue) keep(stay Hold) {
 	q.Waiters = append(q.Waiters, stay)
-	slices.SortFunc(q.Waiters, func(a, b Hold) int { return cmp.Or(cmp.Compare(b.For(), a.For()), strings.Compare(a.Token, b.Token)) })
+	slices.SortFunc(q.Waiters, func(a, b Hold) int {
+		return cmp.Or(cmp.Compare(b.For(), a.For()), strings.Compare(a.Token, b.Token))
+	})
 	q.Waiters = q.Waiters[:min(waitersKept, len(q.Waiters))]
 }
 
@@ -180,7 +201,8 @@ func (m *summing) keepWait(q *queue) {
 	q.heldBy(nil)
 	m.out.WaitCount++
 	l := m.of(q.Key)
-	l.Awaited, l.waits = true, longest(append(l.waits, q), waitsKept, func(q *queue) time.Duration { return q.To.Sub(q.From) })
+	l.Awaited = true
+	l.waits = longest(append(l.waits, q), waitsKept, func(q *queue) time.Duration { return q.To.Sub(q.From) })
 }
 
 func (m *summing) endWaits() {
@@ -195,6 +217,7 @@ func (m *summing) endWaits() {
 		}
 		m.keepWait(q)
 	}
+
 	for _, l := range m.locks {
 		for _, q := range l.waits {
 			for _, h := range q.blockers {
@@ -203,7 +226,9 @@ func (m *summing) endWaits() {
 			s.Waits = append(s.Waits, q.Wait)
 		}
 	}
-	slices.SortStableFunc(s.Waits, func(a, b Wait) int { return cmp.Or(cmp.Compare(b.worst(), a.worst()), strings.Compare(a.Key, b.Key)) })
+	slices.SortStableFunc(s.Waits, func(a, b Wait) int {
+		return cmp.Or(cmp.Compare(b.worst(), a.worst()), strings.Compare(a.Key, b.Key))
+	})
 }
 
 // worst estimates the longest wait of one client. A busy lock's queue is never empty, yet each wait is short.
