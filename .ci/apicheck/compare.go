@@ -23,10 +23,16 @@ type comparison struct {
 
 // compare returns how many package-level names the release exports, and what is incompatible.
 func compare(released, current *module) (names int, breaks []string) {
-	c := &comparison{released: released, successor: map[*types.Named]*types.Named{}, predecessor: map[*types.Named]*types.Named{}}
+	c := &comparison{
+		released:    released,
+		successor:   map[*types.Named]*types.Named{},
+		predecessor: map[*types.Named]*types.Named{},
+	}
+
 	var typeNames, values [][2]types.Object
 	for _, path := range slices.Sorted(maps.Keys(released.packages)) {
-		oldPkg, newPkg := released.packages[path], current.packages[path]
+		oldPkg := released.packages[path]
+		newPkg := current.packages[path]
 		if !importable(oldPkg) {
 			continue
 		}
@@ -34,6 +40,7 @@ func compare(released, current *module) (names int, breaks []string) {
 			c.report(path, "package removed")
 			continue
 		}
+
 		for _, name := range oldPkg.Scope().Names() {
 			if !token.IsExported(name) {
 				continue
@@ -51,6 +58,7 @@ func compare(released, current *module) (names int, breaks []string) {
 			}
 		}
 	}
+
 	// Types come first, so that a changed signature is reported and not the types in it.
 	for _, pair := range slices.Concat(typeNames, values) {
 		c.object(pair[0], pair[1])
@@ -92,7 +100,8 @@ func (c *comparison) object(old, now types.Object) {
 		c.report(fullName(old), "type parameters changed")
 	}
 	if old, ok := old.(*types.Const); ok {
-		was, is := old.Val(), now.(*types.Const).Val()
+		was := old.Val()
+		is := now.(*types.Const).Val()
 		// A text of several lines is for people, like the example config, and grows with the program.
 		prose := was.Kind() == constant.String && strings.Contains(constant.StringVal(was), "\n")
 		if was.Kind() != is.Kind() || !prose && !constant.Compare(was, token.EQL, is) {
@@ -107,6 +116,7 @@ func (c *comparison) members(old, now *types.Named) {
 	if types.Comparable(old) && !types.Comparable(now) {
 		c.report(name, "no longer comparable")
 	}
+
 	_, isStruct := now.Underlying().(*types.Struct)
 	newInterface, isInterface := now.Underlying().(*types.Interface)
 	switch was := old.Underlying().(type) {
@@ -170,11 +180,15 @@ func fieldNames(t types.Type, seen map[types.Type]bool) (names []string) {
 }
 
 func (c *comparison) methods(old, now *types.Named) {
-	oldValue, newValue := types.NewMethodSet(old), types.NewMethodSet(now)
-	oldAll, newAll := oldValue, newValue
+	oldValue := types.NewMethodSet(old)
+	newValue := types.NewMethodSet(now)
+	oldAll := oldValue
+	newAll := newValue
 	if !types.IsInterface(old) {
-		oldAll, newAll = types.NewMethodSet(types.NewPointer(old)), types.NewMethodSet(types.NewPointer(now))
+		oldAll = types.NewMethodSet(types.NewPointer(old))
+		newAll = types.NewMethodSet(types.NewPointer(now))
 	}
+
 	for was := range oldAll.Methods() {
 		method := was.Obj().Name()
 		if !token.IsExported(method) {

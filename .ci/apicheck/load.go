@@ -40,6 +40,7 @@ func (l *loader) load(dir string) (*module, error) {
 	if packages.PrintErrors(roots) > 0 || len(roots) == 0 {
 		return nil, fmt.Errorf("cannot list the packages in %s", dir)
 	}
+
 	for p := range packages.Postorder(roots) {
 		if p.Types, err = l.check(p); err != nil {
 			return nil, err
@@ -57,15 +58,19 @@ func (l *loader) check(p *packages.Package) (*types.Package, error) {
 	if p.PkgPath == "unsafe" {
 		return types.Unsafe, nil
 	}
+
 	// A library is checked again if one of its imports has another version.
-	imports, addresses := importer{}, map[string]string{}
+	imports := importer{}
+	addresses := map[string]string{}
 	for path, imported := range p.Imports {
-		imports[path], addresses[path] = imported.Types, fmt.Sprintf("%p", imported.Types)
+		imports[path] = imported.Types
+		addresses[path] = fmt.Sprintf("%p", imported.Types)
 	}
 	key := fmt.Sprint(p.Dir, addresses) // fmt sorts maps
 	if pkg := l.checked[key]; pkg != nil {
 		return pkg, nil
 	}
+
 	var files []*ast.File
 	for _, name := range p.GoFiles {
 		file, err := parser.ParseFile(l.files, name, nil, parser.SkipObjectResolution)

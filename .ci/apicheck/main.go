@@ -31,6 +31,7 @@ func run(tree string, commits []string) error {
 	if err != nil {
 		return err
 	}
+
 	total := 0
 	for _, commit := range commits {
 		released, err := l.loadCommit(tree, commit)
@@ -45,7 +46,8 @@ func run(tree string, commits []string) error {
 		total += len(breaks)
 	}
 	if total > 0 {
-		return errors.New("the released API has changed; restore the names above, with an alias or a forwarding function where they have moved")
+		return errors.New("the released API has changed; restore the names above, " +
+			"with an alias or a forwarding function where they have moved")
 	}
 	return nil
 }
@@ -57,14 +59,17 @@ func (l *loader) loadCommit(tree, commit string) (*module, error) {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
+
 	git := exec.Command("git", "-C", tree, "archive", commit)
 	git.Stderr = os.Stderr
 	archive, err := git.Output()
 	if err != nil {
 		return nil, fmt.Errorf("git archive: %w", err)
 	}
+
 	tar := exec.Command("tar", "-x", "-C", dir)
-	tar.Stdin, tar.Stderr = bytes.NewReader(archive), os.Stderr
+	tar.Stdin = bytes.NewReader(archive)
+	tar.Stderr = os.Stderr
 	if err := tar.Run(); err != nil {
 		return nil, fmt.Errorf("tar: %w", err)
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"go/types"
+	"iter"
 	"slices"
 )
 
@@ -29,25 +30,25 @@ func (c *comparison) same(old, now types.Type) bool {
 		return ok && old.Dir() == now.Dir() && c.same(old.Elem(), now.Elem())
 	case *types.Tuple:
 		now, ok := now.(*types.Tuple)
-		return ok && slices.EqualFunc(slices.Collect(old.Variables()), slices.Collect(now.Variables()), func(a, b *types.Var) bool {
+		return ok && equalSeqs(old.Variables(), now.Variables(), func(a, b *types.Var) bool {
 			return c.same(a.Type(), b.Type())
 		})
 	case *types.Signature:
 		now, ok := now.(*types.Signature)
-		return ok && old.Variadic() == now.Variadic() && c.same(old.Params(), now.Params()) && c.same(old.Results(), now.Results())
+		return ok && c.sameSignature(old, now)
 	case *types.Struct:
 		now, ok := now.(*types.Struct)
-		return ok && slices.EqualFunc(slices.Collect(old.Fields()), slices.Collect(now.Fields()), func(a, b *types.Var) bool {
+		return ok && equalSeqs(old.Fields(), now.Fields(), func(a, b *types.Var) bool {
 			return a.Name() == b.Name() && a.Embedded() == b.Embedded() && c.same(a.Type(), b.Type())
 		})
 	case *types.Interface:
 		now, ok := now.(*types.Interface)
-		return ok && c.sameTerms(old, now) && slices.EqualFunc(slices.Collect(old.Methods()), slices.Collect(now.Methods()), func(a, b *types.Func) bool {
+		return ok && c.sameTerms(old, now) && equalSeqs(old.Methods(), now.Methods(), func(a, b *types.Func) bool {
 			return a.Name() == b.Name() && c.same(a.Type(), b.Type())
 		})
 	case *types.Union:
 		now, ok := now.(*types.Union)
-		return ok && slices.EqualFunc(slices.Collect(old.Terms()), slices.Collect(now.Terms()), func(a, b *types.Term) bool {
+		return ok && equalSeqs(old.Terms(), now.Terms(), func(a, b *types.Term) bool {
 			return a.Tilde() == b.Tilde() && c.same(a.Type(), b.Type())
 		})
 	case *types.TypeParam:
@@ -60,6 +61,17 @@ func (c *comparison) same(old, now types.Type) bool {
 	return false
 }
 
+func equalSeqs[T any](old, now iter.Seq[T], same func(a, b T) bool) bool {
+	return slices.EqualFunc(slices.Collect(old), slices.Collect(now), same)
+}
+
+func (c *comparison) sameSignature(old, now *types.Signature) bool {
+	if old.Variadic() != now.Variadic() {
+		return false
+	}
+	return c.same(old.Params(), now.Params()) && c.same(old.Results(), now.Results())
+}
+
 // pair reports whether now takes the place of old, and fixes that if both are still unpaired.
 func (c *comparison) pair(old, now *types.Named) bool {
 	if pkg := old.Obj().Pkg(); pkg == nil || c.released.packages[pkg.Path()] == nil {
@@ -67,7 +79,8 @@ func (c *comparison) pair(old, now *types.Named) bool {
 		return old.String() == now.String()
 	}
 	if c.successor[old] == nil && c.predecessor[now] == nil {
-		c.successor[old], c.predecessor[now] = now, old
+		c.successor[old] = now
+		c.predecessor[now] = old
 		c.pending = append(c.pending, old)
 	}
 	return c.successor[old] == now
@@ -78,11 +91,13 @@ func (c *comparison) sameTerms(old, now *types.Interface) bool {
 	if old.IsMethodSet() || now.IsMethodSet() {
 		return old.IsMethodSet() == now.IsMethodSet()
 	}
-	return slices.EqualFunc(slices.Collect(old.EmbeddedTypes()), slices.Collect(now.EmbeddedTypes()), c.same)
+	return equalSeqs(old.EmbeddedTypes(), now.EmbeddedTypes(), c.same)
 }
 
 func (c *comparison) sameTypeParams(old, now []*types.TypeParam) bool {
-	return slices.EqualFunc(old, now, func(a, b *types.TypeParam) bool { return c.same(a.Constraint(), b.Constraint()) })
+	return slices.EqualFunc(old, now, func(a, b *types.TypeParam) bool {
+		return c.same(a.Constraint(), b.Constraint())
+	})
 }
 
 // typeParams returns those of a generic function, type or alias that is not instantiated.

@@ -47,6 +47,7 @@ func run(size, fonts, out string, screens []string) error {
 	if err != nil {
 		return err
 	}
+
 	var frames []*image.RGBA
 	for _, name := range screens {
 		screen, err := os.ReadFile(name)
@@ -55,6 +56,7 @@ func run(size, fonts, out string, screens []string) error {
 		}
 		frames = append(frames, r.render(string(screen)))
 	}
+
 	f, err := os.Create(out)
 	if err != nil {
 		return err

@@ -83,6 +83,7 @@ func (r *renderer) drawCell(picture *image.RGBA, at image.Point, cell *cellbuf.C
 	if cell.Style.Attrs&cellbuf.ReverseAttr != 0 {
 		fg, bg = bg, fg
 	}
+
 	face := r.regular
 	if cell.Style.Attrs&cellbuf.BoldAttr != 0 {
 		face = r.bold
@@ -90,6 +91,7 @@ func (r *renderer) drawCell(picture *image.RGBA, at image.Point, cell *cellbuf.C
 	if _, found := face.GlyphAdvance(cell.Rune); !found {
 		face = r.fallback
 	}
+
 	box := image.Rect(0, 0, cell.Width*cellWidth, cellHeight).Add(at)
 	draw.Draw(picture, box, image.NewUniform(bg), image.Point{}, draw.Src)
 	pen := font.Drawer{Dst: picture, Src: image.NewUniform(fg), Face: face, Dot: fixed.P(at.X, at.Y+baseline)}

@@ -22,12 +22,14 @@ func check(path, source string) ([]problem, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	lineOf := func(p token.Pos) int { return files.Position(p).Line }
 	var problems []problem
 	verbatim := make(map[int]bool) // lines of raw strings, which a line break would change
 	for node := range ast.Preorder(file) {
 		if changesState(initializer(node)) {
-			problems = append(problems, problem{lineOf(node.Pos()), "give the statement before the semicolon its own line"})
+			text := "give the statement before the semicolon its own line"
+			problems = append(problems, problem{lineOf(node.Pos()), text})
 		}
 		if literal, ok := node.(*ast.BasicLit); ok && lineOf(literal.Pos()) != lineOf(literal.End()) {
 			for line := lineOf(literal.Pos()); line <= lineOf(literal.End()); line++ {
@@ -35,10 +37,12 @@ func check(path, source string) ([]problem, error) {
 			}
 		}
 	}
+
 	for i, line := range strings.Split(source, "\n") {
 		columns := utf8.RuneCountInString(line) + (tabColumns-1)*strings.Count(line, "\t")
 		if columns > maxColumns && !verbatim[i+1] {
-			problems = append(problems, problem{i + 1, fmt.Sprintf("the line has %d columns, and the limit is %d", columns, maxColumns)})
+			text := fmt.Sprintf("the line has %d columns, and the limit is %d", columns, maxColumns)
+			problems = append(problems, problem{i + 1, text})
 		}
 	}
 	return problems, nil

@@ -19,7 +19,8 @@ func main() {
 	if len(os.Args) != 3 {
 		log.Fatal("usage: style ROOT COMMIT")
 	}
-	root, commit := os.Args[1], os.Args[2]
+	root := os.Args[1]
+	commit := os.Args[2]
 	exempt := gitFiles(root, "ls-tree", "-r", "--name-only", commit)
 	failed := false
 	for _, path := range gitFiles(root, "ls-files", "*.go") {
@@ -46,7 +47,8 @@ func main() {
 
 func gitFiles(root string, args ...string) []string {
 	cmd := exec.Command("git", args...)
-	cmd.Dir, cmd.Stderr = root, os.Stderr
+	cmd.Dir = root
+	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
 		log.Fatal(err)
