@@ -21,7 +21,8 @@ type catalog struct {
 	queries  int
 	readOnly bool
 
-	sessions     map[int64]*session // those that wait, and those that may block them; the next poll reads it concurrently
+	// sessions are those that wait, and those that may block them. The next poll reads the map concurrently.
+	sessions     map[int64]*session
 	metadata     []metadataLock
 	namedHolders map[string]int64 // from IS_USED_LOCK, where metadata is incomplete
 
@@ -56,9 +57,12 @@ func (r *reader) query(ctx context.Context, query string, row func(), columns ..
 	}
 }
 
-// readCatalog reads the costly tables only while clients wait. names are the named locks to ask for if the server does not list them.
-// The sessions come last: otherwise one that has just acquired a lock would seem to have had it for as long as it was idle before.
-func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, earlier []awaitedLock, names []string) (*catalog, error) {
+// readCatalog reads the costly tables only while clients wait. names are the named locks to ask for if
+// the server does not list them. The sessions come last: otherwise one that has just acquired a lock
+// would seem to have had it for as long as it was idle before.
+func readCatalog(
+	ctx context.Context, conn *conn, s sources, last *catalog, earlier []awaitedLock, names []string,
+) (*catalog, error) {
 	r := &reader{catalog: &catalog{sources: s, earlier: earlier, asked: time.Now()}, conn: conn}
 	r.readServer(ctx)
 	r.readSessions(ctx, nil)
@@ -76,6 +80,7 @@ func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, earl
 	if r.err != nil {
 		return nil, r.err
 	}
+
 	r.addHiddenSessions(involved)
 	r.dateSessions(last)
 	return r.catalog, nil
@@ -84,9 +89,16 @@ func readCatalog(ctx context.Context, conn *conn, s sources, last *catalog, earl
 func (r *reader) readServer(ctx context.Context) {
 	var now float64
 	var readOnly, innoDBReadOnly string
-	r.query(ctx, "SELECT UNIX_TIMESTAMP() + MICROSECOND(NOW(6)) / 1e6, @@read_only, @@innodb_read_only", nil, &now, &readOnly, &innoDBReadOnly)
+	r.query(ctx, "SELECT UNIX_TIMESTAMP() + MICROSECOND(NOW(6)) / 1e6, @@read_only, @@innodb_read_only",
+		nil, &now, &readOnly, &innoDBReadOnly)
+
 	half := time.Since(r.asked) / 2
-	r.clock = evidence.ClockReading{Known: true, Server: time.UnixMicro(int64(now * 1e6)), Ours: r.asked.Add(half), Slack: half}
+	r.clock = evidence.ClockReading{
+		Known:  true,
+		Server: time.UnixMicro(int64(now * 1e6)),
+		Ours:   r.asked.Add(half),
+		Slack:  half,
+	}
 	r.readOnly = readOnly != "0" && readOnly != "OFF" || innoDBReadOnly != "0"
 }
 
@@ -96,22 +108,27 @@ func (r *reader) readSessions(ctx context.Context, ids []int64) {
 	for _, id := range ids {
 		list = append(list, strconv.FormatInt(id, 10))
 	}
+
 	// MySQL subtracts whole seconds, so its time may be almost one too long.
 	elapsed := "GREATEST(time - 1, 0) * 1000"
 	if r.mariaDB {
 		elapsed = "FLOOR(time_ms)"
 	}
 	const waits = "(state = 'User lock' OR state LIKE 'Waiting for % lock' OR state = 'Waiting for table flush')"
+	query := "SELECT id, IFNULL(user, ''), IFNULL(host, ''), IFNULL(db, ''), IFNULL(command, ''), " +
+		"IFNULL(state, ''), IFNULL(LEFT(info, 1000), ''), IFNULL(" + elapsed + ", 0), " + waits + " IS TRUE " +
+		"FROM " + r.processList + " WHERE " + waits + " OR id IN (" + strings.Join(list, ",") + ")"
+
 	var s session
 	var millis int64
 	r.sessions = make(map[int64]*session)
-	r.query(ctx, "SELECT id, IFNULL(user, ''), IFNULL(host, ''), IFNULL(db, ''), IFNULL(command, ''), IFNULL(state, ''), IFNULL(LEFT(info, 1000), ''), "+
-		"IFNULL("+elapsed+", 0), "+waits+" IS TRUE FROM "+r.processList+" WHERE "+waits+" OR id IN ("+strings.Join(list, ",")+")",
-		func() {
-			s.since = r.clock.Server.Add(-time.Duration(millis) * time.Millisecond)
-			s.isWaiting = s.isWaiting && !strings.HasPrefix(s.statement, ownQuery)
-			r.sessions[s.id] = new(s)
-		}, &s.id, &s.user, &s.address, &s.database, &s.command, &s.state, &s.statement, &millis, &s.isWaiting)
+	add := func() {
+		s.since = r.clock.Server.Add(-time.Duration(millis) * time.Millisecond)
+		s.isWaiting = s.isWaiting && !strings.HasPrefix(s.statement, ownQuery)
+		r.sessions[s.id] = new(s)
+	}
+	r.query(ctx, query, add,
+		&s.id, &s.user, &s.address, &s.database, &s.command, &s.state, &s.statement, &millis, &s.isWaiting)
 }
 
 func (r *reader) readMetadata(ctx context.Context) {
@@ -122,8 +139,10 @@ func (r *reader) readMetadata(ctx context.Context) {
 	if slices.ContainsFunc(slices.Collect(maps.Values(r.sessions)), (*session).waitsForObject) {
 		wanted = "TRUE"
 	}
+
 	var m metadataLock
-	r.query(ctx, "SELECT object_type, IFNULL(object_schema, ''), IFNULL(object_name, ''), lock_type, lock_status = 'GRANTED', IFNULL(processlist_id, 0) FROM "+
+	r.query(ctx, "SELECT object_type, IFNULL(object_schema, ''), IFNULL(object_name, ''), lock_type, "+
+		"lock_status = 'GRANTED', IFNULL(processlist_id, 0) FROM "+
 		metadataLocks+" WHERE lock_status IN ('GRANTED', 'PENDING') AND "+wanted,
 		func() { r.metadata = append(r.metadata, m) }, &m.kind, &m.schema, &m.name, &m.mode, &m.isGranted, &m.session)
 }
@@ -140,11 +159,15 @@ func (r *reader) readNamedHolders(ctx context.Context, names []string) {
 	}
 	slices.Sort(names)
 	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool { return !isLockName(name, r.mariaDB) })
+
 	r.namedHolders = make(map[string]int64)
 	for some := range slices.Chunk(names, 500) {
-		calls, holders, columns := make([]string, len(some)), make([]int64, len(some)), make([]any, len(some))
+		calls := make([]string, len(some))
+		holders := make([]int64, len(some))
+		columns := make([]any, len(some))
 		for i, name := range some {
-			calls[i], columns[i] = "IFNULL(IS_USED_LOCK("+quote(name)+"), 0) h", &holders[i]
+			calls[i] = "IFNULL(IS_USED_LOCK(" + quote(name) + "), 0) h"
+			columns[i] = &holders[i]
 		}
 		r.query(ctx, "SELECT "+strings.Join(calls, ", "), nil, columns...)
 		for i, name := range some {
@@ -172,6 +195,7 @@ func (c *catalog) involved() []int64 {
 	for _, l := range c.earlier {
 		all = append(all, l.blockers...)
 	}
+
 	hasWaiters := len(c.sessions) > 0 || slices.ContainsFunc(c.transactions, (*transaction).waitsForRow)
 	for _, t := range c.transactions {
 		if hasWaiters || c.isLong(t.started) {
@@ -182,7 +206,8 @@ func (c *catalog) involved() []int64 {
 	return slices.Compact(all)
 }
 
-// addHiddenSessions adds those that the process list omits for a user without PROCESS. With it, a missing session has ended.
+// addHiddenSessions adds those that the process list omits for a user without PROCESS. With it, a
+// missing session has ended.
 func (c *catalog) addHiddenSessions(ids []int64) {
 	for _, id := range ids {
 		if !c.seesAll && id != 0 && c.sessions[id] == nil {
@@ -191,8 +216,9 @@ func (c *catalog) addHiddenSessions(ids []int64) {
 	}
 }
 
-// dateSessions links each session to its transaction, and sets when its wait began. For a table or a named lock, the server
-// reports only when the statement began. That is too early for an ALTER that has copied for an hour, which the previous poll shows.
+// dateSessions links each session to its transaction, and sets when its wait began. For a table or a
+// named lock, the server reports only when the statement began. That is too early for an ALTER that has
+// copied for an hour, which the previous poll shows.
 func (c *catalog) dateSessions(last *catalog) {
 	for _, t := range c.transactions {
 		s := c.sessions[t.session]
@@ -200,6 +226,7 @@ func (c *catalog) dateSessions(last *catalog) {
 			s.transaction = t
 		}
 	}
+
 	for id, s := range c.sessions {
 		before := new(session)
 		if last != nil {
@@ -208,10 +235,12 @@ func (c *catalog) dateSessions(last *catalog) {
 		if before.command == s.command && before.statement == s.statement {
 			s.since = steady(s.since, before.since)
 		}
+
 		switch {
 		case s.waitsForRow():
 			// A wait is no older than its statement.
-			s.waitingSince = steady(slices.MaxFunc([]time.Time{s.transaction.waitingSince, s.since}, time.Time.Compare), before.waitingSince)
+			began := slices.MaxFunc([]time.Time{s.transaction.waitingSince, s.since}, time.Time.Compare)
+			s.waitingSince = steady(began, before.waitingSince)
 		case !s.isWaiting:
 		case before.isWaiting && before.since.Equal(s.since):
 			s.waitingSince = before.waitingSince

@@ -27,7 +27,8 @@ type conn struct {
 	mariaDB bool
 }
 
-// wire keeps the error of a failed read, which the driver replaces with "invalid connection". That of a tunnel says why it failed.
+// wire keeps the error of a failed read, which the driver replaces with "invalid connection". That of a
+// tunnel says why it failed.
 type wire struct {
 	net.Conn
 	failed atomic.Pointer[error]
@@ -54,6 +55,7 @@ func (t *target) connect(ctx context.Context) (_ *conn, err error) {
 			return nil, &evidence.Failure{Cause: evidence.Denied, Text: "no password: " + err.Error()}
 		}
 	}
+
 	defer func() {
 		if err != nil && t.Refused != nil && evidence.FailureOf(err).Cause == evidence.Denied {
 			t.Refused()
@@ -62,6 +64,7 @@ func (t *target) connect(ctx context.Context) (_ *conn, err error) {
 	if err := t.login.Check(config.Passwd); err != nil {
 		return nil, err
 	}
+
 	dial := t.Dial
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
@@ -76,24 +79,31 @@ func (t *target) connect(ctx context.Context) (_ *conn, err error) {
 		return nil, c.failure(err)
 	}
 	c.db = sql.OpenDB(connector)
+
 	ctx, cancel := context.WithTimeout(ctx, t.DialTimeout)
 	defer cancel()
 	if err := c.start(ctx, t); err != nil {
 		f := c.failure(err)
 		c.close()
-		switch errorNumber(err) {
-		case loginDenied, loginDeniedNoPassword, tooManyFailedLogins:
-			t.login.Reject(config.Passwd, f)
-		case databaseDenied:
-			f.Text += "; GRANT SELECT on that database to this user, or leave it out of the URL"
-		}
-		_, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
-		if isUnverified || errors.Is(err, driver.ErrNoTLS) || errors.Is(err, driver.ErrCleartextPassword) {
-			return nil, abortedHandshake{f}
-		}
-		return nil, f
+		return nil, t.loginError(config.Passwd, err, f)
 	}
 	return c, nil
+}
+
+// loginError remembers a rejected password, and returns the error of a failed login. f classifies err.
+func (t *target) loginError(password string, err error, f *evidence.Failure) error {
+	switch errorNumber(err) {
+	case loginDenied, loginDeniedNoPassword, tooManyFailedLogins:
+		t.login.Reject(password, f)
+	case databaseDenied:
+		f.Text += "; GRANT SELECT on that database to this user, or leave it out of the URL"
+	}
+
+	_, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
+	if isUnverified || errors.Is(err, driver.ErrNoTLS) || errors.Is(err, driver.ErrCleartextPassword) {
+		return abortedHandshake{f}
+	}
+	return f
 }
 
 func (c *conn) start(ctx context.Context, t *target) (err error) {
@@ -103,6 +113,7 @@ func (c *conn) start(ctx context.Context, t *target) (err error) {
 	if err := c.QueryRowContext(ctx, "SELECT VERSION()").Scan(&c.version); err != nil {
 		return err
 	}
+
 	c.mariaDB = strings.Contains(c.version, "MariaDB")
 	limits := fmt.Sprintf("lock_wait_timeout = 1, max_execution_time = %d", max(1, t.Timeout.Milliseconds()))
 	if c.mariaDB {
@@ -164,6 +175,7 @@ func (c *conn) failure(err error) *evidence.Failure {
 	if isBroken && cause != nil {
 		err = *cause
 	}
+
 	rejected, isRejected := errors.AsType[*driver.MySQLError](err)
 	certificate, isUnverified := errors.AsType[*tls.CertificateVerificationError](err)
 	network, isNetwork := errors.AsType[*net.OpError](err)
@@ -177,7 +189,10 @@ func (c *conn) failure(err error) *evidence.Failure {
 	case errors.Is(err, driver.ErrNoTLS):
 		return &evidence.Failure{Text: "TLS: the server does not offer it"}
 	case errors.Is(err, driver.ErrCleartextPassword):
-		return &evidence.Failure{Cause: evidence.Denied, Text: "this user's password is sent as plain text, which needs verified TLS; add --tls or --cacert"}
+		return &evidence.Failure{
+			Cause: evidence.Denied,
+			Text:  "this user's password is sent as plain text, which needs verified TLS; add --tls or --cacert",
+		}
 	case isNetwork:
 		return &evidence.Failure{Text: network.Err.Error()}
 	case errors.Is(err, io.EOF), isBroken && cause == nil:
@@ -190,16 +205,19 @@ func serverFailure(e *driver.MySQLError) *evidence.Failure {
 	f := &evidence.Failure{Cause: evidence.OtherCause, Text: e.Message}
 	switch e.Number {
 	case loginDenied, loginDeniedNoPassword:
-		f.Cause, f.Text = evidence.Denied, e.Message+"; set DLOCK_PASSWORD, or add --askpass"
+		f.Cause = evidence.Denied
+		f.Text = e.Message + "; set DLOCK_PASSWORD, or add --askpass"
 	case secureTransportOnly:
-		f.Cause, f.Text = evidence.Denied, "the server requires TLS; add --tls"
+		f.Cause = evidence.Denied
+		f.Text = "the server requires TLS; add --tls"
 	case databaseDenied, unknownDatabase, hostBlocked, hostDenied, tableDenied, columnDenied, privilegeMissing,
 		passwordMustChange, passwordExpired, accountLocked, tooManyFailedLogins:
 		f.Cause = evidence.Denied
 	case tooManyConnections, tooManyUserConnections, userLimitReached, shuttingDown:
 		f.Cause = evidence.NotServing
 	case statementTimeout, queryTimeout:
-		f.Cause, f.Text = evidence.TimedOut, "timed out"
+		f.Cause = evidence.TimedOut
+		f.Text = "timed out"
 	}
 	return f
 }

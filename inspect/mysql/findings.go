@@ -25,9 +25,14 @@ func (c *catalog) remarks(l *lock, advice string) (out []evidence.Remark) {
 		out = append(out, l.lastWaiter.Remark(advice))
 	}
 	if isLongWait && len(l.holders) > 0 && l.holders[0].awaits != nil {
-		out = append(out, evidence.Remark{ID: evidence.FindingHolderWaits, Severity: evidence.Medium,
-			Text: "The holder itself is waiting for " + l.holders[0].awaits.key + ".", Advice: "Check that lock first."})
+		out = append(out, evidence.Remark{
+			ID:       evidence.FindingHolderWaits,
+			Severity: evidence.Medium,
+			Text:     "The holder itself is waiting for " + l.holders[0].awaits.key + ".",
+			Advice:   "Check that lock first.",
+		})
 	}
+
 	r := c.idleRemark(l)
 	longest := sqlstore.ClientsWait(len(l.waiters)) + ". The longest wait is " + c.over(l.waitingSince()) + "."
 	switch {
@@ -49,18 +54,30 @@ func (c *catalog) facts() evidence.Facts {
 	add := func(id, severity, text, advice string) {
 		remarks = append(remarks, evidence.Remark{ID: id, Severity: severity, Text: text, Advice: advice})
 	}
-	f := evidence.Facts{At: c.asked, Role: "primary", Version: c.version, Clock: c.clock, Remarks: &remarks, Uptime: evidence.Known(c.asked.Sub(c.started))}
+	f := evidence.Facts{
+		At:      c.asked,
+		Role:    "primary",
+		Version: c.version,
+		Clock:   c.clock,
+		Remarks: &remarks,
+		Uptime:  evidence.Known(c.asked.Sub(c.started)),
+	}
+
 	if c.readOnly {
-		f.Role, f.Lacks = "replica", "is read-only; a replica does not show its primary's locks"
+		f.Role = "replica"
+		f.Lacks = "is read-only; a replica does not show its primary's locks"
 	}
 	if !c.seesAll {
-		hides := "hides other users' sessions and all waits for rows from this user. " + strings.TrimSuffix(c.grant("PROCESS ON *.*"), ";")
+		grant := c.grant("PROCESS ON *.*")
+		hides := "hides other users' sessions and all waits for rows from this user. " + strings.TrimSuffix(grant, ";")
 		f.Lacks = strings.TrimPrefix(f.Lacks+". It also "+hides, ". It also ")
-		add(evidence.FindingHidden, evidence.Low, "This user cannot see the sessions of other users, nor any wait for a row.", c.grant("PROCESS ON *.*"))
+		add(evidence.FindingHidden, evidence.Low,
+			"This user cannot see the sessions of other users, nor any wait for a row.", grant)
 	}
 	if !c.listsMetadata {
 		add(evidence.FindingUnlistedLocks, evidence.Low,
-			"The server does not list named locks that no client is waiting for, unless you give their names.", c.howToSeeHolders())
+			"The server does not list named locks that no client is waiting for, unless you give their names.",
+			c.howToSeeHolders())
 	} else if c.rowLocks == nil {
 		add(evidence.FindingHidden, evidence.Low, "This user cannot see the holders of rows.", c.howToSeeHolders())
 	}

@@ -35,28 +35,34 @@ func (t *transaction) waitsForRow() bool { return !t.waitingSince.IsZero() }
 
 type grantedLock struct{ id, transaction string }
 
-// row is what an InnoDB lock is on. index is "" for a whole table, and data for a row whose page is not in the buffer pool.
+// row is what an InnoDB lock is on. index is "" for a whole table, and data for a row whose page is not
+// in the buffer pool.
 type row struct{ table, index, data string }
 
 const (
-	// innoDBCacheIdle is for how long no client may read INNODB_TRX before the server refreshes it. Faster polls would freeze it for all clients.
+	// innoDBCacheIdle is for how long no client may read INNODB_TRX before the server refreshes it.
+	// Faster polls would freeze it for all clients.
 	innoDBCacheIdle = 110 * time.Millisecond
-	// pauseFactor spaces slow reads out. The server blocks all row locking during one, and n waiters for a row make n²/2 waits.
+	// pauseFactor spaces slow reads out. The server blocks all row locking during one, and n waiters
+	// for a row make n²/2 waits.
 	pauseFactor = 5
 	// maxRows limits the rows to name in one poll.
 	maxRows = 100
-	// For each row to name, data_locks may scan all locked rows, at about a microsecond each. That blocks all writes, and no
-	// time limit interrupts it. maxLockedRows bounds one scan, and maxScannedRows all those of a poll.
+	// For each row to name, data_locks may scan all locked rows, at about a microsecond each. That
+	// blocks all writes, and no time limit interrupts it. maxLockedRows bounds one scan, and
+	// maxScannedRows all those of a poll.
 	maxLockedRows, maxScannedRows = 10_000, 50_000
 )
 
 func (r *reader) readInnoDB(ctx context.Context, last *catalog) {
-	began, queries := time.Now(), r.queries
+	began := time.Now()
+	queries := r.queries
 	r.readTransactions(ctx)
 	if r.rowLocks != nil && slices.ContainsFunc(r.transactions, (*transaction).waitsForRow) {
 		r.readBlockers(ctx)
 		r.readRows(ctx, last)
 	}
+
 	onServer := time.Since(began) - time.Duration(r.queries-queries)*2*r.clock.Slack
 	r.nextRead = time.Now().Add(max(innoDBCacheIdle, pauseFactor*onServer))
 }
@@ -65,13 +71,17 @@ func (r *reader) readTransactions(ctx context.Context) {
 	// InnoDB reports times in the zone of the operating system, whatever the session's is.
 	const now = "CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')"
 	ago := func(seconds int64) time.Time { return r.clock.Server.Add(-time.Duration(seconds) * time.Second) }
+
 	var t transaction
 	var age, waited int64
-	r.query(ctx, "SELECT trx_id, trx_mysql_thread_id, IFNULL(trx_requested_lock_id, ''), IFNULL(TIMESTAMPDIFF(SECOND, trx_started, "+now+"), 0), "+
-		"IFNULL(TIMESTAMPDIFF(SECOND, trx_wait_started, "+now+"), 0), trx_lock_structs, trx_rows_locked, trx_rows_modified, "+
+	r.query(ctx, "SELECT trx_id, trx_mysql_thread_id, IFNULL(trx_requested_lock_id, ''), "+
+		"IFNULL(TIMESTAMPDIFF(SECOND, trx_started, "+now+"), 0), "+
+		"IFNULL(TIMESTAMPDIFF(SECOND, trx_wait_started, "+now+"), 0), "+
+		"trx_lock_structs, trx_rows_locked, trx_rows_modified, "+
 		"trx_state = 'ROLLING BACK' FROM information_schema.innodb_trx",
 		func() {
-			t.started, t.waitingSince = ago(age+1), time.Time{}
+			t.started = ago(age + 1)
+			t.waitingSince = time.Time{}
 			if t.requestedLock != "" && waited > 0 {
 				t.waitingSince = ago(waited - 1)
 			}
@@ -101,14 +111,16 @@ func (r *reader) readBlockers(ctx context.Context) {
 			waiting = append(waiting, quote(t.requestedLock))
 		}
 	}
+
 	r.blockedBy = make(map[string][]grantedLock)
 	var requested string
 	var blocker grantedLock
-	r.queryLocks(ctx, r.rowLocks.waits, waiting, func() { r.blockedBy[requested] = append(r.blockedBy[requested], blocker) },
-		&requested, &blocker.id, &blocker.transaction)
+	add := func() { r.blockedBy[requested] = append(r.blockedBy[requested], blocker) }
+	r.queryLocks(ctx, r.rowLocks.waits, waiting, add, &requested, &blocker.id, &blocker.transaction)
 }
 
-// lockOnRow returns the ID of a lock on the row that a transaction waits for, if possible one that its other waiters have too.
+// lockOnRow returns the ID of a lock on the row that a transaction waits for, if possible one that its
+// other waiters have too.
 func (db *innoDB) lockOnRow(t *transaction) string {
 	granted := db.blockedBy[t.requestedLock]
 	if len(granted) == 0 {
@@ -122,7 +134,9 @@ func (c *catalog) rowsToName() int {
 	if !c.rowLocks.scansAllLocks {
 		return maxRows
 	}
-	locked, isListed := int64(1), make(map[string]bool)
+
+	locked := int64(1)
+	isListed := make(map[string]bool)
 	for _, t := range c.transactions {
 		locked += t.locks + t.lockedRows
 		isListed[t.id] = true
@@ -133,20 +147,23 @@ func (c *catalog) rowsToName() int {
 			return 0
 		}
 	}
+
 	if locked > maxLockedRows {
 		return 0
 	}
 	return int(min(maxRows, maxScannedRows/locked))
 }
 
-// readRows names the rows whose holder is known first. A row keeps its name when it is not read again, or its page leaves the buffer pool.
+// readRows names the rows whose holder is known first. A row keeps its name when it is not read again,
+// or its page leaves the buffer pool.
 func (r *reader) readRows(ctx context.Context, last *catalog) {
 	var ids []string
 	limit := r.rowsToName()
 	r.rows = make(map[string]row)
 	for _, hasHolder := range []bool{true, false} {
 		for _, t := range r.transactions {
-			if !t.waitsForRow() || len(r.blockedBy[t.requestedLock]) > 0 != hasHolder {
+			isHolderKnown := len(r.blockedBy[t.requestedLock]) > 0
+			if !t.waitsForRow() || isHolderKnown != hasHolder {
 				continue
 			}
 			id := r.lockOnRow(t)
@@ -161,6 +178,7 @@ func (r *reader) readRows(ctx context.Context, last *catalog) {
 	if len(ids) == 0 {
 		return
 	}
+
 	var id string
 	var one row
 	r.queryLocks(ctx, r.rowLocks.rows, ids, func() {

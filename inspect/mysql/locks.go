@@ -43,7 +43,8 @@ func (l *lock) grant(s *session) {
 
 func (l *lock) enqueue(s *session) {
 	if s != nil && s.awaits == nil {
-		l.waiters, s.awaits = append(l.waiters, s), l
+		l.waiters = append(l.waiters, s)
+		s.awaits = l
 	}
 }
 
@@ -54,6 +55,7 @@ func (c *catalog) locks() lockSet {
 		set.add(lock{key: name, kind: dialect.Advisory}).grant(c.sessions[id])
 	}
 	c.addMetadataLocks(set)
+
 	rowHolders := c.rowHolders()
 	for _, s := range slices.SortedFunc(maps.Values(c.sessions), byWait) {
 		switch {
@@ -67,6 +69,7 @@ func (c *catalog) locks() lockSet {
 			addObjectWaiter(set, s)
 		}
 	}
+
 	for key, l := range set {
 		slices.SortFunc(l.waiters, byWait)
 		slices.SortFunc(l.holders, c.byBlame)
@@ -102,7 +105,11 @@ func (c *catalog) addNamedWaiter(set lockSet, s *session) {
 	switch l := set[name]; {
 	case name == "":
 		c.hasUnnamedWaiters = true
-		set.add(lock{key: unnamedKey, kind: dialect.Advisory, what: "not reported: the waiters pass it as a parameter or an expression"}).enqueue(s)
+		set.add(lock{
+			key:  unnamedKey,
+			kind: dialect.Advisory,
+			what: "not reported: the waiters pass it as a parameter or an expression",
+		}).enqueue(s)
 	case l != nil && !slices.Contains(l.holders, s):
 		l.enqueue(s)
 	}
@@ -112,15 +119,22 @@ func tableLockOn(t table) lock {
 	return lock{key: t.schema + "/table:" + t.name, kind: dialect.Table, what: t.schema + "." + t.name, table: t}
 }
 
-// addObjectWaiter is for a wait that only the process list shows. A statement on several tables probably waits where an earlier one does.
+// addObjectWaiter is for a wait that only the process list shows. A statement on several tables
+// probably waits where an earlier one does.
 func addObjectWaiter(set lockSet, s *session) {
 	object := strings.TrimPrefix(s.state, "Waiting for ")
 	if !strings.HasPrefix(object, "table ") {
-		set.add(lock{key: "server/" + strings.ReplaceAll(object, " ", "-"), kind: dialect.Object, what: object}).enqueue(s)
+		set.add(lock{
+			key:  "server/" + strings.ReplaceAll(object, " ", "-"),
+			kind: dialect.Object,
+			what: object,
+		}).enqueue(s)
 		return
 	}
+
 	tables := s.tables()
-	l := tableLockOn(tables[max(0, slices.IndexFunc(tables, func(t table) bool { return set[tableLockOn(t).key] != nil }))])
+	awaited := slices.IndexFunc(tables, func(t table) bool { return set[tableLockOn(t).key] != nil })
+	l := tableLockOn(tables[max(0, awaited)])
 	l.what += ", going by the first waiter's statement; it waits for a " + object
 	set.add(l).enqueue(s)
 }
@@ -128,7 +142,8 @@ func addObjectWaiter(set lockSet, s *session) {
 func (m metadataLock) lock() lock {
 	switch m.kind {
 	case userLevelLock:
-		return lock{key: cmp.Or(m.name, m.schema), kind: dialect.Advisory} // MariaDB has the name in place of the schema
+		// MariaDB has the name in place of the schema.
+		return lock{key: cmp.Or(m.name, m.schema), kind: dialect.Advisory}
 	case tableLock:
 		return tableLockOn(table{m.schema, m.name})
 	}
@@ -158,12 +173,14 @@ func excludes(a, b string) bool {
 	return a == "EXCLUSIVE"
 }
 
-// addMetadataLocks leaves out the holders that block no waiter, and those that wait for the same lock, as an ALTER does.
+// addMetadataLocks leaves out the holders that block no waiter, and those that wait for the same lock,
+// as an ALTER does.
 func (c *catalog) addMetadataLocks(set lockSet) {
 	wanted := make(map[*lock][]string)
 	for _, m := range c.metadata {
 		s := c.sessions[m.session]
-		if !m.isGranted && s != nil && (s.isWaiting || s.isHidden()) {
+		mayWait := s != nil && (s.isWaiting || s.isHidden())
+		if !m.isGranted && mayWait {
 			l := set.add(m.lock())
 			l.enqueue(s)
 			if !slices.Contains(wanted[l], m.mode) {
@@ -171,8 +188,10 @@ func (c *catalog) addMetadataLocks(set lockSet) {
 			}
 		}
 	}
+
 	for _, m := range c.metadata {
-		l, s := set[m.lock().key], c.sessions[m.session]
+		l := set[m.lock().key]
+		s := c.sessions[m.session]
 		switch {
 		case !m.isGranted || s == nil:
 		case m.kind == userLevelLock:
@@ -217,11 +236,13 @@ func (c *catalog) addRowWaiter(set lockSet, s *session, holders map[string]*sess
 		slices.Sort(transactions)
 		name := hashed(dialect.Unknown, strings.Join(slices.Compact(transactions), ","))
 		l = set.add(unnamedRows(s, name, "one or more, not named since that can stall a server with many locks"))
-	case c.rowLocks == nil || c.isLong(s.waitingSince): // they may wait for different rows, so they have no common holder
+	case c.rowLocks == nil || c.isLong(s.waitingSince):
+		// The waiters may wait for different rows, so they have no common holder.
 		l = set.add(unnamedRows(s, dialect.Unknown, "not reported"))
 	default: // a short wait has probably ended between two queries
 		return
 	}
+
 	l.enqueue(s)
 	for _, g := range blockers {
 		l.grant(holders[g.transaction])
@@ -230,7 +251,13 @@ func (c *catalog) addRowWaiter(set lockSet, s *session, holders map[string]*sess
 
 func unnamedRows(waiter *session, name, why string) lock {
 	t := waiter.tables()[0]
-	return lock{key: t.rowKey(name), kind: dialect.Row, what: why + "; the table is that in the first waiter's statement", table: t, isUnnamed: true}
+	return lock{
+		key:       t.rowKey(name),
+		kind:      dialect.Row,
+		what:      why + "; the table is that in the first waiter's statement",
+		table:     t,
+		isUnnamed: true,
+	}
 }
 
 // lock shows the values of a primary key only. Other indexes have data such as addresses and tokens.
@@ -240,18 +267,29 @@ func (r row) lock(id string) lock {
 	if m != nil {
 		t = tableOf(m, "")
 	}
-	name, what := strings.NewReplacer("'", "", ", ", ",").Replace(strings.TrimSpace(r.data)), "the row with the primary key "+r.data+", or the gap before it"
+
+	name := strings.NewReplacer("'", "", ", ", ",").Replace(strings.TrimSpace(r.data))
+	what := "the row with the primary key " + r.data + ", or the gap before it"
 	switch {
 	case r.index == "":
 		return tableLockOn(t)
 	case r.data == "": // the lock's ID keeps such rows apart, and so their holders
-		name, what = hashed(dialect.Unknown, id), "a row that the server does not name, since its page is not in the buffer pool"
+		name = hashed(dialect.Unknown, id)
+		what = "a row that the server does not name, since its page is not in the buffer pool"
 	case r.data == "supremum pseudo-record":
-		name, what = r.index+"#gap", "the gap after the last entry of a page of the index "+r.index
+		name = r.index + "#gap"
+		what = "the gap after the last entry of a page of the index " + r.index
 	case r.index != "PRIMARY":
-		name, what = hashed(r.index, r.data), "an entry of the index "+r.index+", or the gap before it"
+		name = hashed(r.index, r.data)
+		what = "an entry of the index " + r.index + ", or the gap before it"
 	}
-	return lock{key: t.rowKey(name), kind: dialect.Row, what: "in " + t.schema + "." + t.name + ", " + what, table: t, isUnnamed: r.data == ""}
+	return lock{
+		key:       t.rowKey(name),
+		kind:      dialect.Row,
+		what:      "in " + t.schema + "." + t.name + ", " + what,
+		table:     t,
+		isUnnamed: r.data == "",
+	}
 }
 
 func (t table) rowKey(name string) string { return t.schema + "/" + t.name + ":" + name }

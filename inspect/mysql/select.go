@@ -20,9 +20,12 @@ func (s *server) Select(ctx context.Context, query string) ([][]sql.NullString, 
 	case <-ctx.Done():
 		return nil, evidence.FailureOf(ctx.Err())
 	}
+
 	isReused := s.conn != nil
 	rows, err := s.selectOnce(ctx, query)
-	if err != nil && isReused && ctx.Err() == nil && evidence.FailureOf(err).Cause == evidence.Unreachable { // as after wait_timeout
+	// The server may have closed the connection meanwhile, as after wait_timeout.
+	mayRetry := isReused && ctx.Err() == nil
+	if err != nil && mayRetry && evidence.FailureOf(err).Cause == evidence.Unreachable {
 		return s.selectOnce(ctx, query)
 	}
 	return rows, err
@@ -34,6 +37,7 @@ func (s *server) selectOnce(ctx context.Context, query string) (rows [][]sql.Nul
 			return nil, err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 2*s.Timeout) // the server stops the query first
 	defer cancel()
 	rows, err = s.conn.selectText(ctx, ownQuery+query)
@@ -41,7 +45,10 @@ func (s *server) selectOnce(ctx context.Context, query string) (rows [][]sql.Nul
 	case err == nil:
 		return rows, nil
 	case errorNumber(err) == lockWaitTimeout:
-		return nil, &evidence.Failure{Cause: evidence.OtherCause, Text: "a statement such as ALTER holds or awaits its table lock"}
+		return nil, &evidence.Failure{
+			Cause: evidence.OtherCause,
+			Text:  "a statement such as ALTER holds or awaits its table lock",
+		}
 	case errorNumber(err) != 0:
 		return nil, s.conn.failure(err)
 	}
@@ -58,8 +65,10 @@ func (c *conn) selectText(ctx context.Context, query string) (all [][]sql.NullSt
 	if err != nil {
 		return nil, err
 	}
+
 	for rows.Next() {
-		row, targets := make([]sql.NullString, len(names)), make([]any, len(names))
+		row := make([]sql.NullString, len(names))
+		targets := make([]any, len(names))
 		for i := range row {
 			targets[i] = &row[i]
 		}

@@ -10,7 +10,8 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// session is a row of the process list. One that the list does not show has only its id, which is 0 if it has no connection.
+// session is a row of the process list. One that the list does not show has only its id, which is 0 if
+// it has no connection.
 type session struct {
 	id                        int64
 	user, address, database   string
@@ -34,7 +35,10 @@ func (s *session) isClient() bool {
 func (s *session) waitsForName() bool   { return s.isWaiting && s.state == "User lock" }
 func (s *session) waitsForObject() bool { return s.isWaiting && !s.waitsForName() }
 func (s *session) waitsForRow() bool {
-	return !s.isIdle() && !s.isWaiting && s.transaction != nil && s.transaction.waitsForRow()
+	if s.isIdle() || s.isWaiting {
+		return false
+	}
+	return s.transaction != nil && s.transaction.waitsForRow()
 }
 
 func (s *session) token() string {
@@ -102,7 +106,9 @@ func (s *session) describe() (details []evidence.Detail) {
 	if s.isHidden() {
 		return nil
 	}
-	add("session", fmt.Sprintf("connection %d, %s, user %s, from %s", s.id, s.activity(), s.user, cmp.Or(s.address, "the server itself")))
+
+	from := cmp.Or(s.address, "the server itself")
+	add("session", fmt.Sprintf("connection %d, %s, user %s, from %s", s.id, s.activity(), s.user, from))
 	if s.awaits != nil {
 		add(evidence.FindingWaiting, "for "+s.awaits.key)
 		root := s.awaits.rootBlocker()

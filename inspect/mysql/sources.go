@@ -23,7 +23,8 @@ type sources struct {
 	seesAll bool
 	// rowLocks is nil if the holders of rows are hidden.
 	rowLocks *rowLockQueries
-	// listsMetadata says that metadata_locks has the holders of named locks and tables, and metadataDenied that only a GRANT is missing.
+	// listsMetadata says that metadata_locks has the holders of named locks and tables, and
+	// metadataDenied that only a GRANT is missing.
 	listsMetadata, metadataDenied bool
 }
 
@@ -37,15 +38,18 @@ type rowLockQueries struct {
 var (
 	// MySQL 8 and later.
 	inPerformanceSchema = rowLockQueries{
-		waits: "SELECT requesting_engine_lock_id, blocking_engine_lock_id, blocking_engine_transaction_id FROM performance_schema.data_lock_waits " +
+		waits: "SELECT requesting_engine_lock_id, blocking_engine_lock_id, blocking_engine_transaction_id " +
+			"FROM performance_schema.data_lock_waits " +
 			"WHERE blocking_engine_lock_id NOT IN (%s)",
-		rows: "SELECT engine_lock_id, CONCAT('`', object_schema, '`.`', object_name, '`'), IFNULL(index_name, ''), IFNULL(LEFT(lock_data, 200), '') " +
+		rows: "SELECT engine_lock_id, CONCAT('`', object_schema, '`.`', object_name, '`'), " +
+			"IFNULL(index_name, ''), IFNULL(LEFT(lock_data, 200), '') " +
 			"FROM performance_schema.data_locks WHERE engine = 'INNODB' AND engine_lock_id IN (%s)",
 		scansAllLocks: true,
 	}
 	// MariaDB, and MySQL 5.7.
 	inInformationSchema = rowLockQueries{
-		waits: "SELECT requested_lock_id, blocking_lock_id, blocking_trx_id FROM information_schema.innodb_lock_waits WHERE blocking_lock_id NOT IN (%s)",
+		waits: "SELECT requested_lock_id, blocking_lock_id, blocking_trx_id FROM information_schema.innodb_lock_waits " +
+			"WHERE blocking_lock_id NOT IN (%s)",
 		rows: "SELECT lock_id, lock_table, IFNULL(lock_index, ''), IFNULL(LEFT(lock_data, 200), '') " +
 			"FROM information_schema.innodb_locks WHERE lock_id IN (%s)",
 	}
@@ -81,6 +85,7 @@ func findSources(ctx context.Context, c *conn) (s sources, err error) {
 	if c.mariaDB {
 		s.version += "-MariaDB"
 	}
+
 	var hasPerformanceSchema bool
 	var uptime int64
 	const about = "SELECT CURRENT_USER(), @@performance_schema, (@@basedir LIKE '/rdsdbbin/%') IS TRUE"
@@ -99,25 +104,30 @@ func findSources(ctx context.Context, c *conn) (s sources, err error) {
 		}
 		err = c.query(ctx, "SELECT COUNT(*) FROM "+from, nil, &n)
 		if errorNumber(err) == noSuchTable || errorNumber(err) != 0 && c.failure(err).Cause == evidence.Denied {
-			n, err = -1, nil
+			n = -1
+			err = nil
 		}
 		return n
 	}
+
 	// These tables deny access only once they are read, so no condition may exclude all rows.
 	s.seesAll = count("information_schema.innodb_metrics WHERE name = 'lock_deadlocks'") >= 0
 	if hasPerformanceSchema {
 		// If the server records metadata locks, it has those of this very query.
 		own := count(metadataLocks + " WHERE processlist_id = CONNECTION_ID()")
-		s.listsMetadata, s.metadataDenied = own > 0, own < 0
+		s.listsMetadata = own > 0
+		s.metadataDenied = own < 0
 		// Unlike the table in information_schema, this one blocks no other session.
 		if !c.mariaDB && count("performance_schema.processlist WHERE id = CONNECTION_ID()") > 0 {
 			s.processList = "performance_schema.processlist"
 		}
 	}
+
+	const lockTables = "performance_schema.data_lock_waits JOIN performance_schema.data_locks"
 	switch {
 	case c.mariaDB || strings.HasPrefix(s.version, "5."):
 		s.rowLocks = &inInformationSchema
-	case hasPerformanceSchema && count("performance_schema.data_lock_waits JOIN performance_schema.data_locks WHERE FALSE") >= 0:
+	case hasPerformanceSchema && count(lockTables+" WHERE FALSE") >= 0:
 		s.rowLocks = &inPerformanceSchema
 	}
 	return s, err

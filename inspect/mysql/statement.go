@@ -11,7 +11,8 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// The text of other sessions' statements, which may hold secrets. Where the server does not say what a session waits for, its statement does.
+// The text of other sessions' statements, which may hold secrets. Where the server does not say what a
+// session waits for, its statement does.
 
 const identifier = "(?:`((?:[^`]|``)+)`|\"([^\"]+)\"|([\\pL\\d_$]+))"
 
@@ -23,13 +24,16 @@ var (
 		return regexp.MustCompile(`(?s)/\*.*?\*/|--\s[^\n]*|'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?`)
 	})
 	tableReference = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`(?i)(?:\b(?:TABLES?|FROM|JOIN|INTO|INDEX\s+\S+\s+ON)|^\s*(?:UPDATE|TRUNCATE(?:\s+TABLE)?))` +
+		return regexp.MustCompile(`(?i)(?:\b(?:TABLES?|FROM|JOIN|INTO|INDEX\s+\S+\s+ON)|` +
+			`^\s*(?:UPDATE|TRUNCATE(?:\s+TABLE)?))` +
 			`\s+(?:IF\s+EXISTS\s+|IGNORE\s+|LOW_PRIORITY\s+)*` + identifier + `(?:\.` + identifier + `)?`)
 	})
 	dataStatement = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)^[\s(]*(?:SELECT|INSERT|UPDATE|DELETE|REPLACE|WITH)\b`)
 	})
-	innoDBTable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + identifier + `\.` + identifier) })
+	innoDBTable = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^` + identifier + `\.` + identifier)
+	})
 )
 
 // requestedName returns the name in a statement's only call of GET_LOCK. It is "" for a parameter or an expression.
@@ -38,8 +42,10 @@ func requestedName(statement string) string {
 	if m == nil || strings.Count(strings.ToUpper(statement), "GET_LOCK") > 1 {
 		return ""
 	}
-	mark, name := m[1][:1], m[1][1:len(m[1])-1]
-	return strings.NewReplacer(mark+mark, mark, `\\`, `\`, `\'`, `'`, `\"`, `"`, `\n`, "\n", `\r`, "\r", `\t`, "\t").Replace(name)
+	mark := m[1][:1]
+	name := m[1][1 : len(m[1])-1]
+	unescape := strings.NewReplacer(mark+mark, mark, `\\`, `\`, `\'`, `'`, `\"`, `"`, `\n`, "\n", `\r`, "\r", `\t`, "\t")
+	return unescape.Replace(name)
 }
 
 // isLockName reports whether IS_USED_LOCK accepts a name. Any other would fail the whole poll.
@@ -58,7 +64,8 @@ type table struct{ schema, name string }
 
 // tableOf reads a match of one or two identifiers.
 func tableOf(match []string, database string) table {
-	first, second := strings.ReplaceAll(cmp.Or(match[1:4]...), "``", "`"), strings.ReplaceAll(cmp.Or(match[4:7]...), "``", "`")
+	first := strings.ReplaceAll(cmp.Or(match[1:4]...), "``", "`")
+	second := strings.ReplaceAll(cmp.Or(match[4:7]...), "``", "`")
 	if second == "" {
 		return table{database, first}
 	}
@@ -76,13 +83,17 @@ func (s *session) tables() (all []table) {
 	return slices.Compact(all)
 }
 
-// mayWaitForTransaction reports whether an open transaction can explain a wait for a table. A statement that only reads or
-// writes rows waits for an ALTER, or for LOCK TABLES as in a backup.
+// mayWaitForTransaction reports whether an open transaction can explain a wait for a table. A statement
+// that only reads or writes rows waits for an ALTER, or for LOCK TABLES as in a backup.
 func (s *session) mayWaitForTransaction() bool {
-	return s.state == "Waiting for table metadata lock" && !dataStatement().MatchString(commentOrString().ReplaceAllString(s.statement, " "))
+	if s.state != "Waiting for table metadata lock" {
+		return false
+	}
+	return !dataStatement().MatchString(commentOrString().ReplaceAllString(s.statement, " "))
 }
 
-// withoutLiterals cuts a statement at its first string, which may be a password or a person's data, and at 400 characters.
+// withoutLiterals cuts a statement at its first string, which may be a password or a person's data, and
+// at 400 characters.
 func withoutLiterals(statement string) string {
 	at := strings.IndexAny(statement, `'"`)
 	if at >= 0 {

@@ -23,10 +23,13 @@ const defaultTimeout = 2 * time.Second
 
 // The errors about a URL repeat no part of it, since any part of a mistyped URL may be a piece of a password.
 var (
-	errURL          = errors.New("invalid URL; use mysql://USER@HOST:3306/DATABASE, with %XX for special characters in a password")
-	errSeveralHosts = errors.New("the URL lists several hosts, but each MySQL server has its own locks; name only the server that the application writes to")
+	errURL = errors.New("invalid URL; use mysql://USER@HOST:3306/DATABASE, " +
+		"with %XX for special characters in a password")
+	errSeveralHosts = errors.New("the URL lists several hosts, but each MySQL server has its own locks; " +
+		"name only the server that the application writes to")
 	errTLSParameter = errors.New("the URL has a TLS parameter that dlock does not support; " +
-		"use ssl-mode=DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY, and --cacert, --cert and --key for files")
+		"use ssl-mode=DISABLED, PREFERRED, REQUIRED, VERIFY_CA or VERIFY_IDENTITY, " +
+		"and --cacert, --cert and --key for files")
 	errTLSConflict = errors.New("the URL's TLS parameter contradicts dlock's TLS options; remove one of them")
 )
 
@@ -43,6 +46,7 @@ func parse(raw string, o access.Options) (target, error) {
 	if err := sqlstore.CheckParameters(raw); err != nil {
 		return target{}, err
 	}
+
 	base, rawQuery, _ := strings.Cut(raw, "?")
 	_, rest, _ := strings.Cut(base, "://")
 	authority, path, _ := strings.Cut(rest, "/")
@@ -55,6 +59,7 @@ func parse(raw string, o access.Options) (target, error) {
 	if strings.Contains(hosts, ",") {
 		return target{}, errSeveralHosts
 	}
+
 	u, err := url.Parse("mysql://" + rest)
 	if err != nil || strings.Contains(hosts, "(") {
 		return target{}, errURL
@@ -69,18 +74,25 @@ func parse(raw string, o access.Options) (target, error) {
 	}
 
 	c := driver.NewConfig()
-	c.Net, c.Addr, c.DBName = "tcp", net.JoinHostPort(cmp.Or(u.Hostname(), "127.0.0.1"), port), strings.Trim(u.Path, "/")
+	c.Net = "tcp"
+	c.Addr = net.JoinHostPort(cmp.Or(u.Hostname(), "127.0.0.1"), port)
+	c.DBName = strings.Trim(u.Path, "/")
 	socket := cmp.Or(params["socket"], params["unixsocket"])
 	if socket != "" {
-		c.Net, c.Addr = "unix", socket
+		c.Net = "unix"
+		c.Addr = socket
 	}
+
 	c.User = cmp.Or(u.User.Username(), params["user"], o.User, localUser())
 	password, _ := u.User.Password()
 	c.Passwd = cmp.Or(password, params["password"])
 	if c.Passwd != "" {
-		o.Password, o.Refused = nil, nil
+		o.Password = nil
+		o.Refused = nil
 	}
-	c.ConnectionAttributes, c.Logger = "program_name:dlock", &driver.NopLogger{}
+
+	c.ConnectionAttributes = "program_name:dlock"
+	c.Logger = &driver.NopLogger{}
 	t := target{Options: o, config: c}
 	return t, t.configureTLS(params, cmp.Or(u.Hostname(), "127.0.0.1"))
 }
@@ -94,8 +106,9 @@ func localUser() string {
 	return u.Username
 }
 
-// readParameters returns a URL's parameters by names in lower case and without - and _, since each driver spells them differently.
-// None is sent to the server: those that dlock does not read tune an application's driver.
+// readParameters returns a URL's parameters by names in lower case and without - and _, since each
+// driver spells them differently. None is sent to the server: those that dlock does not read tune an
+// application's driver.
 func readParameters(rawQuery string) (map[string]string, error) {
 	query, err := url.ParseQuery(rawQuery)
 	if err != nil {
@@ -124,8 +137,15 @@ const (
 func tlsParameters() map[string]map[string]tlsMode {
 	return map[string]map[string]tlsMode{
 		"sslmode": {
-			"disabled": disabled, "preferred": preferred, "required": required, "verify_ca": verifyCA, "verify_identity": verifyIdentity,
-			"disable": disabled, "trust": required, "verify-ca": verifyCA, "verify-full": verifyIdentity,
+			"disabled":        disabled,
+			"preferred":       preferred,
+			"required":        required,
+			"verify_ca":       verifyCA,
+			"verify_identity": verifyIdentity,
+			"disable":         disabled,
+			"trust":           required,
+			"verify-ca":       verifyCA,
+			"verify-full":     verifyIdentity,
 		},
 		"tls":                     {"false": disabled, "preferred": preferred, "skip-verify": required, "true": verifyIdentity},
 		"sslaccept":               {"accept_invalid_certs": required, "strict": verifyIdentity},
@@ -140,7 +160,9 @@ func readTLSMode(params map[string]string) (tlsMode, error) {
 	strictest := unspecified
 	for name, value := range params {
 		mode, known := tlsParameters()[name][strings.ToLower(value)]
-		isAboutTLS := slices.ContainsFunc([]string{"ssl", "tls", "cert", "store"}, func(part string) bool { return strings.Contains(name, part) })
+		isAboutTLS := slices.ContainsFunc([]string{"ssl", "tls", "cert", "store"}, func(part string) bool {
+			return strings.Contains(name, part)
+		})
 		if isAboutTLS && !known {
 			return 0, errTLSParameter
 		}
@@ -154,16 +176,23 @@ func (t *target) configureTLS(params map[string]string, host string) error {
 	if err != nil {
 		return err
 	}
+	if t.TLS != nil {
+		verifiesLess := mode >= verifyCA && t.TLS.InsecureSkipVerify
+		if mode == disabled || verifiesLess {
+			return errTLSConflict
+		}
+	}
+
 	c := t.config
 	switch {
-	case t.TLS != nil && (mode == disabled || mode >= verifyCA && t.TLS.InsecureSkipVerify):
-		return errTLSConflict
 	case t.TLS != nil:
 		c.TLS = t.TLS.Clone()
 	case mode != disabled:
-		c.TLS = &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: mode < verifyCA} // as the mysql client does
+		// Like the mysql client, dlock verifies nothing below VERIFY_CA.
+		c.TLS = &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: mode < verifyCA}
 		c.AllowFallbackToPlaintext = mode < required
 	}
+
 	// Tokens of cloud IAM and passwords for LDAP are sent as they are, so only to a server that has proved who it is.
 	isVerified := c.TLS != nil && !c.TLS.InsecureSkipVerify
 	c.AllowCleartextPasswords = isVerified || params["allowcleartextpasswords"] == "true"

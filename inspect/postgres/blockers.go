@@ -78,6 +78,7 @@ func (l *lock) keepBlockers() {
 		wanted |= modeOf(w.wait.mode)
 	}
 	l.holders = slices.DeleteFunc(l.holders, func(h hold) bool { return h.modes&wanted.conflicts() == 0 })
+
 	secondary := func(h hold) bool { return h.awaits == l || h.backend == parallelWorker }
 	if slices.ContainsFunc(l.holders, func(h hold) bool { return !secondary(h) }) {
 		l.holders = slices.DeleteFunc(l.holders, secondary)
@@ -94,11 +95,14 @@ func (s *session) group() *session { return cmp.Or(s.leader, s) }
 // in another mode goes before the first waiter that it blocks.
 func (l *lock) advanceHolders() {
 	for i, s := range l.waiters {
-		if held := l.granted[s]; held != 0 {
-			if at := slices.IndexFunc(l.waiters[:i], func(w *session) bool { return modeOf(w.wait.mode).conflicts()&held != 0 }); at >= 0 {
-				copy(l.waiters[at+1:], l.waiters[at:i])
-				l.waiters[at] = s
-			}
+		held := l.granted[s]
+		if held == 0 {
+			continue
+		}
+		isBlocked := func(w *session) bool { return modeOf(w.wait.mode).conflicts()&held != 0 }
+		if at := slices.IndexFunc(l.waiters[:i], isBlocked); at >= 0 {
+			copy(l.waiters[at+1:], l.waiters[at:i])
+			l.waiters[at] = s
 		}
 	}
 }
@@ -110,12 +114,14 @@ func (s *session) blockers() []*session {
 	if l == nil || s.blockedBy != nil {
 		return s.blockedBy
 	}
+
 	blocking := modeOf(s.wait.mode).conflicts()
 	for _, ahead := range slices.Backward(l.waiters[:slices.Index(l.waiters, s)]) {
 		if m := modeOf(ahead.wait.mode); (m|l.granted[ahead])&blocking != 0 {
 			blocking |= m.conflicts()
 		}
 	}
+
 	all := !slices.ContainsFunc(l.holders, func(h hold) bool { return h.group() != s && h.modes&blocking != 0 })
 	for _, h := range l.holders {
 		if h.group() != s && (all || h.modes&blocking != 0) {
@@ -185,13 +191,17 @@ func nameRoots(roots []root) string {
 		return ""
 	}
 	r := slices.MinFunc(roots, func(a, b root) int {
-		if stays := a.idle() || a.prepared(); stays == (b.idle() || b.prepared()) {
+		aStays := a.idle() || a.prepared()
+		bStays := b.idle() || b.prepared()
+		switch {
+		case aStays == bStays:
 			return a.changed.Compare(b.changed)
-		} else if stays {
+		case aStays:
 			return -1
 		}
 		return 1
 	})
+
 	name := r.owner()
 	if !r.prepared() {
 		name += " (" + strings.TrimSuffix(fmt.Sprintf("backend PID %d, %s", r.pid, r.state), ", ") + ")"
@@ -211,6 +221,7 @@ func (l *lock) describeQueue() []evidence.Detail {
 	for _, h := range l.holders {
 		held |= h.modes
 	}
+
 	first := l.waiters[0]
 	text := fmt.Sprintf("%s (backend PID %d) requests %s", first.owner(), first.pid, first.wait.mode)
 	if query := withoutLiterals(first.query); query != "" && !first.hidden() {

@@ -44,15 +44,18 @@ func parse(raw string, o access.Options) (target, error) {
 	if err := sqlstore.CheckParameters(raw); err != nil {
 		return target{}, err
 	}
+
 	raw = withSSLMode(withoutDriver(raw))
 	base, rawQuery, _ := strings.Cut(raw, "?")
 	_, rest, _ := strings.Cut(base, "://")
 	authority, path, _ := strings.Cut(rest, "/")
 	query, err := url.ParseQuery(rawQuery)
+	firstName, _, _ := strings.Cut(rawQuery, "=")
 	// A misplaced @ ends a password, of which a part would be shown as the address.
-	if first, _, _ := strings.Cut(rawQuery, "="); err != nil || strings.Contains(path+first, "@") || strings.Count(authority, "@") > 1 {
+	if err != nil || strings.Contains(path+firstName, "@") || strings.Count(authority, "@") > 1 {
 		return target{}, errURL
 	}
+
 	user, _, hasPassword := strings.Cut(authority[:max(0, strings.IndexByte(authority, '@'))], ":")
 	if hasPassword || query.Has("password") {
 		o.Password = nil
@@ -62,34 +65,52 @@ func parse(raw string, o access.Options) (target, error) {
 		raw = withParam(raw, "user", o.User)
 	}
 	if o.TLS != nil && slices.ContainsFunc([]string{"sslmode", "sslrootcert", "sslcert"}, query.Has) {
-		return target{}, errors.New("TLS is configured in both the URL and dlock's options; remove either the URL's ssl parameters or the options")
+		return target{}, errors.New("TLS is configured in both the URL and dlock's options; " +
+			"remove either the URL's ssl parameters or the options")
 	}
-	config, err := pgx.ParseConfig(raw)
-	// Without a host's name, use hostaddr as the host; pgx would take the local socket.
-	named := !strings.HasPrefix(authority[strings.IndexByte(authority, '@')+1:]+":", ":") || query.Has("host") || query.Has("service") ||
-		os.Getenv("PGHOST")+os.Getenv("PGSERVICE") != ""
-	addrs := cmp.Or(query.Get("hostaddr"), os.Getenv("PGHOSTADDR"))
-	if err == nil {
-		addrs = cmp.Or(config.RuntimeParams["hostaddr"], addrs)
-	}
-	replacesSocket := err == nil && isSocket(config.Host) && !strings.HasPrefix(addrs, ",")
-	if addrs != "" && (!named || replacesSocket) {
-		raw = withParam(raw, "host", addrs)
-		config, err = pgx.ParseConfig(raw)
-	}
+
+	config, raw, err := parseWithHost(raw, authority, query)
 	if err != nil {
 		return target{}, configError(err)
 	}
+
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec // prepares nothing, which a pooler would lose
 	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], ownName)
 	params := takeClientParams(config.RuntimeParams)
 	// With this encoding the server converts nothing, and so rejects no name from another database.
 	config.RuntimeParams["client_encoding"] = "SQL_ASCII"
+
 	t := target{Options: o, config: config}
 	if err := t.route(raw, params["hostaddr"]); err != nil {
 		return target{}, err
 	}
 	return t, t.applyParams(params)
+}
+
+// parseWithHost uses hostaddr as the host if none is named, since pgx would take the local socket.
+// It also returns the URL that it has parsed.
+func parseWithHost(raw, authority string, query url.Values) (*pgx.ConnConfig, string, error) {
+	config, err := pgx.ParseConfig(raw)
+	addrs := cmp.Or(query.Get("hostaddr"), os.Getenv("PGHOSTADDR"))
+	if err == nil {
+		addrs = cmp.Or(config.RuntimeParams["hostaddr"], addrs)
+	}
+
+	replacesSocket := err == nil && isSocket(config.Host) && !strings.HasPrefix(addrs, ",")
+	if addrs != "" && (!namesHost(authority, query) || replacesSocket) {
+		raw = withParam(raw, "host", addrs)
+		config, err = pgx.ParseConfig(raw)
+	}
+	return config, raw, err
+}
+
+// namesHost reports whether the URL or the environment names a host or a service.
+func namesHost(authority string, query url.Values) bool {
+	hostAndPort := authority[strings.IndexByte(authority, '@')+1:]
+	if hostAndPort != "" && !strings.HasPrefix(hostAndPort, ":") {
+		return true
+	}
+	return query.Has("host") || query.Has("service") || os.Getenv("PGHOST")+os.Getenv("PGSERVICE") != ""
 }
 
 // withoutDriver turns SQLAlchemy's postgresql+DRIVER:// into a scheme that pgx accepts.
@@ -106,13 +127,15 @@ func withSSLMode(raw string) string {
 	if strings.Contains(raw, "sslmode=") {
 		return raw
 	}
-	return regexp.MustCompile(`(\?(?:.*&)?ssl)(=(?:disable|allow|prefer|require|verify-))`).ReplaceAllString(raw, "${1}mode$2")
+	ssl := regexp.MustCompile(`(\?(?:.*&)?ssl)(=(?:disable|allow|prefer|require|verify-))`)
+	return ssl.ReplaceAllString(raw, "${1}mode$2")
 }
 
 // withParam sets a parameter of a URL, whatever the URL says elsewhere.
 func withParam(raw, key, value string) string {
 	base, query, _ := strings.Cut(raw, "?")
-	return base + "?" + strings.TrimPrefix(strings.TrimSuffix(query, "&")+"&"+key+"="+strings.ReplaceAll(url.QueryEscape(value), "+", "%20"), "&")
+	escaped := strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
+	return base + "?" + strings.TrimPrefix(strings.TrimSuffix(query, "&")+"&"+key+"="+escaped, "&")
 }
 
 func isSocket(host string) bool {
@@ -132,31 +155,46 @@ func attempts(c *pgx.ConnConfig) []*pgconn.FallbackConfig {
 }
 
 func setAttempts(c *pgx.ConnConfig, all []*pgconn.FallbackConfig) {
-	c.Host, c.Port, c.TLSConfig, c.Fallbacks = all[0].Host, all[0].Port, all[0].TLSConfig, all[1:]
+	c.Host = all[0].Host
+	c.Port = all[0].Port
+	c.TLSConfig = all[0].TLSConfig
+	c.Fallbacks = all[1:]
 }
 
-// route applies the options to each host, and names the hosts.
-func (t *target) route(raw, hostaddr string) error {
-	c := t.config
-	var byHost [][]*pgconn.FallbackConfig
+func attemptsByHost(c *pgx.ConnConfig) (byHost [][]*pgconn.FallbackConfig) {
 	for rest := attempts(c); len(rest) > 0; {
 		n := 1
 		if len(rest) > 1 && rest[0].Host == rest[1].Host && (rest[0].TLSConfig == nil) != (rest[1].TLSConfig == nil) {
 			n = 2 // sslmode is prefer or allow
 		}
-		byHost, rest = append(byHost, rest[:n]), rest[n:]
+		byHost = append(byHost, rest[:n])
+		rest = rest[n:]
 	}
+	return byHost
+}
+
+// route applies the options to each host, and names the hosts.
+func (t *target) route(raw, hostaddr string) error {
+	c := t.config
+	byHost := attemptsByHost(c)
+
 	numeric := make([]string, len(byHost))
 	if hostaddr != "" {
 		numeric = strings.Split(hostaddr, ",")
 	}
-	if len(numeric) != len(byHost) || slices.ContainsFunc(numeric, func(a string) bool { _, err := netip.ParseAddr(a); return a != "" && err != nil }) {
+	isInvalid := func(addr string) bool {
+		_, err := netip.ParseAddr(addr)
+		return addr != "" && err != nil
+	}
+	if len(numeric) != len(byHost) || slices.ContainsFunc(numeric, isInvalid) {
 		return errors.New("hostaddr must have one numeric address for each host")
 	}
+
 	var addrs []string
 	var all []*pgconn.FallbackConfig
 	for i, tries := range byHost {
-		name, port := tries[0].Host, strconv.Itoa(int(tries[0].Port))
+		name := tries[0].Host
+		port := strconv.Itoa(int(tries[0].Port))
 		if t.TLS != nil {
 			tries = tries[:1] // none in plain text
 			tries[0].TLSConfig = t.TLS.Clone()
@@ -168,13 +206,17 @@ func (t *target) route(raw, hostaddr string) error {
 		if addr := net.JoinHostPort(tries[0].Host, port); !slices.Contains(addrs, addr) {
 			addrs = append(addrs, addr)
 		}
+
 		// pgx searches .pgpass for the first host only, and not under the default database.
-		alone, err := pgconn.ParseConfig(withParam(withParam(withParam(raw, "host", name), "port", port), "dbname", cmp.Or(c.Database, c.User)))
+		oneHost := withParam(withParam(raw, "host", name), "port", port)
+		alone, err := pgconn.ParseConfig(withParam(oneHost, "dbname", cmp.Or(c.Database, c.User)))
 		if err != nil {
 			return errURL
 		}
-		t.hosts, all = append(t.hosts, host{len(all), len(all) + len(tries), alone.Password}), append(all, tries...)
+		t.hosts = append(t.hosts, host{len(all), len(all) + len(tries), alone.Password})
+		all = append(all, tries...)
 	}
+
 	setAttempts(c, all)
 	t.addr = strings.TrimSuffix(strings.Join(addrs, ",")+"/"+c.Database, "/")
 	if len(addrs) > 1 && c.ValidateConnect == nil {
@@ -189,12 +231,14 @@ func (t *target) route(raw, hostaddr string) error {
 }
 
 func (t *target) connect(ctx context.Context) (conn *pgx.Conn, err error) {
-	config, password := t.config.Copy(), ""
+	config := t.config.Copy()
+	password := ""
 	if t.Password != nil {
 		if password, err = t.Password(ctx); err != nil {
 			return nil, &evidence.Failure{Cause: evidence.Denied, Text: "no password: " + err.Error()}
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, t.DialTimeout)
 	defer cancel()
 	if t.Dial != nil {
@@ -209,6 +253,7 @@ func (t *target) connect(ctx context.Context) (conn *pgx.Conn, err error) {
 			return c, err
 		}
 	}
+
 	if err = t.login.Check(password); err == nil {
 		conn, err = t.connectAny(ctx, config, password)
 		if isRejectedPassword(err) {
@@ -224,14 +269,19 @@ func (t *target) connect(ctx context.Context) (conn *pgx.Conn, err error) {
 // isRejectedPassword includes LDAP, PAM and PgBouncer, whose error codes have other causes too.
 func isRejectedPassword(err error) bool {
 	e, isReply := errors.AsType[*pgconn.PgError](err)
-	return isReply && (e.Code == "28P01" || e.Routine == "auth_failed" || strings.Contains(e.Message, "authentication failed"))
+	if !isReply {
+		return false
+	}
+	return e.Code == "28P01" || e.Routine == "auth_failed" || strings.Contains(e.Message, "authentication failed")
 }
 
 var errNotPreferred = errors.New("the server is not a standby")
 
 // connectAny tries the hosts in order, each with its own password unless one is given.
 func (t *target) connectAny(ctx context.Context, config *pgx.ConnConfig, password string) (*pgx.Conn, error) {
-	all, validate, dial := attempts(config), config.ValidateConnect, config.DialFunc
+	all := attempts(config)
+	validate := config.ValidateConnect
+	dial := config.DialFunc
 	try := func(h host) (*pgx.Conn, error) {
 		setAttempts(config, all[h.from:h.to])
 		config.Password = cmp.Or(password, h.password)
@@ -242,6 +292,7 @@ func (t *target) connectAny(ctx context.Context, config *pgx.ConnConfig, passwor
 		}
 		return pgx.ConnectConfig(ctx, config)
 	}
+
 	if validate != nil && len(t.hosts) > 1 {
 		// With prefer-standby, pgx would settle for a primary before the other hosts were tried.
 		config.ValidateConnect = func(ctx context.Context, c *pgconn.PgConn) error {
@@ -252,11 +303,14 @@ func (t *target) connectAny(ctx context.Context, config *pgx.ConnConfig, passwor
 			return err
 		}
 	}
+
 	var failures []error
 	var second *host
 	for _, h := range t.hosts {
 		conn, err := try(h)
-		if e, ok := errors.AsType[*pgconn.PgError](err); err == nil || ok && slices.Contains([]string{"28P01", "3D000", "42501"}, e.Code) {
+		e, isReply := errors.AsType[*pgconn.PgError](err)
+		isDenied := isReply && slices.Contains([]string{"28P01", "3D000", "42501"}, e.Code)
+		if err == nil || isDenied {
 			return conn, err // a rejected password is not sent to further hosts
 		}
 		failures = append(failures, err)
@@ -264,6 +318,7 @@ func (t *target) connectAny(ctx context.Context, config *pgx.ConnConfig, passwor
 			second = &h
 		}
 	}
+
 	if second != nil {
 		config.ValidateConnect = nil
 		return try(*second)
@@ -277,19 +332,9 @@ func failure(err error) *evidence.Failure {
 		return f
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
-		f := &evidence.Failure{Cause: evidence.OtherCause, Text: e.Message}
-		switch e.Code {
-		case "28P01":
-			f.Cause, f.Text = evidence.Denied, e.Message+"; set DLOCK_PASSWORD, or add --askpass"
-		case "28000", "42501", "3D000": // no such user, not permitted, no such database
-			f.Cause = evidence.Denied
-		case "53300", "57P03": // too many connections, starting or stopping
-			f.Cause = evidence.NotServing
-		case "57P01", "57P02", "57014": // stopped halfway, so a release may have been carried out
-			f.Cause = evidence.Unreachable
-		}
-		return f
+		return serverFailure(e)
 	}
+
 	if pgconn.Timeout(err) || errors.Is(err, context.DeadlineExceeded) {
 		return &evidence.Failure{Cause: evidence.TimedOut, Text: "timed out"}
 	}
@@ -302,10 +347,27 @@ func failure(err error) *evidence.Failure {
 	if e, ok := errors.AsType[*pgconn.ConnectError](err); ok {
 		err = e.Unwrap()
 	}
-	// There is a line for each attempt. With sslmode=prefer a server may refuse TLS, and the next attempt has the cause.
+	// There is a line for each attempt. With sslmode=prefer a server may refuse TLS, and the next
+	// attempt has the cause.
 	first, later, _ := strings.Cut(err.Error(), "\n")
 	if later != "" && strings.HasSuffix(first, "server refused TLS connection") {
 		first, _, _ = strings.Cut(later, "\n")
 	}
 	return &evidence.Failure{Text: first}
+}
+
+func serverFailure(e *pgconn.PgError) *evidence.Failure {
+	f := &evidence.Failure{Cause: evidence.OtherCause, Text: e.Message}
+	switch e.Code {
+	case "28P01":
+		f.Cause = evidence.Denied
+		f.Text = e.Message + "; set DLOCK_PASSWORD, or add --askpass"
+	case "28000", "42501", "3D000": // no such user, not permitted, no such database
+		f.Cause = evidence.Denied
+	case "53300", "57P03": // too many connections, starting or stopping
+		f.Cause = evidence.NotServing
+	case "57P01", "57P02", "57014": // stopped halfway, so a release may have been carried out
+		f.Cause = evidence.Unreachable
+	}
+	return f
 }

@@ -32,7 +32,8 @@ func (g guard) lock() string {
 		return fmt.Sprintf("granted AND mode = 'ExclusiveLock' AND transactionid = '%d'", g.xid)
 	}
 	id := g.advisory
-	return fmt.Sprintf("granted AND locktype = 'advisory' AND database = %d AND classid = %d AND objid = %d AND objsubid = %d",
+	return fmt.Sprintf("granted AND locktype = 'advisory' "+
+		"AND database = %d AND classid = %d AND objid = %d AND objsubid = %d",
 		id.database, id.high, id.low, id.numbers)
 }
 
@@ -52,16 +53,19 @@ func (g guard) session() string {
 	if g.quietSince != 0 {
 		state += " AND query_start <= " + literal(g.quietSince)
 	}
+
 	holds := fmt.Sprintf("GROUP BY pid HAVING bool_or(%s AND virtualtransaction = '%s') AND %s = %d",
 		g.lock(), strings.ReplaceAll(g.virtual, "'", ""), digestOfLocks, g.locks)
 	if g.anyWork {
 		holds = "WHERE " + g.lock()
 	}
-	return fmt.Sprintf("pid = %d AND backend_start = %s%s AND pid IN (SELECT pid FROM pg_locks %s)", g.pid, literal(g.start), state, holds)
+	return fmt.Sprintf("pid = %d AND backend_start = %s%s AND pid IN (SELECT pid FROM pg_locks %s)",
+		g.pid, literal(g.start), state, holds)
 }
 
 // digestOfLocks is a checksum of all granted locks of a session, which may be too many to list in a
 // statement. It leaves out the kinds that the server takes and frees within one row's write, or no
 // session could be ended during a long INSERT.
-const digestOfLocks = "sum(hashtext((locktype, database, relation, page, tuple, transactionid, classid, objid, objsubid, mode)::text))" +
+const digestOfLocks = "sum(hashtext((locktype, database, relation, page, tuple, " +
+	"transactionid, classid, objid, objsubid, mode)::text))" +
 	" FILTER (WHERE granted AND locktype NOT IN ('extend', 'page', 'spectoken'))"

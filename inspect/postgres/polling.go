@@ -19,7 +19,9 @@ var (
 	tryCall = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)pg_try_advisory_(?:xact_)?lock(?:_shared)?\s*\(([^()]*)`)
 	})
-	lockCall      = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)pg_(?:try_)?advisory_(?:xact_)?lock`) })
+	lockCall = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)pg_(?:try_)?advisory_(?:xact_)?lock`)
+	})
 	aroundNumbers = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`::\s*\w+|['\s]`) })
 )
 
@@ -32,23 +34,29 @@ func (c *catalog) findPollers(locks []*lock) {
 			byNumber[l.database+"/"+l.number] = l
 		}
 	}
+
 	for _, pid := range slices.Sorted(maps.Keys(c.sessions)) {
 		s := c.sessions[pid]
-		if s.wait != nil || s.idle() && c.long(s.changed) || strings.HasSuffix(s.state, "(aborted)") {
+		isLongIdle := s.idle() && c.long(s.changed)
+		if s.wait != nil || isLongIdle || strings.HasSuffix(s.state, "(aborted)") {
 			continue
 		}
+
 		hasHiddenNumber := false
 		for _, call := range tryCall().FindAllStringSubmatch(s.query, -1) {
 			number := strings.ToLower(aroundNumbers().ReplaceAllString(call[1], ""))
-			if hash, ok := map[string]int64{"hashtext": s.hash32, "hashtextextended": s.hash64}[number]; ok && s.hashed != "" {
+			hash, ok := map[string]int64{"hashtext": s.hash32, "hashtextextended": s.hash64}[number]
+			if ok && s.hashed != "" {
 				number = strconv.FormatInt(hash, 10)
 			}
 			l := byNumber[s.database+"/"+number]
 			if l != nil && s.polls == nil && l.granted[s] == 0 {
-				l.pollers, s.polls = append(l.pollers, s), l
+				l.pollers = append(l.pollers, s)
+				s.polls = l
 			}
 			hasHiddenNumber = hasHiddenNumber || strings.Trim(number, "-,0123456789") != ""
 		}
+
 		switch {
 		case !hasHiddenNumber:
 		case len(s.holds) == 0: // otherwise its attempt has probably succeeded
@@ -59,14 +67,17 @@ func (c *catalog) findPollers(locks []*lock) {
 	}
 }
 
-// possiblePollers are the sessions that may have tried a lock, with a statement that does not show the number. A holder that
-// has just acquired a lock has kept no client waiting, which leaves out most locks of a busy job queue.
+// possiblePollers are the sessions that may have tried a lock, with a statement that does not show the
+// number. A holder that has just acquired a lock has kept no client waiting, which leaves out most
+// locks of a busy job queue.
 func (c *catalog) possiblePollers(l *lock) []*session {
 	pollers := c.hiddenPollers[l.database]
 	if len(pollers) == 0 || !l.advisory() {
 		return nil
 	}
-	hasJustAcquired := func(h hold) bool { return !c.long(h.changed) && !c.long(h.began) && lockCall().MatchString(h.query) }
+	hasJustAcquired := func(h hold) bool {
+		return !c.long(h.changed) && !c.long(h.began) && lockCall().MatchString(h.query)
+	}
 	if slices.ContainsFunc(l.holders, hasJustAcquired) {
 		return nil
 	}
@@ -77,34 +88,51 @@ func (c *catalog) mayBePolled(l *lock) bool {
 	return len(l.pollers)+len(c.possiblePollers(l)) > 0 || l.hadWaiter()
 }
 
-// pollingRemarks are the findings about a lock whose holder or waiters poll.
-func (c *catalog) pollingRemarks(l *lock) (out []evidence.Remark) {
+// deadlockRemarks has a finding for the first holder that may be in a deadlock of clients that poll.
+func (c *catalog) deadlockRemarks(l *lock) []evidence.Remark {
 	const advice = "PostgreSQL does not detect a deadlock of clients that poll. " +
 		"If neither gives up, stop one of the holders. Acquire locks in the same order everywhere."
 	for _, h := range l.holders {
-		severity, text := evidence.Medium, ""
-		other := slices.IndexFunc(c.unmatched, func(s *session) bool { return s != h.session && s.database == h.database })
+		severity := evidence.Medium
+		text := ""
+		other := slices.IndexFunc(c.unmatched, func(s *session) bool {
+			return s != h.session && s.database == h.database
+		})
 		if h.polls != nil && h.waitsForItself() {
-			text = "Possible deadlock: the holder has just tried to acquire " + h.polls.key + ", whose holder is waiting for it in turn."
+			text = "Possible deadlock: the holder has just tried to acquire " + h.polls.key +
+				", whose holder is waiting for it in turn."
 			if !h.inTransaction() || c.long(h.began) { // two short transactions may collide and roll back
 				severity = evidence.High
 			}
 		} else if l.advisory() && other >= 0 && slices.Contains(c.unmatched, h.session) {
 			text = fmt.Sprintf("Possible deadlock: the holder and backend PID %d hold locks in long transactions, "+
-				"and both have just tried an advisory lock whose number the query does not show.", c.unmatched[other].pid)
+				"and both have just tried an advisory lock whose number the query does not show.",
+				c.unmatched[other].pid)
 		} else {
 			continue
 		}
-		out = append(out, evidence.Remark{ID: evidence.FindingPossibleDeadlock, Severity: severity, Text: text, Advice: advice})
-		break
+		return []evidence.Remark{{
+			ID:       evidence.FindingPossibleDeadlock,
+			Severity: severity,
+			Text:     text,
+			Advice:   advice,
+		}}
 	}
+	return nil
+}
+
+// pollingRemarks are the findings about a lock whose holder or waiters poll.
+func (c *catalog) pollingRemarks(l *lock) []evidence.Remark {
+	out := c.deadlockRemarks(l)
 	if !c.mayBePolled(l) {
 		return out
 	}
+
 	likely := evidence.Remark{ID: evidence.FindingLikelyWaiters, Severity: evidence.Low, Advice: c.progressAdvice(l)}
 	switch {
 	case len(l.pollers) > 0:
-		likely.Text = "Clients are likely waiting: " + nameSessions(l.pollers) + " tried to acquire the lock in the last 10s."
+		likely.Text = "Clients are likely waiting: " + nameSessions(l.pollers) +
+			" tried to acquire the lock in the last 10s."
 	case l.hadWaiter():
 		likely = l.lastWaiter.Remark(likely.Advice)
 	default:
@@ -132,7 +160,8 @@ func (s *session) waitsForItself() bool {
 		}
 		for _, one := range next {
 			if !seen[one] {
-				seen[one], queue = true, append(queue, one)
+				seen[one] = true
+				queue = append(queue, one)
 			}
 		}
 	}

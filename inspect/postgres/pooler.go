@@ -33,12 +33,14 @@ func (s *session) ranOwnQuery() bool { return s.ours || strings.HasPrefix(s.quer
 // clearOwnActivity drops what describes dlock instead of the holder.
 func (s *session) clearOwnActivity() {
 	if s.ranOwnQuery() {
-		s.application, s.query = "", ""
+		s.application = ""
+		s.query = ""
 	} else if s.application == ownName {
 		s.application = ""
 	}
 	if s.ours {
-		s.state, s.changed = "", time.Time{}
+		s.state = ""
+		s.changed = time.Time{}
 		if s.pooled {
 			s.state = "idle"
 		}

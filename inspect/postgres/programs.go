@@ -31,7 +31,8 @@ func (id advisoryID) String() string {
 type program struct {
 	name       string
 	confidence dialect.Confidence
-	// inKey puts the name into the lock's key. Scripts and metrics depend on keys, so it must not change for a number, nor be set for a new one.
+	// inKey puts the name into the lock's key. Scripts and metrics depend on keys, so it must not
+	// change for a number, nor be set for a new one.
 	inKey bool
 }
 
@@ -50,8 +51,9 @@ func defaultLockIDs(database string) map[int64]program {
 		// Earlier versions of goose use the CRC-64 of its name, and later ones the CRC-32.
 		5887940537704921958: {"goose", dialect.Certain, false},
 		// Numbers of 32 bits may also be the id of a job.
-		migrate(database):       {"golang-migrate", dialect.Likely, true},
-		migrate("/" + database): {"golang-migrate", dialect.Likely, false}, // its command takes the URL's path as the name
+		migrate(database): {"golang-migrate", dialect.Likely, true},
+		// Its command takes the URL's path as the name.
+		migrate("/" + database): {"golang-migrate", dialect.Likely, false},
 		72707369:                {"prisma-migrate", dialect.Likely, true},
 		4097083626:              {"goose", dialect.Likely, true},
 		-988976779:              {"pg_partman", dialect.Likely, true},
@@ -86,6 +88,7 @@ func (l *lock) name() (string, program) {
 	if !l.advisory() || l.program.name != "" {
 		return "", l.program
 	}
+
 	sessions := slices.Concat(l.waiters, l.pollers)
 	for _, h := range l.holders {
 		sessions = append(sessions, h.session)
@@ -104,6 +107,7 @@ func (l *lock) name() (string, program) {
 			return m[1], program{name: "with_advisory_lock", confidence: dialect.Certain}
 		}
 	}
+
 	if name := packedName(uint64(l.id.number())); l.id.numbers == 1 && name != "" {
 		return "possibly " + name, program{name: "DistributedLock", confidence: dialect.Possible}
 	}

@@ -23,7 +23,9 @@ func shortQuery(query []byte) string {
 	return string(query[:end])
 }
 
-var hashCall = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)hashtext(?:extended)?\( *'([^']+)'`) })
+var hashCall = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)hashtext(?:extended)?\( *'([^']+)'`)
+})
 
 // hashedName returns the lock name that a query passes to hashtext. It is "" if there is none, or if
 // dlock's own database, whose encoding is own, might reject its bytes, which would fail the whole poll.
@@ -34,7 +36,10 @@ func hashedName(query []byte, encoding, own string) string {
 	}
 	name := m[1]
 	ascii := !slices.ContainsFunc(name, func(b byte) bool { return b >= utf8.RuneSelf })
-	inOwnEncoding := own == "UTF8" && utf8.Valid(name) || own != "UTF8" && own == encoding
+	inOwnEncoding := own == encoding
+	if own == "UTF8" {
+		inOwnEncoding = utf8.Valid(name)
+	}
 	if ascii || own == "SQL_ASCII" || inOwnEncoding {
 		return string(name)
 	}
@@ -48,23 +53,28 @@ func (c *catalog) readHashes(ctx context.Context, conn *pgx.Conn) error {
 	var names []string
 	for pid, s := range c.sessions {
 		if s.hashed != "" {
-			pids, names = append(pids, pid), append(names, s.hashed)
+			pids = append(pids, pid)
+			names = append(names, s.hashed)
 		}
 	}
 	if len(pids) == 0 {
 		return nil
 	}
+
 	c.queries++
 	rows, err := conn.Query(ctx, ownQuery+
-		"select pid, hashtext(name), hashtextextended(name, 0::int8) from unnest($1::int4[], $2::text[]) n(pid, name)", pids, names)
+		"select pid, hashtext(name), hashtextextended(name, 0::int8) from unnest($1::int4[], $2::text[]) n(pid, name)",
+		pids, names)
 	if err != nil {
 		return err
 	}
+
 	var pid int32
 	var hash32, hash64 int64
 	_, err = pgx.ForEachRow(rows, []any{&pid, &hash32, &hash64}, func() error {
 		if s := c.sessions[pid]; s != nil {
-			s.hash32, s.hash64 = hash32, hash64
+			s.hash32 = hash32
+			s.hash64 = hash64
 		}
 		return nil
 	})

@@ -25,36 +25,55 @@ func (l *lock) ending(user string) func(dialect.Holder) (evidence.Ending, error)
 		if why := h.refusal(user); why != "" {
 			return evidence.Ending{}, errors.New(why)
 		}
-		g := guard{sessionID: h.sessionID, advisory: l.id, target: l.target, virtual: h.virtual, locks: h.digest, committing: h.committing}
-		end := evidence.Ending{
-			Also: h.others(h.place), Warnings: []string{h.effectOnHolder()}, Does: fmt.Sprintf("terminates the session of backend PID %d", h.pid),
-		}
-		if h.committing {
-			end.Note = commitStands
-		}
-		if root := h.rootBlocker(); root != "" {
-			end.Does += ", which is itself waiting for the root blocker " + root
-			end.Warnings = append(end.Warnings, "This holder is itself blocked. The root blocker is "+root+". Check that session first.")
-		}
-		if l.kind == dialect.Row {
-			g.xid, _ = strconv.ParseUint(h.xid, 10, 64) // with 0 the guard matches nothing
-		} else if l.advisory() {
-			end.Warnings = append(end.Warnings, poolerWarning)
-			held := guard{sessionID: h.sessionID, advisory: l.id, anyWork: true}
-			end.IfHeld = &evidence.Action{Command: held.statement(), Guard: held}
-		}
-		if h.changed.UnixMicro() > 0 { // else track_activities is off
-			quiet := g
-			quiet.quietSince = h.changed.UnixMicro()
-			if l.advisory() {
-				end.IfActive, g = &evidence.Action{Command: g.statement(), Guard: g}, quiet
-			} else {
-				end.IfQuiet = &evidence.Action{Command: quiet.statement(), Guard: quiet}
-			}
-		}
-		end.Command, end.Guard = g.statement(), g
-		return end, nil
+		return l.terminationOf(h), nil
 	}
+}
+
+// terminationOf describes the termination of a holder's session, with its guards and warnings.
+func (l *lock) terminationOf(h hold) evidence.Ending {
+	g := guard{
+		sessionID:  h.sessionID,
+		advisory:   l.id,
+		target:     l.target,
+		virtual:    h.virtual,
+		locks:      h.digest,
+		committing: h.committing,
+	}
+	end := evidence.Ending{
+		Also:     h.others(h.place),
+		Warnings: []string{h.effectOnHolder()},
+		Does:     fmt.Sprintf("terminates the session of backend PID %d", h.pid),
+	}
+	if h.committing {
+		end.Note = commitStands
+	}
+	if root := h.rootBlocker(); root != "" {
+		end.Does += ", which is itself waiting for the root blocker " + root
+		end.Warnings = append(end.Warnings,
+			"This holder is itself blocked. The root blocker is "+root+". Check that session first.")
+	}
+
+	if l.kind == dialect.Row {
+		g.xid, _ = strconv.ParseUint(h.xid, 10, 64) // with 0 the guard matches nothing
+	} else if l.advisory() {
+		end.Warnings = append(end.Warnings, poolerWarning)
+		held := guard{sessionID: h.sessionID, advisory: l.id, anyWork: true}
+		end.IfHeld = &evidence.Action{Command: held.statement(), Guard: held}
+	}
+
+	if h.changed.UnixMicro() > 0 { // else track_activities is off
+		quiet := g
+		quiet.quietSince = h.changed.UnixMicro()
+		if l.advisory() {
+			end.IfActive = &evidence.Action{Command: g.statement(), Guard: g}
+			g = quiet
+		} else {
+			end.IfQuiet = &evidence.Action{Command: quiet.statement(), Guard: quiet}
+		}
+	}
+	end.Command = g.statement()
+	end.Guard = g
+	return end
 }
 
 // refusal says why this user cannot end the session, "" if nothing is known against it.
@@ -63,7 +82,8 @@ func (s *session) refusal(user string) string {
 	case s.prepared():
 		return "a prepared transaction has no session to terminate. " + s.preparedAdvice()
 	case s.backend == "startup":
-		return "the holder is the standby's recovery process, which is replaying a lock from the primary. End that transaction on the primary."
+		return "the holder is the standby's recovery process, which is replaying a lock from the primary. " +
+			"End that transaction on the primary."
 	case s.ours:
 		return "a pooler assigned the holder's own session to dlock. Connect to PostgreSQL directly."
 	case s.outranks:
@@ -71,7 +91,8 @@ func (s *session) refusal(user string) string {
 	case s.hidden() && !s.mayTerminate:
 		return "this user cannot see or terminate the holder's session. " + grant(readStats+", "+signalBackend, user)
 	case s.hidden():
-		return "this user cannot see the session's start time, which is needed to distinguish it from a later session. " + grant(readStats, user)
+		return "this user cannot see the session's start time, " +
+			"which is needed to distinguish it from a later session. " + grant(readStats, user)
 	case !s.mayTerminate:
 		return "this user cannot terminate the holder's session. " + grant(signalBackend, user)
 	}
@@ -80,7 +101,8 @@ func (s *session) refusal(user string) string {
 
 // effectOnHolder explains what terminating the session does to its client. The guard keeps that true.
 func (s *session) effectOnHolder() string {
-	const unaware = "The holder is not stopped: its next query on this connection fails, and a pool may hide that by reconnecting."
+	const unaware = "The holder is not stopped: its next query on this connection fails, " +
+		"and a pool may hide that by reconnecting."
 	switch {
 	case s.committing:
 		return commitStands + " The holder gets an error and may repeat the work."
@@ -91,15 +113,19 @@ func (s *session) effectOnHolder() string {
 	case s.idle():
 		return unaware + " Its open transaction is rolled back."
 	}
-	return "The holder is not stopped: its running query fails and its transaction is rolled back. It may reconnect and continue without the lock."
+	return "The holder is not stopped: its running query fails and its transaction is rolled back. " +
+		"It may reconnect and continue without the lock."
 }
 
-const commitStands = "The holder's commit is not rolled back: it was only waiting for a synchronous standby, and a failover may lose it."
+const commitStands = "The holder's commit is not rolled back: " +
+	"it was only waiting for a synchronous standby, and a failover may lose it."
 
 // poolerWarning applies in every state of a session, since the server does not show whether its client is a pooler.
-const poolerWarning = "Behind a pooler such as PgBouncer, this session may now serve an unrelated client, which the release would disconnect."
+const poolerWarning = "Behind a pooler such as PgBouncer, this session may now serve an unrelated client, " +
+	"which the release would disconnect."
 
-const sessionChanged = "the session's transaction or locks have changed since they were read, so it was not terminated; check the lock again"
+const sessionChanged = "the session's transaction or locks have changed since they were read, " +
+	"so it was not terminated; check the lock again"
 
 // The first pause and the time limit of the wait for a terminated session to exit.
 const (
@@ -112,8 +138,13 @@ func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect
 	if s.ReadOnly {
 		return 0, access.ErrReadOnly
 	} else if !ok {
-		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the release plan is not for PostgreSQL", Unsent: true}
+		return 0, &evidence.Failure{
+			Cause:  evidence.OtherCause,
+			Text:   "the release plan is not for PostgreSQL",
+			Unsent: true,
+		}
 	}
+
 	ctx, done, err := s.acquireConn(ctx)
 	if err == nil {
 		defer done()
@@ -125,6 +156,7 @@ func (s *server) Release(ctx context.Context, a evidence.Action) (dialect.Effect
 		unsent.Unsent = true
 		return 0, &unsent
 	}
+
 	if by, ok := s.ended[g.sessionID]; ok && by != g {
 		return dialect.Deleted, nil // by the release of another lock of that session
 	}
@@ -144,7 +176,9 @@ func (s *server) end(ctx context.Context, g guard) (dialect.Effect, error) {
 	if err != nil {
 		return 0, err
 	}
-	left := fmt.Sprintf(ownQuery+"select pg_is_in_recovery(), count(*), count(*) filter (where pid = %d) from pg_locks where %s", g.pid, g.lock())
+
+	left := fmt.Sprintf(ownQuery+"select pg_is_in_recovery(), count(*), count(*) filter (where pid = %d) "+
+		"from pg_locks where %s", g.pid, g.lock())
 	for pause := endingPause; ; pause *= 2 {
 		var standby bool
 		var all, own int
@@ -164,7 +198,10 @@ func (s *server) end(ctx context.Context, g guard) (dialect.Effect, error) {
 			return dialect.Deleted, nil
 		}
 		if store.Sleep(ctx, pause) != nil {
-			return 0, &evidence.Failure{Cause: evidence.TimedOut, Text: "the session was signalled but has not terminated yet"}
+			return 0, &evidence.Failure{
+				Cause: evidence.TimedOut,
+				Text:  "the session was signalled but has not terminated yet",
+			}
 		}
 	}
 }

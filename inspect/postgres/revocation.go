@@ -21,7 +21,9 @@ func checkRevocation(c *tls.Config, file, dir string) {
 	if home, err := os.UserHomeDir(); err == nil && file == "" && dir == "" {
 		file = filepath.Join(home, ".postgresql", "root.crl")
 	}
-	roots, before := c.RootCAs, c.VerifyConnection
+
+	roots := c.RootCAs
+	before := c.VerifyConnection
 	c.VerifyConnection = func(state tls.ConnectionState) error {
 		if before != nil {
 			if err := before(state); err != nil {
@@ -44,6 +46,7 @@ func readLists(file, dir string) (lists []*x509.RevocationList, err error) {
 			files = append(files, filepath.Join(dir, e.Name()))
 		}
 	}
+
 	for _, name := range files {
 		rest, err := os.ReadFile(name)
 		if name == "" || errors.Is(err, os.ErrNotExist) {
@@ -74,6 +77,7 @@ func checkChain(sent []*x509.Certificate, roots *x509.CertPool, lists []*x509.Re
 	if err != nil {
 		return err
 	}
+
 	chain := chains[0]
 	for i, issuer := range chain[1:] {
 		current := false
@@ -81,14 +85,17 @@ func checkChain(sent []*x509.Certificate, roots *x509.CertPool, lists []*x509.Re
 			if issuer.CheckSignature(list.SignatureAlgorithm, list.RawTBSRevocationList, list.Signature) != nil {
 				continue
 			}
-			if slices.ContainsFunc(list.RevokedCertificateEntries,
-				func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(chain[i].SerialNumber) == 0 }) {
+			isThisCertificate := func(e x509.RevocationListEntry) bool {
+				return e.SerialNumber.Cmp(chain[i].SerialNumber) == 0
+			}
+			if slices.ContainsFunc(list.RevokedCertificateEntries, isThisCertificate) {
 				return errors.New("the server's certificate or its issuer's certificate has been revoked")
 			}
 			current = current || list.NextUpdate.IsZero() || time.Now().Before(list.NextUpdate)
 		}
 		if !current {
-			return fmt.Errorf("there is no current revocation list from the issuer %q; update the sslcrl file", issuer.Subject.CommonName)
+			return fmt.Errorf("there is no current revocation list from the issuer %q; update the sslcrl file",
+				issuer.Subject.CommonName)
 		}
 	}
 	return nil

@@ -112,6 +112,7 @@ func (s *session) describe() []evidence.Detail {
 		return s.details
 	}
 	add := func(label, text string) { s.details = append(s.details, evidence.Detail{Label: label, Text: text}) }
+
 	who := fmt.Sprintf("backend PID %d", s.pid)
 	if s.state != "" {
 		who += ", " + s.state
@@ -123,6 +124,7 @@ func (s *session) describe() []evidence.Detail {
 		who += fmt.Sprintf(", from %s port %d", s.host, s.port)
 	}
 	add("session", who)
+
 	if s.wait != nil {
 		add(evidence.FindingWaiting, "for "+s.chain())
 		if root := s.rootBlocker(); root != "" {

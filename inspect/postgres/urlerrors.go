@@ -8,7 +8,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-var errURL = errors.New("invalid URL; use postgres://USER@HOST:5432/DATABASE?sslmode=MODE, with %XX for special characters in a password")
+var errURL = errors.New("invalid URL; use postgres://USER@HOST:5432/DATABASE?sslmode=MODE, " +
+	"with %XX for special characters in a password")
 
 const sslkeyPassword = "sslkey is encrypted; set sslpassword or PGSSLPASSWORD to its password"
 

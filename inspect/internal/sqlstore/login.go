@@ -8,10 +8,12 @@ import (
 	"dlock/inspect/store"
 )
 
-// unattendedRetry is how often a process without a screen repeats a rejected password, since the account may have been repaired.
+// unattendedRetry is how often a process without a screen repeats a rejected password, since the
+// account may have been repaired.
 const unattendedRetry = 10 * time.Minute
 
-// Login remembers the password that a server has rejected. Servers and directories lock an account after a few failed logins.
+// Login remembers the password that a server has rejected. Servers and directories lock an account
+// after a few failed logins.
 type Login struct {
 	password string
 	err      error

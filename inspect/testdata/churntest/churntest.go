@@ -25,15 +25,22 @@ func Snapshots(seed uint64, steps int) iter.Seq[judge.Snapshot] {
 		var locks []*judge.Lock
 		match := []string{"lock:*"}
 		for step := range steps {
-			g.now = g.now.Add(oneOf(g, 0, 300*time.Millisecond, time.Second, time.Second, time.Second, 7*time.Second, 40*time.Second))
+			pause := oneOf(g, 0, 300*time.Millisecond, time.Second, time.Second, time.Second, 7*time.Second, 40*time.Second)
+			g.now = g.now.Add(pause)
 			if g.oneIn(12) {
 				g.now = g.now.Add(oneOf(g, -time.Minute, -time.Second, 10*time.Minute, 2*time.Hour))
 			}
 			if g.oneIn(20) {
 				match = oneOf(g, []string{"lock:*"}, []string{"*"}, []string{"lock:job:*"})
 			}
+
 			locks = g.change(locks, step == 0 || g.oneIn(25))
-			s := judge.Snapshot{Seq: uint64(step + 1), At: g.now, Locks: locks, Scan: judge.Progress{Match: match, Passes: 1}}
+			s := judge.Snapshot{
+				Seq:   uint64(step + 1),
+				At:    g.now,
+				Locks: locks,
+				Scan:  judge.Progress{Match: match, Passes: 1},
+			}
 			if g.oneIn(30) {
 				s.Scan.Passes = 0
 			}
@@ -62,13 +69,15 @@ func (g generator) ago() time.Time {
 }
 
 func (g generator) change(before []*judge.Lock, many bool) []*judge.Lock {
-	locks, changes := slices.Clone(before), oneOf(g, 0, 0, 1, 3, 8)
+	locks := slices.Clone(before)
+	changes := oneOf(g, 0, 0, 1, 3, 8)
 	group := oneOf(g, "order", "job", "user", "cart", "mail")
 	if many {
 		changes = 80
 	} else if g.oneIn(10) {
 		locks = slices.DeleteFunc(locks, func(l *judge.Lock) bool { return l.Resource[:3] == group[:3] })
 	}
+
 	for range changes {
 		if g.oneIn(4) {
 			group = oneOf(g, "order", "job", "user", "cart", "mail")
@@ -93,10 +102,16 @@ func (g generator) change(before []*judge.Lock, many bool) []*judge.Lock {
 func (g generator) lock(resource string) *judge.Lock {
 	ttl := oneOf(g, 10*time.Second, time.Minute, 20*time.Minute, 3*time.Hour) + time.Duration(g.IntN(3))*time.Second
 	l := &judge.Lock{
-		ID: judge.ID{Key: "lock:" + resource}, Resource: resource, Library: oneOf(g, dialect.Unknown, dialect.Dlock, "node-redlock"),
-		State: judge.Held, Votes: judge.Votes{Need: 2, Of: len(Nodes)}, FullTTL: ttl, Expiry: evidence.Expiry{At: g.now.Add(ttl)},
-		Owners: []judge.Owner{{Token: "token", Name: oneOf(g, "", "web-1", "web-2"), Holds: true}},
+		ID:       judge.ID{Key: "lock:" + resource},
+		Resource: resource,
+		Library:  oneOf(g, dialect.Unknown, dialect.Dlock, "node-redlock"),
+		State:    judge.Held,
+		Votes:    judge.Votes{Need: 2, Of: len(Nodes)},
+		FullTTL:  ttl,
+		Expiry:   evidence.Expiry{At: g.now.Add(ttl)},
+		Owners:   []judge.Owner{{Token: "token", Name: oneOf(g, "", "web-1", "web-2"), Holds: true}},
 	}
+
 	if g.oneIn(5) {
 		l.State = oneOf(g, judge.Split, judge.Partial, judge.Unknown, judge.Expired)
 	}
@@ -104,19 +119,27 @@ func (g generator) lock(resource string) *judge.Lock {
 		l.HeldSince = g.ago()
 	}
 	if g.oneIn(2) {
-		l.Flags, l.Findings = []judge.Flag{judge.Stuck}, []judge.Finding{{ID: "stuck", Severity: judge.Medium}}
+		l.Flags = []judge.Flag{judge.Stuck}
+		l.Findings = []judge.Finding{{ID: "stuck", Severity: judge.Medium}}
 	}
 	if g.oneIn(5) {
-		l.Flags = append(l.Flags, oneOf(g, judge.NoExpiry, judge.Expiring, judge.Leftover, judge.Perhaps, judge.Perhaps))
+		flag := oneOf(g, judge.NoExpiry, judge.Expiring, judge.Leftover, judge.Perhaps, judge.Perhaps)
+		l.Flags = append(l.Flags, flag)
 	}
 	if l.Has(judge.NoExpiry) {
-		l.Expiry, l.Habits.Endless = evidence.Expiry{Never: true}, g.oneIn(2)
+		l.Expiry = evidence.Expiry{Never: true}
+		l.Habits.Endless = g.oneIn(2)
 	}
 	if g.oneIn(4) {
-		l.Findings = append(l.Findings, judge.Finding{ID: oneOf(g, "hot", "retaken", "lost", "likely-waiters"), Severity: oneOf(g, judge.High, judge.Low)})
+		l.Findings = append(l.Findings, judge.Finding{
+			ID:       oneOf(g, "hot", "retaken", "lost", "likely-waiters"),
+			Severity: oneOf(g, judge.High, judge.Low),
+		})
 	}
 	if g.oneIn(4) {
-		l.Renewals, l.LastRenewal, l.RenewalPeriod = 3, g.now, oneOf(g, 0, ttl/3)
+		l.Renewals = 3
+		l.LastRenewal = g.now
+		l.RenewalPeriod = oneOf(g, 0, ttl/3)
 	}
 	if g.oneIn(2) {
 		l.Idle = evidence.Known(g.now.Sub(g.ago()))
@@ -134,7 +157,8 @@ func (g generator) lock(resource string) *judge.Lock {
 func (g generator) addCopies(l *judge.Lock) {
 	nodes := Nodes
 	if g.oneIn(6) { // as in a cluster
-		nodes, l.Votes = []string{oneOf(g, Nodes...)}, judge.Votes{Need: 1, Of: 1}
+		nodes = []string{oneOf(g, Nodes...)}
+		l.Votes = judge.Votes{Need: 1, Of: 1}
 	}
 	for _, node := range nodes {
 		c := judge.Copy{Node: node, Answer: judge.AnswerHeld, SampledAt: g.now, Expiry: l.Expiry}

@@ -58,7 +58,10 @@ const Password = "s3cret-of-the-test"
 func (d *Database) UserURL(grants ...string) string {
 	d.t.Helper()
 	user := uniqueName()
-	statements := []string{"CREATE USER " + user + " IDENTIFIED BY '" + Password + "'", "GRANT SELECT ON " + d.Name + ".* TO " + user}
+	statements := []string{
+		"CREATE USER " + user + " IDENTIFIED BY '" + Password + "'",
+		"GRANT SELECT ON " + d.Name + ".* TO " + user,
+	}
 	for _, grant := range grants {
 		statements = append(statements, "GRANT "+grant+" TO "+user)
 	}
@@ -96,7 +99,11 @@ func (d *Database) Session(statements ...string) *Session {
 
 func (s *Server) open(database string) *sql.DB {
 	c := driver.NewConfig()
-	c.User, c.Net, c.Addr, c.DBName, c.Logger = "root", "tcp", s.Addr, database, &driver.NopLogger{}
+	c.User = "root"
+	c.Net = "tcp"
+	c.Addr = s.Addr
+	c.DBName = database
+	c.Logger = &driver.NopLogger{}
 	connector, _ := driver.NewConnector(c) // fails only for an invalid configuration
 	return sql.OpenDB(connector)
 }

@@ -21,7 +21,8 @@ import (
 	"dlock/lockcore/locktest/port"
 )
 
-// Flavor is a server program. A test that lacks it is skipped, or fails if DLOCK_REQUIRE_MARIADB or DLOCK_REQUIRE_MYSQL is 1.
+// Flavor is a server program. A test that lacks it is skipped, or fails if DLOCK_REQUIRE_MARIADB or
+// DLOCK_REQUIRE_MYSQL is 1.
 type Flavor string
 
 // The flavors.
@@ -50,7 +51,8 @@ var shared = map[Flavor]func() (*Server, error){
 	MySQL:   sync.OnceValues(func() (*Server, error) { return start(MySQL) }),
 }
 
-// Shared returns the server that all tests of this process share, since a start takes seconds. They see each other's locks.
+// Shared returns the server that all tests of this process share, since a start takes seconds. They see
+// each other's locks.
 func Shared(t testing.TB, flavor Flavor) *Server {
 	t.Helper()
 	need(t, flavor)
@@ -117,6 +119,7 @@ func start(flavor Flavor, args ...string) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Server{Flavor: flavor, Dir: dir}
 	// Each server deletes the temporary tables that it finds in its tmpdir.
 	common := []string{"--no-defaults", "--user=" + self.Username, "--datadir=" + dir + "/data", "--tmpdir=" + dir,
@@ -124,12 +127,15 @@ func start(flavor Flavor, args ...string) (*Server, error) {
 	var install *exec.Cmd
 	if flavor == MariaDB {
 		common = append(common, "--innodb-log-file-size=8M", "--debug-no-sync")
-		install = exec.Command("mariadb-install-db", append(common, "--skip-test-db", "--auth-root-authentication-method=normal")...)
+		install = exec.Command("mariadb-install-db",
+			append(common, "--skip-test-db", "--auth-root-authentication-method=normal")...)
 		args = append(args, "--skip-name-resolve")
 	} else {
-		common = append(common, "--innodb-redo-log-capacity=32M", "--innodb-flush-method=nosync", "--skip-log-bin", "--loose-mysqlx=OFF")
+		common = append(common,
+			"--innodb-redo-log-capacity=32M", "--innodb-flush-method=nosync", "--skip-log-bin", "--loose-mysqlx=OFF")
 		install = exec.Command(program, append(common, "--initialize-insecure")...)
 	}
+
 	output, err := install.CombinedOutput()
 	if err == nil {
 		err = s.run(slices.Concat([]string{program}, common, args))
@@ -146,15 +152,22 @@ func (s *Server) run(command []string) error {
 	if s.port, err = port.Reserve(); err != nil {
 		return err
 	}
+
 	s.Addr = port.Addr(s.port.Number)
-	s.guardian = exec.Command("sh", slices.Concat([]string{"-c", guardian, s.Dir}, command,
-		[]string{"--bind-address=" + port.Host, "--port=" + strconv.Itoa(s.port.Number), "--socket=" + s.Dir + "/socket", "--max-connections=500"})...)
+	network := []string{
+		"--bind-address=" + port.Host,
+		"--port=" + strconv.Itoa(s.port.Number),
+		"--socket=" + s.Dir + "/socket",
+		"--max-connections=500",
+	}
+	s.guardian = exec.Command("sh", slices.Concat([]string{"-c", guardian, s.Dir}, command, network)...)
 	if s.lifeline, err = s.guardian.StdinPipe(); err != nil {
 		return err
 	}
 	if err := s.guardian.Start(); err != nil {
 		return err
 	}
+
 	db := s.open("")
 	defer func() { _ = db.Close() }()
 	for deadline := time.Now().Add(labtest.Patience); db.Ping() != nil; time.Sleep(50 * time.Millisecond) {
