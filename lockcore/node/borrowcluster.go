@@ -27,11 +27,18 @@ func borrowCluster(c *redis.ClusterClient, o Options) (*Node, error) {
 	case theirs.ReadTimeout < 0 || theirs.WriteTimeout < 0:
 		return nil, errNoDeadlines
 	}
+
 	t := target{
-		topology: Cluster, network: "tcp", addrs: slices.Clone(theirs.Addrs), username: theirs.Username, password: theirs.Password, tls: theirs.TLSConfig,
+		topology: Cluster,
+		network:  "tcp",
+		addrs:    slices.Clone(theirs.Addrs),
+		username: theirs.Username,
+		password: theirs.Password,
+		tls:      theirs.TLSConfig,
 	}
 	n := newNode(t, o)
-	n.lender, n.cluster = c, newCluster(n)
+	n.lender = c
+	n.cluster = newCluster(n)
 	o.Dialer = n.lentDialer()
 	n.borrow(n.cluster.connect(t, o, nil), exitsOf(c).through(c))
 	n.client.AddHook(routing{n.cluster})
@@ -54,8 +61,10 @@ func (n *Node) newClient(o *redis.Options) *redis.Client {
 		return redis.NewClient(o)
 	}
 	theirs := n.lender.Options()
-	o.ClientName, o.OnConnect = theirs.ClientName, theirs.OnConnect
-	o.CredentialsProvider, o.CredentialsProviderContext = theirs.CredentialsProvider, theirs.CredentialsProviderContext
+	o.ClientName = theirs.ClientName
+	o.OnConnect = theirs.OnConnect
+	o.CredentialsProvider = theirs.CredentialsProvider
+	o.CredentialsProviderContext = theirs.CredentialsProviderContext
 	o.StreamingCredentialsProvider = theirs.StreamingCredentialsProvider
 	return theirs.NewClient(o)
 }
@@ -98,7 +107,8 @@ func (l *loan) send(ctx context.Context, r request, next sender) error {
 		// go-redis closes the client of a server that has left its map for a while.
 		// Nothing was sent.
 		l.mu.Lock()
-		l.found, l.began = nil, time.Time{}
+		l.found = nil
+		l.began = time.Time{}
 		l.mu.Unlock()
 		return l.way(ctx, key)(ctx, r, next)
 	}
@@ -111,9 +121,11 @@ func (l *loan) way(ctx context.Context, key string) relay {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.found == nil && l.looking == nil && time.Since(l.began) >= l.pause {
-		l.looking, l.began = make(chan struct{}), time.Now()
+		l.looking = make(chan struct{})
+		l.began = time.Now()
 		go l.search(key)
 	}
+
 	if over := l.looking; over != nil {
 		ctx, cancel := context.WithDeadline(ctx, l.began.Add(l.server.options.DialTimeout/2))
 		defer cancel()
@@ -124,6 +136,7 @@ func (l *loan) way(ctx context.Context, key string) relay {
 		}
 		l.mu.Lock()
 	}
+
 	if l.found == nil {
 		return l.spare
 	}
@@ -135,7 +148,11 @@ func (l *loan) search(key string) {
 	s := l.server
 	var found relay
 	var c *redis.Client
-	err := CatchHugeReply(func() (err error) { c, err = s.lender.MasterForKey(s.life, key); return err })
+	err := CatchHugeReply(func() (err error) {
+		c, err = s.lender.MasterForKey(s.life, key)
+		return err
+	})
+
 	switch {
 	case errors.Is(err, redis.ErrClosed):
 		found = func(context.Context, request, sender) error { return err }
@@ -152,8 +169,11 @@ func (l *loan) search(key string) {
 	default:
 		s.lender.ReloadState(s.life)
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.looking)
-	l.found, l.looking, l.pause = found, nil, min(2*l.pause, longestPause)
+	l.found = found
+	l.looking = nil
+	l.pause = min(2*l.pause, longestPause)
 }

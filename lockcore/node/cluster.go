@@ -33,7 +33,7 @@ type cluster struct {
 	mirrored bool
 }
 
-// reading is one time of asking for the map.
+// reading is one query for the slot map.
 type reading struct {
 	at   time.Time
 	done chan struct{}
@@ -70,16 +70,20 @@ func (c *cluster) stop() {
 // closed when another one takes its place.
 func (c *cluster) present(ctx context.Context) (m *slotMap, changed <-chan struct{}, err error) {
 	c.mu.Lock()
-	m, changed = c.slots, c.changed
+	m = c.slots
+	changed = c.changed
 	if m != nil {
 		c.mu.Unlock()
 		return m, changed, nil
 	}
-	r, last := c.read(), c.failure
+
+	r := c.read()
+	last := c.failure
 	c.mu.Unlock()
 	if last != nil && time.Until(r.at) > 0 {
 		return nil, changed, last
 	}
+
 	select {
 	case <-r.done:
 	case <-ctx.Done():
@@ -178,11 +182,13 @@ func (c *cluster) read() *reading {
 		close(r.done)
 		return r
 	}
+
 	if quiet := r.at.Sub(c.asked); quiet < c.pause {
 		r.at = c.asked.Add(c.pause)
 	} else if quiet > 2*longestPause {
 		c.pause = shortestPause
 	}
+
 	c.reading = r
 	c.readings.Go(func() {
 		wait := time.NewTimer(time.Until(r.at))
@@ -192,8 +198,10 @@ func (c *cluster) read() *reading {
 		case <-c.life.Done():
 		}
 		_, r.err = c.ask(c.life, nil)
+
 		c.mu.Lock()
-		c.reading, c.failure = nil, r.err
+		c.reading = nil
+		c.failure = r.err
 		if r.err != nil {
 			c.pause = min(2*c.pause, longestPause)
 		}
@@ -211,12 +219,14 @@ func (c *cluster) ask(ctx context.Context, first []string) (*slotMap, error) {
 	c.asked = began
 	known := c.slots.servers()
 	c.mu.Unlock()
+
 	if len(first) > 0 {
 		if m, err := c.vote(ctx, first); err == nil {
 			c.adopt(m, began)
 			return m, nil
 		}
 	}
+
 	all := slices.Clone(c.node.target.addrs)
 	known = slices.DeleteFunc(known, func(addr string) bool { return slices.Contains(all, addr) })
 	rand.Shuffle(len(known), func(a, b int) { known[a], known[b] = known[b], known[a] })
@@ -234,19 +244,9 @@ func (c *cluster) ask(ctx context.Context, first []string) (*slotMap, error) {
 func (c *cluster) vote(ctx context.Context, addrs []string) (*slotMap, error) {
 	began := time.Now()
 	answers := c.node.askAll(ctx, addrs, func(ctx context.Context, addr string) (any, error) {
-		s, err := c.node.Server(addr)
-		if err != nil {
-			return nil, err
-		}
-		reply, err := s.client.Do(ctx, "cluster", "slots").Result()
-		switch {
-		case Classify(err).Unanswered():
-			return nil, err // as a rule none of them answers
-		case err != nil:
-			return nil, serverError(s, err)
-		}
-		return readSlots(reply, s.informant())
+		return c.slotsFrom(ctx, addr)
 	})
+
 	var (
 		best    *slotMap
 		failure error
@@ -266,6 +266,7 @@ func (c *cluster) vote(ctx context.Context, addrs []string) (*slotMap, error) {
 			}
 			continue
 		}
+
 		m := a.reply.(*slotMap)
 		text := m.text()
 		votes[text]++
@@ -287,6 +288,22 @@ func (c *cluster) vote(ctx context.Context, addrs []string) (*slotMap, error) {
 	return best, nil
 }
 
+// slotsFrom reads the slot map of one server.
+func (c *cluster) slotsFrom(ctx context.Context, addr string) (*slotMap, error) {
+	s, err := c.node.Server(addr)
+	if err != nil {
+		return nil, err
+	}
+	reply, err := s.client.Do(ctx, "cluster", "slots").Result()
+	switch {
+	case Classify(err).Unanswered():
+		return nil, err // as a rule none of them answers
+	case err != nil:
+		return nil, serverError(s, err)
+	}
+	return readSlots(reply, s.informant())
+}
+
 // adopt takes a map over that was asked for at a moment.
 func (c *cluster) adopt(m *slotMap, began time.Time) {
 	c.mu.Lock()
@@ -294,13 +311,14 @@ func (c *cluster) adopt(m *slotMap, began time.Time) {
 	if c.asked.After(began) && c.slots != nil {
 		return // a newer map has arrived first
 	}
-	if c.slots != nil && slices.EqualFunc(c.slots.shards, m.shards, func(a, b shard) bool {
-		return a.SlotRange == b.SlotRange && slices.Equal(a.servers, b.servers)
-	}) {
+	sameShard := func(a, b shard) bool { return a.SlotRange == b.SlotRange && slices.Equal(a.servers, b.servers) }
+	if c.slots != nil && slices.EqualFunc(c.slots.shards, m.shards, sameShard) {
 		c.pause = min(2*c.pause, longestPause)
 		return
 	}
-	c.slots, c.pause = m, shortestPause
+
+	c.slots = m
+	c.pause = shortestPause
 	c.node.forget(append(m.servers(), c.node.target.addrs...))
 	close(c.changed)
 	c.changed = make(chan struct{})

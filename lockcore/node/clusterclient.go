@@ -11,11 +11,27 @@ import (
 
 // connect makes the client that a cluster's node hands out. go-redis sends what
 // is no script by itself (see routing), from the same map.
-func (c *cluster) connect(t target, o Options, connected func(context.Context, *redis.Conn) error) *redis.ClusterClient {
+func (c *cluster) connect(
+	t target, o Options, connected func(context.Context, *redis.Conn) error,
+) *redis.ClusterClient {
 	c.client = redis.NewClusterClient(&redis.ClusterOptions{
-		Addrs: t.addrs, Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), TLSConfig: t.tls, Protocol: 2,
-		DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: o.Timeout + o.DialTimeout,
-		PoolSize: o.PoolSize, PipelinePoolSize: o.pipelinePool(), ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
+		Addrs:                      t.addrs,
+		Username:                   t.username,
+		Password:                   t.password,
+		CredentialsProviderContext: t.credentials(),
+		TLSConfig:                  t.tls,
+		Protocol:                   2,
+
+		DialTimeout:  o.DialTimeout,
+		ReadTimeout:  o.Timeout,
+		WriteTimeout: o.Timeout,
+		PoolTimeout:  o.Timeout + o.DialTimeout,
+
+		PoolSize:         o.PoolSize,
+		PipelinePoolSize: o.pipelinePool(),
+		ReadBufferSize:   o.BufferSize,
+		WriteBufferSize:  o.BufferSize,
+
 		// MaxRedirects stays: a moved slot is no failure.
 		ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true,
 		MaintNotificationsConfig: noMaintenance(),
@@ -52,6 +68,7 @@ func (c *cluster) mirror(ctx context.Context) ([]redis.ClusterSlot, error) {
 	c.mu.Lock()
 	c.mirrored = true
 	c.mu.Unlock()
+
 	var all []redis.ClusterSlot
 	for _, s := range m.shards {
 		if s.servers[0] == "" {

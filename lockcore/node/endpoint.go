@@ -25,6 +25,7 @@ func (n *Node) AsCluster(ctx context.Context) (*Node, error) {
 	if n.topology != Single || n.borrowed || n.target.network != "tcp" {
 		return n, nil
 	}
+
 	// go-redis heeds the deadline of a context while it waits for a reply, but not its cancellation.
 	var whole *Node
 	done := make(chan error, 1)
@@ -48,6 +49,7 @@ func (n *Node) findCluster(ctx context.Context) (*Node, error) {
 	if e.resolved != nil || time.Now().Before(e.retryAt) {
 		return cmp.Or(e.resolved, n), nil
 	}
+
 	// HELLO reports the same as cluster_enabled in INFO, and no ACL can deny it.
 	reply, err := n.client.Do(ctx, "hello", 2).Result()
 	if _, inSetup := errors.AsType[*StageError](err); inSetup || err != nil && !isRejection(err) {
@@ -58,6 +60,7 @@ func (n *Node) findCluster(ctx context.Context) (*Node, error) {
 		e.resolved = n
 		return n, nil
 	}
+
 	t := n.target
 	t.topology = Cluster
 	whole := open(t, n.options)
@@ -68,6 +71,7 @@ func (n *Node) findCluster(ctx context.Context) (*Node, error) {
 		}
 		return n, ctx.Err()
 	}
+
 	context.AfterFunc(n.life, func() { _ = whole.Close() })
 	e.resolved = whole
 	return whole, nil

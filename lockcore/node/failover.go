@@ -36,12 +36,15 @@ func (n *Node) FailingOver(ctx context.Context) bool {
 	if n.topology != Sentinel || n.borrowed {
 		return false
 	}
+
 	asked := slices.Clone(n.target.addrs)
 	views := make(chan sentinelView, len(asked)+maxSentinels)
 	for _, addr := range asked {
 		go func() { views <- n.viewOf(ctx, addr, true) }()
 	}
-	failingOver, newest := false, make(map[bool]int64) // the greatest epoch, by inURL
+
+	failingOver := false
+	newest := make(map[bool]int64) // the greatest epoch, by inURL
 	for received := 0; received < len(asked); received++ {
 		v := <-views
 		failingOver = failingOver || v.failingOver
@@ -55,6 +58,7 @@ func (n *Node) FailingOver(ctx context.Context) bool {
 			}
 		}
 	}
+
 	ours, known := newest[true]
 	return failingOver || known && newest[false] > ours
 }
@@ -74,10 +78,12 @@ func (n *Node) viewOf(ctx context.Context, addr string, inURL bool) sentinelView
 	if err != nil {
 		return sentinelView{}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, n.timeout+n.options.DialTimeout)
 	defer cancel()
 	pipe := c.Pipeline()
-	primary, peers := pipe.Do(ctx, "sentinel", "master", n.target.master), redis.NewCmd(ctx)
+	primary := pipe.Do(ctx, "sentinel", "master", n.target.master)
+	peers := redis.NewCmd(ctx)
 	if inURL {
 		peers = pipe.Do(ctx, "sentinel", "sentinels", n.target.master)
 	}
@@ -85,10 +91,12 @@ func (n *Node) viewOf(ctx context.Context, addr string, inURL bool) sentinelView
 	if stage, ok := errors.AsType[*StageError](err); ok && stage.Stage == Dial && !inURL {
 		n.noteUnreached(addr)
 	}
+
 	fields := sentinelFields(primary.Val())
 	v := sentinelView{inURL: inURL, failingOver: strings.Contains(fields["flags"], "failover_in_progress")}
 	v.epoch, err = strconv.ParseInt(fields["config-epoch"], 10, 64)
 	v.replied = err == nil
+
 	list, _ := peers.Slice()
 	for _, one := range list {
 		peer := sentinelFields(one)

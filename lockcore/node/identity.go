@@ -36,8 +36,10 @@ func (n *Node) MayBeForwarded() bool {
 // Identify queries a single server with INFO.
 func (n *Node) Identify(ctx context.Context) (id Identity, err error) {
 	pipe := n.client.Pipeline()
-	server, replication := pipe.Do(ctx, "info", "server"), pipe.Do(ctx, "info", "replication")
+	server := pipe.Do(ctx, "info", "server")
+	replication := pipe.Do(ctx, "info", "replication")
 	_, err = pipe.Exec(ctx)
+
 	fields := make(map[string]string)
 	for _, section := range []interface{ Text() (string, error) }{server, replication} {
 		text, _ := section.Text() // err has the failure
@@ -46,11 +48,17 @@ func (n *Node) Identify(ctx context.Context) (id Identity, err error) {
 			fields[name] = value
 		}
 	}
+
 	seconds, bad := strconv.ParseInt(fields["uptime_in_seconds"], 10, 32)
 	if fields["run_id"] == "" || bad != nil {
 		return id, cmp.Or(err, ErrNoIdentity)
 	}
-	id = Identity{Run: fields["run_id"], Setup: fields["tcp_port"] + " " + fields["config_file"], Uptime: time.Duration(seconds) * time.Second}
+
+	id = Identity{
+		Run:    fields["run_id"],
+		Setup:  fields["tcp_port"] + " " + fields["config_file"],
+		Uptime: time.Duration(seconds) * time.Second,
+	}
 	for _, history := range []string{fields["master_replid"], fields["master_replid2"]} {
 		if strings.Trim(history, "0") != "" {
 			id.Histories = append(id.Histories, history)

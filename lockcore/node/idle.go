@@ -20,7 +20,8 @@ const shortestIdleTimeout = time.Second
 func guardWire(client *redis.Client) {
 	client.AddHook(relay(recoverHugeReply))
 	if client.Options().TLSConfig != nil {
-		client.AddHook(relay((&idleCheck{poolSize: client.Options().PoolSize, used: make(map[poolPlace]time.Time)}).send))
+		check := &idleCheck{poolSize: client.Options().PoolSize, used: make(map[poolPlace]time.Time)}
+		client.AddHook(relay(check.send))
 	}
 }
 
@@ -44,8 +45,10 @@ func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error
 		return next(ctx, r)
 	}
 	ctx = context.WithValue(ctx, c, true)
+
 	c.mu.Lock()
-	place, began := poolPlace{r.piped, c.inFlight}, time.Now()
+	place := poolPlace{r.piped, c.inFlight}
+	began := time.Now()
 	idle := began.Sub(c.used[place]) >= shortestIdleTimeout
 	c.inFlight++
 	c.mu.Unlock()
@@ -59,6 +62,7 @@ func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error
 			c.used[place] = began
 		}
 	}()
+
 	// A closed connection fails at once, and go-redis discards it.
 	for closed := 0; idle && closed <= c.poolSize; closed++ {
 		err := next(ctx, request{[]redis.Cmder{redis.NewStatusCmd(ctx, "ping")}, r.piped})

@@ -32,16 +32,19 @@ func (n *Node) WatchKeys(ctx context.Context, keys []string) (*redis.Conn, error
 	case n.topology != Single:
 		return nil, errNotOneServer
 	}
+
 	watches := int(n.watches.Add(1))
 	if limit := n.options.PoolSize; limit > 0 && watches > limit {
 		n.watches.Add(-1)
 		return nil, &StageError{Dial, errTooManyWatches}
 	}
+
 	options := n.options
 	options.PoolSize = 1
 	own := open(n.target, options)
 	own.nameless.Store(n.nameless.Load())
 	conn := own.client.(*redis.Client).Conn()
+
 	ctx, end := context.WithCancel(ctx)
 	detach := context.AfterFunc(n.life, end)
 	closeOwn := sync.OnceFunc(func() {
@@ -50,6 +53,7 @@ func (n *Node) WatchKeys(ctx context.Context, keys []string) (*redis.Conn, error
 		n.watches.Add(-1)
 	})
 	context.AfterFunc(ctx, closeOwn)
+
 	// The empty transaction shows in advance whether the server and the ACL allow one.
 	if _, err := Rewatch(ctx, conn, keys); err != nil {
 		end()

@@ -91,6 +91,7 @@ func (l *Listener) start(m *monitor) (broken error) {
 		}
 		return accepted && broken == nil
 	}
+
 	l.rtt = time.Since(m.sent) // of the login
 	accepts([]string{"CLIENT", "SETNAME", ClientName})
 	if !accepts([]string{"WAIT", "0", "1"}, []string{"HELLO", "2"}, []string{"HELLO", "3"}) {
@@ -105,19 +106,25 @@ func (l *Listener) start(m *monitor) (broken error) {
 	if broken != nil {
 		return broken
 	}
+	return l.sendFirstLeases()
+}
+
+// sendFirstLeases queues the first leases, and turns tracking on if there are prefixes.
+func (l *Listener) sendFirstLeases() error {
 	var leases [][]string
 	for range leasesAhead {
 		leases = append(leases, l.nextLease()...)
 	}
 	if len(l.interest.Prefixes) == 0 {
-		return m.write(leases)
+		return l.m.write(leases)
 	}
+
 	track := []string{"CLIENT", "TRACKING", "ON", "BCAST"}
 	for _, prefix := range l.interest.Prefixes {
 		track = append(track, "PREFIX", prefix)
 	}
 	// In one write, so that tracking is never on without its end.
-	err := m.call(l.patience, append([][]string{track}, leases...)...)
+	err := l.m.call(l.patience, append([][]string{track}, leases...)...)
 	l.Tracks = err == nil
 	if isRejection(err) {
 		return nil
@@ -128,15 +135,20 @@ func (l *Listener) start(m *monitor) (broken error) {
 // nextLease returns the commands of one lease.
 func (l *Listener) nextLease() [][]string {
 	limit, wanted := l.interest.Terms()
-	l.lease, l.renewed = limit/leasesAhead, time.Now()
+	l.lease = limit / leasesAhead
+	l.renewed = time.Now()
 	l.paidUntil = l.paidUntil.Add(l.lease)
-	begin, end := [][]string{{"HELLO", "3"}}, [][]string{wait(l.lease)}
+
+	begin := [][]string{{"HELLO", "3"}}
+	end := [][]string{wait(l.lease)}
 	if l.subscribes {
-		begin, end = append(begin, invalidations), append(end, []string{"UNSUBSCRIBE"})
+		begin = append(begin, invalidations)
+		end = append(end, []string{"UNSUBSCRIBE"})
 	}
 	for _, pattern := range l.Patterns {
 		if slices.Contains(wanted, pattern) {
-			begin, end = append(begin, []string{"PSUBSCRIBE", pattern}), append(end, []string{"PUNSUBSCRIBE", pattern})
+			begin = append(begin, []string{"PSUBSCRIBE", pattern})
+			end = append(end, []string{"PUNSUBSCRIBE", pattern})
 		}
 	}
 	return append(append(begin, end...), []string{"HELLO", "2"})

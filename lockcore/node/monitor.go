@@ -86,6 +86,7 @@ func (n *Node) openMonitor(ctx context.Context, start func(*monitor) error) (*mo
 	if n.topology != Single || n.borrowed {
 		return nil, errors.New("MONITOR requires a dedicated connection to a single server")
 	}
+
 	t := n.target
 	dialCtx, cancel := context.WithTimeout(ctx, n.options.DialTimeout)
 	conn, err := n.dialing(n.options, &t).Dialer(dialCtx, t.network, t.addrs[0])
@@ -93,6 +94,7 @@ func (n *Node) openMonitor(ctx context.Context, start func(*monitor) error) (*mo
 	if err != nil {
 		return nil, err
 	}
+
 	m := &monitor{Reader: bufio.NewReader(conn), conn: conn}
 	for _, end := range []context.Context{ctx, n.life} {
 		m.stops = append(m.stops, context.AfterFunc(end, func() { _ = conn.Close() }))
@@ -113,13 +115,15 @@ func (n *Node) redacted(err error) error {
 }
 
 func (n *Node) loginMonitor(ctx context.Context, m *monitor) error {
-	user, password := n.target.username, n.target.password
+	user := n.target.username
+	password := n.target.password
 	if ask := n.target.credentials(); ask != nil {
 		var err error
 		if user, password, err = ask(ctx); err != nil {
 			return err
 		}
 	}
+
 	// Only RESP3 allows other commands on a subscribed connection.
 	hello := []string{"HELLO", "3"}
 	if password != "" {
@@ -209,7 +213,9 @@ func (m *monitor) readReply() (first byte, words []string, err error) {
 		if err != nil {
 			return 0, nil, err
 		}
-		kind, rest := line[0], strings.TrimSpace(string(line[1:]))
+
+		kind := line[0]
+		rest := strings.TrimSpace(string(line[1:]))
 		first = cmp.Or(first, kind)
 		size, bad := strconv.Atoi(rest)
 		switch {

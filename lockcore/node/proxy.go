@@ -14,7 +14,8 @@ import (
 
 // Doing without HELLO would not help: such a proxy also closes the connection on SCAN, INFO and
 // SUBSCRIBE, and sends a script to the server of its first key, whichever has the other keys.
-var errProxy = errors.New("this is a proxy such as twemproxy: it replies to PING and closes the connection on HELLO; connect to the Redis server behind it")
+var errProxy = errors.New("this is a proxy such as twemproxy: " +
+	"it replies to PING and closes the connection on HELLO; connect to the Redis server behind it")
 
 func hungUp(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)

@@ -14,7 +14,8 @@ import (
 // The first limit is the default proto-max-bulk-len of Redis.
 const maxStringLength, maxElements = 512 << 20, 1 << 24
 
-var errHugeReply = errors.New("invalid reply: it announces an impossible length; check any proxy in front of the server")
+var errHugeReply = errors.New("invalid reply: it announces an impossible length; " +
+	"check any proxy in front of the server")
 
 // replyLimits follows the framing of a connection's replies, to reject a length before go-redis reads it.
 type replyLimits struct {
@@ -28,11 +29,14 @@ func (l *replyLimits) check(b []byte) error {
 	for len(b) > 0 {
 		if l.payload > 0 {
 			skipped := min(l.payload, int64(len(b)))
-			b, l.payload = b[skipped:], l.payload-skipped
+			b = b[skipped:]
+			l.payload -= skipped
 			continue
 		}
+
 		if l.kind == 0 {
-			l.kind, l.length = b[0], 0
+			l.kind = b[0]
+			l.length = 0
 		}
 		var limit int64
 		switch l.kind {
@@ -41,6 +45,7 @@ func (l *replyLimits) check(b []byte) error {
 		case '*', '%', '~', '>', '|':
 			limit = maxElements
 		}
+
 		line, rest, ended := bytes.Cut(b, []byte{'\n'})
 		for i := 0; limit > 0 && l.length >= 0 && i < len(line); i++ {
 			if c := line[i]; c == '-' {
@@ -52,6 +57,7 @@ func (l *replyLimits) check(b []byte) error {
 				}
 			}
 		}
+
 		b = rest
 		if ended {
 			l.kind = 0

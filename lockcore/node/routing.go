@@ -70,6 +70,7 @@ func (r routing) pipeline(ctx context.Context, cmds []redis.Cmder, slots []int) 
 		}
 		parts[server].cmds = append(parts[server].cmds, i)
 	}
+
 	var sent sync.WaitGroup
 	for server, p := range parts {
 		sent.Go(func() {
@@ -93,6 +94,7 @@ func (r routing) pipeline(ctx context.Context, cmds []redis.Cmder, slots []int) 
 		})
 	}
 	sent.Wait()
+
 	for _, cmd := range cmds {
 		if err := cmd.Err(); err != nil {
 			return err
@@ -135,6 +137,7 @@ func (r routing) follow(ctx context.Context, cmd redis.Cmder, slot int, server *
 		default:
 			return serverError(server, err)
 		}
+
 		server = next
 		if asking {
 			err = request{[]redis.Cmder{redis.NewStatusCmd(ctx, "asking"), cmd}, true}.sendBy(ctx, server.client)
@@ -142,6 +145,7 @@ func (r routing) follow(ctx context.Context, cmd redis.Cmder, slot int, server *
 			err = server.client.Process(ctx, cmd)
 		}
 	}
+
 	if _, moved := Redirected(err); moved {
 		err = ErrSentAround
 	}

@@ -14,7 +14,8 @@ var (
 		return regexp.MustCompile(`\.? script: (?:[0-9a-f]{40}, )?on @user_script:[0-9]+\.?$`)
 	})
 	scriptFrame = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(`^ERR (?:Error running script \(call to f_[0-9a-f]{40}\): |@?user_script: ?(?:[0-9]+: )?)+-?`)
+		return regexp.MustCompile(`^ERR (?:Error running script \(call to f_[0-9a-f]{40}\): |` +
+			`@?user_script: ?(?:[0-9]+: )?)+-?`)
 	})
 )
 

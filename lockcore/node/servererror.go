@@ -31,9 +31,10 @@ func ServerOf(err error) string {
 	return ""
 }
 
-// serverError adds the server to an error that is one.
+// serverError adds the server's address to an error. redis.Nil is a reply, and stays as it is.
 func serverError(server *Node, err error) error {
-	if err == nil || err == redis.Nil || server == nil || ServerOf(err) != "" {
+	isFailure := err != nil && err != redis.Nil
+	if !isFailure || server == nil || ServerOf(err) != "" {
 		return err
 	}
 	return &ServerError{server.addr, err}

@@ -127,7 +127,10 @@ func (c *setupConn) closeIfDropped() {
 		used.Store(true)
 		cleanup.Stop()
 	}
-	conn, life := c.Conn, c.life // the timer must not keep c reachable
+
+	// The timer must not keep c reachable.
+	conn := c.Conn
+	life := c.life
 	var check func()
 	check = func() {
 		switch {

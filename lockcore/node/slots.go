@@ -94,35 +94,18 @@ func readSlots(reply any, from informant) (*slotMap, error) {
 	if !ok || len(ranges) > SlotCount {
 		return nil, errBadSlots
 	}
+
 	m := new(slotMap)
 	primaries := make(map[string]bool)
 	for _, r := range ranges {
-		parts, ok := r.([]any)
-		if !ok || len(parts) < 3 {
+		s, ok := readShard(r, from)
+		if !ok {
 			return nil, errBadSlots
-		}
-		first, ok1 := parts[0].(int64)
-		last, ok2 := parts[1].(int64)
-		if !ok1 || !ok2 || first < 0 || last < first || last >= SlotCount {
-			return nil, errBadSlots
-		}
-		s := shard{SlotRange: SlotRange{int(first), int(last)}}
-		for _, p := range parts[2:] {
-			server, ok := p.([]any)
-			if !ok || len(server) < 2 {
-				return nil, errBadSlots
-			}
-			host, named := server[0].(string)
-			port, ok := server[1].(int64)
-			validHost := named || server[0] == nil
-			if !validHost || !ok || port < 0 || port > 65535 {
-				return nil, errBadSlots
-			}
-			s.servers = append(s.servers, from.locate(host, int(port)))
 		}
 		primaries[s.servers[0]] = true
 		m.shards = append(m.shards, s)
 	}
+
 	slices.SortStableFunc(m.shards, func(a, b shard) int { return cmp.Compare(a.From, b.From) })
 	for i := range m.shards[min(1, len(m.shards)):] {
 		if m.shards[i].To >= m.shards[i+1].From {
@@ -131,13 +114,45 @@ func readSlots(reply any, from informant) (*slotMap, error) {
 	}
 	switch {
 	case len(m.shards) == 0:
-		return nil, errors.New("no cluster node serves any slot; the cluster is not set up, or the URL names a server that has left it")
+		return nil, errors.New("no cluster node serves any slot; " +
+			"the cluster is not set up, or the URL names a server that has left it")
 	case len(primaries) == 1 && primaries[""]:
 		return nil, errNoAddress
 	case len(primaries) > maxServers:
 		return nil, fmt.Errorf("the deployment reports more than %d servers", maxServers)
 	}
 	return m, nil
+}
+
+// readShard reads one element of the answer to CLUSTER SLOTS, and reports whether it is valid.
+func readShard(element any, from informant) (shard, bool) {
+	parts, ok := element.([]any)
+	if !ok || len(parts) < 3 {
+		return shard{}, false
+	}
+	first, ok1 := parts[0].(int64)
+	last, ok2 := parts[1].(int64)
+	isRange := 0 <= first && first <= last && last < SlotCount
+	if !ok1 || !ok2 || !isRange {
+		return shard{}, false
+	}
+
+	s := shard{SlotRange: SlotRange{int(first), int(last)}}
+	for _, p := range parts[2:] {
+		server, ok := p.([]any)
+		if !ok || len(server) < 2 {
+			return shard{}, false
+		}
+		host, named := server[0].(string)
+		port, ok := server[1].(int64)
+		validHost := named || server[0] == nil
+		validPort := ok && 0 <= port && port <= 65535
+		if !validHost || !validPort {
+			return shard{}, false
+		}
+		s.servers = append(s.servers, from.locate(host, int(port)))
+	}
+	return s, true
 }
 
 // owner returns the address of the primary of a slot.
@@ -267,7 +282,8 @@ func redirection(err error) (host string, port int, once, ok bool) {
 	}
 	colon := strings.LastIndexByte(words[2], ':')
 	port, bad := strconv.Atoi(words[2][colon+1:])
-	if colon < 0 || bad != nil || port < 0 || port > 65535 {
+	validPort := bad == nil && 0 <= port && port <= 65535
+	if colon < 0 || !validPort {
 		return "", 0, false, false
 	}
 	return strings.Trim(words[2][:colon], "[]"), port, words[0] == "ASK", true

@@ -25,7 +25,9 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 			_ = raw.Close()
 		}
 	})()
-	conn, stage := raw, Hello
+
+	conn := raw
+	stage := Hello
 	first := &firstAnswer{Conn: raw, rest: n.options.DialTimeout}
 	if c == nil {
 		err = knock(first)
@@ -40,6 +42,7 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 	if err == nil {
 		return conn, nil
 	}
+
 	_ = raw.Close()
 	if !first.came && !hungUp(err) || errors.Is(err, errNoRedis) {
 		stage = Via
@@ -63,7 +66,8 @@ func (f *firstAnswer) Read(b []byte) (int, error) {
 	return n, err
 }
 
-var errNoRedis = errors.New("the reply is not from Redis; check the port, and that the command prints no extra output and uses no terminal (-t)")
+var errNoRedis = errors.New("the reply is not from Redis; " +
+	"check the port, and that the command prints no extra output and uses no terminal (-t)")
 
 // knock makes the server send one line. An error reply will do, since the client has not logged in
 // yet.

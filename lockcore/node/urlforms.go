@@ -15,14 +15,17 @@ import (
 // unquote takes spaces and quotes from around a text: docker --env-file keeps both.
 func unquote(s string) string {
 	s = strings.TrimSpace(s)
-	if len(s) >= 2 && (s[0] == '"' || s[0] == '\'') && strings.IndexByte(s[1:], s[0]) == len(s)-2 {
+	startsWithQuote := len(s) >= 2 && (s[0] == '"' || s[0] == '\'')
+	if startsWithQuote && strings.IndexByte(s[1:], s[0]) == len(s)-2 {
 		return strings.TrimSpace(s[1 : len(s)-1])
 	}
 	return s
 }
 
 var (
-	hostAndPort = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w.-]+|\[[0-9A-Fa-f:.]+\]):\d+(/\d+)?$`) })
+	hostAndPort = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([\w.-]+|\[[0-9A-Fa-f:.]+\]):\d+(/\d+)?$`)
+	})
 	// nextURL finds what stands between two URLs. A password has no "://" in it.
 	nextURL = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(\s*,\s*|\s+)["']?[A-Za-z+-]+://`) })
 	schemes = sync.OnceValue(func() *regexp.Regexp {
@@ -34,11 +37,12 @@ var (
 // The hosts of one URL stay together.
 func Split(list string) []string {
 	list = unquote(list)
-	if words := strings.Fields(list); !slices.ContainsFunc(words, func(w string) bool {
-		return !hostAndPort().MatchString(unquote(w))
-	}) {
+	words := strings.Fields(list)
+	isNoAddress := func(word string) bool { return !hostAndPort().MatchString(unquote(word)) }
+	if !slices.ContainsFunc(words, isNoAddress) {
 		return words
 	}
+
 	var urls []string
 	from := 0
 	for _, at := range nextURL().FindAllStringSubmatchIndex(list, -1) {
@@ -52,11 +56,18 @@ func Split(list string) []string {
 // password, a query or a list of hosts, and then nothing is parted.
 func apart(text string) []string {
 	text = unquote(text)
-	if words := strings.Fields(text); len(words) > 1 && !strings.ContainsAny(words[0], ",?") && !strings.Contains(text, ":///") &&
-		!strings.ContainsAny(text[len(words[0]):], "@,") {
-		return words
+	words := strings.Fields(text)
+	if len(words) <= 1 {
+		return []string{text}
 	}
-	return []string{text}
+
+	inHostsOrQuery := strings.ContainsAny(words[0], ",?")
+	hasSocketPath := strings.Contains(text, ":///")
+	urlContinues := strings.ContainsAny(text[len(words[0]):], "@,")
+	if inHostsOrQuery || hasSocketPath || urlContinues {
+		return []string{text}
+	}
+	return words
 }
 
 // withScheme returns a URL without what is around it, and host:port as a URL.
@@ -65,7 +76,8 @@ func withScheme(raw string) (string, error) {
 	first, rest, _ := strings.Cut(raw, ",")
 	switch {
 	case strings.HasPrefix(raw, "sentinel://"):
-		return "", errors.New("list all sentinels in one URL, with the master name: redis+sentinel://h1,h2,h3/mymaster/0")
+		return "", errors.New("list all sentinels in one URL, with the master name: " +
+			"redis+sentinel://h1,h2,h3/mymaster/0")
 	case strings.Count(raw, "://") > 1:
 		return "", errors.New("expected one URL but got several; pass --node once per independent server")
 	case strings.Contains(raw, "://"):
@@ -73,7 +85,8 @@ func withScheme(raw string) (string, error) {
 	case hostAndPort().MatchString(raw):
 		return "redis://" + raw, nil
 	case strings.Contains(rest, "="):
-		return "", errors.New("expected a URL but got a connection string; use redis://:password@host:port, and rediss:// for ssl=true")
+		return "", errors.New("expected a URL but got a connection string; " +
+			"use redis://:password@host:port, and rediss:// for ssl=true")
 	case hostAndPort().MatchString(first):
 		return "", errSeveralHosts
 	}
@@ -101,8 +114,9 @@ type parameters struct {
 }
 
 // tunings are parameters that tune another client and say nothing of the server.
-var tunings = strings.Fields(`protocol timeout dial_timeout read_timeout write_timeout socket_timeout socket_connect_timeout
-	socket_keepalive retry_on_timeout health_check_interval max_retries pool_size max_connections decode_responses encoding
+var tunings = strings.Fields(`protocol timeout dial_timeout read_timeout write_timeout
+	socket_timeout socket_connect_timeout socket_keepalive retry_on_timeout health_check_interval
+	max_retries pool_size max_connections decode_responses encoding
 	client_name clientname family`)
 
 // elsewhere says where dlock takes what other clients take from a parameter.
@@ -114,14 +128,17 @@ var elsewhere = map[string]string{
 // readParameters reads a URL's query. encrypted is what the scheme says.
 func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 	p := parameters{encrypted: encrypted}
-	unknown := errors.New("the URL has an unknown parameter after '?'; use db=N if it selects the database, otherwise remove it; " + hint)
+	unknown := errors.New("the URL has an unknown parameter after '?'; " +
+		"use db=N if it selects the database, otherwise remove it; " + hint)
 	query, err := url.ParseQuery(rawQuery)
 	if err != nil || strings.Contains(rawQuery, "@") {
 		return p, unknown
 	}
+
 	aboutTLS := false
 	for _, key := range slices.Sorted(maps.Keys(query)) {
-		name, value := strings.ToLower(key), query.Get(key)
+		name := strings.ToLower(key)
+		value := query.Get(key)
 		word := strings.TrimPrefix(strings.ToLower(value), "cert_")
 		switch name {
 		case "db", "database", "virtual_host", "dbindex": // the last two are Celery's and Symfony's
@@ -130,14 +147,16 @@ func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 			p.master = value
 		case "ssl", "tls":
 			if word != "true" && (word != "false" || p.encrypted) {
-				return p, errors.New("the URL's TLS setting is ambiguous; use rediss:// or redis://, without " + name + "=")
+				return p, errors.New("the URL's TLS setting is ambiguous; " +
+					"use rediss:// or redis://, without " + name + "=")
 			}
 			p.encrypted = word == "true"
 		case "ssl_cert_reqs":
 			if word != "none" && word != "required" && word != "optional" {
 				return p, errors.New("ssl_cert_reqs in the URL must be none or required")
 			}
-			p.insecure, aboutTLS = word == "none", true
+			p.insecure = word == "none"
+			aboutTLS = true
 		default:
 			if form, ok := elsewhere[name]; ok {
 				return p, errors.New("the parameter " + name + " is not supported in a URL; use " + form)
