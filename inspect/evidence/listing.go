@@ -91,13 +91,20 @@ type Ending struct {
 // Sample converts the listing, which must not be changed afterwards.
 func (l *Listing) Sample(key string) Sample {
 	d := l.Decoded
-	d.Habits.Store, d.Habits.Session = l.Store, l.Session
+	d.Habits.Store = l.Store
+	d.Habits.Session = l.Session
 	r := Listed(dialect.Entry{Key: key}, d, func(_ dialect.Entry, h dialect.Holder) (string, error) {
 		e, err := l.End(h)
 		return e.Command, err
 	})
 	r.recognition.Listing = l
-	return Sample{Presence: Present, Never: l.Session || l.Life == 0, Life: l.Life, Reading: r, Beside: BesideOf(l.Extra)}
+	return Sample{
+		Presence: Present,
+		Never:    l.Session || l.Life == 0,
+		Life:     l.Life,
+		Reading:  r,
+		Beside:   BesideOf(l.Extra),
+	}
 }
 
 // End returns how to release a holder, or an error that says why that is not possible.

@@ -64,13 +64,38 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 	if err != nil {
 		return store.Report{Err: evidence.FailureOf(err)}
 	}
-	samples, locks := make(map[string]evidence.Sample), c.locks()
+
+	locks := c.locks()
 	s.awaited.Store(new(c.awaited(locks)))
 	for _, l := range c.oldTransactions() {
 		if sqlstore.ListsTransaction(r, l.key) {
 			locks.add(*l)
 		}
 	}
+	samples := s.samplesOf(c, locks, r)
+
+	trip := &evidence.Trip{Sent: c.asked, Received: time.Now()}
+	report := r.AnswerFrom(samples, trip)
+	for i, q := range report.Answers {
+		// Earlier polls have not asked for this name, so the lock may have been held long before a waiter revealed it.
+		if !q.Known && c.namedHolders[c.lockName(q.Key)] != 0 {
+			one := samples[q.Key]
+			one.Asked = trip
+			one.Read = trip
+			report.Answers[i].Before = evidence.Sample{}
+			report.Answers[i].Sample = one.Succeeds(evidence.Sample{})
+		}
+	}
+
+	report.Facts = c.facts()
+	report.Commands = c.queries
+	report.RTT = evidence.Known(2 * c.clock.Slack)
+	return report
+}
+
+// samplesOf returns the sample of each lock by its key, and by the other names that the request has for it.
+func (s *server) samplesOf(c *catalog, locks lockSet, r store.Request) map[string]evidence.Sample {
+	samples := make(map[string]evidence.Sample)
 	for key, l := range locks {
 		samples[key] = c.listing(l).Sample(key)
 	}
@@ -86,21 +111,11 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 			markRowsUnknown(samples, l, r)
 		}
 	}
-	trip := &evidence.Trip{Sent: c.asked, Received: time.Now()}
-	report := r.AnswerFrom(samples, trip)
-	for i, q := range report.Answers {
-		// Earlier polls have not asked for this name, so the lock may have been held long before a waiter revealed it.
-		if !q.Known && c.namedHolders[c.lockName(q.Key)] != 0 {
-			one := samples[q.Key]
-			one.Asked, one.Read = trip, trip
-			report.Answers[i].Before, report.Answers[i].Sample = evidence.Sample{}, one.Succeeds(evidence.Sample{})
-		}
-	}
-	report.Facts, report.Commands, report.RTT = c.facts(), c.queries, evidence.Known(2*c.clock.Slack)
-	return report
+	return samples
 }
 
-// addShortNames lets a user who knows only a table's name ask for its lock. A glob would list the lock twice, so only exact names count.
+// addShortNames lets a user who knows only a table's name ask for its lock. A glob would list the lock
+// twice, so only exact names count.
 func (s *server) addShortNames(samples map[string]evidence.Sample, l *lock, r store.Request) {
 	if l.kind != dialect.Table {
 		return
@@ -137,7 +152,8 @@ func namesIn(r store.Request) (names []string) {
 		names = append(names, q.Key)
 	}
 	if r.Find != nil {
-		names = append(names, slices.DeleteFunc(slices.Clone(r.Find.Match), func(glob string) bool { return strings.ContainsAny(glob, `*?[\`) })...)
+		hasWildcard := func(glob string) bool { return strings.ContainsAny(glob, `*?[\`) }
+		names = append(names, slices.DeleteFunc(slices.Clone(r.Find.Match), hasWildcard)...)
 	}
 	return names
 }
@@ -156,13 +172,17 @@ func (s *server) poll(ctx context.Context, r store.Request) (*catalog, error) {
 	if err := s.lifetime.Err(); err != nil {
 		return nil, err
 	}
+
 	s.login.AllowRetry(r)
-	isReused, names := s.conn != nil, namesIn(r)
+	isReused := s.conn != nil
+	names := namesIn(r)
 	if r.Find != nil && r.Find.Discover {
 		names = slices.AppendSeq(names, maps.Keys(migrationLocks(s.config.DBName)))
 	}
+
 	c, err := s.read(ctx, names)
-	if err != nil && isReused && ctx.Err() == nil && evidence.FailureOf(err).Cause == evidence.Unreachable {
+	mayRetry := isReused && ctx.Err() == nil
+	if err != nil && mayRetry && evidence.FailureOf(err).Cause == evidence.Unreachable {
 		return s.read(ctx, names) // the server has closed the connection meanwhile, as after wait_timeout
 	}
 	return c, err
@@ -209,14 +229,16 @@ func (s *server) delayAfterTLSFailure(err error) {
 	if s.tlsFailure == nil {
 		s.tlsSince = now
 	}
-	s.tlsFailure, s.tlsRetry = err, now.Add(max(time.Second, now.Sub(s.tlsSince)))
+	s.tlsFailure = err
+	s.tlsRetry = now.Add(max(time.Second, now.Sub(s.tlsSince)))
 }
 
 // disconnect closes the connection after an error, which it classifies.
 func (s *server) disconnect(err error) error {
 	failure := s.conn.failure(err)
 	s.conn.close()
-	s.conn, s.last = nil, nil
+	s.conn = nil
+	s.last = nil
 	return failure
 }
 

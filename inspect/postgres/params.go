@@ -18,11 +18,13 @@ import (
 var clientParams = map[string]string{
 	"hostaddr": "PGHOSTADDR", "load_balance_hosts": "", "fallback_application_name": "", "client_encoding": "",
 	"keepalives": "", "keepalives_idle": "", "keepalives_interval": "", "keepalives_count": "", "tcp_user_timeout": "",
-	"gssencmode": "PGGSSENCMODE", "gsslib": "", "gssdelegation": "", "requirepeer": "PGREQUIREPEER", "requiressl": "PGREQUIRESSL",
+	"gssencmode": "PGGSSENCMODE", "gsslib": "", "gssdelegation": "",
+	"requirepeer": "PGREQUIREPEER", "requiressl": "PGREQUIRESSL",
 	"sslcompression": "", "sslcrl": "PGSSLCRL", "sslcrldir": "PGSSLCRLDIR",
 	"ssl_min_protocol_version": "PGSSLMINPROTOCOLVERSION", "ssl_max_protocol_version": "PGSSLMAXPROTOCOLVERSION",
 	// Those of Prisma, Rails and Symfony.
-	"schema": "", "connection_limit": "", "pool_timeout": "", "socket_timeout": "", "pgbouncer": "", "statement_cache_size": "",
+	"schema": "", "connection_limit": "", "pool_timeout": "", "socket_timeout": "",
+	"pgbouncer": "", "statement_cache_size": "",
 	"pool": "", "encoding": "", "prepared_statements": "", "serverVersion": "", "charset": "",
 }
 
@@ -45,10 +47,12 @@ func (t *target) applyParams(params map[string]string) error {
 	switch params["gssencmode"] {
 	case "", "disable", "prefer":
 	case "require":
-		return errors.New("gssencmode=require is not supported: dlock has no GSSAPI encryption; use gssencmode=disable with sslmode=verify-full")
+		return errors.New("gssencmode=require is not supported: dlock has no GSSAPI encryption; " +
+			"use gssencmode=disable with sslmode=verify-full")
 	default:
 		return errors.New("gssencmode must be disable or prefer")
 	}
+
 	least, most, err := tlsVersions(params)
 	if err != nil {
 		return err
@@ -59,12 +63,15 @@ func (t *target) applyParams(params map[string]string) error {
 			return errors.New("requirepeer is not supported: dlock does not check the server's OS user; " +
 				"remove it, or connect over TCP with sslmode=verify-full")
 		case c == nil && !socket && strings.HasPrefix(params["requiressl"], "1"):
-			return errors.New("requiressl is obsolete, and sslmode permits a connection without TLS; use sslmode=require")
+			return errors.New("requiressl is obsolete, and sslmode permits a connection without TLS; " +
+				"use sslmode=require")
 		case c != nil:
-			c.MinVersion, c.MaxVersion = cmp.Or(least, c.MinVersion), cmp.Or(most, c.MaxVersion)
+			c.MinVersion = cmp.Or(least, c.MinVersion)
+			c.MaxVersion = cmp.Or(most, c.MaxVersion)
 			checkRevocation(c, params["sslcrl"], params["sslcrldir"])
 		}
 	}
+
 	dialer, err := keepaliveDialer(params)
 	if err != nil {
 		return err
@@ -75,27 +82,45 @@ func (t *target) applyParams(params map[string]string) error {
 
 // tlsVersions returns 0 for a limit that is not given.
 func tlsVersions(params map[string]string) (least, most uint16, err error) {
-	versions := map[string]uint16{"": 0, "tlsv1": tls.VersionTLS10, "tlsv1.1": tls.VersionTLS11, "tlsv1.2": tls.VersionTLS12, "tlsv1.3": tls.VersionTLS13}
+	versions := map[string]uint16{
+		"":        0,
+		"tlsv1":   tls.VersionTLS10,
+		"tlsv1.1": tls.VersionTLS11,
+		"tlsv1.2": tls.VersionTLS12,
+		"tlsv1.3": tls.VersionTLS13,
+	}
 	least, leastKnown := versions[strings.ToLower(params["ssl_min_protocol_version"])]
 	most, mostKnown := versions[strings.ToLower(params["ssl_max_protocol_version"])]
-	if !leastKnown || !mostKnown || most != 0 && most < cmp.Or(least, tls.VersionTLS12) {
-		return 0, 0, errors.New("ssl_min_protocol_version and ssl_max_protocol_version must specify a range within TLSv1, TLSv1.1, TLSv1.2 and TLSv1.3")
+	isEmptyRange := most != 0 && most < cmp.Or(least, tls.VersionTLS12)
+	if !leastKnown || !mostKnown || isEmptyRange {
+		return 0, 0, errors.New("ssl_min_protocol_version and ssl_max_protocol_version " +
+			"must specify a range within TLSv1, TLSv1.1, TLSv1.2 and TLSv1.3")
 	}
 	return least, most, nil
 }
 
 func keepaliveDialer(params map[string]string) (*net.Dialer, error) {
 	var on, idle, interval, count int
-	for name, to := range map[string]*int{"keepalives": &on, "keepalives_idle": &idle, "keepalives_interval": &interval, "keepalives_count": &count} {
+	settings := map[string]*int{
+		"keepalives":          &on,
+		"keepalives_idle":     &idle,
+		"keepalives_interval": &interval,
+		"keepalives_count":    &count,
+	}
+	for name, to := range settings {
 		var err error
 		if *to, err = strconv.Atoi(cmp.Or(strings.TrimSpace(params[name]), "0")); err != nil {
 			return nil, fmt.Errorf("%s must be an integer", name)
 		}
 	}
+
 	if on == 0 && params["keepalives"] != "" {
 		return &net.Dialer{KeepAlive: -1}, nil
 	}
 	return &net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
-		Enable: true, Idle: time.Duration(idle) * time.Second, Interval: time.Duration(interval) * time.Second, Count: count,
+		Enable:   true,
+		Idle:     time.Duration(idle) * time.Second,
+		Interval: time.Duration(interval) * time.Second,
+		Count:    count,
 	}}, nil
 }

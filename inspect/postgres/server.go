@@ -38,7 +38,12 @@ func Open(url string, o access.Options) (access.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &server{target: t, turn: make(chan struct{}, 1), ended: make(map[sessionID]guard), released: make(map[string]bool)}
+	s := &server{
+		target:   t,
+		turn:     make(chan struct{}, 1),
+		ended:    make(map[sessionID]guard),
+		released: make(map[string]bool),
+	}
 	s.lifetime, s.stop = context.WithCancel(context.Background())
 	return s, nil
 }
@@ -53,6 +58,7 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 		return store.Report{Err: failure(err)}
 	}
 	defer done()
+
 	s.login.AllowRetry(r)
 	var c *catalog
 	if err := s.read(ctx, func(ctx context.Context) (err error) {
@@ -61,7 +67,7 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 	}); err != nil {
 		return store.Report{Err: failure(err)}
 	}
-	samples := make(map[string]evidence.Sample)
+
 	c.earlier = s.awaited
 	locks := c.locks()
 	s.awaited = c.awaited(locks)
@@ -70,6 +76,22 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 			locks = append(locks, l)
 		}
 	}
+
+	samples := c.samplesOf(locks, r)
+	if c.standby {
+		s.markUnknown(samples, r.About)
+	}
+
+	report := r.AnswerFrom(samples, &evidence.Trip{Sent: c.asked, Received: time.Now()})
+	report.Facts = c.facts()
+	report.Commands = c.queries
+	report.RTT = evidence.Known(2 * c.clock.Slack)
+	return report
+}
+
+// samplesOf returns the sample of each lock by its key, and by the short names that the request may mean.
+func (c *catalog) samplesOf(locks []*lock, r store.Request) map[string]evidence.Sample {
+	samples := make(map[string]evidence.Sample)
 	for _, l := range locks {
 		one := c.listing(l).Sample(l.key)
 		samples[l.key] = one
@@ -87,12 +109,7 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 			}
 		}
 	}
-	if c.standby {
-		s.markUnknown(samples, r.About)
-	}
-	report := r.AnswerFrom(samples, &evidence.Trip{Sent: c.asked, Received: time.Now()})
-	report.Facts, report.Commands, report.RTT = c.facts(), c.queries, evidence.Known(2*c.clock.Slack)
-	return report
+	return samples
 }
 
 // named reports whether a request may mean a lock by its short name. A glob does not, or
@@ -108,7 +125,8 @@ const onStandby = "the server is a standby, so the lock's state on the primary i
 func (s *server) markUnknown(samples map[string]evidence.Sample, about []store.Question) {
 	for _, q := range about {
 		_, held := samples[q.Key]
-		if seen := q.Known && q.Before.Presence != evidence.Forbidden; !held && !seen && !s.released[q.Key] {
+		seen := q.Known && q.Before.Presence != evidence.Forbidden
+		if !held && !seen && !s.released[q.Key] {
 			samples[q.Key] = evidence.Sample{Presence: evidence.Forbidden, Reading: &evidence.Reading{Err: onStandby}}
 		}
 	}
@@ -125,9 +143,14 @@ func (s *server) acquireConn(ctx context.Context) (_ context.Context, done func(
 		<-s.turn
 		return nil, nil, err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(s.lifetime, cancel)
-	return ctx, func() { stop(); cancel(); <-s.turn }, nil
+	return ctx, func() {
+		stop()
+		cancel()
+		<-s.turn
+	}, nil
 }
 
 // read runs queries that change nothing. They are tried once more on a fresh connection if
@@ -140,9 +163,12 @@ func (s *server) read(ctx context.Context, queries func(context.Context) error) 
 			return err
 		}
 	}
+
 	limited, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
-	if err = queries(limited); err != nil && !fresh && s.conn.IsClosed() && limited.Err() == nil {
+	err = queries(limited)
+	wasClosed := err != nil && !fresh && s.conn.IsClosed()
+	if wasClosed && limited.Err() == nil {
 		return s.read(ctx, queries)
 	}
 	return err
