@@ -21,7 +21,8 @@ type lockSum struct {
 func (l *lockSum) summary() LockSummary {
 	out := l.LockSummary
 	for _, h := range l.holds {
-		out.Holds, out.Longest = append(out.Holds, *h), *l.longest
+		out.Holds = append(out.Holds, *h)
+		out.Longest = *l.longest
 	}
 	return out
 }
@@ -78,18 +79,23 @@ func (m *summing) foundLate(l *inspect.Lock) bool {
 func (m *summing) openWithoutEvent(l *inspect.Lock, at time.Time) {
 	key := l.ID.Key
 	o, ok := l.Holder()
-	if !ok || !o.Holds || l.Hot() || m.open[key] != nil || m.resume(key, o.Token, o.Since) {
+	if !ok || !o.Holds || l.Hot() {
+		return
+	}
+	if m.open[key] != nil || m.resume(key, o.Token, o.Since) {
 		return
 	}
 	h := &Hold{Owner: o.Name, Token: o.Token, From: l.HeldSince, Before: l.HeldIsMinimum}
 	if h.From.IsZero() {
-		h.From, h.Before = at, true
+		h.From = at
+		h.Before = true
 	}
 	// A new run may take a token's timestamp for the acquisition, although the previous run saw
 	// another holder at that time.
 	if old := m.of(key).holds; len(old) > 0 && !l.Shared {
 		if last := old[len(old)-1]; h.From.Before(last.To) && last.To.Before(at) {
-			h.From, h.Before = at, true
+			h.From = at
+			h.Before = true
 		}
 	}
 	m.open[key] = h
@@ -153,11 +159,19 @@ func (m *summing) close(e *inspect.Event, how inspect.EventKind) {
 	if e.Forgotten() {
 		l := m.of(e.Key)
 		l.LossUnconfirmed = e.Why().Has(inspect.CauseUnconfirmed) && (l.LossUnconfirmed || !l.Forgotten)
-		l.Forgotten, l.FailedOver = true, e.Why().Has(inspect.CauseFailover)
+		l.Forgotten = true
+		l.FailedOver = e.Why().Has(inspect.CauseFailover)
 	}
-	h.To, h.Ended, h.Text, h.Reason, h.Late = e.At, how, e.Text, e.Reason, e.Late()
+
+	h.To = e.At
+	h.Ended = how
+	h.Text = e.Text
+	h.Reason = e.Reason
+	h.Late = e.Late()
 	// It may have ended between two polls, but not before the last poll of another run.
-	if to := h.From.Add(e.Held.Value); e.Held.Known && !h.Before && to.Before(h.To) && !m.brokenSince(h.From) {
+	to := h.From.Add(e.Held.Value)
+	hasExactLength := e.Held.Known && !h.Before
+	if hasExactLength && to.Before(h.To) && !m.brokenSince(h.From) {
 		h.To = to
 	}
 	m.attributeToRelease(e.Key, h, e.Earliest().Add(-m.course.pause), e.At)
@@ -174,7 +188,8 @@ func (m *summing) add(key string, h *Hold) {
 	l.noteNextHold(h)
 	l.Count++
 	l.Total += h.For()
-	l.Longer, l.Shorter = l.Longer || h.Longer(), l.Shorter || h.Late
+	l.Longer = l.Longer || h.Longer()
+	l.Shorter = l.Shorter || h.Late
 	if l.Count == 1 || h.likelyDuration() > l.longest.likelyDuration() {
 		l.longest = h
 	}
