@@ -34,14 +34,17 @@ func (c Chart) Draw(o Options) Picture {
 	}
 	labelWidth = min(labelWidth, o.Width/2)
 	w := newWindow(c.Now, c.span(o, o.Width-labelWidth), o.Width-labelWidth).since(o.Since)
+
 	var rows []*row
 	for _, l := range c.lanes(w, cmp.Or(o.MaxLanes, defaultLanes)) {
 		own := c.laneRows(w, l)
-		namedLanesShowAll := l.mixed && len(rows) > 0 && len(own) == 1 && own[0].empty()
+		isBlank := len(own) == 1 && own[0].empty()
+		namedLanesShowAll := l.mixed && len(rows) > 0 && isBlank
 		if !namedLanesShowAll {
 			rows = append(rows, own...)
 		}
 	}
+
 	others := []*row{c.overlapRow(w), c.waitRow(w), c.refusalRow(w), c.nodeRow(w)}
 	return c.picture(w, append(rows, slices.DeleteFunc(others, (*row).empty)...), labelWidth, o)
 }
@@ -67,7 +70,8 @@ func (c *Chart) visibleHolds(w window) []*Hold {
 func (c *Chart) lanes(w window, limit int) []lane {
 	holds := c.visibleHolds(w)
 	named := holdersByImportance(holds, c.Now)
-	unnamed := slices.ContainsFunc(holds, func(h *Hold) bool { return h.Holder == "" }) || slices.ContainsFunc(c.Busy, w.shows)
+	hasUnnamedHold := slices.ContainsFunc(holds, func(h *Hold) bool { return h.Holder == "" })
+	unnamed := hasUnnamedHold || slices.ContainsFunc(c.Busy, w.shows)
 	rest := lane{label: "unknown", mixed: true}
 	switch {
 	case len(named) == 0:
@@ -76,11 +80,13 @@ func (c *Chart) lanes(w window, limit int) []lane {
 		named = named[:max(0, limit-1)]
 		rest.label = "others"
 	}
+
 	slices.SortFunc(named, func(a, b text.Safe) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
 	all := make([]lane, len(named))
 	for i, name := range named {
 		all[i] = lane{label: name, holder: name}
 	}
+
 	for _, h := range holds {
 		l := &rest
 		if i := slices.Index(named, h.Holder); i >= 0 {
@@ -116,7 +122,8 @@ func holdersByImportance(holds []*Hold, now time.Time) (names []text.Safe) {
 	return names
 }
 
-// laneRows draws a lane. A hold that begins while another is active gets a second row, as when two processes share a host.
+// laneRows draws a lane. A hold that begins while another is active gets a second row, as when two
+// processes share a host.
 func (c *Chart) laneRows(w window, l lane) []*row {
 	var first, second []*Hold
 	var activeUntil time.Time
@@ -130,6 +137,7 @@ func (c *Chart) laneRows(w window, l lane) []*row {
 			activeUntil = h.activeUntil(c.Now)
 		}
 	}
+
 	rows := []*row{c.holdRow(w, l, first)}
 	if l.mixed {
 		c.paintBusy(rows[0])
@@ -143,6 +151,7 @@ func (c *Chart) laneRows(w window, l lane) []*row {
 	if len(c.visibleHolds(w)) == 0 { // a lane that is only busy is blank where the other lanes have the holds
 		rows[0].caption(0, w.cells-1, []symbol{blank}, "no hold seen")
 	}
+
 	if len(second) > 0 {
 		rows = append(rows, c.holdRow(w, l, second))
 		rows[1].continues = true

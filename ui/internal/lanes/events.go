@@ -15,8 +15,9 @@ import (
 // past is what a lock's events say about its holds. The events have the verdicts, and this only pairs them.
 type past struct {
 	holds []observedHold
-	// first is the time of the first event, busy has the times in which the lock was hot, and unseen those in which it was not read.
-	first        time.Time
+	// first is the time of the first event.
+	first time.Time
+	// busy has the times in which the lock was hot, and unseen those in which it was not read.
 	busy, unseen []Period
 	// retaken has the acquisitions that raised an alarm about the holder before.
 	retaken []time.Time
@@ -42,6 +43,7 @@ func readEvents(s *inspect.Snapshot, l *inspect.Lock, hotEnds []hotEnd, now time
 	if l.UsuallyExpires() || inspect.ExpiresByDesign(s.Groups.Of(l.ID.Key)) {
 		p.expiry = ExpiredByDesign
 	}
+
 	for i := range events {
 		p.first = earlier(p.first, events[i].At)
 		p.read(&events[i], l.Shared)
@@ -51,6 +53,7 @@ func readEvents(s *inspect.Snapshot, l *inspect.Lock, hotEnds []hotEnd, now time
 			p.force(&events[i])
 		}
 	}
+
 	if l.Hot() {
 		p.busy = append(p.busy, Period{From: cmp.Or(p.hot, now)})
 		return p
@@ -90,7 +93,8 @@ func (p *past) read(e *inspect.Event, shared bool) {
 		p.end(p.holdOf(e, shared), e, p.expiry)
 	case e.Kind == inspect.Renewed:
 		h := p.holdOf(e, shared)
-		h.Renewals, h.lastRead = append(h.Renewals, e.At), e.At
+		h.Renewals = append(h.Renewals, e.At)
+		h.lastRead = e.At
 	case e.Kind == inspect.AlarmRaised && why.Has(inspect.CauseBlocking):
 		p.blocking = cmp.Or(p.blocking, e.At)
 	case e.Kind == inspect.AlarmEnded:
@@ -142,6 +146,7 @@ func (p *past) begin(e *inspect.Event) {
 	if n := len(p.holds); n > 0 && e.Why().Has(inspect.CauseAfterExpiry) && p.holds[n-1].Ending == HandedOver {
 		p.holds[n-1].Ending = p.expiry
 	}
+
 	p.split = time.Time{}
 	p.add(e.Token, e.Owner, e.At).StartUnseen = e.Late()
 	switch {
@@ -165,12 +170,16 @@ func (p *past) raiseLastExpiry() {
 }
 
 func (p *past) end(h *observedHold, e *inspect.Event, how Ending) {
-	p.blocking, p.split = time.Time{}, time.Time{}
+	p.blocking = time.Time{}
+	p.split = time.Time{}
 	h.lastRead = later(h.lastRead, e.Earliest().Add(-p.lag))
-	h.To, h.Ending, h.EndUnseen = e.At, how, e.Late()
+	h.To = e.At
+	h.Ending = how
+	h.EndUnseen = e.Late()
 	for i := range p.holds {
 		p.holds[i].outlasted = p.holds[i].outlasted || p.holds[i].Ending == StillHeld
 	}
+
 	switch {
 	case e.Forgotten(), e.SurelyEvicted():
 		h.Ending = Lost
@@ -178,7 +187,8 @@ func (p *past) end(h *observedHold, e *inspect.Event, how Ending) {
 		h.Ending = Unknown
 	case h.outlasted: // in older recordings, Held counts only from when it became the first holder
 	case e.Held.Known && h.StartUnseen:
-		h.From, h.StartUnseen = earlier(h.From, e.At.Add(-e.Held.Value)), false
+		h.From = earlier(h.From, e.At.Add(-e.Held.Value))
+		h.StartUnseen = false
 	case e.Held.Known: // it stops at the expiry, which the poll came after
 		h.To = earlier(h.To, h.From.Add(e.Held.Value))
 	}
@@ -190,7 +200,8 @@ func (p *past) force(e *inspect.Event) {
 		h := &p.holds[i]
 		// A hold that dlock found at its start has only the event of its end, which comes a poll after the release.
 		begun := !h.From.After(e.At) || h.onlyEndKnown() && h.To.Sub(e.At) <= p.lag
-		if h.tokenHash == trace.TokenHash(e.Token) && begun && (h.Ending == Released || h.Ending == HandedOver) {
+		seemsReleased := h.Ending == Released || h.Ending == HandedOver
+		if h.tokenHash == trace.TokenHash(e.Token) && begun && seemsReleased {
 			h.Ending = Deleted
 			return
 		}
@@ -207,7 +218,8 @@ func (p *past) endHot(by time.Time) {
 	p.hot = time.Time{}
 	i := slices.IndexFunc(p.hotEnds, func(e hotEnd) bool { return e.at.After(from) })
 	if i < 0 || p.hotEnds[i].at.Sub(by) > p.lag {
-		p.busy, p.unseen = append(p.busy, Period{from, from}), append(p.unseen, Period{from, by})
+		p.busy = append(p.busy, Period{from, from})
+		p.unseen = append(p.unseen, Period{from, by})
 		return
 	}
 	end := cmp.Or(p.hotEnds[i].freeSince, p.hotEnds[i].at)
@@ -226,13 +238,18 @@ func (p *past) addRunning(l *inspect.Lock, polledAt, now time.Time) {
 			read = cmp.Or(read, polledAt)
 		}
 		h.lastRead = later(h.lastRead, read.Add(-evidence.LatencySlack))
+
 		since := provenSince(l)
-		if i == 0 && h.StartUnseen && !since.IsZero() && since.Before(h.From) {
-			h.From, h.StartUnseen = since, l.HeldIsMinimum
+		provenEarlier := !since.IsZero() && since.Before(h.From)
+		if i == 0 && h.StartUnseen && provenEarlier {
+			h.From = since
+			h.StartUnseen = l.HeldIsMinimum
 		}
+
 		client, traced := l.HeardHolder(o.Token)
 		if traced && h.Holder == "" {
-			h.Holder, h.Addr = text.Clean(client.Host()), client.Addr
+			h.Holder = text.Clean(client.Host())
+			h.Addr = client.Addr
 		}
 		// The trace has the time of the acquisition before it lists the hold.
 		if client.Certain && client.At.Before(h.From) && h.From.Sub(client.At) < p.lag {

@@ -22,7 +22,7 @@ func (f *Found) Note(l *inspect.Lock, now time.Time) {
 	switch {
 	case l.State != inspect.Held || provenSince(l).IsZero():
 	case f.since.IsZero() || now.Before(f.since): // a replay may have gone back
-		*f = Found{owner, l.HeldSince, now, l.HeldIsMinimum}
+		*f = Found{owner: owner, since: l.HeldSince, until: now, sinceIsMinimum: l.HeldIsMinimum}
 	case owner.Token == f.owner.Token && !l.HeldSince.After(f.since):
 		f.until = later(f.until, now)
 	}
@@ -42,16 +42,21 @@ func (p *past) addFound(f Found, l *inspect.Lock, now time.Time) {
 		return
 	}
 	until := earlier(f.until, now)
-	if undecided := l.State != inspect.Held && l.State != inspect.Expired; undecided && len(p.holds) == 0 && !l.Hot() {
+	undecided := l.State != inspect.Held && l.State != inspect.Expired
+	if undecided && len(p.holds) == 0 && !l.Hot() {
 		p.add(f.owner.Token, f.owner.Name, until)
 	}
 	if len(p.holds) == 0 {
 		return
 	}
-	// Any older hold would have an event for the start of this one. After a pause, the value may be that of another hold.
+
+	// Any older hold would have an event for the start of this one. After a pause, the value may be
+	// that of another hold.
 	h := &p.holds[0]
 	sameToken := h.tokenHash == "" || h.tokenHash == trace.TokenHash(f.owner.Token)
-	if sameToken && h.StartUnseen && f.since.Before(h.From) && h.From.Sub(until) < p.lag {
-		h.From, h.StartUnseen = f.since, f.sinceIsMinimum
+	continuesFound := f.since.Before(h.From) && h.From.Sub(until) < p.lag
+	if sameToken && h.StartUnseen && continuesFound {
+		h.From = f.since
+		h.StartUnseen = f.sinceIsMinimum
 	}
 }

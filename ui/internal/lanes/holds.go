@@ -33,8 +33,9 @@ func (h *Hold) cell(s symbol) cell {
 
 // paintHolds paints each hold from its start to its ending. It follows paintUnobserved.
 func (r *row) paintHolds(holds []*Hold) {
-	// touching counts the holds in each cell, and within says that one of them is in no other cell.
-	touching, within := make([]int, len(r.cells)), make([]*Hold, len(r.cells))
+	// touching counts the holds in each cell. within has, for each cell, a hold that is in no other cell.
+	touching := make([]int, len(r.cells))
+	within := make([]*Hold, len(r.cells))
 	for _, h := range holds {
 		first, last := r.extent(h.Period)
 		for i := first; i <= last; i++ {
@@ -43,6 +44,7 @@ func (r *row) paintHolds(holds []*Hold) {
 				r.put(i, h.cell(held))
 			}
 		}
+
 		start := r.cell(h.From)
 		if !h.StartUnseen {
 			r.put(start, h.cell(acquired))
@@ -52,10 +54,12 @@ func (r *row) paintHolds(holds []*Hold) {
 		}
 		r.paintPauses(h, h.Period)
 		r.put(last, h.cell(endingSymbols[h.Ending]))
-		if last >= 0 && start == last && h.Ending != StillHeld && !h.onlyEndKnown() {
+		inOneCell := last >= 0 && start == last
+		if inOneCell && h.Ending != StillHeld && !h.onlyEndKnown() {
 			within[last] = h
 		}
 	}
+
 	for i, h := range within {
 		if h != nil && touching[i] > 1 {
 			r.put(i, h.cell(shortHolds))
@@ -63,13 +67,15 @@ func (r *row) paintHolds(holds []*Hold) {
 			r.put(i, h.cell(shortHold))
 		}
 	}
+
 	const leastHolds = 3
 	r.paintSeries(holds, leastHolds)
 }
 
 const usualBarCells = 5
 
-// barCells is the length from which a hold is drawn by itself. One with a tag has its holder's name in place of its start.
+// barCells is the length from which a hold is drawn by itself. One with a tag has its holder's name in
+// place of its start.
 func (h *Hold) barCells() int {
 	switch {
 	case h.leastCells > 0:
@@ -80,8 +86,8 @@ func (h *Hold) barCells() int {
 	return usualBarCells
 }
 
-// paintSeries draws a series of short holds as one texture: their starts and ends would be noise. Free time stays blank,
-// and a hold that ended badly keeps its symbols.
+// paintSeries draws a series of short holds as one texture: their starts and ends would be noise. Free
+// time stays blank, and a hold that ended badly keeps its symbols.
 func (r *row) paintSeries(holds []*Hold, leastHolds int) {
 	const mostGap = 2
 	var series []*Hold
@@ -94,6 +100,7 @@ func (r *row) paintSeries(holds []*Hold, leastHolds int) {
 		}
 		series = series[:0]
 	}
+
 	for _, h := range holds {
 		first, last := r.extent(h.Period)
 		routine := (h.Ending == Released || h.Ending == HandedOver) && !h.alarming()
@@ -106,7 +113,8 @@ func (r *row) paintSeries(holds []*Hold, leastHolds int) {
 			paint()
 		}
 		if short {
-			series, end = append(series, h), last
+			series = append(series, h)
+			end = last
 		}
 	}
 	paint()
@@ -167,15 +175,18 @@ func (r *row) captionHold(h *Hold) {
 	if h.StartUnseen {
 		length += "+"
 	}
+
 	texts := []text.Safe{length}
 	switch {
 	case !h.endIsKnown():
 		texts = nil
-	case h.StartUnseen && h.Ending == StillHeld: // the age beside the chart may be an estimate, which is far more than the time watched
+	case h.StartUnseen && h.Ending == StillHeld:
+		// The age beside the chart may be an estimate, which is far more than the time watched.
 		texts = []text.Safe{h.Problem}
 	case h.Problem != "":
 		texts = []text.Safe{length + ", " + h.Problem, h.Problem, length}
 	}
+
 	first, last := r.extent(h.Period)
 	r.caption(first, last, []symbol{held, renewed}, texts...)
 	if h.workedOn() {
@@ -184,7 +195,8 @@ func (r *row) captionHold(h *Hold) {
 	}
 }
 
-// tag writes the holder's short name at the start of a period. A symbol must follow it, or it would touch the next name.
+// tag writes the holder's short name at the start of a period. A symbol must follow it, or it would
+// touch the next name.
 func (r *row) tag(h *Hold, p Period) { r.writeAtStart(p, h.Tag) }
 
 // writeAtStart writes the first of some tags that fits.
@@ -192,7 +204,8 @@ func (r *row) writeAtStart(p Period, tags ...text.Safe) {
 	first, last := r.extent(p)
 	at, length := r.longestRun(first, last, acquired, held, working, paused)
 	for _, tag := range tags {
-		if tag != "" && isASCII(tag) && len(tag) <= length && at+len(tag) <= last {
+		fits := len(tag) <= length && at+len(tag) <= last
+		if tag != "" && isASCII(tag) && fits {
 			r.write(at, tag, r.cells[at].tone)
 			return
 		}

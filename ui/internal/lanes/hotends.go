@@ -30,8 +30,10 @@ const maxHotEnds = 5000
 
 // Note takes the next snapshot.
 func (h *HotEnds) Note(s *inspect.Snapshot) {
-	before, previous := h.hot, h.notedAt
-	h.hot, h.notedAt = nil, s.At
+	before := h.hot
+	previous := h.notedAt
+	h.hot = nil
+	h.notedAt = s.At
 	elapsed := s.At.Sub(previous)
 	switch {
 	case elapsed < 0: // a replay has gone back, and will note those ends again
@@ -42,6 +44,7 @@ func (h *HotEnds) Note(s *inspect.Snapshot) {
 	case len(before) == 0 && !becameHot(s, previous): // saves a pass over all locks
 		return
 	}
+
 	h.hot = make(map[inspect.ID]time.Time, len(before))
 	for _, l := range s.Locks {
 		if l.Hot() {

@@ -14,11 +14,13 @@ func (c *Chart) addOutages(s *inspect.Snapshot, l *inspect.Lock) (blind []Period
 	voters := 0
 	for _, n := range s.Target.Nodes {
 		// In a cluster the other nodes have other keys.
-		if len(l.Copies) == 0 || slices.ContainsFunc(l.Copies, func(one inspect.Copy) bool { return one.Node == n.Name }) {
+		isOnNode := func(one inspect.Copy) bool { return one.Node == n.Name }
+		if len(l.Copies) == 0 || slices.ContainsFunc(l.Copies, isOnNode) {
 			voters++
 			c.addOutagesOf(n, s.Events)
 		}
 	}
+
 	spare := max(0, voters-cmp.Or(l.Votes.Need, s.Target.Quorum))
 	blind = whileMoreThan(spare, c.Outages, c.Now)
 	if voters > 1 {
@@ -41,14 +43,22 @@ func (c *Chart) addOutagesOf(n inspect.NodeStatus, events []inspect.Event) {
 		}
 	}
 	if !n.Up() && n.State != inspect.NodePending {
-		c.Outages = append(c.Outages, Outage{Period: Period{From: cmp.Or(fell, n.Since, c.Now)}, Node: name, StartUnseen: n.SampledAt.IsZero()})
+		since := cmp.Or(fell, n.Since, c.Now)
+		outage := Outage{Period: Period{From: since}, Node: name, StartUnseen: n.SampledAt.IsZero()}
+		c.Outages = append(c.Outages, outage)
 	}
 }
 
-// dropMinorityHolds removes the holds within a time without a quorum. A trace of one node takes each failed attempt for one.
+// dropMinorityHolds removes the holds within a time without a quorum. A trace of one node takes each
+// failed attempt for one.
 func (c *Chart) dropMinorityHolds() {
 	c.Holds = slices.DeleteFunc(c.Holds, func(h Hold) bool {
-		return !h.StartUnseen && slices.ContainsFunc(c.NoQuorum, func(p Period) bool { return h.From.After(p.From) && h.end(c.Now).Before(p.end(c.Now)) })
+		if h.StartUnseen {
+			return false
+		}
+		return slices.ContainsFunc(c.NoQuorum, func(p Period) bool {
+			return h.From.After(p.From) && h.end(c.Now).Before(p.end(c.Now))
+		})
 	})
 }
 
@@ -63,6 +73,7 @@ func whileMoreThan(n int, outages []Outage, now time.Time) (periods []Period) {
 		changes = append(changes, change{o.From, 1}, change{o.end(now), -1})
 	}
 	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Or(a.at.Compare(b.at), b.by-a.by) })
+
 	down := 0
 	for _, ch := range changes {
 		down += ch.by

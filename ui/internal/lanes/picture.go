@@ -102,7 +102,9 @@ func (p Picture) WithLegendOf(other Picture) Picture {
 		}
 	}
 	// Remarks have no symbol, and stand last.
-	slices.SortStableFunc(all, func(a, b legendEntry) int { return min(1, len(b.symbol.Text)) - min(1, len(a.symbol.Text)) })
+	slices.SortStableFunc(all, func(a, b legendEntry) int {
+		return min(1, len(b.symbol.Text)) - min(1, len(a.symbol.Text))
+	})
 	p.legend = all
 	return p
 }
@@ -121,7 +123,8 @@ func (p Picture) Legend(width int) (lines []Line) {
 		case need > width:
 			continue
 		case lines == nil || used+len(gap)+need > width:
-			lines, used = append(lines, nil), need
+			lines = append(lines, nil)
+			used = need
 		default:
 			e.symbol.Text = gap + e.symbol.Text
 			used += len(gap) + need

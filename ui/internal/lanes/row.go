@@ -52,7 +52,8 @@ func (r *row) write(at int, s text.Safe, tone Tone) {
 		return
 	}
 	for i := range len(s) {
-		r.cells[at+i].text, r.cells[at+i].tone = s[i:i+1], tone
+		r.cells[at+i].text = s[i : i+1]
+		r.cells[at+i].tone = tone
 	}
 }
 
@@ -65,13 +66,15 @@ func (r *row) longestRun(first, last int, of ...symbol) (at, length int) {
 			run = 0
 		}
 		if run > length {
-			at, length = i-run+1, run
+			at = i - run + 1
+			length = run
 		}
 	}
 	return at, length
 }
 
-// caption writes the first of some texts that fits into the middle of a run of symbols, and leaves a symbol on each side.
+// caption writes the first of some texts that fits into the middle of a run of symbols, and leaves a
+// symbol on each side.
 func (r *row) caption(first, last int, over []symbol, texts ...text.Safe) (written bool) {
 	at, length := r.longestRun(first, last, over...)
 	for _, s := range texts {
@@ -89,7 +92,8 @@ func (r *row) dim(s symbol) {
 	for i := range r.cells {
 		c := &r.cells[i]
 		if c.symbol == s && c.tone == Plain {
-			c.tone, c.series = Dim, 0
+			c.tone = Dim
+			c.series = 0
 		}
 	}
 }
@@ -108,11 +112,13 @@ func (r *row) looksFree() bool {
 // line is the label in a number of columns, and the cells.
 func (r *row) line(labelWidth int, ascii bool) (l Line) {
 	if labelWidth > 0 {
-		label, padding := text.Fitter{ASCII: ascii}.TruncateMiddle(r.label, labelWidth-1), r.labelTone
+		label := text.Fitter{ASCII: ascii}.TruncateMiddle(r.label, labelWidth-1)
+		padding := r.labelTone
 		if padding == Alarm { // it has a background
 			padding = Plain
 		}
-		l = l.add(Span{Text: label, Tone: r.labelTone}).add(Span{Text: text.Repeat(" ", labelWidth-text.Width(label)), Tone: padding})
+		l = l.add(Span{Text: label, Tone: r.labelTone})
+		l = l.add(Span{Text: text.Repeat(" ", labelWidth-text.Width(label)), Tone: padding})
 	}
 	for _, c := range r.cells {
 		if c.text == "" {

@@ -10,14 +10,16 @@ import (
 
 func labelledRow(w window, label text.Safe, tone Tone) *row {
 	r := newRow(w, label)
-	r.labelTone, r.selfExplanatory = tone, true
+	r.labelTone = tone
+	r.selfExplanatory = true
 	return r
 }
 
 func (c *Chart) overlapRow(w window) *row {
 	r := labelledRow(w, "two holders?", Warning)
 	if r.paintOverlaps(c.overlaps()) {
-		r.label, r.labelTone = "two holders", Alarm
+		r.label = "two holders"
+		r.labelTone = Alarm
 		for i, one := range r.cells {
 			if one.tone == Warning { // it must differ from the confirmed ones without colour
 				r.write(i, "?", Warning)
@@ -53,7 +55,8 @@ func (c *Chart) waitTone() Tone {
 // waitRow marks the time in which clients waited, with their number where it changes.
 func (c *Chart) waitRow(w window) *row {
 	r := labelledRow(w, "waiting", c.waitTone())
-	counts, counted := make([]int, w.cells), false
+	counts := make([]int, w.cells)
+	counted := false
 	for n, wait := range slices.Concat(c.Waits, c.Queue) {
 		r.fill(wait.Period, cell{symbol: waiting, tone: r.labelTone})
 		first, last := w.extent(wait.Period)
@@ -77,14 +80,19 @@ func (c *Chart) waitRow(w window) *row {
 // writeCounts writes a number where it changes, as far as that leaves a gap after the one before.
 func (r *row) writeCounts(counts []int) {
 	const gap = 2
-	shown, free := 0, 0
+	shown := 0
+	free := 0
 	for i, n := range counts {
 		number := text.Count(n)
 		if n == 0 {
 			shown = 0
-		} else if at := min(i, len(counts)-len(number)); n != shown && at >= free {
+			continue
+		}
+		at := min(i, len(counts)-len(number))
+		if n != shown && at >= free {
 			r.write(at, number, r.labelTone)
-			shown, free = n, at+len(number)+gap
+			shown = n
+			free = at + len(number) + gap
 		}
 	}
 }
@@ -92,7 +100,8 @@ func (r *row) writeCounts(counts []int) {
 // refusalRow marks the time from the first to the last of each series of refused attempts, with their total.
 func (c *Chart) refusalRow(w window) *row {
 	r := labelledRow(w, "refused", c.waitTone())
-	mark, total := cell{symbol: refused, tone: r.labelTone}, 0
+	mark := cell{symbol: refused, tone: r.labelTone}
+	total := 0
 	for _, a := range c.Refusals {
 		if a.Count > 2 {
 			r.fill(a.Period, mark)
@@ -131,9 +140,19 @@ func (c *Chart) nodeRow(w window) *row {
 	for _, p := range c.NoQuorum {
 		r.fill(p, cellOf(noQuorum))
 	}
-	for first, last := 0, 0; first < w.cells; first = last + 1 {
+
+	r.captionOutages(down)
+	return r
+}
+
+// captionOutages names the nodes in each run of equal cells. down has the unreachable nodes of each cell.
+func (r *row) captionOutages(down [][]text.Safe) {
+	same := func(a, b int) bool {
+		return r.cells[a].symbol == r.cells[b].symbol && slices.Equal(down[a], down[b])
+	}
+	for first, last := 0, 0; first < len(down); first = last + 1 {
 		last = first
-		for last+1 < w.cells && r.cells[last+1].symbol == r.cells[first].symbol && slices.Equal(down[last+1], down[first]) {
+		for last+1 < len(down) && same(last+1, first) {
 			last++
 		}
 		names := text.Join(slices.Sorted(slices.Values(down[first])), ",")
@@ -144,5 +163,4 @@ func (c *Chart) nodeRow(w window) *row {
 			r.caption(first, last, []symbol{noQuorum}, "no quorum")
 		}
 	}
-	return r
 }

@@ -18,15 +18,24 @@ func FromSnapshot(s *inspect.Snapshot, l *inspect.Lock, since, now time.Time) Ch
 // Chart is [FromSnapshot] with what is remembered of the lock. hot may be nil.
 func (f Found) Chart(s *inspect.Snapshot, l *inspect.Lock, hot *HotEnds, since, now time.Time) Chart {
 	// Shorter spans would suggest times that polling cannot give.
-	const minSpan, minPolls = 30 * time.Second, 10
-	c := Chart{Name: text.Clean(l.ID.Key), Now: now, MinSpan: max(minSpan, minPolls*s.Interval), PollInterval: max(s.Interval, s.Scan.Misses)}
+	const minSpan = 30 * time.Second
+	const minPolls = 10
+	c := Chart{
+		Name:         text.Clean(l.ID.Key),
+		Now:          now,
+		MinSpan:      max(minSpan, minPolls*s.Interval),
+		PollInterval: max(s.Interval, s.Scan.Misses),
+	}
+
 	past := readEvents(s, l, hot.of(l.ID), now)
 	past.addFound(f, l, now)
-	c.Busy, c.WaitsUnknown = past.busy, l.Traced == nil && hidesWaiters(l)
+	c.Busy = past.busy
+	c.WaitsUnknown = l.Traced == nil && hidesWaiters(l)
 	c.addTraced(past.holds, s.At.Add(-s.Interval/4), l.Traced, l)
 	if l.Hot() && l.Traced != nil { // its holds would all share a few cells
 		c.MinSpan = minPolls * s.Interval / 2
 	}
+
 	blind := c.addOutages(s, l)
 	c.dropMinorityHolds()
 	c.endStaleHolds(l)
@@ -37,7 +46,8 @@ func (f Found) Chart(s *inspect.Snapshot, l *inspect.Lock, hot *HotEnds, since, 
 	c.addPossibleOverlaps(past.retaken)
 	c.addWaiters(l, s.At, past.blocking)
 
-	// A scan finds a lock some time after it was acquired, and old events are dropped, so nothing is known before the first evidence.
+	// A scan finds a lock some time after it was acquired, and old events are dropped, so nothing is
+	// known before the first evidence.
 	first := earlier(s.At, past.first)
 	for i := range c.Holds {
 		first = earlier(first, c.Holds[i].From)
@@ -50,7 +60,8 @@ func (f Found) Chart(s *inspect.Snapshot, l *inspect.Lock, hot *HotEnds, since, 
 	return c
 }
 
-// addUndecided marks the time since which tokens are stored without a known quorum. A blank lane would say that the lock is free.
+// addUndecided marks the time since which tokens are stored without a known quorum. A blank lane would
+// say that the lock is free.
 func (c *Chart) addUndecided(l *inspect.Lock, since time.Time) {
 	if l.Hot() || !l.Disputed() && l.State != inspect.Partial {
 		return
@@ -71,7 +82,8 @@ func (c *Chart) captionUndecided(r *row) {
 	r.caption(first, len(r.cells)-1, []symbol{unobserved}, c.Undecided)
 }
 
-// enoughEvents are more than the holds that a line can tell apart. Reading more would make each frame slower for as long as the view runs.
+// enoughEvents are more than the holds that a line can tell apart. Reading more would make each frame
+// slower for as long as the view runs.
 const enoughEvents = 200
 
 // eventsOf returns the latest events of a lock, with none missing between them. Lock.History is soon full of
@@ -101,7 +113,8 @@ func eventsOf(s *inspect.Snapshot, l *inspect.Lock) []inspect.Event {
 func (c *Chart) endStaleHolds(l *inspect.Lock) {
 	for i := range c.Holds {
 		if h := &c.Holds[i]; h.Ending == StillHeld && l.State != inspect.Held {
-			h.Ending, h.To = Unknown, c.Now
+			h.Ending = Unknown
+			h.To = c.Now
 			if !l.GoneAt.IsZero() {
 				h.To = later(h.From, l.GoneAt)
 			}
@@ -109,7 +122,8 @@ func (c *Chart) endStaleHolds(l *inspect.Lock) {
 	}
 }
 
-// addPossibleOverlaps marks the acquisitions after which the previous holder may have been at work, unless a trace knows better.
+// addPossibleOverlaps marks the acquisitions after which the previous holder may have been at work,
+// unless a trace knows better.
 func (c *Chart) addPossibleOverlaps(retaken []time.Time) {
 	holds := c.sortedHolds()
 	for _, at := range retaken {
@@ -118,7 +132,8 @@ func (c *Chart) addPossibleOverlaps(retaken []time.Time) {
 				continue
 			}
 			// The end of a hold that was possibly evicted is unknown.
-			if !h.workedOn() && (h.Ending == ExpiredUnreleased || h.Ending == Lost || h.Ending == Unknown) {
+			maybeUnreleased := h.Ending == ExpiredUnreleased || h.Ending == Lost || h.Ending == Unknown
+			if !h.workedOn() && maybeUnreleased {
 				c.Overlaps = append(c.Overlaps, Overlap{Period{at, at}, true})
 			}
 			break

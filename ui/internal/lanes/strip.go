@@ -11,12 +11,14 @@ import (
 // Strip returns the holds of all holders in one line of exactly o.Width, between the two ends of its time
 // axis. It has no legend, and leaves out waits and outages of a minority. It is nil if o.Width is too small.
 func (c Chart) Strip(o Options) Line {
-	const axisWidth, minCells = len("-1m30s ") + len(" now"), 10
+	const axisWidth = len("-1m30s ") + len(" now")
+	const minCells = 10
 	if o.Width < axisWidth+minCells {
 		return nil
 	}
 	span := c.span(o, o.Width-axisWidth)
-	left, right := "-"+lengthText(span)+" ", text.Safe(" now")
+	left := "-" + lengthText(span) + " "
+	right := text.Safe(" now")
 	w := newWindow(c.Now, span, o.Width-len(left)-len(right))
 	r := c.stripRow(w, (*row).captionHold)
 	return slices.Concat(Line{{Text: left, Tone: Dim}}, r.line(0, o.ASCII), Line{{Text: right, Tone: Dim}})
@@ -62,6 +64,7 @@ func Overview(charts []Chart, o Options) Picture {
 	labelWidth := min(cmp.Or(o.LabelWidth, maxLabelWidth), o.Width/2)
 	first := &charts[0]
 	w := newWindow(first.Now, first.span(o, o.Width-labelWidth), o.Width-labelWidth)
+
 	var rows []*row
 	for i := range charts {
 		for _, r := range charts[i].overviewRows(w) {
@@ -82,10 +85,14 @@ func splitAtNext(holds []*Hold, now time.Time) (heads, tails []*Hold) {
 			heads = append(heads, h)
 			continue
 		}
-		head, tail := *h, *h
-		head.To, head.Ending = holds[i+1].From, continued
-		tail.From, tail.StartUnseen = head.To, true
-		heads, tails = append(heads, &head), append(tails, &tail)
+		head := *h
+		tail := *h
+		head.To = holds[i+1].From
+		head.Ending = continued
+		tail.From = head.To
+		tail.StartUnseen = true
+		heads = append(heads, &head)
+		tails = append(tails, &tail)
 	}
 	return heads, tails
 }
@@ -93,15 +100,19 @@ func splitAtNext(holds []*Hold, now time.Time) (heads, tails []*Hold) {
 func (c *Chart) overviewRows(w window) []*row {
 	holds := c.visibleHolds(w)
 	heads, tails := splitAtNext(holds, c.Now)
-	main, second := c.lockRow(w, heads), newRow(w, "  lock ended")
-	second.continues, second.labelTone = true, Warning
+	main := c.lockRow(w, heads)
+	second := newRow(w, "  lock ended")
+	second.continues = true
+	second.labelTone = Warning
 	second.paintHolds(tails)
+
 	for _, wait := range c.Waits {
 		main.paintWait(wait.Period)
 	}
 	for _, h := range holds {
 		second.paintWork(h)
 	}
+
 	for _, h := range heads {
 		main.tag(h, h.Period)
 	}
@@ -113,13 +124,15 @@ func (c *Chart) overviewRows(w window) []*row {
 			second.tag(h, Period{h.To, h.WorkedUntil})
 		}
 	}
+
 	switch {
 	case second.empty():
 		return []*row{main}
 	case slices.ContainsFunc(c.overlaps(), func(o Overlap) bool { return w.shows(o.Period) }):
 		second.label = "  two holders"
 	case !slices.ContainsFunc(holds, (*Hold).workedOn):
-		second.label, second.labelTone = "  overlap", Plain
+		second.label = "  overlap"
+		second.labelTone = Plain
 	}
 	return []*row{main, second}
 }

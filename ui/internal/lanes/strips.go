@@ -9,8 +9,9 @@ import (
 	"dlock/ui/text"
 )
 
-// Strips draws exactly one row for each chart, so that no row moves in a live view, and then the outages of nodes, which
-// is a chart from [OfNodes]. o.Span is required. A hold has its holder and its problem, and neither its length nor its renewals.
+// Strips draws exactly one row for each chart, so that no row moves in a live view, and then the
+// outages of nodes, which is a chart from [OfNodes]. o.Span is required. A hold has its holder and its
+// problem, and neither its length nor its renewals.
 func Strips(nodes Chart, charts []Chart, o Options) Picture {
 	labelWidth := min(cmp.Or(o.LabelWidth, maxLabelWidth), o.Width/2)
 	w := newWindow(nodes.Now, o.Span, o.Width-labelWidth).since(o.Since)
@@ -19,19 +20,24 @@ func Strips(nodes Chart, charts []Chart, o Options) Picture {
 		names[i] = charts[i].Name
 	}
 	short := text.Fitter{ASCII: o.ASCII}.Shorten(names, labelWidth-1)
+
 	var rows []*row
 	for i, c := range charts {
-		c.Name, c.Holds = short.Of(c.Name), slices.Clone(c.Holds)
+		c.Name = short.Of(c.Name)
+		c.Holds = slices.Clone(c.Holds)
 		leastCells := c.leastBarCells(w)
 		for n := range c.Holds {
-			c.Holds[n].Renewals, c.Holds[n].leastCells = nil, leastCells
+			c.Holds[n].Renewals = nil
+			c.Holds[n].leastCells = leastCells
 		}
 		r := c.stripRow(w, (*row).captionHolder)
 		r.paintSeries(c.visibleHolds(w), 1) // among many rows, even single short holds add up to noise
 		r.dim(shortHolds)
-		r.lock, rows = i, append(rows, r)
+		r.lock = i
+		rows = append(rows, r)
 		nodes.PollInterval = max(nodes.PollInterval, c.PollInterval)
 	}
+
 	outages := nodes.nodeRow(w)
 	if !outages.empty() {
 		rows = append(rows, outages)
@@ -81,7 +87,8 @@ func (c Chart) HasOutage(span time.Duration) bool {
 	return slices.ContainsFunc(c.Outages, func(o Outage) bool { return c.Now.Sub(o.end(c.Now)) <= span })
 }
 
-// OfGroup returns the chart of a group of locks, from the periods in which any of them was held. since is when polling began.
+// OfGroup returns the chart of a group of locks, from the periods in which any of them was held. since
+// is when polling began.
 func OfGroup(name text.Safe, busy []Period, since, now time.Time) Chart {
 	if len(busy) > 0 { // a scan may have found the group long after polling began
 		since = later(since, busy[0].From)

@@ -74,11 +74,24 @@ var symbols = [symbolCount]struct {
 }
 
 var endingSymbols = [...]symbol{
-	StillHeld: stillHeld, Released: released, HandedOver: handedOver, Expired: expired, ExpiredByDesign: expiredByDesign,
-	ExpiredUnreleased: expiredUnreleased, Deleted: deleted, Lost: lost, Unknown: endUnseen, continued: held,
+	StillHeld:         stillHeld,
+	Released:          released,
+	HandedOver:        handedOver,
+	Expired:           expired,
+	ExpiredByDesign:   expiredByDesign,
+	ExpiredUnreleased: expiredUnreleased,
+	Deleted:           deleted,
+	Lost:              lost,
+	Unknown:           endUnseen,
+	continued:         held,
 }
 
-var afterwardsSymbols = [...]symbol{0: working, LateRelease: lateRelease, StaleWrite: staleWrite, RejectedWrite: rejectedWrite}
+var afterwardsSymbols = [...]symbol{
+	0:             working,
+	LateRelease:   lateRelease,
+	StaleWrite:    staleWrite,
+	RejectedWrite: rejectedWrite,
+}
 
 func (s symbol) glyph(ascii bool) text.Safe {
 	if ascii {
@@ -89,8 +102,10 @@ func (s symbol) glyph(ascii bool) text.Safe {
 
 // legendOrder begins with the problems, for a caller that shows only the first line.
 var legendOrder = []symbol{
-	twoHolders, expiredUnreleased, working, lateRelease, staleWrite, rejectedWrite, lost, deleted, paused, noQuorum, nodeDown,
-	acquired, held, renewed, released, handedOver, expired, expiredByDesign, stillHeld, endUnseen, shortHold, shortHolds, waiting, unobserved,
+	twoHolders, expiredUnreleased, working, lateRelease, staleWrite, rejectedWrite,
+	lost, deleted, paused, noQuorum, nodeDown,
+	acquired, held, renewed, released, handedOver, expired, expiredByDesign, stillHeld, endUnseen,
+	shortHold, shortHolds, waiting, unobserved,
 }
 
 type legendEntry struct {
@@ -101,7 +116,8 @@ type legendEntry struct {
 // legendOf explains the symbols in some rows, except where a row's label does that.
 func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 	var used [symbolCount]bool
-	overlapConfirmed, coloursTokens := false, false
+	overlapConfirmed := false
+	coloursTokens := false
 	for _, r := range rows {
 		for _, one := range r.cells {
 			used[one.symbol] = used[one.symbol] || one.text == "" && !r.selfExplanatory
@@ -109,26 +125,33 @@ func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 			coloursTokens = coloursTokens || one.series < 0
 		}
 	}
-	used[expiredByDesign] = used[expiredByDesign] && !used[expired] // they look the same, and the weaker claim holds for both
+
+	// They look the same, and the weaker claim holds for both.
+	used[expiredByDesign] = used[expiredByDesign] && !used[expired]
 	for _, s := range legendOrder {
-		meaning, tone := symbols[s].meaning, symbols[s].tone
+		meaning := symbols[s].meaning
+		tone := symbols[s].tone
 		if s == expired && c.alwaysExpired() {
 			meaning = "expired each time, no release seen"
 		}
 		if s == twoHolders && !overlapConfirmed {
-			meaning, tone = "possibly two holders", Warning
+			meaning = "possibly two holders"
+			tone = Warning
 		}
 		if used[s] {
 			entries = append(entries, legendEntry{Span{Text: s.glyph(ascii), Tone: tone}, meaning})
 		}
 	}
+
 	if coloursTokens {
 		entries = append(entries, legendEntry{meaning: "(new color: new token)"})
 	}
 	if c.PollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
-		entries = append(entries, legendEntry{meaning: "(holds under " + lengthText(c.PollInterval) + " may be missing)"})
+		remark := "(holds under " + lengthText(c.PollInterval) + " may be missing)"
+		entries = append(entries, legendEntry{meaning: remark})
 	}
-	if c.WaitsUnknown && len(c.Busy) > 0 && used[shortHolds] { // a busy lane without a row of waits would read as uncontended
+	if c.WaitsUnknown && len(c.Busy) > 0 && used[shortHolds] {
+		// A busy lane without a row of waits would read as uncontended.
 		entries = append(entries, legendEntry{meaning: "(waits are unknown without a trace)"})
 	}
 	return entries

@@ -16,7 +16,8 @@ import (
 func FromTrace(r who.Report, l who.Lock) Chart {
 	lock := *cmp.Or(l.State, new(inspect.Lock))
 	now := later(r.At, l.At)
-	// The report does not say when its samples were taken, so they count as observation only if they had next to no gaps.
+	// The report does not say when its samples were taken, so they count as observation only if they
+	// had next to no gaps.
 	sampledThroughout := l.Heard > 0 && l.Heard >= r.At.Sub(r.Began)*9/10
 	var c Chart
 	if r.Polling == nil {
@@ -31,13 +32,16 @@ func FromTrace(r who.Report, l who.Lock) Chart {
 		lock.Traced = l.Traced()
 		c = FromSnapshot(s, &lock, r.Began, now)
 	}
+
 	if sampledThroughout && !c.hasOutage() {
-		c.Observed, c.PollInterval = []Period{{From: r.Began}}, 0
+		c.Observed = []Period{{From: r.Began}}
+		c.PollInterval = 0
 		if len(l.Holds) == trace.MaxHistory { // earlier ones have been dropped
 			c.startAt(l.Holds[0].Start)
 		}
 	}
-	c.Dated, c.MinSpan = true, 0
+	c.Dated = true
+	c.MinSpan = 0
 	c.WaitsUnknown = l.Heard == 0 && r.Polling != nil && hidesWaiters(&lock) // l has polled holds even without a sample
 	return c
 }
@@ -46,7 +50,9 @@ func (c *Chart) hasOutage() bool { return len(c.Outages)+len(c.NoQuorum) > 0 }
 
 // startAt removes the holds that began before a time, and marks the time before it as not observed.
 func (c *Chart) startAt(start time.Time) {
-	c.Holds = slices.DeleteFunc(c.Holds, func(h Hold) bool { return h.From.Before(start) && h.activeUntil(c.Now).Before(start) })
+	c.Holds = slices.DeleteFunc(c.Holds, func(h Hold) bool {
+		return h.From.Before(start) && h.activeUntil(c.Now).Before(start)
+	})
 	c.Busy = nil
 	c.unobserve(Period{To: start})
 }
@@ -98,7 +104,8 @@ func (s *observedHold) dropAcquisitions(traced []inspect.TracedHold, pollInterva
 	for _, at := range s.Renewals {
 		reacquired := slices.ContainsFunc(traced, func(h inspect.TracedHold) bool {
 			removed := h.Ending == trace.Released || h.Ending == trace.Deleted
-			return removed && h.TokenHash == s.tokenHash && h.End.After(since) && h.End.Before(at)
+			inBetween := h.End.After(since) && h.End.Before(at)
+			return removed && h.TokenHash == s.tokenHash && inBetween
 		})
 		if !reacquired {
 			renewals = append(renewals, at)
@@ -108,7 +115,8 @@ func (s *observedHold) dropAcquisitions(traced []inspect.TracedHold, pollInterva
 	s.Renewals = renewals
 }
 
-// addTraced adds the holds that polling has seen until a time and those of a trace, which may be nil, with its waits and refused attempts.
+// addTraced adds the holds that polling has seen until a time. If t is not nil, it also adds the holds, waits and
+// refused attempts of that trace.
 func (c *Chart) addTraced(polled []observedHold, at time.Time, t *inspect.Traced, l *inspect.Lock) {
 	t = cmp.Or(t, new(inspect.Traced))
 	var traced []trace.Hold
@@ -121,6 +129,7 @@ func (c *Chart) addTraced(polled []observedHold, at time.Time, t *inspect.Traced
 			Constant: h.Constant, LateRelease: h.LateRelease,
 		})
 	}
+
 	p := inspect.PolledHolds{HeldSince: l.HeldSince, At: at, Shared: l.Shared, Redlock: l.Votes.Need > 1}
 	for i := range polled {
 		s := &polled[i]
@@ -130,6 +139,7 @@ func (c *Chart) addTraced(polled []observedHold, at time.Time, t *inspect.Traced
 	for _, o := range l.Holders() {
 		p.Stored = append(p.Stored, trace.TokenHash(o.Token))
 	}
+
 	var acquired time.Time
 	for _, m := range inspect.MergeHolds(traced, p) {
 		c.Holds = append(c.Holds, mergedHold(m, t.Holds, polled))
@@ -146,7 +156,8 @@ func (c *Chart) addTracedWaits(waits []inspect.TracedWait, acquired time.Time) {
 	for _, w := range waits {
 		c.Waits = append(c.Waits, Wait{Period: Period{w.First, w.Last}, Holder: hostOf(w.Addr), Addr: w.Addr})
 		if w.Count > 0 {
-			c.Waits = append(c.Waits, Wait{Period: Period{earlier(later(w.First, acquired), w.Last), w.Last}, Count: w.Count})
+			from := earlier(later(w.First, acquired), w.Last)
+			c.Waits = append(c.Waits, Wait{Period: Period{from, w.Last}, Count: w.Count})
 		}
 	}
 }
@@ -161,12 +172,14 @@ func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []obse
 		s := &polled[m.Polled]
 		out.Renewals = s.Renewals
 		if s.Holder != "" {
-			out.Holder, out.Addr = s.Holder, s.Addr
+			out.Holder = s.Holder
+			out.Addr = s.Addr
 		}
 	}
 	switch {
 	case m.EndPolled >= 0:
-		out.Ending, out.EndUnseen = polled[m.EndPolled].Ending, polled[m.EndPolled].EndUnseen
+		out.Ending = polled[m.EndPolled].Ending
+		out.EndUnseen = polled[m.EndPolled].EndUnseen
 	case m.EndTraced < 0:
 	case traced[m.EndTraced].Unreleased:
 		out.Ending = ExpiredUnreleased
@@ -174,13 +187,19 @@ func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []obse
 		out.Ending = ExpiredByDesign
 	}
 	if !m.LateRelease.IsZero() {
-		out.WorkedUntil, out.Afterwards = m.LateRelease, LateRelease
+		out.WorkedUntil = m.LateRelease
+		out.Afterwards = LateRelease
 	}
 	return out
 }
 
 var tracedEndings = map[trace.Ending]Ending{
-	trace.StillHeld: StillHeld, trace.Released: Released, trace.Expired: Expired, trace.Deleted: Deleted, trace.Lost: Lost, trace.Unknown: Unknown,
+	trace.StillHeld: StillHeld,
+	trace.Released:  Released,
+	trace.Expired:   Expired,
+	trace.Deleted:   Deleted,
+	trace.Lost:      Lost,
+	trace.Unknown:   Unknown,
 }
 
 // addVerdict marks what the lock's status says about its running hold and its waiters. It follows the holds.
@@ -200,7 +219,8 @@ func (c *Chart) addVerdict(l *inspect.Lock) {
 func (c *Chart) endAtNext() {
 	holds := c.sortedHolds()
 	for i := 1; i < len(holds); i++ {
-		h, next := holds[i-1], holds[i]
+		h := holds[i-1]
+		next := holds[i]
 		if h.Ending == StillHeld {
 			h.Ending = Unknown
 		}

@@ -30,7 +30,8 @@ func newWindow(now time.Time, span time.Duration, cells int) window {
 func (w window) since(start time.Time) window {
 	const leastCells = len("now")
 	skipped := max(0, min(w.cell(start), w.cells-leastCells))
-	w.cells, w.skipped = w.cells-skipped, skipped
+	w.cells -= skipped
+	w.skipped = skipped
 	return w
 }
 
@@ -67,6 +68,7 @@ func (w window) axis(dated bool) *row {
 		end = text.Clean(w.now.Format(time.TimeOnly))
 	}
 	r.write(w.cells-len(end), end, Dim)
+
 	tick := w.span
 	for _, d := range slices.Backward(roundSpans) {
 		if w.span%d == 0 && d >= minCells*w.step {
@@ -74,7 +76,8 @@ func (w window) axis(dated bool) *row {
 		}
 	}
 	for ago := w.span; ago > 0; ago -= tick {
-		at, label := int((w.span-ago)/w.step)-w.skipped, "-"+lengthText(ago)
+		at := int((w.span-ago)/w.step) - w.skipped
+		label := "-" + lengthText(ago)
 		if at+len(label) < w.cells-len(end) {
 			r.write(at, label, Dim)
 		}
@@ -83,46 +86,59 @@ func (w window) axis(dated bool) *row {
 }
 
 var roundSpans = []time.Duration{
-	10 * time.Millisecond, 20 * time.Millisecond, 50 * time.Millisecond, 100 * time.Millisecond, 200 * time.Millisecond, 500 * time.Millisecond,
-	time.Second, 2 * time.Second, 3 * time.Second, 5 * time.Second, 10 * time.Second, 15 * time.Second, 20 * time.Second, 30 * time.Second,
-	40 * time.Second, time.Minute, 90 * time.Second, 2 * time.Minute, 3 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute,
-	20 * time.Minute, 30 * time.Minute, time.Hour, 2 * time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour,
+	10 * time.Millisecond, 20 * time.Millisecond, 50 * time.Millisecond,
+	100 * time.Millisecond, 200 * time.Millisecond, 500 * time.Millisecond,
+	time.Second, 2 * time.Second, 3 * time.Second, 5 * time.Second,
+	10 * time.Second, 15 * time.Second, 20 * time.Second, 30 * time.Second, 40 * time.Second,
+	time.Minute, 90 * time.Second, 2 * time.Minute, 3 * time.Minute, 5 * time.Minute,
+	10 * time.Minute, 15 * time.Minute, 20 * time.Minute, 30 * time.Minute,
+	time.Hour, 2 * time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour,
 }
 
 // span chooses the length of the time axis. It reaches back over all holds if most of them then get a few
 // cells, and in any case over the last three and the latest problem. It ends where observation began,
 // so a lock that has been held for days does not squeeze the last minute into one cell.
 func (c *Chart) span(o Options, cells int) time.Duration {
-	const lastHolds, cellsPerHold = 3, 3
 	if o.Span > 0 {
 		return o.Span
 	}
-	watched := time.Duration(0)
+
+	var watched time.Duration
 	for _, p := range c.Observed {
 		watched = max(watched, c.Now.Sub(p.From))
 	}
 	want := watched
 	if holds := c.sortedHolds(); len(holds) > 0 {
-		least := c.Now.Sub(holds[max(0, len(holds)-lastHolds)].From)
-		lengths := make([]time.Duration, len(holds))
-		for i, h := range holds {
-			lengths[i] = min(h.end(c.Now).Sub(h.From), roundSpans[len(roundSpans)-1])
-		}
-		for _, h := range slices.Backward(holds) {
-			if h.alarming() {
-				least = max(least, c.Now.Sub(h.From))
-				break
-			}
-		}
-		slices.Sort(lengths)
-		legible := lengths[len(lengths)/2] * time.Duration(cells) / cellsPerHold
-		want = max(least, min(legible, c.Now.Sub(holds[0].From)))
+		want = c.spanOfHolds(holds, cells)
 		if watched > 0 {
 			want = min(want, max(watched, c.Now.Sub(holds[0].end(c.Now))))
 		}
 	}
+
 	at, _ := slices.BinarySearch(roundSpans, max(want, c.MinSpan))
 	return roundSpans[min(at, len(roundSpans)-1)]
+}
+
+// spanOfHolds is how far back the axis should reach for some holds, which are oldest first.
+func (c *Chart) spanOfHolds(holds []*Hold, cells int) time.Duration {
+	const lastHolds = 3
+	const cellsPerHold = 3
+
+	least := c.Now.Sub(holds[max(0, len(holds)-lastHolds)].From)
+	for _, h := range slices.Backward(holds) {
+		if h.alarming() {
+			least = max(least, c.Now.Sub(h.From))
+			break
+		}
+	}
+
+	lengths := make([]time.Duration, len(holds))
+	for i, h := range holds {
+		lengths[i] = min(h.end(c.Now).Sub(h.From), roundSpans[len(roundSpans)-1])
+	}
+	slices.Sort(lengths)
+	legible := lengths[len(lengths)/2] * time.Duration(cells) / cellsPerHold
+	return max(least, min(legible, c.Now.Sub(holds[0].From)))
 }
 
 func (c *Chart) sortedHolds() []*Hold {
