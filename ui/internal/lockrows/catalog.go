@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// Server runs one SELECT at a time: read-only, in a transaction of its own, and with timeouts for locks and for the statement.
-// Its errors are of type [evidence.Failure]. The servers of inspect/postgres and inspect/mysql implement it.
+// Server runs one SELECT at a time: read-only, in a transaction of its own, and with timeouts for locks
+// and for the statement. Its errors are of type [evidence.Failure]. The servers of inspect/postgres and
+// inspect/mysql implement it.
 type Server interface {
 	Select(ctx context.Context, query string) ([][]sql.NullString, error)
 }
@@ -49,6 +50,7 @@ func newSession(ctx context.Context, server Server, syntax Syntax) (*session, er
 	if syntax == MySQL {
 		statement = "SELECT DATABASE(), VERSION(), UNIX_TIMESTAMP(NOW(3)), CAST(@@read_only AS char) NOT IN ('0', 'OFF')"
 	}
+
 	rows, err := s.query(ctx, 4, statement)
 	if err != nil {
 		return nil, err
@@ -60,7 +62,9 @@ func newSession(ctx context.Context, server Server, syntax Syntax) (*session, er
 	if err != nil {
 		return nil, errReply
 	}
-	s.database, s.isMariaDB = rows[0][0].String, strings.Contains(rows[0][1].String, "MariaDB")
+
+	s.database = rows[0][0].String
+	s.isMariaDB = strings.Contains(rows[0][1].String, "MariaDB")
 	s.isReadOnly = rows[0][3].String == "1"
 	s.skew = time.Until(time.UnixMilli(int64(seconds * 1000)))
 	return s, nil
@@ -78,7 +82,8 @@ func (s *session) tables(ctx context.Context, key string) ([]*table, error) {
 // It asks for the privileges, so that a monitoring role does not fill the server's log with errors. pg_get_expr gets no
 // table, which it would lock, so the expressions that refer to other columns are left out.
 func (s *session) postgresTables(ctx context.Context, key string) ([]*table, error) {
-	wanted := "c.relname ~* '" + anyLockWord + "' OR c.oid IN (SELECT attrelid FROM pg_attribute WHERE attname ~* '" + anyLockWord + "')"
+	wanted := "c.relname ~* '" + anyLockWord + "' " +
+		"OR c.oid IN (SELECT attrelid FROM pg_attribute WHERE attname ~* '" + anyLockWord + "')"
 	if key != "" {
 		wanted = "strpos(lower(" + s.text(key) + "), lower(c.relname::text)) > 0"
 	}
@@ -92,12 +97,18 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
   LEFT JOIN pg_attrdef d ON d.adrelid = c.oid AND d.adnum = a.attnum AND strpos(d.adbin::text, '{VAR ') = 0
 WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^(pg_|information_schema$)' AND (`+wanted+`)
 ORDER BY 1, 2, a.attnum`)
+
 	var tables []*table
 	for _, row := range rows {
 		if len(tables) == 0 || tables[len(tables)-1].id() != idOf(row) {
-			tables = append(tables, &table{schema: row[0].String, name: row[1].String, rowSecurity: row[8].String == "1"})
+			tables = append(tables, &table{
+				schema:      row[0].String,
+				name:        row[1].String,
+				rowSecurity: row[8].String == "1",
+			})
 		}
-		t, c := tables[len(tables)-1], columnOf(row)
+		t := tables[len(tables)-1]
+		c := columnOf(row)
 		c.denied = row[7].String != "1"
 		t.columns = append(t.columns, c)
 	}
@@ -114,17 +125,22 @@ func (s *session) mysqlTables(ctx context.Context, key string) ([]*table, error)
 			scope = "table_schema IN (" + s.text(s.database) + ", " + s.text(schema) + ")"
 		}
 	}
+
 	names, err := s.query(ctx, 3, "SELECT table_schema, table_name, engine FROM information_schema.tables "+
 		"WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') AND "+scope+" ORDER BY 1, 2")
 	if err != nil {
 		return nil, err
 	}
-	tables, byID := make([]*table, len(names)), make(map[tableID]*table, len(names))
+	tables := make([]*table, len(names))
+	byID := make(map[tableID]*table, len(names))
 	for i, row := range names {
-		tables[i] = &table{schema: row[0].String, name: row[1].String, blocksWriters: slices.Contains([]string{"MyISAM", "Aria", "MEMORY"}, row[2].String)}
+		blocksWriters := slices.Contains([]string{"MyISAM", "Aria", "MEMORY"}, row[2].String)
+		tables[i] = &table{schema: row[0].String, name: row[1].String, blocksWriters: blocksWriters}
 		byID[idOf(row)] = tables[i]
 	}
-	rows, err := s.query(ctx, 7, "SELECT table_schema, table_name, column_name, data_type, column_key = 'PRI', is_nullable = 'YES', "+
+
+	rows, err := s.query(ctx, 7, "SELECT table_schema, table_name, column_name, data_type, "+
+		"column_key = 'PRI', is_nullable = 'YES', "+
 		"LEFT(column_default, 40) FROM information_schema.columns WHERE "+scope+" ORDER BY ordinal_position")
 	if err != nil {
 		return nil, err
@@ -135,7 +151,9 @@ func (s *session) mysqlTables(ctx context.Context, key string) ([]*table, error)
 			t.columns = append(t.columns, columnOf(row))
 		}
 	}
-	rows, err = s.query(ctx, 2, "SELECT DISTINCT table_schema, table_name FROM information_schema.column_privileges WHERE "+scope+
+
+	rows, err = s.query(ctx, 2, "SELECT DISTINCT table_schema, table_name "+
+		"FROM information_schema.column_privileges WHERE "+scope+
 		" AND grantee = CONCAT('''', REPLACE(CURRENT_USER(), '@', '''@'''), '''')")
 	for _, row := range rows {
 		t := byID[idOf(row)]
@@ -160,7 +178,8 @@ const (
 // columnOf reads the fields that both catalogs have: name, type, primary key, nullable and default.
 func columnOf(row []value) *column {
 	c := newColumn(row[2].String, row[3].String)
-	c.primary, c.nullable = row[4].String == "1", row[5].String == "1"
+	c.primary = row[4].String == "1"
+	c.nullable = row[5].String == "1"
 	switch {
 	case !row[6].Valid || nullDefault.match(row[6].String):
 	case zeroDefault.match(row[6].String):

@@ -26,17 +26,21 @@ func (r *Result) Command(c Client, row Row) text.Safe {
 	if parts != nil {
 		for addr := range strings.SplitSeq(parts[1], ",") {
 			host, port, _ := net.SplitHostPort(addr)
-			hosts, ports = append(hosts, host), append(ports, port)
+			hosts = append(hosts, host)
+			ports = append(ports, port)
 		}
 		database = parts[2] // a pooler may have another name for it than the server
 	}
-	host, port := strings.Join(hosts, ","), strings.Join(ports, ",")
+	host := strings.Join(hosts, ",")
+	port := strings.Join(ports, ",")
+
 	args := []string{"mysql"}
 	option := func(name, value string) {
 		if value != "" {
 			args = append(args, name, value)
 		}
 	}
+
 	if r.Syntax == PostgreSQL {
 		args[0] = "psql"
 		option("-h", host)
@@ -48,6 +52,7 @@ func (r *Result) Command(c Client, row Row) text.Safe {
 		option("-d", database)
 		return text.Escaped(text.Shell(append(args, "-c", row.Update)...))
 	}
+
 	if r.IsMariaDB {
 		args[0] = "mariadb"
 	}

@@ -30,7 +30,8 @@ type lockTable struct {
 // record is the key and the lock columns of a row, in the order of selected.
 type record []value
 
-// naming has the columns whose values name a lock. A job is named by its primary key, since any other column may be its payload.
+// naming has the columns whose values name a lock. A job is named by its primary key, since any other
+// column may be its payload.
 func (t lockTable) naming() columns {
 	primary := t.primaryKey()
 	switch {
@@ -54,7 +55,9 @@ func newLockTable(t *table, l layout, only string) lockTable {
 
 // ends has the columns that say that a job is over. Some libraries leave the lock columns set then.
 func (t lockTable) ends() columns {
-	return t.columns.named(endColumn).where(func(c *column) bool { return c.isTimestamp() || c.isNumber() || matches(c, epochColumn) })
+	return t.columns.named(endColumn).where(func(c *column) bool {
+		return c.isTimestamp() || c.isNumber() || matches(c, epochColumn)
+	})
 }
 
 // hasEnded is the condition that one of those columns has a time. A small number in "failed" counts attempts.
@@ -92,7 +95,8 @@ func (s Syntax) bounded(c *column) string {
 	return "left(" + s.asText(c) + ", " + strconv.Itoa(longestValue) + ")"
 }
 
-// selectHeld is the statement that reads the held rows. With known rows it reads only those, by their primary key if there is one.
+// selectHeld is the statement that reads the held rows. With known rows it reads only those, by their
+// primary key if there is one.
 func (s Syntax) selectHeld(t lockTable, now time.Time, known []record) string {
 	return fmt.Sprintf("%s LIMIT %d", s.heldRows(t, now, known), max(MostRows, len(known)))
 }
@@ -121,9 +125,11 @@ func (s Syntax) heldRows(t lockTable, now time.Time, known []record) string {
 	for _, c := range t.ends() {
 		conditions = append(conditions, "("+s.hasEnded(c)+") IS NOT TRUE")
 	}
+
 	primary := t.primaryKey()
 	if len(known) > 0 && len(primary) > 0 {
-		conditions = append(conditions, "("+join(known, " OR ", func(r record) string { return s.allEqual(t, primary, r) })+")")
+		anyKnown := join(known, " OR ", func(r record) string { return s.allEqual(t, primary, r) })
+		conditions = append(conditions, "("+anyKnown+")")
 	} else if t.only != "" && len(t.naming()) > 0 {
 		name := "concat_ws(',', " + join(t.naming(), ", ", s.bounded) + ")"
 		if s == MySQL { // whatever the collations are
@@ -131,13 +137,19 @@ func (s Syntax) heldRows(t lockTable, now time.Time, known []record) string {
 		}
 		conditions = append(conditions, name+" = "+s.text(t.only))
 	}
-	return fmt.Sprintf("SELECT %s FROM %s WHERE %s", join(t.selected, ", ", s.bounded), s.tableName(t.table), strings.Join(conditions, " AND "))
+
+	return fmt.Sprintf("SELECT %s FROM %s WHERE %s",
+		join(t.selected, ", ", s.bounded), s.tableName(t.table), strings.Join(conditions, " AND "))
 }
 
-// A number counts from the Unix epoch in the largest of these units that puts it before lastEpochSecond, in the year 5138.
+// A number counts from the Unix epoch in the largest of these units that puts it before
+// lastEpochSecond, in the year 5138.
 var epochUnits = []time.Duration{time.Second, time.Millisecond, time.Microsecond, time.Nanosecond}
 
-const firstEpochSecond, lastEpochSecond = 946684800, 1e11
+const (
+	firstEpochSecond = 946684800
+	lastEpochSecond  = 1e11
+)
 
 // isAfter is the condition that a column has a later time. One without a zone is taken as UTC.
 func (s Syntax) isAfter(c *column, at time.Time) string {
@@ -154,7 +166,8 @@ func (s Syntax) isAfter(c *column, at time.Time) string {
 	}) + ")"
 }
 
-// instant returns the time in a column, or zero if it has no zone. Numbers before the year 2000 are durations or placeholders.
+// instant returns the time in a column, or zero if it has no zone. Numbers before the year 2000 are
+// durations or placeholders.
 func instant(c *column, v value) time.Time {
 	if !v.Valid {
 		return time.Time{}

@@ -31,7 +31,8 @@ type Table struct {
 	// Unread says why Rows is unknown. Err is set with [Failed].
 	Unread Unread
 	Err    error
-	// Held counts the rows that were held at first. Truncated says that the scan stopped at [MostRows], to which the newest rows may be added.
+	// Held counts the rows that were held at first. Truncated says that the scan stopped at [MostRows],
+	// to which the newest rows may be added.
 	Held      int
 	Truncated bool
 	// Rows has those of them that did not change, the oldest first.
@@ -71,7 +72,8 @@ type Row struct {
 	Unchanged time.Duration
 	// BareFlag says that the row of the next holder would be the same.
 	BareFlag bool
-	// ExpiredIfUTC says that the row is held only if its expiry was written in a zone west of UTC. Only a row that was asked for can be.
+	// ExpiredIfUTC says that the row is held only if its expiry was written in a zone west of UTC. Only
+	// a row that was asked for can be.
 	ExpiredIfUTC bool
 	// MayBeData says that the rule would not pick the table, which the user has named.
 	MayBeData bool

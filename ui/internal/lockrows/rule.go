@@ -10,7 +10,8 @@ const (
 	lockWord   = `(^n?|[^bcn]|[^u]n)lock`
 	leaseWord  = `(^e?|[^ep]|[^r]e)lease`
 	expiryWord = `until|expir|_exp_|timeout|^ttl$`
-	// anyLockWord is in the name or a column of each table that the rule can pick, so that a server can leave out the others.
+	// anyLockWord is in the name or a column of each table that the rule can pick, so that a server can
+	// leave out the others.
 	anyLockWord = `lock|lease|claim|reserved|fetch|mutex|semaphore|leader`
 )
 
@@ -65,7 +66,8 @@ type layout struct {
 	held  heldBy
 	// dedicated says that the table has only locks, and not jobs with lock columns.
 	dedicated bool
-	// guessed says that no name has to do with locks, and the columns were chosen only because the user named the table.
+	// guessed says that no name has to do with locks, and the columns were chosen only because the user
+	// named the table.
 	guessed bool
 }
 
@@ -97,6 +99,7 @@ func layoutOf(t *table) layout {
 	if !l.dedicated {
 		candidates = candidates.named(lockColumn)
 	}
+
 	times := candidates.where(isTime)
 	others := candidates.without(times...)
 	l.expiry = times.first(expiryColumn)
@@ -106,6 +109,7 @@ func layoutOf(t *table) layout {
 	if l.dedicated {
 		l.label = others.without(l.flag, l.holder).first(nameColumn, refColumn)
 	}
+
 	switch {
 	case l.flag != nil:
 		l.held = byFlag
@@ -133,9 +137,12 @@ func pick(t *table) (l layout, ok bool) {
 	if isHeldByPerson || isLeaseTable {
 		return l, false
 	}
+
 	if l.dedicated { // without any of these, its rows may be permanent ones for SELECT FOR UPDATE
-		return l, l.holder != nil || l.expiry != nil || l.flag != nil || matches(l.since, acquireColumn)
+		hasLockState := l.holder != nil || l.expiry != nil || l.flag != nil
+		return l, hasLockState || matches(l.since, acquireColumn)
 	}
+
 	when := cmp.Or(l.since, l.expiry)
 	if when == nil || historyTableName.match(name) || has(accountColumn) {
 		return l, false
@@ -151,7 +158,12 @@ func pickNamed(t *table) (l layout, ok bool) {
 		return l, true
 	}
 	times := t.columns.where(isTime)
-	l = layout{guessed: true, held: byValue, holder: t.columns.without(times...).first(runnerColumn), expiry: times.first(expiryColumn)}
+	l = layout{
+		guessed: true,
+		held:    byValue,
+		holder:  t.columns.without(times...).first(runnerColumn),
+		expiry:  times.first(expiryColumn),
+	}
 	l.since = times.without(l.expiry).first(runStartColumn)
 	return l, l.holder != nil
 }

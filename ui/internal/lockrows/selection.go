@@ -8,7 +8,8 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// pickAll returns the tables that the rule picks and the globs may match. Dedicated tables come first, since they are small.
+// pickAll returns the tables that the rule picks and the globs may match. Dedicated tables come first,
+// since they are small.
 func pickAll(tables []*table, globs []string) []lockTable {
 	var dedicated, others []lockTable
 	for _, t := range tables {
@@ -39,7 +40,9 @@ func (t *table) matchesRow(globs []string, key string) bool {
 // a user would type is accepted too: another case, SCHEMA.TABLE, DATABASE/TABLE, and the bare name of a table.
 // Without lock columns, TABLE:NAME is more likely the name of a session's lock.
 func find(tables []*table, database, key string) []lockTable {
-	found := findAs(tables, key, func(a, b string) bool { return a == b }, func(t *table) []string { return []string{t.key()} })
+	equal := func(a, b string) bool { return a == b }
+	printedName := func(t *table) []string { return []string{t.key()} }
+	found := findAs(tables, key, equal, printedName)
 	if len(found) > 0 {
 		return found
 	}
@@ -56,7 +59,9 @@ func find(tables []*table, database, key string) []lockTable {
 	})
 }
 
-func findAs(tables []*table, key string, equal func(a, b string) bool, namesOf func(*table) []string) (found []lockTable) {
+func findAs(
+	tables []*table, key string, equal func(a, b string) bool, namesOf func(*table) []string,
+) (found []lockTable) {
 	for _, t := range tables {
 		for _, name := range namesOf(t) {
 			if len(key) < len(name) || !equal(key[:len(name)], name) {

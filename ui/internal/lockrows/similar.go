@@ -30,12 +30,15 @@ func (s *session) tablesContaining(ctx context.Context, key string) (tables []*t
 	}
 	statement := "SELECT n.nspname, c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace " +
 		"WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^(pg_|information_schema$)' " +
-		"AND strpos(lower(c.relname::text), lower(" + s.text(part) + ")) > 0 ORDER BY length(c.relname::text), 1, 2 LIMIT 8"
+		"AND strpos(lower(c.relname::text), lower(" + s.text(part) + ")) > 0 " +
+		"ORDER BY length(c.relname::text), 1, 2 LIMIT 8"
 	if s.Syntax == MySQL { // names alone open no table
 		statement = "SELECT table_schema, table_name FROM information_schema.tables " +
 			"WHERE table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema') " +
-			"AND INSTR(CAST(LOWER(table_name) AS binary), CAST(" + s.text(strings.ToLower(part)) + " AS binary)) > 0 ORDER BY LENGTH(table_name), 1, 2 LIMIT 8"
+			"AND INSTR(CAST(LOWER(table_name) AS binary), CAST(" + s.text(strings.ToLower(part)) + " AS binary)) > 0 " +
+			"ORDER BY LENGTH(table_name), 1, 2 LIMIT 8"
 	}
+
 	rows, _ := s.query(ctx, 2, statement) // a failure costs only the suggestion
 	for _, row := range rows {
 		tables = append(tables, &table{schema: row[0].String, name: row[1].String})

@@ -90,10 +90,11 @@ func (s Syntax) equals(c *column, v value) string {
 	left := s.comparable(c)
 	isInteger := (c.kind == kindInteger || c.kind == kindBit) && integerValue.match(v.String)
 	isBytes := c.kind == kindBinary && hexValue.match(v.String)
+	isBool := c.kind == kindBool && (v.String == "true" || v.String == "false")
 	switch {
 	case !v.Valid:
 		return left + " IS NULL"
-	case c.kind == kindBool && (v.String == "true" || v.String == "false"), isInteger: // MySQL may compare a number with a string as floating point
+	case isBool, isInteger: // MySQL may compare a number with a string as floating point
 		return left + " = " + v.String
 	case isBytes && s == MySQL:
 		return left + " = X'" + v.String + "'"

@@ -1,8 +1,9 @@
 // Package lockrows finds the locks that are rows of a table in PostgreSQL, MySQL or MariaDB, for dlock why.
 //
-// It picks tables by their columns (rule.go, catalog.go), reads the held rows twice (watch.go, query.go), and writes the
-// UPDATE that would release one (update.go). It sends only SELECT statements, and reads only a row's key and lock columns.
-// A dead holder and a busy one leave the same row, so its result is a shortlist and never a problem.
+// It picks tables by their columns (rule.go, catalog.go), reads the held rows twice (watch.go,
+// query.go), and writes the UPDATE that would release one (update.go). It sends only SELECT statements,
+// and reads only a row's key and lock columns. A dead holder and a busy one leave the same row, so its
+// result is a shortlist and never a problem.
 package lockrows
 
 import (
@@ -28,8 +29,8 @@ const (
 	kindDocument  // has no equality in PostgreSQL
 )
 
-// kinds has the type names of both catalogs. MySQL's TIMESTAMP counts as having no zone: the server converts it from the
-// session's zone, which is often not the one that the client meant.
+// kinds has the type names of both catalogs. MySQL's TIMESTAMP counts as having no zone: the server
+// converts it from the session's zone, which is often not the one that the client meant.
 var kinds = [...][]string{
 	kindText:      {"text", "varchar", "bpchar", "char", "citext", "tinytext", "mediumtext", "longtext"},
 	kindBinary:    {"bytea", "binary", "varbinary", "tinyblob", "blob", "mediumblob", "longblob"},
@@ -82,8 +83,9 @@ func (c *column) isTimestamp() bool { return c.kind == kindTime || c.kind == kin
 func snakeCase(name string) string {
 	var b strings.Builder
 	for i := range len(name) {
-		startsWord := i > 0 && 'A' <= name[i] && name[i] <= 'Z' && 'a' <= name[i-1] && name[i-1] <= 'z'
-		if startsWord {
+		isUpper := 'A' <= name[i] && name[i] <= 'Z'
+		followsLower := i > 0 && 'a' <= name[i-1] && name[i-1] <= 'z'
+		if isUpper && followsLower {
 			b.WriteByte('_')
 		}
 		b.WriteByte(name[i])

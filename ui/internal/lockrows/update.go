@@ -30,7 +30,8 @@ const (
 // mayKeepLock reports whether a column that the UPDATE leaves alone may be a part of the lock.
 func mayKeepLock(c *column) bool {
 	isLockPart := matches(c, lockColumn) && (matches(c, holderColumn) || isTime(c))
-	isOtherFlag := canBeFlag(c) && (matches(c, runningColumn) && !isTime(c) || matches(c, claimedColumn))
+	saysRunning := matches(c, runningColumn) && !isTime(c)
+	isOtherFlag := canBeFlag(c) && (saysRunning || matches(c, claimedColumn))
 	return isLockPart || isOtherFlag
 }
 
@@ -56,15 +57,23 @@ func (t lockTable) veto() Veto {
 	return NoVeto
 }
 
-// hasFreeRows reports whether a row can say that its lock is free. Otherwise the application may acquire it with INSERT.
+// hasFreeRows reports whether a row can say that its lock is free. Otherwise the application may
+// acquire it with INSERT.
 func (l layout) hasFreeRows() bool {
-	return l.held == byFlag && !l.flag.primary || l.held == byExpiry && !l.expiry.primary
+	switch l.held {
+	case byFlag:
+		return !l.flag.primary
+	case byExpiry:
+		return !l.expiry.primary
+	}
+	return false
 }
 
 // canBeCleared reports whether the table's definition shows what the column has in a free row.
 func (c *column) canBeCleared() bool {
 	isZeroWhenFree := c.initial == initialZero && (c.isNumber() || c.kind == kindText)
-	return !c.primary && (isZeroWhenFree || c.initial == initialNull && c.nullable)
+	isNullWhenFree := c.initial == initialNull && c.nullable
+	return !c.primary && (isZeroWhenFree || isNullWhenFree)
 }
 
 // update returns the statement that releases a row, unless it has changed since it was read.
@@ -79,7 +88,8 @@ func (s Syntax) update(t lockTable, r record) (string, Veto) {
 	if veto != NoVeto {
 		return "", veto
 	}
-	return "UPDATE " + s.tableName(t.table) + " SET " + strings.Join(s.assignments(t), ", ") + " WHERE " + s.allEqual(t, t.selected, r), NoVeto
+	assignments := strings.Join(s.assignments(t), ", ")
+	return "UPDATE " + s.tableName(t.table) + " SET " + assignments + " WHERE " + s.allEqual(t, t.selected, r), NoVeto
 }
 
 // assignments lets an expiry pass instead of deleting the row: ShedLock creates each of its rows only once.

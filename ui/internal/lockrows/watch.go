@@ -21,16 +21,19 @@ type Request struct {
 }
 
 const (
-	// Scans begin within scanTime. The last read of a table ends within lastReadTime, and its rows are watched for the rest of the limit.
-	// Both shrink in proportion for a limit below usualLimit.
-	scanTime, lastReadTime, usualLimit = 6 * time.Second, 2200 * time.Millisecond, 14200 * time.Millisecond
+	// Scans begin within scanTime. The last read of a table ends within lastReadTime, and its rows are
+	// watched for the rest of the limit. Both shrink in proportion for a limit below usualLimit.
+	scanTime     = 6 * time.Second
+	lastReadTime = 2200 * time.Millisecond
+	usualLimit   = 14200 * time.Millisecond
 	// flagInterval is how often a bare flag is read, since only seeing it clear tells one hold from the next.
 	flagInterval = 500 * time.Millisecond
 	// rowInterval is how often other rows are read in a longer run, so that an interrupted one has a result.
 	rowInterval = usualLimit - scanTime - lastReadTime
 )
 
-// Watch reads the held rows, and later reads them again to return those that have not changed. It returns at once if none is held.
+// Watch reads the held rows, and later reads them again to return those that have not changed. It
+// returns at once if none is held.
 func Watch(ctx context.Context, server Server, syntax Syntax, r Request) *Result {
 	scale := func(d time.Duration) time.Duration {
 		return time.Duration(float64(d) * min(1, float64(r.Limit)/float64(usualLimit)))
@@ -41,6 +44,7 @@ func Watch(ctx context.Context, server Server, syntax Syntax, r Request) *Result
 func watch(ctx context.Context, server Server, syntax Syntax, r Request, forScans, window time.Duration) *Result {
 	ctx, cancel := context.WithTimeout(ctx, r.Limit)
 	defer cancel()
+
 	w := watcher{Request: r, lastScan: time.Now().Add(forScans), window: window}
 	w.lastRead = w.lastScan.Add(w.window)
 	result := &Result{Syntax: syntax}
@@ -48,13 +52,16 @@ func watch(ctx context.Context, server Server, syntax Syntax, r Request, forScan
 	if result.Err != nil {
 		return result
 	}
-	result.Database, result.IsMariaDB = w.database, w.isMariaDB
+
+	result.Database = w.database
+	result.IsMariaDB = w.isMariaDB
 	tables, err := w.tables(ctx, r.Key)
 	if err != nil {
 		result.Err = err
 		return result
 	}
 	result.SeesNoTable = syntax == MySQL && len(tables) == 0
+
 	var selected []lockTable
 	if r.Key != "" {
 		selected, result.Similar = w.findNamed(ctx, tables, r.Key)
@@ -99,12 +106,14 @@ func (w *watcher) run(ctx context.Context, tables []lockTable) []*watched {
 			unscanned = append(unscanned, one)
 		}
 	}
+
 	schedule := func(t *watched) {
 		if t.unread == OutOfTime {
 			at, _ := slices.BinarySearchFunc(pending, t, func(a, b *watched) int { return a.due.Compare(b.due) })
 			pending = slices.Insert(pending, at, t)
 		}
 	}
+
 	for first := true; ctx.Err() == nil && len(unscanned)+len(pending) > 0; first = false {
 		if !first && time.Now().After(w.lastScan) {
 			unscanned = nil
@@ -114,6 +123,7 @@ func (w *watcher) run(ctx context.Context, tables []lockTable) []*watched {
 			schedule(unscanned[0])
 			unscanned = unscanned[1:]
 		}
+
 		if len(pending) == 0 || len(unscanned) > 0 && time.Now().Before(pending[0].due) {
 			continue
 		}
@@ -144,7 +154,8 @@ func (w *watcher) obstacle(t lockTable) Unread {
 	return OutOfTime
 }
 
-// read scans a table, or reads its rows again. A table that fails is not tried again, since it may be locked or too large.
+// read scans a table, or reads its rows again. A table that fails is not tried again, since it may be
+// locked or too large.
 func (w *watcher) read(ctx context.Context, t *watched) {
 	began := time.Now()
 	rows, err := w.query(ctx, len(t.selected), w.selectHeld(t.lockTable, w.now(), t.records))
@@ -155,28 +166,20 @@ func (w *watcher) read(ctx context.Context, t *watched) {
 		t.unread = Denied
 		return
 	case err != nil:
-		t.unread, t.err = Failed, err
+		t.unread = Failed
+		t.err = err
 		return
 	}
+
 	t.read = time.Now()
 	if t.scanned.IsZero() {
-		t.truncated = len(rows) == MostRows
-		if t.truncated {
-			rows = w.withNewest(ctx, t.lockTable, rows)
-			t.read = time.Now()
-		}
-		for _, r := range rows {
-			if w.wants(t.lockTable, r) {
-				t.records = append(t.records, r)
-			}
-		}
-		t.wasHeld, t.scanned = len(t.records), t.read
-		t.end = earlier(t.read.Add(w.window), w.lastRead)
+		w.keepScanned(ctx, t, rows)
 	} else {
 		t.records = slices.DeleteFunc(t.records, func(r record) bool {
 			return !slices.ContainsFunc(rows, func(again []value) bool { return slices.Equal(again, r) })
 		})
 	}
+
 	wasLast := t.read != t.scanned && !began.Before(t.end)
 	needsLongScan := !t.dedicated && len(t.primaryKey()) == 0
 	switch {
@@ -191,7 +194,25 @@ func (w *watcher) read(ctx context.Context, t *watched) {
 	}
 }
 
-// withNewest adds to a truncated scan, whose rows may all be leftovers from long ago. Without a primary key, further rows could not be read again.
+// keepScanned stores the wanted rows of a table's first read, and sets the time of its last read.
+func (w *watcher) keepScanned(ctx context.Context, t *watched, rows [][]value) {
+	t.truncated = len(rows) == MostRows
+	if t.truncated {
+		rows = w.withNewest(ctx, t.lockTable, rows)
+		t.read = time.Now()
+	}
+	for _, r := range rows {
+		if w.wants(t.lockTable, r) {
+			t.records = append(t.records, r)
+		}
+	}
+	t.wasHeld = len(t.records)
+	t.scanned = t.read
+	t.end = earlier(t.read.Add(w.window), w.lastRead)
+}
+
+// withNewest adds to a truncated scan, whose rows may all be leftovers from long ago. Without a primary
+// key, further rows could not be read again.
 func (w *watcher) withNewest(ctx context.Context, t lockTable, rows [][]value) [][]value {
 	if t.since == nil || len(t.primaryKey()) == 0 {
 		return rows
@@ -228,29 +249,43 @@ func (w *watcher) resultOf(t *watched) Table {
 	if t.unread != WasRead {
 		return result
 	}
+
 	result.ExpiryAsUTC = t.held == byExpiry && t.expiry.kind == kindTime
 	now := w.now()
 	_, isPicked := pick(t.table)
 	for _, r := range t.records {
-		row := Row{Key: t.keyOf(r), Holder: t.valueOf(r, t.holder).String, Unchanged: t.read.Sub(t.scanned), BareFlag: t.isBareFlag()}
-		since, expiry := t.valueOf(r, t.since), t.valueOf(r, t.expiry)
-		row.Since, row.Expiry = since.String, expiry.String
-		began, ends := instant(t.since, since), instant(t.expiry, expiry)
+		row := Row{
+			Key:       t.keyOf(r),
+			Holder:    t.valueOf(r, t.holder).String,
+			Unchanged: t.read.Sub(t.scanned),
+			BareFlag:  t.isBareFlag(),
+		}
+		since := t.valueOf(r, t.since)
+		expiry := t.valueOf(r, t.expiry)
+		row.Since = since.String
+		row.Expiry = expiry.String
+		began := instant(t.since, since)
+		ends := instant(t.expiry, expiry)
 		if !began.IsZero() && began.Before(now) {
 			row.Age = new(now.Sub(began))
 		}
 		if !ends.IsZero() {
 			row.TTL = new(ends.Sub(now))
 		}
+
 		row.ExpiredIfUTC = result.ExpiryAsUTC && t.only != "" && expiry.String < now.UTC().Format(time.DateTime)
 		row.MayBeData = !isPicked
 		row.Update, row.Veto = w.update(t.lockTable, r)
 		if row.Veto == NoVeto && w.isReadOnly {
-			row.Update, row.Veto = "", ReadOnlyServer
+			row.Update = ""
+			row.Veto = ReadOnlyServer
 		}
 		result.Rows = append(result.Rows, row)
 	}
+
 	// The times of one column sort as text, with or without a zone.
-	slices.SortFunc(result.Rows, func(a, b Row) int { return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.Key, b.Key)) })
+	slices.SortFunc(result.Rows, func(a, b Row) int {
+		return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.Key, b.Key))
+	})
 	return result
 }
