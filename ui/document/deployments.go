@@ -55,7 +55,8 @@ func SeveralOf[D any](parts []Part, describe func(i int, d Deployment) D) Severa
 			newest = p.At
 		}
 		out.Complete = out.Complete && p.Complete
-		out.Deployments = append(out.Deployments, describe(i, Deployment{p.Deployment, timestamp(p.At), p.Complete, TargetOf(p.Snapshot)}))
+		d := Deployment{Name: p.Deployment, At: timestamp(p.At), Complete: p.Complete, Target: TargetOf(p.Snapshot)}
+		out.Deployments = append(out.Deployments, describe(i, d))
 	}
 	out.Head = HeadAt(newest)
 	return out

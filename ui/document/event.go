@@ -42,18 +42,30 @@ type jsonPrevious struct {
 
 // WriteEvent prints an event as one line. deployment is "" unless there are several.
 func WriteEvent(w io.Writer, deployment string, e *inspect.Event) error {
-	out := jsonEvent{Head: HeadAt(e.At), Deployment: deployment, Event: string(e.Kind), Node: Text(e.Node), Owner: Text(e.Owner), Text: Text(e.Text)}
+	out := jsonEvent{
+		Head:       HeadAt(e.At),
+		Deployment: deployment,
+		Event:      string(e.Kind),
+		Node:       Text(e.Node),
+		Owner:      Text(e.Owner),
+		Text:       Text(e.Text),
+	}
 	if e.Perhaps {
 		out.Doubt = inspect.Perhaps
 	}
 	if e.Key != "" {
 		out.Key = KeyOf(e.Key)
 	}
+
 	r := e.Why()
-	out.token, out.Causes, out.UnseenMS, out.LostOn, out.Operator = tokenOrNull(e.Token),
-		r.Cause.Names(), r.Unseen.Milliseconds(), Texts(r.LostOn), Prose(r.Operator)
+	out.token = tokenOrNull(e.Token)
+	out.Causes = r.Cause.Names()
+	out.UnseenMS = r.Unseen.Milliseconds()
+	out.LostOn = Texts(r.LostOn)
+	out.Operator = Prose(r.Operator)
 	if status, alarm := e.Status(); alarm {
-		out.Status, out.Comparison = status.String(), Prose(r.Comparison)
+		out.Status = status.String()
+		out.Comparison = Prose(r.Comparison)
 	}
 	if r.From+r.FromToken != "" {
 		out.Previous = &jsonPrevious{tokenOrNull(r.FromToken), Text(r.From)}

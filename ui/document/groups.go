@@ -36,8 +36,17 @@ func GroupOf(deployment string, g *inspect.Group, held int) Group {
 		return maybeNull(inspect.Maybe[time.Duration]{Value: d, Known: d > 0}, time.Duration.Milliseconds)
 	}
 	out := Group{
-		Deployment: deployment, Pattern: Prose(g.Pattern), Held: held, Holds: g.Holds(),
-		Released: g.Released, Expired: g.Expired, Lost: g.Lost, Unknown: g.Unknown, P50MS: ms(g.P50), MaxMS: ms(g.Max), TTLMS: ms(g.TTL),
+		Deployment: deployment,
+		Pattern:    Prose(g.Pattern),
+		Held:       held,
+		Holds:      g.Holds(),
+		Released:   g.Released,
+		Expired:    g.Expired,
+		Lost:       g.Lost,
+		Unknown:    g.Unknown,
+		P50MS:      ms(g.P50),
+		MaxMS:      ms(g.Max),
+		TTLMS:      ms(g.TTL),
 	}
 	if rate, known := g.Rate(); known {
 		out.PerSecond = &rate

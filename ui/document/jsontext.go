@@ -108,7 +108,9 @@ func (t *jsonText) list(name string, texts []string) {
 // verbatim reports whether a string needs no escaping in JSON.
 func verbatim(s string) bool {
 	for n := range len(s) {
-		if c := s[n]; c < ' ' || c >= 0x7f || c == '"' || c == '\\' {
+		c := s[n]
+		isPrintableASCII := ' ' <= c && c < 0x7f
+		if !isPrintableASCII || c == '"' || c == '\\' {
 			return false
 		}
 	}

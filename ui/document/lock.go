@@ -123,24 +123,14 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	t.proseOr("kind", l.Kind)
 	t.proseOr("type", l.Type)
 	t.prose("state", string(l.State))
-	t.begin("flags", '[')
-	doubt := "" // a member of its own, since the schema's list of flags is closed
-	for _, f := range l.Flags {
-		if f == inspect.Perhaps || f == inspect.Data {
-			doubt = string(f)
-		} else {
-			t.b = quote(comma(t.b), string(f))
-		}
-	}
-	t.end(']')
-	t.proseOr("doubt", doubt)
+	t.flags(l.Flags)
 	t.truth("blocking", l.Blocking())
 	t.truth("silent", l.Sign(now).Silent())
 	t.truthIf("hot", l.Hot())
 	t.truthIf("waiters_likely", l.LikelyAwaited())
 	t.lease(l, now)
 
-	// Who holds it is the first owner, and is written there again in the same words.
+	// The holder is also the first owner. Its encoded identity, t.b[from:to], is used again there.
 	var from, to int
 	if len(l.Owners) > 0 && l.State != inspect.Split && l.State != inspect.Partial {
 		t.begin("holder", '{')
@@ -149,12 +139,7 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 	} else {
 		t.null("holder") // a holder is who has a quorum, or may have one
 	}
-	t.begin("votes", '{')
-	t.number("need", int64(l.Votes.Need))
-	t.number("agree", int64(l.Votes.Agree))
-	t.number("of", int64(l.Votes.Of))
-	t.number("unreachable", int64(l.Votes.Unreachable))
-	t.end('}')
+	t.votes(l.Votes)
 	t.remaining("ttl_ms", l.Expiry, now)
 	valid, known := l.Valid(now)
 	t.numberOr("valid_ms", max(0, valid).Milliseconds(), known)
@@ -175,9 +160,71 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		t.copy(l, &l.Copies[n], now)
 	}
 	t.end(']')
+	t.findings(l.Findings)
+	t.owners(l, t.b[from:to], now)
+
+	t.truth("shared", l.Shared)
+	t.list("candidates", l.Candidates)
+	t.proseOr("confidence", confidence(l))
+	t.waiters(l.WaiterList)
+	if l.Heard != nil {
+		t.traceResult(l)
+	}
+
+	status := l.Status()
+	t.prose("status", status.String())
+	t.truth("problem", status.Problem())
+	t.truthIf("muted", l.Muted)
+	t.truthIf("overdue", l.Overdue())
+	if !l.EstimatedSince.IsZero() {
+		t.number("held_estimate_ms", max(0, now.Sub(l.EstimatedSince)).Milliseconds())
+	}
+	if l.Refused > 0 {
+		t.number("refused", int64(l.Refused))
+	}
+	t.truthIf("refused_at_once", l.RefusedAtOnce)
+
+	if l.Companion != nil && l.Companion.Of != "" {
+		t.begin("companion_of", '{')
+		t.raw("key", "key_b64", l.Companion.Of)
+		t.end('}')
+	} else {
+		t.null("companion_of")
+	}
+	t.companions(l.Companions)
+	if !l.OnRedis() {
+		t.store(l)
+	}
+	t.end('}')
+}
+
+func (t *jsonText) flags(all []inspect.Flag) {
+	t.begin("flags", '[')
+	doubt := "" // a member of its own, since the schema's list of flags is closed
+	for _, f := range all {
+		if f == inspect.Perhaps || f == inspect.Data {
+			doubt = string(f)
+		} else {
+			t.b = quote(comma(t.b), string(f))
+		}
+	}
+	t.end(']')
+	t.proseOr("doubt", doubt)
+}
+
+func (t *jsonText) votes(v inspect.Votes) {
+	t.begin("votes", '{')
+	t.number("need", int64(v.Need))
+	t.number("agree", int64(v.Agree))
+	t.number("of", int64(v.Of))
+	t.number("unreachable", int64(v.Unreachable))
+	t.end('}')
+}
+
+func (t *jsonText) findings(all []inspect.Finding) {
 	t.begin("findings", '[')
-	for n := range l.Findings {
-		f := &l.Findings[n]
+	for n := range all {
+		f := &all[n]
 		t.item()
 		t.prose("id", f.ID)
 		t.prose("severity", string(f.Severity))
@@ -187,12 +234,16 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		t.end('}')
 	}
 	t.end(']')
+}
+
+// owners writes all tokens of a lock. firstIdentity is the identity of the first owner if that is already encoded.
+func (t *jsonText) owners(l *inspect.Lock, firstIdentity []byte, now time.Time) {
 	t.begin("owners", '[')
 	for n := range l.Owners {
 		o := &l.Owners[n]
 		t.item()
-		if n == 0 && to > 0 {
-			t.b = append(t.b, t.b[from:to]...)
+		if n == 0 && len(firstIdentity) > 0 {
+			t.b = append(t.b, firstIdentity...)
 		} else {
 			t.identity(l, o)
 		}
@@ -209,12 +260,11 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		t.end('}')
 	}
 	t.end(']')
+}
 
-	t.truth("shared", l.Shared)
-	t.list("candidates", l.Candidates)
-	t.proseOr("confidence", confidence(l))
+func (t *jsonText) waiters(all []dialect.Waiter) {
 	t.begin("waiter_list", '[')
-	for _, w := range l.WaiterList {
+	for _, w := range all {
 		t.item()
 		t.raw("token", "token_b64", w.Token)
 		t.proseOr("owner", w.Owner)
@@ -223,33 +273,6 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		t.end('}')
 	}
 	t.end(']')
-	if l.Heard != nil {
-		t.traceResult(l)
-	}
-	status := l.Status()
-	t.prose("status", status.String())
-	t.truth("problem", status.Problem())
-	t.truthIf("muted", l.Muted)
-	t.truthIf("overdue", l.Overdue())
-	if !l.EstimatedSince.IsZero() {
-		t.number("held_estimate_ms", max(0, now.Sub(l.EstimatedSince)).Milliseconds())
-	}
-	if l.Refused > 0 {
-		t.number("refused", int64(l.Refused))
-	}
-	t.truthIf("refused_at_once", l.RefusedAtOnce)
-	if l.Companion != nil && l.Companion.Of != "" {
-		t.begin("companion_of", '{')
-		t.raw("key", "key_b64", l.Companion.Of)
-		t.end('}')
-	} else {
-		t.null("companion_of")
-	}
-	t.companions(l.Companions)
-	if !l.OnRedis() {
-		t.store(l)
-	}
-	t.end('}')
 }
 
 func (t *jsonText) companions(all []inspect.Companion) {
@@ -344,12 +367,24 @@ func answerName(a inspect.Answer) string {
 // lock is the inverse of [jsonText.lock] for a document written at the given time.
 func (j *jsonLock) lock(at time.Time) inspect.Lock {
 	l := inspect.Lock{
-		ID: inspect.ID{Key: j.raw()}, Resource: j.Resource, Library: j.Library, Kind: valueOf(j.Kind), Type: valueOf(j.Type),
-		Candidates: j.Candidates, Shared: j.Shared, Muted: j.Muted, State: inspect.State(j.State), Heard: j.Heard.traceResult(),
-		Votes:    inspect.Votes(j.Votes),
-		Renewals: valueOf(j.Renewals), HeldIsMinimum: valueOf(j.HeldIsMinimum),
-		Fence: maybeOf(j.Fence, same[int64]), Waiters: maybeOf(j.Waiters, same[int]), Idle: maybeOf(j.IdleMS, ofMillis),
-		Refused: j.Refused, RefusedAtOnce: j.AtOnce,
+		ID:            inspect.ID{Key: j.raw()},
+		Resource:      j.Resource,
+		Library:       j.Library,
+		Kind:          valueOf(j.Kind),
+		Type:          valueOf(j.Type),
+		Candidates:    j.Candidates,
+		Shared:        j.Shared,
+		Muted:         j.Muted,
+		State:         inspect.State(j.State),
+		Heard:         j.Heard.traceResult(),
+		Votes:         inspect.Votes(j.Votes),
+		Renewals:      valueOf(j.Renewals),
+		HeldIsMinimum: valueOf(j.HeldIsMinimum),
+		Fence:         maybeOf(j.Fence, same[int64]),
+		Waiters:       maybeOf(j.Waiters, same[int]),
+		Idle:          maybeOf(j.IdleMS, ofMillis),
+		Refused:       j.Refused,
+		RefusedAtOnce: j.AtOnce,
 	}
 	if j.EstimatedMS != nil {
 		l.EstimatedSince = at.Add(-ofMillis(*j.EstimatedMS))
@@ -366,6 +401,7 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 	if j.Doubt != nil {
 		l.Flags = append(l.Flags, inspect.Flag(*j.Doubt))
 	}
+
 	noTTL := l.Has(inspect.NoExpiry)
 	ends := func(ms *int64, there bool) inspect.Expiry {
 		if ms == nil {
@@ -375,18 +411,26 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 	}
 	l.Expiry = ends(j.TTLMS, true)
 	lease := valueOf(j.Lease)
-	l.FullTTL, l.RenewalPeriod = ofMillis(valueOf(lease.FullMS)), ofMillis(valueOf(lease.PeriodMS))
+	l.FullTTL = ofMillis(valueOf(lease.FullMS))
+	l.RenewalPeriod = ofMillis(valueOf(lease.PeriodMS))
 	if lease.RenewedMS != nil {
 		l.LastRenewal = at.Add(-ofMillis(*lease.RenewedMS))
 	}
 	if j.HeldMS != nil {
 		l.HeldSince = at.Add(-ofMillis(*j.HeldMS))
 	}
+
 	for _, o := range j.Owners {
 		l.Owners = append(l.Owners, o.owner(ends))
 	}
 	for _, n := range j.Nodes {
-		c := inspect.Copy{Node: n.Node, Answer: inspect.Answer(n.State), HasToken: n.Value != nil, Token: n.raw(), SampledAt: at}
+		c := inspect.Copy{
+			Node:      n.Node,
+			Answer:    inspect.Answer(n.State),
+			HasToken:  n.Value != nil,
+			Token:     n.raw(),
+			SampledAt: at,
+		}
 		c.Expiry = ends(n.TTLMS, c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther)
 		l.Copies = append(l.Copies, c)
 	}
@@ -394,11 +438,20 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 		l.Findings = append(l.Findings, f.finding(at))
 	}
 	for _, w := range j.WaiterList {
-		l.WaiterList = append(l.WaiterList,
-			dialect.Waiter{Token: w.raw(), Owner: valueOf(w.Owner), Since: time.Time(valueOf(w.Since)), Until: time.Time(valueOf(w.Until))})
+		l.WaiterList = append(l.WaiterList, dialect.Waiter{
+			Token: w.raw(),
+			Owner: valueOf(w.Owner),
+			Since: time.Time(valueOf(w.Since)),
+			Until: time.Time(valueOf(w.Until)),
+		})
 	}
 	for _, c := range j.Companions {
-		l.Companions = append(l.Companions, inspect.Companion{Key: c.raw(), Of: l.ID.Key, Role: dialect.Role(c.Role), Type: valueOf(c.Type)})
+		l.Companions = append(l.Companions, inspect.Companion{
+			Key:  c.raw(),
+			Of:   l.ID.Key,
+			Role: dialect.Role(c.Role),
+			Type: valueOf(c.Type),
+		})
 	}
 	if of := j.CompanionOf; of != nil {
 		l.Companion = &inspect.Companion{Key: l.ID.Key, Of: of.raw(), Type: l.Type}
@@ -409,8 +462,17 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 
 func (j jsonOwner) owner(ends func(*int64, bool) inspect.Expiry) inspect.Owner {
 	o := inspect.Owner{
-		Token: j.raw(), Name: valueOf(j.Owner), Host: valueOf(j.Host), PID: valueOf(j.PID), Since: time.Time(valueOf(j.Since)), Count: valueOf(j.Count),
-		Thread: valueOf(j.Thread), Mode: valueOf(j.Mode), Until: time.Time(valueOf(j.Until)), Holds: j.Holds, Votes: j.Nodes,
+		Token:  j.raw(),
+		Name:   valueOf(j.Owner),
+		Host:   valueOf(j.Host),
+		PID:    valueOf(j.PID),
+		Since:  time.Time(valueOf(j.Since)),
+		Count:  valueOf(j.Count),
+		Thread: valueOf(j.Thread),
+		Mode:   valueOf(j.Mode),
+		Until:  time.Time(valueOf(j.Until)),
+		Holds:  j.Holds,
+		Votes:  j.Nodes,
 	}
 	o.Expiry = ends(j.TTLMS, len(j.Nodes) > 0)
 	if o.Holds {

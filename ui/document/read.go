@@ -28,13 +28,25 @@ func ofMicros(us int64) time.Duration { return time.Duration(us) * time.Microsec
 // snapshot has no locks yet.
 func (d Deployment) snapshot() inspect.Snapshot {
 	at := time.Time(d.At)
-	s := inspect.Snapshot{At: at, Complete: d.Complete, Target: inspect.Target{Topology: inspect.Topology(d.Target.Topology), Quorum: d.Target.Quorum}}
+	s := inspect.Snapshot{
+		At:       at,
+		Complete: d.Complete,
+		Target:   inspect.Target{Topology: inspect.Topology(d.Target.Topology), Quorum: d.Target.Quorum},
+	}
 	s.Target.Store = dialect.StoreOf(d.Target.Store)
 	for _, n := range d.Target.Nodes {
 		s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{
-			Name: n.Name, Addr: n.Addr, State: inspect.NodeState(n.State), Error: valueOf(n.Error), Role: valueOf(n.Role), Version: valueOf(n.Version),
-			RTT: maybeOf(n.RTTMicros, ofMicros), ClockOffset: maybeOf(n.ClockOffsetMS, ofMillis),
-			Locks: maybeOf(n.Locks, same[int]), Denied: n.Denied, SampledAt: at,
+			Name:        n.Name,
+			Addr:        n.Addr,
+			State:       inspect.NodeState(n.State),
+			Error:       valueOf(n.Error),
+			Role:        valueOf(n.Role),
+			Version:     valueOf(n.Version),
+			RTT:         maybeOf(n.RTTMicros, ofMicros),
+			ClockOffset: maybeOf(n.ClockOffsetMS, ofMillis),
+			Locks:       maybeOf(n.Locks, same[int]),
+			Denied:      n.Denied,
+			SampledAt:   at,
 		})
 	}
 	for _, f := range d.Target.Findings {
@@ -46,8 +58,16 @@ func (d Deployment) snapshot() inspect.Snapshot {
 // finding reads a finding of a document that was written at that time.
 func (f Finding) finding(at time.Time) inspect.Finding {
 	return inspect.Finding{
-		ID: f.ID, Severity: inspect.Severity(f.Severity), Text: f.Text, Advice: f.Advice,
-		At: evidence.MomentOf(time.Time(f.Happened)), Threshold: ofMillis(f.ThresholdMS), Growing: f.Growing, Restart: f.Restart,
-		DataLoss: f.DataLoss, PossibleLoss: f.PossibleLoss, Unconfirmed: f.Unconfirmed,
+		ID:           f.ID,
+		Severity:     inspect.Severity(f.Severity),
+		Text:         f.Text,
+		Advice:       f.Advice,
+		At:           evidence.MomentOf(time.Time(f.Happened)),
+		Threshold:    ofMillis(f.ThresholdMS),
+		Growing:      f.Growing,
+		Restart:      f.Restart,
+		DataLoss:     f.DataLoss,
+		PossibleLoss: f.PossibleLoss,
+		Unconfirmed:  f.Unconfirmed,
 	}.Recovered(at)
 }

@@ -100,7 +100,8 @@ type jsonAttemptNode struct {
 // the commands of a large dry run take much memory.
 func WriteRelease(w io.Writer, at time.Time, dryRun bool, exitCode int, attempts []Attempt) error {
 	var failed error
-	err := writeWithLocks(w, jsonRelease{HeadAt(at), dryRun, exitCode, []jsonAttempt{}}, len(attempts), func(t *jsonText, i int) {
+	empty := jsonRelease{HeadAt(at), dryRun, exitCode, []jsonAttempt{}}
+	err := writeWithLocks(w, empty, len(attempts), func(t *jsonText, i int) {
 		b := bytes.NewBuffer(t.b)
 		failed = cmp.Or(failed, Write(b, attempts[i].json(), false))
 		t.b = bytes.TrimSpace(b.Bytes())
@@ -110,15 +111,25 @@ func WriteRelease(w io.Writer, at time.Time, dryRun bool, exitCode int, attempts
 
 func (a *Attempt) json() jsonAttempt {
 	r := jsonAttempt{
-		Key: KeyOf(a.Before.ID.Key), Library: Text(a.Before.Library), Outcome: outcomeWords[a.Outcome], Detail: Text(a.Detail),
-		ExitCode: a.ExitCode, Warnings: []string{}, Nodes: []jsonAttemptNode{}, Also: Texts(a.Plan.Also), Holder: HolderAnswerOf(a.Holder),
-		Reacquired: a.Reacquired, Servers: Texts(a.Servers), DB: a.Before.ID.DB,
+		Key:        KeyOf(a.Before.ID.Key),
+		Library:    Text(a.Before.Library),
+		Outcome:    outcomeWords[a.Outcome],
+		Detail:     Text(a.Detail),
+		ExitCode:   a.ExitCode,
+		Warnings:   []string{},
+		Nodes:      []jsonAttemptNode{},
+		Also:       Texts(a.Plan.Also),
+		Holder:     HolderAnswerOf(a.Holder),
+		Reacquired: a.Reacquired,
+		Servers:    Texts(a.Servers),
+		DB:         a.Before.ID.DB,
 	}
 	for _, o := range a.Before.Owners {
 		// What was typed and is no token of this lock is not repeated: it may
 		// be anything.
 		if o.Token == a.Token && a.Token != "" {
-			r.token, r.Owner = token(KeyOf(o.Token)), Text(o.Name)
+			r.token = token(KeyOf(o.Token))
+			r.Owner = Text(o.Name)
 		}
 	}
 	if a.AuditErr != nil {
@@ -126,33 +137,53 @@ func (a *Attempt) json() jsonAttempt {
 	}
 	switch {
 	case a.DryRun:
-		r.Outcome, r.Warnings = "would-release", Texts(a.Plan.Warnings)
-		for _, s := range a.FullPlan().Steps {
-			n := jsonAttemptNode{
-				Node: Prose(s.Node), Key: KeyOf(s.Key), Outcome: "nothing-to-send", Detail: Text(s.Why), ExpiresInMS: RemainingMS(s.Expiry, a.At),
-			}
-			if s.Send {
-				n.Outcome, n.Command = "would-send", Text(s.Command)
-			}
-			r.Nodes = append(r.Nodes, n)
-		}
+		a.describeDryRun(&r)
 	case a.Executed:
-		r.Detail, r.Warnings = Text(a.Reserved+a.Rejected), Texts(a.Plan.Warnings)
-		if a.Superseded() && a.Change() == inspect.ChangeGainedTTL {
-			r.Outcome = outcomeWords[NotReleased]
-		}
-		r.Freed, r.TookMS = Freed(&a.Result), new(a.Took.Milliseconds())
-		if a.Superseded() && a.Change().OfList() {
-			r.Outcome = outcomeWords[inspect.OutNotSent]
-		}
-		r.HeldBy = Text(string(words.Voice{}.Others(&a.Release)))
-		for _, o := range a.Nodes {
-			r.Nodes = append(r.Nodes, jsonAttemptNode{
-				Node: Prose(o.Node), Key: KeyOf(o.Key), Outcome: outcomeWords[o.Outcome], Detail: Text(o.Detail), ExpiresInMS: RemainingMS(o.Expiry, a.At),
-			})
-		}
+		a.describeExecution(&r)
 	}
 	return r
+}
+
+func (a *Attempt) describeDryRun(r *jsonAttempt) {
+	r.Outcome = "would-release"
+	r.Warnings = Texts(a.Plan.Warnings)
+	for _, s := range a.FullPlan().Steps {
+		n := jsonAttemptNode{
+			Node:        Prose(s.Node),
+			Key:         KeyOf(s.Key),
+			Outcome:     "nothing-to-send",
+			Detail:      Text(s.Why),
+			ExpiresInMS: RemainingMS(s.Expiry, a.At),
+		}
+		if s.Send {
+			n.Outcome = "would-send"
+			n.Command = Text(s.Command)
+		}
+		r.Nodes = append(r.Nodes, n)
+	}
+}
+
+func (a *Attempt) describeExecution(r *jsonAttempt) {
+	r.Detail = Text(a.Reserved + a.Rejected)
+	r.Warnings = Texts(a.Plan.Warnings)
+	if a.Superseded() && a.Change() == inspect.ChangeGainedTTL {
+		r.Outcome = outcomeWords[NotReleased]
+	}
+	r.Freed = Freed(&a.Result)
+	r.TookMS = new(a.Took.Milliseconds())
+	if a.Superseded() && a.Change().OfList() {
+		r.Outcome = outcomeWords[inspect.OutNotSent]
+	}
+	r.HeldBy = Text(string(words.Voice{}.Others(&a.Release)))
+	for _, o := range a.Nodes {
+		r.Nodes = append(r.Nodes, jsonAttemptNode{
+			Node:        Prose(o.Node),
+			Key:         KeyOf(o.Key),
+			Outcome:     outcomeWords[o.Outcome],
+			Detail:      Text(o.Detail),
+			ExpiresInMS: RemainingMS(o.Expiry, a.At),
+		})
+	}
 }
 
 // Freed is whether a release has left the lock free, or nil if the check afterwards failed.

@@ -56,12 +56,14 @@ func OpenSaved(f io.ReaderAt) (*Saved, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	at, err := nextObject(s.text, 0)
 	for err == nil {
 		if length, damage := s.add(at); damage == nil {
 			at, err = nextObject(s.text, at+length)
 		} else {
-			s.Lost, s.Why = s.Lost+1, cmp.Or(s.Why, damage)
+			s.Lost++
+			s.Why = cmp.Or(s.Why, damage)
 			at, err = nextHead(s.text, at+1)
 		}
 	}
@@ -69,13 +71,16 @@ func OpenSaved(f io.ReaderAt) (*Saved, error) {
 		s.Close()
 		return nil, err
 	}
+
 	if cut && s.Lost == 0 {
-		s.Lost, s.Why = 1, errCut
+		s.Lost = 1
+		s.Why = errCut
 	}
 	if err := s.check(); err != nil {
 		s.Close()
 		return nil, err
 	}
+
 	for _, snapshots := range s.Looks {
 		slices.SortStableFunc(snapshots, func(a, b SavedLook) int { return a.Head.At.Compare(b.Head.At) })
 	}
@@ -127,6 +132,7 @@ func (s *Saved) add(offset int64) (length int64, err error) {
 		}
 		return 0, err
 	}
+
 	s.Recoded = s.Recoded || w.checked.BadBefore(w.InputOffset())
 	if len(w.several) == 0 {
 		w.several = []Deployment{w.single}
@@ -169,7 +175,13 @@ func (l SavedLook) Snapshot(wanted func(key string) bool) (inspect.Snapshot, err
 
 // nextObject finds the next JSON object, also one in UTF-16, which is then reported as damaged.
 func nextObject(f io.ReaderAt, from int64) (int64, error) {
-	return nextBrace(f, from, func(rest []byte) bool { return len(rest) == 0 || rest[0] == '"' || rest[0] == 0 || rest[0] >= 0x80 })
+	return nextBrace(f, from, func(rest []byte) bool {
+		if len(rest) == 0 {
+			return true
+		}
+		maybeUTF16 := rest[0] == 0 || rest[0] >= 0x80
+		return rest[0] == '"' || maybeUTF16
+	})
 }
 
 // nextHead finds the next document behind damage. No key or token can look like a head,

@@ -97,8 +97,16 @@ func TargetOf(s inspect.Snapshot) Target {
 // FindingOf describes a finding.
 func FindingOf(f inspect.Finding) Finding {
 	return Finding{
-		ID: f.ID, Severity: string(f.Severity), Text: Prose(f.Text), Advice: Prose(f.Advice),
-		Happened: timestamp(f.At.Time()), ThresholdMS: f.Threshold.Milliseconds(), Growing: f.Growing, Restart: f.Restart,
-		DataLoss: f.DataLoss, PossibleLoss: f.PossibleLoss, Unconfirmed: f.Unconfirmed,
+		ID:           f.ID,
+		Severity:     string(f.Severity),
+		Text:         Prose(f.Text),
+		Advice:       Prose(f.Advice),
+		Happened:     timestamp(f.At.Time()),
+		ThresholdMS:  f.Threshold.Milliseconds(),
+		Growing:      f.Growing,
+		Restart:      f.Restart,
+		DataLoss:     f.DataLoss,
+		PossibleLoss: f.PossibleLoss,
+		Unconfirmed:  f.Unconfirmed,
 	}
 }

@@ -42,7 +42,8 @@ func (j *jsonStore) addTo(l *inspect.Lock) {
 	if j == nil {
 		return
 	}
-	l.Habits.Store, l.Habits.Session = dialect.StoreOf(j.Name), j.Session
+	l.Habits.Store = dialect.StoreOf(j.Name)
+	l.Habits.Session = j.Session
 	l.Expiry.Never = l.Expiry.Never || j.Session
 	l.Told = &inspect.Told{Does: valueOf(j.Release), Refusal: valueOf(j.Refusal)}
 	for _, d := range j.Details {

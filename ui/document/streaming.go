@@ -42,7 +42,12 @@ func (d *Long) Add(at time.Time, locks []*inspect.Lock) {
 	for _, l := range locks {
 		t.b = t.b[:0]
 		t.lock(l, at)
-		d.locks = append(d.locks, spooled{strings.Clone(l.ID.Key), d.size + int64(len(d.rest)), int32(l.Place()), int32(len(t.b))})
+		d.locks = append(d.locks, spooled{
+			key:    strings.Clone(l.ID.Key),
+			offset: d.size + int64(len(d.rest)),
+			place:  int32(l.Place()),
+			length: int32(len(t.b)),
+		})
 		d.rest = append(d.rest, t.b...)
 	}
 	if d.full {
@@ -51,15 +56,19 @@ func (d *Long) Add(at time.Time, locks []*inspect.Lock) {
 	_, err := d.file.Write(d.rest)
 	d.full = err != nil
 	if !d.full {
-		d.size, d.rest = d.size+int64(len(d.rest)), d.rest[:0]
+		d.size += int64(len(d.rest))
+		d.rest = d.rest[:0]
 	}
 }
 
 // Print prints the document, with the head of a snapshot.
 func (d *Long) Print(s inspect.Snapshot) error {
-	slices.SortFunc(d.locks, func(a, b spooled) int { return cmp.Or(cmp.Compare(a.place, b.place), strings.Compare(a.key, b.key)) })
+	slices.SortFunc(d.locks, func(a, b spooled) int {
+		return cmp.Or(cmp.Compare(a.place, b.place), strings.Compare(a.key, b.key))
+	})
 	var failed error
-	err := writeWithLocks(d.to, Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), []jsonLock{}}, len(d.locks), func(t *jsonText, i int) {
+	empty := Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), []jsonLock{}}
+	err := writeWithLocks(d.to, empty, len(d.locks), func(t *jsonText, i int) {
 		l := d.locks[i]
 		t.b = slices.Grow(t.b, int(l.length))[:l.length]
 		if l.offset >= d.size {

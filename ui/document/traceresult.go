@@ -36,7 +36,10 @@ func (t *jsonText) traceResult(l *inspect.Lock) {
 	clients := func(all []inspect.HeardClient) []jsonClient {
 		out := make([]jsonClient, len(all))
 		for i, c := range all {
-			out[i] = (jsonClient{Prose(c.Addr), Text(c.User), Text(c.Name), Text(c.Library), c.Certain, c.Closed, timestamp(c.At), token{}, c.Count})
+			out[i] = jsonClient{
+				Addr: Prose(c.Addr), User: Text(c.User), Name: Text(c.Name), Library: Text(c.Library),
+				Certain: c.Certain, Closed: c.Closed, At: timestamp(c.At), Count: c.Count,
+			}
 			if c.Token != "" {
 				value, b64 := Bytes(l.ReleaseToken(c.Token))
 				out[i].token = token{&value, b64}
@@ -44,11 +47,19 @@ func (t *jsonText) traceResult(l *inspect.Lock) {
 		}
 		return out
 	}
-	h, out := l.Heard, new(bytes.Buffer)
+	h := l.Heard
+	out := new(bytes.Buffer)
 	// These values always can be written.
 	_ = Write(out, jsonTraceResult{
-		timestamp(h.At), h.For.Milliseconds(), h.Acquisitions, h.FailedAttempts, h.Counted, clients(h.Holders), clients(h.Waiters),
-		h.Continuous, h.Wait.Milliseconds(),
+		At:             timestamp(h.At),
+		HeardMS:        h.For.Milliseconds(),
+		Acquisitions:   h.Acquisitions,
+		FailedAttempts: h.FailedAttempts,
+		Counted:        h.Counted,
+		Holders:        clients(h.Holders),
+		Waiters:        clients(h.Waiters),
+		Continuous:     h.Continuous,
+		WaitMS:         h.Wait.Milliseconds(),
 	}, false)
 	t.b = append(member(t.b, "heard"), bytes.TrimSpace(out.Bytes())...)
 }
@@ -68,7 +79,14 @@ func (j *jsonTraceResult) traceResult() *inspect.Heard {
 		return out
 	}
 	return &inspect.Heard{
-		At: time.Time(j.At), For: ofMillis(j.HeardMS), Acquisitions: j.Acquisitions, FailedAttempts: j.FailedAttempts, Counted: j.Counted,
-		Holders: clients(j.Holders), Waiters: clients(j.Waiters), Continuous: j.Continuous, Wait: ofMillis(j.WaitMS),
+		At:             time.Time(j.At),
+		For:            ofMillis(j.HeardMS),
+		Acquisitions:   j.Acquisitions,
+		FailedAttempts: j.FailedAttempts,
+		Counted:        j.Counted,
+		Holders:        clients(j.Holders),
+		Waiters:        clients(j.Waiters),
+		Continuous:     j.Continuous,
+		Wait:           ofMillis(j.WaitMS),
 	}
 }

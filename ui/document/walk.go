@@ -50,7 +50,8 @@ func newWalk(text io.ReaderAt, offset int64) *walk {
 
 func (w *walk) decode(into any) error {
 	w.More() // passes over white space
-	w.room.N, w.value = valueMost, w.InputOffset()
+	w.room.N = valueMost
+	w.value = w.InputOffset()
 	return w.Decode(into)
 }
 
@@ -62,8 +63,15 @@ func (w *walk) token() (json.Token, error) {
 
 // document reads the head, and hands each lock to take. Without take locks are passed over.
 func (w *walk) document(take func(*jsonLock) error) error {
-	known := map[string]any{"schema": &w.schema, "at": &w.single.At, "complete": &w.single.Complete, "target": &w.single.Target, "deployments": &w.several}
-	listed, line := false, false
+	known := map[string]any{
+		"schema":      &w.schema,
+		"at":          &w.single.At,
+		"complete":    &w.single.Complete,
+		"target":      &w.single.Target,
+		"deployments": &w.several,
+	}
+	listed := false
+	line := false
 	_, err := w.token()
 	for err == nil && w.More() {
 		var t json.Token
@@ -72,7 +80,8 @@ func (w *walk) document(take func(*jsonLock) error) error {
 		}
 		switch name, _ := t.(string); {
 		case name == "locks":
-			w.member, listed = name, true
+			w.member = name
+			listed = true
 			err = w.locks(take)
 		case known[name] != nil:
 			w.member = name
@@ -82,12 +91,14 @@ func (w *walk) document(take func(*jsonLock) error) error {
 			err = w.decode(new(json.RawMessage))
 		}
 	}
+
 	if err == nil {
 		_, err = w.token()
 	}
 	switch {
 	case w.schema > Schema:
-		return fmt.Errorf("it was written by another version of dlock, in schema %d; this one reads schema %d", w.schema, Schema)
+		return fmt.Errorf("it was written by another version of dlock, in schema %d; this one reads schema %d",
+			w.schema, Schema)
 	case line && !listed:
 		return errLines
 	case err != nil:
@@ -133,8 +144,10 @@ func (w *walk) lock(take func(*jsonLock) error) error {
 		inspect.AnswerHeld, inspect.AnswerOther, inspect.AnswerFree, inspect.AnswerUnreachable,
 		inspect.AnswerDenied, inspect.AnswerPending, inspect.AnswerReplica,
 	}
-	if j.Value == nil || !slices.Contains(states, inspect.State(j.State)) ||
-		slices.ContainsFunc(j.Nodes, func(n jsonLockNode) bool { return !slices.Contains(answers, inspect.Answer(n.State)) }) {
+	hasUnknownAnswer := slices.ContainsFunc(j.Nodes, func(n jsonLockNode) bool {
+		return !slices.Contains(answers, inspect.Answer(n.State))
+	})
+	if j.Value == nil || !slices.Contains(states, inspect.State(j.State)) || hasUnknownAnswer {
 		return errLock
 	}
 	return take(&j)
@@ -151,10 +164,12 @@ func (w *walk) explain(err error) error {
 	case syntax:
 		err = errors.New("invalid JSON")
 	case mistyped:
-		err = fmt.Errorf("%s has the wrong type, such as 1.0 or \"1\" instead of 1", strings.TrimSuffix(w.member+"."+kind.Field, "."))
+		field := strings.TrimSuffix(w.member+"."+kind.Field, ".")
+		err = fmt.Errorf("%s has the wrong type, such as 1.0 or \"1\" instead of 1", field)
 	case !errors.Is(err, errLock) && !errors.Is(err, errTime):
 		return err
 	}
+
 	line := 1
 	for in := bufio.NewReader(io.NewSectionReader(w.text, 0, w.offset+w.value)); ; {
 		if _, end := in.ReadSlice('\n'); end == nil {

@@ -33,7 +33,8 @@ func Write(w io.Writer, v any, indent bool) error {
 // WriteSnapshot prints a document lock by lock, since a lock takes many times as
 // much memory as JSON.
 func WriteSnapshot(w io.Writer, s inspect.Snapshot) error {
-	return writeWithLocks(w, Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), []jsonLock{}}, len(s.Locks), func(t *jsonText, i int) { t.lock(s.Locks[i], s.At) })
+	empty := Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), []jsonLock{}}
+	return writeWithLocks(w, empty, len(s.Locks), func(t *jsonText, i int) { t.lock(s.Locks[i], s.At) })
 }
 
 // writeWithLocks prints a document that ends with an empty list, with n locks in that list.
@@ -45,6 +46,7 @@ func writeWithLocks(w io.Writer, empty any, n int, lock func(t *jsonText, i int)
 		return err
 	}
 	out.WriteString(strings.TrimSuffix(b.String(), none))
+
 	between := "[\n    "
 	var one jsonText
 	var indented bytes.Buffer
@@ -59,6 +61,7 @@ func writeWithLocks(w io.Writer, empty any, n int, lock func(t *jsonText, i int)
 		}
 		out.Write(indented.Bytes())
 	}
+
 	if n > 0 {
 		out.WriteString("\n  ]\n}\n")
 	} else {
