@@ -38,7 +38,8 @@ func Word(raw string) Safe {
 // ForProgram is [Argument] without the escapes for a shell, for output that programs read.
 func ForProgram(raw string) Safe {
 	q := Quote(raw)
-	if strings.HasPrefix(q, "-") || typed.LongDash(q) || q == raw && HasCredentials(q) {
+	looksLikeOption := strings.HasPrefix(q, "-") || typed.LongDash(q)
+	if looksLikeOption || q == raw && HasCredentials(q) {
 		// Pasted back it would be read as an option, or refused as the URL
 		// of a node.
 		q = `"` + q + `"`
@@ -87,9 +88,12 @@ func addressWithPassword(arg string) bool {
 	if m == nil || strings.Trim(m[2], "*?") == "" {
 		return false
 	}
-	user, port, segments := strings.ToLower(m[1]), m[3] != "", strings.Contains(m[2], ":")
+	user := strings.ToLower(m[1])
+	port := m[3] != ""
+	segments := strings.Contains(m[2], ":")
 	if user == "" || user == "default" {
 		return port || !segments // the keys of Django's cache begin with :1:
 	}
-	return port && !segments && user != "lock" && user != "locks" && user != "mutex"
+	isLockPrefix := user == "lock" || user == "locks" || user == "mutex"
+	return port && !segments && !isLockPrefix
 }

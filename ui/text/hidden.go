@@ -39,9 +39,21 @@ func Hidden(name string) string {
 
 // hiddenNames are the names of what most often gets into a name by mistake.
 var hiddenNames = map[rune]string{
-	0: "NUL", '\t': "tab", '\n': "line feed", '\r': "carriage return", 0x1B: "escape", ' ': "space",
-	0xA0: "no-break space", 0xAD: "soft hyphen", 0x200B: "zero-width space", zeroWidthNonJoiner: "zero-width non-joiner",
-	zeroWidthJoiner: "zero-width joiner", 0x202F: "narrow no-break space", 0x2060: "word joiner", 0x3000: "ideographic space", 0xFEFF: "byte order mark",
+	0:                  "NUL",
+	'\t':               "tab",
+	'\n':               "line feed",
+	'\r':               "carriage return",
+	0x1B:               "escape",
+	' ':                "space",
+	0xA0:               "no-break space",
+	0xAD:               "soft hyphen",
+	0x200B:             "zero-width space",
+	zeroWidthNonJoiner: "zero-width non-joiner",
+	zeroWidthJoiner:    "zero-width joiner",
+	0x202F:             "narrow no-break space",
+	0x2060:             "word joiner",
+	0x3000:             "ideographic space",
+	0xFEFF:             "byte order mark",
 }
 
 func called(r rune) string {
@@ -61,7 +73,8 @@ const (
 	blankBraille       = 0x2800
 	combiningKeycap    = 0x20E3
 	blackFlag          = 0x1F3F4
-	firstTag, lastTag  = 0xE0020, 0xE007F
+	firstTag           = 0xE0020
+	lastTag            = 0xE007F
 )
 
 // blank reports whether a character is white space, or looks just like that.
@@ -78,10 +91,14 @@ func invisible(r rune) bool {
 // joining are the scripts in which invisible characters between two letters decide
 // how these are written.
 var joining = []*unicode.RangeTable{
-	unicode.Arabic, unicode.Syriac, unicode.Mandaic, unicode.Nko, unicode.Adlam, unicode.Hanifi_Rohingya, unicode.Mongolian, unicode.Phags_Pa,
-	unicode.Devanagari, unicode.Bengali, unicode.Gurmukhi, unicode.Gujarati, unicode.Oriya, unicode.Tamil, unicode.Telugu, unicode.Kannada,
-	unicode.Malayalam, unicode.Sinhala, unicode.Meetei_Mayek, unicode.Chakma, unicode.Grantha, unicode.Newa, unicode.Tirhuta,
-	unicode.Khmer, unicode.Myanmar, unicode.Tibetan, unicode.Balinese, unicode.Javanese, unicode.Sundanese, unicode.Tai_Tham,
+	unicode.Arabic, unicode.Syriac, unicode.Mandaic, unicode.Nko, unicode.Adlam, unicode.Hanifi_Rohingya,
+	unicode.Mongolian, unicode.Phags_Pa,
+	unicode.Devanagari, unicode.Bengali, unicode.Gurmukhi, unicode.Gujarati, unicode.Oriya,
+	unicode.Tamil, unicode.Telugu, unicode.Kannada,
+	unicode.Malayalam, unicode.Sinhala, unicode.Meetei_Mayek, unicode.Chakma,
+	unicode.Grantha, unicode.Newa, unicode.Tirhuta,
+	unicode.Khmer, unicode.Myanmar, unicode.Tibetan,
+	unicode.Balinese, unicode.Javanese, unicode.Sundanese, unicode.Tai_Tham,
 	unicode.Egyptian_Hieroglyphs,
 }
 
@@ -90,18 +107,22 @@ var joining = []*unicode.RangeTable{
 func belongs(before, r, after rune) bool {
 	switch {
 	case unicode.Is(unicode.Variation_Selector, r):
-		onKeypad := before == '#' || before == '*' || '0' <= before && before <= '9'
-		hasVariants := picture(before) || unicode.In(before, unicode.Han, unicode.Mongolian, unicode.Myanmar, unicode.Phags_Pa)
+		isDigit := '0' <= before && before <= '9'
+		onKeypad := before == '#' || before == '*' || isDigit
+		hasVariants := picture(before) ||
+			unicode.In(before, unicode.Han, unicode.Mongolian, unicode.Myanmar, unicode.Phags_Pa)
 		return hasVariants || onKeypad && after == combiningKeycap
 	case firstTag <= r && r <= lastTag: // the flag of a region
 		return before == blackFlag || firstTag <= before && before <= lastTag
-	case r == zeroWidthJoiner && picture(after) && (picture(before) || unicode.Is(unicode.Variation_Selector, before)):
+	case r == zeroWidthJoiner && picture(after) && endsEmoji(before):
 		return true
 	case r == zeroWidthJoiner, r == zeroWidthNonJoiner, unicode.In(r, joining...) && unicode.Is(unicode.Cf, r):
 		return unicode.In(before, joining...) && unicode.In(after, joining...)
 	}
 	return false
 }
+
+func endsEmoji(r rune) bool { return picture(r) || unicode.Is(unicode.Variation_Selector, r) }
 
 // picture reports whether a character may be part of an emoji, or is a sign of which
 // there are several forms.

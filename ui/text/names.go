@@ -21,7 +21,8 @@ func (n ShortNames) Of(name Safe) Safe {
 // A name keeps its beginning, its end and its last word: lock:bi…:create:20261103. Only names that would
 // then read the same depend on each other: they keep the places at which they differ.
 func (f Fitter) Shorten(names []Safe, w int) ShortNames {
-	short, first := make(ShortNames), make(map[Safe]Safe)
+	short := make(ShortNames)
+	first := make(map[Safe]Safe)
 	alike := make(map[Safe][]Safe)
 	for _, name := range names {
 		if Width(name) <= w || short[name] != "" {
@@ -38,6 +39,7 @@ func (f Fitter) Shorten(names []Safe, w int) ShortNames {
 			alike[form] = append(alike[form], name)
 		}
 	}
+
 	for _, same := range alike {
 		slices.Sort(same)
 		eachWithDifferences(same, nil, func(name Safe, at []int) { short[name] = f.keeping(name, w, at) })
@@ -66,7 +68,8 @@ func lastWord(s string) (from, to int) {
 		if from <= 0 {
 			return 0, 0
 		}
-		if segment := s[from:to]; strings.ContainsFunc(segment, unicode.IsLetter) && !strings.ContainsFunc(segment, unicode.IsDigit) {
+		segment := s[from:to]
+		if strings.ContainsFunc(segment, unicode.IsLetter) && !strings.ContainsFunc(segment, unicode.IsDigit) {
 			return from, to
 		}
 	}
@@ -78,7 +81,9 @@ func eachWithDifferences(names []Safe, at []int, visit func(name Safe, at []int)
 		visit(names[0], at)
 		return
 	}
-	first, last, common := names[0], names[len(names)-1], 0
+	first := names[0]
+	last := names[len(names)-1]
+	common := 0
 	for common < len(first) && first[common] == last[common] {
 		common++
 	}
@@ -96,11 +101,17 @@ func eachWithDifferences(names []Safe, at []int, visit func(name Safe, at []int)
 // keeping cuts a name to w cells. The characters at the given byte offsets get room first, then the rest
 // in the order in which it helps a reader.
 func (f Fitter) keeping(name Safe, w int, differences []int) Safe {
-	const leastHead, leastTail, mostContext = 3, 4, 12
+	const (
+		leastHead   = 3
+		leastTail   = 4
+		mostContext = 12
+	)
 	if w <= leastHead {
 		return f.TruncateMiddle(name, w)
 	}
-	s, e := string(name), newExcerpt(name, w)
+
+	s := string(name)
+	e := newExcerpt(name, w)
 	for _, at := range differences {
 		e.keep(min(at, len(s)-1), at+1)
 	}
@@ -109,6 +120,7 @@ func (f Fitter) keeping(name Safe, w int, differences []int) Safe {
 		e.keepBackwards(max(from, at-mostContext), at)
 		e.keep(at, min(to, at+mostContext))
 	}
+
 	e.keep(0, leastHead)
 	from, to := lastWord(s)
 	if len(differences) == 0 {
@@ -182,7 +194,8 @@ func (e *excerpt) add(i int) (fits bool) {
 	if cost > e.spare {
 		return false
 	}
-	c.kept, e.spare = true, e.spare-cost
+	c.kept = true
+	e.spare -= cost
 	return true
 }
 
