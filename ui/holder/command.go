@@ -55,6 +55,24 @@ func (c *Command) Ask(ctx context.Context, holds []Hold, now func() time.Time) [
 		places[i] = h.places()
 	}
 	answers := c.runAll(ctx, places, now)
+	c.askWholeNames(ctx, holds, places, answers, now)
+
+	for i, h := range holds {
+		if answers[i].State != Gone {
+			continue
+		}
+		if _, err := c.template.Expand(h.reliablePlaces()); err != nil {
+			answers[i].State = Unknown
+			answers[i].Said = "the command found nothing, but the holder's name may be a random token, a thread or a job"
+		}
+	}
+	return answers
+}
+
+// askWholeNames asks again about each holder that seems gone and may have a longer name, and replaces its answer.
+func (c *Command) askWholeNames(
+	ctx context.Context, holds []Hold, places []map[byte]string, answers []Answer, now func() time.Time,
+) {
 	var doubtful []int
 	var others []map[byte]string
 	for i, h := range holds {
@@ -66,21 +84,13 @@ func (c *Command) Ask(ctx context.Context, holds []Hold, now func() time.Time) [
 		places[i]['o'] = whole
 		second, _ := c.template.Expand(places[i])
 		if second != first { // else the command has no %o
-			doubtful, others = append(doubtful, i), append(others, places[i])
+			doubtful = append(doubtful, i)
+			others = append(others, places[i])
 		}
 	}
 	for n, answer := range c.runAll(ctx, others, now) {
 		answers[doubtful[n]] = answer
 	}
-	for i, h := range holds {
-		if answers[i].State != Gone {
-			continue
-		}
-		if _, err := c.template.Expand(h.reliablePlaces()); err != nil {
-			answers[i].State, answers[i].Said = Unknown, "the command found nothing, but the holder's name may be a random token, a thread or a job"
-		}
-	}
-	return answers
 }
 
 // runAll returns an answer for each set of placeholder values. Those with the same command line share one run.
@@ -94,6 +104,7 @@ func (c *Command) runAll(ctx context.Context, places []map[byte]string, now func
 			byLine[line] = append(byLine[line], i)
 		}
 	}
+
 	var all sync.WaitGroup
 	busy := make(chan struct{}, atOnce)
 	for line, sharing := range byLine {
@@ -131,7 +142,9 @@ const fewNames = 16
 // Few reports whether holds are of one lock or of one holder. A release checks those automatically,
 // and any other list only on request.
 func Few(holds []Hold) bool {
-	oneLock, oneHolder, names := true, true, make(map[string]bool)
+	oneLock := true
+	oneHolder := true
+	names := make(map[string]bool)
 	for _, h := range holds {
 		names[wholeName(h.named())] = true
 		oneLock = oneLock && h.ID == holds[0].ID
@@ -188,7 +201,8 @@ func wholeName(o inspect.Owner) string {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune(joiners, r)
 	}
 	parts := func(s string) string {
-		return " " + strings.Join(strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune(joiners, r) }), " ") + " "
+		fields := strings.FieldsFunc(s, func(r rune) bool { return strings.ContainsRune(joiners, r) })
+		return " " + strings.Join(fields, " ") + " "
 	}
 	name := parts(o.Name)
 	for word := range strings.FieldsFuncSeq(o.Token, endsName) {

@@ -18,7 +18,9 @@ import (
 func (h Hold) reliablePlaces() map[byte]string {
 	places := h.places()
 	if h.Owner.Host != "" && !h.hasReliableHost() {
-		places['h'], places['p'] = "", "" // the number after an ID or a thread is no PID
+		// The number after an ID or a thread is no PID.
+		places['h'] = ""
+		places['p'] = ""
 	}
 	if !h.isCalledByHost() && !namesProcess(h.Library, h.named()) {
 		places['o'] = ""
@@ -27,11 +29,14 @@ func (h Hold) reliablePlaces() map[byte]string {
 }
 
 var (
-	// withGuessedHost are the libraries whose value the application composes, so that any text before a number passes for a host.
+	// withGuessedHost are the libraries whose value the application composes, so that any text before a
+	// number passes for a host.
 	withGuessedHost = []string{dialect.Unknown, "dapr", "redislock"}
-	// withoutProcessName are the libraries whose holder is a client's ID, a job, a query, a permit or a person, however it is spelled.
+	// withoutProcessName are the libraries whose holder is a client's ID, a job, a query, a permit or a
+	// person, however it is spelled.
 	withoutProcessName = []string{
-		"asynq", "atlantis", "celery-singleton", "dv-redis-semaphore", "gitlab", "gocraft-work", "hive", "redisson", "sidekiq-unique-jobs",
+		"asynq", "atlantis", "celery-singleton", "dv-redis-semaphore", "gitlab",
+		"gocraft-work", "hive", "redisson", "sidekiq-unique-jobs",
 	}
 )
 
@@ -72,7 +77,8 @@ func plainLock() dialect.Dialect {
 	return d
 }
 
-// namesProcess reports whether an owner's name is that of a machine or a process, by its text and its place in the value.
+// namesProcess reports whether an owner's name is that of a machine or a process, by its text and its
+// place in the value.
 func namesProcess(library string, o inspect.Owner) bool {
 	w := whoIs(o)
 	if slices.Contains(withoutProcessName, library) || !readsAsProcess(w.name) {

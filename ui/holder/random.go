@@ -7,14 +7,20 @@ import (
 
 // hasRandomLetters reports whether a name has a word that is unlike those of a language.
 func hasRandomLetters(name string) bool {
-	const shortest, longestOfPod = 8, 10
+	const shortest = 8
+	const longestOfPod = 10
 	name = strings.ToLower(name)
-	endsWord := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }
+	endsWord := func(r rune) bool {
+		isLetter := 'a' <= r && r <= 'z'
+		isDigit := '0' <= r && r <= '9'
+		return !isLetter && !isDigit
+	}
 	for w := range strings.FieldsFuncSeq(name, endsWord) {
 		// Generated names contain hashes, as in api-7d9f8b6c5d-x2k4q and root@9201476aeeb1.
 		isPodHash := len(w) <= longestOfPod && strings.Contains(name, "-"+w+"-")
 		isHex := strings.Trim(w, "0123456789abcdef") == ""
-		if len(w) >= shortest && !isPodHash && !isHex && hasRareLetterPairs(w) {
+		isHash := isPodHash || isHex
+		if len(w) >= shortest && !isHash && hasRareLetterPairs(w) {
 			return true
 		}
 	}
@@ -25,7 +31,9 @@ func hasRandomLetters(name string) bool {
 // letters cannot show that they are random, so they have to show that they are not.
 func isShortToken(name string) bool {
 	const longest = 10
-	isOneWord := !strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	isOneWord := !strings.ContainsFunc(name, func(r rune) bool {
+		return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r)
+	})
 	if len(name) > longest || !isOneWord || machineName().MatchString(name) {
 		return false
 	}
@@ -36,9 +44,12 @@ func isShortToken(name string) bool {
 
 // followers has for each letter from a to z those that often follow it in English. These are about half of all pairs.
 var followers = [26]string{
-	"bcdfgiklmnprstuvwxy", "aeijlorstuy", "acehikloqrstuy", "abcdeijlorsuvy", "acdefghijlmnopqrstuvwxy", "aefilorstuy", "aeghilmnorsu",
-	"aeimortu", "abcdefgklmnoprstvxz", "eou", "aeilnsu", "acdefiklopstuvy", "abeimopsu", "abcdefgiklmnoprstuvy", "abcdefgiklmnoprstuvwxy",
-	"adehiloprstuy", "u", "abcdefgiklmnoprstuvwy", "acdefhiklmopstuwy", "acdehiloprstuwy", "abcdefgilmnoprst", "aeio", "aehilnors",
+	"bcdfgiklmnprstuvwxy", "aeijlorstuy", "acehikloqrstuy", "abcdeijlorsuvy",
+	"acdefghijlmnopqrstuvwxy", "aefilorstuy", "aeghilmnorsu",
+	"aeimortu", "abcdefgklmnoprstvxz", "eou", "aeilnsu", "acdefiklopstuvy",
+	"abeimopsu", "abcdefgiklmnoprstuvy", "abcdefgiklmnoprstuvwxy",
+	"adehiloprstuy", "u", "abcdefgiklmnoprstuvwy", "acdefhiklmopstuwy",
+	"acdehiloprstuwy", "abcdefgilmnoprst", "aeio", "aehilnors",
 	"aceipt", "ceimnopst", "ae",
 }
 
