@@ -50,15 +50,19 @@ type group struct {
 func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	starting.Lock()
 	defer starting.Unlock()
+
 	g := &group{asks: make(chan struct{}, 1), exited: make(chan struct{})}
 	notIgnored, err := g.startGuard()
 	if err != nil {
 		return nil, err
 	}
+
 	// Not as an argument, which ps shows to all users: the line may set a secret variable.
 	cmd := exec.Command(sh, "-c", `eval "unset DLOCK_LINE; $DLOCK_LINE"`)
 	cmd.Env = append(slices.Clip(env), "DLOCK_LINE="+j.line)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = j.stdin, j.stdout, stderr
+	cmd.Stdin = j.stdin
+	cmd.Stdout = j.stdout
+	cmd.Stderr = stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: g.id}
 	// tmux starts programs with these ignored. A command that inherited that would not be
 	// stopped at the terminal, and would write over the screen. A caught signal is not inherited.
@@ -68,6 +72,7 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 			defer signal.Ignore(s)
 		}
 	}
+
 	if err := cmd.Start(); err != nil {
 		close(g.exited)
 		g.end()
@@ -92,7 +97,8 @@ func (g *group) startGuard() (notIgnored string, err error) {
 	if err := guard.Start(); err != nil {
 		return "", err
 	}
-	g.guard, g.id = guard, guard.Process.Pid
+	g.guard = guard
+	g.id = guard.Process.Pid
 	notIgnored, _ = bufio.NewReader(ready).ReadString('\n')
 	return notIgnored, nil
 }
@@ -155,7 +161,8 @@ func (g *group) foreground() (takeBack func()) {
 	if err != nil {
 		return nil
 	}
-	fd, ours := int(tty.Fd()), unix.Getpgrp()
+	fd := int(tty.Fd())
+	ours := unix.Getpgrp()
 	owner, _ := unix.IoctlGetInt(fd, unix.TIOCGPGRP)
 	modes, err := term.GetState(fd)
 	if err != nil || owner != ours || unix.IoctlSetPointerInt(fd, unix.TIOCSPGRP, g.id) != nil {
@@ -190,7 +197,9 @@ func newStream() (ours stream, theirs io.ReadWriteCloser, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	near, far := os.NewFile(uintptr(fds[0]), "command"), os.NewFile(uintptr(fds[1]), "command")
+
+	near := os.NewFile(uintptr(fds[0]), "command")
+	far := os.NewFile(uintptr(fds[1]), "command")
 	conn, err := net.FileConn(near)
 	_ = near.Close()
 	if err != nil {

@@ -22,8 +22,14 @@ type group struct {
 
 func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	cmd := exec.Command(cmp.Or(os.Getenv("COMSPEC"), "cmd.exe"))
-	cmd.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd /d /s /c "` + j.line + `"`, CreationFlags: windows.CREATE_NEW_PROCESS_GROUP}
-	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = env, j.stdout, stderr, parting
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		CmdLine:       `cmd /d /s /c "` + j.line + `"`,
+		CreationFlags: windows.CREATE_NEW_PROCESS_GROUP,
+	}
+	cmd.Env = env
+	cmd.Stdout = j.stdout
+	cmd.Stderr = stderr
+	cmd.WaitDelay = parting
 	if j.stdin != nil {
 		// Wait would not return while its own copying waits for input.
 		in, err := cmd.StdinPipe()
@@ -35,6 +41,7 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
+
 	g := &group{exited: make(chan struct{})}
 	err := g.enclose(cmd.Process.Pid)
 	// A command that has ended already cannot be enclosed, nor killed.

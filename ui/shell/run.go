@@ -110,7 +110,8 @@ func (r Runner) run(ctx context.Context, j job) error {
 
 // attend waits until the command has ended or has to be ended.
 func (r Runner) attend(ctx context.Context, j job, g *group, l *loan) error {
-	allowed, loans := r.Limit, r.Terminal.loans()
+	allowed := r.Limit
+	loans := r.Terminal.loans()
 	limit := time.NewTimer(allowed)
 	defer limit.Stop()
 	for {
@@ -124,7 +125,8 @@ func (r Runner) attend(ctx context.Context, j job, g *group, l *loan) error {
 		case <-j.answered:
 			limit.Stop()
 			l.end()
-			j.answered, l.from = nil, nil
+			j.answered = nil
+			l.from = nil
 		case <-g.asks:
 			if !l.await(ctx) {
 				return &Error{What: cannotAsk}

@@ -56,7 +56,8 @@ func (t *tail) finish() string {
 // lastWords joins the last lines that fit into a message. Banners come first, and
 // causes last.
 func lastWords(message string) string {
-	const mostLines, mostBytes = 3, 200
+	const mostLines = 3
+	const mostBytes = 200
 	login := regexp.MustCompile(`://\S*@`) // the user and password in a URL, such as a proxy's
 	var lines []string
 	for line := range strings.Lines(login.ReplaceAllString(message, "://[hidden]@")) {

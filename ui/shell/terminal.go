@@ -33,6 +33,7 @@ func (t *Terminal) Offer(ctx context.Context, try func() (timedOut bool)) {
 	t.offers++
 	t.recalled = ctx.Done()
 	t.mu.Unlock()
+
 	for again := true; again; {
 		before := t.loans()
 		timedOut := try()
@@ -108,7 +109,8 @@ func (l *loan) await(ctx context.Context) bool {
 	}
 	l.from.mu.Lock()
 	defer l.from.mu.Unlock()
-	l.hasTurn, l.recalled = true, l.from.recalled
+	l.hasTurn = true
+	l.recalled = l.from.recalled
 	return l.from.offers > 0 && !l.from.withdrawn
 }
 
