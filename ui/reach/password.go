@@ -72,34 +72,15 @@ func Command(line string, r shell.Runner, ttl time.Duration) *Source {
 func (s *Source) Password(ctx context.Context) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	keep := s.ttl
 	if s.err != nil || s.refused {
 		keep = min(keep, pause)
 	}
 	if time.Since(s.fetched) >= keep {
-		if s.fetching == nil {
-			s.fetching, s.began = make(chan struct{}), time.Now()
-			go s.renew()
-		}
-		// Neither polling nor a renewal can wait for a slow command, and the last password may do.
-		var urgent <-chan time.Time
-		if s.usable() {
-			wait := max(fetchTimeout, 2*s.took) - time.Since(s.began)
-			deadline, limited := ctx.Deadline()
-			if limited {
-				wait = min(wait, time.Until(deadline)/4)
-			}
-			urgent = time.After(wait)
-		}
-		done := s.fetching
-		s.mu.Unlock()
-		select {
-		case <-done:
-		case <-urgent:
-		case <-ctx.Done():
-		}
-		s.mu.Lock()
+		s.awaitFetch(ctx)
 	}
+
 	switch {
 	case ctx.Err() != nil:
 		return "", ctx.Err()
@@ -107,6 +88,35 @@ func (s *Source) Password(ctx context.Context) (string, error) {
 		return "", s.err
 	}
 	return s.password, nil
+}
+
+// awaitFetch starts a fetch unless one is under way, and waits for it. s is locked, except during the wait.
+func (s *Source) awaitFetch(ctx context.Context) {
+	if s.fetching == nil {
+		s.fetching = make(chan struct{})
+		s.began = time.Now()
+		go s.renew()
+	}
+
+	// Neither polling nor a renewal can wait for a slow command, and the last password may do.
+	var urgent <-chan time.Time
+	if s.usable() {
+		wait := max(fetchTimeout, 2*s.took) - time.Since(s.began)
+		deadline, limited := ctx.Deadline()
+		if limited {
+			wait = min(wait, time.Until(deadline)/4)
+		}
+		urgent = time.After(wait)
+	}
+
+	done := s.fetching
+	s.mu.Unlock()
+	select {
+	case <-done:
+	case <-urgent:
+	case <-ctx.Done():
+	}
+	s.mu.Lock()
 }
 
 // usable reports that there is a password that no server has refused. s is locked.
@@ -117,13 +127,18 @@ func (s *Source) renew() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// By the wall clock: a token also expires while a laptop sleeps.
-	s.err, s.fetched = err, time.Now().Round(0)
+	s.err = err
+	s.fetched = time.Now().Round(0)
 	if err == nil {
-		s.password, s.refused, s.took = password, false, time.Since(s.began)
+		s.password = password
+		s.refused = false
+		s.took = time.Since(s.began)
 		if !slices.Contains(s.known, password) {
 			s.known = append(s.known[max(0, len(s.known)-mostRemembered):], password)
 			// Of a password with several lines a server may repeat one.
-			lines := strings.FieldsFunc(strings.Join(s.known, "\n"), func(r rune) bool { return r == '\r' || r == '\n' })
+			lines := strings.FieldsFunc(strings.Join(s.known, "\n"), func(r rune) bool {
+				return r == '\r' || r == '\n'
+			})
 			s.secrets.Store(new(node.NewSecrets(append(lines, s.known...)...)))
 		}
 	}

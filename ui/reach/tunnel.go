@@ -73,6 +73,7 @@ func (t *Tunnel) dial(ctx context.Context, addr string) (*shell.Conn, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+
 	conn, err := t.runner.Connect(line)
 	if err != nil {
 		<-t.starting
