@@ -59,7 +59,9 @@ func PlainWord(s string) bool {
 		return false
 	}
 	for i, r := range s {
-		if (r < 'a' || r > 'z') && (i == 0 || r != '-') {
+		isLetter := 'a' <= r && r <= 'z'
+		isLaterDash := i > 0 && r == '-'
+		if !isLetter && !isLaterDash {
 			return false
 		}
 	}
@@ -79,14 +81,16 @@ func nearFlag(c *cobra.Command, typed string) string {
 
 // Nearest returns the name with the smallest edit distance, if that is small enough for the word's length.
 func Nearest(typed string, names []string) string {
-	best, least := "", max(1, len(typed)/3)+1
+	best := ""
+	least := max(1, len(typed)/3) + 1
 	for _, name := range names {
 		d := distance(typed, name)
 		if len(typed) > 1 && strings.HasPrefix(name, typed) {
 			d = 1
 		}
 		if d < least {
-			best, least = name, d
+			best = name
+			least = d
 		}
 	}
 	return best

@@ -59,7 +59,10 @@ func Duration(to *time.Duration, value, least time.Duration) pflag.Value {
 // repeatable reports whether a value is a short number. Only that is repeated in
 // an error; anything else may be a secret that slipped into the wrong place.
 func repeatable(s string) bool {
-	return len(s) <= 6 && strings.Trim(s, "0123456789.") == "" && strings.Trim(s, ".") == s && s != ""
+	if s == "" || len(s) > 6 {
+		return false
+	}
+	return strings.Trim(s, "0123456789.") == "" && strings.Trim(s, ".") == s
 }
 
 // ShortDuration is time.Duration's own form without trailing zero units.
@@ -97,10 +100,11 @@ func Share(to *float64, value float64) pflag.Value {
 	return &checked{kind: "percent", show: show, set: func(s string) error {
 		number, marked := strings.CutSuffix(typed.Word(s), "%")
 		v, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
+		isEnough := err == nil && v >= leastShare
 		switch {
-		case err == nil && !marked && repeatable(s) && v >= leastShare:
+		case isEnough && !marked && repeatable(s):
 			return fmt.Errorf("%s needs a %%, for example %s%%", s, s)
-		case err != nil || !marked || !(v >= leastShare && v <= 100):
+		case !isEnough || !marked || v > 100:
 			return errors.New("must be a percentage from 0.1% to 100%, for example 2%")
 		}
 		*to = v / 100
