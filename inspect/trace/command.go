@@ -115,8 +115,10 @@ func effectOf(at instant, name string, args []string) effect {
 		} else if until != 0 && n == 2 && strings.EqualFold(args[1], "nx") {
 			return effect{kind: opExpireIf, until: until}
 		}
-	case is("delex", "delifeq") && (n == 1 || n == 2 && strings.EqualFold(args[0], "ifeq")):
-		return effect{kind: opReleaseIf, value: &args[n-1]}
+	case is("delex", "delifeq"):
+		if n == 1 || n == 2 && strings.EqualFold(args[0], "ifeq") {
+			return effect{kind: opReleaseIf, value: &args[n-1]}
+		}
 	case is("zrem", "hdel") && n == 1:
 		return effect{kind: opReleaseIf, value: &args[0], member: true}
 	}
@@ -130,7 +132,9 @@ func marksAsTaken(value string) bool { return value != "0" && value != "" && cla
 func effectOfSet(at instant, args []string) effect {
 	e := effect{kind: opStore, value: &args[0], until: never}
 	for i := 1; i < len(args); i++ {
-		switch option, hasArg := strings.ToLower(args[i]), i+1 < len(args); {
+		option := strings.ToLower(args[i])
+		hasArg := i+1 < len(args)
+		switch {
 		case option == "nx":
 			e.kind = opTry
 		case option == "xx":
@@ -139,14 +143,20 @@ func effectOfSet(at instant, args []string) effect {
 		case option == "keepttl":
 			e.until = 0
 		case option == "ifeq" && hasArg && args[i+1] == args[0]:
-			e.kind, i = opRenewIf, i+1
-		case slices.Contains([]string{"ex", "px", "exat", "pxat"}, option) && hasArg && expiry(at, option, args[i+1]) != 0:
-			e.until, i = expiry(at, option, args[i+1]), i+1
+			e.kind = opRenewIf
+			i++
+		case isExpiryOption(option) && hasArg && expiry(at, option, args[i+1]) != 0:
+			e.until = expiry(at, option, args[i+1])
+			i++
 		default:
 			return effect{kind: opChange}
 		}
 	}
 	return e
+}
+
+func isExpiryOption(option string) bool {
+	return slices.Contains([]string{"ex", "px", "exat", "pxat"}, option)
 }
 
 // keyStep says which of a command's arguments are keys that it may change or read as a lock:
@@ -236,18 +246,30 @@ func (p *parser) keyCommand(l line, partial bool) (whole bool) {
 		if !whole || partial && e.kind == opStore { // it may have had NX
 			e = effect{kind: opChange}
 		}
-		if target := p.table.find(l.db, args[i], e.kind); target != nil {
-			o := &op{lock: target, kind: e.kind, at: l.at, until: e.until, client: parseClient(l.source), member: e.member, atomic: p.inMulti[l.source] > 0}
-			o.joint, o.swaps = step == 2 && len(args) > 2, l.name == "getset"
-			if (!whole || o.client.addr == "") && target.isLock() {
-				p.unreadable++
-			}
-			if e.value != nil {
-				o.tokens[0] = tokenOf(*e.value)
-				target.classify(*e.value, o)
-			}
-			p.emit(o)
+		target := p.table.find(l.db, args[i], e.kind)
+		if target == nil {
+			continue
 		}
+
+		o := &op{
+			lock:   target,
+			kind:   e.kind,
+			at:     l.at,
+			until:  e.until,
+			client: parseClient(l.source),
+			member: e.member,
+			atomic: p.inMulti[l.source] > 0,
+		}
+		o.joint = step == 2 && len(args) > 2
+		o.swaps = l.name == "getset"
+		if (!whole || o.client.addr == "") && target.isLock() {
+			p.unreadable++
+		}
+		if e.value != nil {
+			o.tokens[0] = tokenOf(*e.value)
+			target.classify(*e.value, o)
+		}
+		p.emit(o)
 	}
 	return whole
 }

@@ -49,17 +49,27 @@ type commandEntry struct {
 
 // CountCommands makes the replay count the commands on a key, for [Replay.Commands].
 func (r *Replay) CountCommands(db int, key string) {
-	isEscaped := func(c rune) bool { return c < ' ' || c > '~' || c == '"' || c == '\\' }
+	isEscaped := func(c rune) bool {
+		isPrintableASCII := ' ' <= c && c <= '~'
+		return !isPrintableASCII || c == '"' || c == '\\'
+	}
 	quoted := `"` + key + `"`
 	firstEscaped := strings.IndexFunc(key, isEscaped)
 	if firstEscaped >= 0 {
 		quoted = `"` + key[:firstEscaped]
 	}
-	r.counter = &commandCounter{db: db, key: key, quoted: quoted, counts: make(map[Command]int), inspectors: make(map[string]bool)}
+	r.counter = &commandCounter{
+		db:         db,
+		key:        key,
+		quoted:     quoted,
+		counts:     make(map[Command]int),
+		inspectors: make(map[string]bool),
+	}
 	r.counter.entries = make(map[commandEntry]int)
 }
 
-// Commands returns those counts by host, and then the most frequent first. It leaves out the reads that dlock sends too.
+// Commands returns those counts by host, and then the most frequent first. It leaves out the reads that
+// dlock sends too.
 func (r *Replay) Commands() (all []CommandCount) {
 	if r.counter == nil {
 		return nil

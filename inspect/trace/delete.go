@@ -27,7 +27,9 @@ func (l *lock) assumeSender(o *op) (sound bool) {
 		next := l.assumeExpired(w, o.at).next
 		return next != nil && next.wait != nil && next.wait.interval() > 0
 	}
-	isFirst := !slices.ContainsFunc(l.waits, func(other *wait) bool { return other.result == undecided && other.last < w.last })
+	isFirst := !slices.ContainsFunc(l.waits, func(other *wait) bool {
+		return other.result == undecided && other.last < w.last
+	})
 	if _, attempts := w.extent(); attempts == 1 && l.mayGuess() && isFirst {
 		l.promote(w, guessed, false)
 	}
@@ -45,7 +47,8 @@ func (l *lock) formerHold(o *op, current *hold) *hold {
 	for _, h := range slices.Backward(l.holds) {
 		sameHost := hostSuffices && h.client.host == o.client.host && h.retried == noRetry
 		own := sameHost || h.client.is(o.client) && h.retried < byItsConnection
-		if own && h.mayAct(o.at) && (h.releasedAt == 0 || h.state == Deleted) {
+		unreleased := h.releasedAt == 0 || h.state == Deleted
+		if own && h.mayAct(o.at) && unreleased {
 			return h
 		}
 	}
@@ -78,13 +81,17 @@ func blame(former, current *hold, o *op) Confidence {
 		return Likely
 	case former.state == Deleted:
 		// Hosts that run each other's unique jobs send the same commands, usually within the TTL.
-		if late := o.at - former.until; late > 0 && late < 2*former.ttl() && current != nil && current.client.host != o.client.host {
+		late := o.at - former.until
+		soonAfterTTL := late > 0 && late < 2*former.ttl()
+		if soonAfterTTL && current != nil && current.client.host != o.client.host {
 			return Suspected
 		}
 		return 0
 	case current == nil && former.next == nil && former.token.class < word: // a flag that is cleared
 		return Suspected
-	case current != nil && (current.guessed || current.client.host == o.client.host), o.client.addr == unixClient:
+	case current != nil && (current.guessed || current.client.host == o.client.host):
+		return Likely
+	case o.client.addr == unixClient:
 		return Likely
 	}
 	return former.confidence()
@@ -96,10 +103,13 @@ func (l *lock) delete(o *op) {
 		l.finishJob(o)
 		return
 	}
+
 	sound := l.assumeSender(o)
 	current := l.current()
 	l.checkRead(current, o)
-	former, confidence := l.formerHold(o, current), Confidence(0)
+
+	former := l.formerHold(o, current)
+	var confidence Confidence
 	var first *hold // see ending.first
 	if former != nil {
 		confidence = blame(former, current, o)
@@ -116,6 +126,7 @@ func (l *lock) delete(o *op) {
 		}
 		first = l.giveUpPresumed(current, o)
 	}
+
 	if current != nil {
 		if confidence != 0 {
 			l.deleteSuccessor(former, current, o, confidence)
@@ -124,11 +135,13 @@ func (l *lock) delete(o *op) {
 		}
 		l.noteRemoval(current, first, o)
 	}
+
 	l.deleteUnknown(current, o)
 	l.noteDeleted()
 }
 
-// giveUpFormer takes a DEL as the release of its sender's hold that had ended. It takes and returns the confidence of that.
+// giveUpFormer takes a DEL as the release of its sender's hold that had ended. It takes and returns the
+// confidence of that.
 func (l *lock) giveUpFormer(former, current *hold, o *op, confidence Confidence) Confidence {
 	switch {
 	case former.state != Deleted:
@@ -136,7 +149,8 @@ func (l *lock) giveUpFormer(former, current *hold, o *op, confidence Confidence)
 	case current != nil:
 	case former.by.host != o.client.host && former.releasedAt == 0 && !l.expiredSince(former):
 		// The holder releases its lock itself, so the first DEL was no worker's.
-		l.deletedTwice, confidence = l.deletedTwice+1, Likely
+		l.deletedTwice++
+		confidence = Likely
 		l.reportVictim(former, o, lateDelete, confidence)
 	case former.refused != 0 && former.client == o.client:
 		l.reportVictim(former, o, lateDelete, Likely) // two deletions for one acquisition
@@ -153,7 +167,8 @@ func (l *lock) deleteSuccessor(former, current *hold, o *op, confidence Confiden
 	l.end(current, ending{state: Deleted, ended: o.at, by: o.client, blamed: confidence})
 	// If the sender's own lock was removed, this DEL is a consequence of that incident.
 	if f := l.report(evidence.FindingForeignRelease, byCommand, confidence, o, 0, former.blamed == 0); f != nil {
-		f.Summary = fmt.Sprintf("%s no longer held the lock, and its DEL removed that of %s.", o.client.capitalName(), current.client.name())
+		f.Summary = fmt.Sprintf("%s no longer held the lock, and its DEL removed that of %s.",
+			o.client.capitalName(), current.client.name())
 		f.Fix = l.lateDeleteFix()
 		f.describeChange(former, current, o, unchecked("deleted the lock", o))
 	}
@@ -161,7 +176,8 @@ func (l *lock) deleteSuccessor(former, current *hold, o *op, confidence Confiden
 
 // deleteCurrent takes a DEL from a client that has no earlier hold to release.
 func (l *lock) deleteCurrent(h *hold, o *op) {
-	if byHolder := h.client == o.client || h.client.addr == "" && !l.deletesUnseenHold(h, o); !byHolder {
+	byHolder := h.client == o.client || h.client.addr == "" && !l.deletesUnseenHold(h, o)
+	if !byHolder {
 		l.deleteOthers(h, o)
 		return
 	}
@@ -173,33 +189,42 @@ func (l *lock) deleteCurrent(h *hold, o *op) {
 
 // deleteOthers takes a DEL from a connection that has not acquired the lock.
 func (l *lock) deleteOthers(h *hold, o *op) {
-	d, attempts := ending{state: Deleted, ended: o.at, by: o.client}, 0
-	if w := l.lastWait(o.client); w != nil && w.period == l.period && w.last > h.start && o.at-w.last < max(prompt, 2*w.interval()) {
+	d := ending{state: Deleted, ended: o.at, by: o.client}
+	attempts := 0
+	w := l.lastWait(o.client)
+	triedDuringHold := w != nil && w.period == l.period && w.last > h.start
+	if triedDuringHold && o.at-w.last < max(prompt, 2*w.interval()) {
 		_, attempts = w.extent()
 		d.refused = w.last
 	}
+
 	var confidence Confidence // that the sender removed another client's lock
 	sameHost := h.client.host == o.client.host
 	if !sameHost {
 		confidence = l.deletesAfterRefusal(h, o, &d)
 	}
+
+	cleansUpAttempt := attempts == 1 && o.at-d.refused < atOnce
 	switch {
 	case sameHost && d.refused == 0:
 		l.group.pooled = true
 		l.release(h, o)
 		return
-	case sameHost && attempts == 1 && o.at-d.refused < atOnce && l.group.keepsConnections():
+	case sameHost && cleansUpAttempt && l.group.keepsConnections():
 		confidence = Likely
 	case sameHost: // probably the holder, on a pooled connection
 		l.checkValue(h, o)
 		l.countHold(h, o.at)
-		h.startSeen, h.releasedAt, h.connection = false, o.at, holds.ReleasedOnOther
+		h.startSeen = false
+		h.releasedAt = o.at
+		h.connection = holds.ReleasedOnOther
 	case attempts == 1:
 		confidence = Likely
 	case confidence == 0:
 		l.handovers++
 		h.connection = holds.ReleasedOnOther
 	}
+
 	l.end(h, d)
 	if confidence != 0 {
 		l.ownReleases++
@@ -208,7 +233,8 @@ func (l *lock) deleteOthers(h *hold, o *op) {
 }
 
 // deletesAfterRefusal grades the claim that a DEL is the cleanup of a client whose attempts have failed, and notes the
-// last of those in d. It returns 0 if the DEL may as well be a worker's, whose host keeps trying to queue the job that it runs.
+// last of those in d. It returns 0 if the DEL may as well be a worker's, whose host keeps trying to
+// queue the job that it runs.
 func (l *lock) deletesAfterRefusal(h *hold, o *op, d *ending) Confidence {
 	const promptPerPause = 10 // so that at most one in ten of a worker's DEL commands is as prompt by chance
 	var last *wait
@@ -221,7 +247,9 @@ func (l *lock) deletesAfterRefusal(h *hold, o *op, d *ending) Confidence {
 	if last == nil {
 		return 0
 	}
-	delay, pause := o.at-last.last, last.interval()
+
+	delay := o.at - last.last
+	pause := last.interval()
 	// A producer sends a new ID with each job, or always the stored value.
 	waited := last.attempts > 1 && last.token.class == random && last.token != h.token
 	switch {
@@ -240,8 +268,12 @@ func (l *lock) deleteUnknown(current *hold, o *op) {
 	// If the holder is unknown, it may have been the sender.
 	holderUnknown := !l.known() || current != nil && current.client.addr == ""
 	l.drop(func(h *hold) bool { return h.stored() || holderUnknown && h.client.host == o.client.host })
+
 	deletion := ending{state: Deleted, ended: o.at, by: o.client}
-	if w := l.lastWait(o.client); w != nil && (!l.known() || w.result == undecided || o.at-w.last < prompt) {
+	w := l.lastWait(o.client)
+	mayHaveAcquired := w != nil && (!l.known() || w.result == undecided)
+	justTried := w != nil && o.at-w.last < prompt
+	if mayHaveAcquired || justTried {
 		l.endWait(w)
 		if o.at-w.last < atOnce {
 			deletion.refused = w.last
@@ -252,14 +284,20 @@ func (l *lock) deleteUnknown(current *hold, o *op) {
 
 // noteDeleted makes the key known to be free.
 func (l *lock) noteDeleted() {
-	l.content, l.retries.n, l.renewers = proven, 0, renewers{}
+	l.content = proven
+	l.retries.n = 0
+	l.renewers = renewers{}
 	l.decideWaits()
 }
 
 // reportLate reports a command of a client whose hold has expired or was lost.
 func (l *lock) reportLate(former *hold, o *op, confidence Confidence) {
 	a := map[opKind]action{
-		opDelete: lateDelete, opRelease: matchingRelease, opExpire: lateExpire, opExpireIf: lateExpire, opRenew: matchingRenewal,
+		opDelete:   lateDelete,
+		opRelease:  matchingRelease,
+		opExpire:   lateExpire,
+		opExpireIf: lateExpire,
+		opRenew:    matchingRenewal,
 	}[o.kind]
 	if former.state == Lost {
 		l.reportLoss(former, o, a)
@@ -276,13 +314,17 @@ func (l *lock) isUnpaired(current *hold, o *op) bool {
 	if h := l.released; h != nil && h.client.host == o.client.host && o.at-h.releasedAt < prompt {
 		return false
 	}
-	return !slices.ContainsFunc(l.waits, func(w *wait) bool { return w.client.host == o.client.host && o.at-w.last < prompt })
+	return !slices.ContainsFunc(l.waits, func(w *wait) bool {
+		return w.client.host == o.client.host && o.at-w.last < prompt
+	})
 }
 
-// countUnpaired takes a DEL that shows a flag. One of a free key may be the late release of a hold that fell into a gap.
+// countUnpaired takes a DEL that shows a flag. One of a free key may be the late release of a hold that
+// fell into a gap.
 func (l *lock) countUnpaired(current *hold, o *op) {
 	p := &l.table.period
-	switch afterGap := p.began != p.first && o.at-p.began < 3*l.ttl; {
+	afterGap := p.began != p.first && o.at-p.began < 3*l.ttl
+	switch {
 	case current != nil:
 		l.noteSign(holds.UnpairedDelete)
 	case afterGap:
@@ -299,14 +341,18 @@ func (l *lock) countUnpaired(current *hold, o *op) {
 func (l *lock) deletesUnseenHold(h *hold, o *op) bool {
 	const opening = 5 * time.Second
 	w := l.lastWait(o.client)
-	wasRefused := w != nil && w.result != undecided && w.period == l.period && w.last > h.start
+	if w == nil {
+		return false
+	}
+	wasRefused := w.result != undecided && w.period == l.period && w.last > h.start
 	if !wasRefused || o.at-w.last > atOnce {
 		return false
 	}
 	_, attempts := w.extent()
 	older := h.start-l.table.period.first <= opening && l.acquisitions == 0
 	ownToken := w.token == h.token && l.unique(h.token)
-	return attempts == 1 && !ownToken && (older || l.group.keepsConnections())
+	unlikelyShared := older || l.group.keepsConnections()
+	return attempts == 1 && !ownToken && unlikelyShared
 }
 
 // expiredSince reports whether a later hold has ended without a DEL, which a worker may still send.
@@ -322,9 +368,11 @@ func (l *lock) checkRead(h *hold, o *op) {
 	if !justRead || !l.attempted {
 		return
 	}
-	if h != nil && (h.token.class == filler || h.start < read && h.client.onOtherHost(o.client)) {
+	heldByOtherHost := h != nil && h.start < read && h.client.onOtherHost(o.client)
+	if heldByOtherHost || h != nil && h.token.class == filler {
 		return // no comparison of its own token
 	}
+
 	l.group.comparesWithGet = l.group.comparesWithGet || h != nil && l.unique(h.token)
 	if o.atomic {
 		return
@@ -339,23 +387,26 @@ func (l *lock) checkRead(h *hold, o *op) {
 }
 
 func acquiredOnTwoHosts(a, b *hold) bool {
-	hostsAreKnown := a.startSeen && b.startSeen && !a.passedOn && !b.passedOn
-	return hostsAreKnown && a.client.host != b.client.host
+	hostIsKnown := func(h *hold) bool { return h.startSeen && !h.passedOn }
+	return hostIsKnown(a) && hostIsKnown(b) && a.client.host != b.client.host
 }
 
 // checkValue reports a released hold whose value other holders store too.
 func (l *lock) checkValue(h *hold, o *op) {
-	previous, confidence := l.released, Confirmed
+	previous := l.released
+	confidence := Confirmed
+	sameValue := previous != nil && h.token.class >= short && previous.token == h.token
 	switch {
 	case o.member || !l.attempted:
 		return
 	case h.token.class == filler:
 		previous = nil
-	case previous != nil && h.token.class >= short && previous.token == h.token && acquiredOnTwoHosts(previous, h):
+	case sameValue && acquiredOnTwoHosts(previous, h):
 		confidence = Likely // proxies make one client look like several
 	default:
 		return
 	}
+
 	if f := l.report(evidence.FindingConstantValue, byCommand, confidence, o, 0, true); f != nil {
 		f.Summary = "Holders store the same value, so a release cannot tell its own lock from the next holder's. This does harm once a hold outlasts the TTL."
 		f.Fix = releaseFix

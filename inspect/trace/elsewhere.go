@@ -7,15 +7,18 @@ import (
 
 // This file follows a hold that the other nodes of a Redlock store, and the traced one does not.
 
-// Elsewhere is a token that the traced server lacks, and that enough other nodes store to deny any other client a quorum.
+// Elsewhere is a token that the traced server lacks, and that enough other nodes store to deny any
+// other client a quorum.
 type Elsewhere struct {
 	Token string
-	// Confirmed says that two reads in a row have found that. One alone may have met a release on its way through the nodes.
+	// Confirmed says that two reads in a row have found that. One alone may have met a release on its
+	// way through the nodes.
 	Confirmed bool
 }
 
-// SetHeldElsewhere takes the result of reading all nodes of a Redlock, by key. Call it before the first sample and after
-// each: a hold that ends before any such read is recorded only when the next one allows it.
+// SetHeldElsewhere takes the result of reading all nodes of a Redlock, by key. Call it before the first
+// sample and after each: a hold that ends before any such read is recorded only when the next one
+// allows it.
 func (r *Replay) SetHeldElsewhere(db int, tokens map[string]Elsewhere) {
 	t := &r.table
 	t.readsQuorum = true
@@ -53,11 +56,15 @@ func (l *lock) beginElsewhere(stored token) {
 		}
 	}
 	l.drop((*hold).stored)
-	l.elsewhere, l.content, l.vacant, l.dirty = h, unknown, 0, true
+	l.elsewhere = h
+	l.content = unknown
+	l.vacant = 0
+	l.dirty = true
 	l.decideWaits()
 }
 
-// detachHold returns the hold of a token, with all that this server has shown of it. It is no longer among l.holds or l.waits.
+// detachHold returns the hold of a token, with all that this server has shown of it. It is no longer
+// among l.holds or l.waits.
 func (l *lock) detachHold(stored token) *hold {
 	h := &hold{token: stored}
 	if !l.unique(stored) {
@@ -67,18 +74,31 @@ func (l *lock) detachHold(stored token) *hold {
 	if i >= 0 { // only this server has lost it
 		h = l.holds[i]
 		l.holds = slices.Delete(l.holds, i, i+1)
-		h.ending, h.next, h.until, h.since, h.releasedAt = ending{}, nil, 0, 0, 0
-		h.guessed, h.assumed, h.unverified, h.doubtful = false, false, false, false
+		h.ending = ending{}
+		h.next = nil
+		h.until = 0
+		h.since = 0
+		h.releasedAt = 0
+		h.guessed = false
+		h.assumed = false
+		h.unverified = false
+		h.doubtful = false
 	}
+
 	w := l.waitOf(&op{tokens: [3]token{stored}})
 	if w == nil {
 		return h
 	}
+
 	l.endWaitsOfWinner(w)
-	h.client, h.evidence, h.at, h.start = w.client, tried, w.last, cmp.Or(h.start, w.last)
+	h.client = w.client
+	h.evidence = tried
+	h.at = w.last
+	h.start = cmp.Or(h.start, w.last)
 	isAcquisition := i < 0 && (w.script == nil || w.script.acquires) // and not a renewal, which fails here in the same way
 	if isAcquisition {
-		h.evidence, h.startSeen = acquired, w.period == l.table.period.number
+		h.evidence = acquired
+		h.startSeen = w.period == l.table.period.number
 		l.countAcquisition(w.client, 1)
 		l.failures = max(0, l.failures-1)
 	}
@@ -88,7 +108,9 @@ func (l *lock) detachHold(stored token) *hold {
 // noteDeleteElsewhere takes a DEL that may have removed the hold from the other nodes. The next read decides.
 func (l *lock) noteDeleteElsewhere(o *op) {
 	h := l.elsewhere
-	mayCleanUp := slices.ContainsFunc(l.waits, func(w *wait) bool { return w.client.host == o.client.host && o.at-w.last < retryGap })
+	mayCleanUp := slices.ContainsFunc(l.waits, func(w *wait) bool {
+		return w.client.host == o.client.host && o.at-w.last < retryGap
+	})
 	if h.client.onOtherHost(o.client) && !mayCleanUp && l.unique(h.token) {
 		h.deletion = &ending{state: Deleted, ended: o.at, by: o.client}
 	}
@@ -104,7 +126,9 @@ func (l *lock) endElsewhere(at instant) {
 		return
 	case h.deletion != nil: // it is a finding once its client acts as the holder
 		l.end(h, *h.deletion)
-		l.holds, h.assumed, h.deletion = append(l.holds, h), true, nil
+		l.holds = append(l.holds, h)
+		h.assumed = true
+		h.deletion = nil
 	default:
 		l.end(h, ending{state: Unknown, ended: at})
 	}
@@ -114,10 +138,12 @@ func (l *lock) endElsewhere(at instant) {
 // replayHolderElsewhere takes a command with the token of the hold, and reports whether that is all there is to replay.
 func (l *lock) replayHolderElsewhere(o *op) bool {
 	h := l.elsewhere
-	isRelease := o.kind == opReleaseIf || o.script != nil && o.script.purpose == releases && !o.timed
+	byReleaseScript := o.script != nil && o.script.purpose == releases && !o.timed
+	isRelease := o.kind == opReleaseIf || byReleaseScript
 	switch {
 	case slices.Contains([]opKind{opTake, opGrant, opStore, opRenew, opRelease}, o.kind): // this server has the token again
-		l.elsewhere, h.deletion = nil, nil
+		l.elsewhere = nil
+		h.deletion = nil
 		l.insert(h, o.member)
 		return false
 	case isRelease: // it may only have left a queue, so the next read decides
@@ -125,7 +151,9 @@ func (l *lock) replayHolderElsewhere(o *op) bool {
 		l.endElsewhere(o.at)
 	case o.client.addr != "":
 		h.passedOn = h.passedOn || h.client.onOtherHost(o.client)
-		h.client, h.evidence, h.at = o.client, renewed, o.at
+		h.client = o.client
+		h.evidence = renewed
+		h.at = o.at
 	}
 	return true
 }

@@ -13,17 +13,20 @@ import (
 // extend replays an EXPIRE.
 func (l *lock) extend(o *op) {
 	sound := l.assumeSender(o)
-	current, w := l.current(), l.lastWait(o.client)
+	current := l.current()
+	w := l.lastWait(o.client)
 	if w != nil && !l.followsAttempt(o, w) {
 		w = nil
 	}
 	l.checkSplit(current, w, o)
+
 	if o.kind == opExpireIf && (current == nil || current.until != never) {
 		if !l.known() || current != nil && current.until == 0 {
 			l.forget()
 		}
 		return
 	}
+
 	if former := l.formerHold(o, current); former != nil && sound && blame(former, current, o) > Suspected {
 		l.extendLate(former, current, o)
 	} else if w != nil {
@@ -31,6 +34,7 @@ func (l *lock) extend(o *op) {
 	} else {
 		l.extendAsHolder(o)
 	}
+
 	if current != nil {
 		l.setExpiry(current, o)
 	}
@@ -41,7 +45,8 @@ func (l *lock) extend(o *op) {
 
 // checkSplit reports an EXPIRE that completes an acquisition. w is the attempt that it follows, if any.
 func (l *lock) checkSplit(current *hold, w *wait, o *op) {
-	justAcquired := current != nil && current.startSeen && current.client.host == o.client.host && o.at-current.start < time.Second
+	heldBySender := current != nil && current.startSeen && current.client.host == o.client.host
+	justAcquired := heldBySender && o.at-current.start < time.Second
 	switch {
 	case justAcquired && current.until == never:
 		l.reportSplit(current.start, o)
@@ -52,18 +57,22 @@ func (l *lock) checkSplit(current *hold, w *wait, o *op) {
 
 // extendAsHolder takes an EXPIRE from a client that is neither a former holder nor a waiter.
 func (l *lock) extendAsHolder(o *op) {
-	if i := slices.IndexFunc(l.holds, (*hold).stored); i >= 0 && l.unique(l.holds[i].token) {
+	i := slices.IndexFunc(l.holds, (*hold).stored)
+	onlyRenewalsSeen := len(l.holds) == 0 && !l.known() && !l.attempted
+	if i >= 0 && l.unique(l.holds[i].token) {
 		l.checkRenewers(l.holds[i], o)
-	} else if len(l.holds) == 0 && !l.known() && l.input != samples && !l.attempted {
+	} else if onlyRenewalsSeen && l.input != samples {
 		l.checkRenewers(nil, o)
 	}
 }
 
-// extendUnknown takes an EXPIRE that may have changed the expiry of any hold or open attempt. w is the attempt that it follows, if any.
+// extendUnknown takes an EXPIRE that may have changed the expiry of any hold or open attempt. w is the
+// attempt that it follows, if any.
 func (l *lock) extendUnknown(w *wait, o *op) {
 	for _, h := range l.holds {
 		if h.stored() {
-			h.until, h.since = 0, 0
+			h.until = 0
+			h.since = 0
 		}
 	}
 	for _, other := range l.waits {
@@ -78,7 +87,8 @@ func (l *lock) extendUnknown(w *wait, o *op) {
 // followsAttempt reports whether an EXPIRE is its sender's next command after an attempt.
 func (l *lock) followsAttempt(o *op, w *wait) bool {
 	readSince := l.reader == o.client && l.readAt >= w.last
-	return w.period == l.period && o.at-w.last <= prompt && w.extended < w.last && !readSince
+	justTried := w.period == l.period && o.at-w.last <= prompt
+	return justTried && w.extended < w.last && !readSince
 }
 
 // renewers are the last two hosts that have set the TTL of one hold, the latest first.
@@ -102,15 +112,19 @@ func (l *lock) checkRenewers(h *hold, o *op) {
 		if h == nil {
 			confidence = Suspected
 		}
-		if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&l.renewers.reported)); f != nil {
-			f.Summary = fmt.Sprintf("%s and %s both keep renewing the lock, so each acts as its holder.", o.client.capitalName(), r[0].client.name())
+		f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&l.renewers.reported))
+		if f != nil {
+			f.Summary = fmt.Sprintf("%s and %s both keep renewing the lock, so each acts as its holder.",
+				o.client.capitalName(), r[0].client.name())
 			f.Fix = foreignRenewalFix
 			f.step(r[1].at, r[1].client, unchecked("set the TTL", o))
 			f.step(r[0].at, r[0].client, unchecked("set the TTL", o))
 			f.step(o.at, o.client, "set it again")
 		}
 	}
-	r[1], r[0].client, r[0].at = r[0], o.client, o.at
+	r[1] = r[0]
+	r[0].client = o.client
+	r[0].at = o.at
 }
 
 func (l *lock) reportSplit(attempt instant, o *op) {
@@ -134,8 +148,10 @@ func (l *lock) extendLate(former, current *hold, o *op) {
 	if current == nil {
 		return
 	}
-	if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&former.renewedOther)); f != nil {
-		f.Summary = fmt.Sprintf("%s no longer held the lock, and its EXPIRE extended that of %s.", o.client.capitalName(), current.client.name())
+	f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&former.renewedOther))
+	if f != nil {
+		f.Summary = fmt.Sprintf("%s no longer held the lock, and its EXPIRE extended that of %s.",
+			o.client.capitalName(), current.client.name())
 		f.Fix = foreignRenewalFix
 		f.describeChange(former, current, o, unchecked("set the TTL", o))
 	}
@@ -144,7 +160,8 @@ func (l *lock) extendLate(former, current *hold, o *op) {
 // extendWaiting takes an EXPIRE that follows its sender's attempt.
 func (l *lock) extendWaiting(w *wait, current *hold, o *op) {
 	const minRepeats = 3 // fewer may be a holder's renewals on a connection that a waiter shares
-	w.extensions, w.extended = w.extensions+1, o.at
+	w.extensions++
+	w.extended = o.at
 	confidence := Likely
 	switch {
 	case current == nil:
@@ -156,10 +173,12 @@ func (l *lock) extendWaiting(w *wait, current *hold, o *op) {
 	case !current.guessed && current.client.onOtherHost(o.client):
 		confidence = Confirmed
 	}
+
 	if w.extensions < minRepeats && (confidence < Confirmed || w.until != never) {
 		return
 	}
-	if f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&l.renewers.reported)); f != nil {
+	f := l.report(evidence.FindingForeignRenewal, byCommand, confidence, o, 0, firstTime(&l.renewers.reported))
+	if f != nil {
 		f.Summary = o.client.capitalName() + " sets the TTL even after a failed attempt. If the holder crashes, its waiters keep the lock from ever expiring."
 		if current != nil {
 			f.describeHold(current, current.client)

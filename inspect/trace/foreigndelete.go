@@ -21,7 +21,8 @@ func (h *hold) firstRemoved() *hold {
 
 // noteRemoval takes a hold that a DEL has just ended. first is the hold whose removal has led to that DEL, if any.
 func (l *lock) noteRemoval(h, first *hold, o *op) {
-	ownIncident := h.refused != 0 || h.blamed != 0 && first != nil && first.blamed == 0
+	firstToBeBlamed := h.blamed != 0 && first != nil && first.blamed == 0
+	ownIncident := h.refused != 0 || firstToBeBlamed
 	if h.client != o.client && !ownIncident {
 		h.first = first
 	}
@@ -45,8 +46,9 @@ func (l *lock) leavePresumed(o *op) {
 	})
 }
 
-// giveUpPresumed takes a DEL from a connection whose hold another connection of its host has deleted, and returns the first
-// hold of that incident. Threads that swap pooled connections do the same, so only a DEL too many shows a removal.
+// giveUpPresumed takes a DEL from a connection whose hold another connection of its host has deleted,
+// and returns the first hold of that incident. Threads that swap pooled connections do the same, so
+// only a DEL too many shows a removal.
 func (l *lock) giveUpPresumed(current *hold, o *op) (first *hold) {
 	for _, h := range slices.Backward(l.presumed) {
 		unreleased := h.client.is(o.client) && h.by != h.client && h.retried < byItsConnection
@@ -93,6 +95,7 @@ func (l *lock) checkPresumed(o *op, a action) bool {
 	if o.at-h.ended <= prompt || a != failedRelease && !checksUsually {
 		return false
 	}
+
 	confidence := Likely
 	if a == failedRelease && checksUsually {
 		confidence = Confirmed
@@ -105,7 +108,10 @@ func (l *lock) checkPresumed(o *op, a action) bool {
 func (l *lock) checkVictimRead(o *op) {
 	for _, h := range l.holds {
 		deletedByOtherHost := h.state == Deleted && h.by.onOtherHost(h.client)
-		if deletedByOtherHost && !h.assumed && l.unique(h.token) && l.stillHolds(h, o) {
+		if !deletedByOtherHost || h.assumed {
+			continue
+		}
+		if l.unique(h.token) && l.stillHolds(h, o) {
 			l.reportVictim(h, o, lateRead, Likely)
 		}
 	}
@@ -113,7 +119,8 @@ func (l *lock) checkVictimRead(o *op) {
 
 // reportVictim reports the deletion of a hold, unless that was probably its release on another connection.
 func (l *lock) reportVictim(h *hold, o *op, a action, confidence Confidence) {
-	if pooledRelease := h.by.host == h.client.host && h.refused == 0 && h.blamed == 0; !pooledRelease {
+	pooledRelease := h.by.host == h.client.host && h.refused == 0 && h.blamed == 0
+	if !pooledRelease {
 		l.reportRemoval(h, o, a, confidence)
 	}
 }
@@ -122,7 +129,9 @@ func (l *lock) reportVictim(h *hold, o *op, a action, confidence Confidence) {
 // and noAction if o is the DEL.
 func (l *lock) reportRemoval(h *hold, o *op, a action, confidence Confidence) {
 	first := h.firstRemoved()
-	h.state, first.state, l.dirty = Deleted, Deleted, true
+	h.state = Deleted
+	first.state = Deleted
+	l.dirty = true
 	if first != h {
 		confidence = min(confidence, Likely) // only their senders link the DEL commands
 		h.blamed = max(h.blamed, confidence)
@@ -130,12 +139,16 @@ func (l *lock) reportRemoval(h *hold, o *op, a action, confidence Confidence) {
 	if confidence <= first.blamed {
 		return
 	}
-	f := l.report(evidence.FindingForeignRelease, byCommand, confidence, &op{at: o.at, client: first.by}, 0, first.blamed == 0)
+
+	removal := &op{at: o.at, client: first.by}
+	f := l.report(evidence.FindingForeignRelease, byCommand, confidence, removal, 0, first.blamed == 0)
 	first.blamed = confidence
 	if f == nil {
 		return
 	}
-	f.Summary, f.Fix = fmt.Sprintf("%s deleted the lock while %s held it.", first.by.capitalName(), first.client.name()), l.removalFix(first)
+
+	f.Summary = fmt.Sprintf("%s deleted the lock while %s held it.", first.by.capitalName(), first.client.name())
+	f.Fix = l.removalFix(first)
 	f.describeHold(first, first.client)
 	if first.refused != 0 {
 		f.step(first.refused, first.by, "failed to acquire the lock")

@@ -49,7 +49,8 @@ type hold struct {
 	cycle      *cycle
 	waitsFor   *lock // in that cycle
 	reported   basis // of its finding so far
-	// readAt is the holder's first GET after the expiry, and foundFree its client if the key was free then. See [lock.countRead].
+	// readAt is the holder's first GET after the expiry, and foundFree its client if the key was free
+	// then. See [lock.countRead].
 	readAt    instant
 	foundFree client
 	// These incidents of the hold were counted: its client waited in a cycle, or extended a later hold.
@@ -80,14 +81,14 @@ type ending struct {
 	state Ending
 	ended instant
 	by    client // that sent the DEL or the flush
-	// In the state Deleted: when an attempt of that client had just failed, and the confidence of
-	// the finding about its DEL so far. Each is 0 if there is none.
+	// refused is when an attempt of that client had just failed. It is 0 if none had, or the state is not Deleted.
 	refused instant
-	blamed  Confidence
+	// blamed is the confidence of the finding about that client's DEL so far, or 0 if there is none.
+	blamed Confidence
 	// first is the hold whose removal led to this DEL: its client went on to release, and met the next
 	// holder's lock, and so on. It is nil if this DEL was the first.
 	first *hold
-	// In the state Lost: the cause, and when a command showed it. Only the time of a flush is known.
+	// cause is why the hold was Lost, and noticed is when a command showed that. Only the time of a flush is known.
 	cause   lossCause
 	noticed instant
 }
@@ -101,7 +102,11 @@ const (
 	byItsConnection
 )
 
-const acquired, renewed, tried = "acquired", "renewed", "tried"
+const (
+	acquired = "acquired"
+	renewed  = "renewed"
+	tried    = "tried"
+)
 
 func (h *hold) stored() bool { return h.state == StillHeld }
 
@@ -121,7 +126,11 @@ func (h *hold) ttl() time.Duration {
 
 // mayAct reports whether a hold has ended so recently that its client may still be working.
 func (h *hold) mayAct(now instant) bool {
-	return !h.stored() && !h.doubtful && (h.until == never || now-h.until < 10*max(cmp.Or(h.ttl(), h.until-h.start), time.Second))
+	if h.stored() || h.doubtful {
+		return false
+	}
+	ttl := cmp.Or(h.ttl(), h.until-h.start)
+	return h.until == never || now-h.until < 10*max(ttl, time.Second)
 }
 
 func (h *hold) confidence() Confidence {
@@ -150,10 +159,13 @@ func (h *hold) overlap(now instant) time.Duration {
 // end notes that the key no longer stores a hold.
 func (l *lock) end(h *hold, e ending) {
 	if h.stored() {
-		h.refusals, l.refusals = l.refusals, holds.Attempts{}
+		h.refusals = l.refusals
+		l.refusals = holds.Attempts{}
 		h.belowQuorum = l.isBelowQuorum(h)
 	}
-	h.ending, l.renewers, l.dirty = e, renewers{}, true
+	h.ending = e
+	l.renewers = renewers{}
+	l.dirty = true
 	if h.connection == holds.Closed {
 		h.connection = 0
 	}
@@ -190,7 +202,10 @@ func (l *lock) remove(h *hold) { l.drop(func(other *hold) bool { return other ==
 // insert makes h a stored hold. Unless it is a member of a collection, no other remains.
 func (l *lock) insert(h *hold, member bool) {
 	l.holds = slices.DeleteFunc(l.holds, func(other *hold) bool { return other == h })
-	h.ending, h.next, h.unverified = ending{}, nil, false
+	h.ending = ending{}
+	h.next = nil
+	h.unverified = false
+
 	ended := 0
 	l.drop(func(other *hold) bool {
 		if other.stored() && other.expiredBy(h.start) {
@@ -206,17 +221,29 @@ func (l *lock) insert(h *hold, member bool) {
 		return false
 	})
 	if ended > maxEnded || len(l.holds) >= maxHolds {
-		// Work that takes many TTLs is released by the oldest, unless that has crashed.
-		i := maxEnded / 2
-		if oldest := l.holds[0]; h.start-oldest.start > 100*max(oldest.ttl(), time.Second) {
-			i = 0
-		}
-		l.countHold(l.holds[i], 0)
-		l.remove(l.holds[i])
+		l.makeRoomFor(h)
 	}
-	l.holds, l.content, l.vacant = append(l.holds, h), proven, 0
+
+	l.holds = append(l.holds, h)
+	l.content = proven
+	l.vacant = 0
 	l.added++
 	l.dirty = true
+	l.addToHistory(h)
+}
+
+// makeRoomFor stops following one of the earlier holds.
+func (l *lock) makeRoomFor(h *hold) {
+	// Work that takes many TTLs is released by the oldest, unless that has crashed.
+	i := maxEnded / 2
+	if oldest := l.holds[0]; h.start-oldest.start > 100*max(oldest.ttl(), time.Second) {
+		i = 0
+	}
+	l.countHold(l.holds[i], 0)
+	l.remove(l.holds[i])
+}
+
+func (l *lock) addToHistory(h *hold) {
 	// A hold that is only verified again may be older than all of the history.
 	if n := len(l.history); !slices.Contains(l.history, h) && (n < MaxHistory || h.start >= l.history[0].start) {
 		if n == MaxHistory {
@@ -234,8 +261,11 @@ func (r *Replay) ConfirmExpiry(db int, key, tokenHash string, at time.Time) {
 		return
 	}
 	for _, h := range l.holds {
-		if h.state == Expired && h.doubtful && h.tokenHash() == tokenHash && (h.ended-instantOf(at)).Abs() < evidence.PolledEndSlack {
-			h.guessed, h.unverified, h.doubtful = true, false, false
+		expiredInGap := h.state == Expired && h.doubtful
+		if expiredInGap && h.tokenHash() == tokenHash && (h.ended-instantOf(at)).Abs() < evidence.PolledEndSlack {
+			h.guessed = true
+			h.unverified = false
+			h.doubtful = false
 			l.dirty = true
 		}
 	}

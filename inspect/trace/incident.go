@@ -91,37 +91,55 @@ func (h *hold) incident() (id string, b basis) {
 }
 
 func (r *IncidentReader) note(l *lock, h *hold, id string, b basis) {
-	i, in := l.findingOf(id, b), r.open[incidentID{h, id}]
+	i := l.findingOf(id, b)
+	in := r.open[incidentID{h, id}]
 	if i < 0 || in == nil && len(r.order) >= maxUnread {
 		return
 	}
+
 	if in == nil {
 		if r.open == nil {
 			r.open = make(map[incidentID]*openIncident)
 		}
 		r.serials++
 		in = &openIncident{Incident: Incident{Serial: r.serials}, lock: l}
-		r.open[incidentID{h, id}], r.order = in, append(r.order, in)
+		r.open[incidentID{h, id}] = in
+		r.order = append(r.order, in)
 	}
+
 	in.inMemory = true
-	f, seen := l.findings[i], l.observation(h)
-	now := incidentEvidence{basis: b, blamed: h.blamed, releasedAt: h.releasedAt, next: l.successor(h) != nil, described: f.describes(seen)}
+	f := l.findings[i]
+	seen := l.observation(h)
+	now := incidentEvidence{
+		basis:      b,
+		blamed:     h.blamed,
+		releasedAt: h.releasedAt,
+		next:       l.successor(h) != nil,
+		described:  f.describes(seen),
+	}
 	if now.described {
-		now.greatest, now.weight = f.Confidence, f.weight
+		now.greatest = f.Confidence
+		now.weight = f.weight
 	} else if in.evidence.described && in.evidence.basis == b { // a worse incident has taken its place in the finding
 		return
 	}
 	if now == in.evidence {
 		return
 	}
+
 	if !now.described {
 		f = l.summarize(h, f)
 	}
 	if l.library.Enqueued { // the hold's client only queued the job
 		seen.Addr = h.worker.addr
 	}
-	f.Count, f.Evidence, f.Clients = 1, slices.Clone(f.Evidence), slices.Clone(f.Clients)
-	in.Finding, in.Hold, in.evidence, in.unread = f, seen, now, true
+	f.Count = 1
+	f.Evidence = slices.Clone(f.Evidence)
+	f.Clients = slices.Clone(f.Clients)
+	in.Finding = f
+	in.Hold = seen
+	in.evidence = now
+	in.unread = true
 }
 
 // describes reports whether a finding's texts are about a hold.
@@ -134,23 +152,35 @@ func (f *Finding) describes(h Hold) bool {
 
 // summarize returns a finding with a summary of another of its incidents, and without evidence.
 func (l *lock) summarize(h *hold, f Finding) Finding {
-	second, holder, culprit := l.successor(h), h.client, h.client
+	second := l.successor(h)
+	holder := h.client
+	culprit := h.client
 	victim := holder.name()
 	if l.library.Enqueued {
-		holder, culprit, victim = h.worker, h.worker, "a job"
+		holder = h.worker
+		culprit = h.worker
+		victim = "a job"
 	}
-	f.Evidence, f.Clients, f.Overlap, f.hold = nil, nil, 0, l.observation(h)
+
+	f.Evidence = nil
+	f.Clients = nil
+	f.Overlap = 0
+	f.hold = l.observation(h)
 	f.Confidence = min(f.Confidence, h.confidence())
 	switch {
 	case f.ID == evidence.FindingForeignRelease:
-		culprit, f.Confidence = h.by, h.blamed
+		culprit = h.by
+		f.Confidence = h.blamed
 		f.Summary = fmt.Sprintf("%s deleted the lock while %s held it.", h.by.capitalName(), victim)
 	case f.ID == IDLost:
 		f.Summary = fmt.Sprintf(lossTexts[h.cause].summary, victim)
 	case f.basis == byOutcome && l.library.Enqueued:
-		f.Summary, f.Confidence = "A job's lock expired without a release. The job was still queued or running, or its worker crashed.", Suspected
+		f.Summary = "A job's lock expired without a release. The job was still queued or running, or its worker crashed."
+		f.Confidence = Suspected
 	case f.basis == byOutcome:
-		f.Summary, f.Confidence = fmt.Sprintf("The lock expired without a release. %s overran the TTL or crashed.", h.client.capitalName()), Suspected
+		f.Summary = fmt.Sprintf("The lock expired without a release. %s overran the TTL or crashed.",
+			h.client.capitalName())
+		f.Confidence = Suspected
 	default:
 		f.Summary = fmt.Sprintf("The lock expired while %s still used it.", victim)
 		if second != nil && h.releasedAt != 0 && second.start > h.releasedAt {
@@ -160,6 +190,7 @@ func (l *lock) summarize(h *hold, f Finding) Finding {
 			f.Overlap = second.overlap(h.releasedAt)
 		}
 	}
+
 	clients := []client{culprit, holder}
 	switch {
 	case second == nil && f.ID == IDOverrun:
@@ -168,10 +199,12 @@ func (l *lock) summarize(h *hold, f Finding) Finding {
 	case l.library.Enqueued:
 		f.Summary += " A second job was then queued."
 	case f.Overlap > 0:
-		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.", second.client.capitalName(), brief(f.Overlap))
+		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.",
+			second.client.capitalName(), brief(f.Overlap))
 	default:
 		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.capitalName())
 	}
+
 	if second != nil && !l.library.Enqueued {
 		clients = append(clients, second.client)
 	}
@@ -186,7 +219,8 @@ func (l *lock) summarize(h *hold, f Finding) Finding {
 // Read returns the incidents that are new or have changed since the last call, by the rules of [Replay.Findings].
 func (r *IncidentReader) Read() (changed []Incident) {
 	for _, in := range r.order {
-		l, incident := in.lock, in.Incident
+		l := in.lock
+		incident := in.Incident
 		c := l.credibility()
 		whole := l.findings[l.findingOf(in.ID, in.basis)]
 		incident.Refuted = !l.isLock() || l.isIdiom(whole, c) || l.lacksEvidence(whole, c)
@@ -194,7 +228,8 @@ func (r *IncidentReader) Read() (changed []Incident) {
 		if in.unread || incident.Refuted != in.Refuted {
 			changed = append(changed, incident)
 		}
-		in.Refuted, in.unread = incident.Refuted, false
+		in.Refuted = incident.Refuted
+		in.unread = false
 	}
 	r.order = slices.DeleteFunc(r.order, func(in *openIncident) bool { return !in.inMemory })
 	return changed

@@ -20,7 +20,9 @@ func (l *lock) finishJob(o *op) {
 		l.finish(late, o)
 	}
 	// The first attempt of a period has probably queued this job, so its producer does not wait.
-	if i := slices.IndexFunc(l.waits, l.isOpen); i >= 0 && !l.known() && l.waits[i].attempts == 1 && !l.waits[i].replaced {
+	i := slices.IndexFunc(l.waits, l.isOpen)
+	triedOnce := i >= 0 && l.waits[i].attempts == 1 && !l.waits[i].replaced
+	if triedOnce && !l.known() {
 		l.endWait(l.waits[i])
 		l.failures = max(0, l.failures-1)
 	}
@@ -43,7 +45,9 @@ const JobExpirySummary = "A job's lock expired without a release, and a second j
 	"The first was still queued or running, or its worker crashed."
 
 func (f *Finding) describeJobOverrun(in overrun) {
-	h, second, o := in.hold, in.second, in.op
+	h := in.hold
+	second := in.second
+	o := in.op
 	f.Clients = nil
 	f.describeJob(h, "a job")
 	if h.workerAt != 0 && h.workerAt < o.at {
@@ -53,14 +57,17 @@ func (f *Finding) describeJobOverrun(in overrun) {
 	if second != nil {
 		f.describeJob(second, "a second job")
 	}
+
 	both := fmt.Sprintf(" A second job was queued, and for at least %s both were queued or running.", brief(in.overlap))
 	switch {
 	case in.action == noAction:
 		f.Summary = JobExpirySummary
 	case second == nil:
-		f.Summary = fmt.Sprintf("A job's lock expired before %s had finished the job. No second job was seen.", o.client.name())
+		f.Summary = fmt.Sprintf("A job's lock expired before %s had finished the job. No second job was seen.",
+			o.client.name())
 	case in.action == lateDelete:
-		f.Summary = "A job's lock expired before a worker had finished the job." + both + " A DEL does not show which of them its worker ran."
+		f.Summary = "A job's lock expired before a worker had finished the job." + both +
+			" A DEL does not show which of them its worker ran."
 		if second.releasedAt != 0 {
 			f.step(second.releasedAt, second.worker, "finished one of the jobs, and deleted the lock")
 		}

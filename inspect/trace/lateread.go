@@ -12,14 +12,19 @@ import (
 
 // reads counts the GET commands on the keys of a group.
 type reads struct {
-	// expired counts the holds with a unique token that have expired, and late those whose holder then sent its first GET.
+	// expired counts the holds with a unique token that have expired, and late those whose holder then
+	// sent its first GET.
 	expired, late int
 	other         int
 }
 
 // onlyLate reports whether holders usually read their key after its expiry, and hardly any client reads it otherwise.
 func (r reads) onlyLate() bool {
-	const minLate, latePerOther, expiredPerLate = 2, 4, 3 // holds that have just expired are not read yet
+	const (
+		minLate        = 2
+		latePerOther   = 4
+		expiredPerLate = 3 // holds that have just expired are not read yet
+	)
 	return r.late >= minLate+latePerOther*r.other && expiredPerLate*r.late >= r.expired
 }
 
@@ -28,7 +33,8 @@ func (l *lock) countRead(o *op) {
 	// A hold from before the replay has no known client.
 	i := slices.IndexFunc(l.holds, func(h *hold) bool {
 		byHolder := l.stillHolds(h, o) || h.client == client{} && h.mayAct(o.at)
-		return byHolder && h.expiredUnreleased() && h.readAt == 0 && l.unique(h.token)
+		firstReadAfterExpiry := h.expiredUnreleased() && h.readAt == 0
+		return byHolder && firstReadAfterExpiry && l.unique(h.token)
 	})
 	// One that had expired by the start is not known at all.
 	atStart := l.ttl == 0 || o.at-l.table.period.first <= 2*l.ttl
@@ -67,7 +73,8 @@ func (l *lock) alwaysReleasesLate() bool {
 }
 
 // checkLateRead takes a read without a known token, and reports whether it came from a connection whose hold had
-// expired. That client has not crashed. Without a successor the read shows an overrun only if it is how clients release.
+// expired. That client has not crashed. Without a successor the read shows an overrun only if it is how
+// clients release.
 func (l *lock) checkLateRead(o *op) bool {
 	for _, h := range l.holds {
 		if h.state != Expired || !l.stillHolds(h, o) {

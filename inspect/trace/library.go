@@ -16,7 +16,8 @@ type library struct {
 
 func (b *library) recognise(d dialect.Decoded) {
 	d.Holders = nil
-	b.Habits, b.decoded = d.Habits, d
+	b.Habits = d.Habits
+	b.decoded = d
 }
 
 // noteScript takes a script that ran on the key. One that only certain libraries send confirms a guess from the value.
@@ -46,6 +47,7 @@ func (t *table) recogniseMember(a *access) (d dialect.Decoded, known bool) {
 	if len(a.member) > dialect.MaxToken {
 		return d, false
 	}
-	d, _ = t.formats.Recognise(dialect.Entry{Key: a.key, Type: a.collection, Items: []dialect.Item{{Name: a.member, Value: a.memberValue}}})
+	items := []dialect.Item{{Name: a.member, Value: a.memberValue}}
+	d, _ = t.formats.Recognise(dialect.Entry{Key: a.key, Type: a.collection, Items: items})
 	return d, d.KnownForm() && d.Confidence >= dialect.Likely
 }

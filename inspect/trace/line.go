@@ -31,18 +31,23 @@ func parseLine(text string) (l line, ok bool) {
 		if len(stamp) < stampLength || stamp[10] != '.' {
 			continue
 		}
+
 		seconds, ok1 := parseNumber(stamp[:10])
 		micros, ok2 := parseNumber(stamp[11:])
 		db, origin, _ := strings.Cut(text[from:], " ")
 		number, ok3 := parseNumber(db)
-		if !ok1 || !ok2 || !ok3 || len(db) > 9 {
+		malformed := !ok1 || !ok2 || !ok3
+		if malformed || len(db) > 9 {
 			continue
 		}
-		l.at, l.db = instant(seconds)*time.Second+instant(micros)*time.Microsecond, int(number)
+
+		l.at = instant(seconds)*time.Second + instant(micros)*time.Microsecond
+		l.db = int(number)
 		l.source, l.rest, _ = strings.Cut(origin, `] "`)
 		l.name, l.rest, ok = strings.Cut(l.rest, `"`)
 		l.name = strings.ToLower(l.name)
-		return l, ok && l.name != "" && 0 < seconds && seconds < int64(never/time.Second)
+		validTime := 0 < seconds && seconds < int64(never/time.Second)
+		return l, ok && l.name != "" && validTime
 	}
 }
 
@@ -63,7 +68,9 @@ func (l line) args() (args []string, whole bool) {
 	for rest := l.rest; strings.HasPrefix(rest, ` "`); {
 		end := len(` "`)
 		if arg, after, closed := strings.Cut(rest[end:], `"`); closed && !strings.Contains(arg, `\`) {
-			args, rest = append(args, arg), after // the usual case, which needs no decoding
+			// This is the usual case, which needs no decoding.
+			args = append(args, arg)
+			rest = after
 			continue
 		}
 		for ; end < len(rest)-1 && rest[end] != '"'; end++ {
@@ -75,7 +82,8 @@ func (l line) args() (args []string, whole bool) {
 		if err != nil {
 			return args, false
 		}
-		args, rest = append(args, arg), rest[end+1:]
+		args = append(args, arg)
+		rest = rest[end+1:]
 	}
 	return args, true
 }

@@ -5,14 +5,17 @@ import (
 	"dlock/inspect/internal/holds"
 )
 
-// A short trace of a job that outlasts its TTL has no hold from its acquisition to its release. It has the failed release of one
-// hold, and the expiry of another. Neither alone makes the key a lock: a key may be meant to expire, and a client may
-// release what it never held.
+// A short trace of a job that outlasts its TTL has no hold from its acquisition to its release. It has
+// the failed release of one hold, and the expiry of another. Neither alone makes the key a lock: a key
+// may be meant to expire, and a client may release what it never held.
 
 // checkLongJob takes a key that has shown both for a lock, so that its findings count.
 func (l *lock) checkLongJob(now instant) {
 	hasMiss := l.releasedLate || l.deferredMiss != nil
-	if !hasMiss || l.checked || l.group.releasesUnheld || !l.ranToExpiry(now) || dialect.NamedLikeData(l.key) {
+	if !hasMiss || l.checked || l.group.releasesUnheld {
+		return
+	}
+	if !l.ranToExpiry(now) || dialect.NamedLikeData(l.key) {
 		return
 	}
 	if l.deferredMiss != nil && l.deferredMiss.script.onlyReleases() {
@@ -30,7 +33,8 @@ func (l *lock) checkLongJob(now instant) {
 func (l *lock) ranToExpiry(now instant) bool {
 	// Nothing has removed the key since the first attempt, so its hold has expired, or the one that refused it.
 	attemptIsOver := l.firstExpiry != 0 && now-edge > l.firstExpiry && l.changed < l.table.period.began
-	return l.storesRandom && !l.renewed && (attemptIsOver || l.expiries > 0)
+	hasExpired := attemptIsOver || l.expiries > 0
+	return l.storesRandom && !l.renewed && hasExpired
 }
 
 func (s *script) onlyReleases() bool { return s.purpose == releases && !s.ambiguous }

@@ -12,10 +12,14 @@ const (
 )
 
 var lossTexts = [...]struct{ summary, fix string }{
-	flushed: {"The database was flushed while %s held the lock.", "Keep locks in a database that is never flushed." + fencingFix},
+	flushed: {
+		"The database was flushed while %s held the lock.",
+		"Keep locks in a database that is never flushed." + fencingFix,
+	},
 	unexplained: {
 		"The lock vanished while %s held it. The commands do not show why: it was evicted, or a flush or deletion is missing from them.",
-		"Check evicted_keys in INFO, and whether any client flushes the database. An unfiltered capture shows a flush." + fencingFix,
+		"Check evicted_keys in INFO, and whether any client flushes the database. An unfiltered capture shows a flush." +
+			fencingFix,
 	},
 	interrupted: {
 		"The lock vanished while %s held it. The capture is interrupted there, as by a restart or failover.",
@@ -38,7 +42,10 @@ func (t *table) flush(o *op) {
 			}
 		}
 		l.assumeEnded(o.at, loss)
-		l.content, l.vacant, l.changed, l.retries.n = proven, 0, o.at, 0
+		l.content = proven
+		l.vacant = 0
+		l.changed = o.at
+		l.retries.n = 0
 		l.decideWaits()
 	}
 }
@@ -52,9 +59,13 @@ func (l *lock) vanished(h *hold, o *op) bool {
 	onlyRead := h.evidence != acquired && h.evidence != renewed
 	uncertain := onlyRead || h.guessed || !l.unique(h.token)
 	mayHaveExpired := h.until == 0 || h.expiredBy(o.at)
-	if uncertain || mayHaveExpired || mayBeReleased || l.readsQuorum {
+	if uncertain || mayHaveExpired {
 		return false
 	}
+	if mayBeReleased || l.readsQuorum {
+		return false
+	}
+
 	l.end(h, ending{state: Lost, ended: max(h.start, h.at), cause: unexplained, noticed: o.at})
 	h.doubtful = h.spansGap()
 	if h.doubtful {
@@ -65,17 +76,24 @@ func (l *lock) vanished(h *hold, o *op) bool {
 
 // reportLoss reports a lost hold. a is what its client did at o.
 func (l *lock) reportLoss(h *hold, o *op, a action) {
-	b, confidence, second := byCommand, h.confidence(), h.next
-	if a == noAction && h.reported != byCommand && h.cause == flushed { // tests flush the locks that they leave behind
-		b, confidence = byOutcome, Suspected
-	} else if a == noAction && h.reported != byCommand && l.input != samples { // the line with its release may be missing
-		b, confidence = byOutcome, Likely
+	b := byCommand
+	confidence := h.confidence()
+	second := h.next
+	onlyOutcome := a == noAction && h.reported != byCommand
+	if onlyOutcome && h.cause == flushed { // tests flush the locks that they leave behind
+		b = byOutcome
+		confidence = Suspected
+	} else if onlyOutcome && l.input != samples { // the line with its release may be missing
+		b = byOutcome
+		confidence = Likely
 	}
+
 	overlap := second.overlap(max(h.releasedAt, h.noticed))
 	f := l.reportHold(h, IDLost, b, confidence, &op{at: o.at, client: h.client}, overlap+min(h.releasedAt, 1))
 	if f == nil {
 		return
 	}
+
 	text := lossTexts[h.cause]
 	holder := h.client.name()
 	if l.library.Enqueued {

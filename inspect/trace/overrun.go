@@ -12,11 +12,14 @@ import (
 func (l *lock) checkOutcomes(now instant) {
 	const within = time.Minute // as for the poller; later on, the holder has more likely crashed
 	for _, h := range l.holds {
-		switch next := h.next; {
+		next := h.next
+		assumedLoss := h.assumed && h.cause == unexplained
+		lossCounts := !h.doubtful || h.cause != flushed
+		switch {
 		case next == nil, next.guessed && next.releasedAt == 0: // no successor is certain
 		case next.token == h.token && l.unique(h.token): // the same client
-		case h.assumed && h.cause == unexplained && (h.releasedAt == 0 || !next.startSeen): // an earlier hold may have refused it
-		case h.state == Lost && next.start < h.until && (!h.doubtful || h.cause != flushed):
+		case assumedLoss && (h.releasedAt == 0 || !next.startSeen): // an earlier hold may have refused it
+		case h.state == Lost && next.start < h.until && lossCounts:
 			l.reportLoss(h, &op{at: max(h.noticed, next.start)}, noAction)
 		case h.expiredUnreleased() && h.reported == unreported && next.start-h.ended < max(within, h.ttl()):
 			l.reportOverrun(h, &op{at: now, client: h.client}, noAction, Suspected)
@@ -31,15 +34,20 @@ func (h *hold) expiredUnreleased() bool {
 // stillHolds reports whether a command came from a connection that has not yet given up a hold that has ended.
 func (l *lock) stillHolds(h *hold, o *op) bool {
 	givenUp := h.retried == byItsConnection || h.releasedAt != 0
-	return !l.library.Enqueued && h.client.is(o.client) && !givenUp && h.mayAct(o.at)
+	if l.library.Enqueued || givenUp {
+		return false
+	}
+	return h.client.is(o.client) && h.mayAct(o.at)
 }
 
 // checkOwnership replays a client's question whether the lock has its token, as by Redisson's isHeldByCurrentThread.
 // A client that asks about a hold that has ended was still at work.
 func (l *lock) checkOwnership(o *op) {
 	h := l.holdOf(o)
-	if h != nil && l.library.Enqueued && o.client != h.client && h.worker.addr == "" {
-		h.worker, h.workerAt = o.client, o.at
+	lacksWorker := h != nil && l.library.Enqueued && h.worker.addr == ""
+	if lacksWorker && o.client != h.client {
+		h.worker = o.client
+		h.workerAt = o.at
 	}
 	switch {
 	case h == nil, h.state == Deleted:
@@ -76,20 +84,25 @@ func (l *lock) reportOverrun(h *hold, o *op, a action, confidence Confidence) {
 		}
 		in.overlap = in.second.overlap(o.at)
 	}
+
 	b := byCommand
 	onlyRead := o.kind == opGet || o.kind == opMiss && l.holdOf(o) != h
 	// A worker also checks the lock of a job whose strategy is to let it expire.
 	workerChecked := l.library.Enqueued && a == ownershipCheck
+	restsOnSuccessor := in.second != nil && (confidence == Suspected || onlyRead)
 	if a == onlyLateRead {
 		b = byLateReads
-	} else if workerChecked || in.second != nil && (confidence == Suspected || onlyRead) {
+	} else if workerChecked || restsOnSuccessor {
 		b = byOutcome
 	}
+
 	f := l.reportHold(h, IDOverrun, b, confidence, o, in.overlap+min(o.at-h.ended, time.Microsecond/2))
 	if f == nil {
 		return
 	}
-	f.Overlap, f.Fix, f.pauseFix = in.overlap, l.overrunFix(in, l.reliesOnRenewals(h)), l.overrunFix(in, true)
+	f.Overlap = in.overlap
+	f.Fix = l.overrunFix(in, l.reliesOnRenewals(h))
+	f.pauseFix = l.overrunFix(in, true)
 	if l.library.Enqueued {
 		f.describeJobOverrun(in)
 	} else {
@@ -98,7 +111,8 @@ func (l *lock) reportOverrun(h *hold, o *op, a action, confidence Confidence) {
 }
 
 func (f *Finding) describeOverrun(in overrun) {
-	h, o := in.hold, in.op
+	h := in.hold
+	o := in.op
 	f.Summary = fmt.Sprintf("The lock expired while %s still used it.", o.client.name())
 	switch {
 	case in.action == noAction:
@@ -106,11 +120,13 @@ func (f *Finding) describeOverrun(in overrun) {
 	case in.second == nil:
 		f.Summary += " No second holder was seen."
 	default:
-		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.", in.second.client.capitalName(), brief(in.overlap))
+		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.",
+			in.second.client.capitalName(), brief(in.overlap))
 	}
 	if in.action == onlyLateRead {
 		f.Summary += " Its holders send GET only after the expiry, as when a release finds its token gone and skips the DEL."
 	}
+
 	f.describeHold(h, o.client)
 	f.step(h.ended, client{}, "the lock expired")
 	if in.second != nil {
@@ -121,7 +137,8 @@ func (f *Finding) describeOverrun(in overrun) {
 
 func (f *Finding) describeLateAction(in overrun) {
 	if in.action != noAction {
-		f.step(in.op.at, in.op.client, fmt.Sprintf("%s, %s after the expiry", in.action, brief(max(0, in.op.at-in.hold.ended))))
+		delay := max(0, in.op.at-in.hold.ended)
+		f.step(in.op.at, in.op.client, fmt.Sprintf("%s, %s after the expiry", in.action, brief(delay)))
 	}
 }
 
@@ -133,16 +150,19 @@ func ExpirySummary(holder, next string) string {
 
 // checkMargin reports a hold that was released shortly before its expiry.
 func (l *lock) checkMargin(h *hold, o *op) {
-	ttl, used := h.ttl(), o.at-h.since
+	ttl := h.ttl()
+	used := o.at - h.since
 	byHolder := h.client.host == o.client.host || l.library.Enqueued
 	seenWhole := h.startSeen && !h.spansGap()
-	if ttl <= 0 || used <= ttl/5*4 || !seenWhole || !byHolder {
+	usedLittle := ttl <= 0 || used <= ttl/5*4
+	if usedLittle || !seenWhole || !byHolder {
 		return
 	}
 	if f := l.report(evidence.FindingNearTTL, byCommand, h.confidence(), o, used, true); f != nil {
 		percent := min(100, 100*used.Seconds()/ttl.Seconds())
 		if l.library.Enqueued {
-			f.Summary = fmt.Sprintf("A job was queued or running for %.0f%% of its lock's TTL. A slightly slower one would lose the lock.", percent)
+			f.Summary = fmt.Sprintf("A job was queued or running for %.0f%% of its lock's TTL. A slightly slower one would lose the lock.",
+				percent)
 			f.describeJob(h, "a job")
 		} else {
 			f.Summary = fmt.Sprintf("%s held the lock for %.0f%% of its TTL without renewing it. Slightly slower work would lose the lock.",

@@ -21,11 +21,19 @@ func Attempts(follow func(db int, key string) bool, samples ...string) (all []At
 		for _, o := range r.pending {
 			isAttempt := o.kind == opTry || o.kind == opTake
 			if o.kind == opRefused && o.askedTTL().Duration > 0 { // the other nodes of a Redlock may have granted it
-				isAttempt, o.until = true, o.at+o.askedTTL().Duration
+				isAttempt = true
+				o.until = o.at + o.askedTTL().Duration
 			}
 			hasTTL := o.until != 0 && o.until != never
-			if isAttempt && hasTTL && o.tokens[0].class == random && o.client.addr != "" {
-				all = append(all, Attempt{o.lock.key, o.tokens[0].String(), o.client.addr, timeOf(o.at), timeOf(o.until)})
+			identifiesClient := o.tokens[0].class == random && o.client.addr != ""
+			if isAttempt && hasTTL && identifiesClient {
+				all = append(all, Attempt{
+					Key:       o.lock.key,
+					TokenHash: o.tokens[0].String(),
+					Addr:      o.client.addr,
+					At:        timeOf(o.at),
+					Expiry:    timeOf(o.until),
+				})
 			}
 		}
 	}

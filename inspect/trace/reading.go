@@ -17,42 +17,41 @@ type reading struct {
 
 // explains reports whether an expiry is the one that was read. Renewals and new holds change it.
 func (r reading) explains(until instant) bool {
-	return until != 0 && r.earliest != 0 && until >= r.earliest-edge && until <= r.latest+edge
+	if until == 0 || r.earliest == 0 {
+		return false
+	}
+	return until >= r.earliest-edge && until <= r.latest+edge
 }
 
 func (t *table) observe(in Reading) {
 	l := t.find(in.DB, in.Key, opNone)
 	from, to := instantOf(in.From), instantOf(in.To)
-	if l == nil || l.changed >= from || in.Free && l.tried >= from { // it may be outdated
+	if l == nil {
+		return
+	}
+	if l.changed >= from || in.Free && l.tried >= from { // it may be outdated
 		return
 	}
 	if l.Redlock && l.mayShowAttempt(in) {
 		return
 	}
+
 	l.advance(to)
-	r := reading{at: from}
-	switch {
-	case in.TTL < 0:
-		r.earliest, r.latest = never, never
-	case in.TTL > 0:
-		r.earliest, r.latest = from+min(in.TTL, never-to), to+min(in.TTL, never-to)
-	}
+	r := readingOf(in)
 	if !in.Free {
 		l.noteExpiry(r.earliest)
 	}
-	for _, stored := range in.Tokens {
-		if len(stored) <= dialect.MaxToken {
-			r.tokens = append(r.tokens, storedToken(stored))
-		}
-	}
+
 	var kept []*hold
 	switch {
 	case in.Free:
-		l.retries.n, l.refusals = 0, holds.Attempts{}
+		l.retries.n = 0
+		l.refusals = holds.Attempts{}
 	case len(r.tokens) > 0:
 		for _, stored := range r.tokens[:min(len(r.tokens), maxHolds)] {
 			h := l.identify(r, stored)
-			h.hadQuorum = l.readsQuorum && !l.quorumLost && len(r.tokens) == 1 && !l.isBelowQuorum(h)
+			quorumIsRead := l.readsQuorum && !l.quorumLost
+			h.hadQuorum = quorumIsRead && len(r.tokens) == 1 && !l.isBelowQuorum(h)
 			kept = append(kept, h)
 		}
 		l.retries.read(r.tokens)
@@ -63,8 +62,28 @@ func (t *table) observe(in Reading) {
 		}
 		kept = append(kept, h)
 	}
+
 	l.keepOnly(kept, to)
 	l.checkOutcomes(to)
+}
+
+func readingOf(in Reading) reading {
+	from, to := instantOf(in.From), instantOf(in.To)
+	r := reading{at: from}
+	switch {
+	case in.TTL < 0:
+		r.earliest = never
+		r.latest = never
+	case in.TTL > 0:
+		r.earliest = from + min(in.TTL, never-to)
+		r.latest = to + min(in.TTL, never-to)
+	}
+	for _, stored := range in.Tokens {
+		if len(stored) <= dialect.MaxToken {
+			r.tokens = append(r.tokens, storedToken(stored))
+		}
+	}
+	return r
 }
 
 // keepOnly makes the state that of a reading.
@@ -83,7 +102,8 @@ func (l *lock) keepOnly(kept []*hold, now instant) {
 	for _, h := range kept {
 		l.insert(h, true)
 	}
-	l.content, l.vacant = proven, 0
+	l.content = proven
+	l.vacant = 0
 	l.decideWaits()
 }
 
@@ -92,7 +112,8 @@ func (l *lock) winner(r reading, matches func(*wait) bool) *hold {
 	var found *wait
 	for _, w := range l.waits {
 		identifiable := w.until != never || w.attempts == 1 && l.unique(w.token)
-		if w.result == undecided && r.explains(w.until) && matches(w) && identifiable {
+		mayHaveSetExpiry := w.result == undecided && r.explains(w.until)
+		if mayHaveSetExpiry && matches(w) && identifiable {
 			if found != nil {
 				return nil
 			}
@@ -108,10 +129,13 @@ func (l *lock) winner(r reading, matches func(*wait) bool) *hold {
 	return l.promote(found, proven, true)
 }
 
-// uncountPossibleWinner takes a reading of a hold that the replay has not followed, and whose attempt [lock.winner] cannot
-// name. Unless the reading rules that out, the first open attempt has acquired the lock, so it is not known to have failed.
+// uncountPossibleWinner takes a reading of a hold that the replay has not followed, and whose attempt
+// [lock.winner] cannot name. Unless the reading rules that out, the first open attempt has acquired the
+// lock, so it is not known to have failed.
 func (l *lock) uncountPossibleWinner(r reading, matches func(*wait) bool) {
-	i := slices.IndexFunc(l.waits, func(w *wait) bool { return w.last == l.triedUnknown && w.result == undecided && !w.replaced })
+	i := slices.IndexFunc(l.waits, func(w *wait) bool {
+		return w.last == l.triedUnknown && w.result == undecided && !w.replaced
+	})
 	if i < 0 {
 		return
 	}
@@ -120,7 +144,8 @@ func (l *lock) uncountPossibleWinner(r reading, matches func(*wait) bool) {
 	if !mayHaveSetExpiry || !matches(w) {
 		return
 	}
-	l.refusals, l.failures = l.refusalsAfter(w), max(0, l.failures-1)
+	l.refusals = l.refusalsAfter(w)
+	l.failures = max(0, l.failures-1)
 	if !l.unique(w.token) { // a unique token is kept for [lock.earlierAttempt]
 		l.endWait(w)
 	}
@@ -135,13 +160,15 @@ func (l *lock) identify(r reading, stored token) *hold {
 	if h := l.winner(r, hasStoredToken); h != nil {
 		return h
 	}
+
 	h := &hold{token: stored, start: r.at, until: r.earliest}
 	for _, old := range l.holds {
 		if old.isPlaceholder() && r.earliest == never {
 			h = l.fillPlaceholder(old, r, stored)
 			break
 		}
-		sameExpiry := old.stored() && !old.guessed && old.until != never && r.explains(old.until)
+		knownToBeStored := old.stored() && !old.guessed
+		sameExpiry := knownToBeStored && old.until != never && r.explains(old.until)
 		if !sameExpiry || len(r.tokens) > 1 {
 			continue
 		}
@@ -152,9 +179,12 @@ func (l *lock) identify(r reading, stored token) *hold {
 		}
 		old.token = stored
 	}
+
 	l.uncountPossibleWinner(r, hasStoredToken)
 	if w := l.earlierAttempt(r, stored); w != nil {
-		h.client, h.evidence, h.at = w.client, tried, w.last
+		h.client = w.client
+		h.evidence = tried
+		h.at = w.last
 		l.endWait(w)
 	}
 	return h
@@ -162,38 +192,49 @@ func (l *lock) identify(r reading, stored token) *hold {
 
 // isPlaceholder reports whether all that is known of a stored hold is that it has no TTL.
 func (h *hold) isPlaceholder() bool {
-	return h.stored() && h.until == never && h.token.class == noToken && h.client == client{}
+	holderUnknown := h.token.class == noToken && h.client == client{}
+	return h.stored() && h.until == never && holderUnknown
 }
 
-// fillPlaceholder gives a placeholder the token that was read. After a gap that may be of a later hold, so nothing earlier counts for it.
+// fillPlaceholder gives a placeholder the token that was read. After a gap that may be of a later hold,
+// so nothing earlier counts for it.
 func (l *lock) fillPlaceholder(h *hold, r reading, stored token) *hold {
 	if h.unverified || h.guessed {
-		h.start, l.refusals = r.at, holds.Attempts{}
+		h.start = r.at
+		l.refusals = holds.Attempts{}
 	}
-	h.token, h.guessed = stored, false
+	h.token = stored
+	h.guessed = false
 	return h
 }
 
 // confirmHold returns the followed hold that has a stored token, if any, and corrects it by the reading.
 func (l *lock) confirmHold(r reading, stored token) *hold {
 	for _, h := range slices.Backward(l.holds) {
+		mayBeStored := h.stored() || h.doubtful || h.guessed
 		switch {
 		case h.token.hash != stored.hash && h.alias != stored.hash:
 			continue
 		case r.explains(h.until) && h.stored():
 			// Without a TTL nothing distinguishes one hold of a constant from the next.
 			if h.until == never && !l.unique(h.token) && h.start < l.table.period.began-retryGap {
-				h.client, h.startSeen = client{}, false
+				h.client = client{}
+				h.startSeen = false
 			}
-		case l.unique(h.token) && (h.stored() || h.doubtful || h.guessed):
+		case l.unique(h.token) && mayBeStored:
 			renewal := h.until != 0 && r.earliest > h.until+prompt && len(r.tokens) == 1
-			l.renewed, h.renewed = l.renewed || renewal, h.renewed || renewal
+			l.renewed = l.renewed || renewal
+			h.renewed = h.renewed || renewal
 			// The token and the expiry are read one after the other, and may be of two holds.
-			h.until, h.since, h.doubtful = r.earliest, 0, true
+			h.until = r.earliest
+			h.since = 0
+			h.doubtful = true
 		default:
 			continue
 		}
-		h.guessed, h.assumed, h.wait = false, false, nil
+		h.guessed = false
+		h.assumed = false
+		h.wait = nil
 		return h
 	}
 	return nil
@@ -230,7 +271,8 @@ func (l *lock) identifyByExpiry(r reading) *hold {
 		return h
 	}
 	if len(stored) == 1 && l.unique(stored[0].token) {
-		l.content, stored[0].unverified = unknown, true
+		l.content = unknown
+		stored[0].unverified = true
 		return nil
 	}
 	l.uncountPossibleWinner(r, isRecent)

@@ -8,7 +8,8 @@ func (r *Replay) LockCount() int { return len(r.table.locks) }
 // RecentLocks is [Replay.Locks] for one database, by key. It leaves out the keys that no command has used for a time,
 // unless they are wanted. With a key for each order or user, nearly all keys in memory are such finished ones.
 func (r *Replay) RecentLocks(db int, within time.Duration, wanted []string) map[string]Lock {
-	all, now := make(map[string]Lock, len(wanted)), r.table.period.now
+	all := make(map[string]Lock, len(wanted))
+	now := r.table.period.now
 	add := func(l *lock) {
 		if l.isLock() || l.mayBeLock() {
 			all[l.key] = l.summary(now)

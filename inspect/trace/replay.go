@@ -40,7 +40,10 @@ func (p *period) covered(at instant) time.Duration { return p.before + max(0, at
 
 // next begins a new period.
 func (p *period) next(at instant) {
-	p.number, p.before, p.began, p.now = p.number+1, p.covered(p.now), at, at
+	p.number++
+	p.before = p.covered(p.now)
+	p.began = at
+	p.now = at
 	p.first = cmp.Or(p.first, at)
 }
 
@@ -137,24 +140,32 @@ func (r *Replay) skip(text string, oversized, last bool, s *Stats) (interruption
 // input does not start like such output. The results up to an error remain valid.
 func (r *Replay) ReadCapture(in io.Reader) (s Stats, err error) {
 	const maxPreamble = 1000 // lines
-	t, interrupted, previous := &r.table, true, instant(0)
+	t := &r.table
+	interrupted := true
+	var previous instant
 	r.lines.Reset(in)
-	r.parser.emit, r.parser.reset = t.apply, t.forgetStates
+	r.parser.emit = t.apply
+	r.parser.reset = t.forgetStates
 	before := t.period.covered(t.period.now)
+
 	for err == nil && (s.Commands > 0 || s.Damaged+s.Oversized < maxPreamble) {
 		text, oversized, readErr := r.nextLine()
-		err, text = readErr, strings.ReplaceAll(text, "\u00a0", " ") // MONITOR writes only ASCII, so these are a chat tool's
+		err = readErr
+		// MONITOR writes only ASCII, so no-break spaces come from a chat tool.
+		text = strings.ReplaceAll(text, "\u00a0", " ")
 		l, ok := parseLine(text)
 		if !ok {
 			interrupted = r.skip(text, oversized, err != nil, &s) || interrupted
 			continue
 		}
+
 		if l.at < previous {
 			s.Unordered++
 		}
 		previous = l.at
 		// A clock that goes back shows captures that were joined in the wrong order.
-		if back := l.at < t.period.now-time.Second; interrupted || back {
+		back := l.at < t.period.now-time.Second
+		if interrupted || back {
 			r.parser.endCall(true)
 			t.period.next(l.at)
 			if back {
@@ -162,11 +173,29 @@ func (r *Replay) ReadCapture(in io.Reader) (s Stats, err error) {
 				t.forgetStates()
 			}
 		}
+
 		l.at = max(l.at, t.period.now)
 		t.period.now = l.at
 		interrupted = !r.take(l, oversized, err != nil, &s)
 		t.trim()
 	}
+
+	r.endCapture()
+
+	s.Unreadable = max(s.Unreadable, r.parser.unreadable)
+	r.parser.unreadable = 0
+	s.ScriptsFiltered = r.parser.sawCall && !r.parser.sawScripted
+	s.Covered = t.period.covered(t.period.now) - before
+	s.Truncated = t.truncated
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return s, err
+}
+
+// endCapture decides what was still open at the end of the input, and records all holds.
+func (r *Replay) endCapture() {
+	t := &r.table
 	r.parser.endCall(true)
 	for _, l := range t.locks {
 		l.advance(t.period.now)
@@ -174,13 +203,6 @@ func (r *Replay) ReadCapture(in io.Reader) (s Stats, err error) {
 	}
 	t.recordAll(true)
 	t.recordUnseenHolds()
-	s.Unreadable, r.parser.unreadable = max(s.Unreadable, r.parser.unreadable), 0
-	s.ScriptsFiltered = r.parser.sawCall && !r.parser.sawScripted
-	s.Covered, s.Truncated = t.period.covered(t.period.now)-before, t.truncated
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return s, err
 }
 
 // ReadSample parses MONITOR's replies as the server sends them, and keeps the result for
@@ -188,8 +210,10 @@ func (r *Replay) ReadCapture(in io.Reader) (s Stats, err error) {
 // A published message, which could imitate lines, therefore ends it too.
 func (r *Replay) ReadSample(in io.Reader) (s Stats, next byte, err error) {
 	r.lines.Reset(in)
-	r.pending, r.table.input = r.pending[:0], samples
-	r.parser.emit, r.parser.reset = func(o *op) { r.pending = append(r.pending, o) }, func() { r.flushed = true }
+	r.pending = r.pending[:0]
+	r.table.input = samples
+	r.parser.emit = func(o *op) { r.pending = append(r.pending, o) }
+	r.parser.reset = func() { r.flushed = true }
 	if !r.Continued {
 		clear(r.parser.inMulti)
 	}
@@ -211,24 +235,55 @@ func (r *Replay) ReadSample(in io.Reader) (s Stats, next byte, err error) {
 
 // EndSample replays the sample that was last read, and the readings that were taken during it.
 func (r *Replay) EndSample(began, ended time.Time, during []Reading) Stats {
-	t, from, to := &r.table, instantOf(began), instantOf(ended)
+	t := &r.table
+	from := instantOf(began)
+	to := instantOf(ended)
 	if n := len(r.pending); n > 0 {
-		from, to = min(from, r.pending[0].at), max(to, r.pending[n-1].at)
+		from = min(from, r.pending[0].at)
+		to = max(to, r.pending[n-1].at)
 	}
+
 	if !r.Continued || r.flushed {
 		t.period.next(from)
 	}
 	if r.flushed { // when that happened is not kept, so nothing in this sample is reliable
 		t.forgetStates()
-		r.pending, during, r.flushed = nil, nil, false
+		r.pending = nil
+		during = nil
+		r.flushed = false
 	}
+
+	t.replayInOrder(r.pending, during, to)
+
+	r.pending = nil
+	t.period.now = to
+	t.trim()
+	s := Stats{Covered: to - from}
+	for _, l := range t.locks {
+		if l.period == t.period.number { // an expiry within the sample is certain, unlike one in the next gap
+			l.advance(to)
+		}
+		mayBeRetried := l.retries.n > 0 && !l.retries.enough() && to-l.retries.last < retryMemory
+		if mayBeRetried && !l.isLock() {
+			s.Candidates++
+		}
+	}
+	t.recordAll(false)
+	t.dropObsolete()
+	s.Truncated = t.truncated
+	return s
+}
+
+// replayInOrder applies a sample's operations, and between them the readings that were complete by the time to.
+func (t *table) replayInOrder(ops []*op, during []Reading, to instant) {
 	during = slices.SortedFunc(slices.Values(during), func(a, b Reading) int { return a.To.Compare(b.To) })
 	for _, reading := range during {
 		if l := t.find(reading.DB, reading.Key, opNone); l != nil && !reading.Free {
 			l.read = t.period.number
 		}
 	}
-	for _, o := range r.pending {
+
+	for _, o := range ops {
 		for ; len(during) > 0 && instantOf(during[0].To) < o.at; during = during[1:] {
 			t.observe(during[0])
 		}
@@ -240,21 +295,6 @@ func (r *Replay) EndSample(began, ended time.Time, during []Reading) Stats {
 			t.observe(reading)
 		}
 	}
-	r.pending, t.period.now = nil, to
-	t.trim()
-	s := Stats{Covered: to - from}
-	for _, l := range t.locks {
-		if l.period == t.period.number { // an expiry within the sample is certain, unlike one in the next gap
-			l.advance(to)
-		}
-		if l.retries.n > 0 && !l.retries.enough() && to-l.retries.last < retryMemory && !l.isLock() {
-			s.Candidates++
-		}
-	}
-	t.recordAll(false)
-	t.dropObsolete()
-	s.Truncated = t.truncated
-	return s
 }
 
 // Observe takes readings from after the last sample.
@@ -273,6 +313,9 @@ func (r *Replay) SetQuorumLost(lost bool) { r.table.quorumLost = lost }
 func (r *Replay) ResetCounts() {
 	r.table.period.countsFrom = r.table.period.covered(r.table.period.now)
 	for _, l := range r.table.locks {
-		l.acquisitions, l.failures, l.waited, l.acquirers = 0, 0, 0, nil
+		l.acquisitions = 0
+		l.failures = 0
+		l.waited = 0
+		l.acquirers = nil
 	}
 }

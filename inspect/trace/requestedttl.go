@@ -16,13 +16,15 @@ type ttlArgument struct {
 	index int
 	known bool
 	unit  time.Duration // zero if unknown
-	// replaced says that a client has set another TTL right after it acquired a lock, and confirmed that one has set the same.
+	// replaced says that a client has set another TTL right after it acquired a lock, and confirmed
+	// that one has set the same.
 	replaced, confirmed bool
 }
 
 // learnUnit takes the words of the script's text.
 func (t *ttlArgument) learnUnit(calls func(commands ...string) bool) {
-	millis, seconds := calls("px", "pexpire", "psetex", "pexpireat"), calls("ex", "expire", "setex", "expireat")
+	millis := calls("px", "pexpire", "psetex", "pexpireat")
+	seconds := calls("ex", "expire", "setex", "expireat")
 	switch {
 	case t.known, millis == seconds:
 	case millis:
@@ -38,7 +40,9 @@ func (t *ttlArgument) learn(args []string, ttl time.Duration) {
 		n, isNumber := parseNumber(arg)
 		for _, unit := range []time.Duration{time.Millisecond, time.Second} {
 			if isNumber && n == int64(ttl.Round(unit)/unit) && (ttl.Round(unit)-ttl).Abs() <= edge {
-				t.index, t.unit, t.known = i, unit, true
+				t.index = i
+				t.unit = unit
+				t.known = true
 				return
 			}
 		}
@@ -58,8 +62,12 @@ func (t *ttlArgument) find(args []string) askedTTL {
 	var found []int64
 	for i, arg := range args {
 		n, isNumber := parseNumber(arg)
-		isTTL := t.known && i == t.index || !t.known && n%10 == 0
-		if isNumber && isTTL && 0 < n && n < largest {
+		isTTL := n%10 == 0
+		if t.known {
+			isTTL = i == t.index
+		}
+		inRange := 0 < n && n < largest
+		if isNumber && isTTL && inRange {
 			found = append(found, n)
 		}
 	}
@@ -94,10 +102,13 @@ func (h *hold) noteSecondTTL(o *op) {
 }
 
 // refused returns the attempts that a stored hold has refused. A TTL of unknown unit is in seconds if the hold has far
-// more than so many milliseconds left. Whole seconds in milliseconds are left alone, since they may be another client's TTL.
+// more than so many milliseconds left. Whole seconds in milliseconds are left alone, since they may be
+// another client's TTL.
 func (l *lock) refused(h *hold) holds.Attempts {
-	const millisPerSecond, farMore = 1000, 10
-	all, left := l.refusals, h.until-instantOf(l.refusals.First)
+	const millisPerSecond = 1000
+	const farMore = 10
+	all := l.refusals
+	left := h.until - instantOf(l.refusals.First)
 	mayBeSeconds := l.unitGuessed && all.TTL%time.Second != 0
 	if mayBeSeconds && left > farMore*all.TTL && left <= millisPerSecond*all.TTL+edge {
 		all.TTL *= millisPerSecond

@@ -10,7 +10,8 @@ import (
 // Timestamps are left out: flags and throttles store those too, and two clients may have the same.
 type shortValues struct {
 	last uint64
-	// differ says that two attempts had different values, and repeat that one was used for a second hold or on a second host.
+	// differ says that two attempts had different values, and repeat that one was used for a second
+	// hold or on a second host.
 	differ, repeat bool
 }
 
@@ -18,14 +19,18 @@ func (v shortValues) areTokens() bool { return v.differ && !v.repeat }
 
 // noteShortValue takes an attempt.
 func (l *lock) noteShortValue(o *op) {
-	t, v := o.tokens[0], &l.shortValues
+	t := o.tokens[0]
+	v := &l.shortValues
 	if t.class != short || v.repeat {
 		return
 	}
 	wasStored := slices.ContainsFunc(l.history, func(h *hold) bool {
 		return h.token.hash == t.hash && (!h.stored() || h.client.onOtherHost(o.client))
 	})
-	v.repeat = wasStored || slices.ContainsFunc(l.waits, func(w *wait) bool { return w.token == t && w.client.onOtherHost(o.client) })
-	v.differ = v.differ || v.last != 0 && v.last != t.hash && !dialect.NamedLikeData(l.key)
+	v.repeat = wasStored || slices.ContainsFunc(l.waits, func(w *wait) bool {
+		return w.token == t && w.client.onOtherHost(o.client)
+	})
+	hasChanged := v.last != 0 && v.last != t.hash
+	v.differ = v.differ || hasChanged && !dialect.NamedLikeData(l.key)
 	v.last = t.hash
 }

@@ -22,13 +22,19 @@ type pace struct {
 func (l *lock) checkWait(w *wait, o *op) {
 	l.checkPace(w, o)
 	l.noteRetry(w)
-	if _, attempts := w.extent(); attempts < 2 && !o.member || o.client.addr == "" || l.library.Enqueued { // a producer holds nothing
+	_, attempts := w.extent()
+	if attempts < 2 && !o.member {
+		return
+	}
+	if o.client.addr == "" || l.library.Enqueued { // a producer holds nothing
 		return
 	}
 	if len(l.waiting) >= maxCached {
 		clear(l.waiting)
 	}
-	byToken, byConnection := party{token: w.token.hash}, party{addr: w.client.addr}
+
+	byToken := party{token: w.token.hash}
+	byConnection := party{addr: w.client.addr}
 	l.waiting[byConnection] = w
 	// A job ID or a name identifies a task as well as a random token does, unless several hosts use it.
 	identifies := w.token.class >= short && w.token.hash != l.shared
@@ -45,23 +51,33 @@ func (l *lock) checkWait(w *wait, o *op) {
 
 func (l *lock) checkPace(w *wait, o *op) {
 	// Steps distinguish steady polling from one burst of many tasks that share a connection.
-	const interval, minRate, step, minSteps = 250 * time.Millisecond, 200, 2 * time.Millisecond, 25
+	const (
+		interval = 250 * time.Millisecond
+		minRate  = 200
+		step     = 2 * time.Millisecond
+		minSteps = 25
+	)
 	p := &w.pace
 	p.attempts++
 	if o.at-p.step >= step {
-		p.step, p.steps = o.at, p.steps+1
+		p.step = o.at
+		p.steps++
 	}
 	elapsed := o.at - p.began
 	if elapsed < interval {
 		return
 	}
+
 	oneWaiter := w.attempts > 1 && l.unique(w.token)
-	if rate := float64(p.attempts) / elapsed.Seconds(); rate >= minRate && p.steps >= minSteps && (oneWaiter || o.client.addr != unixClient) {
+	rate := float64(p.attempts) / elapsed.Seconds()
+	pollsFast := rate >= minRate && p.steps >= minSteps
+	if pollsFast && (oneWaiter || o.client.addr != unixClient) {
 		confidence := Likely // they may be many waiters' attempts
 		if oneWaiter {
 			confidence = Confirmed
 		}
-		if f := l.report(evidence.FindingBusyPolling, byCommand, confidence, o, time.Duration(rate), !p.reported); f != nil {
+		f := l.report(evidence.FindingBusyPolling, byCommand, confidence, o, time.Duration(rate), !p.reported)
+		if f != nil {
 			f.Summary = fmt.Sprintf("%s makes about %.0f attempts a second while it waits.", o.client.capitalName(), rate)
 			f.Fix = "Pause for 50 ms or more between attempts, with random jitter."
 			f.step(o.at, o.client, fmt.Sprintf("made %d attempts in %s", p.attempts, brief(elapsed)))
@@ -95,7 +111,8 @@ type link struct {
 // maxCycle is the length of the longest cycle that is found.
 const maxCycle = 8
 
-// followWaits follows waits and holds from one wait, and appends them to links. It returns nil unless they lead back to it.
+// followWaits follows waits and holds from one wait, and appends them to links. It returns nil unless
+// they lead back to it.
 func (l *lock) followWaits(links []link, w *wait, byToken bool, o *op) []link {
 	longestPause := retryGap
 	if o.member { // Redisson's waiters sleep for up to a TTL
@@ -103,7 +120,10 @@ func (l *lock) followWaits(links []link, w *wait, byToken bool, o *op) []link {
 	}
 	for x := w; len(links) == 0 || x != w; {
 		h := x.lock.current()
-		held := h != nil && x.lock.period == l.period && (h.until == 0 || h.until >= o.at)
+		if h == nil {
+			return nil
+		}
+		held := x.lock.period == l.period && (h.until == 0 || h.until >= o.at)
 		if len(links) == maxCycle || !held {
 			return nil
 		}
@@ -112,7 +132,8 @@ func (l *lock) followWaits(links []link, w *wait, byToken bool, o *op) []link {
 			next = party{token: h.token.hash}
 		}
 		x = l.waiting[next]
-		if x == nil || x.over || x.replaced || o.at-x.last > longestPause {
+		notWaiting := x == nil || x.over || x.replaced
+		if notWaiting || o.at-x.last > longestPause {
 			return nil
 		}
 		if first, _ := x.extent(); h.startSeen && first < h.start {
@@ -137,7 +158,8 @@ func traitsOf(links []link) cycleTraits {
 		w := k.wait
 		first, _ := w.extent()
 		t.began = max(t.began, first, k.hold.start)
-		t.renewing, t.retriesOwn = t.renewing || w.lock.renewed, t.retriesOwn || w.lock.retriesOwn
+		t.renewing = t.renewing || w.lock.renewed
+		t.retriesOwn = t.retriesOwn || w.lock.retriesOwn
 		t.polling = t.polling && cmp.Or(w.pause, w.interval()) <= eager && w.script == nil
 	}
 	return t
@@ -150,9 +172,12 @@ func (t cycleTraits) isBlocked(n int, byToken bool, o *op) bool {
 	thread := byToken && o.member
 	crossed := byToken && n > 1
 	loneConnection := !byToken && n == 1
-	spinning := t.polling && (crossed || !t.renewing && !loneConnection)
-	stalled := crossed && !t.renewing && (!t.retriesOwn || o.at-t.began >= time.Minute)
-	return (thread || spinning || stalled) && o.at-t.began >= longTime
+	unlikeIndependentTasks := crossed || !t.renewing && !loneConnection
+	spinning := t.polling && unlikeIndependentTasks
+	notOwnRetry := !t.retriesOwn || o.at-t.began >= time.Minute
+	stalled := crossed && !t.renewing && notOwnRetry
+	looksBlocked := thread || spinning || stalled
+	return looksBlocked && o.at-t.began >= longTime
 }
 
 // findCycle reports whether a wait is part of a cycle, and notes that in the cycle's holds.
@@ -165,19 +190,26 @@ func (l *lock) findCycle(w *wait, start party, o *op) bool {
 	}
 	t := traitsOf(links)
 	// A process stores its name in all locks that it has, and may lead one election and stand by for another.
-	if byName := byToken && w.token.class != random; byName && (len(links) == 1 || t.renewing || t.retriesOwn) {
+	byName := byToken && w.token.class != random
+	mayBeStandby := len(links) == 1 || t.renewing || t.retriesOwn
+	if byName && mayBeStandby {
 		return false
 	}
 	if o.at-t.began < minTime {
 		return true
 	}
+
 	c := &cycle{byToken: byToken, began: t.began, seen: o.at, blocked: t.isBlocked(len(links), byToken, o)}
 	held := l
 	for _, k := range links {
 		first, _ := k.wait.extent()
-		c.waits = append(c.waits, Step{timeOf(first), k.wait.client.addr, "held " + held.key + " and waited for " + k.wait.lock.key})
-		k.hold.cycle, k.hold.waitsFor, held = c, k.wait.lock, k.wait.lock
+		text := "held " + held.key + " and waited for " + k.wait.lock.key
+		c.waits = append(c.waits, Step{timeOf(first), k.wait.client.addr, text})
+		k.hold.cycle = c
+		k.hold.waitsFor = k.wait.lock
+		held = k.wait.lock
 	}
+
 	// The cycle is one bug, which the first of its keys has.
 	isFirst := !slices.ContainsFunc(links, func(k link) bool { return k.wait.lock.key < l.key })
 	if c.blocked && isFirst && !w.deadlocked {
@@ -194,12 +226,16 @@ func (l *lock) holderWaitsFor() (key string, deadlocked bool) {
 	if i < 0 {
 		return "", false
 	}
-	h, now := l.holds[i], l.table.period.now
+	h := l.holds[i]
+	now := l.table.period.now
 	if c := h.cycle; c != nil && c.blocked && now-c.seen < forgetAfter {
 		return h.waitsFor.key, true
 	}
 	w := l.waiting[party{token: h.token.hash}]
-	waitsForOther := w != nil && w.lock != l && !w.over && !w.replaced
+	if w == nil {
+		return "", false
+	}
+	waitsForOther := w.lock != l && !w.over && !w.replaced
 	if !waitsForOther || l.table.period.covered(now)-w.covered > max(retryGap, 2*w.interval()) {
 		return "", false
 	}
@@ -219,13 +255,14 @@ func (h *hold) cycleAtExpiry() *cycle {
 
 // reportCycle reports a cycle that lasted until one of its holds expired.
 func (l *lock) reportCycle(h *hold, o *op) {
+	reacquired := h.next != nil && h.next.client == o.client
 	switch c := h.cycleAtExpiry(); {
 	case c == nil:
 	case c.byToken:
 		l.describeCycle(h, o, Likely)
 	case len(c.waits) > 1:
 		l.describeCycle(h, o, Suspected)
-	case h.next != nil && h.next.client == o.client && h.next.releasedAt != 0 && o.at-h.next.releasedAt < prompt:
+	case reacquired && h.next.releasedAt != 0 && o.at-h.next.releasedAt < prompt:
 		l.describeCycle(h, o, Suspected) // the inner hold was released just before the outer one
 	}
 }
@@ -236,7 +273,8 @@ func (l *lock) describeCycle(h *hold, o *op, confidence Confidence) {
 	if f == nil {
 		return
 	}
-	f.Summary = fmt.Sprintf("For %s, %d clients each waited for a lock that another of them held.", brief(c.seen-c.began), len(c.waits))
+	f.Summary = fmt.Sprintf("For %s, %d clients each waited for a lock that another of them held.",
+		brief(c.seen-c.began), len(c.waits))
 	f.Fix = lockOrderFix
 	if len(c.waits) == 1 {
 		f.Summary = fmt.Sprintf("For %s, %s waited for a lock that it held itself.", brief(c.seen-c.began), o.client.name())
