@@ -10,8 +10,9 @@ import (
 	"dlock/inspect/internal/holds"
 )
 
-// heldSince estimates when the tracked holder acquired the lock; minimum is set if it may have been earlier, and assumed
-// if it rests on the library's default TTL. Every age that is displayed, flagged or used to select locks for release comes from here.
+// heldSince estimates when the tracked holder acquired the lock; minimum is set if it may have been
+// earlier, and assumed if it rests on the library's default TTL. Every age that is displayed, flagged
+// or used to select locks for release comes from here.
 func (c *Case) heldSince() (since time.Time, minimum, assumed bool) {
 	tr := c.track
 	since, minimum = tr.seenSince(c.now, c.interval)
@@ -24,6 +25,7 @@ func (c *Case) heldSince() (since time.Time, minimum, assumed bool) {
 	if !since.IsZero() && !minimum {
 		return since, false, false
 	}
+
 	recorded, exact := c.recordedSince()
 	fromTTL := dialect.AgeIsFromTTL(c.lock.Library)
 	switch {
@@ -69,16 +71,19 @@ func (c *Case) recordedSince() (at time.Time, exact bool) {
 	return at.Add(behind), exact
 }
 
-// recallEarlierRuns applies what earlier dlock runs know about the age of a tracked holder that predates our first poll.
+// recallEarlierRuns applies what earlier dlock runs know about the age of a tracked holder that
+// predates our first poll.
 func (c *Case) recallEarlierRuns() {
 	tr := c.track
-	token, used := tr.tracked.token, c.lastUse()
+	token := tr.tracked.token
+	used := c.lastUse()
 	if c.Store != dialect.Redis {
 		token = c.holdName()
 		if token == "" {
 			return
 		}
 	}
+
 	if c.YoungSince != nil && c.Store == dialect.Redis && c.verdict.Expiry.Never {
 		tr.absentBefore = evidence.MomentOf(c.YoungSince(c.id, token))
 	}
@@ -89,6 +94,7 @@ func (c *Case) recallEarlierRuns() {
 	if at.IsZero() {
 		return
 	}
+
 	if !c.restartedSince(at) {
 		tr.noteHeldAt(evidence.MomentOf(at))
 	}
@@ -103,20 +109,24 @@ func (c *Case) recallEarlierRuns() {
 // recallRenewal gives a hold the renewal that goes with its saved age, since an old lock without one looks abandoned.
 // A saved time may be too early, so it can show that the holder renews on time, but not that it has stopped.
 func (c *Case) recallRenewal(heldAt time.Time) {
-	tr, expiry := c.track, c.verdict.Expiry
+	tr := c.track
+	expiry := c.verdict.Expiry
 	last, period := c.RenewedBefore(c.id, tr.tracked.token, expiry)
 	if last.Before(heldAt) || expiry.At.IsZero() {
 		return
 	}
 	saved := holds.Renewals{Last: last, Period: period, TTL: expiry.At.Sub(last)}
 	if saved.Liveness(c.now).Renewal == holds.RenewalOnTime {
-		tr.renewals, tr.lastRenewal, tr.fullTTL = 1, evidence.MomentOf(last), saved.TTL
+		tr.renewals = 1
+		tr.lastRenewal = evidence.MomentOf(last)
+		tr.fullTTL = saved.TTL
 		tr.renewalTimer = renewalTimer{earlier: period}
 	}
 }
 
 // lastAbsence is a time at which the lock was seen without its present token, by this run or an earlier one, or zero.
-// What an earlier run saw holds for any later hold with that token. A longer proven age refutes it, as after a restore from a backup.
+// What an earlier run saw holds for any later hold with that token. A longer proven age refutes it, as
+// after a restore from a backup.
 func (c *Case) lastAbsence() time.Time {
 	tr := c.track
 	before := tr.absentBefore.Time()
@@ -127,7 +137,8 @@ func (c *Case) lastAbsence() time.Time {
 }
 
 // YoungSince is a time at which the present hold had not begun, if that is why a lock without a TTL is no problem.
-// Otherwise it is zero, also in a recording. It lets a later run, which did not see the lock free, give the same status.
+// Otherwise it is zero, also in a recording. It lets a later run, which did not see the lock free, give
+// the same status.
 func (l *Lock) YoungSince() time.Time {
 	isYoung := l.Has(NoExpiry) && l.Sure() && !l.Status().Problem()
 	if l.observed == nil || !isYoung {
@@ -139,20 +150,25 @@ func (l *Lock) YoungSince() time.Time {
 // restartedSince reports whether the tracked holder is a non-unique value without a TTL, and too many of its nodes
 // have had an outage since at to prove that it is still the same hold.
 func (c *Case) restartedSince(at time.Time) bool {
-	return c.verdict.Expiry.Never && c.interrupted(c.track.tracked, func(n int) bool { return !at.Before(c.lastOutage[c.ballots[n].Node.Name]) })
+	return c.verdict.Expiry.Never && c.interrupted(c.track.tracked, func(n int) bool {
+		return !at.Before(c.lastOutage[c.ballots[n].Node.Name])
+	})
 }
 
 // mayBeReacquired reports whether the tracked holder is a non-unique value whose copies may have been
 // written again since the last step. An unchanged expiry rules that out, even across a restart.
 func (c *Case) mayBeReacquired(h holder) bool {
 	return c.interrupted(h, func(n int) bool {
-		b, last := c.ballots[n], c.track.nodes[n]
-		was, is := last.sample(), b.Sample
+		b := c.ballots[n]
+		last := c.track.nodes[n]
+		was := last.sample()
+		is := b.Sample
 		switch {
 		case !last.answered(), was.Asked == is.Asked:
 			return true // there are no two samples to compare
 		case was.Presence != evidence.Present:
-			return !was.Sent().After(c.track.firstSeen.Time().Add(propagationTime)) // the same acquisition, reaching this node later
+			// It may be the same acquisition, which has reached this node later.
+			return !was.Sent().After(c.track.firstSeen.Time().Add(propagationTime))
 		case was.Never && is.Never, is.Reading.Shared(): // any holder of a shared lock sets its TTL
 			return !was.Received().Before(c.lastOutage[b.Node.Name])
 		}
@@ -164,12 +180,18 @@ func (c *Case) mayBeReacquired(h holder) bool {
 // expire. The same client then held the lock at each read, so its age is not reset.
 func (c *Case) renewedByHolder(h holder) bool {
 	return dialect.NamesHolder(h.token) && !c.interrupted(h, func(n int) bool {
-		b, last := c.ballots[n], c.track.nodes[n]
-		was, is := last.sample(), b.Sample
-		if !last.answered() || was.Presence != evidence.Present || was.Never || is.Never {
+		b := c.ballots[n]
+		last := c.track.nodes[n]
+		was := last.sample()
+		is := b.Sample
+		if !last.answered() || was.Presence != evidence.Present {
 			return false
 		}
-		return !evidence.Renewed(is, was) && is.Received().Before(was.Expiry().At) && !was.Received().Before(c.lastOutage[b.Node.Name])
+		if was.Never || is.Never {
+			return false
+		}
+		extendedInTime := !evidence.Renewed(is, was) && is.Received().Before(was.Expiry().At)
+		return extendedInTime && !was.Received().Before(c.lastOutage[b.Node.Name])
 	})
 }
 
@@ -187,7 +209,9 @@ func (c *Case) interrupted(h holder, kept func(node int) bool) bool {
 	if c.Store != dialect.Redis || h.tokenUnknown {
 		return false
 	}
-	copies, unbroken := 0, 0
+
+	copies := 0
+	unbroken := 0
 	for n, b := range c.ballots {
 		if !b.voteKnown() || !b.has(h) {
 			continue
@@ -210,8 +234,13 @@ func (tr *Track) noteHeldAt(at evidence.Moment) {
 // resetAge drops the evidence of the tracked holder's age, which may be about an earlier hold with the
 // same value. So may later idle times: they are not read again after each write.
 func (tr *openTrack) resetAge(now time.Time) {
-	tr.firstSeen, tr.reset = evidence.MomentOf(now), true
-	tr.heldAt, tr.granted, tr.absentAt, tr.usedBefore, tr.absentBefore = 0, 0, 0, 0, 0
+	tr.firstSeen = evidence.MomentOf(now)
+	tr.reset = true
+	tr.heldAt = 0
+	tr.granted = 0
+	tr.absentAt = 0
+	tr.usedBefore = 0
+	tr.absentBefore = 0
 }
 
 // lastUse is the latest access to a copy of the first owner according to idle times, or zero if unknown.
@@ -219,7 +248,7 @@ func (c *Case) lastUse() (used time.Time) {
 	tokenVotes := c.verdict.Tallies
 	for _, b := range c.ballots {
 		s := &b.Sample
-		if !b.Answers || !b.Sampled || s.Presence != evidence.Present || !s.IdleAsked {
+		if !b.Answers || !b.present() || !s.IdleAsked {
 			continue
 		}
 		if at := s.TouchedAt(); at.After(used) && (len(tokenVotes) == 0 || b.stores(tokenVotes[0].Token)) {
@@ -241,6 +270,7 @@ func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since tim
 	if tr.absentAt != 0 && time.Duration(tr.firstSeen-tr.absentAt) <= 3*interval {
 		return tr.firstSeen.Time(), false
 	}
+
 	first := tr.firstSeen
 	if tr.heldAt != 0 {
 		first = min(first, tr.heldAt)
@@ -258,24 +288,28 @@ func (c *Case) rememberAge() {
 		return
 	}
 	c.rememberListed()
+
 	var few [fewNodes]time.Time
-	touched := kthTime(c.ballots.collect(few[:0], tr.tracked, func(b *Ballot) time.Time {
+	touchTimes := c.ballots.collect(few[:0], tr.tracked, func(b *Ballot) time.Time {
 		if b.Sample.Touched == nil {
 			return time.Time{}
 		}
 		// The key was not written since then, so the token was already there. An idle time may be a second too long.
 		return b.Sample.TouchedAt().Add(time.Second)
-	}), c.Quorum)
+	})
+	touched := kthTime(touchTimes, c.Quorum)
 	if !tr.reset && !touched.IsZero() && touched.Before(c.now) {
 		tr.noteHeldAt(evidence.MomentOf(touched))
 	}
+
 	if tr.granted != 0 {
 		return
 	}
-	granted := kthTime(c.ballots.collect(few[:0], tr.tracked, func(b *Ballot) time.Time {
+	grantTimes := c.ballots.collect(few[:0], tr.tracked, func(b *Ballot) time.Time {
 		at, _ := b.toLocalTime(b.Sample.Beside.GrantedAt())
 		return at
-	}), c.Quorum)
+	})
+	granted := kthTime(grantTimes, c.Quorum)
 	// A future time means that a clock was changed or is wrong. A small excess is the error of the offset.
 	if !granted.IsZero() && !granted.After(c.now.Add(time.Second)) {
 		tr.granted = evidence.MomentOf(granted)

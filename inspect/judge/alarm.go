@@ -21,7 +21,8 @@ var stuckStatuses = []struct {
 }{
 	{StatusDeadlock, CauseDeadlock, []string{evidence.FindingDeadlock}},
 	{StatusBlocking, CauseBlocking, []string{
-		evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingBlocking, evidence.FindingStuck, evidence.FindingForeignRenewal,
+		evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingBlocking,
+		evidence.FindingStuck, evidence.FindingForeignRenewal,
 		evidence.FindingRenewalStopped,
 	}},
 	{StatusConvoy, CauseConvoy, []string{evidence.FindingConvoy}},
@@ -60,12 +61,16 @@ func (l *Lock) StuckFinding() (f Finding, stuck bool) {
 // raiseBlocking makes the finding about a lock that blocks clients high, since no harm is greater. It stays
 // as unconfirmed as it was. The slice of findings, which other locks may share, is not changed.
 func (l *Lock) raiseBlocking() {
-	if len(l.Findings) == 0 || !l.OnRedis() || l.Status().Name != StatusBlocking || l.hasFinding(evidence.FindingBlocking) {
+	if len(l.Findings) == 0 || !l.OnRedis() {
+		return
+	}
+	if l.Status().Name != StatusBlocking || l.hasFinding(evidence.FindingBlocking) {
 		return
 	}
 	cause, _ := l.StuckFinding()
 	l.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f Finding) bool { return f.ID == cause.ID })
-	cause.Severity, cause.Unconfirmed = High, !cause.Confirmed()
+	cause.Unconfirmed = !cause.Confirmed() // first, since that depends on the severity
+	cause.Severity = High
 	l.add(cause)
 }
 
@@ -104,7 +109,8 @@ type alarm struct {
 	stuck, polled bool
 	waitsFor      string
 	deadlocked    bool
-	// traced says that a recent trace shows waiters, and traceLapsed that this has ended in the last step for lack of a newer one.
+	// traced says that a recent trace shows waiters, and traceLapsed that this has ended in the last
+	// step for lack of a newer one.
 	traced, traceLapsed bool
 	leak                *leak // of which it is a member, or nil
 	reported            Cause // by the last event, 0 for none
@@ -124,7 +130,9 @@ func (c *Case) holdID() holdID { return holdID{c.track.tracked, c.track.firstSee
 
 // alarmOfHold returns the alarm about the present hold, or nil.
 func (c *Case) alarmOfHold() *alarm {
-	if a := c.alarms[c.id.Key]; a != nil && a.hold == c.holdID() && (a.stuck || a.reported != 0) {
+	a := c.alarms[c.id.Key]
+	isActive := a != nil && (a.stuck || a.reported != 0)
+	if isActive && a.hold == c.holdID() {
 		return a
 	}
 	return nil
@@ -137,7 +145,8 @@ func (c *Case) trackAlarm() {
 		return
 	}
 	if len(l.Findings) > 0 || c.alarms[c.id.Key] != nil || c.stuck.waits.Deadlocked {
-		c.noteAlarm(l, &c.stuck, c.holdID(), Event{Token: c.shownToken(c.track.tracked), Owner: c.ownerName(c.track.tracked)})
+		event := Event{Token: c.shownToken(c.track.tracked), Owner: c.ownerName(c.track.tracked)}
+		c.noteAlarm(l, &c.stuck, c.holdID(), event)
 	}
 }
 
@@ -145,16 +154,22 @@ func (t *History) noteAlarm(l *Lock, s *stuckCase, hold holdID, event Event) {
 	key := l.ID.Key
 	a := t.alarms[key]
 	if a == nil {
-		if !s.Stuck() && !s.waits.Deadlocked && (len(l.Findings) == 0 || causeOf(l.Status()) == 0) {
+		hasStuckStatus := len(l.Findings) > 0 && causeOf(l.Status()) != 0
+		if !s.Stuck() && !s.waits.Deadlocked && !hasStuckStatus {
 			return
 		}
 		a = new(alarm)
 		t.alarms[key] = a
 	}
-	a.hold, a.stuck, a.polled = hold, s.Stuck(), l.LikelyAwaited()
-	a.waitsFor, a.deadlocked = s.waits.WaitsFor, s.waits.Deadlocked
+
+	a.hold = hold
+	a.stuck = s.Stuck()
+	a.polled = l.LikelyAwaited()
+	a.waitsFor = s.waits.WaitsFor
+	a.deadlocked = s.waits.Deadlocked
 	traced := s.waits.Waiters > 0 && s.waits.Current(t.now)
-	a.traced, a.traceLapsed = traced, a.traced && !traced && s.waits.Waiters > 0
+	a.traceLapsed = a.traced && !traced && s.waits.Waiters > 0
+	a.traced = traced
 	if s.Overdue && !s.Demand.Any() && !s.Renewing() {
 		t.joinLeak(key, a, s)
 	} else {
@@ -171,8 +186,10 @@ func (t *History) endAlarms() (again []string) {
 	for _, j := range t.alarmed {
 		t.relate(j)
 	}
+
 	for _, j := range t.alarmed {
-		a, cause := j.alarm, causeOf(j.Status())
+		a := j.alarm
+		cause := causeOf(j.Status())
 		switch {
 		case cause == a.reported:
 		case t.steps == 0: // the first step has no events
@@ -184,6 +201,7 @@ func (t *History) endAlarms() (again []string) {
 			delete(t.alarms, j.ID.Key)
 		}
 	}
+
 	clear(t.alarmed)
 	t.alarmed = t.alarmed[:0]
 	return again
@@ -191,19 +209,23 @@ func (t *History) endAlarms() (again []string) {
 
 func (t *History) reportAlarm(j alarmedLock, cause Cause) {
 	e := j.event
-	e.At, e.Kind = t.now, AlarmRaised
+	e.At = t.now
+	e.Kind = AlarmRaised
 	r := Reason{Cause: cause}
 	if f, stuck := j.StuckFinding(); stuck {
 		r.Note = f.Text
 	} else {
-		e.Kind, e.Token, e.Owner = AlarmEnded, "", ""
+		e.Kind = AlarmEnded
+		e.Token = ""
+		e.Owner = ""
 		r = Reason{Cause: j.alarm.reported, Note: j.endNote()}
 	}
 	t.Add(*e.withReason(r))
 	j.alarm.reported = cause
 }
 
-// endNote says why an alarm has ended. Only samples show a convoy, and one that is short or follows a pause may miss it.
+// endNote says why an alarm has ended. Only samples show a convoy, and one that is short or follows a
+// pause may miss it.
 func (j alarmedLock) endNote() string {
 	was, _ := statusOf(j.alarm.reported)
 	switch {
@@ -236,6 +258,7 @@ func (t *History) copyAlarms(from *History, key string) {
 	for a := from.alarms[key]; a != nil && t.alarms[key] == nil; a = from.alarms[key] {
 		copied := *a
 		copied.leak = nil
-		t.alarms[key], key = &copied, a.waitsFor
+		t.alarms[key] = &copied
+		key = a.waitsFor
 	}
 }

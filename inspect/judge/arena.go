@@ -38,7 +38,8 @@ func (s *Shelf[T]) One() *T {
 // Reset makes all memory available again, which invalidates the values allocated so far.
 func (s *Shelf[T]) Reset() {
 	if s != nil {
-		s.next, s.free = 0, nil
+		s.next = 0
+		s.free = nil
 	}
 }
 

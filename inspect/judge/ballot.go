@@ -38,12 +38,13 @@ func (b *Ballot) observe() Observation {
 		}
 		return Observation{Reply: Free} // no client can acquire a vote on a replica
 	}
-	if !b.Answers || !b.Sampled || s.Presence == evidence.Forbidden {
+	if !b.hasUsableSample() {
 		return Observation{Reply: Silent}
 	}
 	if s.Presence == evidence.Absent {
 		return Observation{Reply: Free}
 	}
+
 	o := Observation{Expiry: s.Expiry()}
 	switch {
 	case s.Content() == evidence.Unread:
@@ -56,18 +57,21 @@ func (b *Ballot) observe() Observation {
 	o.Reply = Stores
 	n := 0
 	if only := b.onlyToken(); only != "" {
-		n, o.Token = 1, only
+		n = 1
+		o.Token = only
 	} else {
 		o.Cut = s.Reading.Entry().Cut
 		for h, end := range b.holders() {
 			n++
 			if n == 1 {
-				o.Token, o.Expiry = h.Token, end
+				o.Token = h.Token
+				o.Expiry = end
 			} else {
 				o.Others = append(o.Others, Hold{Token: h.Token, Expiry: end})
 			}
 		}
 	}
+
 	switch d := s.Reading.Recognised(); {
 	case n == 0 && d.Anonymous:
 		o.Reply = Foreign
@@ -175,9 +179,11 @@ func (b *Ballot) find(token string) (dialect.Holder, evidence.Expiry, bool) {
 
 // lastExpiry is when the node's last holder expires. Deadlines in the value count, since the key may have no TTL.
 func (b *Ballot) lastExpiry() evidence.Expiry {
-	end, known := evidence.Expiry{}, false
+	end := evidence.Expiry{}
+	known := false
 	for _, e := range b.holders() {
-		end, known = evidence.Later(end, e), true
+		end = evidence.Later(end, e)
+		known = true
 	}
 	if !known {
 		return b.Sample.Expiry()
@@ -194,9 +200,17 @@ func (b *Ballot) stores(token string) bool {
 	return ok
 }
 
+// present reports whether the node's latest sample has found the key.
+func (b *Ballot) present() bool { return b.Sampled && b.Sample.Presence == evidence.Present }
+
+// hasUsableSample reports whether the node is reachable, has been queried for the key, and has not denied access.
+func (b *Ballot) hasUsableSample() bool {
+	return b.Answers && b.Sampled && b.Sample.Presence != evidence.Forbidden
+}
+
 // legible reports whether the node's latest sample has a value that can be a lock's.
 func (b *Ballot) legible() bool {
-	return b.Sampled && b.Sample.Presence == evidence.Present && b.Sample.Reading.Usable()
+	return b.present() && b.Sample.Reading.Usable()
 }
 
 // torn reports whether the lock has several keys on the node, and no token is in a majority of them.
@@ -204,7 +218,7 @@ func (b *Ballot) torn() bool { return b.Parts != nil && b.Parts.torn }
 
 // has reports whether the node's latest sample has the holder's token, or any value if the token is unknown.
 func (b *Ballot) has(h holder) bool {
-	return b.Sampled && b.Sample.Presence == evidence.Present && (h.tokenUnknown || b.stores(h.token))
+	return b.present() && (h.tokenUnknown || b.stores(h.token))
 }
 
 // voteKnown reports whether the node's vote is known: it currently reports the key as present or absent.

@@ -42,7 +42,7 @@ func (ballots Ballots) silentWith(h holder) []string {
 }
 
 func (ballots Ballots) anyPresent() bool {
-	return slices.ContainsFunc(ballots, func(b *Ballot) bool { return b.Answers && b.Sampled && b.Sample.Presence == evidence.Present })
+	return slices.ContainsFunc(ballots, func(b *Ballot) bool { return b.Answers && b.present() })
 }
 
 // anyHolds reports whether some reachable node has a value that is not known to have expired.
@@ -57,7 +57,7 @@ func (ballots Ballots) anyHolds() bool {
 func (ballots Ballots) anyReading() *evidence.Reading {
 	var best *evidence.Reading
 	for _, b := range ballots {
-		if !b.Sampled || b.Sample.Presence != evidence.Present || b.Sample.Reading.Type() == "" {
+		if !b.present() || b.Sample.Reading.Type() == "" {
 			continue
 		}
 		if b.Answers {
@@ -116,7 +116,8 @@ func (ballots Ballots) agreed() bool {
 		switch {
 		case o.Reply == Silent, b.Master != "":
 		case !seen:
-			first, seen = o, true
+			first = o
+			seen = true
 		case !o.same(first):
 			return false
 		}

@@ -14,7 +14,9 @@ const itemsShown = 8
 // contents returns a sentence, with a leading space, that lists the items of a collection in an unknown
 // format: process and job IDs help to find the program that wrote it. It is "" if there is none.
 func (ballots Ballots) contents() string {
-	n := slices.IndexFunc(ballots, func(b *Ballot) bool { return b.wrongType() && len(b.Sample.Reading.Entry().Items) > 0 })
+	n := slices.IndexFunc(ballots, func(b *Ballot) bool {
+		return b.wrongType() && len(b.Sample.Reading.Entry().Items) > 0
+	})
 	if n < 0 {
 		return ""
 	}

@@ -24,8 +24,10 @@ func (j *eventLog) add(e Event) {
 func (j *eventLog) shrink() {
 	var all Snapshot
 	j.show(&all)
-	total, from := all.EventCount(), len(j.events)-j.size
-	rare, renewals := 0, 0
+	total := all.EventCount()
+	from := len(j.events) - j.size
+	rare := 0
+	renewals := 0
 	for i := range j.events {
 		if kind := j.events[i].Kind; i < from && kind.Rare() {
 			rare++
@@ -33,27 +35,33 @@ func (j *eventLog) shrink() {
 			renewals++
 		}
 	}
+
 	rare = min(rare, j.size/2)
 	others := min(renewals, j.size/2-rare)
 	events := make([]Event, 0, 2*j.size+2)
 	var apart []uint64
 	for i := from - 1; i >= 0 && rare+others > 0; i-- {
-		e, room := &j.events[i], &others
+		e := &j.events[i]
+		room := &others
 		if e.Kind.Rare() {
 			room = &rare
 		}
 		if e.Kind != Renewed && *room > 0 {
 			*room--
-			events, apart = append(events, *e), append(apart, all.EventNumber(i))
+			events = append(events, *e)
+			apart = append(apart, all.EventNumber(i))
 		}
 	}
 	slices.Reverse(events)
 	slices.Reverse(apart)
-	j.events, j.apart = append(events, j.events[from:]...), apart
+	j.events = append(events, j.events[from:]...)
+	j.apart = apart
 	j.dropped = total - uint64(len(j.events))
 }
 
 // show copies the events into a snapshot.
 func (j *eventLog) show(s *Snapshot) {
-	s.Events, s.EventsApart, s.EventsDropped = j.events[:len(j.events):len(j.events)], j.apart, j.dropped
+	s.Events = j.events[:len(j.events):len(j.events)]
+	s.EventsApart = j.apart
+	s.EventsDropped = j.dropped
 }

@@ -30,28 +30,35 @@ func (c *Case) addVoteEvents(changes nodeChanges, h holder) {
 	have := countFunc(c.ballots, func(b *Ballot) bool { return b.voteKnown() && b.has(h) })
 	open := c.verdict.State == Unknown
 	conclusive := !open || knownVotes >= c.Quorum
+	hasNewDoubt := open && conclusive && !tr.doubtReported
 	switch {
 	case len(changes.lost) > 0 && tr.voteLoss != nil:
 		tr.voteLoss = &voteLoss{tr.voteLoss.since, slices.Concat(tr.voteLoss.nodes, changes.lost)}
-	case len(changes.lost) > 0, tr.voteLoss == nil && open && conclusive && !tr.doubtReported:
+	case len(changes.lost) > 0, tr.voteLoss == nil && hasNewDoubt:
 		tr.voteLoss = &voteLoss{c.now, changes.lost}
 	case tr.voteLoss != nil && !open && len(tr.voteLoss.nodes) == 0:
 		tr.voteLoss = nil
 	}
-	back := len(changes.gained) > 0 && (changes.late || tr.voteLoss != nil && len(tr.voteLoss.nodes) > 0)
+
 	l := tr.voteLoss
-	regained := l != nil && back && len(l.nodes) > 0
-	outlived := l != nil && conclusive && c.now.Sub(l.since) >= propagationTime && c.hasNewSample
+	lostOnNodes := l != nil && len(l.nodes) > 0
+	back := len(changes.gained) > 0 && (changes.late || lostOnNodes)
+	regained := back && lostOnNodes
+	hasLasted := l != nil && c.now.Sub(l.since) >= propagationTime
+	outlived := hasLasted && conclusive && c.hasNewSample
 	if regained || outlived {
-		text, nodes := fmt.Sprintf("now on %d of %d nodes", have-len(changes.gained), len(c.ballots)), l.nodes
+		text := fmt.Sprintf("now on %d of %d nodes", have-len(changes.gained), len(c.ballots))
+		nodes := l.nodes
 		if len(nodes) > 0 {
 			text += "; missing on " + strings.Join(nodes, ", ")
 		} else {
 			nodes = c.ballots.silentWith(h)
 		}
 		setSingleNode(c.event(LostNode, h, text+c.ballots.unknownSuffix(open)), nodes)
-		tr.voteLoss, tr.doubtReported = nil, open
+		tr.voteLoss = nil
+		tr.doubtReported = open
 	}
+
 	if back || tr.doubtReported && !open {
 		text := fmt.Sprintf("now on %d of %d nodes", have, len(c.ballots))
 		if len(changes.gained) > 0 {

@@ -13,7 +13,8 @@ import (
 
 // IfNoExpiry returns a plan that each node carries out only if its copy has no TTL at that moment.
 func (p Plan) IfNoExpiry() Plan {
-	p.NoExpiry, p.Steps = true, slices.Clone(p.Steps)
+	p.NoExpiry = true
+	p.Steps = slices.Clone(p.Steps)
 	for i := range p.Steps {
 		if s := &p.Steps[i]; s.Send && s.action != nil {
 			s.compare(seenTTL{never: true})
@@ -25,10 +26,14 @@ func (p Plan) IfNoExpiry() Plan {
 // AsConfirmed returns the plan for a user who was shown the lock and has confirmed the release. No format
 // proves that a value is unique, so each node also compares the expiry that was shown.
 func (p Plan) AsConfirmed() Plan {
-	p.Confirmed, p.Steps = true, slices.Clone(p.Steps)
+	p.Confirmed = true
+	p.Steps = slices.Clone(p.Steps)
 	for i := range p.Steps {
 		s := &p.Steps[i]
-		if p.from == nil || !s.Send || s.action == nil || s.seen != nil {
+		if p.from == nil || !s.Send {
+			continue
+		}
+		if s.action == nil || s.seen != nil {
 			continue
 		}
 		c := p.from.Copies[slices.IndexFunc(p.from.Copies, func(c Copy) bool { return c.Node == s.Node })]
@@ -45,7 +50,8 @@ func (p Plan) AsConfirmed() Plan {
 func (p Plan) Reconfirmed() Plan {
 	switch {
 	case p.from == nil:
-		p.Confirmed, p.ifActive = false, p.ifHeld
+		p.Confirmed = false
+		p.ifActive = p.ifHeld
 		return p.EvenIfActive()
 	case p.Confirmed:
 		return p.ByValue()
@@ -59,10 +65,15 @@ func (p Plan) ByValue() Plan {
 	if p.from == nil {
 		return p
 	}
-	p.ValueOnly, p.Confirmed, p.Guard, p.Steps = true, false, nil, slices.Clone(p.Steps)
+	p.ValueOnly = true
+	p.Confirmed = false
+	p.Guard = nil
+	p.Steps = slices.Clone(p.Steps)
 	for i := range p.Steps {
 		if s := &p.Steps[i]; s.plain != nil && !p.NoExpiry {
-			s.action, s.seen, s.Command = s.plain, nil, s.plain.Command
+			s.action = s.plain
+			s.seen = nil
+			s.Command = s.plain.Command
 		}
 	}
 	p.rewordNotUnique(mayReleaseNewerHold)
@@ -72,12 +83,15 @@ func (p Plan) ByValue() Plan {
 // compareShown makes a step compare the expiry of its copy. A node that did not report one is compared with
 // the owner's other copies.
 func (s *Step) compareShown(l *Lock, c Copy, o Owner) {
-	expiry, seen := c.Expiry, seenTTL{at: c.SampledAt, rtt: c.RTT, clock: c.clock}
+	expiry := c.Expiry
+	seen := seenTTL{at: c.SampledAt, rtt: c.RTT, clock: c.clock}
 	if !expiry.IsKnown() || seen.at.IsZero() {
-		expiry, seen = o.Expiry, seenTTL{at: lastRead(l)}
+		expiry = o.Expiry
+		seen = seenTTL{at: lastRead(l)}
 	}
 	if expiry.IsKnown() && !seen.at.IsZero() {
-		seen.never, seen.left = expiry.Never, expiry.At.Sub(seen.at)
+		seen.never = expiry.Never
+		seen.left = expiry.At.Sub(seen.at)
 		s.compare(seen)
 	}
 }
@@ -92,7 +106,9 @@ func (s *Step) compare(seen seenTTL) {
 		a = a.ExpiringAt(seen.at.Add(seen.left + seen.rtt/2 + seen.clock.ahead()))
 	}
 	s.plain = cmp.Or(s.plain, s.action)
-	s.action, s.seen, s.Command = &a, &seen, a.Command
+	s.action = &a
+	s.seen = &seen
+	s.Command = a.Command
 }
 
 // nodeClock is a node's ClockOffset, packed to keep [Copy] small: 2 × milliseconds + 1, or 0 if unknown.

@@ -26,8 +26,12 @@ func (c *Case) trackFailover() {
 		return
 	}
 	for n, b := range c.ballots {
-		in, last := c.failoverReports[b.Node.Name], tr.nodes[n].ballot(b.Node)
-		if in == nil || !b.voteKnown() || !tr.nodes[n].answered() || !last.has(tr.holder) {
+		in := c.failoverReports[b.Node.Name]
+		last := tr.nodes[n].ballot(b.Node)
+		if in == nil || !b.voteKnown() {
+			continue
+		}
+		if !tr.nodes[n].answered() || !last.has(tr.holder) {
 			continue
 		}
 		if last.Sample.Sent().After(in.left) || !b.Sample.Sent().After(in.left) {

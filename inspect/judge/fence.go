@@ -10,7 +10,8 @@ func holdersFence(counters []int64) (fence evidence.Maybe[int64]) {
 	for _, counter := range counters {
 		n := countFunc(counters, func(other int64) bool { return other == counter })
 		if n > most || n == most && counter < fence.Value {
-			most, fence = n, evidence.Known(counter)
+			most = n
+			fence = evidence.Known(counter)
 		}
 	}
 	return fence

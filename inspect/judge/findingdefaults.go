@@ -20,9 +20,11 @@ func (c *Case) defaultRenewalText() string {
 
 // mayHaveDefaultTTL reports whether the library never renews the lock, and its TTL may be the default one.
 func (c *Case) mayHaveDefaultTTL() bool {
-	l, ttl := c.lock, c.defaultTTL()
+	l := c.lock
+	ttl := c.defaultTTL()
 	neverRenewed := c.held() && l.Habits.Renews == 0
-	return ttl > 0 && neverRenewed && !l.Expiry.At.IsZero() && l.FullTTL <= ttl
+	fitsDefault := !l.Expiry.At.IsZero() && l.FullTTL <= ttl
+	return ttl > 0 && neverRenewed && fitsDefault
 }
 
 func (c *Case) defaultTTLText() string {
@@ -35,5 +37,6 @@ func (c *Case) markedRun() string { return dialect.MarkedRun(c.lock.Library, c.l
 func (c *Case) isRunMarker() bool { return c.lock.Habits.Lingers && c.held() && c.markedRun() != "" }
 
 func (c *Case) runMarkerText() string {
-	return fmt.Sprintf("A server has claimed the run for %s; %s keeps the key for an hour by design.", c.markedRun(), c.lock.libraryPhrase())
+	return fmt.Sprintf("A server has claimed the run for %s; %s keeps the key for an hour by design.",
+		c.markedRun(), c.lock.libraryPhrase())
 }

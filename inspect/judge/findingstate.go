@@ -48,7 +48,8 @@ func tokenLabel(l *Lock, n int) string {
 }
 
 func (c *Case) splitText() string {
-	return c.disagreementText() + fmt.Sprintf("; none has a quorum (%d of %d nodes), so no client holds it.", c.lock.Votes.Need, c.lock.Votes.Of)
+	return c.disagreementText() + fmt.Sprintf("; none has a quorum (%d of %d nodes), so no client holds it.",
+		c.lock.Votes.Need, c.lock.Votes.Of)
 }
 
 // contestedText says which nodes store which token, and which token could still have a quorum.
@@ -99,7 +100,8 @@ const freeSplit = "To release it now, stop its holders, which may still be runni
 // unknownVotesText names the nodes whose vote is unknown. A node that rejects dlock is reachable.
 func (c *Case) unknownVotesText() string {
 	unknownNodes := c.lock.Untold()
-	if down := c.lock.nodes(func(c *Copy) bool { return c.Answer == AnswerUnreachable }); len(down) < len(unknownNodes) {
+	down := c.lock.nodes(func(c *Copy) bool { return c.Answer == AnswerUnreachable })
+	if len(down) < len(unknownNodes) {
 		return list(unknownNodes) + " cannot be read"
 	}
 	return list(unknownNodes) + plural(len(unknownNodes), " is", " are") + " unreachable"
@@ -123,7 +125,9 @@ func (c *Case) unknownText() string {
 // allCopiesExpired reports whether all known copies have expired, unless they were renewed since they were read.
 func (c *Case) allCopiesExpired() bool {
 	seen := slices.ContainsFunc(c.lock.Copies, func(one Copy) bool { return one.Expiry.IsKnown() })
-	hasTTL := slices.ContainsFunc(c.lock.Copies, func(one Copy) bool { return one.Expiry.Never || one.Expiry.At.After(c.now) })
+	hasTTL := slices.ContainsFunc(c.lock.Copies, func(one Copy) bool {
+		return one.Expiry.Never || one.Expiry.At.After(c.now)
+	})
 	return seen && !hasTTL
 }
 
@@ -131,15 +135,24 @@ func (c *Case) unknownVotesAdvice() string {
 	some := func(a Answer) bool {
 		return slices.ContainsFunc(c.lock.Copies, func(c Copy) bool { return c.Answer == a })
 	}
-	refuses, silent, follows := some(AnswerDenied), some(AnswerUnreachable), slices.ContainsFunc(c.lock.Copies, Copy.Repeats)
-	wait, restore, cause := ", or wait for the lock to expire on all nodes", "the unreachable nodes", "each node"
+	refuses := some(AnswerDenied)
+	silent := some(AnswerUnreachable)
+	follows := slices.ContainsFunc(c.lock.Copies, Copy.Repeats)
+	wait := ", or wait for the lock to expire on all nodes"
+	restore := "the unreachable nodes"
+	cause := "each node"
 	if c.lock.Votes.Of == 1 {
-		wait, restore, cause = ", or wait for the lock to expire", "the server", "the server"
+		wait = ", or wait for the lock to expire"
+		restore = "the server"
+		cause = "the server"
 	}
 	if c.allCopiesExpired() || slices.ContainsFunc(c.lock.Copies, func(c Copy) bool { return c.Expiry.Never }) {
 		wait = ", or check the lock's holder"
 	}
-	elsewhere := slices.ContainsFunc(c.ballots, func(b *Ballot) bool { return b.Sample.Reading != nil && b.Sample.Reading.Elsewhere })
+	elsewhere := slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
+		return b.Sample.Reading != nil && b.Sample.Reading.Elsewhere
+	})
+
 	switch {
 	case elsewhere && !silent:
 		return "The lock may still be held. Query the whole cluster with a redis+cluster:// URL."
@@ -177,7 +190,9 @@ func (c *Case) leftoverText() string {
 
 func (c *Case) leftoverAdvice() string {
 	odd := slices.ContainsFunc(c.lock.Copies, func(one Copy) bool { return one.Answer == AnswerOther && !one.HasToken })
-	stays := slices.ContainsFunc(c.lock.Copies, func(one Copy) bool { return one.Answer == AnswerOther && one.Expiry.Never })
+	stays := slices.ContainsFunc(c.lock.Copies, func(one Copy) bool {
+		return one.Answer == AnswerOther && one.Expiry.Never
+	})
 	// A token on a minority looks the same after a failed acquire and after a lost quorum.
 	const doubt = "That token has no quorum, but if it had one before, its client may still be running. "
 	switch {
@@ -213,7 +228,9 @@ func (c *Case) partialAdvice() string {
 func (ballots Ballots) noToken() (names []string, what string) {
 	var kinds []string
 	for _, b := range ballots {
-		switch reply, got := b.observe().Reply, b.Sample.Reading; {
+		reply := b.observe().Reply
+		got := b.Sample.Reading
+		switch {
 		case reply == Separate:
 			what = "a token that differs on each node"
 		case reply != Foreign:
@@ -225,7 +242,8 @@ func (ballots Ballots) noToken() (names []string, what string) {
 		default:
 			what = "a " + cmp.Or(got.Type(), "non-string key")
 		}
-		names, kinds = append(names, b.Node.Name), append(kinds, what)
+		names = append(names, b.Node.Name)
+		kinds = append(kinds, what)
 	}
 	slices.Sort(kinds)
 	return names, either(slices.Compact(kinds))
@@ -253,7 +271,9 @@ func (c *Case) incomparableText() string {
 
 func (c *Case) partialText() string {
 	l := c.lock
-	names := l.nodes(func(c *Copy) bool { return c.Answer == AnswerOther || c.Answer == AnswerDenied && c.Expiry.IsKnown() })
+	names := l.nodes(func(c *Copy) bool {
+		return c.Answer == AnswerOther || c.Answer == AnswerDenied && c.Expiry.IsKnown()
+	})
 	what := "key"
 	if o, ok := l.Holder(); ok {
 		if len(o.Votes) < len(names) {
@@ -301,7 +321,8 @@ func (c *Case) wrongTypeText() string {
 }
 
 func (c *Case) truncatedText() string {
-	return fmt.Sprintf("It has more than %d entries on %s; not all were read.", dialect.MaxItems, list(c.lock.nodes((*Copy).cut)))
+	return fmt.Sprintf("It has more than %d entries on %s; not all were read.",
+		dialect.MaxItems, list(c.lock.nodes((*Copy).cut)))
 }
 
 // partCount summarises a lock with several keys, on the first node that has it.
@@ -330,15 +351,20 @@ func (c *Case) countParts() partCount {
 }
 
 func partsAre(meets func(partCount) bool) func(*Case) bool {
-	return func(c *Case) bool { p := c.countParts(); return p.node != "" && meets(p) }
+	return func(c *Case) bool {
+		p := c.countParts()
+		return p.node != "" && meets(p)
+	}
 }
 
 func (c *Case) partsText() string {
 	switch p := c.countParts(); {
 	case p.lost && p.tokens > 1:
-		return fmt.Sprintf("Its %d keys on %s hold %d different tokens, none with a majority, so no client holds it.", p.keys, p.node, p.tokens)
+		return fmt.Sprintf("Its %d keys on %s hold %d different tokens, none with a majority, so no client holds it.",
+			p.keys, p.node, p.tokens)
 	case p.lost:
-		return fmt.Sprintf("On %s, only %d of its keys %s left, less than a majority, so no client holds it.", p.node, p.keys, plural(p.keys, "is", "are"))
+		return fmt.Sprintf("On %s, only %d of its keys %s left, less than a majority, so no client holds it.",
+			p.node, p.keys, plural(p.keys, "is", "are"))
 	case p.tokens > 1:
 		return fmt.Sprintf("Not all of its %d keys on %s contain the holder's token.", p.keys, p.node)
 	default:

@@ -12,9 +12,10 @@ import (
 // its text. Only this file reads that text.
 
 const (
-	keepsGrowing = ", and their number keeps growing"
-	// Older recordings have the second.
-	replicaForbids, oldReplicaForbids = "; access to the key is denied", "; it does not tell whether it has the key"
+	keepsGrowing   = ", and their number keeps growing"
+	replicaForbids = "; access to the key is denied"
+	// oldReplicaForbids is the wording of older recordings.
+	oldReplicaForbids = "; it does not tell whether it has the key"
 )
 
 // Recovered returns the copy with the facts that its Error gives. It is for readers of recordings.
@@ -43,7 +44,8 @@ func (f Finding) Recovered(at time.Time) Finding {
 		if ago, _, ok := cutAgo(f.Text); ok {
 			out.At = happenedAt(at.Add(-ago))
 		}
-		out.DataLoss, out.PossibleLoss = strings.Contains(f.Text, "with data loss"), strings.Contains(f.Text, "may have lost")
+		out.DataLoss = strings.Contains(f.Text, "with data loss")
+		out.PossibleLoss = strings.Contains(f.Text, "may have lost")
 		out.Restart = f.ID == evidence.FindingRestarted && (!strings.Contains(f.Text, " started") || out.DataLoss)
 	}
 	return out.withUndated()

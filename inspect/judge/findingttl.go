@@ -84,7 +84,8 @@ func (c *Case) noExpiryAdvice() string {
 
 func (c *Case) copiesWithoutTTLText() string {
 	names := c.copiesWithoutTTL()
-	return fmt.Sprintf("The %s on %s %s no TTL, unlike the quorum.", plural(len(names), "copy", "copies"), list(names), plural(len(names), "has", "have"))
+	return fmt.Sprintf("The %s on %s %s no TTL, unlike the quorum.",
+		plural(len(names), "copy", "copies"), list(names), plural(len(names), "has", "have"))
 }
 
 // age is how long the lock has been held, or 0 if that is unknown or it is not held.
@@ -133,7 +134,10 @@ func (c *Case) heldLongText() string {
 
 func (c *Case) renewedForever() bool {
 	l := c.lock
-	return l.Renewals >= minRenewalsForever && l.FullTTL > 0 && c.age() >= time.Minute && c.age() > 10*l.FullTTL
+	if l.Renewals < minRenewalsForever || l.FullTTL <= 0 {
+		return false
+	}
+	return c.age() >= time.Minute && c.age() > 10*l.FullTTL
 }
 
 func (c *Case) renewedForeverText() string {
@@ -159,7 +163,8 @@ func (c *Case) renewedRegularly() bool {
 }
 
 func (c *Case) renewalStoppedText() string {
-	l, h := c.lock, c.stuck.Holder
+	l := c.lock
+	h := c.stuck.Holder
 	if h.Assumed {
 		return c.defaultRenewalText()
 	}
@@ -186,12 +191,15 @@ func (c *Case) ttlsDifferText() string {
 
 func (c *Case) wrongUnit() bool {
 	h := &c.lock.Habits
-	longByDesign := h.Lingers || h.Enqueued || h.Endless && c.left() > neverExpiresTTL
-	return c.left() > longTTL && c.lock.State != Unknown && !longByDesign && !c.usuallyExpires()
+	meansNever := h.Endless && c.left() > neverExpiresTTL
+	longByDesign := h.Lingers || h.Enqueued || meansNever
+	isLong := c.left() > longTTL && c.lock.State != Unknown
+	return isLong && !longByDesign && !c.usuallyExpires()
 }
 
 func (c *Case) wrongUnitText() string {
-	return fmt.Sprintf("Its TTL is %s, which is long for a lock: a value in milliseconds may have been passed as seconds.", human(c.left()))
+	return fmt.Sprintf("Its TTL is %s, which is long for a lock: a value in milliseconds may have been passed as seconds.",
+		human(c.left()))
 }
 
 func (c *Case) hasManyWaiters() bool {
@@ -249,11 +257,13 @@ func (c *Case) stuckText() string {
 	switch {
 	case l.Habits.Session:
 	case l.Renewals > 0:
-		text += fmt.Sprintf("; %d %s seen, the last %s", l.Renewals, plural(l.Renewals, "renewal", "renewals"), humanAgo(c.now.Sub(l.LastRenewal)))
+		text += fmt.Sprintf("; %d %s seen, the last %s",
+			l.Renewals, plural(l.Renewals, "renewal", "renewals"), humanAgo(c.now.Sub(l.LastRenewal)))
 	case l.Sign(c.now) == SignUnrenewed:
 		text += "; not renewed for at least " + human(l.timeWithoutRenewal(c.now))
 	case c.left() > 0 && c.age()-l.timeWithoutRenewal(c.now) > c.left()+evidence.IdleGrain:
-		text += fmt.Sprintf(". With %s left, the lock was either renewed or acquired with a TTL of %s or more", human(c.left()), human(c.age()+c.left()))
+		text += fmt.Sprintf(". With %s left, the lock was either renewed or acquired with a TTL of %s or more",
+			human(c.left()), human(c.age()+c.left()))
 	}
 	return text + "."
 }

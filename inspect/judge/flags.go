@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// maxExpiringThreshold caps the remaining validity below which a lock is flagged as expiring. firstExpiringThreshold is
-	// the threshold for a lock that was sampled only once.
+	// maxExpiringThreshold caps the remaining validity below which a lock is flagged as expiring.
+	// firstExpiringThreshold is the threshold for a lock that was sampled only once.
 	maxExpiringThreshold   = 2 * time.Second
 	firstExpiringThreshold = time.Second
 	// shortHold is how long a bare quorum is attributed to a race between clients; see raceOverAt.
@@ -36,6 +36,7 @@ func (c *Case) flags() []Flag {
 	} else if tr.bareSince == 0 {
 		tr.bareSince = tr.firstSeen
 	}
+
 	if l.State == Expired {
 		return nil
 	}
@@ -45,7 +46,8 @@ func (c *Case) flags() []Flag {
 	if l.State != Held {
 		return flags
 	}
-	if !l.HeldSince.IsZero() && c.age() >= c.StuckAfter && !c.isRunMarker() && !c.usuallyExpires() {
+	isOld := !l.HeldSince.IsZero() && c.age() >= c.StuckAfter
+	if isOld && !c.isRunMarker() && !c.usuallyExpires() {
 		flags = append(flags, Stuck)
 	}
 	// The lock may have been renewed since the nodes were queried, so use the validity at that time.
@@ -65,7 +67,8 @@ func (c *Case) flags() []Flag {
 // with Redlock. It is zero if the start of the hold was not seen, or if nodes are the cause: only
 // unreachable ones lack the token, or one had an outage during the hold.
 func (c *Case) raceOverAt() time.Time {
-	tr, v := c.track, &c.verdict
+	tr := c.track
+	v := &c.verdict
 	since := cmp.Or(tr.bareSince, tr.firstSeen).Time()
 	startSeen := c.steps > 0 && (tr.absentAt != 0 || tr.reset)
 	onlyUnreachableLack := v.Agree+v.Silent == len(c.ballots)
@@ -79,7 +82,10 @@ func (c *Case) raceOverAt() time.Time {
 // renewedLate reports whether the holder was seen renewing just before the expiry, as its
 // library does by design. A low TTL then does not mean that a renewal is missing.
 func renewedLate(l *Lock) bool {
-	return l.RenewsLate() && l.Renewals > 0 && (l.RenewalPeriod == 0 || l.RenewalPeriod > l.FullTTL*3/4)
+	if !l.RenewsLate() || l.Renewals <= 0 {
+		return false
+	}
+	return l.RenewalPeriod == 0 || l.RenewalPeriod > l.FullTTL*3/4
 }
 
 // leftovers lists the nodes that store a value other than the tokens of the lock's holders.
@@ -92,7 +98,9 @@ func leftovers(l *Lock) []string {
 		switch {
 		case c.Answer == AnswerOther && (!c.HasToken || len(c.Parts()) > 0):
 			return true
-		case c.Answer != AnswerHeld && c.Answer != AnswerOther || !c.HasToken || len(holders) == 0:
+		case c.Answer != AnswerHeld && c.Answer != AnswerOther:
+			return false
+		case !c.HasToken || len(holders) == 0:
 			return false
 		default:
 			return notAHolder(c.Token) || slices.ContainsFunc(c.Tokens, notAHolder)

@@ -72,6 +72,7 @@ func (l *Lock) runningHold() (h holds.Hold, running bool) {
 	if l == nil || l.State == Expired {
 		return h, false
 	}
+
 	h = holds.Hold{Start: l.HeldSince, StartSeen: !l.HeldSince.IsZero() && !l.HeldIsMinimum}
 	if h.Start.IsZero() { // a lock has no age during an outage
 		for _, e := range l.History {

@@ -100,12 +100,18 @@ func (p Plan) Guarded(g *Guard) Plan {
 	}
 	p.Guard = g
 	const fallback = "so a new holder is detected only by its value and TTL."
-	rejected, failed, omitted := g.nodesIn(WatchRejected, p), g.nodesIn(WatchFailed, p), g.nodesIn(WatchOmitted, p)
+	rejected := g.nodesIn(WatchRejected, p)
+	failed := g.nodesIn(WatchFailed, p)
+	omitted := g.nodesIn(WatchOmitted, p)
 	// A node that is down is sent nothing, so its failed watch changes nothing.
-	failedButUp := l.nodes(func(c *Copy) bool { return c.Answer != AnswerUnreachable && slices.Contains(failed, c.Node) })
+	failedButUp := l.nodes(func(c *Copy) bool {
+		return c.Answer != AnswerUnreachable && slices.Contains(failed, c.Node)
+	})
 	switch {
 	case failedButUp != nil && p.NeedsGuard():
-		p.warn(WarnOther, fmt.Sprintf("The key could not be watched on %s, so the release needs a second confirmation.", list(failedButUp)))
+		p.warn(WarnOther,
+			fmt.Sprintf("The key could not be watched on %s, so the release needs a second confirmation.",
+				list(failedButUp)))
 	case rejected != nil:
 		p.warn(WarnOther, fmt.Sprintf("WATCH or MULTI is not allowed on %s, %s", list(rejected), fallback))
 	case failedButUp != nil:

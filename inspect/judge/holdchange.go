@@ -60,7 +60,8 @@ func (p Plan) ComparesHold() bool { return (p.Weak || p.Confirmed) && !p.ValueOn
 // reconfirmable reports whether the user may overrule a change with a second confirmation. That needs a
 // first one, and cannot overrule a condition, or apply to a hold that is known to have ended.
 func (p Plan) reconfirmable(c Change) bool {
-	return p.Confirmed && c != ChangeNone && c != ChangeGainedTTL && c != ChangeReacquired
+	mayBeOverruled := c != ChangeNone && c != ChangeGainedTTL && c != ChangeReacquired
+	return p.Confirmed && mayBeOverruled
 }
 
 // Overruling returns the plan for a user who was shown this change and has confirmed again. It still

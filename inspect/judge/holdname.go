@@ -12,7 +12,8 @@ func (l *Lock) HoldName() string {
 	if l.OnRedis() || l.State != Held || len(l.Owners) != 1 {
 		return ""
 	}
-	return holdName(l.ID.Key, l.Kind, l.Owners[0].Token, dialect.Extra{Fence: l.Fence.Value, FenceKnown: l.Fence.Known, Waiters: l.WaiterList})
+	extra := dialect.Extra{Fence: l.Fence.Value, FenceKnown: l.Fence.Known, Waiters: l.WaiterList}
+	return holdName(l.ID.Key, l.Kind, l.Owners[0].Token, extra)
 }
 
 func holdName(key, kind, token string, x dialect.Extra) string {

@@ -135,7 +135,8 @@ func (l *Lock) Is(word string, now time.Time) bool {
 		return l.blocks() || l.Status().Name == StatusBlocking
 	case string(StatusOverdue):
 		return (l.Overdue() || l.stalled()) && !l.Muted
-	case "two-holders", "two-holders?", "lost", "lost?", "long-held", "deadlock", "deadlock?", "convoy", "leak", "leaked", "chained":
+	case "two-holders", "two-holders?", "lost", "lost?", "long-held",
+		"deadlock", "deadlock?", "convoy", "leak", "leaked", "chained":
 		return string(l.Status().Name) == strings.TrimSuffix(word, "?")
 	case string(Split), string(Partial), string(Unknown):
 		return string(l.State) == word && !l.Hot()

@@ -12,7 +12,10 @@ import (
 // threadCopy returns the token and the thread in a node's copy of an exclusive lock. thread is "" if it names none.
 func threadCopy(s evidence.Sample) (token, thread string) {
 	r := s.Reading
-	if s.Presence != evidence.Present || !r.Usable() || !r.Recognised().Separate || r.Shared() {
+	if s.Presence != evidence.Present || !r.Usable() {
+		return "", ""
+	}
+	if !r.Recognised().Separate || r.Shared() {
 		return "", ""
 	}
 	for h := range r.Holders {
@@ -52,7 +55,8 @@ func (c *Case) lossBeside(remaining *Ballot, token, thread string) *lostHold {
 		if itsThread != thread || !remaining.Sample.AbsentAt().Before(last.Sent()) {
 			continue
 		}
-		tokens, expiry = append(tokens, own), evidence.Later(expiry, last.Expiry())
+		tokens = append(tokens, own)
+		expiry = evidence.Later(expiry, last.Expiry())
 		if b.voteKnown() && !b.stores(own) {
 			c.noteLostCopy(&t.changes, n, c.track.nodes[n], &last)
 		} else {
@@ -71,7 +75,8 @@ func (c *Case) lossBeside(remaining *Ballot, token, thread string) *lostHold {
 // perNodeHolderAfter returns the holder whose thread has a quorum after a loss, if there is one. Two processes
 // can have the same thread ID, so only its tokens identify the earlier holder.
 func (c *Case) perNodeHolderAfter(h *lostHold) holder {
-	restored, votes := 0, make(map[string]int)
+	restored := 0
+	votes := make(map[string]int)
 	for _, b := range c.ballots {
 		token, thread := threadCopy(b.Sample)
 		switch {

@@ -2,7 +2,7 @@ package judge
 
 import "dlock/inspect/dialect"
 
-// masks reports whether to replace the value with its hash. A key that is not certainly a lock, or is one
+// This file replaces values with their hashes. A key that is not certainly a lock, or is one
 // only by its name, may hold a secret. Masking each Lock and Event here means that no output can forget to.
 // A release by hash compares the stored value; see [evidence.Reading.Release].
 
@@ -41,7 +41,10 @@ func (c *Case) maskNames() {
 	}
 	for i := range c.lock.Owners {
 		if o := &c.lock.Owners[i]; !c.showsName(o.Name) {
-			o.Name, o.Host, o.PID, o.Thread = "", "", 0, ""
+			o.Name = ""
+			o.Host = ""
+			o.PID = 0
+			o.Thread = ""
 		}
 	}
 }

@@ -6,7 +6,9 @@ import "slices"
 // Its findings stay, at low severity.
 func (l *Lock) Mute() *Lock {
 	out := *l
-	out.Muted, out.Findings, out.History = true, slices.Clone(l.Findings), slices.Clone(l.History)
+	out.Muted = true
+	out.Findings = slices.Clone(l.Findings)
+	out.History = slices.Clone(l.History)
 	for i := range out.Findings {
 		if f := &out.Findings[i]; !f.Confirmed() {
 			f.Severity = Low

@@ -34,11 +34,16 @@ func (p Plan) sessionActive(l *Lock) bool {
 		return false
 	}
 	later, err := planEnding(*l, p.Token)
-	was, is := p.ifActive, later.ifActive
+	was := p.ifActive
+	is := later.ifActive
 	if p.Confirmed {
-		was, is = p.ifHeld, later.ifHeld
+		was = p.ifHeld
+		is = later.ifHeld
 	}
-	return err == nil && was != nil && is != nil && is.Command == was.Command && later.Steps[0].Command != p.Steps[0].Command
+	if err != nil || was == nil || is == nil {
+		return false
+	}
+	return is.Command == was.Command && later.Steps[0].Command != p.Steps[0].Command
 }
 
 // EvenIfActive returns a plan that ignores such activity, for a user who was warned of it.
@@ -55,10 +60,14 @@ func (p Plan) sending(other *evidence.Action) Plan {
 	if other == nil || len(p.Steps) != 1 {
 		return p
 	}
-	step, action := p.Steps[0], *other
-	action.Key, action.Token = step.Key, p.Token
-	step.Command, step.action = action.Command, &action
-	p.Steps, p.ifActive = []Step{step}, nil
+	step := p.Steps[0]
+	action := *other
+	action.Key = step.Key
+	action.Token = p.Token
+	step.Command = action.Command
+	step.action = &action
+	p.Steps = []Step{step}
+	p.ifActive = nil
 	return p
 }
 
@@ -94,10 +103,13 @@ func (p Plan) endedBy(e Event) bool {
 // regranted reports whether a timestamp or fencing token that the library writes at each acquisition has
 // advanced.
 func (p Plan) regranted(l *Lock) bool {
-	was, is := ownerWith(p.from, p.Token), ownerWith(l, p.Token)
-	later := func(was, is time.Time) bool { return !was.IsZero() && is.Sub(was) > evidence.SlowReplySlack } // such times may be estimates
+	was := ownerWith(p.from, p.Token)
+	is := ownerWith(l, p.Token)
+	// Such times may be estimates.
+	later := func(was, is time.Time) bool { return !was.IsZero() && is.Sub(was) > evidence.SlowReplySlack }
 	fence := fenceOf(*p.from, p.Token)
-	return later(was.Since, is.Since) || later(was.Until, is.Until) || fence > 0 && fenceOf(*l, p.Token) > fence
+	fenceAdvanced := fence > 0 && fenceOf(*l, p.Token) > fence
+	return later(was.Since, is.Since) || later(was.Until, is.Until) || fenceAdvanced
 }
 
 // rewritten reports whether a node has gained the token, or has it with another expiry.
@@ -111,11 +123,12 @@ func (p Plan) rewritten(l *Lock) bool {
 			continue
 		}
 		was := p.from.Copies[i]
+		comparesExpiry := func(s Step) bool { return s.Node == was.Node && s.seen != nil }
 		switch {
 		case !was.replied() || was.cut() || !is.SampledAt.After(was.SampledAt):
 		case !was.Stores(p.Token):
 			return true
-		case alone && slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Node == was.Node && s.seen != nil }) && expiryMoved(was, is):
+		case alone && slices.ContainsFunc(p.Steps, comparesExpiry) && expiryMoved(was, is):
 			return true
 		}
 	}
@@ -143,5 +156,7 @@ func expiryMoved(was, is Copy) bool {
 // Withheld is [Execution.Changed] with a clause of the caller's own.
 func (e *Execution) Withheld(step int, why string) {
 	o := &e.Nodes[step]
-	o.Outcome, o.Detail, o.tokenRemains = OutChanged, why, true
+	o.Outcome = OutChanged
+	o.Detail = why
+	o.tokenRemains = true
 }

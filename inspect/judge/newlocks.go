@@ -33,11 +33,14 @@ func (s *Snapshot) rejection(n *NodeStatus) (r Rejection, cause string) {
 		case f.ID == evidence.FindingOutOfMemory && n.Eviction == "noeviction":
 			return RejectsAll, "maxmemory reached"
 		case f.ID == evidence.FindingOutOfMemory && r == RejectsNone:
-			r, cause = RejectsPossibly, "maxmemory reached"
+			r = RejectsPossibly
+			cause = "maxmemory reached"
 		case f.ID == evidence.FindingMisconf && r == RejectsNone:
-			r, cause = RejectsPossibly, "disk write failed"
+			r = RejectsPossibly
+			cause = "disk write failed"
 		case f.ID == evidence.FindingQuarantine, f.ID == evidence.FindingForgot:
-			r, cause = RejectsDlock, "quarantine"
+			r = RejectsDlock
+			cause = "quarantine"
 		}
 	}
 	return r, cause
@@ -46,7 +49,8 @@ func (s *Snapshot) rejection(n *NodeStatus) (r Rejection, cause string) {
 // Votes reports whether a node is up and may grant a lock. A replica among several voters, a node in
 // quarantine and a node that is known to reject writes may not.
 func (s *Snapshot) Votes(n NodeStatus) bool {
-	// Outside Redlock, a replica stands for its primary: the user has pointed dlock at it, or a failover is not looked up yet.
+	// Outside Redlock, a replica stands for its primary: the user has pointed dlock at it, or a
+	// failover is not looked up yet.
 	if !n.Up() || n.State == NodeReplica && s.Target.Topology == evidence.Redlock {
 		return false
 	}
@@ -99,9 +103,11 @@ func (s *Snapshot) Rejects() (scope Rejection, effect, cause string) {
 		}
 		// In a cluster one shard is enough. Elsewhere these nodes must be what prevents a quorum.
 		shards := t.Topology == evidence.Cluster && len(t.Nodes) > 1
-		if len(names) == 0 || !shards && (granting >= t.Quorum || granting+len(names) < t.Quorum) {
+		preventQuorum := granting < t.Quorum && granting+len(names) >= t.Quorum
+		if len(names) == 0 || !shards && !preventQuorum {
 			continue
 		}
+
 		effect = "no new lock can be acquired"
 		switch least {
 		case RejectsDlock:
@@ -127,7 +133,11 @@ func (e *Execution) rejected(now time.Time) string {
 	for n, o := range e.Nodes {
 		if e.empty[n] && !slices.ContainsFunc(d.Servers, func(s ServerFacts) bool { return s.Name == o.Node }) {
 			d.Servers = append(d.Servers, ServerFacts{Name: o.Node, Answers: true, Facts: e.facts[n]})
-			s.Target.Nodes = append(s.Target.Nodes, NodeStatus{Name: o.Node, State: NodeUp, Eviction: e.facts[n].Eviction})
+			s.Target.Nodes = append(s.Target.Nodes, NodeStatus{
+				Name:     o.Node,
+				State:    NodeUp,
+				Eviction: e.facts[n].Eviction,
+			})
 		}
 	}
 	// Compute only the findings that [Snapshot.rejection] reads: a bulk release gets here for each lock.

@@ -39,7 +39,9 @@ func (t *History) WithFailovers(found []NodeFinding) []NodeFinding {
 			delete(t.failoverReports, node)
 			continue
 		}
-		found = slices.DeleteFunc(found, func(f NodeFinding) bool { return f.ID == evidence.FindingPromoted && slices.Contains(f.Nodes, node) })
+		found = slices.DeleteFunc(found, func(f NodeFinding) bool {
+			return f.ID == evidence.FindingPromoted && slices.Contains(f.Nodes, node)
+		})
 		found = append(found, NodeFinding{Nodes: []string{node}, Finding: Finding{
 			ID: evidence.FindingFailover, Severity: Medium, At: happenedAt(in.at),
 			Text:   fmt.Sprintf("%s failed over %s at %s: %s.", node, in.route(), in.at.Format(time.TimeOnly), in.holds()),

@@ -74,6 +74,7 @@ func (d DeploymentFacts) Findings(locks []*Lock, now time.Time) []NodeFinding {
 	for _, l := range locks {
 		longest = max(longest, l.FullTTL)
 	}
+
 	for n := range d.Servers {
 		s := &d.Servers[n]
 		if !s.Facts.Uptime.Known || s.Facts.Uptime.Value >= longest {
@@ -84,6 +85,7 @@ func (d DeploymentFacts) Findings(locks []*Lock, now time.Time) []NodeFinding {
 		}
 		s.longest = s.Earlier.longest
 	}
+
 	if f, found := bareQuorum(locks); found {
 		return worstFirst(append(nodeFindings(d, now), f))
 	}
@@ -101,6 +103,7 @@ func (d DeploymentFacts) longestBefore(locks []*Lock, server *ServerFacts) time.
 			older = append(older, s.Name)
 		}
 	}
+
 	var longest time.Duration
 	for _, l := range locks {
 		if l.FullTTL <= longest || l.State == Expired {
@@ -112,8 +115,11 @@ func (d DeploymentFacts) longestBefore(locks []*Lock, server *ServerFacts) time.
 		}
 		known := !l.HeldSince.IsZero()
 		before := known && l.HeldSince.Before(started)
-		if !before && l.Copies[at].Answer == AnswerFree && (!known || l.HeldIsMinimum) {
-			before = slices.ContainsFunc(l.Copies, func(c Copy) bool { return c.Answer != AnswerFree && slices.Contains(older, c.Node) })
+		mayBeOlder := !known || l.HeldIsMinimum
+		if !before && l.Copies[at].Answer == AnswerFree && mayBeOlder {
+			before = slices.ContainsFunc(l.Copies, func(c Copy) bool {
+				return c.Answer != AnswerFree && slices.Contains(older, c.Node)
+			})
 		}
 		if before {
 			longest = l.FullTTL
@@ -128,30 +134,36 @@ func nodeFindings(d DeploymentFacts, now time.Time) []NodeFinding {
 		out = append(out, NodeFinding{Finding{ID: id, Severity: severity, Text: text, Advice: advice}, nodes})
 		return &out[len(out)-1].Finding
 	}
+
 	d.independence(add)
-	d.clocks(add, now)
+	d.clockOffsets(add)
+	d.clockJumps(add, now)
 	d.lookups(add)
 	d.quarantine(add, now)
 	d.noQuorum(add)
 	d.openSlots(add)
+
 	for _, s := range d.Servers {
 		one := func(id string, severity Severity, text, advice string) *Finding {
 			return add(id, severity, []string{s.Name}, s.Name+" "+text, advice)
 		}
 		switch {
 		case s.Refusal != "":
-			one(evidence.FindingNotServing, High, "is reachable but not serving requests: "+clip(s.Refusal)+".", refusalAdvice(s.Refusal))
+			one(evidence.FindingNotServing, High, "is reachable but not serving requests: "+clip(s.Refusal)+".",
+				refusalAdvice(s.Refusal))
 		case s.Down && d.Topology == evidence.Cluster:
 			one(evidence.FindingShardDown, High,
-				fmt.Sprintf("(%s) is unreachable: locks in its slots (%d of 16384) cannot be read or acquired.", s.Addr, s.Slots),
+				fmt.Sprintf("(%s) is unreachable: locks in its slots (%d of 16384) cannot be read or acquired.",
+					s.Addr, s.Slots),
 				"Restore it or fail over to a replica; until then, don't assume any lock there is free.")
 		}
 		if !s.Answers {
 			continue
 		}
 		if s.Barred > 0 {
-			one(evidence.FindingForbiddenKeys, Medium, fmt.Sprintf("denies this user access to %d %s that %s the pattern: contents unknown.",
-				s.Barred, plural(s.Barred, "key", "keys"), plural(s.Barred, "matches", "match")),
+			one(evidence.FindingForbiddenKeys, Medium,
+				fmt.Sprintf("denies this user access to %d %s that %s the pattern: contents unknown.",
+					s.Barred, plural(s.Barred, "key", "keys"), plural(s.Barred, "matches", "match")),
 				"Grant the user access to these keys, or use a pattern that excludes them.")
 		}
 		d.writes(s, one)
@@ -184,8 +196,10 @@ func (d DeploymentFacts) serverRelations() (same []bool, follows []int, independ
 	same = make([]bool, len(d.Servers))
 	follows = make([]int, len(d.Servers))
 	for i := range d.Servers {
-		group[i], follows[i] = i, -1
+		group[i] = i
+		follows[i] = -1
 	}
+
 	unite := func(i, j int) {
 		from, to := group[i], group[j]
 		for k := range group {
@@ -194,6 +208,7 @@ func (d DeploymentFacts) serverRelations() (same []bool, follows []int, independ
 			}
 		}
 	}
+
 	for i, s := range d.Servers {
 		if !s.Answers {
 			continue
@@ -204,7 +219,8 @@ func (d DeploymentFacts) serverRelations() (same []bool, follows []int, independ
 			}
 			one := other.Answers && s.Facts.RunID != "" && s.Facts.RunID == other.Facts.RunID
 			copies := s.Facts.Copies(other.Facts, other.Addr)
-			if copies && !one && other.Facts.Role != "replica" && follows[i] < 0 {
+			followsOther := copies && !one && other.Facts.Role != "replica"
+			if followsOther && follows[i] < 0 {
 				follows[i] = j
 			}
 			if one && j < i {
@@ -215,6 +231,7 @@ func (d DeploymentFacts) serverRelations() (same []bool, follows []int, independ
 			}
 		}
 	}
+
 	for i := range group {
 		if group[i] == i {
 			independent++
@@ -235,12 +252,18 @@ func (d DeploymentFacts) independence(add addFinding) {
 		votes = fmt.Sprintf(" Of %d votes, only %d %s independent, so the quorum of %d is misleading.",
 			n, independent, plural(independent, "is", "are"), d.Quorum)
 	}
+	d.duplicates(add, same, votes)
+	d.replicaVoters(add, follows, votes)
+}
+
+// duplicates reports the servers that are listed under several names. votes is the sentence about the quorum.
+func (d DeploymentFacts) duplicates(add addFinding, same []bool, votes string) {
 	for i, s := range d.Servers {
 		if same[i] || !s.Answers {
 			continue
 		}
 		names := []string{s.Name}
-		for j := i + 1; j < n; j++ {
+		for j := i + 1; j < len(d.Servers); j++ {
 			if same[j] && d.Servers[j].Facts.RunID == s.Facts.RunID {
 				names = append(names, d.Servers[j].Name)
 			}
@@ -250,10 +273,15 @@ func (d DeploymentFacts) independence(add addFinding) {
 			if len(names) > 2 {
 				times = fmt.Sprintf("%d times", len(names))
 			}
-			add(evidence.FindingSameServer, High, names, fmt.Sprintf("%s are the same server, so its vote counts %s.", list(names), times)+votes,
+			add(evidence.FindingSameServer, High, names,
+				fmt.Sprintf("%s are the same server, so its vote counts %s.", list(names), times)+votes,
 				"Use an independent primary for each node; until then a lock shown as held may lack a real quorum.")
 		}
 	}
+}
+
+// replicaVoters reports the nodes that are replicas. votes is the sentence about the quorum.
+func (d DeploymentFacts) replicaVoters(add addFinding, follows []int, votes string) {
 	for i, s := range d.Servers {
 		if !s.Answers || s.Facts.Role != "replica" {
 			continue
@@ -265,9 +293,10 @@ func (d DeploymentFacts) independence(add addFinding) {
 		case s.Facts.Master != "":
 			of = " of " + clip(s.Facts.Master)
 		}
-		if n == 1 {
+		if len(d.Servers) == 1 {
 			add(evidence.FindingReplicaVoter, High, []string{s.Name},
-				fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be acquired or released there.", s.Name, of),
+				fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be acquired or released there.",
+					s.Name, of),
 				"Use the primary instead.")
 			continue
 		}
@@ -277,8 +306,8 @@ func (d DeploymentFacts) independence(add addFinding) {
 	}
 }
 
-// clocks compares the nodes' clocks with one another and with themselves.
-func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
+// clockOffsets compares the nodes' clocks with one another.
+func (d DeploymentFacts) clockOffsets(add addFinding) {
 	var least, most *ServerFacts
 	for i := range d.Servers {
 		s := &d.Servers[i]
@@ -303,19 +332,29 @@ func (d DeploymentFacts) clocks(add addFinding, now time.Time) {
 				"A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync.")
 		}
 	}
+}
+
+// clockJumps reports the clocks that have recently jumped.
+func (d DeploymentFacts) clockJumps(add addFinding, now time.Time) {
 	for _, s := range d.Servers {
 		f := s.Facts
 		if !s.Answers || f.Jumped.IsZero() || now.Sub(f.Jumped) > jumpShown {
 			continue
 		}
-		where, effect, severity := "forward", "every lock on it expires that much earlier", High
+		where := "forward"
+		effect := "every lock on it expires that much earlier"
+		severity := High
 		if f.Jump < 0 {
-			where, effect, severity = "back", "every lock on it expires that much later", Medium
+			where = "back"
+			effect = "every lock on it expires that much later"
+			severity = Medium
 		}
 		what := fmt.Sprintf("The clock on %s jumped %s by %s", s.Name, where, millis(f.Jump.Abs()))
-		jump := add(evidence.FindingClockJump, severity, []string{s.Name}, what+", "+humanAgo(now.Sub(f.Jumped))+": "+effect+".",
+		jump := add(evidence.FindingClockJump, severity, []string{s.Name},
+			what+", "+humanAgo(now.Sub(f.Jumped))+": "+effect+".",
 			"Slew its clock instead of stepping it, and do not rely on locks acquired before the jump.")
-		jump.At, jump.Undated = happenedAt(f.Jumped), what+": "+effect+"."
+		jump.At = happenedAt(f.Jumped)
+		jump.Undated = what + ": " + effect + "."
 	}
 }
 
@@ -327,7 +366,8 @@ func (d DeploymentFacts) lookups(add addFinding) {
 				"Showing the last known slot map; restore the servers, or grant the user CLUSTER SLOTS.")
 			continue
 		}
-		add(evidence.FindingLookupFailed, Medium, []string{name}, "No sentinel reports the primary of "+name+" now: "+clip(d.Why[i])+".",
+		add(evidence.FindingLookupFailed, Medium, []string{name},
+			"No sentinel reports the primary of "+name+" now: "+clip(d.Why[i])+".",
 			"A failover would not be noticed; restore the sentinels.")
 	}
 	if d.Uncovered > 0 {

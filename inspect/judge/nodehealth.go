@@ -22,6 +22,7 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 			"has paused writes (CLIENT PAUSE, a failover or a shutdown): clients that acquire, renew or release a lock there are blocked.",
 			"Wait for the pause to end, or end a CLIENT PAUSE with CLIENT UNPAUSE.")
 	}
+
 	tooFewReplicas := f.Good.Value == 0
 	if f.MinReplicas.Known {
 		tooFewReplicas = f.Good.Value < f.MinReplicas.Value
@@ -31,10 +32,12 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		if f.MinReplicas.Known {
 			need = fmt.Sprintf("the %d required by min-replicas-to-write", f.MinReplicas.Value)
 		}
-		one(evidence.FindingNoReplicas, High, fmt.Sprintf("rejects writes (NOREPLICAS): %d %s in sync, fewer than %s, so no lock can be acquired, "+
-			"renewed or released there.", f.Good.Value, plural(f.Good.Value, "replica is", "replicas are"), need),
+		one(evidence.FindingNoReplicas, High,
+			fmt.Sprintf("rejects writes (NOREPLICAS): %d %s in sync, fewer than %s, so no lock can be acquired, "+
+				"renewed or released there.", f.Good.Value, plural(f.Good.Value, "replica is", "replicas are"), need),
 			"Restore the replicas, or lower min-replicas-to-write."+s.whereToSet())
 	}
+
 	const checkDisk = "Check its log; usually the disk is full or not writable."
 	blocked := f.SaveBlocksWrites()
 	switch {
@@ -43,10 +46,12 @@ func (d DeploymentFacts) writes(s ServerFacts, one addOne) {
 		if !blocked.Value {
 			what = "its append-only file"
 		}
-		one(evidence.FindingMisconf, High, "rejects writes (MISCONF): "+what+" could not be written, so no lock can be acquired, renewed or released there.",
+		one(evidence.FindingMisconf, High,
+			"rejects writes (MISCONF): "+what+" could not be written, so no lock can be acquired, renewed or released there.",
 			checkDisk)
 	case !blocked.Known:
-		one(evidence.FindingMisconf, Medium, "may reject writes (MISCONF), as Redis does by default: its last snapshot could not be written.",
+		one(evidence.FindingMisconf, Medium,
+			"may reject writes (MISCONF), as Redis does by default: its last snapshot could not be written.",
 			checkDisk+" Allow PING or CONFIG GET so that dlock can confirm this.")
 	}
 }
@@ -56,15 +61,19 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	f := s.Facts
 	limited := f.MaxMemory.Known && f.MaxMemory.Value > 0
 	full := limited && f.UsedMemory.Known && f.UsedMemory.Value >= f.MaxMemory.Value
-	if full && f.Role != "replica" && (f.Eviction == "noeviction" || strings.HasPrefix(f.Eviction, "volatile")) {
+	mayNotEvict := f.Eviction == "noeviction" || strings.HasPrefix(f.Eviction, "volatile")
+	if full && f.Role != "replica" && mayNotEvict {
 		unless := ""
 		if f.Eviction != "noeviction" {
 			unless = " unless keys are evicted"
 		}
-		one(evidence.FindingOutOfMemory, High, fmt.Sprintf("uses %d of %d bytes and rejects writes that need more (OOM): no lock can be acquired there%s. "+
-			"Held locks can still be released, and renewed by PEXPIRE but not by SET.", f.UsedMemory.Value, f.MaxMemory.Value, unless),
+		one(evidence.FindingOutOfMemory, High,
+			fmt.Sprintf("uses %d of %d bytes and rejects writes that need more (OOM): no lock can be acquired there%s. "+
+				"Held locks can still be released, and renewed by PEXPIRE but not by SET.",
+				f.UsedMemory.Value, f.MaxMemory.Value, unless),
 			"Free memory or raise maxmemory."+s.whereToSet())
 	}
+
 	if f.Eviction == "" || f.Eviction == "noeviction" {
 		return
 	}
@@ -72,26 +81,31 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	if strings.HasPrefix(f.Eviction, "volatile") {
 		which = "keys with a TTL, including locks"
 	}
-	severity, when := High, "when memory is full"
+	severity := High
+	when := "when memory is full"
 	if distant := distantEviction(f); distant != "" {
-		severity, when = Low, distant
+		severity = Low
+		when = distant
 	}
 	text := fmt.Sprintf("evicts %s (%s) %s: a lock can be evicted before it expires.", which, clip(f.Eviction), when)
 	if f.Evicted.Known && f.Evicted.Value > 0 {
 		text += fmt.Sprintf(" It has evicted %d so far.", f.Evicted.Value)
 	}
-	one(evidence.FindingEviction, severity, text, "Set maxmemory-policy noeviction, or keep locks on a dedicated server."+s.whereToSet())
+	one(evidence.FindingEviction, severity, text,
+		"Set maxmemory-policy noeviction, or keep locks on a dedicated server."+s.whereToSet())
 }
 
 // persistence adds the finding that a restart would lose the server's locks.
 func (d DeploymentFacts) persistence(s ServerFacts, one addOne) {
 	if s.Facts.Forgets() {
-		severity, quarantine := Low, "; otherwise it grants locks again immediately."
+		severity := Low
+		quarantine := "; otherwise it grants locks again immediately."
 		if d.Topology == evidence.Redlock {
-			severity, quarantine = Medium,
-				". If all clients use dlock, it is enough to restart the next node only when dlock doctor --probe reports no quarantine."
+			severity = Medium
+			quarantine = ". If all clients use dlock, it is enough to restart the next node only when dlock doctor --probe reports no quarantine."
 		}
-		one(evidence.FindingNoPersistence, severity, "has persistence disabled (no AOF or RDB): a restart loses its locks, which can result in two holders.",
+		one(evidence.FindingNoPersistence, severity,
+			"has persistence disabled (no AOF or RDB): a restart loses its locks, which can result in two holders.",
 			"Set appendonly yes, or keep the node offline for the longest TTL after each restart"+quarantine)
 	}
 }
@@ -100,7 +114,10 @@ func (d DeploymentFacts) persistence(s ServerFacts, one addOne) {
 func (d DeploymentFacts) restart(s ServerFacts, one addOne, now time.Time) {
 	f := s.Facts
 	forgets := f.Forgets()
-	at, ago, seen, longest := f.At.Add(-f.Uptime.Value), f.Uptime.Value, false, s.longest
+	at := f.At.Add(-f.Uptime.Value)
+	ago := f.Uptime.Value
+	seen := false
+	longest := s.longest
 	if !f.Restarted.IsZero() {
 		at = f.Restarted
 		if s.Lost.Known {
@@ -112,25 +129,40 @@ func (d DeploymentFacts) restart(s ServerFacts, one addOne, now time.Time) {
 	if !seen && (!f.Uptime.Known || ago >= max(RestartShown, longest)) {
 		return
 	}
-	verb, severity, result, lost, possible := "started", Low, "", false, false
+
+	verb := "started"
+	severity := Low
+	result := ""
+	lost := false
+	possible := false
 	if seen {
-		verb, severity = "restarted", Medium
+		verb = "restarted"
+		severity = Medium
 	}
+	mayHaveHadLocks := s.Lost != evidence.Known[time.Duration](0)
+	seenRecently := seen && ago < lossShown
 	switch {
 	case s.Forgot && !forgets && ago < max(lossShown, longest):
-		severity, result, lost = High, " with data loss. Holders of the lost locks may still be running", true
+		severity = High
+		result = " with data loss. Holders of the lost locks may still be running"
+		lost = true
 	case ago < longest:
 		possible = true
-		severity, result = Medium, fmt.Sprintf(" and may have lost locks (TTLs are up to %s). Their holders may still be running", humanBound(longest))
+		severity = Medium
+		result = fmt.Sprintf(" and may have lost locks (TTLs are up to %s). Their holders may still be running",
+			humanBound(longest))
 		if s.Lost.Known {
 			result = " and may have lost locks. Their holders may still be running"
 		}
 		if forgets && seen { // otherwise it may be the server's first start
 			severity = High
 		}
-	case forgets && seen && ago < lossShown && s.Lost != evidence.Known[time.Duration](0):
-		severity, result, lost = High, " with data loss: locks held at the time may have had two holders", true
+	case forgets && seenRecently && mayHaveHadLocks:
+		severity = High
+		result = " with data loss: locks held at the time may have had two holders"
+		lost = true
 	}
+
 	// The advice is true whether or not a loss is known, here or from the events of a lock.
 	advice := "Check the jobs that held locks at the time: a job whose lock was lost may have run twice."
 	if d.Topology == evidence.Redlock {
@@ -138,19 +170,25 @@ func (d DeploymentFacts) restart(s ServerFacts, one addOne, now time.Time) {
 	}
 	found := one(evidence.FindingRestarted, severity, verb+" "+humanAgo(ago)+result+".", advice)
 	found.Undated = s.Name + " " + verb + result + "."
-	found.At, found.Restart, found.DataLoss, found.PossibleLoss = happenedAt(at), seen || lost, lost, possible
+	found.At = happenedAt(at)
+	found.Restart = seen || lost
+	found.DataLoss = lost
+	found.PossibleLoss = possible
 }
 
 // identity adds the findings about a server whose version or role does not fit its use.
 func (d DeploymentFacts) identity(s ServerFacts, one addOne) {
 	f := s.Facts
 	if why := f.Partial(d.Topology); why != "" {
-		id, advice := evidence.FindingClusterShard, "Make the addresses that the cluster announces reachable, for example with --via, and allow CLUSTER SLOTS."
+		id := evidence.FindingClusterShard
+		advice := "Make the addresses that the cluster announces reachable, for example with --via, and allow CLUSTER SLOTS."
 		switch {
 		case f.Loading:
-			id, advice = evidence.FindingLoading, "Wait for it to finish loading, or check its log."
+			id = evidence.FindingLoading
+			advice = "Wait for it to finish loading, or check its log."
 		case f.Behind:
-			id, advice = evidence.FindingOutOfStep, "Use the primary instead, or restore the link."
+			id = evidence.FindingOutOfStep
+			advice = "Use the primary instead, or restore the link."
 		}
 		one(id, High, why+".", advice)
 	}
@@ -159,10 +197,12 @@ func (d DeploymentFacts) identity(s ServerFacts, one addOne) {
 		one(evidence.FindingOldVersion, High, "runs version "+clip(f.Version)+", which does not support SCAN.",
 			"Query keys by name, and upgrade the server to 6.0 or later.")
 	case olderThan(f.Version, 5, 0):
-		one(evidence.FindingOldVersion, Medium, "runs version "+clip(f.Version)+": dlock can inspect it, but its own locks do not work there.",
+		one(evidence.FindingOldVersion, Medium,
+			"runs version "+clip(f.Version)+": dlock can inspect it, but its own locks do not work there.",
 			"Upgrade the server to 6.0 or later.")
 	case olderThan(f.Version, 6, 0):
-		one(evidence.FindingOldVersion, Low, "runs version "+clip(f.Version)+", which dlock does not support.", "Upgrade the server to 6.0 or later.")
+		one(evidence.FindingOldVersion, Low, "runs version "+clip(f.Version)+", which dlock does not support.",
+			"Upgrade the server to 6.0 or later.")
 	}
 }
 
@@ -200,14 +240,19 @@ func ScriptingFindings(where map[evidence.Scripting][]string) []NodeFinding {
 	add := func(what evidence.Scripting, severity Severity, one, many, text, advice string) {
 		if names := where[what]; len(names) > 0 {
 			f := Finding{
-				ID: evidence.FindingNoScripts, Severity: severity, Text: list(names) + " " + plural(len(names), one, many) + " " + text, Advice: advice,
+				ID:       evidence.FindingNoScripts,
+				Severity: severity,
+				Text:     list(names) + " " + plural(len(names), one, many) + " " + text,
+				Advice:   advice,
 			}
 			out = append(out, NodeFinding{f, names})
 		}
 	}
-	add(evidence.ScriptsMissing, High, "lacks", "lack", "EVAL or EVALSHA: dlock and most libraries cannot lock or release there; a plain SET NX still works.",
+	add(evidence.ScriptsMissing, High, "lacks", "lack",
+		"EVAL or EVALSHA: dlock and most libraries cannot lock or release there; a plain SET NX still works.",
 		"Ask the provider to enable them, remove their rename-command lines from your own server, or keep locks on another server.")
-	add(evidence.ScriptsDenied, High, "does", "do", "not permit this user to run scripts: as this user, dlock and most libraries cannot lock or release there.",
+	add(evidence.ScriptsDenied, High, "does", "do",
+		"not permit this user to run scripts: as this user, dlock and most libraries cannot lock or release there.",
 		"Grant the user EVAL and EVALSHA.")
 	add(evidence.ScriptsUnsettled, Low, "does", "do",
 		"not permit this user to run scripts: as this user, dlock and most libraries cannot lock or release there.",

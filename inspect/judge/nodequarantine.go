@@ -12,8 +12,12 @@ import (
 // Resting is until when a server grants no lock of dlock's own, by our clock, since it
 // may have forgotten some; the zero time if it votes, or if that is not known.
 func (s *ServerFacts) Resting(now time.Time) time.Time {
-	f, m := s.Facts, s.Facts.Marker
-	if !s.Answers || m.Until.IsZero() || !f.Clock.Known || s.restartUndetected() {
+	f := s.Facts
+	m := s.Facts.Marker
+	if !s.Answers || m.Until.IsZero() || !f.Clock.Known {
+		return time.Time{}
+	}
+	if s.restartUndetected() {
 		return time.Time{}
 	}
 	if until := m.Until.Add(-f.Clock.Offset()); until.After(now) {
@@ -48,7 +52,8 @@ func (d DeploymentFacts) lacksMarker(s *ServerFacts) bool {
 // admits reports whether clients may be able to end a quarantine. For that all other nodes
 // must reply, or so many voting nodes that each quorum includes one.
 func (d DeploymentFacts) admits() bool {
-	down, voting := false, 0
+	down := false
+	voting := 0
 	for i := range d.Servers {
 		s := &d.Servers[i]
 		if s.Down {
@@ -79,14 +84,17 @@ func (d DeploymentFacts) quarantineRemedy(now time.Time) string {
 			for _, key := range o.Keys {
 				keys = append(keys, dialect.Quote(clip(key)))
 			}
-			return fmt.Sprintf("The quarantine cannot be shortened, because %s has another library's value under %s, which a dlock client may hold. Find that "+
-				"value with dlock get KEY, and delete it with dlock release KEY --token VALUE. If no client is running, then %s", s.Name, list(keys), probe)
+			return fmt.Sprintf("The quarantine cannot be shortened, because %s has another library's value under %s, "+
+				"which a dlock client may hold. Find that value with dlock get KEY, "+
+				"and delete it with dlock release KEY --token VALUE. If no client is running, then %s",
+				s.Name, list(keys), probe)
 		}
 	}
 	return "Running dlock clients end a quarantine about 13 s after their next request. If there are none, " + probe
 }
 
-const holdersInQuarantine = "A running holder loses its lock unless a quorum of reachable nodes still has it, and dlock extend needs a quorum of voting nodes. "
+const holdersInQuarantine = "A running holder loses its lock unless a quorum of reachable nodes still has it, " +
+	"and dlock extend needs a quorum of voting nodes. "
 
 // quarantine finds nodes that are in quarantine, and whether that prevents all grants.
 func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
@@ -94,9 +102,11 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	if d.Topology != evidence.Redlock || !inUse {
 		return
 	}
+
 	var rest, blank []string
 	var ends []time.Time
-	voting, unread, waiting, admits := 0, 0, 0, d.admits()
+	var voting, unread, waiting int
+	admits := d.admits()
 	for i := range d.Servers {
 		s := &d.Servers[i]
 		switch until := s.Resting(now); {
@@ -106,48 +116,64 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 		case !admits && s.unadmitted():
 			rest = append(rest, s.Name)
 		case !until.IsZero():
-			rest, ends = append(rest, s.Name), append(ends, until)
+			rest = append(rest, s.Name)
+			ends = append(ends, until)
 		case s.unadmitted():
-			rest, waiting = append(rest, s.Name), waiting+1 // for a client
+			// It waits for a client to admit it.
+			rest = append(rest, s.Name)
+			waiting++
 		case d.lacksMarker(s):
 			blank = append(blank, s.Name)
 		case !d.rejectsWrites(*s):
 			voting++
 		}
 	}
+
 	slices.SortFunc(ends, time.Time.Compare)
 	missing := d.Quorum - voting
-	severity, effect := Low, ""
+	severity := Low
+	effect := ""
 	switch {
 	case unread > 0 && missing >= 0 && missing <= unread:
-		severity, effect = Medium, " dlock cannot read all the other nodes, so it is unknown whether they form a quorum."
+		severity = Medium
+		effect = " dlock cannot read all the other nodes, so it is unknown whether they form a quorum."
 	case missing > 0 && missing-unread <= waiting:
-		severity, effect = Medium, " The next dlock client may have to wait about 13 s. If another node fails before that, dlock clients cannot acquire locks."
+		severity = Medium
+		effect = " The next dlock client may have to wait about 13 s. If another node fails before that, dlock clients cannot acquire locks."
 	case missing-unread-waiting > len(ends):
-		severity, effect = High,
-			fmt.Sprintf(" dlock clients cannot acquire locks: %d of %d nodes can vote, and the quorum is %d.", voting, len(d.Servers), d.Quorum)
+		severity = High
+		effect = fmt.Sprintf(" dlock clients cannot acquire locks: %d of %d nodes can vote, and the quorum is %d.",
+			voting, len(d.Servers), d.Quorum)
 	case missing > 0:
-		severity, effect = High, fmt.Sprintf(" dlock clients may be unable to acquire locks %s: %d of %d nodes can vote, and the quorum is %d.",
+		severity = High
+		effect = fmt.Sprintf(" dlock clients may be unable to acquire locks %s: %d of %d nodes can vote, and the quorum is %d.",
 			until(ends[missing-unread-waiting-1], now), voting, len(d.Servers), d.Quorum)
 	case missing == 0:
-		severity, effect = Medium, " The others are the minimum for quorum: if one more fails, dlock clients cannot acquire locks."
+		severity = Medium
+		effect = " The others are the minimum for quorum: if one more fails, dlock clients cannot acquire locks."
 	}
 	effect += " Clients that use plain SET NX ignore the quarantine."
-	restEnd, blankEnd := "until enough other nodes are up", "until enough other nodes are up"
+
+	restEnd := "until enough other nodes are up"
+	blankEnd := "until enough other nodes are up"
 	if admits {
-		restEnd, blankEnd = "until a dlock client admits "+plural(len(rest), "it", "them"), "until a dlock client admits "+plural(len(blank), "it", "them")
+		restEnd = "until a dlock client admits " + plural(len(rest), "it", "them")
+		blankEnd = "until a dlock client admits " + plural(len(blank), "it", "them")
 	}
 	if len(ends) > 0 && len(ends) == len(rest) {
 		restEnd = until(ends[len(ends)-1], now)
 	}
+
 	if len(rest) > 0 {
 		add(evidence.FindingQuarantine, severity, rest,
-			fmt.Sprintf("%s %s quarantined (restarted or found empty) %s.%s", list(rest), plural(len(rest), "is", "are"), restEnd, effect),
+			fmt.Sprintf("%s %s quarantined (restarted or found empty) %s.%s",
+				list(rest), plural(len(rest), "is", "are"), restEnd, effect),
 			holdersInQuarantine+d.quarantineRemedy(now))
 	}
 	if len(blank) > 0 {
 		add(evidence.FindingForgot, severity, blank,
-			fmt.Sprintf("%s %s quarantined (data loss or first start) %s.%s", list(blank), plural(len(blank), "is", "are"), blankEnd, effect),
+			fmt.Sprintf("%s %s quarantined (data loss or first start) %s.%s",
+				list(blank), plural(len(blank), "is", "are"), blankEnd, effect),
 			holdersInQuarantine+d.quarantineRemedy(now)+" To protect the locks of other clients, keep a node that lost data offline for their longest TTL.")
 	}
 }
@@ -155,11 +181,14 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 // inDoubt reports whether the nodes disagree because dlock's clients have blocked the lock after
 // a restart. Unlike other split locks, it may have a holder.
 func (c *Case) inDoubt() bool {
-	return c.lock.State == Split && slices.ContainsFunc(c.lock.Owners, func(o Owner) bool { return o.Name == dialect.DlockInDoubt })
+	return c.lock.State == Split && slices.ContainsFunc(c.lock.Owners, func(o Owner) bool {
+		return o.Name == dialect.DlockInDoubt
+	})
 }
 
 const (
 	doubtText = "After a restart, the nodes could not tell which of several earlier holders may still have this lock. " +
 		"dlock clients have blocked it until all of their TTLs have expired."
-	doubtAdvice = "A running holder takes the lock back at its next renewal. If none is running, use dlock release KEY --owner " + dialect.DlockInDoubt + "."
+	doubtAdvice = "A running holder takes the lock back at its next renewal. " +
+		"If none is running, use dlock release KEY --owner " + dialect.DlockInDoubt + "."
 )

@@ -21,6 +21,7 @@ func (d DeploymentFacts) openSlots(add addFinding) {
 			names[s.Facts.OpenSlots.ID] = s.Name
 		}
 	}
+
 	slots := make(map[way][]int)
 	for _, s := range d.Servers {
 		if !s.Answers || s.Facts.OpenSlots == nil {
@@ -35,6 +36,7 @@ func (d DeploymentFacts) openSlots(add addFinding) {
 			slots[w] = append(slots[w], m.Slot)
 		}
 	}
+
 	ways := slices.SortedFunc(maps.Keys(slots), func(a, b way) int {
 		return cmp.Or(strings.Compare(a.from, b.from), strings.Compare(a.to, b.to))
 	})
@@ -67,7 +69,8 @@ func slotList(slots []int) string {
 		if j > i {
 			run += "-" + strconv.Itoa(slots[j])
 		}
-		runs, i = append(runs, run), j+1
+		runs = append(runs, run)
+		i = j + 1
 	}
 	return list(runs)
 }

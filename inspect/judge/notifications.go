@@ -10,7 +10,10 @@ import (
 // Reads cannot distinguish a release from an eviction or an imminent expiry. Keyspace notifications can.
 
 // Notifications are kept for between notifiedKeys and 2×notifiedKeys keys, and the latest endingsKept for each.
-const notifiedKeys, endingsKept = 10_000, 4
+const (
+	notifiedKeys = 10_000
+	endingsKept  = 4
+)
 
 type nodeKey struct{ node, key string }
 
@@ -29,7 +32,8 @@ func (t *History) Notified(node string, endings []evidence.KeyEnd) {
 	n := &t.notified
 	for _, e := range endings {
 		if n.newer == nil || len(n.newer) >= notifiedKeys {
-			n.newer, n.older = make(map[nodeKey][]evidence.KeyEnd), n.newer
+			n.older = n.newer
+			n.newer = make(map[nodeKey][]evidence.KeyEnd)
 		}
 		k := nodeKey{node, e.Key}
 		kept := n.of(k)
@@ -45,15 +49,19 @@ func (c *Case) notifiedEnd(h holder) (cause evidence.EndCause) {
 	votes := 0
 	for n, b := range c.ballots {
 		nt := c.track.nodes[n]
-		if last := nt.ballot(b.Node); b.voteKnown() && nt.answered() && last.has(h) {
-			if one := endAfter(last.Sample, c.notified.of(nodeKey{b.Node.Name, c.id.Key})); one != 0 {
-				cause = cmp.Or(cause, one)
-				if one != cause {
-					return 0
-				}
-				votes++
-			}
+		last := nt.ballot(b.Node)
+		if !b.voteKnown() || !nt.answered() || !last.has(h) {
+			continue
 		}
+		one := endAfter(last.Sample, c.notified.of(nodeKey{b.Node.Name, c.id.Key}))
+		if one == 0 {
+			continue
+		}
+		cause = cmp.Or(cause, one)
+		if one != cause {
+			return 0
+		}
+		votes++
 	}
 	if votes <= len(c.ballots)-c.Quorum {
 		return 0
@@ -66,13 +74,19 @@ func (c *Case) notifiedEnd(h holder) (cause evidence.EndCause) {
 // may send only some kinds of notifications, and the first one is then about a later hold.
 func endAfter(read evidence.Sample, endings []evidence.KeyEnd) evidence.EndCause {
 	i := slices.IndexFunc(endings, func(e evidence.KeyEnd) bool { return e.At.After(read.Sent()) })
-	if i < 0 || i == 0 && len(endings) == endingsKept || !endings[i].At.After(read.Received()) {
+	mayLackEarlier := i == 0 && len(endings) == endingsKept
+	if i < 0 || mayLackEarlier || !endings[i].At.After(read.Received()) {
 		return 0
 	}
-	e, expiry := endings[i], read.Expiry()
+	e := endings[i]
+	expiry := read.Expiry()
 	due := !expiry.Never && !e.At.Before(expiry.At)
 	early := expiry.Never || e.At.Add(evidence.RenewalStep).Before(expiry.At)
-	if expired := e.Cause == evidence.KeyExpired; expired && early || !expired && due {
+	expired := e.Cause == evidence.KeyExpired
+	if expired && early {
+		return 0
+	}
+	if !expired && due {
 		return 0
 	}
 	return e.Cause

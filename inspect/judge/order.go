@@ -70,7 +70,10 @@ func (l *Lock) Place() int {
 // at which the user expects locks, so that a check of those cannot pass by ignoring it.
 func (s *Snapshot) Watched(l *Lock) bool {
 	// A saved document has no globs, but these flags are kept under such names only.
-	return l.Sure() || l.Has(NoExpiry) || l.Has(Stuck) || slices.ContainsFunc(s.Scan.Match, func(glob string) bool {
+	if l.Sure() || l.Has(NoExpiry) || l.Has(Stuck) {
+		return true
+	}
+	return slices.ContainsFunc(s.Scan.Match, func(glob string) bool {
 		onlyPrefix := !s.Scan.Explicit && dialect.SharedGlob(strings.TrimSuffix(l.ID.Key, l.Resource), glob)
 		return !onlyPrefix && dialect.Names(glob) && dialect.GlobMatches(glob, l.ID.Key)
 	})

@@ -23,7 +23,8 @@ type Orphan struct {
 // watching it.
 func (t *History) Orphaned(id ID, o *Orphan, ballots Ballots, locked bool) (row *Lock, isLock, gone bool) {
 	var there []evidence.Sample
-	silent, odd := false, false
+	silent := false
+	odd := false
 	for _, b := range ballots {
 		switch {
 		case !b.Answers || !b.Sampled:
@@ -36,6 +37,7 @@ func (t *History) Orphaned(id ID, o *Orphan, ballots Ballots, locked bool) (row 
 			odd = odd || !o.Place.Confirms(b.Sample.Reading.Entry())
 		}
 	}
+
 	switch {
 	case odd:
 		return nil, true, false
@@ -44,6 +46,7 @@ func (t *History) Orphaned(id ID, o *Orphan, ballots Ballots, locked bool) (row 
 	case len(there) == 0:
 		return nil, false, false
 	}
+
 	stays := o.Asked || t.now.Sub(o.Since) >= OrphanAfter
 	for _, one := range there {
 		stays = stays || one.IdleAsked && t.now.Sub(one.TouchedAt()) >= OrphanAfter
@@ -61,22 +64,26 @@ func orphanRow(id ID, c evidence.Companion, locked bool, ballots Ballots, quorum
 		ID: id, Resource: id.Key, Library: dialect.Unknown, Type: c.Type, State: Expired, Companion: &c,
 		Votes: Votes{Need: quorum, Of: len(ballots)},
 	}
+
 	var names []string
 	for _, b := range ballots {
 		one := Copy{Node: b.Node.Name, Answer: AnswerFree, Error: b.Sample.Err()}
 		s := &b.Sample
 		if b.Sampled {
-			one.SampledAt, one.RTT = s.Sent(), s.Received().Sub(s.Sent())
+			one.SampledAt = s.Sent()
+			one.RTT = s.Received().Sub(s.Sent())
 		}
 		switch {
 		case !b.Answers && b.Node.State == NodeDenied, b.Answers && s.Presence == evidence.Forbidden:
 			one.Answer = AnswerDenied
 		case !b.Answers:
-			one.Answer, one.Error = AnswerUnreachable, b.Node.Error
+			one.Answer = AnswerUnreachable
+			one.Error = b.Node.Error
 		case !b.Sampled:
 			one.Answer = AnswerPending
 		case s.Presence == evidence.Present:
-			one.Type, one.Expiry = s.Reading.Type(), s.Expiry()
+			one.Type = s.Reading.Type()
+			one.Expiry = s.Expiry()
 			l.Expiry = evidence.Later(l.Expiry, one.Expiry)
 			l.describe(s.Reading)
 			names = append(names, b.Node.Name)
@@ -91,26 +98,34 @@ func orphanRow(id ID, c evidence.Companion, locked bool, ballots Ballots, quorum
 		}
 		l.Copies = append(l.Copies, one)
 	}
-	l.Kind, l.Anonymous, l.Shared = "", false, false
-	if locked || !c.Role.Waits() {
-		return l
+
+	l.Kind = ""
+	l.Anonymous = false
+	l.Shared = false
+	if !locked && c.Role.Waits() {
+		l.Findings = []Finding{orphanFinding(c, names, l.Expiry, now)}
 	}
+	return l
+}
+
+// orphanFinding describes a key of waiters whose lock does not exist. names are the nodes that store it.
+func orphanFinding(c evidence.Companion, names []string, expiry evidence.Expiry, now time.Time) Finding {
 	severity := Low
 	if c.Role == dialect.RoleQueue {
 		severity = Medium
 	}
 	advice := "If clients are waiting although the lock is free, remove this key with the program that created it."
-	if _, ok := l.Expiry.Remaining(now); ok {
+	if _, ok := expiry.Remaining(now); ok {
 		advice = fmt.Sprintf("It expires at %s unless renewed; if clients are waiting although the lock is free, remove it with the program that created it.",
-			clock(l.Expiry.At, now))
+			clock(expiry.At, now))
 	}
 	if dialect.IsFairQueue(c.Key, c.Of) {
-		advice = fmt.Sprintf("Run dlock why on %s, with the same connection options, to see which waiter is next, if any. %s", dialect.Quote(c.Of), advice)
+		advice = fmt.Sprintf("Run dlock why on %s, with the same connection options, to see which waiter is next, if any. %s",
+			dialect.Quote(c.Of), advice)
 	}
-	l.Findings = []Finding{{
+	return Finding{
 		ID: evidence.FindingOrphan, Severity: severity, Advice: advice,
 		Text: fmt.Sprintf("On %s, this is the %s of lock %s, which dlock did not find: its waiters may be gone or stuck.",
 			list(names), c.Role, dialect.Quote(c.Of)),
-	}}
-	return l
+	}
 }

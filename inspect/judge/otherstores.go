@@ -56,7 +56,8 @@ func (l *Lock) listing() *evidence.Listing {
 	return l.Copies[0].read.Recognised().Listing
 }
 
-// AdvisoryName is the name from which the number in the lock's key was derived. It is "" if unknown, and in a recording.
+// AdvisoryName is the name from which the number in the lock's key was derived. It is "" if unknown,
+// and in a recording.
 func (l *Lock) AdvisoryName() string {
 	listing := l.listing()
 	if listing == nil {
@@ -88,8 +89,10 @@ func (c *Case) isRowLock() bool {
 }
 
 func (c *Case) fillStoreDetails() {
-	l, listing := c.lock, c.listing()
-	l.Habits.Store, l.Resource = c.Store, l.ID.Key
+	l := c.lock
+	listing := c.listing()
+	l.Habits.Store = c.Store
+	l.Resource = l.ID.Key
 	if listing == nil {
 		return
 	}
@@ -127,7 +130,8 @@ func (l *Lock) ending(listing *evidence.Listing, h dialect.Holder) (end evidence
 			name = key[:max(0, strings.LastIndexByte(key, '/'))] // the lock NAME has the key NAME/LEASE
 		}
 		if dialect.MatchesAny(l.Told.data, key) || dialect.MatchesAny(l.Told.data, name) {
-			return evidence.Ending{}, fmt.Sprintf("the release would also remove %s, which the data setting in the config marks as data.", dialect.Quote(key))
+			return evidence.Ending{}, fmt.Sprintf("the release would also remove %s, which the data setting in the config marks as data.",
+				dialect.Quote(key))
 		}
 	}
 	return end, ""
@@ -164,7 +168,8 @@ func (c *Case) rememberListed() {
 	if recorded.IsZero() || recorded.After(c.now) {
 		return
 	}
-	tr, at := c.track, evidence.MomentOf(recorded)
+	tr := c.track
+	at := evidence.MomentOf(recorded)
 	// A row lock is held before it is visible. Any other hold began after the lock was last seen without it.
 	if at >= tr.absentAt || c.isRowLock() {
 		tr.noteHeldAt(at)
@@ -173,7 +178,10 @@ func (c *Case) rememberListed() {
 
 // AwaitedUntimed reports whether the lock has waiters in a store that does not report wait times.
 func (l *Lock) AwaitedUntimed() bool {
-	return !l.OnRedis() && l.Waiters.Value > 0 && !l.isElection() && l.WaitingSince().IsZero()
+	if l.OnRedis() || l.isElection() {
+		return false
+	}
+	return l.Waiters.Value > 0 && l.WaitingSince().IsZero()
 }
 
 func (c *Case) untimedText() string {
@@ -190,22 +198,30 @@ var listedRules = []rule{
 	{evidence.FindingUnknown, High, stateIs(Unknown), func(c *Case) string {
 		return fmt.Sprintf("%s does not report whether the lock is held: %s.", c.Store.Name(), clip(c.lock.Copies[0].Error))
 	}, say("The lock may still be held; fix the cause and retry.")},
-	{evidence.FindingNoExpiry, High, flagged(NoExpiry), say("This lock is not tied to a session or lease, so it never expires."),
+	{evidence.FindingNoExpiry, High, flagged(NoExpiry),
+		say("This lock is not tied to a session or lease, so it never expires."),
 		say("Identify which program left the lock behind.")},
 	{evidence.FindingBlocking, High, func(c *Case) bool { return c.lock.Blocking() }, (*Case).waitingText, say(stopHolder)},
-	{evidence.FindingStuck, Medium, flagged(Stuck), (*Case).stuckText, say("This is normal for a leader. For any other holder, check what it is doing.")},
+	{evidence.FindingStuck, Medium, flagged(Stuck), (*Case).stuckText,
+		say("This is normal for a leader. For any other holder, check what it is doing.")},
 	{evidence.FindingHeldLong, Medium, (*Case).heldLong, (*Case).heldLongText, say(stopHolder)},
 	{evidence.FindingRenewalStopped, Medium, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).expiresAtAdvice},
 	{evidence.FindingWaiters, Medium, (*Case).hasManyWaiters, (*Case).waitersText, say(stopHolder)},
-	{evidence.FindingWaiting, Low, func(c *Case) bool { return c.lock.LongAwaited(c.now) && !c.lock.Blocking() }, (*Case).waitingText, say(stopHolder)},
-	{evidence.FindingWaiting, Low, func(c *Case) bool { return c.lock.AwaitedUntimed() && !c.lock.Blocking() }, (*Case).untimedText, say(stopHolder)},
+	{evidence.FindingWaiting, Low, func(c *Case) bool { return c.lock.LongAwaited(c.now) && !c.lock.Blocking() },
+		(*Case).waitingText, say(stopHolder)},
+	{evidence.FindingWaiting, Low, func(c *Case) bool { return c.lock.AwaitedUntimed() && !c.lock.Blocking() },
+		(*Case).untimedText, say(stopHolder)},
 }
 
 const stopHolder = "Check that the holder is making progress. If not, stop its process; the lock is then released automatically."
 
 // blamesHolder reports whether a finding of [listedRules] advises to stop the holder.
 func blamesHolder(f Finding) bool {
-	return slices.Contains([]string{evidence.FindingBlocking, evidence.FindingHeldLong, evidence.FindingWaiters, evidence.FindingWaiting}, f.ID)
+	switch f.ID {
+	case evidence.FindingBlocking, evidence.FindingHeldLong, evidence.FindingWaiters, evidence.FindingWaiting:
+		return true
+	}
+	return false
 }
 
 // withRemarks puts the store's own findings first, since the store knows the cause.
@@ -216,7 +232,8 @@ func (c *Case) withRemarks(found []Finding) []Finding {
 	}
 	var own []Finding
 	for _, r := range listing.Remarks {
-		if r.ID == evidence.FindingNoExpiry && c.lock.dataRefusal() != "" { // the store's advice is to remove the key by hand
+		if r.ID == evidence.FindingNoExpiry && c.lock.dataRefusal() != "" {
+			// The store's advice is to remove the key by hand.
 			r.Advice = "The data setting in the config marks the key as data. " + removeDataGlob
 		}
 		own = append(own, findingOf(r))
@@ -245,8 +262,10 @@ func (d DeploymentFacts) listedFindings() (out []NodeFinding) {
 	for _, s := range d.Servers {
 		if s.Refusal != "" {
 			out = append(out, NodeFinding{Finding{
-				ID: evidence.FindingNotServing, Severity: High, Text: s.Name + " is reachable but not serving requests: " + clip(s.Refusal) + ".",
-				Advice: refusalAdvice(""),
+				ID:       evidence.FindingNotServing,
+				Severity: High,
+				Text:     s.Name + " is reachable but not serving requests: " + clip(s.Refusal) + ".",
+				Advice:   refusalAdvice(""),
 			}, []string{s.Name}})
 		}
 		if s.Answers && s.Facts.Remarks != nil {
@@ -278,13 +297,22 @@ func planEnding(l Lock, token string) (Plan, error) {
 	p := Plan{
 		ID: l.ID, Library: l.Library, Token: token, Owner: h.Owner,
 		Store: listing.Store, Does: end.Does, Also: end.Also, Note: end.Note,
-		Steps:  []Step{{Node: c.Node, Key: l.ID.Key, Send: true, Command: end.Command, Expiry: c.Expiry, action: &action}},
+		Steps: []Step{{
+			Node:    c.Node,
+			Key:     l.ID.Key,
+			Send:    true,
+			Command: end.Command,
+			Expiry:  c.Expiry,
+			action:  &action,
+		}},
 		NoUndo: listing.Store.Name() + " cannot restore a released lock",
 	}
 	if listing.Session {
 		p.Steps[0].Expiry = evidence.Expiry{}
 	}
-	p.ifActive, p.ifHeld, p.ifQuiet = end.IfActive, cmp.Or(end.IfHeld, end.IfActive), end.IfQuiet
+	p.ifActive = end.IfActive
+	p.ifHeld = cmp.Or(end.IfHeld, end.IfActive)
+	p.ifQuiet = end.IfQuiet
 	p.warnOfEnding(l, end.Warnings)
 	return p, nil
 }

@@ -20,7 +20,9 @@ func SumParts(keys []string, samples []evidence.Sample) (evidence.Sample, *Parts
 	p := &Parts{}
 	var there []evidence.Sample
 	count := make(map[string]int)
-	first, unknownAt, last := "", -1, 0
+	first := ""
+	unknownAt := -1
+	last := 0
 	for n, s := range samples {
 		one := Part{Key: keys[n]}
 		switch {
@@ -33,7 +35,8 @@ func SumParts(keys []string, samples []evidence.Sample) (evidence.Sample, *Parts
 			if c := count[token]; c > count[first] || c == count[first] && token < first {
 				first = token
 			}
-			one.Expiry, one.read = s.Expiry(), s.Reading
+			one.Expiry = s.Expiry()
+			one.read = s.Reading
 		default:
 			one.Expiry = s.Expiry()
 			unknownAt = n
@@ -42,6 +45,7 @@ func SumParts(keys []string, samples []evidence.Sample) (evidence.Sample, *Parts
 		there = append(there, s)
 		p.seen = append(p.seen, one)
 	}
+
 	need := Quorum((last + 1) | 1)
 	var mine []evidence.Sample
 	for _, s := range there {
@@ -59,6 +63,7 @@ func SumParts(keys []string, samples []evidence.Sample) (evidence.Sample, *Parts
 		// Whether the lock is held depends on a key whose token is unknown.
 		return samples[unknownAt], p
 	}
+
 	p.torn = true
 	for token := range count {
 		if token != first {

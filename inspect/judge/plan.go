@@ -54,7 +54,8 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	if c := l.Companion; c != nil && c.Role == dialect.RoleMarker {
 		return Plan{}, ErrCannotRelease{Reason: "this is not a lock, but the marker dlock uses to detect data loss on a node."}
 	} else if c != nil {
-		return Plan{}, ErrCannotRelease{Reason: fmt.Sprintf("this is the %s of lock %s, not a lock itself.", c.Role, dialect.Quote(c.Of))}
+		reason := fmt.Sprintf("this is the %s of lock %s, not a lock itself.", c.Role, dialect.Quote(c.Of))
+		return Plan{}, ErrCannotRelease{Reason: reason}
 	}
 	if l.State == Expired {
 		return Plan{}, ErrGone
@@ -66,6 +67,7 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 	if !l.OnRedis() {
 		return planEnding(l, token)
 	}
+
 	at := slices.IndexFunc(l.Owners, func(o Owner) bool { return o.Token == token })
 	owner := Owner{Token: token}
 	switch {
@@ -81,7 +83,9 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 				"and this token is not among them, so it is unknown whether it holds the lock.", dialect.MaxItems),
 		}
 	}
-	model, fence := modelOf(l, token), fenceOf(l, token)
+
+	model := modelOf(l, token)
+	fence := fenceOf(l, token)
 	p := Plan{
 		ID: l.ID, Library: model.Recognised().Library, Type: model.Type(), Token: token, Owner: owner.Name,
 		Weak: model.Repeats(token), from: &l,
@@ -90,35 +94,51 @@ func planRelease(l Lock, token string, unread bool) (Plan, error) {
 		p.queued = model
 	}
 	made := &actions{model: model, token: owner.Token, fence: fence}
-	for _, c := range l.Copies {
-		if c.Answer == AnswerReplica {
-			if c.Repeats() {
-				p.Steps = append(p.Steps, Step{Node: c.Node, Key: l.ID.Key, Why: c.Error, Expiry: c.Expiry, isReplica: true})
-			}
-			continue
-		}
-		if len(c.Parts()) == 0 {
-			step, err := stepOf(&l, c, l.ID.Key, c.read, made, owner)
-			if err != nil {
-				return Plan{}, ErrCannotRelease{Reason: err.Error()}
-			}
-			p.Steps = append(p.Steps, step)
-			continue
-		}
-		for _, part := range c.Parts() {
-			step, err := stepOf(&l, partCopy(c, part, token), part.Key, part.read, made, owner)
-			if err != nil {
-				return Plan{}, ErrCannotRelease{Reason: err.Error()}
-			}
-			p.Steps = append(p.Steps, step)
-		}
+	if err := p.addSteps(made, owner); err != nil {
+		return Plan{}, ErrCannotRelease{Reason: err.Error()}
 	}
+
 	if l.Habits.Recreates || l.Renewals > 0 {
 		p.Recheck = max(l.RenewalPeriod, l.Habits.Renews)
 	}
 	p.NoUndo = p.prepareUndo(l, owner, model, fence)
 	p.warnOfRedis(l, owner)
 	return p, nil
+}
+
+// addSteps adds a step for each key of the plan's lock on each node.
+func (p *Plan) addSteps(made *actions, owner Owner) error {
+	l := p.from
+	for _, c := range l.Copies {
+		if c.Answer == AnswerReplica {
+			if c.Repeats() {
+				p.Steps = append(p.Steps, Step{
+					Node:      c.Node,
+					Key:       l.ID.Key,
+					Why:       c.Error,
+					Expiry:    c.Expiry,
+					isReplica: true,
+				})
+			}
+			continue
+		}
+		if len(c.Parts()) == 0 {
+			step, err := stepOf(l, c, l.ID.Key, c.read, made, owner)
+			if err != nil {
+				return err
+			}
+			p.Steps = append(p.Steps, step)
+			continue
+		}
+		for _, part := range c.Parts() {
+			step, err := stepOf(l, partCopy(c, part, p.Token), part.Key, part.read, made, owner)
+			if err != nil {
+				return err
+			}
+			p.Steps = append(p.Steps, step)
+		}
+	}
+	return nil
 }
 
 // actions builds the actions of one plan. Nodes with the same value share one, since its command takes kilobytes.
@@ -137,7 +157,8 @@ func (m *actions) of(key string, read *evidence.Reading) (*evidence.Action, erro
 		if err != nil {
 			return nil, err
 		}
-		m.read, m.last = read, &a
+		m.read = read
+		m.last = &a
 	}
 	return m.last, nil
 }
@@ -147,7 +168,10 @@ func sameEntry(a, b *evidence.Reading) bool {
 	if a == b {
 		return true
 	}
-	return a.Type() == "string" && b.Type() == "string" && a.Entry().Value == b.Entry().Value && a.Decoded().Equal(b.Decoded())
+	if a.Type() != "string" || b.Type() != "string" {
+		return false
+	}
+	return a.Entry().Value == b.Entry().Value && a.Decoded().Equal(b.Decoded())
 }
 
 // modelOf returns a reading that has the token, or may have it. It is assumed for nodes whose value is unknown.
@@ -188,9 +212,13 @@ func partCopy(c Copy, part Part, token string) Copy {
 		case part.read == nil && !part.Expiry.IsKnown():
 			out.Answer = AnswerFree
 		case has:
-			out.Answer, out.Token, out.HasToken = AnswerHeld, token, true
+			out.Answer = AnswerHeld
+			out.Token = token
+			out.HasToken = true
 		case part.read != nil:
-			out.Answer, out.Token, out.HasToken = AnswerOther, part.read.Entry().Value, true
+			out.Answer = AnswerOther
+			out.Token = part.read.Entry().Value
+			out.HasToken = true
 		default:
 			out.Answer = AnswerDenied
 		}
@@ -217,11 +245,13 @@ func stepOf(l *Lock, c Copy, key string, read *evidence.Reading, made *actions, 
 				"release the lock from the application, or by hand", dialect.Quote(other))
 		}
 	}
+
 	same := c.Stores(owner.Token)
 	step := Step{Node: c.Node, Key: key, Send: true, Command: release.Command, Expiry: c.Expiry, action: release}
 	switch {
 	case c.Answer == AnswerUnreachable:
-		step.Send, step.Why = false, cmp.Or(c.Error, "no reply")
+		step.Send = false
+		step.Why = cmp.Or(c.Error, "no reply")
 		if c.HasToken && !same {
 			step.Expiry = evidence.Expiry{}
 		}
@@ -229,14 +259,22 @@ func stepOf(l *Lock, c Copy, key string, read *evidence.Reading, made *actions, 
 			step.Expiry = owner.Expiry
 		}
 	case c.Answer == AnswerFree && c.Raw() != nil:
-		step.Send, step.Why, step.skipOutcome = false, "stores other content", OutChanged
+		step.Send = false
+		step.Why = "stores other content"
+		step.skipOutcome = OutChanged
 	case c.Answer == AnswerFree:
-		step.Send, step.Why, step.skipOutcome = false, "key not found", OutAlreadyGone
+		step.Send = false
+		step.Why = "key not found"
+		step.skipOutcome = OutAlreadyGone
 	case c.cut(): // the token may be among those that were not read
 	case c.HasToken && !same:
-		step.Send, step.Why, step.skipOutcome = false, whyOther, OutChanged
+		step.Send = false
+		step.Why = whyOther
+		step.skipOutcome = OutChanged
 	case c.Answer == AnswerOther && !same:
-		step.Send, step.Why, step.skipOutcome = false, "stores a non-token value", OutChanged
+		step.Send = false
+		step.Why = "stores a non-token value"
+		step.skipOutcome = OutChanged
 	}
 	if step.Send && read.Repeats(owner.Token) {
 		step.compareShown(l, c, owner)
@@ -267,7 +305,8 @@ func whyNoOwner(l Lock) string {
 	}
 	for _, c := range l.Copies {
 		if c.Error != "" {
-			return fmt.Sprintf("the value could not be read on %s (%s), so there is nothing to compare with.", c.Node, c.Error)
+			return fmt.Sprintf("the value could not be read on %s (%s), so there is nothing to compare with.",
+				c.Node, c.Error)
 		}
 	}
 	return "no node reports its value, so there is nothing to compare with."

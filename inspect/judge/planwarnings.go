@@ -42,7 +42,8 @@ func (p Plan) selectWarnings(kinds []WarningKind, among bool) (selected []string
 }
 
 func (p *Plan) warn(kind WarningKind, text string) {
-	p.Warnings, p.warningKinds = append(slices.Clip(p.Warnings), text), append(slices.Clip(p.warningKinds), kind)
+	p.Warnings = append(slices.Clip(p.Warnings), text)
+	p.warningKinds = append(slices.Clip(p.warningKinds), kind)
 }
 
 const (
@@ -65,7 +66,9 @@ func (p *Plan) warnOfEnding(l Lock, warnings []string) {
 // endsWithLastReader reports whether the release of an owner deletes the entries of other
 // holders too, unless they have timeout keys. Redisson's own unlock does that, except under a writer.
 func endsWithLastReader(l Lock, o Owner) bool {
-	writerStays := slices.ContainsFunc(l.Holders(), func(h Owner) bool { return h.Mode == "write" && h.Token != o.Token })
+	writerStays := slices.ContainsFunc(l.Holders(), func(h Owner) bool {
+		return h.Mode == "write" && h.Token != o.Token
+	})
 	return l.Library == "redisson" && l.Kind == dialect.ReadWrite && !writerStays
 }
 
@@ -75,34 +78,64 @@ func (p *Plan) warnOfRedis(l Lock, o Owner) {
 		p.warn(WarnMayBeData, "This key may not be a lock: if it is data, the release deletes that data.")
 	}
 	p.warn(WarnHolderContinues, "Releasing does not stop the holder: two clients may run at once.")
+	p.warnOfLibrary(&l)
+	switch n := len(l.Holders()); {
+	case n > 1 && endsWithLastReader(l, o):
+		p.warn(WarnOther,
+			fmt.Sprintf("Only 1 of %d holders is released, but the whole lock is deleted if no other reader has a rwlock_timeout key left.", n))
+	case n > 1:
+		p.warn(WarnOther, fmt.Sprintf(oneOfSeveral, n))
+	}
+	p.warnOfRemainingCopies(&l, o)
+	if l.Library == dialect.Unknown {
+		p.warn(WarnNotification, "Unknown library: Pub/Sub or BLPOP waiters may not be notified.")
+	}
+	if _, err := strconv.Atoi(l.StoredToken(o.Token)); err == nil && p.Weak && o.Expiry.Never {
+		p.warn(WarnOther, "This key may be a counter, such as a semaphore. Deleting it can block clients indefinitely.")
+	}
+
+	blunt := func(s Step) bool { return s.Send && (s.seen == nil || s.seen.never) }
+	switch {
+	case p.Weak && !slices.ContainsFunc(p.Steps, blunt):
+		p.warn(warnNotUnique, "The value is not unique. The release is aborted if the TTL has been reset.")
+	case p.Weak:
+		p.warn(warnNotUnique, mayReleaseNewerHold)
+	}
+}
+
+// warnOfLibrary adds what the holder's library may do after the release.
+func (p *Plan) warnOfLibrary(l *Lock) {
 	if l.Renewals > 0 && !l.Habits.Recreates {
 		p.warn(WarnOther,
-			fmt.Sprintf("%d %s observed; some libraries recreate the key on the next renewal.", l.Renewals, plural(l.Renewals, "TTL reset", "TTL resets")))
+			fmt.Sprintf("%d %s observed; some libraries recreate the key on the next renewal.",
+				l.Renewals, plural(l.Renewals, "TTL reset", "TTL resets")))
 	}
 	if h := l.Habits; h.Recreates {
 		within := ""
 		if period := max(l.RenewalPeriod, h.Renews); period > 0 {
 			within = ", within " + humanBound(period)
 		}
-		p.warn(WarnOther, fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.",
-			l.libraryPhrase(), within))
+		p.warn(WarnOther,
+			fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.",
+				l.libraryPhrase(), within))
 	}
 	if l.Habits.Careless {
 		p.warn(WarnOther,
-			fmt.Sprintf("%s releases without checking the holder: the previous holder can still release the next holder's lock.", l.libraryPhrase()))
+			fmt.Sprintf("%s releases without checking the holder: the previous holder can still release the next holder's lock.",
+				l.libraryPhrase()))
 	}
 	if l.Habits.Enqueued {
-		p.warn(WarnOther, fmt.Sprintf("%s acquires the lock when a job is queued: if that job runs later, it runs without the lock.", l.libraryPhrase()))
+		p.warn(WarnOther,
+			fmt.Sprintf("%s acquires the lock when a job is queued: if that job runs later, it runs without the lock.",
+				l.libraryPhrase()))
 	}
 	if c := l.Habits.Consequence; c != "" {
 		p.warn(WarnOther, "In addition, "+c+".")
 	}
-	switch n := len(l.Holders()); {
-	case n > 1 && endsWithLastReader(l, o):
-		p.warn(WarnOther, fmt.Sprintf("Only 1 of %d holders is released, but the whole lock is deleted if no other reader has a rwlock_timeout key left.", n))
-	case n > 1:
-		p.warn(WarnOther, fmt.Sprintf(oneOfSeveral, n))
-	}
+}
+
+// warnOfRemainingCopies names the nodes that may keep the key: they are unreachable, or store another token.
+func (p *Plan) warnOfRemainingCopies(l *Lock, o Owner) {
 	var silent, others []string
 	for _, c := range l.Copies {
 		switch {
@@ -117,22 +150,13 @@ func (p *Plan) warnOfRedis(l Lock, o Owner) {
 		if o.Expiry.Never {
 			until = "it is deleted, since it has no TTL"
 		}
-		p.warn(WarnOther, fmt.Sprintf("%s %s unreachable; the key may remain there until %s.", list(silent), plural(len(silent), "is", "are"), until))
+		p.warn(WarnOther,
+			fmt.Sprintf("%s %s unreachable; the key may remain there until %s.",
+				list(silent), plural(len(silent), "is", "are"), until))
 	}
 	if len(others) > 0 {
-		p.warn(WarnOtherToken, fmt.Sprintf("%s %s another token, which is left unchanged.", list(others), plural(len(others), "stores", "store")))
-	}
-	if l.Library == dialect.Unknown {
-		p.warn(WarnNotification, "Unknown library: Pub/Sub or BLPOP waiters may not be notified.")
-	}
-	if _, err := strconv.Atoi(l.StoredToken(o.Token)); err == nil && p.Weak && o.Expiry.Never {
-		p.warn(WarnOther, "This key may be a counter, such as a semaphore. Deleting it can block clients indefinitely.")
-	}
-	blunt := func(s Step) bool { return s.Send && (s.seen == nil || s.seen.never) }
-	switch {
-	case p.Weak && !slices.ContainsFunc(p.Steps, blunt):
-		p.warn(warnNotUnique, "The value is not unique. The release is aborted if the TTL has been reset.")
-	case p.Weak:
-		p.warn(warnNotUnique, mayReleaseNewerHold)
+		p.warn(WarnOtherToken,
+			fmt.Sprintf("%s %s another token, which is left unchanged.",
+				list(others), plural(len(others), "stores", "store")))
 	}
 }

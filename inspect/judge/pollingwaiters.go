@@ -33,7 +33,10 @@ func (c *Case) polled() bool {
 	}
 	return slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
 		polled := b.Sample.Polled() && (!c.ManyKeys || b.Sample.PolledFor() >= polledAmongMany)
-		return b.Answers && polled && (!c.held() || b.has(c.track.tracked))
+		if !b.Answers || !polled {
+			return false
+		}
+		return !c.held() || b.has(c.track.tracked)
 	})
 }
 
@@ -48,7 +51,8 @@ const (
 	unrenewedAdvice = "Check if the holder is still running. If it is dead, release the lock."
 )
 
-// unrenewedWithWaiters reports whether waiters that were found after the lock's last classification give it the finding "unrenewed".
+// unrenewedWithWaiters reports whether waiters that were found after the lock's last classification
+// give it the finding "unrenewed".
 func (l *Lock) unrenewedWithWaiters(now time.Time) bool {
 	return !l.hasHistory && !l.Has(Stuck) && holds.Judge(nil, l.running(l.Demand(), now), now).Unrenewed
 }

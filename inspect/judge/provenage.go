@@ -28,10 +28,13 @@ func (l *Lock) ProvenAge(now time.Time) (p ProvenAge) {
 		p.Doubt, p.estimated = l.doubtOfTimestamp(now)
 	}
 	if !l.HeldSince.IsZero() && !p.estimated {
-		p.AtLeast, p.Known, p.Exact = max(0, now.Sub(l.HeldSince)), true, l.startSeen()
+		p.AtLeast = max(0, now.Sub(l.HeldSince))
+		p.Known = true
+		p.Exact = l.startSeen()
 	}
 	if l.Idle.Known { // an acquisition writes the key
-		p.AtLeast, p.Known = max(p.AtLeast, l.Idle.Value), true
+		p.AtLeast = max(p.AtLeast, l.Idle.Value)
+		p.Known = true
 	}
 	return p
 }
@@ -52,7 +55,8 @@ func (l *Lock) doubtOfTimestamp(now time.Time) (doubt string, inHeldSince bool) 
 	case exact, at.After(now), !l.HeldIsMinimum:
 	case ends && !l.Expiry.Never && left < now.Sub(at):
 		// A new hold with an old time in its value looks like this, and expires by itself.
-		return fmt.Sprintf("the timestamp in the value may predate this lock, which expires in %s", human(left.Round(time.Second))), true
+		return fmt.Sprintf("the timestamp in the value may predate this lock, which expires in %s",
+			human(left.Round(time.Second))), true
 	case at.Equal(at.Truncate(15 * time.Minute)): // a full hour in India or Nepal is none in UTC
 		return "the timestamp in the value is exactly on the hour or a quarter hour, so it may be a job's scheduled time", true
 	}
@@ -64,7 +68,8 @@ func (l Lock) WithoutEstimates(now time.Time) Lock {
 	p := l.ProvenAge(now)
 	l.EstimatedSince = time.Time{}
 	if p.estimated {
-		l.HeldSince, l.HeldIsMinimum = time.Time{}, true
+		l.HeldSince = time.Time{}
+		l.HeldIsMinimum = true
 	}
 	if p.estimated && p.Known {
 		l.HeldSince = now.Add(-p.AtLeast)
@@ -79,7 +84,8 @@ func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
 	usesEstimate := p.estimated || !l.EstimatedSince.IsZero()
 	owner, _ := l.Holder()
 	if l.hasConstantValue() && owner.Since.IsZero() {
-		usesEstimate, p.AtLeast = true, l.timeWithoutWrite(now)
+		usesEstimate = true
+		p.AtLeast = l.timeWithoutWrite(now)
 	}
 	return l.Overdue() && (!usesEstimate || holds.Outlasts(g, p.AtLeast, now))
 }
@@ -90,5 +96,6 @@ func (l *Lock) timeWithoutWrite(now time.Time) time.Duration {
 	if l.Expiry.Never || l.HeldSince.IsZero() {
 		return l.Idle.Value
 	}
-	return max(l.Idle.Value, now.Sub(slices.MaxFunc([]time.Time{l.HeldSince, l.LastRenewal}, time.Time.Compare)))
+	lastWrite := slices.MaxFunc([]time.Time{l.HeldSince, l.LastRenewal}, time.Time.Compare)
+	return max(l.Idle.Value, now.Sub(lastWrite))
 }

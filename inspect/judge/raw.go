@@ -13,5 +13,6 @@ func (p Plan) Raw() *dialect.Raw {
 	return modelOf(*p.from, p.Token).Raw()
 }
 
-// Unrecognised reports whether etcd or ZooKeeper has something under the name that matches no lock recipe. Error describes it.
+// Unrecognised reports whether etcd or ZooKeeper has something under the name that matches no lock
+// recipe. Error describes it.
 func (c Copy) Unrecognised() bool { return c.Answer == AnswerDenied && c.foreign }

@@ -13,7 +13,8 @@ import (
 // traceDelay is how long after a poll a trace may pass on the commands from before it.
 const traceDelay = 5 * time.Second
 
-// traceMayRefuteRenewal reports whether the tracked holder's last renewal may have been an acquisition, and a trace could show that.
+// traceMayRefuteRenewal reports whether the tracked holder's last renewal may have been an acquisition,
+// and a trace could show that.
 func (c *Case) traceMayRefuteRenewal() bool {
 	tr := c.track
 	return tr.beforeRenewal != 0 && tr.lastRead.Repeats(tr.tracked.token) && c.Holds.HasTrace()
@@ -38,6 +39,9 @@ func (c *Case) reviewRenewal() {
 
 // resetRenewals drops the renewals of an earlier hold.
 func (tr *openTrack) resetRenewals(now time.Time) {
-	tr.renewals, tr.lastRenewal, tr.beforeRenewal = 0, 0, 0
-	tr.round, tr.renewalTimer = evidence.MomentOf(now), renewalTimer{}
+	tr.renewals = 0
+	tr.lastRenewal = 0
+	tr.beforeRenewal = 0
+	tr.round = evidence.MomentOf(now)
+	tr.renewalTimer = renewalTimer{}
 }

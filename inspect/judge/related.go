@@ -54,8 +54,10 @@ func (t *History) joinLeak(key string, a *alarm, s *stuckCase) {
 	muted := slices.ContainsFunc(t.Muted, func(glob string) bool { return dialect.GlobMatches(glob, key) })
 	k.members[key] = leakMember{since, muted}
 	if a.leak == nil {
-		a.leak, k.changed = k, true
-		k.usual, k.group = s.usualText(), s.group
+		a.leak = k
+		k.changed = true
+		k.usual = s.usualText()
+		k.group = s.group
 	}
 	if since.After(k.newest) {
 		k.newest = since
@@ -77,7 +79,8 @@ func (t *History) updateLeaks() (outdated []string) {
 			continue
 		}
 		before := k.first
-		k.changed, k.size = false, len(k.members)
+		k.changed = false
+		k.size = len(k.members)
 		k.chooseFirst()
 		switch {
 		case k.size == 0:
@@ -152,7 +155,8 @@ const (
 
 // relate adds the findings that depend on other locks, to a lock that is not published yet.
 func (t *History) relate(j alarmedLock) {
-	key, a := j.ID.Key, j.alarm
+	key := j.ID.Key
+	a := j.alarm
 	path, cycle := t.waitPath(key)
 	root := path[len(path)-1]
 	waitsForStuckLock := root != key && t.alarms[root] != nil && t.alarms[root].stuck
@@ -161,7 +165,10 @@ func (t *History) relate(j alarmedLock) {
 		members := slices.DeleteFunc(slices.Clone(path), func(key string) bool { return t.alarms[key] == nil })
 		if first := slices.Min(members); first != key {
 			j.defers(Finding{
-				ID: evidence.FindingChained, Severity: Low, Text: "It is part of the deadlock that is reported on " + clip(first) + ".", Advice: deadlockAdvice,
+				ID:       evidence.FindingChained,
+				Severity: Low,
+				Text:     "It is part of the deadlock that is reported on " + clip(first) + ".",
+				Advice:   deadlockAdvice,
 			})
 			return
 		}
@@ -169,15 +176,22 @@ func (t *History) relate(j alarmedLock) {
 		j.add(Finding{ID: evidence.FindingDeadlock, Severity: High, Unconfirmed: true, Text: text, Advice: advice})
 	case !cycle && a.stuck && waitsForStuckLock:
 		advice := "The cause is " + clip(root) + ", which is stuck; check that lock."
-		j.defers(Finding{ID: evidence.FindingChained, Severity: Low, Text: "Its holder is running, and waits for " + clip(a.waitsFor) + ".", Advice: advice})
+		j.defers(Finding{
+			ID:       evidence.FindingChained,
+			Severity: Low,
+			Text:     "Its holder is running, and waits for " + clip(a.waitsFor) + ".",
+			Advice:   advice,
+		})
 	case a.leak == nil || a.leak.first == "":
 	case a.leak.first == key:
 		j.lower()
 		j.add(Finding{ID: evidence.FindingLeak, Severity: Medium, Text: a.leak.text(t.now), Advice: leakAdvice})
 	default:
 		j.defers(Finding{
-			ID: evidence.FindingLeaked, Severity: Low,
-			Text: "It is one of many overdue locks in " + clip(a.leak.pattern) + ", which are reported as one leak.", Advice: leakAdvice,
+			ID:       evidence.FindingLeaked,
+			Severity: Low,
+			Text:     "It is one of many overdue locks in " + clip(a.leak.pattern) + ", which are reported as one leak.",
+			Advice:   leakAdvice,
 		})
 	}
 }
@@ -225,8 +239,8 @@ func (l *Lock) lower() {
 	l.Findings = slices.Clone(l.Findings)
 	for i := range l.Findings {
 		switch f := &l.Findings[i]; f.ID {
-		case evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingStuck, evidence.FindingLikelyWaiters, evidence.FindingBlocking,
-			evidence.FindingRenewalStopped:
+		case evidence.FindingOverdue, evidence.FindingUnrenewed, evidence.FindingStuck,
+			evidence.FindingLikelyWaiters, evidence.FindingBlocking, evidence.FindingRenewalStopped:
 			f.Severity = Low
 		}
 	}

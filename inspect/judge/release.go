@@ -155,13 +155,17 @@ func (r *Result) NeedsReconfirmation() bool {
 
 // FailedOver reports whether a node's primary was being replaced, or was replaced by one that has the token.
 func (r *Result) FailedOver() bool {
-	return slices.ContainsFunc(r.Nodes, func(o NodeOutcome) bool { return o.midFailover || o.successor != "" && o.Outcome == OutNotReached })
+	return slices.ContainsFunc(r.Nodes, func(o NodeOutcome) bool {
+		return o.midFailover || o.successor != "" && o.Outcome == OutNotReached
+	})
 }
 
 // RunIDChanged reports whether a node has the token after its run ID changed during the release, through a
 // failover behind one address or a restart. [Result.FailedOver] is then true as well.
 func (r *Result) RunIDChanged() bool {
-	return slices.ContainsFunc(r.Nodes, func(o NodeOutcome) bool { return o.replacedAtSameAddress() && o.Outcome == OutNotReached })
+	return slices.ContainsFunc(r.Nodes, func(o NodeOutcome) bool {
+		return o.replacedAtSameAddress() && o.Outcome == OutNotReached
+	})
 }
 
 // NodeOutcome is the result of one step. For OutRefused and OutNotReached, Detail is the server's or the
@@ -198,9 +202,12 @@ func (o *NodeOutcome) replacedAtSameAddress() bool { return o.successor != "" &&
 // failed records an action's error. done is the action's verb, such as "released".
 func (o *NodeOutcome) failed(err error, done string) {
 	f := evidence.FailureOf(err)
-	o.Outcome, o.Detail = OutRefused, f.Text
+	o.Outcome = OutRefused
+	o.Detail = f.Text
 	if f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut {
-		o.Outcome, o.unsure, o.unsent = OutNotReached, !f.Unsent, f.Unsent
+		o.Outcome = OutNotReached
+		o.unsure = !f.Unsent
+		o.unsent = f.Unsent
 	}
 	if o.unsure {
 		o.Detail += ", so it may have been " + done

@@ -13,7 +13,8 @@ import (
 func (tr *Track) Released(r *Result, now time.Time) {
 	rewritten := func(o NodeOutcome) bool {
 		deleted := o.Outcome == OutReleased || o.Outcome == OutCameBack
-		return o.hasToken && (deleted || r.Plan.Weak && o.change == ChangeWritten)
+		guardSawWrite := r.Plan.Weak && o.change == ChangeWritten
+		return o.hasToken && (deleted || guardSawWrite)
 	}
 	if tr == nil || !slices.ContainsFunc(r.Nodes, rewritten) {
 		return

@@ -77,7 +77,7 @@ func (c *Case) renewedBy(h holder) int {
 
 func (c *Case) anyNewSample() bool {
 	for n, b := range c.ballots {
-		if b.Answers && b.Sampled && b.Sample.Presence != evidence.Forbidden && b.Sample.Asked != c.track.nodes[n].asked {
+		if b.hasUsableSample() && b.Sample.Asked != c.track.nodes[n].asked {
 			return true
 		}
 	}

@@ -35,16 +35,21 @@ func Reserved(l *Lock, queues []NodeQueue, now time.Time) *Lock {
 			there = now.Add(q.Clock.Offset())
 		}
 		if at := nextInLine(q.Waiters, there); at >= 0 {
-			turn, then = dialect.Queue{Library: q.Library, Length: q.Length - at, Waiters: q.Waiters[at:]}, there
+			turn = dialect.Queue{Library: q.Library, Length: q.Length - at, Waiters: q.Waiters[at:]}
+			then = there
 			open--
 		}
 	}
+
 	if len(turn.Waiters) == 0 || open >= l.Votes.Need {
 		return l
 	}
+
 	out := *l
-	out.Library, out.Kind = turn.Library, dialect.Fair
-	out.Waiters, out.WaiterList = evidence.Known(turn.Length), turn.Waiters
+	out.Library = turn.Library
+	out.Kind = dialect.Fair
+	out.Waiters = evidence.Known(turn.Length)
+	out.WaiterList = turn.Waiters
 	out.Findings = append([]Finding{reservation(turn, then)}, l.Findings...)
 	return &out
 }
@@ -62,7 +67,8 @@ func reservation(q dialect.Queue, now time.Time) Finding {
 	if !first.Until.IsZero() {
 		until = fmt.Sprintf("%s UTC (in %s)", first.Until.UTC().Format(time.DateTime), human(first.Until.Sub(now)))
 	}
-	text := fmt.Sprintf("Only %s, the first in the queue, can acquire this fair lock until %s.", cmp.Or(first.Owner, dialect.Quote(clip(first.Token))), until)
+	text := fmt.Sprintf("Only %s, the first in the queue, can acquire this fair lock until %s.",
+		cmp.Or(first.Owner, dialect.Quote(clip(first.Token))), until)
 	if behind := q.Length - 1; behind > 0 {
 		text += fmt.Sprintf(" %d more %s queued behind it", behind, plural(behind, "is", "are"))
 		if q.Length == len(q.Waiters) && last.Until.After(first.Until) && last.Until.After(now) {

@@ -26,8 +26,11 @@ func Shared(findings []NodeFinding) []SharedFinding {
 }
 
 func (s SharedFinding) sameOf(f NodeFinding) bool {
-	f.Text, f.Undated, f.At = s.Text, s.Undated, s.At
-	return len(s.Nodes) == 1 && len(f.Nodes) == 1 && s.Finding == f.Finding && evidence.KindOf(s.ID).Is(evidence.SameOnNodes)
+	f.Text = s.Text
+	f.Undated = s.Undated
+	f.At = s.At
+	aboutSingleNodes := len(s.Nodes) == 1 && len(f.Nodes) == 1
+	return aboutSingleNodes && s.Finding == f.Finding && evidence.KindOf(s.ID).Is(evidence.SameOnNodes)
 }
 
 // Sentence is the finding's text, with all affected nodes.

@@ -47,7 +47,8 @@ type Snapshot struct {
 // quorum of nodes are reachable and have all their keys, or the scan is unfinished. With a minority of
 // nodes down, a Snapshot is incomplete but not blind.
 func (s Snapshot) Blind() bool {
-	scanned := len(s.Scan.Match) == 0 || s.Scan.Passes > 0 && !s.Scan.Cut && s.Scan.Pending == 0
+	scanFinished := s.Scan.Passes > 0 && !s.Scan.Cut && s.Scan.Pending == 0
+	scanned := len(s.Scan.Match) == 0 || scanFinished
 	whole := countFunc(s.Target.Nodes, func(n NodeStatus) bool { return n.Up() && n.Partial == "" })
 	return whole < s.Target.Needed() || !scanned
 }

@@ -44,9 +44,11 @@ func (v *Sightings) Next(s *Snapshot) (events []Event) {
 			events = append(events, NodeBack(n.Name, "reachable again", false, s.At))
 		}
 	}
+
 	locks := make(map[string]lastKnown, len(s.Locks))
 	for _, l := range s.Locks {
-		was, now := v.locks[l.ID.Key], lastKnown{l, s.At}
+		was := v.locks[l.ID.Key]
+		now := lastKnown{l, s.At}
 		delete(v.locks, l.ID.Key)
 		if l.State == Unknown && was.Lock != nil {
 			now = was
@@ -56,6 +58,7 @@ func (v *Sightings) Next(s *Snapshot) (events []Event) {
 		}
 		locks[l.ID.Key] = now
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(v.locks)) {
 		if was := v.locks[key]; sure {
 			events = appendChange(events, was.Lock, was, lastKnown{at: s.At})
@@ -63,7 +66,8 @@ func (v *Sightings) Next(s *Snapshot) (events []Event) {
 			locks[key] = was
 		}
 	}
-	v.locks, v.up = locks, up
+	v.locks = locks
+	v.up = up
 	if sure {
 		v.sure = s.At
 	}
@@ -78,13 +82,17 @@ func appendChange(events []Event, l *Lock, was, now lastKnown) []Event {
 	}
 	before, wasHeld := was.holding()
 	holder, held := now.holding()
+	isSplit := now.Lock != nil && now.State == Split
+	wasKnown := was.Lock == nil || was.State != Unknown
+	wasSplit := was.Lock != nil && was.State == Split
+	stillHolds := func(o Owner) bool { return o.Holds && o.Token == before.Token }
 	switch {
-	case now.Lock != nil && now.State == Split && (was.Lock == nil || was.State != Split):
+	case isSplit && !wasSplit:
 		return add(WentSplit, before, Reason{})
-	case held && !wasHeld && (was.Lock == nil || was.State != Unknown):
+	case held && !wasHeld && wasKnown:
 		return add(Taken, holder, Reason{})
 	case !wasHeld:
-	case held && !slices.ContainsFunc(now.Owners, func(o Owner) bool { return o.Holds && o.Token == before.Token }) && holder.Token != before.Token:
+	case held && !slices.ContainsFunc(now.Owners, stillHolds) && holder.Token != before.Token:
 		return add(HandedOver, holder, Reason{From: before.Name, FromToken: before.Token})
 	case held && now.Has(NoExpiry) && !was.Has(NoExpiry):
 		return add(WentNoTTL, holder, Reason{})

@@ -117,10 +117,10 @@ var statusRules = []statusRule{
 	{Status{StatusLongHeld, false}, false, isHeld, (*Lock).longHeld},
 	{Status{StatusHot, false}, false, isHeld | isInHandoff, (*Lock).Hot},
 	{Status{StatusHeld, false}, false, isHeld, nil},
-	{Status{StatusPerhaps, false}, false, isUnsure | isGone, func(l *Lock) bool { return !l.Has(Data) && !l.Sure() && (l.State != Expired || l.endedEarly()) }},
+	{Status{StatusPerhaps, false}, false, isUnsure | isGone, (*Lock).possibleLock},
 	{Status{StatusData, false}, false, isUnsure, nil},
 	{Status{StatusNoLock, false}, false, isGone, func(l *Lock) bool { return l.Companion != nil }},
-	{Status{StatusExpired, false}, false, isGone, func(l *Lock) bool { kind, _ := l.LastEnd(); return kind == Ended }},
+	{Status{StatusExpired, false}, false, isGone, (*Lock).endedByExpiry},
 	{Status{StatusReleased, false}, false, isGone, nil},
 }
 
@@ -155,6 +155,19 @@ func (s Status) Problem() bool {
 	return rank >= 0 && statusRules[rank].problem
 }
 
+// possibleLock reports whether the key may be a lock, and still exists or has ended early.
+func (l *Lock) possibleLock() bool {
+	if l.Has(Data) || l.Sure() {
+		return false
+	}
+	return l.State != Expired || l.endedEarly()
+}
+
+func (l *Lock) endedByExpiry() bool {
+	kind, _ := l.LastEnd()
+	return kind == Ended
+}
+
 // overlapTraced reports whether MONITOR samples have proven that two holds overlapped. Other
 // overruns have a lower severity.
 func (l *Lock) overlapTraced() bool {
@@ -164,8 +177,10 @@ func (l *Lock) overlapTraced() bool {
 // likelyBlocking is false while an earlier holder may rely on the lock: a guess about waiters must not hide
 // that two clients may be in the critical section.
 func (l *Lock) likelyBlocking() bool {
-	old := l.Has(Stuck) && !l.Renewing() && !l.lastsWithSession() || l.hasStoreFault() || l.Overdue()
-	awaited := old && l.Demand().Retries() || l.stalled() && l.Demand().Any()
+	stuckWithoutUpkeep := l.Has(Stuck) && !l.Renewing() && !l.lastsWithSession()
+	old := stuckWithoutUpkeep || l.hasStoreFault() || l.Overdue()
+	stalledWithDemand := l.stalled() && l.Demand().Any()
+	awaited := old && l.Demand().Retries() || stalledWithDemand
 	likely := awaited || l.hasFinding(evidence.FindingUnrenewed) || l.extendedByWaiters()
 	return likely && l.hasOwnAlarm()
 }
@@ -213,7 +228,8 @@ func (l *Lock) retakenAfterSureLoss() bool { return l.hasConfirmedFinding(eviden
 // longHeld excludes an old lock that is known to have no waiters: a leader's lock is held for hours.
 func (l *Lock) longHeld() bool {
 	standby := l.Waiters.Value > 0 && l.Renewing()
-	return l.Has(Stuck) && !l.Hot() && (!l.Waiters.Known || standby)
+	mayHaveWaiters := !l.Waiters.Known || standby
+	return l.Has(Stuck) && !l.Hot() && mayHaveWaiters
 }
 
 func (l *Lock) hasConfirmedFinding(id string) bool {
@@ -232,14 +248,15 @@ func (l *Lock) lostInRestart() bool {
 // Older recordings have only the event, and saved documents only the finding.
 func (l *Lock) endedEarly() bool {
 	_, end := l.LastEnd()
-	return l.hasFinding(evidence.FindingLost) || end != nil && (end.Forgotten() || end.PossiblyEvicted())
+	hasLossEvent := end != nil && (end.Forgotten() || end.PossiblyEvicted())
+	return l.hasFinding(evidence.FindingLost) || hasLossEvent
 }
 
 // lacksReachableVote ignores votes that are missing because of a current or past outage, which affects all
 // locks alike. The finding bare-quorum reports those once.
 func (l *Lock) lacksReachableVote() bool {
-	return l.Has(Degraded) && len(l.lacking()) > 0 &&
-		!slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.ID == evidence.FindingDegraded && f.At != 0 })
+	dueToOutage := func(f Finding) bool { return f.ID == evidence.FindingDegraded && f.At != 0 }
+	return l.Has(Degraded) && len(l.lacking()) > 0 && !slices.ContainsFunc(l.Findings, dueToOutage)
 }
 
 // LastEnd says how a lock in the state [Expired] ended: [Released], [Ended], or [Operator] for a
@@ -254,7 +271,7 @@ func (l *Lock) LastEnd() (EventKind, *Event) {
 		if e.Kind == Taken || e.Kind == HandedOver {
 			break // earlier events are about another hold
 		}
-		if e.Forced() && (end == nil || end.EndsSplit() || end.Token == e.Token) {
+		if e.Forced() && e.mayHaveCaused(end) {
 			return Operator, e
 		}
 		if end == nil && (e.Kind == Released || e.Kind == Ended) {
@@ -264,11 +281,19 @@ func (l *Lock) LastEnd() (EventKind, *Event) {
 	if end != nil {
 		return end.Kind, end
 	}
-	kind, at := Ended, time.Time{}
+
+	kind := Ended
+	var at time.Time
 	for _, c := range l.Copies {
 		if (c.Change == Released || c.Change == Ended) && c.ChangedAt.After(at) {
-			kind, at = c.Change, c.ChangedAt
+			kind = c.Change
+			at = c.ChangedAt
 		}
 	}
 	return kind, nil
+}
+
+// mayHaveCaused reports whether a force-release can be the cause of a later end, which is nil if none was seen.
+func (e *Event) mayHaveCaused(end *Event) bool {
+	return end == nil || end.EndsSplit() || end.Token == e.Token
 }

@@ -34,12 +34,17 @@ func (c *Case) fillTraced() {
 	l := c.lock
 	traced, found, waits := c.Holds.Traced(c.id.Key)
 	if !found || !c.isPresentHold(&traced) {
-		traced, waits.WaitsFor, waits.Deadlocked = holds.Hold{}, "", false
+		traced = holds.Hold{}
+		waits.WaitsFor = ""
+		waits.Deadlocked = false
 	}
-	l.Refused, l.RefusedAtOnce, c.stuck.waits = traced.Refused.Count, holds.AtOnce(traced.Refused), waits
+	l.Refused = traced.Refused.Count
+	l.RefusedAtOnce = holds.AtOnce(traced.Refused)
+	c.stuck.waits = waits
 	o := observed{traced: traced, waits: waits}
 	if l.State == Held && !l.startSeen() {
-		o.notBefore, o.tracedStart = c.lastAbsence(), c.tracedStart(&traced)
+		o.notBefore = c.lastAbsence()
+		o.tracedStart = c.tracedStart(&traced)
 	} else if l.State == Held && l.Expiry.Never { // for [Lock.YoungSince]
 		o.notBefore = c.lastAbsence()
 	}
@@ -51,10 +56,11 @@ func (c *Case) fillTraced() {
 	}
 }
 
-// tracedStart is a time at which the present hold had not begun according to a trace, or zero. A trace may take a failed
-// attempt for an acquisition, which the proven age of a unique token refutes.
+// tracedStart is a time at which the present hold had not begun according to a trace, or zero. A trace
+// may take a failed attempt for an acquisition, which the proven age of a unique token refutes.
 func (c *Case) tracedStart(present *holds.Hold) (at time.Time) {
-	token, since := c.track.tracked.token, c.lock.HeldSince
+	token := c.track.tracked.token
+	since := c.lock.HeldSince
 	if present.StartSeen {
 		at = present.Start
 	} else if present.Start.IsZero() {
@@ -68,7 +74,8 @@ func (c *Case) tracedStart(present *holds.Hold) (at time.Time) {
 
 // isPresentHold reports whether a traced hold is the one that was polled. The trace may have ended long ago.
 func (c *Case) isPresentHold(h *holds.Hold) bool {
-	tr, l := c.track, c.lock
+	tr := c.track
+	l := c.lock
 	if l.State != Held || tr.tracked.tokenUnknown || h.TokenHash != trace.TokenHash(tr.tracked.token) {
 		return false
 	}
@@ -94,24 +101,28 @@ func (c *Case) tried() bool { return c.lock.running(c.demand(), c.now).Demand.Pe
 
 // classifyRunning decides whether the present hold is stuck. It needs the lock's flags.
 func (c *Case) classifyRunning() {
-	l, s := c.lock, &c.stuck
+	l := c.lock
+	s := &c.stuck
 	if l.State != Held {
 		return
 	}
 	s.Running = l.running(c.demand(), c.now)
-	s.ByDesign, s.Alarmed = c.usuallyExpires(), c.alarmOfHold() != nil
+	s.ByDesign = c.usuallyExpires()
+	s.Alarmed = c.alarmOfHold() != nil
 	if l.hasOneHolder() {
 		s.group = c.group()
 	}
 	s.Verdict = holds.Judge(s.group, s.Running, c.now)
 	if l.hasOneHolder() {
-		l.EstimatedSince, l.hasHistory = cmp.Or(l.EstimatedSince, s.Since), holds.HasHistory(s.group)
+		l.EstimatedSince = cmp.Or(l.EstimatedSince, s.Since)
+		l.hasHistory = holds.HasHistory(s.group)
 	}
 }
 
 // youngUntil is until when a hold that was acquired without a TTL is no problem, or zero if its age has no upper bound.
 func (c *Case) youngUntil() time.Time {
-	l, s := c.lock, &c.stuck
+	l := c.lock
+	s := &c.stuck
 	lostItsTTL := l.FullTTL > 0 || l.isOwn()
 	if !l.Expiry.Never || !c.held() || lostItsTTL {
 		return time.Time{}
@@ -189,9 +200,11 @@ func (s *stuckCase) convoyText() string {
 	w := s.waits
 	waits := fmt.Sprintf("The p50 wait is %s and the p50 hold %s", human(w.Wait), human(w.Hold))
 	if w.LongWait > w.Wait {
-		waits = fmt.Sprintf("%d have waited for %s or more without getting it, and the p50 hold is %s", holds.MinConvoy, human(w.LongWait), human(w.Hold))
+		waits = fmt.Sprintf("%d have waited for %s or more without getting it, and the p50 hold is %s",
+			holds.MinConvoy, human(w.LongWait), human(w.Hold))
 	}
-	return fmt.Sprintf("At least %d clients are waiting. %s; the lock serves %.1f clients a second.", w.Waiters, waits, w.Rate)
+	return fmt.Sprintf("At least %d clients are waiting. %s; the lock serves %.1f clients a second.",
+		w.Waiters, waits, w.Rate)
 }
 
 const convoyAdvice = "Clients arrive faster than one lock can serve them, so a release does not help. " +
@@ -230,10 +243,20 @@ func StuckInCapture(log *HoldLog, now time.Time) (stuck []*Lock) {
 			s.Verdict = holds.Judge(s.group, s.Running, now)
 		}
 		if s.Overdue {
-			l.Findings = append(l.Findings, Finding{ID: evidence.FindingOverdue, Severity: Medium, Text: s.overdueText(), Advice: s.overdueAdvice()})
+			l.Findings = append(l.Findings, Finding{
+				ID:       evidence.FindingOverdue,
+				Severity: Medium,
+				Text:     s.overdueText(),
+				Advice:   s.overdueAdvice(),
+			})
 		}
 		if s.Unrenewed {
-			l.Findings = append(l.Findings, Finding{ID: evidence.FindingUnrenewed, Severity: Medium, Text: s.unrenewedText(), Advice: unrenewedAdvice})
+			l.Findings = append(l.Findings, Finding{
+				ID:       evidence.FindingUnrenewed,
+				Severity: Medium,
+				Text:     s.unrenewedText(),
+				Advice:   unrenewedAdvice,
+			})
 		}
 		if s.convoy() {
 			l.Findings = append(l.Findings, s.convoyFinding())

@@ -35,7 +35,11 @@ func (l *Lock) StoredToken(token string) string {
 func (l *Lock) ResolveToken(given string) string {
 	hash := dialect.Mask(given)
 	for i := range l.Owners {
-		if token := l.Owners[i].Token; given == token || hash == token || given == dialect.Mask(token) || given == l.ReleaseToken(token) {
+		token := l.Owners[i].Token
+		if given == token || hash == token {
+			return token
+		}
+		if given == dialect.Mask(token) || given == l.ReleaseToken(token) {
 			return token
 		}
 	}

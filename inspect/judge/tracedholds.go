@@ -43,8 +43,17 @@ type TracedWait struct {
 // NewTracedHold returns a hold with the verdict on its ending. The group may be nil.
 func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 	out := TracedHold{
-		Addr: h.Addr, TokenHash: h.TokenHash, Start: h.Start, End: h.End, StartSeen: h.StartSeen, Ending: h.Ending, Constant: h.Constant,
-		LateRelease: h.LateRelease, Refused: h.Refused.Count, FirstRefused: h.Refused.First, LastRefused: h.Refused.Last,
+		Addr:         h.Addr,
+		TokenHash:    h.TokenHash,
+		Start:        h.Start,
+		End:          h.End,
+		StartSeen:    h.StartSeen,
+		Ending:       h.Ending,
+		Constant:     h.Constant,
+		LateRelease:  h.LateRelease,
+		Refused:      h.Refused.Count,
+		FirstRefused: h.Refused.First,
+		LastRefused:  h.Refused.Last,
 	}
 	switch {
 	case h.Ending == holds.Released && h.Forced:

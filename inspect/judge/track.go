@@ -64,7 +64,10 @@ func (tr *details) contention() contention {
 }
 
 func (tr *details) setContention(c contention) {
-	if c.otherHolders == nil && c.dispute == "" && c.waiting == 0 && c.increases == 0 && c.lostInOutage == nil && c.released == 0 {
+	noOtherTokens := c.otherHolders == nil && c.dispute == ""
+	noWaiters := c.waiting == 0 && c.increases == 0
+	noLoss := c.lostInOutage == nil && c.released == 0
+	if noOtherTokens && noWaiters && noLoss {
 		tr.contended = nil
 		return
 	}
@@ -171,62 +174,114 @@ func (v *Verdict) trackedHolder() (holder, bool) {
 
 // remember stores this step's verdict and samples in the track, for the next step to compare with.
 func (c *Case) remember() {
-	tr, v := c.track, &c.verdict
+	tr := c.track
+	v := &c.verdict
+	c.rememberGone()
+	if c.attemptWasWithdrawn() { // its client may succeed with the same token later, and the age begins then
+		tr.tracked = holder{}
+	}
+	if s, ok := v.trackedHolder(); ok {
+		c.rememberTracked(s)
+	}
+	if h, settled := v.holder(); settled {
+		c.rememberHolder(h)
+	}
+
+	confirmedSplit := v.State == Split && !c.unconfirmed
+	undecided := v.State == Unknown || v.State == Split
+	tr.split = confirmedSplit || tr.split && undecided
+
+	c.rememberSamples()
+}
+
+// rememberGone notes since when no node stores the lock. One that comes back has a new hold.
+func (c *Case) rememberGone() {
+	tr := c.track
+	v := &c.verdict
 	if v.State == Expired {
 		if !tr.gone {
-			tr.gone, tr.goneAt = true, evidence.MomentOf(c.now)
+			tr.gone = true
+			tr.goneAt = evidence.MomentOf(c.now)
 		}
 	} else if v.State != Unknown || c.ballots.anyPresent() {
 		if tr.gone {
 			tr.tracked = holder{}
 		}
-		tr.gone, tr.goneAt = false, 0
+		tr.gone = false
+		tr.goneAt = 0
 	}
-	if c.attemptWasWithdrawn() { // its client may succeed with the same token later, and the age begins then
-		tr.tracked = holder{}
+}
+
+// rememberTracked updates the age and the TTL of the token with the most votes.
+func (c *Case) rememberTracked(s holder) {
+	tr := c.track
+	if s != tr.tracked {
+		c.startTracking(s)
+	} else if c.mayBeReacquired(s) && !c.renewedByHolder(s) {
+		tr.resetAge(c.now)
+	} else if c.isAttemptInQuarantine() { // its hold has not begun
+		tr.resetAge(c.now)
+		tr.absentAt = tr.firstSeen
 	}
-	if s, ok := v.trackedHolder(); ok {
-		if s != tr.tracked {
-			tr.tracked = s
-			tr.firstSeen, tr.samples, tr.fullTTL = evidence.MomentOf(c.now), 0, 0
-			tr.heldAt, tr.granted, tr.usedBefore, tr.absentBefore = 0, 0, 0, 0
-			tr.resetRenewals(c.now)
-			tr.ttlDifferSamples, tr.reset, tr.bareSince = 0, false, 0
-			tr.absentAt = evidence.MomentOf(c.notBefore(s))
-			if slices.ContainsFunc(tr.contention().otherHolders, func(h Hold) bool { return h.Token == s.token }) {
-				tr.absentAt = 0 // it has shared the lock for an unknown time, and only now comes first
-			}
-		} else if c.mayBeReacquired(s) && !c.renewedByHolder(s) {
-			tr.resetAge(c.now)
-		} else if c.isAttemptInQuarantine() { // its hold has not begun
-			tr.resetAge(c.now)
-			tr.absentAt = tr.firstSeen
-		}
-		if tr.samples == 0 || c.hasNewSample && tr.samples < math.MaxInt16 {
-			tr.samples++
-		}
-		tr.lastOwner, tr.lastRead = s.token, c.ballots.readingOf(s)
-		c.rememberAge()
-		c.restoreAge()
-		if tr.samples == 1 && c.Earlier != nil && !s.tokenUnknown && tr.absentAt == 0 {
-			c.recallEarlierRuns()
-		}
-		tr.fullTTL = max(tr.fullTTL, c.quorumTTL(s))
+	if tr.samples == 0 || c.hasNewSample && tr.samples < math.MaxInt16 {
+		tr.samples++
 	}
-	if h, settled := v.holder(); settled {
-		tr.holder, tr.masked, tr.settled, tr.expiry = h, c.masks(), true, v.Expiry
-		tr.noTTL = h.held && v.Expiry.Never
-		cont := tr.contention()
-		cont.otherHolders = nil
-		for n := 1; n < v.Holders; n++ {
-			cont.otherHolders = append(cont.otherHolders, Hold{Token: v.Tallies[n].Token, Expiry: v.Tallies[n].Loss})
-		}
-		tr.setContention(cont)
+	tr.lastOwner = s.token
+	tr.lastRead = c.ballots.readingOf(s)
+
+	c.rememberAge()
+	c.restoreAge()
+	predatesFirstPoll := tr.samples == 1 && tr.absentAt == 0
+	if predatesFirstPoll && c.Earlier != nil && !s.tokenUnknown {
+		c.recallEarlierRuns()
 	}
-	undecided := v.State == Unknown || v.State == Split
-	tr.split = v.State == Split && !c.unconfirmed || tr.split && undecided
+	tr.fullTTL = max(tr.fullTTL, c.quorumTTL(s))
+}
+
+// startTracking drops all evidence about the previous tracked holder.
+func (c *Case) startTracking(s holder) {
+	tr := c.track
+	tr.tracked = s
+	tr.firstSeen = evidence.MomentOf(c.now)
+	tr.samples = 0
+	tr.fullTTL = 0
+	tr.heldAt = 0
+	tr.granted = 0
+	tr.usedBefore = 0
+	tr.absentBefore = 0
+	tr.resetRenewals(c.now)
+	tr.ttlDifferSamples = 0
+	tr.reset = false
+	tr.bareSince = 0
+
+	tr.absentAt = evidence.MomentOf(c.notBefore(s))
+	if slices.ContainsFunc(tr.contention().otherHolders, func(h Hold) bool { return h.Token == s.token }) {
+		tr.absentAt = 0 // it has shared the lock for an unknown time, and only now comes first
+	}
+}
+
+// rememberHolder stores the holders of a lock whose state is known.
+func (c *Case) rememberHolder(h holder) {
+	tr := c.track
+	v := &c.verdict
+	tr.holder = h
+	tr.masked = c.masks()
+	tr.settled = true
+	tr.expiry = v.Expiry
+	tr.noTTL = h.held && v.Expiry.Never
+
+	cont := tr.contention()
+	cont.otherHolders = nil
+	for n := 1; n < v.Holders; n++ {
+		cont.otherHolders = append(cont.otherHolders, Hold{Token: v.Tallies[n].Token, Expiry: v.Tallies[n].Loss})
+	}
+	tr.setContention(cont)
+}
+
+func (c *Case) rememberSamples() {
+	tr := c.track
 	for n, b := range c.ballots {
-		if b.Answers && b.Sampled && b.Sample.Presence != evidence.Forbidden {
+		if b.hasUsableSample() {
 			s := &b.Sample
 			tr.nodes[n] = nodeTrack{
 				presence: s.Presence, never: s.Never, torn: b.Parts != nil && b.Parts.torn,
@@ -276,7 +331,8 @@ func (c *Case) trackTrends() {
 		case n.Value < cont.waiting:
 			cont.increases = 0
 		}
-		cont.waiting, cont.stable = n.Value, c.now.Sub(cont.lastIncrease.Time()) > growingFor
+		cont.waiting = n.Value
+		cont.stable = c.now.Sub(cont.lastIncrease.Time()) > growingFor
 		tr.setContention(cont)
 	}
 }
@@ -287,7 +343,7 @@ func ttlsDiffer(l *Lock) bool {
 		return false
 	}
 	earliest, latest := expiryRange(l)
-	rtt := time.Duration(0)
+	var rtt time.Duration
 	for i := range l.Copies {
 		c := &l.Copies[i]
 		rtt = max(rtt, c.RTT)

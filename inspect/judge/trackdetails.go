@@ -55,7 +55,8 @@ func (tr *Track) open() openTrack {
 }
 
 func (tr *openTrack) close() {
-	tr.expiresAt, tr.withoutTTL = tr.expiry.At, tr.expiry.Never
+	tr.expiresAt = tr.expiry.At
+	tr.withoutTTL = tr.expiry.Never
 	switch {
 	case tr.details == tr.usualDetails():
 		tr.unusual = nil

@@ -35,7 +35,9 @@ func (c *Case) restoreAge() {
 	if !ok || tr.tracked.token != r.token || tr.firstSeen.Time().Sub(r.at) > longPause(c.interval) {
 		return
 	}
-	tr.heldAt, tr.absentAt, tr.absentBefore = evidence.MomentOf(r.was.HeldSince), 0, 0
+	tr.heldAt = evidence.MomentOf(r.was.HeldSince)
+	tr.absentAt = 0
+	tr.absentBefore = 0
 	if !r.was.HeldIsMinimum {
 		tr.granted = tr.heldAt
 	}

@@ -21,6 +21,7 @@ func (p *Plan) prepareUndo(l Lock, o Owner, model *evidence.Reading, fence int64
 	if l.nodes(func(c *Copy) bool { return len(c.Parts()) > 0 }) != nil {
 		return "the lock consists of several keys"
 	}
+
 	var ends []evidence.Expiry
 	var from *evidence.Reading // nodes with the same reading share an undo
 	var undo *dialect.Undo
@@ -30,7 +31,8 @@ func (p *Plan) prepareUndo(l Lock, o Owner, model *evidence.Reading, fence int64
 			continue
 		}
 		if read := cmp.Or(c.read, model); read != from {
-			from, undo = read, nil
+			from = read
+			undo = nil
 			if u, err := read.Undo(l.ID.Key, o.Token, fence, l.Fence.Known); err != nil {
 				why = err.Error()
 			} else {
@@ -38,9 +40,11 @@ func (p *Plan) prepareUndo(l Lock, o Owner, model *evidence.Reading, fence int64
 			}
 		}
 		if undo != nil {
-			p.Steps[n].undo, ends = undo, append(ends, c.Expiry)
+			p.Steps[n].undo = undo
+			ends = append(ends, c.Expiry)
 		}
 	}
+
 	need := max(1, l.Votes.Need)
 	if len(ends) < need {
 		return cmp.Or(why, "too few nodes report its TTL")
@@ -64,12 +68,21 @@ func PlanUndo(r Result, now time.Time) (Plan, error) {
 		return Plan{}, errors.New(whyLeaseOver)
 	}
 	p := Plan{
-		ID: was.ID, Library: was.Library, Type: was.Type, Token: was.Token, Owner: was.Owner, Weak: was.Weak, Lease: was.Lease, Undo: true, undoes: was.from,
+		ID:      was.ID,
+		Library: was.Library,
+		Type:    was.Type,
+		Token:   was.Token,
+		Owner:   was.Owner,
+		Weak:    was.Weak,
+		Lease:   was.Lease,
+		Undo:    true,
+		undoes:  was.from,
 	}
 	for n, s := range was.rollback() {
 		s.Command = ""
 		if s.Send && (s.undo == nil || !r.Nodes[n].confirmed) {
-			s.Send, s.Why = false, "did not confirm the full release"
+			s.Send = false
+			s.Why = "did not confirm the full release"
 		}
 		p.Steps = append(p.Steps, s)
 	}

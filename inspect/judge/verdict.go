@@ -53,7 +53,8 @@ func (o Observation) has(token string) bool {
 
 // same reports whether two observations are equal apart from their expiries.
 func (o Observation) same(other Observation) bool {
-	return o.Reply == other.Reply && o.Token == other.Token && slices.EqualFunc(o.Others, other.Others, func(a, b Hold) bool { return a.Token == b.Token })
+	sameToken := func(a, b Hold) bool { return a.Token == b.Token }
+	return o.Reply == other.Reply && o.Token == other.Token && slices.EqualFunc(o.Others, other.Others, sameToken)
 }
 
 // fewNodes is the size of the stack buffers that avoid allocations for per-node values.
@@ -102,7 +103,9 @@ func (b *verdictBuffers) decide(answers []Observation, quorum int) Verdict {
 	v := Verdict{Tallies: b.tokenVotes[:0]}
 	b.nodes = b.nodes[:0]
 	var unknownExpiries []evidence.Expiry // of copies whose token is not known
-	blind, foreign, strange := 0, 0, 0
+	blind := 0
+	foreign := 0
+	strange := 0
 	alike := quorumSharesToken(answers, quorum)
 	exclusive := false // some node stores a lock that only one client may hold
 	for i, o := range answers {
@@ -126,6 +129,7 @@ func (b *verdictBuffers) decide(answers []Observation, quorum int) Verdict {
 			}
 		}
 	}
+
 	slices.SortStableFunc(v.Tallies, func(a, b Tally) int {
 		return cmp.Or(cmp.Compare(len(b.Nodes), len(a.Nodes)), cmp.Compare(a.Token, b.Token))
 	})
@@ -140,6 +144,7 @@ func (b *verdictBuffers) decide(answers []Observation, quorum int) Verdict {
 		v.Agree = len(v.Tallies[0].Nodes)
 	}
 	v.Strange = strange >= quorum
+
 	different := len(v.Tallies)
 	if foreign > 0 {
 		different++
@@ -148,7 +153,8 @@ func (b *verdictBuffers) decide(answers []Observation, quorum int) Verdict {
 	case v.Holders > 0:
 		v.State = Held
 	case quorum == 1 && len(unknownExpiries) > 0:
-		v.State, v.Agree = Held, 1
+		v.State = Held
+		v.Agree = 1
 	case max(v.maxPossibleVotes(answers), foreign)+blind+v.Silent >= quorum:
 		// The most frequent value could have a quorum if all unknown votes are for it.
 		v.State = Unknown
@@ -159,6 +165,7 @@ func (b *verdictBuffers) decide(answers []Observation, quorum int) Verdict {
 	default:
 		v.State = Expired
 	}
+
 	switch {
 	case len(v.Tallies) == 0:
 		v.Expiry = kthLargest(unknownExpiries, 1)
@@ -180,14 +187,17 @@ func quorumSharesToken(answers []Observation, quorum int) bool {
 			continue
 		}
 		o.holds(func(h Hold) {
-			n := countFunc(answers, func(other Observation) bool { return other.Reply == Separate && other.has(h.Token) })
+			n := countFunc(answers, func(other Observation) bool {
+				return other.Reply == Separate && other.has(h.Token)
+			})
 			found = found || n >= quorum
 		})
 	}
 	return found
 }
 
-// maxPossibleVotes is the largest number of nodes with a known vote that may store any one token, counting truncated values.
+// maxPossibleVotes is the largest number of nodes with a known vote that may store any one token,
+// counting truncated values.
 func (v *Verdict) maxPossibleVotes(answers []Observation) int {
 	most := 0
 	for _, t := range v.Tallies {
@@ -211,7 +221,8 @@ func (v *Verdict) prefer(token string) {
 	first := v.Tallies[at]
 	copy(v.Tallies[1:at+1], v.Tallies[:at])
 	v.Tallies[0] = first
-	v.Agree, v.Expiry = len(first.Nodes), first.Loss
+	v.Agree = len(first.Nodes)
+	v.Expiry = first.Loss
 }
 
 // count adds a node's vote for a token. of is the number of nodes. node is -1 for a copy that is not a vote.
@@ -262,7 +273,8 @@ func (c *Case) decide() {
 	c.verdict = c.buffers.decide(c.answers, c.Quorum)
 	c.verdict.prefer(c.track.tracked.token)
 	c.discountRecoveredCopies()
-	if c.track.gone && c.verdict.State == Unknown && !c.ballots.anyHolds() && c.awaitedUntil().IsZero() {
+	unknownSinceGone := c.track.gone && c.verdict.State == Unknown
+	if unknownSinceGone && !c.ballots.anyHolds() && c.awaitedUntil().IsZero() {
 		// The lock was seen to be gone before the nodes became unreachable, and no client is known to have tried since.
 		c.verdict.State = Expired
 	}
