@@ -59,7 +59,8 @@ func (d Demand) Persistent(now time.Time) bool { return d.Retries() || d.waits(n
 
 // waits leaves out refused attempts, and a queue in which no client has waited long.
 func (d Demand) waits(now time.Time) bool {
-	return d.Polled || d.LongWait(now) || d.Waiters > 0 && d.Since.IsZero()
+	untimedWaiters := d.Waiters > 0 && d.Since.IsZero()
+	return d.Polled || d.LongWait(now) || untimedWaiters
 }
 
 // Compare orders the most wanted lock first.
@@ -70,7 +71,11 @@ func (d Demand) Compare(o Demand) int {
 		}
 		return d.LikelyWaiters
 	}
-	return cmp.Or(cmp.Compare(max(o.Refused, o.Waiters), max(d.Refused, d.Waiters)), cmp.Compare(o.Waiters, d.Waiters), cmp.Compare(likely(o), likely(d)))
+	return cmp.Or(
+		cmp.Compare(max(o.Refused, o.Waiters), max(d.Refused, d.Waiters)),
+		cmp.Compare(o.Waiters, d.Waiters),
+		cmp.Compare(likely(o), likely(d)),
+	)
 }
 
 // AtOnce reports whether there were several attempts, all within a second.
@@ -88,5 +93,6 @@ func NormalWait(u Usual) time.Duration {
 func LostRace(d Demand, a Age) bool {
 	const raceTime = 2 * time.Second
 	isTimed := !d.LastRefused.IsZero() && !a.Earliest.IsZero()
-	return isTimed && d.Waiters == 0 && !d.Polled && d.LastRefused.Sub(a.Earliest) < raceTime
+	noWaiters := d.Waiters == 0 && !d.Polled
+	return isTimed && noWaiters && d.LastRefused.Sub(a.Earliest) < raceTime
 }

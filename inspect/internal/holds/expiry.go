@@ -36,6 +36,7 @@ func ExpiryIsAlarm(g *Group, h Hold) bool {
 		releases := g.Released >= minConstantReleases && g.Released >= usualEndingRatio*(g.Expired-g.Late-1)
 		return releases && g.Watched > minTTLsWatched*h.TTL && !g.endsAtRandom(h.TTL)
 	}
+
 	givenUp := g.Released + g.Late
 	nearlyAllExpire := g.abandoned()-1 >= usualEndingRatio*max(1, givenUp)
 	return (givenUp > 0 || g.Upkeep) && !nearlyAllExpire
@@ -43,7 +44,10 @@ func ExpiryIsAlarm(g *Group, h Hold) bool {
 
 // ExpiryIsRefuted reports whether later evidence withdraws an alarm about an expiry. More expiries alone do not.
 func ExpiryIsRefuted(g *Group, h Hold) bool {
-	return h.Ending != Expired || h.Constant && !h.Renewed && IsFlag(g)
+	if h.Ending != Expired {
+		return true
+	}
+	return h.Constant && !h.Renewed && IsFlag(g)
 }
 
 // IsFlag reports whether keys with a constant value are set and cleared without regard to a holder.
@@ -54,11 +58,13 @@ func IsFlag(g *Group) bool {
 	// One DEL of a free key may be the late release of a hold that was not seen.
 	const releasesPerFreeDelete = 20
 	own := max(0, g.Released+g.Late-g.UnpairedDeletes)
-	return releasesPerFreeDelete*g.FreeDeletes > own || SignsOfAFlag(g.UnpairedDeletes, g.Expired-g.Late, own, g.Awaited)
+	manyFreeDeletes := releasesPerFreeDelete*g.FreeDeletes > own
+	return manyFreeDeletes || SignsOfAFlag(g.UnpairedDeletes, g.Expired-g.Late, own, g.Awaited)
 }
 
-// SignsOfAFlag reports whether unpaired DEL commands and expiries outweigh the releases by holders. If clients retry for
-// the keys, most holds must expire: otherwise a lock would look more like a flag the more often it overruns.
+// SignsOfAFlag reports whether unpaired DEL commands and expiries outweigh the releases by holders. If
+// clients retry for the keys, most holds must expire: otherwise a lock would look more like a flag the
+// more often it overruns.
 func SignsOfAFlag(deletes, expiries, releases int64, awaited bool) bool {
 	const releasesPerSign = 4
 	if awaited {
@@ -101,14 +107,17 @@ func (g *Group) abandoned() int64 { return max(0, g.Expired-g.Late-g.Simultaneou
 func (g *Group) endsAtRandom(ttl time.Duration) bool {
 	// The TTL cuts off the long times and polling misses the short ones, which leaves about 0.6 of the mean.
 	// The first twenty holds give that only to within 0.1.
-	const minDeviation, maxMeansInTTL = 0.45, 10
+	const minDeviation = 0.45
+	const maxMeansInTTL = 10
 	var sum, squares float64
 	for _, d := range g.Recent {
-		sum, squares = sum+d.Seconds(), squares+d.Seconds()*d.Seconds()
+		sum += d.Seconds()
+		squares += d.Seconds() * d.Seconds()
 	}
 	n := float64(max(1, len(g.Recent)))
 	mean := sum / n
-	return math.Sqrt(max(0, squares/n-mean*mean)) > minDeviation*mean && ttl.Seconds() < maxMeansInTTL*mean
+	deviation := math.Sqrt(max(0, squares/n-mean*mean))
+	return deviation > minDeviation*mean && ttl.Seconds() < maxMeansInTTL*mean
 }
 
 // WasShortened reports whether a hold that expired had been released by shortening its TTL, as ShedLock does

@@ -52,7 +52,8 @@ type Evidence struct {
 	LastExpiry   time.Time `json:"last_expiry,omitzero"`
 	LatestExpiry time.Time `json:"latest_expiry,omitzero"`
 	BurstSize    int64     `json:"burst_size,omitempty"`
-	// Inconclusive counts the releases that do not show how long holds last, and LastConclusive is when the last other one was.
+	// Inconclusive counts the releases that do not show how long holds last, and LastConclusive is when
+	// the last other one was.
 	Inconclusive   int64     `json:"inconclusive,omitempty"`
 	LastConclusive time.Time `json:"last_conclusive,omitzero"`
 	// Outlier is the last released hold that may have been stuck, and OutlierAt when it ended. It raises no limit.
@@ -91,12 +92,16 @@ func (e Evidence) plus(o Evidence) Evidence {
 	e.OtherConnection += o.OtherConnection
 	e.UnpairedDeletes += o.UnpairedDeletes
 	e.FreeDeletes += o.FreeDeletes
-	e.LastExpiry, e.LastRelease = later(e.LastExpiry, o.LastExpiry), later(e.LastRelease, o.LastRelease)
+	e.LastExpiry = later(e.LastExpiry, o.LastExpiry)
+	e.LastRelease = later(e.LastRelease, o.LastRelease)
 	if o.Longest > e.Longest {
-		e.Longest, e.LongestAt = o.Longest, o.LongestAt
+		e.Longest = o.Longest
+		e.LongestAt = o.LongestAt
 	}
 	e.LongestTTL = max(e.LongestTTL, o.LongestTTL)
-	e.Upkeep, e.UsedAsLock, e.Awaited = e.Upkeep || o.Upkeep, e.UsedAsLock || o.UsedAsLock, e.Awaited || o.Awaited
+	e.Upkeep = e.Upkeep || o.Upkeep
+	e.UsedAsLock = e.UsedAsLock || o.UsedAsLock
+	e.Awaited = e.Awaited || o.Awaited
 	return e
 }
 

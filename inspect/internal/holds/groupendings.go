@@ -34,7 +34,9 @@ func (c *contribution) learnFromRelease(g *Group, h *Hold, now time.Time) {
 		if c.longest == 0 {
 			c.longestBefore = before
 		}
-		c.longest, g.Longest, g.LongestAt = d, d, now
+		c.longest = d
+		g.Longest = d
+		g.LongestAt = now
 	}
 }
 
@@ -48,7 +50,10 @@ func (c *contribution) withdrawRelease(g *Group) {
 	if c.outlier {
 		g.Outlier = 0
 	}
-	c.recent, c.longest, c.outlier, c.conclusive = 0, 0, false, false
+	c.recent = 0
+	c.longest = 0
+	c.outlier = false
+	c.conclusive = false
 }
 
 // noteRelease reports whether a release shows how long the group's holds last. It does not if its start was
@@ -57,7 +62,8 @@ func (g *Group) noteRelease(h *Hold) (conclusive bool) {
 	d := h.duration()
 	mayBeLease := h.Renewed || d >= MinStuck
 	withLast := h.End.Sub(g.LastConclusive).Abs() < d/2
-	if !h.StartSeen && !h.New || mayBeLease && withLast {
+	startUnknown := !h.StartSeen && !h.New
+	if startUnknown || mayBeLease && withLast {
 		return false
 	}
 	g.LastConclusive = h.End
@@ -72,12 +78,14 @@ func (g *Group) noteExpiry(h *Hold) (simultaneous bool) {
 	g.LatestExpiry = h.End
 	switch {
 	case afterPause:
-		g.LastExpiry, g.BurstSize = h.End, 0
+		g.LastExpiry = h.End
+		g.BurstSize = 0
 	case h.End.Sub(g.LastExpiry).Abs() < longest:
 		g.BurstSize++
 		return true
 	default:
-		g.Simultaneous, g.BurstSize = max(0, g.Simultaneous-g.BurstSize), 0
+		g.Simultaneous = max(0, g.Simultaneous-g.BurstSize)
+		g.BurstSize = 0
 	}
 	return false
 }

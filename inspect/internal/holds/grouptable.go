@@ -37,7 +37,7 @@ type contribution struct {
 	connection         Connection
 	ttl                bool          // its TTL was counted
 	recent             time.Duration // in Group.Recent
-	// It has set Evidence.Longest to longest, from longestBefore.
+	// longest is what the hold has set Evidence.Longest to, and longestBefore the value that it replaced.
 	longest, longestBefore time.Duration
 	// These are about a release: compared says that it was compared with the limit, with the result outlier, and
 	// conclusive that it counts towards the group's history.
@@ -79,13 +79,15 @@ func (c *contribution) add(g *Group, sign int64) {
 
 // count brings a group up to date with one of its holds. interval is the time between polls, zero for a trace.
 func (t *groupTable) count(key string, r *Record, now time.Time, interval time.Duration) {
-	h, c := r.hold(), &r.counted
+	h := r.hold()
+	c := &r.counted
 	if h.Ending == StillHeld {
 		return
 	}
 	if h.Forced { // it says nothing about how the group's clients behave
 		h.Ending = Unknown
 	}
+
 	g := t.edit(key, now)
 	if g.Folded && c.ending == StillHeld { // a correction is no further hold
 		t.late.count(dialect.GroupOf(key))
@@ -94,6 +96,7 @@ func (t *groupTable) count(key string, r *Record, now time.Time, interval time.D
 		g.Watched += max(0, min(now.Sub(g.Last), now.Sub(t.began))) // the time between two runs does not count
 	}
 	g.Last = later(g.Last, now)
+
 	// The group may have been dropped since, and begun again.
 	if g.Holds() > 0 {
 		c.add(g, -1)
@@ -102,11 +105,14 @@ func (t *groupTable) count(key string, r *Record, now time.Time, interval time.D
 		c.simultaneous = g.noteExpiry(&h)
 	}
 	c.learnFromRelease(g, &h, now)
-	c.ending, c.connection = h.Ending, h.Connection
-	c.late, c.simultaneous = h.Ending == Expired && !h.LateRelease.IsZero(), h.Ending == Expired && c.simultaneous
+	c.ending = h.Ending
+	c.connection = h.Connection
+	c.late = h.Ending == Expired && !h.LateRelease.IsZero()
+	c.simultaneous = h.Ending == Expired && c.simultaneous
 	c.add(g, 1)
 	g.Endings = Endings{max(0, g.Released), max(0, g.Expired), max(0, g.Lost), max(0, g.Unknown)}
 	g.Inconclusive = min(max(0, g.Inconclusive), g.Released)
+
 	g.Upkeep = g.Upkeep || h.Renewed
 	if h.StartSeen {
 		g.Max = max(g.Max, h.duration())
@@ -127,7 +133,8 @@ func (g *Group) noteTTL(h *Hold) {
 		g.StreakTTL = max(g.StreakTTL, h.TTL.Round(time.Second))
 	default:
 		g.MixedTTLs = g.TTLStreak > 0
-		g.TTLStreak, g.StreakTTL = 1, h.TTL.Round(time.Second)
+		g.TTLStreak = 1
+		g.StreakTTL = h.TTL.Round(time.Second)
 	}
 }
 
@@ -159,7 +166,15 @@ func (g *Group) has(s Sign) bool {
 	if g == nil {
 		return false
 	}
-	return s == Upkeep && g.Upkeep || s == UsedAsLock && g.UsedAsLock || s == Awaited && g.Awaited
+	switch s {
+	case Upkeep:
+		return g.Upkeep
+	case UsedAsLock:
+		return g.UsedAsLock
+	case Awaited:
+		return g.Awaited
+	}
+	return false
 }
 
 // latest returns an immutable version of a key's group with all updates, or nil.
@@ -187,6 +202,7 @@ func (t *groupTable) edit(key string, now time.Time) *Group {
 		t.ttlVotes = make(map[string]int)
 	}
 	t.began = cmp.Or(t.began, now)
+
 	pattern := dialect.GroupOf(key)
 	g := Group{Pattern: pattern}
 	if known := t.groups.containing(pattern); known != nil && (known.Pattern == pattern || !t.late.busy(pattern)) {
@@ -207,17 +223,21 @@ func (t *groupTable) voteTTL(g *Group, h *Hold, interval time.Duration) {
 	if h.TTL < 2*time.Second {
 		unit /= 10
 	}
-	ttl, votes := (h.TTL + unit - 1).Truncate(unit), t.ttlVotes[g.Pattern]
-	switch alike := (ttl - g.TTL).Abs() <= max(g.TTL/10, 2*interval); {
+	ttl := (h.TTL + unit - 1).Truncate(unit)
+	votes := t.ttlVotes[g.Pattern]
+	alike := (ttl - g.TTL).Abs() <= max(g.TTL/10, 2*interval)
+	switch {
 	case !h.StartSeen && votes > 0:
 	case !h.StartSeen:
 		g.TTL = max(g.TTL, ttl)
 	case alike:
-		g.TTL, t.ttlVotes[g.Pattern] = max(g.TTL, ttl), min(votes+1, maxTTLVotes)
+		g.TTL = max(g.TTL, ttl)
+		t.ttlVotes[g.Pattern] = min(votes+1, maxTTLVotes)
 	case votes > 1:
 		t.ttlVotes[g.Pattern]--
 	default:
-		g.TTL, t.ttlVotes[g.Pattern] = ttl, 1
+		g.TTL = ttl
+		t.ttlVotes[g.Pattern] = 1
 	}
 }
 
@@ -227,6 +247,7 @@ func (t *groupTable) publish(now time.Time) {
 	if t.edited == nil {
 		return
 	}
+
 	all := slices.DeleteFunc(slices.Clone(t.groups), func(g *Group) bool { return t.edited[g.Pattern] != nil })
 	for _, g := range t.edited {
 		all = append(all, g.withMedian())
@@ -234,12 +255,14 @@ func (t *groupTable) publish(now time.Time) {
 			t.markChanged(g.Pattern)
 		}
 	}
+
 	slices.SortFunc(all, byPattern)
 	if len(all) > len(t.groups) {
 		all = foldWords(all).bounded()
 		maps.DeleteFunc(t.ttlVotes, func(pattern string, _ int) bool { return all.named(pattern) == nil })
 	}
-	t.groups, t.edited = all, nil
+	t.groups = all
+	t.edited = nil
 }
 
 func (t *groupTable) markChanged(pattern string) {
@@ -266,9 +289,12 @@ func byPattern(a, b *Group) int { return strings.Compare(a.Pattern, b.Pattern) }
 // of two versions of a group the one with more holds is kept.
 func (gs Groups) Merged(other Groups) Groups {
 	all := slices.Concat(gs, other)
-	slices.SortStableFunc(all, func(a, b *Group) int { return cmp.Or(byPattern(a, b), cmp.Compare(b.Holds(), a.Holds())) })
+	slices.SortStableFunc(all, func(a, b *Group) int {
+		return cmp.Or(byPattern(a, b), cmp.Compare(b.Holds(), a.Holds()))
+	})
 	all = slices.CompactFunc(all, func(a, b *Group) bool { return a.Pattern == b.Pattern })
-	return slices.DeleteFunc(slices.Clone(all), func(g *Group) bool { return all.folding(g.Pattern) != nil && !g.Folded && !g.Busy() }).bounded()
+	isCovered := func(g *Group) bool { return all.folding(g.Pattern) != nil && !g.Folded && !g.Busy() }
+	return slices.DeleteFunc(slices.Clone(all), isCovered).bounded()
 }
 
 // bounded returns at most maxGroups groups. Those with a single hold go first, so that names
@@ -311,12 +337,14 @@ func foldWords(all Groups) Groups {
 	if len(all) < minWordsToFold {
 		return all
 	}
+
 	words := make(map[string]int)
 	for _, g := range all {
 		for wider := range g.mayFoldInto() {
 			words[wider]++
 		}
 	}
+
 	folded := make(map[string]*Group)
 	all = slices.DeleteFunc(all, func(g *Group) bool {
 		for wider := range g.mayFoldInto() {
@@ -335,9 +363,13 @@ func foldWords(all Groups) Groups {
 }
 
 func (g *Group) merged(other *Group) *Group {
-	g.Endings, g.Recent = g.Endings.plus(other.Endings), append(g.Recent, other.Recent...)
+	g.Endings = g.Endings.plus(other.Endings)
+	g.Recent = append(g.Recent, other.Recent...)
 	g.Evidence = g.Evidence.plus(other.Evidence)
-	g.P50, g.Max, g.TTL, g.Watched = max(g.P50, other.P50), max(g.Max, other.Max), max(g.TTL, other.TTL), max(g.Watched, other.Watched)
+	g.P50 = max(g.P50, other.P50)
+	g.Max = max(g.Max, other.Max)
+	g.TTL = max(g.TTL, other.TTL)
+	g.Watched = max(g.Watched, other.Watched)
 	if other.Last.After(g.Last) {
 		g.Last = other.Last
 	}

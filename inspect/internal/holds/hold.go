@@ -21,7 +21,8 @@ const (
 // Hold is one acquisition. What is unknown is zero.
 type Hold struct {
 	Addr, TokenHash string
-	// FirstTokenHash is the token that it was acquired with, if its release stored another for the rest of a minimum hold time.
+	// FirstTokenHash is the token that it was acquired with, if its release stored another for the rest
+	// of a minimum hold time.
 	FirstTokenHash string
 	// Start is when it was first seen, unless StartSeen is set. End is when the key lost the token,
 	// and for the ending Unknown the latest time for that.
@@ -40,7 +41,8 @@ type Hold struct {
 	New, NoTTL bool
 	// Constant says that other holders may store the same value, and Renewed that its holder has extended the TTL.
 	Constant, Renewed bool
-	// Enqueued says that its library acquires when it queues a job, and Lingers that it may keep the key after the work.
+	// Enqueued says that its library acquires when it queues a job, and Lingers that it may keep the
+	// key after the work.
 	Enqueued, Lingers bool
 	// Forced says that an operator released it with dlock.
 	Forced     bool
@@ -71,7 +73,8 @@ type Attempts struct {
 // Add counts one more attempt. ttl is zero if it set none, or if that is unknown.
 func (a *Attempts) Add(at time.Time, ttl time.Duration) {
 	if a.Count == 0 {
-		a.First, a.TTL = at, ttl
+		a.First = at
+		a.TTL = ttl
 	}
 	a.Count++
 	a.Last = at
@@ -83,7 +86,8 @@ func (a Attempts) plus(next Attempts) Attempts {
 	if a.Count == 0 || next.Count == 0 {
 		return cmp.Or(next, a)
 	}
-	a.Count, a.Last = a.Count+next.Count, next.Last
+	a.Count += next.Count
+	a.Last = next.Last
 	a.Mixed = a.Mixed || next.Mixed || !sameTTL(a.TTL, next.TTL)
 	return a
 }
@@ -123,15 +127,18 @@ func overlap(a, b *Hold) (d time.Duration, same bool) {
 
 // follows reports whether a hold with a constant value began well after another, whose end was not seen.
 func follows(h, open *Hold) bool {
-	return h.Constant && h.StartSeen && open.End.IsZero() && h.Start.Sub(open.Start) > 5*PollDelay
+	beganWellAfter := h.StartSeen && h.Start.Sub(open.Start) > 5*PollDelay
+	return h.Constant && open.End.IsZero() && beganWellAfter
 }
 
 // Match returns the index of the hold that h is another observation of, or -1.
 func Match(all []Hold, h Hold) int {
-	best, longest := -1, time.Duration(0)
+	best := -1
+	var longest time.Duration
 	for i := range all {
 		if d, same := overlap(&all[i], &h); same && (best < 0 || d > longest) {
-			best, longest = i, d
+			best = i
+			longest = d
 		}
 	}
 	return best
@@ -143,25 +150,31 @@ func (h Hold) Merged(polled Hold) Hold {
 	// The trace has missed a renewal if the token was still stored well after the expiry that it inferred.
 	s := Sighting{Hold: polled}
 	if h.Ending == Expired && !s.endIsProven(h) && polled.End.Sub(h.End) > 2*PollDelay {
-		h.Ending, h.Renewed = Unknown, true
+		h.Ending = Unknown
+		h.Renewed = true
 	}
 	return h.completed(polled)
 }
 
 func (h Hold) completed(polled Hold) Hold {
 	if !h.StartSeen && polled.Start.Before(h.Start) {
-		h.Start, h.StartSeen = polled.Start, polled.StartSeen
+		h.Start = polled.Start
+		h.StartSeen = polled.StartSeen
 	}
 	if !h.Ended() {
-		h.End, h.Ending, h.EndInferred = polled.End, polled.Ending, polled.EndInferred
+		h.End = polled.End
+		h.Ending = polled.Ending
+		h.EndInferred = polled.EndInferred
 	}
 	if h.TokenHash == "" || h.FirstTokenHash != "" && h.FirstTokenHash == polled.TokenHash {
-		h.TokenHash, h.Constant = polled.TokenHash, polled.Constant
+		h.TokenHash = polled.TokenHash
+		h.Constant = polled.Constant
 	}
 	h.TTL = cmp.Or(h.TTL, polled.TTL)
 	h.New = h.New || polled.New
 	h.Renewed = h.Renewed || polled.Renewed
-	h.Enqueued, h.Lingers = h.Enqueued || polled.Enqueued, h.Lingers || polled.Lingers
+	h.Enqueued = h.Enqueued || polled.Enqueued
+	h.Lingers = h.Lingers || polled.Lingers
 	return h
 }
 

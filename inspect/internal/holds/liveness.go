@@ -32,7 +32,8 @@ type Liveness struct {
 	Connected, Disconnected bool
 	// RenewedByWaiters says that other clients reset the TTL, so that renewals say nothing about the holder.
 	RenewedByWaiters bool
-	// Idle says that the lock's store reports the holder's session to do nothing, and Active that it reports it to run statements.
+	// Idle says that the lock's store reports the holder's session to do nothing, and Active that it
+	// reports it to run statements.
 	Idle, Active bool
 	// WaitsFor is the lock for which the holder waits in turn, or "".
 	WaitsFor string
@@ -55,12 +56,13 @@ type Client struct {
 	At time.Time
 }
 
-// With adds what was seen of the holder's client. A renewal that was missed later outweighs evidence that it is alive: the trace
-// may have ended before the holder was stopped.
+// With adds what was seen of the holder's client. A renewal that was missed later outweighs evidence
+// that it is alive: the trace may have ended before the holder was stopped.
 func (h Liveness) With(c Client) Liveness {
 	isOutdated := h.Renewal == RenewalStopped && !c.At.IsZero() && c.At.Before(h.Due)
 	if !isOutdated {
-		h.Connected, h.WaitsFor = c.Connected, c.WaitsFor
+		h.Connected = c.Connected
+		h.WaitsFor = c.WaitsFor
 	}
 	h.Disconnected = c.Disconnected && !c.Connected
 	return h
@@ -101,8 +103,10 @@ type Renewals struct {
 const (
 	// UsualPeriod is the renewal period that is assumed if nothing else is known.
 	UsualPeriod = 10 * time.Second
-	// The first renewal is expected within two of these periods, however long the TTL. dlock's watchdog renews long TTLs too.
-	longestPeriod, longestOwnPeriod = 150 * time.Second, 15 * time.Minute
+	// The first renewal is expected within two of these periods, however long the TTL. dlock's watchdog
+	// renews long TTLs too.
+	longestPeriod    = 150 * time.Second
+	longestOwnPeriod = 15 * time.Minute
 )
 
 // MissedAfter is the time after which a renewal with this period is overdue. It allows for one that
@@ -115,15 +119,20 @@ func (r Renewals) Liveness(now time.Time) Liveness {
 	if r.NoTTL {
 		return Liveness{Renewal: RenewalNotNeeded}
 	}
-	third, renewed := r.TTL/3, !r.Last.IsZero() // most watchdogs renew at a third of the TTL
+	// Most watchdogs renew at a third of the TTL.
+	third := r.TTL / 3
+	renewed := !r.Last.IsZero()
 	h := Liveness{Period: cmp.Or(r.Period, r.LibraryPeriod), Quiet: r.Quiet}
-	if h.Period == 0 && (r.Own || renewed && !r.Constant) {
+	knownToRenew := r.Own || renewed && !r.Constant
+	if h.Period == 0 && knownToRenew {
 		h.Period = third
 	}
+
 	var period time.Duration
 	switch {
 	case renewed:
-		h.Quiet, period = now.Sub(r.Last), cmp.Or(r.Period, max(third, r.LibraryPeriod), UsualPeriod)
+		h.Quiet = now.Sub(r.Last)
+		period = cmp.Or(r.Period, max(third, r.LibraryPeriod), UsualPeriod)
 	case r.Own:
 		period = min(third, longestOwnPeriod)
 	default:
@@ -132,6 +141,7 @@ func (r Renewals) Liveness(now time.Time) Liveness {
 	if r.Late {
 		period = max(period, r.TTL)
 	}
+
 	h.Due = now.Add(MissedAfter(period) - h.Quiet)
 	switch missed := now.After(h.Due); {
 	case renewed && missed:
@@ -149,20 +159,24 @@ func (r Renewals) Liveness(now time.Time) Liveness {
 // hasWatchdog reports whether the hold's library renews it for as long as its holder lives. Most can also
 // acquire with a fixed TTL, so a renewal must have been seen.
 func (r Renewals) hasWatchdog() bool {
-	return r.DefaultTTL > 0 || !r.Last.IsZero() && (r.Own || r.LibraryPeriod > 0)
+	libraryCanRenew := r.Own || r.LibraryPeriod > 0
+	return r.DefaultTTL > 0 || !r.Last.IsZero() && libraryCanRenew
 }
 
 // liveness adds what the remaining TTL shows to the renewals that were seen.
 func (r *Running) liveness(g *Group, now time.Time) Liveness {
-	e, setAt := r.Renewals, r.ttlSetAt(g)
+	e := r.Renewals
+	setAt := r.ttlSetAt(g)
 	seen := e.Liveness(now)
 	switch {
 	case setAt.IsZero() || !e.Last.IsZero():
 		return r.withDefaultTTL(seen, now)
 	case r.outlivedTTL(setAt, now):
-		e.Last, e.TTL = setAt, r.Expiry.Sub(setAt)
+		e.Last = setAt
+		e.TTL = r.Expiry.Sub(setAt)
 	case now.Sub(setAt) > e.Quiet:
-		e.Quiet, e.TTL = now.Sub(setAt), r.Expiry.Sub(setAt)
+		e.Quiet = now.Sub(setAt)
+		e.TTL = r.Expiry.Sub(setAt)
 	default:
 		return seen
 	}
@@ -178,7 +192,8 @@ func (r *Running) outlivedTTL(ttlSetAt, now time.Time) bool {
 	return hasThatTTL && !r.Start.IsZero() && now.Sub(r.Start) > ttl
 }
 
-// withDefaultTTL assumes the library's default TTL, unless the lock's is so short that the application has probably set it.
+// withDefaultTTL assumes the library's default TTL, unless the lock's is so short that the application
+// has probably set it.
 func (r *Running) withDefaultTTL(seen Liveness, now time.Time) Liveness {
 	e := r.Renewals
 	if e.DefaultTTL == 0 || seen.Renewal != RenewalUnknown || e.TTL <= e.LibraryPeriod {
@@ -186,6 +201,7 @@ func (r *Running) withDefaultTTL(seen Liveness, now time.Time) Liveness {
 	}
 	e.Quiet = max(e.Quiet, e.DefaultTTL-r.Expiry.Sub(now))
 	h := e.Liveness(now)
-	h.Inferred, h.Assumed = true, true
+	h.Inferred = true
+	h.Assumed = true
 	return h
 }

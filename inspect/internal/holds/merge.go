@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// This file merges the traced holds of a lock with the polled ones. A trace has gaps, follows one node and sees no replies.
-// It may therefore list one hold in pieces, end it too early, or take a failed attempt for an acquisition. Polling has read
-// the token itself.
+// This file merges the traced holds of a lock with the polled ones. A trace has gaps, follows one node
+// and sees no replies. It may therefore list one hold in pieces, end it too early, or take a failed
+// attempt for an acquisition. Polling has read the token itself.
 
 // Sighting is a hold that polling has seen. LastRead is a time at which its token was still stored, or zero.
 type Sighting struct {
@@ -36,18 +36,23 @@ type Merger struct {
 	Polled, EndTraced, EndPolled int
 }
 
-// Merge returns the traced holds without what polling refutes and with what it adds, and then those that only polling has seen.
+// Merge returns the traced holds without what polling refutes and with what it adds, and then those
+// that only polling has seen.
 func Merge(traced []Hold, p Polling) []Merger {
 	all := make([]Merger, len(traced))
 	for i, h := range traced {
-		all[i] = Merger{h, -1, i, -1}
+		all[i] = Merger{Hold: h, Polled: -1, EndTraced: i, EndPolled: -1}
 		if p.neverSaw(h) {
-			all[i].End, all[i].Ending, all[i].EndTraced = h.Start, Unknown, -1
+			all[i].End = h.Start
+			all[i].Ending = Unknown
+			all[i].EndTraced = -1
 		}
 	}
+
 	for n := range p.Sightings {
 		all = p.corrected(all, n)
 	}
+
 	corrected := make([]Hold, len(all))
 	for i := range all {
 		corrected[i] = all[i].Hold
@@ -60,14 +65,16 @@ func Merge(traced []Hold, p Polling) []Merger {
 			i = Match(corrected, s.Hold)
 		}
 		if i < 0 || all[i].precedes(&s) {
-			all = append(all, Merger{s.Hold, n, -1, n})
+			all = append(all, Merger{Hold: s.Hold, Polled: n, EndTraced: -1, EndPolled: n})
 			continue
 		}
 		m := &all[i]
 		if !m.Ended() {
-			m.EndTraced, m.EndPolled = -1, n
+			m.EndTraced = -1
+			m.EndPolled = n
 		}
-		m.Hold, m.Polled = m.completed(s.Hold), n
+		m.Hold = m.completed(s.Hold)
+		m.Polled = n
 	}
 	return all
 }
@@ -76,14 +83,19 @@ func Merge(traced []Hold, p Polling) []Merger {
 // or outlast a release, and a trace may show one poll's hold to be several.
 func (m *Merger) precedes(s *Sighting) bool {
 	readAfterEnd := m.Ended() && s.LastRead.After(m.End)
-	return !m.End.IsZero() && m.End.Before(s.Start) && (m.Polled >= 0 || readAfterEnd)
+	endedBefore := !m.End.IsZero() && m.End.Before(s.Start)
+	return endedBefore && (m.Polled >= 0 || readAfterEnd)
 }
 
-// neverSaw reports whether a hold was running at a trace's last sample, and polling has not found it since. It has then ended soon after.
+// neverSaw reports whether a hold was running at a trace's last sample, and polling has not found it
+// since. It has then ended soon after.
 func (p *Polling) neverSaw(h Hold) bool {
-	seen := slices.ContainsFunc(p.Sightings, func(s Sighting) bool { return s.mayHaveToken(h) && (s.End.IsZero() || s.End.After(h.Start)) })
+	seen := slices.ContainsFunc(p.Sightings, func(s Sighting) bool {
+		return s.mayHaveToken(h) && (s.End.IsZero() || s.End.After(h.Start))
+	})
 	stored := !h.Constant && slices.Contains(p.Stored, h.TokenHash)
-	return h.Ending == StillHeld && h.Start.Before(p.At) && !seen && !stored
+	wasRunning := h.Ending == StillHeld && h.Start.Before(p.At)
+	return wasRunning && !seen && !stored
 }
 
 // correction applies one sighting to the traced holds of its lock.
@@ -97,9 +109,11 @@ type correction struct {
 	reacquired bool
 }
 
-// corrected applies the sighting with the index n. If that turns out to be several holds, it sets Polled of the last one.
+// corrected applies the sighting with the index n. If that turns out to be several holds, it sets
+// Polled of the last one.
 func (p *Polling) corrected(traced []Merger, n int) []Merger {
-	c := correction{Sighting: &p.Sightings[n], lock: p, out: traced[:0], last: -1} // in place: the live view merges for each frame
+	// It works in place, since the live view merges for each frame.
+	c := correction{Sighting: &p.Sightings[n], lock: p, out: traced[:0], last: -1}
 	for _, h := range traced {
 		wasPolled := func(other Sighting) bool { return other.TokenHash == h.TokenHash && other.overlaps(h.Hold) }
 		switch {
@@ -119,7 +133,9 @@ func (p *Polling) corrected(traced []Merger, n int) []Merger {
 }
 
 func (s *Sighting) overlaps(h Hold) bool {
-	return (s.End.IsZero() || h.Start.Before(s.End)) && (h.End.IsZero() || !h.End.Before(s.Start))
+	beganBeforeEnd := s.End.IsZero() || h.Start.Before(s.End)
+	endedAfterStart := h.End.IsZero() || !h.End.Before(s.Start)
+	return beganBeforeEnd && endedAfterStart
 }
 
 // storedAt reports whether polling has read the token both before and after a time.
@@ -137,11 +153,13 @@ func (s *Sighting) ambiguous(h Hold) bool {
 // includes reports whether a traced hold is a piece of the polled one.
 func (s *Sighting) includes(h Hold) bool {
 	// A poll sees an end late, so an acquisition after the last read may be that of the next hold.
-	mayBeNext := h.Start.After(s.LastRead) && (s.ambiguous(h) || h.StartSeen && !s.End.IsZero())
+	mayBeOtherHold := s.ambiguous(h) || h.StartSeen && !s.End.IsZero()
+	mayBeNext := h.Start.After(s.LastRead) && mayBeOtherHold
 	return s.mayHaveToken(h) && s.overlaps(h) && !mayBeNext
 }
 
-// endIsProven reports whether the trace has seen a hold end. It only infers the expiry of a unique token from the lack of a renewal.
+// endIsProven reports whether the trace has seen a hold end. It only infers the expiry of a unique
+// token from the lack of a renewal.
 func (s *Sighting) endIsProven(h Hold) bool {
 	if h.Ending == Expired {
 		return s.ambiguous(h) || !h.LateRelease.IsZero()
@@ -153,26 +171,33 @@ func (s *Sighting) endIsProven(h Hold) bool {
 // sends SET NX before each renewal.
 func (c *correction) refutesStart(h Hold) bool {
 	if c.ambiguous(h) { // only the lock's age tells one hold of the value from the next
-		return c.End.IsZero() && !c.lock.HeldSince.IsZero() && h.Start.After(c.lock.HeldSince) && !c.endIsProven(h)
+		afterPresentStart := !c.lock.HeldSince.IsZero() && h.Start.After(c.lock.HeldSince)
+		return c.End.IsZero() && afterPresentStart && !c.endIsProven(h)
 	}
 	return h.Start.After(c.Start)
 }
 
 func (c *correction) addPiece(h Merger) {
+	onlyPollingSawStart := c.StartSeen && !h.StartSeen
 	switch {
 	case c.last >= 0 && c.continues(c.out[c.last].Hold, h.Hold):
 		first := &c.out[c.last]
-		h.Start, h.StartSeen, h.Addr = first.Start, first.StartSeen, cmp.Or(h.Addr, first.Addr)
+		h.Start = first.Start
+		h.StartSeen = first.StartSeen
+		h.Addr = cmp.Or(h.Addr, first.Addr)
 		*first = h
 		return
 	case c.last >= 0:
 		c.reacquired = true
 	case c.refutesStart(h.Hold):
 		h.StartSeen = false
-	case c.lock.Redlock && c.StartSeen && !h.StartSeen && c.Start.Sub(h.Start) > 2*PollDelay:
-		h.Start, h.StartSeen = c.Start, true // the traced node stored the token before a quorum did
+	case c.lock.Redlock && onlyPollingSawStart && c.Start.Sub(h.Start) > 2*PollDelay:
+		// The traced node stored the token before a quorum did.
+		h.Start = c.Start
+		h.StartSeen = true
 	}
-	c.last, c.out = len(c.out), append(c.out, h)
+	c.last = len(c.out)
+	c.out = append(c.out, h)
 }
 
 // continues reports whether a piece is the same hold as the piece before it.
@@ -192,7 +217,9 @@ func (c *correction) addRival(h Merger) {
 	afterRelease := c.last >= 0 && c.endIsProven(c.out[c.last].Hold)
 	complete := h.StartSeen && h.Ending == Released && !c.lock.Redlock
 	if afterRelease || complete {
-		c.last, c.reacquired, c.out = len(c.out), true, append(c.out, h)
+		c.last = len(c.out)
+		c.reacquired = true
+		c.out = append(c.out, h)
 	}
 }
 
@@ -202,22 +229,33 @@ func (c *correction) correctEnd() {
 		return
 	}
 	h := &c.out[c.last]
-	rest := Merger{Hold{TokenHash: c.TokenHash, Constant: h.Constant, End: c.End}, -1, -1, -1}
+	rest := Merger{
+		Hold:   Hold{TokenHash: c.TokenHash, Constant: h.Constant, End: c.End},
+		Polled: -1, EndTraced: -1, EndPolled: -1,
+	}
 	if !c.End.IsZero() { // Merge adds the polled ending
 		rest.Ending = Unknown
 	}
 	isRival := !c.includes(h.Hold)
+	mayBeStoredAgain := c.reacquired || c.ambiguous(h.Hold)
 	switch {
 	case !isRival && h.Ending == Unknown && c.End.IsZero():
-		h.End, h.Ending, h.EndTraced = rest.End, rest.Ending, -1
+		h.End = rest.End
+		h.Ending = rest.Ending
+		h.EndTraced = -1
 	case h.End.IsZero() || !h.End.Before(c.LastRead):
-	case isRival || c.endIsProven(h.Hold) && (c.reacquired || c.ambiguous(h.Hold)): // it was acquired again between two samples
+	case isRival || c.endIsProven(h.Hold) && mayBeStoredAgain: // it was acquired again between two samples
 		rest.Start = h.End
 		if c.End.IsZero() {
 			rest.Start = later(h.End, c.lock.HeldSince)
 		}
-		c.last, c.reacquired, c.out = c.last+1, true, slices.Insert(c.out, c.last+1, rest)
+		c.last++
+		c.reacquired = true
+		c.out = slices.Insert(c.out, c.last, rest)
 	default:
-		h.End, h.Ending, h.LateRelease, h.EndTraced = rest.End, rest.Ending, time.Time{}, -1
+		h.End = rest.End
+		h.Ending = rest.Ending
+		h.LateRelease = time.Time{}
+		h.EndTraced = -1
 	}
 }

@@ -31,7 +31,8 @@ func (r *Record) moveTo(t *Trace, next *Hold) bool {
 		last.Refused.Count -= e.Refused.Count
 	}
 	// A trace that returns still has its own count.
-	r.earlier = new(append(slices.DeleteFunc(r.earlierTraces(), func(e earlierTrace) bool { return e.trace == t }), last))
+	others := slices.DeleteFunc(r.earlierTraces(), func(e earlierTrace) bool { return e.trace == t })
+	r.earlier = new(append(others, last))
 	return true
 }
 
@@ -39,9 +40,13 @@ func (r *Record) moveTo(t *Trace, next *Hold) bool {
 func (r *Record) addEarlier(h *Hold) {
 	for _, e := range slices.Backward(r.earlierTraces()) {
 		if e.Start.Before(h.Start) {
-			h.Start, h.StartSeen, h.New = e.Start, e.StartSeen, e.New
+			h.Start = e.Start
+			h.StartSeen = e.StartSeen
+			h.New = e.New
 		}
-		h.Addr, h.TTL, h.Renewed = cmp.Or(h.Addr, e.Addr), cmp.Or(h.TTL, e.TTL), h.Renewed || e.Renewed
+		h.Addr = cmp.Or(h.Addr, e.Addr)
+		h.TTL = cmp.Or(h.TTL, e.TTL)
+		h.Renewed = h.Renewed || e.Renewed
 		h.Refused = e.Refused.plus(h.Refused)
 	}
 }

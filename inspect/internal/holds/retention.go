@@ -7,8 +7,9 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// With a key for each order or request, nearly all keys in memory were held once and never return. Their group has their
-// statistics. They are dropped by age, so that memory is level after minutes, and not only when each table is full.
+// With a key for each order or request, nearly all keys in memory were held once and never return.
+// Their group has their statistics. They are dropped by age, so that memory is level after minutes, and
+// not only when each table is full.
 
 const (
 	// A table with up to fewKeys keys drops none by age, so that the report of a quiet server is complete.

@@ -18,7 +18,8 @@ const (
 	ExpiresSoon = time.Minute
 
 	// A group has history after minReleases releases, if they are releaseRatio times its expiries.
-	minReleases, releaseRatio = 3, 3
+	minReleases  = 3
+	releaseRatio = 3
 	// OverdueFactor is the multiple of the longest released hold at which a hold is overdue. A multiple of the
 	// median would raise thousands of false alarms a week where hold times have a long tail.
 	OverdueFactor = 3
@@ -30,7 +31,9 @@ const (
 	MinLeak = 5
 
 	// MinConvoy is how many waiters a convoy has. They wait for minConvoyWait, and convoyFactor times the median hold.
-	MinConvoy, minConvoyWait, convoyFactor = 5, time.Second, 5
+	MinConvoy     = 5
+	minConvoyWait = time.Second
+	convoyFactor  = 5
 	// ContentionLasts is for how long a measurement of waits applies. A busy server is sampled only now and then.
 	ContentionLasts = 30 * time.Second
 )
@@ -83,8 +86,12 @@ func (g *Group) keepsConnections() bool {
 
 // agreedTTL is the TTL that all recent holds of the group had, or zero.
 func (g *Group) agreedTTL() time.Duration {
-	const minStreak, minStreakAfterMixed = 3, 20
-	if g == nil || g.TTLStreak < minStreak || g.MixedTTLs && g.TTLStreak < minStreakAfterMixed {
+	const minStreak = 3
+	const minStreakAfterMixed = 20
+	if g == nil || g.TTLStreak < minStreak {
+		return 0
+	}
+	if g.MixedTTLs && g.TTLStreak < minStreakAfterMixed {
 		return 0
 	}
 	return g.StreakTTL
@@ -139,15 +146,20 @@ func Judge(g *Group, r Running, now time.Time) Verdict {
 	v := Verdict{Holder: r.liveness(g, now), Since: r.estimate(g, now)}
 	expires := !r.NoTTL && !r.Expiry.IsZero() // a hold that ends with its session has no expiry
 	v.FreesItself = expires && !v.Renewing() && r.Expiry.Sub(now) < ExpiresSoon
-	if r.Shared || r.Unsure || v.FreesItself && !r.Alarmed {
+	if r.Shared || r.Unsure {
 		return v
 	}
+	if v.FreesItself && !r.Alarmed {
+		return v
+	}
+
 	reached := func(due time.Time) bool {
 		if due.After(now) {
 			v.Next = earlier(v.Next, due)
 		}
 		return !due.IsZero() && !due.After(now)
 	}
+
 	holder := v.Holder
 	if holder.Assumed { // an application with a shorter TTL than the default would have an alarm all the time
 		holder = r.Renewals.Liveness(now)
@@ -165,6 +177,7 @@ func Judge(g *Group, r Running, now time.Time) Verdict {
 	case r.Demand.Any() && !r.ByDesign && !r.keptAfterWork(g):
 		v.Unrenewed = reached(r.unrenewedAt(holder, now)) && r.Demand.Persistent(now)
 	}
+
 	expiresFirst := expires && !v.Renewing() && r.Expiry.Sub(v.Next) < ExpiresSoon
 	if v.Stuck() || expiresFirst && !r.Alarmed {
 		v.Next = time.Time{}
@@ -183,7 +196,8 @@ func (r *Running) overdueAt(g *Group, v *Verdict, now time.Time) time.Time {
 	}
 	holderLeft := r.Connection == Closed && g.keepsConnections() && !v.Renewing()
 	if holderLeft && now.Sub(r.Start) < age {
-		age, v.ByConnection = MinStuck, age > MinStuck
+		v.ByConnection = age > MinStuck
+		age = MinStuck
 	}
 	due := r.Start.Add(age)
 	if v.Since.IsZero() {
@@ -226,7 +240,9 @@ func (c Contention) Current(now time.Time) bool {
 // Convoy reports whether clients wait many times as long as they hold the lock. The median alone would miss
 // the worst convoys, since it has only the waits that ended with an acquisition.
 func (c Contention) Convoy() bool {
-	return c.Waiters >= MinConvoy && c.Rate > 0 && c.Hold > 0 && max(c.Wait, c.LongWait) >= max(minConvoyWait, convoyFactor*c.Hold)
+	changesHands := c.Rate > 0 && c.Hold > 0
+	waitsLong := max(c.Wait, c.LongWait) >= max(minConvoyWait, convoyFactor*c.Hold)
+	return c.Waiters >= MinConvoy && changesHands && waitsLong
 }
 
 // verdictInputs is all that the verdicts take from a group. Its locks need a new verdict when that changes.
@@ -247,7 +263,8 @@ func verdictInputsOf(g *Group, now time.Time) verdictInputs {
 		byDesign: ExpiresByDesign(g, false), byDesignIfTried: ExpiresByDesign(g, true), usedAsLock: g.UsedAsLock,
 	}
 	if h.limit > 0 {
-		h.alarmLimit, h.hasLockTTL = alarmLimit(g, now), usualLockTTL(g) > 0
+		h.alarmLimit = alarmLimit(g, now)
+		h.hasLockTTL = usualLockTTL(g) > 0
 	}
 	if g.Expired > 0 {
 		h.unique = ExpiryIsAlarm(g, Hold{Ending: Expired})

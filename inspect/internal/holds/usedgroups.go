@@ -47,7 +47,8 @@ func newUsedGroups(all Groups) *usedGroups {
 	var patterns []string
 	for _, g := range all {
 		if g.UsedAsLock {
-			u.groups, patterns = append(u.groups, g), append(patterns, g.Pattern)
+			u.groups = append(u.groups, g)
+			patterns = append(patterns, g.Pattern)
 		}
 	}
 	u.prefixes = Prefixes(patterns)
