@@ -16,37 +16,46 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 	others := t.related.parts[k.key]
 	for n, m := range voters {
 		b := out[n]
-		*b = judge.Ballot{Node: &m.status, Answers: m.answers() && m.master == "", Master: m.master, InCluster: m.facts.Cluster || t.layout.Sharded()}
+		*b = judge.Ballot{
+			Node:      &m.status,
+			Answers:   m.answers() && m.master == "",
+			Master:    m.master,
+			InCluster: m.facts.Cluster || t.layout.Sharded(),
+		}
 		b.FoundByWrite = k.foundByWrite
 		if base >= 0 {
 			b.Sample, b.Sampled = k.sample(n)
 		}
 		b.Answers = b.Answers && (!b.Sampled || !m.outdated(b.Sample))
 		if len(others) > 0 && b.Sampled {
-			keys := append([]string{k.key}, others...)
-			samples := make([]evidence.Sample, len(keys))
-			for i, key := range keys {
-				// In a cluster the part may be on another server. If that is unreachable, the part counts
-				// as unreadable, like a denied key.
-				_, at := t.voters(key)
-				var ok bool
-				if part := t.known[key]; part != nil {
-					samples[i], ok = part.sample(n)
-				}
-				if there := at[n]; there.answers() && !there.outdated(samples[i]) {
-					b.Sampled = b.Sampled && ok
-				} else {
-					samples[i] = evidence.Sample{
-						Presence: evidence.Forbidden, Asked: b.Sample.Asked,
-						Reading: &evidence.Reading{Err: "its key " + key + " is on " + there.status.Name + ", which is unreachable"},
-					}
-				}
-			}
-			b.Sample, b.Parts = judge.SumParts(keys, samples)
+			t.sumParts(b, n, append([]string{k.key}, others...))
 		}
 	}
 	discountLate(voters, out)
 	return out
+}
+
+// sumParts gives the ballot of voter n the sum of the samples of a lock's keys.
+func (t *table) sumParts(b *judge.Ballot, n int, keys []string) {
+	samples := make([]evidence.Sample, len(keys))
+	for i, key := range keys {
+		// In a cluster the part may be on another server. If that is unreachable, the part counts
+		// as unreadable, like a denied key.
+		_, at := t.voters(key)
+		var ok bool
+		if part := t.known[key]; part != nil {
+			samples[i], ok = part.sample(n)
+		}
+		if there := at[n]; there.answers() && !there.outdated(samples[i]) {
+			b.Sampled = b.Sampled && ok
+		} else {
+			samples[i] = evidence.Sample{
+				Presence: evidence.Forbidden, Asked: b.Sample.Asked,
+				Reading: &evidence.Reading{Err: "its key " + key + " is on " + there.status.Name + ", which is unreachable"},
+			}
+		}
+	}
+	b.Sample, b.Parts = judge.SumParts(keys, samples)
 }
 
 // masterOf returns the name of the member that m replicates, or "". A replica of a server outside the
@@ -85,7 +94,9 @@ func (in *inspection) awaitsFirstReplies(k *knownKey, ballots judge.Ballots) boo
 		if b.Answers && !b.Sampled {
 			return true
 		}
-		starting = starting || b.Node.State == judge.NodePending && voters[n].busy || voters[n].late && !b.Answers
+		isConnecting := b.Node.State == judge.NodePending && voters[n].busy
+		isLate := voters[n].late && !b.Answers
+		starting = starting || isConnecting || isLate
 	}
 	return starting && ballots.State(in.inspector.quorum) != judge.Held
 }

@@ -31,14 +31,19 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 		for _, k := range disputed {
 			again[k] = struct{}{}
 		}
-		fresh := func(k *knownKey) bool { _, ok := again[k]; return ok }
+		fresh := func(k *knownKey) bool {
+			_, ok := again[k]
+			return ok
+		}
+
 		asked := false
 		for n, m := range in.members {
 			keys := missing[n]
 			if !in.layout.Sharded() {
 				keys = append(keys, disputed...)
 			}
-			if len(keys) > 0 && m.answers() && !m.busy && ctx.Err() == nil {
+			isReady := m.answers() && !m.busy
+			if len(keys) > 0 && isReady && ctx.Err() == nil {
 				in.launch(ctx, m, job{keys: keys, forceRead: fresh, plain: plain})
 				asked = true
 			}
@@ -54,14 +59,19 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 }
 
 // needConfirming returns the keys for confirm: by member, those that it lacks a sample of, and those to reread
-// everywhere. A key with a missing sample is not disputed yet. said records each disagreement; with
+// everywhere. A key with a missing sample is not disputed yet. before records each disagreement; with
 // onlyChanged, only those that differ from the recorded one count.
-func (in *inspection) needConfirming(before map[*knownKey]string, onlyChanged bool) (missing [][]*knownKey, disputed []*knownKey) {
+func (in *inspection) needConfirming(
+	before map[*knownKey]string, onlyChanged bool,
+) (missing [][]*knownKey, disputed []*knownKey) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	missing, now := make([][]*knownKey, len(in.members)), in.inspector.now()
+	missing = make([][]*knownKey, len(in.members))
+	now := in.inspector.now()
 	for k := range in.scheduler.unclassified {
-		disagree, unasked, asked := false, false, false
+		disagree := false
+		unasked := false
+		asked := false
 		var first evidence.Sample
 		_, voters := in.voters(k.key)
 		for n, m := range voters {
@@ -77,11 +87,13 @@ func (in *inspection) needConfirming(before map[*knownKey]string, onlyChanged bo
 				missing[m.at] = append(missing[m.at], k)
 			case m.outdated(one):
 			case !asked:
-				first, asked = one, true
+				first = one
+				asked = true
 			case !evidence.SameValue(first, one):
 				disagree = true
 			}
 		}
+
 		switch {
 		case unasked, in.related.hides(k.key):
 		case disagree && len(disputed) < confirmKeys:
@@ -101,7 +113,8 @@ func (in *inspection) needConfirming(before map[*knownKey]string, onlyChanged bo
 // rereadStale rereads samples older than [store.StaleAfter]. One node's scan may end long before another's, and
 // locks may have ended in between.
 func (in *inspection) rereadStale(ctx context.Context) {
-	old, now := make([][]*knownKey, len(in.members)), in.inspector.now()
+	old := make([][]*knownKey, len(in.members))
+	now := in.inspector.now()
 	in.mu.Lock()
 	for _, k := range in.known {
 		_, voters := in.voters(k.key)

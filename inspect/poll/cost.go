@@ -35,7 +35,8 @@ func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 func BusyReads(c Config, locks int, hasScreen bool) Reads {
 	reads := QuietReads(c, locks, hasScreen, false)
 	if locks <= maxKeysEachPoll {
-		reads.TTL, reads.IdleTime = 1, 1
+		reads.TTL = 1
+		reads.IdleTime = 1
 	}
 	return reads
 }

@@ -34,12 +34,16 @@ func (in *inspection) databases() (all []evidence.Database) {
 // withDatabase adds one node's view of a database to a sorted list. Voters hold copies of
 // the same locks, so counts are not added up.
 func withDatabase(all []evidence.Database, db evidence.Database) []evidence.Database {
-	at, ok := slices.BinarySearchFunc(all, db.Number, func(d evidence.Database, n int) int { return cmp.Compare(d.Number, n) })
+	at, ok := slices.BinarySearchFunc(all, db.Number, func(d evidence.Database, n int) int {
+		return cmp.Compare(d.Number, n)
+	})
 	if !ok {
 		return slices.Insert(all, at, db)
 	}
 	d := &all[at]
-	d.Keys, d.Locks, d.Scanned = max(d.Keys, db.Keys), max(d.Locks, db.Locks), d.Scanned && db.Scanned
+	d.Keys = max(d.Keys, db.Keys)
+	d.Locks = max(d.Locks, db.Locks)
+	d.Scanned = d.Scanned && db.Scanned
 	d.Found = slices.Compact(slices.Sorted(slices.Values(slices.Concat(d.Found, db.Found))))
 	return all
 }
@@ -55,6 +59,7 @@ func (in *inspection) locate(ctx context.Context, s *judge.Snapshot) {
 	if len(missing) == 0 {
 		return
 	}
+
 	found := make([][]evidence.Database, len(in.members))
 	var asked sync.WaitGroup
 	for n, m := range in.members {

@@ -21,8 +21,11 @@ func (i *Inspector) Suspend() {
 
 // discovery records how soon a Watch finds new locks. The slowest reachable node decides.
 func (in *inspection) discovery(p *judge.Progress) {
-	now, recent := in.inspector.now(), 2*in.inspector.currentInterval()
-	asked, tracked, percent := 0, 0, 100
+	now := in.inspector.now()
+	recent := 2 * in.inspector.currentInterval()
+	asked := 0
+	tracked := 0
+	percent := 100
 	matchPercent := 100
 	lockNamesPercent := 100
 	for _, m := range in.members {
@@ -50,7 +53,8 @@ func (in *inspection) discovery(p *judge.Progress) {
 			p.AsOf = s.Began
 		}
 	}
-	p.Tracking, p.Percent = tracked > 0 && tracked == asked, percent%100
+	p.Tracking = tracked > 0 && tracked == asked
+	p.Percent = percent % 100
 	if percent < 100 {
 		p.MatchPercent = matchPercent
 		p.LockNamesPercent = lockNamesPercent
@@ -77,7 +81,9 @@ func (w *watch) keepNames() {
 func (w *watch) earlierNames() []string {
 	w.inspector.mu.Lock()
 	defer w.inspector.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(w.inspector.earlier), func(key string) bool { return !dialect.MatchesAny(w.match, key) })
+	return slices.DeleteFunc(slices.Clone(w.inspector.earlier), func(key string) bool {
+		return !dialect.MatchesAny(w.match, key)
+	})
 }
 
 // nameSorter is the Sort of a [store.Find].

@@ -35,13 +35,16 @@ func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judg
 		i.throttle.inSlot(ctx, func() { r = i.undo(ctx, p, dryRun) })
 		return r
 	}
+
 	var e *judge.Execution
 	var sent bool
 	i.throttle.inSlot(ctx, func() { e, sent = i.release(ctx, p, dryRun) })
 	if !sent {
 		return e.Result
 	}
-	detached, start := context.WithoutCancel(ctx), i.now()
+
+	detached := context.WithoutCancel(ctx)
+	start := i.now()
 	for _, at := range e.LooksBack(i.renewalPeriod(p.ID.Key, p.Token)) {
 		stopped := store.Sleep(ctx, max(0, at-i.now().Sub(start))) != nil
 		i.readBack(detached, e)
@@ -49,18 +52,27 @@ func (i *Inspector) Execute(ctx context.Context, p judge.Plan, dryRun bool) judg
 			break
 		}
 	}
-	queues := make([][]dialect.Waiter, len(p.Steps))
-	if was := e.Queued(); was != nil {
-		i.throttle.inSlot(detached, func() {
-			i.eachStep(p, func(n int, server store.Server) {
-				if q, ok := server.(store.Queuer); ok && !e.Hangs(n) {
-					queues[n] = q.Queue(detached, was)
-				}
-			})
-		})
-	}
+
+	queues := i.readQueues(detached, p, e)
 	i.note(&e.Result, e.Finish(queues, i.now()))
 	return e.Result
+}
+
+// readQueues returns, for each step, the waiters that its node still has in the queue of a free fair lock.
+func (i *Inspector) readQueues(ctx context.Context, p judge.Plan, e *judge.Execution) [][]dialect.Waiter {
+	queues := make([][]dialect.Waiter, len(p.Steps))
+	was := e.Queued()
+	if was == nil {
+		return queues
+	}
+	i.throttle.inSlot(ctx, func() {
+		i.eachStep(p, func(n int, server store.Server) {
+			if q, ok := server.(store.Queuer); ok && !e.Hangs(n) {
+				queues[n] = q.Queue(ctx, was)
+			}
+		})
+	})
+	return queues
 }
 
 // release sends the steps of a plan. If sent is false, the result is final.
@@ -68,8 +80,11 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 	if !dryRun && ctx.Err() == nil && i.guards.of(p.Guard).list.holdsBack(context.WithoutCancel(ctx), p) {
 		return i.holdBack(p), false
 	}
+
 	var reread *judge.Lock
-	change, failingOver, planned := judge.ChangeNone, false, p
+	change := judge.ChangeNone
+	failingOver := false
+	planned := p
 	if p.ComparesHold() && !dryRun {
 		// The script cannot see all signs of a new hold, such as a shorter TTL or what a Watch has recorded.
 		reread = i.reread(ctx, p)
@@ -77,6 +92,7 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 	if reread != nil {
 		change = p.ChangeIn(reread)
 	}
+
 	if !dryRun {
 		failingOver = i.lookUp(ctx)
 		p = i.routed(p)
@@ -85,6 +101,7 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 	if !sent {
 		return e, false
 	}
+
 	detached := context.WithoutCancel(ctx)
 	watches, ofList := i.beginWatches(detached, planned, p)
 	if lostOnReachableNode(p, watches, reread) {
@@ -190,6 +207,7 @@ func (i *Inspector) readBack(ctx context.Context, e *judge.Execution) {
 			reads[n] = i.startRead(ctx, server, cmp.Or(s.Key, e.Plan.ID.Key))
 		}
 	}
+
 	for n, wait := range reads {
 		if wait == nil {
 			continue

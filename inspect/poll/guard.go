@@ -49,9 +49,11 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	layout := i.deployment.Layout()
 	g := &judge.Guard{States: make(map[judge.NodeKey]judge.WatchState), Requested: make(map[string]bool, len(keys))}
 	keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
-		defer func() { g.Requested[key] = true }()
-		return g.Requested[key]
+		isRepeated := g.Requested[key]
+		g.Requested[key] = true
+		return isRepeated
 	})
+
 	var watches guardWatches
 	connections, inBatches := watchLimit(layout)
 	if inBatches && len(keys) > connections {
@@ -200,6 +202,7 @@ func (i *Inspector) beginWatches(ctx context.Context, p, routed judge.Plan) (beg
 	if watches.list != nil {
 		watchedAt, change = watches.list.admit(ctx, p)
 	}
+
 	failed := p.Guard.FailedOn(p)
 	i.eachStep(routed, func(n int, server store.Server) {
 		s := p.Steps[n]
@@ -209,7 +212,8 @@ func (i *Inspector) beginWatches(ctx context.Context, p, routed judge.Plan) (beg
 			begun[n].lost = true
 		case !p.Watches(s):
 		case found:
-			begun[n] = begunWatch{w.KeyWatch, w.addr != addressOf(server) || w.Begin(ctx) != nil}
+			lost := w.addr != addressOf(server) || w.Begin(ctx) != nil
+			begun[n] = begunWatch{watch: w.KeyWatch, lost: lost}
 		default:
 			addr, watched := watchedAt[s.Node]
 			begun[n].lost = !watched || addr != addressOf(server)
@@ -233,9 +237,15 @@ func lostOnReachableNode(p judge.Plan, begun []begunWatch, l *judge.Lock) bool {
 	return false
 }
 
-var errWatchedNodeDown = &evidence.Failure{Cause: evidence.Unreachable, Text: "not sent, since the node is unreachable", Unsent: true}
+var errWatchedNodeDown = &evidence.Failure{
+	Cause:  evidence.Unreachable,
+	Text:   "not sent, since the node is unreachable",
+	Unsent: true,
+}
 
-func (i *Inspector) sendWatched(ctx context.Context, e *judge.Execution, step int, server store.Server, w store.KeyWatch) {
+func (i *Inspector) sendWatched(
+	ctx context.Context, e *judge.Execution, step int, server store.Server, w store.KeyWatch,
+) {
 	switch effect, err := w.Release(ctx, e.Action(step, i.now())); {
 	case errors.Is(err, store.ErrWritten):
 		e.Changed(step, judge.ChangeWritten)

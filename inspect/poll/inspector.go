@@ -72,9 +72,22 @@ func (i *Inspector) newHistory() *judge.History {
 	}
 	layout := i.deployment.Layout()
 	return judge.NewHistory(judge.Rules{
-		Groups: groups, Holds: c.Holds, Mask: true, Quorum: i.quorum, Prefix: c.Prefix, StuckAfter: c.StuckAfter, Tombstone: c.Tombstone,
-		EventRing: c.EventRing, Earlier: c.Earlier, UsedBefore: c.UsedBefore, Libraries: layout.Libraries, Data: c.Data, Store: layout.Store,
-		YoungSince: c.YoungSince, RenewedBefore: c.RenewedBefore, Muted: c.Muted,
+		Groups:        groups,
+		Holds:         c.Holds,
+		Mask:          true,
+		Quorum:        i.quorum,
+		Prefix:        c.Prefix,
+		StuckAfter:    c.StuckAfter,
+		Tombstone:     c.Tombstone,
+		EventRing:     c.EventRing,
+		Earlier:       c.Earlier,
+		UsedBefore:    c.UsedBefore,
+		Libraries:     layout.Libraries,
+		Data:          c.Data,
+		Store:         layout.Store,
+		YoungSince:    c.YoungSince,
+		RenewedBefore: c.RenewedBefore,
+		Muted:         c.Muted,
 	})
 }
 
@@ -133,13 +146,16 @@ func (i *Inspector) Get(ctx context.Context, keys ...string) (judge.Snapshot, er
 func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.Snapshot, error) {
 	i.deployment.LookUp(ctx, nil)
 	wanted := slices.Compact(slices.Sorted(slices.Values(keys)))
-	in, live := newInspection(i, forGet), i.live.Load()
+	in := newInspection(i, forGet)
+	live := i.live.Load()
 	in.scheduler = named{fullScheduler{in}, wanted}
 	in.copyFromWatch(live, wanted)
-	in.history.Mask, in.history.Sought = found || live != nil, nil
+	in.history.Mask = found || live != nil
+	in.history.Sought = nil
 	for _, key := range in.expect(live, wanted) {
 		in.enter(key)
 	}
+
 	i.throttle.skipUnresponsive(in)
 	in.startPoll(ctx, func(_ *member, j *job) { j.forceRead = everyKey })
 	in.awaitReplies(ctx)
@@ -148,6 +164,7 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 	if in.queueForWatch(live, wanted) {
 		store.Signal(i.nudge)
 	}
+
 	s := in.compose().Snapshot
 	in.reserved(ctx, &s)
 	if i.config.OtherDatabases && live == nil {

@@ -23,7 +23,7 @@ type counted uint32
 // pattern is a key's presence on each voter. A few patterns cover all keys.
 type pattern struct {
 	base int    // the first voter's index in the members
-	as   string // one byte for each standing
+	as   string // one keyPresence for each voter
 }
 
 type keyPresence uint8

@@ -66,7 +66,8 @@ func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
 		if l.batchOf[at.Key] == nil {
 			l.batchOf[at.Key] = &watchedBatch{watches: make(map[string]store.ListWatch), alone: true}
 		}
-		l.batchOf[at.Key].watches[at.Node], l.addrs[at.Node] = checkable, w.addr
+		l.batchOf[at.Key].watches[at.Node] = checkable
+		l.addrs[at.Node] = w.addr
 		l.batchOf[at.Key].ends = append(l.batchOf[at.Key].ends, w.end)
 	}
 	return l
@@ -84,10 +85,12 @@ func watchList(ctx context.Context, layout *store.Layout, keys []string, connect
 		for n, server := range layout.Servers {
 			own := slices.DeleteFunc(slices.Clone(some), func(key string) bool { return !stores(layout, n, key) })
 			if len(own) > 0 {
-				requests[n] = append(requests[n], &watchRequest{keys: own, open: func() error { return l.watch(ctx, b, server, own) }})
+				open := func() error { return l.watch(ctx, b, server, own) }
+				requests[n] = append(requests[n], &watchRequest{keys: own, open: open})
 			}
 		}
 	}
+
 	var opening sync.WaitGroup
 	for n, server := range layout.Servers {
 		opening.Go(func() {
@@ -127,7 +130,8 @@ func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.S
 	name := server.Describe().Name
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	b.watches[name], l.addrs[name] = w, addressOf(server)
+	b.watches[name] = w
+	l.addrs[name] = addressOf(server)
 	b.ends = append(b.ends, end)
 	return nil
 }
@@ -232,7 +236,8 @@ func (l *watchedList) check(ctx context.Context, round int, batches []*watchedBa
 				if lost {
 					delete(l.addrs, name)
 				} else if err != nil {
-					b.written, l.stopped = true, max(l.stopped, round+1)
+					b.written = true
+					l.stopped = max(l.stopped, round+1)
 				}
 				results.Unlock()
 				if lost {

@@ -34,7 +34,8 @@ type member struct {
 	late    bool          // a Watch has stopped waiting for its job
 	jobTime time.Duration // how long its slowest recent job took
 
-	// Of a shard: when the last two scans began that were followed by a slot check, and when the feed did.
+	// For a shard, checked and previous are when its last two scans began that were followed by a slot check.
+	// feedBegan is when its feed began.
 	checked, previous, feedBegan time.Time
 	unchecked                    bool // the last slot check failed
 	rescanning                   bool // the scan under way is for slots that it has received
@@ -81,14 +82,23 @@ func (m *member) waits(now time.Time) bool {
 
 // succeeded updates a member's status from its reply.
 func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
-	st, f := &m.status, &m.facts
-	m.failures, m.eager, m.refusal = 0, false, ""
-	st.Role, st.Version, st.Eviction, st.Replicas, st.ReplicaLag = f.Role, f.Version, f.Eviction, f.Replicas, f.Lag
-	st.Primary, st.Peers = f.Master, nil
+	st := &m.status
+	f := &m.facts
+	m.failures = 0
+	m.eager = false
+	m.refusal = ""
+	st.Role = f.Role
+	st.Version = f.Version
+	st.Eviction = f.Eviction
+	st.Replicas = f.Replicas
+	st.ReplicaLag = f.Lag
+	st.Primary = f.Master
+	st.Peers = nil
 	if f.Peers != nil {
 		st.Peers = *f.Peers
 	}
-	st.Partial, st.NoMonitor = f.Partial(in.layout.Topology), f.NoMonitor
+	st.Partial = f.Partial(in.layout.Topology)
+	st.NoMonitor = f.NoMonitor
 	if notices, ok := m.notices.(store.Ender); ok {
 		in.history.Notified(st.Name, notices.Endings())
 	}
@@ -99,11 +109,17 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	if f.Clock.Known {
 		st.ClockOffset = evidence.Known(f.Clock.Offset())
 	}
+
 	if !r.betweenPolls {
 		m.pace.learn(r.Spent, r.SpentInTurn)
-		st.Commands, st.LookTime = r.Commands, r.Wire
+		st.Commands = r.Commands
+		st.LookTime = r.Wire
 	}
-	st.RTT, st.SampledAt, st.NextTry, st.Denied, st.Removed = r.RTT, now, time.Time{}, r.Denied, r.Removed
+	st.RTT = r.RTT
+	st.SampledAt = now
+	st.NextTry = time.Time{}
+	st.Denied = r.Denied
+	st.Removed = r.Removed
 	switch {
 	case r.Unlisted != "" && in.purpose != forGet:
 		in.become(m, judge.NodeDenied, r.Unlisted, now)
@@ -119,12 +135,16 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	m.failures++
 	m.status.NextTry = now.Add(store.Backoff(m.failures, rand.Float64()))
 	// Earlier measurements would be taken for current ones.
-	m.status.RTT, m.status.ReplicaLag = evidence.Maybe[time.Duration]{}, evidence.Maybe[time.Duration]{}
-	m.status.Commands, m.status.LookTime = 0, 0
+	m.status.RTT = evidence.Maybe[time.Duration]{}
+	m.status.ReplicaLag = evidence.Maybe[time.Duration]{}
+	m.status.Commands = 0
+	m.status.LookTime = 0
 	if m.eager {
 		m.status.NextTry = now
 	}
-	m.interrupted, m.eager, m.refusal = true, false, ""
+	m.interrupted = true
+	m.eager = false
+	m.refusal = ""
 	state := judge.NodeDown
 	switch f.Cause {
 	case evidence.NotServing:
@@ -148,18 +168,22 @@ func busy(reply string) bool {
 // become sets a node's state, and records the event for the next snapshot. The first state is no
 // event.
 func (in *inspection) become(m *member, state judge.NodeState, why string, now time.Time) {
-	old, since := m.status.State, m.status.Since
-	m.status.Error, m.status.RepliesLate = why, false
+	old := m.status.State
+	since := m.status.Since
+	m.status.Error = why
+	m.status.RepliesLate = false
 	if state == old {
 		return
 	}
-	m.status.State, m.status.Since = state, now
+	m.status.State = state
+	m.status.Since = now
 	if old == judge.NodePending {
 		if m.moved == "" {
 			return
 		}
 		old = m.was // it has replaced another server
 	}
+
 	up := func(x judge.NodeState) bool { return judge.NodeStatus{State: x}.Up() }
 	downOrDenied := func(x judge.NodeState) bool { return x == judge.NodeDown || x == judge.NodeDenied }
 	switch {
@@ -178,8 +202,11 @@ func (in *inspection) become(m *member, state judge.NodeState, why string, now t
 // server that is replaced between two polls is never seen to be down, but can lose as much. The table still
 // has its samples from before that.
 func (in *inspection) rerun(m *member, now time.Time) {
-	f, name, silent := &m.facts, m.status.Name, m.failures > 0
-	known, same := m.run.RunID != "", m.run.RunID == f.RunID
+	f := &m.facts
+	name := m.status.Name
+	silent := m.failures > 0
+	known := m.run.RunID != ""
+	same := m.run.RunID == f.RunID
 	switch {
 	case m.moved != "": // replace has begun the comparison
 	case silent:
@@ -194,6 +221,7 @@ func (in *inspection) rerun(m *member, now time.Time) {
 		m.lost = evidence.Known(in.longestOn(m, now))
 		m.restart = in.restartOf(m, now)
 	}
+
 	switch {
 	case !known && f.Uptime.Known:
 		in.history.Away(name, f.Started()) // ages from earlier runs of dlock may predate it

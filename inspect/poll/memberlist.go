@@ -26,7 +26,9 @@ func (w *watch) followServers(ctx context.Context) {
 		w.adopt(d.Layout())
 		return
 	}
-	first, well := true, []string(nil)
+
+	first := true
+	var well []string
 	for _, m := range w.members {
 		first = first && m.status.State == judge.NodePending
 		if m.answers() {
@@ -54,14 +56,20 @@ func (in *inspection) adopt(l *store.Layout) {
 	}
 	in.compareSlots(l)
 	old := in.memberList
-	in.layout, in.members = l, nil
+	in.layout = l
+	in.members = nil
 	for n, server := range l.Servers {
 		m := old.at(server)
 		if m == nil {
 			d := server.Describe()
 			m = &member{
-				server: server, status: judge.NodeStatus{
-					Name: d.Name, Addr: d.Addr, State: judge.NodePending, Since: in.inspector.now(), Error: "not queried yet",
+				server: server,
+				status: judge.NodeStatus{
+					Name:  d.Name,
+					Addr:  d.Addr,
+					State: judge.NodePending,
+					Since: in.inspector.now(),
+					Error: "not queried yet",
 				},
 			}
 			if at := slices.IndexFunc(old.members, func(m *member) bool { return m.status.Name == d.Name }); at >= 0 {
@@ -74,6 +82,7 @@ func (in *inspection) adopt(l *store.Layout) {
 		m.at = n
 		in.members = append(in.members, m)
 	}
+
 	for _, m := range old.members {
 		if m.notices != nil && in.at(m.server) == nil {
 			m.unlisten()
@@ -90,7 +99,9 @@ func (in *inspection) adopt(l *store.Layout) {
 func (m *member) replace(before *member) {
 	if before.server.Describe().Missing {
 		// It was a placeholder for a server that could not be found.
-		m.status.State, m.status.Since, m.status.Error = before.status.State, before.status.Since, before.status.Error
+		m.status.State = before.status.State
+		m.status.Since = before.status.Since
+		m.status.Error = before.status.Error
 		return
 	}
 	m.moved = before.status.Addr
@@ -158,7 +169,9 @@ func (r *memberList) up() int {
 
 // sorter returns the Sort of a [store.Find]: it sets apart the keys of other shards, and ask turns the rest
 // into questions.
-func (r *memberList) sorter(m *member, ask func(*member, []string) []store.Question) func([]string) ([]store.Question, []string) {
+func (r *memberList) sorter(
+	m *member, ask func(*member, []string) []store.Question,
+) func([]string) ([]store.Question, []string) {
 	l := r.layout
 	return func(names []string) (about []store.Question, others []string) {
 		if l.Sharded() {

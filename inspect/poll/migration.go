@@ -44,7 +44,10 @@ type slotCheck struct {
 
 // newSlotCheck returns the slots to check if a member's next job ends its scan, or nil.
 func (in *inspection) newSlotCheck(m *member, now time.Time) *slotCheck {
-	isPattern := func(glob string) bool { _, exact := dialect.GlobName(glob); return !exact }
+	isPattern := func(glob string) bool {
+		_, exact := dialect.GlobName(glob)
+		return !exact
+	}
 	if _, ok := m.server.(shard); !ok || !in.layout.Sharded() || !slices.ContainsFunc(in.match, isPattern) {
 		return nil // keys that are given in full are followed by redirections
 	}
@@ -87,7 +90,8 @@ func (in *inspection) takeSlotCheck(m *member, check *slotCheck, now time.Time) 
 			delete(in.migrations, slot)
 		}
 	}
-	m.previous, m.checked = m.checked, began
+	m.previous = m.checked
+	m.checked = began
 }
 
 func (in *inspection) expectSlot(slot int, to string, now, asOf time.Time) {
@@ -108,7 +112,11 @@ func (in *inspection) compareSlots(newer *store.Layout) {
 	}
 	now := in.inspector.now()
 	for slot, owner := range newer.Owners {
-		if was := in.layout.Owners[slot]; owner >= 0 && was >= 0 && newer.Servers[owner] != in.members[was].server && !in.members[was].launched.IsZero() {
+		was := in.layout.Owners[slot]
+		if owner < 0 || was < 0 {
+			continue
+		}
+		if newer.Servers[owner] != in.members[was].server && !in.members[was].launched.IsZero() {
 			in.expectSlot(slot, newer.Servers[owner].Describe().Addr, now, in.members[was].previous)
 		}
 	}
@@ -130,6 +138,7 @@ func (in *inspection) rescan(ctx context.Context, scan func([]*member) error) er
 		return nil
 	}
 	// This covers a user who may run neither of the commands of a slot check.
+
 	var well []string
 	for _, m := range in.members {
 		if m.answers() {
@@ -141,7 +150,9 @@ func (in *inspection) rescan(ctx context.Context, scan func([]*member) error) er
 	in.compareSlots(in.inspector.deployment.Layout())
 	maps.Copy(in.migrations, known) // the servers' own replies are more recent
 	for range maxRescans {
-		again := slices.DeleteFunc(slices.Clone(in.members), func(m *member) bool { return !m.answers() || m.scanned.Cut || !in.needsRescan(m) })
+		again := slices.DeleteFunc(slices.Clone(in.members), func(m *member) bool {
+			return !m.answers() || m.scanned.Cut || !in.needsRescan(m)
+		})
 		if len(again) == 0 || ctx.Err() != nil {
 			break
 		}
@@ -156,7 +167,8 @@ func (in *inspection) rescan(ctx context.Context, scan func([]*member) error) er
 func (in *inspection) showMigrations(s *judge.Snapshot) {
 	mark := func(n int, why string) {
 		if n >= 0 && s.Target.Nodes[n].Partial == "" {
-			s.Target.Nodes[n].Partial, s.Complete = why, false
+			s.Target.Nodes[n].Partial = why
+			s.Complete = false
 		}
 	}
 	scanned := make(map[string]bool)
@@ -167,12 +179,14 @@ func (in *inspection) showMigrations(s *judge.Snapshot) {
 		}
 	}
 	for slot, move := range in.migrations {
-		switch owner := int(in.layout.Owners[slot]); {
+		isOldest := s.Scan.AsOf.IsZero() || move.asOf.Before(s.Scan.AsOf)
+		owner := int(in.layout.Owners[slot])
+		switch {
 		case !scanned[move.to]:
 			mark(owner, "has slots migrating to a server that was not scanned, so locks may be missing")
 		case move.asOf.IsZero():
 			mark(owner, "has slots that were migrating during the scan, so locks may be missing")
-		case in.purpose == forWatch && s.At.Sub(move.asOf) > 2*s.Interval && (s.Scan.AsOf.IsZero() || move.asOf.Before(s.Scan.AsOf)):
+		case in.purpose == forWatch && s.At.Sub(move.asOf) > 2*s.Interval && isOldest:
 			s.Scan.AsOf = move.asOf
 		}
 	}

@@ -41,19 +41,25 @@ func (n *nodeLocks) pick(locks []*judge.Lock, servers []judge.ServerFacts) (pick
 	var longest time.Duration
 	for i, span := range n.table.Values {
 		if span.ttl == alwaysPicked || span.ttl > longest {
-			picked, longest = append(picked, locks[i]), max(longest, span.ttl)
+			picked = append(picked, locks[i])
+			longest = max(longest, span.ttl)
 		}
 	}
 	for _, s := range servers {
 		if !s.Facts.Uptime.Known {
 			continue
 		}
-		started, best := evidence.MomentOf(s.Facts.Started()), -1
+		started := evidence.MomentOf(s.Facts.Started())
+		best := -1
 		longest = 0
 		for i, span := range n.table.Values {
-			if span.since != 0 && span.since < started && span.ttl > longest &&
-				slices.ContainsFunc(locks[i].Copies, func(c judge.Copy) bool { return c.Node == s.Name }) {
-				best, longest = i, span.ttl
+			predatesStart := span.since != 0 && span.since < started
+			if !predatesStart || span.ttl <= longest {
+				continue
+			}
+			if slices.ContainsFunc(locks[i].Copies, func(c judge.Copy) bool { return c.Node == s.Name }) {
+				best = i
+				longest = span.ttl
 			}
 		}
 		// Those that are always picked are not among these, so none counts twice for the margin.

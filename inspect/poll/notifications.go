@@ -9,7 +9,10 @@ import (
 )
 
 // Reads that notifications trigger are noticeGap apart, and have at most noticeKeys keys.
-const noticeGap, noticeKeys = MinInterval, 200
+const (
+	noticeGap  = MinInterval
+	noticeKeys = 200
+)
 
 // listen subscribes to writes of known locks, on the servers that send notifications.
 func (w *watch) listen(ctx context.Context) {
@@ -67,9 +70,12 @@ func (w *watch) reread(ctx context.Context) (more bool) {
 			most = max(1, min(most, int(budget/float64(one))))
 		}
 	}
+
 	written := make(map[string]struct{})
 	for _, m := range w.members {
-		more = m.notices != nil && m.notices.Pick(most, written) || more
+		if m.notices != nil && m.notices.Pick(most, written) {
+			more = true
+		}
 	}
 	var keys []*knownKey
 	for key := range written {
@@ -77,6 +83,7 @@ func (w *watch) reread(ctx context.Context) (more bool) {
 			keys = append(keys, k)
 		}
 	}
+
 	now := w.inspector.now()
 	for n, share := range w.shares(keys) {
 		if m := w.members[n]; len(share) > 0 && !m.waits(now) {

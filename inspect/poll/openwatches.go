@@ -71,7 +71,8 @@ func openTogether(requests []*watchRequest) (anyAccepted bool) {
 
 // retry follows a transient failure. accepted says that the server has accepted another watch.
 func (r *watchRequest) retry(ctx context.Context, accepted bool) judge.WatchState {
-	retries, first := 1, r.err
+	retries := 1
+	first := r.err
 	if accepted {
 		retries = watchRetries
 	}

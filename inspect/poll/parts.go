@@ -55,7 +55,9 @@ func (t *table) keepParts(lock string, parts []string) bool {
 // present reports whether a node has the key. A denied read does not count, or the search for parts would
 // never end.
 func (k *knownKey) present() bool {
-	return k != nil && slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Asked != nil && s.Presence == evidence.Present })
+	return k != nil && slices.ContainsFunc(k.samples, func(s evidence.Sample) bool {
+		return s.Asked != nil && s.Presence == evidence.Present
+	})
 }
 
 // byNumber orders the parts of a lock, whose names differ in a number alone.

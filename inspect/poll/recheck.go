@@ -47,7 +47,8 @@ func (in *inspection) unconfirmed(again bool) []*knownKey {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return slices.DeleteFunc(disputed, func(k *knownKey) bool {
-		ballots, quorum := in.ballots(k), in.inspector.quorum
+		ballots := in.ballots(k)
+		quorum := in.inspector.quorum
 		if len(in.related.parts[k.key]) > 0 || again && ballots.State(quorum) == judge.Held {
 			return true
 		}

@@ -10,8 +10,12 @@ import (
 	"dlock/inspect/judge"
 )
 
-// maxOrphans bounds the companions that are watched without their lock, and maxCompanions all companions.
-const maxOrphans, maxCompanions = 1000, 100_000
+const (
+	// maxOrphans bounds the companions that are watched without their lock.
+	maxOrphans = 1000
+	// maxCompanions bounds all companions.
+	maxCompanions = 100_000
+)
 
 // relatedKeys tracks the keys that are listed under a lock and not on their own: companions, such as a queue, and
 // the parts of a lock with several keys.
@@ -56,7 +60,9 @@ func (t *table) addRelated(sights []evidence.Sighting, now time.Time) {
 		if f.note(one.Companion, now) {
 			t.mark(t.known[one.Of])
 		}
-		if _, listed := t.known[one.Key]; !listed && one.Role.Waits() && len(f.orphans) < maxOrphans && !t.known[one.Of].there() {
+		_, listed := t.known[one.Key]
+		isNewQueue := !listed && one.Role.Waits()
+		if isNewQueue && len(f.orphans) < maxOrphans && !t.known[one.Of].there() {
 			f.orphans[one.Key] = &judge.Orphan{Sighting: one, Since: now}
 			t.mark(t.enter(one.Key))
 		}

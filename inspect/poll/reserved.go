@@ -20,6 +20,7 @@ func (in *inspection) reserved(ctx context.Context, s *judge.Snapshot) {
 			}
 		}
 	}
+
 	byNode := make([]map[string]dialect.Queue, len(in.members))
 	var asked sync.WaitGroup
 	for n, m := range in.members {
@@ -28,6 +29,7 @@ func (in *inspection) reserved(ctx context.Context, s *judge.Snapshot) {
 		}
 	}
 	asked.Wait()
+
 	for at, l := range s.Locks {
 		var queues []judge.NodeQueue
 		for n, m := range in.members {

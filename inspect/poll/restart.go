@@ -47,11 +47,16 @@ func (t *table) restartOf(m *member, now time.Time) restart {
 	for _, k := range t.known {
 		voter := t.place(m, k.key)
 		one, ok := k.sample(voter)
-		if !ok || one.Presence != evidence.Present || k.lock == nil || k.lock.Companion != nil {
+		if !ok || one.Presence != evidence.Present {
+			continue
+		}
+		if k.lock == nil || k.lock.Companion != nil {
 			continue
 		}
 		since := k.lock.HeldSince
-		if w := (earlierLock{k, voter, one, !since.IsZero() && one.Received().Sub(since) >= steadyHold}); w.unexpiredAt(now) {
+		steady := !since.IsZero() && one.Received().Sub(since) >= steadyHold
+		w := earlierLock{key: k, voter: voter, before: one, steady: steady}
+		if w.unexpiredAt(now) {
 			r.open = append(r.open, w)
 		}
 		if len(r.open) == maxEarlierLocks {
@@ -67,7 +72,8 @@ func (r *restart) lostLocks(f *evidence.Facts) bool {
 		return r.proven
 	}
 	r.open = slices.DeleteFunc(r.open, r.settle)
-	if len(r.open) == 0 && r.missing && !r.kept && !r.proven {
+	noneSurvived := len(r.open) == 0 && r.missing && !r.kept
+	if noneSurvived && !r.proven {
 		r.proven = r.steadyMissing
 		if r.aofSize.Known && f.AOFSize.Known {
 			r.proven = f.AOFSize.Value <= r.aofSize.Value // releases would have made the file longer
@@ -88,6 +94,7 @@ func (r *restart) settle(w earlierLock) bool {
 	case after.Presence == evidence.Forbidden || !w.unexpiredAt(after.Received().Add(time.Second)):
 		return true
 	}
+
 	awaited := false
 	for _, other := range w.key.samples {
 		if other.Asked == nil || !w.storedIn(other) {
@@ -102,6 +109,7 @@ func (r *restart) settle(w earlierLock) bool {
 	if awaited && !w.key.dropped {
 		return false
 	}
-	r.missing, r.steadyMissing = true, r.steadyMissing || w.steady
+	r.missing = true
+	r.steadyMissing = r.steadyMissing || w.steady
 	return true
 }

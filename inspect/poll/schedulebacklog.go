@@ -27,7 +27,8 @@ func (t *watchScheduler) defers(m *member, keys int) bool {
 // idle launches the next chunk on each node that is behind.
 func (t *watchScheduler) idle(ctx context.Context) {
 	for _, m := range t.members {
-		if m.backlog.behind && !m.busy && m.failures == 0 && len(m.backlog.owed) > 0 {
+		isReady := !m.busy && m.failures == 0
+		if m.backlog.behind && isReady && len(m.backlog.owed) > 0 {
 			t.launch(ctx, m, job{rotated: m.nextChunk(), betweenPolls: true})
 		}
 	}
@@ -36,7 +37,8 @@ func (t *watchScheduler) idle(ctx context.Context) {
 // needsAllKeys reports whether all keys must be reread from a node: it was down, is a new server, or has
 // missed too many.
 func (m *member) needsAllKeys() bool {
-	return m.failures > 0 || m.launched.IsZero() || m.backlog.behind && len(m.backlog.owed) == 0
+	missedTooMany := m.backlog.behind && len(m.backlog.owed) == 0
+	return m.failures > 0 || m.launched.IsZero() || missedTooMany
 }
 
 // nextChunk removes the next chunk from a node's backlog.
@@ -68,7 +70,8 @@ func (t *watchScheduler) reported(m *member, r *store.Report) {
 			}
 		}
 	}
-	m.backlog.behind, m.back = false, time.Time{}
+	m.backlog.behind = false
+	m.back = time.Time{}
 }
 
 // addToBacklog adds the keys that a busy node has missed to its backlog. A node that is down or behind gets all keys
@@ -77,7 +80,8 @@ func (m *member) addToBacklog(keys []*knownKey) {
 	switch {
 	case m.backlog.behind || m.failures > 0:
 	case len(m.backlog.owed)+len(keys) > maxKeysEachPoll:
-		m.backlog.owed, m.backlog.behind = nil, true
+		m.backlog.owed = nil
+		m.backlog.behind = true
 	default:
 		m.backlog.owed = append(m.backlog.owed, keys...)
 	}

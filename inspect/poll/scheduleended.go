@@ -35,6 +35,7 @@ func (t *watchScheduler) retire(over []string) {
 			t.lingering = append(t.lingering, k)
 		}
 	}
+
 	limit := lingerMost
 	if !slow || len(t.known)-len(t.lingering) > min(maxKeysEachPoll, t.maxKeys)/2 {
 		limit = 0
@@ -58,5 +59,6 @@ func (t *watchScheduler) scansSlowly() bool {
 
 // lingers reports whether the key of an ended lock is still absent, which is no change.
 func (k *knownKey) lingers(before, one evidence.Sample) bool {
-	return k.track == nil && before.Asked != nil && before.Presence == evidence.Absent && one.Presence == evidence.Absent
+	wasAbsent := before.Asked != nil && before.Presence == evidence.Absent
+	return k.track == nil && wasAbsent && one.Presence == evidence.Absent
 }

@@ -11,7 +11,10 @@ import (
 // droppedFor is how long a snapshot reports that locks were dropped, and how often an event does.
 const droppedFor = time.Minute
 
-const maxTombstones, shortTombstone = 8000, 2 * time.Second
+const (
+	maxTombstones  = 8000
+	shortTombstone = 2 * time.Second
+)
 
 // overdueLocks keeps the table bounded when locks are acquired faster than the budget lets a Watch
 // read them. A lock past its expiry is read first; one that gets no turn within a refresh is
@@ -31,7 +34,10 @@ func overdue(l *judge.Lock, now time.Time) bool {
 // droppable spares the locks that were there from the start or were seen renewed: their number
 // does not grow with the churn, and they would lose their age.
 func (t *watchScheduler) droppable(k *knownKey, now time.Time) bool {
-	if k.dropped || k.lock == nil || !k.schedule.late || k.schedule.seen == t.polls {
+	if k.dropped || k.lock == nil {
+		return false
+	}
+	if !k.schedule.late || k.schedule.seen == t.polls {
 		return false
 	}
 	return k.lock.Renewals == 0 && overdue(k.lock, now)
@@ -46,7 +52,8 @@ func (t *watchScheduler) noteOverdue(k *knownKey) {
 
 // dropOverdue drops the locks that this refresh should have read and has not.
 func (t *watchScheduler) dropOverdue(p *draft) {
-	o, count := &t.overdue, 0
+	o := &t.overdue
+	count := 0
 	for ; len(o.keys) > 0; o.keys = o.keys[1:] {
 		k := o.keys[0]
 		if !t.droppable(k, p.At) {
@@ -69,8 +76,9 @@ func (t *watchScheduler) dropOverdue(p *draft) {
 	o.dropped = p.At
 	if p.At.Sub(o.reported) >= droppedFor {
 		o.reported = p.At
-		t.history.Add(judge.Event{At: p.At, Kind: judge.Gap, Text: fmt.Sprintf(
-			"locks are acquired faster than the scan budget lets dlock read them; the end of %d or more was not seen", count)})
+		const cause = "locks are acquired faster than the scan budget lets dlock read them"
+		text := fmt.Sprintf("%s; the end of %d or more was not seen", cause, count)
+		t.history.Add(judge.Event{At: p.At, Kind: judge.Gap, Text: text})
 	}
 }
 

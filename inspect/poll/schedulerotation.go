@@ -36,7 +36,8 @@ func (r *rotation) prioritise(k *knownKey) {
 func (t *watchScheduler) noteWritten(m *member, names []string) {
 	for _, name := range names {
 		if k := t.known[name]; k != nil && t.rotation.on {
-			if one, _ := k.sample(t.place(m, name)); one.Presence == evidence.Present && one.Sent().Before(m.launched) {
+			one, _ := k.sample(t.place(m, name))
+			if one.Presence == evidence.Present && one.Sent().Before(m.launched) {
 				t.rotation.written = append(t.rotation.written, k)
 			}
 		}
@@ -54,7 +55,9 @@ func (t *watchScheduler) rotate(now time.Time, interval time.Duration) []job {
 	}
 	t.eachSuspect(add)
 	t.onScreen(add)
-	keys, rotated := t.shares(visible), t.shares(t.nextInRotation(hot, now, interval))
+
+	keys := t.shares(visible)
+	rotated := t.shares(t.nextInRotation(hot, now, interval))
 	all := sync.OnceValue(func() [][]*knownKey { return t.shares(t.allKeys()) })
 	jobs := make([]job, len(t.members))
 	for n, m := range t.members {
@@ -86,6 +89,7 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 	for n := range first {
 		first[n] /= 2
 	}
+
 	keys := make([]*knownKey, 0, min(slices.Max(capacity), len(t.known)))
 	t.picks++
 	// take reports false if the budget has no room for the key.
@@ -120,12 +124,14 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 		}
 		return true
 	}
+
 	r := &t.rotation
 	unlimited := slices.Repeat([]int{math.MaxInt}, len(capacity))
 	for _, k := range r.written {
 		take(k, unlimited)
 	}
 	r.written = nil
+
 	n := 0
 	for n < len(r.front) && take(r.front[n], first) {
 		r.front[n].schedule.prioritised = false
@@ -135,8 +141,11 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 	for n := range capacity {
 		capacity[n] -= capacity[n]/2 - first[n]
 	}
+
 	if r.next >= len(r.pass) {
-		r.pass, r.next, r.began = t.byAge(), 0, now
+		r.pass = t.byAge()
+		r.next = 0
+		r.began = now
 	}
 	for ; r.next < len(r.pass); r.next++ {
 		k := r.pass[r.next]
@@ -191,9 +200,12 @@ func (t *watchScheduler) askedAt(k *knownKey) time.Time {
 	return oldest
 }
 
-// initialKeysPerPoll is the number of keys per poll until the cost of a key is measured, and minKeysPerPoll the minimum,
-// however slow the server.
-const initialKeysPerPoll, minKeysPerPoll = 500, 100
+const (
+	// initialKeysPerPoll is the number of keys per poll until the cost of a key is measured.
+	initialKeysPerPoll = 500
+	// minKeysPerPoll is the minimum, however slow the server.
+	minKeysPerPoll = 100
+)
 
 // keysPerPoll returns how many keys of the rotation a server can be queried for in one poll. They get half of
 // the budget, less the cost of the visible locks, and at most a quarter of the interval.

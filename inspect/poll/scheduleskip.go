@@ -46,7 +46,8 @@ func (t *watchScheduler) inForeground(k *knownKey) bool {
 		return true
 	}
 	isDisputed := l.State != judge.Held && l.State != judge.Expired
-	return isDisputed || l.Companion != nil || l.Waiters.Value > 0 || l.LikelyAwaited() || l.Hot()
+	hasWaiters := l.Waiters.Value > 0 || l.LikelyAwaited()
+	return isDisputed || l.Companion != nil || hasWaiters || l.Hot()
 }
 
 // isSettled reports whether only a write can change a key of the background within the next polls.
@@ -54,25 +55,36 @@ func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Dur
 	if len(k.samples) == 0 || t.companionsDue(k) {
 		return false
 	}
-	l, horizon := k.lock, now.Add(pollsPerRead*interval)
+	l := k.lock
+	horizon := now.Add(pollsPerRead * interval)
 	if l == nil || l.State == judge.Expired {
-		return !slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Asked == nil || s.Presence != evidence.Absent })
+		return !slices.ContainsFunc(k.samples, func(s evidence.Sample) bool {
+			return s.Asked == nil || s.Presence != evidence.Absent
+		})
 	}
 	mayChange := func(s evidence.Sample) bool {
 		expires := !s.Never && s.Expiry().At.Before(horizon)
 		isInexact := s.Received().Sub(s.Sent()) > slowReply
-		return s.Asked == nil || s.Presence != evidence.Present || expires || isInexact || s.NeedsIdleTime(now)
+		if s.Asked == nil || s.Presence != evidence.Present {
+			return true
+		}
+		return expires || isInexact || s.NeedsIdleTime(now)
 	}
 	// The holders of a shared lock expire without a write.
-	return l.State == judge.Held && !l.Shared && !t.mustReadBy(k, now.Add(interval)) && !slices.ContainsFunc(k.samples, mayChange)
+	if l.State != judge.Held || l.Shared {
+		return false
+	}
+	return !t.mustReadBy(k, now.Add(interval)) && !slices.ContainsFunc(k.samples, mayChange)
 }
 
-// mustReadBy reports whether package judge needs a new sample of a key by some time, for example to say that a renewal is missing.
+// mustReadBy reports whether package judge needs a new sample of a key by some time, for example to say
+// that a renewal is missing.
 func (t *watchScheduler) mustReadBy(k *knownKey, at time.Time) bool {
 	return k.schedule.at > 0 && k.schedule.ask && k.schedule.due <= at.Sub(t.began)
 }
 
-// maySkip reports whether settled locks may be left out of a poll. Where all servers report writes, that would save nothing.
+// maySkip reports whether settled locks may be left out of a poll. Where all servers report writes,
+// that would save nothing.
 func (t *watchScheduler) maySkip() bool {
 	isUntracked := func(m *member) bool { return m.answers() && m.scanned.Tracked.IsZero() }
 	isBack := func(m *member) bool { return m.needsAllKeys() && !m.waits(t.inspector.now()) }
@@ -81,8 +93,12 @@ func (t *watchScheduler) maySkip() bool {
 
 // skips reports whether a lock is left out of this poll.
 func (t *watchScheduler) skips(k *knownKey, now time.Time, interval time.Duration) bool {
-	l, pause := k.lock, pollsPerRead*interval
-	if l == nil || l.State != judge.Held || l.HeldSince.IsZero() || now.Sub(l.HeldSince) < skipAfterPolls*interval {
+	l := k.lock
+	pause := pollsPerRead * interval
+	if l == nil || l.State != judge.Held {
+		return false
+	}
+	if l.HeldSince.IsZero() || now.Sub(l.HeldSince) < skipAfterPolls*interval {
 		return false
 	}
 	// Renewals are timed only while each poll reads the lock, and none may be missed afterwards.

@@ -11,7 +11,10 @@ import (
 
 // maxSuspects bounds the locks whose key was just accessed, which every new lock is. Those with
 // likely waiters or an alarm may exceed it, up to maxProvenSuspects.
-const maxSuspects, maxProvenSuspects = 400, 800
+const (
+	maxSuspects       = 400
+	maxProvenSuspects = 800
+)
 
 // suspicion reports whether a key is worth a read in each poll, and whether there is more evidence than one access.
 func (t *watchScheduler) suspicion(k *knownKey) (suspect, proven bool) {
@@ -29,7 +32,9 @@ func (t *watchScheduler) noteSuspect(k *knownKey) {
 		return
 	}
 	suspect, proven := t.suspicion(k)
-	if n := len(t.suspects); suspect && (n < maxSuspects || proven && n < maxProvenSuspects) {
+	n := len(t.suspects)
+	hasRoom := n < maxSuspects || proven && n < maxProvenSuspects
+	if suspect && hasRoom {
 		if t.suspects == nil {
 			t.suspects = make(map[*knownKey]struct{})
 		}

@@ -16,7 +16,8 @@ const (
 	shownMost = 5 * time.Minute
 	// companionsAge is how often the companions of a lock that is not visible are read.
 	companionsAge = 10 * time.Second
-	// companionPollsAmongFew shortens that for a few locks. As a multiple of pollsPerRead it adds no read of a skipped lock.
+	// companionPollsAmongFew shortens that for a few locks. As a multiple of pollsPerRead it adds no
+	// read of a skipped lock.
 	companionPollsAmongFew = 3 * pollsPerRead
 )
 
@@ -35,7 +36,10 @@ type repeated struct {
 // classification. If so, it queues the reply for the lock's history.
 func (t *watchScheduler) repeats(m *member, k *knownKey, at int, before, one evidence.Sample) bool {
 	rebuilt := k.schedule.seen == t.polls && t.rebuildVisible
-	if k.track == nil || k.lock == nil || rebuilt || m.outdated(before) || !k.track.Stands(k.lock, at, before, one) {
+	if k.track == nil || k.lock == nil || rebuilt {
+		return false
+	}
+	if m.outdated(before) || !k.track.Stands(k.lock, at, before, one) {
 		return false
 	}
 	aged := one.Sent().Sub(k.lock.Copies[at].SampledAt) >= store.Spread(t.reuseFor(), k.key)

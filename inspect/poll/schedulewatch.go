@@ -20,11 +20,12 @@ type watchScheduler struct {
 	fullScheduler
 	polls    uint32
 	rotation rotation
-	// Of this poll: whether SetVisible was ever called, whether a user has requested the poll, and in how many
-	// polls the companions of a lock in the background are read once.
+	// These describe the present poll. hasScreen says that SetVisible was ever called, and refreshing that a user has
+	// requested the poll.
 	hasScreen, refreshing bool
-	companionPolls        uint32
-	picks                 uint32 // counts the calls of nextInRotation
+	// companionPolls is the number of polls in which the companions of a lock in the background are read once.
+	companionPolls uint32
+	picks          uint32 // counts the calls of nextInRotation
 
 	dirty          []*knownKey // changed since the last snapshot
 	repeated       []repeated  // unchanged replies since then
@@ -46,13 +47,13 @@ type watchScheduler struct {
 
 type keySchedule struct {
 	due             time.Duration // when time alone changes its lock, relative to watchScheduler.began
-	at              int32         // its 1-based index in turns.deadlines, or 0
+	at              int32         // its 1-based index in watchScheduler.deadlines, or 0
 	classifications uint32        // the number of classifications
 	seen            uint32        // the last poll in which it was visible
 	picked          uint32        // the value of watchScheduler.picks when it was last picked
 	ask             bool          // it must be read again when it is due
 	prioritised     bool          // it is in rotation.front
-	retired         bool          // it is in turns.lingering
+	retired         bool          // it is in watchScheduler.lingering
 	late            bool          // it was found after the first scan
 }
 
@@ -61,7 +62,8 @@ func newWatchScheduler(in *inspection) *watchScheduler {
 }
 
 func (t *watchScheduler) next(now time.Time) []job {
-	interval, shards := t.inspector.currentInterval(), 1
+	interval := t.inspector.currentInterval()
+	shards := 1
 	t.markVisible(interval)
 	if t.layout.Sharded() {
 		shards = len(t.members)
@@ -70,6 +72,7 @@ func (t *watchScheduler) next(now time.Time) []job {
 	if t.rotation.on {
 		return t.rotate(now, interval)
 	}
+
 	for _, k := range t.rotation.front {
 		k.schedule.prioritised = false
 	}
@@ -80,10 +83,13 @@ func (t *watchScheduler) next(now time.Time) []job {
 			jobs[n].keys = keys
 		}
 	}
+
 	isSettled := func(k *knownKey) bool { return t.isSettled(k, now, interval) }
 	t.rotation = rotation{}
 	for n, m := range t.members {
-		jobs[n].companionsDue, jobs[n].inBackground, jobs[n].isSettled = t.companionsDue, t.inBackground, isSettled
+		jobs[n].companionsDue = t.companionsDue
+		jobs[n].inBackground = t.inBackground
+		jobs[n].isSettled = isSettled
 		if !m.waits(now) {
 			m.backlog = backlog{}
 		}
@@ -124,16 +130,25 @@ func (t *watchScheduler) due(p *draft) []*knownKey {
 	switch {
 	case seen.equal(t.seen):
 	case seen.layout == t.seen.layout && !t.behind && len(t.known) > maxKeysEachPoll:
-		t.behind, p.again = true, true
+		t.behind = true
+		p.again = true
 		t.onScreen(t.mark)
 	default:
-		t.all, t.behind, t.began, t.seen = true, false, p.At, seen
-		t.dirty, t.repeated, t.aged, t.deadlines = nil, nil, nil, nil
+		t.all = true
+		t.behind = false
+		t.began = p.At
+		t.seen = seen
+		t.dirty = nil
+		t.repeated = nil
+		t.aged = nil
+		t.deadlines = nil
 		for _, k := range t.known {
-			k.schedule.at, k.dirty = 0, false
+			k.schedule.at = 0
+			k.dirty = false
 		}
 		return t.fullScheduler.due(p)
 	}
+
 	t.dropOverdue(p) // first, while only replies have marked keys as changed
 	for len(t.deadlines) > 0 && t.deadlines[0].schedule.due <= p.At.Sub(t.began) {
 		k := heap.Pop(&t.deadlines).(*knownKey)
@@ -151,6 +166,7 @@ func (t *watchScheduler) due(p *draft) []*knownKey {
 			t.mark(t.known[lock])
 		}
 	}
+
 	work := t.dirty
 	t.dirty = nil
 	for _, k := range work {
@@ -178,7 +194,8 @@ func (t *watchScheduler) classified(k *knownKey, before *judge.Lock, r judge.Rul
 	t.countTombstones(before, r.Lock)
 	t.deadlines.remove(k)
 	if !r.Due.IsZero() {
-		k.schedule.due, k.schedule.ask = r.Due.Sub(t.began), r.AskFirst
+		k.schedule.due = r.Due.Sub(t.began)
+		k.schedule.ask = r.AskFirst
 		heap.Push(&t.deadlines, k)
 	}
 }
@@ -189,7 +206,8 @@ func (t *watchScheduler) finish(p *draft) {
 	if !t.all {
 		p.Locks = merge(t.shown, t.gone, p.Locks)
 	}
-	t.gone, p.Scan.Oldest = nil, t.rotation.oldest
+	t.gone = nil
+	p.Scan.Oldest = t.rotation.oldest
 	t.retire(p.over)
 	t.overdue.finish(&p.Snapshot)
 }
@@ -213,8 +231,14 @@ type nodeConditions struct {
 func (t *watchScheduler) conditions(interval time.Duration) conditions {
 	o := conditions{layout: t.layout, interval: interval}
 	for _, m := range t.members {
-		o.nodes = append(o.nodes,
-			nodeConditions{m.status.State, m.answers(), m.status.ClockOffset.Known, m.status.Error, m.master, evidence.MomentOf(m.status.Since)})
+		o.nodes = append(o.nodes, nodeConditions{
+			state:   m.status.State,
+			answers: m.answers(),
+			clock:   m.status.ClockOffset.Known,
+			err:     m.status.Error,
+			master:  m.master,
+			since:   evidence.MomentOf(m.status.Since),
+		})
 	}
 	return o
 }
@@ -235,16 +259,19 @@ func merge(before, gone, fresh []*judge.Lock) []*judge.Lock {
 		if len(fresh) == 0 || len(gone) > 0 && judge.Compare(gone[0], fresh[0]) <= 0 {
 			// Comparing pointers reads no lock. Most fresh locks take the place of a gone one.
 			at := slices.Index(before, gone[0])
-			out, before = append(out, before[:at]...), before[at+1:]
+			out = append(out, before[:at]...)
+			before = before[at+1:]
 			if len(fresh) > 0 && judge.Compare(gone[0], fresh[0]) == 0 {
-				out, fresh = append(out, fresh[0]), fresh[1:]
+				out = append(out, fresh[0])
+				fresh = fresh[1:]
 			}
 			gone = gone[1:]
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(before, fresh[0], judge.Compare)
 		out = append(append(out, before[:at]...), fresh[0])
-		before, fresh = before[at:], fresh[1:]
+		before = before[at:]
+		fresh = fresh[1:]
 	}
 	return append(out, before...)
 }
@@ -262,7 +289,8 @@ func (d deadlines) Len() int           { return len(d) }
 func (d deadlines) Less(a, b int) bool { return d[a].schedule.due < d[b].schedule.due }
 func (d deadlines) Swap(a, b int) {
 	d[a], d[b] = d[b], d[a]
-	d[a].schedule.at, d[b].schedule.at = int32(a+1), int32(b+1)
+	d[a].schedule.at = int32(a + 1)
+	d[b].schedule.at = int32(b + 1)
 }
 func (d *deadlines) Push(x any) {
 	k := x.(*knownKey)
@@ -273,6 +301,7 @@ func (d *deadlines) Pop() any {
 	last := len(*d) - 1
 	k := (*d)[last]
 	(*d)[last] = nil
-	*d, k.schedule.at = (*d)[:last], 0
+	*d = (*d)[:last]
+	k.schedule.at = 0
 	return k
 }

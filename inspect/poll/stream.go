@@ -43,69 +43,6 @@ func (i *Inspector) Stream(ctx context.Context, emit func(time.Time, []*judge.Lo
 	return snap, err
 }
 
-// emitter emits one batch on its own goroutine while the next is being read.
-type emitter struct {
-	batches chan batch
-	rooms   chan judge.Room // the memory of emitted batches, for reuse
-	ended   chan struct{}
-	err     error // set before ended is closed
-}
-
-type batch struct {
-	at    time.Time
-	locks []*judge.Lock
-	room  judge.Room
-}
-
-// newEmitter starts an emitter, which calls end when it stops.
-func newEmitter(emit func(time.Time, []*judge.Lock) error, end func()) *emitter {
-	o := &emitter{batches: make(chan batch, 1), rooms: make(chan judge.Room, 3), ended: make(chan struct{})}
-	go func() {
-		defer close(o.ended)
-		defer end()
-		for p := range o.batches {
-			o.err = emit(p.at, p.locks)
-			if o.err != nil {
-				return
-			}
-			select {
-			case o.rooms <- p.room:
-			default:
-			}
-		}
-	}()
-	return o
-}
-
-func (o *emitter) put(p batch) error {
-	if len(p.locks) == 0 {
-		return nil
-	}
-	select {
-	case o.batches <- p:
-		return nil
-	case <-o.ended:
-		return o.err
-	}
-}
-
-func (o *emitter) room() judge.Room {
-	select {
-	case r := <-o.rooms:
-		r.Reset()
-		return r
-	default:
-		return judge.NewRoom()
-	}
-}
-
-// close waits until all batches are emitted, and returns the error of emit.
-func (o *emitter) close() error {
-	close(o.batches)
-	<-o.ended
-	return o.err
-}
-
 // stream is a running Stream and its scheduler: keys are classified in the order in which they were found.
 type stream struct {
 	fullScheduler
@@ -126,19 +63,27 @@ func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, e
 	i.deployment.LookUp(ctx, nil)
 	in := newInspection(i, forStream)
 	in.maxKeys = math.MaxInt
-	if slices.ContainsFunc(in.layout.Servers, func(s store.Server) bool { _, ok := s.(store.Streamer); return !ok }) {
+	cannotStream := func(s store.Server) bool {
+		_, ok := s.(store.Streamer)
+		return !ok
+	}
+	if slices.ContainsFunc(in.layout.Servers, cannotStream) {
 		snap, err := in.look(ctx)
 		all := batch{at: snap.At, locks: snap.Locks}
 		snap.Locks = nil
 		return snap, cmp.Or(out.put(all), err)
 	}
+
 	f := &stream{
 		fullScheduler: fullScheduler{in}, once: store.NewNameSet(), out: out, feeds: make(map[*member]store.Feed),
 		later: make(map[string]string), partial: make(map[string]string), beside: newRelatedKeys(),
 	}
-	in.scheduler, in.allocators, in.history.Room = f, newKeyAllocators(), out.room()
+	in.scheduler = f
+	in.allocators = newKeyAllocators()
+	in.history.Room = out.room()
 	in.startPoll(ctx, func(*member, *job) {})
 	in.awaitReplies(ctx)
+
 	scan := func(members []*member) error { return f.scan(ctx, members) }
 	if err := scan(in.members); err != nil {
 		return f.snap, err
@@ -149,6 +94,7 @@ func (i *Inspector) stream(ctx context.Context, out *emitter) (judge.Snapshot, e
 	if ctx.Err() == nil {
 		in.showMigrations(&f.snap)
 	}
+
 	err := in.failure(ctx)
 	if err == nil {
 		err = f.emitDeferred(ctx)
@@ -171,7 +117,8 @@ func (f *stream) scan(ctx context.Context, members []*member) error {
 				Match: f.match, Survey: c.Survey, Thorough: c.LookMost > 0, Budget: c.ScanBudget,
 				Limit: store.Limit{Names: max(1, streamPage/len(f.members))}, Sort: f.sorter(m, firstQuestions),
 			}
-			m.scanned, m.feedBegan = store.Progress{}, f.inspector.now()
+			m.scanned = store.Progress{}
+			m.feedBegan = f.inspector.now()
 			f.feeds[m] = m.server.(store.Streamer).Feed(ctx, find, f.once)
 		}
 	}
@@ -263,26 +210,32 @@ func (f *stream) emitRound() error {
 			f.drop(key)
 		}
 	}
+
 	snap := f.compose().Snapshot
 	for n := range snap.Target.Nodes {
 		st := &snap.Target.Nodes[n]
 		if st.Partial != "" {
 			f.partial[st.Addr] = st.Partial
 		} else if was := f.partial[st.Addr]; was != "" {
-			st.Partial, snap.Complete = was, false
+			st.Partial = was
+			snap.Complete = false
 		}
 	}
 	f.snap = snap
 	f.snap.Locks = nil
 	// That finding would count the locks of this round only.
-	f.snap.Findings = slices.DeleteFunc(snap.Findings, func(f judge.NodeFinding) bool { return f.ID == evidence.FindingBareQuorum })
+	f.snap.Findings = slices.DeleteFunc(snap.Findings, func(f judge.NodeFinding) bool {
+		return f.ID == evidence.FindingBareQuorum
+	})
 	f.snap.Scan.Keys = int64(f.once.Len())
+
 	clear(f.known)
 	out := batch{snap.At, snap.Locks, f.history.Room}
 	f.history = f.inspector.newHistory()
 	f.history.Room = f.out.room()
 	f.related = newRelatedKeys()
-	f.shown, f.order = nil, f.order[:0]
+	f.shown = nil
+	f.order = f.order[:0]
 	f.allocators.reset()
 	return f.out.put(out)
 }
@@ -321,7 +274,8 @@ func (f *stream) emitDeferred(ctx context.Context) error {
 		}
 	}
 	if f.cut {
-		f.snap.Scan.Cut, f.snap.Complete = true, false
+		f.snap.Scan.Cut = true
+		f.snap.Complete = false
 	}
 	return nil
 }

@@ -21,7 +21,10 @@ type survival struct {
 // compare takes a key's last two samples. Only an unchanged expiry shows that no client has written the key again.
 func (s *survival) compare(before, after *evidence.Sample) {
 	spansOutage := before.Sent().Before(s.resumed) && !after.Sent().Before(s.resumed)
-	if !spansOutage || before.Presence != evidence.Present || before.Content() != evidence.Legible || !evidence.SameValue(*before, *after) {
+	if !spansOutage || before.Presence != evidence.Present {
+		return
+	}
+	if before.Content() != evidence.Legible || !evidence.SameValue(*before, *after) {
 		return
 	}
 	tokens := before.Reading.Tokens()
@@ -37,12 +40,14 @@ func (s *survival) compare(before, after *evidence.Sample) {
 func (s *survival) keptThrough(f *evidence.Facts) time.Time {
 	old := &s.before
 	restarted := f.Restarted.After(old.At) && !f.Promoted // a replica has its own file, which shows nothing about its lag
-	aofLoaded := restarted && s.survivor && old.AOFSize.Known && f.AOFSize.Known && f.AOFSize.Value >= old.AOFSize.Value
+	aofKeptSize := old.AOFSize.Known && f.AOFSize.Known && f.AOFSize.Value >= old.AOFSize.Value
+	aofLoaded := restarted && s.survivor && aofKeptSize
 	wasItsReplica := old.Role == "replica" && old.ReplID != "" && old.ReplID == f.ReplID
 	if aofLoaded || wasItsReplica {
 		return s.resumed
 	}
-	replicated := old.ReplID != "" && old.ReplID == f.FormerReplID && old.ReplOffset.Known && f.FormerReplEnd > old.ReplOffset.Value
+	tookOver := old.ReplID != "" && old.ReplID == f.FormerReplID
+	replicated := tookOver && old.ReplOffset.Known && f.FormerReplEnd > old.ReplOffset.Value
 	// A poll reads the offset last, but its locks are dated when they are classified, just after that.
 	if read := old.At.Add(MinInterval); replicated && read.After(s.newest) {
 		return read

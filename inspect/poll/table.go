@@ -79,7 +79,9 @@ func (k *knownKey) anyReading() *evidence.Reading {
 
 // there reports whether some voter has the key or has denied access to it.
 func (k *knownKey) there() bool {
-	return k != nil && slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Asked != nil && s.Presence != evidence.Absent })
+	return k != nil && slices.ContainsFunc(k.samples, func(s evidence.Sample) bool {
+		return s.Asked != nil && s.Presence != evidence.Absent
+	})
 }
 
 // enter makes a key known.
@@ -87,7 +89,8 @@ func (t *table) enter(key string) *knownKey {
 	k, ok := t.known[key]
 	if !ok {
 		k = t.allocators.known.One()
-		k.key, k.rank = key, uint32(len(t.known))
+		k.key = key
+		k.rank = uint32(len(t.known))
 		t.known[key] = k
 	}
 	return k
@@ -155,7 +158,9 @@ func (t *table) recall(m *member, names []string) []store.Question {
 			if a.Known && a.Before.Presence != evidence.Absent {
 				continue
 			}
-			a.Key, a.From, a.Twin = k.key, k, k.anyReading()
+			a.Key = k.key
+			a.From = k
+			a.Twin = k.anyReading()
 		}
 		out = append(out, a)
 	}
@@ -180,7 +185,12 @@ func (t *table) questions(out []store.Question, m *member, keys []*knownKey, j *
 		if k.dropped {
 			continue
 		}
-		a := store.Question{Key: k.key, From: k, Fresh: j.forceRead != nil && j.forceRead(k), Companions: j.companionsDue == nil || j.companionsDue(k)}
+		a := store.Question{
+			Key:        k.key,
+			From:       k,
+			Fresh:      j.forceRead != nil && j.forceRead(k),
+			Companions: j.companionsDue == nil || j.companionsDue(k),
+		}
 		a.Before, a.Known = k.sample(t.place(m, k.key))
 		if !a.Known {
 			a.Twin = k.anyReading()

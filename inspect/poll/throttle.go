@@ -104,7 +104,8 @@ func (t *throttle) record(l *link, err error, now time.Time) {
 	defer t.mu.Unlock()
 	switch {
 	case f == nil || f.Cause != evidence.Unreachable && f.Cause != evidence.TimedOut:
-		l.firstFailure, l.unresponsive = time.Time{}, nil
+		l.firstFailure = time.Time{}
+		l.unresponsive = nil
 	case l.firstFailure.IsZero():
 		l.firstFailure = now
 	case now.Sub(l.firstFailure) >= unresponsiveAfter:
@@ -121,7 +122,11 @@ func (t *throttle) admit(l *link) (done func(), err error) {
 	case l.unresponsive == nil:
 		return func() {}, nil
 	case l.probing:
-		return nil, &evidence.Failure{Cause: l.unresponsive.Cause, Text: "not sent, since the node has stopped responding", Unsent: true}
+		return nil, &evidence.Failure{
+			Cause:  l.unresponsive.Cause,
+			Text:   "not sent, since the node has stopped responding",
+			Unsent: true,
+		}
 	}
 	l.probing = true
 	return func() {
@@ -188,7 +193,9 @@ func (i *Inspector) send(ctx context.Context, server store.Server, a evidence.Ac
 // startRead starts to read a key from the server of a step. A server has one such request in flight,
 // with the keys of all plans that were waiting. Since it is shared, ctx must not be cancelable, and
 // the results of wait must not be changed.
-func (i *Inspector) startRead(ctx context.Context, server store.Server, key string) (wait func() (*evidence.Sample, *evidence.Facts, error)) {
+func (i *Inspector) startRead(
+	ctx context.Context, server store.Server, key string,
+) (wait func() (*evidence.Sample, *evidence.Facts, error)) {
 	if server == nil {
 		return func() (*evidence.Sample, *evidence.Facts, error) { return nil, nil, errNoSuchNode }
 	}

@@ -48,7 +48,8 @@ func (in *inspection) onScreen(yield func(*knownKey)) {
 			known(part)
 		}
 	}
-	visible, top := in.inspector.nowVisible(), 0
+	visible := in.inspector.nowVisible()
+	top := 0
 	if len(visible) == 0 {
 		top = visibleUsual
 	}
@@ -74,5 +75,8 @@ func (w *watch) freshKeys() func(*knownKey) bool {
 	}
 	top := make(map[*knownKey]struct{}, refreshMost)
 	w.onScreen(func(k *knownKey) { top[k] = struct{}{} })
-	return func(k *knownKey) bool { _, ok := top[k]; return ok }
+	return func(k *knownKey) bool {
+		_, ok := top[k]
+		return ok
+	}
 }

@@ -50,6 +50,7 @@ func (w *watch) run(ctx context.Context) error {
 	defer cancel()
 	w.wake = make(chan struct{}, 1)
 	w.followEarlier()
+
 	for ctx.Err() == nil {
 		start := i.now()
 		w.applyAllQueued()
@@ -74,7 +75,8 @@ func (w *watch) followGlobs() {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.match, w.narrowed = match, len(match) < len(w.match)
+	w.narrowed = len(match) < len(w.match)
+	w.match = match
 	for _, m := range w.members {
 		m.rematch = true
 	}
@@ -91,24 +93,35 @@ const firstScanFactor = 12
 // search adds the next part of the scan to a job, and the work that a Refresh has requested.
 func (w *watch) search(m *member, j *job) {
 	if m.rematch {
-		m.scanned, m.rematch, m.checked, m.previous = store.Progress{}, false, time.Time{}, time.Time{}
+		m.scanned = store.Progress{}
+		m.rematch = false
+		m.checked = time.Time{}
+		m.previous = time.Time{}
 	}
 	if m.scanned.Passes > 0 && !m.rescanning && w.needsRescan(m) {
-		m.rescanning, m.interrupted = true, true
+		m.rescanning = true
+		m.interrupted = true
 	}
-	interval, share := w.inspector.currentInterval(), j.budget
+
+	interval := w.inspector.currentInterval()
+	share := j.budget
 	if m.scanned.Passes == 0 || m.scanned.Counting || m.rescanning {
 		share = min(1, share*firstScanFactor)
 	}
-	j.find = &store.Find{Budget: j.budget, Limit: store.Limit{Wall: interval / 4, Server: time.Duration(float64(interval) * share)}}
-	j.find.Interval, j.find.OtherDatabases = interval, w.inspector.config.OtherDatabases
+	j.find = &store.Find{
+		Budget: j.budget,
+		Limit:  store.Limit{Wall: interval / 4, Server: time.Duration(float64(interval) * share)},
+	}
+	j.find.Interval = interval
+	j.find.OtherDatabases = w.inspector.config.OtherDatabases
 	j.find.SlotsMoved = m.rescanning
 	j.find.Background = !w.inspector.hasScreen.Load()
 	if m.launched.IsZero() {
 		j.presumedNames = w.earlierNames()
 	}
 	if m.fresh {
-		j.forceRead, j.retry = w.freshKeys(), true
+		j.forceRead = w.freshKeys()
+		j.retry = true
 		m.fresh = false
 	}
 }
@@ -174,7 +187,8 @@ func (w *watch) skipBackoffs() {
 	defer w.mu.Unlock()
 	w.urgent = true
 	for _, m := range w.members {
-		m.fresh, m.eager = true, m.busy
+		m.fresh = true
+		m.eager = m.busy
 		if !m.busy {
 			m.status.NextTry = time.Time{}
 		}

@@ -28,7 +28,8 @@ func (in *inspection) copyFromWatch(live *inspection, keys []string) {
 		k.track = theirs.track.Clone()
 		for _, m := range in.members {
 			// The Watch may still have the slot map from before a migration.
-			from, voter := live.at(m.server), in.place(m, key)
+			from := live.at(m.server)
+			voter := in.place(m, key)
 			if from == nil || voter < 0 {
 				continue
 			}
@@ -53,7 +54,8 @@ func (t *table) queueForWatch(live *inspection, keys []string) (changed bool) {
 			continue
 		}
 		for _, key := range keys {
-			mine, theirs := t.known[key], live.known[key]
+			mine := t.known[key]
+			theirs := live.known[key]
 			if mine == nil || theirs == nil {
 				continue
 			}
