@@ -11,7 +11,7 @@ import (
 type Deployment interface {
 	// Layout returns the result of the last lookup: the same pointer until the servers change.
 	Layout() *Layout
-	// Due reports whether a lookup is due; hurry is a user's refresh. If so, the caller must call LookUp.
+	// Due reports whether a lookup is due; urgent is a user's refresh. If so, the caller must call LookUp.
 	Due(urgent bool) bool
 	// LookUp finds the servers, and reports whether they have changed. healthy has the addresses of
 	// servers that are known to reply.

@@ -148,10 +148,13 @@ func (r Request) AnswerFrom(locks map[string]evidence.Sample, at *evidence.Trip)
 	took := at.Received.Sub(at.Sent)
 	out := Report{Answers: r.About, Commands: 1, Wire: took, RTT: evidence.Known(took)}
 	if f := r.Find; f != nil {
-		names := slices.DeleteFunc(slices.Collect(maps.Keys(locks)), func(key string) bool { return !dialect.MatchesAny(f.Match, key) })
+		names := slices.DeleteFunc(slices.Collect(maps.Keys(locks)), func(key string) bool {
+			return !dialect.MatchesAny(f.Match, key)
+		})
 		out.Progress = &Progress{Names: len(names), Passes: f.Last.Passes + 1, Began: at.Sent}
 		found, others := f.Sort(names)
-		out.Answers, out.Others = append(out.Answers, found...), others
+		out.Answers = append(out.Answers, found...)
+		out.Others = others
 	}
 	for n := range out.Answers {
 		q := &out.Answers[n]
@@ -159,7 +162,8 @@ func (r Request) AnswerFrom(locks map[string]evidence.Sample, at *evidence.Trip)
 			q.Before = evidence.Sample{Asked: &evidence.Trip{Sent: r.Passed, Received: r.Passed}}
 		}
 		one := locks[q.Key]
-		one.Asked, one.Read = at, at
+		one.Asked = at
+		one.Read = at
 		q.Sample = one.Succeeds(q.Before)
 	}
 	return out
