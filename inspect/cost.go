@@ -36,7 +36,8 @@ func EstimateCommands(c Config, s WatchedServer, hasScreen bool) float64 {
 	}
 	overhead, tracked := redis.Overhead(s.Info, s.DB, s.AllowsTracking, find, c.ScanCount)
 	locks := len(s.Copies) + s.Unread
-	quiet, busy := poll.QuietReads(c, locks, hasScreen, tracked), poll.BusyReads(c, locks, hasScreen)
+	quiet := poll.QuietReads(c, locks, hasScreen, tracked)
+	busy := poll.BusyReads(c, locks, hasScreen)
 	perPoll := float64(s.Unread) * (quiet.TTL + quiet.IdleTime)
 	queries := make(map[string]float64) // a poll sends a query once, however many locks share it
 	libraries := dialect.Libraries{Own: dialect.Dlocks(c.Prefix, 1)}

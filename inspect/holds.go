@@ -33,7 +33,8 @@ type (
 	MergedHold  = holds.Merger
 )
 
-// MergeHolds returns a lock's traced holds as polling corrects and completes them, and those that only polling has seen.
+// MergeHolds returns a lock's traced holds as polling corrects and completes them, and those that only
+// polling has seen.
 func MergeHolds(traced []trace.Hold, polled PolledHolds) []MergedHold {
 	return holds.Merge(traced, polled)
 }
