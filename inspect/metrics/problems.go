@@ -46,7 +46,10 @@ func (c *Collector) placeProblems(t tally, now time.Time) (displaced bool) {
 	})
 	// The group with the least to lose comes first. One with short holds may have no lock at this instant.
 	slices.SortStableFunc(placed, func(a, b string) int {
-		return cmp.Or(cmp.Compare(t.urgencyOf(b), t.urgencyOf(a)), cmp.Compare(t.size(a)+c.ended[a], t.size(b)+c.ended[b]))
+		return cmp.Or(
+			cmp.Compare(t.urgencyOf(b), t.urgencyOf(a)),
+			cmp.Compare(t.size(a)+c.ended[a], t.size(b)+c.ended[b]),
+		)
 	})
 	for i := range min(len(waiting), len(placed)) {
 		// On a tie the series stay, so that their alerts do not start over.
