@@ -29,7 +29,8 @@ func areShortOptions(c *cobra.Command, letters string) bool {
 	if letters == "" {
 		return false
 	}
-	flag, rest := c.Flags().ShorthandLookup(letters[:1]), letters[1:]
+	flag := c.Flags().ShorthandLookup(letters[:1])
+	rest := letters[1:]
 	switch {
 	case flag == nil || rest == "":
 		return flag != nil
@@ -49,7 +50,8 @@ var resemblesOption = sync.OnceValue(func() *regexp.Regexp { return regexp.MustC
 // tokens can begin with a dash, and a wrong one releases nothing.
 func swallows(c *cobra.Command, option, next string) bool {
 	name, _, _ := strings.Cut(next, "=")
-	return isOption(c, next) || c.Name() == "release" && option != "--token" && resemblesOption().MatchString(name)
+	isStrict := c.Name() == "release" && option != "--token"
+	return isOption(c, next) || isStrict && resemblesOption().MatchString(name)
 }
 
 // decisive are the options that select what is changed, or forbid changes. Of other options the

@@ -53,14 +53,17 @@ The .deb and .rpm packages install it for bash, zsh and fish.
 See docs/install.md.`
 		c.Example = `  source <(dlock completion bash)
   dlock completion fish > ~/.config/fish/completions/dlock.fish`
-		c.Args, c.Annotations = cobra.ArbitraryArgs, cmdutil.Traits{cmdutil.TraitNeeds: cmdutil.NeedsNothing}
+		c.Args = cobra.ArbitraryArgs
+		c.Annotations = cmdutil.Traits{cmdutil.TraitNeeds: cmdutil.NeedsNothing}
 		c.RunE = func(*cobra.Command, []string) error {
 			return exit.Usagef("completion needs a shell: bash, zsh, fish or powershell")
 		}
 		for _, shell := range c.Commands() {
-			shell.Args, shell.Annotations = cmdutil.NoArgs, c.Annotations
+			shell.Args = cmdutil.NoArgs
+			shell.Annotations = c.Annotations
 			if shell.Name() == "bash" {
-				shell.Long = strings.Replace(shell.Long, "If it is not installed already, you can install it via", "If it is missing, install it with", 1)
+				shell.Long = strings.Replace(shell.Long, "If it is not installed already, you can install it via",
+					"If it is missing, install it with", 1)
 				generate := shell.RunE
 				shell.RunE = func(c *cobra.Command, args []string) error {
 					if _, err := io.WriteString(root.OutOrStdout(), bashHelpers); err != nil {

@@ -26,8 +26,10 @@ func (t *redisCLITarget) take(name, value string) bool {
 	numberArg := regexp.MustCompile(`^\d{1,5}$`)
 	switch name {
 	case "-h", "--host":
-		if host, port, err := net.SplitHostPort(value); err == nil && numberArg.MatchString(port) && hostArg.MatchString(host) {
-			t.host, t.port = host, port
+		host, port, err := net.SplitHostPort(value)
+		if err == nil && numberArg.MatchString(port) && hostArg.MatchString(host) {
+			t.host = host
+			t.port = port
 			return true
 		}
 		if hostArg.MatchString(value) {
@@ -96,17 +98,21 @@ func refuseForeignOptions(root *cobra.Command, args []string) error {
 	root.InitDefaultVersionFlag()
 	c, rest, err := root.Find(args)
 	if err != nil {
-		c, rest = root, args
+		c = root
+		rest = args
 	}
 	c.InheritedFlags() // adds them to c.Flags
 	c.InitDefaultHelpFlag()
+
 	var target redisCLITarget
-	operands, given := 0, make(givenOptions)
+	operands := 0
+	given := make(givenOptions)
 	for i := 0; i < len(rest) && rest[i] != "--"; i++ {
 		name, value, joined := strings.Cut(rest[i], "=")
 		if !joined && i+1 < len(rest) && rest[i+1] != "--" {
 			value = rest[i+1]
 		}
+
 		long, isLong := strings.CutPrefix(name, "--")
 		flag := c.Flags().Lookup(long)
 		takesValue := false
@@ -115,7 +121,8 @@ func refuseForeignOptions(root *cobra.Command, args []string) error {
 			operands++
 		case name == "-o", isLong && flag != nil && long != "help":
 			takesValue = !isLong || flag.NoOptDefVal == ""
-			if takesValue && !joined && i+1 < len(rest) && swallows(c, name, rest[i+1]) {
+			takesNext := takesValue && !joined && i+1 < len(rest)
+			if takesNext && swallows(c, name, rest[i+1]) {
 				swallowed, _, _ := strings.Cut(rest[i+1], "=")
 				return exit.Usagef("%s needs a value, but %s follows it; check for an empty variable, or write %[1]s=%[2]s if that is the value",
 					name, swallowed)
@@ -136,6 +143,7 @@ func refuseForeignOptions(root *cobra.Command, args []string) error {
 			i++
 		}
 	}
+
 	if advice := target.advice(); advice != "" {
 		return exit.Usagef("dlock does not accept redis-cli's connection options; %s", advice)
 	}

@@ -62,6 +62,7 @@ func (p *program) root() *cobra.Command {
 	root.SilenceErrors = true
 	root.SilenceUsage = true
 	root.Args = nil // cobra then looks for a command and reports what is none
+
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return exit.Usagef("%s", mistypedOption(c, err))
 	})
