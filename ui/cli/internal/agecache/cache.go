@@ -66,14 +66,20 @@ const (
 	// times as long as that gap is assumed to have stayed idle.
 	useClear = 5
 	// A watch writes the file every shareEvery, or after shareCost for each hold if that is longer.
-	// Its entries outlast a change of expiry for at most maxWatched.
-	shareEvery, shareCost, maxWatched = 2 * time.Second, time.Millisecond, 15 * time.Second
+	shareEvery = 2 * time.Second
+	shareCost  = time.Millisecond
+	// The entries of a watch outlast a change of expiry for at most maxWatched.
+	maxWatched = 15 * time.Second
 )
 
 // Open loads the cache of a deployment. Each has its own file, so that a large deployment does
 // not evict a small one.
 func Open(dir string, addrs []string, now func() time.Time) *Cache {
-	c := &Cache{dir: filepath.Join(dir, "dlock"), addrs: strconv.Quote(strings.Join(slices.Sorted(slices.Values(addrs)), " ")), now: now}
+	c := &Cache{
+		dir:   filepath.Join(dir, "dlock"),
+		addrs: strconv.Quote(strings.Join(slices.Sorted(slices.Values(addrs)), " ")),
+		now:   now,
+	}
 	c.nodes = c.addrs
 	c.serversFile = c.fileOf(serversFile, 0)
 	latest := 0
@@ -86,11 +92,17 @@ func Open(dir string, addrs []string, now func() time.Time) *Cache {
 
 // open drops what is in memory, and loads the holds of a server.
 func (c *Cache) open(server int) {
-	c.server, c.nodes = server, c.addrs
+	c.server = server
+	c.nodes = c.addrs
 	if server > 0 {
 		c.nodes += " " + strconv.Itoa(server)
 	}
-	c.known, c.common, c.loaded, c.unsaved, c.added, c.muted = entries{}, entries{}, nil, 0, 0, nil
+	c.known = entries{}
+	c.common = entries{}
+	c.loaded = nil
+	c.unsaved = 0
+	c.added = 0
+	c.muted = nil
 	c.file = c.fileOf(commonFile, 0)
 	c.read(filepath.Join(c.dir, commonFile), &c.common, nil)
 	c.load()
@@ -193,6 +205,7 @@ func (c *Cache) Since(id inspect.ID, token string, ends inspect.Expiry, used tim
 	if !ok {
 		return own, word
 	}
+
 	now := c.now()
 	if !c.Strict {
 		ofOwn, ofWord := s.unbrokenSince(ends, used, now)
@@ -228,14 +241,17 @@ func (c *Cache) UsedBefore(id inspect.ID, token string, used time.Time) time.Tim
 // always sets the same TTL, so an expiry that has moved since then shows how much later the last renewal was.
 func (c *Cache) RenewedBefore(id inspect.ID, token string, ends inspect.Expiry) (last time.Time, period time.Duration) {
 	s, _ := c.find(id, token)
-	now, renewed := c.now(), s.renewed
+	now := c.now()
+	renewed := s.renewed
 	hasMoved := !s.endsAlike(ends, now, evidence.SlowReplySlack)
 	if hasMoved && c.continuesRenewed(s, ends, now) {
 		renewed = cmp.Or(renewed, s.last) // without a renewal, the age would make the hold look abandoned
 	}
-	if c.Strict || renewed == 0 || s.ends == 0 || ends.Never {
+	hasNoTTL := s.ends == 0 || ends.Never
+	if c.Strict || renewed == 0 || hasNoTTL {
 		return last, 0
 	}
+
 	if hasMoved {
 		moved := ends.At.UnixMilli() - s.ends
 		if moved < 0 {
@@ -261,186 +277,4 @@ func fromMillis(ms int64) time.Time {
 		return time.Time{}
 	}
 	return time.UnixMilli(ms)
-}
-
-// Record stores the holders of these locks, as seen at a time.
-func (c *Cache) Record(at time.Time, locks []*inspect.Lock) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.record(at, locks, 0)
-}
-
-func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duration) {
-	for _, l := range locks {
-		c.endEarlierHold(at, l)
-		if watched > 0 && (l.HeldSince.IsZero() || at.Sub(l.HeldSince) < shareEvery) {
-			continue // most holds are short, and would only fill the file
-		}
-		if !l.OnRedis() {
-			c.recordNamed(at, l)
-			continue
-		}
-		o, ok := l.Holder()
-		hasExactAge := !o.Since.IsZero() && l.Age(at).Exact()
-		nothingToSave := hasExactAge && l.LastRenewal.IsZero() && !c.Strict
-		if !ok || !o.Holds || nothingToSave || !l.Expiry.IsKnown() {
-			continue
-		}
-		token := l.StoredToken(o.Token)
-		h := hashOfHold(l.ID, token)
-		before, again := c.lookUp(h, l.ID, token)
-		if !again {
-			c.added++
-			if c.added > maxEntries {
-				continue
-			}
-		}
-		s := entryOf(l, at)
-		if again && before.endsAlike(l.Expiry, at, evidence.SlowReplySlack) {
-			s = c.continued(before, s, l)
-		} else if again {
-			s = s.afterNewExpiry(before)
-		}
-		s.first = c.firstSeen(before, s, l)
-		if l.Expiry.Never && !mayRepeat(l) {
-			s.key = hashOfKey(l.ID)
-		}
-		if c.unidentified.Load() {
-			s.young = 0
-		}
-		s.watched = watched.Milliseconds()
-		if watched == 0 {
-			s.watched = max(0, before.last+before.watched-s.last)
-		}
-		c.known.put(h, s)
-		c.unsaved = cmp.Or(c.unsaved, s.last)
-	}
-}
-
-// Forget ends the age of a hold that dlock may have released. The next holder may write the same token
-// too soon for the idle time to show it.
-func (c *Cache) Forget(id inspect.ID, token string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.end(hashOfHold(id, token), c.now())
-}
-
-// RecordWatched records a snapshot of a watch, after which ages may rest on several polls.
-func (c *Cache) RecordWatched(at time.Time, locks []*inspect.Lock) {
-	c.Record(at, locks)
-	c.watched.Store(true)
-}
-
-// Share writes the ages of a running watch to the file now and then. The watch's reads have reset
-// the idle times, so other commands have no other evidence.
-func (c *Cache) Share(s inspect.Snapshot) {
-	c.mu.Lock()
-	if s.At.Before(c.shareAt) {
-		c.mu.Unlock()
-		return
-	}
-	pause := max(shareEvery, s.Interval, time.Duration(max(len(s.Locks), c.known.len()))*shareCost)
-	if pause > maxWatched {
-		// The entries cannot span renewals at this pace anyway, and writing them would be
-		// an eighth of the CPU time of a watch.
-		pause += 4 * (pause - maxWatched)
-	}
-	if c.unsaved == 0 {
-		c.known, c.loaded, c.added = entries{}, nil, 0 // forget the holds that have ended
-	}
-	c.load()
-	c.record(s.At, s.Locks, min(2*pause+time.Second, maxWatched))
-	if c.unsaved != 0 || pause > shareEvery && len(s.Locks) > 0 {
-		c.shareAt = s.At.Add(pause)
-	}
-	c.mu.Unlock()
-	_ = c.Save() // an unwritable folder loses only the ages
-}
-
-func entryOf(l *inspect.Lock, at time.Time) entry {
-	s := entry{since: at.UnixMilli(), last: at.UnixMilli()}
-	if !l.HeldSince.IsZero() && !l.HeldSince.Equal(l.EstimatedSince) { // a later run takes a saved age for proven
-		s.since = min(s.since, l.HeldSince.UnixMilli())
-	}
-	if !l.Expiry.Never {
-		s.ends = l.Expiry.At.UnixMilli()
-	}
-	if l.Idle.Known {
-		s.used = at.Add(-l.Idle.Value).UnixMilli()
-	}
-	young := l.YoungSince()
-	if !young.IsZero() {
-		s.young = young.UnixMilli()
-	}
-	s.sure = s.since
-	if !l.LastRenewal.IsZero() {
-		s.renewed, s.period = l.LastRenewal.UnixMilli(), l.RenewalPeriod.Milliseconds()
-		s.sure = min(max(s.since, s.renewed), s.last)
-	}
-	return s
-}
-
-// afterNewExpiry merges an entry with an earlier one that has the same token and another expiry.
-func (s entry) afterNewExpiry(before entry) entry {
-	// The time of the renewal may be an estimate, on which no release may rest. A write right after the last
-	// read looks like that read, so the idle time may span it.
-	s.sure = min(max(s.sure, cmp.Or(s.used, s.last), before.last+useSlack), s.last)
-	if s.renewed == 0 && before.ends > 0 && s.ends > before.ends { // this run has not seen when that happened
-		s.renewed, s.period = before.last, before.period
-		if before.first != 0 { // beside the age that continues, an early time would make the hold look abandoned
-			s.renewed = min(max(before.last, cmp.Or(before.renewed, before.last)+s.ends-before.ends), s.last)
-		}
-	}
-	return s
-}
-
-// WithRenewals returns a lock that was just read, with the renewals that earlier runs or a running watch have
-// seen of its holder. The cache may be nil.
-func (c *Cache) WithRenewals(l inspect.Lock) inspect.Lock {
-	o, held := l.Holder()
-	if c == nil || !held || !l.LastRenewal.IsZero() {
-		return l
-	}
-	s, _ := c.find(l.ID, l.StoredToken(o.Token))
-	if s.renewed != 0 {
-		l.Renewals, l.LastRenewal, l.RenewalPeriod = 1, time.UnixMilli(s.renewed), time.Duration(s.period)*time.Millisecond
-	}
-	return l
-}
-
-// mayRepeat reports whether the next holder may write the same value.
-func mayRepeat(l *inspect.Lock) bool {
-	d, ok := dialect.ByName(l.Library)
-	return !ok || dialect.Repeats(d, l.StoredToken(l.Owners[0].Token))
-}
-
-// continued merges an entry with the earlier one that has the same token and expiry.
-func (c *Cache) continued(before, s entry, l *inspect.Lock) entry {
-	used, now := fromMillis(s.used), fromMillis(s.last)
-	s.ends = before.ends // small differences must not add up over many reads
-	s.renewed, s.period = max(s.renewed, before.renewed), cmp.Or(s.period, before.period)
-	// Keep the earlier start, even if this run began before it was written or did not use it. Without an
-	// expiry to compare, a run that saw the hold begin takes precedence.
-	if c.Strict || !l.Expiry.Never || l.HeldIsMinimum && !mayRepeat(l) {
-		since, word := before.unbrokenSince(l.Expiry, used, now)
-		if mayRepeat(l) {
-			since = word
-		}
-		s.since = min(s.since, cmp.Or(since, s.since))
-	}
-	if c.Strict {
-		s.used = cmp.Or(before.quietSince(before.used, used, now), s.used)
-	}
-	// Without a TTL, only the idle time shows that a non-unique value was not written again.
-	mayBeRewritten := l.Expiry.Never && mayRepeat(l) && !before.untouched(used) || before.mayBeReacquired(used, now)
-	switch {
-	case before.endsAlike(l.Expiry, now, evidence.OtherClockSlack) && !mayBeRewritten:
-		s.sure = before.sure
-	case used.IsZero():
-		s.sure = s.last
-	default:
-		s.sure = used.Add(time.Second).UnixMilli()
-	}
-	s.sure = min(max(s.sure, s.since), s.last)
-	return s
 }

@@ -15,7 +15,8 @@ import (
 // It spans the pauses of a running watch, and those between the commands of an operator.
 const maxUnseen = 2 * time.Minute
 
-// mayBeReacquired reports whether the key of an entry may have had a new hold with the same unique token since it was last read.
+// mayBeReacquired reports whether the key of an entry may have had a new hold with the same unique
+// token since it was last read.
 func (s entry) mayBeReacquired(used, now time.Time) bool {
 	return s.ends == 0 && !s.untouched(used) && now.UnixMilli()-s.last > maxUnseen.Milliseconds()
 }
@@ -33,9 +34,11 @@ func (c *Cache) endEarlierHold(at time.Time, l *inspect.Lock) {
 	if !found || s.key == 0 || s.last >= at.UnixMilli() {
 		return
 	}
+
 	isSaved := func(o inspect.Owner) bool { return hashOfHold(l.ID, l.StoredToken(o.Token)) == h }
 	isFree := l.State == inspect.Expired && !c.Strict // a release reports the keys whose read it postpones as free
-	hasOtherHolder := l.State == inspect.Held && len(l.Owners) > 0 && !l.MoreOwners() && !slices.ContainsFunc(l.Owners, isSaved)
+	knowsAllOwners := len(l.Owners) > 0 && !l.MoreOwners()
+	hasOtherHolder := l.State == inspect.Held && knowsAllOwners && !slices.ContainsFunc(l.Owners, isSaved)
 	isReacquired := !l.HeldIsMinimum && l.HeldSince.UnixMilli() > s.last
 	if isFree || hasOtherHolder || isReacquired {
 		c.end(h, at)
@@ -52,7 +55,8 @@ func (c *Cache) end(h holdHash, at time.Time) {
 // NoteReleasing says that this run is not Strict, but makes its single reads for a release, as the live view does.
 func (c *Cache) NoteReleasing() { c.releasing.Store(true) }
 
-// ForRelease returns locks that were just recorded. After [Cache.NoteReleasing], they have only the ages that Strict accepts.
+// ForRelease returns locks that were just recorded. After [Cache.NoteReleasing], they have only the
+// ages that Strict accepts.
 func (c *Cache) ForRelease(locks []*inspect.Lock) []*inspect.Lock {
 	if !c.releasing.Load() {
 		return locks
@@ -61,7 +65,8 @@ func (c *Cache) ForRelease(locks []*inspect.Lock) []*inspect.Lock {
 	for i, l := range locks {
 		o, _ := l.Holder()
 		s, found := c.find(l.ID, l.StoredToken(o.Token))
-		mayBeRecalled := l.OnRedis() && l.HeldIsMinimum && !l.HeldSince.IsZero() && o.Since.IsZero()
+		hasMinimumAge := l.HeldIsMinimum && !l.HeldSince.IsZero()
+		mayBeRecalled := l.OnRedis() && hasMinimumAge && o.Since.IsZero()
 		if found && mayBeRecalled && s.sure > l.HeldSince.UnixMilli() {
 			locks[i] = new(*l)
 			locks[i].HeldSince = fromMillis(s.sure)

@@ -18,7 +18,8 @@ type entry struct {
 	renewed, period int64
 	// young is [inspect.Lock.YoungSince] at the last read, or 0.
 	young int64
-	// first is when a unique token was first seen, whatever its renewals since then. It is 0 unless [lastsThroughRenewals].
+	// first is when a unique token was first seen, whatever its renewals since then. It is 0 unless
+	// [lastsThroughRenewals].
 	first int64
 	// key is a hash of the key alone for a unique token without a TTL, and else 0.
 	key int64
@@ -52,7 +53,8 @@ func (all *entries) get(h holdHash) (s entry, ok bool) {
 func (all *entries) reserve(holds int) {
 	const usualSize = 16
 	if all.places == nil {
-		all.places, all.packed = make(map[[8]byte]uint32, holds), make([]byte, 0, holds*usualSize)
+		all.places = make(map[[8]byte]uint32, holds)
+		all.packed = make([]byte, 0, holds*usualSize)
 	}
 }
 
@@ -64,12 +66,15 @@ func (all *entries) put(h holdHash, s entry) {
 	if s.key != 0 {
 		all.index(h, s)
 	}
+
 	b := make([]byte, 0, 11*binary.MaxVarintLen64)
 	for _, n := range [...]int64{
-		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since, s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key,
+		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since,
+		s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key,
 	} {
 		b = binary.AppendVarint(b, n)
 	}
+
 	if place, ok := all.places[h.bytes()]; ok {
 		if _, size := all.unpack(place); len(b) <= size {
 			copy(all.packed[place:], b)

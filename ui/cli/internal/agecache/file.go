@@ -18,8 +18,9 @@ import (
 const (
 	// commonFile is where older builds keep the holds of all deployments.
 	commonFile = "seen"
-	// maxLineBytes is more than a line takes, and usualLineBytes about what it takes.
-	maxLineBytes, usualLineBytes = 160, 75
+	// maxLineBytes is more than a line takes, and usualLineBytes is about what it takes.
+	maxLineBytes   = 160
+	usualLineBytes = 75
 	// maxLockWait is how long a run waits for another one, which may have been killed.
 	maxLockWait = 3 * time.Second
 )
@@ -37,11 +38,13 @@ func (c *Cache) read(file string, into *entries, was os.FileInfo) os.FileInfo {
 	if was != nil && os.SameFile(was, info) && was.ModTime().Equal(info.ModTime()) {
 		return was
 	}
+
 	f, err := os.Open(file)
 	if err != nil {
 		return was
 	}
 	defer f.Close()
+
 	now := c.now()
 	into.reserve(int(min(info.Size()/usualLineBytes, maxEntries)))
 	for lines := bufio.NewScanner(io.LimitReader(f, maxLineBytes*maxEntries)); lines.Scan(); {
@@ -63,8 +66,23 @@ func parseEntry(line string) (holdHash, entry, bool) {
 		column, line, _ = strings.Cut(line, " ")
 		n[i], err = strconv.ParseInt(column, 10, 64)
 	}
-	s := entry{since: n[0], last: n[1], ends: n[2], sure: n[3], used: n[4], watched: n[5], renewed: n[6], period: n[7], young: n[8], first: n[9], key: n[10]}
-	return holdHash(h), s, err == nil && 0 <= s.first && s.first <= s.last && 0 < s.since && s.since <= s.sure && s.sure <= s.last
+
+	s := entry{
+		since:   n[0],
+		last:    n[1],
+		ends:    n[2],
+		sure:    n[3],
+		used:    n[4],
+		watched: n[5],
+		renewed: n[6],
+		period:  n[7],
+		young:   n[8],
+		first:   n[9],
+		key:     n[10],
+	}
+	isFirstValid := 0 <= s.first && s.first <= s.last
+	isOrdered := 0 < s.since && s.since <= s.sure && s.sure <= s.last
+	return holdHash(h), s, err == nil && isFirstValid && isOrdered
 }
 
 // Save rewrites the file, merged with what other runs have written meanwhile. The file is
@@ -79,12 +97,15 @@ func (c *Cache) save() error {
 	if c.unsaved == 0 {
 		return nil
 	}
+
 	c.load()
 	err := replaceFile(c.file, func(out io.Writer) error {
 		w := bufio.NewWriter(out)
 		for _, e := range c.worthKeeping() {
 			line := strconv.AppendUint(w.AvailableBuffer(), uint64(e.holdHash), 16)
-			columns := []int64{e.since, e.last, e.ends, e.sure, e.used, e.watched, e.renewed, e.period, e.young, e.first, e.key}
+			columns := []int64{
+				e.since, e.last, e.ends, e.sure, e.used, e.watched, e.renewed, e.period, e.young, e.first, e.key,
+			}
 			for len(columns) > 5 && columns[len(columns)-1] == 0 {
 				columns = columns[:len(columns)-1]
 			}
@@ -182,6 +203,7 @@ func (c *Cache) Lock(ctx context.Context) (end func()) {
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.load()

@@ -66,7 +66,8 @@ func (f *GroupFile) Load() inspect.Groups {
 	if file := f.cache.currentFile(groupsFile, f.db); !f.loaded || file != f.file {
 		f.save()
 		f.file = file
-		f.groups, f.loaded = f.read(), true
+		f.groups = f.read()
+		f.loaded = true
 	}
 	return f.groups
 }
@@ -83,7 +84,14 @@ func (f *GroupFile) read() (groups inspect.Groups) {
 		}
 		if f.now().Sub(g.Last) < retention && min(g.Released, g.Expired, g.Lost, g.Unknown) >= 0 {
 			groups = append(groups, &inspect.Group{
-				Pattern: g.Pattern, Folded: g.Folded, P50: g.P50, Max: g.Max, TTL: g.TTL, Watched: g.Watched, Last: g.Last, Recent: g.Recent,
+				Pattern:  g.Pattern,
+				Folded:   g.Folded,
+				P50:      g.P50,
+				Max:      g.Max,
+				TTL:      g.TTL,
+				Watched:  g.Watched,
+				Last:     g.Last,
+				Recent:   g.Recent,
 				Endings:  inspect.Endings{Released: g.Released, Expired: g.Expired, Lost: g.Lost, Unknown: g.Unknown},
 				Evidence: g.evidence(),
 			})
@@ -97,7 +105,8 @@ func (f *GroupFile) read() (groups inspect.Groups) {
 func (g *storedGroup) evidence() inspect.GroupEvidence {
 	e := g.GroupEvidence
 	if e.LongestAt.IsZero() && len(g.Recent) > 0 {
-		e.Longest, e.LongestAt = slices.Max(g.Recent), g.Last
+		e.Longest = slices.Max(g.Recent)
+		e.LongestAt = g.Last
 	}
 	return e
 }
@@ -106,7 +115,8 @@ func (g *storedGroup) evidence() inspect.GroupEvidence {
 func (f *GroupFile) Share(s inspect.Snapshot) {
 	f.mu.Lock()
 	f.unsaved = f.unsaved || len(s.Groups) > 0 && !slices.Equal(s.Groups, f.groups) // a changed group is a new copy
-	f.groups, f.loaded = s.Groups, true
+	f.groups = s.Groups
+	f.loaded = true
 	due := !s.At.Before(f.saveAt)
 	f.mu.Unlock()
 	if due {
@@ -128,11 +138,26 @@ func (f *GroupFile) save() {
 	}
 	var stored []storedGroup
 	for _, g := range f.groups.Merged(f.read()) {
-		stored = append(stored,
-			storedGroup{g.Pattern, g.Folded, g.Released, g.Expired, g.Lost, g.Unknown, g.P50, g.Max, g.TTL, g.Watched, g.Last, g.Recent, g.Evidence, f.Redlock})
+		stored = append(stored, storedGroup{
+			Pattern:       g.Pattern,
+			Folded:        g.Folded,
+			Released:      g.Released,
+			Expired:       g.Expired,
+			Lost:          g.Lost,
+			Unknown:       g.Unknown,
+			P50:           g.P50,
+			Max:           g.Max,
+			TTL:           g.TTL,
+			Watched:       g.Watched,
+			Last:          g.Last,
+			Recent:        g.Recent,
+			GroupEvidence: g.Evidence,
+			ByQuorum:      f.Redlock,
+		})
 	}
 	_ = replaceFile(f.file, func(w io.Writer) error { return json.NewEncoder(w).Encode(stored) })
-	f.unsaved, f.saveAt = false, f.now().Add(saveGroupsEvery)
+	f.unsaved = false
+	f.saveAt = f.now().Add(saveGroupsEvery)
 }
 
 func readJSON[T any](file string, into *T) bool {

@@ -37,7 +37,9 @@ func (c *Cache) SaveMuted(globs []string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.muted = &globs
-	saved := slices.DeleteFunc(c.readMuted(), func(glob string) bool { return slices.Contains(before, glob) && !slices.Contains(globs, glob) })
+	saved := slices.DeleteFunc(c.readMuted(), func(glob string) bool {
+		return slices.Contains(before, glob) && !slices.Contains(globs, glob)
+	})
 	for _, glob := range globs {
 		if !slices.Contains(before, glob) && !slices.Contains(saved, glob) {
 			saved = append(saved, glob)

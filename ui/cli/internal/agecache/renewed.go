@@ -14,11 +14,13 @@ const (
 	longHold = 45 * time.Second
 	// Such a hold is kept for keptAges times its age, and at most for maxKept. The file then grows with
 	// the number of locks that are held at once, and not with the number of acquisitions.
-	keptAges, maxKept = 20, 24 * time.Hour
+	keptAges = 20
+	maxKept  = 24 * time.Hour
 )
 
-// NotePolling says that this run keeps reading the locks. Only such a run continues an age through renewals. A process may
-// write the same UUID at each acquisition, which polling soon shows, and which would fail a periodic check for good.
+// NotePolling says that this run keeps reading the locks. Only such a run continues an age through
+// renewals. A process may write the same UUID at each acquisition, which polling soon shows, and which
+// would fail a periodic check for good.
 func (c *Cache) NotePolling() { c.polling.Store(true) }
 
 func (c *Cache) followsRenewals() bool { return c.polling.Load() && !c.Strict }
@@ -30,7 +32,8 @@ func (c *Cache) continuesRenewed(s entry, ends inspect.Expiry, now time.Time) bo
 
 // isKeptOrExtended is false for an earlier expiry, by which some libraries release.
 func (s entry) isKeptOrExtended(ends inspect.Expiry, now time.Time) bool {
-	return s.endsAlike(ends, now, evidence.SlowReplySlack) || s.ends != 0 && !ends.Never && ends.At.UnixMilli() > s.ends
+	isExtended := s.ends != 0 && !ends.Never && ends.At.UnixMilli() > s.ends
+	return s.endsAlike(ends, now, evidence.SlowReplySlack) || isExtended
 }
 
 // firstSeen returns the field first for the new entry s of a lock. before is zero if there was none.

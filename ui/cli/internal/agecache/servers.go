@@ -88,9 +88,11 @@ func (c *Cache) Follow(identities map[string]node.Identity) {
 	for addr, id := range identities {
 		nodes[addr] = knownNodeOf(id, c.now())
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	known, server := c.knownServers(), knownServer{Nodes: make(map[string]knownNode)}
+	known := c.knownServers()
+	server := knownServer{Nodes: make(map[string]knownNode)}
 	for _, other := range known {
 		server.Number = max(server.Number, other.Number+1)
 	}
@@ -100,16 +102,19 @@ func (c *Cache) Follow(identities map[string]node.Identity) {
 		known = slices.Delete(known, i, i+1)
 	}
 	maps.Copy(server.Nodes, nodes)
+
 	known = slices.Insert(known[:min(len(known), maxServers-1)], 0, server)
-	_ = replaceFile(c.serversFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(known) }) // Save reports an unwritable folder
+	// Save reports an unwritable folder.
+	_ = replaceFile(c.serversFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(known) })
 	if server.Number != c.server {
 		_ = c.save() // likewise
 		c.open(server.Number)
 	}
 }
 
-// NoteUnidentified says that a forwarded port leads to a server without an identity, so the file may be another server's.
-// It then neither gives nor stores [Cache.YoungSince]: a young lock there would make a stuck one here look healthy.
+// NoteUnidentified says that a forwarded port leads to a server without an identity, so the file may be
+// another server's. It then neither gives nor stores [Cache.YoungSince]: a young lock there would make
+// a stuck one here look healthy.
 func (c *Cache) NoteUnidentified() { c.unidentified.Store(true) }
 
 // Server changes when [Cache.Follow] switches to another server.

@@ -1,0 +1,216 @@
+package agecache
+
+import (
+	"cmp"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
+
+// Record stores the holders of these locks, as seen at a time.
+func (c *Cache) Record(at time.Time, locks []*inspect.Lock) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.record(at, locks, 0)
+}
+
+func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duration) {
+	for _, l := range locks {
+		c.endEarlierHold(at, l)
+		if watched > 0 && (l.HeldSince.IsZero() || at.Sub(l.HeldSince) < shareEvery) {
+			continue // most holds are short, and would only fill the file
+		}
+		if l.OnRedis() {
+			c.recordHold(at, l, watched)
+		} else {
+			c.recordNamed(at, l)
+		}
+	}
+}
+
+// recordHold stores the hold of a lock in Redis, merged with what earlier reads have seen of it.
+func (c *Cache) recordHold(at time.Time, l *inspect.Lock, watched time.Duration) {
+	o, ok := l.Holder()
+	hasExactAge := !o.Since.IsZero() && l.Age(at).Exact()
+	nothingToSave := hasExactAge && l.LastRenewal.IsZero() && !c.Strict
+	isHeld := ok && o.Holds
+	if !isHeld || nothingToSave || !l.Expiry.IsKnown() {
+		return
+	}
+
+	token := l.StoredToken(o.Token)
+	h := hashOfHold(l.ID, token)
+	before, again := c.lookUp(h, l.ID, token)
+	if !again {
+		c.added++
+		if c.added > maxEntries {
+			return
+		}
+	}
+
+	s := entryOf(l, at)
+	if again && before.endsAlike(l.Expiry, at, evidence.SlowReplySlack) {
+		s = c.continued(before, s, l)
+	} else if again {
+		s = s.afterNewExpiry(before)
+	}
+	s.first = c.firstSeen(before, s, l)
+	if l.Expiry.Never && !mayRepeat(l) {
+		s.key = hashOfKey(l.ID)
+	}
+	if c.unidentified.Load() {
+		s.young = 0
+	}
+	s.watched = watched.Milliseconds()
+	if watched == 0 {
+		s.watched = max(0, before.last+before.watched-s.last)
+	}
+
+	c.known.put(h, s)
+	c.unsaved = cmp.Or(c.unsaved, s.last)
+}
+
+// Forget ends the age of a hold that dlock may have released. The next holder may write the same token
+// too soon for the idle time to show it.
+func (c *Cache) Forget(id inspect.ID, token string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.end(hashOfHold(id, token), c.now())
+}
+
+// RecordWatched records a snapshot of a watch, after which ages may rest on several polls.
+func (c *Cache) RecordWatched(at time.Time, locks []*inspect.Lock) {
+	c.Record(at, locks)
+	c.watched.Store(true)
+}
+
+// Share writes the ages of a running watch to the file now and then. The watch's reads have reset
+// the idle times, so other commands have no other evidence.
+func (c *Cache) Share(s inspect.Snapshot) {
+	c.mu.Lock()
+	if s.At.Before(c.shareAt) {
+		c.mu.Unlock()
+		return
+	}
+
+	pause := max(shareEvery, s.Interval, time.Duration(max(len(s.Locks), c.known.len()))*shareCost)
+	if pause > maxWatched {
+		// The entries cannot span renewals at this pace anyway, and writing them would be
+		// an eighth of the CPU time of a watch.
+		pause += 4 * (pause - maxWatched)
+	}
+
+	if c.unsaved == 0 {
+		// Forget the holds that have ended.
+		c.known = entries{}
+		c.loaded = nil
+		c.added = 0
+	}
+	c.load()
+	c.record(s.At, s.Locks, min(2*pause+time.Second, maxWatched))
+	if c.unsaved != 0 || pause > shareEvery && len(s.Locks) > 0 {
+		c.shareAt = s.At.Add(pause)
+	}
+	c.mu.Unlock()
+	_ = c.Save() // an unwritable folder loses only the ages
+}
+
+func entryOf(l *inspect.Lock, at time.Time) entry {
+	s := entry{since: at.UnixMilli(), last: at.UnixMilli()}
+	if !l.HeldSince.IsZero() && !l.HeldSince.Equal(l.EstimatedSince) { // a later run takes a saved age for proven
+		s.since = min(s.since, l.HeldSince.UnixMilli())
+	}
+	if !l.Expiry.Never {
+		s.ends = l.Expiry.At.UnixMilli()
+	}
+	if l.Idle.Known {
+		s.used = at.Add(-l.Idle.Value).UnixMilli()
+	}
+	young := l.YoungSince()
+	if !young.IsZero() {
+		s.young = young.UnixMilli()
+	}
+	s.sure = s.since
+	if !l.LastRenewal.IsZero() {
+		s.renewed = l.LastRenewal.UnixMilli()
+		s.period = l.RenewalPeriod.Milliseconds()
+		s.sure = min(max(s.since, s.renewed), s.last)
+	}
+	return s
+}
+
+// afterNewExpiry merges an entry with an earlier one that has the same token and another expiry.
+func (s entry) afterNewExpiry(before entry) entry {
+	// The time of the renewal may be an estimate, on which no release may rest. A write right after the last
+	// read looks like that read, so the idle time may span it.
+	s.sure = min(max(s.sure, cmp.Or(s.used, s.last), before.last+useSlack), s.last)
+	if s.renewed == 0 && before.ends > 0 && s.ends > before.ends { // this run has not seen when that happened
+		s.renewed = before.last
+		s.period = before.period
+		if before.first != 0 { // beside the age that continues, an early time would make the hold look abandoned
+			s.renewed = min(max(before.last, cmp.Or(before.renewed, before.last)+s.ends-before.ends), s.last)
+		}
+	}
+	return s
+}
+
+// WithRenewals returns a lock that was just read, with the renewals that earlier runs or a running watch have
+// seen of its holder. The cache may be nil.
+func (c *Cache) WithRenewals(l inspect.Lock) inspect.Lock {
+	o, held := l.Holder()
+	if c == nil || !held || !l.LastRenewal.IsZero() {
+		return l
+	}
+	s, _ := c.find(l.ID, l.StoredToken(o.Token))
+	if s.renewed != 0 {
+		l.Renewals = 1
+		l.LastRenewal = time.UnixMilli(s.renewed)
+		l.RenewalPeriod = time.Duration(s.period) * time.Millisecond
+	}
+	return l
+}
+
+// mayRepeat reports whether the next holder may write the same value.
+func mayRepeat(l *inspect.Lock) bool {
+	d, ok := dialect.ByName(l.Library)
+	return !ok || dialect.Repeats(d, l.StoredToken(l.Owners[0].Token))
+}
+
+// continued merges an entry with the earlier one that has the same token and expiry.
+func (c *Cache) continued(before, s entry, l *inspect.Lock) entry {
+	used := fromMillis(s.used)
+	now := fromMillis(s.last)
+	s.ends = before.ends // small differences must not add up over many reads
+	s.renewed = max(s.renewed, before.renewed)
+	s.period = cmp.Or(s.period, before.period)
+
+	// Keep the earlier start, even if this run began before it was written or did not use it. Without an
+	// expiry to compare, a run that saw the hold begin takes precedence.
+	trustsEarlierStart := c.Strict || !l.Expiry.Never
+	if trustsEarlierStart || l.HeldIsMinimum && !mayRepeat(l) {
+		since, word := before.unbrokenSince(l.Expiry, used, now)
+		if mayRepeat(l) {
+			since = word
+		}
+		s.since = min(s.since, cmp.Or(since, s.since))
+	}
+	if c.Strict {
+		s.used = cmp.Or(before.quietSince(before.used, used, now), s.used)
+	}
+
+	// Without a TTL, only the idle time shows that a non-unique value was not written again.
+	mayHaveRepeated := l.Expiry.Never && mayRepeat(l) && !before.untouched(used)
+	mayBeRewritten := mayHaveRepeated || before.mayBeReacquired(used, now)
+	switch {
+	case before.endsAlike(l.Expiry, now, evidence.OtherClockSlack) && !mayBeRewritten:
+		s.sure = before.sure
+	case used.IsZero():
+		s.sure = s.last
+	default:
+		s.sure = used.Add(time.Second).UnixMilli()
+	}
+	s.sure = min(max(s.sure, s.since), s.last)
+	return s
+}
