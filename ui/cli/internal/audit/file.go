@@ -68,6 +68,7 @@ func openAppend(name string) (*os.File, error) {
 		}
 		return nil, errors.New(settings.OSReason(err))
 	}
+
 	info, err := f.Stat()
 	if err == nil && !storable(info) {
 		err = errNoFile
@@ -99,6 +100,7 @@ func checkAuditLog(name string) error {
 		return nil // it may be write-only
 	}
 	defer func() { _ = f.Close() }()
+
 	start := make([]byte, 16<<10)
 	n, _ := io.ReadFull(f, start)
 	start = start[:n]
@@ -109,9 +111,11 @@ func checkAuditLog(name string) error {
 		start, _ = wide.NewDecoder().Bytes(start)
 	}
 	start = bytes.Trim(start, " \t\r\n"+textfile.Mark+textfile.Padding)
+
 	// A full disk may have cut off the first record.
 	head := []byte(`{"schema":1,"at":"`)
-	torn := bytes.HasPrefix(head, start) || bytes.HasPrefix(start, head) && !bytes.Contains(start, []byte("\n")) && !json.Valid(start)
+	isCutRecord := bytes.HasPrefix(start, head) && !bytes.Contains(start, []byte("\n")) && !json.Valid(start)
+	torn := bytes.HasPrefix(head, start) || isCutRecord
 	// Every audit record has this field, and no other file of dlock.
 	if !torn && !regexp.MustCompile(`"sudo_user"\s*:\s*(null|")`).Match(start) {
 		return errors.New("it is not empty and is not an audit log")
@@ -151,7 +155,9 @@ func fitLine(f *os.File, line []byte) []byte {
 		return line // it may be written and not read
 	}
 	defer r.Close()
-	start, newline := make([]byte, textfile.StartBytes), []byte("\n")
+
+	start := make([]byte, textfile.StartBytes)
+	newline := []byte("\n")
 	n, _ := r.ReadAt(start, 0)
 	if wide := textfile.Wide(start[:n]); wide != nil { // which can encode everything
 		line, _ = wide.NewEncoder().Bytes(line)
@@ -166,7 +172,8 @@ func fitLine(f *os.File, line []byte) []byte {
 // endsMidLine reports whether the last line is incomplete and stays so. A line that
 // another process is appending can be visible in part.
 func endsMidLine(f *os.File, newline []byte) bool {
-	last, before := make([]byte, len(newline)), int64(-1)
+	last := make([]byte, len(newline))
+	before := int64(-1)
 	for range 10 {
 		info, err := f.Stat()
 		if err != nil {

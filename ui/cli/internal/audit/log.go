@@ -138,8 +138,10 @@ func Open(name string, o Options) (log *Log, public bool, err error) {
 	}
 	_ = f.Close() // nothing was written
 	return &Log{
-		file: file, options: o,
-		attempts: make(map[attemptKey]string), answers: make(map[attemptKey]holder.Answer),
+		file:     file,
+		options:  o,
+		attempts: make(map[attemptKey]string),
+		answers:  make(map[attemptKey]holder.Answer),
 	}, public, nil
 }
 
@@ -166,12 +168,16 @@ func (log *Log) Execute(ctx context.Context, in executor, p inspect.Plan, dryRun
 				s.Expiry = inspect.Expiry{} // the node has no copy
 			}
 			refused.Nodes = append(refused.Nodes, inspect.NodeOutcome{
-				Node: s.Node, Key: s.Key, Outcome: inspect.OutRefused,
-				Detail: "nothing was sent: " + err.Error() + "; use --audit to choose another file", Expiry: s.Expiry,
+				Node:    s.Node,
+				Key:     s.Key,
+				Outcome: inspect.OutRefused,
+				Detail:  "nothing was sent: " + err.Error() + "; use --audit to choose another file",
+				Expiry:  s.Expiry,
 			})
 		}
 		return refused
 	}
+
 	if log != nil {
 		p.Operator = log.options.Operator.String()
 	}
@@ -202,14 +208,22 @@ func (log *Log) recordSending(p inspect.Plan) error {
 	if log == nil {
 		return nil
 	}
+
 	rec := log.newEntry(p.ID, p.Library, p.Owner, p.Token, log.options.Now())
-	rec.Attempt, rec.Outcome, rec.Undo = new(uuid.NewString()), outcomeSending, p.Undo
+	rec.Attempt = new(uuid.NewString())
+	rec.Outcome = outcomeSending
+	rec.Undo = p.Undo
 	rec.Also = document.Texts(p.Also)
 	for _, s := range p.Steps {
 		if s.Send {
-			rec.Nodes = append(rec.Nodes, nodeEntry{Node: s.Node, Outcome: outcomeSending, ExpiresInMS: document.RemainingMS(s.Expiry, log.options.Now())})
+			rec.Nodes = append(rec.Nodes, nodeEntry{
+				Node:        s.Node,
+				Outcome:     outcomeSending,
+				ExpiresInMS: document.RemainingMS(s.Expiry, log.options.Now()),
+			})
 		}
 	}
+
 	log.mu.Lock()
 	log.attempts[attemptKey{p.ID, p.Token}] = *rec.Attempt
 	log.mu.Unlock()
@@ -228,10 +242,15 @@ func (log *Log) RecordResult(r inspect.Result) error {
 	delete(log.attempts, key)
 	delete(log.answers, key)
 	log.mu.Unlock()
-	rec.Outcome, rec.Freed, rec.TookMS = string(r.Outcome), document.Freed(&r), r.Took.Milliseconds()
+
+	rec.Outcome = string(r.Outcome)
+	rec.Freed = document.Freed(&r)
+	rec.TookMS = r.Took.Milliseconds()
 	rec.Reacquired = r.Reacquired
 	if r.Plan.Undo {
-		rec.Undo, rec.Freed, rec.Detail = true, nil, document.Text(r.Why)
+		rec.Undo = true
+		rec.Freed = nil
+		rec.Detail = document.Text(r.Why)
 	}
 	for _, n := range r.Nodes {
 		rec.Nodes = append(rec.Nodes, nodeEntry{
@@ -250,14 +269,16 @@ func (log *Log) RecordNotSent(tried *document.Attempt, at time.Time) error {
 	if log == nil {
 		return nil
 	}
-	l, owner := &tried.Before, ""
+	l := &tried.Before
+	owner := ""
 	for _, o := range l.Owners {
 		if o.Token == tried.Token {
 			owner = o.Name
 		}
 	}
 	rec := log.newEntry(l.ID, l.Library, owner, tried.Token, at)
-	rec.Outcome, rec.Detail = string(tried.Outcome), document.Text(tried.Detail)
+	rec.Outcome = string(tried.Outcome)
+	rec.Detail = document.Text(tried.Detail)
 	if rec.Holder != nil {
 		rec.Detail = document.Text(withoutToken(tried.Detail, tried.Token))
 	}
@@ -287,6 +308,7 @@ func (log *Log) newEntry(id inspect.ID, library, owner, token string, at time.Ti
 	if token != "" {
 		rec.TokenSHA256 = new(tokenHash(token))
 	}
+
 	log.mu.Lock()
 	defer log.mu.Unlock()
 	rec.Holder = document.HolderAnswerOf(log.answers[attemptKey{id, token}])

@@ -39,7 +39,8 @@ func (t Trail) Note() text.Safe {
 	if t.unreadable == 0 {
 		return ""
 	}
-	return text.Clean(output.Count(t.unreadable, "line") + " of the audit log cannot be read, so releases may be missing")
+	return text.Clean(output.Count(t.unreadable, "line") +
+		" of the audit log cannot be read, so releases may be missing")
 }
 
 // Read returns the releases in an audit file. Lines of other deployments are left out,
@@ -59,14 +60,20 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 	}
 	start, _ := in.Peek(textfile.StartBytes)
 	rewritten := textfile.Rewritten(start)
+
 	compact, w := io.Pipe()
 	defer compact.Close()
 	go func() {
-		_, err := textfile.Compact(w, in, regexp.MustCompile(`^[ \t]*\{\s*"(schema|at)"`).Match) // "at" is first after jq -S
+		recordStart := regexp.MustCompile(`^[ \t]*\{\s*"(schema|at)"`) // "at" is first after jq -S
+		_, err := textfile.Compact(w, in, recordStart.Match)
 		w.CloseWithError(err)
 	}()
-	lines, attempts, records := bufio.NewScanner(compact), make(map[string]int), 0
-	heading, zeros := false, 0
+
+	lines := bufio.NewScanner(compact)
+	attempts := make(map[string]int)
+	records := 0
+	heading := false
+	zeros := 0
 	for lines.Buffer(nil, maxLineBytes); lines.Scan(); {
 		if err := ctx.Err(); err != nil {
 			return t, err
@@ -78,11 +85,14 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 		if len(line) == 0 {
 			continue
 		}
-		t.unreadable, zeros = t.unreadable+zeros, 0 // zeros before the end may have been a line
+		// Zero bytes that are not at the end of the file may have been a line.
+		t.unreadable += zeros
+		zeros = 0
 		if records == 0 && !bytes.ContainsAny(line, `{}"`) {
 			heading = true
 			continue
 		}
+
 		var rec entry
 		if json.Unmarshal(line, &rec) != nil || rec.Operator == "" || rec.Outcome == "" {
 			t.unreadable++
@@ -93,8 +103,10 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 		if deployment != "" && rec.Deployment != "" && rec.Deployment != deployment {
 			continue
 		}
+
 		if n, known := attempts[orEmpty(rec.Attempt)]; !known || rec.Attempt == nil {
-			attempts[orEmpty(rec.Attempt)], t.Releases = len(t.Releases), append(t.Releases, rec.release())
+			attempts[orEmpty(rec.Attempt)] = len(t.Releases)
+			t.Releases = append(t.Releases, rec.release())
 		} else if rec.Outcome != outcomeSending {
 			t.Releases[n] = rec.release()
 		}
@@ -102,8 +114,12 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 	if lines.Err() != nil {
 		t.unreadable++
 	}
+
 	if records == 0 && (heading || t.unreadable > 0) {
-		return t, cmp.Or(rewritten, errors.New("it contains no complete audit log entry; dlock config shows the path of the log"))
+		return t, cmp.Or(
+			rewritten,
+			errors.New("it contains no complete audit log entry; dlock config shows the path of the log"),
+		)
 	}
 	slices.SortStableFunc(t.Releases, func(a, b record.Release) int { return a.At.Compare(b.At) })
 	t.WasRead = true
@@ -111,17 +127,23 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 }
 
 func (rec *entry) release() record.Release {
-	hash, outcome := orEmpty(rec.TokenSHA256), rec.Outcome
+	hash := orEmpty(rec.TokenSHA256)
+	outcome := rec.Outcome
 	if outcome == outcomeSending {
 		outcome = "unknown: dlock exited while sending"
 	} else if rec.Detail != nil {
 		outcome += ": " + *rec.Detail
 	}
 	return record.Release{
-		At: time.Time(rec.At), Key: document.RawKey(rec.Key), Owner: orEmpty(rec.Owner),
+		At:       time.Time(rec.At),
+		Key:      document.RawKey(rec.Key),
+		Owner:    orEmpty(rec.Owner),
 		Names:    func(token string) bool { return tokenHash(token) == hash },
-		Operator: Identity{rec.Operator, orEmpty(rec.SudoUser)}.String(), Reason: orEmpty(rec.Reason), Outcome: outcome,
-		Undo: rec.Undo, Done: rec.Outcome == string(inspect.OutReleased) || rec.Outcome == string(inspect.OutPutBack),
+		Operator: Identity{rec.Operator, orEmpty(rec.SudoUser)}.String(),
+		Reason:   orEmpty(rec.Reason),
+		Outcome:  outcome,
+		Undo:     rec.Undo,
+		Done:     rec.Outcome == string(inspect.OutReleased) || rec.Outcome == string(inspect.OutPutBack),
 	}
 }
 
