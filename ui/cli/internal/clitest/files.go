@@ -15,10 +15,17 @@ import (
 // Encodings is a text as editors and shells save it.
 func Encodings(s string) map[string]string {
 	crlf := strings.ReplaceAll(s, "\n", "\r\n")
-	forms := map[string]string{"CRLF": crlf, "CR": strings.ReplaceAll(s, "\n", "\r"), "no last newline": strings.TrimSuffix(s, "\n")}
+	forms := map[string]string{
+		"CRLF":            crlf,
+		"CR":              strings.ReplaceAll(s, "\n", "\r"),
+		"no last newline": strings.TrimSuffix(s, "\n"),
+	}
 	for name, e := range map[string]encoding.Encoding{
-		"mark": unicode.UTF8BOM, "UTF-16": unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), "UTF-16BE": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
-		"UTF-16 unmarked": unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), "UTF-32": utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
+		"mark":            unicode.UTF8BOM,
+		"UTF-16":          unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
+		"UTF-16BE":        unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
+		"UTF-16 unmarked": unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
+		"UTF-32":          utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
 	} {
 		forms[name], _ = e.NewEncoder().String(crlf)
 	}

@@ -25,9 +25,15 @@ const (
 // no answer, "#" for not permitted. Each copy lives for ttl.
 func Lock(key string, ttl inspect.Expiry, answers ...string) inspect.Lock {
 	l := inspect.Lock{
-		ID: inspect.ID{Key: key}, Resource: key, Library: "unknown", Kind: "mutex", Type: "string",
-		Expiry: ttl, Votes: inspect.Votes{Need: len(answers)/2 + 1, Of: len(answers)},
+		ID:       inspect.ID{Key: key},
+		Resource: key,
+		Library:  "unknown",
+		Kind:     "mutex",
+		Type:     "string",
+		Expiry:   ttl,
+		Votes:    inspect.Votes{Need: len(answers)/2 + 1, Of: len(answers)},
 	}
+
 	votes := map[string][]string{}
 	var order []string
 	for i, a := range answers {
@@ -36,13 +42,18 @@ func Lock(key string, ttl inspect.Expiry, answers ...string) inspect.Lock {
 		case "":
 			c.Answer = inspect.AnswerFree
 		case "!":
-			c.Answer, c.Error = inspect.AnswerUnreachable, "connection refused"
+			c.Answer = inspect.AnswerUnreachable
+			c.Error = "connection refused"
 			l.Votes.Unreachable++
 		case "#":
-			c.Answer, c.Error = inspect.AnswerDenied, "NOPERM No permissions to access a key"
+			c.Answer = inspect.AnswerDenied
+			c.Error = "NOPERM No permissions to access a key"
 			l.Votes.Unreachable++
 		default:
-			c.Token, c.HasToken, c.Expiry, c.Type = a, true, ttl, "string"
+			c.Token = a
+			c.HasToken = true
+			c.Expiry = ttl
+			c.Type = "string"
 			if votes[a] == nil {
 				order = append(order, a)
 			}
@@ -54,16 +65,22 @@ func Lock(key string, ttl inspect.Expiry, answers ...string) inspect.Lock {
 		}
 		l.Copies = append(l.Copies, c)
 	}
+
 	for _, token := range order {
 		o := inspect.Owner{Token: token, Count: 1, Votes: votes[token], Expiry: ttl}
 		switch token {
 		case TokenA:
-			o.Name, o.Host, o.PID = "web-3:4711", "web-3", 4711
+			o.Name = "web-3:4711"
+			o.Host = "web-3"
+			o.PID = 4711
 		case TokenB:
-			o.Name, o.Host, o.PID = "api-2:9", "api-2", 9
+			o.Name = "api-2:9"
+			o.Host = "api-2"
+			o.PID = 9
 		}
 		l.Owners = append(l.Owners, o)
 	}
+
 	if len(order) > 0 {
 		l.Votes.Agree = len(votes[order[0]])
 	}
@@ -85,9 +102,11 @@ func Lock(key string, ttl inspect.Expiry, answers ...string) inspect.Lock {
 // Snapshot is a snapshot of locks on n nodes; the named ones are down.
 func Snapshot(n int, locks []inspect.Lock, down ...int) inspect.Snapshot {
 	s := inspect.Snapshot{
-		Seq: 1, At: Now, Complete: len(down) == 0,
-		Target: inspect.Target{Topology: inspect.Redlock, Quorum: n/2 + 1},
-		Scan:   inspect.Progress{Match: []string{"lock:*"}, Keys: 1234, Passes: 1},
+		Seq:      1,
+		At:       Now,
+		Complete: len(down) == 0,
+		Target:   inspect.Target{Topology: inspect.Redlock, Quorum: n/2 + 1},
+		Scan:     inspect.Progress{Match: []string{"lock:*"}, Keys: 1234, Passes: 1},
 	}
 	for i := range locks {
 		s.Locks = append(s.Locks, &locks[i])
@@ -95,18 +114,25 @@ func Snapshot(n int, locks []inspect.Lock, down ...int) inspect.Snapshot {
 	if n == 1 {
 		s.Target.Topology = inspect.Single
 	}
+
 	for i := range n {
 		s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{
-			Name: fmt.Sprintf("n%d", i+1), Addr: fmt.Sprintf("127.0.0.1:%d", 7001+i),
-			State: inspect.NodeUp, Role: "master", Version: "7.0.15",
-			RTT: inspect.Known(310 * time.Microsecond), ClockOffset: inspect.Known(time.Duration(0)),
-			Locks: inspect.Known(len(locks)),
+			Name:        fmt.Sprintf("n%d", i+1),
+			Addr:        fmt.Sprintf("127.0.0.1:%d", 7001+i),
+			State:       inspect.NodeUp,
+			Role:        "master",
+			Version:     "7.0.15",
+			RTT:         inspect.Known(310 * time.Microsecond),
+			ClockOffset: inspect.Known(time.Duration(0)),
+			Locks:       inspect.Known(len(locks)),
 		})
 	}
 	for _, i := range down {
 		s.Target.Nodes[i] = inspect.NodeStatus{
-			Name: s.Target.Nodes[i].Name, Addr: s.Target.Nodes[i].Addr,
-			State: inspect.NodeDown, Error: "connection refused",
+			Name:  s.Target.Nodes[i].Name,
+			Addr:  s.Target.Nodes[i].Addr,
+			State: inspect.NodeDown,
+			Error: "connection refused",
 		}
 	}
 	return s

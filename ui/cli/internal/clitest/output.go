@@ -58,11 +58,14 @@ func WantAllFields(t *testing.T, got, old string) {
 		visit("", root)
 		return values
 	}
+
 	has := flat(got)
 	for path, want := range flat(old) {
 		// valid_ms is recomputed, from a ttl_ms that was cut to whole milliseconds.
 		ms, _ := want.(float64)
-		if v, ok := has[path]; !ok || v != want && (v != ms-1 || !strings.HasSuffix(path, ".valid_ms")) {
+		v, ok := has[path]
+		isRounded := v == ms-1 && strings.HasSuffix(path, ".valid_ms")
+		if !ok || v != want && !isRounded {
 			t.Errorf("%s is %v, and was %v", path, v, want)
 		}
 	}

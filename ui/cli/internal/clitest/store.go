@@ -20,13 +20,17 @@ func (s OneLockStore) Describe() store.Description {
 }
 
 func (s OneLockStore) Look(_ context.Context, r store.Request) store.Report {
-	return r.AnswerFrom(map[string]evidence.Sample{"a": s.List().Sample("a")}, &evidence.Trip{Sent: time.Now(), Received: time.Now()})
+	samples := map[string]evidence.Sample{"a": s.List().Sample("a")}
+	return r.AnswerFrom(samples, &evidence.Trip{Sent: time.Now(), Received: time.Now()})
 }
 
 // AdvisoryLock is an advisory lock whose holder ran a query so long ago.
 func AdvisoryLock(token string, idle time.Duration, x dialect.Extra) *evidence.Listing {
 	return &evidence.Listing{
-		Store: dialect.Postgres, Session: true, Extra: x, HeldBy: map[string]time.Time{token: time.Now().Add(-idle)},
+		Store:   dialect.Postgres,
+		Session: true,
+		Extra:   x,
+		HeldBy:  map[string]time.Time{token: time.Now().Add(-idle)},
 		Decoded: dialect.Decoded{Kind: dialect.Advisory, Holders: []dialect.Holder{{Token: token}}},
 	}
 }
