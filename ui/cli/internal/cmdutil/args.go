@@ -44,7 +44,8 @@ func (f *Factory) MatchArgs(c *cobra.Command, args []string) ([]string, error) {
 	}
 	meant := append(typed.Globs(globs[:loose]), globs[loose:]...)
 	for _, d := range append([]*Factory{f}, f.Fleet...) {
-		d.Settings.TypedMatch, d.Settings.Look.Match = globs, meant
+		d.Settings.TypedMatch = globs
+		d.Settings.Look.Match = meant
 	}
 	return meant, nil
 }
@@ -59,7 +60,8 @@ func ExplainLongDash(err error, args []string) error {
 	if end := slices.Index(args, "--"); end >= 0 {
 		args = args[:end]
 	}
-	if exitErr, ok := errors.AsType[*exit.Error](err); ok && exitErr.Code == exit.Usage && slices.ContainsFunc(args, typed.LongDash) {
+	exitErr, ok := errors.AsType[*exit.Error](err)
+	if ok && exitErr.Code == exit.Usage && slices.ContainsFunc(args, typed.LongDash) {
 		return longDash()
 	}
 	return err

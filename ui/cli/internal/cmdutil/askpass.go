@@ -39,10 +39,13 @@ func (f *Factory) askPassword(ctx context.Context) error {
 // input nor output, and shows nothing of the answer, also if it is typed ahead
 // of the question. The terminal is as it was before when readTerminal returns.
 func readTerminal(ctx context.Context, prompt string) (string, error) {
-	in, out := "/dev/tty", "/dev/tty"
+	in := "/dev/tty"
+	out := "/dev/tty"
 	if runtime.GOOS == "windows" {
-		in, out = "CONIN$", "CONOUT$"
+		in = "CONIN$"
+		out = "CONOUT$"
 	}
+
 	keys, err := os.OpenFile(in, os.O_RDWR, 0)
 	if err != nil {
 		return "", errNoTerminal
@@ -53,12 +56,14 @@ func readTerminal(ctx context.Context, prompt string) (string, error) {
 		return "", errNoTerminal
 	}
 	defer screen.Close()
+
 	fd := int(keys.Fd())
 	before, err := term.MakeRaw(fd)
 	if err != nil {
 		return "", errNoTerminal
 	}
 	defer func() { _ = term.Restore(fd, before) }()
+
 	line, err := Await(ctx, func() (string, error) {
 		return term.NewTerminal(struct {
 			io.Reader

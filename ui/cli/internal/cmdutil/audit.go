@@ -22,9 +22,14 @@ func (f *Factory) OpenAudit(command, reason string) (*audit.Log, error) {
 		return nil, errNoStateDir
 	}
 	log, public, err := audit.Open(name, audit.Options{
-		Managed: f.Settings.Audit == "", Operator: f.Identity(), Version: f.Version,
-		Deployment: f.Settings.Deployment(), Command: command, Reason: reason, Now: f.Now,
-		Redact: f.Settings.Secrets().Redact,
+		Managed:    f.Settings.Audit == "",
+		Operator:   f.Identity(),
+		Version:    f.Version,
+		Deployment: f.Settings.Deployment(),
+		Command:    command,
+		Reason:     reason,
+		Now:        f.Now,
+		Redact:     f.Settings.Secrets().Redact,
 	})
 	if public {
 		f.Warnf("other users can read or write the audit log; restrict it (chmod 600)")
@@ -46,7 +51,8 @@ func (r *AuditedInspector) Execute(ctx context.Context, p inspect.Plan, dryRun b
 // AskHolders runs the holder command, and keeps the answers for the audit lines of a release.
 func (f *Factory) AskHolders(ctx context.Context, auditLog *audit.Log, holds []holder.Hold) []holder.Answer {
 	const maxOutput = 500 // bytes; cut after redacting, or half a secret would stay
-	answers, secrets := f.Settings.Holder.Ask(ctx, holds, f.Now), f.redactor()
+	answers := f.Settings.Holder.Ask(ctx, holds, f.Now)
+	secrets := f.redactor()
 	for i, h := range holds {
 		message := secrets.Redact(answers[i].Said)
 		answers[i].Said = message[:min(len(message), maxOutput)]

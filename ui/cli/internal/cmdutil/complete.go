@@ -22,12 +22,15 @@ const (
 // formats that a command has. The errors are that there is no such flag, which a
 // test would see.
 func (f *Factory) RegisterCompletions(root *cobra.Command) {
-	_ = root.RegisterFlagCompletionFunc("profile", func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-		return slices.DeleteFunc(f.Settings.Profiles(), func(name string) bool { return !plainArgument(name) }), cobra.ShellCompDirectiveNoFileComp
-	})
-	_ = root.RegisterFlagCompletionFunc("output", func(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
+	profiles := func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+		names := slices.DeleteFunc(f.Settings.Profiles(), func(name string) bool { return !plainArgument(name) })
+		return names, cobra.ShellCompDirectiveNoFileComp
+	}
+	formats := func(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return strings.Fields(c.Annotations[TraitFormats]), cobra.ShellCompDirectiveNoFileComp
-	})
+	}
+	_ = root.RegisterFlagCompletionFunc("profile", profiles)
+	_ = root.RegisterFlagCompletionFunc("output", formats)
 }
 
 // CompleteKeys offers the keys of locks that are there now. Whatever goes wrong,
@@ -40,8 +43,10 @@ func (f *Factory) CompleteKeys(c *cobra.Command, args []string, typed string) ([
 	if typed != "" {
 		// Open at both ends, the glob is a search and does not say that its keys are locks.
 		look := &f.Settings.Look
-		look.Match, look.All = append(look.Match, "*"+EscapeGlob(typed)+"*"), false
+		look.Match = append(look.Match, "*"+EscapeGlob(typed)+"*")
+		look.All = false
 	}
+
 	f.Settings.Timeout = min(f.Settings.Timeout, completionTimeout)
 	ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 	defer cancel()
@@ -59,6 +64,7 @@ func (f *Factory) lockKeys(ctx context.Context, prefix string) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
+
 	var keys []string
 	for _, l := range s.Locks {
 		if !l.Sure() && !dialect.SaysLock(l.ID.Key) {
@@ -74,7 +80,10 @@ func (f *Factory) lockKeys(ctx context.Context, prefix string) ([]string, error)
 // plainArgument reports whether a word can be typed in any shell as it is and
 // means itself.
 func plainArgument(word string) bool {
-	return word != "" && text.Shell(word) == word && string(text.Argument(word)) == word && word[0] != '-'
+	if word == "" || word[0] == '-' {
+		return false
+	}
+	return text.Shell(word) == word && string(text.Argument(word)) == word
 }
 
 // EscapeGlob returns a pattern that matches just the text.

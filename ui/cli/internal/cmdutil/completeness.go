@@ -25,26 +25,36 @@ type Completeness struct {
 func CompletenessOf(s inspect.Snapshot) Completeness {
 	var parts []string
 	// A server that refuses us is not the same as no server.
-	refused := slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingNotServing })
+	refused := slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool {
+		return f.ID == evidence.FindingNotServing
+	})
 	for _, n := range s.Target.Nodes {
 		refused = refused || n.State == inspect.NodeDenied
 		if NodeIncomplete(n) {
 			parts = append(parts, nodeProblem(n))
 		}
 	}
+
+	repliesLate := func(n inspect.NodeStatus) bool { return n.RepliesLate }
 	switch {
 	case s.Target.Up() == 0 && refused && len(s.Target.Nodes) == 1:
 		return Completeness{exit.Refused, "cannot read this node: " + strings.Join(parts, "; ")}
 	case s.Target.Up() == 0 && refused:
 		return Completeness{exit.Refused, "cannot read any node: " + strings.Join(parts, "; ")}
-	case s.Target.Up() == 0 && slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.RepliesLate }):
-		return Completeness{exit.NoNode, "no node reachable: " + strings.Join(parts, "; ") + "; if the server is only slow, raise --timeout"}
+	case s.Target.Up() == 0 && slices.ContainsFunc(s.Target.Nodes, repliesLate):
+		return Completeness{
+			exit.NoNode,
+			"no node reachable: " + strings.Join(parts, "; ") + "; if the server is only slow, raise --timeout",
+		}
 	case s.Target.Up() == 0:
 		return Completeness{exit.NoNode, "no node reachable: " + strings.Join(parts, "; ")}
 	case len(parts) > 0:
 		return Completeness{exit.Incomplete, "incomplete: " + strings.Join(parts, "; ")}
 	case s.Scan.Cut:
-		return Completeness{exit.Incomplete, "incomplete: the scan stopped after " + output.Count(int(s.Scan.Keys), "key") + "; use a narrower glob"}
+		return Completeness{
+			exit.Incomplete,
+			"incomplete: the scan stopped after " + output.Count(int(s.Scan.Keys), "key") + "; use a narrower glob",
+		}
 	case !s.Complete:
 		return Completeness{exit.Incomplete, "incomplete: some keys could not be read"}
 	}

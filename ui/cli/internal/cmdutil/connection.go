@@ -70,7 +70,8 @@ func (f *Factory) Open(readOnly bool) (*Connection, error) {
 // OpenURLs is Open for other servers than the configured ones.
 func (f *Factory) OpenURLs(urls []string) (*Connection, error) {
 	other := *f
-	other.Settings.Nodes, other.Connect = urls, other.connectNodes
+	other.Settings.Nodes = urls
+	other.Connect = other.connectNodes
 	return other.Open(f.Settings.ReadOnly)
 }
 
@@ -83,7 +84,8 @@ func (f *Factory) openNodes(readOnly bool) ([]*node.Node, error) {
 	for i, n := range nodes {
 		if n.Topology() == node.Cluster && len(nodes) > 1 {
 			node.CloseAll(nodes)
-			return nil, exit.Usagef("%s: node %d: a cluster cannot be part of a quorum; use it as the only node", f.Settings.From("node"), i+1)
+			return nil, exit.Usagef("%s: node %d: a cluster cannot be part of a quorum; use it as the only node",
+				f.Settings.From("node"), i+1)
 		}
 	}
 	return nodes, nil
@@ -98,6 +100,7 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	d := &databases{nodes: nodes, config: f.Settings.Look}
 	c := &Connection{Nodes: nodes, Holds: new(inspect.HoldLog), databases: d}
 	c.Close = func() {
@@ -107,11 +110,16 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 	for _, n := range nodes {
 		c.Addrs = append(c.Addrs, n.Addr())
 	}
-	d.config.Match, d.config.Explicit = f.Settings.Globs(), len(f.Settings.TypedMatch) > 0
+
+	d.config.Match = f.Settings.Globs()
+	d.config.Explicit = len(f.Settings.TypedMatch) > 0
 	if f.Settings.StateDir != "" {
 		d.ages = f.openAgeCache(c.Addrs)
-		c.State, d.ages.Strict = d.ages, f.StrictAges
-		d.config.Earlier, d.config.UsedBefore, d.config.YoungSince = d.ages.Since, d.ages.UsedBefore, d.ages.YoungSince
+		c.State = d.ages
+		d.ages.Strict = f.StrictAges
+		d.config.Earlier = d.ages.Since
+		d.config.UsedBefore = d.ages.UsedBefore
+		d.config.YoungSince = d.ages.YoungSince
 		d.config.RenewedBefore = d.ages.RenewedBefore
 	}
 	d.config.ScanProgress = f.noteScanProgress
@@ -124,7 +132,9 @@ func (f *Factory) connectStore(readOnly bool) (*Connection, error) {
 	if err != nil {
 		return nil, exit.Usagef("%s", err)
 	}
-	c, config := &Connection{store: server, Addrs: []string{server.Describe().Addr}}, f.Settings.Look
+
+	c := &Connection{store: server, Addrs: []string{server.Describe().Addr}}
+	config := f.Settings.Look
 	c.Holds = new(inspect.HoldLog)
 	config.Holds = c.Holds
 	c.Close = func() {
@@ -133,9 +143,12 @@ func (f *Factory) connectStore(readOnly bool) (*Connection, error) {
 	}
 	if f.Settings.StateDir != "" {
 		ages := f.openAgeCache(c.Addrs)
-		c.State, config.Earlier = ages, ages.SinceNamed
+		c.State = ages
+		config.Earlier = ages.SinceNamed
 	}
-	c.Inspector = caching(c.State, 0, nil, config, func(c inspect.Config) Inspector { return inspect.Open([]store.Server{server}, c) })
+	c.Inspector = caching(c.State, 0, nil, config, func(c inspect.Config) Inspector {
+		return inspect.Open([]store.Server{server}, c)
+	})
 	return c, nil
 }
 

@@ -28,7 +28,9 @@ func (d *databases) inspect(nodes []*node.Node, log *inspect.HoldLog) Inspector 
 	d.opened = append(d.opened, nodes...)
 	config := d.config
 	config.Holds = log
-	return caching(d.ages, nodes[0].DB(), nodes, config, func(c inspect.Config) Inspector { return inspect.New(nodes, c) })
+	return caching(d.ages, nodes[0].DB(), nodes, config, func(c inspect.Config) Inspector {
+		return inspect.New(nodes, c)
+	})
 }
 
 // OnlyKeys returns an inspector of these keys on c's nodes, which does not scan. It is nil without
@@ -48,10 +50,16 @@ func (f *Factory) OnlyGlobs(c *Connection, globs []string) Inspector {
 		return nil
 	}
 	config := d.config
-	config.Match, config.All, config.Survey, config.OtherDatabases = globs, false, false, false
-	config.Discover, config.Holds = false, c.Holds
+	config.Match = globs
+	config.All = false
+	config.Survey = false
+	config.OtherDatabases = false
+	config.Discover = false
+	config.Holds = c.Holds
 	config.UsedBefore = nil // it would hide waiters while another dlock is watching
-	return f.presenting(caching(d.ages, d.nodes[0].DB(), d.nodes, config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
+	return f.presenting(caching(d.ages, d.nodes[0].DB(), d.nodes, config, func(c inspect.Config) Inspector {
+		return inspect.New(d.nodes, c)
+	}))
 }
 
 // GetRaw reads the entries of one key on c's nodes. It returns nil after a failure, and without Redis nodes.
@@ -83,8 +91,11 @@ func (f *Factory) Discovering(c *Connection) Inspector {
 		return nil
 	}
 	config := d.config
-	config.Discover, config.Holds = true, c.Holds
-	return f.presenting(caching(d.ages, d.nodes[0].DB(), d.nodes, config, func(c inspect.Config) Inspector { return inspect.New(d.nodes, c) }))
+	config.Discover = true
+	config.Holds = c.Holds
+	return f.presenting(caching(d.ages, d.nodes[0].DB(), d.nodes, config, func(c inspect.Config) Inspector {
+		return inspect.New(d.nodes, c)
+	}))
 }
 
 // QuoteGlob returns the glob that matches only this key.

@@ -78,7 +78,8 @@ func NewFactory(env []string, stdin io.Reader, stdout, stderr io.Writer) *Factor
 	}
 	f.Connect = f.connectNodes
 	f.scanProgress = new(scanProgress)
-	f.Context, f.Settings.Terminal = context.Background(), shell.NewTerminal()
+	f.Context = context.Background()
+	f.Settings.Terminal = shell.NewTerminal()
 	return f
 }
 
@@ -104,8 +105,8 @@ func (f *Factory) OutputOptions(stream io.Writer) output.Options {
 	case "always":
 		l.Color = true
 	case "auto":
-		noColor := f.Env["NO_COLOR"]
-		l.Color = isTerminal && noColor == "" && f.Env["CLICOLOR"] != "0" && f.Env["TERM"] != "dumb"
+		refusesColor := f.Env["NO_COLOR"] != "" || f.Env["CLICOLOR"] == "0" || f.Env["TERM"] == "dumb"
+		l.Color = isTerminal && !refusesColor
 	}
 	return l
 }

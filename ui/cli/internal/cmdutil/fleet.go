@@ -31,6 +31,7 @@ func (f *Factory) prepareFleet(c *cobra.Command) error {
 		return exit.Usagef("%s works on one deployment, but %s selects %d; choose one, such as --profile %s",
 			c.Name(), f.Settings.From("profile"), len(names), text.Shell(names[0]))
 	}
+
 	f.split(names)
 	for _, d := range f.Fleet {
 		d.Settings = settings.Settings{}
@@ -38,7 +39,9 @@ func (f *Factory) prepareFleet(c *cobra.Command) error {
 			return exit.Usagef("%s", err)
 		}
 		// There is one terminal, and the first profile says how it looks.
-		d.Settings.Color, d.Settings.ASCII, d.Settings.Theme = f.Settings.Color, f.Settings.ASCII, f.Settings.Theme
+		d.Settings.Color = f.Settings.Color
+		d.Settings.ASCII = f.Settings.ASCII
+		d.Settings.Theme = f.Settings.Theme
 	}
 	for _, d := range f.Fleet {
 		if err := d.askPassword(c.Context()); err != nil {
@@ -50,15 +53,21 @@ func (f *Factory) prepareFleet(c *cobra.Command) error {
 
 // split makes a Factory for each name. Their writes to the shared streams are serialised.
 func (f *Factory) split(names []string) {
-	stdout, stderr := &sharedWriter{to: f.Stdout}, &sharedWriter{to: f.Stderr}
+	stdout := &sharedWriter{to: f.Stdout}
+	stderr := &sharedWriter{to: f.Stderr}
 	cells := 0
 	for _, name := range names {
 		cells = max(cells, text.Width(text.Clean(name)))
 	}
+
 	for _, name := range names {
 		d := *f
-		d.Fleet, d.Deployment, d.NameWidth = nil, name, cells
-		d.Stdout, d.Stderr, d.Debug = stdout, stderr, f.Debug.With("deployment", name)
+		d.Fleet = nil
+		d.Deployment = name
+		d.NameWidth = cells
+		d.Stdout = stdout
+		d.Stderr = stderr
+		d.Debug = f.Debug.With("deployment", name)
 		d.Terminal = func(stream any) (int, bool) {
 			if shared, ok := stream.(*sharedWriter); ok {
 				stream = shared.to

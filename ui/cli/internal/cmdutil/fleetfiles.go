@@ -67,8 +67,9 @@ func (f *Factory) SplitRecording(name string) error {
 		for _, file := range files {
 			escaped, ours := strings.CutSuffix(strings.TrimSuffix(file.Name(), ".gz"), recordingSuffix)
 			deployment, _ := url.QueryUnescape(escaped)
+			isRecording := ours && deployment != "" && url.QueryEscape(deployment) == escaped
 			switch about, _ := file.Info(); {
-			case !ours || deployment == "" || url.QueryEscape(deployment) != escaped || slices.Contains(names, deployment):
+			case !isRecording || slices.Contains(names, deployment):
 			case about != nil && about.Size() == 0:
 				f.Warnf("%s: nothing was recorded", deployment)
 			default:

@@ -21,7 +21,11 @@ type forwardedNodes struct {
 }
 
 func newForwardedNodes(ages *agecache.Cache, nodes []*node.Node) *forwardedNodes {
-	return &forwardedNodes{ages: ages, nodes: slices.DeleteFunc(slices.Clone(nodes), func(n *node.Node) bool { return !n.MayBeForwarded() }), connections: -1}
+	return &forwardedNodes{
+		ages:        ages,
+		nodes:       slices.DeleteFunc(slices.Clone(nodes), func(n *node.Node) bool { return !n.MayBeForwarded() }),
+		connections: -1,
+	}
 }
 
 func (f *forwardedNodes) countConnections() (sum int64) {
@@ -39,18 +43,21 @@ func (f *forwardedNodes) follow(ctx context.Context) {
 	if len(f.nodes) == 0 || f.countConnections() == f.connections {
 		return
 	}
+
 	type reply struct {
 		node *node.Node
 		id   node.Identity
 		err  error
 	}
-	replies, asked := make(chan reply, len(f.nodes)), len(f.nodes)
+	replies := make(chan reply, len(f.nodes))
+	asked := len(f.nodes)
 	for _, n := range f.nodes {
 		go func() {
 			id, err := n.Identify(ctx)
 			replies <- reply{n, id, err}
 		}()
 	}
+
 	// A majority is enough, so that one node that hangs delays nothing.
 	identities := make(map[string]node.Identity)
 	for pending := asked; pending > 0 && len(identities) <= asked/2; pending-- {
@@ -67,6 +74,7 @@ func (f *forwardedNodes) follow(ctx context.Context) {
 			}
 		}
 	}
+
 	f.connections = f.countConnections()
 	if len(identities) > 0 {
 		f.ages.Follow(identities)

@@ -34,13 +34,15 @@ func (o *FromOptions) Err() error {
 
 // Register adds --from and --at. moment describes the default of --at.
 func (o *FromOptions) Register(c *cobra.Command, moment string) {
-	c.Flags().StringVar(&o.File, "from", "", "read from this `file` instead of the nodes: a recording, or the output of ls -o json")
+	c.Flags().StringVar(&o.File, "from", "",
+		"read from this `file` instead of the nodes: a recording, or the output of ls -o json")
 	o.RegisterAt(c, moment)
 }
 
 // RegisterAt adds only --at.
 func (o *FromOptions) RegisterAt(c *cobra.Command, moment string) {
-	c.Flags().StringVar(&o.At, "at", "", "`time` in the recording: 12:30:05, 2026-03-14T12:30:05Z, +5m from the start or -5m from the end "+moment)
+	c.Flags().StringVar(&o.At, "at", "",
+		"`time` in the recording: 12:30:05, 2026-03-14T12:30:05Z, +5m from the start or -5m from the end "+moment)
 }
 
 // OpenRecording opens the recording of a command.
@@ -58,7 +60,9 @@ func (f *Factory) openRecordingWith(c *cobra.Command, name string, withLocks boo
 	case f.saved != nil:
 		r, err = f.savedRecording(withLocks)
 	default:
-		r, err = openUnlessInterrupted(f.Context, func() (*record.Recording, error) { return record.Open(orPacked(f.recordingIn(name))) })
+		r, err = openUnlessInterrupted(f.Context, func() (*record.Recording, error) {
+			return record.Open(orPacked(f.recordingIn(name)))
+		})
 	}
 	if err != nil {
 		return nil, openError(err)
@@ -106,18 +110,22 @@ func (f *Factory) OpenFrom(c *cobra.Command, o *FromOptions, globs []string) (*C
 		r.Close()
 		return nil, err
 	}
+
 	then := &replayInspector{recording: r, index: r.Index(at), match: f.RecordingGlobs(globs)}
 	if _, isTerminal := f.Terminal(f.Stdout); isTerminal && r.Len() > 1 {
-		f.Warnf("snapshot at %s (recorded from %s to %s)", output.Timestamp(r.Time(then.index)), output.Timestamp(from), output.Timestamp(to))
+		f.Warnf("snapshot at %s (recorded from %s to %s)",
+			output.Timestamp(r.Time(then.index)), output.Timestamp(from), output.Timestamp(to))
 	}
 	if _, err := r.At(then.index); err != nil {
 		r.Close()
 		return nil, exit.Errorf(exit.Failure, "cannot read the recording: %s", err)
 	}
+
 	if f.saved != nil {
 		r.Close()
 		o.damaged = f.saved.Lost > 0 // the times of the unreadable snapshots are unknown
-		return &Connection{Inspector: f.muting(&savedInspector{then, f.saved.Looks[f.Deployment][then.index], f.Settings.Look.LookMost}), Close: func() {}}, nil
+		saved := &savedInspector{then, f.saved.Looks[f.Deployment][then.index], f.Settings.Look.LookMost}
+		return &Connection{Inspector: f.muting(saved), Close: func() {}}, nil
 	}
 	if r.DamagedAt(then.index) || r.LostAt(at) {
 		o.damaged = true
@@ -144,17 +152,21 @@ func MatchesGlobs(globs []string, key string) bool {
 func (i *replayInspector) Look(context.Context) (inspect.Snapshot, error) {
 	s, err := i.recording.At(i.index)
 	s.Locks = slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool {
-		endedNormally := l.State == inspect.Expired && l.Companion == nil && !l.GoneAt.IsZero() && !l.Status().Problem()
+		hasEnded := l.State == inspect.Expired && l.Companion == nil && !l.GoneAt.IsZero()
+		endedNormally := hasEnded && !l.Status().Problem()
 		return endedNormally || !MatchesGlobs(i.match, l.ID.Key)
 	})
 	if len(i.match) > 0 {
-		s.Scan.Match, s.Scan.Explicit = i.match, true
+		s.Scan.Match = i.match
+		s.Scan.Explicit = true
 	}
 	return s, err
 }
 
 // Stream hands on all at once.
-func (i *replayInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
+func (i *replayInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
 	s, err := i.Look(ctx)
 	if err == nil {
 		err = emit(s.At, s.Locks)

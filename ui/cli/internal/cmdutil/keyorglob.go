@@ -9,8 +9,9 @@ import (
 	"dlock/ui/text"
 )
 
-// NamesKey reports whether an argument that looks like a glob is the name of a key that exists, and then tells the user.
-// A name that is pasted from a log is not escaped, and as a glob it may match only other keys.
+// NamesKey reports whether an argument that looks like a glob is the name of a key that exists, and
+// then tells the user. A name that is pasted from a log is not escaped, and as a glob it may match only
+// other keys.
 func (f *Factory) NamesKey(ctx context.Context, c *Connection, argument string) bool {
 	_, isName := dialect.GlobName(argument)
 	if isName || !keyExists(ctx, c.Nodes, argument) {

@@ -26,7 +26,8 @@ func (f *Factory) WholeKeys(ctx context.Context, in Inspector, s inspect.Snapsho
 		}
 	}
 	read, _ := in.Get(ctx, keys...) // a failed read costs only the hint
-	locks, whole := LocksByKey(read.Locks), make(map[string]string)
+	locks := LocksByKey(read.Locks)
+	whole := make(map[string]string)
 	for _, name := range names {
 		for _, prefix := range prefixes {
 			if l := locks[prefix+name]; l != nil && l.Companion == nil && IsStored(l) {
@@ -39,7 +40,9 @@ func (f *Factory) WholeKeys(ctx context.Context, in Inspector, s inspect.Snapsho
 
 // IsStored reports whether a reachable node has the key.
 func IsStored(l *inspect.Lock) bool {
-	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther })
+	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
+		return c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
+	})
 }
 
 // WholeKeyHint returns the advice for a key that [Factory.WholeKeys] has found.
@@ -58,7 +61,9 @@ func LocksByKey(locks []*inspect.Lock) map[string]*inspect.Lock {
 
 // AllDenied reports whether every node denies reading the lock.
 func AllDenied(l inspect.Lock) bool {
-	return len(l.Copies) > 0 && !slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer != inspect.AnswerDenied })
+	return len(l.Copies) > 0 && !slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
+		return c.Answer != inspect.AnswerDenied
+	})
 }
 
 // MissingKeyHint helps with the commonest reasons why nothing is found under a key: the

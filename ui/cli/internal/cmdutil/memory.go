@@ -20,7 +20,8 @@ const (
 	memoryBudget = 212 << 20
 	// The heap may grow by these percentages of the live heap between two collections.
 	// With 100,000 locks, less growth saves a few MB, and collections then dominate the CPU time.
-	leastGrowth, mostGrowth = 30, 50
+	leastGrowth = 30
+	mostGrowth  = 50
 	// recheckAfter is how soon a collection that found a much larger live heap is repeated.
 	recheckAfter = 3 * time.Second
 )
@@ -66,7 +67,8 @@ func (h *heapLimiter) add(locks int) {
 	h.locks += locks
 	switch {
 	case h.locks >= manyLocks && h.restore == nil:
-		percent, limit := debug.SetGCPercent(mostGrowth), debug.SetMemoryLimit(-1)
+		percent := debug.SetGCPercent(mostGrowth)
+		limit := debug.SetMemoryLimit(-1)
 		h.restore = func() {
 			debug.SetGCPercent(percent)
 			debug.SetMemoryLimit(limit)
@@ -91,6 +93,7 @@ func (h *heapLimiter) adjust() {
 	for _, s := range samples[1:] {
 		overhead += s.Value.Uint64()
 	}
+
 	live := int64(samples[0].Value.Uint64())
 	debug.SetMemoryLimit(memoryLimit(live, int64(overhead)))
 	if h.recheck != nil {

@@ -110,7 +110,8 @@ func (f *Factory) WarnKeysElsewhere(t inspect.Target, missing []string) {
 		first := 0
 		for _, db := range slices.Backward(t.Databases) {
 			if slices.Contains(db.Found, key) {
-				in, first = slices.Insert(in, 0, words.Number(db.Number)), db.Number
+				in = slices.Insert(in, 0, words.Number(db.Number))
+				first = db.Number
 			}
 		}
 		if len(in) == 0 {

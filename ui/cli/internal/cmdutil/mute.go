@@ -31,7 +31,9 @@ func (m mutingInspector) Get(ctx context.Context, keys ...string) (inspect.Snaps
 	return m.rule.Snapshot(s), err
 }
 
-func (m mutingInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
+func (m mutingInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
 	return m.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
 		return emit(at, m.rule.Snapshot(inspect.Snapshot{Locks: locks}).Locks)
 	})

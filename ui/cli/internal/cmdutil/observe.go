@@ -33,8 +33,10 @@ func (f *Factory) WhoRequest(globs []string) (r who.Request, named []string) {
 	}
 	r.Keys = slices.Clone(named)
 	if len(globs) == 0 || len(named) < len(globs) {
-		r.Globs, r.Any = f.Settings.Globs(), len(f.Settings.Look.Match) == 0 || f.Settings.Look.All
-		r.Retried, r.Data = true, f.Settings.Look.Data
+		r.Globs = f.Settings.Globs()
+		r.Any = len(f.Settings.Look.Match) == 0 || f.Settings.Look.All
+		r.Retried = true
+		r.Data = f.Settings.Look.Data
 	}
 	return r, named
 }
@@ -63,11 +65,14 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 	defer running.Wait()
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
-	first, failed := make(chan inspect.Snapshot, 1), make(chan error, 1)
+
+	first := make(chan inspect.Snapshot, 1)
+	failed := make(chan error, 1)
 	running.Go(func() {
 		failed <- SaveMemory(in).Watch(watching, func(s inspect.Snapshot) {
 			session.Polled.Observe(s)
-			if len(first) == 0 && !slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }) {
+			isPending := func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }
+			if len(first) == 0 && !slices.ContainsFunc(s.Target.Nodes, isPending) {
 				first <- s
 			}
 		})
@@ -83,6 +88,7 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 			o.Connected(s)
 		}
 	}
+
 	limit, cancelLimit := context.WithTimeout(watching, o.Limit)
 	defer cancelLimit()
 	if f.AwaitReport == nil {
@@ -94,10 +100,12 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 	if forbidden == nil {
 		o.Request.Persistent = true
 		running.Go(func() {
-			last, _ := session.Follow(watching, o.Request, func(latest who.Report) { sampled.Store(&latest) }) // last has the error
+			// The last report has the error too.
+			last, _ := session.Follow(watching, o.Request, func(latest who.Report) { sampled.Store(&latest) })
 			sampled.Store(&last)
 		})
 	}
+
 	for tick := time.Tick(o.Interval); ; {
 		select {
 		case <-tick:

@@ -76,8 +76,10 @@ func (f *Factory) PreconnectInBackground(all Connections) (end func()) {
 	if f.Fleet == nil {
 		return func() {}
 	}
+
 	ctx, cancel := context.WithCancel(f.Context)
-	over, failures := make([]chan struct{}, len(all)), make([]error, len(all))
+	over := make([]chan struct{}, len(all))
+	failures := make([]error, len(all))
 	for i, d := range f.Fleet {
 		d.warnIgnoredProxy()
 		over[i] = make(chan struct{})
@@ -85,7 +87,9 @@ func (f *Factory) PreconnectInBackground(all Connections) (end func()) {
 			all[i].Inspector = preconnectingInspector{all[i].Inspector, over[i]}
 		}
 	}
-	first, last := make(chan struct{}, len(all)), make(chan struct{})
+
+	first := make(chan struct{}, len(all))
+	last := make(chan struct{})
 	go func() {
 		defer close(last)
 		f.ForEach(func(i int, d *Factory) error {
@@ -95,6 +99,7 @@ func (f *Factory) PreconnectInBackground(all Connections) (end func()) {
 			return nil
 		})
 	}()
+
 	<-first
 	f.Settings.Terminal.AwaitLull(last, promptWait)
 	for i, d := range f.Fleet {

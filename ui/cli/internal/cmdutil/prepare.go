@@ -40,6 +40,7 @@ func (f *Factory) Prepare(c *cobra.Command) error {
 			return exit.Usagef("-o must be %s for this command", words.Either(known))
 		}
 	}
+
 	need := c.Annotations[TraitNeeds]
 	switch {
 	case need == NeedsNothing, c.Name() == cobra.ShellCompRequestCmd:
@@ -56,6 +57,7 @@ func (f *Factory) Prepare(c *cobra.Command) error {
 	if warning := f.Settings.ConflictWarning(); warning != "" && f.Settings.Several() == nil {
 		f.Warnf("%s", warning)
 	}
+
 	switch err := f.openDebug(); {
 	case err != nil:
 		return err
@@ -80,6 +82,7 @@ func (f *Factory) openDebug() error {
 	}
 	f.DebugFile = file
 	f.Debug = slog.New(slog.NewJSONHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	f.Debug.Debug("start", "version", f.Version, "timeout", f.Settings.Timeout, "nodes", len(f.Settings.Nodes), "nodes_from", f.Settings.From("node").String())
+	f.Debug.Debug("start", "version", f.Version, "timeout", f.Settings.Timeout,
+		"nodes", len(f.Settings.Nodes), "nodes_from", f.Settings.From("node").String())
 	return nil
 }

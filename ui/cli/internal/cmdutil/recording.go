@@ -22,13 +22,16 @@ type RecordOptions struct {
 // Register adds --record and --record-max.
 func (o *RecordOptions) Register(c *cobra.Command) {
 	c.Flags().Var(option.FileName(&o.File), "record", "save a recording to this `file`, for dlock replay")
-	c.Flags().Var(option.Size(&o.max, record.DefaultMax, record.MinMax), "record-max", "maximum size of new data per deployment; the oldest data is dropped")
+	c.Flags().Var(option.Size(&o.max, record.DefaultMax, record.MinMax), "record-max",
+		"maximum size of new data per deployment; the oldest data is dropped")
 }
 
 // Record wraps an inspector so that Watch is recorded, if --record was given. If recording
 // fails, failed is called once and the command continues. done closes the recording; after a
 // failure it turns a nil result into an incomplete one.
-func (f *Factory) Record(in Inspector, o RecordOptions, failed func(sentence string)) (_ Inspector, done func(error) error, err error) {
+func (f *Factory) Record(
+	in Inspector, o RecordOptions, failed func(sentence string),
+) (_ Inspector, done func(error) error, err error) {
 	if o.File == "" {
 		return in, func(err error) error { return err }, nil
 	}
@@ -48,7 +51,8 @@ func (f *Factory) Record(in Inspector, o RecordOptions, failed func(sentence str
 		}
 		kept := "nothing new was recorded"
 		if from, to := w.Kept(); !to.IsZero() {
-			kept = fmt.Sprintf("the earlier recording is intact, from %s to %s", output.Timestamp(from), output.Timestamp(to))
+			kept = fmt.Sprintf("the earlier recording is intact, from %s to %s",
+				output.Timestamp(from), output.Timestamp(to))
 		}
 		failed(fmt.Sprintf("recording stopped: %s; %s%s", err, kept, remedy))
 	})

@@ -50,7 +50,9 @@ func (r redactor) lock(l *inspect.Lock) *inspect.Lock {
 		return nil
 	}
 	clean := *l
-	clean.Copies, clean.Findings, clean.History = copies, findings, history
+	clean.Copies = copies
+	clean.Findings = findings
+	clean.History = history
 	return &clean
 }
 
@@ -60,7 +62,8 @@ func replaced(list []*inspect.Lock, by func(i int) *inspect.Lock) []*inspect.Loc
 	for i := range list {
 		if clean := by(i); clean != nil {
 			if !copied {
-				list, copied = slices.Clone(list), true
+				list = slices.Clone(list)
+				copied = true
 			}
 			list[i] = clean
 		}
@@ -80,7 +83,9 @@ func (r redactor) events(list []inspect.Event) ([]inspect.Event, bool) {
 	for i := 0; changed && i < len(list); i++ {
 		if e := &clean[i]; e.Reason != nil && e.Text != list[i].Text {
 			why := *e.Reason
-			why.Note, why.From, why.Operator = r.Redact(why.Note), r.Redact(why.From), r.Redact(why.Operator)
+			why.Note = r.Redact(why.Note)
+			why.From = r.Redact(why.From)
+			why.Operator = r.Redact(why.Operator)
 			e.Reason = &why
 		}
 	}
@@ -97,7 +102,8 @@ func redacted[T any](r redactor, list []T, text func(*T) *string) (clean []T, ch
 			continue
 		}
 		if !changed {
-			list, changed = slices.Clone(list), true
+			list = slices.Clone(list)
+			changed = true
 		}
 		*text(&list[i]) = one
 	}

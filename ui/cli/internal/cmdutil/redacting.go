@@ -21,7 +21,9 @@ func (g *redactingInspector) Look(ctx context.Context) (inspect.Snapshot, error)
 	return g.redactAndLog("look", s, err), err
 }
 
-func (g *redactingInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
+func (g *redactingInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
 	s, err := g.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
 		return emit(at, g.redactor.locks(locks))
 	})
@@ -46,7 +48,8 @@ func (g *redactingInspector) Watch(ctx context.Context, emit func(inspect.Snapsh
 
 func (g *redactingInspector) Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result {
 	r := g.redactor.result(g.Inspector.Execute(ctx, p, dryRun))
-	g.debug.Debug("release", "key", string(text.Argument(p.ID.Key)), "outcome", r.Outcome, "dry_run", dryRun, "took", r.Took)
+	g.debug.Debug("release", "key", string(text.Argument(p.ID.Key)),
+		"outcome", r.Outcome, "dry_run", dryRun, "took", r.Took)
 	return r
 }
 
@@ -62,9 +65,11 @@ func (g *redactingInspector) log(what string, s inspect.Snapshot, err error) ins
 	if !g.debug.Enabled(context.Background(), slog.LevelDebug) {
 		return s
 	}
-	g.debug.Debug(what, "seq", s.Seq, "locks", len(s.Locks), "complete", s.Complete, "error", g.redactor.Redact(ErrorText(err)))
+	g.debug.Debug(what, "seq", s.Seq, "locks", len(s.Locks),
+		"complete", s.Complete, "error", g.redactor.Redact(ErrorText(err)))
 	for _, n := range s.Target.Nodes {
-		g.debug.Debug("node", "seq", s.Seq, "name", n.Name, "addr", n.Addr, "state", n.State, "error", n.Error, "rtt", n.RTT.Value, "commands", n.Commands)
+		g.debug.Debug("node", "seq", s.Seq, "name", n.Name, "addr", n.Addr,
+			"state", n.State, "error", n.Error, "rtt", n.RTT.Value, "commands", n.Commands)
 	}
 	return s
 }

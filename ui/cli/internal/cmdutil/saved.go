@@ -24,7 +24,8 @@ func (f *Factory) openSaved(name string) error {
 	if err != nil {
 		return errors.New(settings.OSReason(err))
 	}
-	if f.saved, err = openUnlessInterrupted(f.Context, func() (*document.Saved, error) { return document.OpenSaved(file) }); err != nil {
+	f.saved, err = openUnlessInterrupted(f.Context, func() (*document.Saved, error) { return document.OpenSaved(file) })
+	if err != nil {
 		file.Close()
 		return err
 	}
@@ -76,9 +77,14 @@ func (i *savedInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
 	return s, err
 }
 
-func (i *savedInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
-	s, lot := i.snapshot.Head, make([]*inspect.Lock, 0, 1000)
-	s.Scan.Match, s.Scan.Explicit = i.match, true
+func (i *savedInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
+	s := i.snapshot.Head
+	lot := make([]*inspect.Lock, 0, 1000)
+	s.Scan.Match = i.match
+	s.Scan.Explicit = true
+
 	var ended error
 	err := i.snapshot.Each(func(l *inspect.Lock) error {
 		if MatchesGlobs(i.match, l.ID.Key) {
@@ -106,6 +112,9 @@ func openError(err error) error {
 
 func (i *savedInspector) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) {
 	sorted := slices.Sorted(slices.Values(keys))
-	s, err := i.snapshot.Snapshot(func(key string) bool { _, found := slices.BinarySearch(sorted, key); return found })
+	s, err := i.snapshot.Snapshot(func(key string) bool {
+		_, found := slices.BinarySearch(sorted, key)
+		return found
+	})
 	return record.Only(s, keys), openError(err)
 }

@@ -98,7 +98,9 @@ func (i progressInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
 	return i.Inspector.Look(ctx)
 }
 
-func (i progressInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
+func (i progressInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
 	defer i.f.scanProgress.begin(i.f)()
 	return i.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
 		defer i.f.scanProgress.hide()()

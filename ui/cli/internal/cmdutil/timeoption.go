@@ -31,14 +31,16 @@ func ParseMoment(r *record.Recording, at string, usual time.Time) (t time.Time, 
 	case t.Before(from.Truncate(time.Second)):
 		warning = output.MissingStart(r)
 		if warning == "" {
-			warning = "nothing was recorded at " + output.Timestamp(t) + "; showing the start, " + output.Timestamp(from)
+			warning = "nothing was recorded at " + output.Timestamp(t) +
+				"; showing the start, " + output.Timestamp(from)
 		}
 	case t.After(to.Add(time.Second)):
 		warning = "nothing was recorded at " + output.Timestamp(t) + "; showing the end, " + output.Timestamp(to)
 	default:
 		place.Moment = to
 		if last, _ := place.ParseMoment(at); !last.Equal(t) {
-			warning = "that time occurs on several days of the recording; showing the first, " + output.Timestamp(t) + "; add a date to select another"
+			warning = "that time occurs on several days of the recording; showing the first, " +
+				output.Timestamp(t) + "; add a date to select another"
 		}
 	}
 	return t, warning, nil
