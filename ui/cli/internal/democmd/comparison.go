@@ -28,7 +28,8 @@ func (t results) writeApproaches(b *strings.Builder) {
 	for _, w := range approaches {
 		for _, mode := range w.typical {
 			if i := slices.IndexFunc(t.Modes, func(m demoModeJSON) bool { return m.Mode == string(mode) }); i >= 0 {
-				ways, titles[string(mode)] = append(ways, t.Modes[i]), w.title
+				ways = append(ways, t.Modes[i])
+				titles[string(mode)] = w.title
 				break
 			}
 		}

@@ -35,12 +35,15 @@ type options struct {
 // with each mode, it would never finish.
 func (opts options) spansModes() bool {
 	script, err := demo.ParseScript(opts.conf.Faults)
-	return err == nil && len(opts.modes) > 1 && len(script) > 0 && script[len(script)-1].At > opts.duration
+	isLonger := len(script) > 0 && script[len(script)-1].At > opts.duration
+	return err == nil && len(opts.modes) > 1 && isLonger
 }
 
 // canShareLocker reports whether the run only measures the speed of modes whose locker can be shared.
 func (opts options) canShareLocker() bool {
-	otherMode := slices.ContainsFunc(opts.modes, func(m demo.Mode) bool { return m != demo.Single && m != demo.Redlock })
+	otherMode := slices.ContainsFunc(opts.modes, func(m demo.Mode) bool {
+		return m != demo.Single && m != demo.Redlock
+	})
 	return opts.conf.Scenario == "cost" && opts.conf.Faults == "" && !otherMode
 }
 
@@ -58,7 +61,9 @@ With --headless, the exit code is 9 if a mode violated its guarantee.
 See docs/install.md.`
 
 // rareOptions are named in one line of the help. The reference and the man page describe them.
-var rareOptions = []string{"etcd", "quarantine", "rate", "record", "record-max", "resources", "seed", "shared-locker", "store", "zookeeper"}
+var rareOptions = []string{
+	"etcd", "quarantine", "rate", "record", "record-max", "resources", "seed", "shared-locker", "store", "zookeeper",
+}
 
 // usage is the part of the help that follows its first sentence.
 func usage(c *cobra.Command) error {
@@ -68,8 +73,10 @@ func usage(c *cobra.Command) error {
 			common.AddFlag(f)
 		}
 	})
-	_, err := fmt.Fprintf(c.OutOrStderr(), "Usage:\n  %s\n\nExamples:\n%s\n\nOptions:\n%s\n%s\n", c.UseLine(), c.Example, common.FlagUsagesWrapped(80),
-		wrapAt("See docs/reference/demo.md for --"+strings.Join(rareOptions, ", --")+`, and "dlock help options" for -o and the other global options.`, 0))
+	more := "See docs/reference/demo.md for --" + strings.Join(rareOptions, ", --") +
+		`, and "dlock help options" for -o and the other global options.`
+	_, err := fmt.Fprintf(c.OutOrStderr(), "Usage:\n  %s\n\nExamples:\n%s\n\nOptions:\n%s\n%s\n",
+		c.UseLine(), c.Example, common.FlagUsagesWrapped(80), wrapAt(more, 0))
 	return err
 }
 
@@ -108,6 +115,7 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			if kind != kindAuto {
 				conf.Kind = lab.Kind(kind)
 			}
+
 			noTerminal := livecmd.RequireTerminal(f, "omit --record, which requires the live view")
 			if noTerminal != nil && record.File != "" {
 				return noTerminal
@@ -116,15 +124,8 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			if tour && live {
 				return tourLive(c.Context(), f, run, *conf, record, nil)
 			}
-			// Unless given, these are the scenario's.
-			for name, to := range map[string]*int{"workers": &conf.Workers, "resources": &conf.Resources, "rate": &conf.Rate} {
-				if !changed(name) {
-					*to = 0
-				}
-			}
-			if !changed("ttl") {
-				conf.TTL = 0
-			}
+
+			leaveToScenario(conf, changed)
 			scenario, err := demo.FindScenario(conf.Scenario)
 			if err != nil {
 				return exit.Usagef("--scenario: %s", err)
@@ -132,7 +133,9 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			if opts.modes, err = demo.ParseModes(modes, scenario); err != nil {
 				return exit.Usagef("--mode: %s", err)
 			}
-			conf.Mode, opts.all = opts.modes[0], modes == "all"
+			conf.Mode = opts.modes[0]
+			opts.all = modes == "all"
+
 			if err := conf.CheckURLs(); err != nil {
 				return exit.Usagef("%s", err)
 			}
@@ -148,6 +151,7 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			if !headless && len(opts.modes) > 1 {
 				return exit.Usagef("multiple modes require --headless; the live view takes one mode")
 			}
+
 			if live {
 				conf.Paced = true
 				if scenario.Rate > 0 && !changed("mode") {
@@ -161,34 +165,57 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			if fitsStages(c) {
 				return demoPrinted(c.Context(), f, start, *conf)
 			}
-			opts.oneSale = scenario.Rate > 0 && len(opts.modes) > 1 && !changed("duration") && conf.Faults == ""
+			comparesSales := scenario.Rate > 0 && len(opts.modes) > 1
+			opts.oneSale = comparesSales && !changed("duration") && conf.Faults == ""
 			conf.ScriptOnce = opts.spansModes()
 			warnLateFaults(f, opts)
 			return demoHeadless(c.Context(), f, start, opts)
 		},
 	}
+
 	flags := c.Flags()
 	flags.StringVar(&conf.Scenario, "scenario", demo.Scenarios[0].Name, "scenario `name`, such as flash-sale")
-	flags.StringVar(&modes, "mode", string(demo.DefaultMode), "locking mode `name`, such as none, single or redlock+fence; with --headless, a list or all")
-	flags.StringVar(&conf.Faults, "faults", "", "fault `script` (inline or a file), or a preset: none, random, rough (random with data loss)")
-	flags.StringVar(&conf.Store, "store", "", "database `URL` (postgres://…), instead of a temporary SQLite file; put the password in PGPASSWORD")
-	flags.StringVar(&conf.Etcd, "etcd", "", "`URL` of an existing cluster for etcd mode (etcd://…), instead of starting a 3-node cluster")
-	flags.StringVar(&conf.ZooKeeper, "zookeeper", "", "`URL` of an existing ensemble for zookeeper mode (zk://…), instead of starting a 3-node ensemble")
+	flags.StringVar(&modes, "mode", string(demo.DefaultMode),
+		"locking mode `name`, such as none, single or redlock+fence; with --headless, a list or all")
+	flags.StringVar(&conf.Faults, "faults", "",
+		"fault `script` (inline or a file), or a preset: none, random, rough (random with data loss)")
+	flags.StringVar(&conf.Store, "store", "",
+		"database `URL` (postgres://…), instead of a temporary SQLite file; put the password in PGPASSWORD")
+	flags.StringVar(&conf.Etcd, "etcd", "",
+		"`URL` of an existing cluster for etcd mode (etcd://…), instead of starting a 3-node cluster")
+	flags.StringVar(&conf.ZooKeeper, "zookeeper", "",
+		"`URL` of an existing ensemble for zookeeper mode (zk://…), instead of starting a 3-node ensemble")
 	flags.Var(option.Count(&conf.Nodes, demo.DefaultNodes, 1, demo.MaxNodes), "nodes", "Redis nodes to start")
 	flags.Var(option.Count(&conf.Workers, demo.DefaultWorkers, 1, demo.MaxWorkers), "workers", "number of workers")
-	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources", "number of locks; varies by scenario")
+	flags.Var(option.Count(&conf.Resources, demo.DefaultResources, 1, demo.MaxResources), "resources",
+		"number of locks; varies by scenario")
 	flags.Var(option.Count(&conf.Rate, 5000, 1, demo.MaxRate), "rate", "requests per second in the flash sale")
 	flags.Var(option.Choice(&kind, kindAuto, kindAuto, string(lab.Embedded), string(lab.Process)), "kind",
 		"node `type`: embedded, redis-server or auto (scenarios use redis-server if installed)")
 	flags.Var(option.Duration(&conf.TTL, demo.DefaultTTL, time.Second), "ttl", "lock TTL")
 	flags.BoolVar(&conf.Quarantine, "quarantine", false, "enable restart protection, the default outside the demo: "+
 		"restarted nodes are excluded from the quorum for one TTL, and fencing tokens are seeded from the current time")
-	flags.BoolVar(&conf.SharedLocker, "shared-locker", false, "in the cost scenario: all workers use one locker, like the goroutines of one process")
+	flags.BoolVar(&conf.SharedLocker, "shared-locker", false,
+		"in the cost scenario: all workers use one locker, like the goroutines of one process")
 	flags.Uint64Var(&conf.Seed, "seed", 0, "random `seed` for the workers' choices and random faults")
 	flags.BoolVar(&headless, "headless", false, "run without the UI and print the results")
 	flags.BoolVar(&tour, "tour", false, "start the step-by-step guided tour")
-	flags.Var(option.Duration(&opts.duration, defaultHeadless, time.Millisecond), "duration", "with --headless: time per mode")
+	flags.Var(option.Duration(&opts.duration, defaultHeadless, time.Millisecond), "duration",
+		"with --headless: time per mode")
 	record.Register(c)
 	c.SetUsageFunc(usage)
 	return c
+}
+
+// leaveToScenario clears the values that no option has set, so that those of the scenario apply.
+func leaveToScenario(conf *demo.Config, changed func(option string) bool) {
+	counts := map[string]*int{"workers": &conf.Workers, "resources": &conf.Resources, "rate": &conf.Rate}
+	for name, to := range counts {
+		if !changed(name) {
+			*to = 0
+		}
+	}
+	if !changed("ttl") {
+		conf.TTL = 0
+	}
 }

@@ -28,7 +28,8 @@ func readFaults(f *cmdutil.Factory, given string) (string, error) {
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return "", exit.Usagef("cannot read the --faults file: %s", settings.OSReason(err))
 		} else if err != nil {
-			return "", exit.Usagef("--faults must be none, random, rough, a quoted script or a script file; cannot read the file: %s", settings.OSReason(err))
+			return "", exit.Usagef("--faults must be none, random, rough, a quoted script or a script file; cannot read the file: %s",
+				settings.OSReason(err))
 		}
 		script = string(raw)
 	}
@@ -59,6 +60,7 @@ func warnLateFaults(f *cmdutil.Factory, opts options) {
 	}
 	if first := slices.IndexFunc(script, func(a demo.Act) bool { return a.At >= end }); first >= 0 {
 		f.Warnf("--faults: the run ends after %s, too early for %d of %s; the last is at %s, so increase --duration",
-			option.ShortDuration(end), len(script)-first, output.Count(len(script), "fault"), option.ShortDuration(script[len(script)-1].At))
+			option.ShortDuration(end), len(script)-first, output.Count(len(script), "fault"),
+			option.ShortDuration(script[len(script)-1].At))
 	}
 }

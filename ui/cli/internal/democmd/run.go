@@ -40,7 +40,14 @@ func Start(ctx context.Context, c demo.Config) (Demo, error) {
 	return d, nil
 }
 
-func demoLive(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, start Starter, conf demo.Config, record cmdutil.RecordOptions) (err error) {
+func demoLive(
+	ctx context.Context,
+	f *cmdutil.Factory,
+	run livecmd.Runner,
+	start Starter,
+	conf demo.Config,
+	record cmdutil.RecordOptions,
+) (err error) {
 	d, err := startOrExplain(ctx, f, start, conf)
 	if err != nil {
 		return err
@@ -57,6 +64,7 @@ func demoLive(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, start
 		case <-ctx.Done():
 		}
 	}()
+
 	if err := showDemoAndTour(ctx, f, run, d, conf, record); err != nil {
 		return err
 	}
@@ -71,13 +79,23 @@ func demoLive(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, start
 }
 
 // showDemoAndTour switches between the two screens. The demo keeps running during the tour.
-func showDemoAndTour(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, d Demo, conf demo.Config, record cmdutil.RecordOptions) error {
+func showDemoAndTour(
+	ctx context.Context,
+	f *cmdutil.Factory,
+	run livecmd.Runner,
+	d Demo,
+	conf demo.Config,
+	record cmdutil.RecordOptions,
+) error {
 	var switched atomic.Bool
 	onSwitch := func() { switched.Store(true) }
 	inUse := func() ([]string, time.Time) { return d.LockURLs(), d.Status().Since }
 	for {
 		err := watchDemo(ctx, f, run, d.URLs(), inUse, record, func(c *tui.Config) {
-			c.Title, c.Lab, c.NoSample, c.Switch = "demo", d, noSample(d.Status().Kind), onSwitch
+			c.Title = "demo"
+			c.Lab = d
+			c.NoSample = noSample(d.Status().Kind)
+			c.Switch = onSwitch
 		})
 		if err != nil || !switched.Swap(false) {
 			return err
@@ -104,7 +122,8 @@ func watchDemo(
 ) error {
 	// They have nothing to do with the configured ones, so no credentials go
 	// there.
-	f.Settings.Access, f.Settings.Look.Match = settings.Access{Nodes: urls}, nil
+	f.Settings.Access = settings.Access{Nodes: urls}
+	f.Settings.Look.Match = nil
 	// They share this machine with everything else: one that is late is not down.
 	f.Settings.Timeout = max(f.Settings.Timeout, time.Second)
 	in, err := f.Open(f.Settings.ReadOnly)
@@ -140,6 +159,7 @@ func demoHeadless(ctx context.Context, f *cmdutil.Factory, start Starter, opts o
 		}
 		runsFor(ctx, d, opts.duration)
 	}
+
 	return finish(ctx, f, d, opts.conf, func(res results) error {
 		res.LeftOut = leftOut
 		res.oneSale = opts.oneSale

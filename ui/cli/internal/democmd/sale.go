@@ -34,6 +34,7 @@ func (t results) writeSales(b *strings.Builder) {
 	const row = "%-9s %-17s %-7s %5v %8v %8v %8v  %s\n"
 	fmt.Fprintf(b, "\n%-54s%s\n", "worst result per mode", "stale writes")
 	fmt.Fprintf(b, row, "approach", "mode", "fencing", "sold", "oversold", "accepted", "rejected", "verdict")
+
 	var verdicts []string
 	modesOf := make(map[string][]string)
 	for _, group := range approaches {
@@ -45,14 +46,17 @@ func (t results) writeSales(b *strings.Builder) {
 			}
 			s := t.Modes[i].Sale
 			word := strings.ToUpper(s.Verdict)
-			fmt.Fprintf(b, row, approach, mode, fencing(mode), s.Sold, s.Oversold, s.StaleAccepted, s.StaleRejected, word)
+			fmt.Fprintf(b, row, approach, mode, fencing(mode), s.Sold,
+				s.Oversold, s.StaleAccepted, s.StaleRejected, word)
 			verdict := word + ": " + s.Why
 			if modesOf[verdict] == nil {
 				verdicts = append(verdicts, verdict)
 			}
-			approach, modesOf[verdict] = "", append(modesOf[verdict], string(mode))
+			approach = ""
+			modesOf[verdict] = append(modesOf[verdict], string(mode))
 		}
 	}
+
 	b.WriteByte('\n')
 	slices.Sort(verdicts)
 	for _, v := range verdicts {

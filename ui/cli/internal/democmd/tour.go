@@ -57,7 +57,14 @@ func tourMoments(seen demo.Seen) []tourMomentJSON {
 const tourPace = 2 * time.Second
 
 // tourLive shows the guided tour, a step at a time. backToDemo is nil if no demo is running.
-func tourLive(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, conf demo.Config, record cmdutil.RecordOptions, backToDemo func()) (err error) {
+func tourLive(
+	ctx context.Context,
+	f *cmdutil.Factory,
+	run livecmd.Runner,
+	conf demo.Config,
+	record cmdutil.RecordOptions,
+	backToDemo func(),
+) (err error) {
 	tour, err := demo.StartTour(ctx, demo.TourConfig{Kind: conf.Kind, Seed: conf.Seed, Pace: tourPace})
 	if err != nil {
 		return exit.Errorf(exit.Failure, "cannot start the tour: %s", err)
@@ -65,7 +72,10 @@ func tourLive(ctx context.Context, f *cmdutil.Factory, run livecmd.Runner, conf 
 	defer func() { err = stopDemo(tour.Close, err) }()
 	inUse := func() ([]string, time.Time) { return tour.URLs(), time.Time{} }
 	return watchDemo(ctx, f, run, tour.URLs(), inUse, record, func(c *tui.Config) {
-		c.Title, c.Tour, c.NoSample, c.Switch = "tour", tour, noSample(conf.Kind), backToDemo
+		c.Title = "tour"
+		c.Tour = tour
+		c.NoSample = noSample(conf.Kind)
+		c.Switch = backToDemo
 	})
 }
 
@@ -75,13 +85,19 @@ func demoTour(ctx context.Context, f *cmdutil.Factory, conf demo.Config) (err er
 		return exit.Errorf(exit.Failure, "cannot start the tour: %s", err)
 	}
 	defer func() { err = stopDemo(tour.Close, err) }()
+
 	var steps []tourStepJSON
 	var failed error
 	for i := range demo.Steps {
 		seen, err := tour.Do(ctx, i)
 		step := tourStepJSON{
-			Step: seen.Step + 1, Of: seen.Of, Title: seen.Title, Text: seen.Text,
-			Seen: append([]string{}, seen.Lines...), Error: cmdutil.ErrorText(err), Moments: tourMoments(seen),
+			Step:    seen.Step + 1,
+			Of:      seen.Of,
+			Title:   seen.Title,
+			Text:    seen.Text,
+			Seen:    append([]string{}, seen.Lines...),
+			Error:   cmdutil.ErrorText(err),
+			Moments: tourMoments(seen),
 		}
 		steps = append(steps, step)
 		if f.Format == "text" {
@@ -97,8 +113,10 @@ func demoTour(ctx context.Context, f *cmdutil.Factory, conf demo.Config) (err er
 			break
 		}
 	}
+
 	if f.Format == "json" {
-		if err := document.Write(f.Stdout, map[string]any{"schema": document.Schema, "steps": steps}, true); err != nil {
+		all := map[string]any{"schema": document.Schema, "steps": steps}
+		if err := document.Write(f.Stdout, all, true); err != nil {
 			return err
 		}
 	}
@@ -114,7 +132,8 @@ func writeTourStep(w io.Writer, s demo.Seen) error {
 		for _, v := range s.Moments[i].Votes {
 			votes = append(votes, v.Node+" "+v.Word())
 		}
-		fmt.Fprintf(&b, "       %s by node: %s\n", s.Moments[i].Resource, string(text.Escaped(strings.Join(votes, ", "))))
+		fmt.Fprintf(&b, "       %s by node: %s\n",
+			s.Moments[i].Resource, string(text.Escaped(strings.Join(votes, ", "))))
 		if a := s.Moments[i].Acquisition; a != nil && a.Decided && a.Sum() != "" {
 			fmt.Fprintf(&b, "       %s\n", a.Sum())
 		}

@@ -35,7 +35,8 @@ func (m demoModeJSON) verdict() string {
 	info, _ := demo.Mode(m.Mode).Info()
 	switch {
 	case m.DoubleEntries > 0:
-		findings = append(findings, "two workers were in one critical section "+output.Count(int(m.DoubleEntries), "time"))
+		findings = append(findings,
+			"two workers were in one critical section "+output.Count(int(m.DoubleEntries), "time"))
 	case info.Excludes && m.Visits+m.Operations > 0:
 		findings = append(findings, "no two workers were ever in one critical section")
 	}
