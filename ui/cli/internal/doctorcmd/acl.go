@@ -65,8 +65,9 @@ func setUser(user string, rules ...string) (lines []string) {
 func acls() []aclRole {
 	return []aclRole{
 		{
-			name:    "look",
-			lines:   setUser("dlock-look", append([]string{"reset resetchannels on >PASSWORD ~lock:* +scan +pttl"}, inspecting...)...),
+			name: "look",
+			lines: setUser("dlock-look",
+				append([]string{"reset resetchannels on >PASSWORD ~lock:* +scan +pttl"}, inspecting...)...),
 			cluster: setUser("dlock-look", "+cluster|slots", "+cluster|nodes", "+asking"),
 			risky:   setUser("dlock-look", "+config|get"),
 		},
@@ -81,7 +82,11 @@ func acls() []aclRole {
 				"ACL SETUSER dlock-release +hset +srem +zadd +lpush +lpop +rpoplpush +incr +decrby +pexpire +pexpireat",
 				"ACL SETUSER dlock-release ~lock-signal:* ~redisson_lock_queue:* ~redisson_lock_timeout:* ~*:rwlock_timeout:* &redisson_* &mutex-channel*",
 			},
-			cluster: []string{"ACL SETUSER dlock-release +cluster|slots", "ACL SETUSER dlock-release +cluster|nodes", "ACL SETUSER dlock-release +asking"},
+			cluster: []string{
+				"ACL SETUSER dlock-release +cluster|slots",
+				"ACL SETUSER dlock-release +cluster|nodes",
+				"ACL SETUSER dlock-release +asking",
+			},
 		},
 		{
 			name: "lock",
@@ -92,13 +97,19 @@ func acls() []aclRole {
 			cluster: []string{"ACL SETUSER dlock-lock +cluster|slots", "ACL SETUSER dlock-lock +asking"},
 		},
 		{
-			name:    "who",
-			lines:   setUser("dlock-who", "reset resetchannels on >PASSWORD ~lock:* +scan +pttl "+who.Permissions, strings.Join(inspecting, " ")),
-			cluster: []string{"ACL SETUSER dlock-who +cluster|slots", "ACL SETUSER dlock-who +cluster|nodes", "ACL SETUSER dlock-who +asking"},
+			name: "who",
+			lines: setUser("dlock-who", "reset resetchannels on >PASSWORD ~lock:* +scan +pttl "+who.Permissions,
+				strings.Join(inspecting, " ")),
+			cluster: []string{
+				"ACL SETUSER dlock-who +cluster|slots",
+				"ACL SETUSER dlock-who +cluster|nodes",
+				"ACL SETUSER dlock-who +asking",
+			},
 		},
 		{
 			name: "sentinel",
-			lines: setUser("dlock-sentinel", "reset resetchannels on >PASSWORD +sentinel|get-master-addr-by-name +sentinel|master",
+			lines: setUser("dlock-sentinel",
+				"reset resetchannels on >PASSWORD +sentinel|get-master-addr-by-name +sentinel|master",
 				"&* +sentinel|sentinels +sentinel|replicas +subscribe +unsubscribe +ping"),
 		},
 	}
@@ -120,10 +131,15 @@ func printACL(f *cmdutil.Factory, name string) error {
 	if len(role.cluster) > 0 && f.Settings.OnCluster() {
 		lines = append(slices.Clone(lines), role.cluster...)
 	}
+
 	glob := cmdutil.EscapeGlob(f.Settings.Prefix())
 	db := "@" + strconv.Itoa(database(f)) + "__"
-	patterns := strings.NewReplacer("~lock:*", aclPattern("~"+glob+"*"), "&lock:wake:*", aclPattern("&"+glob+"wake:*"),
-		keyspaceChannels, aclPattern("&__keyspace"+db+":"+channelEscaper.Replace(f.Settings.Prefix())+"*"), "@0__", db)
+	patterns := strings.NewReplacer(
+		"~lock:*", aclPattern("~"+glob+"*"),
+		"&lock:wake:*", aclPattern("&"+glob+"wake:*"),
+		keyspaceChannels, aclPattern("&__keyspace"+db+":"+channelEscaper.Replace(f.Settings.Prefix())+"*"),
+		"@0__", db,
+	)
 	_, err := io.WriteString(f.Stdout, patterns.Replace(strings.Join(lines, "\n"))+"\n")
 	return err
 }

@@ -38,6 +38,7 @@ func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connecti
 	if len(in.Nodes) == 0 || d.Target.Up() == 0 {
 		return nil
 	}
+
 	polling := f.Settings.Look
 	polling.Match = f.Settings.Globs()
 	observing := polling
@@ -47,30 +48,46 @@ func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connecti
 	infos := readInfos(ctx, in, d.Target)
 	everything := polling
 	everything.All = true
+
 	var live, export, exportAll, observe float64
 	sampled := false
 	for i, status := range d.Target.Nodes {
 		if !status.Up() {
 			continue
 		}
-		server := inspect.WatchedServer{Info: infos[i], DB: d.Target.DB, At: d.At, AllowsTracking: d.allows(status, "CLIENT TRACKING", "WAIT")}
+		server := inspect.WatchedServer{
+			Info:           infos[i],
+			DB:             d.Target.DB,
+			At:             d.At,
+			AllowsTracking: d.allows(status, "CLIENT TRACKING", "WAIT"),
+		}
 		server.Copies = copiesOn(status, d.Locks, isExported)
 		export += inspect.EstimateCommands(polling, server, false)
 
-		server.Copies, server.Unread = copiesOn(status, d.Locks, func(*inspect.Lock) bool { return true }), d.Scan.Others
+		server.Copies = copiesOn(status, d.Locks, func(*inspect.Lock) bool { return true })
+		server.Unread = d.Scan.Others
 		needsSamples := !sampled // clients send to all voters, so one is enough
 		if d.Target.Topology == inspect.Cluster {
-			server.Unread, needsSamples = server.Unread/d.Target.Up(), true
+			server.Unread = server.Unread / d.Target.Up()
+			needsSamples = true
 		}
 		exportAll += inspect.EstimateCommands(everything, server, false)
 		live += inspect.EstimateCommands(polling, server, true)
 		observe += inspect.EstimateCommands(observing, server, false)
-		if needsSamples && f.WhyNoMonitor() == "" && !status.NoMonitor && d.allows(status, "MONITOR", "WAIT") {
-			observe, sampled = observe+who.EstimateCommands(len(server.Copies)+server.Unread), true
+		canSample := f.WhyNoMonitor() == "" && !status.NoMonitor && d.allows(status, "MONITOR", "WAIT")
+		if needsSamples && canSample {
+			observe += who.EstimateCommands(len(server.Copies) + server.Unread)
+			sampled = true
 		}
 	}
-	costs := []watchCost{newWatchCost("dlock", live), newWatchCost("dlock export", export), newWatchCost("dlock who --for", observe)}
-	if missesLocks := d.Scan.Others > 0 || slices.ContainsFunc(d.Locks, func(l *inspect.Lock) bool { return !isExported(l) }); missesLocks {
+
+	costs := []watchCost{
+		newWatchCost("dlock", live),
+		newWatchCost("dlock export", export),
+		newWatchCost("dlock who --for", observe),
+	}
+	isLeftOut := func(l *inspect.Lock) bool { return !isExported(l) }
+	if d.Scan.Others > 0 || slices.ContainsFunc(d.Locks, isLeftOut) {
 		costs = append(costs, newWatchCost(exportAllCommand, exportAll))
 	}
 	return costs
@@ -81,7 +98,8 @@ func readInfos(ctx context.Context, in *cmdutil.Connection, t inspect.Target) []
 	infos := make([]string, len(t.Nodes))
 	var reads sync.WaitGroup
 	for i, status := range t.Nodes {
-		if server, err := serverOf(in, i, status); err == nil && status.Up() && !slices.Contains(status.Denied, "INFO") {
+		server, err := serverOf(in, i, status)
+		if err == nil && status.Up() && !slices.Contains(status.Denied, "INFO") {
 			reads.Go(func() { infos[i] = server.Client().Info(ctx).Val() })
 		}
 	}
@@ -101,11 +119,14 @@ func serverOf(in *cmdutil.Connection, index int, status inspect.NodeStatus) (*no
 // allows reports whether a node is not known to lack any of some features.
 func (d diagnosis) allows(status inspect.NodeStatus, names ...string) bool {
 	return !slices.ContainsFunc(d.features, func(f feature) bool {
-		return f.Node == status.Name && slices.Contains(names, f.Name) && f.State != available && f.State != unchecked
+		isMissing := f.State != available && f.State != unchecked
+		return f.Node == status.Name && slices.Contains(names, f.Name) && isMissing
 	})
 }
 
-func copiesOn(status inspect.NodeStatus, locks []*inspect.Lock, selects func(*inspect.Lock) bool) (copies []inspect.Copy) {
+func copiesOn(
+	status inspect.NodeStatus, locks []*inspect.Lock, selects func(*inspect.Lock) bool,
+) (copies []inspect.Copy) {
 	for _, l := range locks {
 		at := slices.IndexFunc(l.Copies, func(c inspect.Copy) bool { return c.Node == status.Name })
 		if at >= 0 && selects(l) {

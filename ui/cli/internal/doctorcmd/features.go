@@ -58,12 +58,16 @@ var primaryOnly = []string{"CLIENT TRACKING", "WAIT", notifications, "MONITOR"}
 
 // checkFeatures finds out what each node that is up allows, without running any of it but RESET.
 // It also returns an error for each node where that failed.
-func checkFeatures(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, t inspect.Target) ([]feature, []error) {
+func checkFeatures(
+	ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, t inspect.Target,
+) ([]feature, []error) {
 	c, ok := in.(*cmdutil.Connection)
 	if !ok || len(c.Nodes) == 0 {
 		return nil, nil
 	}
-	found, failures := make([][]feature, len(t.Nodes)), make([]error, len(t.Nodes))
+
+	found := make([][]feature, len(t.Nodes))
+	failures := make([]error, len(t.Nodes))
 	var checks sync.WaitGroup
 	for i, status := range t.Nodes {
 		server, err := serverOf(c, i, status)
@@ -75,7 +79,9 @@ func checkFeatures(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector
 	return slices.Concat(found...), slices.DeleteFunc(failures, func(err error) bool { return err == nil })
 }
 
-func featuresOf(ctx context.Context, f *cmdutil.Factory, server *node.Node, status inspect.NodeStatus) (all []feature, err error) {
+func featuresOf(
+	ctx context.Context, f *cmdutil.Factory, server *node.Node, status inspect.NodeStatus,
+) (all []feature, err error) {
 	var commands [][]string
 	for _, o := range optional {
 		if command := strings.Fields(o.command); o.name == "OBJECT" {
@@ -84,6 +90,7 @@ func featuresOf(ctx context.Context, f *cmdutil.Factory, server *node.Node, stat
 			commands = append(commands, command)
 		}
 	}
+
 	rejections, err := server.Rejections(ctx, commands...)
 	if err != nil {
 		return nil, fmt.Errorf("not checked on %s (the check needs HELLO and MULTI): %w", status.Name, err)
@@ -91,6 +98,7 @@ func featuresOf(ctx context.Context, f *cmdutil.Factory, server *node.Node, stat
 	if f.WhyNoMonitor() == "" {
 		rejections = append(rejections, server.CheckReset(ctx))
 	}
+
 	for i, err := range rejections {
 		state := available
 		switch kind := node.Classify(err); {

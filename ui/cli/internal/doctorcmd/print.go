@@ -7,9 +7,7 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
 	"dlock/ui/internal/stores"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
@@ -21,43 +19,55 @@ import (
 const maxAlike = 5
 
 func writeDiagnosis(pg *output.Page, d diagnosis) {
-	s, found, pr := d.Snapshot, d.found, d.probe
+	writeNodes(pg, d)
+	writeFeatures(pg, d.features, d.featureErrors)
+	writeCosts(pg, d.costs)
+	if d.probe != nil {
+		pg.Line("")
+		d.probe.write(pg)
+	}
+
+	advised := make(map[string]bool)
+	for _, group := range alike(d.found) {
+		writeFindings(pg, group)
+		advice := group[0].Advice
+		if !advised[advice] {
+			pg.Paragraph(2, text.Clean(advice))
+		}
+		// All findings about one holder have its KILL statement, which is printed once.
+		advised[advice] = stores.Of(d.Target.Store).ManualRelease
+	}
+
+	pg.Line("")
+	writeScope(pg, d)
+	pg.Line("%s", summaryOf(d.found, d.Snapshot))
+}
+
+// writeNodes adds the table of nodes, and says what could not be checked on them.
+func writeNodes(pg *output.Page, d diagnosis) {
+	s := d.Snapshot
 	pg.Table(nodeTable(s))
 	if members, _, unchecked := words.Members(s.Target); unchecked > 0 {
 		pg.Line("%s; list all members in the URL and connect directly to check them", members)
 	} else if members != "" {
 		pg.Line("%s", members)
 	}
+
 	for _, n := range s.Target.Nodes {
 		others := slices.DeleteFunc(slices.Clone(n.Denied), func(command string) bool {
-			return slices.ContainsFunc(d.features, func(f feature) bool { return f.Node == n.Name && f.Name == command && f.State != available })
+			return slices.ContainsFunc(d.features, func(f feature) bool {
+				return f.Node == n.Name && f.Name == command && f.State != available
+			})
 		})
 		why := "are denied"
 		if len(n.Removed) == len(n.Denied) {
 			why = "were removed"
 		}
 		if len(others) > 0 {
-			pg.Line("%s: some checks were skipped because these commands %s: %s", text.Clean(n.Name), why, text.Clean(strings.Join(others, ", ")))
+			pg.Line("%s: some checks were skipped because these commands %s: %s",
+				text.Clean(n.Name), why, text.Clean(strings.Join(others, ", ")))
 		}
 	}
-	writeFeatures(pg, d.features, d.featureErrors)
-	writeCosts(pg, d.costs)
-	if pr != nil {
-		pg.Line("")
-		pr.write(pg)
-	}
-	advised := make(map[string]bool)
-	for _, group := range alike(found) {
-		writeFindings(pg, group)
-		advice := group[0].Advice
-		if !advised[advice] {
-			pg.Paragraph(2, text.Clean(advice))
-		}
-		advised[advice] = stores.Of(d.Target.Store).ManualRelease // all findings about one holder have its KILL statement
-	}
-	pg.Line("")
-	writeScope(pg, d)
-	pg.Line("%s", summaryOf(found, s))
 }
 
 // writeScope says which keys were checked, so that the summary is not taken for a verdict on all locks.
@@ -90,7 +100,8 @@ func alike(found []finding) [][]finding {
 		i, ok := at[k]
 		if !ok {
 			i = len(groups)
-			at[k], groups = i, append(groups, nil)
+			at[k] = i
+			groups = append(groups, nil)
 		}
 		groups[i] = append(groups[i], a)
 	}
@@ -127,7 +138,8 @@ func (a finding) where() text.Safe {
 // summaryOf returns the last line: the findings by severity, and what was checked.
 func summaryOf(found []finding, s inspect.Snapshot) string {
 	in := output.Count(len(s.Target.Nodes), "node") + " and " + output.CountLocks(s.Locks)
-	if muted := len(slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return !l.Muted })); muted > 0 {
+	muted := len(slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return !l.Muted }))
+	if muted > 0 {
 		in += fmt.Sprintf(" (%d muted)", muted)
 	}
 	if len(found) == 0 {
@@ -145,23 +157,36 @@ func summaryOf(found []finding, s inspect.Snapshot) string {
 // nodeTable has a row for each node.
 func nodeTable(s inspect.Snapshot) *output.Table {
 	t := &output.Table{Columns: []output.Column{
-		{Title: "NODE"}, {Title: "ADDRESS", DropOrder: 2}, {Title: "STATE"}, {Title: "ROLE", DropOrder: 3}, {Title: "VERSION", DropOrder: 1},
-		{Title: "LATENCY", AlignRight: true}, {Title: "SKEW", AlignRight: true}, {Title: "LOCKS", AlignRight: true}, {Title: "ERROR", MinWidth: 12},
+		{Title: "NODE"},
+		{Title: "ADDRESS", DropOrder: 2},
+		{Title: "STATE"},
+		{Title: "ROLE", DropOrder: 3},
+		{Title: "VERSION", DropOrder: 1},
+		{Title: "LATENCY", AlignRight: true},
+		{Title: "SKEW", AlignRight: true},
+		{Title: "LOCKS", AlignRight: true},
+		{Title: "ERROR", MinWidth: 12},
 	}}
 	word := func(s string) text.Safe { return cmp.Or(text.CleanMax(s, 300), "?") }
 	for _, n := range s.Target.Nodes {
-		st, problem := output.Plain, cmp.Or(text.CleanMax(n.Error, 300), "-")
+		st := output.Plain
+		problem := cmp.Or(text.CleanMax(n.Error, 300), "-")
 		if n.State != inspect.NodeUp {
 			st = output.Warning
 		}
 		t.Rows = append(t.Rows, []output.Cell{
-			{Text: text.Clean(n.Name), Style: output.Plain}, {Text: text.Clean(n.Addr), Style: output.Faint}, {Text: text.Clean(string(n.State)), Style: st},
-			{Text: word(wording.Role(n.Role)), Style: output.Plain}, {Text: word(n.Version), Style: output.Plain},
+			{Text: text.Clean(n.Name), Style: output.Plain},
+			{Text: text.Clean(n.Addr), Style: output.Faint},
+			{Text: text.Clean(string(n.State)), Style: st},
+			{Text: word(wording.Role(n.Role)), Style: output.Plain},
+			{Text: word(n.Version), Style: output.Plain},
 			{Text: output.OrUnknown(n.RTT, text.Latency), Style: output.Plain},
 			{Text: words.Offset(n.ClockOffset), Style: output.Plain},
-			{Text: output.OrUnknown(n.Locks, words.Number), Style: output.Plain}, {Text: problem, Style: output.Faint},
+			{Text: output.OrUnknown(n.Locks, words.Number), Style: output.Plain},
+			{Text: problem, Style: output.Faint},
 		})
 	}
+
 	for title, known := range map[text.Safe]func(inspect.NodeStatus) bool{
 		"ROLE":    func(n inspect.NodeStatus) bool { return n.Role != "" },
 		"VERSION": func(n inspect.NodeStatus) bool { return n.Version != "" },
@@ -172,55 +197,4 @@ func nodeTable(s inspect.Snapshot) *output.Table {
 		}
 	}
 	return t
-}
-
-// jsonDiagnosis is what `doctor -o json` prints.
-type jsonDiagnosis struct {
-	document.Head
-	Complete bool            `json:"complete"`
-	Target   document.Target `json:"target"`
-	Scan     jsonScan        `json:"scan"`
-	Findings []JSONFinding   `json:"findings"`
-	Probe    *jsonProbe      `json:"probe"`
-	Features []feature       `json:"features,omitempty"`
-	Costs    []watchCost     `json:"costs,omitempty"`
-}
-
-// jsonScan is which names were looked at. Others is null where they were not counted.
-type jsonScan struct {
-	Match  []string `json:"match"`
-	Others *int     `json:"others"`
-	Unread int      `json:"unread"`
-}
-
-// JSONFinding is a finding about nodes (all of them if there are none named),
-// or about a lock where Key is not null.
-type JSONFinding struct {
-	Deployment string `json:"deployment,omitempty"`
-	document.Finding
-	Nodes []string `json:"nodes"`
-	document.Key
-}
-
-func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
-	s, found, pr := of.Snapshot, of.found, of.probe
-	d := jsonDiagnosis{
-		Head: document.HeadAt(s.At), Complete: s.Complete, Features: of.features, Costs: of.costs,
-		Target: document.TargetOf(s), Findings: make([]JSONFinding, 0, len(found)),
-		Scan: jsonScan{Match: document.Texts(s.Scan.Match), Unread: s.Scan.Unread},
-	}
-	if f.Settings.Look.Survey && !s.Scan.Unsurveyed {
-		d.Scan.Others = &s.Scan.Others
-	}
-	for _, a := range found {
-		one := JSONFinding{Deployment: f.Deployment, Finding: document.FindingOf(a.Finding), Nodes: document.Texts(a.nodes)}
-		if a.lock != nil {
-			one.Key = document.KeyOf(a.lock.Key)
-		}
-		d.Findings = append(d.Findings, one)
-	}
-	if pr != nil {
-		d.Probe = pr.json()
-	}
-	return d
 }

@@ -42,6 +42,7 @@ func runProbe(ctx context.Context, f *cmdutil.Factory) (probeReport, error) {
 		return nil, err
 	}
 	defer locker.Close()
+
 	var r probeReport
 	step := func(name string, do func() error) {
 		began := time.Now()
@@ -52,13 +53,15 @@ func runProbe(ctx context.Context, f *cmdutil.Factory) (probeReport, error) {
 			s.advice = "Applications may fail in the same way; fix that cause, then run the probe again."
 		}
 		if lockcmd.FailedWith(err, node.Forbidden) {
-			s.advice = "Applications that acquire locks as this user will also fail; " + locker.ACLCommand + " prints the required permissions."
+			s.advice = "Applications that acquire locks as this user will also fail; " +
+				locker.ACLCommand + " prints the required permissions."
 		}
 		if lockcmd.FailedWith(err, node.Moved) {
 			s.advice = "dlock run and acquire need that URL. Inspecting, and applications with a cluster client, are not affected."
 		}
 		r = append(r, s)
 	}
+
 	var lock *lockcore.Lock
 	step("acquire", func() (err error) {
 		lock, err = locker.Acquire(ctx, probeResource, lockcore.WithWatchdog(false))
@@ -79,8 +82,10 @@ func (r probeReport) finding() (f inspect.Finding, ok bool) {
 		return f, true
 	}
 	return inspect.Finding{
-		ID: evidence.FindingProbe, Severity: inspect.High, Text: "Failed to " + r[i].name + " the test lock: " + r[i].failure + ".",
-		Advice: r[i].advice,
+		ID:       evidence.FindingProbe,
+		Severity: inspect.High,
+		Text:     "Failed to " + r[i].name + " the test lock: " + r[i].failure + ".",
+		Advice:   r[i].advice,
 	}, false
 }
 
@@ -112,7 +117,12 @@ func (r probeReport) json() *jsonProbe {
 	_, ok := r.finding()
 	out := &jsonProbe{Resource: probeResource, OK: ok, Steps: []jsonProbeStep{}}
 	for _, s := range r {
-		out.Steps = append(out.Steps, jsonProbeStep{Step: s.name, OK: s.failure == "", TookUS: s.took.Microseconds(), Error: document.Text(s.failure)})
+		out.Steps = append(out.Steps, jsonProbeStep{
+			Step:   s.name,
+			OK:     s.failure == "",
+			TookUS: s.took.Microseconds(),
+			Error:  document.Text(s.failure),
+		})
 	}
 	return out
 }

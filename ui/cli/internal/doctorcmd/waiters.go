@@ -20,9 +20,10 @@ import (
 
 const (
 	// A key that has been idle for longer than polledIdle is not polled. It cannot be shorter:
-	// the first two reads of the value hide other accesses for a few seconds. pollingShows
-	// is how long it takes to tell polling from other accesses.
-	polledIdle, pollingShows = 6 * time.Second, 15 * time.Second
+	// the first two reads of the value hide other accesses for a few seconds.
+	polledIdle = 6 * time.Second
+	// pollingShows is how long it takes to tell polling from other accesses.
+	pollingShows = 15 * time.Second
 	// defaultWatch lets a polled lock go without a renewal for 45 s.
 	defaultWatch = 50 * time.Second
 	maxWatched   = 200
@@ -31,7 +32,10 @@ const (
 // mayBlock reports whether a lock has a long TTL or none, and no sign of its holder or a verdict yet.
 func mayBlock(l *inspect.Lock, now time.Time) bool {
 	_, stuck := l.StuckFinding()
-	return l.Suspect(now) && !stuck && !l.Muted && l.Renewals == 0 && !l.UsuallyExpires()
+	if !l.Suspect(now) || stuck || l.Muted {
+		return false
+	}
+	return l.Renewals == 0 && !l.UsuallyExpires()
 }
 
 // showsMore reports whether a watch has found something that one read of the lock may lack.
@@ -42,13 +46,22 @@ func showsMore(l *inspect.Lock) bool {
 // awaitsLocks reports whether a later snapshot is likely to have locks that this one lacks. A node that is down,
 // or is one shard of a cluster, keeps a snapshot blind however long the watch lasts.
 func awaitsLocks(s inspect.Snapshot) bool {
-	awaitsNode := slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending })
+	awaitsNode := slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool {
+		return n.State == inspect.NodePending
+	})
 	isScanning := s.Scan.Passes == 0 || s.Scan.Pending > 0
 	return s.Blind() && (awaitsNode || isScanning)
 }
 
 // watchWaiters replaces the locks of s that may block clients by what a watch finds of them. scope has made s.
-func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, scope cmdutil.Inspector, s *inspect.Snapshot, limit time.Duration) error {
+func watchWaiters(
+	ctx context.Context,
+	f *cmdutil.Factory,
+	in *cmdutil.Connection,
+	scope cmdutil.Inspector,
+	s *inspect.Snapshot,
+	limit time.Duration,
+) error {
 	// The idle time of the first read rules out no lock: the age cache discounts accesses that may
 	// have been another dlock's.
 	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return !mayBlock(l, s.At) })
@@ -62,8 +75,10 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 		return nil
 	}
 	if len(locks) > maxWatched {
-		f.Warnf("only %d of %d locks with a long TTL or none are checked for waiters; give a glob to check others, or run dlock who", maxWatched, len(locks))
+		f.Warnf("only %d of %d locks with a long TTL or none are checked for waiters; give a glob to check others, or run dlock who",
+			maxWatched, len(locks))
 	}
+
 	only.SetVisible(keys) // a user waits for the result, so each poll is to read them in full
 	watching, stop := context.WithTimeout(ctx, limit)
 	defer stop()
@@ -71,10 +86,12 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 	var nodeFailed bool
 	_, announce := f.Terminal(f.Stderr)
 	_ = only.Watch(watching, func(now inspect.Snapshot) { // it ends with its context
-		early, open := now.At.Sub(s.At) < pollingShows, 0
+		early := now.At.Sub(s.At) < pollingShows
+		open := 0
 		for _, l := range now.Locks {
 			justAccessed := l.Idle.Known && l.Idle.Value <= polledIdle
-			if mayBlock(l, now.At) && (l.Demand().Any() || early && justAccessed) {
+			mayHaveWaiters := l.Demand().Any() || early && justAccessed
+			if mayBlock(l, now.At) && mayHaveWaiters {
 				open++
 			}
 		}
@@ -84,14 +101,22 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 			stop()
 		} else if announce && open > 0 {
 			announce = false
-			f.Warnf("watching %s for waiters and renewals, for up to %s; --watch 0 skips this", output.Count(open, "lock"), limit)
+			f.Warnf("watching %s for waiters and renewals, for up to %s; --watch 0 skips this",
+				output.Count(open, "lock"), limit)
 		}
 	})
+
 	if nodeFailed { // the first read would report the node as up
 		again, err := scope.Look(ctx)
 		*s = again
 		return cmdutil.SnapshotError(ctx, again, err)
 	}
+	mergeWatched(s, watched)
+	return ctx.Err()
+}
+
+// mergeWatched replaces the locks of s about which a watch has shown more.
+func mergeWatched(s *inspect.Snapshot, watched map[string]*inspect.Lock) {
 	s.Locks = slices.Clone(s.Locks)
 	leaking := make(map[string]bool) // the watch of a part of such a group would report its leak again
 	for _, l := range s.Locks {
@@ -99,6 +124,7 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 			leaking[dialect.GroupOf(l.ID.Key)] = true
 		}
 	}
+
 	for i, l := range s.Locks {
 		later := watched[l.ID.Key]
 		if later == nil || !later.Sure() {
@@ -110,13 +136,15 @@ func watchWaiters(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connectio
 			s.Locks[i] = asYoung(l)
 		}
 	}
-	return ctx.Err()
 }
 
-// asYoung returns a copy of a lock without a TTL whose hold has ended during the watch, with the severity of a young one.
+// asYoung returns a copy of a lock without a TTL whose hold has ended during the watch, with the
+// severity of a young one.
 func asYoung(l *inspect.Lock) *inspect.Lock {
 	out := *l
-	out.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f inspect.Finding) bool { return f.ID != evidence.FindingNoExpiry })
+	out.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f inspect.Finding) bool {
+		return f.ID != evidence.FindingNoExpiry
+	})
 	for i := range out.Findings {
 		out.Findings[i].Severity = inspect.Low
 	}
