@@ -76,7 +76,9 @@ func IsBrokenPipe(err error) bool {
 // looked at makes the answer incomplete, unless none can.
 func OfDeployments(codes []int) int {
 	order := []int{Trouble, NoNode, Refused, Incomplete, NotThere, OK}
-	worst := slices.MinFunc(codes, func(a, b int) int { return cmp.Compare(slices.Index(order, a), slices.Index(order, b)) })
+	worst := slices.MinFunc(codes, func(a, b int) int {
+		return cmp.Compare(slices.Index(order, a), slices.Index(order, b))
+	})
 	seen := func(code int) bool { return code != NoNode && code != Refused }
 	if !seen(worst) && slices.ContainsFunc(codes, seen) {
 		return Incomplete
