@@ -35,6 +35,7 @@ func newServerAuth(s *settings.Settings, o options) (*serverAuth, error) {
 		}
 		auth.tls = &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: pair.certificate}
 	}
+
 	if o.authentication != "" {
 		line, err := s.PasswordFile(o.authentication, "the --web-auth file")
 		if err != nil {
@@ -42,7 +43,8 @@ func newServerAuth(s *settings.Settings, o options) (*serverAuth, error) {
 		}
 		line = strings.TrimRight(line, "\r\n")
 		user, password, ok := strings.Cut(line, ":")
-		if !ok || user == "" || password == "" || strings.ContainsAny(line, "\r\n") {
+		hasBoth := ok && user != "" && password != ""
+		if !hasBoth || strings.ContainsAny(line, "\r\n") {
 			return nil, exit.Usagef("the --web-auth file must contain one line, user:password")
 		}
 		auth.password = new(sha256.Sum256([]byte(line)))
@@ -70,7 +72,8 @@ func (auth *serverAuth) handler(next http.Handler) http.Handler {
 		case auth.password == nil && auth.localOnly && !ownName(r.Host):
 			// This prevents DNS rebinding: a web page could point its own name at this address and read the
 			// response.
-			http.Error(w, "use localhost or 127.0.0.1; to allow other hostnames, start dlock with --allow-remote", http.StatusForbidden)
+			http.Error(w, "use localhost or 127.0.0.1; to allow other hostnames, start dlock with --allow-remote",
+				http.StatusForbidden)
 		default:
 			next.ServeHTTP(w, r)
 		}
@@ -111,7 +114,8 @@ func (k *keyPair) load() error {
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return exit.Usagef("--web-cert and --web-key are not a valid key pair: %s", strings.TrimPrefix(err.Error(), "tls: "))
+		return exit.Usagef("--web-cert and --web-key are not a valid key pair: %s",
+			strings.TrimPrefix(err.Error(), "tls: "))
 	}
 	k.last.Store(&pair)
 	return nil

@@ -96,7 +96,8 @@ func NewCmdExport(f *cmdutil.Factory) *cobra.Command {
 	flags.BoolVar(&o.allowRemote, "allow-remote", false, "allow listening on a non-loopback address")
 	flags.Var(option.FileName(&o.cert), "web-cert", "TLS certificate `file` for serving HTTPS")
 	flags.Var(option.FileName(&o.key), "web-key", "private key `file` for --web-cert")
-	flags.Var(option.FileName(&o.authentication), "web-auth", "require basic auth with the user:password in this `file`")
+	flags.Var(option.FileName(&o.authentication), "web-auth",
+		"require basic auth with the user:password in this `file`")
 	flags.Var(option.Count(&o.groups, groups.MaxGroups, 1, 1000), "groups",
 		"maximum groups per deployment with their own series; the rest count as \""+groups.Other+"\"")
 	return c
@@ -112,6 +113,7 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 	if err != nil {
 		return err
 	}
+
 	f.EnableSurvey()
 	for _, d := range f.Deployments() {
 		declareNamedKeys(&d.Settings.Look)
@@ -123,9 +125,11 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 	defer in.Close()
 	defer f.PreconnectInBackground(in)()
 	f.MonitorScans(in)
+
 	listener, err := net.Listen("tcp", addr.String())
 	if err != nil {
-		return exit.Errorf(exit.Failure, "cannot listen on %s: %s; choose another --listen address", addr, listenReason(err))
+		return exit.Errorf(exit.Failure, "cannot listen on %s: %s; choose another --listen address",
+			addr, listenReason(err))
 	}
 	defer listener.Close()
 	auth.localOnly = addr.Addr().IsLoopback() && !o.allowRemote
@@ -138,6 +142,13 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 		names = append(names, d.Settings.Deployment())
 	}
 	e := newExporter(o.groups, f.Now, names)
+	return e.serve(ctx, f, in, listener, auth)
+}
+
+// serve polls the deployments and answers requests, until ctx ends or one of the two fails.
+func (e *exporter) serve(
+	ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections, listener net.Listener, auth *serverAuth,
+) error {
 	server := &http.Server{
 		Handler:           auth.handler(e.handler()),
 		TLSConfig:         auth.tls,
@@ -149,6 +160,7 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 		// The default log would report disconnects, with text that clients control.
 		ErrorLog: log.New(io.Discard, "", 0),
 	}
+
 	if _, err := fmt.Fprintf(f.Stdout, "listening on %s://%s/metrics\n", auth.scheme(), listener.Addr()); err != nil {
 		return err
 	}
@@ -160,6 +172,7 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 			served <- server.Serve(listener)
 		}
 	}()
+
 	polling, stop := context.WithCancel(ctx)
 	polled := make(chan error, len(in))
 	for i := range in {
@@ -174,6 +187,7 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 	case failed = <-polled:
 		polled <- nil
 	}
+
 	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
 	if server.Shutdown(ending) != nil {
@@ -219,7 +233,8 @@ func listenAddr(ctx context.Context, listen string, allowRemote bool) (netip.Add
 		case ctx.Err() != nil:
 			return netip.AddrPort{}, ctx.Err()
 		case err != nil || len(ips) == 0:
-			return netip.AddrPort{}, exit.Usagef("cannot resolve the --listen host; use an address of this machine, for example %s", exportListen)
+			return netip.AddrPort{}, exit.Usagef("cannot resolve the --listen host; use an address of this machine, for example %s",
+				exportListen)
 		}
 		ip = ips[0].Unmap()
 	}

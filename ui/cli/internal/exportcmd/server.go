@@ -71,7 +71,9 @@ func (e *deployment) observe(s inspect.Snapshot) {
 func (e *exporter) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(e.registry, promhttp.HandlerOpts{
-		MaxRequestsInFlight: 8, Timeout: 10 * time.Second, EnableOpenMetrics: true,
+		MaxRequestsInFlight: 8,
+		Timeout:             10 * time.Second,
+		EnableOpenMetrics:   true,
 	}))
 	mux.HandleFunc("GET /locks", e.about(e.locks))
 	mux.HandleFunc("GET "+pathHealth, e.about(func(w http.ResponseWriter, asked []*deployment) {
@@ -87,7 +89,8 @@ func (e *exporter) handler() http.Handler {
 	}))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "dlock export\n\n/metrics  for Prometheus\n/locks    the locks, as dlock ls -o json prints them\n"+
-			pathHealth+"  200 while the exporter polls the nodes\n"+pathReady+"   200 while a quorum is available and a scan is complete\n")
+			pathHealth+"  200 while the exporter polls the nodes\n"+pathReady+
+			"   200 while a quorum is available and a scan is complete\n")
 	})
 	return mux
 }
@@ -96,7 +99,9 @@ func (e *exporter) handler() http.Handler {
 func (e *exporter) about(answer func(http.ResponseWriter, []*deployment)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		name := r.URL.Query().Get(deploymentLabel)
-		asked := slices.DeleteFunc(slices.Clone(e.all), func(d *deployment) bool { return name != "" && d.name != name })
+		asked := slices.DeleteFunc(slices.Clone(e.all), func(d *deployment) bool {
+			return name != "" && d.name != name
+		})
 		if len(asked) == 0 {
 			http.Error(w, "no such deployment; use the profile name", http.StatusNotFound)
 			return
@@ -133,9 +138,11 @@ const maxSnapshotAge = 30 * time.Second
 
 // healthy returns why the exporter should be restarted, or nil while it keeps polling, whatever the result.
 func (e *deployment) healthy() error {
-	newest, limit := e.started, maxSnapshotAge
+	newest := e.started
+	limit := maxSnapshotAge
 	if s := e.last.Load(); s != nil {
-		newest, limit = s.At, limit+3*s.Interval
+		newest = s.At
+		limit += 3 * s.Interval
 	}
 	if age := e.now().Sub(newest); age > limit {
 		return fmt.Errorf("no refresh has finished for %s", age.Round(time.Second))
@@ -146,16 +153,18 @@ func (e *deployment) healthy() error {
 // ready returns why the metrics are unreliable or no lock can be acquired, or nil.
 func (e *deployment) ready() error {
 	s := e.last.Load()
+	isPending := func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }
 	switch {
 	case e.healthy() != nil:
 		return e.healthy()
-	case s == nil || slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }) &&
-		s.Target.Up() < s.Target.Needed():
+	case s == nil, slices.ContainsFunc(s.Target.Nodes, isPending) && s.Target.Up() < s.Target.Needed():
 		return errors.New("the first refresh has not finished yet")
 	case s.Target.Up() < s.Target.Needed() && s.Target.Unreadable() > 0:
-		return fmt.Errorf("dlock can read %d of %d nodes, and %s; /locks shows why", s.Target.Up(), len(s.Target.Nodes), output.NodesNeeded(s.Target.Needed()))
+		return fmt.Errorf("dlock can read %d of %d nodes, and %s; /locks shows why",
+			s.Target.Up(), len(s.Target.Nodes), output.NodesNeeded(s.Target.Needed()))
 	case s.Target.Up() < s.Target.Needed():
-		return fmt.Errorf("%d of %d nodes are reachable, and %s", s.Target.Up(), len(s.Target.Nodes), output.NodesNeeded(s.Target.Needed()))
+		return fmt.Errorf("%d of %d nodes are reachable, and %s",
+			s.Target.Up(), len(s.Target.Nodes), output.NodesNeeded(s.Target.Needed()))
 	case s.Voting() < s.Target.Needed():
 		return fmt.Errorf("%d of %d nodes are reachable, %d can vote, and %s; /locks shows why",
 			s.Target.Up(), len(s.Target.Nodes), s.Voting(), output.NodesNeeded(s.Target.Needed()))
@@ -177,12 +186,14 @@ func (e *exporter) locks(w http.ResponseWriter, asked []*deployment) {
 		}
 		parts = append(parts, document.Part{Deployment: d.name, Snapshot: *s})
 	}
+
 	if !e.listing.TryLock() {
 		w.Header().Set("Retry-After", "1")
 		writeStatus(w, errors.New("another client is reading the locks; try again"))
 		return
 	}
 	defer e.listing.Unlock()
+
 	w.Header().Set("Content-Type", "application/json")
 	reader := &pacedWriter{w, http.NewResponseController(w), time.Now().Add(responseTimeout)}
 	var err error
