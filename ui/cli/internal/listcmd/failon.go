@@ -14,11 +14,14 @@ import (
 
 // stateWords are the values of --fail-on and --only, see [inspect.Lock.Is].
 var stateWords = []string{
-	string(inspect.NoExpiry), string(inspect.Stuck), string(inspect.Split), string(inspect.Partial), string(inspect.Unknown),
-	string(inspect.Leftover), string(inspect.Degraded), string(inspect.Expiring), string(inspect.Expired), string(inspect.Held),
+	string(inspect.NoExpiry), string(inspect.Stuck), string(inspect.Split),
+	string(inspect.Partial), string(inspect.Unknown),
+	string(inspect.Leftover), string(inspect.Degraded), string(inspect.Expiring),
+	string(inspect.Expired), string(inspect.Held),
 	inspect.WordBlocking, inspect.WordSilent,
 	inspect.WordProblem, "long-held", "blocking?", "two-holders", "two-holders?", "lost", "lost?",
-	string(inspect.StatusOverdue), string(inspect.StatusLeak), string(inspect.StatusConvoy), string(inspect.StatusDeadlock),
+	string(inspect.StatusOverdue), string(inspect.StatusLeak),
+	string(inspect.StatusConvoy), string(inspect.StatusDeadlock),
 }
 
 func dependsOnAge(word string) bool {
@@ -42,10 +45,12 @@ func warnUnseen(f *cmdutil.Factory, words []string) {
 		}
 	}
 	if len(needPolling) > 0 {
-		f.Warnf("one read cannot show %s; use --from with a recording, or with the /locks of dlock export", strings.Join(needPolling, " or "))
+		f.Warnf("one read cannot show %s; use --from with a recording, or with the /locks of dlock export",
+			strings.Join(needPolling, " or "))
 	}
 	if len(needTrace) > 0 {
-		f.Warnf("one read cannot show %s; run dlock why, or use --from with a recording that has a trace", strings.Join(needTrace, " or "))
+		f.Warnf("one read cannot show %s; run dlock why, or use --from with a recording that has a trace",
+			strings.Join(needTrace, " or "))
 	}
 }
 
@@ -97,7 +102,8 @@ func (t *listCounts) add(s inspect.Snapshot) *listCounts {
 func (t *listCounts) describeMatches() string {
 	var parts []string
 	for i, word := range t.failOn {
-		n, keys := t.found[i], t.keys[i]
+		n := t.found[i]
+		keys := t.keys[i]
 		if n == 0 {
 			continue
 		}

@@ -12,7 +12,9 @@ import (
 )
 
 // snapshotAll asks all deployments at once. A part whose end is not nil has no locks, unless ctx has ended.
-func snapshotAll(ctx context.Context, f *cmdutil.Factory, look func(i int) (inspect.Snapshot, error)) (parts []document.Part, ends []error) {
+func snapshotAll(
+	ctx context.Context, f *cmdutil.Factory, look func(i int) (inspect.Snapshot, error),
+) (parts []document.Part, ends []error) {
 	parts = make([]document.Part, len(f.Deployments()))
 	return parts, f.ForEach(func(i int, d *cmdutil.Factory) error {
 		s, err := look(i)
@@ -32,7 +34,9 @@ func lsAll(ctx context.Context, f *cmdutil.Factory, all []*lister, in cmdutil.Co
 	case "keys":
 		return exit.Usagef("-o keys cannot show which deployment a key is in; use -o jsonl, or select one deployment")
 	case "jsonl":
-		return endLists(ctx, f, all, f.ForEach(func(i int, _ *cmdutil.Factory) error { return all[i].ls(ctx, in[i], false, failOn) }))
+		return endLists(ctx, f, all, f.ForEach(func(i int, _ *cmdutil.Factory) error {
+			return all[i].ls(ctx, in[i], false, failOn)
+		}))
 	}
 	parts, ends := snapshotAll(ctx, f, func(i int) (inspect.Snapshot, error) { return in[i].Look(ctx) })
 	if ctx.Err() != nil {

@@ -40,7 +40,9 @@ func lsGroups(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections) e
 	if !slices.Contains(ends, nil) {
 		return f.ReportAll(ctx, ends)
 	}
-	pg, all := f.NewPage(f.Stdout), document.Groups{Head: document.HeadAt(parts[0].At), Complete: true, Groups: []document.Group{}}
+
+	pg := f.NewPage(f.Stdout)
+	all := document.Groups{Head: document.HeadAt(parts[0].At), Complete: true, Groups: []document.Group{}}
 	for i, d := range f.Deployments() {
 		all.Complete = all.Complete && parts[i].Complete
 		if ends[i] != nil {
@@ -76,7 +78,8 @@ func printGroups(f *cmdutil.Factory, table *output.Page, all document.Groups) (e
 
 // groupRows lists the groups that have a held lock or match the scan's globs. held counts by pattern.
 func groupRows(s inspect.Snapshot, held map[string]int) (rows []groupRow) {
-	groups, counts := s.Groups.Including(slices.Collect(maps.Keys(held))), make(map[*inspect.Group]int)
+	groups := s.Groups.Including(slices.Collect(maps.Keys(held)))
+	counts := make(map[*inspect.Group]int)
 	for pattern, n := range held {
 		counts[groups.Of(pattern)] += n
 	}
@@ -92,15 +95,21 @@ func groupRows(s inspect.Snapshot, held map[string]int) (rows []groupRow) {
 func groupTable(rows []groupRow, interval time.Duration, ascii bool) *output.Table {
 	var atLeast, atMost text.Safe = "≥", "≤"
 	if ascii {
-		atLeast, atMost = ">=", "<="
+		atLeast = ">="
+		atMost = "<="
 	}
+
 	t := &output.Table{Columns: []output.Column{{Title: "GROUP", MinWidth: 20, CutMiddle: true}}}
 	for _, c := range []struct {
 		title     text.Safe
 		dropOrder int
-	}{{"HELD", 0}, {"HOLDS", 0}, {"RELEASED", 0}, {"EXPIRED", 0}, {"LOST", 2}, {"UNKNOWN", 2}, {"P50", 0}, {"MAX", 3}, {"TTL", 0}, {"RATE", 1}} {
+	}{
+		{"HELD", 0}, {"HOLDS", 0}, {"RELEASED", 0}, {"EXPIRED", 0}, {"LOST", 2}, {"UNKNOWN", 2},
+		{"P50", 0}, {"MAX", 3}, {"TTL", 0}, {"RATE", 1},
+	} {
 		t.Columns = append(t.Columns, output.Column{Title: c.title, AlignRight: true, DropOrder: c.dropOrder})
 	}
+
 	duration := func(mark text.Safe, d time.Duration) text.Safe {
 		if d == 0 {
 			return "?"
@@ -116,7 +125,8 @@ func groupTable(rows []groupRow, interval time.Duration, ascii bool) *output.Tab
 		for _, s := range []text.Safe{
 			text.Clean(r.Pattern), text.Count(r.held), text.Count(r.Holds()), text.Count(r.Released),
 			text.Count(r.Expired), text.Count(r.Lost), text.Count(r.Unknown),
-			duration(atMost, wording.MedianBound(r.Group, interval)), duration("", r.Max), duration("", wording.GroupTTL(r.Group)), rate,
+			duration(atMost, wording.MedianBound(r.Group, interval)),
+			duration("", r.Max), duration("", wording.GroupTTL(r.Group)), rate,
 		} {
 			cells = append(cells, output.Cell{Text: s})
 		}

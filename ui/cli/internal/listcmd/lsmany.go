@@ -22,7 +22,9 @@ type longList interface {
 }
 
 // lsMany streams a list that is too large for one snapshot; begun is the snapshot that showed that.
-func (r *lister) lsMany(ctx context.Context, in cmdutil.Inspector, begun inspect.Snapshot, counts *listCounts) (inspect.Snapshot, error) {
+func (r *lister) lsMany(
+	ctx context.Context, in cmdutil.Inspector, begun inspect.Snapshot, counts *listCounts,
+) (inspect.Snapshot, error) {
 	var list longList = output.NewLongTable(r.NewPage(r.Stdout), r.Stdout, begun.Target, r.Format == "wide")
 	if r.Format == "json" {
 		long := document.NewLong(r.Stdout)

@@ -25,8 +25,12 @@ func (n *filteringInspector) Look(ctx context.Context) (inspect.Snapshot, error)
 	return s, err
 }
 
-func (n *filteringInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
-	return n.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error { return emit(at, n.matching(at, locks)) })
+func (n *filteringInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
+	return n.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
+		return emit(at, n.matching(at, locks))
+	})
 }
 
 // matching returns the locks that --fail-on would find by the same words.
