@@ -59,7 +59,8 @@ func (w *following) follow() error {
 	urls, since := w.urls()
 	i := slices.IndexFunc(w.known, func(known []string) bool { return slices.Equal(known, urls) })
 	if i < 0 {
-		i, w.known = len(w.known), append(w.known, urls)
+		i = len(w.known)
+		w.known = append(w.known, urls)
 	}
 	if i == w.shownDatabase() && since.Equal(w.since) {
 		return nil

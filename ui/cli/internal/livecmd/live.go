@@ -32,7 +32,8 @@ type liveSource struct {
 // Show runs the live view over the servers that urls names at any time. in is connected to
 // those of the settings. Its releases are not audited.
 func Show(
-	ctx context.Context, f *cmdutil.Factory, run Runner, in *cmdutil.Connection, urls Servers, record cmdutil.RecordOptions, configure func(*tui.Config),
+	ctx context.Context, f *cmdutil.Factory, run Runner, in *cmdutil.Connection, urls Servers,
+	record cmdutil.RecordOptions, configure func(*tui.Config),
 ) error {
 	c := newScreen(f)
 	configure(&c)
@@ -42,7 +43,9 @@ func Show(
 
 // live runs the live view over a source for each deployment, whose watching is recorded
 // if that was asked for. If recording fails, the screen says so, and the last line after it.
-func live(ctx context.Context, f *cmdutil.Factory, run Runner, o cmdutil.RecordOptions, sources ...liveSource) (end error) {
+func live(
+	ctx context.Context, f *cmdutil.Factory, run Runner, o cmdutil.RecordOptions, sources ...liveSource,
+) (end error) {
 	notices := make(chan string, 2*len(sources))
 	var all []tui.Other
 	for i, d := range f.Deployments() {
@@ -50,6 +53,7 @@ func live(ctx context.Context, f *cmdutil.Factory, run Runner, o cmdutil.RecordO
 		if warning := d.Settings.ConflictWarning(); warning != "" {
 			notices <- warning // the screen hides standard error
 		}
+
 		in, disconnect := withServers(d, &sources[i], withSamples(d, &sources[i]))
 		defer disconnect()
 		in, done, err := d.Record(in, o, func(sentence string) {
@@ -65,8 +69,12 @@ func live(ctx context.Context, f *cmdutil.Factory, run Runner, o cmdutil.RecordO
 				d.Warnf("%s", failed)
 			}
 		}()
+
 		in = withDatabases(d, &sources[i], in, o.File != "")
-		all = append(all, tui.Other{Config: sources[i].screen, Source: withHolders(d, &cmdutil.AuditedInspector{Inspector: in, Log: sources[i].audit})})
+		all = append(all, tui.Other{
+			Config: sources[i].screen,
+			Source: withHolders(d, &cmdutil.AuditedInspector{Inspector: in, Log: sources[i].audit}),
+		})
 	}
 	return showAll(ctx, f, run, all, notices)
 }
@@ -74,7 +82,8 @@ func live(ctx context.Context, f *cmdutil.Factory, run Runner, o cmdutil.RecordO
 // showAll puts deployments on one screen.
 func showAll(ctx context.Context, f *cmdutil.Factory, run Runner, all []tui.Other, notices <-chan string) error {
 	c := all[0].Config
-	c.Notices, c.Output = notices, f.Stdout
+	c.Notices = notices
+	c.Output = f.Stdout
 	if len(all) > 1 {
 		c.Others = all[1:]
 		c.JSONOfAll = func(w io.Writer, snapshots []inspect.Snapshot) error {

@@ -91,10 +91,12 @@ func NewCmdReplay(f *cmdutil.Factory, run Runner) *cobra.Command {
 				return exit.Usagef("-o is for dlock ls, get and watch, which accept --from FILE; use --export to write a report")
 			}
 			if export == "" {
-				if err := RequireTerminal(f, "use dlock ls, get or watch with --from FILE, or --export a report"); err != nil {
+				err := RequireTerminal(f, "use dlock ls, get or watch with --from FILE, or --export a report")
+				if err != nil {
 					return err
 				}
 			}
+
 			if err := f.SplitRecording(args[0]); err != nil {
 				return err
 			}
@@ -107,6 +109,7 @@ func NewCmdReplay(f *cmdutil.Factory, run Runner) *cobra.Command {
 				defer r.Close()
 				all = append(all, r)
 			}
+
 			if export != "" {
 				return exportReport(c.Context(), f, all, args[0], export, from.At)
 			}
@@ -126,14 +129,18 @@ func play(ctx context.Context, f *cmdutil.Factory, run Runner, all []*record.Rec
 	if err != nil {
 		return err
 	}
-	players, notices := record.NewPlayers(all...), make(chan string, len(all))
+
+	players := record.NewPlayers(all...)
+	notices := make(chan string, len(all))
 	players[0].JumpTo(at)
 	var shown []tui.Other
 	var largest int64
 	for i, d := range f.Deployments() {
-		r, screen := all[i], newScreen(d)
+		r := all[i]
+		screen := newScreen(d)
 		screen.Title = filepath.Base(name)
-		shown, largest = append(shown, tui.Other{Config: screen, Source: replayed{players[i], mute.Globs(f.Settings.Mute)}}), largest+r.Largest()
+		shown = append(shown, tui.Other{Config: screen, Source: replayed{players[i], mute.Globs(f.Settings.Mute)}})
+		largest += r.Largest()
 		warning := cmp.Or(output.MissingStart(r), output.Overlap(r))
 		if n := r.Damaged(); n > 0 {
 			warning = text.Clean(damagedText(n))
@@ -144,6 +151,7 @@ func play(ctx context.Context, f *cmdutil.Factory, run Runner, all []*record.Rec
 			notices <- d.WithDeployment(string(warning))
 		}
 	}
+
 	// Each snapshot is rebuilt, and collecting garbage meanwhile would double the time. So collect
 	// only at a limit with room for the shown snapshot, the next one, and as much again.
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))

@@ -36,9 +36,11 @@ func exportReport(ctx context.Context, f *cmdutil.Factory, all []*record.Recordi
 			return d.ReportOwn(err)
 		}
 		if n := all[i].Damaged(); n > 0 {
-			ends[i] = exit.Errorf(exit.Incomplete, "%s of the recording cannot be read; that data is missing", output.Count(n, "line"))
+			ends[i] = exit.Errorf(exit.Incomplete, "%s of the recording cannot be read; that data is missing",
+				output.Count(n, "line"))
 		}
 	}
+
 	if to == "-" {
 		if _, err := f.Stdout.Write(b.Bytes()); err != nil {
 			return err
@@ -55,6 +57,7 @@ func addReport(f *cmdutil.Factory, b *bytes.Buffer, r *record.Recording, name, g
 	if err != nil {
 		return err
 	}
+
 	first, _ := r.Span()
 	audit, err := readAudit(f)
 	if errors.Is(err, context.Canceled) {
@@ -66,6 +69,7 @@ func addReport(f *cmdutil.Factory, b *bytes.Buffer, r *record.Recording, name, g
 	if err != nil {
 		return exit.Errorf(exit.Failure, "cannot read the recording: %s", err)
 	}
+
 	gone := text.Safe("")
 	if sum.From.Equal(first) {
 		gone = output.MissingStart(r)
@@ -78,7 +82,8 @@ func addReport(f *cmdutil.Factory, b *bytes.Buffer, r *record.Recording, name, g
 	if len(f.Settings.Mute) > 0 {
 		muted = text.Clean("Unconfirmed alarms are muted for " + strings.Join(f.Settings.Mute, ", "))
 	}
-	report.Write(b, text.CleanMax(name, 200), []text.Safe{gone, output.Overlap(r), audit.Note(), muted}, sum, audit.WasRead)
+	notes := []text.Safe{gone, output.Overlap(r), audit.Note(), muted}
+	report.Write(b, text.CleanMax(name, 200), notes, sum, audit.WasRead)
 	return nil
 }
 

@@ -38,14 +38,21 @@ func withDatabases(f *cmdutil.Factory, s *liveSource, in cmdutil.Inspector, reco
 	if f.Deployment != "" || d.Nodes[0].Topology() == node.Cluster {
 		return in
 	}
+
 	home := d.Nodes[0].DB()
-	sw := &switchable{Inspector: in, home: home, db: home, recorded: recorded, open: func(db int) (cmdutil.Inspector, error) {
-		other, err := f.OpenDatabase(d, db)
-		if err != nil {
-			return nil, err
-		}
-		return s.samplers.wrap(other, cmdutil.SaveMemory(other)), nil
-	}}
+	sw := &switchable{
+		Inspector: in,
+		home:      home,
+		db:        home,
+		recorded:  recorded,
+		open: func(db int) (cmdutil.Inspector, error) {
+			other, err := f.OpenDatabase(d, db)
+			if err != nil {
+				return nil, err
+			}
+			return s.samplers.wrap(other, cmdutil.SaveMemory(other)), nil
+		},
+	}
 	s.samplers.shown = sw.shownDatabase
 	s.screen.Databases = &tui.Databases{First: home, Recorded: recorded, Switch: sw.switchTo}
 	return sw
@@ -64,6 +71,7 @@ func (s *switchable) switchTo(db int) error {
 		}
 		s.others[db] = other
 	}
+
 	s.db = db
 	if s.interval > 0 {
 		s.of(db).SetInterval(s.interval)
@@ -103,6 +111,7 @@ func (s *switchable) Watch(ctx context.Context, emit func(inspect.Snapshot)) err
 	var background sync.WaitGroup
 	defer background.Wait()
 	defer end(nil)
+
 	ifShown := func(db int) func(inspect.Snapshot) {
 		return func(snap inspect.Snapshot) {
 			s.mu.Lock()
@@ -115,10 +124,12 @@ func (s *switchable) Watch(ctx context.Context, emit func(inspect.Snapshot)) err
 	if s.recorded {
 		background.Go(func() { end(s.Inspector.Watch(ctx, ifShown(s.home))) })
 	}
+
 	for ctx.Err() == nil {
 		s.mu.Lock()
 		showing, leave := context.WithCancel(ctx)
-		db, in := s.db, s.of(s.db)
+		db := s.db
+		in := s.of(s.db)
 		s.leave = leave
 		s.mu.Unlock()
 		if s.recorded && db == s.home {
