@@ -79,6 +79,7 @@ func acquire(ctx context.Context, f *cmdutil.Factory, resource string, l Lease) 
 	if err := locker.checkIndependent(ctx); err != nil {
 		return err
 	}
+
 	// No watchdog: the lock has to outlive this program, which then cannot renew
 	// it.
 	opts := []lockcore.Option{lockcore.WithWatchdog(false), lockcore.WithObserver(locker.quarantineNotice(f))}
@@ -92,6 +93,7 @@ func acquire(ctx context.Context, f *cmdutil.Factory, resource string, l Lease) 
 	if warning := defaultNodeWarning(f); warning != "" {
 		f.Warnf("%s", warning)
 	}
+
 	f.Debug.Debug("acquired", "resource", string(text.Argument(resource)), "fence", k.Fence(), "valid", k.Remaining())
 	err = ctx.Err()
 	if err == nil {
@@ -115,7 +117,8 @@ func printGrant(f *cmdutil.Factory, k *lockcore.Lock, l Lease) error {
 		return document.Write(f.Stdout, s, true)
 	case "env":
 		_, err := fmt.Fprintf(f.Stdout, "export %s=%s %s=%s %s=%d\n",
-			envResource, text.SingleQuoted(k.Resource()), envToken, text.SingleQuoted(k.Token().String()), envFence, k.Fence())
+			envResource, text.SingleQuoted(k.Resource()), envToken,
+			text.SingleQuoted(k.Token().String()), envFence, k.Fence())
 		return err
 	}
 	_, err := io.WriteString(f.Stdout, k.Token().String()+"\n")

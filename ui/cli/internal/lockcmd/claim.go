@@ -29,10 +29,13 @@ func (by *claim) read(c *cobra.Command, args []string, prefix string, env settin
 	if by.resource, err = oneResource(c, args, prefix); err != nil {
 		return err
 	}
+
 	from := "--token"
 	if !c.Flags().Changed("token") {
-		by.typed, from = env[envToken], envToken
-		fence, option := env[envFence], c.Flags().Lookup("fence") // nil for unlock, which needs no fence
+		by.typed = env[envToken]
+		from = envToken
+		fence := env[envFence]
+		option := c.Flags().Lookup("fence") // nil for unlock, which needs no fence
 		if fence != "" && option != nil && !option.Changed {
 			n, err := strconv.ParseInt(fence, 10, 64)
 			if err != nil || n < 0 {
@@ -41,6 +44,7 @@ func (by *claim) read(c *cobra.Command, args []string, prefix string, env settin
 			by.fence = n
 		}
 	}
+
 	if by.fence < 0 {
 		return exit.Usagef("--fence must be a non-negative integer")
 	}
@@ -51,6 +55,7 @@ func (by *claim) read(c *cobra.Command, args []string, prefix string, env settin
 		}
 		return exit.Usagef("%s needs the lock's token: use --token T, or set %s%s", c.CommandPath(), envToken, other)
 	}
+
 	token, ok := lockcore.ParseToken(typed.Word(by.typed))
 	if _, broken := lockcore.ParseToken(typed.Unbroken(by.typed)); !ok && broken {
 		return exit.Usagef("%s contains whitespace; pass it exactly as dlock acquire printed it", from)

@@ -41,7 +41,8 @@ func (r *run) observer() lockcore.Observer {
 
 // expiring is the failure of a lock whose validity is about to end.
 func (r *run) expiring() failure {
-	sentence := fmt.Sprintf("the lock on %s is about to be lost: it could not be renewed", text.Argument(r.options.resource))
+	sentence := fmt.Sprintf("the lock on %s is about to be lost: it could not be renewed",
+		text.Argument(r.options.resource))
 	if few := r.unrenewed.Load(); few != nil && len(few.Nodes) > 0 {
 		sentence += ": " + r.locker.reasons(few.Nodes) + r.locker.aclHint(few)
 	}

@@ -56,7 +56,8 @@ func NewCmdExtend(f *cmdutil.Factory) *cobra.Command {
 	l.registerRestarts(c.Flags())
 	by.registerToken(c)
 	c.Flags().Int64Var(&by.fence, "fence", 0,
-		"fencing `token`, to restore the lock on a minority of nodes, except quarantined ones (without --token: $"+envFence+")")
+		"fencing `token`, to restore the lock on a minority of nodes, except quarantined ones (without --token: $"+
+			envFence+")")
 	return c
 }
 

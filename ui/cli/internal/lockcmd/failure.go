@@ -51,52 +51,67 @@ func (l *Locker) why(resource string, err error) failure {
 	)
 	switch {
 	case errors.As(err, &lost):
-		return failure{code: exit.NotThere, outcome: outcomeLost, holder: lossHolder(lost),
-			sentence: fmt.Sprintf("the lock on %s was lost: %s", text.Argument(resource), l.loss(lost))}
+		return failure{
+			code:     exit.NotThere,
+			outcome:  outcomeLost,
+			holder:   lossHolder(lost),
+			sentence: fmt.Sprintf("the lock on %s was lost: %s", text.Argument(resource), l.loss(lost)),
+		}
 	case errors.As(err, &kept):
 		f := l.nodeFailure(kept.Nodes, exit.NoQuorum, outcomeNotReleased)
-		f.sentence = fmt.Sprintf("the lock on %s could not be released: %s", text.Argument(resource), l.reasons(kept.Nodes)) + l.aclHint(kept)
+		f.sentence = fmt.Sprintf("the lock on %s could not be released: %s",
+			text.Argument(resource), l.reasons(kept.Nodes))
+		f.sentence += l.aclHint(kept)
 		f.sentence += l.timeoutHint(kept)
 		return f
 	case errors.As(err, &few):
-		f := l.nodeFailure(few.Nodes, exit.NoQuorum, outcomeNoQuorum)
-		switch {
-		case few.ShowsOtherNodeList():
-			f.sentence = fmt.Sprintf("cannot acquire %s: %s", text.Argument(resource), l.reasons(few.Nodes))
-		case f.code == exit.NoNode && l.knowsClusterPrimary(resource):
-			f.sentence = fmt.Sprintf("the cluster's primary for %s is unreachable: %s; restore it, or retry after a failover",
-				text.Argument(resource), l.reasons(few.Nodes))
-		case f.code == exit.NoNode:
-			f.sentence = "no node reachable: " + l.reasons(few.Nodes)
-		case f.code == exit.Refused:
-			f.sentence = "no node accepts the lock: " + l.reasons(few.Nodes) + l.aclHint(few)
-		case l.onCluster():
-			f.sentence = fmt.Sprintf("the cluster rejects %s: %s", text.Argument(resource), l.reasons(few.Nodes))
-		case few.Of == 1:
-			f.sentence = fmt.Sprintf("the only node rejects %s: %s", text.Argument(resource), l.reasons(few.Nodes))
-		default:
-			what := "replied"
-			if few.Answered() > few.Reached {
-				what = fmt.Sprintf("replied but %d can vote", few.Reached)
-			}
-			if few.LacksWitnesses() { // before the nodes' countdowns, which suggest waiting
-				what += ", and no quarantine ends until more nodes reply, whatever time is left, so restore those that are down"
-			}
-			f.sentence = fmt.Sprintf("no quorum for %s: need %d of %d nodes, %d %s; %s",
-				text.Argument(resource), few.Need, few.Of, few.Answered(), what, l.reasons(few.Nodes))
-		}
-		f.sentence += l.timeoutHint(few)
-		return f
+		return l.noQuorum(resource, few)
 	case errors.As(err, &taken):
 		return l.notAcquired(resource, taken)
 	case errors.Is(err, lockcore.ErrExpiredDuringAcquire):
-		return failure{code: exit.NoQuorum, outcome: outcomeNoQuorum,
-			sentence: fmt.Sprintf("the lock on %s expired while it was being acquired; use a longer --ttl", text.Argument(resource))}
+		return failure{
+			code:    exit.NoQuorum,
+			outcome: outcomeNoQuorum,
+			sentence: fmt.Sprintf("the lock on %s expired while it was being acquired; use a longer --ttl",
+				text.Argument(resource)),
+		}
 	}
 	if wrong, ok := strings.CutPrefix(err.Error(), libraryPrefix); ok {
 		return failure{code: exit.Usage, sentence: wrong}
 	}
 	return failure{code: exit.Failure, outcome: outcomeFailed, sentence: l.secrets.Redact(err.Error())}
+}
+
+// noQuorum says why too few nodes have granted or confirmed the lock.
+func (l *Locker) noQuorum(resource string, few *lockcore.NoQuorumError) failure {
+	f := l.nodeFailure(few.Nodes, exit.NoQuorum, outcomeNoQuorum)
+	switch {
+	case few.ShowsOtherNodeList():
+		f.sentence = fmt.Sprintf("cannot acquire %s: %s", text.Argument(resource), l.reasons(few.Nodes))
+	case f.code == exit.NoNode && l.knowsClusterPrimary(resource):
+		f.sentence = fmt.Sprintf("the cluster's primary for %s is unreachable: %s; restore it, or retry after a failover",
+			text.Argument(resource), l.reasons(few.Nodes))
+	case f.code == exit.NoNode:
+		f.sentence = "no node reachable: " + l.reasons(few.Nodes)
+	case f.code == exit.Refused:
+		f.sentence = "no node accepts the lock: " + l.reasons(few.Nodes) + l.aclHint(few)
+	case l.onCluster():
+		f.sentence = fmt.Sprintf("the cluster rejects %s: %s", text.Argument(resource), l.reasons(few.Nodes))
+	case few.Of == 1:
+		f.sentence = fmt.Sprintf("the only node rejects %s: %s", text.Argument(resource), l.reasons(few.Nodes))
+	default:
+		what := "replied"
+		if few.Answered() > few.Reached {
+			what = fmt.Sprintf("replied but %d can vote", few.Reached)
+		}
+		if few.LacksWitnesses() { // before the nodes' countdowns, which suggest waiting
+			what += ", and no quarantine ends until more nodes reply, whatever time is left, so restore those that are down"
+		}
+		f.sentence = fmt.Sprintf("no quorum for %s: need %d of %d nodes, %d %s; %s",
+			text.Argument(resource), few.Need, few.Of, few.Answered(), what, l.reasons(few.Nodes))
+	}
+	f.sentence += l.timeoutHint(few)
+	return f
 }
 
 // aclHint ends the message of an error that an ACL has caused, and is "" for any other.
@@ -139,7 +154,11 @@ func FailedWith(err error, kind node.Kind) bool {
 
 // notAcquired says who holds the lock, and for how long.
 func (l *Locker) notAcquired(resource string, e *lockcore.NotAcquiredError) failure {
-	f := failure{code: exit.NotAcquired, outcome: outcomeNotAcquired, holder: &stepHolderJSON{Owner: document.Text(e.Owner)}}
+	f := failure{
+		code:    exit.NotAcquired,
+		outcome: outcomeNotAcquired,
+		holder:  &stepHolderJSON{Owner: document.Text(e.Owner)},
+	}
 	who := text.Clean(e.Owner)
 	switch {
 	case e.Holder == "" && e.Votes > 0:
@@ -152,10 +171,12 @@ func (l *Locker) notAcquired(resource string, e *lockcore.NotAcquiredError) fail
 		left = "expiring within " + upTo(e.Remaining) + " unless renewed"
 		f.holder.TTLMS = new(e.Remaining.Milliseconds())
 	}
+
 	key := lockcore.Key(l.prefix, resource)
 	if e.Owner == lockcore.DoubtOwner {
+		options := append([]string{"--owner", e.Owner}, l.repeated...)
 		f.sentence = fmt.Sprintf("not acquired: %s is in doubt since a restart, because an earlier holder may still have it, %s; if none is running, use: %s",
-			text.Argument(resource), left, cmdutil.ShellCommand("release", []string{key}, append([]string{"--owner", e.Owner}, l.repeated...)...))
+			text.Argument(resource), left, cmdutil.ShellCommand("release", []string{key}, options...))
 		return f
 	}
 	if e.Type != "" {
@@ -201,7 +222,8 @@ func (l *Locker) loss(e *lockcore.LostError) string {
 // none was reached, Refused if all that were reached refused us, else the given
 // one.
 func (l *Locker) nodeFailure(nodes []lockcore.NodeError, code int, outcome string) failure {
-	unreached, refused := 0, 0
+	unreached := 0
+	refused := 0
 	for _, n := range nodes {
 		switch node.Classify(n.Err) {
 		case node.Unreachable:
@@ -238,7 +260,9 @@ func (l *Locker) reasons(nodes []lockcore.NodeError) string {
 			names = append(names, name)
 		}
 		// Redacted first: once it is escaped, a password may not be found.
-		clean := func(s string) string { return string(text.CleanMax(cmdutil.WithOptionHint(l.secrets.Redact(s)), 500)) }
+		clean := func(s string) string {
+			return string(text.CleanMax(cmdutil.WithOptionHint(l.secrets.Redact(s)), 500))
+		}
 		parts = append(parts, clean(strings.Join(names, ", "))+" "+clean(shared))
 	}
 	return strings.Join(parts, "; ")

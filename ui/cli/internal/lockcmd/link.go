@@ -15,6 +15,7 @@ func openForLink(f *cmdutil.Factory, l Lease) (*Locker, error) {
 	if short == nil {
 		return openWith(f, &f.Settings, l)
 	}
+
 	nearby, err := openWith(f, short, l)
 	if err != nil {
 		return nil, err
@@ -26,6 +27,7 @@ func openForLink(f *cmdutil.Factory, l Lease) (*Locker, error) {
 	if time.Since(began) < short.Timeout {
 		return nearby, nil // nothing has timed out, and the lock core reports the cause
 	}
+
 	distant, err := openWith(f, &f.Settings, l)
 	if err != nil {
 		nearby.Close()
@@ -47,6 +49,7 @@ func (l *Locker) connectQuorum(ctx context.Context) bool {
 	for _, n := range l.nodes {
 		go func() { results <- connect(ctx, n) }()
 	}
+
 	quorum := len(l.nodes)/2 + 1
 	var connected, failed int
 	var grace <-chan time.Time

@@ -87,6 +87,7 @@ func openWith(f *cmdutil.Factory, s *settings.Settings, l Lease) (*Locker, error
 	if err != nil {
 		return nil, exit.Usagef("%s", err)
 	}
+
 	ttl := cmp.Or(l.TTL, defaultLease)
 	opts := []lockcore.Option{
 		lockcore.WithPrefix(f.Settings.Prefix()),
@@ -105,10 +106,16 @@ func openWith(f *cmdutil.Factory, s *settings.Settings, l Lease) (*Locker, error
 		node.CloseAll(nodes)
 		return nil, exit.Usagef("%s", strings.TrimPrefix(err.Error(), libraryPrefix))
 	}
+
 	opened := &Locker{
-		Locker: locker, nodes: nodes, secrets: f.Settings.Secrets(),
-		prefix: f.Settings.Prefix(), repeated: f.Settings.Repeated(), ACLCommand: aclCommand(f),
-		timeout: s.Timeout, limitedByTTL: ttl/2 < s.Timeout,
+		Locker:       locker,
+		nodes:        nodes,
+		secrets:      f.Settings.Secrets(),
+		prefix:       f.Settings.Prefix(),
+		repeated:     f.Settings.Repeated(),
+		ACLCommand:   aclCommand(f),
+		timeout:      s.Timeout,
+		limitedByTTL: ttl/2 < s.Timeout,
 	}
 	// After New, which adds what is to be done on each connection.
 	if err := f.Preconnect(nodes, settings.ToLock); err != nil {
@@ -176,7 +183,8 @@ func (l *Locker) leftoverWarning(resource string, token lockcore.Token) string {
 func (l *Locker) servers(resource string) text.Safe {
 	t := inspect.Target{Store: dialect.Redis}
 	for _, n := range l.nodes {
-		t.Nodes = append(t.Nodes, inspect.NodeStatus{Addr: cmp.Or(n.KnownServerFor(lockcore.Key(l.prefix, resource)), n).Addr()})
+		server := cmp.Or(n.KnownServerFor(lockcore.Key(l.prefix, resource)), n)
+		t.Nodes = append(t.Nodes, inspect.NodeStatus{Addr: server.Addr()})
 	}
 	return words.Servers(t, &inspect.Lock{ID: inspect.ID{DB: l.nodes[0].DB()}}, false, len(l.nodes))
 }
@@ -196,12 +204,14 @@ func upTo(d time.Duration) text.Safe { return text.Duration(wording.RoundUp(d, 0
 // requireRedis refuses to take, extend or give back a lock in another store.
 func requireRedis(f *cmdutil.Factory) error {
 	if s := f.Settings.Store(); s != dialect.Redis {
-		return exit.Usagef("this command works on Redis only; to hold a lock in %s use %s", s.Name(), stores.Of(s).LockTool)
+		return exit.Usagef("this command works on Redis only; to hold a lock in %s use %s",
+			s.Name(), stores.Of(s).LockTool)
 	}
 	return nil
 }
 
-// ACLCommand is the command that prints what a user needs to take locks.
+// aclCommand is the command that prints what a user needs to take locks.
 func aclCommand(f *cmdutil.Factory) string {
-	return string(cmdutil.ShellCommand("doctor", nil, append([]string{"--acl", "lock"}, f.Settings.RepeatedPrefix()...)...))
+	options := append([]string{"--acl", "lock"}, f.Settings.RepeatedPrefix()...)
+	return string(cmdutil.ShellCommand("doctor", nil, options...))
 }

@@ -43,8 +43,10 @@ func newStep(f *cmdutil.Factory, resource, outcome string) stepJSON {
 
 // held adds what a holder needs to know.
 func (s *stepJSON) held(k *lockcore.Lock, ttl time.Duration) {
-	s.Token, s.Fence = new(k.Token().String()), document.OrNull(k.Fence())
-	s.TTLMS, s.ValidMS = new(ttl.Milliseconds()), new(k.Remaining().Milliseconds())
+	s.Token = new(k.Token().String())
+	s.Fence = document.OrNull(k.Fence())
+	s.TTLMS = new(ttl.Milliseconds())
+	s.ValidMS = new(k.Remaining().Milliseconds())
 }
 
 // reportFailure ends a command that did not succeed: with -o json the failure is
@@ -53,14 +55,16 @@ func (l *Locker) reportFailure(ctx context.Context, f *cmdutil.Factory, resource
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	f.Debug.Debug("failed", "resource", string(text.Argument(resource)), "outcome", fail.outcome, "error", fail.sentence)
+	f.Debug.Debug("failed", "resource", string(text.Argument(resource)),
+		"outcome", fail.outcome, "error", fail.sentence)
 	if f.Format == "json" && fail.outcome != "" {
 		if err := document.Write(f.Stdout, failedStep(f, resource, fail), true); err != nil {
 			return err
 		}
 	}
 	if f.Format != "json" && fail.outcome == outcomeLost { // the token may be from another server or prefix
-		fail.sentence += fmt.Sprintf(" (on %s, key %s)", l.servers(resource), text.Argument(lockcore.Key(l.prefix, resource)))
+		fail.sentence += fmt.Sprintf(" (on %s, key %s)",
+			l.servers(resource), text.Argument(lockcore.Key(l.prefix, resource)))
 	}
 	return exit.Errorf(fail.code, "%s", fail.sentence)
 }

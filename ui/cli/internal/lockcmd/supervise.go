@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// lingering is how long what the command left running may go on: the
-	// last in a pipe to a log has something to do yet.
+	// lingering is how long processes that the command has left behind may keep running.
+	// The last process of a pipeline may still have to write its log.
 	lingering = 500 * time.Millisecond
-	// leftoverCheck is how often it is looked whether that has ended. There
-	// is nothing to wait for that would tell: they are grandchildren.
+	// leftoverCheck is how often dlock checks whether those processes have ended. They are
+	// grandchildren, so no event reports it.
 	leftoverCheck = 10 * time.Millisecond
 )
 
@@ -39,6 +39,7 @@ func (r *run) supervise(g *procgroup.Group) int {
 		defer timer.Stop()
 		limit = timer.C
 	}
+
 	end := func() {
 		if grace == nil {
 			g.Terminate()
@@ -55,10 +56,13 @@ func (r *run) supervise(g *procgroup.Group) int {
 		g.Kill()
 		grace = time.After(max(r.options.grace, time.Second))
 	}
-	margin, early := killMargin(r.options.TTL), graceBeforeExpiry(r.options.grace, r.options.TTL, r.locker.timeout)
+
+	margin := killMargin(r.options.TTL)
+	early := graceBeforeExpiry(r.options.grace, r.options.TTL, r.locker.timeout)
 	expiry := time.NewTimer(r.lock.Remaining() - margin - early)
 	defer expiry.Stop()
 	lost := r.lock.Done()
+
 	for {
 		select {
 		case s := <-r.signals:
@@ -99,9 +103,7 @@ func (r *run) supervise(g *procgroup.Group) int {
 			// The lock is kept until the command has ended.
 			limit = nil
 			if r.stopped == nil && !exited {
-				r.stop(failure{code: exit.NotThere, outcome: outcomeMaxHold,
-					sentence: fmt.Sprintf("the lock on %s was held for %s, the limit set by --max-hold",
-						text.Argument(r.options.resource), option.ShortDuration(r.options.maxHold))}, r.options.grace)
+				r.stop(r.heldTooLong(), r.options.grace)
 			}
 			endAll()
 		case <-grace:
@@ -117,7 +119,8 @@ func (r *run) supervise(g *procgroup.Group) int {
 				}
 				continue
 			}
-			code, exited = e.Code, true
+			code = e.Code
+			exited = true
 			if g.Exited(e.Signal) && r.Interrupted == procgroup.NotInterrupted {
 				r.Interrupted = procgroup.CommandInterrupted
 			}
@@ -138,6 +141,13 @@ func (r *run) supervise(g *procgroup.Group) int {
 			}
 		}
 	}
+}
+
+// heldTooLong is the failure of a command that has reached --max-hold.
+func (r *run) heldTooLong() failure {
+	sentence := fmt.Sprintf("the lock on %s was held for %s, the limit set by --max-hold",
+		text.Argument(r.options.resource), option.ShortDuration(r.options.maxHold))
+	return failure{code: exit.NotThere, outcome: outcomeMaxHold, sentence: sentence}
 }
 
 // stop notes why the command is ended and says so at once, without waiting for the
