@@ -23,11 +23,46 @@ const (
 // Describe adds everything that is known about one lock.
 func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	pg.Line("%s", pg.Paint(Bold, pg.Key(l.ID.Key)))
-	b, status := words.Briefing{Voice: pg.Voice, Snapshot: s, Now: s.At}, l.Status()
-	d := words.Describe(b, l)
+	pg.state(s, l)
+	if l.Companion == nil && !l.Has(inspect.Data) {
+		pg.holding(s, l)
+	} else {
+		for _, o := range l.Owners[:min(MaxOwners, len(l.Owners))] {
+			pg.token(l, o)
+		}
+		pg.Field("ttl", pg.TimeLeft(l, s.At), Plain)
+	}
+	pg.demand(s, l)
+	for _, f := range words.Facts(l, s.At) {
+		pg.Prose(string(f.Label), f.Text, Plain)
+	}
+
+	var beside []text.Safe
+	for _, c := range l.Companions {
+		beside = append(beside, pg.Key(c.Key)+" ("+text.Clean(string(c.Role))+")")
+	}
+	pg.Field("related", text.Join(beside, ", "), Plain)
+
+	name := "history"
+	for _, e := range l.History {
+		pg.EventLine(label(name), &e, "")
+		name = ""
+	}
+
+	pg.findings(l)
+	if l.OnRedis() {
+		pg.Line("")
+		pg.copies(s, l)
+	}
+}
+
+// state adds the state and the status of a lock, and the statistics of its group.
+func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
+	status := l.Status()
 	pg.Field("state", words.StateAt(l, s.At)+": "+pg.Why(s, l, s.At), stateStyle(status))
 	if l.Sure() && l.Companion == nil && string(status.Name) != string(l.State) {
-		pg.Field("status", words.StatusWord(status)+": "+words.Voice{ASCII: pg.ASCII, Live: true}.Why(s, l, s.At), stateStyle(status))
+		why := words.Voice{ASCII: pg.ASCII, Live: true}.Why(s, l, s.At)
+		pg.Field("status", words.StatusWord(status)+": "+why, stateStyle(status))
 	}
 	if l.Muted {
 		pg.Field("muted", "its unconfirmed alarms are not shown", Plain)
@@ -35,49 +70,45 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	if g := s.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 {
 		pg.Prose("group", text.Clean(g.Pattern)+": "+wording.GroupSummary(g, s.Interval), Plain)
 	}
-	if l.Companion == nil && !l.Has(inspect.Data) {
-		if l.OnRedis() && l.Votes.Of != 1 {
-			pg.Field("votes", words.Tally(l), Plain)
-		}
-		pg.owners(b, l)
-		for _, f := range words.Details(l) {
-			pg.Prose(string(f.Label), f.Text, Plain)
-		}
-		facts := []words.Fact{d.Of(words.FactExpiry), d.Of(words.FactAge)}
-		if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) { // one read seldom shows either
-			facts = append(facts, d.Of(words.FactLiveness))
-		}
-		for _, f := range facts {
-			pg.Field(strings.ToLower(string(f.Label)), f.Text, Plain)
-		}
-	} else {
-		for _, o := range l.Owners[:min(MaxOwners, len(l.Owners))] {
-			pg.token(l, o)
-		}
-		pg.Field("ttl", pg.TimeLeft(l, s.At), Plain)
+}
+
+// holding adds who holds a lock, since when, and until when.
+func (pg *Page) holding(s *inspect.Snapshot, l *inspect.Lock) {
+	b := words.Briefing{Voice: pg.Voice, Snapshot: s, Now: s.At}
+	d := words.Describe(b, l)
+	if l.OnRedis() && l.Votes.Of != 1 {
+		pg.Field("votes", words.Tally(l), Plain)
 	}
+	pg.owners(b, l)
+	for _, f := range words.Details(l) {
+		pg.Prose(string(f.Label), f.Text, Plain)
+	}
+
+	facts := []words.Fact{d.Of(words.FactExpiry), d.Of(words.FactAge)}
+	if sign := l.Sign(s.At); l.Sure() && (sign.Alive() || sign.Silent()) { // one read seldom shows either
+		facts = append(facts, d.Of(words.FactLiveness))
+	}
+	for _, f := range facts {
+		pg.Field(strings.ToLower(string(f.Label)), f.Text, Plain)
+	}
+}
+
+// demand adds the waiters of a lock, or why they are unknown.
+func (pg *Page) demand(s *inspect.Snapshot, l *inspect.Lock) {
 	if message := words.UnrecordedWaiters(l); message == "" {
 		pg.waiters(l, s.At)
 	} else if l.State == inspect.Held && l.Sure() {
-		noIdleTime := slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool { return slices.Contains(n.Denied, "OBJECT") })
+		noIdleTime := slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool {
+			return slices.Contains(n.Denied, "OBJECT")
+		})
 		if l.OnRedis() && !l.LikelyAwaited() && !noIdleTime {
 			message += ": one read cannot see them; dlock doctor and the live view can"
 		}
 		pg.Field("waiters", message, Plain)
 	}
-	for _, f := range words.Facts(l, s.At) {
-		pg.Prose(string(f.Label), f.Text, Plain)
-	}
-	var beside []text.Safe
-	for _, c := range l.Companions {
-		beside = append(beside, pg.Key(c.Key)+" ("+text.Clean(string(c.Role))+")")
-	}
-	pg.Field("related", text.Join(beside, ", "), Plain)
-	name := "history"
-	for _, e := range l.History {
-		pg.EventLine(label(name), &e, "")
-		name = ""
-	}
+}
+
+func (pg *Page) findings(l *inspect.Lock) {
 	var advised []string
 	for _, f := range shownFindings(l) {
 		pg.Prose("finding", FindingTitle(f)+": "+text.Clean(f.Text), SeverityStyle(f.Severity))
@@ -85,10 +116,6 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 			pg.Prose("", text.Clean(f.Advice), Plain)
 		}
 		advised = append(advised, f.Advice)
-	}
-	if l.OnRedis() {
-		pg.Line("")
-		pg.copies(s, l)
 	}
 }
 

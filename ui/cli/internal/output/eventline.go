@@ -24,20 +24,25 @@ func (pg *Page) EventLine(lead string, e *inspect.Event, about text.Safe) {
 		pg.Line("%s", line)
 		return
 	}
+
 	gap := text.Repeat(" ", kindCells-text.Width(name)) + "  "
 	indent := text.Width(text.Clean(lead)) + len(eventClock)
 	used := indent + text.Width(name+gap)
 	line += string(gap)
+
 	// That name is never broken, so that a key with spaces can be pasted.
 	pieces := strings.SplitAfter(string(rest[len(about):]), " ")
 	pieces[0] = string(about) + pieces[0]
 	for i, piece := range pieces {
 		word := rest[:len(strings.TrimRight(piece, " "))]
-		if pg.Width > 0 && i > 0 && word != "" && used+text.Width(word) > pg.Width {
+		mayBreak := pg.Width > 0 && i > 0 && word != ""
+		if mayBreak && used+text.Width(word) > pg.Width {
 			pg.Line("%s", strings.TrimRight(line, " "))
-			line, used = strings.Repeat(" ", indent), indent
+			line = strings.Repeat(" ", indent)
+			used = indent
 		}
-		line, used = line+piece, used+text.Width(rest[:len(piece)])
+		line += piece
+		used += text.Width(rest[:len(piece)])
 		rest = rest[len(piece):]
 	}
 	pg.Line("%s", line)

@@ -19,19 +19,36 @@ type lockColumn struct {
 
 func firstColumns(v words.Voice, now time.Time, onTerminal bool) []lockColumn {
 	return []lockColumn{
-		{Column{Title: "STATE", tightWidth: 8}, func(l *inspect.Lock) Cell { return Cell{words.StateAt(l, now), stateStyle(l.Status())} }},
+		{
+			Column{Title: "STATE", tightWidth: 8},
+			func(l *inspect.Lock) Cell { return Cell{words.StateAt(l, now), stateStyle(l.Status())} },
+		},
 		// Most of the width goes to the key, whose ends matter more than its middle.
-		{Column{Title: "KEY", screenTitle: "LOCK", MinWidth: 20, CutMiddle: true}, func(l *inspect.Lock) Cell { return Cell{v.Key(l.ID.Key), Plain} }},
-		{Column{Title: "OWNER", screenTitle: "HOLDER", MinWidth: 12, DropOrder: 4, owners: true}, func(l *inspect.Lock) Cell {
-			return Cell{v.Owners(l), Plain}
-		}},
-		{Column{Title: "TTL", AlignRight: true}, func(l *inspect.Lock) Cell { return Cell{timeLeft(v, l, now, onTerminal), stateStyle(l.Status())} }},
-		{Column{Title: "HELD FOR", screenTitle: "AGE", AlignRight: true, DropOrder: 2}, func(l *inspect.Lock) Cell { return Cell{v.HeldFor(l, now), Plain} }},
-		{Column{Title: "VOTES", usual: "1/1", AlignRight: true, DropOrder: 3}, func(l *inspect.Lock) Cell { return Cell{words.Votes(l), Plain} }},
+		{
+			Column{Title: "KEY", screenTitle: "LOCK", MinWidth: 20, CutMiddle: true},
+			func(l *inspect.Lock) Cell { return Cell{v.Key(l.ID.Key), Plain} },
+		},
+		{
+			Column{Title: "OWNER", screenTitle: "HOLDER", MinWidth: 12, DropOrder: 4, owners: true},
+			func(l *inspect.Lock) Cell { return Cell{v.Owners(l), Plain} },
+		},
+		{
+			Column{Title: "TTL", AlignRight: true},
+			func(l *inspect.Lock) Cell { return Cell{timeLeft(v, l, now, onTerminal), stateStyle(l.Status())} },
+		},
+		{
+			Column{Title: "HELD FOR", screenTitle: "AGE", AlignRight: true, DropOrder: 2},
+			func(l *inspect.Lock) Cell { return Cell{v.HeldFor(l, now), Plain} },
+		},
+		{
+			Column{Title: "VOTES", usual: "1/1", AlignRight: true, DropOrder: 3},
+			func(l *inspect.Lock) Cell { return Cell{words.Votes(l), Plain} },
+		},
 	}
 }
 
-// timeLeft is the TTL cell. A terminal shows a lock without a TTL as the live view does; scripts rely on the other word.
+// timeLeft is the TTL cell. A terminal shows a lock without a TTL as the live view does; scripts rely
+// on the other word.
 func timeLeft(v words.Voice, l *inspect.Lock, now time.Time, onTerminal bool) text.Safe {
 	if onTerminal && !l.Habits.Session && l.Ends().Never {
 		return "none"
@@ -57,7 +74,8 @@ func claimantsOf(v words.Voice, l *inspect.Lock) (all []claimant) {
 // fitOwners writes claimants that are too wide for their column. A token keeps both ends.
 func fitOwners(f text.Fitter, owners []claimant, width int) text.Safe {
 	const separator, leastToken = " + ", 7
-	first, more := owners[0], text.Safe("")
+	first := owners[0]
+	more := text.Safe("")
 	if len(owners) > 1 {
 		more = separator + f.Truncate("..", 1)
 		if room := width - text.Width(first.shown) - len(separator); room >= leastToken+text.Width(more) {
@@ -69,8 +87,11 @@ func fitOwners(f text.Fitter, owners []claimant, width int) text.Safe {
 }
 
 func listColumns(v words.Voice, now time.Time, onTerminal bool) []lockColumn {
-	return append(firstColumns(v, now, onTerminal),
-		lockColumn{Column{Title: "LIBRARY", usual: dialect.Unknown, DropOrder: 1}, func(l *inspect.Lock) Cell { return Cell{text.Clean(l.Library), Faint} }})
+	library := lockColumn{
+		Column{Title: "LIBRARY", usual: dialect.Unknown, DropOrder: 1},
+		func(l *inspect.Lock) Cell { return Cell{text.Clean(l.Library), Faint} },
+	}
+	return append(firstColumns(v, now, onTerminal), library)
 }
 
 func wideColumns(v words.Voice, now time.Time, onTerminal bool) []lockColumn {
@@ -81,14 +102,20 @@ func wideColumns(v words.Voice, now time.Time, onTerminal bool) []lockColumn {
 			}
 			return marks
 		}},
-		{Column{Title: "FENCE", AlignRight: true}, func(l *inspect.Lock) Cell { return Cell{OrUnknown(l.Fence, words.Number), Plain} }},
+		{
+			Column{Title: "FENCE", AlignRight: true},
+			func(l *inspect.Lock) Cell { return Cell{OrUnknown(l.Fence, words.Number), Plain} },
+		},
 		{Column{Title: "WAITERS", AlignRight: true}, func(l *inspect.Lock) Cell {
 			if l.LikelyAwaited() {
 				return Cell{"likely", Plain}
 			}
 			return Cell{OrUnknown(l.Waiters, words.Number), Plain}
 		}},
-		{Column{Title: "IDLE", AlignRight: true}, func(l *inspect.Lock) Cell { return Cell{OrUnknown(l.Idle, text.Duration), Plain} }},
+		{
+			Column{Title: "IDLE", AlignRight: true},
+			func(l *inspect.Lock) Cell { return Cell{OrUnknown(l.Idle, text.Duration), Plain} },
+		},
 		{Column{Title: "LIBRARY"}, func(l *inspect.Lock) Cell { return Cell{text.Clean(l.Library), Plain} }},
 		{Column{Title: "KIND"}, func(l *inspect.Lock) Cell { return Cell{cmp.Or(text.Clean(l.Kind), "?"), Plain} }},
 		{Column{Title: "TOKEN"}, func(l *inspect.Lock) Cell {
@@ -133,10 +160,12 @@ func withoutVotes(columns []lockColumn, t inspect.Target) []lockColumn {
 		return columns
 	}
 	columns = slices.DeleteFunc(columns, func(c lockColumn) bool {
-		unavailable := c.Title == "NODES" || c.Title == "IDLE" || c.Title == "FENCE" && stores.Of(t.Store).NoFence
+		isMissingFence := c.Title == "FENCE" && stores.Of(t.Store).NoFence
+		unavailable := c.Title == "NODES" || c.Title == "IDLE" || isMissingFence
 		return unavailable || c.Title == "WAITERS"
 	})
-	columns[slices.IndexFunc(columns, func(c lockColumn) bool { return c.Title == "VOTES" })] = lockColumn{
+	votes := slices.IndexFunc(columns, func(c lockColumn) bool { return c.Title == "VOTES" })
+	columns[votes] = lockColumn{
 		Column{Title: "WAITERS", AlignRight: true, DropOrder: 3},
 		func(l *inspect.Lock) Cell { return Cell{OrUnknown(l.Waiters, words.Number), Plain} },
 	}

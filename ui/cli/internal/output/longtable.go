@@ -72,7 +72,9 @@ func (t *LongTable) columns(p document.Part) []lockColumn {
 	if p.Deployment == "" {
 		return withoutVotes(columns, t.target)
 	}
-	return slices.Insert(columns, 1, lockColumn{Column{Title: "DEPLOYMENT"}, func(*inspect.Lock) Cell { return Cell{text.Clean(p.Deployment), Plain} }})
+	return slices.Insert(columns, 1, lockColumn{Column{Title: "DEPLOYMENT"}, func(*inspect.Lock) Cell {
+		return Cell{text.Clean(p.Deployment), Plain}
+	}})
 }
 
 // Add adds a row for each lock.
@@ -83,23 +85,37 @@ func (t *LongTable) Add(at time.Time, locks []*inspect.Lock) {
 func (t *LongTable) add(part int, p document.Part) {
 	columns := t.columns(p)
 	if t.widest == nil {
-		t.widest, t.widths, t.unusual = make([]Cell, len(columns)), make([]int, len(columns)), make([]bool, len(columns))
+		t.widest = make([]Cell, len(columns))
+		t.widths = make([]int, len(columns))
+		t.unusual = make([]bool, len(columns))
 	}
-	styles, cells := make([]Style, len(columns)), make([]text.Safe, len(columns)+1) // the last one stays empty
+
+	styles := make([]Style, len(columns))
+	cells := make([]text.Safe, len(columns)+1) // the last one stays empty
 	for _, l := range p.Locks {
 		for i, column := range columns {
 			c := column.cell(l)
-			cells[i], styles[i] = c.Text, c.Style
+			cells[i] = c.Text
+			styles[i] = c.Style
 			t.unusual[i] = t.unusual[i] || c.Text != column.usual
 			if w := text.Width(c.Text); w > t.widths[i] && (t.page.Width > 0 || w <= maxPadding) {
-				t.widest[i], t.widths[i] = c, w
+				t.widest[i] = c
+				t.widths[i] = w
 			}
 		}
+
 		n := slices.IndexFunc(t.styles, func(s []Style) bool { return slices.Equal(s, styles) })
 		if n < 0 {
-			n, t.styles = len(t.styles), append(t.styles, slices.Clone(styles))
+			n = len(t.styles)
+			t.styles = append(t.styles, slices.Clone(styles))
 		}
-		t.rows = append(t.rows, packedRow{place: int16(l.Status().Rank()), part: int16(part), styles: int32(n), key: l.ID.Key, cells: text.Join(cells, "\n")})
+		t.rows = append(t.rows, packedRow{
+			place:  int16(l.Status().Rank()),
+			part:   int16(part),
+			styles: int32(n),
+			key:    l.ID.Key,
+			cells:  text.Join(cells, "\n"),
+		})
 		if t.page.Width > 0 {
 			t.rows[len(t.rows)-1].owners = claimantsOf(t.page.Voice, l)
 		}
@@ -123,6 +139,7 @@ func (t *LongTable) sort() {
 		copy(head[:], t.rows[i].key[len(common):])
 		t.rows[i].head = binary.BigEndian.Uint64(head[:])
 	}
+
 	slices.SortFunc(t.rows, func(a, b packedRow) int {
 		if a.place != b.place {
 			return cmp.Compare(a.place, b.place)
@@ -141,8 +158,10 @@ func (t *LongTable) print(parts ...document.Part) error {
 	if len(t.rows) == 0 && t.page.Width > 0 {
 		return nil // on a terminal no titles without rows; what was scanned is said instead
 	}
+
 	t.sort()
-	pg, shape := t.page, lockTable(t.columns(parts[0]), nil)
+	pg := t.page
+	shape := lockTable(t.columns(parts[0]), nil)
 	shape.Rows = [][]Cell{t.widest}
 	if t.onTerminal {
 		shape.useScreenTitles()
@@ -150,13 +169,16 @@ func (t *LongTable) print(parts ...document.Part) error {
 			shape.Columns[i].hidden = !t.wide && !unusual && shape.Columns[i].usual != ""
 		}
 	}
-	widths, row := shape.fit(pg.Width), shape.titles()
+
+	widths := shape.fit(pg.Width)
+	row := shape.titles()
 	shape.shorten(pg.Options, widths, len(t.rows), func(row, column int) text.Safe { return t.rows[row].cell(column) })
 	shape.line(&pg.Buffer, pg.Options, widths, row, nil)
 	for _, r := range t.rows {
 		for i, st := range t.styles[r.styles] {
 			end := strings.IndexByte(string(r.cells), '\n')
-			row[i], r.cells = Cell{r.cells[:end], st}, r.cells[end+1:]
+			row[i] = Cell{r.cells[:end], st}
+			r.cells = r.cells[end+1:]
 		}
 		if pg.Len() > 64<<10 {
 			if err := pg.Print(t.out); err != nil {
@@ -165,6 +187,7 @@ func (t *LongTable) print(parts ...document.Part) error {
 		}
 		shape.line(&pg.Buffer, pg.Options, widths, row, r.owners)
 	}
+
 	for _, p := range parts {
 		if t.wide && len(p.Findings) > 0 {
 			pg.DeploymentHeading(p.Deployment)

@@ -17,7 +17,8 @@ type Queue struct {
 
 // Add schedules a write after all earlier ones.
 func (q *Queue) Add(write func()) {
-	previous, done := q.last, make(chan struct{})
+	previous := q.last
+	done := make(chan struct{})
 	q.last = done
 	go func() {
 		defer close(done)
@@ -29,7 +30,7 @@ func (q *Queue) Add(write func()) {
 }
 
 // Flush waits for all writes, and reports whether they are done. Once ctx has ended, or
-// with hurry, it waits for flushTimeout at most.
+// if urgent is set, it waits for flushTimeout at most.
 func (q *Queue) Flush(ctx context.Context, urgent bool) bool {
 	if q.last == nil {
 		return true

@@ -48,7 +48,8 @@ func CountLocks(locks []*inspect.Lock) string {
 // QuorumWarnings are what a list of healthy rows does not show: that no new lock can be taken,
 // and that locks have no vote to spare.
 func QuorumWarnings(s *inspect.Snapshot) (blocked, margin string) {
-	if i := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingBareQuorum }); i >= 0 {
+	i := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingBareQuorum })
+	if i >= 0 {
 		margin = strings.TrimSuffix(string(words.Prose(s.Findings[i].Text)), ".")
 	}
 	return string(words.NoNewLocks(s)), margin

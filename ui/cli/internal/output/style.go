@@ -60,5 +60,8 @@ func eventStyle(k inspect.EventKind) Style {
 }
 
 var answerStyles = map[inspect.Answer]Style{
-	inspect.AnswerOther: Warning, inspect.AnswerUnreachable: Faint, inspect.AnswerDenied: Faint, inspect.AnswerReplica: Faint,
+	inspect.AnswerOther:       Warning,
+	inspect.AnswerUnreachable: Faint,
+	inspect.AnswerDenied:      Faint,
+	inspect.AnswerReplica:     Faint,
 }

@@ -102,6 +102,8 @@ func (t *Table) line(b *bytes.Buffer, l Options, widths []int, row []Cell, owner
 			last = i
 		}
 	}
+	hasToken := func(c claimant) bool { return c.token != "" }
+
 	before := t.indent
 	for i, w := range widths {
 		if w == 0 {
@@ -112,13 +114,14 @@ func (t *Table) line(b *bytes.Buffer, l Options, widths []int, row []Cell, owner
 		s := row[i].Text
 		switch {
 		case l.Width <= 0:
-		case t.Columns[i].owners && text.Width(s) > w && slices.ContainsFunc(owners, func(c claimant) bool { return c.token != "" }):
+		case t.Columns[i].owners && text.Width(s) > w && slices.ContainsFunc(owners, hasToken):
 			s = fitOwners(fit, owners, w)
 		case t.Columns[i].CutMiddle:
 			s = fit.TruncateMiddle(t.short[i].Of(s), w)
 		default:
 			s = fit.Truncate(s, w)
 		}
+
 		pad := strings.Repeat(" ", max(0, w-text.Width(s)))
 		if t.Columns[i].AlignRight {
 			b.WriteString(pad)
@@ -149,6 +152,7 @@ func (t *Table) fit(limit int) []int {
 			natural[i] = 0
 		}
 	}
+
 	if limit <= 0 || total(natural) <= limit {
 		return natural
 	}
@@ -183,15 +187,18 @@ func (t *Table) shrink(natural []int, limit int, tight bool) []int {
 			widths[i] = min(widths[i], max(least[i], limit))
 		}
 	}
+
 	for total(widths) > limit {
-		widest, most := -1, 0
+		widest := -1
+		most := 0
 		for i, w := range widths {
 			size := 2 * w
 			if t.Columns[i].CutMiddle {
 				size = w
 			}
 			if least[i] > 0 && w > least[i] && size >= most {
-				widest, most = i, size
+				widest = i
+				most = size
 			}
 		}
 		if widest < 0 {
@@ -213,7 +220,8 @@ func squeeze(widths []int, limit int) []int {
 }
 
 func total(widths []int) int {
-	sum, shown := 0, 0
+	sum := 0
+	shown := 0
 	for _, w := range widths {
 		if w > 0 {
 			sum += w

@@ -17,7 +17,9 @@ func Count(n int, noun string) string {
 // ContainsWord reports whether word occurs in s, and not only inside a longer word.
 func ContainsWord(s, word string) bool {
 	inWord := func(c byte) bool {
-		return c >= 0x80 || c == '-' || c == '_' || unicode.IsDigit(rune(c)) || unicode.IsLetter(rune(c))
+		isJoiner := c == '-' || c == '_'
+		isAlphanumeric := unicode.IsDigit(rune(c)) || unicode.IsLetter(rune(c))
+		return c >= 0x80 || isJoiner || isAlphanumeric
 	}
 	for from := 0; word != ""; {
 		at := strings.Index(s[from:], word)
@@ -26,7 +28,9 @@ func ContainsWord(s, word string) bool {
 		}
 		start := from + at
 		end := start + len(word)
-		if (start == 0 || !inWord(s[start-1])) && (end == len(s) || !inWord(s[end])) {
+		startsWord := start == 0 || !inWord(s[start-1])
+		endsWord := end == len(s) || !inWord(s[end])
+		if startsWord && endsWord {
 			return true
 		}
 		from = start + 1
