@@ -22,12 +22,14 @@ func (d *descendants) outside(group int) []process {
 	for _, p := range processes() {
 		// As a subreaper this program is the parent of the command's orphans. It has
 		// children of its own too, such as a tunnel to a node.
-		if p.group == group || d.known[p.process] || p.parent == self && hasEnv(p.pid, d.mark) {
+		isKnown := p.group == group || d.known[p.process]
+		if isKnown || p.parent == self && hasEnv(p.pid, d.mark) {
 			queue = append(queue, p)
 		} else {
 			children[p.parent] = append(children[p.parent], p)
 		}
 	}
+
 	var found []process
 	for ; len(queue) > 0; queue = queue[1:] {
 		p := queue[0]
@@ -59,8 +61,12 @@ func processes() []procStat {
 		if len(fields) < 20 {
 			continue
 		}
-		state, threads := fields[0], fields[17]
-		p := procStat{process: process{pid: pid, started: fields[19]}, ended: state == "X" || state == "Z" && threads == "1"}
+		state := fields[0]
+		threads := fields[17]
+		p := procStat{
+			process: process{pid: pid, started: fields[19]},
+			ended:   state == "X" || state == "Z" && threads == "1",
+		}
 		p.parent, _ = strconv.Atoi(fields[1])
 		p.group, _ = strconv.Atoi(fields[2])
 		all = append(all, p)

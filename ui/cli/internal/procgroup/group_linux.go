@@ -20,5 +20,6 @@ func endWithParent(attr *syscall.SysProcAttr) {
 
 func parentIsShell() bool {
 	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", os.Getppid())) // empty if it is not ours to see
-	return slices.Contains([]string{"sh", "bash", "dash", "ksh", "ksh93", "mksh", "zsh", "busybox"}, filepath.Base(path))
+	shells := []string{"sh", "bash", "dash", "ksh", "ksh93", "mksh", "zsh", "busybox"}
+	return slices.Contains(shells, filepath.Base(path))
 }

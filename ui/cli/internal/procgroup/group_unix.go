@@ -56,18 +56,21 @@ func Start(cmd *exec.Cmd, signals chan os.Signal) (*Group, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0); err == nil {
 		g.tty = tty
-		// Only where it has the terminal for itself. Beside others in a
-		// pipeline it gets it once it asks.
+		// The command gets the terminal at once only if it is its only user. In a pipeline,
+		// it gets the terminal when it asks for it.
 		if onTerminal(cmd.Stdin) && onTerminal(cmd.Stdout) && g.foreground() == unix.Getpgrp() {
-			cmd.SysProcAttr.Foreground, cmd.SysProcAttr.Ctty = true, int(tty.Fd())
-			g.owns, g.wants = true, true
+			cmd.SysProcAttr.Foreground = true
+			cmd.SysProcAttr.Ctty = int(tty.Fd())
+			g.owns = true
+			g.wants = true
 			g.modes, _ = term.GetState(int(tty.Fd()))
 		}
 	}
 	endWithParent(cmd.SysProcAttr)
 
 	g.guardian = startGuardian()
-	events, started := make(chan Event, 8), make(chan error)
+	events := make(chan Event, 8)
+	started := make(chan error)
 	go g.wait(started, events)
 	if err := <-started; err != nil {
 		g.guardian.dismiss()
@@ -79,6 +82,7 @@ func Start(cmd *exec.Cmd, signals chan os.Signal) (*Group, error) {
 		}
 		return nil, err
 	}
+
 	// With stty tostop, a message from the background would stop us and not the command.
 	if g.tty != nil {
 		signal.Ignore(syscall.SIGTTOU)
@@ -92,9 +96,8 @@ func onTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// wait starts the command and tells what becomes of it. The thread it does so
-// on must live as long as the command, since its end is what the system takes
-// for ours.
+// wait starts the command and reports its stops and its exit. Its thread must live as long as the
+// command, since the system treats the end of that thread as the death of the parent.
 func (g *Group) wait(started chan<- error, events chan<- Event) {
 	runtime.LockOSThread()
 	err := g.cmd.Start()
@@ -110,6 +113,7 @@ func (g *Group) wait(started chan<- error, events chan<- Event) {
 	if err != nil {
 		return
 	}
+
 	for {
 		var status syscall.WaitStatus
 		_, err := syscall.Wait4(g.pid, &status, syscall.WUNTRACED, nil)
@@ -133,8 +137,14 @@ func (g *Group) wait(started chan<- error, events chan<- Event) {
 // inShell runs a file without "#!" as execvp does.
 func inShell(c *exec.Cmd) *exec.Cmd {
 	return &exec.Cmd{
-		Path: systemShell, Args: append([]string{systemShell, "--", c.Path}, c.Args[1:]...), Env: c.Env,
-		Stdin: c.Stdin, Stdout: c.Stdout, Stderr: c.Stderr, WaitDelay: c.WaitDelay, SysProcAttr: c.SysProcAttr,
+		Path:        systemShell,
+		Args:        append([]string{systemShell, "--", c.Path}, c.Args[1:]...),
+		Env:         c.Env,
+		Stdin:       c.Stdin,
+		Stdout:      c.Stdout,
+		Stderr:      c.Stderr,
+		WaitDelay:   c.WaitDelay,
+		SysProcAttr: c.SysProcAttr,
 	}
 }
 
@@ -172,7 +182,7 @@ func (g *Group) Kill() {
 	}
 }
 
-// Forward passes a signal on that was meant for us. resume says whether the
+// Forward passes a signal on that was meant for us. goOn says whether the
 // command may continue after a stop; without its lock it may not.
 func (g *Group) Forward(s os.Signal, goOn bool) {
 	switch sig := s.(syscall.Signal); sig {

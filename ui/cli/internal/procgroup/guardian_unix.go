@@ -24,7 +24,8 @@ type guardian struct {
 // startGuardian returns nil where there is no shell, as in a minimal container.
 func startGuardian() *guardian {
 	cmd := exec.Command(systemShell, "-c", guardianScript)
-	cmd.Env, cmd.Dir = []string{}, "/"
+	cmd.Env = []string{}
+	cmd.Dir = "/"
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	input, err := cmd.StdinPipe()
 	if err != nil || cmd.Start() != nil {

@@ -15,13 +15,17 @@ import (
 // shows exit code 130 either way, but it goes on with its loop or script after a program
 // that has exited by itself. For other callers it returns, and they get the exit code.
 func ExitByInterrupt(how Interruption) {
+	if how == NotInterrupted || signal.Ignored(os.Interrupt) {
+		return
+	}
 	self := os.Getpid()
-	if sid, err := unix.Getsid(0); how == NotInterrupted || err != nil || sid == self || signal.Ignored(os.Interrupt) {
+	if sid, err := unix.Getsid(0); err != nil || sid == self {
 		return
 	}
 	if !inForeground() && !parentIsShell() {
 		return
 	}
+
 	signal.Reset(os.Interrupt)
 	if how == CommandInterrupted {
 		self = 0 // our process group, which the terminal would have signalled without us
