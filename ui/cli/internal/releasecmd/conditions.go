@@ -49,15 +49,18 @@ func tooYoung(l *inspect.Lock, now time.Time, least time.Duration, provable bool
 	case age.Exact:
 		return only + ": the lock was acquired that long ago"
 	}
-	return fmt.Sprintf("%s: %s, and %s; %s", only, cmp.Or(age.Doubt, "the timestamp in the value does not prove a longer hold time"), idle, advice)
+	return fmt.Sprintf("%s: %s, and %s; %s",
+		only, cmp.Or(age.Doubt, "the timestamp in the value does not prove a longer hold time"), idle, advice)
 }
 
 // tooYoungInStore is [tooYoung] where the store itself reports the age.
 func tooYoungInStore(l *inspect.Lock, now time.Time, least time.Duration) string {
 	if l.HeldSince.IsZero() {
-		return l.Habits.Store.Name() + " does not report how long it has been held; release with --token instead of --if-held-for"
+		return l.Habits.Store.Name() +
+			" does not report how long it has been held; release with --token instead of --if-held-for"
 	}
-	only := string("known to be held for only " + text.Duration(max(0, now.Sub(l.HeldSince))) + ", less than " + text.Duration(least))
+	only := string("known to be held for only " + text.Duration(max(0, now.Sub(l.HeldSince))) +
+		", less than " + text.Duration(least))
 	if !l.HeldIsMinimum {
 		return only
 	}

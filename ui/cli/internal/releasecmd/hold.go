@@ -33,8 +33,9 @@ func (o options) unidentified(a attempt) bool { return planned(a) && o.hold != n
 func (o options) refuseUnidentified(attempts []attempt) {
 	for i, a := range attempts {
 		if o.unidentified(a) {
-			attempts[i] = declined(a.Before, a.Token, "nothing shows whether this is still the hold that was reported; "+
-				"confirm on a terminal, or add --yes to release whichever hold has this value")
+			attempts[i] = declined(a.Before, a.Token,
+				"nothing shows whether this is still the hold that was reported; "+
+					"confirm on a terminal, or add --yes to release whichever hold has this value")
 		}
 	}
 }

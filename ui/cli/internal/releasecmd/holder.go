@@ -18,17 +18,20 @@ func checkHolders(ctx context.Context, f *cmdutil.Factory, auditLog *audit.Log, 
 	if f.Settings.Holder == nil {
 		return
 	}
+
 	var asked []*attempt
 	var holds []holder.Hold
 	for i, a := range attempts {
 		if planned(a) {
-			asked, holds = append(asked, &attempts[i]), append(holds, holdOf(a))
+			asked = append(asked, &attempts[i])
+			holds = append(holds, holdOf(a))
 		}
 	}
 	if !mustBeGone && !holder.Few(holds) {
 		f.Warnf("the holders of these locks were not checked; add --if-holder-gone to check them")
 		return
 	}
+
 	var answers []holder.Answer
 	f.Settings.Terminal.Offer(ctx, func() bool {
 		answers = f.AskHolders(ctx, auditLog, holds)
@@ -37,7 +40,9 @@ func checkHolders(ctx context.Context, f *cmdutil.Factory, auditLog *audit.Log, 
 	for i, a := range asked {
 		a.Holder = answers[i]
 		if mustBeGone && a.Holder.State != holder.Gone {
-			a.Outcome, a.Detail, a.ExitCode = document.NotReleased, string(a.Holder.Verdict())+": "+a.Holder.Said, exit.NotThere
+			a.Outcome = document.NotReleased
+			a.Detail = string(a.Holder.Verdict()) + ": " + a.Holder.Said
+			a.ExitCode = exit.NotThere
 		}
 	}
 }
@@ -51,13 +56,16 @@ func holderIsAlive(a attempt) bool { return planned(a) && a.Holder.State == hold
 
 // holderLines are the answers about the holders who are to lose a lock, each once.
 func holderLines(f *cmdutil.Factory, attempts []attempt) (lines []text.Safe) {
-	style, now, printed := f.OutputOptions(f.Stderr).Voice, f.Now(), make(map[text.Safe]bool)
+	style := f.OutputOptions(f.Stderr).Voice
+	now := f.Now()
+	printed := make(map[text.Safe]bool)
 	for _, a := range attempts {
 		if !planned(a) || a.Holder.State == "" {
 			continue
 		}
 		if line := style.Owner(holdOf(a).Owner) + ": " + a.Holder.Text(now); !printed[line] {
-			lines, printed[line] = append(lines, line), true
+			lines = append(lines, line)
+			printed[line] = true
 		}
 	}
 	return lines

@@ -45,7 +45,10 @@ func loadIdleTimes(f *cmdutil.Factory, addrs []string) *idleTimes {
 	if f.Settings.StateDir == "" {
 		return nil
 	}
-	t := &idleTimes{file: filepath.Join(f.Settings.StateDir, "dlock", "idle.json"), place: fmt.Sprintf("%q %q", f.Settings.Via, addrs)}
+	t := &idleTimes{
+		file:  filepath.Join(f.Settings.StateDir, "dlock", "idle.json"),
+		place: fmt.Sprintf("%q %q", f.Settings.Via, addrs),
+	}
 	if data, err := os.ReadFile(t.file); err != nil || json.Unmarshal(data, &t.holds) != nil || t.holds == nil {
 		t.holds = make(map[string]idleTime)
 	}
@@ -67,7 +70,8 @@ func (t *idleTimes) of(l *inspect.Lock, token string, now time.Time) inspect.May
 	hash := t.hash(l, token)
 	h, found := t.holds[hash]
 	unused := now.Add(-l.Idle.Value).Sub(h.Read).Abs() <= evidence.IdleGrain
-	if found && unused && l.Expiry.At.Sub(h.Expires).Abs() <= evidence.SlowReplySlack && h.Reads <= maxIdleReads {
+	isSameHold := found && l.Expiry.At.Sub(h.Expires).Abs() <= evidence.SlowReplySlack
+	if isSameHold && unused && h.Reads <= maxIdleReads {
 		return inspect.Known(now.Sub(h.Used))
 	}
 	t.forget(hash)
@@ -133,20 +137,26 @@ func (t *idleTimes) save(attempts []attempt, keep bool) {
 		return
 	}
 	for i := range attempts {
-		a, l := &attempts[i], &attempts[i].Before
+		a := &attempts[i]
+		l := &attempts[i].Before
 		hash := t.hash(l, a.Token)
 		if a.Executed && !a.DryRun && !cmdutil.KeepsAge(&a.Result) {
 			t.forget(hash)
 		} else if keep && worthKeeping(l) && a.Token != "" {
 			read := lastRead(l)
 			t.holds[hash] = idleTime{
-				Key: hashOfKey(l.ID.Key), Used: read.Add(-l.Idle.Value), Read: cmp.Or(t.reread[l.ID.Key], read),
-				Expires: l.Expiry.At, Reads: t.holds[hash].Reads + 1,
+				Key:     hashOfKey(l.ID.Key),
+				Used:    read.Add(-l.Idle.Value),
+				Read:    cmp.Or(t.reread[l.ID.Key], read),
+				Expires: l.Expiry.At,
+				Reads:   t.holds[hash].Reads + 1,
 			}
 			t.changed = true
 		}
 	}
-	if data, err := json.Marshal(t.holds); t.changed && err == nil && os.MkdirAll(filepath.Dir(t.file), 0o700) == nil {
+
+	data, err := json.Marshal(t.holds)
+	if t.changed && err == nil && os.MkdirAll(filepath.Dir(t.file), 0o700) == nil {
 		_ = os.WriteFile(t.file, data, 0o600)
 	}
 }

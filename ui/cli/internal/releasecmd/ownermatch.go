@@ -36,8 +36,11 @@ func (o options) mentionedBy(e dialect.Entry) bool {
 // named holder: a set of an unknown library, or a key that may be data. It is not released
 // with the owner's locks, but may go on blocking the owner's work.
 func (o options) mentionedIn(l inspect.Lock) bool {
+	if !o.hasOwner || o.hasToken {
+		return false
+	}
 	namedLock := l.Sure() && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return one.Called() != "" })
-	if !o.hasOwner || o.hasToken || namedLock || l.State == inspect.Expired || l.Companion != nil {
+	if namedLock || l.State == inspect.Expired || l.Companion != nil {
 		return false
 	}
 	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
@@ -75,7 +78,8 @@ func similarOwners(held map[string]int) text.Safe {
 	if len(held) == 0 {
 		return "dlock ls shows the holders"
 	}
-	return "--owner needs the full name: " + wording.Some(slices.Sorted(maps.Keys(held)), shown, func(owner string) text.Safe {
+	owners := slices.Sorted(maps.Keys(held))
+	return "--owner needs the full name: " + wording.Some(owners, shown, func(owner string) text.Safe {
 		return text.Argument(owner) + " (" + words.Plural(held[owner], "lock", "locks") + ")"
 	})
 }

@@ -43,7 +43,9 @@ func (p *partialKeys) noteCopies(l *inspect.Lock) {
 	for i := range l.Copies {
 		c := &l.Copies[i]
 		stores := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
-		if e, _ := c.Entry(); stores && l.OnRedis() && (e.Cut || !c.HasToken) {
+		e, _ := c.Entry()
+		isPartial := e.Cut || !c.HasToken
+		if stores && l.OnRedis() && isPartial {
 			e.Key = l.ID.Key
 			p.note(e)
 		}
@@ -63,5 +65,6 @@ func warnOfPartialKeys(f *cmdutil.Factory, o options, attempts []attempt) {
 		return
 	}
 	list := wording.Some(keys, shown, text.Argument)
-	f.Warnf("%s could only be partly read and may still list %s: %s", output.Count(len(keys), "key"), text.Argument(o.ownerName()), list)
+	f.Warnf("%s could only be partly read and may still list %s: %s",
+		output.Count(len(keys), "key"), text.Argument(o.ownerName()), list)
 }

@@ -48,12 +48,14 @@ func writeResult(pg *output.Page, r *attempt, bulk bool, scripts *scriptPrinter)
 		}
 		return
 	}
+
 	width := 0
 	for _, n := range r.Nodes {
 		width = max(width, text.Width(text.Clean(n.Node)))
 	}
 	for _, n := range r.Nodes {
-		if bulk && (n.Outcome == r.Outcome && n.Detail == "" || n.Outcome == inspect.OutAlreadyGone) {
+		repeatsTotal := n.Outcome == r.Outcome && n.Detail == ""
+		if bulk && (repeatsTotal || n.Outcome == inspect.OutAlreadyGone) {
 			continue
 		}
 		pg.Line("  %s  %s", text.Fit(text.Clean(n.Node), width), r.OnNode(n, r.At))
@@ -69,7 +71,9 @@ func serversOf(a *attempt, t inspect.Target) (addrs []string) {
 	}
 	sent := addrs != nil
 	for _, n := range t.Nodes {
-		asked := len(a.Before.Copies) == 0 || slices.ContainsFunc(a.Before.Copies, func(c inspect.Copy) bool { return c.Node == n.Name })
+		asked := len(a.Before.Copies) == 0 || slices.ContainsFunc(a.Before.Copies, func(c inspect.Copy) bool {
+			return c.Node == n.Name
+		})
 		if asked && !sent {
 			addrs = append(addrs, n.Addr)
 		}
@@ -86,7 +90,8 @@ func whyNot(a *attempt) text.Safe {
 
 // reasonNot is whyNot for the RELEASE column, where "no" already says that nothing is released.
 func reasonNot(a *attempt) text.Safe {
-	if a.Detail != "" && slices.Contains([]inspect.Outcome{document.NotReleased, inspect.OutNotSent, inspect.OutRefused}, a.Outcome) {
+	unsent := []inspect.Outcome{document.NotReleased, inspect.OutNotSent, inspect.OutRefused}
+	if a.Detail != "" && slices.Contains(unsent, a.Outcome) {
 		return text.CleanMax(wording.Display(a.Detail), 500)
 	}
 	return whyNot(a)
@@ -133,13 +138,16 @@ func writeLeftovers(pg *output.Page, attempts []attempt) {
 		}
 		locks++
 		for _, n := range a.Nodes {
-			left := n.Outcome == inspect.OutNotReached || n.Outcome == inspect.OutRefused || n.Outcome == inspect.OutCameBack
-			if left && !slices.Contains(nodes, n.Node) {
-				nodes = append(nodes, n.Node)
+			switch n.Outcome {
+			case inspect.OutNotReached, inspect.OutRefused, inspect.OutCameBack:
+				if !slices.Contains(nodes, n.Node) {
+					nodes = append(nodes, n.Node)
+				}
 			}
 		}
 	}
 	if len(nodes) > 0 {
-		pg.Line("incomplete: %s may remain on %s; fix the cause and run the command again", words.Plural(locks, "lock", "locks"), words.Listed(nodes))
+		pg.Line("incomplete: %s may remain on %s; fix the cause and run the command again",
+			words.Plural(locks, "lock", "locks"), words.Listed(nodes))
 	}
 }

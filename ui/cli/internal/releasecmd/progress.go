@@ -28,7 +28,13 @@ type progress struct {
 
 func newProgress(f *cmdutil.Factory) *progress {
 	width, terminal := f.Terminal(f.Stderr)
-	return &progress{out: f.Stderr, now: f.Now, terminal: terminal && f.Env["TERM"] != "dumb", width: width, due: f.Now().Add(progressDelay)}
+	return &progress{
+		out:      f.Stderr,
+		now:      f.Now,
+		terminal: terminal && f.Env["TERM"] != "dumb",
+		width:    width,
+		due:      f.Now().Add(progressDelay),
+	}
 }
 
 // show updates the state, which must be ASCII, if that is due. It also restores a cleared line.

@@ -57,6 +57,7 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 			open = append(open, r)
 		}
 	}
+
 	asked, postponed := release.Next(open, (*reopened).asHold)
 	if len(asked) == 0 || ctx.Err() != nil {
 		return 0
@@ -64,6 +65,7 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 	if o.prompted && !confirmAgain(ctx, f, asked, postponed, spared) {
 		return 0
 	}
+
 	holds := make([]*release.Hold, len(asked))
 	for i, r := range asked {
 		holds[i] = &r.hold
@@ -71,7 +73,8 @@ func askAgain(ctx context.Context, f *cmdutil.Factory, o options, attempts []att
 	for i, plan := range release.Confirm(holds) {
 		a := asked[i].attempt
 		next := attempt{Token: a.Token, Holder: a.Holder}
-		next.Before, next.Plan = a.Before, plan
+		next.Before = a.Before
+		next.Plan = plan
 		*a = next
 	}
 	return int64(len(asked))
@@ -87,18 +90,22 @@ func confirmAgain(ctx context.Context, f *cmdutil.Factory, asked, postponed []*r
 		}
 		changed[why] = append(changed[why], &r.hold.Plan)
 	}
+
 	pg := f.NewPage(f.Stderr)
 	for _, why := range reasons {
 		writeChanged(pg, changed[why])
 		pg.Paragraph(0, why)
 	}
 	if len(spared) > 0 {
-		pg.Paragraph(0, "These will not be released, since their holder may have changed: "+wording.Some(spared, 5, text.Argument))
+		pg.Paragraph(0, "These will not be released, since their holder may have changed: "+
+			wording.Some(spared, 5, text.Argument))
 	}
 	if len(postponed) > 0 {
 		key := func(r *reopened) text.Safe { return text.Argument(r.attempt.Before.ID.Key) }
-		pg.Paragraph(0, "These need a separate confirmation, since their holder may have changed: "+wording.Some(postponed, 5, key))
+		pg.Paragraph(0, "These need a separate confirmation, since their holder may have changed: "+
+			wording.Some(postponed, 5, key))
 	}
+
 	what := "to release the locks that are not released yet"
 	if asked[0].hold.MayBeInUse() {
 		what = "to release anyway"

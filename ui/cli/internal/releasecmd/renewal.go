@@ -26,19 +26,23 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 	for i := range attempts {
 		a := &attempts[i]
 		if planned(*a) && release.CanRenew(&a.Before, a.Token) {
-			watched, wait = append(watched, a), max(wait, release.RenewalWait(&a.Before, a.Token, at)-f.Now().Sub(at))
+			watched = append(watched, a)
+			wait = max(wait, release.RenewalWait(&a.Before, a.Token, at)-f.Now().Sub(at))
 		}
 	}
 	if wait >= time.Second {
 		f.Warnf("watching for a renewal for %s before trusting the holder command", text.Duration(wait))
 	}
+
 	for end := time.Now().Add(wait); len(watched) > 0; {
 		select {
 		case <-ctx.Done():
 			return // nothing is sent after an interrupt
 		case <-time.After(min(renewalPoll, time.Until(end))):
 		}
-		last, keys := !time.Now().Before(end), make([]string, len(watched))
+
+		last := !time.Now().Before(end)
+		keys := make([]string, len(watched))
 		for i, a := range watched {
 			keys[i] = a.Before.ID.Key
 		}
@@ -57,7 +61,8 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 			default:
 				return last
 			}
-			a.Outcome, a.ExitCode = document.NotReleased, exit.NotThere
+			a.Outcome = document.NotReleased
+			a.ExitCode = exit.NotThere
 			return true
 		})
 	}

@@ -38,7 +38,9 @@ func (o options) namesOnlySession(l *inspect.Lock, token string) bool {
 // ofEarlierTransaction reports whether --token names a holder's session, and a
 // transaction that is not its present one. The options must be resolved.
 func (o options) ofEarlierTransaction(l inspect.Lock) bool {
-	return l.Habits.Session && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool { return strings.HasPrefix(typed.Word(o.token), one.Token+"/") })
+	return l.Habits.Session && slices.ContainsFunc(l.Owners, func(one inspect.Owner) bool {
+		return strings.HasPrefix(typed.Word(o.token), one.Token+"/")
+	})
 }
 
 // unproven reports whether --token names the holder's session but not its open
@@ -52,8 +54,9 @@ func (o options) unproven(a attempt) bool {
 func (o options) refuseUnproven(attempts []attempt) {
 	for i, a := range attempts {
 		if o.unproven(a) {
-			attempts[i] = refused(a.Before, a.Token, "the session has an open transaction that the token does not name, "+
-				"and may have started another job; use the token that dlock get prints now, or add --yes")
+			attempts[i] = refused(a.Before, a.Token,
+				"the session has an open transaction that the token does not name, "+
+					"and may have started another job; use the token that dlock get prints now, or add --yes")
 		}
 	}
 }
@@ -81,8 +84,10 @@ func releasesOtherLocks(a attempt) bool { return planned(a) && len(a.Plan.Also) 
 func refuseWithOtherLocks(attempts []attempt) {
 	for i := range attempts {
 		if a := &attempts[i]; releasesOtherLocks(*a) {
-			a.Outcome, a.ExitCode = inspect.OutRefused, exit.Refused
-			a.Detail = "add --yes to confirm that the release " + a.Plan.Does + ", which also releases " + string(words.Voice{}.Also(&a.Plan, 5))
+			a.Outcome = inspect.OutRefused
+			a.ExitCode = exit.Refused
+			a.Detail = "add --yes to confirm that the release " + a.Plan.Does +
+				", which also releases " + string(words.Voice{}.Also(&a.Plan, 5))
 		}
 	}
 }

@@ -41,7 +41,8 @@ func (p *scriptPrinter) command(g words.StepGroup) string {
 		source, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it
 		p.hashes[quoted] = fmt.Sprintf("%x", sha1.Sum([]byte(source)))
 	}
-	hash, isLoaded := p.hashes[quoted], true
+	hash := p.hashes[quoted]
+	isLoaded := true
 	for _, node := range g.Nodes {
 		isLoaded = isLoaded && p.loaded[nodeScript{node, hash}]
 		p.loaded[nodeScript{node, hash}] = true

@@ -14,8 +14,9 @@ import (
 // minOverdue is the age below which no hold is overdue.
 const minOverdue = 45 * time.Second
 
-// unreadKeys are the keys without a TTL whose first read waits for a guard. Their idle time may be all that proves their age.
-// A read resets it, and hides a new holder with the same value for a second or two. Nodes are read concurrently.
+// unreadKeys are the keys without a TTL whose first read waits for a guard. Their idle time may be all
+// that proves their age. A read resets it, and hides a new holder with the same value for a second or
+// two. Nodes are read concurrently.
 type unreadKeys struct {
 	mu sync.Mutex
 	// isOld and mayBeOld select by the idle time. They are nil while no key is postponed.
@@ -25,7 +26,8 @@ type unreadKeys struct {
 }
 
 func (u *unreadKeys) begin(o options, now func() time.Time) {
-	limit, wasReadAt := cmp.Or(o.ifHeldFor, minOverdue), o.idle.earlierReads()
+	limit := cmp.Or(o.ifHeldFor, minOverdue)
+	wasReadAt := o.idle.earlierReads()
 	u.keys = make(map[string]bool)
 	u.isOld = func(idle time.Duration) bool { return idle >= limit }
 	u.mayBeOld = func(key string, idle time.Duration) bool {
