@@ -33,7 +33,8 @@ func isProvenBug(f record.Found) bool {
 	return isLockBug(f.Finding) && f.Severity == inspect.High && !f.Unconfirmed
 }
 
-// isStuck reports whether a status says that a lock keeps clients out, or may do so. The other problems are lock bugs or follow from outages.
+// isStuck reports whether a status says that a lock keeps clients out, or may do so. The other problems
+// are lock bugs or follow from outages.
 func isStuck(s inspect.Status) bool {
 	switch s.Name {
 	case inspect.StatusSplit, inspect.StatusDeadlock, inspect.StatusBlocking, inspect.StatusConvoy, inspect.StatusLeak,
@@ -45,13 +46,15 @@ func isStuck(s inspect.Status) bool {
 
 // saysStuck reports whether a finding is a reason for one of those statuses.
 func saysStuck(f inspect.Finding) bool {
-	return isStuck(inspect.Status{Name: inspect.StatusName(f.ID)}) || f.ID == evidence.FindingUnrenewed || f.ID == evidence.FindingRenewalStopped
+	lacksRenewals := f.ID == evidence.FindingUnrenewed || f.ID == evidence.FindingRenewalStopped
+	return isStuck(inspect.Status{Name: inspect.StatusName(f.ID)}) || lacksRenewals
 }
 
 // lockBugsFirst returns a copy of the summary in which lock bugs precede all other findings and locks.
 // An outage gives every lock a finding, which would push them out of the lists.
 func lockBugsFirst(s *record.Summary) *record.Summary {
-	out, buggy := *s, make(map[string]bool)
+	out := *s
+	buggy := make(map[string]bool)
 	out.Findings = moveToFront(s.Findings, func(f record.Found) bool { return isLockBug(f.Finding) })
 	out.Findings = moveToFront(out.Findings, isProvenBug)
 	for _, f := range out.Findings {

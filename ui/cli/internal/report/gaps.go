@@ -14,11 +14,12 @@ func unseenStart(s *record.Summary, h record.Hold) string {
 	if h.Before {
 		by = ", inferred)" // from an idle time, an earlier poll or a time that is no grant's
 	}
+	containsStart := func(b record.Break) bool { return h.From.After(b.From) && h.From.Before(b.To) }
 	switch {
 	case s.Looks == 1: // an exporter that wrote this snapshot may have seen the start
 	case h.From.Before(s.From):
 		return " (before the first scan" + by
-	case slices.ContainsFunc(s.Breaks, func(b record.Break) bool { return h.From.After(b.From) && h.From.Before(b.To) }):
+	case slices.ContainsFunc(s.Breaks, containsStart):
 		return " (in a gap" + by
 	}
 	return ""
@@ -30,6 +31,7 @@ func (r report) gaps(s *record.Summary) {
 	if len(s.Gaps)+len(s.Breaks)+len(s.Outages) == 0 && s.Missed == 0 && !ended {
 		return
 	}
+
 	r.heading("Missing data")
 	if len(s.Breaks) > 0 {
 		r.line("Locks held and waits completed entirely within a gap are missing. " +
@@ -39,6 +41,7 @@ func (r report) gaps(s *record.Summary) {
 		r.line("* Gap %s: %s", r.breakText(b), output.GapCause(b))
 	}
 	r.more(maxEvents, len(s.Breaks))
+
 	for _, e := range s.Gaps[:min(maxEvents, len(s.Gaps))] {
 		r.line("* %s: %s", e.At.Format(r.day), inMarkdown(text.CleanMax(e.Text, 300)))
 	}
@@ -46,10 +49,12 @@ func (r report) gaps(s *record.Summary) {
 		r.line("* %s occurred but could not be recorded", output.Count(int(s.Missed), "event"))
 	}
 	r.more(maxEvents, len(s.Gaps))
+
 	for _, o := range s.Outages[:min(maxEvents, len(s.Outages))] {
 		r.line("* Keys on %s %s: %s", prose(o.Node), r.while(o.From, o.To, o.Over, o.Cut), outageText(o, "the node"))
 	}
 	r.more(maxEvents, len(s.Outages))
+
 	if ended && r.audited {
 		r.line("* Force-releases by operators who use another audit log, or none. These look like normal releases by the holder")
 	} else if ended {

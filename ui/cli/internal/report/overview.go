@@ -14,20 +14,24 @@ import (
 	"dlock/ui/words"
 )
 
-// overview writes "Summary", the worst first: proven bugs, stuck locks, other bugs, and what kept clients from all locks or lost some.
-// Waits follow, since a healthy lock has them too.
+// overview writes "Summary", the worst first: proven bugs, stuck locks, other bugs, and what kept
+// clients from all locks or lost some. Waits follow, since a healthy lock has them too.
 func (r report) overview(s *record.Summary) {
 	r.heading("Summary")
 	if len(s.Locks) == 0 {
 		r.line("* **No lock was recorded**. Locks with other names than those that were watched may still have been held")
 	}
+
 	stuck := stuckKeys(s)
 	stuckWithoutHold := withoutStuckHold(s, stuck)
 	proven := provenBugs(s)
 	isProven := func(f *record.Found) bool { return proven[topic{s.GroupOf(f.Key), f.ID}] }
+
 	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) && isProven(f) })
 	r.shortStuck(s)
-	r.shortFindings(s, "stuck lock", func(f *record.Found) bool { return stuckWithoutHold[f.Key] && saysStuck(f.Finding) })
+	r.shortFindings(s, "stuck lock", func(f *record.Found) bool {
+		return stuckWithoutHold[f.Key] && saysStuck(f.Finding)
+	})
 	r.shortFindings(s, "lock bug", func(f *record.Found) bool { return isLockBug(f.Finding) && !isProven(f) })
 	r.shortShortages(s)
 	r.shortLosses(s)
@@ -56,13 +60,16 @@ func (r report) shortLongHeld(s *record.Summary) {
 	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l record.LockSummary) bool {
 		return l.Status.Name != inspect.StatusLongHeld || l.Count == 0
 	})
-	slices.SortStableFunc(locks, func(a, b record.LockSummary) int { return cmp.Compare(b.Longest.For(), a.Longest.For()) })
+	slices.SortStableFunc(locks, func(a, b record.LockSummary) int {
+		return cmp.Compare(b.Longest.For(), a.Longest.For())
+	})
 	groups := partition(locks, func(l record.LockSummary) string { return s.GroupOf(l.Key) })
 	for _, same := range firstFew(groups) {
 		l := same[0]
 		h := l.Longest
 		r.line("* **%s was %s**. Its longest hold lasted %s, from %s, by %s. %s",
-			keyInMarkdown(l.Key), inMarkdown(words.StatusWord(l.Status)), r.holdFor(h), r.holdStart(s, h), r.client(h.Owner, h.Token), r.holdEnd(h))
+			keyInMarkdown(l.Key), inMarkdown(words.StatusWord(l.Status)), r.holdFor(h),
+			r.holdStart(s, h), r.client(h.Owner, h.Token), r.holdEnd(h))
 		r.moreInGroup(s, l.Key, len(same)-1, "more such lock")
 	}
 	r.seeBelow(len(groups), "long-held lock")
@@ -95,11 +102,12 @@ func (r report) shortWaits(s *record.Summary) {
 		r.shortWait(s, &w)
 	}
 	more := s.WaitCount - len(firstFew(s.Waits))
+	isCertainWaiter := func(u record.HeardUse) bool { return !u.Holder && u.Certain }
 	switch {
 	case more > 0:
 		r.line("* Not listed here: %s", output.Count(more, "shorter wait"))
 	case len(s.Stuck) > 0: // each has a line about its waiters
-	case s.WaitCount > 0 || slices.ContainsFunc(s.Heard, func(u record.HeardUse) bool { return !u.Holder && u.Certain }):
+	case s.WaitCount > 0 || slices.ContainsFunc(s.Heard, isCertainWaiter):
 	case slices.ContainsFunc(s.Findings, func(f record.Found) bool { return f.ID == evidence.FindingLikelyWaiters }):
 		r.line("* Clients were likely waiting, but their names and number were not recorded; see the finding likely-waiters below")
 	default:
@@ -136,7 +144,8 @@ func (r report) shortWait(s *record.Summary, w *record.Wait) {
 		who = "Up to " + who
 	}
 	r.line("* **%s waited for %s** %s", who, keyInMarkdown(w.Key), r.while(w.From, w.To, w.Over, w.Cut))
-	for _, h := range slices.SortedStableFunc(slices.Values(w.Holders), func(a, b record.Hold) int { return a.From.Compare(b.From) }) {
+	byStart := func(a, b record.Hold) int { return a.From.Compare(b.From) }
+	for _, h := range slices.SortedStableFunc(slices.Values(w.Holders), byStart) {
 		lead := r.client(h.Owner, h.Token)
 		if h.Owner == "" {
 			lead = capital(lead)
@@ -144,16 +153,19 @@ func (r report) shortWait(s *record.Summary, w *record.Wait) {
 		if h == w.Holders[0] {
 			lead = "**" + lead + "**"
 		}
-		r.line("  * %s held the lock for %s, from %s. %s", lead, r.holdFor(h), r.holdStart(s, h), r.holdEnd(h)+r.heldAfterGap(s, w.Key, h))
+		r.line("  * %s held the lock for %s, from %s. %s",
+			lead, r.holdFor(h), r.holdStart(s, h), r.holdEnd(h)+r.heldAfterGap(s, w.Key, h))
 	}
 	if more := w.Holds - len(w.Holders); more > 0 {
 		r.line("  * Also blocked by: %s", output.Count(more, "shorter acquisition"))
 	} else if w.Holds == 0 {
 		r.line("  * No holder was seen during this time")
 	}
+
 	var names []string
 	for _, one := range firstFew(w.Waiters) {
-		names = append(names, fmt.Sprintf("%s (%s)", r.who(one.Owner, one.Token), words.Lasted(one.For(), one.Longer(), one.Late)))
+		names = append(names, fmt.Sprintf("%s (%s)",
+			r.who(one.Owner, one.Token), words.Lasted(one.For(), one.Longer(), one.Late)))
 	}
 	if more := max(w.Named, w.Most) - len(names); len(names) == 0 {
 		names = []string{"names unknown"}
@@ -209,7 +221,9 @@ func (r report) holdEnd(h record.Hold) string {
 
 // heldAfterGap names the next holder that was seen after a hold which ended in a gap.
 func (r report) heldAfterGap(s *record.Summary, key string, h record.Hold) string {
-	inGap := h.Ended == inspect.Gap || slices.ContainsFunc(s.Breaks, func(b record.Break) bool { return h.To.After(b.From) && h.To.Before(b.To) })
+	inGap := h.Ended == inspect.Gap || slices.ContainsFunc(s.Breaks, func(b record.Break) bool {
+		return h.To.After(b.From) && h.To.Before(b.To)
+	})
 	at := slices.IndexFunc(s.Locks, func(l record.LockSummary) bool { return l.Key == key })
 	if !inGap || at < 0 {
 		return ""
@@ -238,7 +252,8 @@ func (r report) shortShortages(s *record.Summary) {
 			unless = ", unless only dlock lost connectivity"
 		}
 		if o.Of == 1 {
-			r.line("* **The server was unreachable** %s, so %s could be acquired or renewed%s", r.while(o.From, o.To, o.Over, o.Cut), which, unless)
+			r.line("* **The server was unreachable** %s, so %s could be acquired or renewed%s",
+				r.while(o.From, o.To, o.Over, o.Cut), which, unless)
 			continue
 		}
 		r.line("* **Too few nodes were reachable** %s: %d of %d, and %s, so %s could be acquired or renewed%s",
@@ -250,7 +265,8 @@ func (r report) shortShortages(s *record.Summary) {
 func (r report) shortOutages(s *record.Summary) {
 	for _, o := range firstFew(s.Outages) {
 		if !o.Unreadable && slices.ContainsFunc(firstFew(s.Shortages), func(short record.Shortage) bool {
-			return short.Of == 1 && !short.Unreadable && short.To.Equal(o.To) && short.From.Sub(o.From) < time.Second
+			isOnlyServerDown := short.Of == 1 && !short.Unreadable
+			return isOnlyServerDown && short.To.Equal(o.To) && short.From.Sub(o.From) < time.Second
 		}) {
 			continue // the line about the server has said it
 		}
@@ -260,18 +276,28 @@ func (r report) shortOutages(s *record.Summary) {
 }
 
 func (r report) shortLosses(s *record.Summary) {
-	r.dataLosses(s, "node restart", func(l record.LockSummary) bool { return l.Forgotten && !l.FailedOver && !flushed(l) })
+	r.dataLosses(s, "node restart", func(l record.LockSummary) bool {
+		return l.Forgotten && !l.FailedOver && !flushed(l)
+	})
 	r.dataLosses(s, "flush", flushed)
 	r.dataLosses(s, "failover", func(l record.LockSummary) bool { return l.FailedOver })
-	unlisted := slices.ContainsFunc(s.Locks, func(l record.LockSummary) bool { return l.Count > len(l.Holds) && !evicted(l) })
+	unlisted := slices.ContainsFunc(s.Locks, func(l record.LockSummary) bool {
+		return l.Count > len(l.Holds) && !evicted(l)
+	})
 	r.losses(s, "evicted", s.Missed > 0 || unlisted, surelyEvicted)
-	r.losses(s, "possibly evicted", s.Missed > 0 || unlisted, func(l record.LockSummary) bool { return evicted(l) && !surelyEvicted(l) })
+	r.losses(s, "possibly evicted", s.Missed > 0 || unlisted, func(l record.LockSummary) bool {
+		return evicted(l) && !surelyEvicted(l)
+	})
 }
 
 // dataLosses lists the locks that were missing after one kind of event, those that may have been released apart.
 func (r report) dataLosses(s *record.Summary, event string, missing func(record.LockSummary) bool) {
-	r.losses(s, "lost in a "+event, s.Missed > 0, func(l record.LockSummary) bool { return missing(l) && !l.LossUnconfirmed })
-	r.losses(s, "possibly lost in a "+event, s.Missed > 0, func(l record.LockSummary) bool { return missing(l) && l.LossUnconfirmed })
+	r.losses(s, "lost in a "+event, s.Missed > 0, func(l record.LockSummary) bool {
+		return missing(l) && !l.LossUnconfirmed
+	})
+	r.losses(s, "possibly lost in a "+event, s.Missed > 0, func(l record.LockSummary) bool {
+		return missing(l) && l.LossUnconfirmed
+	})
 }
 
 func (r report) shortFindings(s *record.Summary, thing string, wanted func(*record.Found) bool) {
@@ -308,15 +334,19 @@ func (r report) shortReleases(s *record.Summary) {
 			done = append(done, e)
 		}
 	}
+
 	actions := partition(done, releaseTopic(s))
 	for _, same := range firstFew(actions) {
 		e := same[0]
-		who, did, more := prose(e.Operator), "force-released "+keyInMarkdown(e.Key), ""
+		who := prose(e.Operator)
+		did := "force-released " + keyInMarkdown(e.Key)
+		more := ""
 		if e.Undo {
 			did = "undid the release of " + keyInMarkdown(e.Key)
 		}
 		if who == "" {
-			who, more = "An operator", ". The operator's name is unknown"
+			who = "An operator"
+			more = ". The operator's name is unknown"
 		}
 		if e.Reason != "" {
 			more += `. Reason: "` + prose(e.Reason) + `"`
@@ -325,11 +355,13 @@ func (r report) shortReleases(s *record.Summary) {
 		r.moreInGroup(s, e.Key, len(same)-1, "more such action")
 	}
 	r.seeBelow(len(actions), "release")
+
 	if failed > 0 {
 		r.line("* %s by an operator may not have succeeded, see below", output.Count(failed, "attempt"))
 	}
 	if unseen > 0 {
-		r.line("* The audit log has %s whose holder is not in the recording, possibly from another deployment; see below", output.Count(unseen, "release"))
+		r.line("* The audit log has %s whose holder is not in the recording, possibly from another deployment; see below",
+			output.Count(unseen, "release"))
 	}
 	if !r.audited && slices.ContainsFunc(s.Locks, mayBeEndedByForce) {
 		r.line("* No audit log was read, so force-releases may be missing; see \"Missing data\"")
@@ -346,8 +378,10 @@ func releaseTopic(s *record.Summary) func(record.Release) topic {
 // endedBy reports whether a release of a hold's lock has ended that hold. Other holds may have the same token.
 func endedBy(h record.Hold, e record.Release) bool {
 	const maxDelay = 10 * time.Second
-	isRelease := e.Done && !e.Undo
-	return isRelease && h.Ended == inspect.Operator && h.Token == e.Token && h.To.Sub(e.At).Abs() < maxDelay
+	if !e.Done || e.Undo {
+		return false
+	}
+	return h.Ended == inspect.Operator && h.Token == e.Token && h.To.Sub(e.At).Abs() < maxDelay
 }
 
 // releasedHolder names the holder that a release was for, and its start. A short recording may not show it to be stuck.
@@ -368,7 +402,8 @@ func (r report) releasedHolder(s *record.Summary, e record.Release) string {
 // mayBeEndedByForce reports whether a hold has ended that another process may have ended by force.
 func mayBeEndedByForce(l record.LockSummary) bool {
 	return l.Count > len(l.Holds) || slices.ContainsFunc(l.Holds, func(h record.Hold) bool {
-		return !ending(h).Forgotten() && (h.Ended == inspect.Released || h.Ended == inspect.HandedOver || h.Ended == inspect.Gap)
+		looksReleased := h.Ended == inspect.Released || h.Ended == inspect.HandedOver || h.Ended == inspect.Gap
+		return !ending(h).Forgotten() && looksReleased
 	})
 }
 
@@ -384,15 +419,19 @@ func (r report) shortGaps(s *record.Summary) {
 }
 
 func (r report) totals(s *record.Summary) {
-	locks, holds, handOvers, possible := 0, 0, 0, 0
+	var locks, holds, handOvers, possible int
 	for _, l := range s.Locks {
 		if l.Perhaps() {
 			possible++
 		} else {
-			locks, holds, handOvers = locks+1, holds+l.Count, handOvers+l.HandOvers
+			locks++
+			holds += l.Count
+			handOvers += l.HandOvers
 		}
 	}
-	r.line("* Total observed: %s, %s, %s", output.Count(locks, "lock"), output.Count(holds, "acquisition"), output.Count(handOvers, "handover"))
+
+	r.line("* Total observed: %s, %s, %s",
+		output.Count(locks, "lock"), output.Count(holds, "acquisition"), output.Count(handOvers, "handover"))
 	if possible > 0 {
 		r.line("* Also listed: %s", words.Unsure(possible))
 	}
@@ -400,7 +439,8 @@ func (r report) totals(s *record.Summary) {
 
 // losses lists the locks that were lost in one way. incomplete says that there may be more.
 func (r report) losses(s *record.Summary, how string, incomplete bool, lost func(record.LockSummary) bool) {
-	n, keys := 0, []string{}
+	n := 0
+	keys := []string{}
 	for _, l := range s.Locks {
 		if lost(l) {
 			n++
@@ -417,6 +457,7 @@ func (r report) losses(s *record.Summary, how string, incomplete bool, lost func
 		least = "At least "
 	}
 	if n > 0 {
-		r.line("* **%s%s %s**; the holders may have kept running: %s", least, output.Count(n, "lock"), how, strings.Join(keys, ", "))
+		r.line("* **%s%s %s**; the holders may have kept running: %s",
+			least, output.Count(n, "lock"), how, strings.Join(keys, ", "))
 	}
 }

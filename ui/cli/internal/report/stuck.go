@@ -38,7 +38,8 @@ func (r report) shortStuck(s *record.Summary) {
 		case inspect.StatusHeld:
 			lead = "**" + keyInMarkdown(h.Key) + " was force-released**. It"
 		case inspect.StatusLeak:
-			lead = fmt.Sprintf("**%s had a LEAK of %s**. %s", group, output.Count(len(same), "lock"), keyInMarkdown(h.Key))
+			lead = fmt.Sprintf("**%s had a LEAK of %s**. %s",
+				group, output.Count(len(same), "lock"), keyInMarkdown(h.Key))
 		}
 		r.line("* %s was held for %s by %s", lead, r.holdFor(h.Hold), r.stuckHolder(h))
 		r.line("  * Since: %s; %s", r.holdStart(s, h.Hold), r.lastRenewal(h))
@@ -81,6 +82,7 @@ func (r report) stuckWaiters(h *record.StuckHold) string {
 	if len(names) > maxInOverview {
 		names = append(firstFew(names), "and others")
 	}
+
 	switch {
 	case len(names) > 0, h.MostWaiters > 0, h.Refused > 0:
 	case h.LikelyAwaited:
@@ -119,6 +121,7 @@ func (r report) stuckEnd(s *record.Summary, h *record.StuckHold) string {
 	default:
 		end += " at " + r.clock(h.To)
 	}
+
 	i := slices.IndexFunc(s.Releases, func(e record.Release) bool { return e.Key == h.Key && endedBy(h.Hold, e) })
 	if i >= 0 && s.Releases[i].Operator != "" {
 		end += " by " + prose(s.Releases[i].Operator)
@@ -149,7 +152,8 @@ func (r report) stuckHolds(s *record.Summary) {
 	r.table("Lock", "Status", "Holder", "Start", "Duration", "End")
 	for _, h := range shown {
 		status := inMarkdown(words.StatusWord(h.Status))
-		r.row(keyInMarkdown(h.Key), status, r.who(h.Owner, h.Token), r.holdStart(s, h.Hold), r.holdFor(h.Hold), r.stuckEnd(s, &h))
+		r.row(keyInMarkdown(h.Key), status, r.who(h.Owner, h.Token),
+			r.holdStart(s, h.Hold), r.holdFor(h.Hold), r.stuckEnd(s, &h))
 	}
 	r.more(len(shown), len(s.Stuck))
 }

@@ -17,7 +17,8 @@ import (
 func (r report) shortTracedClients(s *record.Summary, stuck map[string]bool) {
 	var keys []string
 	for _, u := range s.Heard {
-		if !u.Holder && u.Certain && !stuck[u.Key] && !slices.Contains(keys, u.Key) {
+		isCertainWaiter := !u.Holder && u.Certain
+		if isCertainWaiter && !stuck[u.Key] && !slices.Contains(keys, u.Key) {
 			keys = append(keys, u.Key)
 		}
 	}
@@ -49,7 +50,8 @@ func tracedHosts(s *record.Summary, selected func(record.HeardUse) bool) string 
 	return strings.Join(hosts, ", ")
 }
 
-// longestHold returns the sentences about a lock's longest hold, or "". A list of all holders would include the waiters.
+// longestHold returns the sentences about a lock's longest hold, or "". A list of all holders would
+// include the waiters.
 func (r report) longestHold(s *record.Summary, key string) string {
 	i := slices.IndexFunc(s.Locks, func(l record.LockSummary) bool { return l.Key == key && l.Count > 0 })
 	if i < 0 {
@@ -59,12 +61,14 @@ func (r report) longestHold(s *record.Summary, key string) string {
 	holder := r.client(h.Owner, h.Token)
 	hosts := tracedHosts(s, func(u record.HeardUse) bool {
 		isDuringHold := u.From.Before(h.To) && !u.At.Before(h.From)
-		return u.Key == key && u.Holder && u.Token == h.Token && isDuringHold
+		isItsHolder := u.Key == key && u.Holder && u.Token == h.Token
+		return isItsHolder && isDuringHold
 	})
 	if hosts != "" {
 		holder += ", at " + hosts
 	}
-	return fmt.Sprintf(". Its longest hold lasted %s, from %s, by %s. %s", r.holdFor(h), r.holdStart(s, h), holder, r.holdEnd(h))
+	return fmt.Sprintf(". Its longest hold lasted %s, from %s, by %s. %s",
+		r.holdFor(h), r.holdStart(s, h), holder, r.holdEnd(h))
 }
 
 // exampleClients returns a few holders and waiters of each group: first those of stuck locks, then those seen longest.
@@ -74,7 +78,9 @@ func exampleClients(s *record.Summary) []record.HeardUse {
 		return cmp.Compare(b.At.Sub(b.From), a.At.Sub(a.From))
 	})
 	uses = moveToFront(uses, func(u record.HeardUse) bool { return stuck[u.Key] })
-	uses = examples(uses, func(u record.HeardUse) topic { return topic{s.GroupOf(u.Key), strconv.FormatBool(u.Holder)} })
+	uses = examples(uses, func(u record.HeardUse) topic {
+		return topic{s.GroupOf(u.Key), strconv.FormatBool(u.Holder)}
+	})
 	uses = slices.Concat(partition(uses, func(u record.HeardUse) string { return u.Key })...)
 	return uses[:min(maxEvents, len(uses))]
 }
