@@ -68,7 +68,8 @@ func (q *eventQueue) take() (events []inspect.Event, ok bool) {
 	if q.missed > 0 {
 		events = slices.Insert(events, 0, missedEvent(events[0].At, q.missed))
 	}
-	q.events, q.missed = nil, 0
+	q.events = nil
+	q.missed = 0
 	return events, len(events) > 0
 }
 

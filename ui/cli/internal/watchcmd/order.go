@@ -18,7 +18,9 @@ func (o *eventOrder) add(events []inspect.Event) {
 	for _, e := range events {
 		at := len(o.held)
 		for n := at - 1; e.Kind == inspect.Operator && n >= 0; n-- {
-			if h := &o.held[n]; h.At.After(e.At) || h.At.Equal(e.At) && h.Key == e.Key && h.Kind != inspect.Operator {
+			h := &o.held[n]
+			isItsResult := h.At.Equal(e.At) && h.Key == e.Key && h.Kind != inspect.Operator
+			if h.At.After(e.At) || isItsResult {
 				at = n
 			}
 		}
@@ -32,6 +34,7 @@ func (o *eventOrder) due(now time.Time) (events []inspect.Event) {
 	for n < len(o.held) && now.Sub(o.held[n].At).Abs() > outcomeWithin {
 		n++
 	}
-	events, o.held = o.held[:n:n], o.held[n:]
+	events = o.held[:n:n]
+	o.held = o.held[n:]
 	return events
 }

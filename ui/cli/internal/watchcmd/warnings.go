@@ -27,5 +27,6 @@ func (w *warned) warnChanges(f *cmdutil.Factory, s *inspect.Snapshot) {
 	if margin != "" && !w.margin {
 		f.Warnf("%s", margin)
 	}
-	w.blocked, w.margin = blocked, margin != ""
+	w.blocked = blocked
+	w.margin = margin != ""
 }
