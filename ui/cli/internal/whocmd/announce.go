@@ -14,7 +14,8 @@ const (
 	// settleTime is how long an unconfirmed incident waits for the sample that has its addresses, or refutes it.
 	settleTime = 2 * time.Second
 	// Of one bug in one group, burstIncidents are printed as they come, and after those one per refillTime.
-	burstIncidents, refillTime = 200, time.Minute
+	burstIncidents = 200
+	refillTime     = time.Minute
 )
 
 // announcer decides what dlock who --for prints while it runs: each incident once, and one line when it is
@@ -51,7 +52,9 @@ type allowance struct {
 type itemKind int
 
 const (
-	withEvidence itemKind = iota // and with the fix: the first of its bug and group, or more certain than those before it
+	// withEvidence is printed with its evidence and its fix. It is the first incident of its bug and group,
+	// or is more certain than those before it.
+	withEvidence itemKind = iota
 	anotherIncident
 	moreCertain
 	withdrawn
@@ -62,7 +65,8 @@ const (
 type item struct {
 	kind itemKind
 	*who.Incident
-	// first is the time with which the incident was first printed. skipped counts those of its bug that were left out before it.
+	// first is the time with which the incident was first printed. skipped counts those of its bug that
+	// were left out before it.
 	first   time.Time
 	skipped int
 }
@@ -70,7 +74,8 @@ type item struct {
 // since returns what a report adds to those before it.
 func (n *announcer) since(r who.Report) (items []item) {
 	if n.incidents == nil {
-		n.incidents, n.bugs = make(map[int]*announced), make(map[bugID]*allowance)
+		n.incidents = make(map[int]*announced)
+		n.bugs = make(map[bugID]*allowance)
 	}
 	for _, in := range r.Incidents {
 		a := n.incidents[in.Number]
@@ -87,6 +92,7 @@ func (n *announcer) since(r who.Report) (items []item) {
 			items = append(items, n.admit(in, a, r.At)...)
 		}
 	}
+
 	// A report drops old incidents, and lacks muted ones while they are unconfirmed.
 	maps.DeleteFunc(n.incidents, func(_ int, a *announced) bool { return r.At.Sub(a.listed) > time.Hour })
 	if len(n.bugs) > 2*len(n.incidents) {
@@ -97,7 +103,8 @@ func (n *announcer) since(r who.Report) (items []item) {
 
 // admit takes an incident that was not printed yet. A risk of medium or low severity is printed once for its group.
 func (n *announcer) admit(in *who.Incident, a *announced, now time.Time) []item {
-	id, kind := bugID{groupOf(in), in.ID}, anotherIncident
+	id := bugID{groupOf(in), in.ID}
+	kind := anotherIncident
 	if n.bugs[id] == nil {
 		n.bugs[id] = &allowance{left: burstIncidents, at: now}
 	}
@@ -105,7 +112,9 @@ func (n *announcer) admit(in *who.Incident, a *announced, now time.Time) []item 
 	if in.Confidence > b.explained {
 		kind = withEvidence
 	}
-	b.left, b.at = min(burstIncidents, b.left+float64(now.Sub(b.at))/float64(refillTime)), now
+
+	b.left = min(burstIncidents, b.left+float64(now.Sub(b.at))/float64(refillTime))
+	b.at = now
 	if kind != withEvidence && !isHigh(in) {
 		a.skipped = true
 		return nil
@@ -118,16 +127,21 @@ func (n *announcer) admit(in *who.Incident, a *announced, now time.Time) []item 
 		}
 		return []item{{kind: tooMany, Incident: in}}
 	}
+
 	b.explained = max(b.explained, in.Confidence)
 	found := item{kind: kind, Incident: in, skipped: b.skipped}
-	a.printed, a.at, b.left, b.skipped = in, in.At, b.left-1, 0
+	a.printed = in
+	a.at = in.At
+	b.left--
+	b.skipped = 0
 	return []item{found}
 }
 
 // change returns the line for an incident that was printed, if its grade has changed. One step from suspected
 // to likely is left to the summary, so that most incidents get at most one such line.
 func (a *announced) change(in *who.Incident) []item {
-	before, kind := a.printed, moreCertain
+	before := a.printed
+	kind := moreCertain
 	confirmed := in.Confidence == trace.Confirmed && before.Confidence < trace.Confirmed
 	switch {
 	case in.Withdrawn && !before.Withdrawn:
@@ -144,11 +158,14 @@ func (p printer) announcements(items []item) {
 		name := safef("%s on %s at %s", it.ID, p.key(it.DB, it.Key), p.clock(it.first))
 		switch it.kind {
 		case moreCertain:
-			p.Line("%s  %s: %s. %s", p.clock(p.At), p.Paint(output.Bold, text.Clean(who.ConfidenceWord(it.Confidence))), name, text.Clean(it.Summary))
+			p.Line("%s  %s: %s. %s", p.clock(p.At), p.Paint(output.Bold, text.Clean(who.ConfidenceWord(it.Confidence))),
+				name, text.Clean(it.Summary))
 		case withdrawn:
 			p.Line("%s  %s: %s. Later evidence has refuted it.", p.clock(p.At), p.Paint(output.Bold, "withdrawn"), name)
 		case tooMany:
-			p.Paragraph(0, p.clock(p.At)+safef("  %s on %s is too frequent to print each incident; the summary counts all.", it.ID, p.key(it.DB, it.Group)))
+			p.Paragraph(0, p.clock(p.At)+
+				safef("  %s on %s is too frequent to print each incident; the summary counts all.",
+					it.ID, p.key(it.DB, it.Group)))
 		default:
 			p.incident(it.Incident, it.kind == withEvidence)
 			if it.kind == withEvidence {

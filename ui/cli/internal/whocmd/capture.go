@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/inspect/textfile"
+	"dlock/inspect/trace"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
@@ -26,14 +27,17 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 			return exit.Usagef("--%s cannot be used with --from, which reads the whole capture and no server", name)
 		}
 	}
-	in, name := f.Stdin, "standard input"
+
+	in := f.Stdin
+	name := "standard input"
 	if o.from != "-" {
 		file, err := os.Open(o.from)
 		if err != nil {
 			return exit.Errorf(exit.Failure, "cannot read the capture: %s", settings.OSReason(err))
 		}
 		defer func() { _ = file.Close() }()
-		in, name = file, o.from
+		in = file
+		name = o.from
 	} else if _, terminal := f.Terminal(f.Stdin); terminal {
 		return exit.Usagef("--from - reads standard input; use redis-cli monitor | dlock who --from -")
 	}
@@ -54,8 +58,36 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 	case stats.Commands == 0:
 		return exit.Errorf(exit.Failure, "cannot read the capture: %s", whyNoCapture(start))
 	case stats.Unordered > stats.Commands/4:
-		return exit.Errorf(exit.Failure, "cannot read the capture: its lines are not in order of time; use one server's output, oldest line first")
+		return exit.Errorf(exit.Failure,
+			"cannot read the capture: its lines are not in order of time; use one server's output, oldest line first")
 	}
+	code := warnOfDamage(f, stats, err)
+	r := result{Report: report, named: named, capture: &stats, damaged: code != exit.OK}
+	if o.from != "-" && c.Context().Err() != nil { // a pipe from redis-cli monitor has no other end
+		r.cutShort = context.Cause(c.Context())
+		code = exit.Incomplete
+		f.Warnf("cut short (%s), so the rest of the capture was not read", r.cutShort)
+	}
+
+	j := &runLog{Factory: f}
+	r.print(j, code == exit.OK)
+	if j.outputErr != nil {
+		return j.outputErr
+	}
+
+	for _, key := range r.missing() {
+		hint := ""
+		if file, err := os.Stat(key); err == nil && !file.IsDir() {
+			hint = " (it is a file, but --from takes only one; join one server's captures, oldest first: cat FILE1 FILE2 | dlock who --from -)"
+		}
+		f.Warnf("no client used this key as a lock in the capture: %s%s", text.Argument(key), hint)
+		code = cmp.Or(code, exit.NotThere)
+	}
+	return r.exit(j, o, code)
+}
+
+// warnOfDamage says which parts of a capture are unusable, and returns the exit code. err is that of reading it.
+func warnOfDamage(f *cmdutil.Factory, stats trace.Stats, err error) int {
 	code := exit.OK
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
@@ -67,6 +99,7 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 	case stats.Cut:
 		f.Warnf("the last line is incomplete and was skipped")
 	}
+
 	if stats.Oversized > 0 {
 		f.Warnf("skipped %s of over 256 KiB", output.Count(stats.Oversized, "line"))
 	}
@@ -88,25 +121,7 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 			"so their results are unknown; keep the lines with \"lua]\" when you filter it")
 		code = exit.Incomplete
 	}
-	r := result{Report: report, named: named, capture: &stats, damaged: code != exit.OK}
-	if o.from != "-" && c.Context().Err() != nil { // a pipe from redis-cli monitor has no other end
-		r.cutShort, code = context.Cause(c.Context()), exit.Incomplete
-		f.Warnf("cut short (%s), so the rest of the capture was not read", r.cutShort)
-	}
-	j := &runLog{Factory: f}
-	r.print(j, code == exit.OK)
-	if j.outputErr != nil {
-		return j.outputErr
-	}
-	for _, key := range r.missing() {
-		hint := ""
-		if file, err := os.Stat(key); err == nil && !file.IsDir() {
-			hint = " (it is a file, but --from takes only one; join one server's captures, oldest first: cat FILE1 FILE2 | dlock who --from -)"
-		}
-		f.Warnf("no client used this key as a lock in the capture: %s%s", text.Argument(key), hint)
-		code = cmp.Or(code, exit.NotThere)
-	}
-	return r.exit(j, o, code)
+	return code
 }
 
 // untilInterrupted ends the input with ctx, so that Ctrl+C on a pipe prints the results so far.

@@ -61,19 +61,26 @@ func (p printer) key(db int, key string) text.Safe {
 
 // endSeen reports whether it is known how some hold of a lock has ended.
 func endSeen(l who.Lock) bool {
-	return slices.ContainsFunc(l.Holds, func(h trace.Hold) bool { return h.Ending != trace.StillHeld && h.Ending != trace.Unknown })
+	return slices.ContainsFunc(l.Holds, func(h trace.Hold) bool {
+		return h.Ending != trace.StillHeld && h.Ending != trace.Unknown
+	})
 }
 
 func (r result) gaps() []who.Gap { return cmp.Or(r.Polling, new(who.Polling)).Gaps }
 
 // coverage says how little the absence of findings shows. globs are those that selected the locks.
 func (p printer) coverage(globs []string) text.Safe {
-	noBug, joint := text.Safe("No lock bug was seen"), text.Safe(" on ")
+	noBug := text.Safe("No lock bug was seen")
+	joint := text.Safe(" on ")
 	for _, glob := range globs {
-		if key, only := dialect.GlobName(glob); !only || slices.ContainsFunc(p.result.Locks, func(l who.Lock) bool { return l.Key == key && endSeen(l) }) {
-			noBug, joint = noBug+joint+p.Key(glob), ", "
+		key, only := dialect.GlobName(glob)
+		wasSeenToEnd := func(l who.Lock) bool { return l.Key == key && endSeen(l) }
+		if !only || slices.ContainsFunc(p.result.Locks, wasSeenToEnd) {
+			noBug = noBug + joint + p.Key(glob)
+			joint = ", "
 		}
 	}
+
 	polledOthers := p.Polling != nil && p.Polling.Holds > 0 && len(p.named) == 0 // not all polled locks are listed
 	switch {
 	case p.damaged:
@@ -87,7 +94,9 @@ func (p printer) coverage(globs []string) text.Safe {
 	case p.capture != nil:
 		return noBug + " in this capture. That does not rule out bugs that did not occur in it, or that leave no trace in the commands."
 	}
-	elapsed, least := max(time.Millisecond, p.At.Sub(p.Began)), time.Duration(0)
+
+	elapsed := max(time.Millisecond, p.At.Sub(p.Began))
+	least := time.Duration(0)
 	for _, s := range p.Servers {
 		if s.Samples > 0 && (least == 0 || s.Heard < least) {
 			least = s.Heard
@@ -97,5 +106,7 @@ func (p printer) coverage(globs []string) text.Safe {
 	if slices.ContainsFunc(p.Servers, func(s who.Server) bool { return s.Throttled }) {
 		advice = "--for samples longer, and --sample-budget more."
 	}
-	return noBug + safef(" in the %d%% of %s that was sampled. That does not rule one out; ", min(100, 100*least/elapsed), duration(elapsed)) + advice
+	percent := min(100, 100*least/elapsed)
+	return noBug + safef(" in the %d%% of %s that was sampled. That does not rule one out; ",
+		percent, duration(elapsed)) + advice
 }

@@ -29,7 +29,10 @@ func (r *result) follow(ctx context.Context, j *runLog, in *cmdutil.Connection, 
 	running, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	r.Report, err = j.Observe(running, in, cmdutil.Observation{
-		Request: request, Named: r.named, Limit: r.planned, Interval: time.Second,
+		Request:  request,
+		Named:    r.named,
+		Limit:    r.planned,
+		Interval: time.Second,
 		Connected: func(first inspect.Snapshot) {
 			r.began = time.Now()
 			r.noteExisting(first.Locks...)
@@ -50,6 +53,7 @@ func (r *result) follow(ctx context.Context, j *runLog, in *cmdutil.Connection, 
 	if err != nil || r.Polling == nil {
 		return cmp.Or(err, ctx.Err())
 	}
+
 	if r.At.Sub(r.began) < r.planned {
 		r.cutShort = context.Cause(running)
 	}
@@ -76,13 +80,17 @@ func (w *follower) update(r who.Report, limit time.Duration) {
 	w.status.Clear()
 	defer w.status.Show(progress(r, limit))
 	w.warnOthers(r)
+
 	_, refused := errors.AsType[*who.Refusal](r.Err)
-	if r.Err != nil && !w.paused || refused && !w.refused {
+	justPaused := r.Err != nil && !w.paused
+	justRefused := refused && !w.refused
+	if justPaused || justRefused {
 		w.Warnf("%s %s; polling continues", r.At.Format(time.TimeOnly), r.Err)
 	} else if r.Err == nil && w.paused {
 		w.Warnf("%s sampling has resumed", r.At.Format(time.TimeOnly))
 	}
-	w.paused, w.refused = r.Err != nil, refused || w.refused && r.Err != nil
+	w.paused = r.Err != nil
+	w.refused = refused || w.refused && r.Err != nil
 	w.announce(r)
 }
 

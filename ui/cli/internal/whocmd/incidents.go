@@ -19,7 +19,9 @@ const maxGroups = 50
 // notWithdrawn returns the incidents that were not withdrawn, oldest first.
 func notWithdrawn(r who.Report) []*who.Incident {
 	all := slices.DeleteFunc(slices.Clone(r.Incidents), func(in *who.Incident) bool { return in.Withdrawn })
-	slices.SortStableFunc(all, func(a, b *who.Incident) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Key, b.Key)) })
+	slices.SortStableFunc(all, func(a, b *who.Incident) int {
+		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Key, b.Key))
+	})
 	return all
 }
 
@@ -32,14 +34,19 @@ func partition[K comparable](all []*who.Incident, by func(*who.Incident) K) (par
 		i, known := index[by(in)]
 		if !known {
 			i = len(parts)
-			index[by(in)], parts = i, append(parts, nil)
+			index[by(in)] = i
+			parts = append(parts, nil)
 		}
 		parts[i] = append(parts[i], in)
 	}
+
 	ids := who.FindingIDs()
 	byHarm := func(a, b *who.Incident) int {
-		return cmp.Or(cmp.Compare(inspect.Severity(a.Severity).Rank(), inspect.Severity(b.Severity).Rank()), cmp.Compare(b.Confidence, a.Confidence),
-			cmp.Compare(slices.Index(ids, a.ID), slices.Index(ids, b.ID)))
+		return cmp.Or(
+			cmp.Compare(inspect.Severity(a.Severity).Rank(), inspect.Severity(b.Severity).Rank()),
+			cmp.Compare(b.Confidence, a.Confidence),
+			cmp.Compare(slices.Index(ids, a.ID), slices.Index(ids, b.ID)),
+		)
 	}
 	slices.SortStableFunc(parts, func(a, b []*who.Incident) int {
 		return cmp.Or(byHarm(slices.MinFunc(a, byHarm), slices.MinFunc(b, byHarm)), cmp.Compare(len(b), len(a)))
@@ -58,7 +65,8 @@ func groupOf(in *who.Incident) groupID { return groupID{in.DB, in.Group} }
 func (p printer) incidents() {
 	groups := partition(notWithdrawn(p.Report), groupOf)
 	for _, group := range groups[:min(len(groups), maxGroups)] {
-		p.Line("%s", p.Paint(output.Bold, p.key(group[0].DB, group[0].Group)+safef(": %s", output.Count(len(group), "incident"))))
+		title := p.key(group[0].DB, group[0].Group) + safef(": %s", output.Count(len(group), "incident"))
+		p.Line("%s", p.Paint(output.Bold, title))
 		for _, alike := range partition(group, func(in *who.Incident) string { return in.ID }) {
 			p.oneBug(alike)
 		}
@@ -68,7 +76,8 @@ func (p printer) incidents() {
 		p.Line("and %s with incidents; -o json lists all\n", output.Count(more, "more group"))
 	}
 	if p.DroppedIncidents > 0 {
-		p.Paragraph(0, safef("dlock has dropped %s of the groups that have the most.", output.Count(p.DroppedIncidents, "earlier incident")))
+		p.Paragraph(0, safef("dlock has dropped %s of the groups that have the most.",
+			output.Count(p.DroppedIncidents, "earlier incident")))
 		p.Line("")
 	}
 }
@@ -76,12 +85,17 @@ func (p printer) incidents() {
 // oneBug prints the latest incidents of one kind in a group, with the evidence and the fix of the most certain.
 func (p printer) oneBug(all []*who.Incident) {
 	example := slices.MaxFunc(all, func(a, b *who.Incident) int {
-		return cmp.Or(cmp.Compare(a.Confidence, b.Confidence), cmp.Compare(min(1, len(a.Evidence)), min(1, len(b.Evidence))), cmp.Compare(a.Overlap, b.Overlap))
+		return cmp.Or(
+			cmp.Compare(a.Confidence, b.Confidence),
+			cmp.Compare(min(1, len(a.Evidence)), min(1, len(b.Evidence))),
+			cmp.Compare(a.Overlap, b.Overlap),
+		)
 	})
 	most := maxDetails
 	if isHigh(example) {
 		most = maxRows
 	}
+
 	omitted := 0
 	for i, in := range all {
 		if in != example && i < len(all)-most {
@@ -106,14 +120,16 @@ func (p printer) clock(at time.Time) text.Safe {
 
 // incident prints the time, the lock, and a sentence with the cause and the victim.
 func (p printer) incident(in *who.Incident, withEvidence bool) {
-	style, times := output.Bold, ""
+	style := output.Bold
+	times := ""
 	if isHigh(in) {
 		style = output.Warning
 	}
 	if in.Count > 1 {
 		times = fmt.Sprintf(", %d times", in.Count)
 	}
-	p.Line("%s  %s  %s  %s", p.clock(in.At), p.Paint(style, text.Clean(in.ID)), p.Paint(output.Bold, p.key(in.DB, in.Key)),
+	p.Line("%s  %s  %s  %s", p.clock(in.At), p.Paint(style, text.Clean(in.ID)),
+		p.Paint(output.Bold, p.key(in.DB, in.Key)),
 		safef("(%s, %s%s)", in.Severity, who.ConfidenceWord(in.Confidence), times))
 	p.Paragraph(2, text.Clean(in.Summary))
 	if withEvidence {

@@ -163,9 +163,17 @@ type jsonTimes struct {
 
 func newDocument(r result, secrets node.Secrets, complete bool) jsonReport {
 	doc := jsonReport{
-		Head: document.HeadAt(r.At), Complete: complete, Truncated: r.Truncated || r.MoreFindings || r.DroppedIncidents > 0, CutShort: r.cutShort != nil,
-		ElapsedMS: r.At.Sub(r.Began).Milliseconds(), PlannedMS: document.OrNull(r.planned.Milliseconds()), Log: document.Text(r.log),
-		Findings: []jsonFinding{}, Incidents: []jsonIncident{}, Servers: []jsonServer{}, Locks: []jsonLock{},
+		Head:      document.HeadAt(r.At),
+		Complete:  complete,
+		Truncated: r.Truncated || r.MoreFindings || r.DroppedIncidents > 0,
+		CutShort:  r.cutShort != nil,
+		ElapsedMS: r.At.Sub(r.Began).Milliseconds(),
+		PlannedMS: document.OrNull(r.planned.Milliseconds()),
+		Log:       document.Text(r.log),
+		Findings:  []jsonFinding{},
+		Incidents: []jsonIncident{},
+		Servers:   []jsonServer{},
+		Locks:     []jsonLock{},
 	}
 	if c := r.capture; c != nil {
 		doc.Capture = &jsonCapture{c.Oversized, c.Damaged, c.Cut}
@@ -173,22 +181,43 @@ func newDocument(r result, secrets node.Secrets, complete bool) jsonReport {
 	if c := r.Polling; c != nil {
 		doc.Polling = &jsonPolling{c.Holds, c.Blind.Milliseconds(), c.Denied.Milliseconds()}
 	}
+
 	for _, f := range r.Findings {
 		out := jsonFinding{
-			f.ID, document.KeyOf(f.Key), f.DB, f.Severity, who.ConfidenceWord(f.Confidence), f.Count, append([]string{}, f.Clients...),
-			document.OrNull(f.Overlap.Microseconds()), f.Summary, []jsonStep{}, f.Fix,
+			ID:         f.ID,
+			Key:        document.KeyOf(f.Key),
+			DB:         f.DB,
+			Severity:   f.Severity,
+			Confidence: who.ConfidenceWord(f.Confidence),
+			Count:      f.Count,
+			Clients:    append([]string{}, f.Clients...),
+			OverlapUS:  document.OrNull(f.Overlap.Microseconds()),
+			Summary:    f.Summary,
+			Evidence:   []jsonStep{},
+			Fix:        f.Fix,
 		}
 		for _, s := range f.Evidence {
 			out.Evidence = append(out.Evidence, jsonStep{stamp(s.At), document.Text(s.Client), document.Prose(s.Text)})
 		}
 		doc.Findings = append(doc.Findings, out)
 	}
+
 	for _, in := range notWithdrawn(r.Report) {
 		doc.Incidents = append(doc.Incidents, jsonIncident{
-			stamp(in.At), in.ID, document.KeyOf(in.Key), in.DB, document.Prose(in.Group), in.Severity, who.ConfidenceWord(in.Confidence), in.Count,
-			document.Text(in.Victim), append([]string{}, in.Clients...), in.Summary,
+			At:         stamp(in.At),
+			ID:         in.ID,
+			Key:        document.KeyOf(in.Key),
+			DB:         in.DB,
+			Group:      document.Prose(in.Group),
+			Severity:   in.Severity,
+			Confidence: who.ConfidenceWord(in.Confidence),
+			Count:      in.Count,
+			Victim:     document.Text(in.Victim),
+			Clients:    append([]string{}, in.Clients...),
+			Summary:    in.Summary,
 		})
 	}
+
 	for _, s := range r.Servers {
 		doc.Servers = append(doc.Servers, jsonServer{
 			document.Prose(s.Name), document.Prose(s.Addr), s.Heard.Milliseconds(), s.Commands, s.Bytes, s.Throttled,
@@ -208,21 +237,36 @@ func newLock(r result, l who.Lock) jsonLock {
 			c.Connection, certainty, max(0, r.At.Sub(lastSeen).Milliseconds()),
 		}
 	}
+
 	out := jsonLock{
-		Key: document.KeyOf(l.Key), DB: l.DB, State: l.State.State, Node: document.Prose(l.Node), HeardMS: l.Heard.Milliseconds(),
-		Holders: []jsonHolder{}, Waiters: []jsonWaiter{}, Acquirers: []jsonAcquirer{}, Holds: []jsonHold{},
-		WaitedMS: l.Waited.Milliseconds(), FailedAttempts: l.FailedAttempts, Acquisitions: l.Acquisitions, Rate: l.Rate(),
-		Hold: newTimes(l.Hold), Wait: newTimes(l.Wait), DeletedByOthers: l.DeletedByOthers,
+		Key:             document.KeyOf(l.Key),
+		DB:              l.DB,
+		State:           l.State.State,
+		Node:            document.Prose(l.Node),
+		HeardMS:         l.Heard.Milliseconds(),
+		Holders:         []jsonHolder{},
+		Waiters:         []jsonWaiter{},
+		Acquirers:       []jsonAcquirer{},
+		Holds:           []jsonHold{},
+		WaitedMS:        l.Waited.Milliseconds(),
+		FailedAttempts:  l.FailedAttempts,
+		Acquisitions:    l.Acquisitions,
+		Rate:            l.Rate(),
+		Hold:            newTimes(l.Hold),
+		Wait:            newTimes(l.Wait),
+		DeletedByOthers: l.DeletedByOthers,
 	}
 	if h, running := l.Running(); running {
 		out.Refused = h.Refused.Count
 	}
+
 	for _, h := range l.Holders {
 		check := document.OrNull(r.answers[holdID{l.Key, h.TokenHash}].State)
 		out.Holders = append(out.Holders, jsonHolder{client(h.Client, h.Certainty, h.At), h.Evidence, check})
 	}
 	for _, w := range l.Waiters {
-		out.Waiters = append(out.Waiters, jsonWaiter{client(w.Client, w.Certainty, w.Last), w.Count, w.Attempts, w.Connections})
+		waiter := jsonWaiter{client(w.Client, w.Certainty, w.Last), w.Count, w.Attempts, w.Connections}
+		out.Waiters = append(out.Waiters, waiter)
 	}
 	for _, h := range l.Holds {
 		out.Holds = append(out.Holds, jsonHold{

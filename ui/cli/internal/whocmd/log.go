@@ -59,13 +59,17 @@ func (j *runLog) keep(write func(*output.Page)) {
 	if j.log == nil {
 		return
 	}
+
 	page := j.NewPage(j.log.file)
-	page.Width, page.Color = logWidth, false
+	page.Width = logWidth
+	page.Color = false
 	write(page)
 	if page.Len() == 0 {
 		return
 	}
-	secrets, lines := j.Settings.Secrets(), strings.Split(page.String(), "\n")
+
+	secrets := j.Settings.Secrets()
+	lines := strings.Split(page.String(), "\n")
 	for i := range lines {
 		lines[i] = secrets.Redact(lines[i])
 	}
@@ -82,7 +86,8 @@ func (j *runLog) show(write func(*output.Page)) {
 	j.keep(write)
 	page := j.NewPage(j.Stdout)
 	if j.Format == "json" {
-		page.Width, page.Color = 0, false
+		page.Width = 0
+		page.Color = false
 		write(page)
 		for line := range strings.Lines(page.String()) {
 			if line != "\n" {
@@ -99,7 +104,8 @@ func (j *runLog) show(write func(*output.Page)) {
 
 // Warnf also adds the message to the log.
 func (j *runLog) Warnf(format string, args ...any) {
-	message := j.Settings.Secrets().Redact(fmt.Sprintf(format, args...)) // before escaping, which would hide a secret from keep
+	// Redact before escaping, which would hide a secret from keep.
+	message := j.Settings.Secrets().Redact(fmt.Sprintf(format, args...))
 	j.keep(func(page *output.Page) { page.Line("dlock: %s", text.Escaped(message)) })
 	j.Factory.Warnf(format, args...)
 }

@@ -29,7 +29,8 @@ func (s span) firstLine(page *output.Page, target inspect.Target, log string) {
 		nodes = append(nodes, safef("and %d more", more))
 	}
 	page.Paragraph(0, safef("Started %s: watching %s for %s, until %s.",
-		s.began.Format(zonedTime), text.Join(nodes, ", "), exactly(s.planned), s.began.Add(s.planned).Format(time.DateTime)))
+		s.began.Format(zonedTime), text.Join(nodes, ", "), exactly(s.planned),
+		s.began.Add(s.planned).Format(time.DateTime)))
 	if log != "" {
 		page.Paragraph(0, "If this output does not end with the time covered, it was cut off. A copy is kept in:")
 		page.Line("  %s", text.Escaped(log))
@@ -42,7 +43,8 @@ func (r result) lastLine(page *output.Page) {
 	covered := safef("covered %s to %s", r.began.Format(time.DateTime), r.At.Format(zonedTime))
 	line := safef("Finished: %s (%s)", covered, exactly(r.planned))
 	if r.cutShort != nil {
-		line = safef("Cut short (%s): %s, only %s of %s", r.cutShort, covered, duration(r.At.Sub(r.began)), exactly(r.planned))
+		line = safef("Cut short (%s): %s, only %s of %s",
+			r.cutShort, covered, duration(r.At.Sub(r.began)), exactly(r.planned))
 	}
 	if r.Polling.Blind > 0 {
 		line += ". Nothing was seen for " + duration(r.Polling.Blind) + " of that time"

@@ -3,12 +3,10 @@ package whocmd
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
-	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/who"
 	"dlock/ui/text"
@@ -16,7 +14,12 @@ import (
 )
 
 // The text is limited to what fits a few screens; JSON has everything.
-const maxRows, maxDetails, maxClients, maxName = 20, 3, 8, 40
+const (
+	maxRows    = 20
+	maxDetails = 3
+	maxClients = 8
+	maxName    = 40
+)
 
 type printer struct {
 	*output.Page
@@ -54,8 +57,11 @@ func (p printer) summary(globs []string) {
 func (p printer) locks() {
 	p.table()
 	for i, l := range p.result.Locks {
-		named, inUse := slices.Contains(p.named, l.Key), len(l.Holders)+l.FailedAttempts > 0
-		if prominent := i == 0 && p.Sampled() || i < maxDetails && inUse; named || prominent {
+		named := slices.Contains(p.named, l.Key)
+		inUse := len(l.Holders)+l.FailedAttempts > 0
+		isFirstSampled := i == 0 && p.Sampled()
+		prominent := isFirstSampled || i < maxDetails && inUse
+		if named || prominent {
 			p.Line("")
 			p.details(l)
 		}
@@ -74,7 +80,8 @@ func (p printer) servers(globs []string) {
 		line := safef("The capture has %s over %s, from %s.", output.Count(c.Commands, "command"),
 			duration(c.Covered), c.First.Format("2006-01-02 15:04:05 MST"))
 		if gaps := c.Last.Sub(c.First) - c.Covered; gaps > 0 {
-			line += " It is interrupted for " + duration(gaps) + ", and may not show a lock that was lost then, as in a restart."
+			line += " It is interrupted for " + duration(gaps) +
+				", and may not show a lock that was lost then, as in a restart."
 		}
 		p.Paragraph(0, line)
 		return
@@ -84,7 +91,8 @@ func (p printer) servers(globs []string) {
 		if s.Samples == 0 {
 			continue
 		}
-		line := safef("Sampled %s for %s (%s elapsed): %s, %d kB.", text.Clean(s.Addr), duration(s.Heard), duration(p.At.Sub(p.Began)),
+		line := safef("Sampled %s for %s (%s elapsed): %s, %d kB.",
+			text.Clean(s.Addr), duration(s.Heard), duration(p.At.Sub(p.Began)),
 			output.Count(s.Commands, "command"), (s.Bytes+999)/1000)
 		if s.Throttled {
 			line += " The server's traffic allows only short samples."
@@ -113,7 +121,8 @@ func (p printer) polling(globs []string) {
 	if c == nil {
 		return
 	}
-	line := safef("Polled %s for %s: %s ended.", output.GlobList(c.Last.Scan), duration(p.At.Sub(c.Began)), output.Count(c.Holds, "hold"))
+	line := safef("Polled %s for %s: %s ended.",
+		output.GlobList(c.Last.Scan), duration(p.At.Sub(c.Began)), output.Count(c.Holds, "hold"))
 	if missed := words.NotPolled(c.Last.Scan); missed != "" {
 		line += " Not covered: " + missed + "."
 	}
@@ -126,9 +135,12 @@ func (p printer) polling(globs []string) {
 	if !p.Sampled() {
 		line += " Without MONITOR, addresses are missing, and only stuck locks, overrun and lost are found."
 	}
-	if slices.ContainsFunc(c.Last.Target.Nodes, func(n inspect.NodeStatus) bool { return n.Up() && !n.Notices.Known }) {
-		line += " To see exactly how each hold ends, add the flags " + notificationFlags + " to the server's notify-keyspace-events."
-		if slices.ContainsFunc(c.Last.Target.Nodes, func(n inspect.NodeStatus) bool { return slices.Contains(n.Removed, "CONFIG") }) {
+	lacksNotices := func(n inspect.NodeStatus) bool { return n.Up() && !n.Notices.Known }
+	if slices.ContainsFunc(c.Last.Target.Nodes, lacksNotices) {
+		line += " To see exactly how each hold ends, add the flags " +
+			notificationFlags + " to the server's notify-keyspace-events."
+		lacksConfig := func(n inspect.NodeStatus) bool { return slices.Contains(n.Removed, "CONFIG") }
+		if slices.ContainsFunc(c.Last.Target.Nodes, lacksConfig) {
 			line += " The server has no CONFIG: use the provider's console or parameter group."
 		}
 	}
@@ -186,6 +198,7 @@ func (p printer) table() {
 			{Text: p.key(l.DB, l.Key)}, holderCell(l), {Text: waiters}, {Text: average}, {Text: rate(l)}, {Text: hold}, {Text: wait},
 		})
 	}
+
 	p.Table(t)
 	if more := len(p.result.Locks) - maxRows; more > 0 && p.Truncated {
 		p.Line("and at least %d more; -o json lists those that dlock has kept", more)
@@ -226,140 +239,4 @@ func holderCell(l who.Lock) output.Cell {
 		cell += safef(" +%d", len(l.Holders)-1)
 	}
 	return output.Cell{Text: cell}
-}
-
-func (p printer) details(l who.Lock) {
-	p.Line("%s", p.Paint(output.Bold, p.key(l.DB, l.Key)))
-	if l.State.Has(inspect.Data) {
-		state := text.Safe("classified as DATA (name, value, TTL)")
-		if len(l.Waiters) > 0 {
-			state += ", but clients are trying to acquire it as a lock"
-		}
-		p.Prose("state", state, output.Plain)
-	}
-	if !p.Sampled() {
-		return
-	}
-	p.holders(l)
-	label := "waiters"
-	for _, w := range l.Waiters[:min(len(l.Waiters), maxClients)] {
-		what := safef("%s, %s", output.Count(w.Count, "waiter"), output.Count(w.Attempts, "attempt"))
-		if w.Attempts == 0 {
-			what = "blocked until a release"
-		}
-		if w.Connections > 1 {
-			what = "at least " + what + safef(" on %d successive connections", w.Connections)
-		}
-		if ago := p.At.Sub(w.Last); ago > 2*time.Second {
-			what += ", last seen " + duration(ago) + " ago"
-		}
-		if w.Connection == who.Closed && w.Connections == 1 {
-			what += ", connection closed"
-		}
-		p.Prose(label, client(w.Client, w.Certainty)+": "+what, output.Plain)
-		label = ""
-	}
-	if more := len(l.Waiters) - maxClients; more > 0 {
-		p.Field("", safef("and %d more", more), output.Faint)
-	}
-	if h, _ := l.Running(); h.Refused.Count > 0 {
-		p.Prose(label, words.Refused(h.Refused.Count)+" during this hold, the last "+duration(max(0, p.At.Sub(h.Refused.Last)))+" ago", output.Plain)
-		label = ""
-	}
-	if n := len(l.Blocked); n > 0 {
-		p.Prose(label, safef("possibly %s blocked in BLPOP on an unknown key: %s", output.Count(n, "client"),
-			strings.Join(l.Blocked[:min(n, maxClients)], ", ")), output.Plain)
-	} else if label != "" && l.AverageWaiters() > 0 {
-		p.Field(label, "none seen at the end of the sample", output.Faint)
-	} else if label != "" {
-		p.Field(label, "none seen", output.Faint)
-	}
-	if l.Acquisitions > 0 {
-		var hosts []string
-		for _, a := range l.Acquirers[:min(len(l.Acquirers), maxClients)] {
-			hosts = append(hosts, fmt.Sprintf("; %d from %s", a.Count, a.Host))
-		}
-		p.Prose("acquired", safef("%s%s", output.Count(l.Acquisitions, "time"), strings.Join(hosts, "")), output.Plain)
-	}
-	if l.StrayReleases > 0 {
-		p.Prose("released", safef("%s with a token that was not stored", output.Count(l.StrayReleases, "attempt")), output.Plain)
-	}
-	p.times("hold", l.Hold)
-	p.times("wait", l.Wait)
-}
-
-func (p printer) times(label string, t trace.Times) {
-	if t.N > 0 {
-		p.Field(label, "p50 "+p.span(t.P50)+", max "+p.span(t.Max), output.Plain)
-	}
-}
-
-var evidenceText = map[who.Evidence]text.Safe{
-	who.Acquired: "acquired the lock",
-	who.Renewed:  "renewed with the stored token",
-	who.Tried:    "tried to acquire with the token that is now stored",
-}
-
-func (p printer) holders(l who.Lock) {
-	label := "holder"
-	for _, h := range l.Holders[:min(len(l.Holders), maxClients)] {
-		p.Prose(label, client(h.Client, h.Certainty), output.Bold)
-		label = ""
-		line := evidenceText[h.Evidence] + " " + duration(max(0, p.At.Sub(h.At))) + " ago; connection " + text.Clean(string(h.Connection))
-		if p.capture != nil {
-			line = evidenceText[h.Evidence] + " " + duration(p.At.Sub(h.At)) + " before the end of the capture"
-		}
-		switch h.Connection {
-		case who.Closed:
-			line += ", which does not prove that the holder is gone"
-		case who.Open:
-			line += " at the last sample"
-		}
-		p.Prose("", line, output.Plain)
-		if slices.ContainsFunc(l.Waiters, func(w who.Waiter) bool { return w.Host() == h.Host() }) {
-			p.Prose("", "waiters have the same address: one host, or a proxy", output.Faint)
-		}
-		if answer, ok := p.answers[holdID{l.Key, h.TokenHash}]; ok {
-			p.Prose("", answer.Verdict()+": "+answer.Ground(), output.Plain)
-		}
-	}
-	switch {
-	case len(l.Holders) > 0:
-	case p.capture != nil && l.State.State == inspect.Expired:
-		p.Field(label, "none: the lock was free at the end of the capture", output.Faint)
-	case p.capture != nil:
-		p.Field(label, "not seen: the capture does not show an acquisition or renewal", output.Faint)
-	case l.State.State == inspect.Expired && p.existed[l.Key]:
-		p.Prose(label, "none: the lock was held during this run, and was free after the last sample", output.Faint)
-	case l.State.State == inspect.Expired:
-		p.Field(label, "none: the lock was free after the last sample", output.Faint)
-	case len(l.State.Owners) == 0:
-		p.Prose(label, "not seen: the lock's token is unknown, so no client can be matched to it; dlock get shows why", output.Plain)
-	case l.State.Habits.Enqueued:
-		p.Prose(label, "not seen: this library acquires the lock when a job is queued, so that client may not be the worker", output.Plain)
-	case l.State.Expiry.Never:
-		p.Prose(label, "not seen: a lock without a TTL is never renewed, so its holder cannot be identified. "+
-			"Search the application logs for its token.", output.Plain)
-	default:
-		advice, length := text.Safe("Search the application logs for the token. To identify the next holder:"), "10m"
-		if left, known := l.State.Expiry.Remaining(p.At); known && left > 0 && left < 10*time.Minute {
-			advice, length = "To sample until the lock is renewed or expires:", fmt.Sprintf("%ds", left/time.Second+5)
-		}
-		p.Prose(label, "not seen: no sampled client acquired or renewed the lock with this token. "+
-			"A holder that never renews, or renews with EXPIRE alone, cannot be identified. "+advice, output.Plain)
-		p.Field("", cmdutil.ShellCommand("who", []string{cmdutil.EscapeGlob(l.Key)}, append([]string{"--for", length}, p.repeated...)...), output.Faint)
-	}
-	if o, ok := l.State.Holder(); ok && o.Name != "" && l.State.State != inspect.Expired {
-		p.Prose("stored", p.Owner(o), output.Plain)
-	}
-}
-
-func client(c who.Client, certainty who.Certainty) text.Safe {
-	about := []text.Safe{text.Clean(strings.Replace(string(certainty), string(who.Certain), "confirmed", 1))}
-	for _, field := range [][2]string{{"", c.Library}, {"user=", c.User}, {"name=", c.Name}} {
-		if field[1] != "" {
-			about = append(about, text.Clean(field[0])+text.CleanMax(field[1], maxName))
-		}
-	}
-	return "from " + text.Clean(c.Addr) + " (" + text.Join(about, ", ") + ")"
 }

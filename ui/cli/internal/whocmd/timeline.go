@@ -18,6 +18,7 @@ func (p printer) timeline(l who.Lock) {
 	}
 	p.Line("")
 	p.Lanes(lanes.FromTrace(p.Report, l))
+
 	t := &output.Table{Columns: []output.Column{
 		{Title: "START"}, {Title: "HOST"}, {Title: "AFTER PREVIOUS", AlignRight: true, DropOrder: 1},
 		{Title: "DURATION", AlignRight: true}, {Title: "END", MinWidth: 16},
@@ -31,11 +32,15 @@ func (p printer) timeline(l who.Lock) {
 			host = text.Clean(who.Client{Addr: h.Addr}.Host())
 		}
 		if i > 0 && h.StartSeen {
-			if previous := l.Holds[i-1]; previous.Ending != trace.Unknown && previous.Ending != trace.StillHeld && !h.Start.Before(previous.End) {
+			previous := l.Holds[i-1]
+			hasEnded := previous.Ending != trace.Unknown && previous.Ending != trace.StillHeld
+			if hasEnded && !h.Start.Before(previous.End) {
 				after = duration(h.Start.Sub(previous.End))
 			}
 		}
-		start, length := text.Clean(h.Start.Format("15:04:05.000")), p.span(trace.Span{Duration: h.End.Sub(h.Start), AtLeast: !h.StartSeen})
+
+		start := text.Clean(h.Start.Format("15:04:05.000"))
+		length := p.span(trace.Span{Duration: h.End.Sub(h.Start), AtLeast: !h.StartSeen})
 		if !h.StartSeen {
 			start = "by " + text.Clean(h.Start.Format(time.TimeOnly))
 		}

@@ -105,13 +105,17 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 			return run(c.Context(), f, o, globs)
 		},
 	}
+
 	flags := c.Flags()
 	flags.Var(option.Duration(&o.duration, 0, 100*time.Millisecond), "for",
 		"how long to poll and sample (default: only sample, for up to 32s)")
-	flags.BoolVar(&o.force, "force", false, "sample even if that may harm the server, such as a busy one or one near maxmemory")
+	flags.BoolVar(&o.force, "force", false,
+		"sample even if that may harm the server, such as a busy one or one near maxmemory")
 	flags.BoolVar(&o.checkHolder, "check-holder", false, "run --holder-command for each confirmed holder")
-	flags.Var(option.OneFileName(&o.from), "from", "read the output of redis-cli monitor from this file, or - for stdin")
-	flags.Var(option.Words(&o.failOn, append(who.FindingIDs(), string(inspect.High))), "fail-on", "exit with code 9 on any of these findings")
+	flags.Var(option.OneFileName(&o.from), "from",
+		"read the output of redis-cli monitor from this file, or - for stdin")
+	flags.Var(option.Words(&o.failOn, append(who.FindingIDs(), string(inspect.High))), "fail-on",
+		"exit with code 9 on any of these findings")
 	flags.Var(option.Size(&o.budget, who.DefaultBudget, who.DefaultBudget), "sample-budget",
 		"MONITOR output per second and server; more covers more time, and costs the server more")
 	return c
@@ -133,7 +137,8 @@ type result struct {
 	answers map[holdID]holder.Answer
 	capture *trace.Stats // nil for samples
 	damaged bool         // the capture lacks commands
-	// existed has the named keys that some read has found, unless as data. A hold can end without any command for a sample to show.
+	// existed has the named keys that some read has found, unless as data. A hold can end without any
+	// command for a sample to show.
 	existed map[string]bool
 }
 
@@ -192,9 +197,11 @@ func (r result) exit(f *runLog, o options, code int) error {
 	if r.MoreFindings {
 		f.Warnf("there were findings on so many locks that some may be missing; specify a KEY or a narrower GLOB to check the other locks")
 	}
+
 	var found []string
 	for _, finding := range r.Findings {
-		if (slices.Contains(o.failOn, finding.ID) || slices.Contains(o.failOn, finding.Severity)) && !slices.Contains(found, finding.ID) {
+		fails := slices.Contains(o.failOn, finding.ID) || slices.Contains(o.failOn, finding.Severity)
+		if fails && !slices.Contains(found, finding.ID) {
 			found = append(found, finding.ID)
 		}
 	}
@@ -238,8 +245,10 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	if forbidden != nil && len(in.Nodes) == 0 {
 		return forbidden
 	}
+
 	request, named := f.WhoRequest(globs)
-	request.Force, request.Budget = o.force, o.budget
+	request.Force = o.force
+	request.Budget = o.budget
 	j := &runLog{Factory: f}
 	defer j.closeLog()
 	r := result{named: named, span: span{planned: o.duration}, existed: make(map[string]bool)}
@@ -255,6 +264,7 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	if err != nil {
 		return err
 	}
+
 	r.Locks = slices.DeleteFunc(slices.Clone(r.Locks), r.unused)
 	if o.checkHolder {
 		r.answers = checkHolders(ctx, f, r.Locks)
@@ -275,7 +285,9 @@ const (
 )
 
 // sample is dlock who without --for.
-func (r *result) sample(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, session *who.Session, request who.Request) (who.Report, error) {
+func (r *result) sample(
+	ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, session *who.Session, request who.Request,
+) (who.Report, error) {
 	status := f.NewStatusLine()
 	defer status.Clear()
 	status.Show("Finding locks")
@@ -284,6 +296,7 @@ func (r *result) sample(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Con
 		return who.Report{}, err
 	}
 	r.noteExisting(existing...)
+
 	status.Show("Sampling")
 	report, err := session.Sample(ctx, request, func(latest who.Report) {
 		r.noteReport(latest)
@@ -297,13 +310,17 @@ func (r *result) sample(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Con
 	case err != nil && !refused(report): // what was sampled before a refusal is printed
 		return report, samplingError(err)
 	case !report.Sampled():
-		return report, cmp.Or[error](ctx.Err(), exit.Errorf(exit.Incomplete, "no sample was taken in %s; --for samples longer", text.Duration(who.MaxPatience)))
+		unsampled := exit.Errorf(exit.Incomplete, "no sample was taken in %s; --for samples longer",
+			text.Duration(who.MaxPatience))
+		return report, cmp.Or[error](ctx.Err(), unsampled)
 	}
 	return session.Conclude(report), nil
 }
 
 // plan reads the locks that exist now. Keys that are given in full need no scan.
-func plan(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r who.Request) (who.Request, []*inspect.Lock, error) {
+func plan(
+	ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r who.Request,
+) (who.Request, []*inspect.Lock, error) {
 	if !r.Retried {
 		s, err := in.Get(ctx, r.Keys...)
 		return r, s.Locks, cmdutil.SnapshotError(ctx, s, err)
@@ -314,7 +331,8 @@ func plan(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r who
 	defer cancel()
 	s, err := in.Look(scanning)
 	if scanning.Err() != nil && ctx.Err() == nil {
-		f.Warnf("the scan was stopped after %s, so locks that no client is using may be missing; name such a lock to include it", text.Duration(scanTime))
+		f.Warnf("the scan was stopped after %s, so locks that no client is using may be missing; name such a lock to include it",
+			text.Duration(scanTime))
 	} else if err := cmdutil.SnapshotError(ctx, s, err); err != nil {
 		return r, nil, err
 	}
@@ -323,6 +341,7 @@ func plan(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r who
 	} else if len(s.Locks) == 0 {
 		f.WarnOtherDatabases(s.Target)
 	}
+
 	named := len(r.Keys)
 	for _, l := range s.Locks {
 		if l.Companion == nil && l.State != inspect.Expired && !slices.Contains(r.Keys[:named], l.ID.Key) {
@@ -334,7 +353,8 @@ func plan(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, r who
 
 // unused reports whether nothing shows that a key was a lock during the run.
 func (r result) unused(l who.Lock) bool {
-	return l.State.State == inspect.Expired && !r.existed[l.Key] && l.Acquisitions+l.FailedAttempts+l.StrayReleases+len(l.Waiters)+len(l.Holds) == 0
+	uses := l.Acquisitions + l.FailedAttempts + l.StrayReleases + len(l.Waiters) + len(l.Holds)
+	return l.State.State == inspect.Expired && !r.existed[l.Key] && uses == 0
 }
 
 func samplingError(err error) error {
@@ -376,10 +396,12 @@ func conclude(ctx context.Context, f *runLog, in *cmdutil.Connection, r result) 
 			f.Warnf("%s", samplingError(fmt.Errorf("cannot sample %s: %w", s.Addr, s.Err)))
 		}
 		if s.LoneShard && !s.Replaced {
-			f.Warnf("%s is one shard of a cluster whose announced addresses are unknown or unreachable, so other locks are missing", s.Addr)
+			f.Warnf("%s is one shard of a cluster whose announced addresses are unknown or unreachable, so other locks are missing",
+				s.Addr)
 		}
 		if s.ClientsErr != nil {
-			f.Warnf("CLIENT LIST failed on %s, so users and libraries are unknown: %s", s.Addr, node.Explain(s.ClientsErr))
+			f.Warnf("CLIENT LIST failed on %s, so users and libraries are unknown: %s",
+				s.Addr, node.Explain(s.ClientsErr))
 		}
 		if s.ReadErr != nil {
 			f.Warnf("cannot read all expiries on %s, so holders and bugs may be missed: %s", s.Addr, s.ReadErr)
@@ -392,13 +414,16 @@ func conclude(ctx context.Context, f *runLog, in *cmdutil.Connection, r result) 
 		f.Warnf("%s changed hands after a gap from %s to %s that outlasted its TTL; its holder may have lost it, so check that holder's log",
 			text.Argument(g.Key), g.From.Format(time.TimeOnly), g.To.Format(time.TimeOnly))
 	}
+
 	if refused(r.Report) && (len(r.Servers) > 0 || f.WhyNoMonitor() != "") {
 		return exit.Refused
 	}
 	if incomplete(r) || r.lacksTime() {
 		return exit.Incomplete
 	}
-	code, missing := exit.OK, r.missing()
+
+	code := exit.OK
+	missing := r.missing()
 	whole := f.WholeKeys(ctx, in, inspect.Snapshot{}, missing)
 	for _, key := range missing {
 		hint := ""
@@ -416,12 +441,20 @@ func checkHolders(ctx context.Context, f *cmdutil.Factory, locks []who.Lock) map
 	var holds []holder.Hold
 	for _, l := range locks {
 		for _, h := range l.Holders {
-			i := slices.IndexFunc(l.State.Owners, func(o inspect.Owner) bool { return trace.TokenHash(o.Token) == h.TokenHash })
+			i := slices.IndexFunc(l.State.Owners, func(o inspect.Owner) bool {
+				return trace.TokenHash(o.Token) == h.TokenHash
+			})
 			if i >= 0 && h.Certainty == who.Certain {
-				holds = append(holds, holder.Hold{ID: l.State.ID, Library: l.State.Library, Owner: l.State.Owners[i], Addr: h.Host()})
+				holds = append(holds, holder.Hold{
+					ID:      l.State.ID,
+					Library: l.State.Library,
+					Owner:   l.State.Owners[i],
+					Addr:    h.Host(),
+				})
 			}
 		}
 	}
+
 	answers := make(map[holdID]holder.Answer)
 	f.Settings.Terminal.Offer(ctx, func() bool {
 		for i, a := range f.Settings.Holder.Ask(ctx, holds, f.Now) {
