@@ -22,9 +22,10 @@ import (
 
 const (
 	// A million lockouts or healthy locks must not crowd out a rare name.
-	maxNamesOfGroup, maxNameGroups = 100, 2000
-	maxUnlistedReads               = 500
-	unlistedReadTime               = 3 * time.Second
+	maxNamesOfGroup  = 100
+	maxNameGroups    = 2000
+	maxUnlistedReads = 500
+	unlistedReadTime = 3 * time.Second
 )
 
 // lockWordSearch keeps the scanned names that have a lock word.
@@ -101,6 +102,7 @@ func (n *lockWordSearch) addTo(ctx context.Context, f *cmdutil.Factory, in *cmdu
 		s.MoreGuesses = len(names) > 0
 		return
 	}
+
 	keys := make([]string, len(names))
 	for i, name := range names {
 		keys[i] = name.key
@@ -109,6 +111,7 @@ func (n *lockWordSearch) addTo(ctx context.Context, f *cmdutil.Factory, in *cmdu
 	defer cancel()
 	read, err := f.GetOnce(ctx, in, keys)
 	s.MoreGuesses = hasMore || err != nil
+
 	locks := cmdutil.LocksByKey(read.Locks)
 	for _, name := range names {
 		l := locks[name.key]

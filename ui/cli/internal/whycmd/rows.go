@@ -19,14 +19,16 @@ import (
 	"dlock/ui/words"
 )
 
-// rowReader reads lock rows beside the polls. It has its own connection, so that a slow scan does not look like an outage.
+// rowReader reads lock rows beside the polls. It has its own connection, so that a slow scan does not
+// look like an outage.
 type rowReader struct {
 	running sync.WaitGroup
 	busy    atomic.Bool
 	rows    diagnosis.LockRows
 }
 
-// start does nothing for a store without tables. Call it once the polls are connected, so that it cannot take their last connection.
+// start does nothing for a store without tables. Call it once the polls are connected, so that it
+// cannot take their last connection.
 func (r *rowReader) start(ctx context.Context, f *cmdutil.Factory, keys []string, limit time.Duration) {
 	syntax := stores.Of(f.Settings.Store()).SQL
 	if syntax == 0 {
@@ -41,13 +43,19 @@ func (r *rowReader) start(ctx context.Context, f *cmdutil.Factory, keys []string
 		r.rows.Result = &lockrows.Result{Syntax: syntax, Err: err}
 		return
 	}
-	r.rows.Client = lockrows.Client{Addr: server.Describe().Addr, User: f.Settings.ReleaseAccess().User, Tunnelled: f.Settings.Tunnel != nil}
+	r.rows.Client = lockrows.Client{
+		Addr:      server.Describe().Addr,
+		User:      f.Settings.ReleaseAccess().User,
+		Tunnelled: f.Settings.Tunnel != nil,
+	}
+
 	secrets := f.Settings.Secrets()
 	redact := func(err *error) {
 		if *err != nil && secrets.Redact((*err).Error()) != (*err).Error() {
 			*err = errors.New(secrets.Redact((*err).Error()))
 		}
 	}
+
 	r.busy.Store(true)
 	r.running.Go(func() {
 		defer r.busy.Store(false)
@@ -72,13 +80,15 @@ const mostRowAnswers = 3
 
 // table prints the answer for a key that names a table or a row.
 func (p printer) table() {
-	s, w := p.survey, p.writer()
+	s := p.survey
+	w := p.writer()
 	rows := s.Rows.Suspects()
 	for _, t := range s.Rows.Tables[:min(len(s.Rows.Tables), mostRowAnswers)] {
 		if len(t.Rows) == 0 && (len(rows) == 0 || t.Unread != lockrows.WasRead) {
 			p.headline(w.ExplainTable(t), output.Bold)
 		}
 	}
+
 	isOneKey := len(rows) > 0 && rows[0].Key == s.Keys[0] && rows[len(rows)-1].Key == s.Keys[0]
 	if len(rows) != 1 && !isOneKey {
 		p.rows()
@@ -95,24 +105,30 @@ func (p printer) table() {
 		p.step(answer.Steps[0])
 	}
 	if len(rows) > mostRowAnswers {
-		p.headline("-o json has "+words.Plural(len(rows)-mostRowAnswers, "more row", "more rows")+" of this name.", output.Plain)
+		p.headline("-o json has "+words.Plural(len(rows)-mostRowAnswers, "more row", "more rows")+" of this name.",
+			output.Plain)
 	}
 }
 
 // rows prints the rows that stayed held, if any.
 func (p printer) rows() {
-	const indent, shortestKey = 2, 34
+	const indent = 2
+	const shortestKey = 34
 	if len(p.survey.Rows.Suspects()) == 0 {
 		return
 	}
 	list := p.survey.RowList(p.writer())
 	table := output.Table{Columns: []output.Column{
-		{Title: "LOCK", MinWidth: shortestKey, CutMiddle: true}, {Title: "HOLDER", MinWidth: 12}, {Title: "ACQUIRED"}, {Title: "EXPIRES", DropOrder: 1},
+		{Title: "LOCK", MinWidth: shortestKey, CutMiddle: true}, {Title: "HOLDER", MinWidth: 12},
+		{Title: "ACQUIRED"}, {Title: "EXPIRES", DropOrder: 1},
 	}}
 	var acquired, expires text.Safe
 	for _, l := range list.Lines {
-		table.Rows = append(table.Rows, []output.Cell{{Text: l.Key}, {Text: l.Holder}, {Text: orDash(l.Acquired)}, {Text: orDash(l.Expires)}})
-		acquired, expires = acquired+l.Acquired, expires+l.Expires
+		table.Rows = append(table.Rows, []output.Cell{
+			{Text: l.Key}, {Text: l.Holder}, {Text: orDash(l.Acquired)}, {Text: orDash(l.Expires)},
+		})
+		acquired += l.Acquired
+		expires += l.Expires
 	}
 	if acquired == "" {
 		table.DropColumn("ACQUIRED")
@@ -120,6 +136,7 @@ func (p printer) rows() {
 	if expires == "" {
 		table.DropColumn("EXPIRES")
 	}
+
 	if p.page.Len() == 0 && p.survey.Asked == nil {
 		list.Title = p.survey.Headline() + " " + list.Title
 	}
@@ -182,8 +199,11 @@ func (doc *jsonAnswer) addRows(s *diagnosis.Survey, w diagnosis.Writer) {
 	var verdicts []jsonVerdict
 	for _, t := range s.Rows.Tables {
 		table := jsonTable{
-			Key: document.KeyOf(t.Key), Read: t.Unread == lockrows.WasRead, Reason: orNull(string(diagnosis.WhyUnread(t))),
-			Truncated: t.Truncated, ExpiryAsUTC: t.ExpiryAsUTC,
+			Key:         document.KeyOf(t.Key),
+			Read:        t.Unread == lockrows.WasRead,
+			Reason:      orNull(string(diagnosis.WhyUnread(t))),
+			Truncated:   t.Truncated,
+			ExpiryAsUTC: t.ExpiryAsUTC,
 		}
 		if table.Read {
 			table.Held = &t.Held
@@ -191,28 +211,43 @@ func (doc *jsonAnswer) addRows(s *diagnosis.Survey, w diagnosis.Writer) {
 		doc.Tables = append(doc.Tables, table)
 		for _, row := range t.Rows {
 			answer := w.ExplainRow(row)
-			v := jsonVerdict{Key: document.KeyOf(row.Key), Status: string(inspect.StatusHeld), Text: string(answer.Sentence)}
+			v := jsonVerdict{
+				Key:    document.KeyOf(row.Key),
+				Status: string(inspect.StatusHeld),
+				Text:   string(answer.Sentence),
+			}
 			if row.ExpiredIfUTC {
 				v.Status = string(inspect.StatusUnknown)
 			}
 			v.jsonSteps = newSteps(answer.Steps...)
 			v.Row = &jsonRow{
-				Table: *table.Value, Holder: orNull(row.Holder), Acquired: orNull(row.Since), Expires: orNull(row.Expiry),
-				AgeMS: milliseconds(row.Age), TTLMS: milliseconds(row.TTL), UnchangedMS: row.Unchanged.Milliseconds(), Update: orNull(row.Update),
+				Table:       *table.Value,
+				Holder:      orNull(row.Holder),
+				Acquired:    orNull(row.Since),
+				Expires:     orNull(row.Expiry),
+				AgeMS:       milliseconds(row.Age),
+				TTLMS:       milliseconds(row.TTL),
+				UnchangedMS: row.Unchanged.Milliseconds(),
+				Update:      orNull(row.Update),
 			}
-			doc.Suspects, verdicts = append(doc.Suspects, v), append(verdicts, v)
+			doc.Suspects = append(doc.Suspects, v)
+			verdicts = append(verdicts, v)
 		}
 	}
+
 	if !s.NamesTable() {
 		return
 	}
-	asked, t := &doc.Verdicts[0], s.Rows.Tables[0]
-	asked.Text, asked.jsonSteps = string(w.ExplainTable(t)), newSteps()
+	asked := &doc.Verdicts[0]
+	t := s.Rows.Tables[0]
+	asked.Text = string(w.ExplainTable(t))
+	asked.jsonSteps = newSteps()
 	switch {
 	case len(verdicts) == 1:
 		*asked = verdicts[0]
 	case len(verdicts) > 1:
-		asked.Status, asked.Text = string(inspect.StatusHeld), string(s.RowsSentence())
+		asked.Status = string(inspect.StatusHeld)
+		asked.Text = string(s.RowsSentence())
 	case t.Unread != lockrows.WasRead && t.Unread != lockrows.NoLockColumns:
 		asked.Status = string(inspect.StatusUnknown)
 	case t.Held > 0:

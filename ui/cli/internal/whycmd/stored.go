@@ -11,7 +11,8 @@ import (
 	"dlock/ui/text"
 )
 
-// readStored adds the content of a named key in an unknown format to the survey. It does so after Ctrl+C too, which asks for the answer.
+// readStored adds the content of a named key in an unknown format to the survey. It does so after
+// Ctrl+C too, which asks for the answer.
 func readStored(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *diagnosis.Survey, entry string) {
 	if s.Stalled {
 		return
