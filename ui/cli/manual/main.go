@@ -27,9 +27,11 @@ func main() {
 }
 
 func write(dir, version string) error {
-	for shell, name := range map[string]string{"bash": "dlock.bash", "zsh": "_dlock", "fish": "dlock.fish", "powershell": "dlock.ps1"} {
+	scripts := map[string]string{"bash": "dlock.bash", "zsh": "_dlock", "fish": "dlock.fish", "powershell": "dlock.ps1"}
+	for shell, name := range scripts {
 		var script bytes.Buffer
-		if code := cli.Main(context.Background(), []string{"completion", shell}, nil, os.Stdin, &script, os.Stderr); code != 0 {
+		code := cli.Main(context.Background(), []string{"completion", shell}, nil, os.Stdin, &script, os.Stderr)
+		if code != 0 {
 			return fmt.Errorf("dlock completion %s exited with code %d", shell, code)
 		}
 		if err := writeFile(filepath.Join(dir, "completions", name), script.Bytes()); err != nil {

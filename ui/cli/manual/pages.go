@@ -23,7 +23,11 @@ var outdent = strings.NewReplacer("\n.EX\n", "\n.in 0\n.EX\n", "\n.EE\n", "\n.EE
 func writePages(dir, version string) error {
 	for _, c := range documented(cli.Commands()) {
 		var page, packed bytes.Buffer
-		header := &doc.GenManHeader{Title: strings.ToUpper(pageName(c)), Source: "dlock " + version, Manual: "dlock manual"}
+		header := &doc.GenManHeader{
+			Title:  strings.ToUpper(pageName(c)),
+			Source: "dlock " + version,
+			Manual: "dlock manual",
+		}
 		toMarkdown(c)
 		if err := doc.GenMan(c, header, &page); err != nil {
 			return err
@@ -66,6 +70,7 @@ func toMarkdown(c *cobra.Command) {
 			parts = append(parts, escape(strings.ReplaceAll(paragraph, "\n", " ")))
 		}
 	}
+
 	// cobra's own list of options has the zero value where --help says what an option takes.
 	parts = append(parts, "# OPTIONS")
 	c.InitDefaultHelpFlag()
@@ -79,13 +84,15 @@ func toMarkdown(c *cobra.Command) {
 		parts = append(parts, "**"+escape(name)+"**\n: "+escape(strings.TrimSpace(meaning)))
 		f.Hidden = true
 	})
+
 	if c.HasParent() {
 		parts = append(parts, "See **dlock-options(1)** for the global options, such as --node and -o.")
 	}
 	if c.HasAvailableSubCommands() {
 		c.Use += " [command] [options]"
 	}
-	c.Long, c.DisableAutoGenTag = strings.Join(parts, "\n\n"), true
+	c.Long = strings.Join(parts, "\n\n")
+	c.DisableAutoGenTag = true
 }
 
 var markup = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("[\\\\`*_\\[\\]<>#&~|:]") })
