@@ -24,5 +24,6 @@ func Command(name string, keys []string, options ...string) text.Safe {
 func needsSeparator(key string) bool {
 	scheme, _, isURL := strings.Cut(key, "://")
 	mayBeStoreURL := isURL && !strings.Contains(scheme, "http")
-	return strings.HasPrefix(key, "-") || typed.LongDash(key) || text.HasCredentials(key) || mayBeStoreURL
+	mayBeOption := strings.HasPrefix(key, "-") || typed.LongDash(key)
+	return mayBeOption || text.HasCredentials(key) || mayBeStoreURL
 }

@@ -58,6 +58,7 @@ func factsOf(l *inspect.Lock, token string) (facts []fact) {
 		}
 		return facts
 	}
+
 	slack := evidence.SlowReplySlack
 	if !l.OnRedis() {
 		slack *= 2 // etcd reports a TTL in whole seconds
@@ -72,6 +73,7 @@ func factsOf(l *inspect.Lock, token string) (facts []fact) {
 			facts = append(facts, fact{factExpires, c.Expiry.At.Add(c.RTT / 2), slack + c.RTT})
 		}
 	}
+
 	i := slices.IndexFunc(l.Owners, func(o inspect.Owner) bool { return o.Token == token })
 	if i < 0 || !l.OnRedis() || l.Type == "string" { // a string's timestamps are part of its token
 		return facts
@@ -146,12 +148,15 @@ func (h Hold) Identifies(weak bool) bool {
 func (h Hold) Changed(l *inspect.Lock, token string) string {
 	compared := false
 	for _, is := range factsOf(l, token) {
-		i := slices.IndexFunc(h.facts, func(was fact) bool { return was.kind == is.kind || was.isExpiry() && is.isExpiry() })
+		i := slices.IndexFunc(h.facts, func(was fact) bool {
+			return was.kind == is.kind || was.isExpiry() && is.isExpiry()
+		})
 		if i < 0 {
 			continue
 		}
 		compared = true
-		if !slices.ContainsFunc(h.facts, func(was fact) bool { return was.kind == is.kind && is.at.Sub(was.at).Abs() <= is.slack }) {
+		isSame := func(was fact) bool { return was.kind == is.kind && is.at.Sub(was.at).Abs() <= is.slack }
+		if !slices.ContainsFunc(h.facts, isSame) {
 			return difference(h.facts[i], is)
 		}
 	}

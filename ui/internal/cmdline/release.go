@@ -34,7 +34,8 @@ type Releases struct {
 // maxReleases is how many commands are worth printing for one lock.
 const maxReleases = 3
 
-// Release returns the commands that release the holds of a lock as it was read, and no later ones. Of many holders it takes the oldest.
+// Release returns the commands that release the holds of a lock as it was read, and no later ones. Of
+// many holders it takes the oldest.
 func Release(l *inspect.Lock, target inspect.Target, access Access) Releases {
 	return releaseBy(l.ReleaseToken, l, target, access)
 }
@@ -49,6 +50,7 @@ func releaseBy(printed func(token string) string, l *inspect.Lock, target inspec
 	if !l.OnRedis() && (l.Told == nil || len(l.Owners) > maxReleases) {
 		return Releases{}
 	}
+
 	options, replicaNote, reachable := toPrimary(l, target, access.Options)
 	holders := releasable(l)
 	var commands []text.Safe
@@ -70,9 +72,11 @@ func releaseBy(printed func(token string) string, l *inspect.Lock, target inspec
 	if !reachable {
 		return Releases{Note: replicaNote}
 	}
+
 	notes := []text.Safe{replicaNote, access.note()}
 	if len(holders) > maxReleases {
-		notes = append(notes, "The commands are for "+text.Count(maxReleases)+" of "+text.Count(len(holders))+" holders, the oldest first.")
+		notes = append(notes, "The commands are for "+text.Count(maxReleases)+
+			" of "+text.Count(len(holders))+" holders, the oldest first.")
 	}
 	if !identified {
 		notes = append(notes, "Nothing tells this hold from the next one, so the release asks for confirmation.")
@@ -93,8 +97,12 @@ func ReleaseList(l *inspect.Lock, glob string, conditions []string, target inspe
 // releasable lists the owners that keep other clients from the lock, the oldest first where their values tell.
 func releasable(l *inspect.Lock) []inspect.Owner {
 	hasNoQuorum := l.State == inspect.Split || l.State == inspect.Partial
-	owners := slices.DeleteFunc(slices.Clone(l.Owners), func(o inspect.Owner) bool { return !o.Holds && !hasNoQuorum || l.IsWaiterToken(o.Token) })
-	slices.SortStableFunc(owners, func(a, b inspect.Owner) int { return cmp.Or(a.Since.Compare(b.Since), a.Until.Compare(b.Until)) })
+	owners := slices.DeleteFunc(slices.Clone(l.Owners), func(o inspect.Owner) bool {
+		return !o.Holds && !hasNoQuorum || l.IsWaiterToken(o.Token)
+	})
+	slices.SortStableFunc(owners, func(a, b inspect.Owner) int {
+		return cmp.Or(a.Since.Compare(b.Since), a.Until.Compare(b.Until))
+	})
 	return owners
 }
 
@@ -126,7 +134,8 @@ func tokenOption(token string) []string {
 func (a Access) note() text.Safe {
 	switch {
 	case a.ReadOnlyBy != "":
-		return "A release is rejected by " + text.Clean(a.ReadOnlyBy) + ", so run it without that setting, as a user who may release locks."
+		return "A release is rejected by " + text.Clean(a.ReadOnlyBy) +
+			", so run it without that setting, as a user who may release locks."
 	case a.User != "":
 		return "If the user " + text.Argument(a.User) + " may only read, run the release as another user."
 	}
@@ -137,17 +146,21 @@ func (a Access) note() text.Safe {
 // the options do not show what to replace.
 func toPrimary(l *inspect.Lock, target inspect.Target, options []string) (_ []string, note text.Safe, ok bool) {
 	holder, _ := l.Holder()
-	voters := slices.DeleteFunc(slices.Clone(target.Nodes), func(n inspect.NodeStatus) bool { return !slices.Contains(holder.Votes, n.Name) })
+	voters := slices.DeleteFunc(slices.Clone(target.Nodes), func(n inspect.NodeStatus) bool {
+		return !slices.Contains(holder.Votes, n.Name)
+	})
 	isPrimary := func(n inspect.NodeStatus) bool { return n.State != inspect.NodeReplica }
 	if !l.OnRedis() || len(voters) == 0 || slices.ContainsFunc(voters, isPrimary) {
 		return options, "", true
 	}
+
 	replica := voters[0]
 	note = text.Clean(replica.Addr) + " is a replica, so the lock must be released on its primary"
 	if replica.Primary == "" {
 		return nil, note + ".", false
 	}
 	note += ", " + text.Clean(replica.Primary) + "."
+
 	i := slices.Index(options, "--node") + 1
 	if len(target.Nodes) > 1 || i == 0 || !isHostPort(replica.Primary) {
 		return nil, note, false
