@@ -43,7 +43,8 @@ func (c Conditions) Identifies(p *inspect.Plan) bool {
 // Check returns the first condition that an owner's hold does not meet, as of the time of its read.
 func (c Conditions) Check(l *inspect.Lock, owner inspect.Owner, at time.Time) Reason {
 	first, _ := l.Holder()
-	isFirst, expiry := first.Token == owner.Token, owner.Expiry
+	isFirst := first.Token == owner.Token
+	expiry := owner.Expiry
 	if isFirst {
 		expiry = l.Expiry
 	}
@@ -63,6 +64,7 @@ func (c Conditions) Check(l *inspect.Lock, owner inspect.Owner, at time.Time) Re
 	case !isFirst:
 		return OtherToken
 	}
+
 	switch age := provenAge(l, at); {
 	case age.AtLeast >= c.HeldFor:
 		return Selected
@@ -92,7 +94,8 @@ func provenAge(l *inspect.Lock, at time.Time) judge.ProvenAge {
 	switch {
 	case l.OnRedis() && mayHaveChangedHands(l):
 		age := l.ProvenAge(at)
-		age.AtLeast, age.Exact = min(age.AtLeast, max(l.Idle.Value, at.Sub(l.LastRenewal))), false
+		age.AtLeast = min(age.AtLeast, max(l.Idle.Value, at.Sub(l.LastRenewal)))
+		age.Exact = false
 		return age
 	case l.OnRedis():
 		return l.ProvenAge(at)
@@ -120,6 +123,7 @@ func (c Conditions) Exclusion(l *inspect.Lock, g *inspect.Group, at time.Time) R
 	if !c.NeedsAge() {
 		return Selected
 	}
+
 	a := l.Assess(g, at)
 	heldForProvesOverdue := a.Usual.Known && c.HeldFor >= a.Usual.Limit
 	switch {
@@ -128,8 +132,10 @@ func (c Conditions) Exclusion(l *inspect.Lock, g *inspect.Group, at time.Time) R
 	case c.Overdue && !heldForProvesOverdue && !l.ProvenOverdue(g, at):
 		return Estimated
 	case c.Overdue: // that rule has considered the expiry
-	case c.List && a.FreesItself && !a.Holder.Missed() && l.OnRedis():
-		return Expiring
+	case c.List && l.OnRedis():
+		if a.FreesItself && !a.Holder.Missed() {
+			return Expiring
+		}
 	}
 	return Selected
 }
@@ -148,13 +154,17 @@ func (c Conditions) Forbids(p *inspect.Plan, change inspect.Change) bool {
 	case inspect.ChangeInBatch: // any other lock shows by its token or expiry that the write was to another key
 		return c.NeedsSameHold() && p.NeedsGuard()
 	}
+	if c.HolderGone || c.Identifies(p) {
+		return true
+	}
 	contradictsAge := c.NeedsAge() && (p.Weak || c.List)
 	isRunning := c.List && c.OnlyNoExpiry() && change != inspect.ChangeUnknown
-	return c.HolderGone || c.Identifies(p) || contradictsAge || isRunning
+	return contradictsAge || isRunning
 }
 
-// MayResend reports whether a release that a change has stopped can be sent again, after another confirmation. Unless the
-// user can be asked, only the locks of a list that have not changed themselves are.
+// MayResend reports whether a release that a change has stopped can be sent again, after another
+// confirmation. Unless the user can be asked, only the locks of a list that have not changed themselves
+// are.
 func (c Conditions) MayResend(r *inspect.Result, canAsk bool) bool {
 	mayGoOn := canAsk || r.Change() == inspect.ChangeHeldBack
 	return mayGoOn && r.NeedsReconfirmation() && !c.Forbids(&r.Plan, r.Change())

@@ -2,8 +2,9 @@ package release
 
 import "dlock/inspect"
 
-// Next divides the holds that can be released into those of the next confirmation and those of a later one. One question
-// for both would make a running hold the price of freeing the stuck locks. The holders of one lock are not divided.
+// Next divides the holds that can be released into those of the next confirmation and those of a later
+// one. One question for both would make a running hold the price of freeing the stuck locks. The
+// holders of one lock are not divided.
 func Next[T any](all []T, holdOf func(T) *Hold) (asked, postponed []T) {
 	for _, item := range all {
 		if holdOf(item).NeedsOwnQuestion() {
@@ -29,7 +30,8 @@ func Confirm(asked []*Hold) []inspect.Plan {
 	for _, h := range asked {
 		keys[h.Plan.ID.Key] = true
 	}
-	plans, narrowed := make([]inspect.Plan, len(asked)), make(map[guardRound]*inspect.Guard)
+	plans := make([]inspect.Plan, len(asked))
+	narrowed := make(map[guardRound]*inspect.Guard)
 	for i, h := range asked {
 		plans[i] = h.Plan
 		if h.Plan.Guard == nil {

@@ -46,7 +46,10 @@ func (gs Guards) Has(key string) bool {
 func (gs Guards) Of(key string) *inspect.Guard {
 	var latest *inspect.Guard
 	for _, g := range gs {
-		if g != nil && (g.Requested[key] || latest == nil || !latest.Requested[key]) {
+		if g == nil {
+			continue
+		}
+		if g.Requested[key] || latest == nil || !latest.Requested[key] {
 			latest = g
 		}
 	}

@@ -34,6 +34,7 @@ func (h *Hold) Read(l *inspect.Lock, token string) error {
 	}
 	plan = Shown(plan, h.Guard)
 	h.Shown = cmp.Or(h.Shown, &plan)
+
 	if h.Shown.HolderActive(l) && !h.hasOwnChange() {
 		change := h.Shown.ChangeIn(l)
 		if h.Conditions.Forbids(h.Shown, change) {
@@ -44,6 +45,7 @@ func (h *Hold) Read(l *inspect.Lock, token string) error {
 	if err := h.checkShown(l, &plan); err != nil {
 		return err
 	}
+
 	h.Plan = *h.Shown
 	switch {
 	case h.Change.OfList(): // overrule has changed the plan that was shown
@@ -99,7 +101,8 @@ func (h *Hold) Reopen(r *inspect.Result, canAsk bool) bool {
 }
 
 func (h *Hold) overrule(c inspect.Change) {
-	h.Change, h.Plan = c, h.Plan.Overruling(c)
+	h.Change = c
+	h.Plan = h.Plan.Overruling(c)
 	if c.OfList() { // the plan is still about the hold that was shown
 		h.Shown = new(h.Plan)
 	}

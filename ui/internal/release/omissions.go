@@ -16,7 +16,8 @@ const (
 	MaxSuggested = 3
 )
 
-// Omissions are the locks that a list has left out. They may be millions, so it counts all and keeps only the most wanted.
+// Omissions are the locks that a list has left out. They may be millions, so it counts all and keeps
+// only the most wanted.
 type Omissions struct{ byReason [NumReasons]Omission }
 
 // Omission is the locks that were left out for one reason.
@@ -34,7 +35,11 @@ type Omitted struct {
 
 // compare orders the most wanted lock first. All that one read shows of a waiter that retries is a short idle time.
 func (a Omitted) compare(b Omitted) int {
-	return cmp.Or(a.Demand.Compare(b.Demand), cmp.Compare(a.idle(), b.idle()), cmp.Compare(a.Lock.ID.Key, b.Lock.ID.Key))
+	return cmp.Or(
+		a.Demand.Compare(b.Demand),
+		cmp.Compare(a.idle(), b.idle()),
+		cmp.Compare(a.Lock.ID.Key, b.Lock.ID.Key),
+	)
 }
 
 func (a Omitted) idle() time.Duration {
@@ -53,7 +58,8 @@ func (o *Omissions) Add(l *inspect.Lock, why Reason) {
 
 // Update takes a later read of a lock that was added. polled says that a client keeps accessing its unchanged key.
 func (o *Omissions) Update(l *inspect.Lock, why Reason, polled bool) {
-	group, updated := &o.byReason[why], Omitted{l, l.Demand()}
+	group := &o.byReason[why]
+	updated := Omitted{l, l.Demand()}
 	updated.Demand.Polled = polled
 	group.Named = slices.DeleteFunc(group.Named, func(one Omitted) bool { return one.Lock.ID == l.ID })
 	group.name(updated)
@@ -108,6 +114,7 @@ func (g Omission) Suggested() []Omitted {
 // Detached copies a lock of a Stream, which reuses its memory and that of two of its lists.
 func Detached(l *inspect.Lock) *inspect.Lock {
 	kept := *l
-	kept.Owners, kept.Copies = slices.Clone(l.Owners), slices.Clone(l.Copies)
+	kept.Owners = slices.Clone(l.Owners)
+	kept.Copies = slices.Clone(l.Copies)
 	return &kept
 }

@@ -2,7 +2,8 @@ package release
 
 import "dlock/inspect"
 
-// Plan is [inspect.PlanRelease] with the conditions that the server checks at the deletion, even after a second confirmation.
+// Plan is [inspect.PlanRelease] with the conditions that the server checks at the deletion, even after
+// a second confirmation.
 func (c Conditions) Plan(l inspect.Lock, token string) (inspect.Plan, error) {
 	p, err := inspect.PlanRelease(l, token)
 	if err != nil {

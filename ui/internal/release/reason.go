@@ -42,5 +42,6 @@ func (r Reason) WatchCanSettle() bool {
 
 // Undecided reports whether the reason is a lack of proof, so that the lock may be as dead as those that are released.
 func (r Reason) Undecided() bool {
-	return r.WatchCanSettle() || slices.Contains([]Reason{ExpiresFirst, Unprovable, Estimated, Unguarded, OverLimit}, r)
+	unproven := []Reason{ExpiresFirst, Unprovable, Estimated, Unguarded, OverLimit}
+	return r.WatchCanSettle() || slices.Contains(unproven, r)
 }

@@ -52,23 +52,25 @@ func IsRenewed(before, later *inspect.Lock, token string) (renewed, byAnyHolder 
 	}
 	owner, _ := OwnerWith(before, token)
 	hasOthers := len(before.Holders()) > 1 || len(later.Holders()) > 1
-	return holderExpiry(later, token).After(holderExpiry(before, token).Add(slack)), hasOthers && owner.Until.IsZero()
+	isExtended := holderExpiry(later, token).After(holderExpiry(before, token).Add(slack))
+	return isExtended, hasOthers && owner.Until.IsZero()
 }
 
-// KnownToRenew reports whether earlier reads have shown that this token's holder renews a lock of the group g, which may be nil.
-// The renewals of a lock with several holders may be those of another.
+// KnownToRenew reports whether earlier reads have shown that this token's holder renews a lock of the
+// group g, which may be nil. The renewals of a lock with several holders may be those of another.
 func KnownToRenew(l *inspect.Lock, token string, g *inspect.Group, at time.Time) bool {
 	holders := l.Holders()
 	return len(holders) == 1 && holders[0].Token == token && l.Assess(g, at).Holder.Renews()
 }
 
-// AddOwned is [Watch.Add] for a hold that is selected by its holder's name, which a restarted process may have again. The watch
-// looks only for signs of that.
+// AddOwned is [Watch.Add] for a hold that is selected by its holder's name, which a restarted process
+// may have again. The watch looks only for signs of that.
 func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at time.Time) Reason {
 	if KnownToRenew(l, token, g, at) {
 		w.owner.isRunning = true
 		return Renewed
 	}
+
 	isOld := w.owner.add(l, token, g, at)
 	mayBeJob := !isOld && l.OnRedis()
 	wait := RenewalWait(l, token, at)
@@ -76,6 +78,7 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 		wait = max(wait, handoverWait-l.Idle.Value)
 	}
 	wait = min(wait, OwnerRenewalWait)
+
 	h := w.holds[l.ID.Key]
 	_, byAnyHolder := IsRenewed(l, l, token)
 	// Such a hold needs no wait, but may end during that for the others.
@@ -83,9 +86,16 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 	switch {
 	case wait == 0 && !expiresSoon && !mayBeJob, byAnyHolder:
 	case h == nil:
-		w.include(l.ID.Key, &watched{first: &inspect.Plan{Token: token}, owned: l, tokens: []string{token}, readAt: at, quietUntil: at.Add(wait)}, at)
+		w.include(l.ID.Key, &watched{
+			first:      &inspect.Plan{Token: token},
+			owned:      l,
+			tokens:     []string{token},
+			readAt:     at,
+			quietUntil: at.Add(wait),
+		}, at)
 	default:
-		h.tokens, h.quietUntil = append(h.tokens, token), later(h.quietUntil, at.Add(wait))
+		h.tokens = append(h.tokens, token)
+		h.quietUntil = later(h.quietUntil, at.Add(wait))
 	}
 	return Selected
 }
@@ -116,7 +126,8 @@ func (h *watched) hasPassedToOthers(l *inspect.Lock) bool {
 	})
 }
 
-// EvidenceOf is [Watch.Evidence] for one of a lock's tokens. A name can have both a dead and a running hold of a shared lock.
+// EvidenceOf is [Watch.Evidence] for one of a lock's tokens. A name can have both a dead and a running
+// hold of a shared lock.
 func (w *Watch) EvidenceOf(key, token string) (e Evidence, included bool) {
 	e, included = w.ownEvidence(key, token)
 	if e.LeftOut == Selected && w.owner.spares(key, token) {

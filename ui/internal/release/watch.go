@@ -10,7 +10,8 @@ const (
 	// handoverWait is how long a list by NoExpiry alone is watched, which shows the holds of a busy application to end.
 	handoverWait = 3 * time.Second
 	// Reads are at least minReadPause apart, and readPauseEach for each key of a long list.
-	minReadPause, readPauseEach = time.Second, 2 * time.Millisecond
+	minReadPause  = time.Second
+	readPauseEach = 2 * time.Millisecond
 	// readGrace is how long after its end a watch waits for a lock that cannot be read.
 	readGrace = 5 * time.Second
 )
@@ -50,9 +51,10 @@ type watched struct {
 	tokens, renewed []string
 }
 
-// Add takes a lock of the group g as it was read at a time, and returns why it is left out. If that is [Selected], or with
-// proves [AgeUnproven], the watch may include it. guarded says that a guard of its key began before any read of it.
-// Otherwise the idle time cannot show a handover right after that read, and so proves no age of a non-unique value.
+// Add takes a lock of the group g as it was read at a time, and returns why it is left out. If that is
+// [Selected], or with proves [AgeUnproven], the watch may include it. guarded says that a guard of its
+// key began before any read of it. Otherwise the idle time cannot show a handover right after that
+// read, and so proves no age of a non-unique value.
 func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, proves bool) Reason {
 	c := w.Conditions
 	owner, _ := l.Holder()
@@ -64,10 +66,12 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 	if excluded != Selected {
 		return excluded
 	}
+
 	h := &watched{estimated: l.EstimatedSince, quietUntil: at.Add(c.quietWait(l, owner.Token, at))}
 	// A timestamp that proves no age may be the same for each hold.
 	lacksTimestamp := owner.Since.IsZero() || why == AgeUnproven
-	onlyTokenIdentifies := c.NeedsAge() && !guarded && l.Expiry.Never && lacksTimestamp
+	needsUnguardedAge := c.NeedsAge() && !guarded
+	onlyTokenIdentifies := needsUnguardedAge && l.Expiry.Never && lacksTimestamp
 	if why == Selected && !onlyTokenIdentifies && !h.quietUntil.After(at) {
 		return why // most locks of a long list, for which a plan would be wasted
 	}
@@ -76,16 +80,19 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 		w.include(l.ID.Key, h, at)
 		return why
 	}
+
 	plan, err := c.Plan(*l, owner.Token)
 	if err != nil {
 		return why // the release reports that
 	}
-	h.first, h.needsGuard = new(Shown(plan, nil)), onlyTokenIdentifies && plan.Weak
+	h.first = new(Shown(plan, nil))
+	h.needsGuard = onlyTokenIdentifies && plan.Weak
 	switch {
 	case h.needsGuard && (c.HeldFor == 0 || !l.Watchable()):
 		return Unprovable
 	case h.needsGuard:
-		why, h.since = AgeUnproven, at
+		why = AgeUnproven
+		h.since = at
 	case why == AgeUnproven:
 		h.since = at.Add(-provenAge(l, at).AtLeast)
 	}
@@ -95,6 +102,7 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 			h.quietUntil = at.Add(c.reuseWait() - l.Idle.Value)
 		}
 	}
+
 	if w.end(h).After(at) && (why == Selected || proves) {
 		w.include(l.ID.Key, h, at)
 	}
@@ -122,7 +130,8 @@ func (w *Watch) include(key string, h *watched, at time.Time) {
 	if w.holds == nil {
 		w.holds = make(map[string]*watched)
 	}
-	w.holds[key], w.keys = h, append(w.keys, key)
+	w.holds[key] = h
+	w.keys = append(w.keys, key)
 	w.lastRestart = later(w.lastRestart, w.end(h).Add(w.end(h).Sub(at)))
 }
 
@@ -165,7 +174,9 @@ func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 		if l.State == inspect.Unknown && !hasToken { // with a node down, a minority of copies is all that can be read
 			continue
 		}
-		h.reason, h.readAt = h.compare(l), at
+
+		h.reason = h.compare(l)
+		h.readAt = at
 		w.NoteAcquisitions([]*inspect.Lock{l}, at)
 		if h.showsRunningOwner() {
 			w.owner.isRunning = true
@@ -174,6 +185,7 @@ func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 			h.last = l
 		}
 	}
+
 	for _, h := range w.holds {
 		if h.reason == Selected && w.isPending(h) && at.After(w.end(h).Add(readGrace)) {
 			h.reason = Unread
@@ -220,7 +232,8 @@ func (w *Watch) End() (end time.Time) {
 
 // Pause is how long to wait before the next read.
 func (w *Watch) Pause(now time.Time) time.Duration {
-	pause, left := max(minReadPause, time.Duration(len(w.keys))*readPauseEach), w.End().Sub(now)
+	pause := max(minReadPause, time.Duration(len(w.keys))*readPauseEach)
+	left := w.End().Sub(now)
 	if left > 0 {
 		return min(pause, left)
 	}
@@ -248,8 +261,10 @@ func (w *Watch) Evidence(key string) (e Evidence, included bool) {
 		return Evidence{LeftOut: Unread}, true
 	case !h.since.IsZero():
 		l := h.last.WithoutEstimates(h.readAt)
-		l.HeldSince, l.HeldIsMinimum = h.since, true
-		e.Lock, e.Estimated = &l, h.estimated
+		l.HeldSince = h.since
+		l.HeldIsMinimum = true
+		e.Lock = &l
+		e.Estimated = h.estimated
 	}
 	return e, true
 }

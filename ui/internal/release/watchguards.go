@@ -8,8 +8,9 @@ import (
 	"dlock/inspect"
 )
 
-// The keys of a [Watch] share connections, and a server does not say which of them was written. So the keys of a written batch
-// start again in smaller batches, until each running hold has a connection of its own.
+// The keys of a [Watch] share connections, and a server does not say which of them was written. So the
+// keys of a written batch start again in smaller batches, until each running hold has a connection of
+// its own.
 
 const (
 	// maxConnections bounds those that the guards of a watch keep open to each server.
@@ -25,7 +26,8 @@ type guarding struct {
 	needsGuard bool           // only a guard can prove its age
 	wantsGuard bool           // its token is unique, and a guard can show that it is reused
 	guard      *inspect.Guard // nil until one has begun, and after it has seen a write or was lost
-	// batch is how many keys shared a connection of its last guard, and maxBatch how many may in the next; 0 for any number.
+	// batch is how many keys shared a connection of its last guard, and maxBatch how many may in the
+	// next; 0 for any number.
 	batch, maxBatch int
 	sharing         int // how many keys share its own connection, fewer than batch for the last
 	restarts        int
@@ -60,13 +62,17 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 	batch := (len(keys) + inspect.MaxGuarded - 1) / inspect.MaxGuarded
 	for n, key := range keys {
 		h := w.holds[key]
-		h.guard, h.batch, h.sharing = g, batch, min(batch, len(keys)-n/batch*batch)
+		h.guard = g
+		h.batch = batch
+		h.sharing = min(batch, len(keys)-n/batch*batch)
 		if h.needsGuard {
 			h.since = at
 		}
+
 		plan := Shown(*h.first, g)
+		isUnwatched := func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }
 		switch {
-		case g != nil && !slices.ContainsFunc(plan.Steps, func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }):
+		case g != nil && !slices.ContainsFunc(plan.Steps, isUnwatched):
 		case !h.needsGuard:
 			h.stopGuarding(h.ifUnguarded)
 		case g.FailedOn(plan) != nil:
@@ -75,16 +81,21 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 			h.stopGuarding(Unguarded)
 		}
 	}
+
 	if g != nil && g.FreeConnections.Known {
 		w.available = inspect.Known(g.FreeConnections.Value + w.connections())
 	}
 	w.limitConnections()
 }
 
-func (h *watched) stopGuarding(why Reason) { h.reason, h.wantsGuard, h.guard = why, false, nil }
+func (h *watched) stopGuarding(why Reason) {
+	h.reason = why
+	h.wantsGuard = false
+	h.guard = nil
+}
 
-// Written takes what one of those guards has seen until now. Unique tokens keep their age if a connection was lost, or if the
-// last read has found a change, which explains the write.
+// Written takes what one of those guards has seen until now. Unique tokens keep their age if a
+// connection was lost, or if the last read has found a change, which explains the write.
 func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now time.Time) {
 	again := make(map[*watched]inspect.Change)
 	isExplained := false
@@ -107,15 +118,18 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 			again[h] = change
 		}
 	}
+
 	hasSpareConnections := w.connections() < maxConnections/2
 	for h, change := range again {
 		switch isLost := change == inspect.ChangeUnknown; {
 		case h.wantsGuard && (isLost || isExplained):
-			h.ifUnguarded, h.wantsGuard = Selected, hasSpareConnections
+			h.ifUnguarded = Selected
+			h.wantsGuard = hasSpareConnections
 		case isLost:
 			h.ifUnguarded = GuardLost
 		default:
-			h.ifUnguarded, h.maxBatch = ChangedInBatch, (h.batch+1)/2
+			h.ifUnguarded = ChangedInBatch
+			h.maxBatch = (h.batch + 1) / 2
 		}
 		w.restart(h, now)
 	}
