@@ -84,7 +84,9 @@ var tagColors = []string{"red", "orange", "green", "blue", "purple", "grey"}
 
 var profileGlobs = []string{keyLocks, keyData}
 
-var profileTexts = []string{keyPasswordFile, keyPasswordEnv, keySentinelPasswordFile, keySentinelPasswordEnv, keyTag, keyTagColor}
+var profileTexts = []string{
+	keyPasswordFile, keyPasswordEnv, keySentinelPasswordFile, keySentinelPasswordEnv, keyTag, keyTagColor,
+}
 
 func profileKeys() []string {
 	var keys []string

@@ -38,7 +38,8 @@ func (s *Settings) resolveVia() (err error) {
 	}
 	// The shell would repeat a leading URL with its password.
 	if regexp.MustCompile(`^\s*[^\s=]*://`).MatchString(s.Via) {
-		return fmt.Errorf("%s takes a command, not a URL; for example 'ssh -W %%h:%%p bastion', or 'nc -X 5 -x HOST:PORT %%h %%p' for SOCKS", s.From("via"))
+		return fmt.Errorf("%s takes a command, not a URL; for example 'ssh -W %%h:%%p bastion', or 'nc -X 5 -x HOST:PORT %%h %%p' for SOCKS",
+			s.From("via"))
 	}
 	if s.Tunnel, err = reach.NewTunnel(s.Via, s.Runner()); err != nil {
 		return fmt.Errorf("%s: %w", s.From("via"), err)
@@ -60,7 +61,8 @@ func (s *Settings) checkTunnel() error {
 				return fmt.Errorf("%s: %w", s.From("via"), err)
 			}
 			if other, ok := reached[line]; ok && other != addr {
-				return fmt.Errorf("%s: the command is the same for different servers; use %%h for the host and %%p for the port", s.From("via"))
+				return fmt.Errorf("%s: the command is the same for different servers; use %%h for the host and %%p for the port",
+					s.From("via"))
 			}
 			reached[line] = addr
 		}

@@ -26,12 +26,14 @@ const (
 // So their time counts against no lease, and no question comes into the live view. A node
 // that is not reached says so when it is used.
 func (s *Settings) Approach(ctx context.Context, nodes []*node.Node, purpose Purpose) error {
+	needsPassword := s.anyURL(func(u node.URL) bool { return !u.HasPassword })
+	storeNeedsPassword := s.Store() != dialect.Redis && !hasPassword(s.Nodes[0])
 	for _, one := range []struct {
 		name   string
 		source node.PasswordSource
 		needed bool
 	}{
-		{"password", s.PasswordSource, s.anyURL(func(u node.URL) bool { return !u.HasPassword }) || s.Store() != dialect.Redis && !hasPassword(s.Nodes[0])},
+		{"password", s.PasswordSource, needsPassword || storeNeedsPassword},
 		{"sentinel-password", s.sentinelSource, s.anyURL(func(u node.URL) bool { return u.Topology == node.Sentinel })},
 	} {
 		if one.source == nil || !one.needed {
@@ -46,6 +48,7 @@ func (s *Settings) Approach(ctx context.Context, nodes []*node.Node, purpose Pur
 			return fmt.Errorf("%s returned no password: %w", s.From(one.name), err)
 		}
 	}
+
 	if s.Tunnel == nil {
 		return nil
 	}
@@ -92,6 +95,7 @@ func connectMost(ctx context.Context, nodes []*node.Node, purpose Purpose) (up i
 	for _, n := range nodes {
 		go func() { results <- connect(ctx, n, purpose) }()
 	}
+
 	var enough <-chan time.Time
 	for range nodes {
 		select {
@@ -121,6 +125,7 @@ func connect(ctx context.Context, n *node.Node, purpose Purpose) node.Kind {
 	if err != nil {
 		return node.Classify(err)
 	}
+
 	kinds := make([]node.Kind, len(primaries))
 	var all sync.WaitGroup
 	for i, p := range primaries {

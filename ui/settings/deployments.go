@@ -65,7 +65,8 @@ func (s *Settings) ResolveAs(all *Settings, profile string, themes []string) (er
 		return err
 	}
 	if s.From("node").Kind == FromDefault {
-		return fmt.Errorf("profile %s has no nodes, which are required when using several profiles; add nodes to it in %s", profile, s.file.name)
+		return fmt.Errorf("profile %s has no nodes, which are required when using several profiles; add nodes to it in %s",
+			profile, s.file.name)
 	}
 	return nil
 }

@@ -51,8 +51,16 @@ func (s *Settings) List() Listing {
 	if s.file != nil {
 		c.ConfigFile = document.Text(s.file.name)
 	}
+
 	addFrom := func(name string, o Origin, secret bool, values ...string) {
-		one := Listed{Name: name, Secret: secret, From: o.Kind, Set: o.Kind != FromDefault, Values: []string{}, Where: document.Text(o.where)}
+		one := Listed{
+			Name:   name,
+			Secret: secret,
+			From:   o.Kind,
+			Set:    o.Kind != FromDefault,
+			Values: []string{},
+			Where:  document.Text(o.where),
+		}
 		for _, v := range values {
 			if text.HasCredentials(v) && name != "node" {
 				v = "(URL hidden)"
@@ -64,6 +72,7 @@ func (s *Settings) List() Listing {
 		c.Settings = append(c.Settings, one)
 	}
 	add := func(name string, secret bool, values ...string) { addFrom(name, s.From(name), secret, values...) }
+
 	for _, one := range catalogue {
 		switch flag := s.flags.Lookup(one.flag); one.flag {
 		case "node":
@@ -96,10 +105,13 @@ func (s *Settings) List() Listing {
 	}
 	add(keyTag, false, s.Tag)
 	add(keyTagColor, false, s.TagColor)
+
 	for _, e := range s.unused {
 		c.Unused = append(c.Unused, Unused{
-			Key: e.key, Where: document.Prose(e.from.where),
-			Why: "the nodes come from " + s.From("node").String() + ", and a profile's connection settings apply only to its own nodes",
+			Key:   e.key,
+			Where: document.Prose(e.from.where),
+			Why: "the nodes come from " + s.From("node").String() +
+				", and a profile's connection settings apply only to its own nodes",
 		})
 	}
 	return c
@@ -116,7 +128,8 @@ func (s *Settings) databases() (from Origin, numbers []string) {
 			numbers = append(numbers, strconv.Itoa(db))
 		}
 	}
-	from, setting := s.From("db"), strconv.Itoa(s.DB)
+	from = s.From("db")
+	setting := strconv.Itoa(s.DB)
 	appliesToAll := !slices.ContainsFunc(numbers, func(n string) bool { return n != setting })
 	// A setting that the user has made keeps its row, which scripts read, if it applies to any node.
 	if appliesToAll || from.Kind != FromDefault && slices.Contains(numbers, setting) {

@@ -23,6 +23,7 @@ func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
 	if err := s.anonymous(); err != nil {
 		return nil, err
 	}
+
 	o := node.Options{
 		Timeout:          s.Timeout,
 		DialTimeout:      s.ConnectTimeout(),
@@ -43,8 +44,11 @@ func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
 			return nil, err
 		}
 		// Each connection costs a login, so waiting for the only one is quicker than making another.
-		o.Via, o.PoolSize, o.DialTimeout = s.Tunnel.DialRedis, 1, s.commandTimeout+s.Timeout
+		o.Via = s.Tunnel.DialRedis
+		o.PoolSize = 1
+		o.DialTimeout = s.commandTimeout + s.Timeout
 	}
+
 	nodes, err := node.OpenAll(s.Nodes, o)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s", s.From("node"), err)
@@ -66,15 +70,21 @@ func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
 // resolveAgainstURLs settles what both a setting and a URL name. An option beats a variable, and
 // that a profile. Within a profile, db is the default for URLs without a database.
 func (s *Settings) resolveAgainstURLs() error {
-	nodes, db, urls := s.From("node"), s.From("db"), s.urls()
+	nodes := s.From("node")
+	db := s.From("db")
+	urls := s.urls()
 	// A URL's password belongs to its user, so --user cannot take that place.
 	usesUser := func(u node.URL) bool { return u.User == "" || u.User == s.User }
-	if s.From("user").Kind == FromFlag && s.User != "" && len(urls) > 0 && !slices.ContainsFunc(urls, usesUser) {
+	hasUserOption := s.From("user").Kind == FromFlag && s.User != ""
+	if hasUserOption && len(urls) > 0 && !slices.ContainsFunc(urls, usesUser) {
 		return fmt.Errorf("--user conflicts with the user in the URL of %s; remove one of them", nodes)
 	}
+
 	for _, u := range urls {
-		if u.DB >= 0 && u.DB != s.DB && db.rank() == nodes.rank() && db.Kind != FromProfile {
-			return fmt.Errorf("%s selects database %d, but the URL of %s selects database %d; remove one of them", db, s.DB, nodes, u.DB)
+		hasEqualRank := db.rank() == nodes.rank() && db.Kind != FromProfile
+		if u.DB >= 0 && u.DB != s.DB && hasEqualRank {
+			return fmt.Errorf("%s selects database %d, but the URL of %s selects database %d; remove one of them",
+				db, s.DB, nodes, u.DB)
 		}
 	}
 	s.overridesDB = db.rank() > nodes.rank()
@@ -86,7 +96,11 @@ func (s *Settings) resolveAgainstURLs() error {
 func (s *Settings) conflict() string {
 	nodes := s.From("node")
 	overridesDefault := nodes.where == "DLOCK_NODES" && s.From("profile").Kind == FromProfile
-	if s.ownNodes || nodes.Kind != FromEnv || !s.foreignNodes() || overridesDefault || slices.Equal(s.Nodes, splitAll(s.chosen["nodes"].values)) {
+	overridesProfile := !s.ownNodes && nodes.Kind == FromEnv && s.foreignNodes()
+	if !overridesProfile || overridesDefault {
+		return ""
+	}
+	if slices.Equal(s.Nodes, splitAll(s.chosen["nodes"].values)) {
 		return ""
 	}
 	return fmt.Sprintf("the conflict between %s and profile %s", nodes, s.profile)
@@ -121,9 +135,11 @@ func (a Access) OnCluster() bool {
 // anonymous rejects a user name without a password if a URL has none either, since that login cannot succeed.
 func (s *Settings) anonymous() error {
 	bare := slices.ContainsFunc(s.Nodes, func(url string) bool { return userinfo(url) == nil })
+	lacksPassword := s.Password == "" && s.PasswordSource == nil && bare
 	switch {
-	case s.User != "" && s.Password == "" && s.PasswordSource == nil && bare:
-		return fmt.Errorf("%s sets a user but no password is set; set DLOCK_PASSWORD or DLOCK_PASSWORD_FILE, or add --askpass", s.origins["user"])
+	case s.User != "" && lacksPassword:
+		return fmt.Errorf("%s sets a user but no password is set; set DLOCK_PASSWORD or DLOCK_PASSWORD_FILE, or add --askpass",
+			s.origins["user"])
 	case s.SentinelUser != "" && s.SentinelPassword == "":
 		return fmt.Errorf("%s sets a Sentinel user but no password is set; set DLOCK_SENTINEL_PASSWORD or DLOCK_SENTINEL_PASSWORD_FILE",
 			s.origins["sentinel-user"])
@@ -143,7 +159,11 @@ func (s *Settings) Repeated() []string {
 			options = append(options, "--node", masked)
 		}
 	}
-	names := []string{"config", "profile", "via", "db", "user", "sentinel-user", "cacert", "cert", "key", "sni", "askpass", "tls", "insecure", "timeout"}
+
+	names := []string{
+		"config", "profile", "via", "db", "user", "sentinel-user", "cacert",
+		"cert", "key", "sni", "askpass", "tls", "insecure", "timeout",
+	}
 	for _, name := range names {
 		switch f := s.flags.Lookup(name); {
 		case !f.Changed:

@@ -38,9 +38,11 @@ func (s *Settings) From(name string) Origin {
 func (s *Settings) given(flag, variable string) (from Origin, value string) {
 	switch {
 	case s.flags.Changed(flag):
-		s.origins[flag], value = Origin{FromFlag, "--" + flag}, s.flags.Lookup(flag).Value.String()
+		s.origins[flag] = Origin{FromFlag, "--" + flag}
+		value = s.flags.Lookup(flag).Value.String()
 	case s.env[variable] != "":
-		s.origins[flag], value = Origin{FromEnv, variable}, s.env[variable]
+		s.origins[flag] = Origin{FromEnv, variable}
+		value = s.env[variable]
 	}
 	return s.From(flag), value
 }

@@ -27,7 +27,8 @@ type passwordSource struct {
 // resolvePasswords reads the passwords that no URL has.
 func (s *Settings) resolvePasswords() error {
 	sources := []passwordSource{
-		{"password", "DLOCK_PASSWORD", "DLOCK_PASSWORD_FILE", keyPasswordEnv, keyPasswordFile, "REDISCLI_AUTH", &s.Password, &s.PasswordSource},
+		{"password", "DLOCK_PASSWORD", "DLOCK_PASSWORD_FILE", keyPasswordEnv,
+			keyPasswordFile, "REDISCLI_AUTH", &s.Password, &s.PasswordSource},
 		{"sentinel-password", "DLOCK_SENTINEL_PASSWORD", "DLOCK_SENTINEL_PASSWORD_FILE", keySentinelPasswordEnv,
 			keySentinelPasswordFile, "", &s.SentinelPassword, &s.sentinelSource},
 	}
@@ -57,7 +58,10 @@ func (s *Settings) resolvePasswords() error {
 // commandCounts reports whether the password comes from a command. Only the option goes
 // before the variables with a password or its file.
 func (s *Settings) commandCounts(source passwordSource) bool {
-	return s.passwordCommand != "" && (s.From("password-command").Kind == FromFlag || s.env.First(source.variable, source.fileVar) == "")
+	if s.passwordCommand == "" {
+		return false
+	}
+	return s.From("password-command").Kind == FromFlag || s.env.First(source.variable, source.fileVar) == ""
 }
 
 func (s *Settings) resolvePasswordCommand() error {
@@ -67,7 +71,8 @@ func (s *Settings) resolvePasswordCommand() error {
 			return fmt.Errorf("%s: set password_command or %s, not both", from, key)
 		}
 	}
-	s.PasswordSource, s.origins["password"] = reach.Command(s.passwordCommand, s.Runner(), s.passwordTTL), from
+	s.PasswordSource = reach.Command(s.passwordCommand, s.Runner(), s.passwordTTL)
+	s.origins["password"] = from
 	return s.trusted(from)
 }
 
@@ -92,6 +97,7 @@ func (s *Settings) readPassword(source passwordSource) (string, Origin, error) {
 		value, err := s.changingFile(source, file, "the file named by "+source.fileVar)
 		return value, Origin{FromEnv, source.fileVar}, err
 	}
+
 	byEnv, hasEnv := s.entry(source.keyEnv, reaching)
 	byFile, hasFile := s.entry(source.keyFile, reaching)
 	switch {
@@ -104,7 +110,8 @@ func (s *Settings) readPassword(source passwordSource) (string, Origin, error) {
 		}
 		return value, byEnv.from, nil
 	case hasFile:
-		value, err := s.changingFile(source, s.path(byFile.values[0]), byFile.from.where+": the file named by "+source.keyFile)
+		what := byFile.from.where + ": the file named by " + source.keyFile
+		value, err := s.changingFile(source, s.path(byFile.values[0]), what)
 		return value, byFile.from, err
 	}
 	return s.env[source.lastVar], Origin{FromEnv, source.lastVar}, nil

@@ -15,7 +15,9 @@ const maskedStorePassword = `:\*{3}(@)|([?&])password=\*{3}&?`
 // Pasteable is [Settings.Repeated] for a command that must work as it is printed. Where a URL has a
 // password, that command asks for it.
 func (s *Settings) Pasteable() []string {
-	options, asks, user := s.Repeated(), false, ""
+	options := s.Repeated()
+	asks := false
+	user := ""
 	for i := 1; i < len(options); i++ {
 		if options[i-1] != "--node" {
 			continue
@@ -26,12 +28,17 @@ func (s *Settings) Pasteable() []string {
 			options[i] = strings.TrimRight(bare, "?&")
 		} else if start, address, masked := strings.Cut(options[i], ":[hidden]@"); masked {
 			scheme, name, _ := strings.Cut(start, "://")
-			options[i], user, asks = scheme+"://"+address, name, true
+			options[i] = scheme + "://" + address
+			user = name
+			asks = true
 		} else if strings.Contains(options[i], "://[hidden]@") {
-			// The name is masked in case it is a password. A command is printed only after it has worked as a user name.
-			options[i], user = strings.Replace(options[i], "[hidden]@", "", 1), userinfo(s.Nodes[i/2]).Username()
+			// The name is masked in case it is a password. A command is printed only after it has
+			// worked as a user name.
+			options[i] = strings.Replace(options[i], "[hidden]@", "", 1)
+			user = userinfo(s.Nodes[i/2]).Username()
 		}
 	}
+
 	if user != "" && !slices.Contains(options, "--user") {
 		options = append(options, "--user", user)
 	}

@@ -35,14 +35,16 @@ func (s *Settings) RepeatedPrefix() []string {
 // resolvePrefix reads the prefix as a name is read. A likely typo is rejected, since under another
 // prefix a job gets its lock while the lock that was meant is held.
 func (s *Settings) resolvePrefix() error {
-	given, from := s.typedPrefix, s.From("prefix")
+	given := s.typedPrefix
+	from := s.From("prefix")
 	prefix, err := text.Unquote(given)
 	const meant = `put the prefix in double quotes if it is intended (in a shell: '"…"')`
 	switch bare := prefix == given; {
 	case err != nil:
 		return fmt.Errorf("%s: %w", from, err)
 	case prefix == "":
-		return fmt.Errorf("%s: the prefix is empty; use the start of the keys, such as %s", from, lockcore.DefaultPrefix)
+		return fmt.Errorf("%s: the prefix is empty; use the start of the keys, such as %s",
+			from, lockcore.DefaultPrefix)
 	case text.HasCredentials(prefix):
 		return fmt.Errorf("%s: expected a prefix but got a URL; pass URLs with --node", from)
 	case text.Hidden(given) != "":

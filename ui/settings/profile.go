@@ -60,7 +60,8 @@ func (s *Settings) path(name string) string {
 // named, or the file's default.
 func (s *Settings) chooseProfile() (err error) {
 	from, name := s.given("profile", "DLOCK_PROFILE")
-	switch s.file, err = s.readConfig(); {
+	s.file, err = s.readConfig()
+	switch {
 	case err != nil, s.file == nil && from.Kind == FromDefault:
 		return err
 	case s.file == nil:
@@ -69,6 +70,7 @@ func (s *Settings) chooseProfile() (err error) {
 	if err := s.file.check(); err != nil {
 		return err
 	}
+
 	if from.Kind == FromDefault {
 		name, _ = s.file.root[keyDefaultProfile].(string)
 		if name == "" {
@@ -76,9 +78,11 @@ func (s *Settings) chooseProfile() (err error) {
 		}
 		from = Origin{FromProfile, s.file.at(s.file.lines[keyDefaultProfile])}
 	}
+
 	s.profiles = s.file.listed(name)
 	name = s.profiles[0]
-	s.profile, s.origins["profile"] = name, from
+	s.profile = name
+	s.origins["profile"] = from
 	s.chosen, err = s.file.profile(name, from.where)
 	return err
 }
@@ -106,6 +110,7 @@ func (s *Settings) readConfig() (*configFile, error) {
 		}
 		name = filepath.Join(dir, "dlock", "config.toml")
 	}
+
 	data, info, err := ReadLines(name, maxConfigFile)
 	switch {
 	case usual && errors.Is(err, os.ErrNotExist):
@@ -115,6 +120,7 @@ func (s *Settings) readConfig() (*configFile, error) {
 	case err != nil:
 		return nil, fmt.Errorf("the file named by %s cannot be read: %s", by, OSReason(err))
 	}
+
 	file := &configFile{name: name, shared: runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0}
 	file.open = file.shared && info.Mode().Perm()&0o002 != 0
 	line := 0
@@ -141,7 +147,8 @@ func (f *configFile) check() error {
 				return fmt.Errorf("%s: each profile must be a table, written [profile.NAME]", at)
 			}
 		default:
-			return fmt.Errorf("%s: unknown key; the only key allowed outside [profile.NAME] is %s", at, keyDefaultProfile)
+			return fmt.Errorf("%s: unknown key; the only key allowed outside [profile.NAME] is %s",
+				at, keyDefaultProfile)
 		}
 	}
 	return nil
@@ -150,7 +157,9 @@ func (f *configFile) check() error {
 // inOrder lists a table's keys in the order of their lines, so that errors are reported in file order.
 func (f *configFile) inOrder(under []string, table map[string]any) []string {
 	line := func(key string) int { return f.lines[pathOf(append(slices.Clone(under), key)...)] }
-	return slices.SortedFunc(maps.Keys(table), func(a, b string) int { return cmp.Or(line(a)-line(b), strings.Compare(a, b)) })
+	return slices.SortedFunc(maps.Keys(table), func(a, b string) int {
+		return cmp.Or(line(a)-line(b), strings.Compare(a, b))
+	})
 }
 
 func (f *configFile) names() []string {
@@ -170,8 +179,10 @@ func (f *configFile) profile(name, by string) (map[string]entry, error) {
 	}
 	table, ok := value.(map[string]any)
 	if !ok {
-		return nil, fmt.Errorf("%s: a profile must be a table, written [profile.NAME]", f.at(f.lines[pathOf("profile", name)]))
+		return nil, fmt.Errorf("%s: a profile must be a table, written [profile.NAME]",
+			f.at(f.lines[pathOf("profile", name)]))
 	}
+
 	p := make(map[string]entry)
 	for _, key := range f.inOrder([]string{"profile", name}, table) {
 		line := f.lines[pathOf("profile", name, key)]

@@ -42,6 +42,7 @@ func (s *Settings) Resolve(ownNodes bool) error {
 	if ownNodes {
 		return nil
 	}
+
 	s.StateDir = s.env.stateDir()
 	for _, resolve := range []func() error{
 		s.resolveAgainstURLs, s.resolvePrefix, s.resolveTag, s.resolveHolder, s.resolveVia, s.resolvePasswords,
@@ -57,16 +58,26 @@ func (s *Settings) Resolve(ownNodes bool) error {
 // checks all globs.
 func (s *Settings) resolveGlobs() error {
 	if e, ok := s.entry(keyLocks, looking); ok {
-		s.Look.Locks, s.origins[keyLocks] = e.values, e.from
+		s.Look.Locks = e.values
+		s.origins[keyLocks] = e.from
 	}
 	if e, ok := s.entry(keyData, looking); ok {
-		s.Look.Data, s.origins[keyData] = e.values, e.from
+		s.Look.Data = e.values
+		s.origins[keyData] = e.from
 	}
+
 	s.TypedMatch = s.Look.Match
-	s.Look.Match, s.Look.Locks, s.Look.Data = typed.Globs(s.Look.Match), typed.Globs(s.Look.Locks), typed.Globs(s.Look.Data)
+	s.Look.Match = typed.Globs(s.Look.Match)
+	s.Look.Locks = typed.Globs(s.Look.Locks)
+	s.Look.Data = typed.Globs(s.Look.Data)
 	s.Mute = typed.Globs(s.Mute)
 	s.Look.Muted = s.Mute
-	return cmp.Or(s.checkGlobs("match", s.Look.Match), s.checkGlobs("mute", s.Mute), s.checkGlobs(keyLocks, s.Look.Locks), s.checkGlobs(keyData, s.Look.Data))
+	return cmp.Or(
+		s.checkGlobs("match", s.Look.Match),
+		s.checkGlobs("mute", s.Mute),
+		s.checkGlobs(keyLocks, s.Look.Locks),
+		s.checkGlobs(keyData, s.Look.Data),
+	)
 }
 
 func (s *Settings) checkGlobs(name string, globs []string) error {
@@ -107,7 +118,8 @@ func (s *Settings) foreignNodes() bool {
 
 func (s *Settings) resolveOne(one setting) error {
 	from, value := s.given(one.flag, one.variable)
-	name, list := from.where, strings.Fields(value)
+	name := from.where
+	list := strings.Fields(value)
 	switch from.Kind {
 	case FromFlag:
 		return nil
@@ -117,11 +129,14 @@ func (s *Settings) resolveOne(one setting) error {
 			return nil
 		}
 		s.origins[one.flag] = e.from
-		name, value, list = e.from.where+": "+e.key, e.values[0], e.values
+		name = e.from.where + ": " + e.key
+		value = e.values[0]
+		list = e.values
 		if one.file && value != "none" {
 			value = s.path(value)
 		}
 	}
+
 	flag := s.flags.Lookup(one.flag)
 	if several, ok := flag.Value.(pflag.SliceValue); ok {
 		return several.Replace(list)
@@ -140,22 +155,29 @@ func (s *Settings) resolveNodes() error {
 	case len(s.Nodes) > 0:
 		from = Origin{FromFlag, "--node"}
 	case len(strings.Fields(s.env["DLOCK_NODES"])) > 0:
-		s.Nodes, from = []string{s.env["DLOCK_NODES"]}, Origin{FromEnv, "DLOCK_NODES"}
+		s.Nodes = []string{s.env["DLOCK_NODES"]}
+		from = Origin{FromEnv, "DLOCK_NODES"}
 	case s.env["REDIS_URL"] != "":
-		s.Nodes, from = []string{s.env["REDIS_URL"]}, Origin{FromEnv, "REDIS_URL"}
+		s.Nodes = []string{s.env["REDIS_URL"]}
+		from = Origin{FromEnv, "REDIS_URL"}
 	case has:
-		s.Nodes, from = own.values, own.from
+		s.Nodes = own.values
+		from = own.from
 		// An error, since a warning is easily overlooked.
 		if s.file.shared && slices.ContainsFunc(splitAll(own.values), hasPassword) {
-			return fmt.Errorf("%s: a URL contains a password and other users can read the file; restrict it with chmod 600, or use %s", from, keyPasswordFile)
+			return fmt.Errorf("%s: a URL contains a password and other users can read the file; restrict it with chmod 600, or use %s",
+				from, keyPasswordFile)
 		}
 	default:
 		s.Nodes = []string{DefaultURL}
 	}
-	s.Nodes, s.origins["node"] = splitAll(s.Nodes), from
+
+	s.Nodes = splitAll(s.Nodes)
+	s.origins["node"] = from
 	if has && from.Kind == FromEnv && s.origins["profile"].Kind == FromFlag {
 		// The variable would win, and a user who has just typed --profile would inspect the wrong nodes.
-		return fmt.Errorf("the nodes of --profile (%s) conflict with %s; unset %s, or use --node", own.from, from.where, from.where)
+		return fmt.Errorf("the nodes of --profile (%s) conflict with %s; unset %s, or use --node",
+			own.from, from.where, from.where)
 	}
 	return nil
 }
@@ -200,7 +222,8 @@ func (s *Settings) resolveTag() error {
 		to  *string
 	}{{keyTag, &s.Tag}, {keyTagColor, &s.TagColor}} {
 		if e, ok := s.entry(one.key, reaching); ok {
-			*one.to, s.origins[one.key] = e.values[0], e.from
+			*one.to = e.values[0]
+			s.origins[one.key] = e.from
 		}
 	}
 	if s.Tag == "" && s.origins["node"].Kind == FromProfile {

@@ -90,7 +90,10 @@ type Access struct {
 
 // Register adds the flags of the settings to f. themes are what --theme takes.
 func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) {
-	s.flags, s.env, s.origins = f, env, make(map[string]Origin)
+	s.flags = f
+	s.env = env
+	s.origins = make(map[string]Origin)
+
 	f.String("config", "", "config `file`, or none (default $XDG_CONFIG_HOME/dlock/config.toml)")
 	f.String("profile", "", "config profile `name`; some commands, such as ls, take a comma-separated list")
 	f.StringArrayVar(&s.Nodes, "node", nil, "server `URL`; repeat for independent Redis nodes (default "+DefaultURL+")")
@@ -98,38 +101,49 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 	f.StringVar(&s.User, "user", "", "user `name`, if not in the URL")
 	f.BoolVar(&s.Askpass, "askpass", false, "prompt for the password")
 	f.StringVar(&s.passwordCommand, "password-command", "", "`command` that prints the password or an auth token")
-	f.Var(option.Duration(&s.passwordTTL, defaultPasswordTTL, time.Second), "password-ttl", "how long to cache the output of --password-command")
+	f.Var(option.Duration(&s.passwordTTL, defaultPasswordTTL, time.Second), "password-ttl",
+		"how long to cache the output of --password-command")
 	f.StringVar(&s.Via, "via", "", "connect through this `command`, such as 'ssh -W %h:%p bastion'")
 	f.StringVar(&s.holderCommand, "holder-command", "",
 		"`command` that exits with 0, and prints output only if the holder is alive; placeholders: %o name (web for web:12), %h host, %p PID, %a address")
-	f.Var(option.Duration(&s.commandTimeout, defaultCommandTimeout, time.Millisecond),
-		"command-timeout", "timeout for --password-command, --holder-command and connecting with --via")
+	f.Var(option.Duration(&s.commandTimeout, defaultCommandTimeout, time.Millisecond), "command-timeout",
+		"timeout for --password-command, --holder-command and connecting with --via")
 	f.StringVar(&s.SentinelUser, "sentinel-user", "", "user `name` for Sentinel authentication")
+
 	f.BoolVar(&s.TLS, "tls", false, "use TLS over TCP even without rediss://")
 	f.StringVar(&s.cacert, "cacert", "", "CA certificate `file` to verify servers with")
 	f.StringVar(&s.cert, "cert", "", "client certificate `file`")
 	f.StringVar(&s.key, "key", "", "private key `file` for --cert")
 	f.StringVar(&s.sni, "sni", "", "server `name` to expect in TLS certificates, if not the hostname")
 	f.BoolVar(&s.Insecure, "insecure", false, "skip TLS certificate verification")
-	f.Var(option.Duration(&s.Timeout, defaultTimeout, time.Millisecond),
-		"timeout", "timeout per round trip to a node; when locking, 300ms if most nodes reply that fast")
+
+	f.Var(option.Duration(&s.Timeout, defaultTimeout, time.Millisecond), "timeout",
+		"timeout per round trip to a node; when locking, 300ms if most nodes reply that fast")
 	f.Var(option.Duration(&s.Look.Interval, inspect.DefaultInterval, inspect.MinInterval), "interval",
 		"refresh interval; 400ms in watch, who and why")
 	f.Var(option.Share(&s.Look.ScanBudget, inspect.DefaultScanBudget), "scan-budget",
 		"share of each node's time for repeated scans and background refreshes; a first scan uses more")
-	f.StringVar(&s.typedPrefix, "prefix", lockcore.DefaultPrefix, "key prefix (`text` before the resource name) of dlock's own locks")
+	f.StringVar(&s.typedPrefix, "prefix", lockcore.DefaultPrefix,
+		"key prefix (`text` before the resource name) of dlock's own locks")
 	f.StringArrayVar(&s.Look.Match, "match", nil,
-		"key `glob` to scan for; repeatable (default in Redis: \""+inspect.DefaultMatch+"\" or the keys under --prefix; some commands find more)")
+		"key `glob` to scan for; repeatable (default in Redis: \""+inspect.DefaultMatch+
+			"\" or the keys under --prefix; some commands find more)")
 	f.BoolVar(&s.Look.All, "all", false, "search all keys; list those that look like locks")
 	f.BoolVar(&s.ReadOnly, "read-only", false, "disable all writes to the configured nodes")
 	f.BoolVar(&s.noMonitor, "no-monitor", false, "never send MONITOR (dlock who --for then only polls)")
-	f.BoolVar(&s.Trace, "trace", false, "start the live view with tracing on, to show holders and waiters (toggle with o)")
-	f.Var(option.Duration(&s.Look.StuckAfter, inspect.DefaultStuckAfter, time.Second), "stuck-after", "minimum age for a lock to be flagged stuck")
+	f.BoolVar(&s.Trace, "trace", false,
+		"start the live view with tracing on, to show holders and waiters (toggle with o)")
+	f.Var(option.Duration(&s.Look.StuckAfter, inspect.DefaultStuckAfter, time.Second), "stuck-after",
+		"minimum age for a lock to be flagged stuck")
 	f.StringArrayVar(&s.Mute, "mute", nil, "key `glob` whose unconfirmed alarms are expected; repeatable")
-	f.StringVar(&s.Audit, "audit", "", "audit log `file` for releases, or none (default $XDG_STATE_HOME/dlock/audit.jsonl)")
-	f.Var(option.Choice(&s.Color, "auto", "auto", "always", "never"), "color", "`when` to use color: auto, always or never")
+	f.StringVar(&s.Audit, "audit", "",
+		"audit log `file` for releases, or none (default $XDG_STATE_HOME/dlock/audit.jsonl)")
+
+	f.Var(option.Choice(&s.Color, "auto", "auto", "always", "never"), "color",
+		"`when` to use color: auto, always or never")
 	f.BoolVar(&s.ASCII, "ascii", false, "use ASCII instead of Unicode symbols")
-	f.Var(option.Choice(&s.Theme, "default", themes...), "theme", "live view theme: default, dark, light, mono or high-contrast")
+	f.Var(option.Choice(&s.Theme, "default", themes...), "theme",
+		"live view theme: default, dark, light, mono or high-contrast")
 	f.Lookup("theme").DefValue = "" // otherwise the help ends in "(default default)"
 	f.BoolVar(&s.Mouse, "mouse", false, "enable the mouse in the live view (toggle with %)")
 	f.StringVar(&s.Debug, "debug", "", "append a debug log to this `file`")

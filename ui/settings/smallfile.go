@@ -32,6 +32,7 @@ func ReadSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 		return nil, nil, err
 	}
 	defer f.Close()
+
 	info, err := f.Stat()
 	if err != nil {
 		return nil, nil, err
@@ -39,6 +40,7 @@ func ReadSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 	if info.IsDir() {
 		return nil, nil, errors.New("it is a directory")
 	}
+
 	// Only what can wait takes a deadline; a regular file needs none.
 	_ = f.SetReadDeadline(time.Now().Add(pipeTimeout))
 	data, err := io.ReadAll(io.LimitReader(f, max+1))

@@ -27,8 +27,13 @@ func storeOf(raw string) dialect.Store {
 // hasUnknownScheme leaves a scheme that resembles one of Redis to its parser, which knows the likely mistakes.
 func hasUnknownScheme(raw string) bool {
 	scheme, _, found := strings.Cut(strings.ToLower(raw), "://")
-	isLikeRedis := slices.ContainsFunc([]string{"redis", "valkey", "unix", "sentinel"}, func(word string) bool { return strings.Contains(scheme, word) })
-	return found && !isLikeRedis && !isPostgresJDBC(raw) && storeOf(raw) == dialect.Redis
+	isLikeRedis := slices.ContainsFunc([]string{"redis", "valkey", "unix", "sentinel"}, func(word string) bool {
+		return strings.Contains(scheme, word)
+	})
+	if !found || isLikeRedis {
+		return false
+	}
+	return !isPostgresJDBC(raw) && storeOf(raw) == dialect.Redis
 }
 
 // errPostgresJDBC has the right form, since the parameters of that driver are not those of libpq.
@@ -91,18 +96,22 @@ func (s *Settings) storeOptions(readOnly bool) (o access.Options, err error) {
 		o.Password = func(context.Context) (string, error) { return password, nil }
 	}
 	if s.PasswordSource != nil {
-		o.Password, o.Refused = s.PasswordSource.Password, s.PasswordSource.Refused
+		o.Password = s.PasswordSource.Password
+		o.Refused = s.PasswordSource.Refused
 	}
 	if s.Tunnel != nil {
-		o.Dial, o.DialTimeout = s.Tunnel.Dial, o.DialTimeout+s.commandTimeout
+		o.Dial = s.Tunnel.Dial
+		o.DialTimeout += s.commandTimeout
 	}
 	return o, err
 }
 
 // Where a password stands in a store's URL. A user without a password is usual there.
 var (
-	afterUser = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^((?:jdbc:)?[^:/]+://[^:/]*:)(.*)@`) })
-	inQuery   = sync.OnceValue(func() *regexp.Regexp {
+	afterUser = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?s)^((?:jdbc:)?[^:/]+://[^:/]*:)(.*)@`)
+	})
+	inQuery = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)([?&][\w.-]*(?:password\d?|passwd|pass|pwd|secret|token)=)([^&]*)`)
 	})
 )

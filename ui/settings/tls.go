@@ -21,6 +21,7 @@ func (s *Settings) tlsConfig() (*tls.Config, error) {
 	if s.Insecure {
 		given = append(given, s.origins["insecure"].String())
 	}
+
 	for _, one := range []struct {
 		flag, file string
 		to         *[]byte
@@ -39,6 +40,7 @@ func (s *Settings) tlsConfig() (*tls.Config, error) {
 		*one.to = data
 		files = append(files, from)
 	}
+
 	given = append(given, files...)
 	switch {
 	case len(given) == 0:
@@ -55,7 +57,8 @@ func (s *Settings) tlsConfig() (*tls.Config, error) {
 
 // encrypts reports whether TLS is used with some node.
 func (s *Settings) encrypts() bool {
-	return s.TLS || s.anyURL(func(u node.URL) bool { return u.TLS }) || len(s.urls()) < len(s.Nodes) // a wrong URL is reported later
+	hasInvalidURL := len(s.urls()) < len(s.Nodes) // it is reported later
+	return s.TLS || s.anyURL(func(u node.URL) bool { return u.TLS }) || hasInvalidURL
 }
 
 // InsecureBy names what says that certificates are not checked, "" if nothing does.

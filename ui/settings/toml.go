@@ -16,12 +16,14 @@ var errTOML = errors.New(`invalid TOML; a value must be a "string" in quotes, a 
 // parseTOML reads a document and returns the line of each key and table in it. With an error the
 // line is that of the fault. No error repeats what is in the document, which may hold a password.
 func parseTOML(data []byte) (root map[string]any, lines map[string]int, line int, err error) {
-	root, data = make(map[string]any), []byte(repairTOML(string(data)))
+	root = make(map[string]any)
+	data = []byte(repairTOML(string(data)))
 	// The limits come first: the decoder's time is quadratic in the number of keys.
 	keys := keyLines{lines: make(map[string]int), line: 1}
 	if err := keys.read(data); err != nil {
 		return nil, nil, keys.line, err
 	}
+
 	if err := toml.Unmarshal(data, &root); err != nil {
 		if fault, ok := errors.AsType[*toml.DecodeError](err); ok {
 			line, _ = fault.Position()
@@ -77,9 +79,11 @@ func (k *keyLines) noteKey(under []string, n *unstable.Node) ([]string, error) {
 		path = append(path, string(it.Node().Data))
 		switch at := pathOf(path...); {
 		case k.keys > maxKeys:
-			return nil, fmt.Errorf("the file has more than %d keys and profiles; split it and select a file with --config", maxKeys)
+			return nil, fmt.Errorf("the file has more than %d keys and profiles; split it and select a file with --config",
+				maxKeys)
 		case len(path) > maxKeyDepth || len(at) > maxKeyBytes:
-			return nil, fmt.Errorf("this key has more than %d parts or %d bytes; put a profile's keys under [profile.NAME]", maxKeyDepth, maxKeyBytes)
+			return nil, fmt.Errorf("this key has more than %d parts or %d bytes; put a profile's keys under [profile.NAME]",
+				maxKeyDepth, maxKeyBytes)
 		case k.lines[at] == 0:
 			k.lines[at] = k.line
 		}

@@ -14,24 +14,28 @@ import (
 // tomlPieces matches texts in quotes, a comment, or a word.
 const tomlPieces = `(?s)"""(?:\\.|[^\\])*?"{3,5}|'''.*?'{3,5}|"(?:\\[^\n]|[^"\\\n])*"|'[^'\n]*'|#[^\n]*|[\pL\pM\pN_-]+|\p{Zs}`
 
+// tomlFileSetting matches a key that names a file, with a quoted value that has no slash.
+const tomlFileSetting = `\b(?:\w+_file|cacert|cert|key|audit)[\t\p{Zs}]*=[\t\p{Zs}]*"[^"/\n]*[^"/\\\n]"`
+
 // repairTOML rewrites what is not TOML but can mean only one thing. Lines keep their numbers.
 func repairTOML(doc string) string {
-	return regexp.MustCompile(`\b(?:\w+_file|cacert|cert|key|audit)[\t\p{Zs}]*=[\t\p{Zs}]*"[^"/\n]*[^"/\\\n]"|`+tomlPieces).ReplaceAllStringFunc(doc,
-		func(piece string) string {
-			switch first, _ := utf8.DecodeRuneInString(piece); {
-			case first == '"' || first == '\'':
-			case first == '#': // in whatever encoding
-				return "#"
-			case unicode.IsSpace(first): // a no-break space from a web page
-				return " "
-			case strings.Contains(piece, "="):
-				key, path, _ := strings.Cut(piece, "=")
-				return strings.TrimSpace(key) + " = " + windowsPath(strings.TrimSpace(path))
-			case utf8.RuneCountInString(piece) < len(piece): // [profile.büro]
-				return `"` + piece + `"`
-			}
-			return piece
-		})
+	return regexp.MustCompile(tomlFileSetting+"|"+tomlPieces).ReplaceAllStringFunc(doc, repairPiece)
+}
+
+func repairPiece(piece string) string {
+	switch first, _ := utf8.DecodeRuneInString(piece); {
+	case first == '"' || first == '\'':
+	case first == '#': // in whatever encoding
+		return "#"
+	case unicode.IsSpace(first): // a no-break space from a web page
+		return " "
+	case strings.Contains(piece, "="):
+		key, path, _ := strings.Cut(piece, "=")
+		return strings.TrimSpace(key) + " = " + windowsPath(strings.TrimSpace(path))
+	case utf8.RuneCountInString(piece) < len(piece): // [profile.büro]
+		return `"` + piece + `"`
+	}
+	return piece
 }
 
 // windowsPath doubles the backslashes of a file's name that was pasted as Windows shows it.
