@@ -7,4 +7,39 @@
 // Start with [History.Step] in step.go. ballot.go interprets one node's reply, and verdict.go counts the
 // votes. A hold is the time from one acquisition to its end, a copy is the key on one node, a [Track] is a
 // lock's history, and the tracked holder is the token with the most votes, whether or not it has a quorum.
+//
+// The type stage in track_test.go simulates replies without a server.
+//
+// # State and events
+//
+//   - identity.go decides whether a key is a lock, and mask.go hashes a value that may be a secret.
+//   - attempts.go decides which locks are listed without a quorum, and which tokens are mere attempts then or
+//     in a quarantine. newlocks.go decides whether a node can vote, and whether new locks can be acquired.
+//   - nodechanges.go compares each node's sample with its last one. events.go gives each event a [Reason], and
+//     eventtext.go writes its text. Only that file and findingtext.go parse the sentences of stored files.
+//   - polledholds.go observes how a hold ended, and tracedholds.go says that of a traced hold. reacquired.go
+//     takes back a renewal that a trace shows to be a release and an acquisition.
+//   - hot.go, overrun.go, lost*.go and failover.go detect those conditions.
+//   - buildlock.go builds the Lock, and age.go decides its HeldSince.
+//   - order.go has the order of locks in snapshots and JSON, which must not change.
+//   - otherstores.go has what differs for the stores other than Redis.
+//
+// # Findings and alarms
+//
+//   - ruleinput.go is the one place for turning a lock's fields into the input of an assessment, such as
+//     [Lock.Age]. liveness.go gives the resulting facts their public names, such as [Lock.Blocking] and
+//     [Lock.Sign].
+//   - assess.go decides what could not be seen of a lock, and whether it seems healthy, a leader's, a suspect
+//     or abandoned.
+//   - findings.go has the rules for findings about locks, nodefindings.go those about nodes, and flags.go the
+//     flags. [Finding.Confirmed] says how sure a finding is.
+//   - status.go decides a lock's status, and whether that is a problem.
+//   - alarm.go decides when an alarm begins and ends, and mute.go takes unconfirmed alarms off a lock.
+//   - related.go finds leaks and chains, and decides which lock of a deadlock has the alarm.
+//
+// # Releases
+//
+//   - plan.go, expiryguard.go and guard.go decide what a release sends, and undoplan.go what its undo sends.
+//   - provenage.go decides which age a release may rely on.
+//   - holdchange.go decides when a release stops or prompts again, and execution.go what its outcome is.
 package judge

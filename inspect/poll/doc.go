@@ -22,4 +22,24 @@
 // A node is up while it replies. After a timeout it is queried once more before it counts as down. A node
 // that returns among very many locks is up from its first reply: its copy of a lock is AnswerPending until
 // that lock is read again, and the Snapshot is not Complete until all are.
+//
+// # Reading
+//
+//   - watch.go starts a poll once per interval, and scheduler.go decides which node is queried for what.
+//   - followedgroups.go adds the groups that a search has found, and schedulesuspects.go the locks that may
+//     block clients. scheduleskip.go leaves out the reads that would show nothing new.
+//   - await.go decides how long a poll waits for a slow node, and whether its old samples count meanwhile.
+//   - ballots.go builds a ballot for each voter, and decides whether its sample counts.
+//   - survival.go decides which writes a server kept through an outage.
+//   - canceledscan.go reads what an interrupted scan has found.
+//
+// The files schedule*.go (except scheduler.go), stream.go and package lockcache save work with very many locks,
+// and must change no result. Seeded tests such as TestKeptLocksEqualRecomputedOnes check that. Skip these files
+// on a first read.
+//
+// # Releasing
+//
+//   - execute.go sends a plan, and throttle.go bounds the load of concurrent plans.
+//   - guard.go has the servers watch keys before a prompt, and listguard.go does so for a long list.
+//   - openwatches.go retries such a watch, and distinguishes a failure from a server that cannot watch keys.
 package poll

@@ -1,5 +1,7 @@
 // Package sqlstore has the rules that PostgreSQL and MySQL share: when a rejected password is sent again,
 // which URLs may have a misplaced one, and what an idle holder means.
+//
+// Those rules are in login.go, url.go and holder.go. The last also decides how long a waiter counts.
 package sqlstore
 
 import (

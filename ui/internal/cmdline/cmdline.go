@@ -1,4 +1,7 @@
 // Package cmdline builds the dlock commands that are printed for a user to paste into a shell.
+//
+// A printed release is tied to the [Hold] that was classified, because the lock may change hands before the
+// user runs the command.
 package cmdline
 
 import (

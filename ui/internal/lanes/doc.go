@@ -22,4 +22,7 @@
 //
 // The package decides no verdict: what is a problem is part of the data. The log of package holds serves verdicts, and
 // events serve display: a recording has no log, so polled holds are drawn from their events.
+//
+// events.go rebuilds those holds. Package holds merges them with the traced ones, and package judge says how a
+// traced hold ended.
 package lanes

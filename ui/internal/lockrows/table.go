@@ -4,6 +4,9 @@
 // query.go), and writes the UPDATE that would release one (update.go). It sends only SELECT statements,
 // and reads only a row's key and lock columns. A dead holder and a busy one leave the same row, so its
 // result is a shortlist and never a problem.
+//
+// It reads through the method Select of the two SQL stores. A row does not become a Lock of package inspect;
+// package diagnosis words it separately.
 package lockrows
 
 import (

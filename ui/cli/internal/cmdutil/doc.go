@@ -4,4 +4,6 @@
 // an exit code.
 //
 // Code that only one command needs belongs in the package of that command.
+//
+// observe.go runs the MONITOR samples of package who beside a Watch, for dlock who --for and dlock why.
 package cmdutil
