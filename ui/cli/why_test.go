@@ -136,7 +136,14 @@ func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 
 	const scheduled = `App\Billing:close[eu]`
 	in.abandon(scheduled, 0)
-	in.repeat(5*time.Second, func(ctx context.Context, _ *redis.Conn) {
+	// After a stall, a run is due just when the trace has a gap. So each waits for a sample.
+	lastRun := time.Now()
+	monitor := regexp.MustCompile(`flags=\w*O`)
+	in.repeat(250*time.Millisecond, func(ctx context.Context, c *redis.Conn) {
+		if time.Since(lastRun) < 5*time.Second || !monitor.MatchString(c.ClientList(ctx).Val()) {
+			return
+		}
+		lastRun = time.Now()
 		once := redis.NewClient(in.admin.Options())
 		defer func() { _ = once.Close() }()
 		once.SetNX(ctx, scheduled, uuid.NewString(), time.Hour)
