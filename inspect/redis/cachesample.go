@@ -10,8 +10,8 @@ import (
 // A pass samples so many keys of one form, so many with one first word, and so many in all.
 const samplesPerForm, samplesPerFirstWord, maxCacheSamples = 3, 30, 500
 
-// cacheSample picks a few keys under a prefix that a library uses for both its cache and its locks, where only the value
-// tells them apart. SCAN keeps its order, so each pass picks about the same keys.
+// cacheSample picks a few keys under a prefix that a library uses for both its cache and its locks,
+// where only the value tells them apart. SCAN keeps its order, so each pass picks about the same keys.
 type cacheSample struct {
 	byForm, byFirstWord map[uint64]int
 	total               int

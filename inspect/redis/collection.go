@@ -51,6 +51,7 @@ func (p *probe) querySize(ctx context.Context, c *cost, questions []*question) e
 	if err != nil {
 		return err
 	}
+
 	at := &evidence.Trip{Sent: sent, Received: received}
 	for _, q := range questions {
 		if q.collection == "" {
@@ -61,7 +62,8 @@ func (p *probe) querySize(ctx context.Context, c *cost, questions []*question) e
 		}
 		q.length = p.number(q, collections[q.collection].size, q.size, at)
 		if q.length == 0 {
-			q.Sample.Presence, q.collection = evidence.Absent, ""
+			q.Sample.Presence = evidence.Absent
+			q.collection = ""
 		}
 		q.bytes = p.number(q, "MEMORY", q.memory, at)
 	}
@@ -80,7 +82,8 @@ func (p *probe) number(q *question, command string, cmd *redis.Cmd, at *evidence
 		return -1
 	case node.Classify(err) == node.WrongType:
 		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err)}, "", at)
-		q.collection, q.typeChanged = "", true
+		q.collection = ""
+		q.typeChanged = true
 		return -1
 	case err != nil:
 		p.note(command, err)
@@ -98,13 +101,16 @@ func (p *probe) queryItems(ctx context.Context, c *cost, questions []*question) 
 		switch {
 		case q.collection == "":
 		case dialect.TooLarge(q.bytes, q.length):
-			p.keep(q, &evidence.Reading{Content: evidence.Foreign, Err: evidence.WhyTooLarge}, q.collection, q.Sample.Asked)
+			tooLarge := &evidence.Reading{Content: evidence.Foreign, Err: evidence.WhyTooLarge}
+			p.keep(q, tooLarge, q.collection, q.Sample.Asked)
 		default:
 			rest = append(rest, q)
 		}
 	}
+
 	for len(rest) > 0 {
-		n, bytes := 0, int64(0)
+		n := 0
+		bytes := int64(0)
 		for n < len(rest) && (n == 0 || bytes < batchBytes) {
 			bytes += max(rest[n].bytes, 1024)
 			n++
@@ -123,7 +129,8 @@ func (p *probe) queryItems(ctx context.Context, c *cost, questions []*question) 
 func (p *probe) queryItemsOf(ctx context.Context, c *cost, questions []*question) error {
 	b := p.batch()
 	const most = dialect.MaxItems
-	asked, members := make([]string, len(questions)), make([]*redis.Cmd, len(questions))
+	asked := make([]string, len(questions))
+	members := make([]*redis.Cmd, len(questions))
 	for n, q := range questions {
 		how := collections[q.collection]
 		small := q.length >= 0 && q.length <= most
@@ -151,10 +158,12 @@ func (p *probe) queryItemsOf(ctx context.Context, c *cost, questions []*question
 	if len(b.cmds) > 0 && p.allowed("TIME") {
 		clock = b.ask(ctx, "time")
 	}
+
 	sent, received, err := p.send(ctx, c, b)
 	if err != nil {
 		return err
 	}
+
 	at := &evidence.Trip{Sent: sent, Received: received}
 	var e dialect.Entry
 	if clock != nil {
@@ -164,12 +173,16 @@ func (p *probe) queryItemsOf(ctx context.Context, c *cost, questions []*question
 			e.NodeTime = t
 		}
 	}
+
 	for n, q := range questions {
 		if q.items == nil {
 			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: p.whyUnread(q.collection)}, q.collection, at)
 			continue
 		}
-		e.Key, e.Type, e.Items, e.Cut = q.Key, q.collection, nil, false
+		e.Key = q.Key
+		e.Type = q.collection
+		e.Items = nil
+		e.Cut = false
 		p.readItems(q, asked[n], members[n], e, at)
 	}
 	return nil
@@ -203,13 +216,15 @@ func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dial
 		q.Sample.Barred = node.Classify(err) == node.Forbidden && !refusesCommand(err)
 		return
 	}
+
 	if command == how.page {
 		cursor, page, ok := readCursorPage(reply)
 		if !ok {
 			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": invalid reply"}, q.collection, at)
 			return
 		}
-		e.Cut, reply = cursor != 0, page
+		e.Cut = cursor != 0
+		reply = page
 	}
 	items, ok := readItemList(reply, how.pairs)
 	if !ok {
@@ -220,11 +235,13 @@ func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dial
 		q.Sample.Presence = evidence.Absent
 		return
 	}
+
 	if len(items) > dialect.MaxItems {
 		if q.collection == "zset" && command == how.whole {
 			items = items[len(items)-dialect.MaxItems:]
 		}
-		items, e.Cut = items[:dialect.MaxItems:dialect.MaxItems], true
+		items = items[:dialect.MaxItems:dialect.MaxItems]
+		e.Cut = true
 	}
 	e.Items = items
 	e.Cut = e.Cut || q.length > int64(len(items))

@@ -30,7 +30,9 @@ func (p *probe) withMember(e dialect.Entry, query *redis.Cmd) []dialect.Item {
 	if err != nil && !nilReply(err) {
 		p.note(strings.ToUpper(query.Name()), err)
 	}
-	if _, read := e.Item(p.Member); err != nil || read || e.Type == "set" && reply != int64(1) {
+	_, wasRead := e.Item(p.Member)
+	isMissing := e.Type == "set" && reply != int64(1)
+	if err != nil || wasRead || isMissing {
 		return e.Items
 	}
 	value, _ := reply.(string)
@@ -41,7 +43,10 @@ func (p *probe) withMember(e dialect.Entry, query *redis.Cmd) []dialect.Item {
 // token and waiters, which are half of the commands for one of dlock's locks. Other libraries
 // may name the holder only in a companion key.
 func (p *probe) ofAnotherHolder(r *evidence.Reading) bool {
-	if p.Member == "" || !r.Usable() || r.Recognised().Library != dialect.Dlock || strings.Contains(r.Entry().Value, typed.Word(p.Member)) {
+	if p.Member == "" || !r.Usable() || r.Recognised().Library != dialect.Dlock {
+		return false
+	}
+	if strings.Contains(r.Entry().Value, typed.Word(p.Member)) {
 		return false
 	}
 	for h := range r.Holders {

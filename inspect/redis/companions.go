@@ -31,7 +31,9 @@ func (p *probe) noteCompanion(s *scanState, key string) bool {
 // splitCompanions checks keys that are named like companions, by their type or, for strings of a known
 // format, their value. Those that fail are locks. Recently confirmed keys are not read again. If
 // neither command is permitted, the name decides.
-func (p *probe) splitCompanions(ctx context.Context, c *cost, sightings []evidence.Sighting) (locks []string, companions []evidence.Sighting, err error) {
+func (p *probe) splitCompanions(
+	ctx context.Context, c *cost, sightings []evidence.Sighting,
+) (locks []string, companions []evidence.Sighting, err error) {
 	var rest []evidence.Sighting
 	for _, one := range sightings {
 		if p.companions.has(one.Key, p.Now()) {
@@ -45,7 +47,9 @@ func (p *probe) splitCompanions(ctx context.Context, c *cost, sightings []eviden
 }
 
 // checkCompanions is [probe.splitCompanions] without the cache.
-func (p *probe) checkCompanions(ctx context.Context, c *cost, rest []evidence.Sighting) (locks []string, companions []evidence.Sighting, err error) {
+func (p *probe) checkCompanions(
+	ctx context.Context, c *cost, rest []evidence.Sighting,
+) (locks []string, companions []evidence.Sighting, err error) {
 	for len(rest) > 0 {
 		n := min(chunk, len(rest))
 		b := p.batch()

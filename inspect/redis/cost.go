@@ -18,7 +18,9 @@ const (
 // Overhead estimates the commands per second that a Watch sends to one server apart from its reads of locks,
 // and whether it tracks writes there. info is the server's reply to INFO, and scanCount the COUNT of a SCAN.
 // Of f it needs Match, Budget, Interval and Background.
-func Overhead(info string, db int, allowsTracking bool, f store.Find, scanCount int64) (perSecond float64, tracked bool) {
+func Overhead(
+	info string, db int, allowsTracking bool, f store.Find, scanCount int64,
+) (perSecond float64, tracked bool) {
 	var facts evidence.Facts
 	readInfo(&facts, info)
 	keys := keysIn(facts, db)
@@ -30,8 +32,12 @@ func Overhead(info string, db int, allowsTracking bool, f store.Find, scanCount 
 			passEvery *= trackedScanFactor
 		}
 	}
+
 	pages := max(1, math.Ceil(float64(keys)/float64(scanCount)))
 	every := func(period time.Duration) float64 { return 1 / max(period, f.Interval).Seconds() }
 	roundTrip := every(0) // each poll measures one
-	return perSecond + pages*every(passEvery) + roundTrip + factCommands*every(infoAge) + settingCommands*every(factsAge), tracked
+	scans := pages * every(passEvery)
+	factReads := factCommands * every(infoAge)
+	settingReads := settingCommands * every(factsAge)
+	return perSecond + scans + roundTrip + factReads + settingReads, tracked
 }

@@ -54,7 +54,9 @@ func (p *probe) otherDatabases() []evidence.Database {
 	if f.Databases == nil || f.Cluster {
 		return nil
 	}
-	others := slices.DeleteFunc(slices.Clone(*f.Databases), func(db evidence.Database) bool { return db.Number == p.node.DB() })
+	others := slices.DeleteFunc(slices.Clone(*f.Databases), func(db evidence.Database) bool {
+		return db.Number == p.node.DB()
+	})
 	slices.SortStableFunc(others, func(a, b evidence.Database) int { return cmp.Compare(a.Keys, b.Keys) })
 	return others
 }
@@ -86,6 +88,7 @@ func (p *probe) Locate(ctx context.Context, keys []string) (found []evidence.Dat
 		return nil
 	}
 	defer func() { _ = n.Close() }()
+
 	for _, db := range others {
 		for some := range slices.Chunk(keys, chunk) {
 			commands := make([][]any, len(some))
@@ -132,33 +135,45 @@ type count struct {
 // countOthers continues the scans of the other databases within a limit, notes the counts
 // in the progress of s, and returns the server time that it took. A failure only leaves
 // the counts unknown.
-func (p *probe) countOthers(ctx context.Context, s *scanState, f *store.Find, limit store.Limit, retry bool) (spent time.Duration) {
-	c, others, start := &p.counter, p.otherDatabases(), p.Now()
+func (p *probe) countOthers(
+	ctx context.Context, s *scanState, f *store.Find, limit store.Limit, retry bool,
+) (spent time.Duration) {
+	c := &p.counter
+	others := p.otherDatabases()
+	start := p.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if retry {
-		c.retry, c.denied = time.Time{}, false
+		c.retry = time.Time{}
+		c.denied = false
 	}
+
 	failed := func() bool { return c.denied || start.Before(c.retry) }
+	hasTimeLeft := func() bool { return spent < limit.Server && p.Now().Sub(start) < limit.Wall }
 	scans := make(map[int]*count, len(others))
 	for i := range others {
 		db := &others[i]
 		one := cmp.Or(c.scans[db.Number], new(count))
 		one.keys = db.Keys
 		scans[db.Number] = one
-		for !failed() && !start.Before(one.due) && spent < limit.Server && p.Now().Sub(start) < limit.Wall {
+		for !failed() && !start.Before(one.due) && hasTimeLeft() {
 			took, err := p.countPage(ctx, s.pacer, f, db.Number, one)
 			spent += took
 			if err != nil {
 				kind := node.Classify(err)
-				c.retry, c.denied, c.scans = start.Add(factsAge), kind == node.Forbidden || kind == node.Refused, nil
+				c.retry = start.Add(factsAge)
+				c.denied = kind == node.Forbidden || kind == node.Refused
+				c.scans = nil
 				*one = count{}
 			}
 		}
-		db.Locks, db.Scanned = max(one.found, one.last), one.complete && !failed()
+		db.Locks = max(one.found, one.last)
+		db.Scanned = one.complete && !failed()
 		s.Counting = s.Counting || !one.complete && !failed()
 	}
-	c.scans, s.Databases = scans, &others
+
+	c.scans = scans
+	s.Databases = &others
 	return spent
 }
 

@@ -16,7 +16,8 @@ func (p *probe) skipStillAbsent(ctx context.Context, c *cost, questions []*quest
 	if !p.allowed("MEMORY") || !slices.ContainsFunc(questions, func(q *question) bool { return q.Ended }) {
 		return questions, nil
 	}
-	b, sizes := p.batch(), make(map[*question]*redis.Cmd)
+	b := p.batch()
+	sizes := make(map[*question]*redis.Cmd)
 	for _, q := range questions {
 		if q.Ended {
 			sizes[q] = b.ask(ctx, "memory", "usage", q.Key)

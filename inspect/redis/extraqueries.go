@@ -113,6 +113,7 @@ func (p *probe) applyExtras(q *question) {
 	if hasNoExtras && len(q.extras.answers) == 1 && q.extras.answers[0].noSubscribers() {
 		return // the usual plain lock: nothing to add to its decoding, and nothing outdated in it
 	}
+
 	replies := make([]any, len(q.extras.answers))
 	for n, a := range q.extras.answers {
 		if a.cmd == nil {
@@ -129,6 +130,7 @@ func (p *probe) applyExtras(q *question) {
 			replies[n] = plain(reply)
 		}
 	}
+
 	// Decode again: what companions showed earlier may be outdated, and the old result is shared.
 	by := about.Recognised().Dialect
 	decoded, ok := by.Recognise(about.Entry())

@@ -78,11 +78,18 @@ func (f *feed) run(ctx context.Context) {
 		}
 		return
 	}
+
+	f.runUnthrottled(ctx)
+}
+
+// runUnthrottled reads several batches at once, and delivers them in the order of the scan.
+func (f *feed) runUnthrottled(ctx context.Context) {
 	batches := make(chan chan report, concurrentBatches-1)
 	go func() {
 		defer close(batches)
 		for more := true; more && !f.ending.Load(); {
-			r, asked := f.find(ctx), make(chan report, 1)
+			r := f.find(ctx)
+			asked := make(chan report, 1)
 			more = r.Err == nil && !r.Progress.Over
 			select {
 			case batches <- asked:
@@ -97,13 +104,15 @@ func (f *feed) run(ctx context.Context) {
 			}()
 		}
 	}()
+
 	for asked := range batches {
 		r := <-asked
 		if r.Err != nil {
 			f.ending.Store(true)
 			for asked := range batches {
 				more := <-asked
-				r.Answers, r.Others = append(r.Answers, more.Answers...), append(r.Others, more.Others...)
+				r.Answers = append(r.Answers, more.Answers...)
+				r.Others = append(r.Others, more.Others...)
 			}
 		}
 		if !put(ctx, f.batches, r) {
@@ -144,24 +153,35 @@ func put(ctx context.Context, to chan<- report, r report) bool {
 // find scans for the names of one batch.
 func (f *feed) find(ctx context.Context) report {
 	// A feed starts only on a node that has replied.
-	r := report{Report: store.Report{Plain: !f.thorough && f.scan.seen.Len() > maxDetailedKeys}, cost: cost{answered: true}}
+	r := report{
+		Report: store.Report{Plain: !f.thorough && f.scan.seen.Len() > maxDetailedKeys},
+		cost:   cost{answered: true},
+	}
 	limit := store.Limit{Names: f.most, Wall: batchTime}
 	names, companions, err := f.probe.search(ctx, &r.cost, &f.scan, limit)
-	r.Companions, r.Err = companions, err
+	r.Companions = companions
+	r.Err = err
 	r.Answers, r.Others = f.sort(names)
 	f.scan.filter.attachSamples(r.Answers)
 	r.Progress = new(f.scan.Progress)
 	r.Progress.Over = !f.scan.running
+
 	if r.Err == nil && f.probe.reconnected() {
 		r.Err = f.probe.refreshFacts(ctx, &r.cost)
 	}
-	run, connectedAt := f.probe.known().RunID, f.probe.lastConnect()
-	if maybe := run == "" && !connectedAt.Equal(f.connectedAt); run != f.runID || maybe && f.restarts < maxRestarts {
+
+	run := f.probe.known().RunID
+	connectedAt := f.probe.lastConnect()
+	mayHaveRestarted := run == "" && !connectedAt.Equal(f.connectedAt)
+	if run != f.runID || mayHaveRestarted && f.restarts < maxRestarts {
 		// A cursor is invalid after a restart.
-		if maybe {
+		if mayHaveRestarted {
 			f.restarts++
 		}
-		f.runID, f.connectedAt, f.scan.running, f.scan.Passes = run, connectedAt, false, 0
+		f.runID = run
+		f.connectedAt = connectedAt
+		f.scan.running = false
+		f.scan.Passes = 0
 		r.Progress = new(f.scan.Progress)
 	}
 	r.Progress.Cut = r.Progress.Cut || f.restarts == maxRestarts
@@ -172,7 +192,12 @@ func (f *feed) find(ctx context.Context) report {
 func (f *feed) ask(ctx context.Context, r *report) {
 	if r.Err == nil {
 		r.at = f.probe.Now()
-		r.Err = f.probe.sample(ctx, &r.cost, r.Answers, sampleOptions{plain: r.Plain, quiet: f.thorough, early: f.thorough, once: true})
+		r.Err = f.probe.sample(ctx, &r.cost, r.Answers, sampleOptions{
+			plain: r.Plain,
+			quiet: f.thorough,
+			early: f.thorough,
+			once:  true,
+		})
 	}
 }
 
@@ -185,7 +210,9 @@ func (f *feed) Next(ctx context.Context) store.Report {
 	if r.Err == nil && f.probe.Now().Sub(r.at) > store.StaleAfter {
 		for n := range r.Answers {
 			a := &r.Answers[n]
-			a.Before, a.Known, a.Sample = a.Sample, a.Sample.Asked != nil, evidence.Sample{}
+			a.Before = a.Sample
+			a.Known = a.Sample.Asked != nil
+			a.Sample = evidence.Sample{}
 		}
 		f.ask(ctx, &r)
 	}

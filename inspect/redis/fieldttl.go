@@ -20,7 +20,8 @@ func (p *probe) queryFieldTTLs(ctx context.Context, c *cost, questions []*questi
 	for _, q := range questions {
 		s := &q.Sample
 		e := s.Reading.Entry()
-		if s.Presence != evidence.Present || !s.Never || e.Type != "hash" || len(e.Items) == 0 || e.Cut {
+		isWholeHash := e.Type == "hash" && len(e.Items) > 0 && !e.Cut
+		if s.Presence != evidence.Present || !s.Never || !isWholeHash {
 			continue
 		}
 		args := []any{"hpttl", q.Key, "fields", len(e.Items)}
@@ -29,10 +30,12 @@ func (p *probe) queryFieldTTLs(ctx context.Context, c *cost, questions []*questi
 		}
 		asked[s] = b.ask(ctx, args...)
 	}
+
 	sent, received, err := p.send(ctx, c, b)
 	if err != nil {
 		return err
 	}
+
 	at := &evidence.Trip{Sent: sent, Received: received}
 	for s, cmd := range asked {
 		if err := cmd.Err(); err != nil && !nilReply(err) {
@@ -40,7 +43,10 @@ func (p *probe) queryFieldTTLs(ctx context.Context, c *cost, questions []*questi
 		} else if ttl, ok := longestField(cmd.Val()); ok {
 			read := *s.Reading
 			read.FieldsEnd = true
-			s.Never, s.Life, s.Asked, s.Reading = false, clampTTL(ttl), at, &read
+			s.Never = false
+			s.Life = clampTTL(ttl)
+			s.Asked = at
+			s.Reading = &read
 		}
 	}
 	return nil
@@ -64,5 +70,6 @@ func longestField(reply any) (ms int64, ok bool) {
 func (p *probe) fieldsMayExpire() bool {
 	var major, minor int
 	_, err := fmt.Sscanf(p.known().Version, "%d.%d", &major, &minor)
-	return err != nil || major > 7 || major == 7 && minor >= 4
+	isRecent := major > 7 || major == 7 && minor >= 4
+	return err != nil || isRecent
 }

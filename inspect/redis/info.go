@@ -19,19 +19,42 @@ const (
 
 // clearInfo resets the facts that come only from INFO, so that none outlives a reply that lacks it.
 func clearInfo(f *evidence.Facts) {
-	f.Version, f.RunID, f.ReplID, f.Cluster = "", "", "", false
-	f.ReplOffset, f.FormerReplID, f.FormerReplEnd = evidence.Maybe[int64]{}, "", 0
-	f.Loading, f.Promoted, f.Paused, f.Saving = false, false, false, false
-	f.Uptime, f.Lag = evidence.Maybe[time.Duration]{}, evidence.Maybe[time.Duration]{}
-	f.Replicas, f.Good, f.Peers = evidence.Maybe[int]{}, evidence.Maybe[int]{}, nil
-	f.MaxMemory, f.UsedMemory, f.Evicted = evidence.Maybe[int64]{}, evidence.Maybe[int64]{}, evidence.Maybe[int64]{}
-	f.AOFSize, f.Expired, f.Databases = evidence.Maybe[int64]{}, evidence.Maybe[int64]{}, nil
-	f.AOF, f.SaveFailed, f.AppendFailed = evidence.Maybe[bool]{}, false, false
+	f.Version = ""
+	f.RunID = ""
+	f.ReplID = ""
+	f.Cluster = false
+
+	f.ReplOffset = evidence.Maybe[int64]{}
+	f.FormerReplID = ""
+	f.FormerReplEnd = 0
+
+	f.Loading = false
+	f.Promoted = false
+	f.Paused = false
+	f.Saving = false
+	f.Uptime = evidence.Maybe[time.Duration]{}
+	f.Lag = evidence.Maybe[time.Duration]{}
+
+	f.Replicas = evidence.Maybe[int]{}
+	f.Good = evidence.Maybe[int]{}
+	f.Peers = nil
+
+	f.MaxMemory = evidence.Maybe[int64]{}
+	f.UsedMemory = evidence.Maybe[int64]{}
+	f.Evicted = evidence.Maybe[int64]{}
+	f.AOFSize = evidence.Maybe[int64]{}
+	f.Expired = evidence.Maybe[int64]{}
+	f.Databases = nil
+
+	f.AOF = evidence.Maybe[bool]{}
+	f.SaveFailed = false
+	f.AppendFailed = false
 }
 
 // readInfo parses a reply to INFO. The text is untrusted, and malformed fields are ignored.
 func readInfo(f *evidence.Facts, text string) {
-	valkey, uncounted := "", int64(0)
+	valkey := ""
+	uncounted := int64(0)
 	var past lineage
 	var replicas []evidence.Peer
 	var databases []evidence.Database
@@ -39,6 +62,7 @@ func readInfo(f *evidence.Facts, text string) {
 		"maxmemory": &f.MaxMemory, "used_memory": &f.UsedMemory, "aof_current_size": &f.AOFSize,
 		"evicted_keys": &f.Evicted, "expired_keys": &f.Expired, "master_repl_offset": &f.ReplOffset,
 	}
+
 	text = text[:min(len(text), maxInfoBytes)]
 	for line := range strings.Lines(text) {
 		name, value, ok := strings.Cut(strings.TrimRight(line, "\r\n"), ":")
@@ -67,12 +91,15 @@ func readInfo(f *evidence.Facts, text string) {
 			}
 			if replica, lag, ok := readReplica(name, value); ok {
 				replicas = append(replicas, replica)
-				f.Peers, f.Lag = &replicas, evidence.Known(max(lag, f.Lag.Value))
+				f.Peers = &replicas
+				f.Lag = evidence.Known(max(lag, f.Lag.Value))
 			}
 		}
 	}
+
 	f.Promoted = f.Role == "master" && past.wasReplica()
-	f.FormerReplID, f.FormerReplEnd = past.inherited, past.forked
+	f.FormerReplID = past.inherited
+	f.FormerReplEnd = past.forked
 	if valkey != "" {
 		f.Version = valkey
 	}
@@ -141,7 +168,10 @@ func readFlushes(reply any) evidence.Maybe[evidence.Flushes] {
 		n, _ := readInt(number)
 		return n
 	}
-	return evidence.Maybe[evidence.Flushes]{Value: evidence.Flushes{All: calls("flushall"), DB: calls("flushdb")}, Known: strings.Contains(text, "cmdstat_")}
+	return evidence.Maybe[evidence.Flushes]{
+		Value: evidence.Flushes{All: calls("flushall"), DB: calls("flushdb")},
+		Known: strings.Contains(text, "cmdstat_"),
+	}
 }
 
 // lineage is the replication history in INFO.
@@ -171,7 +201,8 @@ func (l *lineage) read(name, value string) {
 // own snapshot. If the statistics were reset, a backlog that starts before the current ID still shows
 // that the server was a replica.
 func (l *lineage) wasReplica() bool {
-	return l.inherited != "" && (!l.neverSynced || 0 < l.backlog && l.backlog < l.forked)
+	hasOlderBacklog := 0 < l.backlog && l.backlog < l.forked
+	return l.inherited != "" && (!l.neverSynced || hasOlderBacklog)
 }
 
 // readReplica parses a line such as slave0:ip=10.0.0.2,port=6379,state=online,offset=42,lag=1.
@@ -185,7 +216,10 @@ func readReplica(name, value string) (replica evidence.Peer, lag time.Duration, 
 		field, text, _ := strings.Cut(part, "=")
 		fields[field] = text
 	}
-	replica = evidence.Peer{Addr: net.JoinHostPort(fields["ip"], fields["port"]), Up: evidence.Known(fields["state"] == "online")}
+	replica = evidence.Peer{
+		Addr: net.JoinHostPort(fields["ip"], fields["port"]),
+		Up:   evidence.Known(fields["state"] == "online"),
+	}
 	n, err := strconv.ParseInt(fields["lag"], 10, 64)
 	return replica, time.Duration(n) * time.Second, err == nil && n >= 0 && n < int64(maxTTL/time.Second)
 }
@@ -213,6 +247,7 @@ func readOpenSlots(text string) *evidence.OpenSlots {
 			}
 		}
 	}
+
 	if own != nil {
 		for i := range own.Moves {
 			own.Moves[i].Addr = addrs[own.Moves[i].Peer]
@@ -230,7 +265,9 @@ func readSlotMove(word string) (m evidence.SlotMove, ok bool) {
 		slot, peer, _ = strings.Cut(inner, "-<-")
 	}
 	n, err := strconv.Atoi(slot)
-	if !ok1 || !ok2 || peer == "" || err != nil || n < 0 || n >= node.SlotCount {
+	isBracketed := ok1 && ok2
+	isSlot := err == nil && n >= 0 && n < node.SlotCount
+	if !isBracketed || !isSlot || peer == "" {
 		return evidence.SlotMove{}, false
 	}
 	return evidence.SlotMove{Slot: n, Leaves: leaves, Peer: peer}, true

@@ -19,15 +19,20 @@ func groupsOf(name string) nameGroups {
 	digit := func(i int) bool { return i < len(name) && name[i]-'0' <= 9 }
 	var family, first, second, last, colons uint64
 	for i := 0; i < len(name); i++ {
-		from, word, hex := i, uint64(1), true
+		from := i
+		word := uint64(1)
+		hex := true
 		for ; letter(i); i++ {
-			word, hex = mix(word, uint64(name[i])), hex && name[i]|0x20 <= 'f'
+			word = mix(word, uint64(name[i]))
+			hex = hex && name[i]|0x20 <= 'f'
 		}
 		// The letters of order17 are a word; those of x7Kq and of a UUID are not.
 		n := i - from
-		longWord, shortWord := n >= 4 && !hex, n > 0 && n < 4 && !digit(i)
+		longWord := n >= 4 && !hex
+		shortWord := n > 0 && n < 4 && !digit(i)
 		if longWord || shortWord {
-			family, last = mix(family, word), word
+			family = mix(family, word)
+			last = word
 			if first == 0 {
 				first = word
 			} else if second == 0 {

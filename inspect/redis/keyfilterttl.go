@@ -6,8 +6,9 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// keysWithoutTTL remembers the possible locks without a TTL that a search has left out. The holds of their group may yet
-// show that they are locks, and they must not be taken for new ones then. It is safe for concurrent use.
+// keysWithoutTTL remembers the possible locks without a TTL that a search has left out. The holds of
+// their group may yet show that they are locks, and they must not be taken for new ones then. It is
+// safe for concurrent use.
 type keysWithoutTTL struct {
 	mu sync.Mutex
 	// reread says of each key whether it was read again since its group has a history.

@@ -121,7 +121,8 @@ func (t *transaction) Eval(ctx context.Context, script string, keys []string, ar
 	}
 	t.ended = true
 	pipe := t.conn.Pipeline()
-	queued, exec := pipe.Eval(ctx, script, keys, args...), pipe.Do(ctx, "exec")
+	queued := pipe.Eval(ctx, script, keys, args...)
+	exec := pipe.Do(ctx, "exec")
 	_, _ = pipe.Exec(ctx) // each command has its error
 	replies, err := exec.Slice()
 	switch kind := node.Classify(err); {

@@ -20,7 +20,8 @@ import (
 // The server's redirects name the destinations. CLUSTER NODES, if permitted, saves the queries for the
 // slots that stay.
 func (p *probe) Departed(ctx context.Context, slots []int) (map[int]string, error) {
-	c, departed := &cost{answered: true}, make(map[int]string)
+	c := &cost{answered: true}
+	departed := make(map[int]string)
 	b := p.batch()
 	var nodes *redis.Cmd
 	if p.allowed("CLUSTER") {
@@ -30,6 +31,7 @@ func (p *probe) Departed(ctx context.Context, slots []int) (map[int]string, erro
 	if _, _, err := p.send(ctx, c, b); err != nil {
 		return nil, err
 	}
+
 	if stays := readStayingSlots(nodes); stays != nil {
 		slots = slices.DeleteFunc(slices.Clone(slots), func(slot int) bool { return stays[slot] })
 		for _, slot := range slots {
@@ -39,6 +41,7 @@ func (p *probe) Departed(ctx context.Context, slots []int) (map[int]string, erro
 	if node.Classify(trial.Err()) == node.Forbidden {
 		return departed, nil
 	}
+
 	for part := range slices.Chunk(slots, chunk) {
 		b = p.batch()
 		for _, slot := range part {
@@ -80,7 +83,10 @@ func readStayingSlots(nodes *redis.Cmd) []bool {
 			}
 			from, err1 := strconv.Atoi(first)
 			to, err2 := strconv.Atoi(last)
-			for slot := from; err1 == nil && err2 == nil && slot <= min(to, node.SlotCount-1); slot++ {
+			if err1 != nil || err2 != nil {
+				continue
+			}
+			for slot := from; slot <= min(to, node.SlotCount-1); slot++ {
 				stays[slot] = true
 			}
 		}

@@ -8,14 +8,16 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// namedSiblings keeps the names without an ID until a trace shows that clients use their siblings as locks. Such a key is
-// isolated too, even if its prefix suggests data, as that of every Laravel lock does.
+// namedSiblings keeps the names without an ID until a trace shows that clients use their siblings as
+// locks. Such a key is isolated too, even if its prefix suggests data, as that of every Laravel lock
+// does.
 type namedSiblings struct {
 	byPrefix map[string][]string // by [dialect.SiblingPrefix]
 	taken    int                 // names that were due, maxIsolatedReads at most
 }
 
-// maxNamedSiblings is how many keys of one prefix may exist at a time. Locks with short holds are few; more are records.
+// maxNamedSiblings is how many keys of one prefix may exist at a time. Locks with short holds are few;
+// more are records.
 const maxNamedSiblings = 10
 
 func (s *namedSiblings) add(name string) {
@@ -46,13 +48,16 @@ func (s *namedSiblings) takeDue(of *dialect.Libraries) (due []string) {
 	return due
 }
 
-// findNamedSiblings adds to found the keys that store a random token, and by the TTL of their siblings have done so for a minute.
+// findNamedSiblings adds to found the keys that store a random token, and by the TTL of their siblings
+// have done so for a minute.
 func (p *probe) findNamedSiblings(ctx context.Context, c *cost, s *scanState, found []string) ([]string, error) {
 	due := s.named.takeDue(&p.of.libraries)
 	if len(due) == 0 {
 		return found, nil
 	}
-	due, err := p.worthReading(ctx, c, s, due, func(name string) time.Duration { return p.of.libraries.TTLOfSiblings(name) - time.Minute })
+	due, err := p.worthReading(ctx, c, s, due, func(name string) time.Duration {
+		return p.of.libraries.TTLOfSiblings(name) - time.Minute
+	})
 	if err != nil {
 		return found, err
 	}

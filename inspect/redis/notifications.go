@@ -20,7 +20,11 @@ const (
 )
 
 // endingEvents are the notifications that end a key.
-var endingEvents = map[string]evidence.EndCause{"del": evidence.KeyDeleted, "expired": evidence.KeyExpired, "evicted": evidence.KeyEvicted}
+var endingEvents = map[string]evidence.EndCause{
+	"del":     evidence.KeyDeleted,
+	"expired": evidence.KeyExpired,
+	"evicted": evidence.KeyEvicted,
+}
 
 // notices is what a tracker keeps of keyspace notifications. The tracker's mutex guards it.
 type notices struct {
@@ -69,8 +73,10 @@ func (n *notices) wanted(patterns []string, now time.Time) []string {
 // take notes one notification, and returns its key if that matches.
 func (n *notices) take(channel, message string, matches func(key string) bool, now time.Time) (key string, ok bool) {
 	if !n.credit.spend(1, now) {
-		n.muted, n.credit.left = now, 0
+		n.muted = now
+		n.credit.left = 0
 	}
+
 	_, key, _ = strings.Cut(channel, "__:")
 	event := message
 	if !strings.HasPrefix(channel, keyevent) {
@@ -83,6 +89,7 @@ func (n *notices) take(channel, message string, matches func(key string) bool, n
 	if event == "keymiss" || !matches(key) { // our own reads cause misses
 		return "", false
 	}
+
 	n.count++
 	if cause, ends := endingEvents[event]; ends && len(n.endings) < maxEndings {
 		n.endings = append(n.endings, evidence.KeyEnd{Key: key, Cause: cause, At: now})
@@ -121,7 +128,10 @@ func (l listener) About(keys []string) {
 	for _, key := range keys {
 		about[key] = struct{}{}
 	}
-	l.with(func(t *tracker) { t.about, t.wake = about, l.wake })
+	l.with(func(t *tracker) {
+		t.about = about
+		t.wake = l.wake
+	})
 }
 
 func (l listener) Pick(most int, into map[string]struct{}) (more bool) {
@@ -141,7 +151,8 @@ func (l listener) Pick(most int, into map[string]struct{}) (more bool) {
 func (l listener) Count() (count evidence.Maybe[int]) {
 	configured := l.probe.known().Notifies
 	l.with(func(t *tracker) {
-		if t.subscribed && t.why == "" && (configured || t.count > 0) {
+		sendsNotices := configured || t.count > 0
+		if t.subscribed && t.why == "" && sendsNotices {
 			count = evidence.Known(t.count)
 		}
 	})
@@ -149,6 +160,9 @@ func (l listener) Count() (count evidence.Maybe[int]) {
 }
 
 func (l listener) Endings() (endings []evidence.KeyEnd) {
-	l.with(func(t *tracker) { endings, t.endings = t.endings, nil })
+	l.with(func(t *tracker) {
+		endings = t.endings
+		t.endings = nil
+	})
 	return endings
 }

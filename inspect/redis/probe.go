@@ -108,7 +108,8 @@ func (p *probe) denied() (all, removed []string) {
 		if !strings.Contains(p.refused[command], unknownCommand) {
 			all = append(all, command)
 		} else if command != "HPTTL" { // without it no field expires, so nothing is missed
-			all, removed = append(all, command), append(removed, command)
+			all = append(all, command)
+			removed = append(removed, command)
 		}
 	}
 	return all, removed
@@ -201,7 +202,8 @@ func (p *probe) send(ctx context.Context, c *cost, b *batch) (sent, received tim
 		return time.Time{}, time.Time{}, failure(err)
 	}
 	sent, received, err = p.exchange(ctx, c, b)
-	if c.answered && ctx.Err() == nil && err != nil && mayBeOneConnection(evidence.FailureOf(err)) {
+	mayRetry := c.answered && ctx.Err() == nil
+	if mayRetry && err != nil && mayBeOneConnection(evidence.FailureOf(err)) {
 		for _, cmd := range b.cmds {
 			cmd.SetErr(nil)
 		}
@@ -225,12 +227,14 @@ func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received
 	_, whole := b.pipe.Exec(ctx)
 	received = p.Now()
 	c.add(len(b.cmds), received.Sub(sent))
+
 	connected := p.node.Connections() != made
 	if connected {
 		p.mu.Lock()
 		p.connectedAt = sent
 		p.mu.Unlock()
 	}
+
 	commandFailed := false
 	for _, cmd := range b.cmds {
 		commandFailed = commandFailed || cmd.Err() != nil
@@ -286,7 +290,8 @@ func commandError(command string, err error) string {
 func failure(err error) error {
 	f := &evidence.Failure{Cause: evidence.OtherCause, Text: node.Explain(err)}
 	setup, inSetup := errors.AsType[*node.StageError](err)
-	f.Unsent, f.Unconnected = inSetup, inSetup && slices.Contains([]node.Stage{node.Dial, node.Via, node.TLS}, setup.Stage)
+	f.Unsent = inSetup
+	f.Unconnected = inSetup && slices.Contains([]node.Stage{node.Dial, node.Via, node.TLS}, setup.Stage)
 	switch node.Classify(err) {
 	case node.Unreachable:
 		f.Cause = evidence.Unreachable
@@ -302,7 +307,8 @@ func failure(err error) error {
 
 // since returns what was spent on some keys after the earlier value before.
 func (c *cost) since(before cost, keys int) store.Spending {
-	trips, wire := c.trips-before.trips, c.wire-before.wire
+	trips := c.trips - before.trips
+	wire := c.wire - before.wire
 	if trips == 0 {
 		return store.Spending{}
 	}

@@ -36,7 +36,8 @@ func (p *probe) Queues(ctx context.Context, free []string) map[string]dialect.Qu
 
 // answersTo sends optional commands in one round trip. The reply to a rejected command is nil.
 func (p *probe) answersTo(ctx context.Context, questions [][]string) ([]any, error) {
-	b, asked := p.batch(), make([]*redis.Cmd, len(questions))
+	b := p.batch()
+	asked := make([]*redis.Cmd, len(questions))
 	for n, words := range questions {
 		if p.allowed(words[0]) {
 			asked[n] = b.queryWords(ctx, words)

@@ -35,13 +35,15 @@ type rawReader struct {
 // readRaw replaces the reading of a key whose type is known.
 func (p *probe) readRaw(ctx context.Context, c *cost, q *question) error {
 	s := &q.Sample
-	if s.Presence != evidence.Present || !q.read || q.moved != nil || s.Reading.Type() == "" {
+	wasReadHere := q.read && q.moved == nil
+	if s.Presence != evidence.Present || !wasReadHere || s.Reading.Type() == "" {
 		return nil
 	}
 	_, isOrdinaryToken := s.Reading.Holder(p.Raw.Token)
 	if isOrdinaryToken && p.Raw.Token != "" && s.Reading.Raw() == nil {
 		return nil
 	}
+
 	raw := &dialect.Raw{Key: q.Key, Type: s.Reading.Type()}
 	if p.Raw.Only && len(p.Raw.Names) > 0 {
 		raw.Picked = p.Raw.Names[0]
@@ -51,6 +53,7 @@ func (p *probe) readRaw(ctx context.Context, c *cost, q *question) error {
 	if r.err != nil {
 		return r.err
 	}
+
 	raw.Entries = slices.DeleteFunc(raw.Entries, func(e dialect.RawEntry) bool { return !r.isSelected(e) })
 	e := dialect.Entry{Key: q.Key, Type: raw.Type}
 	if raw.Type == "hash" { // for the TTLs of its fields
@@ -60,7 +63,8 @@ func (p *probe) readRaw(ctx context.Context, c *cost, q *question) error {
 	}
 	d, _ := raw.Recognise(e)
 	s.Never = s.Never || s.Reading.FieldsEnd
-	s.Reading, s.Beside = &evidence.Reading{Content: evidence.Legible}, nil
+	s.Reading = &evidence.Reading{Content: evidence.Legible}
+	s.Beside = nil
 	s.Reading.Take(e, d, raw)
 	return p.queryFieldTTLs(ctx, c, []*question{q})
 }
@@ -119,6 +123,7 @@ func (r *rawReader) read(ctx context.Context, known dialect.Entry) {
 		r.add("", r.query(ctx, "getrange", 0, dialect.MaxRawBytes))
 		return
 	}
+
 	usage, noUsage := r.try(ctx, "memory", "usage", r.raw.Key, "samples", dialect.MaxItems)
 	r.bytes, _ = usage.(int64)
 	how, isCollection := collections[known.Type]
@@ -153,11 +158,13 @@ func (r *rawReader) readCollection(ctx context.Context) {
 	if isSmall {
 		return
 	}
+
 	for _, name := range r.Raw.Names {
 		r.lookUp(ctx, name)
 	}
 	isFound := (r.Raw.Only || r.Raw.Token != "") && slices.ContainsFunc(r.raw.Entries, r.isSelected)
-	if lists && !isFound && count > 0 && (r.raw.Type == "hash" || r.raw.Type == "set") {
+	isSearchable := count > 0 && (r.raw.Type == "hash" || r.raw.Type == "set")
+	if lists && !isFound && isSearchable {
 		r.searchLockWord(ctx)
 	}
 }
@@ -206,7 +213,10 @@ func (r *rawReader) readList(ctx context.Context, count int64, isSmall bool) {
 
 func (r *rawReader) addElement(name string, times int, index int64) {
 	if !r.has(name) {
-		r.raw.Entries = append(r.raw.Entries, dialect.RawEntry{Item: dialect.Item{Name: name, Value: strconv.Itoa(times)}, Index: index})
+		r.raw.Entries = append(r.raw.Entries, dialect.RawEntry{
+			Item:  dialect.Item{Name: name, Value: strconv.Itoa(times)},
+			Index: index,
+		})
 	}
 }
 
@@ -264,22 +274,29 @@ func (r *rawReader) lookUp(ctx context.Context, name string) {
 
 // searchLockWord finds the locks that a library keeps among its data.
 func (r *rawReader) searchLockWord(ctx context.Context) {
-	how, began, matches, bytes := collections[r.raw.Type], r.Now(), int64(0), 0
+	how := collections[r.raw.Type]
+	began := r.Now()
+	matches := int64(0)
+	bytes := 0
 	var cursor uint64
 	for range rawSearchPages {
 		var page any
 		before := *r.cost
-		cursor, page, _ = readCursorPage(r.query(ctx, how.page, cursor, "match", "*[lL][oO][cC][kK]*", "count", r.fitting(rawSearchCount)))
+		reply := r.query(ctx, how.page, cursor, "match", "*[lL][oO][cC][kK]*", "count", r.fitting(rawSearchCount))
+		cursor, page, _ = readCursorPage(reply)
 		items, _ := readItemList(page, how.pairs)
 		for _, i := range items {
 			bytes += len(i.Name) + len(i.Value)
 		}
-		items = slices.DeleteFunc(items, func(i dialect.Item) bool { return !dialect.SaysLock(i.Name) }) // the glob matches block:1 too
+		// The glob matches block:1 too.
+		items = slices.DeleteFunc(items, func(i dialect.Item) bool { return !dialect.SaysLock(i.Name) })
 		for _, i := range items[:min(len(items), dialect.MaxItems)] {
 			r.add(i.Name, i.Value)
 		}
+
 		matches += int64(len(items))
-		if cursor == 0 || matches >= dialect.MaxItems || bytes > dialect.MaxRawBytes || r.Now().Sub(began) > rawSearchTime {
+		hasEnough := matches >= dialect.MaxItems || bytes > dialect.MaxRawBytes
+		if cursor == 0 || hasEnough || r.Now().Sub(began) > rawSearchTime {
 			break
 		}
 		// As in a scan of the keys, other clients get at least half of the server's time.

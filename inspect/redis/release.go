@@ -32,7 +32,10 @@ func sendAction(ctx context.Context, client redis.Scripter, a evidence.Action) (
 	case a.Script != nil:
 		effect, err = a.Script.Send(ctx, client)
 	default:
-		return 0, &evidence.Failure{Cause: evidence.OtherCause, Text: "the release plan is for a different type of store"}
+		return 0, &evidence.Failure{
+			Cause: evidence.OtherCause,
+			Text:  "the release plan is for a different type of store",
+		}
 	}
 	if err != nil {
 		f := evidence.FailureOf(failure(err))

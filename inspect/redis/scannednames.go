@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// scannedNames has some names of each family from the first pass of a search. Most groups are followed only seconds after that
-// pass has left out their keys, and the next one may take minutes.
+// scannedNames has some names of each family from the first pass of a search. Most groups are followed
+// only seconds after that pass has left out their keys, and the next one may take minutes.
 type scannedNames struct {
 	names  []string
 	counts map[uint64]int // by family and by first word

@@ -27,9 +27,13 @@ type scripts struct {
 // queryScripts narrows down the library of ambiguous locks by the scripts that the server has cached.
 // One command covers all of them; it reads no data and loads no script.
 func (p *probe) queryScripts(ctx context.Context, c *cost, questions []*question) error {
-	if !slices.ContainsFunc(questions, func(q *question) bool { return q.Sample.Presence == evidence.Present && q.Sample.Reading.Ambiguous() }) {
+	isAmbiguous := func(q *question) bool {
+		return q.Sample.Presence == evidence.Present && q.Sample.Reading.Ambiguous()
+	}
+	if !slices.ContainsFunc(questions, isAmbiguous) {
 		return nil
 	}
+
 	p.mu.Lock()
 	known := p.scripts
 	p.mu.Unlock()
@@ -51,6 +55,7 @@ func (p *probe) queryScripts(ctx context.Context, c *cost, questions []*question
 	if known.ran == nil {
 		return nil
 	}
+
 	var unchanged *evidence.Recognition // which most locks share
 	for _, q := range questions {
 		r := q.Sample.Reading
@@ -91,12 +96,14 @@ func (p *probe) narrow(d dialect.Decoded) dialect.Decoded {
 }
 
 func (p *probe) Scripting(ctx context.Context) evidence.Scripting {
-	b, c := p.batch(), cost{}
+	b := p.batch()
+	c := cost{}
 	// Neither is valid, but a server first checks that the command exists and is permitted.
 	cmds := []interface{ Err() error }{b.ask(ctx, "eval", "", -1), b.ask(ctx, "evalsha", node.UnknownScript, -1)}
 	if _, _, err := p.send(ctx, &c, b); err != nil {
 		return evidence.ScriptsRun
 	}
+
 	denied := false
 	for _, cmd := range cmds {
 		switch err := cmd.Err(); node.Classify(err) {

@@ -66,11 +66,16 @@ func (p *probe) lastConnect() time.Time {
 
 // refreshFacts reads the server's facts if they are old, or if it may have restarted.
 func (p *probe) refreshFacts(ctx context.Context, c *cost) error {
-	reconnected, f := p.reconnected(), p.known()
+	reconnected := p.reconnected()
+	f := p.known()
 	// A quarantine that has ended unnoticed would look like a lost quorum when the next node restarts.
-	quarantined := !f.Marker.Until.IsZero() || f.Marker.Run != "" && f.RunID != "" && f.Marker.Run != f.RunID
-	if !p.settingsDue(f) && p.Now().Sub(f.At) < infoAge && !f.Behind && !f.Loading && !f.Paused && !quarantined && !reconnected {
-		return nil // a state that hides keys or blocks writes is polled until it ends
+	hasOldMarker := f.Marker.Run != "" && f.RunID != "" && f.Marker.Run != f.RunID
+	quarantined := !f.Marker.Until.IsZero() || hasOldMarker
+	// A state that hides keys or blocks writes is polled until it ends.
+	isImpaired := f.Behind || f.Loading || f.Paused
+	isCurrent := !p.settingsDue(f) && p.Now().Sub(f.At) < infoAge && !reconnected
+	if isCurrent && !isImpaired && !quarantined {
+		return nil
 	}
 	return p.readFacts(ctx, c)
 }
@@ -82,7 +87,8 @@ func (p *probe) settingsDue(f evidence.Facts) bool {
 // readFacts reads the server's clock, role, INFO, restart marker and, if due, settings.
 func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	before := p.known()
-	f, settings := before, p.settingsDue(before)
+	f := before
+	settings := p.settingsDue(before)
 	b := p.batch()
 	var sent, received time.Time
 	var answers []func()
@@ -100,7 +106,11 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 			use(reply)
 		})
 	}
-	f.Clock, f.Role, f.Master, f.Behind = evidence.ClockReading{}, "", "", false
+
+	f.Clock = evidence.ClockReading{}
+	f.Role = ""
+	f.Master = ""
+	f.Behind = false
 	ask("TIME", func(reply any) {
 		if t, ok := readTime(reply); ok {
 			half := received.Sub(sent) / 2
@@ -108,16 +118,19 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 		}
 	}, "time")
 	ask("ROLE", func(reply any) { f.Role, f.Master, f.Behind = readRole(reply) }, "role")
+
 	// Only Redlock nodes have a restart marker.
 	f.Marker = (evidence.Marker{})
 	if p.of.topology == evidence.Redlock {
-		key, read := lockcore.NodeKey(p.Prefix), func(reply any) { f.Marker = readMarker(reply) }
+		key := lockcore.NodeKey(p.Prefix)
+		read := func(reply any) { f.Marker = readMarker(reply) }
 		if p.allowed("GETRANGE") {
 			ask("GETRANGE", read, "getrange", key, 0, maxCompanionValue)
 		} else {
 			ask("GET", read, "get", key)
 		}
 	}
+
 	clearInfo(&f)
 	ask("INFO", func(reply any) {
 		text, _ := reply.(string)
@@ -128,17 +141,16 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 		stats := b.ask(ctx, "info", "commandstats")
 		answers = append(answers, func() { f.Flushes = readFlushes(stats.Val()) })
 	}
+
 	if settings {
-		f.Eviction, f.Notifies, f.NotifyFlags = "", false, evidence.Maybe[string]{}
-		f.Save, f.StopsOnSaveError, f.MinReplicas = evidence.Maybe[string]{}, evidence.Maybe[bool]{}, evidence.Maybe[int]{}
-		f.MaxMemorySetting, f.OpenSlots = evidence.Maybe[int64]{}, nil
+		clearSettings(&f)
 		if p.of.topology == evidence.Cluster {
 			ask("CLUSTER", func(reply any) {
 				text, _ := reply.(string)
 				f.OpenSlots = readOpenSlots(text)
 			}, "cluster", "nodes")
 		}
-		for _, name := range []string{"maxmemory-policy", "save", "stop-writes-on-bgsave-error", "min-replicas-to-write", "notify-keyspace-events"} {
+		for _, name := range settingNames {
 			ask("CONFIG", func(reply any) { readSetting(&f, name, reply) }, "config", "get", name)
 		}
 	}
@@ -146,6 +158,7 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 		commands := b.ask(ctx, "command", "info", "monitor", "wait", "reset")
 		answers = append(answers, func() { f.NoMonitor = lacksACommand(commands) })
 	}
+
 	sent, received, err := p.send(ctx, c, b)
 	if err != nil {
 		return err
@@ -153,25 +166,18 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	for _, answer := range answers {
 		answer()
 	}
-	if settings && !f.MaxMemory.Known && f.Eviction != "" {
-		f.MaxMemorySetting = p.readMaxMemory(ctx, c)
-	}
-	f.MaxMemory = cmp.Or(f.MaxMemory, f.MaxMemorySetting)
-	if !f.Marker.Until.IsZero() {
-		f.Marker.Obstacle = p.readObstacle(ctx, c)
-	}
-	f.PingMisconf = evidence.Maybe[bool]{}
-	if !f.SaveBlocksWrites().Known {
-		f.PingMisconf = p.pingMisconf(ctx, c)
-	}
+
+	p.completeFacts(ctx, c, &f, settings)
 	if settings {
 		f.SetAt = received
 	}
 	dateChanges(&before, &f, p.node.DB(), received)
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if before.RunID != "" && f.RunID != "" && before.RunID != f.RunID {
-		f.Replaced, f.FailedOver = received, f.TookOverFrom(&before)
+		f.Replaced = received
+		f.FailedOver = f.TookOverFrom(&before)
 		if !f.FailedOver {
 			f.Restarted = received
 		}
@@ -183,26 +189,62 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	return nil
 }
 
+// settingNames are the settings that [readSetting] parses.
+var settingNames = []string{
+	"maxmemory-policy", "save", "stop-writes-on-bgsave-error", "min-replicas-to-write", "notify-keyspace-events",
+}
+
+// clearSettings resets the facts that are read only when the settings are due.
+func clearSettings(f *evidence.Facts) {
+	f.Eviction = ""
+	f.Notifies = false
+	f.NotifyFlags = evidence.Maybe[string]{}
+	f.Save = evidence.Maybe[string]{}
+	f.StopsOnSaveError = evidence.Maybe[bool]{}
+	f.MinReplicas = evidence.Maybe[int]{}
+	f.MaxMemorySetting = evidence.Maybe[int64]{}
+	f.OpenSlots = nil
+}
+
+// completeFacts sends the queries that depend on the first replies. settings says that those included CONFIG GET.
+func (p *probe) completeFacts(ctx context.Context, c *cost, f *evidence.Facts, settings bool) {
+	if settings && !f.MaxMemory.Known && f.Eviction != "" {
+		f.MaxMemorySetting = p.readMaxMemory(ctx, c)
+	}
+	f.MaxMemory = cmp.Or(f.MaxMemory, f.MaxMemorySetting)
+	if !f.Marker.Until.IsZero() {
+		f.Marker.Obstacle = p.readObstacle(ctx, c)
+	}
+	f.PingMisconf = evidence.Maybe[bool]{}
+	if !f.SaveBlocksWrites().Known {
+		f.PingMisconf = p.pingMisconf(ctx, c)
+	}
+}
+
 // dateChanges gives the facts f their time, and records what has happened to the server since the facts before.
 func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
-	f.At, f.Marker.Appeared = received, before.Marker.Appeared
+	f.At = received
+	f.Marker.Appeared = before.Marker.Appeared
 	if !f.Saving {
 		f.NotSavingAt = received
 	}
 	if before.Marker.Missing && f.Marker.There {
 		f.Marker.Appeared = received
 	}
-	if before.Evicted.Known && f.Evicted.Known && f.Evicted.Value != before.Evicted.Value && f.Evicted.Value > 0 {
+	countsEvictions := before.Evicted.Known && f.Evicted.Known
+	if countsEvictions && f.Evicted.Value != before.Evicted.Value && f.Evicted.Value > 0 {
 		f.EvictedAt = received // a lower count follows a reset of the statistics
 	}
 	if flushedBetween(before, f, db) {
-		f.FlushedAfter, f.FlushedBy = before.At, received
+		f.FlushedAfter = before.At
+		f.FlushedBy = received
 	}
 	if f.Expired != before.Expired || f.RunID != before.RunID || f.Role != before.Role {
 		f.ExpiredAt = received
 	}
 	if jump, ok := clockJump(before.Clock, f.Clock); ok {
-		f.Jump, f.Jumped = jump, received
+		f.Jump = jump
+		f.Jumped = received
 	}
 }
 
@@ -219,7 +261,8 @@ func (p *probe) mayHaveLost(answers []store.Question, scanned bool) bool {
 	evicts := f.Evicted.Known && f.Eviction != "noeviction" && f.MaxMemory.Value != 0
 	return (evicts || f.Flushes.Known) && slices.ContainsFunc(answers, func(a store.Question) bool {
 		found := scanned && !a.Known && a.Sample.Presence == evidence.Present
-		return found || a.Known && a.Sample.Asked != nil && !evidence.SameValue(a.Before, a.Sample)
+		wasReadAgain := a.Known && a.Sample.Asked != nil
+		return found || wasReadAgain && !evidence.SameValue(a.Before, a.Sample)
 	})
 }
 
@@ -237,10 +280,13 @@ func flushedBetween(before, after *evidence.Facts, db int) bool {
 			}
 		}
 	}
-	emptied := keys[0] >= fewKeys && keys[1] < keys[0]/2 || keys[0] < fewKeys && alone
+	lostMost := keys[0] >= fewKeys && keys[1] < keys[0]/2
+	emptied := lostMost || keys[0] < fewKeys && alone
 	counted := before.Flushes.Known && after.Flushes.Known && before.RunID == after.RunID
-	was, is := before.Flushes.Value, after.Flushes.Value
-	return counted && (is.All > was.All || is.DB > was.DB && emptied)
+	was := before.Flushes.Value
+	is := after.Flushes.Value
+	flushed := is.All > was.All || is.DB > was.DB && emptied
+	return counted && flushed
 }
 
 // mayHaveExpired reports whether a key was deleted or rewritten when its TTL was about to run out.
@@ -249,11 +295,14 @@ func flushedBetween(before, after *evidence.Facts, db int) bool {
 func (p *probe) mayHaveExpired(answers []store.Question) bool {
 	f := p.known()
 	for i := 0; f.Expired.Known && i < len(answers); i++ {
-		before, after := &answers[i].Before, &answers[i].Sample
-		if !answers[i].Known || before.Presence != evidence.Present || before.Never || after.Asked == nil || !f.ExpiredAt.Before(before.Received()) {
+		before := &answers[i].Before
+		after := &answers[i].Sample
+		hadTTL := answers[i].Known && before.Presence == evidence.Present && !before.Never
+		if !hadTTL || after.Asked == nil || !f.ExpiredAt.Before(before.Received()) {
 			continue
 		}
-		if before.Expiry().At.Before(after.Received().Add(evidence.RenewalStep)) && !evidence.SameGrant(*before, *after) {
+		wasExpiring := before.Expiry().At.Before(after.Received().Add(evidence.RenewalStep))
+		if wasExpiring && !evidence.SameGrant(*before, *after) {
 			return true
 		}
 	}
@@ -275,7 +324,9 @@ func readTime(reply any) (time.Time, bool) {
 	micros, ok2 := readInt(parts[1])
 	// A later time is invalid, and would overflow.
 	const year2262 = 9_200_000_000
-	if !ok1 || !ok2 || seconds < 0 || seconds > year2262 || micros < 0 || micros > 999_999 {
+	hasSeconds := ok1 && seconds >= 0 && seconds <= year2262
+	hasMicros := ok2 && micros >= 0 && micros <= 999_999
+	if !hasSeconds || !hasMicros {
 		return time.Time{}, false
 	}
 	return time.Unix(seconds, micros*1000), true
@@ -334,7 +385,8 @@ func readSetting(f *evidence.Facts, name string, reply any) {
 	case "stop-writes-on-bgsave-error":
 		f.StopsOnSaveError = evidence.Known(value == "yes")
 	case "notify-keyspace-events":
-		f.Notifies, f.NotifyFlags = strings.ContainsAny(value, "KE"), evidence.Known(value)
+		f.Notifies = strings.ContainsAny(value, "KE")
+		f.NotifyFlags = evidence.Known(value)
 	case "min-replicas-to-write":
 		if n, err := strconv.Atoi(value); err == nil && n >= 0 {
 			f.MinReplicas = evidence.Known(n)
@@ -374,7 +426,8 @@ func (p *probe) readMaxMemory(ctx context.Context, c *cost) evidence.Maybe[int64
 
 // readObstacle reads why clients cannot shorten the server's quarantine; nil if that is unknown.
 func (p *probe) readObstacle(ctx context.Context, c *cost) *evidence.Obstacle {
-	b, key := p.batch(), lockcore.ObstacleKey(p.Prefix)
+	b := p.batch()
+	key := lockcore.ObstacleKey(p.Prefix)
 	args := []any{"getrange", key, 0, dialect.MaxToken}
 	if !p.allowed("GETRANGE") {
 		args = []any{"get", key}
@@ -410,5 +463,12 @@ func (p *probe) pingMisconf(ctx context.Context, c *cost) evidence.Maybe[bool] {
 func readMarker(reply any) evidence.Marker {
 	text, _ := reply.(string)
 	m, ok := lockcore.ParseMarker(text)
-	return evidence.Marker{There: ok, Missing: text == "", Until: m.Until, Longest: m.Longest, Run: m.Run, Witnessed: m.Witnessed}
+	return evidence.Marker{
+		There:     ok,
+		Missing:   text == "",
+		Until:     m.Until,
+		Longest:   m.Longest,
+		Run:       m.Run,
+		Witnessed: m.Witnessed,
+	}
 }

@@ -17,7 +17,8 @@ const (
 	maxNameLength, maxNameWords   = 128, 8
 )
 
-// siblingCounter finds the names of a pass that may be a job's: they have no ID and few siblings, and do not suggest data.
+// siblingCounter finds the names of a pass that may be a job's: they have no ID and few siblings, and
+// do not suggest data.
 type siblingCounter struct {
 	counts map[namePattern]int
 	// hinted has the names with a word such as job, which the others must not crowd out.
@@ -40,19 +41,22 @@ func patternsOf(name string, patterns []namePattern) (_ []namePattern, hasID boo
 	inWord := func(c byte) bool { return isDigit(c) || (c|0x20)-'a' <= 'z'-'a' || c >= utf8.RuneSelf }
 	start := len(name) - len(strings.TrimPrefix(name, ":1:")) // Django's cache version is no ID
 	for to := start; to < len(name); to++ {
-		from, digits := to, 0
+		from := to
+		digits := 0
 		for ; to < len(name) && inWord(name[to]); to++ {
 			if isDigit(name[to]) {
 				digits++
 			}
 		}
-		pattern, isID := namePattern{name[:from], name[to:]}, digits > 1 || digits == to-from // s3 and v2 are words
+		pattern := namePattern{name[:from], name[to:]}
+		isID := digits > 1 || digits == to-from // s3 and v2 are words
 		switch {
 		case from == to:
 		case isID && hasID, len(patterns) == maxNameWords:
 			return nil, hasID
 		case isID:
-			patterns, hasID = append(patterns[:0], pattern), true
+			patterns = append(patterns[:0], pattern)
+			hasID = true
 		case !hasID:
 			patterns = append(patterns, pattern)
 		}
@@ -76,6 +80,7 @@ func (s *siblingCounter) add(name string, of *dialect.Libraries) {
 	if len(patterns) == 0 || slices.ContainsFunc(patterns, s.isCommon) {
 		return
 	}
+
 	list := &s.others
 	if !hasID && of.Hints(name) {
 		list = &s.hinted

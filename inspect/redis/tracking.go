@@ -41,7 +41,8 @@ type credit struct {
 }
 
 func (c *credit) spend(n int, now time.Time) (affordable bool) {
-	c.left, c.at = min(burst*c.rate, c.left+c.rate*now.Sub(c.at).Seconds())-float64(n), now
+	c.left = min(burst*c.rate, c.left+c.rate*now.Sub(c.at).Seconds()) - float64(n)
+	c.at = now
 	return c.left >= 0
 }
 
@@ -72,9 +73,16 @@ func (p *probe) startTracker(ctx context.Context, match, prefixes, patterns []st
 	ctx, cancel := context.WithCancel(ctx)
 	full := credit{rate: budget / nameCost.Seconds()}
 	t := &tracker{
-		match: match, prefixes: prefixes, patterns: patterns, now: p.Now, settled: make(chan struct{}), close: cancel,
-		tracked: full, notices: notices{credit: full, written: make(map[string]struct{})},
+		match:    match,
+		prefixes: prefixes,
+		patterns: patterns,
+		now:      p.Now,
+		settled:  make(chan struct{}),
+		close:    cancel,
+		tracked:  full,
+		notices:  notices{credit: full, written: make(map[string]struct{})},
 	}
+
 	terms := func() (time.Duration, []string) {
 		lease := leaseFor(p.known())
 		t.mu.Lock()
@@ -99,6 +107,7 @@ func (t *tracker) receive(ctx context.Context, n *node.Node, interest node.Inter
 			why = t.add(notice)
 		}
 	}
+
 	staged, _ := errors.AsType[*node.StageError](err)
 	switch kind := node.Classify(err); {
 	case err == nil:
@@ -114,11 +123,14 @@ func (t *tracker) receive(ctx context.Context, n *node.Node, interest node.Inter
 func (t *tracker) confirm(l *node.Listener) (why string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.tracks, t.subscribed = l.Tracks, len(l.Patterns) > 0
+	t.tracks = l.Tracks
+	t.subscribed = len(l.Patterns) > 0
 	if t.why != "" || !t.tracks && !t.subscribed {
 		return trackingRefused
 	}
-	t.started, t.since, t.lastReceived = t.now(), t.now(), t.now()
+	t.started = t.now()
+	t.since = t.now()
+	t.lastReceived = t.now()
 	close(t.settled)
 	return ""
 }
@@ -144,6 +156,7 @@ func (t *tracker) add(n node.Notice) (why string) {
 			n.Written = []string{key}
 		}
 	}
+
 	if t.names == nil {
 		t.names = make(map[string]struct{})
 	}
@@ -162,7 +175,9 @@ func (t *tracker) drain(next time.Duration) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	names := slices.Collect(maps.Keys(t.names))
-	t.names, t.bytes, t.deadline = nil, 0, t.now().Add(next)
+	t.names = nil
+	t.bytes = 0
+	t.deadline = t.now().Add(next)
 	return names
 }
 
@@ -171,7 +186,9 @@ func (t *tracker) stop(why string) {
 	t.mu.Lock()
 	if t.why == "" {
 		// Reading a flood of names would exceed the budget too.
-		t.why, t.ended, t.names = why, t.now(), nil
+		t.why = why
+		t.ended = t.now()
+		t.names = nil
 		if t.started.IsZero() {
 			close(t.settled)
 		}
@@ -229,6 +246,7 @@ func trackedPrefixes(globs []string) (prefixes []string, all bool) {
 			prefixes = append(prefixes, string(prefix))
 		}
 	}
+
 	slices.Sort(prefixes)
 	var shortest []string
 	for _, prefix := range prefixes {

@@ -52,7 +52,8 @@ func (p *probe) slow(s *scanState, f *store.Find) bool {
 	expected := expectedPassInterval(p.keyCount(), f.Budget)
 	// The time of a single page is mostly that of this machine and the network.
 	measuredSlow := s.pages > 1 && s.Every > f.Interval
-	return len(s.patterns) > 0 && (s.running || expected > f.Interval || measuredSlow)
+	isSlow := s.running || expected > f.Interval || measuredSlow
+	return len(s.patterns) > 0 && isSlow
 }
 
 // expectedPassInterval is how far apart passes over so many keys are, before any was measured.
@@ -71,15 +72,21 @@ func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bo
 	} else if f.Discover {
 		all = false // a new group is found only by the scan
 	}
+
 	why := whyNotListen(p.known())
 	if last := p.hints.tracker.Load(); why != "" {
-		prefixes, patterns = nil, nil
+		prefixes = nil
+		patterns = nil
 	} else if len(prefixes) == 0 {
 		why = trackingNoPrefix
 	} else if !p.slow(s, f) && (last == nil || len(last.prefixes) == 0) {
 		prefixes = nil
 	}
-	s.Tracked, s.Untracked, s.coverage = time.Time{}, why, coverage{}
+
+	s.Tracked = time.Time{}
+	s.Untracked = why
+	s.coverage = coverage{}
+
 	var names []string
 	if last := p.hints.tracker.Load(); last != nil { // before a new group replaces it
 		names = last.drain(2*f.Interval + drainGrace)
@@ -88,6 +95,7 @@ func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bo
 	if t == nil {
 		return names
 	}
+
 	drained := p.Now()
 	names = append(names, t.drain(2*f.Interval+drainGrace)...)
 	s.coverage = t.coverage(drained)
@@ -98,7 +106,8 @@ func (p *probe) track(ctx context.Context, s *scanState, f *store.Find, retry bo
 	case all:
 		s.Tracked = since
 	default:
-		s.Tracked, s.Untracked = since, trackingNoPrefix
+		s.Tracked = since
+		s.Untracked = trackingNoPrefix
 	}
 	return names
 }
@@ -123,17 +132,18 @@ func (p *probe) tracker(ctx context.Context, f *store.Find, match, prefixes, pat
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t := h.tracker.Load()
-	// The globs only filter notifications.
-	if t != nil && (len(patterns) == 0 || slices.Equal(t.match, match)) && slices.Equal(t.prefixes, prefixes) && slices.Equal(t.patterns, patterns) {
+	if t != nil && t.listensFor(match, prefixes, patterns) {
 		ended, lasted, why := t.end()
 		if lasted >= trackingStable {
 			h.pause = trackingPause
 		}
 		rejected := why == trackingRefused || why == trackingNoWait
-		if why == "" || !retry && (rejected || p.Now().Sub(ended) < h.pause) {
+		staysOff := func() bool { return rejected || p.Now().Sub(ended) < h.pause }
+		if why == "" || !retry && staysOff() {
 			return t
 		}
 	}
+
 	p.Suspend()
 	if len(prefixes)+len(patterns) == 0 {
 		h.tracker.Store(nil)
@@ -147,6 +157,12 @@ func (p *probe) tracker(ctx context.Context, f *store.Find, match, prefixes, pat
 	case <-time.After(confirmWait):
 	}
 	return t
+}
+
+func (t *tracker) listensFor(match, prefixes, patterns []string) bool {
+	// The globs only filter notifications.
+	filtersAlike := len(patterns) == 0 || slices.Equal(t.match, match)
+	return filtersAlike && slices.Equal(t.prefixes, prefixes) && slices.Equal(t.patterns, patterns)
 }
 
 // freeMemory is the room below maxmemory in bytes, or plenty where there is no limit.
@@ -177,13 +193,19 @@ func leaseFor(f evidence.Facts) time.Duration {
 // readsWhenWritten reports whether a key is read as soon as tracking reports it. Other names wait for the
 // scan, which limits its reads of data.
 func (p *probe) readsWhenWritten(f *store.Find, name string) bool {
-	matches, l := dialect.MatchesAny(f.Match, name), &p.of.libraries
-	return matches && l.Expects(name) || (matches || f.Discover) && l.Announces(name)
+	matches := dialect.MatchesAny(f.Match, name)
+	l := &p.of.libraries
+	if matches && l.Expects(name) {
+		return true
+	}
+	return (matches || f.Discover) && l.Announces(name)
 }
 
 // hinted splits written names into locks to read and companions. A name may be that of a deleted key,
 // or of a key in another database.
-func (p *probe) hinted(ctx context.Context, c *cost, f *store.Find, names []string) (locks []string, companions []evidence.Sighting, err error) {
+func (p *probe) hinted(
+	ctx context.Context, c *cost, f *store.Find, names []string,
+) (locks []string, companions []evidence.Sighting, err error) {
 	var sightings []evidence.Sighting
 	for _, name := range names {
 		if !p.readsWhenWritten(f, name) {

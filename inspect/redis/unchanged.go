@@ -32,8 +32,16 @@ type unchangedKeys struct {
 }
 
 // newUnchangedKeys is called after the search of a poll. began is the start of that search.
-func (p *probe) newUnchangedKeys(s *scanState, f *store.Find, began, lastDrained time.Time, written []string) *unchangedKeys {
-	u := &unchangedKeys{probe: p, scan: s, find: f, lastDrained: lastDrained, written: make(map[string]struct{}, len(written))}
+func (p *probe) newUnchangedKeys(
+	s *scanState, f *store.Find, began, lastDrained time.Time, written []string,
+) *unchangedKeys {
+	u := &unchangedKeys{
+		probe:       p,
+		scan:        s,
+		find:        f,
+		lastDrained: lastDrained,
+		written:     make(map[string]struct{}, len(written)),
+	}
 	for _, name := range written {
 		u.written[name] = struct{}{}
 	}
@@ -69,23 +77,32 @@ func (u *unchangedKeys) isUnwritten(a *store.Question) bool {
 	_, written := u.written[a.Key]
 	// An older sample may predate a write that was reported to an earlier poll.
 	isOfLastPoll := !u.lastDrained.IsZero() && !a.Before.Received().Before(u.lastDrained)
-	return !written && isOfLastPoll && u.covers(a.Key, a.Before.Sent()) && a.Before.Sent().After(u.redirected)
+	if written || !isOfLastPoll {
+		return false
+	}
+	return u.covers(a.Key, a.Before.Sent()) && a.Before.Sent().After(u.redirected)
 }
 
 // covers reports whether all writes of a key from some time on have been reported.
 func (u *unchangedKeys) covers(key string, from time.Time) bool {
 	c := &u.scan.coverage
-	return !from.Before(c.since) && slices.ContainsFunc(c.prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+	return !from.Before(c.since) && slices.ContainsFunc(c.prefixes, func(prefix string) bool {
+		return strings.HasPrefix(key, prefix)
+	})
 }
 
 // passWouldFind reports whether the pass of this poll would have returned a key as a lock if it existed.
 func (u *unchangedKeys) passWouldFind(key string) bool {
-	s, p := u.scan, u.probe
+	s := u.scan
+	p := u.probe
 	if u.pass == nil || s.filter.data.Has(key) {
 		return false
 	}
 	_, isCompanion := p.of.libraries.Place(key)
-	return !isCompanion && (dialect.MatchesAny(s.patterns, key) || s.discover && p.discovers(key))
+	if isCompanion {
+		return false
+	}
+	return dialect.MatchesAny(s.patterns, key) || s.discover && p.discovers(key)
 }
 
 // absentUntil is the last time at which a key that no poll has read did not exist, given that it was missing
