@@ -1,0 +1,289 @@
+package redis
+
+import (
+	"context"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/lockcore/node"
+)
+
+// queryValues reads the strings, in as many round trips as their size needs. GETRANGE fetches only
+// enough to see that a value is longer than any token. GET is the fallback if GETRANGE is rejected.
+func (p *probe) queryValues(ctx context.Context, c *cost, questions []*question) error {
+	rest := make([]*question, 0, len(questions))
+	for _, q := range questions {
+		_, wasCollection := collections[q.Before.Reading.Type()]
+		if wasCollection && q.Before.Content() == evidence.Legible && !q.typeChanged {
+			q.collection = q.Before.Reading.Type()
+			continue
+		}
+		if q.early {
+			continue
+		}
+		rest = append(rest, q)
+	}
+
+	for len(rest) > 0 {
+		command := "GETRANGE"
+		if !p.allowed(command) {
+			command = "GET"
+		}
+		n := min(p.batchSize(command), len(rest))
+		if err := p.queryValue(ctx, c, command, rest[:n]); err != nil {
+			return err
+		}
+		asked := rest[:n]
+		rest = rest[n:]
+		if command != "GET" && !p.allowed(command) {
+			for _, q := range asked {
+				if q.Sample.Presence == evidence.Present && q.Sample.Content() == evidence.Unread {
+					q.value = nil
+					q.untyped = false
+					rest = append(rest, q)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (p *probe) queryValue(ctx context.Context, c *cost, command string, questions []*question) error {
+	b := p.batch()
+	allowed := p.allowed(command)
+	b.cmds = make([]redis.Cmder, 0, len(questions))
+	for _, q := range questions {
+		p.queryIdle(b, q)
+		switch {
+		case !allowed:
+		case command == "GET":
+			q.get = b.ask(ctx, "get", q.Key)
+		default:
+			q.value = q.first.later
+			q.value.SetErr(nil)
+			b.add(q.value)
+		}
+	}
+
+	sent, received, err := p.send(ctx, c, b)
+	if err != nil {
+		// The replies may have been too large for the timeout.
+		p.noteReplySizes(command, batchBytes*len(questions), len(questions))
+		return err
+	}
+
+	at := &evidence.Trip{Sent: sent, Received: received}
+	clock := p.nodeTime(received)
+	bytes := 0
+	for _, q := range questions {
+		if !q.Sample.IdleAsked {
+			p.readIdle(q, at)
+		}
+		cmd := q.value
+		if cmd == nil {
+			cmd = q.get
+		}
+		if cmd != nil {
+			value, err := cmd.Text()
+			bytes += p.readValue(q, command, value, err, at, clock)
+		} else {
+			q.untyped = true
+			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: command + ": " + p.refusal(command)}, "", at)
+		}
+	}
+	p.noteReplySizes(command, bytes, len(questions))
+	return nil
+}
+
+// queryIdle reads the idle time of a key whose value is about to be read, unless that was done.
+func (p *probe) queryIdle(b *batch, q *question) {
+	if q.idle == nil && !q.plain && p.allowed("OBJECT") {
+		q.queryIdle(b)
+	}
+}
+
+func (q *question) queryIdle(b *batch) {
+	q.idle = q.first.idle
+	b.add(q.idle)
+}
+
+// readValue parses the reply to GETRANGE or GET, and returns its length. clock is the server's time.
+func (p *probe) readValue(q *question, command, value string, err error, at *evidence.Trip, clock time.Time) int {
+	s := &q.Sample
+	switch {
+	case nilReply(err):
+		// The key expired or was deleted between the two round trips.
+		s.Presence = evidence.Absent
+		return 0
+	case node.Classify(err) == node.Moved:
+		q.moved = err
+		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err), Elsewhere: true}, "", at)
+	case node.Classify(err) == node.WrongType:
+		q.untyped = true
+		p.keep(q, &evidence.Reading{Content: evidence.Foreign, Err: evidence.WhyNoString}, "", at)
+	case err != nil:
+		p.note(command, err)
+		q.untyped = true
+		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err)}, "", at)
+		s.Barred = node.Classify(err) == node.Forbidden && !refusesCommand(err)
+	case len(value) > dialect.MaxToken:
+		p.keep(q, &evidence.Reading{Content: evidence.Foreign, Err: evidence.WhyLongValue}, "string", at)
+	default:
+		e := dialect.Text(q.Key, value)
+		e.NodeTime = clock
+		p.keepEntry(q, e, at)
+	}
+	return len(value)
+}
+
+// keepEntry stores a key's content in its sample. It reuses an equal reading instead of decoding
+// again.
+func (p *probe) keepEntry(q *question, e dialect.Entry, at *evidence.Trip) {
+	q.Sample.Read = at
+	q.Sample.Barred = false
+	q.decoded = false
+	staysString := e.Type == "string" && q.Before.Content() == evidence.Legible && q.Before.Reading.Type() == "string"
+	if staysString && q.Before.Reading.Entry().Value == e.Value {
+		q.Sample.Reading = q.Before.Reading
+		return
+	}
+	if q.Twin.Is(e) {
+		q.Sample.Reading = q.Twin
+		return
+	}
+	q.Sample.Reading = evidence.Decode(e, p.of.libraries)
+	q.decoded = true
+}
+
+// keep stores a reading without content, which says why the key was not read.
+func (p *probe) keep(q *question, r *evidence.Reading, kind string, at *evidence.Trip) {
+	r.Recognise(dialect.Entry{Key: q.Key, Type: kind}, p.of.libraries)
+	q.Sample.Read = at
+	q.Sample.Reading = r
+}
+
+// nodeTime converts a local time to the server's clock. It is zero if that is unknown.
+func (p *probe) nodeTime(at time.Time) time.Time {
+	clock := p.known().Clock
+	if !clock.Known {
+		return time.Time{}
+	}
+	return at.Round(0).Add(clock.Offset())
+}
+
+// queryKind reads the type of keys that are not strings. It also sends GET where GETRANGE has returned
+// "", which can mean an empty value or a missing key.
+func (p *probe) queryKind(ctx context.Context, c *cost, questions []*question) error {
+	b := p.batch()
+	for _, q := range questions {
+		s := &q.Sample
+		if s.Presence != evidence.Present || q.collection != "" {
+			continue
+		}
+		empty := s.Content() == evidence.Legible && s.Reading.Entry().Value == ""
+		sentGetRange := q.value != nil || q.early
+		if sentGetRange && empty && p.allowed("GET") {
+			q.get = b.ask(ctx, "get", q.Key)
+		} else {
+			q.get = nil
+		}
+		if q.untyped && p.allowed("TYPE") {
+			q.kind = b.ask(ctx, "type", q.Key)
+		}
+	}
+
+	sent, received, err := p.send(ctx, c, b)
+	if err != nil {
+		return err
+	}
+	at := &evidence.Trip{Sent: sent, Received: received}
+	for _, q := range questions {
+		p.readKind(q, at)
+	}
+	return nil
+}
+
+func (p *probe) readKind(q *question, at *evidence.Trip) {
+	s := &q.Sample
+	if s.Presence != evidence.Present {
+		return
+	}
+	if q.kind != nil {
+		kind, err := q.kind.Text()
+		_, collection := collections[kind]
+		switch {
+		case err != nil:
+			p.note("TYPE", err)
+		case kind == "none":
+			s.Presence = evidence.Absent
+			return
+		case collection:
+			q.collection = kind
+			p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: s.Err()}, kind, at)
+			return
+		case kind != "string":
+			p.keep(q, &evidence.Reading{Content: evidence.Foreign}, kind, at)
+			return
+		default:
+			p.keep(q, &evidence.Reading{Content: s.Content(), Err: s.Err()}, kind, at)
+		}
+	}
+	if q.untyped && s.Content() == evidence.Foreign && !p.allowed("TYPE") {
+		p.keep(q, &evidence.Reading{
+			Content: evidence.Foreign,
+			Err:     "the key is not a string, and the server rejects TYPE, which dlock needs to read it",
+		}, "", at)
+	}
+	if q.get != nil && s.Content() != evidence.Foreign {
+		value, err := q.get.Text()
+		p.readValue(q, "GET", value, err, at, p.nodeTime(at.Received))
+	}
+}
+
+const (
+	// batchBytes is the target size of one round trip's replies, so that large values cause no timeout.
+	batchBytes = 256 << 10
+	// maxWholeValues is how many values of unbounded size are fetched at once.
+	maxWholeValues = 16
+)
+
+// replySize is the recent history of one command's replies.
+type replySize struct {
+	size int // average bytes per reply
+	last int // replies in the last round trip
+}
+
+// batchSize is how many values to read at once, given the size of recent ones. GET starts with one.
+func (p *probe) batchSize(command string) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f, ok := p.sizes[command]
+	most := chunk
+	if command == "GET" {
+		most = min(maxWholeValues, max(1, 2*f.last))
+	}
+	if !ok {
+		return most
+	}
+	return max(1, min(most, batchBytes/max(1, f.size)))
+}
+
+// noteReplySizes updates the average size of replies. It rises at once and falls gradually.
+func (p *probe) noteReplySizes(command string, bytes, answers int) {
+	if answers == 0 {
+		return
+	}
+	mean := bytes / answers
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.sizes == nil {
+		p.sizes = make(map[string]replySize)
+	}
+	if f, ok := p.sizes[command]; ok {
+		mean = max(mean, (f.size+mean)/2)
+	}
+	p.sizes[command] = replySize{size: mean, last: answers}
+}
