@@ -84,6 +84,7 @@ func (s *server) checkSafety(ctx context.Context, force bool) error {
 	if err != nil || force || s.resetWorks {
 		return err
 	}
+
 	err = s.node.CheckReset(ctx)
 	staged, ok := errors.AsType[*node.StageError](err)
 	switch kind := node.Classify(err); {
@@ -99,7 +100,8 @@ func (s *server) checkSafety(ctx context.Context, force bool) error {
 // stop ends the sampling of a server that a sample has blocked.
 func (s *server) stop(reason string) error {
 	s.abort()
-	refusal := &Refusal{Risky, reason, "; MONITOR blocks the server while it escapes large values, so this run takes no more samples of it"}
+	refusal := &Refusal{Risky, reason,
+		"; MONITOR blocks the server while it escapes large values, so this run takes no more samples of it"}
 	s.harmed.refusals.Store(s.Addr, refusal)
 	return refusal
 }
@@ -107,7 +109,8 @@ func (s *server) stop(reason string) error {
 // pauseAfterStall pauses the sampling of a server. The next check stops it if the sample was the cause.
 func (s *server) pauseAfterStall(m *sample) error {
 	s.abort()
-	s.stalled, s.stopped = m, &Refusal{Risky, stallReason, ", so sampling is paused"}
+	s.stalled = m
+	s.stopped = &Refusal{Risky, stallReason, ", so sampling is paused"}
 	s.pause.begin(time.Now())
 	return s.stopped
 }
@@ -116,7 +119,8 @@ const stallReason = "it stalled during a sample"
 
 func (s *server) abort() {
 	if s.next != nil {
-		s.next, _ = nil, s.next.conn.Close()
+		_ = s.next.conn.Close()
+		s.next = nil
 	}
 	s.budget = budget{} // the refusal need not wait for a refill
 }
@@ -128,9 +132,11 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 			return err
 		}
 		return &Refusal{Risky, "INFO is rejected", ", so the server's load and free memory are unknown"}
-	} else if err != nil {
+	}
+	if err != nil {
 		return errors.New(node.Explain(err))
 	}
+
 	info := parseInfo(text)
 	s.LoneShard = info["cluster_enabled"] == "1" && !s.Shard
 	var missing string
@@ -144,7 +150,10 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 		missing = cmp.Or(missing, names[len(names)-1])
 		return 0
 	}
-	limit, memory, input := number("maxmemory"), number("used_memory"), number("client_recent_max_input_buffer")
+
+	limit := number("maxmemory")
+	memory := number("used_memory")
+	input := number("client_recent_max_input_buffer")
 	// A MONITOR line is about twice as long as its command.
 	expected := max(0, 2*1024*number("instantaneous_input_kbps"))
 	if s.Samples == 0 {
@@ -154,25 +163,35 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	if limit > 0 && !force {
 		s.longest = longestSample(limit-memory, max(expected, s.budget.rate))
 	}
+
 	// Only Linux reports the main thread's share.
-	cpu, now := number("used_cpu_sys_main_thread", "used_cpu_sys")+number("used_cpu_user_main_thread", "used_cpu_user"), time.Now()
+	cpu := number("used_cpu_sys_main_thread", "used_cpu_sys") + number("used_cpu_user_main_thread", "used_cpu_user")
+	now := time.Now()
 	// With I/O threads, Valkey's main thread spins while it waits for work. Newer versions report the rest.
 	loop := eventLoopTime(info)
 	if active, err := strconv.ParseFloat(info["used_active_time_main_thread"], 64); err == nil {
-		cpu, loop = active, active
+		cpu = active
+		loop = active
 	}
-	spins := info["valkey_version"] != "" && info["io_threads_active"] == "1" && info["used_active_time_main_thread"] == ""
-	elapsed, used := now.Sub(s.cpuAt), max(cpu-s.cpu, loop-s.loop)
+	hasIOThreads := info["valkey_version"] != "" && info["io_threads_active"] == "1"
+	spins := hasIOThreads && info["used_active_time_main_thread"] == ""
+	elapsed := now.Sub(s.cpuAt)
+	used := max(cpu-s.cpu, loop-s.loop)
 	if elapsed >= cpuInterval {
-		s.cpu, s.loop, s.cpuAt = cpu, loop, now
+		s.cpu = cpu
+		s.loop = loop
+		s.cpuAt = now
 	}
 	busy := elapsed >= cpuInterval && used/elapsed.Seconds() > maxCPU
+
 	blocked := s.stalled != nil && cpu-s.stalled.cpuBefore >= stallCPU.Seconds()
 	s.stalled = nil
 	// A line that exceeds the output buffer limit is never sent. A restart resets the count.
 	received, _ := strconv.ParseFloat(info["total_net_input_bytes"], 64)
 	dropped := s.broken && received-s.received > maxCommand
-	s.received, s.broken = received, false
+	s.received = received
+	s.broken = false
+
 	if refusal := whyUnsupported(info); refusal != nil {
 		return refusal
 	}
@@ -185,10 +204,12 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	case missing != "":
 		return &Refusal{Risky, "its INFO lacks " + missing, ", so dlock cannot check that a sample is safe"}
 	case limit > 0 && s.longest < shortestSample:
-		return &Refusal{Risky, fmt.Sprintf("it is within %.0f MB of maxmemory", math.Ceil(max(1, limit-memory)/(1<<20))),
+		freeMB := math.Ceil(max(1, limit-memory) / (1 << 20))
+		return &Refusal{Risky, fmt.Sprintf("it is within %.0f MB of maxmemory", freeMB),
 			", so a sample's buffer could cause evictions"}
 	case input > maxCommand:
-		return &Refusal{Risky, "it has just received a command of over 1 MB", ", and MONITOR blocks the server while it escapes such values"}
+		return &Refusal{Risky, "it has just received a command of over 1 MB",
+			", and MONITOR blocks the server while it escapes such values"}
 	case elapsed > time.Minute:
 		if err := sleep(ctx, cpuInterval); err != nil {
 			return err
@@ -197,7 +218,8 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	case busy && spins:
 		return &Refusal{Risky, "its I/O threads hide how busy it is", ", so dlock cannot check that a sample is safe"}
 	case busy:
-		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy", min(100, 100*used/elapsed.Seconds())), ", and MONITOR slows every command"}
+		percent := min(100, 100*used/elapsed.Seconds())
+		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy", percent), ", and MONITOR slows every command"}
 	}
 	return nil
 }
@@ -229,6 +251,7 @@ func (s *server) checkWithoutInfo(ctx context.Context) error {
 	if refusal := whyUnsupported(info); refusal != nil {
 		return refusal
 	}
+
 	found, err := s.node.Client().Do(ctx, "command", "info", "expiremember").Slice()
 	switch {
 	case len(found) == 1 && found[0] != nil:
@@ -236,7 +259,8 @@ func (s *server) checkWithoutInfo(ctx context.Context) error {
 	case node.Classify(err).Unanswered():
 		return errors.New(node.Explain(err))
 	case err != nil && strings.HasPrefix(info["version"], "6."):
-		return &Refusal{Unsupported, "it may be KeyDB, which can crash when a client leaves MONITOR", "; allow INFO, so that dlock can tell"}
+		return &Refusal{Unsupported, "it may be KeyDB, which can crash when a client leaves MONITOR",
+			"; allow INFO, so that dlock can tell"}
 	}
 	return nil
 }
@@ -255,10 +279,11 @@ func whyUnsupported(info map[string]string) *Refusal {
 	var major, minor int
 	_, _ = fmt.Sscanf(info["redis_version"], "%d.%d", &major, &minor)
 	_, keyDB := info["mvcc_depth"]
+	isTooOld := major < 6 || major == 6 && minor < 2
 	switch {
 	case keyDB:
 		return errKeyDB
-	case major > 0 && (major < 6 || major == 6 && minor < 2):
+	case major > 0 && isTooOld:
 		return &Refusal{Unsupported, "time-limited sampling requires Redis 6.2 or later", ""}
 	case info["role"] == "slave" || info["role"] == "replica":
 		return &Refusal{Unsupported, "it is a replica", ", and clients send their commands to the primary"}
@@ -299,7 +324,8 @@ func (r *sampleReader) Read(p []byte) (int, error) {
 	passed := 0
 	for part := range bytes.Lines(p[:n]) {
 		if r.line == 0 && r.reply == 0 && part[0] != '+' {
-			r.reply, r.repliedAt = part[0], time.Now()
+			r.reply = part[0]
+			r.repliedAt = time.Now()
 		}
 		passed += len(part)
 		r.bytes += int64(len(part))

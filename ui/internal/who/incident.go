@@ -79,7 +79,8 @@ func (g *incidentLog) note(source string, in trace.Incident) {
 	e.publish()
 	if k := kindOf(in.Finding); k != e.kind { // a stuck lock has another status now
 		g.byKind[e.kind] = slices.DeleteFunc(g.byKind[e.kind], func(other *entry) bool { return other == e })
-		e.kind, g.byKind[k] = k, append(g.byKind[k], e)
+		e.kind = k
+		g.byKind[k] = append(g.byKind[k], e)
 	}
 	if len(g.entries) > maxListed {
 		g.trim()
@@ -100,19 +101,23 @@ func (g *incidentLog) match(source string, in trace.Incident) *entry {
 	if nearest != nil {
 		return nearest
 	}
+
 	if g.byKind == nil {
-		g.byKind, g.byObservation = make(map[kind][]*entry), make(map[observationID]*entry)
+		g.byKind = make(map[kind][]*entry)
+		g.byObservation = make(map[observationID]*entry)
 	}
 	g.numbers++
 	e := &entry{&Incident{Number: g.numbers, Group: dialect.GroupOf(in.Key)}, k, make(map[string]trace.Incident)}
-	g.entries, g.byKind[k] = append(g.entries, e), append(g.byKind[k], e)
+	g.entries = append(g.entries, e)
+	g.byKind[k] = append(g.byKind[k], e)
 	return e
 }
 
 func (e *entry) isAbout(in trace.Incident) bool {
 	for _, other := range e.observations {
 		a, b := other.Hold, in.Hold
-		if in.ID == trace.IDLost && inspect.SameHold([]trace.Hold{a}, b) == 0 { // no source sees exactly when a lock was lost
+		// No source sees exactly when a lock was lost.
+		if in.ID == trace.IDLost && inspect.SameHold([]trace.Hold{a}, b) == 0 {
 			return true
 		}
 		mayBeOneToken := a.TokenHash == b.TokenHash || a.TokenHash == "" || b.TokenHash == ""
@@ -135,8 +140,17 @@ func (e *entry) publish() {
 		}
 		return 2*int(in.Confidence) + 1
 	}
-	best := e.observations[slices.MaxFunc(slices.Sorted(maps.Keys(e.observations)), func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })]
-	e.Incident = &Incident{Finding: best.Finding, Number: e.Number, At: best.Hold.End, Group: e.Group, Victim: best.Hold.Addr, Withdrawn: best.Refuted}
+	byRank := func(a, b string) int { return cmp.Compare(rank(a), rank(b)) }
+	sources := slices.Sorted(maps.Keys(e.observations))
+	best := e.observations[slices.MaxFunc(sources, byRank)]
+	e.Incident = &Incident{
+		Finding:   best.Finding,
+		Number:    e.Number,
+		At:        best.Hold.End,
+		Group:     e.Group,
+		Victim:    best.Hold.Addr,
+		Withdrawn: best.Refuted,
+	}
 }
 
 // noteFindings makes an incident of each finding that has none, and withdraws it when the finding is gone.
@@ -151,12 +165,17 @@ func (g *incidentLog) noteFindings(findings []trace.Finding, all bool) {
 			g.note(byFinding, trace.Incident{Finding: f, Serial: g.numbers + 1, Hold: trace.Hold{End: f.Last}})
 		case len(entries) == 1 && entries[0].onlyFinding():
 			in := entries[0].observations[byFinding]
-			in.Finding, in.Refuted = f, false
+			in.Finding = f
+			in.Refuted = false
 			g.note(byFinding, in)
 		}
 	}
+	if !all {
+		return
+	}
+
 	for _, e := range g.entries {
-		if all && !e.Withdrawn && e.onlyFinding() && !current[e.kind] {
+		if !e.Withdrawn && e.onlyFinding() && !current[e.kind] {
 			in := e.observations[byFinding]
 			in.Refuted = true
 			g.note(byFinding, in)
@@ -169,16 +188,21 @@ func (e *entry) onlyFinding() bool {
 	return has && len(e.observations) == 1
 }
 
-// trim drops the older incidents of the bugs that have the most in one group, so that a frequent bug does not push out a rare one.
+// trim drops the older incidents of the bugs that have the most in one group, so that a frequent bug
+// does not push out a rare one.
 func (g *incidentLog) trim() {
 	type bugOfGroup struct{ bug, group string }
-	newer, counts := make(map[*entry]int, len(g.entries)), make(map[bugOfGroup]int)
+	newer := make(map[*entry]int, len(g.entries))
+	counts := make(map[bugOfGroup]int)
 	for _, e := range slices.Backward(g.entries) {
 		of := bugOfGroup{e.kind.id, e.Group}
 		newer[e] = counts[of]
 		counts[of]++
 	}
-	byNeed := slices.SortedStableFunc(slices.Values(g.entries), func(a, b *entry) int { return cmp.Compare(newer[b], newer[a]) })
+
+	byNeed := slices.SortedStableFunc(slices.Values(g.entries), func(a, b *entry) int {
+		return cmp.Compare(newer[b], newer[a])
+	})
 	gone := make(map[*entry]bool)
 	for _, e := range byNeed[:maxListed/10] {
 		gone[e] = true
@@ -186,6 +210,7 @@ func (g *incidentLog) trim() {
 			g.dropped++
 		}
 	}
+
 	g.entries = slices.DeleteFunc(g.entries, func(e *entry) bool { return gone[e] })
 	maps.DeleteFunc(g.byObservation, func(_ observationID, e *entry) bool { return gone[e] })
 	for k, entries := range g.byKind {
@@ -196,10 +221,12 @@ func (g *incidentLog) trim() {
 // addTo sets the incidents of a report whose findings are final. A finding then counts those of all sources.
 func (g *incidentLog) addTo(r *Report) {
 	g.noteFindings(r.Findings, !r.MoreFindings)
-	r.Incidents, r.DroppedIncidents = make([]*Incident, len(g.entries)), g.dropped
+	r.Incidents = make([]*Incident, len(g.entries))
+	r.DroppedIncidents = g.dropped
 	for i, e := range g.entries {
 		r.Incidents[i] = e.Incident
 	}
+
 	counts := make(map[kind]int, len(r.Findings))
 	for _, e := range g.entries {
 		if !e.Withdrawn {
@@ -209,8 +236,10 @@ func (g *incidentLog) addTo(r *Report) {
 	for i, f := range r.Findings {
 		r.Findings[i].Count = max(f.Count, counts[kindOf(f)])
 	}
+
 	// A key without entries is only remembered to keep its finding from becoming an incident again.
 	maps.DeleteFunc(g.byKind, func(k kind, entries []*entry) bool {
-		return len(entries) == 0 && !slices.ContainsFunc(r.Findings, func(f trace.Finding) bool { return kindOf(f) == k })
+		isOfKind := func(f trace.Finding) bool { return kindOf(f) == k }
+		return len(entries) == 0 && !slices.ContainsFunc(r.Findings, isOfKind)
 	})
 }

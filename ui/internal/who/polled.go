@@ -43,7 +43,8 @@ type Polling struct {
 	Blind time.Duration
 	// Outages has the first maxOutages periods of Blind.
 	Outages []Outage
-	// Denied is the time outside Blind in which the ACL hid the state of some lock. Other locks may have been read then.
+	// Denied is the time outside Blind in which the ACL hid the state of some lock. Other locks may
+	// have been read then.
 	Denied time.Duration
 	Gaps   []Gap // of the first maxIncidents locks that had one
 }
@@ -91,7 +92,9 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 	defer p.mu.Unlock()
 	last := p.polling.Last
 	if p.incidents == nil {
-		p.incidents, p.stuck, p.gaps = make(map[string]map[string]*incident), make(map[string]*stuckLock), make(map[string]Gap)
+		p.incidents = make(map[string]map[string]*incident)
+		p.stuck = make(map[string]*stuckLock)
+		p.gaps = make(map[string]Gap)
 		p.polling.Began = s.At
 	} else if pause := s.At.Sub(last.At); s.Target.Up() < s.Target.Needed() || pause > 3*s.Interval+time.Second {
 		p.polling.addBlind(last.At, s.At)
@@ -99,15 +102,18 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 	} else if deniesKeys(&s) && slices.ContainsFunc(s.Locks, IsDenied) {
 		p.polling.Denied += pause
 	}
+
 	for _, n := range s.Endings {
 		p.polling.Holds += int(n.Holds())
 	}
 	p.polling.Last = s
+
 	events, _ := s.NewEvents(last.EventCount())
 	for _, e := range events {
 		p.noteGap(&e, &last)
 		status, alarm := e.Status()
-		if aboutEarlierHold := status.Name == inspect.StatusTwoHolders || status.Name == inspect.StatusLost; alarm && aboutEarlierHold && !e.Perhaps {
+		aboutEarlierHold := status.Name == inspect.StatusTwoHolders || status.Name == inspect.StatusLost
+		if alarm && aboutEarlierHold && !e.Perhaps {
 			p.note(&e, status)
 		}
 	}
@@ -117,23 +123,30 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 
 // IsDenied reports whether the ACL hides the lock's state.
 func IsDenied(l *inspect.Lock) bool {
-	return l.State == inspect.Unknown && slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer == inspect.AnswerDenied })
+	return l.State == inspect.Unknown && slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
+		return c.Answer == inspect.AnswerDenied
+	})
 }
 
 // deniesKeys reports whether a reachable node denies access to a selected key, which makes ls and watch incomplete.
 func deniesKeys(s *inspect.Snapshot) bool {
-	return slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingForbiddenKeys })
+	return slices.ContainsFunc(s.Findings, func(f inspect.NodeFinding) bool {
+		return f.ID == evidence.FindingForbiddenKeys
+	})
 }
 
 // noteGap records a hold whose expiry fell into a time in which its key was not read, once the next holder appears.
 // last is the snapshot before the event's.
 func (p *Polled) noteGap(e *inspect.Event, last *inspect.Snapshot) {
 	wasDenied := func() bool {
-		return deniesKeys(last) && slices.ContainsFunc(last.Locks, func(l *inspect.Lock) bool { return l.ID.Key == e.Key && IsDenied(l) })
+		return deniesKeys(last) && slices.ContainsFunc(last.Locks, func(l *inspect.Lock) bool {
+			return l.ID.Key == e.Key && IsDenied(l)
+		})
 	}
+	wasUnread := func() bool { return p.blindAt.After(e.Earliest()) || wasDenied() }
 	switch {
 	case e.Perhaps:
-	case e.Kind == inspect.Ended && e.Late() && (p.blindAt.After(e.Earliest()) || wasDenied()):
+	case e.Kind == inspect.Ended && e.Late() && wasUnread():
 		if len(p.gaps) >= maxPolled {
 			clear(p.gaps)
 		}
@@ -172,10 +185,14 @@ func locksByKey(s inspect.Snapshot) map[string]*inspect.Lock {
 
 // note takes an alarm about an earlier hold of the event's key.
 func (p *Polled) note(e *inspect.Event, status inspect.Status) {
-	reason, id, endings := e.Why(), trace.IDLost, []trace.Ending{trace.Lost, trace.Unknown}
+	reason := e.Why()
+	id := trace.IDLost
+	endings := []trace.Ending{trace.Lost, trace.Unknown}
 	if reason.Has(inspect.CauseAfterExpiry) {
-		id, endings = trace.IDOverrun, []trace.Ending{trace.Expired}
+		id = trace.IDOverrun
+		endings = []trace.Ending{trace.Expired}
 	}
+
 	history := p.log.History(e.Key)
 	i := len(history) - 1
 	for i >= 0 && (!slices.Contains(endings, history[i].Ending) || history[i].Start.After(e.At)) {
@@ -184,22 +201,33 @@ func (p *Polled) note(e *inspect.Event, status inspect.Status) {
 	if i < 0 { // a trace has seen its release
 		return
 	}
+
 	if p.incidents[e.Key] == nil {
 		if len(p.incidents) >= maxIncidents {
 			p.dropOldestKey()
 		}
 		p.incidents[e.Key] = make(map[string]*incident)
 	}
-	hold, last := history[i], p.incidents[e.Key][id]
+	hold := history[i]
+	last := p.incidents[e.Key][id]
 	in := cmp.Or(last, new(incident))
 	if last == nil || inspect.SameHold(history, in.hold) != i { // a loss and the next acquisition are one incident
 		in.earlier = nil
 		p.serials++
-		in = &incident{serial: p.serials, hold: hold, reason: reason, settings: p.settingsOf(e.Key), count: in.count + 1, earlier: last}
+		in = &incident{
+			serial:   p.serials,
+			hold:     hold,
+			reason:   reason,
+			settings: p.settingsOf(e.Key),
+			count:    in.count + 1,
+			earlier:  last,
+		}
 		p.incidents[e.Key][id] = in
 	}
+
 	in.renews = in.renews || p.log.WasRenewed(e.Key)
-	in.at, in.confidence = e.At, max(in.confidence, confidenceOf(status))
+	in.at = e.At
+	in.confidence = max(in.confidence, confidenceOf(status))
 	switch {
 	case e.Kind == inspect.Taken || e.Kind == inspect.HandedOver:
 		in.next = trace.Hold{Start: e.At, StartSeen: true, TokenHash: trace.TokenHash(e.Token)}
@@ -228,7 +256,9 @@ func (p *Polled) dropOldestKey() {
 		}
 		return at
 	}
-	delete(p.incidents, slices.MinFunc(slices.Collect(maps.Keys(p.incidents)), func(a, b string) int { return latest(a).Compare(latest(b)) }))
+	byLatest := func(a, b string) int { return latest(a).Compare(latest(b)) }
+	oldest := slices.MinFunc(slices.Collect(maps.Keys(p.incidents)), byLatest)
+	delete(p.incidents, oldest)
 	p.dropped = true
 }
 

@@ -15,8 +15,9 @@ import (
 // recentTime is for how long the output of a sample is searched. By then the sample has been replayed.
 const recentTime = 3 * time.Second
 
-// Recent has the output of the latest samples, also of those that are still running. A read of a key finds a new token up to
-// a sample's length before the replay does, and the command that stored it is in this output. It is safe for concurrent use.
+// Recent has the output of the latest samples, also of those that are still running. A read of a key
+// finds a new token up to a sample's length before the replay does, and the command that stored it is
+// in this output. It is safe for concurrent use.
 type Recent struct {
 	mu      sync.Mutex
 	samples []recentSample
@@ -32,7 +33,9 @@ type recentSample struct {
 func (r *Recent) add(m recentSample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.samples = slices.DeleteFunc(r.samples, func(old recentSample) bool { return m.opened.Sub(old.opened) > recentTime })
+	r.samples = slices.DeleteFunc(r.samples, func(old recentSample) bool {
+		return m.opened.Sub(old.opened) > recentTime
+	})
 	r.samples = append(r.samples, m)
 }
 
@@ -49,18 +52,23 @@ func (r *Recent) attempts(keys map[string]*inspect.Lock) map[string]map[string][
 		return nil
 	}
 	r.mu.Lock()
-	outputs, latest := make(map[string][]string), make(map[string]recentSample)
+	outputs := make(map[string][]string)
+	latest := make(map[string]recentSample)
 	for _, m := range r.samples {
-		outputs[m.addr], latest[m.addr] = append(outputs[m.addr], m.text()), m
+		outputs[m.addr] = append(outputs[m.addr], m.text())
+		latest[m.addr] = m
 	}
 	r.mu.Unlock()
+
 	byKey := make(map[string]map[string][]trace.Attempt)
 	for addr, m := range latest {
-		for _, a := range trace.Attempts(func(db int, key string) bool { return db == m.db && keys[key] != nil }, outputs[addr]...) {
+		isWanted := func(db int, key string) bool { return db == m.db && keys[key] != nil }
+		for _, a := range trace.Attempts(isWanted, outputs[addr]...) {
 			if byKey[a.Key] == nil {
 				byKey[a.Key] = make(map[string][]trace.Attempt)
 			}
-			a.At, a.Expiry = a.At.Add(-m.offset), a.Expiry.Add(-m.offset)
+			a.At = a.At.Add(-m.offset)
+			a.Expiry = a.Expiry.Add(-m.offset)
 			byKey[a.Key][addr] = append(byKey[a.Key][addr], a)
 		}
 	}
@@ -69,11 +77,12 @@ func (r *Recent) attempts(keys map[string]*inspect.Lock) map[string]map[string][
 
 // hasAcquirer reports whether a lock has one holder, and that is the client whose command stored the token.
 func hasAcquirer(l *inspect.Lock) bool {
-	return l.State == inspect.Held && len(l.Holders()) == 1 && !l.Habits.Enqueued && l.Library != dialect.Dlock
+	hasOneHolder := l.State == inspect.Held && len(l.Holders()) == 1
+	return hasOneHolder && !l.Habits.Enqueued && l.Library != dialect.Dlock
 }
 
-// acquirer returns the client that sent the stored token. A constant can look random, so no other host may have sent it,
-// and the last attempt with it must have asked for the stored expiry.
+// acquirer returns the client that sent the stored token. A constant can look random, so no other host
+// may have sent it, and the last attempt with it must have asked for the stored expiry.
 func acquirer(l *inspect.Lock, attempts []trace.Attempt) (h Holder, found bool) {
 	hash := trace.TokenHash(l.Holders()[0].Token)
 	var last trace.Attempt
@@ -94,8 +103,11 @@ func acquirer(l *inspect.Lock, attempts []trace.Attempt) (h Holder, found bool) 
 
 // setAcquirer makes a client the lock's holder, which ends its wait. It changes no slice, since reports share them.
 func (l *Lock) setAcquirer(h Holder) {
-	l.Holders, l.unique = []Holder{h}, true
-	i := slices.IndexFunc(l.Waiters, func(w Waiter) bool { return w.Addr == h.Addr && w.Last.Sub(h.At) <= evidence.OtherClockSlack })
+	l.Holders = []Holder{h}
+	l.unique = true
+	i := slices.IndexFunc(l.Waiters, func(w Waiter) bool {
+		return w.Addr == h.Addr && w.Last.Sub(h.At) <= evidence.OtherClockSlack
+	})
 	if i < 0 {
 		return
 	}
@@ -109,15 +121,18 @@ func (l *Lock) setAcquirer(h Holder) {
 // hasCertainHolder reports whether the client behind a stored token is known.
 func (l *Lock) hasCertainHolder(state *inspect.Lock) bool {
 	stored := storedTokens(state)
-	return slices.ContainsFunc(l.Holders, func(h Holder) bool { return h.Certainty == Certain && slices.Contains(stored, h.TokenHash) })
+	return slices.ContainsFunc(l.Holders, func(h Holder) bool {
+		return h.Certainty == Certain && slices.Contains(stored, h.TokenHash)
+	})
 }
 
-// findAcquirers searches the recent output for the holders that a replay does not know for certain: they have acquired the
-// lock since the sample, or on a quorum without the sampled node.
+// findAcquirers searches the recent output for the holders that a replay does not know for certain:
+// they have acquired the lock since the sample, or on a quorum without the sampled node.
 func (s *Session) findAcquirers(srv *server, keys []string, states map[string]*inspect.Lock) map[string]Holder {
 	unnamed := make(map[string]*inspect.Lock)
 	for _, key := range keys {
-		state, replayed := states[key], srv.replayed[key]
+		state := states[key]
+		replayed := srv.replayed[key]
 		if state == nil || !hasAcquirer(state) || srv.sampled.Sub(replayed.Last) > recentTime {
 			continue
 		}
@@ -128,6 +143,7 @@ func (s *Session) findAcquirers(srv *server, keys []string, states map[string]*i
 			unnamed[key] = state
 		}
 	}
+
 	holders := make(map[string]Holder)
 	for key, attempts := range s.Recent.attempts(unnamed) {
 		holders[key], _ = acquirer(unnamed[key], attempts[srv.Addr])
@@ -140,7 +156,8 @@ func (l *Lock) addWaiters(attempts []trace.Attempt) {
 	if len(l.Holders) != 1 {
 		return
 	}
-	holder, first := l.Holders[0], make(map[[2]string]time.Time)
+	holder := l.Holders[0]
+	first := make(map[[2]string]time.Time)
 	for _, a := range attempts {
 		sender := [2]string{a.Addr, a.TokenHash}
 		began, seen := first[sender]
@@ -155,7 +172,16 @@ func (l *Lock) addWaiters(attempts []trace.Attempt) {
 		i := slices.IndexFunc(l.Waiters, func(w Waiter) bool { return w.Addr == a.Addr })
 		switch {
 		case i < 0:
-			l.Waiters = append(slices.Clip(l.Waiters), Waiter{Client{Addr: a.Addr, Connection: Unchecked}, Certain, 1, 2, 1, a.At, began, true})
+			l.Waiters = append(slices.Clip(l.Waiters), Waiter{
+				Client:      Client{Addr: a.Addr, Connection: Unchecked},
+				Certainty:   Certain,
+				Count:       1,
+				Attempts:    2,
+				Connections: 1,
+				Last:        a.At,
+				first:       began,
+				retrying:    true,
+			})
 		case l.Waiters[i].Certainty != Certain:
 			l.Waiters = slices.Clone(l.Waiters)
 			l.Waiters[i].Certainty = Certain
@@ -163,14 +189,16 @@ func (l *Lock) addWaiters(attempts []trace.Attempt) {
 	}
 }
 
-// AddNewHolds adds the holds of a snapshot that began after the last report, so that a holder is named in the same snapshot as its token.
+// AddNewHolds adds the holds of a snapshot that began after the last report, so that a holder is named
+// in the same snapshot as its token.
 func (r *Results) AddNewHolds(s inspect.Snapshot, recent *Recent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	changed := make(map[string]*inspect.Lock)
 	for _, l := range s.Locks {
 		isNew := l.Hot() || s.At.Sub(l.HeldSince) < recentTime
-		if !isNew || !l.Sure() || !hasAcquirer(l) || len(changed) == maxLocks || r.locks == nil {
+		canBeNamed := isNew && l.Sure() && hasAcquirer(l)
+		if !canBeNamed || len(changed) == maxLocks || r.locks == nil {
 			continue
 		}
 		x := r.locks[l.ID.Key]
@@ -178,12 +206,14 @@ func (r *Results) AddNewHolds(s inspect.Snapshot, recent *Recent) {
 			changed[l.ID.Key] = l
 		}
 	}
+
 	attempts := recent.attempts(changed)
 	for key, l := range changed {
 		x := r.locks[key]
 		if x == nil {
 			x = &result{Lock: r.unused}
-			x.Key, x.State = key, l
+			x.Key = key
+			x.State = l
 			if len(attempts[key]) > 0 && attempts[key][x.server] == nil {
 				x.server = slices.Min(slices.Collect(maps.Keys(attempts[key])))
 			}
@@ -193,7 +223,8 @@ func (r *Results) AddNewHolds(s inspect.Snapshot, recent *Recent) {
 			r.locks[key] = x
 		}
 		if named && !x.hasCertainHolder(l) {
-			x.State, x.over = l, false
+			x.State = l
+			x.over = false
 			x.setAcquirer(h)
 		}
 		if x.hasCertainHolder(l) {

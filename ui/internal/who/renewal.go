@@ -55,11 +55,14 @@ func (s *server) blockedOn(l *inspect.Lock) []string {
 
 // observe takes a reading. A renewal moves the expiry by the time since the previous one.
 func (r *renewals) observe(expiry, now time.Time) {
-	if moved := expiry.Sub(r.expiry); !r.expiry.IsZero() && moved > evidence.OtherClockSlack && now.Sub(r.read) <= 3*pollInterval {
+	moved := expiry.Sub(r.expiry)
+	wasRenewed := !r.expiry.IsZero() && moved > evidence.OtherClockSlack
+	if wasRenewed && now.Sub(r.read) <= 3*pollInterval {
 		r.period = moved
 		r.next = r.read.Add(now.Sub(r.read) / 2).Add(moved)
 	}
-	r.expiry, r.read = expiry, now
+	r.expiry = expiry
+	r.read = now
 	if r.period > 0 && r.next.Before(now) {
 		r.next = r.next.Add((now.Sub(r.next)/r.period + 1) * r.period)
 	}

@@ -4,8 +4,9 @@
 // A [Session] schedules the samples (session.go), takes them within a byte budget (sample.go), and
 // reads the locks after each (evaluate.go). Package trace replays the commands, and adds the holds to
 // the log that the inspector judges. [Polled] keeps the inspector's alarms, times samples for suspicious
-// holds (sampletargets.go), and lists the findings of both (join.go, stuck.go). An [incidentLog] merges what they say about one
-// hold into one [Incident] (incident.go). This package has no verdicts of its own.
+// holds (sampletargets.go), and lists the findings of both (join.go, stuck.go). An [incidentLog] merges
+// what they say about one hold into one [Incident] (incident.go). This package has no verdicts of its
+// own.
 //
 // Keys, user names, client names and error texts are raw bytes from a server.
 package who
@@ -30,7 +31,11 @@ const (
 
 // ConfidenceWord names the grade of a finding, on screen and in JSON.
 func ConfidenceWord(c trace.Confidence) string {
-	return map[trace.Confidence]string{trace.Suspected: "suspected", trace.Likely: "likely", trace.Confirmed: "confirmed"}[c]
+	return map[trace.Confidence]string{
+		trace.Suspected: "suspected",
+		trace.Likely:    "likely",
+		trace.Confirmed: "confirmed",
+	}[c]
 }
 
 // Connection is the state of an address in the last CLIENT LIST. A closed connection does not
@@ -208,8 +213,9 @@ type Report struct {
 	Locks []Lock
 	// Findings is sorted as by [trace.Replay.Findings], and has times by this process's clock.
 	Findings []trace.Finding
-	// Incidents has those behind the findings, and the withdrawn ones, in the order in which they were found. A session's
-	// own reports have none. DroppedIncidents counts the older ones that were left out to bound memory.
+	// Incidents has those behind the findings, and the withdrawn ones, in the order in which they were
+	// found. A session's own reports have none. DroppedIncidents counts the older ones that were left
+	// out to bound memory.
 	Incidents        []*Incident
 	DroppedIncidents int
 	// Commands has those on the key [Request.Counted].
@@ -243,7 +249,10 @@ func (r Report) unusedLock() Lock {
 			return Lock{At: r.At}
 		}
 		if srv.continuous && !l.continuous {
-			l.Node, l.server, l.Heard, l.continuous = srv.Name, srv.Addr, srv.Heard, true
+			l.Node = srv.Name
+			l.server = srv.Addr
+			l.Heard = srv.Heard
+			l.continuous = true
 		}
 	}
 	return l

@@ -42,7 +42,8 @@ type sample struct {
 
 func (m *sample) read() {
 	defer close(m.done)
-	for lines, more := bufio.NewReaderSize(&m.sampleReader, 64<<10), true; more; {
+	lines := bufio.NewReaderSize(&m.sampleReader, 64<<10)
+	for more := true; more; {
 		var line string
 		line, m.err = lines.ReadString('\n')
 		if m.output.Len() == 0 {
@@ -53,9 +54,11 @@ func (m *sample) read() {
 		m.outputMu.Unlock()
 		m.size.Add(int64(len(line)))
 		stop := m.stopLine.Load() // lines begin with their time, so they sort by it
-		more = m.err == nil && line[0] == '+' && (stop == nil || line < *stop)
+		isBeforeStop := stop == nil || line < *stop
+		more = m.err == nil && line[0] == '+' && isBeforeStop
 	}
-	m.closed, _ = time.Now(), m.conn.Close()
+	m.closed = time.Now()
+	_ = m.conn.Close()
 }
 
 // text returns the output so far.
@@ -91,19 +94,30 @@ func (s *server) open(ctx context.Context, r Request, d time.Duration) (*sample,
 		s.stopped = nil
 	}
 	if err := s.check(ctx, r.Force); err != nil {
-		if refusal, ok := errors.AsType[*Refusal](err); ok && refusal.Cause == Risky && r.Persistent && s.stopped == nil {
+		refusal, ok := errors.AsType[*Refusal](err)
+		isRisky := ok && refusal.Cause == Risky
+		if isRisky && r.Persistent && s.stopped == nil {
 			s.stopped = err
 			s.pause.begin(time.Now())
 		}
 		return nil, err
 	}
+
 	affordable, _ := s.budget.affords(time.Now()) // check may have learned the rate
 	d = s.fit(min(d, max(affordable, shortestSample)))
 	conn, err := s.node.Monitor(ctx, d)
 	if err != nil {
 		return nil, monitorError(err)
 	}
-	m := &sample{conn: conn, opened: time.Now(), planned: d, cpuBefore: s.cpu, firstLine: make(chan string, 1), done: make(chan struct{})}
+
+	m := &sample{
+		conn:      conn,
+		opened:    time.Now(),
+		planned:   d,
+		cpuBefore: s.cpu,
+		firstLine: make(chan string, 1),
+		done:      make(chan struct{}),
+	}
 	m.sampleReader = sampleReader{stream: conn, allowed: int64(s.budget.left(m.opened))}
 	go m.read()
 	s.recent.add(recentSample{m, s.Addr, s.db, s.offset})
@@ -132,18 +146,21 @@ func EstimateCommands(locks int) float64 {
 // and the budget allows, it opens the next sample first. A server sends the same lines to all
 // monitors, so m ends before that sample's first line. s.next is set only if m has that line.
 func (s *server) finish(ctx context.Context, r Request, m *sample) string {
-	continues, first := r.Persistent && s.ReadErr == nil, ""
+	continues := r.Persistent && s.ReadErr == nil
+	first := ""
 	select {
 	case <-m.done:
 		continues = false
 	case <-time.After(time.Until(m.opened.Add(nextSampleAfter(m.planned)))):
 	}
+
 	charged := m.size.Load()
 	s.budget.spend(charged, time.Now())
 	d, full := s.budget.affords(time.Now())
-	affordable := full && d == sampleTime && s.budget.spares(s.reserve, time.Now()) && s.fit(2*d) == 2*d // two output buffers
+	fitsTwoBuffers := s.fit(2*d) == 2*d
+	affordable := full && d == sampleTime && s.budget.spares(s.reserve, time.Now())
 	s.next = nil
-	if continues && affordable {
+	if continues && affordable && fitsTwoBuffers {
 		asked := time.Now()
 		s.next, _ = s.open(ctx, r, d)
 		if s.next != nil { // the next round meets the error again
@@ -153,13 +170,16 @@ func (s *server) finish(ctx context.Context, r Request, m *sample) string {
 		m.nextStalled = s.next == nil && time.Since(asked) >= s.node.Timeout()
 		m.nextOversized = len(first) > maxCommand
 	}
+
 	<-m.done
 	output := m.text()
 	s.budget.spend(m.bytes-charged-s.discount(output), m.closed)
 	if before, _, found := strings.Cut(output, first); found && strings.HasPrefix(first, "+") && !m.cut {
 		return before + "_\r\n" // any reply tells the parser that the last script is complete
-	} else if s.next != nil {
-		s.next, _ = nil, s.next.conn.Close()
+	}
+	if s.next != nil {
+		_ = s.next.conn.Close()
+		s.next = nil
 	}
 	return output
 }
@@ -192,20 +212,16 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 		// Read within the sample, an expiry is known to hold until the next command that is seen.
 		s.readings = s.expiries(ctx, s.active[:min(len(s.active), maxActive)])
 	}
-	stats, reply, _ := s.replay.ReadSample(strings.NewReader(s.finish(ctx, r, m)))
+	output := s.finish(ctx, r, m)
+	stats, reply, _ := s.replay.ReadSample(strings.NewReader(output))
 	if refusal := m.endedEarly(m.planned); refusal != nil {
 		return began, refusal
 	}
-	// The server's timer has ended the sample even if this process was suspended meanwhile.
-	length := min(m.closed.Sub(m.opened), m.planned+m.planned/4)
-	s.budget.rate = float64(m.bytes) / max(length, time.Millisecond).Seconds()
-	if s.next != nil {
-		length = min(length, s.next.opened.Sub(m.opened))
-	}
-	s.Samples, s.Heard, s.Commands, s.Bytes = s.Samples+1, s.Heard+length, s.Commands+stats.Commands, s.Bytes+m.bytes
-	s.Throttled = s.Throttled || m.planned < sampleTime && s.budget.rate*sampleTime.Seconds() > float64(m.allowed)
+	s.countSample(m, stats.Commands)
+
 	if stats.Commands == 0 {
-		stats.First, stats.Last = m.opened.Add(s.offset), m.opened.Add(s.offset)
+		stats.First = m.opened.Add(s.offset)
+		stats.Last = m.opened.Add(s.offset)
 	} else if !s.timed {
 		s.setOffset(stats.First.Sub(m.opened))
 	}
@@ -217,10 +233,13 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 		s.tracedSince = stats.First
 	}
 	s.stats = s.replay.EndSample(stats.First, s.sampled, slices.Collect(maps.Values(s.readings)))
-	s.gapRead, s.readings = m.closed, nil
+	s.gapRead = m.closed
+	s.readings = nil
 	s.index()
+
 	// The server's timer may be a second late.
-	stalled := m.nextStalled || errors.Is(m.err, os.ErrDeadlineExceeded) || stats.Last.Sub(stats.First) > m.planned+time.Second
+	overran := stats.Last.Sub(stats.First) > m.planned+time.Second
+	stalled := m.nextStalled || errors.Is(m.err, os.ErrDeadlineExceeded) || overran
 	switch {
 	case (m.oversized() || m.nextOversized) && !r.Force:
 		err = s.stop("one command produced over 1 MB of MONITOR output during a sample")
@@ -234,7 +253,24 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 		return began, errors.New("the server ended the sample early; it may have become a replica")
 	case m.err != nil:
 		s.replay.NoteInterruption(s.db)
-		s.broken, err = true, errors.New("the sample was interrupted: "+node.Explain(m.err))
+		s.broken = true
+		err = errors.New("the sample was interrupted: " + node.Explain(m.err))
 	}
 	return stats.First, err
+}
+
+// countSample adds a finished sample to the server's totals, and notes the rate at which the server sends.
+func (s *server) countSample(m *sample, commands int) {
+	// The server's timer has ended the sample even if this process was suspended meanwhile.
+	length := min(m.closed.Sub(m.opened), m.planned+m.planned/4)
+	s.budget.rate = float64(m.bytes) / max(length, time.Millisecond).Seconds()
+	if s.next != nil {
+		length = min(length, s.next.opened.Sub(m.opened))
+	}
+
+	s.Samples++
+	s.Heard += length
+	s.Commands += commands
+	s.Bytes += m.bytes
+	s.Throttled = s.Throttled || m.planned < sampleTime && s.budget.rate*sampleTime.Seconds() > float64(m.allowed)
 }

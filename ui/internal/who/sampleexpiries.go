@@ -24,19 +24,23 @@ type knownExpiries struct {
 
 // quietExpiries is [server.expiries] for keys that no client has used lately.
 func (s *server) quietExpiries(ctx context.Context, keys []string) map[string]trace.Reading {
-	readings, kept := make(map[string]trace.Reading), make(map[string]trace.Reading)
+	readings := make(map[string]trace.Reading)
+	kept := make(map[string]trace.Reading)
 	var unknown []string
 	for _, key := range keys {
 		if reading, ok := s.tracedExpiry(key); ok {
-			readings[key], kept[key] = reading, s.lastRead[key]
+			readings[key] = reading
+			kept[key] = s.lastRead[key]
 		} else {
 			unknown = append(unknown, key)
 		}
 	}
+
 	fresh := s.expiries(ctx, unknown)
 	maps.Copy(readings, fresh)
 	maps.Copy(kept, fresh)
-	s.lastRead, s.confirmed = kept, make(map[string]trace.Reading)
+	s.lastRead = kept
+	s.confirmed = make(map[string]trace.Reading)
 	return readings
 }
 
@@ -45,10 +49,15 @@ func (s *server) tracedExpiry(key string) (reading trace.Reading, ok bool) {
 	reading, ok = s.lastRead[key]
 	elapsed := s.sampled.Sub(reading.From)
 	isTraced := s.next != nil && !s.tracedSince.IsZero() && reading.From.After(s.tracedSince)
-	if !ok || !isTraced || reading.Free || elapsed < 0 || elapsed > expiryAge || !s.replayed[key].Last.Before(reading.From) {
+	if !ok || !isTraced || reading.Free {
 		return reading, false
 	}
-	reading.From, reading.To = s.sampled, reading.To.Add(elapsed)
+	if elapsed < 0 || elapsed > expiryAge || !s.replayed[key].Last.Before(reading.From) {
+		return reading, false
+	}
+
+	reading.From = s.sampled
+	reading.To = reading.To.Add(elapsed)
 	if reading.TTL < 0 {
 		return reading, true
 	}
@@ -58,7 +67,10 @@ func (s *server) tracedExpiry(key string) (reading trace.Reading, ok bool) {
 
 // remainingExpiries is [server.expiries], but does not read again what this evaluation has confirmed.
 func (s *server) remainingExpiries(ctx context.Context, keys []string) map[string]trace.Reading {
-	isConfirmed := func(key string) bool { _, ok := s.confirmed[key]; return ok }
+	isConfirmed := func(key string) bool {
+		_, ok := s.confirmed[key]
+		return ok
+	}
 	readings := s.expiries(ctx, slices.DeleteFunc(slices.Clone(keys), isConfirmed))
 	for _, key := range keys {
 		if isConfirmed(key) {

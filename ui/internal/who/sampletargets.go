@@ -39,14 +39,17 @@ func (p *Polled) targetLongHolds(s inspect.Snapshot) {
 
 func outlastsItsGroup(l *inspect.Lock, groups inspect.Groups, now time.Time) bool {
 	left, expires := l.Expiry.Remaining(now)
-	if l.State != inspect.Held || !expires || l.Renewals > 0 || l.HeldSince.IsZero() || !l.Sure() {
+	isTimedHold := l.State == inspect.Held && expires && !l.HeldSince.IsZero()
+	if !isTimedHold || l.Renewals > 0 || !l.Sure() {
 		return false
 	}
-	g, lastFifth := groups.Of(l.ID.Key), left < l.FullTTL/5
+	g := groups.Of(l.ID.Key)
+	lastFifth := left < l.FullTTL/5
 	if g == nil {
 		return lastFifth
 	}
-	return g.Released >= g.Expired && (lastFifth || g.P50 > 0 && now.Sub(l.HeldSince) > 2*g.P50)
+	isLong := g.P50 > 0 && now.Sub(l.HeldSince) > 2*g.P50
+	return g.Released >= g.Expired && (lastFifth || isLong)
 }
 
 // targetLateCommand waits for the late command of a hold that has had a successor, for twice as long as it lasted.
@@ -125,7 +128,10 @@ func (p *Polled) addKeys(r Request) Request {
 // storedKeys lists the first n locks that exist, those with problems first.
 func (p *Polled) storedKeys(n int) (keys []string) {
 	for _, l := range p.polling.Last.Locks {
-		if len(keys) < n && l.Companion == nil && l.State != inspect.Expired && !l.Has(inspect.Data) {
+		if len(keys) >= n {
+			break
+		}
+		if l.Companion == nil && l.State != inspect.Expired && !l.Has(inspect.Data) {
 			keys = append(keys, l.ID.Key)
 		}
 	}

@@ -46,7 +46,8 @@ func (b *budget) left(now time.Time) float64 {
 }
 
 func (b *budget) spend(bytes int64, now time.Time) {
-	b.spent, b.at = b.burst()-b.left(now)+float64(bytes), now
+	b.spent = b.burst() - b.left(now) + float64(bytes)
+	b.at = now
 }
 
 // affords is how long a sample may be now, and full whether waiting would allow no longer one.
@@ -66,7 +67,11 @@ func (b *budget) affords(now time.Time) (d time.Duration, full bool) {
 // share samples use half of the refill, so that they do not stop while the rest is saved.
 // Nothing is saved on a server that can be sampled for over half of the time.
 func (b *budget) spares(share float64, now time.Time) bool {
-	return b.rate < 2*b.refill() || b.left(now) >= share*b.burst() || now.Sub(b.at).Seconds()*b.refill()/2 >= b.rate*sampleTime.Seconds()
+	if b.rate < 2*b.refill() || b.left(now) >= share*b.burst() {
+		return true
+	}
+	refilled := now.Sub(b.at).Seconds() * b.refill()
+	return refilled/2 >= b.rate*sampleTime.Seconds()
 }
 
 // server is the sampling state of one Redis server.
@@ -118,7 +123,8 @@ func (s *server) index() {
 	s.replayed = s.replay.RecentLocks(s.db, MaxPatience, s.wanted())
 }
 
-// isContinuous reports whether the running sample continues samples that have left no gap for as long as waiters take to retry.
+// isContinuous reports whether the running sample continues samples that have left no gap for as long
+// as waiters take to retry.
 func (s *server) isContinuous() bool {
 	const longestRetryPause = 2 * time.Second
 	return s.next != nil && s.Err == nil && s.sampled.Sub(s.tracedSince) >= longestRetryPause
@@ -134,10 +140,13 @@ func monitorError(err error) error {
 	switch kind := node.Classify(err); {
 	case !ok:
 	case kind == node.Forbidden && staged.Stage == "MONITOR":
-		return &Refusal{Denied, "the user is not allowed to run MONITOR", "; grant it with ACL SETUSER <user> " + Permissions}
+		return &Refusal{Denied, "the user is not allowed to run MONITOR",
+			"; grant it with ACL SETUSER <user> " + Permissions}
 	case kind == node.Forbidden:
-		// Only the first denial is known. It may be that of a channel and not of the command, and MONITOR is usually denied too.
-		detail := " (the server denied a " + string(staged.Stage) + " that precedes MONITOR); grant the permissions with ACL SETUSER <user> "
+		// Only the first denial is known. It may be that of a channel and not of the command, and
+		// MONITOR is usually denied too.
+		detail := " (the server denied a " + string(staged.Stage) + " that precedes MONITOR); " +
+			"grant the permissions with ACL SETUSER <user> "
 		return &Refusal{Denied, "the user is not allowed to trace", detail + Permissions}
 	case kind == node.Refused && staged.Stage == node.Auth:
 		return &Refusal{Unsupported, "the server rejects HELLO 3", ", which time-limited sampling requires"}
@@ -156,7 +165,9 @@ func (s *server) expiries(ctx context.Context, keys []string) map[string]trace.R
 	if len(keys) == 0 {
 		return readings
 	}
-	pipe, ttls := s.node.Client().Pipeline(), make([]*redis.DurationCmd, len(keys))
+
+	pipe := s.node.Client().Pipeline()
+	ttls := make([]*redis.DurationCmd, len(keys))
 	before := pipe.Time(ctx)
 	for i, key := range keys {
 		if s.imported[key] {
@@ -164,25 +175,36 @@ func (s *server) expiries(ctx context.Context, keys []string) map[string]trace.R
 		}
 		ttls[i] = pipe.PTTL(ctx, key)
 	}
-	after, sent := pipe.Time(ctx), time.Now()
+	after := pipe.Time(ctx)
+	sent := time.Now()
 	commands, _ := pipe.Exec(ctx) // each has its own error
 	for _, c := range commands {
 		if c.Name() != "pttl" && node.Classify(c.Err()) == node.Forbidden {
-			s.ReadErr = fmt.Errorf("the user is not allowed to run %s; grant it with ACL SETUSER <user> +%s", strings.ToUpper(c.Name()), c.Name())
+			s.ReadErr = fmt.Errorf("the user is not allowed to run %s; grant it with ACL SETUSER <user> +%s",
+				strings.ToUpper(c.Name()), c.Name())
 		}
 	}
+
 	timed := before.Err() == nil && after.Err() == nil
 	if timed {
 		s.timed = true
 		s.setOffset(before.Val().Sub(sent.Add(time.Since(sent) / 2)))
 	}
+
 	for i, key := range keys {
 		const missing = -2
 		ttl, err := ttls[i].Result()
 		if to, ok := s.node.Redirected(err); ok && to.Once {
 			s.moved[key] = to.Addr
 		} else if err == nil && timed {
-			readings[key] = trace.Reading{DB: s.node.DB(), Key: key, From: before.Val(), To: after.Val(), Free: ttl == missing, TTL: ttl}
+			readings[key] = trace.Reading{
+				DB:   s.node.DB(),
+				Key:  key,
+				From: before.Val(),
+				To:   after.Val(),
+				Free: ttl == missing,
+				TTL:  ttl,
+			}
 		}
 	}
 	return readings
@@ -191,7 +213,8 @@ func (s *server) expiries(ctx context.Context, keys []string) map[string]trace.R
 // listClients reads CLIENT LIST, which costs up to 6 ms per thousand connections, at most
 // once per second and thousand connections.
 func (s *server) listClients(ctx context.Context) {
-	if time.Since(s.clientsAt) < time.Duration(len(s.clients))*time.Millisecond || node.Classify(s.ClientsErr) == node.Forbidden {
+	isRecent := time.Since(s.clientsAt) < time.Duration(len(s.clients))*time.Millisecond
+	if isRecent || node.Classify(s.ClientsErr) == node.Forbidden {
 		return
 	}
 	asked := time.Now()
@@ -204,7 +227,8 @@ func (s *server) listClients(ctx context.Context) {
 }
 
 func parseClients(text string, now time.Time) (clients map[string]Client, blocked []string) {
-	clients, fields := make(map[string]Client), make(map[string]string)
+	clients = make(map[string]Client)
+	fields := make(map[string]string)
 	for line := range strings.Lines(text) {
 		clear(fields)
 		for field := range strings.FieldsSeq(line) {
@@ -234,7 +258,8 @@ func (s *server) describe(addr string, seen time.Time, known Client) Client {
 	if c, listed := s.clients[addr]; listed && s.ClientsErr == nil {
 		return c
 	}
-	known.Addr, known.Connection = addr, Unchecked
+	known.Addr = addr
+	known.Connection = Unchecked
 	if addr != unixClient && s.ClientsErr == nil && s.clientsAt.After(seen) {
 		known.Connection = Closed
 	}

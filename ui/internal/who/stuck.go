@@ -32,8 +32,15 @@ func stuckFinding(l *inspect.Lock, now time.Time) (f trace.Finding, stuck bool) 
 	}
 	status := l.Status()
 	return trace.Finding{
-		ID: string(status.Name), DB: l.ID.DB, Key: l.ID.Key, Severity: evidence.High, Confidence: confidenceOf(status), Count: 1, Last: now,
-		Summary: cause.Text, Fix: cause.Advice,
+		ID:         string(status.Name),
+		DB:         l.ID.DB,
+		Key:        l.ID.Key,
+		Severity:   evidence.High,
+		Confidence: confidenceOf(status),
+		Count:      1,
+		Last:       now,
+		Summary:    cause.Text,
+		Fix:        cause.Advice,
 	}, true
 }
 
@@ -49,7 +56,8 @@ func confidenceOf(status inspect.Status) trace.Confidence {
 func (s *Session) Conclude(r Report) Report {
 	s.Polled.mu.Lock()
 	defer s.Polled.mu.Unlock()
-	r.Locks, r.Findings = slices.Clone(r.Locks), slices.Clone(r.Findings)
+	r.Locks = slices.Clone(r.Locks)
+	r.Findings = slices.Clone(r.Findings)
 	for i, l := range r.Locks {
 		// Samples cannot tell one hold without a TTL from the next across a gap, but the token that was read can.
 		h, running := l.Running()
@@ -94,7 +102,8 @@ func (p *Polled) noteStuck(s inspect.Snapshot) {
 			now := &stuckLock{Finding: f, token: holder.Token, since: s.At}
 			now.Count = known.countWith(f)
 			if known != nil && !known.ended {
-				now.serial, now.since = known.serial, known.since
+				now.serial = known.serial
+				now.since = known.since
 			} else {
 				p.serials++
 				now.serial = p.serials
@@ -121,7 +130,8 @@ func (p *Polled) endStuck(k *stuckLock) {
 	}
 }
 
-// makeRoomForStuck reports whether another stuck lock can be kept. It may drop one that is no longer stuck, which the incident log has.
+// makeRoomForStuck reports whether another stuck lock can be kept. It may drop one that is no longer
+// stuck, which the incident log has.
 func (p *Polled) makeRoomForStuck() bool {
 	if len(p.stuck) < maxIncidents {
 		return true

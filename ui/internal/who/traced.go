@@ -42,7 +42,8 @@ func (x *result) traced() *inspect.Traced {
 	return t
 }
 
-// holdsBefore returns the ended holds that a newer result no longer lists, as far as a live view's lanes reach back. x may be nil.
+// holdsBefore returns the ended holds that a newer result no longer lists, as far as a live view's
+// lanes reach back. x may be nil.
 func (x *result) holdsBefore(newer Lock) []inspect.TracedHold {
 	const mostHolds, longest = 48, 2 * time.Minute
 	if x == nil || len(x.Holds) == 0 || len(newer.Holds) < trace.MaxHistory {

@@ -12,14 +12,17 @@ import (
 // always overruns if its late releases were not sampled.
 func (r Report) NeverReleased() []Lock {
 	return slices.DeleteFunc(slices.Clone(r.Locks), func(l Lock) bool {
-		hasFinding := slices.ContainsFunc(r.Findings, func(f trace.Finding) bool { return f.DB == l.DB && f.Key == l.Key })
+		hasFinding := slices.ContainsFunc(r.Findings, func(f trace.Finding) bool {
+			return f.DB == l.DB && f.Key == l.Key
+		})
 		return hasFinding || !l.mayAlwaysOverrun()
 	})
 }
 
 func (l Lock) mayAlwaysOverrun() bool {
 	for i := 1; i < len(l.Holds); i++ {
-		if before := l.Holds[i-1]; inspect.MayAlwaysOverrun(l.Group, before) && before.TokenHash != l.Holds[i].TokenHash {
+		before := l.Holds[i-1]
+		if inspect.MayAlwaysOverrun(l.Group, before) && before.TokenHash != l.Holds[i].TokenHash {
 			return true
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"dlock/inspect"
 )
 
-// AddWanted returns the snapshot with the suspects that no scan lists: keys that do not look like locks, and that clients
-// only fail to acquire. dlock why lists them too. The original is not changed.
+// AddWanted returns the snapshot with the suspects that no scan lists: keys that do not look like
+// locks, and that clients only fail to acquire. dlock why lists them too. The original is not changed.
 func (r *Results) AddWanted(s inspect.Snapshot) inspect.Snapshot {
 	r.mu.Lock()
 	defer r.mu.Unlock()
