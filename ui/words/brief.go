@@ -41,25 +41,33 @@ type Briefing struct {
 
 func (b Briefing) findingsKey() text.Safe { return cmp.Or(b.FindingsKey, "4") }
 
-// OfLock is the brief of a lock. Its only advice is that of a finding: the next step is part of the answer of dlock why.
+// OfLock is the brief of a lock. Its only advice is that of a finding: the next step is part of the
+// answer of dlock why.
 func (b Briefing) OfLock(l *inspect.Lock) Brief {
-	status, d := l.Status(), Describe(b, l)
+	status := l.Status()
+	d := Describe(b, l)
 	r := Brief{Head: Fact{Label: StatusWord(wording.OnScreen(status)), Text: b.Why(b.Snapshot, l, b.Now)}}
 	explained := explain(&r, l, status)
-	r.Do.Label, r.Do.Kind = "action", FactAction
+	r.Do.Label = "action"
+	r.Do.Kind = FactAction
+
 	// What is unknown gets no line of its own. One hint says how to find it out.
 	hint := Fact{Label: "hint", Kind: FactAction, Text: b.traceHint(l)}
 	activity := Fact{Label: "activity", Text: HeardActivity(l, b.Now)}
 	if status.Name == inspect.StatusHot {
 		// Holder, age and TTL are those of a hold that is long over.
-		r.Facts = []Fact{
-			{Label: "hold time", Text: "shorter than the refresh interval" + when(l.Votes.Of > 1, "; votes may be incomplete")}, b.knownWaiters(l), hint,
+		holdTime := Fact{Label: "hold time", Text: "shorter than the refresh interval"}
+		if l.Votes.Of > 1 {
+			holdTime.Text += "; votes may be incomplete"
 		}
+		waiters := b.knownWaiters(l)
+		r.Facts = []Fact{holdTime, waiters, hint}
 		if l.Heard != nil {
-			r.Facts = []Fact{activity, r.Facts[1], r.Facts[0], hint}
+			r.Facts = []Fact{activity, waiters, holdTime, hint}
 		}
 		return r
 	}
+
 	holders := d.All(FactHolder)
 	if age := d.Of(FactAge).Short; len(holders) == 1 && age != "" && l.Sure() {
 		holders[0].Text = Join(" ", holders[0].Text, "("+age+")")
@@ -68,6 +76,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 		r.Facts = []Fact{{Kind: FactNodes, Label: "nodes", Text: Prose(f.Text)}}
 	}
 	r.Facts = slices.Concat(r.Facts, holders, d.All(FactAddress))
+
 	waiting := len(r.Facts) // a small panel keeps what a sample was taken for
 	if sign := l.Sign(b.Snapshot.At); l.Sure() && (sign.Alive() || sign.Silent()) {
 		r.Facts = append(r.Facts, shortened(d.All(FactLiveness))...)
@@ -81,8 +90,9 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	if l.Heard != nil && l.Heard.Acquisitions > 1 {
 		r.Facts = append(r.Facts, activity)
 	}
+
 	r.Facts = slices.Concat(r.Facts, shortened(d.All(FactExpiry)), []Fact{hint}, Details(l))
-	if g := b.Snapshot.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 && !l.Retaken() && !l.UsuallyExpires() && !l.Overdue() { // their findings compare already
+	if g := b.Snapshot.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 && !findingComparesWithGroup(l) {
 		r.Facts = append(r.Facts, Fact{Label: "group", Text: wording.GroupSummary(g, b.Snapshot.Interval)})
 	}
 	for _, f := range l.Findings {
@@ -91,6 +101,10 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 		}
 	}
 	return r
+}
+
+func findingComparesWithGroup(l *inspect.Lock) bool {
+	return l.Retaken() || l.UsuallyExpires() || l.Overdue()
 }
 
 // shortened gives facts their short form for good: the long one would change at each redraw.
@@ -117,7 +131,8 @@ func (b Briefing) waiting(l *inspect.Lock) Fact {
 	if f, ok := b.tracedWaiting(l); ok {
 		return f
 	}
-	f, n := Fact{Label: "waiters"}, l.Waiters.Value
+	f := Fact{Label: "waiters"}
+	n := l.Waiters.Value
 	who := func(i int) text.Safe { return b.Who(l.WaiterList[i].Owner, l.WaiterList[i].Token) }
 	switch {
 	case UnrecordedWaiters(l) != "":
@@ -131,7 +146,8 @@ func (b Briefing) waiting(l *inspect.Lock) Fact {
 		first := who(0) + when(!since.IsZero(), " for "+Coarse(b.Now, since))
 		f.Text = first + when(n > 1, ", and "+text.Count(n-1)+" more")
 		if len(l.WaiterList) > 1 {
-			f.Short, f.Text = f.Text, first+", then "+who(1)+when(n > 2, " and "+text.Count(n-2)+" more")
+			f.Short = f.Text
+			f.Text = first + ", then " + who(1) + when(n > 2, " and "+text.Count(n-2)+" more")
 		}
 	}
 	return f
@@ -143,7 +159,8 @@ func (b Briefing) queue(l *inspect.Lock) text.Safe {
 		return Waiters(l)
 	}
 	since := l.WaitingSince()
-	return when(l.WaitersHeard(), "at least ") + ClientsWait(l.Waiters.Value, when(!since.IsZero(), Coarse(b.Now, since)))
+	longest := when(!since.IsZero(), Coarse(b.Now, since))
+	return when(l.WaitersHeard(), "at least ") + ClientsWait(l.Waiters.Value, longest)
 }
 
 // ClientsWait counts who waits, with the longest wait unless that is "".

@@ -36,10 +36,12 @@ func leading(l *inspect.Lock, s inspect.Status) *inspect.Finding {
 	if f := findingOf(l, id); f != nil {
 		return f
 	}
+
+	isPlainHold := !s.Problem() && l.State == inspect.Held && l.Sure()
 	for i, f := range l.Findings {
 		// Age alone is not a problem, and nodes that are down are reported for the deployment.
 		needsAction := f.Severity != inspect.Low && f.ID != evidence.FindingStuck && f.ID != evidence.FindingDegraded
-		if s.Problem() || l.State != inspect.Held || !l.Sure() || needsAction {
+		if !isPlainHold || needsAction {
 			return &l.Findings[i]
 		}
 	}

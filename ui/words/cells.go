@@ -49,13 +49,16 @@ func (v Voice) Claimants(l *inspect.Lock) []text.Safe {
 	if len(l.Owners) == 0 || v.Live && l.Companion != nil {
 		return []text.Safe{v.noOwner(l)}
 	}
-	named, most := l.Owners, namedInPrint
+
+	named := l.Owners
+	most := namedInPrint
 	if !l.Disputed() {
 		named = named[:max(1, len(l.Holders()))]
 	}
 	if v.Live {
 		most = namedLive
 	}
+
 	var parts []text.Safe
 	for i := range named[:min(most, len(named))] {
 		who := v.Owner(named[i])
@@ -73,6 +76,7 @@ func (v Voice) Claimants(l *inspect.Lock) []text.Safe {
 		}
 		parts = append(parts, who)
 	}
+
 	if more := len(named) - len(parts); more > 0 && l.MoreOwners() {
 		parts = append(parts, v.atLeast()+Number(more)+" more")
 	} else if more > 0 {
@@ -86,7 +90,10 @@ func (v Voice) Claimants(l *inspect.Lock) []text.Safe {
 func isShortConstant(o inspect.Owner) bool {
 	const longest = 12
 	unprintable := func(r rune) bool { return r <= ' ' || r > '~' }
-	return o.Called() == "" && dialect.Filler(o.Token) && o.Token != "" && len(o.Token) <= longest && !strings.ContainsFunc(o.Token, unprintable)
+	if o.Called() != "" || !dialect.Filler(o.Token) {
+		return false
+	}
+	return o.Token != "" && len(o.Token) <= longest && !strings.ContainsFunc(o.Token, unprintable)
 }
 
 // noOwner fills the cell of a lock without owners. Scripts get "?" whatever the reason.

@@ -19,7 +19,8 @@ func DatabasesWithKeys(t inspect.Target) text.Safe {
 	list := wording.Some(t.Databases, databasesNamed, func(db inspect.Database) text.Safe {
 		return Number(db.Number) + " (" + Plural(db.Keys, "key", "keys") + ")"
 	})
-	return "this is database " + Number(t.DB) + "; keys also exist in " + Verb(len(t.Databases), "database ", "databases ") + list
+	others := Verb(len(t.Databases), "database ", "databases ") + list
+	return "this is database " + Number(t.DB) + "; keys also exist in " + others
 }
 
 // ScanAge says how late a new lock may appear and why, "" if new locks appear at once.

@@ -45,7 +45,8 @@ var Conditions = [...]Condition{
 	conditionOf(inspect.StatusNoExpiry, "", inspect.NoExpiry), conditionOf(inspect.StatusPartial, inspect.Partial, ""),
 	conditionOf(inspect.StatusUnknown, inspect.Unknown, ""), conditionOf(inspect.StatusDegraded, "", inspect.Degraded),
 	conditionOf(inspect.StatusExpiring, "", inspect.Expiring), conditionOf(inspect.StatusHeld, inspect.Held, ""),
-	{Word: Maybe, Means: meanings[inspect.StatusPerhaps], Flag: inspect.Perhaps}, conditionOf(inspect.StatusExpired, inspect.Expired, ""),
+	{Word: Maybe, Means: meanings[inspect.StatusPerhaps], Flag: inspect.Perhaps},
+	conditionOf(inspect.StatusExpired, inspect.Expired, ""),
 }
 
 // AllConditions are the sixteen conditions of later releases, the worst first.
@@ -53,8 +54,10 @@ var Conditions = [...]Condition{
 // Deprecated: Use [inspect.Statuses].
 var AllConditions = []Condition{
 	Conditions[0], Conditions[1], {Word: LikelyBlocking, Means: "held too long, likely has waiters", Trouble: true},
-	{Word: Overlap, Means: "two holders possible after restart", Trouble: true}, conditionOf(inspect.StatusLost, "", ""),
-	Conditions[2], Conditions[3], Conditions[4], Conditions[5], {Word: Retaken, Means: meanings[inspect.StatusTwoHolders]},
+	{Word: Overlap, Means: "two holders possible after restart", Trouble: true},
+	conditionOf(inspect.StatusLost, "", ""),
+	Conditions[2], Conditions[3], Conditions[4], Conditions[5],
+	{Word: Retaken, Means: meanings[inspect.StatusTwoHolders]},
 	Conditions[6], conditionOf(inspect.StatusLongHeld, "", ""), conditionOf(inspect.StatusHot, "", ""),
 	Conditions[7], conditionOf(inspect.StatusPerhaps, "", inspect.Perhaps), Conditions[9],
 }
@@ -71,29 +74,36 @@ func ConditionRank(l *inspect.Lock) int {
 		return possible
 	case s.Name == inspect.StatusBlocking && s.Unconfirmed:
 		return contended
-	case s.Name == inspect.StatusTwoHolders && (!s.Unconfirmed || findingOf(l, evidence.FindingRetaken).Severity == inspect.High):
-		return atRisk
 	case s.Name == inspect.StatusTwoHolders:
+		if !s.Unconfirmed || findingOf(l, evidence.FindingRetaken).Severity == inspect.High {
+			return atRisk
+		}
 		return min(reacquired, ConditionRank(withoutFinding(l, evidence.FindingRetaken)))
 	case slices.Contains(laterStatuses, s.Name):
 		return ConditionRank(withoutFinding(l, evidence.FindingDeadlock, evidence.FindingConvoy,
-			evidence.FindingLeak, evidence.FindingLeaked, evidence.FindingOverdue, evidence.FindingChained, evidence.FindingRenewalStopped))
+			evidence.FindingLeak, evidence.FindingLeaked, evidence.FindingOverdue,
+			evidence.FindingChained, evidence.FindingRenewalStopped))
 	default:
 		return slices.Index([]inspect.StatusName{
-			inspect.StatusSplit, inspect.StatusBlocking, "", "", inspect.StatusLost, inspect.StatusNoExpiry, inspect.StatusPartial, inspect.StatusUnknown,
-			inspect.StatusDegraded, "", inspect.StatusExpiring, inspect.StatusLongHeld, inspect.StatusHot, inspect.StatusHeld,
+			inspect.StatusSplit, inspect.StatusBlocking, "", "", inspect.StatusLost,
+			inspect.StatusNoExpiry, inspect.StatusPartial, inspect.StatusUnknown,
+			inspect.StatusDegraded, "", inspect.StatusExpiring, inspect.StatusLongHeld,
+			inspect.StatusHot, inspect.StatusHeld,
 		}, s.Name)
 	}
 }
 
 // laterStatuses have no condition, so a lock gets the one that it has without them.
 var laterStatuses = []inspect.StatusName{
-	inspect.StatusDeadlock, inspect.StatusConvoy, inspect.StatusLeak, inspect.StatusLeaked, inspect.StatusOverdue, inspect.StatusChained,
+	inspect.StatusDeadlock, inspect.StatusConvoy, inspect.StatusLeak,
+	inspect.StatusLeaked, inspect.StatusOverdue, inspect.StatusChained,
 }
 
 func withoutFinding(l *inspect.Lock, ids ...string) *inspect.Lock {
 	plain := *l
-	plain.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f inspect.Finding) bool { return slices.Contains(ids, f.ID) })
+	plain.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f inspect.Finding) bool {
+		return slices.Contains(ids, f.ID)
+	})
 	return &plain
 }
 

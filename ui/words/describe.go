@@ -62,28 +62,46 @@ func Describe(b Briefing, l *inspect.Lock) Description {
 	if l.State == inspect.Expired {
 		return d
 	}
-	if o, ok := l.Holder(); ok && l.Heard != nil && !l.Disputed() && len(l.Holders()) < 2 {
+	o, hasHolder := l.Holder()
+	hasOneHolder := hasHolder && !l.Disputed() && len(l.Holders()) < 2
+	if hasOneHolder && l.Heard != nil {
 		d = append(d, HeardFrom(l, o, b.Now))
 	}
+
 	// Text follows the label "held", and Short stands alone.
-	age, split := Fact{Kind: FactAge, Label: "held", Text: Held(l, b.Now)}, SplitSince(l)
-	age.Short = Join(", ", when(!split.IsZero(), "split for "+Coarse(b.Now, split)),
-		when(l.State == inspect.Held || !l.HeldSince.IsZero(), HeldPhrase(l, b.Now)))
+	age := Fact{Kind: FactAge, Label: "held", Text: Held(l, b.Now)}
+	split := SplitSince(l)
+	if !split.IsZero() {
+		age.Short = "split for " + Coarse(b.Now, split)
+	}
+	if l.State == inspect.Held || !l.HeldSince.IsZero() {
+		age.Short = Join(", ", age.Short, HeldPhrase(l, b.Now))
+	}
+
 	sign := signText(l, b.Snapshot.At, b.Now)
-	liveness := Fact{Kind: FactLiveness, Label: "liveness", Short: sign, Text: sign + when(l.Renewals > 1, " ("+text.Count(l.Renewals)+" renewals seen)")}
+	liveness := Fact{
+		Kind:  FactLiveness,
+		Label: "liveness",
+		Short: sign,
+		Text:  sign + when(l.Renewals > 1, " ("+text.Count(l.Renewals)+" renewals seen)"),
+	}
 	return append(d, age, b.expiry(l), liveness)
 }
 
 // DescribeOwner words one owner, for a place that shows its token too. Lead is who it is, Text what
 // else is known of it, and Short its name with a short token.
 func DescribeOwner(b Briefing, l *inspect.Lock, o inspect.Owner) Fact {
-	name, token := Name(o.Called()), wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))
+	name := Name(o.Called())
+	token := wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))
 	if !l.Sure() {
 		token = "value " + b.ShortToken(l, o.Token)
 	}
 	who := cmp.Or(name, tracedAddress(l, o))
 	return Fact{
-		Kind: FactHolder, Label: OwnerLabel(l, &o, ""), Lead: cmp.Or(who, "unknown"), Text: Join(", ", OwnerFacts(l, &o, b.Now)...),
+		Kind:  FactHolder,
+		Label: OwnerLabel(l, &o, ""),
+		Lead:  cmp.Or(who, "unknown"),
+		Text:  Join(", ", OwnerFacts(l, &o, b.Now)...),
 		Short: Join("   ", who, when(name == "" || o.Called() != o.Token, token)),
 	}
 }
@@ -91,15 +109,19 @@ func DescribeOwner(b Briefing, l *inspect.Lock, o inspect.Owner) Fact {
 // tracedAddress names an owner whose value has no name by what a trace has shown, if anything.
 func tracedAddress(l *inspect.Lock, o inspect.Owner) text.Safe {
 	c, traced := l.HeardHolder(o.Token)
-	return when(traced && o.Called() == "" && len(o.Votes) > 0, when(!c.Certain, "likely ")+ClientHost(c))
+	if !traced || o.Called() != "" || len(o.Votes) == 0 {
+		return ""
+	}
+	return when(!c.Certain, "likely ") + ClientHost(c)
 }
 
 // HeldBy is [Voice.Owners], with a traced address or a labelled token in place of the only name.
 func (v Voice) HeldBy(l *inspect.Lock) text.Safe {
 	who := v.Claimants(l)
 	o, _ := l.Holder()
+	isOneUnnamed := len(who) <= 1 && len(o.Votes) > 0 && o.Called() == ""
 	switch {
-	case len(who) > 1 || len(o.Votes) == 0 || o.Called() != "" || InPlaceOfHolder(l, &o) != "":
+	case !isOneUnnamed || InPlaceOfHolder(l, &o) != "":
 	case tracedAddress(l, o) != "":
 		return tracedAddress(l, o)
 	case !nameless(o) && l.Sure():
@@ -127,9 +149,11 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 			return append(facts, Fact{Kind: FactHolder, Text: "and " + Number(len(l.Owners)-i) + " more holders"})
 		}
 		facts = append(facts, Fact{
-			Kind: FactHolder, Label: OwnerLabel(l, &o, b.OwnerLetter(l, i)),
-			Lead: cmp.Or(Name(o.Called()), wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))),
-			Text: OnNodes(o) + when(!o.Since.IsZero(), ", since "+b.clock(o.Since)), Short: OnNodes(o),
+			Kind:  FactHolder,
+			Label: OwnerLabel(l, &o, b.OwnerLetter(l, i)),
+			Lead:  cmp.Or(Name(o.Called()), wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))),
+			Text:  OnNodes(o) + when(!o.Since.IsZero(), ", since "+b.clock(o.Since)),
+			Short: OnNodes(o),
 		})
 		slices.SortFunc(facts, func(x, y Fact) int { return cmp.Compare(x.Label, y.Label) }) // lines stay in place too
 	}
@@ -137,20 +161,31 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 }
 
 func (b Briefing) holder(l *inspect.Lock) Fact {
-	o, n := l.Owners[0], len(l.Holders())
-	f := Fact{Kind: FactHolder, Label: Verb(max(1, n), "holder", "holders"), Lead: b.HeldBy(l), Text: when(l.State != inspect.Held, Where(l, o))}
+	o := l.Owners[0]
+	n := len(l.Holders())
+	f := Fact{
+		Kind:  FactHolder,
+		Label: Verb(max(1, n), "holder", "holders"),
+		Lead:  b.HeldBy(l),
+		Text:  when(l.State != inspect.Held, Where(l, o)),
+	}
 	switch {
 	case InPlaceOfHolder(l, &o) != "":
-		f.Label, f.Lead = InPlaceOfHolder(l, &o), cmp.Or(Name(o.Called()), tracedAddress(l, o), b.Token(o.Token))
+		f.Label = InPlaceOfHolder(l, &o)
+		f.Lead = cmp.Or(Name(o.Called()), tracedAddress(l, o), b.Token(o.Token))
 	case n > 2:
 		f.Lead = b.Owner(o) + " and " + when(l.MoreOwners(), "at least ") + Number(n-1) + " more"
 	case n == 2, tracedAddress(l, o) != "":
 	case !l.Sure():
-		f.Label, f.Lead, f.Text = "value", b.Who(o.Called(), o.Token), ""
+		f.Label = "value"
+		f.Lead = b.Who(o.Called(), o.Token)
+		f.Text = ""
 	case b.Live && isShortConstant(o):
-		f.Label, f.Lead = "value", Name(o.Token)
+		f.Label = "value"
+		f.Lead = Name(o.Token)
 	case nameless(o):
-		f.Lead, f.Text = "unknown", when(!unverifiable(l), f.Text)
+		f.Lead = "unknown"
+		f.Text = when(!unverifiable(l), f.Text)
 	case unverifiable(l) && len(o.Votes) == 0: // "(last known)" follows, so the name needs no "last:"
 		f.Lead = b.Who(o.Called(), o.Token)
 	}
@@ -163,7 +198,8 @@ func (b Briefing) expiry(l *inspect.Lock) Fact {
 	switch left, _ := l.Ends().Remaining(b.Now); {
 	case left == 0 || l.Habits.Session:
 	case l.State == inspect.Unknown && l.Votes.Need > 1:
-		f.Label, f.Text = "TTL", b.Countdown(l, b.Now)+"; expires on all nodes within "+wording.SteadyBound(left)
+		f.Label = "TTL"
+		f.Text = b.Countdown(l, b.Now) + "; expires on all nodes within " + wording.SteadyBound(left)
 	case l.State != inspect.Held:
 		f.Short = "at " + b.clock(l.Ends().At) + ", in " + wholeSeconds(left)
 	default:
@@ -175,22 +211,30 @@ func (b Briefing) expiry(l *inspect.Lock) Fact {
 // Facts returns the facts about a lock that `dlock get` and the detail view print alike, after
 // their own. A label has at most 9 lower-case letters.
 func Facts(l *inspect.Lock, now time.Time) []Fact {
-	behaviour, kind := l.Habits, Fact{Label: "library", Text: Join(", ", Kind(l)...)}
+	behaviour := l.Habits
+	kind := Fact{Label: "library", Text: Join(", ", Kind(l)...)}
 	behaviour.Endless = behaviour.Endless && l.Expiry.Never // such libraries also accept a TTL
 	if l.Has(inspect.Data) {
 		kind = Fact{Label: "type", Text: Prose(l.Type)}
 	}
+
 	// The idle time is read less often than a trace shows accesses.
 	idle := l.Idle.Known && (l.Heard == nil || l.Heard.FailedAttempts == 0)
 	wasHot := l.Hot() || slices.ContainsFunc(l.History, func(e inspect.Event) bool { return e.Hot() })
+	attempts := when(l.Refused > 0 && l.Waiters.Value > 0, text.Count(l.Refused)+" refused during this hold")
+	stats := Stats(l.Stats)
+	if wasHot && stats != "" {
+		stats += "; excludes holds shorter than a refresh"
+	}
+
 	return slices.DeleteFunc([]Fact{
 		{Label: "fence", Text: when(l.Fence.Known, Number(l.Fence.Value))},
 		{Kind: FactAttempts, Label: "activity", Text: HeardActivity(l, now)},
-		{Kind: FactAttempts, Label: "attempts", Text: when(l.Refused > 0 && l.Waiters.Value > 0, text.Count(l.Refused)+" refused during this hold")},
+		{Kind: FactAttempts, Label: "attempts", Text: attempts},
 		{Label: "accessed", Text: when(idle, wholeSeconds(l.Idle.Value)+" ago (possibly by dlock)")},
 		kind,
 		{Kind: FactGuess, Text: when(!l.Has(inspect.Data), Doubt(l))},
 		{Label: "behavior", Text: when(l.State != inspect.Expired, Habits(behaviour))},
-		{Kind: FactStats, Label: "stats", Text: Stats(l.Stats) + when(wasHot && Stats(l.Stats) != "", "; excludes holds shorter than a refresh")},
+		{Kind: FactStats, Label: "stats", Text: stats},
 	}, func(f Fact) bool { return f.Text == "" })
 }

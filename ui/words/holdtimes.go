@@ -55,7 +55,8 @@ func Held(l *inspect.Lock, now time.Time) text.Safe {
 	case since.IsZero():
 		return "for an unknown time"
 	case !age.Estimated.IsZero():
-		return "for about " + Coarse(now, since) + ", since " + wording.TimeOfDay(since, now, time.TimeOnly) + " (from its TTL)"
+		clock := wording.TimeOfDay(since, now, time.TimeOnly)
+		return "for about " + Coarse(now, since) + ", since " + clock + " (from its TTL)"
 	case l.HeldIsMinimum:
 		return "for at least " + Coarse(now, l.HeldSince)
 	default:
@@ -81,7 +82,8 @@ func Stats(s *inspect.Stats) text.Safe {
 		return ""
 	}
 	const tenth = 100 * time.Millisecond // rounded as in a lane chart, which may show the same hold
-	out := Plural(s.Holds, "acquisition", "acquisitions") + "; hold time ~" + text.Duration(mean.Round(tenth)) + " avg, " +
+	out := Plural(s.Holds, "acquisition", "acquisitions") +
+		"; hold time ~" + text.Duration(mean.Round(tenth)) + " avg, " +
 		text.Duration(s.Longest.Round(tenth)) + " max"
 	if wait, ok := s.MeanWait(); ok {
 		out += "; wait time " + text.Duration(wait) + " avg, " + text.Duration(s.LongestWait) + " max"

@@ -9,7 +9,10 @@ import (
 // Library is the library as it is named everywhere, with a question mark if
 // others write the same; "?" if it is not known.
 func Library(l *inspect.Lock) text.Safe {
-	return when(recognised(l), Prose(l.Library)) + when(!recognised(l) || guessed(l), "?")
+	if !recognised(l) {
+		return "?"
+	}
+	return Prose(l.Library) + when(guessed(l), "?")
 }
 
 func recognised(l *inspect.Lock) bool { return l.Library != "" && l.Library != dialect.Unknown }

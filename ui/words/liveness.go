@@ -1,7 +1,6 @@
 package words
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -35,8 +34,11 @@ func signText(l *inspect.Lock, read, now time.Time) text.Safe {
 		if c.Certain && !c.Closed && l.LastRenewal.Sub(c.At) <= tracedRenewal {
 			return "alive: renewed " + Coarse(now, l.LastRenewal) + " ago"
 		}
-		return "TTL reset " + Coarse(now, l.LastRenewal) + " ago" +
-			cmp.Or(when(c.Closed, ", but the holder's connection has closed"), when(repeats(l), ", possibly by a new holder"))
+		reset := "TTL reset " + Coarse(now, l.LastRenewal) + " ago"
+		if c.Closed {
+			return reset + ", but the holder's connection has closed"
+		}
+		return reset + when(repeats(l), ", possibly by a new holder")
 	case inspect.SignTaken:
 		if restored(l) {
 			return "unknown: lock restored by undo " + Coarse(now, l.HeldSince) + " ago"
@@ -85,7 +87,8 @@ func restored(l *inspect.Lock) bool {
 
 // namedByState reports whether the state, a flag or the word "blocking" is the lock's status.
 func namedByState(l *inspect.Lock, s inspect.Status) bool {
-	return string(l.State) == string(s.Name) || l.Has(inspect.Flag(s.Name)) || s.Name == inspect.StatusBlocking && l.Blocking()
+	isBlocking := s.Name == inspect.StatusBlocking && l.Blocking()
+	return string(l.State) == string(s.Name) || l.Has(inspect.Flag(s.Name)) || isBlocking
 }
 
 // StateAt is [State], and behind it whether the lock blocks, is silent or is hot. It ends with

@@ -37,7 +37,8 @@ func listedAsLost(s *inspect.Snapshot) map[string]bool {
 	for _, l := range s.Locks {
 		retaken := findingOf(l, evidence.FindingRetaken)
 		twoMayRun := retaken != nil && retaken.Confirmed()
-		if twoMayRun || findingOf(l, evidence.FindingLost) != nil || l.State == inspect.Expired && l.Status().Name == inspect.StatusLost {
+		endedByLoss := l.State == inspect.Expired && l.Status().Name == inspect.StatusLost
+		if twoMayRun || findingOf(l, evidence.FindingLost) != nil || endedByLoss {
 			keys[l.ID.Key] = true
 		}
 	}
@@ -63,7 +64,11 @@ func LossOf(s *inspect.Snapshot) Loss {
 			if missed.IsZero() {
 				missed = e.At
 			}
-			l.cause = cmp.Or(l.cause, when(e.Why().Has(inspect.CauseFailover), "failover"), when(e.Why().Has(inspect.CauseFlushed), "flush"))
+			if e.Why().Has(inspect.CauseFailover) {
+				l.cause = cmp.Or(l.cause, "failover")
+			} else if e.Why().Has(inspect.CauseFlushed) {
+				l.cause = cmp.Or(l.cause, "flush")
+			}
 		case e.PossiblyEvicted():
 			l.evicted++
 			if l.evictedAt.IsZero() {
@@ -84,10 +89,11 @@ func LossOf(s *inspect.Snapshot) Loss {
 		}
 		first = e.At
 	}
+
 	if l.at.IsZero() {
 		l.at = missed
 	}
-	// Those behind the rare ones follow one another; what is older was dropped.
+	// The events after EventsApart have no gap. If the loss reaches back to their start, some of it may be dropped.
 	if kept := len(s.EventsApart); l.locks+l.evicted > 0 && s.EventsDropped > 0 && kept < len(s.Events) {
 		l.more = !s.Events[kept].At.Before(first)
 	}
@@ -100,7 +106,8 @@ func (l Loss) status(now time.Time) (s inspect.Status, ok bool) {
 	if l.locks > 0 && now.Sub(l.at) < lossShown {
 		return inspect.Status{Name: inspect.StatusLost, Unconfirmed: !l.sure}, true
 	}
-	return inspect.Status{Name: inspect.StatusLost, Unconfirmed: l.notified == 0}, l.evicted > 0 && now.Sub(l.evictedAt) < lossShown
+	wasEvicted := l.evicted > 0 && now.Sub(l.evictedAt) < lossShown
+	return inspect.Status{Name: inspect.StatusLost, Unconfirmed: l.notified == 0}, wasEvicted
 }
 
 // Text describes the loss, "" if there is none.
@@ -113,7 +120,9 @@ func (l Loss) Text(now time.Time) text.Safe {
 		return least + Plural(l.evicted, "lock", "locks") + " " + evicted(l.notified == l.evicted) +
 			" " + Coarse(now, l.evictedAt) + " ago; " + stillRunning(l.evicted)
 	}
-	locks, ago := least+Plural(l.locks, "lock", "locks"), Coarse(now, l.at)+" ago"
+
+	locks := least + Plural(l.locks, "lock", "locks")
+	ago := Coarse(now, l.at) + " ago"
 	lost := when(!l.sure, " possibly") + " lost; "
 	if l.cause != "" && len(l.nodes) == 0 {
 		return locks + lost + stillRunning(l.locks) + " (" + l.cause + " " + ago + ")"

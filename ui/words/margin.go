@@ -1,8 +1,6 @@
 package words
 
 import (
-	"cmp"
-
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/wording"
@@ -35,16 +33,26 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 	if members, _, _ := Members(t); members != "" {
 		return members
 	}
-	n, up, votes := len(t.Nodes), t.Up(), s.Voting()
-	message := Number(up) + " of " + Number(n) + noun + cmp.Or(when(t.Unreadable() > 0, " readable"), " up")
-	if t.Topology == inspect.Sentinel && n == 1 && t.Nodes[0].Replicas.Known && up == 1 {
+
+	n := len(t.Nodes)
+	up := t.Up()
+	votes := s.Voting()
+	state := text.Safe(" up")
+	if t.Unreadable() > 0 {
+		state = " readable"
+	}
+	message := Number(up) + " of " + Number(n) + noun + state
+	isPrimaryUp := t.Topology == inspect.Sentinel && n == 1 && up == 1
+	if isPrimaryUp && t.Nodes[0].Replicas.Known {
 		return "primary up, " + Plural(t.Nodes[0].Replicas.Value, "replica", "replicas")
 	}
 	if n == 1 || t.Topology == inspect.Cluster {
 		return message
 	}
+
 	message += when(votes < up, ", "+Number(votes)+" can vote") + ", quorum " + Number(t.Quorum)
-	switch spare, exception := votes-t.Quorum, c.exception(s); {
+	spare := votes - t.Quorum
+	switch exception := c.exception(s); {
 	case Pending(t), NoNewLocks(s) != "": // the latter has its own banner
 		return message
 	case exception != "":
@@ -54,7 +62,8 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 	case spare == 0:
 		return message + ": no redundancy" + when(votes < n, " left") + forDlockClients(s)
 	default:
-		return message + ": tolerates " + Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures") + forDlockClients(s)
+		failures := Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures")
+		return message + ": tolerates " + failures + forDlockClients(s)
 	}
 }
 
@@ -69,6 +78,7 @@ func forDlockClients(s *inspect.Snapshot) text.Safe {
 func (c Census) exception(s *inspect.Snapshot) text.Safe {
 	t := s.Target
 	spare := s.Voting() - t.Quorum
+	hasWeakLocks := c.weakest != nil && c.weakest.Locks > 0
 	switch {
 	case spare <= 0 && t.Unreadable() > 0 && spare+t.Unreadable() >= 0:
 		return cannotRead(t)
@@ -76,7 +86,7 @@ func (c Census) exception(s *inspect.Snapshot) text.Safe {
 		return ""
 	case nodeFinding(s, evidence.FindingSameServer) != nil:
 		return "some nodes are the same server"
-	case c.weakest != nil && c.weakest.Locks > 0 && c.weakest.Spare < t.Up()-len(Voiceless(t))-t.Quorum && c.weakest.Spare <= spare:
+	case hasWeakLocks && c.weakest.Spare < t.Up()-len(Voiceless(t))-t.Quorum && c.weakest.Spare <= spare:
 		return Prose(c.weakest.String())
 	case spare > 0 && s.Blind():
 		return "fault tolerance not yet known"
@@ -87,14 +97,17 @@ func (c Census) exception(s *inspect.Snapshot) text.Safe {
 // Quorum says how far the deployment is from losing its quorum, in a sentence of its own.
 func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 	t := s.Target
-	n, up, replicas := len(t.Nodes), t.Up(), Voiceless(t)
+	n := len(t.Nodes)
+	up := t.Up()
+	replicas := Voiceless(t)
 	switch blocked := NoNewLocks(s); {
 	case n == 0:
 		return "no node is configured"
 	case blocked != "":
 		return blocked
 	case t.Topology == inspect.Cluster:
-		return Number(up) + " of " + Plural(n, "shard up", "shards up") + "; a shard failure loses the locks on that shard"
+		return Number(up) + " of " + Plural(n, "shard up", "shards up") +
+			"; a shard failure loses the locks on that shard"
 	case !t.OnRedis() && up > 0:
 		members, _, _ := Members(t)
 		return Join("; ", members, Prose(t.Store.Name())+" is up and manages its own locks")
@@ -112,7 +125,11 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, quorum " +
 			Number(t.Quorum) + "; no lock can be " + when(up > 0, "acquired or ") + "verified"
 	}
-	return c.margin(s, " nodes") + when(len(replicas) > 0, "; "+Listed(replicas)+" "+Verb(len(replicas), "is a replica", "are replicas"))
+	margin := c.margin(s, " nodes")
+	if len(replicas) > 0 {
+		margin += "; " + Listed(replicas) + " " + Verb(len(replicas), "is a replica", "are replicas")
+	}
+	return margin
 }
 
 // NewLocksBlocked is the word for a deployment on which, by [NoNewLocks], no client can acquire a lock.

@@ -60,7 +60,8 @@ func Members(t inspect.Target) (count text.Safe, down []string, unchecked int) {
 	}
 	all := Plural(len(peers), "member", "members")
 	if unchecked > 0 { // "1 of 3 up" would read as an outage
-		return all + ": " + when(len(down) > 0, Number(len(down))+" down, ") + Number(unchecked) + " not checked", down, unchecked
+		states := when(len(down) > 0, Number(len(down))+" down, ") + Number(unchecked) + " not checked"
+		return all + ": " + states, down, unchecked
 	}
 	return Number(len(peers)-len(down)) + " of " + all + " up", down, 0
 }

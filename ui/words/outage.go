@@ -47,21 +47,33 @@ func namesOf(nodes []inspect.NodeStatus) (names []string) {
 }
 
 func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
-	t, n, names := b.Snapshot.Target, down[0], Listed(namesOf(down))
+	t := b.Snapshot.Target
+	n := down[0]
+	names := Listed(namesOf(down))
+	address := when(len(down) == 1, " ("+text.CleanMax(n.Addr, 60)+")")
 	r := Brief{
 		Head: Fact{
 			Label: b.Fitter().Truncate(Name(n.Name), 10) + " " + NodeState(n.State),
-			Text:  Join(": ", b.failedSince(n), Prose(n.Error)), Short: b.failedSince(n),
+			Text:  Join(": ", b.failedSince(n), Prose(n.Error)),
+			Short: b.failedSince(n),
 		},
-		Facts: []Fact{{Label: "impact", Text: "locking still works: every listed lock has quorum"}, {Label: "nodes", Text: c.Margin(b.Snapshot)}},
-		Do:    Fact{Text: "Restore " + names + when(len(down) == 1, " ("+text.CleanMax(n.Addr, 60)+")") + "; press 2 to view nodes."},
+		Facts: []Fact{
+			{Label: "impact", Text: "locking still works: every listed lock has quorum"},
+			{Label: "nodes", Text: c.Margin(b.Snapshot)},
+		},
+		Do: Fact{Text: "Restore " + names + address + "; press 2 to view nodes."},
 	}
 	if len(down) > 1 {
 		r.Head = Fact{Label: "NODES DOWN", Text: names + "; the first " + b.failedSince(n)}
 	}
+
 	onlyUnread := t.Unreadable() == len(down)
 	if onlyUnread {
-		r.Head = Fact{Label: cannotReadWord, Text: Join(": ", names+" "+b.failedSince(n), cause(&n)), Short: names + " " + b.failedSince(n)}
+		r.Head = Fact{
+			Label: cannotReadWord,
+			Text:  Join(": ", names+" "+b.failedSince(n), cause(&n)),
+			Short: names + " " + b.failedSince(n),
+		}
 	}
 	if t.Up()-len(Voiceless(t)) < t.Needed() {
 		r.Facts[0].Text = "locks that need " + names + " cannot be read" + when(!onlyUnread, " or acquired")
@@ -77,13 +89,17 @@ func (b Briefing) memberCandidates() []candidate {
 	switch count, down, unchecked := Members(b.Snapshot.Target); {
 	case len(down) > 0:
 		return []candidate{{headline: headNodesDown, Brief: Brief{
-			Head:  Fact{Label: Verb(len(down), "MEMBER DOWN", "MEMBERS DOWN"), Text: Listed(down)},
-			Facts: []Fact{{Label: "impact", Text: "locking still works, but stops if the majority is lost"}, {Label: "nodes", Text: count}},
-			Do:    Fact{Text: "Restore " + Listed(down) + "; press " + b.findingsKey() + " for the error."},
+			Head: Fact{Label: Verb(len(down), "MEMBER DOWN", "MEMBERS DOWN"), Text: Listed(down)},
+			Facts: []Fact{
+				{Label: "impact", Text: "locking still works, but stops if the majority is lost"},
+				{Label: "nodes", Text: count},
+			},
+			Do: Fact{Text: "Restore " + Listed(down) + "; press " + b.findingsKey() + " for the error."},
 		}}}
 	case unchecked > 0:
 		head := Fact{Label: NoAlarm, Text: "the state of " + Plural(unchecked, "member", "members") + " is unknown"}
-		return []candidate{advising(headUnseen, head, "To check all members, list them in the URL and connect directly.", Fact{})}
+		const advice = "To check all members, list them in the URL and connect directly."
+		return []candidate{advising(headUnseen, head, advice, Fact{})}
 	}
 	return nil
 }
@@ -92,11 +108,16 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	t := b.Snapshot.Target
 	if unreadable(t) {
 		return Brief{
-			Head:  Fact{Label: NoQuorum(t), Text: b.failedSince(wording.LostQuorumWith(t)) + ": " + cannotRead(t)},
-			Facts: []Fact{{Label: "impact", Text: "dlock cannot see lock holders, or whether locking works", Short: "dlock cannot see lock holders"}},
-			Do:    Fact{Text: refusalText(t)},
+			Head: Fact{Label: NoQuorum(t), Text: b.failedSince(wording.LostQuorumWith(t)) + ": " + cannotRead(t)},
+			Facts: []Fact{{
+				Label: "impact",
+				Text:  "dlock cannot see lock holders, or whether locking works",
+				Short: "dlock cannot see lock holders",
+			}},
+			Do: Fact{Text: refusalText(t)},
 		}
 	}
+
 	names := namesOf(slices.DeleteFunc(down, func(n inspect.NodeStatus) bool { return n.State == inspect.NodeDenied }))
 	reachable := t.Up() + t.Unreadable()
 	means := text.Safe("no lock can be acquired or renewed")
@@ -113,31 +134,42 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	if len(t.Nodes) == 1 { // the label says that much
 		cause = Prose(t.Nodes[0].Error)
 	}
+	quorum := when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes")
+
 	r := Brief{
-		Head: Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(wording.LostQuorumWith(t)), cause)},
-		Facts: []Fact{
-			{Label: "impact", Text: means + when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes"), Short: means},
-		},
-		Do: Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Release needs a quorum.")},
+		Head:  Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(wording.LostQuorumWith(t)), cause)},
+		Facts: []Fact{{Label: "impact", Text: means + quorum, Short: means}},
+		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Release needs a quorum.")},
 	}
 	if !t.OnRedis() {
 		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}
 		return r
 	}
+	r.Facts = append(r.Facts, b.expiriesInOutage(c))
+	return r
+}
+
+// expiriesInOutage says when the locks end that cannot be renewed without a quorum.
+func (b Briefing) expiriesInOutage(c Census) Fact {
 	ends := Fact{Label: "expiry", Text: "holders may keep running after their locks expire"}
 	never := when(c.noTTL > 0, Plural(c.noTTL, "lock never expires", "locks never expire"))
 	ends.Text = Join("; ", never, ends.Text)
-	if c.first != nil {
-		first := "in " + Steady(c.FirstEnd.Sub(b.Now))
-		if c.vague {
-			first = "within " + wording.SteadyBound(c.FirstEnd.Sub(b.Now))
-		}
-		next := Join("; ", never, when(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired"), "next expiry "+first)
-		ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")" +
-			when(c.LastEnd.After(c.FirstEnd), "; all "+when(c.noTTL > 0, "others ")+"expire within "+wording.SteadyBound(c.LastEnd.Sub(b.Now))) +
-			"; holders may keep running"
-		ends.Short = next + when(c.lapsed+c.noTTL == 0, "; its holder may keep running")
+	if c.first == nil {
+		return ends
 	}
-	r.Facts = append(r.Facts, ends)
-	return r
+
+	first := "in " + Steady(c.FirstEnd.Sub(b.Now))
+	if c.vague {
+		first = "within " + wording.SteadyBound(c.FirstEnd.Sub(b.Now))
+	}
+	lapsed := when(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired")
+	next := Join("; ", never, lapsed, "next expiry "+first)
+	ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")"
+	if c.LastEnd.After(c.FirstEnd) {
+		last := wording.SteadyBound(c.LastEnd.Sub(b.Now))
+		ends.Text += "; all " + when(c.noTTL > 0, "others ") + "expire within " + last
+	}
+	ends.Text += "; holders may keep running"
+	ends.Short = next + when(c.lapsed+c.noTTL == 0, "; its holder may keep running")
+	return ends
 }

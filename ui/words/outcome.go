@@ -21,13 +21,15 @@ type Release struct {
 // Planned reports whether the plan had something to send for a node's outcome.
 func (r *Release) Planned(n inspect.NodeOutcome) bool {
 	return slices.ContainsFunc(r.Plan.Steps, func(s inspect.Step) bool {
-		return s.Send && s.Node == n.Node && (n.Key == "" || s.Key == n.Key)
+		isForKey := n.Key == "" || s.Key == n.Key
+		return s.Send && s.Node == n.Node && isForKey
 	})
 }
 
 // OnNode says what happened on one node, or would happen there.
 func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
-	what, left := Prose(string(n.Outcome)), text.Safe("")
+	what := Prose(string(n.Outcome))
+	left := text.Safe("")
 	if n.Outcome == inspect.OutChanged && r.Superseded() {
 		what = "unchanged"
 	}
@@ -47,7 +49,8 @@ func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
 			what = "unchanged"
 		}
 	case inspect.OutCameBack:
-		what, left = "the same token is back", copyLeft(n.Expiry, now)
+		what = "the same token is back"
+		left = copyLeft(n.Expiry, now)
 	case inspect.OutNotReached, inspect.OutRefused:
 		if !dialect.KeepsKey(r.Plan.Library) {
 			left = copyLeft(n.Expiry, now)
@@ -84,16 +87,23 @@ func (v Voice) Outcome(r *Release) text.Safe {
 	switch {
 	case r.DryRun:
 		return "dry run, nothing was sent"
+	case r.Superseded() && v.Live:
+		return "Nothing was released. " + WhatChanged(&r.Plan, r.Change())
 	case r.Superseded():
-		return when(v.Live, "Nothing was released.") + when(!v.Live, "not released.") + " " + WhatChanged(&r.Plan, r.Change())
+		return "not released. " + WhatChanged(&r.Plan, r.Change())
 	case r.Outcome == inspect.OutNotReached && r.RunIDChanged():
-		return when(!v.Live, "not confirmed. ") + "A failover or restart may have undone the release; check the lock and try again."
+		return when(!v.Live, "not confirmed. ") +
+			"A failover or restart may have undone the release; check the lock and try again."
 	case r.Outcome == inspect.OutNotReached && r.FailedOver():
-		return when(!v.Live, "not confirmed. ") + "A failover interrupted the release; check the lock and try again after the failover."
+		return when(!v.Live, "not confirmed. ") +
+			"A failover interrupted the release; check the lock and try again after the failover."
 	case v.Live:
 		return Join(" ", r.done(where), v.stateAfter(r))
 	}
-	if deleted := r.Count(inspect.OutReleased); deleted > 0 && r.Plan.Does == "" && (r.Outcome == inspect.OutNotReached || r.Outcome == inspect.OutRefused) {
+
+	deleted := r.Count(inspect.OutReleased)
+	mostlyFailed := r.Outcome == inspect.OutNotReached || r.Outcome == inspect.OutRefused
+	if deleted > 0 && r.Plan.Does == "" && mostlyFailed {
 		// The outcome is that of most nodes, and would read as if nothing had changed.
 		return Join(". ", "released on only "+Number(deleted)+" of "+Number(len(r.Nodes))+" nodes", v.stateAfter(r))
 	}
@@ -140,7 +150,8 @@ func WhatChanged(p *inspect.Plan, c inspect.Change) text.Safe {
 
 // done spells the outcome out. where limits the claim that the lock was gone.
 func (r *Release) done(where text.Safe) text.Safe {
-	deleted, inStore := r.Count(inspect.OutReleased), r.Plan.Does != ""
+	deleted := r.Count(inspect.OutReleased)
+	inStore := r.Plan.Does != ""
 	some := Number(deleted) + " of " + Plural(len(r.Nodes), "node", "nodes") + "."
 	switch o := r.Outcome; {
 	case o == inspect.OutReleased && inStore:
@@ -173,9 +184,15 @@ func (r *Release) done(where text.Safe) text.Safe {
 
 // stateAfter says whether the lock is free now, or who holds it.
 func (v Voice) stateAfter(r *Release) text.Safe {
-	deleted, silent, others := r.Count(inspect.OutReleased), r.Count(inspect.OutNotReached), v.Others(r)
+	deleted := r.Count(inspect.OutReleased)
+	silent := r.Count(inspect.OutNotReached)
+	others := v.Others(r)
 	next, _ := r.After.Holder()
-	old := next.Token == r.Plan.Token || slices.ContainsFunc(r.Before.Owners, func(o inspect.Owner) bool { return o.Token == next.Token })
+	old := next.Token == r.Plan.Token || slices.ContainsFunc(r.Before.Owners, func(o inspect.Owner) bool {
+		return o.Token == next.Token
+	})
+	isUnchecked := func(n inspect.NodeOutcome) bool { return n.Unchecked }
+
 	switch {
 	case next.Holds && !old && r.Outcome != inspect.OutCameBack:
 		if n := r.After.Waiters.Value; n > 0 && !r.After.OnRedis() { // the lock may be blocking still
@@ -186,7 +203,8 @@ func (v Voice) stateAfter(r *Release) text.Safe {
 		return "It was acquired again; do not repeat the release."
 	case r.Outcome == inspect.OutCameBack && !r.Freed:
 		// A failover does not show if INFO is denied, or if a proxy keeps the connection open.
-		return "Its holder has written it again, unless a failover undid the release. If the holder is running, stop it before you try again."
+		return "Its holder has written it again, unless a failover undid the release. " +
+			"If the holder is running, stop it before you try again."
 	case r.keptRestOfKey():
 		return "The rest of the key was kept."
 	case r.Plan.Raw() != nil && r.Freed && deleted+r.Count(inspect.OutAlreadyGone) < len(r.Nodes):
@@ -209,7 +227,7 @@ func (v Voice) stateAfter(r *Release) text.Safe {
 		return "It is not free yet: keys from " + others + " still block it."
 	case r.Outcome == inspect.OutChanged, r.Outcome == inspect.OutNotSent:
 		return ""
-	case r.Outcome == inspect.OutReleased && slices.ContainsFunc(r.Nodes, func(n inspect.NodeOutcome) bool { return n.Unchecked }):
+	case r.Outcome == inspect.OutReleased && slices.ContainsFunc(r.Nodes, isUnchecked):
 		return "The follow-up check failed, so it is unknown whether it is free."
 	case deleted > 0 && deleted == len(r.Nodes):
 		return "Another client has acquired it, or is about to."
@@ -232,7 +250,8 @@ func (r *Release) keptRestOfKey() bool {
 	return outlastsEntry && !r.Freed && r.Count(inspect.OutReleased) > len(r.Nodes)/2
 }
 
-// mayHold reports whether a token had a quorum when the lock was read, or may have had one with the nodes that did not reply.
+// mayHold reports whether a token had a quorum when the lock was read, or may have had one with the
+// nodes that did not reply.
 func mayHold(l *inspect.Lock, token string) bool {
 	return slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool {
 		return o.Token == token && (o.Holds || len(o.Votes)+l.Votes.Unreachable >= l.Votes.Need)
@@ -245,7 +264,10 @@ func (r *Release) leftBehind() text.Safe {
 	var nodes []string
 	for _, n := range r.Nodes {
 		hadLeftover := slices.ContainsFunc(r.Before.Copies, func(c inspect.Copy) bool {
-			return c.Node == n.Node && c.HasToken && !mayHold(&r.Before, c.Token) && !mayHold(&r.After, c.Token) && !r.Before.IsWaiterToken(c.Token)
+			if c.Node != n.Node || !c.HasToken {
+				return false
+			}
+			return !mayHold(&r.Before, c.Token) && !mayHold(&r.After, c.Token) && !r.Before.IsWaiterToken(c.Token)
 		})
 		remains := n.Outcome == inspect.OutChanged && !r.Planned(n) && !n.OtherTokenEnded()
 		if hadLeftover && remains && !slices.Contains(nodes, n.Node) {

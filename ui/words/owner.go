@@ -20,7 +20,13 @@ const Attempt text.Safe = "attempt?"
 
 // InPlaceOfHolder is the label of an owner that must not be called a holder during an outage, and "" for any other.
 func InPlaceOfHolder(l *inspect.Lock, o *inspect.Owner) text.Safe {
-	return cmp.Or(when(l.MayBeAttempt(o), Attempt), when(l.IsFormerHolder(o), "former"))
+	switch {
+	case l.MayBeAttempt(o):
+		return Attempt
+	case l.IsFormerHolder(o):
+		return "former"
+	}
+	return ""
 }
 
 // OwnerLabel is what to call one owner of a lock, with a letter unless that is "".
@@ -86,7 +92,9 @@ func Where(l *inspect.Lock, o inspect.Owner) text.Safe {
 	case l.Votes.Of == 1 && len(o.Votes) == 1:
 		return ""
 	}
-	return OnNodes(o) + when(l.MayBeAttempt(&o), "; never seen with a quorum") + when(l.IsFormerHolder(&o), "; its hold has ended")
+	return OnNodes(o) +
+		when(l.MayBeAttempt(&o), "; never seen with a quorum") +
+		when(l.IsFormerHolder(&o), "; its hold has ended")
 }
 
 // unverifiable reports that no node can be read, so that all facts of the lock are from earlier reads.
@@ -121,6 +129,7 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	if o.Count > 1 {
 		parts = append(parts, "reentrant count "+text.Count(o.Count))
 	}
+
 	parts = append(parts, ownerTime(l, o, now)...)
 	if !o.Until.IsZero() {
 		if left := o.Until.Sub(now); left > 0 {
@@ -129,7 +138,9 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 			parts = append(parts, "expired "+Coarse(now, o.Until)+" ago (client clock)")
 		}
 	}
-	if l.State != inspect.Expired && len(l.Owners) > 1 && o.Until.IsZero() && !l.Habits.Session {
+
+	hasSeveralOwners := l.State != inspect.Expired && len(l.Owners) > 1
+	if hasSeveralOwners && o.Until.IsZero() && !l.Habits.Session {
 		switch {
 		case o.Holds:
 			parts = append(parts, "expires "+endText(o.Loss, now))

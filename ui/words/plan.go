@@ -36,9 +36,12 @@ func Steps(p *inspect.Plan) []StepGroup {
 
 // grouped adds a node to the group that says the same as g.
 func grouped(groups []StepGroup, g StepGroup, node string) []StepGroup {
-	i := slices.IndexFunc(groups, func(o StepGroup) bool { return o.Command == g.Command && o.LeftAlone == g.LeftAlone })
+	i := slices.IndexFunc(groups, func(o StepGroup) bool {
+		return o.Command == g.Command && o.LeftAlone == g.LeftAlone
+	})
 	if i < 0 {
-		i, groups = len(groups), append(groups, g)
+		i = len(groups)
+		groups = append(groups, g)
 	}
 	if !slices.Contains(groups[i].Nodes, node) {
 		groups[i].Nodes = append(groups[i].Nodes, node)
@@ -106,7 +109,8 @@ func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
 func Servers(t inspect.Target, l *inspect.Lock, single bool, most int) text.Safe {
 	var addrs []text.Safe
 	for _, n := range t.Nodes {
-		if !single || len(l.Copies) == 0 || slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Node == n.Name }) {
+		isOnNode := func(c inspect.Copy) bool { return c.Node == n.Name }
+		if !single || len(l.Copies) == 0 || slices.ContainsFunc(l.Copies, isOnNode) {
 			addrs = append(addrs, text.Clean(n.Addr))
 		}
 	}
@@ -121,16 +125,20 @@ func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
 	if !l.SureWithoutGlob() && typeable(l.ID.Key) {
 		return l.ID.Key, "the full name"
 	}
+
 	name := cmp.Or(l.Resource, l.ID.Key)
 	i := strings.LastIndexAny(name, ":/")
 	// Where a library ends all names alike, that end would confirm none of them.
-	for i > 0 && slices.Contains([]string{"lock", "locked", "grabbed"}, strings.ToLower(strings.TrimLeft(name[i+1:], ":/"))) {
+	commonEndings := []string{"lock", "locked", "grabbed"}
+	for i > 0 && slices.Contains(commonEndings, strings.ToLower(strings.TrimLeft(name[i+1:], ":/"))) {
 		i = strings.LastIndexAny(name[:i], ":/")
 	}
 	if i >= 0 && i < len(name)-1 {
 		name = name[i+1:]
 	}
-	word, what = name, "the last part of the name"
+
+	word = name
+	what = "the last part of the name"
 	if word == l.ID.Key || word == l.Resource && !strings.HasSuffix(l.ID.Key, word) {
 		what = "the name"
 	}

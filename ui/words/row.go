@@ -40,7 +40,8 @@ func (v Voice) HeldSteady(l *inspect.Lock, now time.Time) text.Safe {
 	if l.State == inspect.Expired {
 		return "-"
 	} else if age == (wording.Age{}) {
-		age.Earliest, age.Latest = SplitSince(l), SplitSince(l)
+		age.Earliest = SplitSince(l)
+		age.Latest = age.Earliest
 	}
 	return age.Cell(now, v.ASCII, true)
 }

@@ -36,12 +36,14 @@ func Unread(p inspect.Progress) text.Safe {
 	if p.Unread == 0 {
 		return ""
 	}
-	return "skipped " + Plural(p.Unread, "likely non-lock key", "likely non-lock keys") + "; --match 'NAME:*' reads all keys with that prefix"
+	return "skipped " + Plural(p.Unread, "likely non-lock key", "likely non-lock keys") +
+		"; --match 'NAME:*' reads all keys with that prefix"
 }
 
 // Denied counts the keys that a search could not read although they are named like locks, "" for none.
 func Denied(p inspect.Progress) text.Safe {
-	return when(p.Denied > 0, Plural(p.Denied, "key that is named like a lock", "keys that are named like locks")+", which the ACL denies to this user")
+	keys := Plural(p.Denied, "key that is named like a lock", "keys that are named like locks")
+	return when(p.Denied > 0, keys+", which the ACL denies to this user")
 }
 
 // Missed says which locks can be missed where only scans find new ones, "" elsewhere.
@@ -64,7 +66,11 @@ const NotWithMany text.Safe = "it may be data"
 
 // NotPolled says which locks a Watch has left out so far, "" if it knows of none.
 func NotPolled(p inspect.Progress) text.Safe {
-	skipped := when(p.Unread > 0, Plural(p.Unread, "key", "keys")+" that the scan skipped as likely data (a glob such as 'NAME:*' skips none)")
+	var skipped text.Safe
+	if p.Unread > 0 {
+		skipped = Plural(p.Unread, "key", "keys") +
+			" that the scan skipped as likely data (a glob such as 'NAME:*' skips none)"
+	}
 	return Join("; ", unscanned(p), Denied(p), skipped, ShowsOthers(p, "--all"), Missed(p))
 }
 

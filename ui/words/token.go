@@ -92,7 +92,8 @@ func unique(token string) string {
 	for rest := token; rest != ""; {
 		part := rest
 		if i := strings.IndexAny(rest, " :/|@#,"); i >= 0 {
-			part, rest = rest[:i], rest[i+1:]
+			part = rest[:i]
+			rest = rest[i+1:]
 		} else {
 			rest = ""
 		}
@@ -107,18 +108,22 @@ func unique(token string) string {
 // letters and digits in a row, or is no text at all.
 func random(s string) bool {
 	const inARow = 16
-	if len(s) == 36 && s[8] == '-' && s[13] == '-' && s[18] == '-' && s[23] == '-' {
+	isUUID := len(s) == 36 && s[8] == '-' && s[13] == '-' && s[18] == '-' && s[23] == '-'
+	if isUUID {
 		return true
 	}
-	run, digits := 0, false
+	run := 0
+	digits := false
 	for i := range len(s) {
 		switch c := s[i]; {
 		case '0' <= c && c <= '9':
-			run, digits = run+1, true
+			run++
+			digits = true
 		case 'a' <= c|0x20 && c|0x20 <= 'z', c == '+':
 			run++
 		default:
-			run, digits = 0, false
+			run = 0
+			digits = false
 		}
 		if run >= inARow && digits {
 			return true

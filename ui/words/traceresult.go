@@ -22,7 +22,9 @@ func Certainty(c inspect.HeardClient) text.Safe {
 
 // ClientHost is a client's IP address. Clients on the server's own host differ only by their port.
 func ClientHost(c inspect.HeardClient) text.Safe {
-	if ip, err := netip.ParseAddr(c.Host()); err == nil && ip.IsLoopback() && (ip.Is6() || ip.As4()[3] == 1) {
+	ip, err := netip.ParseAddr(c.Host())
+	isLoopback := err == nil && ip.IsLoopback()
+	if isLoopback && (ip.Is6() || ip.As4()[3] == 1) {
 		return text.CleanMax(c.Addr, 60)
 	}
 	return text.CleanMax(c.Host(), 60)
@@ -50,8 +52,11 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 	switch {
 	case named:
 		return Fact{
-			Kind: FactAddress, Label: "address", Lead: text.CleanMax(c.Addr, 60), Short: "(" + clientSummary(c, now) + ")",
-			Text: "(" + ClientText(c, now) + ")" + when(c.Closed, "; the holder may still be running"),
+			Kind:  FactAddress,
+			Label: "address",
+			Lead:  text.CleanMax(c.Addr, 60),
+			Short: "(" + clientSummary(c, now) + ")",
+			Text:  "(" + ClientText(c, now) + ")" + when(c.Closed, "; the holder may still be running"),
 		}
 	case l.Heard == nil || l.State == inspect.Expired:
 		return Fact{}
@@ -67,9 +72,14 @@ func LikelyWaiters(l *inspect.Lock) int { return l.Demand().LikelyWaiters }
 // tracedWaiting is the fact about waiters, if samples show more than the lock does.
 func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	h := l.Heard
-	if fromLibrary := l.Waiters.Known && !l.WaitersHeard(); h == nil || fromLibrary || len(h.Waiters) == 0 && l.LikelyAwaited() {
+	fromLibrary := l.Waiters.Known && !l.WaitersHeard()
+	if h == nil || fromLibrary {
 		return f, false
 	}
+	if len(h.Waiters) == 0 && l.LikelyAwaited() {
+		return f, false
+	}
+
 	refused := Refused(l.Assess(nil, b.Now).Demand.Refused)
 	switch {
 	case len(h.Waiters) > 0:
@@ -79,6 +89,7 @@ func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
 		none := "none in the last MONITOR sample (" + Coarse(b.Now, h.At) + " ago)"
 		return Fact{Label: "waiters", Short: none, Text: none + "; waiters that retry infrequently may be missed"}, true
 	}
+
 	const named = 3
 	var hosts []text.Safe
 	var last time.Time
@@ -92,13 +103,15 @@ func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
 			}
 		}
 	}
+
 	head := Number(LikelyWaiters(l)) + " likely"
 	if h.Counted {
 		head = "at least " + text.Count(l.Waiters.Value)
 	}
 	from := func(n int) text.Safe {
-		return head + " (" + Join(", ", hosts[:min(n, len(hosts))]...) +
-			when(len(hosts) > n, ", +"+Number(len(hosts)-n)) + "), seen " + Coarse(b.Now, last) + " ago" + when(!h.Counted && refused != "", "; "+refused)
+		listed := Join(", ", hosts[:min(n, len(hosts))]...) + when(len(hosts) > n, ", +"+Number(len(hosts)-n))
+		seen := head + " (" + listed + "), seen " + Coarse(b.Now, last) + " ago"
+		return seen + when(!h.Counted && refused != "", "; "+refused)
 	}
 	return Fact{Label: "waiters", Text: from(named), Short: from(1)}, true
 }
@@ -109,7 +122,8 @@ func HeardActivity(l *inspect.Lock, now time.Time) text.Safe {
 	if h == nil {
 		return ""
 	}
-	return Plural(h.Acquisitions, "acquisition", "acquisitions") + " and " + Plural(h.FailedAttempts, "failed attempt", "failed attempts") +
+	return Plural(h.Acquisitions, "acquisition", "acquisitions") + " and " +
+		Plural(h.FailedAttempts, "failed attempt", "failed attempts") +
 		" in " + Steady(h.For) + ", last traced " + Coarse(now, h.At) + " ago"
 }
 
@@ -117,14 +131,17 @@ func HeardActivity(l *inspect.Lock, now time.Time) text.Safe {
 func (b Briefing) traceHint(l *inspect.Lock) text.Safe {
 	gone := l.State == inspect.Expired && !l.Hot()
 	outage := l.State == inspect.Unknown && l.Votes.Unreachable > 0 // the nodes come first
-	if !b.Samples || !l.OnRedis() || !l.Sure() || gone || outage {
+	canTrace := b.Samples && l.OnRedis() && l.Sure()
+	if !canTrace || gone || outage {
 		return ""
 	}
+
 	o, _ := l.Holder()
 	_, named := l.HeardHolder(o.Token)
 	// Only an acquire or a renewal shows the holder. A lock that is lost or has no TTL gets neither.
 	seesHolder := (!l.Expiry.Never || l.Hot()) && findingOf(l, evidence.FindingLost) == nil
-	holder, waiters := o.Called() == "" && !named && seesHolder, !l.Waiters.Known && l.Heard == nil
+	holder := o.Called() == "" && !named && seesHolder
+	waiters := !l.Waiters.Known && l.Heard == nil
 	whom := "the " + when(l.Retaken(), "current ") + "holder"
 	switch {
 	case holder && l.Heard != nil:

@@ -33,7 +33,10 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 
 // OthersStay reports that other holders or claimants keep waiters out when o is released.
 func OthersStay(l *inspect.Lock, o inspect.Owner) bool {
-	return l.Disputed() || len(l.Holders()) > 1 && o.Holds && l.Kind != dialect.Semaphore
+	if l.Disputed() {
+		return true
+	}
+	return len(l.Holders()) > 1 && o.Holds && l.Kind != dialect.Semaphore
 }
 
 // UndoChance says before a release whether it can be undone.

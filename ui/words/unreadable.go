@@ -25,7 +25,9 @@ func NoAnswer(t inspect.Target) text.Safe {
 }
 
 func denied(t inspect.Target) []inspect.NodeStatus {
-	return slices.DeleteFunc(slices.Clone(t.Nodes), func(n inspect.NodeStatus) bool { return n.State != inspect.NodeDenied })
+	return slices.DeleteFunc(slices.Clone(t.Nodes), func(n inspect.NodeStatus) bool {
+		return n.State != inspect.NodeDenied
+	})
 }
 
 // cannotRead names the nodes that are reachable and reject dlock.

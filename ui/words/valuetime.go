@@ -29,7 +29,8 @@ func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 		}
 		return []text.Safe{what + at + " (" + clock + " is wrong)"}
 	}
-	return []text.Safe{what + Coarse(now, o.Since) + " ago" + when(!made, " ("+clock+")") + when(mac != "", ", MAC address "+text.Clean(mac))}
+	source := when(!made, " ("+clock+")") + when(mac != "", ", MAC address "+text.Clean(mac))
+	return []text.Safe{what + Coarse(now, o.Since) + " ago" + source}
 }
 
 func (v Voice) atMost() text.Safe { return v.choose("≤", "<=") }

@@ -26,7 +26,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return whyHot + "; free at the last refresh"
 	case l.State == inspect.Expired:
 		return whyGone(l, now)
-	case l.Has(inspect.Data) && slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == evidence.FindingDeclaredData }):
+	case l.Has(inspect.Data) && findingOf(l, evidence.FindingDeclaredData) != nil:
 		return "the config marks this key as data"
 	case l.Has(inspect.Data):
 		return "this key does not look like a lock"
@@ -38,12 +38,15 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return howLost(l) + "; " + stillRunning(1)
 	case WhyNoOwner(l) != "":
 		return WhyNoOwner(l)
+	case l.State == inspect.Held && v.Live:
+		return cmp.Or(whyFlagged(l, status), whyHeld(l)) + butReplicas(s.Target, l)
 	case l.State == inspect.Held:
-		return cmp.Or(when(v.Live, whyFlagged(l, status)), whyHeld(l)) + butReplicas(s.Target, l)
+		return whyHeld(l) + butReplicas(s.Target, l)
 	case l.State == inspect.Split:
 		return "no quorum: nodes store different tokens"
 	case l.State == inspect.Partial:
-		return "no quorum: found on " + Number(l.Votes.Agree) + " of " + Number(l.Votes.Of) + " nodes; its holder may still be running"
+		return "no quorum: found on " + Number(l.Votes.Agree) + " of " + Number(l.Votes.Of) +
+			" nodes; its holder may still be running"
 	}
 	return whyUnknown(l)
 }
@@ -76,7 +79,8 @@ func storing(v inspect.Votes) text.Safe {
 // keepSilent is the verb for n nodes that do not say what they have. A node that
 // refuses us, or repeats its master, has answered all the same.
 func keepSilent(l *inspect.Lock, n int) text.Safe {
-	if slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer == inspect.AnswerDenied || c.Repeats() }) {
+	hasReplied := func(c inspect.Copy) bool { return c.Answer == inspect.AnswerDenied || c.Repeats() }
+	if slices.ContainsFunc(l.Copies, hasReplied) {
 		return Verb(n, "is", "are") + " unreadable"
 	}
 	return Verb(n, "is", "are") + " unreachable"
@@ -93,11 +97,16 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 	case inspect.StatusBlocking:
 		return "clients are " + when(!l.Demand().Certain(), "likely ") + "waiting for it"
 	case inspect.StatusOverdue:
-		return cmp.Or(when(s.Unconfirmed, "its renewals have stopped"), meanings[s.Name])
+		if s.Unconfirmed {
+			return "its renewals have stopped"
+		}
+		return meanings[s.Name]
 	case inspect.StatusLongHeld:
+		if l.Renewing() && l.Waiters.Value > 0 {
+			return "renewing, " + text.Count(l.Waiters.Value) + " waiting"
+		}
 		if l.Renewing() {
-			return Join(", ", "renewing",
-				cmp.Or(when(l.Waiters.Value > 0, text.Count(l.Waiters.Value)+" waiting"), when(l.LikelyAwaited(), "with likely waiters")))
+			return "renewing" + when(l.LikelyAwaited(), ", with likely waiters")
 		}
 		for _, f := range l.Findings {
 			if f.Threshold > 0 {
@@ -132,24 +141,30 @@ func butReplicas(t inspect.Target, l *inspect.Lock) text.Safe {
 	if len(echoes) == 0 || len(holder.Votes)-len(echoes) >= l.Votes.Need {
 		return ""
 	}
-	return "; but " + Listed(echoes) + Verb(len(echoes), " is a replica", " are replicas") + " and cannot vote, so it may not be held"
+	return "; but " + Listed(echoes) + Verb(len(echoes), " is a replica", " are replicas") +
+		" and cannot vote, so it may not be held"
 }
 
 func whyUnknown(l *inspect.Lock) text.Safe {
-	of, need, silent := Number(l.Votes.Of), Number(l.Votes.Need), l.Votes.Unreachable
+	of := Number(l.Votes.Of)
+	need := Number(l.Votes.Need)
+	silent := l.Votes.Unreachable
+	isPending := func(c inspect.Copy) bool { return c.Answer == inspect.AnswerPending }
 	switch {
-	case silent == 0 && slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool { return c.Answer == inspect.AnswerPending }):
+	case silent == 0 && slices.ContainsFunc(l.Copies, isPending):
 		return "not all nodes have been queried yet"
 	case silent == 0:
 		return "the values on a quorum of " + Plural(l.Votes.Of, "node", "nodes") + " cannot be compared"
 	case l.Votes.Of == 1:
 		return "the server " + keepSilent(l, 1) + ", so the lock's state is unknown"
 	case l.Disputed():
-		return "several tokens, and a node that " + keepSilent(l, 1) + " could give one of them a quorum (" + need + " of " + of + ")"
+		return "several tokens, and a node that " + keepSilent(l, 1) +
+			" could give one of them a quorum (" + need + " of " + of + ")"
 	case l.Votes.Agree == 0:
 		return Number(silent) + " of " + of + " nodes " + keepSilent(l, silent) + ", so the lock's state is unknown"
 	}
-	return "found on " + Number(l.Votes.Agree) + " of " + of + " nodes (quorum " + need + "); " + Plural(silent, "node", "nodes") + " " + keepSilent(l, silent)
+	return "found on " + Number(l.Votes.Agree) + " of " + of + " nodes (quorum " + need + "); " +
+		Plural(silent, "node", "nodes") + " " + keepSilent(l, silent)
 }
 
 func whyGone(l *inspect.Lock, now time.Time) text.Safe {
