@@ -39,10 +39,12 @@ func (s *Survey) isOnlyRead(c Case) bool {
 	return wasAccessed && s.isTraced() && !c.OutlastsSimilar
 }
 
-// hasOnlyLockWord reports whether a stored key is named like a lock, and neither its content nor its use says what it is.
+// hasOnlyLockWord reports whether a stored key is named like a lock, and neither its content nor its
+// use says what it is.
 func (c Case) hasOnlyLockWord() bool {
 	l := c.Lock
-	if l.Sure() || l.State == inspect.Expired || l.Companion != nil || l.Muted {
+	isStoredKey := l.State != inspect.Expired && l.Companion == nil
+	if !isStoredKey || l.Sure() || l.Muted {
 		return false
 	}
 	ends := c.Conclusion == inspect.SeemsHealthy || c.Conclusion == inspect.SeemsMeantToExpire

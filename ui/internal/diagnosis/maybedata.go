@@ -24,7 +24,8 @@ func (c Case) mayBeData() bool {
 
 // mayBePlainData leaves out a library's collections, whose own release also wakes the waiters.
 func (c Case) mayBePlainData() bool {
-	return c.mayBeData() && c.Lock.OnRedis() && (c.Lock.Type == "string" || c.Lock.Library == dialect.Unknown)
+	isPlain := c.Lock.Type == "string" || c.Lock.Library == dialect.Unknown
+	return c.mayBeData() && c.Lock.OnRedis() && isPlain
 }
 
 // withoutSecretNames drops the holders' names that were parsed from a value that may be a secret.

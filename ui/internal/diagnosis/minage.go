@@ -7,17 +7,23 @@ import (
 	"dlock/inspect"
 )
 
-// minAgeWithoutTTL is for how long a lock without a TTL must be known to have been held before a survey calls it a problem.
+// minAgeWithoutTTL is for how long a lock without a TTL must be known to have been held before a survey
+// calls it a problem.
 const minAgeWithoutTTL = 5 * time.Second
 
-// awaitingAge postpones the problem of a lock that has no TTL and was only just found. Several libraries set none, so on
-// a busy system some run always ends on a hold of which nothing shows yet that it is young.
+// awaitingAge postpones the problem of a lock that has no TTL and was only just found. Several
+// libraries set none, so on a busy system some run always ends on a hold of which nothing shows yet
+// that it is young.
 func awaitingAge(assess func(*inspect.Lock) inspect.Assessment, now time.Time) func(*inspect.Lock) inspect.Assessment {
 	return func(l *inspect.Lock) inspect.Assessment {
 		a := assess(l)
-		due, lostItsTTL := cmp.Or(a.Age.Since(), now).Add(minAgeWithoutTTL), l.FullTTL > 0
-		if a.Status.Name == inspect.StatusNoExpiry && l.State == inspect.Held && l.OnRedis() && !lostItsTTL && now.Before(due) {
-			a.Status, a.Conclusion, a.Due = inspect.Status{Name: inspect.StatusHeld}, inspect.SeemsUndecided, due
+		due := cmp.Or(a.Age.Since(), now).Add(minAgeWithoutTTL)
+		lostItsTTL := l.FullTTL > 0
+		isHeldWithoutTTL := a.Status.Name == inspect.StatusNoExpiry && l.State == inspect.Held && l.OnRedis()
+		if isHeldWithoutTTL && !lostItsTTL && now.Before(due) {
+			a.Status = inspect.Status{Name: inspect.StatusHeld}
+			a.Conclusion = inspect.SeemsUndecided
+			a.Due = due
 		}
 		return a
 	}

@@ -28,10 +28,13 @@ func (s *Survey) NamesTable() bool {
 // ExplainRow words the verdict on a row. Its step has the UPDATE, where there is one.
 func (w Writer) ExplainRow(row lockrows.Row) Answer {
 	const noZone = " as stored; without a time zone, "
-	sentence := w.Voice.Key(row.Key) + " stayed held for " + Duration(row.Unchanged) + ". Its row does not show whether the holder is dead or busy."
+	sentence := w.Voice.Key(row.Key) + " stayed held for " + Duration(row.Unchanged) +
+		". Its row does not show whether the holder is dead or busy."
 	if row.ExpiredIfUTC {
-		sentence = w.Voice.Key(row.Key) + " has expired if its expiry is in UTC. In a time zone west of UTC, it may still be held."
+		sentence = w.Voice.Key(row.Key) +
+			" has expired if its expiry is in UTC. In a time zone west of UTC, it may still be held."
 	}
+
 	held := when(row.Since != "", "since "+words.Name(row.Since)+noZone+"the age is unknown")
 	if row.Age != nil {
 		held = "for " + Duration(*row.Age)
@@ -40,8 +43,16 @@ func (w Writer) ExplainRow(row lockrows.Row) Answer {
 	if row.TTL != nil {
 		expires = rowExpiry(row)
 	}
-	evidence := []Fact{{AboutHolder, cmp.Or(words.Name(row.Holder), "not stored")}, {AboutHeld, held}, {AboutExpires, expires}}
-	return Answer{Sentence: sentence, Evidence: slices.DeleteFunc(evidence, func(f Fact) bool { return f.Text == "" }), Steps: []Step{w.rowStep(row)}}
+	evidence := []Fact{
+		{AboutHolder, cmp.Or(words.Name(row.Holder), "not stored")},
+		{AboutHeld, held},
+		{AboutExpires, expires},
+	}
+	return Answer{
+		Sentence: sentence,
+		Evidence: slices.DeleteFunc(evidence, func(f Fact) bool { return f.Text == "" }),
+		Steps:    []Step{w.rowStep(row)},
+	}
 }
 
 var vetoes = [...]text.Safe{
@@ -53,21 +64,32 @@ var vetoes = [...]text.Safe{
 }
 
 func (w Writer) rowStep(row lockrows.Row) Step {
-	check := text.Safe("Make sure that the holder is dead: find the process that the row names, and check that it has stopped.")
+	check := text.Safe("Make sure that the holder is dead: " +
+		"find the process that the row names, and check that it has stopped.")
 	if row.Holder == "" {
 		check = "Make sure that the holder is dead: the row names none, so check every process that uses this table."
 	}
-	check = when(row.MayBeData, "First make sure in the application's code that this is a lock, and not data such as a closed period. ") + check
+	if row.MayBeData {
+		check = "First make sure in the application's code that this is a lock, " +
+			"and not data such as a closed period. " + check
+	}
+
 	if row.Veto == lockrows.ReadOnlyServer {
-		return Step{Kind: StepCheck, Advice: check + " This server is read-only; for the UPDATE, repeat this on the primary."}
+		return Step{
+			Kind:   StepCheck,
+			Advice: check + " This server is read-only; for the UPDATE, repeat this on the primary.",
+		}
 	}
 	if row.Update == "" {
-		instead := " Then release the lock with the application's own tools. dlock prints no UPDATE, since " + vetoes[row.Veto] + "."
+		instead := " Then release the lock with the application's own tools. dlock prints no UPDATE, since " +
+			vetoes[row.Veto] + "."
 		return Step{Kind: StepCheck, Advice: check + instead}
 	}
+
 	rows := w.Run.Rows
 	step := Step{Kind: StepRelease, Advice: check, Commands: []text.Safe{rows.Command(rows.Client, row)}}
-	step.Lead = "Then run this as a user that may write to the table" + when(rows.Client.Tunnelled, ", on the host that --via reaches")
+	step.Lead = "Then run this as a user that may write to the table" +
+		when(rows.Client.Tunnelled, ", on the host that --via reaches")
 	if row.BareFlag {
 		step.Lead += ". The row has only a flag, so this would also free a new holder's lock:"
 	} else {
@@ -79,7 +101,8 @@ func (w Writer) rowStep(row lockrows.Row) Step {
 // ExplainTable words the result for a table or row that the user has named, if no row stayed held.
 func (w Writer) ExplainTable(t lockrows.Table) text.Safe {
 	table := w.Voice.Key(t.Key)
-	name, isRow := table, t.Only != ""
+	name := table
+	isRow := t.Only != ""
 	if isRow {
 		name = w.Voice.Key(t.Key + ":" + t.Only)
 	}
@@ -145,20 +168,24 @@ func (s *Survey) RowList(w Writer) RowList {
 	if s.NamesTable() {
 		each = max(each, mostLines/len(tables))
 	}
+
 	for _, t := range tables[:min(len(tables), mostLines)] {
 		for _, row := range oldestAndNewest(t.Rows, each) {
 			line := RowLine{Key: w.Voice.Key(row.Key), Holder: cmp.Or(words.Name(row.Holder), "unknown")}
-			line.Acquired, line.Expires = toSeconds(row.Since), rowExpiry(row)
+			line.Acquired = toSeconds(row.Since)
+			line.Expires = rowExpiry(row)
 			if row.Age != nil {
 				line.Acquired = Duration(*row.Age) + " ago"
 			}
 			list.Lines = append(list.Lines, line)
 		}
 	}
+
 	list.Omitted = len(all) - len(list.Lines)
 	list.Step = Step{
-		Advice: "A dead holder and a busy one leave the same row.",
-		Lead:   "If one of these belongs to the work that is stuck:", Commands: w.Why(all[0].Key),
+		Advice:   "A dead holder and a busy one leave the same row.",
+		Lead:     "If one of these belongs to the work that is stuck:",
+		Commands: w.Why(all[0].Key),
 	}
 	return list
 }
@@ -204,9 +231,19 @@ func (w Writer) tableNames(tables []lockrows.Table) text.Safe {
 func (s *Survey) TablesRead(w Writer) text.Safe {
 	read := s.tablesWhere(func(t lockrows.Table) bool { return t.Unread == lockrows.WasRead })
 	asUTC := s.tablesWhere(func(t lockrows.Table) bool { return t.ExpiryAsUTC })
-	return words.Join(" ", when(len(read) > 0 && !s.NamesTable(), "Lock tables read: "+w.tableNames(read)+"."),
-		when(len(asUTC) > 0, "The expiries in "+w.tableNames(asUTC)+" have no time zone, and were read as UTC."),
-		when(len(asUTC) > 0 && asUTC[0].Only == "", "If they are in another zone, a held row can be missing; dlock why SCHEMA/TABLE:NAME shows it."))
+	var sentences []text.Safe
+	if len(read) > 0 && !s.NamesTable() {
+		sentences = append(sentences, "Lock tables read: "+w.tableNames(read)+".")
+	}
+	if len(asUTC) > 0 {
+		sentences = append(sentences,
+			"The expiries in "+w.tableNames(asUTC)+" have no time zone, and were read as UTC.")
+	}
+	if len(asUTC) > 0 && asUTC[0].Only == "" {
+		sentences = append(sentences,
+			"If they are in another zone, a held row can be missing; dlock why SCHEMA/TABLE:NAME shows it.")
+	}
+	return words.Join(" ", sentences...)
 }
 
 // unreadTables counts the tables that seem to have locks, and were not read.
@@ -214,37 +251,49 @@ func (s *Survey) unreadTables() int {
 	return len(s.tablesWhere(func(t lockrows.Table) bool { return t.Unread != lockrows.WasRead }))
 }
 
-// rowGaps never make the answer incomplete, since a monitoring role may read no table, and its checks must not fail for that.
+// rowGaps never make the answer incomplete, since a monitoring role may read no table, and its checks
+// must not fail for that.
 func (s *Survey) rowGaps(w Writer) (gaps []Gap) {
 	r := s.Rows.Result
 	switch {
 	case r == nil || s.Asked != nil && !s.IsMissing():
 		return nil
 	case r.Err != nil:
-		return []Gap{{What: "locks that are rows of a table, since the tables could not be listed (" + words.Prose(r.Err.Error()) + ")"}}
+		why := words.Prose(r.Err.Error())
+		return []Gap{{What: "locks that are rows of a table, since the tables could not be listed (" + why + ")"}}
 	}
+
 	var reasons []text.Safe
 	byReason := make(map[text.Safe][]lockrows.Table)
-	for _, t := range s.tablesWhere(func(t lockrows.Table) bool { return t.Unread != lockrows.WasRead && t.Unread != lockrows.NoLockColumns }) {
+	mayHideLocks := func(t lockrows.Table) bool {
+		return t.Unread != lockrows.WasRead && t.Unread != lockrows.NoLockColumns
+	}
+	for _, t := range s.tablesWhere(mayHideLocks) {
 		reason := WhyUnread(t)
 		if byReason[reason] == nil {
 			reasons = append(reasons, reason)
 		}
 		byReason[reason] = append(byReason[reason], t)
 	}
+
 	const mostReasons = 5
 	for _, reason := range reasons[:min(len(reasons), mostReasons)] {
 		tables := byReason[reason]
 		isInHeadline := s.NamesTable() && len(s.Rows.Tables) == 1
-		gaps = append(gaps, Gap{What: "the rows of " + w.tableNames(tables) + when(!isInHeadline, " ("+reason+")"), Step: w.toRead(tables[0])})
+		gaps = append(gaps, Gap{
+			What: "the rows of " + w.tableNames(tables) + when(!isInHeadline, " ("+reason+")"),
+			Step: w.toRead(tables[0]),
+		})
 	}
 	if len(reasons) > mostReasons {
 		gaps = append(gaps, Gap{What: "the rows of further tables, which -o json lists"})
 	}
+
 	full := s.tablesWhere(func(t lockrows.Table) bool { return t.Truncated })
 	if len(full) > 0 {
 		gaps = append(gaps, Gap{
-			What: "further held rows of " + w.tableNames(full) + ", since a scan stops after " + text.Count(lockrows.MostRows),
+			What: "further held rows of " + w.tableNames(full) +
+				", since a scan stops after " + text.Count(lockrows.MostRows),
 			Step: Step{Advice: "The stuck row may be one that was not read; dlock why SCHEMA/TABLE:NAME reads any row."},
 		})
 	}

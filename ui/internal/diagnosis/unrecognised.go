@@ -23,6 +23,9 @@ func (c explainedLock) unrecognised() Answer {
 	return Answer{
 		Sentence: c.key + " exists, and dlock cannot tell whether it is a lock or data.",
 		Stored:   []text.Safe{words.Prose(c.Lock.Copies[0].Error)},
-		Steps:    []Step{{Kind: StepCheck, Advice: "Make sure in the application's code that this is a lock, and stop its holder. " + end}},
+		Steps: []Step{{
+			Kind:   StepCheck,
+			Advice: "Make sure in the application's code that this is a lock, and stop its holder. " + end,
+		}},
 	}
 }
