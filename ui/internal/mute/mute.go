@@ -39,7 +39,8 @@ func (r Rule) Series() func(inspect.Snapshot) inspect.Snapshot {
 			}
 			return l
 		})
-		s.Locks, s.Events = slices.Clone(locks.Values), r.Events(s.Events)
+		s.Locks = slices.Clone(locks.Values)
+		s.Events = r.Events(s.Events)
 		return s
 	}
 }
@@ -52,7 +53,8 @@ func (r Rule) Events(events []inspect.Event) []inspect.Event {
 			continue
 		}
 		if !copied {
-			events, copied = slices.Clone(events), true
+			events = slices.Clone(events)
+			copied = true
 		}
 		events[i] = e
 	}

@@ -19,7 +19,8 @@ func Section(t *testing.T, page, name string, generate func(current string) stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	begin, end := "<!-- generated: "+name+" -->\n", "<!-- end generated -->\n"
+	begin := "<!-- generated: " + name + " -->\n"
+	end := "<!-- end generated -->\n"
 	head, rest, _ := strings.Cut(strings.ReplaceAll(string(data), "\r\n", "\n"), begin)
 	current, tail, found := strings.Cut(rest, end)
 	if !found {

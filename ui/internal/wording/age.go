@@ -38,11 +38,16 @@ func (a Age) Shown() (since time.Time, atMost bool) {
 func (a Age) Cell(now time.Time, ascii, live bool) text.Safe {
 	var atLeast, atMost text.Safe = "≥", "≤"
 	if ascii {
-		atLeast, atMost = ">=", "<="
+		atLeast = ">="
+		atMost = "<="
 	}
-	write, bound, least := text.Duration, Bound, time.Duration(0)
+	write := text.Duration
+	bound := Bound
+	least := time.Duration(0)
 	if live {
-		write, bound, least = Steady, SteadyBound, time.Second
+		write = Steady
+		bound = SteadyBound
+		least = time.Second
 	}
 	switch since, upper := a.Shown(); {
 	case since.IsZero():

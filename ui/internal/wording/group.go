@@ -10,13 +10,15 @@ import (
 
 // Rate writes how often something happens, in the shortest unit with at least one: 12/s, 1.5/min.
 func Rate(perSecond float64) text.Safe {
-	n, unit := perSecond, text.Safe("/s")
+	n := perSecond
+	unit := text.Safe("/s")
 	for _, longer := range []struct {
 		unit  text.Safe
 		times float64
 	}{{"/min", 60}, {"/h", 60}, {"/d", 24}} {
 		if n < 1 {
-			n, unit = n*longer.times, longer.unit
+			n *= longer.times
+			unit = longer.unit
 		}
 	}
 	if n >= 9.95 {
@@ -25,8 +27,9 @@ func Rate(perSecond float64) text.Safe {
 	return text.Clean(strconv.FormatFloat(n, 'f', 1, 64)) + unit
 }
 
-// MedianBound is an upper bound of the median duration of a group's holds, or zero if that is unknown. Polling times a hold
-// in whole refreshes, so the hold may have been up to one interval longer. The holds that polling misses are the short ones.
+// MedianBound is an upper bound of the median duration of a group's holds, or zero if that is unknown.
+// Polling times a hold in whole refreshes, so the hold may have been up to one interval longer. The
+// holds that polling misses are the short ones.
 func MedianBound(g *inspect.Group, interval time.Duration) time.Duration {
 	if g.P50 <= interval/2 { // which only a trace measures
 		return g.P50
@@ -36,14 +39,16 @@ func MedianBound(g *inspect.Group, interval time.Duration) time.Duration {
 
 // GroupSummary is "1 of 240 observed holds expired; p50 at most 2.0s, TTL 30.0s". interval is that of the refreshes.
 func GroupSummary(g *inspect.Group, interval time.Duration) text.Safe {
-	message, separator := text.Count(g.Expired)+" of "+text.Count(g.Holds())+" observed holds expired", text.Safe("; ")
+	message := text.Count(g.Expired) + " of " + text.Count(g.Holds()) + " observed holds expired"
+	separator := text.Safe("; ")
 	bound := MedianBound(g, interval)
 	if bound > 0 {
 		p50 := text.Duration(bound)
 		if bound < 100*time.Millisecond {
 			p50 = text.Latency(bound)
 		}
-		message, separator = message+separator+"p50 at most "+p50, ", "
+		message += separator + "p50 at most " + p50
+		separator = ", "
 	}
 	if ttl := GroupTTL(g); ttl > 0 {
 		message += separator + "TTL " + text.Duration(ttl)

@@ -10,14 +10,18 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// MayBeLabel reports whether an owner's name is only a word beside the token, as in billing:UUID, and nothing marks it as
-// a host. A search for a process of that name finds none or the wrong one, so no advice or release may rest on it.
+// MayBeLabel reports whether an owner's name is only a word beside the token, as in billing:UUID, and
+// nothing marks it as a host. A search for a process of that name finds none or the wrong one, so no
+// advice or release may rest on it.
 func MayBeLabel(library string, o inspect.Owner) bool {
-	isPart := o.Name != "" && o.Host == "" && o.Name != o.Token && strings.Contains(o.Token, o.Name)
+	hasOnlyName := o.Name != "" && o.Host == ""
+	isPart := hasOnlyName && o.Name != o.Token && strings.Contains(o.Token, o.Name)
 	if !isPart || library == dialect.Dlock {
 		return false
 	}
-	isMarked := slices.ContainsFunc([]string{`"`, "=", "@"}, func(mark string) bool { return strings.Contains(o.Token, mark+o.Name) })
+	isMarked := slices.ContainsFunc([]string{`"`, "=", "@"}, func(mark string) bool {
+		return strings.Contains(o.Token, mark+o.Name)
+	})
 	isNumbered := strings.TrimRight(o.Name, "0123456789") != o.Name
 	return !isMarked && !isNumbered && !MachineName().MatchString(o.Name)
 }

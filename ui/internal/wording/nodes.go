@@ -8,14 +8,18 @@ import (
 
 // Failed are the nodes that are down or refuse us, the first to fail first.
 func Failed(t inspect.Target) []inspect.NodeStatus {
-	nodes := slices.DeleteFunc(slices.Clone(t.Nodes), func(n inspect.NodeStatus) bool { return n.Up() || n.State == inspect.NodePending })
+	nodes := slices.DeleteFunc(slices.Clone(t.Nodes), func(n inspect.NodeStatus) bool {
+		return n.Up() || n.State == inspect.NodePending
+	})
 	slices.SortStableFunc(nodes, func(a, b inspect.NodeStatus) int { return a.Since.Compare(b.Since) })
 	return nodes
 }
 
 // LostQuorumWith is the node with which the quorum was lost.
 func LostQuorumWith(t inspect.Target) (n inspect.NodeStatus) {
-	if nodes, spare := Failed(t), len(t.Nodes)-t.Quorum; spare >= 0 && spare < len(nodes) {
+	nodes := Failed(t)
+	spare := len(t.Nodes) - t.Quorum
+	if spare >= 0 && spare < len(nodes) {
 		return nodes[spare]
 	}
 	return n

@@ -17,7 +17,8 @@ func IsOver(l *inspect.Lock) bool { return IsGone(l) && !l.Status().Problem() }
 // deadline in the value, and leave the key to the next holder.
 func KeyOutlivesLock(l *inspect.Lock) bool {
 	hasKey := func(c inspect.Copy) bool { return c.Answer == inspect.AnswerFree && c.Type != "" }
-	return l != nil && l.OnRedis() && l.State == inspect.Expired && slices.ContainsFunc(l.Copies, hasKey)
+	isFree := l != nil && l.OnRedis() && l.State == inspect.Expired
+	return isFree && slices.ContainsFunc(l.Copies, hasKey)
 }
 
 // NoHolderLeft explains [KeyOutlivesLock].

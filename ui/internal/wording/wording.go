@@ -14,9 +14,11 @@ const Quarantine = "QUARANTINE"
 var display = strings.NewReplacer(
 	// evidence.WhyNoString and evidence.WhyTooLarge
 	"the key is no string and cannot be a lock token", "the key is not a string and cannot be a lock token",
-	"what the key holds is too large to be a lock's, so it was not read", "the value is too large to be a lock, so it was not read",
+	"what the key holds is too large to be a lock's, so it was not read",
+	"the value is too large to be a lock, so it was not read",
 	// ensemble.PatroniRefusal
-	"taking Patroni's leader key away starts a failover of the database", "deleting Patroni's leader key starts a database failover",
+	"taking Patroni's leader key away starts a failover of the database",
+	"deleting Patroni's leader key starts a database failover",
 	// textfile.NotUTF8
 	"has text that is not UTF-8, as from a Windows code page, so names with letters outside ASCII are wrong",
 	"is not valid UTF-8 (possibly a Windows code page), so names with non-ASCII characters are wrong",
@@ -36,7 +38,12 @@ func Role(role string) string {
 // Fault returns the display name of a demo fault. Scripts accept both names, except that
 // resume stands for wake only before a worker.
 func Fault(name string) string {
-	return cmp.Or(map[string]string{"empty": "wipe", "cut": "partition", "stop": "gc-pause", "wake": "resume"}[name], name)
+	return cmp.Or(map[string]string{
+		"empty": "wipe",
+		"cut":   "partition",
+		"stop":  "gc-pause",
+		"wake":  "resume",
+	}[name], name)
 }
 
 // Display returns s with each such constant replaced by its display text.

@@ -46,13 +46,21 @@ func flagged(f inspect.Flag) func(*inspect.Lock) {
 
 func found(id string, severity inspect.Severity, flags ...inspect.Flag) func(*inspect.Lock) {
 	return func(l *inspect.Lock) {
-		l.Flags, l.Findings = flags, []inspect.Finding{{ID: id, Severity: severity, Text: "Evidence.", Advice: "Advice."}}
+		l.Flags = flags
+		l.Findings = []inspect.Finding{{ID: id, Severity: severity, Text: "Evidence.", Advice: "Advice."}}
 	}
 }
 
 func ended(kind inspect.EventKind, message string) func(*inspect.Lock) {
 	return func(l *inspect.Lock) {
-		l.History = []inspect.Event{{At: l.GoneAt, Kind: kind, Key: l.ID.Key, Token: l.Owners[0].Token, Owner: l.Owners[0].Name, Text: message}}
+		l.History = []inspect.Event{{
+			At:    l.GoneAt,
+			Kind:  kind,
+			Key:   l.ID.Key,
+			Token: l.Owners[0].Token,
+			Owner: l.Owners[0].Name,
+			Text:  message,
+		}}
 	}
 }
 
@@ -61,18 +69,28 @@ var recipes = []recipe{
 	{"SPLIT", true, "hof", found("split", inspect.High)},
 	{"TWO-HOLDERS", true, "hhh", found("overrun", inspect.High)},
 	{"DEADLOCK?", true, "hhh", found("deadlock", inspect.High)},
-	{"BLOCKING", true, "hhh", func(l *inspect.Lock) { found("blocking", inspect.High, inspect.Stuck)(l); l.Waiters = inspect.Known(2) }},
+	{"BLOCKING", true, "hhh", func(l *inspect.Lock) {
+		found("blocking", inspect.High, inspect.Stuck)(l)
+		l.Waiters = inspect.Known(2)
+	}},
 	{"LOST", true, "hff", found("lost", inspect.High)},
 	{"LOST", true, "fff", ended(inspect.Released, "n1 came back without it")},
 	{"BLOCKING?", true, "hhh", found("likely-waiters", inspect.Medium, inspect.Stuck)},
 	{"CONVOY", true, "hhh", found("convoy", inspect.Medium)},
 	{"LEAK", true, "hhh", found("leak", inspect.Medium)},
-	{"NO-EXPIRY", true, "hhh", func(l *inspect.Lock) { flagged(inspect.NoExpiry)(l); l.Expiry = inspect.Expiry{Never: true} }},
+	{"NO-EXPIRY", true, "hhh", func(l *inspect.Lock) {
+		flagged(inspect.NoExpiry)(l)
+		l.Expiry = inspect.Expiry{Never: true}
+	}},
 	{"OVERDUE", true, "hhh", found("overdue", inspect.Medium)},
 	{"OVERDUE?", true, "hhh", found("renewal-stopped", inspect.High)},
 	{"TWO-HOLDERS?", true, "hhh", func(l *inspect.Lock) {
 		found("retaken", inspect.High, inspect.Stuck)(l)
-		l.Findings = append(l.Findings, inspect.Finding{ID: "likely-waiters", Severity: inspect.Medium, Text: "Evidence."})
+		l.Findings = append(l.Findings, inspect.Finding{
+			ID:       "likely-waiters",
+			Severity: inspect.Medium,
+			Text:     "Evidence.",
+		})
 	}},
 	{"TWO-HOLDERS?", true, "hhh", found("retaken", inspect.Medium)},
 	{"PARTIAL", true, "hff", found("partial", inspect.Medium)},
@@ -84,7 +102,10 @@ var recipes = []recipe{
 	{"EXPIRING", false, "hhh", flagged(inspect.Expiring)},
 	{"LONG-HELD", false, "hhh", found("stuck", inspect.Medium, inspect.Stuck)},
 	{"HOT", false, "hhh", found("hot", inspect.Low)},
-	{"HELD", false, "hhh", func(l *inspect.Lock) { flagged(inspect.Stuck)(l); l.Waiters = inspect.Known(0) }},
+	{"HELD", false, "hhh", func(l *inspect.Lock) {
+		flagged(inspect.Stuck)(l)
+		l.Waiters = inspect.Known(0)
+	}},
 	{"HELD", false, "hhu", flagged(inspect.Degraded)},
 	{"HELD", false, "hhh", func(*inspect.Lock) {}},
 	{"PERHAPS", false, "hhh", found("perhaps", inspect.Low, inspect.Perhaps)},
@@ -96,13 +117,24 @@ var recipes = []recipe{
 func New(seed uint64, now time.Time) Scene {
 	random := rand.New(rand.NewPCG(seed, 0))
 	s := Scene{Snapshot: inspect.Snapshot{
-		Seq: 1, At: now, Complete: true, Interval: time.Second,
-		Target: inspect.Target{Topology: inspect.Redlock, Quorum: 2}, Scan: inspect.Progress{Match: []string{"lock:*"}, Passes: 1},
+		Seq:      1,
+		At:       now,
+		Complete: true,
+		Interval: time.Second,
+		Target:   inspect.Target{Topology: inspect.Redlock, Quorum: 2},
+		Scan:     inspect.Progress{Match: []string{"lock:*"}, Passes: 1},
 	}}
 	for i := range 3 {
 		s.Target.Nodes = append(s.Target.Nodes,
-			inspect.NodeStatus{Name: node(i), Addr: fmt.Sprint("redis-", i, ":6379"), State: inspect.NodeUp, Since: now.Add(-time.Hour), SampledAt: now})
+			inspect.NodeStatus{
+				Name:      node(i),
+				Addr:      fmt.Sprint("redis-", i, ":6379"),
+				State:     inspect.NodeUp,
+				Since:     now.Add(-time.Hour),
+				SampledAt: now,
+			})
 	}
+
 	names := random.Perm(1000)
 	for _, r := range recipes {
 		n := []int{0, 0, 0, 0, 0, 1, 1, 2, 7}[random.IntN(9)]
@@ -115,6 +147,7 @@ func New(seed uint64, now time.Time) Scene {
 			s.add(random, fmt.Sprintf("lock:job:%03d", names[len(s.Locks)]), r)
 		}
 	}
+
 	for i, n := range s.Nodes {
 		s.Target.Nodes[i].Locks = inspect.Known(n.Agree + n.Differ)
 	}
@@ -125,7 +158,8 @@ func New(seed uint64, now time.Time) Scene {
 func node(i int) string { return fmt.Sprint("n", i+1) }
 
 func (s *Scene) add(random *rand.Rand, key string, r recipe) {
-	minutes, end := 1+random.IntN(58), inspect.Expiry{At: s.At.Add(25 * time.Second)}
+	minutes := 1 + random.IntN(58)
+	end := inspect.Expiry{At: s.At.Add(25 * time.Second)}
 	l := &inspect.Lock{
 		ID: inspect.ID{Key: key}, Resource: key, Library: dialect.Unknown, Kind: "mutex", Type: "string",
 		Votes: inspect.Votes{Need: 2, Of: 3}, Expiry: end, FullTTL: 30 * time.Second,
@@ -137,14 +171,23 @@ func (s *Scene) add(random *rand.Rand, key string, r recipe) {
 		first.Name = "web-" + want.Holder
 		want.Holder = first.Name
 	}
+
 	for i, vote := range r.votes {
 		c := inspect.Copy{Node: node(i), Answer: inspect.AnswerFree, SampledAt: s.At}
 		switch vote {
 		case 'h':
-			c.Answer, c.Token, c.HasToken, c.Type, c.Expiry = inspect.AnswerHeld, first.Token, true, "string", end
+			c.Answer = inspect.AnswerHeld
+			c.Token = first.Token
+			c.HasToken = true
+			c.Type = "string"
+			c.Expiry = end
 			first.Votes = append(first.Votes, c.Node)
 		case 'o':
-			c.Answer, c.Token, c.HasToken, c.Type, c.Expiry = inspect.AnswerOther, other.Token, true, "string", end
+			c.Answer = inspect.AnswerOther
+			c.Token = other.Token
+			c.HasToken = true
+			c.Type = "string"
+			c.Expiry = end
 			other.Votes = append(other.Votes, c.Node)
 		case 'u':
 			c.Answer = inspect.AnswerUnreachable
@@ -152,20 +195,28 @@ func (s *Scene) add(random *rand.Rand, key string, r recipe) {
 		}
 		l.Copies = append(l.Copies, c)
 	}
-	l.Votes.Agree, first.Holds = len(first.Votes), len(first.Votes) >= 2
+
+	l.Votes.Agree = len(first.Votes)
+	first.Holds = len(first.Votes) >= 2
 	l.Owners = []inspect.Owner{first}
 	switch {
 	case first.Holds:
-		l.State, l.HeldSince, want.Age = inspect.Held, s.At.Add(-time.Duration(minutes)*time.Minute-7*time.Second), fmt.Sprint(minutes, "m")
+		l.State = inspect.Held
+		l.HeldSince = s.At.Add(-time.Duration(minutes)*time.Minute - 7*time.Second)
+		want.Age = fmt.Sprint(minutes, "m")
 	case len(other.Votes) > 0:
-		l.State, l.Owners = inspect.Split, append(l.Owners, other)
+		l.State = inspect.Split
+		l.Owners = append(l.Owners, other)
 	case l.Votes.Unreachable > 0:
 		l.State = inspect.Unknown
 	case len(first.Votes) > 0:
 		l.State = inspect.Partial
 	default:
-		l.State, l.Expiry, l.GoneAt = inspect.Expired, inspect.Expiry{}, s.At.Add(-3*time.Second)
+		l.State = inspect.Expired
+		l.Expiry = inspect.Expiry{}
+		l.GoneAt = s.At.Add(-3 * time.Second)
 	}
+
 	for i, vote := range r.votes {
 		switch n := &s.Nodes[i]; {
 		case vote == 'h':
@@ -176,11 +227,18 @@ func (s *Scene) add(random *rand.Rand, key string, r recipe) {
 			n.Missing++
 		}
 	}
+
 	r.change(l)
-	if first.Holds && first.Name == "" && l.Sure() && random.IntN(2) == 0 {
-		want.Holder, want.Traced = fmt.Sprint("10.0.0.", 100+len(s.Locks)), true
-		l.Heard = &inspect.Heard{At: s.At, Holders: []inspect.HeardClient{{Addr: want.Holder + ":4711", Token: first.Token, Certain: true, At: s.At}}}
+	isUnnamed := first.Holds && first.Name == ""
+	if isUnnamed && l.Sure() && random.IntN(2) == 0 {
+		want.Holder = fmt.Sprint("10.0.0.", 100+len(s.Locks))
+		want.Traced = true
+		l.Heard = &inspect.Heard{
+			At:      s.At,
+			Holders: []inspect.HeardClient{{Addr: want.Holder + ":4711", Token: first.Token, Certain: true, At: s.At}},
+		}
 	}
+
 	switch {
 	case l.State == inspect.Expired && !r.problem:
 		s.Ended++
@@ -189,5 +247,7 @@ func (s *Scene) add(random *rand.Rand, key string, r recipe) {
 	default:
 		s.Sure++
 	}
-	s.Locks, s.Wants, s.Events = append(s.Locks, l), append(s.Wants, want), append(s.Events, l.History...)
+	s.Locks = append(s.Locks, l)
+	s.Wants = append(s.Wants, want)
+	s.Events = append(s.Events, l.History...)
 }
