@@ -21,12 +21,12 @@ type matchedPass struct {
 
 // startReaders lets the passes of a Watch go on until the next poll.
 func (p *probe) startReaders(ctx context.Context, s *scanState, f *store.Find) {
-	if !s.running {
+	if !s.running || s.pages == 0 {
 		return
 	}
-	maxIdle := 2*f.Interval + drainGrace
+	job := readerJob{pacer: s.pacer, runID: s.origin.runID, maxIdle: 2*f.Interval + drainGrace}
 	if p.readsAhead(s) {
-		s.reader.start(ctx, s.pacer, s.pass, maxIdle)
+		s.reader.start(ctx, job, s.pass)
 	}
 	for _, m := range s.matched {
 		isDue := !m.running && m.names < maxMatchedNames && !p.Now().Before(m.nextDue)
@@ -34,7 +34,7 @@ func (p *probe) startReaders(ctx context.Context, s *scanState, f *store.Find) {
 			m.begin(s, p.Now())
 		}
 		if m.running {
-			m.reader.start(ctx, s.pacer, m.pass, maxIdle)
+			m.reader.start(ctx, job, m.pass)
 		}
 	}
 }

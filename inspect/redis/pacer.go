@@ -13,7 +13,7 @@ const (
 	farRTT = 10 * time.Millisecond
 	// A page blocks the server, and is to take at most 10 ms. pageTime is less, since it applies to the fastest
 	// of the recent pages.
-	pageTime = 8500 * time.Microsecond
+	pageTime = 8 * time.Millisecond
 	// These bound the COUNT of a page, and how much larger it is than the one before.
 	minPageKeys, maxPageKeys, pageGrowth = 100, 25_000, 5
 	// The pages of all nodes share one link with the reads of locks. Together they have urgentPageBytes while a
@@ -118,6 +118,7 @@ func (p *pacer) size(last *recentPages) int64 {
 	count := p.count
 	if p.probe.isFar() {
 		count = min(int64(p.timePerPage()/perKey), pageGrowth*last.count, maxPageKeys)
+		count = max(count, p.count) // without timing, a delay on the link looks like a slow server
 		count = min(count, last.count*p.bytesPerPage(last)/max(1, last.bytes))
 		count = max(count, p.probe.ScanCount)
 	}

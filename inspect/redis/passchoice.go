@@ -72,7 +72,10 @@ func (p *probe) countingPattern(globs []string, anyName bool, keys int64) string
 
 // readsAhead reports whether the main pass goes on between polls. A user waits for the first one.
 func (p *probe) readsAhead(s *scanState) bool {
-	return s.Passes == 0 && (p.isFar() || p.expectedKeys(&s.pass) > largeKeyspace)
+	const worthAConnection = 5000
+	keys := p.expectedKeys(&s.pass)
+	takesManyPolls := keys > largeKeyspace || p.isFar() && keys-s.visited > worthAConnection
+	return s.Passes == 0 && takesManyPolls
 }
 
 // matchedPatterns returns the patterns that may run ahead of a pass over all names. The globs have a pass of their

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"dlock/inspect/evidence"
 	"dlock/inspect/internal/stall"
 	"dlock/inspect/store"
 )
@@ -28,14 +29,21 @@ type pageReader struct {
 
 func (r *pageReader) isRunning() bool { return r.pages != nil }
 
-// start does nothing while the reader runs or pauses. The reader ends if no page is taken for maxIdle.
-func (r *pageReader) start(ctx context.Context, pace *pacer, from pass, maxIdle time.Duration) {
-	if r.isRunning() || pace.probe.Now().Before(r.nextTry) {
+// readerJob is what the readers of one scan have in common.
+type readerJob struct {
+	pacer   *pacer
+	runID   string        // of the server that the cursors are from, "" if it is unknown
+	maxIdle time.Duration // a reader ends if no page is taken for so long
+}
+
+// start does nothing while the reader runs or pauses.
+func (r *pageReader) start(ctx context.Context, job readerJob, from pass) {
+	if r.isRunning() || job.pacer.probe.Now().Before(r.nextTry) {
 		return
 	}
 	ctx, r.cancel = context.WithCancel(ctx)
 	r.pages = make(chan *page, maxQueuedPages)
-	go readAhead(ctx, pace, from, r.pages, maxIdle)
+	go job.read(ctx, from, r.pages)
 }
 
 // stop drops the pages that were not taken.
@@ -74,21 +82,20 @@ func (r *pageReader) fail(now time.Time) {
 	r.nextTry = now.Add(r.pause)
 }
 
-func readAhead(ctx context.Context, pace *pacer, at pass, pages chan<- *page, maxIdle time.Duration) {
+func (j readerJob) read(ctx context.Context, at pass, pages chan<- *page) {
 	defer close(pages)
-	own, err := pace.probe.withOwnConnection()
+	own, err := j.pacer.probe.withOwnConnection()
 	if err != nil {
 		return
 	}
 	defer func() { _ = own.node.Close() }()
-	// Connecting must not count as a slow page.
-	if err := own.ping(ctx, new(cost)); err != nil {
+	if !own.connectsTo(ctx, j.runID) {
 		return
 	}
 	connections := own.node.Connections()
 
-	for at.running && !pace.replaced.Load() {
-		one, err := fetchPaced(ctx, own, pace, &at)
+	for at.running && !j.pacer.replaced.Load() {
+		one, err := fetchPaced(ctx, own, j.pacer, &at)
 		// A new connection may lead to another server, for which the cursor means nothing.
 		if err != nil || own.node.Connections() != connections {
 			return
@@ -96,7 +103,7 @@ func readAhead(ctx context.Context, pace *pacer, at pass, pages chan<- *page, ma
 		at.advance(one)
 		select {
 		case pages <- one:
-		case <-time.After(maxIdle):
+		case <-time.After(j.maxIdle):
 			return
 		case <-ctx.Done():
 			return
@@ -136,4 +143,20 @@ func (p *probe) withOwnConnection() (*probe, error) {
 		return nil, err
 	}
 	return &probe{name: p.name, node: n, of: p.of, Options: p.Options, facts: p.known()}, nil
+}
+
+// connectsTo connects, so that this does not count as a slow page. It also compares the run ID, if that is known, since a
+// load balancer may send each connection to another server.
+func (p *probe) connectsTo(ctx context.Context, runID string) bool {
+	if runID == "" {
+		return p.ping(ctx, new(cost)) == nil
+	}
+	replies, _, err := p.sendAll(ctx, new(cost), [][]any{{"info", "server"}})
+	if err != nil {
+		return false
+	}
+	var facts evidence.Facts
+	info, _ := replies[0].Val().(string)
+	readInfo(&facts, info)
+	return facts.RunID == runID
 }

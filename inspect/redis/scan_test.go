@@ -32,12 +32,12 @@ func TestASingleScanFromAfarNeedsFewRoundTripsAndBytes(t *testing.T) {
 		perKey          time.Duration
 		trips, maxBytes int
 	}{
-		{"one glob", "", []string{"lock:*"}, time.Microsecond, 130, 50_000},
-		{"two globs", "", []string{"job:*", "lock:*"}, time.Microsecond, 130, 50_000},
+		{"one glob", "", []string{"lock:*"}, time.Microsecond, 140, 50_000},
+		{"two globs", "", []string{"job:*", "lock:*"}, time.Microsecond, 140, 50_000},
 		{"a fast server", "", []string{"lock:*"}, 200 * time.Nanosecond, 55, 50_000},
-		{"a slow server", "", []string{"lock:*"}, 5 * time.Microsecond, 600, 100_000},
-		{"without TIME", "time", []string{"lock:*"}, time.Microsecond, 130, 50_000},
-		{"without INFO", "info", []string{"lock:*"}, time.Microsecond, 135, 300_000},
+		{"a slow server", "", []string{"lock:*"}, 5 * time.Microsecond, 640, 100_000},
+		{"without TIME", "time", []string{"lock:*"}, time.Microsecond, 140, 50_000},
+		{"without INFO", "info", []string{"lock:*"}, time.Microsecond, 145, 300_000},
 	} {
 		simulate(t, tt.name, func(t *testing.T) {
 			server := keyspace(1_000_000, laptopRTT)
@@ -278,4 +278,16 @@ func TestTheSampleOfACacheIsBoundedAndIncludesRareNames(t *testing.T) {
 			t.Errorf("%s: want %v", key, want)
 		}
 	}
+}
+
+func TestASecondConnectionToAnotherServerGetsNoCursor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := keyspace(200_000, laptopRTT)
+		job := readerJob{pacer: newScan(server.probe(t), nil, 1).pacer, runID: "another", maxIdle: time.Second}
+		pages := make(chan *page, maxQueuedPages)
+		job.read(t.Context(), pass{pattern: "lock:*", cursor: 500, running: true}, pages)
+		if len(pages) > 0 {
+			t.Errorf("%d pages were read", len(pages))
+		}
+	})
 }

@@ -15,11 +15,12 @@ type scanState struct {
 	scanScope
 	store.Progress
 
-	pass    // the main one
-	reader  pageReader
-	matched []*matchedPass
-	pacer   *pacer
-	origin  cursorOrigin
+	pass     // the main one
+	reader   pageReader
+	matched  []*matchedPass
+	pacer    *pacer
+	origin   cursorOrigin
+	restarts int // because the server was another one
 	passSchedule
 
 	passNames
