@@ -10,7 +10,6 @@ import (
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
-	"dlock/ui/tui/internal/fn"
 )
 
 // withHighFinding has a HIGH finding on the last node, and lesser ones on the first.
@@ -34,7 +33,11 @@ func TestNodesViewShowsTheHighFindingFirstAndInFull(t *testing.T) {
 		s := newScreen(t, size[0], size[1], plain, Config{})
 		s.load(withHighFinding())
 		s.press("2")
-		s.mustShow("n5 evicts any key", "expires.", fn.If(size[0] >= 80, "Set maxmemory-policy noeviction.", "findings"), "quorum 3")
+		advice := "findings"
+		if size[0] >= 80 {
+			advice = "Set maxmemory-policy noeviction."
+		}
+		s.mustShow("n5 evicts any key", "expires.", advice, "quorum 3")
 		lines := s.lines()
 		lastNode := slices.IndexFunc(lines, func(l string) bool { return strings.Contains(l, "n5   red") })
 		if next := strings.Trim(strings.Join(lines[lastNode+1:], ""), " │"); !strings.HasPrefix(next, "HIGH") {
@@ -68,7 +71,11 @@ func TestHelpListsTheFilterTerms(t *testing.T) {
 		s.press("?")
 		s.mustShow(slices.Concat([]string{"FILTER TERMS", "orders|cart", "^orders"}, filter.Presets, filter.FlagWords)...)
 		for _, field := range filter.Fields {
-			s.mustShow(fn.If(field == "lib", "library", field) + ":")
+			listed := field
+			if field == "lib" {
+				listed = "library"
+			}
+			s.mustShow(listed + ":")
 		}
 		s.app.setFilter("regex")
 		s.mustShow("orders|cart")
@@ -98,12 +105,20 @@ func TestStatsOfAHotLockSayWhatTheyExclude(t *testing.T) {
 	for _, hot := range []bool{true, false} {
 		l := heldLock()
 		l.Stats = &inspect.Stats{Holds: 2, Total: 4 * time.Second, Longest: 2 * time.Second}
-		l.Findings = fn.If(hot, []inspect.Finding{{ID: "hot", Severity: inspect.Low}}, nil)
+		if hot {
+			l.Findings = []inspect.Finding{{ID: "hot", Severity: inspect.Low}}
+		} else {
+			l.Findings = nil
+		}
 		s := newScreen(t, 160, 50, plain, Config{})
 		s.load(onNodes(5, &l))
 		s.press("enter")
 		s.mustShow("hold time ~2")
-		fn.If(hot, s.mustShow, s.mustNotShow)("excludes holds shorter than a refresh")
+		if hot {
+			s.mustShow("excludes holds shorter than a refresh")
+		} else {
+			s.mustNotShow("excludes holds shorter than a refresh")
+		}
 	}
 }
 

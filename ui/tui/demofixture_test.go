@@ -8,7 +8,6 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/demo/store"
-	"dlock/ui/tui/internal/fn"
 )
 
 // The states of the demo that its screen is tested in.
@@ -49,7 +48,11 @@ func demoWell() demo.Status {
 	}
 	for worker, since := range map[int]float64{3: 7.2, 8: 6.9, 6: 2.1, 7: 1} {
 		w := &s.Workers[worker-1]
-		w.State, w.Resource, w.Since = demo.Waiting, s.Locks[fn.If(worker == 7, 3, 4)], secondsAgo(since)
+		lock := 4
+		if worker == 7 {
+			lock = 3
+		}
+		w.State, w.Resource, w.Since = demo.Waiting, s.Locks[lock], secondsAgo(since)
 	}
 	letIn(&s, 1, 0, 5.9, 4.1)
 	letIn(&s, 10, 2, 4.4, 5.6)
@@ -76,7 +79,9 @@ func demoKilled(nodes int) demo.Status {
 		s.Faults = append(s.Faults, demo.ActiveFault{Name: "kill", Target: s.Nodes[i].Name, Since: secondsAgo(3)})
 	}
 	for name, h := range s.Holds {
-		h.Until = h.Until.Add(fn.If(nodes > 2, -3200*time.Millisecond, 0))
+		if nodes > 2 {
+			h.Until = h.Until.Add(-3200 * time.Millisecond)
+		}
 		s.Holds[name] = h
 	}
 	return s

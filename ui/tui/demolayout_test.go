@@ -44,7 +44,11 @@ func (l replayingLab) Reproduce(_ context.Context, name string, fixed bool) (dem
 }
 
 func (l replayingLab) SlowMotion(_ context.Context, fail bool) (demo.Seen, error) {
-	return recordedRun[demo.Seen](l.t, "tour-"+fn.If(fail, "late-votes", "acquire")), nil
+	name := "acquire"
+	if fail {
+		name = "late-votes"
+	}
+	return recordedRun[demo.Seen](l.t, "tour-"+name), nil
 }
 
 // layoutChecker finds cells that touch and text that is cut.
@@ -197,7 +201,11 @@ func TestDemoLayout(t *testing.T) {
 	t.Run("sales", func(t *testing.T) {
 		results := []string{"137 OVERSOLD", "100 CORRECT", "120 OVERSOLD", "100 CORRECT"}
 		for n, lesson := range []string{"causes overselling.", "exactly 100 phones were sold.", "fencing can.", "Nothing is oversold."} {
-			status, faults := demoSale(n+1), "injected faults: "+fn.If(n < 2, "none", "holder pauses crashes")
+			injected := "holder pauses crashes"
+			if n < 2 {
+				injected = "none"
+			}
+			status, faults := demoSale(n+1), "injected faults: "+injected
 			c.check(colouredDemo(t, status), strings.Join(results[:n+1], " "), lesson, faults, "n next sale")
 			for _, race := range []demo.Race{
 				{},
@@ -210,7 +218,11 @@ func TestDemoLayout(t *testing.T) {
 			}
 		}
 		for _, m := range demo.Modes {
-			status := demoSale(4, fn.If(m.Mode == demo.None, demo.Naive, m.Mode))
+			mode := m.Mode
+			if m.Mode == demo.None {
+				mode = demo.Naive
+			}
+			status := demoSale(4, mode)
 			word, _ := status.Sale.Verdict()
 			c.check(colouredDemo(t, status), word, string(status.Mode), "injected faults:")
 		}
@@ -224,7 +236,11 @@ func TestDemoLayout(t *testing.T) {
 				s.press("left")
 				for n, step := range trace.Steps {
 					labels := fn.Map(step.Cells, func(c demo.TraceCell) string { return c.Label })
-					c.check(s, append(labels, f.Title, f.Intro, step.Text, fn.If(n == len(trace.Steps)-1, trace.Result, ""))...)
+					result := ""
+					if n == len(trace.Steps)-1 {
+						result = trace.Result
+					}
+					c.check(s, append(labels, f.Title, f.Intro, step.Text, result)...)
 					s.press("right")
 				}
 				s.press("f")
@@ -251,7 +267,11 @@ func TestDemoLayout(t *testing.T) {
 			for n, m := range seen.Moments {
 				texts := []string{seen.Text, seen.Lines[n]}
 				if a := m.Acquisition; a != nil {
-					texts = append(texts, fn.If(a.Decided, strings.ReplaceAll(a.Sum(), " - ", " − "), "validity = TTL − elapsed − drift"))
+					sum := "validity = TTL − elapsed − drift"
+					if a.Decided {
+						sum = strings.ReplaceAll(a.Sum(), " - ", " − ")
+					}
+					texts = append(texts, sum)
 				} else {
 					texts = append(texts, m.Caption(), strings.Join(fn.Map(m.Votes, demo.NodeVote.Word), " "))
 				}

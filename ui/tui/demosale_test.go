@@ -12,7 +12,6 @@ import (
 
 	"dlock/demo"
 	"dlock/ui/text"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 )
 
@@ -22,7 +21,11 @@ func demoSale(n int, others ...demo.Mode) demo.Status {
 	s.Scenario, s.TTL, s.Locks, s.Table, s.Inside = demo.Scenarios[1], time.Second, []string{"sale:phone:1"}, nil, nil
 	s.Holds = map[string]demo.Hold{s.Locks[0]: {Votes: allVote(demo.VoteFree)}}
 	for i, mode := range append([]demo.Mode{demo.None, demo.Redlock, demo.Redlock, demo.Fenced}[:n], others...) {
-		s.Mode, s.Scenario.Weather = mode, fn.If(i < min(n, 2), "", demo.Scenarios[1].Weather)
+		weather := demo.Scenarios[1].Weather
+		if i < min(n, 2) {
+			weather = ""
+		}
+		s.Mode, s.Scenario.Weather = mode, weather
 		s.Sale = demo.Sale{
 			Number: 1, Phones: 100, Sold: 120, Rejected: 34832, StaleAccepted: 1, SoldOut: secondsAgo(2.5), Restock: secondsAgo(-7.5),
 			Race: demo.Race{Late: "worker-4", First: "worker-9", Read: 70, Found: 50, Paused: true, Accepted: true},
@@ -88,7 +91,11 @@ func TestSaleAnnouncesTheRestock(t *testing.T) {
 
 func TestOneKeyLeadsThroughTheSales(t *testing.T) {
 	for n, want := range []string{"sale none false", "sale redlock false", "sale redlock true", "sale redlock+fence true", "sale none false"} {
-		s, l := demoScreen(t, 80, 24, fn.If(n == 0, demoWell(), demoSale(n)))
+		status := demoSale(n)
+		if n == 0 {
+			status = demoWell()
+		}
+		s, l := demoScreen(t, 80, 24, status)
 		s.press("n")
 		if strings.Join(l.did, ", ") != want {
 			t.Errorf("after %d sales n does %q, want %q", n, l.did, want)

@@ -12,7 +12,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/tui/internal/filter"
-	"dlock/ui/tui/internal/fn"
 )
 
 // arrives brings text as the framework does, typed in one piece or pasted.
@@ -134,7 +133,11 @@ func TestTextIsNeverACommand(t *testing.T) {
 			s.press(opener)
 			before = state()
 			s.arrives(typed, pasted)
-			if field := fn.If(opener == ":", a.line, a.input); field == nil || field.Text != typed {
+			field := a.input
+			if opener == ":" {
+				field = a.line
+			}
+			if field == nil || field.Text != typed {
 				rt.Fatalf("after %s the field is %+v", way, field)
 			}
 			s.resize(20, 5) // a window may shrink under the typing hand

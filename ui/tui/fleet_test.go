@@ -20,7 +20,9 @@ func together(all ...*testScreen) (*testScreen, *fleet) {
 	s := all[0]
 	for i, one := range all {
 		one.app.conf.Deployment, one.app.backend.now = fmt.Sprint("d", i), func() time.Time { return s.now }
-		s.now = fn.If(one.now.After(s.now), one.now, s.now)
+		if one.now.After(s.now) {
+			s.now = one.now
+		}
 	}
 	f := newFleet(fn.Map(all, func(one *testScreen) *App { return one.app }))
 	s.resize(s.app.w, s.app.h)

@@ -10,7 +10,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/text"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 )
 
@@ -49,7 +48,11 @@ func TestRowHasHolderTTLAndVotesAtEverySize(t *testing.T) {
 				s.app.setFilter("settlement")
 			}
 			for w := screen.MinWidth; w <= 200; w += 1 + w/40 {
-				s.resize(w, fn.If(w < 80, screen.MinHeight, 40))
+				h := 40
+				if w < 80 {
+					h = screen.MinHeight
+				}
+				s.resize(w, h)
 				if !row.MatchString(s.lineWith("● HELD")) {
 					t.Fatalf("%d nodes, %d deployments:\n%s", nodes, len(deployments), s.view())
 				}

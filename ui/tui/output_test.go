@@ -11,7 +11,6 @@ import (
 	"github.com/charmbracelet/x/term"
 
 	"dlock/inspect"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/tty"
 )
 
@@ -20,10 +19,17 @@ func frameOf(before, after []string) string {
 	lines := make([]string, len(after))
 	for i, l := range after {
 		if before == nil || before[i] != l {
-			lines[i] = l + fn.If(i < len(after)-1, "\r", "")
+			lines[i] = l
+			if i < len(after)-1 {
+				lines[i] += "\r"
+			}
 		}
 	}
-	return ansi.CursorHomePosition + fn.If(before == nil, "\r", "") + strings.Join(lines, "\n") + ansi.CursorPosition(0, len(after))
+	redrawAll := ""
+	if before == nil {
+		redrawAll = "\r"
+	}
+	return ansi.CursorHomePosition + redrawAll + strings.Join(lines, "\n") + ansi.CursorPosition(0, len(after))
 }
 
 // fakeTerminal keeps what is written to it.
@@ -105,7 +111,11 @@ func TestAQuietViewSendsLittle(t *testing.T) {
 					}
 					before = after
 				}
-				s.mustShow("40 locks", "job:12", "━", fn.If(name == "plain", " 6s ", "↻"))
+				ttlSign := "↻"
+				if name == "plain" {
+					ttlSign = " 6s "
+				}
+				s.mustShow("40 locks", "job:12", "━", ttlSign)
 				t.Logf("%d bytes a second", sent/seconds)
 				if sent/seconds >= most {
 					t.Errorf("that is not under %d", most)

@@ -9,7 +9,6 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
-	"dlock/ui/tui/internal/fn"
 )
 
 // sessionStore has one lock, until that is released.
@@ -29,7 +28,11 @@ func (s *sessionStore) Look(_ context.Context, r store.Request) store.Report {
 			return evidence.Ending{Does: "ends session 7", Also: []string{"shop/43"}, Warnings: []string{"Its next query fails."}}, nil
 		},
 	}
-	return r.AnswerFrom(fn.If(s.ended, nil, map[string]evidence.Sample{"shop/42": l.Sample("shop/42")}), &evidence.Trip{Sent: time.Now(), Received: time.Now()})
+	samples := map[string]evidence.Sample{"shop/42": l.Sample("shop/42")}
+	if s.ended {
+		samples = nil
+	}
+	return r.AnswerFrom(samples, &evidence.Trip{Sent: time.Now(), Received: time.Now()})
 }
 
 func (s *sessionStore) Release(context.Context, evidence.Action) (dialect.Effect, error) {
@@ -97,10 +100,17 @@ func TestWaitsInAStoreAreSummedUp(t *testing.T) {
 		s := newScreen(t, 120, 36, plain, Config{})
 		s.now = snap.At
 		s.load(snap)
-		do := fn.If(server.kind == dialect.Election, "If work is stuck, select its lock", "heck that billing is")
+		do := "heck that billing is"
+		if server.kind == dialect.Election {
+			do = "If work is stuck, select its lock"
+		}
 		s.mustShow(says, do)
 		s.press("g")
-		s.mustShow(fn.If(server.kind == dialect.Election, "with 2 standbys", "It blocks 2 clients."), "heck that billing is")
+		waiters := "It blocks 2 clients."
+		if server.kind == dialect.Election {
+			waiters = "with 2 standbys"
+		}
+		s.mustShow(waiters, "heck that billing is")
 		s.mustNotShow("X release")
 	}
 }

@@ -128,10 +128,15 @@ func TestOnlyASteadyRiseIsGrowth(t *testing.T) {
 		held func(second int) int
 		want int
 	}{
-		"a leak":             {func(s int) int { return 3 + 2*s }, 120},
-		"a busy group":       {func(s int) int { return 1000 + s*37%50 }, 0},
-		"a scan's discovery": {func(s int) int { return fn.If(s < 40, 3, 500) }, 0},
-		"a few more":         {func(s int) int { return s / 6 }, 0},
+		"a leak":       {func(s int) int { return 3 + 2*s }, 120},
+		"a busy group": {func(s int) int { return 1000 + s*37%50 }, 0},
+		"a scan's discovery": {func(s int) int {
+			if s < 40 {
+				return 3
+			}
+			return 500
+		}, 0},
+		"a few more": {func(s int) int { return s / 6 }, 0},
 	} {
 		var a activity
 		for second := range 60 {

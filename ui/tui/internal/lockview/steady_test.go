@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"
 )
@@ -44,7 +43,10 @@ func TestAcquisitionsDescribeTheRecentPast(t *testing.T) {
 	one := func(int) []*inspect.Lock { return []*inspect.Lock{heldLock("lock:a")} }
 	freeAfter := func(last int) func(int) []*inspect.Lock {
 		return func(s int) []*inspect.Lock {
-			return fn.If(s < last, one(s), []*inspect.Lock{endedLock("lock:a", last)})
+			if s < last {
+				return one(s)
+			}
+			return []*inspect.Lock{endedLock("lock:a", last)}
 		}
 	}
 	for name, c := range map[string]struct {
@@ -107,7 +109,12 @@ func TestRowsWithWaitersDoNotMoveBackAndForth(t *testing.T) {
 	for name, waiters := range map[string]func(second int) (b, c int){
 		"queues that grow in turns": func(s int) (int, int) { return 1 << (min(s+2, 12) / 4 * 2), 2 << (min(s, 12) / 4 * 2) },
 		"similar queues":            func(s int) (int, int) { return 4 + s/30%2*2, 5 },
-		"waiters every 90 s":        func(s int) (int, int) { return fn.If(s%90 < 3, 1, 0), 2 },
+		"waiters every 90 s": func(s int) (int, int) {
+			if s%90 < 3 {
+				return 1, 2
+			}
+			return 0, 2
+		},
 	} {
 		v := new(View)
 		for second := range 300 {
