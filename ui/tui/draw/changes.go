@@ -12,12 +12,15 @@ import (
 // safer. before is "" where the row's content is not known.
 func Changes(row int, before, after string) string {
 	whole := ansi.CursorPosition(1, row+1) + after
-	was, is := glyphsOf(before), glyphsOf(after)
+	was := glyphsOf(before)
+	is := glyphsOf(after)
 	if len(is) == 0 || len(was) != len(is) {
 		return whole
 	}
+
 	var out strings.Builder
-	style, done := "", 0
+	style := ""
+	done := 0
 	for x := 0; x < len(is); x++ {
 		if was[x] == is[x] {
 			continue
@@ -30,6 +33,7 @@ func Changes(row int, before, after string) string {
 		for to < len(is) && inPhrase(is, to-1) && inPhrase(is, to) {
 			to++
 		}
+
 		switch {
 		case done == 0:
 			out.WriteString(ansi.CursorPosition(from+1, row+1))
@@ -45,8 +49,10 @@ func Changes(row int, before, after string) string {
 			}
 			out.WriteRune(g.r)
 		}
-		done, x = to, to-1
+		done = to
+		x = to - 1
 	}
+
 	out.WriteString(ending(style))
 	if out.Len() >= len(whole) {
 		return whole
@@ -92,7 +98,8 @@ func isDrawing(r rune) bool { return 0x2500 <= r && r <= 0x25EF || r == '↻' }
 // cell: terminals disagree on others, and a change would land in the wrong column.
 func glyphsOf(line string) []styledGlyph {
 	width := ansi.StringWidth(line)
-	out, style := make([]styledGlyph, 0, width), ""
+	out := make([]styledGlyph, 0, width)
+	style := ""
 	for s := line; s != ""; {
 		if params, ok := strings.CutPrefix(s, "\x1b["); ok {
 			left, ok := strings.CutPrefix(strings.TrimLeft(params, "0123456789;"), "m")
@@ -107,13 +114,16 @@ func glyphsOf(line string) []styledGlyph {
 			s = left
 			continue
 		}
+
 		r, size := utf8.DecodeRuneInString(s)
 		latin := ' ' <= r && r <= '~' || 0xB0 <= r && r <= 0x24F
 		greekOrCyrillic := 0x391 <= r && r <= 0x481
-		if narrow := latin || greekOrCyrillic || isDrawing(r) || strings.ContainsRune("…✗∞≥≤←↑→↓", r); !narrow {
+		narrow := latin || greekOrCyrillic || isDrawing(r) || strings.ContainsRune("…✗∞≥≤←↑→↓", r)
+		if !narrow {
 			return nil
 		}
-		out, s = append(out, styledGlyph{r, style}), s[size:]
+		out = append(out, styledGlyph{r, style})
+		s = s[size:]
 	}
 	if len(out) != width {
 		return nil // a locale in which some of these are wide

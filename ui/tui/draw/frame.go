@@ -11,7 +11,8 @@ func (k *Kit) Pane(w, h int, title, remark text.Safe, content []string) []string
 	}
 	out := make([]string, 0, h)
 	out = append(out, k.border(w, title, remark, k.Glyph.tl, k.Glyph.tr))
-	left, right := k.Frame.apply(k.Glyph.Vert)+" ", " "+k.Frame.apply(k.Glyph.Vert)
+	left := k.Frame.apply(k.Glyph.Vert) + " "
+	right := " " + k.Frame.apply(k.Glyph.Vert)
 	for _, c := range Fill(content, w-4, h-2) {
 		out = append(out, left+c+right)
 	}

@@ -94,7 +94,8 @@ func (l *Lane) Draw(ln *Line, w Window) {
 		cells[i] = cell{glyph: " ", weight: -1}
 	}
 	for _, s := range l.stretches {
-		from, to := max(0, w.cell(s.from)), min(w.Cells-1, w.cell(s.to))
+		from := max(0, w.cell(s.from))
+		to := min(w.Cells-1, w.cell(s.to))
 		if s.to.Before(w.From) || s.from.After(w.To) {
 			continue
 		}

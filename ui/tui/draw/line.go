@@ -101,7 +101,8 @@ func (l *Line) String() string {
 // the right part goes first when both do not fit.
 func Ends(width int, left, right *Line) string {
 	l := NewLine(width)
-	lw, rw := left.Used, right.Used
+	lw := left.Used
+	rw := right.Used
 	if lw+rw+1 > width {
 		// cut the left part, keep the right one if a little of both fits
 		if rw+12 > width {

@@ -19,7 +19,8 @@ type List[ID comparable] struct {
 
 // Set replaces the rows. The slice is kept and must not change afterwards.
 func (l *List[ID]) Set(ids []ID) {
-	old, at := l.IDs, l.Cursor
+	old := l.IDs
+	at := l.Cursor
 	l.IDs = ids
 	defer l.clamp()
 	if len(old) == 0 || l.SelectID(old[at]) {
@@ -159,7 +160,8 @@ type Scroller struct{ Offset, Height, Total int }
 
 // Set says how many lines there are, and how many can be seen.
 func (s *Scroller) Set(total, height int) {
-	s.Total, s.Height = total, max(0, height)
+	s.Total = total
+	s.Height = max(0, height)
 	s.move(0)
 }
 

@@ -113,7 +113,10 @@ func (t *Table[R]) Spare() int {
 
 // Widest is the width of the column's longest cell in some rows, within bounds.
 func (c *Column[R]) Widest(rows []R, least, most int) int {
-	return Widest(rows, least, most, func(r R) text.Safe { _, s := c.Cell(r); return s })
+	return Widest(rows, least, most, func(r R) text.Safe {
+		_, s := c.Cell(r)
+		return s
+	})
 }
 
 // Widest is the width of the longest text of some rows, within bounds.
@@ -183,9 +186,12 @@ func (t *Table[R]) ofTitles() *Table[R] {
 	head := *t
 	head.Columns = slices.Clone(t.Columns)
 	for i := 1; i < len(head.Columns); i++ {
-		if left, c := &head.Columns[i-1], &head.Columns[i]; c.Align == Right && left.Align != Right {
+		left := &head.Columns[i-1]
+		c := &head.Columns[i]
+		if c.Align == Right && left.Align != Right {
 			more := max(0, min(text.Width(c.Title)-c.Width, left.Width-text.Width(left.Title)))
-			left.Width, c.Width = left.Width-more, c.Width+more
+			left.Width -= more
+			c.Width += more
 		}
 	}
 	return &head

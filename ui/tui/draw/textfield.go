@@ -24,11 +24,11 @@ type TextField struct {
 	Prompt text.Safe // FilterPrompt or CommandPrompt
 	Text   string
 	before string // what esc brings back
-	// begun is what stood there when tab began to go round, and turn which
-	// of the options is shown; 0 while it does not go round.
+	// begun is the text from before tab began to cycle through the options. turn is the number of the
+	// option that is shown, or 0 while tab does not cycle.
 	begun string
 	turn  int
-	// past is what was typed before, newest last, and at where in it we are.
+	// past has the lines typed before, newest last, and at is the index of the recalled one.
 	past []string
 	at   int
 }
@@ -102,7 +102,8 @@ func (f *TextField) complete(options func(line string) []string) {
 	case len(all) == 0:
 		return
 	case len(all) == 1:
-		f.Text, f.turn = all[0], 0
+		f.Text = all[0]
+		f.turn = 0
 		if !strings.ContainsAny(f.Text, " :") && len(options(f.Text+" ")) > 0 {
 			f.Text += " "
 		}
@@ -133,7 +134,8 @@ func (f *TextField) recall(back bool) {
 	} else {
 		f.at = min(len(f.past), f.at+1)
 	}
-	f.Text, f.turn = "", 0
+	f.Text = ""
+	f.turn = 0
 	if f.at < len(f.past) {
 		f.Text = f.past[f.at]
 	}

@@ -106,7 +106,8 @@ func (t Theme) Token(i int) (st Style, ok bool) {
 
 // WithoutFaint is the theme with bold column titles, and plain text in place of faint text.
 func (t Theme) WithoutFaint() Theme {
-	t.heading, t.Dim = t.Strong, t.Plain
+	t.heading = t.Strong
+	t.Dim = t.Plain
 	return t
 }
 
@@ -132,6 +133,7 @@ func newTheme(name string, d Depth) (Theme, error) {
 	if d == DepthNone {
 		return Theme{}, nil
 	}
+
 	// A separate renderer with a fixed profile: under NO_COLOR the default one also drops bold and
 	// reverse, and with them the cursor.
 	r := lipgloss.NewRenderer(io.Discard)
@@ -144,18 +146,30 @@ func newTheme(name string, d Depth) (Theme, error) {
 		open, close, _ := strings.Cut(s.Render("x"), "x")
 		return Style{open, close}
 	}
+
 	s := r.NewStyle
 	t := Theme{
-		Dim: made(s().Faint(true)), Strong: made(s().Bold(true)), Frame: made(s().Faint(true)), title: made(s().Bold(true)),
-		Key: made(s().Bold(true)), Brand: made(s().Bold(true)),
-		Alarm: made(s().Bold(true).Reverse(true)), Warn: made(s().Reverse(true)), Notice: made(s().Bold(true).Underline(true)),
-		Weak: made(s().Bold(true)), Look: made(s().Bold(true)), Other: made(s().Bold(true)),
-		Cursor: made(s().Reverse(true)), Button: made(s().Bold(true).Reverse(true)),
+		Dim:    made(s().Faint(true)),
+		Strong: made(s().Bold(true)),
+		Frame:  made(s().Faint(true)),
+		title:  made(s().Bold(true)),
+		Key:    made(s().Bold(true)),
+		Brand:  made(s().Bold(true)),
+		Alarm:  made(s().Bold(true).Reverse(true)),
+		Warn:   made(s().Reverse(true)),
+		Notice: made(s().Bold(true).Underline(true)),
+		Weak:   made(s().Bold(true)),
+		Look:   made(s().Bold(true)),
+		Other:  made(s().Bold(true)),
+		Cursor: made(s().Reverse(true)),
+		Button: made(s().Bold(true).Reverse(true)),
 	}
-	t.Minor, t.spent = t.Look, t.Frame
+	t.Minor = t.Look
+	t.spent = t.Frame
 	if d == DepthAttrs {
 		return t, nil
 	}
+
 	// Unless the user names the background, colours must work on both: the middle tones of the 256
 	// have about the same contrast to white and to black, and a chip sets its own background. With
 	// 16 colours only backgrounds are coloured. Blue and orange differ also for colour-blind users;
@@ -163,10 +177,15 @@ func newTheme(name string, d Depth) (Theme, error) {
 	var orange, blue, grey lipgloss.Color = "166", "32", "243"
 	switch name {
 	case "dark":
-		orange, blue, grey = "215", "75", "248"
+		orange = "215"
+		blue = "75"
+		grey = "248"
 	case "light":
-		orange, blue, grey = "130", "25", "240"
+		orange = "130"
+		blue = "25"
+		grey = "240"
 	}
+
 	chip := func(c256, ink256, c16 string) Style {
 		if d == Depth256 {
 			return made(s().Bold(true).Foreground(lipgloss.Color(ink256)).Background(lipgloss.Color(c256)))
@@ -175,7 +194,8 @@ func newTheme(name string, d Depth) (Theme, error) {
 		// background, while white may be a light grey: that background is the ink.
 		return made(s().Bold(true).Reverse(true).Foreground(lipgloss.Color(c16)))
 	}
-	t.Alarm, t.Warn = chip("127", "231", "5"), chip("208", "16", "3")
+	t.Alarm = chip("127", "231", "5")
+	t.Warn = chip("208", "16", "3")
 	t.Notice = made(s().Bold(true).Reverse(true))
 	t.tags = map[string]Style{
 		"red": chip("160", "231", "1"), "orange": chip("208", "16", "3"), "green": chip("28", "231", "2"),
@@ -183,26 +203,36 @@ func newTheme(name string, d Depth) (Theme, error) {
 	}
 	t.Look = made(s().Reverse(true).Foreground(lipgloss.Color("3")))
 	t.Minor = t.Look
+
 	if d == Depth256 {
 		t.Minor = made(s().Foreground(lipgloss.Color("16")).Background(lipgloss.Color("180")))
 		t.Weak = made(s().Bold(true).Foreground(orange))
-		t.Look, t.Other = t.Weak, t.Weak
+		t.Look = t.Weak
+		t.Other = t.Weak
 		t.Frame = made(s().Foreground(grey))
 		t.Dim = made(s().Foreground(grey))
 		t.Key = made(s().Bold(true).Foreground(blue))
 		// Middle tones, none of them near the orange of a warning.
-		for _, c := range [SeriesColours]lipgloss.Color{"37", "135", "34", "168", "33", "142", "103", "170", "72", "137"} {
+		series := [SeriesColours]lipgloss.Color{"37", "135", "34", "168", "33", "142", "103", "170", "72", "137"}
+		for _, c := range series {
 			t.series = append(t.series, made(s().Bold(true).Foreground(c)))
 		}
 		for _, c := range []lipgloss.Color{"68", "71", "133", "101"} {
 			t.tokens = append(t.tokens, made(s().Foreground(c)))
 		}
 	}
+
 	if name == "high-contrast" {
-		t.series, t.tokens = nil, nil
-		t.Dim, t.Frame, t.spent = t.Plain, t.Plain, t.Plain
+		t.series = nil
+		t.tokens = nil
+		t.Dim = t.Plain
+		t.Frame = t.Plain
+		t.spent = t.Plain
 		t.Gauge = t.Strong
-		t.Weak, t.Look, t.Other, t.Key = t.Strong, t.Warn, t.Strong, t.Strong
+		t.Weak = t.Strong
+		t.Look = t.Warn
+		t.Other = t.Strong
+		t.Key = t.Strong
 		t.Cursor = made(s().Bold(true).Reverse(true))
 	}
 	return t, nil

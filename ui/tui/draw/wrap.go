@@ -18,12 +18,15 @@ func Wrap(s text.Safe, w int) []text.Safe {
 	used := 0
 	flush := func() {
 		lines = append(lines, line)
-		line, used = "", 0
+		line = ""
+		used = 0
 	}
 	for len(s) > 0 {
-		word, rest := s, text.Safe("")
+		word := s
+		rest := text.Safe("")
 		if i := strings.IndexByte(string(s), ' '); i >= 0 {
-			word, rest = s[:i], s[i+1:]
+			word = s[:i]
+			rest = s[i+1:]
 		}
 		s = rest
 		ww := text.Width(word)
@@ -48,7 +51,8 @@ func Wrap(s text.Safe, w int) []text.Safe {
 			word = word[len(head):]
 			ww = text.Width(word)
 		}
-		line, used = word, ww
+		line = word
+		used = ww
 	}
 	if used > 0 || len(lines) == 0 {
 		flush()
