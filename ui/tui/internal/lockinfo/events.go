@@ -24,14 +24,20 @@ func Restated(events []inspect.Event) map[*inspect.Event]bool {
 			actions[k] = append(actions[k], e)
 		}
 	}
+
 	restated := make(map[*inspect.Event]bool)
 	for i := 0; i < len(events) && len(actions) > 0; i++ {
 		e := &events[i]
 		k := effect{e.Kind, e.Key, e.Token}
 		// Each action has one effect: the next holder may use the same value.
 		n := slices.IndexFunc(actions[k], func(a *inspect.Event) bool { return wording.Follows(e.At, a) })
-		if n >= 0 && !e.Forgotten() && !e.PossiblyEvicted() && !e.Retaken() {
-			restated[e], actions[k] = true, slices.Delete(actions[k], n, n+1)
+		if n < 0 {
+			continue
+		}
+		hasOtherCause := e.Forgotten() || e.PossiblyEvicted() || e.Retaken()
+		if !hasOtherCause {
+			restated[e] = true
+			actions[k] = slices.Delete(actions[k], n, n+1)
 		}
 	}
 	return restated

@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/words"
 )
 
@@ -34,7 +33,10 @@ func needsAttention(f *inspect.Finding, ofProblem bool) bool {
 // Findings counts the rows of the list of findings that need attention now, and those of high severity among them.
 func (t *Counts) Findings(s *inspect.Snapshot) (all, high int) {
 	add := func(severity inspect.Severity, rows int) {
-		all, high = all+rows, high+fn.If(severity == inspect.High, rows, 0)
+		all += rows
+		if severity == inspect.High {
+			high += rows
+		}
 	}
 	for _, f := range NodeFindings(s) {
 		isAboutWorkingNode := f.ID == evidence.FindingNoPersistence || f.ID == evidence.FindingRestarted
@@ -43,7 +45,11 @@ func (t *Counts) Findings(s *inspect.Snapshot) (all, high int) {
 		}
 	}
 	for kind, locks := range t.findings {
-		add(kind.severity, fn.If(locks > FewLocks, 1, locks))
+		rows := locks
+		if locks > FewLocks {
+			rows = 1
+		}
+		add(kind.severity, rows)
 	}
 	return all, high
 }
@@ -66,15 +72,20 @@ func failedNodes(s *inspect.Snapshot) (rows []inspect.SharedFinding) {
 		if n.Up() || n.State == inspect.NodePending || slices.ContainsFunc(s.Findings, reports) {
 			continue
 		}
-		state, advice := " is unreachable", "Restore "+n.Name+" ("+n.Addr+"); press enter to view it."
+		state := " is unreachable"
+		advice := "Restore " + n.Name + " (" + n.Addr + "); press enter to view it."
 		if n.State == inspect.NodeDenied {
-			state, advice = " cannot be read", "Check dlock's access to "+n.Name+" ("+n.Addr+"); press enter to view it."
+			state = " cannot be read"
+			advice = "Check dlock's access to " + n.Name + " (" + n.Addr + "); press enter to view it."
 		}
-		rows = append(rows, inspect.SharedFinding{NodeFinding: inspect.NodeFinding{Nodes: []string{n.Name}, Finding: inspect.Finding{
-			Severity: inspect.Medium,
-			Text:     n.Name + state + strings.TrimRight(": "+n.Error, ":. ") + ".",
-			Advice:   advice,
-		}}})
+		rows = append(rows, inspect.SharedFinding{NodeFinding: inspect.NodeFinding{
+			Nodes: []string{n.Name},
+			Finding: inspect.Finding{
+				Severity: inspect.Medium,
+				Text:     n.Name + state + strings.TrimRight(": "+n.Error, ":. ") + ".",
+				Advice:   advice,
+			},
+		}})
 	}
 	return rows
 }

@@ -29,7 +29,8 @@ func HasKey(c inspect.Copy) bool {
 // Notable reports whether an event is more than what healthy locks do all day.
 func Notable(e *inspect.Event) bool {
 	switch e.Kind {
-	case inspect.Taken, inspect.Renewed, inspect.Released, inspect.Ended, inspect.HandedOver, inspect.WentNoTTL: // some libraries never set a TTL
+	case inspect.Taken, inspect.Renewed, inspect.Released, inspect.Ended, inspect.HandedOver,
+		inspect.WentNoTTL: // some libraries never set a TTL
 		_, alarm := e.Status() // a loss has the kind Released
 		return alarm
 	}
@@ -66,7 +67,8 @@ func LastReply(l *inspect.Lock, meets func(*inspect.Copy) bool) (at time.Time) {
 // Identity is a holder's name and host; either is "" if it is unknown. An unnamed holder is
 // identified by the address that a trace has confirmed.
 func Identity(l *inspect.Lock, o *inspect.Owner) (name, host string) {
-	name, host = o.Called(), o.Host
+	name = o.Called()
+	host = o.Host
 	if c, _ := l.HeardHolder(o.Token); name == "" && c.Certain {
 		return c.Addr, c.Host()
 	}

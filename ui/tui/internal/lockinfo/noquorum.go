@@ -14,21 +14,29 @@ import (
 // remaining nodes has taken that owner's place.
 func WithLastHolder(l *inspect.Lock) *inspect.Lock {
 	inOutage := l.LacksQuorum() && l.Votes.Unreachable < l.Votes.Of
-	if !inOutage || l.Shared || !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return l.MayBeAttempt(&o) }) {
+	mayBeAttempt := func(o inspect.Owner) bool { return l.MayBeAttempt(&o) }
+	if !inOutage || l.Shared || !slices.ContainsFunc(l.Owners, mayBeAttempt) {
 		return l
 	}
 	candidates := slices.Clone(l.Owners)
 	for _, c := range l.Copies {
 		if c.HasToken {
-			candidates = append(candidates, inspect.Owner{Token: c.Token, Name: nameInHistory(l, c.Token), Expiry: lastExpiry(l, c.Token)})
+			candidates = append(candidates, inspect.Owner{
+				Token:  c.Token,
+				Name:   nameInHistory(l, c.Token),
+				Expiry: lastExpiry(l, c.Token),
+			})
 		}
 	}
-	i := slices.IndexFunc(candidates, func(o inspect.Owner) bool { return !l.MayBeAttempt(&o) && !l.IsFormerHolder(&o) })
+	i := slices.IndexFunc(candidates, func(o inspect.Owner) bool {
+		return !l.MayBeAttempt(&o) && !l.IsFormerHolder(&o)
+	})
 	if i < 0 {
 		return l
 	}
 	held := *l
-	held.Owners, held.Expiry = candidates[i:i+1], candidates[i].Expiry
+	held.Owners = candidates[i : i+1]
+	held.Expiry = candidates[i].Expiry
 	return &held
 }
 
@@ -58,6 +66,7 @@ func IsFailedAttempt(s *inspect.Snapshot, l *inspect.Lock, o *inspect.Owner) boo
 	// A poll finds a token some time after it was written.
 	lost := wording.LostQuorumWith(s.Target).Since.Add(2 * s.Interval)
 	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
-		return c.Stores(o.Token) && (c.Change == inspect.Taken || c.Change == inspect.HandedOver) && c.ChangedAt.After(lost)
+		acquired := c.Change == inspect.Taken || c.Change == inspect.HandedOver
+		return c.Stores(o.Token) && acquired && c.ChangedAt.After(lost)
 	})
 }
