@@ -68,7 +68,8 @@ func (f Filter) Unknown(nodes []inspect.NodeStatus) text.Safe {
 		var known []string
 		switch t.Field {
 		case "state":
-			known = slices.Concat(fn.Map(inspect.Statuses(), inspect.Status.String), SignWords, FlagWords, kindWords, NodeStateWords, signAliases)
+			statuses := fn.Map(inspect.Statuses(), inspect.Status.String)
+			known = slices.Concat(statuses, SignWords, FlagWords, kindWords, NodeStateWords, signAliases)
 		case "flag":
 			known = slices.Concat(SignWords, FlagWords, kindWords, signAliases)
 		case "node":
@@ -105,16 +106,28 @@ var StatusNames = func() (names []inspect.StatusName) {
 }()
 
 // statusAliases are the words that earlier releases showed in the STATE column.
-var statusAliases = map[string]string{"contended": "blocking?", "at-risk": "two-holders", "reacquired": "two-holders", "missing": "lost?"}
+var statusAliases = map[string]string{
+	"contended":  "blocking?",
+	"at-risk":    "two-holders",
+	"reacquired": "two-holders",
+	"missing":    "lost?",
+}
 
 // The words that state: and flag: look for, of locks, nodes and events.
 var (
-	StateWords     = fn.Map(StatusNames, func(name inspect.StatusName) string { return string(name) })
-	FlagWords      = []string{string(inspect.NoExpiry), string(inspect.Stuck), string(inspect.Expiring), string(inspect.Degraded), string(inspect.Leftover)}
+	StateWords = fn.Map(StatusNames, func(name inspect.StatusName) string { return string(name) })
+	FlagWords  = []string{
+		string(inspect.NoExpiry),
+		string(inspect.Stuck),
+		string(inspect.Expiring),
+		string(inspect.Degraded),
+		string(inspect.Leftover),
+	}
 	SignWords      = []string{inspect.WordBlocking, idle}
 	signAliases    = []string{inspect.WordSilent}
 	NodeStateWords = []string{
-		string(inspect.NodeUp), string(inspect.NodeDown), string(inspect.NodeReplica), string(inspect.NodeDenied), string(inspect.NodePending),
+		string(inspect.NodeUp), string(inspect.NodeDown), string(inspect.NodeReplica),
+		string(inspect.NodeDenied), string(inspect.NodePending),
 	}
 	kindWords = []string{string(inspect.Taken), string(inspect.Renewed), string(inspect.Released),
 		string(inspect.Ended), string(inspect.HandedOver), string(inspect.LostNode),
@@ -126,7 +139,9 @@ var (
 
 // NamesState reports whether a term selects by state, so that it may be meant to find ended locks.
 func (f Filter) NamesState() bool {
-	return slices.ContainsFunc(f.Terms, func(t Term) bool { return t.Field == "state" || (Filter{Terms: t.Either}).NamesState() })
+	return slices.ContainsFunc(f.Terms, func(t Term) bool {
+		return t.Field == "state" || (Filter{Terms: t.Either}).NamesState()
+	})
 }
 
 // Empty reports that every row matches.

@@ -79,8 +79,13 @@ func ofHost(o *inspect.Owner, self string) bool {
 }
 
 func hasFlag(l *inspect.Lock, t *Term, at time.Time) bool {
-	hasSign := t.Contains(inspect.WordBlocking) && l.Blocking() || t.Contains(idle, inspect.WordSilent) && l.Silent(at)
-	return hasSign || slices.ContainsFunc(l.Flags, func(f inspect.Flag) bool { return t.Contains(string(f)) })
+	if t.Contains(inspect.WordBlocking) && l.Blocking() {
+		return true
+	}
+	if t.Contains(idle, inspect.WordSilent) && l.Silent(at) {
+		return true
+	}
+	return slices.ContainsFunc(l.Flags, func(f inspect.Flag) bool { return t.Contains(string(f)) })
 }
 
 // tokenPart is how long a text must be that is looked for in tokens, of which
@@ -143,5 +148,6 @@ func (t *Term) MatchEvent(e *inspect.Event) bool {
 
 // hasKind matches an event's name on the screen, in dlock watch, or that of its finding.
 func hasKind(e *inspect.Event, t *Term) bool {
-	return t.Contains(string(e.Kind), string(words.Voice{Live: true}.Event(e))) || e.Retaken() && t.Contains("retaken", "reacquired")
+	named := t.Contains(string(e.Kind), string(words.Voice{Live: true}.Event(e)))
+	return named || e.Retaken() && t.Contains("retaken", "reacquired")
 }

@@ -9,7 +9,6 @@ import (
 	"dlock/inspect"
 	"dlock/lockcore/typed"
 	"dlock/ui/text"
-	"dlock/ui/tui/internal/fn"
 )
 
 // How the text of a filter is read, and how a term is looked for in other text.
@@ -32,7 +31,9 @@ func readTerms(s string, fields []string) (terms []Term) {
 	for s = skipBlanks(s); s != ""; s = skipBlanks(s) {
 		left, not := strings.CutPrefix(s, "!")
 		t, left := cutTerm(left, fields)
-		t.Not, t.Typed, s = not, s[:len(s)-len(left)], left
+		t.Not = not
+		t.Typed = s[:len(s)-len(left)]
+		s = left
 		terms = append(terms, t)
 	}
 	return terms
@@ -69,7 +70,8 @@ func cutSelector(s string, t Term, fields []string) (selected Term, left string)
 		}
 	}
 	if value, exact := strings.CutPrefix(left, "="); exact && t.Field == "owner" {
-		t.exact, left = true, value
+		t.exact = true
+		left = value
 	}
 	return t, left
 }
@@ -88,10 +90,14 @@ func cutOperand(s string, t Term) (operand Term, left string) {
 // resolveAlias maps the earlier name of a status to the present one, and any prefix of "is:trouble"
 // to is:problem.
 func resolveAlias(field, value string) string {
-	if word, ok := statusAliases[value]; ok && (field == "state" || field == "flag" || field == "kind") {
+	takesStatus := field == "state" || field == "flag" || field == "kind"
+	if word, ok := statusAliases[value]; ok && takesStatus {
 		return word
 	}
-	return fn.If(field == "is" && value != "" && strings.HasPrefix("trouble", value), "problem", value)
+	if field == "is" && value != "" && strings.HasPrefix("trouble", value) {
+		return "problem"
+	}
+	return value
 }
 
 // globsIn are the globs that a value may be meant as, nil for plain text.
@@ -107,7 +113,13 @@ func (t *Term) readAnchors() {
 	core, atStart := strings.CutPrefix(t.Value, "^")
 	core, atEnd := strings.CutSuffix(core, "$")
 	if atStart && !atEnd || atEnd && core != "" {
-		t.globs = append(t.globs, fn.If(atStart, "", "*")+core+fn.If(atEnd, "", "*"))
+		if !atStart {
+			core = "*" + core
+		}
+		if !atEnd {
+			core += "*"
+		}
+		t.globs = append(t.globs, core)
 	}
 }
 
@@ -120,7 +132,10 @@ func cutField(s string, fields []string) (field, left string) {
 	if !found || !slices.Contains(fields, name) {
 		return "", s
 	}
-	return fn.If(name == "lib", "library", name), left
+	if name == "lib" {
+		return "library", left
+	}
+	return name, left
 }
 
 // closingQuotes are the quotes of dlock ls, of shells and of chat tools, by the quote that opens.
@@ -141,10 +156,16 @@ func cutValue(s string) (value, left string) {
 	}
 	end := 1
 	for end < len(s) && s[end] != '"' {
-		end = min(len(s), end+fn.If(s[end] == '\\', 2, 1))
+		if s[end] == '\\' {
+			end++
+		}
+		end = min(len(s), end+1)
 	}
 	value, err := text.Unquote(s[:end] + closing)
-	return fn.If(err == nil, value, s[1:end]), s[min(len(s), end+1):]
+	if err != nil {
+		value = s[1:end]
+	}
+	return value, s[min(len(s), end+1):]
 }
 
 // Quote writes a name so that cutValue reads the name back.

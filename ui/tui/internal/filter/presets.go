@@ -3,8 +3,6 @@ package filter
 import (
 	"slices"
 	"strings"
-
-	"dlock/ui/tui/internal/fn"
 )
 
 // WithoutPresets is a filter's text without some presets, and the index of the last
@@ -26,7 +24,10 @@ func WithoutPresets(source string, names ...string) (left string, found int) {
 func WithPreset(source, name string) string {
 	s := strings.TrimSpace(source + " is:" + name)
 	_, found := WithoutPresets(s, name)
-	return fn.If(found < 0, "is:"+name+" "+source, s)
+	if found < 0 {
+		return "is:" + name + " " + source
+	}
+	return s
 }
 
 // NextPreset turns a filter's text to the next preset, and after the last one
