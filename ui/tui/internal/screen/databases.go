@@ -30,18 +30,24 @@ func (sc *Context) OtherDatabaseTexts() []text.Safe {
 	if len(locked) == 0 || sc.Merged {
 		return nil
 	}
-	total, scanned := 0, true
+	total := 0
+	scanned := true
 	for _, db := range locked {
-		total, scanned = total+db.Locks, scanned && db.Scanned
+		total += db.Locks
+		scanned = scanned && db.Scanned
 	}
-	where := "db " + text.Join(fn.Map(locked, func(db inspect.Database) text.Safe { return words.Number(db.Number) }), ", ")
+	where := "db " + text.Join(fn.Map(locked, func(db inspect.Database) text.Safe {
+		return words.Number(db.Number)
+	}), ", ")
 	if len(locked) > 3 {
 		where = words.Number(len(locked)) + " databases"
 	}
 	key := fn.OnlyIf(sc.CanSwitchDatabase(), ": press b")
-	estimate, sign := words.Verb(total, "likely ", "about "), text.Safe("")
+	estimate := words.Verb(total, "likely ", "about ")
+	sign := text.Safe("")
 	if !scanned {
-		estimate, sign = "at least ", sc.Glyph.AtLeast
+		estimate = "at least "
+		sign = sc.Glyph.AtLeast
 	}
 	return []text.Safe{
 		estimate + words.Plural(total, "lock", "locks") + " in " + where + key,

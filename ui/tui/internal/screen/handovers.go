@@ -22,8 +22,9 @@ const (
 	keptTokens = 128
 )
 
-// Handovers follows the tokens of the locks on the screen from one snapshot to the next. Events cannot replace that: a hot lock has
-// none, and the statistics are those of a group. The zero value is ready, and a nil one knows nothing.
+// Handovers follows the tokens of the locks on the screen from one snapshot to the next. Events cannot
+// replace that: a hot lock has none, and the statistics are those of a group. The zero value is ready,
+// and a nil one knows nothing.
 type Handovers struct {
 	locks   map[inspect.ID]*turnover
 	at      time.Time
@@ -46,7 +47,8 @@ type seenToken struct {
 	client inspect.HeardClient
 }
 
-// counts has the tokens that polling has seen until a time, and the acquisitions that a trace has seen in its sampled time.
+// counts has the tokens that polling has seen until a time, and the acquisitions that a trace has seen
+// in its sampled time.
 type counts struct {
 	at             time.Time
 	tokens, traced int
@@ -97,10 +99,12 @@ func (t *turnover) note(l *inspect.Lock, at time.Time) {
 	if l.Heard != nil {
 		if l.Heard.For < t.now.sampled || l.Heard.Acquisitions < t.now.traced { // a new trace counts from zero
 			for i := range t.earlier {
-				t.earlier[i].traced, t.earlier[i].sampled = l.Heard.Acquisitions, l.Heard.For
+				t.earlier[i].traced = l.Heard.Acquisitions
+				t.earlier[i].sampled = l.Heard.For
 			}
 		}
-		t.now.traced, t.now.sampled = l.Heard.Acquisitions, l.Heard.For
+		t.now.traced = l.Heard.Acquisitions
+		t.now.sampled = l.Heard.For
 	}
 	t.earlier = slices.DeleteFunc(t.earlier, func(c counts) bool { return at.Sub(c.at) > rateWindow })
 	if len(t.earlier) == 0 || at.Sub(t.earlier[len(t.earlier)-1].at) >= rateStep {
@@ -115,8 +119,10 @@ func (h *Handovers) Rate(id inspect.ID) Rate {
 	}
 	t := h.locks[id]
 	first := t.earlier[0]
-	traced, sampled := t.now.traced-first.traced, t.now.sampled-first.sampled
-	polled, elapsed := t.now.tokens-first.tokens, t.now.at.Sub(first.at)
+	traced := t.now.traced - first.traced
+	sampled := t.now.sampled - first.sampled
+	polled := t.now.tokens - first.tokens
+	elapsed := t.now.at.Sub(first.at)
 	switch {
 	case traced >= 2 && sampled >= rateStep:
 		return Rate{PerMinute: int(float64(traced)/sampled.Minutes() + 0.5)}
@@ -129,7 +135,8 @@ func (h *Handovers) Rate(id inspect.ID) Rate {
 // chooseBusiest prefers the lock that changes hands most often, and else the one with most waiters. The choice stays
 // until another is clearly busier.
 func (h *Handovers) chooseBusiest(locks []*inspect.Lock) {
-	chosen, best := inspect.ID{}, 0
+	chosen := inspect.ID{}
+	best := 0
 	for _, l := range locks {
 		score := min(words.CurrentWaiters(l), oftenPerMinute-1)
 		rate := h.Rate(l.ID)
@@ -140,7 +147,8 @@ func (h *Handovers) chooseBusiest(locks []*inspect.Lock) {
 			score += (score + 1) / 2
 		}
 		if score > best {
-			chosen, best = l.ID, score
+			chosen = l.ID
+			best = score
 		}
 	}
 	h.busiest = chosen
@@ -181,8 +189,8 @@ func (h *Handovers) Found(id inspect.ID) lanes.Found {
 	return h.locks[id].found
 }
 
-// tokenIndex is the place of a token among those of its lock, or -1 if it gets no colour: the lock has had no other token,
-// or a trace is running, during which a colour stands for a client.
+// tokenIndex is the place of a token among those of its lock, or -1 if it gets no colour: the lock has
+// had no other token, or a trace is running, during which a colour stands for a client.
 func (sc *Context) tokenIndex(id inspect.ID, hash string) int {
 	_, coloured := sc.Token(0)
 	_, place := sc.Handovers.find(id, hash)

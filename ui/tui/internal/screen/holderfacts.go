@@ -31,8 +31,16 @@ func (sc *Context) HolderFact(l *inspect.Lock, o inspect.Owner) (words.Fact, hol
 	}
 	// The command may have looked in the wrong place, or a holder of that name is back.
 	reportedGone := a.State == holder.Gone && len(l.Owners) == 1
-	if reportedGone && (l.LastRenewal.After(a.At) || l.Sign(sc.Snap.At) == inspect.SignTaken && l.HeldSince.After(a.At)) {
-		return words.Fact{Label: "check", Lead: "UNCERTAIN:", Text: "not found " + a.Age(sc.Wall) + ", but renewed or acquired since"}, holder.Unknown
+	if !reportedGone {
+		return f, a.State
+	}
+	acquiredSince := l.HeldSince.After(a.At) && l.Sign(sc.Snap.At) == inspect.SignTaken
+	if l.LastRenewal.After(a.At) || acquiredSince {
+		return words.Fact{
+			Label: "check",
+			Lead:  "UNCERTAIN:",
+			Text:  "not found " + a.Age(sc.Wall) + ", but renewed or acquired since",
+		}, holder.Unknown
 	}
 	return f, a.State
 }
@@ -42,7 +50,8 @@ func FactText(f words.Fact) text.Safe { return words.Join(" ", f.Lead, f.Text) }
 
 // HolderFacts are the answers about a lock's owners; many are counted.
 func (sc *Context) HolderFacts(l *inspect.Lock) (facts []words.Fact) {
-	counts, oldest := make(map[holder.State]int), sc.Wall
+	counts := make(map[holder.State]int)
+	oldest := sc.Wall
 	for i, h := range HoldsOf(l) {
 		f, state := sc.HolderFact(l, h.Owner)
 		if f == (words.Fact{}) {
@@ -67,25 +76,39 @@ func (sc *Context) HolderFacts(l *inspect.Lock) (facts []words.Fact) {
 	some := func(s holder.State, are text.Safe) text.Safe {
 		return fn.OnlyIf(counts[s] > 0, words.Number(counts[s])+are)
 	}
-	sum := words.Join(", ", some(holder.Alive, " ALIVE"), some(holder.Gone, " GONE"), some(holder.Unknown, " unknown"), some("", " pending"))
+	sum := words.Join(
+		", ",
+		some(holder.Alive, " ALIVE"),
+		some(holder.Gone, " GONE"),
+		some(holder.Unknown, " unknown"),
+		some("", " pending"),
+	)
 	return []words.Fact{{Label: "check", Lead: sum, Text: holder.Answer{At: oldest}.Age(sc.Wall)}}
 }
 
 // HolderState is the answer about a lock's only holder, where that tells more than the
 // lock's silence does; else "".
 func (sc *Context) HolderState(l *inspect.Lock) holder.State {
-	if len(l.Owners) != 1 || l.State != inspect.Held || !l.Sure() || l.Sign(sc.Snap.At).Alive() {
+	hasOneHolder := len(l.Owners) == 1 && l.State == inspect.Held && l.Sure()
+	if !hasOneHolder || l.Sign(sc.Snap.At).Alive() {
 		return ""
 	}
 	_, state := sc.HolderFact(l, l.Owners[0])
-	return fn.If(state == holder.Unknown, "", state)
+	if state == holder.Unknown {
+		return ""
+	}
+	return state
 }
 
 // AddAnswer adds the answer about an owner to a page, if the holder command was run.
 func (sc *Context) AddAnswer(p *draw.Page, label text.Safe, l *inspect.Lock, o inspect.Owner) holder.State {
 	f, state := sc.HolderFact(l, o)
 	if f.Label != "" {
-		p.Styled(fn.If(state == holder.Alive, sc.Weak, sc.Strong), label, FactText(f))
+		st := sc.Strong
+		if state == holder.Alive {
+			st = sc.Weak
+		}
+		p.Styled(st, label, FactText(f))
 	}
 	return state
 }

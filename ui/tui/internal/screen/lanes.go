@@ -16,14 +16,16 @@ func (sc *Context) Lanes(width int, lines []lanes.Line) []string {
 	return out
 }
 
-// LockChart is the chart of a lock, with each hold in the colour of its holder, or else of its token. found may be empty.
+// LockChart is the chart of a lock, with each hold in the colour of its holder, or else of its token.
+// found may be empty.
 func (sc *Context) LockChart(l *inspect.Lock, found lanes.Found) lanes.Chart {
 	c := found.Chart(sc.Snap, l, sc.HotEnds, sc.Since, sc.Now)
 	for i := range c.Holds {
 		h := &c.Holds[i]
 		seen, _ := sc.Handovers.find(l.ID, h.TokenHash)
 		if h.Holder == "" && seen.client.Addr != "" {
-			h.Addr, h.From = seen.client.Addr, fn.Earliest(h.From, seen.client.At)
+			h.Addr = seen.client.Addr
+			h.From = fn.Earliest(h.From, seen.client.At)
 		}
 		if h.Addr != "" {
 			h.Holder = ClientName(h.Addr)

@@ -80,7 +80,14 @@ func (sc *Context) TooSmall(leave text.Safe) []string {
 	w, h := sc.Layout.Width, sc.Layout.Height
 	now := words.Number(w) + " x " + words.Number(h)
 	need := words.Number(MinWidth) + " x " + words.Number(MinHeight)
-	msg := []text.Safe{"Terminal too small", "", "current " + now, "needed  " + need, "", leave + " quits; dlock is still running"}
+	msg := []text.Safe{
+		"Terminal too small",
+		"",
+		"current " + now,
+		"needed  " + need,
+		"",
+		leave + " quits; dlock is still running",
+	}
 	switch {
 	case h < 3 || w < 24:
 		msg = []text.Safe{"too small: " + now + ", need " + need + ", " + leave + " quits"}

@@ -48,7 +48,8 @@ func (c *HolderColours) Index(name text.Safe) int {
 	}
 	if !known {
 		if c.series == nil || len(c.series) >= remembered {
-			c.series, c.suffixes = make(map[text.Safe]int), make(map[text.Safe]int)
+			c.series = make(map[text.Safe]int)
+			c.suffixes = make(map[text.Safe]int)
 		}
 		i = slices.Index(c.lastUse[:], slices.Min(c.lastUse[:]))
 		c.series[name] = i

@@ -49,16 +49,27 @@ func (m *MergedRows) Position(remark text.Safe) text.Safe {
 
 // MergedTable makes one table of the columns that each deployment has for its rows, and puts the
 // deployment second. A column is there if any deployment has a use for it.
-func MergedTable[V Mergeable, R any](sc *Context, m *MergedRows, rowOf func(v V, i int) R, columns func(*Context) []draw.Column[R]) *draw.Table[RowRef] {
+func MergedTable[V Mergeable, R any](
+	sc *Context, m *MergedRows, rowOf func(v V, i int) R, columns func(*Context) []draw.Column[R],
+) *draw.Table[RowRef] {
 	row := func(r RowRef) R { return rowOf(m.Views[r.Deployment].(V), r.Row) }
 	own := fn.Map(m.Contexts, columns)
 	var out []draw.Column[RowRef]
 	for i, c := range own[0] {
 		merged := draw.Column[RowRef]{
-			Title: c.Title, From: c.From, Hide: true, Most: c.Most, Least: c.Least, Flex: c.Flex, Align: c.Align, Before: c.Before, Pad: c.Pad,
+			Title:  c.Title,
+			From:   c.From,
+			Hide:   true,
+			Most:   c.Most,
+			Least:  c.Least,
+			Flex:   c.Flex,
+			Align:  c.Align,
+			Before: c.Before,
+			Pad:    c.Pad,
 		}
 		for _, of := range own {
-			merged.Hide, merged.Width = merged.Hide && of[i].Hide, max(merged.Width, of[i].Width)
+			merged.Hide = merged.Hide && of[i].Hide
+			merged.Width = max(merged.Width, of[i].Width)
 		}
 		if c.Cell != nil {
 			merged.Cell = func(r RowRef) (draw.Style, text.Safe) { return own[r.Deployment][i].Cell(row(r)) }
@@ -72,9 +83,15 @@ func MergedTable[V Mergeable, R any](sc *Context, m *MergedRows, rowOf func(v V,
 		}
 		out = append(out, merged)
 	}
-	title := fn.If[text.Safe](sc.Layout.Boxed, "DEPLOYMENT", "IN")
-	name := draw.Column[RowRef]{Title: title, Width: max(text.Width(title), m.NameWidth), Pad: 1, Draw: func(ln *draw.Line, r RowRef, w int) {
-		of, over := m.Contexts[r.Deployment], ln.Over
+
+	title := text.Safe("IN")
+	if sc.Layout.Boxed {
+		title = "DEPLOYMENT"
+	}
+	width := max(text.Width(title), m.NameWidth)
+	name := draw.Column[RowRef]{Title: title, Width: width, Pad: 1, Draw: func(ln *draw.Line, r RowRef, w int) {
+		of := m.Contexts[r.Deployment]
+		over := ln.Over
 		if of.EnvColor != "" {
 			ln.Over = nil // the colour matters most in the row that is about to be released
 		}
@@ -85,22 +102,31 @@ func MergedTable[V Mergeable, R any](sc *Context, m *MergedRows, rowOf func(v V,
 }
 
 // Render draws the table in a frame, with foot below it. order is the frame's remark.
-func (m *MergedRows) Render(sc *Context, title, order text.Safe, f filter.Filter, t *draw.Table[RowRef], foot []string) []string {
+func (m *MergedRows) Render(
+	sc *Context, title, order text.Safe, f filter.Filter, t *draw.Table[RowRef], foot []string,
+) []string {
 	if m.Views[m.Focus].Length() == 0 {
 		return m.RenderEmpty(sc, title, f, func(int, int) text.Safe { return "" })
 	}
-	content := draw.Fill(t.Fit(m.Rows).Lines(m.Rows, sc.CursorAt(m.Cursor)), sc.Layout.Inner(), sc.Layout.Body()-sc.Layout.Chrome()-len(foot))
+	lines := t.Fit(m.Rows).Lines(m.Rows, sc.CursorAt(m.Cursor))
+	content := draw.Fill(lines, sc.Layout.Inner(), sc.Layout.Body()-sc.Layout.Chrome()-len(foot))
 	return sc.Framed(title+"["+text.Count(m.Total)+"]"+f.Title(), m.Position(order), append(content, foot...))
 }
 
 // RenderEmpty says of each deployment why it has no row. more may add at most w cells to that.
-func (m *MergedRows) RenderEmpty(sc *Context, title text.Safe, f filter.Filter, more func(deployment, w int) text.Safe) []string {
+func (m *MergedRows) RenderEmpty(
+	sc *Context, title text.Safe, f filter.Filter, more func(deployment, w int) text.Safe,
+) []string {
 	p := sc.NewPage(sc.Layout.Inner() - 4)
 	p.Gap()
-	none := fn.If[text.Safe](f.Empty(), "None.", "No matches. Press esc to clear the filter.")
+	none := text.Safe("No matches. Press esc to clear the filter.")
+	if f.Empty() {
+		none = "None."
+	}
 	for i, own := range m.Contexts {
 		if m.Views[i].Length() == 0 {
-			p.Text(sc.Plain, own.Deployment+": "+cmp.Or(own.WhyIncomplete(title), words.Join(" ", none, more(i, p.Width))))
+			why := cmp.Or(own.WhyIncomplete(title), words.Join(" ", none, more(i, p.Width)))
+			p.Text(sc.Plain, own.Deployment+": "+why)
 		}
 	}
 	p.Paragraph(sc.Dim, "Press tab to view each deployment in detail.")

@@ -29,20 +29,29 @@ func (sc *Context) NodeAge(n *inspect.NodeStatus) text.Safe {
 // addPeers adds a glyph for each server behind a node, and from detail 1 on its address.
 func (sc *Context) addPeers(l *draw.Line, n *inspect.NodeStatus, detail int) {
 	for i, p := range n.Peers {
-		glyph, st := sc.NodeGlyph(fn.If(p.Up.Known, fn.If(p.Up.Value, inspect.NodeUp, inspect.NodeDown), inspect.NodePending))
-		l.Add(sc.Plain, fn.OnlyIf(detail > 0, fn.OnlyIf(i > 0, " ")+fn.OnlyIf(p.Addr != "", " "+text.CleanMax(p.Addr, 60))+" ")).Add(st, glyph)
+		state := inspect.NodeDown
+		if !p.Up.Known {
+			state = inspect.NodePending
+		} else if p.Up.Value {
+			state = inspect.NodeUp
+		}
+		glyph, st := sc.NodeGlyph(state)
+		addr := fn.OnlyIf(p.Addr != "", " "+text.CleanMax(p.Addr, 60))
+		l.Add(sc.Plain, fn.OnlyIf(detail > 0, fn.OnlyIf(i > 0, " ")+addr+" ")).Add(st, glyph)
 	}
 }
 
 // addPrimary names the primary behind Sentinel and its replicas, as fully as fits into w cells.
 func (sc *Context) addPrimary(l *draw.Line, w int) {
-	n, try := sc.Target().Nodes[0], l
+	n := sc.Target().Nodes[0]
+	try := l
 	n.Name = n.Addr
 	for _, detail := range []struct{ primary, replicas int }{{2, 1}, {2, 0}, {0, 0}} {
 		try = draw.NewLine(2*sc.Layout.Width).Add(sc.Dim, "primary"+fn.OnlyIf(detail.primary == 0, " "))
 		sc.addNode(try, &n, detail.primary)
 		if n.Up() && n.Replicas.Known {
-			try.Add(sc.Dim, "  "+words.Plural(n.Replicas.Value, "replica", "replicas")+fn.OnlyIf(detail.replicas == 0 && len(n.Peers) > 0, " "))
+			gap := fn.OnlyIf(detail.replicas == 0 && len(n.Peers) > 0, " ")
+			try.Add(sc.Dim, "  "+words.Plural(n.Replicas.Value, "replica", "replicas")+gap)
 			sc.addPeers(try, &n, detail.replicas)
 		}
 		if try.Used <= w {

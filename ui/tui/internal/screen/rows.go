@@ -60,7 +60,10 @@ func (sc *Context) CursorAt(row int) func(int) *draw.Line {
 
 // CellOr is a cell where there is something to tell, else a faint sign in its place.
 func (sc *Context) CellOr(sign text.Safe, known bool, st draw.Style, s text.Safe) (draw.Style, text.Safe) {
-	return fn.If(known, st, sc.Dim), fn.If(known, s, sign)
+	if known {
+		return st, s
+	}
+	return sc.Dim, sign
 }
 
 // CleanAll makes each string safe to show.
@@ -69,7 +72,10 @@ func CleanAll(raw []string) []text.Safe { return fn.Map(raw, words.Prose) }
 // FirstWithin is the first form of a text that has at most w cells, else the last.
 func FirstWithin(w int, forms ...text.Safe) text.Safe {
 	i := slices.IndexFunc(forms, func(s text.Safe) bool { return text.Width(s) <= w })
-	return forms[fn.If(i < 0, len(forms)-1, i)]
+	if i < 0 {
+		return forms[len(forms)-1]
+	}
+	return forms[i]
 }
 
 // FindingLines is a finding in full: its weight and what it says, then what to do.
@@ -84,7 +90,8 @@ func (sc *Context) FindingLines(w int, f *inspect.Finding, about text.Safe) []st
 	if f.Advice == "" {
 		return out
 	}
-	return append(out, draw.Hanging(draw.NewLine(w).Add(sc.Dim, "  action"), draw.LabelWidth, sc.Plain, words.Prose(f.Advice))...)
+	lead := draw.NewLine(w).Add(sc.Dim, "  action")
+	return append(out, draw.Hanging(lead, draw.LabelWidth, sc.Plain, words.Prose(f.Advice))...)
 }
 
 // Fitting is the first of some forms that fits into w cells, "" if none does.
@@ -111,4 +118,11 @@ func (sc *Context) CutOff(lines []string, w, h int) []string {
 }
 
 // DialogMoves are the keys that move in a dialog, where letters type or choose.
-var DialogMoves = map[string]draw.Move{"up": draw.Up, "down": draw.Down, "pgup": draw.PageUp, "pgdown": draw.PageDown, "home": draw.Top, "end": draw.Bottom}
+var DialogMoves = map[string]draw.Move{
+	"up":     draw.Up,
+	"down":   draw.Down,
+	"pgup":   draw.PageUp,
+	"pgdown": draw.PageDown,
+	"home":   draw.Top,
+	"end":    draw.Bottom,
+}

@@ -7,14 +7,16 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/words"
 )
 
 // TokenWord is "token", or "value" if the key may be data or its value is masked.
 func TokenWord(l *inspect.Lock, token string) text.Safe {
 	_, masked := dialect.Masked(token)
-	return fn.If[text.Safe](masked || !l.Sure(), "value", "token")
+	if masked || !l.Sure() {
+		return "value"
+	}
+	return "token"
 }
 
 // AddSteps adds the commands of a plan after a label, with their nodes if there are several.

@@ -62,7 +62,8 @@ func TTLFraction(l *inspect.Lock, now time.Time) (float64, bool) {
 	return min(1, float64(d)/float64(l.FullTTL)), true
 }
 
-// problemStyle has three strengths, in the order of the statuses: two clients have one lock, clients are harmed, and the rest.
+// problemStyle has three strengths, in the order of the statuses: two clients have one lock, clients
+// are harmed, and the rest.
 func (k *Styles) problemStyle(s inspect.Status) draw.Style {
 	switch rank := s.Rank(); {
 	case rank <= (inspect.Status{Name: inspect.StatusTwoHolders}).Rank():
@@ -76,14 +77,16 @@ func (k *Styles) problemStyle(s inspect.Status) draw.Style {
 // Badge is the style of a status, and its word after its glyph. Only a problem has a background.
 func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 	s = wording.OnScreen(s)
-	st, glyph := k.Dim, k.Glyph.Gone
+	st := k.Dim
+	glyph := k.Glyph.Gone
 	if s.Problem() {
 		st = k.problemStyle(s)
 	}
 	switch s.Name {
 	case inspect.StatusSplit, inspect.StatusTwoHolders:
 		glyph = k.Glyph.Split
-	case inspect.StatusBlocking, inspect.StatusDeadlock, inspect.StatusConvoy, inspect.StatusLeak, inspect.StatusOverdue:
+	case inspect.StatusBlocking, inspect.StatusDeadlock, inspect.StatusConvoy,
+		inspect.StatusLeak, inspect.StatusOverdue:
 		glyph = k.Glyph.Stuck
 	case inspect.StatusNoExpiry:
 		glyph = k.Glyph.NoExpiry
@@ -94,9 +97,11 @@ func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 	case inspect.StatusDegraded:
 		glyph = k.Glyph.Degraded
 	case inspect.StatusLongHeld, inspect.StatusChained, inspect.StatusLeaked:
-		st, glyph = k.Plain, k.Glyph.Stuck
+		st = k.Plain
+		glyph = k.Glyph.Stuck
 	case inspect.StatusHeld, inspect.StatusHot:
-		st, glyph = k.Calm, k.Glyph.Held
+		st = k.Calm
+		glyph = k.Glyph.Held
 	case inspect.StatusNoLock:
 		st = k.Plain
 	}

@@ -64,11 +64,13 @@ func (v *Filtered) ListFilter() *filter.Filter { return &v.Filter }
 
 // CountTitle follows the name of a list in its title: "[3]", or "[3 of 7]" and the filter.
 func (v *Filtered) CountTitle(sc *Context, rows int) text.Safe {
-	return "[" + sc.CountText(rows) + fn.OnlyIf(!v.Filter.Empty(), " of "+text.Count(v.Unfiltered)) + "]" + v.Filter.Title()
+	total := fn.OnlyIf(!v.Filter.Empty(), " of "+text.Count(v.Unfiltered))
+	return "[" + sc.CountText(rows) + total + "]" + v.Filter.Title()
 }
 
 // NoMatchText is the sentence for a list without rows, "" unless the filter is the cause.
 func (v *Filtered) NoMatchText(sc *Context, row text.Safe) text.Safe {
+	noMatch := words.Join(": ", "No "+row+"s match the filter", v.Filter.Unknown(sc.Target().Nodes))
 	return fn.OnlyIf(!v.Filter.Empty() && v.Unfiltered > 0 && !sc.Loading,
-		words.Join(": ", "No "+row+"s match the filter", v.Filter.Unknown(sc.Target().Nodes))+". Press esc to clear the filter.")
+		noMatch+". Press esc to clear the filter.")
 }
