@@ -15,14 +15,15 @@ const periods, period = 8, 5 * time.Second
 type activity struct {
 	holds      [periods]int64
 	held       [periods]int // the locks that the group had at the start of each period
-	latest     int          // and has now
+	latest     int          // the locks that it has now
 	peak       [periods]int // the most locks that it had in each period, also those with a problem
-	live       int          // and has now
+	live       int          // the locks that it has now, also those with a problem
 	total      int64
 	began, now time.Time
 	// scanning is when the first scan was last running, which finds locks that are not new.
 	scanning time.Time
-	// busy has the latest times in which the group had a lock. It is replaced and never changed, since rows have copies.
+	// busy has the latest times in which the group had a lock. It is replaced and never changed, since
+	// rows have copies.
 	busy []lanes.Period
 }
 
@@ -45,16 +46,23 @@ func (a *activity) update(total int64, held, live int, now time.Time) {
 		*a = activity{total: total, latest: held, live: live, began: now, now: now}
 		passed = periods
 	}
+
 	copy(a.holds[:], a.holds[passed:])
 	copy(a.held[:], a.held[passed:])
 	copy(a.peak[:], a.peak[passed:])
 	for i := periods - passed; i < periods; i++ {
-		a.holds[i], a.held[i], a.peak[i] = 0, a.latest, a.live
+		a.holds[i] = 0
+		a.held[i] = a.latest
+		a.peak[i] = a.live
 	}
+
 	a.noteBusy(live > 0, now)
 	a.holds[periods-1] += max(0, total-a.total)
 	a.peak[periods-1] = max(a.peak[periods-1], live)
-	a.total, a.latest, a.live, a.now = total, held, live, now
+	a.total = total
+	a.latest = held
+	a.live = live
+	a.now = now
 }
 
 // growth is by how many locks per second the group grows: its count rose in most periods, and fell in none.
@@ -62,7 +70,8 @@ func (a *activity) update(total int64, held, live int, now time.Time) {
 func (a *activity) growth() float64 {
 	const leastSteps = 3
 	steps := min(periods-1, int(a.now.Truncate(period).Sub(fn.Later(a.began, a.scanning))/period))
-	counts, rises := a.held[periods-1-max(0, steps):], 0
+	counts := a.held[periods-1-max(0, steps):]
+	rises := 0
 	for i := 1; i < len(counts); i++ {
 		if counts[i] < counts[i-1] {
 			return 0
@@ -71,6 +80,7 @@ func (a *activity) growth() float64 {
 			rises++
 		}
 	}
+
 	gain := counts[len(counts)-1] - counts[0]
 	if steps < leastSteps || 2*rises <= steps || gain <= handful {
 		return 0

@@ -16,17 +16,28 @@ import (
 // bound, and the share of expiries and the hold time are upper bounds. A cell without a figure is blank.
 func groupColumns(sc *screen.Context) []draw.Column[row] {
 	column := func(title text.Safe, width int, f func(*screen.Context, row) (draw.Style, text.Safe)) draw.Column[row] {
-		return draw.Column[row]{Title: title, Width: width, Align: draw.Right, Cell: func(r row) (draw.Style, text.Safe) { return f(sc, r) }}
+		return draw.Column[row]{
+			Title: title,
+			Width: width,
+			Align: draw.Right,
+			Cell:  func(r row) (draw.Style, text.Safe) { return f(sc, r) },
+		}
 	}
 	return []draw.Column[row]{
-		column("GROWTH", 8, growthCell), column("ACQ/MIN", 7, acquisitionsCell), column("EXPIRED", 7, expiredCell), column("P50", 6, medianCell),
+		column("GROWTH", 8, growthCell),
+		column("ACQ/MIN", 7, acquisitionsCell),
+		column("EXPIRED", 7, expiredCell),
+		column("P50", 6, medianCell),
 	}
 }
 
 // statistics are those of a healthy group, or of a lock that is a group by itself. Else they are nil.
 func (r row) statistics(sc *screen.Context) *inspect.Group {
 	if r.group != nil {
-		return fn.If(r.group.problem.Known, nil, r.group.stats)
+		if r.group.problem.Known {
+			return nil
+		}
+		return r.group.stats
 	}
 	if g := sc.Snap.Groups.Of(r.lock.ID.Key); g != nil && g.Pattern == r.lock.ID.Key {
 		return g
@@ -37,18 +48,30 @@ func (r row) statistics(sc *screen.Context) *inspect.Group {
 // perMinute rounds down, so that a lower bound stays one.
 func perMinute(perSecond float64) int { return int(perSecond * 60) }
 
-func atMost(sc *screen.Context) text.Safe { return fn.If[text.Safe](sc.ASCII, "<=", "≤") }
+func atMost(sc *screen.Context) text.Safe {
+	if sc.ASCII {
+		return "<="
+	}
+	return "≤"
+}
 
-// groupSize says how many locks the row of a group stands for. It marks growth too, since a narrow table has no column for that.
+// groupSize says how many locks the row of a group stands for. It marks growth too, since a narrow
+// table has no column for that.
 func groupSize(sc *screen.Context, g *GroupRow, w int) (draw.Style, text.Safe) {
-	st, n, unit := fn.If(g.held == 0, sc.Dim, sc.Plain), text.Count(g.held), words.Verb(g.held, " lock", " locks")
+	st := sc.Plain
+	if g.held == 0 {
+		st = sc.Dim
+	}
+	n := text.Count(g.held)
+	unit := words.Verb(g.held, " lock", " locks")
 	switch {
 	case words.QuorumLost(sc.Target()) && !g.problem.Known:
 		return sc.Dim, "?"
 	case g.held == 0 && g.possible > 0:
 		return sc.Dim, screen.FirstWithin(w, text.Count(g.possible)+" possible", text.Count(g.possible)+"?")
 	case g.activity.growth() > 0:
-		st, n = sc.Strong, sc.Glyph.More+n
+		st = sc.Strong
+		n = sc.Glyph.More + n
 	}
 	return st, screen.FirstWithin(w, n+unit, n)
 }
@@ -91,5 +114,6 @@ func medianCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
 		return sc.Plain, ""
 	}
 	const jitter = 100 * time.Millisecond // by which two polls are more than whole seconds apart
-	return sc.Plain, atMost(sc) + wording.SteadyBound(max(time.Second, wording.MedianBound(s, sc.Snap.Interval).Truncate(jitter)))
+	median := wording.MedianBound(s, sc.Snap.Interval).Truncate(jitter)
+	return sc.Plain, atMost(sc) + wording.SteadyBound(max(time.Second, median))
 }

@@ -10,8 +10,8 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// The row of a lock without a quorum. As in the demo, it has the holder and the TTL of a hold that may still be running,
-// and otherwise says once why there is none. What cannot be known is left blank.
+// The row of a lock without a quorum. As in the demo, it has the holder and the TTL of a hold that may
+// still be running, and otherwise says once why there is none. What cannot be known is left blank.
 
 const noQuorum text.Safe = "no quorum"
 
@@ -20,7 +20,9 @@ func lacksQuorum(l *inspect.Lock) bool { return l.LacksQuorum() && l.Votes.Unrea
 
 // saysNoQuorum reports whether a row has no hold to show.
 func saysNoQuorum(sc *screen.Context, l *inspect.Lock) bool {
-	return lacksQuorum(l) && !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return mayStillHold(sc, l, &o) })
+	return lacksQuorum(l) && !slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool {
+		return mayStillHold(sc, l, &o)
+	})
 }
 
 func mayStillHold(sc *screen.Context, l *inspect.Lock, o *inspect.Owner) bool {
@@ -29,11 +31,13 @@ func mayStillHold(sc *screen.Context, l *inspect.Lock, o *inspect.Owner) bool {
 	}
 	end, _ := l.LeaseEnd()
 	left, expires := end.Remaining(sc.Now)
-	return len(o.Votes) > 0 || !l.IsFormerHolder(o) && (!expires || left > 0)
+	mayHaveTimeLeft := !expires || left > 0
+	return len(o.Votes) > 0 || !l.IsFormerHolder(o) && mayHaveTimeLeft
 }
 
-// hasLapsed reports whether a lock without a quorum is past its last known expiry, on no reachable node, and not wanted.
-// It stays unknown, since its holder may reach nodes that dlock cannot, but it needs no row beside that of its group.
+// hasLapsed reports whether a lock without a quorum is past its last known expiry, on no reachable
+// node, and not wanted. It stays unknown, since its holder may reach nodes that dlock cannot, but it
+// needs no row beside that of its group.
 func hasLapsed(l *inspect.Lock, now time.Time) bool {
 	if !lacksQuorum(l) || l.Votes.Agree > 0 || l.Demand().Any() {
 		return false

@@ -56,10 +56,14 @@ func compareRanked(locks []*inspect.Lock, a, b ranked, by Order, reverse bool) i
 		}
 		return c
 	}
-	la, lb := locks[a.i], locks[b.i]
+	la := locks[a.i]
+	lb := locks[b.i]
 	if by == ByOwner && a.rank == 0 {
 		if c := cmp.Compare(ownerName(la), ownerName(lb)); c != 0 {
-			return fn.If(reverse, -c, c)
+			if reverse {
+				return -c
+			}
+			return c
 		}
 	}
 	c := cmp.Compare(la.ID.Key, lb.ID.Key)
@@ -95,7 +99,10 @@ func rank(l *inspect.Lock, by Order) int64 {
 		}
 		return since.UnixNano()
 	case ByOwner:
-		return fn.If[int64](ownerName(l) == "", 1, 0)
+		if ownerName(l) == "" {
+			return 1
+		}
+		return 0
 	case ByWaiters:
 		switch {
 		case l.LikelyAwaited():
