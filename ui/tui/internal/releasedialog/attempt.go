@@ -71,8 +71,9 @@ func (t *attempt) onRead(l *inspect.Lock, doubt text.Safe) {
 		t.stop(stageDoubtful, doubt)
 	case whyNoHolder(l) != "":
 		t.stop(stageOvertaken, whyNoHolder(l))
-	case t.stage == stageUndecided, t.stage == stageUnread && (l.Disputed() || t.token == "" && len(l.Holders()) > 1):
-		t.stage, t.lock = stageUndecided, *l
+	case t.stage == stageUndecided, t.stage == stageUnread && t.needsChoice(l):
+		t.stage = stageUndecided
+		t.lock = *l
 	default:
 		if t.stage == stageUnread && t.token == "" {
 			// The screen showed no owner, or several; the fresh read shows one,
@@ -81,6 +82,11 @@ func (t *attempt) onRead(l *inspect.Lock, doubt text.Safe) {
 		}
 		t.prepare(l)
 	}
+}
+
+// needsChoice reports whether the user has to say which of the lock's tokens is meant.
+func (t *attempt) needsChoice(l *inspect.Lock) bool {
+	return l.Disputed() || t.token == "" && len(l.Holders()) > 1
 }
 
 // prepare plans the release, unless the lock has a new holder.
@@ -94,13 +100,16 @@ func (t *attempt) prepare(l *inspect.Lock) {
 		t.stop(stageOvertaken, reason(err))
 		return
 	}
-	t.stage, t.why = stageReady, ""
+	t.stage = stageReady
+	t.why = ""
 }
 
 // onWatched takes the lock as the live view knows it, which may show a new hold between two reads.
 func (t *attempt) onWatched(l *inspect.Lock, mayAsk bool) {
 	// The snapshot may be older than the read, so only another token shows a new hold.
-	if o, _ := l.Holder(); t.why == wasFree && l.State == inspect.Held && t.token != "" && lockinfo.OwnerIndex(l.Owners, t.token) < 0 {
+	o, _ := l.Holder()
+	lacksToken := t.token != "" && lockinfo.OwnerIndex(l.Owners, t.token) < 0
+	if t.why == wasFree && l.State == inspect.Held && lacksToken {
 		t.why = reacquired(o)
 	}
 	if t.stage != stageReady && t.stage != stageDoubtful {
@@ -128,19 +137,24 @@ func (t *attempt) caution() text.Safe {
 	if t.Changed() && t.stage == stageReady {
 		return words.WhatChanged(t.Shown, t.Change)
 	}
-	return fn.OnlyIf(t.stage == stageReady && t.Unguarded(), "Its key cannot be watched, so it may have a new holder with the same value.")
+	unguarded := t.stage == stageReady && t.Unguarded()
+	return fn.OnlyIf(unguarded, "Its key cannot be watched, so it may have a new holder with the same value.")
 }
 
 func (t *attempt) asHold() *release.Hold { return &t.Hold }
 
 func (t *attempt) bothOrAll() text.Safe {
-	return fn.If[text.Safe](len(t.lock.Owners) == 2, "both", "all")
+	if len(t.lock.Owners) == 2 {
+		return "both"
+	}
+	return "all"
 }
 
 // of is the attempt for an owner that was chosen.
 func (t *attempt) of(o inspect.Owner) attempt {
 	one := *t
-	one.token, one.chosen = o.Token, true
+	one.token = o.Token
+	one.chosen = true
 	one.prepare(&t.lock)
 	return one
 }
@@ -150,7 +164,8 @@ func (t *attempt) stop(s stage, why text.Safe) {
 	if t.stage < stageReady {
 		s = stageRefused
 	}
-	t.stage, t.why = s, why
+	t.stage = s
+	t.why = why
 }
 
 // whyUnreliable is why a read is not good enough to act on, "" if the read is.
@@ -159,7 +174,8 @@ func whyUnreliable(t inspect.Target, err error) text.Safe {
 	case len(t.Nodes) == 1 && t.Up() < t.Quorum:
 		return "cannot read from the server to verify the holder"
 	case len(t.Nodes) > 0 && t.Up() < t.Quorum:
-		return "no quorum (" + words.Number(t.Up()) + " of " + words.Number(len(t.Nodes)) + " nodes replied, " + words.Number(t.Quorum) + " required)"
+		replied := words.Number(t.Up()) + " of " + words.Number(len(t.Nodes))
+		return "no quorum (" + replied + " nodes replied, " + words.Number(t.Quorum) + " required)"
 	case errors.Is(err, context.DeadlineExceeded):
 		return "timed out rechecking the lock; try again"
 	case err != nil:
@@ -210,8 +226,8 @@ func (t *attempt) settled() bool {
 	return t.stage == stageDone && slices.Contains(final, t.result.Outcome) && !t.result.NeedsReconfirmation()
 }
 
-// leftForChange reports whether the lock was not released because its hold has or may have changed. Another dialog would
-// know nothing of that, and would present the new hold as the one that was meant.
+// leftForChange reports whether the lock was not released because its hold has or may have changed.
+// Another dialog would know nothing of that, and would present the new hold as the one that was meant.
 func (t *attempt) leftForChange() bool {
 	if t.stage == stageDone {
 		return release.StoppedInUse(&t.result)
@@ -247,7 +263,8 @@ func (t *attempt) release() *words.Release {
 func (t *attempt) facts() inspect.Lock {
 	l := t.withHistory()
 	if t.Plan.NeedsGuard() { // polling does not see such a lock change hands
-		l.HeldSince, l.Idle = time.Time{}, inspect.Maybe[time.Duration]{}
+		l.HeldSince = time.Time{}
+		l.Idle = inspect.Maybe[time.Duration]{}
 	}
 	return l
 }
@@ -259,16 +276,19 @@ func (t *attempt) withHistory() inspect.Lock {
 		return l
 	}
 	if t.history.Renewals > l.Renewals {
-		l.Renewals, l.LastRenewal = t.history.Renewals, t.history.LastRenewal
+		l.Renewals = t.history.Renewals
+		l.LastRenewal = t.history.LastRenewal
 	}
 	if l.HeldSince.IsZero() || !t.history.HeldSince.IsZero() && t.history.HeldSince.Before(l.HeldSince) {
-		l.HeldSince, l.HeldIsMinimum = t.history.HeldSince, t.history.HeldIsMinimum
+		l.HeldSince = t.history.HeldSince
+		l.HeldIsMinimum = t.history.HeldIsMinimum
 	}
 	l.RenewalPeriod = cmp.Or(t.history.RenewalPeriod, l.RenewalPeriod)
 	if t.history.Has(inspect.Stuck) && !l.Has(inspect.Stuck) {
 		l.Flags = append(slices.Clone(l.Flags), inspect.Stuck)
 	}
-	l.FullTTL, l.History = max(l.FullTTL, t.history.FullTTL), t.history.History
+	l.FullTTL = max(l.FullTTL, t.history.FullTTL)
+	l.History = t.history.History
 	if !l.Idle.Known {
 		l.Idle = t.history.Idle
 	}
@@ -278,9 +298,13 @@ func (t *attempt) withHistory() inspect.Lock {
 // describe words the hold that is to be released, as of the newest read: a renewal after that
 // cannot have been seen yet.
 func (t *attempt) describe(sc *screen.Context, readAt time.Time) (words.Briefing, words.Description) {
-	l, o := t.facts(), t.owner()
+	l := t.facts()
+	o := t.owner()
 	if l.Disputed() {
-		l.State, l.Owners, l.Expiry = inspect.Partial, []inspect.Owner{o}, o.Expiry // only this token's copies are released
+		// Only this token's copies are released.
+		l.State = inspect.Partial
+		l.Owners = []inspect.Owner{o}
+		l.Expiry = o.Expiry
 	}
 	b := words.Briefing{Voice: sc.Voice(), Snapshot: &inspect.Snapshot{At: fn.Later(readAt, sc.Snap.At)}, Now: sc.Wall}
 	return b, words.Describe(b, new(l.WithoutEstimates(b.Snapshot.At)))
@@ -290,7 +314,8 @@ func (t *attempt) describe(sc *screen.Context, readAt time.Time) (words.Briefing
 // or an acquisition within the last TTL: no proof that it is alive, but a reason to warn.
 func (t *attempt) alive(sc *screen.Context, readAt time.Time) (message text.Safe, active bool) {
 	b, d := t.describe(sc, readAt)
-	l, at := t.facts(), b.Snapshot.At
+	l := t.facts()
+	at := b.Snapshot.At
 	last := l.LastRenewal
 	if last.IsZero() && !l.HeldIsMinimum {
 		last = l.HeldSince

@@ -32,7 +32,8 @@ func (d *releaseDialog) hasResults() bool {
 	return d.single() == nil && slices.ContainsFunc(d.items, func(t attempt) bool { return t.result.Outcome != "" })
 }
 
-// recount takes the confirmation back if it is for other locks than before, and shows the results if none is left to ask about.
+// recount takes the confirmation back if it is for other locks than before, and shows the results if
+// none is left to ask about.
 func (d *releaseDialog) recount(before []*attempt, now time.Time) {
 	switch asked := d.asked(); {
 	case d.hasResults() && len(d.at(stageReady, stageDoubtful)) == 0:
@@ -60,14 +61,19 @@ func (d *releaseDialog) askAgain(t *attempt, now time.Time) {
 		inspect.ChangeInBatch:   " key was written",
 		inspect.ChangeHeldBack:  " key was written",
 	}[t.Change]
-	d.note = fn.If[text.Safe](d.single() != nil, "the", "a") + what + ": confirm again"
+	article := text.Safe("a")
+	if d.single() != nil {
+		article = "the"
+	}
+	d.note = article + what + ": confirm again"
 	if slices.ContainsFunc(d.asked(), (*attempt).MayBeInUse) {
 		d.note += " to release anyway"
 		d.scroll = draw.Scroller{} // to the rows of the locks that have changed
 	}
 }
 
-// askForTheRest follows the last result. It asks about the locks that a change has stopped or postponed, if there are any.
+// askForTheRest follows the last result. It asks about the locks that a change has stopped or
+// postponed, if there are any.
 func (d *releaseDialog) askForTheRest(now time.Time) {
 	for _, t := range d.at(stageDone) {
 		if t.auditErr == "" && t.Reopen(&t.result, true) {

@@ -77,38 +77,57 @@ func (d *Dialog) TakesText() bool { return d.release != nil && d.release.step ==
 // are meant; a lock without one is meant as it is. recorded says where a release is recorded,
 // "" if nowhere, and asksHolders that there is a holder command.
 func (d *Dialog) OpenRelease(
-	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, recorded text.Safe, asksHolders bool, now time.Time,
+	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string,
+	recorded text.Safe, asksHolders bool, now time.Time,
 ) Effect {
-	return d.open(len(locks), recorded, asksHolders, func() (*releaseDialog, Effect) { return newRelease(what, locks, tokens, now) })
+	return d.open(len(locks), recorded, asksHolders, func() (*releaseDialog, Effect) {
+		return newRelease(what, locks, tokens, now)
+	})
 }
 
 // OpenReleaseByOwner is OpenRelease for the locks of one holder's name. If that holder is seen running, it
 // lists only the holds that are proven old.
 func (d *Dialog) OpenReleaseByOwner(
-	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, recorded text.Safe, asksHolders bool, now time.Time,
+	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string,
+	recorded text.Safe, asksHolders bool, now time.Time,
 ) Effect {
-	return d.open(len(locks), recorded, asksHolders, func() (*releaseDialog, Effect) { return newReleaseByOwner(what, locks, tokens, now) })
+	return d.open(len(locks), recorded, asksHolders, func() (*releaseDialog, Effect) {
+		return newReleaseByOwner(what, locks, tokens, now)
+	})
 }
 
-func (d *Dialog) open(locks int, recorded text.Safe, asksHolders bool, create func() (*releaseDialog, Effect)) (e Effect) {
+func (d *Dialog) open(
+	locks int, recorded text.Safe, asksHolders bool, create func() (*releaseDialog, Effect),
+) (e Effect) {
 	switch {
 	case locks == 0:
 		return Effect{Refusal: "no locks to release"}
 	case locks > maxBulk:
-		return Effect{Refusal: "at most " + words.Number(maxBulk) + " locks can be reviewed and released at once; mark fewer"}
+		return Effect{
+			Refusal: "at most " + words.Number(maxBulk) + " locks can be reviewed and released at once; mark fewer",
+		}
 	}
 	d.release, e = create()
-	d.release.recorded, d.release.asksHolders = recorded, asksHolders
+	d.release.recorded = recorded
+	d.release.asksHolders = asksHolders
 	return e
 }
 
 // OpenReleaseByAge opens the release dialog for those of the locks that have been held for some time. It watches
 // them first if the age of none is proven. scope names the locks, such as "lock:orders:*".
-func (d *Dialog) OpenReleaseByAge(scope text.Safe, locks []*inspect.Lock, heldFor time.Duration, recorded text.Safe, asksHolders bool, now time.Time) Effect {
+func (d *Dialog) OpenReleaseByAge(
+	scope text.Safe,
+	locks []*inspect.Lock,
+	heldFor time.Duration,
+	recorded text.Safe,
+	asksHolders bool,
+	now time.Time,
+) Effect {
 	r, e := newReleaseByAge(scope+" held for "+wording.Wait(heldFor), locks, heldFor, now)
 	if r != nil {
 		d.release = r
-		r.recorded, r.asksHolders = recorded, asksHolders
+		r.recorded = recorded
+		r.asksHolders = asksHolders
 	}
 	return e
 }
@@ -117,7 +136,9 @@ func (d *Dialog) OpenReleaseByAge(scope text.Safe, locks []*inspect.Lock, heldFo
 func (d *Dialog) OnKey(k draw.Key, marks *lockinfo.Marks) Effect {
 	r := d.release
 	// What follows a slash is text, so a dialog that takes letters for answers gives way.
-	if (k.Name == "/" || k.Name == "f4") && (r == nil || slices.Contains([]releaseStep{releaseChoosing, releaseRefused, releaseDone}, r.step)) {
+	opensFilter := k.Name == "/" || k.Name == "f4"
+	givesWay := r == nil || slices.Contains([]releaseStep{releaseChoosing, releaseRefused, releaseDone}, r.step)
+	if opensFilter && givesWay {
 		e := d.OnKey(draw.Key{Name: "esc", At: k.At}, marks)
 		e.Forward = !d.Open()
 		return e
@@ -125,6 +146,7 @@ func (d *Dialog) OnKey(k draw.Key, marks *lockinfo.Marks) Effect {
 	if r == nil {
 		return d.onUndoKey(k)
 	}
+
 	// A TTL may be short, so u need not wait for the dialog to be closed.
 	if r.step == releaseDone && k.Name == "u" && len(r.released.results) > 0 {
 		d.closeRelease(marks)
@@ -133,9 +155,11 @@ func (d *Dialog) OnKey(k draw.Key, marks *lockinfo.Marks) Effect {
 	if k.Name == "w" && r.canWatchRest() {
 		d.closeRelease(marks)
 		next, e := r.watchRest(k.At)
-		d.release, e.EndGuards = next, true
+		d.release = next
+		e.EndGuards = true
 		return e
 	}
+
 	e := r.onKey(k)
 	if r.step == releaseClosed {
 		d.closeRelease(marks)
@@ -196,7 +220,8 @@ func (d *Dialog) OnSnapshot(locks []*inspect.Lock, now time.Time) {
 
 // OnInquiry takes the query that was started for Effect.Inquire.
 func (d *Dialog) OnInquiry(q *screen.Inquiry) {
-	d.release.holderCheck, d.release.impatient = q, false
+	d.release.holderCheck = q
+	d.release.impatient = false
 }
 
 // OnAnswers takes the result of a holder query, also of one that the dialog did not start.

@@ -19,14 +19,17 @@ import (
 
 // choosing lists the owners, of very many those around the cursor.
 func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
-	ask, rest := text.Safe("Multiple clients claim this lock. Select the token to delete."), text.Safe("Other tokens are not affected.")
+	ask := text.Safe("Multiple clients claim this lock. Select the token to delete.")
+	rest := text.Safe("Other tokens are not affected.")
 	if !t.lock.Disputed() {
-		ask, rest = "This lock is shared. Select the holder to release.", "Other active holders are not affected."
+		ask = "This lock is shared. Select the holder to release."
+		rest = "Other active holders are not affected."
 	}
 	p.Text(sc.Strong, ask)
 	p.Gap()
 	p.Field("lock", screen.Live.Key(t.id.Key))
 	p.Gap()
+
 	nameW := draw.Widest(t.lock.Owners, 0, 28, func(o inspect.Owner) text.Safe { return sc.Voice().Owner(o) })
 	rows := max(1, room-len(p.Lines)-4) // below them stand two more lines, and at times a remark
 	from := max(0, min(choice-rows/2, t.choices()-rows))
@@ -40,7 +43,8 @@ func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
 			break
 		}
 		o := t.lock.Owners[i]
-		who, token := sc.Voice().Owner(o), sc.Voice().ShortToken(&t.lock, o.Token)
+		who := sc.Voice().Owner(o)
+		token := sc.Voice().ShortToken(&t.lock, o.Token)
 		l.Add(sc.Strong, sc.Voice().OwnerLetter(&t.lock, i)+"  ").Add(sc.Plain, sc.Fit(who, nameW)+"  ")
 		if words.Called(&o) != "" && who != token {
 			l.Add(sc.Plain, token+"  ")
@@ -61,7 +65,9 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 			p.Gap()
 		}
 	}
-	facts, o := t.facts(), t.owner()
+
+	facts := t.facts()
+	o := t.owner()
 	p.Field("lock", screen.Live.Key(t.id.Key))
 	b, d := t.describe(sc, readAt)
 	age := d.Of(words.FactAge).Short
@@ -70,23 +76,42 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	}
 	p.Field("holder", words.Join("   ", words.DescribeOwner(b, &t.lock, o).Short, age))
 	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
-		p.Field(from.Label, words.Join(" ", from.Lead, fn.If(roomy, from.Text, from.Short)))
+		detail := from.Short
+		if roomy {
+			detail = from.Text
+		}
+		p.Field(from.Label, words.Join(" ", from.Lead, detail))
 	}
+
 	alive, active := t.alive(sc, readAt)
 	// A missing renewal shows less than the holder command's answer, but evidence of a live holder is always shown.
 	if status := sc.AddAnswer(p, "check", &facts, o); active || status != holder.Alive && status != holder.Gone {
-		p.Styled(fn.If(active, sc.Weak, sc.Strong), "liveness", alive)
+		st := sc.Strong
+		if active {
+			st = sc.Weak
+		}
+		p.Styled(st, "liveness", alive)
 	}
 	p.Field(d.Of(words.FactExpiry).Label, d.Of(words.FactExpiry).Text)
-	p.Field(fn.If[text.Safe](words.OthersStay(&t.lock, o), "others", "waiters"), sc.Voice().Successor(&t.lock, o, sc.Wall))
-	p.Styled(fn.If(t.Plan.NoUndo == "", sc.Plain, sc.Strong), "undo", words.UndoChance(&t.Plan, &t.lock, sc.Wall))
+	successors := text.Safe("waiters")
+	if words.OthersStay(&t.lock, o) {
+		successors = "others"
+	}
+	p.Field(successors, sc.Voice().Successor(&t.lock, o, sc.Wall))
+	undoStyle := sc.Strong
+	if t.Plan.NoUndo == "" {
+		undoStyle = sc.Plain
+	}
+	p.Styled(undoStyle, "undo", words.UndoChance(&t.Plan, &t.lock, sc.Wall))
 	if t.Plan.Does != "" {
 		gap()
 		t.endingFacts(sc, p)
 		return p.Lines
 	}
+
 	gap()
-	shown := []inspect.WarningKind{inspect.WarnMayBeData, inspect.WarnNotification} // by the first line, and by the dry run
+	// The first line and the dry run show these.
+	shown := []inspect.WarningKind{inspect.WarnMayBeData, inspect.WarnNotification}
 	if !roomy && !t.mayBeData() {
 		shown = append(shown, inspect.WarnHolderContinues)
 	}
@@ -109,7 +134,9 @@ func (t *attempt) dryRun(sc *screen.Context, p *draw.Page) {
 	for _, s := range t.Plan.WarningsOf(inspect.WarnNotification) {
 		p.Field("waiters", words.Prose(s))
 	}
-	t.outcomes(sc, p, slices.DeleteFunc(slices.Clone(t.result.Nodes), func(n inspect.NodeOutcome) bool { return n.Outcome == inspect.OutNotSent }))
+	t.outcomes(sc, p, slices.DeleteFunc(slices.Clone(t.result.Nodes), func(n inspect.NodeOutcome) bool {
+		return n.Outcome == inspect.OutNotSent
+	}))
 }
 
 // outcomes lists what happened on these nodes.
@@ -131,31 +158,54 @@ func (t *attempt) outcomes(sc *screen.Context, p *draw.Page, nodes []inspect.Nod
 func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 	p := sc.NewPage(w)
 	// The names get what they need, as long as enough is left for the rest.
-	ownerW := draw.Widest(d.items, len("HOLDER"), max(10, w*18/100), func(t attempt) text.Safe { return t.ownerText(sc) })
+	ownerW := draw.Widest(d.items, len("HOLDER"), max(10, w*18/100), func(t attempt) text.Safe {
+		return t.ownerText(sc)
+	})
 	table := draw.Table[attempt]{Kit: &sc.Kit, Width: w, Gap: 1, Columns: []draw.Column[attempt]{
-		{Title: "LOCK", Width: 4, Most: w - 2 - ownerW - max(20, w*40/100), Align: draw.Middle, Cell: func(t attempt) (draw.Style, text.Safe) {
-			return sc.Plain, screen.Live.Key(t.id.Key)
-		}},
-		{Title: "HOLDER", Width: ownerW, Cell: func(t attempt) (draw.Style, text.Safe) { return sc.Plain, t.ownerText(sc) }},
+		{
+			Title: "LOCK",
+			Width: 4,
+			Most:  w - 2 - ownerW - max(20, w*40/100),
+			Align: draw.Middle,
+			Cell: func(t attempt) (draw.Style, text.Safe) {
+				return sc.Plain, screen.Live.Key(t.id.Key)
+			},
+		},
+		{
+			Title: "HOLDER",
+			Width: ownerW,
+			Cell:  func(t attempt) (draw.Style, text.Safe) { return sc.Plain, t.ownerText(sc) },
+		},
 	}}
+
 	head := table.Fit(d.items).Head()
-	title := fn.If[text.Safe](d.step == releaseConfirming, "PLAN", "RESULT")
+	title := text.Safe("RESULT")
+	if d.step == releaseConfirming {
+		title = "PLAN"
+	}
 	p.Add(head.Add(sc.Dim, text.Fit(title, head.Room())).String())
+
 	_, postponed := d.partition()
 	for _, t := range d.rows() {
 		glyph, st, outcome := t.outcomeCell(sc, d.allOwners, d.readAt)
 		isLeftOut := d.step == releaseDone || d.step == releaseSending && t.confirmed == nil
 		switch {
 		case t.stage == stageReady && isLeftOut:
-			glyph, st, outcome = sc.Glyph.Free, sc.Weak, words.Join(". ", "not released", fn.OnlyIf(t.MayBeInUse(), t.caution()))
+			glyph = sc.Glyph.Free
+			st = sc.Weak
+			outcome = words.Join(". ", "not released", fn.OnlyIf(t.MayBeInUse(), t.caution()))
 		case slices.Contains(postponed, t):
-			glyph, st, outcome = sc.Glyph.Free, sc.Weak, "not in this release. "+t.caution()
+			glyph = sc.Glyph.Free
+			st = sc.Weak
+			outcome = "not in this release. " + t.caution()
 		case t.stage == stageReady && t.MayBeInUse():
-			st, outcome = sc.Weak, "may be in use; "+outcome
+			st = sc.Weak
+			outcome = "may be in use; " + outcome
 		}
 		l := table.Row(draw.NewLine(w), *t).Add(st, glyph+" ")
 		p.Add(draw.Hanging(l, l.Used, st, outcome)...)
 	}
+
 	for _, line := range d.leftOutLines() {
 		p.Text(sc.Plain, line)
 	}
@@ -168,8 +218,8 @@ func (d *releaseDialog) list(sc *screen.Context, w int) []string {
 	return p.Lines
 }
 
-// rows are the locks in the order of the list. Those that have changed come first while the user is asked, since the end of a
-// long list has been read before they changed.
+// rows are the locks in the order of the list. Those that have changed come first while the user is
+// asked, since the end of a long list has been read before they changed.
 func (d *releaseDialog) rows() []*attempt {
 	var changed, others []*attempt
 	for i := range d.items {
@@ -192,11 +242,13 @@ func (d *releaseDialog) warnings(sc *screen.Context, p *draw.Page) {
 		omitted = append(omitted, inspect.WarnOtherToken)
 	}
 	var order []string
-	keys, superseded := make(map[string][]text.Safe), make(map[string]bool)
+	keys := make(map[string][]text.Safe)
+	superseded := make(map[string]bool)
 	for _, t := range ready {
 		all := t.Plan.WarningsExcept(omitted...)
 		if t.caution() != "" && t.Change != inspect.ChangeHeldBack { // that is about another lock
-			all, superseded[string(t.caution())] = append(slices.Clip(all), string(t.caution())), true
+			all = append(slices.Clip(all), string(t.caution()))
+			superseded[string(t.caution())] = true
 		}
 		for _, s := range all {
 			if keys[s] == nil {
@@ -205,10 +257,12 @@ func (d *releaseDialog) warnings(sc *screen.Context, p *draw.Page) {
 			keys[s] = append(keys[s], sc.TruncateMiddle(screen.Live.Key(t.id.Key), 40))
 		}
 	}
+
 	for _, s := range order {
 		var which text.Safe
 		if n := len(keys[s]); (n < len(ready) || superseded[s]) && !d.allOwners {
-			which = words.Join(", ", keys[s][:min(n, named)]...) + fn.OnlyIf(n > named, " and "+words.Number(n-named)+" more")
+			more := fn.OnlyIf(n > named, " and "+words.Number(n-named)+" more")
+			which = words.Join(", ", keys[s][:min(n, named)]...) + more
 		}
 		p.Labelled(sc.Weak, sc.Plain, "WARNING", words.Join(": ", which, words.Prose(s)))
 	}
@@ -249,7 +303,9 @@ func (d *releaseDialog) verdict(sc *screen.Context) text.Safe {
 
 // outcomeCell is what would become, or has become, of a lock. With tokenOnly it leaves open whether
 // the lock is free, which depends on the other rows.
-func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Time) (glyph text.Safe, st draw.Style, message text.Safe) {
+func (t *attempt) outcomeCell(
+	sc *screen.Context, tokenOnly bool, readAt time.Time,
+) (glyph text.Safe, st draw.Style, message text.Safe) {
 	outcome := func() text.Safe {
 		if tokenOnly {
 			return words.Prose(string(t.result.Outcome))
@@ -269,21 +325,36 @@ func (t *attempt) outcomeCell(sc *screen.Context, tokenOnly bool, readAt time.Ti
 	case t.why != "":
 		return sc.Glyph.Free, sc.Weak, "skipped: " + t.why
 	}
-	expiry := fn.If(t.chosen, t.owner().Expiry, t.lock.Expiry)
-	ttl := fn.If(expiry.Never, "no TTL", "TTL "+screen.Live.TTL(expiry, sc.Wall))
+	return t.planCell(sc, readAt)
+}
+
+// planCell is what would become of a lock that can be released.
+func (t *attempt) planCell(sc *screen.Context, readAt time.Time) (glyph text.Safe, st draw.Style, message text.Safe) {
+	expiry := t.lock.Expiry
+	if t.chosen {
+		expiry = t.owner().Expiry
+	}
+	ttl := "TTL " + screen.Live.TTL(expiry, sc.Wall)
+	if expiry.Never {
+		ttl = "no TTL"
+	}
 	value := "token " + sc.Voice().TinyToken(&t.lock, t.token)
 	if dialect.Filler(t.token) { // "token lock" would not be recognized as the value "locked"
 		value = "value " + sc.Voice().ShortToken(&t.lock, t.token)
 	}
-	message = value + ", " +
-		fn.OnlyIf(t.lock.Votes.Of > 1, words.Number(len(t.recipients()))+"/"+words.Number(t.lock.Votes.Of)+" nodes, ") + ttl
+
+	nodes := words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + " nodes, "
+	message = value + ", " + fn.OnlyIf(t.lock.Votes.Of > 1, nodes) + ttl
 	if t.Plan.Does != "" {
-		message = words.Prose(t.Plan.Does) + fn.OnlyIf(len(t.Plan.Also) > 0, ", along with "+screen.Live.Also(&t.Plan, len(t.Plan.Also)))
+		also := fn.OnlyIf(len(t.Plan.Also) > 0, ", along with "+screen.Live.Also(&t.Plan, len(t.Plan.Also)))
+		message = words.Prose(t.Plan.Does) + also
 	}
 	if !t.chosen {
-		message += fn.OnlyIf(t.lock.Waiters.Value > 0, "; "+sc.Voice().Successor(&t.lock, t.owner(), sc.Wall)) + fn.OnlyIf(t.Plan.NoUndo != "", "; NO UNDO")
+		message += fn.OnlyIf(t.lock.Waiters.Value > 0, "; "+sc.Voice().Successor(&t.lock, t.owner(), sc.Wall))
+		message += fn.OnlyIf(t.Plan.NoUndo != "", "; NO UNDO")
 	}
 	message = words.Join("; ", message, wording.Observed(t.evidence, readAt))
+
 	facts := t.facts()
 	answer, state := sc.HolderFact(&facts, t.owner())
 	message = words.Join("; ", message, screen.FactText(answer))
@@ -317,8 +388,10 @@ func (d *releaseDialog) summary() text.Safe {
 			left++
 		}
 	}
+
 	some := func(n int, are text.Safe) text.Safe { return fn.OnlyIf(n > 0, ", "+text.Count(n)+" "+are) }
-	s := text.Count(released) + " released" + some(gone, "already gone") + some(newHold, "reacquired") + some(alone, "skipped") +
+	s := text.Count(released) + " released" +
+		some(gone, "already gone") + some(newHold, "reacquired") + some(alone, "skipped") +
 		some(inFlight, "in flight") + some(waiting, "pending") + some(left, "not released") + "."
 	if d.step == releaseDone && left > 0 && !d.allOwners {
 		s += " " + words.Verb(left, "It stays", "They stay") + " marked; press X to retry."

@@ -52,17 +52,25 @@ func (d *undoDialog) count(s stage) (n int) {
 func (r *lastRelease) offer(t inspect.Target, now time.Time) text.Safe {
 	var left time.Duration
 	for i := 0; i < len(r.results) && left < r.until.Sub(now); i++ {
-		if p, err := inspect.PlanUndo(r.results[i], now); err == nil && (r.results[i].Freed || r.results[i].Reserved != "") {
+		p, err := inspect.PlanUndo(r.results[i], now)
+		if err == nil && (r.results[i].Freed || r.results[i].Reserved != "") {
 			lease, ends := p.Lease.Remaining(now)
-			left = max(left, min(r.until.Sub(now), fn.If(ends, lease, words.UndoTime)))
+			if !ends {
+				lease = words.UndoTime
+			}
+			left = max(left, min(r.until.Sub(now), lease))
 		}
 	}
 	if left <= 0 {
 		return ""
 	}
+
 	seconds := words.Number(int64((left+time.Second-1)/time.Second)) + "s"
 	if words.QuorumLost(t) {
-		needs := fn.If(len(t.Nodes) == 1, "access to "+text.CleanMax(t.Nodes[0].Name, 24), "a quorum")
+		needs := text.Safe("a quorum")
+		if len(t.Nodes) == 1 {
+			needs = "access to " + text.CleanMax(t.Nodes[0].Name, 24)
+		}
 		return "undo needs " + needs + " (" + seconds + " left)"
 	}
 	return "press u to undo (" + seconds + ")"
@@ -78,7 +86,8 @@ func (d *Dialog) keepForUndo(now time.Time) {
 		}
 	}
 	if len(last.results) > 0 {
-		d.last, d.release.released = last, last
+		d.last = last
+		d.release.released = last
 	}
 }
 
@@ -110,21 +119,26 @@ func (d *Dialog) WhyNoUndo(now time.Time) text.Safe {
 // OpenUndo opens the undo dialog, unless the newest locks show that the one released lock
 // cannot be put back.
 func (d *Dialog) OpenUndo(locks []*inspect.Lock, now time.Time) Effect {
-	u, ids := &undoDialog{openedAt: now}, fn.Map(d.last.results, func(r inspect.Result) inspect.ID { return r.Plan.ID })
+	u := &undoDialog{openedAt: now}
+	ids := fn.Map(d.last.results, func(r inspect.Result) inspect.ID { return r.Plan.ID })
 	found := locksAmong(ids, locks)
 	for _, r := range d.last.results {
 		t := undoItem{stage: stageRefused, release: r}
 		plan, err := inspect.PlanUndo(r, now)
-		switch l := found[r.Plan.ID]; {
+		l := found[r.Plan.ID]
+		isHeld := l != nil && len(l.Holders()) > 0 && l.State == inspect.Held
+		switch {
 		case err != nil:
 			t.why = reason(err)
-		case l != nil && len(l.Holders()) > 0 && l.State == inspect.Held && lockinfo.OwnerIndex(l.Holders(), plan.Token) < 0:
+		case isHeld && lockinfo.OwnerIndex(l.Holders(), plan.Token) < 0:
 			t.why = "another client has acquired it" // the snapshot's holder may not be the current one
 		default:
-			t.stage, t.plan = stageReady, plan
+			t.stage = stageReady
+			t.plan = plan
 		}
 		u.items = append(u.items, t)
 	}
+
 	u.done = u.count(stageReady) == 0
 	if u.done && len(u.items) == 1 {
 		return Effect{Refusal: "not restored: " + u.items[0].why}
@@ -171,10 +185,13 @@ func (d *Dialog) sendUndos() (e Effect) {
 	if inFlight > 0 {
 		return e
 	}
+
 	// What may succeed at another try stays on offer.
-	u.done, d.last.results = true, nil
+	u.done = true
+	d.last.results = nil
 	for _, t := range u.items {
-		if t.stage == stageReady || t.result.Outcome == inspect.OutNotReached || t.result.Outcome == inspect.OutRefused {
+		failed := t.result.Outcome == inspect.OutNotReached || t.result.Outcome == inspect.OutRefused
+		if t.stage == stageReady || failed {
 			d.last.results = append(d.last.results, t.release)
 		}
 	}
@@ -182,7 +199,8 @@ func (d *Dialog) sendUndos() (e Effect) {
 }
 
 func (t *undoItem) finish(r inspect.Result, auditErr error) {
-	t.stage, t.result = stageDone, r
+	t.stage = stageDone
+	t.result = r
 	if auditErr != nil {
 		t.auditErr = words.Prose(auditErr.Error())
 	}

@@ -15,20 +15,26 @@ import (
 // render draws the dialog over the screen below.
 func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 	w, room := dialogSize(sc, len(d.items) == 1)
-	head, body := sc.NewPage(w), sc.NewPage(w)
+	head := sc.NewPage(w)
+	body := sc.NewPage(w)
 	var plans []inspect.Plan // of what is or will be put back
 	for _, t := range d.items {
 		if t.stage == stageReady && !d.agreed || t.result.Outcome == inspect.OutPutBack {
 			plans = append(plans, t.plan)
 		}
 	}
+
 	hints := []screen.Hint{{Key: "y", Word: "restore", Weight: 9}, {Key: "n", Word: "cancel", Weight: 10}}
 	switch n := len(plans); {
 	case d.done:
 		hints = []screen.Hint{{Key: "esc", Word: "close", Weight: 10}}
 		message := words.Number(n) + " of " + words.Plural(len(d.items), "lock", "locks") + " restored."
 		if len(d.items) == 1 {
-			message = fn.If[text.Safe](n == 1, "Lock restored.", "Lock not restored.")
+			if n == 1 {
+				message = "Lock restored."
+			} else {
+				message = "Lock not restored."
+			}
 		}
 		head.Text(sc.Strong, message)
 	case d.agreed:
@@ -42,6 +48,7 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 	if d.earlyYes && !d.agreed {
 		head.Text(sc.Weak, "y ignored (too soon after u): press y again to confirm")
 	}
+
 	if len(plans) > 0 && !d.agreed {
 		body.Paragraph(sc.Plain, words.UndoCaveat(plans...))
 	}
@@ -60,10 +67,12 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 	if len(plans) > 0 && d.done {
 		body.Paragraph(sc.Plain, "Check that the holder is still running: it may have stopped after losing the lock.")
 	}
+
 	d.scroll.Set(len(body.Lines), max(1, room-len(head.Lines)))
 	more := fn.OnlyIf(d.scroll.Below() > 0, "pgdn: "+words.Plural(d.scroll.Below(), "more line", "more lines"))
 	content := slices.Concat(head.Lines, d.scroll.Show(body.Lines))
-	return dialogOver(sc, below, w, room, "Undo release", words.Servers(sc.Target(), &inspect.Lock{ID: d.items[0].release.Plan.ID}, false, 1),
+	where := words.Servers(sc.Target(), &inspect.Lock{ID: d.items[0].release.Plan.ID}, false, 1)
+	return dialogOver(sc, below, w, room, "Undo release", where,
 		more, content[:min(len(content), room)], hints)
 }
 
@@ -77,7 +86,11 @@ func (d *undoDialog) outcomeCell(sc *screen.Context, t *undoItem) (draw.Style, t
 	case t.auditErr != "":
 		return sc.Weak, sc.Voice().Undone(&t.result, sc.Wall) + ". NOT RECORDED: " + t.auditErr
 	case t.stage == stageDone:
-		return fn.If(t.result.Outcome == inspect.OutPutBack, sc.Plain, sc.Weak), sc.Voice().Undone(&t.result, sc.Wall)
+		st := sc.Weak
+		if t.result.Outcome == inspect.OutPutBack {
+			st = sc.Plain
+		}
+		return st, sc.Voice().Undone(&t.result, sc.Wall)
 	case d.stopped:
 		return sc.Weak, "not restored: cancelled"
 	}
@@ -87,5 +100,9 @@ func (d *undoDialog) outcomeCell(sc *screen.Context, t *undoItem) (draw.Style, t
 // restoredAs is the holder and the TTL with which a lock would be restored.
 func restoredAs(sc *screen.Context, p *inspect.Plan) text.Safe {
 	who := sc.Voice().Who(p.Owner, p.Token)
-	return fn.If(p.Owner != "", "holder "+who, wording.TokenLabel(p.Token, who)) + ", " + words.LeaseLeft(p, sc.Wall)
+	holder := wording.TokenLabel(p.Token, who)
+	if p.Owner != "" {
+		holder = "holder " + who
+	}
+	return holder + ", " + words.LeaseLeft(p, sc.Wall)
 }

@@ -57,7 +57,9 @@ func (d *releaseDialog) renderWatch(sc *screen.Context, p *draw.Page) {
 		p.Text(sc.Plain, "Reading "+words.Plural(len(d.items), "lock", "locks")+".")
 		return
 	}
-	end, unproven := fn.Later(d.watch.End(), sc.Wall), d.stillUnproven()
+
+	end := fn.Later(d.watch.End(), sc.Wall)
+	unproven := d.stillUnproven()
 	purpose := text.Safe("Watching for locks that are in use.")
 	if unproven.Count > 0 {
 		purpose = "Watching to prove the age of the locks."
@@ -65,9 +67,11 @@ func (d *releaseDialog) renderWatch(sc *screen.Context, p *draw.Page) {
 	p.Paragraph(sc.Strong, purpose+" Nothing is released until you confirm.")
 	p.Text(sc.Plain, "Locks that change or are renewed are left out.")
 	p.Gap()
+
 	bar := draw.NewLine(p.Width)
 	sc.AddBar(bar, sc.Strong, sc.Wall.Sub(d.watchBegan).Seconds()/end.Sub(d.watchBegan).Seconds(), barWidth)
-	p.Add(bar.Add(sc.Plain, "  "+wording.Wait(end.Sub(sc.Wall))+" left, "+words.Number(len(d.watch.Keys()))+" unchanged").String())
+	left := wording.Wait(end.Sub(sc.Wall))
+	p.Add(bar.Add(sc.Plain, "  "+left+" left, "+words.Number(len(d.watch.Keys()))+" unchanged").String())
 	renderUndecided(sc, p, unproven)
 }
 
