@@ -42,22 +42,29 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 	for _, r := range slices.Concat(a.Requests, a.Releases) {
 		span = max(span, r.Done)
 	}
-	replyAt := w - replyW - fn.If(a.Releases == nil, 0, releaseW)
+	replyAt := w - replyW
+	if a.Releases != nil {
+		replyAt -= releaseW
+	}
 	width := max(2, replyAt-laneAt-2)
 	cell := func(t time.Duration) int {
 		return max(0, min(width-1, int((t*time.Duration(width-1)+span/2)/max(1, span))))
 	}
 	alice := actorStyle(sc, "alice")
 	sent := func(r demo.Request) bool { return r.Result != "" && a.Shown > 0 && a.Shown >= r.Sent }
-	releasing := a.Releases != nil && !slices.ContainsFunc(a.Releases, func(r demo.Request) bool { return r.Done > m.Acquisition.Shown })
+	releasing := a.Releases != nil && !slices.ContainsFunc(a.Releases, func(r demo.Request) bool {
+		return r.Done > m.Acquisition.Shown
+	})
 	timedOut := draw.NewLine(w).To(laneAt+cell(a.Timeout)).Add(sc.Frame, sc.Glyph.Vert).String()
 
 	key := words.Name(lockcore.Key(lockcore.DefaultPrefix, m.Resource))
-	command := draw.NewLine(w).Add(alice, " alice").Add(sc.Plain, ": SET "+key+" <token> NX PX "+words.Number(a.TTL.Milliseconds()))
+	command := draw.NewLine(w).Add(alice, " alice")
+	command.Add(sc.Plain, ": SET "+key+" <token> NX PX "+words.Number(a.TTL.Milliseconds()))
 	note := draw.NewLine(w).Add(sc.Dim, screen.Fitting(command.Room()-2,
 		"real requests, with injected latency ", "real requests, injected latency ", "injected latency "))
 	limit := "timeout " + millis(a.Timeout)
-	axis := draw.NewLine(w).To(laneAt).Add(sc.Strong, "start").To(max(laneAt+6, laneAt+cell(a.Timeout)+1-text.Width(limit))).Add(sc.Strong, limit)
+	limitAt := max(laneAt+6, laneAt+cell(a.Timeout)+1-text.Width(limit))
+	axis := draw.NewLine(w).To(laneAt).Add(sc.Strong, "start").To(limitAt).Add(sc.Strong, limit)
 	tab(tab(axis, replyAt).Add(sc.Strong, "REPLY"), replyAt+replyW).Add(sc.Strong, fn.OnlyIf(releasing, "RELEASE"))
 	out := []string{draw.Ends(w, command, note), axis.String()}
 
@@ -83,7 +90,8 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 			case r.OK:
 				lane[end] = requestCell{st, ok}
 			default:
-				st, lane[end] = sc.Weak, requestCell{sc.Weak, sc.Glyph.Silent}
+				st = sc.Weak
+				lane[end] = requestCell{sc.Weak, sc.Glyph.Silent}
 			}
 			return st, words.Prose(r.Result)
 		}
@@ -93,13 +101,18 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 			votes++
 			reply += " after " + millis(r.Done)
 		}
-		releaseStyle, release := sc.Plain, text.Safe("")
+		releaseStyle := sc.Plain
+		release := text.Safe("")
 		if releasing {
 			releaseStyle, release = paint(a.Releases[i], sc.Plain, sc.Glyph.Dash, sc.Glyph.Free)
-			release = fn.If(release == "OK", "key deleted", release)
+			if release == "OK" {
+				release = "key deleted"
+			}
 		}
 		ln := lane.addTo(draw.NewLine(w).Add(sc.Strong, " "+words.Name(r.Node)).To(laneAt))
-		out = append(out, tab(tab(ln, replyAt).Add(replyStyle, reply), replyAt+replyW).Add(releaseStyle, release).String())
+		tab(ln, replyAt).Add(replyStyle, reply)
+		tab(ln, replyAt+replyW).Add(releaseStyle, release)
+		out = append(out, ln.String())
 		if roomy && len(a.Requests) <= demo.DefaultNodes && i < len(a.Requests)-1 {
 			out = append(out, timedOut)
 		}
@@ -107,20 +120,28 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 
 	// The clock stops at the decision, so the bracket ends as the term of the sum.
 	elapsed := min(a.Shown, a.Elapsed)
-	label, clock := "elapsed "+millis(elapsed), draw.NewLine(w).To(laneAt)
+	label := "elapsed " + millis(elapsed)
+	clock := draw.NewLine(w).To(laneAt)
 	if fill := cell(elapsed) - 3 - text.Width(label); fill >= 0 {
-		label = sc.Glyph.BottomLeft + text.Repeat(sc.Glyph.Dash, fill/2) + " " + label + " " + text.Repeat(sc.Glyph.Dash, fill-fill/2) + sc.Glyph.BottomRight
+		left := text.Repeat(sc.Glyph.Dash, fill/2)
+		right := text.Repeat(sc.Glyph.Dash, fill-fill/2)
+		label = sc.Glyph.BottomLeft + left + " " + label + " " + right + sc.Glyph.BottomRight
 	}
 	count := draw.NewLine(w).Add(sc.Plain, "votes ")
 	count.Add(alice, text.Repeat(sc.Glyph.This, votes)).Add(sc.Plain, text.Repeat(sc.Glyph.Free, len(a.Requests)-votes))
-	count.Add(sc.Strong, " "+words.Number(votes)+" of "+words.Number(len(a.Requests))+fn.If(votes >= m.Need, ": quorum ", ", need "+words.Number(m.Need)+" "))
+	quorum := ", need " + words.Number(m.Need) + " "
+	if votes >= m.Need {
+		quorum = ": quorum "
+	}
+	count.Add(sc.Strong, " "+words.Number(votes)+" of "+words.Number(len(a.Requests))+quorum)
 	return append(out, draw.Ends(w, clock.Add(sc.Strong, label), count))
 }
 
 // validitySum is the sum in the first line, and then what its terms mean.
 func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	a := m.Acquisition
-	st, sum := sc.Strong, "validity = TTL - elapsed - drift"
+	st := sc.Strong
+	sum := "validity = TTL - elapsed - drift"
 	terms := [][2]text.Safe{
 		{"TTL", "time to live: how long each node keeps the key"},
 		{"elapsed", "time to reach quorum, which counts against the TTL"},
@@ -129,9 +150,11 @@ func validitySum(sc *screen.Context, w int, m demo.Moment) []string {
 	}
 	switch {
 	case a.Decided && a.Validity > 0:
-		st, sum = sc.Notice, " "+a.Sum()+" "
+		st = sc.Notice
+		sum = " " + a.Sum() + " "
 	case a.Decided:
-		st, sum = sc.Warn, " no quorum: lock not acquired "
+		st = sc.Warn
+		sum = " no quorum: lock not acquired "
 		terms = [][2]text.Safe{
 			{"problem", "the stored keys block other clients until released or expired"},
 			{"release", "deletes the key on a node only if the token matches"},
@@ -162,7 +185,10 @@ type SlowMotion struct {
 
 // Begin forgets the last attempt, and returns the number that SetResult takes.
 func (v *SlowMotion) Begin(fail bool, faults []demo.ActiveFault) (run int) {
-	notOnNode := func(f demo.ActiveFault) bool { info, _ := demo.FindFault(f.Name); return info.Target != demo.OnNode }
+	notOnNode := func(f demo.ActiveFault) bool {
+		info, _ := demo.FindFault(f.Name)
+		return info.Target != demo.OnNode
+	}
 	*v = SlowMotion{Fail: fail, run: v.run + 1, faults: slices.DeleteFunc(slices.Clone(faults), notOnNode)}
 	return v.run
 }
@@ -170,7 +196,8 @@ func (v *SlowMotion) Begin(fail bool, faults []demo.ActiveFault) (run int) {
 // SetResult takes what an attempt has shown.
 func (v *SlowMotion) SetResult(run int, seen demo.Seen, err error) {
 	if run == v.run {
-		v.seen, v.err = seen, err
+		v.seen = seen
+		v.err = err
 	}
 }
 
@@ -188,13 +215,21 @@ func (v *SlowMotion) Header(sc *screen.Context) []string { return playerHeader(s
 func (v *SlowMotion) Render(sc *screen.Context) []string {
 	sc = forProjector(sc)
 	v.advance(v.seen, sc.Now)
+	faults := "Faults: " + text.Join(fn.Map(v.faults, faultText), ", ") + "."
+	if len(v.faults) == 0 {
+		faults = "Press F to inject a fault."
+	}
 	about := "Alice, a new client, tries to acquire a lock with Redlock on the demo's nodes. " +
-		fn.OnlyIf(v.Fail, "She cannot reach a majority. ") +
-		fn.If(len(v.faults) == 0, "Press F to inject a fault.", "Faults: "+text.Join(fn.Map(v.faults, faultText), ", ")+".")
+		fn.OnlyIf(v.Fail, "She cannot reach a majority. ") + faults
 	if v.err != nil {
 		about = "Cannot record the attempt: " + words.Prose(v.err.Error())
 	}
 	h := sc.Layout.Body()
-	title := fn.If[text.Safe](v.Fail, "A failed attempt", "One acquisition") + " in slow motion"
-	return sc.FramedIn(h, title, v.state(v.seen), v.render(sc, sc.Layout.Inner(), h-sc.Layout.Chrome(), about, v.seen, false))
+	subject := text.Safe("One acquisition")
+	if v.Fail {
+		subject = "A failed attempt"
+	}
+	title := subject + " in slow motion"
+	content := v.render(sc, sc.Layout.Inner(), h-sc.Layout.Chrome(), about, v.seen, false)
+	return sc.FramedIn(h, title, v.state(v.seen), content)
 }

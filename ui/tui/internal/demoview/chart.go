@@ -42,7 +42,11 @@ func (m *demoStatus) forgottenUntil() time.Time {
 
 func (m *demoStatus) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
 	// Before the first mode nothing was held. The holds of an earlier mode are left out.
-	known := fn.Later(m.forgottenUntil(), fn.If(len(m.Table) > 1, m.Since, m.now.Add(-2*chartSpans[0])))
+	began := m.now.Add(-2 * chartSpans[0])
+	if len(m.Table) > 1 {
+		began = m.Since
+	}
+	known := fn.Later(m.forgottenUntil(), began)
 	outages := m.outages()
 	common := lanes.Chart{
 		Now: m.now, Observed: []lanes.Period{{From: known}}, Shared: !m.modeInfo.Excludes,
@@ -53,13 +57,18 @@ func (m *demoStatus) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
 	}
 	return fn.Map(locks, func(l lockRow) lanes.Chart {
 		c := common
-		c.Name, c.Waits, c.Overlaps = words.Name(l.name), m.waits(sc, l), m.overlaps(l)
+		c.Name = words.Name(l.name)
+		c.Waits = m.waits(sc, l)
+		c.Overlaps = m.overlaps(l)
 		for i := range l.visits {
 			c.Holds = append(c.Holds, m.hold(sc, l.visits[i], l.visits[i+1:]))
 		}
 		for _, r := range m.Refusals {
 			if r.Resource == l.name && r.To.After(m.Since) {
-				c.Refusals = append(c.Refusals, lanes.Refusal{Period: lanes.Period{From: r.From, To: r.To}, Count: r.Count})
+				c.Refusals = append(c.Refusals, lanes.Refusal{
+					Period: lanes.Period{From: r.From, To: r.To},
+					Count:  r.Count,
+				})
 			}
 		}
 		return c
@@ -69,9 +78,16 @@ func (m *demoStatus) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
 // hold describes a visit. later are the visits that began after it.
 func (m *demoStatus) hold(sc *screen.Context, x *demo.Visit, later []*demo.Visit) lanes.Hold {
 	index := screen.WorkerIndex(x.Worker)
+	ending := lanes.Released
+	if x.To.IsZero() {
+		ending = lanes.StillHeld
+	}
 	h := lanes.Hold{
-		Period: lanes.Period{From: x.From, To: x.To}, Ending: fn.If(x.To.IsZero(), lanes.StillHeld, lanes.Released),
-		Holder: m.workerLabel(sc, x.Worker), Tag: cmp.Or(m.workerLetter(sc, x.Worker), "w"+words.Number(index+1)), Series: index + 1,
+		Period: lanes.Period{From: x.From, To: x.To},
+		Ending: ending,
+		Holder: m.workerLabel(sc, x.Worker),
+		Tag:    cmp.Or(m.workerLetter(sc, x.Worker), "w"+words.Number(index+1)),
+		Series: index + 1,
 	}
 	if !x.StoppedAt.IsZero() {
 		h.Pauses = []lanes.Period{{From: x.StoppedAt, To: x.WokenAt}}
@@ -79,9 +95,14 @@ func (m *demoStatus) hold(sc *screen.Context, x *demo.Visit, later []*demo.Visit
 	outlivedKey := !x.Expires.IsZero() && x.Expires.Before(m.end(x))
 	switch {
 	case !x.LeaseEnded.IsZero():
-		h.To, h.Ending = x.LeaseEnded, fn.If(x.Expired, lanes.ExpiredUnreleased, lanes.Lost)
+		h.To = x.LeaseEnded
+		h.Ending = lanes.Lost
+		if x.Expired {
+			h.Ending = lanes.ExpiredUnreleased
+		}
 	case outlivedKey:
-		h.To, h.Ending = x.Expires, lanes.ExpiredUnreleased
+		h.To = x.Expires
+		h.Ending = lanes.ExpiredUnreleased
 	case x.Died:
 		h.Problem = "crashed"
 		h.To, h.Ending = m.endAfterCrash(x, later)
@@ -93,7 +114,11 @@ func (m *demoStatus) hold(sc *screen.Context, x *demo.Visit, later []*demo.Visit
 	if h.Pauses != nil || outlivedKey {
 		h.WorkedUntil = m.end(x)
 		if x.Outcome.At.After(h.To) {
-			h.Afterwards = fn.If(x.Outcome.RefusedFor > 0, lanes.RejectedWrite, lanes.StaleWrite)
+			if x.Outcome.RefusedFor > 0 {
+				h.Afterwards = lanes.RejectedWrite
+			} else {
+				h.Afterwards = lanes.StaleWrite
+			}
 		}
 	}
 	return h
@@ -104,9 +129,11 @@ func (m *demoStatus) endAfterCrash(x *demo.Visit, later []*demo.Visit) (time.Tim
 	if !m.leased() {
 		return x.To, lanes.Lost
 	}
-	end, ending := x.Expires, lanes.ExpiredUnreleased
+	end := x.Expires
+	ending := lanes.ExpiredUnreleased
 	if end.IsZero() { // a lock service does not tell how long the session lasts
-		end, ending = x.To.Add(m.TTL), lanes.Unknown
+		end = x.To.Add(m.TTL)
+		ending = lanes.Unknown
 	}
 	switch {
 	case len(later) > 0 && later[0].From.Before(end):
@@ -125,7 +152,10 @@ func (m *demoStatus) overlaps(l lockRow) (all []lanes.Overlap) {
 	var occupiedUntil time.Time
 	for _, x := range l.visits {
 		if x.Double && occupiedUntil.After(x.From) {
-			end := fn.If(m.end(x).Before(occupiedUntil), m.end(x), occupiedUntil)
+			end := occupiedUntil
+			if m.end(x).Before(occupiedUntil) {
+				end = m.end(x)
+			}
 			all = append(all, lanes.Overlap{Period: lanes.Period{From: x.From, To: end}})
 		}
 		occupiedUntil = fn.Later(occupiedUntil, m.end(x))
@@ -138,7 +168,11 @@ func (m *demoStatus) waits(sc *screen.Context, l lockRow) (all []lanes.Wait) {
 	const shortest = 50 * time.Millisecond
 	add := func(worker string, from, to time.Time) {
 		if cmp.Or(to, m.now).Sub(from) >= shortest && !from.Before(m.Since) {
-			all = append(all, lanes.Wait{Period: lanes.Period{From: from, To: to}, Holder: m.workerLabel(sc, worker), Count: 1})
+			all = append(all, lanes.Wait{
+				Period: lanes.Period{From: from, To: to},
+				Holder: m.workerLabel(sc, worker),
+				Count:  1,
+			})
 		}
 	}
 	for _, w := range m.Waits {
@@ -174,7 +208,8 @@ func (m *demoStatus) withoutQuorum(outages []demo.HealedFault) (all []lanes.Peri
 	slices.SortFunc(changes, time.Time.Compare)
 	changes = append(changes, time.Time{})
 	for i, at := range changes[:len(changes)-1] {
-		missing, stopped := map[string]bool{}, map[string]bool{}
+		missing := map[string]bool{}
+		stopped := map[string]bool{}
 		for _, f := range outages {
 			if !f.Since.After(at) && (f.Until.IsZero() || f.Until.After(at)) {
 				missing[f.Target] = true

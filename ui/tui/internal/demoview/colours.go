@@ -11,7 +11,8 @@ import (
 
 // forProjector is sc with bold headings and no faint text, which a projector washes out.
 func forProjector(sc *screen.Context) *screen.Context {
-	c, styles := *sc, *sc.Styles
+	c := *sc
+	styles := *sc.Styles
 	styles.Theme = styles.WithoutFaint()
 	c.Styles = &styles
 	return &c

@@ -49,7 +49,8 @@ func (v *View) SetData(s demo.Status, now time.Time, frozen bool) {
 		v.shown = newDemoStatus(s, now)
 		v.explanation = v.shown.nextExplanation(v.explanation, &before)
 	}
-	v.Latest, v.Known = s, true
+	v.Latest = s
+	v.Known = true
 	v.rows()
 }
 
@@ -65,8 +66,13 @@ func (v *View) Resize(l screen.Layout) { v.SetHeight(max(1, l.Body()/3)) }
 func (v *View) rows() ([]lockRow, []demo.Worker) {
 	locks := filter.Keep(v.Filter, v.shown.locks, matchLock)
 	workers := filter.Keep(v.Filter, v.shown.Workers, matchWorker)
-	v.Unfiltered = fn.If(v.ByWorker, len(v.shown.Workers), len(v.shown.locks))
-	v.Set(fn.If(v.ByWorker, workerNames(workers), fn.Map(locks, func(l lockRow) string { return l.name })))
+	if v.ByWorker {
+		v.Unfiltered = len(v.shown.Workers)
+		v.Set(workerNames(workers))
+	} else {
+		v.Unfiltered = len(v.shown.locks)
+		v.Set(fn.Map(locks, func(l lockRow) string { return l.name }))
+	}
 	return locks, workers
 }
 
@@ -85,7 +91,9 @@ func (v *View) Navigate(m draw.Move) {
 
 // ToggleWorkers switches between a row per lock and a row per worker.
 func (v *View) ToggleWorkers() {
-	v.ByWorker, v.Moved, v.List = !v.ByWorker, false, draw.List[string]{}
+	v.ByWorker = !v.ByWorker
+	v.Moved = false
+	v.List = draw.List[string]{}
 }
 
 func (v *View) Render(sc *screen.Context) []string {
@@ -110,16 +118,25 @@ func (v *View) Render(sc *screen.Context) []string {
 
 // panelsHeight is the height of all panels. Without boxes the last line is that of the
 // messages. A message covers the line, so that nothing else moves.
-func panelsHeight(sc *screen.Context) int { return sc.Layout.Body() + fn.If(sc.Layout.Boxed, 0, 1) }
+func panelsHeight(sc *screen.Context) int {
+	if sc.Layout.Boxed {
+		return sc.Layout.Body()
+	}
+	return sc.Layout.Body() + 1
+}
 
 func (v *View) panels(sc *screen.Context) []panel {
 	m := &v.shown
 	locks, workers := v.rows()
 	// Six locks leave room for all other parts; a tall screen takes more.
-	most := fn.If(sc.Layout.Height < 18, 5, 6+max(0, sc.Layout.Height-50)/2)
+	most := 6 + max(0, sc.Layout.Height-50)/2
+	if sc.Layout.Height < 18 {
+		most = 5
+	}
 	if isSale(&m.Status) && !v.ByWorker {
 		return v.salePanels(sc, locks, most)
 	}
+
 	shown, cursor, part := v.choose(sc, locks, most)
 	var out []panel
 	if v.ByWorker {
@@ -149,6 +166,7 @@ func (v *View) choose(sc *screen.Context, locks []lockRow, most int) (shown []lo
 		shown, cursor = draw.Visible(&v.List, locks)
 		return shown, cursor, v.Position("")
 	}
+
 	ranked := slices.Clone(locks)
 	slices.SortStableFunc(ranked, func(a, b lockRow) int {
 		// On a tie, rows already on the screen stay, so that they can be read.
@@ -160,35 +178,57 @@ func (v *View) choose(sc *screen.Context, locks []lockRow, most int) (shown []lo
 	if len(shown) > 0 && !v.ByWorker {
 		v.SelectID(shown[0].name)
 	}
-	return shown, -1, fn.OnlyIf(len(locks) > most, words.Number(most)+" of "+words.Number(len(locks))+", most contended; "+sc.Glyph.UpDown+" scroll")
+	count := words.Number(most) + " of " + words.Number(len(locks))
+	return shown, -1, fn.OnlyIf(len(locks) > most, count+", most contended; "+sc.Glyph.UpDown+" scroll")
 }
 
 // explanationPanel is the Explanation panel: what is happening and what to press next. Spare lines
 // list the active faults and the latest events.
 func (v *View) explanationPanel(sc *screen.Context, withResults bool) panel {
-	m, n := &v.shown, v.explanation
+	m := &v.shown
+	n := v.explanation
 	if len(v.changing) > 0 {
-		n = explanation{text: "Switching to " + v.changing[len(v.changing)-1] + ": the workers release their locks first."}
+		to := v.changing[len(v.changing)-1]
+		n = explanation{text: "Switching to " + to + ": the workers release their locks first."}
 	}
+
 	line := func() *draw.Line { return draw.NewLine(sc.Layout.Inner()).To(1) }
 	lines := draw.Hanging(line(), 1, sc.Plain, n.text)
 	var last []string
 	if withResults {
 		last = m.soFar(sc)
 	}
+
 	// The tips that lead to the sales and the examples get their lines before other panels get theirs.
 	leading := 0
 	switch tall := sc.Layout.Height >= 24; {
 	case slices.Contains(n.tips, firstSale):
-		leading = fn.If(tall, 2, 1)
+		if tall {
+			leading = 2
+		} else {
+			leading = 1
+		}
 	case isSale(&m.Status) && tall:
 		leading = 1
 	}
-	least := max(len(lines)+len(last)+leading, fn.If(sc.Layout.Boxed, 3, 0))
-	for i, t := range n.tips {
-		lines = append(lines, line().Add(sc.Dim, fn.If[text.Safe](i == 0, "press ", "      ")).Add(sc.Key, t.keys).Add(sc.Plain, "  "+t.does).String())
+	least := len(lines) + len(last) + leading
+	if sc.Layout.Boxed {
+		least = max(least, 3)
 	}
-	want := max(len(lines)+len(last), fn.If(sc.Layout.Height >= 34 && withResults || sc.Layout.Height >= 40, 6, 4))
+
+	for i, t := range n.tips {
+		lead := text.Safe("      ")
+		if i == 0 {
+			lead = "press "
+		}
+		lines = append(lines, line().Add(sc.Dim, lead).Add(sc.Key, t.keys).Add(sc.Plain, "  "+t.does).String())
+	}
+	usual := 4
+	if sc.Layout.Height >= 34 && withResults || sc.Layout.Height >= 40 {
+		usual = 6
+	}
+	want := max(len(lines)+len(last), usual)
+
 	return panel{title: "Explanation", least: least, want: want, rank: 1, draw: func(h int) ([]string, text.Safe) {
 		h -= len(last)
 		if h >= 7 {
@@ -197,7 +237,8 @@ func (v *View) explanationPanel(sc *screen.Context, withResults bool) panel {
 				lines = append(lines, line().Add(sc.Plain, m.faultsText(sc.Layout.Inner()-1)).String())
 			}
 			for _, e := range slices.Backward(m.Events[max(0, len(m.Events)-h):]) {
-				if event := draw.Hanging(line().Add(sc.Dim, words.Clock(e.At, false)), 11, sc.Dim, FaultName(e.Text)); len(lines)+len(event) <= h {
+				event := draw.Hanging(line().Add(sc.Dim, words.Clock(e.At, false)), 11, sc.Dim, FaultName(e.Text))
+				if len(lines)+len(event) <= h {
 					lines = append(lines, event...)
 				}
 			}
@@ -209,15 +250,28 @@ func (v *View) explanationPanel(sc *screen.Context, withResults bool) panel {
 // faultsText lists the active faults in at most w cells.
 func (m *demoStatus) faultsText(w int) text.Safe {
 	all := fn.Map(m.Faults, faultText)
-	return screen.FirstWithin(w, "injected faults: "+cmp.Or(text.Join(all, ", "), "none"), words.Plural(len(all), "fault", "faults")+" injected; F lists them")
+	return screen.FirstWithin(
+		w,
+		"injected faults: "+cmp.Or(text.Join(all, ", "), "none"),
+		words.Plural(len(all), "fault", "faults")+" injected; F lists them",
+	)
 }
 
 func faultText(f demo.ActiveFault) text.Safe {
-	return words.Join(" ", FaultName(f.Name), words.Prose(f.Target), fn.OnlyIf(f.By != 0, words.Prose(f.By.String())), fn.OnlyIf(f.Pending, "(pending)"))
+	return words.Join(
+		" ",
+		FaultName(f.Name),
+		words.Prose(f.Target),
+		fn.OnlyIf(f.By != 0, words.Prose(f.By.String())),
+		fn.OnlyIf(f.Pending, "(pending)"),
+	)
 }
 
 // BeginChange shows that the mode or the scenario is changing, until Changed is called.
-func (v *View) BeginChange(to text.Safe) { v.changing, v.modesBack = append(v.changing, to), 0 }
+func (v *View) BeginChange(to text.Safe) {
+	v.changing = append(v.changing, to)
+	v.modesBack = 0
+}
 
 // ScrollModes scrolls the table of modes back by so many rows.
 func (v *View) ScrollModes(back int) { v.modesBack += back }
@@ -233,5 +287,6 @@ func (v *View) SelectedLock() (name string, elsewhere text.Safe) {
 	if what, hasLocks := Inspected(&v.shown.Status); !hasLocks {
 		return name, what
 	}
-	return name, fn.OnlyIf(v.shown.modeInfo.Service != "", "press 1 to see the locks in "+words.Prose(v.shown.modeInfo.Service))
+	service := words.Prose(v.shown.modeInfo.Service)
+	return name, fn.OnlyIf(v.shown.modeInfo.Service != "", "press 1 to see the locks in "+service)
 }

@@ -52,20 +52,35 @@ func (m *demoStatus) nextExplanation(old explanation, before *demoStatus) explan
 	if isSale(&m.Status) {
 		return m.explainSaleOrOutage()
 	}
+
 	unread := m.recent(old.since)
 	for rank, source := range explainers {
 		n := source(m)
-		n.rank, n.since = rank, m.now
+		n.rank = rank
+		n.since = m.now
 		if unread && old.rank == rank && old.afterwards != "" {
-			old.text = fn.If(n.afterwards == old.afterwards, n.text, old.afterwards)
+			if n.afterwards == old.afterwards {
+				old.text = n.text
+			} else {
+				old.text = old.afterwards
+			}
 			return old
 		}
 		if n.text != "" {
 			return n
 		}
 	}
-	n := m.contention(fn.If(unread, old.lock, ""))
-	n.rank, n.since = len(explainers), fn.If(unread && n.lock == old.lock, old.since, m.now)
+
+	stay := ""
+	if unread {
+		stay = old.lock
+	}
+	n := m.contention(stay)
+	n.rank = len(explainers)
+	n.since = m.now
+	if unread && n.lock == old.lock {
+		n.since = old.since
+	}
 	return n
 }
 
@@ -107,7 +122,10 @@ func (m *demoStatus) betterMode() []tip {
 	case !m.modeInfo.Locks():
 		return []tip{{modeKeys(demo.Redlock), "to try it with a lock"}}
 	}
-	return []tip{{modeKeys(demo.Fenced), "to enable fencing tokens, which reject stale writes"}, {pauseKeys, "to pause a holder"}}
+	return []tip{
+		{modeKeys(demo.Fenced), "to enable fencing tokens, which reject stale writes"},
+		{pauseKeys, "to pause a holder"},
+	}
 }
 
 func (m *demoStatus) guaranteeBroken() explanation {
@@ -138,7 +156,8 @@ func (m *demoStatus) updateLost() explanation {
 				early, late = late, early
 			}
 			if late.Overwrote(early) && m.recent(late.Outcome.At) {
-				return happened("LOST UPDATE on "+words.Name(l.name)+": both workers read "+words.Number(late.Outcome.Read.Amount)+". "+
+				amount := words.Number(late.Outcome.Read.Amount)
+				return happened("LOST UPDATE on "+words.Name(l.name)+": both workers read "+amount+". "+
 					wroteText(early)+", then "+wroteText(late)+", overwriting it.", m.betterMode()...)
 			}
 		}
@@ -150,14 +169,16 @@ func (m *demoStatus) updateLost() explanation {
 }
 
 func wroteText(x *demo.Visit) text.Safe {
-	return words.Name(x.Worker) + fn.OnlyIf(!x.WokenAt.IsZero(), " resumed and") + " wrote " + words.Number(x.Outcome.Wrote)
+	resumed := fn.OnlyIf(!x.WokenAt.IsZero(), " resumed and")
+	return words.Name(x.Worker) + resumed + " wrote " + words.Number(x.Outcome.Wrote)
 }
 
 func (m *demoStatus) writeRefused() explanation {
 	for _, l := range m.locks {
 		for _, x := range slices.Backward(l.visits) {
 			if o := &x.Outcome; o.RefusedFor > 0 && m.recent(o.At) {
-				return happened("Each new holder gets a higher fencing token. "+words.Name(x.Worker)+" sent a stale write with token "+words.Number(x.Fence)+
+				return happened("Each new holder gets a higher fencing token. "+
+					words.Name(x.Worker)+" sent a stale write with token "+words.Number(x.Fence)+
 					"; the database had seen "+words.Number(o.RefusedFor)+" and REJECTED the write. No update is lost.",
 					tip{modeKeys(demo.Redlock) + ", " + pauseKeys, "to try it without fencing: an update is lost"})
 			}
@@ -171,13 +192,20 @@ func (m *demoStatus) twoInside() explanation {
 		if len(l.inside) < 2 || !l.inside[1].Double || !m.modeInfo.Excludes {
 			continue
 		}
-		old, next, lock := words.Name(l.inside[0].Worker), words.Name(l.inside[1].Worker), words.Name(l.name)
-		why := fn.If(m.modeInfo.Locks(), old+" was unaware that it had lost the lock", "there is no lock")
+		old := words.Name(l.inside[0].Worker)
+		next := words.Name(l.inside[1].Worker)
+		lock := words.Name(l.name)
+		why := text.Safe("there is no lock")
+		if m.modeInfo.Locks() {
+			why = old + " was unaware that it had lost the lock"
+		}
 		n := happened(old+" and "+next+" were both in the critical section of "+lock+": "+why+".", m.betterMode()...)
 		if m.leased() && standsStill(l.inside[0]) {
-			n.afterwards = old + " was paused longer than the TTL of " + lock + ", and another worker acquired the lock: two holders. " +
+			n.afterwards = old + " was paused longer than the TTL of " + lock +
+				", and another worker acquired the lock: two holders. " +
 				"A lock alone cannot prevent this."
-			n.text = old + " paused while holding " + lock + ". Its lock expired and " + next + " acquired it: two holders. " +
+			n.text = old + " paused while holding " + lock +
+				". Its lock expired and " + next + " acquired it: two holders. " +
 				old + " will write when it resumes."
 		}
 		return n
@@ -188,7 +216,15 @@ func (m *demoStatus) twoInside() explanation {
 func (m *demoStatus) missingText() text.Safe {
 	dead := !slices.ContainsFunc(m.missing, func(n lab.Status) bool { return n.State != lab.Down })
 	names := fn.Map(m.missing, func(n lab.Status) string { return n.Name })
-	return words.Listed(names) + fn.If[text.Safe](len(names) == 1, " is ", " are ") + fn.If[text.Safe](dead, "down", "unreachable")
+	verb := text.Safe(" are ")
+	if len(names) == 1 {
+		verb = " is "
+	}
+	state := text.Safe("unreachable")
+	if dead {
+		state = "down"
+	}
+	return words.Listed(names) + verb + state
 }
 
 // bringBack is the tip that ends the fault of the first node that is missing.
@@ -202,22 +238,27 @@ func (m *demoStatus) quorumLost() explanation {
 	if !m.noQuorum() {
 		return explanation{}
 	}
-	why, back := text.Safe(", and no other node stores the locks."), m.bringBack()
+	why := text.Safe(", and no other node stores the locks.")
+	back := m.bringBack()
 	if len(m.voters) > 1 {
-		why = ": " + words.Plural(m.up(), "node remains", "nodes remain") + ", but quorum is " + words.Number(m.quorum()) + "."
+		remaining := words.Plural(m.up(), "node remains", "nodes remain")
+		why = ": " + remaining + ", but quorum is " + words.Number(m.quorum()) + "."
 		back.does += fn.OnlyIf(m.up()+1 == m.quorum(), " and regain quorum")
 	}
 	then := text.Safe("")
 	if m.Mode == demo.Advisory {
-		then = fn.If[text.Safe](m.missing[0].State == lab.Down,
-			" Its locks are lost; each holder detects this at its next query.", " Holders keep their locks while they stay connected.")
+		then = " Holders keep their locks while they stay connected."
+		if m.missing[0].State == lab.Down {
+			then = " Its locks are lost; each holder detects this at its next query."
+		}
 		return explanation{text: m.missingText() + why + then, tips: []tip{back, healAll}}
 	}
 	if slices.ContainsFunc(m.locks, func(l lockRow) bool { return l.Holder != "" }) && m.queues() {
 		then = " Held locks expire within " + words.Interval(m.TTL) + "."
 	}
 	return explanation{
-		text: m.missingText() + why + " No worker can acquire or renew a lock." + cmp.Or(then, " The workers are waiting."),
+		text: m.missingText() + why + " No worker can acquire or renew a lock." +
+			cmp.Or(then, " The workers are waiting."),
 		tips: []tip{back, healAll},
 	}
 }
@@ -245,9 +286,11 @@ func (m *demoStatus) deadlock() explanation {
 func (m *demoStatus) holderHalted() (n explanation) {
 	for _, l := range m.locks {
 		lock := words.Name(l.name)
-		if m.result.Stuck > 0 && l.Votes != nil && l.Holder != "" && l.Until.IsZero() && len(l.inside) == 0 {
+		hasNoTTL := l.Votes != nil && l.Holder != "" && l.Until.IsZero()
+		if m.result.Stuck > 0 && hasNoTTL && len(l.inside) == 0 {
 			return explanation{
-				text: words.Name(l.Holder) + " crashed or lost its connection between SETNX and EXPIRE. " + lock + " has no TTL, so it is never released.",
+				text: words.Name(l.Holder) + " crashed or lost its connection between SETNX and EXPIRE. " +
+					lock + " has no TTL, so it is never released.",
 				tips: []tip{{modeKeys(demo.Single), "to set the lock and its TTL in one command"}},
 			}
 		}
@@ -257,15 +300,7 @@ func (m *demoStatus) holderHalted() (n explanation) {
 			finishedAlone := !x.To.IsZero() && (last || l.visits[i+1].From.After(x.To))
 			switch {
 			case standsStill(x):
-				then := fn.If[text.Safe](l.Holder == x.Worker,
-					" It cannot renew the lock, so the TTL counts down.", " Its lock has expired, but it will write when it resumes.")
-				if m.Mode == demo.Advisory {
-					then = fn.OnlyIf(l.Holder == x.Worker, " Its connection stays open, so it keeps the lock until it resumes.")
-				}
-				return explanation{
-					text: words.Name(x.Worker) + " is paused while working on " + lock + ", as in a long GC pause." + fn.OnlyIf(m.modeInfo.Locks(), then),
-					tips: []tip{{"H", "to resume it and heal all faults"}},
-				}
+				return m.holderPaused(l, x)
 			case x.Died && m.Mode == demo.Advisory && m.recent(x.To):
 				n = explanation{text: words.Name(x.Worker) + " crashed while holding " + lock + ". " +
 					"Its connection closed, and PostgreSQL released the lock immediately."}
@@ -274,22 +309,48 @@ func (m *demoStatus) holderHalted() (n explanation) {
 					" and cannot release the lock. It is freed when its TTL expires."}
 			case resumedAfterExpiry && finishedAlone:
 				n = explanation{
-					text: words.Name(x.Worker) + " resumed after its lock had expired. No other worker acquired " + lock + ", so no update is lost.",
+					text: words.Name(x.Worker) + " resumed after its lock had expired. No other worker acquired " +
+						lock + ", so no update is lost.",
 					tips: []tip{{pauseKeys, "to pause another holder"}},
 				}
 			}
 		}
 	}
+
 	for _, f := range m.Faults {
 		if f.Pending {
-			who := fn.If(f.Target == demo.Holder, "The next worker", words.Name(f.Target))
+			who := words.Name(f.Target)
+			if f.Target == demo.Holder {
+				who = "The next worker"
+			}
+			what := text.Safe(" will be paused")
+			if f.Name == "crash" {
+				what = " will crash"
+			}
 			return explanation{
-				text: who + fn.If[text.Safe](f.Name == "crash", " will crash", " will be paused") + " as soon as it enters the critical section.",
+				text: who + what + " as soon as it enters the critical section.",
 				tips: []tip{healAll},
 			}
 		}
 	}
 	return n
+}
+
+func (m *demoStatus) holderPaused(l lockRow, x *demo.Visit) explanation {
+	lock := words.Name(l.name)
+	then := text.Safe(" Its lock has expired, but it will write when it resumes.")
+	if l.Holder == x.Worker {
+		then = " It cannot renew the lock, so the TTL counts down."
+	}
+	if m.Mode == demo.Advisory {
+		then = fn.OnlyIf(l.Holder == x.Worker,
+			" Its connection stays open, so it keeps the lock until it resumes.")
+	}
+	return explanation{
+		text: words.Name(x.Worker) + " is paused while working on " + lock + ", as in a long GC pause." +
+			fn.OnlyIf(m.modeInfo.Locks(), then),
+		tips: []tip{{"H", "to resume it and heal all faults"}},
+	}
 }
 
 // locksLost explains the instantaneous faults that remove locks: a wipe, an eviction or a failover.
@@ -305,8 +366,12 @@ func (m *demoStatus) locksLost() explanation {
 			return explanation{text: words.Name(e.Target) + " was evicted. Its holder is not notified."}
 		case "failover":
 			lost := m.Events[max(0, i-1)]
+			what := "the replica was promoted"
+			if lost.Fault == e.Fault && lost.Target != "" {
+				what = lost.Text
+			}
 			return explanation{
-				text: words.Prose("Failover: " + fn.If(lost.Fault == e.Fault && lost.Target != "", lost.Text, "the replica was promoted") + "."),
+				text: words.Prose("Failover: " + what + "."),
 				tips: []tip{twoHolders, healAll},
 			}
 		}
@@ -326,14 +391,22 @@ func (m *demoStatus) nodeMissing() explanation {
 	}
 	left := slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return !m.Reaches(n) })
 	more := fn.Map(left[m.quorum()-1:], func(n lab.Status) text.Safe { return m.nodeKeys("kill", n) })
-	tips := []tip{m.bringBack(), {text.Join(more, ", "), "to kill " + words.Plural(len(more), "more node", "more nodes") + " and lose quorum"}}
+	tips := []tip{
+		m.bringBack(),
+		{text.Join(more, ", "), "to kill " + words.Plural(len(more), "more node", "more nodes") + " and lose quorum"},
+	}
 	if m.modeInfo.Service == "" {
 		tips = append(tips, splitVote)
 	}
+	leader := " " + words.Name(m.Leader) + " is the leader."
+	if m.Leader == "" {
+		leader = " The members must elect a leader first."
+	}
 	return explanation{
-		text: m.missingText() + " and cannot vote. " + words.Number(m.up()) + " nodes remain and quorum is " + words.Number(m.quorum()) +
+		text: m.missingText() + " and cannot vote. " +
+			words.Number(m.up()) + " nodes remain and quorum is " + words.Number(m.quorum()) +
 			", so the workers can still acquire locks." +
-			fn.OnlyIf(len(m.Members) > 1, fn.If(m.Leader == "", " The members must elect a leader first.", " "+words.Name(m.Leader)+" is the leader.")),
+			fn.OnlyIf(len(m.Members) > 1, leader),
 		tips: tips,
 	}
 }
@@ -341,12 +414,15 @@ func (m *demoStatus) nodeMissing() explanation {
 // nodeDegraded explains a node that votes, but slowly or with a wrong clock.
 func (m *demoStatus) nodeDegraded() explanation {
 	for _, f := range slices.Backward(m.Faults) {
-		node, by := words.Name(f.Target), words.Prose(f.By.String())
+		node := words.Name(f.Target)
+		by := words.Prose(f.By.String())
 		switch {
 		case !slices.ContainsFunc(m.voters, func(n lab.Status) bool { return n.Name == f.Target }):
 		case f.Name == "slow":
-			then := fn.If(len(m.voters) == 1, "No other node stores the locks, so every worker depends on "+node+".",
-				"A lock needs "+words.Number(m.quorum())+" votes.")
+			then := "A lock needs " + words.Number(m.quorum()) + " votes."
+			if len(m.voters) == 1 {
+				then = "No other node stores the locks, so every worker depends on " + node + "."
+			}
 			then += fn.OnlyIf(m.modeInfo.Lock && m.queues(), " A reply after the timeout is not a vote.")
 			return explanation{text: node + "'s replies are delayed by " + by + ". " + then, tips: []tip{healAll}}
 		case f.Name == "clock":
@@ -361,7 +437,10 @@ func (m *demoStatus) nodeDegraded() explanation {
 
 // contention names the holder of the lock with the most waiters. It keeps the lock stay while that has waiters.
 func (m *demoStatus) contention(stay string) explanation {
-	n := explanation{text: words.Prose("Scenario " + m.Scenario.Name + ": " + m.Scenario.Does + "."), tips: append([]tip{firstSale}, m.faultTips()...)}
+	n := explanation{
+		text: words.Prose("Scenario " + m.Scenario.Name + ": " + m.Scenario.Does + "."),
+		tips: append([]tip{firstSale}, m.faultTips()...),
+	}
 	if !m.modeInfo.Locks() || len(m.locks) == 0 {
 		n.text = words.Prose("Mode " + string(m.Mode) + ": " + m.modeInfo.Does + ".")
 		return n
@@ -380,11 +459,16 @@ func (m *demoStatus) contention(stay string) explanation {
 	if l.Holder == "" {
 		return n
 	}
-	n.lock, n.text = l.name, words.Name(l.Holder)+" holds "+words.Name(l.name)+". "
+	n.lock = l.name
+	n.text = words.Name(l.Holder) + " holds " + words.Name(l.name) + ". "
 	if len(l.waiting) == 0 {
 		n.text += "Other workers must wait: only one at a time can be in the critical section."
 	} else {
-		n.text += someOf(workerNames(l.waiting), 3) + fn.If[text.Safe](len(l.waiting) == 1, " is", " are") +
+		verb := text.Safe(" are")
+		if len(l.waiting) == 1 {
+			verb = " is"
+		}
+		n.text += someOf(workerNames(l.waiting), 3) + verb +
 			" waiting: only one worker at a time can be in the critical section."
 	}
 	return n
@@ -393,7 +477,11 @@ func (m *demoStatus) contention(stay string) explanation {
 // faultTips suggest faults to inject while none is active.
 func (m *demoStatus) faultTips() []tip {
 	if len(m.voters) == 0 {
-		return []tip{classicFailures, {modeKeys(demo.Redlock), "to try it with Redis locks"}, {pauseKeys, "to pause a worker in the critical section"}}
+		return []tip{
+			classicFailures,
+			{modeKeys(demo.Redlock), "to try it with Redis locks"},
+			{pauseKeys, "to pause a worker in the critical section"},
+		}
 	}
 	n := m.voters[len(m.voters)/2]
 	if i := slices.IndexFunc(m.voters, func(n lab.Status) bool { return n.Name == m.Leader }); i >= 0 {

@@ -42,7 +42,10 @@ func (r *FailureRun) Begin(ctx context.Context) context.Context {
 // Finish takes the outcome of the run.
 func (r *FailureRun) Finish(trace demo.Trace, err error, now time.Time) {
 	r.leave()
-	r.done, r.trace, r.err, r.since = true, trace, err, now
+	r.done = true
+	r.trace = trace
+	r.err = err
+	r.since = now
 }
 
 func (r *FailureRun) leave() {
@@ -94,7 +97,9 @@ func (m *Menu) onFailureKey(k draw.Key) MenuResult {
 	}
 	move := func(by int, pause bool) {
 		if r.ready() {
-			r.at, r.since, r.paused = min(max(r.current(k.At)+by, 0), len(r.trace.Steps)-1), k.At, pause
+			r.at = min(max(r.current(k.At)+by, 0), len(r.trace.Steps)-1)
+			r.since = k.At
+			r.paused = pause
 		}
 	}
 	switch k.Name {
@@ -126,14 +131,20 @@ func (r *FailureRun) render(sc *screen.Context) []string {
 	if h >= 20 {
 		out = append(out, paragraph(w, sc.Plain, words.Prose(r.Intro))...)
 	}
-	title := fn.If(r.WithFix, "Fix: "+words.Prose(r.Fixed), "Failure: "+words.Prose(r.Broken))
+	title := "Failure: " + words.Prose(r.Broken)
+	if r.WithFix {
+		title = "Fix: " + words.Prose(r.Fixed)
+	}
 	switch {
 	case r.ready():
 		out = append(out, r.body(sc, title, h-len(out))...)
 	case r.err != nil:
-		out = append(append(out, sc.Rule(w, title, "")), paragraph(w, sc.Weak, "The run failed: "+words.Prose(r.err.Error())+". Press r to run it again.")...)
+		message := "The run failed: " + words.Prose(r.err.Error()) + ". Press r to run it again."
+		out = append(out, sc.Rule(w, title, ""))
+		out = append(out, paragraph(w, sc.Weak, message)...)
 	default:
-		out = append(append(out, sc.Rule(w, title, "")), paragraph(w, sc.Dim, "Starting servers and running the example.")...)
+		out = append(out, sc.Rule(w, title, ""))
+		out = append(out, paragraph(w, sc.Dim, "Starting servers and running the example.")...)
 	}
 	return append(draw.Fill(out, w, h), sc.HintLine(slices.Insert(r.hints(sc), 0, screen.Hint{Key: "?", Word: "help"})))
 }
@@ -141,14 +152,23 @@ func (r *FailureRun) render(sc *screen.Context) []string {
 func (r *FailureRun) header(sc *screen.Context) []string {
 	w := sc.Layout.Width
 	left := draw.NewLine(w).Add(sc.Brand, " dlock ").Add(sc.Strong, " demo: "+words.Prose(r.Title))
-	return []string{draw.Ends(w, left, draw.NewLine(w).Add(sc.Dim, screen.Fitting(left.Room()-2, words.Prose(r.trace.On)+" ")))}
+	right := draw.NewLine(w).Add(sc.Dim, screen.Fitting(left.Room()-2, words.Prose(r.trace.On)+" "))
+	return []string{draw.Ends(w, left, right)}
 }
 
 func (r *FailureRun) hints(sc *screen.Context) []screen.Hint {
+	playOrPause := text.Safe("pause")
+	if r.paused {
+		playOrPause = "play"
+	}
+	otherRun := text.Safe("show fix")
+	if r.WithFix {
+		otherRun = "show failure"
+	}
 	return []screen.Hint{
 		{Key: sc.Glyph.Back + " " + sc.Glyph.Arrow, Word: "step", Weight: 3},
-		{Key: "space", Word: fn.If[text.Safe](r.paused, "play", "pause"), Weight: 1},
-		{Key: "f", Word: fn.If[text.Safe](r.WithFix, "show failure", "show fix"), Weight: 4},
+		{Key: "space", Word: playOrPause, Weight: 1},
+		{Key: "f", Word: otherRun, Weight: 4},
 		{Key: "r", Word: "run again", Weight: 2},
 		{Key: "esc", Word: "back", Weight: 5},
 	}
@@ -161,12 +181,15 @@ func paragraph(w int, st draw.Style, s text.Safe) []string {
 // body is the timeline, the steps, the code and the result, in h lines. Their places depend on
 // the whole trace, so that nothing moves as steps appear.
 func (r *FailureRun) body(sc *screen.Context, title text.Safe, h int) []string {
-	w, current := sc.Layout.Width, r.current(sc.Wall)
+	w := sc.Layout.Width
+	current := r.current(sc.Wall)
 	all := fn.Map(r.trace.Steps, func(s demo.TraceStep) string { return s.Text })
-	code, result := r.codeLines(sc), r.resultLines(sc)
+	code := r.codeLines(sc)
+	result := r.resultLines(sc)
 	if !r.atEnd(sc.Wall) {
 		result = draw.Fill(nil, w, len(result))
 	}
+
 	const rules = 2
 	spare := h - rules - len(timeline(sc, r.trace, current, 0)) - len(result)
 	if spare < len(code)+2 { // a step may take two lines
@@ -178,15 +201,22 @@ func (r *FailureRun) body(sc *screen.Context, title text.Safe, h int) []string {
 	}
 	room = min(room, max(1, spare-len(code)))
 	spare -= len(code) + room
+
 	// Lines to spare go between the lanes, then between the parts.
-	gap, gaps := 0, arrowSpan(r.trace)
+	gap := 0
+	gaps := arrowSpan(r.trace)
 	for ; gap < 2 && gaps <= spare && (gap == 0 || gaps+4 <= spare); gap++ {
 		spare -= gaps
 	}
-	margin := draw.Fill(nil, w, fn.If(spare >= 4, 1, 0))
+	marginLines := 0
+	if spare >= 4 {
+		marginLines = 1
+	}
+	margin := draw.Fill(nil, w, marginLines)
 
 	out := slices.Concat(margin, []string{sc.Rule(w, title, "")}, margin, timeline(sc, r.trace, current, gap), margin)
-	out = append(out, sc.Rule(w, "Step "+words.Number(current+1)+" of "+words.Number(len(all)), timelineLegend(sc, r.trace)))
+	step := "Step " + words.Number(current+1) + " of " + words.Number(len(all))
+	out = append(out, sc.Rule(w, step, timelineLegend(sc, r.trace)))
 	return slices.Concat(out, draw.Fill(eventLines(sc, w, room, all, current), w, room), code, margin, result)
 }
 
@@ -197,18 +227,25 @@ func (r *FailureRun) codeLines(sc *screen.Context) []string {
 	out := []string{sc.Rule(sc.Layout.Width, "Code", "")}
 	for line := range strings.SplitSeq(r.trace.Code, "\n") {
 		code, comment, found := strings.Cut(line, "--")
-		out = append(out, draw.NewLine(sc.Layout.Width).To(3).Add(sc.Strong, text.Clean(code)).Add(sc.Dim, fn.OnlyIf(found, "--"+text.Clean(comment))).String())
+		ln := draw.NewLine(sc.Layout.Width).To(3).Add(sc.Strong, text.Clean(code))
+		out = append(out, ln.Add(sc.Dim, fn.OnlyIf(found, "--"+text.Clean(comment))).String())
 	}
 	return out
 }
 
 func (r *FailureRun) resultLines(sc *screen.Context) []string {
 	w := sc.Layout.Width
-	lead := draw.NewLine(w).To(1).Add(fn.If(r.trace.Damaged, sc.Alarm, sc.Notice), fn.If[text.Safe](r.trace.Damaged, " FAILED ", " PASSED "))
+	lead := draw.NewLine(w).To(1)
+	if r.trace.Damaged {
+		lead.Add(sc.Alarm, " FAILED ")
+	} else {
+		lead.Add(sc.Notice, " PASSED ")
+	}
 	out := draw.Hanging(lead, lead.Used+1, sc.Plain, words.Prose(r.trace.Result))
 	next := tip{"f", "to see the fix: " + words.Prose(r.Fixed)}
 	if r.WithFix {
 		next = tip{"esc", "to go back to the menu"}
 	}
-	return append(out, draw.NewLine(w).Add(sc.Dim, " press ").Add(sc.Key, next.keys).Add(sc.Plain, "  "+next.does).String())
+	hint := draw.NewLine(w).Add(sc.Dim, " press ").Add(sc.Key, next.keys).Add(sc.Plain, "  "+next.does)
+	return append(out, hint.String())
 }

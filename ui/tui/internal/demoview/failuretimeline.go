@@ -24,17 +24,24 @@ func timeline(sc *screen.Context, t demo.Trace, current, gap int) (out []string)
 	for i := range t.Steps {
 		timed = timed && edges[i+1]-edges[i] >= len("1: 0.000s ")
 	}
+
 	steps := t.Steps[:current+1]
 	for lane, name := range t.Lanes {
 		ln := draw.NewLine(w).To(1).Add(actorStyle(sc, name), words.Prose(name)).To(x)
 		between := draw.NewLine(w)
 		for i, s := range steps {
-			from, to := slices.Index(t.Lanes, s.From), slices.Index(t.Lanes, s.To)
-			arrow := fn.If(i == current, sc.Key, sc.Plain)
+			from := slices.Index(t.Lanes, s.From)
+			to := slices.Index(t.Lanes, s.To)
+			arrow := sc.Plain
+			if i == current {
+				arrow = sc.Key
+			}
 			isNew := changes(t, i, lane)
 			switch {
+			case lane == to && to < from:
+				ln.Add(arrow, sc.Glyph.More)
 			case lane == to:
-				ln.Add(arrow, fn.If(to < from, sc.Glyph.More, sc.Glyph.Less))
+				ln.Add(arrow, sc.Glyph.Less)
 			case min(from, to) <= lane && lane <= max(from, to):
 				ln.Add(arrow, sc.Glyph.Vert)
 			case isNew:
@@ -48,9 +55,11 @@ func timeline(sc *screen.Context, t demo.Trace, current, gap int) (out []string)
 			out = append(out, slices.Repeat([]string{between.String()}, gap)...)
 		}
 	}
+
 	axis := draw.NewLine(w).Add(sc.Dim, " time "+sc.Glyph.Arrow)
 	for i, s := range steps {
-		tab(axis, edges[i]).Add(sc.Strong, words.Number(i+1)).Add(sc.Dim, fn.OnlyIf(timed, text.Clean(fmt.Sprintf(": %.3fs", s.At.Seconds()))))
+		at := text.Clean(fmt.Sprintf(": %.3fs", s.At.Seconds()))
+		tab(axis, edges[i]).Add(sc.Strong, words.Number(i+1)).Add(sc.Dim, fn.OnlyIf(timed, at))
 	}
 	return append(out, axis.String())
 }
@@ -64,10 +73,13 @@ func changes(t demo.Trace, step, lane int) bool {
 // stepEdges divides the cells from x to end among the steps. Each gets what its longest label
 // needs; spare cells go to the narrowest, and a screen that is too small takes from the widest.
 func stepEdges(t demo.Trace, x, end int) []int {
-	widths, spare := make([]int, len(t.Steps)), end-x
+	widths := make([]int, len(t.Steps))
+	spare := end - x
 	for i, s := range t.Steps {
 		for lane, c := range s.Cells {
-			widths[i] = max(widths[i], fn.If(changes(t, i, lane), text.Width(words.Prose(c.Label))+2, 0)) // with an arrow and a blank
+			if changes(t, i, lane) {
+				widths[i] = max(widths[i], text.Width(words.Prose(c.Label))+2) // with an arrow and a blank
+			}
 		}
 		spare -= widths[i]
 	}
@@ -106,16 +118,28 @@ func arrowSpan(t demo.Trace) (lowest int) {
 
 // addCell continues a lane up to column end. The label is written where the cell is new.
 func addCell(sc *screen.Context, ln *draw.Line, lane string, c demo.TraceCell, isNew bool, end int) {
-	label, bar, glyph := sc.Strong, sc.Frame, sc.Glyph.Dot
+	label := sc.Strong
+	bar := sc.Frame
+	glyph := sc.Glyph.Dot
 	switch c.State {
 	case demo.LaneHolds:
-		bar, glyph = actorStyle(sc, fn.If(slices.Contains(actors, lane), lane, c.Label)), sc.Glyph.Hold
+		actor := c.Label
+		if slices.Contains(actors, lane) {
+			actor = lane
+		}
+		bar = actorStyle(sc, actor)
+		glyph = sc.Glyph.Hold
 	case demo.LanePaused:
-		label, bar, glyph = sc.Weak, sc.Weak, sc.Glyph.Stopped
+		label = sc.Weak
+		bar = sc.Weak
+		glyph = sc.Glyph.Stopped
 	case demo.LaneDown:
-		label, glyph = sc.Weak, " "
+		label = sc.Weak
+		glyph = " "
 	case demo.LaneHarm:
-		label, bar, glyph = sc.Alarm, sc.Weak, sc.Glyph.Several
+		label = sc.Alarm
+		bar = sc.Weak
+		glyph = sc.Glyph.Several
 	}
 	if isNew {
 		ln.Add(label, sc.Truncate(words.Prose(c.Label), end-ln.Used))

@@ -20,7 +20,8 @@ type panel struct {
 // above puts two panels of fixed height into the frame of the first.
 func (p panel) above(below panel) panel {
 	both := p
-	both.least, both.want = p.least+below.least, p.least+below.least
+	both.least = p.least + below.least
+	both.want = both.least
 	both.draw = func(int) ([]string, text.Safe) {
 		lines, remark := p.draw(p.least)
 		more, _ := below.draw(below.least)
@@ -46,7 +47,8 @@ func flow(w int, phrases []phrase) (out []string) {
 			p.text += ","
 		}
 		if i > 0 && text.Width(p.text) >= ln.Room() {
-			out, ln = append(out, ln.String()), draw.NewLine(w)
+			out = append(out, ln.String())
+			ln = draw.NewLine(w)
 		}
 		tab(ln, 0).Add(p.st, p.text)
 	}

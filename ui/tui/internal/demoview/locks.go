@@ -15,8 +15,13 @@ import (
 )
 
 func (v *View) locksPanel(sc *screen.Context, locks []lockRow, cursor int, part text.Safe) panel {
-	m, w := &v.shown, sc.Layout.Inner()
-	title := fn.If[text.Safe](m.modeInfo.Locks() || m.Mode == "", "Locks and holders", "Workers in the critical section") + v.Filter.Title()
+	m := &v.shown
+	w := sc.Layout.Inner()
+	subject := text.Safe("Workers in the critical section")
+	if m.modeInfo.Locks() || m.Mode == "" {
+		subject = "Locks and holders"
+	}
+	title := subject + v.Filter.Title()
 	t := screen.NewTable(sc, m.lockColumns(sc)).Fit(locks)
 	head := t.Head()
 	waitW := head.Room()
@@ -25,14 +30,22 @@ func (v *View) locksPanel(sc *screen.Context, locks []lockRow, cursor int, part 
 	lines := []string{head.String()}
 	for i, l := range locks {
 		ln := t.Row(sc.NewRow(w, i == cursor, " "), l)
-		addColoured(sc, ln, fn.If(len(l.waiting) > 0, sc.Truncate(m.waitersText(l.waiting, waitW), min(waitW, ln.Room())), "-"))
+		waiters := text.Safe("-")
+		if len(l.waiting) > 0 {
+			waiters = sc.Truncate(m.waitersText(l.waiting, waitW), min(waitW, ln.Room()))
+		}
+		addColoured(sc, ln, waiters)
 		lines = append(lines, ln.String())
 	}
 	if len(locks) == 0 {
 		lines = append(lines, sc.Paragraph(w, v.NoMatchText(sc, "lock"))...)
 	}
-	return panel{title: title, least: len(lines), want: len(lines),
-		draw: func(int) ([]string, text.Safe) { return lines, cmp.Or(part, remark) }}
+	return panel{
+		title: title,
+		least: len(lines),
+		want:  len(lines),
+		draw:  func(int) ([]string, text.Safe) { return lines, cmp.Or(part, remark) },
+	}
 }
 
 // queues reports whether waiters get the lock in the order in which they came.
@@ -46,7 +59,8 @@ func (m *demoStatus) leaseRemark(sc *screen.Context, w int) text.Safe {
 	case !m.leased():
 		return screen.FirstWithin(w, "no TTL: locks are released on disconnect", "no TTL")
 	case m.noQuorum() && slices.ContainsFunc(m.locks, lockRow.splitAmongWaiters):
-		return screen.FirstWithin(w, sc.Glyph.Other+" = vote for a waiter; quorum is "+words.Number(m.quorum()), "too few votes")
+		legend := sc.Glyph.Other + " = vote for a waiter; quorum is " + words.Number(m.quorum())
+		return screen.FirstWithin(w, legend, "too few votes")
 	case m.noQuorum():
 		return "no lock can be renewed"
 	case m.Mode == demo.Naive:
@@ -58,46 +72,53 @@ func (m *demoStatus) leaseRemark(sc *screen.Context, w int) text.Safe {
 
 func (m *demoStatus) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 	type column = draw.Column[lockRow]
+	pad := 2
+	if sc.Layout.Width < 80 {
+		pad = 1
+	}
 	// Widths go by all names, so that columns stand still.
 	name := column{
-		Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Pad: fn.If(sc.Layout.Width < 80, 1, 2),
+		Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Pad: pad,
 		Cell: func(l lockRow) (draw.Style, text.Safe) { return sc.Plain, words.Name(l.name) },
 	}
-	workerW := draw.Widest(workerNames(m.Workers), 9, 12, func(name string) text.Safe { return m.workerLabel(sc, name) })
+	workerW := draw.Widest(workerNames(m.Workers), 9, 12, func(name string) text.Safe {
+		return m.workerLabel(sc, name)
+	})
 	if !m.modeInfo.Locks() && m.Mode != "" {
-		how := fn.If[text.Safe](m.Mode == demo.Pessimistic && strings.HasPrefix(m.Store, "SQLite"), "one writer at a time", "Redis not used")
-		insideW := workerW + fn.If(m.Mode == demo.Pessimistic, 0, 12)
-		return []column{name,
-			{Title: "WORKER", Width: insideW, Cell: func(l lockRow) (draw.Style, text.Safe) {
-				if len(l.inside) == 0 {
-					return sc.Dim, "none"
-				}
-				first := l.inside[0].Worker
-				named := words.Join(" ", m.workerLetter(sc, first), someOf(visitors(l.inside), 1))
-				return workerStyle(sc, first, sc.Strong), screen.FirstWithin(insideW, named, words.Plural(len(l.inside), "worker", "workers"))
-			}},
-			{From: 80, Width: text.Width(how), Pad: 2, Cell: func(lockRow) (draw.Style, text.Safe) { return sc.Dim, how }},
-		}
+		return append([]column{name}, m.columnsWithoutLock(sc, workerW)...)
 	}
+
 	nodes := m.nodes()
 	layout := screen.VoteColumn{
-		Nodes: fn.Map(nodes, func(n lab.Status) text.Safe { return words.Name(n.Name) }), Named: sc.Layout.Width >= max(100, 85+3*len(nodes)),
+		Nodes: fn.Map(nodes, func(n lab.Status) text.Safe { return words.Name(n.Name) }),
+		Named: sc.Layout.Width >= max(100, 85+3*len(nodes)),
 	}
 	votes := column{Title: layout.Title(), Width: layout.Width(text.Width(noQuorumWord)), Pad: 2}
 	votes.Draw = func(ln *draw.Line, l lockRow, _ int) {
 		m.addVotes(sc, ln, &l, nodes, layout)
 		tab(ln, 0) // the table pads a cell, but not one that overflows
 	}
+
+	leaseWidth := 13
+	if sc.Layout.Width >= 120 {
+		leaseWidth = 17
+	}
 	lease := column{
-		Title: "TTL", Width: fn.If(sc.Layout.Width >= 120, 17, 13), Pad: 2,
+		Title: "TTL", Width: leaseWidth, Pad: 2,
 		Draw: func(ln *draw.Line, l lockRow, w int) { m.addLease(sc, ln, &l, w) },
 	}
 	if sc.Layout.Width < 80 {
-		lease.Width, lease.Pad = 6, 1
+		lease.Width = 6
+		lease.Pad = 1
 	}
 	if m.Mode == demo.Advisory {
-		lease.Title, lease.Width = "EXPIRES", fn.If(sc.Layout.Width < 80, 9, 15)
+		lease.Title = "EXPIRES"
+		lease.Width = 15
+		if sc.Layout.Width < 80 {
+			lease.Width = 9
+		}
 	}
+
 	columns := []column{name, {Title: "HOLDER", Width: workerW, Cell: func(l lockRow) (draw.Style, text.Safe) {
 		none := text.Safe("none")
 		switch {
@@ -115,8 +136,38 @@ func (m *demoStatus) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 	return append(columns, votes)
 }
 
+// columnsWithoutLock are those of a mode that uses no lock.
+func (m *demoStatus) columnsWithoutLock(sc *screen.Context, workerW int) []draw.Column[lockRow] {
+	how := text.Safe("Redis not used")
+	if m.Mode == demo.Pessimistic && strings.HasPrefix(m.Store, "SQLite") {
+		how = "one writer at a time"
+	}
+	insideW := workerW
+	if m.Mode != demo.Pessimistic {
+		insideW += 12
+	}
+	return []draw.Column[lockRow]{
+		{Title: "WORKER", Width: insideW, Cell: func(l lockRow) (draw.Style, text.Safe) {
+			if len(l.inside) == 0 {
+				return sc.Dim, "none"
+			}
+			first := l.inside[0].Worker
+			named := words.Join(" ", m.workerLetter(sc, first), someOf(visitors(l.inside), 1))
+			count := words.Plural(len(l.inside), "worker", "workers")
+			return workerStyle(sc, first, sc.Strong), screen.FirstWithin(insideW, named, count)
+		}},
+		{From: 80, Width: text.Width(how), Pad: 2, Cell: func(lockRow) (draw.Style, text.Safe) {
+			return sc.Dim, how
+		}},
+	}
+}
+
 func (m *demoStatus) nameWidth(sc *screen.Context) int {
-	return draw.Widest(m.Locks, 4, fn.If(sc.Layout.Width < 80, 15, 22), words.Name)
+	most := 22
+	if sc.Layout.Width < 80 {
+		most = 15
+	}
+	return draw.Widest(m.Locks, 4, most, words.Name)
 }
 
 // addLease adds the time left, and a bar whose full length is the TTL.
@@ -142,8 +193,11 @@ func (m *demoStatus) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w i
 const noQuorumWord text.Safe = "no quorum"
 
 // addVotes adds a glyph for each node, and where the nodes are named their count.
-func (m *demoStatus) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nodes []lab.Status, layout screen.VoteColumn) {
-	agree, known := 0, true
+func (m *demoStatus) addVotes(
+	sc *screen.Context, ln *draw.Line, l *lockRow, nodes []lab.Status, layout screen.VoteColumn,
+) {
+	agree := 0
+	known := true
 	layout.Add(ln, func(i int) (draw.Style, text.Safe) {
 		n := nodes[i]
 		switch vote := l.Votes[n.Name]; {
@@ -169,8 +223,10 @@ func (m *demoStatus) addVotes(sc *screen.Context, ln *draw.Line, l *lockRow, nod
 	case !layout.Named || m.Mode == "" || !known && agree < m.quorum():
 	case l.Holder != "":
 		ln.Add(sc.Plain, words.Number(agree)+" of "+words.Number(len(m.voters)))
+	case m.noQuorum() || l.splitAmongWaiters():
+		ln.Add(sc.Dim, noQuorumWord)
 	default:
-		ln.Add(sc.Dim, fn.If(m.noQuorum() || l.splitAmongWaiters(), noQuorumWord, "free"))
+		ln.Add(sc.Dim, "free")
 	}
 }
 
@@ -181,7 +237,8 @@ func (m *demoStatus) waitersText(all []demo.Worker, w int) text.Safe {
 			return words.Name(k.Name) + " (" + words.Age(m.now, k.Since) + ")"
 		}), ", ") + fn.OnlyIf(len(all) > n, " and "+words.Number(len(all)-n)+" more")
 	}
-	return screen.FirstWithin(w, timed(2), timed(1), someOf(workerNames(all), 1), words.Plural(len(all), "worker", "workers"))
+	count := words.Plural(len(all), "worker", "workers")
+	return screen.FirstWithin(w, timed(2), timed(1), someOf(workerNames(all), 1), count)
 }
 
 // someOf lists at most n names and counts the others.

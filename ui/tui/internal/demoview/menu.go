@@ -88,12 +88,14 @@ func (m *Menu) OnKey(k draw.Key, s *demo.Status) MenuResult {
 	if m.Kind == MenuFaults && k.Name == "A" {
 		k.Name = healAllKey
 	}
+
 	choices := m.listed(s)
 	m.follow(choices)
 	if act, ok := screen.DialogMoves[k.Name]; ok {
 		m.list.Navigate(act)
 		return MenuResult{}
 	}
+
 	at := m.list.Cursor
 	if k.Name != "enter" {
 		choices = append(choices, m.choices(s)...)
@@ -150,7 +152,9 @@ func (m *Menu) follow(choices []choice) {
 	ids := fn.Map(choices, func(c choice) string { return c.id() })
 	opened := len(m.list.IDs) == 0
 	m.list.Set(ids)
-	if at := slices.IndexFunc(choices, func(c choice) bool { return c.on }); opened && at >= 0 && (m.Kind == MenuModes || m.Kind == MenuScenarios) {
+	at := slices.IndexFunc(choices, func(c choice) bool { return c.on })
+	startsOnActive := m.Kind == MenuModes || m.Kind == MenuScenarios
+	if opened && at >= 0 && startsOnActive {
 		m.list.SelectID(ids[at])
 	}
 }
@@ -164,7 +168,11 @@ func (m *Menu) listed(s *demo.Status) []choice {
 	if m.all || len(common) == len(all) {
 		return all
 	}
-	return append(common, choice{key: moreKey, name: "more", does: "show the other " + words.Number(len(all)-len(common))})
+	return append(common, choice{
+		key:  moreKey,
+		name: "more",
+		does: "show the other " + words.Number(len(all)-len(common)),
+	})
 }
 
 func (m *Menu) choices(s *demo.Status) []choice {
@@ -200,10 +208,21 @@ func FaultDone(a demo.Act) text.Safe {
 		target = "the next holder"
 	}
 	done := map[string]text.Safe{
-		"kill": "killed", "restart": "restarted", "empty": "restarted without its data", "pause": "paused", "resume": "resumed",
-		"cut": "partitioned from all workers", "slow": "slowed down", "heal": "healed", "clock": "has a skewed clock",
-		"stop": "will pause before its next write", "wake": "resumed", "crash": "will crash while holding a lock",
-		"evict": "deleted on every node", "failover": "failed over to the replica", "rejoin": "the old primary rejoined as a replica",
+		"kill":     "killed",
+		"restart":  "restarted",
+		"empty":    "restarted without its data",
+		"pause":    "paused",
+		"resume":   "resumed",
+		"cut":      "partitioned from all workers",
+		"slow":     "slowed down",
+		"heal":     "healed",
+		"clock":    "has a skewed clock",
+		"stop":     "will pause before its next write",
+		"wake":     "resumed",
+		"crash":    "will crash while holding a lock",
+		"evict":    "deleted on every node",
+		"failover": "failed over to the replica",
+		"rejoin":   "the old primary rejoined as a replica",
 	}
 	return words.Join(" ", target, done[a.Fault])
 }
@@ -221,6 +240,7 @@ func faultChoices(s *demo.Status) []choice {
 			key: f.Key, name: FaultName(f.Name), about: words.Prose(strings.ToUpper(string(targetWords[f.Target]))),
 			does: words.Prose(f.Does), opens: f.Name,
 		}
+
 		var on, waits []string
 		for _, a := range s.Faults {
 			switch {
@@ -242,14 +262,17 @@ func faultChoices(s *demo.Status) []choice {
 			c.more = "; to undo, select it again or press " + words.Prose(h.Key) + " (" + FaultName(h.Name) + ")"
 		}
 		if f.Target == demo.OnNothing {
-			c.opens, c.action.Act.Fault = "", f.Name
+			c.opens = ""
+			c.action.Act.Fault = f.Name
 			if c.on {
 				c.action.Act.Fault = f.HealedBy
 			}
 		}
+
 		// A fault that these nodes cannot have runs as the classic failure of the same name.
 		classic := func(needs text.Safe) {
-			c.opens, c.action = "", Action{Failure: &FailureRun{Failure: demo.Failures[failureIndex(f.Name)]}}
+			c.opens = ""
+			c.action = Action{Failure: &FailureRun{Failure: demo.Failures[failureIndex(f.Name)]}}
 			c.more = "; needs " + needs + "; opens an example instead"
 		}
 		switch {
@@ -260,6 +283,7 @@ func faultChoices(s *demo.Status) []choice {
 		}
 		out = append(out, c)
 	}
+
 	all := choice{key: healAllKey, name: "heal all", does: "heal all active faults", action: Action{Heal: true}}
 	if len(s.Faults) == 0 {
 		all.why = "no fault is active"
@@ -270,7 +294,10 @@ func faultChoices(s *demo.Status) []choice {
 }
 
 func pendingTarget(target string) text.Safe {
-	return fn.If(target == demo.Holder, "next holder", words.Name(target))
+	if target == demo.Holder {
+		return "next holder"
+	}
+	return words.Name(target)
 }
 
 var targetWords = map[demo.Target]text.Safe{demo.OnNode: "node", demo.OnWorker: "worker", demo.OnResource: "lock"}
@@ -289,7 +316,8 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 			if f.Target == demo.OnWorker {
 				h, _ = demo.FindFault("wake") // takes back a crash, too
 			}
-			c.action.Act.Fault, c.does = h.Name, words.Prose(h.Does)
+			c.action.Act.Fault = h.Name
+			c.does = words.Prose(h.Does)
 		}
 		c.state += fn.OnlyIf(on, " (select to "+FaultName(c.action.Act.Fault)+")")
 		out = append(out, c)
@@ -347,7 +375,11 @@ func active(s *demo.Status, fault, target string) bool {
 }
 
 func nodeWords(s *demo.Status, n lab.Status) text.Safe {
-	messages := []text.Safe{fn.If(n.State == lab.Up, "up", words.Prose(strings.ToUpper(string(n.State))))}
+	state := words.Prose(strings.ToUpper(string(n.State)))
+	if n.State == lab.Up {
+		state = "up"
+	}
+	messages := []text.Safe{state}
 	for _, a := range s.Faults {
 		if a.Target != n.Name {
 			continue
@@ -358,7 +390,7 @@ func nodeWords(s *demo.Status, n lab.Status) text.Safe {
 		case "slow":
 			messages = append(messages, "SLOW "+words.Prose(a.By.String()))
 		case "clock":
-			messages = append(messages, "CLOCK "+fn.If[text.Safe](a.By < 0, "", "+")+words.Prose(a.By.String()))
+			messages = append(messages, "CLOCK "+fn.OnlyIf(a.By >= 0, "+")+words.Prose(a.By.String()))
 		}
 	}
 	if len(messages) > 1 && n.State == lab.Up {
@@ -374,7 +406,10 @@ func modeKey(way demo.Mode) text.Safe {
 		return words.Prose(strings.ToUpper(string(way[:1])))
 	}
 	place := 1 + slices.IndexFunc(demo.Modes, func(x demo.ModeInfo) bool { return x.Mode == way })
-	return fn.If(place <= 9, words.Number(place), words.Prose(string(way[:1])))
+	if place <= 9 {
+		return words.Number(place)
+	}
+	return words.Prose(string(way[:1]))
 }
 
 // The first modes and scenarios are those that a new user needs.
@@ -404,8 +439,12 @@ func scenarioChoices(s *demo.Status) []choice {
 	out := make([]choice, 0, len(demo.Scenarios))
 	for i, x := range demo.Scenarios {
 		c := choice{
-			key: string(words.Number(i + 1)), name: words.Prose(x.Name), on: x.Name == s.Scenario.Name, action: Action{Scenario: x.Name},
-			does: words.Prose(x.Does), more: ". Expected: " + words.Prose(x.Right),
+			key:    string(words.Number(i + 1)),
+			name:   words.Prose(x.Name),
+			on:     x.Name == s.Scenario.Name,
+			action: Action{Scenario: x.Name},
+			does:   words.Prose(x.Does),
+			more:   ". Expected: " + words.Prose(x.Right),
 		}
 		c.rare = i >= commonScenarios && !c.on
 		out = append(out, c)
@@ -415,8 +454,11 @@ func scenarioChoices(s *demo.Status) []choice {
 
 func (m *Menu) title() text.Safe {
 	return map[MenuKind]text.Safe{
-		MenuFaults: "Faults", MenuModes: "Modes", MenuScenarios: "Scenarios", MenuFailures: "Example failures and their fixes",
-		menuTargets: FaultName(m.fault.Name) + ": select a " + targetWords[m.fault.Target],
+		MenuFaults:    "Faults",
+		MenuModes:     "Modes",
+		MenuScenarios: "Scenarios",
+		MenuFailures:  "Example failures and their fixes",
+		menuTargets:   FaultName(m.fault.Name) + ": select a " + targetWords[m.fault.Target],
 	}[m.Kind]
 }
 
@@ -428,15 +470,24 @@ func (m *Menu) Render(sc *screen.Context, status *demo.Status, below []string) [
 	if m.failure != nil {
 		return m.failure.render(sc)
 	}
-	w := min(100, sc.Layout.Width-fn.If(sc.Layout.Boxed, 4, 0)) - 4
+
+	margin := 0
+	if sc.Layout.Boxed {
+		margin = 4
+	}
+	w := min(100, sc.Layout.Width-margin) - 4
 	choices := m.listed(status)
 	m.follow(choices)
 	// The box is as high as the longest description needs, so that it stands still.
-	nameW, aboutW, sentence := 8, 0, 2
+	nameW := 8
+	aboutW := 0
+	sentence := 2
 	for _, c := range choices {
-		nameW, aboutW = max(nameW, min(w-6, text.Width(c.name))), max(aboutW, text.Width(c.about))
+		nameW = max(nameW, min(w-6, text.Width(c.name)))
+		aboutW = max(aboutW, text.Width(c.about))
 		sentence = max(sentence, len(c.description(sc, status, w)))
 	}
+
 	var lines []string
 	var table *draw.Table[*demo.ModeTally]
 	// The rows describe the modes until there are results to compare.
@@ -444,30 +495,47 @@ func (m *Menu) Render(sc *screen.Context, status *demo.Status, below []string) [
 		table = modesTable(sc, results, w, 8+nameW)
 		lines = append(lines, table.Head().String())
 	}
+
 	m.list.SetHeight(min(len(choices), max(1, sc.Layout.Height-2-2-sentence-len(lines))))
 	from, to := m.list.Window()
 	for i := from; i < to; i++ {
-		c, st := &choices[i], fn.If(choices[i].why == "", sc.Plain, sc.Dim)
-		ln := sc.NewRow(w, i == m.list.Cursor, fn.If(c.on && c.state == "", sc.Glyph.This, " ")).Add(sc.Plain, " ")
+		c := &choices[i]
+		st := sc.Dim
+		if choices[i].why == "" {
+			st = sc.Plain
+		}
+		mark := text.Safe(" ")
+		if c.on && c.state == "" {
+			mark = sc.Glyph.This
+		}
+		ln := sc.NewRow(w, i == m.list.Cursor, mark).Add(sc.Plain, " ")
 		ln.Add(sc.Key, text.Fit(words.Prose(c.key), 3)).Add(st, sc.FitMiddle(c.name, nameW)+"  ")
 		ln.Add(sc.Dim, fn.OnlyIf(aboutW > 0, text.Fit(c.about, aboutW)+"  "))
 		switch t, ran := resultOfMode(status, c.action.Mode); {
 		case ran && table != nil:
 			table.Row(ln, &t)
+		case c.state != "" && c.on:
+			ln.Add(sc.Weak, screen.FirstWithin(ln.Room(), c.state, "active"))
 		case c.state != "":
-			ln.Add(fn.If(c.on, sc.Weak, sc.Dim), screen.FirstWithin(ln.Room(), c.state, fn.If(c.on, "active", c.state)))
+			ln.Add(sc.Dim, c.state)
 		case table != nil && c.action.Mode != "":
-			ln.Add(sc.Dim, fn.If[text.Safe](c.why == "", "not run yet", "unavailable"))
+			note := text.Safe("unavailable")
+			if c.why == "" {
+				note = "not run yet"
+			}
+			ln.Add(sc.Dim, note)
 		case m.Kind != MenuFailures:
 			ln.Add(st, screen.Fitting(ln.Room(), c.does))
 		}
 		lines = append(lines, ln.String())
 	}
+
 	var description []string
 	if m.list.Cursor < len(choices) {
 		description = choices[m.list.Cursor].description(sc, status, w)
 	}
 	lines = append(lines, draw.Fill(description, w, sentence)...)
+
 	title := words.Join(": ", m.title(), fn.OnlyIf(table != nil, neededRate(modeResults(status))))
 	box := sc.Pane(w+4, len(lines)+2, title, m.list.Position("esc "+m.escWord()), lines)
 	// Beside the box, only pieces of the words below would be left.
@@ -481,13 +549,15 @@ func (m *Menu) Render(sc *screen.Context, status *demo.Status, below []string) [
 
 // description is what the menu says of the row under the cursor, in lines of w cells.
 func (c choice) description(sc *screen.Context, status *demo.Status, w int) []string {
-	st, s := sc.Plain, c.does+c.more
+	st := sc.Plain
+	s := c.does + c.more
 	if t, ran := resultOfMode(status, c.action.Mode); ran {
 		_, _, what := guarantee(sc, &t)
 		s += fn.OnlyIf(what != "", ". Last result: "+what) + fn.OnlyIf(t.Why != "", " ("+words.Prose(t.Why)+")")
 	}
 	if c.why != "" {
-		st, s = sc.Weak, "unavailable: "+c.why
+		st = sc.Weak
+		s = "unavailable: " + c.why
 	}
 	return draw.Hanging(draw.NewLine(w), 0, st, s)
 }
@@ -501,7 +571,11 @@ func (m *Menu) Header(sc *screen.Context) []string { return m.failure.header(for
 // Keys are the keys of the menu or its example, for the help.
 func (m *Menu) Keys(sc *screen.Context, status *demo.Status) []screen.Hint {
 	if m.failure != nil {
-		return append(m.failure.hints(sc), screen.Hint{Key: "end", Word: "last step"}, screen.Hint{Key: "q", Word: "close the examples"})
+		return append(
+			m.failure.hints(sc),
+			screen.Hint{Key: "end", Word: "last step"},
+			screen.Hint{Key: "q", Word: "close the examples"},
+		)
 	}
 	choices := m.choices(status)
 	var keys []screen.Hint
@@ -531,7 +605,8 @@ func (m *Menu) hints(sc *screen.Context, choices []choice) []screen.Hint {
 	case MenuFaults:
 		for _, f := range demo.Faults {
 			if heals(f) {
-				word := FaultName(f.Name) + fn.OnlyIf(f.Target == demo.OnWorker, " worker") + fn.OnlyIf(f.Name == "heal", " node")
+				word := FaultName(f.Name) + fn.OnlyIf(f.Target == demo.OnWorker, " worker") +
+					fn.OnlyIf(f.Name == "heal", " node")
 				out = append(out, screen.Hint{Key: words.Prose(f.Key), Word: word, Weight: 2})
 			}
 		}
@@ -542,7 +617,12 @@ func (m *Menu) hints(sc *screen.Context, choices []choice) []screen.Hint {
 	return append(out, screen.Hint{Key: "esc", Word: m.escWord(), Weight: 4})
 }
 
-func (m *Menu) escWord() text.Safe { return fn.If[text.Safe](m.Kind == menuTargets, "back", "close") }
+func (m *Menu) escWord() text.Safe {
+	if m.Kind == menuTargets {
+		return "back"
+	}
+	return "close"
+}
 
 // FaultTargets are the nodes, workers or locks that a fault can be applied to.
 func FaultTargets(f demo.FaultInfo, s *demo.Status) []string {

@@ -38,21 +38,30 @@ func (p *player) stepTo(m draw.Move, s demo.Seen) {
 	if len(s.Lines) > 0 {
 		at := draw.Scroller{Offset: p.at, Height: 1, Total: len(s.Lines)}
 		at.Navigate(m)
-		p.at, p.paused, p.held, p.live = at.Offset, true, sweepTime, nil
+		p.at = at.Offset
+		p.paused = true
+		p.held = sweepTime
+		p.live = nil
 	}
 }
 
 func (p *player) advance(s demo.Seen, now time.Time) {
 	// The time in which another view was on the screen does not count.
-	passed := fn.If(p.clock.IsZero(), 0, min(now.Sub(p.clock), time.Second))
+	passed := min(now.Sub(p.clock), time.Second)
+	if p.clock.IsZero() {
+		passed = 0
+	}
 	last := len(s.Moments) - 1
-	p.clock, p.at = now, max(0, min(p.at, last))
+	p.clock = now
+	p.at = max(0, min(p.at, last))
 	switch {
 	case p.paused || last < 0:
 	case s.Moments[p.at].Acquisition == nil:
-		p.at, p.live = last, countedDown(s.Moments[last], now)
+		p.at = last
+		p.live = countedDown(s.Moments[last], now)
 	case p.at < last && p.held >= p.duration(s):
-		p.at, p.held = p.at+1, 0
+		p.at++
+		p.held = 0
 	default:
 		p.held += passed
 	}
@@ -61,12 +70,17 @@ func (p *player) advance(s demo.Seen, now time.Time) {
 // duration is how long the present moment of an acquisition is played.
 func (p *player) duration(s demo.Seen) time.Duration {
 	reading := time.Second + time.Duration(len(s.Lines[p.at]))*25*time.Millisecond
-	return reading + fn.If(votePending(s.Moments[p.at].Acquisition, s.Moments[max(0, p.at-1)].Acquisition.Shown), sweepTime, 0)
+	if votePending(s.Moments[p.at].Acquisition, s.Moments[max(0, p.at-1)].Acquisition.Shown) {
+		return reading + sweepTime
+	}
+	return reading
 }
 
 // votePending reports whether a moment has a vote that arrives after the time drawn so far.
 func votePending(a *demo.Acquisition, drawn time.Duration) bool {
-	return slices.ContainsFunc(a.Requests, func(r demo.Request) bool { return r.OK && drawn < r.Done && r.Done <= a.Shown })
+	return slices.ContainsFunc(a.Requests, func(r demo.Request) bool {
+		return r.OK && drawn < r.Done && r.Done <= a.Shown
+	})
 }
 
 // countedDown is a moment with the TTLs of a later time. Its keys stay, since its text speaks of them.
@@ -98,7 +112,9 @@ func (p *player) render(sc *screen.Context, w, h int, about text.Safe, s demo.Se
 	if len(s.Moments) == 0 {
 		return intro
 	}
-	roomy, gap := h >= roomyHeight, []string{draw.NewLine(w).String()}
+
+	roomy := h >= roomyHeight
+	gap := []string{draw.NewLine(w).String()}
 	var top, bottom []string
 	event := p.at
 	if m := s.Moments[p.at]; m.Acquisition != nil {
@@ -108,11 +124,16 @@ func (p *player) render(sc *screen.Context, w, h int, about text.Safe, s demo.Se
 		if votePending(m.Acquisition, a.Shown) {
 			event-- // the text must not announce a vote before the counter has it
 		}
-		top, bottom = requestLanes(sc, w, m, a, roomy), validitySum(sc, w, m)
+		top = requestLanes(sc, w, m, a, roomy)
+		bottom = validitySum(sc, w, m)
 	} else {
-		m = *fn.If(p.live == nil, &m, p.live)
-		top, bottom = tourVotes(sc, w, m, s.Moments, h), tourRoles(sc, w, m, roomy)
+		if p.live != nil {
+			m = *p.live
+		}
+		top = tourVotes(sc, w, m, s.Moments, h)
+		bottom = tourRoles(sc, w, m, roomy)
 	}
+
 	// The choice must not depend on the moment, or the picture would move.
 	eventRoom := 3
 	for i := range s.Lines {
@@ -129,6 +150,7 @@ func (p *player) render(sc *screen.Context, w, h int, about text.Safe, s demo.Se
 			break
 		}
 	}
+
 	position := "event " + words.Number(event+1) + fn.OnlyIf(!running, " of "+words.Number(len(s.Lines)))
 	switch room := h - len(lines); {
 	case roomy && room >= eventRoom+2:
@@ -143,8 +165,14 @@ func (p *player) render(sc *screen.Context, w, h int, about text.Safe, s demo.Se
 // eventLines lists the event at an index, and as many before it as fit into h lines.
 func eventLines(sc *screen.Context, w, h int, all []string, at int) (out []string) {
 	for i := at; i >= 0; i-- {
-		st, mark := fn.If(i == at, sc.Strong, sc.Plain), fn.If(i == at, sc.Glyph.Cursor, " ")
-		event := draw.Hanging(draw.NewLine(w).Add(st, mark+text.FitRight(words.Number(i+1), 2)), 4, st, words.Prose(all[i]))
+		st := sc.Plain
+		mark := text.Safe(" ")
+		if i == at {
+			st = sc.Strong
+			mark = sc.Glyph.Cursor
+		}
+		lead := draw.NewLine(w).Add(st, mark+text.FitRight(words.Number(i+1), 2))
+		event := draw.Hanging(lead, 4, st, words.Prose(all[i]))
 		if i < at && 3*len(all) <= h+1 {
 			event = append(event, draw.NewLine(w).String())
 		}

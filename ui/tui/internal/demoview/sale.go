@@ -22,8 +22,15 @@ func (v *View) salePanels(sc *screen.Context, locks []lockRow, most int) []panel
 	m := &v.shown
 	explained := v.explanationPanel(sc, false)
 	// Fixed heights keep the panels still while their text changes.
-	explained.least = max(explained.least, fn.If(sc.Layout.Height < 24, 0, fn.If(sc.Layout.Boxed && sc.Layout.Height < 30, 3, 4)))
+	switch {
+	case sc.Layout.Height < 24:
+	case sc.Layout.Boxed && sc.Layout.Height < 30:
+		explained.least = max(explained.least, 3)
+	default:
+		explained.least = max(explained.least, 4)
+	}
 	explained.want = explained.least
+
 	out := []panel{m.stockPanel(sc), m.racePanel(sc)}
 	switch {
 	case m.Mode == "" || presentSale(&m.Status, m.modeInfo.Mode) >= 0:
@@ -32,6 +39,7 @@ func (v *View) salePanels(sc *screen.Context, locks []lockRow, most int) []panel
 		out = append(out, v.modesPanel(sc))
 	}
 	out = append(out, explained)
+
 	spare := panelsHeight(sc)
 	for _, p := range out {
 		spare -= p.least + sc.Layout.Chrome()
@@ -54,11 +62,13 @@ func (m *demoStatus) saleFaultsLine(sc *screen.Context) string {
 		return sc.MessageLine(sc.Plain, m.faultsText(w))
 	}
 	return sc.MessageLine(sc.Weak, screen.FirstWithin(w, "injected faults: "+words.Prose(m.Scenario.Weather),
-		"injected faults: one holder pauses past its TTL and then writes; one crashes", "injected faults: one holder pauses, one crashes"))
+		"injected faults: one holder pauses past its TTL and then writes; one crashes",
+		"injected faults: one holder pauses, one crashes"))
 }
 
 func (m *demoStatus) stockPanel(sc *screen.Context) panel {
-	s, w := m.Sale, sc.Layout.Inner()
+	s := m.Sale
+	w := sc.Layout.Inner()
 	stock := s.Phones - s.Sold
 	title := "Flash sale: " + words.Number(s.Phones) + " phones, " + grouped(int64(m.result.Needed)) + " requests/s" +
 		fn.OnlyIf(len(m.Locks) > 1, ", product 1")
@@ -69,46 +79,76 @@ func (m *demoStatus) stockPanel(sc *screen.Context) panel {
 	case s.Number > 1 && s.Sold < s.Phones/2:
 		remark = "RESTOCKED"
 	}
+
 	lines := make([]string, digitHeight)
-	counter := largeNumber(stock, fn.If(sc.Glyph.This == "#", "#", "█"), fn.If(w < 78, 1, 2))
-	x := max(text.Width(counter[0]), fn.If(w < 78, 16, 32)) + 1
-	harm := func(is bool) draw.Style { return fn.If(is, sc.Weak, sc.Strong) }
+	dot := "█"
+	if sc.Glyph.This == "#" {
+		dot = "#"
+	}
+	dotWidth := 2
+	if w < 78 {
+		dotWidth = 1
+	}
+	counter := largeNumber(stock, dot, dotWidth)
+	x := max(text.Width(counter[0]), 16*dotWidth) + 1
+	stockStyle := sc.Strong
+	if stock < 0 {
+		stockStyle = sc.Weak
+	}
+
 	for i, f := range []struct {
 		name  text.Safe
 		n     int64
 		st    draw.Style
 		about text.Safe
 	}{
-		{"stock", stock, harm(stock < 0), "initial stock minus sales"},
+		{"stock", stock, stockStyle, "initial stock minus sales"},
 		{"sold", s.Sold, sc.Strong, fn.OnlyIf(s.Stock != stock, "database shows "+words.Number(s.Stock)+" in stock")},
-		{"oversold", s.Oversold(), harm(stock < 0), fn.OnlyIf(stock < 0, "sold in excess of stock")},
+		{"oversold", s.Oversold(), stockStyle, fn.OnlyIf(stock < 0, "sold in excess of stock")},
 		{"declined", s.Rejected, sc.Strong, "queue full or sold out"},
 	} {
-		ln := draw.NewLine(w).To(x-text.Width(counter[i])).Add(harm(stock < 0), counter[i]).To(x + 2)
+		ln := draw.NewLine(w).To(x-text.Width(counter[i])).Add(stockStyle, counter[i]).To(x + 2)
 		ln.Add(sc.Plain, text.Fit(f.name, 9)).Add(f.st, text.FitRight(grouped(f.n), max(7, len(grouped(s.Rejected)))))
 		lines[i] = ln.Add(sc.Dim, screen.FirstWithin(ln.Room(), "  "+f.about, "")).String()
 	}
-	last := draw.NewLine(w).To(x-text.Width(counter[digitHeight-1])).Add(harm(stock < 0), counter[digitHeight-1]).To(x + 2)
+
+	last := draw.NewLine(w).To(x-text.Width(counter[digitHeight-1])).Add(stockStyle, counter[digitHeight-1]).To(x + 2)
 	if word, why := s.Verdict(); s.Stuck || !s.SoldOut.IsZero() {
 		last.Add(verdictStyle(sc, s, sc.Alarm), " "+words.Prose(word)+" ")
 		last.Add(sc.Plain, screen.FirstWithin(last.Room(), " "+words.Prose(why), ""))
 	}
 	lines[digitHeight-1] = last.String()
 	if s.Number == 0 { // the mode is changing
-		title, lines = "Flash sale", draw.Fill(nil, w, digitHeight)
+		title = "Flash sale"
+		lines = draw.Fill(nil, w, digitHeight)
 	}
-	return panel{title: title, least: digitHeight, want: digitHeight, draw: func(int) ([]string, text.Safe) { return lines, remark }}
+	return panel{
+		title: title,
+		least: digitHeight,
+		want:  digitHeight,
+		draw:  func(int) ([]string, text.Safe) { return lines, remark },
+	}
 }
 
 // verdictStyle makes a correct result stand out, and gives a wrong one the style bad.
 func verdictStyle(sc *screen.Context, s demo.Sale, bad draw.Style) draw.Style {
-	return fn.If(s.Stuck || s.Oversold() > 0, bad, fn.If(s.SoldOut.IsZero(), sc.Dim, sc.Notice))
+	if s.Stuck || s.Oversold() > 0 {
+		return bad
+	}
+	if s.SoldOut.IsZero() {
+		return sc.Dim
+	}
+	return sc.Notice
 }
 
 // grouped writes a number with commas between the thousands.
 func grouped(n int64) text.Safe {
 	s := words.Number(n)
-	for i := len(s) - 3; i > fn.If(n < 0, 1, 0); i -= 3 {
+	signWidth := 0
+	if n < 0 {
+		signWidth = 1
+	}
+	for i := len(s) - 3; i > signWidth; i -= 3 {
 		s = s[:i] + "," + s[i:]
 	}
 	return s
@@ -141,41 +181,73 @@ func largeNumber(n int64, dot string, dotWidth int) (rows [digitHeight]text.Safe
 
 // racePanel puts two buyers and the database on one time axis.
 func (m *demoStatus) racePanel(sc *screen.Context) panel {
-	r, w := m.Sale.Race, sc.Layout.Inner()
+	r := m.Sale.Race
+	w := sc.Layout.Inner()
 	const height = 3
 	p := panel{title: "Race condition", rank: 3, least: height, want: height}
 	if r.Late == "" {
 		p.draw = func(int) ([]string, text.Safe) {
 			none := "None" + fn.OnlyIf(m.Sale.SoldOut.IsZero(), " so far")
-			return draw.Hanging(draw.NewLine(w).To(1), 1, sc.Dim, none+": no buyer has overwritten another buyer's order."), ""
+			sentence := none + ": no buyer has overwritten another buyer's order."
+			return draw.Hanging(draw.NewLine(w).To(1), 1, sc.Dim, sentence), ""
 		}
 		return p
 	}
+
 	// The columns: both read, the first writes, other orders follow, the late one writes.
 	step := max(9, min(20, (w-32)/3))
-	x := [4]int{12, 12 + step, 12 + 2*step, 12 + 3*step - fn.If(w < 78, 2, 0)}
+	x := [4]int{12, 12 + step, 12 + 2*step, 12 + 3*step}
+	if w < 78 {
+		x[3] -= 2
+	}
 	lane := func(name string) *draw.Line {
 		return tab(draw.NewLine(w).To(1).Add(workerStyle(sc, name, sc.Strong), words.Name(name)), x[0])
 	}
 	token := func(n int64) text.Safe { return fn.OnlyIf(n > 0 && n < 1e6 && w >= 78, ", token "+words.Number(n)) }
-	read, wrote := "read "+words.Number(r.Read), "write "+words.Number(r.Read-1)
-	done, now := r.Accepted || r.Rejected, fn.If(r.Accepted || r.Rejected, r.Found, m.Sale.Stock)
+	read := "read " + words.Number(r.Read)
+	wrote := "write " + words.Number(r.Read-1)
+	done := r.Accepted || r.Rejected
+	now := m.Sale.Stock
+	if done {
+		now = r.Found
+	}
 
 	late := lane(r.Late).Add(sc.Plain, read+token(r.LateToken)+" ")
+	waitStyle := sc.Dim
+	waitGlyph := sc.Glyph.Dash
 	if r.Paused {
 		late.Add(sc.Weak, text.Repeat(sc.Glyph.Stopped, 2)+" paused ")
+		waitStyle = sc.Weak
+		waitGlyph = sc.Glyph.Stopped
 	}
-	late.Add(fn.If(r.Paused, sc.Weak, sc.Dim), text.Repeat(fn.If(r.Paused, sc.Glyph.Stopped, sc.Glyph.Dash), max(0, x[3]-1-late.Used))).To(x[3])
-	first, db := draw.NewLine(w), lane("database").Add(sc.Plain, "stock "+words.Number(r.Read))
+	late.Add(waitStyle, text.Repeat(waitGlyph, max(0, x[3]-1-late.Used))).To(x[3])
+
+	first := draw.NewLine(w)
+	db := lane("database").Add(sc.Plain, "stock "+words.Number(r.Read))
 	if r.First != "" {
-		first = lane(r.First).To(fn.If(r.Paused, x[1], x[0])).Add(sc.Plain, read+fn.OnlyIf(r.Paused, ", "))
-		first.Add(sc.Dim, fn.OnlyIf(!r.Paused, " "+text.Repeat(sc.Glyph.Dash, max(0, x[1]-first.Used-2))+" ")).Add(sc.Plain, wrote+token(r.FirstToken))
+		readAt := x[0]
+		stockAt := x[1]
+		if r.Paused {
+			readAt = x[1]
+			stockAt += text.Width(read) + 2
+		}
+		first = lane(r.First).To(readAt).Add(sc.Plain, read+fn.OnlyIf(r.Paused, ", "))
+		first.Add(sc.Dim, fn.OnlyIf(!r.Paused, " "+text.Repeat(sc.Glyph.Dash, max(0, x[1]-first.Used-2))+" "))
+		first.Add(sc.Plain, wrote+token(r.FirstToken))
 		fellTo := fn.OnlyIf(now < r.Read-1, " "+sc.Glyph.Arrow+" "+words.Number(now))
-		tab(db, x[1]+fn.If(r.Paused, text.Width(read)+2, 0)).Add(sc.Plain, "stock "+words.Number(r.Read-1)+fellTo)
+		tab(db, stockAt).Add(sc.Plain, "stock "+words.Number(r.Read-1)+fellTo)
 	}
 	if done {
 		late.Add(sc.Plain, wrote+" ")
-		tab(db, x[3]).Add(fn.If(r.Accepted && r.First != "", sc.Weak, sc.Plain), "stock "+words.Number(fn.If(r.Accepted, r.Read-1, r.Found)))
+		st := sc.Plain
+		if r.Accepted && r.First != "" {
+			st = sc.Weak
+		}
+		stock := r.Found
+		if r.Accepted {
+			stock = r.Read - 1
+		}
+		tab(db, x[3]).Add(st, "stock "+words.Number(stock))
 	}
 	switch {
 	case r.Rejected:
@@ -183,7 +255,12 @@ func (m *demoStatus) racePanel(sc *screen.Context) panel {
 	case r.Accepted && r.First != "":
 		late.Add(sc.Alarm, " ACCEPTED ")
 	}
-	p.title += fn.If[text.Safe](r.First != "", ": two buyers read the same stock", fn.OnlyIf(done, ": none"))
+
+	if r.First != "" {
+		p.title += ": two buyers read the same stock"
+	} else {
+		p.title += fn.OnlyIf(done, ": none")
+	}
 	lines := []string{late.String(), first.String(), db.String()}
 	p.draw = func(int) ([]string, text.Safe) { return lines, "time " + sc.Glyph.Arrow }
 	return p
@@ -196,7 +273,9 @@ func saleColumns(sc *screen.Context) []draw.Column[*demo.ModeTally] {
 		{Title: "FAULTS", Before: 1, Width: 6, Pad: 1, Cell: func(t result) (draw.Style, text.Safe) {
 			return sc.CellOr("no", t.Weather != "", sc.Plain, "yes")
 		}},
-		{Title: "SOLD", Width: 4, Align: draw.Right, Cell: func(t result) (draw.Style, text.Safe) { return sc.Plain, words.Number(t.Sale.Sold) }},
+		{Title: "SOLD", Width: 4, Align: draw.Right, Cell: func(t result) (draw.Style, text.Safe) {
+			return sc.Plain, words.Number(t.Sale.Sold)
+		}},
 		{Title: "VERDICT", Before: 2, Align: draw.Rest, Draw: func(ln *draw.Line, t result, _ int) {
 			st, word, why := guarantee(sc, t)
 			causeAt := ln.Used + len("OVERSOLD")
@@ -216,21 +295,35 @@ func (m *demoStatus) explainSaleOrOutage() explanation {
 }
 
 func (m *demoStatus) explainSale() explanation {
-	s, r := m.Sale, m.Sale.Race
-	late, first, read, wrote := words.Name(r.Late), words.Name(r.First), words.Number(r.Read), words.Number(r.Read-1)
-	lost := fn.If[text.Safe](m.Mode == demo.Advisory, " lost its connection, and so its lock,", "'s lock expired")
+	s := m.Sale
+	r := m.Sale.Race
+	late := words.Name(r.Late)
+	first := words.Name(r.First)
+	read := words.Number(r.Read)
+	wrote := words.Number(r.Read - 1)
+	lost := text.Safe("'s lock expired")
+	if m.Mode == demo.Advisory {
+		lost = " lost its connection, and so its lock,"
+	}
+
 	n := explanation{tips: m.saleTips()}
 	switch {
 	case s.Stuck:
 		n.text = "A holder crashed or lost its connection between SETNX and EXPIRE. Its lock has no TTL and is never released, so all sales are blocked."
 	case r.Late == "":
-		n.text = fn.If[text.Safe](s.Number > 1 && s.SoldOut.IsZero(), "RESTOCK: "+words.Number(s.Phones)+" new phones. ", "") + "Each buyer " +
-			fn.OnlyIf(m.modeInfo.Locks() || m.Mode == demo.Pessimistic, "acquires the lock, ") + "reads the stock, subtracts one and writes it back." +
-			fn.OnlyIf(m.modeInfo.Locks() && !s.SoldOut.IsZero(), " The lock admits one buyer at a time, so exactly "+words.Number(s.Sold)+" phones were sold.")
+		restocked := s.Number > 1 && s.SoldOut.IsZero()
+		n.text = fn.OnlyIf(restocked, "RESTOCK: "+words.Number(s.Phones)+" new phones. ") + "Each buyer " +
+			fn.OnlyIf(m.modeInfo.Locks() || m.Mode == demo.Pessimistic, "acquires the lock, ") +
+			"reads the stock, subtracts one and writes it back." +
+			fn.OnlyIf(m.modeInfo.Locks() && !s.SoldOut.IsZero(),
+				" The lock admits one buyer at a time, so exactly "+words.Number(s.Sold)+" phones were sold.")
 	case r.Paused && !r.Accepted && !r.Rejected:
-		n.text = late + " read a stock of " + read + " and is paused, as in a long GC pause." +
-			fn.If(r.First == "", fn.OnlyIf(m.Mode != demo.None && m.Mode != demo.Optimistic, " The other buyers are waiting for its lock."),
-				" It no longer holds the lock, and other buyers continue.")
+		n.text = late + " read a stock of " + read + " and is paused, as in a long GC pause."
+		if r.First != "" {
+			n.text += " It no longer holds the lock, and other buyers continue."
+		} else if m.Mode != demo.None && m.Mode != demo.Optimistic {
+			n.text += " The other buyers are waiting for its lock."
+		}
 	case r.Rejected && !m.modeInfo.Fenced:
 		n.text = "Two buyers read a stock of " + read + ". The row's version had changed when " + late + " wrote, " +
 			"so the database rejected that stale write and " + late + " read the stock again."
@@ -240,13 +333,15 @@ func (m *demoStatus) explainSale() explanation {
 			words.Number(r.LateToken) + ", so it rejected the write. Nothing is oversold."
 	case r.First == "":
 		n.text = late + " was paused, and no other phone was sold in the meantime." +
-			fn.OnlyIf(m.Mode == demo.Pessimistic, " The lock and the write are one transaction, so a stale write is impossible. All other buyers were blocked.")
+			fn.OnlyIf(m.Mode == demo.Pessimistic,
+				" The lock and the write are one transaction, so a stale write is impossible. All other buyers were blocked.")
 	case r.Paused && m.modeInfo.Locks():
 		n.text = late + lost + " during a pause, and " + words.Number(r.Read-r.Found) + " more phones were sold. " +
 			"Then " + late + " wrote the stale value " + wrote +
 			", overwriting those sales. A lock alone cannot prevent this; fencing can."
 	default:
-		n.text = fn.OnlyIf(!m.modeInfo.Locks(), "There is no lock. ") + first + " and " + late + " both read a stock of " + read + " and both wrote " + wrote +
+		n.text = fn.OnlyIf(!m.modeInfo.Locks(), "There is no lock. ") +
+			first + " and " + late + " both read a stock of " + read + " and both wrote " + wrote +
 			": two phones sold, but only one subtracted. This race condition causes overselling."
 	}
 	return n

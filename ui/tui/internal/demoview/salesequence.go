@@ -6,7 +6,6 @@ import (
 	"dlock/demo"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
 )
@@ -39,7 +38,10 @@ func (v *View) InSale() bool { return isSale(&v.Latest) }
 
 // NextSale is the sale after the present one, or else the first. It is nil during a change.
 func (v *View) NextSale() *Sale {
-	return fn.If(len(v.changing) == 0, &sales[(presentSale(&v.Latest, v.Latest.Mode)+1)%len(sales)], nil)
+	if len(v.changing) == 0 {
+		return &sales[(presentSale(&v.Latest, v.Latest.Mode)+1)%len(sales)]
+	}
+	return nil
 }
 
 // saleTips lead to the next of the sales. In another mode they lead to its lock with the other fencing.
@@ -49,9 +51,15 @@ func (m *demoStatus) saleTips() []tip {
 	if at == len(sales)-1 {
 		return append([]tip{{"m", "to try other locks under the same faults, or n to start again"}}, classicFailures)
 	}
-	other := slices.IndexFunc(demo.Modes, func(x demo.ModeInfo) bool { return x.Mode.Base() == m.Mode && x.Fenced != m.modeInfo.Fenced })
+	other := slices.IndexFunc(demo.Modes, func(x demo.ModeInfo) bool {
+		return x.Mode.Base() == m.Mode && x.Fenced != m.modeInfo.Fenced
+	})
 	if other >= 0 {
-		does := "to rerun the sale " + fn.If[text.Safe](m.modeInfo.Fenced, "without", "with") + " fencing tokens"
+		with := text.Safe("with")
+		if m.modeInfo.Fenced {
+			with = "without"
+		}
+		does := "to rerun the sale " + with + " fencing tokens"
 		return append([]tip{{modeKeys(demo.Modes[other].Mode), does}}, tips...)
 	}
 	return tips
@@ -61,12 +69,23 @@ func (m *demoStatus) salesPanel(sc *screen.Context) panel {
 	w := sc.Layout.Inner()
 	// The last title is the longest, and the columns before it leave it room if they can.
 	column := max(len("> lock + pause "), min(26, (w-text.Width(sales[len(sales)-1].title)-2)/(len(sales)-1)))
-	title, result := draw.NewLine(w), draw.NewLine(w)
+	title := draw.NewLine(w)
+	result := draw.NewLine(w)
 	for i, x := range sales {
-		on, at := i == presentSale(&m.Status, m.modeInfo.Mode), i*column+2
+		on := i == presentSale(&m.Status, m.modeInfo.Mode)
+		at := i*column + 2
 		name := screen.FirstWithin(w-at, x.title, "+ fencing")
-		title.To(at-2).Add(fn.If(on, sc.Strong, sc.Plain), fn.If(on, sc.Glyph.Cursor, " ")+" "+name)
-		j := slices.IndexFunc(m.Table, func(t demo.ModeTally) bool { return t.Sale.Number > 0 && x.is(t.Mode, t.Weather) })
+		st := sc.Plain
+		mark := text.Safe(" ")
+		if on {
+			st = sc.Strong
+			mark = sc.Glyph.Cursor
+		}
+		title.To(at-2).Add(st, mark+" "+name)
+
+		j := slices.IndexFunc(m.Table, func(t demo.ModeTally) bool {
+			return t.Sale.Number > 0 && x.is(t.Mode, t.Weather)
+		})
 		tab(result, at)
 		if j < 0 {
 			result.Add(sc.Dim, "not run yet")

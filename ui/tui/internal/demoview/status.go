@@ -40,12 +40,14 @@ func newDemoStatus(s demo.Status, now time.Time) demoStatus {
 	m.result, _ = resultOfMode(&s, s.Mode)
 	m.Mode = s.Mode.Base() // modeInfo has the full name
 	m.missing = slices.DeleteFunc(slices.Clone(m.voters), s.Reaches)
+
 	visits := make(map[string][]*demo.Visit)
 	for i := range s.Inside {
 		if x := &s.Inside[i]; s.Mode != "" && !x.From.Before(s.Since) {
 			visits[x.Resource] = append(visits[x.Resource], x)
 		}
 	}
+
 	for _, name := range s.Locks {
 		l := lockRow{name: name, Hold: s.Holds[name], visits: visits[name]}
 		slices.SortStableFunc(l.visits, func(a, b *demo.Visit) int { return a.From.Compare(b.From) })
@@ -58,7 +60,8 @@ func newDemoStatus(s demo.Status, now time.Time) demoStatus {
 			l.Holder = l.inside[len(l.inside)-1].Worker
 		}
 		for _, w := range s.Workers {
-			if w.State == demo.Waiting && w.Resource == name && w.Name != l.Holder && !slices.Contains(visitors(l.inside), w.Name) {
+			waitsForIt := w.State == demo.Waiting && w.Resource == name
+			if waitsForIt && w.Name != l.Holder && !slices.Contains(visitors(l.inside), w.Name) {
 				l.waiting = append(l.waiting, w)
 			}
 		}
@@ -89,7 +92,13 @@ func (m *demoStatus) votesLeft(missing, stopped int) int {
 
 // nodes are those of the current mode, whether or not they all store locks.
 func (m *demoStatus) nodes() []lab.Status {
-	return fn.If(m.modeInfo.Service != "", m.Members, fn.If(m.Mode == demo.Replica, m.Pair, m.Nodes))
+	if m.modeInfo.Service != "" {
+		return m.Members
+	}
+	if m.Mode == demo.Replica {
+		return m.Pair
+	}
+	return m.Nodes
 }
 
 // leased reports whether locks end by themselves. In PostgreSQL they end with the connection.
@@ -130,10 +139,14 @@ func matchLock(t *filter.Term, l *lockRow) bool {
 	case "owner":
 		return t.Contains(l.Holder)
 	case "state":
-		return t.Contains(fn.If(l.Holder == "", "free", "held"))
+		if l.Holder == "" {
+			return t.Contains("free")
+		}
+		return t.Contains("held")
 	case "is":
 		hasProblem := len(l.inside) > 1 || l.paused()
-		return strings.HasPrefix("waiting", t.Value) && len(l.waiting) > 0 || strings.HasPrefix("problem", t.Value) && hasProblem
+		matchesWaiting := strings.HasPrefix("waiting", t.Value) && len(l.waiting) > 0
+		return matchesWaiting || strings.HasPrefix("problem", t.Value) && hasProblem
 	case "node":
 		for name, vote := range l.Votes {
 			if t.Equals(name) && (vote == demo.VoteHolder || vote == demo.VoteOther) {

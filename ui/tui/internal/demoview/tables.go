@@ -17,8 +17,10 @@ import (
 // Of two results it is the one under the current default faults.
 func resultOfMode(s *demo.Status, m demo.Mode) (result demo.ModeTally, ran bool) {
 	for _, t := range s.Table {
-		if t.Scenario == s.Scenario.Name && t.Mode == m && (!ran || t.Weather == s.Scenario.Weather) {
-			result, ran = t, true
+		isOfMode := t.Scenario == s.Scenario.Name && t.Mode == m
+		if isOfMode && (!ran || t.Weather == s.Scenario.Weather) {
+			result = t
+			ran = true
 		}
 	}
 	return result, ran
@@ -35,31 +37,49 @@ func modeResults(s *demo.Status) (out []*demo.ModeTally) {
 			out = append(out, &s.Table[i])
 		}
 	}
-	slices.SortStableFunc(out, func(a, b *demo.ModeTally) int { return fn.TrueFirst(!isPresent(s, a), !isPresent(s, b)) })
+	slices.SortStableFunc(out, func(a, b *demo.ModeTally) int {
+		return fn.TrueFirst(!isPresent(s, a), !isPresent(s, b))
+	})
 	return out
 }
 
 func (v *View) modesPanel(sc *screen.Context) panel {
-	status, w := v.shown.Status, sc.Layout.Inner()
+	status := v.shown.Status
+	w := sc.Layout.Inner()
 	status.Mode = v.shown.modeInfo.Mode
 	rows := modeResults(&status)
-	return panel{title: words.Join(": ", "Modes", neededRate(rows)), rank: 3, least: 3, want: 1 + len(rows), draw: func(h int) ([]string, text.Safe) {
-		hidden := max(0, len(rows)+1-h)
-		v.modesBack = max(0, min(v.modesBack, hidden))
-		from, to := hidden-v.modesBack, len(rows)-v.modesBack
-		nameW := 2 + draw.Widest(rows, 13, 20, func(t *demo.ModeTally) text.Safe { return words.Prose(string(t.Mode)) })
-		t := modesTable(sc, rows, w, nameW)
-		lines := text.Overlay([]string{t.Head().String()}, []string{draw.NewLine(nameW).Add(sc.Dim, "  MODE").String()}, 0, 0)
-		for _, r := range rows[from:to] {
-			on := isPresent(&status, r)
-			name := fn.If(on, sc.Glyph.Cursor, " ") + " " + words.Prose(string(r.Mode))
-			lines = append(lines, t.Row(draw.NewLine(w).Add(fn.If(on, sc.Strong, sc.Plain), name), r).String())
-		}
-		if hidden > 0 {
-			return lines, words.Number(from+1) + "-" + words.Number(to) + " of " + words.Number(len(rows)) + "; [ ] scroll"
-		}
-		return lines, "press m to try another"
-	}}
+	return panel{
+		title: words.Join(": ", "Modes", neededRate(rows)),
+		rank:  3,
+		least: 3,
+		want:  1 + len(rows),
+		draw: func(h int) ([]string, text.Safe) {
+			hidden := max(0, len(rows)+1-h)
+			v.modesBack = max(0, min(v.modesBack, hidden))
+			from, to := hidden-v.modesBack, len(rows)-v.modesBack
+			nameW := 2 + draw.Widest(rows, 13, 20, func(t *demo.ModeTally) text.Safe {
+				return words.Prose(string(t.Mode))
+			})
+			t := modesTable(sc, rows, w, nameW)
+			modeTitle := draw.NewLine(nameW).Add(sc.Dim, "  MODE").String()
+			lines := text.Overlay([]string{t.Head().String()}, []string{modeTitle}, 0, 0)
+			for _, r := range rows[from:to] {
+				st := sc.Plain
+				mark := text.Safe(" ")
+				if isPresent(&status, r) {
+					st = sc.Strong
+					mark = sc.Glyph.Cursor
+				}
+				name := mark + " " + words.Prose(string(r.Mode))
+				lines = append(lines, t.Row(draw.NewLine(w).Add(st, name), r).String())
+			}
+			if hidden > 0 {
+				part := words.Number(from+1) + "-" + words.Number(to)
+				return lines, part + " of " + words.Number(len(rows)) + "; [ ] scroll"
+			}
+			return lines, "press m to try another"
+		},
+	}
 }
 
 // otherAnomalies are counted in some scenarios or modes only, and shown where they happened.
@@ -83,45 +103,91 @@ func modesTable(sc *screen.Context, rows []*demo.ModeTally, w, indent int) *draw
 		t.Columns = saleColumns(sc)
 		return t
 	}
+
 	const verdictW = 8
-	room, gap := w-indent-verdictW, fn.If(w < 100, 1, 2)
+	room := w - indent - verdictW
+	gap := 2
+	if w < 100 {
+		gap = 1
+	}
 	// add adds a column if that leaves some cells for the promise.
 	add := func(title text.Safe, leave int, cell func(result) (draw.Style, text.Safe)) {
-		width := gap + draw.Widest(rows, text.Width(title), w, func(t result) text.Safe { _, s := cell(t); return s })
+		width := gap + draw.Widest(rows, text.Width(title), w, func(t result) text.Safe {
+			_, s := cell(t)
+			return s
+		})
 		if width+leave <= room {
 			room -= width
-			t.Columns = append(t.Columns, draw.Column[result]{Title: title, Width: width, Align: draw.Right, Cell: cell})
+			t.Columns = append(t.Columns, draw.Column[result]{
+				Title: title,
+				Width: width,
+				Align: draw.Right,
+				Cell:  cell,
+			})
 		}
 	}
 	addCount := func(title text.Safe, of func(result) int64) {
-		add(title, 0, func(t result) (draw.Style, text.Safe) { return sc.CellOr("0", of(t) > 0, sc.Weak, text.Count(of(t))) })
+		add(title, 0, func(t result) (draw.Style, text.Safe) {
+			return sc.CellOr("0", of(t) > 0, sc.Weak, text.Count(of(t)))
+		})
 	}
+
 	race := slices.ContainsFunc(rows, func(t result) bool { return t.Needed > 0 })
-	add(fn.If[text.Safe](race, "SERVED", "UPDATES"), 0, func(t result) (draw.Style, text.Safe) { return sc.Plain, text.Count(workDone(t)) })
-	add("OPS/S", fn.If(race, 0, 78), func(t result) (draw.Style, text.Safe) {
+	workTitle := text.Safe("UPDATES")
+	if race {
+		workTitle = "SERVED"
+	}
+	add(workTitle, 0, func(t result) (draw.Style, text.Safe) {
+		return sc.Plain, text.Count(workDone(t))
+	})
+	leave := 78
+	if race {
+		leave = 0
+	}
+	add("OPS/S", leave, func(t result) (draw.Style, text.Safe) {
 		return sc.CellOr("-", t.Ran >= time.Second, sc.Plain, rateText(t))
 	})
 	addCount("LOST", func(t result) int64 { return t.Store.Lost })
 	add("OVERLAPS", 0, func(t result) (draw.Style, text.Safe) {
 		info, _ := t.Mode.Info()
-		return sc.CellOr(fn.If[text.Safe](info.Excludes, "0", "allowed"), t.DoubleEntries > 0, sc.Weak, text.Count(t.DoubleEntries))
+		none := text.Safe("allowed")
+		if info.Excludes {
+			none = "0"
+		}
+		return sc.CellOr(none, t.DoubleEntries > 0, sc.Weak, text.Count(t.DoubleEntries))
 	})
 	for _, x := range otherAnomalies {
 		if slices.ContainsFunc(rows, func(t result) bool { return x.of(t) > 0 }) {
 			addCount(x.title, x.of)
 		}
 	}
-	addCount(fn.If[text.Safe](room >= 62, "STALE WRITES REJECTED", "REJECTED"), func(t result) int64 { return int64(t.Refused) })
+	rejectedTitle := text.Safe("REJECTED")
+	if room >= 62 {
+		rejectedTitle = "STALE WRITES REJECTED"
+	}
+	addCount(rejectedTitle, func(t result) int64 {
+		return int64(t.Refused)
+	})
 	add("WAIT P99", 0, func(t result) (draw.Style, text.Safe) { return sc.Plain, waitText(t.WaitP99) })
-	t.Columns = append(t.Columns, draw.Column[result]{Title: "VERDICT", Before: gap, Align: draw.Rest, Cell: func(t result) (draw.Style, text.Safe) {
-		st, verdict, what := guarantee(sc, t)
-		return st, screen.FirstWithin(room+verdictW-gap, words.Join(": ", verdict, what), verdict)
-	}})
+	t.Columns = append(t.Columns, draw.Column[result]{
+		Title:  "VERDICT",
+		Before: gap,
+		Align:  draw.Rest,
+		Cell: func(t result) (draw.Style, text.Safe) {
+			st, verdict, what := guarantee(sc, t)
+			return st, screen.FirstWithin(room+verdictW-gap, words.Join(": ", verdict, what), verdict)
+		},
+	})
 	return t
 }
 
 // workDone counts the updates; where a rate must be met, all who were served, with a write or not.
-func workDone(t *demo.ModeTally) uint64 { return fn.If(t.Needed > 0, t.Operations, t.Writes) }
+func workDone(t *demo.ModeTally) uint64 {
+	if t.Needed > 0 {
+		return t.Operations
+	}
+	return t.Writes
+}
 
 func rateText(t *demo.ModeTally) text.Safe {
 	rate := float64(workDone(t)) / max(t.Ran, time.Second).Seconds()
@@ -150,7 +216,10 @@ func guarantee(sc *screen.Context, t *demo.ModeTally) (st draw.Style, verdict, w
 		word, why := t.Sale.Verdict()
 		return verdictStyle(sc, t.Sale, sc.Weak), words.Prose(word), words.Prose(why)
 	case t.Store.Lost > 0:
-		return sc.Weak, "unsafe", fn.If[text.Safe](info.Locks(), "stale write accepted", "no lock")
+		if info.Locks() {
+			return sc.Weak, "unsafe", "stale write accepted"
+		}
+		return sc.Weak, "unsafe", "no lock"
 	case len(t.Voided) > 0:
 		return sc.Plain, "at risk", "does not cover " + words.Listed(fn.Map(t.Voided, wording.Fault))
 	case t.Shortfall != "":
@@ -173,22 +242,31 @@ func (m *demoStatus) soFar(sc *screen.Context) []string {
 	t := &m.result
 	all := []phrase{{sc.Plain, "total: " + words.Plural(t.Writes, "update", "updates")}}
 	add := func(happened bool, s, otherwise text.Safe) {
-		if happened || otherwise != "" {
-			all = append(all, fn.If(happened, phrase{sc.Look, s}, phrase{sc.Plain, otherwise}))
+		if happened {
+			all = append(all, phrase{sc.Look, s})
+		} else if otherwise != "" {
+			all = append(all, phrase{sc.Plain, otherwise})
 		}
 	}
 	if t.Needed > 0 {
-		all = []phrase{{sc.Strong, rateText(t) + " ops/s"}, {sc.Plain, "wait p99 " + waitText(t.WaitP99)}, {sc.Plain, neededRate([]*demo.ModeTally{t})}}
+		all = []phrase{
+			{sc.Strong, rateText(t) + " ops/s"},
+			{sc.Plain, "wait p99 " + waitText(t.WaitP99)},
+			{sc.Plain, neededRate([]*demo.ModeTally{t})},
+		}
 	}
 	add(t.Store.Lost > 0, text.Count(t.Store.Lost)+" lost", fn.OnlyIf(t.Needed == 0, "none lost"))
-	add(t.DoubleEntries > 0, words.Plural(t.DoubleEntries, "overlap", "overlaps"), fn.OnlyIf(m.modeInfo.Excludes && t.Needed == 0, "no overlaps"))
+	noOverlaps := fn.OnlyIf(m.modeInfo.Excludes && t.Needed == 0, "no overlaps")
+	add(t.DoubleEntries > 0, words.Plural(t.DoubleEntries, "overlap", "overlaps"), noOverlaps)
 	add(t.Refused > 0, words.Plural(t.Refused, "stale write", "stale writes")+" rejected", "")
 	for _, x := range otherAnomalies {
 		add(x.of(t) > 0, words.Plural(x.of(t), x.one, x.many), "")
 	}
+
 	// The other verdicts repeat the figures.
 	_, verdict, what := guarantee(sc, t)
-	add(len(t.Broken) == 0 && t.Store.Lost == 0 && (len(t.Voided) > 0 || t.Shortfall != ""), verdict+": "+what, "")
+	isUnharmed := len(t.Broken) == 0 && t.Store.Lost == 0
+	add(isUnharmed && (len(t.Voided) > 0 || t.Shortfall != ""), verdict+": "+what, "")
 	return flow(sc.Layout.Inner(), all)
 }
 

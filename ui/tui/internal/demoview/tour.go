@@ -55,13 +55,18 @@ func (v *Tour) step() demo.TourStatus {
 	s := v.latest
 	if (s.Step != v.Wanted || v.left) && v.Wanted < len(demo.Steps) {
 		to := demo.Steps[v.Wanted]
-		s = demo.TourStatus{Seen: demo.Seen{Step: v.Wanted, Of: len(demo.Steps), Title: to.Title, Text: to.Text}, Running: true, Nodes: v.latest.Nodes}
+		s = demo.TourStatus{
+			Seen:    demo.Seen{Step: v.Wanted, Of: len(demo.Steps), Title: to.Title, Text: to.Text},
+			Running: true,
+			Nodes:   v.latest.Nodes,
+		}
 	}
 	return s
 }
 
 func (v *Tour) Render(sc *screen.Context) []string {
-	h, w := sc.Layout.Body(), sc.Layout.Width
+	h := sc.Layout.Body()
+	w := sc.Layout.Width
 	if !v.known {
 		return draw.Fill([]string{draw.NewLine(w).Add(sc.Dim, "  Starting the tour.").String()}, w, h)
 	}
@@ -72,14 +77,20 @@ func (v *Tour) Render(sc *screen.Context) []string {
 	if s.Err != nil && !s.Running {
 		about = "Unexpected result: " + words.Prose(s.Err.Error())
 	}
-	inner, room := sc.Layout.Inner(), h-sc.Layout.Chrome()
+	inner := sc.Layout.Inner()
+	room := h - sc.Layout.Chrome()
 	var description []string
 	if list := stepList(sc, s.Step, room); inner-text.AnsiWidth(list[0]) >= tourWidth && len(list) <= room {
-		description = draw.SideBySide(inner, list, v.render(sc, inner-text.AnsiWidth(list[0]), room, about, s.Seen, s.Running))
+		picture := v.render(sc, inner-text.AnsiWidth(list[0]), room, about, s.Seen, s.Running)
+		description = draw.SideBySide(inner, list, picture)
 	} else {
 		description = v.render(sc, inner, room, about, s.Seen, s.Running)
 	}
-	remark := cmp.Or(v.state(s.Seen), fn.OnlyIf(s.Running, "playing"), fn.If(s.Step == s.Of-1, "finished; q to quit", sc.Glyph.Arrow+" next step"))
+	next := sc.Glyph.Arrow + " next step"
+	if s.Step == s.Of-1 {
+		next = "finished; q to quit"
+	}
+	remark := cmp.Or(v.state(s.Seen), fn.OnlyIf(s.Running, "playing"), next)
 	return sc.FramedIn(h, words.Number(s.Step+1)+". "+words.Prose(s.Title), remark, description)
 }
 
@@ -99,8 +110,14 @@ func stepList(sc *screen.Context, present, h int) (out []string) {
 			}
 			out = append(out, draw.NewLine(w).Add(sc.Strong, title).String())
 		}
-		st, mark := fn.If(i == present, sc.Cursor, sc.Plain), fn.If(i == present, sc.Glyph.Cursor, " ")
-		out = append(out, draw.NewLine(w).Add(st, mark+text.FitRight(words.Number(i+1), 2)+" "+words.Prose(x.Title)+" ").String())
+		st := sc.Plain
+		mark := text.Safe(" ")
+		if i == present {
+			st = sc.Cursor
+			mark = sc.Glyph.Cursor
+		}
+		number := text.FitRight(words.Number(i+1), 2)
+		out = append(out, draw.NewLine(w).Add(st, mark+number+" "+words.Prose(x.Title)+" ").String())
 	}
 	return out
 }
@@ -111,7 +128,8 @@ func (v *Tour) Resize(screen.Layout) {}
 // SetStatus takes the tour's state, and reports whether the step has reached another moment.
 func (v *Tour) SetStatus(s demo.TourStatus) (advanced bool) {
 	advanced = len(s.Lines) != len(v.latest.Lines)
-	v.latest, v.known = s, true
+	v.latest = s
+	v.known = true
 	return advanced
 }
 
@@ -121,7 +139,8 @@ func (v *Tour) StartStep(parent context.Context) (ctx context.Context, ok bool) 
 	if v.leave != nil {
 		v.leave()
 	}
-	v.player, v.left = player{}, v.going
+	v.player = player{}
+	v.left = v.going
 	if v.going {
 		return nil, false
 	}

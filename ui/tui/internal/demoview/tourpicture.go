@@ -17,7 +17,10 @@ var actors = []string{"alice", "bob", "carol"}
 // actorStyle is the colour of a client of the tour or of a failure.
 func actorStyle(sc *screen.Context, name string) draw.Style {
 	st, ok := sc.Series(slices.Index(actors, name))
-	return fn.If(ok, st, sc.Strong)
+	if ok {
+		return st
+	}
+	return sc.Strong
 }
 
 // tourVotes draws the nodes at a moment of a step: whom each votes for, and for how long.
@@ -51,14 +54,24 @@ func fullTTL(step []demo.Moment, resource, owner string) (full time.Duration) {
 
 // tourNode draws one node in at most w cells, as large as a screen of h lines allows.
 func tourNode(sc *screen.Context, w, h int, v demo.NodeVote, full time.Duration) []string {
-	st, glyph, left := sc.Plain, sc.Glyph.Free, text.Safe("")
+	st := sc.Plain
+	glyph := sc.Glyph.Free
+	left := text.Safe("")
 	switch {
 	case v.Dead:
-		st, glyph = sc.Weak, sc.Glyph.Silent
+		st = sc.Weak
+		glyph = sc.Glyph.Silent
 	case v.Owner != "":
-		st, glyph, left = actorStyle(sc, v.Owner), sc.Glyph.This, fn.If(v.Left < 0, "no TTL", "TTL "+text.Duration(v.Left))
+		st = actorStyle(sc, v.Owner)
+		glyph = sc.Glyph.This
+		if v.Left < 0 {
+			left = "no TTL"
+		} else {
+			left = "TTL " + text.Duration(v.Left)
+		}
 	}
-	name, word := words.Prose(v.Node), words.Prose(v.Word())
+	name := words.Prose(v.Node)
+	word := words.Prose(v.Word())
 	bar := func(ln *draw.Line, w int) string {
 		if v.Owner != "" && v.Left > 0 {
 			sc.AddBar(ln, st, float64(v.Left)/float64(max(full, v.Left)), w)
@@ -69,7 +82,10 @@ func tourNode(sc *screen.Context, w, h int, v demo.NodeVote, full time.Duration)
 	line := func() *draw.Line { return draw.NewLine(w - 5) }
 	switch indent := text.Width(name) + 1; {
 	case w < narrowest:
-		return []string{draw.NewLine(w).Add(sc.Strong, name+" ").Add(st, word).String(), draw.NewLine(w).Add(sc.Plain, left).String()}
+		return []string{
+			draw.NewLine(w).Add(sc.Strong, name+" ").Add(st, word).String(),
+			draw.NewLine(w).Add(sc.Plain, left).String(),
+		}
 	case h >= roomyHeight && w > narrowest:
 		return sc.Pane(w-1, 8, name, "", []string{
 			line().String(), line().Add(st, glyph+" "+word).String(),
@@ -90,7 +106,12 @@ func tourRoles(sc *screen.Context, w int, m demo.Moment, roomy bool) []string {
 		if roomy && i > 0 {
 			out = append(out, draw.NewLine(w).String())
 		}
-		ln := tab(draw.NewLine(w).Add(actorStyle(sc, r.Name), " "+words.Prose(r.Name)), doesAt).Add(fn.If(r.Harm, sc.Alarm, sc.Plain), words.Prose(r.Does))
+		st := sc.Plain
+		if r.Harm {
+			st = sc.Alarm
+		}
+		ln := tab(draw.NewLine(w).Add(actorStyle(sc, r.Name), " "+words.Prose(r.Name)), doesAt)
+		ln.Add(st, words.Prose(r.Does))
 		tab(ln, noteAt).Add(sc.Plain, screen.Fitting(ln.Room(), words.Prose(r.Note)))
 		out = append(out, ln.String())
 	}

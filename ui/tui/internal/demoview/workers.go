@@ -13,31 +13,60 @@ import (
 
 // stateLabels are the workers' states as the screen names them.
 var stateLabels = map[demo.WorkerState]text.Safe{
-	demo.Idle: "idle", demo.Waiting: "waiting", demo.Working: "working", demo.Lost: "failed", demo.Stopped: "paused", demo.Crashed: "crashed",
+	demo.Idle:    "idle",
+	demo.Waiting: "waiting",
+	demo.Working: "working",
+	demo.Lost:    "failed",
+	demo.Stopped: "paused",
+	demo.Crashed: "crashed",
 }
 
 // workersPanel is one row for each worker. It has the cursor where it stands in place of the locks.
 func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
-	m, w := &v.shown, sc.Layout.Inner()
+	m := &v.shown
+	w := sc.Layout.Inner()
 	t := screen.NewTable(sc, []draw.Column[demo.Worker]{
 		{Title: "WORKER", Width: 9, Most: 20, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
 			return workerStyle(sc, k.Name, sc.Plain), m.workerLabel(sc, k.Name)
 		}},
 		{Title: "STATE", Width: 8, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return fn.If(k.State == demo.Lost || k.State == demo.Stopped || k.State == demo.Crashed, sc.Weak, sc.Plain), stateLabels[k.State]
+			if k.State == demo.Lost || k.State == demo.Stopped || k.State == demo.Crashed {
+				return sc.Weak, stateLabels[k.State]
+			}
+			return sc.Plain, stateLabels[k.State]
 		}},
 		{Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
 			return sc.CellOr("-", k.Resource != "", sc.Plain, words.Name(k.Resource))
 		}},
-		{Title: "FENCING TOKEN", From: 94, Width: 13, Most: 19, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return sc.CellOr("-", k.Fence > 0, sc.Plain, words.Number(k.Fence))
+		{
+			Title: "FENCING TOKEN",
+			From:  94,
+			Width: 13,
+			Most:  19,
+			Align: draw.Right,
+			Cell: func(k demo.Worker) (draw.Style, text.Safe) {
+				return sc.CellOr("-", k.Fence > 0, sc.Plain, words.Number(k.Fence))
+			},
+		},
+		{Title: "AGE", Width: 6, Pad: 2, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
+			return sc.Plain, words.Age(m.now, k.Since)
 		}},
-		{Title: "AGE", Width: 6, Pad: 2, Align: draw.Right, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, words.Age(m.now, k.Since) }},
-		{Title: "DETAIL", Align: draw.Rest, Cell: func(k demo.Worker) (draw.Style, text.Safe) { return sc.Plain, m.why(k) }},
+		{Title: "DETAIL", Align: draw.Rest, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
+			return sc.Plain, m.why(k)
+		}},
 	}).Fit(workers)
+
+	rank := 4
+	listed := min(12, len(workers))
+	if v.ByWorker {
+		rank = 0
+		listed = len(workers)
+	}
 	return panel{
-		title: "Workers[" + words.Number(len(m.Workers)) + "]" + v.Filter.Title(), rank: fn.If(v.ByWorker, 0, 4),
-		least: min(11, sc.Layout.Height-11), want: 1 + max(2, fn.If(v.ByWorker, len(workers), min(12, len(workers)))),
+		title: "Workers[" + words.Number(len(m.Workers)) + "]" + v.Filter.Title(),
+		rank:  rank,
+		least: min(11, sc.Layout.Height-11),
+		want:  1 + max(2, listed),
 		draw: func(h int) ([]string, text.Safe) {
 			switch {
 			case len(workers) == 0:
@@ -47,7 +76,9 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 			}
 			v.SetHeight(h - 1)
 			rows, cursor := draw.Visible(&v.List, workers)
-			return t.Lines(rows, func(i int) *draw.Line { return sc.NewRow(w, v.Moved && i == cursor, " ") }), v.Position("")
+			return t.Lines(rows, func(i int) *draw.Line {
+				return sc.NewRow(w, v.Moved && i == cursor, " ")
+			}), v.Position("")
 		},
 	}
 }
@@ -55,7 +86,9 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 // why says why a worker does what it does.
 func (m *demoStatus) why(k demo.Worker) text.Safe {
 	// A waiter's own note names the holder of the moment in which the waiter came.
-	if h := m.Holds[k.Resource]; k.State == demo.Waiting && h.Holder != "" && h.Holder != k.Name && !m.noQuorum() {
+	h := m.Holds[k.Resource]
+	heldByOther := h.Holder != "" && h.Holder != k.Name
+	if k.State == demo.Waiting && heldByOther && !m.noQuorum() {
 		return words.Name(h.Holder) + " holds the lock"
 	}
 	return cmp.Or(words.Prose(k.Note), fn.OnlyIf(k.State == demo.Working, "in the critical section"))

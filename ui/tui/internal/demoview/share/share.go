@@ -19,7 +19,8 @@ func Lines(panels []Panel, h, chrome int) []int {
 	last := -1
 	for _, i := range order {
 		if need := min(panels[i].Least, panels[i].Want) + chrome; need <= h {
-			room[i], last = need, max(last, i)
+			room[i] = need
+			last = max(last, i)
 			h -= need
 		}
 	}
