@@ -11,7 +11,8 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// ttlHistory has a lock's TTL and its waiters in each snapshot since the view was opened, and the hold that it had then.
+// ttlHistory has a lock's TTL and its waiters in each snapshot since the view was opened, and the hold
+// that it had then.
 type ttlHistory struct {
 	samples []ttlSample // oldest first
 	found   lanes.Found
@@ -126,7 +127,8 @@ func (v *View) ttlRow(sc *screen.Context, l *inspect.Lock, w, x int, span time.D
 		return "", false
 	}
 	label := sc.Fit("TTL left", x)
-	return draw.NewLine(w).Add(sc.Dim, label).Add(sc.Dim, sc.Spark(values, l.FullTTL.Seconds(), win.Cells)).String(), true
+	spark := sc.Spark(values, l.FullTTL.Seconds(), win.Cells)
+	return draw.NewLine(w).Add(sc.Dim, label).Add(sc.Dim, spark).String(), true
 }
 
 // eventsOf is a lock's history with the older events that the snapshot still has, oldest first.

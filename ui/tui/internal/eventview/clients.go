@@ -18,7 +18,8 @@ type holdID struct {
 	at         int64
 }
 
-// tracedClients remembers the addresses behind the tokens of events, since a snapshot has a lock's traced holds only for a while.
+// tracedClients remembers the addresses behind the tokens of events, since a snapshot has a lock's
+// traced holds only for a while.
 type tracedClients map[holdID]string
 
 // note looks up the clients of the recent events, and forgets those of the events that were dropped.
@@ -29,6 +30,7 @@ func (c tracedClients) note(s *inspect.Snapshot) {
 			traced[l.ID.Key] = l
 		}
 	}
+
 	for i := len(s.Events) - 1; i >= 0 && len(traced) > 0 && s.At.Sub(s.Events[i].At) < traceDelay; i-- {
 		e := &s.Events[i]
 		if traced[e.Key] == nil || c[holdOf(e, e.Token)] != "" {
@@ -41,6 +43,7 @@ func (c tracedClients) note(s *inspect.Snapshot) {
 			}
 		}
 	}
+
 	if len(c) > 3*len(s.Events) { // each has at most two
 		listed := make(map[int64]bool)
 		for i := range s.Events {
@@ -58,15 +61,19 @@ func (c tracedClients) named(e *inspect.Event) *inspect.Event {
 	if addr == "" || e.Owner != "" {
 		return e
 	}
-	out, why, name := *e, e.Why(), string(screen.ClientName(addr))
+	out := *e
+	why := e.Why()
+	name := string(screen.ClientName(addr))
 	previous := c[holdOf(e, why.FromToken)]
 	if why.From == "" && previous != "" && why.FromToken != e.Token {
 		why.From = string(screen.ClientName(previous))
 		if why.From == name { // two clients on one host are not the same holder
-			name, why.From = addr, previous
+			name = addr
+			why.From = previous
 		}
 	}
-	out.Owner, out.Reason = name, &why
+	out.Owner = name
+	out.Reason = &why
 	return &out
 }
 

@@ -69,7 +69,8 @@ func (v *View) Load(s *inspect.Snapshot, _ time.Time) screen.LoadFunc {
 		}
 		ids := fn.Map(rows, func(r Row) findingID { return r.id() })
 		return func() {
-			v.rows, v.Unfiltered = rows, max(all, len(rows)) // a shared row may have come apart
+			v.rows = rows
+			v.Unfiltered = max(all, len(rows)) // the filter may have split a shared row
 			v.Set(ids)
 		}
 	}
@@ -78,7 +79,9 @@ func (v *View) Load(s *inspect.Snapshot, _ time.Time) screen.LoadFunc {
 // loadRows are the findings that pass, worst first; of one severity those about
 // the nodes stand first, since they are behind many of those about locks.
 func loadRows(s *inspect.Snapshot, wanted filter.Filter) []Row {
-	rows := slices.DeleteFunc(NodeRows(lockinfo.NodeFindings(s)), func(r Row) bool { return !matchFinding(wanted, &r, nil) })
+	rows := slices.DeleteFunc(NodeRows(lockinfo.NodeFindings(s)), func(r Row) bool {
+		return !matchFinding(wanted, &r, nil)
+	})
 	for i := range s.Locks {
 		l := s.Locks[i]
 		for _, f := range l.Findings {
@@ -138,8 +141,12 @@ func (v *View) columns(sc *screen.Context) []draw.Column[Row] {
 	w := sc.Layout.Inner()
 	return []draw.Column[Row]{
 		{Title: "SEVERITY", Width: 8, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Severity(r.Severity) }},
-		{Title: "SUBJECT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Plain, r.about() }},
-		{Title: "FINDING", From: 94, Width: 17, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Dim, words.Prose(cmp.Or(r.ID, "-")) }},
+		{Title: "SUBJECT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r Row) (draw.Style, text.Safe) {
+			return sc.Plain, r.about()
+		}},
+		{Title: "FINDING", From: 94, Width: 17, Cell: func(r Row) (draw.Style, text.Safe) {
+			return sc.Dim, words.Prose(cmp.Or(r.ID, "-"))
+		}},
 		{Title: "DESCRIPTION", Align: draw.Rest, Draw: func(ln *draw.Line, r Row, _ int) {
 			ln.Add(sc.Plain, sc.Truncate(r.description(), ln.Room()))
 		}},
@@ -147,7 +154,9 @@ func (v *View) columns(sc *screen.Context) []draw.Column[Row] {
 }
 
 func (v *View) Render(sc *screen.Context) []string {
-	h, w, t := sc.Layout.Body(), sc.Layout.Inner(), screen.NewTable(sc, v.columns(sc))
+	h := sc.Layout.Body()
+	w := sc.Layout.Inner()
+	t := screen.NewTable(sc, v.columns(sc))
 	rows, cursor := draw.Visible(&v.List, v.rows)
 	content := t.Fit(rows).Lines(rows, sc.CursorAt(cursor))
 	if len(v.rows) == 0 {
@@ -190,7 +199,8 @@ func (v *View) foot(sc *screen.Context, w, h int) []string {
 	case r.locks > 0:
 		about += ", including " + screen.Live.Key(r.lock.Key)
 	}
-	return draw.Fill(append(out, draw.Indented(w, sc.CutOff(sc.FindingLines(w-4, &r.Finding, about), w-4, h-1))...), w, h)
+	lines := sc.CutOff(sc.FindingLines(w-4, &r.Finding, about), w-4, h-1)
+	return draw.Fill(append(out, draw.Indented(w, lines)...), w, h)
 }
 
 // nothing says why there is no finding.
@@ -198,7 +208,8 @@ func (v *View) nothing(sc *screen.Context) text.Safe {
 	if s := cmp.Or(v.NoMatchText(sc, "finding"), sc.WhyIncomplete("Findings")); s != "" {
 		return s
 	}
-	none := "No findings for " + words.Plural(sc.Counts.Locks, "lock", "locks") + " on " + words.Plural(len(sc.Target().Nodes), "node", "nodes")
+	none := "No findings for " + words.Plural(sc.Counts.Locks, "lock", "locks") +
+		" on " + words.Plural(len(sc.Target().Nodes), "node", "nodes")
 	return words.Join("; ", none, sc.Counts.HiddenWaiters()) + "."
 }
 
@@ -208,7 +219,7 @@ func matchFinding(f filter.Filter, r *Row, l *inspect.Lock) bool {
 		switch {
 		case t.Field == "finding":
 			return t.Contains(r.ID)
-		case t.Field == "" && (t.Contains(r.ID, r.Text, evidence.KindOf(r.ID).Title, string(r.Severity)) || t.Contains(r.Nodes...) || t.Contains(r.Alike...)):
+		case t.Field == "" && r.hasText(t):
 			return true
 		case l != nil:
 			return t.MatchLock(l, &f)
@@ -217,12 +228,19 @@ func matchFinding(f filter.Filter, r *Row, l *inspect.Lock) bool {
 	})
 }
 
+// hasText reports whether a term is in the finding's own text or in the names of its nodes.
+func (r *Row) hasText(t *filter.Term) bool {
+	inFinding := t.Contains(r.ID, r.Text, evidence.KindOf(r.ID).Title, string(r.Severity))
+	return inFinding || t.Contains(r.Nodes...) || t.Contains(r.Alike...)
+}
+
 // locksFilter is the filter for the list of locks that leaves those of a row of findings.
 func locksFilter(f filter.Filter, r *Row) string {
 	terms := []string{"finding:" + r.ID}
 	for _, t := range f.Terms {
-		aboutFinding := t.Field == "finding" || t.Field == "" && !t.Contains(r.lock.Key) &&
-			t.Contains(r.ID, r.Text, evidence.KindOf(r.ID).Title, string(r.Severity))
+		isOtherText := t.Field == "" && !t.Contains(r.lock.Key)
+		inFinding := t.Contains(r.ID, r.Text, evidence.KindOf(r.ID).Title, string(r.Severity))
+		aboutFinding := t.Field == "finding" || isOtherText && inFinding
 		if !aboutFinding {
 			terms = append(terms, t.Typed)
 		}

@@ -1,5 +1,4 @@
-// Package fn has the small generic functions that keep tables of keys and columns to one
-// expression per cell.
+// Package fn has the small helper functions that the views share.
 package fn
 
 import (
@@ -9,7 +8,7 @@ import (
 	"dlock/ui/text"
 )
 
-// If is a where the condition holds, else b.
+// If is a where the condition holds, else b. Both are evaluated; prefer an if statement.
 func If[T any](condition bool, a, b T) T {
 	if condition {
 		return a
@@ -17,8 +16,13 @@ func If[T any](condition bool, a, b T) T {
 	return b
 }
 
-// OnlyIf is s where the condition holds, else "".
-func OnlyIf(condition bool, s text.Safe) text.Safe { return If(condition, s, "") }
+// OnlyIf is s where the condition holds, else "". It is for an optional part of a text.
+func OnlyIf(condition bool, s text.Safe) text.Safe {
+	if condition {
+		return s
+	}
+	return ""
+}
 
 // Find is the first element that is wanted, nil if there is none.
 func Find[T any](all []*T, wanted func(*T) bool) *T {
@@ -38,7 +42,15 @@ func Map[T, U any](all []T, f func(T) U) []U {
 }
 
 // TrueFirst compares for a sort that puts first what a condition holds for.
-func TrueFirst(a, b bool) int { return If(b, 1, 0) - If(a, 1, 0) }
+func TrueFirst(a, b bool) int {
+	if a == b {
+		return 0
+	}
+	if a {
+		return -1
+	}
+	return 1
+}
 
 // Later is the later of two times.
 func Later(a, b time.Time) time.Time {
@@ -49,4 +61,9 @@ func Later(a, b time.Time) time.Time {
 }
 
 // Earliest is the earlier of two moments, of which either may not be known.
-func Earliest(a, b time.Time) time.Time { return If(a.IsZero() || !b.IsZero() && b.Before(a), b, a) }
+func Earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -13,7 +13,8 @@ import (
 
 // essentialKeys names the keys that an incident needs, in the order in which it needs them.
 var essentialKeys = []string{
-	"play", "step-back", "step-on", "who", "next-trouble", "waiting", "filter", "all", "open", "nodes", "events", "alive", "release", "undo", "mute", "quit",
+	"play", "step-back", "step-on", "who", "next-trouble", "waiting", "filter", "all",
+	"open", "nodes", "events", "alive", "release", "undo", "mute", "quit",
 }
 
 // essentials is the first screen of the help for a view of locks, and fits 80x24. It is empty for other views.
@@ -29,7 +30,8 @@ func essentials(sc *screen.Context, all []Key, w int) []string {
 	} else {
 		both = slices.Concat(essentialKeyLines(sc, all, w), blank, essentialStatusLines(sc, w))
 	}
-	return slices.Concat(both, blank, []string{draw.NewLine(w).Add(sc.Dim, "All keys, filter terms, columns and symbols are below.").String()}, blank)
+	more := draw.NewLine(w).Add(sc.Dim, "All keys, filter terms, columns and symbols are below.").String()
+	return slices.Concat(both, blank, []string{more}, blank)
 }
 
 func essentialKeyLines(sc *screen.Context, all []Key, w int) []string {
@@ -40,17 +42,24 @@ func essentialKeyLines(sc *screen.Context, all []Key, w int) []string {
 			continue
 		}
 		firstKey, _, _ := strings.Cut(string(all[i].Keys), " ")
-		lines = append(lines, draw.NewLine(w).Add(sc.Key, text.Clean(firstKey)).To(6).Add(sc.Plain, sc.Truncate(all[i].Label, w-7)).String())
+		ln := draw.NewLine(w).Add(sc.Key, text.Clean(firstKey)).To(6)
+		lines = append(lines, ln.Add(sc.Plain, sc.Truncate(all[i].Label, w-7)).String())
 	}
 	return lines
 }
 
 func essentialStatusLines(sc *screen.Context, w int) []string {
 	lines := []string{draw.NewLine(w).Add(sc.Strong, "MAIN STATUSES").String()}
-	names := []inspect.StatusName{inspect.StatusBlocking, inspect.StatusNoExpiry, inspect.StatusUnknown, inspect.StatusHeld}
+	names := []inspect.StatusName{
+		inspect.StatusBlocking,
+		inspect.StatusNoExpiry,
+		inspect.StatusUnknown,
+		inspect.StatusHeld,
+	}
 	if sc.Target().OnRedis() {
 		names = slices.Insert(names, 1,
-			inspect.StatusDeadlock, inspect.StatusConvoy, inspect.StatusLeak, inspect.StatusOverdue, inspect.StatusTwoHolders, inspect.StatusLost)
+			inspect.StatusDeadlock, inspect.StatusConvoy, inspect.StatusLeak,
+			inspect.StatusOverdue, inspect.StatusTwoHolders, inspect.StatusLost)
 		if hasVotes(sc) {
 			names = slices.Insert(names, len(names)-2, inspect.StatusSplit, inspect.StatusPartial)
 		}

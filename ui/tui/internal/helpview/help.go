@@ -1,5 +1,5 @@
-// Package helpview is the help screen: the keys that it is given, the filter terms, the words of the table, and a legend
-// of states and glyphs.
+// Package helpview is the help screen: the keys that it is given, the filter terms, the words of the
+// table, and a legend of states and glyphs.
 package helpview
 
 import (
@@ -39,19 +39,27 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 	w, h := sc.Layout.Width-4, sc.Layout.Body()
 	var lines []string
 	if !v.Filter.Empty() {
-		lines = slices.Concat(v.keyLines(sc, all, w, 1), v.filterHelp(sc, w), v.matchingStatuses(sc, w), v.tableHelp(sc, w))
+		lines = slices.Concat(
+			v.keyLines(sc, all, w, 1),
+			v.filterHelp(sc, w),
+			v.matchingStatuses(sc, w),
+			v.tableHelp(sc, w),
+		)
 		lines = append(lines, v.laneHelp(sc, w)...)
 		if len(lines) == 0 {
 			v.Unfiltered = len(all)
 			lines = sc.Paragraph(w, v.NoMatchText(sc, "key"))
 		}
 	} else if w >= 116 { // narrower, three columns would cut their text
-		lines = append(essentials(sc, all, w), draw.SideBySide(w, v.keysAndTerms(sc, all, w*62/100-2, 2), legend(sc, w-w*62/100))...)
+		columns := draw.SideBySide(w, v.keysAndTerms(sc, all, w*62/100-2, 2), legend(sc, w-w*62/100))
+		lines = append(essentials(sc, all, w), columns...)
 	} else {
-		lines = slices.Concat(essentials(sc, all, w), v.keysAndTerms(sc, all, w, 1+w/72), []string{draw.NewLine(w).String()}, legend(sc, w))
+		blank := []string{draw.NewLine(w).String()}
+		lines = slices.Concat(essentials(sc, all, w), v.keysAndTerms(sc, all, w, 1+w/72), blank, legend(sc, w))
 	}
 	v.scroll.Set(len(lines), h-2)
-	return sc.Pane(sc.Layout.Width, h, "Help"+v.Filter.Title(), v.scroll.Position(&sc.Kit, "esc close"), v.scroll.Show(lines))
+	remark := v.scroll.Position(&sc.Kit, "esc close")
+	return sc.Pane(sc.Layout.Width, h, "Help"+v.Filter.Title(), remark, v.scroll.Show(lines))
 }
 
 func (v *View) keysAndTerms(sc *screen.Context, all []Key, w, columns int) []string {
@@ -69,7 +77,8 @@ func (v *View) keyLines(sc *screen.Context, all []Key, w, columns int) []string 
 			if b.Group != g {
 				continue
 			}
-			if !v.Filter.Match(func(t *filter.Term) bool { return t.Contains(string(b.Keys), string(b.Label), string(g), b.Name) }) {
+			matches := func(t *filter.Term) bool { return t.Contains(string(b.Keys), string(b.Label), string(g), b.Name) }
+			if !v.Filter.Match(matches) {
 				continue
 			}
 			if block == nil {
@@ -90,6 +99,7 @@ func (v *View) keyLines(sc *screen.Context, all []Key, w, columns int) []string 
 			blocks = append(blocks, append(block, draw.NewLine(colW).String()))
 		}
 	}
+
 	if columns == 1 {
 		return slices.Concat(blocks...)
 	}
@@ -130,6 +140,7 @@ func legend(sc *screen.Context, w int) []string {
 		st, badge := sc.Badge(inspect.Status{Name: name})
 		row(st, badge, meaning(sc, name))
 	}
+
 	if !sc.Target().OnRedis() && !sc.Several {
 		head("STATUSES, by severity")
 		for _, name := range filter.StatusNames {
@@ -139,6 +150,7 @@ func legend(sc *screen.Context, w int) []string {
 		}
 		return out
 	}
+
 	voting := hasVotes(sc)
 	if voting {
 		head("VOTES")
@@ -151,12 +163,14 @@ func legend(sc *screen.Context, w int) []string {
 		row(st, replica, "replica or quarantined")
 		out = append(out, draw.NewLine(w).String())
 	}
+
 	head("STATUSES, by severity")
 	for _, name := range filter.StatusNames {
 		needsVotes := name == inspect.StatusDegraded || name == inspect.StatusSplit || name == inspect.StatusPartial
 		switch {
 		case name == inspect.StatusExpiring:
-		case !voting && needsVotes && sc.Counts.ByStatus[inspect.Status{Name: name}] == 0: // on one server, only a lock of several keys has votes
+		case !voting && needsVotes && sc.Counts.ByStatus[inspect.Status{Name: name}] == 0:
+			// On one server, only a lock of several keys has votes.
 		default:
 			status(name)
 		}
@@ -179,7 +193,9 @@ func legend(sc *screen.Context, w int) []string {
 func (v *View) filterHelp(sc *screen.Context, w int) []string {
 	const termCells = 14
 	oneOf := func(all ...[]string) text.Safe {
-		return words.Join(" ", fn.Map(all, func(some []string) text.Safe { return words.Prose(strings.Join(some, " ")) })...)
+		return words.Join(" ", fn.Map(all, func(some []string) text.Safe {
+			return words.Prose(strings.Join(some, " "))
+		})...)
 	}
 	var out []string
 	for _, row := range [][2]text.Safe{
@@ -200,7 +216,9 @@ func (v *View) filterHelp(sc *screen.Context, w int) []string {
 	} {
 		texts := []string{"filter", string(row[0]), string(row[1])}
 		if strings.HasSuffix(string(row[0]), ":") { // so that a whole term, such as is:mine, finds its row
-			texts = append(texts, fn.Map(strings.Fields(string(row[1])), func(value string) string { return string(row[0]) + value })...)
+			texts = append(texts, fn.Map(strings.Fields(string(row[1])), func(value string) string {
+				return string(row[0]) + value
+			})...)
 		}
 		if v.Filter.Match(func(t *filter.Term) bool { return t.Contains(texts...) }) {
 			out = append(out, draw.Hanging(draw.NewLine(w).Add(sc.Key, row[0]), termCells, sc.Plain, row[1])...)
@@ -209,5 +227,6 @@ func (v *View) filterHelp(sc *screen.Context, w int) []string {
 	if out == nil {
 		return nil
 	}
-	return append([]string{draw.NewLine(w).Add(sc.Strong, "FILTER TERMS").Add(sc.Plain, " (press /; all terms must match)").String()}, out...)
+	title := draw.NewLine(w).Add(sc.Strong, "FILTER TERMS").Add(sc.Plain, " (press /; all terms must match)")
+	return append([]string{title.String()}, out...)
 }

@@ -5,7 +5,6 @@ import (
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
 )
@@ -17,11 +16,20 @@ type term struct {
 	applies bool
 }
 
-// tableColumns has for each column its title, and then the words of its cells. The legend has the statuses and the votes.
+// tableColumns has for each column its title, and then the words of its cells. The legend has the
+// statuses and the votes.
 func tableColumns(sc *screen.Context) [][]term {
 	redis := sc.Several || sc.Target().OnRedis()
-	otherStore, redlock := sc.Several || !redis, redis && hasVotes(sc)
-	atMost, times := fn.If[text.Safe](sc.ASCII, "<=", "≤"), fn.If[text.Safe](sc.ASCII, "x", "×")
+	otherStore := sc.Several || !redis
+	redlock := redis && hasVotes(sc)
+	atMost := text.Safe("≤")
+	if sc.ASCII {
+		atMost = "<="
+	}
+	times := text.Safe("×")
+	if sc.ASCII {
+		times = "x"
+	}
 	return [][]term{
 		{
 			{"STATE", "the lock's status; problems and suspects are listed first", true},
@@ -113,7 +121,8 @@ func (v *View) tableHelp(sc *screen.Context, w int) (out []string) {
 // matchingStatuses explains the statuses that the help's filter names.
 func (v *View) matchingStatuses(sc *screen.Context, w int) (out []string) {
 	for _, name := range filter.StatusNames {
-		if name != inspect.StatusExpiring && v.Filter.Match(func(f *filter.Term) bool { return f.Contains(string(name)) }) {
+		isNamed := func(f *filter.Term) bool { return f.Contains(string(name)) }
+		if name != inspect.StatusExpiring && v.Filter.Match(isNamed) {
 			st, badge := sc.Badge(inspect.Status{Name: name})
 			out = append(out, legendRow(sc, w, st, badge, meaning(sc, name)))
 		}

@@ -100,51 +100,21 @@ func (v *View) SelectedNode(s *inspect.Snapshot) (inspect.NodeStatus, bool) {
 }
 
 func (v *View) Render(sc *screen.Context) []string {
-	h, w := sc.Layout.Body()-sc.Layout.Chrome(), sc.Layout.Inner()
+	h := sc.Layout.Body() - sc.Layout.Chrome()
+	w := sc.Layout.Inner()
 	t := sc.Target()
 	out := v.table(sc, w)
-	p := sc.NewPage(w - 4)
-	nodes := v.listed(sc.Snap)
-	if none := v.NoMatchText(sc, "node"); len(nodes) == 0 && none != "" {
-		p.Text(sc.Plain, none)
-	}
-	st := sc.Strong
-	if words.QuorumLost(t) || sc.NoNewLocks() != "" {
-		st = sc.Alarm
-	}
-	p.Text(st, sc.Counts.Quorum(sc.Snap))
-	// Those that do not answer are what people come for. A small screen has room
-	// for one: that under the cursor, or else the first.
-	described, few := 0, screen.FewNodes
-	if h < 16 {
-		few = 1
-		if v.Cursor < len(nodes) && nodeSentence(sc, &nodes[v.Cursor]) != "" {
-			few = 0
-		}
-	}
-	for i := range nodes {
-		if s := nodeSentence(sc, &nodes[i]); s != "" && (i == v.Cursor || described < few) {
-			p.Text(sc.Plain, s)
-			described++
-		}
-	}
-	if n, ok := v.SelectedNode(sc.Snap); ok {
-		if s := nodeFacts(&n); s != "" {
-			p.Text(sc.Dim, s)
-		}
-		if len(n.Denied) > 0 && len(n.Removed) == len(n.Denied) {
-			p.Text(sc.Dim, text.CleanMax(n.Name, 40)+" lacks "+words.Listed(n.Removed)+", as is usual on managed Redis; see dlock doctor")
-		} else if len(n.Denied) > 0 {
-			p.Text(sc.Plain, words.Listed(n.Denied)+words.Verb(len(n.Denied), " is", " are")+
-				" not available on "+text.CleanMax(n.Name, 40)+", so some details are missing")
-		}
-	}
+	p := v.statusPage(sc, w, h)
+
 	// HIGH findings stand first and take their room first; the sentences above are kept.
 	high, lesser := v.sortedFindings(sc)
 	room := h - len(out) - len(p.Lines)
 	first := v.findings(sc, high, w-4, max(1, room-min(1, len(lesser))))
 	room -= len(first)
-	gap := fn.If(room < 3, 0, 1) // words are worth more than air
+	gap := 1
+	if room < 3 {
+		gap = 0 // the text needs the line
+	}
 	room -= gap
 	cost := probeCost(sc, w-4)
 	if room-1-len(cost) < 4 {
@@ -162,9 +132,56 @@ func (v *View) Render(sc *screen.Context) []string {
 		out = append(out, draw.NewLine(w).String())
 	}
 	out = append(out, draw.Indented(w, append(first, p.Lines...))...)
+
 	members, _, _ := words.Members(t)
-	title := "Nodes[" + cmp.Or(members, words.Number(t.Up())+"/"+words.Number(len(t.Nodes))+" up") + "]" + v.Filter.Title()
+	count := cmp.Or(members, words.Number(t.Up())+"/"+words.Number(len(t.Nodes))+" up")
+	title := "Nodes[" + count + "]" + v.Filter.Title()
 	return sc.Framed(title, v.Position(""), out)
+}
+
+// statusPage describes the quorum, the nodes that have a problem, and the selected node.
+func (v *View) statusPage(sc *screen.Context, w, h int) *draw.Page {
+	t := sc.Target()
+	p := sc.NewPage(w - 4)
+	nodes := v.listed(sc.Snap)
+	if none := v.NoMatchText(sc, "node"); len(nodes) == 0 && none != "" {
+		p.Text(sc.Plain, none)
+	}
+	st := sc.Strong
+	if words.QuorumLost(t) || sc.NoNewLocks() != "" {
+		st = sc.Alarm
+	}
+	p.Text(st, sc.Counts.Quorum(sc.Snap))
+	// Unreachable nodes matter most. A small screen has room
+	// for one: that under the cursor, or else the first.
+	described := 0
+	few := screen.FewNodes
+	if h < 16 {
+		few = 1
+		if v.Cursor < len(nodes) && nodeSentence(sc, &nodes[v.Cursor]) != "" {
+			few = 0
+		}
+	}
+	for i := range nodes {
+		if s := nodeSentence(sc, &nodes[i]); s != "" && (i == v.Cursor || described < few) {
+			p.Text(sc.Plain, s)
+			described++
+		}
+	}
+
+	if n, ok := v.SelectedNode(sc.Snap); ok {
+		if s := nodeFacts(&n); s != "" {
+			p.Text(sc.Dim, s)
+		}
+		if len(n.Denied) > 0 && len(n.Removed) == len(n.Denied) {
+			lacks := text.CleanMax(n.Name, 40) + " lacks " + words.Listed(n.Removed)
+			p.Text(sc.Dim, lacks+", as is usual on managed Redis; see dlock doctor")
+		} else if len(n.Denied) > 0 {
+			p.Text(sc.Plain, words.Listed(n.Denied)+words.Verb(len(n.Denied), " is", " are")+
+				" not available on "+text.CleanMax(n.Name, 40)+", so some details are missing")
+		}
+	}
+	return p
 }
 
 // isAboutCursor reports whether a finding is about the node under the cursor.
@@ -200,8 +217,10 @@ func (v *View) findings(sc *screen.Context, all []findingview.Row, w, h int) []s
 	if len(out) <= h {
 		return out
 	}
+
 	out = nil
-	left, cut := len(all), false
+	left := len(all)
+	cut := false
 	// Each finding that is still to come gets a line, or one for all.
 	for _, r := range all {
 		left--
@@ -212,22 +231,28 @@ func (v *View) findings(sc *screen.Context, all []findingview.Row, w, h int) []s
 		case !cut && len(out)+len(full)+reserve <= h:
 			out = append(out, full...)
 		case !cut && len(out)+len(brief)+reserve <= h:
-			out, cut = append(out, brief...), true
+			out = append(out, brief...)
+			cut = true
 		case len(out)+1+reserve <= h, len(out) == 0 && r.Severity == inspect.High:
 			cut = true
 			st, word := sc.Severity(r.Severity)
+			sentence := sc.Truncate(words.Prose(r.Text), max(0, w-draw.LabelWidth))
 			out = append(out,
-				draw.NewLine(w).Add(st, word).To(draw.LabelWidth).Add(sc.Plain, sc.Truncate(words.Prose(r.Text), max(0, w-draw.LabelWidth))).String())
+				draw.NewLine(w).Add(st, word).To(draw.LabelWidth).Add(sc.Plain, sentence).String())
 		case len(out) == h:
 			return out
 		case len(out) == 0:
-			kind := fn.If[text.Safe](len(all) < len(findingview.NodeRows(inspect.Shared(sc.Snap.Findings))), "more node ", "node ")
+			kind := text.Safe("node ")
+			if len(all) < len(findingview.NodeRows(inspect.Shared(sc.Snap.Findings))) {
+				kind = "more node "
+			}
 			return []string{
 				draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), kind+"finding", kind+"findings")).Add(sc.Plain,
 					"; press "+sc.FindingsKey+" to view all").String(),
 			}
 		default:
-			return append(out, draw.NewLine(w).To(draw.LabelWidth).Add(sc.Dim, "and "+words.Plural(left+1, "more finding", "more findings")).String())
+			more := "and " + words.Plural(left+1, "more finding", "more findings")
+			return append(out, draw.NewLine(w).To(draw.LabelWidth).Add(sc.Dim, more).String())
 		}
 	}
 	return out
@@ -244,28 +269,57 @@ type nodeRow struct {
 func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 	t := sc.Target()
 	voting := len(t.Nodes) > 1 && t.Topology != inspect.Cluster
-	replicasFrom := fn.If(len(t.Nodes) == 1 || t.Topology == inspect.Cluster, 94, 120)
+	replicasFrom := 120
+	if len(t.Nodes) == 1 || t.Topology == inspect.Cluster {
+		replicasFrom = 94
+	}
 	nameW := draw.Widest(t.Nodes, 4, 14, func(n inspect.NodeStatus) text.Safe { return text.CleanMax(n.Name, 40) })
 	count := func(title text.Safe, width int, st draw.Style, of func(nodeRow) int) draw.Column[nodeRow] {
-		return draw.Column[nodeRow]{Title: title, From: 94, Hide: !voting, Width: width, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.CellOr("?", n.replied && n.compared, fn.If(of(n) == 0, sc.Dim, st), text.Count(of(n)))
-		}}
+		return draw.Column[nodeRow]{
+			Title: title,
+			From:  94,
+			Hide:  !voting,
+			Width: width,
+			Align: draw.Right,
+			Cell: func(n nodeRow) (draw.Style, text.Safe) {
+				style := st
+				if of(n) == 0 {
+					style = sc.Dim
+				}
+				return sc.CellOr("?", n.replied && n.compared, style, text.Count(of(n)))
+			},
+		}
+	}
+	addressWidth := 26
+	if w < 70 {
+		addressWidth = w - 47 - nameW
 	}
 	return []draw.Column[nodeRow]{
-		{Title: "NODE", Width: nameW, Cell: func(n nodeRow) (draw.Style, text.Safe) { return sc.Plain, text.CleanMax(n.Name, 40) }},
-		{Title: "ADDRESS", Width: 8, Most: fn.If(w < 70, w-47-nameW, 26), Align: draw.Middle, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.Plain, text.CleanMax(n.Addr, 80)
+		{Title: "NODE", Width: nameW, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.Plain, text.CleanMax(n.Name, 40)
 		}},
+		{
+			Title: "ADDRESS",
+			Width: 8,
+			Most:  addressWidth,
+			Align: draw.Middle,
+			Cell: func(n nodeRow) (draw.Style, text.Safe) {
+				return sc.Plain, text.CleanMax(n.Addr, 80)
+			},
+		},
 		{Title: "STATE", Width: 9, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			glyph, st := sc.NodeGlyph(n.State)
 			return st, glyph + " " + words.NodeState(n.State)
 		}},
-		{Title: "SINCE", Width: 6, Most: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) { return sc.Dim, sc.NodeAge(n.NodeStatus) }},
+		{Title: "SINCE", Width: 6, Most: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
+			return sc.Dim, sc.NodeAge(n.NodeStatus)
+		}},
 		{Title: "LATENCY", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.CellOr("-", n.replied, sc.Plain, words.RTT(n.RTT))
 		}},
 		{Title: "SKEW", Width: 7, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.CellOr("?", n.replied, about(sc, n, evidence.FindingClockOffset, evidence.FindingClockJump), words.Offset(n.ClockOffset))
+			st := about(sc, n, evidence.FindingClockOffset, evidence.FindingClockJump)
+			return sc.CellOr("?", n.replied, st, words.Offset(n.ClockOffset))
 		}},
 		{Title: "LOCKS", Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return sc.CellOr("?", n.replied && n.Locks.Known, sc.Plain, text.Count(n.Locks.Value))
@@ -274,20 +328,44 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 		count("DIFFER", 6, sc.Weak, func(n nodeRow) int { return n.differ }),
 		count("MISSING", 7, sc.Weak, func(n nodeRow) int { return n.missing }),
 		{Title: "ROLE", From: 94, Width: 7, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return about(sc, n, evidence.FindingReplicaVoter, evidence.FindingSameServer, evidence.FindingClusterShard), screen.OrUnknown(wording.Role(n.Role))
+			st := about(sc, n, evidence.FindingReplicaVoter, evidence.FindingSameServer, evidence.FindingClusterShard)
+			return st, screen.OrUnknown(wording.Role(n.Role))
 		}},
-		{Title: "REPLICAS", From: replicasFrom, Hide: !t.OnRedis(), Width: 8, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.CellOr("?", n.Replicas.Known, about(sc, n, evidence.FindingNoReplicas), words.Number(n.Replicas.Value))
-		}},
-		{Title: "LAG", From: replicasFrom, Hide: !t.OnRedis(), Width: 6, Align: draw.Right, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return sc.CellOr("-", n.ReplicaLag.Known && n.Replicas.Value != 0, sc.Plain, text.Duration(n.ReplicaLag.Value))
-		}},
+		{
+			Title: "REPLICAS",
+			From:  replicasFrom,
+			Hide:  !t.OnRedis(),
+			Width: 8,
+			Align: draw.Right,
+			Cell: func(n nodeRow) (draw.Style, text.Safe) {
+				st := about(sc, n, evidence.FindingNoReplicas)
+				return sc.CellOr("?", n.Replicas.Known, st, words.Number(n.Replicas.Value))
+			},
+		},
+		{
+			Title: "LAG",
+			From:  replicasFrom,
+			Hide:  !t.OnRedis(),
+			Width: 6,
+			Align: draw.Right,
+			Cell: func(n nodeRow) (draw.Style, text.Safe) {
+				known := n.ReplicaLag.Known && n.Replicas.Value != 0
+				return sc.CellOr("-", known, sc.Plain, text.Duration(n.ReplicaLag.Value))
+			},
+		},
 		{Title: "VERSION", From: 94, Width: 7, Most: 8, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			return about(sc, n, evidence.FindingOldVersion), screen.OrUnknown(n.Version)
 		}},
-		{Title: "EVICTION", From: 94, Hide: !t.OnRedis(), Width: 8, Align: draw.Rest, Cell: func(n nodeRow) (draw.Style, text.Safe) {
-			return about(sc, n, evidence.FindingEviction, evidence.FindingOutOfMemory), screen.OrUnknown(n.Eviction)
-		}},
+		{
+			Title: "EVICTION",
+			From:  94,
+			Hide:  !t.OnRedis(),
+			Width: 8,
+			Align: draw.Rest,
+			Cell: func(n nodeRow) (draw.Style, text.Safe) {
+				return about(sc, n, evidence.FindingEviction, evidence.FindingOutOfMemory), screen.OrUnknown(n.Eviction)
+			},
+		},
 	}
 }
 
@@ -306,7 +384,8 @@ func (v *View) table(sc *screen.Context, w int) []string {
 		return nodeRow{NodeStatus: &n, replied: n.State != inspect.NodeDown && n.State != inspect.NodePending}
 	})
 	for i := range min(len(rows), len(v.agree)) {
-		rows[i].agreement, rows[i].compared = v.agree[i], true
+		rows[i].agreement = v.agree[i]
+		rows[i].compared = true
 	}
 	rows = filter.Keep(v.Filter, rows, func(t *filter.Term, n *nodeRow) bool { return matchNode(t, n.NodeStatus) })
 	t := screen.NewTable(sc, nodeColumns(sc, w))
@@ -328,9 +407,11 @@ func nodeSentence(sc *screen.Context, n *inspect.NodeStatus) text.Safe {
 		if sc.Replay != nil {
 			return s
 		}
-		return words.Join("; ", s, screen.RetryText(sc, n), fn.OnlyIf(n.NextTry.IsZero() || n.NextTry.Sub(sc.Now) >= time.Second, "press r to retry now"))
+		canRetrySooner := n.NextTry.IsZero() || n.NextTry.Sub(sc.Now) >= time.Second
+		return words.Join("; ", s, screen.RetryText(sc, n), fn.OnlyIf(canRetrySooner, "press r to retry now"))
 	case inspect.NodeDenied:
-		return words.Join("; ", "dlock cannot read "+name+": "+words.Prose(strings.TrimRight(n.Error, ". ")), words.Remedy(sc.Target(), n))
+		cause := words.Prose(strings.TrimRight(n.Error, ". "))
+		return words.Join("; ", "dlock cannot read "+name+": "+cause, words.Remedy(sc.Target(), n))
 	case inspect.NodePending:
 		return name + " has not been queried yet"
 	}
@@ -347,14 +428,16 @@ func nodeFacts(n *inspect.NodeStatus) text.Safe {
 	}
 	s := words.Plural(n.Replicas.Value, "replica of ", "replicas of ") + text.CleanMax(n.Name, 40)
 	if n.ReplicaLag.Known {
-		s += ", " + words.Verb(n.Replicas.Value, "", "up to ") + text.Duration(wording.RoundUp(n.ReplicaLag.Value, 0)) + " behind"
+		lag := text.Duration(wording.RoundUp(n.ReplicaLag.Value, 0))
+		s += ", " + words.Verb(n.Replicas.Value, "", "up to ") + lag + " behind"
 	}
 	return s
 }
 
 // probeCost says what looking costs each node, in two lines.
 func probeCost(sc *screen.Context, w int) []string {
-	commands, took := draw.NewLine(w), draw.NewLine(w)
+	commands := draw.NewLine(w)
+	took := draw.NewLine(w)
 	const label = 21
 	commands.Add(sc.Dim, text.Fit("commands per refresh", label))
 	took.Add(sc.Dim, text.Fit("time per refresh", label))
@@ -366,9 +449,11 @@ func probeCost(sc *screen.Context, w int) []string {
 		}
 		some = some || n.Commands > 0
 		name := sc.Truncate(text.CleanMax(n.Name, 24), 4)
-		c, d := text.Safe("-"), text.Safe("-")
+		c := text.Safe("-")
+		d := text.Safe("-")
 		if n.Commands > 0 {
-			c, d = text.Count(n.Commands), text.Latency(n.LookTime)
+			c = text.Count(n.Commands)
+			d = text.Latency(n.LookTime)
 		}
 		commands.Add(sc.Dim, text.FitRight(name+": ", max(0, cell-1-text.Width(c)))).Add(sc.Plain, c+" ")
 		took.Add(sc.Plain, text.FitRight(d, cell-1)+" ")

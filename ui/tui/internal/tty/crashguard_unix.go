@@ -53,6 +53,7 @@ func NewCrashGuard(in io.Reader, out io.Writer) *CrashGuard {
 	if err != nil {
 		return nil
 	}
+
 	read, write, err := os.Pipe()
 	if err != nil {
 		return nil
@@ -64,8 +65,11 @@ func NewCrashGuard(in io.Reader, out io.Writer) *CrashGuard {
 		return nil
 	}
 	defer func() { _ = ready.Close() }()
+
 	c := exec.Command(shell, "-c", crashScript)
-	c.Stdin, c.Stdout, c.Stderr = keys, readyWriter, display
+	c.Stdin = keys
+	c.Stdout = readyWriter
+	c.Stderr = display
 	c.ExtraFiles = []*os.File{read}
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // what ends or stops the job is not meant for it
 	err = c.Start()
@@ -74,6 +78,7 @@ func NewCrashGuard(in io.Reader, out io.Writer) *CrashGuard {
 		_ = write.Close()
 		return nil
 	}
+
 	l := &CrashGuard{c, write}
 	_ = ready.SetReadDeadline(time.Now().Add(crashGuardTimeout))
 	if n, _ := ready.Read(make([]byte, 8)); n == 0 || debug.SetCrashOutput(write, debug.CrashOptions{}) != nil {

@@ -44,7 +44,9 @@ type shownLines []string
 
 // frameShape is a frame as bubbletea writes one: the cursor goes home, a carriage return says that everything
 // is redrawn, lines that stay as they are come empty, and the cursor goes to the last line.
-var frameShape = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^\x1b\[H(\r?)(.*)(\x1b\[\d+;H)$`) })
+var frameShape = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?s)^\x1b\[H(\r?)(.*)(\x1b\[\d+;H)$`)
+})
 
 // rewrite is what to send in place of a write of bubbletea, which sends a whole line for one digit
 // that has changed. What is no frame passes as it is.

@@ -34,12 +34,14 @@ func Taken(l inspect.Lock) inspect.Lock {
 
 // RenewedOften has a lock that was taken 90 s ago and has only renewals in its history.
 func RenewedOften() (inspect.Snapshot, *inspect.Lock) {
-	s, l := Incident(), HeldBy(90*time.Second, false, "a")
+	s := Incident()
+	l := HeldBy(90*time.Second, false, "a")
 	s.Events = []inspect.Event{Event(90*time.Second, inspect.Taken, "a", "")}
 	for back := 89; back > 0; back-- {
 		s.Events = append(s.Events, Event(time.Duration(back)*time.Second, inspect.Renewed, "a", ""))
 	}
-	s.Locks, l.History = []*inspect.Lock{l}, s.Events[len(s.Events)-32:] // as many as a lock keeps
+	s.Locks = []*inspect.Lock{l}
+	l.History = s.Events[len(s.Events)-32:] // as many as a lock keeps
 	return s, l
 }
 
@@ -63,28 +65,52 @@ func LockOf(key, answers string, state inspect.State, ttl time.Duration, flags .
 		State: state, Flags: flags, Expiry: ExpiresIn(ttl), FullTTL: 30 * time.Second,
 		HeldSince: Ago(17700 * time.Millisecond), Votes: inspect.Votes{Need: len(answers)/2 + 1, Of: len(answers)},
 	}
-	a := inspect.Owner{Token: TokenA, Name: "worker-7f9c:4411", Count: 1, Expiry: ExpiresIn(ttl), Since: Ago(20 * time.Second)}
+	a := inspect.Owner{
+		Token:  TokenA,
+		Name:   "worker-7f9c:4411",
+		Count:  1,
+		Expiry: ExpiresIn(ttl),
+		Since:  Ago(20 * time.Second),
+	}
 	b := inspect.Owner{Token: TokenB, Name: "api-2:88", Count: 1, Expiry: ExpiresIn(28700 * time.Millisecond)}
 	if state == inspect.Expired {
-		l.Expiry, l.GoneAt = inspect.Expiry{}, Ago(3*time.Second)
+		l.Expiry = inspect.Expiry{}
+		l.GoneAt = Ago(3 * time.Second)
 	}
 	for i, c := range answers {
-		cp := inspect.Copy{Node: "n" + string(rune('1'+i)), SampledAt: Ago(300 * time.Millisecond), RTT: 400 * time.Microsecond}
+		cp := inspect.Copy{
+			Node:      "n" + string(rune('1'+i)),
+			SampledAt: Ago(300 * time.Millisecond),
+			RTT:       400 * time.Microsecond,
+		}
 		switch c {
 		case 'h':
-			cp.Answer, cp.Token, cp.HasToken, cp.Expiry, cp.Type = inspect.AnswerHeld, TokenA, true, ExpiresIn(ttl+time.Duration(i)*time.Millisecond), "string"
-			cp.ChangedAt, cp.Change = Ago(17700*time.Millisecond), inspect.Taken
+			cp.Answer = inspect.AnswerHeld
+			cp.Token = TokenA
+			cp.HasToken = true
+			cp.Expiry = ExpiresIn(ttl + time.Duration(i)*time.Millisecond)
+			cp.Type = "string"
+			cp.ChangedAt = Ago(17700 * time.Millisecond)
+			cp.Change = inspect.Taken
 			a.Votes = append(a.Votes, cp.Node)
 			l.Votes.Agree++
 		case 'o':
-			cp.Answer, cp.Token, cp.HasToken, cp.Expiry, cp.Type = inspect.AnswerOther, TokenB, true, ExpiresIn(28700*time.Millisecond), "string"
+			cp.Answer = inspect.AnswerOther
+			cp.Token = TokenB
+			cp.HasToken = true
+			cp.Expiry = ExpiresIn(28700 * time.Millisecond)
+			cp.Type = "string"
 			b.Votes = append(b.Votes, cp.Node)
 		case 'u':
-			cp.Answer, cp.Token, cp.Expiry, cp.Error = inspect.AnswerUnreachable, TokenA, ExpiresIn(ttl), "timed out"
+			cp.Answer = inspect.AnswerUnreachable
+			cp.Token = TokenA
+			cp.Expiry = ExpiresIn(ttl)
+			cp.Error = "timed out"
 			cp.SampledAt = Ago(14 * time.Second)
 			l.Votes.Unreachable++
 		case 'd':
-			cp.Answer, cp.Error = inspect.AnswerDenied, "NOPERM No permissions to access a key"
+			cp.Answer = inspect.AnswerDenied
+			cp.Error = "NOPERM No permissions to access a key"
 			l.Votes.Unreachable++
 		default:
 			cp.Answer = inspect.AnswerFree
@@ -92,7 +118,8 @@ func LockOf(key, answers string, state inspect.State, ttl time.Duration, flags .
 		l.Copies = append(l.Copies, cp)
 	}
 	if len(a.Votes) > 0 {
-		a.Holds, a.Loss = state == inspect.Held, ExpiresIn(ttl)
+		a.Holds = state == inspect.Held
+		a.Loss = ExpiresIn(ttl)
 		l.Owners = append(l.Owners, a)
 	}
 	if len(b.Votes) > 0 {
@@ -105,9 +132,13 @@ func LockOf(key, answers string, state inspect.State, ttl time.Duration, flags .
 func Incident() inspect.Snapshot {
 	split := LockOf("lock:orders:settle:eu-west", "hhuof", inspect.Split, 9100*time.Millisecond)
 	split.HeldSince = Ago(2*time.Minute + 10*time.Second)
-	split.Findings = []inspect.Finding{{ID: "split", Severity: inspect.High,
-		Text:   "The nodes disagree, and n3 is unreachable, so one token may still have a quorum (3 of 5 nodes).",
-		Advice: "To release it now, stop its holders, which may still be running, then release the lock for each holder."}}
+	split.Findings = []inspect.Finding{{
+		ID:       "split",
+		Severity: inspect.High,
+		Text:     "The nodes disagree, and n3 is unreachable, so one token may still have a quorum (3 of 5 nodes).",
+		Advice:   "To release it now, stop its holders, which may still be running, then release the lock for each holder.",
+	}}
+
 	noTTL := LockOf("lock:billing:invoice:run", "hhuhh", inspect.Held, 0, inspect.NoExpiry, inspect.Stuck)
 	noTTL.Expiry = inspect.Expiry{Never: true}
 	for i := range noTTL.Copies {
@@ -115,27 +146,44 @@ func Incident() inspect.Snapshot {
 			noTTL.Copies[i].Expiry = inspect.Expiry{Never: true}
 		}
 	}
-	noTTL.Owners[0].Name, noTTL.Owners[0].Expiry = "cron-01:4411", inspect.Expiry{Never: true}
-	noTTL.HeldSince, noTTL.HeldIsMinimum = Ago(62*time.Minute), true
-	noTTL.Library, noTTL.Idle = "unknown", inspect.Known(41*time.Minute)
+	noTTL.Owners[0].Name = "cron-01:4411"
+	noTTL.Owners[0].Expiry = inspect.Expiry{Never: true}
+	noTTL.HeldSince = Ago(62 * time.Minute)
+	noTTL.HeldIsMinimum = true
+	noTTL.Library = "unknown"
+	noTTL.Idle = inspect.Known(41 * time.Minute)
 	noTTL.Waiters = inspect.Known(14)
-	noTTL.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.Medium,
-		Text:   "It has no TTL and has been idle for 41m: it stays until it is deleted.",
-		Advice: "Check whether cron-01:4411 is still running; if not, release it."}}
+	noTTL.Findings = []inspect.Finding{{
+		ID:       "no-expiry",
+		Severity: inspect.Medium,
+		Text:     "It has no TTL and has been idle for 41m: it stays until it is deleted.",
+		Advice:   "Check whether cron-01:4411 is still running; if not, release it.",
+	}}
+
 	stuck := LockOf("lock:search:reindex", "hhuhh", inspect.Held, 27800*time.Millisecond, inspect.Stuck)
-	stuck.HeldSince, stuck.HeldIsMinimum, stuck.Renewals, stuck.LastRenewal = Ago(62*time.Minute), true, 388, Ago(2200*time.Millisecond)
-	stuck.Owners[0].Name, stuck.Waiters, stuck.Fence = "idx-3:991", inspect.Known(6), inspect.Known(int64(212))
+	stuck.HeldSince = Ago(62 * time.Minute)
+	stuck.HeldIsMinimum = true
+	stuck.Renewals = 388
+	stuck.LastRenewal = Ago(2200 * time.Millisecond)
+	stuck.Owners[0].Name = "idx-3:991"
+	stuck.Waiters = inspect.Known(6)
+	stuck.Fence = inspect.Known(int64(212))
 	weak := LockOf("lock:cart:checkout:88120", "hhuff", inspect.Partial, 2200*time.Millisecond)
 	unknown := LockOf("lock:quota:reset:hourly", "dduff", inspect.Unknown, 0)
-	unknown.Expiry, unknown.HeldSince = inspect.Expiry{}, time.Time{}
+	unknown.Expiry = inspect.Expiry{}
+	unknown.HeldSince = time.Time{}
 	exp := LockOf("lock:mail:digest:tue", "hhuhh", inspect.Held, 900*time.Millisecond, inspect.Expiring)
-	left := LockOf("lock:report:daily:finance", "hhuho", inspect.Held, 19900*time.Millisecond, inspect.Leftover, inspect.Degraded)
+	left := LockOf("lock:report:daily:finance", "hhuho", inspect.Held, 19900*time.Millisecond,
+		inspect.Leftover, inspect.Degraded)
 	held := LockOf("lock:orders:settle:us-east", "hhuhh", inspect.Held, 12300*time.Millisecond)
-	held.Waiters, held.Fence = inspect.Known(3), inspect.Known(int64(4711))
-	long := LockOf("lock:inventory:warehouse:north-rhine-westphalia:aisle-44:sku:55-0192", "hhuhh", inspect.Held, 4400*time.Millisecond)
+	held.Waiters = inspect.Known(3)
+	held.Fence = inspect.Known(int64(4711))
+	long := LockOf("lock:inventory:warehouse:north-rhine-westphalia:aisle-44:sku:55-0192",
+		"hhuhh", inspect.Held, 4400*time.Millisecond)
 	hostile := LockOf("lock:\x1b[2J\x1b]52;c;aGk=\x07evil\r\n\u202e\x9b注文:42", "hhuhh", inspect.Held, 7*time.Second)
 	hostile.Owners[0].Name = "ho\x00st\u202e:1"
 	cjk := LockOf("lock:注文:決済:🔒", "hhuhh", inspect.Held, 24*time.Second)
+
 	split.History = []inspect.Event{
 		{At: Ago(130 * time.Second), Kind: inspect.Taken, Token: TokenA, Owner: "worker-7f9c:4411", Text: "5 of 5 nodes"},
 		{At: Ago(110 * time.Second), Kind: inspect.Renewed, Token: TokenA, Owner: "worker-7f9c:4411", Text: "30s left"},
@@ -149,44 +197,104 @@ func Incident() inspect.Snapshot {
 		{At: Ago(40 * time.Second), Kind: inspect.Taken, Token: "t3", Owner: "api-2:88"},
 		{At: Ago(17700 * time.Millisecond), Kind: inspect.HandedOver, Token: TokenA, Owner: "worker-7f9c:4411", Text: "from api-2:88"}}
 	held.Stats = &inspect.Stats{
-		Holds: 3, Total: 163 * time.Second, Longest: 100 * time.Second, Waits: 2, WaitTotal: 3 * time.Second, LongestWait: 2 * time.Second,
+		Holds:       3,
+		Total:       163 * time.Second,
+		Longest:     100 * time.Second,
+		Waits:       2,
+		WaitTotal:   3 * time.Second,
+		LongestWait: 2 * time.Second,
 	}
 	held.WaiterList = []dialect.Waiter{
 		{Token: TokenB, Owner: "api-2:88", Since: Ago(4 * time.Second), Until: Now.Add(6 * time.Second)},
-		{Token: "0b13cc41-93aa-4c1e-8e0b-55d1c02f0142", Owner: "api-4:12", Since: Ago(2 * time.Second)}, {Token: "77be"},
+		{Token: "0b13cc41-93aa-4c1e-8e0b-55d1c02f0142", Owner: "api-4:12", Since: Ago(2 * time.Second)},
+		{Token: "77be"},
 	}
 	held.Companions = []inspect.Companion{
 		{Key: "lock:fence:{lock:orders:settle:us-east}", Of: held.ID.Key, Role: dialect.RoleFence, Type: "string"},
 		{Key: "lock:queue:{lock:orders:settle:us-east}", Of: held.ID.Key, Role: dialect.RoleQueue, Type: "zset"},
 	}
+
 	gone := LockOf("lock:cart:checkout:88017", "ffuff", inspect.Expired, 0)
 	gone.HeldSince = time.Time{}
-	gone.History = []inspect.Event{{At: Ago(40 * time.Second), Kind: inspect.Released, Key: gone.ID.Key, Owner: "api-4:12", Text: "held for 8.2s"}}
+	gone.History = []inspect.Event{{
+		At:    Ago(40 * time.Second),
+		Kind:  inspect.Released,
+		Key:   gone.ID.Key,
+		Owner: "api-4:12",
+		Text:  "held for 8.2s",
+	}}
 
 	nodes := []inspect.NodeStatus{
 		{
-			Name: "n1", Addr: "redis-a.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2",
-			RTT: inspect.Known(400 * time.Microsecond), ClockOffset: inspect.Known(2 * time.Millisecond), Eviction: "noeviction",
-			Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond,
+			Name:        "n1",
+			Addr:        "redis-a.prod:6379",
+			State:       inspect.NodeUp,
+			Since:       Ago(2 * time.Hour),
+			Role:        "master",
+			Version:     "7.4.2",
+			RTT:         inspect.Known(400 * time.Microsecond),
+			ClockOffset: inspect.Known(2 * time.Millisecond),
+			Eviction:    "noeviction",
+			Locks:       inspect.Known(12),
+			SampledAt:   Ago(300 * time.Millisecond),
+			Commands:    26,
+			LookTime:    3 * time.Millisecond,
 		},
 		{
-			Name: "n2", Addr: "redis-b.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2",
-			RTT: inspect.Known(500 * time.Microsecond), ClockOffset: inspect.Known(-1 * time.Millisecond), Eviction: "noeviction",
-			Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond,
+			Name:        "n2",
+			Addr:        "redis-b.prod:6379",
+			State:       inspect.NodeUp,
+			Since:       Ago(2 * time.Hour),
+			Role:        "master",
+			Version:     "7.4.2",
+			RTT:         inspect.Known(500 * time.Microsecond),
+			ClockOffset: inspect.Known(-1 * time.Millisecond),
+			Eviction:    "noeviction",
+			Locks:       inspect.Known(12),
+			SampledAt:   Ago(300 * time.Millisecond),
+			Commands:    26,
+			LookTime:    3 * time.Millisecond,
 		},
 		{
-			Name: "n3", Addr: "redis-c.prod:6379", State: inspect.NodeDown, Since: Ago(14 * time.Second), Error: "timed out",
-			Version: "7.4.2", SampledAt: Ago(14 * time.Second), NextTry: Now.Add(4 * time.Second),
+			Name:      "n3",
+			Addr:      "redis-c.prod:6379",
+			State:     inspect.NodeDown,
+			Since:     Ago(14 * time.Second),
+			Error:     "timed out",
+			Version:   "7.4.2",
+			SampledAt: Ago(14 * time.Second),
+			NextTry:   Now.Add(4 * time.Second),
 		},
 		{
-			Name: "n4", Addr: "redis-d.prod:6379", State: inspect.NodeUp, Since: Ago(2 * time.Hour), Role: "master", Version: "7.4.2",
-			RTT: inspect.Known(400 * time.Microsecond), ClockOffset: inspect.Known(time.Duration(0)), Eviction: "noeviction",
-			Locks: inspect.Known(12), SampledAt: Ago(300 * time.Millisecond), Commands: 26, LookTime: 3 * time.Millisecond,
+			Name:        "n4",
+			Addr:        "redis-d.prod:6379",
+			State:       inspect.NodeUp,
+			Since:       Ago(2 * time.Hour),
+			Role:        "master",
+			Version:     "7.4.2",
+			RTT:         inspect.Known(400 * time.Microsecond),
+			ClockOffset: inspect.Known(time.Duration(0)),
+			Eviction:    "noeviction",
+			Locks:       inspect.Known(12),
+			SampledAt:   Ago(300 * time.Millisecond),
+			Commands:    26,
+			LookTime:    3 * time.Millisecond,
 		},
 		{
-			Name: "n5", Addr: "redis-e.prod:6379", State: inspect.NodeReplica, Since: Ago(90 * time.Second), Role: "replica", Version: "7.2.5",
-			RTT: inspect.Known(2100 * time.Microsecond), ClockOffset: inspect.Known(380 * time.Millisecond), Eviction: "allkeys-lru", Locks: inspect.Known(9),
-			SampledAt: Ago(300 * time.Millisecond), Commands: 20, LookTime: 9 * time.Millisecond, Denied: []string{"INFO", "OBJECT"},
+			Name:        "n5",
+			Addr:        "redis-e.prod:6379",
+			State:       inspect.NodeReplica,
+			Since:       Ago(90 * time.Second),
+			Role:        "replica",
+			Version:     "7.2.5",
+			RTT:         inspect.Known(2100 * time.Microsecond),
+			ClockOffset: inspect.Known(380 * time.Millisecond),
+			Eviction:    "allkeys-lru",
+			Locks:       inspect.Known(9),
+			SampledAt:   Ago(300 * time.Millisecond),
+			Commands:    20,
+			LookTime:    9 * time.Millisecond,
+			Denied:      []string{"INFO", "OBJECT"},
 		},
 	}
 	return inspect.Snapshot{
@@ -196,26 +304,38 @@ func Incident() inspect.Snapshot {
 		Findings: []inspect.NodeFinding{
 			{
 				Finding: inspect.Finding{
-					ID: "replica-voter", Severity: inspect.High, Text: "n5 is a read-only replica of n1: it only mirrors its primary's vote. " +
-						"Of 5 votes, only 4 are independent, so the quorum of 3 is misleading.", Advice: "Replace it with a server that is not a replica.",
+					ID:       "replica-voter",
+					Severity: inspect.High,
+					Text: "n5 is a read-only replica of n1: it only mirrors its primary's vote. " +
+						"Of 5 votes, only 4 are independent, so the quorum of 3 is misleading.",
+					Advice: "Replace it with a server that is not a replica.",
 				}, Nodes: []string{"n5"},
 			},
 			{
 				Finding: inspect.Finding{
-					ID: "eviction", Severity: inspect.High, Text: "n5 evicts any key (allkeys-lru) when memory is full: " +
-						"a lock can be evicted before it expires.", Advice: "Set maxmemory-policy noeviction, or keep locks on a dedicated server.",
+					ID:       "eviction",
+					Severity: inspect.High,
+					Text: "n5 evicts any key (allkeys-lru) when memory is full: " +
+						"a lock can be evicted before it expires.",
+					Advice: "Set maxmemory-policy noeviction, or keep locks on a dedicated server.",
 				}, Nodes: []string{"n5"},
 			},
 			{
 				Finding: inspect.Finding{
-					ID: "clock-offset", Severity: inspect.Medium, Text: "The clock on n5 is 381ms (± 2ms) ahead of n2; a TTL of 10s allows for " +
-						"102ms of drift.", Advice: "A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync.",
+					ID:       "clock-offset",
+					Severity: inspect.Medium,
+					Text: "The clock on n5 is 381ms (± 2ms) ahead of n2; a TTL of 10s allows for " +
+						"102ms of drift.",
+					Advice: "A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync.",
 				}, Nodes: []string{"n2", "n5"},
 			},
 			{
 				Finding: inspect.Finding{
-					ID: "no-persistence", Severity: inspect.Medium, Text: "n1 has persistence disabled (no AOF or RDB): a restart loses its locks, " +
-						"which can result in two holders.", Advice: "Set appendonly yes, or keep the node offline for the longest TTL after each restart.",
+					ID:       "no-persistence",
+					Severity: inspect.Medium,
+					Text: "n1 has persistence disabled (no AOF or RDB): a restart loses its locks, " +
+						"which can result in two holders.",
+					Advice: "Set appendonly yes, or keep the node offline for the longest TTL after each restart.",
 				}, Nodes: []string{"n1"},
 			},
 		},
@@ -254,8 +374,12 @@ const PlainToken = "7613c2aa-0d4e-4c57-b1f0-52a7c0dde9fb"
 // PlainLock is a lock as SET key UUID NX EX 30 writes it, first seen 2 s ago.
 func PlainLock(key, answers string, ttl time.Duration) *inspect.Lock {
 	l := LockOf(key, answers, inspect.Held, ttl)
-	l.Library, l.HeldSince, l.HeldIsMinimum = "unknown", Ago(2*time.Second), true
-	l.Owners[0].Name, l.Owners[0].Token, l.Owners[0].Since = "", PlainToken, time.Time{}
+	l.Library = "unknown"
+	l.HeldSince = Ago(2 * time.Second)
+	l.HeldIsMinimum = true
+	l.Owners[0].Name = ""
+	l.Owners[0].Token = PlainToken
+	l.Owners[0].Since = time.Time{}
 	for i := range l.Copies {
 		l.Copies[i].Token = PlainToken
 	}
@@ -263,8 +387,10 @@ func PlainLock(key, answers string, ttl time.Duration) *inspect.Lock {
 }
 
 var hostilePieces = []string{
-	"lock:", "orders", ":", "\x1b[2J", "\x1b]52;c;aGk=\x07", "\x1b]0;x\x1b\\", "\r\n", "\x00", "\x7f", "\x9b31m", "\u009b", "\u202e", "\u2028", "\u200b",
-	"注文", "🔒", "👩‍👩‍👧", "e\u0301", "\u0301", "مفتاح", "①", "🇩🇪", "\xff\xfe", "\\", "\"", " ", "\t", "%s", strings.Repeat("a", 300), "\U000e0041",
+	"lock:", "orders", ":", "\x1b[2J", "\x1b]52;c;aGk=\x07", "\x1b]0;x\x1b\\", "\r\n", "\x00",
+	"\x7f", "\x9b31m", "\u009b", "\u202e", "\u2028", "\u200b",
+	"注文", "🔒", "👩‍👩‍👧", "e\u0301", "\u0301", "مفتاح", "①", "🇩🇪",
+	"\xff\xfe", "\\", "\"", " ", "\t", "%s", strings.Repeat("a", 300), "\U000e0041",
 }
 
 // Hostile generates text that would harm a terminal or a layout if it were not cleaned.
@@ -307,8 +433,13 @@ func Event(back time.Duration, kind inspect.EventKind, owner, more string) inspe
 
 // HeldBy is a lock that is held at present.
 func HeldBy(since time.Duration, minimum bool, owners ...string) *inspect.Lock {
-	l := &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Held, HeldSince: Ago(since), HeldIsMinimum: minimum,
-		Copies: []inspect.Copy{{Node: "n1", Answer: inspect.AnswerHeld, SampledAt: Now}}}
+	l := &inspect.Lock{
+		ID:            inspect.ID{Key: "k"},
+		State:         inspect.Held,
+		HeldSince:     Ago(since),
+		HeldIsMinimum: minimum,
+		Copies:        []inspect.Copy{{Node: "n1", Answer: inspect.AnswerHeld, SampledAt: Now}},
+	}
 	for _, o := range owners {
 		l.Owners = append(l.Owners, inspect.Owner{Token: "token of " + o, Name: o, Holds: true, Votes: []string{"n1"}})
 	}
@@ -322,7 +453,11 @@ func CrowdedLock() inspect.Lock {
 	l.Owners = nil
 	for i := range 3000 {
 		l.Owners = append(l.Owners, inspect.Owner{
-			Token: fmt.Sprintf("token-%d", i), Name: fmt.Sprintf("worker-%d", i), Votes: []string{"n1", "n2", "n3"}, Holds: true, Loss: ExpiresIn(time.Second),
+			Token: fmt.Sprintf("token-%d", i),
+			Name:  fmt.Sprintf("worker-%d", i),
+			Votes: []string{"n1", "n2", "n3"},
+			Holds: true,
+			Loss:  ExpiresIn(time.Second),
 		})
 		l.WaiterList = append(l.WaiterList, dialect.Waiter{Token: fmt.Sprintf("w-%d", i)})
 	}
