@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/words"
@@ -23,7 +22,14 @@ func (a *App) togglePause() cmd {
 }
 
 // intervals are the steps of + and -.
-var intervals = []time.Duration{500 * time.Millisecond, time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second, 30 * time.Second}
+var intervals = []time.Duration{
+	500 * time.Millisecond,
+	time.Second,
+	2 * time.Second,
+	5 * time.Second,
+	10 * time.Second,
+	30 * time.Second,
+}
 
 // neighbour is the step above or below a value, which need not be a step itself;
 // the value where there is none.
@@ -52,7 +58,8 @@ func (a *App) changeInterval(longer bool) cmd {
 func (a *App) looksEvery(d time.Duration) cmd {
 	a.tell("refreshing every " + words.Interval(d))
 	return batch(fn.Map(a.onView(), func(o *App) cmd {
-		o.live.Interval, o.shown.Interval = d, d
+		o.live.Interval = d
+		o.shown.Interval = d
 		return o.backend.setInterval(d)
 	})...)
 }
@@ -63,7 +70,9 @@ func (a *App) readAgain() cmd {
 }
 
 func (a *App) sortLocks(by lockview.Order, reverse bool) cmd {
-	a.locks.By, a.locks.Reverse, a.locks.Resorted = by, reverse, true
+	a.locks.By = by
+	a.locks.Reverse = reverse
+	a.locks.Resorted = true
 	a.locks.ClearChoice() // the user has not selected the first row, so the list must not follow it
 	return a.fillLocks()
 }
@@ -79,7 +88,9 @@ func (a *App) cycleOrder(by lockview.Order) cmd {
 
 // sortBeside sorts by the column to the right (d = 1) or left (d = -1), and goes round at the ends.
 func (a *App) sortBeside(d int) cmd {
-	across := []lockview.Order{lockview.ByTrouble, lockview.ByName, lockview.ByOwner, lockview.ByTTL, lockview.ByHeld, lockview.ByWaiters}
+	across := []lockview.Order{
+		lockview.ByTrouble, lockview.ByName, lockview.ByOwner, lockview.ByTTL, lockview.ByHeld, lockview.ByWaiters,
+	}
 	return a.sortLocks(across[(slices.Index(across, a.locks.By)+d+len(across))%len(across)], false)
 }
 
@@ -114,12 +125,19 @@ func (a *App) toProblem(d int) cmd {
 			return nil
 		}
 	}
-	return a.tell(fn.If[text.Safe](d > 0, "no problems below; press N to search up", "no problems above; press n to search down"))
+	if d > 0 {
+		return a.tell("no problems below; press N to search up")
+	}
+	return a.tell("no problems above; press n to search down")
 }
 
 func (a *App) toggleFolding() cmd {
 	a.locks.Unfolded = !a.locks.Unfolded
-	a.tell(fn.If[text.Safe](a.locks.Unfolded, "listing each lock; press v to fold groups", "folding large and busy groups; press v to list each lock"))
+	if a.locks.Unfolded {
+		a.tell("listing each lock; press v to fold groups")
+	} else {
+		a.tell("folding large and busy groups; press v to list each lock")
+	}
 	return a.fillLocks()
 }
 
@@ -144,5 +162,8 @@ func (a *App) toggleMouse() cmd {
 func (a *App) toggleRenewals() cmd {
 	a.events.Renewals = !a.events.Renewals
 	a.events.SetData(&a.shown)
-	return a.tell(fn.If[text.Safe](a.events.Renewals, "showing renewals; press R to hide", "hiding renewals; press R to show"))
+	if a.events.Renewals {
+		return a.tell("showing renewals; press R to hide")
+	}
+	return a.tell("hiding renewals; press R to show")
 }

@@ -37,7 +37,10 @@ func (d *databaseState) owns(s *inspect.Snapshot) bool {
 
 // currentDatabase is the database on the screen, or the one that is about to be.
 func (a *App) currentDatabase() int {
-	return fn.If(a.database.chosen.Known, a.database.chosen.Value, a.conf.Databases.First)
+	if a.database.chosen.Known {
+		return a.database.chosen.Value
+	}
+	return a.conf.Databases.First
 }
 
 func (a *App) noDatabases() text.Safe {
@@ -53,7 +56,8 @@ func (a *App) noDatabases() text.Safe {
 // nextDatabase goes through the databases with locks and the first one. If no other has
 // locks, it goes through those with keys.
 func (a *App) nextDatabase() cmd {
-	current, others := a.currentDatabase(), a.live.Target.Databases
+	current := a.currentDatabase()
+	others := a.live.Target.Databases
 	if locked := screen.WithLocks(others); len(locked) > 0 {
 		others = locked
 	}
@@ -91,6 +95,7 @@ func (a *App) showDatabase(db int) cmd {
 	if err := a.conf.Databases.Switch(db); err != nil {
 		return a.complain(words.Prose(err.Error()))
 	}
+
 	wasSampling := a.sampling != nil || a.traceRequested
 	a.stopSampling()
 	undo := map[int]releasedialog.Dialog{}
@@ -98,12 +103,28 @@ func (a *App) showDatabase(db int) cmd {
 	undo[a.currentDatabase()] = a.dialog
 
 	next := newApp(a.conf, a.styles, a.backend, a.now)
-	next.database, next.dialog = databaseState{inspect.Known(db), undo}, undo[db]
-	next.w, next.h, next.zoom, next.mouse, next.dress, next.past, next.toldOfZ = a.w, a.h, a.zoom, a.mouse, a.dress, a.past, a.toldOfZ
-	next.ticks, next.every, next.dialogs, next.mutes.globs = a.ticks, a.every, a.dialogs, a.mutes.globs
-	next.locks.Filter, next.locks.By, next.locks.Reverse = a.locks.Filter, a.locks.By, a.locks.Reverse
-	next.locks.SearchAll, next.locks.Widened = a.locks.SearchAll, a.locks.Widened
+	next.database = databaseState{inspect.Known(db), undo}
+	next.dialog = undo[db]
+
+	next.w = a.w
+	next.h = a.h
+	next.zoom = a.zoom
+	next.mouse = a.mouse
+	next.dress = a.dress
+	next.past = a.past
+	next.toldOfZ = a.toldOfZ
+	next.ticks = a.ticks
+	next.every = a.every
+	next.dialogs = a.dialogs
+	next.mutes.globs = a.mutes.globs
+
+	next.locks.Filter = a.locks.Filter
+	next.locks.By = a.locks.By
+	next.locks.Reverse = a.locks.Reverse
+	next.locks.SearchAll = a.locks.SearchAll
+	next.locks.Widened = a.locks.Widened
 	next.traceRequested = wasSampling
+
 	*a = *next
 	a.resize()
 	if d := a.conf.Databases; d.Recorded && db != d.First {

@@ -52,13 +52,18 @@ func (a *App) filterHints(sc *screen.Context) string {
 	}
 	// The words that a field may have; what else is typed is looked for as it is.
 	if begun := a.input.Partly(); strings.Contains(begun[strings.LastIndexByte(begun, ' ')+1:], ":") {
-		if options := filterOptions(a, begun); len(options) > 1 || len(options) == 1 && options[0] != begun {
+		options := filterOptions(a, begun)
+		if len(options) > 1 || len(options) == 1 && options[0] != begun {
 			return sc.CompletionLine(a.input, options, "")
 		}
 	}
 	return sc.HintLine([]screen.Hint{
-		{Key: "enter", Word: "apply", Weight: 3}, {Key: "esc", Word: "cancel", Weight: 4}, {Key: "!a", Word: "not", Weight: 1},
-		{Key: "a|b", Word: "or", Weight: 1}, {Key: "a:*", Word: "glob", Weight: 1}, {Key: "^a", Word: "start", Weight: 0},
+		{Key: "enter", Word: "apply", Weight: 3},
+		{Key: "esc", Word: "cancel", Weight: 4},
+		{Key: "!a", Word: "not", Weight: 1},
+		{Key: "a|b", Word: "or", Weight: 1},
+		{Key: "a:*", Word: "glob", Weight: 1},
+		{Key: "^a", Word: "start", Weight: 0},
 		{Key: "state: owner: node: flag: library: kind: is:", Word: "", Weight: 0},
 	})
 }
@@ -97,5 +102,8 @@ func (a *App) onlyWaitedFor() bool {
 // toggleWaitedFor toggles the filter for locks with waiters.
 func (a *App) toggleWaitedFor() cmd {
 	left, found := filter.WithoutPresets(a.locks.Filter.Source, "waiting")
-	return a.setLocksFilter(fn.If(found < 0, filter.WithPreset(left, "waiting"), left))
+	if found < 0 {
+		return a.setLocksFilter(filter.WithPreset(left, "waiting"))
+	}
+	return a.setLocksFilter(left)
 }

@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/eventview"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
@@ -44,11 +45,16 @@ func (w *backend) address(msg tea.Msg) tea.Msg {
 func newFleet(apps []*App) *fleet {
 	f := &fleet{apps: apps, focus: apps[0], mergedList: mergedList{chosen: make(map[view]*App)}}
 	for _, a := range apps {
-		w, tick := a.backend, a.backend.tick
-		a.fleet, w.several = f, true
+		w := a.backend
+		tick := a.backend.tick
+		a.fleet = f
+		w.several = true
 		w.tick = func(gen int, after time.Duration) cmd {
 			wait := tick(gen, after)
-			return fn.If(wait == nil, nil, func() tea.Msg { return w.address(wait()) })
+			if wait == nil {
+				return nil
+			}
+			return func() tea.Msg { return w.address(wait()) }
 		}
 		f.rebind(a)
 	}
@@ -62,7 +68,8 @@ func (f *fleet) Update(msg tea.Msg) (model tea.Model, out tea.Cmd) {
 	defer func() {
 		if v := recover(); v != nil {
 			f.focus.backend.crashed(v)
-			model, out = f, nil
+			model = f
+			out = nil
 		}
 	}()
 	next := []cmd{f.update(msg)}
@@ -90,6 +97,7 @@ func (f *fleet) update(msg tea.Msg) cmd {
 	default:
 		next = append(next, lead.update(msg))
 	}
+
 	for _, a := range f.apps {
 		lead.at(a.now)
 	}
@@ -116,34 +124,77 @@ func (f *fleet) onKey(k draw.Key) cmd {
 // follow has an App show what the leading App shows, in the same way.
 func (f *fleet) follow(a, lead *App) cmd {
 	a.at(lead.now)
-	a.styles, a.conf.Theme, a.mouse, a.past, a.toldOfZ = lead.styles, lead.conf.Theme, lead.mouse, lead.past, lead.toldOfZ
-	a.locks.MovedAt = fn.If(a == f.focus && a.view == viewDetail, a.now, lead.locks.MovedAt)
+	a.styles = lead.styles
+	a.conf.Theme = lead.conf.Theme
+	a.mouse = lead.mouse
+	a.past = lead.past
+	a.toldOfZ = lead.toldOfZ
+
+	if a == f.focus && a.view == viewDetail {
+		a.locks.MovedAt = a.now
+	} else {
+		a.locks.MovedAt = lead.locks.MovedAt
+	}
 	if lead.positionAt.After(a.positionAt) {
-		a.position, a.positionAt = lead.position, lead.positionAt
+		a.position = lead.position
+		a.positionAt = lead.positionAt
 	}
 	if a.zoom != lead.zoom {
 		a.toggleZoom()
 	}
-	if v, to := a.events, lead.events; adopt(&v.Filter, to.Filter) || v.Follow != to.Follow || v.Renewals != to.Renewals || v.Only.Key != "" {
-		v.Follow, v.Renewals, v.Only = to.Follow, to.Renewals, inspect.ID{}
-		v.SetData(&a.shown)
-	}
-	if opened := a == f.focus && a.view == viewDetail; !opened && !lead.aboutOneLock() {
-		if a.view != lead.view || a.aboutOneLock() {
-			a.goTo(lead.view)
-		}
-		a.from = fn.If(lead.from == viewDetail, a.home, lead.from)
-	}
+	a.followEvents(lead.events)
+	f.followView(a, lead)
 	if adopt(&a.findings.Filter, lead.findings.Filter) {
 		a.fillView()
 	}
-	v, to := a.locks, lead.locks
-	if !adopt(&v.Filter, to.Filter) && v.By == to.By && v.Reverse == to.Reverse && v.Unfolded == to.Unfolded && a.paused == lead.paused {
+	return f.followLocks(a, lead)
+}
+
+func (a *App) followEvents(to *eventview.View) {
+	v := a.events
+	filterChanged := adopt(&v.Filter, to.Filter)
+	optionsDiffer := v.Follow != to.Follow || v.Renewals != to.Renewals
+	if filterChanged || optionsDiffer || v.Only.Key != "" {
+		v.Follow = to.Follow
+		v.Renewals = to.Renewals
+		v.Only = inspect.ID{}
+		v.SetData(&a.shown)
+	}
+}
+
+func (f *fleet) followView(a, lead *App) {
+	opened := a == f.focus && a.view == viewDetail
+	if opened || lead.aboutOneLock() {
+		return
+	}
+	if a.view != lead.view || a.aboutOneLock() {
+		a.goTo(lead.view)
+	}
+	if lead.from == viewDetail {
+		a.from = a.home
+	} else {
+		a.from = lead.from
+	}
+}
+
+func (f *fleet) followLocks(a, lead *App) cmd {
+	v := a.locks
+	to := lead.locks
+	filterChanged := adopt(&v.Filter, to.Filter)
+	sameOrder := v.By == to.By && v.Reverse == to.Reverse && v.Unfolded == to.Unfolded
+	if !filterChanged && sameOrder && a.paused == lead.paused {
 		return nil
 	}
-	f.steady, f.toTop = false, v.By != to.By
-	v.Unfolded, v.Opened = to.Unfolded, to.Opened
-	v.By, v.Reverse, v.Resorted, a.paused, a.pausedAt = to.By, to.Reverse, f.toTop, lead.paused, lead.pausedAt
+
+	f.steady = false
+	f.toTop = v.By != to.By
+	v.Unfolded = to.Unfolded
+	v.Opened = to.Opened
+	v.By = to.By
+	v.Reverse = to.Reverse
+	v.Resorted = f.toTop
+	a.paused = lead.paused
+	a.pausedAt = lead.pausedAt
 	return a.fillLocks()
 }
 
@@ -158,8 +209,12 @@ func adopt(own *filter.Filter, other filter.Filter) bool {
 func (f *fleet) handOver(from *App) {
 	to := f.focus
 	if to != from {
-		to.input, to.line, to.help = from.input, from.line, from.help
-		from.input, from.line, from.help = nil, nil, nil
+		to.input = from.input
+		to.line = from.line
+		to.help = from.help
+		from.input = nil
+		from.line = nil
+		from.help = nil
 	}
 	for _, a := range f.apps {
 		a.locks.CursorElsewhere = a != to
@@ -201,9 +256,18 @@ func (a *App) name() text.Safe { return text.CleanMax(a.conf.Deployment, 40) }
 // health orders deployments, the worst first.
 func (a *App) health() int {
 	t := a.shown.Target
-	return slices.Index([]bool{a.broken != "" || words.QuorumLost(t) || words.NoNewLocks(&a.shown) != "",
-		a.counts.Trouble > 0, !a.loaded || a.shown.Blind(), a.lost.Text(a.shownTime()) != "",
-		t.Up() < len(t.Nodes), a.counts.Awaited != nil || a.counts.Likely() > 0, a.counts.Silent > 0, a.counts.Locks > 0, true}, true)
+	worstFirst := []bool{
+		a.broken != "" || words.QuorumLost(t) || words.NoNewLocks(&a.shown) != "",
+		a.counts.Trouble > 0,
+		!a.loaded || a.shown.Blind(),
+		a.lost.Text(a.shownTime()) != "",
+		t.Up() < len(t.Nodes),
+		a.counts.Awaited != nil || a.counts.Likely() > 0,
+		a.counts.Silent > 0,
+		a.counts.Locks > 0,
+		true,
+	}
+	return slices.Index(worstFirst, true)
 }
 
 func byHealth(a, b *App) int { return a.health() - b.health() }
@@ -211,11 +275,21 @@ func (f *fleet) worst() *App { return slices.MinFunc(f.apps, byHealth) }
 
 // copyFor is a fleet around a copy of the focus, which may be drawn outside the loop.
 func (f *fleet) copyFor(page *App) *fleet {
-	c := &fleet{focus: page, alone: f.alone, mergedList: mergedList{rows: slices.Clone(f.rows), taken: slices.Clone(f.taken), cursor: f.cursor}}
+	c := &fleet{
+		focus:      page,
+		alone:      f.alone,
+		mergedList: mergedList{rows: slices.Clone(f.rows), taken: slices.Clone(f.taken), cursor: f.cursor},
+	}
 	for _, a := range f.apps {
 		other := *a
-		other.fleet, other.marks, other.viewSet = c, lockinfo.Marks{}, a.cloneViews()
-		c.apps = append(c.apps, fn.If(a == f.focus, page, &other))
+		other.fleet = c
+		other.marks = lockinfo.Marks{}
+		other.viewSet = a.cloneViews()
+		if a == f.focus {
+			c.apps = append(c.apps, page)
+		} else {
+			c.apps = append(c.apps, &other)
+		}
 	}
 	return c
 }

@@ -10,17 +10,31 @@ import (
 	"dlock/ui/words"
 )
 
-// What keys do otherwise where there are several deployments.
+// This file has the keys that behave differently when there are several deployments.
 
 func (f *fleet) rebind(a *App) {
 	off := func(a *App) text.Safe {
 		return fn.OnlyIf(a.aboutOneLock(), "showing a single lock; press esc to go back")
 	}
 	a.keys = slices.Insert(a.keys, 1,
-		&binding{name: "next-deployment", keys: []string{"tab"}, group: groupViews, label: "next deployment, or all", hint: "deployment", weight: 61,
-			do: local(func(*App) { f.turn(1) }), off: off},
-		&binding{name: "previous-deployment", keys: []string{"shift+tab"}, group: groupViews, label: "previous deployment",
-			do: local(func(*App) { f.turn(-1) }), off: off})
+		&binding{
+			name:   "next-deployment",
+			keys:   []string{"tab"},
+			group:  groupViews,
+			label:  "next deployment, or all",
+			hint:   "deployment",
+			weight: 61,
+			do:     local(func(*App) { f.turn(1) }),
+			off:    off,
+		},
+		&binding{
+			name:  "previous-deployment",
+			keys:  []string{"shift+tab"},
+			group: groupViews,
+			label: "previous deployment",
+			do:    local(func(*App) { f.turn(-1) }),
+			off:   off,
+		})
 	f.redirect(a.keys.named("release"), (*App).withMarks)
 	f.redirect(a.keys.named("undo"), (*App).lastReleaser)
 }
@@ -43,12 +57,16 @@ func (a *App) focused() *App {
 
 // turn goes through the deployments. In a list, all of them together stand before the first.
 func (f *fleet) turn(d int) {
-	at, n := slices.Index(f.apps, f.focus), len(f.apps)
+	at := slices.Index(f.apps, f.focus)
+	n := len(f.apps)
 	if !f.focus.mergeable() {
 		f.focus = f.apps[(at+d+n)%n]
 		return
 	}
-	at = (fn.If(f.alone, at, n) + d + n + 1) % (n + 1)
+	if !f.alone {
+		at = n
+	}
+	at = (at + d + n + 1) % (n + 1)
 	f.alone = at < n
 	if f.alone {
 		f.focus = f.apps[at]
@@ -78,7 +96,9 @@ func (a *App) lastReleaser() *App {
 	if a.fleet == nil {
 		return a
 	}
-	return slices.MaxFunc(append([]*App{a}, a.fleet.apps...), func(x, y *App) int { return x.dialog.UndoUntil().Compare(y.dialog.UndoUntil()) })
+	return slices.MaxFunc(append([]*App{a}, a.fleet.apps...), func(x, y *App) int {
+		return x.dialog.UndoUntil().Compare(y.dialog.UndoUntil())
+	})
 }
 
 // in names the deployment at the end of a phrase, if there are several.
@@ -103,7 +123,8 @@ func (f *fleet) message(sc *screen.Context) string {
 		if words.QuorumLost(t) && !panel {
 			return sc.MessageLine(sc.Alarm, a.name()+": "+a.counts.Quorum(&a.shown))
 		}
-		if message := cmp.Or(a.broken, a.lost.Text(sc.Now), fn.OnlyIf(!panel && a.view != viewFindings, a.screenContext().NodeTrouble())); message != "" {
+		nodeProblem := fn.OnlyIf(!panel && a.view != viewFindings, a.screenContext().NodeTrouble())
+		if message := cmp.Or(a.broken, a.lost.Text(sc.Now), nodeProblem); message != "" {
 			return sc.MessageLine(sc.Weak, a.name()+": "+message)
 		}
 	}

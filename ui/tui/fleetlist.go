@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/tui/draw"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 )
 
@@ -49,7 +48,8 @@ func (f *fleet) extend(n int) bool {
 	for len(f.rows) < n {
 		best := screen.RowRef{Deployment: -1}
 		for i, a := range f.apps {
-			if s := (screen.RowRef{Deployment: i, Row: f.taken[i]}); s.Row < f.list(a).Length() && (best.Deployment < 0 || f.compare(s, best) < 0) {
+			s := screen.RowRef{Deployment: i, Row: f.taken[i]}
+			if s.Row < f.list(a).Length() && (best.Deployment < 0 || f.compare(s, best) < 0) {
 				best = s
 			}
 		}
@@ -71,8 +71,10 @@ func (f *fleet) take(app int) {
 
 // remerge rebuilds the list after any change, and decides whose row is under the cursor.
 func (f *fleet) remerge() {
-	a, before := f.focus, f.rows
-	f.rows, f.taken = f.rows[:0], make([]int, len(f.apps))
+	a := f.focus
+	before := f.rows
+	f.rows = f.rows[:0]
+	f.taken = make([]int, len(f.apps))
 	if !f.joint() {
 		f.view = 0
 		if a.view == viewDetail {
@@ -80,20 +82,25 @@ func (f *fleet) remerge() {
 		}
 		return
 	}
+
 	dialog := a.dialog.Open()
 	if f.view != a.view && !dialog {
-		a, before = cmp.Or(f.chosen[a.view], a), nil
+		a = cmp.Or(f.chosen[a.view], a)
+		before = nil
 	}
-	f.focus, f.view = a, a.view
+	f.focus = a
+	f.view = a.view
 	if f.holdsStill() {
 		for _, s := range before {
 			f.take(s.Deployment)
 		}
 	}
+
 	switch own := f.list(a); {
 	case dialog && own.Length() == 0:
 	case f.length() == 0:
-		f.focus, f.cursor = f.worst(), 0
+		f.focus = f.worst()
+		f.cursor = 0
 	case !dialog && f.atTop():
 		f.point(0)
 	case own.Length() == 0:
@@ -106,6 +113,7 @@ func (f *fleet) remerge() {
 		}
 		f.cursor = slices.Index(f.rows, at)
 	}
+
 	f.toTop = f.toTop && slices.ContainsFunc(f.apps, func(a *App) bool { return a.arranging })
 	if f.view == viewLocks {
 		f.chosen[viewLocks] = f.focus
@@ -153,7 +161,9 @@ func (f *fleet) point(i int) {
 func (f *fleet) choose(i int) {
 	a := f.focus
 	f.point(i)
-	f.chosen[a.view], f.steady, f.toTop = f.focus, true, false
+	f.chosen[a.view] = f.focus
+	f.steady = true
+	f.toTop = false
 	if a.view == viewEvents {
 		a.events.Follow = f.cursor == 0
 	}
@@ -163,7 +173,11 @@ func (f *fleet) navigate(m draw.Move) { f.choose(f.cursor + m.Rows(f.height(), f
 
 func (f *fleet) height() int {
 	if lay := f.focus.lay; f.focus.view == viewEvents {
-		return max(1, lay.Body()-lay.Chrome()-1-fn.If(f.focus.events.Follow, 0, eventsFoot))
+		foot := eventsFoot
+		if f.focus.events.Follow {
+			foot = 0
+		}
+		return max(1, lay.Body()-lay.Chrome()-1-foot)
 	}
 	_, h := f.list(f.focus).Place()
 	return max(1, h)

@@ -17,7 +17,8 @@ import (
 func (f *fleet) contexts(frame *screen.Context) []*screen.Context {
 	return fn.Map(f.apps, func(a *App) *screen.Context {
 		sc := a.screenContext()
-		sc.Styles, sc.Layout = frame.Styles, frame.Layout
+		sc.Styles = frame.Styles
+		sc.Layout = frame.Layout
 		return sc
 	})
 }
@@ -32,7 +33,9 @@ func (f *fleet) Header(sc *screen.Context) []string {
 	if dialog && !sc.Layout.Boxed {
 		sc.Layout.Header = 1 // the dialog needs the room, and is about one deployment
 	}
-	top, contexts := *sc, f.contexts(sc)
+
+	top := *sc
+	contexts := f.contexts(sc)
 	top.Title = f.focus.conf.Deployment + "  " + sc.Title
 	if sc.Env == f.focus.conf.Deployment {
 		top.Title = sc.Title
@@ -40,14 +43,22 @@ func (f *fleet) Header(sc *screen.Context) []string {
 	if f.joint() && !dialog {
 		// The lines below tell of a deployment that lags. Without them the worst has to.
 		top = *slices.MaxFunc(contexts, func(a, b *screen.Context) int {
-			return cmp.Or(fn.TrueFirst(screen.AnyNodeReplied(b.Snap), screen.AnyNodeReplied(a.Snap)), screen.DataAt(a.Snap).Compare(screen.DataAt(b.Snap)))
+			return cmp.Or(
+				fn.TrueFirst(screen.AnyNodeReplied(b.Snap), screen.AnyNodeReplied(a.Snap)),
+				screen.DataAt(a.Snap).Compare(screen.DataAt(b.Snap)),
+			)
 		})
 		if sc.Layout.Header == 1 {
 			top = *contexts[slices.Index(f.apps, f.worst())]
 		}
-		top.Title, top.Env, top.ReadOnly = string(words.Plural(len(f.apps), "deployment", "deployments")), "", ""
+		top.Title = string(words.Plural(len(f.apps), "deployment", "deployments"))
+		top.Env = ""
+		top.ReadOnly = ""
 	}
-	out, listed, others := []string{top.Headline()}, f.apps, []*App(nil)
+
+	out := []string{top.Headline()}
+	listed := f.apps
+	var others []*App
 	if room := sc.Layout.Header - 1; room == 0 {
 		return out
 	} else if room < len(listed) {
@@ -60,6 +71,7 @@ func (f *fleet) Header(sc *screen.Context) []string {
 	if len(others) == 0 {
 		return out
 	}
+
 	l := draw.NewLine(sc.Layout.Width).Add(sc.Dim, "  "+text.Count(len(others))+" more:")
 	for _, a := range others {
 		l.Add(sc.Plain, "  "+a.name())
@@ -80,24 +92,38 @@ func (f *fleet) nameCells(sc *screen.Context) int {
 
 // line is the header line with one deployment's status.
 func (f *fleet) line(sc *screen.Context, a *App) string {
-	l := draw.NewLine(sc.Layout.Width).Add(sc.Strong, fn.If(a == f.focus && !f.joint(), sc.Glyph.Cursor, " "))
+	cursor := text.Safe(" ")
+	if a == f.focus && !f.joint() {
+		cursor = sc.Glyph.Cursor
+	}
+	l := draw.NewLine(sc.Layout.Width).Add(sc.Strong, cursor)
 	l.Add(sc.EnvStyle(sc.Strong), " "+sc.FitMiddle(a.name(), f.nameCells(sc))+" ")
 	if tag := words.Prose(sc.Env); tag != "" && sc.Env != a.conf.Deployment {
 		l.Add(sc.Tag(sc.EnvColor), " "+sc.TruncateMiddle(tag, sc.Layout.Width/4)+" ")
 	}
 	if sc.ReadOnly != "" && sc.Replay == nil {
-		l.Add(sc.Plain, " ").Add(sc.Notice, fn.If[text.Safe](sc.Layout.Width < screen.UsualTable, " RO ", " READ-ONLY "))
+		tag := text.Safe(" READ-ONLY ")
+		if sc.Layout.Width < screen.UsualTable {
+			tag = " RO "
+		}
+		l.Add(sc.Plain, " ").Add(sc.Notice, tag)
 	}
+
 	switch t := sc.Target(); {
 	case !sc.Loaded:
 	case !screen.AnyNodeReplied(sc.Snap):
-		l.Add(sc.Plain, " ").Add(fn.If(words.Pending(t), sc.Dim, sc.Alarm), " "+words.NoAnswer(t)+" ")
+		st := sc.Alarm
+		if words.Pending(t) {
+			st = sc.Dim
+		}
+		l.Add(sc.Plain, " ").Add(st, " "+words.NoAnswer(t)+" ")
 	case words.QuorumLost(t):
 	case sc.StreamError != "" || sc.Stale() || sc.Replay != nil && sc.ReplayLags():
 		l.Add(sc.Plain, " ").Add(sc.Warn, " STALE ").Add(sc.Plain, " "+words.Coarse(sc.Now, screen.DataAt(sc.Snap)))
 	case sc.Snap.Blind():
 		l.Add(sc.Strong, " incomplete:")
 	}
+
 	rest := *sc
 	rest.Layout.Width = l.Room()
 	return l.Raw(rest.CountsAndNodes(), l.Room()).String()
@@ -110,7 +136,15 @@ func (f *fleet) mergedRows(sc *screen.Context) *screen.MergedRows {
 	}
 	rows := f.window()
 	return &screen.MergedRows{
-		Views: fn.Map(f.apps, f.list), Contexts: f.contexts(sc), Focus: slices.Index(f.apps, f.focus), Worst: slices.Index(f.apps, f.worst()),
-		Rows: rows, Cursor: f.cursor - f.offset, Offset: f.offset, Height: f.height(), Total: f.length(), NameWidth: f.nameCells(sc),
+		Views:     fn.Map(f.apps, f.list),
+		Contexts:  f.contexts(sc),
+		Focus:     slices.Index(f.apps, f.focus),
+		Worst:     slices.Index(f.apps, f.worst()),
+		Rows:      rows,
+		Cursor:    f.cursor - f.offset,
+		Offset:    f.offset,
+		Height:    f.height(),
+		Total:     f.length(),
+		NameWidth: f.nameCells(sc),
 	}
 }

@@ -55,7 +55,9 @@ func (a *App) askHolder() cmd {
 	if unchosen {
 		return a.tell("selected the first lock; press i again to check its holder")
 	}
-	holds := slices.DeleteFunc(screen.HoldsOf(a.subject()), func(h holder.Hold) bool { return a.inquiries[screen.HoldIDOf(h)].Open() })
+	holds := slices.DeleteFunc(screen.HoldsOf(a.subject()), func(h holder.Hold) bool {
+		return a.inquiries[screen.HoldIDOf(h)].Open()
+	})
 	if len(holds) == 0 {
 		return nil
 	}
@@ -67,9 +69,12 @@ func (a *App) checkHolders(holds []holder.Hold) (*screen.Inquiry, cmd) {
 	if a.inquiries == nil {
 		a.inquiries = make(screen.Inquiries)
 	}
-	maps.DeleteFunc(a.inquiries, func(_ screen.HoldID, q *screen.Inquiry) bool { return a.now.Sub(q.Began) > time.Hour })
+	maps.DeleteFunc(a.inquiries, func(_ screen.HoldID, q *screen.Inquiry) bool {
+		return a.now.Sub(q.Began) > time.Hour
+	})
 	ctx, stop := context.WithCancel(a.backend.ctx)
-	q, asker := &screen.Inquiry{Began: a.now, Stop: stop}, a.backend.source.(HolderAsker)
+	q := &screen.Inquiry{Began: a.now, Stop: stop}
+	asker := a.backend.source.(HolderAsker)
 	for _, h := range holds {
 		a.inquiries[screen.HoldIDOf(h)] = q
 	}
@@ -86,7 +91,9 @@ func (a *App) checkHolders(holds []holder.Hold) (*screen.Inquiry, cmd) {
 func (a *App) onHoldersAnswered(m holdersAnsweredMsg) {
 	m.holderCheck.Answers = m.answers
 	a.dialog.OnAnswers(m.holderCheck)
-	if l := a.subject(); l != nil && !a.asking() && a.view == viewLocks && !a.showsPanel() {
+	l := a.subject()
+	listHasNoPanel := a.view == viewLocks && !a.showsPanel()
+	if l != nil && !a.asking() && listHasNoPanel {
 		a.say(notice{text: words.Join("; ", fn.Map(a.screenContext().HolderFacts(l), screen.FactText)...)})
 	}
 }

@@ -24,6 +24,7 @@ func (a *App) onKey(k draw.Key) cmd {
 		}
 		return nil
 	}
+
 	a.dropHint()
 	if n := a.notice; n.waits {
 		n.waits = false
@@ -32,7 +33,9 @@ func (a *App) onKey(k draw.Key) cmd {
 	if k.Name == "ctrl+z" && a.typing() {
 		return a.keys.named("suspend").press(a) // it types nothing
 	}
+
 	slash := k.Name == "/" || k.Name == "f4"
+	menuIsOnTop := a.menu != nil && a.help == nil
 	switch {
 	case a.dialog.Open():
 		if e := a.dialogKey(k); !e.Forward {
@@ -58,9 +61,10 @@ func (a *App) onKey(k draw.Key) cmd {
 		return a.tell("paste ignored; press / or : to open an input field")
 	case a.menu != nil && k.Name == ":":
 		a.menu = nil
-	case a.menu != nil && a.help == nil && !slash && !slices.Contains(a.keys.named("help").keys, k.Name):
+	case menuIsOnTop && !slash && !slices.Contains(a.keys.named("help").keys, k.Name):
 		return a.onMenuKey(k)
 	}
+
 	switch b := a.keys.lookup(a.view, k.Name); {
 	case b == nil:
 	case a.help == nil:
@@ -83,7 +87,8 @@ func (a *App) takesText() bool {
 // send the same bytes for alt with that key, which dlock does not use.
 func afterEsc(k draw.Key) (second draw.Key, ok bool) {
 	name, alt := strings.CutPrefix(k.Name, "alt+")
-	if oneCharacter := utf8.RuneCountInString(name) == 1 || name == "esc" || name == "enter" || name == "ctrl+c"; !alt || !oneCharacter {
+	oneCharacter := utf8.RuneCountInString(name) == 1 || name == "esc" || name == "enter" || name == "ctrl+c"
+	if !alt || !oneCharacter {
 		return draw.Key{}, false
 	}
 	return draw.Key{Name: name, At: k.At}, true
@@ -91,12 +96,14 @@ func afterEsc(k draw.Key) (second draw.Key, ok bool) {
 
 // onWheel scrolls whatever has the keyboard.
 func (a *App) onWheel(rows int) {
-	if a.dialog.Open() || a.menu != nil && a.help == nil || a.lay.TooSmall {
+	menuIsOnTop := a.menu != nil && a.help == nil
+	if a.dialog.Open() || menuIsOnTop || a.lay.TooSmall {
 		return
 	}
 	m := draw.Down
 	if rows < 0 {
-		m, rows = draw.Up, -rows
+		m = draw.Up
+		rows = -rows
 	}
 	for range rows {
 		a.move(m)
@@ -105,7 +112,8 @@ func (a *App) onWheel(rows int) {
 
 // onClick selects the row under the pointer, or sorts by the column whose name is there.
 func (a *App) onClick(x, y int) cmd {
-	if a.dialog.Open() || a.menu != nil || a.help != nil || a.lay.TooSmall || a.view != viewLocks {
+	isCovered := a.dialog.Open() || a.menu != nil || a.help != nil
+	if isCovered || a.lay.TooSmall || a.view != viewLocks {
 		return nil
 	}
 	row := y - a.lay.Header - 2 // the border or rule, and the columns' names

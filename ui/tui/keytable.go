@@ -3,7 +3,6 @@ package tui
 import (
 	"runtime"
 
-	"dlock/demo"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/demoview"
@@ -17,9 +16,30 @@ import (
 // that of a recording the keys of a player in place of those that make no sense
 // on what is over.
 func newKeyMap(lab, tour, recording bool) keyMap {
-	type keys = []string
-	m := keyMap{
-		{name: "help", keys: keys{"?", "f1"}, group: groupLeave, label: "this help", hint: "help", weight: 100,
+	m := navigationKeys()
+	m = append(m, viewKeys(allViews&^viewDemo&^viewTour)...)
+	m.named("findings").keys = []string{findingsKey(lab || tour)}
+	m = append(m, actionKeys(recording)...)
+	if recording {
+		m = append(m, playbackKeys()...)
+	} else {
+		m = append(m, liveKeys()...)
+	}
+	if lab {
+		m.named("locks").weight = 75
+		m = append(m, viewKeys(viewDemo)...)
+		m = append(m, demoBindings()...)
+	}
+	if tour {
+		m = append(m, viewKeys(viewTour)...)
+		m = append(m, tourBindings()...)
+	}
+	return append(m, leavingKeys()...)
+}
+
+func navigationKeys() keyMap {
+	return keyMap{
+		{name: "help", keys: []string{"?", "f1"}, group: groupLeave, label: "this help", hint: "help", weight: 100,
 			do: local(func(a *App) { a.help = &helpview.View{} }), inHelp: closeHelp},
 
 		moving("up", draw.Up, "up", "up", "k"),
@@ -30,184 +50,274 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		moving("half-down", draw.HalfDown, "half page down", "ctrl+d"),
 		moving("top", draw.Top, "first", "g", "home"),
 		moving("bottom", draw.Bottom, "last", "G", "end"),
-		{name: "previous-lock", keys: keys{"["}, in: viewDetail, group: groupMove, label: "previous lock", hint: "prev", weight: 40,
-			do: local(func(a *App) { a.step(-1) })},
-		{name: "next-lock", keys: keys{"]"}, in: viewDetail, group: groupMove, label: "next lock", hint: "next", weight: 41,
-			do: local(func(a *App) { a.step(1) })},
-		{name: "next-trouble", keys: keys{"n"}, in: viewLocks, group: groupMove, label: "next problem",
+		{
+			name:   "previous-lock",
+			keys:   []string{"["},
+			in:     viewDetail,
+			group:  groupMove,
+			label:  "previous lock",
+			hint:   "prev",
+			weight: 40,
+			do:     local(func(a *App) { a.step(-1) }),
+		},
+		{
+			name:   "next-lock",
+			keys:   []string{"]"},
+			in:     viewDetail,
+			group:  groupMove,
+			label:  "next lock",
+			hint:   "next",
+			weight: 41,
+			do:     local(func(a *App) { a.step(1) }),
+		},
+		{name: "next-trouble", keys: []string{"n"}, in: viewLocks, group: groupMove, label: "next problem",
 			do: func(a *App) cmd { return a.toProblem(1) }},
-		{name: "previous-trouble", keys: keys{"N"}, in: viewLocks, group: groupMove, label: "previous problem",
+		{name: "previous-trouble", keys: []string{"N"}, in: viewLocks, group: groupMove, label: "previous problem",
 			do: func(a *App) cmd { return a.toProblem(-1) }},
 
-		{name: "filter", keys: keys{"/", "f4"}, group: groupFind, label: "filter", hint: "filter", weight: 60,
-			do: local((*App).openFilter), inHelp: local((*App).openFilter), idle: func(a *App) bool { return a.activeFilter() == nil }},
-		{name: "next-preset", keys: keys{"p"}, in: viewLocks, group: groupFind, label: "next preset filter",
+		{
+			name:   "filter",
+			keys:   []string{"/", "f4"},
+			group:  groupFind,
+			label:  "filter",
+			hint:   "filter",
+			weight: 60,
+			do:     local((*App).openFilter),
+			inHelp: local((*App).openFilter),
+			idle:   func(a *App) bool { return a.activeFilter() == nil },
+		},
+		{name: "next-preset", keys: []string{"p"}, in: viewLocks, group: groupFind, label: "next preset filter",
 			do: func(a *App) cmd { return a.setFilter(filter.NextPreset(a.locks.Filter.Source)) }},
-		{name: "open", keys: keys{"enter", "d"}, in: viewLocks | viewEvents | linkingViews(), group: groupViews, label: "details", hint: "details", weight: 70,
-			do: (*App).open, off: (*App).noDestination},
-		{name: "waiting", keys: keys{"w", "f2", "f3"}, in: viewLocks, group: groupFind, label: "only locks with waiters", hint: "waiters", weight: 58,
-			do: (*App).toggleWaitedFor, undo: func(a *App) text.Safe { return fn.OnlyIf(a.onlyWaitedFor(), "all locks") }},
-		{name: "release", keys: keys{"X", "f9"}, in: viewLocks | viewDetail, group: groupWrite, label: "force-release a lock", hint: "release", weight: 62,
-			do: (*App).askRelease, off: (*App).noRelease, idle: (*App).releaseIdle},
-		{name: "events-of-lock", keys: keys{"e", "l"}, in: viewLocks | viewDetail,
+		{
+			name:   "open",
+			keys:   []string{"enter", "d"},
+			in:     viewLocks | viewEvents | linkingViews(),
+			group:  groupViews,
+			label:  "details",
+			hint:   "details",
+			weight: 70,
+			do:     (*App).open,
+			off:    (*App).noDestination,
+		},
+		{
+			name:   "waiting",
+			keys:   []string{"w", "f2", "f3"},
+			in:     viewLocks,
+			group:  groupFind,
+			label:  "only locks with waiters",
+			hint:   "waiters",
+			weight: 58,
+			do:     (*App).toggleWaitedFor,
+			undo:   func(a *App) text.Safe { return fn.OnlyIf(a.onlyWaitedFor(), "all locks") },
+		},
+		{
+			name:   "release",
+			keys:   []string{"X", "f9"},
+			in:     viewLocks | viewDetail,
+			group:  groupWrite,
+			label:  "force-release a lock",
+			hint:   "release",
+			weight: 62,
+			do:     (*App).askRelease,
+			off:    (*App).noRelease,
+			idle:   (*App).releaseIdle,
+		},
+		{name: "events-of-lock", keys: []string{"e", "l"}, in: viewLocks | viewDetail,
 			group: groupViews, label: "events for this lock", hint: "history", weight: 35,
 			do: local((*App).openEvents), off: (*App).noSubject},
 	}
-	m = append(m, viewKeys(allViews&^viewDemo&^viewTour)...)
-	m.named("findings").keys = keys{findingsKey(lab || tour)}
-	m = append(m, keyMap{
-		{name: "mark", keys: fn.If(recording, keys{"m"}, keys{" ", "m"}), in: viewLocks, group: groupFind, label: "mark this lock", hint: "mark", weight: 42,
-			do: local((*App).toggleMark), off: (*App).noMark},
-		{name: "mark-all", keys: keys{"M"}, in: viewLocks, group: groupFind, label: "mark all listed or none", do: (*App).toggleAllMarks},
-		{name: "dismiss", keys: keys{"c"}, in: viewLocks, group: groupFind, label: "clear a lost lock", hint: "clear", weight: 64,
-			do: (*App).dismiss, off: (*App).noDismissal},
-		{name: "fold", keys: keys{"v"}, in: viewLocks, group: groupShow, label: "fold or unfold groups", do: (*App).toggleFolding},
-		{name: "mute", keys: keys{"I"}, in: viewLocks | viewDetail, group: groupShow, label: "mute or unmute group", hint: "mute", weight: 33,
-			do: (*App).toggleMute, off: (*App).noMute, undo: func(a *App) text.Safe { return fn.OnlyIf(a.selectedIsMuted(), "unmute") }},
-		{name: "command", keys: keys{":"}, group: groupFind, label: "command line", hint: "command", weight: 38,
+}
+
+func actionKeys(recording bool) keyMap {
+	markKeys := []string{" ", "m"}
+	if recording {
+		markKeys = []string{"m"}
+	}
+	return keyMap{
+		{
+			name:   "mark",
+			keys:   markKeys,
+			in:     viewLocks,
+			group:  groupFind,
+			label:  "mark this lock",
+			hint:   "mark",
+			weight: 42,
+			do:     local((*App).toggleMark),
+			off:    (*App).noMark,
+		},
+		{name: "mark-all", keys: []string{"M"}, in: viewLocks, group: groupFind, label: "mark all listed or none", do: (*App).toggleAllMarks},
+		{
+			name:   "dismiss",
+			keys:   []string{"c"},
+			in:     viewLocks,
+			group:  groupFind,
+			label:  "clear a lost lock",
+			hint:   "clear",
+			weight: 64,
+			do:     (*App).dismiss,
+			off:    (*App).noDismissal,
+		},
+		{name: "fold", keys: []string{"v"}, in: viewLocks, group: groupShow, label: "fold or unfold groups", do: (*App).toggleFolding},
+		{
+			name:   "mute",
+			keys:   []string{"I"},
+			in:     viewLocks | viewDetail,
+			group:  groupShow,
+			label:  "mute or unmute group",
+			hint:   "mute",
+			weight: 33,
+			do:     (*App).toggleMute,
+			off:    (*App).noMute,
+			undo:   func(a *App) text.Safe { return fn.OnlyIf(a.selectedIsMuted(), "unmute") },
+		},
+		{name: "command", keys: []string{":"}, group: groupFind, label: "command line", hint: "command", weight: 38,
 			do: local((*App).openLine), inHelp: local((*App).openLine)},
 
 		{
-			name: "renewals", keys: keys{"R"}, in: viewEvents, group: groupShow,
+			name: "renewals", keys: []string{"R"}, in: viewEvents, group: groupShow,
 			label: "toggle renewals", hint: "renewals", weight: 49, do: (*App).toggleRenewals,
 		},
-		{name: "follow", keys: keys{"f"}, in: viewEvents, group: groupShow, label: "follow new events", hint: "follow", weight: 50,
-			do: local((*App).toggleFollow)},
-		{name: "sort", keys: keys{"s", "f6"}, in: viewLocks, group: groupSort, label: "next sort column", hint: "sort", weight: 30,
-			do: func(a *App) cmd { return a.sortLocks((a.locks.By+1)%lockview.NumOrders, false) }},
-		{name: "reverse", keys: keys{"S"}, in: viewLocks, group: groupSort, label: "reverse sort", do: (*App).reverseLocks},
+		{
+			name:   "follow",
+			keys:   []string{"f"},
+			in:     viewEvents,
+			group:  groupShow,
+			label:  "follow new events",
+			hint:   "follow",
+			weight: 50,
+			do:     local((*App).toggleFollow),
+		},
+		{
+			name:   "sort",
+			keys:   []string{"s", "f6"},
+			in:     viewLocks,
+			group:  groupSort,
+			label:  "next sort column",
+			hint:   "sort",
+			weight: 30,
+			do:     func(a *App) cmd { return a.sortLocks((a.locks.By+1)%lockview.NumOrders, false) },
+		},
+		{name: "reverse", keys: []string{"S"}, in: viewLocks, group: groupSort, label: "reverse sort", do: (*App).reverseLocks},
 		sorting("W", lockview.ByWaiters, "by waiters"),
 		sorting("A", lockview.ByHeld, "by age"),
 		sorting("T", lockview.ByTTL, "by TTL"),
 		sorting("L", lockview.ByName, "by name"),
 		sorting("O", lockview.ByOwner, "by holder"),
-		{name: "sort-left", keys: keys{"<"}, in: viewLocks, group: groupSort, label: "by column to the left", do: func(a *App) cmd { return a.sortBeside(-1) }},
+		{name: "sort-left", keys: []string{"<"}, in: viewLocks, group: groupSort, label: "by column to the left", do: func(a *App) cmd { return a.sortBeside(-1) }},
 		{
-			name: "sort-right", keys: keys{">"}, in: viewLocks, group: groupSort,
+			name: "sort-right", keys: []string{">"}, in: viewLocks, group: groupSort,
 			label: "by column to the right", do: func(a *App) cmd { return a.sortBeside(1) },
 		},
-		{name: "zoom", keys: keys{"z"}, group: groupShow, label: "full screen", do: local((*App).toggleZoom)},
-		{name: "mouse", keys: keys{"%"}, group: groupShow, label: "toggle mouse", do: (*App).toggleMouse},
-		{name: "redraw", keys: keys{"ctrl+l"}, group: groupShow, label: "redraw", do: runs(redraw), inHelp: runs(redraw)},
+		{name: "zoom", keys: []string{"z"}, group: groupShow, label: "full screen", do: local((*App).toggleZoom)},
+		{name: "mouse", keys: []string{"%"}, group: groupShow, label: "toggle mouse", do: (*App).toggleMouse},
+		{name: "redraw", keys: []string{"ctrl+l"}, group: groupShow, label: "redraw", do: runs(redraw), inHelp: runs(redraw)},
 
-		{name: "copy", keys: keys{"y"}, in: allViews &^ viewDemo &^ viewTour &^ viewSlowMotion, group: groupCopy,
+		{name: "copy", keys: []string{"y"}, in: allViews &^ viewDemo &^ viewTour &^ viewSlowMotion, group: groupCopy,
 			label: "copy name or address", hint: "copy", weight: 22,
 			do: (*App).copyName, off: (*App).noName},
-		{name: "copy-redis-cli", keys: keys{"Y"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy redis-cli commands",
-			do: (*App).copyCommands, off: (*App).noRedisLock},
-		{name: "copy-json", keys: keys{"J"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy as JSON",
+		{
+			name:  "copy-redis-cli",
+			keys:  []string{"Y"},
+			in:    viewLocks | viewDetail,
+			group: groupCopy,
+			label: "copy redis-cli commands",
+			do:    (*App).copyCommands,
+			off:   (*App).noRedisLock,
+		},
+		{name: "copy-json", keys: []string{"J"}, in: viewLocks | viewDetail, group: groupCopy, label: "copy as JSON",
 			do: (*App).copyJSON, off: (*App).noJSON},
-		{name: "save", keys: keys{"ctrl+s"}, group: groupCopy, label: "export this view",
+		{name: "save", keys: []string{"ctrl+s"}, group: groupCopy, label: "export this view",
 			do: func(a *App) cmd { return a.saveAs("") }, off: notLoaded},
 
-		{name: "release-hint", keys: keys{"x"}, in: viewLocks | viewDetail,
+		{name: "release-hint", keys: []string{"x"}, in: viewLocks | viewDetail,
 			do: func(a *App) cmd { return a.tell(releaseHint) }, off: (*App).noRelease, idle: (*App).releaseIdle},
-		{name: "undo", keys: keys{"u"}, group: groupWrite, label: "undo the last release", do: (*App).askUndo, off: (*App).noUndo},
-	}...)
-	if recording {
-		m = append(m, keyMap{
-			{name: "play", keys: keys{" ", "Z"}, group: groupTime, label: "play or pause", hint: "play", weight: 66,
-				do: (*App).togglePlay, undo: func(a *App) text.Safe { return fn.OnlyIf(a.position.Playing, "pause") }},
-			{name: "step-back", keys: keys{","}, group: groupTime, label: "step back", hint: "prev", weight: 64,
-				do: steers(func(r Recording) { r.Step(-1) })},
-			{name: "step-on", keys: keys{"."}, group: groupTime, label: "step forward", hint: "next", weight: 65,
-				do: steers(func(r Recording) { r.Step(1) })},
-			{name: "next-event", keys: keys{"}"}, group: groupTime, label: "next event", hint: "next event", weight: 34,
-				do: seeksEvent(1, "no more events")},
-			{name: "previous-event", keys: keys{"{"}, group: groupTime, label: "previous event",
-				do: seeksEvent(-1, "no earlier events")},
-			{name: "next-finding", keys: keys{")"}, group: groupTime, label: "next finding",
-				do: seeks(Recording.ToFinding, 1, "no more findings")},
-			{name: "previous-finding", keys: keys{"("}, group: groupTime, label: "previous finding",
-				do: seeks(Recording.ToFinding, -1, "no earlier findings")},
-			{name: "follow-end", keys: keys{"F"}, group: groupTime, label: "follow new data", do: steers(Recording.Follow)},
-			{name: "faster", keys: keys{"+"}, group: groupTime, label: "faster", do: func(a *App) cmd { return a.changeSpeed(true) }},
-			{name: "slower", keys: keys{"-"}, group: groupTime, label: "slower", do: func(a *App) cmd { return a.changeSpeed(false) }},
-		}...)
-	} else {
-		m = append(m, keyMap{
-			{name: "pause", keys: keys{"Z", " "}, notIn: map[string]view{" ": viewLocks | viewTour | viewSlowMotion},
-				group: groupShow, label: "pause the screen", hint: "pause", weight: 32,
-				do: (*App).togglePause, off: notLoaded, undo: func(a *App) text.Safe { return fn.OnlyIf(a.paused, "resume") }},
-			{name: "who", keys: keys{"o"}, in: viewLocks | viewDetail, group: groupWrite, label: "trace holders and waiters", hint: "trace", weight: 61,
-				do: (*App).toggleSampling, off: (*App).noSampling, undo: (*App).nextSamplingStep,
-				idle: func(a *App) bool { return a.sampling == nil && (a.shown.Target.Up() == 0 || !a.shown.Target.Samples()) }},
-			{name: "alive", keys: keys{"i"}, in: viewLocks | viewDetail, group: groupWrite, label: "check holder liveness", hint: "check", weight: 63,
-				do: (*App).askHolder, off: (*App).noHolderCheck},
-			{name: "all", keys: keys{"a"}, in: viewLocks, group: groupFind, label: "search all keys", do: (*App).toggleSearch, off: (*App).noSearch},
-			{name: "next-db", keys: keys{"b"}, in: viewLocks, group: groupFind, label: "next database", do: (*App).nextDatabase, off: (*App).noDatabases},
-			{name: "refresh", keys: keys{"r", "ctrl+r"}, group: groupShow, label: "refresh now", hint: "refresh", weight: 20, do: (*App).readAgain},
-			{name: "faster", keys: keys{"+"}, group: groupShow, label: "refresh faster",
-				do: func(a *App) cmd { return a.changeInterval(false) }},
-			{name: "slower", keys: keys{"-"}, group: groupShow, label: "refresh slower",
-				do: func(a *App) cmd { return a.changeInterval(true) }},
-		}...)
+		{name: "undo", keys: []string{"u"}, group: groupWrite, label: "undo the last release", do: (*App).askUndo, off: (*App).noUndo},
 	}
-	if lab {
-		m.named("locks").weight = 75
-		m = append(m, viewKeys(viewDemo)...)
-		m = append(m, keyMap{
-			{name: "faults", keys: keys{"F"}, group: groupDemo, label: "inject or heal a fault", hint: "faults", weight: 75,
-				do: opens(demoview.MenuFaults), off: demoSilent},
-			{name: "next-sale", keys: keys{"n"}, in: viewDemo, group: groupDemo, label: "next flash sale", hint: "next sale", weight: 77,
-				do:  func(a *App) cmd { return a.ask(demoview.Action{Sale: a.demo.NextSale()}) },
-				off: demoSilent, idle: func(a *App) bool { return !a.demo.InSale() }},
-			{name: "modes", keys: keys{"m"}, in: viewDemo, group: groupDemo, label: "change locking mode", hint: "mode", weight: 71,
-				do: opens(demoview.MenuModes), off: demoSilent},
-			{name: "scenarios", keys: keys{"s"}, in: viewDemo, group: groupDemo, label: "change scenario", hint: "scenario", weight: 74,
-				do: opens(demoview.MenuScenarios), off: demoSilent},
-			{name: "failures", keys: keys{"c"}, in: viewDemo, group: groupDemo, label: "example failures", hint: "examples", weight: 74,
-				do: opens(demoview.MenuFailures), off: demoSilent},
-			{name: "slow-motion", keys: keys{"a"}, in: viewDemo, group: groupDemo, label: "slow-motion acquisition", hint: "slow motion", weight: 73,
-				do: func(a *App) cmd { return a.slowMotion(false) }, off: demoSilent},
-			{name: "tour", keys: keys{"t"}, in: viewDemo, group: groupDemo, label: "start the guided tour", hint: "tour", weight: 73,
-				do: (*App).leaveForTour},
-			{name: "slow-motion-pause", keys: keys{" "}, in: viewSlowMotion, group: groupDemo, label: "pause or resume", hint: "pause", weight: 78,
-				do: local(func(a *App) { a.slow.TogglePause() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.slow.Paused(), "play") }},
-			{name: "slow-motion-next", keys: keys{"right"}, in: viewSlowMotion, group: groupDemo, label: "step forward", hint: "step", weight: 78,
-				do: local(func(a *App) { a.slow.Navigate(draw.Down) })},
-			{name: "slow-motion-back", keys: keys{"left"}, in: viewSlowMotion, group: groupDemo, label: "step back", hint: "step back", weight: 70,
-				do: local(func(a *App) { a.slow.Navigate(draw.Up) })},
-			{name: "slow-motion-again", keys: keys{"a"}, in: viewSlowMotion, group: groupDemo, label: "run again", hint: "run again", weight: 76,
-				do: func(a *App) cmd { return a.slowMotion(false) }},
-			{name: "slow-motion-fail", keys: keys{"f"}, in: viewSlowMotion, group: groupDemo, label: "show a failed attempt", hint: "show failure", weight: 76,
-				do: func(a *App) cmd { return a.slowMotion(true) }, idle: func(a *App) bool { return a.slow.Fail }},
-			{name: "workers", keys: keys{"w", "f2", "f3"}, in: viewDemo, group: groupDemo, label: "toggle workers/locks", hint: "workers", weight: 62,
-				do: local(func(a *App) { a.demo.ToggleWorkers() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.demo.ByWorker, "locks") }},
-			{name: "inspect", keys: keys{"enter", "d"}, in: viewDemo, group: groupDemo, label: "show lock details", hint: "details", weight: 76,
-				do: (*App).openDemoLock, idle: func(a *App) bool { return !a.demo.Moved }},
-			{name: "ways-up", keys: keys{"["}, in: viewDemo, group: groupDemo, label: "scroll modes up", do: local(func(a *App) { a.demo.ScrollModes(1) })},
-			{
-				name: "ways-down", keys: keys{"]"}, in: viewDemo, group: groupDemo,
-				label: "scroll modes down", do: local(func(a *App) { a.demo.ScrollModes(-1) }),
+}
+
+func playbackKeys() keyMap {
+	return keyMap{
+		{name: "play", keys: []string{" ", "Z"}, group: groupTime, label: "play or pause", hint: "play", weight: 66,
+			do: (*App).togglePlay, undo: func(a *App) text.Safe { return fn.OnlyIf(a.position.Playing, "pause") }},
+		{name: "step-back", keys: []string{","}, group: groupTime, label: "step back", hint: "prev", weight: 64,
+			do: steers(func(r Recording) { r.Step(-1) })},
+		{name: "step-on", keys: []string{"."}, group: groupTime, label: "step forward", hint: "next", weight: 65,
+			do: steers(func(r Recording) { r.Step(1) })},
+		{name: "next-event", keys: []string{"}"}, group: groupTime, label: "next event", hint: "next event", weight: 34,
+			do: seeksEvent(1, "no more events")},
+		{name: "previous-event", keys: []string{"{"}, group: groupTime, label: "previous event",
+			do: seeksEvent(-1, "no earlier events")},
+		{name: "next-finding", keys: []string{")"}, group: groupTime, label: "next finding",
+			do: seeks(Recording.ToFinding, 1, "no more findings")},
+		{name: "previous-finding", keys: []string{"("}, group: groupTime, label: "previous finding",
+			do: seeks(Recording.ToFinding, -1, "no earlier findings")},
+		{name: "follow-end", keys: []string{"F"}, group: groupTime, label: "follow new data", do: steers(Recording.Follow)},
+		{name: "faster", keys: []string{"+"}, group: groupTime, label: "faster", do: func(a *App) cmd { return a.changeSpeed(true) }},
+		{name: "slower", keys: []string{"-"}, group: groupTime, label: "slower", do: func(a *App) cmd { return a.changeSpeed(false) }},
+	}
+}
+
+func liveKeys() keyMap {
+	return keyMap{
+		{
+			name:   "pause",
+			keys:   []string{"Z", " "},
+			notIn:  map[string]view{" ": viewLocks | viewTour | viewSlowMotion},
+			group:  groupShow,
+			label:  "pause the screen",
+			hint:   "pause",
+			weight: 32,
+			do:     (*App).togglePause,
+			off:    notLoaded,
+			undo:   func(a *App) text.Safe { return fn.OnlyIf(a.paused, "resume") },
+		},
+		{
+			name:   "who",
+			keys:   []string{"o"},
+			in:     viewLocks | viewDetail,
+			group:  groupWrite,
+			label:  "trace holders and waiters",
+			hint:   "trace",
+			weight: 61,
+			do:     (*App).toggleSampling,
+			off:    (*App).noSampling,
+			undo:   (*App).nextSamplingStep,
+			idle: func(a *App) bool {
+				return a.sampling == nil && (a.shown.Target.Up() == 0 || !a.shown.Target.Samples())
 			},
-			{name: "heal-all", keys: keys{"H"}, group: groupDemo, label: "heal all faults", hint: "heal all", weight: 74,
-				do: func(a *App) cmd { return a.ask(demoview.Action{Heal: true}) }, idle: func(a *App) bool { return len(a.demo.Latest.Faults) == 0 }},
-		}...)
+		},
+		{
+			name:   "alive",
+			keys:   []string{"i"},
+			in:     viewLocks | viewDetail,
+			group:  groupWrite,
+			label:  "check holder liveness",
+			hint:   "check",
+			weight: 63,
+			do:     (*App).askHolder,
+			off:    (*App).noHolderCheck,
+		},
+		{name: "all", keys: []string{"a"}, in: viewLocks, group: groupFind, label: "search all keys", do: (*App).toggleSearch, off: (*App).noSearch},
+		{name: "next-db", keys: []string{"b"}, in: viewLocks, group: groupFind, label: "next database", do: (*App).nextDatabase, off: (*App).noDatabases},
+		{name: "refresh", keys: []string{"r", "ctrl+r"}, group: groupShow, label: "refresh now", hint: "refresh", weight: 20, do: (*App).readAgain},
+		{name: "faster", keys: []string{"+"}, group: groupShow, label: "refresh faster",
+			do: func(a *App) cmd { return a.changeInterval(false) }},
+		{name: "slower", keys: []string{"-"}, group: groupShow, label: "refresh slower",
+			do: func(a *App) cmd { return a.changeInterval(true) }},
 	}
-	if tour {
-		m = append(m, viewKeys(viewTour)...)
-		m = append(m, keyMap{
-			{name: "tour-next", keys: keys{"right", "enter"}, in: viewTour, group: groupTour, label: "next step", hint: "next step", weight: 76,
-				do: func(a *App) cmd { return a.turn(1) }, idle: func(a *App) bool { return a.tour.Wanted == len(demo.Steps)-1 }},
-			{name: "tour-back", keys: keys{"left"}, in: viewTour, group: groupTour, label: "previous step", hint: "back", weight: 75,
-				do: func(a *App) cmd { return a.turn(-1) }, idle: func(a *App) bool { return a.tour.Wanted == 0 }},
-			{name: "tour-pause", keys: keys{" "}, in: viewTour, group: groupTour, label: "pause or resume", hint: "pause", weight: 75,
-				do: local(func(a *App) { a.tour.TogglePause() }), undo: func(a *App) text.Safe { return fn.OnlyIf(a.tour.Paused(), "play") }},
-			{name: "tour-again", keys: keys{"a"}, in: viewTour, group: groupTour, label: "repeat this step", hint: "repeat", weight: 73,
-				do: func(a *App) cmd { return a.turn(0) }},
-		}...)
-	}
-	return append(m, keyMap{
-		{name: "findings-alias", keys: keys{"6"}, do: turnsTo(viewFindings)}, // released, and not listed
-		{name: "back", keys: keys{"esc"}, group: groupLeave, label: "back, or clear filter", hint: "back", weight: 90,
+}
+
+func leavingKeys() keyMap {
+	return keyMap{
+		{name: "findings-alias", keys: []string{"6"}, do: turnsTo(viewFindings)}, // released, and not listed
+		{name: "back", keys: []string{"esc"}, group: groupLeave, label: "back, or clear filter", hint: "back", weight: 90,
 			do: (*App).back, inHelp: (*App).backFromHelp, idle: (*App).nothingToUndo,
 			undo: func(a *App) text.Safe { return fn.OnlyIf(a.returnsToDemo(), "demo") }},
-		{name: "quit", keys: keys{"q", "f10"}, group: groupLeave, label: "back, or quit", hint: "quit", weight: 80,
+		{name: "quit", keys: []string{"q", "f10"}, group: groupLeave, label: "back, or quit", hint: "quit", weight: 80,
 			do: (*App).leaveOrQuit, inHelp: closeHelp, idle: func(a *App) bool { return a.view != a.home }},
-		{name: "quit-now", keys: keys{"ctrl+c"}, group: groupLeave, label: "quit now", do: runs(quit)},
-		{name: "suspend", keys: keys{"ctrl+z"}, group: groupLeave, label: "suspend", do: suspend, inHelp: suspend, off: cannotSuspend},
-	}...)
+		{name: "quit-now", keys: []string{"ctrl+c"}, group: groupLeave, label: "quit now", do: runs(quit)},
+		{name: "suspend", keys: []string{"ctrl+z"}, group: groupLeave, label: "suspend", do: suspend, inHelp: suspend, off: cannotSuspend},
+	}
 }
 
 const releaseHint = "press shift+x to force-release a lock"
@@ -220,8 +330,14 @@ func moving(name string, m draw.Move, label text.Safe, keys ...string) *binding 
 
 // sorting is the row of a key that sorts the locks by one column.
 func sorting(key string, by lockview.Order, label text.Safe) *binding {
-	return &binding{name: "sort-" + lockview.OrderAliases[by], keys: []string{key}, in: viewLocks, group: groupSort, label: label,
-		do: func(a *App) cmd { return a.cycleOrder(by) }}
+	return &binding{
+		name:  "sort-" + lockview.OrderAliases[by],
+		keys:  []string{key},
+		in:    viewLocks,
+		group: groupSort,
+		label: label,
+		do:    func(a *App) cmd { return a.cycleOrder(by) },
+	}
 }
 
 // local is for a key that changes the screen and starts no work outside the loop.

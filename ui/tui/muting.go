@@ -28,7 +28,9 @@ func (m *mutes) load(load func() []string) {
 		return
 	}
 	if globs := load(); !slices.Equal(globs, m.loaded) {
-		m.globs, m.loaded, m.series = globs, globs, nil
+		m.globs = globs
+		m.loaded = globs
+		m.series = nil
 	}
 }
 
@@ -36,7 +38,8 @@ func (m *mutes) apply(s inspect.Snapshot, folds inspect.Groups) inspect.Snapshot
 	if !slices.Equal(folds, m.folds) {
 		m.series = nil
 	}
-	m.folds, m.stats = folds, s.Groups
+	m.folds = folds
+	m.stats = s.Groups
 	if len(m.globs) == 0 {
 		return s
 	}
@@ -89,16 +92,21 @@ func (a *App) selectedIsMuted() bool { return slices.ContainsFunc(a.selectedPatt
 
 func (a *App) toggleMute() cmd {
 	patterns := a.selectedPatterns()
-	globs, name := fn.Map(patterns, mute.GlobOf), words.Prose(patterns[0])
+	globs := fn.Map(patterns, mute.GlobOf)
+	name := words.Prose(patterns[0])
 	a.locks.MovedAt = a.now
 	if a.selectedIsMuted() {
-		return a.setMutes(slices.DeleteFunc(slices.Clone(a.mutes.globs), func(glob string) bool { return slices.Contains(globs, glob) }), "unmuted "+name)
+		return a.setMutes(slices.DeleteFunc(slices.Clone(a.mutes.globs), func(glob string) bool {
+			return slices.Contains(globs, glob)
+		}), "unmuted "+name)
 	}
 	lasting := fn.OnlyIf(a.conf.SaveMuted != nil, ", also in later runs,") // a replay or a demo saves nothing
-	return a.setMutes(append(slices.Clip(a.mutes.globs), globs[0]), "press I to undo: muted unconfirmed alarms"+lasting+" of "+name)
+	message := "press I to undo: muted unconfirmed alarms" + lasting + " of " + name
+	return a.setMutes(append(slices.Clip(a.mutes.globs), globs[0]), message)
 }
 
-// mutedOnView returns the muted groups of all deployments on the screen, sorted. A glob appears once for each that mutes it.
+// mutedOnView returns the muted groups of all deployments on the screen, sorted. A glob appears once
+// for each that mutes it.
 func (a *App) mutedOnView() (globs []string) {
 	for _, o := range a.onView() {
 		globs = append(globs, o.mutes.globs...)
@@ -113,19 +121,24 @@ func (a *App) unmuteBy(arg string) cmd {
 	all := a.mutedOnView()
 	undone := len(all) - len(slices.DeleteFunc(all, meant))
 	if undone == 0 {
-		return a.complain(fn.If(arg == "", "no group is muted", words.Prose(arg)+" is not muted"))
+		if arg == "" {
+			return a.complain("no group is muted")
+		}
+		return a.complain(words.Prose(arg) + " is not muted")
 	}
 	var next []cmd
 	for _, o := range a.onView() {
 		if slices.ContainsFunc(o.mutes.globs, meant) {
-			next = append(next, o.setMutes(slices.DeleteFunc(slices.Clone(o.mutes.globs), meant), "unmuted "+words.Plural(undone, "group", "groups")))
+			kept := slices.DeleteFunc(slices.Clone(o.mutes.globs), meant)
+			next = append(next, o.setMutes(kept, "unmuted "+words.Plural(undone, "group", "groups")))
 		}
 	}
 	return batch(next...)
 }
 
 func (a *App) setMutes(globs []string, message text.Safe) cmd {
-	a.mutes.globs, a.mutes.series = globs, nil
+	a.mutes.globs = globs
+	a.mutes.series = nil
 	a.tell(message)
 	save := a.conf.SaveMuted
 	return batch(a.fillLocks(), a.backend.guarded(func() tea.Msg {

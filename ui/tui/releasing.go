@@ -41,7 +41,8 @@ func (a *App) noRelease() text.Safe {
 // releaseIdle reports whether the screen shows nothing that could be released.
 func (a *App) releaseIdle() bool {
 	l := a.subject()
-	gone := l != nil && l.State == inspect.Expired && (a.view != viewLocks || a.marks.Len() == 0)
+	hasMarks := a.view == viewLocks && a.marks.Len() > 0
+	gone := l != nil && l.State == inspect.Expired && !hasMarks
 	return gone || a.storeRefuses() || words.QuorumLost(a.shown.Target)
 }
 
@@ -71,23 +72,30 @@ func (a *App) releaseBy(arg string) cmd {
 		if a.marks.Len() == 0 {
 			return a.complain("no locks marked; press m to mark one")
 		}
-		return a.openRelease(words.Plural(a.marks.Len(), "marked lock", "marked locks"), a.marks.Locks(&a.live), a.marks.Tokens)
+		what := words.Plural(a.marks.Len(), "marked lock", "marked locks")
+		return a.openRelease(what, a.marks.Locks(&a.live), a.marks.Tokens)
 	case "owner":
-		owned, name, why := a.ownersLocks()
-		if why != "" {
-			return a.complain(why)
-		}
-		what := words.Plural(owned.Len(), "lock", "locks") + " held by " + name
-		if a.live.Scan.Passes == 0 {
-			what += " (found so far)"
-		}
-		if a.forbidden() != "" {
-			return a.complain(a.forbidden())
-		}
-		a.dialogs++
-		return a.perform(a.dialog.OpenReleaseByOwner(what, owned.Locks(&a.live), owned.Tokens, a.auditNote(), a.asksHolders(), a.now))
+		return a.releaseByOwner()
 	}
 	return a.complain("usage: release [marked|owner|held TIME [GLOB]]")
+}
+
+// releaseByOwner opens the dialog for all locks of the selected lock's holder.
+func (a *App) releaseByOwner() cmd {
+	owned, name, why := a.ownersLocks()
+	if why != "" {
+		return a.complain(why)
+	}
+	what := words.Plural(owned.Len(), "lock", "locks") + " held by " + name
+	if a.live.Scan.Passes == 0 {
+		what += " (found so far)"
+	}
+	if a.forbidden() != "" {
+		return a.complain(a.forbidden())
+	}
+	a.dialogs++
+	locks := owned.Locks(&a.live)
+	return a.perform(a.dialog.OpenReleaseByOwner(what, locks, owned.Tokens, a.auditNote(), a.asksHolders(), a.now))
 }
 
 // releaseByAge opens the dialog for the locks that match a glob, or else for those of the selected group.
@@ -96,6 +104,7 @@ func (a *App) releaseByAge(args []string) cmd {
 	if len(args) == 0 || len(args) > 2 {
 		return a.complain(usage)
 	}
+
 	heldFor, err := typed.Duration(args[0])
 	patterns := a.selectedPatterns()
 	var scope string
@@ -114,6 +123,7 @@ func (a *App) releaseByAge(args []string) cmd {
 		scope = patterns[0]
 		matches = func(key string) bool { return a.mutes.groupOf(key) == scope }
 	}
+
 	locks := slices.DeleteFunc(slices.Clone(a.live.Locks), func(l *inspect.Lock) bool {
 		return l.Companion != nil || l.State == inspect.Expired || !matches(l.ID.Key)
 	})
@@ -124,7 +134,8 @@ func (a *App) releaseByAge(args []string) cmd {
 
 // auditNote says where a release is recorded, "" if nowhere.
 func (a *App) auditNote() text.Safe {
-	return fn.OnlyIf(a.conf.Audit != nil, words.Join(" as ", "Recorded in the audit log", words.Prose(a.conf.Operator))+".")
+	note := words.Join(" as ", "Recorded in the audit log", words.Prose(a.conf.Operator))
+	return fn.OnlyIf(a.conf.Audit != nil, note+".")
 }
 
 // ownersLocks returns the locks with the same holder name as the selected lock. Each has its token,
@@ -139,7 +150,9 @@ func (a *App) ownersLocks() (owned lockinfo.Marks, name, why text.Safe) {
 		return owned, "", "unknown holder: mark the locks individually"
 	}
 	for _, other := range a.shown.Locks {
-		i := slices.IndexFunc(other.Owners, func(one inspect.Owner) bool { return release.OwnedBy(other, one, o.Called()) })
+		i := slices.IndexFunc(other.Owners, func(one inspect.Owner) bool {
+			return release.OwnedBy(other, one, o.Called())
+		})
 		if i >= 0 {
 			owned.Set(other.ID, other.Owners[i].Token)
 		}

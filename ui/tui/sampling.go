@@ -36,10 +36,12 @@ func (a *App) canSample() bool { return a.conf.Sample != nil && a.conf.NoSample 
 func (a *App) needsTrace() bool {
 	t := a.shown.Target
 	_, began := a.traced[t.DB]
-	return a.loaded && !began && a.canSample() && t.Samples() && !words.QuorumLost(t)
+	canTrace := a.canSample() && t.Samples() && !words.QuorumLost(t)
+	return a.loaded && !began && canTrace
 }
 
-// noteTrace keeps for each database when a trace of all locks last had results. A trace that was refused has none, and must not reassure.
+// noteTrace keeps for each database when a trace of all locks last had results. A trace that was
+// refused has none, and must not reassure.
 func (a *App) noteTrace(s *inspect.Snapshot) {
 	if a.sampling == nil {
 		return
@@ -89,8 +91,10 @@ func (a *App) isSampling() bool {
 func (a *App) samplingPaused() (paused bool) {
 	for _, o := range a.allApps() {
 		if o.sampling != nil {
-			t, waits := o.live.Target, o.conf.SamplePaused != nil && o.conf.SamplePaused()
-			if reachable := len(t.Nodes) == 0 || t.Up() > 0 || words.Pending(t); reachable && !waits {
+			t := o.live.Target
+			waits := o.conf.SamplePaused != nil && o.conf.SamplePaused()
+			reachable := len(t.Nodes) == 0 || t.Up() > 0 || words.Pending(t)
+			if reachable && !waits {
 				return false
 			}
 			paused = true
@@ -136,7 +140,8 @@ func (a *App) startRequestedTrace() cmd {
 
 func (a *App) startSampling() cmd {
 	ctx, stop := context.WithCancel(a.backend.ctx)
-	s, sample := &sampling{stop: stop}, a.conf.Sample
+	s := &sampling{stop: stop}
+	sample := a.conf.Sample
 	a.sampling = s
 	if a.traced == nil {
 		a.traced = make(map[int]time.Time)
@@ -172,7 +177,8 @@ func (a *App) showSamplingFailure() {
 		return
 	}
 	why := a.conf.SampleFailure()
-	failure, earlier := fn.OnlyIf(why != "", a.withDeployment(why)), a.sampling.failure
+	failure := fn.OnlyIf(why != "", a.withDeployment(why))
+	earlier := a.sampling.failure
 	a.sampling.failure = failure
 	switch {
 	case failure == earlier:

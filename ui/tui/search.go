@@ -32,13 +32,17 @@ func (a *App) noSearch() text.Safe {
 
 func (a *App) toggleSearch() cmd {
 	all := !a.searching()
-	a.tell(fn.If[text.Safe](all, "searching all keys; press a to go back", "no longer searching all keys") +
-		fn.OnlyIf(a.paused, "; press Z to see the results"))
+	message := text.Safe("no longer searching all keys")
+	if all {
+		message = "searching all keys; press a to go back"
+	}
+	a.tell(message + fn.OnlyIf(a.paused, "; press Z to see the results"))
 	return batch(fn.Map(a.onView(), func(o *App) cmd {
 		if _, ok := o.backend.source.(Searcher); !ok {
 			return nil
 		}
-		o.locks.SearchAll, o.locks.Widened = inspect.Known(all), false
+		o.locks.SearchAll = inspect.Known(all)
+		o.locks.Widened = false
 		return o.backend.setAll(all)
 	})...)
 }
@@ -47,9 +51,14 @@ func (a *App) toggleSearch() cmd {
 // chosen with the key.
 func (a *App) widenSearch() cmd {
 	s := &a.live
-	if !a.conf.SearchAllIfEmpty || a.locks.SearchAll.Known || a.searching() || len(s.Locks) > 0 || s.Scan.Passes == 0 || s.Blind() || a.noSearch() != "" {
+	if !a.conf.SearchAllIfEmpty || a.locks.SearchAll.Known || a.searching() {
 		return nil
 	}
-	a.locks.SearchAll, a.locks.Widened = inspect.Known(true), true
+	foundNoLock := len(s.Locks) == 0 && s.Scan.Passes != 0 && !s.Blind()
+	if !foundNoLock || a.noSearch() != "" {
+		return nil
+	}
+	a.locks.SearchAll = inspect.Known(true)
+	a.locks.Widened = true
 	return a.backend.setAll(true)
 }

@@ -48,7 +48,8 @@ func (a *App) destination() (to screen.Link, why text.Safe) {
 	if g := a.locks.SelectedGroup(); g != nil && a.view == viewLocks {
 		return screen.Link{Filter: g.Filter()}, ""
 	}
-	l, why := a.subject(), a.noSubject()
+	l := a.subject()
+	why = a.noSubject()
 	if a.view == viewEvents {
 		if f := a.events.GroupFilter(); f != "" {
 			return screen.Link{Filter: f}, ""
@@ -57,7 +58,8 @@ func (a *App) destination() (to screen.Link, why text.Safe) {
 		if key == "" {
 			return to, "no lock event is selected"
 		}
-		l, why = fn.Find(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key }), notListed
+		l = fn.Find(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key })
+		why = notListed
 	}
 	if l == nil {
 		return to, why
@@ -135,7 +137,8 @@ func (a *App) copyCommands() cmd {
 
 // lookCommands read the TTL and the value. Of a collection they read one page, since it may be large.
 func lookCommands(l *inspect.Lock) string {
-	key, keyType := l.ID.Key, ""
+	key := l.ID.Key
+	keyType := ""
 	for i := range l.Copies {
 		if lockinfo.HasKey(l.Copies[i]) {
 			keyType = cmp.Or(keyType, l.Copies[i].Type)
@@ -160,7 +163,8 @@ func (a *App) noJSON() text.Safe {
 }
 
 func (a *App) copyJSON() cmd {
-	l, one := a.subject(), a.shown
+	l := a.subject()
+	one := a.shown
 	one.Locks = []*inspect.Lock{l}
 	return a.backend.copyJSON(a.conf.JSON, one, screen.Live.Key(l.ID.Key)+" as JSON")
 }
@@ -178,5 +182,6 @@ func (a *App) storeRefuses() bool {
 		return true
 	}
 	l := a.subject()
-	return l != nil && l.Told != nil && l.Told.Refusal != "" && len(l.Owners) < 2 && a.marks.Len() == 0
+	isRefused := l != nil && l.Told != nil && l.Told.Refusal != ""
+	return isRefused && len(l.Owners) < 2 && a.marks.Len() == 0
 }

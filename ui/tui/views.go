@@ -11,7 +11,6 @@ import (
 	"dlock/ui/tui/internal/detailview"
 	"dlock/ui/tui/internal/eventview"
 	"dlock/ui/tui/internal/findingview"
-	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/tui/internal/nodeview"
 	"dlock/ui/tui/internal/screen"
@@ -61,20 +60,33 @@ func (v view) name() string {
 	return viewTable[slices.IndexFunc(viewTable, func(s viewSpec) bool { return s.id == v })].name
 }
 
-// viewKeys are the keys that turn to these views. article stands before their names in the help.
+// viewKeys are the keys that turn to these views.
 func viewKeys(of view) (m keyMap) {
 	for _, s := range viewTable {
 		if s.id&of != 0 && s.key != "" {
 			label := text.Clean(s.name)
-			m = append(m, &binding{name: s.name, keys: []string{s.key}, group: groupViews, label: label, hint: label, weight: s.weight,
-				do: turnsTo(s.id), idle: shows(s.id)})
+			m = append(m, &binding{
+				name:   s.name,
+				keys:   []string{s.key},
+				group:  groupViews,
+				label:  label,
+				hint:   label,
+				weight: s.weight,
+				do:     turnsTo(s.id),
+				idle:   shows(s.id),
+			})
 		}
 	}
 	return m
 }
 
 // findingsKey numbers the views without a gap: the findings follow the view of a demo or a tour, if there is one.
-func findingsKey(afterDemo bool) string { return fn.If(afterDemo, "5", "4") }
+func findingsKey(afterDemo bool) string {
+	if afterDemo {
+		return "5"
+	}
+	return "4"
+}
 
 func linkingViews() (found view) {
 	for _, s := range viewTable {
@@ -105,9 +117,15 @@ func newViewSet(create func(viewSpec) screen.View) viewSet {
 		all[s.id] = create(s)
 	}
 	return viewSet{
-		views: all, locks: all[viewLocks].(*lockview.View), detail: all[viewDetail].(*detailview.View), nodes: all[viewNodes].(*nodeview.View),
-		events: all[viewEvents].(*eventview.View), demo: all[viewDemo].(*demoview.View), tour: all[viewTour].(*demoview.Tour),
-		findings: all[viewFindings].(*findingview.View), slow: all[viewSlowMotion].(*demoview.SlowMotion),
+		views:    all,
+		locks:    all[viewLocks].(*lockview.View),
+		detail:   all[viewDetail].(*detailview.View),
+		nodes:    all[viewNodes].(*nodeview.View),
+		events:   all[viewEvents].(*eventview.View),
+		demo:     all[viewDemo].(*demoview.View),
+		tour:     all[viewTour].(*demoview.Tour),
+		findings: all[viewFindings].(*findingview.View),
+		slow:     all[viewSlowMotion].(*demoview.SlowMotion),
 	}
 }
 
@@ -129,7 +147,9 @@ func (a *App) move(m draw.Move) {
 		a.help.Navigate(m)
 		return
 	}
-	m = fn.If(m == draw.Down && a.inOverview(), draw.Top, m)
+	if m == draw.Down && a.inOverview() {
+		m = draw.Top
+	}
 	if a.fleet.joint() {
 		a.fleet.navigate(m)
 	} else {
@@ -145,7 +165,8 @@ func (a *App) goTo(v view) {
 	if a.view != v {
 		a.notice = notice{} // it was about the view that is left
 	}
-	a.view, a.from = v, a.home
+	a.view = v
+	a.from = a.home
 	a.turned++
 	a.fillView()
 }
@@ -191,7 +212,8 @@ func (a *App) openLock(l inspect.Lock) {
 }
 
 func (a *App) openEvents() {
-	a.events.Only, a.events.Follow = a.subject().ID, true
+	a.events.Only = a.subject().ID
+	a.events.Follow = true
 	a.events.SetData(&a.shown)
 	a.enter(viewEvents)
 }
@@ -227,7 +249,9 @@ func (a *App) back() cmd {
 
 func (a *App) nothingToUndo() bool {
 	hasMarks := a.view == viewLocks && a.marked() > 0
-	return a.view == a.home && !a.returnsToDemo() && !a.zoom && !a.narrowed() && !hasMarks
+	isAtTopLevel := a.view == a.home && !a.returnsToDemo()
+	isAdjusted := a.zoom || a.narrowed() || hasMarks
+	return isAtTopLevel && !isAdjusted
 }
 
 // leaveView goes where this view was entered from.
