@@ -24,4 +24,19 @@
 // Where several libraries write the same format, an occasional SCRIPT EXISTS shows whose scripts the
 // server has cached. Companions (a lock's auxiliary keys) are read on each poll for locks on screen,
 // every few seconds for up to a few thousand others, and beyond that together with the value.
+//
+// # Reading keys
+//
+//   - sampling.go builds a key's sample, beginning with its TTL, and values.go reads the values of strings.
+//   - reread.go decides when a value is read again.
+//   - raw.go reads a named key in an unknown format within fixed bounds. Only dlock why KEY and the release of
+//     one of its entries request that, with Config.Raw of package inspect.
+//
+// # Finding locks with other names
+//
+//   - isolated.go finds the possible locks of cron jobs for dlock why. siblings.go picks the names that few
+//     others resemble, and package dialect rules out data and secrets.
+//   - namedsiblings.go adds the keys whose siblings a trace shows to be locks.
+//   - scannednames.go finds the keys of a followed group before the next scan.
+//   - cachesample.go samples a prefix that a library uses for both its cache and its locks.
 package redis

@@ -9,6 +9,10 @@
 // own.
 //
 // Keys, user names, client names and error texts are raw bytes from a server.
+//
+// Only Node.Monitor of package node can start a sample. On Redlock nodes, voters.go picks one node to trace for
+// all locks, and reads the votes. A poll can find a token before its sample has ended, so recent.go looks up
+// its client in the output so far. The live view adds the results to its snapshots before those are recorded.
 package who
 
 import (
