@@ -143,8 +143,8 @@ type NodeStatus struct {
 	// Recordings do not keep it.
 	RepliesLate bool
 	// Partial is why a reachable node may lack existing keys, as the rest of a sentence about it: it is one
-	// shard of a cluster and was scanned, is a replica without a link to its primary, is loading, or has
-	// come back and its locks are still being read again. It is "" if nothing suggests that.
+	// shard of a cluster and was scanned, is a replica without a link to its primary, is loading, has stopped
+	// replying, or has come back and its locks are still being read again. It is "" if nothing suggests that.
 	Partial string
 	// Role is "master" or "replica". Role and Version are "" if unknown.
 	Role, Version string

@@ -19,7 +19,7 @@ const (
 
 // awaitReplies receives replies until no member is busy or ctx ends. A Watch waits for at most the longest timeout,
 // and less for a minority that is far slower than usual. Those members are then late: their jobs go on, and only a
-// timeout makes them down.
+// timeout makes them down. A Get waits as briefly for the members that a running Watch cannot reach.
 func (in *inspection) awaitReplies(ctx context.Context) {
 	began := in.inspector.now()
 	var deadline, late <-chan time.Time
@@ -27,7 +27,7 @@ func (in *inspection) awaitReplies(ctx context.Context) {
 		deadline = time.After(max(in.inspector.currentInterval()/4, in.longestTimeout()) + timeoutGrace)
 	}
 	for slices.ContainsFunc(in.members, in.awaits) {
-		if in.purpose == forWatch && late == nil && in.hasEnoughReplies() {
+		if late == nil && in.canProceed() {
 			late = time.After(in.lateAfter(in.inspector.now().Sub(began)))
 		}
 		select {
@@ -36,6 +36,9 @@ func (in *inspection) awaitReplies(ctx context.Context) {
 		case <-late:
 			in.markLate()
 		case <-deadline:
+			if in.replied() > 0 { // otherwise the link may be slow, and no sample is newer than theirs
+				in.markLate()
+			}
 			return
 		case <-ctx.Done():
 			return
@@ -46,7 +49,7 @@ func (in *inspection) awaitReplies(ctx context.Context) {
 // awaits leaves out the members of a Watch that are down or late, since they would slow every poll.
 func (in *inspection) awaits(m *member) bool {
 	if in.purpose != forWatch {
-		return m.busy
+		return m.busy && !m.late
 	}
 	return m.busy && m.failures == 0 && !m.late
 }
@@ -60,24 +63,33 @@ func (in *inspection) longestTimeout() (longest time.Duration) {
 	return longest
 }
 
-// hasEnoughReplies reports whether locks can be classified without the busy members: by a quorum, or on any shard.
-func (in *inspection) hasEnoughReplies() bool {
+// canProceed reports whether locks may be classified without the busy members: by a quorum, or on any shard.
+func (in *inspection) canProceed() bool {
+	isExpected := func(m *member) bool { return m.busy && !m.unreachableInWatch }
+	if in.purpose != forWatch && slices.ContainsFunc(in.members, isExpected) {
+		return false
+	}
+	return in.replied() >= max(1, in.inspector.quorum)
+}
+
+func (in *inspection) replied() int {
 	replied := 0
 	for _, m := range in.members {
 		if !m.busy && m.answers() {
 			replied++
 		}
 	}
-	return replied >= max(1, in.inspector.quorum)
+	return replied
 }
 
 // lateAfter is how much longer to wait once enough members have replied. It allows for a link that is slow for all,
-// for a member that is always slow, and for a user who has raised the timeout.
+// for a member that is always slow, and for a user who has raised the timeout. A member that has never replied
+// needs only the last, since it has no samples that could be outdated.
 func (in *inspection) lateAfter(othersTook time.Duration) time.Duration {
-	wait := max(minLateAfter, othersTook, in.longestTimeout()/4)
+	wait := max(minLateAfter, in.longestTimeout()/4)
 	for _, m := range in.members {
-		if in.awaits(m) {
-			wait = max(wait, m.jobTime*3/2-othersTook)
+		if in.awaits(m) && m.status.State != judge.NodePending {
+			wait = max(wait, othersTook, m.expectedJobTime()-othersTook)
 		}
 	}
 	return wait
@@ -87,10 +99,35 @@ func (in *inspection) markLate() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for _, m := range in.members {
-		if in.awaits(m) {
-			m.late = true
+		if !in.awaits(m) {
+			continue
+		}
+		m.late = true
+		if m.unreachableInWatch {
+			in.failed(m, &evidence.Failure{Cause: evidence.TimedOut, Text: "still no reply"}, in.inspector.now())
+		} else if m.status.State == judge.NodePending {
+			m.status.Error = "has not replied yet"
 		}
 	}
+}
+
+func (m *member) expectedJobTime() time.Duration { return m.jobTime * 3 / 2 }
+
+// isStalled reports whether a late member has exceeded its timeout. A retry or a tunnel's login can keep it from
+// being down for much longer.
+func (m *member) isStalled(now time.Time) bool {
+	return m.late && now.Sub(m.launched) > max(m.server.Describe().Timeout, m.expectedJobTime())
+}
+
+// stallHidesLocks reports whether the members that still reply are too few to show all locks.
+func (in *inspection) stallHidesLocks(now time.Time) bool {
+	replying := 0
+	for _, m := range in.members {
+		if m.answers() && !m.isStalled(now) {
+			replying++
+		}
+	}
+	return in.layout.Sharded() || replying < in.inspector.quorum
 }
 
 func (m *member) noteReply(now time.Time, err error) {

@@ -2,6 +2,7 @@ package poll
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -74,4 +75,71 @@ func TestASlowNodeDoesNotDelayTheOthers(t *testing.T) {
 			})
 		})
 	}
+}
+
+type refusingServer struct{ delayedServer }
+
+func (*refusingServer) Look(context.Context, store.Request) store.Report {
+	return store.Report{Err: errors.New("connection refused")}
+}
+
+func TestAStalledNodeThatIsNeededMakesSnapshotsBlind(t *testing.T) {
+	for name, c := range map[string]struct{ sharded, oneDown, blind bool }{
+		"a shard":              {sharded: true, blind: true},
+		"the last of a quorum": {oneDown: true, blind: true},
+		"a minority":           {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				layout := withHungNode(time.Now().Add(3 * time.Second))
+				if c.oneDown {
+					layout.Servers[1] = &refusingServer{delayedServer{name: "n2"}}
+				}
+				if c.sharded {
+					layout.Topology = evidence.Cluster
+					layout.Owners = []int16{0, 1, 2}
+					layout.Slot = func(string) int { return 2 }
+				}
+				ctx, stop := context.WithTimeout(t.Context(), 10*time.Second)
+				defer stop()
+				var all []judge.Snapshot
+				_ = New(layout, Config{}, time.Now).Watch(ctx, func(s judge.Snapshot) { all = append(all, s) })
+
+				last := all[len(all)-1]
+				if all[1].Blind() || last.Blind() != c.blind {
+					t.Errorf("blind before the stall: %t, during it: %t", all[1].Blind(), last.Blind())
+				}
+				if gap := last.At.Sub(all[len(all)-2].At); gap > last.Interval {
+					t.Errorf("each poll takes %v", gap)
+				}
+			})
+		})
+	}
+}
+
+func withHungNode(from time.Time) *store.Layout {
+	return &store.Layout{Topology: evidence.Redlock, Servers: []store.Server{
+		&delayedServer{name: "n1"},
+		&delayedServer{name: "n2"},
+		&delayedServer{name: "n3", slowFrom: from, delay: time.Hour},
+	}}
+}
+
+func TestGetDoesNotWaitForANodeThatTheWatchCannotReach(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		i := New(withHungNode(time.Now()), Config{}, time.Now)
+		if s, _ := i.Get(t.Context(), "lock:a"); s.Target.Up() != 3 {
+			t.Errorf("without a Watch, %d nodes were read", s.Target.Up())
+		}
+
+		go func() { _ = i.Watch(t.Context(), func(judge.Snapshot) {}) }()
+		time.Sleep(3 * time.Second)
+		s, err := i.Get(t.Context(), "lock:a")
+		if err != nil || s.Complete || s.Target.Nodes[2].State != judge.NodeDown {
+			t.Errorf("%v: %+v", err, s.Target.Nodes[2])
+		}
+		if l := lock(t, s, "lock:a"); l.State != judge.Held || l.Votes.Agree != 2 {
+			t.Errorf("%+v", l)
+		}
+	})
 }

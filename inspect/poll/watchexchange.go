@@ -10,13 +10,20 @@ import (
 
 // A Get or a release can run concurrently with a Watch. This file exchanges data between them.
 
-// copyFromWatch copies the samples and history of some keys from a running Watch.
+// copyFromWatch copies the samples and history of some keys from a running Watch, and which nodes it cannot reach.
 func (in *inspection) copyFromWatch(live *inspection, keys []string) {
 	if live == nil {
 		return
 	}
 	live.mu.Lock()
 	defer live.mu.Unlock()
+	for _, m := range in.members {
+		if watched := live.at(m.server); watched != nil {
+			m.unreachableInWatch = watched.status.State == judge.NodeDown || watched.isStalled(in.inspector.now())
+		}
+	}
+	in.replies = make(chan reply, len(in.members)) // those nodes may reply after the Get has returned
+
 	in.history = live.history.Extract(keys)
 	for _, key := range keys {
 		in.related.companions[key] = slices.Clone(live.related.companions[key])

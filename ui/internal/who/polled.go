@@ -2,6 +2,7 @@ package who
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -96,8 +97,14 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 		p.stuck = make(map[string]*stuckLock)
 		p.gaps = make(map[string]Gap)
 		p.polling.Began = s.At
-	} else if pause := s.At.Sub(last.At); s.Target.Up() < s.Target.Needed() || pause > 3*s.Interval+time.Second {
+	} else if pause := s.At.Sub(last.At); s.Target.Up() < s.Target.Needed() || pause > longestPollGap(&s) {
 		p.polling.addBlind(last.At, s.At)
+		p.blindAt = s.At
+	} else if since, stalled := stalledSince(&s); stalled {
+		if since.Before(p.blindAt) {
+			since = p.blindAt
+		}
+		p.polling.addBlind(since, s.At)
 		p.blindAt = s.At
 	} else if deniesKeys(&s) && slices.ContainsFunc(s.Locks, IsDenied) {
 		p.polling.Denied += pause
@@ -119,6 +126,19 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 	}
 	p.noteStuck(s)
 	p.targetLongHolds(s)
+}
+
+func longestPollGap(s *inspect.Snapshot) time.Duration { return 3*s.Interval + time.Second }
+
+// stalledSince returns the last reply of a needed node that polls have gone on without, although it is not down yet.
+func stalledSince(s *inspect.Snapshot) (since time.Time, stalled bool) {
+	for _, n := range s.Target.Nodes {
+		isOutdated := !n.SampledAt.IsZero() && s.At.Sub(n.SampledAt) > longestPollGap(s)
+		if n.Up() && n.Partial != "" && isOutdated && s.Blind() {
+			return n.SampledAt, true
+		}
+	}
+	return time.Time{}, false
 }
 
 // IsDenied reports whether the ACL hides the lock's state.
@@ -166,6 +186,34 @@ func (p *Polled) lacksQuorum() (lacks, polled bool) {
 	defer p.mu.Unlock()
 	t := p.polling.Last.Target
 	return len(t.Nodes) > 0 && t.Up() < t.Needed(), len(t.Nodes) > 0
+}
+
+// current returns the last snapshot, unless it is old: the live view passes on none between two traces.
+func (p *Polled) current() inspect.Snapshot {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if time.Since(p.polling.Last.At) > longestPollGap(&p.polling.Last) {
+		return inspect.Snapshot{}
+	}
+	return p.polling.Last
+}
+
+// unreachableShard returns why the Watch gets no reply from a shard while it does from others, or nil.
+func (p *Polled) unreachableShard(addr string) error {
+	t := p.current().Target
+	if t.Topology != inspect.Cluster || t.Up() == 0 {
+		return nil
+	}
+	for _, n := range t.Nodes {
+		if n.Addr == addr && hasNoReply(n) {
+			return errors.New(n.Error)
+		}
+	}
+	return nil
+}
+
+func hasNoReply(n inspect.NodeStatus) bool {
+	return n.State == inspect.NodeDown || n.State == inspect.NodePending
 }
 
 // locks returns those of the last snapshot, by key.
