@@ -23,8 +23,12 @@ func Others(p inspect.Progress) text.Safe {
 	return "about " + text.Count(p.Others) + " more locks with other key names"
 }
 
-// ShowsOthers is [Others] with the key or the option that shows those locks.
+// ShowsOthers is [Others] with the key or the option that shows those locks. If they were not counted, it says
+// that there may be some.
 func ShowsOthers(p inspect.Progress, by text.Safe) text.Safe {
+	if p.Others == 0 && p.Unsurveyed && !AllKeys(p) {
+		return "possibly more locks with other key names: " + by + " searches for them"
+	}
 	if p.Others == 0 {
 		return ""
 	}

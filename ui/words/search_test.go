@@ -15,3 +15,15 @@ func TestNotPolledCountsSkippedKeys(t *testing.T) {
 		t.Errorf("after a scan that skipped keys: %q", got)
 	}
 }
+
+func TestLocksThatWereNotCountedAreNotNone(t *testing.T) {
+	for want, scan := range map[string]inspect.Progress{
+		"possibly more locks with other key names: --all searches for them": {Unsurveyed: true},
+		"about 2 more locks with other key names: --all shows them":         {Unsurveyed: true, Others: 2},
+		"": {Unsurveyed: true, Match: []string{"*"}},
+	} {
+		if got := ShowsOthers(scan, "--all"); string(got) != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
