@@ -125,6 +125,9 @@ func connect(ctx context.Context, n *node.Node, purpose Purpose) node.Kind {
 	if err != nil {
 		return node.Classify(err)
 	}
+	if purpose == ToLook && len(primaries) > 1 {
+		return connectMostShards(ctx, n, primaries)
+	}
 
 	kinds := make([]node.Kind, len(primaries))
 	var all sync.WaitGroup
@@ -139,4 +142,18 @@ func connect(ctx context.Context, n *node.Node, purpose Purpose) node.Kind {
 	}
 	all.Wait()
 	return slices.Max(kinds)
+}
+
+// connectMostShards does not wait for a shard that hangs, since the locks of the others can be read without it.
+func connectMostShards(ctx context.Context, cluster *node.Node, primaries []node.Primary) node.Kind {
+	var shards []*node.Node
+	for _, p := range primaries {
+		if shard, err := cluster.Server(p.Addr); err == nil { // the inspection reports the error
+			shards = append(shards, shard)
+		}
+	}
+	if _, timedOut := connectMost(ctx, shards, ToLook); timedOut {
+		return node.TimedOut
+	}
+	return node.OK
 }

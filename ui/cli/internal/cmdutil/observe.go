@@ -11,6 +11,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/who"
 	"dlock/ui/settings"
+	"dlock/ui/words"
 )
 
 // pollInterval is that of dlock watch, so that all commands see the same expiries.
@@ -68,11 +69,16 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 
 	first := make(chan inspect.Snapshot, 1)
 	failed := make(chan error, 1)
+	connecting, endConnecting := context.WithCancel(watching)
+	defer endConnecting()
 	running.Go(func() {
 		failed <- SaveMemory(in).Watch(watching, func(s inspect.Snapshot) {
 			session.Polled.Observe(s)
-			isPending := func(n inspect.NodeStatus) bool { return n.State == inspect.NodePending }
-			if len(first) == 0 && !slices.ContainsFunc(s.Target.Nodes, isPending) {
+			pending := words.Pending(s.Target)
+			if !pending {
+				endConnecting()
+			}
+			if len(first) == 0 && (!pending || QuorumHasReplied(s.Target)) {
 				first <- s
 			}
 		})
@@ -92,7 +98,10 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 	limit, cancelLimit := context.WithTimeout(watching, o.Limit)
 	defer cancelLimit()
 	if f.AwaitReport == nil {
-		context.AfterFunc(limit, stop)
+		// A short limit must not make a slower node count as unread before its timeout.
+		timeout := time.AfterFunc(f.Settings.Timeout, endConnecting)
+		defer timeout.Stop()
+		context.AfterFunc(limit, func() { context.AfterFunc(connecting, stop) })
 	}
 
 	var sampled atomic.Pointer[who.Report]

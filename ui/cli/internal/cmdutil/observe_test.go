@@ -1,0 +1,56 @@
+package cmdutil
+
+import (
+	"context"
+	"io"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/who"
+)
+
+// slowNodeInspector has three nodes, of which the last replies only after a delay.
+type slowNodeInspector struct {
+	Inspector
+	delay time.Duration
+}
+
+func (i slowNodeInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
+	emitWith := func(last inspect.NodeState) {
+		nodes := []inspect.NodeStatus{{State: inspect.NodeUp}, {State: inspect.NodeUp}, {State: last}}
+		emit(inspect.Snapshot{At: time.Now(), Target: inspect.Target{Quorum: 2, Nodes: nodes}})
+	}
+	emitWith(inspect.NodePending)
+	select {
+	case <-time.After(i.delay):
+		emitWith(inspect.NodeUp)
+		<-ctx.Done()
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+func TestAnObservationBeginsWithAQuorum(t *testing.T) {
+	for delay, upInTheEnd := range map[time.Duration]int{1500 * time.Millisecond: 3, time.Hour: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			f := NewFactory(nil, nil, io.Discard, io.Discard)
+			f.Settings.Timeout = 2 * time.Second
+			in := &Connection{Inspector: slowNodeInspector{delay: delay}, Holds: new(inspect.HoldLog)}
+			upAtFirst := 0
+			r, err := f.Observe(t.Context(), in, Observation{
+				Limit:     time.Second,
+				Interval:  time.Second,
+				Connected: func(s inspect.Snapshot) { upAtFirst = s.Target.Up() },
+				Update:    func(who.Report) (bool, error) { return false, nil },
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if up := r.Polling.Last.Target.Up(); upAtFirst != 2 || up != upInTheEnd {
+				t.Errorf("with a delay of %v: %d nodes up at first, and %d in the end", delay, upAtFirst, up)
+			}
+		})
+	}
+}
