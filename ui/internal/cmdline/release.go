@@ -37,16 +37,6 @@ const maxReleases = 3
 // Release returns the commands that release the holds of a lock as it was read, and no later ones. Of
 // many holders it takes the oldest.
 func Release(l *inspect.Lock, target inspect.Target, access Access) Releases {
-	return releaseBy(l.ReleaseToken, l, target, access)
-}
-
-// ReleaseMasked is [Release] with the hash of each value, for a Redis key that may store a secret.
-func ReleaseMasked(l *inspect.Lock, target inspect.Target, access Access) Releases {
-	masked := func(token string) string { return dialect.Mask(l.StoredToken(token)) }
-	return releaseBy(masked, l, target, access)
-}
-
-func releaseBy(printed func(token string) string, l *inspect.Lock, target inspect.Target, access Access) Releases {
 	if !l.OnRedis() && (l.Told == nil || len(l.Owners) > maxReleases) {
 		return Releases{}
 	}
@@ -62,7 +52,7 @@ func releaseBy(printed func(token string) string, l *inspect.Lock, target inspec
 		}
 		hold := HoldOf(l, o.Token)
 		identified = identified && hold.Identifies(plan.Weak)
-		own := append(tokenOption(printed(o.Token)), "--hold", hold.String())
+		own := append(tokenOption(printedToken(l, o.Token)), "--hold", hold.String())
 		commands = append(commands, Command("release", []string{l.ID.Key}, append(own, options...)...))
 	}
 	if len(commands) == 0 {

@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -20,6 +21,8 @@ type guesses struct {
 	guessed []Case
 	// MoreGuesses says that some keys with a lock word were not checked.
 	MoreGuesses bool
+	// UnreadGuesses has those of them whose read has failed.
+	UnreadGuesses []string
 }
 
 // isGuess is for a key that is neither a problem nor wanted by a client.
@@ -96,11 +99,21 @@ func (s *Survey) GuessLine(v words.Voice) text.Safe {
 		}
 		unnamed -= len(set)
 	}
-	switch {
-	case s.MoreGuesses:
-		names += " and others (see -o json)"
-	case unnamed > 0:
+	if unnamed > 0 {
 		names += " and " + text.Count(unnamed) + " more (see -o json)"
 	}
 	return "May be data or " + words.Verb(len(s.guessed), "a lock", "locks") + ": " + names + "."
+}
+
+// unreadGuesses does not make the answer incomplete, since a healthy server can have any number of such keys.
+func (s *Survey) unreadGuesses(w Writer) Gap {
+	const mostNamed = 3
+	switch {
+	case len(s.UnreadGuesses) > 0:
+		names := wording.Some(s.UnreadGuesses, mostNamed, w.Voice.Key)
+		return Gap{What: "keys that are named like locks and could not be read (" + names + ")"}
+	case s.MoreGuesses:
+		return Gap{What: "some of the many keys that are named like locks (give their glob)"}
+	}
+	return Gap{}
 }

@@ -64,3 +64,49 @@ func TestALeakOfPossibleDataOffersOnlyItsMostWantedLock(t *testing.T) {
 	steps := flat(survey.writer().Explain(survey.Problems[0]).Steps...)
 	wantIn(t, steps, "dlock release job:3 --token ", "--hold expires:", "!--match", "!job:1", "!job:2")
 }
+
+func TestALeakOfPossibleDataOffersTheNamedLock(t *testing.T) {
+	s := diagnosistest.New()
+	leaked := inspect.Status{Name: inspect.StatusLeaked}
+	s.Add("job:1", assessment{Status: inspect.Status{Name: inspect.StatusLeak}, Usual: exceeded}).Flags = possibleLock
+	s.Add("job:2", assessment{Status: leaked, Usual: exceeded}).Flags = possibleLock
+	s.Add("job:3", assessment{Status: leaked, Usual: exceeded, Demand: wanted}).Flags = possibleLock
+	leak := surveyOf(s, 14*time.Second).Problems[0]
+	for _, key := range []string{"job:1", "job:2"} {
+		steps := flat(surveyOf(s, 14*time.Second, asking(key)).writer().Explain(leak).Steps...)
+		wantIn(t, steps, "dlock release "+key+" --token sha256:", "!job:3")
+	}
+}
+
+func TestASecretIsNotShownAsAHolder(t *testing.T) {
+	const phrase = "correct-horse-battery"
+	for _, c := range []struct {
+		key, value string
+		flags      []inspect.Flag
+		isSecret   bool
+	}{
+		{"api_key", phrase, possibleLock, true},
+		{"vault:lease:token", phrase, nil, true},
+		{"lock:session:7", "web-3:4711", nil, false},
+		{"lock:a", phrase, nil, false},
+	} {
+		s := diagnosistest.New()
+		l := s.Add(c.key, assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned})
+		l.Flags = c.flags
+		l.Owners[0].Token = c.value
+		l.Owners[0].Name = c.value
+		survey := surveyOf(s, 14*time.Second)
+		cell := survey.writer().ProblemList(survey.Alike(survey.Problems)).Rows[0].Holder
+		isShown := string(cell) == c.value
+		if isShown == c.isSecret || survey.Problems[0].HasSecretHolder() != c.isSecret {
+			t.Errorf("%s: the holder is %q", c.key, cell)
+		}
+	}
+}
+
+func TestAReleaseInItsGroupDoesNotUnmaskPossibleData(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("app:7", assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned, Usual: usual}).Flags = possibleLock
+	survey := surveyOf(s, 14*time.Second, asking("app:7"))
+	wantIn(t, flat(survey.writer().Explain(*survey.Asked).Steps...), "--token sha256:", "!"+diagnosistest.Token)
+}

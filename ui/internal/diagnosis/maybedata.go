@@ -3,8 +3,10 @@ package diagnosis
 import (
 	"slices"
 
+	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/cmdline"
+	"dlock/ui/text"
 )
 
 // This file keeps the value of a key that may be data out of its answer.
@@ -24,33 +26,53 @@ func (c Case) mayBeData() bool {
 
 // mayBePlainData leaves out a library's collections, whose own release also wakes the waiters.
 func (c Case) mayBePlainData() bool {
-	isPlain := c.Lock.Type == "string" || c.Lock.Library == dialect.Unknown
-	return c.mayBeData() && c.Lock.OnRedis() && isPlain
+	return c.mayBeData() && cmdline.MayStoreData(c.Lock)
 }
 
-// withoutSecretNames drops the holders' names that were parsed from a value that may be a secret.
+// isSecret reports whether an owner's value, and so the name that was parsed from it, may be a secret.
+func (c Case) isSecret(o inspect.Owner) bool {
+	if !cmdline.MayStoreData(c.Lock) {
+		return false
+	}
+	hasSecretName := dialect.NamedLikeSecret(c.Lock.ID.Key)
+	hasLockForm := dialect.LockForm(o.Name) || dialect.LockForm(o.Token)
+	if hasLockForm {
+		return hasSecretName && c.mayBeData()
+	}
+	return hasSecretName || c.mayBeData()
+}
+
+// HasSecretHolder reports whether the name of a holder, as in a table or a chart, may reveal a secret.
+func (c Case) HasSecretHolder() bool {
+	return slices.ContainsFunc(c.Lock.Owners, func(o inspect.Owner) bool { return o.Called() != "" && c.isSecret(o) })
+}
+
+// withoutSecretNames drops the holders' names that may reveal a secret.
 func (c Case) withoutSecretNames() Case {
-	if !c.mayBePlainData() {
+	if !slices.ContainsFunc(c.Lock.Owners, c.isSecret) {
 		return c
 	}
 	l := *c.Lock
 	l.Owners = slices.Clone(l.Owners)
-	for i := range l.Owners {
-		o := &l.Owners[i]
-		if dialect.NamedLikeSecret(l.ID.Key) || !dialect.LockForm(o.Name) && !dialect.LockForm(o.Token) {
-			o.Name = ""
-			o.Host = ""
+	for i, o := range l.Owners {
+		if c.isSecret(o) {
+			l.Owners[i].Name = ""
+			l.Owners[i].Host = ""
 		}
 	}
 	c.Lock = &l
 	return c
 }
 
-// releases returns the commands that release the lock by its token, or by the hash of a value that may be data.
-func (c explainedLock) releases() cmdline.Releases {
-	if c.mayBePlainData() {
-		return cmdline.ReleaseMasked(c.Lock, c.Snapshot.Target, c.Access)
+// nameOrToken identifies an owner, by a hash if its value may be a secret.
+func (c explainedLock) nameOrToken(o inspect.Owner) text.Safe {
+	if c.isSecret(o) {
+		return c.Voice.Who("", dialect.Mask(c.Lock.StoredToken(o.Token)))
 	}
+	return c.Voice.Who(o.Called(), o.Token)
+}
+
+func (c explainedLock) releases() cmdline.Releases {
 	return cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
 }
 

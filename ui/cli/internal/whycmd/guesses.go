@@ -98,8 +98,7 @@ func (n *lockWordSearch) unlisted(listed []*inspect.Lock, skippedGlobs []string)
 // addTo gives the survey the keys that still exist. It does so after Ctrl+C too, which asks for the answer.
 func (n *lockWordSearch) addTo(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *diagnosis.Survey) {
 	names, hasMore := n.unlisted(s.Locks, slices.Concat(f.Settings.Look.Data, f.Settings.Mute))
-	if len(names) == 0 || s.Stalled {
-		s.MoreGuesses = len(names) > 0
+	if len(names) == 0 {
 		return
 	}
 
@@ -107,17 +106,30 @@ func (n *lockWordSearch) addTo(ctx context.Context, f *cmdutil.Factory, in *cmdu
 	for i, name := range names {
 		keys[i] = name.key
 	}
+	if s.Stalled {
+		s.MoreGuesses = true
+		s.UnreadGuesses = keys
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), unlistedReadTime)
 	defer cancel()
 	read, err := f.GetOnce(ctx, in, keys)
-	s.MoreGuesses = hasMore || err != nil
+	s.MoreGuesses = hasMore
+	addRead(s, names, read, err != nil)
+}
 
+// addRead gives the survey the keys that a read has found, and those about which it has learnt nothing.
+func addRead(s *diagnosis.Survey, names []scannedName, read inspect.Snapshot, hasFailed bool) {
 	locks := cmdutil.LocksByKey(read.Locks)
 	for _, name := range names {
 		l := locks[name.key]
-		if l != nil && cmdutil.IsStored(l) {
+		switch {
+		case l != nil && cmdutil.IsStored(l):
 			s.AddUnlisted(diagnosis.Of(&read, l), name.at)
 			s.MoreGuesses = s.MoreGuesses || name.group.isFull && !l.Sure()
+		case l == nil && hasFailed, l != nil && l.State == inspect.Unknown:
+			s.MoreGuesses = true
+			s.UnreadGuesses = append(s.UnreadGuesses, name.key)
 		}
 	}
 }

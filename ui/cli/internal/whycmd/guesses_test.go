@@ -3,9 +3,13 @@ package whycmd
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/diagnosis/diagnosistest"
 )
 
 func TestLargeGroupsDoNotCrowdOutARareLockWord(t *testing.T) {
@@ -26,6 +30,23 @@ func TestLargeGroupsDoNotCrowdOutARareLockWord(t *testing.T) {
 	for name, want := range wanted {
 		if slices.ContainsFunc(names, func(n scannedName) bool { return n.key == name }) != want {
 			t.Errorf("%s: want %v", name, want)
+		}
+	}
+}
+
+func TestALockWordThatCouldNotBeReadIsNamed(t *testing.T) {
+	const key = "lock:queue:7"
+	for _, hasFailed := range []bool{true, false} {
+		scene := diagnosistest.New()
+		run := diagnosis.Run{Began: scene.At.Add(-time.Minute), Traced: time.Minute}
+		s := diagnosis.NewSurvey(scene.Snapshot, run, scene.Assess)
+		addRead(s, []scannedName{{key: key}}, inspect.Snapshot{}, hasFailed)
+
+		gaps := s.Gaps(diagnosis.Writer{Snapshot: &s.Snapshot})
+		isNamed := slices.ContainsFunc(gaps, func(g diagnosis.Gap) bool { return strings.Contains(string(g.What), key) })
+		saysNone := strings.Contains(string(s.Headline()), "No lock was found")
+		if isNamed != hasFailed || saysNone == hasFailed || !s.IsComplete() {
+			t.Errorf("failed %v: %s %v", hasFailed, s.Headline(), gaps)
 		}
 	}
 }

@@ -1,0 +1,29 @@
+package cmdline
+
+import (
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+)
+
+// MayStoreData reports whether a key's value must stay out of printed commands, and be saved before its release.
+// Neither hinders the release of a real lock, so a secret's name is enough: vault:lease:token has a lock word, and
+// an API key can have the form of a library's token.
+func MayStoreData(l *inspect.Lock) bool {
+	isPlain := l.Type == "string" || l.Library == dialect.Unknown
+	if !l.OnRedis() || !isPlain {
+		return false
+	}
+	if !l.SureWithoutGlob() {
+		return true
+	}
+	return l.Type == "string" && l.Confidence != dialect.Certain && dialect.NamedLikeSecret(l.ID.Key)
+}
+
+func printedToken(l *inspect.Lock, token string) string {
+	_, isMasked := dialect.Masked(token)
+	isEntry := dialect.RawRequestFor(l.ID.Key, token) != nil
+	if MayStoreData(l) && !isMasked && !isEntry {
+		return dialect.Mask(token)
+	}
+	return l.ReleaseToken(token)
+}
