@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -166,5 +167,28 @@ func TestAuditLogMasksEntryNames(t *testing.T) {
 		if err != nil || bytes.Contains(log, []byte(member)) {
 			t.Errorf("%s: %v\n%s", key, err, log)
 		}
+	}
+}
+
+func TestSavedCopyCoversASecretThatPassesForALock(t *testing.T) {
+	t.Parallel()
+	for key, value := range map[string]string{
+		"vault:lease:token":  uniqueToken,
+		"door:lock:password": "correct-horse-battery",
+		"api_key":            "c232ab00941411ecb3c89f6bdeced846", // the form of redis-py's tokens
+	} {
+		t.Run(key, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t, lab.Process, 1)
+			s.setIdle(key, value, time.Hour)
+			wantOnEitherStream(t, s.run("why", key, "--for", "1s"), "dlock release", "!"+value[:8])
+			e := s.run("release", key, "--token", dialect.Mask(value), "--yes")
+			wantCode(t, e, exit.OK)
+			wantOnEitherStream(t, e, "!"+value[:8])
+			s.restoreSaved(e)
+			if s.database(0).Get(t.Context(), key).Val() != value {
+				t.Error("not restored")
+			}
+		})
 	}
 }

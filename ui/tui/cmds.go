@@ -153,18 +153,19 @@ func (w *backend) readLocks(dialog context.Context, t ticket, keys, watched []st
 
 // execute carries a plan out and records it. The recording belongs to the
 // release: it is made even when nobody is there any more to see it.
-func (w *backend) execute(t ticket, p inspect.Plan, dryRun bool) cmd {
+func (w *backend) execute(t ticket, p inspect.Plan, dryRun bool, save func() text.Safe) cmd {
 	return w.guarded(func() tea.Msg {
 		if !w.running.begin() {
 			return nil
 		}
 		defer w.running.end()
+		saved := save()
 		r := w.source.Execute(w.ctx, p, dryRun)
 		var err error
 		if !dryRun && w.audit != nil {
 			err = w.audit(r)
 		}
-		return releasedMsg{t, r, err}
+		return releasedMsg{t, r, err, saved}
 	})
 }
 

@@ -89,6 +89,7 @@ type releasedMsg struct {
 	ticket
 	result   inspect.Result
 	auditErr error
+	saved    text.Safe // what became of the copy, "" if none was needed
 }
 
 // noticedMsg is a sentence for the message line.

@@ -196,7 +196,7 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 		cmds = append(cmds, a.backend.copyText(e.Copy, "the commands"))
 	case a.forbidden() == "": // the dialog does not open in read-only mode; this is a second check
 		for _, r := range e.Send {
-			cmds = append(cmds, a.backend.execute(ticket{a.dialogs, r.ID}, r.Plan, e.DryRun))
+			cmds = append(cmds, a.backend.execute(ticket{a.dialogs, r.ID}, r.Plan, e.DryRun, a.saver(r)))
 		}
 	}
 	if e.Inquire != nil {
@@ -205,6 +205,22 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 		cmds = append(cmds, ask)
 	}
 	return batch(cmds...)
+}
+
+// saver returns what saves a request's possible data and words the result. It runs outside the screen's loop.
+func (a *App) saver(r releasedialog.Request) func() text.Safe {
+	save := a.conf.SaveCopy
+	target := a.live.Target
+	return func() text.Safe {
+		if save == nil || r.PossibleData == nil {
+			return ""
+		}
+		sentence, err := save(target, r.PossibleData, &r.Plan)
+		if err != nil {
+			return "NO COPY SAVED: " + words.Prose(err.Error()) + "."
+		}
+		return words.Prose(sentence)
+	}
 }
 
 // guardContext lasts until the release dialog closes, like those of its earlier guards.
@@ -259,5 +275,6 @@ func (a *App) onExecuted(m releasedMsg, at time.Time) cmd {
 	if m.dialog != a.dialogs {
 		return a.backend.refresh()
 	}
+	a.dialog.OnSaved(m.saved)
 	return a.perform(a.dialog.OnResult(m.id, m.result, m.auditErr, at))
 }

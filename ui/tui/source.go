@@ -152,6 +152,9 @@ type Config struct {
 	Notices <-chan string
 	// Audit may be nil.
 	Audit Audit
+	// SaveCopy is called before the release of a key that may be data. Its sentence or its error is shown beside
+	// the result, and neither stops the release. It may be nil.
+	SaveCopy func(inspect.Target, *inspect.Lock, *inspect.Plan) (sentence string, err error)
 	// Operator is the name that goes to the audit line, for the dialog.
 	Operator string
 	// Input and Output default to the process's stdin and stdout.

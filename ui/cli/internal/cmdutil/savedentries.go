@@ -16,8 +16,8 @@ func (f *Factory) savedEntryDir() string {
 	return filepath.Join(f.Settings.StateDir, "dlock", "removed")
 }
 
-// SaveEntry writes the command that restores an entry to a new file that only the user can read, and returns its name.
-func (f *Factory) SaveEntry(command string) (string, error) {
+// saveEntry writes the command that restores an entry to a new file that only the user can read, and returns its name.
+func (f *Factory) saveEntry(command string) (string, error) {
 	if f.Settings.StateDir == "" {
 		return "", errNoStateDir
 	}

@@ -61,6 +61,8 @@ type Effect struct {
 type Request struct {
 	ID   int
 	Plan inspect.Plan
+	// PossibleData is the key as it was read, if its value must be saved first. The result goes to OnSaved.
+	PossibleData *inspect.Lock
 }
 
 // Open reports whether either dialog is on the screen.

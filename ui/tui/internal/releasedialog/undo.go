@@ -178,7 +178,7 @@ func (d *Dialog) sendUndos() (e Effect) {
 	for i := range u.items {
 		if t := &u.items[i]; t.stage == stageReady && !u.stopped && inFlight < minInFlight {
 			t.stage = stageSent
-			e.Send = append(e.Send, Request{i, t.plan})
+			e.Send = append(e.Send, Request{ID: i, Plan: t.plan})
 			inFlight++
 		}
 	}
