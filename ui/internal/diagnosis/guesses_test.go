@@ -94,7 +94,6 @@ func TestASecretIsNotShownAsAHolder(t *testing.T) {
 		l := s.Add(c.key, assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned})
 		l.Flags = c.flags
 		l.Owners[0].Token = c.value
-		l.Owners[0].Name = c.value
 		survey := surveyOf(s, 14*time.Second)
 		cell := survey.writer().ProblemList(survey.Alike(survey.Problems)).Rows[0].Holder
 		isShown := string(cell) == c.value

@@ -35,7 +35,7 @@ func (c Case) isSecret(o inspect.Owner) bool {
 		return false
 	}
 	hasSecretName := dialect.NamedLikeSecret(c.Lock.ID.Key)
-	hasLockForm := dialect.LockForm(o.Name) || dialect.LockForm(o.Token)
+	hasLockForm := o.Name != "" && dialect.LockForm(o.Name) || dialect.LockForm(o.Token)
 	if hasLockForm {
 		return hasSecretName && c.mayBeData()
 	}
