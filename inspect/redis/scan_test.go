@@ -54,6 +54,9 @@ func TestASingleScanFromAfarNeedsFewRoundTripsAndBytes(t *testing.T) {
 			if !search.Last.Unsurveyed {
 				t.Error("the locks under other names count as none")
 			}
+			if tt.rejects == "info" && search.Last.Outside != 0 {
+				t.Errorf("the first %d names count as all", search.Last.Outside)
+			}
 		})
 	}
 }

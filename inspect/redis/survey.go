@@ -35,7 +35,9 @@ func (s *scanState) publishSurvey(keys int64) {
 	s.Others = s.survey.others
 	s.Outside = s.survey.outside
 	s.Unsurveyed = s.survey.givenUp
-	if s.survey.narrowed {
+	if s.survey.narrowed && keys <= 0 {
+		s.Outside = 0 // only the first pages had all names, and the total is unknown
+	} else if s.survey.narrowed {
 		s.Outside = max(s.Outside, int(keys)-s.survey.inside)
 	}
 	if s.Unsurveyed {
