@@ -23,7 +23,7 @@ func TestAStaleHolderIsNoWaiterAndAStandbyIsNoHolder(t *testing.T) {
 	for _, c := range []struct{ name, rows, findings, clients string }{
 		{"a known script", both(knownRenewal), stale, holder},
 		{"a script whose text cannot acquire", both(loadedRenewal), stale, holder},
-		{"two failed renewals", every(5000, 1000, 8000, renewsWith(knownRenewal), failsWith(knownRenewal)), stale, holder},
+		{"three failed renewals", every(3000, 1000, 8000, renewsWith(knownRenewal), failsWith(knownRenewal)), stale, holder},
 		{"SET IFEQ", every(1000, 1000, 8000, renewsWith(unknownScript), "2 SET k $B IFEQ $B PX 9000"), stale, holder},
 		{"others acquire with SET NX", both(unknownScript, "3 SET k $C NX PX 9000"), stale, holder + ", 3 waits×1 confirmed"},
 		{"a waiter on its host", "500 2:2 SET k $C NX PX 9000;" + both(knownRenewal, "2:2 SET k $C NX PX 9000"), stale, standby},
@@ -36,6 +36,7 @@ func TestAStaleHolderIsNoWaiterAndAStandbyIsNoHolder(t *testing.T) {
 		{"a standby that acquires with a script", both(knownRenewal, "2 EVALSHA a 1 k $B 9000 | exists k"), "", standby},
 		{"a standby that checks first", both(knownRenewal, "2 GET k"), "", holder},
 		{"a standby that rarely tries", both(knownRenewal) + "8001 2 SET k $B NX PX 9000", "", holder + ", 2 waits×1 likely"},
+		{"a standby between attempts", every(5000, 1000, 8000, renewsWith(knownRenewal), failsWith(knownRenewal)), "", holder},
 		{"a client that soon gives up", every(200, 1000, 3000, failsWith(knownRenewal), renewsWith(knownRenewal)), "", holder},
 		{"a node that the holder of a Redlock did not get", every(1000, 1000, 8000, failsWith(knownRenewal)), "", ""},
 		{"a timer that outlives its release", "0 9 DEL k; 200 2 SET k $B NX PX 9000; 300 2 EVALSHA r 1 k $B | get k | del k;" + both(knownRenewal), "", holder},
