@@ -155,6 +155,11 @@ func (l *lock) giveUpFormer(former, current *hold, o *op, confidence Confidence)
 	case former.refused != 0 && former.client == o.client:
 		l.reportVictim(former, o, lateDelete, Likely) // two deletions for one acquisition
 	}
+	// Workers and pooled connections delete what others have acquired, and a hold is released only once.
+	wasReleased := former.releasedAt != 0 && confidence == Suspected
+	if former.state == Deleted && (confidence == 0 || wasReleased) {
+		former.unrelatedDelete = o.at
+	}
 	former.releasedAt = o.at
 	if former.state != Deleted || confidence != 0 {
 		l.finish(former, o)

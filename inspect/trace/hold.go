@@ -49,6 +49,8 @@ type hold struct {
 	cycle      *cycle
 	waitsFor   *lock // in that cycle
 	reported   basis // of its finding so far
+	// unrelatedDelete is the time of its client's last DEL that was probably meant for a later hold.
+	unrelatedDelete instant
 	// readAt is the holder's first GET after the expiry, and foundFree its client if the key was free
 	// then. See [lock.countRead].
 	readAt    instant

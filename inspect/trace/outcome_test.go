@@ -272,3 +272,26 @@ func TestAHoldWithoutATTLIsListedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestADeleteForALaterHoldIsNoLateRelease(t *testing.T) {
+	const (
+		start   = "0 9 DEL k; 200 " + holdsA
+		swapped = start + "400 2 DEL k; 600 " + holdsB
+		pooled  = start + "300 1:2 SET k $B NX PX 1000; 340 1:2 DEL k; 600 1:3 SET k $C NX PX 1000;"
+	)
+	for _, c := range []struct {
+		name, rows string
+		late       bool
+	}{
+		{"hosts run each other's jobs", swapped + "800 1 DEL k", false},
+		{"a host runs a second job", swapped + "800 1 DEL k; 1100 2 SET k $C NX PX 1000; 1400 1 DEL k", false},
+		{"threads share a pool", pooled + "800 1 DEL k", false},
+		{"a job outlasts its TTL", swapped + "1400 1 DEL k", true},
+		{"the release has the hold's token", swapped + "800 1 EVAL call('get'),call('del') 1 k $A | get k", true},
+	} {
+		first := replayed(t, c.rows+"; 1500 9 PING").History(0, "lock:k")[0]
+		if first.Ending != Deleted || first.LateRelease.IsZero() == c.late {
+			t.Errorf("%s: %+v", c.name, first)
+		}
+	}
+}

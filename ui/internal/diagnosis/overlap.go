@@ -54,7 +54,10 @@ func (c explainedLock) overlapVerdict() text.Safe {
 }
 
 func (c explainedLock) overlapSteps() []Step {
-	const advice = "Check whether two clients have done the same work."
+	var advice text.Safe = "Check whether two clients have done the same work."
+	if c.ReleasedLate {
+		advice += " Hosts that run each other's queued jobs can look the same."
+	}
 	steps := []Step{c.follow(advice, "To find the cause:", "2m")}
 	if c.changesHands() || c.Lock.Hot() || c.Holder.Alive() {
 		return steps
