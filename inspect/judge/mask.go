@@ -18,6 +18,10 @@ func (c *Case) classifyValues() {
 		return
 	}
 	for _, b := range c.ballots {
+		if c.isOnlyAssumedLock(b) {
+			c.track.opaque = true
+			return
+		}
 		if e := b.Sample.Reading.Entry(); e.HasValue {
 			e.Key = c.id.Key
 			c.track.opaque = !c.Libraries.Shows(e, b.Sample.Reading.Recognised().Decoded)
@@ -28,9 +32,20 @@ func (c *Case) classifyValues() {
 	}
 }
 
+// isOnlyAssumedLock reports whether a node's copy would be no lock without [Rules.AssumedLocks].
+func (c *Case) isOnlyAssumedLock(b *Ballot) bool {
+	if !dialect.MatchesAny(c.AssumedLocks, c.id.Key) || !b.Sampled || b.Sample.Free() {
+		return false
+	}
+	undeclared := *c.Libraries
+	undeclared.Locks = nil
+	return b.Sample.Identify(&undeclared, c.id.Key, c.track.fullTTL).Is != dialect.Lock
+}
+
 // showsName reports whether the name in a masked value may be shown, such as worker-7 before a random part.
 func (c *Case) showsName(name string) bool {
-	return c.track.identity.Is == dialect.Lock && dialect.LockForm(name)
+	mayBeSecret := dialect.MatchesAny(c.AssumedLocks, c.id.Key) && dialect.NamedLikeSecret(c.id.Key)
+	return c.track.identity.Is == dialect.Lock && dialect.LockForm(name) && !mayBeSecret
 }
 
 // maskNames drops what was parsed from the value, which may be all of it. It runs

@@ -26,6 +26,8 @@ type Rules struct {
 	Muted []string
 	// Mask replaces the value of a key that may not be a lock with its hash.
 	Mask bool
+	// AssumedLocks has the globs of keys that count as locks, but may be data for the purpose of Mask.
+	AssumedLocks []string
 	// Groups are the statistics of earlier runs.
 	Groups Groups
 	// Holds takes the holds that end, and may have those of a trace. If it is nil, the History has its own.

@@ -75,6 +75,7 @@ func (i *Inspector) newHistory() *judge.History {
 		Groups:        groups,
 		Holds:         c.Holds,
 		Mask:          true,
+		AssumedLocks:  c.AssumedLocks,
 		Quorum:        i.quorum,
 		Prefix:        c.Prefix,
 		StuckAfter:    c.StuckAfter,

@@ -21,6 +21,52 @@ func TestExportDeclaresNamedKeysAsLocks(t *testing.T) {
 	}
 }
 
+func TestExportMasksANamedKeyThatMayBeData(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for _, c := range []struct {
+		key, value string
+		shown      bool
+	}{
+		{"billing-run", "9e384e87-1245-4ec8-aab2-f90743112fb5", false},
+		{"db-password", "hunter-2", false},
+		{"lock:cron", "9e384e87-1245-4ec8-aab2-f90743112fb5", true},
+	} {
+		s.do([]int{1}, "SET", c.key, c.value)
+		x := exportWith(t, append(s.env(), "DLOCK_MATCH="+c.key)...)
+		x.await(`dlock_locks\{.*state="held"\} 1`)
+		_, body := x.get("/locks")
+		if !strings.Contains(body, c.key) || strings.Contains(body, c.value) != c.shown {
+			t.Errorf("%s: %s", c.key, body)
+		}
+	}
+}
+
+func TestAReleaseFromASavedListNamesTheDatabaseAndWarnsOfData(t *testing.T) {
+	t.Parallel()
+	const value = "9e384e87-1245-4ec8-aab2-f90743112fb5"
+	s := newSite(t, lab.Process, 1)
+	for key, mayBeData := range map[string]bool{"billing:42": true, "lock:cron": false} {
+		s.do([]int{1}, "SET", key, value, "EX", 300)
+		s.do([]int{1}, "MOVE", key, 3)
+		saved := asOverdue(s.run("ls", key+"*", "--db", "3", "-o", "json").out)
+		out := s.run("get", key, "--from", writeFile(t, saved)).out
+		release := regexp.MustCompile(`release ` + key + ` .*`).FindString(out)
+		warns := strings.Contains(out, "a lock, not data")
+		if release == "" || warns != mayBeData || strings.Contains(release, value) == mayBeData {
+			t.Fatalf("%s:\n%s", key, out)
+		}
+		wantCode(t, s.run(strings.Fields(release)...), exit.OK)
+		wantCode(t, s.run("get", key, "--db", "3"), exit.NotThere)
+	}
+}
+
+// asOverdue replaces the findings of the locks in a JSON document.
+func asOverdue(saved string) string {
+	const overdue = `"findings": [{"id": "overdue", "severity": "medium"}]`
+	return regexp.MustCompile(`"findings": ?\[[^\[\]]*\]`).ReplaceAllString(saved, overdue)
+}
+
 func TestAReleaseFromASavedListSparesTheNextHolder(t *testing.T) {
 	t.Parallel()
 	const key = "lock:cron"
@@ -43,8 +89,7 @@ func TestAReleaseFromASavedListSparesTheNextHolder(t *testing.T) {
 		if len(printedRelease(healthy)) > 0 {
 			t.Fatal("a healthy lock has a release command")
 		}
-		const overdue = `"findings": [{"id": "overdue", "severity": "medium"}]`
-		release := printedRelease(regexp.MustCompile(`"findings": ?\[[^\[\]]*\]`).ReplaceAllString(healthy, overdue))
+		release := printedRelease(asOverdue(healthy))
 		if len(release) == 0 {
 			t.Fatalf("an overdue lock has no release command:\n%s", healthy)
 		}

@@ -33,6 +33,7 @@ func (d Deployment) snapshot() inspect.Snapshot {
 		Complete: d.Complete,
 		Target:   inspect.Target{Topology: inspect.Topology(d.Target.Topology), Quorum: d.Target.Quorum},
 	}
+	s.Target.DB = d.Target.DB
 	s.Target.Store = dialect.StoreOf(d.Target.Store)
 	for _, n := range d.Target.Nodes {
 		s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{

@@ -156,7 +156,9 @@ func (l SavedLook) Each(take func(*inspect.Lock) error) error {
 		if l.deployment != "" && j.Deployment != l.deployment {
 			return nil
 		}
-		return take(new(j.lock(l.Head.At)))
+		lock := j.lock(l.Head.At)
+		lock.ID.DB = l.Head.Target.DB
+		return take(&lock)
 	}))
 }
 

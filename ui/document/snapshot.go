@@ -21,6 +21,7 @@ type Target struct {
 	Nodes    []jsonNode        `json:"nodes"`
 	Findings []jsonNodeFinding `json:"findings"`
 	Store    string            `json:"store,omitempty"` // left out for Redis
+	DB       int               `json:"db,omitempty"`
 }
 
 type jsonNode struct {
@@ -63,7 +64,7 @@ type jsonNodeFinding struct {
 func TargetOf(s inspect.Snapshot) Target {
 	t := s.Target
 	out := Target{
-		Topology: string(t.Topology), Quorum: t.Quorum,
+		Topology: string(t.Topology), Quorum: t.Quorum, DB: t.DB,
 		Nodes: make([]jsonNode, 0, len(t.Nodes)), Findings: make([]jsonNodeFinding, 0, len(s.Findings)),
 	}
 	if !t.OnRedis() {

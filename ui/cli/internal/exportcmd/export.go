@@ -208,8 +208,9 @@ func (e *exporter) serve(
 // looks like data, but an exporter would only fail to alert.
 func declareNamedKeys(c *inspect.Config) {
 	for _, glob := range c.Match {
-		_, isKey := dialect.GlobName(glob)
-		if isKey {
+		key, isKey := dialect.GlobName(glob)
+		if isKey && !dialect.MatchesAny(c.Locks, key) {
+			c.AssumedLocks = append(c.AssumedLocks, glob)
 			c.Locks = append(slices.Clip(c.Locks), glob)
 		}
 	}

@@ -2,6 +2,7 @@ package listcmd
 
 import (
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/cmdline"
 )
@@ -12,13 +13,19 @@ func savedRelease(pg *output.Page, l *inspect.Lock) {
 	if !l.OnRedis() || !releaseHelps(l.Status()) {
 		return
 	}
-	commands := cmdline.ReleaseSaved(l)
+	// A file does not say whether only the exporter's globs have made a lock of the key.
+	isLockByItself := dialect.SaysLock(l.ID.Key) || l.Confidence == dialect.Certain
+	mayBeData := !isLockByItself || !l.Sure()
+	commands := cmdline.ReleaseSaved(l, mayBeData && l.Type == "string")
 	if len(commands) == 0 {
 		return
 	}
 	pg.Line("")
 	if l.Renewals > 0 {
 		pg.Paragraph(0, "Another renewal outdates this command, so save the locks after its holder has stopped.")
+	}
+	if mayBeData {
+		pg.Paragraph(0, "Make sure in the application's code that the key is a lock, not data.")
 	}
 	pg.Paragraph(0, "Check that its holder is not running. Then, with your --node or --profile:")
 	for _, command := range commands {
