@@ -308,8 +308,10 @@ groups:
             that lock, run `curl -fsS -o locks.json
             'http://{{ $labels.instance }}/locks?deployment={{ urlquery $labels.deployment }}' && dlock ls --from
             locks.json --only leak`. `dlock get KEY --from locks.json` shows the group's GLOB and how long its holds
-            last. Once the holders have stopped, run `dlock release --match 'GLOB' --if-held-for AGE
-            --watch{{ $target }}` with an AGE that no healthy job reaches.
+            last, and prints a release for that lock. Once all holders have stopped, `dlock release --match 'GLOB'
+            --if-held-for AGE --watch{{ $target }}` frees the rest; give an AGE that no healthy job reaches. It
+            skips keys that may be data, such as most without "lock" in their name. If the code shows that they are
+            locks, first add GLOB to `locks` in your profile.
           runbook_url: '{{ with $externalLabels.dlock_docs }}{{ . }}/{{ end }}docs/monitoring.md#dlockleak'
       - alert: DlockDegraded
         expr: dlock_locks_flagged{flag="degraded"} > 0

@@ -500,8 +500,10 @@ tests:
                 Look for a deploy or a crash at the time of the oldest lock, and for a code path that skips the release.
                 To find that lock, run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
                 locks.json --only leak`. `dlock get KEY --from locks.json` shows the group's GLOB and how long its holds
-                last. Once the holders have stopped, run `dlock release --match 'GLOB' --if-held-for AGE --watch
-                --profile prod` with an AGE that no healthy job reaches.
+                last, and prints a release for that lock. Once all holders have stopped, `dlock release --match 'GLOB'
+                --if-held-for AGE --watch --profile prod` frees the rest; give an AGE that no healthy job reaches. It
+                skips keys that may be data, such as most without "lock" in their name. If the code shows that they are
+                locks, first add GLOB to `locks` in your profile.
               runbook_url: https://example.com/docs/monitoring.md#dlockleak
       - eval_time: 20m
         alertname: DlockDegraded
