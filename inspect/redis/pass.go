@@ -82,7 +82,7 @@ type page struct {
 	count     int64
 	bytes     int64
 	roundTrip time.Duration
-	// server is the server's part of the round trip. Unless timed is set, it includes all delays.
+	// server is the server's part of the round trip. Unless timed is set, it includes the jitter.
 	server time.Duration
 	timed  bool
 	cpu    cpuReading
@@ -116,6 +116,11 @@ func (r pageRequest) read(replies []*redis.Cmd, roundTrip, network time.Duration
 	one.server = max(pageFloor, roundTrip-network)
 	for _, name := range names {
 		one.bytes += int64(len(name)) + nameFraming
+	}
+	if network >= farRTT {
+		// The transfer of many names would look like a slow server.
+		usual := min(one.server, time.Duration(r.count)*scanCost)
+		one.server = max(usual, one.server-time.Duration(one.bytes)*timePerByte)
 	}
 	if r.timed {
 		r.readTiming(one, replies)

@@ -294,3 +294,29 @@ func TestASecondConnectionToAnotherServerGetsNoCursor(t *testing.T) {
 		}
 	})
 }
+
+func TestPagesOfAllNamesFitTheLink(t *testing.T) {
+	for _, tt := range []struct {
+		name, rejects  string
+		perByte        time.Duration
+		trips, largest int
+	}{
+		{"1 MB a second", "", time.Microsecond, 25, 4000},
+		{"without TIME", "time", time.Microsecond, 25, 4000},
+		{"100 KB a second", "", 10 * time.Microsecond, 90, 700},
+	} {
+		simulate(t, tt.name, func(t *testing.T) {
+			server := keyspace(50_000, laptopRTT)
+			server.perByte = tt.perByte
+			server.rejects = tt.rejects
+			search := server.search(t, "lock:*")
+			search.Discover = true
+			search.poll(t, nil)
+
+			search.requireAll(t, server)
+			if u := server.takeUsage(); u.trips > tt.trips || u.largest > tt.largest {
+				t.Errorf("%+v", u)
+			}
+		})
+	}
+}

@@ -22,6 +22,7 @@ type simulatedServer struct {
 	keys           int
 	locks          map[int]string // by index; the other keys are cache entries
 	perKey, rtt    time.Duration
+	perByte        time.Duration
 	rejects        string // a command
 	maxConnections int
 
@@ -104,7 +105,7 @@ func (s *simulatedServer) serve(c net.Conn) {
 			time.Sleep(work)
 			replies += reply
 		}
-		delay := s.rtt
+		delay := s.rtt + time.Duration(len(replies))*s.perByte
 		s.change(func() {
 			delay += s.delay
 			s.used.trips++
