@@ -203,7 +203,10 @@ func actionKeys(recording bool) keyMap {
 		sorting("T", lockview.ByTTL, "by TTL"),
 		sorting("L", lockview.ByName, "by name"),
 		sorting("O", lockview.ByOwner, "by holder"),
-		{name: "sort-left", keys: []string{"<"}, in: viewLocks, group: groupSort, label: "by column to the left", do: func(a *App) cmd { return a.sortBeside(-1) }},
+		{
+			name: "sort-left", keys: []string{"<"}, in: viewLocks, group: groupSort,
+			label: "by column to the left", do: func(a *App) cmd { return a.sortBeside(-1) },
+		},
 		{
 			name: "sort-right", keys: []string{">"}, in: viewLocks, group: groupSort,
 			label: "by column to the right", do: func(a *App) cmd { return a.sortBeside(1) },
