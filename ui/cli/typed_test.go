@@ -78,10 +78,23 @@ func TestMistakesAreAnsweredWithTheCommandThatWasMeant(t *testing.T) {
 		{"run|job|--|true\ntrue", "-- sh -c 'LINE'", exit.NoCommand},
 		{"run|job|--|no-such-program", "!sh -c", exit.NoCommand},
 	} {
-		e := s.run(strings.Split(c.args, "|")...)
+		var out, errs strings.Builder
+		p := newProgram(s.env(), strings.NewReader(""), &out, &errs)
+		p.Terminal = func(stream any) (int, bool) { return 200, stream == p.Stderr }
+		code := p.main(t.Context(), strings.Split(c.args, "|"))
+		e := ending{code: code, out: out.String(), err: errs.String()}
 		phrase, unwanted := strings.CutPrefix(c.says, "!")
 		if e.code != c.code || strings.Contains(e.err, phrase) == unwanted {
 			t.Errorf("%s: %+v", c.args, e)
 		}
 	}
+}
+
+func TestLsInAScriptDoesNotSearchForAHint(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Embedded, 1)
+	s.do([]int{1}, "SET", "lock:orders:42", uniqueToken, "EX", 3600)
+	e := s.run("ls", "orders:*")
+	wantCode(t, e, exit.OK)
+	wantOnEitherStream(t, e, "no lock matches", "!prefix")
 }

@@ -55,6 +55,7 @@ func (f *Factory) OnlyGlobs(c *Connection, globs []string) Inspector {
 	config.Survey = false
 	config.OtherDatabases = false
 	config.Discover = false
+	config.ReadAfterCancel = 0
 	config.Holds = c.Holds
 	config.UsedBefore = nil // it would hide waiters while another dlock is watching
 	return f.presenting(caching(d.ages, d.nodes[0].DB(), d.nodes, config, func(c inspect.Config) Inspector {
