@@ -46,6 +46,7 @@ func TestDemoPrintsWhereverItCannotBeShownLive(t *testing.T) {
 		"a dumb terminal":  {invocation{inTTY: true, outTTY: true, env: []string{"TERM=dumb"}}, tables},
 		"a seed":           {invocation{args: []string{"--seed=1"}}, tables},
 		"other nodes":      {invocation{args: []string{"--nodes=3"}}, headless},
+		"a duration":       {invocation{args: []string{"--duration=1h"}}, headless},
 		"another scenario": {invocation{args: []string{"--scenario=cron"}}, headless},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -61,6 +62,9 @@ func TestDemoPrintsWhereverItCannotBeShownLive(t *testing.T) {
 			e := c.run(t)
 			wantCode(t, e, exit.Interrupted)
 			wantText(t, e, c.want, "Checker's verdict")
+			if strings.Contains(e.err, "as with --headless") != (c.want == headless) {
+				t.Errorf("stderr: %q", e.err)
+			}
 			if d.stopped != 1 {
 				t.Errorf("stopped %d times", d.stopped)
 			}

@@ -20,7 +20,9 @@ func TestDemoSharesALockerOnlyToMeasureSpeed(t *testing.T) {
 	} {
 		shared := false
 		e := invocation{
-			args: append([]string{"demo", "--shared-locker"}, strings.Fields(args)...),
+			args:   append([]string{"demo", "--shared-locker"}, strings.Fields(args)...),
+			inTTY:  true,
+			outTTY: true,
 			demo: func(_ context.Context, c demo.Config) (democmd.Demo, error) {
 				shared = c.SharedLocker
 				return finished(), nil

@@ -35,9 +35,10 @@ func optionFor(word string) string {
 }
 
 // checkOptions rejects options that exclude each other.
-func checkOptions(c *cobra.Command, f *cmdutil.Factory, conf demo.Config, record cmdutil.RecordOptions) error {
+func checkOptions(
+	c *cobra.Command, f *cmdutil.Factory, conf demo.Config, record cmdutil.RecordOptions, headless bool,
+) error {
 	changed := c.Flags().Changed
-	headless, _ := c.Flags().GetBool("headless")
 	tour, _ := c.Flags().GetBool("tour")
 	if changed("node") {
 		return exit.Usagef("dlock demo starts its own nodes; omit --node, or use dlock top to watch yours")

@@ -109,17 +109,19 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 		Args:        noArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			changed := c.Flags().Changed
-			if err := checkOptions(c, f, *conf, record); err != nil {
+			noTerminal := livecmd.RequireTerminal(f, "omit --record, which requires the live view")
+			if noTerminal != nil && record.File != "" && !headless {
+				return noTerminal
+			}
+			impliesHeadless := noTerminal != nil && !headless && !tour && !fitsStages(c)
+			headless = headless || impliesHeadless
+			if err := checkOptions(c, f, *conf, record, headless); err != nil {
 				return err
 			}
 			if kind != kindAuto {
 				conf.Kind = lab.Kind(kind)
 			}
 
-			noTerminal := livecmd.RequireTerminal(f, "omit --record, which requires the live view")
-			if noTerminal != nil && record.File != "" {
-				return noTerminal
-			}
 			live := !headless && noTerminal == nil
 			if tour && live {
 				return tourLive(c.Context(), f, run, *conf, record, nil)
@@ -164,6 +166,9 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			}
 			if fitsStages(c) {
 				return demoPrinted(c.Context(), f, start, *conf)
+			}
+			if impliesHeadless {
+				f.Warnf("there is no terminal, so this runs as with --headless; omit the options to print the locks")
 			}
 			comparesSales := scenario.Rate > 0 && len(opts.modes) > 1
 			opts.oneSale = comparesSales && !changed("duration") && conf.Faults == ""
