@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -78,8 +79,13 @@ func onManagedRedis(t *testing.T, shards int, removed ...string) {
 			t.Errorf("who's advice without MONITOR: %+v", e)
 		}
 	}
-	who := whoWithIdleTimeout(t, s, m, keys)
-	reportsStall := who.code == exit.Incomplete && strings.Contains(who.out, "Nothing was seen for")
+	var who ending
+	stall := longestStall(t.Context(), labtest.Client(t, m.Lab.Nodes()[0]), func() {
+		who = whoWithIdleTimeout(t, s, m, keys)
+	})
+	// A connection that is lost to the idle timeout leaves a gap too. With the pause between
+	// two polls, only a stall of half a second can excuse that.
+	reportsStall := stall > 500*time.Millisecond && who.code == exit.Incomplete && strings.Contains(who.out, "Nothing was seen for")
 	succeeded := who.code == exit.OK || reportsStall
 	if samples && (!succeeded || !regexp.MustCompile(`(?s)lock:a.*lock:b|lock:b.*lock:a`).MatchString(who.out)) {
 		t.Errorf("who: %+v", who)

@@ -123,6 +123,19 @@ func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 	wantCode(t, in.run("release", key, "--token", printed[1], "--hold", printed[2], "--yes", "--audit", "none"), exit.OK)
 }
 
+// No evidence is awaited, so the command decides when to stop.
+func TestWhyHasTheAnswerWhenItStopsByItself(t *testing.T) {
+	in := newClientSite(t)
+	in.abandon("billing:run", 3)
+	var e ending
+	stall := longestStall(t.Context(), in.admin, func() { e = in.run("why") })
+	if stall > 500*time.Millisecond {
+		t.Skipf("a stall of %v may have cost the command its evidence", stall)
+	}
+	wantCode(t, e, exit.Trouble)
+	wantOnEitherStream(t, e, "billing:run may be abandoned. It blocks 3 clients.")
+}
+
 // One run has all that takes many seconds to show.
 func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 	in := newClientSite(t)
