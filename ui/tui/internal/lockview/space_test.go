@@ -173,3 +173,15 @@ func TestAKeyIsTheLastThingToShrink(t *testing.T) {
 		tuitest.LineWith(t, tableLines(v, show(v, s, w, 36)), "inventory:sku:55-0192")
 	}
 }
+
+func TestTheRoomForALongAddressIsNotTakenFromAKey(t *testing.T) {
+	l := tuitest.PlainLock("lock:inventory:sku:55-0192", "hhhhh", time.Minute)
+	s := snapshotAt(0, l)
+	s.Target = tuitest.Fresh(5).Target
+	for w := 80; w <= 120; w++ {
+		v := new(View)
+		sc := show(v, s, w, 24)
+		v.seen.address = len("127.0.0.1:43716")
+		tuitest.LineWith(t, tableLines(v, sc), "inventory:sku:55-0192")
+	}
+}
