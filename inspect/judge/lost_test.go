@@ -385,14 +385,15 @@ func TestYoungHoldLostInAFlushOfTwoNodes(t *testing.T) {
 	}
 }
 
-func TestALossOutranksItsSymptoms(t *testing.T) {
+// Alerts and scripts match these statuses.
+func TestOnlyAConfirmedLossChangesTheStatusOfAPartialLock(t *testing.T) {
 	for name, c := range map[string]struct {
 		stored      says
 		want, muted string
 	}{
 		"a token":            {has("7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d", time.Hour), "lost", "lost"},
-		"a name":             {has("worker-1", time.Hour), "lost?", "partial"},
-		"a name with no TTL": {hasForever("worker-2"), "lost?", "no-expiry"},
+		"a name":             {has("worker-1", time.Hour), "partial", "partial"},
+		"a name with no TTL": {hasForever("worker-2"), "no-expiry", "no-expiry"},
 	} {
 		s := newStage(t, 3, Rules{})
 		s.step(all(3, c.stored)...)
@@ -402,6 +403,9 @@ func TestALossOutranksItsSymptoms(t *testing.T) {
 		l, _ := s.step(c.stored, free, free)
 		if l.State != Partial || l.Status().String() != c.want || l.Mute().Status().String() != c.muted {
 			t.Errorf("%s: state %s, status %s, muted %s", name, l.State, l.Status(), l.Mute().Status())
+		}
+		if !l.hasFinding("lost") {
+			t.Errorf("%s: no loss among %+v", name, l.Findings)
 		}
 	}
 }

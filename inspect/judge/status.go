@@ -59,7 +59,6 @@ type presence uint8
 const (
 	isHeld      presence = 1 << iota
 	isPartial            // on a minority of nodes
-	isRemnant            // on a minority of nodes, after the others have possibly lost it
 	isUndecided          // split or unknown
 	isInHandoff          // a hot lock, read between two holds
 	isUnsure             // a key that may be data
@@ -76,8 +75,6 @@ func (l *Lock) presence() presence {
 		return isUnsure
 	case l.State == Held:
 		return isHeld
-	case l.State == Partial && l.hasFinding(evidence.FindingLost) && !l.Muted:
-		return isRemnant
 	case l.State == Partial:
 		return isPartial
 	}
@@ -94,10 +91,10 @@ type statusRule struct {
 // statusRules has one row for each status, the worst first. The first row that applies wins.
 var statusRules = []statusRule{
 	{Status{StatusSplit, false}, true, isUndecided, func(l *Lock) bool { return l.State == Split }},
-	{Status{StatusTwoHolders, false}, true, isHeld | isPartial | isRemnant, (*Lock).overlapTraced},
+	{Status{StatusTwoHolders, false}, true, isHeld | isPartial, (*Lock).overlapTraced},
 	{Status{StatusDeadlock, true}, true, isHeld, unlessMuted(evidence.FindingDeadlock)},
 	{Status{StatusBlocking, false}, true, isHeld, (*Lock).surelyBlocking},
-	{Status{StatusLost, false}, true, isHeld | isPartial | isRemnant | isGone, (*Lock).lostInRestart},
+	{Status{StatusLost, false}, true, isHeld | isPartial | isGone, (*Lock).lostInRestart},
 	// For a lock with no TTL, this status says more than the next: clients may wait forever.
 	{Status{StatusBlocking, true}, true, isHeld | isPartial, (*Lock).likelyBlocking},
 	{Status{StatusConvoy, false}, true, isHeld | isInHandoff | isGone, unlessMuted(evidence.FindingConvoy)},
@@ -105,11 +102,11 @@ var statusRules = []statusRule{
 	{Status{StatusNoExpiry, false}, true, isHeld | isPartial, (*Lock).mayStayForever},
 	{Status{StatusOverdue, false}, true, isHeld, (*Lock).overdueAlone},
 	{Status{StatusOverdue, true}, true, isHeld, func(l *Lock) bool { return l.stalled() && l.hasOwnAlarm() }},
-	{Status{StatusTwoHolders, true}, true, isHeld | isPartial | isRemnant | isUndecided | isGone, (*Lock).mayHaveTwoHolders},
+	{Status{StatusTwoHolders, true}, true, isHeld | isPartial | isUndecided | isGone, (*Lock).mayHaveTwoHolders},
 	{Status{StatusPartial, false}, true, isPartial, nil},
 	{Status{StatusUnknown, false}, true, isUndecided, nil},
 	{Status{StatusDegraded, false}, true, isHeld, (*Lock).lacksReachableVote},
-	{Status{StatusLost, true}, true, isRemnant | isGone, func(l *Lock) bool { return l.Sure() && l.endedEarly() && !l.Muted }},
+	{Status{StatusLost, true}, true, isGone, func(l *Lock) bool { return l.Sure() && l.endedEarly() && !l.Muted }},
 	{Status{StatusChained, false}, false, isHeld, unlessMuted(evidence.FindingChained)},
 	{Status{StatusLeaked, false}, false, isHeld, unlessMuted(evidence.FindingLeaked)},
 	// Every hold of a hot lock is short, so that its expiry says nothing.
@@ -244,7 +241,7 @@ func (l *Lock) lostInRestart() bool {
 	return end != nil && end.surelyLost() && l.Sure()
 }
 
-// endedEarly reports whether a lock that is not held was lost in a restart or possibly evicted.
+// endedEarly reports whether a lock that is gone was lost in a restart or possibly evicted.
 // Older recordings have only the event, and saved documents only the finding.
 func (l *Lock) endedEarly() bool {
 	_, end := l.LastEnd()

@@ -153,3 +153,57 @@ func TestTheLossMessageAndTheCountOfNodeFindingsAt80Columns(t *testing.T) {
 	s.press("2")
 	s.mustShow("2 more node findings; press 4 to view all")
 }
+
+func TestAQuarantineHasNoCountdownWhileANodeIsDown(t *testing.T) {
+	waiter := heldLock()
+	waiter.State = inspect.Unknown
+	snap := onNodes(5, &waiter)
+	finding := inspect.Finding{ID: "quarantine", Severity: inspect.High, Text: "They are quarantined."}
+	snap.Findings = []inspect.NodeFinding{{Nodes: []string{"n1", "n2"}, Finding: finding}}
+	snap.Target.Nodes[0].QuarantineEnds = ago(-time.Minute)
+	snap.Target.Nodes[1].QuarantineEnds = ago(-time.Minute)
+	snap.Target.Nodes[2].State = inspect.NodeDown
+	for _, size := range [][2]int{{80, 24}, {120, 36}} {
+		s := newScreen(t, size[0], size[1], plain, Config{})
+		s.load(snap)
+		s.mustShow("QUARANTINE", "Restore the nodes that are down")
+		s.mustNotShow("for about", "still works")
+	}
+}
+
+func TestTheSummaryNamesAllNodesThatRestarted(t *testing.T) {
+	snap := onNodes(5, refs(heldLock())...)
+	snap.Findings = nil
+	for _, name := range []string{"n1", "n2", "n3"} {
+		finding := inspect.Finding{ID: "restarted", Severity: inspect.High, Text: name + " restarted."}
+		snap.Findings = append(snap.Findings, inspect.NodeFinding{Nodes: []string{name}, Finding: finding})
+	}
+	s := newScreen(t, 80, 24, plain, Config{})
+	s.load(snap)
+	s.mustShow("n1 restarted. Also affects n2 and n3.")
+}
+
+func TestAPossibleLossComesBeforeItsSymptomsOnScreen(t *testing.T) {
+	for _, symptom := range []inspect.StatusName{inspect.StatusPartial, inspect.StatusNoExpiry} {
+		l := heldLock()
+		l.State = inspect.Partial
+		l.Findings = []inspect.Finding{{ID: "lost", Severity: inspect.Medium, Text: "Possibly lost in a restart."}}
+		if symptom == inspect.StatusNoExpiry {
+			l.Flags = []inspect.Flag{inspect.NoExpiry}
+			l.Expiry = inspect.Expiry{Never: true}
+		}
+		if l.Status().Name != symptom {
+			t.Errorf("the status for JSON and metrics is %s, want %s", l.Status(), symptom)
+		}
+
+		s := newScreen(t, 160, 40, plain, Config{})
+		s.load(onNodes(5, &l))
+		s.mustShow("1 LOST?", "This lock was possibly lost")
+		s.mustNotShow("PARTIAL", "NO-EXPIRY")
+		if l.Expiry.Never {
+			s.mustShow("Its remaining copies never expire.")
+		}
+		s.filterWith("state:lost")
+		s.mustShow("This lock was possibly lost")
+	}
+}

@@ -44,7 +44,7 @@ func (b Briefing) findingsKey() text.Safe { return cmp.Or(b.FindingsKey, "4") }
 // OfLock is the brief of a lock. Its only advice is that of a finding: the next step is part of the
 // answer of dlock why.
 func (b Briefing) OfLock(l *inspect.Lock) Brief {
-	status := l.Status()
+	status := wording.ShownStatus(l)
 	d := Describe(b, l)
 	r := Brief{Head: Fact{Label: StatusWord(wording.OnScreen(status)), Text: b.Why(b.Snapshot, l, b.Now)}}
 	explained := explain(&r, l, status)

@@ -24,6 +24,9 @@ func (b Briefing) withoutNewLocks() Brief {
 		r.Head.Text += " for about " + wording.SteadyBound(end.Sub(b.Now))
 		r.Do.Text = "Wait, or press " + b.findingsKey() + " for details."
 	}
+	if wording.IsQuarantinedInOutage(s) {
+		r.Do.Text = "Restore the nodes that are down: a quarantine ends only once enough other nodes are up."
+	}
 	r.Facts = []Fact{{
 		Label: "note",
 		Text:  "other clients (plain SET NX) can still acquire locks",
@@ -33,13 +36,13 @@ func (b Briefing) withoutNewLocks() Brief {
 }
 
 // severeNodeFinding returns the worst finding about the nodes that the head of the brief does not state, or nil.
-func severeNodeFinding(s *inspect.Snapshot) *inspect.NodeFinding {
+func severeNodeFinding(s *inspect.Snapshot) *inspect.SharedFinding {
 	scope, _, _ := s.Rejects()
-	for i, f := range s.Findings {
+	for _, f := range inspect.Shared(s.Findings) {
 		isQuarantine := f.ID == evidence.FindingQuarantine || f.ID == evidence.FindingForgot
 		isStated := isQuarantine && scope == inspect.RejectsDlock
 		if f.Severity == inspect.High && !isStated {
-			return &s.Findings[i]
+			return &f
 		}
 	}
 	return nil

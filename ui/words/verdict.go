@@ -34,7 +34,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return "this key may be a lock or data"
 	case v.Live && status.Name == inspect.StatusTwoHolders:
 		return whyTwoHolders(l)
-	case v.Live && status.Name == inspect.StatusLost:
+	case v.Live && wording.ShownStatus(l).Name == inspect.StatusLost:
 		return howLost(l) + "; " + stillRunning(1)
 	case WhyNoOwner(l) != "":
 		return WhyNoOwner(l)

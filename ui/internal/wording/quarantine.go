@@ -27,3 +27,11 @@ func QuarantineEnd(s *inspect.Snapshot) time.Time {
 	slices.SortFunc(ends, time.Time.Compare)
 	return ends[missing-1]
 }
+
+// IsQuarantinedInOutage reports whether a quarantine prevents a quorum while a node is down. Its time may then elapse
+// without ending it, since clients have to read the other nodes first.
+func IsQuarantinedInOutage(s *inspect.Snapshot) bool {
+	scope, _, _ := s.Rejects()
+	isDown := func(n inspect.NodeStatus) bool { return n.State == inspect.NodeDown }
+	return scope == inspect.RejectsDlock && slices.ContainsFunc(s.Target.Nodes, isDown)
+}

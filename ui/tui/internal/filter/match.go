@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/words"
 )
@@ -21,7 +22,8 @@ func (f Filter) MatchLock(l *inspect.Lock) bool {
 func (t *Term) MatchLock(l *inspect.Lock, f *Filter) bool {
 	switch t.Field {
 	case "state":
-		inState := t.Contains(l.Status().String()) || t.Contains(string(l.State)) && l.Is(string(l.State), f.at)
+		hasStatus := t.Contains(wording.ShownStatus(l).String())
+		inState := hasStatus || t.Contains(string(l.State)) && l.Is(string(l.State), f.at)
 		return inState || l.State != inspect.Expired && hasFlag(l, t, f.at)
 	case "flag":
 		return hasFlag(l, t, f.at)

@@ -11,6 +11,7 @@ import (
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/tuitest"
+	"dlock/ui/words"
 )
 
 // heldLock expires too soon to be a suspect.
@@ -248,5 +249,21 @@ func TestALargeLeakIsCountedInFull(t *testing.T) {
 	panel := strings.Join(v.panel(sc).lines(sc, 120, 12), "\n")
 	if !strings.Contains(panel, "2500 locks") || !strings.Contains(panel, locks[2000].ID.Key) {
 		t.Errorf("the panel lacks the leak's size or its oldest lock:\n%s", panel)
+	}
+}
+
+func TestSuspectsAreALowerBoundOnlyIfLocksWereLeftOut(t *testing.T) {
+	for problems, want := range map[int]string{mostAssessed: "and 1 more", mostAssessed + 1: "and at least 1 more"} {
+		locks := groupOfLocks("order", problems)
+		for _, l := range locks {
+			l.Findings = []inspect.Finding{{ID: "overdue", Severity: inspect.Medium}}
+		}
+		locks = append(locks, oldLock("import"), oldLock("report"))
+		v := new(View)
+		sc := show(v, snapshotAt(0, locks...), 120, 36)
+		facts := v.withSuspects(sc, words.Brief{Level: words.LevelClear}).Facts
+		if len(facts) != 1 || !strings.HasSuffix(string(facts[0].Text), want) {
+			t.Errorf("with %d problems: %+v", problems, facts)
+		}
 	}
 }
