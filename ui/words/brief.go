@@ -143,11 +143,11 @@ func (b Briefing) waiting(l *inspect.Lock) Fact {
 		f.Text = b.queue(l) + "; names are not recorded"
 	default:
 		since := l.WaiterList[0].Since
-		first := who(0) + when(!since.IsZero(), " for "+Coarse(b.Now, since))
-		f.Text = first + when(n > 1, ", and "+text.Count(n-1)+" more")
+		first := who(0) + onlyIf(!since.IsZero(), " for "+Coarse(b.Now, since))
+		f.Text = first + onlyIf(n > 1, ", and "+text.Count(n-1)+" more")
 		if len(l.WaiterList) > 1 {
 			f.Short = f.Text
-			f.Text = first + ", then " + who(1) + when(n > 2, " and "+text.Count(n-2)+" more")
+			f.Text = first + ", then " + who(1) + onlyIf(n > 2, " and "+text.Count(n-2)+" more")
 		}
 	}
 	return f
@@ -159,13 +159,13 @@ func (b Briefing) queue(l *inspect.Lock) text.Safe {
 		return Waiters(l)
 	}
 	since := l.WaitingSince()
-	longest := when(!since.IsZero(), Coarse(b.Now, since))
-	return when(l.WaitersHeard(), "at least ") + ClientsWait(l.Waiters.Value, longest)
+	longest := onlyIf(!since.IsZero(), Coarse(b.Now, since))
+	return onlyIf(l.WaitersHeard(), "at least ") + ClientsWait(l.Waiters.Value, longest)
 }
 
 // ClientsWait counts who waits, with the longest wait unless that is "".
 func ClientsWait(n int, longest text.Safe) text.Safe {
-	return Plural(n, "client waiting", "clients waiting") + when(longest != "", Verb(n, " for ", ", longest ")+longest)
+	return Plural(n, "client waiting", "clients waiting") + onlyIf(longest != "", Verb(n, " for ", ", longest ")+longest)
 }
 
 // clock is a time of day in the zone of the screen, with the date unless that is today's.
@@ -176,8 +176,8 @@ func (b Briefing) clock(t time.Time) text.Safe {
 	return wording.TimeOfDay(t, b.Now, time.TimeOnly)
 }
 
-// when is s where the condition holds, else "".
-func when(condition bool, s text.Safe) text.Safe {
+// onlyIf is s where the condition holds, else "".
+func onlyIf(condition bool, s text.Safe) text.Safe {
 	if condition {
 		return s
 	}

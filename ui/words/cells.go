@@ -64,7 +64,7 @@ func (v Voice) Claimants(l *inspect.Lock) []text.Safe {
 		who := v.Owner(named[i])
 		if v.Live {
 			if isShortConstant(named[i]) {
-				who = when(len(named[i].Votes) == 0, "last: ") + Name(named[i].Token)
+				who = onlyIf(len(named[i].Votes) == 0, "last: ") + Name(named[i].Token)
 			} else if len(named) > 1 && Called(&named[i]) == "" {
 				who = v.TinyToken(l, named[i].Token) // there is little room for each
 			}

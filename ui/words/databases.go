@@ -33,5 +33,5 @@ func ScanAge(p inspect.Progress, now time.Time) text.Safe {
 		why = "tracking started later"
 	}
 	return Join(", and ", "the last complete scan started "+Coarse(now, p.AsOf)+" ago", why) +
-		when(p.Misses > 0, "; "+Missed(p)) + "; a higher --scan-budget scans more often"
+		onlyIf(p.Misses > 0, "; "+Missed(p)) + "; a higher --scan-budget scans more often"
 }

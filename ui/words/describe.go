@@ -83,7 +83,7 @@ func Describe(b Briefing, l *inspect.Lock) Description {
 		Kind:  FactLiveness,
 		Label: "liveness",
 		Short: sign,
-		Text:  sign + when(l.Renewals > 1, " ("+text.Count(l.Renewals)+" renewals seen)"),
+		Text:  sign + onlyIf(l.Renewals > 1, " ("+text.Count(l.Renewals)+" renewals seen)"),
 	}
 	return append(d, age, b.expiry(l), liveness)
 }
@@ -102,7 +102,7 @@ func DescribeOwner(b Briefing, l *inspect.Lock, o inspect.Owner) Fact {
 		Label: OwnerLabel(l, &o, ""),
 		Lead:  cmp.Or(who, "unknown"),
 		Text:  Join(", ", OwnerFacts(l, &o, b.Now)...),
-		Short: Join("   ", who, when(name == "" || o.Called() != o.Token, token)),
+		Short: Join("   ", who, onlyIf(name == "" || o.Called() != o.Token, token)),
 	}
 }
 
@@ -112,7 +112,7 @@ func tracedAddress(l *inspect.Lock, o inspect.Owner) text.Safe {
 	if !traced || o.Called() != "" || len(o.Votes) == 0 {
 		return ""
 	}
-	return when(!c.Certain, "likely ") + ClientHost(c)
+	return onlyIf(!c.Certain, "likely ") + ClientHost(c)
 }
 
 // HeldBy is [Voice.Owners], with a traced address or a labelled token in place of the only name.
@@ -152,7 +152,7 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 			Kind:  FactHolder,
 			Label: OwnerLabel(l, &o, b.OwnerLetter(l, i)),
 			Lead:  cmp.Or(Name(o.Called()), wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))),
-			Text:  OnNodes(o) + when(!o.Since.IsZero(), ", since "+b.clock(o.Since)),
+			Text:  OnNodes(o) + onlyIf(!o.Since.IsZero(), ", since "+b.clock(o.Since)),
 			Short: OnNodes(o),
 		})
 		slices.SortFunc(facts, func(x, y Fact) int { return cmp.Compare(x.Label, y.Label) }) // lines stay in place too
@@ -167,14 +167,14 @@ func (b Briefing) holder(l *inspect.Lock) Fact {
 		Kind:  FactHolder,
 		Label: Verb(max(1, n), "holder", "holders"),
 		Lead:  b.HeldBy(l),
-		Text:  when(l.State != inspect.Held, Where(l, o)),
+		Text:  onlyIf(l.State != inspect.Held, Where(l, o)),
 	}
 	switch {
 	case InPlaceOfHolder(l, &o) != "":
 		f.Label = InPlaceOfHolder(l, &o)
 		f.Lead = cmp.Or(Name(o.Called()), tracedAddress(l, o), b.Token(o.Token))
 	case n > 2:
-		f.Lead = b.Owner(o) + " and " + when(l.MoreOwners(), "at least ") + Number(n-1) + " more"
+		f.Lead = b.Owner(o) + " and " + onlyIf(l.MoreOwners(), "at least ") + Number(n-1) + " more"
 	case n == 2, tracedAddress(l, o) != "":
 	case !l.Sure():
 		f.Label = "value"
@@ -185,7 +185,7 @@ func (b Briefing) holder(l *inspect.Lock) Fact {
 		f.Lead = Name(o.Token)
 	case nameless(o):
 		f.Lead = "unknown"
-		f.Text = when(!unverifiable(l), f.Text)
+		f.Text = onlyIf(!unverifiable(l), f.Text)
 	case unverifiable(l) && len(o.Votes) == 0: // "(last known)" follows, so the name needs no "last:"
 		f.Lead = b.Who(o.Called(), o.Token)
 	}
@@ -221,20 +221,20 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 	// The idle time is read less often than a trace shows accesses.
 	idle := l.Idle.Known && (l.Heard == nil || l.Heard.FailedAttempts == 0)
 	wasHot := l.Hot() || slices.ContainsFunc(l.History, func(e inspect.Event) bool { return e.Hot() })
-	attempts := when(l.Refused > 0 && l.Waiters.Value > 0, text.Count(l.Refused)+" refused during this hold")
+	attempts := onlyIf(l.Refused > 0 && l.Waiters.Value > 0, text.Count(l.Refused)+" refused during this hold")
 	stats := Stats(l.Stats)
 	if wasHot && stats != "" {
 		stats += "; excludes holds shorter than a refresh"
 	}
 
 	return slices.DeleteFunc([]Fact{
-		{Label: "fence", Text: when(l.Fence.Known, Number(l.Fence.Value))},
+		{Label: "fence", Text: onlyIf(l.Fence.Known, Number(l.Fence.Value))},
 		{Kind: FactAttempts, Label: "activity", Text: HeardActivity(l, now)},
 		{Kind: FactAttempts, Label: "attempts", Text: attempts},
-		{Label: "accessed", Text: when(idle, wholeSeconds(l.Idle.Value)+" ago (possibly by dlock)")},
+		{Label: "accessed", Text: onlyIf(idle, wholeSeconds(l.Idle.Value)+" ago (possibly by dlock)")},
 		kind,
-		{Kind: FactGuess, Text: when(!l.Has(inspect.Data), Doubt(l))},
-		{Label: "behavior", Text: when(l.State != inspect.Expired, Habits(behaviour))},
+		{Kind: FactGuess, Text: onlyIf(!l.Has(inspect.Data), Doubt(l))},
+		{Label: "behavior", Text: onlyIf(l.State != inspect.Expired, Habits(behaviour))},
 		{Kind: FactStats, Label: "stats", Text: stats},
 	}, func(f Fact) bool { return f.Text == "" })
 }

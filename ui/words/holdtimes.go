@@ -27,14 +27,14 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 	case end.Never && (dialect.KeepsKey(l.Library) || !l.OnRedis()):
 		return s + " (held until released)"
 	case d == 0:
-		return s + when(end.Never, " (no TTL)")
+		return s + onlyIf(end.Never, " (no TTL)")
 	}
 	s += " unless renewed"
 	if !l.OnRedis() {
 		return s
 	}
 	if l.State != inspect.Held {
-		return s + when(l.Votes.Of > 1, " (longest TTL)")
+		return s + onlyIf(l.Votes.Of > 1, " (longest TTL)")
 	}
 	if safe, ok := l.Valid(now); ok && l.Votes.Of > 1 && text.Duration(safe) != text.Duration(d) {
 		s += " (valid for " + text.Duration(safe) + ")"

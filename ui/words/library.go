@@ -12,7 +12,7 @@ func Library(l *inspect.Lock) text.Safe {
 	if !recognised(l) {
 		return "?"
 	}
-	return Prose(l.Library) + when(guessed(l), "?")
+	return Prose(l.Library) + onlyIf(guessed(l), "?")
 }
 
 func recognised(l *inspect.Lock) bool { return l.Library != "" && l.Library != dialect.Unknown }
@@ -23,9 +23,9 @@ func guessed(l *inspect.Lock) bool {
 
 // Kind is what kind of lock it is and how it is stored, as parts for [Join].
 func Kind(l *inspect.Lock) []text.Safe {
-	parts := []text.Safe{Join(" ", Prose(l.Library), Prose(l.Kind), when(guessed(l), "(unconfirmed)"))}
+	parts := []text.Safe{Join(" ", Prose(l.Library), Prose(l.Kind), onlyIf(guessed(l), "(unconfirmed)"))}
 	if !recognised(l) {
-		parts[0] = "unknown" + when(!l.OnRedis(), " ("+Join(" ", Store(l), Prose(l.Kind), "lock")+")")
+		parts[0] = "unknown" + onlyIf(!l.OnRedis(), " ("+Join(" ", Store(l), Prose(l.Kind), "lock")+")")
 	}
 	if l.Shared {
 		parts[0] += ", may be shared"
@@ -50,7 +50,7 @@ func Doubt(l *inspect.Lock) text.Safe {
 	case !recognised(l) || l.Library == dialect.Dlock:
 		return ""
 	case !l.OnRedis():
-		return when(l.Confidence != dialect.Certain, "based only on its key, which other programs may also use")
+		return onlyIf(l.Confidence != dialect.Certain, "based only on its key, which other programs may also use")
 	case l.Confidence == dialect.Possible:
 		return "possibly " + Prose(l.Library) + ", based only on the value format"
 	case l.Confidence == dialect.Likely:

@@ -25,7 +25,7 @@ func SignText(l *inspect.Lock, now time.Time) text.Safe { return signText(l, now
 
 // signText judges as of the time of the last read, after which a renewal cannot have been seen.
 func signText(l *inspect.Lock, read, now time.Time) text.Safe {
-	lastRenewal := when(!l.LastRenewal.IsZero(), "; last renewal "+Coarse(now, l.LastRenewal)+" ago")
+	lastRenewal := onlyIf(!l.LastRenewal.IsZero(), "; last renewal "+Coarse(now, l.LastRenewal)+" ago")
 	switch l.Sign(read) {
 	case inspect.SignRenewed:
 		// Any client can reset a TTL. Only a trace shows whose command it was.
@@ -38,7 +38,7 @@ func signText(l *inspect.Lock, read, now time.Time) text.Safe {
 		if c.Closed {
 			return reset + ", but the holder's connection has closed"
 		}
-		return reset + when(repeats(l), ", possibly by a new holder")
+		return reset + onlyIf(repeats(l), ", possibly by a new holder")
 	case inspect.SignTaken:
 		if restored(l) {
 			return "unknown: lock restored by undo " + Coarse(now, l.HeldSince) + " ago"
@@ -64,7 +64,7 @@ func signText(l *inspect.Lock, read, now time.Time) text.Safe {
 		}
 		return "unknown: no token is on a quorum of nodes" + lastRenewal
 	}
-	return "unknown: no renewal observed" + when(l.RenewsLate(), "; it may renew just before expiry")
+	return "unknown: no renewal observed" + onlyIf(l.RenewsLate(), "; it may renew just before expiry")
 }
 
 // tracedRenewal is how long after a trace a refresh may notice the same renewal.

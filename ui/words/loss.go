@@ -112,7 +112,7 @@ func (l Loss) status(now time.Time) (s inspect.Status, ok bool) {
 
 // Text describes the loss, "" if there is none.
 func (l Loss) Text(now time.Time) text.Safe {
-	least := when(l.more, "at least ")
+	least := onlyIf(l.more, "at least ")
 	switch _, ok := l.status(now); {
 	case !ok:
 		return ""
@@ -123,7 +123,7 @@ func (l Loss) Text(now time.Time) text.Safe {
 
 	locks := least + Plural(l.locks, "lock", "locks")
 	ago := Coarse(now, l.at) + " ago"
-	lost := when(!l.sure, " possibly") + " lost; "
+	lost := onlyIf(!l.sure, " possibly") + " lost; "
 	if l.cause != "" && len(l.nodes) == 0 {
 		return locks + lost + stillRunning(l.locks) + " (" + l.cause + " " + ago + ")"
 	}
@@ -151,7 +151,7 @@ func howLost(l *inspect.Lock) text.Safe {
 	return "lost before its holder released it"
 }
 
-func evicted(confirmed bool) text.Safe { return when(!confirmed, "possibly ") + "evicted" }
+func evicted(confirmed bool) text.Safe { return onlyIf(!confirmed, "possibly ") + "evicted" }
 
 func stillRunning(holders int) text.Safe {
 	return Verb(holders, "the holder", "holders") + " may still be running"

@@ -50,7 +50,7 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 		return message
 	}
 
-	message += when(votes < up, ", "+Number(votes)+" can vote") + ", quorum " + Number(t.Quorum)
+	message += onlyIf(votes < up, ", "+Number(votes)+" can vote") + ", quorum " + Number(t.Quorum)
 	spare := votes - t.Quorum
 	switch exception := c.exception(s); {
 	case Pending(t), NoNewLocks(s) != "": // the latter has its own banner
@@ -60,9 +60,9 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 	case spare < 0:
 		return message + ": " + Outage(t)
 	case spare == 0:
-		return message + ": no redundancy" + when(votes < n, " left") + forDlockClients(s)
+		return message + ": no redundancy" + onlyIf(votes < n, " left") + forDlockClients(s)
 	default:
-		failures := Number(spare) + when(votes < n, " more") + Verb(spare, " failure", " failures")
+		failures := Number(spare) + onlyIf(votes < n, " more") + Verb(spare, " failure", " failures")
 		return message + ": tolerates " + failures + forDlockClients(s)
 	}
 }
@@ -70,7 +70,7 @@ func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
 // forDlockClients qualifies a margin that leaves out quarantined nodes, which other clients still use.
 func forDlockClients(s *inspect.Snapshot) text.Safe {
 	quarantined := nodeFinding(s, evidence.FindingQuarantine) != nil || nodeFinding(s, evidence.FindingForgot) != nil
-	return when(quarantined, " for dlock clients")
+	return onlyIf(quarantined, " for dlock clients")
 }
 
 // exception is what to say in place of a margin that counts nodes, where the evidence
@@ -123,7 +123,7 @@ func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
 		return Number(up) + " of " + Number(n) + " nodes have replied, quorum " + Number(t.Quorum)
 	case up < t.Quorum:
 		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, quorum " +
-			Number(t.Quorum) + "; no lock can be " + when(up > 0, "acquired or ") + "verified"
+			Number(t.Quorum) + "; no lock can be " + onlyIf(up > 0, "acquired or ") + "verified"
 	}
 	margin := c.margin(s, " nodes")
 	if len(replicas) > 0 {
@@ -138,7 +138,7 @@ const NewLocksBlocked text.Safe = "NO NEW LOCKS"
 // NoNewLocks says that readable nodes reject new locks, and why; "" unless that is certain.
 func NoNewLocks(s *inspect.Snapshot) text.Safe {
 	clause, certain := s.NoNewLocks()
-	return when(certain, Prose(clause))
+	return onlyIf(certain, Prose(clause))
 }
 
 // NoNewLocksWord sums up [NoNewLocks].

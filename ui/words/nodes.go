@@ -60,7 +60,7 @@ func Members(t inspect.Target) (count text.Safe, down []string, unchecked int) {
 	}
 	all := Plural(len(peers), "member", "members")
 	if unchecked > 0 { // "1 of 3 up" would read as an outage
-		states := when(len(down) > 0, Number(len(down))+" down, ") + Number(unchecked) + " not checked"
+		states := onlyIf(len(down) > 0, Number(len(down))+" down, ") + Number(unchecked) + " not checked"
 		return all + ": " + states, down, unchecked
 	}
 	return Number(len(peers)-len(down)) + " of " + all + " up", down, 0
@@ -87,6 +87,6 @@ func Offset(m inspect.Maybe[time.Duration]) text.Safe {
 	case d == 0:
 		return "+0ms"
 	default:
-		return when(d > 0, "+") + text.Clean(d.String())
+		return onlyIf(d > 0, "+") + text.Clean(d.String())
 	}
 }

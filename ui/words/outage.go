@@ -31,11 +31,11 @@ func NoQuorumFor(t inspect.Target, now time.Time) text.Safe {
 
 // failedFor knows that a node which has never answered may have failed before we came.
 func failedFor(n inspect.NodeStatus, now time.Time) text.Safe {
-	return "for " + when(n.SampledAt.IsZero() && now.Sub(n.Since) >= time.Second, "at least ") + Coarse(now, n.Since)
+	return "for " + onlyIf(n.SampledAt.IsZero() && now.Sub(n.Since) >= time.Second, "at least ") + Coarse(now, n.Since)
 }
 
 func (b Briefing) failedSince(n inspect.NodeStatus) text.Safe {
-	return failedFor(n, b.Now) + when(!n.SampledAt.IsZero(), ", since "+b.clock(n.Since))
+	return failedFor(n, b.Now) + onlyIf(!n.SampledAt.IsZero(), ", since "+b.clock(n.Since))
 }
 
 func namesOf(nodes []inspect.NodeStatus) (names []string) {
@@ -50,7 +50,7 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 	t := b.Snapshot.Target
 	n := down[0]
 	names := Listed(namesOf(down))
-	address := when(len(down) == 1, " ("+text.CleanMax(n.Addr, 60)+")")
+	address := onlyIf(len(down) == 1, " ("+text.CleanMax(n.Addr, 60)+")")
 	r := Brief{
 		Head: Fact{
 			Label: b.Fitter().Truncate(Name(n.Name), 10) + " " + NodeState(n.State),
@@ -76,7 +76,7 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 		}
 	}
 	if t.Up()-len(Voiceless(t)) < t.Needed() {
-		r.Facts[0].Text = "locks that need " + names + " cannot be read" + when(!onlyUnread, " or acquired")
+		r.Facts[0].Text = "locks that need " + names + " cannot be read" + onlyIf(!onlyUnread, " or acquired")
 	}
 	if onlyUnread {
 		r.Do.Text = refusalText(t)
@@ -134,12 +134,12 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	if len(t.Nodes) == 1 { // the label says that much
 		cause = Prose(t.Nodes[0].Error)
 	}
-	quorum := when(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes")
+	quorum := onlyIf(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes")
 
 	r := Brief{
 		Head:  Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(wording.LostQuorumWith(t)), cause)},
 		Facts: []Fact{{Label: "impact", Text: means + quorum, Short: means}},
-		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + when(b.Releases, " Release needs a quorum.")},
+		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + onlyIf(b.Releases, " Release needs a quorum.")},
 	}
 	if !t.OnRedis() {
 		r.Facts[0] = Fact{Label: "impact", Text: "dlock cannot see lock holders"}
@@ -152,7 +152,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 // expiriesInOutage says when the locks end that cannot be renewed without a quorum.
 func (b Briefing) expiriesInOutage(c Census) Fact {
 	ends := Fact{Label: "expiry", Text: "holders may keep running after their locks expire"}
-	never := when(c.noTTL > 0, Plural(c.noTTL, "lock never expires", "locks never expire"))
+	never := onlyIf(c.noTTL > 0, Plural(c.noTTL, "lock never expires", "locks never expire"))
 	ends.Text = Join("; ", never, ends.Text)
 	if c.first == nil {
 		return ends
@@ -162,14 +162,14 @@ func (b Briefing) expiriesInOutage(c Census) Fact {
 	if c.vague {
 		first = "within " + wording.SteadyBound(c.FirstEnd.Sub(b.Now))
 	}
-	lapsed := when(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired")
+	lapsed := onlyIf(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired")
 	next := Join("; ", never, lapsed, "next expiry "+first)
 	ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")"
 	if c.LastEnd.After(c.FirstEnd) {
 		last := wording.SteadyBound(c.LastEnd.Sub(b.Now))
-		ends.Text += "; all " + when(c.noTTL > 0, "others ") + "expire within " + last
+		ends.Text += "; all " + onlyIf(c.noTTL > 0, "others ") + "expire within " + last
 	}
 	ends.Text += "; holders may keep running"
-	ends.Short = next + when(c.lapsed+c.noTTL == 0, "; its holder may keep running")
+	ends.Short = next + onlyIf(c.lapsed+c.noTTL == 0, "; its holder may keep running")
 	return ends
 }

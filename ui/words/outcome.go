@@ -92,10 +92,10 @@ func (v Voice) Outcome(r *Release) text.Safe {
 	case r.Superseded():
 		return "not released. " + WhatChanged(&r.Plan, r.Change())
 	case r.Outcome == inspect.OutNotReached && r.RunIDChanged():
-		return when(!v.Live, "not confirmed. ") +
+		return onlyIf(!v.Live, "not confirmed. ") +
 			"A failover or restart may have undone the release; check the lock and try again."
 	case r.Outcome == inspect.OutNotReached && r.FailedOver():
-		return when(!v.Live, "not confirmed. ") +
+		return onlyIf(!v.Live, "not confirmed. ") +
 			"A failover interrupted the release; check the lock and try again after the failover."
 	case v.Live:
 		return Join(" ", r.done(where), v.stateAfter(r))
@@ -130,7 +130,7 @@ func WhatChanged(p *inspect.Plan, c inspect.Change) text.Safe {
 		return "The key was written since it was shown, so it may have a new holder with the same value."
 	case inspect.ChangeInBatch:
 		return "This key or another one of the list was written since it was shown; the server does not say which." +
-			when(p.NeedsGuard(), " It may have a new holder with the same value.")
+			onlyIf(p.NeedsGuard(), " It may have a new holder with the same value.")
 	case inspect.ChangeHeldBack:
 		return "The release was stopped, since another key of the list was written."
 	case inspect.ChangeReacquired:
@@ -139,7 +139,7 @@ func WhatChanged(p *inspect.Plan, c inspect.Change) text.Safe {
 		return "The lock has a TTL now."
 	case inspect.ChangeStatement:
 		return "The session has run a statement since it was read, so it is working or may have reacquired the lock." +
-			when(p.Confirmed, " A release rolls back whatever it is running then, and ends all its locks.")
+			onlyIf(p.Confirmed, " A release rolls back whatever it is running then, and ends all its locks.")
 	}
 	if p.Weak {
 		return "The lock was renewed or reacquired since it was read. Its value is not unique, so that may have been " +

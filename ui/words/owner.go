@@ -93,8 +93,8 @@ func Where(l *inspect.Lock, o inspect.Owner) text.Safe {
 		return ""
 	}
 	return OnNodes(o) +
-		when(l.MayBeAttempt(&o), "; never seen with a quorum") +
-		when(l.IsFormerHolder(&o), "; its hold has ended")
+		onlyIf(l.MayBeAttempt(&o), "; never seen with a quorum") +
+		onlyIf(l.IsFormerHolder(&o), "; its hold has ended")
 }
 
 // unverifiable reports that no node can be read, so that all facts of the lock are from earlier reads.

@@ -83,7 +83,7 @@ func Does(p *inspect.Plan) text.Safe {
 	} else if p.Type != "" && p.Type != "string" {
 		does = "removes this holder from the lock"
 	}
-	return "compares the token" + when(p.NoExpiry || p.ComparesHold(), " and the expiry") + ", then " + Prose(does)
+	return "compares the token" + onlyIf(p.NoExpiry || p.ComparesHold(), " and the expiry") + ", then " + Prose(does)
 }
 
 // Changes names the keys that a plan may change.
@@ -101,7 +101,7 @@ func (v Voice) Changes(p *inspect.Plan) (keys text.Safe) {
 			related = Join(", ", related, v.Key(key))
 		}
 	}
-	return Join("; ", keys, when(related != "", "related: "+related), signal)
+	return Join("; ", keys, onlyIf(related != "", "related: "+related), signal)
 }
 
 // Servers names the addresses of a deployment, and in Redis a lock's database. Of more than most
@@ -114,8 +114,8 @@ func Servers(t inspect.Target, l *inspect.Lock, single bool, most int) text.Safe
 			addrs = append(addrs, text.Clean(n.Addr))
 		}
 	}
-	named := Join(", ", addrs[:min(most, len(addrs))]...) + when(len(addrs) > most, " +"+Number(len(addrs)-most))
-	return Join(", ", named, when(t.Store == dialect.Redis, "db "+Number(l.ID.DB)))
+	named := Join(", ", addrs[:min(most, len(addrs))]...) + onlyIf(len(addrs) > most, " +"+Number(len(addrs)-most))
+	return Join(", ", named, onlyIf(t.Store == dialect.Redis, "db "+Number(l.ID.DB)))
 }
 
 // ArmWord is what has to be typed: the last segment of the name, or, where

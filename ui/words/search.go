@@ -47,7 +47,7 @@ func Unread(p inspect.Progress) text.Safe {
 // Denied counts the keys that a search could not read although they are named like locks, "" for none.
 func Denied(p inspect.Progress) text.Safe {
 	keys := Plural(p.Denied, "key that is named like a lock", "keys that are named like locks")
-	return when(p.Denied > 0, keys+", which the ACL denies to this user")
+	return onlyIf(p.Denied > 0, keys+", which the ACL denies to this user")
 }
 
 // Missed says which locks can be missed where only scans find new ones, "" elsewhere.
@@ -57,7 +57,7 @@ func Missed(p inspect.Progress) text.Safe {
 	if p.Misses > time.Minute {
 		step = 30 * time.Second
 	}
-	return when(p.Misses > 0, "locks held under "+wholeSeconds((p.Misses+step-1).Truncate(step))+" can be missed")
+	return onlyIf(p.Misses > 0, "locks held under "+wholeSeconds((p.Misses+step-1).Truncate(step))+" can be missed")
 }
 
 // Unsure counts keys that are only possible locks.
@@ -97,11 +97,11 @@ func unscanned(p inspect.Progress) text.Safe {
 		covered = append(covered, part(p.LockNamesPercent)+` names with "lock"`)
 	}
 	if p.Percent > 0 {
-		covered = append(covered, part(p.Percent)+when(len(covered) > 0, " other")+" keys")
+		covered = append(covered, part(p.Percent)+onlyIf(len(covered) > 0, " other")+" keys")
 	}
 	const missing = "locks that no client used, among the keys that the scan had not reached"
-	return missing + when(len(covered) > 0, " (it covered "+Join(", ", covered...)+")")
+	return missing + onlyIf(len(covered) > 0, " (it covered "+Join(", ", covered...)+")")
 }
 
 // Refused counts the attempts to acquire a lock that failed, "" for none.
-func Refused(n int) text.Safe { return when(n > 0, Plural(n, "attempt", "attempts")+" refused") }
+func Refused(n int) text.Safe { return onlyIf(n > 0, Plural(n, "attempt", "attempts")+" refused") }

@@ -14,7 +14,7 @@ var twoHolders = inspect.Status{Name: inspect.StatusTwoHolders, Unconfirmed: tru
 
 // StatusWord is a status in capitals, with a question mark if it is unconfirmed.
 func StatusWord(s inspect.Status) text.Safe {
-	return wording.Capitals(s.Name) + when(s.Unconfirmed, "?")
+	return wording.Capitals(s.Name) + onlyIf(s.Unconfirmed, "?")
 }
 
 var meanings = map[inspect.StatusName]text.Safe{

@@ -41,7 +41,7 @@ func whyInStore(l *inspect.Lock) text.Safe {
 	case l.Anonymous:
 		return "no client holds it, and none can acquire it"
 	}
-	return Store(l) + " has granted it" + when(len(l.Holders()) > 1, " to "+Number(len(l.Holders()))+" holders")
+	return Store(l) + " has granted it" + onlyIf(len(l.Holders()) > 1, " to "+Number(len(l.Holders()))+" holders")
 }
 
 const connected = "its session is open, but the process could be hung"

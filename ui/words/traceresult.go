@@ -33,17 +33,17 @@ func ClientHost(c inspect.HeardClient) text.Safe {
 // ClientNames is what CLIENT LIST says of a client, "" if nothing.
 func ClientNames(c inspect.HeardClient) text.Safe {
 	const longest = 40
-	return Join(", ", text.CleanMax(c.Library, longest), when(c.User != "", "user="+text.CleanMax(c.User, longest)),
-		when(c.Name != "", "name="+text.CleanMax(c.Name, longest)))
+	return Join(", ", text.CleanMax(c.Library, longest), onlyIf(c.User != "", "user="+text.CleanMax(c.User, longest)),
+		onlyIf(c.Name != "", "name="+text.CleanMax(c.Name, longest)))
 }
 
 // ClientText is all that is known of a client, after its address.
 func ClientText(c inspect.HeardClient, now time.Time) text.Safe {
-	return Join("; ", clientSummary(c, now), when(c.Count > 1, Number(c.Count)+" waiters"), ClientNames(c))
+	return Join("; ", clientSummary(c, now), onlyIf(c.Count > 1, Number(c.Count)+" waiters"), ClientNames(c))
 }
 
 func clientSummary(c inspect.HeardClient, now time.Time) text.Safe {
-	return Certainty(c) + ", seen " + Coarse(now, c.At) + " ago" + when(c.Closed, "; connection closed")
+	return Certainty(c) + ", seen " + Coarse(now, c.At) + " ago" + onlyIf(c.Closed, "; connection closed")
 }
 
 // HeardFrom is the traced address of a holder. It is empty for a lock that was not sampled.
@@ -56,13 +56,13 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 			Label: "address",
 			Lead:  text.CleanMax(c.Addr, 60),
 			Short: "(" + clientSummary(c, now) + ")",
-			Text:  "(" + ClientText(c, now) + ")" + when(c.Closed, "; the holder may still be running"),
+			Text:  "(" + ClientText(c, now) + ")" + onlyIf(c.Closed, "; the holder may still be running"),
 		}
 	case l.Heard == nil || l.State == inspect.Expired:
 		return Fact{}
 	}
 	last := "unknown (last MONITOR sample " + Coarse(now, l.Heard.At) + " ago)"
-	queued := when(l.Habits.Enqueued, ": the client that queued the job may not be the one running it")
+	queued := onlyIf(l.Habits.Enqueued, ": the client that queued the job may not be the one running it")
 	return Fact{Kind: FactAddress, Label: "address", Short: last, Text: last + queued}
 }
 
@@ -109,9 +109,9 @@ func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
 		head = "at least " + text.Count(l.Waiters.Value)
 	}
 	from := func(n int) text.Safe {
-		listed := Join(", ", hosts[:min(n, len(hosts))]...) + when(len(hosts) > n, ", +"+Number(len(hosts)-n))
+		listed := Join(", ", hosts[:min(n, len(hosts))]...) + onlyIf(len(hosts) > n, ", +"+Number(len(hosts)-n))
 		seen := head + " (" + listed + "), seen " + Coarse(b.Now, last) + " ago"
-		return seen + when(!h.Counted && refused != "", "; "+refused)
+		return seen + onlyIf(!h.Counted && refused != "", "; "+refused)
 	}
 	return Fact{Label: "waiters", Text: from(named), Short: from(1)}, true
 }
@@ -142,12 +142,12 @@ func (b Briefing) traceHint(l *inspect.Lock) text.Safe {
 	seesHolder := (!l.Expiry.Never || l.Hot()) && findingOf(l, evidence.FindingLost) == nil
 	holder := o.Called() == "" && !named && seesHolder
 	waiters := !l.Waiters.Known && l.Heard == nil
-	whom := "the " + when(l.Retaken(), "current ") + "holder"
+	whom := "the " + onlyIf(l.Retaken(), "current ") + "holder"
 	switch {
 	case holder && l.Heard != nil:
-		return when(!l.Hot(), "Press o to identify the next holder.")
+		return onlyIf(!l.Hot(), "Press o to identify the next holder.")
 	case holder:
-		return "Press o to find " + whom + when(waiters, " and waiters") + "."
+		return "Press o to find " + whom + onlyIf(waiters, " and waiters") + "."
 	}
-	return when(waiters, "Press o to check for waiters.")
+	return onlyIf(waiters, "Press o to check for waiters.")
 }

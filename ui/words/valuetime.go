@@ -29,7 +29,7 @@ func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 		}
 		return []text.Safe{what + at + " (" + clock + " is wrong)"}
 	}
-	source := when(!made, " ("+clock+")") + when(mac != "", ", MAC address "+text.Clean(mac))
+	source := onlyIf(!made, " ("+clock+")") + onlyIf(mac != "", ", MAC address "+text.Clean(mac))
 	return []text.Safe{what + Coarse(now, o.Since) + " ago" + source}
 }
 

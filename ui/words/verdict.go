@@ -95,7 +95,7 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 	case inspect.StatusHot:
 		return whyHot
 	case inspect.StatusBlocking:
-		return "clients are " + when(!l.Demand().Certain(), "likely ") + "waiting for it"
+		return "clients are " + onlyIf(!l.Demand().Certain(), "likely ") + "waiting for it"
 	case inspect.StatusOverdue:
 		if s.Unconfirmed {
 			return "its renewals have stopped"
@@ -106,7 +106,7 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 			return "renewing, " + text.Count(l.Waiters.Value) + " waiting"
 		}
 		if l.Renewing() {
-			return "renewing" + when(l.LikelyAwaited(), ", with likely waiters")
+			return "renewing" + onlyIf(l.LikelyAwaited(), ", with likely waiters")
 		}
 		for _, f := range l.Findings {
 			if f.Threshold > 0 {

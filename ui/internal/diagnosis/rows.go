@@ -35,11 +35,11 @@ func (w Writer) ExplainRow(row lockrows.Row) Answer {
 			" has expired if its expiry is in UTC. In a time zone west of UTC, it may still be held."
 	}
 
-	held := when(row.Since != "", "since "+words.Name(row.Since)+noZone+"the age is unknown")
+	held := onlyIf(row.Since != "", "since "+words.Name(row.Since)+noZone+"the age is unknown")
 	if row.Age != nil {
 		held = "for " + Duration(*row.Age)
 	}
-	expires := when(row.Expiry != "", words.Name(row.Expiry)+noZone+"the TTL is unknown")
+	expires := onlyIf(row.Expiry != "", words.Name(row.Expiry)+noZone+"the TTL is unknown")
 	if row.TTL != nil {
 		expires = rowExpiry(row)
 	}
@@ -89,7 +89,7 @@ func (w Writer) rowStep(row lockrows.Row) Step {
 	rows := w.Run.Rows
 	step := Step{Kind: StepRelease, Advice: check, Commands: []text.Safe{rows.Command(rows.Client, row)}}
 	step.Lead = "Then run this as a user that may write to the table" +
-		when(rows.Client.Tunnelled, ", on the host that --via reaches")
+		onlyIf(rows.Client.Tunnelled, ", on the host that --via reaches")
 	if row.BareFlag {
 		step.Lead += ". The row has only a flag, so this would also free a new holder's lock:"
 	} else {
@@ -281,7 +281,7 @@ func (s *Survey) rowGaps(w Writer) (gaps []Gap) {
 		tables := byReason[reason]
 		isInHeadline := s.NamesTable() && len(s.Rows.Tables) == 1
 		gaps = append(gaps, Gap{
-			What: "the rows of " + w.tableNames(tables) + when(!isInHeadline, " ("+reason+")"),
+			What: "the rows of " + w.tableNames(tables) + onlyIf(!isInHeadline, " ("+reason+")"),
 			Step: w.toRead(tables[0]),
 		})
 	}
@@ -316,8 +316,8 @@ func (w Writer) toRead(t lockrows.Table) Step {
 
 func (s *Survey) otherTables() Gap {
 	r := s.Rows.Result
-	hidden := when(r.Syntax == lockrows.MySQL, "tables without the SELECT privilege, which the server hides")
-	elsewhere := when(r.Database != "", "other databases than "+text.Argument(r.Database))
+	hidden := onlyIf(r.Syntax == lockrows.MySQL, "tables without the SELECT privilege, which the server hides")
+	elsewhere := onlyIf(r.Database != "", "other databases than "+text.Argument(r.Database))
 	switch {
 	case r.SeesNoTable:
 		const advice = "If the database has tables, repeat this as the application's user, or GRANT SELECT on them to this one."
@@ -325,7 +325,7 @@ func (s *Survey) otherTables() Gap {
 	case s.NamesTable():
 		return Gap{}
 	case s.Asked != nil:
-		return Gap{What: when(hidden+elsewhere != "", "lock rows in "+words.Join(", or in ", elsewhere, hidden))}
+		return Gap{What: onlyIf(hidden+elsewhere != "", "lock rows in "+words.Join(", or in ", elsewhere, hidden))}
 	}
 	const unpicked = "tables whose columns dlock does not recognise (dlock why SCHEMA/TABLE reads one)"
 	return Gap{What: "lock rows in " + words.Join(", or in ", unpicked, elsewhere, hidden)}
