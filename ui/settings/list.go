@@ -81,7 +81,12 @@ func (s *Settings) List() Listing {
 			from, numbers := s.databases()
 			addFrom("db", from, false, numbers...)
 		case "timeout":
-			add("timeout", false, option.ShortDuration(s.Timeout))
+			name := "timeout"
+			if lock := s.ForNearbyLock(); lock != nil && s.Store() == dialect.Redis { // there are two defaults
+				add(name, false, option.ShortDuration(lock.Timeout))
+				name = "timeout (inspect)"
+			}
+			addFrom(name, s.From("timeout"), false, option.ShortDuration(s.Timeout))
 		case "match":
 			add("match", false, s.Globs()...)
 		case "mute":

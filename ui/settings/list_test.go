@@ -19,7 +19,8 @@ func TestListShowsTheValuesInUse(t *testing.T) {
 		{"--node redis://a/3 --node redis://b", "DLOCK_DB=2", "db", "2", FromEnv},
 		{"--node redis://a", "", "db", "0", FromDefault},
 		{"--node etcd://a", "", "db", "0", FromDefault},
-		{"--node redis://a", "", "timeout", "2s", FromDefault},
+		{"--node redis://a", "", "timeout", "300ms", FromDefault},
+		{"--node redis://a", "", "timeout (inspect)", "2s", FromDefault},
 		{"--node etcd://a", "", "timeout", "2s", FromDefault},
 		{"--node etcd://a --timeout 1s", "", "timeout", "1s", FromFlag},
 	} {
