@@ -46,7 +46,7 @@ func TestAReleaseFromASavedListNamesTheDatabaseAndWarnsOfData(t *testing.T) {
 	t.Parallel()
 	const value = "9e384e87-1245-4ec8-aab2-f90743112fb5"
 	s := newSite(t, lab.Process, 1)
-	for key, mayBeData := range map[string]bool{"billing:42": true, "lock:cron": false} {
+	for key, mayBeData := range map[string]bool{"billing:42": true, "vault:lease:token": true, "lock:cron": false} {
 		s.do([]int{1}, "SET", key, value, "EX", 300)
 		s.do([]int{1}, "MOVE", key, 3)
 		saved := asOverdue(s.run("ls", key+"*", "--db", "3", "-o", "json").out)
