@@ -338,7 +338,8 @@ func plan(
 	}
 	if others := words.ShowsOthers(s.Scan, "--all"); len(s.Locks) == 0 && others != "" {
 		f.Warnf("%s", others)
-	} else if len(s.Locks) == 0 {
+	}
+	if len(s.Locks) == 0 && s.Scan.Others == 0 {
 		f.WarnOtherDatabases(s.Target)
 	}
 
