@@ -64,8 +64,8 @@ var vetoes = [...]text.Safe{
 }
 
 func (w Writer) rowStep(row lockrows.Row) Step {
-	check := text.Safe("Make sure that the holder is dead: " +
-		"find the process that the row names, and check that it has stopped.")
+	var check text.Safe = "Make sure that the holder is dead: " +
+		"find the process that the row names, and check that it has stopped."
 	if row.Holder == "" {
 		check = "Make sure that the holder is dead: the row names none, so check every process that uses this table."
 	}
