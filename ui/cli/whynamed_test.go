@@ -256,6 +256,8 @@ func TestNamedFairLockShowsItsNextWaiter(t *testing.T) {
 	const waiter = "5050fcbe-1914-43b4-998e-da56d5737358:1"
 	s := newSite(t, lab.Process, 1)
 	s.send(fmt.Sprintf("RPUSH redisson_lock_queue:{k} %s;ZADD redisson_lock_timeout:{k} %d %[1]s", waiter, time.Now().Add(time.Hour).UnixMilli()))
+	untraced := s.run("why", "redisson_lock_queue:{k}", "--for", "1s", "--no-monitor")
+	wantOnEitherStream(t, untraced, "dlock why on k", "!does not exist")
 	wantOnEitherStream(t, s.briefWhy("redisson_lock_queue:{k}"), "dlock why on k", "!dlock get")
 	wantOnEitherStream(t, s.briefWhy("k"), "reserved for a waiter", "5050fcbe", "!Similar names")
 }
