@@ -21,6 +21,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/lockcore"
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -269,7 +270,8 @@ func TestExportCannotListen(t *testing.T) {
 // served is a `dlock export` on nodes.
 type served struct {
 	*exporting
-	end func() (code int, stderr string)
+	end     func() (code int, stderr string)
+	refresh func() // starts a poll at once
 }
 
 func exportNodes(t *testing.T, urls ...string) *served {
@@ -285,11 +287,18 @@ func exportWith(t *testing.T, env ...string) *served {
 	ctx, cancel := context.WithCancel(t.Context())
 	address, code := make(firstLine, 1), make(chan int, 1)
 	var errs bytes.Buffer
-	go func() {
-		env := append([]string{"DLOCK_TIMEOUT=10s", "DLOCK_INTERVAL=100ms"}, env...)
-		code <- Main(ctx, []string{"export", "--listen", "127.0.0.1:0"}, env, strings.NewReader(""), address, &errs)
-	}()
 	x := &served{exporting: &exporting{t: t, client: &http.Client{Transport: &http.Transport{}}}}
+	env = append([]string{"DLOCK_TIMEOUT=10s", "DLOCK_INTERVAL=100ms"}, env...)
+	p := newProgram(env, strings.NewReader(""), address, &errs)
+	connect := p.Connect
+	p.Connect = func(readOnly bool) (*cmdutil.Connection, error) {
+		c, err := connect(readOnly)
+		if err == nil {
+			x.refresh = c.Refresh
+		}
+		return c, err
+	}
+	go func() { code <- p.main(ctx, []string{"export", "--listen", "127.0.0.1:0"}) }()
 	x.end = func() (int, string) {
 		cancel()
 		x.client.CloseIdleConnections()
@@ -314,45 +323,57 @@ func (x *served) await(line string) {
 	labtest.Eventually(x.t, line, func() bool { return x.has(line) })
 }
 
+// poll starts a poll, and awaits the next snapshot.
+func (x *served) poll() {
+	x.t.Helper()
+	_, body := x.get("/metrics")
+	last := regexp.MustCompile(`(?m)^dlock_last_look_timestamp_seconds .*`).FindString(body)
+	x.refresh()
+	labtest.Eventually(x.t, "another poll", func() bool { return !x.has(regexp.QuoteMeta(last)) })
+}
+
+// pollUntil polls until there is a line that matches.
+func (x *served) pollUntil(line string) {
+	x.t.Helper()
+	labtest.Eventually(x.t, line, func() bool {
+		x.poll()
+		return x.has(line)
+	})
+}
+
 // On nodes: what is taken and given back is counted, and a node that ends.
 func TestExportOnNodes(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Embedded, 3)
-	x := exportNodes(t, s.urls...)
+	// A hold is timed only if the polls around it are at most three intervals apart. So the interval is longer
+	// than any delay of a busy machine, and the test starts each poll.
+	x := exportWith(t, "DLOCK_NODES="+strings.Join(s.urls, " "), "DLOCK_INTERVAL=1m")
 	x.await("dlock_snapshot_blind 0")
 	three := []int{1, 2, 3}
 	for i := range 3 {
 		s.do(three, "SET", fmt.Sprintf("lock:order:%d", i), "token", "PX", 3_600_000)
 	}
-	x.await(`dlock_locks{group="order:\*",state="held"} 3`)
+	x.pollUntil(`dlock_locks{group="order:\*",state="held"} 3`)
 	x.await(`dlock_events_total{kind="taken"} 3`)
 	s.do(three, "DEL", "lock:order:1")
-	x.await(`dlock_locks{group="order:\*",state="held"} 2`)
+	x.pollUntil(`dlock_locks{group="order:\*",state="held"} 2`)
 
-	// The token of a holder that waited tells since when. Only holds that were seen
-	// from their beginning count, and on a busy machine one may be missed.
-	for tries := 1; !x.has(`dlock_wait_seconds_count{group="order:\*"} [1-9]`); tries++ {
-		if tries == 30 {
-			t.Fatal("no hold was seen from its beginning")
-		}
-		token := lockcore.Token{UUID: uuid.New(), Ticket: time.Now().Add(-3 * time.Second).UnixMicro(), Owner: "web-3:4711"}
-		s.do(three, "SET", "lock:order:9", token.String(), "PX", 3_600_000)
-		x.await(`dlock_locks{group="order:\*",state="held"} 3`)
-		// A hold has a duration only if two looks saw it.
-		_, body := x.get("/metrics")
-		last := regexp.QuoteMeta(regexp.MustCompile(`(?m)^dlock_last_look_timestamp_seconds .*`).FindString(body))
-		labtest.Eventually(t, "another look", func() bool { return !x.has(last) })
-		s.do(three, "DEL", "lock:order:9")
-		x.await(`dlock_locks{group="order:\*",state="held"} 2`)
-	}
+	// The token of a holder that waited tells since when.
+	token := lockcore.Token{UUID: uuid.New(), Ticket: time.Now().Add(-3 * time.Second).UnixMicro(), Owner: "web-3:4711"}
+	s.do(three, "SET", "lock:order:9", token.String(), "PX", 3_600_000)
+	x.pollUntil(`dlock_locks{group="order:\*",state="held"} 3`)
+	x.poll() // a hold has a duration only if two polls saw it
+	s.do(three, "DEL", "lock:order:9")
+	x.pollUntil(`dlock_locks{group="order:\*",state="held"} 2`)
+	x.await(`dlock_wait_seconds_count{group="order:\*"} 1`)
 	x.await(`dlock_wait_seconds_bucket{group="order:\*",le="1"} 0`)
 	x.await(`dlock_hold_seconds_count{group="order:\*"} [1-9]\d*`)
 
 	if err := s.lab.Nodes()[2].Kill(); err != nil {
 		t.Fatal(err)
 	}
-	x.await(`dlock_node_up{node="n3"} 0`)
-	x.await(`dlock_locks_flagged{flag="degraded",group="order:\*"} 2`)
+	x.pollUntil(`dlock_node_up{node="n3"} 0`)
+	x.pollUntil(`dlock_locks_flagged{flag="degraded",group="order:\*"} 2`)
 	x.want("/readyz", 200)
 	t.Run("promtool", func(t *testing.T) {
 		_, body := x.get("/metrics")

@@ -1,13 +1,8 @@
 package cli
 
 import (
-	"bytes"
-	"context"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,6 +14,8 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/exit"
 )
+
+const hotKey = "lock:hot"
 
 // hotTurn is how long a client of the hot lock keeps a token, at most.
 const hotTurn = 20 * time.Millisecond
@@ -77,85 +74,25 @@ func contendForHotLock(s *site, key string) (stop func()) {
 	}
 }
 
-// hotOutput is the output of a watch. It calls hot when the lock has become so.
-type hotOutput struct {
-	text strings.Builder
-	hot  func()
-}
+// hotAlarms are the statuses that a read in the middle of an acquire or a release could cause.
+const hotAlarms = "split,partial,degraded,leftover,unknown"
 
-func (o *hotOutput) Write(p []byte) (int, error) {
-	if bytes.Contains(p, []byte("hot: ")) {
-		o.hot()
-	}
-	return o.text.Write(p)
-}
-
-// watchUntilHot records a watch and returns its output. The watch ends eight intervals after
-// the lock has become hot, or after thirty if it has not.
-func watchUntilHot(s *site, rec string, interval time.Duration) string {
-	ctx, cancel := context.WithCancel(s.t.Context())
-	defer cancel()
-	end := time.AfterFunc(30*interval, cancel)
-	defer end.Stop()
-	out := &hotOutput{hot: func() { end.Reset(8*interval + interval/2) }}
-	env := []string{"DLOCK_NODES=" + strings.Join(s.urls, " "), "XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s"}
-	Main(ctx, []string{"watch", "--interval", interval.String(), "--record", rec}, env, strings.NewReader(""), out, io.Discard)
-	return out.text.String()
-}
-
-func TestHotLockRaisesNoAlarm(t *testing.T) {
+func TestListOfAHotLockRaisesNoAlarm(t *testing.T) {
 	t.Parallel()
 	labtest.NeedServer(t)
-	const key, alarms = "lock:hot", "split,partial,degraded,leftover,unknown"
 	s := newSite(t, lab.Process, 5)
-	stop := contendForHotLock(s, key)
-	// A lock becomes hot only if refreshes are at most 3.5 intervals apart, and a second allows for the slowest ones.
-	x := exportWith(t, "DLOCK_NODES="+strings.Join(s.urls, " "), "DLOCK_INTERVAL=1s")
+	stop := contendForHotLock(s, hotKey)
 
 	// Without the second read, about half of these lists fail.
 	for range 10 {
-		e := s.run("ls", "--fail-on", alarms)
+		e := s.run("ls", "--fail-on", hotAlarms)
 		if e.code != exit.OK {
 			t.Errorf("ls: %+v", e)
 		}
 	}
 
-	interval := 200 * time.Millisecond // which is quicker, if the machine keeps up with it
-	labtest.Eventually(t, "a watch that ends while the lock is hot", func() bool {
-		rec := filepath.Join(t.TempDir(), "hot.rec")
-		out := watchUntilHot(s, rec, interval)
-		if strings.Contains(out, "split") {
-			t.Errorf("watch:\n%s", out)
-		}
-		lines := strings.Split(strings.TrimSpace(out), "\n")
-		if !strings.Contains(lines[len(lines)-1], "hot: holder changes") || strings.Count(out, "hot: ") != 1 {
-			interval = time.Second
-			return false
-		}
-		listed := s.run("ls", "--from", rec, "--fail-on", alarms, "-o", "json")
-		if listed.code != exit.OK {
-			t.Errorf("the recording: %+v", listed)
-		}
-		return true
-	})
-
-	x.await(`dlock_findings{about="lock",id="hot",severity="low"} 1`)
-	labtest.Eventually(t, "a scrape of the hot lock", func() bool {
-		_, body := x.get("/metrics")
-		if !strings.Contains(body, `id="hot"`) {
-			return false
-		}
-		for _, state := range []string{"split", "partial", "unknown"} {
-			if strings.Contains(body, `state="`+state+`"} 1`) {
-				t.Errorf("a hot lock counts as %s", state)
-			}
-		}
-		return true
-	})
-
 	stop()
-	s.do([]int{1, 2}, "SET", key, "token-a", "PX", 3_600_000)
-	s.do([]int{3, 4}, "SET", key, "token-b", "PX", 3_600_000)
+	s.do([]int{1, 2}, "SET", hotKey, "token-a", "PX", 3_600_000)
+	s.do([]int{3, 4}, "SET", hotKey, "token-b", "PX", 3_600_000)
 	wantCode(t, s.run("ls", "--fail-on", "split"), exit.Trouble)
-	x.await(`dlock_locks{group="hot",state="split"} 1`)
 }
