@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -24,24 +25,15 @@ func TestWatchManyLocks(t *testing.T) {
 
 	f.set("lock:7", "another", time.Hour, 1, 2, 3)
 	f.set(hidden, "another", time.Hour, 1, 2, 3)
-	changed := time.Now()
 	// The poll under way may not show it, and the next one does.
-	for tries := 0; ; tries++ {
-		s := w.until("the next", func(Snapshot) bool { return true })
-		l := lock(t, s, "lock:7")
-		if l.Copies[0].SampledAt.Before(changed) || l.Copies[1].SampledAt.Before(changed) || l.Copies[2].SampledAt.Before(changed) {
-			if tries == 10 {
-				t.Fatal("a visible lock is not asked about in each look")
-			}
-			continue
-		}
-		if o, _ := l.Holder(); o.Token != "another" || l.Votes.Agree != 3 {
-			t.Errorf("%+v", l)
-		}
-		if len(s.Locks) != locks || s.Target.Nodes[0].Locks.Value != locks {
-			t.Errorf("%d locks, %+v", len(s.Locks), s.Target.Nodes[0].Locks)
-		}
-		break
+	w.untilAllReply()
+	s := w.untilAllReply()
+	l := lock(t, s, "lock:7")
+	if o, _ := l.Holder(); o.Token != "another" || l.Votes.Agree != 3 {
+		t.Errorf("a visible lock is not read in each poll: %+v", l)
+	}
+	if len(s.Locks) != locks || s.Target.Nodes[0].Locks.Value != locks {
+		t.Errorf("%d locks, %+v", len(s.Locks), s.Target.Nodes[0].Locks)
 	}
 	w.until("the other one, in its turn", func(s Snapshot) bool {
 		l := lock(t, s, hidden)
@@ -54,6 +46,21 @@ func TestWatchManyLocks(t *testing.T) {
 		t.Errorf("%+v", last)
 	}
 	w.until("its stone goes, too", func(s Snapshot) bool { return len(s.Locks) == locks-1 && s.Target.Nodes[0].Locks.Value == locks-1 })
+}
+
+// untilAllReply returns the first snapshot that has a reply of each node from after the call.
+func (w *watching) untilAllReply() Snapshot {
+	w.t.Helper()
+	called := time.Now()
+	return w.until("a new reply of each node", func(s Snapshot) bool {
+		for n := range s.Target.Nodes {
+			isNew := func(l *Lock) bool { return l.Copies[n].SampledAt.After(called) }
+			if !slices.ContainsFunc(s.Locks, isNew) {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // A node that answers is up, however many locks there are and though one answer

@@ -149,12 +149,12 @@ func (c *crew) end() {
 }
 
 // A client that does not queue gets its turns beside those that hand the lock on
-// to each other.
-func TestAClientThatDoesNotQueueGetsItsShare(t *testing.T) {
+// to each other. On a busy machine it misses gaps, so the next test measures its share on simulated time.
+func TestAClientThatDoesNotQueueGetsItsTurns(t *testing.T) {
 	for _, n := range labtest.Size([]int{1}, []int{1, 3}) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			onEach(t, n, func(t *testing.T, d *deployment) {
-				const hold, grants = 3 * time.Millisecond, 300
+				const hold, turns = 3 * time.Millisecond, 30
 				var conns []net.Conn
 				for _, n := range d.nodes {
 					c, err := net.Dial("tcp", n.Addr())
@@ -168,19 +168,45 @@ func TestAClientThatDoesNotQueueGetsItsShare(t *testing.T) {
 				s := newStranger(t, func(int) {}, conns...)
 				var asking sync.WaitGroup
 				asking.Go(func() { s.work("lock:job", hold, crew.stop) })
-				eventually(t, "the first grant", func() bool { return s.granted.Load() > 0 })
-				// On a busy machine the other client misses gaps, so a poor sample is taken again.
-				var us, them int64
-				for try := 0; try == 0 || try < 4 && 10*them < us+them; try++ {
-					us, them = crew.granted.Load(), s.granted.Load()
-					eventually(t, "many grants", func() bool { return crew.granted.Load()-us+s.granted.Load()-them >= grants })
-					us, them = crew.granted.Load()-us, s.granted.Load()-them
+				defer asking.Wait()
+				defer crew.end()
+				eventually(t, "many turns of both", func() bool { return min(s.granted.Load(), crew.granted.Load()) >= turns })
+			})
+		})
+	}
+}
+
+func TestAClientThatDoesNotQueueGetsItsShare(t *testing.T) {
+	t.Parallel()
+	for _, n := range labtest.Size([]int{1}, []int{1, 3}) {
+		t.Run(fmt.Sprint(n), func(t *testing.T) {
+			t.Parallel()
+			played(t, n, 3*time.Second, func(t *testing.T, b *bubble) {
+				const hold, grants = 3 * time.Millisecond, 300
+				var lockers []*lockcore.Locker
+				for i := range 4 {
+					c := b.actor(i)
+					defer c.close()
+					lockers = append(lockers, c.locker)
 				}
-				crew.end()
-				asking.Wait()
-				t.Logf("%d grants to us, %d to the other", us, them)
-				if 10*them < us+them {
-					t.Errorf("of %d grants %d went to the client that does not queue", us+them, them)
+				crew := work(t, hold, lockers...)
+				s := b.stranger(t)
+				defer s.close()
+				var asking sync.WaitGroup
+				asking.Go(func() { s.work("lock:job", hold, crew.stop) })
+				defer asking.Wait()
+				defer crew.end()
+
+				eventually(t, "the first grant", func() bool { return s.granted.Load() > 0 })
+				total := func() int64 { return crew.granted.Load() + s.granted.Load() }
+				allBefore := total()
+				theirsBefore := s.granted.Load()
+				eventually(t, "many grants", func() bool { return total()-allBefore >= grants })
+				all := total() - allBefore
+				theirs := s.granted.Load() - theirsBefore
+				t.Logf("of %d grants %d went to the client that does not queue", all, theirs)
+				if 10*theirs < all {
+					t.Error("that is less than a tenth")
 				}
 			})
 		})

@@ -304,24 +304,52 @@ func TestFaultsFromNoFile(t *testing.T) {
 	}
 }
 
+// endingOnLoss is a real demo that is done once it has lost an update.
+type endingOnLoss struct {
+	democmd.Demo
+	done chan struct{}
+}
+
+func (d endingOnLoss) Done() <-chan struct{} { return d.done }
+
+func startEndingOnLoss(ctx context.Context, c demo.Config) (democmd.Demo, error) {
+	started, err := democmd.Start(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	d := endingOnLoss{started, make(chan struct{})}
+	go func() {
+		defer close(d.done)
+		hasLoss := func(m demo.ModeTally) bool { return m.Store.Lost > 0 }
+		for !slices.ContainsFunc(d.Status().Table, hasLoss) {
+			select {
+			case <-time.After(10 * time.Millisecond):
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return d, nil
+}
+
 // A real run that damages what it does not promise to keep is no failure.
 func TestRealDamageAndTour(t *testing.T) {
 	t.Parallel()
+	args := []string{
+		"demo", "--headless", "--duration", labtest.Patience.String(), "--kind", "embedded", "--nodes", "1",
+		"--scenario", "flash-sale", "--mode", "none", "-o", "json",
+	}
+	e := invocation{args: args, demo: startEndingOnLoss}.run(t)
+	wantCode(t, e, exit.OK)
+	var results demoJSON
+	if err := json.Unmarshal([]byte(e.out), &results); err != nil {
+		t.Fatalf("%v: %+v", err, e)
+	}
+	if len(results.Modes) != 1 || results.Modes[0].Mode != "none" || results.Modes[0].LostUpdates == 0 || results.Weather == "" {
+		t.Errorf("%+v", results)
+	}
+
 	var out, errs bytes.Buffer
-	args := []string{"demo", "--headless", "--duration", "1s", "--kind", "embedded", "--nodes", "1", "--scenario", "flash-sale", "--mode", "none", "-o", "json"}
-	labtest.Eventually(t, "a run with lost updates", func() bool { // a stall may leave no time for any
-		out.Reset()
-		code := Main(t.Context(), args, nil, strings.NewReader(""), &out, &errs)
-		var tally demoJSON
-		if err := json.Unmarshal(out.Bytes(), &tally); err != nil {
-			t.Fatalf("exit code %d, %v: %s %s", code, err, out.String(), errs.String())
-		}
-		if code != exit.OK || len(tally.Modes) != 1 || tally.Modes[0].Mode != "none" || tally.Weather == "" {
-			t.Fatalf("exit code %d, %+v", code, tally)
-		}
-		return tally.Modes[0].LostUpdates > 0
-	})
-	out.Reset()
 	code := Main(t.Context(), []string{"demo", "--headless", "--tour", "--kind", "embedded"}, nil, strings.NewReader(""), &out, &errs)
 	if code != exit.OK || errs.Len() != 0 {
 		t.Errorf("exit code %d: %s", code, errs.String())
