@@ -12,6 +12,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/cmdline"
@@ -277,6 +278,23 @@ func TestAStallDiscardsNothing(t *testing.T) {
 		s := o.survey()
 		if s.Elapsed() != time.Duration(c.elapsed)*time.Second || s.Stalled != c.stalled || s.IsComplete() != c.complete {
 			t.Errorf("%s: after %v, stalled %v, complete %v", name, s.Elapsed(), s.Stalled, s.IsComplete())
+		}
+	}
+}
+
+func TestANamedKeyNeedsOnlyItsShard(t *testing.T) {
+	reportWith := func(state inspect.State, secondShard inspect.NodeState) who.Report {
+		s := inspect.Snapshot{Locks: []*inspect.Lock{{ID: inspect.ID{Key: "lock:a"}, State: state}}}
+		s.Target.Topology = evidence.Cluster
+		s.Target.Nodes = []inspect.NodeStatus{{State: inspect.NodeUp}, {State: secondShard}}
+		return who.Report{Polling: &who.Polling{Last: s}}
+	}
+	for state, stalled := range map[inspect.State]bool{inspect.Held: false, inspect.Expired: false, inspect.Unknown: true} {
+		o := observer{run: diagnosis.Run{Keys: []string{"lock:a"}}}
+		o.take(reportWith(inspect.Held, inspect.NodeUp))
+		o.take(reportWith(state, inspect.NodeDown))
+		if o.isStalled() != stalled {
+			t.Errorf("the lock is %s, and stalled is %v", state, o.isStalled())
 		}
 	}
 }
