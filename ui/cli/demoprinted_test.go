@@ -47,6 +47,7 @@ func TestDemoPrintsWhereverItCannotBeShownLive(t *testing.T) {
 		"a seed":           {invocation{args: []string{"--seed=1"}}, tables},
 		"other nodes":      {invocation{args: []string{"--nodes=3"}}, headless},
 		"a duration":       {invocation{args: []string{"--duration=1h"}}, headless},
+		"a format":         {invocation{args: []string{"-o=text"}}, headless},
 		"another scenario": {invocation{args: []string{"--scenario=cron"}}, headless},
 	} {
 		t.Run(name, func(t *testing.T) {

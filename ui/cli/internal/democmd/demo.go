@@ -113,7 +113,8 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			if noTerminal != nil && record.File != "" && !headless {
 				return noTerminal
 			}
-			impliesHeadless := noTerminal != nil && !headless && !tour && !fitsStages(c)
+			printsStages := !headless && fitsStages(c) && f.Settings.Output == ""
+			impliesHeadless := noTerminal != nil && !headless && !tour && !printsStages
 			headless = headless || impliesHeadless
 			if err := checkOptions(c, f, *conf, record, headless); err != nil {
 				return err
@@ -164,7 +165,7 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 			if tour {
 				return demoTour(c.Context(), f, *conf)
 			}
-			if fitsStages(c) {
+			if printsStages {
 				return demoPrinted(c.Context(), f, start, *conf)
 			}
 			if impliesHeadless {
