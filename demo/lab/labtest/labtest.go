@@ -61,6 +61,7 @@ func Start(t testing.TB, c lab.Config) *lab.Lab {
 	if c.Kind == lab.Postgres || c.Kind == lab.Etcd || c.Kind == lab.ZooKeeper {
 		Need(t, c.Kind)
 	}
+	admit(t)
 	l, err := lab.Start(t.Context(), c)
 	if err != nil {
 		t.Fatalf("the lab does not start: %v", err)
