@@ -103,3 +103,11 @@ func polledAsLock(key string) awaited {
 		return r.Polling != nil && slices.ContainsFunc(r.Polling.Last.Locks, isLock)
 	}
 }
+
+// polledAsChained awaits the poll after a trace has shown that a key's holder waits for another lock.
+func polledAsChained(key string) awaited {
+	return func(r who.Report) bool {
+		isChained := func(l *inspect.Lock) bool { return l.ID.Key == key && l.Status().Name == inspect.StatusChained }
+		return r.Polling != nil && slices.ContainsFunc(r.Polling.Last.Locks, isChained)
+	}
+}

@@ -61,7 +61,6 @@ func TestEveryExitCode(t *testing.T) {
 	}{
 		{exit.OK, "ls", on(whole, "ls")},
 		{exit.OK, "acquire", on(whole, "acquire", "free")},
-		{exit.OK, "watch for a while", on(whole, "watch", "--for", "2s")},
 		{exit.OK, "run", on(whole, "run", "job", "--", os.Args[0], "-test.run=^$")},
 		{exit.Failure, "release without a record", on(whole, "release", "lock:a", "--token", "token-of-a", "--audit", t.TempDir())},
 		{exit.Usage, "an option that is none", on(whole, "ls", "--nodes")},

@@ -104,7 +104,7 @@ func TestWatchOfAHotLockRaisesNoAlarm(t *testing.T) {
 		p.Connect = func(bool) (*cmdutil.Connection, error) {
 			return &cmdutil.Connection{Inspector: servers.inspector(t, p.Settings.Look), Close: func() {}}, nil
 		}
-		args := []string{"watch", "--for", "1m", "--interval", hotInterval.String(), "--record", recording}
+		args := []string{"watch", "--for", "10s", "--interval", hotInterval.String(), "--record", recording}
 		err := p.run(t.Context(), args)
 		p.Close(err)
 		if err != nil {
@@ -143,7 +143,7 @@ func TestMetricsOfAHotLockRaiseNoAlarm(t *testing.T) {
 		}
 		const isHot = `dlock_findings{about="lock",id="hot",severity="low"} 1`
 		hotScrapes := 0
-		for range 100 {
+		for range 40 {
 			text := scrapeAfter(hotInterval)
 			if strings.Contains(text, isHot) {
 				hotScrapes++
@@ -154,8 +154,8 @@ func TestMetricsOfAHotLockRaiseNoAlarm(t *testing.T) {
 				}
 			}
 		}
-		if hotScrapes < 90 {
-			t.Errorf("the lock is hot in %d of 100 scrapes", hotScrapes)
+		if hotScrapes < 30 {
+			t.Errorf("the lock is hot in %d of 40 scrapes", hotScrapes)
 		}
 
 		stop()

@@ -80,7 +80,10 @@ func onManagedRedis(t *testing.T, shards int, removed ...string) {
 		}
 	}
 	var who ending
-	stall := longestStall(t.Context(), labtest.Client(t, m.Lab.Nodes()[0]), func() {
+	// The TLS front runs in this process, and stalls with it.
+	throughFront := redis.NewClient(&redis.Options{Addr: strings.TrimPrefix(m.URL, "rediss://"), TLSConfig: m.TLS})
+	defer func() { _ = throughFront.Close() }()
+	stall := longestStall(t.Context(), throughFront, func() {
 		who = whoWithIdleTimeout(t, s, m, keys)
 	})
 	// A connection that is lost to the idle timeout leaves a gap too. With the pause between

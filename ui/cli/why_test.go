@@ -197,6 +197,8 @@ func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 		polledAsLock(scheduled),
 		waitersConfirmed("lock:cart", "lock:user", "lock:stock", "lock:order", "lock:leader"),
 		deadlockTraced,
+		polledAsChained("lock:user"),
+		polledAsChained("lock:order"),
 		renewalsPolled(5, "lock:leader"),
 	}
 	e := in.why("verdicts", "-o", "json")
