@@ -27,15 +27,22 @@ const monitorChannel = "dlock:sample"
 // WAIT, RESET and QUIT with MONITOR, so the server ends the sample whatever happens to this
 // process. MONITOR is not sent to a server that rejects either precaution.
 func (n *Node) Monitor(ctx context.Context, d time.Duration) (io.ReadCloser, error) {
-	m, err := n.openMonitor(ctx, func(m *monitor) error { return n.startMonitor(m, d) })
-	n.monitorRejected.Store(isRejection(err))
+	s, err := n.OpenSampler(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return m, nil
+	s.isSingle = true
+	if err = s.Request(ctx, d); err == nil {
+		_, err = s.Next()
+	}
+	if err != nil {
+		_ = s.Close()
+		return nil, err
+	}
+	return s.conn, nil
 }
 
-// MonitorRejected reports whether the server rejected a command of the last [Node.Monitor].
+// MonitorRejected reports whether the server rejected a command of the last sample of [Node.Monitor] or a [Sampler].
 func (n *Node) MonitorRejected() bool { return n.monitorRejected.Load() }
 
 // isRejection reports whether a server lacks a command, or denies it to this user.
@@ -95,7 +102,7 @@ func (n *Node) openMonitor(ctx context.Context, start func(*monitor) error) (*mo
 		return nil, err
 	}
 
-	m := &monitor{Reader: bufio.NewReader(conn), conn: conn}
+	m := &monitor{Reader: bufio.NewReaderSize(conn, 64<<10), conn: conn}
 	for _, end := range []context.Context{ctx, n.life} {
 		m.stops = append(m.stops, context.AfterFunc(end, func() { _ = conn.Close() }))
 	}
@@ -114,13 +121,14 @@ func (n *Node) redacted(err error) error {
 	return redaction{NewSecrets(t.username, t.password).With(t.source), t.source}.seen(err)
 }
 
-func (n *Node) loginMonitor(ctx context.Context, m *monitor) error {
+// helloCommand logs a connection in with the present credentials.
+func (n *Node) helloCommand(ctx context.Context) ([]string, error) {
 	user := n.target.username
 	password := n.target.password
 	if ask := n.target.credentials(); ask != nil {
 		var err error
 		if user, password, err = ask(ctx); err != nil {
-			return err
+			return nil, err
 		}
 	}
 
@@ -132,27 +140,18 @@ func (n *Node) loginMonitor(ctx context.Context, m *monitor) error {
 		}
 		hello = append(hello, "AUTH", user, password)
 	}
+	return hello, nil
+}
+
+func (n *Node) loginMonitor(ctx context.Context, m *monitor) error {
+	hello, err := n.helloCommand(ctx)
+	if err != nil {
+		return err
+	}
 	if err := m.call(n.timeout+time.Second, hello); err != nil {
 		return &StageError{Auth, err}
 	}
 	return nil
-}
-
-func (n *Node) startMonitor(m *monitor, d time.Duration) error {
-	// An idle server checks its timers at its hz setting, at least once a second.
-	patience := n.timeout + time.Second
-	steps := [][][]string{{{"SUBSCRIBE", monitorChannel}}}
-	if !n.timerWorks.Load() {
-		steps = append(steps, [][]string{wait(0)})
-	}
-	for _, step := range append(steps, [][]string{{"MONITOR"}, wait(d), {"RESET"}, {"QUIT"}}) {
-		if err := m.call(patience, step...); err != nil {
-			n.timerWorks.Store(false)
-			return &StageError{Stage(step[0][0]), err}
-		}
-	}
-	n.timerWorks.Store(true)
-	return m.conn.SetDeadline(time.Now().Add(d + patience))
 }
 
 // wait blocks a connection for d, since no server has this many replicas.
@@ -160,7 +159,7 @@ func wait(d time.Duration) []string {
 	return []string{"WAIT", strconv.Itoa(math.MaxInt32), strconv.FormatInt(max(1, d.Milliseconds()), 10)}
 }
 
-// monitor is the connection of [Node.Monitor] or [Node.Listen].
+// monitor is the connection of a [Sampler] or of [Node.Listen].
 type monitor struct {
 	*bufio.Reader
 	conn  net.Conn

@@ -121,7 +121,6 @@ type Node struct {
 	borrowed bool                 // see FromClient
 	lender   *redis.ClusterClient // the program's, of a borrowed cluster and its servers
 
-	timerWorks      atomic.Bool // the server has accepted the WAIT that ends a Monitor
 	monitorRejected atomic.Bool
 	endpoint        endpoint
 

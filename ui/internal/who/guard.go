@@ -1,14 +1,11 @@
 package who
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -22,11 +19,10 @@ const (
 	// The buffer of a stalled sample must fit into the rest of the free memory, even if MONITOR sends
 	// surge times what the measured input lets expect, and at least leastSurge bytes a second.
 	surge, leastSurge = 8, 16 << 20
-	cpuInterval       = 100 * time.Millisecond
+	// The load is measured over a time between these.
+	cpuInterval, longestCPUInterval = 100 * time.Millisecond, time.Minute
 	// MONITOR escapes each byte on the server's main thread, which takes up to 80 ms for a command of this size.
 	maxCommand = 1 << 20
-	// A server that used less CPU time during a stall was held up by its network or its host, and not by MONITOR.
-	stallCPU = 500 * time.Millisecond
 )
 
 // Harmed has the servers that a sample has blocked. What caused that will happen again and cannot be foreseen,
@@ -42,18 +38,35 @@ func (h *Harmed) refusal(addr string) error {
 
 // guards is what the checks before a sample remember of a server.
 type guards struct {
-	cpu, loop  float64 // seconds of CPU time and of [eventLoopTime], as of cpuAt
-	cpuAt      time.Time
-	resetWorks bool
-	longest    time.Duration // the longest sample that the free memory allows, 0 for any
+	usage   usage         // at the last check
+	longest time.Duration // the longest sample that the free memory allows, 0 for any
 	// stopped lasts for the pause, because INFO forgets a large command within seconds.
 	stopped error
 	harmed  *Harmed
 	// stalled is the last sample if it has stalled, until INFO has shown why.
 	stalled *sample
-	// received is the server's total input in bytes, and broken says that a sample has failed since.
-	received float64
-	broken   bool
+	// broken says that a sample has failed since the last check.
+	broken bool
+}
+
+// A server that receives large values can be stalled when sampling resumes, and its INFO reports them for
+// seconds only. So the pauses after a refusal are long, and grow.
+const firstPause, longestPause = 15 * time.Second, 30 * time.Minute
+
+// pause is the back-off of a server that was refused as [Risky].
+type pause struct {
+	length time.Duration
+	until  time.Time
+}
+
+// begin starts a pause. It is twice as long as the last, unless the server was sampled safely since.
+func (p *pause) begin(now time.Time) {
+	if since := now.Sub(p.until); since > longestPause {
+		p.length = firstPause
+	} else if since >= 0 { // one write may show in both INFO and a sample
+		p.length = min(2*p.length, longestPause)
+	}
+	p.until = now.Add(p.length)
 }
 
 var (
@@ -61,10 +74,14 @@ var (
 	errKeyDB     = &Refusal{Unsupported, "KeyDB can crash when a client leaves MONITOR", ""}
 )
 
-// check rejects a server that a sample could harm. If the server also lacks MONITOR, that is the
-// reason: the advice for any other, such as --force or an upgrade, would not help.
+// check rejects a server that a sample could harm.
 func (s *server) check(ctx context.Context, force bool) error {
-	err := s.checkSafety(ctx, force)
+	return s.preferNoMonitor(ctx, s.checkSafety(ctx, force))
+}
+
+// preferNoMonitor replaces a refusal if the server also lacks MONITOR: the advice for any other
+// reason, such as --force or an upgrade, would not help.
+func (s *server) preferNoMonitor(ctx context.Context, err error) error {
 	if _, refused := errors.AsType[*Refusal](err); refused {
 		if info, _ := s.node.Client().Do(ctx, "command", "info", "monitor").Slice(); len(info) == 1 && info[0] == nil {
 			return errNoMonitor
@@ -81,25 +98,22 @@ func (s *server) checkSafety(ctx context.Context, force bool) error {
 	if !force {
 		err = cmp.Or(s.harmed.refusal(s.Addr), s.stopped, err)
 	}
-	if err != nil || force || s.resetWorks {
-		return err
-	}
+	return err
+}
 
-	err = s.node.CheckReset(ctx)
-	staged, ok := errors.AsType[*node.StageError](err)
-	switch kind := node.Classify(err); {
-	case err == nil:
-		s.resetWorks = true
-		return nil
-	case ok && staged.Stage == "RESET" && kind == node.Refused:
-		return &Refusal{Risky, "it rejects RESET", ", so it may not end a sample if dlock is suspended"}
+// pauseIfRisky takes the result of a check.
+func (s *server) pauseIfRisky(r Request, err error) {
+	refusal, ok := errors.AsType[*Refusal](err)
+	isRisky := ok && refusal.Cause == Risky
+	if isRisky && r.Persistent && s.stopped == nil {
+		s.stopped = err
+		s.pause.begin(time.Now())
 	}
-	return monitorError(err)
 }
 
 // stop ends the sampling of a server that a sample has blocked.
 func (s *server) stop(reason string) error {
-	s.abort()
+	s.budget = budget{} // the refusal need not wait for a refill
 	refusal := &Refusal{Risky, reason,
 		"; MONITOR blocks the server while it escapes large values, so this run takes no more samples of it"}
 	s.harmed.refusals.Store(s.Addr, refusal)
@@ -108,24 +122,19 @@ func (s *server) stop(reason string) error {
 
 // pauseAfterStall pauses the sampling of a server. The next check stops it if the sample was the cause.
 func (s *server) pauseAfterStall(m *sample) error {
-	s.abort()
+	s.budget = budget{} // the refusal need not wait for a refill
 	s.stalled = m
 	s.stopped = &Refusal{Risky, stallReason, ", so sampling is paused"}
-	s.pause.begin(time.Now())
+	// The stall counts towards the pause, which does not grow: a link may stall any number of times.
+	s.pause.until = m.requested.Add(firstPause)
+	s.pause.length = max(s.pause.length, firstPause)
 	return s.stopped
 }
 
 const stallReason = "it stalled during a sample"
 
-func (s *server) abort() {
-	if s.next != nil {
-		_ = s.next.conn.Close()
-		s.next = nil
-	}
-	s.budget = budget{} // the refusal need not wait for a refill
-}
-
 func (s *server) checkInfo(ctx context.Context, force bool) error {
+	asked := time.Now()
 	text, err := s.node.Client().Info(ctx).Result()
 	if kind := node.Classify(err); kind == node.Forbidden || kind == node.Refused {
 		if err := s.checkWithoutInfo(ctx); err != nil || force {
@@ -134,105 +143,88 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 		return &Refusal{Risky, "INFO is rejected", ", so the server's load and free memory are unknown"}
 	}
 	if err != nil {
+		// If this connection was closed too, the link has dropped the sample, and not the server.
+		s.broken = s.broken && time.Since(asked) >= s.node.Timeout()
 		return errors.New(node.Explain(err))
 	}
 
 	info := parseInfo(text)
+	now := info.usage()
 	s.LoneShard = info["cluster_enabled"] == "1" && !s.Shard
-	var missing string
-	// number reads the first of the fields that the server has.
-	number := func(names ...string) float64 {
-		for _, name := range names {
-			if n, err := strconv.ParseFloat(info[name], 64); err == nil {
-				return n
-			}
-		}
-		missing = cmp.Or(missing, names[len(names)-1])
-		return 0
-	}
-
-	limit := number("maxmemory")
-	memory := number("used_memory")
-	input := number("client_recent_max_input_buffer")
-	// A MONITOR line is about twice as long as its command.
-	expected := max(0, 2*1024*number("instantaneous_input_kbps"))
 	if s.Samples == 0 {
-		s.budget.rate = expected
+		s.budget.rate = now.monitorRate()
 	}
-	s.longest = 0
-	if limit > 0 && !force {
-		s.longest = longestSample(limit-memory, max(expected, s.budget.rate))
-	}
-
-	// Only Linux reports the main thread's share.
-	cpu := number("used_cpu_sys_main_thread", "used_cpu_sys") + number("used_cpu_user_main_thread", "used_cpu_user")
-	now := time.Now()
-	// With I/O threads, Valkey's main thread spins while it waits for work. Newer versions report the rest.
-	loop := eventLoopTime(info)
-	if active, err := strconv.ParseFloat(info["used_active_time_main_thread"], 64); err == nil {
-		cpu = active
-		loop = active
-	}
-	hasIOThreads := info["valkey_version"] != "" && info["io_threads_active"] == "1"
-	spins := hasIOThreads && info["used_active_time_main_thread"] == ""
-	elapsed := now.Sub(s.cpuAt)
-	used := max(cpu-s.cpu, loop-s.loop)
-	if elapsed >= cpuInterval {
-		s.cpu = cpu
-		s.loop = loop
-		s.cpuAt = now
-	}
-	busy := elapsed >= cpuInterval && used/elapsed.Seconds() > maxCPU
-
-	blocked := s.stalled != nil && cpu-s.stalled.cpuBefore >= stallCPU.Seconds()
+	blocked := s.stalled != nil && now.showsBlocking(s.stalled.before)
+	// A line that exceeds the output buffer limit is never sent.
+	dropped := s.broken && now.showsLargeInput(s.usage)
 	s.stalled = nil
-	// A line that exceeds the output buffer limit is never sent. A restart resets the count.
-	received, _ := strconv.ParseFloat(info["total_net_input_bytes"], 64)
-	dropped := s.broken && received-s.received > maxCommand
-	s.received = received
 	s.broken = false
+	loadIsKnown := now.since(s.usage) <= longestCPUInterval
+
+	err = s.assess(info, s.budget.rate, force)
+	switch {
+	case force, whyUnsupported(info) != nil:
+	case blocked:
+		return s.stop(stallReason)
+	case dropped:
+		return s.stop("it dropped a sample after over 1 MB of input")
+	case err == nil && !loadIsKnown:
+		if err := sleep(ctx, cpuInterval); err != nil {
+			return err
+		}
+		return s.checkInfo(ctx, force)
+	}
+	return err
+}
+
+// assess refuses a server whose INFO shows that a sample could harm it. rate is the bytes per second of its last sample.
+func (g *guards) assess(info serverInfo, rate float64, force bool) error {
+	now := info.usage()
+	load := g.measureLoad(now)
+	limit := info.number("maxmemory")
+	free := limit - info.number("used_memory")
+	g.longest = 0
+	if limit > 0 && !force {
+		g.longest = longestSample(free, max(now.monitorRate(), rate))
+	}
 
 	if refusal := whyUnsupported(info); refusal != nil {
 		return refusal
 	}
 	switch {
 	case force:
-	case blocked:
-		return s.stop(stallReason)
-	case dropped:
-		return s.stop("it dropped a sample after over 1 MB of input")
-	case missing != "":
-		return &Refusal{Risky, "its INFO lacks " + missing, ", so dlock cannot check that a sample is safe"}
-	case limit > 0 && s.longest < shortestSample:
-		freeMB := math.Ceil(max(1, limit-memory) / (1 << 20))
+	case info.missingField() != "":
+		return &Refusal{Risky, "it does not report its load and free memory",
+			" (its INFO lacks " + info.missingField() + "), so dlock cannot check that a sample is safe"}
+	case limit > 0 && g.longest < shortestSample:
+		freeMB := math.Ceil(max(1, free) / (1 << 20))
 		return &Refusal{Risky, fmt.Sprintf("it is within %.0f MB of maxmemory", freeMB),
 			", so a sample's buffer could cause evictions"}
-	case input > maxCommand:
+	case info.number("client_recent_max_input_buffer") > maxCommand:
 		return &Refusal{Risky, "it has just received a command of over 1 MB",
 			", and MONITOR blocks the server while it escapes such values"}
-	case elapsed > time.Minute:
-		if err := sleep(ctx, cpuInterval); err != nil {
-			return err
-		}
-		return s.checkInfo(ctx, force)
-	case busy && spins:
+	case load > maxCPU && info.hidesLoad():
 		return &Refusal{Risky, "its I/O threads hide how busy it is", ", so dlock cannot check that a sample is safe"}
-	case busy:
-		percent := min(100, 100*used/elapsed.Seconds())
-		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy", percent), ", and MONITOR slows every command"}
+	case load > maxCPU:
+		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy", min(100, 100*load)), ", and MONITOR slows every command"}
 	}
 	return nil
 }
 
-// eventLoopTime is the seconds for which the server has worked, or 0 before Redis 7.2. Unlike CPU time, it includes
-// the time in which a CPU limit or a busy host kept the server from running.
-func eventLoopTime(info map[string]string) float64 {
-	field := "eventloop_duration_sum"
-	if info["aof_enabled"] == "1" { // the loop may wait for fsync, which MONITOR does not prolong
-		field = "eventloop_duration_cmd_sum"
+// measureLoad returns the share of the time since the last check in which the server was busy.
+// It returns 0 if that time is too short or too long to show the present load.
+func (g *guards) measureLoad(now usage) float64 {
+	before := g.usage
+	elapsed := now.since(before)
+	if max(elapsed, now.at.Sub(before.at)) < cpuInterval {
+		return 0
 	}
-	micros, _ := strconv.ParseFloat(info[field], 64)
-	return micros / 1e6
+	g.usage = now
+	if elapsed > longestCPUInterval {
+		return 0
+	}
+	g.usage.cpuRate = max(0, now.cpu-before.cpu) / elapsed.Seconds()
+	return max(g.usage.cpuRate, (now.loop-before.loop)/elapsed.Seconds())
 }
 
 // checkWithoutInfo refuses the servers that [whyUnsupported] would. No ACL can deny HELLO, which has
@@ -243,7 +235,7 @@ func (s *server) checkWithoutInfo(ctx context.Context) error {
 		return monitorError(&node.StageError{Stage: node.Auth, Err: err}) // as a sample would, which begins with HELLO
 	}
 	hello, _ := reply.([]any)
-	info := make(map[string]string)
+	info := make(serverInfo)
 	for i := 0; i+1 < len(hello); i += 2 {
 		info[fmt.Sprint(hello[i])] = fmt.Sprint(hello[i+1])
 	}
@@ -265,17 +257,8 @@ func (s *server) checkWithoutInfo(ctx context.Context) error {
 	return nil
 }
 
-func parseInfo(text string) map[string]string {
-	info := make(map[string]string)
-	for line := range strings.Lines(text) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		info[name] = value
-	}
-	return info
-}
-
 // whyUnsupported refuses a server that cannot be sampled even with Request.Force.
-func whyUnsupported(info map[string]string) *Refusal {
+func whyUnsupported(info serverInfo) *Refusal {
 	var major, minor int
 	_, _ = fmt.Sscanf(info["redis_version"], "%d.%d", &major, &minor)
 	_, keyDB := info["mvcc_depth"]
@@ -299,61 +282,3 @@ func longestSample(free, rate float64) time.Duration {
 
 // fit shortens a sample to what the free memory allowed at the last check.
 func (g *guards) fit(d time.Duration) time.Duration { return min(d, cmp.Or(g.longest, d)) }
-
-// sampleReader passes MONITOR's output to a parser, and notes why it ended. It cuts the sample
-// within an oversized line, and after the line that uses up the allowed bytes.
-type sampleReader struct {
-	stream  io.Reader
-	allowed int64
-
-	bytes int64
-	line  int  // bytes of the current line so far
-	cut   bool // dlock has ended the sample
-	// reply is the type of the first reply that is no MONITOR line, and repliedAt its time.
-	reply     byte
-	repliedAt time.Time
-}
-
-func (r *sampleReader) oversized() bool { return r.line > maxCommand }
-
-func (r *sampleReader) Read(p []byte) (int, error) {
-	if r.cut {
-		return 0, io.EOF
-	}
-	n, err := r.stream.Read(p)
-	passed := 0
-	for part := range bytes.Lines(p[:n]) {
-		if r.line == 0 && r.reply == 0 && part[0] != '+' {
-			r.reply = part[0]
-			r.repliedAt = time.Now()
-		}
-		passed += len(part)
-		r.bytes += int64(len(part))
-		r.line += len(part)
-		if part[len(part)-1] == '\n' && !r.oversized() {
-			r.line = 0
-		}
-		r.cut = r.oversized() || r.line == 0 && r.bytes >= r.allowed
-		if r.cut {
-			return passed, io.EOF
-		}
-	}
-	return n, err
-}
-
-// endedEarly refuses a server whose sample of d ended with anything but WAIT's timeout.
-// Another sample would end in the same way, and report that no client was seen.
-func (r *sampleReader) endedEarly(d time.Duration) *Refusal {
-	switch r.reply {
-	case 0, '-': // the parser reports the error
-		return nil
-	case ':':
-		if timed, ok := r.stream.(interface{ Started() time.Time }); ok && r.repliedAt.Sub(timed.Started()) < d/2 {
-			return &Refusal{Unsupported, "its WAIT returns before the timeout", ", so a sample ends at once"}
-		}
-		return nil
-	case '>':
-		return &Refusal{Unsupported, "a client publishes on dlock:sample", ", which ends each sample"}
-	}
-	return &Refusal{Unsupported, "its MONITOR output is not in the format of Redis", ", which sends simple strings"}
-}

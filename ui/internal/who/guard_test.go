@@ -188,6 +188,18 @@ func TestTheBudgetDoesNotHideAnOversizedLine(t *testing.T) {
 	}
 }
 
+// endStreamWith gives a server a stream whose only sample has failed.
+func endStreamWith(srv *server, output string, end error) {
+	m := &sample{opened: time.Now(), planned: time.Second, done: make(chan struct{})}
+	m.stream = io.MultiReader(strings.NewReader(output), iotest.ErrReader(end))
+	m.allowed = burstBytes
+	m.requested = m.opened
+	m.read()
+	close(m.done)
+	srv.next = m
+	srv.stream = &stream{done: m.done}
+}
+
 func TestAStalledSamplePausesSampling(t *testing.T) {
 	t.Parallel()
 	const get = ` [0 10.0.0.1:50000] "GET" "k"` + "\r\n"
@@ -201,10 +213,7 @@ func TestAStalledSamplePausesSampling(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			srv := NewSession(nil, nil, nil).newServer("n1", "n1", 0)
-			m := &sample{conn: io.NopCloser(nil), opened: time.Now(), planned: time.Second, firstLine: make(chan string, 1), done: make(chan struct{})}
-			m.sampleReader = sampleReader{stream: io.MultiReader(strings.NewReader(c.output), iotest.ErrReader(c.end)), allowed: burstBytes}
-			m.read()
-			srv.next = m
+			endStreamWith(srv, c.output, c.end)
 			_, err := srv.takeSample(t.Context(), Request{}, time.Second)
 			wantRefusal(t, err, Risky, "stalled during a sample")
 			if srv.pause.length != firstPause || srv.stopped == nil {
@@ -219,7 +228,7 @@ func TestABrokenSampleWithMuchInputIsRefused(t *testing.T) {
 	url, _ := imitation(t, map[string]string{"INFO": bulk(fullInfo + "total_net_input_bytes:20000000\n")})
 	n := openSession(t, node.Options{}, url).nodes[0]
 	for before, want := range map[float64]bool{1e7: true, 2e7 - 500: false, 9e7: false} { // the last has restarted
-		srv := server{node: n, guards: guards{harmed: new(Harmed), received: before, broken: true}}
+		srv := server{node: n, guards: guards{harmed: new(Harmed), usage: usage{at: time.Now(), received: before}, broken: true}}
 		if err := srv.checkInfo(t.Context(), false); (err != nil) != want {
 			t.Errorf("after %g bytes: %v", before, err)
 		}
@@ -242,11 +251,9 @@ func TestAServerThatASampleHasBlockedIsNotSampledAgain(t *testing.T) {
 			url, _ := imitation(t, nil)
 			s := openSession(t, node.Options{}, url)
 			srv := s.newServer("n1", "n1", 0)
-			m := &sample{conn: io.NopCloser(nil), opened: time.Now(), planned: time.Second, cpuBefore: c.cpuBefore}
-			m.firstLine, m.done = make(chan string, 1), make(chan struct{})
-			m.sampleReader = sampleReader{stream: io.MultiReader(strings.NewReader(c.output), iotest.ErrReader(os.ErrDeadlineExceeded)), allowed: burstBytes}
-			m.read()
-			srv.node, srv.next = s.nodes[0], m
+			srv.node = s.nodes[0]
+			endStreamWith(srv, c.output, os.ErrDeadlineExceeded)
+			srv.next.before = usage{at: time.Now().Add(time.Hour), cpu: c.cpuBefore} // a slow test must not raise the threshold
 			_, err := srv.takeSample(t.Context(), Request{}, time.Second)
 			wantRefusal(t, err, Risky, "during a sample")
 			r := Request{Persistent: true}
@@ -292,7 +299,7 @@ func TestTheLoadOfValkeyWithIOThreads(t *testing.T) {
 		"io_threads_active:1\nused_active_time_main_thread:900\n": "100% busy",
 	} {
 		url, _ := imitation(t, map[string]string{"INFO": bulk(spinning + info)})
-		srv := server{node: openSession(t, node.Options{}, url).nodes[0], guards: guards{harmed: new(Harmed), cpuAt: time.Now().Add(-time.Second)}}
+		srv := server{node: openSession(t, node.Options{}, url).nodes[0], guards: guards{harmed: new(Harmed), usage: usage{at: time.Now().Add(-time.Second)}}}
 		if err := srv.checkInfo(t.Context(), false); want != "" {
 			wantRefusal(t, err, Risky, want)
 		} else if err != nil {
@@ -310,7 +317,7 @@ func TestTheLoadOfAServerWithACPULimit(t *testing.T) {
 		"eventloop_duration_cmd_sum:900000000\naof_enabled:1\n":                                "100% busy",
 	} {
 		url, _ := imitation(t, map[string]string{"INFO": bulk(fullInfo + info)})
-		noCPUTimeSince := guards{harmed: new(Harmed), cpu: 900, cpuAt: time.Now().Add(-time.Second)}
+		noCPUTimeSince := guards{harmed: new(Harmed), usage: usage{cpu: 900, at: time.Now().Add(-time.Second)}}
 		srv := server{node: openSession(t, node.Options{}, url).nodes[0], guards: noCPUTimeSince}
 		if err := srv.checkInfo(t.Context(), false); want != "" {
 			wantRefusal(t, err, Risky, want)

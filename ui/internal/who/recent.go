@@ -164,7 +164,7 @@ func (l *Lock) addWaiters(attempts []trace.Attempt) {
 		if !seen {
 			first[sender] = a.At
 		}
-		// Samples overlap, so one attempt may be listed twice.
+		// Commands that were sent together are one attempt.
 		isRetry := seen && a.At.Sub(began) > evidence.ServerClockSlack
 		if !isRetry || a.TokenHash == holder.TokenHash || !a.At.After(holder.At) {
 			continue

@@ -1,8 +1,9 @@
 // Package who finds the clients that hold and wait for Redis locks of any library, from
 // short MONITOR samples joined with CLIENT LIST.
 //
-// A [Session] schedules the samples (session.go), takes them within a byte budget (sample.go), and
-// reads the locks after each (evaluate.go). Package trace replays the commands, and adds the holds to
+// A [Session] schedules the samples (session.go), replays them (replay.go), and then reads the locks (evaluate.go).
+// Meanwhile a [stream] takes the next samples on the same connection, within a byte budget and while the
+// server passes the checks of guard.go. Package trace replays the commands, and adds the holds to
 // the log that the inspector judges. [Polled] keeps the inspector's alarms, times samples for suspicious
 // holds (sampletargets.go), and lists the findings of both (join.go, stuck.go). An [incidentLog] merges
 // what they say about one hold into one [Incident] (incident.go). This package has no verdicts of its
@@ -10,7 +11,7 @@
 //
 // Keys, user names, client names and error texts are raw bytes from a server.
 //
-// Only Node.Monitor of package node can start a sample. On Redlock nodes, voters.go picks one node to trace for
+// Only a Sampler of package node can start a sample. On Redlock nodes, voters.go picks one node to trace for
 // all locks, and reads the votes. A poll can find a token before its sample has ended, so recent.go looks up
 // its client in the output so far. The live view adds the results to its snapshots before those are recorded.
 package who

@@ -73,9 +73,9 @@ func TestAContinuedSampleKeepsStatesAndTransactions(t *testing.T) {
 }
 
 func TestOnlyOwnPollingIsDiscounted(t *testing.T) {
-	s := server{clients: map[string]Client{"10.0.0.1:5000": {Name: node.ClientName}, "10.0.0.2:5000": {Name: "app"}}}
+	clients := map[string]Client{"10.0.0.1:5000": {Name: node.ClientName}, "10.0.0.2:5000": {Name: "app"}}
 	polls := strings.TrimSuffix(monitorLines("0 1 pttl k; 1 1 object idletime k"), ":0\r\n")
-	if got := s.discount(polls + monitorLines("2 2 pttl k; 3 1 set k pttl; 4 lua pttl k")); got != int64(len(polls))*2/3 {
+	if got := discount(polls+monitorLines("2 2 pttl k; 3 1 set k pttl; 4 lua pttl k"), clients); got != int64(len(polls))*2/3 {
 		t.Errorf("%d of %d bytes", got, len(polls))
 	}
 }

@@ -87,10 +87,11 @@ type server struct {
 	// sampledBefore is the part of Heard that was sampled for earlier requests.
 	sampledBefore time.Duration
 
+	connection
 	guards
 	knownExpiries
 	pause pause
-	// next is the running sample that continues the last one without a gap, or nil. readings were taken during it.
+	// next is the stream's first sample that has not been replayed, or nil. readings were taken since it began.
 	next     *sample
 	readings map[string]trace.Reading
 	recent   *Recent // the session's

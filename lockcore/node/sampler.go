@@ -1,0 +1,244 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Sampler is one connection for any number of samples like that of [Node.Monitor], with the same precautions.
+//
+// A sample is one write: INFO, SUBSCRIBE, MONITOR, WAIT, INFO, RESET and HELLO. The server therefore ends it whatever
+// happens to this process. If the next sample arrives during the WAIT, the server starts it directly after
+// the HELLO, before it runs another client's command.
+//
+// Request and Close may be called during a Read. After any error, a Sampler can only be closed.
+type Sampler struct {
+	node     *Node
+	conn     *monitor
+	resetErr error
+	hasInfo  bool
+	// isSingle says that the first sample ends with QUIT.
+	isSingle bool
+	// length is that of the sample that was requested last.
+	length time.Duration
+
+	awaited awaitedReply
+	inLine  bool
+	// timerReply is held back until the sample's other replies have been read.
+	timerReply bytes.Buffer
+	// commands is the server's count at the end of the last sample, or 0 if that is unknown.
+	commands int64
+}
+
+// awaitedReply is the next reply of a sample that is no line of MONITOR.
+type awaitedReply int
+
+const (
+	awaitsNothing awaitedReply = iota
+	awaitsTimer
+	awaitsLastCommand
+	awaitsReset
+)
+
+// SampleStart is what a server reports as it starts a sample.
+type SampleStart struct {
+	// Info is the reply to INFO, or "" if the server rejects INFO or RESET.
+	Info string
+	// Missed is the number of commands that the server has run since the previous sample, if Counted is true.
+	Missed  int64
+	Counted bool
+}
+
+// OpenSampler connects to one server, and tests all commands of a sample except MONITOR. A failure of one is
+// a [StageError] with its name. The end of ctx closes the connection.
+func (n *Node) OpenSampler(ctx context.Context) (*Sampler, error) {
+	s := &Sampler{node: n}
+	_, err := n.openMonitor(ctx, func(m *monitor) error {
+		s.conn = m
+		return s.testCommands(ctx)
+	})
+	if err != nil {
+		n.monitorRejected.Store(isRejection(err))
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *Sampler) testCommands(ctx context.Context) error {
+	hello, err := s.node.helloCommand(ctx)
+	if err != nil {
+		return err
+	}
+	commands := [][]string{{"SUBSCRIBE", monitorChannel}, wait(0), {"INFO", "stats"}, {"RESET"}, hello}
+	if err := s.conn.call(s.patience(), commands...); err != nil {
+		return &StageError{"SUBSCRIBE", err}
+	}
+	if err := s.skipReplies("WAIT"); err != nil {
+		return err
+	}
+	info, err := s.readInfo()
+	if err != nil {
+		return err
+	}
+	s.hasInfo = info != ""
+	if err := s.skipReplies("RESET"); isRejection(err) {
+		s.resetErr = s.node.redacted(err)
+		s.isSingle = true
+	} else if err != nil {
+		return err
+	}
+	return s.skipReplies(Auth)
+}
+
+// patience is the timeout of a reply. An idle server checks its timers at its hz setting, at least once a second.
+func (s *Sampler) patience() time.Duration { return s.node.timeout + time.Second }
+
+// ResetErr is the error with which the server rejects RESET, or nil. Without RESET, the connection ends with its
+// first sample, and only once that has been read.
+func (s *Sampler) ResetErr() error { return s.resetErr }
+
+// Close ends the running sample and the requested one.
+func (s *Sampler) Close() error { return s.conn.Close() }
+
+// Request asks for a sample of d, which starts when the running one ends. It does not wait for a reply.
+// Call [Sampler.Next] before requesting another.
+func (s *Sampler) Request(ctx context.Context, d time.Duration) error {
+	hello, err := s.node.helloCommand(ctx) // RESET logs out
+	if err != nil {
+		return s.node.redacted(err)
+	}
+	subscribe := []string{"SUBSCRIBE", monitorChannel}
+	var commands [][]string
+	switch {
+	case s.isSingle:
+		commands = [][]string{subscribe, {"MONITOR"}, wait(d), {"RESET"}, {"QUIT"}}
+	case s.hasInfo:
+		commands = [][]string{{"INFO"}, subscribe, {"MONITOR"}, wait(d), {"INFO", "stats"}, {"RESET"}, hello}
+	default: // The second WAIT returns at once. Its line has the time of the end.
+		commands = [][]string{subscribe, {"MONITOR"}, wait(d), {"WAIT", "0", "1"}, {"RESET"}, hello}
+	}
+
+	s.length = d
+	s.conn.sent = time.Now()
+	if err := s.conn.conn.SetWriteDeadline(s.conn.sent.Add(s.patience())); err != nil {
+		return err
+	}
+	return s.conn.write(commands)
+}
+
+// Next waits for the start of the requested sample. The previous one must have been read to its end.
+func (s *Sampler) Next() (start SampleStart, err error) {
+	if err := s.conn.conn.SetReadDeadline(time.Now().Add(s.patience())); err != nil {
+		return start, err
+	}
+	if s.hasInfo && !s.isSingle {
+		start.Info, err = s.readInfo()
+	}
+	if err == nil {
+		err = s.skipReplies("SUBSCRIBE", "MONITOR")
+	}
+	s.node.monitorRejected.Store(isRejection(err))
+	if err != nil {
+		return SampleStart{}, s.node.redacted(err)
+	}
+
+	const ownCommands = 3 // INFO, RESET and HELLO
+	commands := commandCount(start.Info)
+	start.Counted = s.commands > 0 && commands > s.commands
+	if start.Counted {
+		start.Missed = max(0, commands-s.commands-ownCommands)
+	}
+	s.awaited = awaitsTimer
+	return start, s.conn.conn.SetReadDeadline(time.Now().Add(s.length + s.patience()))
+}
+
+// Read returns the lines of the running sample, then the integer reply to its WAIT, and then [io.EOF]. Any other
+// reply means that the sample has failed. The first and the last line are those of the sample's own commands, and
+// so have its times on the server's clock. Without RESET, that last line is missing.
+func (s *Sampler) Read(p []byte) (int, error) {
+	if err := s.skipToLine(); err != nil {
+		return 0, s.node.redacted(err)
+	}
+	if s.awaited == awaitsNothing {
+		return s.timerReply.Read(p)
+	}
+	if _, err := s.conn.Peek(1); err != nil || len(p) == 0 {
+		return 0, err
+	}
+	part, _ := s.conn.Peek(min(len(p), s.conn.Buffered()))
+	if end := bytes.IndexByte(part, '\n'); end >= 0 {
+		part = part[:end+1]
+	}
+	s.inLine = part[len(part)-1] != '\n'
+	return io.ReadFull(s.conn, p[:len(part)])
+}
+
+// skipToLine reads the replies that end a sample. Lines of MONITOR may come between them.
+func (s *Sampler) skipToLine() error {
+	for !s.inLine && s.awaited != awaitsNothing {
+		head, err := s.conn.Peek(2)
+		if err != nil {
+			return err
+		}
+		isLine := head[0] == '+' && '0' <= head[1] && head[1] <= '9'
+		isUnexpected := head[0] == '>' || s.awaited == awaitsTimer && head[0] != ':'
+		if isLine || isUnexpected {
+			return nil
+		}
+		if err := s.readAwaited(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Sampler) readAwaited() error {
+	switch s.awaited {
+	case awaitsTimer:
+		reply, err := s.conn.ReadSlice('\n')
+		s.timerReply.Write(reply)
+		s.awaited = awaitsLastCommand
+		if s.isSingle {
+			s.awaited = awaitsNothing
+		}
+		return err
+	case awaitsLastCommand:
+		info, err := s.readInfo()
+		s.commands = commandCount(info)
+		s.awaited = awaitsReset
+		return err
+	default:
+		s.awaited = awaitsNothing
+		return s.skipReplies("RESET", Auth)
+	}
+}
+
+func (s *Sampler) skipReplies(stages ...Stage) error {
+	for _, stage := range stages {
+		if _, _, err := s.conn.readReply(); err != nil {
+			return &StageError{stage, err}
+		}
+	}
+	return nil
+}
+
+// readInfo returns "" for an error reply, since a sample works without INFO.
+func (s *Sampler) readInfo() (string, error) {
+	kind, words, err := s.conn.readReply()
+	if err != nil && kind != '-' {
+		return "", &StageError{"INFO", err}
+	}
+	return strings.TrimPrefix(strings.Join(words, ""), "txt:"), nil
+}
+
+// commandCount returns 0 if a reply to INFO lacks the count.
+func commandCount(info string) int64 {
+	_, rest, _ := strings.Cut(info, "\ntotal_commands_processed:")
+	value, _, _ := strings.Cut(rest, "\n")
+	count, _ := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+	return count
+}
