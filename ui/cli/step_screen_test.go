@@ -78,7 +78,7 @@ func TestStepScreens(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			e := c.on.run(c.args()...)
 			wantCode(t, e, c.code)
-			if strings.HasPrefix(e.err, "dlock: waiting for a quarantine to end: ") { // after two seconds, as on a busy machine
+			if strings.HasPrefix(e.err, "dlock: waiting for a quorum: ") { // after two seconds, as on a busy machine
 				_, e.err, _ = strings.Cut(e.err, "\n")
 			}
 			switch {

@@ -99,6 +99,8 @@ func (l *Locker) noQuorum(resource string, few *lockcore.NoQuorumError) failure 
 		f.sentence = fmt.Sprintf("the cluster rejects %s: %s", text.Argument(resource), l.reasons(few.Nodes))
 	case few.Of == 1:
 		f.sentence = fmt.Sprintf("the only node rejects %s: %s", text.Argument(resource), l.reasons(few.Nodes))
+	case onlyQuarantine(few):
+		f.sentence = fmt.Sprintf("no quorum for %s: %s", text.Argument(resource), l.quarantine(few))
 	default:
 		what := "replied"
 		if few.Answered() > few.Reached {

@@ -68,9 +68,9 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 		"all forbid":          {few(noperm, noperm, noperm), 7, "refused", `n1 (h1:1), n2 (h2:2), n3 (h3:3) NOPERM no [hidden]\x1b[2J`},
 		"a shard forbids":     {few(shard, shard, shard), 7, "refused", `n3 (h9:9\x07) NOPERM no [hidden]`},
 		"down or forbid":      {few(down, noperm, noperm), 7, "refused", "no node accepts the lock"},
-		"quarantine":          {few(resting, resting, resting), 5, "no-quorum", "in quarantine for 1s"},
+		"quarantine":          {few(resting, resting, resting), 5, "no-quorum", "in quarantine for up to 1s"},
 		"down and resting":    {few(down, down, resting), 5, "no-quorum", "n3 (h3:3) in quarantine"},
-		"two resting":         {few(resting, resting), 5, "no-quorum", "3 replied but 1 can vote; n1"},
+		"two resting":         {few(resting, resting), 5, "no-quorum", "no quorum for job: n1 and n2 restarted"},
 		"too late":            {lockcore.ErrExpiredDuringAcquire, 5, "no-quorum", "longer --ttl"},
 		"taken":               {&lockcore.LostError{Reason: lockcore.LossTaken, Holder: token}, 4, "lost", "web-3:4711 holds it"},
 		"taken by a stranger": {&lockcore.LostError{Reason: lockcore.LossTaken, Holder: "x\x1b"}, 4, "lost", "another client holds it"},
@@ -137,7 +137,7 @@ func TestAWaitForAQuarantineIsReportedOnce(t *testing.T) {
 		lines  int
 	}{{quarantine, 0}, {&lockcore.NotAcquiredError{}, 0}, {few(syscall.ECONNREFUSED), 0}, {quarantine, 1}, {quarantine, 1}} {
 		refused("job", step.reason)
-		if got := strings.Count(out.String(), "waiting for a quarantine"); got != step.lines {
+		if got := strings.Count(out.String(), "waiting for a quorum"); got != step.lines {
 			t.Errorf("step %d: %q", i, out.String())
 		}
 		now = now.Add(quietWait)

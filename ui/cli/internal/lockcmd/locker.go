@@ -149,7 +149,7 @@ func (l *Locker) quarantineNotice(f *cmdutil.Factory) lockcore.Observer {
 	return lockcore.Observer{Refused: func(resource string, reason error) {
 		few, ok := errors.AsType[*lockcore.NoQuorumError](reason)
 		if ok && few.Answered() > few.Reached && f.Now().Sub(began) >= quietWait {
-			once.Do(func() { f.Warnf("waiting for a quarantine to end: %s", l.Explain(resource, few)) })
+			once.Do(func() { f.Warnf("waiting for a quorum: %s", l.quarantine(few)) })
 		}
 	}}
 }
