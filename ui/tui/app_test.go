@@ -512,7 +512,7 @@ func TestHelpListsExactlyTheKeysOfTheView(t *testing.T) {
 
 func TestTooSmallDoesNothingButQuit(t *testing.T) {
 	s := loaded(t, 40, 10, Config{})
-	s.mustShow("Terminal too small", "40 x 10", "60 x 16")
+	s.mustShow("Terminal too small", "40 x 10", "60 x 8")
 	s.press("X", "j", "/", "2")
 	if s.app.asking() || s.app.input != nil || s.app.view != viewLocks {
 		t.Fatal("keys act on a screen that cannot be seen")

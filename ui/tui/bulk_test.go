@@ -95,7 +95,7 @@ func TestBulkOfOneOwner(t *testing.T) {
 	s.load(snap)
 	s.releaseOwner()
 	s.mustShow("Force-release 3 locks held by worker-7f9c:4411")
-	s.mustShow("This releases 3 locks")
+	s.mustShow("Releasing 3 locks")
 	s.mustNotShow("skipped")
 	s.press("esc")
 	s.releaseOwner()
@@ -128,7 +128,7 @@ func TestBulkOfOneOwnerLeavesTheLocksOfOthers(t *testing.T) {
 			}
 		}
 		s.skipWatch()
-		s.mustShow("skipped: the holder changed", "This releases 2 locks", "release 2")
+		s.mustShow("skipped: the holder changed", "Releasing 2 locks", "release 2")
 	}
 
 	s := newScreen(t, 120, 36, plain, Config{})

@@ -12,6 +12,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
 	"dlock/ui/tui/draw"
 )
@@ -123,6 +124,23 @@ func TestATracedClientHasOneColour(t *testing.T) {
 	if !slices.Equal(coloursOf(row, "●"), slices.Repeat(used[:1], 5)) {
 		t.Errorf("the votes lack the holder's colour: %q", row)
 	}
+}
+
+func TestTheSummaryDescribesTheLongestWait(t *testing.T) {
+	t.Parallel()
+	s := watchContention(t, 120, 36, plain, false)
+	s.mustShow(contendedKey + " is held")
+
+	snap := contendedAt(31, false)
+	for i, key := range []string{"lock:tax", "lock:user"} {
+		l := contendedAt(31, false).Locks[0]
+		l.ID.Key = key
+		l.Waiters = inspect.Known(1)
+		l.WaiterList = []dialect.Waiter{{Owner: "api-1", Since: snap.At.Add(-time.Duration(i+1) * time.Second)}}
+		snap.Locks = append(snap.Locks, l)
+	}
+	s.load(snap)
+	s.mustShow("2 clients waiting", "lock:user is held")
 }
 
 func TestSuccessiveTokensHaveDifferentColours(t *testing.T) {

@@ -58,7 +58,7 @@ func TestSaleScreens(t *testing.T) {
 func TestSaleKeepsItsVerdictAndCauseAtEverySize(t *testing.T) {
 	s, _ := demoScreen(t, 80, 24, demoSale(1, "advisory-nofence"))
 	for _, w := range []int{60, 80, 100, 160} {
-		for _, h := range []int{screen.MinHeight, 20, 24, 30, 50} {
+		for _, h := range []int{screen.FullHeight, 20, 24, 30, 50} {
 			s.resize(w, h)
 			s.mustShow("-20", "OVERSOLD", "lost its connection", "advisory-nofence")
 			if slices.ContainsFunc(s.lines(), func(l string) bool { return text.AnsiWidth(l) != w }) {

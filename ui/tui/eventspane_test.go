@@ -19,8 +19,8 @@ func TestEventsPane(t *testing.T) {
 		s.Events = append(s.Events, event(0, inspect.HandedOver, "b", "from a"), event(0, inspect.Renewed, "b", ""))
 	}
 	got := eventview.NewestEvents(sceneOf(&s, 120, 36), 42, 5)
-	if len(got) != 2 || !strings.Contains(got[0], "forced") {
-		t.Fatalf("want only the force-release: %q", got)
+	if len(got) != 5 || !strings.Contains(got[0], "forced") || !strings.Contains(got[2], "handover") {
+		t.Fatalf("want the force-release, and then routine events: %q", got)
 	}
 }
 
@@ -41,7 +41,7 @@ func TestAcquisitionsDoNotPushANodeFailureOutOfThePane(t *testing.T) {
 		for range 20 {
 			s.Events = append(s.Events, event(0, inspect.Taken, "a", ""), event(0, inspect.Released, "a", ""))
 		}
-		if got := eventview.NewestEvents(sceneOf(&s, 120, 36), 42, 4); len(got) != len(c.events) || !strings.Contains(got[0], c.want) {
+		if got := eventview.NewestEvents(sceneOf(&s, 120, 36), 42, 4); len(got) != 4 || !strings.Contains(got[0], c.want) {
 			t.Errorf("want %q: %q", c.want, got)
 		}
 	}

@@ -174,7 +174,7 @@ func (f *fleet) navigate(m draw.Move) { f.choose(f.cursor + m.Rows(f.height(), f
 func (f *fleet) height() int {
 	if lay := f.focus.lay; f.focus.view == viewEvents {
 		foot := eventsFoot
-		if f.focus.events.Follow {
+		if f.focus.events.Follow || lay.Short() {
 			foot = 0
 		}
 		return max(1, lay.Body()-lay.Chrome()-1-foot)

@@ -24,7 +24,13 @@ func (f *fleet) contexts(frame *screen.Context) []*screen.Context {
 }
 
 // headerLines is how many lines the header takes of a screen's h.
-func (f *fleet) headerLines(h int) int { return 1 + min(len(f.apps), max(2, h/6)) }
+func (f *fleet) headerLines(h int) int {
+	const leastForList = 10 // below this height the table needs the lines
+	if h < leastForList {
+		return 1
+	}
+	return 1 + min(len(f.apps), max(2, h/6))
+}
 
 // Header has a line for each deployment. Where those are too many, the worst have a line
 // and the others share the last.

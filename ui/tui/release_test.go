@@ -37,7 +37,7 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 	}{{120, 36, true}, {80, 24, true}, {60, 16, false}} {
 		s := loaded(t, size.w, size.h, Config{})
 		s.press("j", "j", "X")
-		s.mustShow("This deletes the key")
+		s.mustShow("Deleting the key")
 		s.press(strings.Split("reindex", "")...)
 		if got := strings.Contains(s.view(), "enter to release"); got != size.fits {
 			t.Fatalf("%dx%d: armed %v", size.w, size.h, got)
@@ -49,7 +49,7 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 		s.mustShow("more lines: pgdn")
 		for range 9 {
 			s.press("pgdown")
-			s.mustShow("This deletes the key")
+			s.mustShow("Deleting the key")
 		}
 		s.mustShow("until it expires", "to confirm:")
 		s.mustNotShow("enter to release", "no match") // no letters were collected before the field was there

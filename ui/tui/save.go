@@ -100,7 +100,7 @@ func (a *App) asText() func(io.Writer) error {
 		page.fleet = a.fleet.copyFor(&page)
 		rows += len(a.fleet.apps) // the header grows with the page
 	}
-	page.w, page.h = max(a.w, savedWidth), max(a.h, screen.MinHeight)+min(rows, maxSavedRows)
+	page.w, page.h = max(a.w, savedWidth), max(a.h, screen.FullHeight)+min(rows, maxSavedRows)
 	page.marks.Clear()
 	return func(w io.Writer) error {
 		page.resize()

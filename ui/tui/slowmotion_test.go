@@ -87,7 +87,7 @@ func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
 	play()
 	s.mustShow("event 3 of 3", "3 of 5: quorum", "validity = TTL 10,000 − elapsed 42 − drift 102 = 9,856 ms")
 	for _, w := range []int{60, 99, 100, 200} {
-		for h := screen.MinHeight; h < 45; h++ {
+		for h := screen.FullHeight; h < 45; h++ {
 			s.resize(w, h)
 			s.mustShow("n5", "9,856 ms", "Lock acquired.")
 			for _, line := range s.lines() {

@@ -79,14 +79,17 @@ type Theme struct {
 	heading Style
 	// spent is the empty part of a bar. It is sent with each step of each bar, so its sequence is short.
 	spent Style
-	// series are colours that tell clients apart; nil below 256 colours.
+	// series are colours that tell clients apart; nil without colours.
 	series []Style
-	// tokens are weaker colours, which tell one token of a lock from the next; nil below 256 colours.
+	// tokens tell one token of a lock from the next, in weaker colours if there are 256; nil without colours.
 	tokens []Style
 }
 
-// SeriesColours is the number of colours after which those of [Theme.Series] repeat.
+// SeriesColours is the most colours that [Theme.Series] has.
 const SeriesColours = 10
+
+// SeriesLen is the number of colours after which those of [Theme.Series] repeat.
+func (t Theme) SeriesLen() int { return len(t.series) }
 
 // Series is the colour of the i-th of several clients.
 func (t Theme) Series(i int) (st Style, ok bool) {
@@ -172,7 +175,7 @@ func newTheme(name string, d Depth) (Theme, error) {
 
 	// Unless the user names the background, colours must work on both: the middle tones of the 256
 	// have about the same contrast to white and to black, and a chip sets its own background. With
-	// 16 colours only backgrounds are coloured. Blue and orange differ also for colour-blind users;
+	// 16 colours a warning has a background. Blue and orange differ also for colour-blind users;
 	// blue is only for keys, and red and green carry no meaning.
 	var orange, blue, grey lipgloss.Color = "166", "32", "243"
 	switch name {
@@ -204,6 +207,14 @@ func newTheme(name string, d Depth) (Theme, error) {
 	t.Look = made(s().Reverse(true).Foreground(lipgloss.Color("3")))
 	t.Minor = t.Look
 
+	if d == Depth16 {
+		// Bright blue, magenta, green and cyan. Plain blue is too dark on black, and red and yellow would look like
+		// warnings. They are not bold, which many terminals draw in a bright colour that is too pale on white.
+		for _, c := range []lipgloss.Color{"12", "5", "2", "6"} {
+			t.series = append(t.series, made(s().Foreground(c)))
+		}
+		t.tokens = t.series
+	}
 	if d == Depth256 {
 		t.Minor = made(s().Foreground(lipgloss.Color("16")).Background(lipgloss.Color("180")))
 		t.Weak = made(s().Bold(true).Foreground(orange))

@@ -35,6 +35,20 @@ func TestColoursOfTheTag(t *testing.T) {
 	}
 }
 
+func TestHoldersUseTheBasicColoursWithoutBold(t *testing.T) {
+	th, err := newTheme("default", Depth16)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []string{"\x1b[94m", "\x1b[35m", "\x1b[32m", "\x1b[36m", "\x1b[94m"} {
+		holder, _ := th.Series(i)
+		token, _ := th.Token(i)
+		if holder.open != want || token.open != want {
+			t.Errorf("colour %d is %q for a holder and %q for a token, want %q", i, holder.open, token.open, want)
+		}
+	}
+}
+
 func TestDepth(t *testing.T) {
 	for _, c := range []struct {
 		env  string

@@ -12,17 +12,18 @@ import (
 	"dlock/ui/words"
 )
 
-// routineLines are the latest acquisitions and releases, dimmed, for a pane that has nothing notable to show.
-func routineLines(sc *screen.Context, w, h int, listed []text.Safe) []string {
+// routineLines are the latest acquisitions and releases, dimmed, for the lines that notable events leave free.
+func routineLines(sc *screen.Context, w, h, targetAt int, listed []text.Safe) []string {
 	kinds := []inspect.EventKind{inspect.Taken, inspect.HandedOver, inspect.Released, inspect.Ended}
+	restated := lockinfo.Restated(sc.Snap.Events)
 	var events []*inspect.Event
 	for i := len(sc.Snap.Events) - 1; i >= 0 && len(events) < h; i-- {
 		e := &sc.Snap.Events[i]
-		if slices.Contains(kinds, e.Kind) && !e.Perhaps && !e.Hot() {
+		isRoutine := slices.Contains(kinds, e.Kind) && !lockinfo.Notable(e) && !restated[e]
+		if isRoutine && !e.Perhaps && !e.Hot() {
 			events = append(events, e)
 		}
 	}
-	const targetAt = len("15:04:05 handover ")
 	targets := fn.Map(events, eventTarget)
 	short := sc.Shorten(slices.Concat(listed, targets), w-targetAt)
 	holderAt := targetAt + draw.Widest(targets, 0, w, func(s text.Safe) text.Safe { return s }) + 1

@@ -128,6 +128,10 @@ func NodeRows(shared []inspect.SharedFinding) []Row {
 // footHeight is how many lines below the list the finding under the cursor
 // gets, its rule included.
 func footHeight(l screen.Layout) int {
+	const leastBody = 6 // with fewer lines, the list would have no row
+	if l.Body() < leastBody {
+		return 0
+	}
 	return min(7, l.Body()/2)
 }
 
@@ -187,6 +191,9 @@ func (r *Row) about() text.Safe {
 
 // foot is the finding under the cursor in full.
 func (v *View) foot(sc *screen.Context, w, h int) []string {
+	if h == 0 {
+		return nil
+	}
 	out := []string{draw.NewLine(w).Add(sc.Frame, text.Repeat(sc.Glyph.Dash, w)).String()}
 	r, ok := v.selectedRow()
 	if !ok {

@@ -26,6 +26,7 @@ type View struct {
 	draw.List[string]
 	screen.Filtered
 	room  int         // lines inside the pane
+	short bool        // see [screen.Layout.Short]
 	agree []agreement // parallel to the nodes of the snapshot
 }
 
@@ -79,6 +80,7 @@ func compareNodes(s *inspect.Snapshot) []agreement {
 
 func (v *View) Resize(l screen.Layout) {
 	v.room = l.Body() - l.Chrome()
+	v.short = l.Short()
 	v.share()
 }
 
@@ -86,6 +88,10 @@ func (v *View) Resize(l screen.Layout) {
 // with many nodes the table scrolls; a few are shown in full before what is
 // found about them is, since one that is down may be the last of them.
 func (v *View) share() {
+	if v.short {
+		v.SetHeight(max(1, v.room-2)) // without the headings and one sentence
+		return
+	}
 	v.SetHeight(max(1, v.room-8, min(len(v.IDs), v.room-6)))
 }
 

@@ -27,11 +27,18 @@ func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
 	}
 	p.Text(sc.Strong, ask)
 	p.Gap()
-	p.Field("lock", screen.Live.Key(t.id.Key))
+	key := screen.Live.Key(t.id.Key)
+	linesBelow := 4 // a gap, a sentence, and at times a remark
+	if sc.Layout.Short() {
+		key = sc.TruncateMiddle(key, p.Width-draw.LabelWidth) // the confirmation has it in full
+		linesBelow = 1
+	}
+	p.Field("lock", key)
 	p.Gap()
+	dropGapsIfShort(sc, p)
 
 	nameW := draw.Widest(t.lock.Owners, 0, 28, func(o inspect.Owner) text.Safe { return sc.Voice().Owner(o) })
-	rows := max(1, room-len(p.Lines)-4) // below them stand two more lines, and at times a remark
+	rows := max(1, room-len(p.Lines)-linesBelow)
 	from := max(0, min(choice-rows/2, t.choices()-rows))
 	if rows < t.choices() {
 		rest += " (" + words.Number(choice+1) + " of " + words.Number(t.choices()) + ")"
@@ -56,8 +63,7 @@ func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
 	p.Text(sc.Dim, rest)
 }
 
-// factLines is what the user should read before confirming. Unless roomy, it leaves out blank lines
-// and the warning that the first line of the dialog has.
+// factLines is what the user should read before confirming. Unless roomy, it leaves out blank lines.
 func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy bool) []string {
 	p := sc.NewPage(w)
 	gap := func() {
@@ -112,7 +118,8 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	gap()
 	// The first line and the dry run show these.
 	shown := []inspect.WarningKind{inspect.WarnMayBeData, inspect.WarnNotification}
-	if !roomy && !t.mayBeData() {
+	firstLineIsOtherWarning := t.mayBeData() || roomy && t.caution() != ""
+	if !firstLineIsOtherWarning {
 		shown = append(shown, inspect.WarnHolderContinues)
 	}
 	for i, s := range screen.CleanAll(t.Plan.WarningsExcept(shown...)) {
@@ -246,6 +253,9 @@ func (d *releaseDialog) warnings(sc *screen.Context, p *draw.Page) {
 	superseded := make(map[string]bool)
 	for _, t := range ready {
 		all := t.Plan.WarningsExcept(omitted...)
+		if t.Plan.Does == "" && !t.MayBeInUse() { // the dialog's first line has that warning
+			all = t.Plan.WarningsExcept(append(omitted, inspect.WarnHolderContinues)...)
+		}
 		if t.caution() != "" && t.Change != inspect.ChangeHeldBack { // that is about another lock
 			all = append(slices.Clip(all), string(t.caution()))
 			superseded[string(t.caution())] = true

@@ -12,9 +12,12 @@ import (
 func TestAWarningNamesItsLocksUnlessItAppliesToAll(t *testing.T) {
 	d, _ := listing(t, 3)
 	d.items[1].Plan.Warnings = append(d.items[1].Plan.Warnings, "It was renewed.")
+	for i := range d.items {
+		d.items[i].Plan.Warnings = append(d.items[i].Plan.Warnings, "A node is down.")
+	}
 	lines := d.list(drawnOn(120, 36), 100)
 	tuitest.LineWith(t, lines, "lock:batch:01: It was renewed.")
-	if all := tuitest.LineWith(t, lines, "Releasing does not stop the holder"); strings.Contains(all, "lock:batch") {
+	if all := tuitest.LineWith(t, lines, "A node is down."); strings.Contains(all, "lock:batch") {
 		t.Error(all)
 	}
 }

@@ -68,6 +68,7 @@ func (d *undoDialog) render(sc *screen.Context, below []string) []string {
 		body.Paragraph(sc.Plain, "Check that the holder is still running: it may have stopped after losing the lock.")
 	}
 
+	dropGapsIfShort(sc, body)
 	d.scroll.Set(len(body.Lines), max(1, room-len(head.Lines)))
 	more := fn.OnlyIf(d.scroll.Below() > 0, "pgdn: "+words.Plural(d.scroll.Below(), "more line", "more lines"))
 	content := slices.Concat(head.Lines, d.scroll.Show(body.Lines))

@@ -326,8 +326,8 @@ func TestAnOldLockThatMayBeInUseIsNotListedAtOnce(t *testing.T) {
 
 func TestAReleaseByAgeTakesALeakOfAnySize(t *testing.T) {
 	for size, want := range map[int][]string{
-		2500:         {"This releases 2500 locks"},
-		maxByAge + 7: {"This releases 5000 locks", "no room for 7 more locks"},
+		2500:         {"Releasing 2500 locks"},
+		maxByAge + 7: {"Releasing 5000 locks", "no room for 7 more locks"},
 	} {
 		stored := make(map[string]storedLock)
 		for n := range size {

@@ -9,8 +9,11 @@ import (
 // The smallest screen that anything useful fits on.
 const (
 	MinWidth  = 60
-	MinHeight = 16
+	MinHeight = 8
 )
+
+// FullHeight is the least height of a screen that is not [Layout.Short].
+const FullHeight = 16
 
 // SideShare is how many percent of the width the right one of two panes gets.
 const SideShare = 38
@@ -24,6 +27,8 @@ type Layout struct {
 	// The panel of the view of locks takes lines below the table or columns beside it,
 	// borders included.
 	Below, Beside int
+	// PanelIfRoom says that the panel has no lines of its own, and gets those that the table leaves free.
+	PanelIfRoom bool
 }
 
 // NewLayout divides a screen. zoom leaves everything to the main pane.
@@ -44,6 +49,8 @@ func NewLayout(w, h int, zoom bool) Layout {
 	}
 	switch {
 	case zoom:
+	case l.Short():
+		l.PanelIfRoom = true
 	case w >= 160 && h >= 40:
 		l.Beside = w * SideShare / 100
 	case l.Boxed:
@@ -55,6 +62,10 @@ func NewLayout(w, h int, zoom bool) Layout {
 	}
 	return l
 }
+
+// Short reports whether the screen is as low as an editor's terminal pane. Tables then take their lines first,
+// and a dialog covers the header.
+func (l Layout) Short() bool { return l.Height < FullHeight }
 
 // Body is the height between the header and the two lines at the bottom.
 func (l Layout) Body() int { return l.Height - l.Header - 2 }

@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +18,9 @@ import (
 // chart. That is the colour that has been off the screen longest: a hash of the name would often give two of a few
 // holders the same one, and so would taking turns while short-lived processes come and go. The zero value is ready.
 type HolderColours struct {
+	// Colours is how many the theme has. Zero means [draw.SeriesColours].
+	Colours int
+
 	series map[text.Safe]int
 	// lastUse has for each colour the value of uses when it was last drawn.
 	lastUse [draw.SeriesColours]uint64
@@ -42,6 +46,7 @@ func (c *HolderColours) Index(name text.Safe) int {
 	if name == "" || c == nil {
 		return i
 	}
+	lastUse := c.lastUse[:cmp.Or(c.Colours, draw.SeriesColours)]
 	known := i >= 0
 	if !known {
 		i, known = c.series[name]
@@ -51,14 +56,14 @@ func (c *HolderColours) Index(name text.Safe) int {
 			c.series = make(map[text.Safe]int)
 			c.suffixes = make(map[text.Safe]int)
 		}
-		i = slices.Index(c.lastUse[:], slices.Min(c.lastUse[:]))
+		i = slices.Index(lastUse, slices.Min(lastUse))
 		c.series[name] = i
 		for _, suffix := range suffixesOf(name) {
 			c.suffixes[suffix]++
 		}
 	}
 	c.uses++
-	c.lastUse[i%draw.SeriesColours] = c.uses
+	lastUse[i%len(lastUse)] = c.uses
 	return i
 }
 
@@ -86,7 +91,7 @@ func suffixesOf(address text.Safe) (all []text.Safe) {
 // ClientName is what tables and charts call a traced connection, and what its colour goes by.
 func ClientName(addr string) text.Safe { return words.ClientHost(inspect.HeardClient{Addr: addr}) }
 
-// HolderStyle is the colour of a holder, or otherwise if it has no name or the terminal has too few colours.
+// HolderStyle is the colour of a holder, or otherwise if it has no name or the terminal has no colours.
 func (sc *Context) HolderStyle(name text.Safe, otherwise draw.Style) draw.Style {
 	st, ok := sc.Series(sc.Holders.Index(name))
 	if ok {

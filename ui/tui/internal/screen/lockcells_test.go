@@ -38,3 +38,12 @@ func TestALabelIsTheShortestEndThatNoOtherClientHas(t *testing.T) {
 		}
 	}
 }
+
+func TestFewColoursAreNotSharedWhileOneIsFree(t *testing.T) {
+	c := HolderColours{Colours: 4}
+	for frame := range 20 {
+		if c.Index("leader")%c.Colours == c.Index("cron:"+text.Count(frame))%c.Colours {
+			t.Fatalf("frame %d: two holders have one colour", frame)
+		}
+	}
+}
