@@ -35,6 +35,9 @@ func TestAllCommandsAgree(t *testing.T) {
 		if len(rows) != len(scene.Wants) {
 			t.Fatalf("seed %d: %d locks:\n%s", seed, len(scene.Wants), list)
 		}
+		terminal := invocation{
+			args: []string{"ls", "--color", "never"}, fake: &fakeInspector{snapshot: scene.Snapshot}, outTTY: true, width: 200,
+		}.run(t).out
 		recorded := run("ls", "--from", file)
 		for _, want := range scene.Wants {
 			at := slices.IndexFunc(rows, func(row string) bool { return strings.Contains(row, want.Key) })
@@ -42,6 +45,8 @@ func TestAllCommandsAgree(t *testing.T) {
 				t.Errorf("seed %d: ls has %s among the %s locks:\n%s", seed, want.Key, scene.Wants[at].Status, list)
 			}
 			status, holder := regexp.QuoteMeta(want.Status), regexp.QuoteMeta(want.Holder)
+			onScreen := strings.Replace(status, "EXPIRING", "HELD", 1)
+			match("ls on a terminal", terminal, "(?m)^"+onScreen+" +"+want.Key+" .*"+holder+".* "+want.Age)
 			if warns := strings.HasPrefix(rows[at], "\x1b[1;"); warns != want.Problem {
 				t.Errorf("seed %d: %s has the wrong colour: %q", seed, want.Status, rows[at])
 			} else if warns {
@@ -70,7 +75,7 @@ func TestAllCommandsAgree(t *testing.T) {
 					args: []string{"release", want.Key, "--audit", "none"}, fake: &fakeInspector{snapshot: scene.Snapshot},
 					inTTY: true, errTTY: true, width: 200, stdin: "no\n",
 				}.run(t).err
-				match("release prompt", prompt, want.Key+"  "+status+"  .*"+holder+".* held for "+want.Age)
+				match("release prompt", prompt, want.Key+"  "+onScreen+"  .*"+holder+".* held for "+want.Age)
 			}
 		}
 		checkWatch(t, scene, match)

@@ -9,7 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/lockdesc"
 )
 
 // reliablePlaces returns the placeholder values from which "gone" can be concluded: those that name a machine or
@@ -89,7 +89,7 @@ func namesProcess(library string, o inspect.Owner) bool {
 	if followsID && w.host == "" && !machineName().MatchString(w.name) {
 		return false
 	}
-	if wording.MayBeLabel(library, o) && wholeName(o) == "" { // a longer name is checked as well
+	if lockdesc.MayBeLabel(library, o) && wholeName(o) == "" { // a longer name is checked as well
 		return false
 	}
 	hasOtherToken := !dialect.Repeats(plainLock(), o.Token)
@@ -126,7 +126,7 @@ var (
 	// leadingID matches the end of a UUID or of another long ID, and the separator after it.
 	leadingID = anyOf(`(-[[:xdigit:]]{12}|[[:alnum:]]{12,})[-_:|#.,;/+ ]+`)
 
-	machineName = wording.MachineName
+	machineName = lockdesc.MachineName
 
 	// otherName matches words that name no machine and no process.
 	otherName = anyOf(

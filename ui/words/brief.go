@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
@@ -44,9 +45,9 @@ func (b Briefing) findingsKey() text.Safe { return cmp.Or(b.FindingsKey, "4") }
 // OfLock is the brief of a lock. Its only advice is that of a finding: the next step is part of the
 // answer of dlock why.
 func (b Briefing) OfLock(l *inspect.Lock) Brief {
-	status := wording.ShownStatus(l)
+	status := lockdesc.StatusOf(l)
 	d := Describe(b, l)
-	r := Brief{Head: Fact{Label: StatusWord(wording.OnScreen(status)), Text: b.Why(b.Snapshot, l, b.Now)}}
+	r := Brief{Head: Fact{Label: StatusWord(lockdesc.OnScreen(status)), Text: b.Why(b.Snapshot, l, b.Now)}}
 	explained := explain(&r, l, status)
 	r.Do.Label = "action"
 	r.Do.Kind = FactAction

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/ui/text"
 )
 
@@ -14,8 +13,5 @@ func TestAShortConstantIsShownLiveOnly(t *testing.T) {
 		if live, printed := (Voice{Live: true}).HeldBy(l), (Voice{}).Owners(l); live != want || printed != "?" {
 			t.Errorf("%q: live %q, want %q; printed %q, want ?", value, live, want, printed)
 		}
-	}
-	if isShortConstant(inspect.Owner{Token: dialect.Mask("hunter2")}) {
-		t.Error("a masked value counts as a constant")
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
@@ -55,7 +55,7 @@ func (d Description) All(kind FactKind) []Fact {
 	return slices.DeleteFunc(slices.Clone(d), func(f Fact) bool { return f.Kind != kind })
 }
 
-// Describe words a lock's holder, age, liveness and expiry for every view and command, which
+// Describe puts a lock's holder, age, liveness and expiry into labelled lines. Views and commands
 // select kinds and lay them out. Liveness is judged as of the snapshot; all times are as of b.Now.
 func Describe(b Briefing, l *inspect.Lock) Description {
 	d := Description(b.owners(l))
@@ -91,48 +91,21 @@ func Describe(b Briefing, l *inspect.Lock) Description {
 // DescribeOwner words one owner, for a place that shows its token too. Lead is who it is, Text what
 // else is known of it, and Short its name with a short token.
 func DescribeOwner(b Briefing, l *inspect.Lock, o inspect.Owner) Fact {
-	name := Name(o.Called())
-	token := wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))
-	if !l.Sure() {
-		token = "value " + b.ShortToken(l, o.Token)
-	}
-	who := cmp.Or(name, tracedAddress(l, o))
+	c := lockdesc.ClientOf(l, &o)
+	who := c.Who(lockdesc.Format{ASCII: b.ASCII, Live: true}) // the token beside it is quoted for commands
+	valueIsName := c.Identity == lockdesc.ByName && c.Name == c.Token
 	return Fact{
 		Kind:  FactHolder,
-		Label: OwnerLabel(l, &o, ""),
-		Lead:  cmp.Or(who, "unknown"),
+		Label: c.Role.Word(),
+		Lead:  who,
 		Text:  Join(", ", OwnerFacts(l, &o, b.Now)...),
-		Short: Join("   ", who, onlyIf(name == "" || o.Called() != o.Token, token)),
+		Short: Join("   ", onlyIf(c.IsKnown(), who), onlyIf(!valueIsName, c.Value(b.format()))),
 	}
-}
-
-// tracedAddress names an owner whose value has no name by what a trace has shown, if anything.
-func tracedAddress(l *inspect.Lock, o inspect.Owner) text.Safe {
-	c, traced := l.HeardHolder(o.Token)
-	if !traced || o.Called() != "" || len(o.Votes) == 0 {
-		return ""
-	}
-	return onlyIf(!c.Certain, "likely ") + ClientHost(c)
 }
 
 // HeldBy is [Voice.Owners], with a traced address or a labelled token in place of the only name.
 func (v Voice) HeldBy(l *inspect.Lock) text.Safe {
-	who := v.Claimants(l)
-	o, _ := l.Holder()
-	isOneUnnamed := len(who) <= 1 && len(o.Votes) > 0 && o.Called() == ""
-	switch {
-	case !isOneUnnamed || InPlaceOfHolder(l, &o) != "":
-	case tracedAddress(l, o) != "":
-		return tracedAddress(l, o)
-	case !nameless(o) && l.Sure():
-		return wording.TokenLabel(o.Token, who[0])
-	}
-	return Join(" + ", who...)
-}
-
-// nameless reports whether an owner's value tells nothing about it, as 1 or a timestamp.
-func nameless(o inspect.Owner) bool {
-	return o.Called() == "" && (dialect.Filler(o.Token) || dialect.OnlyTime(o.Token))
+	return lockdesc.HoldersOf(l).Label(v.format())
 }
 
 // owners says who holds the lock, or else who claims it where.
@@ -151,7 +124,7 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 		facts = append(facts, Fact{
 			Kind:  FactHolder,
 			Label: OwnerLabel(l, &o, b.OwnerLetter(l, i)),
-			Lead:  cmp.Or(Name(o.Called()), wording.TokenLabel(o.Token, b.ShortToken(l, o.Token))),
+			Lead:  lockdesc.ClientOf(l, &o).Label(b.format()),
 			Text:  OnNodes(o) + onlyIf(!o.Since.IsZero(), ", since "+b.clock(o.Since)),
 			Short: OnNodes(o),
 		})
@@ -161,33 +134,33 @@ func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 }
 
 func (b Briefing) holder(l *inspect.Lock) Fact {
-	o := l.Owners[0]
-	n := len(l.Holders())
+	holders := lockdesc.HoldersOf(l)
+	c := holders.First()
+	n := holders.Len()
 	f := Fact{
 		Kind:  FactHolder,
-		Label: Verb(max(1, n), "holder", "holders"),
-		Lead:  b.HeldBy(l),
-		Text:  onlyIf(l.State != inspect.Held, Where(l, o)),
+		Label: Verb(n, c.Role.Word(), "holders"),
+		Lead:  c.ID(b.format()),
+		Text:  onlyIf(l.State != inspect.Held, Where(l, l.Owners[0])),
 	}
 	switch {
-	case InPlaceOfHolder(l, &o) != "":
-		f.Label = InPlaceOfHolder(l, &o)
-		f.Lead = cmp.Or(Name(o.Called()), tracedAddress(l, o), b.Token(o.Token))
 	case n > 2:
-		f.Lead = b.Owner(o) + " and " + onlyIf(l.MoreOwners(), "at least ") + Number(n-1) + " more"
-	case n == 2, tracedAddress(l, o) != "":
-	case !l.Sure():
+		f.Lead += " and " + onlyIf(l.MoreOwners(), "at least ") + Number(n-1) + " more"
+	case n == 2:
+		f.Lead = holders.Label(b.format())
+	case c.Role != lockdesc.Holder: // the label has the role
+	case !l.Sure() && c.Identity != lockdesc.ByAddress:
 		f.Label = "value"
-		f.Lead = b.Who(o.Called(), o.Token)
+		f.Lead = b.Who(c.Name, c.Token)
 		f.Text = ""
-	case b.Live && isShortConstant(o):
+	case b.Live && c.Identity == lockdesc.ByConstant:
 		f.Label = "value"
-		f.Lead = Name(o.Token)
-	case nameless(o):
-		f.Lead = "unknown"
-		f.Text = onlyIf(!unverifiable(l), f.Text)
-	case unverifiable(l) && len(o.Votes) == 0: // "(last known)" follows, so the name needs no "last:"
-		f.Lead = b.Who(o.Called(), o.Token)
+	case c.Identity < lockdesc.ByToken:
+		f.Lead = c.Who(b.format())
+		f.Text = onlyIf(!lockdesc.IsUnverifiable(l), f.Text)
+	case lockdesc.IsUnverifiable(l) && c.Last: // "(last known)" follows, so the name needs no "last:"
+	default:
+		f.Lead = holders.Label(b.format())
 	}
 	return f
 }
@@ -201,9 +174,9 @@ func (b Briefing) expiry(l *inspect.Lock) Fact {
 		f.Label = "TTL"
 		f.Text = b.Countdown(l, b.Now) + "; expires on all nodes within " + wording.SteadyBound(left)
 	case l.State != inspect.Held:
-		f.Short = "at " + b.clock(l.Ends().At) + ", in " + wholeSeconds(left)
+		f.Short = "at " + b.clock(l.Ends().At) + ", in " + wording.Seconds(left)
 	default:
-		f.Short = "in " + wholeSeconds(left) + " unless renewed"
+		f.Short = "in " + wording.Seconds(left) + " unless renewed"
 	}
 	return f
 }
@@ -231,7 +204,7 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 		{Label: "fence", Text: onlyIf(l.Fence.Known, Number(l.Fence.Value))},
 		{Kind: FactAttempts, Label: "activity", Text: HeardActivity(l, now)},
 		{Kind: FactAttempts, Label: "attempts", Text: attempts},
-		{Label: "accessed", Text: onlyIf(idle, wholeSeconds(l.Idle.Value)+" ago (possibly by dlock)")},
+		{Label: "accessed", Text: onlyIf(idle, wording.Seconds(l.Idle.Value)+" ago (possibly by dlock)")},
 		kind,
 		{Kind: FactGuess, Text: onlyIf(!l.Has(inspect.Data), Doubt(l))},
 		{Label: "behavior", Text: onlyIf(l.State != inspect.Expired, Habits(behaviour))},

@@ -5,6 +5,7 @@
 // [text.Safe]. The caller chooses colours, columns and labels. Scripts parse the cells and events
 // of a [Voice] that is not live, so those must not change. Sentences may.
 //
-// describe.go has a lock's holder, age and expiry, deployment.go the summary of a deployment, and brief*.go the
-// facts in the live view's panel. Text that only one command or view shows belongs in its own package.
+// The internal package lockdesc decides a lock's status, holder, age and TTL, and describe.go puts them into labelled
+// lines. deployment.go has the summary of a deployment, and brief*.go the facts in the live view's panel.
+// Text that only one command or view shows belongs in its own package.
 package words

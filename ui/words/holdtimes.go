@@ -5,7 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
 
@@ -44,35 +44,12 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 
 // Held says since when the lock is held, as it stands after the word "held".
 func Held(l *inspect.Lock, now time.Time) text.Safe {
-	age := wording.AgeOf(l, now)
-	switch since, atMost := age.Shown(); {
-	case atMost:
-		most := wholeSeconds(wording.RoundUp(max(time.Second, now.Sub(since)), time.Second))
-		if age.Latest.IsZero() {
-			return "for at most " + most
-		}
-		return "for " + Coarse(now, age.Latest) + " to " + most
-	case since.IsZero():
-		return "for an unknown time"
-	case !age.Estimated.IsZero():
-		clock := wording.TimeOfDay(since, now, time.TimeOnly)
-		return "for about " + Coarse(now, since) + ", since " + clock + " (from its TTL)"
-	case l.HeldIsMinimum:
-		return "for at least " + Coarse(now, l.HeldSince)
-	default:
-		return "for " + Coarse(now, l.HeldSince) + ", since " + wording.TimeOfDay(l.HeldSince, now, time.TimeOnly)
-	}
+	return lockdesc.AgeOf(l, now).Text()
 }
 
 // HeldPhrase is [Held] for a place where the word "held" does not precede it.
 func HeldPhrase(l *inspect.Lock, now time.Time) text.Safe {
-	age := wording.AgeOf(l, now)
-	if since, _ := age.Shown(); since.IsZero() {
-		return "age unknown"
-	} else if !age.Estimated.IsZero() { // the phrase may stand in parentheses
-		return "held for about " + Coarse(now, since) + ", by its TTL"
-	}
-	return "held " + Held(l, now)
+	return lockdesc.AgeOf(l, now).Phrase()
 }
 
 // Stats is what was seen of the lock's holds that are over.

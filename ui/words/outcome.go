@@ -290,11 +290,12 @@ func (r *Release) Blocked() bool {
 // Others names who has the lock, or copies of it, in place of the released token.
 // Printed, that is held_by of release -o json.
 func (v Voice) Others(r *Release) text.Safe {
+	const mostNamed = 3
 	var names []text.Safe
 	for _, o := range r.After.Owners {
 		switch {
 		case !r.Blocked(), o.Token == r.Plan.Token, len(o.Votes) == 0, !o.Holds && len(r.After.Holders()) > 0:
-		case len(names) == namedInPrint:
+		case len(names) == mostNamed:
 			return Join(", ", names...) + ", others"
 		case o.Name == "" && !v.Live:
 			names = append(names, text.Truncate(text.Argument(o.Token), longName))

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
 
@@ -20,13 +21,8 @@ const Attempt text.Safe = "attempt?"
 
 // InPlaceOfHolder is the label of an owner that must not be called a holder during an outage, and "" for any other.
 func InPlaceOfHolder(l *inspect.Lock, o *inspect.Owner) text.Safe {
-	switch {
-	case l.MayBeAttempt(o):
-		return Attempt
-	case l.IsFormerHolder(o):
-		return "former"
-	}
-	return ""
+	role := lockdesc.RoleOf(l, o)
+	return onlyIf(role != lockdesc.Holder, role.Word())
 }
 
 // OwnerLabel is what to call one owner of a lock, with a letter unless that is "".
@@ -54,20 +50,9 @@ func (v Voice) Who(name, token string) text.Safe {
 // Live, an owner that is only known from nodes that have gone silent since is not
 // said to hold the lock.
 func (v Voice) Owner(o inspect.Owner) text.Safe {
-	name := o.Called()
-	switch {
-	case nameless(o):
-		return "?"
-	case !v.Live && name != "":
-		return text.Word(name)
-	case !v.Live:
-		return v.Token(o.Token)
-	}
-	who := cmp.Or(Name(name), v.Token(o.Token))
-	if len(o.Votes) == 0 {
-		return "last: " + who
-	}
-	return who
+	c := lockdesc.ClientNamed(o.Name, o.Token)
+	isLast := v.Live && len(o.Votes) == 0 && c.Identity >= lockdesc.ByToken
+	return onlyIf(isLast, lockdesc.LastLabel) + c.Piped(v.format())
 }
 
 // Called is what an owner is called, "" where people cannot tell who it is.
@@ -87,7 +72,7 @@ func Where(l *inspect.Lock, o inspect.Owner) text.Safe {
 	switch {
 	case l.State == inspect.Expired && len(o.Votes) == 0, !l.OnRedis():
 		return ""
-	case unverifiable(l):
+	case lockdesc.IsUnverifiable(l):
 		return "(last known)"
 	case l.Votes.Of == 1 && len(o.Votes) == 1:
 		return ""
@@ -97,17 +82,9 @@ func Where(l *inspect.Lock, o inspect.Owner) text.Safe {
 		onlyIf(l.IsFormerHolder(&o), "; its hold has ended")
 }
 
-// unverifiable reports that no node can be read, so that all facts of the lock are from earlier reads.
-func unverifiable(l *inspect.Lock) bool {
-	return l.State == inspect.Unknown && l.Votes.Unreachable > 0 && l.Votes.Unreachable >= l.Votes.Of
-}
-
 // CurrentWaiters counts a lock's waiters. While no node can be read, those from a trace may have left.
 func CurrentWaiters(l *inspect.Lock) int {
-	if unverifiable(l) {
-		return 0
-	}
-	return l.Waiters.Value
+	return lockdesc.WaitersOf(l).Count
 }
 
 // OwnerFacts is what is known of an owner beside name and token, as parts for [Join].
@@ -180,13 +157,7 @@ func Letter(i int) text.Safe { return text.Clean(string(rune('A' + i%26))) }
 // UnrecordedWaiters says what is known about the waiters of a lock that records none.
 // It is "" if their number is known.
 func UnrecordedWaiters(l *inspect.Lock) text.Safe {
-	switch {
-	case l.Refused > 0 && l.Waiters.Value == 0:
-		return Refused(l.Refused)
-	case l.LikelyAwaited():
-		return "likely (the key is being polled)"
-	case !l.Waiters.Known:
-		return "unknown"
-	}
-	return ""
+	w := lockdesc.WaitersOf(l)
+	hasNumber := w.Count > 0 || w.Waiting == lockdesc.NoWaiters && w.Refused == 0
+	return onlyIf(!hasNumber, w.Text())
 }

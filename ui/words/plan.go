@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -145,7 +146,7 @@ func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
 	if typeable(word) {
 		return word, what
 	}
-	if head := firstRunes(token, 4); typeable(head) {
+	if head := wording.FirstRunes(token, 4); typeable(head) {
 		return head, "the first characters of the token"
 	}
 	return "release", "the word"

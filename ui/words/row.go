@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
@@ -15,60 +16,25 @@ import (
 // Steady is a length of time in seconds, and from one minute on in minutes.
 func Steady(d time.Duration) text.Safe { return wording.Steady(d) }
 
-// wholeSeconds is as exact as the TTL column.
-func wholeSeconds(d time.Duration) text.Safe {
-	if d < time.Minute {
-		return Steady(d)
-	}
-	return text.Duration(d)
-}
-
 // SplitSince is when a lock that is split was seen to become so, else zero.
 func SplitSince(l *inspect.Lock) time.Time {
-	for i := len(l.History) - 1; i >= 0 && l.State == inspect.Split; i-- {
-		if e := &l.History[i]; e.Kind == inspect.WentSplit {
-			return e.At
-		}
-	}
-	return time.Time{}
+	return lockdesc.SplitSince(l)
 }
 
 // HeldSteady is how long the present owner has had the lock. Of a split lock that no owner
 // is known to have held, it is how long the lock has been split.
 func (v Voice) HeldSteady(l *inspect.Lock, now time.Time) text.Safe {
-	age := wording.AgeOf(l, now)
-	if l.State == inspect.Expired {
-		return "-"
-	} else if age == (wording.Age{}) {
-		age.Earliest = SplitSince(l)
-		age.Latest = age.Earliest
-	}
-	return age.Cell(now, v.ASCII, true)
+	v.Live = true
+	return lockdesc.AgeOf(l, now).Cell(v.format())
 }
 
 // Countdown is the remaining TTL of a lock, for a cell.
 func (v Voice) Countdown(l *inspect.Lock, now time.Time) text.Safe {
-	end, atMost := l.LeaseEnd()
-	switch left, known := end.Remaining(now); {
-	case l.State == inspect.Expired && !l.GoneAt.IsZero():
+	if l.State == inspect.Expired && !l.GoneAt.IsZero() {
 		return "" // the time since then follows the cell
-	case l.State == inspect.Expired:
-		return "-"
-	case l.Habits.Session:
-		return "session"
-	case end.Never:
-		return "none"
-	case !known:
-		return "?"
-	case left == 0 && l.State == inspect.Unknown:
-		return "0s?" // the holder may reach nodes that dlock does not
-	case left == 0:
-		return "0s"
-	case atMost && left >= time.Second:
-		return v.atMost() + wholeSeconds(wording.RoundUp(left, time.Second))
-	default:
-		return wholeSeconds(left)
 	}
+	v.Live = true
+	return lockdesc.TTLOf(l, now).Cell(v.format())
 }
 
 // LabelAndHost takes a name of the form label/host:pid apart. Label and pid may be missing.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -57,7 +58,7 @@ func Missed(p inspect.Progress) text.Safe {
 	if p.Misses > time.Minute {
 		step = 30 * time.Second
 	}
-	return onlyIf(p.Misses > 0, "locks held under "+wholeSeconds((p.Misses+step-1).Truncate(step))+" can be missed")
+	return onlyIf(p.Misses > 0, "locks held under "+wording.Seconds((p.Misses+step-1).Truncate(step))+" can be missed")
 }
 
 // Unsure counts keys that are only possible locks.

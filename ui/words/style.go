@@ -1,6 +1,7 @@
 package words
 
 import (
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
@@ -20,6 +21,8 @@ type Voice struct {
 // Fitter cuts and pads with the marks of v.
 func (v Voice) Fitter() text.Fitter { return text.Fitter{ASCII: v.ASCII} }
 
+func (v Voice) format() lockdesc.Format { return lockdesc.Format{ASCII: v.ASCII, Live: v.Live} }
+
 func (v Voice) choose(unicode, ascii text.Safe) text.Safe {
 	if v.ASCII {
 		return ascii
@@ -29,16 +32,11 @@ func (v Voice) choose(unicode, ascii text.Safe) text.Safe {
 
 func (v Voice) atLeast() text.Safe { return v.choose("≥", ">=") }
 
-func (v Voice) ellipsis() text.Safe { return v.Fitter().Truncate("……", 1) }
-
-// How much of foreign bytes is ever shown in one place.
-const (
-	maxKeyBytes  = 512
-	maxTextBytes = 1024
-)
+// maxTextBytes is how much of a foreign sentence is ever shown in one place.
+const maxTextBytes = 1024
 
 // Name cleans a name that came from a server.
-func Name(s string) text.Safe { return text.CleanName(s, maxKeyBytes) }
+func Name(s string) text.Safe { return wording.Name(s) }
 
 // Prose cleans a sentence that may have bytes of a server in it. Released constants in it
 // are replaced by their display text.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -20,7 +21,7 @@ func Coarse(now, then time.Time) text.Safe {
 	if then.IsZero() {
 		return "?"
 	}
-	return wholeSeconds(now.Sub(then))
+	return wording.Seconds(now.Sub(then))
 }
 
 // Ago is how long ago something was, for a sentence or a column.

@@ -1,12 +1,12 @@
 package words
 
 import (
-	"net/netip"
 	"slices"
 	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
 
@@ -22,12 +22,7 @@ func Certainty(c inspect.HeardClient) text.Safe {
 
 // ClientHost is a client's IP address. Clients on the server's own host differ only by their port.
 func ClientHost(c inspect.HeardClient) text.Safe {
-	ip, err := netip.ParseAddr(c.Host())
-	isLoopback := err == nil && ip.IsLoopback()
-	if isLoopback && (ip.Is6() || ip.As4()[3] == 1) {
-		return text.CleanMax(c.Addr, 60)
-	}
-	return text.CleanMax(c.Host(), 60)
+	return lockdesc.Host(c)
 }
 
 // ClientNames is what CLIENT LIST says of a client, "" if nothing.

@@ -32,5 +32,3 @@ func ownerTime(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	source := onlyIf(!made, " ("+clock+")") + onlyIf(mac != "", ", MAC address "+text.Clean(mac))
 	return []text.Safe{what + Coarse(now, o.Since) + " ago" + source}
 }
-
-func (v Voice) atMost() text.Safe { return v.choose("≤", "<=") }

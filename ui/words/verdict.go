@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
 
@@ -19,9 +19,9 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.Companion != nil && (len(l.Findings) == 0 || l.Votes.Unreachable >= max(1, l.Votes.Need)):
 		// Asked for by its key, a companion may stand beside a lock that is there. So may
 		// one whose lock a silent quorum has.
-		return "not a lock: " + v.companion(l.Companion)
+		return "not a lock: " + v.format().Companion(l.Companion)
 	case l.Companion != nil:
-		return "not a lock: " + v.companion(l.Companion) + ", which does not exist"
+		return "not a lock: " + v.format().Companion(l.Companion) + ", which does not exist"
 	case l.State != inspect.Held && l.Hot():
 		return whyHot + "; free at the last refresh"
 	case l.State == inspect.Expired:
@@ -34,7 +34,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return "this key may be a lock or data"
 	case v.Live && status.Name == inspect.StatusTwoHolders:
 		return whyTwoHolders(l)
-	case v.Live && wording.ShownStatus(l).Name == inspect.StatusLost:
+	case v.Live && lockdesc.StatusOf(l).Name == inspect.StatusLost:
 		return howLost(l) + "; " + stillRunning(1)
 	case WhyNoOwner(l) != "":
 		return WhyNoOwner(l)
@@ -60,15 +60,6 @@ func Tally(l *inspect.Lock) text.Safe {
 		s += "; " + Plural(l.Votes.Unreachable, "node", "nodes") + " " + keepSilent(l, l.Votes.Unreachable)
 	}
 	return s
-}
-
-// companion says what a key beside a lock is: "queue key for lock:a".
-func (v Voice) companion(c *inspect.Companion) text.Safe {
-	role := cmp.Or(Prose(string(c.Role)), "companion") // a saved document has no role
-	if c.Of == "" {
-		return role + " key for the node"
-	}
-	return role + " key for " + v.Key(c.Of)
 }
 
 // storing counts the nodes that agree: "1 of 5 nodes stores", "3 of 5 nodes store".
@@ -172,7 +163,7 @@ func whyGone(l *inspect.Lock, now time.Time) text.Safe {
 	if l.Votes.Of == 1 {
 		why = "the key no longer exists"
 	} else if !l.GoneAt.IsZero() {
-		why = "the key was removed " + wording.GoneFor(l, now, Coarse(now, l.GoneAt), "at least ") + " ago"
+		why = "the key was removed " + lockdesc.GoneFor(l, now, Coarse(now, l.GoneAt), "at least ") + " ago"
 	}
 	if kind, end := l.LastEnd(); kind == inspect.Operator {
 		why = "force-released; " + why

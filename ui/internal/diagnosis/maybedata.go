@@ -6,7 +6,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/cmdline"
-	"dlock/ui/text"
+	"dlock/ui/internal/lockdesc"
 )
 
 // This file keeps the value of a key that may be data out of its answer.
@@ -64,12 +64,14 @@ func (c Case) withoutSecretNames() Case {
 	return c
 }
 
-// nameOrToken identifies an owner, by a hash if its value may be a secret.
-func (c explainedLock) nameOrToken(o inspect.Owner) text.Safe {
+// client is the lock's first holder, masked if its value may be a secret.
+func (c Case) client() lockdesc.Client {
+	client := lockdesc.HoldersOf(c.Lock).First()
+	o, _ := c.Lock.Holder()
 	if c.isSecret(o) {
-		return c.Voice.Who("", dialect.Mask(c.Lock.StoredToken(o.Token)))
+		return client.WithMask()
 	}
-	return c.Voice.Who(o.Called(), o.Token)
+	return client
 }
 
 func (c explainedLock) releases() cmdline.Releases {

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
 
@@ -106,18 +106,13 @@ func (p *past) read(e *inspect.Event, shared bool) {
 
 // add begins a hold that was acquired at some time before at.
 func (p *past) add(token, owner string, at time.Time) *observedHold {
-	h := observedHold{Hold: Hold{Period: Period{From: at}, StartUnseen: true, Holder: holderName(owner, token)}}
+	name := lockdesc.ClientNamed(owner, token).Series()
+	h := observedHold{Hold: Hold{Period: Period{From: at}, StartUnseen: true, Holder: name}}
 	if token != "" {
 		h.tokenHash = trace.TokenHash(token)
 	}
 	p.holds = append(p.holds, h)
 	return &p.holds[len(p.holds)-1]
-}
-
-// holderName is "" for a token that does not name its holder.
-func holderName(owner, token string) text.Safe {
-	const maxBytes = 100
-	return text.CleanMax(cmp.Or(owner, dialect.Chosen(token)), maxBytes)
 }
 
 // running returns the hold with a token that has not ended, or nil. Unless the lock is shared there is only one.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
 
@@ -157,7 +158,8 @@ func (c *Chart) addWaiters(l *inspect.Lock, at, blocking time.Time) {
 	}
 	for _, w := range l.WaiterList {
 		if !w.Since.IsZero() {
-			c.Waits = append(c.Waits, Wait{Period: Period{From: w.Since}, Holder: holderName(w.Owner, ""), Count: 1})
+			name := lockdesc.ClientNamed(w.Owner, "").Series()
+			c.Waits = append(c.Waits, Wait{Period: Period{From: w.Since}, Holder: name, Count: 1})
 		}
 	}
 }

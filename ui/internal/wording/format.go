@@ -3,9 +3,9 @@ package wording
 import (
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/ui/text"
 )
 
@@ -28,20 +28,6 @@ func RoundUp(d, unit time.Duration) time.Duration {
 	}
 	unit = max(unit, digit)
 	return max(d, (d + unit - 1).Truncate(unit)) // the sum can overflow
-}
-
-// shortestToken is the length below which a value, such as 1 or locked, reads as part of the sentence.
-const shortestToken = 12
-
-// TokenLabel puts a word before a shortened token: "token 1ba2…582e", or "value" if it is masked or short.
-func TokenLabel[S ~string](token string, short S) S {
-	if _, masked := dialect.Masked(token); masked {
-		return "value " + short
-	}
-	if len(token) < shortestToken {
-		return `value "` + short + `"`
-	}
-	return "token " + short
 }
 
 // actionDelay is how long after it was sent a force-release or an undo can show in a poll.
@@ -72,6 +58,14 @@ func Steady(d time.Duration) text.Safe {
 	return text.Duration(d)
 }
 
+// Seconds is a length of time without fractions of a second.
+func Seconds(d time.Duration) text.Safe {
+	if d < time.Minute {
+		return Steady(d)
+	}
+	return text.Duration(d)
+}
+
 // SteadyBound is Steady rounded up, for a time that a reader may wait out.
 func SteadyBound(d time.Duration) text.Safe {
 	if d >= time.Minute {
@@ -96,4 +90,20 @@ func Some[T any](items []T, most int, name func(T) text.Safe) text.Safe {
 		return text.Join(names, ", ") + " and " + text.Count(len(items)-most) + " more"
 	}
 	return text.Join(names, ", ")
+}
+
+// Name cleans a name that came from a server.
+func Name(s string) text.Safe {
+	const maxBytes = 512
+	return text.CleanName(s, maxBytes)
+}
+
+// FirstRunes returns the first n runes of s.
+func FirstRunes(s string, n int) string {
+	end := 0
+	for i := 0; i < n && end < len(s); i++ {
+		_, w := utf8.DecodeRuneInString(s[end:])
+		end += w
+	}
+	return s[:end]
 }

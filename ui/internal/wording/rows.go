@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/inspect/evidence"
 	"dlock/ui/text"
 )
 
@@ -60,29 +59,6 @@ func (r Rows) Text() text.Safe {
 		message += " + " + text.Count(r.Gone) + " gone"
 	}
 	return message
-}
-
-// OnScreen is a status as the live view names it. EXPIRING is only a mark on a held lock there.
-func OnScreen(s inspect.Status) inspect.Status {
-	if s.Name == inspect.StatusExpiring {
-		s.Name = inspect.StatusHeld
-	}
-	return s
-}
-
-// ShownStatus is a lock's status in the live view, where a possible loss comes before its symptoms: the locks that
-// one restart lost then read alike. JSON and metrics have [inspect.Lock.Status], which alerts depend on.
-func ShownStatus(l *inspect.Lock) inspect.Status {
-	s := l.Status()
-	isSymptom := s.Name == inspect.StatusPartial || s.Name == inspect.StatusNoExpiry
-	if !isSymptom || l.State != inspect.Partial || l.Muted {
-		return s
-	}
-	isLoss := func(f inspect.Finding) bool { return f.ID == evidence.FindingLost }
-	if slices.ContainsFunc(l.Findings, isLoss) {
-		return inspect.Status{Name: inspect.StatusLost, Unconfirmed: true}
-	}
-	return s
 }
 
 // HasAlarmElsewhere reports whether a lock with this status is stuck, and part of another lock's problem.

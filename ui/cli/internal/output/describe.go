@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -58,11 +59,20 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 
 // state adds the state and the status of a lock, and the statistics of its group.
 func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
-	status := l.Status()
-	pg.Field("state", words.StateAt(l, s.At)+": "+pg.Why(s, l, s.At), stateStyle(status))
-	if l.Sure() && l.Companion == nil && string(status.Name) != string(l.State) {
-		why := words.Voice{ASCII: pg.ASCII, Live: true}.Why(s, l, s.At)
-		pg.Field("status", words.StatusWord(status)+": "+why, stateStyle(status))
+	d := lockdesc.Of(l, s.At)
+	style := stateStyle(d.Status)
+	why := words.Voice{ASCII: pg.ASCII, Live: true}.Why(s, l, s.At)
+	if pg.Width > 0 {
+		pg.Prose("state", d.StatusCell()+": "+why, style)
+		flags := flagsOf(l, s.At)
+		if !strings.EqualFold(string(flags), string(d.StatusCell())) {
+			pg.Field("flags", flags, Plain)
+		}
+	} else { // scripts find the words of a piped ls here
+		pg.Field("state", words.StateAt(l, s.At)+": "+pg.Why(s, l, s.At), style)
+		if l.Sure() && l.Companion == nil && string(d.Status.Name) != string(l.State) {
+			pg.Field("status", words.StatusWord(d.Status)+": "+why, style)
+		}
 	}
 	if l.Muted {
 		pg.Field("muted", "its unconfirmed alarms are not shown", Plain)
@@ -155,7 +165,7 @@ func (pg *Page) token(l *inspect.Lock, o inspect.Owner) {
 
 // waiters counts the waiters and names the first in the queue.
 func (pg *Page) waiters(l *inspect.Lock, now time.Time) {
-	all := words.Waiters(l)
+	all := lockdesc.WaitersOf(l).Text()
 	if l.WaitersAreProcesses {
 		all += "; each process may have several threads waiting"
 	}

@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/document"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
 
@@ -49,7 +50,7 @@ func TestOwnersAreCutOneByOne(t *testing.T) {
 		l, out, o := &inspect.Lock{State: inspect.Split, Owners: c.owners}, new(bytes.Buffer), Options{}
 		o.Width = 80
 		table := Table{Columns: []Column{{owners: true}}}
-		table.line(out, o, []int{c.width}, []Cell{{Text: o.Owners(l)}}, claimantsOf(o.Voice, l))
+		table.line(out, o, []int{c.width}, []Cell{{Text: o.Owners(l)}}, claimantsOf(o.Format(), lockdesc.HoldersOf(l)))
 		if got := strings.TrimSpace(out.String()); got != string(c.want) {
 			t.Errorf("%v in %d cells: %s, want %s", c.owners, c.width, got, c.want)
 		}
@@ -67,8 +68,8 @@ func TestATerminalHasTheTitlesOfTheLiveView(t *testing.T) {
 	}{
 		{0, false, []*inspect.Lock{plain}, "STATE KEY OWNER TTL HELD FOR VOTES LIBRARY"},
 		{100, false, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL AGE"},
-		{100, false, []*inspect.Lock{plain, other}, "STATE LOCK HOLDER TTL AGE VOTES LIBRARY"},
-		{100, true, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL AGE VOTES NODES FENCE WAITERS IDLE LIBRARY KIND TOKEN FINDINGS"},
+		{100, false, []*inspect.Lock{plain, other}, "STATE LOCK HOLDER TTL VOTES AGE LIBRARY"},
+		{100, true, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL VOTES AGE WAITERS NODES FENCE IDLE LIBRARY KIND TOKEN FLAGS FINDINGS"},
 	} {
 		pg, out := &Page{Options: Options{Width: c.width}}, new(strings.Builder)
 		if err := pg.Locks(out, c.wide, document.Part{Snapshot: inspect.Snapshot{Locks: c.locks}}); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/document"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
 
@@ -65,14 +66,23 @@ func (pg *Page) Locks(out io.Writer, wide bool, parts ...document.Part) error {
 }
 
 func (t *LongTable) columns(p document.Part) []lockColumn {
-	columns := listColumns(t.page.Voice, p.At, t.onTerminal)
+	columns := listColumns(t.page.Options, p.At)
 	if t.wide {
-		columns = wideColumns(t.page.Voice, p.At, t.onTerminal)
+		columns = wideColumns(t.page.Options, p.At)
 	}
 	if p.Deployment == "" {
-		return withoutVotes(columns, t.target)
+		columns = withoutVotes(columns, t.target)
 	}
-	return slices.Insert(columns, 1, lockColumn{Column{Title: "DEPLOYMENT"}, func(*inspect.Lock) Cell {
+	if t.onTerminal {
+		columns = forTerminal(columns, t.page.Format())
+	}
+	if t.onTerminal && t.wide {
+		columns = slices.Insert(columns, len(columns)-1, flagsColumn(p.At))
+	}
+	if p.Deployment == "" {
+		return columns
+	}
+	return slices.Insert(columns, 1, lockColumn{Column{Title: "DEPLOYMENT"}, func(*lockRow) Cell {
 		return Cell{text.Clean(p.Deployment), Plain}
 	}})
 }
@@ -92,9 +102,11 @@ func (t *LongTable) add(part int, p document.Part) {
 
 	styles := make([]Style, len(columns))
 	cells := make([]text.Safe, len(columns)+1) // the last one stays empty
+	var row lockRow
 	for _, l := range p.Locks {
+		row = lockRow{l, lockdesc.Of(l, p.At)}
 		for i, column := range columns {
-			c := column.cell(l)
+			c := column.cell(&row)
 			cells[i] = c.Text
 			styles[i] = c.Style
 			t.unusual[i] = t.unusual[i] || c.Text != column.usual
@@ -110,14 +122,14 @@ func (t *LongTable) add(part int, p document.Part) {
 			t.styles = append(t.styles, slices.Clone(styles))
 		}
 		t.rows = append(t.rows, packedRow{
-			place:  int16(l.Status().Rank()),
+			place:  int16(row.Status.Rank()),
 			part:   int16(part),
 			styles: int32(n),
 			key:    l.ID.Key,
 			cells:  text.Join(cells, "\n"),
 		})
 		if t.page.Width > 0 {
-			t.rows[len(t.rows)-1].owners = claimantsOf(t.page.Voice, l)
+			t.rows[len(t.rows)-1].owners = claimantsOf(t.page.Format(), row.Holders)
 		}
 	}
 }
@@ -161,10 +173,9 @@ func (t *LongTable) print(parts ...document.Part) error {
 
 	t.sort()
 	pg := t.page
-	shape := lockTable(t.columns(parts[0]), nil)
+	shape := emptyTable(t.columns(parts[0]))
 	shape.Rows = [][]Cell{t.widest}
 	if t.onTerminal {
-		shape.useScreenTitles()
 		for i, unusual := range t.unusual {
 			shape.Columns[i].hidden = !t.wide && !unusual && shape.Columns[i].usual != ""
 		}

@@ -2,7 +2,6 @@ package output
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 	"strings"
 
@@ -13,15 +12,12 @@ import (
 // Column is one column of a table and how it shrinks when the terminal is too narrow.
 type Column struct {
 	Title text.Safe
-	// screenTitle replaces Title on a terminal, if it is set. Scripts rely on Title.
-	screenTitle text.Safe
 	// usual is a value that says nothing: a terminal leaves the column of a [LongTable] out if every row has it.
 	usual      text.Safe
 	hidden     bool
 	AlignRight bool
-	// MinWidth is the width the column may be cut to, 0 for never cut; tightWidth
-	// is the same when the terminal is so narrow that columns had to go.
-	MinWidth, tightWidth int
+	// MinWidth is the width the column may be cut to, 0 for never cut.
+	MinWidth int
 	// CutMiddle cuts out the middle rather than the end.
 	CutMiddle bool
 	owners    bool // its cells are written from the claimants of their row
@@ -54,9 +50,6 @@ const (
 
 // Table adds a table. If the page has a width, no line is wider; else nothing is cut.
 func (pg *Page) Table(t *Table) {
-	if pg.Width > 0 {
-		t.useScreenTitles()
-	}
 	widths := t.fit(pg.Width - t.indent)
 	t.shorten(pg.Options, widths, len(t.Rows), func(row, column int) text.Safe { return t.Rows[row][column].Text })
 	t.line(&pg.Buffer, pg.Options, widths, t.titles(), nil)
@@ -77,12 +70,6 @@ func (t *Table) shorten(l Options, widths []int, rows int, cell func(row, column
 			names[row] = cell(row, i)
 		}
 		t.short[i] = l.Fitter().Shorten(names, widths[i])
-	}
-}
-
-func (t *Table) useScreenTitles() {
-	for i, c := range t.Columns {
-		t.Columns[i].Title = cmp.Or(c.screenTitle, c.Title)
 	}
 }
 
@@ -157,7 +144,7 @@ func (t *Table) fit(limit int) []int {
 		return natural
 	}
 	for drop := 1; drop <= len(t.Columns); drop++ {
-		if widths := t.shrink(natural, limit, drop >= tightAfter); total(widths) <= limit {
+		if widths := t.shrink(natural, limit); total(widths) <= limit {
 			return widths
 		}
 		for i, c := range t.Columns {
@@ -166,23 +153,17 @@ func (t *Table) fit(limit int) []int {
 			}
 		}
 	}
-	return squeeze(t.shrink(natural, limit, true), limit)
+	return squeeze(t.shrink(natural, limit), limit)
 }
-
-// tightAfter is the drop from which on other columns are cut to their tight width.
-const tightAfter = 3
 
 // shrink cuts columns down to their least width, as far as needed, and always
 // the widest, so that one long value does not take the room of another column.
 // Those that lose their middle have names in them, and keep twice as much.
-func (t *Table) shrink(natural []int, limit int, tight bool) []int {
+func (t *Table) shrink(natural []int, limit int) []int {
 	widths := slices.Clone(natural)
 	least := make([]int, len(widths))
 	for i, c := range t.Columns {
 		least[i] = c.MinWidth
-		if tight && c.tightWidth > 0 {
-			least[i] = c.tightWidth
-		}
 		if least[i] > 0 {
 			widths[i] = min(widths[i], max(least[i], limit))
 		}

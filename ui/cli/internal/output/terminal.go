@@ -5,6 +5,7 @@ import (
 
 	"golang.org/x/term"
 
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/words"
 )
 
@@ -28,3 +29,6 @@ type Options struct {
 	Width int // columns to stay within, 0 for no limit
 	Color bool
 }
+
+// Format is how a lock's description is written to the stream.
+func (l Options) Format() lockdesc.Format { return lockdesc.Format{ASCII: l.ASCII, Live: l.Live} }

@@ -12,6 +12,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -121,20 +122,18 @@ func keyInMarkdown(key string) string {
 
 // who is a client's name, or else its labelled token: a bare value such as 1 reads as a count.
 func (r report) who(owner, token string) string {
-	shown := words.Voice{}.Who(owner, token)
-	if owner != "" || token == "" {
-		return inMarkdown(cmp.Or(shown, "unknown"))
+	if owner == "" && token == "" {
+		return "unknown"
 	}
-	if string(text.Argument(token)) != token { // it is quoted already
-		return inMarkdown("value " + shown)
-	}
-	return inMarkdown(wording.TokenLabel(token, shown))
+	const longest = 200
+	label := lockdesc.ClientNamed(owner, token).Label(lockdesc.Format{})
+	return inMarkdown(text.Fitter{}.Truncate(label, longest))
 }
 
 // client is who within a sentence.
 func (r report) client(owner, token string) string {
 	switch {
-	case owner != "":
+	case lockdesc.ClientNamed(owner, token).IsKnown():
 		return r.who(owner, token)
 	case token == "":
 		return "an unknown client"

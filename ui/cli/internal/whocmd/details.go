@@ -10,6 +10,7 @@ import (
 	"dlock/inspect/trace"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/who"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -150,8 +151,9 @@ func (p printer) holders(l who.Lock) {
 		options := append([]string{"--for", length}, p.repeated...)
 		p.Field("", cmdutil.ShellCommand("who", []string{cmdutil.EscapeGlob(l.Key)}, options...), output.Faint)
 	}
-	if o, ok := l.State.Holder(); ok && o.Name != "" && l.State.State != inspect.Expired {
-		p.Prose("stored", p.Owner(o), output.Plain)
+	stored := lockdesc.HoldersOf(l.State)
+	if hasStoredName(stored) {
+		p.Prose("stored", stored.Cell(p.Format()), output.Plain)
 	}
 }
 

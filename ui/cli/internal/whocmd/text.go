@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/trace"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/who"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -173,7 +174,7 @@ func (p printer) span(s trace.Span) text.Safe {
 
 func (p printer) table() {
 	t := &output.Table{Columns: []output.Column{
-		{Title: "LOCK", MinWidth: 16, CutMiddle: true}, {Title: "HOLDER"}, {Title: "WAITERS", AlignRight: true},
+		{Title: "LOCK", MinWidth: 16, CutMiddle: true}, {Title: "HOLDER", MinWidth: 22}, {Title: "WAITERS", AlignRight: true},
 		{Title: "AVG WAITERS", AlignRight: true}, {Title: "ACQ/S", AlignRight: true, DropOrder: 3},
 		{Title: "HOLD P50", AlignRight: true, DropOrder: 2}, {Title: "WAIT P50", AlignRight: true, DropOrder: 1},
 	}}
@@ -195,7 +196,7 @@ func (p printer) table() {
 			wait = p.span(l.Wait.P50)
 		}
 		t.Rows = append(t.Rows, []output.Cell{
-			{Text: p.key(l.DB, l.Key)}, holderCell(l), {Text: waiters}, {Text: average}, {Text: rate(l)}, {Text: hold}, {Text: wait},
+			{Text: p.key(l.DB, l.Key)}, p.holderCell(l), {Text: waiters}, {Text: average}, {Text: rate(l)}, {Text: hold}, {Text: wait},
 		})
 	}
 
@@ -224,10 +225,18 @@ func tenths(x float64) text.Safe {
 	return safef("%.1f", x)
 }
 
-func holderCell(l who.Lock) output.Cell {
+func hasStoredName(holders lockdesc.Holders) bool {
+	return holders.Any(func(c lockdesc.Client) bool { return c.Identity == lockdesc.ByName && !c.Last })
+}
+
+// holderCell has the name that other tables have on a terminal. In a pipe it has only the traced host.
+func (p printer) holderCell(l who.Lock) output.Cell {
+	stored := lockdesc.HoldersOf(l.State)
 	switch {
 	case l.State.State == inspect.Expired:
 		return output.Cell{Text: "now free", Style: output.Faint}
+	case p.Width > 0 && hasStoredName(stored):
+		return output.Cell{Text: stored.Cell(p.Format())}
 	case len(l.Holders) == 0:
 		return output.Cell{Text: "not seen", Style: output.Faint}
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/words"
 )
@@ -22,7 +22,7 @@ func (f Filter) MatchLock(l *inspect.Lock) bool {
 func (t *Term) MatchLock(l *inspect.Lock, f *Filter) bool {
 	switch t.Field {
 	case "state":
-		hasStatus := t.Contains(wording.ShownStatus(l).String())
+		hasStatus := t.Contains(lockdesc.StatusOf(l).String())
 		inState := hasStatus || t.Contains(string(l.State)) && l.Is(string(l.State), f.at)
 		return inState || l.State != inspect.Expired && hasFlag(l, t, f.at)
 	case "flag":

@@ -4,59 +4,10 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/inspect/evidence"
 	"dlock/ui/internal/wording"
 )
 
 // Without a quorum, the remaining nodes store attempts beside the holds that may still be running.
-
-// WithLastHolder returns the lock with only the owner that was last seen with a quorum, if an attempt on the
-// remaining nodes has taken that owner's place.
-func WithLastHolder(l *inspect.Lock) *inspect.Lock {
-	inOutage := l.LacksQuorum() && l.Votes.Unreachable < l.Votes.Of
-	mayBeAttempt := func(o inspect.Owner) bool { return l.MayBeAttempt(&o) }
-	if !inOutage || l.Shared || !slices.ContainsFunc(l.Owners, mayBeAttempt) {
-		return l
-	}
-	candidates := slices.Clone(l.Owners)
-	for _, c := range l.Copies {
-		if c.HasToken {
-			candidates = append(candidates, inspect.Owner{
-				Token:  c.Token,
-				Name:   nameInHistory(l, c.Token),
-				Expiry: lastExpiry(l, c.Token),
-			})
-		}
-	}
-	i := slices.IndexFunc(candidates, func(o inspect.Owner) bool {
-		return !l.MayBeAttempt(&o) && !l.IsFormerHolder(&o)
-	})
-	if i < 0 {
-		return l
-	}
-	held := *l
-	held.Owners = candidates[i : i+1]
-	held.Expiry = candidates[i].Expiry
-	return &held
-}
-
-func lastExpiry(l *inspect.Lock, token string) (end inspect.Expiry) {
-	for _, c := range l.Copies {
-		if c.Stores(token) {
-			end = evidence.Later(end, c.Expiry)
-		}
-	}
-	return end
-}
-
-func nameInHistory(l *inspect.Lock, token string) string {
-	for i := range l.History {
-		if l.History[i].Token == token {
-			return l.History[i].Owner
-		}
-	}
-	return ""
-}
 
 // IsFailedAttempt reports whether an owner's token was written after the quorum was lost.
 func IsFailedAttempt(s *inspect.Snapshot, l *inspect.Lock, o *inspect.Owner) bool {

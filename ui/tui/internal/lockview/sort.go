@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
@@ -92,7 +93,7 @@ func rank(l *inspect.Lock, by Order) int64 {
 		}
 	case ByHeld:
 		// A rank must not change with the time alone.
-		since, _ := wording.AgeOf(l, lockinfo.ReadAt(l)).Shown()
+		since, _ := lockdesc.AgeOf(l, lockinfo.ReadAt(l)).Shown()
 		since = cmp.Or(since, l.HeldSince)
 		if since.IsZero() || l.State == inspect.Expired {
 			return math.MaxInt64

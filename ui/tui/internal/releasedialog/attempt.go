@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/release"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -214,7 +215,8 @@ func (t *attempt) whyChanged(l *inspect.Lock) text.Safe {
 }
 
 func reacquired(by inspect.Owner) text.Safe {
-	return "the holder changed" + fn.OnlyIf(by.Name != "", " (reacquired by "+words.Name(by.Name)+")")
+	c := lockdesc.ClientNamed(by.Name, by.Token)
+	return "the holder changed" + fn.OnlyIf(c.IsKnown(), " (reacquired by "+c.Who(lockdesc.Format{Live: true})+")")
 }
 
 // reason is an error's text as part of a sentence of ours.
@@ -308,6 +310,22 @@ func (t *attempt) describe(sc *screen.Context, readAt time.Time) (words.Briefing
 	}
 	b := words.Briefing{Voice: sc.Voice(), Snapshot: &inspect.Snapshot{At: fn.Later(readAt, sc.Snap.At)}, Now: sc.Wall}
 	return b, words.Describe(b, new(l.WithoutEstimates(b.Snapshot.At)))
+}
+
+// age is the one that the list and the details show, with how much of it is proven.
+func (t *attempt) age(b words.Briefing) text.Safe {
+	shown := t.withHistory()
+	switch {
+	case t.Change == inspect.ChangeWritten && t.Shown.Weak:
+		return "may be a new hold"
+	case shown.State != inspect.Held && shown.HeldSince.IsZero():
+		return ""
+	}
+	proven := t.facts().WithoutEstimates(b.Snapshot.At)
+	if lockinfo.SoleToken(&t.history) == t.token {
+		shown.EstimatedSince = t.history.EstimatedSince
+	}
+	return lockdesc.AgeOf(&shown, b.Now).BeforeRelease(lockdesc.AgeOf(&proven, b.Now))
 }
 
 // alive says whether the holder is alive, in the words of the lock list. active reports a renewal

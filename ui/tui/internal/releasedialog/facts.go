@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -37,7 +38,8 @@ func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
 	p.Gap()
 	dropGapsIfShort(sc, p)
 
-	nameW := draw.Widest(t.lock.Owners, 0, 28, func(o inspect.Owner) text.Safe { return sc.Voice().Owner(o) })
+	name := func(o inspect.Owner) text.Safe { return lockdesc.ClientOf(&t.lock, &o).ID(sc.Format()) }
+	nameW := draw.Widest(t.lock.Owners, 0, 28, name)
 	rows := max(1, room-len(p.Lines)-linesBelow)
 	from := max(0, min(choice-rows/2, t.choices()-rows))
 	if rows < t.choices() {
@@ -50,10 +52,10 @@ func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
 			break
 		}
 		o := t.lock.Owners[i]
-		who := sc.Voice().Owner(o)
+		who := name(o)
 		token := sc.Voice().ShortToken(&t.lock, o.Token)
 		l.Add(sc.Strong, sc.Voice().OwnerLetter(&t.lock, i)+"  ").Add(sc.Plain, sc.Fit(who, nameW)+"  ")
-		if words.Called(&o) != "" && who != token {
+		if who != token {
 			l.Add(sc.Plain, token+"  ")
 		}
 		l.Add(sc.Plain, fn.OnlyIf(t.lock.OnRedis(), words.OnNodes(o)+"  TTL "+screen.Live.TTL(o.Expiry, sc.Wall)))
@@ -76,11 +78,7 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	o := t.owner()
 	p.Field("lock", screen.Live.Key(t.id.Key))
 	b, d := t.describe(sc, readAt)
-	age := d.Of(words.FactAge).Short
-	if t.Change == inspect.ChangeWritten && t.Shown.Weak { // the age may be that of the previous hold
-		age = "age unknown"
-	}
-	p.Field("holder", words.Join("   ", words.DescribeOwner(b, &t.lock, o).Short, age))
+	p.Field("holder", words.Join("   ", words.DescribeOwner(b, &t.lock, o).Short, t.age(b)))
 	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
 		detail := from.Short
 		if roomy {
@@ -297,9 +295,9 @@ func (d *releaseDialog) outlook(sc *screen.Context, p *draw.Page) {
 
 func (t *attempt) ownerText(sc *screen.Context) text.Safe {
 	if t.stage != stageRefused {
-		return sc.Voice().Owner(t.owner())
+		return lockdesc.ClientOf(&t.lock, new(t.owner())).ID(sc.Format())
 	}
-	return sc.Voice().Owners(&t.lock)
+	return lockdesc.HoldersOf(&t.lock).Cell(sc.Format())
 }
 
 // verdict says of a lock whose owners were all released whether it is free, "" if nothing was sent.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -100,10 +100,6 @@ func (d *undoDialog) outcomeCell(sc *screen.Context, t *undoItem) (draw.Style, t
 
 // restoredAs is the holder and the TTL with which a lock would be restored.
 func restoredAs(sc *screen.Context, p *inspect.Plan) text.Safe {
-	who := sc.Voice().Who(p.Owner, p.Token)
-	holder := wording.TokenLabel(p.Token, who)
-	if p.Owner != "" {
-		holder = "holder " + who
-	}
-	return holder + ", " + words.LeaseLeft(p, sc.Wall)
+	c := lockdesc.ClientNamed(p.Owner, p.Token)
+	return fn.OnlyIf(c.IsKnown(), "holder ") + c.Label(sc.Format()) + ", " + words.LeaseLeft(p, sc.Wall)
 }

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/holder"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -60,7 +61,7 @@ func (sc *Context) HolderFacts(l *inspect.Lock) (facts []words.Fact) {
 		if l.Disputed() {
 			f.Label += " " + sc.Voice().OwnerLetter(l, i)
 		} else if len(l.Owners) > 1 {
-			f.Lead = words.Join(" ", sc.Voice().Owner(h.Owner)+":", f.Lead)
+			f.Lead = words.Join(" ", lockdesc.ClientOf(l, &h.Owner).ID(sc.Format())+":", f.Lead)
 		}
 		if began := sc.Inquiries[HoldIDOf(h)].Began; began.Before(oldest) {
 			oldest = began

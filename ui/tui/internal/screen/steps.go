@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/words"
@@ -12,11 +12,7 @@ import (
 
 // TokenWord is "token", or "value" if the key may be data or its value is masked.
 func TokenWord(l *inspect.Lock, token string) text.Safe {
-	_, masked := dialect.Masked(token)
-	if masked || !l.Sure() {
-		return "value"
-	}
-	return "token"
+	return lockdesc.ClientOf(l, &inspect.Owner{Token: token}).Noun()
 }
 
 // AddSteps adds the commands of a plan after a label, with their nodes if there are several.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -15,6 +16,9 @@ type Styles struct{ draw.Kit }
 
 // Voice is how the live view says things, with these glyphs.
 func (k *Styles) Voice() words.Voice { return words.Voice{ASCII: k.ASCII, Live: true} }
+
+// Format is how the live view writes a lock's description.
+func (k *Styles) Format() lockdesc.Format { return lockdesc.Format{ASCII: k.ASCII, Live: true} }
 
 // Live is that [words.Voice] for what has no marks, such as a key.
 var Live = words.Voice{Live: true}
@@ -76,7 +80,7 @@ func (k *Styles) problemStyle(s inspect.Status) draw.Style {
 
 // Badge is the style of a status, and its word after its glyph. Only a problem has a background.
 func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
-	s = wording.OnScreen(s)
+	s = lockdesc.OnScreen(s)
 	st := k.Dim
 	glyph := k.Glyph.Gone
 	if s.Problem() {

@@ -1,4 +1,4 @@
-package wording
+package lockdesc
 
 import (
 	"regexp"
@@ -22,14 +22,25 @@ func MayBeLabel(library string, o inspect.Owner) bool {
 	isMarked := slices.ContainsFunc([]string{`"`, "=", "@"}, func(mark string) bool {
 		return strings.Contains(o.Token, mark+o.Name)
 	})
-	isNumbered := strings.TrimRight(o.Name, "0123456789") != o.Name
-	return !isMarked && !isNumbered && !MachineName().MatchString(o.Name)
+	return !isMarked && !readsAsMachine(o.Name)
 }
 
-// HasGuessedHolder is [MayBeLabel] for a lock's holder. The other stores report their holders themselves.
-func HasGuessedHolder(l *inspect.Lock) bool {
-	o, _ := l.Holder()
-	return l.OnRedis() && MayBeLabel(l.Library, o)
+func readsAsMachine(name string) bool {
+	isNumbered := strings.TrimRight(name, "0123456789") != name
+	return isNumbered || MachineName().MatchString(name)
+}
+
+// NameAProcess reports whether advice may tell the user to look for a process with the first holder's name. A value
+// such as "importing" is shown as a name, but is not one.
+func (h Holders) NameAProcess() bool {
+	if h.Len() == 0 {
+		return false
+	}
+	o := h.owners[0]
+	if o.Name == "" {
+		return readsAsMachine(o.Called())
+	}
+	return !h.lock.OnRedis() || !MayBeLabel(h.lock.Library, o) // the other stores report their holders themselves
 }
 
 // MachineName matches the names that platforms generate, which may look random.

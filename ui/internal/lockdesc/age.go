@@ -1,0 +1,165 @@
+package lockdesc
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+)
+
+// Age is the age of a hold as it is shown. Columns, sentences and sort orders
+// all derive from it, so that they agree.
+type Age struct {
+	inspect.Age
+	now        time.Time
+	splitSince time.Time
+	ended      bool
+}
+
+// AgeOf returns the age of a lock's present hold. It has no estimate where it has an upper bound.
+func AgeOf(l *inspect.Lock, now time.Time) Age {
+	a := Age{Age: l.Age(now), now: now, splitSince: SplitSince(l), ended: l.State == inspect.Expired}
+	if !a.Earliest.IsZero() {
+		a.Estimated = time.Time{}
+	}
+	return a
+}
+
+// SplitSince is when a lock that is split was seen to become so, else zero.
+func SplitSince(l *inspect.Lock) time.Time {
+	for i := len(l.History) - 1; i >= 0 && l.State == inspect.Split; i-- {
+		if e := &l.History[i]; e.Kind == inspect.WentSplit {
+			return e.At
+		}
+	}
+	return time.Time{}
+}
+
+// IsKnown reports whether there is at least a bound or an estimate.
+func (a Age) IsKnown() bool { return a.Age != inspect.Age{} }
+
+// Shown is the time that a column shows, zero if none is known. An upper bound comes first: the
+// lower bound grows with the time watched, so a choice by size would change while the lock does not.
+func (a Age) Shown() (since time.Time, atMost bool) {
+	if a.Earliest.IsZero() {
+		return cmp.Or(a.Estimated, a.Latest), false
+	}
+	return a.Earliest, !a.Exact()
+}
+
+// Cell is the age for a table. Of a split lock that no owner is known to have held, it is how long that has been split.
+func (a Age) Cell(f Format) text.Safe {
+	if a.ended {
+		return "-"
+	}
+	if !a.IsKnown() {
+		a.Earliest = a.splitSince
+		a.Latest = a.splitSince
+	}
+	return a.HeldFor(f)
+}
+
+// HeldFor is the age of the hold alone, with a mark before a bound or an estimate. Scripts parse it.
+func (a Age) HeldFor(f Format) text.Safe {
+	write := text.Duration
+	bound := wording.Bound
+	least := time.Duration(0)
+	if f.Live {
+		write = wording.Steady
+		bound = wording.SteadyBound
+		least = time.Second
+	}
+	since, isUpperBound := a.Shown()
+	age := a.now.Sub(since)
+	switch {
+	case since.IsZero():
+		return "?"
+	case isUpperBound:
+		return f.atMost() + bound(max(least, age))
+	case !a.Estimated.IsZero():
+		return "~" + write(age.Truncate(time.Second))
+	case a.Exact():
+		return write(max(0, age))
+	}
+	return f.atLeast() + write(age)
+}
+
+// Text follows the word "held".
+func (a Age) Text() text.Safe {
+	since, isUpperBound := a.Shown()
+	switch {
+	case isUpperBound:
+		most := wording.Seconds(wording.RoundUp(max(time.Second, a.now.Sub(since)), time.Second))
+		if a.Latest.IsZero() {
+			return "for at most " + most
+		}
+		return "for " + a.elapsed(a.Latest) + " to " + most
+	case since.IsZero():
+		return "for an unknown time"
+	case !a.Estimated.IsZero():
+		return "for about " + a.elapsed(since) + ", since " + a.clock(since) + " (from its TTL)"
+	case a.Exact():
+		return "for " + a.elapsed(since) + ", since " + a.clock(since)
+	}
+	return "for at least " + a.elapsed(since)
+}
+
+// Phrase is [Age.Text] for a place where the word "held" does not precede it. It may stand in parentheses.
+func (a Age) Phrase() text.Safe {
+	switch {
+	case !a.IsKnown():
+		return "age unknown"
+	case !a.Estimated.IsZero():
+		return "held for about " + a.elapsed(a.Estimated) + ", by its TTL"
+	}
+	return "held " + a.Text()
+}
+
+// BeforeRelease is [Age.Phrase] for a confirmation. proven is what a release may rely on, which can be less than
+// other screens show: a TTL gives only an estimate, and several holders may have written one value in turn.
+func (a Age) BeforeRelease(proven Age) text.Safe {
+	isEstimate := !a.Estimated.IsZero()
+	switch {
+	case proven.IsKnown() && isEstimate:
+		return proven.Phrase() + " (about " + a.elapsed(a.Estimated) + " by its TTL)"
+	case proven.IsKnown():
+		return proven.Phrase()
+	case isEstimate:
+		return a.Phrase() + "; not proven"
+	case a.IsKnown():
+		return a.Phrase() + ", possibly by several holders in turn"
+	}
+	return "age not proven"
+}
+
+func (a Age) elapsed(since time.Time) text.Safe { return wording.Seconds(a.now.Sub(since)) }
+
+func (a Age) clock(at time.Time) text.Safe { return wording.TimeOfDay(at, a.now, time.TimeOnly) }
+
+// endedUnseen reports whether a lock's last hold ended during an outage or a gap, so that
+// GoneAt is only when dlock noticed.
+func endedUnseen(l *inspect.Lock) bool {
+	for _, e := range slices.Backward(l.History) {
+		switch e.Kind {
+		case inspect.Released, inspect.Ended:
+			return e.Late()
+		case inspect.Taken, inspect.HandedOver:
+			return false
+		}
+	}
+	return false
+}
+
+// GoneFor marks coarse, the time since GoneAt, with atLeast if it is only a lower bound.
+func GoneFor[S ~string](l *inspect.Lock, now time.Time, coarse, atLeast S) S {
+	switch {
+	case !endedUnseen(l):
+		return coarse
+	case now.Sub(l.GoneAt) < time.Second:
+		return atLeast + "0s" // coarse is "<1s"
+	}
+	return atLeast + coarse
+}

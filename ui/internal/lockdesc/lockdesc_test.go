@@ -1,0 +1,101 @@
+package lockdesc
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/text"
+)
+
+const uuid = "1ba2c3d4-1111-4222-8333-44445555582e"
+
+var (
+	now  = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
+	live = Format{Live: true}
+)
+
+func heldWith(token string) *inspect.Lock {
+	return &inspect.Lock{
+		State:  inspect.Held,
+		Owners: []inspect.Owner{{Token: token, Holds: true, Votes: []string{"n1"}}},
+		Votes:  inspect.Votes{Agree: 1, Need: 1, Of: 1},
+		Expiry: inspect.Expiry{At: now.Add(time.Minute)},
+	}
+}
+
+func TestAClientIsCalledByItsNameThenItsAddressThenItsValue(t *testing.T) {
+	const address = "10.0.0.7:4711"
+	for _, c := range []struct {
+		token, addr string
+		want        [4]text.Safe // ID, Who, Label, Piped
+	}{
+		{"worker-7", "", [4]text.Safe{"worker-7", "worker-7", "worker-7", "worker-7"}},
+		{"worker-7", address, [4]text.Safe{"worker-7", "worker-7", "worker-7", "worker-7"}},
+		{uuid, address, [4]text.Safe{"10.0.0.7", "10.0.0.7", "10.0.0.7", "1ba2…582e"}},
+		{uuid, "", [4]text.Safe{"1ba2…582e", "unknown", "token 1ba2…582e", "1ba2…582e"}},
+		{"1", "", [4]text.Safe{"1", "unknown", `value "1"`, "?"}},
+		{"1", address, [4]text.Safe{"10.0.0.7", "10.0.0.7", "10.0.0.7", "?"}},
+		{"1798366000", "", [4]text.Safe{"?", "unknown", `value "1798366000"`, "?"}},
+		{dialect.Mask("hunter2"), "", [4]text.Safe{"sha256:f52fbd", "unknown", "value sha256:f52fbd", "sha256:f52fbd"}},
+	} {
+		l := heldWith(c.token)
+		if c.addr != "" {
+			l.Heard = &inspect.Heard{Holders: []inspect.HeardClient{{Addr: c.addr, Token: c.token, Certain: true}}}
+		}
+		client := Of(l, now).Holders.First()
+		got := [4]text.Safe{client.ID(live), client.Who(live), client.Label(live), client.Piped(live)}
+		if got != c.want {
+			t.Errorf("%q at %q: %q, want %q", c.token, c.addr, got, c.want)
+		}
+	}
+}
+
+func TestAMaskHidesAValueThatReadsAsAName(t *testing.T) {
+	c := HoldersOf(heldWith("hunter2")).First().WithMask()
+	for _, f := range []Format{{}, live} {
+		all := c.Cell(f) + c.Who(f) + c.Label(f) + c.Value(f) + c.Piped(f) + c.Series()
+		if !c.Masked || strings.Contains(string(all), "hunter") {
+			t.Errorf("%+v is shown as %s", c, all)
+		}
+	}
+}
+
+func TestAdviceNamesOnlyAValueThatReadsAsAProcess(t *testing.T) {
+	for value, want := range map[string]bool{"worker-7": true, "billing-7d9f8c6b5-x2k4q": true, "importing": false, "1": false, uuid: false} {
+		if HoldersOf(heldWith(value)).NameAProcess() != want {
+			t.Errorf("%s: want %v", value, want)
+		}
+	}
+}
+
+func TestAConfirmationKeepsTheShownAgeAndSaysWhatIsProven(t *testing.T) {
+	unknown := Age{now: now}
+	bound := Age{Age: inspect.Age{Latest: now.Add(-54 * time.Second)}, now: now}
+	estimate := Age{Age: inspect.Age{Estimated: now.Add(-20 * time.Minute)}, now: now}
+	for _, c := range []struct {
+		shown, proven Age
+		want          text.Safe
+	}{
+		{bound, bound, "held for at least 54s"},
+		{bound, unknown, "held for at least 54s, possibly by several holders in turn"},
+		{estimate, bound, "held for at least 54s (about 20m00s by its TTL)"},
+		{estimate, unknown, "held for about 20m00s, by its TTL; not proven"},
+		{unknown, unknown, "age not proven"},
+	} {
+		got := c.shown.BeforeRelease(c.proven)
+		if got != c.want {
+			t.Errorf("%q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestADescriptionAllocatesNothing(t *testing.T) {
+	l := heldWith(uuid)
+	allocations := testing.AllocsPerRun(10, func() { Of(l, now) })
+	if allocations > 0 {
+		t.Errorf("%v allocations for each row", allocations)
+	}
+}

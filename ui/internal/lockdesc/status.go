@@ -1,0 +1,38 @@
+package lockdesc
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+)
+
+// StatusOf is the status that a person reads. A possible loss comes before its symptoms: the locks that
+// one restart lost then read alike. JSON and metrics have [inspect.Lock.Status], which alerts depend on.
+func StatusOf(l *inspect.Lock) inspect.Status { return Shown(l, l.Status()) }
+
+// Shown is [StatusOf] for a lock that was assessed to have a status.
+func Shown(l *inspect.Lock, s inspect.Status) inspect.Status {
+	isSymptom := s.Name == inspect.StatusPartial || s.Name == inspect.StatusNoExpiry
+	if !isSymptom || l.State != inspect.Partial || l.Muted {
+		return s
+	}
+	isLoss := func(f inspect.Finding) bool { return f.ID == evidence.FindingLost }
+	if slices.ContainsFunc(l.Findings, isLoss) {
+		return inspect.Status{Name: inspect.StatusLost, Unconfirmed: true}
+	}
+	return s
+}
+
+// OnScreen is a status as screens name it. EXPIRING is only a mark on a held lock there.
+func OnScreen(s inspect.Status) inspect.Status {
+	if s.Name == inspect.StatusExpiring {
+		s.Name = inspect.StatusHeld
+	}
+	return s
+}
+
+// StatusCell is the status in capitals, as screens name it.
+func (d Description) StatusCell() text.Safe { return wording.Capitals(OnScreen(d.Status).String()) }

@@ -1,0 +1,67 @@
+package lockdesc
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+)
+
+// Expiry is how a hold ends if its holder does nothing.
+type Expiry uint8
+
+// The kinds of expiry.
+const (
+	ExpiryUnknown Expiry = iota
+	Expires
+	NeverExpires
+	EndsWithSession
+	HasEnded
+)
+
+// TTL is for how long a hold lasts unless it is renewed.
+type TTL struct {
+	Expiry Expiry
+	// Left is the remaining time of a lock that expires, and AtMost says that it is an upper bound.
+	Left   time.Duration
+	AtMost bool
+	// Unverified says that the holder may have renewed it on nodes that dlock cannot read.
+	Unverified bool
+}
+
+// TTLOf returns the TTL of a lock's first owner.
+func TTLOf(l *inspect.Lock, now time.Time) TTL {
+	end, atMost := l.LeaseEnd()
+	left, known := end.Remaining(now)
+	isExpiringCompanion := l.Companion != nil && known
+	switch {
+	case l.State == inspect.Expired && !isExpiringCompanion:
+		return TTL{Expiry: HasEnded}
+	case l.Habits.Session:
+		return TTL{Expiry: EndsWithSession}
+	case end.Never:
+		return TTL{Expiry: NeverExpires}
+	case !known:
+		return TTL{}
+	}
+	return TTL{Expiry: Expires, Left: left, AtMost: atMost, Unverified: l.State == inspect.Unknown}
+}
+
+// Applies is false for a lock that is free, or ends with its session.
+func (t TTL) Applies() bool { return t.Expiry != HasEnded && t.Expiry != EndsWithSession }
+
+// Cell is the TTL for a table.
+func (t TTL) Cell(f Format) text.Safe {
+	switch {
+	case t.Expiry != Expires:
+		return [...]text.Safe{ExpiryUnknown: "?", NeverExpires: "none", EndsWithSession: "session", HasEnded: "-"}[t.Expiry]
+	case t.Left == 0:
+		return "0s" + onlyIf(t.Unverified, "?")
+	case t.AtMost && t.Left >= time.Second:
+		return f.atMost() + wording.Seconds(wording.RoundUp(t.Left, time.Second))
+	case f.Live:
+		return wording.Seconds(t.Left)
+	}
+	return text.Duration(t.Left)
+}
