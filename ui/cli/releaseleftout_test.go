@@ -93,7 +93,11 @@ func TestAListByOwnerShowsTheCurrentTTLOfARenewedHold(t *testing.T) {
 		}
 	})
 	e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
-	wantText(t, e, "its holder renews it", fmt.Sprintf(" %dh", reads.Load()))
+	wantText(t, e, "its holder renews it")
+	// The first read has 1h. Polls in the background add to the count of reads.
+	if !regexp.MustCompile(`lock:live .* ([2-9]|\d\d)h`).MatchString(e.err) {
+		t.Errorf("the list has the TTL of the first read:\n%s", e.err)
+	}
 }
 
 func TestClosedConnectionsDoNotStopTheReleaseOfUniqueTokens(t *testing.T) {

@@ -1,13 +1,17 @@
 package cli
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"dlock/demo/lab"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/release"
+	"dlock/ui/internal/wording"
 )
 
 func TestAListByOwnerSeesAcquisitions(t *testing.T) {
@@ -30,5 +34,29 @@ func TestAListByOwnerSeesAcquisitions(t *testing.T) {
 			wantCode(t, e, exit.NotThere)
 			wantText(t, e, "lock:dead: released", "lock:job: not released: its holder seems to be running")
 		})
+	}
+}
+
+// The test is not parallel, since it changes the length of the watch. That ends at the first sign of the owner.
+func TestAListByOwnerSeesAJobDuringItsWatch(t *testing.T) {
+	defer func(wait time.Duration) { release.OwnerRenewalWait = wait }(release.OwnerRenewalWait)
+	release.OwnerRenewalWait = time.Minute
+	s := newSite(t, lab.Process, 1)
+	server := s.database(0)
+	s.setIdle("lock:dead", "web-3", 0)
+	s.send("SET lock:long web-3")
+	var scans atomic.Int64
+	url := beforeRequests(t, strings.TrimPrefix(s.urls[0], "redis://"), func(request []byte) {
+		// One search before the watch and one after it would not get this far.
+		if bytes.Contains(bytes.ToLower(request), []byte("\nscan\r")) && scans.Add(1) == 5 {
+			server.Set(t.Context(), "lock:short", "web-3", 0)
+		}
+	})
+	e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
+	wantCode(t, e, exit.NotThere)
+	wantText(t, e, "lock:dead: released", "lock:long: not released: its holder seems to be running")
+	warning := string(wording.OwnerRunning)
+	if !strings.HasPrefix(e.out, warning) || !strings.Contains(e.err, warning) {
+		t.Errorf("the result or the list lacks the warning:\n%s%s", e.err, e.out)
 	}
 }

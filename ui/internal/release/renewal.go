@@ -32,9 +32,16 @@ func RenewalWait(l *inspect.Lock, token string, at time.Time) time.Duration {
 	if !CanRenew(l, token) {
 		return 0
 	}
-	left := holderExpiry(l, token).Sub(at)
-	quiet := max(0, l.Idle.Value-evidence.IdleGrain)
-	return max(0, min((quiet+left)/10*9, maxRenewalWait)-quiet)
+	return max(0, min(untilNearExpiry(l, token, at), maxRenewalWait-quietTime(l)))
+}
+
+// quietTime is how long a key was certainly not accessed.
+func quietTime(l *inspect.Lock) time.Duration { return max(0, l.Idle.Value-evidence.IdleGrain) }
+
+// untilNearExpiry is the time until nine tenths of a hold's TTL are known to have passed.
+func untilNearExpiry(l *inspect.Lock, token string, at time.Time) time.Duration {
+	ttl := quietTime(l) + holderExpiry(l, token).Sub(at)
+	return max(0, ttl/10*9-quietTime(l))
 }
 
 // MayRenewLater reports whether a watchdog that renews at a third of the TTL would not be due within [RenewalWait].
@@ -71,13 +78,10 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 		return Renewed
 	}
 
-	isOld := w.owner.add(l, token, g, at)
-	mayBeJob := !isOld && l.OnRedis()
-	wait := RenewalWait(l, token, at)
-	if mayBeJob && l.Expiry.Never {
-		wait = max(wait, handoverWait-l.Idle.Value)
-	}
-	wait = min(wait, OwnerRenewalWait)
+	untilOld := w.owner.add(l, token, g, at)
+	mayBeJob := untilOld > 0 && l.OnRedis()
+	wait := min(RenewalWait(l, token, at), OwnerRenewalWait)
+	searchUntil := at.Add(activityWait(l, token, untilOld, at))
 
 	h := w.holds[l.ID.Key]
 	_, byAnyHolder := IsRenewed(l, l, token)
@@ -87,15 +91,17 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 	case wait == 0 && !expiresSoon && !mayBeJob, byAnyHolder:
 	case h == nil:
 		w.include(l.ID.Key, &watched{
-			first:      &inspect.Plan{Token: token},
-			owned:      l,
-			tokens:     []string{token},
-			readAt:     at,
-			quietUntil: at.Add(wait),
+			first:       &inspect.Plan{Token: token},
+			owned:       l,
+			tokens:      []string{token},
+			readAt:      at,
+			quietUntil:  at.Add(wait),
+			searchUntil: searchUntil,
 		}, at)
 	default:
 		h.tokens = append(h.tokens, token)
 		h.quietUntil = later(h.quietUntil, at.Add(wait))
+		h.searchUntil = later(h.searchUntil, searchUntil)
 	}
 	return Selected
 }

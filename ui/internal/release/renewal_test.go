@@ -61,12 +61,12 @@ func TestAListByOwnerLeavesOutRenewedHolds(t *testing.T) {
 		first, then *inspect.Lock // then is nil if there is no need to wait
 		want        Reason
 	}{
-		"no TTL":                   {lock(time.Time{}, handoverWait), nil, Selected},
+		"no TTL":                   {lock(time.Time{}, shortTime), nil, Selected},
 		"no TTL, and just used":    {lock(time.Time{}, 0), lock(time.Time{}, 0), Selected},
 		"idle":                     {lock(inAnHour, time.Hour), nil, Selected},
 		"known to renew":           {with(fresh(), renews), nil, Renewed},
 		"a TTL that is shared":     {with(with(fresh(), renews), shared), nil, Selected},
-		"another holder renews":    {with(stored{"a", "web-4", inAnHour, 0}.read(start), renews), nil, Selected},
+		"another holder renews":    {with(stored{"a", "web-4", inAnHour, 0}.read(start), renews), stored{"a", "web-4", inAnHour, 0}.read(end), Selected},
 		"dead, and just read":      {fresh(), fresh(), Selected},
 		"renewed":                  {fresh(), extended(), Renewed},
 		"extended by a new reader": {fresh(), with(extended(), shared), Selected},

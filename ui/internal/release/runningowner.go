@@ -24,8 +24,8 @@ type ownerActivity struct {
 
 type holdID struct{ key, token string }
 
-// add takes a hold of the owner, and reports whether it is proven old.
-func (a *ownerActivity) add(l *inspect.Lock, token string, g *inspect.Group, at time.Time) (isOld bool) {
+// add takes a hold of the owner, and returns how long it takes until that is proven old. That is 0 if it is.
+func (a *ownerActivity) add(l *inspect.Lock, token string, g *inspect.Group, at time.Time) time.Duration {
 	if a.listed == nil {
 		a.began = at
 		a.listed = make(map[holdID]bool)
@@ -38,14 +38,27 @@ func (a *ownerActivity) add(l *inspect.Lock, token string, g *inspect.Group, at 
 	if owner.Called() != "" && !slices.Contains(a.names, owner.Called()) {
 		a.names = append(a.names, owner.Called())
 	}
-	if ageOfHold(l, token, at) >= max(shortTime, l.Assess(g, at).Usual.Limit) {
-		return true
+	untilOld := max(shortTime, l.Assess(g, at).Usual.Limit) - ageOfHold(l, token, at)
+	if untilOld <= 0 {
+		return 0
 	}
 	a.unproven[holdID{l.ID.Key, token}] = true
 	if l.Expiry.Never && l.Watchable() {
 		a.rewritable = append(a.rewritable, l)
 	}
-	return false
+	return untilOld
+}
+
+// activityWait is how long a hold that may be a running job waits for a sign of its owner on any key. The hold's own
+// idle time does not count, since it says nothing about the owner's other jobs. The wait ends before the hold expires.
+func activityWait(l *inspect.Lock, token string, untilOld time.Duration, at time.Time) time.Duration {
+	switch {
+	case !l.OnRedis():
+		return 0
+	case CanRenew(l, token):
+		return min(untilOld, untilNearExpiry(l, token, at), OwnerRenewalWait)
+	}
+	return min(untilOld, OwnerRenewalWait)
 }
 
 // ageOfHold is how long a token has certainly held a lock.
@@ -66,6 +79,9 @@ func hidesHandovers(l *inspect.Lock, owner inspect.Owner) bool {
 	plan, err := inspect.PlanRelease(*l, owner.Token)
 	return err != nil || plan.Weak
 }
+
+// OwnerIsRunning reports whether the owner was seen to acquire, renew or release a lock.
+func (w *Watch) OwnerIsRunning() bool { return w.owner.isRunning }
 
 // OwnerIsInDoubt reports whether a sign that the owner is running would leave out more holds.
 func (w *Watch) OwnerIsInDoubt() bool { return !w.owner.isRunning && len(w.owner.unproven) > 0 }

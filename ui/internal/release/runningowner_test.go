@@ -52,3 +52,18 @@ func TestPollingProvesNoAgeOfAConstantWithoutATTL(t *testing.T) {
 		}
 	}
 }
+
+func TestAYoungHoldWaitsForASignOfItsOwner(t *testing.T) {
+	for lock, want := range map[stored]time.Duration{
+		{"no TTL", unique, time.Time{}, 5 * time.Second}:                maxRenewalWait,
+		{"not renewed", unique, start.Add(time.Hour), 40 * time.Second}: 20 * time.Second,
+		{"short TTL", unique, start.Add(10 * time.Second), 0}:           9 * time.Second,
+	} {
+		var w Watch
+		w.AddOwned(with(lock.read(start), ofWeb3), unique, nil, start)
+		got := w.End().Sub(start)
+		if got != want {
+			t.Errorf("%s: it waits for %v, want %v", lock.key, got, want)
+		}
+	}
+}

@@ -49,6 +49,8 @@ type watched struct {
 	// For [Watch.AddOwned], owned is the first read, and renewed are those of its tokens that were renewed since.
 	owned           *inspect.Lock
 	tokens, renewed []string
+	// searchUntil is how long an owned hold waits for a sign that its owner is running.
+	searchUntil time.Time
 }
 
 // Add takes a lock of the group g as it was read at a time, and returns why it is left out. If that is
@@ -137,6 +139,9 @@ func (w *Watch) include(key string, h *watched, at time.Time) {
 
 // end is when a hold has been watched for long enough.
 func (w *Watch) end(h *watched) time.Time {
+	if h.owned != nil && !w.owner.isRunning {
+		return later(h.quietUntil, h.searchUntil)
+	}
 	if h.since.IsZero() {
 		return h.quietUntil
 	}

@@ -29,7 +29,7 @@ type idleTimes struct {
 	file, place string
 	holds       map[string]idleTime // by a hash of the servers, the key and the token
 	changed     bool
-	reread      map[string]time.Time // when this run has read a key for the second time
+	reread      map[string]time.Time // when this run has last read a key again
 }
 
 type idleTime struct {
@@ -112,9 +112,13 @@ func lastRead(l *inspect.Lock) (at time.Time) {
 	return at
 }
 
-// carryOver reports whether a second read shows that no client has used the key since the first.
+// carryOver reports whether another read shows that no client has used the key since the first.
 func (t *idleTimes) carryOver(first, second *inspect.Lock, at time.Time) bool {
-	unused := second.Idle.Known && at.Add(-second.Idle.Value).Sub(lastRead(first)) <= evidence.IdleGrain
+	previous := lastRead(first)
+	if t != nil && t.reread[first.ID.Key].After(previous) {
+		previous = t.reread[first.ID.Key]
+	}
+	unused := second.Idle.Known && at.Add(-second.Idle.Value).Sub(previous) <= evidence.IdleGrain
 	if unused && t != nil {
 		t.reread[first.ID.Key] = lastRead(second)
 	}

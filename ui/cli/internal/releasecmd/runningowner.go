@@ -2,9 +2,21 @@ package releasecmd
 
 import (
 	"context"
+	"slices"
+	"sync"
+	"time"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/release"
+	"dlock/ui/internal/wording"
+)
+
+const (
+	// newHoldsInterval is the time between two polls for the owner's new holds. A shorter hold can be missed.
+	newHoldsInterval = 250 * time.Millisecond
+	// maxPolledLocks bounds the memory of those polls, which keep the locks of all owners.
+	maxPolledLocks = 100_000
 )
 
 // pollOwned is [watcher.poll] for a search by owner. It also looks for the acquisitions that those reads cannot show.
@@ -12,6 +24,11 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 	if watch.Done() {
 		return
 	}
+	listed := make(map[string]*inspect.Lock, len(attempts))
+	for i := range attempts {
+		listed[attempts[i].Before.ID.Key] = &attempts[i].Before
+	}
+
 	// This guard does not cover the release, which a write to a lock that is left out must not stop.
 	writes := keyGuard{in: w.guard.in}
 	defer writes.close()
@@ -19,29 +36,119 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 	if len(keys) > 0 && !w.dryRun {
 		writes.watch(ctx, keys)
 	}
-	w.poll(ctx, watch)
-	for _, g := range writes.guards {
-		watch.Written(g, w.nodes.Written(ctx, g), w.f.Now())
+
+	var found newHolds
+	noteActivity := func() {
+		found.passTo(watch)
+		for _, g := range writes.guards {
+			watch.Written(g, w.nodes.Written(ctx, g), w.f.Now())
+		}
 	}
+	stop := w.pollNewHolds(ctx, watch, listed, &found)
+	w.poll(ctx, watch, noteActivity)
+	stop()
+	found.passTo(watch)
+
 	if watch.OwnerIsInDoubt() && ctx.Err() == nil {
-		w.searchNewHolds(ctx, watch, attempts)
+		w.searchNewHolds(ctx, watch, listed)
 	}
 }
 
-// searchNewHolds repeats the search, since each job may have a key of its own.
-func (w *watcher) searchNewHolds(ctx context.Context, watch *release.Watch, attempts []attempt) {
-	first := make(map[string]*inspect.Lock, len(attempts))
-	for i := range attempts {
-		first[attempts[i].Before.ID.Key] = &attempts[i].Before
+// newHolds collects the owner's locks that the first search did not find. It is safe for concurrent use.
+type newHolds struct {
+	mu      sync.Mutex
+	matches []match
+}
+
+func (n *newHolds) add(m match) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.matches = append(n.matches, m)
+}
+
+func (n *newHolds) passTo(watch *release.Watch) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, m := range n.matches {
+		watch.NoteAcquisitions([]*inspect.Lock{m.lock}, m.at)
 	}
+	n.matches = nil
+}
+
+// pollNewHolds polls in the background until stop is called, since each job may have a key of its own. Unlike a
+// repeated search, that keeps to the scan budget, and uses client tracking where a scan is slow.
+func (w *watcher) pollNewHolds(
+	ctx context.Context, watch *release.Watch, listed map[string]*inspect.Lock, found *newHolds,
+) (stop func()) {
+	if !watch.OwnerIsInDoubt() || w.nodes.Nodes == nil {
+		return func() {}
+	}
+	if w.locksRead > maxPolledLocks {
+		w.f.Warnf("%s are too many to poll, so the holder's short jobs can go unnoticed; narrow --match",
+			output.Count(w.locksRead, "lock"))
+		return func() {}
+	}
+
+	collect := func(s inspect.Snapshot) {
+		for _, l := range s.Locks {
+			isSelected := func(owner inspect.Owner) bool { return w.selects(l, owner) }
+			if listed[l.ID.Key] == nil && slices.ContainsFunc(l.Owners, isSelected) {
+				found.add(match{l, s.At})
+			}
+		}
+	}
+	polling, cancel := context.WithCancel(ctx)
+	var poller sync.WaitGroup
+	w.nodes.SetInterval(newHoldsInterval)
+	poller.Go(func() { _ = w.nodes.Watch(polling, collect) }) // it ends only with its context
+	return func() {
+		if w.dryRun {
+			w.carryOverIdleTimes(ctx, watch, listed)
+		}
+		cancel()
+		poller.Wait()
+	}
+}
+
+// carryOverIdleTimes keeps the idle times that the polls have reset, for the run after a dry run. Only while
+// the polls run does a read tell their accesses from those of clients.
+func (w *watcher) carryOverIdleTimes(ctx context.Context, watch *release.Watch, listed map[string]*inspect.Lock) {
+	var keys []string
+	for key, l := range listed {
+		_, isWatched := watch.Evidence(key) // its frequent reads may have hidden a client's access
+		if worthKeeping(l) && !isWatched {
+			keys = append(keys, key)
+		}
+	}
+	if len(keys) == 0 {
+		return
+	}
+	s, _ := w.nodes.Get(ctx, keys...) // a failure costs only the idle times
+	for _, l := range s.Locks {
+		before := listed[l.ID.Key]
+		if before != nil {
+			w.idle.carryOver(before, l, s.At)
+		}
+	}
+}
+
+// searchNewHolds repeats the search, since the polls may not have scanned all keys.
+func (w *watcher) searchNewHolds(ctx context.Context, watch *release.Watch, listed map[string]*inspect.Lock) {
 	again := search{options: w.options, unread: new(unreadKeys), similar: make(map[string]int)}
 	_, _ = again.run(ctx, w.f, w.nodes) // the release reports a node that has failed
 	for _, m := range again.matches {
-		before := first[m.lock.ID.Key]
+		before := listed[m.lock.ID.Key]
 		if before == nil {
 			watch.NoteAcquisitions([]*inspect.Lock{m.lock}, m.at)
 		} else {
 			w.idle.carryOver(before, m.lock, m.at) // the run after a dry run needs the idle time
 		}
+	}
+}
+
+// writeRunningOwner adds the warning that the owner was seen running, if it was.
+func writeRunningOwner(pg *output.Page, o options) {
+	if o.watched.OwnerIsRunning() {
+		pg.Line("%s", pg.Paint(output.Warning, wording.OwnerRunning))
 	}
 }

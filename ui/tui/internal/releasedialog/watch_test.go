@@ -268,7 +268,7 @@ func TestListsLeaveOutRenewedHolds(t *testing.T) {
 	r.mustShow("Watching for locks that are in use")
 	r.stored["running"] = storedLock{token: "web-3", ttl: 2 * time.Hour}
 	r.wait(10 * time.Second)
-	r.mustShow("its holder renews it: known, running", "this hold may be new: new")
+	r.mustShow("seems to be RUNNING", "its holder renews it: known, running", "this hold may be new: new")
 	r.mustRelease("dead")
 }
 
@@ -291,7 +291,7 @@ func TestARunningOwnerKeepsItsNewHolds(t *testing.T) {
 			c.meanwhile(r)
 			r.OnSnapshot(r.locks(), r.now)
 			delete(r.stored, "next")
-			r.wait(3 * time.Second)
+			r.wait(30 * time.Second)
 			r.mustRelease(c.released...)
 		})
 	}
@@ -309,7 +309,7 @@ func TestAnOwnerThatIsKnownToRenewNeedsNoWatch(t *testing.T) {
 		"leader": {token: "web-3", ttl: time.Hour, adjust: renews},
 	})
 	r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now))
-	r.mustShow("skipped: its holder seems to be running")
+	r.mustShow("seems to be RUNNING", "skipped: its holder seems to be running")
 	r.mustRelease("dead")
 }
 
