@@ -15,7 +15,8 @@ import (
 
 const extendHelp = `Reset the TTL of a lock from "dlock acquire" if its token matches --token.
 
-The new TTL starts now and may be shorter than the old one.
+The new TTL starts now. With --ttl, it may be shorter than the old one. Without
+it, a lock that has more than the default left keeps that time.
 
 Do not shorten the TTL of a lock held by "dlock run": the lock could expire
 before the next renewal, while the command is still running.
@@ -49,7 +50,7 @@ func NewCmdExtend(f *cmdutil.Factory) *cobra.Command {
 			if err := cmp.Or(requireRedis(f), by.read(c, args, f.Settings.Prefix(), f.Env)); err != nil {
 				return err
 			}
-			return extend(c.Context(), f, by, l)
+			return extend(c.Context(), f, by, l, c.Flags().Changed("ttl"))
 		},
 	}
 	l.registerTTL(c.Flags())
@@ -61,22 +62,35 @@ func NewCmdExtend(f *cmdutil.Factory) *cobra.Command {
 	return c
 }
 
-func extend(ctx context.Context, f *cmdutil.Factory, by claim, l Lease) error {
+func extend(ctx context.Context, f *cmdutil.Factory, by claim, l Lease, mayShorten bool) error {
 	locker, err := OpenLocker(f, l)
 	if err != nil {
 		return err
 	}
 	defer locker.Close()
-	k, err := locker.Attach(ctx, by.resource, by.token, by.fence, lockcore.WithWatchdog(false))
+
+	ttl := l.TTL
+	if !mayShorten {
+		left, err := locker.timeLeft(ctx, by)
+		if err != nil {
+			return locker.reportFailure(ctx, f, by.resource, locker.why(by.resource, err))
+		}
+		ttl = max(ttl, left)
+	}
+	k, err := locker.Attach(ctx, by.resource, by.token, by.fence, lockcore.WithTTL(ttl), lockcore.WithWatchdog(false))
 	if err != nil {
 		return locker.reportFailure(ctx, f, by.resource, locker.why(by.resource, err))
 	}
 	if f.Format == "json" {
 		s := newStep(f, by.resource, outcomeExtended)
-		s.held(k, l.TTL)
+		s.held(k, ttl)
 		return document.Write(f.Stdout, s, true)
 	}
-	_, err = fmt.Fprintf(f.Stdout, "%s: extended, valid for %s\non %s\n",
-		text.Argument(by.resource), text.Duration(k.Remaining()), locker.servers(by.resource))
+
+	result := "extended, valid for " + text.Duration(k.Remaining())
+	if ttl > l.TTL {
+		result = "still valid for " + text.Duration(k.Remaining()) + "; use --ttl to extend it further"
+	}
+	_, err = fmt.Fprintf(f.Stdout, "%s: %s\non %s\n", text.Argument(by.resource), result, locker.servers(by.resource))
 	return err
 }
