@@ -20,9 +20,12 @@ var (
 	rawRemoveSource string
 	//go:embed raw_undo.lua
 	rawUndoSource string
+	//go:embed raw_undo_field.lua
+	fieldUndoSource string
 
 	rawRemoveScript = comparing(rawRemoveSource)
 	rawUndoScript   = newScript(rawUndoSource)
+	fieldUndoScript = newScript(fieldUndoSource)
 )
 
 const (
@@ -69,6 +72,8 @@ type RawEntry struct {
 	Index int64
 	// QuotedFields has the fields of a stream's entry as redis-cli reads them. Value does not show where each ends.
 	QuotedFields string
+	// FieldExpiry is when a hash's field expires, in Unix milliseconds. It is 0 if the field has no TTL of its own.
+	FieldExpiry int64
 }
 
 // Raw is the [Dialect] of one key that was read raw. It must not be modified once it is in use.
@@ -77,6 +82,8 @@ type Raw struct {
 	// Length counts all entries of a collection. It is 0 for a key with one whole value, which is its
 	// DUMP unless it is a string.
 	Length int64
+	// Persistent says that the key itself has no TTL, although its fields may.
+	Persistent bool
 	// Entries has those that were read.
 	Entries []RawEntry
 	// Picked is a name that the user has given, so that a token may contain it.
@@ -172,6 +179,9 @@ func (r *Raw) Undo(token string) (Undo, error) {
 	switch {
 	case write == nil:
 		return Undo{}, errors.New("a stream does not accept the ID of a deleted entry")
+	case e.FieldExpiry != 0:
+		args := []string{e.Name, e.Value, strconv.FormatInt(e.FieldExpiry, 10), strconv.FormatInt(r.Length, 10)}
+		return Undo{script: fieldUndoScript, keys: []string{r.Key}, args: args}, nil
 	case r.Length <= 1: // the release deletes the key, so any key of that name is a later holder's
 		return Undo{script: undoScript, keys: []string{r.Key}, args: write}, nil
 	}

@@ -17,7 +17,7 @@ func (r *Raw) SavedCommand(e RawEntry, expires time.Time) string {
 		return "XADD " + Quote(r.Key) + " * " + e.QuotedFields
 	}
 	end := "0"
-	if !expires.IsZero() {
+	if !expires.IsZero() && !r.Persistent {
 		end = strconv.FormatInt(expires.UnixMilli(), 10)
 	}
 	return undo.script.built().eval + " " + QuoteAll(slices.Concat([]string{"1", r.Key, end}, undo.args))

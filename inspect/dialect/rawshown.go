@@ -127,8 +127,12 @@ func (r *Raw) RestoreCommands(token string, expires time.Time) []string {
 	for _, word := range slices.Concat(ifAbsent[1:], write[1:]) {
 		line += " " + Quote(word)
 	}
-	if r.Length > 1 || expires.IsZero() {
-		return []string{line}
+	lines := []string{line}
+	if e.FieldExpiry != 0 {
+		lines = append(lines, fmt.Sprintf("HPEXPIREAT %s %d NX FIELDS 1 %s", Quote(r.Key), e.FieldExpiry, Quote(e.Name)))
 	}
-	return []string{line, fmt.Sprintf("PEXPIREAT %s %d", Quote(r.Key), expires.UnixMilli())}
+	if r.Length > 1 || expires.IsZero() || r.Persistent {
+		return lines
+	}
+	return append(lines, fmt.Sprintf("PEXPIREAT %s %d", Quote(r.Key), expires.UnixMilli()))
 }

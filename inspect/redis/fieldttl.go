@@ -52,6 +52,33 @@ func (p *probe) queryFieldTTLs(ctx context.Context, c *cost, questions []*questi
 	return nil
 }
 
+// readFieldExpiries reads what a restore of each field needs, whether or not the key has a TTL too.
+func (r *rawReader) readFieldExpiries(ctx context.Context) {
+	entries := r.raw.Entries
+	hasFields := r.raw.Type == "hash" && len(entries) > 0
+	if !hasFields || !r.allowed("HPTTL") || !r.fieldsMayExpire() {
+		return
+	}
+	args := []any{"hpttl", r.raw.Key, "fields", len(entries)}
+	for _, e := range entries {
+		args = append(args, e.Name)
+	}
+
+	now := r.Now()
+	clock := r.known().Clock
+	if clock.Known {
+		now = clock.Server.Add(now.Sub(clock.Ours))
+	}
+	reply, _ := r.try(ctx, args...) // a server or a user without HPTTL can still release the field
+	ttls, _ := reply.([]any)
+	for i := range min(len(ttls), len(entries)) {
+		ms, isNumber := ttls[i].(int64)
+		if isNumber && ms >= 0 {
+			entries[i].FieldExpiry = now.Add(clampTTL(ms)).UnixMilli()
+		}
+	}
+}
+
 // longestField parses the reply to HPTTL; ok means that every field expires.
 func longestField(reply any) (ms int64, ok bool) {
 	ttls, _ := reply.([]any)

@@ -50,11 +50,12 @@ func (p *probe) readRaw(ctx context.Context, c *cost, q *question) error {
 	}
 	r := rawReader{probe: p, cost: c, raw: raw}
 	r.read(ctx, s.Reading.Entry())
+	raw.Entries = slices.DeleteFunc(raw.Entries, func(e dialect.RawEntry) bool { return !r.isSelected(e) })
+	r.readFieldExpiries(ctx)
 	if r.err != nil {
 		return r.err
 	}
 
-	raw.Entries = slices.DeleteFunc(raw.Entries, func(e dialect.RawEntry) bool { return !r.isSelected(e) })
 	e := dialect.Entry{Key: q.Key, Type: raw.Type}
 	if raw.Type == "hash" { // for the TTLs of its fields
 		for _, one := range raw.Entries {
@@ -63,6 +64,7 @@ func (p *probe) readRaw(ctx context.Context, c *cost, q *question) error {
 	}
 	d, _ := raw.Recognise(e)
 	s.Never = s.Never || s.Reading.FieldsEnd
+	raw.Persistent = s.Never
 	s.Reading = &evidence.Reading{Content: evidence.Legible}
 	s.Beside = nil
 	s.Reading.Take(e, d, raw)

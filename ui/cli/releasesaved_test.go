@@ -192,3 +192,53 @@ func TestSavedCopyCoversASecretThatPassesForALock(t *testing.T) {
 		})
 	}
 }
+
+func TestFieldsWithAnExpiryAreRestoredWithIt(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		setup  string
+		keyTTL time.Duration
+	}{
+		"the only field":                     {"HSET k b 2", 0},
+		"one of two":                         {"HSET k a 1 b 2", 0},
+		"the only field of a key with a TTL": {"HSET k b 2;EXPIRE k 7200", 2 * time.Hour},
+		"one of two in a key with a TTL":     {"HSET k a 1 b 2;EXPIRE k 7200", 2 * time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t, lab.Process, 1)
+			server := s.database(0)
+			s.send(c.setup)
+			if err := server.HExpire(t.Context(), "k", time.Hour, "b").Err(); err != nil {
+				t.Log("the fields of this server have no expiry:", err)
+				return
+			}
+			wantTTLs := func(restoredBy string) {
+				t.Helper()
+				field := time.Duration(server.HTTL(t.Context(), "k", "b").Val()[0]) * time.Second
+				key := server.TTL(t.Context(), "k").Val()
+				if field.Round(time.Hour) != time.Hour || key.Round(time.Hour) != c.keyTTL {
+					t.Fatalf("after %s, the field's TTL is %v and the key's %v", restoredBy, field, key)
+				}
+			}
+
+			raw := dialect.Raw{Key: "k", Type: "hash", Length: 1}
+			token := raw.Token(dialect.RawEntry{Item: dialect.Item{Name: "b", Value: "2"}})
+			e := s.run("release", "k", "--token", token, "--yes")
+			wantCode(t, e, exit.OK)
+			s.restoreSaved(e)
+			wantTTLs("the saved copy")
+			if c.keyTTL == 0 {
+				return // only the saved copy restores it
+			}
+
+			s.send("HDEL k b")
+			for _, line := range regexp.MustCompile(`(?m)^  (HSETNX|H?PEXPIREAT) .*`).FindAllString(e.err, -1) {
+				s.send(strings.ReplaceAll(strings.TrimSpace(line), `"`, ""))
+			}
+			wantTTLs("the printed commands")
+			wantCode(t, s.releaseAndUndo([]string{"release", "k", "--token", token}, func() {}), exit.NotThere)
+			wantTTLs("the undo")
+		})
+	}
+}
