@@ -29,11 +29,13 @@ func mistypedOption(c *cobra.Command, err error) string {
 		return option.Mistyped(c, err)
 	}
 	name := unknown.GetSpecifiedName()
-	if unknown.GetSpecifiedShortnames() == "w" && printsLocksOnce(c) {
-		return "unknown option -w; " + howToWatch
+	typed := "--" + name
+	if unknown.GetSpecifiedShortnames() != "" {
+		typed = "-" + name
 	}
-	var instead string
+	instead := insteadOfForeign(c, typed)
 	switch formats := strings.Fields(c.Annotations[cmdutil.TraitFormats]); {
+	case instead != "":
 	case slices.Contains(formats, name):
 		instead = "use -o " + name
 	case name == "json" && slices.Contains(formats, "jsonl"):
@@ -44,19 +46,39 @@ func mistypedOption(c *cobra.Command, err error) string {
 		instead = "dlock release KEY asks and then deletes another client's lock; to skip the question, give its token with --token T"
 	case name == "force":
 		instead = "to free a lock that another client holds, use dlock release KEY"
-	case (name == "watch" || name == "follow") && printsLocksOnce(c):
-		instead = howToWatch
 	case hasSubcommand(c, name):
 		instead = "use dlock " + name
 	default:
 		return option.Mistyped(c, err)
 	}
-	return "unknown option --" + name + "; " + instead
+	return "unknown option " + typed + "; " + instead
 }
 
-const howToWatch = "dlock watch prints each change, and dlock without a command opens the live view"
+// foreignOptions are those that users know from flock, kubectl and other tools. Options and commands are separated
+// by spaces, and no command stands for all.
+var foreignOptions = []struct{ options, commands, instead string }{
+	{"-w", "run acquire", "to wait for the lock, use --wait with a unit, as in --wait 10s"},
+	{"-c --command", "run", "to run a shell command, use dlock run RESOURCE -- sh -c 'COMMAND'"},
+	{"-x -e --exclusive", "run acquire", "omit it, since dlock's locks are always exclusive"},
+	{"-s --shared", "run acquire", "dlock has no shared locks, so omit it for an exclusive one"},
+	{"-n --nb --nonblock", "run acquire", "omit it, since dlock waits only with --wait"},
+	{"-u --unlock", "run acquire", "use dlock unlock RESOURCE --token T"},
+	{"-w --watch --follow", "ls get", "dlock watch prints each change, and dlock without a command opens the live view"},
+	{"-a -A", "dlock top ls watch export", "to search all keys, use --all"},
+	{"--redis --redis-url --server --addr", "", "use --node redis://HOST:6379"},
+	{"--no-color --no-colour --nocolor", "", "use --color never, or set NO_COLOR=1"},
+}
 
-func printsLocksOnce(c *cobra.Command) bool { return c.Name() == "ls" || c.Name() == "get" }
+// insteadOfForeign says what to do in place of one of foreignOptions, and is "" for any other option.
+func insteadOfForeign(c *cobra.Command, typed string) string {
+	for _, o := range foreignOptions {
+		applies := o.commands == "" || slices.Contains(strings.Fields(o.commands), c.Name())
+		if applies && slices.Contains(strings.Fields(o.options), typed) {
+			return o.instead
+		}
+	}
+	return ""
+}
 
 func hasSubcommand(c *cobra.Command, name string) bool {
 	return slices.ContainsFunc(c.Commands(), func(sub *cobra.Command) bool { return sub.Name() == name })

@@ -144,6 +144,11 @@ func refuseForeignOptions(root *cobra.Command, args []string) error {
 		}
 	}
 
+	// Without an address, the word after -a may as well be a glob or the next option.
+	instead := insteadOfForeign(c, "-a")
+	if instead != "" && target == (redisCLITarget{password: true}) {
+		return exit.Usagef("unknown option -a; %s; for a password, %s", instead, target.advice())
+	}
 	if advice := target.advice(); advice != "" {
 		return exit.Usagef("dlock does not accept redis-cli's connection options; %s", advice)
 	}
