@@ -32,6 +32,8 @@ type Listing struct {
 	Idle bool
 	// OldTransaction says that a holder's transaction, or that of a possible holder, has been open for long.
 	OldTransaction bool
+	// EndStatement is the SQL that ends the only holder's statement, if that has run for long and waits for no lock.
+	EndStatement string
 	// Name is what the number of an advisory lock was derived from, if that is known.
 	Name string
 	// Details are shown with the lock, and Remarks become its findings. A remark replaces dlock's own
@@ -49,6 +51,12 @@ type Listing struct {
 
 // Detail is a store-specific field of a lock. Label is one word of up to eight letters.
 type Detail struct{ Label, Text string }
+
+// The labels of the details that identify a holder's SQL session, and the statement that it is running.
+const (
+	DetailSession = "session"
+	DetailRunning = "running"
+)
 
 // Remark is a finding about a lock or a server that comes from the store's client, not from package judge.
 type Remark struct {

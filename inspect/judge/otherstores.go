@@ -56,6 +56,15 @@ func (l *Lock) listing() *evidence.Listing {
 	return l.Copies[0].read.Recognised().Listing
 }
 
+// EndStatement is the SQL that ends the holder's long-running statement. It is "" if there is none, and in a recording.
+func (l *Lock) EndStatement() string {
+	listing := l.listing()
+	if listing == nil || l.State != Held {
+		return ""
+	}
+	return listing.EndStatement
+}
+
 // AdvisoryName is the name from which the number in the lock's key was derived. It is "" if unknown,
 // and in a recording.
 func (l *Lock) AdvisoryName() string {

@@ -119,3 +119,21 @@ func TestABusyTransactionIsListedByItsAge(t *testing.T) {
 		t.Errorf("%+v", l)
 	}
 }
+
+func TestOnlyALongRunningStatementIsOfferedForAKill(t *testing.T) {
+	now := time.Unix(1_000_000, 0)
+	var c catalog
+	c.clock.Server = now
+	long := now.Add(-time.Minute)
+	for holder, want := range map[*session]string{
+		{id: 1, command: "Query", statement: "CALL nightly()", since: long}:                    "KILL 1",
+		{id: 2, command: "Query", statement: "CALL nightly()", since: now}:                     "",
+		{id: 3, command: "Query", statement: "CALL nightly()", since: long, awaits: new(lock)}: "",
+		{id: 4, command: "Sleep", since: long}:                                                 "",
+	} {
+		got := c.endStatement(&lock{holders: []*session{holder}})
+		if got != want {
+			t.Errorf("connection %d: %q, want %q", holder.id, got, want)
+		}
+	}
+}

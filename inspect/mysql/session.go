@@ -108,7 +108,7 @@ func (s *session) describe() (details []evidence.Detail) {
 	}
 
 	from := cmp.Or(s.address, "the server itself")
-	add("session", fmt.Sprintf("connection %d, %s, user %s, from %s", s.id, s.activity(), s.user, from))
+	add(evidence.DetailSession, fmt.Sprintf("connection %d, %s, user %s, from %s", s.id, s.activity(), s.user, from))
 	if s.awaits != nil {
 		add(evidence.FindingWaiting, "for "+s.awaits.key)
 		root := s.awaits.rootBlocker()
@@ -117,7 +117,7 @@ func (s *session) describe() (details []evidence.Detail) {
 		}
 	}
 	if s.statement != "" {
-		add("running", withoutLiterals(s.statement))
+		add(evidence.DetailRunning, withoutLiterals(s.statement))
 	}
 	return details
 }

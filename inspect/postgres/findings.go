@@ -244,7 +244,7 @@ func (c *catalog) facts() evidence.Facts {
 	}
 	if !c.seesAll {
 		add(evidence.FindingHidden, evidence.Low,
-			"This user can see all locks, but not the address, state and query of other users' sessions.",
+			"This user can see all locks, but not the address, state, query and transaction age of other users' sessions.",
 			grant(readStats, c.user))
 	}
 	if c.keepalive >= slowKeepalive {

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -84,5 +85,52 @@ func TestABusyTransactionBehindAMigrationThatGivesUp(t *testing.T) {
 	table := d.lock(in, "table:"+d.name)
 	if !table.Assess(nil, time.Now()).Suspect() {
 		t.Errorf("between two attempts: %+v", table)
+	}
+}
+
+func TestAnotherUsersTransactionIsAgedByPolling(t *testing.T) {
+	d := onServer(t)
+	d.exec(d.admin, "create table orders (id int)")
+	report := d.client("report", "begin; select from orders")
+	app := d.as("app")
+	s := must(Open(app.url.String(), access.Options{Timeout: time.Minute}))
+	defer s.Close()
+	in := inspect.Open([]store.Server{s}, inspect.Config{Discover: true})
+	// poll moves the first sighting of each transaction, instead of waiting.
+	poll := func(age time.Duration) (keys []string) {
+		seen := s.(*server).firstSeen
+		for id := range seen {
+			seen[id] = time.Now().Add(-age)
+		}
+		for _, l := range must(in.Look(t.Context())).Locks {
+			if strings.HasPrefix(l.ID.Key, d.key("")) {
+				keys = append(keys, l.ID.Key)
+			}
+		}
+		slices.Sort(keys)
+		return keys
+	}
+
+	migration := d.client("migrate", "select 1")
+	failed := d.wait(migration, "alter table orders add note int")
+	d.lock(in, "table:orders")
+	if err := migration.PgConn().CancelRequest(t.Context()); err != nil || <-failed == nil {
+		t.Fatalf("the ALTER was not cancelled: %v", err)
+	}
+	if keys := poll(0); keys != nil {
+		t.Errorf("a transaction that may be short: %q", keys)
+	}
+	keys := poll(longWait)
+	if len(keys) != 2 || keys[0] != d.key("table:orders") || !strings.HasPrefix(keys[1], d.key("transaction:")) {
+		t.Fatalf("an old transaction: %q", keys)
+	}
+	named := must(app.inspector(access.Options{}).Get(t.Context(), keys[1])).Locks[0]
+	if named.State != inspect.Held {
+		t.Errorf("another run does not find the key: %+v", named)
+	}
+
+	d.exec(report, "commit; begin; select from orders")
+	if keys := poll(longWait); keys != nil {
+		t.Errorf("the session's next transaction: %q", keys)
 	}
 }

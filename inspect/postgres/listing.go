@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -31,6 +32,7 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 		Idle:    !slices.ContainsFunc(l.holders, func(h hold) bool { return c.idleFor(h.session) < longWait }),
 
 		OldTransaction: slices.ContainsFunc(l.holders, c.inOldTransaction),
+		EndStatement:   c.endStatement(l),
 		ReleaseTokens:  make(map[string]string),
 		Statements:     make(map[string]time.Time),
 	}
@@ -56,6 +58,21 @@ func (c *catalog) listing(l *lock) *evidence.Listing {
 		})
 	}
 	return out
+}
+
+// endStatement is [evidence.Listing.EndStatement]. It cannot cancel a later statement. If the client has exited, the
+// server notices that and ends the session. Otherwise the client gets an error, and keeps its session locks.
+func (c *catalog) endStatement(l *lock) string {
+	if len(l.holders) != 1 {
+		return ""
+	}
+	h := l.holders[0]
+	isRunning := h.state == "active" && h.wait == nil && !h.committing
+	if !isRunning || h.backend != "client backend" || !c.long(h.changed) {
+		return ""
+	}
+	return fmt.Sprintf("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE pid = %d AND state_change = '%s';",
+		h.pid, h.changed.UTC().Format(time.RFC3339Nano))
 }
 
 func (l *lock) addHolders(out *evidence.Listing) {

@@ -13,7 +13,6 @@ import (
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/sqlstore"
 	"dlock/inspect/store"
 )
 
@@ -25,8 +24,9 @@ type server struct {
 	conn  *pgx.Conn
 	ended map[sessionID]guard // the sessions that we have ended, and for which lock
 	// released has the keys that a release was sent for, see markUnknown.
-	released map[string]bool
-	awaited  []lock // see catalog.earlier
+	released  map[string]bool
+	awaited   []lock // see catalog.earlier
+	firstSeen firstSeen
 
 	lifetime context.Context
 	stop     context.CancelFunc
@@ -68,14 +68,11 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 		return store.Report{Err: failure(err)}
 	}
 
+	s.firstSeen = c.ageHiddenTransactions(s.firstSeen)
 	c.earlier = s.awaited
 	locks := c.locks()
 	s.awaited = c.awaited(locks)
-	for _, l := range c.oldTransactions() {
-		if sqlstore.ListsTransaction(r, l.key) {
-			locks = append(locks, l)
-		}
-	}
+	locks = append(locks, c.oldTransactions(r)...)
 
 	samples := c.samplesOf(locks, r)
 	if c.standby {

@@ -24,6 +24,7 @@ type session struct {
 	state, backend, query             string
 	changed                           time.Time // when the state began
 	began                             time.Time // the open transaction
+	isAgeMinimum                      bool      // began is only when dlock first saw that transaction
 	leaderPID                         int32
 	leader                            *session // of a parallel worker
 	hashed                            string   // the name that the query gives to hashtext
@@ -123,7 +124,7 @@ func (s *session) describe() []evidence.Detail {
 	if s.host != "" {
 		who += fmt.Sprintf(", from %s port %d", s.host, s.port)
 	}
-	add("session", who)
+	add(evidence.DetailSession, who)
 
 	if s.wait != nil {
 		add(evidence.FindingWaiting, "for "+s.chain())
@@ -137,7 +138,7 @@ func (s *session) describe() []evidence.Detail {
 	if query := withoutLiterals(s.query); s.idle() && query != "" {
 		add("last ran", query)
 	} else if !s.hidden() && query != "" {
-		add("running", query)
+		add(evidence.DetailRunning, query)
 	}
 	if n := len(s.holds) / 2; n > 1 {
 		add("holds", fmt.Sprintf("%d locks in this session; releasing one releases all", n))
