@@ -25,6 +25,32 @@ type Hold struct {
 	Change inspect.Change // what the user was shown has happened since; Plan ignores it
 }
 
+// holdState is what the user has been told about a hold. In every state, Shown is about the hold of the first read.
+// A hold never returns to holdAsShown.
+type holdState uint8
+
+const (
+	// holdAsShown means that no change was seen. Plan overrules nothing. A later read replaces it only for a unique
+	// token on Redis, since any other plan might then compare with a later hold.
+	holdAsShown holdState = iota
+	// holdListChanged means that a write to some key of its list has stopped the release. Plan equals Shown, and
+	// overrules only that write. A read can still find a change of the lock itself.
+	holdListChanged
+	// holdChanged means that the lock itself has changed, or could not be watched, and that the conditions allow
+	// that. Plan overrules the change and follows the latest read. Reads no longer replace Change.
+	holdChanged
+)
+
+func (h *Hold) state() holdState {
+	switch {
+	case h.Change == inspect.ChangeNone:
+		return holdAsShown
+	case h.Change.OfList():
+		return holdListChanged
+	}
+	return holdChanged
+}
+
 // Read updates the hold from a read of its lock. The user has to confirm again if that sets Change.
 // After an error the hold must not be released.
 func (h *Hold) Read(l *inspect.Lock, token string) error {
@@ -35,7 +61,7 @@ func (h *Hold) Read(l *inspect.Lock, token string) error {
 	plan = Shown(plan, h.Guard)
 	h.Shown = cmp.Or(h.Shown, &plan)
 
-	if h.Shown.HolderActive(l) && !h.hasOwnChange() {
+	if h.Shown.HolderActive(l) && h.state() != holdChanged {
 		change := h.Shown.ChangeIn(l)
 		if h.Conditions.Forbids(h.Shown, change) {
 			return ErrChanged
@@ -46,13 +72,14 @@ func (h *Hold) Read(l *inspect.Lock, token string) error {
 		return err
 	}
 
-	h.Plan = *h.Shown
+	hasUniqueToken := l.OnRedis() && !plan.Weak
 	switch {
-	case h.Change.OfList(): // overrule has changed the plan that was shown
-	case h.Changed():
+	case h.state() == holdChanged:
 		h.Plan = plan.Reconfirmed()
-	case l.OnRedis() && !plan.Weak: // else a later plan might compare with a later hold
+	case h.state() == holdAsShown && hasUniqueToken:
 		h.Plan = plan
+	default:
+		h.Plan = *h.Shown
 	}
 	return nil
 }
@@ -78,7 +105,7 @@ func (h *Hold) checkShown(l *inspect.Lock, plan *inspect.Plan) error {
 // It sets Change only if canAsk.
 func (h *Hold) Polled(l *inspect.Lock, canAsk bool) error {
 	change := h.Shown.ChangeIn(l)
-	mayBeNewHold := change == inspect.ChangeRenewed && h.Shown.Weak && !h.hasOwnChange()
+	mayBeNewHold := change == inspect.ChangeRenewed && h.Shown.Weak && h.state() != holdChanged
 	switch {
 	case change == inspect.ChangeReacquired:
 		return ErrReacquired
@@ -103,16 +130,13 @@ func (h *Hold) Reopen(r *inspect.Result, canAsk bool) bool {
 func (h *Hold) overrule(c inspect.Change) {
 	h.Change = c
 	h.Plan = h.Plan.Overruling(c)
-	if c.OfList() { // the plan is still about the hold that was shown
+	if h.state() == holdListChanged {
 		h.Shown = new(h.Plan)
 	}
 }
 
 // Changed reports whether the user was shown a change.
-func (h *Hold) Changed() bool { return h.Change != inspect.ChangeNone }
-
-// hasOwnChange reports whether the change is known to be that of this lock, and not of another in its list.
-func (h *Hold) hasOwnChange() bool { return h.Changed() && !h.Change.OfList() }
+func (h *Hold) Changed() bool { return h.state() != holdAsShown }
 
 // MayBeInUse reports whether Plan may release a hold that is running, or is not the one that was shown.
 func (h *Hold) MayBeInUse() bool { return mayBeInUse(&h.Plan, h.Change) }

@@ -88,18 +88,19 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 		return why // the release reports that
 	}
 	h.first = new(Shown(plan, nil))
-	h.needsGuard = onlyTokenIdentifies && plan.Weak
+	needsGuard := onlyTokenIdentifies && plan.Weak
 	switch {
-	case h.needsGuard && (c.HeldFor == 0 || !l.Watchable()):
+	case needsGuard && (c.HeldFor == 0 || !l.Watchable()):
 		return Unprovable
-	case h.needsGuard:
+	case needsGuard:
+		h.need = guardRequired
 		why = AgeUnproven
 		h.since = at
 	case why == AgeUnproven:
 		h.since = at.Add(-provenAge(l, at).AtLeast)
 	}
 	if onlyTokenIdentifies && !plan.Weak && l.Watchable() {
-		h.wantsGuard = true
+		h.need = guardWanted
 		if c.List {
 			h.quietUntil = at.Add(c.reuseWait() - l.Idle.Value)
 		}

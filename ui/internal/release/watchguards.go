@@ -21,11 +21,43 @@ const (
 	maxRestarts = 12
 )
 
+// guardNeed is what a guard adds to the reads of a hold. The only transition is from guardWanted to guardUnneeded.
+type guardNeed uint8
+
+const (
+	// guardUnneeded means that the reads alone decide.
+	guardUnneeded guardNeed = iota
+	// guardWanted is for a unique token without a TTL, whose reuse a guard can show. The hold may be selected
+	// without one, unless its last guard has seen a write that nothing explains.
+	guardWanted
+	// guardRequired is for a value that the next holder may write too. The hold is selected only in guardActive,
+	// and its age counts from the start of that guard.
+	guardRequired
+)
+
+// guardState is where a hold is in the cycle of its guards:
+//
+//	guardAwaited -> guardActive    Watch.GuardBegan
+//	guardActive  -> guardAwaited   Watch.Written, at most maxRestarts times
+//	either       -> guardAbsent    a wanted guard is given up
+//
+// A hold can be left out in any state. That is final, and it gets no further guard.
+type guardState uint8
+
+const (
+	// guardAbsent means that the hold has no guard, and gets none.
+	guardAbsent guardState = iota
+	// guardAwaited means that writes to the key go unseen. Unless the hold is left out, the watch is not done.
+	guardAwaited
+	// guardActive means that a guard watches the key on each server that the release is sent to, and has reported
+	// nothing. Its share of a connection counts towards the limit, even if the hold is left out.
+	guardActive
+)
+
 // guarding is what a watch knows of a hold's guard.
 type guarding struct {
-	needsGuard bool           // only a guard can prove its age
-	wantsGuard bool           // its token is unique, and a guard can show that it is reused
-	guard      *inspect.Guard // nil until one has begun, and after it has seen a write or was lost
+	need  guardNeed
+	guard *inspect.Guard // nil except in guardActive
 	// batch is how many keys shared a connection of its last guard, and maxBatch how many may in the
 	// next; 0 for any number.
 	batch, maxBatch int
@@ -35,12 +67,22 @@ type guarding struct {
 	ifUnguarded Reason
 }
 
-func (h *watched) awaitsGuard() bool { return (h.needsGuard || h.wantsGuard) && h.guard == nil }
+func (g *guarding) state() guardState {
+	switch {
+	case g.guard != nil:
+		return guardActive
+	case g.need == guardUnneeded:
+		return guardAbsent
+	}
+	return guardAwaited
+}
+
+func (h *watched) awaitsGuard() bool { return h.state() == guardAwaited }
 
 // KeysToGuard are the keys for the next guard. Unique tokens get their own, since their release may not use it and
 // would look like a write to the other keys.
 func (w *Watch) KeysToGuard() []string {
-	keys := w.keysOf(func(h *watched) bool { return h.needsGuard && h.guard == nil })
+	keys := w.keysOf(func(h *watched) bool { return h.need == guardRequired && h.awaitsGuard() })
 	if keys == nil {
 		keys = w.keysOf((*watched).awaitsGuard)
 	}
@@ -65,7 +107,7 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 		h.guard = g
 		h.batch = batch
 		h.sharing = min(batch, len(keys)-n/batch*batch)
-		if h.needsGuard {
+		if h.need == guardRequired {
 			h.since = at
 		}
 
@@ -73,7 +115,7 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 		isUnwatched := func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }
 		switch {
 		case g != nil && !slices.ContainsFunc(plan.Steps, isUnwatched):
-		case !h.needsGuard:
+		case h.need == guardWanted:
 			h.stopGuarding(h.ifUnguarded)
 		case g.FailedOn(plan) != nil:
 			h.stopGuarding(GuardLost)
@@ -88,10 +130,13 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 	w.limitConnections()
 }
 
+// stopGuarding leaves a hold out. If why is Selected, it goes on without a wanted guard, and still awaits a required one.
 func (h *watched) stopGuarding(why Reason) {
 	h.reason = why
-	h.wantsGuard = false
 	h.guard = nil
+	if h.need == guardWanted {
+		h.need = guardUnneeded
+	}
 }
 
 // Written takes what one of those guards has seen until now. Unique tokens keep their age if a
@@ -122,9 +167,11 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 	hasSpareConnections := w.connections() < maxConnections/2
 	for h, change := range again {
 		switch isLost := change == inspect.ChangeUnknown; {
-		case h.wantsGuard && (isLost || isExplained):
+		case h.need == guardWanted && (isLost || isExplained):
 			h.ifUnguarded = Selected
-			h.wantsGuard = hasSpareConnections
+			if !hasSpareConnections {
+				h.need = guardUnneeded
+			}
 		case isLost:
 			h.ifUnguarded = GuardLost
 		default:
@@ -155,7 +202,7 @@ func (w *Watch) restart(h *watched, now time.Time) {
 func (w *Watch) connections() int {
 	open := w.abandoned
 	for _, h := range w.holds {
-		if h.guard != nil {
+		if h.state() == guardActive {
 			open += 1 / float64(h.sharing)
 		}
 	}
