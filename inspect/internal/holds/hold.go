@@ -113,7 +113,7 @@ const PollDelay = time.Second
 // It reports false if they cannot be of one hold.
 func overlap(a, b *Hold) (d time.Duration, same bool) {
 	from := later(a.Start, b.Start)
-	to := cmp.Or(earlier(a.End, b.End), from.Add(PollDelay))
+	to := cmp.Or(earlierKnown(a.End, b.End), from.Add(PollDelay))
 	d = to.Sub(from)
 	if follows(a, b) || follows(b, a) {
 		return d, false
@@ -185,8 +185,8 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// earlier ignores a zero time.
-func earlier(a, b time.Time) time.Time {
+// earlierKnown ignores a zero time, which stands for an unknown one.
+func earlierKnown(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
 	}

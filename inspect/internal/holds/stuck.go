@@ -155,7 +155,7 @@ func Judge(g *Group, r Running, now time.Time) Verdict {
 
 	reached := func(due time.Time) bool {
 		if due.After(now) {
-			v.Next = earlier(v.Next, due)
+			v.Next = earlierKnown(v.Next, due)
 		}
 		return !due.IsZero() && !due.After(now)
 	}
@@ -209,7 +209,7 @@ func (r *Running) overdueAt(g *Group, v *Verdict, now time.Time) time.Time {
 	// The hold may just have a shorter TTL than the few that were seen. So it has to outlast them too.
 	const minWatched = 5 * time.Second
 	outlasted := cmp.Or(r.Start, now).Add(max(minWatched, 2*Longest(g, now)))
-	return later(v.Since.Add(age), earlier(outlasted, due))
+	return later(v.Since.Add(age), earlierKnown(outlasted, due))
 }
 
 // unrenewedAt is when the hold will have gone without a renewal for too long, or zero if it soon expires anyway.
