@@ -15,7 +15,10 @@ type reads struct {
 	// expired counts the holds with a unique token that have expired, and late those whose holder then
 	// sent its first GET.
 	expired, late int
-	other         int
+	// A waiter's GET after a refusal asks who holds the lock, and says nothing about releases. One before an
+	// attempt checks whether the key exists.
+	afterRefusal, beforeAttempt int
+	other                       int
 }
 
 // onlyLate reports whether holders usually read their key after its expiry, and hardly any client reads it otherwise.
@@ -25,11 +28,51 @@ func (r reads) onlyLate() bool {
 		latePerOther   = 4
 		expiredPerLate = 3 // holds that have just expired are not read yet
 	)
-	return r.late >= minLate+latePerOther*r.other && expiredPerLate*r.late >= r.expired
+	other := r.other
+	// A slow client delays some of its reads, so the usual order decides for all of them.
+	if r.afterRefusal <= 2*r.beforeAttempt {
+		other += r.beforeAttempt
+	}
+	return r.late >= minLate+latePerOther*other && expiredPerLate*r.late >= r.expired
+}
+
+// countWaiterRead takes a GET, and reports whether it is a waiter's first since an attempt.
+func (l *lock) countWaiterRead(o *op) bool {
+	w := l.lastWait(o.client)
+	if w == nil || w.replaced || w.abandoned {
+		return false
+	}
+	followsAttempt := w.readAt == 0 && o.at-w.last < retryGap
+	mayBeLateHolder := w.result == undecided && o.at > w.until
+	if !followsAttempt || mayBeLateHolder {
+		return false
+	}
+	w.readAt = o.at
+	l.group.reads.beforeAttempt++ // until that attempt shows otherwise
+	return true
+}
+
+// recountWaiterRead takes an attempt, and assigns its client's GET to the nearer of the two attempts around it.
+func (l *lock) recountWaiterRead(o *op) {
+	if l.group.reads.beforeAttempt == 0 {
+		return
+	}
+	w := l.lastWait(o.client)
+	if w == nil || w.readAt == 0 {
+		return
+	}
+	if w.readAt-w.last < o.at-w.readAt {
+		l.group.reads.beforeAttempt--
+		l.group.reads.afterRefusal++
+	}
+	w.readAt = 0
 }
 
 // countRead takes a GET.
 func (l *lock) countRead(o *op) {
+	if l.countWaiterRead(o) {
+		return
+	}
 	// A hold from before the replay has no known client.
 	i := slices.IndexFunc(l.holds, func(h *hold) bool {
 		byHolder := l.stillHolds(h, o) || h.client == client{} && h.mayAct(o.at)
@@ -57,6 +100,7 @@ func (l *lock) recountRead(o *op) {
 	if o.client == (client{}) { // it would match every hold without such a GET
 		return
 	}
+	l.recountWaiterRead(o)
 	for _, h := range l.holds {
 		if h.foundFree == o.client {
 			h.foundFree = client{}
