@@ -4,6 +4,7 @@ package cli
 
 import (
 	"crypto/tls"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -52,6 +53,29 @@ func TestViaReachesEachServerOnce(t *testing.T) {
 			t.Errorf("%s: %d logins for %d servers", url, got, servers)
 		}
 	}
+}
+
+func TestViaTracesWithoutALoginForEachSample(t *testing.T) {
+	t.Parallel()
+	b := labtest.StartBastion(t, "")
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", "lock:job", "token", "PX", 600_000)
+	who := through(t, inward(b, ""), s.urls, "who", "--for", "1h", "--force")
+	if err := who.Start(); err != nil {
+		t.Fatal(err)
+	}
+	admin := labtest.Client(t, s.lab.Nodes()[0])
+	labtest.Eventually(t, "four samples have begun", func() bool {
+		stats := admin.InfoMap(t.Context(), "commandstats").Item("Commandstats", "cmdstat_monitor")
+		var samples int
+		_, _ = fmt.Sscanf(stats, "calls=%d", &samples)
+		return samples >= 4
+	})
+	if got := b.Logins.Load(); got > 3 {
+		t.Errorf("%d logins", got)
+	}
+	_ = who.Process.Signal(os.Interrupt)
+	_ = who.Wait()
 }
 
 func TestViaChecksTheCertificateOfTheFarHost(t *testing.T) {

@@ -193,8 +193,11 @@ func (g *guards) assess(info serverInfo, rate float64, force bool) error {
 	}
 	switch {
 	case force:
+	case info.missingField() != "" && info["redis_version"] == "": // such as the demo's embedded nodes
+		return &Refusal{Risky, "the server is not a full Redis, and does not report its load",
+			", so dlock cannot check that a sample is safe"}
 	case info.missingField() != "":
-		return &Refusal{Risky, "it does not report its load and free memory",
+		return &Refusal{Risky, "the server does not fully report its load and memory",
 			" (its INFO lacks " + info.missingField() + "), so dlock cannot check that a sample is safe"}
 	case limit > 0 && g.longest < shortestSample:
 		freeMB := math.Ceil(max(1, free) / (1 << 20))

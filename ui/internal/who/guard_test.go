@@ -15,6 +15,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore/node"
 )
@@ -151,6 +152,13 @@ func TestImitationsOfRedisAreRefusedWithTheReason(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnEmbeddedNodeIsRefusedInPlainWords(t *testing.T) {
+	t.Parallel()
+	l := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Embedded})
+	_, err := openSession(t, node.Options{}, l.URLs()...).Sample(t.Context(), Request{Any: true}, nil)
+	wantRefusal(t, err, Risky, "the server is not a full Redis")
 }
 
 func TestForceWithoutINFOStillRefusesUnsupportedServers(t *testing.T) {
