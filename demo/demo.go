@@ -156,6 +156,10 @@ type Demo struct {
 	events   []Event
 	failed   error
 
+	// mu guards these too. abandoned has the stuck locks of all rounds.
+	stuck     stuckFault
+	abandoned []StuckLock
+
 	stopOnce sync.Once
 	stopErr  error
 }
@@ -213,6 +217,7 @@ func (d *Demo) start(ctx context.Context, u setup, plan faults) (err error) {
 	d.spawn(func() { d.eachRound((*round).arrive) })
 	d.spawn(func() { d.eachRound(d.keepAuditing) })
 	d.spawn(func() { d.eachRound((*round).followLeader) })
+	d.spawn(func() { d.eachRound(d.followStuck) })
 	d.spawn(func() { plan.run(d) })
 	return nil
 }

@@ -125,7 +125,13 @@ var Faults = []FaultInfo{
 	{
 		Name: "wake", Key: "v", Target: OnWorker,
 		Does: "resume a paused worker",
-		do:   func(_ context.Context, d *Demo, target string, _ time.Duration) error { return d.wake(target) },
+		do: func(ctx context.Context, d *Demo, target string, _ time.Duration) error {
+			err := d.wake(target)
+			if d.healStuck(ctx, target) {
+				return nil
+			}
+			return err
+		},
 	},
 	{
 		Name: "crash", Key: "d", Target: OnWorker, Rough: true,
@@ -156,6 +162,11 @@ var Faults = []FaultInfo{
 			}
 			return p.rejoin(ctx)
 		},
+	},
+	{
+		Name: "stuck", Key: "s", Target: OnWorker, Takes: true, By: time.Hour, HealedBy: "wake",
+		Does: "crash a holder whose lock has a long TTL",
+		do:   injectStuck,
 	},
 }
 
@@ -219,6 +230,9 @@ func (d *Demo) Inject(ctx context.Context, name, target string, by time.Duration
 	d.noteOutage()
 	if target == nodeName(0) && (name == "resume" || name == "restart") {
 		d.sweepLate(ctx)
+	}
+	if name == "resume" || name == "restart" {
+		d.sweepAbandoned(ctx)
 	}
 	return nil
 }
@@ -299,6 +313,9 @@ func (d *Demo) suffering() []ActiveFault {
 	var all []ActiveFault
 	for name := range d.asleep {
 		all = append(all, ActiveFault{Name: "stop", Target: name, Since: d.asleep[name].since})
+	}
+	if s := d.stuck; s.Active() {
+		all = append(all, ActiveFault{Name: "stuck", Target: s.Worker, Since: s.Injected, Pending: !s.Held()})
 	}
 	for target, waiting := range d.orders {
 		for _, o := range waiting {

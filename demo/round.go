@@ -172,6 +172,7 @@ func (d *Demo) endRound(ctx context.Context) *round {
 	d.mu.Lock()
 	r := d.round
 	d.round = nil
+	d.stuck = stuckFault{} // the next round begins by deleting its key
 	d.mu.Unlock()
 	if r == nil {
 		return nil

@@ -83,6 +83,8 @@ type Status struct {
 	Healed   []HealedFault
 	// Sale is the current flash sale, of the first product if there are several.
 	Sale Sale
+	// Stuck is the latest stuck lock since the present mode began, or zero.
+	Stuck StuckLock
 	// Circle is the deadlock of this moment, nil if there is none.
 	Circle Circle
 	// Grants counts visits, Contended the waits that found somebody else
@@ -122,6 +124,7 @@ func (d *Demo) Status() Status {
 	s.Scenario, s.TTL, s.Locks = d.setup.Scenario, d.setup.ttl, d.setup.names()
 	s.Workers = append(s.Workers, d.workers[:min(d.setup.workers, len(d.workers))]...)
 	s.Faults = append(append(s.Faults, d.active...), d.suffering()...)
+	s.Stuck = d.stuck.StuckLock
 	s.Events = append(s.Events, d.events...)
 	if d.pair != nil {
 		s.Pair, s.Primary = d.pair.lab.Status(), d.pair.primary().Name()

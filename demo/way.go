@@ -37,6 +37,8 @@ type inside struct {
 	// rows is the way to the item. Its writes are refused or not according
 	// to the mode.
 	rows store.Access
+	// abandoned says that the worker dies at once, and leaves a [StuckLock].
+	abandoned bool
 }
 
 // errGaveUp is why a worker that already holds something did not wait longer.
@@ -131,10 +133,20 @@ const patient = 24 * time.Hour
 
 // coreWay is the lock core. In the mode [Fenced] the store is shown the fencing token.
 func coreWay(ctx context.Context, w *worker, resource, item string, patience time.Duration, visit func(context.Context, inside) error) error {
-	lock, err := w.acquire(ctx, resource, patience)
+	if patience == 0 { // the worker holds no other lock
+		lock, err := w.acquireToAbandon(ctx, resource)
+		if err != nil {
+			return err
+		}
+		if lock != nil {
+			return visit(lock.Context(), inside{fence: lock.Fence(), valid: lock.Valid, left: lock.Remaining, abandoned: true})
+		}
+	}
+	lock, err := w.acquire(ctx, resource, w.round.ttl, patience)
 	if err != nil {
 		return err
 	}
+	w.demo.noteHolder(w.name, resource)
 	in := inside{fence: lock.Fence(), valid: lock.Valid, left: lock.Remaining, rows: w.demo.store.Plain(w.round.run, item)}
 	if w.round.mode.Fenced {
 		in.rows = w.demo.store.Fenced(w.round.run, item, lock.Fence())
@@ -157,7 +169,7 @@ func coreWay(ctx context.Context, w *worker, resource, item string, patience tim
 }
 
 // acquire waits until it has the lock or ctx ends, telling all the time why not.
-func (w *worker) acquire(ctx context.Context, resource string, patience time.Duration) (*lockcore.Lock, error) {
+func (w *worker) acquire(ctx context.Context, resource string, ttl, patience time.Duration) (*lockcore.Lock, error) {
 	locker, err := w.client.locker(w.round.mode.Mode, w.demo)
 	if err != nil {
 		return nil, err
@@ -167,7 +179,7 @@ func (w *worker) acquire(ctx context.Context, resource string, patience time.Dur
 		w.blocked(ctx, resource, reason)
 	}
 	lock, err := locker.Acquire(ctx, resource, lockcore.WithWait(cmp.Or(patience, patient)),
-		lockcore.WithTTL(w.round.ttl), lockcore.WithNodeTimeout(w.demo.config.nodeTimeout(w.round.setup)),
+		lockcore.WithTTL(ttl), lockcore.WithNodeTimeout(w.demo.config.nodeTimeout(w.round.setup)),
 		lockcore.WithObserver(lockcore.Observer{Refused: refused}))
 	switch {
 	case err == nil:

@@ -85,6 +85,7 @@ func (w *worker) run(ctx context.Context) {
 // when ctx ends.
 func (w *worker) reborn(ctx context.Context) bool {
 	w.client.close()
+	w.stayDead(ctx)
 	sleep(ctx, rebirth)
 	fresh, err := w.demo.connect(w.name)
 	if err != nil {
@@ -236,6 +237,9 @@ func (w *worker) lock(ctx context.Context, j job, got []held, visit func(context
 		defer noteEnd() // a running worker may leave before AfterFunc has run
 		defer context.AfterFunc(ctx, noteEnd)()
 		w.entered(double, violation)
+		if in.abandoned {
+			return crash([]held{{in, s}})
+		}
 		in.rows = witnessed{w.purchase.through(in), s, j.items[i]}
 		return w.lock(ctx, j, append(got, held{in, s}), visit)
 	})
@@ -285,14 +289,7 @@ func (w *worker) visit(ctx context.Context, j job, got []held) (did bool, err er
 func (w *worker) work(ctx context.Context, got []held, d time.Duration) (context.Context, error) {
 	switch o := w.takeOrder(false); {
 	case o.crash:
-		for _, h := range got {
-			var expires time.Time
-			if h.left != nil {
-				expires = time.Now().Add(h.left())
-			}
-			h.stay.note(func(v *Visit) { v.Died, v.Expires = true, cmp.Or(v.Expires, expires) })
-		}
-		return ctx, errCrashed
+		return ctx, crash(got)
 	case o.stop > 0:
 		for _, h := range got {
 			h.stay.note(func(v *Visit) { v.StoppedAt = time.Now() })
@@ -312,6 +309,18 @@ func (w *worker) work(ctx context.Context, got []held, d time.Duration) (context
 		return ctx, ctx.Err()
 	}
 	return ctx, nil
+}
+
+// crash records that the worker dies with these locks, and returns errCrashed.
+func crash(got []held) error {
+	for _, h := range got {
+		var expires time.Time
+		if h.left != nil {
+			expires = time.Now().Add(h.left())
+		}
+		h.stay.note(func(v *Visit) { v.Died, v.Expires = true, cmp.Or(v.Expires, expires) })
+	}
+	return errCrashed
 }
 
 // stop keeps the process from reaching anything or being reached until it is
