@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"io"
 	"strings"
 
@@ -38,10 +39,18 @@ func (p *program) commands() []*cobra.Command {
 		doctorcmd.NewCmdDoctor(p.Factory),
 		livecmd.NewCmdReplay(p.Factory, p.runTUI),
 		exportcmd.NewCmdExport(p.Factory),
-		democmd.NewCmdDemo(p.Factory, p.runTUI, p.demo),
+		democmd.NewCmdDemo(p.Factory, p.runTUI, p.demo, runNested),
 		newCmdConfig(p.Factory),
 		newCmdVersion(p.Factory),
 	}
+}
+
+// runNested runs a command line for the demo, with settings of its own.
+func runNested(ctx context.Context, args, env []string, out io.Writer) error {
+	p := newProgram(env, strings.NewReader(""), out, out)
+	err := p.run(ctx, args)
+	p.Close(err)
+	return err
 }
 
 // Commands returns the command tree, to write documentation from. [Main] runs commands.

@@ -160,6 +160,7 @@ func (w *backend) execute(t ticket, p inspect.Plan, dryRun bool, save func() tex
 		}
 		defer w.running.end()
 		saved := save()
+		w.announceRelease(&p, dryRun)
 		r := w.source.Execute(w.ctx, p, dryRun)
 		var err error
 		if !dryRun && w.audit != nil {

@@ -37,15 +37,15 @@ func TestDemoChart(t *testing.T) {
 		status     demo.Status
 		keys, want string
 	}{
-		"a stale write":            {demoWoken(false), "", `z×C━+▸.*\n.*two holders +Dz+!`},
-		"a rejected write":         {demoWoken(true), "", `two holders +Dz+R`},
+		"a stale write":            {demoWoken(false), "", `z×w3━+▸.*\n.*two holders +w4z+!`},
+		"a rejected write":         {demoWoken(true), "", `two holders +w4z+R`},
 		"a crashed holder":         {crashed(1), selectMail, `crashed ━+▸`},
-		"its lock expires":         {crashed(-2), "", `D━+×·+`},
-		"work beyond a fixed TTL":  {naive, "", `D━+×.*\n.*lock ended +D?~+`},
+		"its lock expires":         {crashed(-2), "", `w4━+×·+`},
+		"work beyond a fixed TTL":  {naive, "", `w4━+×.*\n.*lock ended +(w4)?~+`},
 		"a minority down":          {demoKilled(1), "", `nodes +▁+ n3 down ▁+`},
 		"no quorum":                {longWithoutQuorum, "", `search:reindex +▄{20}`},
 		"a quorum regained":        {healed, "", `nodes +▁+ n1 down ▁+ n1,n2.*▄+ no quorum.*▄ {10}`},
-		"the waits of one lock":    {refused, selectMail, `D worker-4 +·+┣━`},
+		"the waits of one lock":    {refused, selectMail, `worker-4 +·+┣━`},
 		"its waiters and attempts": {refused, selectMail, `waiting +.*3·+.*\n.*refused +'+ 56\+ attempts`},
 	} {
 		s, _ := demoScreen(t, 120, 36, c.status)

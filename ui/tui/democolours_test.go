@@ -7,7 +7,7 @@ import (
 
 func TestAWorkerLooksTheSameEverywhere(t *testing.T) {
 	s, _ := demoScreen(t, 80, 24, demoWell())
-	s.mustShow("D worker-4", "DDDDD", "D━━━")
+	s.mustShow("  worker-4", "●●●●●", "w4━━━")
 
 	s = newScreen(t, 80, 24, coloured, Config{Lab: &fakeLab{status: demoWell()}})
 	s.tick()

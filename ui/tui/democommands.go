@@ -147,6 +147,14 @@ func (a *App) turn(by int) cmd {
 
 // openDemoLock shows the row's lock as the inspector sees it.
 func (a *App) openDemoLock() cmd {
+	return a.withDemoLock(func(l *inspect.Lock) cmd {
+		a.openLock(*l)
+		return nil
+	})
+}
+
+// withDemoLock passes the inspector's lock for the demo's selection to use, or says why there is none.
+func (a *App) withDemoLock(use func(*inspect.Lock) cmd) cmd {
 	name, elsewhere := a.demo.SelectedLock()
 	key := lockcore.Key(lockcore.DefaultPrefix, name)
 	l := fn.Find(a.shown.Locks, func(l *inspect.Lock) bool { return l.ID.Key == key })
@@ -158,8 +166,7 @@ func (a *App) openDemoLock() cmd {
 	case l == nil:
 		return a.tell(words.Name(name) + " was free at the last refresh")
 	}
-	a.openLock(*l)
-	return nil
+	return use(l)
 }
 
 // reproducer is a [Lab] that also runs the classic failures.

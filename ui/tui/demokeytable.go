@@ -1,6 +1,8 @@
 package tui
 
 import (
+	"cmp"
+
 	"dlock/demo"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -21,6 +23,30 @@ func demoBindings() keyMap {
 			weight: 75,
 			do:     opens(demoview.MenuFaults),
 			off:    demoSilent,
+		},
+		{
+			name:   "stuck-lock",
+			keys:   []string{"b"},
+			in:     viewDemo,
+			group:  groupDemo,
+			label:  "get a lock stuck",
+			hint:   "stuck lock",
+			weight: 72,
+			do:     (*App).makeStuck,
+			off:    func(a *App) text.Safe { return cmp.Or(demoSilent(a), a.demo.NoStuckLock()) },
+			idle:   func(a *App) bool { return a.demo.InSale() || a.demo.Latest.Stuck.Active() },
+		},
+		{
+			name:   "demo-release",
+			keys:   []string{"X", "f9"},
+			in:     viewDemo,
+			group:  groupDemo,
+			label:  "release the stuck lock",
+			hint:   "release",
+			weight: 76,
+			do:     (*App).releaseDemoLock,
+			off:    (*App).forbidden,
+			idle:   (*App).nothingToReleaseInDemo,
 		},
 		{
 			name:   "next-sale",

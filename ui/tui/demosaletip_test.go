@@ -6,12 +6,12 @@ import (
 	"dlock/demo"
 )
 
-func TestDemoOffersTheSaleFirstAtEverySize(t *testing.T) {
+func TestDemoOffersTheStuckLockFirstAtEverySize(t *testing.T) {
 	for _, size := range [][2]int{{60, 16}, {80, 20}, {80, 24}, {100, 24}, {100, 30}, {120, 36}, {200, 55}} {
 		s, _ := demoScreen(t, size[0], size[1], demoWell())
-		s.mustShow("press n  to see a flash sale")
+		s.mustShow("press b  to get a lock stuck")
 		if size[1] >= 24 {
-			s.mustShow("c  to step through a paused holder")
+			s.mustShow("n  to see a flash sale", "c examples")
 		}
 	}
 }
@@ -25,9 +25,9 @@ func TestSaleShowsItsLockWithVotesAndWaiters(t *testing.T) {
 	}
 	for _, size := range [][2]int{{80, 24}, {100, 24}, {100, 30}, {120, 36}} {
 		s, _ := demoScreen(t, size[0], size[1], status)
-		s.mustShow("sale:phone:1", "D worker-4", "VOTES", "WAITERS", "worker-1", "120 OVERSOLD", "fencing can.", "press n")
+		s.mustShow("sale:phone:1", "worker-4", "VOTES", "WAITERS", "worker-1", "120 OVERSOLD", "fencing can.", "press n")
 		if size[0] == 80 {
-			s.mustShow("DDDDD", "ACCEPTED")
+			s.mustShow("●●●●●", "ACCEPTED")
 		}
 	}
 }

@@ -102,13 +102,16 @@ func TestDemoNewsStaysUntilReadOrWorseComes(t *testing.T) {
 
 func TestDemoTipsDoWhatTheySay(t *testing.T) {
 	for want, status := range map[string]demo.Status{
-		"sale none false, kill n3, stop holder": demoWell(), "restart n3, heal all": demoKilled(3),
+		"stuck holder, sale none false, kill n3, stop holder": demoWell(), "restart n3, heal all": demoKilled(3),
 		"restart n3, kill n4, kill n5, split-vote false": demoKilled(1),
 		"mode redlock+fence, stop holder":                demoPaused(), "mode redlock, stop holder": demoWoken(true),
 	} {
 		s, l := demoScreen(t, 200, 50, status)
 		for _, tip := range regexp.MustCompile(`│  (?:press|     ) ((?:\w,? )+) \w`).FindAllStringSubmatch(s.view(), -1) {
 			s.press(strings.Fields(strings.ReplaceAll(tip[1], ",", ""))...)
+			if tip[1] == "b " {
+				s.press("4")
+			}
 			if tip[1] == "c " {
 				s.mustShow("Example failures")
 				s.press("esc")

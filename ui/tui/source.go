@@ -103,6 +103,8 @@ type Config struct {
 	// opens with it.
 	Lab  Lab
 	Tour Tour
+	// StuckAfter is the age at which the source flags a lock, for the demo to state. Zero means the default.
+	StuckAfter time.Duration
 	// Switch is called before the screen quits to go from the demo to the tour, or back.
 	// It is nil if there is nothing to switch to.
 	Switch func()

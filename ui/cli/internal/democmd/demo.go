@@ -53,7 +53,7 @@ live, or print them if there is no terminal.
 The defaults above are those of the scenario contention. The demo stops its
 servers and removes its temporary files when it exits.
 
-Press F to inject a fault, m and s to choose a mode and a scenario, and ? for
+Press b to get a lock stuck and release it, F to inject a fault, and ? for
 all keys. docs/reference/demo.md lists the scenarios, modes and faults.
 
 With --headless, the exit code is 9 if a mode violated its guarantee.
@@ -92,7 +92,7 @@ const demoExamples = `  dlock demo
   dlock demo --headless --faults '2s kill n2; 5s restart n2'`
 
 // NewCmdDemo returns dlock demo.
-func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Command {
+func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter, dlock Program) *cobra.Command {
 	var (
 		opts           options
 		kind, modes    string
@@ -166,7 +166,7 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter) *cobra.Co
 				return demoTour(c.Context(), f, *conf)
 			}
 			if printsStages {
-				return demoPrinted(c.Context(), f, start, *conf)
+				return demoPrinted(c.Context(), f, start, dlock, *conf)
 			}
 			if impliesHeadless {
 				f.Warnf("there is no terminal, so this runs as with --headless; omit the options to print the locks")

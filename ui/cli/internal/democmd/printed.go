@@ -127,18 +127,27 @@ func (st stage) play(ctx context.Context, f *cmdutil.Factory, d Demo) error {
 	return nil
 }
 
+func playStages(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, conf demo.Config) error {
+	for _, st := range stages() {
+		if err := st.play(ctx, f, d); err != nil || hasEnded(ctx, d) {
+			return err
+		}
+	}
+	return playStuck(ctx, f, d, dlock, stuckAfter(conf))
+}
+
 func printStage(f *cmdutil.Factory, s demo.Status, sentence string) error {
 	table := tui.DemoTable(s, time.Now(), f.OutputOptions(f.Stdout).ASCII)
 	_, err := fmt.Fprintf(f.Stdout, "\n%s.\n%s", sentence, table)
 	return err
 }
 
-const printedIntro = `The interactive demo needs a terminal, so this run prints its table four times in about 15 s.
+const printedIntro = `The interactive demo needs a terminal, so this run prints its tables in five scenes (about 30 s).
 %d workers contend for %d locks on %d %s nodes, with a TTL of %s.
-Under each node, a letter is a vote for the holder, %s for another worker, %s is free and %s is down.
+Under each node, %s is a vote for the holder, %s for another worker, %s is free and %s is down.
 `
 
-func demoPrinted(ctx context.Context, f *cmdutil.Factory, start Starter, conf demo.Config) (err error) {
+func demoPrinted(ctx context.Context, f *cmdutil.Factory, start Starter, dlock Program, conf demo.Config) (err error) {
 	d, err := startOrExplain(ctx, f, start, conf)
 	if err != nil {
 		return err
@@ -148,18 +157,12 @@ func demoPrinted(ctx context.Context, f *cmdutil.Factory, start Starter, conf de
 	s := d.Status()
 	mark := f.OutputOptions(f.Stdout).Mark
 	_, err = fmt.Fprintf(f.Stdout, printedIntro, len(s.Workers), len(s.Locks), len(s.Nodes), s.Kind, s.TTL,
-		mark(inspect.AnswerOther), mark(inspect.AnswerFree), mark(inspect.AnswerUnreachable))
+		mark(inspect.AnswerHeld), mark(inspect.AnswerOther), mark(inspect.AnswerFree), mark(inspect.AnswerUnreachable))
 	if err != nil {
 		return err
 	}
-	for _, st := range stages() {
-		err := st.play(ctx, f, d)
-		if hasEnded(ctx, d) {
-			break
-		}
-		if err != nil {
-			return err
-		}
+	if err := playStages(ctx, f, d, dlock, conf); err != nil && !hasEnded(ctx, d) {
+		return err
 	}
 	return finish(ctx, f, d, conf, func(res results) error {
 		var b strings.Builder

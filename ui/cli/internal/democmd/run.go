@@ -90,16 +90,23 @@ func showDemoAndTour(
 	var switched atomic.Bool
 	onSwitch := func() { switched.Store(true) }
 	inUse := func() ([]string, time.Time) { return d.LockURLs(), d.Status().Since }
+	usualLimit := f.Settings.Look.StuckAfter
 	for {
+		// The limit of a profile or a variable is meant for the user's own locks.
+		if f.Settings.From("stuck-after").Kind != settings.FromFlag {
+			f.Settings.Look.StuckAfter = stuckAfter(conf)
+		}
 		err := watchDemo(ctx, f, run, d.URLs(), inUse, record, func(c *tui.Config) {
 			c.Title = "demo"
 			c.Lab = d
+			c.StuckAfter = f.Settings.Look.StuckAfter
 			c.NoSample = noSample(d.Status().Kind)
 			c.Switch = onSwitch
 		})
 		if err != nil || !switched.Swap(false) {
 			return err
 		}
+		f.Settings.Look.StuckAfter = usualLimit
 		record = cmdutil.RecordOptions{} // the recording ends with the first screen
 		if err := tourLive(ctx, f, run, conf, record, onSwitch); err != nil || !switched.Swap(false) {
 			return err

@@ -40,7 +40,7 @@ func (m *demoStatus) forgottenUntil() time.Time {
 	return m.Inside[0].To
 }
 
-func (m *demoStatus) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
+func (m *demoStatus) charts(locks []lockRow) []lanes.Chart {
 	// Before the first mode nothing was held. The holds of an earlier mode are left out.
 	began := m.now.Add(-2 * chartSpans[0])
 	if len(m.Table) > 1 {
@@ -58,10 +58,10 @@ func (m *demoStatus) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
 	return fn.Map(locks, func(l lockRow) lanes.Chart {
 		c := common
 		c.Name = words.Name(l.name)
-		c.Waits = m.waits(sc, l)
+		c.Waits = m.waits(l)
 		c.Overlaps = m.overlaps(l)
 		for i := range l.visits {
-			c.Holds = append(c.Holds, m.hold(sc, l.visits[i], l.visits[i+1:]))
+			c.Holds = append(c.Holds, m.hold(l.visits[i], l.visits[i+1:]))
 		}
 		for _, r := range m.Refusals {
 			if r.Resource == l.name && r.To.After(m.Since) {
@@ -76,7 +76,7 @@ func (m *demoStatus) charts(sc *screen.Context, locks []lockRow) []lanes.Chart {
 }
 
 // hold describes a visit. later are the visits that began after it.
-func (m *demoStatus) hold(sc *screen.Context, x *demo.Visit, later []*demo.Visit) lanes.Hold {
+func (m *demoStatus) hold(x *demo.Visit, later []*demo.Visit) lanes.Hold {
 	index := screen.WorkerIndex(x.Worker)
 	ending := lanes.Released
 	if x.To.IsZero() {
@@ -85,8 +85,8 @@ func (m *demoStatus) hold(sc *screen.Context, x *demo.Visit, later []*demo.Visit
 	h := lanes.Hold{
 		Period: lanes.Period{From: x.From, To: x.To},
 		Ending: ending,
-		Holder: m.workerLabel(sc, x.Worker),
-		Tag:    cmp.Or(m.workerLetter(sc, x.Worker), "w"+words.Number(index+1)),
+		Holder: words.Name(x.Worker),
+		Tag:    "w" + words.Number(index+1),
 		Series: index + 1,
 	}
 	if !x.StoppedAt.IsZero() {
@@ -129,6 +129,15 @@ func (m *demoStatus) endAfterCrash(x *demo.Visit, later []*demo.Visit) (time.Tim
 	if !m.leased() {
 		return x.To, lanes.Lost
 	}
+	if m.isStuckVisit(x) {
+		switch {
+		case m.Stuck.Held():
+			return time.Time{}, lanes.StillHeld
+		case m.Stuck.Expired:
+			return m.Stuck.Ended, lanes.ExpiredUnreleased
+		}
+		return m.Stuck.Ended, lanes.Released
+	}
 	end := x.Expires
 	ending := lanes.ExpiredUnreleased
 	if end.IsZero() { // a lock service does not tell how long the session lasts
@@ -163,14 +172,14 @@ func (m *demoStatus) overlaps(l lockRow) (all []lanes.Overlap) {
 	return all
 }
 
-func (m *demoStatus) waits(sc *screen.Context, l lockRow) (all []lanes.Wait) {
+func (m *demoStatus) waits(l lockRow) (all []lanes.Wait) {
 	// A shorter wait is only the round trip of an acquisition.
 	const shortest = 50 * time.Millisecond
 	add := func(worker string, from, to time.Time) {
 		if cmp.Or(to, m.now).Sub(from) >= shortest && !from.Before(m.Since) {
 			all = append(all, lanes.Wait{
 				Period: lanes.Period{From: from, To: to},
-				Holder: m.workerLabel(sc, worker),
+				Holder: words.Name(worker),
 				Count:  1,
 			})
 		}

@@ -34,7 +34,7 @@ func (m *demoStatus) chartPanel(sc *screen.Context, locks []lockRow, cursor int)
 	}
 	p := panel{rank: 2, least: n, roomy: n + 4 + secondRows}
 	if cursor < 0 && n > 1 {
-		picture := lanes.Overview(m.charts(sc, locks), options)
+		picture := lanes.Overview(m.charts(locks), options)
 		p.title = "Critical sections" + last
 		p.want = len(picture.Rows)
 		if sc.Layout.Boxed {
@@ -48,7 +48,7 @@ func (m *demoStatus) chartPanel(sc *screen.Context, locks []lockRow, cursor int)
 	}
 
 	lock := locks[max(0, cursor):][:1]
-	chart := m.charts(sc, lock)[0]
+	chart := m.charts(lock)[0]
 	p.title = sc.TruncateMiddle(chart.Name, chartLabelWidth) + last
 	p.least = max(n, 3)
 	p.want = max(n, 6)

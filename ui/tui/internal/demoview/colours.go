@@ -26,22 +26,6 @@ func workerStyle(sc *screen.Context, name string, otherwise draw.Style) draw.Sty
 	return sc.HolderStyle(words.Name(name), otherwise)
 }
 
-// workerLetter stands in for the worker's colour: D for worker-4. It is "" where there are
-// colours, or more workers than letters.
-func (m *demoStatus) workerLetter(sc *screen.Context, name string) text.Safe {
-	const letters text.Safe = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-	i := screen.WorkerIndex(name)
-	if _, coloured := sc.Series(i); coloured || i < 0 || max(i+1, len(m.Workers)) > len(letters) {
-		return ""
-	}
-	return letters[i : i+1]
-}
-
-// workerLabel is the worker's name, behind its letter if it has one.
-func (m *demoStatus) workerLabel(sc *screen.Context, name string) text.Safe {
-	return words.Join(" ", m.workerLetter(sc, name), words.Name(name))
-}
-
 func addColoured(sc *screen.Context, ln *draw.Line, s text.Safe) {
 	for s != "" {
 		n := strings.IndexAny(string(s), " ,")

@@ -1,6 +1,6 @@
 // Package demoview has the screens of dlock demo: the [View] of the workers and their locks, the
-// [Menu] of faults, modes and scenarios, and the guided [Tour]. A choice in a menu is returned
-// as an [Action] for the caller to carry out.
+// [Menu] of faults, modes and scenarios, the [StuckGuide] and the guided [Tour]. A choice in a menu
+// is returned as an [Action] for the caller to carry out.
 package demoview
 
 import (
@@ -101,6 +101,9 @@ func (v *View) Render(sc *screen.Context) []string {
 	if !v.Known {
 		return []string{draw.NewLine(sc.Layout.Width).Add(sc.Dim, "  Starting the demo.").String()}
 	}
+	if sc.Layout.Short() {
+		return v.renderShort(sc)
+	}
 	panels := v.panels(sc)
 	var out []string
 	var asked []share.Panel
@@ -148,7 +151,9 @@ func (v *View) panels(sc *screen.Context) []panel {
 		out = append(out, m.chartPanel(sc, shown, cursor))
 	}
 	compared := sc.Layout.Boxed && sc.Layout.Height >= 34 && len(modeResults(&m.Status)) > 1
-	out = append(out, v.explanationPanel(sc, !compared))
+	if !v.guideExplains(sc) {
+		out = append(out, v.explanationPanel(sc, !compared))
+	}
 	if sc.Layout.Width >= 160 && sc.Layout.Height >= 40 && !v.ByWorker {
 		out = append(out, v.workersPanel(sc, workers))
 	}
@@ -170,7 +175,8 @@ func (v *View) choose(sc *screen.Context, locks []lockRow, most int) (shown []lo
 	ranked := slices.Clone(locks)
 	slices.SortStableFunc(ranked, func(a, b lockRow) int {
 		// On a tie, rows already on the screen stay, so that they can be read.
-		return cmp.Or(fn.TrueFirst(a.paused(), b.paused()), b.wanted(v.shown.now)-a.wanted(v.shown.now),
+		return cmp.Or(fn.TrueFirst(a.stuck, b.stuck), fn.TrueFirst(a.paused(), b.paused()),
+			b.wanted(v.shown.now)-a.wanted(v.shown.now),
 			fn.TrueFirst(slices.Contains(v.busiest, a.name), slices.Contains(v.busiest, b.name)))
 	})
 	v.busiest = fn.Map(ranked[:min(most, len(ranked))], func(l lockRow) string { return l.name })
@@ -182,15 +188,24 @@ func (v *View) choose(sc *screen.Context, locks []lockRow, most int) (shown []lo
 	return shown, -1, fn.OnlyIf(len(locks) > most, count+", most contended; "+sc.Glyph.UpDown+" scroll")
 }
 
+// guideExplains reports whether a [StuckGuide] is on the screen, and nothing else needs an explanation.
+func (v *View) guideExplains(sc *screen.Context) bool {
+	return sc.Layout.Footer > 0 && v.presentExplanation().isRoutine()
+}
+
+func (v *View) presentExplanation() explanation {
+	if len(v.changing) > 0 {
+		to := v.changing[len(v.changing)-1]
+		return explanation{text: "Switching to " + to + ": the workers release their locks first."}
+	}
+	return v.explanation
+}
+
 // explanationPanel is the Explanation panel: what is happening and what to press next. Spare lines
 // list the active faults and the latest events.
 func (v *View) explanationPanel(sc *screen.Context, withResults bool) panel {
 	m := &v.shown
-	n := v.explanation
-	if len(v.changing) > 0 {
-		to := v.changing[len(v.changing)-1]
-		n = explanation{text: "Switching to " + to + ": the workers release their locks first."}
-	}
+	n := v.presentExplanation()
 
 	line := func() *draw.Line { return draw.NewLine(sc.Layout.Inner()).To(1) }
 	lines := draw.Hanging(line(), 1, sc.Plain, n.text)
@@ -199,7 +214,7 @@ func (v *View) explanationPanel(sc *screen.Context, withResults bool) panel {
 		last = m.soFar(sc)
 	}
 
-	// The tips that lead to the sales and the examples get their lines before other panels get theirs.
+	// The tips that lead to the stuck lock and the sales get their lines before other panels get theirs.
 	leading := 0
 	switch tall := sc.Layout.Height >= 24; {
 	case slices.Contains(n.tips, firstSale):
@@ -276,13 +291,16 @@ func (v *View) BeginChange(to text.Safe) {
 // ScrollModes scrolls the table of modes back by so many rows.
 func (v *View) ScrollModes(back int) { v.modesBack += back }
 
-// SelectedLock is the lock of the row under the cursor, "" if there is none, and why the
-// inspector does not see the locks of the shown mode, if so.
+// SelectedLock is the lock of the row under the cursor, or before there is a cursor the stuck one. It is "" if
+// there is none. elsewhere is why the inspector does not see the locks of the shown mode, if so.
 func (v *View) SelectedLock() (name string, elsewhere text.Safe) {
 	_, workers := v.rows()
 	name, _ = v.Selected()
 	if w, _ := draw.Current(&v.List, workers); v.ByWorker {
 		name = w.Resource
+	}
+	if !v.Moved && v.shown.Stuck.Held() {
+		name = v.shown.Stuck.Resource
 	}
 	if what, hasLocks := Inspected(&v.shown.Status); !hasLocks {
 		return name, what

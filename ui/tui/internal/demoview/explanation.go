@@ -26,6 +26,9 @@ type explanation struct {
 	afterwards text.Safe
 }
 
+// isRoutine reports whether it only describes healthy contention.
+func (n explanation) isRoutine() bool { return n.rank == len(explainers) }
+
 // tip suggests keys to press next, and says what they do.
 type tip struct{ keys, does text.Safe }
 
@@ -107,6 +110,8 @@ const pauseKeys text.Safe = "F g 0"
 var healAll = tip{"H", "to heal all faults"}
 
 var twoHolders = tip{failureKeys("failover"), "to see a failover cause two holders, step by step"}
+
+var stuckLock = tip{"b", "to get a lock stuck, inspect it and release it"}
 
 var firstSale = tip{"n", "to see a flash sale oversell without a lock"}
 
@@ -253,7 +258,8 @@ func (m *demoStatus) quorumLost() explanation {
 		}
 		return explanation{text: m.missingText() + why + then, tips: []tip{back, healAll}}
 	}
-	if slices.ContainsFunc(m.locks, func(l lockRow) bool { return l.Holder != "" }) && m.queues() {
+	anyHeld := slices.ContainsFunc(m.locks, func(l lockRow) bool { return l.Holder != "" })
+	if anyHeld && m.queues() && !m.Stuck.Held() {
 		then = " Held locks expire within " + words.Interval(m.TTL) + "."
 	}
 	return explanation{
@@ -299,6 +305,7 @@ func (m *demoStatus) holderHalted() (n explanation) {
 			resumedAfterExpiry := m.leased() && m.recent(x.WokenAt) && !x.LeaseEnded.IsZero()
 			finishedAlone := !x.To.IsZero() && (last || l.visits[i+1].From.After(x.To))
 			switch {
+			case m.isStuckVisit(x): // the guide explains it
 			case standsStill(x):
 				return m.holderPaused(l, x)
 			case x.Died && m.Mode == demo.Advisory && m.recent(x.To):
@@ -318,7 +325,7 @@ func (m *demoStatus) holderHalted() (n explanation) {
 	}
 
 	for _, f := range m.Faults {
-		if f.Pending {
+		if f.Pending && f.Name != "stuck" {
 			who := words.Name(f.Target)
 			if f.Target == demo.Holder {
 				who = "The next worker"
@@ -440,6 +447,9 @@ func (m *demoStatus) contention(stay string) explanation {
 	n := explanation{
 		text: words.Prose("Scenario " + m.Scenario.Name + ": " + m.Scenario.Does + "."),
 		tips: append([]tip{firstSale}, m.faultTips()...),
+	}
+	if m.Mode.CanGetStuck() {
+		n.tips = slices.Insert(n.tips, 0, stuckLock)
 	}
 	if !m.modeInfo.Locks() || len(m.locks) == 0 {
 		n.text = words.Prose("Mode " + string(m.Mode) + ": " + m.modeInfo.Does + ".")

@@ -184,6 +184,7 @@ func (r *FailureRun) body(sc *screen.Context, title text.Safe, h int) []string {
 	w := sc.Layout.Width
 	current := r.current(sc.Wall)
 	all := fn.Map(r.trace.Steps, func(s demo.TraceStep) string { return s.Text })
+	step := "Step " + words.Number(current+1) + " of " + words.Number(len(all))
 	code := r.codeLines(sc)
 	result := r.resultLines(sc)
 	if !r.atEnd(sc.Wall) {
@@ -192,6 +193,11 @@ func (r *FailureRun) body(sc *screen.Context, title text.Safe, h int) []string {
 
 	const rules = 2
 	spare := h - rules - len(timeline(sc, r.trace, current, 0)) - len(result)
+	if spare < 1 && sc.Layout.Short() { // the steps and the result are of more use than a part of the timeline
+		room := max(1, h-1-len(result))
+		steps := draw.Fill(eventLines(sc, w, room, all, current), w, room)
+		return slices.Concat([]string{sc.Rule(w, title, step)}, steps, result)
+	}
 	if spare < len(code)+2 { // a step may take two lines
 		code = nil
 	}
@@ -215,7 +221,6 @@ func (r *FailureRun) body(sc *screen.Context, title text.Safe, h int) []string {
 	margin := draw.Fill(nil, w, marginLines)
 
 	out := slices.Concat(margin, []string{sc.Rule(w, title, "")}, margin, timeline(sc, r.trace, current, gap), margin)
-	step := "Step " + words.Number(current+1) + " of " + words.Number(len(all))
 	out = append(out, sc.Rule(w, step, timelineLegend(sc, r.trace)))
 	return slices.Concat(out, draw.Fill(eventLines(sc, w, room, all, current), w, room), code, margin, result)
 }

@@ -63,6 +63,8 @@ func (m *demoStatus) leaseRemark(sc *screen.Context, w int) text.Safe {
 		return screen.FirstWithin(w, legend, "too few votes")
 	case m.noQuorum():
 		return "no lock can be renewed"
+	case m.Stuck.Held():
+		return ""
 	case m.Mode == demo.Naive:
 		return "the " + ttl + " TTL is not renewed"
 	}
@@ -81,9 +83,7 @@ func (m *demoStatus) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 		Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Pad: pad,
 		Cell: func(l lockRow) (draw.Style, text.Safe) { return sc.Plain, words.Name(l.name) },
 	}
-	workerW := draw.Widest(workerNames(m.Workers), 9, 12, func(name string) text.Safe {
-		return m.workerLabel(sc, name)
-	})
+	workerW := draw.Widest(workerNames(m.Workers), 9, 12, words.Name)
 	if !m.modeInfo.Locks() && m.Mode != "" {
 		return append([]column{name}, m.columnsWithoutLock(sc, workerW)...)
 	}
@@ -128,7 +128,7 @@ func (m *demoStatus) lockColumns(sc *screen.Context) []draw.Column[lockRow] {
 		case l.splitAmongWaiters():
 			none = "-"
 		}
-		return sc.CellOr(none, l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), m.workerLabel(sc, l.Holder))
+		return sc.CellOr(none, l.Holder != "", workerStyle(sc, l.Holder, sc.Strong), words.Name(l.Holder))
 	}}, lease}
 	if m.modeInfo.Service != "" { // its members vote among themselves
 		return columns
@@ -152,7 +152,7 @@ func (m *demoStatus) columnsWithoutLock(sc *screen.Context, workerW int) []draw.
 				return sc.Dim, "none"
 			}
 			first := l.inside[0].Worker
-			named := words.Join(" ", m.workerLetter(sc, first), someOf(visitors(l.inside), 1))
+			named := someOf(visitors(l.inside), 1)
 			count := words.Plural(len(l.inside), "worker", "workers")
 			return workerStyle(sc, first, sc.Strong), screen.FirstWithin(insideW, named, count)
 		}},
@@ -172,7 +172,11 @@ func (m *demoStatus) nameWidth(sc *screen.Context) int {
 
 // addLease adds the time left, and a bar whose full length is the TTL.
 func (m *demoStatus) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w int) {
-	switch left := min(m.TTL, l.Until.Sub(m.now)); {
+	ttl := m.TTL
+	if l.stuck {
+		ttl = m.Stuck.TTL
+	}
+	switch left := min(ttl, l.Until.Sub(m.now)); {
 	case l.Holder == "":
 	case m.Mode == demo.Advisory:
 		ln.Add(sc.Plain, screen.FirstWithin(w, "on disconnect", "on close"))
@@ -183,8 +187,8 @@ func (m *demoStatus) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w i
 	default:
 		timeW := max(text.Width(text.Duration(m.TTL)), text.Width(text.Duration(left)))
 		ln.Add(sc.Plain, sc.FitRight(text.Duration(left), timeW)+" ")
-		if bar := w - timeW - 1; bar > 3 && m.TTL > 0 {
-			sc.AddTTLBar(ln, float64(max(0, left))/float64(m.TTL), left < m.TTL/4, bar)
+		if bar := w - timeW - 1; bar > 3 && ttl > 0 {
+			sc.AddTTLBar(ln, float64(max(0, left))/float64(ttl), left < ttl/4, bar)
 		}
 	}
 }
@@ -213,7 +217,7 @@ func (m *demoStatus) addVotes(
 			return sc.Dim, sc.Glyph.Several
 		case vote == demo.VoteHolder:
 			agree++
-			return workerStyle(sc, l.Holder, sc.Plain), cmp.Or(m.workerLetter(sc, l.Holder), sc.Glyph.This)
+			return workerStyle(sc, l.Holder, sc.Plain), sc.Glyph.This
 		case vote == demo.VoteOther:
 			return workerStyle(sc, l.Others[n.Name], sc.Plain), sc.Glyph.Other
 		}

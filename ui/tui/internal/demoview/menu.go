@@ -203,6 +203,9 @@ func FaultName(s string) text.Safe {
 
 // FaultDone confirms that a fault was injected or healed.
 func FaultDone(a demo.Act) text.Safe {
+	if a.Fault == "stuck" {
+		return "" // the StuckGuide follows it, and a message would soon be outdated
+	}
 	target := text.CleanMax(a.Target, 40)
 	if a.Target == demo.Holder {
 		target = "the next holder"

@@ -32,6 +32,7 @@ type lockRow struct {
 	visits  []*demo.Visit // in the present way, by their beginning
 	inside  []*demo.Visit // those that are not over
 	waiting []demo.Worker // the longest first
+	stuck   bool          // by the fault of that name
 }
 
 func newDemoStatus(s demo.Status, now time.Time) demoStatus {
@@ -50,6 +51,10 @@ func newDemoStatus(s demo.Status, now time.Time) demoStatus {
 
 	for _, name := range s.Locks {
 		l := lockRow{name: name, Hold: s.Holds[name], visits: visits[name]}
+		if name == s.Stuck.Resource {
+			l.stuck = s.Stuck.Held()
+			l.visits = m.withStuckVisit(l.visits)
+		}
 		slices.SortStableFunc(l.visits, func(a, b *demo.Visit) int { return a.From.Compare(b.From) })
 		for _, x := range l.visits {
 			if x.To.IsZero() {
@@ -144,7 +149,7 @@ func matchLock(t *filter.Term, l *lockRow) bool {
 		}
 		return t.Contains("held")
 	case "is":
-		hasProblem := len(l.inside) > 1 || l.paused()
+		hasProblem := len(l.inside) > 1 || l.paused() || l.stuck
 		matchesWaiting := strings.HasPrefix("waiting", t.Value) && len(l.waiting) > 0
 		return matchesWaiting || strings.HasPrefix("problem", t.Value) && hasProblem
 	case "node":

@@ -27,7 +27,7 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 	w := sc.Layout.Inner()
 	t := screen.NewTable(sc, []draw.Column[demo.Worker]{
 		{Title: "WORKER", Width: 9, Most: 20, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return workerStyle(sc, k.Name, sc.Plain), m.workerLabel(sc, k.Name)
+			return workerStyle(sc, k.Name, sc.Plain), words.Name(k.Name)
 		}},
 		{Title: "STATE", Width: 8, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
 			if k.State == demo.Lost || k.State == demo.Stopped || k.State == demo.Crashed {

@@ -23,6 +23,7 @@ type Layout struct {
 	Width, Height int
 	TooSmall      bool
 	Header        int  // lines of the header
+	Footer        int  // lines between the message and the keys
 	Boxed         bool // panes have borders
 	// The panel of the view of locks takes lines below the table or columns beside it,
 	// borders included.
@@ -67,8 +68,8 @@ func NewLayout(w, h int, zoom bool) Layout {
 // and a dialog covers the header.
 func (l Layout) Short() bool { return l.Height < FullHeight }
 
-// Body is the height between the header and the two lines at the bottom.
-func (l Layout) Body() int { return l.Height - l.Header - 2 }
+// Body is the height between the header and the message line.
+func (l Layout) Body() int { return l.Height - l.Header - l.Footer - 2 }
 
 // Inner is the width inside the main pane.
 func (l Layout) Inner() int {

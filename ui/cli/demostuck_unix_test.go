@@ -1,0 +1,58 @@
+//go:build unix
+
+package cli
+
+import (
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/exit"
+)
+
+func TestDemoLeadsThroughAStuckLockOnEmbeddedNodes(t *testing.T) {
+	t.Parallel()
+	followTheDemoToTheDrainedQueue(t, lab.Embedded)
+}
+
+func TestDemoLeadsThroughAStuckLockOnRedisServer(t *testing.T) {
+	t.Parallel()
+	labtest.NeedServer(t)
+	followTheDemoToTheDrainedQueue(t, lab.Process)
+}
+
+// followTheDemoToTheDrainedQueue presses only the keys that the screen names. With one lock the
+// word of the confirmation is known, and few workers and a low limit keep the waits short.
+func followTheDemoToTheDrainedQueue(t *testing.T, kind lab.Kind) {
+	cmd := exec.Command("dlock", "demo", "--kind", string(kind), "--resources=1", "--workers=3")
+	cmd.Args = append(cmd.Args, labtest.Size([]string{"--stuck-after=2s"}, nil)...)
+	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+t.TempDir(), "TERM=xterm", "NO_COLOR=1")
+	y := sitDown(t, cmd)
+
+	y.sees("to get a lock stuck")
+	y.types("b")
+	y.sees("export DLOCK_NODES='127.0.0.1:")
+	y.types("\f") // redraws the lines that have not changed since
+	y.sees("dlock flags it as BLOCKING, and its holder is dead. Press X to release it.")
+	y.types("X")
+	y.sees("to confirm")
+	time.Sleep(500 * time.Millisecond) // the dialog ignores keys that come sooner
+	y.types("eu-west")
+	y.sees("enter to release")
+	time.Sleep(300 * time.Millisecond) // the dialog takes a quicker enter for a paste
+	y.types("\r")
+	y.sees("deleted")
+	y.types("\x1b")
+	y.sees("has drained.")
+	y.types("4")
+	y.sees("none lost, no overlaps")
+
+	y.types("q")
+	code := y.code()
+	if code != exit.OK {
+		t.Errorf("exit code %d", code)
+	}
+}

@@ -1,0 +1,94 @@
+package democmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/demo"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/option"
+	"dlock/ui/text"
+)
+
+// This file prints the last stage of the demo without a terminal: a stuck lock and its release.
+
+// Program runs a dlock command line in this process, with all its output going to out.
+type Program func(ctx context.Context, args, env []string, out io.Writer) error
+
+// stuckAfter is the age at which the demo's inspector flags a lock. The longest healthy hold of a worker is 1.5 TTLs.
+func stuckAfter(conf demo.Config) time.Duration {
+	return (max(conf.TTL, demo.DefaultTTL) * 5 / 3).Round(time.Second)
+}
+
+// playStuck gets a lock stuck, and runs the real commands on it. If the demo ends first, it prints no more.
+func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, limit time.Duration) error {
+	if err := d.Inject(ctx, "stuck", demo.Holder, 0); err != nil {
+		return exit.Errorf(exit.Failure, "the demo cannot get a lock stuck: %s", err)
+	}
+	stuck := awaitStatus(ctx, d, func(s demo.Status) bool {
+		return s.Stuck.Held() && time.Since(s.Stuck.Since) > limit && blocksWorker(s)
+	}).Stuck
+	if hasEnded(ctx, d) || !stuck.Held() {
+		return nil
+	}
+
+	after := option.ShortDuration(limit)
+	_, err := fmt.Fprintf(f.Stdout, stuckIntro, stuck.Worker, stuck.Resource, option.ShortDuration(stuck.TTL), after)
+	if err != nil {
+		return err
+	}
+	// None of the user's settings apply to these nodes, and the audit log is for real locks.
+	env := []string{"DLOCK_NODES=" + strings.Join(d.URLs(), " "), "DLOCK_CONFIG=none", "DLOCK_AUDIT=none"}
+	if f.OutputOptions(f.Stdout).ASCII {
+		env = append(env, "DLOCK_ASCII=true")
+	}
+	// The nodes share this machine with the workers, so one that is late is not down.
+	env = append(env, "DLOCK_TIMEOUT=5s")
+	for _, args := range [][]string{{"ls", "--stuck-after", after}, {"release", stuck.Key(), "--token", stuck.Token}} {
+		if _, err := fmt.Fprintf(f.Stdout, "$ dlock %s\n", text.Shell(args...)); err != nil {
+			return err
+		}
+		if err := dlock(ctx, args, env, f.Stdout); err != nil {
+			return err
+		}
+	}
+
+	stuck = awaitStatus(ctx, d, func(s demo.Status) bool { return s.Stuck.Next != "" }).Stuck
+	if stuck.Next == "" {
+		return nil
+	}
+	_, err = fmt.Fprintf(f.Stdout, stuckOutcome, stuck.Next, stuck.Worker)
+	return err
+}
+
+const stuckIntro = `
+Stuck lock: %s crashed while holding %s, which has a TTL of %s.
+The demo has dlock flag it after only %s.
+`
+
+const stuckOutcome = `The next holder is %s. This was safe because %s was dead: a release does not stop
+the holder, so always check the holder first.
+`
+
+// blocksWorker reports whether a worker has waited for the stuck lock for long enough to be in its queue.
+func blocksWorker(s demo.Status) bool {
+	return slices.ContainsFunc(s.Workers, func(w demo.Worker) bool {
+		return w.State == demo.Waiting && w.Resource == s.Stuck.Resource && time.Since(w.Since) > time.Second
+	})
+}
+
+// awaitStatus returns the first status that is reached, or the last one within stageLimit.
+func awaitStatus(ctx context.Context, d Demo, reached func(demo.Status) bool) demo.Status {
+	deadline := time.Now().Add(stageLimit)
+	for {
+		s := d.Status()
+		if reached(s) || time.Now().After(deadline) || !runsFor(ctx, d, stagePoll) {
+			return s
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package tui
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dlock/demo"
+	"dlock/inspect"
+	"dlock/ui/tui/internal/demoview"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+)
+
+// This file leads through the demo's stuck lock: from the fault to the view of locks, and on to the release.
+
+// stuckState is how far the user has followed the demo's stuck lock.
+type stuckState struct {
+	// selected is the token of the last stuck lock that the cursor was moved to.
+	selected string
+	// The outcome of the lock that ended at endedAt is shown until a time, or until the user returns to the demo.
+	endedAt, until time.Time
+	view           view // after the previous message
+}
+
+// outcomeTime lets a queue of all workers drain.
+const outcomeTime = 45 * time.Second
+
+// makeStuck injects the fault unless it is active, and turns to the locks.
+func (a *App) makeStuck() cmd {
+	a.goTo(viewLocks)
+	a.stuck.selected = ""
+	if a.demo.Latest.Stuck.Active() {
+		return nil
+	}
+	return a.ask(demoview.Action{Act: demo.Act{Fault: "stuck", Target: demo.Holder}})
+}
+
+// stuckLock is the demo's stuck lock as the inspector has it, or nil.
+func (a *App) stuckLock() *inspect.Lock {
+	s := a.demo.Latest.Stuck
+	if !s.Held() {
+		return nil
+	}
+	return fn.Find(a.shown.Locks, func(l *inspect.Lock) bool {
+		hasToken := slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool { return o.Token == s.Token })
+		return l.ID.Key == s.Key() && hasToken
+	})
+}
+
+// followStuck runs after each message. It selects a new stuck lock, and makes room for the guide.
+func (a *App) followStuck() {
+	s := a.demo.Latest.Stuck
+	if s.Injected.IsZero() && a.lay.Footer == 0 {
+		return
+	}
+	l := a.stuckLock()
+	if l != nil && a.stuck.selected != s.Token && a.locks.SelectID(l.ID) {
+		a.stuck.selected = s.Token
+		a.locks.MovedAt = a.now
+	}
+
+	isCovered := a.dialog.Open() && a.now.Before(a.stuck.until)
+	switch {
+	case !s.Ended.Equal(a.stuck.endedAt) || isCovered:
+		a.stuck.endedAt = s.Ended
+		a.stuck.until = a.now.Add(outcomeTime)
+	case a.view == viewDemo && a.stuck.view != viewDemo:
+		a.stuck.until = time.Time{}
+	}
+	a.stuck.view = a.view
+
+	footer := len(a.stuckGuide(&screen.Context{Styles: a.styles, Layout: a.lay}))
+	if footer != a.lay.Footer {
+		a.lay.Footer = footer
+		for _, v := range a.views {
+			v.Resize(a.lay)
+		}
+	}
+}
+
+// stuckGuide has the lines above the keys that explain the stuck lock, if there is one.
+func (a *App) stuckGuide(sc *screen.Context) []string {
+	const leastTable = 5
+	s := a.demo.Latest.Stuck
+	isCurrent := s.Active() || !s.Ended.IsZero() && a.now.Before(a.stuck.until)
+	isCovered := a.dialog.Open() || a.menu != nil || a.help != nil || a.lay.TooSmall
+	if !isCurrent || isCovered || a.view&(viewDemo|viewLocks|viewDetail) == 0 {
+		return nil
+	}
+
+	guide := demoview.StuckGuide{
+		Status:     &a.demo.Latest,
+		Lock:       a.stuckLock(),
+		StuckAfter: cmp.Or(a.conf.StuckAfter, inspect.DefaultStuckAfter),
+		OnDemo:     a.view == viewDemo,
+		ReadOnly:   a.forbidden() != "",
+	}
+	if guide.OnDemo {
+		name, _ := a.demo.SelectedLock()
+		guide.Selected = name == s.Resource
+	} else {
+		l := a.subject()
+		guide.Selected = l != nil && l.ID.Key == s.Key()
+	}
+	return guide.Lines(sc, a.lay.Body()+a.lay.Footer-a.lay.Below-leastTable)
+}
+
+func (a *App) nothingToReleaseInDemo() bool { return !a.demo.Moved && !a.demo.Latest.Stuck.Held() }
+
+// releaseDemoLock opens the release dialog for the lock under the demo's cursor, or else for the stuck one.
+func (a *App) releaseDemoLock() cmd {
+	if a.nothingToReleaseInDemo() {
+		return a.tell("no lock is stuck; press b to get one stuck")
+	}
+	return a.withDemoLock(func(l *inspect.Lock) cmd { return a.openRelease("", []*inspect.Lock{l}, nil) })
+}
+
+// checkedLab is a [Lab] whose checker must know of force-releases.
+type checkedLab interface {
+	BeforeRelease(token string)
+}
+
+var _ checkedLab = (*demo.Demo)(nil)
+
+func (w *backend) announceRelease(p *inspect.Plan, dryRun bool) {
+	lab, isChecked := w.lab.(checkedLab)
+	if isChecked && !dryRun {
+		lab.BeforeRelease(p.Token)
+	}
+}

@@ -1,0 +1,101 @@
+package tui
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo"
+	"dlock/inspect"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+)
+
+// demoStuck has the mail lock of the incident stuck for longer than the demo remembers visits.
+func demoStuck() demo.Status {
+	s := demoWell()
+	for i := range s.Nodes {
+		s.Nodes[i].Addr = fmt.Sprint("127.0.0.1:", 20001+i)
+	}
+	s.Stuck = demo.StuckLock{
+		Worker: "worker-4", Resource: mailLock, TTL: time.Hour, Injected: secondsAgo(23), Since: secondsAgo(22),
+	}
+	l := fn.Find(incident().Locks, func(l *inspect.Lock) bool { return l.ID.Key == s.Stuck.Key() })
+	s.Stuck.Token = l.Owners[0].Token
+	s.Inside = nil
+	s.Workers[3].State = demo.Crashed
+	s.Holds[mailLock] = demo.Hold{Holder: "worker-4", Until: secondsAgo(-3000.9), Votes: allVote(demo.VoteHolder)}
+	return s
+}
+
+func TestTheStuckLockIsOneKeyAwayAtEverySize(t *testing.T) {
+	for _, w := range []int{screen.MinWidth, 80, 100, 160} {
+		for _, h := range []int{screen.MinHeight, 10, 12, 15, 16, 20, 24, 36} {
+			s, l := demoScreen(t, w, h, demoWell())
+			s.mustShow("to get a lock stuck", mailLock, "worker-4", "●")
+			s.press("b")
+			if len(l.did) != 1 || !strings.HasPrefix(l.did[0], "stuck holder") || s.app.view != viewLocks {
+				t.Fatalf("b did %q, and shows the view %s", l.did, s.app.view.name())
+			}
+
+			l.status = demoStuck()
+			s.tick()
+			s.mustShow("flag it after", "esc back")
+			if s.app.subject().ID.Key != l.status.Stuck.Key() {
+				t.Errorf("%s is selected", s.app.subject().ID.Key)
+			}
+			s.press("4")
+			s.mustShow("Press X to release it.", mailLock, "50m00s", "q quit")
+			s.press("X")
+			s.mustShow("Force-release", mailLock)
+		}
+	}
+}
+
+func TestTheCommandsForASecondTerminalCanBePasted(t *testing.T) {
+	commands := regexp.MustCompile(`export DLOCK_NODES='(127\.0\.0\.1:2000\d\s*){5}' DLOCK_STUCK_AFTER=\d+s;\s+dlock why\s`)
+	for _, size := range [][2]int{{80, 24}, {100, 24}, {120, 36}, {160, 12}} {
+		s, _ := demoScreen(t, size[0], size[1], demoStuck())
+		if !commands.MatchString(s.view()) {
+			t.Errorf("no commands on:\n%s", s.view())
+		}
+	}
+}
+
+func TestTheGuideFollowsTheQueue(t *testing.T) {
+	s, l := demoScreen(t, 80, 24, demoStuck())
+	s.mustShow("3 waiting.", "w4━━━━━━━━")
+	s.press("down")
+	s.mustShow("Select it")
+
+	l.status.Stuck.Ended = secondsAgo(3) // before worker-6 came
+	l.status.Stuck.Queued = 2
+	l.status.Stuck.Next = "worker-3"
+	l.status.Workers[2].State = demo.Working
+	s.tick()
+	s.mustShow("worker-4's lock was removed and worker-3 was next; 1 of 2 still queued.", "does not stop the holder")
+	l.status.Workers[7].State = demo.Working
+	s.tick()
+	s.mustShow("the queue of 2 has drained.")
+
+	s.now = s.now.Add(outcomeTime)
+	s.tick()
+	s.mustShow("to get a lock stuck")
+}
+
+func TestTheKeysOfTheStuckLockSayWhatTheyNeed(t *testing.T) {
+	s, _ := demoScreen(t, 80, 24, demoWell())
+	s.press("X")
+	s.mustShow("no lock is stuck; press b")
+
+	s, _ = demoScreen(t, 80, 24, demoWith(func(s *demo.Status) { s.Mode = demo.None }))
+	s.press("b")
+	s.mustShow("press m 5 first")
+
+	s = loaded(t, 80, 24, Config{Lab: &fakeLab{status: demoStuck()}, ReadOnly: "--read-only"})
+	s.tick()
+	s.press("X")
+	s.mustShow("release is disabled", "press H to heal it")
+}

@@ -1,0 +1,80 @@
+package demoview
+
+import (
+	"slices"
+
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/screen"
+)
+
+// renderShort draws the view in a short pane: one panel, and below it the explanation without a frame.
+func (v *View) renderShort(sc *screen.Context) []string {
+	const titles = 2    // of the panel and of the columns
+	const leastRows = 2 // a smaller table shows no contention
+	h := panelsHeight(sc)
+	locks, workers := v.rows()
+	showsSale := isSale(&v.shown.Status) && !v.ByWorker
+
+	spare := h - titles - leastRows
+	if v.explanation.isRoutine() {
+		spare = h - titles - len(locks)
+	}
+	if showsSale {
+		spare = h - 1 - digitHeight
+	}
+	notes := v.shortExplanation(sc, max(1, spare))
+	h -= len(notes)
+
+	var p panel
+	switch {
+	case showsSale:
+		p = v.shown.stockPanel(sc)
+	case v.ByWorker:
+		p = v.workersPanel(sc, workers)
+	default:
+		shown, cursor, part := v.choose(sc, locks, max(1, h-titles))
+		p = v.locksPanel(sc, shown, cursor, part)
+	}
+	lines, remark := p.draw(h - 1)
+	return append(sc.FramedIn(h, p.title, remark, lines), notes...)
+}
+
+// shortExplanation has at most h lines. If the text and the tips do not both fit, the tips stay only
+// while nothing has happened.
+func (v *View) shortExplanation(sc *screen.Context, h int) []string {
+	if v.guideExplains(sc) {
+		return nil
+	}
+	n := v.presentExplanation()
+	w := sc.Layout.Width
+	lines := draw.Hanging(draw.NewLine(w), 1, sc.Plain, n.text)
+	tips := tipsLine(sc, n.tips)
+	switch {
+	case len(lines)+len(tips) <= h:
+		return slices.Concat(lines, tips)
+	case n.isRoutine():
+		return tips
+	case len(lines) <= h:
+		return lines
+	}
+	return []string{sc.MessageLine(sc.Plain, n.text)}
+}
+
+// tipsLine has the tips that fit into one line. It is empty without tips.
+func tipsLine(sc *screen.Context, tips []tip) []string {
+	if len(tips) == 0 {
+		return nil
+	}
+	ln := draw.NewLine(sc.Layout.Width).Add(sc.Dim, " press ")
+	for i, t := range tips {
+		if i > 0 {
+			if text.Width(";  "+t.keys+" "+t.does) > ln.Room() {
+				break
+			}
+			ln.Add(sc.Plain, ";  ")
+		}
+		ln.Add(sc.Key, t.keys).Add(sc.Plain, " "+t.does)
+	}
+	return []string{ln.String()}
+}
