@@ -10,6 +10,7 @@ const (
 	NoteNoTTL      text.Safe = "no TTL"
 	NoteLeader     text.Safe = "leader?"
 	noteTwoHolders text.Safe = "two holders?"
+	noteStarvation text.Safe = "starvation?"
 	noteStuck      text.Safe = "may be stuck"
 	noteWaiters    text.Safe = "clients wait"
 	noteData       text.Safe = "may be data"
@@ -24,6 +25,8 @@ func (c Case) Note() text.Safe {
 		return ""
 	case c.mayOverlap():
 		return noteTwoHolders
+	case c.SoleWinner != "":
+		return noteStarvation
 	case c.LacksTTL, neverExpires:
 		return NoteNoTTL
 	case c.Suspicion == Unusual, c.OutlastsSimilar:

@@ -1,0 +1,59 @@
+package judge
+
+import (
+	"time"
+
+	"dlock/inspect/internal/holds"
+)
+
+// soleWinner returns the client that keeps acquiring the lock while another has waited for long, or "".
+// A long wait alone is no starvation: clients that take fair turns each wait for several holds.
+func (l *Lock) soleWinner(usual holds.Usual, now time.Time) string {
+	if l.Traced == nil || len(l.Traced.Holds) == 0 {
+		return ""
+	}
+	latest := l.Traced.Holds[len(l.Traced.Holds)-1]
+	if now.Sub(latest.Start) >= holds.NormalWait(usual) { // that hold is stuck, or the trace has ended
+		return ""
+	}
+	for _, wait := range l.Traced.Waits {
+		if wait.Last.Sub(wait.First) < holds.LongWait {
+			continue
+		}
+		winner := soleWinnerDuring(wait, l.Traced.Holds)
+		if winner != "" {
+			return winner
+		}
+	}
+	return ""
+}
+
+// soleWinnerDuring returns the client that had all attributed holds since a wait began, if there were several.
+// A client is a host, since it may use a pool. On the waiter's own host, only its connection identifies it.
+func soleWinnerDuring(wait TracedWait, all []TracedHold) (winner string) {
+	const minWins = 3
+	waitingHost := HeardClient{Addr: wait.Addr}.Host()
+	wins := 0
+	for _, h := range all {
+		endedBefore := !h.End.IsZero() && !h.End.After(wait.First)
+		if h.Addr == "" || endedBefore {
+			continue
+		}
+		client := HeardClient{Addr: h.Addr}.Host()
+		if client == waitingHost {
+			client = h.Addr
+		}
+		if client == wait.Addr || winner != "" && client != winner {
+			return ""
+		}
+		winner = client
+		// Some leaders let their lock expire, and acquire it again.
+		if h.Start.After(wait.First) && h.Ending != holds.Expired {
+			wins++
+		}
+	}
+	if wins < minWins {
+		return ""
+	}
+	return winner
+}
