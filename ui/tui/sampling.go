@@ -23,6 +23,8 @@ const notSampled text.Safe = "Redis only"
 type sampling struct {
 	stop    context.CancelFunc
 	failure text.Safe // the last notice from Config.SampleFailure
+	// continuousAt is when the trace was last continuous, or else when it had its first results.
+	continuousAt time.Time
 }
 
 type samplingEndedMsg struct {
@@ -48,7 +50,20 @@ func (a *App) noteTrace(s *inspect.Snapshot) {
 	}
 	if slices.ContainsFunc(s.Locks, func(l *inspect.Lock) bool { return isBeingTraced(s, l) }) {
 		a.traced[s.Target.DB] = s.At
+		isContinuous := func(l *inspect.Lock) bool { return isBeingTraced(s, l) && l.Heard.Continuous }
+		if a.sampling.continuousAt.IsZero() || slices.ContainsFunc(s.Locks, isContinuous) {
+			a.sampling.continuousAt = s.At
+		}
 	}
+}
+
+// traceHasGaps reports whether the trace keeps missing commands, as it does on a busy server.
+func (a *App) traceHasGaps() bool {
+	const timeToBecomeContinuous = 5 * time.Second
+	if a.sampling == nil {
+		return false
+	}
+	return a.traced[a.shown.Target.DB].Sub(a.sampling.continuousAt) >= timeToBecomeContinuous
 }
 
 func isBeingTraced(s *inspect.Snapshot, l *inspect.Lock) bool {

@@ -100,7 +100,7 @@ func unscanned(p inspect.Progress) text.Safe {
 	if p.Percent > 0 {
 		covered = append(covered, part(p.Percent)+onlyIf(len(covered) > 0, " other")+" keys")
 	}
-	const missing = "locks that no client used, among the keys that the scan had not reached"
+	const missing = "locks among the keys that the scan had not reached"
 	return missing + onlyIf(len(covered) > 0, " (it covered "+Join(", ", covered...)+")")
 }
 

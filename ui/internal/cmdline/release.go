@@ -69,7 +69,7 @@ func Release(l *inspect.Lock, target inspect.Target, access Access) Releases {
 			" of "+text.Count(len(holders))+" holders, the oldest first.")
 	}
 	if !identified {
-		notes = append(notes, "Nothing tells this hold from the next one, so the release asks for confirmation.")
+		notes = append(notes, "The release would also remove a new holder's lock with the same value, so it asks for confirmation.")
 	}
 	return Releases{Commands: commands, Note: sentences(notes...)}
 }

@@ -56,7 +56,7 @@ func (c explainedLock) overlapVerdict() text.Safe {
 func (c explainedLock) overlapSteps() []Step {
 	var advice text.Safe = "Check whether two clients have done the same work."
 	if c.ReleasedLate {
-		advice += " Hosts that run each other's queued jobs can look the same."
+		advice += " Hosts that run each other's queued jobs can cause a false warning."
 	}
 	steps := []Step{c.follow(advice, "To find the cause:", "2m")}
 	if c.changesHands() || c.Lock.Hot() || c.Holder.Alive() {

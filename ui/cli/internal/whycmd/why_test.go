@@ -307,3 +307,21 @@ func TestAnArgumentIsAKeyOrAGlob(t *testing.T) {
 		}
 	}
 }
+
+func TestABudgetIsAdvisedOnlyIfItHelps(t *testing.T) {
+	for _, c := range []struct {
+		throttled     bool
+		bytes, budget int64
+		wantMB        int
+	}{
+		{true, 2_500_000, who.DefaultBudget, 3},
+		{true, 90_000_000, who.DefaultBudget, 10},
+		{true, 90_000_000, 10_000_000, 0},
+		{false, 2_500_000, who.DefaultBudget, 0},
+	} {
+		got := betterBudgetMB([]who.Server{{Throttled: c.throttled, Bytes: c.bytes, Heard: time.Second}}, c.budget)
+		if got != c.wantMB {
+			t.Errorf("%+v: %d MB", c, got)
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package diagnosis
+
+import (
+	"dlock/inspect"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// A holder that was not seen to be alive may still be running. This file decides when that rules out a release,
+// and words the doubt that goes with any other.
+
+// expiresOrRenewsSoon reports whether a minute will either free the lock or show that its holder is running.
+// A healthy leader is in this state until dlock has seen its first renewal.
+func (c Case) expiresOrRenewsSoon() bool {
+	return c.Lock.OnRedis() && c.FreesItself && !c.Holder.RenewedByWaiters
+}
+
+// mayRenewRarely reports whether less than half of the TTL is known to have passed, in a group without history.
+// Many leaders renew only then.
+func (c Case) mayRenewRarely() bool {
+	left, expires := c.Lock.Expiry.Remaining(c.at)
+	wasNeverRenewed := c.Holder.Renewal == inspect.RenewalUnknown || c.Holder.Renewal == inspect.RenewalAbsent
+	return expires && wasNeverRenewed && !c.Usual.Known && c.Holder.Quiet < left
+}
+
+// waitForEvidence returns the step that replaces the release of a lock without an alarm, if it is too early for one.
+func (c explainedLock) waitForEvidence() (step Step, isTooEarly bool) {
+	// A lock that its waiters renew never expires, and its age may restart with each attempt.
+	if !c.Lock.OnRedis() || c.Holder.Alive() || c.Holder.RenewedByWaiters {
+		return Step{}, false
+	}
+	switch {
+	case c.expiresOrRenewsSoon():
+		step = c.waitAMinute("Within a minute it expires, or a renewal shows that its holder is running.")
+		step.Short = "Wait: it soon expires or is renewed."
+	case !c.isOld(c.now):
+		step = c.waitAMinute("It is too early to tell whether this hold ends or stays.")
+		step.Short = "Wait to see whether this hold ends."
+	default:
+		return Step{}, false
+	}
+	return step, true
+}
+
+// doubt names what else looks like an abandoned lock, and what tells them apart. A release never stands without it.
+func (c explainedLock) doubt() (long, short text.Safe) {
+	switch {
+	case c.mayBeData():
+		const data = "First make sure in the code that this is a lock: data such as a daily key must not be deleted."
+		leader := onlyIf(c.mayRenewRarely(), "Its holder may be a leader that renews rarely.")
+		return words.Join(" ", data, leader), "Make sure that the key is a lock, not data."
+	case c.FreesItself && !c.isKeptByWaiters():
+		return "It expires soon unless it is renewed, so release it only if work cannot wait.",
+			"Let it expire if work can wait."
+	case c.Conclusion == inspect.SeemsAbandoned:
+		return "", ""
+	case c.Usual.Known || c.Lock.Expiry.Never:
+		return c.doubtAboutHolder(), "It may be in use."
+	}
+	const marker = "Some keys, such as a daily key, are meant to stay, so look at the code."
+	return c.doubtAboutHolder() + " " + marker, "It may be in use."
+}
+
+func (c Case) doubtAboutHolder() text.Safe {
+	if c.mayRenewRarely() {
+		return "Its holder may be dead, still working, or a leader that renews rarely."
+	}
+	return "Its holder may be dead or still working."
+}
