@@ -425,11 +425,11 @@ func conclude(ctx context.Context, f *runLog, in *cmdutil.Connection, r result) 
 
 	code := exit.OK
 	missing := r.missing()
-	whole := f.WholeKeys(ctx, in, inspect.Snapshot{}, missing)
+	matches, _ := f.MatchNames(ctx, in, inspect.Snapshot{}, missing)
 	for _, key := range missing {
 		hint := ""
-		if whole[key] != "" {
-			hint = " (" + cmdutil.WholeKeyHint(whole[key]) + ")"
+		if len(matches[key]) > 0 {
+			hint = " (" + matches.Hint(key) + ")"
 		}
 		f.Warnf("no such lock, and no client used it as a lock during the sample: %s%s", text.Argument(key), hint)
 		code = exit.NotThere

@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"dlock/ui/cli/internal/exit"
+)
+
+func TestWhyAnswersForANameWithoutItsPrefix(t *testing.T) {
+	in := newClientSite(t)
+	const key = "shop:lock:order:4"
+	in.abandon(key, 3)
+	in.abandon("shop:lock:order:42", 0)
+	in.admin.Set(t.Context(), "order:4:id", uniqueToken, 0)
+	in.evidence = []awaited{attemptsTraced(30, key), keyPolled("shop:lock:order:42")}
+
+	one := in.why("There is no key order:4. One lock", "order:4", "--for", "1s")
+	wantCode(t, one, exit.Trouble)
+	wantOnEitherStream(t, one, "dlock release "+key+" ", "!order:42", "!no command")
+	several := in.why("2 locks have that name", "order", "--for", "1s")
+	wantOnEitherStream(t, several, "BLOCKING", "shop:lock:order:42", "!dlock release")
+
+	written := in.why(key, "order:4", "--for", "1s", "-o", "json").out
+	wantJSON(t, "why", written)
+	var doc struct{ Verdicts, Matches []struct{ Key string } }
+	err := json.Unmarshal([]byte(written), &doc)
+	if err != nil || doc.Verdicts[0].Key != "order:4" || len(doc.Matches) != 1 || doc.Matches[0].Key != key {
+		t.Errorf("%v: %s", err, written)
+	}
+}
+
+func TestOnlyReadingCommandsOnATerminalFollowAName(t *testing.T) {
+	in := newClientSite(t)
+	token := in.abandon("shop:lock:order:4", 0)
+	in.abandon("shop:lock:order:42", 0)
+	in.abandon("session:order:4", 0)
+	run := func(isTerminal bool, args ...string) ending {
+		var out, errs strings.Builder
+		p := newProgram(nil, strings.NewReader(""), &out, &errs)
+		p.Terminal = func(any) (int, bool) { return 200, isTerminal }
+		code := p.main(t.Context(), append(args, "--node", in.server.URL(), "--timeout", "10s"))
+		e := ending{code: code, out: out.String(), err: errs.String()}
+		wantCode(t, e, exit.NotThere)
+		return e
+	}
+	run(true, "release", "order:4", "--token", token, "--audit", "none")
+	wantOnEitherStream(t, run(true, "get", "order:4"), "shop:lock:order:4 exists", "HELD", "!order:42", "!session:")
+	wantOnEitherStream(t, run(true, "get", "order"), "shop:lock:order:4 is HELD", "shop:lock:order:42 is HELD")
+	wantOnEitherStream(t, run(false, "get", "order:4"), "!shop:")
+}

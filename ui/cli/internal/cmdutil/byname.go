@@ -1,0 +1,88 @@
+package cmdutil
+
+import (
+	"context"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// NameMatches maps names that are no keys to the stored locks that have them, by [diagnosis.HasName].
+type NameMatches map[string][]*inspect.Lock
+
+// MatchNames is [Factory.WholeKeys] under any prefix, for commands that only read. It also returns the snapshot that
+// has the locks. It scans only for a person, since a script may check a free lock many times a second.
+func (f *Factory) MatchNames(
+	ctx context.Context, c *Connection, s inspect.Snapshot, names []string,
+) (NameMatches, inspect.Snapshot) {
+	const mostRead = 100
+	whole := f.WholeKeys(ctx, c, s, names)
+	var keys []string
+	if f.IsReadByPerson() {
+		keys = f.searchNames(ctx, c, names)
+		keys = keys[:min(len(keys), mostRead)]
+	}
+	for _, key := range whole {
+		keys = append(keys, key)
+	}
+	if len(keys) == 0 {
+		return nil, inspect.Snapshot{}
+	}
+
+	slices.Sort(keys)
+	read, _ := c.Get(ctx, slices.Compact(keys)...) // a failed read costs only the hint
+	matches := make(NameMatches)
+	for _, name := range names {
+		for _, l := range read.Locks {
+			isMeant := l.ID.Key == whole[name] || l.ID.Key != name && diagnosis.HasName(l.ID.Key, name)
+			if isMeant && IsStored(l) {
+				matches[name] = append(matches[name], l)
+			}
+		}
+	}
+	return matches, read
+}
+
+// IsReadByPerson reports whether the output is text on a terminal.
+func (f *Factory) IsReadByPerson() bool {
+	_, isTerminal := f.Terminal(f.Stdout)
+	return isTerminal && f.Format == "text"
+}
+
+func (f *Factory) searchNames(ctx context.Context, c *Connection, names []string) []string {
+	var globs []string
+	for _, name := range names {
+		globs = append(globs, "*"+QuoteGlob(name)+"*")
+	}
+	return slices.DeleteFunc(f.SearchForHint(ctx, c, globs), func(key string) bool {
+		hasName := slices.ContainsFunc(names, func(name string) bool { return diagnosis.HasName(key, name) })
+		// A glob makes a lock of any token.
+		seemsData := dialect.NamedLikeData(key) || dialect.NamedLikeSecret(key)
+		return !hasName || seemsData && !dialect.SaysLock(key)
+	})
+}
+
+// Hint names the locks that have a name, or is "".
+func (m NameMatches) Hint(name string) string {
+	const mostNamed = 5
+	locks := m[name]
+	switch len(locks) {
+	case 0:
+		return ""
+	case 1:
+		return WholeKeyHint(locks[0].ID.Key)
+	}
+	var listed text.Safe
+	for _, l := range locks[:min(len(locks), mostNamed)] {
+		listed = words.Join(", ", listed, text.Argument(l.ID.Key)+" is "+words.StatusWord(wording.ShownStatus(l)))
+	}
+	if len(locks) > mostNamed {
+		listed += ", among others"
+	}
+	return string(listed) + "; use the full key"
+}
