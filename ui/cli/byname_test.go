@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/who"
 )
 
 func TestWhyAnswersForANameWithoutItsPrefix(t *testing.T) {
@@ -14,7 +16,11 @@ func TestWhyAnswersForANameWithoutItsPrefix(t *testing.T) {
 	in.abandon(key, 3)
 	in.abandon("shop:lock:order:42", 0)
 	in.admin.Set(t.Context(), "order:4:id", uniqueToken, 0)
-	in.evidence = []awaited{attemptsTraced(30, key), keyPolled("shop:lock:order:42")}
+	isFlagged := func(r who.Report) bool {
+		l := cmdutil.LocksByKey(r.Polling.Last.Locks)[key]
+		return l != nil && l.Status().Problem()
+	}
+	in.evidence = []awaited{isFlagged, keyPolled("shop:lock:order:42")}
 
 	one := in.why("There is no key order:4. One lock", "order:4", "--for", "1s")
 	wantCode(t, one, exit.Trouble)

@@ -78,7 +78,7 @@ func TestMariaDBFromListToKill(t *testing.T) {
 		code, out := run(url, "why", "--for", "1s")
 		return code == exit.OK && strings.Contains(out, "(rails-migrations)") && !strings.Contains(out, "performance_schema")
 	})
-	dlock(url, exit.OK, "Similar names", "why", "rails-migrations", "--for", "2s")
+	dlock(url, exit.OK, "One lock with that name", "why", "rails-migrations", "--for", "2s")
 	dlock(url, exit.OK, fmt.Sprintf("KILL %d ", migration.ID), "why", "prisma_migrate", "--for", "1s")
 }
 

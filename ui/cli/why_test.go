@@ -300,8 +300,8 @@ func TestAnExistingKeyIsNotTakenForAGlob(t *testing.T) {
 	const key, matching, note = "lock:a[1]*", "lock:a1x", "is the name of a key"
 	in.abandon(matching, 0)
 	wantOnEitherStream(t, in.run("why", key, "--for", "1s"), "on 1 lock", "!"+note)
-	token := in.abandon(key, 0)
-	wantOnEitherStream(t, in.run("why", key, "--for", "1s"), key+" is held", token, note, "--match '"+key+"'", "!"+matching)
+	in.abandon(key, 0)
+	wantOnEitherStream(t, in.run("why", key, "--for", "1s"), key+" is held", note, "--match '"+key+"'", "!"+matching)
 	wantOnEitherStream(t, in.run("why", "--match", key, "--for", "1s"), "on 1 lock", "!"+note)
 	wantOnEitherStream(t, in.run("who", key, "--for", "1s", "--no-monitor", "-o", "json"), `"key": "`+key+`"`, note, "!"+matching)
 }

@@ -51,7 +51,7 @@ func TestWhyAboutIdlePostgresSessions(t *testing.T) {
 	session("select pg_advisory_lock(hashtext('billing'))")
 	reader := session("begin; select from orders")
 	awaitAnswer(`seen only while a client waits`, reader.Config().Database+"/table:orders")
-	awaitAnswer(`Similar names: \w+/2091003772`, "nightly")
+	awaitAnswer(`One lock with that name was found:\s+\w+/2091003772`, "nightly")
 	awaitAnswer(`(?s)(?:(?:\(nightly\)|\(billing\)|/transaction:).*){3}`)
 
 	retrying, giveUp := context.WithCancel(t.Context())

@@ -114,3 +114,21 @@ func TestTheBlockingLocksOfALeakShareOneRow(t *testing.T) {
 	snap.Locks[8].Findings = []inspect.Finding{{ID: "leak", Severity: inspect.Medium}}
 	foldedScreen(t, 120, 36, Config{}, snap).mustShow(" 7 locks")
 }
+
+func TestTheHeadlineSaysThatATraceKeepsMissingCommands(t *testing.T) {
+	t.Parallel()
+	l := plainLock("lock:a", "h", time.Minute)
+	s := foldedScreen(t, 160, 36, traceable(new([][]string)), onNodes(1, l))
+	s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now})
+	load := func(after time.Duration, continuous bool) {
+		s.now = t0.Add(after)
+		snap := onNodes(1, l.WithHeard(inspect.Heard{At: s.now, Continuous: continuous}))
+		snap.At = s.now
+		s.load(snap)
+	}
+	load(0, false)
+	load(6*time.Second, false)
+	s.mustShow("no problem seen, but the trace has gaps", "--match")
+	load(7*time.Second, true)
+	s.mustShow("NO PROBLEMS")
+}

@@ -23,8 +23,8 @@ const notSampled text.Safe = "Redis only"
 type sampling struct {
 	stop    context.CancelFunc
 	failure text.Safe // the last notice from Config.SampleFailure
-	// continuousAt is when the trace was last continuous, or else when it had its first results.
-	continuousAt time.Time
+	// gapsSince is since when no result has been from a continuous trace, or zero.
+	gapsSince time.Time
 }
 
 type samplingEndedMsg struct {
@@ -51,8 +51,10 @@ func (a *App) noteTrace(s *inspect.Snapshot) {
 	if slices.ContainsFunc(s.Locks, func(l *inspect.Lock) bool { return isBeingTraced(s, l) }) {
 		a.traced[s.Target.DB] = s.At
 		isContinuous := func(l *inspect.Lock) bool { return isBeingTraced(s, l) && l.Heard.Continuous }
-		if a.sampling.continuousAt.IsZero() || slices.ContainsFunc(s.Locks, isContinuous) {
-			a.sampling.continuousAt = s.At
+		if slices.ContainsFunc(s.Locks, isContinuous) {
+			a.sampling.gapsSince = time.Time{}
+		} else if a.sampling.gapsSince.IsZero() {
+			a.sampling.gapsSince = s.At
 		}
 	}
 }
@@ -60,10 +62,10 @@ func (a *App) noteTrace(s *inspect.Snapshot) {
 // traceHasGaps reports whether the trace keeps missing commands, as it does on a busy server.
 func (a *App) traceHasGaps() bool {
 	const timeToBecomeContinuous = 5 * time.Second
-	if a.sampling == nil {
+	if a.sampling == nil || a.sampling.gapsSince.IsZero() {
 		return false
 	}
-	return a.traced[a.shown.Target.DB].Sub(a.sampling.continuousAt) >= timeToBecomeContinuous
+	return a.live.At.Sub(a.sampling.gapsSince) >= timeToBecomeContinuous
 }
 
 func isBeingTraced(s *inspect.Snapshot, l *inspect.Lock) bool {

@@ -49,7 +49,7 @@ func TestANameStandsForLocksOnlyIfItIsNoKey(t *testing.T) {
 		"and data":  {func(s *scene, _ *Run) { s.Add("eu:order:4", assessment{}).Flags = []inspect.Flag{inspect.Data} }, "One lock", 1, true},
 		"scanning":  {func(s *scene, _ *Run) { s.Scan.Passes = 0 }, "the scan did not finish", 1, false},
 		"stored":    {func(s *scene, _ *Run) { s.Locks[0].State = inspect.Held }, "!name", 0, false},
-		"in use":    {func(_ *scene, r *Run) { r.Commands = []trace.CommandCount{{Name: "DEL", Count: 1}} }, "!name", 0, false},
+		"in use":    {func(_ *scene, r *Run) { r.Commands = []trace.CommandCount{{Count: 1}} }, "!name", 0, false},
 		"elsewhere": {func(s *scene, _ *Run) { s.Target.Databases = elsewhere }, "!name", 0, false},
 	} {
 		s := surveyByName(dead, c.change)
