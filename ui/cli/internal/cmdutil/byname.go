@@ -7,7 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -57,7 +57,8 @@ func (f *Factory) IsReadByPerson() bool {
 func (f *Factory) searchNames(ctx context.Context, c *Connection, names []string) []string {
 	var globs []string
 	for _, name := range names {
-		globs = append(globs, "*"+QuoteGlob(name)+"*")
+		// Only the first glob finds a lock without a lock word; see [dialect.Names].
+		globs = append(globs, "*"+QuoteGlob(name), "*"+QuoteGlob(name)+"*")
 	}
 	return slices.DeleteFunc(f.SearchForHint(ctx, c, globs), func(key string) bool {
 		hasName := slices.ContainsFunc(names, func(name string) bool { return diagnosis.HasName(key, name) })
@@ -79,7 +80,8 @@ func (m NameMatches) Hint(name string) string {
 	}
 	var listed text.Safe
 	for _, l := range locks[:min(len(locks), mostNamed)] {
-		listed = words.Join(", ", listed, text.Argument(l.ID.Key)+" is "+words.StatusWord(wording.ShownStatus(l)))
+		status := words.StatusWord(lockdesc.OnScreen(lockdesc.StatusOf(l)))
+		listed = words.Join(", ", listed, text.Argument(l.ID.Key)+" is "+status)
 	}
 	if len(locks) > mostNamed {
 		listed += ", among others"
