@@ -13,9 +13,10 @@ type cpuReading struct {
 	seconds float64
 }
 
-// readCPU parses the reply to INFO cpu. It prefers the main thread, which runs all commands.
+// readCPU parses the reply to INFO cpu. It prefers the main thread, which runs all commands. With I/O threads,
+// that of Valkey spins while it has no work, so only its active time shows the load.
 func readCPU(info string, at time.Time) cpuReading {
-	var process, mainThread float64
+	var process, mainThread, active float64
 	for line := range strings.FieldsSeq(info) {
 		name, value, _ := strings.Cut(line, ":")
 		seconds, _ := strconv.ParseFloat(value, 64)
@@ -24,9 +25,11 @@ func readCPU(info string, at time.Time) cpuReading {
 			process += seconds
 		case "used_cpu_sys_main_thread", "used_cpu_user_main_thread":
 			mainThread += seconds
+		case "used_active_time_main_thread":
+			active = seconds
 		}
 	}
-	return cpuReading{at: at, seconds: cmp.Or(mainThread, process)}
+	return cpuReading{at: at, seconds: cmp.Or(active, mainThread, process)}
 }
 
 // isSaturatedSince reports whether the server had almost no idle time after an earlier reading.
