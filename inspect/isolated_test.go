@@ -70,3 +70,23 @@ func TestIsolatedKeysAreFoundThroughOneNodeOfACluster(t *testing.T) {
 		t.Errorf("%+v, %v", s.Locks, err)
 	}
 }
+
+func TestAnIsolatedKeyNeedsNoRandomTokenIfItIsNamedLikeAJob(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{Discover: true, Isolated: true})
+	f.set("cron:send-reminders", "sched-99:4099", 100*time.Minute, 1)
+	f.set("import:running", "1", 100*time.Minute, 1)
+	f.set("upstream", "db-1:5432", 100*time.Minute, 1)
+	f.set("cron:schedule", "*/5 * * * *", 100*time.Minute, 1)
+	var got []string
+	for _, l := range f.watch().until("a second scan", func(s Snapshot) bool { return s.Scan.Passes > 1 }).Locks {
+		got = append(got, l.ID.Key)
+		if !l.Isolated() || l.Status().Problem() {
+			t.Errorf("%+v", l)
+		}
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, []string{"cron:send-reminders", "import:running"}) {
+		t.Errorf("%q", got)
+	}
+}

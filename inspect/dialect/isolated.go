@@ -8,7 +8,7 @@ import (
 // The lock of a cron job is often only the job's name with a random token, and no client may try it for
 // an hour. Sessions have such values too, but come in thousands. An isolated key is one of this form
 // with few or no similar names beside it. This file has the rules for its name and value; the scan
-// counts the similar names.
+// counts the similar names, and also accepts any other value that makes the key a possible lock.
 
 // IsIsolated reports whether a scan has found the key to be isolated. l may be nil.
 func (l *Libraries) IsIsolated(key string) bool {
