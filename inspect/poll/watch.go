@@ -37,6 +37,8 @@ type watch struct {
 	emit   func(judge.Snapshot)
 	wake   chan struct{} // a server has reported a write
 	urgent bool          // a Refresh requests an immediate lookup of the servers
+	// isScanOptional says that no user waits for the first scan, see Config.Subject.
+	isScanOptional bool
 }
 
 func (w *watch) run(ctx context.Context) error {
@@ -105,7 +107,8 @@ func (w *watch) search(m *member, j *job) {
 
 	interval := w.inspector.currentInterval()
 	share := j.budget
-	if m.scanned.Passes == 0 || m.scanned.Counting || m.rescanning {
+	isFirst := m.scanned.Passes == 0 || m.scanned.Counting || m.rescanning
+	if isFirst && !w.isScanOptional {
 		share = min(1, share*firstScanFactor)
 	}
 	j.find = &store.Find{
@@ -131,9 +134,24 @@ func (w *watch) show(ctx context.Context) {
 	w.applyAllQueued()
 	for again := ctx.Err() == nil; again; {
 		p := w.compose()
+		w.isScanOptional = w.isScanOptional || hasUngroupedKey(&p.Snapshot, w.inspector.config.Subject)
 		w.emit(p.Snapshot)
 		again = p.again
 	}
+}
+
+// hasUngroupedKey reports whether a key exists and has no group. For any other key the scan matters: it finds the names
+// that resemble a missing one, and the other locks of a group, which can show a leak.
+func hasUngroupedKey(s *judge.Snapshot, key string) bool {
+	if key == "" {
+		return false
+	}
+	pattern := dialect.GroupOf(key)
+	if learned := s.Groups.Of(key); learned != nil {
+		pattern = learned.Pattern
+	}
+	isHeld := func(l *judge.Lock) bool { return l.ID.Key == key && l.State == judge.Held }
+	return pattern == key && slices.ContainsFunc(s.Locks, isHeld)
 }
 
 // pause waits for the next poll. Meanwhile it receives late reports, and rereads the locks that servers
