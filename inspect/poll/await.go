@@ -19,7 +19,7 @@ const (
 
 // awaitReplies receives replies until no member is busy or ctx ends. A Watch waits for at most the longest timeout,
 // and less for a minority that is far slower than usual. Those members are then late: their jobs go on, and only a
-// timeout makes them down. A Get waits as briefly for the members that a running Watch cannot reach.
+// timeout makes them down. A Get waits as briefly for the members that are known to be unreachable.
 func (in *inspection) awaitReplies(ctx context.Context) {
 	began := in.inspector.now()
 	var deadline, late <-chan time.Time
@@ -65,7 +65,7 @@ func (in *inspection) longestTimeout() (longest time.Duration) {
 
 // canProceed reports whether locks may be classified without the busy members: by a quorum, or on any shard.
 func (in *inspection) canProceed() bool {
-	isExpected := func(m *member) bool { return m.busy && !m.unreachableInWatch }
+	isExpected := func(m *member) bool { return m.busy && !m.knownUnreachable }
 	if in.purpose != forWatch && slices.ContainsFunc(in.members, isExpected) {
 		return false
 	}
@@ -86,7 +86,7 @@ func (in *inspection) replied() int {
 // for a member that is always slow, and for a user who has raised the timeout. A member that has never replied
 // needs only the last, since it has no samples that could be outdated.
 func (in *inspection) lateAfter(othersTook time.Duration) time.Duration {
-	wait := max(minLateAfter, in.longestTimeout()/4)
+	wait := briefWait(in.longestTimeout())
 	for _, m := range in.members {
 		if in.awaits(m) && m.status.State != judge.NodePending {
 			wait = max(wait, othersTook, m.expectedJobTime()-othersTook)
@@ -103,8 +103,8 @@ func (in *inspection) markLate() {
 			continue
 		}
 		m.late = true
-		if m.unreachableInWatch {
-			in.failed(m, &evidence.Failure{Cause: evidence.TimedOut, Text: "still no reply"}, in.inspector.now())
+		if m.knownUnreachable {
+			in.failed(m, errStillNoReply, in.inspector.now())
 		} else if m.status.State == judge.NodePending {
 			m.status.Error = "has not replied yet"
 		}

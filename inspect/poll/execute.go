@@ -187,7 +187,7 @@ func act(ctx context.Context, server store.Server, a evidence.Action) (dialect.E
 
 // readBack reads each step's key once.
 func (i *Inspector) readBack(ctx context.Context, e *judge.Execution) {
-	reads := make([]func() (*evidence.Sample, *evidence.Facts, error), len(e.Plan.Steps))
+	reads := make([]pendingRead, len(e.Plan.Steps))
 	failingOver := i.lookUp(ctx)
 	layout := i.deployment.Layout()
 	unconfirmed, _ := i.deployment.Trouble()
@@ -205,6 +205,9 @@ func (i *Inspector) readBack(ctx context.Context, e *judge.Execution) {
 			e.Missed(n, errUnknownPrimary) // unlike a shard, a former primary does not redirect
 		default:
 			reads[n] = i.startRead(ctx, server, cmp.Or(s.Key, e.Plan.ID.Key))
+			if !s.Send && server != nil && i.isHung(s.Node) { // it has no release to verify
+				reads[n] = reads[n].within(briefWait(server.Describe().Timeout))
+			}
 		}
 	}
 

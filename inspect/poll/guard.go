@@ -57,9 +57,9 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	var watches guardWatches
 	connections, inBatches := watchLimit(layout)
 	if inBatches && len(keys) > connections {
-		watches.list = watchList(ctx, layout, keys, connections, g)
+		watches.list = i.watchList(ctx, layout, keys, connections, g)
 	} else {
-		watches.keys = watchEach(ctx, layout, keys[:min(len(keys), connections)], g)
+		watches.keys = i.watchEach(ctx, layout, keys[:min(len(keys), connections)], g)
 		if len(keys) > 1 {
 			watches.list = listOfEach(watches.keys)
 		}
@@ -113,9 +113,12 @@ func stores(layout *store.Layout, server int, key string) bool {
 }
 
 // watchEach opens a connection for each key and server, and enters their states in g.
-func watchEach(ctx context.Context, layout *store.Layout, keys []string, g *judge.Guard) map[judge.NodeKey]keyWatch {
+func (i *Inspector) watchEach(
+	ctx context.Context, layout *store.Layout, keys []string, g *judge.Guard,
+) map[judge.NodeKey]keyWatch {
 	watches := make(map[judge.NodeKey]keyWatch)
 	var mu sync.Mutex
+	opener := watchOpener{inspector: i}
 	var opening sync.WaitGroup
 	for n, server := range layout.Servers {
 		watcher, can := server.(store.KeyWatcher)
@@ -138,14 +141,14 @@ func watchEach(ctx context.Context, layout *store.Layout, keys []string, g *judg
 				return nil
 			}})
 		}
-		opening.Go(func() { openWatches(ctx, requests, enterState(g, &mu, name)) })
+		opening.Go(func() { opener.open(ctx, server, requests, enterState(g, &mu, name)) })
 	}
 	opening.Wait()
 	return watches
 }
 
 // enterState returns a function that enters the state of a key on one node in g, under mu.
-func enterState(g *judge.Guard, mu *sync.Mutex, node string) func(key string, state judge.WatchState) {
+func enterState(g *judge.Guard, mu *sync.Mutex, node string) stateReport {
 	return func(key string, state judge.WatchState) {
 		mu.Lock()
 		defer mu.Unlock()

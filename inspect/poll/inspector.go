@@ -38,6 +38,7 @@ type Inspector struct {
 	live       atomic.Pointer[inspection] // of the running Watch
 	throttle   throttle
 	guards     guards
+	hung       hungServers
 
 	refresh chan struct{} // requests an immediate poll
 	nudge   chan struct{} // a Get has read something that the running Watch lacks
@@ -57,6 +58,7 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 		refresh: make(chan struct{}, 1), nudge: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
 	i.all.Store(c.All)
+	i.hung.timedOut = make(map[string]time.Time)
 	i.throttle.slots = make(chan struct{}, maxSending)
 	if l := d.Layout(); l.Topology == evidence.Redlock {
 		i.quorum = judge.Quorum(len(l.Servers))
@@ -135,7 +137,7 @@ func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
 // Unknown if unreachable nodes could change the verdict. A free lock that only the first in its queue can
 // acquire has the finding "reserved". Get always reads the values. While a Watch runs, the result includes
 // the lock's history, and the Watch is updated with what Get read. Errors and cancellation are as for
-// [Inspector.Look].
+// [Inspector.Look]. Once a quorum has replied, it waits only briefly for a node whose last request has timed out.
 //
 // Only Get returns a value that may be a secret, see [dialect.Libraries.Shows]. A scan reports its hash as
 // the token, and so does Get while a Watch runs, because their tokens must match.
@@ -151,6 +153,8 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 	live := i.live.Load()
 	in.scheduler = named{fullScheduler{in}, wanted}
 	in.copyFromWatch(live, wanted)
+	in.markHung()
+	in.replies = make(chan reply, len(in.members)) // an unreachable node may reply after the Get has returned
 	in.history.Mask = found || live != nil
 	in.history.Sought = nil
 	for _, key := range in.expect(live, wanted) {

@@ -74,7 +74,9 @@ func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
 }
 
 // watchList opens at most so many connections to each server, and enters the keys' states in g.
-func watchList(ctx context.Context, layout *store.Layout, keys []string, connections int, g *judge.Guard) *watchedList {
+func (i *Inspector) watchList(
+	ctx context.Context, layout *store.Layout, keys []string, connections int, g *judge.Guard,
+) *watchedList {
 	l := &watchedList{batchOf: make(map[string]*watchedBatch, len(keys)), addrs: make(map[string]string)}
 	requests := make([][]*watchRequest, len(layout.Servers))
 	for some := range slices.Chunk(keys, (len(keys)+connections-1)/connections) {
@@ -91,10 +93,11 @@ func watchList(ctx context.Context, layout *store.Layout, keys []string, connect
 		}
 	}
 
+	opener := watchOpener{inspector: i}
 	var opening sync.WaitGroup
 	for n, server := range layout.Servers {
 		opening.Go(func() {
-			openWatches(ctx, requests[n], enterState(g, &l.mu, server.Describe().Name))
+			opener.open(ctx, server, requests[n], enterState(g, &l.mu, server.Describe().Name))
 			l.noteFreeConnections(ctx, server, g)
 		})
 	}

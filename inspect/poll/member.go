@@ -33,8 +33,8 @@ type member struct {
 
 	late    bool          // a Watch has stopped waiting for its job
 	jobTime time.Duration // how long its slowest recent job took
-	// unreachableInWatch is set in a Get if a running Watch gets no replies from the server.
-	unreachableInWatch bool
+	// knownUnreachable is set in a Get if a running Watch or an earlier request got no reply from the server.
+	knownUnreachable bool
 
 	// For a shard, checked and previous are when its last two scans began that were followed by a slot check.
 	// feedBegan is when its feed began.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
+	"dlock/inspect/store"
 )
 
 const (
@@ -25,9 +27,37 @@ type watchRequest struct {
 	err  error        // of the last call of open
 }
 
+// stateReport receives the state of a key's watch on one server.
+type stateReport func(key string, state judge.WatchState)
+
+// watchOpener opens the connections of one guard, concurrently for all servers.
+type watchOpener struct {
+	inspector *Inspector
+	complete  atomic.Int64 // the servers that watch all keys
+}
+
+func (o *watchOpener) open(ctx context.Context, server store.Server, requests []*watchRequest, report stateReport) {
+	if len(requests) == 0 {
+		return
+	}
+	skipsRetry := func() bool { return o.hasQuorum() && staysHung(ctx, server) }
+	openWatches(ctx, requests, skipsRetry, report)
+	o.inspector.noteResult(ctx, server, requests[0].err)
+	if !slices.ContainsFunc(requests, func(r *watchRequest) bool { return r.err != nil }) {
+		o.complete.Add(1)
+	}
+}
+
+// hasQuorum reports whether so many independent nodes watch the keys that any new holder must write to one of them.
+func (o *watchOpener) hasQuorum() bool {
+	quorum := o.inspector.quorum
+	return quorum > 1 && o.complete.Load() >= int64(quorum)
+}
+
 // openWatches opens the connections to one server, and calls report for each key. It gives up at the first
 // failure that retries do not end, so that a server that is down costs two timeouts however long the list is.
-func openWatches(ctx context.Context, requests []*watchRequest, report func(key string, state judge.WatchState)) {
+// It costs one if skipsRetry says so after the first.
+func openWatches(ctx context.Context, requests []*watchRequest, skipsRetry func() bool, report stateReport) {
 	longest := 1
 	for _, r := range requests {
 		longest = max(longest, len(r.keys))
@@ -46,6 +76,9 @@ func openWatches(ctx context.Context, requests []*watchRequest, report func(key 
 				state = watchState(r.err)
 			case givenUp != nil:
 				state = *givenUp
+			case !accepted && isTimeout(r.err) && skipsRetry():
+				state = judge.WatchFailed
+				givenUp = &state
 			default:
 				state = r.retry(ctx, accepted)
 				accepted = accepted || r.err == nil

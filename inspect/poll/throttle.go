@@ -190,12 +190,13 @@ func (i *Inspector) send(ctx context.Context, server store.Server, a evidence.Ac
 	return effect, err
 }
 
+// pendingRead waits for the result of a read. It may be called more than once.
+type pendingRead func() (*evidence.Sample, *evidence.Facts, error)
+
 // startRead starts to read a key from the server of a step. A server has one such request in flight,
 // with the keys of all plans that were waiting. Since it is shared, ctx must not be cancelable, and
-// the results of wait must not be changed.
-func (i *Inspector) startRead(
-	ctx context.Context, server store.Server, key string,
-) (wait func() (*evidence.Sample, *evidence.Facts, error)) {
+// the results must not be changed.
+func (i *Inspector) startRead(ctx context.Context, server store.Server, key string) pendingRead {
 	if server == nil {
 		return func() (*evidence.Sample, *evidence.Facts, error) { return nil, nil, errNoSuchNode }
 	}
@@ -204,6 +205,7 @@ func (i *Inspector) startRead(
 		// Answered has a timeout retried once, so that one late reply does not end the checks of many locks.
 		r := server.Look(ctx, store.Request{About: firstQuestions(nil, keys), Answered: len(keys) > 1})
 		i.throttle.record(l, r.Err, i.now())
+		i.noteResult(ctx, server, r.Err)
 		return &r
 	})
 	return func() (*evidence.Sample, *evidence.Facts, error) {

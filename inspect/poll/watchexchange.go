@@ -19,10 +19,9 @@ func (in *inspection) copyFromWatch(live *inspection, keys []string) {
 	defer live.mu.Unlock()
 	for _, m := range in.members {
 		if watched := live.at(m.server); watched != nil {
-			m.unreachableInWatch = watched.status.State == judge.NodeDown || watched.isStalled(in.inspector.now())
+			m.knownUnreachable = watched.status.State == judge.NodeDown || watched.isStalled(in.inspector.now())
 		}
 	}
-	in.replies = make(chan reply, len(in.members)) // those nodes may reply after the Get has returned
 
 	in.history = live.history.Extract(keys)
 	for _, key := range keys {
