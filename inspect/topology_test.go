@@ -339,7 +339,7 @@ func TestOneShardIsNoServer(t *testing.T) {
 	if all, err := i.Look(t.Context()); err != nil || len(all.Locks) != 1 || all.Complete || !all.Blind() || all.Target.Nodes[0].Partial == "" {
 		t.Errorf("a list: complete %v, blind %v, %+v %v", all.Complete, all.Blind(), all.Target, err)
 	}
-	if l := lock(t, snap, there); l.State != Unknown || !strings.Contains(l.Copies[0].Error, "redis+cluster://") || snap.Complete {
+	if l := lock(t, snap, there); l.State != Unknown || !strings.Contains(l.Copies[0].Error, "--via") || snap.Complete {
 		t.Errorf("complete %v: %+v", snap.Complete, l)
 	}
 	if f := nodeFinding(t, snap, "cluster-shard"); f.Severity != High {

@@ -204,3 +204,6 @@ func (f *Facts) SaveBlocksWrites() Maybe[bool] {
 	}
 	return f.PingMisconf
 }
+
+// ReachOtherShards is the advice for a shard whose cluster could not be opened from its address.
+const ReachOtherShards = "to reach the other shards, use --via instead of a forwarded port, and allow CLUSTER SLOTS"

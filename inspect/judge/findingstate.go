@@ -155,7 +155,7 @@ func (c *Case) unknownVotesAdvice() string {
 
 	switch {
 	case elsewhere && !silent:
-		return "The lock may still be held. Query the whole cluster with a redis+cluster:// URL."
+		return "The lock may still be held on another shard; " + evidence.ReachOtherShards + "."
 	case silent:
 		return "The lock may still be held. Restore " + restore + wait + "."
 	case slices.ContainsFunc(c.lock.Copies, Copy.Unrecognised):

@@ -199,16 +199,16 @@ func explainStage(s *StageError) string {
 		what = "not a valid Redis reply"
 	case s.Stage == Dial && kind == TimedOut:
 		what = "connection timeout"
+	case (s.Stage == TLS || s.Stage == Hello) && hungUp(s.Err):
+		what = explainEarlyClose(s)
 	case s.Stage == TLS:
 		what = explainTLS(s.Err)
-	case s.Stage == Hello && kind == Unreachable:
-		what += " (it may require TLS, or not be Redis)"
 	case s.Stage == ClusterSlots && strings.Contains(s.Err.Error(), "cluster support disabled"):
 		what = "the server is not part of a cluster; use redis:// for it"
 	case s.Stage == Select && strings.Contains(s.Err.Error(), "not allowed in cluster mode"):
 		what = "this cluster has only database 0; remove the database number"
 	}
-	return string(s.Stage) + ": " + what
+	return string(s.Stage) + ": " + what + announcedHint(s.Err)
 }
 
 // explainTLS says what kept two sides from agreeing on encryption.
@@ -275,7 +275,8 @@ func explainCause(err error) string {
 		return explainAuth(err)
 	case Moved:
 		if to, ok := Redirected(err); ok && !to.Once {
-			return "the server is one shard of a cluster and does not have this key; use a redis+cluster:// URL, or rediss+cluster:// for TLS"
+			return "the server is one shard of a cluster and does not have this key; use a redis+cluster:// URL " +
+				"(rediss+cluster:// for TLS), and dlock --via instead of a forwarded port"
 		}
 		return strings.TrimPrefix(Secrets{}.Redact(err.Error()), scriptError)
 	default:

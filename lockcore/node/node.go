@@ -191,6 +191,9 @@ func newNode(t target, o Options) *Node {
 
 // open makes a node of a target and options that are complete.
 func open(t target, o Options) *Node {
+	if t.topology != Single {
+		o.Dialer = markingAnnounced(o.Dialer, t.addrs)
+	}
 	n := newNode(t, o)
 	if t.network == "tcp" {
 		o.Dialer = n.noting(o.Dialer)
@@ -205,7 +208,7 @@ func open(t target, o Options) *Node {
 	if s := NewSecrets(t.username, t.password, o.SentinelUsername, o.SentinelPassword).With(t.source, o.SentinelPasswordSource); !s.None() {
 		n.client.AddHook(redaction{s, t.source})
 	}
-	watchStages(n.client, t.topology)
+	watchStages(n.client, t.topology, t.tls)
 	if single, ok := n.client.(*redis.Client); ok && t.topology == Single {
 		single.AddHook(&proxyHook{options: single.Options()})
 	}

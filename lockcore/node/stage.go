@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -53,17 +54,20 @@ func (e *StageError) Error() string { return string(e.Stage) + ": " + e.Err.Erro
 func (e *StageError) Unwrap() error { return e.Err }
 
 // watchStages makes the client say at which stage a connection failed.
-func watchStages(client redis.UniversalClient, t Topology) {
-	client.AddHook(stageHook{t})
+func watchStages(client redis.UniversalClient, t Topology, encryption *tls.Config) {
+	client.AddHook(stageHook{t, encryption == nil})
 	if cluster, ok := client.(*redis.ClusterClient); ok {
 		// The cluster's own hooks do not see what goes to a single node.
-		cluster.OnNewNode(func(c *redis.Client) { c.AddHook(stageHook{Single}) })
+		cluster.OnNewNode(func(c *redis.Client) { c.AddHook(stageHook{Single, encryption == nil}) })
 	}
 }
 
 // stageHook sees the commands with which go-redis sets a connection up, which
 // nothing else sends.
-type stageHook struct{ topology Topology }
+type stageHook struct {
+	topology  Topology
+	plaintext bool
+}
 
 func (h stageHook) DialHook(next redis.DialHook) redis.DialHook {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -79,7 +83,7 @@ func (h stageHook) DialHook(next redis.DialHook) redis.DialHook {
 func (h stageHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, cmd redis.Cmder) error {
 		err := next(ctx, cmd)
-		if staged := stageFailure(cmd, err); staged != err {
+		if staged := h.stageFailure(cmd, err); staged != err {
 			err = staged
 			cmd.SetErr(err)
 		}
@@ -92,7 +96,7 @@ func (h stageHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Pro
 		err := next(ctx, cmds)
 		for _, cmd := range cmds {
 			was := cmd.Err()
-			staged := stageFailure(cmd, was)
+			staged := h.stageFailure(cmd, was)
 			if staged == was {
 				continue
 			}
@@ -106,7 +110,7 @@ func (h stageHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.Pro
 }
 
 // stageFailure returns err with the stage that cmd belongs to, or err itself.
-func stageFailure(cmd redis.Cmder, err error) error {
+func (h stageHook) stageFailure(cmd redis.Cmder, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -117,6 +121,9 @@ func stageFailure(cmd redis.Cmder, err error) error {
 	args := cmd.Args()
 	switch strings.ToLower(cmd.Name()) {
 	case "hello":
+		if h.plaintext && hungUp(err) {
+			err = plaintextError{err}
+		}
 		return helloFailure(err)
 	case "auth":
 		return &StageError{Auth, err}

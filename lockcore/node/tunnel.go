@@ -47,6 +47,9 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 	if !first.came && !hungUp(err) || errors.Is(err, errNoRedis) {
 		stage = Via
 	}
+	if c == nil && hungUp(err) {
+		err = plaintextError{err}
+	}
 	return nil, &StageError{stage, err}
 }
 

@@ -46,6 +46,21 @@ func TestListOfOneShard(t *testing.T) {
 	}
 }
 
+func TestAKeyOnAnotherShardIsNotBlamedOnTheACL(t *testing.T) {
+	t.Parallel()
+	s := on(t, labtest.StartCluster(t, 3))
+	lacksKey := func(n *lab.Node) bool { return labtest.Client(t, n).Exists(t.Context(), "lock:a").Err() != nil }
+	shard := slices.IndexFunc(s.lab.Nodes(), lacksKey)
+	s.urls = s.lab.URLs()[shard : shard+1]
+	s.do([]int{shard + 1}, "ACL", "SETUSER", "default", "-cluster")
+	for _, command := range []string{"ls", "get lock:a", "why lock:a --for 1s", "release lock:a --token x --yes", "acquire a"} {
+		e := s.run(strings.Fields(command)...)
+		if all := e.out + e.err; e.code == exit.OK || strings.Contains(all, "ACL") || !strings.Contains(all, "--via") {
+			t.Errorf("%s: %+v", command, e)
+		}
+	}
+}
+
 func TestCommandsNameAClusterPrimaryThatIsDown(t *testing.T) {
 	t.Parallel()
 	s := on(t, labtest.StartCluster(t, 3))

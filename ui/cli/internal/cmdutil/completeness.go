@@ -35,6 +35,11 @@ func CompletenessOf(s inspect.Snapshot) Completeness {
 		}
 	}
 
+	isLoneShard := func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingClusterShard }
+	if len(parts) > 0 && slices.ContainsFunc(s.Findings, isLoneShard) {
+		parts = append(parts, evidence.ReachOtherShards)
+	}
+
 	repliesLate := func(n inspect.NodeStatus) bool { return n.RepliesLate }
 	switch {
 	case s.Target.Up() == 0 && refused && len(s.Target.Nodes) == 1:
@@ -85,8 +90,7 @@ func WithOptionHint(reason string) string {
 		{"the server requires a client certificate", "the server requires a client certificate; use --cert and --key"},
 		{"sentinel lookup: AUTH: password required (NOAUTH)", "sentinel lookup: AUTH: password required (NOAUTH); set DLOCK_SENTINEL_PASSWORD"},
 		{"AUTH: password required (NOAUTH)", "AUTH: password required (NOAUTH); set DLOCK_PASSWORD, or add --askpass"},
-		{"connection closed by the server (it may require TLS, or not be Redis)",
-			"connection closed by the server (it may require TLS, or not be Redis); for TLS, add --tls"},
+		{"may require TLS, or may not be Redis)", "may require TLS, or may not be Redis); for TLS, add --tls"},
 	} {
 		if before, ok := strings.CutSuffix(reason, one.says); ok {
 			return before + one.give

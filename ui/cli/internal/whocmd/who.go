@@ -397,7 +397,8 @@ func conclude(ctx context.Context, f *runLog, in *cmdutil.Connection, r result) 
 			f.Warnf("%s", samplingError(fmt.Errorf("cannot sample %s: %w", s.Addr, s.Err)))
 		}
 		if s.LoneShard && !s.Replaced {
-			f.Warnf("%s is one shard of a cluster whose announced addresses are unknown or unreachable, so other locks are missing",
+			f.Warnf("%s is one shard of a cluster whose announced addresses are unknown or unreachable, so other locks are missing; "+
+				evidence.ReachOtherShards,
 				s.Addr)
 		}
 		if s.ClientsErr != nil {

@@ -1,0 +1,62 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"sync/atomic"
+)
+
+// This file explains the failures that are typical of a forwarded port: it accepts connections although its server
+// is down, and it does not lead to the other servers of a deployment.
+
+type dialFunc = func(ctx context.Context, network, addr string) (net.Conn, error)
+
+// announcedError is a failure to connect to an address from a sentinel or a cluster, before any such address has worked.
+type announcedError struct{ error }
+
+func (e announcedError) Unwrap() error { return e.error }
+
+// markingAnnounced returns a dialer that fails with an [announcedError] where that applies. given has the URL's addresses.
+func markingAnnounced(dial dialFunc, given []string) dialFunc {
+	if dial == nil {
+		dial = new(net.Dialer).DialContext
+	}
+	var anyReached atomic.Bool
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, network, addr)
+		switch {
+		case slices.Contains(given, addr):
+		case err == nil:
+			anyReached.Store(true)
+		case !anyReached.Load():
+			err = announcedError{err}
+		}
+		return conn, err
+	}
+}
+
+func announcedHint(err error) string {
+	if !errors.As(err, new(announcedError)) {
+		return ""
+	}
+	return " (an announced address; from outside its network, use dlock --via)"
+}
+
+// plaintextError is a failure of the first command on a connection without TLS.
+type plaintextError struct{ error }
+
+func (e plaintextError) Unwrap() error { return e.error }
+
+// explainEarlyClose is for a connection that was closed before the server's first reply.
+func explainEarlyClose(s *StageError) string {
+	const closed = "connection closed by the server or a tunnel (the server may be down behind the tunnel, "
+	switch {
+	case s.Stage == TLS:
+		return closed + "or may not use TLS)"
+	case errors.As(s.Err, new(plaintextError)):
+		return closed + "may require TLS, or may not be Redis)"
+	}
+	return closed + "or may not be Redis)"
+}
