@@ -210,7 +210,7 @@ func (p *probe) countPage(ctx context.Context, pace *pacer, f *store.Find, db in
 	}
 	globs := slices.DeleteFunc(slices.Clone(f.Match), func(glob string) bool { return glob == allNames })
 	anyName := f.Survey || f.Discover || len(globs) < len(f.Match)
-	one.match(p.countingPattern(globs, anyName, one.keys))
+	one.match(countingPattern(pace.link(), globs, anyName, one.keys))
 	fetched, err := p.fetchOtherPage(ctx, db, pace.request(&one.pass))
 	if err != nil {
 		return 0, err
@@ -221,6 +221,7 @@ func (p *probe) countPage(ctx context.Context, pace *pacer, f *store.Find, db in
 			one.found++
 		}
 	}
+	pace.measure(fetched)
 	one.advance(fetched)
 	if !one.running {
 		rest := max(f.Interval, time.Duration(float64(one.spent)/f.Budget))

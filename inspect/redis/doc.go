@@ -14,8 +14,9 @@
 //
 // A scan has one main pass (scan.go), and on a slow link matched passes ahead of it (matchedpass.go).
 // passchoice.go chooses them and their patterns, pacer.go sizes and spaces their pages, and pick.go
-// decides which names are read. readahead.go fetches pages between the polls of a Watch, and resume.go
-// keeps a cursor through an outage.
+// decides which names are read. link.go estimates the cost of the network. readahead.go fetches
+// pages between the polls of a Watch. resume.go keeps a cursor through an outage, and reconnect.go lets a
+// single scan wait for its end.
 //
 // Where a scan takes longer than one poll, a Watch also reads the keys that CLIENT TRACKING
 // reports: trackingpolicy.go decides when, and tracking.go has the connection. Keyspace notifications

@@ -155,7 +155,7 @@ func (f *feed) find(ctx context.Context) report {
 	// A feed starts only on a node that has replied.
 	r := report{
 		Report: store.Report{Plain: !f.thorough && f.scan.seen.Len() > maxDetailedKeys},
-		cost:   cost{answered: true},
+		cost:   cost{answered: true, awaitsReconnect: true},
 	}
 	limit := store.Limit{Names: f.most, Wall: batchTime}
 	names, companions, err := f.probe.search(ctx, &r.cost, &f.scan, limit)

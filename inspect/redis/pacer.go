@@ -8,16 +8,16 @@ import (
 )
 
 const (
-	// A server is far if its shortest round trip is at least farRTT. Round trips and bytes then limit a scan more
-	// than the server's time does.
-	farRTT = 10 * time.Millisecond
+	// A round trip of up to maxUntimed measures the server's work well enough. In a longer one, jitter or the
+	// transfer hides it.
+	maxUntimed = 2 * time.Millisecond
 	// A page blocks the server, and is to take at most 10 ms. pageTime is less, since it applies to the fastest
 	// of the recent pages.
 	pageTime = 8 * time.Millisecond
 	// These bound the COUNT of a page, and how much larger it is than the one before.
 	minPageKeys, maxPageKeys, pageGrowth = 100, 25_000, 5
-	// The pages of all nodes share one link with the reads of locks. Together they have urgentPageBytes while a
-	// user waits, and else backgroundPageBytes. They shrink if they take longer than maxTransfer to arrive.
+	// The pages of all nodes share one link with the reads of locks. On a slow link they have urgentPageBytes
+	// together while a user waits, and else backgroundPageBytes. They shrink if they take longer than maxTransfer.
 	urgentPageBytes, backgroundPageBytes = 128 << 10, 32 << 10
 	maxTransfer                          = 250 * time.Millisecond
 	// Among more than largeKeyspace keys, the first pass of a Watch has pages of at least firstPages times
@@ -35,6 +35,7 @@ type recentPages struct {
 
 	// Of the newest.
 	count, bytes int64
+	roundTrip    time.Duration
 	outside      time.Duration // the part of its round trip that was not the server's work
 	timed        bool
 }
@@ -44,6 +45,7 @@ func (r *recentPages) add(one *page) {
 	r.perKey[0] = max(1, one.server/time.Duration(max(1, one.count)))
 	r.count = one.count
 	r.bytes = one.bytes
+	r.roundTrip = one.roundTrip
 	r.outside = one.roundTrip - one.server
 	r.timed = one.timed
 }
@@ -78,6 +80,7 @@ type pacer struct {
 
 	mu sync.Mutex
 	allowance
+	meter     linkMeter
 	free      time.Time // when the server time used so far is within the share
 	cpu       cpuReading
 	cpuAsked  time.Time
@@ -100,8 +103,7 @@ func (p *pacer) request(of *pass) pageRequest {
 		r.count = p.size(&of.recent)
 	}
 
-	// Short pages nearby are measured well enough by their round trips.
-	isWorthTiming := p.count > p.probe.ScanCount || p.probe.isFar()
+	isWorthTiming := p.count > p.probe.ScanCount || max(p.probe.shortestRTT(), of.recent.roundTrip) > maxUntimed
 	r.timed = isWorthTiming && facts.Clock.Known
 	now := p.probe.Now()
 	isCPUDue := of.pages > 0 && now.Sub(p.cpuAsked) >= cpuInterval
@@ -115,31 +117,42 @@ func (p *pacer) request(of *pass) pageRequest {
 // size returns the COUNT that follows some pages.
 func (p *pacer) size(last *recentPages) int64 {
 	perKey := last.costPerKey()
-	count := p.count
-	if p.probe.isFar() {
-		count = min(int64(p.timePerPage()/perKey), pageGrowth*last.count, maxPageKeys)
-		count = max(count, p.count) // without timing, a delay on the link looks like a slow server
-		count = min(count, last.count*p.bytesPerPage(last)/max(1, last.bytes))
-		count = max(count, p.probe.ScanCount)
-	}
+	count := min(int64(p.timePerPage()/perKey), pageGrowth*last.count, maxPageKeys)
+	count = max(count, p.count) // without timing, a delay on the link looks like a slow server
+	count = min(count, last.count*p.bytesPerPage(last)/max(1, last.bytes))
+	count = max(count, p.probe.ScanCount)
 	if last.timed {
 		count = min(count, max(minPageKeys, int64(pageTime/perKey)))
 	}
 	return count
 }
 
-// timePerPage is the server time of a far server's page. It grows with the round trip that it saves.
+// timePerPage is the server time up to which a page grows. A longer round trip makes a larger page worthwhile.
 func (p *pacer) timePerPage() time.Duration {
 	return min(pageTime, p.probe.shortestRTT()/4, cmp.Or(p.perPoll, pageTime))
 }
 
 func (p *pacer) bytesPerPage(last *recentPages) int64 {
-	const tooFewToDelay = 8 << 10
-	transfer := last.outside - p.probe.shortestRTT()
-	if transfer <= 0 || last.bytes < tooFewToDelay {
-		return p.pageBytes
+	l := p.meter.link(p.probe.shortestRTT())
+	allowed := l.scale(p.pageBytes)
+	took := last.outside - l.rtt
+	if took <= 0 || last.bytes < measurableBytes {
+		return allowed
 	}
-	return min(p.pageBytes, last.bytes*int64(maxTransfer)/int64(transfer))
+	return min(allowed, last.bytes*int64(maxTransfer)/int64(took))
+}
+
+// measure takes note of how long a page took to arrive.
+func (p *pacer) measure(one *page) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.meter.add(one, p.probe.shortestRTT())
+}
+
+func (p *pacer) link() link {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.meter.link(p.probe.shortestRTT())
 }
 
 // charge counts server time against the share, and returns how long the work must wait for earlier work. A negative
@@ -172,7 +185,7 @@ func (p *pacer) slowDown(one *page) {
 		p.cpu = one.cpu
 	}
 	// A large reply is late by its own transfer.
-	excess := late - usualJitter - time.Duration(one.bytes)*timePerByte
+	excess := late - usualJitter - time.Duration(one.bytes)*slowLinkPerByte
 	if excess <= 0 {
 		return
 	}
@@ -189,11 +202,14 @@ func (p *pacer) debt() time.Duration {
 	return p.free.Sub(p.probe.Now())
 }
 
-// Estimates assume a link of 1 MB/s to a far server, and names of usual length.
-const timePerByte, bytesPerName = time.Microsecond, 40
+// passTime is how long a pass would take if only its share of the server's time limited it, and if only the link did.
+type passTime struct{ byShare, byLink time.Duration }
 
-// estimate is how long a pass with a pattern would take for so many keys.
-func (p *pacer) estimate(pattern string, keys int64) time.Duration {
+func (t passTime) total() time.Duration { return max(t.byShare, t.byLink) }
+
+// estimate is for a pass with a pattern over so many keys.
+func (p *pacer) estimate(pattern string, keys int64) passTime {
+	l := p.link()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	perKey := scanCost
@@ -201,16 +217,14 @@ func (p *pacer) estimate(pattern string, keys int64) time.Duration {
 		perKey *= 2 // the server tries it at each position of a name
 	}
 	work := time.Duration(keys) * perKey
-	byShare := time.Duration(float64(work) / p.share)
-	if !p.probe.isFar() {
-		return byShare
-	}
-
-	pages := int64(work / p.timePerPage())
-	var transfer time.Duration
+	pages := keys / max(1, p.count, int64(p.timePerPage()/perKey))
+	var bytes int64
 	if pattern == allNames {
-		pages = max(pages, keys*bytesPerName/p.pageBytes)
-		transfer = time.Duration(keys*bytesPerName*p.probe.of.servers()) * timePerByte
+		bytes = keys * bytesPerName
+		pages = max(pages, bytes/l.scale(p.pageBytes))
 	}
-	return max(byShare, work+transfer+time.Duration(pages)*p.probe.shortestRTT())
+	return passTime{
+		byShare: time.Duration(float64(work) / p.share),
+		byLink:  work + l.transferTime(bytes*p.probe.of.servers()) + time.Duration(pages)*l.rtt,
+	}
 }

@@ -117,10 +117,10 @@ func (r pageRequest) read(replies []*redis.Cmd, roundTrip, network time.Duration
 	for _, name := range names {
 		one.bytes += int64(len(name)) + nameFraming
 	}
-	if network >= farRTT {
+	if network > maxUntimed {
 		// The transfer of many names would look like a slow server.
 		usual := min(one.server, time.Duration(r.count)*scanCost)
-		one.server = max(usual, one.server-time.Duration(one.bytes)*timePerByte)
+		one.server = max(usual, one.server-assumedLink(network).transferTime(one.bytes))
 	}
 	if r.timed {
 		r.readTiming(one, replies)

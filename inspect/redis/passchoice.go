@@ -13,8 +13,9 @@ import (
 const (
 	// A pass over all names needs no help if it ends within soon, which is well within a run of dlock why.
 	soon = 8 * time.Second
-	// A survey only serves a hint, so it may lengthen a scan to surveyTime, or bring surveyNames over a slow link.
-	surveyTime, surveyNames = 4 * time.Second, 50_000
+	// A survey only serves a hint, so it may lengthen a scan to surveyTime or by surveyDelay, or bring surveyNames
+	// over a slow link.
+	surveyTime, surveyDelay, surveyNames = 4 * time.Second, 2 * time.Second, 50_000
 	// surveyEvery is how often a Watch counts the locks that do not match.
 	surveyEvery = time.Minute
 )
@@ -43,28 +44,38 @@ func (p *probe) mainPattern(s *scanState) string {
 		return allNames
 	case !s.survey.running || s.survey.givenUp:
 		return s.covering
-	case !p.isFar():
-		return allNames
 	}
 
 	keys := p.expectedKeys(&s.pass)
-	if s.pacer.estimate(allNames, keys) <= surveyTime || s.isRepeated && keys <= surveyNames {
+	if s.canSurveyAllNames(keys) {
 		return allNames
 	}
-	hasTime := s.isRepeated || s.pacer.estimate(lockNames, keys) <= surveyTime
+	hasTime := s.isRepeated || s.pacer.estimate(lockNames, keys).total() <= surveyTime
 	if hasTime && areLockNames(s.patterns) && s.survey.outside < surveyNames {
 		return lockNames
 	}
 	return s.covering
 }
 
+// canSurveyAllNames reports whether a hint is worth the names of so many keys.
+func (s *scanState) canSurveyAllNames(keys int64) bool {
+	withNames := s.pacer.estimate(allNames, keys).total()
+	switch {
+	case withNames <= surveyTime:
+		return true
+	case s.isRepeated: // no user waits for it
+		return keys <= s.pacer.link().scale(surveyNames)
+	}
+	return withNames-s.pacer.estimate(s.covering, keys).total() <= surveyDelay
+}
+
 // countingPattern returns the pattern with which the locks of another database are counted. anyName includes those
 // that match no glob.
-func (p *probe) countingPattern(globs []string, anyName bool, keys int64) string {
+func countingPattern(l link, globs []string, anyName bool, keys int64) string {
 	switch {
 	case !anyName:
 		return coveringPattern(globs)
-	case p.isFar() && keys > surveyNames && areLockNames(globs):
+	case keys > l.scale(surveyNames) && areLockNames(globs):
 		return lockNames
 	}
 	return allNames
@@ -72,9 +83,9 @@ func (p *probe) countingPattern(globs []string, anyName bool, keys int64) string
 
 // readsAhead reports whether the main pass goes on between polls. A user waits for the first one.
 func (p *probe) readsAhead(s *scanState) bool {
-	const worthAConnection = 5000
+	const worthAConnection = 5000 // keys on a slow link
 	keys := p.expectedKeys(&s.pass)
-	takesManyPolls := keys > largeKeyspace || p.isFar() && keys-s.visited > worthAConnection
+	takesManyPolls := keys > largeKeyspace || keys-s.visited > s.pacer.link().scale(worthAConnection)
 	return s.Passes == 0 && takesManyPolls
 }
 
@@ -95,16 +106,20 @@ func matchedPatterns(s *scanState) (patterns []string) {
 func (p *probe) isWorthMatching(s *scanState, pattern string) bool {
 	const measurableAfter = 2 * time.Second
 	keysLeft := max(0, p.expectedKeys(&s.pass)-s.visited)
-	timeLeft := s.pacer.estimate(allNames, keysLeft)
-	matchedTime := s.pacer.estimate(pattern, keysLeft)
-	if !p.isFar() {
-		// Nearby, the passes compete for one share of the server's time.
-		matchedTime *= time.Duration(1 + len(s.matched))
-	}
+	main := s.pacer.estimate(allNames, keysLeft)
+	timeLeft := main.total()
 	if elapsed := p.Now().Sub(s.started); elapsed >= measurableAfter && s.visited > 0 {
 		timeLeft = max(timeLeft, elapsed/time.Duration(s.visited)*time.Duration(keysLeft))
 	}
-	return timeLeft > soon && isMuchFaster(matchedTime, timeLeft)
+	if timeLeft <= soon {
+		return false
+	}
+
+	// The passes compete for one share of the server's time, as far as the link lets the main pass use it.
+	shareInUse := float64(main.byShare) / float64(max(1, main.total()))
+	matched := s.pacer.estimate(pattern, keysLeft)
+	matched.byShare += time.Duration(float64(matched.byShare) * shareInUse * float64(len(s.matched)))
+	return isMuchFaster(matched.total(), timeLeft)
 }
 
 // allowanceOf returns what the passes of a Watch may use until the next poll.

@@ -46,6 +46,7 @@ type probe struct {
 	scripts      scripts
 	rtt          time.Duration // see shortestRTT
 	connectedAt  time.Time     // see lastConnect
+	outageBegan  time.Time     // see outageLength
 	redirectedAt time.Time     // when a key was last read on the server that a redirect named
 }
 
@@ -56,6 +57,8 @@ type cost struct {
 	trips    int
 	wire     time.Duration
 	rtt      evidence.Maybe[time.Duration] // the shortest
+
+	awaitsReconnect bool // see [probe.awaitReconnect]
 }
 
 func (c *cost) add(commands int, took time.Duration) {
@@ -201,15 +204,26 @@ func (p *probe) send(ctx context.Context, c *cost, b *batch) (sent, received tim
 	if err := ctx.Err(); err != nil {
 		return time.Time{}, time.Time{}, failure(err)
 	}
-	sent, received, err = p.exchange(ctx, c, b)
-	mayRetry := c.answered && ctx.Err() == nil
-	if mayRetry && err != nil && mayBeOneConnection(evidence.FailureOf(err)) {
+	rtt := c.rtt
+	resend := func() {
+		c.rtt = rtt // a tunnel that is down fails faster than any round trip
 		for _, cmd := range b.cmds {
 			cmd.SetErr(nil)
 		}
 		sent, received, err = p.exchange(ctx, c, b)
 	}
-	c.answered = c.answered || err == nil
+	sent, received, err = p.exchange(ctx, c, b)
+	mayRetry := c.answered && ctx.Err() == nil
+	if mayRetry && err != nil && mayBeOneConnection(evidence.FailureOf(err)) {
+		resend()
+	}
+	for err != nil && p.awaitReconnect(ctx, c, err) {
+		resend()
+	}
+	if err == nil {
+		c.answered = true
+		p.endOutage()
+	}
 	return sent, received, err
 }
 
@@ -277,8 +291,6 @@ func (p *probe) shortestRTT() time.Duration {
 	defer p.mu.Unlock()
 	return p.rtt
 }
-
-func (p *probe) isFar() bool { return p.shortestRTT() >= farRTT }
 
 func nilReply(err error) bool { return errors.Is(err, redis.Nil) }
 

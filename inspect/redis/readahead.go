@@ -126,9 +126,13 @@ func fetchPaced(ctx context.Context, from *probe, pace *pacer, of *pass) (*page,
 	if err != nil {
 		return nil, err
 	}
-	one, err := request.read(replies, max(0, roundTrip-stalls.Take()), pace.probe.shortestRTT())
+	stalled := stalls.Take()
+	one, err := request.read(replies, max(0, roundTrip-stalled), pace.probe.shortestRTT())
 	if err != nil {
 		return nil, err
+	}
+	if stalled == 0 { // the transfer goes on during a stall, so the link would seem faster
+		pace.measure(one)
 	}
 	pace.charge(one.server-expected, reserved)
 	pace.slowDown(one)
