@@ -44,7 +44,7 @@ func followTheDemoToTheDrainedQueue(t *testing.T, kind lab.Kind) {
 	y.sees("enter to release")
 	time.Sleep(300 * time.Millisecond) // the dialog takes a quicker enter for a paste
 	y.types("\r")
-	y.sees("deleted")
+	y.sees("[ Close ]")
 	y.types("\x1b")
 	y.sees("has drained.")
 	y.types("4")

@@ -245,3 +245,14 @@ func TestModesPanelWaitsForASecondMode(t *testing.T) {
 	s, _ = demoScreen(t, 120, 36, demoWoken(true))
 	s.mustShow("Modes")
 }
+
+func TestDemoDoesNotWarnOfItsOwnStart(t *testing.T) {
+	s, l := demoScreen(t, 80, 24, demoWith(func(s *demo.Status) {
+		s.Table[0].Standstill = 800 * time.Millisecond
+		s.Table[0].Shortfall = "stalled"
+	}))
+	s.mustNotShow("slow: stalled")
+	l.status.Table[0].Standstill = 5 * time.Second
+	s.tick()
+	s.mustShow("slow: stalled")
+}

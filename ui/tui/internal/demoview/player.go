@@ -159,6 +159,10 @@ func (p *player) render(sc *screen.Context, w, h int, about text.Safe, s demo.Se
 		return slices.Concat(lines, []string{sc.Rule(w, "Events", position)}, eventLines(sc, w, room-1, s.Lines, event))
 	}
 	current := eventLines(sc, w, 0, s.Lines, event)
+	if sc.Layout.Short() && s.Moments[p.at].Acquisition != nil {
+		const headings = 2 // the command and the axis, which matter less than the last nodes
+		lines = lines[headings:]
+	}
 	return append(lines[:max(0, min(len(lines), h-len(current)))], current...)
 }
 

@@ -266,7 +266,11 @@ func (m *demoStatus) soFar(sc *screen.Context) []string {
 	// The other verdicts repeat the figures.
 	_, verdict, what := guarantee(sc, t)
 	isUnharmed := len(t.Broken) == 0 && t.Store.Lost == 0
-	add(isUnharmed && (len(t.Voided) > 0 || t.Shortfall != ""), verdict+": "+what, "")
+	// On a busy machine the first connections count as a stall, which is no reason to warn on the first screen.
+	isUndisturbed := m.Scenario.Name == demo.Scenarios[0].Name && len(m.Events) == 0
+	onlyConnected := isUndisturbed && t.Standstill > 0 && t.Standstill < 2*time.Second
+	isSlow := t.Shortfall != "" && !onlyConnected
+	add(isUnharmed && (len(t.Voided) > 0 || isSlow), verdict+": "+what, "")
 	return flow(sc.Layout.Inner(), all)
 }
 
