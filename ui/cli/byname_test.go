@@ -54,7 +54,7 @@ func TestOnlyReadingCommandsOnATerminalFollowAName(t *testing.T) {
 	run(true, "release", "order:4", "--token", token, "--audit", "none")
 	wantOnEitherStream(t, run(true, "get", "order:4"), "shop:lock:order:4 exists", "HELD", "!order:42", "!session:")
 	wantOnEitherStream(t, run(true, "get", "order"), "shop:lock:order:4 is HELD", "shop:lock:order:42 is HELD")
-	in.abandon("shop:nightly.report", 0)
-	wantOnEitherStream(t, run(true, "get", "nightly.report"), "shop:nightly.report exists")
+	value := in.abandon("shop:nightly.report", 0)
+	wantOnEitherStream(t, run(true, "get", "nightly.report"), "shop:nightly.report exists", "!"+value)
 	wantOnEitherStream(t, run(false, "get", "order:4"), "!shop:")
 }

@@ -57,8 +57,9 @@ func (f *Factory) IsReadByPerson() bool {
 func (f *Factory) searchNames(ctx context.Context, c *Connection, names []string) []string {
 	var globs []string
 	for _, name := range names {
-		// Only the first glob finds a lock without a lock word; see [dialect.Names].
-		globs = append(globs, "*"+QuoteGlob(name), "*"+QuoteGlob(name)+"*")
+		// A glob that is open at both ends misses a lock without a lock word; see [dialect.Names].
+		quoted := QuoteGlob(name)
+		globs = append(globs, "*"+quoted, quoted+"*", "*"+quoted+"*")
 	}
 	return slices.DeleteFunc(f.SearchForHint(ctx, c, globs), func(key string) bool {
 		hasName := slices.ContainsFunc(names, func(name string) bool { return diagnosis.HasName(key, name) })
