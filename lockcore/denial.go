@@ -50,6 +50,37 @@ func (c *call) nameDenied(err error) error {
 	return named
 }
 
+// countDenied counts the nodes whose ACL has rejected a request.
+func countDenied(nodes []NodeError) int {
+	denied := 0
+	for _, n := range nodes {
+		if node.Classify(n.Err) == node.Forbidden {
+			denied++
+		}
+	}
+	return denied
+}
+
+// noteMarkerReply records whether the node has refused to write its marker, for a reason that waiting does not change.
+func (v voter) noteMarkerReply(err error) {
+	switch node.Classify(err) {
+	case node.Forbidden, node.Refused:
+		v.markerRefusal.Store(&err)
+	default:
+		v.markerRefusal.Store(nil)
+	}
+}
+
+// unmarkedError is why a node without a marker does not vote. An acquire ends early on such a node, so a
+// missing permission shows only in the reply to the script that writes the marker.
+func (v voter) unmarkedError() error {
+	refusal := v.markerRefusal.Load()
+	if refusal != nil {
+		return *refusal
+	}
+	return &QuarantineError{}
+}
+
 // commandsAt lists the commands in the line at which the script has failed.
 func (s *luaScript) commandsAt(failure string) (commands []string) {
 	match := scriptLine().FindStringSubmatch(failure)

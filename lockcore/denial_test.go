@@ -3,6 +3,7 @@ package lockcore_test
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -39,6 +40,39 @@ func TestServersNameWhatAnACLLacks(t *testing.T) {
 				}
 				all.Wait()
 			}
+		})
+	}
+}
+
+func TestServersReportADeniedCommandAsNoOutage(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		nodes  []int
+		isUsed bool
+	}{
+		"one node":         {nodes: []int{0}},
+		"three new nodes":  {nodes: []int{0, 1, 2}},
+		"three used nodes": {nodes: []int{0, 1, 2}, isUsed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := deployWithTimeout(t, lab.Process, len(c.nodes), stallTimeout)
+			if c.isUsed {
+				earlier := d.stallProofLocker()
+				d.acquire(earlier, "other")
+				earlier.Close()
+			}
+			d.do(c.nodes, "ACL", "SETUSER", "default", "-time")
+			l := d.stallProofLocker()
+			_, err := l.Acquire(background, "job")
+			want := regexp.MustCompile(`^permission denied for "job" \(.*(TIME|'time').*; dlock doctor --acl lock prints`)
+			if !errors.Is(err, lockcore.ErrNoQuorum) || !want.MatchString(err.Error()) {
+				t.Fatalf("got %v, want %v", err, want)
+			}
+
+			// The denied attempts must leave no quarantine behind.
+			l.Close()
+			d.do(c.nodes, "ACL", "SETUSER", "default", "+time")
+			d.acquire(d.stallProofLocker(), "job")
 		})
 	}
 }

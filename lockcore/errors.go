@@ -220,6 +220,9 @@ func (e *NoQuorumError) Error() string {
 	if e.ShowsOtherNodeList() {
 		return fmt.Sprintf("cannot acquire %q (%s)", e.Resource, joinNodes(e.Nodes))
 	}
+	if countDenied(e.Nodes) > e.Of-e.Need { // no reply of another node could help
+		return fmt.Sprintf("permission denied for %q (%s)", e.Resource, joinNodes(e.Nodes))
+	}
 	got := fmt.Sprintf("reached %d", e.Reached)
 	if n := e.Answered(); n > e.Reached {
 		got = fmt.Sprintf("%d replied, %d can vote", n, e.Reached)
@@ -355,6 +358,9 @@ func joinNodes(nodes []NodeError) string {
 	parts := make([]string, len(nodes))
 	for i, n := range nodes {
 		parts[i] = n.Error()
+	}
+	if countDenied(nodes) > 0 {
+		parts = append(parts, "dlock doctor --acl lock prints the required permissions")
 	}
 	return strings.Join(parts, "; ")
 }

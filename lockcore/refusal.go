@@ -44,7 +44,7 @@ func (a *attempt) summarize(now time.Time, timedOut bool) roundSummary {
 		switch b.vote.verdict {
 		case uninitialized:
 			s.uninitialized = append(s.uninitialized, i)
-			s.silent = append(s.silent, NodeError{name, &QuarantineError{}})
+			s.silent = append(s.silent, NodeError{name, a.locker.voters[i].unmarkedError()})
 		case quarantined:
 			s.silent = append(s.silent, NodeError{name, a.locker.quarantineError(i, b.vote.left)})
 			if b.vote.left <= admissionDue {
