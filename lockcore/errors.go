@@ -63,8 +63,8 @@ type NotAcquiredError struct {
 
 func (e *NotAcquiredError) Error() string {
 	text := e.holderText()
-	if e.ownLock {
-		text += "; this Locker holds it, and locks are not reentrant, so a nested call waits for itself"
+	if e.ownLock { // a Locker cannot tell a nested call from a concurrent one
+		text += "; the holder is another call on this Locker (locks are not reentrant)"
 	}
 	return text + waitLimitText(e.waited)
 }

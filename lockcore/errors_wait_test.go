@@ -3,6 +3,7 @@ package lockcore_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -35,5 +36,25 @@ func TestAnErrorNamesTheWaitLimitThatEndedIt(t *testing.T) {
 		}), nil)
 		s.nodes[0].site.crash()
 		check("no node", within(15*time.Second), lockcore.ErrNoQuorum, true, false)
+	})
+}
+
+func TestAConcurrentRequestIsNotCalledNested(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 1, nil, func(s *scene) {
+		l := s.process()
+		slowWork := func(context.Context, int64) error {
+			time.Sleep(2 * lockcore.DefaultWait)
+			return nil
+		}
+		results := make(chan error)
+		for range 2 {
+			go func() { results <- l.Do(background, "job", slowWork) }()
+		}
+		waiter := fmt.Sprint(<-results)
+		if !strings.Contains(waiter, "the holder is another call on this Locker") || strings.Contains(waiter, "nested") {
+			t.Errorf("the waiter got: %s", waiter)
+		}
+		s.is("the holder", <-results, nil)
 	})
 }
