@@ -3,6 +3,7 @@ package labtest
 import (
 	"flag"
 	"os"
+	"testing"
 )
 
 // Size picks the size of a test, such as its seeds or seconds. It is short unless DLOCK_LONG_TESTS is 1, as
@@ -12,6 +13,22 @@ func Size[T any](short, long T) T {
 		return long
 	}
 	return short
+}
+
+// LongOnly skips a test that has no short form, unless the long form runs.
+func LongOnly(t testing.TB) {
+	t.Helper()
+	if !longForm() {
+		t.Skip("runs only in the long form; set DLOCK_LONG_TESTS=1")
+	}
+}
+
+// NotQuick skips a test whose waits cannot be shortened. It still runs in the long form and under the race detector.
+func NotQuick(t testing.TB) {
+	t.Helper()
+	if Quick() {
+		t.Skip("too slow for the short form; set DLOCK_LONG_TESTS=1")
+	}
 }
 
 func longForm() bool { return os.Getenv("DLOCK_LONG_TESTS") == "1" && !UnderRace }

@@ -1,0 +1,111 @@
+// Mutate checks that lockcore's tests catch each broken safeguard in its testdata/mutations.txt. It compiles
+// all of them into one test binary, as switches. The edits go into an overlay, so the tree does not change.
+//
+//	go -C .ci run ./mutate [-build] ../lockcore [flags of go test]
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io/fs"
+	"log"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+func main() {
+	log.SetFlags(0)
+	buildOnly := flag.Bool("build", false, "only check that the mutations apply and compile")
+	flag.Parse()
+	if flag.NArg() == 0 {
+		log.Fatal("usage: mutate [-build] PACKAGE-FOLDER [flags of go test]")
+	}
+	if err := run(flag.Arg(0), *buildOnly, flag.Args()[1:]); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func run(dir string, buildOnly bool, testFlags []string) error {
+	pkg := os.DirFS(dir)
+	mutations, err := readTable(pkg)
+	if err != nil {
+		return err
+	}
+	files, err := mutations.apply(pkg)
+	if err != nil {
+		return err
+	}
+	temporary, err := os.MkdirTemp("", "mutate")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(temporary)
+	overlay, err := writeOverlay(temporary, files)
+	if err != nil {
+		return err
+	}
+
+	goTest := exec.Command("go", "test", "-overlay", overlay, "-vet=off")
+	goTest.Dir = dir
+	goTest.Env = append(goTest.Environ(), "DLOCK_LONG_TESTS=1")
+	goTest.Stderr = os.Stderr
+	if buildOnly {
+		goTest.Args = append(goTest.Args, "-c", "-o", os.DevNull, ".")
+		return goTest.Run()
+	}
+
+	tests, err := testPattern(pkg)
+	if err != nil {
+		return err
+	}
+	goTest.Args = append(goTest.Args, "-json", "-run", tests, ".")
+	goTest.Args = append(goTest.Args, testFlags...)
+	events, testErr := goTest.Output()
+	return errors.Join(report(os.Stdout, bytes.NewReader(events), mutations.names), testErr)
+}
+
+// testPattern selects the tests that use a mutation. If it misses one, report names the mutation that did not run.
+func testPattern(pkg fs.FS) (string, error) {
+	test := regexp.MustCompile(`(?ms)^func (Test\w+)\(.*?^}`)
+	use := regexp.MustCompile(`\b(Mutation|Variants|Outcomes)\(t,`)
+	paths, err := fs.Glob(pkg, "*_test.go")
+	if err != nil {
+		return "", err
+	}
+	var names []string
+	for _, path := range paths {
+		text, err := fs.ReadFile(pkg, path)
+		if err != nil {
+			return "", err
+		}
+		for _, match := range test.FindAllSubmatch(text, -1) {
+			if use.Match(match[0]) {
+				names = append(names, string(match[1]))
+			}
+		}
+	}
+	return fmt.Sprintf("^(%s)$", strings.Join(names, "|")), nil
+}
+
+// writeOverlay stores the files in dir, and returns the argument of -overlay.
+func writeOverlay(dir string, files map[string]string) (string, error) {
+	replace := make(map[string]string)
+	for name, text := range files {
+		replace[name] = filepath.Join(dir, name)
+		if err := os.WriteFile(replace[name], []byte(text), 0o600); err != nil {
+			return "", err
+		}
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(dir, "overlay.json")
+	return path, os.WriteFile(path, overlay, 0o600)
+}
