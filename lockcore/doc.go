@@ -63,7 +63,7 @@
 //   - Redlock's four steps: Locker.acquire in acquire.go.
 //   - SET NX PX: script/free.lua, and script/acquire.lua for a lock that is held or has waiters.
 //   - The release, a compare-and-delete: script/own.lua and script/release.lua, sent by release.go.
-//   - The quorum and the validity: quorum.go. rounds.go counts the votes as they arrive.
+//   - The quorum and the validity: quorum.go. rounds.go collects the replies as they arrive.
 //   - The watchdog: watchdog.go, refill.go, and Lock.extendRound in lock.go.
 //   - Fencing tokens: fencing.go.
 //   - Waiting: queue.go. Retries: retry.go. Restarted nodes: quarantine.go, admission.go and recovery.go.

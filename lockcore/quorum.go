@@ -8,6 +8,20 @@ import (
 	"time"
 )
 
+// quorumVotes is Redlock's majority test. It returns the nodes that have granted the lock in time if they are
+// a quorum of separate servers, and otherwise nil. The error is that of ctx, if it may have cut the test short.
+func (a *attempt) quorumVotes(ctx context.Context, now time.Time) ([]int, error) {
+	votes := a.counting(now)
+	if len(votes) < a.locker.quorum {
+		return nil, nil
+	}
+	separate := a.separateVotes(ctx, slices.Clone(votes))
+	if len(separate) < a.locker.quorum {
+		return nil, ctx.Err()
+	}
+	return separate, nil
+}
+
 // counting lists the nodes whose grants are votes at this time.
 func (a *attempt) counting(now time.Time) []int {
 	return a.appendCounting(make([]int, 0, 8), now) // inlined, this stays on the caller's stack
