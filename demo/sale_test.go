@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"dlock/demo"
 	"dlock/demo/lab"
@@ -13,6 +14,11 @@ import (
 // The default faults give each lock the same result, which only fencing changes.
 func TestDefaultFaultsOfTheFlashSale(t *testing.T) {
 	t.Parallel()
+	// A holder that is not paused must keep its lock on a busy machine too, and CI's is the busiest.
+	ttl := 5 * time.Second
+	if labtest.Quick() {
+		ttl = 2 * time.Second
+	}
 	var runs sync.WaitGroup // they mostly wait for a TTL, so all run at once
 	defer runs.Wait()
 	for _, c := range []struct {
@@ -33,7 +39,9 @@ func TestDefaultFaultsOfTheFlashSale(t *testing.T) {
 				if c.mode.Base() == demo.Advisory {
 					labtest.Need(t, lab.Postgres)
 				}
-				d := run(t, demo.Config{Scenario: "flash-sale", Mode: c.mode, Nodes: 3, Workers: 3, Rate: 500, Paced: c.mode == demo.Pessimistic})
+				d := run(t, demo.Config{
+					Scenario: "flash-sale", Mode: c.mode, Nodes: 3, Workers: 3, Rate: 500, TTL: ttl, Paced: c.mode == demo.Pessimistic,
+				})
 				s := until(t, d, "the end of the sale", func(s demo.Status) bool { return s.Table[0].Sale.Stuck || !s.Table[0].Sale.SoldOut.IsZero() })
 				got := finish(t, d)
 				sale := s.Table[0].Sale
@@ -44,7 +52,7 @@ func TestDefaultFaultsOfTheFlashSale(t *testing.T) {
 					t.Errorf("the database has %+v", got.Store)
 				}
 				if got.Losses > 1 {
-					t.Skip("the machine is so busy that a second holder lost its lock")
+					t.Errorf("%d holders lost their lock, but only one was paused", got.Losses)
 				}
 				// A plain DEL causes further races, and may by chance remove the stuck lock.
 				if word, _ := sale.Verdict(); word != c.verdict && (c.mode != demo.Naive || word != "OVERSOLD") {

@@ -51,6 +51,19 @@ func tracedIfPossible(r who.Report) bool {
 	return len(r.Servers) > 0 && !slices.ContainsFunc(r.Servers, lacksTrace)
 }
 
+func otherDatabaseCounted(r who.Report) bool {
+	hasLocks := func(db inspect.Database) bool { return db.Locks > 0 }
+	return r.Polling != nil && slices.ContainsFunc(r.Polling.Last.Target.Databases, hasLocks)
+}
+
+// demandPolled awaits a poll that knows of a client who wants the key.
+func demandPolled(key string) awaited {
+	return func(r who.Report) bool {
+		isWanted := func(l *inspect.Lock) bool { return l.ID.Key == key && r.Polling.Last.Assess(l).Demand.Any() }
+		return r.Polling != nil && slices.ContainsFunc(r.Polling.Last.Locks, isWanted)
+	}
+}
+
 func keyPolled(key string) awaited {
 	return func(r who.Report) bool {
 		hasKey := func(l *inspect.Lock) bool { return l.ID.Key == key }

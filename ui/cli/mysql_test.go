@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect/testdata/mysqltest"
@@ -45,11 +44,9 @@ func TestMariaDBFromListToKill(t *testing.T) {
 	d.Session("SET innodb_lock_wait_timeout = 600").Start("SELECT * FROM invoices WHERE id = 1 /* \x1b[2J */ FOR UPDATE")
 	altered := d.Session().Start("ALTER TABLE orders ADD note int")
 	row, table, kill := d.Name+"/invoices:1", d.Name+"/table:orders", fmt.Sprintf("KILL %d ", holder.ID)
-	labtest.Eventually(t, "a wait of ten seconds", func() bool {
-		time.Sleep(500 * time.Millisecond)
-		_, out := run(url, "ls", "--only", "problem", "-o", "keys")
-		return strings.Contains(out, row) && strings.Contains(out, table)
-	})
+	awaitSessions(t, d, 3, "command = 'Query' AND "+mysqlLongWait)
+	dlock(url, exit.OK, row, "ls", "--only", "problem", "-o", "keys")
+	dlock(url, exit.OK, table, "ls", "--only", "problem", "-o", "keys")
 	dlock(url, exit.Trouble, kill, "why", row)
 	dlock(url, exit.Trouble, "does not name the holder", "why", table)
 	dlock(url, exit.Trouble, "does not name the holder", "why", d.Name+"/orders")
@@ -74,10 +71,11 @@ func TestMariaDBFromListToKill(t *testing.T) {
 	if err := <-altered; err != nil {
 		t.Error(err)
 	}
-	labtest.Eventually(t, "the leaked migration lock as a suspect", func() bool {
-		code, out := run(url, "why", "--for", "1s")
-		return code == exit.OK && strings.Contains(out, "(rails-migrations)") && !strings.Contains(out, "performance_schema")
-	})
+	awaitSessions(t, d, 0, fmt.Sprintf("command = 'Query' OR id = %d", holder.ID))
+	leaked := dlock(url, exit.OK, "(rails-migrations)", "why", "--for", "1s")
+	if strings.Contains(leaked, "performance_schema") {
+		t.Error(leaked)
+	}
 	dlock(url, exit.OK, "One lock with that name", "why", "rails-migrations", "--for", "2s")
 	dlock(url, exit.OK, fmt.Sprintf("KILL %d ", migration.ID), "why", "prisma_migrate", "--for", "1s")
 }
@@ -89,14 +87,26 @@ func TestARowIsNotFreeWhileMySQLHidesWhichIsAwaited(t *testing.T) {
 	d.Session("BEGIN", "DELETE FROM invoices")
 	d.Session("SET innodb_lock_wait_timeout = 600").Start("DELETE FROM invoices")
 	env := []string{"DLOCK_NODES=" + d.UserURL("PROCESS ON *.*"), "DLOCK_TIMEOUT=1m"}
-	var out bytes.Buffer
-	labtest.Eventually(t, "a wait of ten seconds", func() bool {
-		time.Sleep(time.Second)
-		out.Reset()
-		args := []string{"why", d.Name + "/invoices:1", "--for", "1s"}
-		return Main(t.Context(), args, env, strings.NewReader(""), &out, &out) == exit.Incomplete
+	awaitSessions(t, d, 1, "command = 'Query' AND "+mysqlLongWait)
+	e := runAwaiting(t, env, []string{"why", d.Name + "/invoices:1", "--for", "1s"}, scanFinished)
+	wantCode(t, e, exit.Incomplete)
+	wantOnEitherStream(t, e, d.Name+"/invoices:unknown", "!ACL")
+}
+
+// mysqlLongWait is a wait of ten seconds, with room for InnoDB's rounding to whole seconds.
+const mysqlLongWait = "time >= 13"
+
+// awaitSessions waits until so many other sessions of the database meet a condition on the process list.
+func awaitSessions(t *testing.T, d *mysqltest.Database, want int, condition string) {
+	t.Helper()
+	observer := d.Session()
+	defer observer.Close()
+	query := "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE db = DATABASE() AND id <> CONNECTION_ID() AND (" + condition + ")"
+	labtest.Eventually(t, fmt.Sprint(want, " sessions with ", condition), func() bool {
+		var count int
+		if err := observer.QueryRowContext(t.Context(), query).Scan(&count); err != nil {
+			t.Fatal(err)
+		}
+		return count == want
 	})
-	if !strings.Contains(out.String(), d.Name+"/invoices:unknown") || strings.Contains(out.String(), "ACL") {
-		t.Error(&out)
-	}
 }

@@ -65,11 +65,10 @@ func TestWhoNamesClientsAndShowsNoValue(t *testing.T) {
 		t.Errorf("%q in:\n%s", faults, asJSON.out)
 	}
 
-	var found string
-	labtest.Eventually(t, "the lock that looks like data is found by its waiter", func() bool {
-		found = who().out
-		return strings.Contains(found, "billing:invoices")
-	})
+	found := who().out
+	if !strings.Contains(found, "billing:invoices") {
+		t.Errorf("the lock that looks like data is not found by its waiter:\n%s", found)
+	}
 
 	trace, err := os.ReadFile(debug)
 	if all := found + asText.out + asJSON.out + string(trace); err != nil || strings.Contains(all, secret) || strings.Contains(all, token) {

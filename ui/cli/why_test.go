@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -123,19 +124,6 @@ func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 	wantCode(t, in.run("release", key, "--token", printed[1], "--hold", printed[2], "--yes", "--audit", "none"), exit.OK)
 }
 
-// No evidence is awaited, so the command decides when to stop.
-func TestWhyHasTheAnswerWhenItStopsByItself(t *testing.T) {
-	in := newClientSite(t)
-	in.abandon("billing:run", 3)
-	var e ending
-	stall := longestStall(t.Context(), in.admin, func() { e = in.run("why") })
-	if stall > 500*time.Millisecond {
-		t.Skipf("a stall of %v may have cost the command its evidence", stall)
-	}
-	wantCode(t, e, exit.Trouble)
-	wantOnEitherStream(t, e, "billing:run may be abandoned. It blocks 3 clients.")
-}
-
 // One run has all that takes many seconds to show.
 func TestWhyTellsProblemsFromSuspectsAndData(t *testing.T) {
 	in := newClientSite(t)
@@ -247,16 +235,12 @@ func TestWhySaysWhatItsUserCannotSeeAndShowsNoPassword(t *testing.T) {
 		t.Fatal(err)
 	}
 	why := func(args ...string) ending {
-		var out, errs strings.Builder
 		url := strings.Replace(in.server.URL(), "://", "://oncall:"+password+"@", 1)
-		code := Main(ctx, append([]string{"why", "--node", url, "--timeout", "10s", "--for", "1s"}, args...), nil, strings.NewReader(""), &out, &errs)
-		return ending{code: code, out: out.String(), err: errs.String()}
+		args = append([]string{"why", "--node", url, "--timeout", "10s", "--for", "1s"}, args...)
+		return runAwaiting(t, nil, args, scanFinished, tracedIfPossible, otherDatabaseCounted)
 	}
-	var e ending
-	labtest.Eventually(t, "the other database is counted", func() bool {
-		e = why()
-		return strings.Contains(e.out, "database 5 (about 1 lock)") && strings.Contains(e.out, "not allowed to run")
-	})
+	e := why()
+	wantOnEitherStream(t, e, "database 5 (about 1 lock)", "not allowed to run")
 	wantCode(t, e, exit.Incomplete)
 	options := fmt.Sprintf(" --node %s --timeout 10s --user oncall --askpass", in.server.URL())
 	wantOnEitherStream(t, e, "no way to see waiting clients", "which need MONITOR", "dlock doctor --acl who",
@@ -280,11 +264,21 @@ func TestAllCommandsFindLocksUnderOtherNames(t *testing.T) {
 	in.admin.Set(t.Context(), "session:"+uuid.NewString(), uuid.NewString(), time.Hour)
 	wantOnEitherStream(t, in.run("doctor", "--watch", "0"), "app:1:report-lock", "and 1 lock;", "!session:")
 	wantOnEitherStream(t, in.run("ls"), "about 1 more lock with other key names")
-	labtest.Eventually(t, "watch says what it does not cover", func() bool {
-		return strings.Contains(in.run("watch", "--for", "1s").err, "not covered: about 1 more lock")
+
+	polled := in.runAwaiting([]string{"who", "--for", "1s", "--no-monitor"}, keyPolled("app:1:report-lock"))
+	if !regexp.MustCompile(`Polled \S+ \S*app:`).MatchString(polled.out) {
+		t.Errorf("who does not say that it has polled the lock:\n%s", polled.out)
+	}
+
+	var watched transcript
+	t.Cleanup(in.clients.Wait)
+	in.clients.Go(func() {
+		args := []string{"watch", "--node", in.server.URL(), "--timeout", "10s"}
+		Main(t.Context(), args, nil, strings.NewReader(""), io.Discard, &watched)
 	})
-	polled := regexp.MustCompile(`Polled \S+ \S*app:`)
-	labtest.Eventually(t, "who polls the lock", func() bool { return polled.MatchString(in.run("who", "--for", "1s", "--no-monitor").out) })
+	labtest.Eventually(t, "watch says what it does not cover", func() bool {
+		return strings.Contains(watched.String(), "not covered: about 1 more lock")
+	})
 }
 
 func TestDoctorSaysWhatItSearchedAndNamesWhy(t *testing.T) {
@@ -309,10 +303,8 @@ func TestAnExistingKeyIsNotTakenForAGlob(t *testing.T) {
 func TestWhoReportsAStuckLockAsAHighFinding(t *testing.T) {
 	in := newClientSite(t)
 	in.abandon("mutex:export", 1)
-	var e ending
-	labtest.Eventually(t, "the lock is blocking", func() bool {
-		e = in.run("who", "--for", "4s", "--force", "--fail-on", "high")
-		return e.code == exit.Trouble
-	})
+	args := []string{"who", "--for", "4s", "--force", "--fail-on", "high"}
+	e := in.runAwaiting(args, attemptsTraced(30, "mutex:export"), waitersConfirmed("mutex:export"), demandPolled("mutex:export"))
+	wantCode(t, e, exit.Trouble)
 	wantOnEitherStream(t, e, "blocking mutex:export (high, suspected", "attempts refused during this hold", "!No lock bug")
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"context"
 	"regexp"
 	"strings"
@@ -31,28 +30,31 @@ func TestWhyAboutIdlePostgresSessions(t *testing.T) {
 		}
 		return conn
 	}
-	run := func(args ...string) (int, string) {
-		var out bytes.Buffer
-		code := Main(t.Context(), args, []string{"DLOCK_NODES=" + url, "DLOCK_TIMEOUT=1m", "DLOCK_AUDIT=none"}, strings.NewReader(""), &out, &out)
-		return code, out.String()
-	}
-	awaitAnswer := func(pattern string, keys ...string) (match string) {
+	env := []string{"DLOCK_NODES=" + url, "DLOCK_TIMEOUT=1m", "DLOCK_AUDIT=none"}
+	why := func(evidence awaited, pattern string, keys ...string) (match string) {
 		t.Helper()
-		labtest.Eventually(t, pattern, func() bool {
-			_, out := run(append([]string{"why", "--for", "2s"}, keys...)...)
-			t.Log(out)
-			match = regexp.MustCompile(pattern).FindString(out)
-			return match != ""
-		})
+		e := runAwaiting(t, env, append([]string{"why", "--for", "2s"}, keys...), scanFinished, evidence)
+		match = regexp.MustCompile(pattern).FindString(e.out)
+		if match == "" {
+			t.Fatalf("%s is missing from:\n%s%s", pattern, e.out, e.err)
+		}
 		return match
 	}
 	migration := session("create table orders (id int); set lock_timeout = '2s'")
 	session("select pg_advisory_lock(hashtext('nightly'))")
 	session("select pg_advisory_lock(hashtext('billing'))")
 	reader := session("begin; select from orders")
-	awaitAnswer(`seen only while a client waits`, reader.Config().Database+"/table:orders")
-	awaitAnswer(`One lock with that name was found:\s+\w+/2091003772`, "nightly")
-	awaitAnswer(`(?s)(?:(?:\(nightly\)|\(billing\)|/transaction:).*){3}`)
+	table := reader.Config().Database + "/table:orders"
+	why(scanFinished, `seen only while a client waits`, table)
+	why(scanFinished, `One lock with that name was found:\s+\w+/2091003772`, "nightly")
+	labtest.Eventually(t, "the newest session has been idle for ten seconds", func() (isLong bool) {
+		const query = "select now() - state_change > interval '10s' from pg_stat_activity where pid = $1"
+		if err := migration.QueryRow(t.Context(), query, reader.PgConn().PID()).Scan(&isLong); err != nil {
+			t.Fatal(err)
+		}
+		return isLong
+	})
+	why(scanFinished, `(?s)(?:(?:\(nightly\)|\(billing\)|/transaction:).*){3}`)
 
 	retrying, giveUp := context.WithCancel(t.Context())
 	var retries sync.WaitGroup
@@ -64,12 +66,12 @@ func TestWhyAboutIdlePostgresSessions(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 		}
 	})
-	awaitAnswer(`(?s)table:orders is stuck.*Less likely: [^:]+ and 1 more`)
-	command := awaitAnswer(`release \S+ --token \S+ --hold \S+`, reader.Config().Database+"/table:orders")
+	why(demandPolled(table), `(?s)table:orders is stuck.*Less likely: [^:]+ and 1 more`)
+	command := why(demandPolled(table), `release \S+ --token \S+ --hold \S+`, table)
 	giveUp()
 	retries.Wait()
-	code, out := run(append(strings.Fields(command), "--yes")...)
-	if code != exit.OK || reader.Ping(t.Context()) == nil {
-		t.Errorf("%s does not end the transaction while no client waits: exit code %d\n%s", command, code, out)
+	e := runAwaiting(t, env, append(strings.Fields(command), "--yes"))
+	if e.code != exit.OK || reader.Ping(t.Context()) == nil {
+		t.Errorf("%s does not end the transaction while no client waits: exit code %d\n%s%s", command, e.code, e.out, e.err)
 	}
 }
