@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 func TestMain(m *testing.M) {
 	if labtest.Quick() {
 		labtest.SideBySide(max(4, runtime.GOMAXPROCS(0)))
+		debug.SetGCPercent(400) // the Lua of embedded nodes makes much garbage
 	}
 	goleak.VerifyTestMain(m,
 		// A go-redis pool that could not connect sleeps for a second between

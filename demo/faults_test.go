@@ -12,6 +12,7 @@ import (
 
 	"dlock/demo"
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 )
 
 func inject(t *testing.T, d *demo.Demo, name, target string, by time.Duration) {
@@ -76,6 +77,7 @@ func TestAStoppedWorker(t *testing.T) {
 
 // Nodes that come and go within what a quorum bears let nobody in twice.
 func TestRandomFaultsViolateNothing(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	for _, m := range []demo.Mode{demo.Redlock, demo.Fenced} {
 		t.Run(string(m), func(t *testing.T) {

@@ -52,7 +52,7 @@ func TestMatrix(t *testing.T) {
 		if labtest.UnderRace && !*wholeMatrix && (i%9 != 0 || c.fault.Name == "clock") {
 			continue
 		}
-		if labtest.Quick() && !*wholeMatrix && i%7 != 0 {
+		if labtest.Quick() && !*wholeMatrix && i%23 != 0 {
 			continue
 		}
 		room <- struct{}{}

@@ -61,7 +61,7 @@ func TestFlashSaleWithNothingOversells(t *testing.T) {
 
 func TestModesThatPromiseAnExactStoreKeepIt(t *testing.T) {
 	t.Parallel()
-	for _, m := range []demo.Mode{demo.Fenced, demo.Redlock, demo.Single, demo.Replica, demo.Optimistic, demo.Pessimistic} {
+	for _, m := range labtest.Sample(4, []demo.Mode{demo.Fenced, demo.Redlock, demo.Single, demo.Replica, demo.Optimistic, demo.Pessimistic}) {
 		t.Run(string(m), func(t *testing.T) {
 			t.Parallel()
 			d := run(t, demo.Config{Scenario: "flash-sale", Mode: m, Faults: demo.FaultsNone, Seed: 1, Nodes: 3, Workers: 6})

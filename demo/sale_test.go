@@ -15,13 +15,10 @@ import (
 func TestDefaultFaultsOfTheFlashSale(t *testing.T) {
 	t.Parallel()
 	// A holder that is not paused must keep its lock on a busy machine too, and CI's is the busiest.
-	ttl := 5 * time.Second
-	if labtest.Quick() {
-		ttl = 2 * time.Second
-	}
+	ttl := labtest.QuickSize(2*time.Second, 5*time.Second)
 	var runs sync.WaitGroup // they mostly wait for a TTL, so all run at once
 	defer runs.Wait()
-	for _, c := range []struct {
+	for _, c := range labtest.Sample(2, []struct {
 		mode               demo.Mode
 		verdict            string
 		sold               int64
@@ -33,7 +30,7 @@ func TestDefaultFaultsOfTheFlashSale(t *testing.T) {
 		{"advisory-nofence", "OVERSOLD", 120, 1, 0},
 		{demo.Pessimistic, "CORRECT", 100, 0, 0},
 		{demo.Naive, "STUCK", 0, 0, 0},
-	} {
+	}) {
 		runs.Go(func() {
 			t.Run(string(c.mode), func(t *testing.T) {
 				if c.mode.Base() == demo.Advisory {

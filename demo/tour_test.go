@@ -80,6 +80,10 @@ func TestTour(t *testing.T) {
 		for i := range order {
 			order[i] = i
 		}
+		if labtest.Quick() {
+			tourInParts(t, demo.TourConfig{Kind: kind, Seed: 3}, order)
+			return
+		}
 		var forth, back []demo.Seen
 		var both sync.WaitGroup
 		both.Go(func() { forth = tourThrough(t, demo.TourConfig{Kind: kind, Seed: 3}, order) })
@@ -94,6 +98,21 @@ func TestTour(t *testing.T) {
 			}
 		}
 	})
+}
+
+// tourInParts runs each step once. Most steps wait for a TTL, so several tours share them.
+func tourInParts(t *testing.T, c demo.TourConfig, steps []int) {
+	var tours sync.WaitGroup
+	defer tours.Wait()
+	for part := range slices.Chunk(steps, 4) {
+		tours.Go(func() {
+			for i, seen := range tourThrough(t, c, part) {
+				if slices.Contains(part, i) {
+					demo.CheckRecorded(t, "tour-"+demo.Steps[i].Name, seen, seenTexts)
+				}
+			}
+		})
+	}
 }
 
 // A renewal shows in the newest moment, also after the step has ended.

@@ -23,7 +23,7 @@ import (
 	"dlock/lockcore"
 )
 
-var seeds = flag.Int("lockcore.seeds", labtest.Size(4, longSeeds), "random schedules to run on fake time; 2000 take a few minutes")
+var seeds = flag.Int("lockcore.seeds", labtest.QuickSize(2, labtest.Size(4, longSeeds)), "random schedules to run on fake time; 2000 take a few minutes")
 
 const longSeeds = 150
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -332,6 +333,7 @@ func TestAStandbyAdmitsANode(t *testing.T) {
 }
 
 func TestForeignKeysDoNotProlongAQuarantine(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		s.is("the release", s.acquire("nightly", lockcore.WithTTL(12*time.Hour)).Release(background), nil)
@@ -349,6 +351,7 @@ func TestForeignKeysDoNotProlongAQuarantine(t *testing.T) {
 }
 
 func TestALastingQuarantineNamesItsCause(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	playRestarts(t, 3, nil, func(s *scene) {
 		k := s.acquire("job", tenMinutes, unrenewed)

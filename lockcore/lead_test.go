@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -35,6 +36,7 @@ func (c *counted) AfterFunc(f func()) func() bool {
 
 // The bubble fails if a goroutine is left.
 func TestLeadGoesOnThroughLossesAndOutages(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	playScene(t, nil, func(s *scene) {
 		parent, cancel := context.WithCancel(background)

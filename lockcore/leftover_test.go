@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -118,6 +119,7 @@ func TestOnlyAMissedReleaseIsRecordedAndOnlyForItsTTL(t *testing.T) {
 
 // Node 0 keeps the first token of an outage, after another node's outage has filled a list.
 func TestTheRecordsOfAnOutageAreBounded(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	for name, release := range map[string]func(l *lockcore.Locker, k *lockcore.Lock) error{
 		"by the holder": func(_ *lockcore.Locker, k *lockcore.Lock) error { return k.Release(background) },

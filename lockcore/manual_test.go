@@ -15,6 +15,7 @@ import (
 
 // The manual's cron guard is a whole file of under 25 lines, and passes the test beside it.
 func TestTheManualGuardsACronJob(t *testing.T) {
+	labtest.NotQuick(t)
 	if labtest.UnderRace {
 		t.Skip("the guard is a program of its own, which the race detector does not see")
 	}

@@ -151,6 +151,7 @@ func (c *crew) end() {
 // A client that does not queue gets its turns beside those that hand the lock on
 // to each other. On a busy machine it misses gaps, so the next test measures its share on simulated time.
 func TestAClientThatDoesNotQueueGetsItsTurns(t *testing.T) {
+	labtest.NotQuick(t)
 	for _, n := range labtest.Size([]int{1}, []int{1, 3}) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			onEach(t, n, func(t *testing.T, d *deployment) {
@@ -177,6 +178,7 @@ func TestAClientThatDoesNotQueueGetsItsTurns(t *testing.T) {
 }
 
 func TestAClientThatDoesNotQueueGetsItsShare(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	for _, n := range labtest.Size([]int{1}, []int{1, 3}) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
@@ -294,6 +296,7 @@ func TestAClientThatDoesNotQueueIsNoticed(t *testing.T) {
 
 // A node that grants nothing to the holders must not keep the gaps going.
 func TestGapsAreCountedOnANodeWithoutTheHoldersEntry(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	played(t, 3, 3*time.Second, func(t *testing.T, b *bubble) {
 		const wait = "lock:wait:{lock:job}"

@@ -58,6 +58,7 @@ func TestGrantsReturnToAllNodesAfterARestart(t *testing.T) {
 // Each request to a node that the holder cannot regain takes the waiter out of the other
 // queues for a moment, so those requests must stay rare.
 func TestWaitersRarelyAskANodeThatStaysFree(t *testing.T) {
+	labtest.NotQuick(t)
 	playRestarts(t, 3, nil, func(s *scene) {
 		const waiters, most = 3, 10 // about one token in 2 s
 		k := s.acquire("job", unrenewed, lockcore.WithTTL(time.Minute))

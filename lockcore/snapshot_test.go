@@ -19,6 +19,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -205,6 +206,7 @@ func (c *client) longRound() {
 }
 
 func TestRandomSchedulesWithSnapshots(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	for name, change := range map[string]func(*plan){
 		"long leases": longLeaseSnapshots, "released leases": releasedLeaseSnapshots, "one node": singleNodeSnapshots,

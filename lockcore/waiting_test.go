@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 )
 
@@ -23,6 +24,7 @@ func TestAWaiterOutlastsAFailover(t *testing.T) {
 }
 
 func TestAWrongClockDoesNotChangeAClientsShare(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	for nodes, skew := range map[int]time.Duration{1: 15 * time.Second, 3: -15 * time.Second} {
 		playRestarts(t, nodes, nil, func(s *scene) {

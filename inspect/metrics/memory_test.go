@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
@@ -53,6 +54,7 @@ func liveHeap() int64 {
 
 // The test is not parallel, since it measures the heap of the process.
 func TestADayOfNewNamesLeavesMemoryLevel(t *testing.T) {
+	labtest.NotQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		const tolerance = 1 << 20 // 45 bytes for each name of the last eight hours
 		server, c := newNames{time.Now()}, New(0)

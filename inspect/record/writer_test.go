@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 )
 
@@ -483,6 +484,7 @@ func TestWhatWasRecordedOutlivesTheNextFile(t *testing.T) {
 // A small file is not filled by what key frames repeat: of busy locks it has room for
 // more than a few moments, and recording goes on.
 func TestKeyFramesLeaveRoomForMore(t *testing.T) {
+	labtest.NotQuick(t)
 	name := filepath.Join(t.TempDir(), "r")
 	w, err := Create(name, MinMax, "test")
 	must(t, err)

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect/dialect"
 	"dlock/inspect/store"
 )
@@ -111,6 +112,7 @@ func TestAFeedPausesAlsoWithoutLocks(t *testing.T) {
 }
 
 func TestMatchedPassesFindLocksAheadOfASlowPass(t *testing.T) {
+	labtest.NotQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		server := keyspace(1_000_000, laptopRTT)
 		server.locks[999_000] = "orders:lock"
@@ -126,6 +128,7 @@ func TestMatchedPassesFindLocksAheadOfASlowPass(t *testing.T) {
 }
 
 func TestAllPassesShareOneBudget(t *testing.T) {
+	labtest.NotQuick(t)
 	const length = 2 * time.Second
 	for _, tt := range []struct {
 		name        string

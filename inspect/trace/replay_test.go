@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect/dialect"
 )
 
@@ -89,7 +90,7 @@ func TestAnyOrderOfCommandsIsReplayed(t *testing.T) {
 		EVALSHA h 1 k T 300 | exists k | hincrby k T 1 | pexpire k 300,
 		EVALSHA g 1 k T | get k | del k | set k $C PX 300,EVALSHA n 1 k | get k,SET lock:y T NX PX 300`, ",")
 	values := []string{tokenA, tokenB, tokenC, "1", "web-1"}
-	for seed := range uint64(300) {
+	for seed := range labtest.Size[uint64](30, 300) {
 		random, r, all := rand.New(rand.NewPCG(seed, 1)), New(Config{}), ""
 		redlock := New(Config{Redlock: true})
 		for second := range 4 {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect/evidence"
 )
 
@@ -227,7 +228,7 @@ func (s *simulation) replay(t *testing.T, gap time.Duration) *Replay {
 var gaps = []time.Duration{0, 20 * time.Millisecond, 700 * time.Millisecond, 4 * time.Second}
 
 func TestCorrectClientsGiveNoFinding(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range labtest.Size[uint64](6, 40) {
 		s := simulate(seed, false)
 		for _, gap := range gaps {
 			r := s.replay(t, gap)

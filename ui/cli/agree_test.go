@@ -20,7 +20,7 @@ import (
 // The views are checked against the same scenes in ui/tui.
 func TestAllCommandsAgree(t *testing.T) {
 	t.Parallel()
-	for seed := range labtest.Size[uint64](4, 24) {
+	for seed := range labtest.QuickSize(1, labtest.Size[uint64](4, 24)) {
 		scene := agreetest.New(seed, fixedNow)
 		file := recordScene(t, scene)
 		run := func(args ...string) string { return invocation{args: args}.run(t).out }

@@ -333,7 +333,7 @@ func startEndingOnLoss(ctx context.Context, c demo.Config) (democmd.Demo, error)
 }
 
 // A real run that damages what it does not promise to keep is no failure.
-func TestRealDamageAndTour(t *testing.T) {
+func TestRealDamage(t *testing.T) {
 	t.Parallel()
 	args := []string{
 		"demo", "--headless", "--duration", labtest.Patience.String(), "--kind", "embedded", "--nodes", "1",
@@ -349,6 +349,11 @@ func TestRealDamageAndTour(t *testing.T) {
 		t.Errorf("%+v", results)
 	}
 
+}
+
+func TestRealTour(t *testing.T) {
+	labtest.NotQuick(t)
+	t.Parallel()
 	var out, errs bytes.Buffer
 	code := Main(t.Context(), []string{"demo", "--headless", "--tour", "--kind", "embedded"}, nil, strings.NewReader(""), &out, &errs)
 	if code != exit.OK || errs.Len() != 0 {

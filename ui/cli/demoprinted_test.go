@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"dlock/demo"
+	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/exit"
 )
 
 func TestDemoWithoutATerminalPrintsItsLocks(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	e := invocation{args: []string{"demo", "--ascii"}}.run(t)
 	wantCode(t, e, exit.OK)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/exit"
@@ -103,7 +104,7 @@ func TestFileOfLinesPasted(t *testing.T) {
 
 func TestFileFormsOfLooks(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{incident(t), storedFolder + "recording-3/sample.rec", storedFolder + "json-1/ls.json"} {
+	for _, name := range labtest.Sample(3, []string{incident(t), storedFolder + "recording-3/sample.rec", storedFolder + "json-1/ls.json"}) {
 		s, want := contentOf(t, name), printedBy(t, "ls", "--from", name, "-o", "json")
 		for form, content := range formsOfJSON(s) {
 			t.Run(filepath.Base(name)+" "+form, func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 )
 
 func TestConfigsPastALimitAreRefused(t *testing.T) {
+	labtest.NotQuick(t)
 	if labtest.UnderRace {
 		t.Skip("reads large files in one goroutine; the race detector would only make it slow")
 	}
@@ -40,6 +41,7 @@ func TestConfigsPastALimitAreRefused(t *testing.T) {
 }
 
 func TestEndlessBlanksAreRefused(t *testing.T) {
+	labtest.NotQuick(t)
 	if labtest.UnderRace {
 		t.Skip("reads large files in one goroutine; the race detector would only make it slow")
 	}

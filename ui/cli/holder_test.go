@@ -21,6 +21,7 @@ func twoHolders() *fakeInspector {
 }
 
 func TestReleaseAsksAboutTheHolder(t *testing.T) {
+	t.Parallel()
 	const one, gone = "lock:orders:42 ", "--if-holder-gone "
 	for _, c := range []struct {
 		command, args  string

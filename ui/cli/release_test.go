@@ -255,6 +255,7 @@ func TestPromptEndsWithTheContext(t *testing.T) {
 }
 
 func TestSeveralKeys(t *testing.T) {
+	t.Parallel()
 	locks := []inspect.Lock{
 		lockOf("lock:a", never, "t", "t", "t"),
 		lockOf("lock:b", in(5*time.Second), "u", "u", "u"),
@@ -275,6 +276,7 @@ func TestSeveralKeys(t *testing.T) {
 		{"dry", []string{"--dry-run"}, false, "", 2, exit.NotThere},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel() // each waits for a renewal
 			fake := &fakeInspector{snapshot: picture(3, locks)}
 			e := invocation{args: append(args, c.more...), stdin: c.stdin, inTTY: c.tty, errTTY: c.tty, fake: fake}.run(t)
 			wantCode(t, e, c.code)

@@ -16,6 +16,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/creack/pty"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/ui/tui"
@@ -24,6 +25,7 @@ import (
 // One recording is shown by ls, by get, in the report and in the live view. What a
 // command says of a lock, the live view says in the same words.
 func TestAllSayTheSameOfALock(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Setenv("TERM", "xterm")
 	t.Setenv("LC_ALL", "C.UTF-8")
 	for key, said := range map[string]struct{ ls, get, report, notLive, why []string }{

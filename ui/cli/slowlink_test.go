@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -53,6 +54,7 @@ func forwardSlowly(t testing.TB, url string, rtt time.Duration) string {
 }
 
 func TestTheDefaultTimeoutsAllowForASlowLink(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	s := newSite(t, lab.Embedded, 1)
 	env := []string{"DLOCK_NODES=" + forwardSlowly(t, s.urls[0], 310*time.Millisecond), "DLOCK_AUDIT=none"}

@@ -99,7 +99,7 @@ func (c *layoutChecker) check(s *testScreen, texts ...string) {
 	for range labtest.Size(2, 40) {
 		sizes = append(sizes, [2]int{80 + c.random.IntN(121), 24 + c.random.IntN(27)})
 	}
-	for _, size := range sizes {
+	for _, size := range labtest.Sample(5, sizes) {
 		s.resize(size[0], size[1])
 		marked := pausePattern.ReplaceAllString(stylePattern.ReplaceAllString(s.view(), "\x00"), "░")
 		view := strings.ReplaceAll(marked, "\x00", "")

@@ -12,6 +12,7 @@ import (
 
 	"dlock/demo"
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/screen"
@@ -34,7 +35,7 @@ func TestDemoKeepsLocksAndNewsAtEverySize(t *testing.T) {
 	s, _ := demoScreen(t, 80, 24, demoPaused())
 	for range 2 {
 		for _, w := range []int{60, 79, 80, 100, 159, 160} {
-			for h := screen.FullHeight; h < 56; h++ {
+			for h := screen.FullHeight; h < 56; h += labtest.QuickSize(7, 1) {
 				s.resize(w, h)
 				s.mustShow("worker-3", "Explanation", "resumes.")
 				if slices.ContainsFunc(s.lines(), func(l string) bool { return text.AnsiWidth(l) != w }) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/tui/internal/fn"
 )
@@ -149,7 +150,7 @@ func TestFleetUnderAnyKeys(t *testing.T) {
 	for seed, size := range [][2]int{{60, 16}, {80, 24}, {100, 24}, {120, 36}, {170, 45}} {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
 		s, f := together(fn.Map(snaps, func(func() inspect.Snapshot) *testScreen { return newScreen(t, size[0], size[1], plain, Config{}) })...)
-		for step := range 250 {
+		for step := range labtest.QuickSize(50, 250) {
 			if r.IntN(4) == 0 {
 				s.loadInto(f.apps[r.IntN(len(f.apps))], snaps[r.IntN(len(snaps))]())
 			} else {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/screen"
@@ -47,7 +48,7 @@ func TestRowHasHolderTTLAndVotesAtEverySize(t *testing.T) {
 				s, _ = showing(t, screen.MinWidth, screen.MinHeight, deployments...)
 				s.app.setFilter("settlement")
 			}
-			for w := screen.MinWidth; w <= 200; w += 1 + w/40 {
+			for w := screen.MinWidth; w <= 200; w += labtest.QuickSize(10, 1) + w/40 {
 				h := 40
 				if w < 80 {
 					h = screen.MinHeight

@@ -10,6 +10,7 @@ import (
 
 	"github.com/charmbracelet/x/exp/golden"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/tui/draw"
@@ -109,7 +110,7 @@ func TestOnCallScreens(t *testing.T) {
 func TestWhatToDoIsNeverCut(t *testing.T) {
 	t.Parallel()
 	for _, state := range onCallStates {
-		for _, size := range [][2]int{{60, 16}, {79, 21}, {60, 24}, {80, 24}, {100, 24}, {160, 40}} {
+		for _, size := range labtest.Sample(3, [][2]int{{60, 16}, {79, 21}, {60, 24}, {80, 24}, {100, 24}, {160, 40}}) {
 			s := onCallScreen(t, state, size[0], size[1], plain)
 			for range 7 {
 				s.mustShow(" action  ")

@@ -10,6 +10,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/term"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/tui/internal/tty"
 )
@@ -88,7 +89,7 @@ func TestAQuietViewSendsLittle(t *testing.T) {
 	t.Parallel()
 	const seconds, most = 12, 2000
 	for name, locks := range map[string]func(since, now time.Time) inspect.Snapshot{"plain": plainLocks, "renewed": renewedLocks} {
-		for _, size := range [][2]int{{80, 24}, {120, 36}, {200, 50}} { // the largest shows all 40
+		for _, size := range labtest.Sample(3, [][2]int{{80, 24}, {120, 36}, {200, 50}}) { // the largest shows all 40
 			t.Run(fmt.Sprintf("%s-%dx%d", name, size[0], size[1]), func(t *testing.T) {
 				t.Parallel()
 				s := newScreen(t, size[0], size[1], coloured, Config{})

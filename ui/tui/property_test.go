@@ -182,7 +182,7 @@ func TestEverySize(t *testing.T) {
 		t.Skip("draws in one goroutine; the race detector would only make it slow")
 	}
 	views := [][]string{nil, {"enter"}, {"2"}, {"3"}, {"?"}, {"4"}, {"F"}, {"F", "k"}, {"F", "g"}, {"m"}, {"s"}, {"j", "X", "r"}, {"X"}, {"/", "x"}, {"z"}, {"6"}, {"M", "X"}, {":", "s"}, {":", "z"}}
-	for _, keys := range views {
+	for _, keys := range labtest.Sample(4, views) {
 		s := newScreen(t, 120, 36, mono, Config{Lab: &fakeLab{status: demoStatus()}})
 		s.load(incident())
 		s.tick()

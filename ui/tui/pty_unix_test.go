@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"syscall"
@@ -34,7 +35,8 @@ func TestMain(m *testing.M) {
 	}
 	labtest.PropertyChecks()
 	if labtest.Quick() {
-		labtest.SideBySide(8) // screens are drawn while the tests on servers wait
+		labtest.SideBySide(8)   // screens are drawn while the tests on servers wait
+		debug.SetGCPercent(400) // each screen is garbage at once
 	}
 	os.Exit(m.Run())
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/creack/pty"
+
+	"dlock/demo/lab/labtest"
 )
 
 // buildAs builds testdata/main.go with a copy of this package, in a module of that path.
@@ -47,7 +49,7 @@ func buildAs(t *testing.T, module string) string {
 
 // The paths sort before bubbletea, after bubbletea, and after all other libraries.
 func TestNothingIsAskedUnderAHostedPath(t *testing.T) {
-	for _, module := range []string{"dlock", "github.com/owner/dlock", "tools.example/owner/dlock"} {
+	for _, module := range labtest.Sample(3, []string{"dlock", "github.com/owner/dlock", "tools.example/owner/dlock"}) {
 		program := buildAs(t, module)
 		for env, want := range map[string]string{
 			"TERM=xterm-256color": `"xterm-256color" true ANSI256 ANSI256`,

@@ -110,13 +110,13 @@ func scenarios() []scenario {
 // TestStatusAgreesWithTheTruth watches simulated clients with the default settings.
 func TestStatusAgreesWithTheTruth(t *testing.T) {
 	for _, sc := range scenarios() {
-		for _, nodes := range []int{1, 5} {
+		for _, nodes := range labtest.Size([]int{1}, []int{1, 5}) {
 			for _, value := range []string{"unique", "constant"} {
 				if sc.nodes != nil && !slices.Contains(sc.nodes, nodes) || sc.values != "" && sc.values != value {
 					continue
 				}
 				t.Run(fmt.Sprintf("%s/%d nodes/%s", sc.name, nodes, value), func(t *testing.T) {
-					for seed := uint64(0); seed < labtest.Size[uint64](2, 5) && !t.Failed(); seed++ {
+					for seed := uint64(0); seed < labtest.Size[uint64](1, 5) && !t.Failed(); seed++ {
 						synctest.Test(t, func(t *testing.T) { score(t, sc, newWorld(sc.workload, nodes, value == "constant", seed), seed) })
 					}
 				})

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/testdata/churntest"
 	"dlock/ui/tui/internal/filter"
@@ -43,7 +44,7 @@ func arrangeFromScratch(o Arrangement, known cases) (rows []int, counts lockinfo
 func TestIncrementalArrangementEqualsOneFromScratch(t *testing.T) {
 	t.Parallel()
 	filters := []string{"", "", "", "order", "!job", "state:silent"}
-	for seed := range uint64(50) {
+	for seed := range labtest.QuickSize[uint64](5, 50) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		v := View{Unfolded: true}
 		var last Arranged
