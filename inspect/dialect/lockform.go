@@ -23,6 +23,19 @@ func (l *Libraries) Shows(e Entry, d Decoded) bool {
 	return hasLockFormat && !namesSecret(e.Key)
 }
 
+// ForMasking returns the libraries that decide whether a key's value is shown, and whether they differ from l. A glob
+// or a prefix such as billing: also matches the secrets beside the locks, so it does not count for a secret's name.
+func (l *Libraries) ForMasking(key string) (libraries *Libraries, narrowed bool) {
+	isInScope := !l.inLockPrefix(key) && (l.underGlob(key) || l.SharesPrefix(key))
+	if !isInScope || !NamedLikeSecret(key) {
+		return l, false
+	}
+	unscoped := *l
+	unscoped.Named = nil
+	unscoped.Prefix = ""
+	return &unscoped, true
+}
+
 // namesSecret reports a key whose value may be a secret in a lock's form: an API key can be a UUID.
 func namesSecret(key string) bool {
 	key = strings.ToLower(key)

@@ -17,14 +17,15 @@ func (c *Case) classifyValues() {
 	if !c.Mask || c.Libraries == nil {
 		return
 	}
+	libraries, narrowed := c.Libraries.ForMasking(c.id.Key)
 	for _, b := range c.ballots {
-		if c.isOnlyAssumedLock(b) {
+		if c.isOnlyAssumedLock(b) || narrowed && c.isNoLockTo(libraries, b) {
 			c.track.opaque = true
 			return
 		}
 		if e := b.Sample.Reading.Entry(); e.HasValue {
 			e.Key = c.id.Key
-			c.track.opaque = !c.Libraries.Shows(e, b.Sample.Reading.Recognised().Decoded)
+			c.track.opaque = !libraries.Shows(e, b.Sample.Reading.Recognised().Decoded)
 			if c.track.opaque {
 				return
 			}
@@ -34,17 +35,26 @@ func (c *Case) classifyValues() {
 
 // isOnlyAssumedLock reports whether a node's copy would be no lock without [Rules.AssumedLocks].
 func (c *Case) isOnlyAssumedLock(b *Ballot) bool {
-	if !dialect.MatchesAny(c.AssumedLocks, c.id.Key) || !b.Sampled || b.Sample.Free() {
+	if !dialect.MatchesAny(c.AssumedLocks, c.id.Key) {
 		return false
 	}
 	undeclared := *c.Libraries
 	undeclared.Locks = nil
-	return b.Sample.Identify(&undeclared, c.id.Key, c.track.fullTTL).Is != dialect.Lock
+	return c.isNoLockTo(&undeclared, b)
+}
+
+// isNoLockTo reports whether a node has a copy that these libraries do not take for a lock.
+func (c *Case) isNoLockTo(libraries *dialect.Libraries, b *Ballot) bool {
+	return b.Sampled && !b.Sample.Free() && b.Sample.Identify(libraries, c.id.Key, c.track.fullTTL).Is != dialect.Lock
 }
 
 // showsName reports whether the name in a masked value may be shown, such as worker-7 before a random part.
 func (c *Case) showsName(name string) bool {
 	mayBeSecret := dialect.MatchesAny(c.AssumedLocks, c.id.Key) && dialect.NamedLikeSecret(c.id.Key)
+	if c.Libraries != nil && !dialect.SaysLock(c.id.Key) {
+		_, narrowed := c.Libraries.ForMasking(c.id.Key)
+		mayBeSecret = mayBeSecret || narrowed
+	}
 	return c.track.identity.Is == dialect.Lock && dialect.LockForm(name) && !mayBeSecret
 }
 

@@ -73,3 +73,23 @@ func TestOnlyGetShowsTheValueOfAPossibleLock(t *testing.T) {
 		}
 	}
 }
+
+func TestAGlobDoesNotUnmaskAValueUnderASecretsName(t *testing.T) {
+	t.Parallel()
+	const secret, token = "3d138b8f04a54c97a61b20040ec5c19e", "7be1f2a90c3d4e58b6a7d8c9e0f1a2b3"
+	s := newSite(t, lab.Process, 1)
+	for _, key := range []string{"billing:api_key", "billing:stripe:signing", "billing:vault:lease"} {
+		s.do([]int{1}, "SET", key, secret, "EX", 7200)
+	}
+	s.do([]int{1}, "SET", "billing:invoices", token, "EX", 7200)
+	s.do([]int{1}, "SET", "billing:token:lock", "worker-7", "EX", 60)
+
+	for _, scope := range []string{"billing:*", "--match=billing:*", "--prefix=billing:"} {
+		shown := s.run("ls", scope, "-o", "json").out
+		if strings.Contains(shown, secret[:8]) {
+			t.Errorf("%s shows the secret:\n%s", scope, shown)
+		}
+		wantPhrases(t, shown, dialect.Mask(secret), token, "worker-7")
+	}
+	wantPhrases(t, s.run("get", "billing:api_key").out, secret)
+}
