@@ -208,7 +208,7 @@ func (c *Case) leftoverAdvice() string {
 }
 
 func (c *Case) partialAdvice() string {
-	if c.lock.attemptedInQuarantine {
+	if c.lock.attemptedInQuarantine || c.recoveredToken() == recoveredJustNow {
 		return "Wait for the quarantine to end."
 	}
 	check := "Check whether the holder is still running. "
@@ -285,9 +285,12 @@ func (c *Case) partialText() string {
 	if c.lossExplainsMinority() {
 		return text
 	}
+	votes := fmt.Sprintf("The token has the votes of %s; quorum is %d.", outOf(names, l.Votes.Of), l.Votes.Need)
 	if l.attemptedInQuarantine {
-		votes := fmt.Sprintf("The token has the votes of %s; quorum is %d.", outOf(names, l.Votes.Of), l.Votes.Need)
 		return votes + " A client wrote it while too few nodes could vote, and is probably waiting."
+	}
+	if c.recoveredToken() == recoveredJustNow {
+		return votes + " It was copied to quarantined nodes, and dlock cannot tell yet whether its client is the holder or a waiter."
 	}
 	return text + " An acquire or release did not finish, or a holder lost its quorum and may still be running."
 }
