@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/trace"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
@@ -39,6 +40,7 @@ func (f Found) Chart(s *inspect.Snapshot, l *inspect.Lock, hot *HotEnds, since, 
 
 	blind := c.addOutages(s, l)
 	c.dropMinorityHolds()
+	c.dropUngranted(l, &past)
 	c.endStaleHolds(l)
 	if !l.Shared {
 		c.endAtNext()
@@ -59,6 +61,25 @@ func (f Found) Chart(s *inspect.Snapshot, l *inspect.Lock, hot *HotEnds, since, 
 	}
 	c.addUndecided(l, cmp.Or(past.split, s.At))
 	return c
+}
+
+// dropUngranted removes from a lock without a quorum what only the trace of one node takes for holds: the tokens that
+// are stored now or were found at the start, and the attempts during a split.
+func (c *Chart) dropUngranted(l *inspect.Lock, polled *past) {
+	hasNoQuorum := l.State == inspect.Partial || l.Disputed() || l.LacksQuorum()
+	if !hasNoQuorum || l.Votes.Need < 2 {
+		return
+	}
+	c.Holds = slices.DeleteFunc(c.Holds, func(h Hold) bool {
+		hadQuorum := slices.ContainsFunc(polled.holds, func(p observedHold) bool {
+			return p.tokenHash == h.TokenHash || p.tokenHash == "" || h.TokenHash == ""
+		})
+		isStored := slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool {
+			return trace.TokenHash(o.Token) == h.TokenHash
+		})
+		isDuringSplit := l.Disputed() && !l.Hot() && h.From.After(polled.split)
+		return !hadQuorum && (isStored || h.StartUnseen || isDuringSplit)
+	})
 }
 
 // addUndecided marks the time since which tokens are stored without a known quorum. A blank lane would

@@ -33,7 +33,7 @@ func FromTrace(r who.Report, l who.Lock) Chart {
 		c = FromSnapshot(s, &lock, r.Began, now)
 	}
 
-	if sampledThroughout && !c.hasOutage() {
+	if sampledThroughout && !c.hasOutage() && c.Undecided == "" {
 		c.Observed = []Period{{From: r.Began}}
 		c.PollInterval = 0
 		if len(l.Holds) == trace.MaxHistory { // earlier ones have been dropped
