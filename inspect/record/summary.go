@@ -111,7 +111,8 @@ type Hold struct {
 	Ended        inspect.EventKind
 	Text         string
 	Reason       *inspect.Reason
-	// Estimated is a start before From that follows from the lock's TTL, or zero.
+	// Estimated is a start before From that follows from the lock's TTL, or zero. If the holder
+	// renews the lock, it is the time of a renewal, and the hold is older.
 	Estimated time.Time
 }
 

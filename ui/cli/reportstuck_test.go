@@ -69,8 +69,8 @@ func TestReportNamesTheStuckHoldAndNotTheNext(t *testing.T) {
 	} {
 		screen := firstScreen(exportReport(t, rec, audit, exit.OK))
 		wantPhrases(t, screen,
-			"**`lock:pay` was BLOCKING**. It was held for about 11m00s by batch",
-			"Since: about 04:55:37 (from its TTL)",
+			"**`lock:pay` was BLOCKING**. It was held for about 11m00s or longer by batch",
+			"Since: about 04:55:37 (from its TTL) or earlier",
 			"Waiters: 10.0.0.7; at least 40 attempts refused",
 			end, "The next hold seen began at 05:06:37")
 		if strings.Contains(screen, "web-1") {
@@ -112,6 +112,9 @@ func TestReportOfALeakWhoseCleanupLooksLikeWaiters(t *testing.T) {
 	polled.Locks[0].Waiters = inspect.Maybe[int]{}
 	polled.Locks[0].Findings = []inspect.Finding{{ID: "overdue"}, {ID: "likely-waiters"}}
 	report := exportReport(t, recordRuns(t, []inspect.Snapshot{leaking, polled}), "", exit.OK)
-	wantPhrases(t, firstScreen(report), "had a LEAK")
-	wantPhrases(t, lockTable(report), "| BLOCKING? |")
+	wantPhrases(t, firstScreen(report), "had a LEAK", "Waiters: none were recorded")
+	wantPhrases(t, lockTable(report), "| LEAK |")
+	if strings.Contains(report, "likely") {
+		t.Errorf("the report claims waiters:\n%s", report)
+	}
 }

@@ -68,7 +68,8 @@ func worstStatus(l record.LockSummary) inspect.Status {
 // holdFor is how long a hold lasted, as far as was seen.
 func (r report) holdFor(h record.Hold) string {
 	if !h.Estimated.IsZero() {
-		return "about " + string(text.Duration(h.To.Sub(h.Estimated)))
+		// The TTL shows only when it was last set, which may have been a renewal.
+		return "about " + string(text.Duration(h.To.Sub(h.Estimated))) + " or longer"
 	}
 	return string(words.Lasted(h.For(), h.Longer(), h.Late))
 }

@@ -117,7 +117,7 @@ func (r report) shortWaits(s *record.Summary) {
 
 func (r report) holdStart(s *record.Summary, h record.Hold) string {
 	if !h.Estimated.IsZero() {
-		return "about " + r.clock(h.Estimated) + " (from its TTL)"
+		return "about " + r.clock(h.Estimated) + " (from its TTL) or earlier"
 	}
 	since := r.clock(h.From)
 	if h.Before {

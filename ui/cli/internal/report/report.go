@@ -61,7 +61,7 @@ func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary
 		}
 	}
 
-	s = lockBugsFirst(s)
+	s = lockBugsFirst(withoutGuessedWaiters(s))
 	r.target(s)
 	r.overview(s)
 	r.stuckHolds(s)
