@@ -189,22 +189,28 @@ func newTheme(name string, d Depth) (Theme, error) {
 		grey = "240"
 	}
 
+	// Yellow is too pale for white text. Bold would turn black into grey.
+	const yellow = "3"
+	onYellow := made(s().Foreground(lipgloss.Color("0")).Background(lipgloss.Color(yellow)))
 	chip := func(c256, ink256, c16 string) Style {
 		if d == Depth256 {
 			return made(s().Bold(true).Foreground(lipgloss.Color(ink256)).Background(lipgloss.Color(c256)))
 		}
-		// Every palette makes its colours readable on the terminal's own
+		if c16 == yellow {
+			return onYellow
+		}
+		// Every palette makes its other colours readable on the terminal's own
 		// background, while white may be a light grey: that background is the ink.
 		return made(s().Bold(true).Reverse(true).Foreground(lipgloss.Color(c16)))
 	}
 	t.Alarm = chip("127", "231", "5")
-	t.Warn = chip("208", "16", "3")
+	t.Warn = chip("208", "16", yellow)
 	t.Notice = made(s().Bold(true).Reverse(true))
 	t.tags = map[string]Style{
-		"red": chip("160", "231", "1"), "orange": chip("208", "16", "3"), "green": chip("28", "231", "2"),
+		"red": chip("160", "231", "1"), "orange": chip("208", "16", yellow), "green": chip("28", "231", "2"),
 		"blue": chip("25", "231", "4"), "purple": chip("127", "231", "5"), "grey": chip("240", "231", "8"),
 	}
-	t.Look = made(s().Reverse(true).Foreground(lipgloss.Color("3")))
+	t.Look = onYellow
 	t.Minor = t.Look
 
 	if d == Depth16 {
