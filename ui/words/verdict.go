@@ -44,6 +44,9 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 		return whyHeld(l) + butReplicas(s.Target, l)
 	case l.State == inspect.Split:
 		return "no quorum: nodes store different tokens"
+	case l.State == inspect.Partial && len(l.Owners) == 1 && l.MayBeAttempt(&l.Owners[0]):
+		return "no quorum: granted by " + Number(l.Votes.Agree) + " of " + Number(l.Votes.Of) +
+			" nodes; its client is probably waiting"
 	case l.State == inspect.Partial:
 		return "no quorum: found on " + Number(l.Votes.Agree) + " of " + Number(l.Votes.Of) +
 			" nodes; its holder may still be running"

@@ -1,6 +1,7 @@
 package whocmd
 
 import (
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -13,6 +14,11 @@ import (
 
 // timeline draws the latest holds of a lock, and lists their exact times, by which an application's log is searched.
 func (p printer) timeline(l who.Lock) {
+	// A token that was only found on the sampled node is not known to have had a quorum.
+	l.Holds = slices.DeleteFunc(slices.Clone(l.Holds), func(h trace.Hold) bool {
+		hasNoQuorum := l.State != nil && (l.State.State == inspect.Partial || l.State.State == inspect.Split)
+		return hasNoQuorum && h.Ending == trace.StillHeld && !h.StartSeen
+	})
 	if len(l.Holds) == 0 {
 		return
 	}
