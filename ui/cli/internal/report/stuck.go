@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/inspect/evidence"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/words"
@@ -22,37 +21,6 @@ func stuckKeys(s *record.Summary) map[string]bool {
 		keys[h.Key] = true
 	}
 	return keys
-}
-
-// withoutGuessedWaiters returns a copy of the summary in which no leaked lock has waiters only because its key was
-// accessed often. The cleanup of a leak reads each key about once a second, as a waiter would.
-func withoutGuessedWaiters(s *record.Summary) *record.Summary {
-	guessed := make(map[string]bool)
-	for _, h := range s.Stuck {
-		hasKnownWaiters := h.MostWaiters > 0 || h.Refused > 0
-		if h.Status.Name == inspect.StatusLeak && h.LikelyAwaited && !hasKnownWaiters {
-			guessed[h.Key] = true
-		}
-	}
-	claimsWaiters := func(f inspect.Finding) bool {
-		return f.ID == evidence.FindingLikelyWaiters || f.ID == evidence.FindingUnrenewed
-	}
-
-	out := *s
-	out.Findings = slices.DeleteFunc(slices.Clone(s.Findings), func(f record.Found) bool {
-		return guessed[f.Key] && claimsWaiters(f.Finding)
-	})
-	out.Locks = slices.Clone(s.Locks)
-	for i := range out.Locks {
-		l := &out.Locks[i]
-		if guessed[l.Key] && l.Status == (inspect.Status{Name: inspect.StatusBlocking, Unconfirmed: true}) {
-			l.Status = inspect.Status{Name: inspect.StatusLeak}
-		}
-		if guessed[l.Key] && claimsWaiters(l.Worst) {
-			l.Worst = inspect.Finding{ID: evidence.FindingLeaked, Severity: l.Worst.Severity}
-		}
-	}
-	return &out
 }
 
 func stuckTopic(s *record.Summary) func(record.StuckHold) topic {
@@ -117,8 +85,6 @@ func (r report) stuckWaiters(h *record.StuckHold) string {
 
 	switch {
 	case len(names) > 0, h.MostWaiters > 0, h.Refused > 0:
-	case h.LikelyAwaited && h.Status.Name == inspect.StatusLeak:
-		return "none were recorded; the key was accessed often, which a cleanup does too"
 	case h.LikelyAwaited:
 		return "likely, since the key was accessed often; names unknown"
 	default:
