@@ -89,7 +89,8 @@ func TestAGlobDoesNotUnmaskAValueUnderASecretsName(t *testing.T) {
 		if strings.Contains(shown, secret[:8]) {
 			t.Errorf("%s shows the secret:\n%s", scope, shown)
 		}
-		wantPhrases(t, shown, dialect.Mask(secret), token, "worker-7")
+		wantPhrases(t, shown, dialect.Mask(secret), "worker-7")
 	}
+	wantPhrases(t, s.run("ls", "billing:*", "-o", "json").out, token)
 	wantPhrases(t, s.run("get", "billing:api_key").out, secret)
 }
