@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/lanes"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/tuitest"
 )
@@ -59,8 +60,9 @@ func TestWaitersThatWereRefusedHaveGivenUp(t *testing.T) {
 	for refused, want := range map[int]string{0: "none", 131: "gave up"} {
 		l := tuitest.PlainLock("lock:a", "h", time.Minute).WithHeard(inspect.Heard{Continuous: true})
 		l.Refused = refused
-		if string(withoutWaiters(l)) != want {
-			t.Errorf("%d refused attempts: %q", refused, withoutWaiters(l))
+		cell := lockdesc.WaitersOf(l).Cell(lockdesc.Format{})
+		if string(cell) != want {
+			t.Errorf("%d refused attempts: %q", refused, cell)
 		}
 	}
 }
