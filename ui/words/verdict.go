@@ -29,7 +29,7 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.Has(inspect.Data) && findingOf(l, evidence.FindingDeclaredData) != nil:
 		return "the config marks this key as data"
 	case l.Has(inspect.Data):
-		return "this key does not look like a lock"
+		return "this key does not look like a lock, but clients may still use it as one"
 	case l.Has(inspect.Perhaps):
 		return "this key may be a lock or data"
 	case v.Live && status.Name == inspect.StatusTwoHolders:

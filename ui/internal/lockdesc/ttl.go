@@ -34,9 +34,9 @@ type TTL struct {
 func TTLOf(l *inspect.Lock, now time.Time) TTL {
 	end, atMost := l.LeaseEnd()
 	left, known := end.Remaining(now)
-	isExpiringCompanion := l.Companion != nil && known
+	hasCompanionKey := l.Companion != nil && end.IsKnown()
 	switch {
-	case l.State == inspect.Expired && !isExpiringCompanion:
+	case l.State == inspect.Expired && !hasCompanionKey:
 		return TTL{Expiry: HasEnded}
 	case l.Habits.Session:
 		return TTL{Expiry: EndsWithSession}

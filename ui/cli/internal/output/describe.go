@@ -31,7 +31,11 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		for _, o := range l.Owners[:min(MaxOwners, len(l.Owners))] {
 			pg.token(l, o)
 		}
-		pg.Field("ttl", pg.TimeLeft(l, s.At), Plain)
+		ttl := pg.TimeLeft(l, s.At)
+		if pg.Width > 0 {
+			ttl = lockdesc.TTLOf(l, s.At).Cell(pg.Format())
+		}
+		pg.Field("ttl", ttl, Plain)
 	}
 	pg.demand(s, l)
 	for _, f := range words.Facts(l, s.At) {
@@ -105,16 +109,15 @@ func (pg *Page) holding(s *inspect.Snapshot, l *inspect.Lock) {
 
 // demand adds the waiters of a lock, or why they are unknown.
 func (pg *Page) demand(s *inspect.Snapshot, l *inspect.Lock) {
-	if message := words.UnrecordedWaiters(l); message == "" {
+	waiters := lockdesc.WaitersOf(l)
+	switch {
+	case waiters.AreKnown(), waiters.Refused > 0:
 		pg.waiters(l, s.At)
-	} else if l.State == inspect.Held && l.Sure() {
-		noIdleTime := slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool {
-			return slices.Contains(n.Denied, "OBJECT")
-		})
-		if l.OnRedis() && !l.LikelyAwaited() && !noIdleTime {
-			message += ": one read cannot see them; dlock doctor and the live view can"
-		}
-		pg.Field("waiters", message, Plain)
+	case l.State != inspect.Held:
+	case l.OnRedis():
+		pg.Field("waiters", waiters.Text()+": one read cannot see them; run dlock why KEY", Plain)
+	default:
+		pg.Field("waiters", waiters.Text(), Plain)
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 func (p printer) details(l who.Lock) {
 	p.Line("%s", p.Paint(output.Bold, p.key(l.DB, l.Key)))
 	if l.State.Has(inspect.Data) {
-		state := text.Safe("classified as DATA (name, value, TTL)")
+		state := text.Safe("looks like DATA (name, value, TTL)")
 		if len(l.Waiters) > 0 {
 			state += ", but clients are trying to acquire it as a lock"
 		}

@@ -1,0 +1,133 @@
+package listcmd
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/cli/internal/agecache"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// recallingInspector adds to single reads what dlock why has just found about the same holds. A release does not
+// use it, since that needs proof of its own.
+type recallingInspector struct {
+	cmdutil.Inspector
+	f *cmdutil.Factory
+	// verdicts is read after the first reply, which shows the server behind a forwarded port.
+	verdicts func() agecache.Verdicts
+	// notes date the verdicts that were kept, and name those that could not be, by key.
+	notes map[string]text.Safe
+	// lacksWaiters says that some key may have waiters that were not seen.
+	lacksWaiters bool
+}
+
+// recallVerdicts wraps the connections to servers. The result follows the output with what it rests on, or lacks.
+func recallVerdicts(f *cmdutil.Factory, in cmdutil.Connections) (warn func()) {
+	var all []*recallingInspector
+	for i, d := range f.Deployments() {
+		if in[i].State == nil {
+			continue
+		}
+		r := &recallingInspector{
+			Inspector: in[i].Inspector,
+			f:         d,
+			verdicts:  sync.OnceValue(in[i].State.Verdicts),
+			notes:     make(map[string]text.Safe),
+		}
+		in[i].Inspector = r
+		all = append(all, r)
+	}
+	return func() {
+		lacksWaiters := false
+		for _, r := range all {
+			r.warn()
+			lacksWaiters = lacksWaiters || r.lacksWaiters && len(r.notes) == 0
+		}
+		_, isTerminal := f.Terminal(f.Stdout)
+		if lacksWaiters && isTerminal && f.Format == "table" {
+			f.Warnf("one read cannot show waiters; if work is stuck, run dlock why")
+		}
+	}
+}
+
+func (r *recallingInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
+	s, err := r.Inspector.Look(ctx)
+	s.Locks = r.recall(s.At, s.Locks)
+	return s, err
+}
+
+func (r *recallingInspector) Get(ctx context.Context, keys ...string) (inspect.Snapshot, error) {
+	s, err := r.Inspector.Get(ctx, keys...)
+	s.Locks = r.recall(s.At, s.Locks)
+	return s, err
+}
+
+func (r *recallingInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
+	return r.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
+		return emit(at, r.recall(at, locks))
+	})
+}
+
+func (r *recallingInspector) recall(now time.Time, locks []*inspect.Lock) []*inspect.Lock {
+	r.lacksWaiters = r.lacksWaiters || slices.ContainsFunc(locks, func(l *inspect.Lock) bool {
+		return l.State == inspect.Held && l.OnRedis() && !lockdesc.WaitersOf(l).AreKnown()
+	})
+	verdicts := r.verdicts()
+	if len(verdicts) == 0 {
+		return locks
+	}
+	locks = slices.Clone(locks)
+	for i, l := range locks {
+		v, found := verdicts.Of(l)
+		if found && !r.isExempt(l) && v.Found().Rank() < l.Status().Rank() {
+			locks[i] = r.restore(l, v, now)
+		}
+	}
+	return locks
+}
+
+// isExempt reports whether this run's settings rule out an alarm, which those of the earlier run did not.
+func (r *recallingInspector) isExempt(l *inspect.Lock) bool {
+	return l.Muted || dialect.MatchesAny(r.f.Settings.Look.Data, l.ID.Key)
+}
+
+func (r *recallingInspector) restore(l *inspect.Lock, v agecache.Verdict, now time.Time) *inspect.Lock {
+	when := wording.TimeOfDay(v.At, now, time.TimeOnly) + " (" + words.Coarse(now, v.At) + " ago)"
+	message := "Found by dlock why at " + when + ". The token and its expiry are unchanged, but any waiters may have left."
+	restored := v.Restore(l, string(message), "Run dlock why KEY for the present evidence and the next step.")
+
+	note := "dlock why found " + text.Argument(l.ID.Key) + " " + words.StatusWord(v.Found()) + " at " + when
+	if restored == nil {
+		r.notes[l.ID.Key] = note + "; one read cannot confirm that, so run it again"
+		return l
+	}
+	if r.f.Format != "text" { // get prints the finding
+		r.notes[l.ID.Key] = note + "; it is still the same hold"
+	}
+	return restored
+}
+
+func (r *recallingInspector) warn() {
+	if !slices.Contains([]string{"table", "wide", "text"}, r.f.Format) {
+		return
+	}
+	keys := slices.Sorted(maps.Keys(r.notes))
+	for _, key := range keys[:min(maxNamedKeys, len(keys))] {
+		r.f.Warnf("%s", r.notes[key])
+	}
+	if len(keys) > maxNamedKeys {
+		r.f.Warnf("dlock why also found %s stuck", output.Count(len(keys)-maxNamedKeys, "other lock"))
+	}
+}

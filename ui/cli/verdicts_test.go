@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/who"
+)
+
+func TestLsAndGetKeepWhatWhyHasFound(t *testing.T) {
+	in := newClientSite(t)
+	const key = "billing:run" // only its use shows that it is a lock
+	in.abandon(key, 3)
+	s := &site{t: t, urls: []string{in.server.URL()}, state: t.TempDir()}
+	wantOnEitherStream(t, s.run("get", key), "run dlock why KEY", "!BLOCKING", "!dlock doctor")
+
+	isBlocking := func(r who.Report) bool {
+		return slices.ContainsFunc(r.Polling.Last.Locks, func(l *inspect.Lock) bool { return l.Status().Problem() })
+	}
+	wantCode(t, runAwaiting(t, s.env(), []string{"why", "--for", "1s"}, scanFinished, isBlocking), exit.Trouble)
+
+	list := s.run("ls", "billing:*", "--fail-on", "problem")
+	wantCode(t, list, exit.Trouble)
+	wantOnEitherStream(t, list, "HELD,blocking?", " ~2", "dlock why found billing:run BLOCKING? at ")
+	wantOnEitherStream(t, s.run("get", key), "BLOCKING?", "for about 2", "attempts refused", "Found by dlock why at ")
+
+	release := s.run("release", key, "--if-held-for", "10m", "--yes", "--audit", "none")
+	wantOnEitherStream(t, release, "not released")
+
+	in.admin.Expire(t.Context(), key, time.Hour)
+	list = s.run("ls", "billing:*", "--fail-on", "problem")
+	wantCode(t, list, exit.OK)
+	wantOnEitherStream(t, list, "one read cannot confirm that")
+
+	in.abandon(key, 0)
+	wantOnEitherStream(t, s.run("get", key), "!BLOCKING", "!refused")
+}
