@@ -78,7 +78,8 @@ func (t *attempt) factLines(sc *screen.Context, w int, readAt time.Time, roomy b
 	o := t.owner()
 	p.Field("lock", screen.Live.Key(t.id.Key))
 	b, d := t.describe(sc, readAt)
-	p.Field("holder", words.Join("   ", words.DescribeOwner(b, &t.lock, o).Short, t.age(b)))
+	owner := words.DescribeOwner(b, &t.lock, o)
+	p.Field(owner.Label, words.Join("   ", owner.Short, t.age(b)))
 	if from := words.HeardFrom(&t.lock, o, sc.Wall); from.Label != "" {
 		detail := from.Short
 		if roomy {

@@ -1,0 +1,67 @@
+package tui
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/testdata/agreetest"
+	"dlock/ui/text"
+)
+
+// The commands are checked against the same locks in ui/cli.
+func TestAllViewsAgreeOnHandMadeLocks(t *testing.T) {
+	t.Parallel()
+	for _, servers := range agreetest.AllServers() {
+		t.Run(servers.Name, func(t *testing.T) {
+			site := newServerScreen(t, 3, inspect.Config{})
+			servers.Write(t, site.clients)
+			snapshot, err := site.inspector.Look(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, want := range servers.Locks {
+				s := newScreen(t, 200, 60, plain, Config{})
+				s.now = snapshot.At
+				s.source.get = func(keys []string) (inspect.Snapshot, error) { return site.inspector.Get(t.Context(), keys...) }
+				s.load(snapshot)
+				checkHandMade(t, s, want)
+			}
+		})
+	}
+}
+
+func checkHandMade(t *testing.T, s *testScreen, want agreetest.HandMade) {
+	t.Helper()
+	var rowAge, age string
+	if want.Held {
+		rowAge = " +≥?" + agreetest.Age
+		age = " +held for (at least )?" + agreetest.Age
+	}
+	holder := cmp.Or(want.Name, want.Holder)
+	role := "HOLDERS?"
+	if strings.HasPrefix(want.Holder, "attempt") {
+		role = `ATTEMPT\?`
+	}
+
+	s.app.setFilter(want.Key)
+	mustMatch(t, "headings", s.view(), string(text.Join(lockdesc.Headings[:6], " .*")))
+	mustMatch(t, "row", s.view(), " "+want.Status+" .*"+want.Key+" +"+want.Holder+" +"+want.TTL()+".* "+want.Votes+rowAge)
+
+	s.press("g", "enter")
+	for _, fact := range []string{
+		"STATE +. " + want.Status + " ", role + " +" + holder + age, "EXPIRES .* " + want.Expires(), "VOTES +" + want.Votes,
+	} {
+		mustMatch(t, "details", s.view(), fact)
+	}
+
+	s.press("esc", "X")
+	if want.Status == "SPLIT" {
+		mustMatch(t, "release dialog", s.view(), " A +"+holder+" .*TTL "+want.TTL())
+		return
+	}
+	mustMatch(t, "release dialog", s.view(), "│ +"+strings.ToLower(role)+" +"+holder+`( +token \S+)?`+age)
+	mustMatch(t, "release dialog", s.view(), "│ +expires +"+want.Expires())
+}
