@@ -78,7 +78,7 @@ func TestTheGuideFollowsTheQueue(t *testing.T) {
 	s.mustShow("worker-4's lock was removed and worker-3 was next; 1 of 2 still queued.", "does not stop the holder")
 	l.status.Workers[7].State = demo.Working
 	s.tick()
-	s.mustShow("the queue of 2 has drained.")
+	s.mustShow("the old queue has drained.")
 
 	s.now = s.now.Add(outcomeTime)
 	s.tick()

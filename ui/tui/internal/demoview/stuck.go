@@ -122,7 +122,7 @@ func (g StuckGuide) outcome() text.Safe {
 	case s.Queued == 0:
 		return ended + "; no worker was waiting."
 	case left == 0:
-		return ended + "; the queue of " + words.Number(s.Queued) + " has drained."
+		return ended + "; the old queue has drained." // the table may show newer waiters
 	default:
 		return ended + "; " + words.Number(left) + " of " + words.Number(s.Queued) + " still queued."
 	}
