@@ -71,7 +71,8 @@ func (c *catalog) endStatement(l *lock) string {
 	if !isRunning || h.backend != "client backend" || !c.long(h.changed) {
 		return ""
 	}
-	return fmt.Sprintf("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE pid = %d AND state_change = '%s';",
+	// The argument is not the column, so that a copy without the WHERE clause cancels no other session's statement.
+	return fmt.Sprintf("SELECT pg_cancel_backend(%d) FROM pg_stat_activity WHERE pid = %[1]d AND state_change = '%s';",
 		h.pid, h.changed.UTC().Format(time.RFC3339Nano))
 }
 

@@ -56,7 +56,8 @@ func TestWhyEndsTheStatementOfAKilledPostgresClient(t *testing.T) {
 	wantCode(t, all, exit.OK) // a healthy job looks the same
 	wantOnEitherStream(t, all, key)
 	e := why(key)
-	wantOnEitherStream(t, e, fmt.Sprint("backend PID ", job.PID()), "pg_sleep(600)", "pg_cancel_backend", "!PgBouncer")
+	cancel := fmt.Sprintf("pg_cancel_backend(%d)", job.PID())
+	wantOnEitherStream(t, e, fmt.Sprint("backend PID ", job.PID()), "pg_sleep(600)", cancel, "!PgBouncer")
 	_, err := admin.Exec(t.Context(), regexp.MustCompile(`SELECT pg_cancel_backend[^;]+`).FindString(e.out))
 	check(err)
 	await("pg_try_advisory_lock(42)")
