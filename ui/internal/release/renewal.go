@@ -81,7 +81,7 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 	untilOld := w.owner.add(l, token, g, at)
 	mayBeJob := untilOld > 0 && l.OnRedis()
 	wait := min(RenewalWait(l, token, at), OwnerRenewalWait)
-	searchUntil := at.Add(activityWait(l, token, untilOld, at))
+	searchUntil := at.Add(w.activityWait(l, token, untilOld, at))
 
 	h := w.holds[l.ID.Key]
 	_, byAnyHolder := IsRenewed(l, l, token)

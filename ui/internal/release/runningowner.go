@@ -51,14 +51,15 @@ func (a *ownerActivity) add(l *inspect.Lock, token string, g *inspect.Group, at 
 
 // activityWait is how long a hold that may be a running job waits for a sign of its owner on any key. The hold's own
 // idle time does not count, since it says nothing about the owner's other jobs. The wait ends before the hold expires.
-func activityWait(l *inspect.Lock, token string, untilOld time.Duration, at time.Time) time.Duration {
+func (w *Watch) activityWait(l *inspect.Lock, token string, untilOld time.Duration, at time.Time) time.Duration {
+	limit := later(at, w.SearchEnded).Add(OwnerRenewalWait).Sub(at)
 	switch {
 	case !l.OnRedis():
 		return 0
 	case CanRenew(l, token):
-		return min(untilOld, untilNearExpiry(l, token, at), OwnerRenewalWait)
+		return min(untilOld, untilNearExpiry(l, token, at), limit)
 	}
-	return min(untilOld, OwnerRenewalWait)
+	return min(untilOld, limit)
 }
 
 // ageOfHold is how long a token has certainly held a lock.
@@ -129,7 +130,9 @@ func (h *watched) showsRunningOwner() bool {
 
 // noteWrite takes what a guard has seen of a key.
 func (a *ownerActivity) noteWrite(change inspect.Change) {
-	if change == inspect.ChangeWritten || change == inspect.ChangeInBatch {
+	isByOwner := a.listed != nil // a list by age has guards too, on the keys of any holder
+	isWrite := change == inspect.ChangeWritten || change == inspect.ChangeInBatch
+	if isByOwner && isWrite {
 		a.isRunning = true
 	}
 }

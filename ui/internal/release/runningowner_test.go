@@ -67,3 +67,25 @@ func TestAYoungHoldWaitsForASignOfItsOwner(t *testing.T) {
 		}
 	}
 }
+
+func TestALongSearchDoesNotShortenTheWaitForTheOwner(t *testing.T) {
+	for search, want := range map[time.Duration]time.Duration{
+		20 * time.Second: 20*time.Second + maxRenewalWait,
+		45 * time.Second: shortTime, // the hold is old by then
+	} {
+		w := Watch{SearchEnded: start.Add(search)}
+		w.AddOwned(with(stored{key: "a", token: unique}.read(start), ofWeb3), unique, nil, start)
+		got := w.End().Sub(start)
+		if got != want {
+			t.Errorf("after a search of %v, the watch ends at %v, want %v", search, got, want)
+		}
+	}
+}
+
+func TestAListByAgeHasNoRunningOwner(t *testing.T) {
+	w, _ := watchAmongBusy([]string{"busy", "dead"}, map[string]int{"busy": 1}, 0)
+	busy, _ := w.Evidence("busy")
+	if busy.LeftOut != Changed || w.OwnerIsRunning() {
+		t.Errorf("reason %d, owner running: %t", busy.LeftOut, w.OwnerIsRunning())
+	}
+}

@@ -25,6 +25,8 @@ const (
 // [Watch.Keys], query the guards for writes, and wait for [Watch.Pause]. The guards must also cover the release.
 type Watch struct {
 	Conditions Conditions
+	// SearchEnded is when the search for the locks ended, or zero. Until then nothing looked for an owner's new holds.
+	SearchEnded time.Time
 
 	holds map[string]*watched
 	keys  []string

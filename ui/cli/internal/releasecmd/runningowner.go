@@ -46,11 +46,15 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 	}
 	stop := w.pollNewHolds(ctx, watch, listed, &found)
 	w.poll(ctx, watch, noteActivity)
-	stop()
+	gap := stop()
 	found.passTo(watch)
 
 	if watch.OwnerIsInDoubt() && ctx.Err() == nil {
 		w.searchNewHolds(ctx, watch, listed)
+	}
+	if watch.OwnerIsInDoubt() && ctx.Err() == nil && gap > maxPollGap {
+		w.f.Warnf("finding new locks took %s or more, so the holder's shorter jobs can go unnoticed; "+
+			"check that it is not running", wording.Wait(gap))
 	}
 }
 
@@ -77,19 +81,22 @@ func (n *newHolds) passTo(watch *release.Watch) {
 
 // pollNewHolds polls in the background until stop is called, since each job may have a key of its own. Unlike a
 // repeated search, that keeps to the scan budget, and uses client tracking where a scan is slow.
+// stop returns the longest gap in the polls, or 0 if there were none.
 func (w *watcher) pollNewHolds(
 	ctx context.Context, watch *release.Watch, listed map[string]*inspect.Lock, found *newHolds,
-) (stop func()) {
+) (stop func() time.Duration) {
 	if !watch.OwnerIsInDoubt() || w.nodes.Nodes == nil {
-		return func() {}
+		return func() time.Duration { return 0 }
 	}
 	if w.locksRead > maxPolledLocks {
 		w.f.Warnf("%s are too many to poll, so the holder's short jobs can go unnoticed; narrow --match",
 			output.Count(w.locksRead, "lock"))
-		return func() {}
+		return func() time.Duration { return 0 }
 	}
 
+	gaps := pollGaps{last: w.f.Now()}
 	collect := func(s inspect.Snapshot) {
+		gaps.note(s.Scan, s.At)
 		for _, l := range s.Locks {
 			isSelected := func(owner inspect.Owner) bool { return w.selects(l, owner) }
 			if listed[l.ID.Key] == nil && slices.ContainsFunc(l.Owners, isSelected) {
@@ -101,12 +108,14 @@ func (w *watcher) pollNewHolds(
 	var poller sync.WaitGroup
 	w.nodes.SetInterval(newHoldsInterval)
 	poller.Go(func() { _ = w.nodes.Watch(polling, collect) }) // it ends only with its context
-	return func() {
+	return func() time.Duration {
 		if w.dryRun {
 			w.carryOverIdleTimes(ctx, watch, listed)
 		}
 		cancel()
 		poller.Wait()
+		gaps.advance(w.f.Now())
+		return gaps.longest
 	}
 }
 
