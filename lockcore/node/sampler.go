@@ -19,6 +19,7 @@ import (
 type Sampler struct {
 	node     *Node
 	conn     *monitor
+	input    timedReader
 	resetErr error
 	hasInfo  bool
 	// isSingle says that the first sample ends with QUIT.
@@ -59,6 +60,8 @@ func (n *Node) OpenSampler(ctx context.Context) (*Sampler, error) {
 	s := &Sampler{node: n}
 	_, err := n.openMonitor(ctx, func(m *monitor) error {
 		s.conn = m
+		s.input.conn = m.conn
+		m.Reset(&s.input)
 		return s.testCommands(ctx)
 	})
 	if err != nil {
@@ -132,7 +135,7 @@ func (s *Sampler) Request(ctx context.Context, d time.Duration) error {
 
 // Next waits for the start of the requested sample. The previous one must have been read to its end.
 func (s *Sampler) Next() (start SampleStart, err error) {
-	if err := s.conn.conn.SetReadDeadline(time.Now().Add(s.patience())); err != nil {
+	if err := s.input.setTimeout(s.patience()); err != nil {
 		return start, err
 	}
 	if s.hasInfo && !s.isSingle {
@@ -153,7 +156,7 @@ func (s *Sampler) Next() (start SampleStart, err error) {
 		start.Missed = max(0, commands-s.commands-ownCommands)
 	}
 	s.awaited = awaitsTimer
-	return start, s.conn.conn.SetReadDeadline(time.Now().Add(s.length + s.patience()))
+	return start, s.input.setTimeout(s.length + s.patience())
 }
 
 // Read returns the lines of the running sample, then the integer reply to its WAIT, and then [io.EOF]. Any other
