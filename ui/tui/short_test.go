@@ -7,6 +7,7 @@ import (
 
 	"github.com/charmbracelet/x/exp/golden"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/tui/internal/screen"
 )
@@ -53,7 +54,7 @@ func TestAShortScreenHasThePanelOnlyIfTheTableLeavesRoom(t *testing.T) {
 func TestAReleaseShowsItsWarningsAndResultAtEveryHeight(t *testing.T) {
 	t.Parallel()
 	for _, w := range []int{screen.MinWidth, 80, 160} {
-		for h := screen.MinHeight; h <= 30; h++ {
+		for h := screen.MinHeight; h <= 30; h += labtest.QuickSize(7, 1) {
 			s := loaded(t, w, h, Config{})
 			s.source.result = inspect.Result{Outcome: inspect.OutReleased, Freed: true}
 			s.press("j", "j", "X")
