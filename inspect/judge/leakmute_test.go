@@ -3,6 +3,7 @@ package judge
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -50,5 +51,17 @@ func TestAMutedLockDoesNotTakeTheAlarmOfALeak(t *testing.T) {
 	leaks, _ = step(0, 5, 7)
 	if !slices.Equal(leaks, []string{"job:5"}) {
 		t.Errorf("after the release of the lock with the alarm, the finding is on %q", leaks)
+	}
+}
+
+func TestTheFindingOfALeakStatesOnlyWhatWasSeen(t *testing.T) {
+	now := time.Now()
+	k := leak{pattern: "job:*", size: 121, oldest: now.Add(-time.Minute), newest: now}
+	k.group = new(Group)
+	k.group.LastRelease = k.oldest
+	for _, want := range []string{"At least 121 locks", "120 or more a minute", "No release was seen since"} {
+		if !strings.Contains(k.text(now), want) {
+			t.Errorf("%q lacks %q", k.text(now), want)
+		}
 	}
 }

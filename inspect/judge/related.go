@@ -126,15 +126,16 @@ func (k *leak) oldestMember(withMuted bool) (oldest string) {
 	return oldest
 }
 
+// text gives lower bounds, since a leak leaves out the locks that clients want and those that no scan has reached.
 func (k *leak) text(now time.Time) string {
-	text := fmt.Sprintf("%d locks in %s are overdue", k.size, clip(k.pattern))
+	text := fmt.Sprintf("At least %d locks in %s are overdue", k.size, clip(k.pattern))
 	if span := k.newest.Sub(k.oldest); span >= time.Second {
 		perMinute := float64(k.size-1) / span.Minutes()
-		text += fmt.Sprintf(", acquired over %s at %s a minute", human(span.Round(time.Second)), rounded(perMinute))
+		text += ", acquired over " + human(span.Round(time.Second)) + " at " + rounded(perMinute) + " or more a minute"
 	}
 	text += "; " + k.usual + "."
 	if last := k.group.LastRelease; !last.IsZero() && last.Before(k.newest) {
-		text += " None was released since " + clock(last, now) + "."
+		text += " No release was seen since " + clock(last, now) + "."
 	}
 	return text
 }
