@@ -325,3 +325,15 @@ func TestABudgetIsAdvisedOnlyIfItHelps(t *testing.T) {
 		}
 	}
 }
+
+func TestTracedTimeAddsUpExceptOnShards(t *testing.T) {
+	for isShard, want := range map[bool]time.Duration{false: 14 * time.Second, true: 2 * time.Second} {
+		got := tracedTime([]who.Server{
+			{Shard: isShard, Samples: 2, Heard: 2 * time.Second},
+			{Shard: isShard, Samples: 12, Heard: 12 * time.Second},
+		})
+		if got != want {
+			t.Errorf("shards: %t: traced for %v, want %v", isShard, got, want)
+		}
+	}
+}
