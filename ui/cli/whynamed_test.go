@@ -223,6 +223,17 @@ func TestNamedKeyWithoutAReleaseSaysWhatToDo(t *testing.T) {
 	wantOnEitherStream(t, s.briefWhy("tenants"), "Similar names: app:Tenants.")
 }
 
+func TestNamedKeyThatSoonExpiresIsRemovedOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.send("HSET k index 417;EXPIRE k 59")
+	e, _ := s.whyStored("k")
+	wantOnEitherStream(t, e, "Within a minute it expires", "!dlock release")
+	s.send("HSET k index 417;EXPIRE k 59")
+	e, _ = s.whyStored("k", "--entry", "index")
+	wantOnEitherStream(t, e, "dlock release")
+}
+
 func TestNamedEntryWithoutAnUndoNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Process, 1)

@@ -1,6 +1,8 @@
 package diagnosis
 
 import (
+	"time"
+
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -13,6 +15,21 @@ import (
 // A healthy leader is in this state until dlock has seen its first renewal.
 func (c Case) expiresOrRenewsSoon() bool {
 	return c.Lock.OnRedis() && c.FreesItself && !c.Holder.RenewedByWaiters
+}
+
+// storedExpiresSoon reports whether waiting replaces the removal of a key in an unknown format. A reset of its TTL
+// ends that, since it may come from a waiter or from the holder of another entry, and the key would never expire.
+func (c explainedLock) storedExpiresSoon() bool {
+	stored := c.Run.Stored
+	// Polling misses the resets of a collection's TTL, so the advised run must not advise another.
+	const almostAMinute = 50 * time.Second
+	hasWaited := c.now.Sub(c.Run.Began) >= almostAMinute
+	mayStay := c.ttlMoves() || hasWaited
+	if mayStay || stored.picked != "" || c.Class() == Problem {
+		return false
+	}
+	left, expires := stored.expiry.Remaining(c.now)
+	return expires && left < time.Minute
 }
 
 // mayRenewRarely reports whether less than half of the TTL is known to have passed, in a group without history.

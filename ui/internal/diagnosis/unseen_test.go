@@ -22,6 +22,29 @@ func TestNoReleaseWithoutAnAlarmIfTheHoldIsNewOrSoonExpires(t *testing.T) {
 	}
 }
 
+func TestAKeyInAnUnknownFormatIsWaitedForOnlyOnce(t *testing.T) {
+	for name, c := range map[string]struct {
+		ttl, watched time.Duration
+		renewals     int
+		want         string
+	}{
+		"it soon expires":   {30 * time.Second, 14 * time.Second, 0, "--for 1m"},
+		"it expires late":   {time.Hour, 14 * time.Second, 0, "--entry NAME"},
+		"its TTL is reset":  {30 * time.Second, 14 * time.Second, 2, "--entry NAME"},
+		"it is still there": {30 * time.Second, 59 * time.Second, 0, "--entry NAME"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := diagnosistest.New()
+			l := s.Add("jobs", assessment{})
+			l.Owners = nil
+			l.Renewals = c.renewals
+			named := surveyOf(s, c.watched, asking("jobs"))
+			named.Stored = &Stored{Type: "hash", Length: 9, key: "jobs", expiry: inspect.Expiry{At: now.Add(c.ttl)}}
+			wantIn(t, flat(named.writer().Explain(*named.Asked).Steps...), c.want)
+		})
+	}
+}
+
 func TestALeaderBeforeItsFirstRenewalIsNotSingledOut(t *testing.T) {
 	s := diagnosistest.New()
 	s.Add("leader", assessment{Conclusion: inspect.SeemsSuspect, Demand: wanted, FreesItself: true})
