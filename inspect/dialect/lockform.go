@@ -27,13 +27,26 @@ func (l *Libraries) Shows(e Entry, d Decoded) bool {
 // or a prefix such as billing: also matches the secrets beside the locks, so it does not count for a secret's name.
 func (l *Libraries) ForMasking(key string) (libraries *Libraries, narrowed bool) {
 	isInScope := !l.inLockPrefix(key) && (l.underGlob(key) || l.SharesPrefix(key))
-	if !isInScope || !NamedLikeSecret(key) {
+	if !isInScope || !NamesCredential(key) {
 		return l, false
 	}
 	unscoped := *l
 	unscoped.Named = nil
 	unscoped.Prefix = ""
 	return &unscoped, true
+}
+
+var credentialWords = vocabularyOf("key keys token tokens cred creds pass pw pwd passphrase passcode psk sk pat " +
+	"salt pepper hmac signing bearer jwt otp totp pin dsn cookie csrf xsrf session sessions sess sid " +
+	"accesskey privatekey authkey accesstoken refreshtoken authtoken apitoken sessionid")
+
+// NamesCredential reports whether a name says that its value is a secret. Unlike [NamedLikeSecret] it ignores mere
+// hints such as api or credit, which ordinary locks have too, and the lock that guards a secret.
+func NamesCredential(key string) bool {
+	if cluesOfName(key).has(saysLock | saysRunning) {
+		return namesSecret(key) && strings.Contains(strings.ToLower(key), "lease") // secrets have leases too
+	}
+	return namesSecret(key) || hasWordOf(key, credentialWords)
 }
 
 // namesSecret reports a key whose value may be a secret in a lock's form: an API key can be a UUID.

@@ -56,5 +56,7 @@ func TestOnlyReadingCommandsOnATerminalFollowAName(t *testing.T) {
 	wantOnEitherStream(t, run(true, "get", "order"), "shop:lock:order:4 is HELD", "shop:lock:order:42 is HELD")
 	value := in.abandon("shop:nightly.report", 0)
 	wantOnEitherStream(t, run(true, "get", "nightly.report"), "shop:nightly.report exists", "!"+value)
+	secret := in.abandon("vault:lease:db", 0)
+	wantOnEitherStream(t, run(true, "get", "db"), "vault:lease:db exists", "!"+secret)
 	wantOnEitherStream(t, run(false, "get", "order:4"), "!shop:")
 }

@@ -94,3 +94,18 @@ func TestAGlobDoesNotUnmaskAValueUnderASecretsName(t *testing.T) {
 	wantPhrases(t, s.run("ls", "billing:*", "-o", "json").out, token)
 	wantPhrases(t, s.run("get", "billing:api_key").out, secret)
 }
+
+func TestAGlobShowsTheTokensOfOrdinaryLocks(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	var tokens []string
+	for i, name := range []string{
+		"job1", "credit:42", "crypto:order:7", "keycloak:sync", "passenger:9",
+		"lock_key:42", "lock:session:42", "lock:password_reset:42",
+	} {
+		token := "7be1f2a90c3d4e58b6a7d8c9e0f1a2b" + string("0123456789abcdef"[i])
+		tokens = append(tokens, token)
+		s.do([]int{1}, "SET", "api:"+name, token, "EX", 600)
+	}
+	wantPhrases(t, s.run("ls", "api:*", "-o", "json").out, tokens...)
+}
