@@ -138,6 +138,13 @@ func (c *Case) alarmOfHold() *alarm {
 	return nil
 }
 
+// blockingHoldHasEnded reports whether the lock was blocking clients at its last step, with a hold that is now over.
+func (c *Case) blockingHoldHasEnded() bool {
+	a := c.alarms[c.id.Key]
+	wasBlocking := a != nil && a.reported&CauseBlocking != 0
+	return wasBlocking && (c.lock.State != Held || a.hold != c.holdID())
+}
+
 // trackAlarm runs once the lock has its findings.
 func (c *Case) trackAlarm() {
 	l := c.lock

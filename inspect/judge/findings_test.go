@@ -132,6 +132,30 @@ func TestNoExpiryOfAnEndlessLibrary(t *testing.T) {
 	}
 }
 
+func TestAQueueStopsGrowingWhenItsBlockingHoldEnds(t *testing.T) {
+	s := newStage(t, 1, Rules{StuckAfter: 2 * time.Second})
+	step := func(token string, waiters int) Lock {
+		l, _ := s.step(func(now time.Time) evidence.Sample {
+			x := hasForever(token)(now)
+			x.Beside = evidence.BesideOf(dialect.Extra{Waiting: waiters, WaitingKnown: true})
+			return x
+		})
+		return l
+	}
+	isGrowing := func(f Finding) bool { return f.Growing }
+	var l Lock
+	for n := range 20 {
+		l = step("aaaa", n)
+	}
+	if l.Status().Name != StatusBlocking || !slices.ContainsFunc(l.Findings, isGrowing) {
+		t.Fatalf("%s, %v", l.Status(), l.Findings)
+	}
+	l = step("bbbb", 19)
+	if slices.ContainsFunc(l.Findings, isGrowing) {
+		t.Errorf("with the next holder: %v", l.Findings)
+	}
+}
+
 // The evidence from several samples: waiters that gather, ends that stay apart.
 func TestGather(t *testing.T) {
 	waiting := func(n int) says {

@@ -325,6 +325,8 @@ func (c *Case) trackTrends() {
 	cont := tr.contention()
 	if n := c.lock.Waiters; n.Known {
 		switch {
+		case cont.increases > 0 && c.blockingHoldHasEnded(): // the queue grew because of that hold
+			cont.increases = 0
 		case n.Value > cont.waiting:
 			cont.increases++
 			cont.lastIncrease = evidence.MomentOf(c.now)
