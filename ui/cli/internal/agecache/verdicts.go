@@ -104,7 +104,7 @@ func verdictOf(l *inspect.Lock, at time.Time) (v Verdict, isStuck bool) {
 		Findings:    []savedFinding{{cause.ID, cause.Severity, cause.Unconfirmed}},
 		Expires:     l.Expiry.At,
 		Estimated:   l.EstimatedSince,
-		Refused:     l.Refused,
+		Refused:     l.Assess(nil, at).Demand.Refused, // the count that why prints
 		AtOnce:      l.RefusedAtOnce,
 	}
 	for _, f := range l.Findings {

@@ -70,3 +70,17 @@ func TestAVerdictIsRestoredOnlyForTheSameHold(t *testing.T) {
 		})
 	}
 }
+
+func TestAVerdictCountsTheAttemptsFromBeforeTheFirstRead(t *testing.T) {
+	l := &inspect.Lock{
+		State:    inspect.Held,
+		Owners:   []inspect.Owner{{Token: "worker-7", Holds: true}},
+		Findings: []inspect.Finding{{ID: evidence.FindingOverdue, Severity: inspect.High}},
+		Refused:  58,
+		Heard:    &inspect.Heard{FailedAttempts: 64},
+	}
+	v, _ := verdictOf(l, time.Now())
+	if v.Refused != 64 {
+		t.Errorf("%d attempts were saved, want 64", v.Refused)
+	}
+}
