@@ -26,6 +26,9 @@ func TestDemoLeadsThroughAStuckLockOnRedisServer(t *testing.T) {
 
 // followTheDemoToTheDrainedQueue presses only the keys that the screen names. With one lock the
 // word of the confirmation is known, and few workers and a low limit keep the waits short.
+//
+// The dialog requires two pauses in the typing, whose ends it does not show. Each starts after the screen
+// has shown that the dialog's timer runs, so a slow machine cannot make it too short.
 func followTheDemoToTheDrainedQueue(t *testing.T, kind lab.Kind) {
 	cmd := exec.Command("dlock", "demo", "--kind", string(kind), "--resources=1", "--workers=3")
 	cmd.Args = append(cmd.Args, labtest.Size([]string{"--stuck-after=2s"}, nil)...)

@@ -41,7 +41,7 @@ func TestDemoFailureScreen(t *testing.T) {
 	s.press("c", "3", "end")
 	golden.RequireEqual(t, s.view()+"\n")
 	for _, w := range []int{screen.MinWidth, 60, 80, 120, 200} {
-		for h := screen.FullHeight; h < 40; h++ {
+		for h := screen.MinHeight; h < 40; h++ {
 			s.resize(w, h)
 			s.mustShow("A writes.", "The result.", "esc back")
 			if slices.ContainsFunc(s.lines(), func(l string) bool { return text.AnsiWidth(l) != w }) {

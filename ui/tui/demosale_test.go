@@ -58,9 +58,12 @@ func TestSaleScreens(t *testing.T) {
 func TestSaleKeepsItsVerdictAndCauseAtEverySize(t *testing.T) {
 	s, _ := demoScreen(t, 80, 24, demoSale(1, "advisory-nofence"))
 	for _, w := range []int{60, 80, 100, 160} {
-		for _, h := range []int{screen.FullHeight, 20, 24, 30, 50} {
+		for _, h := range []int{screen.MinHeight, 10, 12, 15, screen.FullHeight, 20, 24, 30, 50} {
 			s.resize(w, h)
-			s.mustShow("-20", "OVERSOLD", "lost its connection", "advisory-nofence")
+			s.mustShow("-20", "oversold", "lost its connection", "advisory-nofence")
+			if h > screen.MinHeight {
+				s.mustShow("OVERSOLD")
+			}
 			if slices.ContainsFunc(s.lines(), func(l string) bool { return text.AnsiWidth(l) != w }) {
 				t.Fatalf("a line is not %d wide:\n%s", w, s.view())
 			}

@@ -35,9 +35,15 @@ func TestDemoKeepsLocksAndNewsAtEverySize(t *testing.T) {
 	s, _ := demoScreen(t, 80, 24, demoPaused())
 	for range 2 {
 		for _, w := range []int{60, 79, 80, 100, 159, 160} {
-			for h := screen.FullHeight; h < 56; h += labtest.QuickSize(7, 1) {
+			for h := screen.MinHeight; h < 56; h += labtest.QuickSize(4, 1) {
 				s.resize(w, h)
-				s.mustShow("worker-3", "Explanation", "resumes.")
+				s.mustShow("worker-4 paused while holding")
+				if h >= 12 {
+					s.mustShow("worker-3", "resumes.")
+				}
+				if h >= screen.FullHeight {
+					s.mustShow("Explanation")
+				}
 				if slices.ContainsFunc(s.lines(), func(l string) bool { return text.AnsiWidth(l) != w }) {
 					t.Fatalf("a line is not %d wide:\n%s", w, s.view())
 				}

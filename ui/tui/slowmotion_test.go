@@ -87,9 +87,12 @@ func TestSlowMotionPlaysPausesAndSteps(t *testing.T) {
 	play()
 	s.mustShow("event 3 of 3", "3 of 5: quorum", "validity = TTL 10,000 − elapsed 42 − drift 102 = 9,856 ms")
 	for _, w := range []int{60, 99, 100, 200} {
-		for h := screen.FullHeight; h < 45; h++ {
+		for h := screen.MinHeight; h < 45; h++ {
 			s.resize(w, h)
-			s.mustShow("n5", "9,856 ms", "Lock acquired.")
+			s.mustShow("n1", "Lock acquired.")
+			if h >= 12 {
+				s.mustShow("n5", "9,856 ms")
+			}
 			for _, line := range s.lines() {
 				if text.AnsiWidth(line) != w {
 					t.Fatalf("a line is not %d wide:\n%s", w, s.view())
