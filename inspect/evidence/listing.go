@@ -34,6 +34,8 @@ type Listing struct {
 	OldTransaction bool
 	// EndStatement is the SQL that ends the only holder's statement, if that has run for long and waits for no lock.
 	EndStatement string
+	// OnlyHolder is set if one visible SQL session holds the lock.
+	OnlyHolder SQLSession
 	// Name is what the number of an advisory lock was derived from, if that is known.
 	Name string
 	// Details are shown with the lock, and Remarks become its findings. A remark replaces dlock's own
@@ -52,11 +54,11 @@ type Listing struct {
 // Detail is a store-specific field of a lock. Label is one word of up to eight letters.
 type Detail struct{ Label, Text string }
 
-// The labels of the details that identify a holder's SQL session, and the statement that it is running.
-const (
-	DetailSession = "session"
-	DetailRunning = "running"
-)
+// SQLSession is what a person needs to find a session on its server.
+type SQLSession struct {
+	Description string // with its ID, its user and its address
+	Statement   string // that is running, without its literals; "" if there is none or it is hidden
+}
 
 // Remark is a finding about a lock or a server that comes from the store's client, not from package judge.
 type Remark struct {

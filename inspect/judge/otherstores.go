@@ -65,6 +65,15 @@ func (l *Lock) EndStatement() string {
 	return listing.EndStatement
 }
 
+// HolderSession is the SQL session of the lock's only holder. It is zero for other locks, and in a recording.
+func (l *Lock) HolderSession() evidence.SQLSession {
+	listing := l.listing()
+	if listing == nil || l.State != Held {
+		return evidence.SQLSession{}
+	}
+	return listing.OnlyHolder
+}
+
 // AdvisoryName is the name from which the number in the lock's key was derived. It is "" if unknown,
 // and in a recording.
 func (l *Lock) AdvisoryName() string {

@@ -100,6 +100,14 @@ func (s *session) inactiveSince() time.Time {
 	return s.waitingSince
 }
 
+func (s *session) summarize() evidence.SQLSession {
+	from := cmp.Or(s.address, "the server itself")
+	return evidence.SQLSession{
+		Description: fmt.Sprintf("connection %d, %s, user %s, from %s", s.id, s.activity(), s.user, from),
+		Statement:   withoutLiterals(s.statement),
+	}
+}
+
 // describe has what a person needs to find the client, and what the session is doing.
 func (s *session) describe() (details []evidence.Detail) {
 	add := func(label, text string) { details = append(details, evidence.Detail{Label: label, Text: text}) }
@@ -107,8 +115,8 @@ func (s *session) describe() (details []evidence.Detail) {
 		return nil
 	}
 
-	from := cmp.Or(s.address, "the server itself")
-	add(evidence.DetailSession, fmt.Sprintf("connection %d, %s, user %s, from %s", s.id, s.activity(), s.user, from))
+	summary := s.summarize()
+	add("session", summary.Description)
 	if s.awaits != nil {
 		add(evidence.FindingWaiting, "for "+s.awaits.key)
 		root := s.awaits.rootBlocker()
@@ -117,7 +125,7 @@ func (s *session) describe() (details []evidence.Detail) {
 		}
 	}
 	if s.statement != "" {
-		add(evidence.DetailRunning, withoutLiterals(s.statement))
+		add("running", summary.Statement)
 	}
 	return details
 }

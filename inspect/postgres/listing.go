@@ -94,6 +94,9 @@ func (l *lock) addHolders(out *evidence.Listing) {
 		if i < maxDescribed {
 			out.Details = append(out.Details, h.describe()...)
 		}
+		if len(l.holders) == 1 {
+			out.OnlyHolder = h.summary
+		}
 	}
 }
 

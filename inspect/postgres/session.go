@@ -46,6 +46,7 @@ type session struct {
 
 	// Cached, since a session may have thousands of locks:
 	details   []evidence.Detail
+	summary   evidence.SQLSession // set with details
 	blockedBy []*session
 	roots     *string
 }
@@ -114,17 +115,8 @@ func (s *session) describe() []evidence.Detail {
 	}
 	add := func(label, text string) { s.details = append(s.details, evidence.Detail{Label: label, Text: text}) }
 
-	who := fmt.Sprintf("backend PID %d", s.pid)
-	if s.state != "" {
-		who += ", " + s.state
-	}
-	if s.user != "" {
-		who += ", user " + s.user
-	}
-	if s.host != "" {
-		who += fmt.Sprintf(", from %s port %d", s.host, s.port)
-	}
-	add(evidence.DetailSession, who)
+	s.summary = s.summarize()
+	add("session", s.summary.Description)
 
 	if s.wait != nil {
 		add(evidence.FindingWaiting, "for "+s.chain())
@@ -137,13 +129,31 @@ func (s *session) describe() []evidence.Detail {
 	}
 	if query := withoutLiterals(s.query); s.idle() && query != "" {
 		add("last ran", query)
-	} else if !s.hidden() && query != "" {
-		add(evidence.DetailRunning, query)
+	} else if s.summary.Statement != "" {
+		add("running", s.summary.Statement)
 	}
 	if n := len(s.holds) / 2; n > 1 {
 		add("holds", fmt.Sprintf("%d locks in this session; releasing one releases all", n))
 	}
 	return s.details
+}
+
+func (s *session) summarize() evidence.SQLSession {
+	who := fmt.Sprintf("backend PID %d", s.pid)
+	if s.state != "" {
+		who += ", " + s.state
+	}
+	if s.user != "" {
+		who += ", user " + s.user
+	}
+	if s.host != "" {
+		who += fmt.Sprintf(", from %s port %d", s.host, s.port)
+	}
+	summary := evidence.SQLSession{Description: who}
+	if !s.idle() && !s.hidden() {
+		summary.Statement = withoutLiterals(s.query)
+	}
+	return summary
 }
 
 const standbyWait = "a synchronous standby to confirm its COMMIT"
