@@ -214,9 +214,9 @@ func newTheme(name string, d Depth) (Theme, error) {
 	t.Minor = t.Look
 
 	if d == Depth16 {
-		// Bright blue, magenta, green and cyan. Plain blue is too dark on black, and red and yellow would look like
-		// warnings. They are not bold, which many terminals draw in a bright colour that is too pale on white.
-		for _, c := range []lipgloss.Color{"12", "5", "2", "6"} {
+		// Cyan, bright magenta and green. In some palettes both blues and plain magenta are too dark on black.
+		// Red and yellow would look like warnings. Many terminals draw bold in a colour that is too pale on white.
+		for _, c := range []lipgloss.Color{"6", "13", "2"} {
 			t.series = append(t.series, made(s().Foreground(c)))
 		}
 		t.tokens = t.series

@@ -40,7 +40,7 @@ func TestHoldersUseTheBasicColoursWithoutBold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []string{"\x1b[94m", "\x1b[35m", "\x1b[32m", "\x1b[36m", "\x1b[94m"} {
+	for i, want := range []string{"\x1b[36m", "\x1b[95m", "\x1b[32m", "\x1b[36m"} {
 		holder, _ := th.Series(i)
 		token, _ := th.Token(i)
 		if holder.open != want || token.open != want {
