@@ -19,12 +19,13 @@ func TestDemoWithoutATerminalPrintsItsLocks(t *testing.T) {
 	wantCode(t, e, exit.OK)
 	wantSilentStderr(t, e)
 	want := []string{
-		`10 workers contend for 6 locks on 5 `,
+		`10 workers contend for 6 locks on 5 .*\? means no reply in time, and % that`,
 		`^Contention: .*LOCK +HOLDER +TTL .*worker-\d+ +[\d.]+m?s .*(# +){5}5 of 5`,
 		`^Two nodes down: .* x +x +3 of 5`,
 		`^Quorum lost: .*no worker can.* x +x +x `,
 		`^Healed: .*acquire locks again.*5 of 5`,
-		`^Stuck lock: .*\$ dlock ls .*HELD,stuck,blocking +lock:.*\$ dlock release lock:.*released.*The next holder is worker-`,
+		`^Stuck lock: .*Waiting for it: worker-.*\$ dlock ls .*HELD,stuck,blocking +lock:.*\$ dlock release lock:.* --hold expires:.*` +
+			`released.*The next holder is worker-`,
 		`^Checker's verdict for redlock: `,
 	}
 	paragraphs := strings.Split(e.out, "\n\n")

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -21,4 +22,14 @@ func DemoTable(s demo.Status, now time.Time, ascii bool) string {
 		b.WriteString(strings.TrimRight(line, " ") + "\n")
 	}
 	return b.String()
+}
+
+// DemoLegend explains the votes in a [DemoTable].
+func DemoLegend(ascii bool) string {
+	const legend = `Under each node, %s is a vote for the holder, %s for another worker, %s is free and %s is down;
+%s means no reply in time, and %s that the holder changed while the nodes were read.
+`
+	kit, _ := draw.NewKit("", draw.DepthNone, ascii) // the default theme exists
+	g := kit.Glyph
+	return fmt.Sprintf(legend, g.This, g.Other, g.Free, g.Silent, g.Unknown, g.Several)
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"dlock/demo"
-	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/tui"
@@ -144,8 +143,7 @@ func printStage(f *cmdutil.Factory, s demo.Status, sentence string) error {
 
 const printedIntro = `The interactive demo needs a terminal, so this run prints its tables in five scenes (about 30 s).
 %d workers contend for %d locks on %d %s nodes, with a TTL of %s.
-Under each node, %s is a vote for the holder, %s for another worker, %s is free and %s is down.
-`
+%s`
 
 func demoPrinted(ctx context.Context, f *cmdutil.Factory, start Starter, dlock Program, conf demo.Config) (err error) {
 	d, err := startOrExplain(ctx, f, start, conf)
@@ -155,9 +153,8 @@ func demoPrinted(ctx context.Context, f *cmdutil.Factory, start Starter, dlock P
 	defer func() { err = stopDemo(d.Stop, err) }()
 
 	s := d.Status()
-	mark := f.OutputOptions(f.Stdout).Mark
-	_, err = fmt.Fprintf(f.Stdout, printedIntro, len(s.Workers), len(s.Locks), len(s.Nodes), s.Kind, s.TTL,
-		mark(inspect.AnswerHeld), mark(inspect.AnswerOther), mark(inspect.AnswerFree), mark(inspect.AnswerUnreachable))
+	legend := tui.DemoLegend(f.OutputOptions(f.Stdout).ASCII)
+	_, err = fmt.Fprintf(f.Stdout, printedIntro, len(s.Workers), len(s.Locks), len(s.Nodes), s.Kind, s.TTL, legend)
 	if err != nil {
 		return err
 	}

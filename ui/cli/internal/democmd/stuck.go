@@ -1,24 +1,31 @@
 package democmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"dlock/demo"
+	"dlock/inspect"
+	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/cmdline"
 	"dlock/ui/option"
 	"dlock/ui/text"
+	"dlock/ui/words"
 )
 
 // This file prints the last stage of the demo without a terminal: a stuck lock and its release.
 
 // Program runs a dlock command line in this process, with all its output going to out.
 type Program func(ctx context.Context, args, env []string, out io.Writer) error
+
+// nodeTimeout is long because the nodes share this machine with the workers, so one that is late is not down.
+const nodeTimeout = 5 * time.Second
 
 // stuckAfter is the age at which the demo's inspector flags a lock. The longest healthy hold of a worker is 1.5 TTLs.
 func stuckAfter(conf demo.Config) time.Duration {
@@ -30,15 +37,21 @@ func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, l
 	if err := d.Inject(ctx, "stuck", demo.Holder, 0); err != nil {
 		return exit.Errorf(exit.Failure, "the demo cannot get a lock stuck: %s", err)
 	}
-	stuck := awaitStatus(ctx, d, func(s demo.Status) bool {
-		return s.Stuck.Held() && time.Since(s.Stuck.Since) > limit && blocksWorker(s)
-	}).Stuck
+	status := awaitStatus(ctx, d, func(s demo.Status) bool {
+		return s.Stuck.Held() && time.Since(s.Stuck.Since) > limit && len(blockedWorkers(s)) > 0
+	})
+	stuck := status.Stuck
 	if hasEnded(ctx, d) || !stuck.Held() {
 		return nil
 	}
 
+	hold, err := readHold(ctx, d, stuck)
+	if err != nil {
+		return exit.Errorf(exit.Failure, "the demo cannot read its stuck lock: %s", err)
+	}
+	waiters := cmp.Or(words.Listed(blockedWorkers(status)), "no worker yet")
 	after := option.ShortDuration(limit)
-	_, err := fmt.Fprintf(f.Stdout, stuckIntro, stuck.Worker, stuck.Resource, option.ShortDuration(stuck.TTL), after)
+	_, err = fmt.Fprintf(f.Stdout, stuckIntro, stuck.Worker, stuck.Resource, option.ShortDuration(stuck.TTL), waiters, after)
 	if err != nil {
 		return err
 	}
@@ -47,9 +60,9 @@ func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, l
 	if f.OutputOptions(f.Stdout).ASCII {
 		env = append(env, "DLOCK_ASCII=true")
 	}
-	// The nodes share this machine with the workers, so one that is late is not down.
-	env = append(env, "DLOCK_TIMEOUT=5s")
-	for _, args := range [][]string{{"ls", "--stuck-after", after}, {"release", stuck.Key(), "--token", stuck.Token}} {
+	env = append(env, "DLOCK_TIMEOUT="+nodeTimeout.String())
+	release := []string{"release", stuck.Key(), "--token", stuck.Token, "--hold", hold.String()}
+	for _, args := range [][]string{{"ls", "--stuck-after", after}, release} {
 		if _, err := fmt.Fprintf(f.Stdout, "$ dlock %s\n", text.Shell(args...)); err != nil {
 			return err
 		}
@@ -66,20 +79,38 @@ func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, l
 	return err
 }
 
+// readHold returns the value of --hold that dlock why prints for the stuck lock.
+func readHold(ctx context.Context, d Demo, stuck demo.StuckLock) (cmdline.Hold, error) {
+	nodes, err := node.OpenAll(d.URLs(), node.Options{Timeout: nodeTimeout, ReadOnly: true})
+	if err != nil {
+		return cmdline.Hold{}, err
+	}
+	defer node.CloseAll(nodes)
+	s, err := inspect.New(nodes, inspect.Config{}).Get(ctx, stuck.Key())
+	if err != nil || len(s.Locks) == 0 {
+		return cmdline.Hold{}, err
+	}
+	return cmdline.HoldOf(s.Locks[0], stuck.Token), nil
+}
+
 const stuckIntro = `
 Stuck lock: %s crashed while holding %s, which has a TTL of %s.
-The demo has dlock flag it after only %s.
+Waiting for it: %s.
+dlock cannot see the crash. In this demo it flags a hold after %s.
 `
 
 const stuckOutcome = `The next holder is %s. This was safe because %s was dead: a release does not stop
 the holder, so always check the holder first.
 `
 
-// blocksWorker reports whether a worker has waited for the stuck lock for long enough to be in its queue.
-func blocksWorker(s demo.Status) bool {
-	return slices.ContainsFunc(s.Workers, func(w demo.Worker) bool {
-		return w.State == demo.Waiting && w.Resource == s.Stuck.Resource && time.Since(w.Since) > time.Second
-	})
+// blockedWorkers are those that have waited for the stuck lock for long enough to be in its queue.
+func blockedWorkers(s demo.Status) (names []string) {
+	for _, w := range s.Workers {
+		if w.State == demo.Waiting && w.Resource == s.Stuck.Resource && time.Since(w.Since) > time.Second {
+			names = append(names, w.Name)
+		}
+	}
+	return names
 }
 
 // awaitStatus returns the first status that is reached, or the last one within stageLimit.
