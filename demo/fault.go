@@ -219,6 +219,8 @@ func (d *Demo) Inject(ctx context.Context, name, target string, by time.Duration
 	}
 	// Before it is done: its effect may be seen before do returns.
 	d.void(f, target)
+	lossDone := d.beginLoss(f)
+	defer lossDone()
 	if err := f.do(ctx, d, target, by); err != nil {
 		if d.life.Err() != nil { // a restart that the end broke off has not failed
 			return errStopped

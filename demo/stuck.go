@@ -25,6 +25,8 @@ type StuckLock struct {
 	Injected, Since, Ended time.Time
 	// Expired says that it lasted for its whole TTL.
 	Expired bool
+	// Lost says that the lock has not been seen on a quorum since a fault that can delete its keys.
+	Lost bool
 	// Queued is how many workers were waiting for it when it ended, and Next is its next holder.
 	Queued int
 	Next   string
@@ -49,6 +51,8 @@ type stuckFault struct {
 	validUntil time.Time
 	// victim is the worker that has requested a lock with the long TTL, or "".
 	victim string
+	// lossesBegun and lossesDone count the faults that can delete the lock's keys.
+	lossesBegun, lossesDone int
 }
 
 const (
@@ -177,20 +181,39 @@ func (d *Demo) endStuck() {
 // followStuck reads the stuck lock until it has a new holder. Any client may release it, or undo that.
 func (d *Demo) followStuck(r *round) {
 	for sleep(r.ctx, stuckPoll) {
-		s := d.stuckLock()
+		d.mu.Lock()
+		s := d.stuck
+		d.mu.Unlock()
 		if s.Since.IsZero() || s.Next != "" {
 			continue
 		}
-		held, gone := d.readStuck(r, s)
+		held, gone := d.readStuck(r, s.StuckLock)
 		d.mu.Lock()
 		switch {
-		case d.stuck.StuckLock != s: // the replies are outdated
+		case d.stuck != s: // the replies are outdated
 		case gone:
 			d.endStuck()
 		case held:
 			d.stuck.Ended = time.Time{}
+			d.stuck.Lost = s.lossesBegun > s.lossesDone
 		}
 		d.mu.Unlock()
+	}
+}
+
+// beginLoss marks the stuck lock as lost if the fault can delete its keys, because a waiter may acquire it
+// before the fault returns. After done, followStuck clears the mark of a lock that is still there.
+func (d *Demo) beginLoss(f FaultInfo) (done func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.stuck.Held() && slices.Contains(f.VoidsExclusion, d.mode.Base()) {
+		d.stuck.Lost = true
+		d.stuck.lossesBegun++
+	}
+	return func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.stuck.lossesDone = d.stuck.lossesBegun
 	}
 }
 

@@ -57,7 +57,7 @@ func TestWorkGoesOnAfterAStuckLockIsRemoved(t *testing.T) {
 			s := until(t, d, "the next holder, and the worker's restart", func(s demo.Status) bool {
 				return s.Stuck.Next != "" && s.Workers[0].State != demo.Crashed
 			})
-			if s.Stuck.Queued != 2 || s.Stuck.Expired || len(s.Faults) > 0 {
+			if s.Stuck.Queued != 2 || s.Stuck.Expired || s.Stuck.Lost || len(s.Faults) > 0 {
 				t.Errorf("it ended as %+v, with the faults %+v", s.Stuck, s.Faults)
 			}
 			got := finish(t, d)
@@ -65,6 +65,20 @@ func TestWorkGoesOnAfterAStuckLockIsRemoved(t *testing.T) {
 				t.Errorf("the results are %+v", got)
 			}
 		})
+	}
+}
+
+func TestAStuckLockIsLostWhenItsNodesAreWiped(t *testing.T) {
+	t.Parallel()
+	d := run(t, oneWallet(demo.Single, 2))
+	getStuck(t, d)
+	inject(t, d, "wipe", "n2", 0)
+	until(t, d, "the lock to outlast the wipe", func(s demo.Status) bool { return s.Stuck.Held() && !s.Stuck.Lost })
+
+	inject(t, d, "wipe", "n1", 0)
+	s := until(t, d, "the next holder", func(s demo.Status) bool { return s.Stuck.Next != "" })
+	if !s.Stuck.Lost {
+		t.Errorf("it ended as %+v", s.Stuck)
 	}
 }
 

@@ -39,7 +39,7 @@ func followTheDemoToTheDrainedQueue(t *testing.T, kind lab.Kind) {
 	y.types("b")
 	y.sees("export DLOCK_NODES='127.0.0.1:")
 	y.types("\f") // redraws the lines that have not changed since
-	y.sees("dlock flags it as BLOCKING, and its holder is dead. Press X to release it.")
+	y.sees("It is BLOCKING. Only the demo knows its holder is dead. Press X to release it.")
 	y.types("X")
 	y.sees("to confirm")
 	time.Sleep(500 * time.Millisecond) // the dialog ignores keys that come sooner

@@ -60,6 +60,13 @@ func (a *App) followStuck() {
 		a.locks.MovedAt = a.now
 	}
 
+	// The release dialog hides the guide, and may name the restarted worker as the new holder.
+	hasJustEnded := !s.Ended.IsZero() && !s.Ended.Equal(a.stuck.endedAt)
+	showsError := a.notice.bad && a.now.Before(a.notice.until)
+	if hasJustEnded && a.dialog.Open() && !showsError {
+		a.notice = notice{text: demoview.RestartNote(s), hint: true, until: a.now.Add(outcomeTime)}
+	}
+
 	isCovered := a.dialog.Open() && a.now.Before(a.stuck.until)
 	switch {
 	case !s.Ended.Equal(a.stuck.endedAt) || isCovered:

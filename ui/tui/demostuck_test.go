@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/demo"
+	"dlock/demo/lab"
 	"dlock/inspect"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -42,7 +43,7 @@ func TestTheStuckLockIsOneKeyAwayAtEverySize(t *testing.T) {
 
 			l.status = demoStuck()
 			s.tick()
-			s.mustShow("flag it after", "esc back")
+			s.mustShow("flags a hold after", "esc back")
 			if s.app.subject().ID.Key != l.status.Stuck.Key() {
 				t.Errorf("%s is selected", s.app.subject().ID.Key)
 			}
@@ -85,6 +86,39 @@ func TestTheGuideFollowsTheQueue(t *testing.T) {
 	s.mustShow("to get a lock stuck")
 }
 
+func TestTheGuideOffersNoReleaseWithoutAQuorum(t *testing.T) {
+	for _, key := range []string{"1", "4"} {
+		s, l := demoScreen(t, 80, 24, demoStuck())
+		s.press(key)
+		for i := range 3 {
+			l.status.Nodes[i].State = lab.Down
+			s.tick()
+			if strings.Contains(s.view(), "No quorum, so it cannot be released. Press F") != (i == 2) {
+				t.Errorf("with %d nodes down:\n%s", i+1, s.view())
+			}
+		}
+	}
+}
+
+func TestTheGuideSaysHowTheLockEndedAndWhatFollows(t *testing.T) {
+	for _, c := range []struct {
+		expired, lost   bool
+		outcome, lesson string
+	}{
+		{outcome: "lock was removed", lesson: "A release does not stop"},
+		{expired: true, outcome: "lock expired", lesson: "for the whole TTL"},
+		{lost: true, outcome: "lock was lost", lesson: "not a release"},
+	} {
+		s, l := demoScreen(t, 80, 24, demoStuck())
+		s.press("1")
+		l.status.Stuck.Ended = secondsAgo(1)
+		l.status.Stuck.Expired = c.expired
+		l.status.Stuck.Lost = c.lost
+		s.tick()
+		s.mustShow(c.outcome, c.lesson, "worker-4 was dead, and restarts as a new process. Press 4 for the demo.")
+	}
+}
+
 func TestTheKeysOfTheStuckLockSayWhatTheyNeed(t *testing.T) {
 	s, _ := demoScreen(t, 80, 24, demoWell())
 	s.press("X")
@@ -98,4 +132,13 @@ func TestTheKeysOfTheStuckLockSayWhatTheyNeed(t *testing.T) {
 	s.tick()
 	s.press("X")
 	s.mustShow("release is disabled", "press H to heal it")
+}
+
+func TestTheRestartIsAnnouncedBelowTheReleaseDialog(t *testing.T) {
+	s, l := demoScreen(t, 120, 36, demoStuck())
+	s.press("1")
+	s.press("X")
+	l.status.Stuck.Ended = secondsAgo(1)
+	s.tick()
+	s.mustShow("Force-release", "worker-4 was dead, and restarts")
 }

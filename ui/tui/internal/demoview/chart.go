@@ -135,6 +135,8 @@ func (m *demoStatus) endAfterCrash(x *demo.Visit, later []*demo.Visit) (time.Tim
 			return time.Time{}, lanes.StillHeld
 		case m.Stuck.Expired:
 			return m.Stuck.Ended, lanes.ExpiredUnreleased
+		case m.Stuck.Lost:
+			return m.Stuck.Ended, lanes.Lost
 		}
 		return m.Stuck.Ended, lanes.Released
 	}

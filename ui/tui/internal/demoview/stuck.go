@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/demo"
+	"dlock/demo/lab"
 	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -29,8 +30,13 @@ func (g StuckGuide) Lines(sc *screen.Context, h int) []string {
 	paragraph := func(st draw.Style, s text.Safe) []string { return draw.Hanging(draw.NewLine(w), 1, st, s) }
 	fact, step, brief := g.sentences(w - 1)
 	lines := slices.Concat(paragraph(sc.Plain, fact), paragraph(sc.Key, step))
+	whole := fact + " " + step
+	if !g.Status.Stuck.Ended.IsZero() {
+		lines = append(lines, paragraph(sc.Plain, g.closing())...)
+		whole = screen.FirstWithin(w-3, step+" "+g.closing(), g.closing())
+	}
 	if len(lines) > h {
-		return []string{sc.MessageLine(sc.Key, screen.FirstWithin(w-3, fact+" "+step, brief))}
+		return []string{sc.MessageLine(sc.Key, screen.FirstWithin(w-3, whole, brief))}
 	}
 
 	if g.Status.Stuck.Held() {
@@ -60,8 +66,7 @@ func (g StuckGuide) sentences(w int) (fact, step, brief text.Safe) {
 	}
 
 	if !s.Held() {
-		step = "A release does not stop the holder, so always check first that it is dead."
-		return g.outcome(), step, "The lock is gone. Release only if the holder is dead."
+		return g.outcome(), g.lesson(), "Lock gone; " + worker + " restarts." + fn.OnlyIf(!g.OnDemo, " Press 4.")
 	}
 
 	lock := words.Name(s.Resource)
@@ -85,18 +90,48 @@ func (g StuckGuide) nextStep() (step, brief text.Safe) {
 	}
 
 	switch {
+	case g.lacksQuorum():
+		return "No quorum, so it cannot be released. Press F to restart or resume the nodes.",
+			"No quorum. Press F to restore the nodes."
 	case g.OnDemo:
 		return "Press 1 to see it as dlock shows your own locks. " + action, "A lock is stuck. " + action
 	case g.Lock == nil || !g.Lock.Has(inspect.Stuck):
 		after := words.Interval(g.StuckAfter)
-		return "So far it looks healthy. Wait: the demo has dlock flag it after only " + after + ".",
-			"Its holder crashed. The demo will flag it after " + after + "."
+		return "dlock cannot see the crash, so wait: in this demo it flags a hold after " + after + ".",
+			"Holder crashed. dlock flags a hold after " + after + "."
 	case g.Lock.Status() == inspect.Status{Name: inspect.StatusBlocking}:
-		return "dlock flags it as BLOCKING, and its holder is dead. " + action, "It is BLOCKING. " + action
+		return "It is BLOCKING. Only the demo knows its holder is dead. " + action, "It is BLOCKING. " + action
 	case g.waiting() == 0:
 		return "It is stuck, and will block the next worker. " + action, "It is stuck. " + action
 	}
-	return "The lock is stuck, and its holder is dead. " + action, "It is stuck. " + action
+	return "It is stuck. Only the demo knows its holder is dead. " + action, "It is stuck. " + action
+}
+
+// lacksQuorum reports whether too few nodes are up for a release. A partition affects only the workers.
+func (g StuckGuide) lacksQuorum() bool {
+	voters := g.Status.Voters()
+	up := slices.DeleteFunc(slices.Clone(voters), func(n lab.Status) bool { return n.State != lab.Up })
+	return len(up) <= len(voters)/2
+}
+
+// lesson is what the way in which the lock ended means for real locks.
+func (g StuckGuide) lesson() text.Safe {
+	switch s := g.Status.Stuck; {
+	case s.Expired:
+		return "Without a release, a dead holder keeps its lock for the whole TTL."
+	case s.Lost:
+		return "A fault deleted it, not a release. A running holder would have lost it too."
+	}
+	return "A release does not stop the holder, so always check first that it is dead."
+}
+
+// RestartNote explains why the dead worker's name appears again after its lock has ended.
+func RestartNote(s demo.StuckLock) text.Safe {
+	return words.Name(s.Worker) + " was dead, and restarts as a new process."
+}
+
+func (g StuckGuide) closing() text.Safe {
+	return RestartNote(g.Status.Stuck) + fn.OnlyIf(!g.OnDemo, " Press 4 for the demo.")
 }
 
 // waiting counts the workers that wait because of the stuck lock. Those that came after its end do not.
@@ -116,6 +151,8 @@ func (g StuckGuide) outcome() text.Safe {
 	ended := words.Name(s.Worker) + "'s lock was removed"
 	if s.Expired {
 		ended = words.Name(s.Worker) + "'s lock expired"
+	} else if s.Lost {
+		ended = words.Name(s.Worker) + "'s lock was lost"
 	}
 	ended += fn.OnlyIf(s.Next != "", " and "+words.Name(s.Next)+" was next")
 	switch left := g.waiting(); {
