@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"bytes"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,10 +32,22 @@ func TestLsAndGetKeepWhatWhyHasFound(t *testing.T) {
 	release := s.run("release", key, "--if-held-for", "10m", "--yes", "--audit", "none")
 	wantOnEitherStream(t, release, "not released")
 
+	prompt := func() ending {
+		var out bytes.Buffer
+		p := newProgram(append(s.env(), "NO_COLOR=1"), strings.NewReader("no\n"), &out, &out)
+		p.Terminal = func(any) (int, bool) { return 200, true }
+		code := p.main(t.Context(), []string{"release", key, "--audit", "none"})
+		return ending{code: code, err: out.String()}
+	}
+	wantOnEitherStream(t, prompt(), "billing:run BLOCKING? token", "about 2", "attempts refused",
+		"dlock why found billing:run BLOCKING? at ", "Only its use by clients", "!may not be a lock", "nothing was released")
+	wantOnEitherStream(t, s.run("release", key, "--dry-run", "-o", "json"), "may not be a lock", "!blocking")
+
 	in.admin.Expire(t.Context(), key, time.Hour)
 	list = s.run("ls", "billing:*", "--fail-on", "problem")
 	wantCode(t, list, exit.OK)
 	wantOnEitherStream(t, list, "one read cannot confirm that")
+	wantOnEitherStream(t, prompt(), "one read cannot confirm that", "may not be a lock", "!attempts refused")
 
 	in.abandon(key, 0)
 	wantOnEitherStream(t, s.run("get", key), "!BLOCKING", "!refused")

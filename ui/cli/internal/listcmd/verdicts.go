@@ -8,14 +8,11 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/wording"
 	"dlock/ui/text"
-	"dlock/ui/words"
 )
 
 // recallingInspector adds to single reads what dlock why has just found about the same holds. A release does not
@@ -90,33 +87,14 @@ func (r *recallingInspector) recall(now time.Time, locks []*inspect.Lock) []*ins
 	}
 	locks = slices.Clone(locks)
 	for i, l := range locks {
-		v, found := verdicts.Of(l)
-		if found && !r.isExempt(l) && v.Found().Rank() < l.Status().Rank() {
-			locks[i] = r.restore(l, v, now)
+		recalled := r.f.Recall(verdicts, l, now)
+		locks[i] = recalled.Lock
+		printsFinding := recalled.IsRestored && r.f.Format == "text"
+		if recalled.Note != "" && !printsFinding {
+			r.notes[l.ID.Key] = recalled.Note
 		}
 	}
 	return locks
-}
-
-// isExempt reports whether this run's settings rule out an alarm, which those of the earlier run did not.
-func (r *recallingInspector) isExempt(l *inspect.Lock) bool {
-	return l.Muted || dialect.MatchesAny(r.f.Settings.Look.Data, l.ID.Key)
-}
-
-func (r *recallingInspector) restore(l *inspect.Lock, v agecache.Verdict, now time.Time) *inspect.Lock {
-	when := wording.TimeOfDay(v.At, now, time.TimeOnly) + " (" + words.Coarse(now, v.At) + " ago)"
-	message := "Found by dlock why at " + when + ". The token and its expiry are unchanged, but any waiters may have left."
-	restored := v.Restore(l, string(message), "Run dlock why KEY for the present evidence and the next step.")
-
-	note := "dlock why found " + text.Argument(l.ID.Key) + " " + words.StatusWord(v.Found()) + " at " + when
-	if restored == nil {
-		r.notes[l.ID.Key] = note + "; one read cannot confirm that, so run it again"
-		return l
-	}
-	if r.f.Format != "text" { // get prints the finding
-		r.notes[l.ID.Key] = note + "; it is still the same hold"
-	}
-	return restored
 }
 
 func (r *recallingInspector) warn() {
