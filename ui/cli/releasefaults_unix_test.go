@@ -47,8 +47,13 @@ func startStalledRelease(t *testing.T, nodes, locks int, timeout string) *stalle
 	}
 	last := labtest.Client(t, r.lab.Nodes()[nodes-1])
 	labtest.Eventually(t, "a release waits", func() bool {
-		info, err := last.Info(t.Context(), "clients").Result()
-		return err == nil && !strings.Contains(info, "blocked_clients:0\r")
+		for client := range strings.Lines(last.ClientList(t.Context()).Val()) {
+			isTrace := strings.Contains(client, " cmd=wait ") // it is blocked too, during the watch
+			if strings.Contains(client, " flags=b ") && !isTrace {
+				return true
+			}
+		}
+		return false
 	})
 	return r
 }

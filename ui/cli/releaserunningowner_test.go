@@ -37,6 +37,50 @@ func TestAListByOwnerSeesAcquisitions(t *testing.T) {
 	}
 }
 
+// Each job is one transaction, which no poll can see. The test is not parallel, since it changes the length of the watch.
+func TestAListByOwnerTracesJobsThatAreTooShortToRead(t *testing.T) {
+	defer func(wait time.Duration) { release.OwnerRenewalWait = wait }(release.OwnerRenewalWait)
+	const token = ":5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+	for name, c := range map[string]struct {
+		jobs   map[string]string // the owner of each key
+		option string
+		watch  time.Duration
+		code   int
+		want   string
+	}{
+		"of the owner": {
+			map[string]string{"lock:short": "web-3"}, "--no-monitor=false", time.Minute,
+			exit.NotThere, "lock:long: not released: its holder seems to be running",
+		},
+		"of others, and retries of a listed lock": {
+			map[string]string{"lock:short": "web-30", "alerted": "web-3", "lock:long": "web-3"}, "--no-monitor=false", 2 * time.Second,
+			exit.OK, "the holder was not seen to use a lock in lock:*",
+		},
+		"without MONITOR": {
+			map[string]string{"lock:short": "web-3"}, "--no-monitor", time.Second,
+			exit.OK, "without a trace (MONITOR) its jobs shorter than about",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			release.OwnerRenewalWait = c.watch
+			s := newSite(t, lab.Process, 1)
+			server := s.database(0)
+			s.send("SET lock:long web-3:1ba2c3d4-1111-4222-8333-44445555582e")
+			url := beforeRequests(t, strings.TrimPrefix(s.urls[0], "redis://"), func([]byte) {
+				job := server.TxPipeline()
+				for key, owner := range c.jobs {
+					job.SetNX(t.Context(), key, owner+token, time.Hour)
+				}
+				job.Del(t.Context(), "lock:short")
+				_, _ = job.Exec(t.Context()) // it fails once the test has ended
+			})
+			e := s.run("release", "--owner", "web-3", "--yes", "--node", url, c.option)
+			wantCode(t, e, c.code)
+			wantText(t, e, c.want)
+		})
+	}
+}
+
 // The test is not parallel, since it changes the length of the watch. That ends at the first sign of the owner.
 func TestAListByOwnerSeesAJobDuringItsWatch(t *testing.T) {
 	defer func(wait time.Duration) { release.OwnerRenewalWait = wait }(release.OwnerRenewalWait)

@@ -22,8 +22,15 @@ func unmasked(l *inspect.Lock, owner inspect.Owner) inspect.Owner {
 	if stored == owner.Token || !l.Sure() {
 		return owner
 	}
-	owner.Token = stored
-	d, _ := dialect.Recognise(dialect.Text(l.ID.Key, stored))
+	return withValue(owner, l.ID.Key, stored)
+}
+
+// OwnerOfValue is the owner that a string key would have with this value.
+func OwnerOfValue(key, value string) inspect.Owner { return withValue(inspect.Owner{}, key, value) }
+
+func withValue(owner inspect.Owner, key, value string) inspect.Owner {
+	owner.Token = value
+	d, _ := dialect.Recognise(dialect.Text(key, value))
 	if len(d.Holders) > 0 {
 		owner.Name = d.Holders[0].Owner
 	}

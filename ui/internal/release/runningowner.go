@@ -111,6 +111,9 @@ func (w *Watch) NoteAcquisitions(locks []*inspect.Lock, at time.Time) {
 	}
 }
 
+// NoteAttempt records that the owner has tried to acquire a lock outside the list.
+func (w *Watch) NoteAttempt() { w.owner.isRunning = true }
+
 func (w *Watch) isNewHold(l *inspect.Lock, o inspect.Owner, at time.Time) bool {
 	if w.owner.listed[holdID{l.ID.Key, o.Token}] || !l.Sure() || !OwnedBy(l, o, w.owner.names...) {
 		return false

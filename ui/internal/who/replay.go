@@ -68,6 +68,9 @@ func (s *server) replaySample(m *sample, isFirst bool) (start time.Time) {
 	if !isFirst && !s.replay.Continued { // a write in the gap may have outdated them
 		s.readings = nil
 	}
+	if s.onSample != nil {
+		s.onSample(m.text(), s.db)
+	}
 	stats, _, _ := s.replay.ReadSample(strings.NewReader(m.text()))
 	start = m.first
 	if start.IsZero() {

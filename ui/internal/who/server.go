@@ -118,6 +118,8 @@ type server struct {
 	clients   map[string]Client // by address, as of clientsAt
 	clientsAt time.Time
 	blocked   []string // the addresses of those in BLPOP
+
+	onSample func(output string, db int) // that of the session, or nil
 }
 
 func (s *server) index() {

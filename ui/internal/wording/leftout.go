@@ -35,7 +35,7 @@ var leftOutClauses = [release.NumReasons]text.Safe{
 }
 
 // OwnerRunning begins the prompt and the result of a release by owner, if the watch has seen that owner use a lock.
-const OwnerRunning text.Safe = "This holder seems to be RUNNING: one of its locks was just acquired, renewed or released."
+const OwnerRunning text.Safe = "This holder seems to be RUNNING: it has just requested, renewed or released a lock."
 
 // LeftOut says of one lock why a release leaves it out.
 func LeftOut(why release.Reason) text.Safe { return leftOutClauses[why] }

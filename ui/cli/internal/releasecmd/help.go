@@ -19,9 +19,11 @@ dlock then watches those until --if-held-for is proven, and leaves out any that
 change. On a terminal it offers that.
 
 A search leaves out holds that are being renewed, and waits up to 30s to see a
-renewal. To release such a hold, name its key. If the holder in --owner renews,
-acquires or releases any lock meanwhile, only its holds that are proven to be
-at least a minute old are released.
+renewal. To release such a hold, name its key. If the holder in --owner is seen
+to use a lock that the search covers, only its holds that are proven to be at
+least a minute old are released. Jobs shorter than about 1s, or than a slow
+scan, can go unnoticed unless they send SET NX while dlock traces with MONITOR.
+It does that where it is allowed and safe.
 
 --if-no-expiry alone selects running holds too, so it prompts on a terminal.
 

@@ -7,9 +7,6 @@ import (
 	"dlock/inspect"
 )
 
-// maxPollGap is the longest gap that needs no warning. One slow reply can cause a shorter one.
-const maxPollGap = 5 * time.Second
-
 // pollGaps measures the longest time in which a lock could be acquired and released without any poll showing it.
 type pollGaps struct {
 	last    time.Time // the locks of that time were all found

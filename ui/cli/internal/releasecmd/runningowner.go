@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dlock/inspect"
@@ -44,17 +45,18 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 			watch.Written(g, w.nodes.Written(ctx, g), w.f.Now())
 		}
 	}
-	stop := w.pollNewHolds(ctx, watch, listed, &found)
+	stopTrace := w.traceAttempts(ctx, watch, listed, &found)
+	stopPolls := w.pollNewHolds(ctx, watch, listed, &found)
 	w.poll(ctx, watch, noteActivity)
-	gap := stop()
+	gap := stopPolls()
+	traced := stopTrace()
 	found.passTo(watch)
 
 	if watch.OwnerIsInDoubt() && ctx.Err() == nil {
 		w.searchNewHolds(ctx, watch, listed)
 	}
-	if watch.OwnerIsInDoubt() && ctx.Err() == nil && gap > maxPollGap {
-		w.f.Warnf("finding new locks took %s or more, so the holder's shorter jobs can go unnoticed; "+
-			"check that it is not running", wording.Wait(gap))
+	if watch.OwnerIsInDoubt() && ctx.Err() == nil && w.nodes.Nodes != nil {
+		w.f.Warnf("%s", unseenJobs(w.f, gap, traced))
 	}
 }
 
@@ -62,6 +64,8 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 type newHolds struct {
 	mu      sync.Mutex
 	matches []match
+	// hasAttempt says that a trace has seen the owner try to acquire such a lock.
+	hasAttempt atomic.Bool
 }
 
 func (n *newHolds) add(m match) {
@@ -71,6 +75,9 @@ func (n *newHolds) add(m match) {
 }
 
 func (n *newHolds) passTo(watch *release.Watch) {
+	if n.hasAttempt.Load() {
+		watch.NoteAttempt()
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, m := range n.matches {

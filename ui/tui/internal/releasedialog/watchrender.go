@@ -66,6 +66,9 @@ func (d *releaseDialog) renderWatch(sc *screen.Context, p *draw.Page) {
 	}
 	p.Paragraph(sc.Strong, purpose+" Nothing is released until you confirm.")
 	p.Text(sc.Plain, "Locks that change or are renewed are left out.")
+	if d.watch.OwnerIsInDoubt() {
+		p.Text(sc.Plain, "Jobs of this holder between two polls go unnoticed.")
+	}
 	p.Gap()
 
 	bar := draw.NewLine(p.Width)
