@@ -2,8 +2,10 @@ package cli
 
 import (
 	"encoding/json"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -59,4 +61,23 @@ func TestOnlyReadingCommandsOnATerminalFollowAName(t *testing.T) {
 	secret := in.abandon("vault:lease:db", 0)
 	wantOnEitherStream(t, run(true, "get", "db"), "vault:lease:db exists", "!"+secret)
 	wantOnEitherStream(t, run(false, "get", "order:4"), "!shop:")
+}
+
+func TestWhyFindsAnUntriedLockByItsNameButNoData(t *testing.T) {
+	in := newClientSite(t)
+	const key = "billing:invoice:42"
+	token := in.abandon(key, 0)
+	in.admin.Set(t.Context(), key+":id", uniqueToken, 0)
+	for i := range 30 { // so that it is not isolated
+		in.abandon("billing:invoice:"+strconv.Itoa(100+i), 0)
+	}
+	one := in.why("There is no key invoice:42. One lock", "invoice:42", "--for", "1s")
+	wantCode(t, one, exit.OK)
+	wantOnEitherStream(t, one, key+" is held", "!"+token, "!"+key+":id")
+
+	secret := in.abandon("session:user:7", 0)
+	in.admin.Set(t.Context(), "greeting:user:7", "hello", time.Hour)
+	in.admin.Set(t.Context(), "visits:user:7", "12", time.Hour)
+	data := in.why("user:7 does not exist", "user:7", "--for", "1s")
+	wantOnEitherStream(t, data, "!"+secret, "!hello", "!dlock release")
 }

@@ -74,6 +74,9 @@ func (s *Survey) ByName(lastOverlap func(key string) time.Time) *Survey {
 	return NewSurvey(s.Snapshot, run, s.assess)
 }
 
+// NamesNothing reports whether the named key is neither stored nor in use, and [Survey.ByName] has found no lock for it.
+func (s *Survey) NamesNothing() bool { return s.Literal == nil && s.isUnusedKey() }
+
 // isUnusedKey reports whether nothing shows that the user has meant the named key itself.
 func (s *Survey) isUnusedKey() bool {
 	if !s.IsMissing() || s.NamesTable() {
@@ -91,8 +94,10 @@ func (s *Survey) mayBeMeant(l *inspect.Lock) bool {
 	if !hasName || l.ID.Key == name || l.Companion != nil {
 		return false
 	}
-	// dlock why searches for NAME*, which makes a lock of any token under such a key.
-	isLockBySearch := strings.HasPrefix(l.ID.Key, name) && !l.SureWithoutGlob() && !l.Demand().Certain()
+	// dlock why searches for NAME* and CANDIDATE*, which makes a lock of any token under such a key.
+	extends := func(searched string) bool { return strings.HasPrefix(l.ID.Key, searched) }
+	extendsCandidate := slices.ContainsFunc(s.Candidates, extends) && !slices.Contains(s.Candidates, l.ID.Key)
+	isLockBySearch := (extends(name) || extendsCandidate) && !l.SureWithoutGlob() && !l.Demand().Certain()
 	return l.Sure() && !isLockBySearch || Case{Lock: l}.mayBeLock()
 }
 

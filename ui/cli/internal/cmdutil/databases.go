@@ -84,6 +84,11 @@ func (f *Factory) GetOnce(ctx context.Context, c *Connection, keys []string) (in
 	return f.presenting(inspect.New(d.nodes, config)).Get(ctx, keys...)
 }
 
+// GetUnmasked is [Factory.GetOnce] for a caller that checks the form of the values, and prints none of them.
+func (c *Connection) GetUnmasked(ctx context.Context, keys []string) (inspect.Snapshot, error) {
+	return inspect.New(c.databases.nodes, inspect.Config{}).Get(ctx, keys...)
+}
+
 // Discovering returns an inspector of c's nodes that also finds the locks under other names. It is nil
 // without Redis nodes, and if the user has chosen the keys.
 func (f *Factory) Discovering(c *Connection) Inspector {
