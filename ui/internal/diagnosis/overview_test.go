@@ -67,3 +67,21 @@ func TestALongReportIsOneQuietRow(t *testing.T) {
 	named := surveyOf(s, 14*time.Second, asking(key))
 	wantIn(t, fmt.Sprint(named.writer().Explain(*named.Asked)), "long-running", "making progress", "!dlock release")
 }
+
+func TestAMaskedHolderIsShownAsInAList(t *testing.T) {
+	masked := dialect.Mask("web-3:41872")
+	s := diagnosistest.New()
+	s.Add("nightly", assessment{}).Owners[0].Token = masked
+	survey := surveyOf(s, 14*time.Second)
+	wantIn(t, string(survey.SuspectList(survey.writer(), 3).Rows[0].Holder), masked)
+	wantIn(t, fmt.Sprint(survey.writer().Explain(survey.Suspects[0]).Evidence), "holder "+masked)
+}
+
+func TestStarvationCountsTheAttemptsOfAllHolds(t *testing.T) {
+	s := diagnosistest.New()
+	l := s.Add("sync", assessment{Conclusion: inspect.SeemsSuspect, Demand: triedOnce, SoleWinner: "10.0.0.7"})
+	l.Heard = &inspect.Heard{At: now, For: 14 * time.Second, Acquisitions: 72, FailedAttempts: 28}
+	survey := surveyOf(s, 14*time.Second)
+	wantIn(t, fmt.Sprint(survey.SuspectList(survey.writer(), 3).Rows), "last: 10.0.0.7", "28 in 14s")
+	wantIn(t, fmt.Sprint(survey.writer().Explain(survey.Suspects[0]).Evidence), "28 attempts refused in 14s")
+}
