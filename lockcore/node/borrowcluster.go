@@ -159,7 +159,7 @@ func (l *loan) search(key string) {
 	case err != nil:
 	case c.Options().Addr == s.addr || c.NodeAddress() == s.addr:
 		view := s.view(c)
-		watchStages(view, Single, view.Options().TLSConfig)
+		s.watchStages(view, Single, view.Options().TLSConfig)
 		view.AddHook(hooksOf(c))
 		guardWire(view)
 		found = func(ctx context.Context, r request, _ sender) error { return r.sendBy(ctx, view) }

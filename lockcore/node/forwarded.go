@@ -49,6 +49,14 @@ type plaintextError struct{ error }
 
 func (e plaintextError) Unwrap() error { return e.error }
 
+// plaintextFailure returns a [plaintextError], unless an earlier connection has shown that the server needs no TLS.
+func (n *Node) plaintextFailure(err error) error {
+	if n.made.Load() > 0 {
+		return err
+	}
+	return plaintextError{err}
+}
+
 // explainEarlyClose is for a connection that was closed before the server's first reply.
 func explainEarlyClose(s *StageError) string {
 	const closed = "connection closed by the server or a tunnel (the server may be down behind the tunnel, "

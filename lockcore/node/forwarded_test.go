@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -51,6 +52,42 @@ func TestAClosedConnectionMayBeATunnelWhoseServerIsDown(t *testing.T) {
 			if text := node.Explain(err); strings.Contains(text, "require TLS") != strings.HasPrefix(url, "redis:") {
 				t.Errorf("%s: %s", url, text)
 			}
+		}
+	}
+}
+
+func TestTLSIsNotAdvisedForAServerThatHasReplied(t *testing.T) {
+	working := scripted(t, map[string]string{"hello": "%0\r\n", "ping": "+PONG\r\n"})
+	closing := closingPort(t)
+	var isDown atomic.Bool
+	var last atomic.Pointer[net.Conn]
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		if isDown.Load() {
+			return new(net.Dialer).DialContext(ctx, network, closing)
+		}
+		conn, err := new(net.Dialer).DialContext(ctx, network, working)
+		last.Store(&conn)
+		return conn, err
+	}
+	for _, o := range []node.Options{{Dialer: dial}, {Via: dial}} {
+		o.Timeout = labtest.Patience
+		o.DialTimeout = labtest.Patience
+		n, err := node.Open("redis://"+working, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = n.Close() })
+		isDown.Store(false)
+		if err := n.Ping(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+
+		isDown.Store(true)
+		_ = (*last.Load()).Close()
+		_ = n.Ping(t.Context()) // it may fail on the closed connection
+		text := node.Explain(n.Ping(t.Context()))
+		if !strings.Contains(text, "may be down") || strings.Contains(text, "TLS") {
+			t.Error(text)
 		}
 	}
 }

@@ -208,7 +208,7 @@ func open(t target, o Options) *Node {
 	if s := NewSecrets(t.username, t.password, o.SentinelUsername, o.SentinelPassword).With(t.source, o.SentinelPasswordSource); !s.None() {
 		n.client.AddHook(redaction{s, t.source})
 	}
-	watchStages(n.client, t.topology, t.tls)
+	n.watchStages(n.client, t.topology, t.tls)
 	if single, ok := n.client.(*redis.Client); ok && t.topology == Single {
 		single.AddHook(&proxyHook{options: single.Options()})
 	}

@@ -143,7 +143,7 @@ func (n *Node) sentinel(addr string) (*redis.Client, error) {
 	if s := NewSecrets(t.username, t.password).With(t.source); !s.None() {
 		c.AddHook(redaction{s, t.source})
 	}
-	watchStages(c, Single, t.tls)
+	n.watchStages(c, Single, t.tls)
 	if n.sentinels == nil {
 		n.sentinels = make(map[string]*redis.Client)
 	}

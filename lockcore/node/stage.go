@@ -54,17 +54,18 @@ func (e *StageError) Error() string { return string(e.Stage) + ": " + e.Err.Erro
 func (e *StageError) Unwrap() error { return e.Err }
 
 // watchStages makes the client say at which stage a connection failed.
-func watchStages(client redis.UniversalClient, t Topology, encryption *tls.Config) {
-	client.AddHook(stageHook{t, encryption == nil})
+func (n *Node) watchStages(client redis.UniversalClient, t Topology, encryption *tls.Config) {
+	client.AddHook(stageHook{n, t, encryption == nil})
 	if cluster, ok := client.(*redis.ClusterClient); ok {
 		// The cluster's own hooks do not see what goes to a single node.
-		cluster.OnNewNode(func(c *redis.Client) { c.AddHook(stageHook{Single, encryption == nil}) })
+		cluster.OnNewNode(func(c *redis.Client) { c.AddHook(stageHook{n, Single, encryption == nil}) })
 	}
 }
 
 // stageHook sees the commands with which go-redis sets a connection up, which
 // nothing else sends.
 type stageHook struct {
+	node      *Node
 	topology  Topology
 	plaintext bool
 }
@@ -122,7 +123,7 @@ func (h stageHook) stageFailure(cmd redis.Cmder, err error) error {
 	switch strings.ToLower(cmd.Name()) {
 	case "hello":
 		if h.plaintext && hungUp(err) {
-			err = plaintextError{err}
+			err = h.node.plaintextFailure(err)
 		}
 		return helloFailure(err)
 	case "auth":

@@ -48,7 +48,7 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 		stage = Via
 	}
 	if c == nil && hungUp(err) {
-		err = plaintextError{err}
+		err = n.plaintextFailure(err)
 	}
 	return nil, &StageError{stage, err}
 }
