@@ -194,7 +194,8 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 	// The idle time is read less often than a trace shows accesses.
 	idle := l.Idle.Known && (l.Heard == nil || l.Heard.FailedAttempts == 0)
 	wasHot := l.Hot() || slices.ContainsFunc(l.History, func(e inspect.Event) bool { return e.Hot() })
-	attempts := onlyIf(l.Refused > 0 && l.Waiters.Value > 0, text.Count(l.Refused)+" refused during this hold")
+	refused := l.RefusedAttempts()
+	attempts := onlyIf(refused > 0 && l.Waiters.Value > 0, text.Count(refused)+" refused during this hold")
 	stats := Stats(l.Stats)
 	if wasHot && stats != "" {
 		stats += "; excludes holds shorter than a refresh"

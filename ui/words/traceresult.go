@@ -75,7 +75,7 @@ func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
 		return f, false
 	}
 
-	refused := Refused(l.Assess(nil, b.Now).Demand.Refused)
+	refused := Refused(l.RefusedAttempts())
 	switch {
 	case len(h.Waiters) > 0:
 	case refused != "": // a client that tries once and skips its run wants the lock too

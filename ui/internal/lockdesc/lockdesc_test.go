@@ -99,3 +99,16 @@ func TestADescriptionAllocatesNothing(t *testing.T) {
 		t.Errorf("%v allocations for each row", allocations)
 	}
 }
+
+func TestWaitersHaveTheRefusedCountOfTheAssessment(t *testing.T) {
+	for acquisitions, want := range []int{28, 25} {
+		l := heldWith(uuid)
+		l.Refused = 25
+		l.Heard = &inspect.Heard{At: now, Acquisitions: acquisitions, FailedAttempts: 28}
+		described := WaitersOf(l).Refused
+		assessed := l.Assess(nil, now).Demand.Refused
+		if described != want || assessed != want {
+			t.Errorf("described %d, assessed %d, want %d", described, assessed, want)
+		}
+	}
+}

@@ -35,7 +35,7 @@ type Waiters struct {
 
 // WaitersOf returns the waiters of a lock.
 func WaitersOf(l *inspect.Lock) Waiters {
-	w := Waiters{Refused: l.Refused, processes: l.WaitersAreProcesses}
+	w := Waiters{Refused: l.RefusedAttempts(), processes: l.WaitersAreProcesses}
 	switch {
 	case l.Waiters.Value > 0 && IsUnverifiable(l):
 		w.Waiting = WaitersOutdated
@@ -48,7 +48,7 @@ func WaitersOf(l *inspect.Lock) Waiters {
 		w.Count = l.Waiters.Value
 	case l.LikelyAwaited(), l.Heard != nil && l.Demand().LikelyWaiters > 0:
 		w.Waiting = WaitersLikely
-	case l.TracedWithoutWaiters() && l.Refused > 0:
+	case l.TracedWithoutWaiters() && w.Refused > 0:
 		w.Waiting = WaitersGaveUp
 	case l.Waiters.Known, l.TracedWithoutWaiters():
 		w.Waiting = NoWaiters
