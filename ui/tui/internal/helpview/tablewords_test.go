@@ -23,9 +23,10 @@ var cellSources = map[string][]string{
 	"../lockview/noquorum.go":     nil,
 	"../lockview/waiters.go":      nil,
 	"../lockview/grouprow.go":     {"badge"},
-	"../../../words/row.go":       {"HeldSteady", "Countdown"},
-	"../../../words/owner.go":     {"InPlaceOfHolder", "Owner"},
-	"../../../words/cells.go":     {"noOwner"},
+
+	"../../../internal/lockdesc/client.go":  {"ID", "Value"},
+	"../../../internal/lockdesc/ttl.go":     {"Cell"},
+	"../../../internal/lockdesc/holders.go": {"none"},
 }
 
 // wordsIn returns the words in the string literals of some functions.
