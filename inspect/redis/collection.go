@@ -62,7 +62,7 @@ func (p *probe) querySize(ctx context.Context, c *cost, questions []*question) e
 		}
 		q.length = p.number(q, collections[q.collection].size, q.size, at)
 		if q.length == 0 {
-			q.Sample.Presence = evidence.Absent
+			q.noteMissing(at)
 			q.collection = ""
 		}
 		q.bytes = p.number(q, "MEMORY", q.memory, at)
@@ -201,7 +201,7 @@ func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dial
 	reply, err := q.items.Result()
 	switch {
 	case nilReply(err):
-		q.Sample.Presence = evidence.Absent
+		q.noteMissing(at)
 		return
 	case node.Classify(err) == node.WrongType:
 		p.keep(q, &evidence.Reading{Content: evidence.Unread, Err: commandError(command, err)}, "", at)
@@ -232,7 +232,7 @@ func (p *probe) readItems(q *question, command string, member *redis.Cmd, e dial
 		return
 	}
 	if len(items) == 0 && !e.Cut {
-		q.Sample.Presence = evidence.Absent
+		q.noteMissing(at)
 		return
 	}
 

@@ -115,8 +115,7 @@ func (p *probe) readValue(q *question, command, value string, err error, at *evi
 	s := &q.Sample
 	switch {
 	case nilReply(err):
-		// The key expired or was deleted between the two round trips.
-		s.Presence = evidence.Absent
+		q.noteMissing(at)
 		return 0
 	case node.Classify(err) == node.Moved:
 		q.moved = err
@@ -137,6 +136,13 @@ func (p *probe) readValue(q *question, command, value string, err error, at *evi
 		p.keepEntry(q, e, at)
 	}
 	return len(value)
+}
+
+// noteMissing records that a key has expired or was deleted after its TTL was read. The sample's time includes the
+// round trip that showed this, or an expiry between the two would count as an earlier release.
+func (q *question) noteMissing(at *evidence.Trip) {
+	q.Sample.Presence = evidence.Absent
+	q.Sample.Asked = &evidence.Trip{Sent: q.Sample.Sent(), Received: at.Received}
 }
 
 // keepEntry stores a key's content in its sample. It reuses an equal reading instead of decoding
@@ -218,7 +224,7 @@ func (p *probe) readKind(q *question, at *evidence.Trip) {
 		case err != nil:
 			p.note("TYPE", err)
 		case kind == "none":
-			s.Presence = evidence.Absent
+			q.noteMissing(at)
 			return
 		case collection:
 			q.collection = kind
