@@ -175,3 +175,19 @@ func TestFractionsAndBytesThatDifferAreTokens(t *testing.T) {
 		}
 	}
 }
+
+func TestAShortIntervalDoesNotHideAnExpiryBetweenSlowPolls(t *testing.T) {
+	const ttl = 5 * time.Second
+	released := Groups{{Pattern: "lock:x", Endings: Endings{Released: 20}, Watched: time.Hour, Last: time.Now()}}
+	for left, want := range map[time.Duration]bool{900 * time.Millisecond: true, 1900 * time.Millisecond: false} {
+		s := newStage(t, 1, Rules{Groups: released})
+		s.interval = 400 * time.Millisecond
+		s.step(has(firstToken, ttl))
+		s.after(2*time.Second, has(firstToken, 3*time.Second))
+		s.after(3*time.Second-left, has(firstToken, left))
+		l, _ := s.after(left+100*time.Millisecond, has(secondToken, ttl))
+		if l.Retaken() != want {
+			t.Errorf("last seen with %v left: findings %v", left, l.Findings)
+		}
+	}
+}
