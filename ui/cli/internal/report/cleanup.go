@@ -14,6 +14,14 @@ import (
 // readByCleanup is the set of the leaked locks whose only sign of waiters is frequent access, if most locks of
 // their leak have that sign. Waiters usually want only a few.
 func readByCleanup(s *record.Summary) map[string]bool {
+	// A lock that was accessed all along never counts as leaked, and no cleanup explains its accesses.
+	wasLeaked := make(map[string]bool)
+	for _, f := range s.Findings {
+		if f.ID == evidence.FindingLeak || f.ID == evidence.FindingLeaked {
+			wasLeaked[f.Key] = true
+		}
+	}
+
 	keys := make(map[string]bool)
 	for _, same := range partition(s.Stuck, stuckTopic(s)) {
 		accessed := slices.DeleteFunc(slices.Clone(same), func(h record.StuckHold) bool {
@@ -23,7 +31,7 @@ func readByCleanup(s *record.Summary) map[string]bool {
 			continue
 		}
 		for _, h := range accessed {
-			keys[h.Key] = true
+			keys[h.Key] = wasLeaked[h.Key]
 		}
 	}
 	return keys
