@@ -253,8 +253,9 @@ func (c *catalog) dateSessions(last *catalog) {
 }
 
 // steady keeps the previous reading of a time that the server has rounded, since a recording stores each change.
+// The server may round both ends of an elapsed time to seconds, so two readings can differ by two.
 func steady(at, previous time.Time) time.Time {
-	if at.Sub(previous).Abs() < 1200*time.Millisecond {
+	if at.Sub(previous).Abs() < 2200*time.Millisecond {
 		return previous
 	}
 	return at

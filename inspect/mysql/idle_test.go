@@ -137,3 +137,13 @@ func TestOnlyALongRunningStatementIsOfferedForAKill(t *testing.T) {
 		}
 	}
 }
+
+// A wait that restarted would move its client to the end of the queue.
+func TestRoundingToSecondsDoesNotRestartAWait(t *testing.T) {
+	first := time.Now()
+	for later, isKept := range map[time.Duration]bool{1900 * time.Millisecond: true, 3 * time.Second: false} {
+		if got := steady(first.Add(later), first); got.Equal(first) != isKept {
+			t.Errorf("a reading that is %v later moves the start by %v", later, got.Sub(first))
+		}
+	}
+}
