@@ -73,6 +73,7 @@ func replacingProxy(t *testing.T, server string, replace func(command, port stri
 }
 
 func TestAWaiterSurvivesAHugeLengthOnItsSubscription(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	for _, broken := range []string{"hello", "subscribe"} {
 		t.Run(broken, func(t *testing.T) {

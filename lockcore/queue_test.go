@@ -414,6 +414,7 @@ func TestLostWakeUpsOnlyCostTime(t *testing.T) {
 // A node hung through acquire and release, and may carry them out in any
 // order when it wakes up.
 func TestAHungNodeIsLeftWithNothing(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	onEach(t, 5, func(t *testing.T, d *deployment) {
 		l := d.locker(lockcore.WithTTL(10 * time.Minute))

@@ -642,6 +642,7 @@ func TestRestartOnPortThatIsAboutToBeFree(t *testing.T) {
 
 // While a node is down, somebody else takes its port.
 func TestRestartOnTakenPort(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel() // it mostly waits
 	labtest.EachKind(t, func(t *testing.T, kind lab.Kind) {
 		t.Parallel()

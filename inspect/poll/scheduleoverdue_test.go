@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
@@ -46,6 +47,7 @@ func (c churning) Look(_ context.Context, q store.Request) store.Report {
 }
 
 func TestChurnBeyondTheBudgetStaysBounded(t *testing.T) {
+	labtest.NotQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		const existing = int(churnRate * churnTTL / time.Second)
 		began := time.Now()
@@ -77,6 +79,7 @@ func TestChurnBeyondTheBudgetStaysBounded(t *testing.T) {
 }
 
 func TestEndedLocksAreBounded(t *testing.T) {
+	labtest.NotQuick(t)
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), 12*time.Second)
 		defer stop()

@@ -60,6 +60,7 @@ func TestASingleScanOfANearerServerIsNotSlower(t *testing.T) {
 }
 
 func TestAWatchOfANearerServerDoesNotFindLocksLater(t *testing.T) {
+	labtest.NotQuick(t)
 	sweep(t, 300_000, 2*time.Second, func(t *testing.T, server *simulatedServer) {
 		search := server.search(t, "lock:*")
 		search.Discover = true

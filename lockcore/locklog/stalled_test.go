@@ -16,6 +16,7 @@ import (
 
 // The writer stalls on the first failed renewal, which is a warning.
 func TestAStalledWriterDoesNotKeepTheWorkRunning(t *testing.T) {
+	labtest.NotQuick(t)
 	t.Parallel()
 	reader, writer := io.Pipe()
 	defer func() { _ = reader.Close() }()

@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/charmbracelet/x/ansi"
+
+	"dlock/demo/lab/labtest"
 )
 
 // Every rune that is shown as it is must have the same width by itself, beside
@@ -14,6 +16,7 @@ import (
 // columns shift. The tables are checked against the width library for each
 // code point there is.
 func TestEveryShownRuneHasOneWidth(t *testing.T) {
+	labtest.NotQuick(t)
 	skipIfAmbiguousWide(t)
 	shown := 0
 	for r := rune(0); r <= unicode.MaxRune; r++ {

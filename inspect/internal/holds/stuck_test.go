@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"dlock/demo/lab/labtest"
 )
 
 var start = time.Unix(1_800_000_000, 0)
@@ -125,6 +127,7 @@ func TestAnOldMaximumFades(t *testing.T) {
 
 // Each hold has a waiter, which is the worst case.
 func TestLongTailsRaiseFewAlarms(t *testing.T) {
+	labtest.NotQuick(t)
 	for name, draw := range map[string]func(*rand.Rand) float64{
 		"exponential": func(r *rand.Rand) float64 { return 30 * r.ExpFloat64() },
 		"log-normal":  func(r *rand.Rand) float64 { return 10 * math.Exp(1.2*r.NormFloat64()) },

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/judge"
 	"dlock/ui/tui/draw"
@@ -325,6 +326,7 @@ func TestAnOldLockThatMayBeInUseIsNotListedAtOnce(t *testing.T) {
 }
 
 func TestAReleaseByAgeTakesALeakOfAnySize(t *testing.T) {
+	labtest.NotQuick(t)
 	for size, want := range map[int][]string{
 		2500:         {"Releasing 2500 locks"},
 		maxByAge + 7: {"Releasing 5000 locks", "no room for 7 more locks"},
