@@ -8,11 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 func TestMain(m *testing.M) {
@@ -20,10 +19,7 @@ func TestMain(m *testing.M) {
 		labtest.SideBySide(max(4, runtime.GOMAXPROCS(0)))
 		debug.SetGCPercent(400) // the Lua of embedded nodes makes much garbage
 	}
-	goleak.VerifyTestMain(m,
-		// A go-redis pool that could not connect sleeps for a second between
-		// two tries and notices only then that it was closed.
-		goleak.IgnoreAnyFunction("github.com/redis/go-redis/v9/internal/pool.(*ConnPool).tryDial"))
+	leaktest.Main(m)
 }
 
 // start starts a demo on nodes of the kind that the configuration names.

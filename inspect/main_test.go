@@ -6,9 +6,8 @@ import (
 	"net"
 	"testing"
 
-	"go.uber.org/goleak"
-
 	"dlock/demo/lab/labtest"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 func TestMain(m *testing.M) {
@@ -21,5 +20,5 @@ func TestMain(m *testing.M) {
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("the tests use no name server")
 	}}
-	goleak.VerifyTestMain(m)
+	leaktest.Main(m)
 }

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	"go.uber.org/goleak"
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 func TestMain(m *testing.M) {
@@ -25,10 +25,7 @@ func TestMain(m *testing.M) {
 	}
 	debug.SetGCPercent(400) // the Lua of embedded nodes makes much garbage
 	labtest.PropertyChecks()
-	goleak.VerifyTestMain(m,
-		// A go-redis pool that could not connect sleeps for a second between
-		// two tries and notices only then that it was closed.
-		goleak.IgnoreAnyFunction("github.com/redis/go-redis/v9/internal/pool.(*ConnPool).tryDial"))
+	leaktest.Main(m)
 }
 
 // deployment is a lab with everything a test needs to look at it.

@@ -4,9 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"go.uber.org/goleak"
-
 	"dlock/demo/lab/labtest"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 // victimMode, as an environment variable, makes the test binary a program that
@@ -23,6 +22,5 @@ func TestMain(m *testing.M) {
 	}
 	labtest.HeedSignals()
 	labtest.PropertyChecks()
-	// A go-redis pool that could not connect notices only after a second that it was closed.
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/redis/go-redis/v9/internal/pool.(*ConnPool).tryDial"))
+	leaktest.Main(m)
 }

@@ -9,13 +9,12 @@ import (
 	"sync"
 	"testing"
 
-	"go.uber.org/goleak"
-
 	"dlock/demo/store"
 	"dlock/lockcore/fence"
+	"dlock/lockcore/testdata/leaktest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // The environment variables of the tests on PostgreSQL: the URL of a server
 // with a database to work in, and whether a missing one is a failure.

@@ -12,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
@@ -23,9 +21,10 @@ import (
 	"dlock/inspect/store"
 	"dlock/lockcore/consensus"
 	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/leaktest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // rig is an etcd of a test's own.
 type rig struct {

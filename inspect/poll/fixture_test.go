@@ -4,12 +4,11 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/inspect/store"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 // lock returns a lock of a snapshot.
@@ -41,4 +40,4 @@ func sampled(samples map[string]evidence.Sample) []store.Question {
 	return out
 }
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }

@@ -4,10 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 // when is a round trip that took no time.
@@ -18,4 +17,4 @@ func text(value string) *evidence.Reading {
 	return evidence.Decode(dialect.Text("lock:x", value), dialect.Libraries{})
 }
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }

@@ -11,20 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 var chosen = flag.String("contestants", "", "comma-separated libraries to measure (default all)")
 
-func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m,
-		// A go-redis pool that could not connect sleeps for a second between
-		// two tries and notices only then that it was closed.
-		goleak.IgnoreAnyFunction("github.com/redis/go-redis/v9/internal/pool.(*ConnPool).tryDial"))
-}
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // scenario is one measurement of all contestants.
 type scenario struct {

@@ -7,14 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/leaktest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 var patient = node.Options{Timeout: 20 * time.Second, DialTimeout: 20 * time.Second}
 

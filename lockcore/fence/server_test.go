@@ -16,14 +16,14 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 	_ "github.com/jackc/pgx/v5/stdlib"
-	"go.uber.org/goleak"
 	"modernc.org/sqlite"
 
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore/fence"
+	"dlock/lockcore/testdata/leaktest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // The environment variables of the tests on PostgreSQL: the URL of a server
 // with a database to work in, and whether a missing one is a failure.

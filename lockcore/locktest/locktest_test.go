@@ -13,20 +13,17 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	"go.uber.org/goleak"
 
 	"dlock/lockcore"
 	"dlock/lockcore/internal/rig"
 	"dlock/lockcore/internal/testdeps"
 	"dlock/lockcore/locktest"
 	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 // No test closes its nodes or lockers, so this checks the cleanup.
-func TestMain(m *testing.M) {
-	// A go-redis pool that could not connect notices only after a second that it was closed.
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/redis/go-redis/v9/internal/pool.(*ConnPool).tryDial"))
-}
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 func must(t *testing.T, err error) {
 	t.Helper()

@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/prometheus/common/expfmt"
-	"go.uber.org/goleak"
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
@@ -21,9 +20,10 @@ import (
 	"dlock/lockcore/internal/testdeps"
 	"dlock/lockcore/metrics"
 	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/leaktest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // value is one counter, or how many a histogram has counted.
 func value(t *testing.T, c prometheus.Collector, name string, labels ...string) float64 {
