@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/timetext"
 )
 
 // The findings in this file need only one poll, because they assume the library's default TTL. No server
@@ -15,7 +16,8 @@ func (c *Case) defaultTTL() time.Duration { return dialect.DefaultLife(c.lock.Li
 func (c *Case) defaultRenewalText() string {
 	return fmt.Sprintf("By default %s renews its lock to %s every %s. "+
 		"Unless that was changed, the lock has not been renewed for %s: its holder is dead or stalled.",
-		c.lock.libraryPhrase(), human(c.defaultTTL()), human(c.lock.Habits.Renews), human(c.defaultTTL()-c.left()))
+		c.lock.libraryPhrase(), timetext.Rounded(c.defaultTTL()), timetext.Rounded(c.lock.Habits.Renews),
+		timetext.Rounded(c.defaultTTL()-c.left()))
 }
 
 // mayHaveDefaultTTL reports whether the library never renews the lock, and its TTL may be the default one.
@@ -29,7 +31,7 @@ func (c *Case) mayHaveDefaultTTL() bool {
 
 func (c *Case) defaultTTLText() string {
 	return fmt.Sprintf("A task is running, or has crashed. Unless the task sets a TTL other than the %s default of %s, it started %s ago.",
-		human(c.defaultTTL()), c.lock.libraryPhrase(), human(max(0, c.defaultTTL()-c.left())))
+		timetext.Rounded(c.defaultTTL()), c.lock.libraryPhrase(), timetext.Rounded(max(0, c.defaultTTL()-c.left())))
 }
 
 func (c *Case) markedRun() string { return dialect.MarkedRun(c.lock.Library, c.lock.ID.Key) }

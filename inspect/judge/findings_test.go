@@ -317,24 +317,11 @@ func TestTimesInFindings(t *testing.T) {
 	now := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 	partial := Case{History: &History{now: now, locks: newLockHistories(maxLockEvents)}, lock: &Lock{Expiry: evidence.Expiry{At: now.Add(13 * time.Minute)}}}
 	for got, want := range map[string]string{
-		humanBound(12345 * time.Millisecond): "13s", humanBound(8110 * time.Millisecond): "8.2s", humanBound(time.Minute): "1m",
 		humanAgo(102 * time.Millisecond): "<1s ago", humanAgo(4 * time.Second): "4s ago",
 		partial.partialAdvice(): "The key expires at 12:13:00 unless it is renewed.", partial.expiresAtAdvice(): "it expires at 12:13:00.",
 	} {
 		if !strings.HasSuffix(got, want) {
 			t.Errorf("%q, want %q", got, want)
-		}
-	}
-}
-
-func TestHuman(t *testing.T) {
-	for d, want := range map[time.Duration]string{
-		0: "0s", 1234 * time.Microsecond: "1ms", 8140 * time.Millisecond: "8.1s", 12345 * time.Millisecond: "12s",
-		time.Minute: "1m", 8*time.Minute + 9*time.Second: "8m09s", time.Hour + 5*time.Minute: "1h05m",
-		10 * time.Minute: "10m", time.Hour: "1h", 90 * time.Minute: "1h30m", time.Hour + 30*time.Second: "1h0m30s",
-	} {
-		if got := human(d); got != want {
-			t.Errorf("%d: %q, want %q", d, got, want)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/timetext"
 )
 
 // This file has the conditions and texts of the findings about a lock's state and the nodes' values.
@@ -91,7 +92,7 @@ func (c *Case) splitAdvice() string {
 		return "No client can acquire it in this state, and a key with no TTL will never expire. " + freeSplit
 	}
 	left, _ := end.Remaining(c.now)
-	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, humanBound(left))
+	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, timetext.Bound(left))
 }
 
 const freeSplit = "To release it now, stop its holders, which may still be running. Then release the lock for each holder, " +
@@ -183,7 +184,7 @@ func (c *Case) leftoverText() string {
 		return text + ", with no TTL."
 	}
 	if left, ok := end.Remaining(c.now); ok {
-		return text + ", for at most another " + humanBound(left) + "."
+		return text + ", for at most another " + timetext.Bound(left) + "."
 	}
 	return text + "."
 }

@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/timetext"
 )
 
 // This file has the conditions and texts of the findings about a lock's TTL, age, renewals and waiters.
@@ -63,7 +64,8 @@ func (c *Case) noExpiryText() string {
 		return "It has no TTL, so it is held until it is released."
 	}
 	if idle := c.lock.Idle; idle.Known && idle.Value >= longIdle {
-		return fmt.Sprintf("It has no TTL and has been idle for %s: it stays until it is deleted.", human(idle.Value))
+		return fmt.Sprintf("It has no TTL and has been idle for %s: it stays until it is deleted.",
+			timetext.Rounded(idle.Value))
 	}
 	return neverExpires
 }
@@ -106,12 +108,12 @@ func (c *Case) heldFor() string {
 		age = age.Truncate(time.Second)
 	}
 	if c.lock.ageAssumed() {
-		return "about " + human(age) + " (if it has the default TTL)"
+		return "about " + timetext.Rounded(age) + " (if it has the default TTL)"
 	}
 	if c.lock.HeldIsMinimum {
-		return "at least " + human(age)
+		return "at least " + timetext.Rounded(age)
 	}
-	return human(age)
+	return timetext.Rounded(age)
 }
 
 // left is the remaining TTL, or 0 if there is none or it is unknown.
@@ -129,7 +131,7 @@ func (c *Case) heldLongText() string {
 	s := c.lock.Stats
 	mean, _ := s.MeanHold()
 	return fmt.Sprintf("Held for %s; the previous %d acquisitions lasted %s on average and %s at most.",
-		c.heldFor(), s.Holds, human(mean), humanBound(s.Longest))
+		c.heldFor(), s.Holds, timetext.Rounded(mean), timetext.Bound(s.Longest))
 }
 
 func (c *Case) renewedForever() bool {
@@ -143,7 +145,7 @@ func (c *Case) renewedForever() bool {
 func (c *Case) renewedForeverText() string {
 	every := ""
 	if p := c.lock.RenewalPeriod; p > 0 {
-		every = ", about every " + human(p)
+		every = ", about every " + timetext.Rounded(p)
 	}
 	return fmt.Sprintf("Renewed %d times while dlock was watching%s, and held for %s. "+
 		"The renewals may come from its holder, from a watchdog that outlived the work, or from a waiter that resets the TTL.",
@@ -168,15 +170,17 @@ func (c *Case) renewalStoppedText() string {
 	if h.Assumed {
 		return c.defaultRenewalText()
 	}
-	how := fmt.Sprintf("%s renews a lock every %s while its holder is alive", l.libraryPhrase(), human(h.Period))
+	how := fmt.Sprintf("%s renews a lock every %s while its holder is alive",
+		l.libraryPhrase(), timetext.Rounded(h.Period))
 	if l.RenewalPeriod != 0 {
-		how = "it used to be renewed every " + human(h.Period)
+		how = "it used to be renewed every " + timetext.Rounded(h.Period)
 	}
 	fixed := "acquired it with a fixed TTL, or "
 	if c.stuck.Stalled {
 		fixed = ""
 	}
-	return fmt.Sprintf("Not renewed for %s, though %s: its holder %sis dead or stalled.", human(h.Quiet), how, fixed)
+	return fmt.Sprintf("Not renewed for %s, though %s: its holder %sis dead or stalled.",
+		timetext.Rounded(h.Quiet), how, fixed)
 }
 
 func (c *Case) expiresAtAdvice() string {
@@ -186,7 +190,7 @@ func (c *Case) expiresAtAdvice() string {
 func (c *Case) ttlsDifferText() string {
 	earliest, latest := expiryRange(c.lock)
 	return fmt.Sprintf("Its TTLs differ by up to %s between nodes, more than clock drift explains: it was acquired or renewed later on some nodes.",
-		humanBound(latest.Sub(earliest)))
+		timetext.Bound(latest.Sub(earliest)))
 }
 
 func (c *Case) wrongUnit() bool {
@@ -199,7 +203,7 @@ func (c *Case) wrongUnit() bool {
 
 func (c *Case) wrongUnitText() string {
 	return fmt.Sprintf("Its TTL is %s, which is long for a lock: a value in milliseconds may have been passed as seconds.",
-		human(c.left()))
+		timetext.Rounded(c.left()))
 }
 
 func (c *Case) hasManyWaiters() bool {
@@ -229,7 +233,7 @@ func (c *Case) waitingText() string {
 	}
 	text := fmt.Sprintf("%d %s for %s", n, who, clip(l.Resource))
 	if since := l.WaitingSince(); !since.IsZero() && since.Before(c.now) {
-		text += plural(n, ", wait time ", ", longest wait ") + human(c.now.Sub(since))
+		text += plural(n, ", wait time ", ", longest wait ") + timetext.Rounded(c.now.Sub(since))
 	}
 	return text + "."
 }
@@ -253,17 +257,17 @@ func (c *Case) copiesWithoutTTL() []string {
 
 func (c *Case) stuckText() string {
 	l := c.lock
-	text := fmt.Sprintf("Held for %s, longer than %s", c.heldFor(), human(c.StuckAfter))
+	text := fmt.Sprintf("Held for %s, longer than %s", c.heldFor(), timetext.Rounded(c.StuckAfter))
 	switch {
 	case l.Habits.Session:
 	case l.Renewals > 0:
 		text += fmt.Sprintf("; %d %s seen, the last %s",
 			l.Renewals, plural(l.Renewals, "renewal", "renewals"), humanAgo(c.now.Sub(l.LastRenewal)))
 	case l.Sign(c.now) == SignUnrenewed:
-		text += "; not renewed for at least " + human(l.timeWithoutRenewal(c.now))
+		text += "; not renewed for at least " + timetext.Rounded(l.timeWithoutRenewal(c.now))
 	case c.left() > 0 && c.age()-l.timeWithoutRenewal(c.now) > c.left()+evidence.IdleGrain:
 		text += fmt.Sprintf(". With %s left, the lock was either renewed or acquired with a TTL of %s or more",
-			human(c.left()), human(c.age()+c.left()))
+			timetext.Rounded(c.left()), timetext.Rounded(c.age()+c.left()))
 	}
 	return text + "."
 }

@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/timetext"
 )
 
 const (
@@ -328,7 +329,8 @@ func (d DeploymentFacts) clockOffsets(add addFinding) {
 		if apart-slack > allowance {
 			add(evidence.FindingClockOffset, Medium, d.inOrder(least.Name, most.Name),
 				fmt.Sprintf("The clock on %s is %s (± %s) ahead of %s; a TTL of %s allows for %s of drift.", most.Name,
-					millis(apart), millis(slack), least.Name, human(dialect.DlockTTL), millis(allowance)),
+					timetext.Precise(apart), timetext.Precise(slack), least.Name,
+					timetext.Rounded(dialect.DlockTTL), timetext.Precise(allowance)),
 				"A constant offset does not expire locks early, but a sudden correction does, so keep the clocks in sync.")
 		}
 	}
@@ -349,7 +351,7 @@ func (d DeploymentFacts) clockJumps(add addFinding, now time.Time) {
 			effect = "every lock on it expires that much later"
 			severity = Medium
 		}
-		what := fmt.Sprintf("The clock on %s jumped %s by %s", s.Name, where, millis(f.Jump.Abs()))
+		what := fmt.Sprintf("The clock on %s jumped %s by %s", s.Name, where, timetext.Precise(f.Jump.Abs()))
 		jump := add(evidence.FindingClockJump, severity, []string{s.Name},
 			what+", "+humanAgo(now.Sub(f.Jumped))+": "+effect+".",
 			"Slew its clock instead of stepping it, and do not rely on locks acquired before the jump.")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/timetext"
 )
 
 // This file has the findings about one Redis server: rejected writes, memory, persistence and version.
@@ -150,7 +151,7 @@ func (d DeploymentFacts) restart(s ServerFacts, one addOne, now time.Time) {
 		possible = true
 		severity = Medium
 		result = fmt.Sprintf(" and may have lost locks (TTLs are up to %s). Their holders may still be running",
-			humanBound(longest))
+			timetext.Bound(longest))
 		if s.Lost.Known {
 			result = " and may have lost locks. Their holders may still be running"
 		}

@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/internal/holds"
+	"dlock/inspect/internal/timetext"
 )
 
 // A release needs more proof of an age than a warning does. This file leaves out what is only likely.
@@ -56,7 +57,7 @@ func (l *Lock) doubtOfTimestamp(now time.Time) (doubt string, inHeldSince bool) 
 	case ends && !l.Expiry.Never && left < now.Sub(at):
 		// A new hold with an old time in its value looks like this, and expires by itself.
 		return fmt.Sprintf("the timestamp in the value may predate this lock, which expires in %s",
-			human(left.Round(time.Second))), true
+			timetext.Rounded(left.Round(time.Second))), true
 	case at.Equal(at.Truncate(15 * time.Minute)): // a full hour in India or Nepal is none in UTC
 		return "the timestamp in the value is exactly on the hour or a quarter hour, so it may be a job's scheduled time", true
 	}

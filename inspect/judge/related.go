@@ -11,6 +11,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
+	"dlock/inspect/internal/timetext"
 )
 
 // Stuck locks that have one cause are one problem: the overdue holds of a group that has stopped releasing,
@@ -131,7 +132,8 @@ func (k *leak) text(now time.Time) string {
 	text := fmt.Sprintf("At least %d locks in %s are overdue", k.size, clip(k.pattern))
 	if span := k.newest.Sub(k.oldest); span >= time.Second {
 		perMinute := float64(k.size-1) / span.Minutes()
-		text += ", acquired over " + human(span.Round(time.Second)) + " at " + rounded(perMinute) + " or more a minute"
+		text += ", acquired over " + timetext.Rounded(span.Round(time.Second)) +
+			" at " + rounded(perMinute) + " or more a minute"
 	}
 	text += "; " + k.usual + "."
 	if last := k.group.LastRelease; !last.IsZero() && last.Before(k.newest) {

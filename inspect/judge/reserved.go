@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/timetext"
 )
 
 // NodeQueue is the queue that one node has of a free lock.
@@ -65,14 +66,15 @@ func reservation(q dialect.Queue, now time.Time) Finding {
 	first, last := q.Waiters[0], q.Waiters[len(q.Waiters)-1]
 	until := "an unknown time"
 	if !first.Until.IsZero() {
-		until = fmt.Sprintf("%s UTC (in %s)", first.Until.UTC().Format(time.DateTime), human(first.Until.Sub(now)))
+		until = fmt.Sprintf("%s UTC (in %s)",
+			first.Until.UTC().Format(time.DateTime), timetext.Rounded(first.Until.Sub(now)))
 	}
 	text := fmt.Sprintf("Only %s, the first in the queue, can acquire this fair lock until %s.",
 		cmp.Or(first.Owner, dialect.Quote(clip(first.Token))), until)
 	if behind := q.Length - 1; behind > 0 {
 		text += fmt.Sprintf(" %d more %s queued behind it", behind, plural(behind, "is", "are"))
 		if q.Length == len(q.Waiters) && last.Until.After(first.Until) && last.Until.After(now) {
-			text += "; if all are dead, a new client must wait " + human(last.Until.Sub(now))
+			text += "; if all are dead, a new client must wait " + timetext.Rounded(last.Until.Sub(now))
 		}
 		text += "."
 	}

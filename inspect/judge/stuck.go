@@ -8,6 +8,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
+	"dlock/inspect/internal/timetext"
 	"dlock/inspect/trace"
 )
 
@@ -139,9 +140,9 @@ func (s *stuckCase) convoy() bool { return s.waits.Current(s.now) && s.waits.Con
 // age is for how long the lock has been held, as a phrase.
 func (s *stuckCase) age() string {
 	if !s.Since.IsZero() {
-		return "about " + human(s.now.Sub(s.Since).Round(time.Second)) + " (from its TTL)"
+		return "about " + timetext.Rounded(s.now.Sub(s.Since).Round(time.Second)) + " (from its TTL)"
 	}
-	age := human(s.now.Sub(s.Start).Truncate(time.Second))
+	age := timetext.Rounded(s.now.Sub(s.Start).Truncate(time.Second))
 	if !s.StartSeen {
 		return "at least " + age
 	}
@@ -159,7 +160,8 @@ func (s *stuckCase) refusedText() string {
 func (s *stuckCase) usualText() string {
 	g := s.group
 	if longest := holds.Longest(g, s.now); longest > 0 {
-		return fmt.Sprintf("the longest of %d released holds in %s lasted %s", g.Released, clip(g.Pattern), human(longest))
+		return fmt.Sprintf("the longest of %d released holds in %s lasted %s",
+			g.Released, clip(g.Pattern), timetext.Rounded(longest))
 	}
 	return fmt.Sprintf("%d holds in %s were released within a refresh", g.Released, clip(g.Pattern))
 }
@@ -198,10 +200,10 @@ func (s *stuckCase) unrenewedText() string {
 
 func (s *stuckCase) convoyText() string {
 	w := s.waits
-	waits := fmt.Sprintf("The p50 wait is %s and the p50 hold %s", human(w.Wait), human(w.Hold))
+	waits := fmt.Sprintf("The p50 wait is %s and the p50 hold %s", timetext.Rounded(w.Wait), timetext.Rounded(w.Hold))
 	if w.LongWait > w.Wait {
 		waits = fmt.Sprintf("%d have waited for %s or more without getting it, and the p50 hold is %s",
-			holds.MinConvoy, human(w.LongWait), human(w.Hold))
+			holds.MinConvoy, timetext.Rounded(w.LongWait), timetext.Rounded(w.Hold))
 	}
 	return fmt.Sprintf("At least %d clients are waiting. %s; the lock serves %.1f clients a second.",
 		w.Waiters, waits, w.Rate)

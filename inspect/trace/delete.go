@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
+	"dlock/inspect/internal/timetext"
 )
 
 // This file replays DEL. It carries no token, so only the sender shows whose hold it was meant for.
@@ -387,7 +388,7 @@ func (l *lock) checkRead(h *hold, o *op) {
 			" checks the token and deletes the lock in two commands. If the lock expires in between, it deletes the next holder's."
 		f.Fix = "Compare and delete in one script, or with DELEX IFEQ (Redis 8.4) or DELIFEQ (Valkey 9)."
 		f.step(read, o.client, "sent GET")
-		f.step(o.at, o.client, fmt.Sprintf("sent DEL, %s later", brief(o.at-read)))
+		f.step(o.at, o.client, fmt.Sprintf("sent DEL, %s later", timetext.Precise(o.at-read)))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/timetext"
 )
 
 // This file replays EXPIRE. Like DEL it carries no token, so only the sender shows whose hold it was meant for.
@@ -135,7 +136,7 @@ func (l *lock) reportSplit(attempt instant, o *op) {
 		f.Summary = o.client.capitalName() + " sets the TTL in a second command. If it crashes in between, the lock never expires."
 		f.Fix = acquireFix
 		f.step(attempt, o.client, "sent SETNX without a TTL")
-		f.step(o.at, o.client, fmt.Sprintf("sent EXPIRE, %s later", brief(o.at-attempt)))
+		f.step(o.at, o.client, fmt.Sprintf("sent EXPIRE, %s later", timetext.Precise(o.at-attempt)))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/timetext"
 )
 
 // Incident is one hold that overran, was lost, or was removed by another client.
@@ -200,7 +201,7 @@ func (l *lock) summarize(h *hold, f Finding) Finding {
 		f.Summary += " A second job was then queued."
 	case f.Overlap > 0:
 		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.",
-			second.client.capitalName(), brief(f.Overlap))
+			second.client.capitalName(), timetext.Precise(f.Overlap))
 	default:
 		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.capitalName())
 	}

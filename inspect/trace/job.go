@@ -3,6 +3,8 @@ package trace
 import (
 	"fmt"
 	"slices"
+
+	"dlock/inspect/internal/timetext"
 )
 
 // This file replays the libraries that acquire a lock when a job is queued. The producer acquires and a worker
@@ -58,7 +60,8 @@ func (f *Finding) describeJobOverrun(in overrun) {
 		f.describeJob(second, "a second job")
 	}
 
-	both := fmt.Sprintf(" A second job was queued, and for at least %s both were queued or running.", brief(in.overlap))
+	both := fmt.Sprintf(" A second job was queued, and for at least %s both were queued or running.",
+		timetext.Precise(in.overlap))
 	switch {
 	case in.action == noAction:
 		f.Summary = JobExpirySummary
@@ -84,7 +87,8 @@ func (f *Finding) describeJob(h *hold, job string) {
 	case !h.startSeen:
 		f.step(h.start, client{}, job+" held the lock")
 	case h.ttl() > 0:
-		f.step(h.start, h.client, fmt.Sprintf("queued %s, and locked it with a TTL of %s", job, brief(h.ttl())))
+		f.step(h.start, h.client,
+			fmt.Sprintf("queued %s, and locked it with a TTL of %s", job, timetext.Precise(h.ttl())))
 	default:
 		f.step(h.start, h.client, "queued "+job+", and locked it")
 	}

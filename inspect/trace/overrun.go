@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/timetext"
 )
 
 // checkOutcomes reports the holds that ended without a release, once the next holder is certain.
@@ -121,7 +122,7 @@ func (f *Finding) describeOverrun(in overrun) {
 		f.Summary += " No second holder was seen."
 	default:
 		f.Summary += fmt.Sprintf(" %s acquired it, and for at least %s neither had released it.",
-			in.second.client.capitalName(), brief(in.overlap))
+			in.second.client.capitalName(), timetext.Precise(in.overlap))
 	}
 	if in.action == onlyLateRead {
 		f.Summary += " Its holders send GET only after the expiry, as when a release finds its token gone and skips the DEL."
@@ -138,7 +139,7 @@ func (f *Finding) describeOverrun(in overrun) {
 func (f *Finding) describeLateAction(in overrun) {
 	if in.action != noAction {
 		delay := max(0, in.op.at-in.hold.ended)
-		f.step(in.op.at, in.op.client, fmt.Sprintf("%s, %s after the expiry", in.action, brief(delay)))
+		f.step(in.op.at, in.op.client, fmt.Sprintf("%s, %s after the expiry", in.action, timetext.Precise(delay)))
 	}
 }
 
@@ -169,7 +170,7 @@ func (l *lock) checkMargin(h *hold, o *op) {
 				o.client.capitalName(), percent)
 			f.describeHold(h, o.client)
 		}
-		f.step(o.at, o.client, fmt.Sprintf("released the lock with %s left", brief(max(0, ttl-used))))
+		f.step(o.at, o.client, fmt.Sprintf("released the lock with %s left", timetext.Precise(max(0, ttl-used))))
 		f.Fix = slowWorkFix(l.settings(), l.library.Enqueued, used)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/timetext"
 )
 
 // This file has the findings about waiters.
@@ -80,7 +81,7 @@ func (l *lock) checkPace(w *wait, o *op) {
 		if f != nil {
 			f.Summary = fmt.Sprintf("%s makes about %.0f attempts a second while it waits.", o.client.capitalName(), rate)
 			f.Fix = "Pause for 50 ms or more between attempts, with random jitter."
-			f.step(o.at, o.client, fmt.Sprintf("made %d attempts in %s", p.attempts, brief(elapsed)))
+			f.step(o.at, o.client, fmt.Sprintf("made %d attempts in %s", p.attempts, timetext.Precise(elapsed)))
 		}
 		p.reported = true
 	}
@@ -274,10 +275,11 @@ func (l *lock) describeCycle(h *hold, o *op, confidence Confidence) {
 		return
 	}
 	f.Summary = fmt.Sprintf("For %s, %d clients each waited for a lock that another of them held.",
-		brief(c.seen-c.began), len(c.waits))
+		timetext.Precise(c.seen-c.began), len(c.waits))
 	f.Fix = lockOrderFix
 	if len(c.waits) == 1 {
-		f.Summary = fmt.Sprintf("For %s, %s waited for a lock that it held itself.", brief(c.seen-c.began), o.client.name())
+		f.Summary = fmt.Sprintf("For %s, %s waited for a lock that it held itself.",
+			timetext.Precise(c.seen-c.began), o.client.name())
 		f.Fix = ownLockFix
 	}
 	if confidence == Suspected {

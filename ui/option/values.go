@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dlock/lockcore/typed"
+	"dlock/ui/internal/wording"
 	"dlock/ui/words"
 )
 
@@ -66,16 +67,7 @@ func repeatable(s string) bool {
 }
 
 // ShortDuration is time.Duration's own form without trailing zero units.
-func ShortDuration(d time.Duration) string {
-	s := d.String()
-	if strings.HasSuffix(s, "m0s") {
-		s = strings.TrimSuffix(s, "0s")
-	}
-	if strings.HasSuffix(s, "h0m") {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
-}
+func ShortDuration(d time.Duration) string { return string(wording.Exact(d)) }
 
 // Count is a flag that takes a whole number within bounds.
 func Count(to *int, value, least, most int) pflag.Value {

@@ -8,6 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -104,7 +105,7 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 		}
 		for _, f := range l.Findings {
 			if f.Threshold > 0 {
-				return "held longer than " + exact(f.Threshold)
+				return "held longer than " + wording.Exact(f.Threshold)
 			}
 		}
 		fallthrough

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -171,7 +172,7 @@ func (r *row) captionHold(h *Hold) {
 	if h.Ending == StillHeld && lasted >= 10*time.Second { // as the age beside the chart, which is rounded down
 		lasted = lasted.Truncate(time.Second)
 	}
-	length := lengthText(lasted)
+	length := wording.Rounded(lasted)
 	if h.StartUnseen {
 		length += "+"
 	}

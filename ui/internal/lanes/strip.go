@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -17,7 +18,7 @@ func (c Chart) Strip(o Options) Line {
 		return nil
 	}
 	span := c.span(o, o.Width-axisWidth)
-	left := "-" + lengthText(span) + " "
+	left := "-" + wording.Rounded(span) + " "
 	right := text.Safe(" now")
 	w := newWindow(c.Now, span, o.Width-len(left)-len(right))
 	r := c.stripRow(w, (*row).captionHold)

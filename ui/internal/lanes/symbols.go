@@ -3,6 +3,7 @@ package lanes
 import (
 	"slices"
 
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -147,7 +148,7 @@ func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 		entries = append(entries, legendEntry{meaning: "(new color: new token)"})
 	}
 	if c.PollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
-		remark := "(holds under " + lengthText(c.PollInterval) + " may be missing)"
+		remark := "(holds under " + wording.Rounded(c.PollInterval) + " may be missing)"
 		entries = append(entries, legendEntry{meaning: remark})
 	}
 	if c.WaitsUnknown && len(c.Busy) > 0 && used[shortHolds] {

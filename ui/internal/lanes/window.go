@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -77,7 +78,7 @@ func (w window) axis(dated bool) *row {
 	}
 	for ago := w.span; ago > 0; ago -= tick {
 		at := int((w.span-ago)/w.step) - w.skipped
-		label := "-" + lengthText(ago)
+		label := "-" + wording.Rounded(ago)
 		if at+len(label) < w.cells-len(end) {
 			r.write(at, label, Dim)
 		}
@@ -148,24 +149,4 @@ func (c *Chart) sortedHolds() []*Hold {
 	}
 	slices.SortStableFunc(holds, func(a, b *Hold) int { return a.From.Compare(b.From) })
 	return holds
-}
-
-// lengthText is a length of time without digits that a chart could not show.
-func lengthText(d time.Duration) text.Safe {
-	if d < 995*time.Millisecond {
-		return text.Count(int(d.Round(time.Millisecond)/time.Millisecond)) + "ms"
-	}
-	if tenths := d.Round(100 * time.Millisecond); tenths < 10*time.Second && tenths%time.Second != 0 {
-		return text.Duration(tenths)
-	}
-	d = d.Round(time.Second)
-	switch {
-	case d < time.Minute:
-		return text.Count(int(d/time.Second)) + "s"
-	case d < time.Hour && d%time.Minute == 0:
-		return text.Count(int(d/time.Minute)) + "m"
-	case d <= 24*time.Hour && d%time.Hour == 0:
-		return text.Count(int(d/time.Hour)) + "h"
-	}
-	return text.Duration(d)
 }

@@ -77,12 +77,3 @@ func Observed(e release.Evidence, now time.Time) text.Safe {
 	}
 	return observed + ", estimated age " + text.Duration(now.Sub(e.Estimated))
 }
-
-// Wait is a time to wait, to the second.
-func Wait(d time.Duration) text.Safe {
-	d = max(0, d).Round(time.Second)
-	if d < time.Minute {
-		return text.Count(int(d.Seconds())) + "s"
-	}
-	return text.Duration(d)
-}

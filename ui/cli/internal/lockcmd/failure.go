@@ -11,6 +11,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/document"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -170,7 +171,7 @@ func (l *Locker) notAcquired(resource string, e *lockcore.NotAcquiredError) fail
 	}
 	left := text.Safe("with no TTL")
 	if e.Remaining >= 0 {
-		left = "expiring within " + upTo(e.Remaining) + " unless renewed"
+		left = "expiring within " + wording.Bound(e.Remaining) + " unless renewed"
 		f.holder.TTLMS = new(e.Remaining.Milliseconds())
 	}
 

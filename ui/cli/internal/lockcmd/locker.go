@@ -18,7 +18,6 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/stores"
-	"dlock/ui/internal/wording"
 	"dlock/ui/option"
 	"dlock/ui/settings"
 	"dlock/ui/text"
@@ -197,9 +196,6 @@ func defaultNodeWarning(f *cmdutil.Factory) string {
 	}
 	return "locked on the default address, localhost, which other hosts do not use" + f.NoNodeHint()
 }
-
-// upTo writes how long something may still take, rounded up.
-func upTo(d time.Duration) text.Safe { return text.Duration(wording.RoundUp(d, 0)) }
 
 // requireRedis refuses to take, extend or give back a lock in another store.
 func requireRedis(f *cmdutil.Factory) error {

@@ -49,12 +49,12 @@ func (w *watcher) isAttemptOfOwner(key, value string) bool {
 func unseenJobs(f *cmdutil.Factory, gap, traced time.Duration) text.Safe {
 	jobs := text.Safe("short jobs")
 	if gap > 0 {
-		jobs = "jobs shorter than about " + wording.Wait(max(gap, time.Second))
+		jobs = "jobs shorter than about " + wording.Seconds(max(gap, time.Second).Round(time.Second))
 	}
 	notSeen := "the holder was not seen to use a lock in " + searchedText(f)
 	if traced == 0 {
 		return notSeen + ", but without a trace (MONITOR) its " + jobs + " can go unnoticed; check that it is not running"
 	}
 	return notSeen + "; " + jobs + " can go unnoticed unless they sent SET NX in the " +
-		wording.Wait(traced) + " traced"
+		wording.Seconds(traced.Round(time.Second)) + " traced"
 }

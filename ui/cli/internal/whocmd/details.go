@@ -57,7 +57,7 @@ func (p printer) waiters(l who.Lock) {
 			what = "at least " + what + safef(" on %d successive connections", w.Connections)
 		}
 		if ago := p.At.Sub(w.Last); ago > 2*time.Second {
-			what += ", last seen " + duration(ago) + " ago"
+			what += ", last seen " + text.Latency(ago) + " ago"
 		}
 		if w.Connection == who.Closed && w.Connections == 1 {
 			what += ", connection closed"
@@ -70,7 +70,7 @@ func (p printer) waiters(l who.Lock) {
 	}
 
 	if h, _ := l.Running(); h.Refused.Count > 0 {
-		ago := duration(max(0, p.At.Sub(h.Refused.Last)))
+		ago := text.Latency(max(0, p.At.Sub(h.Refused.Last)))
 		p.Prose(label, words.Refused(h.Refused.Count)+" during this hold, the last "+ago+" ago", output.Plain)
 		label = ""
 	}
@@ -101,10 +101,10 @@ func (p printer) holders(l who.Lock) {
 	for _, h := range l.Holders[:min(len(l.Holders), maxClients)] {
 		p.Prose(label, client(h.Client, h.Certainty), output.Bold)
 		label = ""
-		line := evidenceText[h.Evidence] + " " + duration(max(0, p.At.Sub(h.At))) +
+		line := evidenceText[h.Evidence] + " " + text.Latency(max(0, p.At.Sub(h.At))) +
 			" ago; connection " + text.Clean(string(h.Connection))
 		if p.capture != nil {
-			line = evidenceText[h.Evidence] + " " + duration(p.At.Sub(h.At)) + " before the end of the capture"
+			line = evidenceText[h.Evidence] + " " + text.Latency(p.At.Sub(h.At)) + " before the end of the capture"
 		}
 		switch h.Connection {
 		case who.Closed:

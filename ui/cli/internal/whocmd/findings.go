@@ -108,5 +108,5 @@ func (p printer) coverage(globs []string) text.Safe {
 	}
 	percent := min(100, 100*least/elapsed)
 	return noBug + safef(" in the %d%% of %s that was sampled. That does not rule one out; ",
-		percent, duration(elapsed)) + advice
+		percent, text.Latency(elapsed)) + advice
 }

@@ -53,12 +53,3 @@ func TestOnlyTheOldestLogsAreDeleted(t *testing.T) {
 		}
 	}
 }
-
-func TestDurationsAreWrittenAsGiven(t *testing.T) {
-	for _, given := range []string{"24h", "1h30m", "10m", "1m30s", "10s", "500ms"} {
-		d, _ := time.ParseDuration(given)
-		if got := exactly(d); got != given {
-			t.Errorf("%s is %s", given, got)
-		}
-	}
-}

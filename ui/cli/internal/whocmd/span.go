@@ -1,11 +1,11 @@
 package whocmd
 
 import (
-	"strings"
 	"time"
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -29,7 +29,7 @@ func (s span) firstLine(page *output.Page, target inspect.Target, log string) {
 		nodes = append(nodes, safef("and %d more", more))
 	}
 	page.Paragraph(0, safef("Started %s: watching %s for %s, until %s.",
-		s.began.Format(zonedTime), text.Join(nodes, ", "), exactly(s.planned),
+		s.began.Format(zonedTime), text.Join(nodes, ", "), wording.Exact(s.planned),
 		s.began.Add(s.planned).Format(time.DateTime)))
 	if log != "" {
 		page.Paragraph(0, "If this output does not end with the time covered, it was cut off. A copy is kept in:")
@@ -41,16 +41,16 @@ func (s span) firstLine(page *output.Page, target inspect.Target, log string) {
 // lastLine says what time the result covers.
 func (r result) lastLine(page *output.Page) {
 	covered := safef("covered %s to %s", r.began.Format(time.DateTime), r.At.Format(zonedTime))
-	line := safef("Finished: %s (%s)", covered, exactly(r.planned))
+	line := safef("Finished: %s (%s)", covered, wording.Exact(r.planned))
 	if r.cutShort != nil {
 		line = safef("Cut short (%s): %s, only %s of %s",
-			r.cutShort, covered, duration(r.At.Sub(r.began)), exactly(r.planned))
+			r.cutShort, covered, text.Latency(r.At.Sub(r.began)), wording.Exact(r.planned))
 	}
 	if r.Polling.Blind > 0 {
-		line += ". Nothing was seen for " + duration(r.Polling.Blind) + " of that time"
+		line += ". Nothing was seen for " + text.Latency(r.Polling.Blind) + " of that time"
 	}
 	if r.Polling.Denied > 0 {
-		line += ". Locks whose keys the ACL denied were not read for " + duration(r.Polling.Denied) + " of that time"
+		line += ". Locks whose keys the ACL denied were not read for " + text.Latency(r.Polling.Denied) + " of that time"
 	}
 	page.Line("")
 	page.Paragraph(0, line+".")
@@ -64,16 +64,4 @@ func (r result) lacksTime() bool {
 		return false
 	}
 	return r.cutShort != nil || len(r.gaps()) > 0 || r.Polling.Blind+r.Polling.Denied > r.planned/blindShare
-}
-
-// exactly writes a duration as users give it, such as 24h or 1m30s.
-func exactly(d time.Duration) string {
-	s := d.String()
-	if strings.HasSuffix(s, "m0s") {
-		s = strings.TrimSuffix(s, "0s")
-	}
-	if strings.HasSuffix(s, "h0m") {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
 }

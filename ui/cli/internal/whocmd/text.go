@@ -79,9 +79,9 @@ func (p printer) locks() {
 func (p printer) servers(globs []string) {
 	if c := p.capture; c != nil {
 		line := safef("The capture has %s over %s, from %s.", output.Count(c.Commands, "command"),
-			duration(c.Covered), c.First.Format("2006-01-02 15:04:05 MST"))
+			text.Latency(c.Covered), c.First.Format("2006-01-02 15:04:05 MST"))
 		if gaps := c.Last.Sub(c.First) - c.Covered; gaps > 0 {
-			line += " It is interrupted for " + duration(gaps) +
+			line += " It is interrupted for " + text.Latency(gaps) +
 				", and may not show a lock that was lost then, as in a restart."
 		}
 		p.Paragraph(0, line)
@@ -93,7 +93,7 @@ func (p printer) servers(globs []string) {
 			continue
 		}
 		line := safef("Sampled %s for %s (%s elapsed): %s, %d kB.",
-			text.Clean(s.Addr), duration(s.Heard), duration(p.At.Sub(p.Began)),
+			text.Clean(s.Addr), text.Latency(s.Heard), text.Latency(p.At.Sub(p.Began)),
 			output.Count(s.Commands, "command"), (s.Bytes+999)/1000)
 		if s.Throttled {
 			line += " The server's traffic allows only short samples."
@@ -123,12 +123,12 @@ func (p printer) polling(globs []string) {
 		return
 	}
 	line := safef("Polled %s for %s: %s ended.",
-		output.GlobList(c.Last.Scan), duration(p.At.Sub(c.Began)), output.Count(c.Holds, "hold"))
+		output.GlobList(c.Last.Scan), text.Latency(p.At.Sub(c.Began)), output.Count(c.Holds, "hold"))
 	if missed := words.NotPolled(c.Last.Scan); missed != "" {
 		line += " Not covered: " + missed + "."
 	}
 	if c.Blind > 0 {
-		line += " Nothing was seen for " + duration(c.Blind) + " of that time: " + outages(c) + "."
+		line += " Nothing was seen for " + text.Latency(c.Blind) + " of that time: " + outages(c) + "."
 	}
 	if len(c.Last.Scan.Match) > max(1, len(globs)) {
 		line += " A lock under another name was not polled until dlock found it, so an earlier bug may be missing. Name the lock to cover the whole run."
@@ -151,13 +151,6 @@ func (p printer) polling(globs []string) {
 // notificationFlags select the keyspace notifications of DEL, expiries and evictions.
 const notificationFlags = "Kgxe"
 
-func duration(d time.Duration) text.Safe {
-	if d < time.Second {
-		return text.Latency(d)
-	}
-	return text.Duration(d)
-}
-
 func (p printer) atLeast() text.Safe {
 	if p.ASCII {
 		return ">="
@@ -167,9 +160,9 @@ func (p printer) atLeast() text.Safe {
 
 func (p printer) span(s trace.Span) text.Safe {
 	if s.AtLeast {
-		return p.atLeast() + duration(s.Duration)
+		return p.atLeast() + text.Latency(s.Duration)
 	}
-	return duration(s.Duration)
+	return text.Latency(s.Duration)
 }
 
 func (p printer) table() {

@@ -41,7 +41,7 @@ func (p printer) timeline(l who.Lock) {
 			previous := l.Holds[i-1]
 			hasEnded := previous.Ending != trace.Unknown && previous.Ending != trace.StillHeld
 			if hasEnded && !h.Start.Before(previous.End) {
-				after = duration(h.Start.Sub(previous.End))
+				after = text.Latency(h.Start.Sub(previous.End))
 			}
 		}
 
@@ -76,7 +76,7 @@ func endCell(h trace.Hold) output.Cell {
 		end += " by " + text.Clean(who.Client{Addr: h.DeletedBy}.Host())
 	}
 	if !h.LateRelease.IsZero() {
-		end += "; release " + duration(h.LateRelease.Sub(h.End)) + " later"
+		end += "; release " + text.Latency(h.LateRelease.Sub(h.End)) + " later"
 	}
 	return output.Cell{Text: end}
 }

@@ -434,7 +434,7 @@ func nodeFacts(n *inspect.NodeStatus) text.Safe {
 	}
 	s := words.Plural(n.Replicas.Value, "replica of ", "replicas of ") + text.CleanMax(n.Name, 40)
 	if n.ReplicaLag.Known {
-		lag := text.Duration(wording.RoundUp(n.ReplicaLag.Value, 0))
+		lag := wording.Bound(n.ReplicaLag.Value)
 		s += ", " + words.Verb(n.Replicas.Value, "", "up to ") + lag + " behind"
 	}
 	return s

@@ -125,7 +125,7 @@ func (d *Dialog) OpenReleaseByAge(
 	asksHolders bool,
 	now time.Time,
 ) Effect {
-	r, e := newReleaseByAge(scope+" held for "+wording.Wait(heldFor), locks, heldFor, now)
+	r, e := newReleaseByAge(scope+" held for "+wording.Exact(heldFor), locks, heldFor, now)
 	if r != nil {
 		d.release = r
 		r.recorded = recorded

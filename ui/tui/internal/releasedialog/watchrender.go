@@ -1,6 +1,8 @@
 package releasedialog
 
 import (
+	"time"
+
 	"dlock/ui/internal/release"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
@@ -31,7 +33,7 @@ func (d *releaseDialog) renderRest(sc *screen.Context, p *draw.Page) {
 	rest := words.Plural(len(d.rest), "lock", "locks") + " whose age is not proven"
 	switch {
 	case d.canWatchRest():
-		p.Text(sc.Strong, "Press w to watch "+rest+", for about "+wording.Wait(d.watch.Conditions.HeldFor)+".")
+		p.Text(sc.Strong, "Press w to watch "+rest+", for about "+wording.Exact(d.watch.Conditions.HeldFor)+".")
 	case len(d.rest) > 0:
 		p.Text(sc.Plain, "Afterwards you can watch "+rest+".")
 	}
@@ -73,7 +75,7 @@ func (d *releaseDialog) renderWatch(sc *screen.Context, p *draw.Page) {
 
 	bar := draw.NewLine(p.Width)
 	sc.AddBar(bar, sc.Strong, sc.Wall.Sub(d.watchBegan).Seconds()/end.Sub(d.watchBegan).Seconds(), barWidth)
-	left := wording.Wait(end.Sub(sc.Wall))
+	left := wording.Seconds(end.Sub(sc.Wall).Round(time.Second))
 	p.Add(bar.Add(sc.Plain, "  "+left+" left, "+words.Number(len(d.watch.Keys()))+" unchanged").String())
 	renderUndecided(sc, p, unproven)
 }
