@@ -120,5 +120,7 @@ func TestALiveHolderOfALostLockIsStillToBeStopped(t *testing.T) {
 	l.Findings = []inspect.Finding{{ID: "lost", Severity: inspect.High, Advice: "Stop the holder that lost the lock."}, {ID: "likely-waiters"}}
 	s, _ := withHolders(t, holder.Alive, l)
 	s.press("i")
-	s.mustShow("ALIVE", "Stop the holder that lost the lock.")
+	s.mustShow("ALIVE", "Check whether the holder that lost it")
+	s.press("enter")
+	s.mustShow("Stop the holder that lost the lock.")
 }

@@ -90,7 +90,7 @@ func TestLocksThatAreGoneAreToldInTheWordsOfTheirRows(t *testing.T) {
 		s = newScreen(t, 80, 24, plain, Config{})
 		s.load(snap)
 		s.listEnded()
-		s.mustShow("action", "Check if the holder is still running")
+		s.mustShow("action", "Check whether the holder that lost it is still running")
 	}
 	for _, view := range []string{"1", "2", "3"} {
 		s.press(view)
@@ -201,7 +201,10 @@ func TestAPossibleLossComesBeforeItsSymptomsOnScreen(t *testing.T) {
 		s.mustShow("1 LOST?", "This lock was possibly lost")
 		s.mustNotShow("PARTIAL", "NO-EXPIRY")
 		if l.Expiry.Never {
+			s.mustShow("never", "then press X.")
+			s.press("enter")
 			s.mustShow("Its remaining copies never expire.")
+			s.press("esc")
 		}
 		s.filterWith("state:lost")
 		s.mustShow("This lock was possibly lost")

@@ -57,7 +57,7 @@ func TestALockThatEndsWithItsSession(t *testing.T) {
 		s.mustNotShow("VOTES", "quorum", "elete", "renew", "expiry", "all keys", "lock:*", "replica")
 	}
 	look()
-	shows("BLOCKING", " session ", "The holder is idle.", "Then X ends session")
+	shows("BLOCKING", " session ", "The holder is idle.", "then press X")
 	s.press("g", "enter")
 	shows("server process 7, idle", "shop/43")
 	s.press("2")

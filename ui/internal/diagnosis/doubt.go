@@ -49,33 +49,34 @@ func (c explainedLock) waitForEvidence() (step Step, isTooEarly bool) {
 	switch {
 	case c.expiresOrRenewsSoon():
 		step = c.waitAMinute("Within a minute it expires, or a renewal shows that its holder is running.")
-		step.Short = "Wait: it soon expires or is renewed."
 	case !c.isOld(c.now):
 		step = c.waitAMinute("It is too early to tell whether this hold ends or stays.")
-		step.Short = "Wait to see whether this hold ends."
 	default:
 		return Step{}, false
 	}
 	return step, true
 }
 
-// doubt names what else looks like an abandoned lock, and what tells them apart. A release never stands without it.
-func (c explainedLock) doubt() (long, short text.Safe) {
+// mayBeLeftToExpire reports whether waiting for the TTL is an alternative to a release.
+func (c explainedLock) mayBeLeftToExpire() bool { return c.FreesItself && !c.isKeptByWaiters() }
+
+// doubt names what else looks like an abandoned lock, and what tells them apart. A release command never stands
+// without it. own leaves out what is true of keys in general, for the live view, whose release has a dialog.
+func (c explainedLock) doubt() (all, own text.Safe) {
 	switch {
 	case c.mayBeData():
 		const data = "First make sure in the code that this is a lock: data such as a daily key must not be deleted."
-		leader := onlyIf(c.mayRenewRarely(), "Its holder may be a leader that renews rarely.")
-		return words.Join(" ", data, leader), "Make sure that the key is a lock, not data."
-	case c.FreesItself && !c.isKeptByWaiters():
-		return "It expires soon unless it is renewed, so release it only if work cannot wait.",
-			"Let it expire if work can wait."
+		own = words.Join(" ", data, onlyIf(c.mayRenewRarely(), "Its holder may be a leader that renews rarely."))
+	case c.mayBeLeftToExpire():
+		own = "It expires soon unless it is renewed, so release it only if work cannot wait."
 	case c.Conclusion == inspect.SeemsAbandoned:
-		return "", ""
 	case c.Usual.Known || c.Lock.Expiry.Never:
-		return c.doubtAboutHolder(), "It may be in use."
+		own = c.doubtAboutHolder()
+	default:
+		own = c.doubtAboutHolder()
+		return own + " Some keys, such as a daily key, are meant to stay, so look at the code.", own
 	}
-	const marker = "Some keys, such as a daily key, are meant to stay, so look at the code."
-	return c.doubtAboutHolder() + " " + marker, "It may be in use."
+	return own, own
 }
 
 func (c Case) doubtAboutHolder() text.Safe {

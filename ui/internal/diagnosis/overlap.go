@@ -54,11 +54,12 @@ func (c explainedLock) overlapVerdict() text.Safe {
 }
 
 func (c explainedLock) overlapSteps() []Step {
-	var advice text.Safe = "Check whether two clients have done the same work."
-	if c.ReleasedLate {
-		advice += " Hosts that run each other's queued jobs can cause a false warning."
-	}
-	steps := []Step{c.follow(advice, "To find the cause:", "2m")}
+	const check = "Check whether two clients have done the same work"
+	doubt := onlyIf(c.ReleasedLate, "Hosts that run each other's queued jobs can cause a false warning.")
+	step := c.follow(words.Join(" ", check+".", doubt), "To find the cause:", "2m")
+	step.Short = check
+	step.Background = doubt
+	steps := []Step{step}
 	if c.changesHands() || c.Lock.Hot() || c.Holder.Alive() {
 		return steps
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 func TestTheActionAsksForTheSameInEveryWidth(t *testing.T) {
-	const release, mute = "Then press X to release it.", "If it is a long job, press I to mute it."
+	const release, mute = ", then press X.", "If it is a long job, press I to mute it."
 	finding := func(id string, severity inspect.Severity) []inspect.Finding {
 		return []inspect.Finding{{ID: id, Severity: severity, Advice: "The root blocker is writer."}}
 	}
@@ -22,23 +22,25 @@ func TestTheActionAsksForTheSameInEveryWidth(t *testing.T) {
 		change   func(*inspect.Lock)
 		want     []string
 		unwanted string
+		// background is what only the details add.
+		background string
 	}{
 		"a long job looks the same": {
 			change: func(l *inspect.Lock) { l.Findings = finding(evidence.FindingUnrenewed, inspect.Medium) },
-			want:   []string{"not running. " + release, mute},
+			want:   []string{"not running" + release}, unwanted: "may be", background: mute,
 		},
 		"its renewals have stopped": {
 			change: func(l *inspect.Lock) {
 				l.Renewals, l.LastRenewal, l.RenewalPeriod, l.Waiters = 5, tuitest.Ago(9*time.Second), 2*time.Second, inspect.Known(1)
 			},
-			want: []string{"not running. " + release}, unwanted: mute,
+			want: []string{"it counts as a problem in"}, unwanted: "press X",
 		},
 		"its waiters reset the TTL": {
 			change: func(l *inspect.Lock) {
 				l.Renewals, l.LastRenewal, l.Findings = 60, tuitest.Now, finding(evidence.FindingForeignRenewal, inspect.High)
 				*l = *l.WithHeard(inspect.Heard{At: tuitest.Now, Waiters: []inspect.HeardClient{{Certain: true, Count: 1}}})
 			},
-			want: []string{"is not running.", release},
+			want: []string{"is not running" + release},
 		},
 		"a deadlock": {
 			change: func(l *inspect.Lock) { l.Findings = finding(evidence.FindingDeadlock, inspect.High) },
@@ -46,7 +48,7 @@ func TestTheActionAsksForTheSameInEveryWidth(t *testing.T) {
 		},
 		"a leak": {
 			change: func(l *inspect.Lock) { l.Findings = finding(evidence.FindingLeak, inspect.Medium) },
-			want:   []string{":release held 1m to release them"},
+			want:   []string{"then type :release held 1m."},
 		},
 		"several sessions": {
 			change: func(l *inspect.Lock) {
@@ -62,7 +64,11 @@ func TestTheActionAsksForTheSameInEveryWidth(t *testing.T) {
 		c.change(l)
 		s := tuitest.Fresh(5, *l)
 		s.At = tuitest.Now
-		action := tuitest.ContextOf(&s, 80, 24).Verdict(s.Locks[0]).Action
+		verdict := tuitest.ContextOf(&s, 80, 24).Verdict(s.Locks[0])
+		action := verdict.Action
+		if !strings.Contains(string(verdict.Background), c.background) {
+			t.Errorf("%s: want %q in: %s", name, c.background, verdict.Background)
+		}
 		for _, message := range []text.Safe{action.Text, cmp.Or(action.Short, action.Text)} {
 			for _, want := range c.want {
 				if !strings.Contains(string(message), want) || c.unwanted != "" && strings.Contains(string(message), c.unwanted) {

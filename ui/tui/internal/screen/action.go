@@ -1,0 +1,126 @@
+package screen
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/holder"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/text"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/words"
+)
+
+// This file makes the one action of a [Verdict] from the steps of an answer, and its background from the rest.
+
+// nextStep returns the first step that has something to say on a screen. All that follows is its background.
+func (sc *Context) nextStep(v *Verdict, steps []diagnosis.Step) (action, background text.Safe) {
+	for _, s := range steps {
+		todo := s.Advice
+		if s.Short != "" {
+			todo = words.Join(", then ", s.Short, sc.releaseKey(s, v)) + "."
+		}
+		trace := fn.OnlyIf(s.Kind == diagnosis.StepTrace && sc.CanSample, "Press o to trace its clients.")
+		for _, sentence := range []text.Safe{todo, trace} {
+			if action == "" {
+				action = sentence
+			} else {
+				background = words.Join(" ", background, sentence)
+			}
+		}
+		background = words.Join(" ", background, s.Background)
+	}
+	return action, background
+}
+
+// releaseKey is the clause that replaces the command of a release, or "".
+func (sc *Context) releaseKey(s diagnosis.Step, v *Verdict) text.Safe {
+	switch {
+	case sc.ReadOnly != "":
+		return ""
+	case s.Kind == diagnosis.StepReleaseLeak:
+		return "type :release held " + text.Clean(v.OverdueAge())
+	case s.Kind == diagnosis.StepRelease:
+		return "press X"
+	}
+	return ""
+}
+
+// CanBeMuted reports whether a mute would end the lock's alarm.
+func CanBeMuted(l *inspect.Lock) bool {
+	return l.Status().Problem() && !l.Muted && !l.Mute().Status().Problem()
+}
+
+// muteOffer says what a mute is for, or is "".
+func muteOffer(v *Verdict) text.Safe {
+	switch {
+	case !CanBeMuted(v.Lock):
+		return ""
+	case v.Conclusion == inspect.SeemsStuck, v.Conclusion == inspect.SeemsHung:
+		return "If it is a long job, press I to mute it."
+	}
+	return "If this is normal for its group, press I to mute it."
+}
+
+// adviseWithoutAnswer sets the action for a key that is not held, not certainly a lock, or on unreachable nodes.
+func (sc *Context) adviseWithoutAnswer(v *Verdict) {
+	l := v.Lock
+	advice := sc.Briefing().OfLock(l).Do.Text
+	canTrace := l.Heard == nil && l.OnRedis() && sc.CanSample
+	switch {
+	case l.Hot() && l.Sure():
+		sc.adviseWithoutAlarm(v, nil)
+	case l.Has(inspect.Perhaps) && l.State != inspect.Expired && canTrace:
+		v.Action.Text = "Press o to see whether clients use this key as a lock."
+		v.Background = advice
+	case l.State == inspect.Unknown && l.Votes.Unreachable > 0 && l.OnRedis():
+		v.Action.Text = advice
+		v.Action.Short = "Press 2 to see which nodes cannot be read, and restore them."
+	default:
+		v.Action.Text = advice
+	}
+}
+
+// adviseWithoutAlarm sets the action for a lock that is neither a problem nor a suspect. dlock why has
+// traced such a lock, and was asked about it by name. Here a trace comes first, and the user may only
+// have moved the cursor over it.
+func (sc *Context) adviseWithoutAlarm(v *Verdict, steps []diagnosis.Step) {
+	seesWaiters := v.Demand.Sight == inspect.SightAll
+	needsTrace := !seesWaiters || sc.hasOnlyOldTrace(v.Lock)
+	switch {
+	case needsTrace && sc.Briefing().Samples && v.Lock.OnRedis():
+		v.Action.Text = "If clients are slow or blocked, press o to find the holder and waiters."
+	case len(steps) == 0 && seesWaiters:
+		v.Action.Text = "No action needed."
+	default:
+		v.Action.Text = "No action is needed unless work is stuck."
+		ifStuck, background := sc.nextStep(v, steps)
+		v.Background = words.Join(" ", ifStuck, background)
+	}
+}
+
+// hasOnlyOldTrace reports whether all that is known of a lock's waiters is from a trace that ended too
+// long ago to say that none waits now.
+func (sc *Context) hasOnlyOldTrace(l *inspect.Lock) bool {
+	fromLibrary := l.Waiters.Known && !l.WaitersHeard()
+	return l.Heard != nil && !fromLibrary && sc.Now.Sub(l.Heard.At) >= time.Minute
+}
+
+// afterHolderCheck is the action once the holder command has reported on the holder, or "".
+func (sc *Context) afterHolderCheck(l *inspect.Lock) text.Safe {
+	state := sc.HolderState(l)
+	status := lockdesc.StatusOf(l).Name
+	switch {
+	case state == "", l.Habits.Session: // its store has advice of its own, and may allow no release
+	case state == holder.Gone:
+		if sc.ReadOnly == "" {
+			return "Press X to release the lock."
+		}
+		return "Release the lock from a session that is not read-only."
+	case status == inspect.StatusLost, status == inspect.StatusTwoHolders: // progress does not make that holder safe
+	case status == inspect.StatusBlocking || l.LikelyAwaited() || l.Expiry.Never:
+		return "Check that the holder is making progress; if not, stop it."
+	}
+	return ""
+}
