@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/who"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
@@ -35,8 +36,9 @@ func (a *App) noteTracedProblems(s *inspect.Snapshot) {
 		if a.mutes.covers(l.ID.Key) {
 			l = l.Mute()
 		}
-		if slices.Contains(waiterStatuses, l.Status().Name) {
-			p.status = &screen.TracedProblem{Name: words.StatusWord(l.Status()), Key: l.ID.Key, At: s.At}
+		status := lockdesc.StatusOf(l)
+		if slices.Contains(waiterStatuses, status.Name) {
+			p.status = &screen.TracedProblem{Name: words.StatusWord(status), Key: l.ID.Key, At: s.At}
 			break
 		}
 	}

@@ -133,15 +133,14 @@ func (b Briefing) waiting(l *inspect.Lock) Fact {
 		return f
 	}
 	f := Fact{Label: "waiters"}
-	n := l.Waiters.Value
+	waiters := lockdesc.WaitersOf(l)
+	n := waiters.Count
 	who := func(i int) text.Safe { return b.Who(l.WaiterList[i].Owner, l.WaiterList[i].Token) }
 	switch {
-	case UnrecordedWaiters(l) != "":
-		f.Text = UnrecordedWaiters(l)
 	case n == 0:
-		f.Text = "none"
+		f.Text = waiters.Text()
 	case len(l.WaiterList) == 0:
-		f.Text = b.queue(l) + "; names are not recorded"
+		f.Text = waiters.Queue(b.Now) + "; names are not recorded"
 	default:
 		since := l.WaiterList[0].Since
 		first := who(0) + onlyIf(!since.IsZero(), " for "+Coarse(b.Now, since))
@@ -154,19 +153,9 @@ func (b Briefing) waiting(l *inspect.Lock) Fact {
 	return f
 }
 
-// queue is "6 clients wait, the first for 12m04s".
-func (b Briefing) queue(l *inspect.Lock) text.Safe {
-	if l.WaitersAreProcesses {
-		return Waiters(l)
-	}
-	since := l.WaitingSince()
-	longest := onlyIf(!since.IsZero(), Coarse(b.Now, since))
-	return onlyIf(l.WaitersHeard(), "at least ") + ClientsWait(l.Waiters.Value, longest)
-}
-
 // ClientsWait counts who waits, with the longest wait unless that is "".
 func ClientsWait(n int, longest text.Safe) text.Safe {
-	return Plural(n, "client waiting", "clients waiting") + onlyIf(longest != "", Verb(n, " for ", ", longest ")+longest)
+	return lockdesc.ClientsWait(n, longest)
 }
 
 // clock is a time of day in the zone of the screen, with the date unless that is today's.

@@ -21,7 +21,7 @@ func Ends(l *inspect.Lock, now time.Time) text.Safe {
 		return "when its holder unlocks or disconnects"
 	}
 	end := l.Ends()
-	s := endText(end, now)
+	s := lockdesc.TTLUntil(end, now).Text()
 	d, _ := end.Remaining(now)
 	switch {
 	case end.Never && (dialect.KeepsKey(l.Library) || !l.OnRedis()):

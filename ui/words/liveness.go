@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
@@ -40,10 +41,11 @@ func signText(l *inspect.Lock, read, now time.Time) text.Safe {
 		}
 		return reset + onlyIf(repeats(l), ", possibly by a new holder")
 	case inspect.SignTaken:
+		acquired := lockdesc.AgeOf(l, now).Ago()
 		if restored(l) {
-			return "unknown: lock restored by undo " + Coarse(now, l.HeldSince) + " ago"
+			return "unknown: lock restored by undo " + acquired
 		}
-		return "unknown: no renewal observed yet; acquired " + Coarse(now, l.HeldSince) + " ago"
+		return "unknown: no renewal observed yet; acquired " + acquired
 	case inspect.SignStopped:
 		if repeats(l) {
 			return "unknown: last renewed or reacquired " + Coarse(now, l.LastRenewal) + " ago"

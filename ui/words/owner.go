@@ -120,9 +120,9 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	if hasSeveralOwners && o.Until.IsZero() && !l.Habits.Session {
 		switch {
 		case o.Holds:
-			parts = append(parts, "expires "+endText(o.Loss, now))
+			parts = append(parts, "expires "+lockdesc.TTLUntil(o.Loss, now).Text())
 		case len(o.Votes) > 0:
-			parts = append(parts, "last copy expires "+endText(o.Expiry, now))
+			parts = append(parts, "last copy expires "+lockdesc.TTLUntil(o.Expiry, now).Text())
 		}
 	}
 	return parts
@@ -130,10 +130,7 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 
 // Waiters counts who waits for a lock.
 func Waiters(l *inspect.Lock) text.Safe {
-	if l.WaitersAreProcesses {
-		return Plural(l.Waiters.Value, "process waiting", "processes waiting")
-	}
-	return Plural(l.Waiters.Value, "waiter", "waiters")
+	return lockdesc.WaitersOf(l).Counted()
 }
 
 // Waits says for how long a waiter has waited and when it gives up; either is ""

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
@@ -58,33 +59,7 @@ func Clock(t time.Time, fine bool) text.Safe {
 
 // TTL is the time until an expiry, for a cell.
 func (v Voice) TTL(e inspect.Expiry, now time.Time) text.Safe {
-	switch left, known := e.Remaining(now); {
-	case e.Never && v.Live:
-		return "none"
-	case e.Never:
-		return "never"
-	case !known:
-		return "?"
-	case left == 0 && v.Live:
-		// By our count the time is over; only the next sample knows of a renewal.
-		return "0s?"
-	default:
-		return text.Duration(left)
-	}
-}
-
-// endText says when an expiry is, in words that follow the verb.
-func endText(e inspect.Expiry, now time.Time) text.Safe {
-	switch left, ok := e.Remaining(now); {
-	case e.Never:
-		return "never"
-	case !ok:
-		return "at an unknown time"
-	case left == 0:
-		return "now (estimated)"
-	default:
-		return "in " + text.Duration(left)
-	}
+	return lockdesc.TTLUntil(e, now).Precise(v.format())
 }
 
 // Interval formats a configured duration exactly.

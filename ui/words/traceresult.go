@@ -62,20 +62,21 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 }
 
 // LikelyWaiters counts the traced waiters, if the lock has no confirmed ones.
-func LikelyWaiters(l *inspect.Lock) int { return l.Demand().LikelyWaiters }
+func LikelyWaiters(l *inspect.Lock) int { return lockdesc.WaitersOf(l).Likely }
 
 // tracedWaiting is the fact about waiters, if samples show more than the lock does.
 func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
 	h := l.Heard
 	fromLibrary := l.Waiters.Known && !l.WaitersHeard()
-	if h == nil || fromLibrary {
+	waiters := lockdesc.WaitersOf(l)
+	if h == nil || fromLibrary || waiters.Waiting == lockdesc.WaitersOutdated {
 		return f, false
 	}
 	if len(h.Waiters) == 0 && l.LikelyAwaited() {
 		return f, false
 	}
 
-	refused := Refused(l.RefusedAttempts())
+	refused := Refused(waiters.Refused)
 	switch {
 	case len(h.Waiters) > 0:
 	case refused != "": // a client that tries once and skips its run wants the lock too
@@ -99,13 +100,9 @@ func (b Briefing) tracedWaiting(l *inspect.Lock) (f Fact, ok bool) {
 		}
 	}
 
-	head := Number(LikelyWaiters(l)) + " likely"
-	if h.Counted {
-		head = "at least " + text.Count(l.Waiters.Value)
-	}
 	from := func(n int) text.Safe {
 		listed := Join(", ", hosts[:min(n, len(hosts))]...) + onlyIf(len(hosts) > n, ", +"+Number(len(hosts)-n))
-		seen := head + " (" + listed + "), seen " + Coarse(b.Now, last) + " ago"
+		seen := waiters.Amount() + " (" + listed + "), seen " + Coarse(b.Now, last) + " ago"
 		return seen + onlyIf(!h.Counted && refused != "", "; "+refused)
 	}
 	return Fact{Label: "waiters", Text: from(named), Short: from(1)}, true

@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
 
@@ -17,6 +18,7 @@ const UndoTime = time.Minute
 // "waiters", or "others" where [OthersStay].
 func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.Safe {
 	at := slices.IndexFunc(l.WaiterList, func(w dialect.Waiter) bool { return w.Until.IsZero() || w.Until.After(now) })
+	waiters := lockdesc.WaitersOf(l)
 	switch {
 	case l.Disputed():
 		return "the other client keeps its keys and may acquire the lock"
@@ -24,8 +26,8 @@ func (v Voice) Successor(l *inspect.Lock, o inspect.Owner, now time.Time) text.S
 		return "the other holders keep the lock"
 	case at >= 0:
 		return v.Who(l.WaiterList[at].Owner, l.WaiterList[at].Token) + " acquires the lock next"
-	case l.Waiters.Value > 0 && !l.WaitersHeard():
-		return Waiters(l)
+	case waiters.Count > 0 && waiters.TracedAt.IsZero():
+		return waiters.Counted()
 	}
 	f := Briefing{Voice: v, Now: now}.waiting(l)
 	return cmp.Or(f.Short, f.Text)

@@ -46,11 +46,9 @@ func (v Voice) Why(s *inspect.Snapshot, l *inspect.Lock, now time.Time) text.Saf
 	case l.State == inspect.Split:
 		return "no quorum: nodes store different tokens"
 	case l.State == inspect.Partial && len(l.Owners) == 1 && l.MayBeAttempt(&l.Owners[0]):
-		return "no quorum: granted by " + Number(l.Votes.Agree) + " of " + Number(l.Votes.Of) +
-			" nodes; its client is probably waiting"
+		return "no quorum: granted by " + lockdesc.VotesOf(l).Text() + "; its client is probably waiting"
 	case l.State == inspect.Partial:
-		return "no quorum: found on " + Number(l.Votes.Agree) + " of " + Number(l.Votes.Of) +
-			" nodes; its holder may still be running"
+		return "no quorum: found on " + lockdesc.VotesOf(l).Text() + "; its holder may still be running"
 	}
 	return whyUnknown(l)
 }
@@ -59,16 +57,12 @@ const whyHot text.Safe = "the holder changes between refreshes"
 
 // Tally is [Votes] with the quorum, and with how many nodes do not say what they have.
 func Tally(l *inspect.Lock) text.Safe {
-	s := Votes(l) + " (quorum " + Number(l.Votes.Need) + ")"
-	if l.Votes.Unreachable > 0 {
-		s += "; " + Plural(l.Votes.Unreachable, "node", "nodes") + " " + keepSilent(l, l.Votes.Unreachable)
+	votes := lockdesc.VotesOf(l)
+	s := votes.Cell() + " " + votes.Quorum()
+	if votes.Unread > 0 {
+		s += "; " + Plural(votes.Unread, "node", "nodes") + " " + keepSilent(l, votes.Unread)
 	}
 	return s
-}
-
-// storing counts the nodes that agree: "1 of 5 nodes stores", "3 of 5 nodes store".
-func storing(v inspect.Votes) text.Safe {
-	return Number(v.Agree) + " of " + Number(v.Of) + " nodes " + Verb(v.Agree, "stores", "store")
 }
 
 // keepSilent is the verb for n nodes that do not say what they have. A node that
@@ -97,11 +91,12 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 		}
 		return meanings[s.Name]
 	case inspect.StatusLongHeld:
-		if l.Renewing() && l.Waiters.Value > 0 {
-			return "renewing, " + text.Count(l.Waiters.Value) + " waiting"
+		waiters := lockdesc.WaitersOf(l)
+		if l.Renewing() && waiters.Count > 0 {
+			return "renewing, " + text.Count(waiters.Count) + " waiting"
 		}
 		if l.Renewing() {
-			return "renewing" + onlyIf(l.LikelyAwaited(), ", with likely waiters")
+			return "renewing" + onlyIf(waiters.Waiting == lockdesc.WaitersLikely, ", with likely waiters")
 		}
 		for _, f := range l.Findings {
 			if f.Threshold > 0 {
@@ -119,9 +114,9 @@ func whyHeld(l *inspect.Lock) text.Safe {
 	if len(l.Owners) == 0 {
 		what = "the key"
 	}
-	switch {
-	case l.Votes.Of != 1:
-		return storing(l.Votes) + " " + what + " (quorum " + Number(l.Votes.Need) + ")"
+	switch votes := lockdesc.VotesOf(l); {
+	case votes.Of != 1:
+		return Join(" ", votes.Text(), Verb(votes.Agree, "stores", "store"), what, votes.Quorum())
 	case len(l.Holders()) > 1:
 		return "the server stores a token for each holder"
 	}
@@ -141,24 +136,25 @@ func butReplicas(t inspect.Target, l *inspect.Lock) text.Safe {
 }
 
 func whyUnknown(l *inspect.Lock) text.Safe {
-	of := Number(l.Votes.Of)
-	need := Number(l.Votes.Need)
-	silent := l.Votes.Unreachable
+	votes := lockdesc.VotesOf(l)
+	of := Number(votes.Of)
+	need := Number(votes.Need)
+	silent := votes.Unread
 	isPending := func(c inspect.Copy) bool { return c.Answer == inspect.AnswerPending }
 	switch {
 	case silent == 0 && slices.ContainsFunc(l.Copies, isPending):
 		return "not all nodes have been queried yet"
 	case silent == 0:
-		return "the values on a quorum of " + Plural(l.Votes.Of, "node", "nodes") + " cannot be compared"
-	case l.Votes.Of == 1:
+		return "the values on a quorum of " + Plural(votes.Of, "node", "nodes") + " cannot be compared"
+	case votes.Of == 1:
 		return "the server " + keepSilent(l, 1) + ", so the lock's state is unknown"
 	case l.Disputed():
 		return "several tokens, and a node that " + keepSilent(l, 1) +
 			" could give one of them a quorum (" + need + " of " + of + ")"
-	case l.Votes.Agree == 0:
+	case votes.Agree == 0:
 		return Number(silent) + " of " + of + " nodes " + keepSilent(l, silent) + ", so the lock's state is unknown"
 	}
-	return "found on " + Number(l.Votes.Agree) + " of " + of + " nodes (quorum " + need + "); " +
+	return "found on " + votes.Text() + " " + votes.Quorum() + "; " +
 		Plural(silent, "node", "nodes") + " " + keepSilent(l, silent)
 }
 

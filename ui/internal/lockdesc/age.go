@@ -92,7 +92,7 @@ func (a Age) Text() text.Safe {
 	since, isUpperBound := a.Shown()
 	switch {
 	case isUpperBound:
-		most := wording.Seconds(wording.RoundUp(max(time.Second, a.now.Sub(since)), time.Second))
+		most := a.atMost(since)
 		if a.Latest.IsZero() {
 			return "for at most " + most
 		}
@@ -118,6 +118,20 @@ func (a Age) Phrase() text.Safe {
 	return "held " + a.Text()
 }
 
+// Ago follows the word "acquired".
+func (a Age) Ago() text.Safe {
+	since, isUpperBound := a.Shown()
+	switch {
+	case since.IsZero():
+		return "at an unknown time"
+	case isUpperBound:
+		return "at most " + a.atMost(since) + " ago"
+	case !a.Estimated.IsZero():
+		return "about " + a.elapsed(since) + " ago"
+	}
+	return onlyIf(!a.Exact(), "at least ") + a.elapsed(since) + " ago"
+}
+
 // BeforeRelease is [Age.Phrase] for a confirmation. proven is what a release may rely on, which can be less than
 // other screens show: a TTL gives only an estimate, and several holders may have written one value in turn.
 func (a Age) BeforeRelease(proven Age) text.Safe {
@@ -136,6 +150,10 @@ func (a Age) BeforeRelease(proven Age) text.Safe {
 }
 
 func (a Age) elapsed(since time.Time) text.Safe { return wording.Seconds(a.now.Sub(since)) }
+
+func (a Age) atMost(since time.Time) text.Safe {
+	return wording.Seconds(wording.RoundUp(max(time.Second, a.now.Sub(since)), time.Second))
+}
 
 func (a Age) clock(at time.Time) text.Safe { return wording.TimeOfDay(at, a.now, time.TimeOnly) }
 

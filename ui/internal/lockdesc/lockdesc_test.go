@@ -1,6 +1,7 @@
 package lockdesc
 
 import (
+	"math"
 	"strings"
 	"testing"
 	"time"
@@ -109,6 +110,78 @@ func TestWaitersHaveTheRefusedCountOfTheAssessment(t *testing.T) {
 		assessed := l.Assess(nil, now).Demand.Refused
 		if described != want || assessed != want {
 			t.Errorf("described %d, assessed %d, want %d", described, assessed, want)
+		}
+	}
+}
+
+func TestWaitersAreSortedAndCountedAsTheirCellShowsThem(t *testing.T) {
+	traced := []inspect.HeardClient{{Addr: "10.0.0.7:4711", Count: 2}}
+	mostWantedFirst := []struct {
+		cell, amount text.Safe
+		change       func(*inspect.Lock)
+	}{
+		{"5", "5", func(l *inspect.Lock) { l.Waiters = inspect.Known(5) }},
+		{"≥2", "at least 2", func(l *inspect.Lock) {
+			l.Waiters = inspect.Known(2)
+			l.Heard = &inspect.Heard{At: now, Counted: true, Waiters: traced}
+		}},
+		{"likely", "2 likely", func(l *inspect.Lock) { l.Heard = &inspect.Heard{At: now, Waiters: traced} }},
+		{"gave up", "0", func(l *inspect.Lock) {
+			l.Heard = &inspect.Heard{At: now, Continuous: true}
+			l.Refused = 1
+		}},
+		{"?", "", func(l *inspect.Lock) {
+			l.Waiters = inspect.Known(9)
+			l.State = inspect.Unknown
+			l.Votes = inspect.Votes{Need: 1, Of: 1, Unreachable: 1}
+		}},
+		{"none", "0", func(l *inspect.Lock) { l.Heard = &inspect.Heard{At: now, Continuous: true} }},
+	}
+	previous := math.MinInt
+	for _, c := range mostWantedFirst {
+		l := heldWith(uuid)
+		c.change(l)
+		w := WaitersOf(l)
+		if w.Cell(live) != c.cell || w.Rank() <= previous {
+			t.Errorf("%q has rank %d, want %q with a rank above %d", w.Cell(live), w.Rank(), c.cell, previous)
+		}
+		if w.AreKnown() && w.Amount() != c.amount {
+			t.Errorf("%q has the amount %q, want %q", c.cell, w.Amount(), c.amount)
+		}
+		previous = w.Rank()
+	}
+}
+
+func TestTheTTLOfOneExpiry(t *testing.T) {
+	for _, c := range []struct {
+		end  inspect.Expiry
+		want [3]text.Safe // live, piped, in a sentence
+	}{
+		{inspect.Expiry{At: now.Add(1500 * time.Millisecond)}, [3]text.Safe{"1.5s", "1.5s", "in 1.5s"}},
+		{inspect.Expiry{At: now.Add(-time.Second)}, [3]text.Safe{"0s?", "0.0s", "now (estimated)"}},
+		{inspect.Expiry{Never: true}, [3]text.Safe{"none", "never", "never"}},
+		{inspect.Expiry{}, [3]text.Safe{"?", "?", "at an unknown time"}},
+	} {
+		ttl := TTLUntil(c.end, now)
+		got := [3]text.Safe{ttl.Precise(live), ttl.Precise(Format{}), ttl.Text()}
+		if got != c.want {
+			t.Errorf("%+v: %q, want %q", c.end, got, c.want)
+		}
+	}
+}
+
+func TestTheTimeOfAnAcquisitionKeepsItsUncertainty(t *testing.T) {
+	then := now.Add(-19 * time.Second)
+	for want, age := range map[text.Safe]inspect.Age{
+		"19s ago":            {Earliest: then, Latest: then},
+		"at least 19s ago":   {Latest: then},
+		"at most 19s ago":    {Earliest: then},
+		"about 19s ago":      {Estimated: then},
+		"at an unknown time": {},
+	} {
+		got := Age{Age: age, now: now}.Ago()
+		if got != want {
+			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }

@@ -33,19 +33,31 @@ type TTL struct {
 // TTLOf returns the TTL of a lock's first owner.
 func TTLOf(l *inspect.Lock, now time.Time) TTL {
 	end, atMost := l.LeaseEnd()
-	left, known := end.Remaining(now)
 	hasCompanionKey := l.Companion != nil && end.IsKnown()
 	switch {
 	case l.State == inspect.Expired && !hasCompanionKey:
 		return TTL{Expiry: HasEnded}
 	case l.Habits.Session:
 		return TTL{Expiry: EndsWithSession}
+	}
+	t := TTLUntil(end, now)
+	if t.Expiry == Expires {
+		t.AtMost = atMost
+		t.Unverified = l.State == inspect.Unknown
+	}
+	return t
+}
+
+// TTLUntil returns the TTL of one expiry, such as that of an owner or of a node's copy.
+func TTLUntil(end inspect.Expiry, now time.Time) TTL {
+	left, known := end.Remaining(now)
+	switch {
 	case end.Never:
 		return TTL{Expiry: NeverExpires}
 	case !known:
 		return TTL{}
 	}
-	return TTL{Expiry: Expires, Left: left, AtMost: atMost, Unverified: l.State == inspect.Unknown}
+	return TTL{Expiry: Expires, Left: left}
 }
 
 // Applies is false for a lock that is free, or ends with its session.
@@ -64,4 +76,30 @@ func (t TTL) Cell(f Format) text.Safe {
 		return wording.Seconds(t.Left)
 	}
 	return text.Duration(t.Left)
+}
+
+// Precise is [TTL.Cell] with tenths of a second, for comparing nodes and for scripts. Those parse "never".
+func (t TTL) Precise(f Format) text.Safe {
+	switch {
+	case t.Expiry == NeverExpires && !f.Live:
+		return "never"
+	case t.Expiry != Expires:
+		return t.Cell(f)
+	case t.Left == 0 && f.Live:
+		return "0s?" // only the next read can show a renewal
+	}
+	return text.Duration(t.Left)
+}
+
+// Text follows the word "expires".
+func (t TTL) Text() text.Safe {
+	switch {
+	case t.Expiry == NeverExpires:
+		return "never"
+	case t.Expiry != Expires:
+		return "at an unknown time"
+	case t.Left == 0:
+		return "now (estimated)"
+	}
+	return "in " + text.Duration(t.Left)
 }

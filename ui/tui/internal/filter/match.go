@@ -110,7 +110,7 @@ func hasOwner(l *inspect.Lock, t *Term) bool {
 	}
 	for i := range l.Owners {
 		o := &l.Owners[i]
-		switch name, host := lockinfo.Identity(l, o); {
+		switch name, host := lockdesc.NameAndHost(l, o); {
 		case t.exact && t.Contains(name, host), !t.exact && t.Contains(name, o.Token), t.meansUnknown() && name == "":
 			return true
 		}

@@ -63,14 +63,3 @@ func LastReply(l *inspect.Lock, meets func(*inspect.Copy) bool) (at time.Time) {
 	}
 	return at
 }
-
-// Identity is a holder's name and host; either is "" if it is unknown. An unnamed holder is
-// identified by the address that a trace has confirmed.
-func Identity(l *inspect.Lock, o *inspect.Owner) (name, host string) {
-	name = o.Called()
-	host = o.Host
-	if c, _ := l.HeardHolder(o.Token); name == "" && c.Certain {
-		return c.Addr, c.Host()
-	}
-	return name, host
-}

@@ -60,7 +60,7 @@ func compareRanked(locks []*inspect.Lock, a, b ranked, by Order, reverse bool) i
 	la := locks[a.i]
 	lb := locks[b.i]
 	if by == ByOwner && a.rank == 0 {
-		if c := cmp.Compare(ownerName(la), ownerName(lb)); c != 0 {
+		if c := cmp.Compare(lockdesc.SortName(la), lockdesc.SortName(lb)); c != 0 {
 			if reverse {
 				return -c
 			}
@@ -100,32 +100,15 @@ func rank(l *inspect.Lock, by Order) int64 {
 		}
 		return since.UnixNano()
 	case ByOwner:
-		if ownerName(l) == "" {
+		if lockdesc.SortName(l) == "" {
 			return 1
 		}
 		return 0
 	case ByWaiters:
-		switch {
-		case l.LikelyAwaited():
-			return 0
-		case !l.Waiters.Known:
-			return 1
-		case l.Waiters.Value == 0:
-			return 2
-		}
-		return -int64(l.Waiters.Value)
+		return int64(lockdesc.WaitersOf(l).Rank())
 	default:
 		return 0
 	}
-}
-
-// ownerName is what the first owner of a lock is called, "" if that is not known.
-func ownerName(l *inspect.Lock) string {
-	if len(l.Owners) == 0 {
-		return ""
-	}
-	name, _ := lockinfo.Identity(l, &l.Owners[0])
-	return name
 }
 
 // cursorRest is how long the cursor must have been still before rows move again.
