@@ -3,8 +3,9 @@ package redis
 import (
 	"cmp"
 	"strconv"
-	"strings"
 	"time"
+
+	"dlock/lockcore/node"
 )
 
 // cpuReading is the processor time that a server had used at a time on its own clock. The zero value is no reading.
@@ -17,8 +18,7 @@ type cpuReading struct {
 // that of Valkey spins while it has no work, so only its active time shows the load.
 func readCPU(info string, at time.Time) cpuReading {
 	var process, mainThread, active float64
-	for line := range strings.FieldsSeq(info) {
-		name, value, _ := strings.Cut(line, ":")
+	for name, value := range node.InfoFields(info) {
 		seconds, _ := strconv.ParseFloat(value, 64)
 		switch name {
 		case "used_cpu_sys", "used_cpu_user":

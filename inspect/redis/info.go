@@ -11,11 +11,8 @@ import (
 	"dlock/lockcore/node"
 )
 
-const (
-	// These bound the bytes that are parsed of INFO and of one value: ten times what a server sends.
-	maxInfoBytes = 1 << 18
-	maxInfoValue = 512
-)
+// maxClusterNodesBytes bounds what is parsed of a reply to CLUSTER NODES.
+const maxClusterNodesBytes = 1 << 18
 
 // clearInfo resets the facts that come only from INFO, so that none outlives a reply that lacks it.
 func clearInfo(f *evidence.Facts) {
@@ -63,12 +60,7 @@ func readInfo(f *evidence.Facts, text string) {
 		"evicted_keys": &f.Evicted, "expired_keys": &f.Expired, "master_repl_offset": &f.ReplOffset,
 	}
 
-	text = text[:min(len(text), maxInfoBytes)]
-	for line := range strings.Lines(text) {
-		name, value, ok := strings.Cut(strings.TrimRight(line, "\r\n"), ":")
-		if !ok || len(value) > maxInfoValue {
-			continue
-		}
+	for name, value := range node.InfoFields(text) {
 		if count := counts[name]; count != nil {
 			if n, ok := nonNegative(value); ok {
 				*count = evidence.Known(n)
@@ -227,7 +219,7 @@ func readReplica(name, value string) (replica evidence.Peer, lag time.Duration, 
 // readOpenSlots parses a reply to CLUSTER NODES. A server lists only its own migrations, in its
 // "myself" line; without that line the result is nil.
 func readOpenSlots(text string) *evidence.OpenSlots {
-	text = text[:min(len(text), maxInfoBytes)]
+	text = text[:min(len(text), maxClusterNodesBytes)]
 	var own *evidence.OpenSlots
 	addrs := make(map[string]string)
 	for line := range strings.Lines(text) {

@@ -12,6 +12,9 @@ import (
 	"dlock/lockcore"
 )
 
+// maxInfoValue is the length of the longest value that may be taken from INFO.
+const maxInfoValue = 512
+
 func ids(findings []judge.NodeFinding) []string {
 	var out []string
 	for _, f := range findings {

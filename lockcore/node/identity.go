@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"strconv"
 	"strings"
@@ -43,10 +44,7 @@ func (n *Node) Identify(ctx context.Context) (id Identity, err error) {
 	fields := make(map[string]string)
 	for _, section := range []interface{ Text() (string, error) }{server, replication} {
 		text, _ := section.Text() // err has the failure
-		for line := range strings.Lines(text) {
-			name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-			fields[name] = value
-		}
+		maps.Insert(fields, InfoFields(text))
 	}
 
 	seconds, bad := strconv.ParseInt(fields["uptime_in_seconds"], 10, 32)

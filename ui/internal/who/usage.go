@@ -1,9 +1,11 @@
 package who
 
 import (
+	"maps"
 	"strconv"
-	"strings"
 	"time"
+
+	"dlock/lockcore/node"
 )
 
 const (
@@ -16,14 +18,7 @@ const (
 // serverInfo has the fields of a reply to INFO.
 type serverInfo map[string]string
 
-func parseInfo(text string) serverInfo {
-	info := make(serverInfo)
-	for line := range strings.Lines(text) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		info[name] = value
-	}
-	return info
-}
+func parseInfo(text string) serverInfo { return maps.Collect(node.InfoFields(text)) }
 
 // number reads the first of the fields that the server has, or returns 0.
 func (info serverInfo) number(names ...string) float64 {
