@@ -18,8 +18,10 @@ func Rounded(d time.Duration) string {
 		text = strings.TrimSuffix(text, "0m")
 	}
 	// 8m09s, as on the screens.
-	if i := len(text) - 2; d >= 10*time.Second && text[i-1] > '9' {
-		text = text[:i] + "0" + text[i:]
+	last := len(text) - 2
+	hasOneLastDigit := last > 0 && text[last-1] > '9'
+	if d >= time.Minute && hasOneLastDigit {
+		text = text[:last] + "0" + text[last:]
 	}
 	return text
 }
