@@ -140,7 +140,7 @@ func (c *Case) lastAbsence() time.Time {
 // Otherwise it is zero, also in a recording. It lets a later run, which did not see the lock free, give
 // the same status.
 func (l *Lock) YoungSince() time.Time {
-	isYoung := l.Has(NoExpiry) && l.Sure() && !l.Status().Problem()
+	isYoung := l.Has(NoExpiry) && l.Sure() && !l.HoldStatus().Problem()
 	if l.observed == nil || !isYoung {
 		return time.Time{}
 	}

@@ -34,7 +34,8 @@
 //     or abandoned.
 //   - findings.go has the rules for findings about locks, nodefindings.go those about nodes, and flags.go the
 //     flags. [Finding.Confirmed] says how sure a finding is.
-//   - status.go decides a lock's status, and whether that is a problem.
+//   - status.go decides a lock's status, and whether that is a problem. copyverdict.go has the verdict on its copies,
+//     which stands beside that on its hold.
 //   - alarm.go decides when an alarm begins and ends, and mute.go takes unconfirmed alarms off a lock.
 //   - related.go finds leaks and chains, and decides which lock of a deadlock has the alarm.
 //

@@ -88,9 +88,12 @@ type statusRule struct {
 	when    func(*Lock) bool // nil for always
 }
 
+// ofCopies is the row of a verdict on copies, which has its rules in copyverdict.go.
+func ofCopies(v CopyVerdict) statusRule { return statusRule{Status: v.Status(), problem: true} }
+
 // statusRules has one row for each status, the worst first. The first row that applies wins.
 var statusRules = []statusRule{
-	{Status{StatusSplit, false}, true, isUndecided, func(l *Lock) bool { return l.State == Split }},
+	ofCopies(CopiesSplit),
 	{Status{StatusTwoHolders, false}, true, isHeld | isPartial, (*Lock).overlapTraced},
 	{Status{StatusDeadlock, true}, true, isHeld, unlessMuted(evidence.FindingDeadlock)},
 	{Status{StatusBlocking, false}, true, isHeld, (*Lock).surelyBlocking},
@@ -103,9 +106,9 @@ var statusRules = []statusRule{
 	{Status{StatusOverdue, false}, true, isHeld, (*Lock).overdueAlone},
 	{Status{StatusOverdue, true}, true, isHeld, func(l *Lock) bool { return l.stalled() && l.hasOwnAlarm() }},
 	{Status{StatusTwoHolders, true}, true, isHeld | isPartial | isUndecided | isGone, (*Lock).mayHaveTwoHolders},
-	{Status{StatusPartial, false}, true, isPartial, nil},
-	{Status{StatusUnknown, false}, true, isUndecided, nil},
-	{Status{StatusDegraded, false}, true, isHeld, (*Lock).lacksReachableVote},
+	ofCopies(CopiesPartial),
+	ofCopies(CopiesUnknown),
+	ofCopies(CopiesDegraded),
 	{Status{StatusLost, true}, true, isGone, func(l *Lock) bool { return l.Sure() && l.endedEarly() && !l.Muted }},
 	{Status{StatusChained, false}, false, isHeld, unlessMuted(evidence.FindingChained)},
 	{Status{StatusLeaked, false}, false, isHeld, unlessMuted(evidence.FindingLeaked)},
@@ -121,11 +124,25 @@ var statusRules = []statusRule{
 	{Status{StatusReleased, false}, false, isGone, nil},
 }
 
-// Status returns the worst status that applies to the lock.
-func (l *Lock) Status() Status {
+// Status returns the worst status that applies to the lock, whether it is about its hold or its copies.
+func (l *Lock) Status() Status { return l.worstStatus(l.CopyVerdict()) }
+
+// HoldStatus is the status that the lock would have on healthy nodes. Without a quorum there is no hold to judge,
+// and it equals [Lock.Status].
+func (l *Lock) HoldStatus() Status {
+	copies := l.CopyVerdict()
+	if copies.hasQuorum() {
+		copies = CopiesSufficient
+	}
+	return l.worstStatus(copies)
+}
+
+func (l *Lock) worstStatus(copies CopyVerdict) Status {
 	p := l.presence()
 	for i := range statusRules {
-		if r := &statusRules[i]; r.of&p != 0 && (r.when == nil || r.when(l)) {
+		r := &statusRules[i]
+		isOfCopies := copies != CopiesSufficient && r.Status == copies.Status()
+		if isOfCopies || r.of&p != 0 && (r.when == nil || r.when(l)) {
 			return r.Status
 		}
 	}
@@ -247,13 +264,6 @@ func (l *Lock) endedEarly() bool {
 	_, end := l.LastEnd()
 	hasLossEvent := end != nil && (end.Forgotten() || end.PossiblyEvicted())
 	return l.hasFinding(evidence.FindingLost) || hasLossEvent
-}
-
-// lacksReachableVote ignores votes that are missing because of a current or past outage, which affects all
-// locks alike. The finding bare-quorum reports those once.
-func (l *Lock) lacksReachableVote() bool {
-	dueToOutage := func(f Finding) bool { return f.ID == evidence.FindingDegraded && f.At != 0 }
-	return l.Has(Degraded) && len(l.lacking()) > 0 && !slices.ContainsFunc(l.Findings, dueToOutage)
 }
 
 // LastEnd says how a lock in the state [Expired] ended: [Released], [Ended], or [Operator] for a
