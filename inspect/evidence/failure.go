@@ -11,6 +11,8 @@ type Failure struct {
 	Unsent bool
 	// Unconnected is set if the failure is known to precede an established connection, including its TLS handshake.
 	Unconnected bool
+	// InTunnel is set if a tunnel to the server could not be opened.
+	InTunnel bool
 }
 
 // Cause is a kind of [Failure].

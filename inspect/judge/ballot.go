@@ -13,6 +13,8 @@ type Ballot struct {
 	Answers bool   // the node is reachable, and the sample is current and its own
 	Master  string // the configured node that this one replicates, or ""
 	Sampled bool   // the node has been queried for this key at least once
+	// Late says that the node has not failed, but the poll has gone on without its reply.
+	Late bool
 	// InCluster says that the node is part of a Redis Cluster, whichever URL has led to it.
 	InCluster bool
 	// FoundByWrite says that the key was first read when a server reported a write to it.

@@ -13,12 +13,23 @@ import (
 type Ballots []*Ballot
 
 // State is the lock's state according to these ballots alone, ignoring its history.
-func (ballots Ballots) State(quorum int) State {
+func (ballots Ballots) State(quorum int) State { return ballots.count(quorum).State }
+
+func (ballots Ballots) count(quorum int) Verdict {
 	answers := make([]Observation, len(ballots))
 	for n, b := range ballots {
 		answers[n] = b.observe()
 	}
-	return Judge(answers, quorum).State
+	return Judge(answers, quorum)
+}
+
+// LackVotes reports whether too few ballots agree, so that the lock would be split, partial, unknown or degraded.
+func (ballots Ballots) LackVotes(quorum int) bool {
+	if ballots.agreed() {
+		return countFunc(ballots, (*Ballot).voteKnown) < quorum
+	}
+	v := ballots.count(quorum)
+	return v.State != Expired && (v.State != Held || v.Agree == quorum)
 }
 
 // nodes names the voters whose ballot meets a condition.

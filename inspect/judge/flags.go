@@ -54,7 +54,8 @@ func (c *Case) flags() []Flag {
 	if left, ok := l.Valid(c.lastReplyAt()); ok && left < expiringBelow(l.FullTTL, c.track.samples) && !renewedLate(l) {
 		flags = append(flags, Expiring)
 	}
-	if bare && !c.now.Before(c.raceOverAt()) {
+	isAwaited := func(b *Ballot) bool { return b.Late && !b.voteKnown() }
+	if bare && !c.now.Before(c.raceOverAt()) && !slices.ContainsFunc(c.ballots, isAwaited) {
 		flags = append(flags, Degraded)
 	}
 	if len(leftovers(l)) > 0 {

@@ -299,6 +299,21 @@ func (tr *Track) Dispute() string {
 	return tr.unusual.contention().dispute
 }
 
+// HasNewVotes reports whether some node's value differs from that of the last step. The track may be nil.
+func (tr *Track) HasNewVotes(ballots Ballots) bool {
+	if tr == nil || len(tr.nodes) != len(ballots) {
+		return true
+	}
+	for n, b := range ballots {
+		last := tr.nodes[n]
+		isUnchanged := last.answered() && evidence.SameValue(last.sample(), b.Sample)
+		if b.hasUsableSample() && !isUnchanged {
+			return true
+		}
+	}
+	return false
+}
+
 // RenewalPeriod is the observed time between renewals of a token, or 0 if unknown.
 func (tr *Track) RenewalPeriod(token string) time.Duration {
 	if tr == nil || tr.renewals == 0 {

@@ -19,7 +19,8 @@ const (
 
 // awaitReplies receives replies until no member is busy or ctx ends. A Watch waits for at most the longest timeout,
 // and less for a minority that is far slower than usual. Those members are then late: their jobs go on, and only a
-// timeout makes them down. A Get waits as briefly for the members that are known to be unreachable.
+// timeout makes them down. A timeout is for one round trip, so the Watch goes on waiting for the members that a quorum
+// needs while those keep replying. A Get waits as briefly for the members that are known to be unreachable.
 func (in *inspection) awaitReplies(ctx context.Context) {
 	began := in.inspector.now()
 	var deadline, late <-chan time.Time
@@ -36,6 +37,10 @@ func (in *inspection) awaitReplies(ctx context.Context) {
 		case <-late:
 			in.markLate()
 		case <-deadline:
+			if more := in.patienceForQuorum(); more > 0 {
+				deadline = time.After(more + timeoutGrace)
+				continue
+			}
 			if in.replied() > 0 { // otherwise the link may be slow, and no sample is newer than theirs
 				in.markLate()
 			}
@@ -44,6 +49,33 @@ func (in *inspection) awaitReplies(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// patienceForQuorum is for how long enough busy members to complete a quorum are within the timeout of their present
+// round trip. It is zero if too few are, or if none is needed.
+func (in *inspection) patienceForQuorum() time.Duration {
+	needed := in.inspector.quorum - in.replied()
+	if in.inspector.quorum < 2 || needed <= 0 {
+		return 0
+	}
+	now := in.inspector.now()
+	var left []time.Duration
+	for _, m := range in.members {
+		if in.awaits(m) && m.timeLeft(now) > 0 {
+			left = append(left, m.timeLeft(now))
+		}
+	}
+	if len(left) < needed {
+		return 0
+	}
+	slices.Sort(left)
+	return left[len(left)-needed]
+}
+
+// timeLeft is how long the round trip that follows the member's last one may still take.
+func (m *member) timeLeft(now time.Time) time.Duration {
+	d := m.server.Describe()
+	return d.RepliedAt.Add(d.Timeout).Sub(now)
 }
 
 // awaits leaves out the members of a Watch that are down or late, since they would slow every poll.
@@ -116,7 +148,16 @@ func (m *member) expectedJobTime() time.Duration { return m.jobTime * 3 / 2 }
 // isStalled reports whether a late member has exceeded its timeout. A retry or a tunnel's login can keep it from
 // being down for much longer.
 func (m *member) isStalled(now time.Time) bool {
-	return m.late && now.Sub(m.launched) > max(m.server.Describe().Timeout, m.expectedJobTime())
+	if !m.late || m.timeLeft(now) > 0 {
+		return false
+	}
+	return now.Sub(m.launched) > max(m.server.Describe().Timeout, m.expectedJobTime())
+}
+
+// isReplying reports whether a voter's next sample can be expected.
+func (m *member) isReplying(now time.Time) bool {
+	isConnecting := m.status.State == judge.NodePending && m.busy
+	return (m.answers() || isConnecting) && m.master == "" && !m.isStalled(now)
 }
 
 // stallHidesLocks reports whether the members that still reply are too few to show all locks.

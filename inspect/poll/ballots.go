@@ -22,6 +22,7 @@ func (t *table) ballots(k *knownKey) judge.Ballots {
 			Master:    m.master,
 			InCluster: m.facts.Cluster || t.layout.Sharded(),
 		}
+		b.Late = m.late && m.failures == 0
 		b.FoundByWrite = k.foundByWrite
 		if base >= 0 {
 			b.Sample, b.Sampled = k.sample(n)

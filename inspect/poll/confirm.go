@@ -97,9 +97,11 @@ func (in *inspection) needConfirming(
 		switch {
 		case unasked, in.related.hides(k.key):
 		case disagree && len(disputed) < confirmKeys:
-			what := in.ballots(k).Dispute()
+			ballots := in.ballots(k)
+			what := ballots.Dispute()
 			if k.track.Dispute() != what && (!onlyChanged || before[k] != what) {
 				disputed = append(disputed, k)
+				in.noteVotes(k, ballots, what)
 			}
 			before[k] = what
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/inspect/store"
@@ -135,7 +136,7 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 // failed updates a member's status after a failed request, and schedules the retry.
 func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	m.failures++
-	m.status.NextTry = now.Add(store.Backoff(m.failures, rand.Float64()))
+	m.status.NextTry = now.Add(in.retryPause(m, f))
 	// Earlier measurements would be taken for current ones.
 	m.status.RTT = evidence.Maybe[time.Duration]{}
 	m.status.ReplicaLag = evidence.Maybe[time.Duration]{}
@@ -159,6 +160,20 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	}
 	in.become(m, state, f.Text, now)
 	m.status.RepliesLate = f.Cause == evidence.TimedOut && !f.Unconnected
+}
+
+// reconnectPause is shorter than the default interval, so that a node which is back is found by the next poll.
+const reconnectPause = 500 * time.Millisecond
+
+// retryPause backs off where attempts do harm: rejected logins fill a log, a tunnel logs in again each time, and
+// MySQL blocks a host after many broken connections. Connecting to a Redis that is down costs it nothing.
+func (in *inspection) retryPause(m *member, f *evidence.Failure) time.Duration {
+	isDown := f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut
+	isLoading := f.Cause == evidence.NotServing && !busy(f.Text)
+	if in.layout.Store == dialect.Redis && !f.InTunnel && (isDown || isLoading) {
+		return reconnectPause
+	}
+	return store.Backoff(m.failures, rand.Float64())
 }
 
 // busy reports whether a server that rejects dlock is running with its data: it is in a

@@ -12,7 +12,7 @@ import (
 
 // Watch polls until ctx ends, and calls emit with a Snapshot after each poll: first as soon as the nodes
 // have replied or timed out, then once per interval and at once after [Inspector.Refresh]. A node that
-// hangs or is down does not delay the others: it is retried with a growing back-off, and its last known
+// hangs or is down does not delay the others: it is retried after a pause, and its last known
 // copies are shown as unreachable. emit is called from one goroutine, and the next poll waits for it. If a
 // server sends keyspace notifications, a known lock is reread a tenth of a second after a write, and a
 // Snapshot is emitted. Watch returns ctx's error as soon as ctx ends, even while a node hangs, or
@@ -181,6 +181,7 @@ func (w *watch) pause(ctx context.Context, start time.Time) {
 			up := w.up()
 			w.applyReply(ctx, r)
 			if w.up() != up {
+				w.confirm(ctx, false)
 				w.show(ctx)
 			}
 		case <-w.wake:

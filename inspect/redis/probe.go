@@ -46,6 +46,7 @@ type probe struct {
 	scripts      scripts
 	rtt          time.Duration // see shortestRTT
 	connectedAt  time.Time     // see lastConnect
+	repliedAt    time.Time     // see [store.Description]
 	outageBegan  time.Time     // see outageLength
 	redirectedAt time.Time     // when a key was last read on the server that a redirect named
 }
@@ -263,7 +264,16 @@ func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received
 	if !connected {
 		p.noteRTT(received.Sub(sent))
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.repliedAt = received
 	return sent, received, nil
+}
+
+func (p *probe) lastReply() time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.repliedAt
 }
 
 // sendAll is [probe.send] for a list of commands.
@@ -304,6 +314,7 @@ func failure(err error) error {
 	setup, inSetup := errors.AsType[*node.StageError](err)
 	f.Unsent = inSetup
 	f.Unconnected = inSetup && slices.Contains([]node.Stage{node.Dial, node.Via, node.TLS}, setup.Stage)
+	f.InTunnel = inSetup && setup.Stage == node.Via
 	switch node.Classify(err) {
 	case node.Unreachable:
 		f.Cause = evidence.Unreachable

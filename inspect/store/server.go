@@ -26,6 +26,8 @@ type Description struct {
 	Name, Addr string
 	// Timeout is how long a reply may take.
 	Timeout time.Duration
+	// RepliedAt is when the last round trip succeeded, also within a request. It is zero if that is not known.
+	RepliedAt time.Time
 	// Missing marks a placeholder for a server that has not been found yet.
 	Missing bool
 	// Store is the kind of server. Only Redis servers form a quorum.

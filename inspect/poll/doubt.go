@@ -1,0 +1,96 @@
+package poll
+
+import (
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+)
+
+// Nodes are read at different times, so a lock that is acquired or released meanwhile seems to lack votes. If all nodes
+// give the same votes again, in reads that began after the first ones had ended, those votes did exist together.
+//
+// A Look rereads until that is so. A Watch has no time for that, and may lack the votes of a late node. It keeps the
+// lock's last verdict instead, until the nodes have been read once more.
+
+// doubt is what a Watch knows of votes that may be from different holds.
+type doubt struct {
+	votes       string    // see [judge.Ballots.Dispute]
+	readBy      time.Time // when the first reads with these votes had all ended
+	postponedAt time.Time // zero unless a snapshot has kept the last verdict
+}
+
+// noteVotes takes the ballots of a key on which the nodes disagree.
+func (in *inspection) noteVotes(k *knownKey, ballots judge.Ballots, votes string) {
+	if in.purpose != forWatch {
+		return
+	}
+	d, known := in.doubts[k]
+	if known && d.votes == votes {
+		return
+	}
+	d.votes = votes
+	for _, b := range ballots {
+		if b.Sampled && b.Sample.Received().After(d.readBy) {
+			d.readBy = b.Sample.Received()
+		}
+	}
+	in.doubts[k] = d
+}
+
+// postpones reports whether a key keeps its last verdict in this snapshot. Votes that show a holder or a free lock
+// count at once, and so does the loss of a node.
+func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Time) bool {
+	if in.purpose != forWatch || in.inspector.quorum < 2 {
+		return false
+	}
+	mayBeChangingHands := ballots.LackVotes(in.inspector.quorum) && k.track.HasNewVotes(ballots)
+	if !mayBeChangingHands || in.stallHidesLocks(now) {
+		delete(in.doubts, k)
+		return false
+	}
+
+	in.noteVotes(k, ballots, ballots.Dispute())
+	d := in.doubts[k]
+	_, voters := in.voters(k.key)
+	for n, m := range voters {
+		if !m.isReplying(now) || !d.awaits(m, ballots[n]) {
+			continue
+		}
+		if d.postponedAt.IsZero() {
+			d.postponedAt = now
+			in.doubts[k] = d
+		}
+		return true
+	}
+	delete(in.doubts, k)
+	return false
+}
+
+// awaits reports whether a voter's next sample is needed. Each voter gets one more request after a postponement, so
+// that votes which keep changing are reported too.
+func (d doubt) awaits(m *member, b *judge.Ballot) bool {
+	isReadSince := func(at time.Time) bool {
+		isDenied := b.Sample.Presence == evidence.Forbidden // such a key is rarely tried again
+		return b.Sampled && (isDenied || !b.Sample.Sent().Before(at))
+	}
+	switch {
+	case isReadSince(d.readBy):
+		return false
+	case d.postponedAt.IsZero():
+		return true
+	}
+	hasHadRequest := !m.busy && !m.launched.Before(d.postponedAt)
+	return !hasHadRequest && !isReadSince(d.postponedAt)
+}
+
+// keepVerdict is the ruling on a key that is postponed.
+func (in *inspection) keepVerdict(p *draft, k *knownKey) judge.Ruling {
+	in.mark(k)
+	if k.lock == nil {
+		p.Scan.Pending++
+		return judge.Ruling{Disputed: true}
+	}
+	kept := *k.lock // the scheduler may change a ruling's lock, and the last snapshot has this one
+	return judge.Ruling{Lock: &kept, Disputed: true}
+}
