@@ -17,11 +17,16 @@ import (
 // a name stands for.
 
 // HasName reports whether a key contains a name as whole segments.
-func HasName(key, name string) bool {
+func HasName(key, name string) bool { return hasNameFrom(key, name, 0) }
+
+// HasPrefixedName is [HasName] for a name that follows some prefix. The prefix may begin with that name too.
+func HasPrefixedName(key, name string) bool { return hasNameFrom(key, name, 1) }
+
+func hasNameFrom(key, name string, first int) bool {
 	if !strings.ContainsFunc(name, isInWord) {
 		return false
 	}
-	for start := range len(key) {
+	for start := first; start < len(key); start++ {
 		if strings.HasPrefix(key[start:], name) && isBoundary(key, start) && isBoundary(key, start+len(name)) {
 			return true
 		}
@@ -96,8 +101,9 @@ func (s *Survey) mayBeMeant(l *inspect.Lock) bool {
 	}
 	// dlock why searches for NAME* and CANDIDATE*, which makes a lock of any token under such a key.
 	extends := func(searched string) bool { return strings.HasPrefix(l.ID.Key, searched) }
-	extendsCandidate := slices.ContainsFunc(s.Candidates, extends) && !slices.Contains(s.Candidates, l.ID.Key)
-	isLockBySearch := (extends(name) || extendsCandidate) && !l.SureWithoutGlob() && !l.Demand().Certain()
+	extendsSearch := extends(name) || slices.ContainsFunc(s.Candidates, extends)
+	isCandidate := slices.Contains(s.Candidates, l.ID.Key)
+	isLockBySearch := extendsSearch && !isCandidate && !l.SureWithoutGlob() && !l.Demand().Certain()
 	return l.Sure() && !isLockBySearch || Case{Lock: l}.mayBeLock()
 }
 

@@ -26,6 +26,16 @@ func TestANameMatchesWholeSegments(t *testing.T) {
 	}
 }
 
+func TestANameIsFoundAfterAPrefixThatBeginsAlike(t *testing.T) {
+	for key, want := range map[string]bool{
+		"cron:invoice": true, "invoices:invoice": true, "invoice:invoice": true, "invoice:7": false, "invoices:7": false,
+	} {
+		if HasPrefixedName(key, "invoice") != want {
+			t.Errorf("%q: want %v", key, want)
+		}
+	}
+}
+
 func surveyByName(a assessment, change func(*scene, *Run)) *Survey {
 	s := diagnosistest.New()
 	s.Add("order:4", assessment{}).State = inspect.Expired

@@ -31,8 +31,7 @@ type candidateSearch struct {
 }
 
 func (c *candidateSearch) add(key string) {
-	hasPrefixedName := strings.Index(key, c.name) > 0 && diagnosis.HasName(key, c.name)
-	if !hasPrefixedName {
+	if !strings.Contains(key, c.name) || !diagnosis.HasPrefixedName(key, c.name) {
 		return
 	}
 	c.mu.Lock()
