@@ -46,6 +46,30 @@ func TestTheLongestHoldMayBeginInAGap(t *testing.T) {
 	}
 }
 
+func TestAHoldThatEndsInAGapLastsOnlyAsLongAsItWasSeen(t *testing.T) {
+	const acquires = "0 9 DEL k; 700 1 SET k $A NX EX 10; 900 2 SET k $B NX EX 10"
+	for name, c := range map[string]struct {
+		second int
+		rows   string
+	}{
+		"before its expiry":    {6, "5500 9 PING"},
+		"after its expiry":     {20, "19500 9 PING"},
+		"with a later hold":    {20, "19100 3 SET k $C NX EX 10; 19200 3 EVALSHA r 1 k $C | get k | del k"},
+		"after a second pause": {30, "29100 3 SET k $C NX EX 10"},
+	} {
+		r := New(Config{})
+		sample(t, r, 1, acquires)
+		if c.second == 30 {
+			sample(t, r, 8, "7500 3 SET k $C NX EX 10")
+		}
+		sample(t, r, c.second, c.rows)
+		got := r.Locks()[0].Hold.Max
+		if got != (Span{200 * time.Millisecond, true}) {
+			t.Errorf("%s: the longest hold is %+v", name, got)
+		}
+	}
+}
+
 func TestACaptureWithoutTheCommandsOfScripts(t *testing.T) {
 	for rows, want := range map[string]bool{
 		"0 " + holdsA + "100 1 EVALSHA r 1 k $A":                   true,

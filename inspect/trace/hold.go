@@ -68,6 +68,8 @@ type hold struct {
 	belowQuorum bool
 	// hadQuorum says that a read has found it as the only holder of a Redlock.
 	hadQuorum bool
+	// beforeGap is the time of the last command on the key before the gap that has left the hold unverified.
+	beforeGap instant
 	// deletion is that of [lock.noteDeleteElsewhere], until the next read.
 	deletion *ending
 
