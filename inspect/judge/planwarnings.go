@@ -74,7 +74,7 @@ func endsWithLastReader(l Lock, o Owner) bool {
 
 // warnOfRedis adds the consequences of releasing an owner of a lock in Redis.
 func (p *Plan) warnOfRedis(l Lock, o Owner) {
-	if !l.SureWithoutGlob() {
+	if l.MayBeData() {
 		p.warn(WarnMayBeData, "This key may not be a lock: if it is data, the release deletes that data.")
 	}
 	p.warn(WarnHolderContinues, "Releasing does not stop the holder: two clients may run at once.")

@@ -265,3 +265,29 @@ func TestAPoolOfConnectionsIsOneWaiterDuringAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCleanupOfAFailedAttemptShowsALock(t *testing.T) {
+	const attempt = "1 SET order:7 $B NX PX 600000"
+	for _, c := range []struct {
+		name, then    string
+		redlock, want bool
+	}{
+		{"a compare-and-delete", "1 EVAL call('del') 1 order:7 $B | get order:7", true, true},
+		{"the same on one node", "1 EVAL call('del') 1 order:7 $B | get order:7", false, true},
+		{"DELIFEQ", "1 DELIFEQ order:7 $B", true, true},
+		{"a script whose text is unknown", "1 EVALSHA r 1 order:7 $B | get order:7", true, true},
+		{"that script on one node", "1 EVALSHA r 1 order:7 $B | get order:7", false, false},
+		{"a script that only reads", "1 EVAL call('get') 1 order:7 $B | get order:7", true, false},
+		{"another token", "1 EVAL call('del') 1 order:7 $C | get order:7", true, false},
+		{"SET NX alone", "1 PING", true, false},
+	} {
+		r := New(Config{Redlock: c.redlock})
+		sample(t, r, 1, every(200, 100, 900, attempt, c.then))
+		r.Observe([]Reading{{Key: "order:7", From: at(1000), To: at(1000), TTL: time.Minute, Tokens: []string{tokenA}}})
+		sample(t, r, 2, every(200, 1100, 1900, attempt, c.then))
+		locks := r.Locks()
+		if len(locks) != 1 || locks[0].ChecksToken != c.want {
+			t.Errorf("%s: %+v", c.name, locks)
+		}
+	}
+}

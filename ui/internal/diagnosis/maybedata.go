@@ -16,7 +16,7 @@ import (
 func (c Case) mayBeData() bool {
 	l := c.Lock
 	hasSecretName := dialect.NamedLikeSecret(l.ID.Key)
-	if !l.SureWithoutGlob() {
+	if l.MayBeData() {
 		return c.Usual.Released == 0 || hasSecretName
 	}
 	// An API key can have the form of a library's token.

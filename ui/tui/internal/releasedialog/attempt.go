@@ -131,7 +131,10 @@ func (t *attempt) choices() int {
 }
 
 // mayBeData asks both: watching knows how long the key has lived, and the fresh read what it holds now.
-func (t *attempt) mayBeData() bool { return !t.lock.SureWithoutGlob() || !t.history.SureWithoutGlob() }
+func (t *attempt) mayBeData() bool { return t.lock.MayBeData() || t.history.MayBeData() }
+
+// fitsList reports whether the key may be released together with others, for which its use alone is not enough.
+func (t *attempt) fitsList() bool { return t.lock.SureWithoutGlob() && t.history.SureWithoutGlob() }
 
 // caution is what has happened to the hold since it was shown, if the user has to decide about it.
 func (t *attempt) caution() text.Safe {

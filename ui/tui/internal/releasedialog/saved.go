@@ -8,7 +8,7 @@ import (
 
 // possibleData returns the key to save before an attempt is sent, or nil. A list has only certain locks.
 func (d *releaseDialog) possibleData(t *attempt) *inspect.Lock {
-	needsCopy := t.mayBeData() || cmdline.MayStoreData(&t.lock)
+	needsCopy := !t.fitsList() || cmdline.MayStoreData(&t.lock)
 	if !d.oneLock() || !needsCopy {
 		return nil
 	}
