@@ -2,6 +2,8 @@ package diagnosis
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"reflect"
 	"testing"
 	"time"
 
@@ -19,12 +21,29 @@ func TestTheOldestOfEqualProblemsComesFirst(t *testing.T) {
 	wantIn(t, keysOf(surveyOf(s, 14*time.Second).Problems), "d c b a")
 }
 
-func TestAHungHolderRanksBetweenADeadOneAndALeader(t *testing.T) {
+func TestSuspectsHaveOneOrderWhateverOrderTheyAreFoundIn(t *testing.T) {
+	const suspect = inspect.SeemsSuspect
 	s := diagnosistest.New()
-	s.Add("leader", assessment{Conclusion: inspect.SeemsLeader, Holder: renews, Demand: wanted})
-	s.Add("hung", assessment{Conclusion: inspect.SeemsSuspect, Holder: renews, Demand: wanted, OutlastsSimilar: true})
-	s.Add("dead", assessment{Conclusion: inspect.SeemsSuspect, Demand: triedOnce})
-	wantIn(t, keysOf(surveyOf(s, 14*time.Second).Suspects), "dead hung leader")
+	s.Add("dead", assessment{Conclusion: suspect, OutlastsSimilar: true, Demand: triedOnce})
+	s.Add("hung", assessment{Conclusion: suspect, OutlastsSimilar: true, Demand: wanted, Holder: renews})
+	s.Add("not-seen-to-renew", assessment{Conclusion: suspect, Demand: wanted})
+	s.Add("unwanted", assessment{Age: heldFor(time.Hour)})
+	s.Add("young", assessment{Conclusion: suspect, Demand: wanted, Age: heldFor(20 * time.Second)})
+	for i := range 5 {
+		s.Add(fmt.Sprint("daily:", i), assessment{Age: heldFor(2 * time.Hour)})
+	}
+	s.Add("leader", assessment{Conclusion: inspect.SeemsLeader, Holder: renews, Demand: inspect.Demand{Refused: 999}})
+
+	want := keysOf(surveyOf(s, 14*time.Second).Suspects)
+	wantIn(t, want, "dead hung not-seen-to-renew unwanted young daily:0 daily:1 daily:2 daily:3 daily:4 leader")
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 50 {
+		random.Shuffle(len(s.Locks), reflect.Swapper(s.Locks))
+		got := keysOf(surveyOf(s, 14*time.Second).Suspects)
+		if got != want {
+			t.Fatal(got)
+		}
+	}
 }
 
 func TestARowNamesItsHolder(t *testing.T) {
