@@ -25,12 +25,12 @@ func (p *probe) startReaders(ctx context.Context, s *scanState, f *store.Find) {
 		return
 	}
 	job := readerJob{pacer: s.pacer, runID: s.origin.runID, maxIdle: 2*f.Interval + drainGrace}
-	if p.readsAhead(s) {
+	if p.readsAhead(s) && !s.suspendsMainPass() {
 		s.reader.start(ctx, job, s.pass)
 	}
 	for _, m := range s.matched {
 		isDue := !m.running && m.names < maxMatchedNames && !p.Now().Before(m.nextDue)
-		if isDue && p.isWorthMatching(s, m.pattern) {
+		if isDue && p.needsPass(s, m) {
 			m.begin(s, p.Now())
 		}
 		if m.running {
@@ -105,6 +105,9 @@ func (p *probe) matchedPercents(s *scanState) (globs, word int) {
 		} else {
 			globs = percent
 		}
+	}
+	if areLockNames(s.patterns) {
+		globs = max(globs, word)
 	}
 	return globs, word
 }

@@ -102,6 +102,27 @@ func matchedPatterns(s *scanState) (patterns []string) {
 	return patterns
 }
 
+// suspendsMainPass reports whether the matched passes have the link to themselves. The main pass goes on if one of them
+// has failed or matches too many names, since nothing else would find those locks.
+func (s *scanState) suspendsMainPass() bool {
+	if !s.wantsOnlyLocks || len(s.matched) == 0 || s.pages == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(s.matched, func(m *matchedPass) bool {
+		return m.names >= maxMatchedNames || m.reader.hasFailed()
+	})
+}
+
+// needsPass reports whether a matched pass is to begin.
+func (p *probe) needsPass(s *scanState, m *matchedPass) bool {
+	if !s.suspendsMainPass() {
+		return p.isWorthMatching(s, m.pattern)
+	}
+	last := s.matched[len(s.matched)-1]
+	isCoveredByLast := m != last && last.pattern == lockNames && areLockNames(s.patterns)
+	return !m.complete && !isCoveredByLast
+}
+
 // isWorthMatching reports whether a pass with a pattern would end well before the main pass does.
 func (p *probe) isWorthMatching(s *scanState, pattern string) bool {
 	const measurableAfter = 2 * time.Second
@@ -133,6 +154,9 @@ func (p *probe) allowanceOf(s *scanState, f *store.Find) allowance {
 	}
 	if s.Passes > 0 {
 		return a
+	}
+	if s.wantsOnlyLocks {
+		a.share = max(a.share, singleScanShare)
 	}
 	a.pageBytes = urgentPageBytes / p.of.servers()
 	if p.keyCount() > largeKeyspace {

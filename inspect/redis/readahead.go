@@ -29,6 +29,9 @@ type pageReader struct {
 
 func (r *pageReader) isRunning() bool { return r.pages != nil }
 
+// hasFailed reports whether no page has arrived since the last failure.
+func (r *pageReader) hasFailed() bool { return r.pause > 0 }
+
 // readerJob is what the readers of one scan have in common.
 type readerJob struct {
 	pacer   *pacer

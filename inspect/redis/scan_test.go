@@ -127,6 +127,46 @@ func TestMatchedPassesFindLocksAheadOfASlowPass(t *testing.T) {
 	})
 }
 
+func TestAScanOfOnlyLockNamesSuspendsTheOthers(t *testing.T) {
+	for _, tt := range []struct {
+		name           string
+		rtt            time.Duration
+		maxConnections int
+	}{
+		{name: "far away", rtt: 200 * time.Millisecond},
+		{name: "nearby", rtt: nearbyRTT},
+		{name: "without a second connection", rtt: laptopRTT, maxConnections: 1},
+	} {
+		simulate(t, tt.name, func(t *testing.T) {
+			server := keyspace(1_000_000, tt.rtt)
+			server.locks[999_000] = "orders:lock"
+			server.maxConnections = tt.maxConnections
+			search := server.search(t, "lock:*")
+			search.Discover = true
+			search.watch(t, 2*time.Second, nil)
+
+			search.probe.OnlyLockNames = func() bool { return true }
+			search.watch(t, time.Second, nil)
+			before := search.Last.Percent
+			server.takeUsage()
+			for start := time.Now(); search.Last.Passes == 0 && search.Last.LockNamesPercent < 100; {
+				if time.Since(start) > 10*time.Minute {
+					t.Fatalf("%+v", search.Last)
+				}
+				search.watch(t, time.Second, nil)
+			}
+
+			search.requireAll(t, server)
+			p := search.Last
+			u := server.takeUsage()
+			isSuspended := p.Passes == 0 && p.Percent == before && p.MatchPercent == 100 && u.bytes < 100_000
+			if isSuspended != (tt.maxConnections == 0) {
+				t.Errorf("%+v after %d%%: %+v", p, before, u)
+			}
+		})
+	}
+}
+
 func TestAllPassesShareOneBudget(t *testing.T) {
 	labtest.NotQuick(t)
 	const length = 2 * time.Second

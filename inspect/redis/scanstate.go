@@ -15,9 +15,12 @@ type scanState struct {
 	scanScope
 	store.Progress
 
-	pass     // the main one
-	reader   pageReader
-	matched  []*matchedPass
+	pass    // the main one
+	reader  pageReader
+	matched []*matchedPass
+	// wantsOnlyLocks is [Options.OnlyLockNames] for this poll, during the first pass.
+	wantsOnlyLocks bool
+
 	pacer    *pacer
 	origin   cursorOrigin
 	restarts int // because the server was another one

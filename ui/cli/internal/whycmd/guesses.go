@@ -78,7 +78,7 @@ func (n *lockWordSearch) add(name string) {
 	}
 }
 
-// unlisted returns the names to read, one of each group in turn. The scan must have ended.
+// unlisted returns the names to read, one of each group in turn.
 func (n *lockWordSearch) unlisted(listed []*inspect.Lock, skippedGlobs []string) (names []scannedName, hasMore bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -1,0 +1,161 @@
+package whycmd
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+const (
+	// longestSearch is the limit of the whole run.
+	longestSearch = 2 * time.Minute
+	// watchOfFound is for how long a lock that the search finds can become a problem. A usual run gives one as long.
+	watchOfFound = extendedLimit - defaultLimit
+)
+
+// longSearch goes on after a first answer without a problem, until the scan of lock names is complete.
+type longSearch struct {
+	// isAllowed says that a person reads the output, and has not set the time. A script relies on the usual time.
+	isAllowed bool
+	hasBegun  atomic.Bool // the scan reads it
+	hasEnded  bool
+
+	first *diagnosis.Survey
+	known map[string]bool // the keys that the first answer has checked
+	// foundAt has when each other key was first listed, or zero once it has been watched for watchOfFound.
+	foundAt map[string]time.Time
+	late    extension
+}
+
+// begin reports whether the search goes on after the survey with which a usual run would end.
+func (l *longSearch) begin(s *diagnosis.Survey) bool {
+	if !l.isAllowed || s.Count() > 0 || !s.AwaitsLockNames() {
+		return false
+	}
+	s.ScanGoesOn = true
+	l.first = s
+	l.known = make(map[string]bool, len(s.Locks))
+	for _, lock := range s.Locks {
+		l.known[lock.ID.Key] = true
+	}
+	l.foundAt = make(map[string]time.Time)
+	l.hasBegun.Store(true)
+	return true
+}
+
+// mayAlarm is [diagnosis.Run.MayAlarm].
+func (l *longSearch) mayAlarm(key string) bool {
+	at, wasListed := l.foundAt[key]
+	return !l.known[key] && (!wasListed || !at.IsZero())
+}
+
+// isOver takes each survey of the search.
+func (l *longSearch) isOver(s *diagnosis.Survey) bool {
+	l.hasEnded = l.hasEnded || s.Stalled || len(s.Blockers) > 0 || l.hasLastingProblem(s)
+	if l.hasEnded {
+		return true
+	}
+	l.noteLocks(s)
+	if !s.AwaitsLockNames() && s.Scan.Pending == 0 {
+		l.hasEnded = s.Count() > 0 || l.late.isOver(s)
+	}
+	return l.hasEnded
+}
+
+// hasLastingProblem waits until the end of a lock's watch, as a usual run does. Its first reads may mislead.
+func (l *longSearch) hasLastingProblem(s *diagnosis.Survey) bool {
+	return slices.ContainsFunc(s.Problems, func(c diagnosis.Case) bool {
+		at, wasListed := l.foundAt[c.Lock.ID.Key]
+		return wasListed && s.At.Sub(at) >= watchOfFound
+	})
+}
+
+func (l *longSearch) noteLocks(s *diagnosis.Survey) {
+	for _, lock := range s.Locks {
+		at, wasListed := l.foundAt[lock.ID.Key]
+		if !wasListed {
+			l.foundAt[lock.ID.Key] = s.At
+		} else if !at.IsZero() && s.At.Sub(at) >= watchOfFound {
+			l.foundAt[lock.ID.Key] = time.Time{}
+		}
+	}
+}
+
+// hasNews reports whether the last survey is worth a second answer.
+func (l *longSearch) hasNews(s *diagnosis.Survey) bool {
+	isNew := func(c diagnosis.Case) bool { return !l.known[c.Lock.ID.Key] }
+	switch {
+	case s.Count() > 0, s.Stalled, slices.ContainsFunc(s.Suspects, isNew):
+		return true
+	case s.Interrupted:
+		return false
+	}
+	hasOtherGuesses := s.GuessLine(words.Voice{}) != l.first.GuessLine(words.Voice{})
+	return hasOtherGuesses || s.AwaitsLockNames()
+}
+
+// withoutWithheldAlarms leaves out the locks whose alarm the answer has withheld, so that no later command repeats it.
+func withoutWithheldAlarms(s *diagnosis.Survey) []*inspect.Lock {
+	reported := make(map[*inspect.Lock]bool, len(s.Problems))
+	for _, c := range s.Problems {
+		reported[c.Lock] = true
+	}
+	return slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool {
+		return l.Status().Problem() && !reported[l]
+	})
+}
+
+// searchGoesOn follows the first answer.
+var searchGoesOn = "dlock now finishes the scan of lock names, within " + diagnosis.Duration(longestSearch) +
+	" in all. Ctrl+C stops it."
+
+func searchProgress(s *diagnosis.Survey) string {
+	activity := "Watching the locks found"
+	if s.AwaitsLockNames() {
+		activity = fmt.Sprintf("Scanning lock names (%d%%)", s.LockNamesPercent())
+	}
+	return fmt.Sprintf("%s, %s of up to %s: %s. Ctrl+C stops.", activity,
+		text.Duration(s.Elapsed().Truncate(time.Second)), diagnosis.Duration(longestSearch),
+		output.Count(s.Count(), "problem"))
+}
+
+// searchResult says how the search has ended, and introduces the second answer if there is one.
+func searchResult(s *diagnosis.Survey, hasNews bool) text.Safe {
+	elapsed := diagnosis.Duration(s.Elapsed())
+	end := "The scan of lock names was complete after " + elapsed + "."
+	percent := s.LockNamesPercent()
+	if percent < 100 {
+		end = "The scan of lock names stopped after " + elapsed + onlyAt(percent) + "."
+	}
+	if hasNews {
+		return end + " The answer is now:"
+	}
+	return end + " It found no problem, and no other suspect."
+}
+
+// onlyAt is "" for a server that does not report its size.
+func onlyAt(percent int) text.Safe {
+	if percent == 0 {
+		return ""
+	}
+	return ", at " + words.Number(percent) + "%"
+}
+
+// printNote prints a paragraph after a blank line.
+func printNote(f *cmdutil.Factory, note text.Safe, isFollowed bool) error {
+	page := f.NewPage(f.Stdout)
+	page.Line("")
+	page.Paragraph(0, note)
+	if isFollowed {
+		page.Line("")
+	}
+	return page.Print(f.Stdout)
+}
