@@ -33,7 +33,8 @@ func (c *child) observe() {
 		_, err := syscall.Wait4(c.pid, &status, syscall.WUNTRACED, nil)
 		switch {
 		case errors.Is(err, syscall.EINTR):
-		case err == nil && status.Stopped():
+		case err == nil && !status.Exited() && !status.Signaled():
+			// On macOS and the BSDs, Stopped is false after SIGSTOP.
 			c.mu.Lock()
 			c.stopped = true
 			close(c.change)

@@ -122,16 +122,28 @@ func (g *Group) wait(started chan<- error, events chan<- Event) {
 		case err != nil:
 			events <- Event{Exited: true, Code: exit.Failure}
 			return
-		case status.Stopped():
-			events <- Event{Signal: status.StopSignal()}
-		case status.Signaled():
-			events <- Event{Exited: true, Signal: status.Signal(), Code: 128 + int(status.Signal())}
-			return
-		case status.Exited():
-			events <- Event{Exited: true, Code: status.ExitStatus()}
-			return
+		default:
+			e := eventOf(status)
+			events <- e
+			if e.Exited {
+				return
+			}
 		}
 	}
+}
+
+// eventOf translates the result of a wait without WCONTINUED, which is an exit or a stop.
+func eventOf(status syscall.WaitStatus) Event {
+	switch {
+	case status.Signaled():
+		return Event{Exited: true, Signal: status.Signal(), Code: 128 + int(status.Signal())}
+	case status.Exited():
+		return Event{Exited: true, Code: status.ExitStatus()}
+	case status.Stopped():
+		return Event{Signal: status.StopSignal()}
+	}
+	// On macOS and the BSDs, Go reports a stop by this signal as Continued.
+	return Event{Signal: syscall.SIGSTOP}
 }
 
 // inShell runs a file without "#!" as execvp does.
