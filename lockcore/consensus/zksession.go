@@ -3,13 +3,11 @@ package consensus
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"io"
 	"log"
 	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -152,7 +150,7 @@ func (w *zkWire) greeting() error {
 	switch {
 	case !limit.Stop():
 		err = node.ErrTimeout
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+	case node.ClosedByPeer(err):
 		err = &Error{
 			Kind: node.NotServing,
 			Text: "the server closed the connection; it may lack a quorum, require TLS (zks://), or not be ZooKeeper",

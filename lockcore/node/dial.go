@@ -110,7 +110,7 @@ type tlsConn struct{ *tls.Conn }
 
 func (c *tlsConn) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
-	if errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
+	if hasErrno(err, systemErrnos.closed) {
 		var remote *net.OpError
 		if _, why := c.Conn.Read(make([]byte, 1)); errors.As(why, &remote) && remote.Op == "remote error" {
 			err = why

@@ -5,13 +5,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"io"
 	"net"
 	"os"
 	"regexp"
 	"strings"
 	"sync"
-	"syscall"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -199,7 +197,7 @@ func explainStage(s *StageError) string {
 		what = "not a valid Redis reply"
 	case s.Stage == Dial && kind == TimedOut:
 		what = "connection timeout"
-	case (s.Stage == TLS || s.Stage == Hello) && hungUp(s.Err):
+	case (s.Stage == TLS || s.Stage == Hello) && ClosedByPeer(s.Err):
 		what = explainEarlyClose(s)
 	case s.Stage == TLS:
 		what = explainTLS(s.Err)
@@ -251,14 +249,12 @@ func explainCause(err error) string {
 		}
 		return "timed out"
 	case Unreachable:
+		cause := systemErrnos.explain(err)
+		if cause != "" {
+			return cause
+		}
 		var dns *net.DNSError
 		switch {
-		case errors.Is(err, syscall.ECONNREFUSED):
-			return "connection refused"
-		case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-			return "connection closed by the server"
-		case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-			return "no route to host"
 		case errors.Is(err, os.ErrNotExist):
 			return "no such socket"
 		case errors.As(err, &dns):

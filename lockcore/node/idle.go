@@ -67,7 +67,7 @@ func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error
 	for closed := 0; idle && closed <= c.poolSize; closed++ {
 		err := next(ctx, request{[]redis.Cmder{redis.NewStatusCmd(ctx, "ping")}, r.piped})
 		_, inSetup := errors.AsType[*StageError](err)
-		idle = hungUp(err) && !inSetup
+		idle = ClosedByPeer(err) && !inSetup
 		if !idle && (inSetup || Classify(err).Unanswered()) {
 			return r.fail(err)
 		}

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -16,10 +15,6 @@ import (
 // SUBSCRIBE, and sends a script to the server of its first key, whichever has the other keys.
 var errProxy = errors.New("this is a proxy such as twemproxy: " +
 	"it replies to PING and closes the connection on HELLO; connect to the Redis server behind it")
-
-func hungUp(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
-}
 
 // proxyHook tells a proxy from a port that wants TLS. Both close the connection on HELLO.
 type proxyHook struct {
@@ -42,7 +37,7 @@ func (h *proxyHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		}
 		if _, replied := errors.AsType[redis.Error](err); err == nil || replied {
 			h.greeted.Store(true)
-		} else if hungUp(err) && (h.proxy.Load() || h.probe(ctx)) {
+		} else if ClosedByPeer(err) && (h.proxy.Load() || h.probe(ctx)) {
 			h.proxy.Store(true)
 			return errProxy
 		}
@@ -68,5 +63,5 @@ func closesOnHello(conn net.Conn) bool {
 	if err == nil {
 		_, err = conn.Read(make([]byte, 1))
 	}
-	return hungUp(err)
+	return ClosedByPeer(err)
 }

@@ -122,7 +122,7 @@ func (h stageHook) stageFailure(cmd redis.Cmder, err error) error {
 	args := cmd.Args()
 	switch strings.ToLower(cmd.Name()) {
 	case "hello":
-		if h.plaintext && hungUp(err) {
+		if h.plaintext && ClosedByPeer(err) {
 			err = h.node.plaintextFailure(err)
 		}
 		return helloFailure(err)

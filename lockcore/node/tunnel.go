@@ -44,10 +44,10 @@ func (n *Node) tunnel(ctx context.Context, network, addr string, c *tls.Config) 
 	}
 
 	_ = raw.Close()
-	if !first.came && !hungUp(err) || errors.Is(err, errNoRedis) {
+	if !first.came && !ClosedByPeer(err) || errors.Is(err, errNoRedis) {
 		stage = Via
 	}
-	if c == nil && hungUp(err) {
+	if c == nil && ClosedByPeer(err) {
 		err = n.plaintextFailure(err)
 	}
 	return nil, &StageError{stage, err}

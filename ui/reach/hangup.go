@@ -2,12 +2,11 @@ package reach
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net"
-	"syscall"
 	"time"
 
+	"dlock/lockcore/node"
 	"dlock/ui/shell"
 )
 
@@ -47,8 +46,7 @@ func (c *hangUpConn) Write(b []byte) (int, error) {
 }
 
 func (c *hangUpConn) check(err error) {
-	closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
-	if closed && c.Pending() {
+	if node.ClosedByPeer(err) && c.Pending() {
 		c.tunnel.hungUp.Store(c.addr, true)
 		time.AfterFunc(pause, func() { c.tunnel.hungUp.Delete(c.addr) })
 	}
