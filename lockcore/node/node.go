@@ -122,6 +122,7 @@ type Node struct {
 	lender   *redis.ClusterClient // the program's, of a borrowed cluster and its servers
 
 	monitorRejected atomic.Bool
+	resetLosesLogin atomic.Bool // see errLoginLost
 	endpoint        endpoint
 
 	mu        sync.Mutex

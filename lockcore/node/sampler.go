@@ -3,7 +3,9 @@ package node
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,7 +15,7 @@ import (
 //
 // A sample is one write: INFO, SUBSCRIBE, MONITOR, WAIT, INFO, RESET and HELLO. The server therefore ends it whatever
 // happens to this process. If the next sample arrives during the WAIT, the server starts it directly after
-// the HELLO, before it runs another client's command.
+// the HELLO, before it runs another client's command. See [Sampler.IsSingle] for the servers where that is impossible.
 //
 // Request and Close may be called during a Read. After any error, a Sampler can only be closed.
 type Sampler struct {
@@ -22,7 +24,6 @@ type Sampler struct {
 	input    timedReader
 	resetErr error
 	hasInfo  bool
-	// isSingle says that the first sample ends with QUIT.
 	isSingle bool
 	// length is that of the sample that was requested last.
 	length time.Duration
@@ -47,7 +48,7 @@ const (
 
 // SampleStart is what a server reports as it starts a sample.
 type SampleStart struct {
-	// Info is the reply to INFO, or "" if the server rejects INFO or RESET.
+	// Info is the reply to INFO, or "" if the server rejects INFO or the sampler is single.
 	Info string
 	// Missed is the number of commands that the server has run since the previous sample, if Counted is true.
 	Missed  int64
@@ -57,13 +58,11 @@ type SampleStart struct {
 // OpenSampler connects to one server, and tests all commands of a sample except MONITOR. A failure of one is
 // a [StageError] with its name. The end of ctx closes the connection.
 func (n *Node) OpenSampler(ctx context.Context) (*Sampler, error) {
-	s := &Sampler{node: n}
-	_, err := n.openMonitor(ctx, func(m *monitor) error {
-		s.conn = m
-		s.input.conn = m.conn
-		m.Reset(&s.input)
-		return s.testCommands(ctx)
-	})
+	s, err := n.openSampler(ctx)
+	if errors.Is(err, errLoginLost) {
+		n.resetLosesLogin.Store(true)
+		s, err = n.openSampler(ctx)
+	}
 	if err != nil {
 		n.monitorRejected.Store(isRejection(err))
 		return nil, err
@@ -71,16 +70,46 @@ func (n *Node) OpenSampler(ctx context.Context) (*Sampler, error) {
 	return s, nil
 }
 
+// errLoginLost means that HELLO cannot restore the user after RESET. A server logs a client in by its certificate
+// only during the TLS handshake.
+var errLoginLost = errors.New("RESET has ended the login")
+
+func (n *Node) openSampler(ctx context.Context) (*Sampler, error) {
+	s := &Sampler{node: n, isSingle: n.resetLosesLogin.Load()}
+	_, err := n.openMonitor(ctx, func(m *monitor) error {
+		s.conn = m
+		s.input.conn = m.conn
+		m.Reset(&s.input)
+		if s.isSingle { // RESET is known to work
+			return s.testPrecautions()
+		}
+		return s.testCommands(ctx)
+	})
+	return s, err
+}
+
+// testPrecautions tests the commands that limit a sample. It sends further commands in the same write, and leaves
+// their replies unread.
+func (s *Sampler) testPrecautions(further ...[]string) error {
+	commands := append([][]string{{"SUBSCRIBE", monitorChannel}, wait(0)}, further...)
+	if err := s.conn.call(s.patience(), commands...); err != nil {
+		return &StageError{"SUBSCRIBE", err}
+	}
+	return s.skipReplies("WAIT")
+}
+
 func (s *Sampler) testCommands(ctx context.Context) error {
 	hello, err := s.node.helloCommand(ctx)
 	if err != nil {
 		return err
 	}
-	commands := [][]string{{"SUBSCRIBE", monitorChannel}, wait(0), {"INFO", "stats"}, {"RESET"}, hello}
-	if err := s.conn.call(s.patience(), commands...); err != nil {
-		return &StageError{"SUBSCRIBE", err}
+	commands := [][]string{{"INFO", "stats"}, {"RESET"}, hello}
+	mayUseCertificate := s.node.hasCertificate() && !slices.Contains(hello, "AUTH")
+	if mayUseCertificate {
+		whoAmI := []string{"ACL", "WHOAMI"}
+		commands = [][]string{{"INFO", "stats"}, whoAmI, {"RESET"}, hello, whoAmI}
 	}
-	if err := s.skipReplies("WAIT"); err != nil {
+	if err := s.testPrecautions(commands...); err != nil {
 		return err
 	}
 	info, err := s.readInfo()
@@ -88,6 +117,14 @@ func (s *Sampler) testCommands(ctx context.Context) error {
 		return err
 	}
 	s.hasInfo = info != ""
+	if mayUseCertificate {
+		return s.readResetWithUsers()
+	}
+	return s.readReset()
+}
+
+// readReset reads the replies to the test of RESET and HELLO.
+func (s *Sampler) readReset() error {
 	if err := s.skipReplies("RESET"); isRejection(err) {
 		s.resetErr = s.node.redacted(err)
 		s.isSingle = true
@@ -97,11 +134,51 @@ func (s *Sampler) testCommands(ctx context.Context) error {
 	return s.skipReplies(Auth)
 }
 
+// readResetWithUsers also compares the users before and after, since HELLO succeeds if the default user has no password.
+func (s *Sampler) readResetWithUsers() error {
+	before, err := s.readUser()
+	if err != nil {
+		return err
+	}
+	if err := s.readReset(); Classify(err) == Unauthorized {
+		return errLoginLost
+	} else if err != nil {
+		return err
+	}
+	after, err := s.readUser()
+	if err == nil && after != before {
+		return errLoginLost
+	}
+	return err
+}
+
+// readUser returns the reply to ACL WHOAMI. A rejection serves as well, since it names the user.
+func (s *Sampler) readUser() (string, error) {
+	kind, words, err := s.conn.readReply()
+	switch {
+	case kind == '-':
+		return err.Error(), nil
+	case err != nil:
+		return "", &StageError{"ACL WHOAMI", err}
+	}
+	return strings.Join(words, ""), nil
+}
+
+// hasCertificate reports whether the node may present a client certificate.
+func (n *Node) hasCertificate() bool {
+	c := n.options.tlsFor(n.target)
+	return c != nil && (len(c.Certificates) > 0 || c.GetClientCertificate != nil)
+}
+
 // patience is the timeout of a reply. An idle server checks its timers at its hz setting, at least once a second.
 func (s *Sampler) patience() time.Duration { return s.node.timeout + time.Second }
 
-// ResetErr is the error with which the server rejects RESET, or nil. Without RESET, the connection ends with its
-// first sample, and only once that has been read.
+// IsSingle reports whether the connection ends with its first sample. That is so if the server rejects RESET, or
+// if RESET ends a login by certificate.
+func (s *Sampler) IsSingle() bool { return s.isSingle }
+
+// ResetErr is the error with which the server rejects RESET, or nil. Without RESET, a sample ends only once it
+// has been read.
 func (s *Sampler) ResetErr() error { return s.resetErr }
 
 // Close ends the running sample and the requested one.
@@ -161,7 +238,7 @@ func (s *Sampler) Next() (start SampleStart, err error) {
 
 // Read returns the lines of the running sample, then the integer reply to its WAIT, and then [io.EOF]. Any other
 // reply means that the sample has failed. The first and the last line are those of the sample's own commands, and
-// so have its times on the server's clock. Without RESET, that last line is missing.
+// so have its times on the server's clock. A single sample lacks that last line.
 func (s *Sampler) Read(p []byte) (int, error) {
 	if err := s.skipToLine(); err != nil {
 		return 0, s.node.redacted(err)

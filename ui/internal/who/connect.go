@@ -109,7 +109,7 @@ func refusalWithoutReset(err error) error {
 
 // endStream takes back the guards and the budget after a stream's last sample.
 func (s *server) endStream(last *sample) {
-	if !last.isComplete() || s.conn.ResetErr() != nil {
+	if !last.isComplete() || s.conn.IsSingle() {
 		s.disconnect()
 		return
 	}

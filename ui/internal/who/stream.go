@@ -142,7 +142,7 @@ func (st *stream) mayContinue(m *sample, now time.Time) bool {
 	isAffordable := d == sampleTime && st.budget.spares(settings.reserve, now)
 	fitsTwoSamples := st.guards.fit(2*sampleTime) == 2*sampleTime
 	checkIsRecent := now.Sub(m.opened) < 2*sampleTime // this process may have been suspended
-	return isWanted && isAffordable && fitsTwoSamples && checkIsRecent && st.conn.ResetErr() == nil
+	return isWanted && isAffordable && fitsTwoSamples && checkIsRecent && !st.conn.IsSingle()
 }
 
 // pipelinedReads are the commands of dlock's polls, as MONITOR writes them.
