@@ -45,7 +45,7 @@ func scanFinished(r who.Report) bool { return r.Polling != nil && r.Polling.Last
 func tracedIfPossible(r who.Report) bool {
 	refusal, refused := errors.AsType[*who.Refusal](r.Err)
 	if refused {
-		return refusal.Cause != who.Risky
+		return !refusal.Cause.YieldsToForce()
 	}
 	lacksTrace := func(s who.Server) bool { return s.Heard < time.Second || s.Err != nil }
 	return len(r.Servers) > 0 && !slices.ContainsFunc(r.Servers, lacksTrace)

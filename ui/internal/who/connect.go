@@ -102,7 +102,7 @@ func refusalWithoutReset(err error) error {
 	case err == nil:
 		return nil
 	case node.Classify(err) == node.Refused:
-		return &Refusal{Risky, "it rejects RESET", ", so it may not end a sample if dlock is suspended"}
+		return &Refusal{Unguarded, "it rejects RESET", ", so it may not end a sample if dlock is suspended"}
 	}
 	return monitorError(err)
 }

@@ -104,7 +104,7 @@ func (s *server) checkSafety(ctx context.Context, force bool) error {
 // pauseIfRisky takes the result of a check.
 func (s *server) pauseIfRisky(r Request, err error) {
 	refusal, ok := errors.AsType[*Refusal](err)
-	isRisky := ok && refusal.Cause == Risky
+	isRisky := ok && refusal.Cause.YieldsToForce()
 	if isRisky && r.Persistent && s.stopped == nil {
 		s.stopped = err
 		s.pause.begin(time.Now())
@@ -197,7 +197,7 @@ func (g *guards) assess(info serverInfo, rate float64, force bool) error {
 		return &Refusal{Risky, "the server is not a full Redis, and does not report its load",
 			", so dlock cannot check that a sample is safe"}
 	case info.missingField() != "":
-		return &Refusal{Risky, "the server does not fully report its load and memory",
+		return &Refusal{Unguarded, "the server does not fully report its load and memory",
 			" (its INFO lacks " + info.missingField() + "), so dlock cannot check that a sample is safe"}
 	case limit > 0 && g.longest < shortestSample:
 		freeMB := math.Ceil(max(1, free) / (1 << 20))

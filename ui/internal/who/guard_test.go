@@ -127,11 +127,11 @@ func TestImitationsOfRedisAreRefusedWithTheReason(t *testing.T) {
 		"WAIT returns":      {"WAIT", ":0\r\n", Unsupported, "WAIT returns before the timeout", 1},
 		"a message":         {"MONITOR", "+OK\r\n>3\r\n", Unsupported, "publishes on dlock:sample", 1},
 		"an oversized line": {"MONITOR", "+OK\r\n+" + line + strings.Repeat("x", 3*maxCommand) + "\r\n", Risky, "over 1 MB of MONITOR output", 1},
-		"no RESET":          {"RESET", "-ERR unknown command 'RESET'\r\n", Risky, "rejects RESET", 0},
+		"no RESET":          {"RESET", "-ERR unknown command 'RESET'\r\n", Unguarded, "rejects RESET", 0},
 		"RESET is denied":   {"RESET", "-NOPERM this user has no permissions to run the 'reset' command\r\n", Denied, "not allowed to trace", 0},
-		"no input buffer":   {"INFO", bulk(strings.Replace(fullInfo, "client_recent", "x", 1)), Risky, "lacks client_recent_max_input_buffer", 0},
-		"no maxmemory":      {"INFO", bulk(strings.Replace(fullInfo, "maxmemory", "x", 1)), Risky, "lacks maxmemory", 0},
-		"no CPU time":       {"INFO", bulk(strings.Replace(fullInfo, "used_cpu_user", "x", 1)), Risky, "lacks used_cpu_user", 0},
+		"no input buffer":   {"INFO", bulk(strings.Replace(fullInfo, "client_recent", "x", 1)), Unguarded, "lacks client_recent_max_input_buffer", 0},
+		"no maxmemory":      {"INFO", bulk(strings.Replace(fullInfo, "maxmemory", "x", 1)), Unguarded, "lacks maxmemory", 0},
+		"no CPU time":       {"INFO", bulk(strings.Replace(fullInfo, "used_cpu_user", "x", 1)), Unguarded, "lacks used_cpu_user", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -144,7 +144,7 @@ func TestImitationsOfRedisAreRefusedWithTheReason(t *testing.T) {
 			if got := monitors.Load(); got != c.monitors {
 				t.Errorf("MONITOR was sent %d times, want %d", got, c.monitors)
 			}
-			if c.cause == Risky {
+			if c.cause.YieldsToForce() {
 				_, _ = s.Follow(ctx, Request{Any: true, Force: true}, func(Report) { cancel() })
 				if monitors.Load() == c.monitors {
 					t.Error("Force did not sample")

@@ -284,7 +284,11 @@ const (
 	Denied                   // the user lacks [Permissions]
 	Risky                    // the server is under pressure; [Request.Force] samples it anyway
 	NoMonitor                // the server has no MONITOR, so no capture can be made either
+	Unguarded                // the server lacks what a precaution needs, so only [Request.Force] ever samples it
 )
+
+// YieldsToForce reports whether [Request.Force] samples the server anyway.
+func (c Cause) YieldsToForce() bool { return c == Risky || c == Unguarded }
 
 // Refusal is why a server is not sampled. Trying again at once does not help.
 type Refusal struct {

@@ -137,6 +137,7 @@ type result struct {
 	answers map[holdID]holder.Answer
 	capture *trace.Stats // nil for samples
 	damaged bool         // the capture lacks commands
+	forced  bool         // by --force
 	// existed has the named keys that some read has found, unless as data. A hold can end without any
 	// command for a sample to show.
 	existed map[string]bool
@@ -161,7 +162,11 @@ func (r *result) print(j *runLog, complete bool) {
 	if n := mute(j.Factory, &r.Report); n > 0 {
 		j.Warnf("--mute hides %s", output.Count(n, "unconfirmed finding"))
 	}
-	summary := func(page *output.Page) { printer{page, *r, j.Settings.Repeated()}.summary(j.Settings.Look.Match) }
+	repeated := j.Settings.Repeated()
+	if r.forced {
+		repeated = append([]string{"--force"}, repeated...)
+	}
+	summary := func(page *output.Page) { printer{page, *r, repeated}.summary(j.Settings.Look.Match) }
 	if j.Format != "json" {
 		j.show(summary)
 		return
@@ -251,7 +256,7 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	request.Budget = o.budget
 	j := &runLog{Factory: f}
 	defer j.closeLog()
-	r := result{named: named, span: span{planned: o.duration}, existed: make(map[string]bool)}
+	r := result{named: named, forced: o.force, span: span{planned: o.duration}, existed: make(map[string]bool)}
 	switch {
 	case o.duration > 0:
 		err = r.follow(ctx, j, in, request)
@@ -363,7 +368,7 @@ func samplingError(err error) error {
 	switch {
 	case !ok:
 		return exit.Errorf(exit.NoNode, "%s", err)
-	case refusal.Cause == who.Risky:
+	case refusal.Cause.YieldsToForce():
 		return exit.Errorf(exit.Refused, "%s; --force samples it anyway", err)
 	}
 	return exit.Errorf(exit.Refused, "%s", err)
