@@ -45,6 +45,8 @@ type backend struct {
 	audit     Audit
 	out       io.Writer
 	now       func() time.Time
+	// clipboard copies text with a program of the system, and reports success. It may be nil.
+	clipboard func(context.Context, string) bool
 	// tick ends in a tickedMsg of that generation after a while.
 	tick func(gen int, after time.Duration) cmd
 	// crashed takes a panic of a command's goroutine.
@@ -177,13 +179,16 @@ func failed(what text.Safe, err error) tea.Msg {
 	return noticedMsg{notice{text: what + ": " + words.Prose(err.Error()), bad: true}}
 }
 
-// copyText hands text to the terminal's clipboard. Whether the terminal takes
-// it cannot be known.
+// copyText hands text to the system's clipboard program, or else to the terminal.
+// Whether the terminal takes it cannot be known.
 func (w *backend) copyText(s string, what text.Safe) cmd {
 	return w.guarded(func() tea.Msg { return w.copied(s, what) })
 }
 
 func (w *backend) copied(s string, what text.Safe) tea.Msg {
+	if w.clipboard != nil && w.clipboard(w.ctx, s) {
+		return noticed("copied " + what)
+	}
 	if _, err := osc52.New(s).WriteTo(w.out); err != nil {
 		return failed("could not copy", err)
 	}

@@ -88,6 +88,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 	apps := fn.Map(deployments, func(d Other) *App {
 		recording, _ := d.Source.(Recording)
 		w := &backend{ctx: ctx, source: d.Source, recording: recording, lab: c.Lab, tour: c.Tour, audit: d.Config.Audit, out: out, now: time.Now, tick: realTick(ctx), stop: stopProcess, running: running}
+		w.clipboard = tty.CopyByProgram
 		app := newApp(d.Config, k, w, time.Now())
 		app.dress = func(theme string, ascii bool) (*screen.Styles, error) {
 			c := c
