@@ -151,12 +151,12 @@ func (l *Looker) poll(ctx context.Context, q store.Request) (r store.Report, err
 	for n := range names {
 		names[n] = q.About[n].Key
 	}
-	trip := &evidence.Trip{Sent: time.Now()}
+	trip := &evidence.Trip{Sent: store.Now()}
 	samples, err := l.Source.Read(ctx, names, trip.Sent)
 	if err != nil {
 		return r, err
 	}
-	trip.Received = time.Now()
+	trip.Received = store.Now()
 
 	locks := make(map[string]evidence.Sample, len(names))
 	for n, name := range names {
@@ -173,7 +173,7 @@ func (l *Looker) poll(ctx context.Context, q store.Request) (r store.Report, err
 }
 
 func isSearchDue(f *store.Find, retry bool) bool {
-	return f.Anew || retry || time.Since(f.Last.Began) >= f.Last.Every
+	return f.Anew || retry || store.Now().Sub(f.Last.Began) >= f.Last.Every
 }
 
 // spending estimates the server's time at 0.1 ms per lock at most, and attributes the rest to the network.
@@ -183,7 +183,7 @@ func spending(keys int, each time.Duration) store.Spending {
 }
 
 func (l *Looker) search(ctx context.Context, f *store.Find) ([]string, *store.Progress, error) {
-	now := time.Now
+	now := store.Now
 	if l.now != nil {
 		now = *l.now
 	}

@@ -14,6 +14,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/ensemble"
 	"dlock/inspect/evidence"
+	"dlock/inspect/store"
 	"dlock/lockcore/consensus"
 )
 
@@ -31,7 +32,7 @@ func (s *server) lease(ctx context.Context, id int64, at time.Time) (l lease, er
 		return l, nil
 	}
 
-	sent := time.Now()
+	sent := store.Now()
 	reply, err := s.client.Lease(ctx, id, true)
 	l.hidden = ensemble.Forbidden(err)
 	if l.hidden {
@@ -45,7 +46,7 @@ func (s *server) lease(ctx context.Context, id int64, at time.Time) (l lease, er
 	l.overdue = reply.Left+1 < reply.Granted/2
 	// A member that has only just become the leader reports an unlimited TTL.
 	left := time.Duration(max(0, min(reply.Left, 2*reply.Granted))) * time.Second
-	end := s.ends.note(id, left, evidence.Trip{Sent: sent, Received: time.Now()})
+	end := s.ends.note(id, left, evidence.Trip{Sent: sent, Received: store.Now()})
 	l.ttl = cmp.Or(end.Sub(at), 1) // 0 would mean no expiry
 
 	for _, key := range reply.Keys {

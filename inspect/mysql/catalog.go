@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/store"
 )
 
 // catalog is the server's state in one poll. Its times are by the server's clock.
@@ -63,7 +64,7 @@ func (r *reader) query(ctx context.Context, query string, row func(), columns ..
 func readCatalog(
 	ctx context.Context, conn *conn, s sources, last *catalog, earlier []awaitedLock, names []string,
 ) (*catalog, error) {
-	r := &reader{catalog: &catalog{sources: s, earlier: earlier, asked: time.Now()}, conn: conn}
+	r := &reader{catalog: &catalog{sources: s, earlier: earlier, asked: store.Now()}, conn: conn}
 	r.readServer(ctx)
 	r.readSessions(ctx, nil)
 	if last != nil && time.Now().Before(last.nextRead) {
@@ -92,7 +93,7 @@ func (r *reader) readServer(ctx context.Context) {
 	r.query(ctx, "SELECT UNIX_TIMESTAMP() + MICROSECOND(NOW(6)) / 1e6, @@read_only, @@innodb_read_only",
 		nil, &now, &readOnly, &innoDBReadOnly)
 
-	half := time.Since(r.asked) / 2
+	half := store.Now().Sub(r.asked) / 2
 	r.clock = evidence.ClockReading{
 		Known:  true,
 		Server: time.UnixMicro(int64(now * 1e6)),

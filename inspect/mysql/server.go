@@ -77,7 +77,7 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 	}
 	samples := s.samplesOf(c, locks, r)
 
-	trip := &evidence.Trip{Sent: c.asked, Received: time.Now()}
+	trip := &evidence.Trip{Sent: c.asked, Received: store.Now()}
 	report := r.AnswerFrom(samples, trip)
 	for i, q := range report.Answers {
 		// Earlier polls have not asked for this name, so the lock may have been held long before a waiter revealed it.

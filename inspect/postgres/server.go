@@ -6,7 +6,6 @@ package postgres
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -79,7 +78,7 @@ func (s *server) Look(ctx context.Context, r store.Request) store.Report {
 		s.markUnknown(samples, r.About)
 	}
 
-	report := r.AnswerFrom(samples, &evidence.Trip{Sent: c.asked, Received: time.Now()})
+	report := r.AnswerFrom(samples, &evidence.Trip{Sent: c.asked, Received: store.Now()})
 	report.Facts = c.facts()
 	report.Commands = c.queries
 	report.RTT = evidence.Known(2 * c.clock.Slack)

@@ -3,12 +3,12 @@ package redis
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/store"
 )
 
 func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
@@ -28,7 +28,7 @@ func (p *probe) scripter(ctx context.Context) redis.Scripter {
 func sendAction(ctx context.Context, client redis.Scripter, a evidence.Action) (effect dialect.Effect, err error) {
 	switch {
 	case a.Undo != nil:
-		effect, err = a.Undo.Run(ctx, client, time.Now)
+		effect, err = a.Undo.Run(ctx, client, store.Now)
 	case a.Script != nil:
 		effect, err = a.Script.Send(ctx, client)
 	default:

@@ -49,6 +49,12 @@ func clockJump(before, after evidence.ClockReading) (time.Duration, bool) {
 	return jump, jump.Abs() > minClockJump+before.Slack+after.Slack+elapsed.Abs()/1000
 }
 
+// withMonotonic restores the reading of a recent time that [store.Now] drops after a sleep, and that clockJump needs.
+func withMonotonic(t time.Time) time.Time {
+	now := time.Now()
+	return now.Add(t.Sub(now))
+}
+
 // reconnected reports whether a connection was opened since the facts were read. If so, the server may
 // have restarted and lost its keys.
 func (p *probe) reconnected() bool {
@@ -114,7 +120,7 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	ask("TIME", func(reply any) {
 		if t, ok := readTime(reply); ok {
 			half := received.Sub(sent) / 2
-			f.Clock = evidence.ClockReading{Known: true, Server: t, Ours: sent.Add(half), Slack: half}
+			f.Clock = evidence.ClockReading{Known: true, Server: t, Ours: withMonotonic(sent.Add(half)), Slack: half}
 		}
 	}, "time")
 	ask("ROLE", func(reply any) { f.Role, f.Master, f.Behind = readRole(reply) }, "role")

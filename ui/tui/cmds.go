@@ -13,6 +13,7 @@ import (
 
 	"dlock/demo"
 	"dlock/inspect"
+	"dlock/inspect/store"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/lockview"
@@ -84,7 +85,7 @@ func realTick(ctx context.Context) func(int, time.Duration) cmd {
 			case <-ctx.Done():
 				return nil
 			case <-time.After(after):
-				return timed{tickedMsg{gen}, time.Now()}
+				return timed{tickedMsg{gen}, store.Now()}
 			}
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 
 	"dlock/inspect"
+	"dlock/inspect/store"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -87,9 +88,9 @@ func Run(ctx context.Context, c Config, s Source) error {
 	}
 	apps := fn.Map(deployments, func(d Other) *App {
 		recording, _ := d.Source.(Recording)
-		w := &backend{ctx: ctx, source: d.Source, recording: recording, lab: c.Lab, tour: c.Tour, audit: d.Config.Audit, out: out, now: time.Now, tick: realTick(ctx), stop: stopProcess, running: running}
+		w := &backend{ctx: ctx, source: d.Source, recording: recording, lab: c.Lab, tour: c.Tour, audit: d.Config.Audit, out: out, now: store.Now, tick: realTick(ctx), stop: stopProcess, running: running}
 		w.clipboard = tty.CopyByProgram
-		app := newApp(d.Config, k, w, time.Now())
+		app := newApp(d.Config, k, w, store.Now())
 		app.dress = func(theme string, ascii bool) (*screen.Styles, error) {
 			c := c
 			c.Theme, c.ASCII = theme, ascii
@@ -106,7 +107,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 		tea.WithAltScreen(), tea.WithFPS(framesPerSecond), tea.WithOutput(out),
 		// The framework's own handler leaves SIGHUP out.
 		tea.WithoutSignalHandler(),
-		tea.WithFilter(stamp(time.Now, c.Debug)),
+		tea.WithFilter(stamp(store.Now, c.Debug)),
 	}
 	if c.Input != nil {
 		options = append(options, tea.WithInput(c.Input))
@@ -154,7 +155,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 		w, box := a.backend, newMailbox()
 		w.crashed = crashed
 		guard(func() {
-			watch(ctx, w.source, box.put, func(err error) { p.Send(w.address(timed{watchEndedMsg{err}, time.Now()})) })
+			watch(ctx, w.source, box.put, func(err error) { p.Send(w.address(timed{watchEndedMsg{err}, store.Now()})) })
 		})
 		guard(func() {
 			for {
@@ -162,7 +163,7 @@ func Run(ctx context.Context, c Config, s Source) error {
 				case <-ctx.Done():
 					return
 				case snap := <-box:
-					p.Send(w.address(timed{snapshotArrivedMsg{snap}, time.Now()}))
+					p.Send(w.address(timed{snapshotArrivedMsg{snap}, store.Now()}))
 				}
 			}
 		})
@@ -174,12 +175,12 @@ func Run(ctx context.Context, c Config, s Source) error {
 			case <-ctx.Done():
 				return
 			case s := <-c.Notices:
-				p.Send(timed{noticedMsg{notice{text: words.Prose(s), bad: true, waits: true}}, time.Now()})
+				p.Send(timed{noticedMsg{notice{text: words.Prose(s), bad: true, waits: true}}, store.Now()})
 			}
 		}
 	})
 	guard(func() {
-		control.Watch(ctx, func() { p.Send(timed{suspendAskedMsg{}, time.Now()}) }, func() { p.Send(timed{continuedMsg{}, time.Now()}) })
+		control.Watch(ctx, func() { p.Send(timed{suspendAskedMsg{}, store.Now()}) }, func() { p.Send(timed{continuedMsg{}, store.Now()}) })
 	})
 	guard(func() {
 		select {

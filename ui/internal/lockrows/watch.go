@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/store"
 )
 
 // Request selects the rows to read.
@@ -45,7 +46,7 @@ func watch(ctx context.Context, server Server, syntax Syntax, r Request, forScan
 	ctx, cancel := context.WithTimeout(ctx, r.Limit)
 	defer cancel()
 
-	w := watcher{Request: r, lastScan: time.Now().Add(forScans), window: window}
+	w := watcher{Request: r, lastScan: store.Now().Add(forScans), window: window}
 	w.lastRead = w.lastScan.Add(w.window)
 	result := &Result{Syntax: syntax}
 	w.session, result.Err = newSession(ctx, server, syntax)
@@ -115,7 +116,7 @@ func (w *watcher) run(ctx context.Context, tables []lockTable) []*watched {
 	}
 
 	for first := true; ctx.Err() == nil && len(unscanned)+len(pending) > 0; first = false {
-		if !first && time.Now().After(w.lastScan) {
+		if !first && store.Now().After(w.lastScan) {
 			unscanned = nil
 		}
 		if len(unscanned) > 0 {
@@ -124,7 +125,7 @@ func (w *watcher) run(ctx context.Context, tables []lockTable) []*watched {
 			unscanned = unscanned[1:]
 		}
 
-		if len(pending) == 0 || len(unscanned) > 0 && time.Now().Before(pending[0].due) {
+		if len(pending) == 0 || len(unscanned) > 0 && store.Now().Before(pending[0].due) {
 			continue
 		}
 		t := pending[0]
@@ -157,7 +158,7 @@ func (w *watcher) obstacle(t lockTable) Unread {
 // read scans a table, or reads its rows again. A table that fails is not tried again, since it may be
 // locked or too large.
 func (w *watcher) read(ctx context.Context, t *watched) {
-	began := time.Now()
+	began := store.Now()
 	rows, err := w.query(ctx, len(t.selected), w.selectHeld(t.lockTable, w.now(), t.records))
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -171,7 +172,7 @@ func (w *watcher) read(ctx context.Context, t *watched) {
 		return
 	}
 
-	t.read = time.Now()
+	t.read = store.Now()
 	if t.scanned.IsZero() {
 		w.keepScanned(ctx, t, rows)
 	} else {
@@ -199,7 +200,7 @@ func (w *watcher) keepScanned(ctx context.Context, t *watched, rows [][]value) {
 	t.truncated = len(rows) == MostRows
 	if t.truncated {
 		rows = w.withNewest(ctx, t.lockTable, rows)
-		t.read = time.Now()
+		t.read = store.Now()
 	}
 	for _, r := range rows {
 		if w.wants(t.lockTable, r) {

@@ -11,6 +11,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/store"
 	"dlock/inspect/trace"
 )
 
@@ -128,6 +129,17 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 	p.targetLongHolds(s)
 }
 
+// End takes the time at which the Watch was stopped, after its last snapshot. A pause that lasts until then, such as
+// a sleep of this machine, has no snapshot to end it.
+func (p *Polled) End(at time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	last := &p.polling.Last
+	if !last.At.IsZero() && at.Sub(last.At) > longestPollGap(last) {
+		p.polling.addBlind(last.At, at)
+	}
+}
+
 func longestPollGap(s *inspect.Snapshot) time.Duration { return 3*s.Interval + time.Second }
 
 // stalledSince returns the last reply of a needed node that polls have gone on without, although it is not down yet.
@@ -192,7 +204,7 @@ func (p *Polled) lacksQuorum() (lacks, polled bool) {
 func (p *Polled) current() inspect.Snapshot {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(p.polling.Last.At) > longestPollGap(&p.polling.Last) {
+	if store.Now().Sub(p.polling.Last.At) > longestPollGap(&p.polling.Last) {
 		return inspect.Snapshot{}
 	}
 	return p.polling.Last

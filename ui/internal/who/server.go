@@ -11,6 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"dlock/inspect/store"
 	"dlock/inspect/trace"
 	"dlock/lockcore/node"
 )
@@ -216,11 +217,11 @@ func (s *server) expiries(ctx context.Context, keys []string) map[string]trace.R
 // listClients reads CLIENT LIST, which costs up to 6 ms per thousand connections, at most
 // once per second and thousand connections.
 func (s *server) listClients(ctx context.Context) {
-	isRecent := time.Since(s.clientsAt) < time.Duration(len(s.clients))*time.Millisecond
+	isRecent := store.Now().Sub(s.clientsAt) < time.Duration(len(s.clients))*time.Millisecond
 	if isRecent || node.Classify(s.ClientsErr) == node.Forbidden {
 		return
 	}
-	asked := time.Now()
+	asked := store.Now()
 	text, err := s.node.Client().ClientList(ctx).Result()
 	s.ClientsErr = err
 	if err == nil {

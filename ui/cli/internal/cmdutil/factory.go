@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"dlock/inspect/store"
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/cli/internal/procgroup"
@@ -71,7 +72,7 @@ func NewFactory(env []string, stdin io.Reader, stdout, stderr io.Writer) *Factor
 		Stdout:     stdout,
 		Stderr:     stderr,
 		Terminal:   output.Terminal,
-		Now:        time.Now,
+		Now:        store.Now,
 		Identity:   func() audit.Identity { return audit.CurrentIdentity(e) },
 		ReadSecret: readTerminal,
 		Debug:      slog.New(slog.DiscardHandler),

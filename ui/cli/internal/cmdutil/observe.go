@@ -9,6 +9,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/store"
 	"dlock/ui/internal/who"
 	"dlock/ui/settings"
 	"dlock/ui/words"
@@ -97,6 +98,7 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 
 	limit, cancelLimit := context.WithTimeout(watching, o.Limit)
 	defer cancelLimit()
+	end := store.Now().Add(o.Limit)
 	if f.AwaitReport == nil {
 		// A short limit must not make a slower node count as unread before its timeout.
 		timeout := time.AfterFunc(f.Settings.Timeout, endConnecting)
@@ -123,7 +125,8 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 			if err != nil {
 				return who.Report{}, err
 			}
-			if enough {
+			// The timer of limit stands still while the machine sleeps.
+			if enough || report.At.After(end) {
 				cancelLimit()
 			}
 			hasEvidence := f.AwaitReport != nil && f.AwaitReport(report)
@@ -131,7 +134,9 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 				return report, nil
 			}
 		case <-watching.Done():
+			stopped := store.Now() // the last sample may take seconds to evaluate
 			running.Wait()
+			session.Polled.End(stopped)
 			return session.Polled.Join(*sampled.Load(), o.Named), nil
 		}
 	}

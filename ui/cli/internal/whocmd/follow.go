@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/store"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/who"
@@ -34,7 +35,7 @@ func (r *result) follow(ctx context.Context, j *runLog, in *cmdutil.Connection, 
 		Limit:    r.planned,
 		Interval: time.Second,
 		Connected: func(first inspect.Snapshot) {
-			r.began = time.Now()
+			r.began = store.Now()
 			r.noteExisting(first.Locks...)
 			j.openLog(r.began)
 			r.log = j.logName()
