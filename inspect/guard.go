@@ -1,6 +1,8 @@
 package inspect
 
 import (
+	"context"
+
 	"dlock/inspect/judge"
 	"dlock/inspect/poll"
 )
@@ -14,6 +16,9 @@ type (
 
 // MaxGuarded is up to how many keys a [Guard] watches one by one. It watches more in batches.
 const MaxGuarded = poll.MaxGuarded
+
+// AsPoll returns a context for a Get that is repeated during a prompt, see [poll.AsPoll].
+func AsPoll(ctx context.Context) context.Context { return poll.AsPoll(ctx) }
 
 // The changes, see [judge.Change].
 const (

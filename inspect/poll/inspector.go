@@ -135,7 +135,7 @@ func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
 
 // Get reads these keys and never scans. A key that no node has is returned as a Lock that is Expired, or
 // Unknown if unreachable nodes could change the verdict. A free lock that only the first in its queue can
-// acquire has the finding "reserved". Get always reads the values. While a Watch runs, the result includes
+// acquire has the finding "reserved". Get reads the values, unless [AsPoll]. While a Watch runs, the result includes
 // the lock's history, and the Watch is updated with what Get read. Errors and cancellation are as for
 // [Inspector.Look]. Once a quorum has replied, it waits only briefly for a node whose last request has timed out.
 //
@@ -162,7 +162,11 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 	}
 
 	i.throttle.skipUnresponsive(in)
-	in.startPoll(ctx, func(_ *member, j *job) { j.forceRead = everyKey })
+	in.startPoll(ctx, func(_ *member, j *job) {
+		if !isPoll(ctx) {
+			j.forceRead = everyKey
+		}
+	})
 	in.awaitReplies(ctx)
 	in.findParts(ctx, wanted)
 	in.confirm(ctx, false)

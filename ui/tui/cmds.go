@@ -17,6 +17,7 @@ import (
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/lockview"
+	"dlock/ui/tui/internal/releasedialog"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
 )
@@ -136,18 +137,21 @@ func (w *backend) setVisible(keys []string) cmd {
 
 // readLocks reads keys for a dialog. First it has the servers watch some of them, until dialog ends.
 // Afterwards it queries earlier guards for writes.
-func (w *backend) readLocks(dialog context.Context, t ticket, keys, watched []string, queried []*inspect.Guard) cmd {
+func (w *backend) readLocks(dialog context.Context, t ticket, e releasedialog.Effect) cmd {
 	return w.guarded(func() tea.Msg {
 		var guard *inspect.Guard
 		source, canGuard := w.source.(guarder)
-		if canGuard && watched != nil {
-			guard = source.Guard(dialog, watched...)
+		if canGuard && e.Guard != nil {
+			guard = source.Guard(dialog, e.Guard...)
 		}
-		ctx, cancel := context.WithTimeout(w.ctx, readTimeout+time.Duration(len(keys)-1)*readEach)
+		ctx, cancel := context.WithTimeout(w.ctx, readTimeout+time.Duration(len(e.Read)-1)*readEach)
 		defer cancel()
-		s, err := w.source.Get(ctx, keys...)
+		if e.AsPoll {
+			ctx = inspect.AsPoll(ctx)
+		}
+		s, err := w.source.Get(ctx, e.Read...)
 		written := make(map[*inspect.Guard]map[string]inspect.Change)
-		for _, g := range queried {
+		for _, g := range e.Query {
 			written[g] = source.Written(w.ctx, g)
 		}
 		return lockReadMsg{ticket: t, snap: s, err: err, guard: guard, written: written}

@@ -191,7 +191,7 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 			// Releases that are in flight when the program quits still need their connections.
 			guarding = a.guardContext()
 		}
-		cmds = append(cmds, a.backend.readLocks(guarding, ticket{a.dialogs, e.ID}, e.Read, e.Guard, e.Query))
+		cmds = append(cmds, a.backend.readLocks(guarding, ticket{a.dialogs, e.ID}, e))
 	case e.Copy != "":
 		cmds = append(cmds, a.backend.copyText(e.Copy, "the commands"))
 	case a.forbidden() == "": // the dialog does not open in read-only mode; this is a second check

@@ -35,6 +35,8 @@ type Effect struct {
 	// Read are keys to read from all nodes. The reply goes to OnRead with ID.
 	Read []string
 	ID   int
+	// AsPoll says that the read is periodic, and must not reset idle times more often than the view does.
+	AsPoll bool
 	// Guard are keys to watch from before that read until the dialog closes. The result goes to OnGuard.
 	Guard []string
 	// EndGuards says that the guards so far are no longer needed.
