@@ -59,6 +59,10 @@ type Plan struct {
 	undoes   *Lock             // the lock that an undo restores
 }
 
+// Source returns the plan's own copy of the lock that it was made from, or nil outside Redis. A caller with many
+// plans need not keep another.
+func (p Plan) Source() *Lock { return p.from }
+
 // Keys lists the keys that the plan may change, each once, the lock's own
 // first. They are raw bytes.
 func (p Plan) Keys() []string {
@@ -124,6 +128,9 @@ type Result struct {
 	// Freed is set if the lock is free: a quorum of nodes stores nothing for the key, not even other
 	// holders of a shared lock, and it is not reserved for a waiter.
 	Freed bool
+	// Unverified says that the lock may be free although Freed is false: that depends on nodes which could not
+	// be read after the release.
+	Unverified bool
 	// Reacquired says that the lock was released and a client has acquired it since,
 	// possibly with the same value. A second release would end that client's hold.
 	Reacquired bool

@@ -6,17 +6,20 @@ import (
 	"dlock/inspect"
 )
 
-func TestFreedIsUnknownAfterAFailedCheck(t *testing.T) {
-	r := inspect.Result{Nodes: []inspect.NodeOutcome{{Outcome: inspect.OutReleased}}}
-	if got := Freed(&r); got == nil || *got {
-		t.Errorf("after a check that found the key: %v", got)
-	}
-	r.Nodes[0].Unchecked = true
-	if Freed(&r) != nil {
-		t.Error("a failed check gave a verdict")
-	}
-	r.Freed = true // by the other nodes
-	if got := Freed(&r); got == nil || !*got {
-		t.Errorf("with a quorum that was checked: %v", got)
+func TestFreedIsNullIfItIsUnknown(t *testing.T) {
+	for name, c := range map[string]struct {
+		result inspect.Result
+		want   *bool
+	}{
+		"free":         {inspect.Result{Outcome: inspect.OutReleased, Freed: true}, new(true)},
+		"held again":   {inspect.Result{Outcome: inspect.OutReleased}, new(false)},
+		"failed check": {inspect.Result{Outcome: inspect.OutReleased, Unverified: true}, nil},
+		"lost reply":   {inspect.Result{Outcome: inspect.OutNotReached, Unverified: true}, nil},
+		"interrupted":  {inspect.Result{Outcome: inspect.OutNotSent}, nil},
+	} {
+		got := Freed(&c.result)
+		if (got == nil) != (c.want == nil) || got != nil && *got != *c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"io"
-	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -186,9 +185,9 @@ func (a *Attempt) describeExecution(r *jsonAttempt) {
 	}
 }
 
-// Freed is whether a release has left the lock free, or nil if the check afterwards failed.
+// Freed is whether a release has left the lock free, or nil if that is unknown.
 func Freed(r *inspect.Result) *bool {
-	if !r.Freed && slices.ContainsFunc(r.Nodes, func(n inspect.NodeOutcome) bool { return n.Unchecked }) {
+	if r.Unverified || r.Outcome == inspect.OutNotSent {
 		return nil
 	}
 	return new(r.Freed)
