@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -46,11 +48,40 @@ func (a logFile) append(line []byte) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(fitLine(f, line))
-	if err = cmp.Or(err, f.Close()); err != nil {
+	if err = cmp.Or(appendWhole(f, line), f.Close()); err != nil {
 		return errors.New(settings.OSReason(err))
 	}
 	return nil
+}
+
+// appendWhole takes back what a failed write has left, since a reader such as jq stops at a part of a line.
+func appendWhole(f *os.File, lines []byte) error {
+	isExclusive := awaitTurn(f)
+	lines = fitLine(f, lines)
+	before, statErr := f.Stat()
+	written, err := f.Write(lines)
+	if err == nil || statErr != nil || !isExclusive {
+		return err
+	}
+	after, statErr := f.Stat()
+	if statErr == nil && after.Size() == before.Size()+int64(written) { // else another program has written too
+		_ = f.Truncate(before.Size()) // after a failure the next write closes the line
+	}
+	return err
+}
+
+// awaitTurn keeps other dlock processes from changing the file's end until f is closed, and reports whether it could.
+// It does not wait for long, since a suspended process must not stop a release.
+func awaitTurn(f *os.File) bool {
+	const attempts, pause = 200, 5 * time.Millisecond
+	for range attempts {
+		locked, isBusy := tryLock(f)
+		if !isBusy {
+			return locked
+		}
+		time.Sleep(pause)
+	}
+	return false
 }
 
 // openAppend opens a file to append to. A pipe is rejected: a release would block on its reader,
@@ -116,12 +147,16 @@ func checkAuditLog(name string) error {
 	head := []byte(`{"schema":1,"at":"`)
 	isCutRecord := bytes.HasPrefix(start, head) && !bytes.Contains(start, []byte("\n")) && !json.Valid(start)
 	torn := bytes.HasPrefix(head, start) || isCutRecord
-	// Every audit record has this field, and no other file of dlock.
-	if !torn && !regexp.MustCompile(`"sudo_user"\s*:\s*(null|")`).Match(start) {
+	if !torn && !auditField().Match(start) {
 		return errors.New("it is not empty and is not an audit log")
 	}
 	return nil
 }
+
+// auditField matches a field that every audit record has, and no other file of dlock.
+var auditField = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`"sudo_user"\s*:\s*(null|")|"torn"\s*:\s*true`)
+})
 
 var errNoFile = errors.New("it is a pipe, directory or socket, not a file")
 
@@ -143,8 +178,8 @@ func restrict(f *os.File, own bool) (open bool, err error) {
 }
 
 // fitLine makes a line fit the end of a file. The line gets the file's encoding, which an
-// editor may have changed, and a newline before it if the last line lacks one, as after a
-// full disk. Else the line could not be read.
+// editor may have changed. If the last line is incomplete, as after a crash, what ends it comes first.
+// Else neither line could be read.
 func fitLine(f *os.File, line []byte) []byte {
 	info, err := f.Stat()
 	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
@@ -164,7 +199,7 @@ func fitLine(f *os.File, line []byte) []byte {
 		newline, _ = wide.NewEncoder().Bytes(newline)
 	}
 	if endsMidLine(r, newline) {
-		return append(newline, line...)
+		return slices.Concat(recordEnd(lastLine(r)), newline, line)
 	}
 	return line
 }

@@ -65,6 +65,8 @@ type entry struct {
 	Also []string `json:"also,omitempty"`
 	// Holder is the newest answer of the holder command about this token, if there is one.
 	Holder *document.HolderAnswer `json:"holder,omitempty"`
+	// Torn marks a line that was cut off; see [recordEnd].
+	Torn bool `json:"torn,omitempty"`
 }
 
 type nodeEntry struct {

@@ -158,3 +158,40 @@ func (r *recorded) Execute(_ context.Context, p inspect.Plan, _ bool) inspect.Re
 	r.executed = append(r.executed, p)
 	return inspect.Result{Plan: p, Outcome: inspect.OutReleased}
 }
+
+func TestATornLineIsClosedWhereverItWasCut(t *testing.T) {
+	t.Parallel()
+	const record = `{"schema":1,"at":"2026-03-14T12:30:05.000Z","operator":"é\"\\\u001b{[","sudo_user":null,"undo":true,` +
+		`"servers":["a","b"],"outcome":"released","freed":false,"nodes":[{"node":"n1","expires_in_ms":-12},{"node":"n2"}]}`
+	name := filepath.Join(t.TempDir(), "audit.jsonl")
+	for cut := 1; cut < len(record); cut++ {
+		end := recordEnd([]byte(record[:cut]))
+		var closed entry
+		if err := json.Unmarshal([]byte(record[:cut]+string(end)), &closed); end == nil || err == nil && !closed.Torn {
+			t.Errorf("%s is closed with %q", record[:cut], end)
+		}
+	}
+
+	for _, cut := range []int{3, 30, len(record) - 5} {
+		if err := os.WriteFile(name, []byte(record[:cut]), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		log, _, err := Open(name, Options{Now: time.Now, Operator: Identity{Name: "me@here"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := log.recordSending(inspect.Plan{ID: inspect.ID{Key: "later"}}); err != nil {
+			t.Fatal(err)
+		}
+		stored := clitest.ReadFile(t, name)
+		for line := range strings.Lines(stored) {
+			if !json.Valid([]byte(line)) || !strings.HasPrefix(stored, record[:cut]) {
+				t.Errorf("cut at %d: %s", cut, stored)
+			}
+		}
+		trail, err := Read(t.Context(), name, "")
+		if err != nil || len(trail.Releases) != 1 || trail.Releases[0].Key != "later" || trail.unreadable != 1 {
+			t.Errorf("cut at %d: %+v, %v", cut, trail, err)
+		}
+	}
+}

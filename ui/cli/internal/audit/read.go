@@ -94,7 +94,8 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 		}
 
 		var rec entry
-		if json.Unmarshal(line, &rec) != nil || rec.Operator == "" || rec.Outcome == "" {
+		isWhole := json.Unmarshal(line, &rec) == nil && !rec.Torn
+		if !isWhole || rec.Operator == "" || rec.Outcome == "" {
 			t.unreadable++
 			continue
 		}
