@@ -108,3 +108,60 @@ func TestAReleaseEndsTheAgeInAWatch(t *testing.T) {
 		t.Errorf("the next holder has held the lock since %v, before the release at %v", since, r.At)
 	}
 }
+
+func TestAGuardOutlastsAnIdleTimeout(t *testing.T) {
+	t.Parallel()
+	f, i := hand(t, lab.Process, 1)
+	server := f.clients[0]
+	f.exec(1, "config", "set", "timeout", 3)
+	keys := []string{"lock:same", "lock:written"}
+	for _, key := range keys {
+		f.set(key, "1", 0, 1)
+	}
+	guard := i.Guard(t.Context(), keys...)
+	same := confirmedUnder(t, i, guard, keys[0])
+	written := confirmedUnder(t, i, guard, keys[1])
+	f.set(keys[1], "1", 0, 1)
+
+	idle := labtest.Client(t, f.lab.Nodes()[0]).Conn()
+	defer idle.Close()
+	if err := idle.ClientSetName(t.Context(), "witness").Err(); err != nil {
+		t.Fatal(err)
+	}
+	labtest.Eventually(t, "the server to close an idle connection", func() bool {
+		clients, err := server.ClientList(t.Context()).Result()
+		return err == nil && !strings.Contains(clients, "name=witness")
+	})
+	if r := i.Execute(t.Context(), same, false); r.Outcome != OutReleased {
+		t.Errorf("the unchanged lock: %s: %+v", r.Outcome, r.Nodes)
+	}
+	if r := i.Execute(t.Context(), written, false); r.Change() != ChangeWritten {
+		t.Errorf("the written lock: %s: %+v", r.Outcome, r.Nodes)
+	}
+}
+
+func TestAGetAsAPollReadsOnlyAChangedValue(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{})
+	f.set("lock:a", "first", time.Hour, 1)
+	w := f.watch()
+	w.untilLock("the lock", "lock:a", ownedBy("first"))
+	w.betweenPolls(func() {
+		const gets = 50
+		before := calls(t, f.clients[0], "getrange")
+		for range gets {
+			if _, err := f.Get(AsPoll(t.Context()), "lock:a"); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if reads := calls(t, f.clients[0], "getrange") - before; reads == gets {
+			t.Errorf("%d reads of an unchanged value", reads)
+		}
+
+		f.set("lock:a", "second", 2*time.Hour, 1)
+		s, err := f.Get(AsPoll(t.Context()), "lock:a")
+		if err != nil || !ownedBy("second")(lock(t, s, "lock:a")) {
+			t.Errorf("the new holder is missing: %+v, %v", s.Locks, err)
+		}
+	})
+}

@@ -16,6 +16,7 @@ var (
 
 // WatchKey opens a connection to one server, on which WATCH has been sent for a key. The connection
 // closes when ctx ends. It never reconnects, since a new one would have forgotten the key.
+// While WATCH is its last command, that is repeated, so that no idle timeout closes the connection.
 // Options.PoolSize also bounds these connections: each may cost a tunnel's process.
 func (n *Node) WatchKey(ctx context.Context, key string) (*redis.Conn, error) {
 	return n.WatchKeys(ctx, []string{key})
@@ -43,6 +44,8 @@ func (n *Node) WatchKeys(ctx context.Context, keys []string) (*redis.Conn, error
 	options.PoolSize = 1
 	own := open(n.target, options)
 	own.nameless.Store(n.nameless.Load())
+	alive := newKeepAlive(n.Timeout())
+	own.client.AddHook(patientDialing{alive})
 	conn := own.client.(*redis.Client).Conn()
 
 	ctx, end := context.WithCancel(ctx)
@@ -59,6 +62,9 @@ func (n *Node) WatchKeys(ctx context.Context, keys []string) (*redis.Conn, error
 		end()
 		closeOwn() // before returning, so that a retry does not exceed the limit
 		return nil, err
+	}
+	if len(keys) > 0 {
+		alive.start(ctx, conn, keys[0])
 	}
 	return conn, nil
 }

@@ -1,0 +1,109 @@
+package node
+
+import (
+	"context"
+	"net"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// keepAliveInterval is below the idle timeouts of servers and proxies.
+const keepAliveInterval = 2 * time.Second
+
+// keepAlive keeps a connection that watches keys from being idle. It watches one of them again, which changes
+// nothing. Unlike PING that needs no further permission, and a proxy cannot answer it for the server.
+type keepAlive struct {
+	timeout time.Duration
+	// turn is taken for each request, and guards isWatching.
+	turn       chan struct{}
+	isWatching bool // the last command was WATCH, so no transaction is open
+	// isPending says that the repeated WATCH awaits its reply. It has no timeout: that would close the
+	// connection during a stall which is over before the watch is needed.
+	isPending atomic.Bool
+}
+
+type keepAliveKey struct{}
+
+func newKeepAlive(timeout time.Duration) *keepAlive {
+	return &keepAlive{timeout: timeout, turn: make(chan struct{}, 1), isWatching: true}
+}
+
+// start takes a connection that watches the key, and runs until ctx ends and closes it.
+func (k *keepAlive) start(ctx context.Context, conn *redis.Conn, key string) {
+	conn.AddHook(relay(k.inTurn))
+	own := context.WithValue(context.WithoutCancel(ctx), keepAliveKey{}, true)
+	go func() {
+		tick := time.NewTicker(keepAliveInterval)
+		defer tick.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick.C:
+				k.repeat(own, conn, key)
+			}
+		}
+	}()
+}
+
+func (k *keepAlive) repeat(ctx context.Context, conn *redis.Conn, key string) {
+	k.turn <- struct{}{}
+	defer func() { <-k.turn }()
+	if k.isWatching {
+		k.isPending.Store(true)
+		defer k.isPending.Store(false)
+		_ = conn.Do(ctx, "watch", key) // the next request fails if the connection is lost
+	}
+}
+
+// inTurn sends any other request, which times out if a repeated WATCH stays without a reply.
+func (k *keepAlive) inTurn(ctx context.Context, r request, next sender) error {
+	if ctx.Value(keepAliveKey{}) != nil {
+		return next(ctx, r)
+	}
+	select {
+	case k.turn <- struct{}{}:
+	case <-ctx.Done():
+		return r.fail(ctx.Err())
+	case <-time.After(k.timeout):
+		return r.fail(os.ErrDeadlineExceeded)
+	}
+	defer func() { <-k.turn }()
+	k.isWatching = r.cmds[len(r.cmds)-1].Name() == "watch"
+	return next(ctx, r)
+}
+
+// patientDialing is a hook that makes [patientConn] connections.
+type patientDialing struct{ alive *keepAlive }
+
+func (h patientDialing) DialHook(next redis.DialHook) redis.DialHook {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := next(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return patientConn{conn, h.alive}, nil
+	}
+}
+
+func (patientDialing) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
+
+func (patientDialing) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
+
+// patientConn has no deadline for the reply to a repeated WATCH. go-redis cannot lift it for one command.
+type patientConn struct {
+	net.Conn
+	alive *keepAlive
+}
+
+func (c patientConn) SetReadDeadline(t time.Time) error {
+	if c.alive.isPending.Load() {
+		t = time.Time{}
+	}
+	return c.Conn.SetReadDeadline(t)
+}
