@@ -68,5 +68,3 @@ func (l *Lock) libraryPhrase() string {
 	}
 	return l.Library
 }
-
-func humanBound(d time.Duration) string { return timetext.Bound(d) }

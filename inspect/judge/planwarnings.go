@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/timetext"
 )
 
 // WarningKind says what one of a plan's Warnings is about.
@@ -113,7 +114,7 @@ func (p *Plan) warnOfLibrary(l *Lock) {
 	if h := l.Habits; h.Recreates {
 		within := ""
 		if period := max(l.RenewalPeriod, h.Renews); period > 0 {
-			within = ", within " + humanBound(period)
+			within = ", within " + timetext.Bound(period)
 		}
 		p.warn(WarnOther,
 			fmt.Sprintf("%s recreates a deleted lock at its next renewal%s: check again after that, and stop the holder if it did.",

@@ -317,8 +317,6 @@ func (s *Sampler) readInfo() (string, error) {
 
 // commandCount returns 0 if a reply to INFO lacks the count.
 func commandCount(info string) int64 {
-	_, rest, _ := strings.Cut(info, "\ntotal_commands_processed:")
-	value, _, _ := strings.Cut(rest, "\n")
-	count, _ := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+	count, _ := strconv.ParseInt(InfoField(info, "total_commands_processed"), 10, 64)
 	return count
 }
