@@ -25,7 +25,7 @@ func TestDemoWithoutATerminalPrintsItsLocks(t *testing.T) {
 		`^Quorum lost: .*no worker can.* x +x +x `,
 		`^Healed: .*acquire locks again.*5 of 5`,
 		`^Stuck lock: .*Waiting for it: worker-.*\$ dlock ls .*HELD,stuck,blocking +lock:.*\$ dlock release lock:.* --hold expires:.*` +
-			`released.*The next holder is worker-`,
+			`released.*The queue moves again`,
 		`^Checker's verdict for redlock: `,
 	}
 	paragraphs := strings.Split(e.out, "\n\n")

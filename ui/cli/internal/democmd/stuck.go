@@ -75,7 +75,7 @@ func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, l
 	if stuck.Next == "" {
 		return nil
 	}
-	_, err = fmt.Fprintf(f.Stdout, stuckOutcome, stuck.Next, stuck.Worker)
+	_, err = fmt.Fprintf(f.Stdout, stuckOutcome, stuck.Worker)
 	return err
 }
 
@@ -99,7 +99,8 @@ Waiting for it: %s.
 dlock cannot see the crash. In this demo it flags a hold after %s.
 `
 
-const stuckOutcome = `The next holder is %s. This was safe because %s was dead: a release does not stop
+// stuckOutcome names no next holder: the release has named the one that it found, and holds are short.
+const stuckOutcome = `The queue moves again. This was safe because %s was dead: a release does not stop
 the holder, so always check the holder first.
 `
 
