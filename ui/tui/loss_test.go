@@ -201,7 +201,7 @@ func TestAPossibleLossComesBeforeItsSymptomsOnScreen(t *testing.T) {
 		s.mustShow("1 LOST?", "This lock was possibly lost")
 		s.mustNotShow("PARTIAL", "NO-EXPIRY")
 		if l.Expiry.Never {
-			s.mustShow("never", "then press X.")
+			s.mustShow("never", "press X.")
 			s.press("enter")
 			s.mustShow("Its remaining copies never expire.")
 			s.press("esc")

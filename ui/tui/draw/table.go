@@ -197,15 +197,21 @@ func (t *Table[R]) ofTitles() *Table[R] {
 	return &head
 }
 
-// Row adds a row's cells to a line, to which more may be added.
+// Row adds a row's cells to a line, to which more may be added. A column's Draw may reach into the
+// blanks before the text of a right-aligned Cell that follows it.
 func (t *Table[R]) Row(ln *Line, row R) *Line {
+	borrowed := 0
 	return t.cells(ln.To(t.Indent), t.Kit.Plain, func(c *Column[R]) {
 		if end := ln.Used + c.Width + c.Pad; c.Draw != nil {
 			c.Draw(ln, row, c.Width)
-			ln.To(end)
+			borrowed = ln.To(end).Used - end
 			return
 		}
 		st, s := c.Cell(row)
+		if c.Align == Right && borrowed > 0 {
+			c = &Column[R]{Align: Right, Pad: c.Pad, Width: max(text.Width(s), c.Width-borrowed)}
+		}
+		borrowed = 0
 		t.put(ln, c, st, s)
 	})
 }

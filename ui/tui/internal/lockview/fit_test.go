@@ -1,0 +1,73 @@
+package lockview
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+func TestNodesAndWaitersGetRoomBeforeTheCounts(t *testing.T) {
+	l := tuitest.PlainLock("lock:inventory:sku:55-0192", "hhhhh", time.Minute)
+	l.Owners[0].Name = "checkout-work-10"
+	l.Waiters = inspect.Known(2)
+	s := snapshotAt(0, l)
+	s.Target = tuitest.Fresh(5).Target
+	for w := 80; w <= 200; w++ {
+		for _, waiters := range []usage{inFewRows, inMostRows} {
+			v := new(View)
+			sc := show(v, s, w, 36)
+			v.seen.use[waitersColumn] = waiters
+			v.seen.use[rateColumn] = inMostRows
+			v.seen.use[refusedColumn] = inMostRows
+			head := tableLines(v, sc)[0]
+			hasCounts := strings.Contains(head, "ACQ/MIN") || strings.Contains(head, "REFUSED")
+			lacksNodes := w >= 120 && w < 160 && !strings.Contains(head, "n1 n2 n3 n4 n5")
+			if lacksNodes || hasCounts && !strings.Contains(head, "WAITERS") {
+				t.Errorf("in %d columns: %s", w, head)
+			}
+		}
+	}
+}
+
+func TestANameIsWholeWhileItsRowHasRoom(t *testing.T) {
+	held := tuitest.PlainLock("lock:inventory:sku:55-0192", "hhhhh", time.Minute)
+	held.Owners[0].Name = "worker-3"
+	free := tuitest.PlainLock("lock:mail:digest:tue", "hhhhh", time.Minute)
+	free.Owners[0].Name = "worker-7"
+	free.State = inspect.Expired
+	s := snapshotAt(0, held, free)
+	free.GoneAt = s.At.Add(-2 * time.Second)
+	s.Target = tuitest.Fresh(5).Target
+	v := new(View)
+	sc := show(v, s, 80, 24)
+	sc.Now = s.At
+	lines := tableLines(v, sc)
+	row := tuitest.LineWith(t, lines, "last: worker-7 ")
+	ttlEnd := strings.Index(lines[0], "TTL") + len("TTL")
+	if !strings.HasPrefix(string([]rune(row)[ttlEnd:]), " ago") {
+		t.Errorf("the name has moved the later columns:\n%s", strings.Join(lines, "\n"))
+	}
+
+	held.Owners[0].Name = "billing-worker-7f9c6d5b8-x2k4q.production.internal:4411"
+	s = snapshotAt(0, held)
+	s.Target = tuitest.Fresh(1).Target
+	v = new(View)
+	tuitest.LineWith(t, tableLines(v, show(v, s, 150, 36)), held.Owners[0].Name)
+}
+
+func TestTheSelectedLockHasOneLane(t *testing.T) {
+	for _, size := range [][2]int{{80, 24}, {120, 36}, {120, 60}, {200, 50}} {
+		v := new(View)
+		s := snapshotAt(0, heldLock("lock:a"))
+		s.Target = tuitest.Fresh(1).Target
+		sc := show(v, s, size[0], size[1])
+		v.MovedAt = s.At
+		view := strings.Join(v.Render(sc), "\n")
+		if !strings.Contains(view, "─ Holds ") || strings.Contains(view, " holds  ") || strings.Contains(view, "Holders of") {
+			t.Error(view)
+		}
+	}
+}
