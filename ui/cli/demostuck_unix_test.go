@@ -37,9 +37,9 @@ func followTheDemoToTheDrainedQueue(t *testing.T, kind lab.Kind) {
 
 	y.sees("to get a lock stuck")
 	y.types("b")
+	y.sees("Press X to release it, or $ to use a second terminal.")
+	y.types("$")
 	y.sees("export DLOCK_NODES='127.0.0.1:")
-	y.types("\f") // redraws the lines that have not changed since
-	y.sees("It is BLOCKING. Only the demo knows its holder is dead. Press X to release it.")
 	y.types("X")
 	y.sees("to confirm")
 	time.Sleep(500 * time.Millisecond) // the dialog ignores keys that come sooner
@@ -47,10 +47,8 @@ func followTheDemoToTheDrainedQueue(t *testing.T, kind lab.Kind) {
 	y.sees("enter to release")
 	time.Sleep(300 * time.Millisecond) // the dialog takes a quicker enter for a paste
 	y.types("\r")
-	y.sees("[ Close ]")
-	y.types("\x1b")
 	y.sees("has drained.")
-	y.types("4")
+	y.types("\x1b")
 	y.sees("none lost, no overlaps")
 
 	y.types("q")

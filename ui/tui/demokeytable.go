@@ -12,6 +12,106 @@ import (
 
 // This file has the rows of the key table that only a demo or a tour has.
 
+// demoStarters are the keys that start a part of the demo. They work on all its screens, in place of the live view's
+// keys with the same letters.
+func demoStarters() keyMap {
+	m := keyMap{
+		{
+			name:   "stuck-lock",
+			keys:   []string{"b"},
+			group:  groupDemo,
+			label:  "get a lock stuck",
+			hint:   "stuck lock",
+			weight: 72,
+			do:     (*App).makeStuck,
+			off:    func(a *App) text.Safe { return cmp.Or(demoSilent(a), a.demo.NoStuckLock()) },
+			idle:   func(a *App) bool { return a.demo.InSale() || a.demo.Latest.Stuck.Active() },
+		},
+		{
+			name:   "next-sale",
+			keys:   []string{"n"},
+			group:  groupDemo,
+			label:  "next flash sale",
+			hint:   "next sale",
+			weight: 77,
+			do:     func(a *App) cmd { return a.ask(demoview.Action{Sale: a.demo.NextSale()}) },
+			off:    demoSilent,
+			idle:   func(a *App) bool { return !a.demo.InSale() },
+		},
+		{
+			name:   "modes",
+			keys:   []string{"m"},
+			group:  groupDemo,
+			label:  "change locking mode",
+			hint:   "mode",
+			weight: 71,
+			do:     opens(demoview.MenuModes),
+			off:    demoSilent,
+		},
+		{
+			name:   "scenarios",
+			keys:   []string{"s"},
+			group:  groupDemo,
+			label:  "change scenario",
+			hint:   "scenario",
+			weight: 74,
+			do:     opens(demoview.MenuScenarios),
+			off:    demoSilent,
+		},
+		{
+			name:   "failures",
+			keys:   []string{"c"},
+			group:  groupDemo,
+			label:  "example failures",
+			hint:   "examples",
+			weight: 74,
+			do:     opens(demoview.MenuFailures),
+			off:    demoSilent,
+		},
+		{
+			name:   "slow-motion",
+			keys:   []string{"a"},
+			group:  groupDemo,
+			label:  "slow-motion acquisition",
+			hint:   "slow motion",
+			weight: 73,
+			do:     func(a *App) cmd { return a.slowMotion(false) },
+			undo:   func(a *App) text.Safe { return fn.OnlyIf(a.view == viewSlowMotion, "run again") },
+			off:    demoSilent,
+		},
+		{
+			name:   "tour",
+			keys:   []string{"t"},
+			group:  groupDemo,
+			label:  "start the guided tour",
+			hint:   "tour",
+			weight: 73,
+			do:     (*App).leaveForTour,
+		},
+	}
+	for _, b := range m {
+		b.startOnDemoScreen()
+	}
+	return m
+}
+
+// startOnDemoScreen makes a key turn to the demo's own screen first. Only that screen has room for its hint.
+func (b *binding) startOnDemoScreen() {
+	do := b.do
+	idle := b.idle
+	b.do = func(a *App) cmd {
+		a.goTo(viewDemo)
+		return do(a)
+	}
+	b.idle = func(a *App) bool {
+		isRepeat := b.undo != nil && b.undo(a) != ""
+		if a.view != viewDemo && !isRepeat {
+			return true
+		}
+		return idle != nil && idle(a)
+	}
+}
+
 func demoBindings() keyMap {
 	return keyMap{
 		{
@@ -23,18 +123,6 @@ func demoBindings() keyMap {
 			weight: 75,
 			do:     opens(demoview.MenuFaults),
 			off:    demoSilent,
-		},
-		{
-			name:   "stuck-lock",
-			keys:   []string{"b"},
-			in:     viewDemo,
-			group:  groupDemo,
-			label:  "get a lock stuck",
-			hint:   "stuck lock",
-			weight: 72,
-			do:     (*App).makeStuck,
-			off:    func(a *App) text.Safe { return cmp.Or(demoSilent(a), a.demo.NoStuckLock()) },
-			idle:   func(a *App) bool { return a.demo.InSale() || a.demo.Latest.Stuck.Active() },
 		},
 		{
 			name:   "demo-release",
@@ -49,70 +137,11 @@ func demoBindings() keyMap {
 			idle:   (*App).nothingToReleaseInDemo,
 		},
 		{
-			name:   "next-sale",
-			keys:   []string{"n"},
-			in:     viewDemo,
-			group:  groupDemo,
-			label:  "next flash sale",
-			hint:   "next sale",
-			weight: 77,
-			do:     func(a *App) cmd { return a.ask(demoview.Action{Sale: a.demo.NextSale()}) },
-			off:    demoSilent,
-			idle:   func(a *App) bool { return !a.demo.InSale() },
-		},
-		{
-			name:   "modes",
-			keys:   []string{"m"},
-			in:     viewDemo,
-			group:  groupDemo,
-			label:  "change locking mode",
-			hint:   "mode",
-			weight: 71,
-			do:     opens(demoview.MenuModes),
-			off:    demoSilent,
-		},
-		{
-			name:   "scenarios",
-			keys:   []string{"s"},
-			in:     viewDemo,
-			group:  groupDemo,
-			label:  "change scenario",
-			hint:   "scenario",
-			weight: 74,
-			do:     opens(demoview.MenuScenarios),
-			off:    demoSilent,
-		},
-		{
-			name:   "failures",
-			keys:   []string{"c"},
-			in:     viewDemo,
-			group:  groupDemo,
-			label:  "example failures",
-			hint:   "examples",
-			weight: 74,
-			do:     opens(demoview.MenuFailures),
-			off:    demoSilent,
-		},
-		{
-			name:   "slow-motion",
-			keys:   []string{"a"},
-			in:     viewDemo,
-			group:  groupDemo,
-			label:  "slow-motion acquisition",
-			hint:   "slow motion",
-			weight: 73,
-			do:     func(a *App) cmd { return a.slowMotion(false) },
-			off:    demoSilent,
-		},
-		{
-			name:   "tour",
-			keys:   []string{"t"},
-			in:     viewDemo,
-			group:  groupDemo,
-			label:  "start the guided tour",
-			hint:   "tour",
-			weight: 73,
-			do:     (*App).leaveForTour,
+			name:  "second-terminal",
+			keys:  []string{"$"},
+			group: groupDemo,
+			label: "second terminal",
+			do:    (*App).toggleSecondTerminal,
 		},
 		{
 			name:   "slow-motion-pause",
@@ -144,16 +173,6 @@ func demoBindings() keyMap {
 			hint:   "step back",
 			weight: 70,
 			do:     local(func(a *App) { a.slow.Navigate(draw.Up) }),
-		},
-		{
-			name:   "slow-motion-again",
-			keys:   []string{"a"},
-			in:     viewSlowMotion,
-			group:  groupDemo,
-			label:  "run again",
-			hint:   "run again",
-			weight: 76,
-			do:     func(a *App) cmd { return a.slowMotion(false) },
 		},
 		{
 			name:   "slow-motion-fail",

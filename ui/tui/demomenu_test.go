@@ -38,10 +38,10 @@ func TestDemoMenus(t *testing.T) {
 		{"F H", "heal all", nil}, {"F H", "", well}, {"F A", "heal all", nil}, {"F A", "", well}, {"H", "heal all", nil},
 		{"F p 3", "", nil}, {"F k 9", "", nil}, {"F 1", "", nil}, {"F esc k 1", "", nil}, {"F k esc 1", "", nil}, {"F k esc esc k 1", "", nil}, {"F q k 1", "", nil},
 		{"F down enter down enter", "empty n2", nil}, {"F end enter", "heal all", nil}, {"F enter end enter", "kill n5", nil},
-		{"4 m 1", "mode none", nil}, {"4 m down enter enter", "mode optimistic", nil}, {"4 m m down enter", "mode pessimistic", nil}, {"4 m z", "mode zookeeper", nil}, {"4 s 7", "scenario cost", nil}, {"4 m 7", "", func(st *demo.Status) { st.Scenario = demo.Scenarios[4] }}, {"4 m 0", "", nil},
-		{"4 s 2", "scenario flash-sale", nil}, {"4 s esc 2", "", nil},
+		{"m 1", "mode none", nil}, {"m down enter enter", "mode optimistic", nil}, {"m m down enter", "mode pessimistic", nil}, {"m z", "mode zookeeper", nil}, {"s 7", "scenario cost", nil}, {"m 7", "", func(st *demo.Status) { st.Scenario = demo.Scenarios[4] }}, {"m 0", "", nil},
+		{"s 2", "scenario flash-sale", nil}, {"s esc 2", "", nil},
 	} {
-		for _, view := range []string{"1", "2", "3", "4"} {
+		for _, view := range []string{"1", "2", "3", "4", "5"} {
 			l := &fakeLab{status: demoStatus()}
 			if c.in != nil {
 				c.in(&l.status)
@@ -106,7 +106,7 @@ func TestFaultsAreAlwaysVisible(t *testing.T) {
 		s := newScreen(t, size[0], size[1], plain, Config{Title: "demo", Lab: &fakeLab{status: demoStatus()}})
 		s.load(incident())
 		s.tick()
-		for _, v := range []string{"1", "2", "3", "6", "4"} {
+		for _, v := range []string{"1", "2", "3", "4", "5"} {
 			s.press(v)
 			s.mustShow("3 FAULTS")
 		}
@@ -150,7 +150,7 @@ func TestDemoCommands(t *testing.T) {
 func TestScenarioMenuFits80Columns(t *testing.T) {
 	t.Parallel()
 	s := loaded(t, 80, 24, Config{Lab: &fakeLab{status: demoStatus()}})
-	s.press("4", "s")
+	s.press("s")
 	s.mustNotShow("philosophers")
 	s.press("m", "home")
 	for _, x := range demo.Scenarios {

@@ -7,6 +7,7 @@ import (
 
 	"dlock/demo"
 	"dlock/inspect"
+	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -21,10 +22,15 @@ type stuckState struct {
 	// The outcome of the lock that ended at endedAt is shown until a time, or until the user returns to the demo.
 	endedAt, until time.Time
 	view           view // after the previous message
+	// showsCommands says that the commands for a second terminal have the place of the guide.
+	showsCommands bool
 }
 
 // outcomeTime lets a queue of all workers drain.
 const outcomeTime = 45 * time.Second
+
+// guidedViews are those with the guide below them.
+const guidedViews = viewDemo | viewLocks | viewDetail
 
 // makeStuck injects the fault unless it is active, and turns to the locks.
 func (a *App) makeStuck() cmd {
@@ -60,13 +66,6 @@ func (a *App) followStuck() {
 		a.locks.MovedAt = a.now
 	}
 
-	// The release dialog hides the guide, and may name the restarted worker as the new holder.
-	hasJustEnded := !s.Ended.IsZero() && !s.Ended.Equal(a.stuck.endedAt)
-	showsError := a.notice.bad && a.now.Before(a.notice.until)
-	if hasJustEnded && a.dialog.Open() && !showsError {
-		a.notice = notice{text: demoview.RestartNote(s), hint: true, until: a.now.Add(outcomeTime)}
-	}
-
 	isCovered := a.dialog.Open() && a.now.Before(a.stuck.until)
 	switch {
 	case !s.Ended.Equal(a.stuck.endedAt) || isCovered:
@@ -76,6 +75,7 @@ func (a *App) followStuck() {
 		a.stuck.until = time.Time{}
 	}
 	a.stuck.view = a.view
+	a.stuck.showsCommands = a.stuck.showsCommands && s.Held()
 
 	footer := len(a.stuckGuide(&screen.Context{Styles: a.styles, Layout: a.lay}))
 	if footer != a.lay.Footer {
@@ -92,17 +92,19 @@ func (a *App) stuckGuide(sc *screen.Context) []string {
 	s := a.demo.Latest.Stuck
 	isCurrent := s.Active() || !s.Ended.IsZero() && a.now.Before(a.stuck.until)
 	isCovered := a.dialog.Open() || a.menu != nil || a.help != nil || a.lay.TooSmall
-	if !isCurrent || isCovered || a.view&(viewDemo|viewLocks|viewDetail) == 0 {
+	if !isCurrent || isCovered || a.view&guidedViews == 0 {
 		return nil
 	}
 
 	guide := demoview.StuckGuide{
-		Status:     &a.demo.Latest,
-		Lock:       a.stuckLock(),
-		StuckAfter: cmp.Or(a.conf.StuckAfter, inspect.DefaultStuckAfter),
-		OnDemo:     a.view == viewDemo,
-		ReadOnly:   a.forbidden() != "",
+		Status:        &a.demo.Latest,
+		Lock:          a.stuckLock(),
+		StuckAfter:    cmp.Or(a.conf.StuckAfter, inspect.DefaultStuckAfter),
+		OnDemo:        a.view == viewDemo,
+		ReadOnly:      a.forbidden() != "",
+		ShowsCommands: a.stuck.showsCommands,
 	}
+	guide.AwaitsRefresh = !guide.OnDemo && guide.Lock == nil && a.now.Sub(s.Since) < screen.StaleAfter(a.shown.Interval)
 	if guide.OnDemo {
 		name, _ := a.demo.SelectedLock()
 		guide.Selected = name == s.Resource
@@ -113,12 +115,35 @@ func (a *App) stuckGuide(sc *screen.Context) []string {
 	return guide.Lines(sc, a.lay.Body()+a.lay.Footer-a.lay.Below-leastTable)
 }
 
+const noStuckLock = "no lock is stuck; press b to get one stuck"
+
+// toggleSecondTerminal switches between the guide and the commands for the runbook.
+func (a *App) toggleSecondTerminal() cmd {
+	if !a.demo.Latest.Stuck.Held() {
+		return a.tell(noStuckLock)
+	}
+	a.stuck.showsCommands = !a.stuck.showsCommands
+	if a.view&guidedViews == 0 {
+		a.goTo(viewLocks)
+		a.stuck.showsCommands = true
+	}
+	return nil
+}
+
+// uncoverQueue closes the dialog that has released the stuck lock, since the queue would drain behind it.
+func (a *App) uncoverQueue(r inspect.Result) {
+	s := a.demo.Latest.Stuck
+	if s.Token != "" && r.Plan.Token == s.Token && a.dialog.HasReleasedOne() {
+		a.dialogKey(draw.Key{Name: "esc", At: a.now})
+	}
+}
+
 func (a *App) nothingToReleaseInDemo() bool { return !a.demo.Moved && !a.demo.Latest.Stuck.Held() }
 
 // releaseDemoLock opens the release dialog for the lock under the demo's cursor, or else for the stuck one.
 func (a *App) releaseDemoLock() cmd {
 	if a.nothingToReleaseInDemo() {
-		return a.tell("no lock is stuck; press b to get one stuck")
+		return a.tell(noStuckLock)
 	}
 	return a.withDemoLock(func(l *inspect.Lock) cmd { return a.openRelease("", []*inspect.Lock{l}, nil) })
 }

@@ -43,12 +43,12 @@ func TestTheStuckLockIsOneKeyAwayAtEverySize(t *testing.T) {
 
 			l.status = demoStuck()
 			s.tick()
-			s.mustShow("flags a hold after", "esc back")
+			s.mustShow("flags a hold after", "esc demo")
 			if s.app.subject().ID.Key != l.status.Stuck.Key() {
 				t.Errorf("%s is selected", s.app.subject().ID.Key)
 			}
-			s.press("4")
-			s.mustShow("Press X to release it.", mailLock, "50m00s", "q quit")
+			s.press("esc")
+			s.mustShow("Press X to release it", mailLock, "50m00s", "q quit")
 			s.press("X")
 			s.mustShow("Force-release", mailLock)
 		}
@@ -59,9 +59,14 @@ func TestTheCommandsForASecondTerminalCanBePasted(t *testing.T) {
 	commands := regexp.MustCompile(`export DLOCK_NODES='(127\.0\.0\.1:2000\d\s*){5}' DLOCK_STUCK_AFTER=\d+s;\s+dlock why\s`)
 	for _, size := range [][2]int{{80, 24}, {100, 24}, {120, 36}, {160, 12}} {
 		s, _ := demoScreen(t, size[0], size[1], demoStuck())
+		s.mustShow("$ to use a second terminal")
+		s.mustNotShow("DLOCK_NODES")
+		s.press("$")
 		if !commands.MatchString(s.view()) {
 			t.Errorf("no commands on:\n%s", s.view())
 		}
+		s.press("$")
+		s.mustNotShow("DLOCK_NODES")
 	}
 }
 
@@ -87,7 +92,7 @@ func TestTheGuideFollowsTheQueue(t *testing.T) {
 }
 
 func TestTheGuideOffersNoReleaseWithoutAQuorum(t *testing.T) {
-	for _, key := range []string{"1", "4"} {
+	for _, key := range []string{"1", "5"} {
 		s, l := demoScreen(t, 80, 24, demoStuck())
 		s.press(key)
 		for i := range 3 {
@@ -115,7 +120,7 @@ func TestTheGuideSaysHowTheLockEndedAndWhatFollows(t *testing.T) {
 		l.status.Stuck.Expired = c.expired
 		l.status.Stuck.Lost = c.lost
 		s.tick()
-		s.mustShow(c.outcome, c.lesson, "worker-4 was dead, and restarts as a new process. Press 4 for the demo.")
+		s.mustShow(c.outcome, c.lesson, "worker-4 restarts now.", "esc demo")
 	}
 }
 
@@ -134,11 +139,38 @@ func TestTheKeysOfTheStuckLockSayWhatTheyNeed(t *testing.T) {
 	s.mustShow("release is disabled", "press H to heal it")
 }
 
-func TestTheRestartIsAnnouncedBelowTheReleaseDialog(t *testing.T) {
-	s, l := demoScreen(t, 120, 36, demoStuck())
-	s.press("1")
-	s.press("X")
-	l.status.Stuck.Ended = secondsAgo(1)
-	s.tick()
-	s.mustShow("Force-release", "worker-4 was dead, and restarts")
+func TestTheKeysOfTheDemoMeanTheSameOnAllItsScreens(t *testing.T) {
+	for _, way := range []string{"5", "1", "1 g enter", "2", "3", "4", "a"} {
+		for key, want := range map[string]struct{ did, shown string }{
+			"b": {did: "stuck holder", shown: "esc demo"},
+			"n": {did: "sale none false"},
+			"c": {shown: "Example failures"},
+			"4": {shown: "Findings"},
+		} {
+			s, l := demoScreen(t, 120, 36, demoWell())
+			s.press(strings.Fields(way)...)
+			l.did = nil
+			s.press(key)
+			s.mustShow(want.shown)
+			if !strings.HasPrefix(strings.Join(l.did, ", "), want.did) {
+				t.Errorf("%s after %s did %q, want %q", key, way, l.did, want.did)
+			}
+			s.press("esc")
+			if s.app.view != viewDemo {
+				t.Errorf("esc after %s %s shows the view %s", way, key, s.app.view.name())
+			}
+		}
+	}
+}
+
+func TestThePanelDoesNotReassureWhileTheGuideReportsACrash(t *testing.T) {
+	for _, size := range [][2]int{{80, 24}, {120, 36}} {
+		s, _ := demoScreen(t, size[0], size[1], demoStuck())
+		s.press("1")
+		s.mustShow("worker-4 crashed", "too early to tell", "WAITERS")
+		s.mustNotShow("healthy", "No action", "Events")
+		if s.app.lay.Footer != 2 {
+			t.Errorf("the guide has %d lines:\n%s", s.app.lay.Footer, s.view())
+		}
+	}
 }

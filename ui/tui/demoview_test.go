@@ -117,7 +117,7 @@ func TestDemoTipsDoWhatTheySay(t *testing.T) {
 		for _, tip := range regexp.MustCompile(`│  (?:press|     ) ((?:\w,? )+) \w`).FindAllStringSubmatch(s.view(), -1) {
 			s.press(strings.Fields(strings.ReplaceAll(tip[1], ",", ""))...)
 			if tip[1] == "b " {
-				s.press("4")
+				s.press("esc")
 			}
 			if tip[1] == "c " {
 				s.mustShow("Example failures")

@@ -99,6 +99,14 @@ func (m keyMap) named(name string) *binding {
 	return fn.Find(m, func(b *binding) bool { return b.name == name })
 }
 
+// withoutKeysOf takes the keys of other bindings away, and drops the bindings that have none left.
+func (m keyMap) withoutKeysOf(others keyMap) keyMap {
+	for _, b := range m {
+		b.keys = slices.DeleteFunc(b.keys, func(key string) bool { return others.lookup(allViews, key) != nil })
+	}
+	return slices.DeleteFunc(m, func(b *binding) bool { return len(b.keys) == 0 })
+}
+
 // keysText is how keys are written.
 func keysText(g *draw.Glyphs, keys ...string) text.Safe {
 	written := map[string]text.Safe{" ": "space", "up": g.Up, "down": g.Down, "right": g.Arrow, "left": g.Back, "pgdown": "pgdn"}
@@ -126,7 +134,8 @@ func (a *App) keyHints() []screen.Hint {
 			h.Key = "[" + h.Key + "]" // "2 nodes" reads as a count
 		}
 		if b.undo != nil && b.undo(a) != "" {
-			h.Word, h.Weight = b.undo(a), undoWeight
+			h.Word = b.undo(a)
+			h.Weight = max(b.weight, undoWeight)
 		}
 		if b.name == "tour-again" {
 			hints = append(hints, screen.Hint{Key: a.styles.Glyph.UpDown, Word: "event", Weight: b.weight + 1})

@@ -18,7 +18,6 @@ import (
 func newKeyMap(lab, tour, recording bool) keyMap {
 	m := navigationKeys()
 	m = append(m, viewKeys(allViews&^viewDemo&^viewTour)...)
-	m.named("findings").keys = []string{findingsKey(lab || tour)}
 	m = append(m, actionKeys(recording)...)
 	if recording {
 		m = append(m, playbackKeys()...)
@@ -26,8 +25,11 @@ func newKeyMap(lab, tour, recording bool) keyMap {
 		m = append(m, liveKeys()...)
 	}
 	if lab {
+		starters := demoStarters()
+		m = m.withoutKeysOf(starters)
 		m.named("locks").weight = 75
 		m = append(m, viewKeys(viewDemo)...)
+		m = append(m, starters...)
 		m = append(m, demoBindings()...)
 	}
 	if tour {
@@ -315,7 +317,7 @@ func leavingKeys() keyMap {
 		{name: "findings-alias", keys: []string{"6"}, do: turnsTo(viewFindings)}, // released, and not listed
 		{name: "back", keys: []string{"esc"}, group: groupLeave, label: "back, or clear filter", hint: "back", weight: 90,
 			do: (*App).back, inHelp: (*App).backFromHelp, idle: (*App).nothingToUndo,
-			undo: func(a *App) text.Safe { return fn.OnlyIf(a.returnsToDemo(), "demo") }},
+			undo: (*App).backToDemoHint},
 		{name: "quit", keys: []string{"q", "f10"}, group: groupLeave, label: "back, or quit", hint: "quit", weight: 80,
 			do: (*App).leaveOrQuit, inHelp: closeHelp, idle: func(a *App) bool { return a.view != a.home }},
 		{name: "quit-now", keys: []string{"ctrl+c"}, group: groupLeave, label: "quit now", do: runs(quit)},

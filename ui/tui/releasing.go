@@ -70,7 +70,7 @@ func (a *App) releaseBy(arg string) cmd {
 	case "marked":
 		a = a.withMarks().focused()
 		if a.marks.Len() == 0 {
-			return a.complain("no locks marked; press m to mark one")
+			return a.complain("no locks marked; press space to mark one")
 		}
 		what := words.Plural(a.marks.Len(), "marked lock", "marked locks")
 		return a.openRelease(what, a.marks.Locks(&a.live), a.marks.Tokens)
@@ -276,5 +276,7 @@ func (a *App) onExecuted(m releasedMsg, at time.Time) cmd {
 		return a.backend.refresh()
 	}
 	a.dialog.OnSaved(m.saved)
-	return a.perform(a.dialog.OnResult(m.id, m.result, m.auditErr, at))
+	next := a.perform(a.dialog.OnResult(m.id, m.result, m.auditErr, at))
+	a.uncoverQueue(m.result)
+	return next
 }

@@ -30,7 +30,7 @@ func TestTour(t *testing.T) {
 	if at := tour.did[len(tour.did)-1]; at != len(demo.Steps)-1 {
 		t.Errorf("the last step is %d", at)
 	}
-	s.press("2", "4")
+	s.press("2", "esc")
 	s.mustShow("step 18 of 18")
 	s.press("1", "q")
 	if s.quit {

@@ -11,6 +11,7 @@ import (
 	"dlock/ui/tui/internal/detailview"
 	"dlock/ui/tui/internal/eventview"
 	"dlock/ui/tui/internal/findingview"
+	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/tui/internal/nodeview"
 	"dlock/ui/tui/internal/screen"
@@ -50,10 +51,10 @@ var viewTable = []viewSpec{
 	{id: viewDetail, name: "lock", create: func() screen.View { return &detailview.View{} }},
 	{id: viewNodes, name: "nodes", key: "2", weight: 44, create: func() screen.View { return &nodeview.View{} }},
 	{id: viewEvents, name: "events", key: "3", weight: 43, create: func() screen.View { return eventview.New() }},
-	{id: viewDemo, name: "demo", key: "4", weight: 42, create: func() screen.View { return &demoview.View{} }},
-	{id: viewTour, name: "tour", key: "4", weight: 71, create: func() screen.View { return &demoview.Tour{} }},
-	{id: viewSlowMotion, name: "slow-motion", create: func() screen.View { return &demoview.SlowMotion{} }},
 	{id: viewFindings, name: "findings", key: "4", weight: 39, create: func() screen.View { return &findingview.View{} }},
+	{id: viewDemo, name: "demo", key: "5", weight: 36, create: func() screen.View { return &demoview.View{} }},
+	{id: viewTour, name: "tour", key: "5", weight: 36, create: func() screen.View { return &demoview.Tour{} }},
+	{id: viewSlowMotion, name: "slow-motion", create: func() screen.View { return &demoview.SlowMotion{} }},
 }
 
 func (v view) name() string {
@@ -78,14 +79,6 @@ func viewKeys(of view) (m keyMap) {
 		}
 	}
 	return m
-}
-
-// findingsKey numbers the views without a gap: the findings follow the view of a demo or a tour, if there is one.
-func findingsKey(afterDemo bool) string {
-	if afterDemo {
-		return "5"
-	}
-	return "4"
 }
 
 func linkingViews() (found view) {
@@ -252,6 +245,18 @@ func (a *App) nothingToUndo() bool {
 	isAtTopLevel := a.view == a.home && !a.returnsToDemo()
 	isAdjusted := a.zoom || a.narrowed() || hasMarks
 	return isAtTopLevel && !isAdjusted
+}
+
+// backToDemoHint names the demo or the tour if esc returns to it, and is "" otherwise.
+func (a *App) backToDemoHint() text.Safe {
+	hasMarks := a.view == viewLocks && a.marked() > 0
+	switch {
+	case a.zoom || a.narrowed() || hasMarks:
+		return ""
+	case a.returnsToDemo():
+		return "demo"
+	}
+	return fn.OnlyIf(a.home != viewLocks && a.from == a.home, text.Clean(a.home.name()))
 }
 
 // leaveView goes where this view was entered from.

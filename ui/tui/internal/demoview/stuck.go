@@ -14,7 +14,7 @@ import (
 	"dlock/ui/words"
 )
 
-// StuckGuide leads from a stuck lock to its release, in a few lines below the demo or the inspector's views.
+// StuckGuide leads from a stuck lock to its release, in two lines below the demo or the inspector's views.
 type StuckGuide struct {
 	Status *demo.Status
 	// Lock is the stuck hold as the inspector has it, or nil. The inspector flags it at the age StuckAfter.
@@ -22,89 +22,81 @@ type StuckGuide struct {
 	StuckAfter time.Duration
 	// OnDemo says that the demo's own view is shown, and Selected that X would release this lock.
 	OnDemo, Selected, ReadOnly bool
+	// AwaitsRefresh says that the screen does not have the hold yet, and may still say that all is well.
+	AwaitsRefresh bool
+	// ShowsCommands puts the commands for a second terminal in the guide's place.
+	ShowsCommands bool
 }
 
-// Lines draws the guide in at most h lines, and at least one.
+// Lines draws the guide in two lines, or in one if h is less. Only the commands for a second terminal may take more.
 func (g StuckGuide) Lines(sc *screen.Context, h int) []string {
-	w := sc.Layout.Width
-	paragraph := func(st draw.Style, s text.Safe) []string { return draw.Hanging(draw.NewLine(w), 1, st, s) }
-	fact, step, brief := g.sentences(w - 1)
-	lines := slices.Concat(paragraph(sc.Plain, fact), paragraph(sc.Key, step))
-	whole := fact + " " + step
-	if !g.Status.Stuck.Ended.IsZero() {
-		lines = append(lines, paragraph(sc.Plain, g.closing())...)
-		whole = screen.FirstWithin(w-3, step+" "+g.closing(), g.closing())
+	const margins = 2
+	w := sc.Layout.Width - margins
+	line := func(st draw.Style, forms ...text.Safe) string {
+		return draw.NewLine(sc.Layout.Width).To(1).Add(st, sc.Truncate(screen.FirstWithin(w, forms...), w)).String()
 	}
-	if len(lines) > h {
-		return []string{sc.MessageLine(sc.Key, screen.FirstWithin(w-3, whole, brief))}
+	if g.ShowsCommands {
+		commands := g.secondTerminal(sc)
+		if len(commands) > h {
+			return []string{line(sc.Key, "The commands need a taller window. Press $ to go back.")}
+		}
+		return commands
 	}
 
-	if g.Status.Stuck.Held() {
-		commands := g.secondTerminal(sc)
-		if len(lines)+len(commands) <= h {
-			lines = append(lines, commands...)
-		}
+	facts, steps := g.sentences()
+	if h < 2 {
+		return []string{line(sc.Key, steps...)}
 	}
-	if len(lines) < h {
-		remark := fn.OnlyIf(g.Status.Stuck.Active(), "the demo uses --stuck-after "+words.Interval(g.StuckAfter))
-		lines = slices.Insert(lines, 0, sc.Rule(w, "Demo: a stuck lock", remark))
-	}
-	return lines
+	// The label tells the demo's knowledge from that of the inspector above.
+	labelled := fn.Map(facts, func(s text.Safe) text.Safe { return "Demo: " + s })
+	return []string{line(sc.Plain, slices.Concat(labelled, facts)...), line(sc.Key, steps...)}
 }
 
-// sentences say what has happened and what follows, if possible in w cells each. brief fits the narrowest screen.
-func (g StuckGuide) sentences(w int) (fact, step, brief text.Safe) {
+// sentences say what has happened and what follows. Each has its longest form first.
+func (g StuckGuide) sentences() (facts, steps []text.Safe) {
 	s := g.Status.Stuck
 	worker := words.Name(s.Worker)
 	ttl := text.Duration(s.TTL)
-	if s.Since.IsZero() {
-		if s.Worker == demo.Holder {
-			worker = "A worker"
-		}
-		const wait = "Wait for a worker to crash with its lock."
-		return worker + " is about to acquire a lock with a TTL of " + ttl + ".", wait, wait
+	switch {
+	case s.Since.IsZero(), s.Held() && g.AwaitsRefresh:
+		return []text.Safe{"A worker is about to acquire a lock with a TTL of " + ttl + "."},
+			[]text.Safe{"Wait for it to crash with that lock."}
+	case !s.Held():
+		return g.outcome(), g.lesson()
 	}
 
-	if !s.Held() {
-		return g.outcome(), g.lesson(), "Lock gone; " + worker + " restarts." + fn.OnlyIf(!g.OnDemo, " Press 4.")
-	}
-
-	lock := words.Name(s.Resource)
-	waiting := g.waiting()
-	fact = screen.FirstWithin(w,
-		worker+" crashed while holding "+lock+", which has a TTL of "+ttl+". "+
-			words.Plural(waiting, "worker is", "workers are")+" waiting for it.",
-		worker+" crashed holding "+lock+" (TTL "+ttl+"); "+words.Number(waiting)+" waiting.",
-		worker+" crashed holding "+lock+".")
-	step, brief = g.nextStep()
-	return fact, screen.FirstWithin(w, step, brief), brief
+	crashed := worker + " crashed holding " + words.Name(s.Resource)
+	waiting := words.Number(g.waiting()) + " waiting."
+	return []text.Safe{crashed + " (TTL " + ttl + "); " + waiting, crashed + "; " + waiting, crashed + "."}, g.nextStep()
 }
 
-func (g StuckGuide) nextStep() (step, brief text.Safe) {
-	action := text.Safe("Press X to release it.")
+func (g StuckGuide) nextStep() []text.Safe {
+	action := text.Safe("Press X to release it")
 	switch {
 	case g.ReadOnly:
-		action = "Read-only: press H to heal it."
+		action = "Read-only: press H to heal it"
 	case !g.Selected:
-		action = "Select it; X releases it."
+		action = "Select it and press X"
 	}
 
+	reason := text.Safe("Only the demo knows that its holder is dead. ")
 	switch {
 	case g.lacksQuorum():
-		return "No quorum, so it cannot be released. Press F to restart or resume the nodes.",
-			"No quorum. Press F to restore the nodes."
+		return []text.Safe{
+			"No quorum, so it cannot be released. Press F to restart or resume the nodes.",
+			"No quorum. Press F to restore the nodes.",
+		}
 	case g.OnDemo:
-		return "Press 1 to see it as dlock shows your own locks. " + action, "A lock is stuck. " + action
+		reason = "Press 1 to see it as dlock shows your own locks. "
 	case g.Lock == nil || !g.Lock.Has(inspect.Stuck):
 		after := words.Interval(g.StuckAfter)
-		return "dlock cannot see the crash, so wait: in this demo it flags a hold after " + after + ".",
-			"Holder crashed. dlock flags a hold after " + after + "."
-	case g.Lock.Status() == inspect.Status{Name: inspect.StatusBlocking}:
-		return "It is BLOCKING. Only the demo knows its holder is dead. " + action, "It is BLOCKING. " + action
-	case g.waiting() == 0:
-		return "It is stuck, and will block the next worker. " + action, "It is stuck. " + action
+		return []text.Safe{
+			"dlock cannot see the crash, so wait: in this demo it flags a hold after " + after + ".",
+			"Holder crashed. dlock flags a hold after " + after + ".",
+		}
 	}
-	return "It is stuck. Only the demo knows its holder is dead. " + action, "It is stuck. " + action
+	both := action + ", or $ to use a second terminal."
+	return []text.Safe{reason + both, "Its holder is dead. " + both, both, action + "."}
 }
 
 // lacksQuorum reports whether too few nodes are up for a release. A partition affects only the workers.
@@ -114,24 +106,22 @@ func (g StuckGuide) lacksQuorum() bool {
 	return len(up) <= len(voters)/2
 }
 
-// lesson is what the way in which the lock ended means for real locks.
-func (g StuckGuide) lesson() text.Safe {
+// lesson is what the way in which the lock ended means for real locks. It also explains why the dead worker's name
+// appears again.
+func (g StuckGuide) lesson() []text.Safe {
+	long := text.Safe("A release does not stop the holder, so always check first that it is dead.")
+	short := text.Safe("A release does not stop the holder, so check first.")
 	switch s := g.Status.Stuck; {
 	case s.Expired:
-		return "Without a release, a dead holder keeps its lock for the whole TTL."
+		long = "Without a release, a dead holder keeps its lock for the whole TTL."
+		short = "A dead holder keeps its lock for the whole TTL."
 	case s.Lost:
-		return "A fault deleted it, not a release. A running holder would have lost it too."
+		long = "A fault deleted it, not a release. A running holder would have lost it too."
+		short = "A fault deleted it, not a release."
 	}
-	return "A release does not stop the holder, so always check first that it is dead."
-}
-
-// RestartNote explains why the dead worker's name appears again after its lock has ended.
-func RestartNote(s demo.StuckLock) text.Safe {
-	return words.Name(s.Worker) + " was dead, and restarts as a new process."
-}
-
-func (g StuckGuide) closing() text.Safe {
-	return RestartNote(g.Status.Stuck) + fn.OnlyIf(!g.OnDemo, " Press 4 for the demo.")
+	worker := words.Name(g.Status.Stuck.Worker)
+	restarts := " " + worker + " restarts now."
+	return []text.Safe{long + " " + worker + " restarts as a new process.", long + restarts, short + restarts, short}
 }
 
 // waiting counts the workers that wait because of the stuck lock. Those that came after its end do not.
@@ -146,7 +136,8 @@ func (g StuckGuide) waiting() (n int) {
 	return n
 }
 
-func (g StuckGuide) outcome() text.Safe {
+// outcome says how the lock ended, and how far its queue has drained.
+func (g StuckGuide) outcome() []text.Safe {
 	s := g.Status.Stuck
 	ended := words.Name(s.Worker) + "'s lock was removed"
 	if s.Expired {
@@ -154,15 +145,16 @@ func (g StuckGuide) outcome() text.Safe {
 	} else if s.Lost {
 		ended = words.Name(s.Worker) + "'s lock was lost"
 	}
-	ended += fn.OnlyIf(s.Next != "", " and "+words.Name(s.Next)+" was next")
-	switch left := g.waiting(); {
-	case s.Queued == 0:
-		return ended + "; no worker was waiting."
-	case left == 0:
-		return ended + "; the old queue has drained." // the table may show newer waiters
-	default:
-		return ended + "; " + words.Number(left) + " of " + words.Number(s.Queued) + " still queued."
+
+	left := g.waiting()
+	queue := words.Number(left) + " of " + words.Number(s.Queued) + " still queued."
+	if s.Queued == 0 {
+		queue = "no worker was waiting."
+	} else if left == 0 {
+		queue = "the old queue has drained." // the table may show newer waiters
 	}
+	next := fn.OnlyIf(s.Next != "", " and "+words.Name(s.Next)+" was next")
+	return []text.Safe{ended + next + "; " + queue, ended + "; " + queue}
 }
 
 // secondTerminal has the commands for the runbook. Lines break only inside the quotes or between
@@ -179,7 +171,7 @@ func (g StuckGuide) secondTerminal(sc *screen.Context) (lines []string) {
 	parts[len(parts)-1] += "' DLOCK_STUCK_AFTER=" + words.Interval(g.StuckAfter) + ";"
 	parts = append(parts, "dlock why")
 
-	ln := draw.NewLine(sc.Layout.Width).Add(sc.Dim, " In a second terminal:")
+	ln := draw.NewLine(sc.Layout.Width).Add(sc.Dim, " In a second terminal ($ hides this):")
 	for _, part := range parts {
 		if text.Width(part) >= ln.Room() {
 			lines = append(lines, ln.String())

@@ -282,11 +282,11 @@ func Inspected(s *demo.Status) (what text.Safe, hasLocks bool) {
 	case ok && !info.Locks():
 		return "mode " + words.Prose(string(s.Mode)) + " does not use Redis locks", false
 	case info.Service != "":
-		return "showing the demo's " + words.Prose(info.Service) + "; press 4 to return, F to inject a fault", true
+		return "showing the demo's " + words.Prose(info.Service) + "; esc goes back, F injects a fault", true
 	case s.Mode == demo.Replica:
-		return "showing the primary, " + words.Name(s.Primary) + ", as n1; press 4 to return, F to inject a fault", true
+		return "showing the primary, " + words.Name(s.Primary) + ", as n1; esc goes back, F injects a fault", true
 	default:
-		return "showing the demo's locks; press 4 to return, F to inject a fault", true
+		return "showing the demo's locks; esc goes back, F injects a fault", true
 	}
 }
 

@@ -254,7 +254,7 @@ func (v *View) findings(sc *screen.Context, all []findingview.Row, w, h int) []s
 			}
 			return []string{
 				draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), kind+"finding", kind+"findings")).Add(sc.Plain,
-					"; press "+sc.FindingsKey+" to view all").String(),
+					"; press 4 to view all").String(),
 			}
 		default:
 			more := "and " + words.Plural(left+1, "more finding", "more findings")

@@ -21,7 +21,7 @@ func PlainStyles() *screen.Styles {
 func ContextOf(s *inspect.Snapshot, w, h int) *screen.Context {
 	k := PlainStyles()
 	return &screen.Context{
-		Styles: k, Layout: screen.NewLayout(w, h, false), Snap: s, Loaded: true, FindingsKey: "4",
+		Styles: k, Layout: screen.NewLayout(w, h, false), Snap: s, Loaded: true,
 		Counts: lockinfo.Count(s, nil), Marks: &lockinfo.Marks{}, Now: Now, Wall: Now, Since: Ago(5 * time.Minute),
 	}
 }
