@@ -180,7 +180,7 @@ func TestTheLastHolderKeepsItsAddressWithoutAQuorum(t *testing.T) {
 	outage := contendedAt(31, false)
 	outage.Locks[0].State, outage.Locks[0].Owners[0].Votes, outage.Locks[0].Owners[0].Holds = inspect.Unknown, nil, false
 	s.load(outage)
-	if row, _ := rowAndLane(s); !strings.Contains(row, "last: .11") {
+	if row, _ := rowAndLane(s); !strings.Contains(row, "last: 10.2.4.11") {
 		t.Errorf("the row lacks the address:\n%s", s.view())
 	}
 }

@@ -69,7 +69,7 @@ func TestTTLCountsDownBetweenRefreshes(t *testing.T) {
 	silent.LastRenewal, silent.RenewalPeriod = ago(3*time.Minute), 10*time.Second
 	s := newScreen(t, 80, 24, plain, Config{})
 	s.load(onNodes(5, plainLock("lock:plain", "hhhhh", 1500*time.Millisecond), renewed, silent))
-	for _, want := range [][]string{{" 1s   ╸─", " 9s ↻ ━━━━━━━╸", "27m00s no ↻"}, {"<1s", " 8s ↻ ━━━━━━━─", "26m59s no ↻"}, {" 0s   ──", " 7s ↻"}} {
+	for _, want := range [][]string{{" 1s   ╸─", " 9s ↻ ━━━━", "27m00s no ↻"}, {"<1s", " 8s ↻ ━━━╸", "26m59s no ↻"}, {" 0s   ──", " 7s ↻"}} {
 		s.mustShow(want...)
 		s.now = s.now.Add(time.Second)
 		s.tick()

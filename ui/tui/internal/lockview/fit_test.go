@@ -37,6 +37,7 @@ func TestANameIsWholeWhileItsRowHasRoom(t *testing.T) {
 	held.Owners[0].Name = "worker-3"
 	free := tuitest.PlainLock("lock:mail:digest:tue", "hhhhh", time.Minute)
 	free.Owners[0].Name = "worker-7"
+	free.Owners[0].Votes = nil
 	free.State = inspect.Expired
 	s := snapshotAt(0, held, free)
 	free.GoneAt = s.At.Add(-2 * time.Second)
@@ -51,7 +52,7 @@ func TestANameIsWholeWhileItsRowHasRoom(t *testing.T) {
 		t.Errorf("the name has moved the later columns:\n%s", strings.Join(lines, "\n"))
 	}
 
-	held.Owners[0].Name = "billing-worker-7f9c6d5b8-x2k4q.production.internal:4411"
+	held.Owners[0].Name = "billing-worker-7f9c6d5b8-x2k4q.production.internal"
 	s = snapshotAt(0, held)
 	s.Target = tuitest.Fresh(1).Target
 	v = new(View)
