@@ -10,7 +10,8 @@ import (
 // Nodes are not read at the same instant, so a lock that changes hands between two reads would look split.
 // Up to confirmKeys keys on which the nodes newly disagree are therefore reread confirmRounds times before
 // the disagreement is reported. Outside a Watch, which gets another chance in its next poll, that goes on
-// for up to confirmMost rounds while the disagreement keeps changing.
+// for up to confirmMost rounds while the disagreement keeps changing. On a slow link one reread is enough for a
+// disagreement that has not changed, since it comes later than a recheck would.
 const (
 	confirmRounds = 2
 	confirmMost   = 20
@@ -24,7 +25,7 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 	if in.purpose != forWatch {
 		rounds = confirmMost
 	}
-	before := make(map[*knownKey]string)
+	before := make(map[*knownKey]doubt)
 	for round := range rounds {
 		missing, disputed := in.needConfirming(before, round >= confirmRounds)
 		again := make(map[*knownKey]struct{}, len(disputed))
@@ -54,7 +55,7 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 		in.awaitReplies(ctx)
 	}
 	if len(before) > 0 {
-		in.recheck(ctx, plain)
+		in.recheck(ctx, before, plain)
 	}
 }
 
@@ -62,7 +63,7 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 // everywhere. A key with a missing sample is not disputed yet. before records each disagreement; with
 // onlyChanged, only those that differ from the recorded one count.
 func (in *inspection) needConfirming(
-	before map[*knownKey]string, onlyChanged bool,
+	before map[*knownKey]doubt, onlyChanged bool,
 ) (missing [][]*knownKey, disputed []*knownKey) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -99,11 +100,13 @@ func (in *inspection) needConfirming(
 		case disagree && len(disputed) < confirmKeys:
 			ballots := in.ballots(k)
 			what := ballots.Dispute()
-			if k.track.Dispute() != what && (!onlyChanged || before[k] != what) {
+			isUnchanged := before[k].votes == what
+			isConfirmed := isUnchanged && (onlyChanged || before[k].hasLasted(ballots))
+			if k.track.Dispute() != what && !isConfirmed {
 				disputed = append(disputed, k)
 				in.noteVotes(k, ballots, what)
 			}
-			before[k] = what
+			before[k] = before[k].with(ballots, what)
 		}
 	}
 	if onlyChanged {

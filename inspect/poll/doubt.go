@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"slices"
 	"time"
 
 	"dlock/inspect/evidence"
@@ -13,21 +14,17 @@ import (
 // A Look rereads until that is so. A Watch has no time for that, and may lack the votes of a late node. It keeps the
 // lock's last verdict instead, until the nodes have been read once more.
 
-// doubt is what a Watch knows of votes that may be from different holds.
+// doubt is what is known of votes that may be from different holds.
 type doubt struct {
 	votes       string    // see [judge.Ballots.Dispute]
 	readBy      time.Time // when the first reads with these votes had all ended
 	postponedAt time.Time // zero unless a snapshot has kept the last verdict
 }
 
-// noteVotes takes the ballots of a key on which the nodes disagree.
-func (in *inspection) noteVotes(k *knownKey, ballots judge.Ballots, votes string) {
-	if in.purpose != forWatch {
-		return
-	}
-	d, known := in.doubts[k]
-	if known && d.votes == votes {
-		return
+// with returns the doubt after a read that found these votes.
+func (d doubt) with(ballots judge.Ballots, votes string) doubt {
+	if d.votes == votes && !d.readBy.IsZero() {
+		return d
 	}
 	d.votes = votes
 	for _, b := range ballots {
@@ -35,7 +32,21 @@ func (in *inspection) noteVotes(k *knownKey, ballots judge.Ballots, votes string
 			d.readBy = b.Sample.Received()
 		}
 	}
-	in.doubts[k] = d
+	return d
+}
+
+// hasLasted reports whether the nodes that reply were read again after at least recheckPause.
+func (d doubt) hasLasted(ballots judge.Ballots) bool {
+	return !slices.ContainsFunc(ballots, func(b *judge.Ballot) bool {
+		return b.Answers && (!b.Sampled || b.Sample.Sent().Sub(d.readBy) < recheckPause)
+	})
+}
+
+// noteVotes takes the ballots of a key on which the nodes disagree.
+func (in *inspection) noteVotes(k *knownKey, ballots judge.Ballots, votes string) {
+	if in.purpose == forWatch {
+		in.doubts[k] = in.doubts[k].with(ballots, votes)
+	}
 }
 
 // postpones reports whether a key keeps its last verdict in this snapshot. Votes that show a holder or a free lock

@@ -21,12 +21,12 @@ const (
 
 // recheck reads keys on which the nodes newly disagree once more after a pause, so that
 // package judge can tell tokens that persist from a lock that changes hands.
-func (in *inspection) recheck(ctx context.Context, plain bool) {
+func (in *inspection) recheck(ctx context.Context, before map[*knownKey]doubt, plain bool) {
 	for round := range recheckRounds {
 		if in.purpose == forStream && in.rechecks >= streamRechecks {
 			return
 		}
-		keys := in.unconfirmed(round > 0)
+		keys := in.unconfirmed(before, round > 0)
 		if len(keys) == 0 || store.Sleep(ctx, recheckPause) != nil {
 			return
 		}
@@ -42,8 +42,8 @@ func (in *inspection) recheck(ctx context.Context, plain bool) {
 
 // unconfirmed lists the disputed keys with a token that was read only once. After the
 // first round, a key that some token holds has been read often enough.
-func (in *inspection) unconfirmed(again bool) []*knownKey {
-	_, disputed := in.needConfirming(make(map[*knownKey]string), false)
+func (in *inspection) unconfirmed(before map[*knownKey]doubt, again bool) []*knownKey {
+	_, disputed := in.needConfirming(before, false)
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return slices.DeleteFunc(disputed, func(k *knownKey) bool {
