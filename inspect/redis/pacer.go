@@ -29,6 +29,13 @@ const (
 	saturatedDivisor, cpuInterval = 3, 500 * time.Millisecond
 )
 
+// urgentBytes is the size of a server's pages on a slow link while a user waits. The servers share what the link
+// delivers in a round trip. Smaller pages would leave a distant link idle.
+func (p *probe) urgentBytes() int64 {
+	together := max(urgentPageBytes, int64(p.shortestRTT()/slowLinkPerByte))
+	return min(urgentPageBytes, together/p.of.servers())
+}
+
 // recentPages is what the last pages of a pass have cost.
 type recentPages struct {
 	perKey [4]time.Duration // server time, the newest first

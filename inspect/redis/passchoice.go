@@ -158,7 +158,7 @@ func (p *probe) allowanceOf(s *scanState, f *store.Find) allowance {
 	if s.wantsOnlyLocks {
 		a.share = max(a.share, singleScanShare)
 	}
-	a.pageBytes = urgentPageBytes / p.of.servers()
+	a.pageBytes = p.urgentBytes()
 	if p.keyCount() > largeKeyspace {
 		a.count *= firstPages
 	}

@@ -70,7 +70,7 @@ type passNames struct {
 // pass over a large keyspace. A companion's name is still scanned for, to see whether it exists.
 func newScan(p *probe, globs []string, budget float64) scanState {
 	s := scanState{pacer: &pacer{probe: p}}
-	s.pacer.allow(allowance{share: singleScanShare, count: p.ScanCount, pageBytes: urgentPageBytes / p.of.servers()})
+	s.pacer.allow(allowance{share: singleScanShare, count: p.ScanCount, pageBytes: p.urgentBytes()})
 	s.budget = budget
 	for _, glob := range globs {
 		name, exact := dialect.GlobName(glob)
