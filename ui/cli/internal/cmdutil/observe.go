@@ -99,27 +99,36 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 	limit, cancelLimit := context.WithTimeout(watching, o.Limit)
 	defer cancelLimit()
 	end := store.Now().Add(o.Limit)
+	tracing, stopTracing := context.WithCancel(watching)
+	defer stopTracing()
 	if f.AwaitReport == nil {
 		// A short limit must not make a slower node count as unread before its timeout.
 		timeout := time.AfterFunc(f.Settings.Timeout, endConnecting)
 		defer timeout.Stop()
-		context.AfterFunc(limit, func() { context.AfterFunc(connecting, stop) })
+		context.AfterFunc(limit, func() { context.AfterFunc(connecting, stopTracing) })
 	}
 
 	var sampled atomic.Pointer[who.Report]
 	sampled.Store(&who.Report{Err: forbidden})
-	if forbidden == nil {
-		o.Request.Persistent = true
-		running.Go(func() {
+	o.Request.Persistent = true
+	running.Go(func() {
+		if forbidden == nil {
 			// The last report has the error too.
-			last, _ := session.Follow(watching, o.Request, func(latest who.Report) { sampled.Store(&latest) })
+			last, _ := session.Follow(tracing, o.Request, func(latest who.Report) { sampled.Store(&latest) })
 			sampled.Store(&last)
-		})
-	}
+		}
+		// On a slow link the last samples take seconds to evaluate. Polls go on until then: they finish
+		// the scan, and their history spares the evaluation its rereads.
+		<-tracing.Done()
+		stop()
+	})
 
 	for tick := time.Tick(o.Interval); ; {
 		select {
 		case <-tick:
+			if tracing.Err() != nil {
+				continue
+			}
 			report := session.Polled.Join(*sampled.Load(), o.Named)
 			enough, err := o.Update(report)
 			if err != nil {
