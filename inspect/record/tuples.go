@@ -161,6 +161,7 @@ var clientFields = tupleOf(1,
 	elementOf(asText, func(v *inspect.HeardClient) *string { return &v.User }),
 	elementOf(asText, func(v *inspect.HeardClient) *string { return &v.Name }),
 	elementOf(asText, func(v *inspect.HeardClient) *string { return &v.Library }),
+	elementOf(asBool, func(v *inspect.HeardClient) *bool { return &v.Unchecked }),
 )
 
 var kindFields = tupleOf(8,

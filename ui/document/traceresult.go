@@ -29,7 +29,8 @@ type jsonClient struct {
 	Closed  bool      `json:"connection_closed"`
 	At      timestamp `json:"at"`
 	token
-	Count int `json:"count"`
+	Count     int  `json:"count"`
+	Unchecked bool `json:"connection_unchecked,omitempty"`
 }
 
 func (t *jsonText) traceResult(l *inspect.Lock) {
@@ -39,6 +40,7 @@ func (t *jsonText) traceResult(l *inspect.Lock) {
 			out[i] = jsonClient{
 				Addr: Prose(c.Addr), User: Text(c.User), Name: Text(c.Name), Library: Text(c.Library),
 				Certain: c.Certain, Closed: c.Closed, At: timestamp(c.At), Count: c.Count,
+				Unchecked: c.Unchecked,
 			}
 			if c.Token != "" {
 				value, b64 := Bytes(l.ReleaseToken(c.Token))
@@ -74,6 +76,7 @@ func (j *jsonTraceResult) traceResult() *inspect.Heard {
 			out = append(out, inspect.HeardClient{
 				Addr: c.Addr, User: valueOf(c.User), Name: valueOf(c.Name), Library: valueOf(c.Library),
 				Certain: c.Certain, Closed: c.Closed, At: time.Time(c.At), Token: c.raw(), Count: c.Count,
+				Unchecked: c.Unchecked,
 			})
 		}
 		return out

@@ -93,12 +93,13 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	last := p.polling.Last
+	usualGap := min(longestPollGap(&last), longestPollGap(&s)) // a stall lengthens the round trip of one poll
 	if p.incidents == nil {
 		p.incidents = make(map[string]map[string]*incident)
 		p.stuck = make(map[string]*stuckLock)
 		p.gaps = make(map[string]Gap)
 		p.polling.Began = s.At
-	} else if pause := s.At.Sub(last.At); s.Target.Up() < s.Target.Needed() || pause > longestPollGap(&s) {
+	} else if pause := s.At.Sub(last.At); s.Target.Up() < s.Target.Needed() || pause > usualGap {
 		p.polling.addBlind(last.At, s.At)
 		p.blindAt = s.At
 	} else if since, stalled := stalledSince(&s); stalled {
@@ -140,7 +141,16 @@ func (p *Polled) End(at time.Time) {
 	}
 }
 
-func longestPollGap(s *inspect.Snapshot) time.Duration { return 3*s.Interval + time.Second }
+// longestPollGap is the longest time between two snapshots of servers that keep replying. A poll takes many round
+// trips if it has to reread keys on which the nodes disagree.
+func longestPollGap(s *inspect.Snapshot) time.Duration {
+	const mostRoundTrips = 25
+	var slowest time.Duration
+	for _, n := range s.Target.Nodes {
+		slowest = max(slowest, n.RTT.Value)
+	}
+	return 3*s.Interval + time.Second + mostRoundTrips*slowest
+}
 
 // stalledSince returns the last reply of a needed node that polls have gone on without, although it is not down yet.
 func stalledSince(s *inspect.Snapshot) (since time.Time, stalled bool) {

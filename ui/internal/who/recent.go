@@ -98,7 +98,8 @@ func acquirer(l *inspect.Lock, attempts []trace.Attempt) (h Holder, found bool) 
 	if last.Addr == "" || last.Expiry.Sub(l.Expiry.At).Abs() > evidence.OtherClockSlack {
 		return h, false
 	}
-	return Holder{Client{Addr: last.Addr, Connection: Unchecked}, Certain, Acquired, last.At, hash}, true
+	client := Client{Addr: last.Addr, Connection: Unchecked}
+	return Holder{Client: client, Certainty: Certain, Evidence: Acquired, At: last.At, TokenHash: hash}, true
 }
 
 // setAcquirer makes a client the lock's holder, which ends its wait. It changes no slice, since reports share them.

@@ -90,6 +90,8 @@ type Holder struct {
 	Evidence  Evidence
 	At        time.Time // of the evidence, by this process's clock
 	TokenHash string    // see [trace.TokenHash]
+
+	isKept bool // see [Lock.keepHolder]
 }
 
 // Waiter is a connection whose attempts failed and that has not acquired the lock since, or the

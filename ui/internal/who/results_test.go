@@ -199,7 +199,7 @@ func TestAHolderStaysNamedWhenItsLockIsTracedOnAnotherNode(t *testing.T) {
 		c, _ := results.AddTo(inspect.Snapshot{At: now, Locks: []*inspect.Lock{state}}).Locks[0].HeardHolder(stored)
 		return c.Addr
 	}
-	confirmed := Holder{Client{Addr: addr}, Certain, Acquired, time.Now(), trace.TokenHash(token)}
+	confirmed := Holder{Client: Client{Addr: addr}, Certainty: Certain, Evidence: Acquired, At: time.Now(), TokenHash: trace.TokenHash(token)}
 	got := []string{
 		holderAfter("n1", token, confirmed), holderAfter("n3", token), holderAfter("n3", token), holderAfter("n3", "another"),
 		holderAfter("n3", token, confirmed), holderAfter("n3", token), // the replay has withdrawn it

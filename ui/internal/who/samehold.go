@@ -1,0 +1,72 @@
+package who
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// A trace follows one node of a Redlock. When that node fails or restarts, the others still store the token, so what
+// was known of the hold stays true. The trace of the next node begins after the acquisition, and cannot find it again.
+
+// keepHolder takes the confirmed holder of an earlier result for as long as the hold lasts, unless the trace knows better.
+func (l *Lock) keepHolder(old *Lock) {
+	if l.State == nil || old.State == nil || len(old.Holders) != 1 || !old.hasCertainHolder(l.State) {
+		return
+	}
+	h := old.Holders[0]
+	hasOtherNodes := len(l.State.Copies) > 1 || old.server != l.server || h.isKept
+	hasRenewed := func(h Holder) bool { return h.Evidence == Renewed }
+	if !hasOtherNodes || l.hasCertainHolder(l.State) || slices.ContainsFunc(l.Holders, hasRenewed) {
+		return
+	}
+
+	expiry := l.State.Expiry.At
+	hasSameExpiry := !expiry.IsZero() && expiry.Sub(old.State.Expiry.At).Abs() <= evidence.LatencySlack
+	isOfOtherHost := func(other Holder) bool { return other.Host() != h.Host() }
+	mayHaveChangedHands := l.Acquisitions > old.Acquisitions || slices.ContainsFunc(l.Holders, isOfOtherHost)
+	if !hasSameExpiry && (!old.unique || mayHaveChangedHands) {
+		return
+	}
+
+	h.isKept = true
+	if h.Connection != Closed {
+		h.Connection = Unchecked
+	}
+	l.setAcquirer(h)
+	l.unique = old.unique
+}
+
+// counts is what the samples of one server have counted of a lock.
+type counts struct {
+	heard                        time.Duration
+	acquisitions, failedAttempts int
+}
+
+// moveTo returns the lock as it is followed on another node of a Redlock.
+func (f *followed) moveTo(srv *server) *followed {
+	moved := &followed{server: srv, countsFrom: srv.sampledBefore, last: f.last, elsewhere: f.elsewhere}
+	if moved.elsewhere == nil {
+		moved.elsewhere = make(map[*server]counts)
+	}
+	moved.elsewhere[f.server] = counts{f.server.Heard - f.countsFrom, f.replayed.Acquisitions, f.replayed.FailedAttempts}
+	delete(moved.elsewhere, srv) // its replay still has its own counts
+	return moved
+}
+
+// heard is the sampled time that the lock's counts cover.
+func (f *followed) heard() time.Duration {
+	sum := f.server.Heard - f.countsFrom
+	for _, c := range f.elsewhere {
+		sum += c.heard
+	}
+	return sum
+}
+
+func (l *Lock) addCounts(elsewhere map[*server]counts) {
+	for _, c := range elsewhere {
+		l.Acquisitions += c.acquisitions
+		l.FailedAttempts += c.failedAttempts
+	}
+}
