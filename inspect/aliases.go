@@ -62,6 +62,7 @@ type (
 	State            = judge.State
 	Stats            = judge.Stats
 	Status           = judge.Status
+	CopyVerdict      = judge.CopyVerdict
 	StatusName       = judge.StatusName
 	Step             = judge.Step
 	Tally            = judge.Tally
@@ -333,3 +334,12 @@ func GlobMatches(glob, key string) bool { return dialect.GlobMatches(glob, key) 
 
 // Sightings derives events from a series of independent snapshots.
 type Sightings = judge.Sightings
+
+// The verdicts on a lock's copies.
+const (
+	CopiesSufficient = judge.CopiesSufficient
+	CopiesDegraded   = judge.CopiesDegraded
+	CopiesUnknown    = judge.CopiesUnknown
+	CopiesPartial    = judge.CopiesPartial
+	CopiesSplit      = judge.CopiesSplit
+)

@@ -58,7 +58,7 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 			Short: b.failedSince(n),
 		},
 		Facts: []Fact{
-			{Label: "impact", Text: "locking still works: every listed lock has quorum"},
+			impactOfMinority(c),
 			{Label: "nodes", Text: c.Margin(b.Snapshot)},
 		},
 		Do: Fact{Text: "Restore " + names + address + "; press 2 to view nodes."},
@@ -77,11 +77,23 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 	}
 	if t.Up()-len(Voiceless(t)) < t.Needed() {
 		r.Facts[0].Text = "locks that need " + names + " cannot be read" + onlyIf(!onlyUnread, " or acquired")
+		r.Facts[0].Short = ""
+	} else if onlyUnread { // clients may reach all nodes
+		r.Facts[0].Text = r.Facts[0].Short
 	}
 	if onlyUnread {
 		r.Do.Text = refusalText(t)
 	}
 	return r
+}
+
+// impactOfMinority does not say that locking works, which depends on the clients.
+func impactOfMinority(c Census) Fact {
+	known := text.Safe("the listed locks have a quorum")
+	if c.Locks == 0 || c.hints.status.Problem() {
+		known = "the other nodes are a quorum"
+	}
+	return Fact{Label: "impact", Text: known + ", but " + wording.ClientsMayWaitForAll, Short: known}
 }
 
 // memberCandidates are the briefs about the members of a store that serves.
@@ -91,7 +103,7 @@ func (b Briefing) memberCandidates() []candidate {
 		return []candidate{{headline: headNodesDown, Brief: Brief{
 			Head: Fact{Label: Verb(len(down), "MEMBER DOWN", "MEMBERS DOWN"), Text: Listed(down)},
 			Facts: []Fact{
-				{Label: "impact", Text: "locking still works, but stops if the majority is lost"},
+				{Label: "impact", Text: "a majority is up; locking stops if that is lost"},
 				{Label: "nodes", Text: count},
 			},
 			Do: Fact{Text: "Restore " + Listed(down) + "; press " + b.findingsKey() + " for the error."},

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/text"
 )
 
 // Failed are the nodes that are down or refuse us, the first to fail first.
@@ -24,3 +25,6 @@ func LostQuorumWith(t inspect.Target) (n inspect.NodeStatus) {
 	}
 	return n
 }
+
+// ClientsMayWaitForAll is why a quorum does not show that locking works while a node is down.
+const ClientsMayWaitForAll text.Safe = "clients that wait for every node may fail"

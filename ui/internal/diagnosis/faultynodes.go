@@ -1,0 +1,93 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// FaultyNodes has a paragraph for each kind of fault of a Redlock's minority. Those come before any advice about a lock,
+// since they may be its cause. Faults that stop all locking are [Survey.Blockers] instead.
+func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
+	if s.Target.Quorum < 2 || s.Stalled || words.QuorumLost(s.Target) {
+		return nil
+	}
+	all := []text.Safe{s.unreachableNodes(), words.Join(" ", s.restartedNodes(), s.degradedLocks(v))}
+	return slices.DeleteFunc(all, func(paragraph text.Safe) bool { return paragraph == "" })
+}
+
+func (s *Survey) unreachableNodes() text.Safe {
+	var down []inspect.NodeStatus
+	for _, n := range s.Target.Nodes {
+		isBlocker := func(f inspect.NodeFinding) bool { return slices.Contains(f.Nodes, n.Name) }
+		if n.State == inspect.NodeDown && !slices.ContainsFunc(s.Blockers, isBlocker) {
+			down = append(down, n)
+		}
+	}
+	if len(down) == 0 {
+		return ""
+	}
+	names := wording.Some(down, len(down), func(n inspect.NodeStatus) text.Safe {
+		return words.Name(n.Name) + " (" + text.Clean(n.Addr) + ")"
+	})
+	return names + words.Verb(len(down), " is", " are") + " unreachable. The other nodes are a quorum, but " +
+		wording.ClientsMayWaitForAll + ". Restore " + words.Verb(len(down), "it", "them") + " before you change any client."
+}
+
+// restartedNodes names those that lack a lock which may be older than their start.
+func (s *Survey) restartedNodes() (sentences text.Safe) {
+	started := make(map[string]time.Time)
+	for _, f := range s.Findings {
+		if f.ID == evidence.FindingRestarted {
+			started[f.Nodes[0]] = f.At.Time()
+		}
+	}
+	for _, n := range s.Target.Nodes {
+		at, isRecent := started[n.Name]
+		if !isRecent {
+			continue
+		}
+		lost := 0
+		for _, l := range s.Locks {
+			if s.wasLostInRestart(l, n.Name, started) {
+				lost++
+			}
+		}
+		if lost > 0 {
+			sentences = words.Join(" ", sentences, words.Name(n.Name)+" restarted "+words.Coarse(s.At, at)+
+				" ago, and lacks "+words.Plural(lost, "lock that is", "locks that are")+" still held.")
+		}
+	}
+	return sentences
+}
+
+// wasLostInRestart is false if all nodes started together: the holder may then have raced for its votes.
+func (s *Survey) wasLostInRestart(l *inspect.Lock, node string, started map[string]time.Time) bool {
+	const together = 2 * time.Second // uptimes are in whole seconds
+	lacks := func(c inspect.Copy) bool {
+		return c.Node == node && (c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther)
+	}
+	hasOlderCopy := func(c inspect.Copy) bool {
+		return c.Answer == inspect.AnswerHeld && started[c.Node].Before(started[node].Add(-together))
+	}
+	if l.State != inspect.Held || !slices.ContainsFunc(l.Copies, lacks) || !slices.ContainsFunc(l.Copies, hasOlderCopy) {
+		return false
+	}
+	return l.Sure() && !l.Hot() && !s.assess(l).Age.Earliest.After(started[node])
+}
+
+// degradedLocks is "" for a named lock, whose answer has its votes.
+func (s *Survey) degradedLocks(v words.Voice) text.Safe {
+	const mostNamed = 3
+	if len(s.Degraded) == 0 || s.Asked != nil && !s.IsAmbiguous() {
+		return ""
+	}
+	keys := wording.Some(s.Degraded, mostNamed, func(c Case) text.Safe { return v.Key(c.Lock.ID.Key) })
+	return keys + words.Verb(len(s.Degraded), " is ", " are ") + degradedMeaning() +
+		". Do not restart any node that stores " + words.Verb(len(s.Degraded), "it", "them") + "."
+}
