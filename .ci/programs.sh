@@ -101,8 +101,8 @@ prepare() {
     promtool) promtool --version; export DLOCK_REQUIRE_PROMTOOL=1 ;;
     etcd) etcd --version; export DLOCK_REQUIRE_ETCD=1 ;;
     zookeeper) java -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.Version; export DLOCK_REQUIRE_ZOOKEEPER=1 ;;
-    lua) lua5.4 -v ;;
-    shells) fish --version; zsh --version ;;
+    lua) lua5.4 -v; export DLOCK_REQUIRE_LUA=1 ;;
+    shells) fish --version; zsh --version; export DLOCK_REQUIRE_SHELLS=1 ;;
     spin) spin -V ;;
     sshd)
       [ "$(id -u)" != 0 ] || mkdir -p /run/sshd # which the service would have made

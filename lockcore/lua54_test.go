@@ -139,10 +139,7 @@ func (l lua54) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 // Lua 5.4 does not compare a string with a number in math.max, and prints a float as 1.0.
 func TestScriptsInLua54(t *testing.T) {
 	t.Parallel()
-	program, err := exec.LookPath("lua5.4")
-	if err != nil {
-		t.Skip("needs lua5.4")
-	}
+	program := labtest.Program(t, labtest.RequireLua, "lua5.4")
 	host := exec.CommandContext(t.Context(), program, "-e", lua54Host)
 	in, inErr := host.StdinPipe()
 	out, outErr := host.StdoutPipe()

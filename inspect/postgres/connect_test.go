@@ -194,10 +194,7 @@ func testParameters(d *database) {
 		d.exec(d.admin, sql)
 	}
 	labtest.Eventually(d.T, "TLS is on", func() bool { return connect("postgres://"+expand(named)) == nil })
-	// The psql beside initdb, since Debian's wrapper on the PATH sets variables of its own.
-	initdb, _ := exec.LookPath("initdb")
-	initdb, _ = filepath.EvalSymlinks(initdb)
-	psql, _ := exec.LookPath(filepath.Join(filepath.Dir(initdb), "psql"))
+	psql := serversPsql(d)
 	for _, c := range []struct {
 		url, fails string
 		notIn15    bool
@@ -226,12 +223,23 @@ func testParameters(d *database) {
 		if err := connect(raw); (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) {
 			d.Errorf("%s: %v, want %q", c.url, err, c.fails)
 		}
-		if psql != "" && !c.notIn15 {
+		if !c.notIn15 {
 			if out, err := exec.CommandContext(d.Context(), psql, "-Xwc", "select", raw).CombinedOutput(); (err == nil) != (c.fails == "") {
 				d.Errorf("%s: psql differs: %s", c.url, out)
 			}
 		}
 	}
+}
+
+// serversPsql returns the psql that was installed with the server. The one on Debian's PATH is
+// a wrapper that sets variables of its own, and so connects differently.
+func serversPsql(d *database) string {
+	var folder string
+	err := d.admin.QueryRow(d.Context(), "select setting from pg_config where name = 'BINDIR'").Scan(&folder)
+	if err != nil {
+		d.Fatal(err)
+	}
+	return filepath.Join(folder, "psql")
 }
 
 func TestProtectionsThatCannotBeGivenAreRejected(t *testing.T) {

@@ -34,6 +34,7 @@ func must(t *testing.T, err error) {
 
 // contended starts a server with the locks of testdata/contend.py.
 func contended(t *testing.T) *lab.Node {
+	labtest.Need(t, lab.ZooKeeper) // first, since the python3 of a Mac may only offer to install itself
 	pythons := []string{"/usr/bin/python3", "python3"}
 	at := slices.IndexFunc(pythons, func(p string) bool { return exec.CommandContext(t.Context(), p, "-c", "import kazoo").Run() == nil })
 	if at < 0 {

@@ -73,13 +73,14 @@ func TestACLIsThatOfThePage(t *testing.T) {
 
 func TestLeastUsersThatArePrintedReadIdleTimesAndNotifications(t *testing.T) {
 	t.Parallel()
+	redisCLI := labtest.Program(t, labtest.RequireRedis, "redis-cli")
 	const key = "jobs[1]:lock:a"
 	n := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process, Args: []string{"--notify-keyspace-events", "Kgxe"}}).Nodes()[0]
 	url, admin := "redis://"+n.Addr()+"/2", redis.NewClient(&redis.Options{Addr: n.Addr(), DB: 2})
 	defer admin.Close()
 	for _, role := range []string{"look", "who"} {
 		host, port, _ := net.SplitHostPort(n.Addr())
-		create := exec.CommandContext(t.Context(), "redis-cli", "-h", host, "-p", port)
+		create := exec.CommandContext(t.Context(), redisCLI, "-h", host, "-p", port)
 		create.Stdin = strings.NewReader(invocation{args: []string{"doctor", "--acl", role, "--node", url, "--prefix", "jobs[1]:lock:"}}.run(t).out)
 		if out, err := create.CombinedOutput(); err != nil || strings.Trim(string(out), "OK\n") != "" {
 			t.Fatalf("%s: %s, %v", role, out, err)

@@ -199,6 +199,7 @@ func TestFieldsWithAnExpiry(t *testing.T) {
 		})
 		return plan
 	}
+	redisCLI := labtest.Program(t, labtest.RequireRedis, "redis-cli")
 	s.do(one, "HSET", "lock:a", holder, 1)
 	withoutTTL := planned().IfNoExpiry()
 	expiry := time.Now().Add(10 * time.Minute)
@@ -210,7 +211,7 @@ func TestFieldsWithAnExpiry(t *testing.T) {
 		reply string
 	}{{withoutTTL, 0, "-3"}, {withTTL, 5 * time.Minute, "-3"}, {withTTL, -5 * time.Minute, "-3"}, {withTTL, 0, "1"}} {
 		s.do(one, "HPEXPIREAT", "lock:a", expiry.Add(c.later).UnixMilli(), "FIELDS", 1, holder)
-		cli := exec.CommandContext(t.Context(), "redis-cli", "-u", s.urls[0])
+		cli := exec.CommandContext(t.Context(), redisCLI, "-u", s.urls[0])
 		cli.Stdin = strings.NewReader(c.plan.Steps[0].Command + "\n")
 		reply, err := cli.Output()
 		if strings.TrimSpace(string(reply)) != c.reply {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/exit"
 )
@@ -40,9 +41,7 @@ func (s *site) restoreSaved(e ending) {
 	if len(commands) != len(s.urls) {
 		s.t.Fatal(e.out, e.err)
 	}
-	if _, err := exec.LookPath("redis-cli"); err != nil {
-		s.t.Skip("redis-cli is not installed")
-	}
+	labtest.Program(s.t, labtest.RequireRedis, "redis-cli")
 	out, err := exec.CommandContext(s.t.Context(), "sh", "-ec", strings.Join(commands, "\n")).CombinedOutput()
 	if err != nil {
 		s.t.Fatalf("%v: %s", err, out)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"dlock/demo/lab/labtest"
 )
 
 func TestQuoteTable(t *testing.T) {
@@ -240,7 +242,9 @@ func TestShellByARealShell(t *testing.T) {
 	for _, shell := range []string{"sh", "bash", "zsh", "fish"} {
 		t.Run(shell, func(t *testing.T) {
 			path, err := exec.LookPath(shell)
-			if err != nil {
+			if shell == "zsh" || shell == "fish" {
+				path = labtest.Program(t, labtest.RequireShells, shell)
+			} else if err != nil {
 				t.Skip("not in PATH")
 			}
 			cmd := exec.Command(path, "-c", "printf '%s\\0' "+Shell(args...)+" "+string(Argument("a(pwd)")))

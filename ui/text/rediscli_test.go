@@ -14,10 +14,7 @@ import (
 // The real redis-cli reads our lines from its standard input, as it reads what
 // is pasted, and sends what it understood to a server that notes it down.
 func TestRedisCLIByTheRealOne(t *testing.T) {
-	cli, err := exec.LookPath("redis-cli")
-	if err != nil {
-		t.Skip("no redis-cli in PATH")
-	}
+	cli := labtest.Program(t, labtest.RequireRedis, "redis-cli")
 	var mu sync.Mutex
 	var commands [][]string
 	addr := labtest.Answering(t, func(words []string) (string, bool) {

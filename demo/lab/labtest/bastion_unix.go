@@ -22,15 +22,10 @@ type Bastion struct {
 	Logins atomic.Int64
 }
 
-// StartBastion starts a bastion, whose client key has the passphrase. Without an sshd in
-// PATH the test is skipped, unless DLOCK_REQUIRE_SSHD is set.
+// StartBastion starts a bastion, whose client key has the passphrase. The test is [Optional].
 func StartBastion(t testing.TB, passphrase string) *Bastion {
 	t.Helper()
-	sshd, err := exec.LookPath("sshd")
-	if err != nil && os.Getenv("DLOCK_REQUIRE_SSHD") == "" {
-		t.Skip("sshd is not in PATH")
-	}
-	must(t, err)
+	sshd := Program(t, requireSSHD, "sshd")
 
 	dir := t.TempDir()
 	for name, phrase := range map[string]string{"host": "", "id": passphrase} {
@@ -39,8 +34,8 @@ func StartBastion(t testing.TB, passphrase string) *Bastion {
 	}
 	// Under root sshd needs an account and a folder on the machine.
 	out, err := exec.Command(sshd, "-t", "-f", os.DevNull, "-h", dir+"/host").CombinedOutput()
-	if err != nil && os.Getenv("DLOCK_REQUIRE_SSHD") == "" {
-		t.Skipf("sshd cannot run here: %s", out)
+	if err != nil {
+		skipUnless(t, requireSSHD, fmt.Errorf("sshd cannot run here: %s", out))
 	}
 
 	who, err := user.Current()

@@ -8,7 +8,7 @@ import (
 	"dlock/demo/lab"
 )
 
-// Need skips the test when [lab.Postgres], [lab.Etcd] or [lab.ZooKeeper] cannot be run here.
+// Need skips the test unless [lab.Postgres], [lab.Etcd] or [lab.ZooKeeper] is [Wanted] and can be run here.
 func Need(t testing.TB, kind lab.Kind) {
 	t.Helper()
 	if runtime.GOOS == "windows" {
@@ -17,11 +17,13 @@ func Need(t testing.TB, kind lab.Kind) {
 	SkipFor(t, kind, lab.Installed(kind))
 }
 
-// SkipFor skips the test if a server or client of that kind is missing. Where
-// DLOCK_REQUIRE_POSTGRES, DLOCK_REQUIRE_ETCD or DLOCK_REQUIRE_ZOOKEEPER is 1, the test fails instead.
+// SkipFor skips the test unless that kind is [Wanted], or if a server or client of it is missing. Where
+// DLOCK_REQUIRE_POSTGRES, DLOCK_REQUIRE_ETCD or the like is 1, a missing one fails the test instead.
 func SkipFor(t testing.TB, kind lab.Kind, missing error) {
 	t.Helper()
+	require := "DLOCK_REQUIRE_" + strings.ToUpper(string(kind))
+	Optional(t, require)
 	if missing != nil {
-		skipUnless(t, "DLOCK_REQUIRE_"+strings.ToUpper(string(kind)), missing)
+		skipUnless(t, require, missing)
 	}
 }

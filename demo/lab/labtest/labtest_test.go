@@ -3,6 +3,8 @@ package labtest_test
 import (
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -25,6 +27,7 @@ type probe struct {
 
 func (p *probe) Helper()               {}
 func (p *probe) Skip(...any)           { p.skipped = true; runtime.Goexit() }
+func (p *probe) Skipf(string, ...any)  { p.Skip() }
 func (p *probe) Fatalf(string, ...any) { p.failed = true; runtime.Goexit() }
 func (p *probe) Cleanup(f func())      { p.cleanups = append(p.cleanups, f) }
 func (p *probe) run(body func(t testing.TB)) {
@@ -56,6 +59,33 @@ func TestWithoutServer(t *testing.T) {
 		p.run(func(t testing.TB) { labtest.Start(t, lab.Config{Kind: lab.Process, Nodes: 1}) })
 		if p.skipped != c.skipped || p.failed != c.failed {
 			t.Errorf("%s=%q: skipped %v, failed %v; want %v, %v", labtest.RequireRedis, c.require, p.skipped, p.failed, c.skipped, c.failed)
+		}
+	}
+}
+
+func TestAnOptionalProgramIsUsedOnlyOnRequest(t *testing.T) {
+	installed, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	missing := filepath.Join(t.TempDir(), "missing")
+	for _, c := range []struct {
+		program, require, long string
+		skipped, failed        bool
+	}{
+		{program: installed, skipped: true},
+		{program: installed, require: "1"},
+		{program: installed, long: "1", skipped: labtest.UnderRace},
+		{program: missing, skipped: true},
+		{program: missing, require: "1", failed: true},
+		{program: missing, long: "1", skipped: true},
+	} {
+		t.Setenv(labtest.RequireLua, c.require)
+		t.Setenv("DLOCK_LONG_TESTS", c.long)
+		p := &probe{TB: t}
+		p.run(func(t testing.TB) { labtest.Program(t, labtest.RequireLua, c.program) })
+		if p.skipped != c.skipped || p.failed != c.failed {
+			t.Errorf("%+v: skipped %v, failed %v", c, p.skipped, p.failed)
 		}
 	}
 }
