@@ -149,7 +149,8 @@ func TestCtrlCStopsAShellLoopAroundRun(t *testing.T) {
 	if _, err := exec.LookPath("bash"); err != nil {
 		t.Skip("needs bash, which is not installed")
 	}
-	const job = `dlock run job -- sh -c 'echo rea""dy >&2; exec sleep 60'`
+	const command = `sh -c 'echo rea""dy >&2; exec sleep 60'`
+	const job = "dlock run job -- " + command
 	loop := func(body string) string { return fmt.Sprintf(`for i in 1 2; do %s; echo went on; exit 7; done`, body) }
 	for name, script := range map[string]string{
 		"the command has the terminal": loop(job),
@@ -177,15 +178,20 @@ func TestCtrlCStopsAShellLoopAroundRun(t *testing.T) {
 	}
 	t.Run("at the prompt", func(t *testing.T) {
 		t.Parallel()
-		y := typeAt(t, "bash", "--norc", "--noprofile", "-i")
-		y.sees("$ ")
-		y.types(loop(job) + "\n")
-		y.sees("ready")
-		y.types("\x03")
-		y.sees("$ ")
-		y.types("exit $?\n")
-		if code := y.code(); code != exit.Interrupted {
-			t.Errorf("exit code %d", code)
+		codeAfterCtrlC := func(body string) int {
+			y := typeAt(t, "bash", "--norc", "--noprofile", "-i")
+			y.sees("$ ")
+			y.types(loop(body) + "\n")
+			y.sees("ready")
+			y.types("\x03")
+			y.sees("$ ")
+			y.types("exit $?\n")
+			return y.code()
+		}
+		// That is 130, but 1 in the bash 3.2 of macOS.
+		want := codeAfterCtrlC(command)
+		if code := codeAfterCtrlC(job); code != want {
+			t.Errorf("exit code %d, but %d without dlock", code, want)
 		}
 	})
 	t.Run("without a terminal", func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"runtime/debug"
@@ -21,16 +22,24 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 // childEnv makes the test binary run the interface instead of the tests, on
 // the terminal it was given, in the named mode.
 const childEnv = "DLOCK_TUI_CHILD"
 
+// leaderEnv puts [leadSession] between the test and that child.
+const leaderEnv = "DLOCK_TUI_LEADER"
+
 func TestMain(m *testing.M) {
-	if mode := os.Getenv(childEnv); mode == "shell" {
+	switch mode := os.Getenv(childEnv); {
+	case mode == "":
+	case os.Getenv(leaderEnv) != "":
+		os.Exit(leadSession())
+	case mode == "shell":
 		os.Exit(shell())
-	} else if mode != "" {
+	default:
 		os.Exit(child(mode))
 	}
 	labtest.PropertyChecks()
@@ -38,7 +47,7 @@ func TestMain(m *testing.M) {
 		labtest.SideBySide(8)   // screens are drawn while the tests on servers wait
 		debug.SetGCPercent(400) // each screen is garbage at once
 	}
-	os.Exit(m.Run())
+	leaktest.Main(m)
 }
 
 // panicking panics in a command, when r is pressed.
@@ -93,13 +102,55 @@ func child(mode string) int {
 	return 0
 }
 
+// leadSession runs the child, and writes its process ID and then its exit code to descriptor 3.
+// It stays until the test closes the other end: macOS revokes a terminal when its session leader
+// exits, and the tests read the terminal's modes after the child has exited.
+func leadSession() int {
+	const descriptor = 3
+	syscall.CloseOnExec(descriptor)
+	test := os.NewFile(descriptor, "test")
+	c := exec.Command(os.Args[0])
+	c.Env = append(os.Environ(), leaderEnv+"=")
+	c.Stdin = os.Stdin
+	c.Stdout = os.Stdout
+	c.Stderr = os.Stderr
+	if err := c.Start(); err != nil {
+		fmt.Println(err)
+		return 1
+	}
+	fmt.Fprintln(test, c.Process.Pid)
+	_ = c.Wait() // the exit code tells
+	fmt.Fprintln(test, c.ProcessState.ExitCode())
+	_, _ = io.Copy(io.Discard, test)
+	return 0
+}
+
+// socketPair returns two connected files, which children do not inherit by accident.
+func socketPair(t *testing.T) (ours, theirs *os.File) {
+	t.Helper()
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	ends, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	syscall.CloseOnExec(ends[0])
+	syscall.CloseOnExec(ends[1])
+	// Only a file that does not block can have a deadline.
+	if err := syscall.SetNonblock(ends[0], true); err != nil {
+		t.Fatal(err)
+	}
+	return os.NewFile(uintptr(ends[0]), "ours"), os.NewFile(uintptr(ends[1]), "theirs")
+}
+
 // terminalUnderTest is a child on a terminal of its own that never answers a
 // question.
 type terminalUnderTest struct {
-	t   *testing.T
-	cmd *exec.Cmd
-	pty *os.File
-	tty *os.File
+	t      *testing.T
+	pid    int
+	leader *os.File // see leadSession
+	pty    *os.File
+	tty    *os.File
 
 	mu   sync.Mutex
 	out  bytes.Buffer
@@ -121,12 +172,16 @@ func startChild(t *testing.T, mode string, env ...string) *terminalUnderTest {
 		t.Fatal(err)
 	}
 	c := exec.Command(exe)
-	c.Env = []string{childEnv + "=" + mode, "TERM=xterm-256color", "LANG=C.UTF-8", "HOME=" + t.TempDir()}
+	c.Env = []string{childEnv + "=" + mode, leaderEnv + "=1", "TERM=xterm-256color", "LANG=C.UTF-8", "HOME=" + t.TempDir()}
 	c.Env = append(c.Env, env...)
 	c.Stdin, c.Stdout, c.Stderr = tty, tty, tty
 	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-	u := &terminalUnderTest{t: t, cmd: c, pty: p, tty: tty, more: make(chan struct{}, 1), eof: make(chan struct{})}
-	if err := c.Start(); err != nil {
+	leader, leadersEnd := socketPair(t)
+	c.ExtraFiles = []*os.File{leadersEnd}
+	u := &terminalUnderTest{t: t, leader: leader, pty: p, tty: tty, more: make(chan struct{}, 1), eof: make(chan struct{})}
+	err = c.Start()
+	leadersEnd.Close()
+	if err != nil {
 		t.Fatal(err)
 	}
 	go func() {
@@ -147,13 +202,28 @@ func startChild(t *testing.T, mode string, env ...string) *terminalUnderTest {
 		}
 	}()
 	t.Cleanup(func() {
-		c.Process.Kill()
+		syscall.Kill(-c.Process.Pid, syscall.SIGKILL)
 		c.Process.Wait()
+		leader.Close()
 		tty.Close()
 		p.Close()
 		<-u.eof
 	})
+	u.pid = u.nextReport("the child does not start")
 	return u
+}
+
+// nextReport waits for the next number from the session leader.
+func (u *terminalUnderTest) nextReport(failure string) int {
+	u.t.Helper()
+	if err := u.leader.SetReadDeadline(time.Now().Add(labtest.Patience)); err != nil {
+		u.t.Fatal(err)
+	}
+	var number int
+	if _, err := fmt.Fscanln(u.leader, &number); err != nil {
+		u.t.Fatalf("%s: %v", failure, err)
+	}
+	return number
 }
 
 func (u *terminalUnderTest) output() string {
@@ -190,18 +260,7 @@ func (u *terminalUnderTest) waitForMore() {
 // exit waits for the child's end and returns its code.
 func (u *terminalUnderTest) exit() int {
 	u.t.Helper()
-	done := make(chan int, 1)
-	go func() {
-		u.cmd.Wait()
-		done <- u.cmd.ProcessState.ExitCode()
-	}()
-	select {
-	case code := <-done:
-		return code
-	case <-time.After(labtest.Patience):
-		u.t.Fatal("the child does not end")
-		return -1
-	}
+	return u.nextReport("the child does not end")
 }
 
 const (
@@ -264,9 +323,7 @@ func TestSignalsRestoreTheTerminal(t *testing.T) {
 		u := startChild(t, "plain")
 		before := u.stateOfFresh()
 		u.waitFor("lock:orders:settle:eu-west")
-		if err := u.cmd.Process.Signal(sig); err != nil {
-			t.Fatal(err)
-		}
+		u.signal(sig)
 		if code := u.exit(); code != 0 {
 			t.Errorf("%v: exit code %d", sig, code)
 		}

@@ -48,12 +48,14 @@ func shell() int {
 		case err != nil:
 			fmt.Println(err)
 			return 1
-		case ws.Stopped():
-			fmt.Printf("[stopped by %d]", ws.StopSignal())
 		case ws.Exited():
 			return ws.ExitStatus()
-		default:
+		case ws.Signaled():
 			return 1
+		case ws.Stopped():
+			fmt.Printf("[stopped by %d]", ws.StopSignal())
+		default: // on macOS, Stopped is false after SIGSTOP
+			fmt.Printf("[stopped by %d]", syscall.SIGSTOP)
 		}
 	}
 }
@@ -66,7 +68,7 @@ func (u *terminalUnderTest) since(s string) string {
 
 func (u *terminalUnderTest) signal(sig syscall.Signal) {
 	u.t.Helper()
-	if err := u.cmd.Process.Signal(sig); err != nil {
+	if err := syscall.Kill(u.pid, sig); err != nil {
 		u.t.Fatal(err)
 	}
 }
