@@ -10,7 +10,6 @@ import (
 	"github.com/alicebob/miniredis/v2"
 	"github.com/alicebob/miniredis/v2/server"
 
-	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/lockcore/node"
 )
@@ -52,8 +51,8 @@ func TestReadOnlyWritesNothing(t *testing.T) {
 	s.app.backend.source = in
 	s.now = time.Now()
 	keys := everyKey()
-	for _, view := range labtest.Sample(4, []string{"1", "2", "3", "6", "enter"}) {
-		for _, first := range labtest.Sample(2, []string{"", "m", "M"}) {
+	for _, view := range []string{"1", "2", "3", "6", "enter"} {
+		for _, first := range []string{"", "m", "M"} {
 			s.load(snap)
 			s.press("1", "g")
 			if first != "" {
