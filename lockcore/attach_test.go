@@ -13,12 +13,9 @@ import (
 
 // left acquires a lock whose holder then goes away without releasing it, and
 // waits until the given number of nodes has it.
-func (d *deployment) left(resource string, nodes int, opts ...lockcore.Option) (lockcore.Token, int64) {
+func (d *deployment) left(resource string, nodes int) (lockcore.Token, int64) {
 	d.t.Helper()
-	l, err := lockcore.New(d.nodes, append([]lockcore.Option{lockcore.WithNodeTimeout(patient), lockcore.WithOwner("first:1"), lockcore.WithTTL(time.Minute)}, opts...)...)
-	if err != nil {
-		d.t.Fatal(err)
-	}
+	l := d.stallProofLocker(lockcore.WithOwner("first:1"))
 	k := d.acquire(l, resource)
 	eventually(d.t, "the lock on the nodes", func() bool { return d.count(k.Key(), k.Token().String()) == nodes })
 	if err := l.Close(); err != nil {
@@ -29,28 +26,29 @@ func (d *deployment) left(resource string, nodes int, opts ...lockcore.Option) (
 
 func TestAttachGoesOnWithALock(t *testing.T) {
 	t.Parallel()
-	onEach(t, 5, func(t *testing.T, d *deployment) {
+	onEachStallProof(t, 5, func(t *testing.T, d *deployment) {
+		const ttl = stallProofTTL / 2
 		token, fence := d.left("job", 5)
-		l := d.locker()
-		k, err := l.Attach(background, "job", token, fence, lockcore.WithTTL(30*time.Second))
+		l := d.stallProofLocker()
+		k, err := l.Attach(background, "job", token, fence, lockcore.WithTTL(ttl))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if k.Token() != token || k.Fence() != fence || k.Resource() != "job" || k.Key() != "lock:job" {
 			t.Errorf("got %q with fence %d for %q on %q", k.Token(), k.Fence(), k.Resource(), k.Key())
 		}
-		if left := k.Remaining(); !k.Valid() || left <= 0 || left > 30*time.Second-300*time.Millisecond {
+		if left := k.Remaining(); !k.Valid() || left <= 0 || left > ttl-ttl/100 {
 			t.Errorf("valid %v for %v; the drift allowance must be taken off", k.Valid(), left)
 		}
 		eventually(t, "the new TTL on every node", func() bool {
 			for _, n := range d.nodes {
-				if left := n.Client().PTTL(background, k.Key()).Val(); left <= 0 || left > 30*time.Second {
+				if left := n.Client().PTTL(background, k.Key()).Val(); left <= 0 || left > ttl {
 					return false
 				}
 			}
 			return true
 		})
-		if _, err := d.locker().TryAcquire(background, "job"); !errors.Is(err, lockcore.ErrNotAcquired) {
+		if _, err := d.stallProofLocker().TryAcquire(background, "job"); !errors.Is(err, lockcore.ErrNotAcquired) {
 			t.Errorf("somebody else got: %v", err)
 		}
 		if err := k.Release(background); err != nil {
@@ -66,19 +64,21 @@ func TestAttachGoesOnWithALock(t *testing.T) {
 
 func TestAttachedLockIsWatched(t *testing.T) {
 	t.Parallel()
-	onEach(t, 3, func(t *testing.T, d *deployment) {
-		token, fence := d.left("job", 3)
-		k, err := d.locker().Attach(background, "job", token, fence, lockcore.WithTTL(3*time.Second))
+	restartPlan(3, nil).play(t, func(s *scene) {
+		left := s.acquire("job", unrenewed)
+		s.exit()
+		k, err := s.process().Attach(background, "job", left.Token(), left.Fence())
 		if err != nil {
-			t.Fatal(err)
+			t.Error(err)
+			return
 		}
-		before := k.Renewals()
-		eventually(t, "a renewal", func() bool { return k.Renewals() > before })
-		d.do([]int{0, 1, 2}, "DEL", k.Key())
+		time.Sleep(2 * s.plan.ttl)
+		if !k.Valid() || k.Renewals() == 0 {
+			t.Errorf("after two TTLs: valid %v, %d renewals", k.Valid(), k.Renewals())
+		}
+		s.remove("job")
 		ended(t, "the loss is told", k.Done())
-		if !errors.Is(k.Err(), lockcore.ErrLost) {
-			t.Errorf("got %v", k.Err())
-		}
+		s.is("the loss", k.Err(), lockcore.ErrLost)
 	})
 }
 
@@ -94,8 +94,8 @@ func TestTokenThatDoesNotHoldTheLock(t *testing.T) {
 		"release": func(l *lockcore.Locker, token lockcore.Token) error { return l.ReleaseToken(background, "job", token) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			onEach(t, 5, func(t *testing.T, d *deployment) {
-				l := d.locker()
+			onEachStallProof(t, 5, func(t *testing.T, d *deployment) {
+				l := d.stallProofLocker()
 				old, _ := d.left("job", 5)
 				var lost *lockcore.LostError
 
@@ -108,7 +108,7 @@ func TestTokenThatDoesNotHoldTheLock(t *testing.T) {
 					t.Errorf("with nothing there: %v", err)
 				}
 
-				now := d.acquire(d.locker(lockcore.WithOwner("second:1")), "job")
+				now := d.acquire(d.stallProofLocker(lockcore.WithOwner("second:1")), "job")
 				eventually(t, "the new holder everywhere", func() bool { return d.count(now.Key(), now.Token().String()) == 5 })
 				if err := use(l, old); !errors.As(err, &lost) || lost.Reason != lockcore.LossTaken || lost.Holder != now.Token().String() {
 					t.Errorf("under another holder: %v", err)
@@ -123,9 +123,9 @@ func TestTokenThatDoesNotHoldTheLock(t *testing.T) {
 
 func TestAttachNeedsAQuorum(t *testing.T) {
 	t.Parallel()
-	onEach(t, 5, func(t *testing.T, d *deployment) {
+	onEachStallProof(t, 5, func(t *testing.T, d *deployment) {
 		token, fence := d.left("job", 5)
-		l := d.locker()
+		l := d.stallProofLocker()
 		d.kill(3, 4)
 		if _, err := l.Attach(background, "job", token, fence); err != nil {
 			t.Fatalf("with three of five: %v", err)
@@ -150,10 +150,10 @@ func TestAttachNeedsAQuorum(t *testing.T) {
 // nobody can tell whether somebody else was granted the lock there.
 func TestAttachPutsBackByFence(t *testing.T) {
 	t.Parallel()
-	onEach(t, 3, func(t *testing.T, d *deployment) {
+	onEachStallProof(t, 3, func(t *testing.T, d *deployment) {
 		token, fence := d.left("job", 3)
 		d.do([]int{2}, "DEL", "lock:job")
-		l := d.locker()
+		l := d.stallProofLocker()
 		if _, err := l.Attach(background, "job", token, 0); err != nil {
 			t.Fatal(err)
 		}
@@ -161,7 +161,7 @@ func TestAttachPutsBackByFence(t *testing.T) {
 		if got := d.count("lock:job", token.String()); got != 2 {
 			t.Errorf("put back without a fence: %s", show(d.stored("lock:job")))
 		}
-		l = d.locker()
+		l = d.stallProofLocker()
 		if _, err := l.Attach(background, "job", token, fence); err != nil {
 			t.Fatal(err)
 		}
@@ -175,12 +175,12 @@ func TestAttachPutsBackByFence(t *testing.T) {
 
 func TestReleaseTokenHandsOver(t *testing.T) {
 	t.Parallel()
-	onEach(t, 3, func(t *testing.T, d *deployment) {
+	onEachStallProof(t, 3, func(t *testing.T, d *deployment) {
 		token, _ := d.left("job", 3)
-		waiter := d.locker(lockcore.WithOwner("waiter:1"))
+		waiter := d.stallProofLocker(lockcore.WithOwner("waiter:1"))
 		got := make(chan *lockcore.Lock, 1)
 		go func() {
-			k, err := waiter.Acquire(background, "job", lockcore.WithWait(20*time.Second))
+			k, err := waiter.Acquire(background, "job")
 			if err != nil {
 				t.Error(err)
 			}
@@ -192,7 +192,7 @@ func TestReleaseTokenHandsOver(t *testing.T) {
 		// A cancelled context does not keep anybody waiting.
 		cancelled, cancel := context.WithCancel(background)
 		cancel()
-		if err := d.locker().ReleaseToken(cancelled, "job", token); err != nil {
+		if err := d.stallProofLocker().ReleaseToken(cancelled, "job", token); err != nil {
 			t.Fatal(err)
 		}
 		if k := <-got; k != nil && (!k.Valid() || k.Token().Owner != "waiter:1") {
@@ -203,7 +203,7 @@ func TestReleaseTokenHandsOver(t *testing.T) {
 
 func TestAttachRefusesWhatCannotBe(t *testing.T) {
 	d := deploy(t, "embedded", 1)
-	l := d.locker()
+	l := d.stallProofLocker()
 	good := lockcore.Token{UUID: uuid.New(), Ticket: 1, Owner: "a:1"}
 	for name, c := range map[string]struct {
 		resource string

@@ -74,7 +74,7 @@ func TestEvictionServesTheNextWithALargerFence(t *testing.T) {
 
 func TestAHolderDoesNotComeBackWhereItWasEvicted(t *testing.T) {
 	t.Parallel()
-	onEachWithTimeout(t, 5, stallTimeout, func(t *testing.T, d *deployment) {
+	onEachStallProof(t, 5, func(t *testing.T, d *deployment) {
 		l := d.stallProofLocker(lockcore.WithWatchdog(false))
 		k := d.acquire(l, "job")
 		token := k.Token().String()

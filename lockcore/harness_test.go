@@ -40,6 +40,11 @@ func onEach(t *testing.T, n int, test func(t *testing.T, d *deployment)) {
 	onEachWithTimeout(t, n, patient, test)
 }
 
+// onEachStallProof is onEach for [deployment.stallProofLocker].
+func onEachStallProof(t *testing.T, n int, test func(t *testing.T, d *deployment)) {
+	onEachWithTimeout(t, n, stallTimeout, test)
+}
+
 func onEachWithTimeout(t *testing.T, n int, timeout time.Duration, test func(t *testing.T, d *deployment)) {
 	for _, kind := range labtest.Kinds() {
 		t.Run(string(kind), func(t *testing.T) { test(t, deployWithTimeout(t, kind, n, timeout)) })

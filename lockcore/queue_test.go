@@ -124,7 +124,7 @@ func TestWaitersAreServedInTheOrderTheyAsked(t *testing.T) {
 					t.Errorf("on fake time the order is %v", order)
 				}
 			})
-			onEachWithTimeout(t, n, stallTimeout, func(t *testing.T, d *deployment) {
+			onEachStallProof(t, n, func(t *testing.T, d *deployment) {
 				first := d.acquire(d.stallProofLocker(), "job")
 				eventually(t, "the lock on all nodes", func() bool { return d.count(first.Key(), first.Token().String()) == n })
 				order := serve(t, first, func() *lockcore.Locker { return d.stallProofLocker() }, func(queued int) {

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"dlock/demo/lab"
-	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 )
@@ -60,26 +58,32 @@ func (c lazyConn) Write(b []byte) (int, error) {
 // longer than one command.
 func TestConnectionsThatTakeLongerThanACommand(t *testing.T) {
 	t.Parallel()
-	d := deploy(t, lab.Embedded, 3)
 	const timeout = 400 * time.Millisecond
-	nodes, err := node.OpenAll(d.lab.URLs(), node.Options{Timeout: timeout, DialTimeout: time.Minute, Dialer: func(ctx context.Context, network, addr string) (net.Conn, error) {
-		c, err := new(net.Dialer).DialContext(ctx, network, addr)
-		return lazyConn{c, timeout / 3}, err
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer node.CloseAll(nodes)
-	l, err := lockcore.New(nodes, lockcore.WithNodeTimeout(patient))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	eventually(t, "a release within the timeout", func() bool { // a stall may exceed it
-		k, err := l.Acquire(background, "job", lockcore.WithWait(labtest.Patience))
-		if err != nil {
-			t.Fatal(err)
+	p := restartPlan(3, nil)
+	p.bubble(t, func(b *bubble) {
+		c := b.actor(0) // for its links
+		defer c.close()
+		var nodes []*node.Node
+		for i, link := range c.links {
+			dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+				conn, err := link.connect(ctx)
+				return lazyConn{conn, timeout / 3}, err
+			}
+			url := fmt.Sprintf("redis://127.0.0.1:%d", 7001+i)
+			n, err := node.Open(url, node.Options{Timeout: timeout, DialTimeout: time.Minute, Dialer: dial})
+			if err != nil {
+				panic(err) // Fatal would leave the bubble's goroutines behind
+			}
+			defer n.Close()
+			nodes = append(nodes, n)
 		}
-		return k.Release(background) == nil
+		l, err := lockcore.New(nodes, lockcore.WithNodeTimeout(patient))
+		if err != nil {
+			panic(err)
+		}
+		defer l.Close()
+		if err := l.Do(background, "job", noWork); err != nil {
+			t.Error(err)
+		}
 	})
 }

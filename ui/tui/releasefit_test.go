@@ -2,10 +2,14 @@ package tui
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
+	"net"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
@@ -14,13 +18,19 @@ import (
 	"dlock/lockcore/node"
 )
 
-// onServers is a screen of 80x24 on servers that fill has given their keys.
+// onServers is a screen of 80x24 on servers that fill has given their keys. It is for a test on
+// the clock of synctest: on real time, a stall could exceed the time limit of the dialog's reads.
 func onServers(t *testing.T, n int, c inspect.Config, fill func(i int, m *miniredis.Miniredis)) (*testScreen, inspect.Snapshot) {
+	time.Sleep(time.Until(t0)) // that clock begins in 2000, before the times in the tokens
 	var nodes []*node.Node
 	for i := range n {
-		m := miniredis.RunT(t)
+		m := miniredis.NewMiniRedis()
+		t.Cleanup(m.Close)
 		fill(i, m)
-		one, err := node.Open("redis://"+m.Addr(), node.Options{Name: "n" + string(rune('1'+i)), Timeout: time.Minute, DialTimeout: time.Minute})
+		one, err := node.Open("redis://127.0.0.1:"+strconv.Itoa(7001+i), node.Options{
+			Name:   "n" + strconv.Itoa(1+i),
+			Dialer: func(context.Context, string, string) (net.Conn, error) { return m.Dial() },
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,6 +50,10 @@ func onServers(t *testing.T, n int, c inspect.Config, fill func(i int, m *minire
 
 func TestReleaseDialogFits80x24(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testReleaseDialogFits80x24)
+}
+
+func testReleaseDialogFits80x24(t *testing.T) {
 	rows, err := os.ReadFile("../../inspect/testdata/stuck.jsonl")
 	if err != nil {
 		t.Fatal(err)
@@ -71,6 +85,10 @@ func TestReleaseDialogFits80x24(t *testing.T) {
 
 func TestBothOwnersOfASplitGetOneVerdict(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testBothOwnersOfASplitGetOneVerdict)
+}
+
+func testBothOwnersOfASplitGetOneVerdict(t *testing.T) {
 	s, _ := onServers(t, 3, inspect.Config{}, func(i int, m *miniredis.Miniredis) {
 		if i < 2 && m.Set("lock:report", []string{tokenA, tokenB}[i]) != nil {
 			t.Fatal("the key was not set")
