@@ -4,9 +4,10 @@ import (
 	"testing"
 
 	"dlock/demo/lab/labtest"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 func TestMain(m *testing.M) {
 	labtest.PropertyChecks()
-	m.Run()
+	leaktest.Main(m)
 }

@@ -4,11 +4,12 @@ import (
 	"testing"
 
 	"dlock/demo/lab/labtest"
+	"dlock/lockcore/testdata/leaktest"
 )
 
 func TestMain(m *testing.M) {
 	if labtest.Quick() {
 		labtest.SideBySide(4)
 	}
-	m.Run()
+	leaktest.Main(m)
 }
