@@ -32,6 +32,16 @@ func (ballots Ballots) LackVotes(quorum int) bool {
 	return v.State != Expired && (v.State != Held || v.Agree == quorum)
 }
 
+// Leading encodes the token with the most votes, and the nodes that store it. Unlike [Ballots.Dispute], it does not
+// change with the tokens that waiters pass through the other nodes.
+func (ballots Ballots) Leading(quorum int) string {
+	v := ballots.count(quorum)
+	if len(v.Tallies) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%q %d", v.Tallies[0].Token, v.Tallies[0].Nodes)
+}
+
 // nodes names the voters whose ballot meets a condition.
 func (ballots Ballots) nodes(meets func(*Ballot) bool) (names []string) {
 	for _, b := range ballots {

@@ -299,9 +299,9 @@ func (tr *Track) Dispute() string {
 	return tr.unusual.contention().dispute
 }
 
-// HasNewVotes reports whether some node's value differs from that of the last step. The track may be nil.
+// HasNewVotes reports whether some node's value differs from that of the last step.
 func (tr *Track) HasNewVotes(ballots Ballots) bool {
-	if tr == nil || len(tr.nodes) != len(ballots) {
+	if len(tr.nodes) != len(ballots) {
 		return true
 	}
 	for n, b := range ballots {

@@ -2,6 +2,7 @@ package poll
 
 import (
 	"context"
+	"time"
 
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
@@ -26,7 +27,11 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 		rounds = confirmMost
 	}
 	before := make(map[*knownKey]doubt)
+	began := in.inspector.now()
 	for round := range rounds {
+		if !in.hasTimeToConfirm(began) {
+			return
+		}
 		missing, disputed := in.needConfirming(before, round >= confirmRounds)
 		again := make(map[*knownKey]struct{}, len(disputed))
 		for _, k := range disputed {
@@ -55,8 +60,14 @@ func (in *inspection) confirm(ctx context.Context, plain bool) {
 		in.awaitReplies(ctx)
 	}
 	if len(before) > 0 {
-		in.recheck(ctx, before, plain)
+		in.recheck(ctx, before, began, plain)
 	}
+}
+
+// hasTimeToConfirm reports whether another round may begin. On a slow link the rounds for a few keys would keep all
+// locks of a Watch from being refreshed, so it leaves them to its next poll.
+func (in *inspection) hasTimeToConfirm(began time.Time) bool {
+	return in.purpose != forWatch || in.inspector.now().Sub(began) < time.Second
 }
 
 // needConfirming returns the keys for confirm: by member, those that it lacks a sample of, and those to reread
@@ -104,7 +115,7 @@ func (in *inspection) needConfirming(
 			isConfirmed := isUnchanged && (onlyChanged || before[k].hasLasted(ballots))
 			if k.track.Dispute() != what && !isConfirmed {
 				disputed = append(disputed, k)
-				in.noteVotes(k, ballots, what)
+				in.noteVotes(k, ballots)
 			}
 			before[k] = before[k].with(ballots, what)
 		}

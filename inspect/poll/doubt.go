@@ -12,13 +12,18 @@ import (
 // give the same votes again, in reads that began after the first ones had ended, those votes did exist together.
 //
 // A Look rereads until that is so. A Watch has no time for that, and may lack the votes of a late node. It keeps the
-// lock's last verdict instead, until the nodes have been read once more.
+// lock's last verdict instead, until its leading token is found on the same nodes again.
+
+// mostChanges is how often the votes may change before a Watch reports them all the same. Package judge then
+// takes the lock for a hot one, unless some token has stayed.
+const mostChanges = 4
 
 // doubt is what is known of votes that may be from different holds.
 type doubt struct {
-	votes       string    // see [judge.Ballots.Dispute]
+	votes       string    // as encoded by [judge.Ballots]
+	changes     int       // of those
 	readBy      time.Time // when the first reads with these votes had all ended
-	postponedAt time.Time // zero unless a snapshot has kept the last verdict
+	postponedAt time.Time // zero unless a snapshot has kept the last verdict because of these votes
 }
 
 // with returns the doubt after a read that found these votes.
@@ -26,7 +31,11 @@ func (d doubt) with(ballots judge.Ballots, votes string) doubt {
 	if d.votes == votes && !d.readBy.IsZero() {
 		return d
 	}
+	if !d.readBy.IsZero() {
+		d.changes++
+	}
 	d.votes = votes
+	d.postponedAt = time.Time{}
 	for _, b := range ballots {
 		if b.Sampled && b.Sample.Received().After(d.readBy) {
 			d.readBy = b.Sample.Received()
@@ -43,9 +52,9 @@ func (d doubt) hasLasted(ballots judge.Ballots) bool {
 }
 
 // noteVotes takes the ballots of a key on which the nodes disagree.
-func (in *inspection) noteVotes(k *knownKey, ballots judge.Ballots, votes string) {
+func (in *inspection) noteVotes(k *knownKey, ballots judge.Ballots) {
 	if in.purpose == forWatch {
-		in.doubts[k] = in.doubts[k].with(ballots, votes)
+		in.doubts[k] = in.doubts[k].with(ballots, ballots.Leading(in.inspector.quorum))
 	}
 }
 
@@ -61,12 +70,16 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 		return false
 	}
 
-	in.noteVotes(k, ballots, ballots.Dispute())
+	in.noteVotes(k, ballots)
 	d := in.doubts[k]
 	_, voters := in.voters(k.key)
 	for n, m := range voters {
 		if !m.isReplying(now) || !d.awaits(m, ballots[n]) {
 			continue
+		}
+		k.track.NoteTokens(ballots, in.inspector.quorum)
+		if d.changes >= mostChanges {
+			break
 		}
 		if d.postponedAt.IsZero() {
 			d.postponedAt = now
@@ -78,8 +91,8 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 	return false
 }
 
-// awaits reports whether a voter's next sample is needed. Each voter gets one more request after a postponement, so
-// that votes which keep changing are reported too.
+// awaits reports whether a voter's next sample is needed. Each voter gets one more request after a postponement: among
+// very many locks, that may not include the key.
 func (d doubt) awaits(m *member, b *judge.Ballot) bool {
 	isReadSince := func(at time.Time) bool {
 		isDenied := b.Sample.Presence == evidence.Forbidden // such a key is rarely tried again

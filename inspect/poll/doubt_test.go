@@ -81,10 +81,10 @@ func watchFor(t *testing.T, layout *store.Layout, d time.Duration) (all []judge.
 func healthyLocks(r *rand.Rand) func(node int, at time.Time) map[string]string {
 	began := time.Now()
 	var holds, periods []time.Duration
-	for range 12 {
-		hold := time.Duration(100+r.IntN(4000)) * time.Millisecond
+	for _, longest := range slices.Repeat([]int{4000, 4000, 4000, 400, 400, 40}, 2) {
+		hold := time.Duration(10+r.IntN(longest)) * time.Millisecond
 		holds = append(holds, hold)
-		periods = append(periods, hold+time.Duration(r.IntN(3000))*time.Millisecond)
+		periods = append(periods, hold+time.Duration(r.IntN(longest))*time.Millisecond)
 	}
 	return func(_ int, at time.Time) map[string]string {
 		tokens := map[string]string{"lock:leader": "leader"}
@@ -106,7 +106,7 @@ func mustHaveAllVotes(t *testing.T, s judge.Snapshot) {
 	t.Helper()
 	for _, l := range s.Locks {
 		if l.CopyVerdict() != judge.CopiesSufficient || l.Has(judge.Degraded) {
-			t.Fatalf("at %s %s is %s, with the flags %v: %+v", s.At.Format(time.StampMilli), l.ID.Key, l.Status(), l.Flags, l.Copies)
+			t.Fatalf("at %s %s is %s, with the flags %v: %+v", s.At.Format(time.StampMilli), l.ID.Key, l.State, l.Flags, l.Owners)
 		}
 	}
 }
@@ -121,7 +121,7 @@ var distances = [][]int{
 
 func TestLocksThatChangeHandsOnDistantNodesLackNoVotes(t *testing.T) {
 	for _, rtts := range distances {
-		for seed := range uint64(3) {
+		for seed := range uint64(4) {
 			t.Run(fmt.Sprint(rtts, seed), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					layout := distantRedlock(rtts, healthyLocks(rand.New(rand.NewPCG(seed, 0))))

@@ -21,9 +21,10 @@ const (
 
 // recheck reads keys on which the nodes newly disagree once more after a pause, so that
 // package judge can tell tokens that persist from a lock that changes hands.
-func (in *inspection) recheck(ctx context.Context, before map[*knownKey]doubt, plain bool) {
+func (in *inspection) recheck(ctx context.Context, before map[*knownKey]doubt, began time.Time, plain bool) {
 	for round := range recheckRounds {
-		if in.purpose == forStream && in.rechecks >= streamRechecks {
+		hasPausedOften := in.purpose == forStream && in.rechecks >= streamRechecks
+		if hasPausedOften || !in.hasTimeToConfirm(began) {
 			return
 		}
 		keys := in.unconfirmed(before, round > 0)

@@ -22,20 +22,17 @@ func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 }
 
 func (s *Survey) unreachableNodes() text.Safe {
-	var down []inspect.NodeStatus
+	var down []text.Safe
 	for _, n := range s.Target.Nodes {
 		isBlocker := func(f inspect.NodeFinding) bool { return slices.Contains(f.Nodes, n.Name) }
 		if n.State == inspect.NodeDown && !slices.ContainsFunc(s.Blockers, isBlocker) {
-			down = append(down, n)
+			down = append(down, words.Name(n.Name)+" ("+text.Clean(n.Addr)+")")
 		}
 	}
 	if len(down) == 0 {
 		return ""
 	}
-	names := wording.Some(down, len(down), func(n inspect.NodeStatus) text.Safe {
-		return words.Name(n.Name) + " (" + text.Clean(n.Addr) + ")"
-	})
-	return names + words.Verb(len(down), " is", " are") + " unreachable. The other nodes are a quorum, but " +
+	return words.Join(" and ", down...) + words.Verb(len(down), " is", " are") + " unreachable. The other nodes are a quorum, but " +
 		wording.ClientsMayWaitForAll + ". Restore " + words.Verb(len(down), "it", "them") + " before you change any client."
 }
 
@@ -83,11 +80,13 @@ func (s *Survey) wasLostInRestart(l *inspect.Lock, node string, started map[stri
 
 // degradedLocks is "" for a named lock, whose answer has its votes.
 func (s *Survey) degradedLocks(v words.Voice) text.Safe {
-	const mostNamed = 3
 	if len(s.Degraded) == 0 || s.Asked != nil && !s.IsAmbiguous() {
 		return ""
 	}
-	keys := wording.Some(s.Degraded, mostNamed, func(c Case) text.Safe { return v.Key(c.Lock.ID.Key) })
+	keys := v.Key(s.Degraded[0].Lock.ID.Key)
+	if len(s.Degraded) > 1 {
+		keys += " and " + words.Plural(len(s.Degraded)-1, "other lock", "other locks")
+	}
 	return keys + words.Verb(len(s.Degraded), " is ", " are ") + degradedMeaning() +
 		". Do not restart any node that stores " + words.Verb(len(s.Degraded), "it", "them") + "."
 }
