@@ -466,11 +466,11 @@ func TestNodeEventsOutliveLockEvents(t *testing.T) {
 func TestTroubleKeys(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.press("n", "n", "n", "n", "n", "n")
-	if l := s.app.locks.SelectedLock(&s.app.shown); l.State != inspect.Unknown {
+	if l := s.app.locks.SelectedLock(&s.app.shown); !l.Has(inspect.Leftover) {
 		t.Fatalf("stopped at %s", l.State)
 	}
 	s.press("N")
-	if l := s.app.locks.SelectedLock(&s.app.shown); !l.Has(inspect.Leftover) {
+	if l := s.app.locks.SelectedLock(&s.app.shown); l.State != inspect.Unknown {
 		t.Fatalf("went back to %s", l.State)
 	}
 }
