@@ -127,16 +127,6 @@ func TestRowsWithWaitersDoNotMoveBackAndForth(t *testing.T) {
 	}
 }
 
-func TestAMuchLongerQueueRises(t *testing.T) {
-	v, got := new(View), ""
-	for second := range 31 {
-		got = orderAt(v, second, withWaiters("a", 5), withWaiters("b", 1+second))
-	}
-	if got != "b a" {
-		t.Error(got)
-	}
-}
-
 func TestAFreeRowDoesNotOutlastAGapInTheSnapshots(t *testing.T) {
 	for next, want := range map[int]string{6: "a b", 60: "b", 4: "b"} {
 		v := new(View)

@@ -1,0 +1,151 @@
+package lockview
+
+import (
+	"cmp"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
+)
+
+// A problem or a suspect gets its place when it is first listed, and keeps it until its severity changes. dlock why
+// orders cases of equal severity by their waiters and ages, which differ in each snapshot.
+
+// waitersReturn is how long a row that is no longer a problem or a suspect keeps its place without waiters.
+// Those come and go.
+const waitersReturn = 30 * time.Second
+
+// caseRank is the place of a case in the default order.
+type caseRank struct {
+	section section
+	// own is the case as it was when it got its severity.
+	own *diagnosis.Case
+	// lead is own, except that all locks of a leak share one.
+	lead *diagnosis.Case
+}
+
+// severity is what may move a row when it changes.
+type severity struct {
+	class     diagnosis.Class
+	problem   inspect.Status // zero for any other status, such as held and released
+	suspicion diagnosis.Suspicion
+	leak      string
+}
+
+func severityOf(c *diagnosis.Case) severity {
+	s := severity{class: c.Class(), suspicion: c.Suspicion, leak: c.LeakGroup()}
+	if c.Status.Problem() {
+		s.problem = c.Status
+	}
+	return s
+}
+
+// ranksByName reports whether the waiters of a problem have no say in its place. While nodes fail, clients join and
+// leave the queue with each attempt.
+func ranksByName(s inspect.Status) bool {
+	return s.Name == inspect.StatusUnknown || s.Name == inspect.StatusPartial || s.Name == inspect.StatusLost
+}
+
+// keptCase returns earlier, which may be nil, if it has the severity of the latest case, and otherwise a copy of that.
+// Quiet locks have no waiters, and go by their ages as those become known.
+func keptCase(earlier *diagnosis.Case, latest diagnosis.Case) *diagnosis.Case {
+	isRanked := earlier != nil && latest.Class() != diagnosis.Other
+	if isRanked && severityOf(earlier) == severityOf(&latest) {
+		return earlier
+	}
+	kept := latest
+	if ranksByName(kept.Status) {
+		kept.Demand = inspect.Demand{}
+	}
+	return &kept
+}
+
+// leakLeads has the case that gives each leak its place, by group. Its locks change as they expire.
+type leakLeads map[string]*diagnosis.Case
+
+// after returns the leads of the leaks that a survey lists.
+func (before leakLeads) after(listed cases) leakLeads {
+	leads := make(leakLeads)
+	for _, c := range listed {
+		group := c.LeakGroup()
+		if group != "" && leads[group] == nil {
+			leads[group] = keptCase(before[group], c.RankedAs())
+		}
+	}
+	return leads
+}
+
+// rankListed gives a place to a case that the latest survey lists. old is nil for a new one.
+func (c *rankedCase) rankListed(old *rankedCase, leads leakLeads) {
+	var earlier *diagnosis.Case
+	if old != nil {
+		earlier = old.rank.own
+	}
+	own := keptCase(earlier, c.Case)
+	c.rank = caseRank{section: ofSuspects, own: own, lead: cmp.Or(leads[c.LeakGroup()], own)}
+	if c.Class() == diagnosis.Problem {
+		c.rank.section = ofProblems
+	}
+}
+
+// keepingPlace returns the case of a lock that has become less severe, if its row stays because clients wanted it, and
+// otherwise c. c is nil if the latest survey does not list the lock. isChoosing says that the user has chosen a row.
+// Without that, the panel is about the first row, which must then be the worst.
+func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Time, isChoosing bool) *rankedCase {
+	if old == nil || l.Muted {
+		return c
+	}
+	was := old.rank.own.Class()
+	is := diagnosis.Other
+	if c != nil {
+		is = c.Class()
+	}
+	if is <= was || l.Status().Problem() || now.Sub(old.wantedAt) >= waitersReturn {
+		return c
+	}
+
+	stays := waitersReturn
+	if was == diagnosis.Problem { // its queue may take long to drain
+		stays = quietFor
+	}
+	givesWay := was == diagnosis.Problem && !isChoosing
+	if now.Sub(old.rankedAt) >= stays || givesWay && is == diagnosis.Suspect {
+		return c
+	}
+
+	kept := *old
+	kept.current = is == diagnosis.Suspect
+	if kept.current {
+		kept.Case = c.Case
+	}
+	if l.Demand().Any() {
+		kept.wantedAt = now
+	}
+	if givesWay {
+		kept.rank.section = ofEndedProblems
+	}
+	return &kept
+}
+
+// compareCases puts the rows without a case last.
+func compareCases(a, b *rankedCase) int {
+	switch {
+	case a != nil && b != nil:
+		return compareRanks(a.rank, b.rank)
+	case a != nil:
+		return -1
+	case b != nil:
+		return 1
+	}
+	return 0
+}
+
+func compareRanks(a, b caseRank) int {
+	switch {
+	case a.section != b.section:
+		return cmp.Compare(a.section, b.section)
+	case a.lead == b.lead:
+		return diagnosis.Compare(*a.own, *b.own)
+	}
+	return diagnosis.Compare(*a.lead, *b.lead)
+}
