@@ -9,8 +9,8 @@ import (
 	"dlock/inspect/internal/holds"
 )
 
-// An alarm about a stuck lock lasts until its hold ends or evidence refutes it, and its start and end are
-// events. related.go makes one problem of several such locks.
+// The start and the end of an alarm about a stuck lock are events. alarmend.go decides how long it lasts, and
+// related.go makes one problem of several such locks.
 
 // stuckStatuses has the statuses of a lock that keeps work from running, with the cause of their events and
 // the findings that may explain them, the best first.
@@ -105,10 +105,9 @@ type holdID struct {
 // alarm is the state of a lock that is stuck, or was at its last step.
 type alarm struct {
 	hold holdID
-	// stuck is the verdict about that hold, and polled says that it has had likely waiters since.
-	stuck, polled bool
-	waitsFor      string
-	deadlocked    bool
+	// stuck is the verdict about that hold.
+	stuck    bool
+	evidence alarmEvidence
 	// traced says that a recent trace shows waiters, and traceLapsed that this has ended in the last
 	// step for lack of a newer one.
 	traced, traceLapsed bool
@@ -123,20 +122,12 @@ type alarmedLock struct {
 	event Event
 }
 
-// waitersGone is the idle time that shows that the likely waiters of a stuck lock have given up.
-const waitersGone = 20 * time.Second
+// isOfHold reports whether the alarm is about one hold, unlike a convoy.
+func (a *alarm) isOfHold() bool {
+	return a.stuck || a.evidence.wait.deadlocked || a.reported&^CauseConvoy != 0
+}
 
 func (c *Case) holdID() holdID { return holdID{c.track.tracked, c.track.firstSeen} }
-
-// alarmOfHold returns the alarm about the present hold, or nil.
-func (c *Case) alarmOfHold() *alarm {
-	a := c.alarms[c.id.Key]
-	isActive := a != nil && (a.stuck || a.reported != 0)
-	if isActive && a.hold == c.holdID() {
-		return a
-	}
-	return nil
-}
 
 // blockingHoldHasEnded reports whether the lock was blocking clients at its last step, with a hold that is now over.
 func (c *Case) blockingHoldHasEnded() bool {
@@ -150,6 +141,10 @@ func (c *Case) trackAlarm() {
 	l := c.lock
 	if l.State == Unknown { // an outage does not end an alarm
 		return
+	}
+	c.stuck.evidence.polled = l.LikelyAwaited()
+	if !c.isListed() { // it gets no further step
+		c.stuck.evidence = alarmEvidence{}
 	}
 	if len(l.Findings) > 0 || c.alarms[c.id.Key] != nil || c.stuck.waits.Deadlocked {
 		event := Event{Token: c.shownToken(c.track.tracked), Owner: c.ownerName(c.track.tracked)}
@@ -171,9 +166,7 @@ func (t *History) noteAlarm(l *Lock, s *stuckCase, hold holdID, event Event) {
 
 	a.hold = hold
 	a.stuck = s.Stuck()
-	a.polled = l.LikelyAwaited()
-	a.waitsFor = s.waits.WaitsFor
-	a.deadlocked = s.waits.Deadlocked
+	a.evidence = s.evidence
 	traced := s.waits.Waiters > 0 && s.waits.Current(t.now)
 	a.traceLapsed = a.traced && !traced && s.waits.Waiters > 0
 	a.traced = traced
@@ -204,7 +197,7 @@ func (t *History) endAlarms() (again []string) {
 		default:
 			t.reportAlarm(j, cause)
 		}
-		if !a.stuck && !a.deadlocked && cause == 0 {
+		if cause == 0 && !a.isOfHold() && !a.evidence.outlastsHold() {
 			delete(t.alarms, j.ID.Key)
 		}
 	}
@@ -231,8 +224,7 @@ func (t *History) reportAlarm(j alarmedLock, cause Cause) {
 	j.alarm.reported = cause
 }
 
-// endNote says why an alarm has ended. Only samples show a convoy, and one that is short or follows a
-// pause may miss it.
+// endNote says why an alarm has ended. Only samples show a convoy, so its end is never certain.
 func (j alarmedLock) endNote() string {
 	was, _ := statusOf(j.alarm.reported)
 	switch {
@@ -266,6 +258,6 @@ func (t *History) copyAlarms(from *History, key string) {
 		copied := *a
 		copied.leak = nil
 		t.alarms[key] = &copied
-		key = a.waitsFor
+		key = a.evidence.wait.key
 	}
 }

@@ -18,8 +18,11 @@ const LongWait = holds.LongWait
 
 // Blocking reports whether the lock is stuck and has known waiters. If a store other than Redis reports a
 // serious problem with the holder, the lock need not be old.
-func (l *Lock) Blocking() bool {
-	if l.Waiters.Value <= 0 || l.State != Held || !l.Sure() {
+func (l *Lock) Blocking() bool { return l.Waiters.Value > 0 && l.blocksAnyWaiter() }
+
+// blocksAnyWaiter reports whether a known waiter would make the lock [Lock.Blocking].
+func (l *Lock) blocksAnyWaiter() bool {
+	if l.State != Held || !l.Sure() {
 		return false
 	}
 	// The standbys of a leader wait for its named lock in MySQL for as long as it lives.

@@ -27,8 +27,7 @@ func (c *Case) polled() bool {
 	if l.Waiters.Value > 0 || !l.Sure() {
 		return false
 	}
-	// One late retry or one poll without an idle time would otherwise read as a recovery.
-	if a := c.alarmOfHold(); a != nil && a.polled && l.Idle.Value < waitersGone {
+	if c.stuck.evidence.polled {
 		return true
 	}
 	return slices.ContainsFunc(c.ballots, func(b *Ballot) bool {

@@ -10,7 +10,6 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/holds"
 	"dlock/inspect/internal/timetext"
 )
 
@@ -101,7 +100,7 @@ func (t *History) updateLeaks() (outdated []string) {
 
 // chooseFirst prefers a member that is not muted, since a muted one would suppress the alarm of all the others.
 func (k *leak) chooseFirst() {
-	if k.size < holds.MinLeak {
+	if !k.isLargeEnough() {
 		k.first = ""
 		return
 	}
@@ -164,7 +163,7 @@ func (t *History) relate(j alarmedLock) {
 	root := path[len(path)-1]
 	waitsForStuckLock := root != key && t.alarms[root] != nil && t.alarms[root].stuck
 	switch {
-	case cycle && a.deadlocked:
+	case cycle && a.evidence.wait.deadlocked:
 		members := slices.DeleteFunc(slices.Clone(path), func(key string) bool { return t.alarms[key] == nil })
 		if first := slices.Min(members); first != key {
 			j.defers(Finding{
@@ -182,7 +181,7 @@ func (t *History) relate(j alarmedLock) {
 		j.defers(Finding{
 			ID:       evidence.FindingChained,
 			Severity: Low,
-			Text:     "Its holder is running, and waits for " + clip(a.waitsFor) + ".",
+			Text:     "Its holder is running, and waits for " + clip(a.evidence.wait.key) + ".",
 			Advice:   advice,
 		})
 	case a.leak == nil || a.leak.first == "":
@@ -202,15 +201,24 @@ func (t *History) relate(j alarmedLock) {
 // waitPath follows each holder to the lock that it waits for. cycle says that this leads back to the first.
 func (t *History) waitPath(key string) (path []string, cycle bool) {
 	path = []string{key}
-	for next := t.alarms[key].waitsFor; next != ""; {
+	for next := t.alarms[key].evidence.wait.key; next != ""; {
 		if slices.Contains(path, next) {
 			return path, next == key
 		}
 		path = append(path, next)
-		_, _, waits := t.Holds.Traced(next)
-		next = waits.WaitsFor
+		next = t.awaitedByHolder(next)
 	}
 	return path, false
+}
+
+// awaitedByHolder returns the lock that the holder of another one waits for, or "".
+func (t *History) awaitedByHolder(key string) string {
+	_, _, waits := t.Holds.Traced(key)
+	a := t.alarms[key]
+	if waits.WaitsFor == "" && a != nil {
+		return a.evidence.wait.key
+	}
+	return waits.WaitsFor
 }
 
 func describeDeadlock(cycle []string) (text, advice string) {

@@ -18,20 +18,25 @@ import (
 type stuckCase struct {
 	holds.Running
 	holds.Verdict
-	group *Group // may be nil
-	waits holds.Contention
-	now   time.Time
+	group    *Group // may be nil
+	waits    holds.Contention
+	evidence alarmEvidence
+	now      time.Time
 }
 
 // hasOneHolder reports whether the rules for a running hold apply.
 func (l *Lock) hasOneHolder() bool { return l.OnRedis() && l.Sure() && len(l.Holders()) == 1 }
 
-// fillTraced adds what a trace has seen of the present hold. The flags depend on it.
+// fillTraced adds what a trace has seen of the present hold, and what still counts for its alarm. The flags depend on it.
 func (c *Case) fillTraced() {
 	c.stuck = stuckCase{now: c.now}
-	if c.Store != dialect.Redis {
-		return
+	if c.Store == dialect.Redis {
+		c.fillObserved()
 	}
+	c.weighEvidence()
+}
+
+func (c *Case) fillObserved() {
 	l := c.lock
 	traced, found, waits := c.Holds.Traced(c.id.Key)
 	if !found || !c.isPresentHold(&traced) {
@@ -94,6 +99,7 @@ func (c *Case) isPresentHold(h *holds.Hold) bool {
 func (c *Case) demand() holds.Demand {
 	d := c.lock.Demand()
 	d.Polled = c.polled()
+	d.Recent = c.stuck.evidence.hadWaiters()
 	return d
 }
 
@@ -109,7 +115,7 @@ func (c *Case) classifyRunning() {
 	}
 	s.Running = l.running(c.demand(), c.now)
 	s.ByDesign = c.usuallyExpires()
-	s.Alarmed = c.alarmOfHold() != nil
+	s.Alarmed = s.evidence.alarmed
 	if l.hasOneHolder() {
 		s.group = c.group()
 	}
@@ -135,7 +141,7 @@ func (c *Case) youngWithoutTTL() bool {
 	return c.now.Before(c.youngUntil()) && !c.stuck.Stuck() && !c.lock.Has(Stuck)
 }
 
-func (s *stuckCase) convoy() bool { return s.waits.Current(s.now) && s.waits.Convoy() }
+func (s *stuckCase) convoy() bool { return s.evidence.convoy.counts() }
 
 // age is for how long the lock has been held, as a phrase.
 func (s *stuckCase) age() string {
@@ -199,11 +205,14 @@ func (s *stuckCase) unrenewedText() string {
 }
 
 func (s *stuckCase) convoyText() string {
-	w := s.waits
+	w := s.evidence.queue
 	waits := fmt.Sprintf("The p50 wait is %s and the p50 hold %s", timetext.Rounded(w.Wait), timetext.Rounded(w.Hold))
 	if w.LongWait > w.Wait {
 		waits = fmt.Sprintf("%d have waited for %s or more without getting it, and the p50 hold is %s",
 			holds.MinConvoy, timetext.Rounded(w.LongWait), timetext.Rounded(w.Hold))
+	}
+	if s.evidence.convoy.isKept() {
+		return fmt.Sprintf("At least %d clients were waiting at %s. The latest samples show no convoy.", w.Waiters, clock(w.At, s.now))
 	}
 	return fmt.Sprintf("At least %d clients are waiting. %s; the lock serves %.1f clients a second.",
 		w.Waiters, waits, w.Rate)
@@ -238,6 +247,9 @@ func StuckInCapture(log *HoldLog, now time.Time) (stuck []*Lock) {
 	for _, key := range log.Keys() {
 		h, found, waits := log.Traced(key)
 		s := stuckCase{group: t.groups.Of(key), waits: waits, now: now}
+		s.evidence.wait = t.tracedHolderWait(waits)
+		s.evidence.convoy = sighting{}.next(waits.Current(now) && waits.Convoy(), now)
+		s.evidence.queue = waits
 		l := &Lock{ID: ID{Key: key}, State: Held, Refused: h.Refused.Count, RefusedAtOnce: holds.AtOnce(h.Refused)}
 		if found {
 			s.Running = capturedHold(h, l.Demand(), now)

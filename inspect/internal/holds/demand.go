@@ -24,6 +24,8 @@ type Demand struct {
 	Waiters, LikelyWaiters int
 	// Queued says that the known waiters are in the queue of the lock's library or store.
 	Queued bool
+	// Recent says that the hold has an alarm, for which known waiters count although they may have just left.
+	Recent bool
 	// Since is when the longest wait began, or zero if that is not recorded.
 	Since time.Time
 	// Polled says that the key's idle time shows constant accesses. Plain reads look the same.
@@ -40,7 +42,7 @@ type Demand struct {
 
 // Certain reports whether a client is known to want the lock. One attempt is enough: a scheduler tries
 // once and skips its run.
-func (d Demand) Certain() bool { return d.Waiters > 0 || d.Refused > 0 }
+func (d Demand) Certain() bool { return d.Waiters > 0 || d.Refused > 0 || d.Recent }
 
 // Any reports whether a client wants the lock, or probably does.
 func (d Demand) Any() bool { return d.Certain() || d.Polled || d.LikelyWaiters > 0 }
@@ -60,7 +62,7 @@ func (d Demand) Persistent(now time.Time) bool { return d.Retries() || d.waits(n
 // waits leaves out refused attempts, and a queue in which no client has waited long.
 func (d Demand) waits(now time.Time) bool {
 	untimedWaiters := d.Waiters > 0 && d.Since.IsZero()
-	return d.Polled || d.LongWait(now) || untimedWaiters
+	return d.Polled || d.Recent || d.LongWait(now) || untimedWaiters
 }
 
 // Compare orders the most wanted lock first.

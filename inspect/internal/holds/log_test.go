@@ -222,30 +222,6 @@ func TestWhichObservationsCallForANewVerdict(t *testing.T) {
 	}
 }
 
-func TestAConvoyOutlastsOneCalmMeasurement(t *testing.T) {
-	convoy := Contention{At: start, Waiters: MinConvoy, Rate: 10, Hold: 100 * time.Millisecond, Wait: 2 * time.Second}
-	calm, longerConvoy := Contention{At: second(1), Waiters: 1}, convoy
-	longerConvoy.Waiters++
-	for name, c := range map[string]struct {
-		first, next Contention
-		at          float64
-		replaced    bool
-	}{
-		"calm soon after":    {convoy, calm, 1, false},
-		"calm much later":    {convoy, calm, 6, true},
-		"another convoy":     {convoy, longerConvoy, 1, true},
-		"the holder waits":   {convoy, Contention{WaitsFor: "other"}, 1, true},
-		"there was no alarm": {Contention{At: start}, calm, 1, true},
-	} {
-		l := newTestLog(t)
-		l.trace.Contended(loggedKey, c.first, start)
-		l.trace.Contended(loggedKey, c.next, second(c.at))
-		if _, _, got := l.Traced(loggedKey); (got == c.next) != c.replaced {
-			t.Errorf("%s: %+v", name, got)
-		}
-	}
-}
-
 func TestAGroupIsUsedAsALockOnceItIsPublished(t *testing.T) {
 	var l Log
 	l.Groups(start)

@@ -111,7 +111,7 @@ type Running struct {
 	Shared, Unsure bool
 	// ByDesign says that the key is meant to expire, by its group's statistics.
 	ByDesign bool
-	// Alarmed says that it was stuck at the last verdict.
+	// Alarmed says that it was stuck at the last verdict. It then stays so close to its expiry, and has [alarmLimit].
 	Alarmed bool
 }
 
@@ -240,10 +240,25 @@ func (c Contention) Current(now time.Time) bool {
 // Convoy reports whether clients wait many times as long as they hold the lock. The median alone would miss
 // the worst convoys, since it has only the waits that ended with an acquisition.
 func (c Contention) Convoy() bool {
-	changesHands := c.Rate > 0 && c.Hold > 0
-	waitsLong := max(c.Wait, c.LongWait) >= max(minConvoyWait, convoyFactor*c.Hold)
-	return c.Waiters >= MinConvoy && changesHands && waitsLong
+	return c.hasMovingQueue() && max(c.Wait, c.LongWait) >= c.convoyWait()
 }
+
+// SustainsConvoy reports whether a convoy that was found earlier goes on. Half of the wait is enough for that. A sample
+// shows no wait that is longer than itself, so the time that it takes to serve the queue counts too.
+func (c Contention) SustainsConvoy() bool {
+	if !c.hasMovingQueue() {
+		return false
+	}
+	queueTime := time.Duration(float64(c.Waiters) / c.Rate * float64(time.Second))
+	return max(c.Wait, c.LongWait, queueTime) >= c.convoyWait()/2
+}
+
+// IsStoppedBy reports whether a hold of this age shows that the lock of a convoy no longer changes hands.
+func (c Contention) IsStoppedBy(age time.Duration) bool { return age >= max(LongWait, c.convoyWait()) }
+
+func (c Contention) hasMovingQueue() bool { return c.Waiters >= MinConvoy && c.Rate > 0 && c.Hold > 0 }
+
+func (c Contention) convoyWait() time.Duration { return max(minConvoyWait, convoyFactor*c.Hold) }
 
 // verdictInputs is all that the verdicts take from a group. Its locks need a new verdict when that changes.
 type verdictInputs struct {
