@@ -36,7 +36,8 @@
 //     flags. [Finding.Confirmed] says how sure a finding is.
 //   - status.go decides a lock's status, and whether that is a problem. copyverdict.go has the verdict on its copies,
 //     which stands beside that on its hold.
-//   - alarm.go decides when an alarm begins and ends, and mute.go takes unconfirmed alarms off a lock.
+//   - alarm.go reports the start and the end of an alarm, and alarmend.go decides when it weakens or ends.
+//     mute.go takes unconfirmed alarms off a lock.
 //   - related.go finds leaks and chains, and decides which lock of a deadlock has the alarm.
 //
 // # Releases

@@ -63,6 +63,9 @@ const (
 	isInHandoff          // a hot lock, read between two holds
 	isUnsure             // a key that may be data
 	isGone
+
+	// A problem that belongs to the lock, and not to one hold, lasts while it is free.
+	isBetweenHolds = isInHandoff | isGone
 )
 
 func (l *Lock) presence() presence {
@@ -94,18 +97,18 @@ func ofCopies(v CopyVerdict) statusRule { return statusRule{Status: v.Status(), 
 // statusRules has one row for each status, the worst first. The first row that applies wins.
 var statusRules = []statusRule{
 	ofCopies(CopiesSplit),
-	{Status{StatusTwoHolders, false}, true, isHeld | isPartial, (*Lock).overlapTraced},
+	{Status{StatusTwoHolders, false}, true, isHeld | isPartial | isBetweenHolds, (*Lock).overlapTraced},
 	{Status{StatusDeadlock, true}, true, isHeld, unlessMuted(evidence.FindingDeadlock)},
 	{Status{StatusBlocking, false}, true, isHeld, (*Lock).surelyBlocking},
 	{Status{StatusLost, false}, true, isHeld | isPartial | isGone, (*Lock).lostInRestart},
 	// For a lock with no TTL, this status says more than the next: clients may wait forever.
 	{Status{StatusBlocking, true}, true, isHeld | isPartial, (*Lock).likelyBlocking},
-	{Status{StatusConvoy, false}, true, isHeld | isInHandoff | isGone, unlessMuted(evidence.FindingConvoy)},
+	{Status{StatusConvoy, false}, true, isHeld | isBetweenHolds, unlessMuted(evidence.FindingConvoy)},
 	{Status{StatusLeak, false}, true, isHeld, unlessMuted(evidence.FindingLeak)},
 	{Status{StatusNoExpiry, false}, true, isHeld | isPartial, (*Lock).mayStayForever},
 	{Status{StatusOverdue, false}, true, isHeld, (*Lock).overdueAlone},
 	{Status{StatusOverdue, true}, true, isHeld, func(l *Lock) bool { return l.stalled() && l.hasOwnAlarm() }},
-	{Status{StatusTwoHolders, true}, true, isHeld | isPartial | isUndecided | isGone, (*Lock).mayHaveTwoHolders},
+	{Status{StatusTwoHolders, true}, true, isHeld | isPartial | isUndecided | isBetweenHolds, (*Lock).mayHaveTwoHolders},
 	ofCopies(CopiesPartial),
 	ofCopies(CopiesUnknown),
 	ofCopies(CopiesDegraded),
@@ -231,7 +234,7 @@ func unlessMuted(finding string) func(*Lock) bool {
 
 // mayHaveTwoHolders applies to an unknown lock only if all nodes were read, as with a different token on each node.
 func (l *Lock) mayHaveTwoHolders() bool {
-	if l.State == Unknown {
+	if l.State == Unknown && !l.Hot() {
 		return l.retakenAfterSureLoss() && len(l.Untold()) == 0
 	}
 	return l.Retaken() && !l.Muted || l.retakenAfterSureLoss()
