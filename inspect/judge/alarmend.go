@@ -209,13 +209,17 @@ func (l *Lock) isKeptWaiters(f Finding) bool {
 
 func (l *Lock) hasKeptWaiters() bool { return slices.ContainsFunc(l.Findings, l.isKeptWaiters) }
 
-// evidenceTimes yields the times at which evidence may stop counting without a new sample.
-func (c *Case) evidenceTimes(yield func(time.Time)) {
+// alarmTimes yields the times at which the lock's alarm may change without a new sample.
+func (c *Case) alarmTimes(yield func(time.Time)) {
 	e := &c.stuck.evidence
 	if e.waiters.isKept() {
 		yield(e.waiters.until.Add(keepFor))
 	}
 	if e.wait.isKept() { // the hold that it waited for may end at any time
+		yield(c.now.Add(1))
+	}
+	a := c.alarms[c.id.Key]
+	if a != nil && a.leak != nil && a.leak.standby == c.id.Key {
 		yield(c.now.Add(1))
 	}
 	if e.convoy.isKept() {

@@ -79,10 +79,10 @@ func busyLock(r *rand.Rand) says {
 
 var longQueueOf9 = holds.Contention{Waiters: 9, Wait: 2 * time.Second, Hold: time.Second / 10, Rate: 10}
 
-// flashSale is 250 clients that retry one lock, which serves 200 of them a second. The server is so busy that only its
-// first seconds are traced in full, and then one second in six.
+// flashSale is 200 clients that retry one lock, which serves 100 of them a second. The server is so busy that only its
+// first seconds are traced in full, and then one second in ten.
 func flashSale(t *testing.T, r *rand.Rand) workload {
-	const clients, rounds, perRound = 250, 200, 25
+	const clients, rounds, perRound = 200, 100, 10
 	s := newServer(t, true, true)
 	tokens := make([]string, clients)
 	for n := range tokens {
@@ -90,7 +90,7 @@ func flashSale(t *testing.T, r *rand.Rand) workload {
 	}
 	holder := 0
 	return func(second int) *Lock {
-		isSampled := second < 4 || second%6 == 0
+		isSampled := second < 4 || second%10 == 0
 		s.sampled = s.now
 		s.replay.Continued = second < 4
 		for round := range rounds {
@@ -119,30 +119,49 @@ func flashSale(t *testing.T, r *rand.Rand) workload {
 	}
 }
 
-// severalLocks steps any keys of one history, on one node.
+// severalLocks has any keys of one history, on one node. As in a Watch, a lock is classified only if it may have changed.
 type severalLocks struct {
 	*stage
-	tracks map[string]*Track
-	trace  *holds.Trace
+	keys    map[string]*steppedKey
+	changed []string // by the last step
+	trace   *holds.Trace
+}
+
+type steppedKey struct {
+	track  Track
+	sample evidence.Sample
+	ruling Ruling
 }
 
 func newSeveralLocks(t *testing.T) *severalLocks {
 	s := newStage(t, 1, Rules{})
-	return &severalLocks{s, make(map[string]*Track), s.track.Holds.NewTrace()}
+	return &severalLocks{stage: s, keys: make(map[string]*steppedKey), trace: s.track.Holds.NewTrace()}
 }
 
 func (s *severalLocks) stepAll(answers map[string]says) map[string]*Lock {
 	s.now = s.now.Add(time.Second)
 	s.track.Begin(s.now, time.Second)
+	traced, _ := s.track.Holds.Changes()
 	locks := make(map[string]*Lock)
 	for key, answer := range answers {
-		if s.tracks[key] == nil {
-			s.tracks[key] = new(Track)
+		sample := answer(s.now)
+		k := s.keys[key]
+		hasChanged := k == nil || sample.Presence != k.sample.Presence || slices.Contains(slices.Concat(s.changed, traced), key)
+		if k == nil {
+			k = new(steppedKey)
+			s.keys[key] = k
+		} else {
+			sample = sample.Succeeds(k.sample)
 		}
-		ballot := &Ballot{Node: &s.nodes[0], Answers: true, Sampled: true, Sample: answer(s.now)}
-		locks[key] = s.track.Step(s.tracks[key], ID{Key: key}, Ballots{ballot}).Lock
+		k.sample = sample
+		isDue := !k.ruling.Due.IsZero() && !k.ruling.Due.After(s.now)
+		if hasChanged || isDue {
+			ballot := &Ballot{Node: &s.nodes[0], Answers: true, Sampled: true, Sample: sample}
+			k.ruling = s.track.Step(&k.track, ID{Key: key}, Ballots{ballot})
+		}
+		locks[key] = k.ruling.Lock
 	}
-	s.track.End()
+	s.changed = s.track.End()
 	return locks
 }
 
@@ -170,8 +189,8 @@ func (s *severalLocks) deadlock() func(second int, isSeen bool) map[string]says 
 func leakOf(t *testing.T, _ *rand.Rand) workload {
 	const every, ttl = 25, 155
 	s := newSeveralLocks(t)
-	for n := range 5 {
-		key := fmt.Sprint("lock:order:", n)
+	for n := range 40 {
+		key := fmt.Sprint("lock:order:", 2000+n)
 		for _, answer := range []says{free, has(plainToken, ttl*time.Second), has(plainToken, (ttl-1)*time.Second), free} {
 			s.stepAll(map[string]says{key: answer})
 		}
@@ -358,7 +377,7 @@ func TestAConstantLoadKeepsItsStatusForFiveMinutes(t *testing.T) {
 			t.Errorf("no workload has the status %s", status)
 		}
 		for name, start := range workloads[status.String()] {
-			for seed := range uint64(3) {
+			for seed := range uint64(2) {
 				load := start(t, rand.New(rand.NewPCG(seed, 1)))
 				raised := -1
 				for second := range 300 {

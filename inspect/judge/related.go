@@ -22,8 +22,11 @@ type leak struct {
 	members map[string]leakMember // by key
 	// first is the member that has the alarm, or "" while there are too few. It stays the same while it is held,
 	// but a muted one gives way to any that is not muted.
-	first    string
-	earliest string // the oldest member when first was chosen
+	first string
+	// standby is a member that is classified in each step. It can therefore take the alarm in the very step in which
+	// first ends, and no snapshot lacks the leak.
+	standby  string
+	earliest string // the oldest member
 	size     int
 	oldest   time.Time
 	newest   time.Time
@@ -35,6 +38,7 @@ type leak struct {
 type leakMember struct {
 	since time.Time // since when it is held
 	muted bool
+	step  int // in which it was last classified
 }
 
 func (t *History) joinLeak(key string, a *alarm, s *stuckCase) {
@@ -52,7 +56,7 @@ func (t *History) joinLeak(key string, a *alarm, s *stuckCase) {
 	}
 	since := cmp.Or(s.Since, s.Start)
 	muted := slices.ContainsFunc(t.Muted, func(glob string) bool { return dialect.GlobMatches(glob, key) })
-	k.members[key] = leakMember{since, muted}
+	k.members[key] = leakMember{since, muted, t.steps}
 	if a.leak == nil {
 		a.leak = k
 		k.changed = true
@@ -81,7 +85,10 @@ func (t *History) updateLeaks() (outdated []string) {
 		before := k.first
 		k.changed = false
 		k.size = len(k.members)
-		k.chooseFirst()
+		k.chooseFirst(t.steps)
+		if k.chooseStandby() {
+			outdated = append(outdated, k.standby)
+		}
 		switch {
 		case k.size == 0:
 			delete(t.leaks, pattern)
@@ -99,31 +106,59 @@ func (t *History) updateLeaks() (outdated []string) {
 }
 
 // chooseFirst prefers a member that is not muted, since a muted one would suppress the alarm of all the others.
-func (k *leak) chooseFirst() {
+func (k *leak) chooseFirst(step int) {
 	if !k.isLargeEnough() {
 		k.first = ""
 		return
 	}
 	first, stays := k.members[k.first]
+	_, hasEarliest := k.members[k.earliest]
+	if !stays || first.muted || !hasEarliest {
+		k.earliest = k.oldestMember(func(leakMember) bool { return true })
+	}
+	k.oldest = k.members[k.earliest].since
 	if stays && !first.muted {
-		k.oldest = cmp.Or(k.members[k.earliest].since, first.since)
 		return
 	}
-	k.earliest = k.oldestMember(true)
-	k.first = cmp.Or(k.oldestMember(false), k.earliest)
-	k.oldest = k.members[k.earliest].since
+
+	var successor string
+	if k.first != "" {
+		successor = k.oldestMember(func(m leakMember) bool { return !m.muted && m.step == step })
+	}
+	k.first = cmp.Or(successor, k.oldestMember(func(m leakMember) bool { return !m.muted }), k.earliest)
 }
 
-func (k *leak) oldestMember(withMuted bool) (oldest string) {
+// chooseStandby takes the newest member, which lasts longest. It reports whether there is a new one.
+func (k *leak) chooseStandby() bool {
+	_, stays := k.members[k.standby]
+	if stays && k.first != "" && k.standby != k.first {
+		return false
+	}
+	k.standby = ""
+	if k.first == "" {
+		return false
+	}
 	for key, m := range k.members {
-		if m.muted && !withMuted {
-			continue
+		isNewest := k.standby == "" || k.compare(key, k.standby) > 0
+		if isNewest && key != k.first && !m.muted {
+			k.standby = key
 		}
-		if oldest == "" || cmp.Or(m.since.Compare(k.members[oldest].since), strings.Compare(key, oldest)) < 0 {
+	}
+	return k.standby != ""
+}
+
+func (k *leak) oldestMember(meets func(leakMember) bool) (oldest string) {
+	for key, m := range k.members {
+		if meets(m) && (oldest == "" || k.compare(key, oldest) < 0) {
 			oldest = key
 		}
 	}
 	return oldest
+}
+
+// compare puts the older of two members first.
+func (k *leak) compare(a, b string) int {
+	return cmp.Or(k.members[a].since.Compare(k.members[b].since), strings.Compare(a, b))
 }
 
 // text gives lower bounds, since a leak leaves out the locks that clients want and those that no scan has reached.
