@@ -57,7 +57,7 @@ func WaitersOf(l *inspect.Lock) Waiters {
 		w.Since = l.WaitingSince()
 	case l.LikelyAwaited(), w.Likely > 0:
 		w.Waiting = WaitersLikely
-	case l.TracedWithoutWaiters() && w.Refused > 0:
+	case l.TracedWithoutWaiters() && w.Refused > 0, l.Waiters.Known && l.Demand().Recent:
 		w.Waiting = WaitersGaveUp
 	case l.Waiters.Known, l.TracedWithoutWaiters():
 		w.Waiting = NoWaiters

@@ -25,7 +25,7 @@ func TestANewHolderIsNamedInTheSnapshotThatHasItsToken(t *testing.T) {
 	for _, c := range []struct{ name, rows, stored, want string }{
 		{"a waiter acquires the lock", handover, tokenB, "2 holds, 3 waits"},
 		{"by a script", "1200 2 EVALSHA s 1 k $B 10000; 1200 lua exists k; 1200 lua set k $B PX 10000", tokenB, "2 holds, 3 waits"},
-		{"the last holder waits again", handover + "; 1300 1 SET k $1 NX EX 10; 1400 1 SET k $1 NX EX 10", tokenB, "2 holds, 3 waits, 1 waits"},
+		{"the last holder waits again", handover + "; 1300 1 SET k $1 NX EX 10; 1400 1 SET k $1 NX EX 10", tokenB, "2 holds, 1 waits, 3 waits"},
 		{"the last holder has tried once", handover + "; 1300 1 SET k $1 NX EX 10", tokenB, "2 holds, 3 waits"},
 		{"two hosts send the value", "1150 4 SET k $B NX EX 10;" + handover, tokenB, "nothing"},
 		{"the attempt asks for another expiry", "1700 2 SET k $B NX EX 10", tokenB, "nothing"},
