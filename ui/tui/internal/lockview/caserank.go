@@ -29,11 +29,13 @@ type severity struct {
 	class     diagnosis.Class
 	problem   inspect.Status // zero for any other status, such as held and released
 	suspicion diagnosis.Suspicion
+	outlasts  bool // a suspect outlasts similar holds
 	leak      string
 }
 
 func severityOf(c *diagnosis.Case) severity {
 	s := severity{class: c.Class(), suspicion: c.Suspicion, leak: c.LeakGroup()}
+	s.outlasts = s.class == diagnosis.Suspect && c.OutlastsSimilar
 	if c.Status.Problem() {
 		s.problem = c.Status
 	}
