@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"time"
 
 	"dlock/inspect/internal/holds"
@@ -63,6 +64,26 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 		out.ByDesign = !out.Unreleased && holds.ExpiresByDesign(g, h.Refused.Count > 0)
 	}
 	return out
+}
+
+// expiredWanted decides [Assessment.ExpiredWanted]. A throttle refuses clients until it expires too, but is never released.
+func (l *Lock) expiredWanted(u holds.Usual, now time.Time) bool {
+	const recent = time.Minute
+	if l.Traced == nil {
+		return false
+	}
+	isMeantToBeReleased := u.Released > 0 || slices.ContainsFunc(l.Traced.Holds, func(h TracedHold) bool {
+		return h.Ending == holds.Released || h.Unreleased
+	})
+	return isMeantToBeReleased && slices.ContainsFunc(l.Traced.Holds, func(h TracedHold) bool {
+		return h.Ending == holds.Expired && !h.ByDesign && h.wasTriedUntilEnd() && now.Sub(h.End) < recent
+	})
+}
+
+// wasTriedUntilEnd leaves out the hosts of a cron job, which try at one instant, and clients that gave up long before.
+func (h TracedHold) wasTriedUntilEnd() bool {
+	tried := h.LastRefused.Sub(h.FirstRefused)
+	return tried >= time.Second && h.End.Sub(h.LastRefused) <= tried
 }
 
 // ExpiresByDesign reports whether a group's statistics show that its keys are meant to expire. The group may be nil.

@@ -72,6 +72,7 @@ func (s *Survey) withoutLongWatch(assess func(*inspect.Lock) inspect.Assessment)
 		}
 		wasStuck := Case{Assessment: a}.isStuck() || a.Status.Name == inspect.StatusLeak
 		a.Status = inspect.Status{Name: inspect.StatusHeld}
+		a.Hold = a.Status
 		a.Conclusion = inspect.SeemsUndecided
 		if wasStuck {
 			a.Conclusion = inspect.SeemsSuspect

@@ -11,6 +11,7 @@ const (
 	NoteLeader     text.Safe = "leader?"
 	noteTwoHolders text.Safe = "two holders?"
 	noteStarvation text.Safe = "starvation?"
+	noteExpired    text.Safe = "a hold expired"
 	noteStuck      text.Safe = "may be stuck"
 	noteWaiters    text.Safe = "clients wait"
 	noteData       text.Safe = "may be data"
@@ -29,6 +30,8 @@ func (c Case) Note() text.Safe {
 		return noteStarvation
 	case c.LacksTTL, neverExpires:
 		return NoteNoTTL
+	case c.losesHolds():
+		return noteExpired
 	case c.Suspicion == Unusual, c.OutlastsSimilar:
 		return noteStuck
 	case c.Conclusion == inspect.SeemsLeader:

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/inspect/trace"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -56,7 +57,7 @@ func (c explainedLock) overlapVerdict() text.Safe {
 func (c explainedLock) overlapSteps() []Step {
 	const check = "Check whether two clients have done the same work"
 	doubt := onlyIf(c.ReleasedLate, "Hosts that run each other's queued jobs can cause a false warning.")
-	step := c.follow(words.Join(" ", check+".", doubt), "To find the cause:", "2m")
+	step := c.followGroup(words.Join(" ", check+".", doubt), "To find the cause:", "2m")
 	step.Short = check
 	step.Background = doubt
 	steps := []Step{step}
@@ -64,4 +65,29 @@ func (c explainedLock) overlapSteps() []Step {
 		return steps
 	}
 	return append(steps, c.endHold()...)
+}
+
+// losesHolds reports whether the lock is a suspect for a hold that has expired, and not for its present one.
+func (c Case) losesHolds() bool {
+	return c.ExpiredWanted && c.Conclusion == inspect.SeemsSuspect && c.changesHands()
+}
+
+func (c explainedLock) afterExpiredHold() Step {
+	const check = "Check whether its holder crashed, or its work takes longer than the TTL"
+	const risk = "In the second case, two clients work at once."
+	step := c.followGroup(check+". "+risk, "To see how its holds end:", "2m")
+	step.Short = check
+	step.Background = risk
+	return step
+}
+
+// wasDeletedByOther reports whether a trace shows such a hold. That raises no alarm, but is not healthy either.
+func (c Case) wasDeletedByOther() bool {
+	isDeleted := func(h inspect.TracedHold) bool { return h.Ending == trace.Deleted }
+	return c.Lock.Traced != nil && slices.ContainsFunc(c.Lock.Traced.Holds, isDeleted)
+}
+
+func (c explainedLock) afterDeletedHold() Step {
+	const advice = "A job queue or an operator does that on purpose. Otherwise two clients may have worked at once."
+	return c.followGroup(advice, "To see who deletes it:", "2m")
 }

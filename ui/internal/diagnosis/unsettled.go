@@ -1,0 +1,69 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+)
+
+// Advice is no stronger than its verdict. This file says what would settle a suspect, which replaces the advice to
+// release it unless the user has asked about that lock.
+
+// whatSettles returns the step for a hold that time will settle. subject stands for the lock.
+func (w Writer) whatSettles(c Case, subject text.Safe) (step Step, canWait bool) {
+	now := w.Snapshot.At
+	switch {
+	case w.canWaitUntil(c.Due):
+		left := wording.Steady(wording.RoundUp(max(time.Second, c.Due.Sub(now)), time.Second))
+		advice := "If nothing changes, " + subject + " counts as a problem in " + left + "."
+		return Step{Kind: StepWait, Advice: advice, Lead: "To wait for that:", Commands: w.ask(c)}, true
+	case c.awaitsFirstRenewal():
+		const precision = 10 * time.Second // each read moves the time a little
+		due := wording.TimeOfDay(c.Holder.Due.Truncate(precision).Add(precision), now, time.TimeOnly)
+		return Step{Kind: StepWait, Advice: "A holder that renews would probably do so by " + due + "."}, true
+	}
+	return Step{}, false
+}
+
+// awaitsFirstRenewal reports whether a suspect may be a leader's lock, and a renewal would show that.
+func (c Case) awaitsFirstRenewal() bool {
+	l := c.Lock
+	if c.Class() != Suspect || !l.OnRedis() || c.Usual.Known || c.Holder.Alive() {
+		return false
+	}
+	isPending := c.Holder.Renewal == inspect.RenewalUnknown && c.Holder.Due.After(c.at)
+	return isPending && c.Holder.Due.Before(l.Expiry.At)
+}
+
+// askAbout is the step of a list that singles out one suspect.
+func (w Writer) askAbout(c Case, subject text.Safe) Step {
+	settles, canWait := w.whatSettles(c, subject)
+	if canWait && w.canWaitUntil(c.Due) {
+		subject = "it"
+	}
+	return Step{Advice: settles.Advice, Lead: "If " + subject + " belongs to the work that is stuck:", Commands: w.ask(c)}
+}
+
+// ExplainUnasked is [Writer.Explain] for a lock that dlock has pointed out, or that the cursor happens to be on. Only a
+// problem gets advice to release it there.
+func (w Writer) ExplainUnasked(c Case) Answer {
+	answer := w.Explain(c)
+	isRelease := func(s Step) bool { return s.Kind == StepRelease }
+	if c.Class() == Problem || !slices.ContainsFunc(answer.Steps, isRelease) {
+		return answer
+	}
+	answer.Steps = slices.DeleteFunc(answer.Steps, isRelease)
+	if len(answer.Steps) > 0 {
+		return answer
+	}
+	step := Step{Kind: StepCheck, Advice: "Only a check of its holder can show whether it is stuck."}
+	if c.Due.After(w.Snapshot.At) {
+		due := wording.TimeOfDay(c.Due, w.Snapshot.At, "15:04")
+		step = Step{Kind: StepWait, Advice: "If nothing changes, it counts as a problem at " + due + "."}
+	}
+	answer.Steps = []Step{step}
+	return answer
+}
