@@ -327,6 +327,33 @@ func TestALockWithoutATTLHasItsEventWhenItIsNoLongerYoung(t *testing.T) {
 	}
 }
 
+func TestTheViewAwaitsTheAgeOfALockWithoutATTL(t *testing.T) {
+	s := newStage(t, 1, Rules{AwaitAge: true})
+	for _, pause := range []time.Duration{0, time.Second, LongWait / 2} {
+		l, events := s.after(pause, hasForever("aaaa"))
+		if l.Status().Problem() || !l.YoungSince().IsZero() || slices.Contains(events, WentNoTTL) {
+			t.Fatalf("%s, %v", l.Status(), events)
+		}
+	}
+	l, _ := s.after(LongWait/2, hasForever("aaaa"))
+	if l.Status().Name != StatusNoExpiry {
+		t.Errorf("after its first seconds: %s", l.Status())
+	}
+
+	longAgo := s.now.Add(-time.Hour)
+	for name, rules := range map[string]Rules{
+		"outside the view": {},
+		"known to be old": {AwaitAge: true, Earlier: func(ID, string, evidence.Expiry, time.Time) (own, word time.Time) {
+			return longAgo, longAgo
+		}},
+	} {
+		l, _ := newStage(t, 1, rules).step(hasForever("aaaa"))
+		if l.Status().Name != StatusNoExpiry {
+			t.Errorf("%s: %s", name, l.Status())
+		}
+	}
+}
+
 func TestALaterRunKnowsThatALockWithoutATTLIsYoung(t *testing.T) {
 	first := newStage(t, 1, Rules{})
 	first.step(free)

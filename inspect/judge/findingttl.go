@@ -55,7 +55,6 @@ func (c *Case) noTTLByDesignAdvice() string {
 
 const (
 	neverExpires          = "The lock has no TTL and never expires."
-	youngWithoutTTLText   = "It was acquired recently, without a TTL. If its holder dies, it stays until it is deleted."
 	youngWithoutTTLAdvice = "No action needed now. If the library can set a TTL, set one that is longer than the work."
 )
 

@@ -13,6 +13,7 @@ type Rules struct {
 	Quorum                int
 	Prefix                string
 	StuckAfter, Tombstone time.Duration
+	AwaitAge              bool
 	EventRing             int
 	Earlier               func(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
 	UsedBefore            func(id ID, token string, used time.Time) time.Time

@@ -113,6 +113,7 @@ func (c *Case) classifyRunning() {
 	if l.State != Held {
 		return
 	}
+	l.awaitsAge = c.AwaitAge
 	s.Running = l.running(c.demand(), c.now)
 	s.ByDesign = c.usuallyExpires()
 	s.Alarmed = s.evidence.alarmed
@@ -126,7 +127,7 @@ func (c *Case) classifyRunning() {
 	}
 }
 
-// youngUntil is until when a hold that was acquired without a TTL is no problem, or zero if its age has no upper bound.
+// youngUntil is until when a hold that was acquired without a TTL is no problem, or zero.
 func (c *Case) youngUntil() time.Time {
 	l := c.lock
 	s := &c.stuck
@@ -134,7 +135,24 @@ func (c *Case) youngUntil() time.Time {
 	if !l.Expiry.Never || !c.held() || lostItsTTL {
 		return time.Time{}
 	}
-	return s.YoungUntil(c.group(), l.earliestStart(c.now), c.StuckAfter, c.now)
+	return cmp.Or(s.YoungUntil(c.group(), l.earliestStart(c.now), c.StuckAfter, c.now), l.ageAwaitedUntil(c.now))
+}
+
+// ageAwaitedUntil is until when [Rules.AwaitAge] applies to a hold whose age has no upper bound, or zero.
+func (l *Lock) ageAwaitedUntil(now time.Time) time.Time {
+	if !l.awaitsAge || !l.OnRedis() || !l.earliestStart(now).IsZero() {
+		return time.Time{}
+	}
+	return cmp.Or(l.HeldSince, now).Add(holds.LongWait)
+}
+
+// youngWithoutTTLText does not call a hold recent whose age is only awaited.
+func (l *Lock) youngWithoutTTLText(now time.Time) string {
+	const risk = "If its holder dies, it stays until it is deleted."
+	if l.earliestStart(now).IsZero() {
+		return "It has no TTL, and was found only seconds ago. " + risk
+	}
+	return "It was acquired recently, without a TTL. " + risk
 }
 
 func (c *Case) youngWithoutTTL() bool {

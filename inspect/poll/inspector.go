@@ -81,6 +81,7 @@ func (i *Inspector) newHistory() *judge.History {
 		Quorum:        i.quorum,
 		Prefix:        c.Prefix,
 		StuckAfter:    c.StuckAfter,
+		AwaitAge:      c.AwaitAge,
 		Tombstone:     c.Tombstone,
 		EventRing:     c.EventRing,
 		Earlier:       c.Earlier,
