@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/text"
 )
 
 // In a large keyspace or over a slow link, the scan takes longer than a run. This file has the step that finishes it,
@@ -29,33 +30,46 @@ func (s *Survey) cannotScan() bool {
 	return s.Scan.Percent == 0 && (s.NodeTrouble || !s.Target.OnRedis())
 }
 
-// finishScan suggests a scan of all keys only if a person would wait for it.
+// finishScan suggests a longer run only if a person would wait for it. A list needs no estimate, since it ends with its scan.
 func (s *Survey) finishScan(w Writer) Step {
 	if s.ScanGoesOn || s.cannotScan() {
 		return Step{}
 	}
-	if s.Scan.Percent > 0 && w.canWaitUntil(s.endOfScan(s.Scan.Percent)) {
-		longer := w.command("why", s.Globs, w.forOption(s.endOfScan(s.Scan.Percent))...)
-		return Step{Kind: StepWait, Lead: "To scan all keys:", Commands: longer}
+	longer := func(lead text.Safe, until time.Time) Step {
+		return Step{Kind: StepWait, Lead: lead, Commands: w.command("why", s.Globs, w.forOption(until)...)}
 	}
-
+	allKeys := s.endOfScan(s.Scan.Percent, 0)
+	lockNames := s.endOfScan(s.LockNamesPercent(), inspect.LongWait) // the last lock is watched for that long
+	switch {
+	case w.canWaitUntil(allKeys):
+		return longer("To scan all keys:", allKeys)
+	case s.AwaitsLockNames() && w.canWaitUntil(lockNames):
+		return longer("To finish the scan of lock names:", lockNames)
+	case s.AwaitsLockNames():
+		const lead = "To finish the scan of lock names, and list the locks with their ages:"
+		return Step{Kind: StepDetails, Lead: lead, Commands: w.command("ls", s.lockNameGlobs())}
+	}
 	glob := onlyIf(len(s.Globs) == 0, " or its glob (dlock why 'billing:*')")
-	quicker := "For a quicker answer, give the lock's key" + glob + ", or run dlock closer to the server."
-	if !s.AwaitsLockNames() || s.LockNamesPercent() == 0 {
-		return Step{Advice: quicker}
-	}
-	end := s.endOfScan(s.LockNamesPercent()).Add(inspect.LongWait) // the last lock is watched for that long
-	return Step{
-		Kind:     StepWait,
-		Advice:   onlyIf(!w.canWaitUntil(end), quicker),
-		Lead:     "To finish the scan of lock names:",
-		Commands: w.command("why", s.Globs, w.forOption(end)...),
-	}
+	return Step{Advice: "For a quicker answer, give the lock's key" + glob + ", or run dlock closer to the server."}
 }
 
-// endOfScan assumes that a scan that has come so far keeps its speed.
-func (s *Survey) endOfScan(percent int) time.Time {
-	return s.Began.Add(s.Elapsed() * 100 / time.Duration(percent))
+// endOfScan assumes that a scan that has come so far keeps its speed, and adds a margin. It is zero without progress.
+func (s *Survey) endOfScan(percent int, margin time.Duration) time.Time {
+	if percent == 0 {
+		return time.Time{}
+	}
+	return s.Began.Add(s.Elapsed()*100/time.Duration(percent) + margin)
+}
+
+// lockNameGlobs are the user's globs, or else one for the names with a lock word.
+func (s *Survey) lockNameGlobs() []string {
+	switch {
+	case len(s.Globs) > 0:
+		return s.Globs
+	case len(s.Scan.Match) > 0 && s.Scan.Match[0] != inspect.DefaultMatch: // from an option or a profile
+		return s.Scan.Match[:1]
+	}
+	return []string{"*[Ll]ock*"}
 }
 
 // withoutLongWatch withholds the alarms that only the extra time for the scan would raise. A leader that renews every

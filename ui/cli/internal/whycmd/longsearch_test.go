@@ -114,6 +114,11 @@ func TestTheStepAfterAnUnfinishedScanFinishesIt(t *testing.T) {
 		t.Errorf("on a terminal:\n%s", screen(s))
 	}
 
+	slow := screen(searchSurvey(new(longSearch), 14, 8, locks{"leader": standbysWait}))
+	if !strings.HasSuffix(slow, "  dlock ls '*[Ll]ock*'\n") {
+		t.Errorf("with minutes to go:\n%s", slow)
+	}
+
 	hung := standbysWait
 	hung.OutlastsSimilar = true
 	unusual := screen(searchSurvey(new(longSearch), 14, 30, locks{"hung": hung}))
