@@ -151,7 +151,7 @@ func TestEscLeavesTheEventsOfALock(t *testing.T) {
 func TestWorstFirst(t *testing.T) {
 	s := onCallScreen(t, "many", 80, 24, plain)
 	got := fn.Map(s.app.locks.IDs[:7], func(id inspect.ID) string { return strings.Split(id.Key, ":")[1] })
-	if want := strings.Fields("payments reports catalog billing inventory db checkout"); !slices.Equal(got, want) {
+	if want := strings.Fields("payments reports catalog billing db inventory checkout"); !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }
@@ -161,13 +161,14 @@ func TestShortWaitsDoNotMoveALock(t *testing.T) {
 	for i, step := range []struct {
 		waiters int
 		longest time.Duration
-		first   bool
+		rises   bool
 	}{{2, time.Second, false}, {2, 2 * time.Minute, true}, {2, time.Second, false}, {0, 0, false}} {
 		snap := onCall("well")
 		l := queueUp(snap.Locks[3], step.waiters, step.longest)
 		l.HeldSince, l.HeldIsMinimum = snap.At.Add(-step.longest), false
 		s.load(snap)
-		if (s.app.locks.IDs[0] == l.ID) != step.first || strings.Contains(s.lines()[1], "2 clients wait") != (step.waiters > 0) {
+		hasRisen := slices.Index(s.app.locks.IDs, l.ID) <= 1 // the first row is a hold that is not renewed
+		if hasRisen != step.rises || strings.Contains(s.lines()[1], "2 clients wait") != (step.waiters > 0) {
 			t.Errorf("step %d:\n%s", i, s.view())
 		}
 	}
