@@ -5,10 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dlock/inspect/dialect"
 	"dlock/lockcore"
 	"dlock/lockcore/typed"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/settings"
+	"dlock/ui/text"
 )
 
 // claim names a grant that an earlier command was given.
@@ -16,11 +18,15 @@ type claim struct {
 	resource string
 	typed    string // the token as it was given
 	token    lockcore.Token
-	fence    int64
+	// hash is set if the token was given as a list masks it. [Locker.resolve] then finds the token.
+	hash  string
+	fence int64
 }
 
+const notOwnToken = "is not a token from dlock acquire; to release another library's lock, use dlock release KEY --token T"
+
 func (by *claim) registerToken(c *cobra.Command) {
-	c.Flags().StringVar(&by.typed, "token", "", "the `token` that acquire printed (default $"+envToken+")")
+	c.Flags().StringVar(&by.typed, "token", "", "the `token` that acquire or ls printed (default $"+envToken+")")
 }
 
 // read settles the claim from arguments, flags and environment. The fence of the
@@ -56,13 +62,24 @@ func (by *claim) read(c *cobra.Command, args []string, prefix string, env settin
 		return exit.Usagef("%s needs the lock's token: use --token T, or set %s%s", c.CommandPath(), envToken, other)
 	}
 
-	token, ok := lockcore.ParseToken(typed.Word(by.typed))
+	word := typed.Word(by.typed)
+	unquoted, err := text.Unquote(by.typed) // as get and ls -o wide print an unusual owner
+	if err == nil && unquoted != by.typed {
+		word = typed.Word(unquoted)
+	}
+	_, isMasked := dialect.Masked(word)
+	if isMasked {
+		by.hash = word
+		return nil
+	}
+
+	token, ok := lockcore.ParseToken(word)
 	if _, broken := lockcore.ParseToken(typed.Unbroken(by.typed)); !ok && broken {
 		return exit.Usagef("%s contains whitespace; pass it exactly as dlock acquire printed it", from)
 	}
 	if !ok {
 		// It is not repeated: a password may have slipped in here.
-		return exit.Usagef("%s is not a token from dlock acquire; to release another library's lock, use dlock release KEY --token T", from)
+		return exit.Usagef("%s %s", from, notOwnToken)
 	}
 	by.token = token
 	return nil

@@ -68,6 +68,9 @@ func extend(ctx context.Context, f *cmdutil.Factory, by claim, l Lease, mayShort
 		return err
 	}
 	defer locker.Close()
+	if err := locker.resolve(ctx, f, &by); err != nil {
+		return err
+	}
 
 	ttl := l.TTL
 	if !mayShorten {

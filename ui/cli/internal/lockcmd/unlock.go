@@ -61,6 +61,9 @@ func unlock(ctx context.Context, f *cmdutil.Factory, by claim, l Lease) error {
 		return err
 	}
 	defer locker.Close()
+	if err := locker.resolve(ctx, f, &by); err != nil {
+		return err
+	}
 	if err := locker.ReleaseToken(ctx, by.resource, by.token); err != nil {
 		fail := locker.why(by.resource, err)
 		if errors.Is(err, lockcore.ErrNotReleased) {
