@@ -2,14 +2,19 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"dlock/demo/lab"
 	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/who"
+	"dlock/ui/tui"
 )
 
 func TestLsAndGetKeepWhatWhyHasFound(t *testing.T) {
@@ -46,9 +51,116 @@ func TestLsAndGetKeepWhatWhyHasFound(t *testing.T) {
 	in.admin.Expire(t.Context(), key, time.Hour)
 	list = s.run("ls", "billing:*", "--fail-on", "problem")
 	wantCode(t, list, exit.OK)
-	wantOnEitherStream(t, list, "one read cannot confirm that")
-	wantOnEitherStream(t, prompt(), "one read cannot confirm that", "may not be a lock", "!attempts refused")
+	wantOnEitherStream(t, list, "dlock why found a problem on billing:run at ", "!BLOCKING", "!same hold")
+	wantOnEitherStream(t, prompt(), "dlock why found a problem on billing:run at ", "!BLOCKING", "!same hold",
+		"may not be a lock", "!attempts refused")
 
 	in.abandon(key, 0)
 	wantOnEitherStream(t, s.run("get", key), "!BLOCKING", "!refused")
+}
+
+// savedState is what the commands remember of the site's only node.
+func (s *site) savedState() *agecache.Cache {
+	s.run("ls") // identifies the server
+	return agecache.Open(s.state, []string{strings.TrimPrefix(s.urls[0], "redis://")}, time.Now)
+}
+
+// saveVerdict saves what dlock why would about a blocking hold, without the minute that it needs to see one.
+func (s *site) saveVerdict(key, value string, expiry inspect.Expiry) {
+	s.t.Helper()
+	l := &inspect.Lock{
+		ID:       inspect.ID{Key: key},
+		State:    inspect.Held,
+		Expiry:   expiry,
+		Owners:   []inspect.Owner{{Token: value, Holds: true}},
+		Findings: []inspect.Finding{{ID: evidence.FindingUnrenewed, Severity: inspect.High, Unconfirmed: true}},
+		Refused:  9,
+	}
+	if err := s.savedState().SaveVerdicts(time.Now(), []*inspect.Lock{l}); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func TestAVerdictChangesNoStatusOfAHoldThatMayBeAnother(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	deadline := time.Now().Add(time.Hour)
+	s.do([]int{1}, "SET", "lock:batch", "1", "PXAT", deadline.UnixMilli())
+	s.saveVerdict("lock:batch", "1", inspect.Expiry{At: deadline})
+	s.do([]int{1}, "SET", "lock:worker", uniqueToken)
+	s.saveVerdict("lock:worker", uniqueToken, inspect.Expiry{Never: true})
+
+	for _, key := range []string{"lock:batch", "lock:worker"} {
+		for _, args := range [][]string{{"ls", "--fail-on", "blocking?,blocking"}, {"get", key}} {
+			e := s.run(args...)
+			wantCode(t, e, exit.OK)
+			wantOnEitherStream(t, e, "dlock why found a problem on "+key+" at ", "!BLOCKING", "!,blocking", "!same hold")
+		}
+	}
+}
+
+func TestAReleaseDropsTheVerdict(t *testing.T) {
+	t.Parallel()
+	const key = "lock:batch"
+	s := newSite(t, lab.Process, 1)
+	deadline := time.Now().Add(time.Hour)
+	acquire := func() { s.do([]int{1}, "SET", key, "1", "PXAT", deadline.UnixMilli()) }
+	wantDropped := func() {
+		t.Helper()
+		if s.stored(1, key) != "" {
+			t.Error("the lock was not released")
+		}
+		acquire()
+		wantOnEitherStream(t, s.run("ls"), key, "!dlock why found")
+	}
+
+	acquire()
+	s.saveVerdict(key, "1", inspect.Expiry{At: deadline})
+	wantCode(t, s.run("release", key, "--token", "1", "--dry-run"), exit.OK)
+	wantOnEitherStream(t, s.run("ls"), "dlock why found")
+	wantCode(t, s.run("release", key, "--token", "1", "--yes"), exit.OK)
+	wantDropped()
+
+	s.saveVerdict(key, "1", inspect.Expiry{At: deadline})
+	wantOnEitherStream(t, s.run("ls"), "dlock why found")
+	live := newProgram(append(s.env(), "TERM=xterm"), strings.NewReader(""), t.Output(), t.Output())
+	live.Terminal = func(any) (int, bool) { return 80, true }
+	live.runTUI = func(ctx context.Context, _ tui.Config, source tui.Source) error {
+		read, err := source.Get(ctx, key)
+		if err != nil {
+			return err
+		}
+		plan, err := inspect.PlanRelease(*read.Locks[0], "1")
+		if err != nil {
+			return err
+		}
+		source.Execute(ctx, plan, false) // as the dialog does
+		wantDropped()                    // while the view still runs
+		return nil
+	}
+	wantCode(t, ending{code: live.main(t.Context(), []string{"--audit", "none"})}, exit.OK)
+}
+
+func TestLsAndGetMentionTwoHolders(t *testing.T) {
+	t.Parallel()
+	const key, found = "lock:meter", "dlock why found evidence of two holders on "
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "SET", key, uniqueToken, "EX", 600)
+	s.do([]int{1}, "SET", "lock:other", uniqueToken, "EX", 600)
+	if err := s.savedState().SaveOverlaps(0, []string{key}); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, args := range [][]string{{"ls", "--fail-on", "problem"}, {"ls", "lock:m*"}, {"get", key}} {
+		e := s.run(args...)
+		wantCode(t, e, exit.OK)
+		wantOnEitherStream(t, e, "HELD", found+key+" at ", "!unlisted")
+	}
+	for _, args := range [][]string{{"get", "lock:other"}, {"ls", "lock:o*"}, {"ls", "--db", "1"}} {
+		wantOnEitherStream(t, s.run(args...), "!two holders")
+	}
+
+	s.do([]int{1}, "DEL", key) // between two holds
+	wantOnEitherStream(t, s.run("get", key), "no such lock", found+key+" at ")
+	wantOnEitherStream(t, s.run("ls"), found+"1 unlisted lock at ")
 }

@@ -40,6 +40,8 @@ type Cache struct {
 	// unidentified is set by [Cache.NoteUnidentified].
 	unidentified atomic.Bool
 
+	verdicts loadedVerdicts
+
 	mu          sync.Mutex
 	server      int       // which of the servers behind addrs the rest is about; see [Cache.Follow]
 	nodes, file string    // addrs with that number, and the file of the holds

@@ -35,7 +35,7 @@ func (c *Cache) read(file string, into *entries, was os.FileInfo) os.FileInfo {
 	if err != nil || !info.Mode().IsRegular() { // a pipe would keep us waiting
 		return was
 	}
-	if was != nil && os.SameFile(was, info) && was.ModTime().Equal(info.ModTime()) {
+	if isUnchanged(was, info) {
 		return was
 	}
 
@@ -54,6 +54,11 @@ func (c *Cache) read(file string, into *entries, was os.FileInfo) os.FileInfo {
 		}
 	}
 	return info
+}
+
+// isUnchanged compares two states of a file. was may be nil.
+func isUnchanged(was, is os.FileInfo) bool {
+	return was != nil && os.SameFile(was, is) && was.ModTime().Equal(is.ModTime()) && was.Size() == is.Size()
 }
 
 // parseEntry reads a line. The columns after the fifth time are left out where they are 0, and the

@@ -16,9 +16,18 @@ const (
 	overlapRetention = 5 * time.Minute
 )
 
+// Overlaps has the times at which recent runs last saw evidence of two holders, for the locks of one database.
+type Overlaps map[holdHash]time.Time
+
+// Of is zero for a lock without such evidence.
+func (all Overlaps) Of(key string) time.Time { return all[overlapHash(key)] }
+
+// Remove leaves a lock out. It does not change the file.
+func (all Overlaps) Remove(key string) { delete(all, overlapHash(key)) }
+
 // LastOverlap returns when a run last saw evidence of two holders of a lock. It is zero unless that was recently.
 func (c *Cache) LastOverlap(db int, key string) time.Time {
-	return c.recentOverlaps(db)[overlapHash(key)]
+	return c.Overlaps(db).Of(key)
 }
 
 // SaveOverlaps notes that this run has seen such evidence for some locks.
@@ -27,7 +36,7 @@ func (c *Cache) SaveOverlaps(db int, keys []string) error {
 		return nil
 	}
 	all := make(map[holdHash]time.Time)
-	maps.Copy(all, c.recentOverlaps(db))
+	maps.Copy(all, c.Overlaps(db))
 	for _, key := range keys {
 		all[overlapHash(key)] = c.now()
 	}
@@ -36,7 +45,8 @@ func (c *Cache) SaveOverlaps(db int, keys []string) error {
 	})
 }
 
-func (c *Cache) recentOverlaps(db int) (all map[holdHash]time.Time) {
+// Overlaps reads the file of a database.
+func (c *Cache) Overlaps(db int) (all Overlaps) {
 	if !readJSON(c.currentFile(overlapsFile, db), &all) {
 		return nil
 	}

@@ -72,9 +72,10 @@ func (c *Cache) recordHold(at time.Time, l *inspect.Lock, watched time.Duration)
 	c.unsaved = cmp.Or(c.unsaved, s.last)
 }
 
-// Forget ends the age of a hold that dlock may have released. The next holder may write the same token
-// too soon for the idle time to show it.
+// Forget ends the age of a hold that dlock may have released, and drops its verdict. The next holder may write the
+// same token too soon for the idle time to show it.
 func (c *Cache) Forget(id inspect.ID, token string) {
+	c.dropVerdicts(id, token)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.end(hashOfHold(id, token), c.now())

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"io"
 	"maps"
+	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"dlock/inspect"
@@ -30,6 +32,8 @@ type Verdict struct {
 	Status      inspect.StatusName `json:"status"`
 	Unconfirmed bool               `json:"unconfirmed,omitzero"`
 	Findings    []savedFinding     `json:"findings"` // the cause first
+	// Key is a hash of the key alone. Older files lack it.
+	Key int64 `json:"key,omitzero"`
 	// Expires is zero for a hold without a TTL.
 	Expires   time.Time `json:"expires,omitzero"`
 	Estimated time.Time `json:"estimated,omitzero"`
@@ -78,9 +82,49 @@ func (c *Cache) SaveVerdicts(at time.Time, observed []*inspect.Lock) error {
 	if !hadAny && len(all) == 0 {
 		return nil
 	}
-	return replaceFile(c.currentFile(verdictsFile, 0), func(w io.Writer) error {
-		return json.NewEncoder(w).Encode(all)
-	})
+	return all.write(c.currentFile(verdictsFile, 0))
+}
+
+func (all Verdicts) write(file string) error {
+	return replaceFile(file, func(w io.Writer) error { return json.NewEncoder(w).Encode(all) })
+}
+
+// loadedVerdicts spares a release of many locks from parsing the file for each of them.
+type loadedVerdicts struct {
+	mu   sync.Mutex
+	file os.FileInfo // as it was when all was read
+	all  Verdicts
+	keys map[int64]bool
+}
+
+// dropVerdicts removes the verdicts on a key from the file at once, since a live view may run for hours more. It goes
+// by the key, because the release of an entry has another token than the hold.
+func (c *Cache) dropVerdicts(id inspect.ID, token string) {
+	file := c.currentFile(verdictsFile, 0)
+	loaded := &c.verdicts
+	loaded.mu.Lock()
+	defer loaded.mu.Unlock()
+	info, err := os.Stat(file)
+	if err != nil {
+		return
+	}
+	if !isUnchanged(loaded.file, info) {
+		loaded.file = info
+		loaded.all = c.Verdicts()
+		loaded.keys = make(map[int64]bool)
+		for _, v := range loaded.all {
+			loaded.keys[v.Key] = true
+		}
+	}
+
+	key := hashOfKey(id)
+	hold := hashOfHold(id, token)
+	_, hasHold := loaded.all[hold]
+	if !hasHold && !loaded.keys[key] {
+		return
+	}
+	maps.DeleteFunc(loaded.all, func(h holdHash, v Verdict) bool { return h == hold || v.Key == key })
+	_ = loaded.all.write(file) // an unwritable folder must not stop a release
 }
 
 // presentHold leaves out the other stores, which list their waiters at each read.
@@ -99,6 +143,7 @@ func verdictOf(l *inspect.Lock, at time.Time) (v Verdict, isStuck bool) {
 	status := l.Status()
 	v = Verdict{
 		At:          at,
+		Key:         hashOfKey(l.ID),
 		Status:      status.Name,
 		Unconfirmed: status.Unconfirmed,
 		Findings:    []savedFinding{{cause.ID, cause.Severity, cause.Unconfirmed}},
@@ -130,12 +175,13 @@ func (v Verdict) Found() inspect.Status {
 	return inspect.Status{Name: v.Status, Unconfirmed: v.Unconfirmed}
 }
 
-// isSameHold is false after a renewal, which one read cannot tell from another acquisition with the same value.
+// isSameHold needs both a value that does not repeat and an unchanged expiry. Workers that write 1 may share a fixed
+// deadline, and a process may use one UUID for all its jobs. One read cannot tell a renewal from the next of those.
 func (v Verdict) isSameHold(l *inspect.Lock) bool {
-	if v.Expires.IsZero() {
-		return l.Expiry.Never && !mayRepeat(l)
+	if mayRepeat(l) || v.Expires.IsZero() || l.Expiry.Never {
+		return false
 	}
-	return !l.Expiry.Never && l.Expiry.At.Sub(v.Expires).Abs() <= evidence.SlowReplySlack
+	return l.Expiry.At.Sub(v.Expires).Abs() <= evidence.SlowReplySlack
 }
 
 // Restore returns a copy of a lock that was read once, with the verdict's evidence. The findings get the text and the

@@ -26,15 +26,37 @@ func (f *Factory) Recall(verdicts agecache.Verdicts, l *inspect.Lock, now time.T
 	if !found || f.isExempt(l) || v.Found().Rank() >= l.Status().Rank() {
 		return Recalled{Lock: l}
 	}
-	when := wording.TimeOfDay(v.At, now, time.TimeOnly) + " (" + words.Coarse(now, v.At) + " ago)"
+	when := dated(v.At, now)
 	message := "Found by dlock why at " + when + ". The token and its expiry are unchanged, but any waiters may have left."
 	restored := v.Restore(l, string(message), "Run dlock why KEY for the present evidence and the next step.")
 
-	note := "dlock why found " + text.Argument(l.ID.Key) + " " + words.StatusWord(v.Found()) + " at " + when
+	key := text.Argument(l.ID.Key)
 	if restored == nil {
-		return Recalled{Lock: l, Note: note + "; one read cannot confirm that, so run it again"}
+		return Recalled{Lock: l, Note: "dlock why found a problem on " + key + " at " + when + runAgain}
 	}
-	return Recalled{Lock: restored, IsRestored: true, Note: note + "; it is still the same hold"}
+	note := "dlock why found " + key + " " + words.StatusWord(v.Found()) + " at " + when + "; it is still the same hold"
+	return Recalled{Lock: restored, IsRestored: true, Note: note}
+}
+
+const runAgain = "; run it again to see the present state"
+
+// RecallOverlap says that dlock why has seen evidence of two holders of a lock, or is "". That is about earlier
+// holds, so it changes no status.
+func (f *Factory) RecallOverlap(overlaps agecache.Overlaps, l *inspect.Lock, now time.Time) text.Safe {
+	at := overlaps.Of(l.ID.Key)
+	if at.IsZero() || f.isExempt(l) {
+		return ""
+	}
+	return OverlapNote(text.Argument(l.ID.Key), at, now)
+}
+
+// OverlapNote dates the evidence of two holders of some locks.
+func OverlapNote(locks text.Safe, at, now time.Time) text.Safe {
+	return "dlock why found evidence of two holders on " + locks + " at " + dated(at, now) + runAgain
+}
+
+func dated(at, now time.Time) text.Safe {
+	return wording.TimeOfDay(at, now, time.TimeOnly) + " (" + words.Coarse(now, at) + " ago)"
 }
 
 // isExempt reports whether this run's settings rule out an alarm, which those of the earlier run did not.
