@@ -1,6 +1,7 @@
 package dialect
 
 import (
+	"iter"
 	"slices"
 	"strings"
 )
@@ -19,7 +20,7 @@ func (l *Libraries) IsIsolated(key string) bool {
 var (
 	secretParts = []string{
 		"key", "token", "cred", "private", "signing", "signature", "crypt", "licen",
-		"bearer", "session", "passphrase", "passcode",
+		"bearer", "session", "passphrase", "passcode", "passw", "secret", "vault",
 	}
 	secretWords = vocabularyOf("pass pw psk sk pat salt pepper seed hmac cert certificate " +
 		"dsn api auth authorization jwt otp totp pin")
@@ -44,21 +45,31 @@ func mayNameSecret(key string) bool {
 func hasSecretWord(s string) bool {
 	lower := strings.ToLower(s)
 	contains := func(part string) bool { return strings.Contains(lower, part) }
-	return namesSecret(s) || hasWordOf(s, secretWords) || slices.ContainsFunc(secretParts, contains)
+	return hasWordOf(s, secretWords) || slices.ContainsFunc(secretParts, contains)
 }
 
-// hasWordOf splits a name into words as [cluesOfName] does.
 func hasWordOf(key string, words vocabulary) bool {
-	continuesWord := func(i int) bool { return i < len(key) && isLetter(key[i]) && !beginsWord(key, i) }
-	for from, to := 0, 1; from < len(key); from, to = to, to+1 {
-		for isLetter(key[from]) && continuesWord(to) {
-			to++
-		}
-		if words.has(key[from:to]) {
+	for word := range wordsOf(key) {
+		if words.has(word) {
 			return true
 		}
 	}
 	return false
+}
+
+// wordsOf splits a name into words as [cluesOfName] does. Each byte between them is a word of its own.
+func wordsOf(key string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		continuesWord := func(i int) bool { return i < len(key) && isLetter(key[i]) && !beginsWord(key, i) }
+		for from, to := 0, 1; from < len(key); from, to = to, to+1 {
+			for isLetter(key[from]) && continuesWord(to) {
+				to++
+			}
+			if !yield(key[from:to]) {
+				return
+			}
+		}
+	}
 }
 
 // StoresRandomToken reports whether a key is a string whose value seems to be made at random.

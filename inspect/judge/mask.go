@@ -1,6 +1,10 @@
 package judge
 
-import "dlock/inspect/dialect"
+import (
+	"slices"
+
+	"dlock/inspect/dialect"
+)
 
 // This file replaces values with their hashes. A key that is not certainly a lock, or is one
 // only by its name, may hold a secret. Masking each Lock and Event here means that no output can forget to.
@@ -17,12 +21,12 @@ func (c *Case) classifyValues() {
 	if !c.Mask || c.Libraries == nil {
 		return
 	}
-	libraries, narrowed := c.Libraries.ForMasking(c.id.Key)
+	libraries, _ := c.declaredLibraries().ForMasking(c.id.Key)
+	if libraries != c.Libraries && c.isNoLockTo(libraries) {
+		c.track.opaque = true
+		return
+	}
 	for _, b := range c.ballots {
-		if c.isOnlyAssumedLock(b) || narrowed && c.isNoLockTo(libraries, b) {
-			c.track.opaque = true
-			return
-		}
 		if e := b.Sample.Reading.Entry(); e.HasValue {
 			e.Key = c.id.Key
 			c.track.opaque = !libraries.Shows(e, b.Sample.Reading.Recognised().Decoded)
@@ -33,29 +37,45 @@ func (c *Case) classifyValues() {
 	}
 }
 
-// isOnlyAssumedLock reports whether a node's copy would be no lock without [Rules.AssumedLocks].
-func (c *Case) isOnlyAssumedLock(b *Ballot) bool {
-	if !dialect.MatchesAny(c.AssumedLocks, c.id.Key) {
-		return false
+func (c *Case) isAssumedLock() bool { return dialect.MatchesAny(c.AssumedLocks, c.id.Key) }
+
+// declaredLibraries lacks the globs of [Rules.AssumedLocks], so that naming a key does not change its mask.
+func (c *Case) declaredLibraries() *dialect.Libraries {
+	if !c.isAssumedLock() {
+		return c.Libraries
 	}
-	undeclared := *c.Libraries
-	undeclared.Locks = nil
-	return c.isNoLockTo(&undeclared, b)
+	isAssumed := func(glob string) bool { return slices.Contains(c.AssumedLocks, glob) }
+	declared := *c.Libraries
+	if slices.ContainsFunc(declared.Locks, isAssumed) { // they are copies of the user's globs in Named
+		declared.Locks = slices.DeleteFunc(slices.Clone(declared.Locks), isAssumed)
+	} else {
+		declared.Named = slices.DeleteFunc(slices.Clone(declared.Named), isAssumed)
+	}
+	return &declared
 }
 
-// isNoLockTo reports whether a node has a copy that these libraries do not take for a lock.
-func (c *Case) isNoLockTo(libraries *dialect.Libraries, b *Ballot) bool {
-	return b.Sampled && !b.Sample.Free() && b.Sample.Identify(libraries, c.id.Key, c.track.fullTTL).Is != dialect.Lock
+// isNoLockTo reports whether the key is stored, and these libraries take no node's copy for a lock.
+func (c *Case) isNoLockTo(libraries *dialect.Libraries) bool {
+	isStored := false
+	for _, b := range c.ballots {
+		if !b.Sampled || b.Sample.Free() {
+			continue
+		}
+		isStored = true
+		isLock := b.Sample.Identify(libraries, c.id.Key, c.track.fullTTL).Is == dialect.Lock
+		if isLock || b.Sample.MayBeRedlock(libraries, c.id.Key) && c.onAnotherNode(b) {
+			return false
+		}
+	}
+	return isStored
 }
 
-// showsName reports whether the name in a masked value may be shown, such as worker-7 before a random part.
-func (c *Case) showsName(name string) bool {
-	mayBeSecret := dialect.MatchesAny(c.AssumedLocks, c.id.Key) && dialect.NamedLikeSecret(c.id.Key)
-	if c.Libraries != nil && !dialect.SaysLock(c.id.Key) {
-		_, narrowed := c.Libraries.ForMasking(c.id.Key)
-		mayBeSecret = mayBeSecret || narrowed
+// nameInMasked is the name that may be shown of a masked token, such as worker-7 before a random part, or "".
+func (c *Case) nameInMasked(token, parsed string) string {
+	if c.track.identity.Is != dialect.Lock && !c.isAssumedLock() {
+		return ""
 	}
-	return c.track.identity.Is == dialect.Lock && dialect.LockForm(name) && !mayBeSecret
+	return dialect.NameInMasked(c.id.Key, token, parsed)
 }
 
 // maskNames drops what was parsed from the value, which may be all of it. It runs
@@ -65,8 +85,9 @@ func (c *Case) maskNames() {
 		return
 	}
 	for i := range c.lock.Owners {
-		if o := &c.lock.Owners[i]; !c.showsName(o.Name) {
-			o.Name = ""
+		o := &c.lock.Owners[i]
+		o.Name = c.nameInMasked(o.Token, o.Name)
+		if o.Name == "" {
 			o.Host = ""
 			o.PID = 0
 			o.Thread = ""

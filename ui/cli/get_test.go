@@ -10,6 +10,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
 )
@@ -240,9 +241,8 @@ func TestGetShowsTheTokenThatReleasesALockClassifiedAsData(t *testing.T) {
 	const key, token = "billing:invoices", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 	s := newSite(t, lab.Process, 1)
 	s.do([]int{1}, "SET", key, token, "EX", 9000)
-	if e := s.run("get", key); !strings.Contains(e.out, "DATA") || !strings.Contains(e.out, "token     "+token+"\n") {
-		t.Error(e.out)
-	}
-	wantCode(t, s.run("release", key, "--token", token), exit.OK)
+	hash := dialect.Mask(token)
+	wantPhrases(t, s.run("get", key).out, "DATA", "token     "+hash+"\n")
+	wantCode(t, s.run("release", key, "--token", hash), exit.OK)
 	wantCode(t, s.run("get", key), exit.NotThere)
 }

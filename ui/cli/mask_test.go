@@ -2,18 +2,22 @@ package cli
 
 import (
 	"context"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dlock/demo/lab"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/tui"
 )
 
-func TestOnlyGetShowsTheValueOfAPossibleLock(t *testing.T) {
+func TestOnlyTheJSONOfGetHasTheValueOfAPossibleLock(t *testing.T) {
 	t.Parallel()
 	const secret = "3d138b8f04a5c97e61b20040ec5c19"
 	s, hash := newSite(t, lab.Process, 1), dialect.Mask(secret)
@@ -55,6 +59,7 @@ func TestOnlyGetShowsTheValueOfAPossibleLock(t *testing.T) {
 	for name, shown := range map[string]string{
 		"json":      s.run("ls", "--all", "-o", "json").out,
 		"wide":      s.run("ls", "--all", "-o", "wide").out,
+		"get":       s.run("get", "api_key:2").out,
 		"recording": contentOf(t, recording),
 		"audit":     contentOf(t, audit),
 	} {
@@ -62,9 +67,7 @@ func TestOnlyGetShowsTheValueOfAPossibleLock(t *testing.T) {
 			t.Errorf("%s has the value, or lacks its hash:\n%s", name, shown)
 		}
 	}
-	if e := s.run("get", "api_key:2"); !strings.Contains(e.out, "token     "+secret) {
-		t.Error(e.out)
-	}
+	wantPhrases(t, s.run("get", "api_key:2", "-o", "json").out, secret)
 	wantCode(t, s.run("release", "api_key:2", "--token", dialect.Mask("another value")), exit.NotThere)
 	for key, token := range map[string]string{"api_key:2": secret, "api_key:3": hash} {
 		wantCode(t, s.run("release", key, "--token", token), exit.OK)
@@ -92,7 +95,7 @@ func TestAGlobDoesNotUnmaskAValueUnderASecretsName(t *testing.T) {
 		wantPhrases(t, shown, dialect.Mask(secret), "worker-7")
 	}
 	wantPhrases(t, s.run("ls", "billing:*", "-o", "json").out, token)
-	wantPhrases(t, s.run("get", "billing:api_key").out, secret)
+	wantPhrases(t, s.run("get", "billing:api_key", "-o", "json").out, secret)
 }
 
 func TestAGlobShowsTheTokensOfOrdinaryLocks(t *testing.T) {
@@ -108,4 +111,86 @@ func TestAGlobShowsTheTokensOfOrdinaryLocks(t *testing.T) {
 		s.do([]int{1}, "SET", "api:"+name, token, "EX", 600)
 	}
 	wantPhrases(t, s.run("ls", "api:*", "-o", "json").out, tokens...)
+}
+
+// firstSnapshot returns the locks that the live view has after its first scan.
+func (s *site) firstSnapshot(args ...string) (locks map[string]*inspect.Lock) {
+	live := newProgram(append(s.env(), "TERM=xterm"), strings.NewReader(""), s.t.Output(), s.t.Output())
+	live.Terminal = func(any) (int, bool) { return 80, true }
+	live.runTUI = func(ctx context.Context, _ tui.Config, source tui.Source) error {
+		ctx, stop := context.WithCancel(ctx)
+		defer stop()
+		_ = source.Watch(ctx, func(snapshot inspect.Snapshot) {
+			if snapshot.Scan.Passes > 0 && locks == nil {
+				locks = cmdutil.LocksByKey(snapshot.Locks)
+				stop()
+			}
+		})
+		return nil
+	}
+	wantCode(s.t, ending{code: live.main(s.t.Context(), args)}, exit.OK)
+	return locks
+}
+
+func TestWhyGetAndTheViewMaskTheSameValues(t *testing.T) {
+	t.Parallel()
+	const phrase = "correct-horse-battery"
+	cases := map[string]struct {
+		value    string
+		isMasked bool
+	}{
+		"billing:api_key":                  {uniqueToken, true},
+		"api_key":                          {"c232ab00941411ecb3c89f6bdeced846", true}, // as redis-py writes its tokens
+		"vault:lease:token":                {phrase, true},
+		"door:lock:password":               {phrase, true},
+		"import_lock":                      {phrase, true},
+		"jobs:key_rotation":                {"web-3:" + uniqueToken, true},
+		"nightly":                          {uniqueToken, true},
+		"export_lock":                      {uniqueToken, false},
+		"lock:a":                           {phrase, false},
+		"lock:session:7":                   {uniqueToken, false},
+		"app:lock:release:secrets-service": {uniqueToken, false},
+		"jobs:password_reset:9":            {uniqueToken + "/1798139662000000/web-3:812", false},
+	}
+	for _, key := range slices.Sorted(maps.Keys(cases)) {
+		t.Run(key, func(t *testing.T) {
+			t.Parallel()
+			c := cases[key]
+			s := newSite(t, lab.Process, 1)
+			s.setIdle(key, c.value, 9*time.Minute)
+			want := []string{c.value, "!sha256:"}
+			token := c.value
+			if c.isMasked {
+				token = dialect.Mask(c.value)
+				want = []string{"sha256:", "!" + c.value[len(c.value)-12:], "!" + c.value[:7]}
+			}
+
+			why := s.run("why", key, "--for", "1s")
+			if c.isMasked || strings.Contains(why.out, "--token") {
+				wantOnEitherStream(t, why, want...)
+			}
+			wantOnEitherStream(t, s.run("get", key), want...)
+			l := s.firstSnapshot("--all")[key]
+			if l == nil || l.Owners[0].Token != token {
+				t.Errorf("the view has %+v, want the token %s", l, token)
+			}
+		})
+	}
+}
+
+func TestGetNamesTheHolderOfAMaskedValue(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	for key, value := range map[string]string{"nightly": "worker-7", "jobs:signing": "worker-7:" + uniqueToken} {
+		s.do([]int{1}, "SET", key, value, "EX", 3600)
+		wantOnEitherStream(t, s.run("get", key), "holder worker-7", "token "+dialect.Mask(value), "-o json shows it")
+	}
+}
+
+func TestGetShowsTheTokenOfARedlockUnderAnyName(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 3)
+	s.do([]int{1, 2}, "SET", "orders:42", uniqueToken, "EX", 300)
+	s.do([]int{3}, "SET", "orders:42", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 300)
+	wantOnEitherStream(t, s.run("get", "orders:42"), uniqueToken, "!sha256:")
 }

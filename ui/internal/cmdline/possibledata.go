@@ -5,8 +5,8 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// MayStoreData reports whether a key's value must stay out of printed commands, and be saved before its release.
-// Neither hinders the release of a real lock, so a secret's name is enough: vault:lease:token has a lock word, and
+// MayStoreData reports whether a key's value must be saved before its release.
+// That does not hinder the release of a real lock, so a secret's name is enough: vault:lease:token has a lock word, and
 // an API key can have the form of a library's token.
 func MayStoreData(l *inspect.Lock) bool {
 	isPlain := l.Type == "string" || l.Library == dialect.Unknown
@@ -22,8 +22,14 @@ func MayStoreData(l *inspect.Lock) bool {
 func printedToken(l *inspect.Lock, token string) string {
 	_, isMasked := dialect.Masked(token)
 	isEntry := dialect.RawRequestFor(l.ID.Key, token) != nil
-	if MayStoreData(l) && !isMasked && !isEntry {
+	if MayStoreData(l) && !isShownByScan(l, token) && !isMasked && !isEntry {
 		return dialect.Mask(token)
 	}
 	return l.ReleaseToken(token)
+}
+
+// isShownByScan reports whether a scan without globs shows a token. A release reads its key unmasked.
+func isShownByScan(l *inspect.Lock, token string) bool {
+	format := dialect.Decoded{Library: l.Library, Candidates: l.Candidates, Confidence: l.Confidence}
+	return l.SureWithoutGlob() && new(dialect.Libraries).Shows(dialect.Text(l.ID.Key, token), format)
 }

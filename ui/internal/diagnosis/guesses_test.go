@@ -42,15 +42,11 @@ func TestTheValueOfPossibleDataIsInNoCommand(t *testing.T) {
 		s := diagnosistest.New()
 		l := s.Add(key, a)
 		l.Flags = possibleLock
-		l.Owners[0].Name = "hunter"
 		all := surveyOf(s, 14*time.Second)
 		wantIn(t, flat(all.writer().Explain(all.Problems[0]).Steps...), "!dlock release")
 		one := surveyOf(s, 14*time.Second, asking(key))
 		steps := flat(one.writer().Explain(*one.Asked).Steps...)
 		wantIn(t, steps, "--token "+dialect.Mask(diagnosistest.Token), "!"+diagnosistest.Token)
-		if key == "api_key" {
-			wantIn(t, steps, "!hunter")
-		}
 	}
 }
 
@@ -75,31 +71,6 @@ func TestALeakOfPossibleDataOffersTheNamedLock(t *testing.T) {
 	for _, key := range []string{"job:1", "job:2"} {
 		steps := flat(surveyOf(s, 14*time.Second, asking(key)).writer().Explain(leak).Steps...)
 		wantIn(t, steps, "dlock release "+key+" --token sha256:", "!job:3")
-	}
-}
-
-func TestASecretIsNotShownAsAHolder(t *testing.T) {
-	const phrase = "correct-horse-battery"
-	for _, c := range []struct {
-		key, value string
-		flags      []inspect.Flag
-		isSecret   bool
-	}{
-		{"api_key", phrase, possibleLock, true},
-		{"vault:lease:token", phrase, nil, true},
-		{"lock:session:7", "web-3:4711", nil, false},
-		{"lock:a", phrase, nil, false},
-	} {
-		s := diagnosistest.New()
-		l := s.Add(c.key, assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned})
-		l.Flags = c.flags
-		l.Owners[0].Token = c.value
-		survey := surveyOf(s, 14*time.Second)
-		cell := survey.writer().ProblemList(survey.Alike(survey.Problems)).Rows[0].Holder
-		isShown := string(cell) == c.value
-		if isShown == c.isSecret || survey.Problems[0].HasSecretHolder() != c.isSecret {
-			t.Errorf("%s: the holder is %q", c.key, cell)
-		}
 	}
 }
 

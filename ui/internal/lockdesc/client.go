@@ -108,23 +108,6 @@ func (c Client) WithTrace(connection inspect.HeardClient) Client {
 	return c
 }
 
-// WithMask hides the client's value, and the name in it.
-func (c Client) WithMask() Client {
-	if c.Identity < ByToken {
-		return c
-	}
-	if !c.Masked {
-		c.Token = dialect.Mask(c.Token)
-	}
-	c.Masked = true
-	c.Name = ""
-	c.Identity = ByToken
-	if c.Traced.Addr != "" {
-		c.Identity = ByAddress
-	}
-	return c
-}
-
 // shortestToken is the length below which a value, such as 1 or locked, reads as part of the sentence.
 const shortestToken = 12
 

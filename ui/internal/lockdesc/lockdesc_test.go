@@ -2,7 +2,6 @@ package lockdesc
 
 import (
 	"math"
-	"strings"
 	"testing"
 	"time"
 
@@ -50,16 +49,6 @@ func TestAClientIsCalledByItsNameThenItsAddressThenItsValue(t *testing.T) {
 		got := [4]text.Safe{client.ID(live), client.Who(live), client.Label(live), client.Piped(live)}
 		if got != c.want {
 			t.Errorf("%q at %q: %q, want %q", c.token, c.addr, got, c.want)
-		}
-	}
-}
-
-func TestAMaskHidesAValueThatReadsAsAName(t *testing.T) {
-	c := HoldersOf(heldWith("hunter2")).First().WithMask()
-	for _, f := range []Format{{}, live} {
-		all := c.Cell(f) + c.Who(f) + c.Label(f) + c.Value(f) + c.Piped(f) + c.Series()
-		if !c.Masked || strings.Contains(string(all), "hunter") {
-			t.Errorf("%+v is shown as %s", c, all)
 		}
 	}
 }

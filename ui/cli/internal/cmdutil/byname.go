@@ -48,6 +48,17 @@ func (f *Factory) MatchNames(
 	return matches, read
 }
 
+// AssumeLocks says that some globs stand for a key that the user has asked about, and must not unmask its value.
+// Call it before adding them to the scan. A glob that the user has also given keeps its effect.
+func (f *Factory) AssumeLocks(globs ...string) {
+	look := &f.Settings.Look
+	for _, glob := range globs {
+		if !slices.Contains(f.Settings.Globs(), glob) && !slices.Contains(look.Locks, glob) {
+			look.AssumedLocks = append(slices.Clip(look.AssumedLocks), glob)
+		}
+	}
+}
+
 // IsReadByPerson reports whether the output is text on a terminal.
 func (f *Factory) IsReadByPerson() bool {
 	_, isTerminal := f.Terminal(f.Stdout)

@@ -1,0 +1,104 @@
+package dialect
+
+import (
+	"slices"
+	"strings"
+)
+
+// This file decides which values of locks may be secrets, and which holder's name may be shown of such a value.
+
+// Shows reports whether the value of a confirmed lock may be shown. A lock word in the name is not enough, since
+// vault:lease:db has one too: the format must be unmistakable, or the key must be where the user keeps locks, or its
+// value must have the format of a library or a [LockForm].
+func (l *Libraries) Shows(e Entry, d Decoded) bool {
+	if !e.HasValue || d.Confidence == Certain {
+		return true
+	}
+	if l.inLockPrefix(e.Key) || MatchesAny(l.Named, e.Key) || MatchesAny(l.Locks, e.Key) {
+		return true
+	}
+
+	hasLockFormat := d.Library != Unknown || len(d.Candidates) > 0 || LockForm(e.Value)
+	return hasLockFormat && !storesSecret(e.Key)
+}
+
+// ForMasking returns the libraries that decide whether a key's value is shown, and whether they differ from l. A glob
+// or a prefix such as billing: also matches the secrets beside the locks, so it does not count for a secret's name.
+func (l *Libraries) ForMasking(key string) (libraries *Libraries, narrowed bool) {
+	isInScope := !l.inLockPrefix(key) && (l.underGlob(key) || l.SharesPrefix(key))
+	if !isInScope || !NamesCredential(key) {
+		return l, false
+	}
+	unscoped := *l
+	unscoped.Named = nil
+	unscoped.Prefix = ""
+	return &unscoped, true
+}
+
+// NameInMasked returns the holder's name that may be shown of a masked value, or "". parsed is the name that its
+// library has found in it, or "". Scripts select locks by that name, so it is hidden only if it may be the secret.
+func NameInMasked(key, value, parsed string) string {
+	name := parsed
+	if name == "" {
+		name = Chosen(value)
+	}
+	if name == "" || !LockForm(name) && !LockForm(value) {
+		return ""
+	}
+
+	isPartOfValue := name != unwrapped(value)
+	host, _ := process(name)
+	isProcess := host != "" && LockForm(host) && strings.ContainsAny(name, ":@")
+	mayBePassword := namesSecret(key) || cluesOfName(key).has(saysSecret)
+	if isPartOfValue || isProcess || !mayBePassword {
+		return name
+	}
+	return ""
+}
+
+var (
+	credentialWords = vocabularyOf("key keys token tokens cred creds pass pw pwd passphrase passcode psk sk pat " +
+		"salt pepper hmac signing bearer jwt otp totp pin dsn cookie csrf xsrf session sessions sess sid " +
+		"accesskey privatekey authkey accesstoken refreshtoken authtoken apitoken sessionid")
+	leaseWords = vocabularyOf("lease leases")
+)
+
+// NamesCredential reports whether a name says that its value is a secret. Unlike [NamedLikeSecret] it ignores mere
+// hints such as api or credit, which ordinary locks have too, and the lock that guards a secret.
+func NamesCredential(key string) bool {
+	return storesSecret(key) || !guardsSomething(key) && hasWordOf(key, credentialWords)
+}
+
+// storesSecret reports a key whose value may be a secret in a lock's form: an API key can be a UUID.
+func storesSecret(key string) bool {
+	return namesSecret(key) && (!guardsSomething(key) || hasWordOf(key, leaseWords)) // secrets have leases too
+}
+
+// guardsSomething reports whether the other words of a name say what is locked, and not what the value is.
+func guardsSomething(key string) bool { return cluesOfName(key).has(saysLock | saysRunning) }
+
+// secretNouns are a secret in any context, unlike key or pass.
+var secretNouns = []string{"vault", "secret", "credential", "password", "passwd", "apikey"}
+
+// namesSecret reports whether a name has one of secretNouns as a word, or in a compound such as dbpassword or
+// secretkey. secretary and passwordless do not count.
+func namesSecret(key string) bool {
+	previous := ""
+	for word := range wordsOf(key) {
+		word = strings.TrimSuffix(strings.ToLower(word), "s")
+		if word == "key" && strings.HasSuffix(previous, "api") {
+			return true
+		}
+		if word != "_" {
+			previous = word
+		}
+		for _, tail := range [...]string{"", "key", "token", "hash", "id"} {
+			stem, hasTail := strings.CutSuffix(word, tail)
+			endsStem := func(noun string) bool { return strings.HasSuffix(stem, noun) }
+			if hasTail && slices.ContainsFunc(secretNouns, endsStem) {
+				return true
+			}
+		}
+	}
+	return false
+}
