@@ -10,31 +10,68 @@ import (
 // only by its name, may hold a secret. Masking each Lock and Event here means that no output can forget to.
 // A release by hash compares the stored value; see [evidence.Reading.Release].
 
+// valueForm says what a key's values mean for its mask.
+type valueForm uint8
+
+const (
+	usualValue  valueForm = iota // shown if the key is a lock
+	opaqueValue                  // may be a secret even then
+	nameValue                    // only a holder's name, which a mask would not hide
+)
+
 // masks reports whether the key's current value must be masked.
 func (c *Case) masks() bool {
-	return c.Mask && (c.track.identity.Is != dialect.Lock || c.track.opaque)
+	form := c.track.valueForm
+	return c.Mask && form != nameValue && (c.track.identity.Is != dialect.Lock || form == opaqueValue)
 }
 
-// classifyValues records whether some node has a value that a search must not show. Without a value the
-// last result stays, since an ended lock still names its last holder.
+// classifyValues records the form of the nodes' values. While no node stores the key the last result stays, since an
+// ended lock still names its last holder.
 func (c *Case) classifyValues() {
 	if !c.Mask || c.Libraries == nil {
 		return
 	}
+	tr := c.track
+	isStored := slices.ContainsFunc(c.ballots, (*Ballot).mayStoreKey)
+	if isStored && tr.valueForm == nameValue {
+		tr.valueForm = opaqueValue // until a value says otherwise
+	}
+	c.checkValues(isStored)
+	if isStored && c.masks() && c.storesOnlyNames() {
+		tr.valueForm = nameValue
+	}
+}
+
+func (b *Ballot) mayStoreKey() bool { return b.Sampled && !b.Sample.Free() }
+
+// checkValues records whether some node has a value that must not be shown. Without a value the last result stays.
+func (c *Case) checkValues(isStored bool) {
 	libraries, _ := c.declaredLibraries().ForMasking(c.id.Key)
-	if libraries != c.Libraries && c.isNoLockTo(libraries) {
-		c.track.opaque = true
+	if isStored && libraries != c.Libraries && !c.isLockTo(libraries) {
+		c.track.valueForm = opaqueValue
 		return
 	}
 	for _, b := range c.ballots {
-		if e := b.Sample.Reading.Entry(); e.HasValue {
-			e.Key = c.id.Key
-			c.track.opaque = !libraries.Shows(e, b.Sample.Reading.Recognised().Decoded)
-			if c.track.opaque {
-				return
-			}
+		e := b.Sample.Reading.Entry()
+		if !e.HasValue {
+			continue
 		}
+		e.Key = c.id.Key
+		if !libraries.Shows(e, b.Sample.Reading.Recognised().Decoded) {
+			c.track.valueForm = opaqueValue
+			return
+		}
+		c.track.valueForm = usualValue
 	}
+}
+
+func (c *Case) storesOnlyNames() bool {
+	return !slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
+		value := b.Sample.Reading.Entry().Value
+		h, _ := b.Sample.Reading.Holder(value)
+		isName := value != "" && c.nameInMasked(value, h.Owner) == value
+		return b.mayStoreKey() && !isName
+	})
 }
 
 func (c *Case) isAssumedLock() bool { return dialect.MatchesAny(c.AssumedLocks, c.id.Key) }
@@ -54,20 +91,15 @@ func (c *Case) declaredLibraries() *dialect.Libraries {
 	return &declared
 }
 
-// isNoLockTo reports whether the key is stored, and these libraries take no node's copy for a lock.
-func (c *Case) isNoLockTo(libraries *dialect.Libraries) bool {
-	isStored := false
-	for _, b := range c.ballots {
-		if !b.Sampled || b.Sample.Free() {
-			continue
-		}
-		isStored = true
-		isLock := b.Sample.Identify(libraries, c.id.Key, c.track.fullTTL).Is == dialect.Lock
-		if isLock || b.Sample.MayBeRedlock(libraries, c.id.Key) && c.onAnotherNode(b) {
+// isLockTo reports whether these libraries take some node's copy for a lock.
+func (c *Case) isLockTo(libraries *dialect.Libraries) bool {
+	return slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
+		if !b.mayStoreKey() {
 			return false
 		}
-	}
-	return isStored
+		isLock := b.Sample.Identify(libraries, c.id.Key, c.track.fullTTL).Is == dialect.Lock
+		return isLock || b.Sample.MayBeRedlock(libraries, c.id.Key) && c.onAnotherNode(b)
+	})
 }
 
 // nameInMasked is the name that may be shown of a masked token, such as worker-7 before a random part, or "".

@@ -19,7 +19,7 @@ type Track struct {
 	noTTLUnreported bool // the hold was acquired without a TTL, and has no event for that yet
 	identity        dialect.Identity
 	identified      bool
-	opaque          bool // its value has no known form, see [Case.classifyValues]
+	valueForm       valueForm
 	masked          bool // the holder's value was masked
 	withoutTTL      bool // with expiresAt, the stored form of openTrack.expiry
 	// samples and renewals count for the tracked holder. samples saturates at its maximum.

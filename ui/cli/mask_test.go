@@ -142,7 +142,7 @@ func TestWhyGetAndTheViewMaskTheSameValues(t *testing.T) {
 		"billing:api_key":                  {uniqueToken, true},
 		"api_key":                          {"c232ab00941411ecb3c89f6bdeced846", true}, // as redis-py writes its tokens
 		"vault:lease:token":                {phrase, true},
-		"door:lock:password":               {phrase, true},
+		"secrets:lock":                     {phrase, true},
 		"import_lock":                      {phrase, true},
 		"jobs:key_rotation":                {"web-3:" + uniqueToken, true},
 		"nightly":                          {uniqueToken, true},
@@ -181,10 +181,14 @@ func TestWhyGetAndTheViewMaskTheSameValues(t *testing.T) {
 func TestGetNamesTheHolderOfAMaskedValue(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Process, 1)
-	for key, value := range map[string]string{"nightly": "worker-7", "jobs:signing": "worker-7:" + uniqueToken} {
-		s.do([]int{1}, "SET", key, value, "EX", 3600)
-		wantOnEitherStream(t, s.run("get", key), "holder worker-7", "token "+dialect.Mask(value), "-o json shows it")
-	}
+	s.do([]int{1}, "SET", "jobs:signing", "worker-7:"+uniqueToken, "EX", 3600)
+	wantOnEitherStream(t, s.run("get", "jobs:signing"), "holder worker-7", "token sha256:", "-o json shows it")
+
+	// A mask would hide nothing of a value that is only that name, but a password can look like one.
+	s.do([]int{1}, "SET", "nightly", "worker-7", "EX", 3600)
+	wantOnEitherStream(t, s.run("get", "nightly"), "token worker-7", "!masked")
+	s.do([]int{1}, "SET", "db-password", "worker-7", "EX", 3600)
+	wantOnEitherStream(t, s.run("get", "db-password"), "token sha256:", "!worker-7")
 }
 
 func TestGetShowsTheTokenOfARedlockUnderAnyName(t *testing.T) {
