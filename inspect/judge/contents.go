@@ -13,7 +13,11 @@ const itemsShown = 8
 
 // contents returns a sentence, with a leading space, that lists the items of a collection in an unknown
 // format: process and job IDs help to find the program that wrote it. It is "" if there is none.
-func (ballots Ballots) contents() string {
+func (c *Case) contents() string {
+	if c.masks() && !c.isUnconfirmedAndAsked() {
+		return ""
+	}
+	ballots := c.ballots
 	n := slices.IndexFunc(ballots, func(b *Ballot) bool {
 		return b.wrongType() && len(b.Sample.Reading.Entry().Items) > 0
 	})
@@ -23,15 +27,16 @@ func (ballots Ballots) contents() string {
 	e := ballots[n].Sample.Reading.Entry()
 	var shown []string
 	for _, i := range e.Items[:min(itemsShown, len(e.Items))] {
-		switch name := dialect.Excerpt(i.Name); {
+		name, value := c.shownItem(e, i)
+		switch {
 		case e.Type == "zset":
-			shown = append(shown, name+" (score "+dialect.Excerpt(i.Value)+")")
+			shown = append(shown, name+" (score "+value+")")
 		case e.Type != "hash":
 			shown = append(shown, name)
 		case dialect.Confidential(i.Name):
 			shown = append(shown, name+" (not shown)")
 		default:
-			shown = append(shown, name+"="+dialect.Excerpt(i.Value))
+			shown = append(shown, name+"="+value)
 		}
 	}
 	rest := ""
@@ -41,4 +46,18 @@ func (ballots Ballots) contents() string {
 		rest = fmt.Sprintf(" and %d more", more)
 	}
 	return fmt.Sprintf(" The %s on %s contains %s%s.", e.Type, ballots[n].Node.Name, strings.Join(shown, ", "), rest)
+}
+
+// isUnconfirmedAndAsked leaves out a key that an exporter has made a lock, whose findings others can read.
+func (c *Case) isUnconfirmedAndAsked() bool {
+	return c.isAssumedLock() && c.track.identity.Is != dialect.Lock
+}
+
+// shownItem masks an item of a masked key as a raw read of that key does.
+func (c *Case) shownItem(e dialect.Entry, i dialect.Item) (name, value string) {
+	if !c.masks() {
+		return dialect.Excerpt(i.Name), dialect.Excerpt(i.Value)
+	}
+	raw := dialect.Raw{Key: c.id.Key, Type: e.Type, Length: int64(len(e.Items))}
+	return raw.Shown(dialect.RawEntry{Item: i})
 }

@@ -318,10 +318,7 @@ func (c *Case) onlyWrongType() bool {
 func (c *Case) wrongTypeText() string {
 	names, what := slices.DeleteFunc(slices.Clone(c.ballots), func(b *Ballot) bool { return !b.wrongType() }).noToken()
 	text := fmt.Sprintf("On %s the value is %s, not a lock token.", list(names), what)
-	if c.masks() {
-		return text
-	}
-	return text + c.ballots.contents()
+	return text + c.contents()
 }
 
 func (c *Case) truncatedText() string {

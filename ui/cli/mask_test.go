@@ -198,3 +198,14 @@ func TestGetShowsTheTokenOfARedlockUnderAnyName(t *testing.T) {
 	s.do([]int{3}, "SET", "orders:42", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 300)
 	wantOnEitherStream(t, s.run("get", "orders:42"), uniqueToken, "!sha256:")
 }
+
+func TestGetMasksTheItemsOfACollectionAsWhyDoes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.do([]int{1}, "RPUSH", "lock:queue", "job-17")
+	s.do([]int{1}, "RPUSH", "lock:tokens", "job-17")
+	for _, command := range [][]string{{"get"}, {"why", "--for", "1s"}} {
+		wantOnEitherStream(t, s.run(append(command, "lock:queue")...), "job-17")
+		wantOnEitherStream(t, s.run(append(command, "lock:tokens")...), dialect.Mask("job-17"), "!job-17")
+	}
+}
