@@ -147,10 +147,10 @@ func TestFillersAreNoOwners(t *testing.T) {
 func TestUnknownCollectionsAreShownAndKept(t *testing.T) {
 	t.Parallel()
 	s, one := newSite(t, lab.Process, 1), []int{1}
-	s.do(one, "HSET", "lock:hash", "pid", "4711", "lockedAt", time.Now().Add(-time.Hour).UnixMilli(), "password", "sesame")
+	s.do(one, "HSET", "lock:record", "pid", "4711", "lockedAt", time.Now().Add(-time.Hour).UnixMilli(), "password", "sesame")
 	s.do(one, "RPUSH", "lock:list", "job-17", "\x1b[2J")
 	s.do(one, "SADD", "lock:set", "web-3:812")
-	for key, held := range map[string]string{"lock:hash": "4711", "lock:list": "job-17", "lock:set": "web-3:812"} {
+	for key, held := range map[string]string{"lock:record": "4711", "lock:list": "job-17", "lock:set": "web-3:812"} {
 		s.run("release", key, "--yes")
 		s.run("release", key, "--token", held, "--yes")
 		for _, e := range []ending{s.run("get", key), s.run("get", key, "-o", "json")} {
@@ -159,7 +159,7 @@ func TestUnknownCollectionsAreShownAndKept(t *testing.T) {
 			}
 		}
 	}
-	if e := s.run("get", "lock:hash"); !strings.Contains(e.out, "for 1h") {
+	if e := s.run("get", "lock:record"); !strings.Contains(e.out, "for 1h") {
 		t.Errorf("the age is not told: %s", e.out)
 	}
 }
