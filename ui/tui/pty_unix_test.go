@@ -33,7 +33,8 @@ const childEnv = "DLOCK_TUI_CHILD"
 const leaderEnv = "DLOCK_TUI_LEADER"
 
 func TestMain(m *testing.M) {
-	switch mode := os.Getenv(childEnv); {
+	mode := os.Getenv(childEnv)
+	switch {
 	case mode == "":
 	case os.Getenv(leaderEnv) != "":
 		os.Exit(leadSession())
@@ -202,7 +203,7 @@ func startChild(t *testing.T, mode string, env ...string) *terminalUnderTest {
 		}
 	}()
 	t.Cleanup(func() {
-		syscall.Kill(-c.Process.Pid, syscall.SIGKILL)
+		_ = syscall.Kill(-c.Process.Pid, syscall.SIGKILL)
 		c.Process.Wait()
 		leader.Close()
 		tty.Close()
