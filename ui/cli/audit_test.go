@@ -49,10 +49,10 @@ func TestRecordAfterATornLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(string(raw), "\n")
-	if len(lines) != 5 || lines[1] != cut || lines[4] != "" {
+	if len(lines) != 5 || lines[1] != cut+`","torn":true}` || lines[4] != "" {
 		t.Fatalf("%q", lines)
 	}
-	for _, line := range lines[2:4] {
+	for _, line := range lines[1:4] {
 		if !json.Valid([]byte(line)) {
 			t.Errorf("not a record: %s", line)
 		}
