@@ -102,7 +102,7 @@ func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Tim
 	if c != nil {
 		is = c.Class()
 	}
-	if is <= was || l.Status().Problem() || now.Sub(old.wantedAt) >= waitersReturn {
+	if is <= was || l.HoldStatus().Problem() || now.Sub(old.wantedAt) >= waitersReturn {
 		return c
 	}
 
