@@ -52,9 +52,17 @@ func TestAListByOwnerTracesJobsThatAreTooShortToRead(t *testing.T) {
 			map[string]string{"lock:short": "web-3"}, "--no-monitor=false", time.Minute,
 			exit.NotThere, "lock:long: not released: its holder seems to be running",
 		},
-		"of others, and retries of a listed lock": {
-			map[string]string{"lock:short": "web-30", "alerted": "web-3", "lock:long": "web-3"}, "--no-monitor=false", 2 * time.Second,
-			exit.OK, "the holder was not seen to use a lock in lock:*",
+		"on a key that is no lock": {
+			map[string]string{"alerted": "web-3"}, "--no-monitor=false", time.Minute,
+			exit.NotThere, "lock:long: not released: its holder seems to be running",
+		},
+		"that retry a listed lock": {
+			map[string]string{"lock:long": "web-3"}, "--no-monitor=false", time.Minute,
+			exit.NotThere, "dlock release lock:long --token web-3:1ba2c3d4-1111-4222-8333-44445555582e --hold no-ttl",
+		},
+		"of others": {
+			map[string]string{"lock:short": "web-30", "seen:web-3": "web-4"}, "--no-monitor=false", 2 * time.Second,
+			exit.OK, "The holder was not seen to use a lock in lock:*",
 		},
 		"without MONITOR": {
 			map[string]string{"lock:short": "web-3"}, "--no-monitor", time.Second,

@@ -98,11 +98,16 @@ type jsonAttemptNode struct {
 // WriteRelease prints the outcomes of all attempts of one command. It encodes one at a time, since
 // the commands of a large dry run take much memory.
 func WriteRelease(w io.Writer, at time.Time, dryRun bool, exitCode int, attempts []Attempt) error {
+	return WriteReleaseOf(w, at, dryRun, exitCode, len(attempts), func(i int) *Attempt { return &attempts[i] })
+}
+
+// WriteReleaseOf is [WriteRelease] for a caller that keeps its attempts in a smaller form.
+func WriteReleaseOf(w io.Writer, at time.Time, dryRun bool, exitCode, count int, attempt func(int) *Attempt) error {
 	var failed error
 	empty := jsonRelease{HeadAt(at), dryRun, exitCode, []jsonAttempt{}}
-	err := writeWithLocks(w, empty, len(attempts), func(t *jsonText, i int) {
+	err := writeWithLocks(w, empty, count, func(t *jsonText, i int) {
 		b := bytes.NewBuffer(t.b)
-		failed = cmp.Or(failed, Write(b, attempts[i].json(), false))
+		failed = cmp.Or(failed, Write(b, attempt(i).json(), false))
 		t.b = bytes.TrimSpace(b.Bytes())
 	})
 	return cmp.Or(failed, err)

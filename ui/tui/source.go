@@ -147,6 +147,8 @@ type Config struct {
 	SampleFailure func() string
 	// TracedBugs returns all that Sample has found in a database. Snapshots have only the recent bugs of listed locks. It may be nil.
 	TracedBugs func(db int) []trace.Finding
+	// FollowSamples returns at once, and passes the MONITOR output of Sample to take until ctx ends. It may be nil.
+	FollowSamples func(ctx context.Context, take func(output string))
 	// BeforeSuspend is called before the process is stopped. It may be nil.
 	BeforeSuspend func()
 	// Notices are sentences for the message line that come from elsewhere. It

@@ -37,12 +37,16 @@ const maxReleases = 3
 // Release returns the commands that release the holds of a lock as it was read, and no later ones. Of
 // many holders it takes the oldest.
 func Release(l *inspect.Lock, target inspect.Target, access Access) Releases {
+	return ReleaseOf(l, releasable(l), target, access)
+}
+
+// ReleaseOf is [Release] for some of the lock's holders.
+func ReleaseOf(l *inspect.Lock, holders []inspect.Owner, target inspect.Target, access Access) Releases {
 	if !l.OnRedis() && (l.Told == nil || len(l.Owners) > maxReleases) {
 		return Releases{}
 	}
 
 	options, replicaNote, reachable := toPrimary(l, target, access.Options)
-	holders := releasable(l)
 	var commands []text.Safe
 	identified := true
 	for _, o := range holders[:min(len(holders), maxReleases)] {

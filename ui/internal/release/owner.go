@@ -2,6 +2,8 @@ package release
 
 import (
 	"slices"
+	"strings"
+	"unicode"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
@@ -25,9 +27,6 @@ func unmasked(l *inspect.Lock, owner inspect.Owner) inspect.Owner {
 	return withValue(owner, l.ID.Key, stored)
 }
 
-// OwnerOfValue is the owner that a string key would have with this value.
-func OwnerOfValue(key, value string) inspect.Owner { return withValue(inspect.Owner{}, key, value) }
-
 func withValue(owner inspect.Owner, key, value string) inspect.Owner {
 	owner.Token = value
 	d, _ := dialect.Recognise(dialect.Text(key, value))
@@ -44,4 +43,28 @@ func OwnerWith(l *inspect.Lock, token string) (inspect.Owner, bool) {
 		return inspect.Owner{Token: token}, false
 	}
 	return l.Owners[i], true
+}
+
+// ContainsWord reports whether word occurs in s, and not only inside a longer word.
+func ContainsWord(s, word string) bool {
+	inWord := func(c byte) bool {
+		isJoiner := c == '-' || c == '_'
+		isAlphanumeric := unicode.IsDigit(rune(c)) || unicode.IsLetter(rune(c))
+		return c >= 0x80 || isJoiner || isAlphanumeric
+	}
+	for from := 0; word != ""; {
+		at := strings.Index(s[from:], word)
+		if at < 0 {
+			break
+		}
+		start := from + at
+		end := start + len(word)
+		startsWord := start == 0 || !inWord(s[start-1])
+		endsWord := end == len(s) || !inWord(s[end])
+		if startsWord && endsWord {
+			return true
+		}
+		from = start + 1
+	}
+	return false
 }

@@ -91,7 +91,7 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 	case wait == 0 && !expiresSoon && !mayBeJob, byAnyHolder:
 	case h == nil:
 		w.include(l.ID.Key, &watched{
-			first:       &inspect.Plan{Token: token},
+			token:       token,
 			owned:       l,
 			tokens:      []string{token},
 			readAt:      at,
@@ -136,7 +136,7 @@ func (h *watched) hasPassedToOthers(l *inspect.Lock) bool {
 // hold of a shared lock.
 func (w *Watch) EvidenceOf(key, token string) (e Evidence, included bool) {
 	e, included = w.ownEvidence(key, token)
-	if e.LeftOut == Selected && w.owner.spares(key, token) {
+	if e.LeftOut == Selected && w.Spares(key, token) {
 		return Evidence{LeftOut: OwnerRunning}, true
 	}
 	return e, included

@@ -16,6 +16,7 @@ type ownerActivity struct {
 	isRunning bool
 	began     time.Time
 	names     []string
+	trace     *OwnerTrace // nil without one
 	// listed has all holds of the watch's locks, and unproven those of the owner that are not proven old.
 	listed, unproven map[holdID]bool
 	// rewritable are the locks of unproven holds that look the same after another acquisition.
@@ -81,7 +82,7 @@ func hidesHandovers(l *inspect.Lock, owner inspect.Owner) bool {
 	return err != nil || plan.Weak
 }
 
-// OwnerIsRunning reports whether the owner was seen to acquire, renew or release a lock.
+// OwnerIsRunning reports whether the owner was seen to acquire, renew or release a lock, or was named in a trace.
 func (w *Watch) OwnerIsRunning() bool { return w.owner.isRunning }
 
 // OwnerIsInDoubt reports whether a sign that the owner is running would leave out more holds.
@@ -111,9 +112,6 @@ func (w *Watch) NoteAcquisitions(locks []*inspect.Lock, at time.Time) {
 	}
 }
 
-// NoteAttempt records that the owner has tried to acquire a lock outside the list.
-func (w *Watch) NoteAttempt() { w.owner.isRunning = true }
-
 func (w *Watch) isNewHold(l *inspect.Lock, o inspect.Owner, at time.Time) bool {
 	if w.owner.listed[holdID{l.ID.Key, o.Token}] || !l.Sure() || !OwnedBy(l, o, w.owner.names...) {
 		return false
@@ -140,7 +138,7 @@ func (a *ownerActivity) noteWrite(change inspect.Change) {
 	}
 }
 
-// spares reports whether a hold may be a job of the running owner.
-func (a *ownerActivity) spares(key, token string) bool {
-	return a.isRunning && a.unproven[holdID{key, token}]
+// Spares reports whether a hold may be a job of the running owner.
+func (w *Watch) Spares(key, token string) bool {
+	return w.owner.isRunning && w.owner.unproven[holdID{key, token}]
 }

@@ -40,7 +40,9 @@ type Watch struct {
 }
 
 type watched struct {
-	first  *inspect.Plan // for exactly the hold that was first read
+	token string
+	// first is the first read, or nil if only the token is compared. Its plan would take kilobytes.
+	first  *inspect.Lock
 	reason Reason
 	// since is when the hold certainly existed. It is zero if its age needs no proof.
 	since, estimated time.Time
@@ -55,10 +57,10 @@ type watched struct {
 	searchUntil time.Time
 }
 
-// Add takes a lock of the group g as it was read at a time, and returns why it is left out. If that is
-// [Selected], or with proves [AgeUnproven], the watch may include it. guarded says that a guard of its
-// key began before any read of it. Otherwise the idle time cannot show a handover right after that
-// read, and so proves no age of a non-unique value.
+// Add takes a lock of the group g as it was read at a time, which must stay unchanged, and returns
+// why it is left out. If that is [Selected], or with proves [AgeUnproven], the watch may include it.
+// guarded says that a guard of its key began before any read of it. Otherwise the idle time cannot show
+// a handover right after that read, and so proves no age of a non-unique value.
 func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, proves bool) Reason {
 	c := w.Conditions
 	owner, _ := l.Holder()
@@ -71,7 +73,7 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 		return excluded
 	}
 
-	h := &watched{estimated: l.EstimatedSince, quietUntil: at.Add(c.quietWait(l, owner.Token, at))}
+	h := &watched{token: owner.Token, estimated: l.EstimatedSince, quietUntil: at.Add(c.quietWait(l, owner.Token, at))}
 	// A timestamp that proves no age may be the same for each hold.
 	lacksTimestamp := owner.Since.IsZero() || why == AgeUnproven
 	needsUnguardedAge := c.NeedsAge() && !guarded
@@ -79,8 +81,7 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 	if why == Selected && !onlyTokenIdentifies && !h.quietUntil.After(at) {
 		return why // most locks of a long list, for which a plan would be wasted
 	}
-	if c.OnlyNoExpiry() { // a read can show no more than another token, and a plan takes kilobytes
-		h.first = &inspect.Plan{Token: owner.Token}
+	if c.OnlyNoExpiry() { // a read can show no more than another token
 		w.include(l.ID.Key, h, at)
 		return why
 	}
@@ -89,7 +90,7 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 	if err != nil {
 		return why // the release reports that
 	}
-	h.first = new(Shown(plan, nil))
+	h.first = l
 	needsGuard := onlyTokenIdentifies && plan.Weak
 	switch {
 	case needsGuard && (c.HeldFor == 0 || !l.Watchable()):
@@ -173,17 +174,27 @@ func (w *Watch) Keys() []string { return w.keysOf(func(*watched) bool { return t
 
 // Read takes a read of the keys that began at a time. It need not have the locks that could not be read.
 func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
+	w.ReadPart(locks, at)
+	for _, h := range w.holds {
+		if h.reason == Selected && w.isPending(h) && at.After(w.end(h).Add(readGrace)) {
+			h.reason = Unread
+		}
+	}
+}
+
+// ReadPart takes some locks of a long read, which [Watch.Read] then ends.
+func (w *Watch) ReadPart(locks []*inspect.Lock, at time.Time) {
 	for _, l := range locks {
 		h := w.holds[l.ID.Key]
 		if h == nil || h.reason != Selected {
 			continue
 		}
-		_, hasToken := OwnerWith(l, h.first.Token)
+		_, hasToken := OwnerWith(l, h.token)
 		if l.State == inspect.Unknown && !hasToken { // with a node down, a minority of copies is all that can be read
 			continue
 		}
 
-		h.reason = h.compare(l)
+		h.reason = h.compare(w.Conditions, l)
 		h.readAt = at
 		w.NoteAcquisitions([]*inspect.Lock{l}, at)
 		if h.showsRunningOwner() {
@@ -193,26 +204,30 @@ func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 			h.last = l
 		}
 	}
-
-	for _, h := range w.holds {
-		if h.reason == Selected && w.isPending(h) && at.After(w.end(h).Add(readGrace)) {
-			h.reason = Unread
-		}
-	}
 }
 
-func (h *watched) compare(l *inspect.Lock) Reason {
+// plan is for exactly the hold that was first read.
+func (h *watched) plan(c Conditions) (inspect.Plan, error) {
+	if h.first == nil {
+		return inspect.Plan{Token: h.token}, nil
+	}
+	plan, err := c.Plan(*h.first, h.token)
+	return Shown(plan, nil), err
+}
+
+func (h *watched) compare(c Conditions, l *inspect.Lock) Reason {
 	if h.owned != nil {
 		return h.compareOwned(l)
 	}
 	owner, _ := l.Holder()
-	change := h.first.ChangeIn(l)
+	plan, err := h.plan(c)
+	change := plan.ChangeIn(l)
 	switch {
-	case l.State == inspect.Expired, owner.Token != h.first.Token:
+	case err != nil, l.State == inspect.Expired, owner.Token != plan.Token:
 		return Changed
 	case change == inspect.ChangeNone:
 		return Selected
-	case change == inspect.ChangeRenewed && !h.first.Weak:
+	case change == inspect.ChangeRenewed && !plan.Weak:
 		return Renewed
 	}
 	return Changed
@@ -220,9 +235,8 @@ func (h *watched) compare(l *inspect.Lock) Reason {
 
 // IsSameHold reports whether a later read shows a token's hold unchanged.
 func IsSameHold(first, later *inspect.Lock, token string) bool {
-	plan, err := inspect.PlanRelease(*first, token)
-	h := watched{first: new(Shown(plan, nil))}
-	return err == nil && h.compare(later) == Selected
+	h := watched{token: token, first: first}
+	return h.compare(Conditions{}, later) == Selected
 }
 
 func (w *Watch) isPending(h *watched) bool { return h.awaitsGuard() || h.readAt.Before(w.end(h)) }

@@ -111,7 +111,8 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 			h.since = at
 		}
 
-		plan := Shown(*h.first, g)
+		plan, _ := h.plan(w.Conditions) // it was made before
+		plan = plan.Guarded(g)
 		isUnwatched := func(s inspect.Step) bool { return s.Send && !plan.Watches(s) }
 		switch {
 		case g != nil && !slices.ContainsFunc(plan.Steps, isUnwatched):

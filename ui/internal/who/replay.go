@@ -69,7 +69,7 @@ func (s *server) replaySample(m *sample, isFirst bool) (start time.Time) {
 		s.readings = nil
 	}
 	if s.onSample != nil {
-		s.onSample(m.text(), s.db)
+		s.onSample(m.text())
 	}
 	stats, _, _ := s.replay.ReadSample(strings.NewReader(m.text()))
 	start = m.first

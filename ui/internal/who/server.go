@@ -120,7 +120,7 @@ type server struct {
 	clientsAt time.Time
 	blocked   []string // the addresses of those in BLPOP
 
-	onSample func(output string, db int) // that of the session, or nil
+	onSample func(output string) // that of the session, or nil
 }
 
 func (s *server) index() {

@@ -34,8 +34,28 @@ var leftOutClauses = [release.NumReasons]text.Safe{
 	release.OverLimit:       "the list is too long to watch its key",
 }
 
-// OwnerRunning begins the prompt and the result of a release by owner, if the watch has seen that owner use a lock.
-const OwnerRunning text.Safe = "This holder seems to be RUNNING: it has just requested, renewed or released a lock."
+// OwnerRunning begins the prompt and the result of a release by owner, if the watch has seen that owner running.
+const OwnerRunning text.Safe = "This holder seems to be RUNNING: it has just used a lock, or its name was in a command."
+
+// Restarted comes before the commands for the locks that a running holder keeps.
+const Restarted text.Safe = "If the holder was restarted, and a lock is left from its earlier run, release it by key:"
+
+// OwnerUnseen says what a watch without any sign of the holder has not ruled out. scope names the keys that were polled,
+// and gap is the longest time between two polls. traced says when MONITOR ran. Each may be empty.
+func OwnerUnseen(scope text.Safe, gap time.Duration, traced text.Safe) text.Safe {
+	notSeen := text.Safe("The holder was not seen to use a lock")
+	if scope != "" {
+		notSeen += " in " + scope
+	}
+	jobs := text.Safe("short jobs")
+	if gap > 0 {
+		jobs = "jobs shorter than about " + Seconds(max(gap, time.Second).Round(time.Second))
+	}
+	if traced == "" {
+		return notSeen + ", but without a trace (MONITOR) its " + jobs + " can go unnoticed. Check that it is not running."
+	}
+	return notSeen + ", and no traced value had its name. Outside " + traced + ", its " + jobs + " can go unnoticed."
+}
 
 // LeftOut says of one lock why a release leaves it out.
 func LeftOut(why release.Reason) text.Safe { return leftOutClauses[why] }

@@ -132,9 +132,10 @@ func checkAuditLog(name string) error {
 	}
 	defer func() { _ = f.Close() }()
 
-	start := make([]byte, 16<<10)
-	n, _ := io.ReadFull(f, start)
-	start = start[:n]
+	buffer := startBuffers.Get().(*fileStart)
+	defer startBuffers.Put(buffer)
+	n, _ := io.ReadFull(f, buffer[:])
+	start := buffer[:n]
 	if err := textfile.Packed(start); err != nil {
 		return err
 	}
@@ -152,6 +153,11 @@ func checkAuditLog(name string) error {
 	}
 	return nil
 }
+
+type fileStart [16 << 10]byte
+
+// startBuffers are reused, since a long release checks the file thousands of times.
+var startBuffers = sync.Pool{New: func() any { return new(fileStart) }}
 
 // auditField matches a field that every audit record has, and no other file of dlock.
 var auditField = sync.OnceValue(func() *regexp.Regexp {

@@ -18,9 +18,9 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/store"
-	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
 	"dlock/ui/holder"
+	"dlock/ui/internal/release"
 	"dlock/ui/settings"
 )
 
@@ -199,7 +199,7 @@ func (log *Log) RecordHolder(h holder.Hold, answer holder.Answer) {
 
 // withoutToken is for what a command says: it may repeat an owner's name that is the token.
 func withoutToken(message, token string) string {
-	if !output.ContainsWord(message, token) {
+	if !release.ContainsWord(message, token) {
 		return message
 	}
 	return strings.ReplaceAll(message, token, "(the token)")

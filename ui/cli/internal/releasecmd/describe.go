@@ -21,7 +21,7 @@ type promptEvidence struct {
 
 // describe leaves the attempt unchanged.
 func (e promptEvidence) describe(f *cmdutil.Factory, a *attempt, now time.Time) cmdutil.Recalled {
-	l := a.Before
+	l := *a.Before
 	l.EstimatedSince = e.estimatedSince
 	if e.state == nil || a.Plan.Raw() != nil {
 		return cmdutil.Recalled{Lock: &l}

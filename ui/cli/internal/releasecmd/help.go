@@ -20,10 +20,13 @@ change. On a terminal it offers that.
 
 A search leaves out holds that are being renewed, and waits up to 30s to see a
 renewal. To release such a hold, name its key. If the holder in --owner is seen
-to use a lock that the search covers, only its holds that are proven to be at
-least a minute old are released. Jobs shorter than about 1s, or than a slow
-scan, can go unnoticed unless they send SET NX while dlock traces with MONITOR.
-It does that where it is allowed and safe.
+to use a lock, or any traced command has its name in a value, only its holds
+that are proven to be at least a minute old are released. dlock traces with
+MONITOR where that is allowed and safe. Without a trace, jobs shorter than about
+1s, or than a slow scan, can go unnoticed.
+
+One release takes at most 100,000 locks, or 75,000 on five Redlock nodes. If
+more are selected, nothing is sent; split the work with --match.
 
 --if-no-expiry alone selects running holds too, so it prompts on a terminal.
 
@@ -57,7 +60,8 @@ Exit codes:
      already gone, its unique token came back, a condition was not met, or you
      declined
   6  no node reachable
-  7  rejected by a server or --read-only, or the key cannot be released safely
+  7  rejected by a server or --read-only, the key cannot be released safely,
+     or too many locks are selected
   8  a lock may remain: a node was unreachable, failed over or rejected the
      release, some keys could not be read or watched, or some nodes have the
      key again

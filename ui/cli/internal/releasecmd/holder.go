@@ -48,22 +48,22 @@ func checkHolders(ctx context.Context, f *cmdutil.Factory, auditLog *audit.Log, 
 }
 
 func holdOf(a attempt) holder.Hold {
-	owner, _ := release.OwnerWith(&a.Before, a.Token)
+	owner, _ := release.OwnerWith(a.Before, a.Token)
 	return holder.Hold{ID: a.Before.ID, Library: a.Before.Library, Owner: owner}
 }
 
 func holderIsAlive(a attempt) bool { return planned(a) && a.Holder.State == holder.Alive }
 
 // holderLines are the answers about the holders who are to lose a lock, each once.
-func holderLines(f *cmdutil.Factory, attempts []attempt) (lines []text.Safe) {
+func holderLines(f *cmdutil.Factory, meant []*attempt) (lines []text.Safe) {
 	style := f.OutputOptions(f.Stderr).Voice
 	now := f.Now()
 	printed := make(map[text.Safe]bool)
-	for _, a := range attempts {
-		if !planned(a) || a.Holder.State == "" {
+	for _, a := range meant {
+		if a.Holder.State == "" {
 			continue
 		}
-		if line := style.Owner(holdOf(a).Owner) + ": " + a.Holder.Text(now); !printed[line] {
+		if line := style.Owner(holdOf(*a).Owner) + ": " + a.Holder.Text(now); !printed[line] {
 			lines = append(lines, line)
 			printed[line] = true
 		}

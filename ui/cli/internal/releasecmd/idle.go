@@ -134,28 +134,40 @@ func (t *idleTimes) forget(hash string) {
 
 func worthKeeping(l *inspect.Lock) bool { return l.Idle.Value > evidence.IdleGrain }
 
-// save forgets the holds that a release was sent for, since the next holder may write the same
-// value at once. With keep it adds the others. A failure costs only the evidence.
-func (t *idleTimes) save(attempts []attempt, keep bool) {
+// endsAge reports whether a release was sent for an attempt, after which the next holder may write the same value.
+func endsAge(a *attempt) bool { return a.Executed && !a.DryRun && !cmdutil.KeepsAge(&a.Result) }
+
+// noteResult forgets the hold of such an attempt.
+func (t *idleTimes) noteResult(a *attempt) {
+	if t != nil && len(t.holds) > 0 && endsAge(a) {
+		t.forget(t.hash(a.Before, a.Token))
+	}
+}
+
+func (t *idleTimes) add(l *inspect.Lock, token string) {
+	hash := t.hash(l, token)
+	read := lastRead(l)
+	t.holds[hash] = idleTime{
+		Key:     hashOfKey(l.ID.Key),
+		Used:    read.Add(-l.Idle.Value),
+		Read:    cmp.Or(t.reread[l.ID.Key], read),
+		Expires: l.Expiry.At,
+		Reads:   t.holds[hash].Reads + 1,
+	}
+	t.changed = true
+}
+
+// save writes the file. With keep it adds the holds whose age has not ended. A failure costs only the evidence.
+func (t *idleTimes) save(keep bool, lists ...[]attempt) {
 	if t == nil {
 		return
 	}
-	for i := range attempts {
-		a := &attempts[i]
-		l := &attempts[i].Before
-		hash := t.hash(l, a.Token)
-		if a.Executed && !a.DryRun && !cmdutil.KeepsAge(&a.Result) {
-			t.forget(hash)
-		} else if keep && worthKeeping(l) && a.Token != "" {
-			read := lastRead(l)
-			t.holds[hash] = idleTime{
-				Key:     hashOfKey(l.ID.Key),
-				Used:    read.Add(-l.Idle.Value),
-				Read:    cmp.Or(t.reread[l.ID.Key], read),
-				Expires: l.Expiry.At,
-				Reads:   t.holds[hash].Reads + 1,
+	for _, attempts := range lists {
+		for i := range attempts {
+			a := &attempts[i]
+			if keep && !endsAge(a) && worthKeeping(a.Before) && a.Token != "" {
+				t.add(a.Before, a.Token)
 			}
-			t.changed = true
 		}
 	}
 

@@ -8,7 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/release"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/words"
@@ -27,9 +27,9 @@ func (o options) ownerName() string {
 func (o options) mentionedBy(e dialect.Entry) bool {
 	name := o.ownerName()
 	inItem := func(i dialect.Item) bool {
-		return output.ContainsWord(i.Name, name) || output.ContainsWord(i.Value, name)
+		return release.ContainsWord(i.Name, name) || release.ContainsWord(i.Value, name)
 	}
-	return (output.ContainsWord(e.Value, name) || slices.ContainsFunc(e.Items, inItem)) && !dialect.Filler(name)
+	return (release.ContainsWord(e.Value, name) || slices.ContainsFunc(e.Items, inItem)) && !dialect.Filler(name)
 }
 
 // mentionedIn reports whether a key contains the owner's name without being a lock with a
@@ -55,9 +55,9 @@ func planMentioned(l inspect.Lock, now time.Time, o options) attempt {
 	case len(l.Owners) == 0:
 		return planOne(l, now, o)
 	case !l.SureWithoutGlob():
-		return skipped(l, "")
+		return skipped(&l, "")
 	}
-	return refused(l, "", "its value contains the name, but not as its holder; release it separately, with the command that dlock get prints")
+	return refused(&l, "", "its value contains the name, but not as its holder; release it separately, with the command that dlock get prints")
 }
 
 // countSimilar counts a lock for each of its owners whose name resembles --owner.
@@ -65,7 +65,7 @@ func (r *search) countSimilar(l *inspect.Lock) {
 	for _, o := range l.Owners {
 		called := o.Called()
 		otherHolder := l.State != inspect.Expired && called != "" && called != r.owner
-		if otherHolder && (strings.EqualFold(o.Host, r.owner) || output.ContainsWord(called, r.owner)) {
+		if otherHolder && (strings.EqualFold(o.Host, r.owner) || release.ContainsWord(called, r.owner)) {
 			r.similar[called]++
 		}
 	}

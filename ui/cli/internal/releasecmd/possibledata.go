@@ -23,7 +23,7 @@ func allowsData(f *cmdutil.Factory, o options, keys []string) bool {
 }
 
 // skipped is an attempt whose key may be data.
-func skipped(l inspect.Lock, token string) attempt {
+func skipped(l *inspect.Lock, token string) attempt {
 	a := refused(l, token, string(words.NotWithMany))
 	a.MayBeData = true
 	return a

@@ -17,28 +17,32 @@ func writeResults(pg *output.Page, attempts []attempt, bulk bool, scripts *scrip
 	var sent []*words.Release
 	for i := range attempts {
 		if a := &attempts[i]; a.Executed && !a.DryRun && a.Plan.Does == "" {
-			sent = append(sent, &a.Release)
+			sent = append(sent, &a.expanded().Release)
 		} else {
 			writeResult(pg, a, bulk, scripts)
 		}
 	}
 	if len(sent) > 0 {
-		writeResult(pg, &attempt{Release: *words.Combined(sent), Executed: true}, bulk, scripts)
+		writeExecuted(pg, words.Combined(sent), bulk)
 	}
 }
 
-// writeResult adds the outcome of one release, in total and per node; in bulk, only nodes that add
-// to the total.
-func writeResult(pg *output.Page, r *attempt, bulk bool, scripts *scriptPrinter) {
-	if !r.Executed {
-		pg.Line("%s: %s", pg.Key(r.Before.ID.Key), whyNot(r))
-		return
+// writeResult adds the outcome of one attempt.
+func writeResult(pg *output.Page, a *attempt, bulk bool, scripts *scriptPrinter) {
+	switch {
+	case !a.Executed:
+		pg.Line("%s: %s", pg.Key(a.Before.ID.Key), whyNot(a))
+	case a.DryRun:
+		pg.Line("%s: %s", pg.Key(a.Plan.ID.Key), pg.Outcome(&a.expanded().Release))
+		scripts.writeSteps(pg, new(a.FullPlan()))
+	default:
+		writeExecuted(pg, &a.expanded().Release, bulk)
 	}
-	pg.Line("%s: %s", pg.Key(r.Plan.ID.Key), pg.Outcome(&r.Release))
-	if r.DryRun {
-		scripts.writeSteps(pg, new(r.FullPlan()))
-		return
-	}
+}
+
+// writeExecuted adds the outcome of a release, in total and per node; in bulk, only nodes that add to the total.
+func writeExecuted(pg *output.Page, r *words.Release, bulk bool) {
+	pg.Line("%s: %s", pg.Key(r.Plan.ID.Key), pg.Outcome(r))
 	if r.Plan.Does != "" && r.Outcome == inspect.OutReleased {
 		pg.Prose("including", pg.Also(&r.Plan, output.MaxOwners), output.Plain)
 		for _, w := range r.Plan.WarningsOf(inspect.WarnHolderContinues) {

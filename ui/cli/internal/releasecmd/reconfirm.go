@@ -28,14 +28,14 @@ func (o options) reopen(a *attempt) *reopened {
 		return nil
 	}
 	if !a.Before.OnRedis() {
-		l := &a.Before
-		if a.After.State == inspect.Held {
-			l = &a.After // it has the other locks that the session holds by now
+		l := a.Before
+		if a.After != nil && a.After.State == inspect.Held {
+			l = a.After // it has the other locks that the session holds by now
 		}
 		if err := h.Read(l, a.Token); err != nil {
 			return nil
 		}
-		a.Before = *l
+		a.Before = l
 	}
 	return &reopened{a, h}
 }

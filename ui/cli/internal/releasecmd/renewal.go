@@ -25,9 +25,9 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 	var wait time.Duration
 	for i := range attempts {
 		a := &attempts[i]
-		if planned(*a) && release.CanRenew(&a.Before, a.Token) {
+		if planned(*a) && release.CanRenew(a.Before, a.Token) {
 			watched = append(watched, a)
-			wait = max(wait, release.RenewalWait(&a.Before, a.Token, at)-f.Now().Sub(at))
+			wait = max(wait, release.RenewalWait(a.Before, a.Token, at)-f.Now().Sub(at))
 		}
 	}
 	if wait >= time.Second {
@@ -42,28 +42,35 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 		}
 
 		last := !time.Now().Before(end)
-		keys := make([]string, len(watched))
-		for i, a := range watched {
-			keys[i] = a.Before.ID.Key
-		}
-		s, _ := in.Get(ctx, keys...) // a failure shows in the state of each lock
-		locks := cmdutil.LocksByKey(s.Locks)
-		watched = slices.DeleteFunc(watched, func(a *attempt) bool {
-			l := cmp.Or(locks[a.Before.ID.Key], &inspect.Lock{State: inspect.Unknown})
-			switch renewed, byAnyHolder := release.IsRenewed(&a.Before, l, a.Token); {
-			case renewed && byAnyHolder:
-				a.Detail = "the lock was just renewed, and its holders share one TTL, so this holder may be running; " +
-					"if you know that it has stopped, release it without --if-holder-gone"
-			case renewed:
-				a.Detail = "the lock was just renewed, so its holder is ALIVE; the holder command reported it gone and may be checking the wrong place"
-			case last && l.State == inspect.Unknown && !cmdutil.IsStored(l):
-				a.Detail = "the lock could not be read again, so dlock cannot determine whether it is being renewed"
-			default:
-				return last
+		var unchanged []*attempt
+		for part := range slices.Chunk(watched, readAtOnce) {
+			s, _ := in.Get(ctx, keysOf(part)...) // a failure shows in the state of each lock
+			locks := cmdutil.LocksByKey(s.Locks)
+			for _, a := range part {
+				l := cmp.Or(locks[a.Before.ID.Key], &inspect.Lock{State: inspect.Unknown})
+				declineIfRenewed(a, l, last)
+				if planned(*a) && !last {
+					unchanged = append(unchanged, a)
+				}
 			}
-			a.Outcome = document.NotReleased
-			a.ExitCode = exit.NotThere
-			return true
-		})
+		}
+		watched = unchanged
 	}
+}
+
+// declineIfRenewed takes a later read of an attempt's lock. After the last one no doubt may remain.
+func declineIfRenewed(a *attempt, l *inspect.Lock, isLast bool) {
+	switch renewed, byAnyHolder := release.IsRenewed(a.Before, l, a.Token); {
+	case renewed && byAnyHolder:
+		a.Detail = "the lock was just renewed, and its holders share one TTL, so this holder may be running; " +
+			"if you know that it has stopped, release it without --if-holder-gone"
+	case renewed:
+		a.Detail = "the lock was just renewed, so its holder is ALIVE; the holder command reported it gone and may be checking the wrong place"
+	case isLast && l.State == inspect.Unknown && !cmdutil.IsStored(l):
+		a.Detail = "the lock could not be read again, so dlock cannot determine whether it is being renewed"
+	default:
+		return
+	}
+	a.Outcome = document.NotReleased
+	a.ExitCode = exit.NotThere
 }

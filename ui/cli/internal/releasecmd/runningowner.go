@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"dlock/inspect"
@@ -16,7 +15,7 @@ import (
 const (
 	// newHoldsInterval is the time between two polls for the owner's new holds. A shorter hold can be missed.
 	newHoldsInterval = 250 * time.Millisecond
-	// maxPolledLocks bounds the memory of those polls, which keep the locks of all owners.
+	// maxPolledLocks bounds the memory of those polls, which keep the locks of all owners beside those of the list.
 	maxPolledLocks = 100_000
 )
 
@@ -27,7 +26,7 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 	}
 	listed := make(map[string]*inspect.Lock, len(attempts))
 	for i := range attempts {
-		listed[attempts[i].Before.ID.Key] = &attempts[i].Before
+		listed[attempts[i].Before.ID.Key] = attempts[i].Before
 	}
 
 	// This guard does not cover the release, which a write to a lock that is left out must not stop.
@@ -41,22 +40,24 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 	var found newHolds
 	noteActivity := func() {
 		found.passTo(watch)
+		watch.NoteTrace()
 		for _, g := range writes.guards {
 			watch.Written(g, w.nodes.Written(ctx, g), w.f.Now())
 		}
 	}
-	stopTrace := w.traceAttempts(ctx, watch, listed, &found)
+	stopTrace := w.traceOwner(ctx, watch)
 	stopPolls := w.pollNewHolds(ctx, watch, listed, &found)
 	w.poll(ctx, watch, noteActivity)
 	gap := stopPolls()
 	traced := stopTrace()
 	found.passTo(watch)
+	watch.NoteTrace()
 
 	if watch.OwnerIsInDoubt() && ctx.Err() == nil {
 		w.searchNewHolds(ctx, watch, listed)
 	}
 	if watch.OwnerIsInDoubt() && ctx.Err() == nil && w.nodes.Nodes != nil {
-		w.f.Warnf("%s", unseenJobs(w.f, gap, traced))
+		w.ownerDoubt = unseenJobs(w.f, gap, traced)
 	}
 }
 
@@ -64,8 +65,6 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 type newHolds struct {
 	mu      sync.Mutex
 	matches []match
-	// hasAttempt says that a trace has seen the owner try to acquire such a lock.
-	hasAttempt atomic.Bool
 }
 
 func (n *newHolds) add(m match) {
@@ -75,9 +74,6 @@ func (n *newHolds) add(m match) {
 }
 
 func (n *newHolds) passTo(watch *release.Watch) {
-	if n.hasAttempt.Load() {
-		watch.NoteAttempt()
-	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, m := range n.matches {
@@ -95,7 +91,7 @@ func (w *watcher) pollNewHolds(
 	if !watch.OwnerIsInDoubt() || w.nodes.Nodes == nil {
 		return func() time.Duration { return 0 }
 	}
-	if w.locksRead > maxPolledLocks {
+	if w.locksRead+len(listed) > maxPolledLocks {
 		w.f.Warnf("%s are too many to poll, so the holder's short jobs can go unnoticed; narrow --match",
 			output.Count(w.locksRead, "lock"))
 		return func() time.Duration { return 0 }
@@ -136,14 +132,12 @@ func (w *watcher) carryOverIdleTimes(ctx context.Context, watch *release.Watch, 
 			keys = append(keys, key)
 		}
 	}
-	if len(keys) == 0 {
-		return
-	}
-	s, _ := w.nodes.Get(ctx, keys...) // a failure costs only the idle times
-	for _, l := range s.Locks {
-		before := listed[l.ID.Key]
-		if before != nil {
-			w.idle.carryOver(before, l, s.At)
+	for s := range readInParts(ctx, w.nodes, keys) { // a failure costs only the idle times
+		for _, l := range s.Locks {
+			before := listed[l.ID.Key]
+			if before != nil {
+				w.idle.carryOver(before, l, s.At)
+			}
 		}
 	}
 }
@@ -151,8 +145,7 @@ func (w *watcher) carryOverIdleTimes(ctx context.Context, watch *release.Watch, 
 // searchNewHolds repeats the search, since the polls may not have scanned all keys.
 func (w *watcher) searchNewHolds(ctx context.Context, watch *release.Watch, listed map[string]*inspect.Lock) {
 	again := search{options: w.options, unread: new(unreadKeys), similar: make(map[string]int)}
-	_, _ = again.run(ctx, w.f, w.nodes) // the release reports a node that has failed
-	for _, m := range again.matches {
+	again.onMatch = func(m match) {
 		before := listed[m.lock.ID.Key]
 		if before == nil {
 			watch.NoteAcquisitions([]*inspect.Lock{m.lock}, m.at)
@@ -160,6 +153,7 @@ func (w *watcher) searchNewHolds(ctx context.Context, watch *release.Watch, list
 			w.idle.carryOver(before, m.lock, m.at) // the run after a dry run needs the idle time
 		}
 	}
+	_, _ = again.run(ctx, w.f, w.nodes) // the release reports a node that has failed
 }
 
 // writeRunningOwner adds the warning that the owner was seen running, if it was.

@@ -12,11 +12,11 @@ func savePossibleData(f *cmdutil.Factory, target inspect.Target, attempts []atte
 	for i := range attempts {
 		a := &attempts[i]
 		// A list has only certain locks, and may have thousands with a name such as lock:session:7.
-		mayBeSecret := !isList && planned(*a) && cmdline.MayStoreData(&a.Before)
+		mayBeSecret := !isList && planned(*a) && cmdline.MayStoreData(a.Before)
 		if !deletesPossibleData(*a) && !mayBeSecret {
 			continue
 		}
-		saved, err := f.SaveCopy(target, &a.Before, &a.Plan)
+		saved, err := f.SaveCopy(target, a.Before, &a.Plan)
 		if err != nil {
 			f.Warnf("releasing without a saved copy, since %s", err)
 		} else if saved.File != "" {

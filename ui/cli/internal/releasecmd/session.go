@@ -47,7 +47,7 @@ func (o options) ofEarlierTransaction(l inspect.Lock) bool {
 // transaction, which may belong to a later job than the one that was seen.
 func (o options) unproven(a attempt) bool {
 	exact := a.Before.ReleaseToken(a.Token)
-	isShorter := exact != a.Token && !means(o.token, exact) || o.namesOnlySession(&a.Before, a.Token)
+	isShorter := exact != a.Token && !means(o.token, exact) || o.namesOnlySession(a.Before, a.Token)
 	return planned(a) && o.hasToken && isShorter
 }
 

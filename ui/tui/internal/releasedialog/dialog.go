@@ -3,7 +3,8 @@
 // sequence of events.
 //
 // release.go is the state machine of a release, attempt.go that of one lock in it, watch.go that of
-// the watch before a release of a list, and undo.go that of the undo. The other files draw.
+// the watch before a release of a list, and undo.go that of the undo. owner.go keeps the jobs of
+// a running holder out of a release. The other files draw.
 package releasedialog
 
 import (
@@ -39,6 +40,8 @@ type Effect struct {
 	AsPoll bool
 	// Guard are keys to watch from before that read until the dialog closes. The result goes to OnGuard.
 	Guard []string
+	// Trace takes the samples of the view's trace, if it has one, until the dialog closes.
+	Trace *release.OwnerTrace
 	// EndGuards says that the guards so far are no longer needed.
 	EndGuards bool
 	// Query are the guards to query for writes after that read. The results go to OnWritten.

@@ -340,3 +340,46 @@ func TestAReleaseByAgeTakesALeakOfAnySize(t *testing.T) {
 		r.mustShow(want...)
 	}
 }
+
+func TestATraceShowsThatAnOwnerIsRunning(t *testing.T) {
+	const line = `+1700000000.000001 [0 10.0.0.1:1] "SET" "job" "%s" "NX"` + "\r\n"
+	open := func(t *testing.T) (*watchRig, func(owner string)) {
+		r := newWatchRig(t, map[string]storedLock{"dead": {token: "web-3", idle: time.Hour}, "job": {token: "web-3"}})
+		e := r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now)
+		r.perform(e)
+		return r, func(owner string) { e.Trace.Add(fmt.Sprintf(line, owner)) }
+	}
+	t.Run("during the watch", func(t *testing.T) {
+		r, traceAttemptOf := open(t)
+		traceAttemptOf("web-3")
+		r.wait(30 * time.Second)
+		r.mustShow("seems to be RUNNING")
+		r.mustRelease("dead")
+		r.mustShow(":lock job and then X")
+	})
+	t.Run("at the confirmation", func(t *testing.T) {
+		r, traceAttemptOf := open(t)
+		traceAttemptOf("web-30")
+		r.wait(31 * time.Second)
+		r.mustShow("no traced value had its name", `"release 2"`)
+		traceAttemptOf("web-3")
+		r.wait(time.Second)
+		r.mustShow("seems to be RUNNING")
+		r.mustRelease("dead")
+	})
+	t.Run("without one the confirmation warns", func(t *testing.T) {
+		r, _ := open(t)
+		r.wait(31 * time.Second)
+		r.mustShow("without a trace (MONITOR)", `"release 2"`)
+	})
+}
+
+func TestOnlyRepeatedReadsSpareTheIdleTime(t *testing.T) {
+	r := newWatchRig(t, map[string]storedLock{"old": oldLock})
+	first := r.OpenRelease("", r.locks(), nil, "", false, r.now)
+	r.perform(first)
+	repeated := r.OnTick(r.now.Add(reread))
+	if first.AsPoll || repeated.Read == nil || !repeated.AsPoll {
+		t.Errorf("first %+v, then %+v", first, repeated)
+	}
+}

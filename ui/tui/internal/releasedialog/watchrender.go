@@ -26,6 +26,7 @@ func (d *releaseDialog) renderRest(sc *screen.Context, p *draw.Page) {
 	if d.step == releaseDone {
 		renderUndecided(sc, p, d.leftOut.Undecided())
 	}
+	d.renderSpared(sc, p)
 	if d.overflow > 0 {
 		more := words.Plural(d.overflow, "more lock", "more locks")
 		p.Text(sc.Strong, "The list has no room for "+more+": repeat the command afterwards.")
@@ -68,9 +69,6 @@ func (d *releaseDialog) renderWatch(sc *screen.Context, p *draw.Page) {
 	}
 	p.Paragraph(sc.Strong, purpose+" Nothing is released until you confirm.")
 	p.Text(sc.Plain, "Locks that change or are renewed are left out.")
-	if d.watch.OwnerIsInDoubt() {
-		p.Text(sc.Plain, "Jobs of this holder between two polls go unnoticed.")
-	}
 	p.Gap()
 
 	bar := draw.NewLine(p.Width)

@@ -6,19 +6,14 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/trace"
 	"dlock/lockcore/node"
 )
 
-// FollowSetNX samples like [Session.Follow], and passes each SET NX to found, which must be safe for concurrent use.
+// FollowOutput samples like [Session.Follow], only to pass the samples to [Session.OnSample].
 // It reads no key, and so resets no idle time. It returns the time for which all keys were traced.
-func FollowSetNX(ctx context.Context, nodes []*node.Node, reader Reader, found func(key, value string)) time.Duration {
+func FollowOutput(ctx context.Context, nodes []*node.Node, reader Reader, onSample func(output string)) time.Duration {
 	s := NewSession(nodes, reader, new(inspect.HoldLog))
-	s.onSample = func(output string, db int) {
-		for key, value := range trace.SetNXValues(output, db) {
-			found(key, value)
-		}
-	}
+	s.OnSample = onSample
 	allServersNoLocks := Request{Any: true, Data: []string{"*"}, Persistent: true}
 	report, _ := s.Follow(ctx, allServersNoLocks, nil) // a failure shows in the traced time
 

@@ -1,0 +1,73 @@
+package releasecmd
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/text"
+)
+
+// What keeps the memory of a long list below 512 MB.
+
+const (
+	// One release takes at most maxLocks locks, with maxCopies copies on all nodes. A lock takes about 2.6 KB until
+	// its release, and each copy 250 bytes.
+	maxLocks  = 100_000
+	maxCopies = 375_000
+	// memoryBudget is what the Go runtime may use. By default its heap would grow to twice the size of the list.
+	memoryBudget = 430 << 20
+	// readAtOnce is how many keys of a list are read again together.
+	readAtOnce = 5000
+)
+
+// memoryLimit applies memoryBudget to a long list, unless the user has set a limit. It may be nil.
+type memoryLimit struct {
+	isSet  bool
+	before int64
+}
+
+func (m *memoryLimit) noteLocks(locks int) {
+	if m != nil && !m.isSet && locks > maxInMemory && os.Getenv("GOMEMLIMIT") == "" {
+		m.isSet = true
+		m.before = debug.SetMemoryLimit(memoryBudget)
+	}
+}
+
+func (m *memoryLimit) restore() {
+	if m.isSet {
+		debug.SetMemoryLimit(m.before)
+	}
+}
+
+// lockLimit is how many locks one release takes, if each is read from so many nodes.
+func lockLimit(nodes int) int { return min(maxLocks, maxCopies/max(1, nodes)) }
+
+// tooMany is the error for a search that has selected more locks than the limit.
+func tooMany(limit int, globs []string) error {
+	advice := "split the work with a narrower --match"
+	if len(globs) == 1 && strings.HasSuffix(globs[0], "*") && !strings.HasSuffix(globs[0], `\*`) {
+		advice = fmt.Sprintf("split the work by the last character of the key, as with --match %s and then --match %s",
+			text.Shell(globs[0]+"[0-4]"), text.Shell(globs[0]+"[^0-4]"))
+	}
+	return exit.Errorf(exit.Refused, "one release takes at most %d locks and more are selected, so nothing was sent; %s",
+		limit, advice)
+}
+
+// readInParts reads keys a few thousand at a time, and yields each part's snapshot and error.
+func readInParts(ctx context.Context, in cmdutil.Inspector, keys []string) iter.Seq2[inspect.Snapshot, error] {
+	return func(yield func(inspect.Snapshot, error) bool) {
+		for part := range slices.Chunk(keys, readAtOnce) {
+			if !yield(in.Get(ctx, part...)) {
+				return
+			}
+		}
+	}
+}
