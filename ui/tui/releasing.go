@@ -186,6 +186,9 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 	case e.Refresh:
 		return a.backend.refresh()
 	case e.Read != nil:
+		if e.Trace != nil && a.conf.FollowSamples != nil {
+			a.conf.FollowSamples(a.guardContext(), e.Trace.Add)
+		}
 		guarding := a.backend.ctx
 		if e.Guard != nil {
 			// Releases that are in flight when the program quits still need their connections.
