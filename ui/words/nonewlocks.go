@@ -26,6 +26,7 @@ func (b Briefing) withoutNewLocks() Brief {
 	}
 	if wording.IsQuarantinedInOutage(s) {
 		r.Do.Text = "Restore the nodes that are down: a quarantine ends only once enough other nodes are up."
+		r.Do.Short = "Restore the nodes that are down, so that the quarantine can end."
 	}
 	r.Facts = []Fact{{
 		Label: "note",

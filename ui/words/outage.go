@@ -82,7 +82,7 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 		r.Facts[0].Text = r.Facts[0].Short
 	}
 	if onlyUnread {
-		r.Do.Text = refusalText(t)
+		r.Do = refusalAction(t)
 	}
 	return r
 }
@@ -126,7 +126,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 				Text:  "dlock cannot see lock holders, or whether locking works",
 				Short: "dlock cannot see lock holders",
 			}},
-			Do: Fact{Text: refusalText(t)},
+			Do: refusalAction(t),
 		}
 	}
 

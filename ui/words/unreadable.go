@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -46,6 +47,15 @@ func refusalText(t inspect.Target) text.Safe {
 		return ""
 	}
 	return Join("; ", Join(": ", cannotRead(t), cause(&nodes[0])), Remedy(t, &nodes[0]))
+}
+
+// refusalAction has only the remedy in its short form, since a server's error can fill several lines.
+func refusalAction(t inspect.Target) Fact {
+	nodes := denied(t)
+	if len(nodes) == 0 {
+		return Fact{}
+	}
+	return Fact{Text: refusalText(t), Short: cmp.Or(Remedy(t, &nodes[0]), "Press 2 for the server's error.")}
 }
 
 func cause(n *inspect.NodeStatus) text.Safe { return Prose(strings.TrimRight(n.Error, ". ")) }
