@@ -168,7 +168,7 @@ func TestThePanelDoesNotReassureWhileTheGuideReportsACrash(t *testing.T) {
 		s, _ := demoScreen(t, size[0], size[1], demoStuck())
 		s.press("1")
 		s.mustShow("worker-4 crashed", "too early to tell", "WAITERS")
-		s.mustNotShow("healthy", "No action")
+		s.mustNotShow("healthy", "No action", "Events")
 		if s.app.lay.Footer != 2 {
 			t.Errorf("the guide has %d lines:\n%s", s.app.lay.Footer, s.view())
 		}

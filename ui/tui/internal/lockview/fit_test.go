@@ -58,3 +58,17 @@ func TestANameIsWholeWhileItsRowHasRoom(t *testing.T) {
 	v = new(View)
 	tuitest.LineWith(t, tableLines(v, show(v, s, 150, 36)), held.Owners[0].Name)
 }
+
+func TestTheSelectedLockHasOneLane(t *testing.T) {
+	for _, size := range [][2]int{{80, 24}, {120, 36}, {120, 60}, {200, 50}} {
+		v := new(View)
+		s := snapshotAt(0, heldLock("lock:a"))
+		s.Target = tuitest.Fresh(1).Target
+		sc := show(v, s, size[0], size[1])
+		v.MovedAt = s.At
+		view := strings.Join(v.Render(sc), "\n")
+		if !strings.Contains(view, "─ Holds ") || strings.Contains(view, " holds  ") || strings.Contains(view, "Holders of") {
+			t.Error(view)
+		}
+	}
+}
