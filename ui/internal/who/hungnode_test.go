@@ -36,6 +36,23 @@ func TestATraceBeginsOnANodeThatHasReplied(t *testing.T) {
 	}
 }
 
+func TestATraceBeginsOnTheNearestNodeThatHasTheLock(t *testing.T) {
+	s := NewSession(make([]*node.Node, 5), nil, new(inspect.HoldLog))
+	l := &inspect.Lock{ID: inspect.ID{Key: testKey}, State: inspect.Held}
+	var nodes []inspect.NodeStatus
+	for _, rtt := range []time.Duration{350, 1, 200, 190, 450} {
+		nodes = append(nodes, inspect.NodeStatus{State: inspect.NodeUp, RTT: inspect.Known(rtt * time.Millisecond)})
+		l.Copies = append(l.Copies, inspect.Copy{Answer: inspect.AnswerHeld})
+	}
+	l.Copies[1].Answer = inspect.AnswerFree
+	target := inspect.Target{Quorum: 3, Nodes: nodes}
+	s.Polled.Observe(inspect.Snapshot{At: time.Now(), Interval: time.Hour, Target: target, Locks: []*inspect.Lock{l}})
+	s.chooseVoter(t.Context(), Request{Keys: []string{testKey}})
+	if s.voters.sampled != 2 {
+		t.Errorf("node %d is sampled", s.voters.sampled)
+	}
+}
+
 func TestAShardIsNotSampledWhileTheWatchCannotReachIt(t *testing.T) {
 	t.Parallel()
 	s := openSession(t, node.Options{}, labtest.StartCluster(t, 2).URL)
