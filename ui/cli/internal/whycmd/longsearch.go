@@ -138,7 +138,7 @@ func searchResult(s *diagnosis.Survey, hasNews bool) text.Safe {
 	if hasNews {
 		return end + " The answer is now:"
 	}
-	return end + " It found no problem, and no other suspect."
+	return end + " It found no further lock that may be stuck."
 }
 
 // onlyAt is "" for a server that does not report its size.
