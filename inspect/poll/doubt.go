@@ -58,8 +58,8 @@ func (in *inspection) noteVotes(k *knownKey, ballots judge.Ballots) {
 	}
 }
 
-// postpones reports whether a key keeps its last verdict in this snapshot. Votes that show a holder or a free lock
-// count at once, and so does the loss of a node.
+// postpones reports whether a key keeps its last verdict in this snapshot. Votes that leave nothing to report count
+// at once, and so does the loss of a node.
 func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Time) bool {
 	if in.purpose != forWatch || in.inspector.quorum < 2 {
 		return false
@@ -73,8 +73,10 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 	in.noteVotes(k, ballots)
 	d := in.doubts[k]
 	_, voters := in.voters(k.key)
+	isUndecided := ballots.State(in.inspector.quorum) == judge.Unknown
 	for n, m := range voters {
-		if !m.isReplying(now) || !d.awaits(m, ballots[n]) {
+		isNeeded := !m.late || isUndecided // a slow node may take many polls
+		if !isNeeded || !m.isReplying(now) || !d.awaits(m, ballots[n]) {
 			continue
 		}
 		k.track.NoteTokens(ballots, in.inspector.quorum)
@@ -112,7 +114,9 @@ func (d doubt) awaits(m *member, b *judge.Ballot) bool {
 func (in *inspection) keepVerdict(p *draft, k *knownKey) judge.Ruling {
 	in.mark(k)
 	if k.lock == nil {
-		p.Scan.Pending++
+		if p.Scan.Passes <= 1 { // later it has only just been written, and a healthy system often has such a key
+			p.Scan.Pending++
+		}
 		return judge.Ruling{Disputed: true}
 	}
 	kept := *k.lock // the scheduler may change a ruling's lock, and the last snapshot has this one

@@ -128,6 +128,9 @@ func TestLocksThatChangeHandsOnDistantNodesLackNoVotes(t *testing.T) {
 					all := watchFor(t, layout, 2*time.Minute)
 					for _, s := range all {
 						mustHaveAllVotes(t, s)
+						if s.Scan.Passes > 1 && s.Blind() && slices.Max(rtts) == slices.Min(rtts) {
+							t.Errorf("blind at %v: %+v", s.At, s.Scan)
+						}
 					}
 					if l := lock(t, all[len(all)-1], "lock:leader"); l.State != judge.Held {
 						t.Errorf("the leader's lock is %s", l.State)
@@ -195,6 +198,24 @@ func TestASplitIsReportedAlthoughWaitersKeepChangingItsVotes(t *testing.T) {
 	}
 }
 
+func TestASlowNodeDoesNotDelayALostQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		lost := time.Now().Add(30 * time.Second)
+		layout := distantRedlock([]int{1, 1, 1, 1, 1500}, func(node int, at time.Time) map[string]string {
+			if node > 0 && !at.Before(lost) {
+				return nil
+			}
+			return map[string]string{"lock:a": "a"}
+		})
+		all := watchFor(t, layout, time.Minute)
+		for i, s := range all[1:] {
+			if l := lock(t, s, "lock:a"); all[i].At.After(lost) && l.State != judge.Partial {
+				t.Errorf("%v after its loss it is %s", s.At.Sub(lost), l.State)
+			}
+		}
+	})
+}
+
 func TestARestoredNodeIsUpAfterTheNextPoll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		restored := time.Now().Add(time.Minute + 100*time.Millisecond)
@@ -213,7 +234,8 @@ func TestRetriesBackOffWhereTheyDoHarm(t *testing.T) {
 	m := &member{failures: 10}
 	for failure, backsOff := range map[evidence.Failure]bool{
 		{Cause: evidence.Unreachable}:                 false,
-		{Cause: evidence.TimedOut}:                    false,
+		{Cause: evidence.TimedOut, Unconnected: true}: false,
+		{Cause: evidence.TimedOut}:                    true,
 		{Cause: evidence.NotServing, Text: "LOADING"}: false,
 		{Cause: evidence.Unreachable, InTunnel: true}: true,
 		{Cause: evidence.Denied}:                      true,

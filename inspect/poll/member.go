@@ -162,18 +162,27 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 	m.status.RepliesLate = f.Cause == evidence.TimedOut && !f.Unconnected
 }
 
-// reconnectPause is shorter than the default interval, so that a node which is back is found by the next poll.
-const reconnectPause = 500 * time.Millisecond
+const (
+	// reconnectPause is shorter than the default interval, so that a node which is back is found by the next poll.
+	reconnectPause = 500 * time.Millisecond
+	// With overloadPause and its timeout, a server that replies late gets less than a third of the usual polls.
+	overloadPause = 1500 * time.Millisecond
+)
 
 // retryPause backs off where attempts do harm: rejected logins fill a log, a tunnel logs in again each time, and
 // MySQL blocks a host after many broken connections. Connecting to a Redis that is down costs it nothing.
 func (in *inspection) retryPause(m *member, f *evidence.Failure) time.Duration {
-	isDown := f.Cause == evidence.Unreachable || f.Cause == evidence.TimedOut
+	backoff := store.Backoff(m.failures, rand.Float64())
 	isLoading := f.Cause == evidence.NotServing && !busy(f.Text)
-	if in.layout.Store == dialect.Redis && !f.InTunnel && (isDown || isLoading) {
+	switch {
+	case in.layout.Store != dialect.Redis || f.InTunnel:
+		return backoff
+	case f.Cause == evidence.TimedOut && !f.Unconnected:
+		return min(backoff, overloadPause)
+	case f.Cause == evidence.TimedOut, f.Cause == evidence.Unreachable, isLoading:
 		return reconnectPause
 	}
-	return store.Backoff(m.failures, rand.Float64())
+	return backoff
 }
 
 // busy reports whether a server that rejects dlock is running with its data: it is in a

@@ -32,8 +32,14 @@ func (s *Survey) unreachableNodes() text.Safe {
 	if len(down) == 0 {
 		return ""
 	}
-	return words.Join(" and ", down...) + words.Verb(len(down), " is", " are") + " unreachable. The other nodes are a quorum, but " +
-		wording.ClientsMayWaitForAll + ". Restore " + words.Verb(len(down), "it", "them") + " before you change any client."
+	var impact text.Safe
+	if s.Voting() >= s.Target.Quorum {
+		impact = "The other nodes are a quorum, but " + wording.ClientsMayWaitForAll + "."
+	}
+	return words.Join(" ",
+		words.Join(" and ", down...)+words.Verb(len(down), " is", " are")+" unreachable.",
+		impact,
+		"Restore "+words.Verb(len(down), "it", "them")+" before you change any client.")
 }
 
 // restartedNodes names those that lack a lock which may be older than their start.
@@ -78,9 +84,10 @@ func (s *Survey) wasLostInRestart(l *inspect.Lock, node string, started map[stri
 	return l.Sure() && !l.Hot() && !s.assess(l).Age.Earliest.After(started[node])
 }
 
-// degradedLocks is "" for a named lock, whose answer has its votes.
+// degradedLocks is "" if the answer is about one lock, and so has its votes.
 func (s *Survey) degradedLocks(v words.Voice) text.Safe {
-	if len(s.Degraded) == 0 || s.Asked != nil && !s.IsAmbiguous() {
+	isAboutOneLock := s.Asked != nil && s.Cause == s.Asked && !s.IsAmbiguous()
+	if len(s.Degraded) == 0 || isAboutOneLock {
 		return ""
 	}
 	keys := v.Key(s.Degraded[0].Lock.ID.Key)

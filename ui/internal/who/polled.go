@@ -144,12 +144,20 @@ func (p *Polled) End(at time.Time) {
 // longestPollGap is the longest time between two snapshots of servers that keep replying. A poll takes many round
 // trips if it has to reread keys on which the nodes disagree.
 func longestPollGap(s *inspect.Snapshot) time.Duration {
-	const mostRoundTrips = 25
-	var slowest time.Duration
+	const mostRoundTrips, longestPoll = 20, 10 * time.Second
+	gap := 3*s.Interval + time.Second
+	var roundTrips []time.Duration
 	for _, n := range s.Target.Nodes {
-		slowest = max(slowest, n.RTT.Value)
+		if n.RTT.Known {
+			roundTrips = append(roundTrips, n.RTT.Value)
+		}
 	}
-	return 3*s.Interval + time.Second + mostRoundTrips*slowest
+	quorum := s.Target.Quorum
+	if quorum < 2 || len(roundTrips) < quorum {
+		return gap
+	}
+	slices.Sort(roundTrips)
+	return gap + min(longestPoll, mostRoundTrips*roundTrips[quorum-1])
 }
 
 // stalledSince returns the last reply of a needed node that polls have gone on without, although it is not down yet.

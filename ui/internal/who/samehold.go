@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect"
 	"dlock/inspect/evidence"
 )
 
@@ -16,9 +17,13 @@ func (l *Lock) keepHolder(old *Lock) {
 		return
 	}
 	h := old.Holders[0]
-	hasOtherNodes := len(l.State.Copies) > 1 || old.server != l.server || h.isKept
+	hasLostCopy := slices.ContainsFunc(l.State.Copies, func(c inspect.Copy) bool {
+		return c.Node == l.Node && c.Answer != inspect.AnswerHeld
+	})
+	// Otherwise the trace has withdrawn the holder for a reason of its own.
+	isDueToNode := old.server != l.server || h.isKept || hasLostCopy && len(l.State.Copies) > 1
 	hasRenewed := func(h Holder) bool { return h.Evidence == Renewed }
-	if !hasOtherNodes || l.hasCertainHolder(l.State) || slices.ContainsFunc(l.Holders, hasRenewed) {
+	if !isDueToNode || l.hasCertainHolder(l.State) || slices.ContainsFunc(l.Holders, hasRenewed) {
 		return
 	}
 
@@ -40,7 +45,7 @@ func (l *Lock) keepHolder(old *Lock) {
 
 // counts is what the samples of one server have counted of a lock.
 type counts struct {
-	heard                        time.Duration
+	heard, waited                time.Duration
 	acquisitions, failedAttempts int
 }
 
@@ -50,7 +55,12 @@ func (f *followed) moveTo(srv *server) *followed {
 	if moved.elsewhere == nil {
 		moved.elsewhere = make(map[*server]counts)
 	}
-	moved.elsewhere[f.server] = counts{f.server.Heard - f.countsFrom, f.replayed.Acquisitions, f.replayed.FailedAttempts}
+	moved.elsewhere[f.server] = counts{
+		heard:          f.server.Heard - f.countsFrom,
+		waited:         f.replayed.Waited,
+		acquisitions:   f.replayed.Acquisitions,
+		failedAttempts: f.replayed.FailedAttempts,
+	}
 	delete(moved.elsewhere, srv) // its replay still has its own counts
 	return moved
 }
@@ -66,6 +76,7 @@ func (f *followed) heard() time.Duration {
 
 func (l *Lock) addCounts(elsewhere map[*server]counts) {
 	for _, c := range elsewhere {
+		l.Waited += c.waited
 		l.Acquisitions += c.acquisitions
 		l.FailedAttempts += c.failedAttempts
 	}

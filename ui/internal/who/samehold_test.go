@@ -1,6 +1,7 @@
 package who
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -10,7 +11,8 @@ import (
 
 func onFiveNodes(token string, ttl time.Duration) *inspect.Lock {
 	l := heldLock(token, ttl, 0)
-	l.Copies = make([]inspect.Copy, 5)
+	l.Copies = slices.Repeat([]inspect.Copy{{Node: "other", Answer: inspect.AnswerHeld}}, 5)
+	l.Copies[0] = inspect.Copy{Answer: inspect.AnswerFree} // the traced node, which has no name here
 	return l
 }
 
@@ -32,6 +34,7 @@ func TestARedlockKeepsItsHolderWhenTheTracedNodeLosesTheLock(t *testing.T) {
 		"a renewed token":         {true, Lock{State: onFiveNodes(tokenA, 2*time.Hour)}, first},
 		"a constant":              {false, Lock{State: onFiveNodes(tokenA, time.Hour)}, first},
 		"a constant with new TTL": {false, Lock{State: onFiveNodes(tokenA, 2*time.Hour)}, ""},
+		"on a healthy node":       {true, Lock{State: onFiveNodes(tokenA, time.Hour), Node: "other"}, ""},
 		"another token":           {true, Lock{State: onFiveNodes(tokenB, time.Hour)}, ""},
 		"acquired again":          {true, Lock{State: onFiveNodes(tokenA, 2*time.Hour), Acquisitions: 1}, ""},
 		"sent by another host":    {true, Lock{State: onFiveNodes(tokenA, 2*time.Hour), Holders: []Holder{likelyOther}}, other},
@@ -98,11 +101,12 @@ func TestSlowPollsOfDistantNodesAreNoOutage(t *testing.T) {
 	} {
 		p := newPolled()
 		for i, rtt := range []time.Duration{c.rttBefore, c.rttAfter} {
-			nodes := []inspect.NodeStatus{{State: inspect.NodeUp, RTT: inspect.Known(rtt)}}
+			nodes := slices.Repeat([]inspect.NodeStatus{{State: inspect.NodeUp, RTT: inspect.Known(rtt)}}, 3)
+			nodes[0].RTT = inspect.Known(1500 * time.Millisecond) // polls do not wait for it
 			p.Observe(inspect.Snapshot{
 				At:       epoch.Add(time.Duration(i) * 4 * time.Second),
 				Interval: 400 * time.Millisecond,
-				Target:   inspect.Target{Quorum: 1, Nodes: nodes},
+				Target:   inspect.Target{Quorum: 2, Nodes: nodes},
 			})
 		}
 		if p.polling.Blind != c.blind {
