@@ -93,7 +93,7 @@ func (l *longSearch) noteLocks(s *diagnosis.Survey) {
 func (l *longSearch) hasNews(s *diagnosis.Survey) bool {
 	isNew := func(c diagnosis.Case) bool { return !l.known[c.Lock.ID.Key] }
 	switch {
-	case s.Count() > 0, s.Stalled, slices.ContainsFunc(s.Suspects, isNew):
+	case s.Count() > 0, s.Stalled, slices.ContainsFunc(s.Suspects, isNew), slices.ContainsFunc(s.Degraded, isNew):
 		return true
 	case s.Interrupted:
 		return false
