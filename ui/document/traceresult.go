@@ -30,7 +30,7 @@ type jsonClient struct {
 	At      timestamp `json:"at"`
 	token
 	Count     int  `json:"count"`
-	Unchecked bool `json:"connection_unchecked,omitempty"`
+	Unchecked bool `json:"connection_unchecked"`
 }
 
 func (t *jsonText) traceResult(l *inspect.Lock) {
