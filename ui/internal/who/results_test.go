@@ -233,3 +233,28 @@ func TestATracedRenewalIsAddedOnlyToItsOwnHold(t *testing.T) {
 		}
 	}
 }
+
+func TestTheWaitersOfAConvoyAreCountedBetweenTwoHolds(t *testing.T) {
+	const rows = "0 3 SET k $C NX EX 10; 5 3 DEL k; 10 1 SET k $A NX PX 9990; 100 2 SET k $B NX EX 10; 200 2 SET k $B NX EX 10"
+	traced := play(t, newReplay(), 1, rows, tokenA, 10000)
+	traced.Key = "k"
+	traced.State = heldLock(tokenA, 10*time.Second, time.Second)
+	traced.At = epoch.Add(time.Second)
+
+	free := &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Expired}
+	next := heldLock(tokenC, 12*time.Second, 2*time.Second)
+	next.Flags = nil
+	for _, l := range []*inspect.Lock{free, next} {
+		for _, isConvoy := range []bool{false, true} {
+			if isConvoy {
+				l.Findings = []inspect.Finding{{ID: string(inspect.StatusConvoy), Severity: inspect.Medium}}
+			}
+			var r Results
+			r.Set(Report{Locks: []Lock{traced}})
+			got := r.AddTo(inspect.Snapshot{At: epoch.Add(2 * time.Second), Locks: []*inspect.Lock{l}}).Locks[0]
+			if got.WaitersHeard() != isConvoy || got.Status() != l.Status() {
+				t.Errorf("%v, convoy %t: %s with %q, counted %t", l.State, isConvoy, got.Status(), traceSummary(got), got.WaitersHeard())
+			}
+		}
+	}
+}
