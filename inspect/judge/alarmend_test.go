@@ -499,6 +499,26 @@ func TestAConvoyEndsOnEvidence(t *testing.T) {
 	}
 }
 
+func TestAConvoyThatIsOnlyKeptSaysWhenItWasSeen(t *testing.T) {
+	t.Parallel()
+	for name, answer := range map[string]says{"held": has(uuid.NewString(), time.Hour), "free": free} {
+		s := newStage(t, 1, Rules{})
+		tr := s.track.Holds.NewTrace()
+		queue := longQueueOf9
+		queue.At = s.now.Add(time.Second)
+		tr.Contended("lock:x", queue, s.now)
+		l, _ := s.step(has(uuid.NewString(), time.Hour))
+		shown, _ := l.StuckFinding()
+
+		tr.Contended("lock:x", holds.Contention{}, s.now)
+		l, _ = s.step(answer)
+		kept, _ := l.StuckFinding()
+		if shown.ID != evidence.FindingConvoy || shown.At != 0 || kept.At != happenedAt(queue.At) {
+			t.Errorf("%s: %+v, and then %+v", name, shown, kept)
+		}
+	}
+}
+
 func TestTheQueueOfAReleasedLockIsNoConvoy(t *testing.T) {
 	t.Parallel()
 	s := afterShortHolds(newStage(t, 1, Rules{}))

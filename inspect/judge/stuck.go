@@ -240,7 +240,15 @@ const convoyAdvice = "Clients arrive faster than one lock can serve them, so a r
 	"Shorten the work under the lock, split the lock by key, or admit fewer clients."
 
 func (s *stuckCase) convoyFinding() Finding {
-	return Finding{ID: evidence.FindingConvoy, Severity: Medium, Text: s.convoyText(), Advice: convoyAdvice}
+	return Finding{ID: evidence.FindingConvoy, Severity: Medium, Text: s.convoyText(), Advice: convoyAdvice, At: s.convoyLastSeen()}
+}
+
+// convoyLastSeen is zero while the latest sample shows the convoy.
+func (s *stuckCase) convoyLastSeen() evidence.Moment {
+	if !s.evidence.convoy.isKept() {
+		return 0
+	}
+	return happenedAt(s.evidence.queue.At)
 }
 
 // capturedHold is [Lock.running] for a hold that only a trace has seen.
