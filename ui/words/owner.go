@@ -128,9 +128,16 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	return parts
 }
 
-// Waiters counts who waits for a lock.
+// Waiters counts who waits for a lock, or says that their number is not known.
 func Waiters(l *inspect.Lock) text.Safe {
-	return lockdesc.WaitersOf(l).Counted()
+	w := lockdesc.WaitersOf(l)
+	switch {
+	case !w.AreKnown():
+		return "waiters unknown"
+	case w.Waiting == lockdesc.WaitersLikely:
+		return "waiters likely"
+	}
+	return w.Counted()
 }
 
 // Waits says for how long a waiter has waited and when it gives up; either is ""

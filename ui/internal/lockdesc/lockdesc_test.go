@@ -174,3 +174,12 @@ func TestTheTimeOfAnAcquisitionKeepsItsUncertainty(t *testing.T) {
 		}
 	}
 }
+
+func TestWaitersAreUnknownInASentenceOnlyIfTheyAreInTheTable(t *testing.T) {
+	for waiting := WaitersUnknown; waiting <= WaitersCounted; waiting++ {
+		w := Waiters{Waiting: waiting}
+		if (w.Text() == "unknown") != (w.Cell(live) == "?") {
+			t.Errorf("%q in a sentence, and %q in the table", w.Text(), w.Cell(live))
+		}
+	}
+}

@@ -107,6 +107,8 @@ func (w Waiters) Text() text.Safe {
 		return text.Count(w.Refused) + " attempt" + onlyIf(w.Refused != 1, "s") + " refused"
 	case w.Waiting == WaitersLikely:
 		return "likely (the key is being polled)"
+	case w.Waiting == WaitersGaveUp:
+		return "none now; the last one gave up"
 	case w.Waiting == NoWaiters:
 		return "none"
 	}
