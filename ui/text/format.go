@@ -29,6 +29,26 @@ func Duration(d time.Duration) Safe {
 	}
 }
 
+// Rounded rounds to the nearest value and has no trailing zeros: 250ms, 1.5s, 2m, 2m10s.
+func Rounded(d time.Duration) Safe {
+	if d < 995*time.Millisecond {
+		return Count(int(d.Round(time.Millisecond)/time.Millisecond)) + "ms"
+	}
+	if tenths := d.Round(100 * time.Millisecond); tenths < 10*time.Second && tenths%time.Second != 0 {
+		return Duration(tenths)
+	}
+	d = d.Round(time.Second)
+	switch {
+	case d < time.Minute:
+		return Count(int(d/time.Second)) + "s"
+	case d < time.Hour && d%time.Minute == 0:
+		return Count(int(d/time.Minute)) + "m"
+	case d <= 24*time.Hour && d%time.Hour == 0:
+		return Count(int(d/time.Hour)) + "h"
+	}
+	return Duration(d)
+}
+
 // Latency writes a short time, such as a round trip, in at most six characters:
 // 0.04ms, 3.1ms, 250ms, and from one second on as [Duration] does. It rounds
 // down; a negative duration counts as 0.

@@ -62,10 +62,10 @@ func (v Voice) TTL(e inspect.Expiry, now time.Time) text.Safe {
 	return lockdesc.TTLUntil(e, now).Precise(v.format())
 }
 
-// Interval formats a configured duration exactly.
+// Interval formats a configured duration exactly. Whole seconds stay seconds: 90s, not 1m30s.
 func Interval(d time.Duration) text.Safe {
 	if d%time.Second == 0 {
 		return Number(int(d/time.Second)) + "s"
 	}
-	return text.Clean(d.String())
+	return wording.Exact(d)
 }

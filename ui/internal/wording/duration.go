@@ -37,25 +37,8 @@ func Brief(d time.Duration) text.Safe {
 	return Steady(d.Round(time.Second))
 }
 
-// Rounded rounds to the nearest value and has no trailing zeros, as for the labels of a chart: 250ms, 1.5s, 2m, 2m10s.
-func Rounded(d time.Duration) text.Safe {
-	if d < 995*time.Millisecond {
-		return text.Count(int(d.Round(time.Millisecond)/time.Millisecond)) + "ms"
-	}
-	if tenths := d.Round(100 * time.Millisecond); tenths < 10*time.Second && tenths%time.Second != 0 {
-		return text.Duration(tenths)
-	}
-	d = d.Round(time.Second)
-	switch {
-	case d < time.Minute:
-		return text.Count(int(d/time.Second)) + "s"
-	case d < time.Hour && d%time.Minute == 0:
-		return text.Count(int(d/time.Minute)) + "m"
-	case d <= 24*time.Hour && d%time.Hour == 0:
-		return text.Count(int(d/time.Hour)) + "h"
-	}
-	return text.Duration(d)
-}
+// Rounded is [text.Rounded], as for the labels of a chart: 250ms, 1.5s, 2m, 2m10s.
+func Rounded(d time.Duration) text.Safe { return text.Rounded(d) }
 
 // Exact is for a configured duration, which it writes as options take it: 500ms, 1m30s, 24h.
 func Exact(d time.Duration) text.Safe {

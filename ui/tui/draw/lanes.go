@@ -129,15 +129,14 @@ func (w Window) Ruler(ln *Line, st Style) {
 	ln.To(start+w.Cells-3).Add(st, "now")
 }
 
-// SpanText is a round length of time, short.
+// SpanText is [text.Rounded] in whole seconds, but keeps the minutes of a whole hour: 0s, 2s, 2m, 1h00m.
 func SpanText(d time.Duration) text.Safe {
 	d = d.Round(time.Second)
 	switch {
-	case d < time.Minute:
+	case d < time.Second:
 		return text.Count(int(d/time.Second)) + "s"
-	case d%time.Minute == 0 && d < time.Hour:
-		return text.Count(int(d/time.Minute)) + "m"
-	default:
-		return text.Duration(d)
+	case d < time.Hour:
+		return text.Rounded(d)
 	}
+	return text.Duration(d)
 }
