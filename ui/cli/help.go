@@ -34,7 +34,6 @@ const rootExamples = `  dlock demo
   dlock 10.0.0.1:6379 10.0.0.2:6379 10.0.0.3:6379
   REDIS_URL=redis://10.0.0.1:6379 dlock ls --all
   dlock why --node redis://10.0.0.1:6379
-  dlock why lock:orders:42
   dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
   dlock run nightly-report --wait 10m -- ./report.sh`
 
