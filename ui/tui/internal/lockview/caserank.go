@@ -105,6 +105,10 @@ func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Tim
 	if is <= was || l.HoldStatus().Problem() || now.Sub(old.wantedAt) >= waitersReturn {
 		return c
 	}
+	// The short waits behind the next holders are normal. A chosen row may be one that the user has released.
+	if was == diagnosis.Suspect && !isChoosing && old.longHoldHasEnded(l, now) {
+		return c
+	}
 
 	stays := waitersReturn
 	if was == diagnosis.Problem { // its queue may take long to drain
@@ -127,6 +131,14 @@ func (old *rankedCase) keepingPlace(c *rankedCase, l *inspect.Lock, now time.Tim
 		kept.rank.section = ofEndedProblems
 	}
 	return &kept
+}
+
+// longHoldHasEnded reports whether the case was about one long hold, and the lock is now free or newly acquired.
+func (old *rankedCase) longHoldHasEnded(l *inspect.Lock, now time.Time) bool {
+	since := old.Lock.HeldSince
+	wasLong := old.Lock.State == inspect.Held && !since.IsZero() && old.rankedAt.Sub(since) >= inspect.LongWait
+	isNew := !l.HeldSince.IsZero() && now.Sub(l.HeldSince) < inspect.LongWait
+	return wasLong && (isNew || l.State == inspect.Expired)
 }
 
 // compareCases puts the rows without a case last.
