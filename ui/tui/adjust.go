@@ -128,7 +128,10 @@ func (a *App) toProblem(d int) cmd {
 	if d > 0 {
 		return a.tell("no problems below; press N to search up")
 	}
-	return a.tell("no problems above" + fn.OnlyIf(a.conf.Lab == nil, "; press n to search down"))
+	if a.conf.Lab != nil { // n starts a sale there
+		return a.tell("no problems above; type :next-trouble to search down")
+	}
+	return a.tell("no problems above; press n to search down")
 }
 
 func (a *App) toggleFolding() cmd {

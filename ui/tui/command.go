@@ -126,11 +126,13 @@ func prefixed(head string, list []string) []string {
 }
 
 // typedActions are the actions that can be typed, by name. Moving about is not
-// among them, nor is what has a command of its own.
+// among them while it has a key, nor is what has a command of its own.
 func (a *App) typedActions() []string {
 	var out []string
 	for _, b := range a.keys {
-		if b.label != "" && b.group != groupMove && !strings.HasPrefix(b.name, "sort-") && b.name != "command" && b.worksIn(a.view) && commandNamed(b.name) == nil {
+		movesByKey := b.group == groupMove && len(b.keys) > 0
+		hasCommand := strings.HasPrefix(b.name, "sort-") || b.name == "command" || commandNamed(b.name) != nil
+		if b.label != "" && b.worksIn(a.view) && !movesByKey && !hasCommand {
 			out = append(out, b.name)
 		}
 	}

@@ -174,3 +174,30 @@ func TestThePanelDoesNotReassureWhileTheGuideReportsACrash(t *testing.T) {
 		}
 	}
 }
+
+func TestActionsWhoseKeysTheDemoTakesCanBeTyped(t *testing.T) {
+	s, _ := demoScreen(t, 120, 100, demoWell())
+	s.press("1", "?")
+	s.mustShow(":dismiss", ":next-trouble next problem", ":all", ":next-db")
+	s.press("esc")
+	for _, name := range []string{"dismiss", "next-trouble", "all", "next-db"} {
+		s.app.runLine(name)
+		s.tick()
+		s.mustNotShow("unknown command", "is not available here")
+	}
+
+	snap := sampledLock(nil)
+	lost := snap.Locks[0]
+	lost.ID.Key = "lock:payout"
+	lost.Resource = "payout"
+	lost.State = inspect.Expired
+	lost.GoneAt = ago(time.Minute)
+	loss := inspect.Event{At: lost.GoneAt, Kind: inspect.Released, Key: lost.ID.Key, Reason: &inspect.Reason{Cause: inspect.CauseLost}}
+	lost.History = []inspect.Event{loss}
+	s.load(snap)
+	s.press("j")
+	s.mustShow("payout", ":dismiss clear")
+	s.press(strings.Fields(": d i s m i s s enter")...)
+	s.load(snap)
+	s.mustNotShow("payout")
+}

@@ -70,6 +70,14 @@ func (b *binding) keysIn(v view) []string {
 	return slices.DeleteFunc(slices.Clone(b.keys), func(key string) bool { return b.notIn[key]&v != 0 })
 }
 
+// triggersIn is what to press or type in a view: the binding's keys, or its command if it has none.
+func (b *binding) triggersIn(v view) []string {
+	if len(b.keys) == 0 {
+		return []string{":" + b.name}
+	}
+	return b.keysIn(v)
+}
+
 func (b *binding) whyOff(a *App) text.Safe {
 	if b.off == nil {
 		return ""
@@ -99,12 +107,12 @@ func (m keyMap) named(name string) *binding {
 	return fn.Find(m, func(b *binding) bool { return b.name == name })
 }
 
-// withoutKeysOf takes the keys of other bindings away, and drops the bindings that have none left.
+// withoutKeysOf takes the keys of other bindings away. A binding that has none left can still be typed by its name.
 func (m keyMap) withoutKeysOf(others keyMap) keyMap {
 	for _, b := range m {
 		b.keys = slices.DeleteFunc(b.keys, func(key string) bool { return others.lookup(allViews, key) != nil })
 	}
-	return slices.DeleteFunc(m, func(b *binding) bool { return len(b.keys) == 0 })
+	return m
 }
 
 // keysText is how keys are written.
@@ -129,7 +137,7 @@ func (a *App) keyHints() []screen.Hint {
 		if b.hint == "" || !b.worksIn(a.view) || b.whyOff(a) != "" || b.idle != nil && b.idle(a) {
 			continue
 		}
-		h := screen.Hint{Key: keysText(&a.styles.Glyph, b.keys[0]), Word: b.hint, Weight: b.weight}
+		h := screen.Hint{Key: keysText(&a.styles.Glyph, b.triggersIn(0)[0]), Word: b.hint, Weight: b.weight}
 		if h.Key[0] >= '0' && h.Key[0] <= '9' {
 			h.Key = "[" + h.Key + "]" // "2 nodes" reads as a count
 		}
@@ -173,7 +181,7 @@ func (a *App) helpKeys(sc *screen.Context) (all []helpview.Key) {
 	for _, g := range groups {
 		for _, b := range a.keys {
 			if b.group == g && b.label != "" && b.worksIn(a.view) {
-				all = append(all, helpview.Key{Group: g, Keys: keysText(&a.styles.Glyph, b.keysIn(a.view)...), Label: b.label, Name: b.name, WhyOff: b.whyOff(a)})
+				all = append(all, helpview.Key{Group: g, Keys: keysText(&a.styles.Glyph, b.triggersIn(a.view)...), Label: b.label, Name: b.name, WhyOff: b.whyOff(a)})
 			}
 		}
 	}

@@ -73,7 +73,7 @@ func keyEntries(m keyMap) (entries []keyEntry) {
 				continue
 			}
 			var keys []string
-			for _, key := range b.keys {
+			for _, key := range b.triggersIn(0) {
 				written := "`" + string(keysText(glyphs, key)) + "`"
 				if except := b.notIn[key]; except != 0 {
 					written += " (not in " + viewNames(except) + ")"

@@ -42,8 +42,8 @@ func essentialKeyLines(sc *screen.Context, all []Key, w int) []string {
 			continue
 		}
 		firstKey, _, _ := strings.Cut(string(all[i].Keys), " ")
-		ln := draw.NewLine(w).Add(sc.Key, text.Clean(firstKey)).To(6)
-		lines = append(lines, ln.Add(sc.Plain, sc.Truncate(all[i].Label, w-7)).String())
+		ln := draw.NewLine(w).Add(sc.Key, text.Clean(firstKey)).Add(sc.Plain, " ").To(6)
+		lines = append(lines, ln.Add(sc.Plain, sc.Truncate(all[i].Label, ln.Room()-1)).String())
 	}
 	return lines
 }

@@ -89,7 +89,8 @@ func (v *View) keyLines(sc *screen.Context, all []Key, w, columns int) []string 
 			if b.WhyOff != "" {
 				st = sc.Dim
 			}
-			ln.Add(sc.Key, sc.Fit(b.Keys, 9)).Add(st, " "+sc.Truncate(b.Label, colW-10))
+			keysWidth := max(9, text.Width(b.Keys)) // a command in place of a key may be longer
+			ln.Add(sc.Key, sc.Fit(b.Keys, keysWidth)).Add(st, " "+sc.Truncate(b.Label, colW-keysWidth-1))
 			block = append(block, ln.String())
 			if b.WhyOff != "" {
 				block = append(block, draw.Hanging(draw.NewLine(colW), 12, sc.Dim, "disabled: "+b.WhyOff)...)
