@@ -32,14 +32,19 @@ func (ballots Ballots) LackVotes(quorum int) bool {
 	return v.State != Expired && (v.State != Held || v.Agree == quorum)
 }
 
-// Leading encodes the token with the most votes, and the nodes that store it. Unlike [Ballots.Dispute], it does not
-// change with the tokens that waiters pass through the other nodes.
+// Leading encodes the token with the most votes and the nodes that store it, and for a split the next token too.
+// Unlike [Ballots.Dispute], it does not change with the tokens that waiters pass through the other nodes.
 func (ballots Ballots) Leading(quorum int) string {
 	v := ballots.count(quorum)
-	if len(v.Tallies) == 0 {
-		return ""
+	decisive := 1
+	if v.State == Split {
+		decisive = 2
 	}
-	return fmt.Sprintf("%q %d", v.Tallies[0].Token, v.Tallies[0].Nodes)
+	var b strings.Builder
+	for _, t := range v.Tallies[:min(decisive, len(v.Tallies))] {
+		fmt.Fprintf(&b, "%q %d;", t.Token, t.Nodes)
+	}
+	return b.String()
 }
 
 // nodes names the voters whose ballot meets a condition.

@@ -198,6 +198,28 @@ func TestASplitIsReportedAlthoughWaitersKeepChangingItsVotes(t *testing.T) {
 	}
 }
 
+func TestALeftoverAndAHoldThatEndsAreNoSplit(t *testing.T) {
+	for seed := range uint64(4) {
+		synctest.Test(t, func(t *testing.T) {
+			healthy := healthyLocks(rand.New(rand.NewPCG(seed, 0)))
+			layout := distantRedlock([]int{200, 230, 350, 450, 450}, func(node int, at time.Time) map[string]string {
+				tokens := healthy(node, at)
+				if node == 1 || node == 3 {
+					tokens["lock:site:3"] = "leftover"
+				}
+				return tokens
+			})
+			for _, s := range watchFor(t, layout, 3*time.Minute) {
+				for _, l := range s.Locks {
+					if l.CopyVerdict() == judge.CopiesSplit {
+						t.Fatalf("seed %d: %s is split: %+v", seed, l.ID.Key, l.Owners)
+					}
+				}
+			}
+		})
+	}
+}
+
 func TestASlowNodeDoesNotDelayALostQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lost := time.Now().Add(30 * time.Second)

@@ -63,7 +63,7 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 		}
 		if lost > 0 {
 			sentences = words.Join(" ", sentences, words.Name(n.Name)+" restarted "+words.Coarse(s.At, at)+
-				" ago, and lacks "+words.Plural(lost, "lock that is", "locks that are")+" still held.")
+				" ago, and lacks "+words.Plural(lost, "lock", "locks")+" that other nodes still store.")
 		}
 	}
 	return sentences
@@ -78,8 +78,11 @@ func (s *Survey) wasLostInRestart(l *inspect.Lock, node string, started map[stri
 	hasOlderCopy := func(c inspect.Copy) bool {
 		return c.Answer == inspect.AnswerHeld && started[c.Node].Before(started[node].Add(-together))
 	}
-	if l.State != inspect.Held || !slices.ContainsFunc(l.Copies, lacks) || !slices.ContainsFunc(l.Copies, hasOlderCopy) {
+	if !slices.ContainsFunc(l.Copies, lacks) || !slices.ContainsFunc(l.Copies, hasOlderCopy) {
 		return false
+	}
+	if l.State != inspect.Held { // it has no age, and may be an attempt on the nodes that have not restarted
+		return l.Status().Problem()
 	}
 	return l.Sure() && !l.Hot() && !s.assess(l).Age.Earliest.After(started[node])
 }

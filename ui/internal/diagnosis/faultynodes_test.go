@@ -76,7 +76,7 @@ func TestFaultyNodesAreNamed(t *testing.T) {
 		"restarted": {func(s *diagnosistest.Scene) {
 			markStarted(s, "n3", 12*time.Second)
 			addWithoutN3(s, "lock:a", inspect.Assessment{})
-		}, "n3 restarted 12s ago, and lacks 1 lock that is still held. lock:a is DEGRADED"},
+		}, "n3 restarted 12s ago, and lacks 1 lock that other nodes still store. lock:a is DEGRADED"},
 		"restarted before the hold": {func(s *diagnosistest.Scene) {
 			markStarted(s, "n3", time.Minute)
 			addWithoutN3(s, "lock:a", inspect.Assessment{Age: inspect.Age{Earliest: s.At.Add(-20 * time.Second)}})

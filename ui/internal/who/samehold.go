@@ -22,14 +22,16 @@ func (l *Lock) keepHolder(old *Lock) {
 	})
 	// Otherwise the trace has withdrawn the holder for a reason of its own.
 	isDueToNode := old.server != l.server || h.isKept || hasLostCopy && len(l.State.Copies) > 1
-	hasRenewed := func(h Holder) bool { return h.Evidence == Renewed }
-	if !isDueToNode || l.hasCertainHolder(l.State) || slices.ContainsFunc(l.Holders, hasRenewed) {
+	isOfOtherHost := func(other Holder) bool { return other.Host() != h.Host() }
+	wasPassedOn := slices.ContainsFunc(l.Holders, func(other Holder) bool {
+		return other.Evidence == Renewed && isOfOtherHost(other)
+	})
+	if !isDueToNode || l.hasCertainHolder(l.State) || wasPassedOn {
 		return
 	}
 
 	expiry := l.State.Expiry.At
 	hasSameExpiry := !expiry.IsZero() && expiry.Sub(old.State.Expiry.At).Abs() <= evidence.LatencySlack
-	isOfOtherHost := func(other Holder) bool { return other.Host() != h.Host() }
 	mayHaveChangedHands := l.Acquisitions > old.Acquisitions || slices.ContainsFunc(l.Holders, isOfOtherHost)
 	if !hasSameExpiry && (!old.unique || mayHaveChangedHands) {
 		return

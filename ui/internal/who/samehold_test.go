@@ -25,6 +25,8 @@ func TestARedlockKeepsItsHolderWhenTheTracedNodeLosesTheLock(t *testing.T) {
 	const first, other = "10.0.0.7:4000", "10.0.0.8:4000"
 	likelyOther := confirmedHolder(other, Open, Tried)
 	likelyOther.Certainty = Likely
+	likelySame := confirmedHolder("10.0.0.7:5000", Open, Renewed)
+	likelySame.Certainty = Likely
 	for name, c := range map[string]struct {
 		unique bool
 		next   Lock
@@ -35,6 +37,7 @@ func TestARedlockKeepsItsHolderWhenTheTracedNodeLosesTheLock(t *testing.T) {
 		"a constant":              {false, Lock{State: onFiveNodes(tokenA, time.Hour)}, first},
 		"a constant with new TTL": {false, Lock{State: onFiveNodes(tokenA, 2*time.Hour)}, ""},
 		"on a healthy node":       {true, Lock{State: onFiveNodes(tokenA, time.Hour), Node: "other"}, ""},
+		"renewed by its host":     {true, Lock{State: onFiveNodes(tokenA, 2*time.Hour), Holders: []Holder{likelySame}}, first},
 		"another token":           {true, Lock{State: onFiveNodes(tokenB, time.Hour)}, ""},
 		"acquired again":          {true, Lock{State: onFiveNodes(tokenA, 2*time.Hour), Acquisitions: 1}, ""},
 		"sent by another host":    {true, Lock{State: onFiveNodes(tokenA, 2*time.Hour), Holders: []Holder{likelyOther}}, other},
