@@ -15,8 +15,7 @@ func TestMain(m *testing.M) {
 	if labtest.Quick() {
 		labtest.SideBySide(14)
 	}
-	// go-redis looks up the placeholder address of a Sentinel client, and a slow name server
-	// would make that outlast the tests.
+	// A query to a slow name server would outlast the tests.
 	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("the tests use no name server")
 	}}

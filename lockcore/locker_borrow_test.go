@@ -1,7 +1,6 @@
 package lockcore_test
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -191,6 +190,63 @@ func TestBorrowedClientRetriesOnlyForTheProgram(t *testing.T) {
 	}
 }
 
+func TestBorrowedClientRunsEachHookOnce(t *testing.T) {
+	t.Parallel()
+	d := deploy(t, lab.Process, 1)
+	c := d.programClients(t, redis.Options{PipelinePoolSize: -1})[0]
+	var seen []string
+	noting := func(hook string) programHook {
+		return func(cmds []redis.Cmder, send func() error) error {
+			for _, cmd := range cmds {
+				if cmd.Name() == "hello" || cmd.Name() == "incr" {
+					seen = append(seen, hook+" "+cmd.Name())
+				}
+			}
+			return send()
+		}
+	}
+	expect := func(what, want string, err error) {
+		t.Helper()
+		if got := strings.Join(seen, ", "); got != want || err != nil {
+			t.Errorf("%s: the hooks saw %q, want %q; error %v", what, got, want, err)
+		}
+		seen = nil
+	}
+	c.AddHook(noting("early"))
+	n, err := node.FromClient(c, node.ClientOptions{Timeout: time.Minute, DialTimeout: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	c.AddHook(noting("late"))
+	n.Client().AddHook(noting("node"))
+	const setup, command = "early hello, late hello, node hello", "early incr, late incr, node incr"
+
+	expect("a command", command+", "+setup, n.Client().Incr(background, "k").Err())
+	var count *redis.IntCmd
+	incr := func(p redis.Pipeliner) error {
+		count = p.Incr(background, "k")
+		return nil
+	}
+	_, err = n.Client().Pipelined(background, incr)
+	expect("a pipeline", command, err)
+	_, err = n.Client().TxPipelined(background, incr)
+	expect("a transaction", command, err)
+	err = n.Client().Watch(background, func(tx *redis.Tx) error {
+		_, err := tx.TxPipelined(background, incr)
+		return err
+	}, "k")
+	expect("a watched transaction", command, err)
+	if count.Val() != 4 {
+		t.Errorf("four increments gave %d", count.Val())
+	}
+
+	sub := n.Client().Subscribe(background, "channel")
+	defer sub.Close()
+	_, err = sub.Receive(background)
+	expect("a subscription", setup, err)
+}
+
 // The program's client would wait for ever in each case.
 func TestBorrowedClientThatHangs(t *testing.T) {
 	t.Parallel()
@@ -327,37 +383,10 @@ func TestHistoryOverBorrowedClients(t *testing.T) {
 		return redis.NewClient(&redis.Options{
 			Addr: addr, ReadTimeout: -1, Protocol: 2, // the network reads RESP2
 			Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
-				conn, err := l.connect(ctx)
-				if err != nil {
-					return nil, err
-				}
-				c := &lentConn{Conn: conn}
-				t.Cleanup(c.closeIfNeverSetUp)
-				return c, nil
+				return l.connect(ctx)
 			},
 		})
 	}
 	h.run(h.nemesis)
 	h.judge()
-}
-
-// lentConn is a connection of a program's own client. go-redis does not close one whose setup
-// fails (see node/setup.go). The garbage collector closes such a socket, but not a wire.
-type lentConn struct {
-	net.Conn
-	setUp atomic.Bool
-}
-
-func (c *lentConn) Write(b []byte) (int, error) {
-	if !bytes.Contains(b, []byte("$5\r\nhello\r\n")) && !bytes.Contains(b, []byte("$6\r\nclient\r\n")) {
-		c.setUp.Store(true)
-	}
-	return c.Conn.Write(b)
-}
-
-// closeIfNeverSetUp leaves every connection that carried a command to the leak check.
-func (c *lentConn) closeIfNeverSetUp() {
-	if !c.setUp.Load() {
-		_ = c.Close()
-	}
 }

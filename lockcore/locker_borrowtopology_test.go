@@ -105,8 +105,14 @@ func TestBorrowedClusterOfOneServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "the cluster to stand", func() bool { return strings.Contains(server.ClusterInfo(background).Val(), "cluster_state:ok") })
+	var fromNewClient atomic.Int64
 	c, whole, servers := watchedCluster(t, &redis.ClusterOptions{
-		Addrs:               []string{addr},
+		Addrs: []string{addr},
+		NewClient: func(o *redis.Options) *redis.Client {
+			c := redis.NewClient(o)
+			c.AddHook(countingScripts(&fromNewClient))
+			return c
+		},
 		CredentialsProvider: func() (string, string) { return "", "pw" },
 		Dialer: func(ctx context.Context, network, to string) (net.Conn, error) {
 			if to != addr {
@@ -118,8 +124,8 @@ func TestBorrowedClusterOfOneServer(t *testing.T) {
 	})
 	d, l := openOne(t, "redis+cluster://:pw@"+addr), borrowing(t, c)
 	k := d.acquire(l, "job", lockcore.WithWait(0))
-	if whole.Load() != 1 || servers.Load() != 1 {
-		t.Errorf("the hooks saw %d and %d scripts", whole.Load(), servers.Load())
+	if whole.Load() != 1 || servers.Load() != 1 || fromNewClient.Load() != 1 {
+		t.Errorf("the hooks saw %d, %d and %d scripts", whole.Load(), servers.Load(), fromNewClient.Load())
 	}
 	d.handOver(l, k)
 

@@ -151,6 +151,11 @@ func refusesCommand(err error) bool {
 // nodeError wraps an error that concerns the whole node, and returns nil for one about a command or
 // key.
 func nodeError(err error) error {
+	// go-redis gives each command the error of the connection's setup, such as a missing database.
+	_, inSetup := errors.AsType[*node.StageError](err)
+	if inSetup {
+		return failure(err)
+	}
 	switch node.Classify(err) {
 	case node.Unreachable, node.TimedOut, node.Unauthorized, node.NotServing, node.Canceled:
 		return failure(err)
@@ -258,7 +263,6 @@ func (p *probe) exchange(ctx context.Context, c *cost, b *batch) (sent, received
 		}
 	}
 	if whole != nil && !commandFailed {
-		// The connection setup failed. go-redis reports that for the pipeline, and not in its commands.
 		return sent, received, failure(whole)
 	}
 	if !connected {

@@ -76,31 +76,31 @@ func (n *Node) borrowServer(t target, o Options) *Node {
 	s := newNode(t, o)
 	s.lender = n.lender
 	o.Dialer = s.noting(s.lentDialer())
-	spare := s.newClient(serverOptions(t, o, nil))
-	l := &loan{server: s, spare: hooksOf(spare), pause: shortestPause}
-	s.borrow(s.view(spare), l.send)
+	spare := s.borrowPool(s.newClient(serverOptions(t, o, nil)))
+	l := &loan{server: s, spare: spare, pause: shortestPause}
+	s.borrowFront(spare, l.send)
 	return s
 }
 
 // loan finds the program's client of one server of a cluster.
 type loan struct {
 	server *Node
-	spare  relay
+	spare  *borrowedPool
 
 	mu      sync.Mutex
-	found   relay         // nil while the program's client does not know the server
+	found   sender        // nil while the program's client does not know the server
 	looking chan struct{} // closed when the search that is under way is over
 	began   time.Time     // of the last search
 	pause   time.Duration // from one search to the next
 }
 
-func (l *loan) send(ctx context.Context, r request, next sender) error {
+func (l *loan) send(ctx context.Context, r request) error {
 	for _, cmd := range r.cmds {
 		key, ok := scriptKey(cmd)
 		if !ok {
 			continue
 		}
-		err := l.way(ctx, key)(ctx, r, next)
+		err := l.way(ctx, key)(ctx, r)
 		if !errors.Is(err, redis.ErrClosed) {
 			return err
 		}
@@ -110,14 +110,14 @@ func (l *loan) send(ctx context.Context, r request, next sender) error {
 		l.found = nil
 		l.began = time.Time{}
 		l.mu.Unlock()
-		return l.way(ctx, key)(ctx, r, next)
+		return l.way(ctx, key)(ctx, r)
 	}
-	return l.spare(ctx, r, next)
+	return l.spare.send(ctx, r)
 }
 
 // way returns how to send a script on a key that this server has. The program's client may
 // have to read its map first, from a server that hangs, so the wait is short.
-func (l *loan) way(ctx context.Context, key string) relay {
+func (l *loan) way(ctx context.Context, key string) sender {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.found == nil && l.looking == nil && time.Since(l.began) >= l.pause {
@@ -138,7 +138,7 @@ func (l *loan) way(ctx context.Context, key string) relay {
 	}
 
 	if l.found == nil {
-		return l.spare
+		return l.spare.send
 	}
 	return l.found
 }
@@ -146,7 +146,7 @@ func (l *loan) way(ctx context.Context, key string) relay {
 // search asks the program's client for the server of a key.
 func (l *loan) search(key string) {
 	s := l.server
-	var found relay
+	var found sender
 	var c *redis.Client
 	err := CatchHugeReply(func() (err error) {
 		c, err = s.lender.MasterForKey(s.life, key)
@@ -155,17 +155,13 @@ func (l *loan) search(key string) {
 
 	switch {
 	case errors.Is(err, redis.ErrClosed):
-		found = func(context.Context, request, sender) error { return err }
+		found = func(context.Context, request) error { return err }
 	case err != nil:
 	case c.Options().Addr == s.addr || c.NodeAddress() == s.addr:
-		view := s.view(c)
-		s.watchStages(view, Single, view.Options().TLSConfig)
-		view.AddHook(hooksOf(c))
-		guardWire(view)
-		found = func(ctx context.Context, r request, _ sender) error { return r.sendBy(ctx, view) }
+		found = s.borrowPool(c).send
 	case strings.HasPrefix(c.Options().Addr, ":"):
 		// The cluster announced no host, so that pool leads to this machine.
-		found = hooksOf(c)
+		found = throughHooks(c, l.spare.sendWithoutHooks)
 	default:
 		s.lender.ReloadState(s.life)
 	}
@@ -176,4 +172,15 @@ func (l *loan) search(key string) {
 	l.found = found
 	l.looking = nil
 	l.pause = min(2*l.pause, longestPause)
+}
+
+// throughHooks leads requests through the hooks that c has at that moment, and then to send.
+// A redis.Conn starts with a copy of them, and takes no connection as long as no command gets past them.
+func throughHooks(c *redis.Client, send sender) sender {
+	return func(ctx context.Context, r request) error {
+		hooks := c.Conn()
+		defer func() { _ = hooks.Close() }()
+		hooks.AddHook(endingIn(r.once().before(send)))
+		return r.sendBy(ctx, hooks)
+	}
 }

@@ -59,18 +59,18 @@ func (o Options) dialer(c *tls.Config) func(ctx context.Context, network, addr s
 	}
 }
 
-// tlsSocket lets go-redis check the socket under a TLS connection before it uses that again.
+// wrappedSocket lets go-redis check the socket under a wrapper, such as TLS, before it uses the connection again.
 // The end of the stream or an unread record, such as close_notify, discards the connection.
-type tlsSocket struct {
+type wrappedSocket struct {
 	net.Conn
 	socket syscall.Conn
 }
 
-func (c tlsSocket) SyscallConn() (syscall.RawConn, error) { return c.socket.SyscallConn() }
+func (c wrappedSocket) SyscallConn() (syscall.RawConn, error) { return c.socket.SyscallConn() }
 
 func withSocket(conn, raw net.Conn) net.Conn {
 	if socket, ok := raw.(syscall.Conn); ok {
-		return tlsSocket{conn, socket}
+		return wrappedSocket{conn, socket}
 	}
 	return conn
 }

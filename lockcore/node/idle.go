@@ -10,18 +10,20 @@ import (
 )
 
 // go-redis checks whether the server has closed a pooled connection only if that is a plain
-// socket. Our own TLS connections show it their socket (tlsSocket). Those of a program's
+// socket. Our own TLS connections show it their socket (wrappedSocket). Those of a program's
 // client cannot, and a lock's command must not be sent twice, so a PING goes first.
 
 // shortestIdleTimeout is the least that a server's timeout setting can be.
 const shortestIdleTimeout = time.Second
 
-// guardWire adds the last hooks to a client that sends on a program's connections.
-func guardWire(client *redis.Client) {
-	client.AddHook(relay(recoverHugeReply))
-	if client.Options().TLSConfig != nil {
-		check := &idleCheck{poolSize: client.Options().PoolSize, used: make(map[poolPlace]time.Time)}
-		client.AddHook(relay(check.send))
+// guardWire returns the last hook for the connections of a program's client with these options.
+func guardWire(o *redis.Options) relay {
+	if o.TLSConfig == nil {
+		return recoverHugeReply
+	}
+	check := &idleCheck{poolSize: o.PoolSize, used: make(map[poolPlace]time.Time)}
+	return func(ctx context.Context, r request, next sender) error {
+		return recoverHugeReply(ctx, r, relay(check.send).before(next))
 	}
 }
 

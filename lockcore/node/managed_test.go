@@ -142,7 +142,9 @@ func TestAHugeLengthIsAnError(t *testing.T) {
 			piped := pipe.Do(t.Context(), "get", "k")
 			_, _ = pipe.Exec(t.Context())
 			for _, err := range []error{piped.Err(), n.Client().Do(t.Context(), "get", "k").Err()} {
-				if node.Classify(err) != node.Unreachable || !strings.Contains(node.Explain(err), "impossible length") {
+				byGoRedis := n.Borrowed() && strings.Contains(node.Explain(err), "invalid bulk length")
+				namesLength := byGoRedis || strings.Contains(node.Explain(err), "impossible length")
+				if node.Classify(err) != node.Unreachable || !namesLength {
 					t.Errorf("%q, borrowed %v: %v", reply, n.Borrowed(), err)
 				}
 			}

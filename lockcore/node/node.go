@@ -199,12 +199,12 @@ func open(t target, o Options) *Node {
 	if t.network == "tcp" {
 		o.Dialer = n.noting(o.Dialer)
 	}
-	o, connected := n.closingFailedSetups(n.dialing(o, &t), n.connected)
+	o = n.dialing(o, &t).limitingReplies()
 	if t.topology == Cluster {
 		n.cluster = newCluster(n)
-		n.client = n.cluster.connect(t, o, connected)
+		n.client = n.cluster.connect(t, o, n.connected)
 	} else {
-		n.client = connect(t, o, connected)
+		n.client = connect(t, o, n.connected)
 	}
 	if s := NewSecrets(t.username, t.password, o.SentinelUsername, o.SentinelPassword).With(t.source, o.SentinelPasswordSource); !s.None() {
 		n.client.AddHook(redaction{s, t.source})
@@ -262,10 +262,9 @@ func serverOptions(t target, o Options, connected func(context.Context, *redis.C
 	}
 }
 
-// noMaintenance disables maintenance notifications. Without an endpoint type,
-// go-redis 9.22 would still resolve the host name to choose one.
+// noMaintenance disables maintenance notifications.
 func noMaintenance() *maintnotifications.Config {
-	return &maintnotifications.Config{Mode: maintnotifications.ModeDisabled, EndpointType: maintnotifications.EndpointTypeNone}
+	return &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 }
 
 // pipelinePool is go-redis' PipelinePoolSize.
@@ -405,10 +404,7 @@ func (n *Node) Close() error {
 		n.cluster.stop()
 		defer n.cluster.readings.Wait() // which end with the connections
 	}
-	var err error
-	if !n.borrowed || n.lender != nil { // else the pool is the program's
-		err = n.client.Close()
-	}
+	err := n.client.Close()
 	for _, s := range servers {
 		err = oneline.Join(err, s.Close())
 	}

@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"net"
 	"runtime"
 	"strings"
 )
 
-// go-redis 9.22 allocates whatever length a reply announces, so a broken proxy can make it
-// panic or run out of memory.
+// go-redis allocates as many elements as a reply announces, so a broken proxy can
+// make it panic or run out of memory.
 
 // The first limit is the default proto-max-bulk-len of Redis.
 const maxStringLength, maxElements = 512 << 20, 1 << 24
@@ -67,6 +68,33 @@ func (l *replyLimits) check(b []byte) error {
 		}
 	}
 	return nil
+}
+
+// limitingReplies returns options whose dialer checks the replies on each connection.
+func (o Options) limitingReplies() Options {
+	dial := o.Dialer
+	o.Dialer = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return withSocket(&limitedConn{Conn: conn}, conn), nil
+	}
+	return o
+}
+
+type limitedConn struct {
+	net.Conn
+	limits replyLimits
+}
+
+func (c *limitedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if err := c.limits.check(b[:n]); err != nil {
+		_ = c.Close() // a subscription would read on
+		return 0, err
+	}
+	return n, err
 }
 
 // CatchHugeReply calls read, and returns an error if go-redis panics there at the length that a

@@ -138,8 +138,8 @@ func (n *Node) sentinel(addr string) (*redis.Client, error) {
 	}
 	t := target{topology: Single, network: "tcp", addrs: []string{addr}, username: n.options.SentinelUsername, password: n.options.SentinelPassword, tls: n.target.tls}
 	t.source, t.insecure = n.options.SentinelPasswordSource, n.target.insecure
-	o, connected := n.closingFailedSetups(n.dialing(n.options, &t), n.introduce)
-	c := redis.NewClient(serverOptions(t, o, connected))
+	o := n.dialing(n.options, &t).limitingReplies()
+	c := redis.NewClient(serverOptions(t, o, n.introduce))
 	if s := NewSecrets(t.username, t.password).With(t.source); !s.None() {
 		c.AddHook(redaction{s, t.source})
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"runtime"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -89,9 +88,6 @@ func TestFailedSetupsCloseTheirConnections(t *testing.T) {
 	}
 	for name, conns := range failed {
 		labtest.Eventually(t, name+": all connections to be closed", func() bool {
-			if name == "failing source" {
-				runtime.GC()
-			}
 			return conns.dialed.Load() > 0 && conns.open.Load() == 0
 		})
 	}
@@ -124,7 +120,6 @@ func TestADroppedConnectionIsClosedInsideItsBubble(t *testing.T) {
 			if tries == 1000 {
 				t.Fatal("the connection stays open")
 			}
-			runtime.GC()
 			time.Sleep(time.Minute) // of the bubble's clock
 		}
 	})
@@ -138,7 +133,7 @@ func TestOpenResolvesNoName(t *testing.T) {
 		lookups.Add(1)
 		return nil, errors.New("no resolver")
 	}}
-	for _, url := range []string{"redis://one.test", "redis+cluster://one.test,two.test"} {
+	for _, url := range []string{"redis://one.test", "redis+cluster://one.test,two.test", "redis+sentinel://one.test/main"} {
 		n, err := node.Open(url, node.Options{})
 		if err != nil {
 			t.Fatal(err)
