@@ -108,8 +108,7 @@ func Client(t testing.TB, n *lab.Node) *redis.Client {
 	return ClientAt(t, n.Addr())
 }
 
-// Broken connections are what these tests are about. go-redis 9.22 does not synchronise
-// access to its logger, so it is set once, before any client exists.
+// Broken connections are what these tests are about, and go-redis would log each one.
 func init() { logging.Disable() }
 
 // ClientAt is [Client] for a server that is no lab's.
