@@ -19,7 +19,8 @@ func (l *Libraries) Shows(e Entry, d Decoded) bool {
 	}
 
 	hasLockFormat := d.Library != Unknown || len(d.Candidates) > 0 || LockForm(e.Value)
-	return hasLockFormat && !storesSecret(e.Key)
+	mayBeSecret := storesSecret(e.Key) || namesSecret(e.Key) && !hasLockSegment(e.Key)
+	return hasLockFormat && !mayBeSecret
 }
 
 // ForMasking returns the libraries that decide whether a key's value is shown, and whether they differ from l. A glob
@@ -49,8 +50,7 @@ func NameInMasked(key, value, parsed string) string {
 	isPartOfValue := name != unwrapped(value)
 	host, _ := process(name)
 	isProcess := host != "" && LockForm(host) && strings.ContainsAny(name, ":@")
-	mayBePassword := namesSecret(key) || cluesOfName(key).has(saysSecret)
-	if isPartOfValue || isProcess || !mayBePassword {
+	if isPartOfValue || isProcess || !mayStorePassword(key) {
 		return name
 	}
 	return ""
@@ -61,6 +61,8 @@ var (
 		"salt pepper hmac signing bearer jwt otp totp pin dsn cookie csrf xsrf session sessions sess sid " +
 		"accesskey privatekey authkey accesstoken refreshtoken authtoken apitoken sessionid")
 	leaseWords = vocabularyOf("lease leases")
+	// jobWords lacks words such as deploy and backup, which describe secrets as often: deploy:key.
+	jobWords = vocabularyOf("job jobs task tasks cron cronjob")
 )
 
 // NamesCredential reports whether a name says that its value is a secret. Unlike [NamedLikeSecret] it ignores mere
@@ -71,34 +73,66 @@ func NamesCredential(key string) bool {
 
 // storesSecret reports a key whose value may be a secret in a lock's form: an API key can be a UUID.
 func storesSecret(key string) bool {
-	return namesSecret(key) && (!guardsSomething(key) || hasWordOf(key, leaseWords)) // secrets have leases too
+	if !namesSecret(key) {
+		return false
+	}
+	return !guardsSomething(key) || endsInSecret(key) || hasWordOf(key, leaseWords) // secrets have leases too
 }
 
 // guardsSomething reports whether the other words of a name say what is locked, and not what the value is.
 func guardsSomething(key string) bool { return cluesOfName(key).has(saysLock | saysRunning) }
 
-// secretNouns are a secret in any context, unlike key or pass.
-var secretNouns = []string{"vault", "secret", "credential", "password", "passwd", "apikey"}
+// hasLockSegment reports a lock word that is a whole segment. In smart_lock it may only be part of a product's name.
+func hasLockSegment(key string) bool {
+	return slices.ContainsFunc(segmentsOf(key), func(segment string) bool {
+		return clueWords()[strings.ToLower(segment)].has(saysLock | saysRunning)
+	})
+}
 
-// namesSecret reports whether a name has one of secretNouns as a word, or in a compound such as dbpassword or
-// secretkey. secretary and passwordless do not count.
+// secretNouns are a secret in any context, unlike key or pass.
+var secretNouns = []string{"vault", "secret", "credential", "passw", "api_key", "apikey"}
+
+// namesSecret reports whether a name has one of secretNouns, also in a compound such as secretaccesskey.
 func namesSecret(key string) bool {
-	previous := ""
+	key = strings.ReplaceAll(strings.ToLower(key), "secretary", "")
+	return slices.ContainsFunc(secretNouns, func(noun string) bool { return strings.Contains(key, noun) })
+}
+
+// endsInSecret reports whether the last word of a name stands for a secret.
+func endsInSecret(key string) bool {
+	word := lastWordOf(key)
+	return (namesSecret(word) || credentialWords.has(word)) && !guardsSomething(word)
+}
+
+// mayStorePassword reports whether a value that reads as a holder's name, such as hunter-2, may be a secret.
+func mayStorePassword(key string) bool {
+	if namesSecret(key) || cluesOfName(key).has(saysSecret) {
+		return true
+	}
+	return (NamesCredential(key) || NamedLikeSecret(key)) && !namesJob(key)
+}
+
+// namesJob reports a name that stands for work, such as jobs:key_rotation, and not for a job's secret, as jobs:db:pass.
+func namesJob(key string) bool {
+	endsLikeSecret := func(segment string) bool {
+		word := lastWordOf(segment)
+		isActivity := strings.EqualFold(word, "signing")
+		return !isActivity && (credentialWords.has(word) || NamedLikeSecret(word))
+	}
+	return hasWordOf(key, jobWords) && !slices.ContainsFunc(segmentsOf(key), endsLikeSecret)
+}
+
+func segmentsOf(key string) []string {
+	return strings.FieldsFunc(key, func(r rune) bool { return r == ':' || r == '/' })
+}
+
+// lastWordOf skips the numbers and marks at the end of a name.
+func lastWordOf(key string) string {
+	last := ""
 	for word := range wordsOf(key) {
-		word = strings.TrimSuffix(strings.ToLower(word), "s")
-		if word == "key" && strings.HasSuffix(previous, "api") {
-			return true
-		}
-		if word != "_" {
-			previous = word
-		}
-		for _, tail := range [...]string{"", "key", "token", "hash", "id"} {
-			stem, hasTail := strings.CutSuffix(word, tail)
-			endsStem := func(noun string) bool { return strings.HasSuffix(stem, noun) }
-			if hasTail && slices.ContainsFunc(secretNouns, endsStem) {
-				return true
-			}
+		if isLetter(word[0]) {
+			last = word
 		}
 	}
-	return false
+	return last
 }

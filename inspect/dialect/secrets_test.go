@@ -2,17 +2,35 @@ package dialect
 
 import "testing"
 
-func TestTheWordsOfANameAreMatchedAsWords(t *testing.T) {
+func TestWhichNamesStandForACredential(t *testing.T) {
 	for key, want := range map[string]bool{
 		"billing:api_key": true, "billing:apiKey": true, "openapi_keys:7": true, "STRIPE_APIKEY": true,
 		"dbpassword": true, "app:secretkey": true, "app:clientSecret": true, "db:passwd": true, "Credentials:db": true,
 		"vault:lease:db": true, "secrets:dbLease": true, "jobs:signing": true,
+		"aws:secretaccesskey": true, "app:secretkeybase": true, "app:secretstore:db": true, "db:passwort": true,
+		"passwordless:4": true, "cards:vaulted": true, "lock-service:api_key": true, "smart_lock:42:secret": true,
 
 		"app:lock:release:secrets-service": false, "app:lock:password_reset:9": false, "vault:sync:running": false,
-		"jobs:secretary:4": false, "jobs:passwordless:4": false, "jobs:vaulted": false, "api:keyword:4": false,
+		"jobs:secretary:4": false, "secretlock:4": false, "api:keyword:4": false,
 	} {
 		if NamesCredential(key) != want {
 			t.Errorf("%s names a credential: %v", key, !want)
+		}
+	}
+}
+
+func TestAUUIDUnderASecretsNameIsShownOnlyForItsLock(t *testing.T) {
+	for key, want := range map[string]bool{
+		"lock-service:api_key": false, "lock-service:api_key:prod": false, "smart_lock:42:secret": false,
+		"door:lock:password": false, "door:lock:password:7": false, "app:lock:secret_access_key": false,
+		"aws:secretaccesskey": false, "app:secretkeybase": false, "app:secretstore:db": false, "db:passwort": false,
+
+		"app:lock:release:secrets-service": true, "app:lock:password_reset:9": true, "vault:sync:running": true,
+	} {
+		var of Libraries
+		d, _ := of.Recognise(Text(key, vRandomUUID))
+		if of.Shows(Text(key, vRandomUUID), d) != want {
+			t.Errorf("%s is shown: %v", key, !want)
 		}
 	}
 }
@@ -46,6 +64,14 @@ func TestAMaskedValueKeepsANameThatIsNotTheSecret(t *testing.T) {
 		{"db-password", `"summer-2024"`, ""},
 		{"credentials:db", "hunter:4711", ""},
 		{"session:7", "hunter-2", ""},
+		{"db:pass", "hunter-2", ""},
+		{"db:rootpass", "hunter-2", ""},
+		{"stripe:key", "sk-live-42", ""},
+		{"deploy:key_prod", "sk-live-42", ""},
+		{"jobs:db:pass", "hunter-2", ""},
+		{"jobs:stripe_key:prod", "sk-live-42", ""},
+		{"jobs:key_rotation", "web-3", "web-3"},
+		{"jobs:second_pass", "web-3:" + vRandomUUID, "web-3"},
 	} {
 		d, _ := Recognise(Text(c.key, c.value))
 		got := NameInMasked(c.key, c.value, d.Holders[0].Owner)
