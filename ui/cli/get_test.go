@@ -242,7 +242,8 @@ func TestGetShowsTheTokenThatReleasesALockClassifiedAsData(t *testing.T) {
 	s := newSite(t, lab.Process, 1)
 	s.do([]int{1}, "SET", key, token, "EX", 9000)
 	hash := dialect.Mask(token)
-	wantPhrases(t, s.run("get", key).out, "DATA", "token "+hash)
+	wantPhrases(t, s.run("get", key).out, "DATA", "token "+token)
+	wantPhrases(t, s.getOnTerminal(key).out, "DATA", "token "+hash)
 	wantCode(t, s.run("release", key, "--token", hash), exit.OK)
 	wantCode(t, s.run("get", key), exit.NotThere)
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
+
 	"dlock/demo/lab"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
@@ -17,7 +19,16 @@ import (
 	"dlock/ui/tui"
 )
 
-func TestOnlyTheJSONOfGetHasTheValueOfAPossibleLock(t *testing.T) {
+// getOnTerminal returns what get shows to a person.
+func (s *site) getOnTerminal(key string) ending {
+	var out, errs strings.Builder
+	p := newProgram(append(s.env(), "TERM=xterm", "NO_COLOR=1"), strings.NewReader(""), &out, &errs)
+	p.Terminal = func(stream any) (int, bool) { return 120, stream == any(&out) }
+	code := p.main(s.t.Context(), []string{"get", key})
+	return ending{code: code, out: ansi.Strip(out.String()), err: errs.String()}
+}
+
+func TestOnlyAScriptGetsTheValueOfAPossibleLock(t *testing.T) {
 	t.Parallel()
 	const secret = "3d138b8f04a5c97e61b20040ec5c19"
 	s, hash := newSite(t, lab.Process, 1), dialect.Mask(secret)
@@ -59,7 +70,7 @@ func TestOnlyTheJSONOfGetHasTheValueOfAPossibleLock(t *testing.T) {
 	for name, shown := range map[string]string{
 		"json":      s.run("ls", "--all", "-o", "json").out,
 		"wide":      s.run("ls", "--all", "-o", "wide").out,
-		"get":       s.run("get", "api_key:2").out,
+		"get":       s.getOnTerminal("api_key:2").out,
 		"recording": contentOf(t, recording),
 		"audit":     contentOf(t, audit),
 	} {
@@ -68,6 +79,7 @@ func TestOnlyTheJSONOfGetHasTheValueOfAPossibleLock(t *testing.T) {
 		}
 	}
 	wantPhrases(t, s.run("get", "api_key:2", "-o", "json").out, secret)
+	wantPhrases(t, s.run("get", "api_key:2").out, "token "+secret)
 	wantCode(t, s.run("release", "api_key:2", "--token", dialect.Mask("another value")), exit.NotThere)
 	for key, token := range map[string]string{"api_key:2": secret, "api_key:3": hash} {
 		wantCode(t, s.run("release", key, "--token", token), exit.OK)
@@ -169,7 +181,8 @@ func TestWhyGetAndTheViewMaskTheSameValues(t *testing.T) {
 			if c.isMasked || strings.Contains(why.out, "--token") {
 				wantOnEitherStream(t, why, want...)
 			}
-			wantOnEitherStream(t, s.run("get", key), want...)
+			wantOnEitherStream(t, s.getOnTerminal(key), want...)
+			wantOnEitherStream(t, s.run("get", key), "token "+c.value, "!masked")
 			l := s.firstSnapshot("--all")[key]
 			if l == nil || l.Owners[0].Token != token {
 				t.Errorf("the view has %+v, want the token %s", l, token)
@@ -182,13 +195,13 @@ func TestGetNamesTheHolderOfAMaskedValue(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, lab.Process, 1)
 	s.do([]int{1}, "SET", "jobs:signing", "worker-7:"+uniqueToken, "EX", 3600)
-	wantOnEitherStream(t, s.run("get", "jobs:signing"), "holder worker-7", "token sha256:", "-o json shows it")
+	wantOnEitherStream(t, s.getOnTerminal("jobs:signing"), "holder worker-7", "token sha256:", "-o json shows it")
 
 	// A mask would hide nothing of a value that is only that name, but a password can look like one.
 	s.do([]int{1}, "SET", "nightly", "worker-7", "EX", 3600)
-	wantOnEitherStream(t, s.run("get", "nightly"), "token worker-7", "!masked")
+	wantOnEitherStream(t, s.getOnTerminal("nightly"), "token worker-7", "!masked")
 	s.do([]int{1}, "SET", "db-password", "worker-7", "EX", 3600)
-	wantOnEitherStream(t, s.run("get", "db-password"), "token sha256:", "!worker-7")
+	wantOnEitherStream(t, s.getOnTerminal("db-password"), "token sha256:", "!worker-7")
 }
 
 func TestGetShowsTheTokenOfARedlockUnderAnyName(t *testing.T) {
@@ -196,7 +209,7 @@ func TestGetShowsTheTokenOfARedlockUnderAnyName(t *testing.T) {
 	s := newSite(t, lab.Process, 3)
 	s.do([]int{1, 2}, "SET", "orders:42", uniqueToken, "EX", 300)
 	s.do([]int{3}, "SET", "orders:42", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 300)
-	wantOnEitherStream(t, s.run("get", "orders:42"), uniqueToken, "!sha256:")
+	wantOnEitherStream(t, s.getOnTerminal("orders:42"), uniqueToken, "!sha256:")
 }
 
 func TestGetMasksTheItemsOfACollectionAsWhyDoes(t *testing.T) {
@@ -204,8 +217,9 @@ func TestGetMasksTheItemsOfACollectionAsWhyDoes(t *testing.T) {
 	s := newSite(t, lab.Process, 1)
 	s.do([]int{1}, "RPUSH", "lock:queue", "job-17")
 	s.do([]int{1}, "RPUSH", "lock:tokens", "job-17")
-	for _, command := range [][]string{{"get"}, {"why", "--for", "1s"}} {
-		wantOnEitherStream(t, s.run(append(command, "lock:queue")...), "job-17")
-		wantOnEitherStream(t, s.run(append(command, "lock:tokens")...), dialect.Mask("job-17"), "!job-17")
+	why := func(key string) ending { return s.run("why", key, "--for", "1s") }
+	for _, show := range []func(string) ending{s.getOnTerminal, why} {
+		wantOnEitherStream(t, show("lock:queue"), "job-17")
+		wantOnEitherStream(t, show("lock:tokens"), dialect.Mask("job-17"), "!job-17")
 	}
 }
