@@ -2,6 +2,7 @@ package releasecmd
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"dlock/inspect"
@@ -16,15 +17,24 @@ import (
 
 // traceOwner looks for the owner's name in commands until stop is called, which returns the traced time. A poll learns
 // a key's name one round trip before it reads the value, so it never sees the holder of a shorter job.
-func (w *watcher) traceOwner(ctx context.Context, watch *release.Watch) (stop func() time.Duration) {
+// sampled is closed at the first sample, and is nil if no trace is attempted.
+func (w *watcher) traceOwner(
+	ctx context.Context, watch *release.Watch,
+) (sampled <-chan struct{}, stop func() time.Duration) {
 	if !watch.OwnerIsInDoubt() || w.nodes.Nodes == nil || w.f.WhyNoMonitor() != "" {
-		return func() time.Duration { return 0 }
+		return nil, func() time.Duration { return 0 }
 	}
 	trace := watch.Trace(w.ownerName(), typed.Word(w.owner))
+	first := make(chan struct{})
+	noteSample := sync.OnceFunc(func() { close(first) })
+	add := func(sample string) {
+		trace.Add(sample)
+		noteSample()
+	}
 	tracing, cancel := context.WithCancel(ctx)
 	traced := make(chan time.Duration, 1)
-	go func() { traced <- who.FollowOutput(tracing, w.nodes.Nodes, w.nodes, trace.Add) }()
-	return func() time.Duration {
+	go func() { traced <- who.FollowOutput(tracing, w.nodes.Nodes, w.nodes, add) }()
+	return first, func() time.Duration {
 		cancel()
 		return <-traced
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dlock/inspect"
@@ -15,8 +16,10 @@ import (
 const (
 	// newHoldsInterval is the time between two polls for the owner's new holds. A shorter hold can be missed.
 	newHoldsInterval = 250 * time.Millisecond
-	// maxPolledLocks bounds the memory of those polls, which keep the locks of all owners beside those of the list.
+	// maxPolledLocks bounds the memory of those polls, which keep the locks of all owners.
 	maxPolledLocks = 100_000
+	// firstSampleWait is how long the polls of a long list wait for a trace, which the server may refuse.
+	firstSampleWait = 3 * time.Second
 )
 
 // pollOwned is [watcher.poll] for a search by owner. It also looks for the acquisitions that those reads cannot show.
@@ -45,8 +48,8 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 			watch.Written(g, w.nodes.Written(ctx, g), w.f.Now())
 		}
 	}
-	stopTrace := w.traceOwner(ctx, watch)
-	stopPolls := w.pollNewHolds(ctx, watch, listed, &found)
+	sampled, stopTrace := w.traceOwner(ctx, watch)
+	stopPolls := w.pollNewHolds(ctx, watch, listed, &found, sampled)
 	w.poll(ctx, watch, noteActivity)
 	gap := stopPolls()
 	traced := stopTrace()
@@ -87,11 +90,12 @@ func (n *newHolds) passTo(watch *release.Watch) {
 // stop returns the longest gap in the polls, or 0 if there were none.
 func (w *watcher) pollNewHolds(
 	ctx context.Context, watch *release.Watch, listed map[string]*inspect.Lock, found *newHolds,
+	sampled <-chan struct{},
 ) (stop func() time.Duration) {
 	if !watch.OwnerIsInDoubt() || w.nodes.Nodes == nil {
 		return func() time.Duration { return 0 }
 	}
-	if w.locksRead+len(listed) > maxPolledLocks {
+	if w.locksRead > maxPolledLocks {
 		w.f.Warnf("%s are too many to poll, so the holder's short jobs can go unnoticed; narrow --match",
 			output.Count(w.locksRead, "lock"))
 		return func() time.Duration { return 0 }
@@ -110,15 +114,40 @@ func (w *watcher) pollNewHolds(
 	polling, cancel := context.WithCancel(ctx)
 	var poller sync.WaitGroup
 	w.nodes.SetInterval(newHoldsInterval)
-	poller.Go(func() { _ = w.nodes.Watch(polling, collect) }) // it ends only with its context
+	var isPolling atomic.Bool
+	poller.Go(func() {
+		if needsPolls(polling, w.locksRead+len(listed), sampled) {
+			isPolling.Store(true)
+			_ = w.nodes.Watch(polling, collect) // it ends only with its context
+		}
+	})
 	return func() time.Duration {
-		if w.dryRun {
+		if w.dryRun && isPolling.Load() {
 			w.carryOverIdleTimes(ctx, watch, listed)
 		}
 		cancel()
 		poller.Wait()
+		if !isPolling.Load() {
+			return 0
+		}
 		gaps.advance(w.f.Now())
 		return gaps.longest
+	}
+}
+
+// needsPolls is false if a running trace can save the memory of the polls. locksKept counts their locks and those of
+// the list. Without a trace only the polls see new jobs, which matters more than memory.
+func needsPolls(ctx context.Context, locksKept int, sampled <-chan struct{}) bool {
+	if locksKept <= maxPolledLocks || sampled == nil {
+		return true
+	}
+	select {
+	case <-sampled:
+		return false
+	case <-ctx.Done():
+		return false
+	case <-time.After(firstSampleWait):
+		return true
 	}
 }
 
