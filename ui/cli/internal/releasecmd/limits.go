@@ -50,6 +50,16 @@ func (m *memoryLimit) restore() {
 // lockLimit is how many locks one release takes, if each is read from so many nodes.
 func lockLimit(nodes int) int { return min(maxLocks, maxCopies/max(1, nodes)) }
 
+// checkNamedKeys refuses more keys than the limit, before they are read. A cluster counts as one node.
+func checkNamedKeys(keys, nodes int) error {
+	limit := lockLimit(nodes)
+	if keys <= limit {
+		return nil
+	}
+	return exit.Errorf(exit.Refused, "%d keys are more than the %d that one release takes, so nothing was sent; "+
+		"name fewer at a time, as with xargs -n", keys, limit)
+}
+
 // tooMany is the error for a search that has selected more locks than the limit.
 func tooMany(limit int, globs []string) error {
 	advice := "split the work with a narrower --match"
