@@ -120,11 +120,19 @@ var searchGoesOn = "dlock now finishes the scan of lock names, within " + diagno
 func searchProgress(s *diagnosis.Survey) string {
 	activity := "Watching the locks found"
 	if s.AwaitsLockNames() {
-		activity = fmt.Sprintf("Scanning lock names (%d%%)", s.LockNamesPercent())
+		activity = fmt.Sprintf("Scanning %s (%d%%)", leastScannedNames(s), s.LockNamesPercent())
 	}
 	return fmt.Sprintf("%s, %s of up to %s: %s. Ctrl+C stops.", activity,
 		text.Duration(s.Elapsed().Truncate(time.Second)), diagnosis.Duration(longestSearch),
 		output.Count(s.Count(), "problem"))
+}
+
+// leastScannedNames says what the percentage of the search is of, since the first answer may give several.
+func leastScannedNames(s *diagnosis.Survey) string {
+	if s.Scan.MatchPercent < s.Scan.LockNamesPercent {
+		return "matching keys"
+	}
+	return `names with "lock"`
 }
 
 // searchResult says how the search has ended, and introduces the second answer if there is one.
@@ -137,6 +145,9 @@ func searchResult(s *diagnosis.Survey, hasNews bool) text.Safe {
 	}
 	if hasNews {
 		return end + " The answer is now:"
+	}
+	if s.Interrupted && percent == 100 {
+		return end + " dlock was interrupted before it had checked all the locks found."
 	}
 	return end + " It found no further lock that may be stuck."
 }

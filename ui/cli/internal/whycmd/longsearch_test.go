@@ -126,3 +126,44 @@ func TestTheStepAfterAnUnfinishedScanFinishesIt(t *testing.T) {
 		t.Errorf("with an unusual suspect:\n%s", unusual)
 	}
 }
+
+func TestTheAnswerAfterTheSearchSaysWhichScanDidNotFinish(t *testing.T) {
+	s := searchSurvey(new(longSearch), 35, 100, nil)
+	if !strings.Contains(string(s.Headline()), "the scan of all keys did not finish, only that of lock names") {
+		t.Error(s.Headline())
+	}
+}
+
+func TestTheProgressSaysWhatItsPercentageIsOf(t *testing.T) {
+	for matchPercent, want := range map[int]string{70: `names with "lock" (52%)`, 40: "matching keys (40%)"} {
+		s := searchSurvey(new(longSearch), 21, 52, nil)
+		s.Scan.MatchPercent = matchPercent
+		got := searchProgress(s)
+		if !strings.Contains(got, want) || len(got) >= 80 {
+			t.Errorf("want %q in one line, got %q", want, got)
+		}
+	}
+}
+
+func TestAnInterruptedWatchOfTheLocksFoundDoesNotReassure(t *testing.T) {
+	s := searchSurvey(new(longSearch), 35, 100, nil)
+	s.Interrupted = true
+	got := string(searchResult(s, false))
+	if strings.Contains(got, "no further lock") || !strings.Contains(got, "interrupted") {
+		t.Error(got)
+	}
+}
+
+func TestARunOfOnePollGivesNoDuration(t *testing.T) {
+	for want, run := range map[string]diagnosis.Run{
+		"interrupted after its first poll": {Began: now, Interrupted: true},
+		"anything after the first poll":    {Began: now, Stalled: true},
+	} {
+		scene := diagnosistest.New()
+		s := diagnosis.NewSurvey(scene.Snapshot, run, scene.Assess)
+		got := strings.Join(strings.Fields(screen(s)), " ")
+		if !strings.Contains(got, want) || !strings.Contains(got, ", once") || strings.Contains(got, "0.00ms") {
+			t.Errorf("want %q in: %s", want, got)
+		}
+	}
+}
