@@ -59,7 +59,7 @@ func TestNoTroubleNeedsEvidence(t *testing.T) {
 			if hidden > 0 && strings.HasPrefix(head, "NO ") {
 				head = "NO ALERTS"
 			}
-			if string(r.Head.Label) != head || strings.HasPrefix(string(r.Do.Text), "No action needed") != (head == "NO PROBLEMS") {
+			if string(r.Head.Label) != head || strings.HasPrefix(string(r.Do.Text), "No action needed") {
 				t.Errorf("%s: want %s, got %v", name, head, r)
 			}
 			for _, want := range c.says {
@@ -156,6 +156,24 @@ func TestTheSummaryOfADatabaseRefersToWhyForLockTables(t *testing.T) {
 		r := Briefing{Snapshot: &s, Now: now}.OfAll(Census{Locks: 1}, LossOf(&s))
 		if strings.Contains(string(r.Do.Text), "dlock why") != hasTables || (r.Level == LevelClear) == hasTables {
 			t.Errorf("%s: %v", store, r)
+		}
+	}
+}
+
+func TestTheActionStaysWhileShortLocksComeAndGo(t *testing.T) {
+	for offersTrace, want := range map[bool]string{false: string(hangAdvice), true: string(traceOffer)} {
+		l, b := heldOnOneServer()
+		b.Samples = offersTrace
+		b.Snapshot.Scan.Passes = 1
+		b.Snapshot.Target = inspect.Target{Topology: inspect.Single, Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}}}
+		for state, locks := range map[inspect.State]int{inspect.Held: 1, inspect.Expired: 0} {
+			l.State = state
+			c := Census{Locks: locks}
+			c.AddHints(l, 1)
+			got := b.OfAll(c, Loss{}).Do.Text
+			if string(got) != want {
+				t.Errorf("with %d held: %q, want %q", locks, got, want)
+			}
 		}
 	}
 }
