@@ -103,6 +103,17 @@ func (a *App) onMenuKey(k draw.Key) cmd {
 	return a.ask(c.Action)
 }
 
+// leavesFailure reports whether an example failure is on the screen, and the key is one that the demo has for all its
+// screens. The failure itself takes the key that lists the failures.
+func (a *App) leavesFailure(k draw.Key) bool {
+	b := a.keys.lookup(a.view, k.Name)
+	if b == nil || !a.menu.FillsScreen() {
+		return false
+	}
+	isForAllScreens := b.group == groupDemo && b.in == 0
+	return isForAllScreens && b.name != "failures" || b.name == "demo"
+}
+
 // ask asks something of the demo, which may take a while.
 func (a *App) ask(w demoview.Action) cmd {
 	to := words.Prose(string(w.Mode) + w.Scenario)

@@ -109,3 +109,25 @@ func TestHelpOpensOnEveryDemoScreenBelowItsHeader(t *testing.T) {
 		}
 	}
 }
+
+func TestTheKeysOfTheDemoWorkInAnExampleFailure(t *testing.T) {
+	for key, want := range map[string]struct{ did, shown string }{
+		"b": {did: "stuck holder", shown: "esc demo"},
+		"n": {did: "sale none false"},
+		"F": {shown: "heal all"},
+		"m": {shown: "Modes"},
+		"c": {shown: "Example failures and their fixes"},
+		"5": {shown: "to get a lock stuck"},
+	} {
+		s, l := demoScreen(t, 80, 24, demoWell())
+		s.press("c", "2")
+		s.mustShow("Step 1 of 3")
+		l.did = nil
+		s.press(key)
+		s.mustShow(want.shown)
+		s.mustNotShow("Step 1 of 3")
+		if !strings.HasPrefix(strings.Join(l.did, ", "), want.did) {
+			t.Errorf("%s did %q, want %q", key, l.did, want.did)
+		}
+	}
+}

@@ -104,8 +104,7 @@ func (m *Menu) onFailureKey(k draw.Key) MenuResult {
 	}
 	switch k.Name {
 	case "esc", "c", "q":
-		r.leave()
-		m.failure = nil
+		m.LeaveFailure()
 		return MenuResult{Closed: k.Name == "q"}
 	case "r":
 		return start(r.WithFix)
@@ -121,6 +120,12 @@ func (m *Menu) onFailureKey(k draw.Key) MenuResult {
 		move(len(r.trace.Steps), true)
 	}
 	return MenuResult{}
+}
+
+// LeaveFailure ends the example failure that fills the screen.
+func (m *Menu) LeaveFailure() {
+	m.failure.leave()
+	m.failure = nil
 }
 
 // render fills the whole screen.

@@ -58,6 +58,11 @@ func (g StuckGuide) sentences() (facts, steps []text.Safe) {
 	worker := words.Name(s.Worker)
 	ttl := text.Duration(s.TTL)
 	switch {
+	case s.Since.IsZero() && g.workersLackQuorum():
+		return []text.Safe{"No worker can acquire a lock without a quorum."}, []text.Safe{
+			"Press F to restore the nodes. A worker then crashes with a lock.",
+			"No quorum. Press F to restore the nodes.",
+		}
 	case s.Since.IsZero(), s.Held() && g.AwaitsRefresh:
 		return []text.Safe{"A worker is about to acquire a lock with a TTL of " + ttl + "."},
 			[]text.Safe{"Wait for it to crash with that lock."}
@@ -104,6 +109,15 @@ func (g StuckGuide) lacksQuorum() bool {
 	voters := g.Status.Voters()
 	up := slices.DeleteFunc(slices.Clone(voters), func(n lab.Status) bool { return n.State != lab.Up })
 	return len(up) <= len(voters)/2
+}
+
+// workersLackQuorum reports whether the workers reach too few nodes to acquire a lock.
+func (g StuckGuide) workersLackQuorum() bool {
+	voters := g.Status.Voters()
+	reachable := slices.DeleteFunc(slices.Clone(voters), func(n lab.Status) bool {
+		return n.State != lab.Up || active(g.Status, "cut", n.Name)
+	})
+	return len(reachable) <= len(voters)/2
 }
 
 // lesson is what the way in which the lock ended means for real locks. It also explains why the dead worker's name
@@ -184,7 +198,8 @@ func (g StuckGuide) secondTerminal(sc *screen.Context) (lines []string) {
 
 // NoStuckLock is why no lock can get stuck in the present mode, or "".
 func (v *View) NoStuckLock() text.Safe {
-	return fn.OnlyIf(!v.Latest.Mode.CanGetStuck(), "needs dlock's own lock; press "+modeKeys(demo.Redlock)+" first")
+	reason := "a stuck lock needs a mode such as redlock; press " + modeKeys(demo.Redlock) + " first"
+	return fn.OnlyIf(!v.Latest.Mode.CanGetStuck(), reason)
 }
 
 // isStuckVisit reports whether the worker's death in this visit has left the stuck lock.
