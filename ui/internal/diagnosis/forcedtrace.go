@@ -1,6 +1,8 @@
 package diagnosis
 
 import (
+	"slices"
+
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -18,18 +20,25 @@ func (w Writer) whoCommand(globs []string, length string) []text.Safe {
 	return w.command("who", globs, "--for", length)
 }
 
-// withForcedTrace adds the way to trace to the gap that the missing trace has left.
-func (s *Survey) withForcedTrace(w Writer, gap Gap) Gap {
+// withForcedTrace adds the way to trace to the gap that the missing trace has left. Only the first command is
+// printed, so it adds none if one of the other gaps has one.
+func (s *Survey) withForcedTrace(w Writer, gap Gap, others []Gap) Gap {
 	if !s.TraceNeedsForce || gap.What == "" {
 		return gap
 	}
+	advice := words.Join(" ", gap.Step.Advice, forcedTraceRisk)
+	if slices.ContainsFunc(others, Gap.hasCommand) {
+		gap.Step = Step{Advice: advice}
+		return gap
+	}
+
 	globs := s.Globs
 	if len(s.Keys) > 0 {
 		globs = []string{asGlob(s.Keys[0])}
 	}
 	gap.Step = Step{
 		Kind:     StepTrace,
-		Advice:   words.Join(" ", gap.Step.Advice, forcedTraceRisk),
+		Advice:   advice,
 		Lead:     "To trace it anyway:",
 		Commands: w.whoCommand(globs, "15s"),
 	}
