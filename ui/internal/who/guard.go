@@ -162,13 +162,15 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	loadIsKnown := now.since(s.usage) <= longestCPUInterval
 
 	err = s.assess(info, s.budget.rate, force)
+	refusal, _ := errors.AsType[*Refusal](err)
+	showsNoPressure := err == nil || refusal != nil && refusal.Cause == Unguarded
 	switch {
 	case force, whyUnsupported(info) != nil:
 	case blocked:
 		return s.stop(stallReason)
 	case dropped:
 		return s.stop("it dropped a sample after over 1 MB of input")
-	case err == nil && !loadIsKnown:
+	case showsNoPressure && !loadIsKnown:
 		if err := sleep(ctx, cpuInterval); err != nil {
 			return err
 		}
@@ -196,10 +198,7 @@ func (g *guards) assess(info serverInfo, rate float64, force bool) error {
 	case info.missingField() != "" && info["redis_version"] == "": // such as the demo's embedded nodes
 		return &Refusal{Risky, "the server is not a full Redis, and does not report its load",
 			", so dlock cannot check that a sample is safe"}
-	case info.missingField() != "":
-		return &Refusal{Unguarded, "the server does not fully report its load and memory",
-			" (its INFO lacks " + info.missingField() + "), so dlock cannot check that a sample is safe"}
-	case limit > 0 && g.longest < shortestSample:
+	case limit > 0 && info.hasNumber("used_memory") && g.longest < shortestSample:
 		freeMB := math.Ceil(max(1, free) / (1 << 20))
 		return &Refusal{Risky, fmt.Sprintf("it is within %.0f MB of maxmemory", freeMB),
 			", so a sample's buffer could cause evictions"}
@@ -210,6 +209,9 @@ func (g *guards) assess(info serverInfo, rate float64, force bool) error {
 		return &Refusal{Risky, "its I/O threads hide how busy it is", ", so dlock cannot check that a sample is safe"}
 	case load > maxCPU:
 		return &Refusal{Risky, fmt.Sprintf("it is %.0f%% busy", min(100, 100*load)), ", and MONITOR slows every command"}
+	case info.missingField() != "": // last, since --force is bad advice for a server under pressure
+		return &Refusal{Unguarded, "the server does not fully report its load and memory",
+			" (its INFO lacks " + info.missingField() + "), so dlock cannot check that a sample is safe"}
 	}
 	return nil
 }

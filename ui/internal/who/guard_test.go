@@ -363,3 +363,21 @@ func TestAPersistentTraceSendsNoMONITORToASaturatedServer(t *testing.T) {
 		t.Errorf("%d refusals, MONITOR was sent %d times: %v", refusals, monitors.Load(), err)
 	}
 }
+
+func TestPressureComesBeforeAMissingField(t *testing.T) {
+	for _, c := range []struct {
+		lacks, changed string
+		cause          Cause
+		reason         string
+	}{
+		{"used_cpu_user", "maxmemory:100000000\nused_memory:99000000", Risky, "of maxmemory"},
+		{"maxmemory", "client_recent_max_input_buffer:2000000", Risky, "over 1 MB"},
+		{"maxmemory", "used_cpu_user:2", Risky, "100% busy"},
+		{"used_memory", "maxmemory:1000000", Unguarded, "lacks used_memory"},
+	} {
+		g := guards{usage: parseInfo(fullInfo + "server_time_usec:1000000\n").usage()}
+		info := parseInfo(fullInfo + "server_time_usec:2000000\n" + c.changed + "\n")
+		delete(info, c.lacks)
+		wantRefusal(t, g.assess(info, 0, false), c.cause, c.reason)
+	}
+}
