@@ -23,6 +23,7 @@ const (
 //
 // The caller adds the locks, and until [Watch.Done] repeats: guard the keys of [Watch.KeysToGuard], read
 // [Watch.Keys], query the guards for writes, and wait for [Watch.Pause]. The guards must also cover the release.
+// Only the time in which the machine was awake counts.
 type Watch struct {
 	Conditions Conditions
 	// SearchEnded is when the search for the locks ended, or zero. Until then nothing looked for an owner's new holds.
@@ -33,10 +34,14 @@ type Watch struct {
 	owner ownerActivity // for [Watch.AddOwned]
 	// lastRestart is when the watch has taken twice as long as first expected. No hold starts again after that.
 	lastRestart time.Time
+	// began is the time of the first hold's read.
+	began time.Time
 	// abandoned counts the connections of guards that have lost one node. They stay open on the others.
 	abandoned float64
 	// available is how many connections the fullest server would have free without the watch.
 	available inspect.Maybe[int]
+	// slept replaces store.Slept in tests.
+	slept func(from, to time.Time) time.Duration
 }
 
 type watched struct {
@@ -47,6 +52,8 @@ type watched struct {
 	// since is when the hold certainly existed. It is zero if its age needs no proof.
 	since, estimated time.Time
 	quietUntil       time.Time
+	// awakeAsOf is the time up to which sleeps have been added to its other times.
+	awakeAsOf time.Time
 	guarding
 	last   *inspect.Lock // the newest read, if the age needs proof
 	readAt time.Time
@@ -135,7 +142,9 @@ func (c Conditions) reuseWait() time.Duration { return min(c.HeldFor, maxRenewal
 func (w *Watch) include(key string, h *watched, at time.Time) {
 	if w.holds == nil {
 		w.holds = make(map[string]*watched)
+		w.began = at
 	}
+	h.awakeAsOf = at
 	w.holds[key] = h
 	w.keys = append(w.keys, key)
 	w.lastRestart = later(w.lastRestart, w.end(h).Add(w.end(h).Sub(at)))
@@ -174,6 +183,7 @@ func (w *Watch) Keys() []string { return w.keysOf(func(*watched) bool { return t
 
 // Read takes a read of the keys that began at a time. It need not have the locks that could not be read.
 func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
+	w.skipSleeps(at)
 	w.ReadPart(locks, at)
 	for _, h := range w.holds {
 		if h.reason == Selected && w.isPending(h) && at.After(w.end(h).Add(readGrace)) {
@@ -194,6 +204,7 @@ func (w *Watch) ReadPart(locks []*inspect.Lock, at time.Time) {
 			continue
 		}
 
+		w.skipSleepsOf(h, at)
 		h.reason = h.compare(w.Conditions, l)
 		h.readAt = at
 		w.NoteAcquisitions([]*inspect.Lock{l}, at)

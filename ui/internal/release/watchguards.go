@@ -100,6 +100,7 @@ func (w *Watch) KeysToGuard() []string {
 
 // GuardBegan takes the guard of those keys, which had begun at a time. It is nil if the store has none.
 func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
+	w.skipSleeps(at)
 	keys := w.KeysToGuard()
 	batch := (len(keys) + inspect.MaxGuarded - 1) / inspect.MaxGuarded
 	for n, key := range keys {
@@ -143,6 +144,7 @@ func (h *watched) stopGuarding(why Reason) {
 // Written takes what one of those guards has seen until now. Unique tokens keep their age if a
 // connection was lost, or if the last read has found a change, which explains the write.
 func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now time.Time) {
+	w.skipSleeps(now)
 	again := make(map[*watched]inspect.Change)
 	isExplained := false
 	for key, change := range changes {
@@ -189,7 +191,7 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 func (w *Watch) restart(h *watched, now time.Time) {
 	h.restarts++
 	switch {
-	case h.restarts > maxRestarts || !now.Before(w.lastRestart):
+	case h.restarts > maxRestarts || !now.Before(w.lastRestart.Add(w.sleptBetween(w.began, now))):
 		h.stopGuarding(h.ifUnguarded)
 	case h.ifUnguarded == Selected:
 	case h.since.IsZero():

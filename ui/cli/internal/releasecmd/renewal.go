@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/store"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/document"
@@ -23,11 +24,13 @@ const renewalPoll = 500 * time.Millisecond
 func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, at time.Time, attempts []attempt) {
 	var watched []*attempt
 	var wait time.Duration
+	now := f.Now()
+	awake := now.Sub(at) - store.Slept(at, now)
 	for i := range attempts {
 		a := &attempts[i]
 		if planned(*a) && release.CanRenew(a.Before, a.Token) {
 			watched = append(watched, a)
-			wait = max(wait, release.RenewalWait(a.Before, a.Token, at)-f.Now().Sub(at))
+			wait = max(wait, release.RenewalWait(a.Before, a.Token, at)-awake)
 		}
 	}
 	if wait >= time.Second {
