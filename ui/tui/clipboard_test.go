@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestCopyPrefersTheSystemsProgram(t *testing.T) {
+func TestCopyUsesBothTheTerminalAndTheSystemsProgram(t *testing.T) {
 	for works, want := range map[bool]string{true: "copied it", false: "copied it (if the terminal allows clipboard access)"} {
 		var terminal strings.Builder
 		var offered string
@@ -15,7 +15,7 @@ func TestCopyPrefersTheSystemsProgram(t *testing.T) {
 			return works
 		}}
 		said := w.copied("lock:a", "it").(noticedMsg).notice.text
-		if offered != "lock:a" || string(said) != want || (terminal.Len() == 0) != works {
+		if offered != "lock:a" || string(said) != want || terminal.String() != "\x1b]52;c;bG9jazph\a" {
 			t.Errorf("the program works: %t; it got %q, the terminal %q, and the user %q", works, offered, terminal.String(), said)
 		}
 	}

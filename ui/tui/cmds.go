@@ -184,17 +184,18 @@ func failed(what text.Safe, err error) tea.Msg {
 	return noticedMsg{notice{text: what + ": " + words.Prose(err.Error()), bad: true}}
 }
 
-// copyText hands text to the system's clipboard program, or else to the terminal.
-// Whether the terminal takes it cannot be known.
+// copyText hands text to the terminal and to the system's clipboard program. Whether the terminal takes it
+// cannot be known, and under tmux or sudo the program may run on another machine than the user's.
 func (w *backend) copyText(s string, what text.Safe) cmd {
 	return w.guarded(func() tea.Msg { return w.copied(s, what) })
 }
 
 func (w *backend) copied(s string, what text.Safe) tea.Msg {
+	_, err := osc52.New(s).WriteTo(w.out)
 	if w.clipboard != nil && w.clipboard(w.ctx, s) {
 		return noticed("copied " + what)
 	}
-	if _, err := osc52.New(s).WriteTo(w.out); err != nil {
+	if err != nil {
 		return failed("could not copy", err)
 	}
 	return noticed("copied " + what + " (if the terminal allows clipboard access)")
