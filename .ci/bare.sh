@@ -54,9 +54,17 @@ link_base_system() {
 # share FOLDER COPY makes a copy in which the user nobody can add files, but not change the present ones.
 # Those are hard links if possible.
 share() {
-  local how=(-a)
-  if ln -f "$(find "$1/" -type f -print -quit)" "$bare/link" 2>/dev/null; then how+=(--link); fi
-  # Background jobs may remove their temporary files meanwhile. If anything else is missing, Go reports it.
-  cp "${how[@]}" "$1/." "$2" || true
+  local how=(-a) needed free errors
+  if ln -f "$(find "$1/" -type f -print -quit)" "$bare/link" 2>/dev/null; then
+    how+=(--link)
+  else
+    needed=$({ du -sm "$1/" 2>/dev/null || true; } | cut -f 1)
+    needed=$((needed + 2048)) # for what the tests build
+    free=$(df -Pm "$bare" | awk 'NR == 2 { print $4 }')
+    [ "$free" -ge "$needed" ] || fail "a copy of $1 needs $needed MB in /var/tmp, which has $free MB; run this as another user than root"
+  fi
+  # Background jobs may remove their temporary files meanwhile. Any other error ends the step.
+  errors=$(LC_ALL=C cp "${how[@]}" "$1/." "$2" 2>&1 | grep -v 'No such file or directory$' || true)
+  [ -z "$errors" ] || fail "$1 could not be copied: $(head -n 3 <<<"$errors")"
   find "$2" -type d -exec chown nobody {} +
 }
