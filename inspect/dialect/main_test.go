@@ -1,0 +1,9 @@
+package dialect
+
+import (
+	"testing"
+
+	"dlock/lockcore/testdata/leaktest"
+)
+
+func TestMain(m *testing.M) { leaktest.Main(m) }

@@ -1,0 +1,9 @@
+package main
+
+import (
+	"testing"
+
+	"dlock/lockcore/testdata/leaktest"
+)
+
+func TestMain(m *testing.M) { leaktest.Main(m) }

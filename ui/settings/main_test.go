@@ -1,0 +1,9 @@
+package settings
+
+import (
+	"testing"
+
+	"dlock/lockcore/testdata/leaktest"
+)
+
+func TestMain(m *testing.M) { leaktest.Main(m) }
