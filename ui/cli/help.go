@@ -34,6 +34,7 @@ const rootExamples = `  dlock demo
   dlock 10.0.0.1:6379 10.0.0.2:6379 10.0.0.3:6379
   REDIS_URL=redis://10.0.0.1:6379 dlock ls --all
   dlock why --node redis://10.0.0.1:6379
+  dlock why lock:orders:42
   dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
   dlock run nightly-report --wait 10m -- ./report.sh`
 
@@ -53,10 +54,12 @@ Commands:
 {{- if .HasAvailableLocalFlags}}
 
 Options:
-{{.LocalFlags.FlagUsagesWrapped 80 | trimTrailingWhitespaces}}{{end}}
+{{flagUsages .LocalFlags 80 | trimTrailingWhitespaces}}{{end}}
 
 See "dlock help options" for the global options, such as --node and -o.
 `
+
+func init() { cobra.AddTemplateFunc("flagUsages", cmdutil.FlagUsages) }
 
 // printHelp puts the usage after the first paragraph of a command's description, so that both are on the first screen.
 func printHelp(c *cobra.Command, _ []string) {
@@ -102,7 +105,7 @@ func rootUsage(root *cobra.Command) string {
 	for _, name := range commonOptions {
 		common.AddFlag(root.PersistentFlags().Lookup(name))
 	}
-	b.WriteString("\nCommon options:\n" + common.FlagUsagesWrapped(helpWidth))
+	b.WriteString("\nCommon options:\n" + cmdutil.FlagUsages(&common, helpWidth))
 	b.WriteString("\nExamples:\n" + root.Example + "\n")
 	b.WriteString("\nMore help (dlock help COMMAND, or dlock help TOPIC):\n")
 	for _, c := range all {
@@ -192,7 +195,7 @@ Files and display:
 }
 
 func optionsHelp(global *pflag.FlagSet) string {
-	return "Global options; each command uses those that apply to it:\n\n" + global.FlagUsagesWrapped(helpWidth) + `
+	return "Global options; each command uses those that apply to it:\n\n" + cmdutil.FlagUsages(global, helpWidth) + `
 Every command accepts -h or --help. Without a command, dlock also accepts the
 options of "dlock top", and -v or --version.`
 }

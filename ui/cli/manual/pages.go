@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dlock/ui/cli"
+	"dlock/ui/cli/internal/cmdutil"
 )
 
 // outdent takes the margin from tables, which are laid out for all 80 columns.
@@ -80,7 +81,7 @@ func toMarkdown(c *cobra.Command) {
 		}
 		var alone pflag.FlagSet
 		alone.AddFlag(f)
-		name, meaning, _ := strings.Cut(strings.TrimSpace(alone.FlagUsages()), "  ")
+		name, meaning, _ := strings.Cut(strings.TrimSpace(cmdutil.FlagUsages(&alone, 0)), "  ")
 		parts = append(parts, "**"+escape(name)+"**\n: "+escape(strings.TrimSpace(meaning)))
 		f.Hidden = true
 	})

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"dlock/ui/cli"
+	"dlock/ui/cli/internal/cmdutil"
 )
 
 // roff matches what a reader of the page does not see: requests, fonts and empty characters.
@@ -41,7 +42,7 @@ func TestPagesSayAllThatTheHelpSays(t *testing.T) {
 	words := func(s string) string { return strings.Join(strings.Fields(s), " ") }
 	for _, c := range documented(cli.Commands()) {
 		page := words(readPage(t, filepath.Join(dir, pageName(c)+".1.gz")))
-		help := strings.Join([]string{c.Short, c.Use, c.Long, c.Example, c.LocalFlags().FlagUsages()}, "\n")
+		help := strings.Join([]string{c.Short, c.Use, c.Long, c.Example, cmdutil.FlagUsages(c.LocalFlags(), 0)}, "\n")
 		for line := range strings.Lines(help) {
 			if !strings.Contains(page, words(line)) {
 				t.Errorf("%s lacks %q", pageName(c), words(line))

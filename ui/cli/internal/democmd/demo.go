@@ -76,7 +76,7 @@ func usage(c *cobra.Command) error {
 	more := "See docs/reference/demo.md for --" + strings.Join(rareOptions, ", --") +
 		`, and "dlock help options" for -o and the other global options.`
 	_, err := fmt.Fprintf(c.OutOrStderr(), "Usage:\n  %s\n\nExamples:\n%s\n\nOptions:\n%s\n%s\n",
-		c.UseLine(), c.Example, common.FlagUsagesWrapped(80), wrapAt(more, 0))
+		c.UseLine(), c.Example, cmdutil.FlagUsages(&common, 80), wrapAt(more, 0))
 	return err
 }
 
