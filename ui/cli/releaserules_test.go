@@ -82,6 +82,7 @@ func TestReleaseDeletesOnlyWhatWasConfirmed(t *testing.T) {
 			}[r.IntN(5)]
 			glob := []string{space + "*", "*" + space + "*", space + "[abp]*"}[r.IntN(3)]
 			args := append([]string{"release", "--owner", holder, "--match", glob, "--audit", audit, "--show-script"}, strings.Fields(way.args)...)
+			args = append(args, "--no-monitor") // other seeds write the same holder's name to this server
 			server, ttl, confirmsAgain := s.database(db), []time.Duration{0, time.Hour, 12*time.Hour + time.Minute}[r.IntN(3)], r.IntN(3) == 0
 			event := []struct {
 				changes []string

@@ -32,7 +32,7 @@ func TestAListByOwnerSeesAcquisitions(t *testing.T) {
 			})
 			e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
 			wantCode(t, e, exit.NotThere)
-			wantText(t, e, "lock:dead: released", "lock:job: not released: its holder seems to be running")
+			wantText(t, e, "lock:dead: not released", "lock:job: not released: its holder seems to be running")
 		})
 	}
 }
@@ -106,9 +106,47 @@ func TestAListByOwnerSeesAJobDuringItsWatch(t *testing.T) {
 	})
 	e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
 	wantCode(t, e, exit.NotThere)
-	wantText(t, e, "lock:dead: released", "lock:long: not released: its holder seems to be running")
+	wantText(t, e, "lock:dead: not released", "lock:long: not released: its holder seems to be running")
 	warning := string(wording.OwnerRunning)
-	if !strings.HasPrefix(e.out, warning) || !strings.Contains(e.err, warning) {
-		t.Errorf("the result or the list lacks the warning:\n%s%s", e.err, e.out)
+	if strings.Count(e.err+e.out, warning) != 1 {
+		t.Errorf("want the warning once:\n%s%s", e.err, e.out)
 	}
+}
+
+// The test is not parallel, since it changes the length of the watch.
+func TestARunningOwnerKeepsItsOldHolds(t *testing.T) {
+	defer func(wait time.Duration) { release.OwnerRenewalWait = wait }(release.OwnerRenewalWait)
+	release.OwnerRenewalWait = time.Minute
+	const owner = "web-9:99"
+	s := newSite(t, lab.Process, 1)
+	server := s.database(0)
+	keys := []string{"lock:a", "lock:b", "lock:c", "lock:export"}
+	for _, key := range keys {
+		s.setIdle(key, owner, time.Hour)
+	}
+	// A new hold makes the polls find the owner too, in case a busy machine starts the trace late.
+	var isTracing atomic.Bool
+	running := beforeRequests(t, strings.TrimPrefix(s.urls[0], "redis://"), func(request []byte) {
+		if isTracing.Load() || bytes.Contains(bytes.ToLower(request), []byte("\nmonitor\r")) {
+			isTracing.Store(true)
+			server.Set(t.Context(), "lock:orders:1", owner, time.Hour)
+		}
+	})
+	e := s.run("release", "--owner", owner, "--yes", "--node", running)
+	wantCode(t, e, exit.NotThere)
+	wantText(t, e, "total: 4 not released", "dlock release KEY")
+	for phrase, want := range map[string]int{"RUNNING": 1, "seems to be running": len(keys), "--if-held-for": 1, "may be new": 0} {
+		if strings.Count(e.err+e.out, phrase) != want {
+			t.Errorf("want %q %d times:\n%s%s", phrase, want, e.err, e.out)
+		}
+	}
+
+	s.setIdle("lock:by-age", owner, time.Hour)
+	e = s.run("release", "--owner", owner, "--match", "lock:by-age", "--if-held-for", "1h", "--yes", "--node", running)
+	wantText(t, e, "lock:by-age: released")
+
+	s.setIdle("lock:dead", "web-8:88", time.Hour)
+	e = s.run("release", "--owner", "web-8:88", "--yes", "--node", running)
+	wantCode(t, e, exit.OK)
+	wantText(t, e, "lock:dead: released")
 }

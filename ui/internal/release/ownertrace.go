@@ -85,8 +85,8 @@ func (t *OwnerTrace) hasUsed(key string) bool {
 }
 
 // Suggested returns for which of the locks that are left out as [OwnerRunning] to suggest a release by key.
-// A restarted process that waits for the lock of its earlier run is evidence too, so these are the locks that it
-// has asked for, if there are any.
+// A restarted process that waits for the lock of its earlier run is evidence too, so of many locks these are
+// the ones that it has asked for, if there are any.
 func (w *Watch) Suggested(spared []*inspect.Lock) []Omitted {
 	var requested Omission
 	all := Omission{Count: len(spared)}
@@ -97,7 +97,7 @@ func (w *Watch) Suggested(spared []*inspect.Lock) []Omitted {
 			requested.name(one)
 		}
 	}
-	if len(requested.Named) > 0 {
+	if len(spared) > MaxSuggested && len(requested.Named) > 0 {
 		return requested.Named
 	}
 	return all.Suggested()

@@ -22,7 +22,7 @@ const (
 	ExpiresFirst // it may be old enough, but expires before a Watch could prove that
 	Unprovable   // it may be old enough, but a Watch cannot prove that
 	Renewed
-	OwnerRunning // its holder was seen running during the watch, and it is not proven old
+	OwnerRunning // its holder was seen running during the watch
 	Estimated    // it is overdue only by an estimate of its age
 	// Expiring covers the watchdogs that one read cannot show: their TTLs are short.
 	Expiring

@@ -79,7 +79,7 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 	}
 
 	untilOld := w.owner.add(l, token, g, at)
-	mayBeJob := untilOld > 0 && l.OnRedis()
+	isYoung := untilOld > 0 && l.OnRedis()
 	wait := min(RenewalWait(l, token, at), OwnerRenewalWait)
 	searchUntil := at.Add(w.activityWait(l, token, untilOld, at))
 
@@ -88,7 +88,7 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 	// Such a hold needs no wait, but may end during that for the others.
 	expiresSoon := CanRenew(l, token) && holderExpiry(l, token).Before(at.Add(maxRenewalWait+readGrace))
 	switch {
-	case wait == 0 && !expiresSoon && !mayBeJob, byAnyHolder:
+	case wait == 0 && !expiresSoon && !isYoung, byAnyHolder:
 	case h == nil:
 		w.include(l.ID.Key, &watched{
 			token:       token,

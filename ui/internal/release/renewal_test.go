@@ -58,7 +58,7 @@ func TestAListByOwnerLeavesOutRenewedHolds(t *testing.T) {
 	shared := func(l *inspect.Lock) { l.Owners = append(l.Owners, inspect.Owner{Token: "web-4", Holds: true}) }
 	renews := func(l *inspect.Lock) { l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, start, 10*time.Second }
 	for name, c := range map[string]struct {
-		first, then *inspect.Lock // then is nil if there is no need to wait
+		first, then *inspect.Lock // then is nil if the lock need not be read again
 		want        Reason
 	}{
 		"no TTL":                   {lock(time.Time{}, shortTime), nil, Selected},
@@ -76,6 +76,7 @@ func TestAListByOwnerLeavesOutRenewedHolds(t *testing.T) {
 	} {
 		var w Watch
 		got := w.AddOwned(c.first, "web-3", nil, start)
+		w.Read(nil, start.Add(minOwnerWait))
 		if w.Done() != (c.then == nil) {
 			t.Fatalf("%s: it is watched until %v", name, w.End())
 		}
@@ -115,7 +116,7 @@ func TestEachPermitOfAnOwnerHasItsOwnReason(t *testing.T) {
 func TestAnIdleHoldMayExpireWhileOthersAreWatched(t *testing.T) {
 	var w Watch
 	w.AddOwned(stored{"a", "web-3", start.Add(5 * time.Second), time.Hour}.read(start), "web-3", nil, start)
-	if !w.Done() || reasonOf(&w, "a") != Selected {
+	if w.End().Sub(start) != 2500*time.Millisecond || reasonOf(&w, "a") != Selected {
 		t.Fatalf("on its own it is watched until %v", w.End())
 	}
 	end := start.Add(maxRenewalWait)

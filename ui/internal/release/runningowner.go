@@ -8,8 +8,12 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// A restarted process may have its old name again. One hold that it renews, acquires or releases during a watch shows
-// that, and then only their age tells the holds of the dead process from the jobs of the running one.
+// The user asserts that an owner is dead, and a watch looks for evidence against that. With any, the owner keeps all
+// its holds: no age tells a long job from the hold of an earlier process with the same name. The age of a hold
+// decides only how long the watch takes.
+
+// minOwnerWait is how long a watch looks for a sign of the owner, however old its holds are.
+const minOwnerWait = 5 * time.Second
 
 // ownerActivity is what a watch knows of the holder whose name has selected its locks.
 type ownerActivity struct {
@@ -17,9 +21,12 @@ type ownerActivity struct {
 	began     time.Time
 	names     []string
 	trace     *OwnerTrace // nil without one
-	// listed has all holds of the watch's locks, and unproven those of the owner that are not proven old.
-	listed, unproven map[holdID]bool
-	// rewritable are the locks of unproven holds that look the same after another acquisition.
+	// listed has all holds of the watch's locks, and held those of the owner.
+	listed, held map[holdID]bool
+	// minWait applies even if no hold has to be read again. checkedAt is when the last round of reads began.
+	minWait   time.Duration
+	checkedAt time.Time
+	// rewritable are the locks of young holds that look the same after another acquisition.
 	rewritable []*inspect.Lock
 }
 
@@ -30,7 +37,7 @@ func (a *ownerActivity) add(l *inspect.Lock, token string, g *inspect.Group, at 
 	if a.listed == nil {
 		a.began = at
 		a.listed = make(map[holdID]bool)
-		a.unproven = make(map[holdID]bool)
+		a.held = make(map[holdID]bool)
 	}
 	for _, o := range l.Owners {
 		a.listed[holdID{l.ID.Key, o.Token}] = true
@@ -39,18 +46,47 @@ func (a *ownerActivity) add(l *inspect.Lock, token string, g *inspect.Group, at 
 	if owner.Called() != "" && !slices.Contains(a.names, owner.Called()) {
 		a.names = append(a.names, owner.Called())
 	}
+	a.held[holdID{l.ID.Key, token}] = true
+	a.minWait = max(a.minWait, minWaitFor(l, token, at))
+
 	untilOld := max(shortTime, l.Assess(g, at).Usual.Limit) - ageOfHold(l, token, at)
 	if untilOld <= 0 {
 		return 0
 	}
-	a.unproven[holdID{l.ID.Key, token}] = true
 	if l.Expiry.Never && l.Watchable() {
 		a.rewritable = append(a.rewritable, l)
 	}
 	return untilOld
 }
 
-// activityWait is how long a hold that may be a running job waits for a sign of its owner on any key. The hold's own
+// minWaitFor is [minOwnerWait], unless that leaves no time to release the hold before it expires.
+func minWaitFor(l *inspect.Lock, token string, at time.Time) time.Duration {
+	wait := min(minOwnerWait, OwnerRenewalWait)
+	switch {
+	case !l.OnRedis():
+		return 0
+	case CanRenew(l, token):
+		return min(wait, holderExpiry(l, token).Sub(at)/2)
+	}
+	return wait
+}
+
+// ownerWaitEnd is when the shortest wait for a sign of the owner ends, or zero if it is over or not needed.
+// Old holds are not read again for it, since that would reset the idle time that proves their age.
+func (w *Watch) ownerWaitEnd() time.Time {
+	if w.owner.isRunning || w.owner.minWait == 0 {
+		return time.Time{}
+	}
+	from := later(w.owner.began, w.SearchEnded)
+	checkedAt := later(from, w.owner.checkedAt)
+	end := from.Add(w.owner.minWait + w.sleptBetween(from, checkedAt))
+	if !checkedAt.Before(end) {
+		return time.Time{}
+	}
+	return end
+}
+
+// activityWait is how long a young hold waits for a sign of its owner on any key. The hold's own
 // idle time does not count, since it says nothing about the owner's other jobs. The wait ends before the hold expires.
 func (w *Watch) activityWait(l *inspect.Lock, token string, untilOld time.Duration, at time.Time) time.Duration {
 	limit := later(at, w.SearchEnded).Add(OwnerRenewalWait).Sub(at)
@@ -86,7 +122,7 @@ func hidesHandovers(l *inspect.Lock, owner inspect.Owner) bool {
 func (w *Watch) OwnerIsRunning() bool { return w.owner.isRunning }
 
 // OwnerIsInDoubt reports whether a sign that the owner is running would leave out more holds.
-func (w *Watch) OwnerIsInDoubt() bool { return !w.owner.isRunning && len(w.owner.unproven) > 0 }
+func (w *Watch) OwnerIsInDoubt() bool { return !w.owner.isRunning && len(w.owner.held) > 0 }
 
 // OwnedKeysToGuard are the keys on which only a guard can see the owner's next acquisition.
 // Pass what it has seen to [Watch.Written].
@@ -140,5 +176,5 @@ func (a *ownerActivity) noteWrite(change inspect.Change) {
 
 // Spares reports whether a hold may be a job of the running owner.
 func (w *Watch) Spares(key, token string) bool {
-	return w.owner.isRunning && w.owner.unproven[holdID{key, token}]
+	return w.owner.isRunning && w.owner.held[holdID{key, token}]
 }

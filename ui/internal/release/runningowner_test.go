@@ -36,8 +36,8 @@ func TestWhatShowsThatAnOwnerIsRunning(t *testing.T) {
 		w.NoteAcquisitions([]*inspect.Lock{c.then}, end)
 		young, _ := w.EvidenceOf("job", unique)
 		old, _ := w.EvidenceOf("old", unique)
-		if young.LeftOut != c.want || old.LeftOut != Selected {
-			t.Errorf("%s: reasons %d and %d, want %d and none", name, young.LeftOut, old.LeftOut, c.want)
+		if young.LeftOut != c.want || old.LeftOut != c.want {
+			t.Errorf("%s: reasons %d and %d, want %d for both", name, young.LeftOut, old.LeftOut, c.want)
 		}
 	}
 }
@@ -64,6 +64,26 @@ func TestAYoungHoldWaitsForASignOfItsOwner(t *testing.T) {
 		got := w.End().Sub(start)
 		if got != want {
 			t.Errorf("%s: it waits for %v, want %v", lock.key, got, want)
+		}
+	}
+}
+
+func TestAnOldHoldWaitsBrieflyAndIsNotReadAgain(t *testing.T) {
+	for lock, want := range map[stored]time.Duration{
+		{"no TTL", unique, time.Time{}, time.Hour}:                     minOwnerWait,
+		{"long TTL", unique, start.Add(time.Hour), 65 * time.Second}:   minOwnerWait,
+		{"late in its TTL", unique, start.Add(time.Minute), time.Hour}: minOwnerWait,
+	} {
+		var w Watch
+		w.AddOwned(with(lock.read(start), ofWeb3), unique, nil, start)
+		w.Read(nil, start.Add(want-time.Millisecond))
+		if w.Done() || w.End().Sub(start) != want || w.Keys() != nil {
+			t.Errorf("%s: it reads %q until %v", lock.key, w.Keys(), w.End())
+		}
+		w.Read(nil, start.Add(want))
+		e, _ := w.EvidenceOf(lock.key, unique)
+		if !w.Done() || e.LeftOut != Selected {
+			t.Errorf("%s: done: %t, reason %d", lock.key, w.Done(), e.LeftOut)
 		}
 	}
 }

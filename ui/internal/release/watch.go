@@ -178,13 +178,14 @@ func (w *Watch) keysOf(matches func(*watched) bool) (keys []string) {
 	return keys
 }
 
-// Keys are those of the holds that are unchanged so far.
+// Keys are those of the holds that are unchanged so far. A watch that awaits only a sign of the owner has none.
 func (w *Watch) Keys() []string { return w.keysOf(func(*watched) bool { return true }) }
 
 // Read takes a read of the keys that began at a time. It need not have the locks that could not be read.
 func (w *Watch) Read(locks []*inspect.Lock, at time.Time) {
 	w.skipSleeps(at)
 	w.ReadPart(locks, at)
+	w.owner.checkedAt = at
 	for _, h := range w.holds {
 		if h.reason == Selected && w.isPending(h) && at.After(w.end(h).Add(readGrace)) {
 			h.reason = Unread
@@ -252,11 +253,12 @@ func IsSameHold(first, later *inspect.Lock, token string) bool {
 
 func (w *Watch) isPending(h *watched) bool { return h.awaitsGuard() || h.readAt.Before(w.end(h)) }
 
-// Done reports whether each hold is proven or left out.
-func (w *Watch) Done() bool { return w.keysOf(w.isPending) == nil }
+// Done reports whether each hold is proven or left out, and no sign of their owner is awaited.
+func (w *Watch) Done() bool { return w.keysOf(w.isPending) == nil && w.ownerWaitEnd().IsZero() }
 
 // End is when the watch is expected to be done, or zero if it is.
-func (w *Watch) End() (end time.Time) {
+func (w *Watch) End() time.Time {
+	end := w.ownerWaitEnd()
 	for _, key := range w.keysOf(w.isPending) {
 		end = later(end, w.end(w.holds[key]))
 	}

@@ -23,7 +23,7 @@ var leftOutClauses = [release.NumReasons]text.Safe{
 	release.ExpiresFirst:    "its age is unknown, and it expires before watching could prove it",
 	release.Unprovable:      "its age is unknown, and watching it would not prove it",
 	release.Renewed:         "its holder renews it",
-	release.OwnerRunning:    "its holder seems to be running, and this hold may be new",
+	release.OwnerRunning:    "its holder seems to be running",
 	release.Estimated:       "it is overdue only by an estimate of its age",
 	release.Expiring:        "it expires within a minute unless its holder renews it",
 	release.Ended:           "it expired or was released meanwhile",
@@ -34,11 +34,17 @@ var leftOutClauses = [release.NumReasons]text.Safe{
 	release.OverLimit:       "the list is too long to watch its key",
 }
 
-// OwnerRunning begins the prompt and the result of a release by owner, if the watch has seen that owner running.
-const OwnerRunning text.Safe = "This holder seems to be RUNNING: it has just used a lock, or its name was in a command."
+// OwnerRunning begins the list of a release by owner, if the watch has seen that owner running.
+const OwnerRunning text.Safe = "This holder seems to be RUNNING, so it keeps its locks: it has just used a lock, or its name was in a command."
 
 // Restarted comes before the commands for the locks that a running holder keeps.
-const Restarted text.Safe = "If the holder was restarted, and a lock is left from its earlier run, release it by key:"
+const Restarted text.Safe = "If the holder was restarted, release a lock of its earlier run by key, " +
+	"but first check that the job is not running, since dlock cannot tell the two apart:"
+
+// OtherSpared follows those commands if they are for only some of the locks. how is the command for any key.
+func OtherSpared(shown, spared int, how text.Safe) text.Safe {
+	return "That covers " + text.Count(shown) + " of the " + text.Count(spared) + " locks. For another, use " + how + "."
+}
 
 // OwnerUnseen says what a watch without any sign of the holder has not ruled out. scope names the keys that were polled,
 // and gap is the longest time between two polls. traced says when MONITOR ran. Each may be empty.

@@ -20,10 +20,10 @@ change. On a terminal it offers that.
 
 A search leaves out holds that are being renewed, and waits up to 30s to see a
 renewal. To release such a hold, name its key. If the holder in --owner is seen
-to use a lock, or any traced command has its name in a value, only its holds
-that are proven to be at least a minute old are released. dlock traces with
-MONITOR where that is allowed and safe. Without a trace, jobs shorter than about
-1s, or than a slow scan, can go unnoticed.
+to use a lock, or any traced command has its name in a value, it keeps all its
+locks, unless you select them by age. If all its holds are old, dlock watches
+for only 5s. It traces with MONITOR where that is allowed and safe. Without a
+trace, jobs shorter than about 1s, or than a slow scan, can go unnoticed.
 
 One release takes at most 100,000 locks, or 75,000 on five Redlock nodes. If
 more are selected, nothing is sent; split the work with --match.

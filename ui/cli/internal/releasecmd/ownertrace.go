@@ -49,6 +49,8 @@ func unseenJobs(f *cmdutil.Factory, gap, traced time.Duration) text.Safe {
 	return wording.OwnerUnseen(searchedText(f), gap, when)
 }
 
+const releaseByAgeInstead text.Safe = "To release by age instead, add --watch and an --if-held-for that no healthy job reaches."
+
 // adviseOnRestart prints the commands that free the locks which a running owner has kept. It may be a new process
 // that waits for one of them.
 func adviseOnRestart(f *cmdutil.Factory, o options, target inspect.Target, attempts []attempt) {
@@ -67,10 +69,29 @@ func adviseOnRestart(f *cmdutil.Factory, o options, target inspect.Target, attem
 		owners[key] = append(owners[key], owner)
 	}
 
+	if len(spared) == 0 {
+		return
+	}
+
 	var commands []text.Safe
+	covered := 0
 	for _, one := range o.watched.Suggested(spared) {
 		releases := cmdline.ReleaseOf(one.Lock, owners[one.Lock.ID.Key], target, f.Settings.ReleaseAccess())
 		commands = append(commands, releases.Commands...)
+		if len(releases.Commands) > 0 {
+			covered++
+		}
+	}
+	const forAnyKey text.Safe = "dlock release KEY"
+	if covered == 0 {
+		commands = []text.Safe{forAnyKey}
 	}
 	printCommands(f, wording.Restarted, commands)
+
+	pg := f.NewPage(f.Stderr)
+	if covered > 0 && covered < len(spared) {
+		pg.Paragraph(0, wording.OtherSpared(covered, len(spared), forAnyKey))
+	}
+	pg.Paragraph(0, releaseByAgeInstead)
+	_ = pg.Print(f.Stderr) // there is nowhere else to say that this failed
 }

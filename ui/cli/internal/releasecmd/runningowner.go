@@ -48,6 +48,7 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 			watch.Written(g, w.nodes.Written(ctx, g), w.f.Now())
 		}
 	}
+	watch.SearchEnded = w.f.Now() // planning a long list must not use up the time for the trace
 	sampled, stopTrace := w.traceOwner(ctx, watch)
 	stopPolls := w.pollNewHolds(ctx, watch, listed, &found, sampled)
 	w.poll(ctx, watch, noteActivity)

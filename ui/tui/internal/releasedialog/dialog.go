@@ -93,7 +93,7 @@ func (d *Dialog) OpenRelease(
 }
 
 // OpenReleaseByOwner is OpenRelease for the locks of one holder's name. If that holder is seen running, it
-// lists only the holds that are proven old.
+// keeps them all.
 func (d *Dialog) OpenReleaseByOwner(
 	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string,
 	recorded text.Safe, asksHolders bool, now time.Time,

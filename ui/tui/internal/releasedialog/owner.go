@@ -70,10 +70,16 @@ func (d *releaseDialog) renderSpared(sc *screen.Context, p *draw.Page) {
 	if len(d.spared) == 0 || d.step == releaseConfirming && d.count() > 0 {
 		return
 	}
-	for i, one := range d.owner.Suggested(d.spared) {
-		if i == 0 {
-			p.Text(sc.Plain, wording.Restarted)
-		}
+	const forAnyKey text.Safe = ":lock KEY and then X"
+	suggested := d.owner.Suggested(d.spared)
+	p.Text(sc.Plain, wording.Restarted)
+	for _, one := range suggested {
 		p.Text(sc.Plain, ":lock "+text.Argument(one.Lock.ID.Key)+" and then X")
+	}
+	switch {
+	case len(suggested) == 0:
+		p.Text(sc.Plain, forAnyKey)
+	case len(suggested) < len(d.spared):
+		p.Text(sc.Plain, wording.OtherSpared(len(suggested), len(d.spared), forAnyKey))
 	}
 }

@@ -269,11 +269,11 @@ func TestListsLeaveOutRenewedHolds(t *testing.T) {
 	r.mustShow("Watching for locks that are in use")
 	r.stored["running"] = storedLock{token: "web-3", ttl: 2 * time.Hour}
 	r.wait(10 * time.Second)
-	r.mustShow("seems to be RUNNING", "its holder renews it: known, running", "this hold may be new: new")
-	r.mustRelease("dead")
+	r.mustShow("seems to be RUNNING", "skipped: its holder renews it", ":lock new and then X")
+	r.mustKeepAll()
 }
 
-func TestARunningOwnerKeepsItsNewHolds(t *testing.T) {
+func TestARunningOwnerKeepsItsHolds(t *testing.T) {
 	named := func(l *inspect.Lock) { l.Owners[0].Name = "web-3" }
 	job := storedLock{token: "web-3", adjust: named}
 	for name, c := range map[string]struct {
@@ -282,9 +282,9 @@ func TestARunningOwnerKeepsItsNewHolds(t *testing.T) {
 	}{
 		"no sign of it": {func(*watchRig) {}, []string{"dead", "job"}},
 		"it acquires the key again": {
-			func(r *watchRig) { r.written = map[string]inspect.Change{"job": inspect.ChangeWritten} }, []string{"dead"},
+			func(r *watchRig) { r.written = map[string]inspect.Change{"job": inspect.ChangeWritten} }, nil,
 		},
-		"it acquires another key": {func(r *watchRig) { r.stored["next"] = job }, []string{"dead"}},
+		"it acquires another key": {func(r *watchRig) { r.stored["next"] = job }, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newWatchRig(t, map[string]storedLock{"dead": {token: "web-3", idle: time.Hour}, "job": job})
@@ -293,8 +293,47 @@ func TestARunningOwnerKeepsItsNewHolds(t *testing.T) {
 			r.OnSnapshot(r.locks(), r.now)
 			delete(r.stored, "next")
 			r.wait(30 * time.Second)
-			r.mustRelease(c.released...)
+			if c.released == nil {
+				r.mustKeepAll()
+			} else {
+				r.mustRelease(c.released...)
+			}
 		})
+	}
+}
+
+// mustKeepAll checks that a running owner's list offers nothing to confirm.
+func (r *watchRig) mustKeepAll() {
+	r.t.Helper()
+	r.mustShow("seems to be RUNNING", "None of these can be released", "first check that the job is not running")
+	if r.release.count() > 0 {
+		r.t.Errorf("%d locks can be released", r.release.count())
+	}
+}
+
+func TestOldHoldsAreReleasedUnlessTheirOwnerIsTraced(t *testing.T) {
+	open := func() (*watchRig, Effect) {
+		stored := make(map[string]storedLock)
+		for _, key := range []string{"a", "b", "c", "d"} {
+			stored[key] = storedLock{token: "web-3", ttl: time.Hour, idle: 2 * time.Minute}
+		}
+		r := newWatchRig(t, stored)
+		e := r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now)
+		r.perform(e)
+		r.wait(2 * time.Second)
+		r.mustShow("Watching for locks that are in use", "3s left")
+		return r, e
+	}
+	r, _ := open()
+	r.wait(3 * time.Second)
+	r.mustShow(`"release 4"`)
+
+	for key, want := range map[string]string{"b": "That covers 1 of the 4 locks", "other": ":lock KEY and then X"} {
+		r, e := open()
+		e.Trace.Add(`+1700000000.000001 [0 10.0.0.1:1] "SET" "` + key + `" "web-3" "NX"` + "\r\n")
+		r.wait(2 * time.Second)
+		r.mustKeepAll()
+		r.mustShow(want)
 	}
 }
 
@@ -311,7 +350,7 @@ func TestAnOwnerThatIsKnownToRenewNeedsNoWatch(t *testing.T) {
 	})
 	r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now))
 	r.mustShow("seems to be RUNNING", "skipped: its holder seems to be running")
-	r.mustRelease("dead")
+	r.mustKeepAll()
 }
 
 func TestAnOldLockThatMayBeInUseIsNotListedAtOnce(t *testing.T) {
@@ -353,8 +392,7 @@ func TestATraceShowsThatAnOwnerIsRunning(t *testing.T) {
 		r, traceAttemptOf := open(t)
 		traceAttemptOf("web-3")
 		r.wait(30 * time.Second)
-		r.mustShow("seems to be RUNNING")
-		r.mustRelease("dead")
+		r.mustKeepAll()
 		r.mustShow(":lock job and then X")
 	})
 	t.Run("at the confirmation", func(t *testing.T) {
@@ -364,8 +402,7 @@ func TestATraceShowsThatAnOwnerIsRunning(t *testing.T) {
 		r.mustShow("no traced value had its name", `"release 2"`)
 		traceAttemptOf("web-3")
 		r.wait(time.Second)
-		r.mustShow("seems to be RUNNING")
-		r.mustRelease("dead")
+		r.mustKeepAll()
 	})
 	t.Run("without one the confirmation warns", func(t *testing.T) {
 		r, _ := open(t)

@@ -74,7 +74,9 @@ func (d *releaseDialog) renderWatch(sc *screen.Context, p *draw.Page) {
 	bar := draw.NewLine(p.Width)
 	sc.AddBar(bar, sc.Strong, sc.Wall.Sub(d.watchBegan).Seconds()/end.Sub(d.watchBegan).Seconds(), barWidth)
 	left := wording.Seconds(end.Sub(sc.Wall).Round(time.Second))
-	p.Add(bar.Add(sc.Plain, "  "+left+" left, "+words.Number(len(d.watch.Keys()))+" unchanged").String())
+	locks := len(d.watch.Keys())
+	unchanged := fn.OnlyIf(locks > 0, ", "+words.Number(locks)+" unchanged")
+	p.Add(bar.Add(sc.Plain, "  "+left+" left"+unchanged).String())
 	renderUndecided(sc, p, unproven)
 }
 
