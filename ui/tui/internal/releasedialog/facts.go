@@ -347,9 +347,13 @@ func (t *attempt) planCell(sc *screen.Context, readAt time.Time) (glyph text.Saf
 	if expiry.Never {
 		ttl = "no TTL"
 	}
+	const maxWholeToken = 10
 	value := "token " + sc.Voice().TinyToken(&t.lock, t.token)
-	if dialect.Filler(t.token) { // "token lock" would not be recognized as the value "locked"
+	switch {
+	case dialect.Filler(t.token): // "token lock" would not be recognized as the value "locked"
 		value = "value " + sc.Voice().ShortToken(&t.lock, t.token)
+	case len(t.token) <= maxWholeToken: // nor would "token web-" as web-3:33
+		value = "token " + sc.Voice().ShortToken(&t.lock, t.token)
 	}
 
 	nodes := words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + " nodes, "

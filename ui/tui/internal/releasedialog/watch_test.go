@@ -326,7 +326,7 @@ func TestOldHoldsAreReleasedUnlessTheirOwnerIsTraced(t *testing.T) {
 	}
 	r, _ := open()
 	r.wait(3 * time.Second)
-	r.mustShow(`"release 4"`)
+	r.mustShow(`"release 4"`, "token web-3, ")
 
 	for key, want := range map[string]string{"b": "That covers 1 of the 4 locks", "other": ":lock KEY and then X"} {
 		r, e := open()
