@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -79,6 +80,27 @@ func TestACaptureWithoutTheCommandsOfScripts(t *testing.T) {
 	} {
 		if s, err := New(Config{}).ReadCapture(strings.NewReader(capture(rows))); err != nil || s.ScriptsFiltered != want {
 			t.Errorf("%s: %+v, %v", rows, s, err)
+		}
+	}
+}
+
+func TestAnExpiryNamesNoAttemptIfOneBeforeTheSampleCouldHaveSetIt(t *testing.T) {
+	const releasesC = "4100 3 EVALSHA r 1 k $C | get k | del k"
+	for _, c := range []struct {
+		name    string
+		attempt int
+		expiry  int
+		want    string
+	}{
+		{"the lock was acquired just before the sample", 4000, 13998, ""},
+		{"only the attempt explains the expiry", 4020, 14020, "lost confirmed"},
+	} {
+		r := New(Config{})
+		sample(t, r, 1, "0 9 DEL k; 100 "+holdsB+"600 "+releasesB)
+		attempts := fmt.Sprintf("%d 1 SET k $A NX EX 10; 4050 3 SET k $C NX EX 10;", c.attempt)
+		sample(t, r, 5, attempts+releasesC, read(4030, "", c.expiry))
+		if found(r) != c.want {
+			t.Errorf("%s: %q, want %q", c.name, found(r), c.want)
 		}
 	}
 }

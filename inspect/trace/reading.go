@@ -267,7 +267,8 @@ func (l *lock) identifyByExpiry(r reading) *hold {
 		return stored[0]
 	}
 	isRecent := func(w *wait) bool { return w.period == l.period }
-	if h := l.winner(r, isRecent); h != nil {
+	isSoleCause := func(w *wait) bool { return isRecent(w) && !l.mayPredatePeriod(r, w) }
+	if h := l.winner(r, isSoleCause); h != nil {
 		return h
 	}
 	if len(stored) == 1 && l.unique(stored[0].token) {
@@ -277,4 +278,12 @@ func (l *lock) identifyByExpiry(r reading) *hold {
 	}
 	l.uncountPossibleWinner(r, isRecent)
 	return &hold{start: r.at, until: r.earliest}
+}
+
+// mayPredatePeriod reports whether an attempt like that of w, sent just before this period, would have set the
+// expiry that was read. On a busy lock such unseen attempts are less than [edge] apart.
+func (l *lock) mayPredatePeriod(r reading, w *wait) bool {
+	ttl := w.until - w.last
+	setAt := r.earliest - ttl
+	return setAt-edge < l.table.period.began
 }
