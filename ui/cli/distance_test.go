@@ -53,7 +53,7 @@ func countByScanLoop(b *testing.B, url string) (found int) {
 	client := redis.NewClient(options)
 	defer client.Close()
 	names := client.Scan(b.Context(), 0, "lock:*", 10_000).Iterator()
-	for names.Next(b.Context()) {
+	for range names.Vals(b.Context()) {
 		found++
 	}
 	if err := names.Err(); err != nil {
