@@ -3,6 +3,7 @@ package redis
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -143,9 +144,11 @@ func TestAScanOfOnlyLockNamesSuspendsTheOthers(t *testing.T) {
 			server.maxConnections = tt.maxConnections
 			search := server.search(t, "lock:*")
 			search.Discover = true
+			var onlyLockNames atomic.Bool
+			search.probe.OnlyLockNames = onlyLockNames.Load
 			search.watch(t, 2*time.Second, nil)
 
-			search.probe.OnlyLockNames = func() bool { return true }
+			onlyLockNames.Store(true)
 			search.watch(t, time.Second, nil)
 			before := search.Last.Percent
 			server.takeUsage()
