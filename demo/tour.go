@@ -35,9 +35,6 @@ type Step struct {
 
 	// main is the moment in which the title is true, counted from 0.
 	main int
-	// do does it and tells, line by line, what was seen. It sets the stage's error if
-	// that was not what the text says.
-	do func(*stage)
 }
 
 // Seen is how a step went.
@@ -180,7 +177,7 @@ func (t *Tour) play(ctx context.Context, step int, lease time.Duration) error {
 	defer cancel()
 	t.stage = t.raise(ctx, uint64(step), lease)
 	if t.stage.err == nil {
-		Steps[step].do(t.stage)
+		stepActions[Steps[step].Name](t.stage)
 	}
 	return t.stage.err
 }

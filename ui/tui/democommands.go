@@ -137,8 +137,6 @@ type saleLab interface {
 	SetSale(ctx context.Context, m demo.Mode, faults bool) error
 }
 
-var _ saleLab = (*demo.Demo)(nil)
-
 func (w *backend) setSale(ctx context.Context, s *demoview.Sale) error {
 	if lab, ok := w.lab.(saleLab); ok {
 		return lab.SetSale(ctx, s.Mode, s.Faults)
@@ -185,8 +183,6 @@ type reproducer interface {
 	Reproduce(ctx context.Context, name string, fixed bool) (demo.Trace, error)
 }
 
-var _ reproducer = (*demo.Demo)(nil)
-
 // failureReproducedMsg brings the outcome of a run.
 type failureReproducedMsg struct {
 	run   *demoview.FailureRun
@@ -210,8 +206,6 @@ func (w *backend) reproduce(run *demoview.FailureRun) cmd {
 type slowMotionLab interface {
 	SlowMotion(ctx context.Context, fail bool) (demo.Seen, error)
 }
-
-var _ slowMotionLab = (*demo.Demo)(nil)
 
 // slowMotionMsg brings a recorded acquisition.
 type slowMotionMsg struct {

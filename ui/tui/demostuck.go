@@ -153,8 +153,6 @@ type checkedLab interface {
 	BeforeRelease(token string)
 }
 
-var _ checkedLab = (*demo.Demo)(nil)
-
 func (w *backend) announceRelease(p *inspect.Plan, dryRun bool) {
 	lab, isChecked := w.lab.(checkedLab)
 	if isChecked && !dryRun {

@@ -60,8 +60,6 @@ type looker interface {
 	Look(ctx context.Context) demo.Status
 }
 
-var _ looker = (*demo.Demo)(nil)
-
 // Tour is a guided tour. *demo.Tour is one. All methods are safe for concurrent
 // use.
 type Tour interface {

@@ -76,10 +76,8 @@ func (f *followed) heard() time.Duration {
 	return sum
 }
 
-func (l *Lock) addCounts(elsewhere map[*server]counts) {
-	for _, c := range elsewhere {
-		l.Waited += c.waited
-		l.Acquisitions += c.acquisitions
-		l.FailedAttempts += c.failedAttempts
-	}
+func (l *Lock) addCounts(c counts) {
+	l.Waited += c.waited
+	l.Acquisitions += c.acquisitions
+	l.FailedAttempts += c.failedAttempts
 }
