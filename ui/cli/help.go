@@ -38,28 +38,41 @@ const rootExamples = `  dlock demo
   dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
   dlock run nightly-report --wait 10m -- ./report.sh`
 
-const commandUsage = `Usage:
-{{- if .HasAvailableSubCommands}}
-  {{.CommandPath}} [command] [options]{{else}}
-  {{.UseLine}}{{end}}
-{{- if .HasExample}}
+// printUsage replaces cobra's template, which would keep the linker from dropping unused methods.
+func printUsage(c *cobra.Command) error {
+	usage := rootUsage
+	if c.HasParent() {
+		usage = commandUsage
+	}
+	_, err := fmt.Fprint(c.OutOrStderr(), usage(c))
+	return err
+}
 
-Examples:
-{{.Example}}{{end}}
-{{- if .HasAvailableSubCommands}}
-
-Commands:
-{{- range .Commands}}{{if .IsAvailableCommand}}
-  {{rpad .Name .NamePadding}} {{.Short}}{{end}}{{end}}{{end}}
-{{- if .HasAvailableLocalFlags}}
-
-Options:
-{{flagUsages .LocalFlags 80 | trimTrailingWhitespaces}}{{end}}
-
-See "dlock help options" for the global options, such as --node and -o.
-`
-
-func init() { cobra.AddTemplateFunc("flagUsages", cmdutil.FlagUsages) }
+func commandUsage(c *cobra.Command) string {
+	var b strings.Builder
+	line := c.UseLine()
+	if c.HasAvailableSubCommands() {
+		line = c.CommandPath() + " [command] [options]"
+	}
+	b.WriteString("Usage:\n  " + line + "\n")
+	if c.HasExample() {
+		b.WriteString("\nExamples:\n" + c.Example + "\n")
+	}
+	if c.HasAvailableSubCommands() {
+		b.WriteString("\nCommands:\n")
+	}
+	for _, sub := range c.Commands() {
+		if sub.IsAvailableCommand() {
+			fmt.Fprintf(&b, "  %-*s %s\n", sub.NamePadding(), sub.Name(), sub.Short)
+		}
+	}
+	if c.HasAvailableLocalFlags() {
+		options := cmdutil.FlagUsages(c.LocalFlags(), helpWidth)
+		b.WriteString("\nOptions:\n" + strings.TrimRight(options, " \n") + "\n")
+	}
+	b.WriteString("\nSee \"dlock help options\" for the global options, such as --node and -o.\n")
+	return b.String()
+}
 
 // printHelp puts the usage after the first paragraph of a command's description, so that both are on the first screen.
 func printHelp(c *cobra.Command, _ []string) {

@@ -93,9 +93,8 @@ func (t redisCLITarget) advice() string {
 // the -- before it, and those that are ambiguous. This runs before the flags are parsed: to cobra
 // -h asks for help and is a success, so a cron job would report success without having run.
 func refuseForeignOptions(root *cobra.Command, args []string) error {
-	// Until it knows these flags, cobra takes the word after them for their value.
+	// Until it knows this flag, cobra takes the word after it for its value.
 	root.InitDefaultHelpFlag()
-	root.InitDefaultVersionFlag()
 	c, rest, err := root.Find(args)
 	if err != nil {
 		c = root

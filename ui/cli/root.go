@@ -66,8 +66,6 @@ func (p *program) root() *cobra.Command {
 	root.Short = "Inspect, hold and release distributed locks"
 	root.Long = rootHelp()
 	root.Example = rootExamples
-	root.Version = p.Version
-	root.SetVersionTemplate("dlock {{.Version}}\n")
 	root.SilenceErrors = true
 	root.SilenceUsage = true
 	root.Args = nil // cobra then looks for a command and reports what is none
@@ -93,6 +91,7 @@ func (p *program) root() *cobra.Command {
 	for _, c := range root.Commands() {
 		c.DisableFlagsInUseLine = true
 	}
-	root.SetUsageTemplate("{{if .HasParent}}" + commandUsage + "{{else}}" + rootUsage(root) + "{{end}}")
+	root.SetUsageFunc(printUsage)
+	addVersionOption(root, p.Version)
 	return root
 }

@@ -45,6 +45,27 @@ func version() string {
 	return v
 }
 
+// addVersionOption makes --version print the version, whatever the other settings are. cobra's own option
+// needs a template for this format; see printUsage.
+func addVersionOption(root *cobra.Command, version string) {
+	wanted := root.Flags().BoolP("version", "v", false, "version for dlock")
+	prepare := root.PersistentPreRunE
+	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
+		if *wanted {
+			return nil
+		}
+		return prepare(c, args)
+	}
+	run := root.RunE
+	root.RunE = func(c *cobra.Command, args []string) error {
+		if !*wanted {
+			return run(c, args)
+		}
+		_, err := fmt.Fprintln(c.OutOrStdout(), "dlock", version)
+		return err
+	}
+}
+
 func newCmdVersion(p *cmdutil.Factory) *cobra.Command {
 	return &cobra.Command{
 		Use:         "version",
