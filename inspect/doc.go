@@ -6,6 +6,16 @@
 // what a Watch asks when, redis what is sent to a server and what never is, judge what the
 // answers mean.
 //
+// The examples show how to list the locks ([Inspector.Look]), watch them ([Inspector.Watch]) and release
+// one ([PlanRelease]). In short:
+//
+//	nodes, err := node.OpenAll([]string{"redis://localhost:6379"}, node.Options{})
+//	if err != nil {
+//		return err
+//	}
+//	defer node.CloseAll(nodes)
+//	snapshot, err := inspect.New(nodes, inspect.Config{}).Look(ctx)
+//
 // # What a lock is
 //
 // Package dialect knows how libraries write their locks; the inspector reads what
