@@ -118,7 +118,7 @@ prepare() {
         export DLOCK_REQUIRE_MYSQL=1
       fi
       ;;
-    golangci-lint | goreleaser)
+    actionlint | golangci-lint | goreleaser)
       if ! has "$1" && from_conda "$1"; then ln -s "$cache/conda-$1/bin/$1" "$cache/bin"; fi
       ;;
     other-servers)
