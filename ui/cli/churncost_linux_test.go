@@ -2,8 +2,6 @@ package cli
 
 import (
 	"flag"
-	"os/exec"
-	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -12,6 +10,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest"
 )
 
 var churnFor = flag.Duration("cli.churnfor", 10*time.Minute, "how long BenchmarkExportUnderChurn runs")
@@ -23,10 +22,7 @@ var churnFor = flag.Duration("cli.churnfor", 10*time.Minute, "how long Benchmark
 //	go test ./ui/cli -run - -bench ExportUnderChurn -benchtime 1x -timeout 0
 func BenchmarkExportUnderChurn(b *testing.B) {
 	const rate, ttl = 2500, 1500 * time.Millisecond
-	binary := filepath.Join(b.TempDir(), "dlock")
-	if out, err := exec.Command("go", "build", "-o", binary, "../..").CombinedOutput(); err != nil {
-		b.Fatalf("go build: %v\n%s", err, out)
-	}
+	binary := clitest.BuildProgram(b)
 	l := labtest.Start(b, lab.Config{Nodes: 1, Kind: lab.Process})
 	pipe, export := labtest.Client(b, l.Nodes()[0]).Pipeline(), startWatchProcess(b, binary, "export", l.URLs()[0])
 	began, sent, tick := time.Now(), 0, time.Tick(100*time.Millisecond)

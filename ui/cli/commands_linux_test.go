@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest"
 )
 
 var commandsBinary = flag.String("cli.commandsof", "", "the build that BenchmarkCommandsPerSecond measures, if not this one")
@@ -38,10 +38,7 @@ type lockLoad struct {
 func BenchmarkCommandsPerSecond(b *testing.B) {
 	binary := *commandsBinary
 	if binary == "" {
-		binary = filepath.Join(b.TempDir(), "dlock")
-		if out, err := exec.Command("go", "build", "-o", binary, "../..").CombinedOutput(); err != nil {
-			b.Fatalf("go build: %v\n%s", err, out)
-		}
+		binary = clitest.BuildProgram(b)
 	}
 	for _, load := range []lockLoad{
 		{name: "held", ttl: time.Hour},

@@ -60,7 +60,7 @@ func BenchmarkList(b *testing.B) {
 					names += time.Since(start)
 				}
 				g.lines = 0
-				if code := Main(context.Background(), []string{"ls", "--scan-budget", "100%", "-o", "jsonl"}, env, strings.NewReader(""), &g, os.Stderr); code != exit.OK || g.lines != *benchLocks {
+				if code := Main(context.Background(), []string{"ls", "-o", "jsonl"}, env, strings.NewReader(""), &g, os.Stderr); code != exit.OK || g.lines != *benchLocks {
 					b.Fatalf("%d lines, exit code %d", g.lines, code)
 				}
 			}

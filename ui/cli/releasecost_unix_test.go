@@ -16,6 +16,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest"
 )
 
 // What releasing all locks of a dead worker costs, on redis-server processes:
@@ -47,7 +48,7 @@ func runRelease(b *testing.B, program string, l *lab.Lab, want string, args ...s
 	b.Helper()
 	var out, errs tailWriter
 	cmd := exec.Command(program, append([]string{"release", "--owner", deadWorker}, args...)...)
-	cmd.Env = []string{"DLOCK_NODES=" + strings.Join(l.URLs(), " "), "XDG_STATE_HOME=" + b.TempDir(), "DLOCK_TIMEOUT=10s"}
+	cmd.Env = []string{"DLOCK_NODES=" + strings.Join(l.URLs(), " "), "XDG_STATE_HOME=" + b.TempDir()}
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	began := time.Now()
 	if err := cmd.Run(); err != nil || !bytes.Contains(out.end, []byte(want)) {
@@ -60,12 +61,9 @@ func runRelease(b *testing.B, program string, l *lab.Lab, want string, args ...s
 	return processCost{time.Since(began), cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), peak / 1e6}
 }
 
-// BenchmarkReleaseOwner measures the whole command, with its scan and its audit log.
+// BenchmarkReleaseOwner measures the whole command, with its scan, its watch and its audit log.
 func BenchmarkReleaseOwner(b *testing.B) {
-	self, err := exec.LookPath("dlock") // this test binary, see TestMain
-	if err != nil {
-		b.Fatal(err)
-	}
+	program := clitest.BuildProgram(b)
 	// On Linux a child's peak RSS is at least that of its parent, so GOGC must not enlarge this process.
 	defer debug.SetGCPercent(debug.SetGCPercent(50))
 	for _, nodes := range []int{1, 5} {
@@ -78,7 +76,7 @@ func BenchmarkReleaseOwner(b *testing.B) {
 			}{{"unique", deadToken}, {"non-unique", func(int) string { return deadWorker }}} {
 				b.Run("values="+values.name, func(b *testing.B) {
 					for b.Loop() {
-						measureRelease(b, self, l, values.token)
+						measureRelease(b, program, l, values.token)
 					}
 				})
 			}
@@ -86,17 +84,18 @@ func BenchmarkReleaseOwner(b *testing.B) {
 	}
 }
 
-func measureRelease(b *testing.B, self string, l *lab.Lab, token func(int) string) {
+func measureRelease(b *testing.B, program string, l *lab.Lab, token func(int) string) {
 	owned := *releaseOwned
 	fillDeadWorker(b, l, owned, token)
-	dry := runRelease(b, self, l, fmt.Sprintf(": %d would be released\n", owned), "--dry-run")
-	dryJSON := runRelease(b, self, l, "]\n}\n", "--dry-run", "-o", "json")
-	sent := runRelease(b, self, l, fmt.Sprintf(": %d released\n", owned), "--yes")
+	dry := runRelease(b, program, l, fmt.Sprintf(": %d would be released\n", owned), "--dry-run")
+	dryJSON := runRelease(b, program, l, "]\n}\n", "--dry-run", "-o", "json")
+	sent := runRelease(b, program, l, fmt.Sprintf(": %d released\n", owned), "--yes")
 	if left := labtest.Client(b, l.Nodes()[0]).DBSize(b.Context()).Val(); left != int64(*releaseOthers) {
 		b.Fatalf("%d keys are left", left)
 	}
 	rate := float64(owned) / sent.wall.Seconds()
 	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(sent.wall.Seconds(), "s")
 	b.ReportMetric(rate, "locks/s")
 	b.ReportMetric(sent.cpu.Seconds(), "cpu-s")
 	b.ReportMetric(sent.peakMB, "peak-MB")

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -20,6 +19,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest"
 )
 
 var (
@@ -37,11 +37,7 @@ var (
 //
 //	go test ./ui/cli -run - -bench WatchCost -benchtime 1x -cli.watchbeside /path/to/older/dlock
 func BenchmarkWatchCost(b *testing.B) {
-	// The test binary has the tests' code and packages too, which would count as resident.
-	own := filepath.Join(b.TempDir(), "dlock")
-	if out, err := exec.Command("go", "build", "-o", own, "../..").CombinedOutput(); err != nil {
-		b.Fatalf("go build: %v\n%s", err, out)
-	}
+	own := clitest.BuildProgram(b)
 	l := labtest.Start(b, lab.Config{Nodes: 1, Kind: lab.Process})
 	pipe, random := labtest.Client(b, l.Nodes()[0]).Pipeline(), rand.New(rand.NewPCG(1, 1))
 	for n := range *watchLocks {
