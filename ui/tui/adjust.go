@@ -135,11 +135,14 @@ func (a *App) toProblem(d int) cmd {
 }
 
 func (a *App) toggleFolding() cmd {
-	a.locks.Unfolded = !a.locks.Unfolded
-	if a.locks.Unfolded {
-		a.tell("listing each lock; press v to fold groups")
-	} else {
-		a.tell("folding large and busy groups; press v to list each lock")
+	a.locks.Folding = a.locks.Folding.Next()
+	switch a.locks.Folding {
+	case lockview.FoldAll:
+		a.tell("showing groups; press v to list every lock")
+	case lockview.FoldNone:
+		a.tell("listing every lock; press v to fold short holds and repeated problems")
+	default:
+		a.tell("folding short holds and repeated problems; press v to show groups")
 	}
 	return a.fillLocks()
 }

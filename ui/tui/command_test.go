@@ -320,7 +320,7 @@ func TestManyLocksEndInTheSameOrder(t *testing.T) {
 			s.run(c)
 		}
 		s.run(s.app.fillLocks())
-		direct := lockview.View{Filter: s.app.locks.Filter, By: s.app.locks.By, Reverse: s.app.locks.Reverse, Unfolded: true}
+		direct := lockview.View{Filter: s.app.locks.Filter, By: s.app.locks.By, Reverse: s.app.locks.Reverse, Folding: lockview.FoldNone}
 		direct.SetRows(direct.Arrangement(s.app.live, false).Arrange())
 		want := direct.Rows
 		if len(want) != len(s.app.locks.Rows) {

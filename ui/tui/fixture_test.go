@@ -14,6 +14,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"
 )
@@ -345,7 +346,7 @@ func newScreen(t testing.TB, w, h int, l look, c Config) *testScreen {
 	backend := &backend{ctx: context.Background(), source: s.source, lab: c.Lab, tour: c.Tour, audit: c.Audit, out: discard{}, now: func() time.Time { return s.now }, tick: func(int, time.Duration) cmd { return nil },
 		crashed: func(v any) { t.Errorf("crashed: %v", v) }, running: newTracker(), stop: func() error { return nil }}
 	s.app = newApp(c, k, backend, ago(5*time.Minute))
-	s.app.locks.Unfolded = true // most tests need long lists; those of folding press v
+	s.app.locks.Folding = lockview.FoldNone // most tests need long lists; those of folding press v
 	s.resize(w, h)
 	return s
 }

@@ -181,14 +181,14 @@ func (f *fleet) followLocks(a, lead *App) cmd {
 	v := a.locks
 	to := lead.locks
 	filterChanged := adopt(&v.Filter, to.Filter)
-	sameOrder := v.By == to.By && v.Reverse == to.Reverse && v.Unfolded == to.Unfolded
+	sameOrder := v.By == to.By && v.Reverse == to.Reverse && v.Folding == to.Folding
 	if !filterChanged && sameOrder && a.paused == lead.paused {
 		return nil
 	}
 
 	f.steady = false
 	f.toTop = v.By != to.By
-	v.Unfolded = to.Unfolded
+	v.Folding = to.Folding
 	v.Opened = to.Opened
 	v.By = to.By
 	v.Reverse = to.Reverse

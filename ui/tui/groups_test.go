@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/tui/internal/lockview"
 )
 
 // shop has a leader, and 40 locks of single orders from the number first on. So many have no TTL.
@@ -27,7 +28,15 @@ func shop(first, withoutTTL int) inspect.Snapshot {
 
 func foldedScreen(t *testing.T, w, h int, c Config, snap inspect.Snapshot) *testScreen {
 	s := newScreen(t, w, h, plain, c)
-	s.app.locks.Unfolded = false
+	s.app.locks.Folding = lockview.FoldUnreadable
+	s.load(snap)
+	return s
+}
+
+// groupedScreen has one row for each group, as after v.
+func groupedScreen(t *testing.T, w, h int, c Config, snap inspect.Snapshot) *testScreen {
+	s := newScreen(t, w, h, plain, c)
+	s.app.locks.Folding = lockview.FoldAll
 	s.load(snap)
 	return s
 }
@@ -51,7 +60,7 @@ func (s *testScreen) mustHaveSize(part, want string) {
 }
 
 func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
-	s := foldedScreen(t, 158, 36, Config{}, shop(1000, 0))
+	s := groupedScreen(t, 158, 36, Config{}, shop(1000, 0))
 	for second := range int64(41) {
 		snap := shop(1000, 0)
 		snap.At, snap.Interval = t0.Add(time.Duration(second)*time.Second), time.Second
@@ -71,7 +80,7 @@ func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
 }
 
 func TestHealthyLocksFoldIntoTheirGroup(t *testing.T) {
-	s := foldedScreen(t, 120, 36, Config{}, shop(1000, 0))
+	s := groupedScreen(t, 120, 36, Config{}, shop(1000, 0))
 	s.mustShow("lock:order:*", "lock:leader")
 	s.mustHaveSize("▸ GROUP", "40 locks")
 	s.mustNotShow("lock:order:1000")
@@ -94,7 +103,7 @@ func TestHealthyLocksFoldIntoTheirGroup(t *testing.T) {
 }
 
 func TestProblemsKeepTheirRowsInAGroup(t *testing.T) {
-	s := foldedScreen(t, 120, 36, Config{}, shop(1000, 2))
+	s := groupedScreen(t, 120, 36, Config{}, shop(1000, 2))
 	s.mustShow("lock:order:1000", "lock:order:1001")
 	s.mustHaveSize("▸ GROUP", "38 locks")
 	s.load(shop(1000, 10))
@@ -107,12 +116,12 @@ func TestProblemsKeepTheirRowsInAGroup(t *testing.T) {
 func TestAHandfulOfLocksIsNotFolded(t *testing.T) {
 	snap := shop(1000, 0)
 	snap.Locks = snap.Locks[:7]
-	foldedScreen(t, 80, 24, Config{}, snap).mustNotShow("GROUP")
+	groupedScreen(t, 80, 24, Config{}, snap).mustNotShow("GROUP")
 }
 
 func TestColumnsHoldStill(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {120, 36}} {
-		s := foldedScreen(t, size[0], size[1], Config{}, shop(1000, 0))
+		s := groupedScreen(t, size[0], size[1], Config{}, shop(1000, 0))
 		head := lineWith(t, s.lines(), "HOLDER")
 		for i, first := range []int{1, 10_000, 50} {
 			s.load(shop(first, i))
@@ -133,7 +142,7 @@ func withRareNames(s inspect.Snapshot) inspect.Snapshot {
 }
 
 func TestABusyGroupKeepsItsRowAmongRareNames(t *testing.T) {
-	s := foldedScreen(t, 120, 36, Config{}, withRareNames(shop(1000, 0)))
+	s := groupedScreen(t, 120, 36, Config{}, withRareNames(shop(1000, 0)))
 	s.mustShow("order:*")
 	s.mustShow("*:*")
 }
@@ -141,7 +150,7 @@ func TestABusyGroupKeepsItsRowAmongRareNames(t *testing.T) {
 func TestMutingAGroupFromTheScreen(t *testing.T) {
 	var saved []string
 	c := Config{SaveMuted: func(globs []string) error { saved = globs; return nil }}
-	s := foldedScreen(t, 120, 36, c, shop(1000, 0))
+	s := groupedScreen(t, 120, 36, c, shop(1000, 0))
 	s.press("G", "I")
 	s.mustShow("1 group muted")
 	if !slices.Equal(saved, []string{"lock:order:*"}) {
@@ -149,7 +158,7 @@ func TestMutingAGroupFromTheScreen(t *testing.T) {
 	}
 
 	c.Muted = saved
-	s = foldedScreen(t, 120, 36, c, shop(1000, 0))
+	s = groupedScreen(t, 120, 36, c, shop(1000, 0))
 	s.mustShow("1 group muted")
 	s.typeLine("unmute")
 	if len(saved) > 0 || strings.Contains(s.view(), "group muted") {
@@ -162,7 +171,7 @@ func TestOnlyASavedMuteIsSaidToLast(t *testing.T) {
 		"muted unconfirmed alarms, also in later runs, of lock:order:*": {SaveMuted: func([]string) error { return nil }},
 		"muted unconfirmed alarms of lock:order:*":                      {},
 	} {
-		s := foldedScreen(t, 120, 36, c, shop(1000, 0))
+		s := groupedScreen(t, 120, 36, c, shop(1000, 0))
 		s.press("G", "I")
 		s.mustShow(message)
 	}
@@ -174,7 +183,7 @@ func TestAMuteCoversOnlyTheMembersOfItsGroup(t *testing.T) {
 	snap.Locks = append(snap.Locks, &numbered)
 	for group, members := range map[string]int{"lock:*": 1, "lock:order:*": 40, "lock:*:*": 100} {
 		muted := []string{group}
-		s := foldedScreen(t, 120, 36, Config{LoadMuted: func() []string { return muted }}, snap)
+		s := groupedScreen(t, 120, 36, Config{LoadMuted: func() []string { return muted }}, snap)
 		s.load(snap)
 		if s.app.counts.Muted != members {
 			t.Errorf("%s mutes %d locks, want %d", group, s.app.counts.Muted, members)
@@ -206,7 +215,7 @@ func TestTheOverdueLocksOfAGroupAreMarkedTogether(t *testing.T) {
 		"key":     func(s *testScreen) { s.press("m") },
 		"command": func(s *testScreen) { s.typeLine("mark overdue") },
 	} {
-		s := foldedScreen(t, 120, 36, Config{}, snap)
+		s := groupedScreen(t, 120, 36, Config{}, snap)
 		for range snap.Locks {
 			if s.app.locks.SelectedGroup() == nil {
 				s.press("down")
@@ -219,5 +228,18 @@ func TestTheOverdueLocksOfAGroupAreMarkedTogether(t *testing.T) {
 		if s.app.marks.Len() != 7 || s.app.marks.Has(snap.Locks[0].ID) {
 			t.Errorf("%s: %d locks are marked:\n%s", name, s.app.marks.Len(), s.view())
 		}
+	}
+}
+
+func TestVGoesFromLocksToGroupsToEveryLock(t *testing.T) {
+	s := foldedScreen(t, 120, 36, Config{}, shop(1000, 10))
+	for range 2 {
+		s.mustShow("lock:order:1002", "7 locks", "lock:order:1010")
+		s.mustNotShow("GROUP", "lock:order:1003")
+		s.press("v")
+		s.mustHaveSize("▸ GROUP", "30 locks")
+		s.press("v")
+		s.mustShow("lock:order:1003", "lock:order:1010")
+		s.press("v")
 	}
 }

@@ -90,16 +90,31 @@ func (a *activity) growth() float64 {
 
 // acquisitions is a lower bound of the acquisitions per second in the latest periods. It is 0 until one period is over.
 func (a *activity) acquisitions() float64 {
-	span := min(a.now.Sub(a.began), (periods-1)*period+a.now.Sub(a.now.Truncate(period)))
+	span := a.span()
 	if span < period {
 		return 0
 	}
+	// A rate needs the time between two acquisitions: a single one may be that of a daily job.
+	return float64(max(0, a.replaced()-1))/span.Seconds() + a.growth()
+}
+
+// replacesLocksWithin reports whether, at the latest rate, new holds take the place of all healthy locks in that time.
+func (a *activity) replacesLocksWithin(d time.Duration) bool {
+	perSecond := float64(a.replaced()) / max(period, a.span()).Seconds()
+	return perSecond > 0 && perSecond*d.Seconds() >= float64(a.latest)
+}
+
+// span is the time that the periods cover.
+func (a *activity) span() time.Duration {
+	return min(a.now.Sub(a.began), (periods-1)*period+a.now.Sub(a.now.Truncate(period)))
+}
+
+// replaced counts the ended holds whose place another has taken. Only those prove an acquisition, since a hold
+// may have begun before the periods.
+func (a *activity) replaced() int64 {
 	var ended int64
 	for _, n := range a.holds {
 		ended += n
 	}
-	// A hold that ended may have begun earlier, so it proves an acquisition only if another took its place.
-	acquired := ended - int64(slices.Max(a.peak[:])-a.live)
-	// A rate needs the time between two acquisitions: a single one may be that of a daily job.
-	return float64(max(0, acquired-1))/span.Seconds() + a.growth()
+	return ended - int64(slices.Max(a.peak[:])-a.live)
 }

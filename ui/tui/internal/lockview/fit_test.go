@@ -72,3 +72,22 @@ func TestTheSelectedLockHasOneLane(t *testing.T) {
 		}
 	}
 }
+
+func TestTheBarGoesBeforeANameIsShortened(t *testing.T) {
+	for _, holder := range []string{"worker-1", "checkout-worker-10"} {
+		for length := 1; length < 50; length++ {
+			name := strings.Repeat("k", length)
+			l := tuitest.PlainLock("lock:"+name, "hhhhh", time.Minute)
+			l.Owners[0].Name = holder
+			s := snapshotAt(0, l)
+			s.Target = tuitest.Fresh(5).Target
+			v := new(View)
+			row := tableLines(v, show(v, s, 80, 24))[1]
+			isWhole := strings.Contains(row, name) && strings.Contains(row, holder)
+			hasBar := strings.Contains(row, "━")
+			if hasBar && !isWhole || length == 1 && !hasBar {
+				t.Error(row)
+			}
+		}
+	}
+}

@@ -91,7 +91,7 @@ func TestWithoutAQuorumAGroupHasOneRowForItsExpiredHolds(t *testing.T) {
 	}
 	wanted := unknown("order:1002", -time.Second)
 	wanted.Waiters = inspect.Known(1)
-	v := new(View)
+	v := &View{Folding: FoldAll}
 	orderAt(v, 0, groupOfLocks("order", 30)...)
 	snap := snapshotAt(1, unknown("leader", -time.Second), unknown("order:1000", -time.Second), unknown("order:1001", time.Minute), wanted)
 	snap.Target = tuitest.Fresh(2).Target

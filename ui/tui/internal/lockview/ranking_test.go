@@ -57,7 +57,7 @@ func TestOnlyProblemsAndSuspectsLeaveTheirPlace(t *testing.T) {
 		[]*inspect.Lock{heldLock("a"), oldLock("quiet"), polled, refusing, withWaiters("few", 2), withWaiters("many", 9), problem},
 		groupOfLocks("calm", 20), groupOfLocks("queued", 20),
 	)
-	v, got := new(View), ""
+	v, got := &View{Folding: FoldAll}, ""
 	for second := range 30 {
 		// A hold that has just begun is no suspect, however many clients wait.
 		young := []*inspect.Lock{withWaiters("queued:1", 2), withWaiters("queued:2", 3), withWaiters("busy", 20)}
@@ -189,7 +189,7 @@ func TestADeadLockIsFirstInAListOfAnyKind(t *testing.T) {
 	}{
 		"in a folded group":     {View{}, "order:9999", 40},
 		"among very many locks": {View{}, "tariff-import", 3 * mostAssessed},
-		"without folding":       {View{Unfolded: true}, "tariff-import", 40},
+		"without folding":       {View{Folding: FoldNone}, "tariff-import", 40},
 		"with a filter":         {View{Filter: filter.Parse("or")}, "tariff-import", 40},
 	} {
 		got := strings.Fields(orderAt(&c.view, 0, append(groupOfLocks("order", c.others), oldLock(c.key))...))
@@ -204,7 +204,7 @@ func TestTheFirstSuspectsOfAFoldedGroupHaveItsRows(t *testing.T) {
 	for n := 1; n <= 6; n++ {
 		locks = append(locks, withWaiters(fmt.Sprint("order:", n), n), oldLock(fmt.Sprint("seat:", n)), oldLock(fmt.Sprint("seat:1", n)))
 	}
-	got := orderAt(new(View), 0, locks...)
+	got := orderAt(&View{Folding: FoldAll}, 0, locks...)
 	if got != "order:6 order:5 order:4 seat:* a order:*" {
 		t.Error(got)
 	}

@@ -118,6 +118,9 @@ const cursorRest = 2 * time.Second
 // stood before, with new ones at the end: rows do not move under a hand that
 // is about to press a key.
 func keepOrder(before []inspect.ID, wanted []int, ids []inspect.ID) ([]int, []inspect.ID) {
+	if slices.Equal(before, ids) {
+		return wanted, ids
+	}
 	at := make(map[inspect.ID]int, len(wanted))
 	for n, id := range ids {
 		at[id] = n

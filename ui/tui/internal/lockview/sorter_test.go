@@ -46,7 +46,7 @@ func TestIncrementalArrangementEqualsOneFromScratch(t *testing.T) {
 	filters := []string{"", "", "", "order", "!job", "state:silent"}
 	for seed := range labtest.QuickSize[uint64](5, 50) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		v := View{Unfolded: true}
+		v := View{Folding: FoldNone}
 		var last Arranged
 		var lastRows []int
 		var lastIDs []inspect.ID

@@ -13,29 +13,6 @@ import (
 	"dlock/ui/tui/internal/tuitest"
 )
 
-func TestOnlyTheGroupsThatDoNotFitAreFolded(t *testing.T) {
-	v := new(View)
-	v.SetHeight(16)
-	rows := func(second, large int) []string {
-		return strings.Fields(orderAt(v, second, slices.Concat(groupOfLocks("a", 5), groupOfLocks("b", large), []*inspect.Lock{heldLock("z")})...))
-	}
-	got := rows(0, 10)
-	if len(got) != 16 || got[0] != "z" || len(v.groups) > 0 {
-		t.Errorf("all fit, and the locks of groups stand last: %s", got)
-	}
-	for second, large := range []int{11, 10, 6} { // and it stays folded when it would fit again
-		got := rows(1+second, large)
-		if len(got) != 7 || got[1] != "b:*" || len(v.groups) == 0 {
-			t.Errorf("with %d locks in the larger group: %s", large, got)
-		}
-	}
-	rows(100, 6)
-	got = rows(130, 6)
-	if len(got) != 12 {
-		t.Errorf("two minutes later: %s", got)
-	}
-}
-
 func TestAGroupOfThreeLocksIsNotFolded(t *testing.T) {
 	v := new(View)
 	v.SetHeight(3)
@@ -66,7 +43,7 @@ func TestNamesThatAreUsedOnceDoNotFillTheList(t *testing.T) {
 }
 
 func TestAGroupWithoutLocksKeepsItsPlace(t *testing.T) {
-	v := new(View)
+	v := &View{Folding: FoldAll}
 	v.SetHeight(2)
 	orderAt(v, 0, slices.Concat(groupOfLocks("a", 20), groupOfLocks("b", 20), groupOfLocks("c", 20))...)
 	got := orderAt(v, 1, slices.Concat(groupOfLocks("b", 20), groupOfLocks("c", 20))...)
@@ -81,7 +58,7 @@ func TestHolderTTLVotesAndAgeOutlastTheColumnsOfGroups(t *testing.T) {
 	s := snapshotAt(0, append(groupOfLocks("lock:order", 60), named)...)
 	s.Target.Nodes = tuitest.Incident().Target.Nodes[:3]
 	for w := 80; w <= 200; w += 10 {
-		v := new(View)
+		v := &View{Folding: FoldAll}
 		lines := tableLines(v, show(v, s, w, 24))
 		for _, title := range []string{"HOLDER", "TTL", "VOTES", "AGE", "WAITERS"} {
 			tuitest.LineWith(t, lines[:1], title)

@@ -61,7 +61,7 @@ func TestAcquisitionsDescribeTheRecentPast(t *testing.T) {
 		"a rare job":           {"lock:a", one, func(s int) int { return 500 + s/90 }, ""},
 		"a group that drains":  {"lock:a:*", func(s int) []*inspect.Lock { return groupOfLocks("lock:a", 120-s) }, func(s int) int { return s }, ""},
 	} {
-		v := new(View)
+		v := &View{Folding: FoldAll}
 		var sc *screen.Context
 		for second := range 100 {
 			s, stats := snapshotAt(second, c.locks(second)...), &inspect.Group{Pattern: c.pattern, Watched: 55 * time.Second}
@@ -78,7 +78,7 @@ func TestAcquisitionsDescribeTheRecentPast(t *testing.T) {
 }
 
 func TestALockKeepsItsRowBetweenTwoHolds(t *testing.T) {
-	v := new(View)
+	v := &View{Folding: FoldAll}
 	for second := range 200 {
 		locks, endedAt := append(groupOfLocks("job", 20), heldLock("a"), heldLock("c")), min(second, 59)/30*30+6
 		if second < endedAt {
@@ -256,18 +256,19 @@ func TestFreeRowsKeepNeitherWaitersNorTheBarBesideACutName(t *testing.T) {
 func TestAColumnDoesNotComeAndGoWithHalfOfTheLocks(t *testing.T) {
 	v := new(View)
 	for step, c := range []struct {
-		held   int
-		hasBar bool
+		held    int
+		isShown bool
 	}{{2, true}, {1, false}, {2, false}, {3, true}, {2, true}} {
 		var locks []*inspect.Lock
 		for i, key := range []string{"job-lock:default:monthlyStatements:europe:west", "lock:b", "lock:c", "lock:d"} {
 			locks = append(locks, endedLock(key, 0))
 			if i < c.held {
 				locks[i] = heldLock(key)
+				locks[i].Waiters = inspect.Known(0)
 			}
 		}
 		table := strings.Join(tableLines(v, show(v, snapshotAt(20*step, locks...), 80, 24)), "\n")
-		if strings.Contains(table, "━") != c.hasBar {
+		if strings.Contains(table, "WAITERS") != c.isShown {
 			t.Errorf("step %d:\n%s", step, table)
 		}
 	}

@@ -1,0 +1,114 @@
+package lockview
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/words"
+)
+
+// Folding says which locks share the row of their group.
+type Folding uint8
+
+const (
+	// FoldUnreadable folds holds that are too short to read, and the surplus of many rows with the same problem.
+	// Other locks keep their rows however many there are, since a group's row has no holder, TTL or votes.
+	FoldUnreadable Folding = iota
+	FoldAll
+	FoldNone
+	numFoldings
+)
+
+// Next is the folding after one more key press.
+func (f Folding) Next() Folding { return (f + 1) % numFoldings }
+
+const (
+	// leastSaved is how many rows the folding of a group's problems must save.
+	leastSaved = 3
+	// shortHold is the usual hold time below which a group is folded.
+	shortHold = 15 * time.Second
+)
+
+// hasShortHolds reports whether the rows of a foldable group's locks would come and go too fast to be read.
+func (g *group) hasShortHolds(hasQuorum bool) bool {
+	stats := g.row.stats
+	if stats == nil || stats.Holds() < fewKeys {
+		return false
+	}
+	// The statistics have only the holds that have ended, and no time for those that began before dlock did.
+	// They must not hide the locks that stay, as after a few were released by hand. Without a quorum, none is replaced.
+	if hasQuorum && !g.activity.replacesLocksWithin(2*shortHold) {
+		return false
+	}
+	if stats.Expired > stats.Released {
+		return stats.TTL > 0 && stats.TTL < shortHold
+	}
+	return stats.P50 < shortHold
+}
+
+// chooseFolded decides what is folded of each foldable group, and returns the rows for the healthy locks.
+func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupRow) {
+	hasQuorum := !words.QuorumLost(o.Snap.Target)
+	needed := 0
+	for _, g := range f.groups {
+		needed += g.live
+	}
+	for _, g := range foldable {
+		if g.hasShortHolds(hasQuorum) {
+			g.shortAt = f.at
+		}
+		saved := g.live - g.held - fewKeys - 1
+		if needed > o.room && saved >= leastSaved {
+			g.crowdedAt = f.at
+		} else if o.room != f.room {
+			g.crowdedAt = time.Time{}
+		}
+
+		g.folded = o.folding == FoldAll || f.isRecent(g.shortAt)
+		g.foldsProblems = g.folded || f.isRecent(g.crowdedAt)
+		if g.folded {
+			rows = append(rows, g.row)
+		}
+	}
+	f.room = o.room
+	slices.SortFunc(rows, compareGroups)
+	return rows
+}
+
+// isRecent keeps a group folded for some time after the reason has ended, so that its rows do not come and go.
+func (f *folder) isRecent(t time.Time) bool { return !t.IsZero() && f.at.Sub(t) <= quietFor }
+
+// isFolded reports whether a lock may be counted in a row of its group.
+func (m *member) isFolded() bool { return m.group.folded || m.problem && m.group.foldsProblems }
+
+// unfoldedRow is the row that the group would have if it were folded. It is nil if it is, or cannot be.
+func (g *group) unfoldedRow() *GroupRow {
+	if g.folded {
+		return nil
+	}
+	return g.row
+}
+
+// unfoldedRows has [group.unfoldedRow] by pattern.
+func unfoldedRows(foldable []*group) map[string]*GroupRow {
+	rows := make(map[string]*GroupRow)
+	for _, g := range foldable {
+		rows[g.pattern] = g.unfoldedRow()
+	}
+	return rows
+}
+
+// unfoldedRowOf is the row that would stand for a healthy lock if its group were folded, or nil.
+func (v *View) unfoldedRowOf(l *inspect.Lock) *GroupRow {
+	row := v.unfolded[dialect.GroupOf(l.ID.Key)]
+	wider := v.Folds.Of(l.ID.Key)
+	if wider != nil {
+		row = v.unfolded[wider.Pattern]
+	}
+	if hasProblem(l.Status()) || !l.Sure() || v.cases[l.ID].standsOutOf(row) {
+		return nil
+	}
+	return row
+}
