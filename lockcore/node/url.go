@@ -52,6 +52,9 @@ func parse(rawURL string) (target, error) {
 		return target{}, err
 	}
 	rawURL, hosts := splitHosts(rawURL)
+	if strings.Contains(strings.Join(hosts, ""), ";") {
+		return target{}, errors.New("the URL has a semicolon in its host; start each node with redis://, and put commas between the hosts of one URL")
+	}
 	u, err := url.Parse(rawURL)
 	if err != nil {
 		return target{}, errors.New("the URL is invalid; the format is redis://[user:password@]host[:port][/db], and " + hint)

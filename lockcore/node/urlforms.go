@@ -27,13 +27,13 @@ var (
 		return regexp.MustCompile(`^([\w.-]+|\[[0-9A-Fa-f:.]+\]):\d+(/\d+)?$`)
 	})
 	// nextURL finds what stands between two URLs. A password has no "://" in it.
-	nextURL = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(\s*,\s*|\s+)["']?[A-Za-z+-]+://`) })
+	nextURL = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(\s*[,;]\s*|\s+)["']?[A-Za-z+-]+://`) })
 	schemes = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^(?:redis|valkey)(s?)(?:[+-](cluster|sentinel|socket|unix))?$`)
 	})
 )
 
-// Split returns the URLs of a list that has commas or spaces between them, without quotes.
+// Split returns the URLs of a list that has commas, semicolons or spaces between them, without quotes.
 // The hosts of one URL stay together.
 func Split(list string) []string {
 	list = unquote(list)
@@ -56,7 +56,7 @@ func Split(list string) []string {
 // password, a query or a list of hosts, and then nothing is parted.
 func apart(text string) []string {
 	text = unquote(text)
-	words := strings.Fields(text)
+	words := strings.Fields(strings.ReplaceAll(text, " ;", ";"))
 	if len(words) <= 1 {
 		return []string{text}
 	}
@@ -67,13 +67,17 @@ func apart(text string) []string {
 	if inHostsOrQuery || hasSocketPath || urlContinues {
 		return []string{text}
 	}
+	for i, word := range words[:len(words)-1] {
+		words[i] = strings.TrimSuffix(word, ";")
+	}
 	return words
 }
 
 // withScheme returns a URL without what is around it, and host:port as a URL.
 func withScheme(raw string) (string, error) {
 	raw = unquote(raw)
-	first, rest, _ := strings.Cut(raw, ",")
+	entries := strings.Split(strings.ReplaceAll(raw, ";", ","), ",")
+	isEmpty := func(entry string) bool { return strings.TrimSpace(entry) == "" }
 	switch {
 	case strings.HasPrefix(raw, "sentinel://"):
 		return "", errors.New("list all sentinels in one URL, with the master name: " +
@@ -84,10 +88,12 @@ func withScheme(raw string) (string, error) {
 		return raw, nil
 	case hostAndPort().MatchString(raw):
 		return "redis://" + raw, nil
-	case strings.Contains(rest, "="):
+	case strings.Contains(raw[len(entries[0]):], "="):
 		return "", errors.New("expected a URL but got a connection string; " +
 			"use redis://:password@host:port, and rediss:// for ssl=true")
-	case hostAndPort().MatchString(first):
+	case len(entries) > 1 && slices.ContainsFunc(entries, isEmpty):
+		return "", errors.New("the list has an empty entry; add the node, or remove the comma or semicolon")
+	case hostAndPort().MatchString(entries[0]):
 		return "", errSeveralHosts
 	}
 	return "", errNoScheme
@@ -117,7 +123,24 @@ type parameters struct {
 var tunings = strings.Fields(`protocol timeout dial_timeout read_timeout write_timeout
 	socket_timeout socket_connect_timeout socket_keepalive retry_on_timeout health_check_interval
 	max_retries pool_size max_connections decode_responses encoding
-	client_name clientname family`)
+	client_name clientname family
+	min_retry_backoff max_retry_backoff dialer_retries dialer_retry_timeout context_timeout_enabled
+	pool_fifo pool_timeout min_idle_conns max_idle_conns max_active_conns max_concurrent_dials
+	idle_timeout max_conn_age conn_max_idle_time conn_max_lifetime conn_max_lifetime_jitter
+	conn_max_lifetime_reap_interval read_buffer_size write_buffer_size
+	pipeline_pool_size pipeline_min_idle_conns pipeline_read_buffer_size pipeline_write_buffer_size
+	disable_identity disableidentity identity_suffix identitysuffix unstable_resp3
+	max_redirects failing_timeout_seconds route_randomly route_by_latency route_by_latency_tolerance
+	use_disconnected_replicas`)
+
+// unsupportedSwitches are parameters of go-redis that select a login or may be meant to prevent writes.
+// They are rejected with this advice, unless they are off.
+var unsupportedSwitches = map[string]string{
+	"read_only":                    "use --read-only to prevent writes",
+	"replica_only":                 "use --read-only to prevent writes",
+	"auth_empty_password":          "give any password for a user with nopass",
+	"sentinel_auth_empty_password": "give any password for a user with nopass",
+}
 
 // elsewhere says where dlock takes what other clients take from a parameter.
 var elsewhere = map[string]string{
@@ -125,49 +148,97 @@ var elsewhere = map[string]string{
 	"ssl_ca_certs": "--cacert", "ssl_certfile": "--cert", "ssl_keyfile": "--key", "ssl_check_hostname": "--sni",
 }
 
+// errUnknownParameter does not name the parameter, which may be a part of a password.
+var errUnknownParameter = errors.New("the URL has an unknown parameter after '?'; " +
+	"use db=N if it selects the database, otherwise remove it; " + hint)
+
 // readParameters reads a URL's query. encrypted is what the scheme says.
 func readParameters(rawQuery string, encrypted bool) (parameters, error) {
 	p := parameters{encrypted: encrypted}
-	unknown := errors.New("the URL has an unknown parameter after '?'; " +
-		"use db=N if it selects the database, otherwise remove it; " + hint)
 	query, err := url.ParseQuery(rawQuery)
 	if err != nil || strings.Contains(rawQuery, "@") {
-		return p, unknown
+		return p, errUnknownParameter
 	}
 
-	aboutTLS := false
+	verifyParameter := "" // the one that has set p.insecure
 	for _, key := range slices.Sorted(maps.Keys(query)) {
 		name := strings.ToLower(key)
 		value := query.Get(key)
-		word := strings.TrimPrefix(strings.ToLower(value), "cert_")
 		switch name {
 		case "db", "database", "virtual_host", "dbindex": // the last two are Celery's and Symfony's
 			p.databases = append(p.databases, query[key]...)
 		case "sentinelmasterid", "master_name":
 			p.master = value
 		case "ssl", "tls":
+			word := strings.ToLower(value)
 			if word != "true" && (word != "false" || p.encrypted) {
 				return p, errors.New("the URL's TLS setting is ambiguous; " +
 					"use rediss:// or redis://, without " + name + "=")
 			}
 			p.encrypted = word == "true"
-		case "ssl_cert_reqs":
-			if word != "none" && word != "required" && word != "optional" {
-				return p, errors.New("ssl_cert_reqs in the URL must be none or required")
+		case "ssl_cert_reqs", "skip_verify":
+			insecure, err := skipsVerification(name, query[key])
+			if err != nil {
+				return p, err
 			}
-			p.insecure = word == "none"
-			aboutTLS = true
+			if verifyParameter != "" && insecure != p.insecure {
+				return p, errors.New(verifyParameter + " and " + name + " in the URL disagree; remove one")
+			}
+			p.insecure = insecure
+			verifyParameter = name
+		case "tls_verify_node_host":
+			// dlock does this by default: it verifies each server against the host that it connects to.
 		default:
-			if form, ok := elsewhere[name]; ok {
-				return p, errors.New("the parameter " + name + " is not supported in a URL; use " + form)
-			}
-			if !slices.Contains(tunings, name) {
-				return p, unknown
+			if err := checkIgnorable(name, query[key]); err != nil {
+				return p, err
 			}
 		}
 	}
-	if aboutTLS && !p.encrypted {
-		return p, errors.New("the URL has ssl_cert_reqs but does not enable TLS; use rediss://")
+	if verifyParameter != "" && !p.encrypted {
+		return p, errors.New("the URL has " + verifyParameter + " but does not enable TLS; use rediss://")
 	}
 	return p, nil
+}
+
+// skipsVerification reads go-redis' skip_verify or redis-py's ssl_cert_reqs.
+func skipsVerification(name string, values []string) (bool, error) {
+	if name == "skip_verify" {
+		return readSwitch(name, values)
+	}
+	switch strings.TrimPrefix(strings.ToLower(values[0]), "cert_") {
+	case "none":
+		return true, nil
+	case "required", "optional":
+		return false, nil
+	}
+	return false, errors.New("ssl_cert_reqs in the URL must be none or required")
+}
+
+// readSwitch reads a boolean as go-redis does, where the last value applies.
+func readSwitch(name string, values []string) (bool, error) {
+	switch values[len(values)-1] {
+	case "true", "1":
+		return true, nil
+	case "false", "0", "":
+		return false, nil
+	}
+	return false, errors.New(name + " in the URL must be true or false")
+}
+
+// checkIgnorable returns an error unless it is safe to ignore a parameter that dlock does not use.
+func checkIgnorable(name string, values []string) error {
+	unsupported := "the parameter " + name + " is not supported in a URL; "
+	switch {
+	case slices.Contains(tunings, name):
+		return nil
+	case elsewhere[name] != "":
+		return errors.New(unsupported + "use " + elsewhere[name])
+	case unsupportedSwitches[name] != "":
+		isOn, err := readSwitch(name, values)
+		if isOn {
+			return errors.New(unsupported + "remove it, and " + unsupportedSwitches[name])
+		}
+		return err
+	}
+	return errUnknownParameter
 }

@@ -23,6 +23,12 @@ func TestURLsOfOtherTools(t *testing.T) {
 		` " redis://h?protocol=3" `:                 "redis://h:6379",
 		`"redis://a redis://b"`:                     "redis://a:6379 redis://b:6379",
 		`'redis://a', 'redis://b'`:                  "redis://a:6379 redis://b:6379",
+		"redis://:p;q,@a;redis://:;@b ; redis://c":  "redis://:[hidden]@a:6379 redis://:[hidden]@b:6379 redis://c:6379",
+		"redis://h/1?min_idle_conns=2&pool_fifo=1":  "redis://h:6379/1",
+		"redis://h?read_only=0&identitySuffix=a":    "redis://h:6379",
+		"rediss://h?skip_verify=true":               "rediss://h:6379?ssl_cert_reqs=none",
+		"rediss://h?skip_verify=1&skip_verify=0":    "rediss://h:6379",
+		"rediss://h?tls_verify_node_host=true":      "rediss://h:6379",
 		"redis://a:1 b:2":                           "redis://a:1 redis://b:2",
 		"redis://:p,q@a,redis+sentinel://b,c/m":     "redis://:[hidden]@a:6379 redis+sentinel://b:26379,c:26379/m",
 	} {
@@ -67,6 +73,15 @@ func TestDoubtfulURLsAreToldTheForm(t *testing.T) {
 		"redis://h?ssl_cert_reqs=none": "rediss://",
 		"rediss://h?ssl=false":         "ambiguous",
 		"rediss://h?ssl_ca_certs=a":    "--cacert",
+
+		"a:1;;b:2":                                    "empty entry",
+		"redis+cluster://a;password=s3cr3t":           "semicolon",
+		"redis://h?s3cr3t":                            "unknown parameter",
+		"redis://h?skip_verify=false":                 "skip_verify but does not enable TLS",
+		"rediss://h?skip_verify=s3cr3t":               "true or false",
+		"rediss://h?skip_verify=0&ssl_cert_reqs=none": "disagree",
+		"redis://h?read_only=true":                    "--read-only",
+		"redis://ann@h?auth_empty_password=true":      "auth_empty_password",
 	} {
 		if _, err := ParseURL(url); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cr3t") {
 			t.Errorf("%s: %v", url, err)
