@@ -95,6 +95,26 @@ func TestBorrowedCluster(t *testing.T) {
 	})
 }
 
+func TestBorrowedClusterLogsInWithAnEmptyPassword(t *testing.T) {
+	t.Parallel()
+	addr := labtest.FreeAddr(t)
+	labtest.StartServer(t, addr, "--cluster-enabled", "yes", "--requirepass", "pw")
+	server := closedLater(t, redis.NewClient(&redis.Options{Addr: addr, Password: "pw"}))
+	if err := errors.Join(
+		server.ClusterAddSlotsRange(background, 0, node.SlotCount-1).Err(),
+		server.ACLSetUser(background, "ann", "on", "nopass", "~*", "&*", "+@all").Err(),
+	); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the cluster to be ready", func() bool {
+		return strings.Contains(server.ClusterInfo(background).Val(), "cluster_state:ok")
+	})
+	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}, Username: "ann", AuthEmptyPassword: true})
+	if _, err := borrowing(t, closedLater(t, c)).TryAcquire(background, "job"); err != nil {
+		t.Error(err)
+	}
+}
+
 // The server does not know its host, and go-redis would connect to this machine instead.
 func TestBorrowedClusterOfOneServer(t *testing.T) {
 	t.Parallel()

@@ -18,7 +18,7 @@ type cluster struct {
 	node *Node
 	life context.Context // ends when the node is closed
 	end  context.CancelFunc
-	// client serves other callers than the lock core; see connectCluster. mirrored means that it has
+	// client serves other callers than the lock core; see connect. mirrored means that it has
 	// loaded the slot map, and so must be notified of a new one.
 	client   *redis.ClusterClient
 	readings sync.WaitGroup

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net"
 	"slices"
-	"strings"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -28,7 +27,7 @@ func (c *cluster) connect(
 		PoolTimeout:  o.Timeout + o.DialTimeout,
 
 		PoolSize:         o.PoolSize,
-		PipelinePoolSize: o.pipelinePool(),
+		PipelinePoolSize: noPipelinePool,
 		ReadBufferSize:   o.BufferSize,
 		WriteBufferSize:  o.BufferSize,
 
@@ -38,9 +37,6 @@ func (c *cluster) connect(
 		OnConnect:                connected,
 		ClusterSlots:             c.mirror,
 		NewClient: func(opt *redis.Options) *redis.Client {
-			if host, port, err := net.SplitHostPort(opt.Addr); err == nil {
-				opt.Addr = net.JoinHostPort(strings.TrimSuffix(host, asItIs), port)
-			}
 			opt.DB = t.db
 			return c.node.newClient(opt)
 		},
@@ -53,11 +49,6 @@ func (c *cluster) connect(
 	})
 	return c.client
 }
-
-// asItIs is appended to the hosts that go-redis gets. It would take a loopback address for that of
-// another machine, and replace it with an empty host. It leaves alone what it cannot parse as an
-// address.
-const asItIs = "%"
 
 // mirror gives go-redis the slot map.
 func (c *cluster) mirror(ctx context.Context) ([]redis.ClusterSlot, error) {
@@ -76,8 +67,8 @@ func (c *cluster) mirror(ctx context.Context) ([]redis.ClusterSlot, error) {
 		}
 		slot := redis.ClusterSlot{Start: s.From, End: s.To}
 		for _, addr := range s.servers {
-			if host, port, err := net.SplitHostPort(addr); err == nil {
-				slot.Nodes = append(slot.Nodes, redis.ClusterNode{Addr: net.JoinHostPort(host+asItIs, port)})
+			if _, _, err := net.SplitHostPort(addr); err == nil {
+				slot.Nodes = append(slot.Nodes, redis.ClusterNode{Addr: addr})
 			}
 		}
 		all = append(all, slot)

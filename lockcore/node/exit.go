@@ -70,6 +70,6 @@ func (all *exits) through(c *redis.ClusterClient) relay {
 		}
 		e := all.last
 		all.mu.Unlock()
-		return r.sendBy(context.WithValue(ctx, e, departure{r, r.once().before(next)}), c)
+		return r.sendBy(context.WithValue(ctx, e, departure{r, r.once(next)}), c)
 	}
 }

@@ -16,14 +16,12 @@ import (
 // shortestIdleTimeout is the least that a server's timeout setting can be.
 const shortestIdleTimeout = time.Second
 
-// guardWire returns the last hook for the connections of a program's client with these options.
-func guardWire(o *redis.Options) relay {
-	if o.TLSConfig == nil {
-		return recoverHugeReply
-	}
-	check := &idleCheck{poolSize: o.PoolSize, used: make(map[poolPlace]time.Time)}
-	return func(ctx context.Context, r request, next sender) error {
-		return recoverHugeReply(ctx, r, relay(check.send).before(next))
+// guardWire adds the last hooks to a client that sends on a program's connections.
+func guardWire(client *redis.Client) {
+	client.AddHook(relay(recoverHugeReply))
+	if client.Options().TLSConfig != nil {
+		check := &idleCheck{poolSize: client.Options().PoolSize, used: make(map[int]time.Time)}
+		client.AddHook(relay(check.send))
 	}
 }
 
@@ -34,12 +32,7 @@ type idleCheck struct {
 
 	mu       sync.Mutex
 	inFlight int
-	used     map[poolPlace]time.Time
-}
-
-type poolPlace struct {
-	piped bool // pipelines may have a pool of their own
-	depth int
+	used     map[int]time.Time // by the connection's place in the pool
 }
 
 func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error) {
@@ -47,9 +40,12 @@ func (c *idleCheck) send(ctx context.Context, r request, next sender) (err error
 		return next(ctx, r)
 	}
 	ctx = context.WithValue(ctx, c, true)
+	if r.piped && r.cmds[0].Name() == "multi" { // here next accepts only a transaction, and no PING
+		return next(ctx, r)
+	}
 
 	c.mu.Lock()
-	place := poolPlace{r.piped, c.inFlight}
+	place := c.inFlight
 	began := time.Now()
 	idle := began.Sub(c.used[place]) >= shortestIdleTimeout
 	c.inFlight++

@@ -54,8 +54,7 @@ type Options struct {
 	// DB is used where the URL names none.
 	DB int
 	// PoolSize bounds the connections to the node, without subscriptions; 0
-	// means go-redis' defaults: ten per CPU, and ten more for pipelines, with
-	// buffers of 256 KiB each.
+	// means go-redis' default of ten per CPU.
 	PoolSize int
 	// BufferSize is that of a connection's buffers, one each way, in bytes; 0
 	// means go-redis' default of 32 KiB.
@@ -236,7 +235,7 @@ func connect(t target, o Options, connected func(context.Context, *redis.Conn) e
 	switch t.topology {
 	case Sentinel:
 		if o.SentinelPasswordSource != nil {
-			connected = o.sentinelLogin(connected)
+			connected = sentinelLogin(o.SentinelUsername, o.SentinelPasswordSource, connected)
 			o.SentinelUsername, o.SentinelPassword = "", ""
 		}
 		return redis.NewFailoverClient(&redis.FailoverOptions{
@@ -244,7 +243,7 @@ func connect(t target, o Options, connected func(context.Context, *redis.Conn) e
 			SentinelUsername: o.SentinelUsername, SentinelPassword: o.SentinelPassword,
 			Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), DB: t.db, TLSConfig: t.tls, Protocol: 2,
 			DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: o.Timeout + o.DialTimeout,
-			PoolSize: o.PoolSize, PipelinePoolSize: o.pipelinePool(), ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
+			PoolSize: o.PoolSize, PipelinePoolSize: noPipelinePool, ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
 			ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true, Dialer: o.Dialer, OnConnect: connected,
 		})
 	default:
@@ -257,7 +256,7 @@ func serverOptions(t target, o Options, connected func(context.Context, *redis.C
 	return &redis.Options{
 		Network: t.network, Addr: t.addrs[0], Username: t.username, Password: t.password, CredentialsProviderContext: t.credentials(), DB: t.db, TLSConfig: t.tls, Protocol: 2,
 		DialTimeout: o.DialTimeout, ReadTimeout: o.Timeout, WriteTimeout: o.Timeout, PoolTimeout: o.Timeout + o.DialTimeout,
-		PoolSize: o.PoolSize, PipelinePoolSize: o.pipelinePool(), ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
+		PoolSize: o.PoolSize, PipelinePoolSize: noPipelinePool, ReadBufferSize: o.BufferSize, WriteBufferSize: o.BufferSize,
 		ContextTimeoutEnabled: true, MaxRetries: -1, DialerRetries: 1, DisableIdentity: true, MaintNotificationsConfig: noMaintenance(), Dialer: o.Dialer, OnConnect: connected,
 	}
 }
@@ -267,13 +266,9 @@ func noMaintenance() *maintnotifications.Config {
 	return &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 }
 
-// pipelinePool is go-redis' PipelinePoolSize.
-func (o Options) pipelinePool() int {
-	if o.PoolSize > 0 {
-		return -1 // none: pipelines have the same connections as the rest
-	}
-	return 0
-}
+// noPipelinePool is the PipelinePoolSize with which pipelines use the main pool. A second pool costs
+// a second login, and go-redis repeats its failed connections on the main pool, which doubles a timeout.
+const noPipelinePool = -1
 
 // OpenAll opens one node per URL and names them n1, n2, … in order. It refuses
 // two URLs with the same address and database, since a server that is counted
@@ -404,7 +399,10 @@ func (n *Node) Close() error {
 		n.cluster.stop()
 		defer n.cluster.readings.Wait() // which end with the connections
 	}
-	err := n.client.Close()
+	var err error
+	if !n.borrowed || n.lender != nil { // otherwise the pool is the program's
+		err = n.client.Close()
+	}
 	for _, s := range servers {
 		err = oneline.Join(err, s.Close())
 	}

@@ -35,8 +35,11 @@ func (t target) credentials() func(context.Context) (string, string, error) {
 
 // sentinelLogin logs in to sentinels before next runs. The failover client of go-redis
 // takes only a fixed password for them, and tells them from the master only by its name.
-func (o Options) sentinelLogin(next func(context.Context, *redis.Conn) error) func(context.Context, *redis.Conn) error {
-	source := o.SentinelPasswordSource
+//
+// As a method of Options, it would make each package that uses Options compile the wrappers of redis.Client.
+func sentinelLogin(
+	username string, source PasswordSource, next func(context.Context, *redis.Conn) error,
+) func(context.Context, *redis.Conn) error {
 	return func(ctx context.Context, cn *redis.Conn) error {
 		if strings.HasPrefix(cn.String(), "Redis<FailoverClient ") {
 			return next(ctx, cn)
@@ -45,10 +48,10 @@ func (o Options) sentinelLogin(next func(context.Context, *redis.Conn) error) fu
 		switch {
 		case err != nil:
 			return fmt.Errorf("%w", &StageError{Password, err}) // go-redis takes one layer away
-		case o.SentinelUsername == "":
+		case username == "":
 			err = cn.Auth(ctx, password).Err()
 		default:
-			err = cn.AuthACL(ctx, o.SentinelUsername, password).Err()
+			err = cn.AuthACL(ctx, username, password).Err()
 		}
 		// A sentinel that has no password takes any with HELLO, so it must do here too.
 		if err != nil && !strings.Contains(err.Error(), "without any password configured") {

@@ -27,29 +27,12 @@ func (r request) sendBy(ctx context.Context, client processor) error {
 	if !r.piped {
 		return client.Process(ctx, r.cmds[0])
 	}
-	return r.execBy(ctx, client.Pipeline())
-}
-
-// execBy gives the commands to an empty pipeline, and runs it.
-func (r request) execBy(ctx context.Context, pipe redis.Pipeliner) error {
+	pipe := client.Pipeline()
 	for _, cmd := range r.cmds {
 		_ = pipe.Process(ctx, cmd)
 	}
 	_, err := pipe.Exec(ctx)
 	return err
-}
-
-// transaction returns the commands between the MULTI and EXEC that a TxPipeline has added.
-func (r request) transaction() (body request, ok bool) {
-	last := len(r.cmds) - 1
-	if last < 2 {
-		return request{}, false
-	}
-	_, typed := r.cmds[0].(*redis.StatusCmd) // a caller's own MULTI is a redis.Cmd
-	if !typed || r.cmds[0].Name() != "multi" || r.cmds[last].Name() != "exec" {
-		return request{}, false
-	}
-	return request{r.cmds[1:last], true}, true
 }
 
 // fail gives all commands an error, and returns it.
@@ -83,12 +66,12 @@ func (r request) spellOut() {
 	}
 }
 
-// once returns a hook that sends the request no second time. A hook that retries
+// once returns a sender that sends the request no second time. A hook that retries
 // would hide that the first request may still arrive.
-func (r request) once() relay {
+func (r request) once(next sender) sender {
 	var sent bool
 	var outcome error
-	return func(ctx context.Context, got request, next sender) error {
+	return func(ctx context.Context, got request) error {
 		if !r.within(got) {
 			return next(ctx, got)
 		}
@@ -106,11 +89,6 @@ type relay func(ctx context.Context, r request, next sender) error
 // endingIn returns a hook that gives every request to send instead of passing it on.
 func endingIn(send sender) relay {
 	return func(ctx context.Context, r request, _ sender) error { return send(ctx, r) }
-}
-
-// before returns a sender that leads requests through the hook to next.
-func (h relay) before(next sender) sender {
-	return func(ctx context.Context, r request) error { return h(ctx, r, next) }
 }
 
 func (relay) DialHook(next redis.DialHook) redis.DialHook { return next }

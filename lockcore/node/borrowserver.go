@@ -1,0 +1,158 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// borrowServer makes the node of one server of a borrowed cluster.
+//
+// Scripts use the program's client of that server. But the program's slot map may be older than
+// ours and lack the server, so the node also has a spare client. The spare sends the scripts
+// in the meantime, and all other commands and subscriptions.
+func (n *Node) borrowServer(t target, o Options) *Node {
+	server := newNode(t, o)
+	server.lender = n.lender
+	o.Dialer = server.noting(server.lenderDialer())
+	spare := server.newClient(serverOptions(t, o, nil))
+
+	chooser := &clientChooser{server: server, viaSpare: hooksOf(spare), lookupPause: shortestPause}
+	server.borrow(server.view(spare), chooser.send)
+	return server
+}
+
+// clientChooser sends each request for one server with either the program's client or the spare.
+// It is a hook on a view of the spare, so a request that it passes on uses the spare's connections.
+type clientChooser struct {
+	server   *Node
+	viaSpare relay
+
+	mu          sync.Mutex
+	viaProgram  relay         // nil until a lookup has found the program's client of the server
+	lookupDone  chan struct{} // nil unless a lookup is running; closed when it ends
+	lookupBegan time.Time
+	lookupPause time.Duration // the least time between two lookups
+}
+
+func (c *clientChooser) send(ctx context.Context, r request, next sender) error {
+	key, hasScript := firstScriptKey(r)
+	if !hasScript {
+		return c.viaSpare(ctx, r, next)
+	}
+
+	via := c.choose(ctx, key)
+	err := via(ctx, r, next)
+	if !errors.Is(err, redis.ErrClosed) {
+		return err
+	}
+
+	// go-redis closes the client of a server that has left its map for a while.
+	// A closed client has sent nothing, so a second attempt is safe.
+	c.dropProgramClient()
+	via = c.choose(ctx, key)
+	return via(ctx, r, next)
+}
+
+func firstScriptKey(r request) (string, bool) {
+	for _, cmd := range r.cmds {
+		key, ok := scriptKey(cmd)
+		if ok {
+			return key, true
+		}
+	}
+	return "", false
+}
+
+// choose returns the program's client if it is known or found quickly, and otherwise the spare.
+// The wait is short, since a lookup may have to load the slot map from a server that hangs.
+func (c *clientChooser) choose(ctx context.Context, key string) relay {
+	done, began := c.startLookupIfDue(key)
+	if done != nil {
+		ctx, cancel := context.WithDeadline(ctx, began.Add(c.server.options.DialTimeout/2))
+		defer cancel()
+		select {
+		case <-done:
+		case <-ctx.Done():
+		}
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.viaProgram == nil {
+		return c.viaSpare
+	}
+	return c.viaProgram
+}
+
+// startLookupIfDue returns the running lookup, which an earlier call may have started. Without one, done is nil.
+func (c *clientChooser) startLookupIfDue(key string) (done <-chan struct{}, began time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	isNeeded := c.viaProgram == nil && c.lookupDone == nil
+	if isNeeded && time.Since(c.lookupBegan) >= c.lookupPause {
+		c.lookupDone = make(chan struct{})
+		c.lookupBegan = time.Now()
+		go func() { c.finishLookup(c.lookUp(key)) }()
+	}
+	return c.lookupDone, c.lookupBegan
+}
+
+func (c *clientChooser) finishLookup(found relay) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.viaProgram = found
+	close(c.lookupDone)
+	c.lookupDone = nil
+	c.lookupPause = min(2*c.lookupPause, longestPause)
+}
+
+// dropProgramClient makes the next script start a lookup at once.
+func (c *clientChooser) dropProgramClient() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.viaProgram = nil
+	c.lookupBegan = time.Time{}
+}
+
+// lookUp finds the program's client of the server, or returns nil.
+// go-redis cannot search by address, so it takes a key that the server owns.
+func (c *clientChooser) lookUp(key string) relay {
+	server := c.server
+	var client *redis.Client
+	err := CatchHugeReply(func() (err error) {
+		client, err = server.lender.MasterForKey(server.life, key)
+		return err
+	})
+
+	switch {
+	case errors.Is(err, redis.ErrClosed):
+		// The program has closed its cluster client, so the spare must not go on locking either.
+		return endingIn(func(context.Context, request) error { return err })
+	case err != nil:
+		return nil
+	case client.Options().Addr == server.addr || client.NodeAddress() == server.addr:
+		return server.viaClient(client)
+	case strings.HasPrefix(client.Options().Addr, ":"):
+		// The cluster announced no host, so that client would connect to this machine.
+		// Its hooks still apply, on the spare's connections.
+		return hooksOf(client)
+	default:
+		// The program's map has the key on another server.
+		server.lender.ReloadState(server.life)
+		return nil
+	}
+}
+
+// viaClient returns a hook that sends requests with the hooks and the pool of client, instead of passing them on.
+func (n *Node) viaClient(client *redis.Client) relay {
+	view := n.view(client)
+	n.watchStages(view, Single, view.Options().TLSConfig)
+	view.AddHook(hooksOf(client))
+	guardWire(view)
+	return endingIn(func(ctx context.Context, r request) error { return r.sendBy(ctx, view) })
+}
