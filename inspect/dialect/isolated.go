@@ -72,6 +72,9 @@ func wordsOf(key string) iter.Seq[string] {
 	}
 }
 
+// IsRecord reports whether a string is a document, a URL or a long text, and so more than a token.
+func IsRecord(value string) bool { return shapeOf(Clues{Entry: Text("", value)}) == shapeRecord }
+
 // StoresRandomToken reports whether a key is a string whose value seems to be made at random.
 func StoresRandomToken(c Clues) bool {
 	e := c.Entry

@@ -9,6 +9,7 @@ func TestATokenCheckEndsTheDoubtButAllowsNoBulkRelease(t *testing.T) {
 	}{
 		"a lock by its use": {Lock{ID: ID{Key: "order:7"}, byGlob: true}, false},
 		"a secret's name":   {Lock{ID: ID{Key: "api_key:7"}, byGlob: true}, true},
+		"a document":        {Lock{ID: ID{Key: "wallet:7"}, byGlob: true, Owners: []Owner{{Token: `{"balance":714}`}}}, true},
 		"a possible lock":   {Lock{ID: ID{Key: "order:7"}, Flags: []Flag{Perhaps}}, true},
 	} {
 		checked := c.lock.WithTokenCheck()

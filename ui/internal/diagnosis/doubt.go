@@ -65,8 +65,7 @@ func (c explainedLock) mayBeLeftToExpire() bool { return c.FreesItself && !c.isK
 func (c explainedLock) doubt() (all, own text.Safe) {
 	switch {
 	case c.mayBeData():
-		const data = "First make sure in the code that this is a lock: data such as a daily key must not be deleted."
-		own = words.Join(" ", data, onlyIf(c.mayRenewRarely(), "Its holder may be a leader that renews rarely."))
+		own = words.Join(" ", c.dataWarning(), onlyIf(c.mayRenewRarely(), "Its holder may be a leader that renews rarely."))
 	case c.mayBeLeftToExpire():
 		own = "It expires soon unless it is renewed, so release it only if work cannot wait."
 	case c.Conclusion == inspect.SeemsAbandoned:

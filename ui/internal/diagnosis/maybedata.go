@@ -4,21 +4,32 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/text"
 )
 
 // This file decides whether an answer treats its key as possible data.
 
-// mayBeData reports whether only the user's naming or refused attempts make a lock of the key. A release in its group
-// settles that, except under the name of a secret, which clients delete too when they replace it.
+// mayBeData is the decision of the release that the answer prints. No trace settles it: a client that tries to lock a
+// record's own key sends the same commands, and the release of a similar key says nothing about this value.
 func (c Case) mayBeData() bool {
+	key := c.Lock.ID.Key
+	// A release saves lock:session:7 too, but only as a precaution.
+	isLockOnSecret := dialect.SaysLock(key) && !dialect.NamesCredential(key)
+	return !c.Lock.SureWithoutGlob() || cmdline.MayStoreData(c.Lock) && !isLockOnSecret
+}
+
+// dataWarning comes before each release of a key that may be data, and is otherwise "".
+func (c Case) dataWarning() text.Safe {
+	return onlyIf(c.mayBeData(), "First make sure in the code that this is a lock: data such as a daily key must not be deleted.")
+}
+
+// mustShowContent reports whether a release needs the key's own answer, which shows what it stores. The warning is
+// enough for a mere token of a kind of key that clients release.
+func (c Case) mustShowContent() bool {
 	l := c.Lock
-	hasSecretName := dialect.NamedLikeSecret(l.ID.Key)
-	if l.MayBeData() {
-		return c.Usual.Released == 0 || hasSecretName
-	}
-	// An API key can have the form of a library's token.
-	isLockByForm := l.Type == "string" && l.Confidence != dialect.Certain && !dialect.SaysLock(l.ID.Key)
-	return isLockByForm && hasSecretName && c.Usual.Released == 0
+	isReleasedByClients := c.Usual.Released > 0 || !l.MayBeData()
+	isMereToken := !l.StoresRecord() && !dialect.NamedLikeSecret(l.ID.Key)
+	return c.mayBePlainData() && (!isReleasedByClients || !isMereToken)
 }
 
 // mayBePlainData leaves out a library's collections, whose own release also wakes the waiters.

@@ -1,0 +1,42 @@
+package diagnosis
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+)
+
+func TestNoUseByClientsRemovesTheWarningOfData(t *testing.T) {
+	const warning = "make sure in the code that this is a lock"
+	const record = `{"id":42,"balance":714}`
+	abandoned := assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned}
+	amongReleased := abandoned
+	amongReleased.Usual = usual
+	for name, c := range map[string]struct {
+		value string
+		assessment
+		inOverview string
+	}{
+		"a record that clients try":     {record, abandoned, "!dlock release"},
+		"a record beside released keys": {record, amongReleased, "!dlock release"},
+		"a token that clients try":      {diagnosistest.Token, abandoned, warning},
+		"a token beside released keys":  {diagnosistest.Token, amongReleased, warning},
+		"a split key":                   {record, assessment{Status: split, Conclusion: inspect.SeemsFaulty}, "!dlock release"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := diagnosistest.New()
+			l := s.Add("wallet:42", c.assessment)
+			l.Flags = possibleLock
+			l.Owners[0].Token = c.value
+			l.Copies[0].Token = c.value
+			*l = *l.WithHeard(inspect.Heard{Waiters: []inspect.HeardClient{{Certain: true, Count: 1}}}).WithTokenCheck()
+
+			all := surveyOf(s, 14*time.Second)
+			wantIn(t, flat(all.writer().Explain(all.Problems[0]).Steps...), c.inOverview)
+			one := surveyOf(s, 14*time.Second, asking("wallet:42"))
+			wantIn(t, flat(one.writer().Explain(*one.Asked).Steps...), "dlock release", warning)
+		})
+	}
+}
