@@ -63,6 +63,12 @@ var (
 	leaseWords = vocabularyOf("lease leases")
 	// jobWords lacks words such as deploy and backup, which describe secrets as often: deploy:key.
 	jobWords = vocabularyOf("job jobs task tasks cron cronjob")
+	// upkeepWords are work on a secret wherever they stand. activityWords are that only after it: sync_key is a key.
+	upkeepWords   = vocabularyOf("rotate rotation rotator renew renewal revoke revocation rollover purge prune cleanup")
+	activityWords = vocabularyOf("sync refresh import export migration generation generator update check audit scan " +
+		"expiry expiration distribution signing job task worker")
+	// secretQualifiers say which secret a name means.
+	secretQualifiers = vocabularyOf("api access private client admin root master db")
 )
 
 // NamesCredential reports whether a name says that its value is a secret. Unlike [NamedLikeSecret] it ignores mere
@@ -73,10 +79,32 @@ func NamesCredential(key string) bool {
 
 // storesSecret reports a key whose value may be a secret in a lock's form: an API key can be a UUID.
 func storesSecret(key string) bool {
-	if !namesSecret(key) {
+	if !namesSecret(key) || isLockOnWork(key) {
 		return false
 	}
 	return !guardsSomething(key) || endsInSecret(key) || hasWordOf(key, leaseWords) // secrets have leases too
+}
+
+// isLockOnWork reports a name such as app:lock:change_password. In door:lock:password a segment names only the secret.
+func isLockOnWork(key string) bool {
+	isLockWord := func(segment string) bool {
+		return clueWords()[strings.ToLower(segment)].has(saysLock) && !leaseWords.has(segment)
+	}
+	segments := segmentsOf(key)
+	return slices.ContainsFunc(segments, isLockWord) && !slices.ContainsFunc(segments, hasOnlySecretWords)
+}
+
+func hasOnlySecretWords(segment string) bool {
+	hasSecret := false
+	for word := range wordsOf(segment) {
+		switch {
+		case namesSecret(word) || credentialWords.has(word):
+			hasSecret = true
+		case isLetter(word[0]) && !secretQualifiers.has(word):
+			return false
+		}
+	}
+	return hasSecret
 }
 
 // guardsSomething reports whether the other words of a name say what is locked, and not what the value is.
@@ -114,12 +142,27 @@ func mayStorePassword(key string) bool {
 
 // namesJob reports a name that stands for work, such as jobs:key_rotation, and not for a job's secret, as jobs:db:pass.
 func namesJob(key string) bool {
-	endsLikeSecret := func(segment string) bool {
-		word := lastWordOf(segment)
-		isActivity := strings.EqualFold(word, "signing")
-		return !isActivity && (credentialWords.has(word) || NamedLikeSecret(word))
+	return hasWordOf(key, jobWords) && !slices.ContainsFunc(segmentsOf(key), standsForSecret)
+}
+
+// standsForSecret needs a known word for work to rule a secret out, since any other may describe it: db_pass_prod.
+func standsForSecret(segment string) bool {
+	last := lastWordOf(segment)
+	if !activityWords.has(last) && (credentialWords.has(last) || NamedLikeSecret(last)) {
+		return true
 	}
-	return hasWordOf(key, jobWords) && !slices.ContainsFunc(segmentsOf(key), endsLikeSecret)
+	isSecret := false
+	for word := range wordsOf(segment) {
+		switch {
+		case upkeepWords.has(word):
+			return false
+		case activityWords.has(word):
+			isSecret = false
+		case credentialWords.has(word):
+			isSecret = true
+		}
+	}
+	return isSecret
 }
 
 func segmentsOf(key string) []string {

@@ -1,6 +1,9 @@
 package dialect
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestWhichNamesStandForACredential(t *testing.T) {
 	for key, want := range map[string]bool{
@@ -19,64 +22,126 @@ func TestWhichNamesStandForACredential(t *testing.T) {
 	}
 }
 
-func TestAUUIDUnderASecretsNameIsShownOnlyForItsLock(t *testing.T) {
-	for key, want := range map[string]bool{
-		"lock-service:api_key": false, "lock-service:api_key:prod": false, "smart_lock:42:secret": false,
-		"door:lock:password": false, "door:lock:password:7": false, "app:lock:secret_access_key": false,
-		"aws:secretaccesskey": false, "app:secretkeybase": false, "app:secretstore:db": false, "db:passwort": false,
+// Each change to the rules has to satisfy all these rows, so add a case here before changing one.
+func TestWhatIsShownOfALock(t *testing.T) {
+	const (
+		uuid     = vRandomUUID
+		ownToken = uuid + "/1798139662000000/web-3:812"
+		phrase   = "correct-horse-battery"
+		whole    = "the whole value"
+		nothing  = ""
+	)
+	for _, c := range []struct{ glob, key, value, want string }{
+		// An unmistakable format or the lock prefix outweighs any name.
+		{"jobs:*", "jobs:password_reset:9", ownToken, whole},
+		{"", "jobs:password_reset:9", ownToken, whole},
+		{"", "vault:lease:db", ownToken, whole},
+		{"", "gitlab:exclusive_lease:vault:secret", uuid, whole},
+		{"", "lock:a", phrase, whole},
+		{"", "lock:session:7", "web-3:4711", whole},
+		{"", "lock:session:7", uuid, whole},
 
-		"app:lock:release:secrets-service": true, "app:lock:password_reset:9": true, "vault:sync:running": true,
+		// A lock on a secret.
+		{"app:lock:*", "app:lock:orders:7", "web-3", whole},
+		{"app:lock:*", "app:lock:change_password:7", "web-3", whole},
+		{"app:lock:*", "app:lock:rotate_secret", "web-3", whole},
+		{"app:lock:*", "app:lock:create_api_key:4", "web-3", whole},
+		{"app:lock:*", "app:lock:session:7", "web-3", whole},
+		{"", "app:lock:change_password:7", "web-3", whole},
+		{"", "app:mutex:rotateSecret", uuid, whole},
+		{"", "app:lock:release:secrets-service", uuid, whole},
+		{"", "app:lock:password_reset:9", uuid, whole},
+		{"", "vault:sync:running", uuid, whole},
+		{"", "vault:lock:sync", "web-3", whole},
+		{"", "secrets:lock", "web-3", whole},
+		{"billing:*", "billing:token:lock", "worker-7", whole},
+		{"", "export_lock", uuid, whole},
+
+		// A secret beside a lock word.
+		{"", "lock-service:api_key", uuid, nothing},
+		{"", "lock-service:api_key:prod", uuid, nothing},
+		{"", "smart_lock:42:secret", uuid, nothing},
+		{"", "door:lock:password", uuid, nothing},
+		{"", "door:lock:password:7", uuid, nothing},
+		{"door:*", "door:lock:password", phrase, nothing},
+		{"door:*", "door:lock:password", "hunter-2", nothing},
+		{"door:*", "door:lock:admin_password", "hunter-2", nothing},
+		{"", "app:lock:secret_access_key", uuid, nothing},
+		{"", "vault:lease:token", phrase, nothing},
+		{"", "vault:lease:db", uuid, nothing},
+		{"billing:*", "billing:vault:lease", phrase, nothing},
+		{"app:*", "app:lease:rotate_secret", phrase, nothing},
+		{"", "secrets:lock", phrase, nothing},
+		{"", "import_lock", phrase, nothing},
+
+		// A secret without one.
+		{"", "api_key", phrase, nothing},
+		{"", "api_key", "c232ab00941411ecb3c89f6bdeced846", nothing},
+		{"billing:*", "billing:api_key", uuid, nothing},
+		{"billing:*", "billing:stripe:signing", uuid, nothing},
+		{"billing:*", "billing:invoices", uuid, whole},
+		{"", "aws:secretaccesskey", uuid, nothing},
+		{"", "app:secretkeybase", uuid, nothing},
+		{"", "app:secretstore:db", uuid, nothing},
+		{"", "db:passwort", uuid, nothing},
+		{"db*", "db-password", "hunter-2", nothing},
+		{"db*", "db-password", `"summer-2024"`, nothing},
+		{"", "credentials:db", "hunter:4711", nothing},
+		{"", "session:7", "hunter-2", nothing},
+		{"db*", "db:pass", "hunter-2", nothing},
+		{"", "db:rootpass", "hunter-2", nothing},
+		{"stripe:*", "stripe:key", "sk-live-42", nothing},
+		{"deploy:*", "deploy:key_prod", "sk-live-42", nothing},
+
+		// A job's secret.
+		{"jobs:*", "jobs:db:pass", "hunter-2", nothing},
+		{"jobs:*", "jobs:stripe_key:prod", "sk-live-42", nothing},
+		{"jobs:*", "jobs:db_pass_prod", "maple-2031", nothing},
+		{"jobs:*", "jobs:stripe_key_prod", "sk-live-42", nothing},
+		{"jobs:*", "jobs:hmac_key_v2", "tide.lamp7", nothing},
+		{"jobs:*", "jobs:7:smtp_pw_old", "otter_88", nothing},
+		{"jobs:*", "jobs:key_staging", "sk-live-42", nothing},
+		{"jobs:*", "jobs:pass_production", "maple-2031", nothing},
+		{"jobs:*", "jobs:signing_key", "sk-live-42", nothing},
+		{"jobs:*", "jobs:signing_key_v2", "sk-live-42", nothing},
+		{"jobs:*", "jobs:sync:db_pass_prod", "maple-2031", nothing},
+		{"jobs:*", "jobs:signing", phrase, nothing},
+		{"jobs:*", "jobs:signing", "hunter2:Xk3j9Qm2Lp7Zt5Rw8", nothing},
+		{"jobs:*", "jobs:signing", uuid, nothing},
+
+		// A job that works on secrets keeps its holder.
+		{"jobs:*", "jobs:signing", "web-3", whole},
+		{"jobs:*", "jobs:key_rotation", "web-3", whole},
+		{"jobs:*", "jobs:key_rotation_eu:7", "web-3", whole},
+		{"jobs:*", "jobs:key_cleanup", "web-3", whole},
+		{"jobs:*", "jobs:rotate_keys_daily", "web-3", whole},
+		{"", "jobs:api_poller", "web-3", whole},
+		{"jobs:*", "jobs:key_rotation", "web-3:" + uuid, "web-3"},
+		{"jobs:*", "jobs:second_pass", "web-3:" + uuid, "web-3"},
+		{"jobs:*", "jobs:vault_sync", "jane:" + uuid, "jane"},
+		{"jobs:*", "jobs:vault_sync", "web-3:Xk3j9Qm2Lp7Zt5Rw8", "web-3"},
+		{"jobs:*", "jobs:vault_sync", "web-3:4711", whole},
 	} {
-		var of Libraries
-		d, _ := of.Recognise(Text(key, vRandomUUID))
-		if of.Shows(Text(key, vRandomUUID), d) != want {
-			t.Errorf("%s is shown: %v", key, !want)
+		got := shownOf(c.glob, c.key, c.value)
+		if got == c.value {
+			got = whole
 		}
-	}
-}
-
-func TestAnUnmistakableFormatIsShownUnderAnyName(t *testing.T) {
-	const ownToken = vRandomUUID + "/1798139662000000/web-3:812"
-	for key, value := range map[string]string{
-		"jobs:password_reset:9":               ownToken,
-		"vault:lease:db":                      ownToken,
-		"gitlab:exclusive_lease:vault:secret": vRandomUUID,
-	} {
-		var of Libraries
-		d, _ := of.Recognise(Text(key, value))
-		if !of.Shows(Text(key, value), d) {
-			t.Errorf("%s is masked", key)
-		}
-	}
-}
-
-func TestAMaskedValueKeepsANameThatIsNotTheSecret(t *testing.T) {
-	for _, c := range []struct{ key, value, want string }{
-		{"jobs:key_rotation", "web-3:" + vRandomUUID, "web-3"},
-		{"jobs:vault_sync", "jane:" + vRandomUUID, "jane"},
-		{"jobs:vault_sync", "web-3:Xk3j9Qm2Lp7Zt5Rw8", "web-3"},
-		{"jobs:vault_sync", "web-3:4711", "web-3:4711"},
-		{"jobs:signing", "web-3", "web-3"},
-		{"jobs:signing", "correct-horse-battery", ""},
-		{"jobs:signing", "hunter2:Xk3j9Qm2Lp7Zt5Rw8", ""},
-		{"jobs:signing", vRandomUUID, ""},
-		{"db-password", "hunter-2", ""},
-		{"db-password", `"summer-2024"`, ""},
-		{"credentials:db", "hunter:4711", ""},
-		{"session:7", "hunter-2", ""},
-		{"db:pass", "hunter-2", ""},
-		{"db:rootpass", "hunter-2", ""},
-		{"stripe:key", "sk-live-42", ""},
-		{"deploy:key_prod", "sk-live-42", ""},
-		{"jobs:db:pass", "hunter-2", ""},
-		{"jobs:stripe_key:prod", "sk-live-42", ""},
-		{"jobs:key_rotation", "web-3", "web-3"},
-		{"jobs:second_pass", "web-3:" + vRandomUUID, "web-3"},
-	} {
-		d, _ := Recognise(Text(c.key, c.value))
-		got := NameInMasked(c.key, c.value, d.Holders[0].Owner)
 		if got != c.want {
-			t.Errorf("%s with the value %s shows %q, want %q", c.key, c.value, got, c.want)
+			t.Errorf("%s with the value %s, under %q, shows %q, want %q", c.key, c.value, c.glob, got, c.want)
 		}
 	}
+}
+
+// shownOf combines the rules as a search does, for a key that it takes for a lock.
+func shownOf(glob, key, value string) string {
+	searched := Libraries{Named: strings.Fields(glob)}
+	libraries, _ := searched.ForMasking(key)
+	entry := Text(key, value)
+	d, _ := libraries.Recognise(entry)
+	// The rules for a secret's name must hold even if its key is classified as a lock.
+	mayBeLock := d.Confidence == Certain || guardsSomething(key) || namesSecret(key) || MatchesAny(libraries.Named, key)
+	if mayBeLock && libraries.Shows(entry, d) {
+		return value
+	}
+	return NameInMasked(key, value, d.Holders[0].Owner)
 }
