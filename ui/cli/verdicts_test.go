@@ -143,7 +143,7 @@ func TestAReleaseDropsTheVerdict(t *testing.T) {
 
 func TestLsAndGetMentionTwoHolders(t *testing.T) {
 	t.Parallel()
-	const key, found = "lock:meter", "dlock why found evidence of two holders on "
+	const key, found = "lock:meter", "dlock why found a risk of two holders on "
 	s := newSite(t, lab.Process, 1)
 	s.do([]int{1}, "SET", key, uniqueToken, "EX", 600)
 	s.do([]int{1}, "SET", "lock:other", uniqueToken, "EX", 600)

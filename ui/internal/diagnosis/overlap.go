@@ -11,7 +11,7 @@ import (
 
 // This file has the signs of two holders. They come and go, so a run that misses them does not refute an earlier one.
 
-// showsOverlap reports whether this run has evidence that two clients have held the lock at once.
+// showsOverlap reports whether this run has seen two holders, or a fault that would have allowed a second one.
 func (c Case) showsOverlap() bool {
 	return c.ReleasedLate || c.Status.Name == inspect.StatusTwoHolders || c.harmfulBug() != nil
 }
@@ -46,12 +46,11 @@ func (c Case) mayOverlap() bool {
 
 // overlapVerdict follows the key.
 func (c explainedLock) overlapVerdict() text.Safe {
-	const verdict = "may have had two holders at once: "
 	if c.ReleasedLate {
-		return verdict + "a client released it after another had deleted it"
+		return "may have had two holders at once: a client released it after another had deleted it"
 	}
 	ago := words.Coarse(c.now, c.earlierOverlap)
-	return verdict + "dlock why saw evidence of that " + ago + " ago, although this run saw none"
+	return "was at risk of two holders: dlock why saw that " + ago + " ago, although this run did not"
 }
 
 func (c explainedLock) overlapSteps() []Step {

@@ -28,7 +28,7 @@ func TestANamedLockKeepsTheOverlapOfAnEarlierRun(t *testing.T) {
 	for _, l := range s.Locks {
 		survey := surveyOf(s, 14*time.Second, asking(l.ID.Key), earlier)
 		answer := survey.writer().Explain(*survey.Asked)
-		wantIn(t, string(answer.Sentence)+flat(answer.Steps...), "two holders", "20s ago", "dlock who")
+		wantIn(t, string(answer.Sentence)+flat(answer.Steps...), "risk of two holders", "!evidence", "20s ago", "dlock who")
 		// If it were saved again, repeated runs would keep it for ever.
 		if survey.Count() != 0 || len(survey.Suspects) != 1 || len(survey.Overlaps()) != 0 {
 			t.Errorf("%s: %d problems, overlaps %q", l.ID.Key, survey.Count(), survey.Overlaps())

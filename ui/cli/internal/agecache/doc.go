@@ -3,6 +3,6 @@
 // pattern; no file has a token. A file that is missing or damaged costs only what it held.
 //
 // record.go stores the ages. [Cache.Since] decides which age of an earlier run still applies, and renewed.go
-// does so across renewals. overlaps.go remembers when a run saw evidence of two holders, and verdicts.go which
+// does so across renewals. overlaps.go remembers when a run saw a risk of two holders, and verdicts.go which
 // holds dlock why has just found stuck.
 package agecache

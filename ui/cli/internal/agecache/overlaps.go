@@ -16,7 +16,7 @@ const (
 	overlapRetention = 5 * time.Minute
 )
 
-// Overlaps has the times at which recent runs last saw evidence of two holders, for the locks of one database.
+// Overlaps has the times at which recent runs last saw a risk of two holders, for the locks of one database.
 type Overlaps map[holdHash]time.Time
 
 // Of is zero for a lock without such evidence.
@@ -25,7 +25,7 @@ func (all Overlaps) Of(key string) time.Time { return all[overlapHash(key)] }
 // Remove leaves a lock out. It does not change the file.
 func (all Overlaps) Remove(key string) { delete(all, overlapHash(key)) }
 
-// LastOverlap returns when a run last saw evidence of two holders of a lock. It is zero unless that was recently.
+// LastOverlap returns when a run last saw a risk of two holders of a lock. It is zero unless that was recently.
 func (c *Cache) LastOverlap(db int, key string) time.Time {
 	return c.Overlaps(db).Of(key)
 }

@@ -40,7 +40,7 @@ func (f *Factory) Recall(verdicts agecache.Verdicts, l *inspect.Lock, now time.T
 
 const runAgain = "; run it again to see the present state"
 
-// RecallOverlap says that dlock why has seen evidence of two holders of a lock, or is "". That is about earlier
+// RecallOverlap says that dlock why has seen a risk of two holders of a lock, or is "". That is about earlier
 // holds, so it changes no status.
 func (f *Factory) RecallOverlap(overlaps agecache.Overlaps, l *inspect.Lock, now time.Time) text.Safe {
 	at := overlaps.Of(l.ID.Key)
@@ -50,9 +50,10 @@ func (f *Factory) RecallOverlap(overlaps agecache.Overlaps, l *inspect.Lock, now
 	return OverlapNote(text.Argument(l.ID.Key), at, now)
 }
 
-// OverlapNote dates the evidence of two holders of some locks.
+// OverlapNote dates the risk of two holders of some locks. Only its time is saved, so the note must also be true
+// of a late release after which no second holder was seen.
 func OverlapNote(locks text.Safe, at, now time.Time) text.Safe {
-	return "dlock why found evidence of two holders on " + locks + " at " + dated(at, now) + runAgain
+	return "dlock why found a risk of two holders on " + locks + " at " + dated(at, now) + runAgain
 }
 
 func dated(at, now time.Time) text.Safe {

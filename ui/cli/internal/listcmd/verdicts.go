@@ -26,7 +26,7 @@ type recallingInspector struct {
 	// overlaps has those whose locks no read has returned yet.
 	overlaps        agecache.Overlaps
 	hasReadOverlaps bool
-	// notes date the verdicts, and overlapNotes the evidence of two holders, by key.
+	// notes date the verdicts, and overlapNotes the risk of two holders, by key.
 	notes, overlapNotes map[string]text.Safe
 	// unlistedNote is about the overlaps of keys that a list of all locks lacks.
 	unlistedNote text.Safe
@@ -154,7 +154,7 @@ func (r *recallingInspector) warn() {
 		return
 	}
 	r.warnOfSome(r.notes, "a problem")
-	r.warnOfSome(r.overlapNotes, "evidence of two holders")
+	r.warnOfSome(r.overlapNotes, "a risk of two holders")
 	if r.unlistedNote != "" {
 		r.f.Warnf("%s", r.unlistedNote)
 	}
