@@ -27,6 +27,9 @@ func (c Copy) Recovered() Copy {
 // Recovered returns the finding with the facts that its text gives, unless it has facts.
 // It is for readers of stored findings; at is when the text was written.
 func (f Finding) Recovered(at time.Time) Finding {
+	if f.ID == evidence.FindingRetaken || f.ID == evidence.FindingOverrun { // no format has a field for this
+		f.RenewalsStopped = f.RenewalsStopped || isAboutStoppedRenewals(f.Advice)
+	}
 	out := Finding{ID: f.ID, Severity: f.Severity, Text: f.Text, Advice: f.Advice}
 	if out != f {
 		return f.withUndated()
@@ -49,6 +52,10 @@ func (f Finding) Recovered(at time.Time) Finding {
 		out.Restart = f.ID == evidence.FindingRestarted && (!strings.Contains(f.Text, " started") || out.DataLoss)
 	}
 	return out.withUndated()
+}
+
+func isAboutStoppedRenewals(advice string) bool {
+	return strings.HasPrefix(advice, "The holder's renewals stopped") || strings.Contains(advice, "Its renewals stopped")
 }
 
 // Timeless is Undated, or else Text. It remains for programs that build findings without Undated.

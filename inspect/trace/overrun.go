@@ -104,6 +104,8 @@ func (l *lock) reportOverrun(h *hold, o *op, a action, confidence Confidence) {
 	f.Overlap = in.overlap
 	f.Fix = l.overrunFix(in, l.reliesOnRenewals(h))
 	f.pauseFix = l.overrunFix(in, true)
+	f.mayBePause = !l.library.Enqueued && h.cycleAtExpiry() == nil
+	f.RenewalsStopped = f.mayBePause && l.reliesOnRenewals(h)
 	if l.library.Enqueued {
 		f.describeJobOverrun(in)
 	} else {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 	"dlock/ui/testdata/agreetest"
@@ -80,6 +81,35 @@ func TestThePanelKeepsTheCauseThatItsActionRefersTo(t *testing.T) {
 			comesFirst := strings.HasPrefix(got, string(p.brief.Head.Label)+" "+cause)
 			if !strings.Contains(got, cause) || isOnlyExpiry && !comesFirst {
 				t.Errorf("in %v: %s", size, got)
+			}
+		}
+	}
+}
+
+func TestTheShortActionKeepsTheCauseOrTheFix(t *testing.T) {
+	stored := inspect.Finding{
+		ID: evidence.FindingOverrun, Severity: inspect.High, Advice: trace.ExpiryFixFor(trace.Hold{Renewed: true}, dialect.Settings{}),
+	}
+	for _, c := range []struct {
+		finding inspect.Finding
+		want    string
+	}{
+		{stored.Recovered(tuitest.Now), "Renewals stopped: check that holder for a pause"},
+		{inspect.Finding{ID: evidence.FindingRetaken, Severity: inspect.High, RenewalsStopped: true}, "Renewals stopped"},
+		{inspect.Finding{ID: evidence.FindingOverrun, Severity: inspect.Medium, RenewalsStopped: true}, "Renewals stopped"},
+		{inspect.Finding{ID: evidence.FindingOverrun, Severity: inspect.Medium}, "outlasted the TTL."},
+		{inspect.Finding{ID: evidence.FindingForeignRelease, Severity: inspect.High}, "compare the token."},
+		{inspect.Finding{ID: evidence.FindingForeignRenewal, Severity: inspect.High}, "has their token."},
+	} {
+		l := tuitest.PlainLock("lock:a", "hhhhh", time.Hour)
+		c.finding.Advice = "The whole advice."
+		l.Findings = []inspect.Finding{c.finding}
+		s := tuitest.Fresh(5, *l)
+		sc := tuitest.ContextOf(&s, 120, 36)
+		for _, size := range panelSizes {
+			got := proseOf(panelOf(sc, s.Locks[0]).lines(sc, size[0], size[1]))
+			if !strings.Contains(got, c.want) {
+				t.Errorf("%s in %v lacks %q: %s", c.finding.ID, size, c.want, got)
 			}
 		}
 	}

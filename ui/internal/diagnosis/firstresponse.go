@@ -1,0 +1,58 @@
+package diagnosis
+
+import (
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/text"
+)
+
+// firstResponse is a finding's advice in the two lines of the panel: what to check, with the cause or the fix if
+// that is known. It is "" if the finding's advice must do.
+func (c explainedLock) firstResponse() text.Safe {
+	switch c.Status.Name {
+	case inspect.StatusTwoHolders:
+		return c.responseToTwoHolders()
+	case inspect.StatusLost:
+		return "Check whether the holder that lost it is still running; if so, stop it"
+	case inspect.StatusConvoy:
+		return "Shorten the work under the lock, or split the lock by key"
+	case inspect.StatusUnknown:
+		return onlyIf(c.Lock.Votes.Unreachable > 0, "Restore the nodes that cannot be read")
+	case inspect.StatusDegraded:
+		if len(c.nodesWith(inspect.AnswerUnreachable)) > 0 {
+			return "Restore the unreachable nodes. Do not restart any node that stores it"
+		}
+		return "Do not restart any node that stores it"
+	}
+	return responseToBug(c.harmfulBug())
+}
+
+const afterStoppedRenewals = "Renewals stopped: check that holder for a pause or crash, and for work done twice"
+
+func (c explainedLock) responseToTwoHolders() text.Safe {
+	cause := c.Cause()
+	switch {
+	case cause != nil && cause.RenewalsStopped:
+		return afterStoppedRenewals
+	case c.Status.Unconfirmed:
+		return "Check that the earlier holder has stopped, and whether it outlasted the TTL"
+	}
+	return "Check whether work was done twice; if both holders still run, stop one"
+}
+
+func responseToBug(bug *inspect.Finding) text.Safe {
+	const check = "Check whether work was done twice, and "
+	switch {
+	case bug == nil:
+		return ""
+	case bug.RenewalsStopped:
+		return afterStoppedRenewals
+	case bug.ID == evidence.FindingOverrun:
+		return check + "why its holder outlasted the TTL"
+	case bug.ID == evidence.FindingForeignRelease:
+		return check + "make each release compare the token"
+	case bug.ID == evidence.FindingForeignRenewal:
+		return "Make its clients set the TTL only if the key has their token"
+	}
+	return check + "how the key was lost"
+}
