@@ -53,8 +53,11 @@ func newScript(sources ...string) script {
 	return scriptOf(func() string { return strings.Join(sources, "") })
 }
 
+// scriptOf is only for the initialisers of package variables, since it adds to operatorScripts.
 func scriptOf(source func() string) script {
-	return script{build: new(sync.OnceValue(func() builtScript { return buildScript(source()) }))}
+	s := script{build: new(sync.OnceValue(func() builtScript { return buildScript(source()) }))}
+	operatorScripts = append(operatorScripts, s)
+	return s
 }
 
 func (s script) built() builtScript {

@@ -4,6 +4,9 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"time"
+
+	"dlock/inspect/dialect"
 )
 
 // withoutValues are the commands whose further arguments are keys, patterns or names to look up. They include
@@ -17,14 +20,52 @@ var withoutValues = strings.Fields(`del unlink exists touch mget watch rename re
 // scripts. The results of the commands are unknown. A replay keeps only hashes, which do not show a holder's name.
 func Values(sample string) iter.Seq2[[]string, []string] {
 	return func(yield func(keys, values []string) bool) {
+		for c := range SentCommands(sample) {
+			if len(c.Values) > 0 && !yield(c.Keys, c.Values) {
+				return
+			}
+		}
+	}
+}
+
+// SentCommand is a command that has values or deletes keys. Its texts share the memory of the sample.
+type SentCommand struct {
+	// At is by the server's clock.
+	At time.Time
+	DB int
+	// Addr is that of the client, also for a command in its script. It is "" if the sample lacks the call.
+	Addr string
+	// Name is in lower case.
+	Name         string
+	Keys, Values []string
+	// ByOperator says that the command is dlock's forced release or its undo, or a part of one.
+	ByOperator bool
+}
+
+// SentCommands is [Values] with each command's sender, and with the deletions.
+func SentCommands(sample string) iter.Seq[SentCommand] {
+	return func(yield func(SentCommand) bool) {
+		var c SentCommand // the commands of a script keep the sender of its call
 		for text := range strings.Lines(sample) {
 			l, ok := parseLine(strings.TrimRight(text, "\r\n"))
-			if !ok || slices.Contains(withoutValues, l.name) {
+			deletes := l.name == "del" || l.name == "unlink"
+			if !ok || !deletes && slices.Contains(withoutValues, l.name) {
 				continue
 			}
 			args, _ := l.args() // those before a cut are whole
-			keys, values := keysAndValues(l.name, args)
-			if len(values) > 0 && !yield(keys, values) {
+			if l.source != "lua" {
+				c.Addr = l.source
+				c.ByOperator = strings.HasPrefix(l.name, "eval") && len(args) > 0 && dialect.IsOperatorScript(args[0])
+			}
+			c.At = timeOf(l.at)
+			c.DB = l.db
+			c.Name = l.name
+			c.Keys, c.Values = keysAndValues(l.name, args)
+			if deletes {
+				c.Keys = args
+				c.Values = nil
+			}
+			if (deletes || len(c.Values) > 0) && !yield(c) {
 				return
 			}
 		}

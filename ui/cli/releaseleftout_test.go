@@ -75,9 +75,9 @@ func TestAListByOwnerKeepsTheHoldOfARestartedProcess(t *testing.T) {
 	})
 	e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
 	wantCode(t, e, exit.NotThere)
-	wantText(t, e, "lock:live: not released: its holder renews it", "can go unnoticed")
-	wantText(t, e, "lock:dead: not released: its holder seems to be running")
-	wantText(t, e, "lock:new: not released: its holder seems to be running")
+	wantText(t, e, "lock:live: not released", "left out 1 lock: its holder renews it", "can go unnoticed")
+	wantText(t, e, "lock:dead: not released", "RUNNING", "dlock release lock:dead")
+	wantText(t, e, "lock:new: not released")
 	wantText(t, s.run("release", "lock:live", "--owner", "web-3", "--yes", "--node", url), "lock:live: released")
 }
 

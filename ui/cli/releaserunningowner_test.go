@@ -32,7 +32,7 @@ func TestAListByOwnerSeesAcquisitions(t *testing.T) {
 			})
 			e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
 			wantCode(t, e, exit.NotThere)
-			wantText(t, e, "lock:dead: not released", "lock:job: not released: its holder seems to be running")
+			wantText(t, e, "lock:dead: not released", "lock:job: not released", "RUNNING")
 		})
 	}
 }
@@ -50,11 +50,11 @@ func TestAListByOwnerTracesJobsThatAreTooShortToRead(t *testing.T) {
 	}{
 		"of the owner": {
 			map[string]string{"lock:short": "web-3"}, "--no-monitor=false", time.Minute,
-			exit.NotThere, "lock:long: not released: its holder seems to be running",
+			exit.NotThere, "sent SET lock:short with web-3" + token,
 		},
-		"on a key that is no lock": {
-			map[string]string{"alerted": "web-3"}, "--no-monitor=false", time.Minute,
-			exit.NotThere, "lock:long: not released: its holder seems to be running",
+		"on a lock outside the search": {
+			map[string]string{"order:7": "web-3"}, "--no-monitor=false", time.Minute,
+			exit.NotThere, "sent SET order:7 with web-3" + token,
 		},
 		"that retry a listed lock": {
 			map[string]string{"lock:long": "web-3"}, "--no-monitor=false", time.Minute,
@@ -106,7 +106,7 @@ func TestAListByOwnerSeesAJobDuringItsWatch(t *testing.T) {
 	})
 	e := s.run("release", "--owner", "web-3", "--yes", "--node", url)
 	wantCode(t, e, exit.NotThere)
-	wantText(t, e, "lock:dead: not released", "lock:long: not released: its holder seems to be running")
+	wantText(t, e, "lock:dead: not released", "lock:long: not released")
 	warning := string(wording.OwnerRunning)
 	if strings.Count(e.err+e.out, warning) != 1 {
 		t.Errorf("want the warning once:\n%s%s", e.err, e.out)
@@ -135,7 +135,7 @@ func TestARunningOwnerKeepsItsOldHolds(t *testing.T) {
 	e := s.run("release", "--owner", owner, "--yes", "--node", running)
 	wantCode(t, e, exit.NotThere)
 	wantText(t, e, "total: 4 not released", "dlock release KEY")
-	for phrase, want := range map[string]int{"RUNNING": 1, "seems to be running": len(keys), "--if-held-for": 1, "may be new": 0} {
+	for phrase, want := range map[string]int{"RUNNING": 1, "seems to be running": 0, "--if-held-for": 1, "may be new": 0} {
 		if strings.Count(e.err+e.out, phrase) != want {
 			t.Errorf("want %q %d times:\n%s%s", phrase, want, e.err, e.out)
 		}

@@ -187,6 +187,7 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 		return a.backend.refresh()
 	case e.Read != nil:
 		if e.Trace != nil && a.conf.FollowSamples != nil {
+			e.Trace.Globs = a.live.Scan.Match
 			a.conf.FollowSamples(a.guardContext(), e.Trace.Add)
 		}
 		guarding := a.backend.ctx

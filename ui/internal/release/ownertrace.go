@@ -4,24 +4,43 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
 )
 
-// maxUsedKeys bounds the keys that an [OwnerTrace] remembers.
-const maxUsedKeys = 1000
-
-// OwnerTrace searches the samples of a trace for evidence that a holder is running: any command that has its name in
-// a value. Polls miss short jobs and refused attempts. It is safe for concurrent use.
+// OwnerTrace searches the samples of a trace for evidence that a holder is running: a command that has its name in a
+// value, on a lock of the same database. Polls miss short jobs and refused attempts. It is safe for concurrent use.
 type OwnerTrace struct {
+	// Globs are those of the search. Set them before the first sample.
+	Globs []string
+
 	names []string
+	db    int
 
 	mu         sync.Mutex
 	hasSamples bool
-	hasCommand bool
-	usedKeys   map[string]bool // of those commands
+	first      *OwnerCommand
+	// uses has the keys of all the owner's holds, and no others.
+	uses map[string]keyUse
+}
+
+// keyUse is the most that a trace has seen done to a key.
+type keyUse uint8
+
+const (
+	unused    keyUse = iota
+	requested        // by the owner, with a command that fails while the key exists
+	written
+)
+
+// OwnerCommand is the traced command that shows a running holder. Its texts are raw bytes.
+type OwnerCommand struct {
+	At time.Time
+	// Addr is the client's, or "". Value is the argument with the holder's name, or its mask.
+	Addr, Name, Key, Value string
 }
 
 // Trace returns what takes the samples of a trace, once all holds are added. otherNames are further
@@ -31,28 +50,54 @@ func (w *Watch) Trace(otherNames ...string) *OwnerTrace {
 		return name == "" || dialect.Filler(name)
 	})
 	slices.Sort(names)
-	w.owner.trace = &OwnerTrace{names: slices.Compact(names), usedKeys: make(map[string]bool)}
-	return w.owner.trace
+	t := &OwnerTrace{names: slices.Compact(names), uses: make(map[string]keyUse, len(w.owner.locks))}
+	for key, owned := range w.owner.locks {
+		t.db = owned.first.ID.DB
+		t.uses[key] = unused
+	}
+	w.owner.trace = t
+	return t
 }
 
 // Add takes the output of MONITOR.
 func (t *OwnerTrace) Add(sample string) {
-	hasCommand := false
-	var used []string
-	for keys, values := range trace.Values(sample) {
-		if slices.ContainsFunc(values, t.isInValue) {
-			hasCommand = true
-			used = append(used, keys...)
+	for c := range trace.SentCommands(sample) {
+		if c.DB == t.db && !c.ByOperator {
+			t.addCommand(c)
 		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.hasSamples = true
+}
+
+func (t *OwnerTrace) addCommand(c trace.SentCommand) {
+	named := slices.IndexFunc(c.Values, t.isInValue)
+	use := unused
+	if changesHold(c) {
+		use = written
+	} else if named >= 0 {
+		use = requested
 	}
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.hasSamples = true
-	t.hasCommand = t.hasCommand || hasCommand
-	for _, key := range used {
-		if len(t.usedKeys) < maxUsedKeys {
-			t.usedKeys[strings.Clone(key)] = true
+	for _, key := range c.Keys {
+		before, isHeld := t.uses[key]
+		if isHeld && use > before {
+			t.uses[strings.Clone(key)] = use
+		}
+		if named < 0 || t.first != nil {
+			continue
+		}
+		if isHeld || t.usesAsLock(c, key, c.Values[named]) {
+			t.first = &OwnerCommand{
+				At:    c.At,
+				Addr:  strings.Clone(c.Addr),
+				Name:  strings.ToUpper(c.Name),
+				Key:   strings.Clone(key),
+				Value: strings.Clone(shownValue(key, c.Values[named])),
+			}
 		}
 	}
 }
@@ -63,6 +108,44 @@ func (t *OwnerTrace) isInValue(value string) bool {
 	return slices.ContainsFunc(t.names, func(name string) bool { return name == holder || ContainsWord(value, name) })
 }
 
+// usesAsLock is false for a log or a heartbeat, where a supervisor or a new process may write the name too.
+func (t *OwnerTrace) usesAsLock(c trace.SentCommand, key, value string) bool {
+	// A glob such as * covers those keys as well.
+	isSearched := func(glob string) bool {
+		return dialect.GlobMatches(glob, key) && (dialect.Names(glob) || setsIfAbsent(c))
+	}
+	entry := dialect.Text(key, value)
+	format, _ := dialect.Recognise(entry)
+	hasOnlyName := slices.Contains(t.names, value)
+	acquiresWithToken := setsIfAbsent(c) && !hasOnlyName && dialect.StoresRandomToken(dialect.Clues{Entry: entry})
+	isOtherLock := dialect.MentionsLock(key) || format.Confidence == dialect.Certain || acquiresWithToken
+	return isOtherLock || slices.ContainsFunc(t.Globs, isSearched)
+}
+
+func setsIfAbsent(c trace.SentCommand) bool {
+	isNX := func(option string) bool { return strings.EqualFold(option, "nx") }
+	return strings.HasSuffix(c.Name, "setnx") || c.Name == "set" && slices.ContainsFunc(c.Values, isNX)
+}
+
+var holdChanges = strings.Fields(`del unlink delex delifeq expire pexpire expireat pexpireat getex
+	set setex psetex getset hset hdel hincrby zadd zrem sadd srem`)
+
+// changesHold reports whether a command acquires, renews or releases a lock that exists.
+func changesHold(c trace.SentCommand) bool {
+	return slices.Contains(holdChanges, c.Name) && !setsIfAbsent(c)
+}
+
+// shownValue masks what a scan without globs does, and any record, since a script's argument need not be a token.
+func shownValue(key, value string) string {
+	entry := dialect.Text(key, value)
+	format, _ := dialect.Recognise(entry)
+	mayBeSecret := dialect.IsRecord(value) || dialect.NamesCredential(key)
+	if mayBeSecret || !new(dialect.Libraries).Shows(entry, format) {
+		return dialect.Mask(value)
+	}
+	return value
+}
+
 // NoteTrace takes the evidence that the trace has found so far, and reports whether it has had any sample.
 func (w *Watch) NoteTrace() (hasSamples bool) {
 	t := w.owner.trace
@@ -71,34 +154,19 @@ func (w *Watch) NoteTrace() (hasSamples bool) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	w.owner.isRunning = w.owner.isRunning || t.hasCommand
+	w.owner.command = t.first
+	w.owner.isRunning = w.owner.isRunning || t.first != nil
 	return t.hasSamples
 }
 
-func (t *OwnerTrace) hasUsed(key string) bool {
+// OwnerCommand returns the first command that [Watch.NoteTrace] has taken as evidence, or nil.
+func (w *Watch) OwnerCommand() *OwnerCommand { return w.owner.command }
+
+func (t *OwnerTrace) useOf(key string) keyUse {
 	if t == nil {
-		return false
+		return unused
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.usedKeys[key]
-}
-
-// Suggested returns for which of the locks that are left out as [OwnerRunning] to suggest a release by key.
-// A restarted process that waits for the lock of its earlier run is evidence too, so of many locks these are
-// the ones that it has asked for, if there are any.
-func (w *Watch) Suggested(spared []*inspect.Lock) []Omitted {
-	var requested Omission
-	all := Omission{Count: len(spared)}
-	for _, l := range spared {
-		one := Omitted{l, l.Demand()}
-		all.name(one)
-		if w.owner.trace.hasUsed(l.ID.Key) {
-			requested.name(one)
-		}
-	}
-	if len(spared) > MaxSuggested && len(requested.Named) > 0 {
-		return requested.Named
-	}
-	return all.Suggested()
+	return t.uses[key]
 }

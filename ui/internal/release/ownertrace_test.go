@@ -1,49 +1,97 @@
 package release
 
 import (
-	"fmt"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 )
 
 func sampleOf(command string) string { return "+1700000000.000001 " + command + "\r\n" }
 
-func TestAnyTracedValueWithTheNameShowsARunningOwner(t *testing.T) {
+// watchWith returns a watch of web-3's lock "job" that has traced some commands.
+func watchWith(commands ...string) *Watch {
+	w := new(Watch)
+	w.AddOwned(with(stored{"job", unique, start.Add(time.Hour), 0}.read(start), ofWeb3), unique, nil, start)
+	traced := w.Trace("1")
+	traced.Globs = []string{"task:*", "*:log*"}
+	sample := ""
+	for _, command := range commands {
+		sample += sampleOf(command)
+	}
+	traced.Add(sample)
+	w.NoteTrace()
+	return w
+}
+
+func TestOnlyTheNameInACommandOnALockShowsARunningOwner(t *testing.T) {
+	const token = "web-3:5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 	for command, want := range map[string]bool{
-		`[0 10.0.0.1:1] "SET" "job" "web-3:77" "NX"`:             true,
-		`[0 10.0.0.1:1] "SET" "heartbeat" "web-3" "EX" "9"`:      true,
-		`[0 10.0.0.1:1] "EVALSHA" "ab" "1" "other" "web-3:77"`:   true,
-		`[0 lua] "hincrby" "other" "web-3:1" "1"`:                true,
-		`[2 10.0.0.1:1] "LPUSH" "done" "{\"worker\":\"web-3\"}"`: true,
+		`[0 10.0.0.1:1] "SET" "job" "web-3:77" "NX"`:            true,
+		`[0 10.0.0.1:1] "EVALSHA" "ab" "1" "task:7" "web-3:77"`: true,
+		`[0 lua] "hincrby" "other:lock" "web-3:1" "1"`:          true,
+		`[0 10.0.0.1:1] "SET" "order:7" "` + token + `" "nx"`:   true,
+		`[0 10.0.0.1:1] "SETNX" "rotate:logs" "web-3"`:          true,
+
+		`[0 10.0.0.1:1] "SET" "heartbeat" "web-3" "EX" "9"`:      false,
+		`[0 10.0.0.1:1] "SET" "heartbeat" "` + token + `"`:       false,
+		`[0 10.0.0.1:1] "SET" "alerted" "web-3" "NX"`:            false,
+		`[0 10.0.0.1:1] "LPUSH" "supervisor:log" "web-3 died"`:   false,
+		`[2 10.0.0.1:1] "SET" "job" "web-3:77" "NX"`:             false,
 		`[0 10.0.0.1:1] "SET" "job" "web-30:77" "NX"`:            false,
 		`[0 10.0.0.1:1] "SET" "lock:web-3:job" "web-4" "NX"`:     false,
 		`[0 10.0.0.1:1] "EVALSHA" "ab" "1" "lock:web-3:job" "1"`: false,
-		`[0 10.0.0.1:1] "SISMEMBER" "holders" "web-3"`:           false,
+		`[0 10.0.0.1:1] "SISMEMBER" "lock:holders" "web-3"`:      false,
 		`[0 10.0.0.1:1] "memory" "usage" "lock:web-3:job"`:       false,
 	} {
-		var w Watch
-		w.AddOwned(with(stored{"job", unique, start.Add(time.Hour), 0}.read(start), ofWeb3), unique, nil, start)
-		w.Trace("1").Add(sampleOf(command))
-		if !w.NoteTrace() || w.OwnerIsRunning() != want || w.Spares("job", unique) != want {
+		w := watchWith(command)
+		if w.OwnerIsRunning() != want || w.Spares("job", unique) != want {
 			t.Errorf("%s: running is %v", command, w.OwnerIsRunning())
 		}
 	}
 }
 
-func TestTheLockThatARunningOwnerWaitsForIsSuggested(t *testing.T) {
-	var w Watch
-	var spared []*inspect.Lock
-	for n := range 3 * MaxNamed {
-		l := with(stored{fmt.Sprint("job:", n), unique, start.Add(time.Hour), 0}.read(start), ofWeb3)
-		w.AddOwned(l, unique, nil, start)
-		spared = append(spared, l)
+func TestAnOperatorsReleaseShowsNoRunningOwner(t *testing.T) {
+	plan, err := inspect.PlanRelease(*stored{"job", unique, start.Add(time.Hour), 0}.read(start), unique)
+	if err != nil {
+		t.Fatal(err)
 	}
-	w.Trace().Add(sampleOf(`[0 10.0.0.1:1] "SET" "job:9" "web-3:77" "NX"`))
-	got := w.Suggested(spared)
-	if len(got) != 1 || got[0].Lock.ID.Key != "job:9" {
-		t.Errorf("got %+v", got)
+	script, err := strconv.QuotedPrefix(strings.TrimPrefix(plan.Steps[0].Command, "EVAL "))
+	if err != nil {
+		t.Fatalf("%v: %s", err, plan.Steps[0].Command)
+	}
+	call := `[0 10.0.0.9:1] "eval" ` + script + ` "1" "job" "web-3:77"`
+	const inScript = `[0 lua] "HDEL" "job" "web-3:77"`
+	if watchWith(call, inScript).OwnerIsRunning() {
+		t.Error("the operator is taken for the owner")
+	}
+	seen := watchWith(call, inScript, `[0 10.0.0.1:1] "EVALSHA" "ab" "0"`, inScript).OwnerCommand()
+	if seen == nil || seen.Addr != "10.0.0.1:1" || seen.Name != "HDEL" || seen.At.Unix() != 1700000000 {
+		t.Errorf("the owner's script after it is %+v", seen)
+	}
+}
+
+func TestTheOwnersCommandIsMasked(t *testing.T) {
+	for _, c := range []struct {
+		key, value string
+		isMasked   bool
+	}{
+		{"lock:a", "web-3:77", false},
+		{"task:api_key", "web-3:Xk3j9Qm2Lp7Zt5Rw8", true},
+		{"vault:lease:db", "web-3:Xk3j9Qm2Lp7Zt5Rw8", true},
+		{"lock:a", `{"host":"web-3","password":"hunter"}`, true},
+	} {
+		want := c.value
+		if c.isMasked {
+			want = dialect.Mask(c.value)
+		}
+		seen := watchWith(`[0 10.0.0.1:1] "SETNX" "` + c.key + `" ` + strconv.Quote(c.value)).OwnerCommand()
+		if seen == nil || seen.Key != c.key || seen.Value != want {
+			t.Errorf("%s: got %+v, want the value %s", c.key, seen, want)
+		}
 	}
 }
 

@@ -21,6 +21,8 @@ type ownerActivity struct {
 	began     time.Time
 	names     []string
 	trace     *OwnerTrace // nil without one
+	command   *OwnerCommand
+	locks     map[string]*ownedLock // by key
 	// listed has all holds of the watch's locks, and held those of the owner.
 	listed, held map[holdID]bool
 	// minWait applies even if no hold has to be read again. checkedAt is when the last round of reads began.
@@ -37,6 +39,7 @@ func (a *ownerActivity) add(l *inspect.Lock, token string, g *inspect.Group, at 
 	if a.listed == nil {
 		a.began = at
 		a.listed = make(map[holdID]bool)
+		a.locks = make(map[string]*ownedLock)
 		a.held = make(map[holdID]bool)
 	}
 	for _, o := range l.Owners {
@@ -47,6 +50,7 @@ func (a *ownerActivity) add(l *inspect.Lock, token string, g *inspect.Group, at 
 		a.names = append(a.names, owner.Called())
 	}
 	a.held[holdID{l.ID.Key, token}] = true
+	a.locks[l.ID.Key] = &ownedLock{first: l, token: token, age: ageOfHold(l, token, at)}
 	a.minWait = max(a.minWait, minWaitFor(l, token, at))
 
 	untilOld := max(shortTime, l.Assess(g, at).Usual.Limit) - ageOfHold(l, token, at)
@@ -118,7 +122,7 @@ func hidesHandovers(l *inspect.Lock, owner inspect.Owner) bool {
 	return err != nil || plan.Weak
 }
 
-// OwnerIsRunning reports whether the owner was seen to acquire, renew or release a lock, or was named in a trace.
+// OwnerIsRunning reports whether the owner was seen to acquire, renew or release a lock, or to try that.
 func (w *Watch) OwnerIsRunning() bool { return w.owner.isRunning }
 
 // OwnerIsInDoubt reports whether a sign that the owner is running would leave out more holds.
@@ -134,7 +138,11 @@ func (w *Watch) OwnedKeysToGuard() []string {
 }
 
 // NoteAcquisitions looks among any locks for holds that the owner has acquired since the watch began.
+// It also notes which of its earlier holds have changed.
 func (w *Watch) NoteAcquisitions(locks []*inspect.Lock, at time.Time) {
+	for _, l := range locks {
+		w.owner.noteRead(l)
+	}
 	if !w.OwnerIsInDoubt() {
 		return
 	}
@@ -166,11 +174,14 @@ func (h *watched) showsRunningOwner() bool {
 }
 
 // noteWrite takes what a guard has seen of a key.
-func (a *ownerActivity) noteWrite(change inspect.Change) {
+func (a *ownerActivity) noteWrite(key string, change inspect.Change) {
 	isByOwner := a.listed != nil // a list by age has guards too, on the keys of any holder
 	isWrite := change == inspect.ChangeWritten || change == inspect.ChangeInBatch
 	if isByOwner && isWrite {
 		a.isRunning = true
+	}
+	if isWrite && a.locks[key] != nil {
+		a.locks[key].hasChanged = true
 	}
 }
 

@@ -148,7 +148,7 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 	again := make(map[*watched]inspect.Change)
 	isExplained := false
 	for key, change := range changes {
-		w.owner.noteWrite(change)
+		w.owner.noteWrite(key, change)
 		h := w.holds[key]
 		if h == nil || h.guard != g {
 			continue

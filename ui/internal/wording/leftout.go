@@ -1,6 +1,7 @@
 package wording
 
 import (
+	"cmp"
 	"time"
 
 	"dlock/ui/internal/release"
@@ -35,7 +36,15 @@ var leftOutClauses = [release.NumReasons]text.Safe{
 }
 
 // OwnerRunning begins the list of a release by owner, if the watch has seen that owner running.
-const OwnerRunning text.Safe = "This holder seems to be RUNNING, so it keeps its locks: it has just used a lock, or its name was in a command."
+const OwnerRunning text.Safe = "This holder seems to be RUNNING, so it keeps its locks: it has just used a lock."
+
+// OwnerCommand follows that with the command that was traced.
+func OwnerCommand(c *release.OwnerCommand) text.Safe {
+	const longestValue = 100
+	client := cmp.Or(text.Clean(c.Addr), "a script")
+	return "At " + text.Clean(c.At.Local().Format(time.TimeOnly)) + ", " + client + " sent " + text.Clean(c.Name) + " " +
+		text.Argument(c.Key) + " with " + text.CleanMax(c.Value, longestValue)
+}
 
 // Restarted comes before the commands for the locks that a running holder keeps.
 const Restarted text.Safe = "If the holder was restarted, release a lock of its earlier run by key, " +
@@ -60,7 +69,7 @@ func OwnerUnseen(scope text.Safe, gap time.Duration, traced text.Safe) text.Safe
 	if traced == "" {
 		return notSeen + ", but without a trace (MONITOR) its " + jobs + " can go unnoticed. Check that it is not running."
 	}
-	return notSeen + ", and no traced value had its name. Outside " + traced + ", its " + jobs + " can go unnoticed."
+	return notSeen + ", and no traced command on a lock had its name. Outside " + traced + ", its " + jobs + " can go unnoticed."
 }
 
 // LeftOut says of one lock why a release leaves it out.

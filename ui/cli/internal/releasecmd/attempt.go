@@ -19,6 +19,7 @@ type attempt struct {
 
 	Token, Detail                  string
 	Executed, MayBeData, NoSuchKey bool
+	isExplained                    bool // the list gives the reason in Detail once for all its locks
 	ExitCode                       int
 	Holder                         holder.Answer
 	AuditErr                       error

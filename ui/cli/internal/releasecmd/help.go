@@ -20,7 +20,7 @@ change. On a terminal it offers that.
 
 A search leaves out holds that are being renewed, and waits up to 30s to see a
 renewal. To release such a hold, name its key. If the holder in --owner is seen
-to use a lock, or any traced command has its name in a value, it keeps all its
+to acquire, renew, release or wait for a lock in that database, it keeps all its
 locks, unless you select them by age. If all its holds are old, dlock watches
 for only 5s. It traces with MONITOR where that is allowed and safe. Without a
 trace, jobs shorter than about 1s, or than a slow scan, can go unnoticed.

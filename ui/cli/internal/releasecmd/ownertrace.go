@@ -15,8 +15,8 @@ import (
 	"dlock/ui/text"
 )
 
-// traceOwner looks for the owner's name in commands until stop is called, which returns the traced time. A poll learns
-// a key's name one round trip before it reads the value, so it never sees the holder of a shorter job.
+// traceOwner looks for the owner's name in commands on locks until stop is called, which returns the traced time.
+// A poll learns a key's name one round trip before it reads the value, so it never sees the holder of a shorter job.
 // sampled is closed at the first sample, and is nil if no trace is attempted.
 func (w *watcher) traceOwner(
 	ctx context.Context, watch *release.Watch,
@@ -25,6 +25,7 @@ func (w *watcher) traceOwner(
 		return nil, func() time.Duration { return 0 }
 	}
 	trace := watch.Trace(w.ownerName(), typed.Word(w.owner))
+	trace.Globs = searchedGlobs(w.f)
 	first := make(chan struct{})
 	noteSample := sync.OnceFunc(func() { close(first) })
 	add := func(sample string) {
@@ -75,8 +76,8 @@ func adviseOnRestart(f *cmdutil.Factory, o options, target inspect.Target, attem
 
 	var commands []text.Safe
 	covered := 0
-	for _, one := range o.watched.Suggested(spared) {
-		releases := cmdline.ReleaseOf(one.Lock, owners[one.Lock.ID.Key], target, f.Settings.ReleaseAccess())
+	for _, l := range o.watched.Suggested(spared) {
+		releases := cmdline.ReleaseOf(l, owners[l.ID.Key], target, f.Settings.ReleaseAccess())
 		commands = append(commands, releases.Commands...)
 		if len(releases.Commands) > 0 {
 			covered++

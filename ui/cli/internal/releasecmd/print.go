@@ -86,6 +86,9 @@ func serversOf(a *attempt, t inspect.Target) (addrs []string) {
 }
 
 func whyNot(a *attempt) text.Safe {
+	if a.isExplained {
+		return countedOutcome(a)
+	}
 	if a.NoSuchKey && a.Detail == "" {
 		return "no such key: it is already gone, or the name is wrong"
 	}

@@ -2,6 +2,7 @@ package releasecmd
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -62,6 +63,17 @@ func (w *watcher) pollOwned(ctx context.Context, watch *release.Watch, attempts 
 	}
 	if watch.OwnerIsInDoubt() && ctx.Err() == nil && w.nodes.Nodes != nil {
 		w.ownerDoubt = unseenJobs(w.f, gap, traced)
+	}
+	if watch.OwnerIsRunning() && !w.dryRun { // the run after a dry run needs the idle times
+		w.noteChanges(ctx, watch, listed)
+	}
+}
+
+// noteChanges reads the owner's locks once more, so that no release is suggested for a hold that has just ended or
+// been renewed. The watch does not read old holds.
+func (w *watcher) noteChanges(ctx context.Context, watch *release.Watch, listed map[string]*inspect.Lock) {
+	for s := range readInParts(ctx, w.nodes, slices.Collect(maps.Keys(listed))) { // a failure shows in each lock
+		watch.NoteAcquisitions(s.Locks, s.At)
 	}
 }
 
@@ -190,5 +202,8 @@ func (w *watcher) searchNewHolds(ctx context.Context, watch *release.Watch, list
 func writeRunningOwner(pg *output.Page, o options) {
 	if o.watched.OwnerIsRunning() {
 		pg.Line("%s", pg.Paint(output.Warning, wording.OwnerRunning))
+	}
+	if o.watched.OwnerCommand() != nil {
+		pg.Line("%s", wording.OwnerCommand(o.watched.OwnerCommand()))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/holder"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/release"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -331,6 +332,8 @@ func (t *attempt) outcomeCell(
 		return glyph, st, outcome()
 	case t.stage == stageDone:
 		return sc.Glyph.Silent, sc.Weak, outcome()
+	case t.leftOut == release.OwnerRunning: // the line above the list says why
+		return sc.Glyph.Free, sc.Weak, "skipped"
 	case t.why != "":
 		return sc.Glyph.Free, sc.Weak, "skipped: " + t.why
 	}

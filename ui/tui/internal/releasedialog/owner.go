@@ -60,6 +60,9 @@ func (d *releaseDialog) renderOwner(sc *screen.Context, p *draw.Page) {
 	case d.owner == nil:
 	case d.owner.OwnerIsRunning():
 		p.Text(sc.Weak, wording.OwnerRunning)
+		if d.owner.OwnerCommand() != nil {
+			p.Text(sc.Plain, wording.OwnerCommand(d.owner.OwnerCommand()))
+		}
 	case d.owner.OwnerIsInDoubt() && isBeforeRelease && d.items[0].lock.OnRedis():
 		p.Text(sc.Weak, wording.OwnerUnseen("", 0, fn.OnlyIf(d.isTraced, "the trace's samples")))
 	}
@@ -73,8 +76,8 @@ func (d *releaseDialog) renderSpared(sc *screen.Context, p *draw.Page) {
 	const forAnyKey text.Safe = ":lock KEY and then X"
 	suggested := d.owner.Suggested(d.spared)
 	p.Text(sc.Plain, wording.Restarted)
-	for _, one := range suggested {
-		p.Text(sc.Plain, ":lock "+text.Argument(one.Lock.ID.Key)+" and then X")
+	for _, l := range suggested {
+		p.Text(sc.Plain, ":lock "+text.Argument(l.ID.Key)+" and then X")
 	}
 	switch {
 	case len(suggested) == 0:

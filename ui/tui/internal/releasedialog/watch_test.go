@@ -349,7 +349,7 @@ func TestAnOwnerThatIsKnownToRenewNeedsNoWatch(t *testing.T) {
 		"leader": {token: "web-3", ttl: time.Hour, adjust: renews},
 	})
 	r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now))
-	r.mustShow("seems to be RUNNING", "skipped: its holder seems to be running")
+	r.mustShow("seems to be RUNNING", "skipped")
 	r.mustKeepAll()
 }
 
@@ -393,13 +393,13 @@ func TestATraceShowsThatAnOwnerIsRunning(t *testing.T) {
 		traceAttemptOf("web-3")
 		r.wait(30 * time.Second)
 		r.mustKeepAll()
-		r.mustShow(":lock job and then X")
+		r.mustShow("10.0.0.1:1 sent SET job with web-3", ":lock dead and then X")
 	})
 	t.Run("at the confirmation", func(t *testing.T) {
 		r, traceAttemptOf := open(t)
 		traceAttemptOf("web-30")
 		r.wait(31 * time.Second)
-		r.mustShow("no traced value had its name", `"release 2"`)
+		r.mustShow("no traced command", `"release 2"`)
 		traceAttemptOf("web-3")
 		r.wait(time.Second)
 		r.mustKeepAll()
