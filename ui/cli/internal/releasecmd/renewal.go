@@ -18,7 +18,8 @@ import (
 // A holder command that queries the wrong place reports every holder as gone, so
 // --if-holder-gone also watches for a renewal.
 
-const renewalPoll = 500 * time.Millisecond
+// firstRenewalPause is short, so that a holder that renews often ends the wait early.
+const firstRenewalPause = 500 * time.Millisecond
 
 // spareRenewed watches the locks that were read at a time, and declines those that are renewed.
 func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, at time.Time, attempts []attempt) {
@@ -37,11 +38,12 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 		f.Warnf("watching for a renewal for %s before trusting the holder command", text.Duration(wait))
 	}
 
-	for end := time.Now().Add(wait); len(watched) > 0; {
+	pause := firstRenewalPause
+	for end := time.Now().Add(wait); len(watched) > 0; pause = quietPause {
 		select {
 		case <-ctx.Done():
 			return // nothing is sent after an interrupt
-		case <-time.After(min(renewalPoll, time.Until(end))):
+		case <-time.After(min(pause, time.Until(end))):
 		}
 
 		last := !time.Now().Before(end)
