@@ -20,6 +20,10 @@ func (l *lock) extend(o *op) {
 		w = nil
 	}
 	l.checkSplit(current, w, o)
+	if w != nil && current != nil && o.kind == opExpire {
+		l.waitersExtend = true
+		current = l.doubtAcquisition(current)
+	}
 
 	if o.kind == opExpireIf && (current == nil || current.until != never) {
 		if !l.known() || current != nil && current.until == 0 {
@@ -42,6 +46,20 @@ func (l *lock) extend(o *op) {
 	if !l.known() {
 		l.extendUnknown(w, o)
 	}
+}
+
+// doubtAcquisition returns the stored hold, once clients are known to send EXPIRE after a refusal too. The expiry from
+// such a command does not show that the attempt before it has succeeded.
+func (l *lock) doubtAcquisition(h *hold) *hold {
+	if h.ifRefused == nil || h.evidence != acquired {
+		return h
+	}
+	refusals := l.refusals
+	l.unrecord(h)
+	l.countAcquisition(h.client, -1)
+	l.insert(h.ifRefused, false)
+	l.refusals = refusals
+	return h.ifRefused
 }
 
 // checkSplit reports an EXPIRE that completes an acquisition. w is the attempt that it follows, if any.

@@ -70,6 +70,9 @@ type hold struct {
 	hadQuorum bool
 	// beforeGap is the time of the last command on the key before the gap that has left the hold unverified.
 	beforeGap instant
+	// ifRefused is the hold that was read, if only the expiry from a separate EXPIRE shows that this one's attempt
+	// has succeeded. See [lock.doubtAcquisition].
+	ifRefused *hold
 	// deletion is that of [lock.noteDeleteElsewhere], until the next read.
 	deletion *ending
 

@@ -107,8 +107,9 @@ func (l *lock) keepOnly(kept []*hold, now instant) {
 	l.decideWaits()
 }
 
-// winner returns the hold of the only open attempt that would have set the expiry.
-func (l *lock) winner(r reading, matches func(*wait) bool) *hold {
+// winner returns the hold of the only open attempt that would have set the expiry. stored is zero if the token was
+// not read.
+func (l *lock) winner(r reading, stored token, matches func(*wait) bool) *hold {
 	var found *wait
 	for _, w := range l.waits {
 		identifiable := w.until != never || w.attempts == 1 && l.unique(w.token)
@@ -123,10 +124,19 @@ func (l *lock) winner(r reading, matches func(*wait) bool) *hold {
 	if found == nil {
 		return nil
 	}
+	restsOnExpire := found.extended >= found.last && !l.unique(stored)
+	extendsAfterRefusal := l.waitersExtend || found.extensions > 1
+	if restsOnExpire && extendsAfterRefusal {
+		return nil
+	}
 	if i := slices.IndexFunc(l.holds, func(h *hold) bool { return h.stored() && h.retractable() }); i >= 0 {
 		l.retract(l.holds[i])
 	}
-	return l.promote(found, proven, true)
+	h := l.promote(found, proven, true)
+	if restsOnExpire {
+		h.ifRefused = &hold{token: stored, start: r.at, until: r.earliest}
+	}
+	return h
 }
 
 // uncountPossibleWinner takes a reading of a hold that the replay has not followed, and whose attempt
@@ -157,7 +167,7 @@ func (l *lock) identify(r reading, stored token) *hold {
 		return h
 	}
 	hasStoredToken := func(w *wait) bool { return w.token.hash == stored.hash }
-	if h := l.winner(r, hasStoredToken); h != nil {
+	if h := l.winner(r, stored, hasStoredToken); h != nil {
 		return h
 	}
 
@@ -235,6 +245,11 @@ func (l *lock) confirmHold(r reading, stored token) *hold {
 		h.guessed = false
 		h.assumed = false
 		h.wait = nil
+		if h.token.hash == stored.hash && l.unique(stored) {
+			h.ifRefused = nil
+		} else if h.ifRefused != nil {
+			h.ifRefused.token = stored
+		}
 		return h
 	}
 	return nil
@@ -268,7 +283,7 @@ func (l *lock) identifyByExpiry(r reading) *hold {
 	}
 	isRecent := func(w *wait) bool { return w.period == l.period }
 	isSoleCause := func(w *wait) bool { return isRecent(w) && !l.mayPredatePeriod(r, w) }
-	if h := l.winner(r, isSoleCause); h != nil {
+	if h := l.winner(r, token{}, isSoleCause); h != nil {
 		return h
 	}
 	if len(stored) == 1 && l.unique(stored[0].token) {
