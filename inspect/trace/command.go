@@ -60,6 +60,9 @@ type op struct {
 	cut        bool // the input ended, so the script may have done more
 }
 
+// isCheckedRenewal reports whether it sets the TTL only if its token is stored.
+func (o *op) isCheckedRenewal() bool { return o.kind == opRenew || o.kind == opRenewIf }
+
 // effect is what a command does to its first key, before a script's other commands are considered.
 type effect struct {
 	kind   opKind

@@ -29,6 +29,8 @@ func (t *table) observe(in Reading) {
 	if l == nil {
 		return
 	}
+	r := readingOf(in)
+	l.confirmRenewal(r)
 	if l.changed >= from || in.Free && l.tried >= from { // it may be outdated
 		return
 	}
@@ -37,7 +39,6 @@ func (t *table) observe(in Reading) {
 	}
 
 	l.advance(to)
-	r := readingOf(in)
 	if !in.Free {
 		l.noteExpiry(r.earliest)
 	}

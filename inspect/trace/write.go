@@ -147,7 +147,7 @@ func (l *lock) renew(h *hold, o *op) {
 	}
 	if o.client.addr != "" && l.carries(o, h.token, client{}) {
 		// A script that writes the stored value again may refresh a cache entry, unless it refuses other values.
-		comparedToken := o.kind == opRenew && h.token.class == random && l.unique(h.token)
+		comparedToken := o.isCheckedRenewal() && h.token.class == random && l.unique(h.token)
 		refusesOthers := o.script != nil && o.script == l.refusedBy && l.retries.contended
 		if comparedToken || refusesOthers {
 			l.noteCheck()
@@ -167,7 +167,7 @@ func (l *lock) setExpiry(h *hold, o *op) {
 	h.noteSecondTTL(o)
 	h.releasedAt = 0
 	if o.until > h.until+prompt {
-		if !h.extended && (h.until != 0 || o.kind == opRenew) {
+		if !h.extended && (h.until != 0 || o.isCheckedRenewal()) {
 			h.extended = true
 			if h.token.class >= word {
 				l.noteSign(holds.Upkeep)
@@ -279,8 +279,10 @@ func (l *lock) compare(o *op) {
 		h = l.promote(w, guessed, false)
 	case unknownToken && mayMatchUnread:
 		l.forget()
+		l.leaveOpen(o)
 		return
 	case unknownToken && (o.member || !l.known()): // it may have succeeded: a semaphore has holders from before the replay
+		l.leaveOpen(o)
 		return
 	default:
 		o.script = &script{purpose: releases, neverAcquires: true}
@@ -295,5 +297,26 @@ func (l *lock) compare(o *op) {
 		l.renew(h, o)
 	} else {
 		l.release(h, o)
+	}
+}
+
+// leaveOpen takes a comparison that may have succeeded.
+func (l *lock) leaveOpen(o *op) {
+	if o.kind == opRenewIf && o.until != 0 && o.until != never {
+		l.openRenewal = o
+	}
+}
+
+// confirmRenewal replays an open SET IFEQ once its token is read. The command does not change the token, so a reading
+// that overlaps it counts too.
+func (l *lock) confirmRenewal(r reading) {
+	o := l.openRenewal
+	if o == nil || len(r.tokens) != 1 {
+		return
+	}
+	sent := o.tokens[0]
+	if sent.hash == r.tokens[0].hash && l.unique(sent) {
+		l.openRenewal = nil
+		l.renew(l.prove(o), o)
 	}
 }
