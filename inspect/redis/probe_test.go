@@ -163,6 +163,22 @@ func TestClampLife(t *testing.T) {
 	}
 }
 
+func TestAClampedTTLIsRenewedOnlyIfItsExpiryMoves(t *testing.T) {
+	now := time.Now()
+	read := func(after time.Duration, ms int64) evidence.Sample {
+		return evidence.Sample{Presence: evidence.Present, Asked: when(now.Add(after)), Life: clampTTL(ms)}
+	}
+	for _, ms := range []int64{2 * maxTTL.Milliseconds(), 1_800_000_000_000_000, 1<<63 - 1} {
+		first := read(0, ms)
+		if first.Life > maxTTL || evidence.Renewed(first, read(time.Minute, ms-60_000)) {
+			t.Errorf("%d ms, read as %v, do not count down", ms, first.Life)
+		}
+		if !evidence.Renewed(first, read(time.Minute, ms)) {
+			t.Errorf("a renewal for %d ms is missed", ms)
+		}
+	}
+}
+
 // What a pass has cost the server is its share of the time until the next one.
 func TestScanBudget(t *testing.T) {
 	start := time.Unix(1000, 0)

@@ -2,6 +2,7 @@ package trace
 
 import (
 	"slices"
+	"time"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/internal/holds"
@@ -75,9 +76,12 @@ func readingOf(in Reading) reading {
 	case in.TTL < 0:
 		r.earliest = never
 		r.latest = never
+	case in.TTL >= never-to: // one fixed expiry, since one that moves would be a renewal
+		r.earliest = never - time.Second
+		r.latest = r.earliest
 	case in.TTL > 0:
-		r.earliest = from + min(in.TTL, never-to)
-		r.latest = to + min(in.TTL, never-to)
+		r.earliest = from + in.TTL
+		r.latest = to + in.TTL
 	}
 	for _, stored := range in.Tokens {
 		if len(stored) <= dialect.MaxToken {
