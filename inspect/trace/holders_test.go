@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -249,10 +248,7 @@ func TestClientsThatGiveUpCountTowardsAConvoy(t *testing.T) {
 			rows += every(200, 10+n, timeout, fmt.Sprintf("2:%d SET k $B%d NX PX 8000", n, n))
 			rows += every(200, 7010+n, 8500, fmt.Sprintf("3:%d SET k $C%d NX PX 8000", n, n))
 		}
-		sorted := strings.Split(strings.TrimSuffix(rows, ";"), ";")
-		timeOfRow := func(row string) int { ms, _ := strconv.Atoi(strings.Fields(row)[0]); return ms }
-		slices.SortStableFunc(sorted, func(a, b string) int { return timeOfRow(a) - timeOfRow(b) })
-		_, _, waits := replayed(t, strings.Join(sorted, ";")).Holds(0).Traced("lock:k")
+		_, _, waits := replayed(t, inOrder(rows)).Holds(0).Traced("lock:k")
 		if waits.Convoy() != want {
 			t.Errorf("clients give up after %d ms: %+v", timeout, waits)
 		}

@@ -14,6 +14,7 @@ func inOrder(rows string) string {
 		n, _ := strconv.Atoi(strings.Fields(row)[0])
 		return n
 	}
+	rows = strings.TrimSuffix(rows, ";")
 	return strings.Join(slices.SortedStableFunc(strings.SplitSeq(rows, ";"), func(a, b string) int { return ms(a) - ms(b) }), ";")
 }
 
