@@ -254,7 +254,12 @@ func (c Contention) SustainsConvoy() bool {
 }
 
 // IsStoppedBy reports whether a hold of this age shows that the lock of a convoy no longer changes hands.
-func (c Contention) IsStoppedBy(age time.Duration) bool { return age >= max(LongWait, c.convoyWait()) }
+func (c Contention) IsStoppedBy(age time.Duration) bool {
+	return age >= max(LongWait, c.convoyWait(), c.LongestJob())
+}
+
+// LongestJob is how much of a hold the lock's usual work explains.
+func (c Contention) LongestJob() time.Duration { return c.LongHold * 3 / 2 }
 
 func (c Contention) hasMovingQueue() bool { return c.Waiters >= MinConvoy && c.Rate > 0 && c.Hold > 0 }
 
