@@ -41,8 +41,8 @@ func (in *inspection) recheck(ctx context.Context, before map[*knownKey]doubt, b
 	}
 }
 
-// unconfirmed lists the disputed keys with a token that was read only once. After the
-// first round, a key that some token holds has been read often enough.
+// unconfirmed lists the disputed keys with a token that was read only once, or that have only just lost votes.
+// After the first round, a key that some token holds has been read often enough.
 func (in *inspection) unconfirmed(before map[*knownKey]doubt, again bool) []*knownKey {
 	_, disputed := in.needConfirming(before, false)
 	in.mu.Lock()
