@@ -587,3 +587,104 @@ func TestAnAlarmIsForgottenWithItsLock(t *testing.T) {
 		t.Errorf("%+v", s.track.alarms)
 	}
 }
+
+func TestLikelyWaitersCountUntilTheKeyHasBeenIdle(t *testing.T) {
+	t.Parallel()
+	const lastAttempt = 60
+	s := newStage(t, 1, Rules{})
+	step := func(second int) Lock {
+		l, _ := s.step(func(now time.Time) evidence.Sample {
+			one := has(plainToken, time.Hour-time.Duration(second)*time.Second)(now)
+			one.IdleAsked = true
+			one.Touched = one.Asked
+			one.Idle = uint32(max(0, second-lastAttempt))
+			return one
+		})
+		return l
+	}
+	for second := range lastAttempt {
+		step(second)
+	}
+	got := secondsUntil(StatusBlocking, func(second int) Lock { return step(lastAttempt + second) })
+	if got != int(keepFor.Seconds()) {
+		t.Errorf("it ends %d s after the last attempt", got)
+	}
+}
+
+func TestARenewalEndsTheAlarmOfAnOldLockWhoseWaiterHasLeft(t *testing.T) {
+	t.Parallel()
+	s := newStage(t, 1, Rules{StuckAfter: 30 * time.Second})
+	since := s.now
+	var before Lock
+	for second := range 60 {
+		before, _ = s.step(withQueue(has(plainToken, time.Hour-time.Duration(second)*time.Second), 1, since))
+	}
+	after, _ := s.step(withQueue(has(plainToken, time.Hour), 0, since))
+	if before.Status().Name != StatusBlocking || after.Status().Problem() || after.hasFinding(evidence.FindingBlocking) {
+		t.Errorf("%s, and then %s with %v", before.Status(), after.Status(), findingIDs(after))
+	}
+}
+
+func TestADeadlockIsKeptFromItsLastSample(t *testing.T) {
+	t.Parallel()
+	const seenFor = 10
+	s := newSeveralLocks(t)
+	answers := s.deadlock()
+	for second := range seenFor {
+		s.stepAll(answers(second, true))
+	}
+	got := secondsUntil(StatusDeadlock, func(second int) Lock { return *s.stepAll(answers(seenFor+second, false))["lock:a"] })
+	if got != int(keepFor.Seconds()) {
+		t.Errorf("it ends after %d s", got)
+	}
+}
+
+func TestAWaitIsNotKeptForTheNextHolderOfTheOtherLock(t *testing.T) {
+	t.Parallel()
+	s := newSeveralLocks(t)
+	answers := s.deadlock()
+	for second := range 3 {
+		s.stepAll(answers(second, true))
+	}
+	// The next holder of b waits for a, whose holder has stopped waiting.
+	next := uuid.NewString()
+	s.trace.Observe("lock:b", nil, holds.Hold{TokenHash: trace.TokenHash(next), Start: s.now}, s.now)
+	var a *Lock
+	for second := 3; second < 6; second++ {
+		after := answers(second, false)
+		after["lock:b"] = has(next, time.Hour-time.Duration(second)*time.Second)
+		s.trace.Contended("lock:b", holds.Contention{At: s.now, WaitsFor: "lock:a", Deadlocked: true}, s.now)
+		a = s.stepAll(after)["lock:a"]
+	}
+	if a.Status().Problem() || a.chained() {
+		t.Errorf("a is %s with %v", a.Status(), findingIDs(*a))
+	}
+}
+
+func TestAConvoyEndsWithoutAChangeOfItsLock(t *testing.T) {
+	t.Parallel()
+	s := newSeveralLocks(t)
+	step := func(second int) Lock {
+		return *s.stepAll(map[string]says{"lock:a": has(plainToken, time.Hour-time.Duration(second)*time.Second)})["lock:a"]
+	}
+	s.trace.Contended("lock:a", holds.Contention{At: s.now, Waiters: 9, Wait: 5 * time.Minute, Hold: 30 * time.Second, Rate: 0.03}, s.now)
+	step(-1)
+	s.trace.Contended("lock:a", holds.Contention{}, s.now)
+	got := secondsUntil(StatusConvoy, step)
+	if got != int(keepFor.Seconds()) {
+		t.Errorf("it ends after %d s", got)
+	}
+}
+
+func TestAWaiterThatHasLeftDoesNotConfirmAnAlarm(t *testing.T) {
+	t.Parallel()
+	s := newStage(t, 1, Rules{})
+	since := s.now
+	for second := range 60 {
+		s.step(withQueue(has(plainToken, time.Hour-time.Duration(second)*time.Second), 1, since))
+	}
+	l, _ := s.step(withQueue(has(plainToken, 59*time.Minute), 0, since))
+	if l.hasFinding(evidence.FindingBlocking) || !l.hasFinding(evidence.FindingWaiting) {
+		t.Errorf("%s with %v", l.Status(), findingIDs(l))
+	}
+}

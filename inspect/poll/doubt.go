@@ -96,18 +96,16 @@ func (in *inspection) postpones(k *knownKey, ballots judge.Ballots, now time.Tim
 // awaits reports whether a voter's next sample is needed. Each voter gets one more request after a postponement: among
 // very many locks, that may not include the key.
 func (d doubt) awaits(m *member, b *judge.Ballot) bool {
-	isReadSince := func(at time.Time) bool {
-		isDenied := b.Sample.Presence == evidence.Forbidden // such a key is rarely tried again
-		return b.Sampled && (isDenied || !b.Sample.Sent().Before(at))
-	}
+	isDenied := b.Sample.Presence == evidence.Forbidden // such a key is rarely tried again
+	isReadAgain := b.Sampled && !b.Sample.Sent().Before(d.readBy)
 	switch {
-	case isReadSince(d.readBy):
+	case isDenied, isReadAgain:
 		return false
 	case d.postponedAt.IsZero():
 		return true
 	}
 	hasHadRequest := !m.busy && !m.launched.Before(d.postponedAt)
-	return !hasHadRequest && !isReadSince(d.postponedAt)
+	return !hasHadRequest
 }
 
 // keepVerdict is the ruling on a key that is postponed.

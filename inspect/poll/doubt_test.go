@@ -267,3 +267,108 @@ func TestRetriesBackOffWhereTheyDoHarm(t *testing.T) {
 		}
 	}
 }
+
+// doubtedLock is a key that two of five nodes store. The nodes were read once, at the same time.
+type doubtedLock struct {
+	*inspection
+	key   *knownKey
+	votes judge.Ballots
+	now   time.Time
+}
+
+func newDoubtedLock() *doubtedLock {
+	d := &doubtedLock{inspection: schedulerOf(inspectorOf(5, Config{})).inspection, now: time.Now()}
+	d.key = d.enter("lock:a")
+	d.key.track = new(judge.Track)
+	for _, m := range d.members {
+		m.status.State = judge.NodeUp
+		d.votes = append(d.votes, &judge.Ballot{Node: &m.status, Answers: true})
+	}
+	d.read("a", "a", "", "", "")
+	return d
+}
+
+// read gives the first nodes a new sample.
+func (d *doubtedLock) read(tokens ...string) {
+	trip := &evidence.Trip{Sent: d.now, Received: d.now.Add(time.Millisecond)}
+	d.now = d.now.Add(time.Second)
+	for n, token := range tokens {
+		d.votes[n].Sampled = true
+		d.votes[n].Sample = evidence.Sample{Asked: trip}
+		if token != "" {
+			d.votes[n].Sample = evidence.Sample{Asked: trip, Presence: evidence.Present, Reading: text(token), Never: true}
+		}
+	}
+}
+
+func (d *doubtedLock) fail(nodes ...int) {
+	for _, n := range nodes {
+		d.members[n].status.State = judge.NodeDown
+		d.votes[n].Answers = false
+	}
+}
+
+func (d *doubtedLock) isPostponed() bool { return d.postpones(d.key, d.votes, d.now) }
+
+func TestAVerdictIsPostponedOnlyForAVoteThatCanBeExpected(t *testing.T) {
+	const last = 4
+	late := func(d *doubtedLock) {
+		d.members[last].late = true
+		d.members[last].busy = true
+		d.members[last].launched = d.now
+	}
+	for name, c := range map[string]struct {
+		change func(*doubtedLock)
+		want   bool
+	}{
+		"the last node is still to be read": {func(*doubtedLock) {}, true},
+		"it was read":                       {func(d *doubtedLock) { d.read("a", "a", "", "", "") }, false},
+		"it is down":                        {func(d *doubtedLock) { d.fail(last) }, false},
+		"it denies the key":                 {func(d *doubtedLock) { d.votes[last].Sample.Presence = evidence.Forbidden }, false},
+		"its request did not have the key":  {func(d *doubtedLock) { d.members[last].launched = d.now }, false},
+		"it is late":                        {late, false},
+		"it is late, and its vote decides": {func(d *doubtedLock) {
+			late(d)
+			d.votes[last].Answers = false
+		}, true},
+		"only a part of the lock was read there": {func(d *doubtedLock) {
+			d.read("a", "a", "", "", "")
+			d.votes[last].Sampled = false
+		}, true},
+		"a quorum of nodes is down": {func(d *doubtedLock) { d.fail(1, 2, 3) }, false},
+		"all nodes have the token":  {func(d *doubtedLock) { d.read("a", "a", "a", "a", "a") }, false},
+	} {
+		d := newDoubtedLock()
+		if !d.isPostponed() {
+			t.Fatal("one read has decided")
+		}
+		d.read("a", "a", "", "")
+		c.change(d)
+		if d.isPostponed() != c.want {
+			t.Errorf("%s: want postponed %t", name, c.want)
+		}
+	}
+}
+
+func TestVotesThatKeepChangingGetAVerdict(t *testing.T) {
+	d := newDoubtedLock()
+	for changes := range mostChanges + 1 {
+		if d.isPostponed() != (changes < mostChanges) {
+			t.Fatalf("wrong after %d changes", changes)
+		}
+		token := fmt.Sprint("token-", changes)
+		d.read(token, token, "", "", "")
+	}
+}
+
+func TestOnlyTheFirstScanIsIncompleteWithoutAPostponedKey(t *testing.T) {
+	for passes, isPending := range []bool{true, true, false} {
+		d := newDoubtedLock()
+		var p draft
+		p.Scan.Passes = passes
+		ruling := d.keepVerdict(&p, d.key)
+		if ruling.Lock != nil || (p.Scan.Pending > 0) != isPending {
+			t.Errorf("after %d scans: %+v, with %d keys pending", passes, ruling, p.Scan.Pending)
+		}
+	}
+}
