@@ -27,7 +27,7 @@ func (c Copy) Recovered() Copy {
 // Recovered returns the finding with the facts that its text gives, unless it has facts.
 // It is for readers of stored findings; at is when the text was written.
 func (f Finding) Recovered(at time.Time) Finding {
-	if f.ID == evidence.FindingRetaken || f.ID == evidence.FindingOverrun { // no format has a field for this
+	if f.ID == evidence.FindingRetaken || f.ID == evidence.FindingOverrun { // JSON and older recordings have other facts without it
 		f.RenewalsStopped = f.RenewalsStopped || isAboutStoppedRenewals(f.Advice)
 	}
 	out := Finding{ID: f.ID, Severity: f.Severity, Text: f.Text, Advice: f.Advice}

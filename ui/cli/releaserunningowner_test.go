@@ -37,6 +37,22 @@ func TestAListByOwnerSeesAcquisitions(t *testing.T) {
 	}
 }
 
+// Another dlock takes a read every second for the retries of a waiter.
+func TestAWatchReadsAValueRarely(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, lab.Process, 1)
+	s.send("SET lock:job " + uniqueToken)
+	var reads atomic.Int64
+	url := beforeRequests(t, strings.TrimPrefix(s.urls[0], "redis://"), func(request []byte) {
+		reads.Add(int64(bytes.Count(bytes.ToLower(request), []byte("getrange\r\n$8\r\nlock:job"))))
+	})
+	e := s.run("release", "--match", "lock:*", "--if-held-for", "9s", "--watch", "--dry-run", "--node", url)
+	wantCode(t, e, exit.OK)
+	if reads.Load() == 0 || reads.Load() > 6 {
+		t.Errorf("%d reads in a watch of 9s", reads.Load())
+	}
+}
+
 // Each job is one transaction, which no poll can see. The test is not parallel, since it changes the length of the watch.
 func TestAListByOwnerTracesJobsThatAreTooShortToRead(t *testing.T) {
 	defer func(wait time.Duration) { release.OwnerRenewalWait = wait }(release.OwnerRenewalWait)

@@ -27,7 +27,7 @@ func (c explainedLock) firstResponse() text.Safe {
 	return responseToBug(c.harmfulBug())
 }
 
-const afterStoppedRenewals = "Renewals stopped: check that holder for a pause or crash, and for work done twice"
+const afterStoppedRenewals = "Renewals stopped: look for a pause or crash, and for work done twice"
 
 func (c explainedLock) responseToTwoHolders() text.Safe {
 	cause := c.Cause()
@@ -35,7 +35,7 @@ func (c explainedLock) responseToTwoHolders() text.Safe {
 	case cause != nil && cause.RenewalsStopped:
 		return afterStoppedRenewals
 	case c.Status.Unconfirmed:
-		return "Check that the earlier holder has stopped, and whether it outlasted the TTL"
+		return "Check that the earlier holder has stopped, and that the TTL is long enough"
 	}
 	return "Check whether work was done twice; if both holders still run, stop one"
 }

@@ -94,7 +94,7 @@ func TestTheShortActionKeepsTheCauseOrTheFix(t *testing.T) {
 		finding inspect.Finding
 		want    string
 	}{
-		{stored.Recovered(tuitest.Now), "Renewals stopped: check that holder for a pause"},
+		{stored.Recovered(tuitest.Now), "Renewals stopped: look for a pause"},
 		{inspect.Finding{ID: evidence.FindingRetaken, Severity: inspect.High, RenewalsStopped: true}, "Renewals stopped"},
 		{inspect.Finding{ID: evidence.FindingOverrun, Severity: inspect.Medium, RenewalsStopped: true}, "Renewals stopped"},
 		{inspect.Finding{ID: evidence.FindingOverrun, Severity: inspect.Medium}, "outlasted the TTL."},

@@ -269,7 +269,7 @@ func TestListsLeaveOutRenewedHolds(t *testing.T) {
 	r.mustShow("Watching for locks that are in use")
 	r.stored["running"] = storedLock{token: "web-3", ttl: 2 * time.Hour}
 	r.wait(10 * time.Second)
-	r.mustShow("seems to be RUNNING", "skipped: its holder renews it", ":lock new and then X")
+	r.mustShow("seems to be RUNNING", "skipped: its holder renews it", ":lock dead and then X")
 	r.mustKeepAll()
 }
 
@@ -328,7 +328,7 @@ func TestOldHoldsAreReleasedUnlessTheirOwnerIsTraced(t *testing.T) {
 	r.wait(3 * time.Second)
 	r.mustShow(`"release 4"`, "token web-3, ")
 
-	for key, want := range map[string]string{"b": "That covers 1 of the 4 locks", "other": ":lock KEY and then X"} {
+	for key, want := range map[string]string{"d": ":lock d and then X", "other:lock": "That covers 3 of the 4 locks"} {
 		r, e := open()
 		e.Trace.Add(`+1700000000.000001 [0 10.0.0.1:1] "SET" "` + key + `" "web-3" "NX"` + "\r\n")
 		r.wait(2 * time.Second)
