@@ -253,7 +253,7 @@ func (w *backend) tellLab(x demoview.Action) cmd {
 		case x.Heal:
 			err, what, done = w.lab.HealAll(ctx), "heal all", "all faults healed"
 		case x.Mode != "":
-			err, what, done = w.lab.SetMode(ctx, x.Mode), words.Prose(string(x.Mode)), words.Prose("mode "+string(x.Mode))
+			err, what, done = w.setMode(ctx, x), words.Prose(string(x.Mode)), words.Prose("mode "+string(x.Mode))
 		case x.Scenario != "":
 			err, what, done = w.lab.SetScenario(ctx, x.Scenario), words.Prose(x.Scenario), words.Prose("scenario "+x.Scenario)
 		case x.Sale != nil:

@@ -103,15 +103,14 @@ func (a *App) onMenuKey(k draw.Key) cmd {
 	return a.ask(c.Action)
 }
 
-// leavesFailure reports whether an example failure is on the screen, and the key is one that the demo has for all its
-// screens. The failure itself takes the key that lists the failures.
-func (a *App) leavesFailure(k draw.Key) bool {
+// leavesMenu reports whether a key starts another part of the demo, and has no meaning in the open menu or example.
+func (a *App) leavesMenu(k draw.Key) bool {
 	b := a.keys.lookup(a.view, k.Name)
-	if b == nil || !a.menu.FillsScreen() {
+	if b == nil || a.menu.Uses(k.Name, &a.demo.Latest) {
 		return false
 	}
 	isForAllScreens := b.group == groupDemo && b.in == 0
-	return isForAllScreens && b.name != "failures" || b.name == "demo"
+	return isForAllScreens || b.name == "demo-release" || b.name == "demo"
 }
 
 // ask asks something of the demo, which may take a while.
@@ -130,6 +129,15 @@ func (a *App) ask(w demoview.Action) cmd {
 	a.demo.BeginChange(to)
 	a.notice = notice{}
 	return a.backend.changeLab(w)
+}
+
+// setMode starts the action's mode, and then injects its fault if it has one.
+func (w *backend) setMode(ctx context.Context, x demoview.Action) error {
+	err := w.lab.SetMode(ctx, x.Mode)
+	if err != nil || x.Act.Fault == "" {
+		return err
+	}
+	return w.lab.Inject(ctx, x.Act.Fault, x.Act.Target, x.Act.By)
 }
 
 // saleLab is a [Lab] that also runs the flash sale with and without its default faults.

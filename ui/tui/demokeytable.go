@@ -1,8 +1,6 @@
 package tui
 
 import (
-	"cmp"
-
 	"dlock/demo"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -24,7 +22,7 @@ func demoStarters() keyMap {
 			hint:   "stuck lock",
 			weight: 72,
 			do:     (*App).makeStuck,
-			off:    func(a *App) text.Safe { return cmp.Or(demoSilent(a), a.demo.NoStuckLock()) },
+			off:    demoSilent,
 			idle:   func(a *App) bool { return a.demo.InSale() || a.demo.Latest.Stuck.Active() },
 		},
 		{

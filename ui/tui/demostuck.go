@@ -24,6 +24,8 @@ type stuckState struct {
 	view           view // after the previous message
 	// showsCommands says that the commands for a second terminal have the place of the guide.
 	showsCommands bool
+	// isRequested says that the fault waits for a change of mode, which would heal it.
+	isRequested bool
 }
 
 // outcomeTime lets a queue of all workers drain.
@@ -36,10 +38,24 @@ const guidedViews = viewDemo | viewLocks | viewDetail
 func (a *App) makeStuck() cmd {
 	a.goTo(viewLocks)
 	a.stuck.selected = ""
+	a.stuck.isRequested = true
+	return a.injectRequestedStuck()
+}
+
+// injectRequestedStuck sends the fault once the mode is known. It leaves a mode in which no lock can get stuck.
+func (a *App) injectRequestedStuck() cmd {
+	if !a.stuck.isRequested || a.demo.IsChanging() {
+		return nil
+	}
+	a.stuck.isRequested = false
 	if a.demo.Latest.Stuck.Active() {
 		return nil
 	}
-	return a.ask(demoview.Action{Act: demo.Act{Fault: "stuck", Target: demo.Holder}})
+	action := demoview.Action{Act: demo.Act{Fault: "stuck", Target: demo.Holder}}
+	if !a.demo.Latest.Mode.CanGetStuck() {
+		action.Mode = demo.DefaultMode
+	}
+	return a.ask(action)
 }
 
 // stuckLock is the demo's stuck lock as the inspector has it, or nil.

@@ -129,14 +129,52 @@ func TestTheKeysOfTheStuckLockSayWhatTheyNeed(t *testing.T) {
 	s.press("X")
 	s.mustShow("no lock is stuck; press b")
 
-	s, _ = demoScreen(t, 80, 24, demoWith(func(s *demo.Status) { s.Mode = demo.None }))
-	s.press("b")
-	s.mustShow("press m 5 first")
-
 	s = loaded(t, 80, 24, Config{Lab: &fakeLab{status: demoStuck()}, ReadOnly: "--read-only"})
 	s.tick()
 	s.press("X")
 	s.mustShow("release is disabled", "press H to heal it")
+}
+
+func TestALockGetsStuckInEveryMode(t *testing.T) {
+	for _, m := range demo.Modes {
+		s, l := demoScreen(t, 80, 24, demoWith(func(s *demo.Status) { s.Mode = m.Mode }))
+		s.press("b")
+		want := "mode redlock, stuck holder"
+		if m.Mode.CanGetStuck() {
+			want = "stuck holder"
+		}
+		if strings.Join(l.did, ", ") != want {
+			t.Errorf("in the mode %s, b did %q", m.Mode, l.did)
+		}
+	}
+}
+
+func TestTheStuckLockWaitsForAChangeOfMode(t *testing.T) {
+	s, l := demoScreen(t, 80, 24, demoWell())
+	startSale := s.app.keys.named("next-sale").press(s.app)
+	s.press("b")
+	l.status.Mode = demo.None
+	s.run(startSale)
+	if strings.Join(l.did, ", ") != "sale none false, mode redlock, stuck holder" {
+		t.Errorf("n and b did %q", l.did)
+	}
+}
+
+func TestTheKeysOfTheDemoLeaveAMenuThatDoesNotUseThem(t *testing.T) {
+	for keys, want := range map[string]string{
+		"c b":     "stuck holder",
+		"c n":     "sale none false",
+		"F b":     "stuck holder",
+		"F n":     "sale none false",
+		"c F k 1": "kill n1",
+		"F k n 1": "kill n1",
+	} {
+		s, l := demoScreen(t, 80, 24, demoWell())
+		s.press(strings.Fields(keys)...)
+		if strings.Join(l.did, ", ") != want {
+			t.Errorf("%s did %q, want %q", keys, l.did, want)
+		}
+	}
 }
 
 func TestTheKeysOfTheDemoMeanTheSameOnAllItsScreens(t *testing.T) {

@@ -29,9 +29,3 @@ func TestTheGuideAwaitsNoAcquisitionWithoutAQuorum(t *testing.T) {
 		s.mustNotShow("about to acquire")
 	}
 }
-
-func TestAModeWithoutAStuckLockSaysWhatNeedsAnother(t *testing.T) {
-	s, _ := demoScreen(t, 80, 24, demoWith(func(s *demo.Status) { s.Mode = demo.None }))
-	s.press("b")
-	s.mustShow("a stuck lock needs a mode such as redlock; press m 5 first")
-}

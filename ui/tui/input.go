@@ -61,7 +61,7 @@ func (a *App) onKey(k draw.Key) cmd {
 		return a.tell("paste ignored; press / or : to open an input field")
 	case a.menu != nil && k.Name == ":":
 		a.menu = nil
-	case menuIsOnTop && a.leavesFailure(k):
+	case menuIsOnTop && a.leavesMenu(k):
 		a.menu.LeaveFailure()
 		a.menu = nil
 	case menuIsOnTop && !slash && !slices.Contains(a.keys.named("help").keys, k.Name):

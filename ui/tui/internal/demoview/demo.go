@@ -54,6 +54,9 @@ func (v *View) SetData(s demo.Status, now time.Time, frozen bool) {
 	v.rows()
 }
 
+// IsChanging reports whether a requested mode or scenario has not started yet.
+func (v *View) IsChanging() bool { return len(v.changing) > 0 }
+
 // Changed ends a change of mode or scenario, whether or not the change worked.
 func (v *View) Changed(s demo.Status, now time.Time, frozen bool) {
 	v.changing = v.changing[1:]

@@ -124,7 +124,9 @@ func (m *Menu) onFailureKey(k draw.Key) MenuResult {
 
 // LeaveFailure ends the example failure that fills the screen.
 func (m *Menu) LeaveFailure() {
-	m.failure.leave()
+	if m.failure != nil {
+		m.failure.leave()
+	}
 	m.failure = nil
 }
 

@@ -70,6 +70,19 @@ type MenuResult struct {
 	Note   text.Safe
 }
 
+// Uses reports whether the menu has its own meaning for one of the demo's keys.
+func (m *Menu) Uses(key string, s *demo.Status) bool {
+	switch {
+	case m.failure != nil:
+		return key == "c" // returns to the list of examples
+	case m.Kind == menuTargets:
+		return true // typing a node's name must not start a sale
+	case m.Kind == MenuFaults && key == "F":
+		return true
+	}
+	return slices.ContainsFunc(slices.Concat(m.listed(s), m.choices(s)), func(c choice) bool { return c.key == key })
+}
+
 // OnKey takes a key press while the menu is open.
 func (m *Menu) OnKey(k draw.Key, s *demo.Status) MenuResult {
 	if m.failure != nil {

@@ -196,12 +196,6 @@ func (g StuckGuide) secondTerminal(sc *screen.Context) (lines []string) {
 	return append(lines, ln.String())
 }
 
-// NoStuckLock is why no lock can get stuck in the present mode, or "".
-func (v *View) NoStuckLock() text.Safe {
-	reason := "a stuck lock needs a mode such as redlock; press " + modeKeys(demo.Redlock) + " first"
-	return fn.OnlyIf(!v.Latest.Mode.CanGetStuck(), reason)
-}
-
 // isStuckVisit reports whether the worker's death in this visit has left the stuck lock.
 func (m *demoStatus) isStuckVisit(x *demo.Visit) bool {
 	s := &m.Stuck
