@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,6 +19,7 @@ import (
 	"dlock/ui/option"
 	"dlock/ui/text"
 	"dlock/ui/tui"
+	"dlock/ui/words"
 )
 
 // replayed is a player with the positions that screens know.
@@ -121,11 +123,10 @@ func NewCmdReplay(f *cmdutil.Factory, run Runner) *cobra.Command {
 	return c
 }
 
-// play shows a recording of each deployment, from a moment on if one was given.
+// play shows a recording of each deployment. It is paused if a moment was given.
 func play(ctx context.Context, f *cmdutil.Factory, run Runner, all []*record.Recording, name, given string) error {
 	oldest := slices.MinFunc(all, func(a, b *record.Recording) int { return a.Time(0).Compare(b.Time(0)) })
-	start, _ := oldest.Span()
-	at, outside, err := cmdutil.ParseMoment(oldest, given, start)
+	at, outside, err := cmdutil.ParseMoment(oldest, given, firstRead(oldest))
 	if err != nil {
 		return err
 	}
@@ -133,6 +134,10 @@ func play(ctx context.Context, f *cmdutil.Factory, run Runner, all []*record.Rec
 	players := record.NewPlayers(all...)
 	notices := make(chan string, len(all))
 	players[0].JumpTo(at)
+	// At the end, Play would return to the start.
+	if given == "" && at.Before(players[0].Position().To) {
+		players[0].Play()
+	}
 	var shown []tui.Other
 	var largest int64
 	for i, d := range f.Deployments() {
@@ -163,6 +168,23 @@ func play(ctx context.Context, f *cmdutil.Factory, run Runner, all []*record.Rec
 		}
 	}
 	return err
+}
+
+// firstRead is the time of the first snapshot with a result. A recording begins before its nodes have replied.
+func firstRead(r *record.Recording) time.Time {
+	const longestSkip = 10 * time.Second // a slower start may be part of the incident
+	start := r.Time(0)
+	for n := 0; n < r.Len() && r.Time(n).Sub(start) <= longestSkip; n++ {
+		s, err := r.At(n)
+		if err != nil {
+			break // the player reports it
+		}
+		hasResult := len(s.Locks) > 0 || s.Scan.Passes > 0 || s.Target.Up() == 0
+		if hasResult && !words.Pending(s.Target) {
+			return r.Time(n)
+		}
+	}
+	return start
 }
 
 // damagedText warns that unreadable lines may have changed what was shown.
