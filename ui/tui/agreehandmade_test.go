@@ -51,8 +51,9 @@ func checkHandMade(t *testing.T, s *testScreen, want agreetest.HandMade) {
 	mustMatch(t, "row", s.view(), " "+want.Status+" .*"+want.Key+" +"+want.Holder+" +"+want.TTL()+".* "+want.Votes+rowAge)
 
 	s.press("g", "enter")
+	holderField := role + "( A)? +" + holder + `((?s:.*)│ AGE)?` + age // several holders share one age
 	for _, fact := range []string{
-		"STATE +. " + want.Status + " ", role + " +" + holder + age, "EXPIRES .* " + want.Expires(), "VOTES +" + want.Votes,
+		"STATE +. " + want.Status + " ", holderField, "EXPIRES .* " + want.Expires(), "VOTES +" + want.Votes,
 	} {
 		mustMatch(t, "details", s.view(), fact)
 	}

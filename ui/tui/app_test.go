@@ -96,6 +96,7 @@ func TestReadOnlyNeverExecutes(t *testing.T) {
 	s.mustShow("release is disabled: --read-only", "READ-ONLY")
 	s.resize(120, 100)
 	s.press("?")
+	s.app.setFilter("release")
 	s.mustShow("disabled: release is")
 }
 

@@ -27,21 +27,16 @@ func withHighFinding(locks ...*inspect.Lock) inspect.Snapshot {
 	return s
 }
 
-func TestNodesViewShowsTheHighFindingFirstAndInFull(t *testing.T) {
+func TestNodesViewPointsToTheFindingsAndHasTheQuorumOnce(t *testing.T) {
 	t.Parallel()
 	for _, size := range [][2]int{{60, 16}, {80, 24}, {120, 36}} {
 		s := newScreen(t, size[0], size[1], plain, Config{})
 		s.load(withHighFinding())
 		s.press("2")
-		advice := "findings"
-		if size[0] >= 80 {
-			advice = "Set maxmemory-policy noeviction."
-		}
-		s.mustShow("n5 evicts any key", "expires.", advice, "quorum 3")
-		lines := s.lines()
-		lastNode := slices.IndexFunc(lines, func(l string) bool { return strings.Contains(l, "n5   red") })
-		if next := strings.Trim(strings.Join(lines[lastNode+1:], ""), " │"); !strings.HasPrefix(next, "HIGH") {
-			t.Errorf("HIGH does not follow the table:\n%s", s.view())
+		s.mustShow("press 4", "n5   red")
+		s.mustNotShow("evicts", "Persistence")
+		if strings.Count(s.view(), "quorum 3") != 1 {
+			t.Errorf("want the quorum once:\n%s", s.view())
 		}
 	}
 }
@@ -69,6 +64,7 @@ func TestHelpListsTheFilterTerms(t *testing.T) {
 		s := newScreen(t, w, 200, plain, Config{})
 		s.load(incident())
 		s.press("?")
+		s.app.setFilter("filter")
 		s.mustShow(slices.Concat([]string{"FILTER TERMS", "orders|cart", "^orders"}, filter.Presets, filter.FlagWords)...)
 		for _, field := range filter.Fields {
 			listed := field
@@ -93,7 +89,9 @@ func TestAgeOfANodeIsTheSameInEveryView(t *testing.T) {
 	s := newScreen(t, 160, 36, plain, Config{})
 	s.load(snap)
 	s.pressNow("2")
-	s.mustShow("n4 ✗ DOWN 14s", "n4 unreachable for 14s", "n5 ✗ DOWN ≥33s", "n5 unreachable for ≥33s")
+	s.mustShow("n4 ✗ DOWN 14s", "n4 unreachable for 14s", "n5 ✗ DOWN ≥33s")
+	s.pressNow("G")
+	s.mustShow("n5 unreachable for ≥33s")
 	for node, age := range map[string]string{"n1": "≥2h00m", "n2": "21s", "n4": "14s", "n5": "≥33s"} {
 		if row := s.lineWith(node + "   redis"); !slices.Contains(strings.Fields(row), age) {
 			t.Errorf("want %s in %q", age, row)

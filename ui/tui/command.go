@@ -139,17 +139,30 @@ func (a *App) typedActions() []string {
 	return out
 }
 
+// commonCommands are offered first, since the line has room for about ten.
+var commonCommands = []string{
+	"jump", "speed", "locks", "nodes", "events", "findings", "filter", "sort", "release", "save", "quit",
+}
+
+func commandRank(name string) int {
+	i := slices.Index(commonCommands, name)
+	if i < 0 {
+		return len(commonCommands)
+	}
+	return i
+}
+
 // options are the whole lines that go on with what is typed.
 func (a *App) options(line string) []string {
 	name, arg, hasArg := strings.Cut(strings.TrimLeft(line, " "), " ")
 	if !hasArg {
 		names := a.typedActions()
 		for _, c := range commands() {
-			if a.conf.Lab != nil || !ofDemo(c.name) {
-				names = append(names, c.name)
-			}
+			names = append(names, c.name)
 		}
+		names = slices.DeleteFunc(names, func(name string) bool { return !a.offers(name) })
 		slices.Sort(names)
+		slices.SortStableFunc(names, func(x, y string) int { return commandRank(x) - commandRank(y) })
 		return beginning(name, names)
 	}
 	c := commandNamed(name)

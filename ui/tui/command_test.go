@@ -33,7 +33,7 @@ func TestCommands(t *testing.T) {
 		"filter trouble": "filter: is:trouble", "filter problem": "filter: is:problem", "sort age": "by age", "sort held": "by age", "sort holder": "by holder", "sort owner": "by holder", "sort ttl": "by TTL", "sort name reverse": "by name, reversed", "lock lock:search:reindex": "Details: lock:search:reindex",
 		"lock search": "no lock named search", "nonsense": "unknown command nonsense", "interval 5s": "refreshing every 5s", "interval 1ms": "at least 500ms", "pause": "PAUSED",
 		"interval 2h": "at most 1h",
-		"help":        "VIEWS", "mark all": "MARKED", "mark what": "usage: mark [all|none|owner|overdue]",
+		"help":        "THIS SCREEN", "mark all": "MARKED", "mark what": "usage: mark [all|none|owner|overdue]",
 		"release marked": "no locks marked", "jump 12:00": "replaying a recording", "speed 2": "replaying a recording",
 		"pause now": "pause takes no arguments", "follow": "follow is not available here", "sort sideways": "sort by state, name", "copy json": "JSON is not available", "release": "Force-release",
 		"theme solarized": "", "quite": "unknown command quite",
@@ -95,7 +95,7 @@ func TestCommandsAreCompleted(t *testing.T) {
 		s.press("tab")
 		seen = append(seen, s.app.line.Text)
 	}
-	if got := fmt.Sprint(seen); got != "[faster filter findings]" {
+	if got := fmt.Sprint(seen); got != "[findings filter faster]" {
 		t.Errorf("tab goes through %s", got)
 	}
 	s.press("esc")
@@ -350,4 +350,11 @@ func TestSavingInALongDirectoryShowsNameAndReason(t *testing.T) {
 		s.typeLine("save " + filepath.Join(dir, "missing", name))
 		s.mustShow("not saved: no such file or directory")
 	}
+}
+
+func TestTheCommonCommandsAreOfferedFirst(t *testing.T) {
+	s := loaded(t, 80, 24, Config{})
+	s.press(":")
+	s.mustShow("findings", "filter", "sort", "release")
+	s.mustNotShow("ascii", "jump")
 }

@@ -121,6 +121,6 @@ func TestALiveHolderOfALostLockIsStillToBeStopped(t *testing.T) {
 	s, _ := withHolders(t, holder.Alive, l)
 	s.press("i")
 	s.mustShow("ALIVE", "Check whether the holder that lost it")
-	s.press("enter")
+	s.press("enter", "ctrl+d")
 	s.mustShow("Stop the holder that lost the lock.")
 }

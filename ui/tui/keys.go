@@ -178,12 +178,5 @@ func (a *App) helpKeys(sc *screen.Context) (all []helpview.Key) {
 		}
 		return all
 	}
-	for _, g := range groups {
-		for _, b := range a.keys {
-			if b.group == g && b.label != "" && b.worksIn(a.view) {
-				all = append(all, helpview.Key{Group: g, Keys: keysText(&a.styles.Glyph, b.triggersIn(a.view)...), Label: b.label, Name: b.name, WhyOff: b.whyOff(a)})
-			}
-		}
-	}
-	return all
+	return a.viewHelpKeys()
 }

@@ -135,7 +135,7 @@ func TestAQuarantineIsStatedOnceInTheHeaderAndOnceInThePanel(t *testing.T) {
 	}
 }
 
-func TestTheLossMessageAndTheCountOfNodeFindingsAt80Columns(t *testing.T) {
+func TestTheLossMessageAndTheHintAtNodeFindingsAt80Columns(t *testing.T) {
 	snap := onNodes(5, refs(heldLock())...)
 	snap.Events = nil
 	for _, n := range snap.Target.Nodes {
@@ -151,7 +151,7 @@ func TestTheLossMessageAndTheCountOfNodeFindingsAt80Columns(t *testing.T) {
 	s.press("6")
 	s.mustShow("1 lock lost; the holder may still be running (restart 5s ago)")
 	s.press("2")
-	s.mustShow("2 more node findings; press 4 to view all")
+	s.mustShow("node warning: press 4")
 }
 
 func TestAQuarantineHasNoCountdownWhileANodeIsDown(t *testing.T) {

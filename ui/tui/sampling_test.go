@@ -51,7 +51,7 @@ func TestSamplesOnTheScreen(t *testing.T) {
 			[]string{"10.2.4.17:5122 (confirmed", "3 clients waiting"}, "10.2.4.17"},
 		"likely": {&inspect.Heard{At: at, Holders: holder(false)}, []string{"likely 10.2.4.17", "LONG-HELD"}, []string{"10.2.4.17:5122 (likely"}, ""},
 		"not heard": {&inspect.Heard{At: at}, []string{"none in the last MONITOR sample (40s ago)", "unknown (last MONITOR sample 40s ago)", "Press o"},
-			[]string{"ADDRESS   unknown (last MONITOR sample"}, ""},
+			[]string{"address unknown (last MONITOR sample"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range [][2]int{{80, 24}, {120, 36}} {

@@ -37,6 +37,8 @@ const (
 	FactAttempts FactKind = "attempts"
 	FactStats    FactKind = "stats"
 	FactGuess    FactKind = "guess" // at the library
+	FactLibrary  FactKind = "library"
+	FactAccess   FactKind = "access"
 )
 
 // Description is the facts about one lock that apply to it.
@@ -185,7 +187,7 @@ func (b Briefing) expiry(l *inspect.Lock) Fact {
 // their own. A label has at most 9 lower-case letters.
 func Facts(l *inspect.Lock, now time.Time) []Fact {
 	behaviour := l.Habits
-	kind := Fact{Label: "library", Text: Join(", ", Kind(l)...)}
+	kind := Fact{Kind: FactLibrary, Label: "library", Text: Join(", ", Kind(l)...)}
 	behaviour.Endless = behaviour.Endless && l.Expiry.Never // such libraries also accept a TTL
 	if l.Has(inspect.Data) {
 		kind = Fact{Label: "type", Text: Prose(l.Type)}
@@ -205,7 +207,7 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 		{Label: "fence", Text: onlyIf(l.Fence.Known, Number(l.Fence.Value))},
 		{Kind: FactAttempts, Label: "activity", Text: HeardActivity(l, now)},
 		{Kind: FactAttempts, Label: "attempts", Text: attempts},
-		{Label: "accessed", Text: onlyIf(idle, wording.Seconds(l.Idle.Value)+" ago (possibly by dlock)")},
+		{Kind: FactAccess, Label: "accessed", Text: onlyIf(idle, wording.Seconds(l.Idle.Value)+" ago (possibly by dlock)")},
 		kind,
 		{Kind: FactGuess, Text: onlyIf(!l.Has(inspect.Data), Doubt(l))},
 		{Label: "behavior", Text: onlyIf(l.State != inspect.Expired, Habits(behaviour))},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/tuitest"
 	"dlock/ui/words"
@@ -142,6 +143,43 @@ func TestTheErrorOfANodeIsNotTruncated(t *testing.T) {
 	c := &l.Copies[2]
 	c.Change, c.ChangedAt, c.Error = inspect.Taken, tuitest.Ago(time.Second), "dial tcp 10.0.0.3:6379: connection refused"
 	if all := detailsOf(&l); !strings.Contains(all, c.Error) {
+		t.Error(all)
+	}
+}
+
+func TestAPlainLockHasItsTokenOnceAndNoGuesses(t *testing.T) {
+	l := tuitest.PlainLock("lock:a", "h", time.Minute)
+	l.Library = dialect.Unknown
+	l.Idle = inspect.Known(time.Second)
+	all := detailsOf(l)
+	if !strings.Contains(all, "HOLDER    token "+l.Owners[0].Token) {
+		t.Errorf("the holder does not go by its token:\n%s", all)
+	}
+	for _, label := range []string{"TOKEN", "ACCESSED", "LIBRARY"} {
+		if strings.Contains(all, label) {
+			t.Errorf("%s is shown:\n%s", label, all)
+		}
+	}
+}
+
+func TestTheFirstPageHasAllFiveNodes(t *testing.T) {
+	snap := tuitest.Incident()
+	for _, l := range snap.Locks {
+		var v View
+		v.Open(*l, tuitest.Now)
+		page := v.Render(tuitest.ContextOf(&snap, 80, 24))
+		for _, n := range snap.Target.Nodes {
+			tuitest.LineWith(t, page, n.Addr)
+		}
+	}
+}
+
+func TestALockThatWasNeverHeldHasNoLanes(t *testing.T) {
+	l := tuitest.LockOf("k", "hhoof", inspect.Split, time.Minute)
+	l.HeldSince = time.Time{}
+	l.History = nil
+	all := detailsOf(&l)
+	if strings.Contains(all, "not observed") {
 		t.Error(all)
 	}
 }

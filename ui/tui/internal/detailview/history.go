@@ -92,6 +92,9 @@ func (v *View) history(sc *screen.Context, l *inspect.Lock, w int) []string {
 		return v.ttlOnly(sc, l, w)
 	}
 	chart := sc.LockChart(l, v.ttls.found)
+	if len(chart.Holds)+len(chart.Busy) == 0 {
+		return v.ttlOnly(sc, l, w)
+	}
 	chart.Queue = append(chart.Queue, v.ttls.queue(sc.Now, screen.StaleAfter(sc.Snap.Interval))...)
 	chart.Dated = sc.Replay != nil
 	picture := chart.Draw(lanes.Options{Width: w, ASCII: sc.ASCII, MaxLanes: max(3, sc.Layout.Height/6)})

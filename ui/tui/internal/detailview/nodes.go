@@ -11,6 +11,16 @@ import (
 	"dlock/ui/words"
 )
 
+// addVotes adds the count of votes, and each node's reply.
+func addVotes(sc *screen.Context, p *draw.Page, l *inspect.Lock) {
+	if l.Votes.Of > 1 && l.State != inspect.Expired {
+		p.Field("VOTES", words.Tally(l))
+	}
+	if l.OnRedis() {
+		p.Add(copiesTable(sc, l, p.Width)...)
+	}
+}
+
 // copiesTable is one row per node.
 func copiesTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 	addr := make(map[string]string)

@@ -32,13 +32,21 @@ type findingID struct {
 	id   string
 	lock inspect.ID
 	node string // all its nodes, joined
-	// weight is set for what many locks have in common.
-	weight inspect.Severity
+	// shared is set for what many locks have in common.
+	shared rowKind
+}
+
+// rowKind is what the findings of locks that share a row have in common.
+type rowKind struct {
+	lockinfo.FindingKind
+	toCheck bool
 }
 
 // Row is a finding with what it is about.
 type Row struct {
 	inspect.Finding
+	// toCheck says that the header counts it.
+	toCheck bool
 	// aboutLock says that it is about a lock, which lock then names.
 	aboutLock bool
 	lock      inspect.ID
@@ -52,9 +60,11 @@ type Row struct {
 	Alike []string
 }
 
+func (r *Row) kind() rowKind { return rowKind{lockinfo.KindOf(&r.Finding), r.toCheck} }
+
 func (r Row) id() findingID {
 	if r.locks > 0 {
-		return findingID{id: r.ID, weight: r.Severity}
+		return findingID{shared: r.kind()}
 	}
 	return findingID{id: r.ID, lock: r.lock, node: strings.Join(r.Nodes, "\x00")}
 }
@@ -76,38 +86,49 @@ func (v *View) Load(s *inspect.Snapshot, _ time.Time) screen.LoadFunc {
 	}
 }
 
-// loadRows are the findings that pass, worst first; of one severity those about
-// the nodes stand first, since they are behind many of those about locks.
+// loadRows are the findings that pass the filter, in the order of the list.
 func loadRows(s *inspect.Snapshot, wanted filter.Filter) []Row {
-	rows := slices.DeleteFunc(NodeRows(lockinfo.NodeFindings(s)), func(r Row) bool {
+	rows := slices.DeleteFunc(nodeRows(lockinfo.NodeFindings(s)), func(r Row) bool {
 		return !matchFinding(wanted, &r, nil)
 	})
 	for i := range s.Locks {
 		l := s.Locks[i]
 		for _, f := range l.Findings {
-			if r := (Row{Finding: f, aboutLock: true, lock: l.ID}); matchFinding(wanted, &r, l) {
+			r := Row{Finding: f, toCheck: lockinfo.IsToCheck(&f, l), aboutLock: true, lock: l.ID}
+			if matchFinding(wanted, &r, l) {
 				rows = append(rows, r)
 			}
 		}
 	}
 	// The sort is stable, so it keeps the locks' order, worst first.
-	slices.SortStableFunc(rows, func(a, b Row) int { return a.Severity.Rank() - b.Severity.Rank() })
+	slices.SortStableFunc(rows, func(a, b Row) int { return compare(&a, &b) })
 	return crowded(rows)
+}
+
+// compare puts the findings to check first, and then the worst. Those about nodes precede those about locks,
+// which they often cause.
+func compare(a, b *Row) int {
+	return cmp.Or(
+		fn.TrueFirst(a.toCheck, b.toCheck),
+		a.Severity.Rank()-b.Severity.Rank(),
+		fn.TrueFirst(!a.aboutLock, !b.aboutLock),
+	)
 }
 
 // crowded leaves one row of those that say the same of more locks.
 func crowded(rows []Row) []Row {
-	locks := make(map[lockinfo.FindingKind]int)
+	locks := make(map[rowKind]int)
 	for i := range rows {
 		if rows[i].aboutLock {
-			locks[lockinfo.KindOf(&rows[i].Finding)]++
+			locks[rows[i].kind()]++
 		}
 	}
 	out := rows[:0]
 	for _, r := range rows {
-		if n := locks[lockinfo.KindOf(&r.Finding)]; r.aboutLock && n > lockinfo.FewLocks {
+		n := locks[r.kind()]
+		if r.aboutLock && n > lockinfo.FewLocks {
 			r.locks = n
-			locks[lockinfo.KindOf(&r.Finding)] = 0
+			locks[r.kind()] = 0
 		} else if r.aboutLock && n == 0 {
 			continue
 		}
@@ -117,11 +138,11 @@ func crowded(rows []Row) []Row {
 	return out
 }
 
-// NodeRows are findings about nodes.
-func NodeRows(shared []inspect.SharedFinding) []Row {
+// nodeRows are findings about nodes.
+func nodeRows(shared []inspect.SharedFinding) []Row {
 	return fn.Map(shared, func(f inspect.SharedFinding) Row {
 		f.Text = f.Sentence()
-		return Row{Finding: f.Finding, Nodes: f.Nodes, Alike: f.Alike}
+		return Row{Finding: f.Finding, toCheck: lockinfo.IsToCheck(&f.Finding, nil), Nodes: f.Nodes, Alike: f.Alike}
 	})
 }
 
@@ -141,10 +162,28 @@ func (v *View) Resize(l screen.Layout) {
 
 func (v *View) selectedRow() (Row, bool) { return draw.Current(&v.List, v.rows) }
 
+// checkMark precedes the findings that the header counts.
+const checkMark text.Safe = "!"
+
+// checkTitle explains the mark, if a row has it.
+func (v *View) checkTitle() text.Safe {
+	n := slices.IndexFunc(v.rows, func(r Row) bool { return !r.toCheck })
+	if n < 0 {
+		n = len(v.rows)
+	}
+	return fn.OnlyIf(n > 0, ", "+text.Count(n)+" to check ("+checkMark+")")
+}
+
 func (v *View) columns(sc *screen.Context) []draw.Column[Row] {
 	w := sc.Layout.Inner()
 	return []draw.Column[Row]{
-		{Title: "SEVERITY", Width: 8, Cell: func(r Row) (draw.Style, text.Safe) { return sc.Severity(r.Severity) }},
+		{Title: "SEVERITY", Width: 8, Cell: func(r Row) (draw.Style, text.Safe) {
+			st, severity := sc.Severity(r.Severity)
+			if r.toCheck {
+				return st, checkMark + " " + severity
+			}
+			return sc.Dim, "  " + severity
+		}},
 		{Title: "SUBJECT", Width: 14, Most: w * 4 / 10, Align: draw.Middle, Cell: func(r Row) (draw.Style, text.Safe) {
 			return sc.Plain, r.about()
 		}},
@@ -170,7 +209,7 @@ func (v *View) Render(sc *screen.Context) []string {
 	content = draw.Fill(content, w, h-sc.Layout.Chrome()-foot)
 	content = append(content, v.foot(sc, w, foot)...)
 
-	title := "Findings" + v.CountTitle(sc, len(v.rows))
+	title := "Findings" + v.CountTitle(sc, len(v.rows)) + v.checkTitle()
 	remark := v.Position("by severity")
 	return sc.Framed(title, remark, content)
 }
@@ -268,10 +307,9 @@ func (v *View) Link() (screen.Link, bool) {
 	return screen.Link{}, false
 }
 
-// CompareRows puts the worst first, and within a severity the findings about nodes.
+// CompareRows orders the findings of two deployments.
 func (v *View) CompareRows(i int, other screen.Mergeable, j int) int {
-	a, b := &v.rows[i], &other.(*View).rows[j]
-	return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), fn.TrueFirst(!a.aboutLock, !b.aboutLock))
+	return compare(&v.rows[i], &other.(*View).rows[j])
 }
 
 // RenderMerged draws the findings of all deployments.

@@ -2,9 +2,11 @@ package findingview
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dlock/inspect"
 	"dlock/ui/tui/draw"
@@ -22,7 +24,7 @@ func TestFindingsWorstFirst(t *testing.T) {
 	for _, r := range v.rows {
 		got = append(got, string(r.Severity)+" "+cmp.Or(r.ID, cmp.Or(r.Nodes...)))
 	}
-	want := "high replica-voter, high eviction, high split, medium n3, medium clock-offset, medium no-persistence, medium no-expiry"
+	want := "high replica-voter, high eviction, high split, medium n3, medium clock-offset, medium no-expiry, medium no-persistence"
 	if strings.Join(got, ", ") != want {
 		t.Errorf("%q", got)
 	}
@@ -110,5 +112,30 @@ func TestNodesThatCannotBeReadAreListed(t *testing.T) {
 	snap.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "shard-down", Severity: inspect.High}, Nodes: []string{"n3"}}}
 	if rows := loadRows(&snap, filter.Filter{}); len(rows) != 1 {
 		t.Errorf("a node that has a finding is listed again: %+v", rows)
+	}
+}
+
+func TestTheFindingsThatTheHeaderCountsAreMarked(t *testing.T) {
+	// Healthy locks have the same finding as a problem, in rows of their own or in a shared one.
+	for _, healthy := range []int{0, 2, 9} {
+		snap := tuitest.Incident()
+		for i := range healthy {
+			l := tuitest.PlainLock(fmt.Sprint("lock:job:", i), "hhhhh", time.Minute)
+			l.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.Medium}}
+			snap.Locks = slices.Insert(snap.Locks, 0, l)
+		}
+		sc := tuitest.ContextOf(&snap, 120, 36)
+		v := &View{}
+		v.Resize(sc.Layout)
+		v.Load(&snap, tuitest.Now)()()
+
+		counted, _ := sc.Counts.Findings(&snap)
+		lines := v.Render(sc)
+		tuitest.LineWith(t, lines, fmt.Sprint(counted, " to check (!)"))
+		for i, row := range lines[2:][:len(v.rows)] {
+			if strings.Contains(row, "! ") != (i < counted) {
+				t.Errorf("the header counts %d findings, and row %d is %q", counted, i+1, row)
+			}
+		}
 	}
 }

@@ -1,12 +1,11 @@
-// Package helpview is the help screen: the keys that it is given, the filter terms, the words of the
-// table, and a legend of states and glyphs.
+// Package helpview is the help screen. It lists the keys that it is given, and then the statuses. A search also
+// finds the filter terms, the words of the table and the symbols of the lanes.
 package helpview
 
 import (
 	"slices"
 	"strings"
 
-	"dlock/inspect"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
@@ -38,156 +37,109 @@ func (v *View) Navigate(m draw.Move) { v.scroll.Navigate(m) }
 func (v *View) Render(sc *screen.Context, all []Key) []string {
 	w, h := sc.Layout.Width-4, sc.Layout.Body()
 	var lines []string
-	if !v.Filter.Empty() {
-		lines = slices.Concat(
-			v.keyLines(sc, all, w, 1),
-			v.filterHelp(sc, w),
-			v.matchingStatuses(sc, w),
-			v.tableHelp(sc, w),
-		)
-		lines = append(lines, v.laneHelp(sc, w)...)
-		if len(lines) == 0 {
-			v.Unfiltered = len(all)
-			lines = sc.Paragraph(w, v.NoMatchText(sc, "key"))
-		}
-	} else if w >= 116 { // narrower, three columns would cut their text
-		columns := draw.SideBySide(w, v.keysAndTerms(sc, all, w*62/100-2, 2), legend(sc, w-w*62/100))
-		lines = append(essentials(sc, all, w), columns...)
+	if v.Filter.Empty() {
+		lines = slices.Concat(keySections(sc, all, w), legend(sc, w), topics(sc, w))
 	} else {
-		blank := []string{draw.NewLine(w).String()}
-		lines = slices.Concat(essentials(sc, all, w), v.keysAndTerms(sc, all, w, 1+w/72), blank, legend(sc, w))
+		lines = v.searchResults(sc, all, w)
 	}
 	v.scroll.Set(len(lines), h-2)
 	remark := v.scroll.Position(&sc.Kit, "esc close")
 	return sc.Pane(sc.Layout.Width, h, "Help"+v.Filter.Title(), remark, v.scroll.Show(lines))
 }
 
-func (v *View) keysAndTerms(sc *screen.Context, all []Key, w, columns int) []string {
-	keys := append(v.keyLines(sc, all, w, columns), draw.NewLine(w).String())
-	return slices.Concat(keys, v.filterHelp(sc, w), v.tableHelp(sc, w), v.laneHelp(sc, w))
+// columnWidth divides w into as many columns of at least some cells as fit.
+func columnWidth(w, least int) int { return w / max(1, w/least) }
+
+// section is a title, its rows in columns of a width, and a blank line.
+func section(sc *screen.Context, w int, title text.Safe, rows []string, width int) []string {
+	columns := w / width
+	height := (len(rows) + columns - 1) / columns
+	lines := []string{draw.NewLine(w).Add(sc.Strong, title).String()}
+	for y := range height {
+		ln := draw.NewLine(w)
+		for i := y; i < len(rows); i += height {
+			ln.Raw(rows[i], width)
+		}
+		lines = append(lines, ln.String())
+	}
+	return append(lines, draw.NewLine(w).String())
 }
 
-// keyLines lists the bindings by group, in one column or two.
-func (v *View) keyLines(sc *screen.Context, all []Key, w, columns int) []string {
-	colW := (w - 2*(columns-1)) / columns
-	var blocks [][]string
-	for _, g := range slices.Compact(fn.Map(all, func(k Key) text.Safe { return k.Group })) {
-		var block []string
-		for _, b := range all {
-			if b.Group != g {
+func groupsOf(keys []Key) []text.Safe {
+	return slices.Compact(fn.Map(keys, func(k Key) text.Safe { return k.Group }))
+}
+
+func keySections(sc *screen.Context, all []Key, w int) (lines []string) {
+	const leastWidth = 37
+	width := columnWidth(w, leastWidth)
+	for _, group := range groupsOf(all) {
+		var rows []string
+		for _, k := range all {
+			if k.Group == group {
+				rows = append(rows, keyRow(sc, k, width))
+			}
+		}
+		lines = append(lines, section(sc, w, group, rows, width)...)
+	}
+	return lines
+}
+
+// keyRow is dimmed if the key does not work now. A line with the reason would move the other keys.
+func keyRow(sc *screen.Context, k Key, w int) string {
+	keyStyle := sc.Key
+	labelStyle := sc.Plain
+	if k.WhyOff != "" {
+		keyStyle = sc.Dim
+		labelStyle = sc.Dim
+	}
+	ln := draw.NewLine(w).Add(keyStyle, k.Keys).Add(sc.Plain, " ").To(10)
+	return ln.Add(labelStyle, sc.Truncate(k.Label, ln.Room()-1)).String()
+}
+
+// topics names the parts of the help that only a search shows.
+func topics(sc *screen.Context, w int) []string {
+	return []string{
+		draw.NewLine(w).Add(sc.Strong, "MORE").Add(sc.Plain, " (type / and a topic, or any word)").String(),
+		legendRow(sc, w, sc.Key, "/filter", "the terms of a filter"),
+		legendRow(sc, w, sc.Key, "/table", "the columns of the table, and their words"),
+		legendRow(sc, w, sc.Key, "/lanes", "the symbols of the lanes"),
+	}
+}
+
+func (v *View) searchResults(sc *screen.Context, all []Key, w int) []string {
+	lines := slices.Concat(
+		v.matchingKeys(sc, all, w),
+		v.filterHelp(sc, w),
+		v.matchingStatuses(sc, w),
+		v.tableHelp(sc, w),
+		v.laneHelp(sc, w),
+	)
+	if len(lines) == 0 {
+		v.Unfiltered = len(all)
+		return sc.Paragraph(w, v.NoMatchText(sc, "key"))
+	}
+	return lines
+}
+
+// matchingKeys lists the keys that pass the help's filter, and why they are disabled.
+func (v *View) matchingKeys(sc *screen.Context, all []Key, w int) (lines []string) {
+	found := filter.Keep(v.Filter, all, func(t *filter.Term, k *Key) bool {
+		return t.Contains(string(k.Keys), string(k.Label), string(k.Group), k.Name)
+	})
+	for _, group := range groupsOf(found) {
+		var rows []string
+		for _, k := range found {
+			if k.Group != group {
 				continue
 			}
-			matches := func(t *filter.Term) bool { return t.Contains(string(b.Keys), string(b.Label), string(g), b.Name) }
-			if !v.Filter.Match(matches) {
-				continue
-			}
-			if block == nil {
-				block = append(block, draw.NewLine(colW).Add(sc.Strong, g).String())
-			}
-			ln := draw.NewLine(colW)
-			st := sc.Plain
-			if b.WhyOff != "" {
-				st = sc.Dim
-			}
-			keysWidth := max(9, text.Width(b.Keys)) // a command in place of a key may be longer
-			ln.Add(sc.Key, sc.Fit(b.Keys, keysWidth)).Add(st, " "+sc.Truncate(b.Label, colW-keysWidth-1))
-			block = append(block, ln.String())
-			if b.WhyOff != "" {
-				block = append(block, draw.Hanging(draw.NewLine(colW), 12, sc.Dim, "disabled: "+b.WhyOff)...)
+			rows = append(rows, keyRow(sc, k, w))
+			if k.WhyOff != "" {
+				rows = append(rows, draw.Hanging(draw.NewLine(w), 12, sc.Dim, "disabled: "+k.WhyOff)...)
 			}
 		}
-		if block != nil {
-			blocks = append(blocks, append(block, draw.NewLine(colW).String()))
-		}
+		lines = append(lines, section(sc, w, group, rows, w)...)
 	}
-
-	if columns == 1 {
-		return slices.Concat(blocks...)
-	}
-	total := 0
-	for i, b := range blocks {
-		total += len(b)
-		if i == len(blocks)-1 {
-			blocks[i] = b[:len(b)-1] // nothing follows it
-		}
-	}
-	var left, right []string
-	for _, b := range blocks {
-		if len(left)+len(b) <= (total+1)/2+2 || len(left) == 0 {
-			left = append(left, b...)
-		} else {
-			right = append(right, b...)
-		}
-	}
-	return draw.SideBySide(w, left, right)
-}
-
-func legendRow(sc *screen.Context, w int, st draw.Style, glyph, meaning text.Safe) string {
-	ln := draw.NewLine(w).Add(st, glyph)
-	return ln.Add(sc.Plain, " ").To(13).Add(sc.Plain, sc.Truncate(meaning, ln.Room())).String()
-}
-
-// onlyOnRedis are the statuses that need votes, a trace, or keys that may be data.
-var onlyOnRedis = []inspect.StatusName{
-	inspect.StatusSplit, inspect.StatusPartial, inspect.StatusDegraded, inspect.StatusConvoy,
-	inspect.StatusExpiring, inspect.StatusPerhaps, inspect.StatusData, inspect.StatusNoLock,
-}
-
-func legend(sc *screen.Context, w int) []string {
-	var out []string
-	head := func(s text.Safe) { out = append(out, draw.NewLine(w).Add(sc.Strong, s).String()) }
-	row := func(st draw.Style, glyph, s text.Safe) { out = append(out, legendRow(sc, w, st, glyph, s)) }
-	status := func(name inspect.StatusName) {
-		st, badge := sc.Badge(inspect.Status{Name: name})
-		row(st, badge, meaning(sc, name))
-	}
-
-	if !sc.Target().OnRedis() && !sc.Several {
-		head("STATUSES, by severity")
-		for _, name := range filter.StatusNames {
-			if !slices.Contains(onlyOnRedis, name) {
-				status(name)
-			}
-		}
-		return out
-	}
-
-	voting := hasVotes(sc)
-	if voting {
-		head("VOTES")
-		row(sc.Calm, sc.Glyph.This, "has the holder's token")
-		row(sc.Other, sc.Glyph.Other, "has another token")
-		row(sc.Dim, sc.Glyph.Free, "key not present")
-		row(sc.Weak, sc.Glyph.Silent, "unreachable")
-		row(sc.Weak, sc.Glyph.Unknown, "not readable")
-		replica, st := sc.NodeGlyph(inspect.NodeReplica)
-		row(st, replica, "replica or quarantined")
-		out = append(out, draw.NewLine(w).String())
-	}
-
-	head("STATUSES, by severity")
-	for _, name := range filter.StatusNames {
-		needsVotes := name == inspect.StatusDegraded || name == inspect.StatusSplit || name == inspect.StatusPartial
-		switch {
-		case name == inspect.StatusExpiring:
-		case !voting && needsVotes && sc.Counts.ByStatus[inspect.Status{Name: name}] == 0:
-			// On one server, only a lock of several keys has votes.
-		default:
-			status(name)
-		}
-		if name == inspect.StatusDegraded && voting {
-			row(sc.Plain, "", "with no redundancy left")
-		}
-	}
-	row(sc.Dim, "HELD "+sc.Glyph.Expiring, words.StatusMeaning(inspect.StatusExpiring))
-	row(sc.Plain, "LOST?", "? marks an unconfirmed status")
-	out = append(out, draw.NewLine(w).String())
-	if voting {
-		row(sc.Plain, "quorum", "more than half of the nodes")
-	}
-	row(sc.Plain, "drift", "allowance for clock error")
-	row(sc.Plain, "fence", "fencing token")
-	return out
+	return lines
 }
 
 // filterHelp lists the terms of a filter, as far as they pass the help's own filter.

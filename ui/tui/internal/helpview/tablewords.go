@@ -98,7 +98,7 @@ func (v *View) tableHelp(sc *screen.Context, w int) (out []string) {
 	for _, column := range tableColumns(sc) {
 		for i, t := range column {
 			matches := v.Filter.Match(func(f *filter.Term) bool {
-				return f.Contains(string(column[0].word), string(t.word), string(t.meaning))
+				return f.Contains("table", string(column[0].word), string(t.word), string(t.meaning))
 			})
 			if !t.applies || !matches {
 				continue

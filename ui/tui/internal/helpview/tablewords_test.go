@@ -55,7 +55,9 @@ func wordsIn(t *testing.T, path string, functions []string) (found []string) {
 func TestHelpExplainsEachWordOfTheTable(t *testing.T) {
 	sc := tuitest.ContextOf(new(tuitest.Incident()), 100, 300)
 	sc.Several = true
-	help := strings.Join(new(View).Render(sc, nil), "\n")
+	var search View
+	search.Filter = filter.Parse("table")
+	help := strings.Join(slices.Concat(new(View).Render(sc, nil), search.Render(sc, nil)), "\n")
 	var explained []string
 	for _, entry := range slices.Concat(tableColumns(sc)...) {
 		explained = append(explained, word.FindAllString(string(entry.word), -1)...)

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/words"
 )
 
@@ -30,6 +31,15 @@ func needsAttention(f *inspect.Finding, ofProblem bool) bool {
 	return f.Severity == inspect.High || f.Severity == inspect.Medium && ofProblem
 }
 
+// IsToCheck reports whether the header counts a finding. l is its lock, or nil for a finding about nodes.
+func IsToCheck(f *inspect.Finding, l *inspect.Lock) bool {
+	if l != nil {
+		return needsAttention(f, lockdesc.StatusOf(l).Problem())
+	}
+	isAboutWorkingNode := f.ID == evidence.FindingNoPersistence || f.ID == evidence.FindingRestarted
+	return needsAttention(f, !isAboutWorkingNode)
+}
+
 // Findings counts the rows of the list of findings that need attention now, and those of high severity among them.
 func (t *Counts) Findings(s *inspect.Snapshot) (all, high int) {
 	add := func(severity inspect.Severity, rows int) {
@@ -39,8 +49,7 @@ func (t *Counts) Findings(s *inspect.Snapshot) (all, high int) {
 		}
 	}
 	for _, f := range NodeFindings(s) {
-		isAboutWorkingNode := f.ID == evidence.FindingNoPersistence || f.ID == evidence.FindingRestarted
-		if needsAttention(&f.Finding, !isAboutWorkingNode) {
+		if IsToCheck(&f.Finding, nil) {
 			add(f.Severity, 1)
 		}
 	}

@@ -1,5 +1,4 @@
-// Package nodeview is the table of nodes, with the state of the quorum and the findings about
-// nodes.
+// Package nodeview is the table of nodes, with a line about one of them.
 package nodeview
 
 import (
@@ -14,19 +13,15 @@ import (
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
-	"dlock/ui/tui/internal/findingview"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
 )
 
-// View is the table of nodes, what their number means for the quorum, and
-// what about them can lose locks.
+// View is the table of nodes. Their findings are in the list of findings.
 type View struct {
 	draw.List[string]
 	screen.Filtered
-	room  int         // lines inside the pane
-	short bool        // see [screen.Layout.Short]
 	agree []agreement // parallel to the nodes of the snapshot
 }
 
@@ -40,7 +35,6 @@ func (v *View) Load(s *inspect.Snapshot, _ time.Time) screen.LoadFunc {
 	v.Unfiltered = len(s.Target.Nodes)
 	ids := fn.Map(v.listed(s), func(n inspect.NodeStatus) string { return n.Name })
 	v.Set(ids)
-	v.share()
 	return func() func() {
 		agree := compareNodes(s)
 		return func() { v.agree = agree }
@@ -79,20 +73,11 @@ func compareNodes(s *inspect.Snapshot) []agreement {
 }
 
 func (v *View) Resize(l screen.Layout) {
-	v.room = l.Body() - l.Chrome()
-	v.short = l.Short()
-	v.share()
-}
-
-// share gives the table its lines. The rest of the pane needs some as well, so
-// with many nodes the table scrolls; a few are shown in full before what is
-// found about them is, since one that is down may be the last of them.
-func (v *View) share() {
-	if v.short {
-		v.SetHeight(max(1, v.room-2)) // without the headings and one sentence
-		return
+	linesBelow := 5 // a gap, and two sentences that may wrap
+	if l.Short() {
+		linesBelow = 1
 	}
-	v.SetHeight(max(1, v.room-8, min(len(v.IDs), v.room-6)))
+	v.SetHeight(max(1, l.Body()-l.Chrome()-1-linesBelow))
 }
 
 // listed are the nodes that pass the filter, parallel to IDs.
@@ -106,38 +91,15 @@ func (v *View) SelectedNode(s *inspect.Snapshot) (inspect.NodeStatus, bool) {
 }
 
 func (v *View) Render(sc *screen.Context) []string {
-	h := sc.Layout.Body() - sc.Layout.Chrome()
 	w := sc.Layout.Inner()
 	t := sc.Target()
-	out := v.table(sc, w)
-	p := v.statusPage(sc, w, h)
-
-	// HIGH findings stand first and take their room first; the sentences above are kept.
-	high, lesser := v.sortedFindings(sc)
-	room := h - len(out) - len(p.Lines)
-	first := v.findings(sc, high, w-4, max(1, room-min(1, len(lesser))))
-	room -= len(first)
-	gap := 1
-	if room < 3 {
-		gap = 0 // the text needs the line
+	p := sc.NewPage(w - 4)
+	if !sc.Layout.Short() {
+		p.Gap()
 	}
-	room -= gap
-	cost := probeCost(sc, w-4)
-	if room-1-len(cost) < 4 {
-		cost = nil // what is wrong comes first
-	}
-	room -= len(cost) + min(1, len(cost))
-	if found := v.findings(sc, lesser, w-4, room-gap); len(found) > 0 {
-		if gap > 0 {
-			p.Gap()
-		}
-		p.Add(found...)
-	}
-	p.Block(cost)
-	if gap > 0 {
-		out = append(out, draw.NewLine(w).String())
-	}
-	out = append(out, draw.Indented(w, append(first, p.Lines...))...)
+	addQuorum(sc, p)
+	p.Text(v.remark(sc))
+	out := append(v.table(sc, w), draw.Indented(w, p.Lines)...)
 
 	members, _, _ := words.Members(t)
 	count := cmp.Or(members, words.Number(t.Up())+"/"+words.Number(len(t.Nodes))+" up")
@@ -145,123 +107,34 @@ func (v *View) Render(sc *screen.Context) []string {
 	return sc.Framed(title, v.Position(""), out)
 }
 
-// statusPage describes the quorum, the nodes that have a problem, and the selected node.
-func (v *View) statusPage(sc *screen.Context, w, h int) *draw.Page {
+// addQuorum says how many failures locking survives, unless the header does. A lost quorum is said in every view.
+func addQuorum(sc *screen.Context, p *draw.Page) {
 	t := sc.Target()
-	p := sc.NewPage(w - 4)
-	nodes := v.listed(sc.Snap)
-	if none := v.NoMatchText(sc, "node"); len(nodes) == 0 && none != "" {
-		p.Text(sc.Plain, none)
+	headerHasNodes := sc.Layout.Header == 3 && !sc.Several
+	hasVotes := len(t.Nodes) > 1 && t.Topology != inspect.Cluster
+	if headerHasNodes && hasVotes && !words.QuorumLost(t) {
+		return
 	}
 	st := sc.Strong
 	if words.QuorumLost(t) || sc.NoNewLocks() != "" {
 		st = sc.Alarm
 	}
 	p.Text(st, sc.Counts.Quorum(sc.Snap))
-	// Unreachable nodes matter most. A small screen has room
-	// for one: that under the cursor, or else the first.
-	described := 0
-	few := screen.FewNodes
-	if h < 16 {
-		few = 1
-		if v.Cursor < len(nodes) && nodeSentence(sc, &nodes[v.Cursor]) != "" {
-			few = 0
-		}
-	}
-	for i := range nodes {
-		if s := nodeSentence(sc, &nodes[i]); s != "" && (i == v.Cursor || described < few) {
-			p.Text(sc.Plain, s)
-			described++
-		}
-	}
-
-	if n, ok := v.SelectedNode(sc.Snap); ok {
-		if s := nodeFacts(&n); s != "" {
-			p.Text(sc.Dim, s)
-		}
-		if len(n.Denied) > 0 && len(n.Removed) == len(n.Denied) {
-			lacks := text.CleanMax(n.Name, 40) + " lacks " + words.Listed(n.Removed)
-			p.Text(sc.Dim, lacks+", as is usual on managed Redis; see dlock doctor")
-		} else if len(n.Denied) > 0 {
-			p.Text(sc.Plain, words.Listed(n.Denied)+words.Verb(len(n.Denied), " is", " are")+
-				" not available on "+text.CleanMax(n.Name, 40)+", so some details are missing")
-		}
-	}
-	return p
 }
 
-// isAboutCursor reports whether a finding is about the node under the cursor.
-func (v *View) isAboutCursor(r *findingview.Row) bool {
-	name, _ := v.Selected()
-	return slices.Contains(r.Nodes, name) || slices.Contains(r.Alike, name)
-}
-
-// sortedFindings are the HIGH findings about nodes and the others: worst first, and of
-// the same severity what is about the node under the cursor.
-func (v *View) sortedFindings(sc *screen.Context) (high, lesser []findingview.Row) {
-	all := findingview.NodeRows(inspect.Shared(sc.Snap.Findings))
-	slices.SortStableFunc(all, func(a, b findingview.Row) int {
-		return cmp.Or(a.Severity.Rank()-b.Severity.Rank(), fn.TrueFirst(v.isAboutCursor(&a), v.isAboutCursor(&b)))
-	})
-	n := 0
-	for n < len(all) && all[n].Severity == inspect.High {
-		n++
+// remark is the failure of the selected node, or else of another. Without a failure it describes the selected node.
+func (v *View) remark(sc *screen.Context) (draw.Style, text.Safe) {
+	selected, ok := v.SelectedNode(sc.Snap)
+	if !ok {
+		return sc.Plain, v.NoMatchText(sc, "node")
 	}
-	return all[:n], all[n:]
-}
-
-// findings shows findings in at most h lines. If there is no room for all in full, the
-// advice goes first, and the later ones get a line each.
-func (v *View) findings(sc *screen.Context, all []findingview.Row, w, h int) []string {
-	if h < 1 {
-		return nil
-	}
-	var out []string
-	for _, r := range all {
-		out = append(out, sc.FindingLines(w, &r.Finding, "")...)
-	}
-	if len(out) <= h {
-		return out
-	}
-
-	out = nil
-	left := len(all)
-	cut := false
-	// Each finding that is still to come gets a line, or one for all.
-	for _, r := range all {
-		left--
-		reserve := min(1, left)
-		full := sc.FindingLines(w, &r.Finding, "")
-		brief := sc.FindingLines(w, &inspect.Finding{Severity: r.Severity, Text: r.Text}, "")
-		switch {
-		case !cut && len(out)+len(full)+reserve <= h:
-			out = append(out, full...)
-		case !cut && len(out)+len(brief)+reserve <= h:
-			out = append(out, brief...)
-			cut = true
-		case len(out)+1+reserve <= h, len(out) == 0 && r.Severity == inspect.High:
-			cut = true
-			st, word := sc.Severity(r.Severity)
-			sentence := sc.Truncate(words.Prose(r.Text), max(0, w-draw.LabelWidth))
-			out = append(out,
-				draw.NewLine(w).Add(st, word).To(draw.LabelWidth).Add(sc.Plain, sentence).String())
-		case len(out) == h:
-			return out
-		case len(out) == 0:
-			kind := text.Safe("node ")
-			if len(all) < len(findingview.NodeRows(inspect.Shared(sc.Snap.Findings))) {
-				kind = "more node "
-			}
-			return []string{
-				draw.NewLine(w).Add(sc.Weak, words.Plural(len(all), kind+"finding", kind+"findings")).Add(sc.Plain,
-					"; press 4 to view all").String(),
-			}
-		default:
-			more := "and " + words.Plural(left+1, "more finding", "more findings")
-			return append(out, draw.NewLine(w).To(draw.LabelWidth).Add(sc.Dim, more).String())
+	for _, n := range append([]inspect.NodeStatus{selected}, v.listed(sc.Snap)...) {
+		failure := nodeSentence(sc, &n)
+		if failure != "" {
+			return sc.Plain, words.Join("; ", failure, missingCommands(&selected))
 		}
 	}
-	return out
+	return sc.Dim, words.Join("; ", missingCommands(&selected), replicas(&selected), refreshCost(&selected))
 }
 
 // nodeRow is a node with its agreement, which follows later where there are many locks.
@@ -427,8 +300,8 @@ func nodeSentence(sc *screen.Context, n *inspect.NodeStatus) text.Safe {
 	return ""
 }
 
-// nodeFacts says how many replicas a node has, "" if it has none.
-func nodeFacts(n *inspect.NodeStatus) text.Safe {
+// replicas says how many replicas a node has, "" if it has none.
+func replicas(n *inspect.NodeStatus) text.Safe {
 	if !n.Replicas.Known || n.Replicas.Value < 1 {
 		return ""
 	}
@@ -440,34 +313,26 @@ func nodeFacts(n *inspect.NodeStatus) text.Safe {
 	return s
 }
 
-// probeCost says what looking costs each node, in two lines.
-func probeCost(sc *screen.Context, w int) []string {
-	commands := draw.NewLine(w)
-	took := draw.NewLine(w)
-	const label = 21
-	commands.Add(sc.Dim, text.Fit("commands per refresh", label))
-	took.Add(sc.Dim, text.Fit("time per refresh", label))
-	some := false
-	for _, n := range sc.Target().Nodes {
-		const cell = 11
-		if commands.Used+cell > w {
-			break
-		}
-		some = some || n.Commands > 0
-		name := sc.Truncate(text.CleanMax(n.Name, 24), 4)
-		c := text.Safe("-")
-		d := text.Safe("-")
-		if n.Commands > 0 {
-			c = text.Count(n.Commands)
-			d = text.Latency(n.LookTime)
-		}
-		commands.Add(sc.Dim, text.FitRight(name+": ", max(0, cell-1-text.Width(c)))).Add(sc.Plain, c+" ")
-		took.Add(sc.Plain, text.FitRight(d, cell-1)+" ")
+// missingCommands names the commands that a node rejects, "" if there are none.
+func missingCommands(n *inspect.NodeStatus) text.Safe {
+	name := text.CleanMax(n.Name, 40)
+	switch len(n.Denied) {
+	case 0:
+		return ""
+	case len(n.Removed):
+		return name + " lacks " + words.Listed(n.Removed) + ", as is usual on managed Redis; see dlock doctor"
 	}
-	if !some {
-		return nil
+	return words.Listed(n.Denied) + words.Verb(len(n.Denied), " is", " are") +
+		" not available on " + name + ", so some details are missing"
+}
+
+// refreshCost says what the last refresh has cost a node, "" if that is unknown.
+func refreshCost(n *inspect.NodeStatus) text.Safe {
+	if n.Commands == 0 {
+		return ""
 	}
-	return []string{commands.String(), took.String()}
+	return words.Plural(n.Commands, "command", "commands") + " per refresh on " + text.CleanMax(n.Name, 40) +
+		", in " + text.Latency(n.LookTime)
 }
 
 func matchNode(t *filter.Term, n *inspect.NodeStatus) bool {

@@ -1,0 +1,32 @@
+package tui
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestTheFirstPageOfTheHelpHasTheKeysOfItsScreen(t *testing.T) {
+	for _, keys := range [][]string{{"1"}, {"g", "enter"}, {"2"}, {"3"}, {"4"}} {
+		s := loaded(t, 80, 24, Config{})
+		s.press(keys...)
+		s.press("?")
+		for _, b := range s.app.keys {
+			if b.in&s.app.view != 0 && b.group != groupSort {
+				s.mustShow(string(b.label))
+			}
+		}
+		s.press("G")
+		s.mustShow("/filter", "/table", "/lanes")
+	}
+}
+
+func TestAReplayOffersNoRelease(t *testing.T) {
+	s, _ := replayed(t)
+	s.resize(120, 200)
+	s.press("?")
+	s.mustShow("play or pause")
+	s.mustNotShow("force-release", "undo")
+	if slices.Contains(s.app.options(""), "release") {
+		t.Error("the command line offers a release")
+	}
+}
