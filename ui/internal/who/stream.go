@@ -2,8 +2,6 @@ package who
 
 import (
 	"context"
-	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +18,10 @@ const (
 
 // stream takes consecutive samples of one server, for as long as the guards and the budget allow. It has its own
 // goroutine, because on a slow link an evaluation takes longer than a sample.
+//
+// A sample is requested, starts on the server, is checked by the guards, is read, and is handed to the session.
+// The next one is requested while this one is still read, so that no command falls between them. The samples
+// form a list: the session waits for a sample's done, replays it, and follows its next.
 type stream struct {
 	conn   *node.Sampler
 	addr   string
@@ -30,19 +32,24 @@ type stream struct {
 	guards *guards
 	budget *budget
 
-	running   *sample
+	// roundTrip is how long the first sample took to start.
 	roundTrip time.Duration
 	settings  atomic.Pointer[streamSettings]
-	backlog   atomic.Int32
-	done      chan struct{}
+	// backlog counts the samples that were handed over, and that the session has not taken yet.
+	backlog atomic.Int32
+	done    chan struct{}
 }
 
 // streamSettings is what the session may change while a stream runs.
 type streamSettings struct {
+	// continues says that the session wants another sample.
 	continues bool
-	reserve   float64
-	offset    time.Duration
-	clients   map[string]Client
+	// reserve is the share of the budget to leave unused.
+	reserve float64
+	// offset is the server's clock minus ours.
+	offset time.Duration
+	// clients are the server's connections, by address.
+	clients map[string]Client
 }
 
 // start returns the first sample, which lasts d. The caller has checked the server.
@@ -53,33 +60,28 @@ func (st *stream) start(ctx context.Context, d time.Duration) (*sample, error) {
 		return nil, first.err
 	}
 	st.roundTrip = first.opened.Sub(first.requested)
-	st.running = first
-	go st.run(ctx)
+	go st.run(ctx, first)
 	return first, nil
 }
 
-func (st *stream) run(ctx context.Context) {
+// run takes the sample m, which has started, and all that follow it.
+func (st *stream) run(ctx context.Context, m *sample) {
 	defer close(st.done)
-	for st.running != nil {
-		m := st.running
+	for {
 		if m.err == nil && m.refusal == nil {
 			st.take(ctx, m)
 		}
-		if !m.isComplete() {
-			_ = st.conn.Close()
-			m.next = nil
+		m = st.handOver(m)
+		if m == nil {
+			return
 		}
-		st.backlog.Add(1)
-		st.running = m.next
-		close(m.done)
-
-		if st.running != nil {
-			st.awaitStart(st.running)
-			st.check(st.running)
-		}
+		st.awaitStart(m)
+		st.checkGuards(m)
 	}
 }
 
+// request sends the commands for a sample of d. Like the later steps it stores a failure in the sample, where
+// the session finds it.
 func (st *stream) request(ctx context.Context, d time.Duration) *sample {
 	m := &sample{planned: d, done: make(chan struct{})}
 	m.stream = st.conn
@@ -88,6 +90,7 @@ func (st *stream) request(ctx context.Context, d time.Duration) *sample {
 	return m
 }
 
+// awaitStart returns when the server has begun a requested sample.
 func (st *stream) awaitStart(m *sample) {
 	if m.err == nil {
 		m.start, m.err = st.conn.Next()
@@ -96,9 +99,9 @@ func (st *stream) awaitStart(m *sample) {
 	m.before = st.guards.usage
 }
 
-// check uses the INFO that came with a sample. Through a tunnel, one on the shared connection would wait behind
-// other reads, and the next request would be late.
-func (st *stream) check(m *sample) {
+// checkGuards uses the INFO that came with a sample. Through a tunnel, one on the shared connection would wait
+// behind other reads, and the next request would be late.
+func (st *stream) checkGuards(m *sample) {
 	if m.err != nil {
 		return
 	}
@@ -109,69 +112,64 @@ func (st *stream) check(m *sample) {
 // take reads a sample and charges the budget. Shortly before the end it requests the next one.
 func (st *stream) take(ctx context.Context, m *sample) {
 	// The refill during the sample counts too, since cutting a sample costs the connection.
-	m.allowed = int64(st.budget.left(m.opened) + st.budget.refill()*m.planned.Seconds())
+	refill := st.budget.refill() * m.planned.Seconds()
+	m.allowed = int64(st.budget.left(m.opened) + refill)
 	st.recent.add(recentSample{m, st.addr, st.db, st.settings.Load().offset})
-	read := make(chan struct{})
-	go func() {
-		defer close(read)
-		m.read()
-		if !m.isComplete() { // a request in progress must not delay this
-			_ = st.conn.Close()
-		}
-	}()
+	ended := st.readInBackground(m)
 
 	var charged int64
+	nextRequestAt := m.opened.Add(m.planned - requestLead - st.roundTrip)
 	select {
-	case <-read:
-	case <-time.After(time.Until(m.opened.Add(m.planned - requestLead - st.roundTrip))):
+	case <-ended: // too early for a next request, so the stream ends here
+	case <-time.After(time.Until(nextRequestAt)):
+		// Whether the budget allows another sample depends on what this one has cost so far.
 		charged = int64(len(m.text()))
 		st.budget.spend(charged, time.Now())
 		if st.mayContinue(m, time.Now()) {
 			m.next = st.request(ctx, sampleTime)
 		}
-		<-read
+		<-ended
 	}
-	st.budget.spend(m.bytes-charged-discount(m.text(), st.settings.Load().clients), time.Now())
+
+	cost := m.bytes - discount(m.text(), st.settings.Load().clients)
+	st.budget.spend(cost-charged, time.Now())
 	st.budget.rate = m.rate()
 }
 
+// readInBackground returns a channel that is closed when the sample has ended.
+func (st *stream) readInBackground(m *sample) <-chan struct{} {
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		m.read()
+		if !m.isComplete() {
+			// MONITOR may still be running. Stop it here, since take may be blocked in the next request.
+			_ = st.conn.Close()
+		}
+	}()
+	return ended
+}
+
+// mayContinue reports whether another sample may be requested while m runs.
 func (st *stream) mayContinue(m *sample, now time.Time) bool {
 	settings := st.settings.Load()
 	isWanted := settings.continues && st.backlog.Load() < maxBacklog
-	d, _ := st.budget.affords(now)
-	isAffordable := d == sampleTime && st.budget.spares(settings.reserve, now)
+	longest, _ := st.budget.affords(now)
+	isAffordable := longest == sampleTime && st.budget.spares(settings.reserve, now)
 	fitsTwoSamples := st.guards.fit(2*sampleTime) == 2*sampleTime
 	checkIsRecent := now.Sub(m.opened) < 2*sampleTime // this process may have been suspended
 	return isWanted && isAffordable && fitsTwoSamples && checkIsRecent && !st.conn.IsSingle()
 }
 
-// pipelinedReads are the commands of dlock's polls, as MONITOR writes them.
-var pipelinedReads = []string{`"pttl"`, `"object"`, `"memory"`, `"getrange"`, `"PUBSUB"`}
-
-// discount returns the bytes of a sample that are not charged to the budget: two thirds of those of dlock's own
-// polling. Those reads are pipelined, so MONITOR costs the server a third of what it does for single commands.
-func discount(output string, clients map[string]Client) (bytes int64) {
-	for line := range strings.Lines(output) {
-		head, command, _ := strings.Cut(line, "] ")
-		polls := slices.ContainsFunc(pipelinedReads, func(name string) bool { return strings.HasPrefix(command, name) })
-		if polls && clients[head[strings.LastIndexByte(head, ' ')+1:]].Name == node.ClientName {
-			bytes += int64(len(line))
-		}
+// handOver gives a sample to the session, and returns the next one or nil. After an incomplete sample the
+// connection is unusable, so a request that was already sent is dropped.
+func (st *stream) handOver(m *sample) *sample {
+	if !m.isComplete() {
+		_ = st.conn.Close()
+		m.next = nil
 	}
-	return bytes * 2 / 3
-}
-
-// EstimateCommands returns about how many commands per second continuous samples add to those of a Watch, on a
-// server with so many locks. A server that is too busy for continuous samples gets fewer.
-func EstimateCommands(locks int) float64 {
-	const (
-		perSample     = 7 // see [node.Sampler]
-		clockReadings = 2 // around each reading of TTLs
-	)
-	samples := 1 / sampleTime.Seconds()
-	if locks == 0 {
-		return perSample * samples
-	}
-	// Each evaluation lists the clients. A lock in use is read more often than this.
-	return (perSample+1)*samples + float64(clockReadings+min(locks, maxActive))/expiryAge.Seconds()
+	next := m.next // the session owns m once done is closed
+	st.backlog.Add(1)
+	close(m.done)
+	return next
 }
