@@ -119,7 +119,8 @@ func (s handMadeSite) checkLock(want agreetest.HandMade) {
 		facts = append(facts, age)
 	}
 	s.match("why", s.onTerminal("why", want.Key, "--for", "1s"), facts...)
-	s.match("get", s.onTerminal("get", want.Key), append(facts, "^  state +"+want.Status+":", "^  votes +"+want.Votes)...)
+	votes := "^  votes +" + want.Votes + "|^  (state|finding) .* " + strings.Replace(want.Votes, "/", " of ", 1) + " nodes"
+	s.match("get", s.onTerminal("get", want.Key), append(facts, "^  state +"+want.Status+":", votes)...)
 
 	release := []string{"release", want.Key, "--audit", "none"}
 	if want.Status == "SPLIT" {

@@ -129,7 +129,7 @@ func notificationState(ctx context.Context, server *node.Node) availability {
 	return off
 }
 
-// writeFeatures has a row for each feature and state.
+// writeFeatures has a row for each feature and state. On a terminal, one last row has all that is available.
 func writeFeatures(pg *output.Page, features []feature, failures []error) {
 	if len(features)+len(failures) > 0 {
 		pg.Line("\nOptional features")
@@ -137,8 +137,33 @@ func writeFeatures(pg *output.Page, features []feature, failures []error) {
 	for _, err := range failures {
 		pg.Paragraph(2, text.Clean(err.Error()))
 	}
+	if pg.Width > 0 {
+		writeFeatureRows(pg, features, removed, denied, off, unchecked)
+		writeAvailable(pg, features)
+	} else {
+		writeFeatureRows(pg, features, available, removed, denied, off, unchecked)
+	}
+}
+
+// writeAvailable lists the features that all checked nodes have.
+func writeAvailable(pg *output.Page, features []feature) {
+	var names, nodes []string
+	for _, f := range features {
+		isLacking := func(other feature) bool { return other.Name == f.Name && other.State != available }
+		if !slices.Contains(names, f.Name) && !slices.ContainsFunc(features, isLacking) {
+			names = append(names, f.Name)
+		}
+		nodes = append(nodes, f.Node)
+	}
+	if len(names) > 0 {
+		where := strings.Join(slices.Compact(nodes), " ")
+		pg.Paragraph(2, text.Clean("available on "+where+": "+strings.Join(names, ", ")))
+	}
+}
+
+func writeFeatureRows(pg *output.Page, features []feature, states ...availability) {
 	for _, o := range optional {
-		for _, state := range []availability{available, removed, denied, off, unchecked} {
+		for _, state := range states {
 			var nodes []string
 			for _, f := range features {
 				if f.Name == o.name && f.State == state {

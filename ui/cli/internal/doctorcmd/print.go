@@ -18,7 +18,22 @@ import (
 // counted.
 const maxAlike = 5
 
+// writeDiagnosis puts the findings first on a terminal. Piped output has them last, and one for each node.
 func writeDiagnosis(pg *output.Page, d diagnosis) {
+	if pg.Width > 0 {
+		d.found = mergeNodes(d.found)
+		writeAllFindings(pg, d)
+		writeChecks(pg, d)
+	} else {
+		writeChecks(pg, d)
+		writeAllFindings(pg, d)
+	}
+	writeScope(pg, d)
+	pg.Line("%s", summaryOf(d.found, d.Snapshot))
+}
+
+// writeChecks adds what was measured, and a blank line.
+func writeChecks(pg *output.Page, d diagnosis) {
 	writeNodes(pg, d)
 	writeFeatures(pg, d.features, d.featureErrors)
 	writeCosts(pg, d.costs)
@@ -26,7 +41,11 @@ func writeDiagnosis(pg *output.Page, d diagnosis) {
 		pg.Line("")
 		d.probe.write(pg)
 	}
+	pg.Line("")
+}
 
+// writeAllFindings adds each kind of finding with its advice, and a blank line.
+func writeAllFindings(pg *output.Page, d diagnosis) {
 	advised := make(map[string]bool)
 	for _, group := range alike(d.found) {
 		writeFindings(pg, group)
@@ -36,11 +55,34 @@ func writeDiagnosis(pg *output.Page, d diagnosis) {
 		}
 		// All findings about one holder have its KILL statement, which is printed once.
 		advised[advice] = stores.Of(d.Target.Store).ManualRelease
+		pg.Line("")
+	}
+}
+
+// mergeNodes makes one finding of those that several nodes share, as the live view does.
+func mergeNodes(found []finding) []finding {
+	var ofNodes []inspect.NodeFinding
+	var ofLocks []finding
+	for _, f := range found {
+		if f.lock == nil {
+			ofNodes = append(ofNodes, inspect.NodeFinding{Finding: f.Finding, Nodes: f.nodes})
+		} else {
+			ofLocks = append(ofLocks, f)
+		}
 	}
 
-	pg.Line("")
-	writeScope(pg, d)
-	pg.Line("%s", summaryOf(d.found, d.Snapshot))
+	var merged []finding
+	for _, shared := range inspect.Shared(ofNodes) {
+		f := finding{Finding: shared.Finding}
+		f.Text = shared.Sentence()
+		if len(shared.Alike) == 0 { // otherwise the sentence lists the nodes
+			f.nodes = shared.Nodes
+		}
+		merged = append(merged, f)
+	}
+	merged = append(merged, ofLocks...)
+	slices.SortStableFunc(merged, bySeverity)
+	return merged
 }
 
 // writeNodes adds the table of nodes, and says what could not be checked on them.
@@ -115,7 +157,7 @@ func writeFindings(pg *output.Page, group []finding) {
 	if where := first.where(); where != "" && len(group) == 1 {
 		title += "  " + pg.Paint(output.Bold, where)
 	}
-	pg.Line("\n%s", title)
+	pg.Line("%s", title)
 	for _, a := range group[:min(maxAlike, len(group))] {
 		evidence := text.Clean(a.Text)
 		if a.lock != nil && len(group) > 1 {

@@ -67,9 +67,14 @@ func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 	style := stateStyle(d.Status)
 	why := words.Voice{ASCII: pg.ASCII, Live: true}.Why(s, l, s.At)
 	if pg.Width > 0 {
+		i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return pg.isInState(l, f) })
+		if i >= 0 {
+			why = text.Clean(l.Findings[i].Text)
+		}
 		pg.Prose("state", d.StatusCell()+": "+why, style)
 		flags := flagsOf(l, s.At)
-		if !strings.EqualFold(string(flags), string(d.StatusCell())) {
+		status := text.Clean(strings.ToLower(string(d.StatusCell())))
+		if flags != status && flags != "held,"+status {
 			pg.Field("flags", flags, Plain)
 		}
 	} else { // scripts find the words of a piped ls here
@@ -86,11 +91,36 @@ func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 	}
 }
 
+// voteFindings has the statuses that are about votes, each with the finding that counts them.
+var voteFindings = map[inspect.StatusName]string{
+	inspect.StatusDegraded: evidence.FindingDegraded,
+	inspect.StatusPartial:  evidence.FindingPartial,
+	inspect.StatusSplit:    evidence.FindingSplit,
+}
+
+// isInState reports whether a finding's text is the explanation of the state. Piped output has both.
+func (pg *Page) isInState(l *inspect.Lock, f inspect.Finding) bool {
+	id, isAboutVotes := voteFindings[lockdesc.StatusOf(l).Name]
+	return pg.Width > 0 && isAboutVotes && f.ID == id && len(l.Owners) > 0
+}
+
+// hasVotesInText reports whether a terminal gets the count of votes from the state or a finding.
+func (pg *Page) hasVotesInText(l *inspect.Lock) bool {
+	if pg.Width == 0 || len(l.Owners) == 0 {
+		return false
+	}
+	switch lockdesc.StatusOf(l).Name {
+	case inspect.StatusHeld, inspect.StatusDegraded, inspect.StatusPartial:
+		return true
+	}
+	return slices.ContainsFunc(l.Findings, func(f inspect.Finding) bool { return f.ID == evidence.FindingDegraded })
+}
+
 // holding adds who holds a lock, since when, and until when.
 func (pg *Page) holding(s *inspect.Snapshot, l *inspect.Lock) {
 	b := words.Briefing{Voice: pg.Voice, Snapshot: s, Now: s.At}
 	d := words.Describe(b, l)
-	if l.OnRedis() && l.Votes.Of != 1 {
+	if l.OnRedis() && l.Votes.Of != 1 && !pg.hasVotesInText(l) {
 		pg.Field("votes", words.Tally(l), Plain)
 	}
 	pg.owners(b, l)
@@ -124,6 +154,10 @@ func (pg *Page) demand(s *inspect.Snapshot, l *inspect.Lock) {
 func (pg *Page) findings(l *inspect.Lock) {
 	var advised []string
 	for _, f := range shownFindings(l) {
+		if pg.isInState(l, f) {
+			pg.Prose("action", text.Clean(f.Advice), Plain)
+			continue
+		}
 		pg.Prose("finding", FindingTitle(f)+": "+text.Clean(f.Text), SeverityStyle(f.Severity))
 		if l.OnRedis() || !slices.Contains(advised, f.Advice) { // a store gives several findings its own advice
 			pg.Prose("", text.Clean(f.Advice), Plain)
@@ -154,7 +188,10 @@ func (pg *Page) owners(b words.Briefing, l *inspect.Lock) {
 			name = fmt.Sprintf("holder %d", i+1)
 		}
 		pg.Field(name, words.Join(", ", f.Lead, f.Text), Plain)
-		pg.token(l, o)
+		isTokenTheName := o.Called() != "" && f.Lead == text.Argument(l.ReleaseToken(o.Token))
+		if pg.Width == 0 || !isTokenTheName {
+			pg.token(l, o)
+		}
 	}
 	if more := len(l.Owners) - MaxOwners; more > 0 {
 		pg.Field("", "and "+words.Number(more)+" more; -o json lists all", Plain)
@@ -201,6 +238,12 @@ func (pg *Page) copies(s *inspect.Snapshot, l *inspect.Lock) {
 		})
 	}
 	pg.Table(t)
+}
+
+// OtherNodeFindings is [Page.NodeFindings] after [Page.Describe]. On a terminal it does not repeat the locks' votes.
+func (pg *Page) OtherNodeFindings(findings []inspect.NodeFinding) {
+	isRepeated := func(f inspect.NodeFinding) bool { return pg.Width > 0 && f.ID == evidence.FindingBareQuorum }
+	pg.NodeFindings(slices.DeleteFunc(slices.Clone(findings), isRepeated))
 }
 
 // NodeFindings adds what is worth attention about the nodes, a line each.

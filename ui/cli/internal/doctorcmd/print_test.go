@@ -1,0 +1,47 @@
+package doctorcmd
+
+import (
+	"strings"
+	"testing"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/cli/internal/clitest"
+	"dlock/ui/cli/internal/output"
+)
+
+func TestATerminalGetsProblemsFirstAndEachOnce(t *testing.T) {
+	d := diagnosis{Snapshot: clitest.Snapshot(3, nil)}
+	for _, name := range []string{"n1", "n2", "n3"} {
+		f := inspect.Finding{ID: evidence.FindingNoPersistence, Severity: inspect.Medium, Text: name + " has no AOF."}
+		f.Advice = "Enable it."
+		d.found = append(d.found, finding{Finding: f, nodes: []string{name}})
+		for _, o := range optional[:3] {
+			d.features = append(d.features, feature{Node: name, Name: o.name, State: available})
+		}
+	}
+	d.features[1].State = denied
+
+	const piped = 0
+	for width, parts := range map[int][]string{
+		80: {
+			"n1 has no AOF. Also affects n2 and n3.\n  Enable it.\n\nNODE", "features\n  CONFIG: denied on n1",
+			"available on n1 n2 n3: INFO, OBJECT\n", "1 medium",
+		},
+		piped: {
+			"NODE", "INFO: available on n1 n2 n3", "CONFIG: available on n2 n3", "CONFIG: denied on n1",
+			"n1 has no AOF.\n  n2 has no AOF.\n  n3 has no AOF.\n", "3 medium",
+		},
+	} {
+		pg := &output.Page{Options: output.Options{Width: width}}
+		writeDiagnosis(pg, d)
+		rest := pg.String()
+		for _, part := range parts {
+			_, after, found := strings.Cut(rest, part)
+			if !found {
+				t.Fatalf("at width %d, %q is missing or out of order in:\n%s", width, part, pg.String())
+			}
+			rest = after
+		}
+	}
+}
