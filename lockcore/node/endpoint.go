@@ -11,6 +11,9 @@ import (
 
 // endpoint is what the URL of a single server has turned out to name.
 type endpoint struct {
+	isAnnounced bool // the address is from a sentinel or a cluster, and not from a URL
+	demotion    demotion
+
 	mu       sync.Mutex
 	resolved *Node     // nil while that is not known
 	retryAt  time.Time // for a cluster that could not be reached
@@ -55,8 +58,7 @@ func (n *Node) findCluster(ctx context.Context) (*Node, error) {
 	if _, inSetup := errors.AsType[*StageError](err); inSetup || err != nil && !isRejection(err) {
 		return n, err
 	}
-	fields, _ := reply.([]any)
-	if mode := slices.Index(fields, any("mode")) + 1; mode == 0 || mode == len(fields) || fields[mode] != "cluster" {
+	if replyFields(reply)["mode"] != "cluster" {
 		e.resolved = n
 		return n, nil
 	}

@@ -92,14 +92,14 @@ func (n *Node) viewOf(ctx context.Context, addr string, inURL bool) sentinelView
 		n.noteUnreached(addr)
 	}
 
-	fields := sentinelFields(primary.Val())
+	fields := replyFields(primary.Val())
 	v := sentinelView{inURL: inURL, failingOver: strings.Contains(fields["flags"], "failover_in_progress")}
 	v.epoch, err = strconv.ParseInt(fields["config-epoch"], 10, 64)
 	v.replied = err == nil
 
 	list, _ := peers.Slice()
 	for _, one := range list {
-		peer := sentinelFields(one)
+		peer := replyFields(one)
 		if peer["ip"] != "" && !strings.Contains(peer["flags"], "s_down") {
 			v.peers = append(v.peers, net.JoinHostPort(peer["ip"], peer["port"]))
 		}
@@ -116,8 +116,8 @@ func (n *Node) noteUnreached(addr string) {
 	n.unreachedPeers[addr] = time.Now()
 }
 
-// sentinelFields reads the description of a server: an array of names and values in RESP2, a map in RESP3.
-func sentinelFields(reply any) map[string]string {
+// replyFields reads the description of a server: an array of names and values in RESP2, a map in RESP3.
+func replyFields(reply any) map[string]string {
 	fields := make(map[string]string)
 	switch r := reply.(type) {
 	case []any:

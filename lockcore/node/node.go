@@ -211,6 +211,7 @@ func open(t target, o Options) *Node {
 	n.watchStages(n.client, t.topology, t.tls)
 	if single, ok := n.client.(*redis.Client); ok && t.topology == Single {
 		single.AddHook(&proxyHook{options: single.Options()})
+		single.AddHook(&n.endpoint.demotion)
 	}
 	if o.ReadOnly {
 		n.client.AddHook(relay(refuseWrites))

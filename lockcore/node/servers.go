@@ -91,6 +91,7 @@ func (n *Node) Server(addr string) (*Node, error) {
 	} else {
 		s = open(t, o)
 	}
+	s.endpoint.isAnnounced = true
 	if n.topology == Cluster {
 		s.whole = n
 	}
