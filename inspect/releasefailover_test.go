@@ -46,3 +46,40 @@ func TestATokenThatSurvivesAFailoverBehindOneAddressHasNotComeBack(t *testing.T)
 		t.Errorf("%s: %+v", r.Outcome, r.Nodes)
 	}
 }
+
+func TestAReleaseFollowsAPlannedFailoverOnlyWithItsChecks(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, value string
+		next        string // written on the new primary
+		isLate      bool   // the address has not followed
+		want        Outcome
+	}{
+		{name: "a unique token", value: labtest.Token(1), want: OutReleased},
+		{name: "another holder", value: labtest.Token(1), next: labtest.Token(2), want: OutChanged},
+		{name: "a value that needs its watch", value: "1", want: OutChanged},
+		{name: "a late address", value: labtest.Token(1), isLate: true, want: OutRefused},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			ctx := t.Context()
+			e := labtest.StartEndpoint(t)
+			e.Old.Set(ctx, "lock:a", c.value, 0)
+			i := New(open(t, []string{e.URL}, node.Options{Dialer: e.Dial}), Config{})
+			p := confirmedUnder(t, i, i.Guard(ctx, "lock:a"), "lock:a")
+
+			e.SwapRoles(t)
+			if !c.isLate {
+				e.MoveAddress()
+			}
+			if c.next != "" {
+				e.New.Set(ctx, "lock:a", c.next, 0)
+			}
+			r := i.Execute(ctx, p, false)
+			isFree := e.New.Exists(ctx, "lock:a").Val() == 0
+			if r.Outcome != c.want || isFree != (c.want == OutReleased) {
+				t.Errorf("%s, free: %t, %+v", r.Outcome, isFree, r.Nodes)
+			}
+		})
+	}
+}

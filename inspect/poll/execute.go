@@ -3,6 +3,7 @@ package poll
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -14,7 +15,8 @@ import (
 
 // Execute carries out a plan. On each node that has a step to send, it runs a script, in parallel and once,
 // that deletes the key if it still holds exactly the plan's token. Then it rereads the key for a short
-// while, to report whether the lock stays free. It never retries. A dry run sends nothing. If
+// while, to report whether the lock stays free. It retries only a plan that a demoted primary has
+// rejected, with all its checks. A dry run sends nothing. If
 // [judge.Plan.ComparesHold], it first reads the lock again, and sends nothing after a sign of a new hold. A
 // plan with a guard is sent only if the key has not been written; see [Inspector.Guard]. Primaries and
 // the owners of slots are looked up before sending and before each later read.
@@ -77,6 +79,38 @@ func (i *Inspector) readQueues(ctx context.Context, p judge.Plan, e *judge.Execu
 
 // release sends the steps of a plan. If sent is false, the result is final.
 func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *judge.Execution, sent bool) {
+	errs := make([]error, len(p.Steps))
+	e, sent = i.checkAndSend(ctx, p, dryRun, errs)
+	if !sent || !allDemoted(p, errs) {
+		return e, sent
+	}
+	if !p.Weak || p.Guard == nil {
+		return i.checkAndSend(ctx, p, dryRun, errs)
+	}
+	// The next holder may write the same value, and the new primary has not watched the key.
+	for n, s := range p.Steps {
+		if s.Send {
+			e.Changed(n, judge.ChangeUnknown)
+		}
+	}
+	return e, true
+}
+
+// allDemoted reports whether every step that was to be sent went to a former primary, so that none was executed.
+func allDemoted(p judge.Plan, errs []error) (demoted bool) {
+	for n, s := range p.Steps {
+		if s.Send && !errors.Is(errs[n], store.ErrDemoted) {
+			return false
+		}
+		demoted = demoted || s.Send
+	}
+	return demoted
+}
+
+// checkAndSend is one attempt of [Inspector.release]. It stores the error of each step that it sends in errs.
+func (i *Inspector) checkAndSend(
+	ctx context.Context, p judge.Plan, dryRun bool, errs []error,
+) (e *judge.Execution, sent bool) {
 	if !dryRun && ctx.Err() == nil && i.guards.of(p.Guard).list.holdsBack(context.WithoutCancel(ctx), p) {
 		return i.holdBack(p), false
 	}
@@ -119,13 +153,14 @@ func (i *Inspector) release(ctx context.Context, p judge.Plan, dryRun bool) (e *
 		case watches[n].lost:
 			e.Sent(n, 0, errWatchedNodeDown)
 		case watches[n].watch != nil:
-			i.sendWatched(detached, e, n, server, watches[n].watch)
+			errs[n] = i.sendWatched(detached, e, n, server, watches[n].watch)
 		default:
 			effect, err := i.send(detached, server, e.Action(n, i.now()))
 			if i.throttle.worthResending(err) {
 				effect, err = i.send(detached, server, e.Action(n, i.now()))
 			}
 			e.Sent(n, effect, err)
+			errs[n] = err
 		}
 	})
 	return e, true

@@ -246,10 +246,12 @@ var errWatchedNodeDown = &evidence.Failure{
 	Unsent: true,
 }
 
+// sendWatched records the step's outcome, and returns the error of its last request.
 func (i *Inspector) sendWatched(
 	ctx context.Context, e *judge.Execution, step int, server store.Server, w store.KeyWatch,
-) {
-	switch effect, err := w.Release(ctx, e.Action(step, i.now())); {
+) error {
+	effect, err := w.Release(ctx, e.Action(step, i.now()))
+	switch {
 	case errors.Is(err, store.ErrWritten):
 		e.Changed(step, judge.ChangeWritten)
 	case errors.Is(err, store.ErrWatchLost) && !e.Plan.Weak:
@@ -260,4 +262,5 @@ func (i *Inspector) sendWatched(
 	default:
 		e.Sent(step, effect, err)
 	}
+	return err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -18,7 +19,6 @@ import (
 type keyWatch struct {
 	listWatch // of that key alone
 
-	probe *probe
 	begun atomic.Bool
 }
 
@@ -30,7 +30,7 @@ func (p *probe) WatchKey(ctx context.Context, key string) (store.KeyWatch, error
 	if err != nil {
 		return nil, failure(err)
 	}
-	return &keyWatch{listWatch: listWatch{conn, []string{key}}, probe: p}, nil
+	return &keyWatch{listWatch: listWatch{p, conn, []string{key}, p.Now()}}, nil
 }
 
 func (p *probe) MaxWatches() int {
@@ -56,9 +56,14 @@ func (p *probe) FreeConnections(ctx context.Context) (free evidence.Maybe[int]) 
 
 // listWatch is a connection that has sent WATCH for several keys.
 type listWatch struct {
-	conn *redis.Conn
-	keys []string
+	probe *probe
+	conn  *redis.Conn
+	keys  []string
+	since time.Time
 }
+
+// isOnOldPrimary reports whether the watch may have stayed on a demoted server, which gets writes late or never.
+func (w listWatch) isOnOldPrimary() bool { return w.probe.failedOverSince(w.since) }
 
 func (p *probe) WatchList(ctx context.Context, keys []string) (store.ListWatch, error) {
 	if p.broken != nil {
@@ -68,14 +73,14 @@ func (p *probe) WatchList(ctx context.Context, keys []string) (store.ListWatch, 
 	if err != nil {
 		return nil, failure(err)
 	}
-	return listWatch{conn, keys}, nil
+	return listWatch{p, conn, keys, p.Now()}, nil
 }
 
 func (w listWatch) Check(ctx context.Context) error {
 	switch written, err := node.Rewatch(ctx, w.conn, w.keys); {
 	case written:
 		return store.ErrWritten
-	case err != nil:
+	case err != nil, w.isOnOldPrimary():
 		return store.ErrWatchLost
 	}
 	return nil
@@ -83,7 +88,7 @@ func (w listWatch) Check(ctx context.Context) error {
 
 // Begin awaits the reply to MULTI: after a rejected one, the server would run the script at once.
 func (w *keyWatch) Begin(ctx context.Context) error {
-	if w.begun.Swap(true) || w.conn.Do(ctx, "multi").Err() != nil {
+	if w.begun.Swap(true) || w.isOnOldPrimary() || w.conn.Do(ctx, "multi").Err() != nil {
 		return store.ErrWatchLost
 	}
 	return nil
@@ -91,7 +96,7 @@ func (w *keyWatch) Begin(ctx context.Context) error {
 
 func (w *keyWatch) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
 	tx := &transaction{Scripter: w.probe.scripter(ctx), conn: w.conn}
-	effect, err := sendAction(ctx, tx, a)
+	effect, err := w.probe.sendAction(ctx, tx, a)
 	if tx.aborted != nil {
 		return 0, tx.aborted
 	}

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -9,10 +10,11 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
+	"dlock/lockcore/node"
 )
 
 func (p *probe) Release(ctx context.Context, a evidence.Action) (dialect.Effect, error) {
-	return sendAction(ctx, p.scripter(ctx), a)
+	return p.sendAction(ctx, p.scripter(ctx), a)
 }
 
 func (p *probe) scripter(ctx context.Context) redis.Scripter {
@@ -25,7 +27,10 @@ func (p *probe) scripter(ctx context.Context) redis.Scripter {
 	return p.node.Client()
 }
 
-func sendAction(ctx context.Context, client redis.Scripter, a evidence.Action) (effect dialect.Effect, err error) {
+func (p *probe) sendAction(
+	ctx context.Context, client redis.Scripter, a evidence.Action,
+) (effect dialect.Effect, err error) {
+	wasPrimary := p.known().Role == "master"
 	switch {
 	case a.Undo != nil:
 		effect, err = a.Undo.Run(ctx, client, store.Now)
@@ -42,7 +47,15 @@ func sendAction(ctx context.Context, client redis.Scripter, a evidence.Action) (
 		if strings.Contains(err.Error(), "can't run this command") { // the error text before Redis 7.2
 			f.Text += " (ACL LOG names it; dlock doctor --acl release prints the rules)"
 		}
+		if wasPrimary && node.Classify(err) == node.Replica && p.reachesPrimary(ctx) {
+			return 0, fmt.Errorf("%w: %w", store.ErrDemoted, f)
+		}
 		return 0, f
 	}
 	return effect, nil
+}
+
+// reachesPrimary reads the role again, which makes the node follow its address.
+func (p *probe) reachesPrimary(ctx context.Context) bool {
+	return p.readFacts(ctx, &cost{answered: true}) == nil && p.known().Role == "master"
 }

@@ -165,12 +165,16 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 		answers = append(answers, func() { f.NoMonitor = lacksACommand(commands) })
 	}
 
+	asked := time.Now()
 	sent, received, err := p.send(ctx, c, b)
 	if err != nil {
 		return err
 	}
 	for _, answer := range answers {
 		answer()
+	}
+	if p.node.FollowPrimary(ctx, f.Role, asked) {
+		return p.readFacts(ctx, c)
 	}
 
 	p.completeFacts(ctx, c, &f, settings)
@@ -313,6 +317,12 @@ func (p *probe) mayHaveExpired(answers []store.Question) bool {
 		}
 	}
 	return false
+}
+
+// failedOverSince reports whether the address was found to lead to a new primary after a time.
+func (p *probe) failedOverSince(t time.Time) bool {
+	f := p.known()
+	return f.FailedOver && f.Replaced.After(t)
 }
 
 func (p *probe) known() evidence.Facts {

@@ -134,12 +134,14 @@ func (p *probe) tracker(ctx context.Context, f *store.Find, match, prefixes, pat
 	t := h.tracker.Load()
 	if t != nil && t.listensFor(match, prefixes, patterns) {
 		ended, lasted, why := t.end()
-		if lasted >= trackingStable {
+		// A demoted primary rejects WAIT, which says nothing about its successor.
+		isNewServer := why != "" && p.failedOverSince(ended)
+		if lasted >= trackingStable || isNewServer {
 			h.pause = trackingPause
 		}
 		rejected := why == trackingRefused || why == trackingNoWait
 		staysOff := func() bool { return rejected || p.Now().Sub(ended) < h.pause }
-		if why == "" || !retry && staysOff() {
+		if why == "" || !retry && !isNewServer && staysOff() {
 			return t
 		}
 	}

@@ -46,3 +46,7 @@ var (
 	ErrWritten   = errors.New("the key was written while it was watched")
 	ErrWatchLost = errors.New("the key is no longer watched")
 )
+
+// ErrDemoted is in the error of a release, watched or not, that a former primary has rejected without executing it.
+// Further requests go to the new primary.
+var ErrDemoted = errors.New("the server has become a replica")
