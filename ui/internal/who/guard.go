@@ -149,6 +149,9 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	}
 
 	info := parseInfo(text)
+	if s.node.FollowPrimary(ctx, info["role"], asked) {
+		return s.checkInfo(ctx, force)
+	}
 	now := info.usage()
 	s.LoneShard = info["cluster_enabled"] == "1" && !s.Shard
 	if s.Samples == 0 {
@@ -235,6 +238,7 @@ func (g *guards) measureLoad(now usage) float64 {
 // checkWithoutInfo refuses the servers that [whyUnsupported] would. No ACL can deny HELLO, which has
 // the version and the role. KeyDB calls itself Redis 6 there, but it has commands of its own.
 func (s *server) checkWithoutInfo(ctx context.Context) error {
+	asked := time.Now()
 	reply, err := s.node.Client().Do(ctx, "hello", 2).Result()
 	if err != nil {
 		return monitorError(&node.StageError{Stage: node.Auth, Err: err}) // as a sample would, which begins with HELLO
@@ -243,6 +247,9 @@ func (s *server) checkWithoutInfo(ctx context.Context) error {
 	info := make(serverInfo)
 	for i := 0; i+1 < len(hello); i += 2 {
 		info[fmt.Sprint(hello[i])] = fmt.Sprint(hello[i+1])
+	}
+	if s.node.FollowPrimary(ctx, info["role"], asked) {
+		return s.checkWithoutInfo(ctx)
 	}
 	info["redis_version"] = info["version"]
 	if refusal := whyUnsupported(info); refusal != nil {

@@ -228,10 +228,10 @@ func (p *Polled) current() inspect.Snapshot {
 	return p.polling.Last
 }
 
-// unreachableShard returns why the Watch gets no reply from a shard while it does from others, or nil.
-func (p *Polled) unreachableShard(addr string) error {
+// unreachable returns why the Watch gets no reply from a server while it does from others, or nil.
+func (p *Polled) unreachable(addr string) error {
 	t := p.current().Target
-	if t.Topology != inspect.Cluster || t.Up() == 0 {
+	if t.Up() == 0 {
 		return nil
 	}
 	for _, n := range t.Nodes {
@@ -240,6 +240,13 @@ func (p *Polled) unreachableShard(addr string) error {
 		}
 	}
 	return nil
+}
+
+// isDownVoter reports whether the Watch has found a node of a Redlock to be down, and another that can be traced.
+func (p *Polled) isDownVoter(addr string) bool {
+	t := p.current().Target
+	isDown := func(n inspect.NodeStatus) bool { return n.Addr == addr && n.State == inspect.NodeDown }
+	return t.Topology == inspect.Redlock && t.Up() > 0 && slices.ContainsFunc(t.Nodes, isDown)
 }
 
 func hasNoReply(n inspect.NodeStatus) bool {

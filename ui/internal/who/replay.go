@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -52,7 +54,7 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 // awaitSample takes the next sample from the stream, once it has ended.
 func (s *server) awaitSample() *sample {
 	m := s.next
-	<-m.done
+	s.awaitEnd(m)
 	s.stream.backlog.Add(-1)
 	s.next = m.next
 	m.next = nil // a reference to one sample must not keep all later ones in memory
@@ -60,6 +62,22 @@ func (s *server) awaitSample() *sample {
 		s.endStream(m)
 	}
 	return m
+}
+
+// awaitEnd brings a sample's timeout forward if its node is down.
+func (s *server) awaitEnd(m *sample) {
+	for !s.isAbandoned() {
+		select {
+		case <-m.done:
+			return
+		case <-time.After(pollInterval):
+		}
+	}
+	_ = s.conn.Close()
+	<-m.done
+	if errors.Is(m.err, net.ErrClosed) { // the sample may be why the node hangs, so this counts as a stall
+		m.err = os.ErrDeadlineExceeded
+	}
 }
 
 // replaySample adds a sample to the replay and to the server's totals, and returns its start by the server's clock.

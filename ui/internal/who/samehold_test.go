@@ -81,7 +81,9 @@ func TestCountsContinueOnTheNextNode(t *testing.T) {
 	check := func(f *followed, failed int, heard time.Duration) {
 		t.Helper()
 		l := Lock{FailedAttempts: f.replayed.FailedAttempts}
-		l.addCounts(f.elsewhere)
+		for _, c := range f.elsewhere {
+			l.addCounts(c)
+		}
 		if l.FailedAttempts != failed || f.heard() != heard {
 			t.Errorf("%d attempts in %v, want %d in %v", l.FailedAttempts, f.heard(), failed, heard)
 		}

@@ -96,6 +96,7 @@ type server struct {
 	next     *sample
 	readings map[string]trace.Reading
 	recent   *Recent // the session's
+	polled   *Polled // likewise
 
 	replay    *trace.Replay
 	incidents trace.IncidentReader
@@ -134,6 +135,9 @@ func (s *server) isContinuous() bool {
 	return s.next != nil && s.Err == nil && s.sampled.Sub(s.tracedSince) >= longestRetryPause
 }
 
+// isAbandoned reports whether the trace is to move to another node, which each timeout on this one would delay.
+func (s *server) isAbandoned() bool { return s.polled.isDownVoter(s.Addr) }
+
 func (s *server) setOffset(d time.Duration) {
 	s.offset = d
 	s.replay.SetOffset(d)
@@ -166,7 +170,7 @@ func monitorError(err error) error {
 // that it cannot read. PTTL does not count as a use of the key.
 func (s *server) expiries(ctx context.Context, keys []string) map[string]trace.Reading {
 	readings := make(map[string]trace.Reading)
-	if len(keys) == 0 {
+	if len(keys) == 0 || s.isAbandoned() {
 		return readings
 	}
 
@@ -218,7 +222,7 @@ func (s *server) expiries(ctx context.Context, keys []string) map[string]trace.R
 // once per second and thousand connections.
 func (s *server) listClients(ctx context.Context) {
 	isRecent := store.Now().Sub(s.clientsAt) < time.Duration(len(s.clients))*time.Millisecond
-	if isRecent || node.Classify(s.ClientsErr) == node.Forbidden {
+	if isRecent || s.isAbandoned() || node.Classify(s.ClientsErr) == node.Forbidden {
 		return
 	}
 	asked := store.Now()

@@ -2,6 +2,7 @@ package who
 
 import (
 	"maps"
+	"math"
 	"strconv"
 	"time"
 
@@ -67,6 +68,7 @@ func (info serverInfo) eventLoopTime() float64 {
 // usage is a server's counters at one time.
 type usage struct {
 	at     time.Time
+	runID  string
 	micros float64 // the server's clock, or 0
 	// cpu and loop are seconds of CPU time and of [serverInfo.eventLoopTime].
 	cpu, loop float64
@@ -82,6 +84,7 @@ func (info serverInfo) usage() usage {
 	user := info.number("used_cpu_user_main_thread", "used_cpu_user")
 	u := usage{
 		at:        time.Now(),
+		runID:     info["run_id"],
 		micros:    info.number("server_time_usec"),
 		cpu:       system + user,
 		loop:      info.eventLoopTime(),
@@ -99,7 +102,11 @@ func (info serverInfo) usage() usage {
 func (u usage) monitorRate() float64 { return 2 * u.inputRate }
 
 // since prefers the server's clock: a link delays replies unevenly, and this process's clock stops during a sleep.
+// The counters of another process, as before a failover, count as too old for any comparison.
 func (u usage) since(before usage) time.Duration {
+	if before.runID != "" && u.runID != before.runID {
+		return math.MaxInt64
+	}
 	if before.micros > 0 && u.micros > before.micros {
 		return time.Duration(u.micros-before.micros) * time.Microsecond
 	}
