@@ -190,6 +190,8 @@ func (d DeploymentFacts) identity(s ServerFacts, one addOne) {
 		case f.Behind:
 			id = evidence.FindingOutOfStep
 			advice = "Use the primary instead, or restore the link."
+		case d.Topology == evidence.Redlock:
+			advice = "If the nodes belong to one cluster, list them in one URL: redis+cluster://HOST1,HOST2."
 		}
 		one(id, High, why+".", advice)
 	}

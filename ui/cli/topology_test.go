@@ -151,3 +151,17 @@ func TestCommandsOnSentinel(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 }
+
+func TestTheSeedsOfAClusterAreInspectedAsThatCluster(t *testing.T) {
+	t.Parallel()
+	s := on(t, labtest.StartCluster(t, 3))
+	wantCode(t, s.run("acquire", "a", "--ttl", "1h"), exit.OK)
+	s.urls = s.lab.URLs()
+	e := s.run("ls", "-o", "json")
+	if e.code != exit.OK || topologyOf(t, e) != "cluster 1" || !strings.Contains(e.out, `"lock:a"`) {
+		t.Errorf("%+v", e)
+	}
+	if e := s.run("acquire", "b"); e.code == exit.OK {
+		t.Errorf("the lock core took one shard for a quorum: %+v", e)
+	}
+}

@@ -39,6 +39,8 @@ type Connection struct {
 	Holds *inspect.HoldLog
 	// databases is nil unless there are nodes.
 	databases *databases
+	// innermost is the inspector of the nodes, inside all that wraps it. It is nil without nodes.
+	innermost *progressInspector
 	// State is what runs remember of the deployment, nil if there is no folder for it.
 	State *agecache.Cache
 	Close func()
@@ -123,7 +125,8 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 		d.config.RenewedBefore = d.ages.RenewedBefore
 	}
 	d.config.ScanProgress = f.noteScanProgress
-	c.Inspector = progressInspector{d.inspect(nodes, c.Holds), f}
+	c.innermost = &progressInspector{d.inspect(nodes, c.Holds), f}
+	c.Inspector = c.innermost
 	return c, nil
 }
 

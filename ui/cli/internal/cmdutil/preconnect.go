@@ -25,7 +25,11 @@ func (f *Factory) Preconnect(nodes []*node.Node, purpose settings.Purpose) error
 // preconnect is [Factory.Preconnect] for a connection to any store.
 func (f *Factory) preconnect(c *Connection) error {
 	f.warnIgnoredProxy()
-	return f.preconnectError(f.runConnectCommands(f.Context, c))
+	if err := f.runConnectCommands(f.Context, c); err != nil {
+		return f.preconnectError(err)
+	}
+	f.joinSeeds(c)
+	return nil
 }
 
 func (f *Factory) runConnectCommands(ctx context.Context, c *Connection) error {
@@ -77,6 +81,7 @@ func (f *Factory) PreconnectInBackground(all Connections) (end func()) {
 		return func() {}
 	}
 
+	f.joinDirectSeeds(all)
 	ctx, cancel := context.WithCancel(f.Context)
 	over := make([]chan struct{}, len(all))
 	failures := make([]error, len(all))

@@ -1,0 +1,117 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// seedReply is what one of several servers says about its cluster.
+type seedReply struct {
+	node *Node
+	err  error
+	// ids and addrs are those of the cluster's servers. They are empty for a server that is in no cluster.
+	ids, addrs []string
+}
+
+// CommonCluster returns the cluster whose seeds the nodes are. It returns nil if they may be independent servers, as
+// those of different clusters are, or if no primary is reachable at its announced address. The first reply of a
+// server that is in no cluster decides, and no reply is awaited for longer than a command's timeout.
+// The caller closes the cluster.
+func CommonCluster(ctx context.Context, nodes []*Node) *Node {
+	cannotBeSeed := func(n *Node) bool {
+		return n.topology != Single || n.borrowed || n.target.network != "tcp" || n.db != nodes[0].db
+	}
+	if len(nodes) < 2 || slices.ContainsFunc(nodes, cannotBeSeed) {
+		return nil
+	}
+	seeds := confirmedSeeds(ctx, nodes)
+	if len(seeds) < 2 {
+		return nil
+	}
+
+	t := seeds[0].target
+	t.topology = Cluster
+	t.addrs = nil
+	for _, n := range nodes {
+		if slices.Contains(seeds, n) {
+			t.addrs = append(t.addrs, n.addr)
+		}
+	}
+	whole := open(t, nodes[0].options)
+	if !whole.reachesAPrimary(ctx) {
+		_ = whole.Close()
+		return nil
+	}
+	return whole
+}
+
+// confirmedSeeds returns the nodes that are known to be in one cluster, or nil if any is known not to be.
+// The first has replied.
+func confirmedSeeds(ctx context.Context, nodes []*Node) (seeds []*Node) {
+	replies := make(chan seedReply, len(nodes))
+	for _, n := range nodes {
+		go func() { replies <- n.querySeed(ctx) }()
+	}
+
+	var first seedReply
+	timeout := time.After(nodes[0].timeout)
+	for range nodes {
+		var r seedReply
+		select {
+		case r = <-replies:
+		case <-timeout:
+			return seeds
+		case <-ctx.Done():
+			return nil
+		}
+		if Classify(r.err).Unanswered() || Classify(r.err) == NotServing {
+			continue
+		}
+		if first.node == nil {
+			first = r
+		}
+		// Clusters in different networks can announce the same addresses, but never the same IDs.
+		if !slices.ContainsFunc(r.ids, func(id string) bool { return slices.Contains(first.ids, id) }) {
+			return nil
+		}
+		seeds = append(seeds, r.node)
+
+		isUnannounced := func(n *Node) bool { return !slices.Contains(r.addrs, n.addr) }
+		if !slices.ContainsFunc(nodes, isUnannounced) { // a seed that hangs need not delay the start
+			return append(seeds, nodes...)
+		}
+	}
+	return seeds
+}
+
+func (n *Node) querySeed(ctx context.Context) seedReply {
+	r := seedReply{node: n}
+	hello, err := n.client.Do(ctx, "hello", 2).Result()
+	if replyFields(hello)["mode"] != "cluster" {
+		r.err = err
+		return r
+	}
+	reply, err := n.client.Do(ctx, "cluster", "slots").Result()
+	r.err = err
+	if slots, err := readSlots(reply, n.informant()); err == nil {
+		r.addrs = slots.servers()
+		r.ids = serverIDs(reply)
+	}
+	return r
+}
+
+// serverIDs returns the node IDs in a reply that [readSlots] has accepted, each once.
+func serverIDs(reply any) (ids []string) {
+	for _, shard := range reply.([]any) {
+		for _, server := range shard.([]any)[2:] {
+			fields := server.([]any)
+			if len(fields) > 2 {
+				ids = append(ids, fmt.Sprint(fields[2]))
+			}
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
