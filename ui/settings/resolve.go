@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"dlock/lockcore/node"
 	"dlock/lockcore/typed"
 	"dlock/ui/option"
 	"dlock/ui/text"
@@ -180,38 +179,6 @@ func (s *Settings) resolveNodes() error {
 			own.from, from.where, from.where)
 	}
 	return nil
-}
-
-// splitAll takes lists of URLs apart. An empty list stays as a URL that is refused, since
-// a node less would change the quorum.
-func splitAll(lists []string) (urls []string) {
-	for _, list := range lists {
-		parts := node.Split(list)
-		if len(parts) == 0 {
-			parts = []string{""}
-		}
-		for _, part := range parts {
-			urls = append(urls, splitAddresses(part)...)
-		}
-	}
-	return urls
-}
-
-// splitAddresses takes host:port,host:port apart. Any other text stays whole: a comma may also be in
-// a password, or between the hosts of one URL.
-func splitAddresses(list string) (addresses []string) {
-	isNoAddress := func(word string) bool {
-		_, err := node.ParseURL(word)
-		return err != nil || strings.Contains(word, "://")
-	}
-	for part := range strings.SplitSeq(list, ",") {
-		words := strings.Fields(part)
-		if len(words) == 0 || slices.ContainsFunc(words, isNoAddress) {
-			return []string{list}
-		}
-		addresses = append(addresses, words...)
-	}
-	return addresses
 }
 
 // resolveTag settles how the environment is called on screen: the profile's

@@ -67,7 +67,7 @@ func (s *Settings) InsecureBy() string {
 	case s.Insecure:
 		return s.From("insecure").String()
 	case s.anyURL(func(u node.URL) bool { return u.Insecure }):
-		return "ssl_cert_reqs=none in " + s.From("node").String()
+		return "skip_verify or ssl_cert_reqs=none in " + s.From("node").String()
 	}
 	return ""
 }
