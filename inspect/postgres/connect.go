@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"net"
 	"net/netip"
@@ -340,6 +341,12 @@ func failure(err error) *evidence.Failure {
 	}
 	if e, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return &evidence.Failure{Text: "TLS: " + e.Err.Error() + "; see --cacert and --sni"}
+	}
+	// pgx checks the name itself only for verify-ca with the system's authorities, which sign for any host.
+	mismatch, isMismatch := errors.AsType[x509.HostnameError](err)
+	if isMismatch {
+		return &evidence.Failure{Text: "TLS: " + mismatch.Error() +
+			"; sslmode=verify-ca accepts another host name only with sslrootcert=FILE"}
 	}
 	if e, ok := errors.AsType[*net.OpError](err); ok {
 		return &evidence.Failure{Text: e.Err.Error()}

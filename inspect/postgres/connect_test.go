@@ -208,6 +208,7 @@ func testParameters(d *database) {
 		{url: plain + "ssl_min_protocol_version=SSLv3", fails: "must specify a range"},
 		{url: plain + "hostaddr=db.invalid", fails: "numeric address"},
 		{url: strings.Replace(named, "db.invalid", "other.invalid", 1), fails: "not other.invalid"},
+		{url: strings.Replace(named, "db.invalid", "other.invalid", 1) + "&sslmode=verify-ca"},
 		{url: named + "&sslcrl=DIR/clean"},
 		{url: named + "&sslcrl=DIR/missing"},
 		{url: named + "&sslcrl=DIR/revoked", fails: "has been revoked"},
@@ -228,6 +229,14 @@ func testParameters(d *database) {
 				d.Errorf("%s: psql differs: %s", c.url, out)
 			}
 		}
+	}
+}
+
+func TestVerifyCAWithoutARootNamesTheRemedy(t *testing.T) {
+	mismatch := x509.HostnameError{Certificate: &x509.Certificate{DNSNames: []string{"db"}}, Host: "other"}
+	text := failure(fmt.Errorf("write failed: %w", mismatch)).Text
+	if !strings.Contains(text, "not other") || !strings.Contains(text, "sslrootcert=FILE") {
+		t.Error(text)
 	}
 }
 
