@@ -56,3 +56,20 @@ func TestTheTimeInAValueOnlyBoundsTheAge(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEstimateWithinTheBoundOfAValueIsTheAge(t *testing.T) {
+	now := time.Unix(1796118050, 0)
+	owner := inspect.Owner{Token: "13977d68ed5711f184b402fc00000001", Since: now.Add(-11 * time.Minute), Holds: true}
+	for estimate, want := range map[time.Duration]string{
+		10 * time.Minute:             "for about 10m00s",
+		11*time.Minute + time.Second: "for about 11m00s",
+		time.Hour:                    "for at most 11m00s",
+	} {
+		l := &inspect.Lock{State: inspect.Held, Library: "redis-py", Owners: []inspect.Owner{owner}}
+		l.EstimatedSince = now.Add(-estimate)
+		piped := string(Voice{}.HeldFor(l, now))
+		if !strings.HasPrefix(string(Held(l, now)), want) || !strings.HasPrefix(piped, "≤11m") {
+			t.Errorf("%v: held %s, piped as %s", estimate, Held(l, now), piped)
+		}
+	}
+}

@@ -19,11 +19,16 @@ type Age struct {
 	ended      bool
 }
 
-// AgeOf returns the age of a lock's present hold. It has no estimate where it has an upper bound.
+// AgeOf returns the age of a lock's present hold. An estimate never exceeds the upper bound.
 func AgeOf(l *inspect.Lock, now time.Time) Age {
 	a := Age{Age: l.Age(now), now: now, splitSince: SplitSince(l), ended: l.State == inspect.Expired}
-	if !a.Earliest.IsZero() {
+	const clockError = 5 * time.Second // the bound is by the client's clock
+	switch {
+	case a.Earliest.IsZero():
+	case a.Estimated.Before(a.Earliest.Add(-clockError)):
 		a.Estimated = time.Time{}
+	case a.Estimated.Before(a.Earliest):
+		a.Estimated = a.Earliest
 	}
 	return a
 }
@@ -91,6 +96,8 @@ func (a Age) HeldFor(f Format) text.Safe {
 func (a Age) Text() text.Safe {
 	since, isUpperBound := a.Shown()
 	switch {
+	case !a.Estimated.IsZero():
+		return "for about " + a.elapsed(a.Estimated) + ", since " + a.clock(a.Estimated) + " (from its TTL)"
 	case isUpperBound:
 		most := a.atMost(since)
 		if a.Latest.IsZero() {
@@ -99,8 +106,6 @@ func (a Age) Text() text.Safe {
 		return "for " + a.elapsed(a.Latest) + " to " + most
 	case since.IsZero():
 		return "for an unknown time"
-	case !a.Estimated.IsZero():
-		return "for about " + a.elapsed(since) + ", since " + a.clock(since) + " (from its TTL)"
 	case a.Exact():
 		return "for " + a.elapsed(since) + ", since " + a.clock(since)
 	}
@@ -124,10 +129,10 @@ func (a Age) Ago() text.Safe {
 	switch {
 	case since.IsZero():
 		return "at an unknown time"
+	case !a.Estimated.IsZero():
+		return "about " + a.elapsed(a.Estimated) + " ago"
 	case isUpperBound:
 		return "at most " + a.atMost(since) + " ago"
-	case !a.Estimated.IsZero():
-		return "about " + a.elapsed(since) + " ago"
 	}
 	return onlyIf(!a.Exact(), "at least ") + a.elapsed(since) + " ago"
 }
