@@ -19,6 +19,7 @@ func (s *Survey) CountInLeaks(omitted []*inspect.Lock) {
 		}
 		if l.Status().Name == inspect.StatusLeaked && k.spans(l.Age(s.At).Since()) {
 			k.size++
+			k.holders.add(l)
 			continue
 		}
 		c := Of(&s.Snapshot, l)
