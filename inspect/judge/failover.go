@@ -1,12 +1,14 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // failoverReport is a node's latest failover, with what happened to its holds.
@@ -15,8 +17,21 @@ type failoverReport struct {
 	// at is when the new primary first replied. Samples from before left are the old primary's.
 	at, left time.Time
 	// Counts of the unexpired holds on the old primary. A non-unique value with a new TTL is unclear.
-	survived, vanished, changed, unclear int
-	keys                                 []string // the first few that did not survive
+	survived, released, vanished, changed, unclear int
+	keys                                           []string // the first few that may have been lost
+}
+
+// noteFailover takes the event of a node that is up again, which may have another primary.
+func (t *History) noteFailover(e *Event) {
+	f := e.Why().Failover
+	if f == nil {
+		return
+	}
+	left := t.lastOutage[e.Node]
+	t.failoverReports[e.Node] = &failoverReport{Failover: *f, at: e.At, left: left}
+	if t.Quorum == 1 && !t.extract { // the clients of a Redlock still reach its other nodes
+		holds.NoteFailover(t.Holds, cmp.Or(t.downSince[e.Node], left, e.At), e.At)
+	}
 }
 
 // trackFailover compares the old primary's last copy of the lock with the new primary's first.
@@ -43,6 +58,9 @@ func (c *Case) trackFailover() {
 			continue
 		case endKind(last.Sample.Expiry(), b.Sample.Asked) == Ended:
 			continue
+		case slices.Contains(c.releasedOn, n):
+			in.released++
+			continue
 		case b.has(tr.holder):
 			in.unclear++
 		case b.Sample.Presence == evidence.Present:
@@ -57,16 +75,20 @@ func (c *Case) trackFailover() {
 }
 
 func (in *failoverReport) holds() string {
-	total := in.survived + in.vanished + in.changed + in.unclear
+	mayBeLost := in.vanished + in.changed + in.unclear
+	total := in.survived + in.released + mayBeLost
 	if total == 0 {
 		return "no running hold was seen on the old primary"
 	}
-	text := fmt.Sprintf("of %d %s seen before, %d survived, %d vanished and %d changed token",
-		total, plural(total, "hold", "holds"), in.survived, in.vanished, in.changed)
+	text := fmt.Sprintf("of %d %s seen before, %d survived", total, plural(total, "hold", "holds"), in.survived)
+	if in.released > 0 {
+		text += fmt.Sprintf(", %d %s probably released", in.released, plural(in.released, "was", "were"))
+	}
+	text += fmt.Sprintf(", %d vanished and %d changed token", in.vanished, in.changed)
 	if in.unclear > 0 {
 		text += fmt.Sprintf("; %d may have been reacquired", in.unclear)
 	}
-	if more := total - in.survived - len(in.keys); more > 0 {
+	if more := mayBeLost - len(in.keys); more > 0 {
 		text += fmt.Sprintf(" (%s)", list(append(slices.Clone(in.keys), fmt.Sprintf("%d more", more))))
 	} else if len(in.keys) > 0 {
 		text += " (" + list(in.keys) + ")"

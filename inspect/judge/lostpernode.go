@@ -68,7 +68,7 @@ func (c *Case) lossBeside(remaining *Ballot, token, thread string) *lostHold {
 	}
 	return &lostHold{
 		token: token, perNode: tokens, unique: true, who: c.holderLabel(t.before),
-		how: t.withLoss(Reason{}).Loss(), at: c.now, expiry: expiry,
+		how: t.withLoss(Reason{}).Loss(), firstSeen: c.now, at: c.now, expiry: expiry,
 	}
 }
 

@@ -12,8 +12,6 @@ type nodeChanges struct {
 	// lostInOutage has the nodes that lost the token in an outage or flush, so that the holder may not have released
 	// the lock. It includes those that came back while the lock's state was unknown.
 	lostInOutage []string
-	// survived is set if a node lacks the token after an outage in which it kept its data.
-	survived bool
 	// released is when the holder's release was seen, if that was before any client held the lock again.
 	released evidence.Moment
 	// late is set if a node that gained the token still lacked it well after the acquisition.
@@ -87,7 +85,9 @@ func (c *Case) noteLostCopy(changes *nodeChanges, n int, before nodeTrack, last 
 	// An unreachable node misses renewals, so its copy may expire long before the lock.
 	outage := last.Received().Before(c.lastOutage[b.Node.Name])
 	survived := outage && c.survivedOn(n, before)
-	changes.survived = changes.survived || survived
+	if survived {
+		c.releasedOn = append(c.releasedOn, n)
+	}
 	dataLost := outage && !survived || c.flushedOn(n)
 	if dataLost && endKind(last.Expiry(), b.Sample.Asked) == Released {
 		changes.lostInOutage = append(changes.lostInOutage, b.Node.Name)

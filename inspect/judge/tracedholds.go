@@ -31,6 +31,8 @@ type TracedHold struct {
 	// Refused counts the attempts of other clients that failed during the hold.
 	Refused                   int
 	FirstRefused, LastRefused time.Time
+
+	spansFailover bool // recordings do not keep it
 }
 
 // TracedWait is the time for which a connection has tried to acquire a lock. Count is a lower bound of its
@@ -60,6 +62,7 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 	case h.Ending == holds.Released && h.Forced:
 		out.Ending = holds.Deleted
 	case h.Ending == holds.Expired:
+		out.spansFailover = h.SpansFailover
 		out.Unreleased = !h.LateRelease.IsZero() || holds.ExpiryIsAlarm(g, h)
 		out.ByDesign = !out.Unreleased && holds.ExpiresByDesign(g, h.Refused.Count > 0)
 	}
@@ -76,7 +79,8 @@ func (l *Lock) expiredWanted(u holds.Usual, now time.Time) bool {
 		return h.Ending == holds.Released || h.Unreleased
 	})
 	return isMeantToBeReleased && slices.ContainsFunc(l.Traced.Holds, func(h TracedHold) bool {
-		return h.Ending == holds.Expired && !h.ByDesign && h.wasTriedUntilEnd() && now.Sub(h.End) < recent
+		isExplained := h.ByDesign || h.spansFailover
+		return h.Ending == holds.Expired && !isExplained && h.wasTriedUntilEnd() && now.Sub(h.End) < recent
 	})
 }
 

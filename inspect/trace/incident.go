@@ -179,7 +179,7 @@ func (l *lock) summarize(h *hold, f Finding) Finding {
 		f.Summary = "A job's lock expired without a release. The job was still queued or running, or its worker crashed."
 		f.Confidence = Suspected
 	case f.basis == byOutcome:
-		f.Summary = fmt.Sprintf("The lock expired without a release. %s overran the TTL or crashed.",
+		f.Summary = fmt.Sprintf("The lock expired without a release. %s overran the TTL, crashed or skipped the release.",
 			h.client.capitalName())
 		f.Confidence = Suspected
 	default:

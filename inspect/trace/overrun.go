@@ -23,7 +23,9 @@ func (l *lock) checkOutcomes(now instant) {
 		case h.state == Lost && next.start < h.until && lossCounts:
 			l.reportLoss(h, &op{at: max(h.noticed, next.start)}, noAction)
 		case h.expiredUnreleased() && h.reported == unreported && next.start-h.ended < max(within, h.ttl()):
-			l.reportOverrun(h, &op{at: now, client: h.client}, noAction, Suspected)
+			if !l.spansFailover(l.observation(h)) {
+				l.reportOverrun(h, &op{at: now, client: h.client}, noAction, Suspected)
+			}
 		}
 	}
 }
@@ -147,7 +149,7 @@ func (f *Finding) describeLateAction(in overrun) {
 
 // ExpirySummary describes an overrun of which only the outcome is known. An unknown address is "".
 func ExpirySummary(holder, next string) string {
-	return fmt.Sprintf("The lock expired without a release, and %s then acquired it. %s overran the TTL or crashed.",
+	return fmt.Sprintf("The lock expired without a release, and %s then acquired it. %s overran the TTL, crashed or skipped the release.",
 		cmp.Or(next, "a client"), cmp.Or(holder, "The earlier holder"))
 }
 

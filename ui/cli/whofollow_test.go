@@ -65,7 +65,7 @@ func TestWhoPrintsAnOverrunWhileItRuns(t *testing.T) {
 					}
 				}
 			})
-			out, errs := &cancelOn{text: "overran the TTL or crashed", cancel: cancel}, new(strings.Builder)
+			out, errs := &cancelOn{text: "overran the TTL", cancel: cancel}, new(strings.Builder)
 			args := append([]string{"who", "lock:report", "--node", server.URL(), "--timeout", "10s", "--for", "1h", "--interval", "200ms"}, c.args...)
 			e := ending{code: Main(ctx, args, nil, strings.NewReader(""), out, errs), out: out.String(), err: errs.String()}
 			wantCode(t, e, c.code)

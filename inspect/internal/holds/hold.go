@@ -33,6 +33,8 @@ type Hold struct {
 	EndInferred bool // no release was seen: the key only vanished before its expiry
 	// LateRelease is when its client tried to release it after End.
 	LateRelease time.Time
+	// SpansFailover says that it expired, and that its release or renewal may have failed in a failover.
+	SpansFailover bool
 
 	// TTL is the one that its client set. That is a lower bound unless New says that the hold began
 	// while the key was watched. Expiry is when the key expires unless it is renewed, and NoTTL says that it does not.

@@ -49,6 +49,8 @@ type Polling struct {
 	// have been read then.
 	Denied time.Duration
 	Gaps   []Gap // of the first maxIncidents locks that had one
+	// Failovers has the first maxOutages changes of primary. A snapshot has only the recent ones.
+	Failovers []inspect.NodeFinding
 }
 
 // Outage is a period without a quorum of nodes, or without polls.
@@ -64,6 +66,25 @@ func (p *Polling) addBlind(from, to time.Time) {
 		p.Outages[n-1].To = to
 	} else if n < maxOutages {
 		p.Outages = append(p.Outages, Outage{from, to})
+	}
+}
+
+// keepFailovers takes those of the last snapshot, whose counts grow as locks are read again. It copies Failovers,
+// which reports share.
+func (p *Polling) keepFailovers() {
+	for _, f := range p.Last.Findings {
+		if f.ID != evidence.FindingFailover {
+			continue
+		}
+		p.Failovers = slices.Clone(p.Failovers)
+		i := slices.IndexFunc(p.Failovers, func(known inspect.NodeFinding) bool {
+			return known.At == f.At && slices.Equal(known.Nodes, f.Nodes)
+		})
+		if i >= 0 {
+			p.Failovers[i] = f
+		} else if len(p.Failovers) < maxOutages {
+			p.Failovers = append(p.Failovers, f)
+		}
 	}
 }
 
@@ -116,6 +137,7 @@ func (p *Polled) Observe(s inspect.Snapshot) {
 		p.polling.Holds += int(n.Holds())
 	}
 	p.polling.Last = s
+	p.polling.keepFailovers()
 
 	events, _ := s.NewEvents(last.EventCount())
 	for _, e := range events {

@@ -196,6 +196,8 @@ type Server struct {
 	Shard, LoneShard bool
 	// Replaced says that other servers have its locks now, as after a failover. Their errors count instead of its own.
 	Replaced bool
+	// FirstSlot identifies a shard, whichever server is its primary. It is zero outside a Cluster.
+	FirstSlot int
 
 	Name, Addr string
 	Samples    int

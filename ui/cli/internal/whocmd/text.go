@@ -36,6 +36,7 @@ func (p printer) summary(globs []string) {
 	if r.planned > 0 {
 		p.Line("%s\n", p.Paint(output.Bold, "Summary"))
 	}
+	p.failovers()
 	p.incidents()
 	p.deletedByOthers()
 	p.neverReleased()
@@ -52,6 +53,17 @@ func (p printer) summary(globs []string) {
 			"Name it, as in dlock who 'job:*', or sample for longer with --for.")
 	case len(r.named) == 0: // standard error has the named ones
 		p.Paragraph(0, "No locks found. If their keys have no word such as lock or mutex, name them: dlock who 'job:*' --from FILE")
+	}
+}
+
+// failovers come before the incidents that they may have caused.
+func (p printer) failovers() {
+	if p.Polling == nil {
+		return
+	}
+	for _, f := range p.Polling.Failovers {
+		p.Paragraph(0, words.Prose(f.Text+" "+f.Advice))
+		p.Line("")
 	}
 }
 

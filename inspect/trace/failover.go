@@ -1,0 +1,57 @@
+package trace
+
+import (
+	"time"
+
+	"dlock/inspect/internal/holds"
+)
+
+// This file keeps the effects of a failover from counting as overruns. Only polling notices a failover, and it may do so
+// after the replay has seen those effects.
+
+const failoverFix = "Check whether work was done twice around the failover." + fencingFix
+
+// spansFailover takes a hold by the server's clock.
+func (l *lock) spansFailover(h Hold) bool {
+	h.Start = h.Start.Add(-l.offset)
+	h.End = h.End.Add(-l.offset)
+	return l.Holds != nil && holds.SpansFailover(l.Holds, l.key, h)
+}
+
+// followsFailover reports whether a time by the server's clock is during a failover, or at most so long after one.
+func (l *lock) followsFailover(at time.Time, within time.Duration) bool {
+	at = at.Add(-l.offset)
+	return l.Holds != nil && holds.FailedOver(l.Holds, at.Add(-within), at)
+}
+
+// withFailover turns an overrun into a loss if its client could not keep the lock through a failover. A lock that
+// expires while its server is available, and is still used after that, remains an overrun.
+func (l *lock) withFailover(f Finding) Finding {
+	switch {
+	case f.ID != IDOverrun:
+		return f
+	case f.basis == byStrayRelease && l.followsFailover(f.Evidence[0].At, strayTime):
+		sender := client{addr: f.Evidence[0].Client}
+		f.Summary = sender.capitalName() + " tried to release a lock that the new primary did not have. " +
+			"It was lost in the failover, or had expired."
+	case f.basis == byCommand && f.Count == 1 && l.followsFailover(f.hold.End, 0):
+		f.Summary += " The expiry came during a failover."
+	default:
+		return f
+	}
+	f.ID = IDLost
+	f.Fix = failoverFix
+	return f
+}
+
+// noteFailedRelease passes on a script that wrote nothing, if it may be the release of a lost hold.
+func (l *lock) noteFailedRelease(o *op) {
+	if l.Holds == nil || !o.script.onlyReleases() || o.matched {
+		return
+	}
+	for _, t := range o.tokens {
+		if t.class >= word {
+			holds.NoteFailedRelease(l.Holds, l.key, t.String(), l.local(o.at))
+		}
+	}
+}
