@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -64,4 +65,17 @@ func (s *Settings) ReleaseAccess() cmdline.Access {
 		access.ReadOnlyBy = ""
 	}
 	return access
+}
+
+// PasteableForNode is [Settings.Pasteable] for a command that uses only the node with this index.
+func (s *Settings) PasteableForNode(i int) []string {
+	one := *s
+	one.Nodes = s.Nodes[i : i+1]
+	one.origins = maps.Clone(s.origins)
+	one.origins["node"] = Origin{FromFlag, "--node"}
+	options := one.Pasteable()
+	if one.foreignNodes() && !s.foreignNodes() { // a profile's login applies to --node only if both are options
+		options = append(options, "--profile", s.profile)
+	}
+	return options
 }

@@ -31,3 +31,16 @@ func TestAPasteableCommandAsksForThePassword(t *testing.T) {
 		}
 	}
 }
+
+func TestACommandForOneNodeKeepsItsLogin(t *testing.T) {
+	config := writeFile(t, "[profile.prod]\nnodes = [\"redis://a:1\", \"rediss://b:2\"]\n")
+	for want, env := range map[string][]string{
+		"--node rediss://b:2 --askpass":      {"DLOCK_CONFIG=none", "DLOCK_NODES=redis://a:1 rediss://:secret@b:2"},
+		"--node rediss://b:2 --profile prod": {"DLOCK_CONFIG=" + config, "DLOCK_PROFILE=prod"},
+	} {
+		got := strings.Join(resolved(t, nil, env, false).PasteableForNode(1), " ")
+		if got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}

@@ -27,8 +27,8 @@ func (c Case) IsOnlyDegraded() bool {
 
 // WorstStatus is the status for scripts, which covers the copies too.
 func (c Case) WorstStatus() inspect.Status {
-	if c.Copies == inspect.CopiesDegraded && !c.Status.Problem() {
-		return c.Copies.Status()
+	if c.Lock.CopyVerdict() == inspect.CopiesDegraded && !c.Status.Problem() {
+		return inspect.CopiesDegraded.Status()
 	}
 	return c.Status
 }

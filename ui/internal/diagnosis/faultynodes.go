@@ -42,14 +42,20 @@ func (s *Survey) unreachableNodes() text.Safe {
 		"Restore "+words.Verb(len(down), "it", "them")+" before you change any client.")
 }
 
-// restartedNodes names those that lack a lock which may be older than their start.
-func (s *Survey) restartedNodes() (sentences text.Safe) {
+// recentStarts has the start times of the nodes that have not been up for long.
+func (s *Survey) recentStarts() map[string]time.Time {
 	started := make(map[string]time.Time)
 	for _, f := range s.Findings {
 		if f.ID == evidence.FindingRestarted {
 			started[f.Nodes[0]] = f.At.Time()
 		}
 	}
+	return started
+}
+
+// restartedNodes names those that lack a lock which may be older than their start.
+func (s *Survey) restartedNodes() (sentences text.Safe) {
+	started := s.recentStarts()
 	for _, n := range s.Target.Nodes {
 		at, isRecent := started[n.Name]
 		if !isRecent {
@@ -57,7 +63,7 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 		}
 		lost := 0
 		for _, l := range s.Locks {
-			if s.wasLostInRestart(l, n.Name, started) {
+			if l.Votes.Agree < l.Votes.Of && wasLostInRestart(l, s.assess(l).Age, n.Name, started) {
 				lost++
 			}
 		}
@@ -70,7 +76,7 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 }
 
 // wasLostInRestart is false if all nodes started together: the holder may then have raced for its votes.
-func (s *Survey) wasLostInRestart(l *inspect.Lock, node string, started map[string]time.Time) bool {
+func wasLostInRestart(l *inspect.Lock, age inspect.Age, node string, started map[string]time.Time) bool {
 	const together = 2 * time.Second // uptimes are in whole seconds
 	lacks := func(c inspect.Copy) bool {
 		return c.Node == node && (c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther)
@@ -84,7 +90,7 @@ func (s *Survey) wasLostInRestart(l *inspect.Lock, node string, started map[stri
 	if l.State != inspect.Held { // it has no age, and may be an attempt on the nodes that have not restarted
 		return l.Status().Problem()
 	}
-	return l.Sure() && !l.Hot() && !s.assess(l).Age.Earliest.After(started[node])
+	return l.Sure() && !l.Hot() && !age.Earliest.After(started[node])
 }
 
 // degradedLocks is "" if the answer is about one lock, and so has its votes.

@@ -30,6 +30,7 @@ func addWithoutN3(s *diagnosistest.Scene, key string, a inspect.Assessment) {
 	a.Copies = inspect.CopiesDegraded
 	a.Status = a.Copies.Status()
 	l := s.Add(key, a)
+	l.Flags = []inspect.Flag{inspect.Degraded}
 	l.Votes = inspect.Votes{Need: 2, Agree: 2, Of: 3}
 	l.Copies = append(l.Copies, l.Copies[0], inspect.Copy{Node: "n3", Answer: inspect.AnswerFree})
 	l.Copies[1].Node = "n2"
@@ -42,6 +43,7 @@ func markStarted(s *diagnosistest.Scene, node string, ago time.Duration) {
 
 func TestADegradedLockIsRankedAndReleasedByItsHold(t *testing.T) {
 	scene := redlockScene()
+	markStarted(scene, "n3", 12*time.Second)
 	wanted := inspect.Demand{Refused: 3, Sight: inspect.SightAll}
 	addWithoutN3(scene, "lock:a-leader", inspect.Assessment{
 		Conclusion: inspect.SeemsLeader, Demand: wanted, Holder: inspect.Liveness{Renewal: inspect.RenewalOnTime},
@@ -80,13 +82,13 @@ func TestFaultyNodesAreNamed(t *testing.T) {
 		"restarted before the hold": {func(s *diagnosistest.Scene) {
 			markStarted(s, "n3", time.Minute)
 			addWithoutN3(s, "lock:a", inspect.Assessment{Age: inspect.Age{Earliest: s.At.Add(-20 * time.Second)}})
-		}, "lock:a is DEGRADED"},
+		}, ""},
 		"all started together": {func(s *diagnosistest.Scene) {
 			for _, n := range s.Target.Nodes {
 				markStarted(s, n.Name, time.Minute)
 			}
 			addWithoutN3(s, "lock:a", inspect.Assessment{})
-		}, "lock:a is DEGRADED"},
+		}, ""},
 	} {
 		scene := redlockScene()
 		c.stage(scene)

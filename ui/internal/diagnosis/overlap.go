@@ -72,8 +72,8 @@ func (c Case) losesHolds() bool {
 }
 
 func (c explainedLock) afterExpiredHold() Step {
-	const check = "Check whether its holder crashed, or its work takes longer than the TTL"
-	const risk = "In the second case, two clients work at once."
+	const check = "Check whether its holder crashed, skipped the release or outlasted the TTL"
+	const risk = "In the last case, two clients work at once."
 	step := c.followGroup(check+". "+risk, "To see how its holds end:", "2m")
 	step.Short = check
 	step.Background = risk

@@ -68,7 +68,7 @@ func TestALockWhoseHoldsExpireIsListedFirst(t *testing.T) {
 
 	named := surveyOf(s, 14*time.Second, asking("stock"))
 	answer := named.writer().Explain(*named.Asked)
-	wantIn(t, string(answer.Sentence)+flat(answer.Steps...), "a hold expired", "longer than the TTL", "dlock who stock", "!dlock release")
+	wantIn(t, string(answer.Sentence)+flat(answer.Steps...), "a hold expired", "skipped the release or outlasted the TTL", "dlock who stock", "!dlock release")
 }
 
 func TestALockThatAnotherClientDeletedIsNeitherHealthyNorAnAlarm(t *testing.T) {

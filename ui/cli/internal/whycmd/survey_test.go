@@ -24,6 +24,9 @@ func TestATraceCountsOnlyIfItCoversEachShard(t *testing.T) {
 		"an independent node":  {other: who.Server{Addr: "b:2", Err: errors.New("busy")}, traced: ranFor},
 	} {
 		c.other.Shard = c.shards
+		if c.shards {
+			c.other.FirstSlot = 8000
+		}
 		o := observer{explain: func(err error) text.Safe { return text.Clean(err.Error()) }}
 		o.take(who.Report{
 			Began: now.Add(-ranFor), Polling: &who.Polling{Last: diagnosistest.New().Snapshot},

@@ -327,13 +327,22 @@ func TestABudgetIsAdvisedOnlyIfItHelps(t *testing.T) {
 }
 
 func TestTracedTimeAddsUpExceptOnShards(t *testing.T) {
-	for isShard, want := range map[bool]time.Duration{false: 14 * time.Second, true: 2 * time.Second} {
-		got := tracedTime([]who.Server{
-			{Shard: isShard, Samples: 2, Heard: 2 * time.Second},
-			{Shard: isShard, Samples: 12, Heard: 12 * time.Second},
-		})
-		if got != want {
-			t.Errorf("shards: %t: traced for %v, want %v", isShard, got, want)
+	traced := func(firstSlot, seconds int) who.Server {
+		return who.Server{FirstSlot: firstSlot, Samples: seconds, Heard: time.Duration(seconds) * time.Second}
+	}
+	for name, c := range map[string]struct {
+		servers []who.Server
+		want    time.Duration
+	}{
+		"a failover":             {[]who.Server{traced(0, 2), traced(0, 12)}, 14 * time.Second},
+		"two shards":             {[]who.Server{traced(0, 2), traced(8000, 12)}, 2 * time.Second},
+		"an untraced shard":      {[]who.Server{traced(0, 2), traced(8000, 0)}, 0},
+		"a shard's failover":     {[]who.Server{traced(0, 2), traced(8000, 15), traced(0, 9)}, 11 * time.Second},
+		"a promotion at the end": {[]who.Server{traced(0, 9), traced(8000, 15), traced(0, 0)}, 9 * time.Second},
+	} {
+		got := tracedTime(c.servers)
+		if got != c.want {
+			t.Errorf("%s: traced for %v, want %v", name, got, c.want)
 		}
 	}
 }

@@ -1,0 +1,38 @@
+package diagnosis
+
+import (
+	"dlock/inspect"
+	"dlock/ui/words"
+)
+
+// PrimaryAlone is for a list of nodes with replicas and only one primary. That is more often copied from an
+// application's settings than meant as a Redlock, and no lock has a quorum on it. The result is zero for other nodes.
+func (s *Survey) PrimaryAlone(w Writer) Gap {
+	var primaries []int
+	hasReplica := false
+	for i, n := range s.Target.Nodes {
+		hasReplica = hasReplica || n.State == inspect.NodeReplica
+		if n.State == inspect.NodeUp {
+			primaries = append(primaries, i)
+		}
+	}
+	isPrimaryWithReplicas := s.Target.Topology == inspect.Redlock && hasReplica && len(primaries) == 1
+	if !isPrimaryWithReplicas || s.NodeOptions == nil {
+		return Gap{}
+	}
+
+	w.Access.Options = s.NodeOptions(primaries[0])
+	commands := w.command("why", s.Globs)
+	if len(s.Keys) > 0 {
+		commands = w.Why(s.Keys[0])
+	}
+	name := words.Name(s.Target.Nodes[primaries[0]].Name)
+	return Gap{
+		What: "the locks of clients that use only the primary, " + name,
+		Step: Step{
+			Advice:   "dlock reads several nodes as one Redlock.",
+			Lead:     "If your clients use only the primary, " + name + ", check its locks with:",
+			Commands: commands,
+		},
+	}
+}
