@@ -21,7 +21,7 @@ func TestALostLockCanBeDismissed(t *testing.T) {
 	s.mustShow("only a lock that is gone")
 	s.load(lostAt(ago(time.Minute)))
 	s.press("j")
-	s.mustShow("payout", "c clear")
+	s.mustShow("payout", "c: clear")
 	s.press("c")
 	s.load(lostAt(ago(time.Minute)))
 	s.mustNotShow("payout")

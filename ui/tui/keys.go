@@ -54,10 +54,13 @@ type binding struct {
 	// Each of the following may be nil.
 
 	// off is why the key does not work now, "" when it does. The help shows the
-	// reason, the key line leaves the key out, and pressing the key says the reason.
+	// reason, the key line dims the key or leaves it out, and pressing the key says the reason.
 	off func(*App) text.Safe
 	// idle reports that the key has nothing to do, so that its hint would be in the way.
 	idle func(*App) bool
+	// stays reports that the key is off or idle only for the selected row. The key line then dims it, since
+	// rows change by themselves, and the other keys must keep their places.
+	stays func(*App) bool
 	// undo is the hint while the next press takes back the last, else "".
 	undo func(*App) text.Safe
 	// inHelp is what the key does while the help is open.
@@ -134,10 +137,16 @@ func (a *App) keyHints() []screen.Hint {
 	const undoWeight = 77 // the way back comes before the ways on
 	var hints []screen.Hint
 	for _, b := range a.keys {
-		if b.hint == "" || !b.worksIn(a.view) || b.whyOff(a) != "" || b.idle != nil && b.idle(a) {
+		if b.hint == "" || !b.worksIn(a.view) {
+			continue
+		}
+		isOff := b.whyOff(a) != "" || b.idle != nil && b.idle(a)
+		stays := b.stays != nil && b.stays(a)
+		if isOff && !stays {
 			continue
 		}
 		h := screen.Hint{Key: keysText(&a.styles.Glyph, b.triggersIn(0)[0]), Word: b.hint, Weight: b.weight}
+		h.Off = isOff
 		if h.Key[0] >= '0' && h.Key[0] <= '9' {
 			h.Key = "[" + h.Key + "]" // "2 nodes" reads as a count
 		}

@@ -3,6 +3,7 @@ package tui
 import (
 	"runtime"
 
+	"dlock/ui/internal/stores"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/demoview"
@@ -100,6 +101,7 @@ func navigationKeys() keyMap {
 			weight: 70,
 			do:     (*App).open,
 			off:    (*App).noDestination,
+			stays:  always,
 		},
 		{
 			name:   "waiting",
@@ -123,10 +125,11 @@ func navigationKeys() keyMap {
 			do:     (*App).askRelease,
 			off:    (*App).noRelease,
 			idle:   (*App).releaseIdle,
+			stays:  allowsRelease,
 		},
 		{name: "events-of-lock", keys: []string{"e", "l"}, in: viewLocks | viewDetail,
 			group: groupViews, label: "events for this lock", hint: "history", weight: 35,
-			do: local((*App).openEvents), off: (*App).noSubject},
+			do: local((*App).openEvents), off: (*App).noSubject, stays: always},
 	}
 }
 
@@ -146,18 +149,17 @@ func actionKeys(recording bool) keyMap {
 			weight: 42,
 			do:     local((*App).toggleMark),
 			off:    (*App).noMark,
+			stays:  always,
 		},
 		{name: "mark-all", keys: []string{"M"}, in: viewLocks, group: groupFind, label: "mark all listed or none", do: (*App).toggleAllMarks},
 		{
-			name:   "dismiss",
-			keys:   []string{"c"},
-			in:     viewLocks,
-			group:  groupFind,
-			label:  "clear a lost lock",
-			hint:   "clear",
-			weight: 64,
-			do:     (*App).dismiss,
-			off:    (*App).noDismissal,
+			name:  "dismiss",
+			keys:  []string{"c"},
+			in:    viewLocks,
+			group: groupFind,
+			label: "clear a lost lock",
+			do:    (*App).dismiss,
+			off:   (*App).noDismissal,
 		},
 		{name: "fold", keys: []string{"v"}, in: viewLocks, group: groupShow, label: "fold or unfold groups", do: (*App).toggleFolding},
 		{
@@ -170,6 +172,7 @@ func actionKeys(recording bool) keyMap {
 			weight: 33,
 			do:     (*App).toggleMute,
 			off:    (*App).noMute,
+			stays:  always,
 			undo:   func(a *App) text.Safe { return fn.OnlyIf(a.selectedIsMuted(), "unmute") },
 		},
 		{name: "command", keys: []string{":"}, group: groupFind, label: "command line", hint: "command", weight: 38,
@@ -219,7 +222,7 @@ func actionKeys(recording bool) keyMap {
 
 		{name: "copy", keys: []string{"y"}, in: allViews &^ viewDemo &^ viewTour &^ viewSlowMotion, group: groupCopy,
 			label: "copy name or address", hint: "copy", weight: 22,
-			do: (*App).copyName, off: (*App).noName},
+			do: (*App).copyName, off: (*App).noName, stays: always},
 		{
 			name:  "copy-redis-cli",
 			keys:  []string{"Y"},
@@ -301,6 +304,7 @@ func liveKeys() keyMap {
 			weight: 63,
 			do:     (*App).askHolder,
 			off:    (*App).noHolderCheck,
+			stays:  (*App).asksHolders,
 		},
 		{name: "all", keys: []string{"a"}, in: viewLocks, group: groupFind, label: "search all keys", do: (*App).toggleSearch, off: (*App).noSearch},
 		{name: "next-db", keys: []string{"b"}, in: viewLocks, group: groupFind, label: "next database", do: (*App).nextDatabase, off: (*App).noDatabases},
@@ -369,6 +373,12 @@ var closeHelp = local(func(a *App) { a.help = nil })
 func shows(v view) func(*App) bool { return func(a *App) bool { return a.view == v } }
 func notLoaded(a *App) text.Safe   { return fn.OnlyIf(!a.loaded, "no data yet") }
 func demoSilent(a *App) text.Safe  { return fn.OnlyIf(!a.demo.Known, "the demo has not responded yet") }
+
+func always(*App) bool { return true }
+
+func allowsRelease(a *App) bool {
+	return a.forbidden() == "" && !stores.Of(a.shown.Target.Store).NoRelease
+}
 
 func cannotSuspend(*App) text.Safe {
 	return fn.OnlyIf(runtime.GOOS == "windows", "suspend is not supported on Windows")

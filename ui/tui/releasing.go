@@ -42,8 +42,9 @@ func (a *App) noRelease() text.Safe {
 func (a *App) releaseIdle() bool {
 	l := a.subject()
 	hasMarks := a.view == viewLocks && a.marks.Len() > 0
-	gone := l != nil && l.State == inspect.Expired && !hasMarks
-	return gone || a.storeRefuses() || words.QuorumLost(a.shown.Target)
+	// A healthy lock is free only between two holds, and the dialog reads it again.
+	isLost := l != nil && l.State == inspect.Expired && l.Status().Problem()
+	return isLost && !hasMarks || a.storeRefuses() || words.QuorumLost(a.shown.Target)
 }
 
 // askRelease opens the dialog for the marked locks, or for the selected lock.

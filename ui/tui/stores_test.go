@@ -111,6 +111,8 @@ func TestWaitsInAStoreAreSummedUp(t *testing.T) {
 			waiters = "with 2 standbys"
 		}
 		s.mustShow(waiters, "heck that billing is")
-		s.mustNotShow("X release")
+		if s.offers("release") {
+			t.Errorf("X is offered:\n%s", s.view())
+		}
 	}
 }

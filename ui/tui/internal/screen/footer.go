@@ -12,6 +12,8 @@ import (
 type Hint struct {
 	Key, Word text.Safe
 	Weight    int
+	// Off dims a key that does not apply at the moment.
+	Off bool
 }
 
 // HintLine draws the key line, the least important hints left out until the rest fits.
@@ -38,7 +40,11 @@ func (sc *Context) HintLine(hints []Hint) string {
 		if i > 0 {
 			l.Add(sc.Plain, draw.Blanks(gap))
 		}
-		l.Add(sc.Key, h.Key).Add(sc.Dim, " "+h.Word)
+		key := sc.Key
+		if h.Off {
+			key = sc.Dim
+		}
+		l.Add(key, h.Key).Add(sc.Dim, " "+h.Word)
 	}
 	return l.String()
 }
@@ -62,7 +68,7 @@ func (sc *Context) CompletionLine(f *draw.TextField, options []string, usage tex
 		if usage != "" {
 			return l.Add(sc.Dim, usage).String()
 		}
-		return sc.HintLine([]Hint{{"enter", "run", 3}, {"esc", "cancel", 4}})
+		return sc.HintLine([]Hint{{Key: "enter", Word: "run", Weight: 3}, {Key: "esc", Word: "cancel", Weight: 4}})
 	}
 	l.Add(sc.Key, "tab").Add(sc.Plain, "  ")
 	for _, o := range options {
