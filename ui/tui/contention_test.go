@@ -147,7 +147,7 @@ func TestSuccessiveTokensHaveDifferentColours(t *testing.T) {
 	t.Parallel()
 	row, lane := rowAndLane(watchContention(t, 120, 36, coloured, false))
 	bars := coloursOf(lane, "━━")
-	if len(bars) < 9 || len(slices.Compact(slices.Clone(bars))) != len(bars) || !slices.Equal(coloursOf(row, "token"), bars[len(bars)-1:]) {
+	if len(bars) < 9 || len(slices.Compact(slices.Clone(bars))) != len(bars) || !slices.Equal(coloursOf(row, "…"), bars[len(bars)-1:]) {
 		t.Errorf("colours %s:\n%q\n%q", bars, row, lane)
 	}
 }

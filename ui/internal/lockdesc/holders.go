@@ -81,7 +81,7 @@ func (h Holders) Piped(f Format) []text.Safe {
 // Cell joins their names.
 func (h Holders) Cell(f Format) text.Safe { return text.Join(h.Names(f), " + ") }
 
-// Label is [Holders.Cell] for a sentence or a wide cell, with a noun before the token of an only holder.
+// Label is [Holders.Cell] for a sentence, with a noun before the token of an only holder.
 func (h Holders) Label(f Format) text.Safe {
 	c := h.First()
 	isPresentHolder := h.Len() == 1 && c.Role == Holder && !c.Last

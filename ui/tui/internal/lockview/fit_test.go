@@ -91,3 +91,10 @@ func TestTheBarGoesBeforeANameIsShortened(t *testing.T) {
 		}
 	}
 }
+
+func TestANarrowTableKeepsThePrefixBeforeItNamesTheNodes(t *testing.T) {
+	s := snapshotAt(0, tuitest.PlainLock("lock:order:10", "hhhhh", time.Minute))
+	s.Target = tuitest.Fresh(5).Target
+	v := new(View)
+	tuitest.LineWith(t, tableLines(v, show(v, s, 80, 24)), "lock:order:10")
+}
