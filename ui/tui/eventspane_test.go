@@ -19,7 +19,7 @@ func TestEventsPane(t *testing.T) {
 		s.Events = append(s.Events, event(0, inspect.HandedOver, "b", "from a"), event(0, inspect.Renewed, "b", ""))
 	}
 	got := eventview.NewestEvents(sceneOf(&s, 120, 36), 42, 5)
-	if len(got) != 5 || !strings.Contains(got[0], "forced") || !strings.Contains(got[2], "handover") {
+	if len(got) != 5 || !strings.Contains(got[0], "forced") || !strings.Contains(got[2], "Routine") || !strings.Contains(got[3], "handover") {
 		t.Fatalf("want the force-release, and then routine events: %q", got)
 	}
 }

@@ -74,7 +74,7 @@ func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
 	}
 	s.mustHaveSize("▸ GROUP", "40 locks")
 	s.press("G")
-	s.mustShow("≥12", "1 of 100 observed holds expired; p50 at most 2.0s")
+	s.mustShow("≥12", "usually   about 1s or less; 1 of 100 holds expired")
 	s.mustNotShow("GROWTH")
 	s.mustNotShow("15m") // no hold was seen from its start, so that is a remaining TTL
 }

@@ -47,7 +47,7 @@ func (b Briefing) findingsKey() text.Safe { return cmp.Or(b.FindingsKey, "4") }
 func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	status := lockdesc.StatusOf(l)
 	d := Describe(b, l)
-	r := Brief{Head: Fact{Label: StatusWord(lockdesc.OnScreen(status)), Text: b.Why(b.Snapshot, l, b.Now)}}
+	r := Brief{Head: Fact{Label: StatusWord(lockdesc.InLiveView(status)), Text: b.Why(b.Snapshot, l, b.Now)}}
 	explained := explain(&r, l, status)
 	r.Do.Label = "action"
 	r.Do.Kind = FactAction
@@ -73,8 +73,13 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	if age := d.Of(FactAge).Short; len(holders) == 1 && age != "" && l.Sure() {
 		holders[0].Text = Join(" ", holders[0].Text, "("+age+")")
 	}
-	if f := nodeFinding(b.Snapshot, evidence.FindingBareQuorum); f != nil && status.Name == inspect.StatusDegraded {
-		r.Facts = []Fact{{Kind: FactNodes, Label: "nodes", Text: Prose(f.Text)}}
+	risk := findingOf(l, evidence.FindingDegraded)
+	ofAllLocks := nodeFinding(b.Snapshot, evidence.FindingBareQuorum)
+	if ofAllLocks != nil {
+		risk = &ofAllLocks.Finding
+	}
+	if risk != nil && status.Name == inspect.StatusDegraded {
+		r.Facts = []Fact{{Kind: FactNodes, Label: "nodes", Text: Prose(risk.Text)}}
 	}
 	r.Facts = slices.Concat(r.Facts, holders, d.All(FactAddress))
 
@@ -94,7 +99,7 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 
 	r.Facts = slices.Concat(r.Facts, shortened(d.All(FactExpiry)), []Fact{hint}, Details(l))
 	if g := b.Snapshot.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 && !findingComparesWithGroup(l) {
-		r.Facts = append(r.Facts, Fact{Label: "group", Text: wording.GroupSummary(g, b.Snapshot.Interval)})
+		r.Facts = append(r.Facts, Fact{Label: "usually", Text: wording.UsualHold(g, b.Snapshot.Interval)})
 	}
 	for _, f := range l.Findings {
 		if f.ID != explained && !evidence.KindOf(f.ID).Is(evidence.Restated) {

@@ -34,5 +34,14 @@ func OnScreen(s inspect.Status) inspect.Status {
 	return s
 }
 
+// InLiveView is [OnScreen] for a screen that refreshes. HOT only compares holds with the refresh interval, and would
+// come and go under a steady load.
+func InLiveView(s inspect.Status) inspect.Status {
+	if s.Name == inspect.StatusHot {
+		s.Name = inspect.StatusHeld
+	}
+	return OnScreen(s)
+}
+
 // StatusCell is the status in capitals, as screens name it.
 func (d Description) StatusCell() text.Safe { return wording.Capitals(OnScreen(d.Status).String()) }

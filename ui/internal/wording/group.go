@@ -1,6 +1,7 @@
 package wording
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -54,6 +55,26 @@ func GroupSummary(g *inspect.Group, interval time.Duration) text.Safe {
 		message += separator + "TTL " + text.Duration(ttl)
 	}
 	return message
+}
+
+// UsualHold follows the word "usually": "about 2s", or "about 2s; 3 of 20 holds expired". It is "" if no hold was
+// timed or has expired. interval is that of the refreshes.
+func UsualHold(g *inspect.Group, interval time.Duration) text.Safe {
+	var usual text.Safe
+	switch {
+	case g.P50 == 0:
+	case g.P50 <= interval/2 && g.P50 < time.Second: // which only a trace measures
+		usual = "about " + text.Latency(g.P50)
+	case g.P50 > interval/2 && g.P50 < interval*5/4: // a hold that one poll has seen may have been far shorter
+		usual = "about " + SteadyBound(max(time.Second, interval)) + " or less"
+	default:
+		usual = "about " + Steady(max(time.Second, g.P50.Round(time.Second)))
+	}
+	if g.Expired == 0 {
+		return usual
+	}
+	expired := text.Count(g.Expired) + " of " + text.Count(g.Holds()) + " holds expired"
+	return cmp.Or(usual, "unknown") + "; " + expired
 }
 
 // GroupTTL is the TTL that a group's clients set. It is zero until a hold was seen from its start to its end:

@@ -21,3 +21,20 @@ func TestTheBoundOfAPolledMedianIncludesOneRefresh(t *testing.T) {
 		}
 	}
 }
+
+func TestUsualHold(t *testing.T) {
+	expiries := inspect.Endings{Released: 17, Expired: 3}
+	for want, g := range map[string]*inspect.Group{
+		"":                                {},
+		"about 40ms":                      {P50: 40 * time.Millisecond},
+		"about 1s or less":                {P50: 1010 * time.Millisecond},
+		"about 2s":                        {P50: 2050 * time.Millisecond},
+		"about 2s; 3 of 20 holds expired": {P50: 2 * time.Second, Endings: expiries},
+		"unknown; 3 of 20 holds expired":  {Endings: expiries},
+	} {
+		got := UsualHold(g, time.Second)
+		if string(got) != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

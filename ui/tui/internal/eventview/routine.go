@@ -12,6 +12,15 @@ import (
 	"dlock/ui/words"
 )
 
+// routineSection follows the notable events in at most h lines. Its title shows why the times begin again.
+func routineSection(sc *screen.Context, w, h int, listed []text.Safe) []string {
+	lines := routineLines(sc, w, h-1, notableTargetAt, listed)
+	if len(lines) == 0 {
+		return nil
+	}
+	return append([]string{sc.Rule(w, "Routine", "")}, lines...)
+}
+
 // routineLines are the latest acquisitions and releases, dimmed, for the lines that notable events leave free.
 func routineLines(sc *screen.Context, w, h, targetAt int, listed []text.Safe) []string {
 	kinds := []inspect.EventKind{inspect.Taken, inspect.HandedOver, inspect.Released, inspect.Ended}

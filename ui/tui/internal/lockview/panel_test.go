@@ -62,3 +62,24 @@ func TestSortedListIsSummarisedUnlessItBeginsWithAProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestThePanelGivesTheRiskOfADegradedLockOnce(t *testing.T) {
+	const risk = "quorum is lost if n1, n2 or n3 fails"
+	for name, flags := range map[string][]inspect.Flag{
+		"healthy hold": {inspect.Degraded},
+		"no TTL":       {inspect.Degraded, inspect.NoExpiry},
+	} {
+		for _, ttl := range []time.Duration{10 * time.Second, time.Hour} {
+			l := tuitest.PlainLock("lock:a", "hhhff", ttl)
+			l.HeldSince = tuitest.Ago(ttl / 10)
+			l.Flags = flags
+			l.Findings = []inspect.Finding{{ID: "degraded", Severity: inspect.Medium, Text: risk}}
+			s := tuitest.Fresh(5, *l)
+			sc := tuitest.ContextOf(&s, 120, 36)
+			panel := strings.Join(panelOf(sc, l).lines(sc, 120, 30), "\n")
+			if strings.Count(panel, risk) != 1 {
+				t.Errorf("%s, %s:\n%s", name, ttl, panel)
+			}
+		}
+	}
+}

@@ -80,7 +80,7 @@ func (k *Styles) problemStyle(s inspect.Status) draw.Style {
 
 // Badge is the style of a status, and its word after its glyph. Only a problem has a background.
 func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
-	s = lockdesc.OnScreen(s)
+	s = lockdesc.InLiveView(s)
 	st := k.Dim
 	glyph := k.Glyph.Gone
 	if s.Problem() {
@@ -103,7 +103,7 @@ func (k *Styles) Badge(s inspect.Status) (draw.Style, text.Safe) {
 	case inspect.StatusLongHeld, inspect.StatusChained, inspect.StatusLeaked:
 		st = k.Plain
 		glyph = k.Glyph.Stuck
-	case inspect.StatusHeld, inspect.StatusHot:
+	case inspect.StatusHeld:
 		st = k.Calm
 		glyph = k.Glyph.Held
 	case inspect.StatusNoLock:
