@@ -49,7 +49,7 @@ func tokenLabel(l *Lock, n int) string {
 }
 
 func (c *Case) splitText() string {
-	return c.disagreementText() + fmt.Sprintf("; none has a quorum (%d of %d nodes), so no client holds it.",
+	return c.disagreementText() + fmt.Sprintf("; none has a quorum (%d of %d nodes).",
 		c.lock.Votes.Need, c.lock.Votes.Of)
 }
 
@@ -361,10 +361,10 @@ func partsAre(meets func(partCount) bool) func(*Case) bool {
 func (c *Case) partsText() string {
 	switch p := c.countParts(); {
 	case p.lost && p.tokens > 1:
-		return fmt.Sprintf("Its %d keys on %s hold %d different tokens, none with a majority, so no client holds it.",
+		return fmt.Sprintf("Its %d keys on %s hold %d different tokens, none with a majority.",
 			p.keys, p.node, p.tokens)
 	case p.lost:
-		return fmt.Sprintf("On %s, only %d of its keys %s left, less than a majority, so no client holds it.",
+		return fmt.Sprintf("On %s, only %d of its keys %s left, less than a majority.",
 			p.node, p.keys, plural(p.keys, "is", "are"))
 	case p.tokens > 1:
 		return fmt.Sprintf("Not all of its %d keys on %s contain the holder's token.", p.keys, p.node)
