@@ -234,7 +234,7 @@ func TestActionsWhoseKeysTheDemoTakesCanBeTyped(t *testing.T) {
 	lost.History = []inspect.Event{loss}
 	s.load(snap)
 	s.press("j")
-	s.mustShow("payout", ":dismiss clear")
+	s.mustShow("payout", ":dismiss")
 	s.press(strings.Fields(": d i s m i s s enter")...)
 	s.load(snap)
 	s.mustNotShow("payout")

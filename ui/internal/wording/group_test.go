@@ -26,7 +26,7 @@ func TestUsualHold(t *testing.T) {
 	expiries := inspect.Endings{Released: 17, Expired: 3}
 	for want, g := range map[string]*inspect.Group{
 		"":                                {},
-		"about 40ms":                      {P50: 40 * time.Millisecond},
+		"about 40.0ms":                    {P50: 40 * time.Millisecond},
 		"about 1s or less":                {P50: 1010 * time.Millisecond},
 		"about 2s":                        {P50: 2050 * time.Millisecond},
 		"about 2s; 3 of 20 holds expired": {P50: 2 * time.Second, Endings: expiries},

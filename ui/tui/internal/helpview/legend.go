@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
@@ -25,14 +26,20 @@ var onlyOnRedis = []inspect.StatusName{
 	inspect.StatusExpiring, inspect.StatusPerhaps, inspect.StatusData, inspect.StatusNoLock,
 }
 
+// hasOwnBadge is false for the statuses that the live view shows as HELD.
+func hasOwnBadge(name inspect.StatusName) bool {
+	return lockdesc.InLiveView(inspect.Status{Name: name}).Name == name
+}
+
 // canOccur reports whether the deployments on the screen can show a status under its own name.
 func canOccur(sc *screen.Context, name inspect.StatusName) bool {
+	if !hasOwnBadge(name) {
+		return false
+	}
 	if !sc.Target().OnRedis() && !sc.Several {
 		return !slices.Contains(onlyOnRedis, name)
 	}
 	switch name {
-	case inspect.StatusExpiring:
-		return false
 	case inspect.StatusDegraded, inspect.StatusSplit, inspect.StatusPartial:
 		// On one server, only a lock of several keys has votes.
 		return hasVotes(sc) || sc.Counts.ByStatus[inspect.Status{Name: name}] > 0

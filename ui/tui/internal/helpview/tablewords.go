@@ -122,7 +122,7 @@ func (v *View) tableHelp(sc *screen.Context, w int) (out []string) {
 func (v *View) matchingStatuses(sc *screen.Context, w int) (out []string) {
 	for _, name := range filter.StatusNames {
 		isNamed := func(f *filter.Term) bool { return f.Contains(string(name)) }
-		if name != inspect.StatusExpiring && v.Filter.Match(isNamed) {
+		if hasOwnBadge(name) && v.Filter.Match(isNamed) {
 			st, badge := sc.Badge(inspect.Status{Name: name})
 			out = append(out, legendRow(sc, w, st, badge, meaning(sc, name)))
 		}
