@@ -18,18 +18,14 @@ import (
 func KeyArgs(c *cobra.Command, args []string) ([]string, error) {
 	dash := c.ArgsLenAtDash()
 	var keys []string
-	seen := make(map[string]bool, len(args))
 	for i, arg := range args {
 		key, err := NameArg("key "+strconv.Itoa(i+1), arg, dash >= 0 && i >= dash)
 		if err != nil {
 			return nil, err
 		}
-		if !seen[key] {
-			seen[key] = true
-			keys = append(keys, key)
-		}
+		keys = append(keys, key)
 	}
-	return keys, nil
+	return Distinct(keys), nil
 }
 
 // MatchArgs reads globs from the command line as KeyArgs does. If there are any,

@@ -6,33 +6,29 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/lockcore"
 	"dlock/ui/text"
 )
 
-// Narrow tables and dlock run show a lock's name without its prefix, so such a name is often
-// given for a key. dlock names the whole key, and never acts on a key that was not given.
-
-// WholeKeys maps each name that is no key to the lock that exists under the prefix and that name.
+// WholeKeys maps each name to the lock that exists under the prefix and that name, for a hint.
 func (f *Factory) WholeKeys(ctx context.Context, in Inspector, s inspect.Snapshot, names []string) map[string]string {
 	if len(names) == 0 || !s.Target.OnRedis() {
 		return nil
 	}
-	prefixes := slices.Compact([]string{lockcore.DefaultPrefix, f.Settings.Prefix()})
+	prefix := f.Settings.Prefix()
 	var keys []string
 	for _, name := range names {
-		for _, prefix := range prefixes {
-			keys = append(keys, prefix+name)
-		}
+		keys = append(keys, KeysFor(prefix, name)[1:]...)
 	}
 	read, _ := in.Get(ctx, keys...) // a failed read costs only the hint
 	locks := LocksByKey(read.Locks)
 	whole := make(map[string]string)
 	for _, name := range names {
-		for _, prefix := range prefixes {
-			if l := locks[prefix+name]; l != nil && l.Companion == nil && IsStored(l) {
-				whole[name] = l.ID.Key
-			}
+		key := ResolveName(prefix, name, func(key string) bool {
+			l := locks[key]
+			return key != name && l != nil && l.Companion == nil && IsStored(l)
+		})
+		if key != name {
+			whole[name] = key
 		}
 	}
 	return whole
@@ -71,6 +67,8 @@ func AllDenied(l inspect.Lock) bool {
 // is the name that was given to dlock run, whose key has a prefix.
 func MissingKeyHint(prefix, key string) string {
 	switch {
+	case WithoutFileMarks(key) != key:
+		return "the key has a byte order mark or a carriage return; save the list as plain UTF-8 with Unix line ends"
 	case strings.Contains(key, `\`):
 		return `in a shell, wrap a quoted key in single quotes: '"…"'`
 	case strings.ContainsAny(key, "*?"):

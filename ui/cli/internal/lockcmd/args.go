@@ -52,3 +52,17 @@ func oneResource(c *cobra.Command, args []string, prefix string) (string, error)
 		return "", exit.Usagef("%s takes one resource", c.CommandPath())
 	}
 }
+
+// heldResource is oneResource for a lock that is already held. It takes the full key too, since the token
+// shows whether that lock was meant.
+func heldResource(c *cobra.Command, args []string, prefix string) (string, error) {
+	if len(args) != 1 || c.ArgsLenAtDash() == 0 {
+		return oneResource(c, args, prefix)
+	}
+	name, err := cmdutil.NameArg("the resource", args[0], false)
+	if err != nil || name == prefix {
+		return oneResource(c, args, prefix)
+	}
+	key := cmdutil.ResolveName(prefix, name, func(key string) bool { return strings.HasPrefix(key, prefix) })
+	return strings.TrimPrefix(key, prefix), nil
+}

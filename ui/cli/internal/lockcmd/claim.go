@@ -32,7 +32,7 @@ func (by *claim) registerToken(c *cobra.Command) {
 // read settles the claim from arguments, flags and environment. The fence of the
 // environment belongs to the token of the environment and to no other.
 func (by *claim) read(c *cobra.Command, args []string, prefix string, env settings.Environment) (err error) {
-	if by.resource, err = oneResource(c, args, prefix); err != nil {
+	if by.resource, err = heldResource(c, args, prefix); err != nil {
 		return err
 	}
 
