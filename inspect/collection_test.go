@@ -209,11 +209,10 @@ func TestOneLockOnSeveralNodes(t *testing.T) {
 	}
 }
 
-// A hash that is no lock of any library, a stream, and a collection that is
+// A list, a stream, and a collection that is
 // far too large are said to be what they are and are not fetched.
 func TestWhatIsNoLock(t *testing.T) {
 	f := newField(t, lab.Process, 1, Config{})
-	f.exec(1, "hset", "lock:hash", "field", "value")
 	f.exec(1, "xadd", "lock:stream", "*", "a", "b")
 	f.exec(1, "rpush", "lock:list", "a")
 	huge := []any{"hset", "lock:huge"}
@@ -227,7 +226,7 @@ func TestWhatIsNoLock(t *testing.T) {
 	}
 	f.exec(1, many...)
 	snap := f.look()
-	for key, kind := range map[string]string{"lock:hash": "hash", "lock:stream": "stream", "lock:list": "list", "lock:huge": "hash", "lock:many": "set"} {
+	for key, kind := range map[string]string{"lock:stream": "stream", "lock:list": "list", "lock:huge": "hash", "lock:many": "set"} {
 		l := lock(t, snap, key)
 		if l.Type != kind || l.Library != dialect.Unknown || !slices.Contains(findingIDs(l), "wrong-type") || len(l.Owners) != 0 {
 			t.Errorf("%s: %s %s %v", key, l.Type, l.Library, findingIDs(l))

@@ -120,11 +120,11 @@ func TestLookSingle(t *testing.T) {
 			t.Errorf("lock:a %+v", l)
 		}
 		l := lock(t, snap, "lock:hash")
-		if l.State != Held || l.Type != "hash" || l.Library != "unknown" || len(l.Owners) != 0 || !slices.Contains(findingIDs(l), "wrong-type") {
+		if l.State != Held || l.Type != "hash" || l.Library != "unknown" || len(l.Owners) != 1 || !slices.Contains(findingIDs(l), "wrong-type") {
 			t.Errorf("lock:hash %+v", l)
 		}
-		if _, err := PlanRelease(l, ""); !errors.As(err, new(ErrCannotRelease)) || !strings.Contains(err.Error(), "hash") {
-			t.Errorf("release of a hash: %v", err)
+		if _, err := PlanRelease(l, ""); !errors.As(err, new(ErrOwnerChanged)) {
+			t.Errorf("release of a hash without its token: %v", err)
 		}
 		l = lock(t, snap, "lock:long")
 		if l.State != Held || l.Type != "string" || l.Copies[0].HasToken || !slices.Contains(findingIDs(l), "wrong-type") {

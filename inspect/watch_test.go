@@ -412,7 +412,7 @@ func TestWatchKeyOfAnotherType(t *testing.T) {
 		w.until("the lock", func(s Snapshot) bool { return len(s.Locks) == 1 })
 		pipe := c.TxPipeline()
 		pipe.Del(ctx, "lock:a")
-		pipe.HSet(ctx, "lock:a", "field", "value")
+		pipe.RPush(ctx, "lock:a", "value")
 		if _, err := pipe.Exec(ctx); err != nil {
 			t.Fatal(err)
 		}

@@ -116,7 +116,7 @@ func Filler(value string) bool {
 // filler and what was made at random. Data has such words too, so they name the holder
 // of a lock but are no sign that a key is a lock.
 func Chosen(token string) string {
-	if _, masked := Masked(token); masked {
+	if _, masked := Masked(token); masked || IsHashToken(token) {
 		return ""
 	}
 	if name := unwrapped(token); readsAsName(name) && !OnlyTime(name) && !scrambled(name) {

@@ -90,6 +90,8 @@ type Raw struct {
 	Picked string
 	// Problem is a clause that says why some entries could not be read, or "".
 	Problem string
+
+	fields []Item // of a hash whose only entry is the whole key; see [UnknownHashPart]
 }
 
 // Name implements [Dialect].
@@ -197,6 +199,8 @@ func (r *Raw) write(e RawEntry) []string {
 	switch {
 	case r.Type == "string":
 		return []string{"SET", e.Value}
+	case r.fields != nil:
+		return writeHash(r.fields)
 	case r.Length == 0:
 		return []string{"RESTORE", "0", e.Value}
 	}

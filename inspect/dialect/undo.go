@@ -27,7 +27,7 @@ var (
 // and change nothing else. A release that is not listed cannot be undone.
 var reversible = []script{
 	deleteScript, deletePublishScript, deleteSignalScript, pythonRedisLockScript,
-	redissonLockScript, redissonRWScript, symfonyScript, removeScript,
+	redissonLockScript, redissonRWScript, symfonyScript, removeScript, removeHashScript, rawRemoveScript,
 }
 
 // Undo is what has to be sent to one node to write a released entry again, where its key
@@ -72,10 +72,7 @@ func rewriteOf(e Entry) (Undo, error) {
 	case "string":
 		u.args = []string{"SET", e.Value}
 	case "hash":
-		u.args = []string{"HSET"}
-		for _, i := range e.Items {
-			u.args = append(u.args, i.Name, i.Value)
-		}
+		u.args = writeHash(e.Items)
 	case "zset":
 		u.args = []string{"ZADD"}
 		for _, i := range e.Items {

@@ -28,8 +28,8 @@ func (unknown) Recognise(e Entry) (Decoded, bool) {
 }
 
 // unknownHolders reads a set or a hash with a lock word in its name whose members all name a
-// process, or all are random tokens. They are shown and not released: only the program's
-// source can tell what else a release has to change.
+// process, or all are random tokens. Except for an [unknownHash] they are shown and not released: only
+// the program's source can tell what else a release has to change.
 func unknownHolders(e Entry) (holders []Holder) {
 	if e.Type != "set" && e.Type != "hash" || !SaysLock(e.Key) {
 		return nil

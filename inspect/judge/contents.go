@@ -14,7 +14,7 @@ const itemsShown = 8
 // contents returns a sentence, with a leading space, that lists the items of a collection in an unknown
 // format: process and job IDs help to find the program that wrote it. It is "" if there is none.
 func (c *Case) contents() string {
-	if c.masks() && !c.isUnconfirmedAndAsked() {
+	if c.masksItems() && !c.isUnconfirmedAndAsked() {
 		return ""
 	}
 	ballots := c.ballots
@@ -48,6 +48,9 @@ func (c *Case) contents() string {
 	return fmt.Sprintf(" The %s on %s contains %s%s.", e.Type, ballots[n].Node.Name, strings.Join(shown, ", "), rest)
 }
 
+// masksItems includes a hash whose token needs no mask only because it is a digest.
+func (c *Case) masksItems() bool { return c.masks() || c.track.valueForm == nameValue }
+
 // isUnconfirmedAndAsked leaves out a key that an exporter has made a lock, whose findings others can read.
 func (c *Case) isUnconfirmedAndAsked() bool {
 	return c.isAssumedLock() && c.track.identity.Is != dialect.Lock
@@ -55,7 +58,7 @@ func (c *Case) isUnconfirmedAndAsked() bool {
 
 // shownItem masks an item of a masked key as a raw read of that key does.
 func (c *Case) shownItem(e dialect.Entry, i dialect.Item) (name, value string) {
-	if !c.masks() {
+	if !c.masksItems() {
 		return dialect.Excerpt(i.Name), dialect.Excerpt(i.Value)
 	}
 	raw := dialect.Raw{Key: c.id.Key, Type: e.Type, Length: int64(len(e.Items))}

@@ -227,15 +227,23 @@ func (c *Case) partialAdvice() string {
 
 // noToken lists the nodes whose value cannot be compared with those of other nodes, and describes the values.
 func (ballots Ballots) noToken() (names []string, what string) {
+	return ballots.describeValues(func(b *Ballot) bool {
+		reply := b.observe().Reply
+		return reply == Separate || reply == Foreign
+	})
+}
+
+// describeValues lists the selected nodes, and says what they store in place of a token.
+func (ballots Ballots) describeValues(selects func(*Ballot) bool) (names []string, what string) {
 	var kinds []string
 	for _, b := range ballots {
 		reply := b.observe().Reply
 		got := b.Sample.Reading
 		switch {
+		case !selects(b):
+			continue
 		case reply == Separate:
 			what = "a token that differs on each node"
-		case reply != Foreign:
-			continue
 		case !b.wrongType():
 			what = "a " + got.Recognised().Kind + " that does not record holders"
 		case got.Type() == "string" && got.Content == evidence.Foreign:
@@ -305,6 +313,9 @@ func (c *Case) unreadableText() string {
 
 // wrongType reports whether the node's value is in no known library's lock format.
 func (b *Ballot) wrongType() bool {
+	if isWholeHash(b.Sample.Reading) {
+		return b.observe().Reply == Stores
+	}
 	return b.observe().Reply == Foreign && (!b.Sample.Reading.Usable() || !b.Sample.Reading.Recognised().KnownForm())
 }
 
@@ -316,7 +327,7 @@ func (c *Case) onlyWrongType() bool {
 }
 
 func (c *Case) wrongTypeText() string {
-	names, what := slices.DeleteFunc(slices.Clone(c.ballots), func(b *Ballot) bool { return !b.wrongType() }).noToken()
+	names, what := c.ballots.describeValues((*Ballot).wrongType)
 	text := fmt.Sprintf("On %s the value is %s, not a lock token.", list(names), what)
 	return text + c.contents()
 }

@@ -70,7 +70,7 @@ func (c *Case) storesOnlyNames() bool {
 		value := b.Sample.Reading.Entry().Value
 		h, _ := b.Sample.Reading.Holder(value)
 		isName := value != "" && c.nameInMasked(value, h.Owner) == value
-		return b.mayStoreKey() && !isName
+		return b.mayStoreKey() && !isName && !isWholeHash(b.Sample.Reading) // that shows only a digest and a name
 	})
 }
 

@@ -125,7 +125,7 @@ func TestOnlyEqualStringsShareAnAction(t *testing.T) {
 }
 
 func TestWhyALockHasNoPlan(t *testing.T) {
-	unknownHash := evidence.Decode(dialect.Entry{Key: plannedKey, Type: "hash", Items: []dialect.Item{{Name: "colour", Value: "red"}}}, dialect.Libraries{})
+	unknownHash := evidence.Decode(dialect.Entry{Key: "door:lock", Type: "hash", Items: []dialect.Item{{Name: "colour", Value: "red"}}}, dialect.Libraries{})
 	described := func(d dialect.Decoded) Copy {
 		release := func(dialect.Entry, dialect.Holder) (string, error) { return "", errors.New("it counts its holders") }
 		return Copy{Answer: AnswerOther, read: evidence.Listed(dialect.Entry{Key: plannedKey}, d, release)}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/internal/timetext"
@@ -78,12 +79,15 @@ func (p *Plan) warnOfRedis(l Lock, o Owner) {
 	if l.MayBeData() {
 		p.warn(WarnMayBeData, "This key may not be a lock: if it is data, the release deletes that data.")
 	}
+	p.warnOfWholeHash()
 	p.warn(WarnHolderContinues, "Releasing does not stop the holder: two clients may run at once.")
 	p.warnOfLibrary(&l)
 	switch n := len(l.Holders()); {
 	case n > 1 && endsWithLastReader(l, o):
 		p.warn(WarnOther,
 			fmt.Sprintf("Only 1 of %d holders is released, but the whole lock is deleted if no other reader has a rwlock_timeout key left.", n))
+	case n > 1 && l.IsUnknownHash(): // its holders can be released together
+		p.warn(WarnOtherToken, fmt.Sprintf(oneOfSeveral, n))
 	case n > 1:
 		p.warn(WarnOther, fmt.Sprintf(oneOfSeveral, n))
 	}
@@ -102,6 +106,26 @@ func (p *Plan) warnOfRedis(l Lock, o Owner) {
 	case p.Weak:
 		p.warn(warnNotUnique, mayReleaseNewerHold)
 	}
+}
+
+// warnOfWholeHash names the fields that are deleted, of which the token shows nothing.
+func (p *Plan) warnOfWholeHash() {
+	read := modelOf(*p.from, p.Token)
+	if !isWholeHash(read) {
+		return
+	}
+	fields := read.Entry().Items
+	raw := dialect.Raw{Key: p.ID.Key, Type: p.Type, Length: int64(len(fields))}
+	var names []string
+	for _, field := range fields[:min(itemsShown, len(fields))] {
+		name, _ := raw.Shown(dialect.RawEntry{Item: field})
+		names = append(names, dialect.LoggedName(name))
+	}
+	if len(fields) > len(names) {
+		names = append(names, fmt.Sprintf("%d more", len(fields)-len(names)))
+	}
+	p.warn(WarnOther, fmt.Sprintf("The whole hash is deleted, with its %s %s.",
+		plural(len(fields), "field", "fields"), strings.Join(names, ", ")))
 }
 
 // warnOfLibrary adds what the holder's library may do after the release.

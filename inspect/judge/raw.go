@@ -1,6 +1,11 @@
 package judge
 
-import "dlock/inspect/dialect"
+import (
+	"slices"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+)
 
 // Raw returns the entries of a copy that was read raw, or nil. They may be secrets; see [dialect.Raw.Shown].
 func (c Copy) Raw() *dialect.Raw { return c.read.Raw() }
@@ -16,3 +21,32 @@ func (p Plan) Raw() *dialect.Raw {
 // Unrecognised reports whether etcd or ZooKeeper has something under the name that matches no lock
 // recipe. Error describes it.
 func (c Copy) Unrecognised() bool { return c.Answer == AnswerDenied && c.foreign }
+
+// UnknownHashPart returns, as one entry, what the release of a token removes from a hash of no known library under the
+// lock prefix. It is nil for any other token. The content may be secret.
+func (l *Lock) UnknownHashPart(token string) *dialect.Raw {
+	for i := range l.Copies {
+		read := l.Copies[i].read
+		if read.Type() != "hash" {
+			continue
+		}
+		h, found := read.Holder(token)
+		if found {
+			return dialect.UnknownHashPart(read.Recognised().Dialect, read.Entry(), h.Token)
+		}
+	}
+	return nil
+}
+
+// IsUnknownHash reports whether some owner has a [Lock.UnknownHashPart].
+func (l *Lock) IsUnknownHash() bool {
+	return slices.ContainsFunc(l.Owners, func(o Owner) bool { return l.UnknownHashPart(o.Token) != nil })
+}
+
+// isWholeHash reports whether a reading's token is only a digest of the hash that is stored.
+func isWholeHash(r *evidence.Reading) bool {
+	return r.Usable() && dialect.IsWholeHash(r.Recognised().Dialect, r.Recognised().Decoded)
+}
+
+// identifiesHold is false for the digest of a hash too. Any write to a field changes that, and data keeps it for years.
+func (h holder) identifiesHold() bool { return !h.tokenUnknown && !dialect.IsHashToken(h.token) }

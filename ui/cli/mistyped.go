@@ -42,10 +42,8 @@ func mistypedOption(c *cobra.Command, err error) string {
 		instead = "use -o jsonl"
 	case name == "json":
 		instead = "this command prints no JSON, but dlock ls -o json and dlock why -o json do"
-	case name == "force" && c.Name() == "release":
-		instead = "dlock release KEY asks and then deletes another client's lock; to skip the question, give its token with --token T"
-	case name == "force":
-		instead = "to free a lock that another client holds, use dlock release KEY"
+	case name == "force", typed == "-f" && c.Name() == "unlock":
+		instead = "to free a lock that another client holds, use dlock release KEY --force"
 	case hasSubcommand(c, name):
 		instead = "use dlock " + name
 	default:

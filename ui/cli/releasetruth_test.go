@@ -28,7 +28,7 @@ func TestNameWithoutItsPrefix(t *testing.T) {
 		key := "lock:" + name
 		s.do([]int{1}, "SET", key, uniqueToken)
 		for _, args := range [][]string{
-			{"get", name}, {"release", name, "--token", uniqueToken}, {"release", name, "--if-no-expiry"},
+			{"get", name}, {"release", name, "--token", "another"}, {"release", name, "--if-no-expiry"},
 			{"release", name, "--dry-run"}, {"release", name, "--owner", "w", "--yes"}, {"release", name, "other", "--if-held-for", "1s", "--yes"},
 		} {
 			e := s.run(args...)

@@ -19,6 +19,13 @@ func MayStoreData(l *inspect.Lock) bool {
 	return l.Type == "string" && l.Confidence != dialect.Certain && dialect.NamedLikeSecret(l.ID.Key)
 }
 
+// MayDeleteData reports whether a person has to check that a key is a lock before its release.
+func MayDeleteData(l *inspect.Lock) bool {
+	// A release saves lock:session:7 too, but only as a precaution.
+	isLockOnSecret := dialect.SaysLock(l.ID.Key) && !dialect.NamesCredential(l.ID.Key)
+	return !l.SureWithoutGlob() || MayStoreData(l) && !isLockOnSecret
+}
+
 func printedToken(l *inspect.Lock, token string) string {
 	_, isMasked := dialect.Masked(token)
 	isEntry := dialect.RawRequestFor(l.ID.Key, token) != nil

@@ -12,10 +12,7 @@ import (
 // mayBeData is the decision of the release that the answer prints. No trace settles it: a client that tries to lock a
 // record's own key sends the same commands, and the release of a similar key says nothing about this value.
 func (c Case) mayBeData() bool {
-	key := c.Lock.ID.Key
-	// A release saves lock:session:7 too, but only as a precaution.
-	isLockOnSecret := dialect.SaysLock(key) && !dialect.NamesCredential(key)
-	return !c.Lock.SureWithoutGlob() || cmdline.MayStoreData(c.Lock) && !isLockOnSecret
+	return cmdline.MayDeleteData(c.Lock)
 }
 
 // dataWarning comes before each release of a key that may be data, and is otherwise "".

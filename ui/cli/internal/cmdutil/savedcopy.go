@@ -75,6 +75,10 @@ func removedBy(l *inspect.Lock, p *inspect.Plan) (*dialect.Raw, dialect.RawEntry
 		entry, _ := raw.Find(p.Token)
 		return raw, entry
 	}
+	hash := l.UnknownHashPart(p.Token)
+	if hash != nil {
+		return hash, hash.Entries[0]
+	}
 	for _, c := range l.Copies {
 		stored, _ := c.Entry()
 		if l.OnRedis() && stored.HasValue && c.Stores(p.Token) {

@@ -6,6 +6,7 @@ import (
 	"dlock/ui/document"
 	"dlock/ui/holder"
 	"dlock/ui/internal/release"
+	"dlock/ui/text"
 	"dlock/ui/words"
 )
 
@@ -24,6 +25,9 @@ type attempt struct {
 	Holder                         holder.Answer
 	AuditErr                       error
 	Servers                        []string
+
+	// Advice is printed after the results, and not logged: its command may have a token.
+	Advice text.Safe
 }
 
 // planned reports whether there is something to send.

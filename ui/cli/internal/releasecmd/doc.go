@@ -5,6 +5,8 @@
 //
 //   - pass.go releases the proven locks first, and takes the rest to another pass.
 //   - attempt.go and limits.go keep a long list small, and refuse one that is too long.
+//   - force.go has the limits of --force, and everytoken.go says when all tokens of a key are meant.
+//   - names.go finds the keys that the arguments mean.
 //   - entry.go releases one entry of a key in an unknown format.
 //   - saved.go saves a key that may be data before it is released.
 package releasecmd

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
@@ -18,12 +19,32 @@ func writeResults(pg *output.Page, attempts []attempt, bulk bool, scripts *scrip
 	for i := range attempts {
 		if a := &attempts[i]; a.Executed && !a.DryRun && a.Plan.Does == "" {
 			sent = append(sent, &a.expanded().Release)
-		} else {
+		} else if a.Executed || !repeatsPrevious(attempts, i) {
 			writeResult(pg, a, bulk, scripts)
 		}
 	}
 	if len(sent) > 0 {
 		writeExecuted(pg, words.Combined(sent), bulk)
+	}
+}
+
+// repeatsPrevious reports whether an attempt is for another token of the same key, with the same result.
+func repeatsPrevious(attempts []attempt, i int) bool {
+	if i == 0 {
+		return false
+	}
+	a := &attempts[i]
+	previous := &attempts[i-1]
+	isSameResult := a.Outcome == previous.Outcome && a.Detail == previous.Detail && a.ExitCode == previous.ExitCode
+	return isSameResult && a.Before.ID == previous.Before.ID
+}
+
+// printAdvice prints the commands that fit the keys which were left alone.
+func printAdvice(f *cmdutil.Factory, attempts []attempt) {
+	for i := range attempts {
+		if attempts[i].Advice != "" && !repeatsPrevious(attempts, i) {
+			f.Warnf("%s", attempts[i].Advice)
+		}
 	}
 }
 
@@ -116,11 +137,14 @@ func countedOutcome(a *attempt) text.Safe {
 	return words.Prose(string(a.Outcome))
 }
 
-// countOutcomes counts the outcomes, in the order of their first occurrence.
-func countOutcomes(attempts []attempt) text.Safe {
+// countOutcomes counts the outcomes, in the order of their first occurrence. With byKey, the tokens of a key count once.
+func countOutcomes(attempts []attempt, byKey bool) text.Safe {
 	var order []text.Safe
 	counts := make(map[text.Safe]int)
 	for i := range attempts {
+		if byKey && repeatsPrevious(attempts, i) {
+			continue
+		}
 		outcome := countedOutcome(&attempts[i])
 		counts[outcome]++
 		if counts[outcome] == 1 {
@@ -135,7 +159,7 @@ func countOutcomes(attempts []attempt) text.Safe {
 
 // writeLeftovers counts the locks that a release may have missed on some node. The total does not
 // show that, since a lock counts as released without the nodes that were not reached.
-func writeLeftovers(pg *output.Page, attempts []attempt) {
+func writeLeftovers(pg *output.Page, attempts []attempt, isForced bool) {
 	locks := 0
 	var nodes []string
 	for i := range attempts {
@@ -143,7 +167,9 @@ func writeLeftovers(pg *output.Page, attempts []attempt) {
 		if a.ExitCode != exit.Incomplete && a.ExitCode != exit.NoNode {
 			continue
 		}
-		locks++
+		if !repeatsPrevious(attempts, i) {
+			locks++
+		}
 		for _, n := range a.Nodes {
 			switch n.Outcome {
 			case inspect.OutNotReached, inspect.OutRefused, inspect.OutCameBack:
@@ -153,8 +179,12 @@ func writeLeftovers(pg *output.Page, attempts []attempt) {
 			}
 		}
 	}
+	var next text.Safe = "run the command again"
+	if isForced {
+		next = "check them, since another --force would release their new holders too"
+	}
 	if len(nodes) > 0 {
-		pg.Line("incomplete: %s may remain on %s; fix the cause and run the command again",
-			words.Plural(locks, "lock", "locks"), words.Listed(nodes))
+		pg.Line("incomplete: %s may remain on %s; fix the cause and %s",
+			words.Plural(locks, "lock", "locks"), words.Listed(nodes), next)
 	}
 }

@@ -23,7 +23,7 @@ func TestLeftoversFollowTheTotal(t *testing.T) {
 	} {
 		var pg output.Page
 		var got strings.Builder
-		writeLeftovers(&pg, attempts)
+		writeLeftovers(&pg, attempts, false)
 		if err := pg.Print(&got); err != nil || got.String() != want {
 			t.Errorf("%q, %v; want %q", &got, err, want)
 		}

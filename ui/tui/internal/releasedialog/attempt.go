@@ -121,10 +121,10 @@ func (t *attempt) onWatched(l *inspect.Lock, mayAsk bool) {
 	}
 }
 
-// choices counts the rows to choose from: the owners, and for a lock that is split one
+// choices counts the rows to choose from: the owners, and for a split lock or an unknown hash one
 // more for all of them.
 func (t *attempt) choices() int {
-	if t.lock.Disputed() && !t.mayBeData() {
+	if t.lock.Disputed() && !t.mayBeData() || t.lock.IsUnknownHash() {
 		return len(t.lock.Owners) + 1
 	}
 	return len(t.lock.Owners)
@@ -134,7 +134,9 @@ func (t *attempt) choices() int {
 func (t *attempt) mayBeData() bool { return t.lock.MayBeData() || t.history.MayBeData() }
 
 // fitsList reports whether the key may be released together with others, for which its use alone is not enough.
-func (t *attempt) fitsList() bool { return t.lock.SureWithoutGlob() && t.history.SureWithoutGlob() }
+func (t *attempt) fitsList() bool {
+	return t.lock.SureWithoutGlob() && t.history.SureWithoutGlob() && !t.lock.IsUnknownHash()
+}
 
 // caution is what has happened to the hold since it was shown, if the user has to decide about it.
 func (t *attempt) caution() text.Safe {
