@@ -17,6 +17,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -24,7 +25,7 @@ import (
 // a server: the first line of a role is the page's, whole, and the others are
 // among those that it says may be added.
 func TestACLIsThatOfThePage(t *testing.T) {
-	roles := complete(t, invocation{args: []string{"doctor", "--acl", ""}})
+	roles := complete(t, harness.Invocation{Args: []string{"doctor", "--acl", ""}})
 	page, err := os.ReadFile("../../docs/reference/acl.md")
 	if err != nil {
 		t.Fatal(err)
@@ -41,10 +42,10 @@ func TestACLIsThatOfThePage(t *testing.T) {
 	}
 	for _, role := range roles {
 		for _, url := range []string{"redis://127.0.0.1:1", "redis+cluster://127.0.0.1:1"} {
-			e := invocation{args: []string{"doctor", "--acl", role, "--node", url}}.run(t)
-			wantCode(t, e, exit.OK)
-			wantSilentStderr(t, e)
-			lines := strings.Split(strings.TrimSuffix(e.out, "\n"), "\n")
+			e := harness.Invocation{Args: []string{"doctor", "--acl", role, "--node", url}}.Run(t)
+			harness.WantCode(t, e, exit.OK)
+			harness.WantSilentStderr(t, e)
+			lines := strings.Split(strings.TrimSuffix(e.Out, "\n"), "\n")
 			known := written["dlock-"+role]
 			if len(known) == 0 || lines[0] != known[0] {
 				t.Errorf("%s: %q is not in the page", role, lines[0])
@@ -61,10 +62,10 @@ func TestACLIsThatOfThePage(t *testing.T) {
 					t.Errorf("%s: %q is not printed", role, line)
 				}
 			}
-			if slots := strings.Contains(e.out, "+cluster|slots"); slots != (strings.Contains(url, "cluster") && role != "sentinel") {
+			if slots := strings.Contains(e.Out, "+cluster|slots"); slots != (strings.Contains(url, "cluster") && role != "sentinel") {
 				t.Errorf("%s, %s: cluster|slots is %v", role, url, slots)
 			}
-			if len(e.readOnly) != 0 {
+			if len(e.ReadOnly) != 0 {
 				t.Errorf("%s: it connected", role)
 			}
 		}
@@ -81,7 +82,7 @@ func TestLeastUsersThatArePrintedReadIdleTimesAndNotifications(t *testing.T) {
 	for _, role := range []string{"look", "who"} {
 		host, port, _ := net.SplitHostPort(n.Addr())
 		create := exec.CommandContext(t.Context(), redisCLI, "-h", host, "-p", port)
-		create.Stdin = strings.NewReader(invocation{args: []string{"doctor", "--acl", role, "--node", url, "--prefix", "jobs[1]:lock:"}}.run(t).out)
+		create.Stdin = strings.NewReader(harness.Invocation{Args: []string{"doctor", "--acl", role, "--node", url, "--prefix", "jobs[1]:lock:"}}.Run(t).Out)
 		if out, err := create.CombinedOutput(); err != nil || strings.Trim(string(out), "OK\n") != "" {
 			t.Fatalf("%s: %s, %v", role, out, err)
 		}

@@ -19,6 +19,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -97,7 +98,7 @@ func newRoleServer(t *testing.T, patterns ...any) *roleServer {
 	t.Cleanup(func() { _ = s.admin.Close() })
 	s.do("acl", "setuser", "dlock-admin", "on", ">PASSWORD", "allkeys", "allchannels", "+@all")
 	for _, role := range []string{"look", "release", "lock", "who"} {
-		for line := range strings.Lines(invocation{args: []string{"doctor", "--acl", role}}.run(t).out) {
+		for line := range strings.Lines(harness.Invocation{Args: []string{"doctor", "--acl", role}}.Run(t).Out) {
 			var words []any
 			for _, word := range strings.Fields(line) {
 				words = append(words, strings.Trim(word, `'"`))
@@ -222,14 +223,14 @@ func TestLeastUserKeepsAFieldWithATTL(t *testing.T) {
 		t.Log("the fields of this server have no expiry:", err)
 		return
 	}
-	site := newSite(t, lab.Embedded, 1)
-	site.urls = []string{strings.Replace(s.url, "//", "//dlock-release:PASSWORD@", 1)}
-	wantCode(t, site.run("release", "lock:a", "--token", holder, "--if-no-expiry", "--yes"), exit.NotThere)
+	site := harness.NewSite(t, lab.Embedded, 1)
+	site.URLs = []string{strings.Replace(s.url, "//", "//dlock-release:PASSWORD@", 1)}
+	harness.WantCode(t, site.Run("release", "lock:a", "--token", holder, "--if-no-expiry", "--yes"), exit.NotThere)
 	s.do("acl", "setuser", "dlock-release", "-hpttl")
-	if e := site.run("release", "lock:a", "--token", holder, "--if-no-expiry", "--dry-run"); !strings.Contains(e.err, "+hpttl") {
+	if e := site.Run("release", "lock:a", "--token", holder, "--if-no-expiry", "--dry-run"); !strings.Contains(e.Err, "+hpttl") {
 		t.Errorf("no warning without HPTTL: %+v", e)
 	}
-	if e := site.run("release", "lock:a", "--token", holder, "--yes"); e.code != exit.OK || strings.Contains(e.err, "HPTTL") {
+	if e := site.Run("release", "lock:a", "--token", holder, "--yes"); e.Code != exit.OK || strings.Contains(e.Err, "HPTTL") {
 		t.Errorf("without a condition: %+v", e)
 	}
 }
@@ -238,7 +239,7 @@ func TestLeastUserIsToldTheDeniedCommand(t *testing.T) {
 	t.Parallel()
 	s := newRoleServer(t, ownPatterns...)
 	checksACL := s.admin.Eval(t.Context(), "return redis.acl_check_cmd and 1 or 0", nil).Val() == int64(1) // since Redis 7.0
-	for _, rule := range strings.Fields(invocation{args: []string{"doctor", "--acl", "release"}}.run(t).out) {
+	for _, rule := range strings.Fields(harness.Invocation{Args: []string{"doctor", "--acl", "release"}}.Run(t).Out) {
 		command, ok := strings.CutPrefix(strings.Trim(rule, `'"`), "+")
 		if !ok || command == "select" || strings.ContainsAny(command, "|@") {
 			continue
@@ -260,13 +261,13 @@ func TestLeastUsersRunTheirCommandsInAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	s := newRoleServer(t)
 	s.do("set", "lock:job", "web-1:4711:5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "ex", 600)
-	site := newSite(t, lab.Embedded, 1)
+	site := harness.NewSite(t, lab.Embedded, 1)
 	for _, c := range [][]string{
 		{"look", "ls"}, {"look", "get", "lock:job"}, {"who", "who", "--force", "--for", "2s"}, {"lock", "acquire", "other"},
 		{"release", "release", "--owner", "web-1:4711", "--yes"},
 	} {
-		site.urls = []string{strings.Replace(s.url, "//", "//dlock-"+c[0]+":PASSWORD@", 1)}
-		if e := site.run(c[1:]...); e.code != exit.OK {
+		site.URLs = []string{strings.Replace(s.url, "//", "//dlock-"+c[0]+":PASSWORD@", 1)}
+		if e := site.Run(c[1:]...); e.Code != exit.OK {
 			t.Errorf("%q: %+v", c, e)
 		}
 	}

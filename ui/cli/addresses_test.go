@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"dlock/demo/lab"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/tui"
 )
@@ -25,15 +26,15 @@ func TestAddressesOpenTheLiveView(t *testing.T) {
 		"top --match job:1234 a:7001": "a:7001",
 	} {
 		var title string
-		e := invocation{
-			args: strings.Fields(line), env: []string{"XDG_STATE_HOME=" + t.TempDir()}, inTTY: true, outTTY: true, width: 80,
-			tui: func(_ context.Context, c tui.Config, _ tui.Source) error {
+		e := harness.Invocation{
+			Args: strings.Fields(line), Env: []string{"XDG_STATE_HOME=" + t.TempDir()}, InTTY: true, OutTTY: true, Width: 80,
+			TUI: func(_ context.Context, c tui.Config, _ tui.Source) error {
 				title = c.Title
 				return nil
 			},
-		}.run(t)
-		if e.code != exit.OK || title != want {
-			t.Errorf("dlock %s: exit code %d, title %q, stderr %q; want %q", line, e.code, title, e.err, want)
+		}.Run(t)
+		if e.Code != exit.OK || title != want {
+			t.Errorf("dlock %s: exit code %d, title %q, stderr %q; want %q", line, e.Code, title, e.Err, want)
 		}
 	}
 }
@@ -49,9 +50,9 @@ func TestAnAddressInThePlaceOfAKeyIsExplained(t *testing.T) {
 		"ls --node redis://a redis://b":       true,
 		"ls -- b:6379 redis://b":              false,
 	} {
-		e := invocation{args: strings.Fields(line), fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
-		if e.code != exit.OK || strings.Contains(e.err, "--node A --node B") != warned || len(e.settings.Nodes) != 1 {
-			t.Errorf("dlock %s: exit code %d, nodes %q, stderr %q", line, e.code, e.settings.Nodes, e.err)
+		e := harness.Invocation{Args: strings.Fields(line), Fake: &harness.FakeInspector{Snapshot: picture(1, nil)}}.Run(t)
+		if e.Code != exit.OK || strings.Contains(e.Err, "--node A --node B") != warned || len(e.Settings.Nodes) != 1 {
+			t.Errorf("dlock %s: exit code %d, nodes %q, stderr %q", line, e.Code, e.Settings.Nodes, e.Err)
 		}
 	}
 }
@@ -73,21 +74,21 @@ func TestDoctorChecksTheServerThatIsNamed(t *testing.T) {
 
 func TestLsOnATerminalSaysThatOtherKeysWereNotRead(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
+	s := harness.NewSite(t, lab.Process, 1)
 	hints := func(isTerminal bool) bool {
 		var out, errs strings.Builder
-		p := newProgram([]string{"XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s"}, strings.NewReader(""), &out, &errs)
+		p := newProgram([]string{"XDG_STATE_HOME=" + s.State, "DLOCK_TIMEOUT=10s"}, strings.NewReader(""), &out, &errs)
 		p.Terminal = func(any) (int, bool) { return 120, isTerminal }
-		if code := p.main(t.Context(), []string{"ls", "--node", s.urls[0]}); code != exit.OK {
+		if code := p.main(t.Context(), []string{"ls", "--node", s.URLs[0]}); code != exit.OK {
 			t.Fatalf("exit code %d: %s", code, errs.String())
 		}
 		return strings.Contains(errs.String(), "outside lock:* not read; --all")
 	}
-	s.do([]int{1}, "SET", "lock:stock", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 600)
+	s.Do([]int{1}, "SET", "lock:stock", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 600)
 	if hints(true) {
 		t.Error("there is a hint without other keys")
 	}
-	s.do([]int{1}, "SET", "order:payment:20261103", "Xk3mPq8ZrT5vWb2nLc9dYf", "EX", 600)
+	s.Do([]int{1}, "SET", "order:payment:20261103", "Xk3mPq8ZrT5vWb2nLc9dYf", "EX", 600)
 	if onTerminal, inPipe := hints(true), hints(false); !onTerminal || inPipe {
 		t.Errorf("hint on a terminal: %t, in a pipe: %t", onTerminal, inPipe)
 	}

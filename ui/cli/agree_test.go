@@ -14,6 +14,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/testdata/agreetest"
 )
 
@@ -23,21 +24,21 @@ func TestAllCommandsAgree(t *testing.T) {
 	for seed := range labtest.QuickSize(1, labtest.Size[uint64](4, 24)) {
 		scene := agreetest.New(seed, fixedNow)
 		file := recordScene(t, scene)
-		run := func(args ...string) string { return invocation{args: args}.run(t).out }
+		run := func(args ...string) string { return harness.Invocation{Args: args}.Run(t).Out }
 		match := func(where, got, pattern string) {
 			t.Helper()
 			if !regexp.MustCompile(pattern).MatchString(got) {
 				t.Errorf("seed %d: %s lacks %s:\n%s", seed, where, pattern, got)
 			}
 		}
-		list := invocation{args: []string{"ls", "--color", "always"}, fake: &fakeInspector{snapshot: scene.Snapshot}}.run(t).out
+		list := harness.Invocation{Args: []string{"ls", "--color", "always"}, Fake: &harness.FakeInspector{Snapshot: scene.Snapshot}}.Run(t).Out
 		rows := strings.Split(strings.TrimSpace(list), "\n")[1:]
 		if len(rows) != len(scene.Wants) {
 			t.Fatalf("seed %d: %d locks:\n%s", seed, len(scene.Wants), list)
 		}
-		terminal := invocation{
-			args: []string{"ls", "--color", "never"}, fake: &fakeInspector{snapshot: scene.Snapshot}, outTTY: true, width: 200,
-		}.run(t).out
+		terminal := harness.Invocation{
+			Args: []string{"ls", "--color", "never"}, Fake: &harness.FakeInspector{Snapshot: scene.Snapshot}, OutTTY: true, Width: 200,
+		}.Run(t).Out
 		recorded := run("ls", "--from", file)
 		for _, want := range scene.Wants {
 			at := slices.IndexFunc(rows, func(row string) bool { return strings.Contains(row, want.Key) })
@@ -59,11 +60,11 @@ func TestAllCommandsAgree(t *testing.T) {
 			if want.Problem {
 				match("ls --from", recorded, `(?im)^\S*`+status+`\S* +`+want.Key)
 			}
-			res := invocation{args: []string{"get", want.Key, "--from", file}}.run(t)
-			got := res.out
+			res := harness.Invocation{Args: []string{"get", want.Key, "--from", file}}.Run(t)
+			got := res.Out
 			if got == "" && strings.Contains(rows[at], "EXPIRED") { // get prints no lock that is gone
 				if want.Problem {
-					match("get", res.err, `no such lock: \S+ \(`+status+": ")
+					match("get", res.Err, `no such lock: \S+ \(`+status+": ")
 				}
 				continue
 			}
@@ -71,10 +72,10 @@ func TestAllCommandsAgree(t *testing.T) {
 			match("get", got, "(holder|token) .*"+holder)
 			match("get", got, "held +for "+want.Age)
 			if want.Age != "" && want.Status != "PERHAPS" {
-				prompt := invocation{
-					args: []string{"release", want.Key, "--audit", "none"}, fake: &fakeInspector{snapshot: scene.Snapshot},
-					inTTY: true, errTTY: true, width: 200, stdin: "no\n",
-				}.run(t).err
+				prompt := harness.Invocation{
+					Args: []string{"release", want.Key, "--audit", "none"}, Fake: &harness.FakeInspector{Snapshot: scene.Snapshot},
+					InTTY: true, ErrTTY: true, Width: 200, Stdin: "no\n",
+				}.Run(t).Err
 				match("release prompt", prompt, want.Key+"  "+onScreen+"  .*"+holder+".* held for "+want.Age)
 			}
 		}
@@ -143,19 +144,19 @@ func checkWatch(t *testing.T, scene agreetest.Scene, match func(where, got, patt
 			s.Events, lines[want.Key] = append(s.Events, e), "^"+l.HeldSince.Format(time.TimeOnly)+`\S* +acquired +`+rest
 		}
 	}
-	res := invocation{args: []string{"watch", "--for", "50ms", "--color", "never"}, fake: watched(s), outTTY: true, width: 300}.run(t)
-	match("watch", res.err, "watching 3 nodes, "+countedLocks(scene)+" found")
+	res := harness.Invocation{Args: []string{"watch", "--for", "50ms", "--color", "never"}, Fake: watched(s), OutTTY: true, Width: 300}.Run(t)
+	match("watch", res.Err, "watching 3 nodes, "+countedLocks(scene)+" found")
 	for _, line := range lines {
-		match("watch", res.out, "(?m)"+line)
+		match("watch", res.Out, "(?m)"+line)
 	}
-	if n := strings.Count(res.out, "\n"); n != len(lines) {
-		t.Errorf("watch has %d lines for %d events:\n%s", n, len(lines), res.out)
+	if n := strings.Count(res.Out, "\n"); n != len(lines) {
+		t.Errorf("watch has %d lines for %d events:\n%s", n, len(lines), res.Out)
 	}
 }
 
 func checkDoctor(t *testing.T, scene agreetest.Scene, match func(where, got, pattern string)) {
 	t.Helper()
-	got := invocation{args: []string{"doctor"}, fake: &fakeInspector{snapshot: scene.Snapshot}}.run(t).out
+	got := harness.Invocation{Args: []string{"doctor"}, Fake: &harness.FakeInspector{Snapshot: scene.Snapshot}}.Run(t).Out
 	match("doctor", got, "checked 3 nodes and "+countedLocks(scene)+"[;:]")
 	for i, n := range scene.Nodes {
 		match("doctor", got, fmt.Sprintf(`(?m)^n%d .* %d  -$`, i+1, n.Agree+n.Differ))

@@ -14,13 +14,14 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/internal/who"
 	"dlock/ui/testdata/agreetest"
 )
 
 // handMadeSite runs each command on a terminal, as the first reader of the locks.
 type handMadeSite struct {
-	*site
+	*harness.Site
 	servers agreetest.Servers
 	clients []*redis.Client
 }
@@ -31,8 +32,8 @@ func TestAllCommandsAgreeOnHandMadeLocks(t *testing.T) {
 	for _, servers := range agreetest.AllServers() {
 		t.Run(servers.Name, func(t *testing.T) {
 			t.Parallel()
-			s := handMadeSite{site: newSite(t, lab.Process, 3), servers: servers}
-			for _, n := range s.lab.Nodes() {
+			s := handMadeSite{Site: harness.NewSite(t, lab.Process, 3), servers: servers}
+			for _, n := range s.Lab.Nodes() {
 				s.clients = append(s.clients, labtest.Client(t, n))
 			}
 			s.checkTables()
@@ -44,16 +45,16 @@ func TestAllCommandsAgreeOnHandMadeLocks(t *testing.T) {
 }
 
 func (s handMadeSite) onTerminal(args ...string) string {
-	s.servers.Write(s.t, s.clients)
-	s.state = s.t.TempDir()
-	var out transcript
-	p := newProgram(append(s.env(), "TERM=xterm", "NO_COLOR=1"), strings.NewReader("no\n"), &out, &out)
+	s.servers.Write(s.T, s.clients)
+	s.State = s.T.TempDir()
+	var out harness.Transcript
+	p := newProgram(append(s.Env(), "TERM=xterm", "NO_COLOR=1"), strings.NewReader("no\n"), &out, &out)
 	p.Terminal = func(any) (int, bool) { return 200, true }
 	deadline := time.Now().Add(labtest.Patience)
 	p.AwaitReport = func(r who.Report) bool {
-		return scanFinished(r) && isRead(&r.Polling.Last) && tracedIfPossible(r) || time.Now().After(deadline)
+		return harness.ScanFinished(r) && isRead(&r.Polling.Last) && harness.TracedIfPossible(r) || time.Now().After(deadline)
 	}
-	p.main(s.t.Context(), args)
+	p.main(s.T.Context(), args)
 	return out.String()
 }
 
@@ -62,26 +63,26 @@ func isRead(s *inspect.Snapshot) bool {
 }
 
 func (s handMadeSite) match(where, got string, patterns ...string) {
-	s.t.Helper()
+	s.T.Helper()
 	for _, pattern := range patterns {
 		if !regexp.MustCompile("(?m)" + pattern).MatchString(got) {
-			s.t.Errorf("%s lacks %s:\n%s", where, pattern, got)
+			s.T.Errorf("%s lacks %s:\n%s", where, pattern, got)
 		}
 	}
 }
 
 func (s handMadeSite) report() string {
-	s.servers.Write(s.t, s.clients)
-	nodes, err := node.OpenAll(s.urls, node.Options{Timeout: labtest.Patience, DialTimeout: labtest.Patience})
+	s.servers.Write(s.T, s.clients)
+	nodes, err := node.OpenAll(s.URLs, node.Options{Timeout: labtest.Patience, DialTimeout: labtest.Patience})
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	defer node.CloseAll(nodes)
-	snapshot, err := inspect.New(nodes, inspect.Config{}).Look(s.t.Context())
+	snapshot, err := inspect.New(nodes, inspect.Config{}).Look(s.T.Context())
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
-	return s.run("replay", recordScene(s.t, agreetest.Scene{Snapshot: snapshot}), "--export", "-").out
+	return s.Run("replay", recordScene(s.T, agreetest.Scene{Snapshot: snapshot}), "--export", "-").Out
 }
 
 func (s handMadeSite) checkTables() {

@@ -10,20 +10,21 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
 func TestExportDeclaresNamedKeysAsLocks(t *testing.T) {
 	e := startExport(t, "billing-run", "payroll:*", `job\[1\]`).stop()
 	want := []string{"billing-run", `job\[1\]`}
-	if !slices.Equal(e.settings.Look.Locks, want) {
-		t.Errorf("the declared locks are %q, want %q", e.settings.Look.Locks, want)
+	if !slices.Equal(e.Settings.Look.Locks, want) {
+		t.Errorf("the declared locks are %q, want %q", e.Settings.Look.Locks, want)
 	}
 }
 
 func TestExportMasksANamedKeyThatMayBeData(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
+	s := harness.NewSite(t, lab.Process, 1)
 	for _, c := range []struct {
 		key, value string
 		shown      bool
@@ -32,8 +33,8 @@ func TestExportMasksANamedKeyThatMayBeData(t *testing.T) {
 		{"db-password", "hunter-2", false},
 		{"lock:cron", "9e384e87-1245-4ec8-aab2-f90743112fb5", true},
 	} {
-		s.do([]int{1}, "SET", c.key, c.value)
-		x := exportWith(t, append(s.env(), "DLOCK_MATCH="+c.key)...)
+		s.Do([]int{1}, "SET", c.key, c.value)
+		x := exportWith(t, append(s.Env(), "DLOCK_MATCH="+c.key)...)
 		x.await(`dlock_locks\{.*state="held"\} 1`)
 		_, body := x.get("/locks")
 		if !strings.Contains(body, c.key) || strings.Contains(body, c.value) != c.shown {
@@ -45,19 +46,19 @@ func TestExportMasksANamedKeyThatMayBeData(t *testing.T) {
 func TestAReleaseFromASavedListNamesTheDatabaseAndWarnsOfData(t *testing.T) {
 	t.Parallel()
 	const value = "9e384e87-1245-4ec8-aab2-f90743112fb5"
-	s := newSite(t, lab.Process, 1)
+	s := harness.NewSite(t, lab.Process, 1)
 	for key, mayBeData := range map[string]bool{"billing:42": true, "vault:lease:token": true, "lock:cron": false} {
-		s.do([]int{1}, "SET", key, value, "EX", 300)
-		s.do([]int{1}, "MOVE", key, 3)
-		saved := asOverdue(s.run("ls", key+"*", "--db", "3", "-o", "json").out)
-		out := s.run("get", key, "--from", writeFile(t, saved)).out
+		s.Do([]int{1}, "SET", key, value, "EX", 300)
+		s.Do([]int{1}, "MOVE", key, 3)
+		saved := asOverdue(s.Run("ls", key+"*", "--db", "3", "-o", "json").Out)
+		out := s.Run("get", key, "--from", harness.WriteFile(t, saved)).Out
 		release := regexp.MustCompile(`release ` + key + ` .*`).FindString(out)
 		warns := strings.Contains(out, "a lock, not data")
 		if release == "" || warns != mayBeData || strings.Contains(release, value) == mayBeData {
 			t.Fatalf("%s:\n%s", key, out)
 		}
-		wantCode(t, s.run(strings.Fields(release)...), exit.OK)
-		wantCode(t, s.run("get", key, "--db", "3"), exit.NotThere)
+		harness.WantCode(t, s.Run(strings.Fields(release)...), exit.OK)
+		harness.WantCode(t, s.Run("get", key, "--db", "3"), exit.NotThere)
 	}
 }
 
@@ -70,9 +71,9 @@ func asOverdue(saved string) string {
 func TestAReleaseFromASavedListSparesTheNextHolder(t *testing.T) {
 	t.Parallel()
 	const key = "lock:cron"
-	s := newSite(t, lab.Process, 1)
+	s := harness.NewSite(t, lab.Process, 1)
 	printedRelease := func(saved string) []string {
-		out := s.run("get", key, "--from", writeFile(t, saved)).out
+		out := s.Run("get", key, "--from", harness.WriteFile(t, saved)).Out
 		return strings.Fields(regexp.MustCompile(`release lock:cron .*`).FindString(out))
 	}
 	for _, c := range []struct {
@@ -84,8 +85,8 @@ func TestAReleaseFromASavedListSparesTheNextHolder(t *testing.T) {
 		{"the same hold", 0, exit.OK, ""},
 		{"another hold with the same value", 3600, exit.NotThere, "1"},
 	} {
-		s.do([]int{1}, "SET", key, "1", "EX", 1800)
-		healthy := s.run("get", key, "-o", "json").out
+		s.Do([]int{1}, "SET", key, "1", "EX", 1800)
+		healthy := s.Run("get", key, "-o", "json").Out
 		if len(printedRelease(healthy)) > 0 {
 			t.Fatal("a healthy lock has a release command")
 		}
@@ -94,11 +95,11 @@ func TestAReleaseFromASavedListSparesTheNextHolder(t *testing.T) {
 			t.Fatalf("an overdue lock has no release command:\n%s", healthy)
 		}
 		if c.nextTTL > 0 {
-			s.do([]int{1}, "SET", key, "1", "EX", c.nextTTL)
+			s.Do([]int{1}, "SET", key, "1", "EX", c.nextTTL)
 		}
-		wantCode(t, s.run(release...), c.code)
-		if s.stored(1, key) != c.left {
-			t.Errorf("%s: the key has %q", c.name, s.stored(1, key))
+		harness.WantCode(t, s.Run(release...), c.code)
+		if s.Stored(1, key) != c.left {
+			t.Errorf("%s: the key has %q", c.name, s.Stored(1, key))
 		}
 	}
 }
@@ -116,15 +117,15 @@ func TestWatchWarnsOfARecordingWithoutLocks(t *testing.T) {
 	} {
 		file := filepath.Join(t.TempDir(), "r")
 		fake := watched(c.first, later(c.second, time.Second))
-		e := invocation{args: []string{"watch", "--for", "50ms", "--record", file}, fake: fake}.run(t)
-		wantCode(t, e, exit.OK)
-		atStart := strings.Count(e.err, "no lock has been recorded so far under 'lock:*'; give a GLOB")
-		atEnd := strings.Count(e.err, "no lock was recorded")
+		e := harness.Invocation{Args: []string{"watch", "--for", "50ms", "--record", file}, Fake: fake}.Run(t)
+		harness.WantCode(t, e, exit.OK)
+		atStart := strings.Count(e.Err, "no lock has been recorded so far under 'lock:*'; give a GLOB")
+		atEnd := strings.Count(e.Err, "no lock was recorded")
 		// The recorder may skip a snapshot that another follows at once.
 		whole := recordRuns(t, []inspect.Snapshot{c.first, later(c.second, time.Second)})
 		inReport := strings.Count(exportReport(t, whole, "", exit.OK), "No lock was recorded")
 		if atStart != c.atStart || atEnd != c.atEnd {
-			t.Errorf("%s: %s", name, e.err)
+			t.Errorf("%s: %s", name, e.Err)
 		}
 		if inReport != c.atEnd {
 			t.Errorf("%s: the report says %d times that it has no lock", name, inReport)

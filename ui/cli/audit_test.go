@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -17,9 +18,9 @@ import (
 // without it nothing is.
 func TestIntentIsRecordedFirst(t *testing.T) {
 	state := t.TempDir()
-	fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{lockOf("lock:a", never, "t")})}
+	fake := &harness.FakeInspector{Snapshot: picture(1, []inspect.Lock{lockOf("lock:a", never, "t")})}
 	var before string
-	fake.execute = func(inspect.Plan) inspect.Result {
+	fake.OnExecute = func(inspect.Plan) inspect.Result {
 		raw, err := os.ReadFile(filepath.Join(state, "dlock", "audit.jsonl"))
 		if err != nil {
 			t.Error(err)
@@ -27,7 +28,7 @@ func TestIntentIsRecordedFirst(t *testing.T) {
 		before = string(raw)
 		return inspect.Result{Outcome: inspect.OutReleased, Freed: true}
 	}
-	invocation{args: []string{"release", "lock:a", "--token", "t"}, env: []string{"XDG_STATE_HOME=" + state}, fake: fake}.run(t)
+	harness.Invocation{Args: []string{"release", "lock:a", "--token", "t"}, Env: []string{"XDG_STATE_HOME=" + state}, Fake: fake}.Run(t)
 	var rec struct{ Outcome, Attempt, Key string }
 	if err := json.Unmarshal([]byte(before), &rec); err != nil || rec.Outcome != "sending" || rec.Attempt == "" || rec.Key != "lock:a" {
 		t.Errorf("%v: %s", err, before)
@@ -42,8 +43,8 @@ func TestRecordAfterATornLine(t *testing.T) {
 	if err := os.WriteFile(file, []byte(clitest.AuditLine+cut), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{lockOf("lock:a", never, "t")})}
-	wantCode(t, invocation{args: []string{"release", "lock:a", "--token", "t", "--audit", file}, fake: fake}.run(t), exit.OK)
+	fake := &harness.FakeInspector{Snapshot: picture(1, []inspect.Lock{lockOf("lock:a", never, "t")})}
+	harness.WantCode(t, harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--audit", file}, Fake: fake}.Run(t), exit.OK)
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -91,11 +92,11 @@ func TestModeOfTheAuditFile(t *testing.T) {
 			if c.named {
 				args = append(args, "--audit", file)
 			}
-			e := invocation{args: args, env: []string{"XDG_STATE_HOME=" + state}, fake: &fakeInspector{snapshot: picture(1, []inspect.Lock{lockOf("lock:a", never, tokenA)})}}.run(t)
-			wantCode(t, e, exit.OK)
+			e := harness.Invocation{Args: args, Env: []string{"XDG_STATE_HOME=" + state}, Fake: &harness.FakeInspector{Snapshot: picture(1, []inspect.Lock{lockOf("lock:a", never, tokenA)})}}.Run(t)
+			harness.WantCode(t, e, exit.OK)
 			info, err := os.Stat(file)
-			if err != nil || info.Mode().Perm() != c.want || !strings.Contains(e.err, c.said) || (e.err == "") != (c.said == "") {
-				t.Errorf("%v %v, stderr %q", info.Mode(), err, e.err)
+			if err != nil || info.Mode().Perm() != c.want || !strings.Contains(e.Err, c.said) || (e.Err == "") != (c.said == "") {
+				t.Errorf("%v %v, stderr %q", info.Mode(), err, e.Err)
 			}
 			if raw, _ := os.ReadFile(file); strings.Count(string(raw), "\n") != 3 {
 				t.Errorf("the file was not appended to: %s", raw)
@@ -123,11 +124,11 @@ func TestAuditFileThatIsNone(t *testing.T) {
 		names = append(names, read)
 	}
 	for _, name := range names {
-		fake := &fakeInspector{}
-		e := invocation{args: []string{"release", "lock:a", "--token", "t", "--audit", name}, fake: fake}.run(t)
-		wantCode(t, e, exit.Failure)
-		wantSentence(t, e, "nothing was released", "not a file", "--audit none")
-		if len(fake.executed) != 0 || len(e.readOnly) != 0 {
+		fake := &harness.FakeInspector{}
+		e := harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--audit", name}, Fake: fake}.Run(t)
+		harness.WantCode(t, e, exit.Failure)
+		harness.WantSentence(t, e, "nothing was released", "not a file", "--audit none")
+		if len(fake.Executed) != 0 || len(e.ReadOnly) != 0 {
 			t.Errorf("%s: it went to the nodes", name)
 		}
 	}

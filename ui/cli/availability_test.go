@@ -5,71 +5,42 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
-// wantOnEitherStream checks both streams for phrases, whatever their line breaks. A phrase that
-// begins with ! must not be there.
-func wantOnEitherStream(t *testing.T, e ending, phrases ...string) {
-	t.Helper()
-	message := strings.Join(strings.Fields(e.out+" "+e.err), " ")
-	for _, phrase := range phrases {
-		if phrase, not := strings.CutPrefix(phrase, "!"); strings.Contains(message, phrase) == not {
-			t.Errorf("%q is said: %v\n%s%s", phrase, not, e.out, e.err)
-		}
-	}
-}
-
-// transcript is output that a test reads while the program writes it.
-type transcript struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (b *transcript) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *transcript) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
-}
-
 // watchUntil records a watch until it has printed a phrase, and returns the report of
 // the recording. started is called once the first snapshot has been recorded.
-func (s *site) watchUntil(phrase string, started func()) (watch, report ending) {
-	s.t.Helper()
-	file := filepath.Join(s.t.TempDir(), "watch.rec")
-	ctx, stop := context.WithCancel(s.t.Context())
-	var out transcript
+func watchUntil(s *harness.Site, phrase string, started func()) (watch, report harness.Result) {
+	s.T.Helper()
+	file := filepath.Join(s.T.TempDir(), "watch.rec")
+	ctx, stop := context.WithCancel(s.T.Context())
+	var out harness.Transcript
 	done := make(chan struct{})
 	defer func() { stop(); <-done }()
 	go func() {
 		defer close(done)
-		env := []string{"DLOCK_NODES=" + strings.Join(s.urls, " "), "DLOCK_TIMEOUT=10s"}
+		env := []string{"DLOCK_NODES=" + strings.Join(s.URLs, " "), "DLOCK_TIMEOUT=10s"}
 		Main(ctx, []string{"watch", "--interval", "100ms", "--record", file}, env, strings.NewReader(""), &out, &out)
 	}()
-	labtest.Eventually(s.t, "the first snapshot", func() bool { return s.run("ls", "--from", file).code == exit.OK })
+	labtest.Eventually(s.T, "the first snapshot", func() bool { return s.Run("ls", "--from", file).Code == exit.OK })
 	started()
-	labtest.Eventually(s.t, phrase, func() bool { return strings.Contains(out.String(), phrase) })
+	labtest.Eventually(s.T, phrase, func() bool { return strings.Contains(out.String(), phrase) })
 	stop()
 	<-done
-	return ending{out: out.String()}, s.run("replay", file, "--export", "-")
+	return harness.Result{Out: out.String()}, s.Run("replay", file, "--export", "-")
 }
 
 func TestLocksOnABareQuorum(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 5)
-	s.do(all, "EVAL", "for i = 1, 26 do redis.call('SET', 'lock:job:'..i, string.format('7f9c24e5-1f1f-4c3a-9f0e-%012d', i), 'EX', 600) end return 1", 0)
-	for _, n := range []*lab.Node{s.lab.Nodes()[1], s.lab.Nodes()[4]} {
+	s := harness.NewSite(t, lab.Process, 5)
+	s.Do(harness.AllFive, "EVAL",
+		"for i = 1, 26 do redis.call('SET', 'lock:job:'..i, string.format('7f9c24e5-1f1f-4c3a-9f0e-%012d', i), 'EX', 600) end return 1", 0)
+	for _, n := range []*lab.Node{s.Lab.Nodes()[1], s.Lab.Nodes()[4]} {
 		if err := n.Kill(); err != nil {
 			t.Fatal(err)
 		}
@@ -78,42 +49,42 @@ func TestLocksOnABareQuorum(t *testing.T) {
 		}
 	}
 	const margin = "26 locks lose quorum if n1, n3 or n4 fails"
-	wantOnEitherStream(t, s.run("ls"), margin)
-	wantOnEitherStream(t, s.run("doctor"), margin, "!next renewal")
-	wantOnEitherStream(t, s.run("get", "lock:job:7"), "quorum is lost if n1, n3 or n4 fails", "might not recreate lost keys")
-	_, report := s.watchUntil(margin, func() {})
-	wantOnEitherStream(t, report, margin)
-	exportNodes(t, s.urls...).await(`dlock_findings{about="node",id="bare-quorum",severity="medium"} 1`)
+	harness.WantOnEitherStream(t, s.Run("ls"), margin)
+	harness.WantOnEitherStream(t, s.Run("doctor"), margin, "!next renewal")
+	harness.WantOnEitherStream(t, s.Run("get", "lock:job:7"), "quorum is lost if n1, n3 or n4 fails", "might not recreate lost keys")
+	_, report := watchUntil(s, margin, func() {})
+	harness.WantOnEitherStream(t, report, margin)
+	exportNodes(t, s.URLs...).await(`dlock_findings{about="node",id="bare-quorum",severity="medium"} 1`)
 }
 
 func TestANodeThatCannotBeReadIsNotDown(t *testing.T) {
 	t.Parallel()
-	for cause, spoil := range map[string]func(*site){
-		"NOPERM": func(s *site) { s.do([]int{1}, "ACL", "SETUSER", "viewer", "-scan") },
-		"WRONGPASS": func(s *site) {
-			s.do([]int{1}, "ACL", "SETUSER", "viewer", "resetpass", ">changed")
-			s.do([]int{1}, "CLIENT", "KILL", "USER", "viewer")
+	for cause, spoil := range map[string]func(*harness.Site){
+		"NOPERM": func(s *harness.Site) { s.Do([]int{1}, "ACL", "SETUSER", "viewer", "-scan") },
+		"WRONGPASS": func(s *harness.Site) {
+			s.Do([]int{1}, "ACL", "SETUSER", "viewer", "resetpass", ">changed")
+			s.Do([]int{1}, "CLIENT", "KILL", "USER", "viewer")
 		},
-		"BUSY": func(s *site) {
-			s.do([]int{1}, "CONFIG", "SET", "lua-time-limit", 1)
-			go labtest.Client(s.t, s.lab.Nodes()[0]).Eval(s.t.Context(), "while true do end", nil)
+		"BUSY": func(s *harness.Site) {
+			s.Do([]int{1}, "CONFIG", "SET", "lua-time-limit", 1)
+			go labtest.Client(s.T, s.Lab.Nodes()[0]).Eval(s.T.Context(), "while true do end", nil)
 		},
 	} {
 		t.Run(cause, func(t *testing.T) {
 			t.Parallel()
-			s := newSite(t, lab.Process, 1)
-			s.do([]int{1}, "ACL", "SETUSER", "viewer", "on", ">look-only", "~*", "+@all")
-			s.do([]int{1}, "SET", "lock:a", "token-a", "EX", 600)
-			s.urls = []string{strings.Replace(s.urls[0], "redis://", "redis://viewer:look-only@", 1)}
-			watch, report := s.watchUntil("dlock cannot read this node", func() { spoil(s) })
-			wantOnEitherStream(t, watch, cause)
-			wantOnEitherStream(t, report, "dlock could not read n1", cause, "!was unreachable", "!could be acquired")
+			s := harness.NewSite(t, lab.Process, 1)
+			s.Do([]int{1}, "ACL", "SETUSER", "viewer", "on", ">look-only", "~*", "+@all")
+			s.Do([]int{1}, "SET", "lock:a", "token-a", "EX", 600)
+			s.URLs = []string{strings.Replace(s.URLs[0], "redis://", "redis://viewer:look-only@", 1)}
+			watch, report := watchUntil(s, "dlock cannot read this node", func() { spoil(s) })
+			harness.WantOnEitherStream(t, watch, cause)
+			harness.WantOnEitherStream(t, report, "dlock could not read n1", cause, "!was unreachable", "!could be acquired")
 			for _, command := range []string{"ls", "doctor"} {
-				e := s.run(command)
-				wantCode(t, e, exit.Refused)
-				wantOnEitherStream(t, e, "cannot read this node", cause, "!no node reachable", "!no lock can", "!unable to acquire")
+				e := s.Run(command)
+				harness.WantCode(t, e, exit.Refused)
+				harness.WantOnEitherStream(t, e, "cannot read this node", cause, "!no node reachable", "!no lock can", "!unable to acquire")
 			}
-			x := exportNodes(t, s.urls...)
+			x := exportNodes(t, s.URLs...)
 			x.await("dlock_nodes_unreadable 1")
 			x.await("dlock_no_quorum_seconds_total 0")
 		})
@@ -122,43 +93,43 @@ func TestANodeThatCannotBeReadIsNotDown(t *testing.T) {
 
 func TestAFullServerGrantsNoLock(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
+	s := harness.NewSite(t, lab.Process, 1)
 	for _, key := range []string{"lock:a", "lock:b"} {
-		s.do([]int{1}, "SET", key, "token-a", "EX", 600)
+		s.Do([]int{1}, "SET", key, "token-a", "EX", 600)
 	}
-	s.do([]int{1}, "CONFIG", "SET", "maxmemory-policy", "noeviction")
-	s.do([]int{1}, "CONFIG", "SET", "maxmemory", 1<<30)
-	wantOnEitherStream(t, s.run("ls"), "!no new lock")
-	s.do([]int{1}, "CONFIG", "SET", "maxmemory", 1)
+	s.Do([]int{1}, "CONFIG", "SET", "maxmemory-policy", "noeviction")
+	s.Do([]int{1}, "CONFIG", "SET", "maxmemory", 1<<30)
+	harness.WantOnEitherStream(t, s.Run("ls"), "!no new lock")
+	s.Do([]int{1}, "CONFIG", "SET", "maxmemory", 1)
 	const banner = "no new lock can be acquired: maxmemory reached on n1"
-	wantOnEitherStream(t, s.run("ls"), banner)
-	wantOnEitherStream(t, s.run("get", "lock:a"), banner)
-	_, report := s.watchUntil(banner, func() {})
-	wantOnEitherStream(t, report, "no lock can be acquired there")
-	e := s.run("release", "lock:a", "--token", "token-a")
-	wantCode(t, e, exit.OK)
-	wantOnEitherStream(t, e, "The lock is free, but "+banner, "!The lock is free.")
+	harness.WantOnEitherStream(t, s.Run("ls"), banner)
+	harness.WantOnEitherStream(t, s.Run("get", "lock:a"), banner)
+	_, report := watchUntil(s, banner, func() {})
+	harness.WantOnEitherStream(t, report, "no lock can be acquired there")
+	e := s.Run("release", "lock:a", "--token", "token-a")
+	harness.WantCode(t, e, exit.OK)
+	harness.WantOnEitherStream(t, e, "The lock is free, but "+banner, "!The lock is free.")
 }
 
 func TestDoctorPromisesAQuarantineOnlyAmongSeveralNodes(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 3, "--save", "", "--appendonly", "no")
-	wantOnEitherStream(t, s.run("doctor"), "If all clients use dlock")
-	s.urls = s.urls[:1]
-	wantOnEitherStream(t, s.run("doctor"), "no-persistence", "grants locks again immediately", "!If all clients use dlock")
+	s := harness.NewSite(t, lab.Process, 3, "--save", "", "--appendonly", "no")
+	harness.WantOnEitherStream(t, s.Run("doctor"), "If all clients use dlock")
+	s.URLs = s.URLs[:1]
+	harness.WantOnEitherStream(t, s.Run("doctor"), "no-persistence", "grants locks again immediately", "!If all clients use dlock")
 }
 
 func TestSuggestedCommandsGoToTheSameNodes(t *testing.T) {
 	t.Parallel()
 	addr := labtest.FreeAddr(t)
 	url := "redis://" + addr
-	ls := func(args ...string) ending { // only a terminal gets a suggestion
-		fake := &fakeInspector{snapshot: picture(1, nil)}
-		return invocation{args: append([]string{"ls"}, args...), env: []string{"DLOCK_NODES=" + url}, outTTY: true, fake: fake}.run(t)
+	ls := func(args ...string) harness.Result { // only a terminal gets a suggestion
+		fake := &harness.FakeInspector{Snapshot: picture(1, nil)}
+		return harness.Invocation{Args: append([]string{"ls"}, args...), Env: []string{"DLOCK_NODES=" + url}, OutTTY: true, Fake: fake}.Run(t)
 	}
-	wantOnEitherStream(t, ls("--node", url), "dlock ls --node "+url)
-	wantOnEitherStream(t, ls("--node", "redis://oncall:s3cr3t-word@"+addr), "--node 'redis://oncall:[hidden]@"+addr+"'", "!s3cr3t")
-	wantOnEitherStream(t, ls(), "dlock ls --all", "!--node") // the environment still names them
+	harness.WantOnEitherStream(t, ls("--node", url), "dlock ls --node "+url)
+	harness.WantOnEitherStream(t, ls("--node", "redis://oncall:s3cr3t-word@"+addr), "--node 'redis://oncall:[hidden]@"+addr+"'", "!s3cr3t")
+	harness.WantOnEitherStream(t, ls(), "dlock ls --all", "!--node") // the environment still names them
 
 	for message, reminds := range map[string]bool{
 		"n1 is full (see dlock doctor)":         true,

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -58,24 +59,24 @@ func TestReleaseOfAnOwner(t *testing.T) {
 		{"declined", []string{"--owner", "1@worker-8a"}, workerPicture(), "y\n", true, nil, exit.NotThere, "", "nothing was released"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			fake := &fakeInspector{snapshot: c.snap}
-			e := invocation{args: append([]string{"release", "--audit", "none", "--color", "never"}, c.args...), fake: fake, stdin: c.stdin, inTTY: c.tty, errTTY: c.tty}.run(t)
-			wantCode(t, e, c.code)
+			fake := &harness.FakeInspector{Snapshot: c.snap}
+			e := harness.Invocation{Args: append([]string{"release", "--audit", "none", "--color", "never"}, c.args...), Fake: fake, Stdin: c.stdin, InTTY: c.tty, ErrTTY: c.tty}.Run(t)
+			harness.WantCode(t, e, c.code)
 			var sent []string
-			for _, p := range fake.executed {
+			for _, p := range fake.Executed {
 				sent = append(sent, p.ID.Key+" "+p.Token)
 			}
 			slices.Sort(sent)
 			if !slices.Equal(sent, c.sent) {
 				t.Errorf("sent %q, want %q", sent, c.sent)
 			}
-			if !strings.Contains(e.out, c.out) || !strings.Contains(e.err, c.said) {
-				t.Errorf("stdout: %s\nstderr: %s", e.out, e.err)
+			if !strings.Contains(e.Out, c.out) || !strings.Contains(e.Err, c.said) {
+				t.Errorf("stdout: %s\nstderr: %s", e.Out, e.Err)
 			}
 			for _, one := range c.sent {
 				key, _, _ := strings.Cut(one, " ")
-				if !strings.Contains(e.err, key) {
-					t.Errorf("%s was not listed first: %s", key, e.err)
+				if !strings.Contains(e.Err, key) {
+					t.Errorf("%s was not listed first: %s", key, e.Err)
 				}
 			}
 		})
@@ -84,12 +85,12 @@ func TestReleaseOfAnOwner(t *testing.T) {
 
 // With --dry-run everything is listed and nothing is sent, recorded or asked.
 func TestDryRunOfAnOwner(t *testing.T) {
-	fake := &fakeInspector{snapshot: workerPicture()}
+	fake := &harness.FakeInspector{Snapshot: workerPicture()}
 	state := t.TempDir()
-	e := invocation{args: []string{"release", "--owner", "1@worker-8a", "--dry-run"}, env: []string{"XDG_STATE_HOME=" + state}, fake: fake}.run(t)
-	wantCode(t, e, exit.OK)
-	if !slices.Equal(fake.dry, []bool{true, true, true}) || !strings.Contains(e.out, "total: 3 would be released") {
-		t.Errorf("%v %s", fake.dry, e.out)
+	e := harness.Invocation{Args: []string{"release", "--owner", "1@worker-8a", "--dry-run"}, Env: []string{"XDG_STATE_HOME=" + state}, Fake: fake}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	if !slices.Equal(fake.Dry, []bool{true, true, true}) || !strings.Contains(e.Out, "total: 3 would be released") {
+		t.Errorf("%v %s", fake.Dry, e.Out)
 	}
 }
 
@@ -102,26 +103,26 @@ func TestBulkGoesOnAfterAFailure(t *testing.T) {
 		locks = append(locks, lockOf(fmt.Sprintf("lock:%02d", i), never, "t", "t", "t"))
 		args = append(args, locks[i].ID.Key)
 	}
-	fake := &fakeInspector{snapshot: picture(3, locks)}
-	fake.execute = func(p inspect.Plan) inspect.Result {
-		do := outcomes(inspect.OutReleased, true, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased)
+	fake := &harness.FakeInspector{Snapshot: picture(3, locks)}
+	fake.OnExecute = func(p inspect.Plan) inspect.Result {
+		do := harness.Outcomes(inspect.OutReleased, true, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased)
 		switch p.ID.Key {
 		case "lock:07":
-			do = outcomes(inspect.OutRefused, false, inspect.OutRefused, inspect.OutRefused, inspect.OutRefused)
+			do = harness.Outcomes(inspect.OutRefused, false, inspect.OutRefused, inspect.OutRefused, inspect.OutRefused)
 		case "lock:08":
-			do = outcomes(inspect.OutReleased, true, inspect.OutReleased, inspect.OutReleased, inspect.OutNotReached)
+			do = harness.Outcomes(inspect.OutReleased, true, inspect.OutReleased, inspect.OutReleased, inspect.OutNotReached)
 		}
 		return do(p)
 	}
-	e := invocation{args: args, fake: fake}.run(t)
-	wantCode(t, e, exit.Refused)
-	if len(fake.executed) != 40 || !strings.Contains(e.out, "total: 39 released; 1 refused\n") {
-		t.Errorf("executed %d: %s", len(fake.executed), e.out)
+	e := harness.Invocation{Args: args, Fake: fake}.Run(t)
+	harness.WantCode(t, e, exit.Refused)
+	if len(fake.Executed) != 40 || !strings.Contains(e.Out, "total: 39 released; 1 refused\n") {
+		t.Errorf("executed %d: %s", len(fake.Executed), e.Out)
 	}
-	lines := strings.Split(e.out, "\n")
+	lines := strings.Split(e.Out, "\n")
 	at := slices.IndexFunc(lines, func(l string) bool { return strings.HasPrefix(l, "lock:08") })
 	if at < 0 || !strings.HasPrefix(lines[at+1], "  n3  not reached") || !strings.HasPrefix(lines[at+2], "lock:09: released") {
-		t.Errorf("not in order, or with too much: %s", e.out)
+		t.Errorf("not in order, or with too much: %s", e.Out)
 	}
 }
 
@@ -139,21 +140,21 @@ func TestReleaseNamesWhoHasItNow(t *testing.T) {
 		now  inspect.Lock
 		out  string
 	}{
-		{"taken since", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), taken, "lock:a: released. api-2:9 is the new holder; do not release it.\n"},
-		{"taken by bytes", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), raw, `lock:a: released. "\xff\\x" is the new holder; do not release it.` + "\n"},
-		{"blocked", outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutChanged), half, "lock:a: released. It is not free yet: keys from api-2:9 still block it.\n"},
-		{"changed meanwhile", outcomes(inspect.OutChanged, false, inspect.OutChanged, inspect.OutChanged, inspect.OutChanged), taken, "lock:a: different holder, not released. api-2:9 is the new holder; do not release it.\n"},
-		{"gone where nodes answer", outcomes(inspect.OutAlreadyGone, true, inspect.OutAlreadyGone, inspect.OutAlreadyGone, inspect.OutNotReached), half, "lock:a: already gone from the reachable nodes. The lock is free.\n"},
+		{"taken since", harness.Outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), taken, "lock:a: released. api-2:9 is the new holder; do not release it.\n"},
+		{"taken by bytes", harness.Outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutReleased), raw, `lock:a: released. "\xff\\x" is the new holder; do not release it.` + "\n"},
+		{"blocked", harness.Outcomes(inspect.OutReleased, false, inspect.OutReleased, inspect.OutReleased, inspect.OutChanged), half, "lock:a: released. It is not free yet: keys from api-2:9 still block it.\n"},
+		{"changed meanwhile", harness.Outcomes(inspect.OutChanged, false, inspect.OutChanged, inspect.OutChanged, inspect.OutChanged), taken, "lock:a: different holder, not released. api-2:9 is the new holder; do not release it.\n"},
+		{"gone where nodes answer", harness.Outcomes(inspect.OutAlreadyGone, true, inspect.OutAlreadyGone, inspect.OutAlreadyGone, inspect.OutNotReached), half, "lock:a: already gone from the reachable nodes. The lock is free.\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			later := picture(3, []inspect.Lock{c.now})
-			fake := &fakeInspector{snapshot: picture(3, []inspect.Lock{seen}), later: &later, execute: c.do}
-			e := invocation{args: []string{"release", "lock:a", "--token", tokenA, "--audit", "none"}, fake: fake}.run(t)
-			if !strings.HasPrefix(e.out, c.out) {
-				t.Errorf("%s", e.out)
+			fake := &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{seen}), Later: &later, OnExecute: c.do}
+			e := harness.Invocation{Args: []string{"release", "lock:a", "--token", tokenA, "--audit", "none"}, Fake: fake}.Run(t)
+			if !strings.HasPrefix(e.Out, c.out) {
+				t.Errorf("%s", e.Out)
 			}
 			if c.name == "gone where nodes answer" {
-				wantCode(t, e, exit.Incomplete)
+				harness.WantCode(t, e, exit.Incomplete)
 			}
 		})
 	}
@@ -162,10 +163,10 @@ func TestReleaseNamesWhoHasItNow(t *testing.T) {
 // A lock that is gone where nodes answer may be there on one that does not.
 func TestGoneIsNotGoneWhereANodeIsSilent(t *testing.T) {
 	gone := lockOf("lock:a", inspect.Expiry{}, "", "", "!")
-	fake := &fakeInspector{snapshot: picture(3, []inspect.Lock{gone}, 2)}
-	e := invocation{args: []string{"release", "lock:a", "--token", "t", "--audit", "none"}, fake: fake}.run(t)
-	wantCode(t, e, exit.Incomplete)
-	if e.out != "lock:a: already gone: from the readable nodes; the key may remain on n3\non 127.0.0.1:7001, 127.0.0.1:7002, 127.0.0.1:7003, db 0\n" {
-		t.Errorf("%q", e.out)
+	fake := &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{gone}, 2)}
+	e := harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--audit", "none"}, Fake: fake}.Run(t)
+	harness.WantCode(t, e, exit.Incomplete)
+	if e.Out != "lock:a: already gone: from the readable nodes; the key may remain on n3\non 127.0.0.1:7001, 127.0.0.1:7002, 127.0.0.1:7003, db 0\n" {
+		t.Errorf("%q", e.Out)
 	}
 }

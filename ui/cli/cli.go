@@ -33,6 +33,13 @@ func Main(ctx context.Context, args, env []string, stdin io.Reader, stdout, stde
 	return code
 }
 
+// MainWith is [Main] with another Factory, live view and demo. It is for the tests of the commands'
+// packages: other modules cannot make its arguments.
+func MainWith(ctx context.Context, args []string, f *cmdutil.Factory, view livecmd.Runner, demo democmd.Starter) int {
+	f.Version = version()
+	return (&program{f, demo, view}).main(ctx, args)
+}
+
 // program is one run of the command line. Tests replace the demo, the live view and parts of the Factory.
 type program struct {
 	*cmdutil.Factory

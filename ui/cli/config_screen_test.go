@@ -5,6 +5,7 @@ import (
 
 	"github.com/charmbracelet/x/exp/golden"
 
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -26,13 +27,13 @@ func TestConfigScreens(t *testing.T) {
 		{"example", []string{"config", "--example"}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{args: c.args, env: c.env}.run(t)
-			wantCode(t, e, exit.OK)
-			wantSilentStderr(t, e)
+			e := harness.Invocation{Args: c.args, Env: c.env}.Run(t)
+			harness.WantCode(t, e, exit.OK)
+			harness.WantSilentStderr(t, e)
 			if c.name == "defaults-json" || c.name == "many-json" {
-				wantJSON(t, "config", e.out)
+				harness.WantJSON(t, "config", e.Out)
 			}
-			golden.RequireEqual(t, []byte(e.out))
+			golden.RequireEqual(t, []byte(e.Out))
 		})
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/tui"
@@ -24,11 +25,11 @@ import (
 )
 
 // runMain runs the program as main does.
-func runMain(t *testing.T, env []string, args ...string) ending {
+func runMain(t *testing.T, env []string, args ...string) harness.Result {
 	t.Helper()
 	var out, errs bytes.Buffer
 	code := Main(t.Context(), args, append([]string{"DLOCK_AUDIT=none", "DLOCK_TIMEOUT=5s"}, env...), strings.NewReader(""), &out, &errs)
-	return ending{code: code, out: out.String(), err: errs.String()}
+	return harness.Result{Code: code, Out: out.String(), Err: errs.String()}
 }
 
 // A profile with TLS, a client certificate, and a user reaches the nodes; each
@@ -70,8 +71,8 @@ func TestProfileWithTLSAndAUser(t *testing.T) {
 	env := []string{"DLOCK_CONFIG=" + filepath.Join(dir, "config.toml")}
 
 	e := runMain(t, env, "ls", "-o", "keys")
-	if e.out != "lock:a\n" {
-		t.Errorf("code %d: %q %q", e.code, e.out, e.err)
+	if e.Out != "lock:a\n" {
+		t.Errorf("code %d: %q %q", e.Code, e.Out, e.Err)
 	}
 	for _, one := range []struct {
 		env, args []string
@@ -89,30 +90,30 @@ func TestProfileWithTLSAndAUser(t *testing.T) {
 		{nil, []string{"--db", "1"}, exit.Refused, []string{"SELECT: NOPERM"}},
 	} {
 		e := runMain(t, append(one.env, env...), append([]string{"ls"}, one.args...)...)
-		wantCode(t, e, one.code)
-		wantSentence(t, e, one.words...)
-		if strings.Contains(e.out+e.err, "look only") {
-			t.Errorf("the password is printed: %s%s", e.out, e.err)
+		harness.WantCode(t, e, one.code)
+		harness.WantSentence(t, e, one.words...)
+		if strings.Contains(e.Out+e.Err, "look only") {
+			t.Errorf("the password is printed: %s%s", e.Out, e.Err)
 		}
 	}
 }
 
 // Unchecked certificates are said, on standard error and in the live view.
 func TestInsecureIsSaid(t *testing.T) {
-	fake := func() *fakeInspector { return &fakeInspector{snapshot: picture(1, nil)} }
-	e := invocation{args: []string{"ls", "--node", "rediss://h", "--insecure"}, fake: fake()}.run(t)
-	wantCode(t, e, exit.OK)
-	wantSentence(t, e, "--insecure", "not verified")
+	fake := func() *harness.FakeInspector { return &harness.FakeInspector{Snapshot: picture(1, nil)} }
+	e := harness.Invocation{Args: []string{"ls", "--node", "rediss://h", "--insecure"}, Fake: fake()}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	harness.WantSentence(t, e, "--insecure", "not verified")
 	var tag string
-	e = invocation{
-		args: []string{"--config", writeConfig(t, "default_profile = \"prod\"\n[profile.prod]\nnodes = [\"rediss://h\"]\ninsecure = true\ntag = \"PROD\"\ntag_color = \"red\"\naudit = \"none\"\n")},
-		fake: fake(), inTTY: true, outTTY: true,
-		tui: func(_ context.Context, conf tui.Config, _ tui.Source) error {
+	e = harness.Invocation{
+		Args: []string{"--config", harness.WriteConfig(t, "default_profile = \"prod\"\n[profile.prod]\nnodes = [\"rediss://h\"]\ninsecure = true\ntag = \"PROD\"\ntag_color = \"red\"\naudit = \"none\"\n")},
+		Fake: fake(), InTTY: true, OutTTY: true,
+		TUI: func(_ context.Context, conf tui.Config, _ tui.Source) error {
 			tag = conf.Env + " " + conf.EnvColor
 			return nil
 		},
-	}.run(t)
-	wantCode(t, e, exit.OK)
+	}.Run(t)
+	harness.WantCode(t, e, exit.OK)
 	if tag != "PROD INSECURE red" {
 		t.Errorf("tag %q", tag)
 	}
@@ -120,77 +121,77 @@ func TestInsecureIsSaid(t *testing.T) {
 
 // A profile may forbid writing, and only the command line may allow it again.
 func TestReadOnlyProfile(t *testing.T) {
-	config := writeConfig(t, "default_profile = \"prod\"\n[profile.prod]\nnodes = [\"redis://h\"]\nread_only = true\n")
-	e := invocation{args: []string{"release", "lock:a", "--token", tokenA, "--config", config}}.run(t)
-	wantCode(t, e, exit.Refused)
-	wantSentence(t, e, "rejected by read_only in "+config+":4", "nothing was sent")
-	fake := &fakeInspector{snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(8*time.Second), tokenA, tokenA, tokenA)})}
-	e = invocation{args: []string{"release", "lock:a", "--token", tokenA, "--config", config, "--read-only=false", "--audit", "none"}, fake: fake}.run(t)
-	wantCode(t, e, exit.OK)
-	if len(fake.executed) != 1 || !slices.Equal(e.readOnly, []bool{false}) {
-		t.Errorf("%d releases, connections %v", len(fake.executed), e.readOnly)
+	config := harness.WriteConfig(t, "default_profile = \"prod\"\n[profile.prod]\nnodes = [\"redis://h\"]\nread_only = true\n")
+	e := harness.Invocation{Args: []string{"release", "lock:a", "--token", tokenA, "--config", config}}.Run(t)
+	harness.WantCode(t, e, exit.Refused)
+	harness.WantSentence(t, e, "rejected by read_only in "+config+":4", "nothing was sent")
+	fake := &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(8*time.Second), tokenA, tokenA, tokenA)})}
+	e = harness.Invocation{Args: []string{"release", "lock:a", "--token", tokenA, "--config", config, "--read-only=false", "--audit", "none"}, Fake: fake}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	if len(fake.Executed) != 1 || !slices.Equal(e.ReadOnly, []bool{false}) {
+		t.Errorf("%d releases, connections %v", len(fake.Executed), e.ReadOnly)
 	}
 }
 
 // A suggested command reaches the same nodes as the same user.
 func TestSuggestedCommandRepeatsTheConnection(t *testing.T) {
-	fake := &fakeInspector{snapshot: picture(3, nil)}
-	config := writeConfig(t, "[profile.p]\nnodes = [\"rediss://h\"]\npassword_env = \"PW\"\nuser = \"ops\"\ndb = 2\n")
-	e := invocation{args: []string{"ls", "--config", config, "--profile", "p", "--sni", "a b", "--tls", "--askpass"}, env: []string{"PW=hunter22"}, secret: "typed-word", outTTY: true, fake: fake}.run(t)
-	wantCode(t, e, exit.OK)
+	fake := &harness.FakeInspector{Snapshot: picture(3, nil)}
+	config := harness.WriteConfig(t, "[profile.p]\nnodes = [\"rediss://h\"]\npassword_env = \"PW\"\nuser = \"ops\"\ndb = 2\n")
+	e := harness.Invocation{Args: []string{"ls", "--config", config, "--profile", "p", "--sni", "a b", "--tls", "--askpass"}, Env: []string{"PW=hunter22"}, Secret: "typed-word", OutTTY: true, Fake: fake}.Run(t)
+	harness.WantCode(t, e, exit.OK)
 	for _, want := range []string{"--config " + config, "--profile p", "--sni 'a b'", "--tls", "--askpass"} {
-		if !strings.Contains(e.err, want) {
-			t.Errorf("the hint lacks %s: %s", want, e.err)
+		if !strings.Contains(e.Err, want) {
+			t.Errorf("the hint lacks %s: %s", want, e.Err)
 		}
 	}
 	for _, not := range []string{"--user", "--db", "hunter22"} {
-		if strings.Contains(e.err, not) {
-			t.Errorf("the hint has %s, which the profile says: %s", not, e.err)
+		if strings.Contains(e.Err, not) {
+			t.Errorf("the hint has %s, which the profile says: %s", not, e.Err)
 		}
 	}
 }
 
 // complete is what the shell is offered.
-func complete(t *testing.T, inv invocation) []string {
+func complete(t *testing.T, inv harness.Invocation) []string {
 	t.Helper()
-	inv.args = append([]string{cobra.ShellCompNoDescRequestCmd}, inv.args...)
-	e := inv.run(t)
-	wantCode(t, e, exit.OK)
-	if strings.Contains(e.err, "dlock:") {
-		t.Errorf("completion complains: %s", e.err)
+	inv.Args = append([]string{cobra.ShellCompNoDescRequestCmd}, inv.Args...)
+	e := inv.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	if strings.Contains(e.Err, "dlock:") {
+		t.Errorf("completion complains: %s", e.Err)
 	}
 	// The last line is a colon and what the shell is to do.
-	return strings.Fields(e.out[:max(0, strings.LastIndex(e.out, "\n:"))])
+	return strings.Fields(e.Out[:max(0, strings.LastIndex(e.Out, "\n:"))])
 }
 
 func TestCompletion(t *testing.T) {
-	config := writeConfig(t, "[profile.prod]\nnodes = [\"redis://h\"]\n[profile.test]\n[profile.\"odd name\"]\n[profile.\"$(reboot)\"]\n")
+	config := harness.WriteConfig(t, "[profile.prod]\nnodes = [\"redis://h\"]\n[profile.test]\n[profile.\"odd name\"]\n[profile.\"$(reboot)\"]\n")
 	locks := []inspect.Lock{
 		lockOf("lock:a", never, "t"), lockOf("lock:b", never, "t"), lockOf("job:c", never, "t"),
 		lockOf("lock:with space", never, "t"), lockOf("lock:$(reboot)", never, "t"), lockOf("lock:\x1b[31m", never, "t"), lockOf("-n", never, "t"), lockOf(`"q"`, never, "t"),
 	}
-	fake := func() *fakeInspector { return &fakeInspector{snapshot: picture(1, locks)} }
+	fake := func() *harness.FakeInspector { return &harness.FakeInspector{Snapshot: picture(1, locks)} }
 	for _, c := range []struct {
 		name string
-		inv  invocation
+		inv  harness.Invocation
 		want []string
 	}{
-		{"profiles", invocation{args: []string{"--profile", ""}, env: []string{"DLOCK_CONFIG=" + config}}, []string{"prod", "test"}},
-		{"profiles of a file", invocation{args: []string{"--config", config, "ls", "--profile", ""}}, []string{"prod", "test"}},
-		{"no file", invocation{args: []string{"ls", "--profile", ""}, env: []string{"XDG_CONFIG_HOME=/no/such"}}, nil},
-		{"a broken file", invocation{args: []string{"ls", "--profile", ""}, env: []string{"DLOCK_CONFIG=" + writeConfig(t, "x")}}, nil},
-		{"keys", invocation{args: []string{"get", ""}, fake: fake()}, []string{"lock:a", "lock:b", "job:c"}},
-		{"keys that begin so", invocation{args: []string{"release", "lock:"}, fake: fake()}, []string{"lock:a", "lock:b"}},
-		{"another key", invocation{args: []string{"get", "lock:a", "lock:"}, fake: fake()}, []string{"lock:b"}},
-		{"nobody there", invocation{args: []string{"get", ""}, fake: &fakeInspector{err: inspect.ErrNoNode}}, nil},
-		{"wrong settings", invocation{args: []string{"get", ""}, env: []string{"DLOCK_TIMEOUT=1"}}, nil},
-		{"a password to ask for", invocation{args: []string{"get", "--askpass", ""}}, nil},
-		{"words", invocation{args: []string{"ls", "--theme", ""}}, []string{"default", "dark", "light", "mono", "high-contrast"}},
-		{"formats", invocation{args: []string{"acquire", "-o", ""}}, []string{"text", "env", "json"}},
-		{"words behind others", invocation{args: []string{"ls", "--fail-on", "split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,overdue,leak,convoy,deadlock,"}}, []string{"split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,overdue,leak,convoy,deadlock,held"}},
-		{"one word and no list", invocation{args: []string{"doctor", "--acl", "look,"}}, []string{"look", "release", "lock", "who", "sentinel"}},
-		{"no files for what is none", invocation{args: []string{"--node", ""}}, nil},
-		{"no files for what is none, behind a command", invocation{args: []string{"release", "--reason", ""}}, nil},
+		{"profiles", harness.Invocation{Args: []string{"--profile", ""}, Env: []string{"DLOCK_CONFIG=" + config}}, []string{"prod", "test"}},
+		{"profiles of a file", harness.Invocation{Args: []string{"--config", config, "ls", "--profile", ""}}, []string{"prod", "test"}},
+		{"no file", harness.Invocation{Args: []string{"ls", "--profile", ""}, Env: []string{"XDG_CONFIG_HOME=/no/such"}}, nil},
+		{"a broken file", harness.Invocation{Args: []string{"ls", "--profile", ""}, Env: []string{"DLOCK_CONFIG=" + harness.WriteConfig(t, "x")}}, nil},
+		{"keys", harness.Invocation{Args: []string{"get", ""}, Fake: fake()}, []string{"lock:a", "lock:b", "job:c"}},
+		{"keys that begin so", harness.Invocation{Args: []string{"release", "lock:"}, Fake: fake()}, []string{"lock:a", "lock:b"}},
+		{"another key", harness.Invocation{Args: []string{"get", "lock:a", "lock:"}, Fake: fake()}, []string{"lock:b"}},
+		{"nobody there", harness.Invocation{Args: []string{"get", ""}, Fake: &harness.FakeInspector{Err: inspect.ErrNoNode}}, nil},
+		{"wrong settings", harness.Invocation{Args: []string{"get", ""}, Env: []string{"DLOCK_TIMEOUT=1"}}, nil},
+		{"a password to ask for", harness.Invocation{Args: []string{"get", "--askpass", ""}}, nil},
+		{"words", harness.Invocation{Args: []string{"ls", "--theme", ""}}, []string{"default", "dark", "light", "mono", "high-contrast"}},
+		{"formats", harness.Invocation{Args: []string{"acquire", "-o", ""}}, []string{"text", "env", "json"}},
+		{"words behind others", harness.Invocation{Args: []string{"ls", "--fail-on", "split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,overdue,leak,convoy,deadlock,"}}, []string{"split,stuck,no-expiry,partial,unknown,leftover,degraded,expiring,expired,blocking,silent,problem,long-held,blocking?,two-holders,two-holders?,lost,lost?,overdue,leak,convoy,deadlock,held"}},
+		{"one word and no list", harness.Invocation{Args: []string{"doctor", "--acl", "look,"}}, []string{"look", "release", "lock", "who", "sentinel"}},
+		{"no files for what is none", harness.Invocation{Args: []string{"--node", ""}}, nil},
+		{"no files for what is none, behind a command", harness.Invocation{Args: []string{"release", "--reason", ""}}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := complete(t, c.inv); !slices.Equal(got, c.want) {
@@ -202,20 +203,20 @@ func TestCompletion(t *testing.T) {
 
 // What completion offers behind -o is what the command takes.
 func TestOutputsAreThoseOfTheCommands(t *testing.T) {
-	config := writeConfig(t, "")
+	config := harness.WriteConfig(t, "")
 	seen := 0
 	for _, c := range newProgram(nil, nil, nil, nil).root().Commands() {
 		args := map[string][]string{
 			"acquire": {"r"}, "extend": {"r"}, "unlock": {"r"}, "run": {"r", "--", "true"}, "get": {"k"}, "release": {"k"}, "demo": {"--headless"},
 		}[c.Name()]
-		e := invocation{args: append([]string{"--config", config, "-o", "no-format", c.Name()}, args...)}.run(t)
+		e := harness.Invocation{Args: append([]string{"--config", config, "-o", "no-format", c.Name()}, args...)}.Run(t)
 		known := strings.Fields(c.Annotations[cmdutil.TraitFormats])
 		if len(known) == 0 {
 			continue
 		}
 		seen++
-		wantCode(t, e, exit.Usage)
-		wantSentence(t, e, "-o must be "+string(words.Either(known))+" for this command")
+		harness.WantCode(t, e, exit.Usage)
+		harness.WantSentence(t, e, "-o must be "+string(words.Either(known))+" for this command")
 	}
 	if seen < 13 {
 		t.Errorf("only %d commands name their formats", seen)
@@ -232,7 +233,7 @@ func TestCompletionWhileANodeHangs(t *testing.T) {
 	defer l.Close()
 	// It takes connections, as the system does for it, and never answers.
 	e := runMain(t, []string{"REDIS_URL=redis://" + l.Addr().String(), "DLOCK_TIMEOUT=1h"}, cobra.ShellCompNoDescRequestCmd, "get", "")
-	if e.code != exit.OK || e.out != ":4\n" {
-		t.Errorf("code %d: %q", e.code, e.out)
+	if e.Code != exit.OK || e.Out != ":4\n" {
+		t.Errorf("code %d: %q", e.Code, e.Out)
 	}
 }

@@ -1,19 +1,18 @@
 package cli
 
 import (
-	"bytes"
 	"context"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -21,22 +20,6 @@ import (
 //
 //	go test ./ui/cli -run - -bench List -benchtime 1x -cli.locks 1000000
 var benchLocks = flag.Int("cli.locks", 100_000, "how many locks the benchmark of what listing costs makes on each node")
-
-// gauge counts lines, and is told now and then how large the heap is.
-type gauge struct {
-	lines, writes int
-	peak          uint64
-}
-
-func (g *gauge) Write(b []byte) (int, error) {
-	g.lines += bytes.Count(b, []byte{'\n'})
-	if g.writes++; g.writes%1000 == 1 {
-		var now runtime.MemStats
-		runtime.ReadMemStats(&now)
-		g.peak = max(g.peak, now.HeapInuse)
-	}
-	return len(b), nil
-}
 
 // BenchmarkList measures one list of all locks of one and of five nodes, as JSON,
 // against redis-cli listing the names alone on one, and the memory it takes.
@@ -50,7 +33,7 @@ func BenchmarkList(b *testing.B) {
 			_, port, _ := strings.Cut(l.Nodes()[0].Addr(), ":")
 			path, err := exec.LookPath("redis-cli")
 			var names time.Duration
-			var g gauge
+			var g harness.Gauge
 			for b.Loop() {
 				if err == nil {
 					start := time.Now()
@@ -59,14 +42,14 @@ func BenchmarkList(b *testing.B) {
 					}
 					names += time.Since(start)
 				}
-				g.lines = 0
-				if code := Main(context.Background(), []string{"ls", "-o", "jsonl"}, env, strings.NewReader(""), &g, os.Stderr); code != exit.OK || g.lines != *benchLocks {
-					b.Fatalf("%d lines, exit code %d", g.lines, code)
+				g.Lines = 0
+				if code := Main(context.Background(), []string{"ls", "-o", "jsonl"}, env, strings.NewReader(""), &g, os.Stderr); code != exit.OK || g.Lines != *benchLocks {
+					b.Fatalf("%d lines, exit code %d", g.Lines, code)
 				}
 			}
 			took := b.Elapsed() - names
 			b.ReportMetric(took.Seconds()/float64(b.N), "s")
-			b.ReportMetric(float64(g.peak)/float64(*benchLocks), "B/lock")
+			b.ReportMetric(float64(g.Peak)/float64(*benchLocks), "B/lock")
 			if names > 0 {
 				b.ReportMetric(took.Seconds()/names.Seconds(), "x-redis-cli-scan")
 			}

@@ -9,44 +9,36 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"dlock/demo/lab"
-	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/tui"
 )
 
-func (s *site) database(db int) *redis.Client {
-	c := redis.NewClient(&redis.Options{Addr: s.lab.Nodes()[0].Addr(), DB: db, ReadTimeout: labtest.Patience})
-	s.t.Cleanup(func() { _ = c.Close() })
-	return c
-}
-
 func TestCommandsNameOtherDatabases(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
-	s.database(1).Set(t.Context(), "cache", "x", 0)
-	s.database(3).Set(t.Context(), "lock:a", "token", time.Minute)
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Database(1).Set(t.Context(), "cache", "x", 0)
+	s.Database(3).Set(t.Context(), "lock:a", "token", time.Minute)
 	const others = "keys also exist in databases 1 (1 key), 3 (1 key)"
 	for line, want := range map[string]string{
 		"ls": others, "ls -o keys": others, "ls -o json": others, "doctor": others, "get lock:b": others,
 		"get lock:a": "lock:a is in database 3, not in 0; use --db 3",
 	} {
-		if e := s.run(strings.Fields(line)...); !strings.Contains(e.err, want) {
-			t.Errorf("%s: %q", line, e.err)
+		if e := s.Run(strings.Fields(line)...); !strings.Contains(e.Err, want) {
+			t.Errorf("%s: %q", line, e.Err)
 		}
 	}
-	wantCode(t, s.run("get", "lock:a"), exit.NotThere)
-	wantSilentStderr(t, s.run("ls", "--db", "3"))
+	harness.WantCode(t, s.Run("get", "lock:a"), exit.NotThere)
+	harness.WantSilentStderr(t, s.Run("ls", "--db", "3"))
 }
 
 // The same key and token are in both databases, so only the routing protects the other one.
 func TestLiveViewSwitchesDatabases(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
-	zero, one := s.database(0), s.database(1)
+	s := harness.NewSite(t, lab.Process, 1)
+	zero, one := s.Database(0), s.Database(1)
 	zero.Set(t.Context(), "lock:a", "token", time.Hour)
 	one.Set(t.Context(), "lock:a", "token", time.Hour)
 	one.Set(t.Context(), "lock:only-in-one", "token", time.Hour)
@@ -54,10 +46,10 @@ func TestLiveViewSwitchesDatabases(t *testing.T) {
 
 	for _, record := range [][]string{nil, {"--record", recording}} {
 		var errs bytes.Buffer
-		p := newProgram([]string{"TERM=xterm", "XDG_STATE_HOME=" + s.state}, strings.NewReader(""), io.Discard, &errs)
+		p := newProgram([]string{"TERM=xterm", "XDG_STATE_HOME=" + s.State}, strings.NewReader(""), io.Discard, &errs)
 		p.Terminal = func(any) (int, bool) { return 80, true }
 		p.runTUI = func(ctx context.Context, c tui.Config, source tui.Source) error {
-			until, stop := snapshotsOf(t, ctx, source)
+			until, stop := harness.SnapshotsOf(t, ctx, source)
 			defer stop()
 			until("the locks of database 1 are counted", func(s inspect.Snapshot) bool {
 				return len(s.Locks) == 1 && len(s.Target.Databases) == 1 && s.Target.Databases[0].Locks == 2
@@ -84,44 +76,12 @@ func TestLiveViewSwitchesDatabases(t *testing.T) {
 			until("database 0 again", func(s inspect.Snapshot) bool { return s.Target.DB == 0 && len(s.Locks) == 1 })
 			return one.Set(ctx, "lock:a", "token", time.Hour).Err()
 		}
-		args := append([]string{"top", "--node", s.urls[0], "--timeout", "10s", "--interval", "500ms"}, record...)
+		args := append([]string{"top", "--node", s.URLs[0], "--timeout", "10s", "--interval", "500ms"}, record...)
 		if code := p.main(t.Context(), args); code != exit.OK {
 			t.Fatalf("exit code %d: %s", code, errs.String())
 		}
 	}
-	if e := s.run("watch", "--from", recording); e.code != exit.OK || strings.Contains(e.out, "only-in-one") || strings.Contains(e.out, "gap") {
+	if e := s.Run("watch", "--from", recording); e.Code != exit.OK || strings.Contains(e.Out, "only-in-one") || strings.Contains(e.Out, "gap") {
 		t.Errorf("the recording is not of database 0 throughout: %+v", e)
-	}
-}
-
-// snapshotsOf watches a source until stop is called.
-func snapshotsOf(t *testing.T, ctx context.Context, source tui.Source) (until func(string, func(inspect.Snapshot) bool), stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	snaps, done := make(chan inspect.Snapshot, 1), make(chan struct{})
-	go func() {
-		defer close(done)
-		_ = source.Watch(ctx, func(s inspect.Snapshot) {
-			select {
-			case snaps <- s:
-			default:
-			}
-		})
-	}()
-	until = func(what string, ok func(inspect.Snapshot) bool) {
-		t.Helper()
-		for limit := time.After(labtest.Patience); ; {
-			select {
-			case s := <-snaps:
-				if ok(s) {
-					return
-				}
-			case <-limit:
-				t.Fatalf("never saw: %s", what)
-			}
-		}
-	}
-	return until, func() {
-		cancel()
-		<-done
 	}
 }

@@ -19,81 +19,40 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
-	"dlock/demo/store"
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/wording"
 	"dlock/ui/tui"
 )
 
-// fakeDemo is a demo that has already happened.
-type fakeDemo struct {
-	tui.Lab
-	status  demo.Status
-	stopped int
-	stopErr error
-
-	done      chan struct{}
-	finishErr error
-	modes     []demo.Mode
-	modeErrs  map[demo.Mode]error
-}
-
-func (f *fakeDemo) Status() demo.Status              { return f.status }
-func (f *fakeDemo) Look(context.Context) demo.Status { return f.status }
-func (f *fakeDemo) URLs() []string {
-	return []string{"redis://127.0.0.1:7101", "redis://127.0.0.1:7102"}
-}
-func (f *fakeDemo) LockURLs() []string { return f.URLs() }
-func (f *fakeDemo) Stop() error        { f.stopped++; return f.stopErr }
-func (f *fakeDemo) SetMode(_ context.Context, m demo.Mode) error {
-	f.modes = append(f.modes, m)
-	return f.modeErrs[m]
-}
-func (f *fakeDemo) Done() <-chan struct{}                       { return f.done }
-func (f *fakeDemo) Finish(context.Context) (demo.Status, error) { return f.status, f.finishErr }
-
-func finished(broken ...string) *fakeDemo {
-	return &fakeDemo{status: demo.Status{
-		Started: fixedNow.Add(-10 * time.Second), Kind: lab.Embedded, TTL: 6 * time.Second, Workers: make([]demo.Worker, 4),
-		Scenario: demo.Scenarios[0], Store: "SQLite 3",
-		Nodes:  []lab.Status{{Name: "n1", Addr: "127.0.0.1:7101", State: lab.Up}, {Name: "n2", Addr: "127.0.0.1:7102", State: lab.Down}},
-		Grants: 120, Contended: 45, NoQuorum: 6, Losses: 1,
-		Table: []demo.ModeTally{
-			{Mode: demo.None, Ran: 5 * time.Second, Operations: 100, WaitP50: 5 * time.Microsecond, DoubleEntries: 7, Store: store.Audit{Oversold: 3, Lost: 4}},
-			{Mode: demo.Fenced, Ran: 5 * time.Second, Operations: 20, WaitP50: 12 * time.Millisecond, Contended: 45, NoQuorum: 6, Losses: 1, Refused: 1, Shortfall: "slowed by n1", Why: "n1 was late", Voided: []string{"evict"}, Broken: broken},
-		},
-		Events: []demo.Event{{At: fixedNow.Add(-8 * time.Second), Text: "kill n2"}},
-	}}
-}
-
 func TestHeadlessDemo(t *testing.T) {
 	args := []string{"demo", "--headless", "--duration", "1ms", "--nodes", "2", "--workers", "4", "--resources", "3", "--kind", "embedded", "--ttl", "6s", "--seed", "7"}
 	for _, c := range []struct {
 		name string
 		more []string
-		d    *fakeDemo
+		d    *harness.FakeDemo
 		code int
 	}{
-		{"text", nil, finished(), exit.OK},
-		{"json", []string{"-o", "json"}, finished(), exit.OK},
-		{"broken", nil, finished("redlock promises something", "and another thing"), exit.Trouble},
-		{"ended by itself", nil, &fakeDemo{finishErr: errors.New("a worker panicked")}, exit.Failure},
-		{"not stopped", nil, &fakeDemo{stopErr: errors.New("n1 is a zombie")}, exit.Failure},
+		{"text", nil, harness.FinishedDemo(), exit.OK},
+		{"json", []string{"-o", "json"}, harness.FinishedDemo(), exit.OK},
+		{"broken", nil, harness.FinishedDemo("redlock promises something", "and another thing"), exit.Trouble},
+		{"ended by itself", nil, &harness.FakeDemo{FinishErr: errors.New("a worker panicked")}, exit.Failure},
+		{"not stopped", nil, &harness.FakeDemo{StopErr: errors.New("n1 is a zombie")}, exit.Failure},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got demo.Config
-			e := invocation{
-				args: append(args, c.more...),
-				demo: func(_ context.Context, conf demo.Config) (democmd.Demo, error) { got = conf; return c.d, nil },
-			}.run(t)
-			wantCode(t, e, c.code)
+			e := harness.Invocation{
+				Args: append(args, c.more...),
+				Demo: func(_ context.Context, conf demo.Config) (democmd.Demo, error) { got = conf; return c.d, nil },
+			}.Run(t)
+			harness.WantCode(t, e, c.code)
 			if want := (demo.Config{Nodes: 2, Workers: 4, Resources: 3, Kind: lab.Embedded, TTL: 6 * time.Second, Seed: 7, Scenario: "contention", Mode: demo.Redlock}); got != want {
 				t.Errorf("config %+v", got)
 			}
-			if c.d.stopped != 1 {
-				t.Errorf("stopped %d times", c.d.stopped)
+			if c.d.Stopped != 1 {
+				t.Errorf("stopped %d times", c.d.Stopped)
 			}
 			switch c.name {
 			case "text":
@@ -119,12 +78,12 @@ Checker's verdict for none: two workers were in one critical section 7 times,
 Checker's verdict for redlock+fence: no two workers were ever in one critical
   section.
 `
-				if e.out != want {
-					t.Errorf("%s", e.out)
+				if e.Out != want {
+					t.Errorf("%s", e.Out)
 				}
 			case "json":
 				var tally demoJSON
-				if err := json.Unmarshal([]byte(e.out), &tally); err != nil {
+				if err := json.Unmarshal([]byte(e.Out), &tally); err != nil {
 					t.Fatal(err)
 				}
 				if tally.Grants != 120 || tally.DurationMS != 10_000 || tally.Nodes[1].State != "down" || tally.Schema != 1 || len(tally.Modes) != 2 ||
@@ -132,26 +91,26 @@ Checker's verdict for redlock+fence: no two workers were ever in one critical
 					t.Errorf("%+v", tally)
 				}
 			case "broken":
-				wantSentence(t, e, "redlock promises something; and another thing")
+				harness.WantSentence(t, e, "redlock promises something; and another thing")
 			case "ended by itself":
-				wantSentence(t, e, "a worker panicked")
+				harness.WantSentence(t, e, "a worker panicked")
 			case "not stopped":
-				wantSentence(t, e, "n1 is a zombie")
+				harness.WantSentence(t, e, "n1 is a zombie")
 			}
 		})
 	}
 }
 
 func TestAllModesPairEachLockWithItsFencingAndSayWhatIsSkipped(t *testing.T) {
-	d := finished()
-	d.status.Scenario, d.status.Table, d.modeErrs = demo.Scenarios[1], nil, map[demo.Mode]error{demo.Etcd: errors.New("install etcd")}
+	d := harness.FinishedDemo()
+	d.Current.Scenario, d.Current.Table, d.ModeErrs = demo.Scenarios[1], nil, map[demo.Mode]error{demo.Etcd: errors.New("install etcd")}
 	for _, m := range demo.Modes {
 		if m.Mode != demo.Etcd {
 			sale := demo.Sale{Number: 1, Phones: 100, Sold: 120, StaleAccepted: 1, SoldOut: fixedNow, Race: demo.Race{Paused: true, Accepted: true}}
 			if m.Fenced {
 				sale.Sold, sale.StaleAccepted, sale.StaleRejected, sale.Race = 100, 0, 1, demo.Race{Paused: true, Rejected: true, LateToken: 31}
 			}
-			d.status.Table = append(d.status.Table, demo.ModeTally{Mode: m.Mode, Sale: sale})
+			d.Current.Table = append(d.Current.Table, demo.ModeTally{Mode: m.Mode, Sale: sale})
 		}
 	}
 	for _, c := range []struct {
@@ -167,61 +126,61 @@ func TestAllModesPairEachLockWithItsFencingAndSayWhatIsSkipped(t *testing.T) {
 		{"none,etcd", "cannot switch the demo to etcd", exit.Failure},
 		{"all --etcd etcd://127.0.0.1:1", "cannot switch the demo to etcd", exit.Failure},
 	} {
-		e := invocation{
-			args: strings.Fields("demo --headless --duration 1ms --mode " + c.args),
-			demo: func(context.Context, demo.Config) (democmd.Demo, error) { return d, nil },
-		}.run(t)
-		wantCode(t, e, c.code)
-		if !strings.Contains(strings.Join(strings.Fields(e.out+e.err), " "), c.want) {
-			t.Errorf("--mode %s lacks %q: %s%s", c.args, c.want, e.out, e.err)
+		e := harness.Invocation{
+			Args: strings.Fields("demo --headless --duration 1ms --mode " + c.args),
+			Demo: func(context.Context, demo.Config) (democmd.Demo, error) { return d, nil },
+		}.Run(t)
+		harness.WantCode(t, e, c.code)
+		if !strings.Contains(strings.Join(strings.Fields(e.Out+e.Err), " "), c.want) {
+			t.Errorf("--mode %s lacks %q: %s%s", c.args, c.want, e.Out, e.Err)
 		}
 	}
 }
 
 func TestDemoThatDoesNotStart(t *testing.T) {
-	e := invocation{
-		args: []string{"demo", "--headless"},
-		demo: func(context.Context, demo.Config) (democmd.Demo, error) { return nil, errors.New("no port is free") },
-	}.run(t)
-	wantCode(t, e, exit.Failure)
-	wantSentence(t, e, "cannot start the demo: no port is free")
+	e := harness.Invocation{
+		Args: []string{"demo", "--headless"},
+		Demo: func(context.Context, demo.Config) (democmd.Demo, error) { return nil, errors.New("no port is free") },
+	}.Run(t)
+	harness.WantCode(t, e, exit.Failure)
+	harness.WantSentence(t, e, "cannot start the demo: no port is free")
 }
 
 func TestInterruptedDemoStillTells(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	d := finished()
-	e := invocation{
-		args: []string{"demo", "--headless", "--duration", "1h"}, ctx: ctx,
-		demo: func(context.Context, demo.Config) (democmd.Demo, error) { cancel(); return d, nil },
-	}.run(t)
-	wantCode(t, e, exit.Interrupted)
-	wantSilentStderr(t, e)
-	if d.stopped != 1 || !strings.Contains(e.out, "operations") {
-		t.Errorf("stopped %d: %s", d.stopped, e.out)
+	d := harness.FinishedDemo()
+	e := harness.Invocation{
+		Args: []string{"demo", "--headless", "--duration", "1h"}, Ctx: ctx,
+		Demo: func(context.Context, demo.Config) (democmd.Demo, error) { cancel(); return d, nil },
+	}.Run(t)
+	harness.WantCode(t, e, exit.Interrupted)
+	harness.WantSilentStderr(t, e)
+	if d.Stopped != 1 || !strings.Contains(e.Out, "operations") {
+		t.Errorf("stopped %d: %s", d.Stopped, e.Out)
 	}
 }
 
 // The live demo looks at the demo's nodes, whatever else is configured, and
 // takes no credentials there.
 func TestLiveDemo(t *testing.T) {
-	d := finished()
+	d := harness.FinishedDemo()
 	started := 0
-	e := invocation{
-		args: []string{"demo"}, env: []string{"DLOCK_NODES=redis://prod:1", "DLOCK_PASSWORD=secret", "DLOCK_MATCH=x*"}, inTTY: true, outTTY: true, width: 80,
-		demo: func(context.Context, demo.Config) (democmd.Demo, error) { return d, nil },
-		tui: func(_ context.Context, c tui.Config, _ tui.Source) error {
+	e := harness.Invocation{
+		Args: []string{"demo"}, Env: []string{"DLOCK_NODES=redis://prod:1", "DLOCK_PASSWORD=secret", "DLOCK_MATCH=x*"}, InTTY: true, OutTTY: true, Width: 80,
+		Demo: func(context.Context, demo.Config) (democmd.Demo, error) { return d, nil },
+		TUI: func(_ context.Context, c tui.Config, _ tui.Source) error {
 			started++
 			if c.Lab != tui.Lab(d) || c.ReadOnly != "" || c.Audit != nil {
 				t.Errorf("%+v", c)
 			}
 			return nil
 		},
-	}.run(t)
-	wantCode(t, e, exit.OK)
-	if started != 1 || d.stopped != 1 {
-		t.Errorf("started %d, stopped %d", started, d.stopped)
+	}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	if started != 1 || d.Stopped != 1 {
+		t.Errorf("started %d, stopped %d", started, d.Stopped)
 	}
-	if s := e.settings; s.Password != "" || s.Nodes[0] != d.URLs()[0] || len(s.Look.Match) != 0 {
+	if s := e.Settings; s.Password != "" || s.Nodes[0] != d.URLs()[0] || len(s.Look.Match) != 0 {
 		t.Errorf("settings %+v", s)
 	}
 }
@@ -249,22 +208,22 @@ func TestHeadlessModesAndFaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	for given, want := range map[string]string{file: script, "random": "random", "1s kill n1; 2s restart n1": "1s kill n1; 2s restart n1", "": ""} {
-		d := finished()
-		e := invocation{
-			args: []string{"demo", "--headless", "--duration", "1ms", "--scenario", "flash-sale", "--mode", "none,redlock+fence, single", "--faults", given},
-			demo: func(_ context.Context, conf demo.Config) (democmd.Demo, error) {
+		d := harness.FinishedDemo()
+		e := harness.Invocation{
+			Args: []string{"demo", "--headless", "--duration", "1ms", "--scenario", "flash-sale", "--mode", "none,redlock+fence, single", "--faults", given},
+			Demo: func(_ context.Context, conf demo.Config) (democmd.Demo, error) {
 				if conf.Faults != want || conf.ScriptOnce != strings.Contains(want, "kill") || conf.Mode != demo.None || conf.Workers != 0 || conf.Rate != 0 {
 					t.Errorf("--faults %q: %+v", given, conf)
 				}
 				return d, nil
 			},
-		}.run(t)
-		wantCode(t, e, exit.OK)
-		if strings.Contains(e.out, "not comparable") != strings.Contains(want, "kill") {
-			t.Errorf("--faults %q: %s", given, e.out)
+		}.Run(t)
+		harness.WantCode(t, e, exit.OK)
+		if strings.Contains(e.Out, "not comparable") != strings.Contains(want, "kill") {
+			t.Errorf("--faults %q: %s", given, e.Out)
 		}
-		if !slices.Equal(d.modes, []demo.Mode{demo.Fenced, demo.Single}) {
-			t.Errorf("then came %q", d.modes)
+		if !slices.Equal(d.Modes, []demo.Mode{demo.Fenced, demo.Single}) {
+			t.Errorf("then came %q", d.Modes)
 		}
 	}
 }
@@ -282,25 +241,25 @@ func TestFaultsFromNoFile(t *testing.T) {
 		bad["/dev/zero"] = "64 KiB"
 	}
 	for given, want := range bad {
-		e := invocation{
-			args: []string{"demo", "--headless", "--faults", given},
-			demo: func(context.Context, demo.Config) (democmd.Demo, error) {
+		e := harness.Invocation{
+			Args: []string{"demo", "--headless", "--faults", given},
+			Demo: func(context.Context, demo.Config) (democmd.Demo, error) {
 				t.Errorf("%s: it starts", given)
-				return finished(), nil
+				return harness.FinishedDemo(), nil
 			},
-		}.run(t)
-		wantCode(t, e, exit.Usage)
-		if !strings.Contains(e.err, want) {
-			t.Errorf("%s: %s", given, e.err)
+		}.Run(t)
+		harness.WantCode(t, e, exit.Usage)
+		if !strings.Contains(e.Err, want) {
+			t.Errorf("%s: %s", given, e.Err)
 		}
 	}
 	// Nobody writes to this one, so there are no faults in it.
 	if pipe := filepath.Join(dir, "pipe"); makePipe(pipe) == nil {
-		d := finished()
-		wantCode(t, invocation{
-			args: []string{"demo", "--headless", "--duration", "1ms", "--faults", pipe},
-			demo: func(context.Context, demo.Config) (democmd.Demo, error) { return d, nil },
-		}.run(t), exit.OK)
+		d := harness.FinishedDemo()
+		harness.WantCode(t, harness.Invocation{
+			Args: []string{"demo", "--headless", "--duration", "1ms", "--faults", pipe},
+			Demo: func(context.Context, demo.Config) (democmd.Demo, error) { return d, nil },
+		}.Run(t), exit.OK)
 	}
 }
 
@@ -339,10 +298,10 @@ func TestRealDamage(t *testing.T) {
 		"demo", "--headless", "--duration", labtest.Patience.String(), "--kind", "embedded", "--nodes", "1",
 		"--scenario", "flash-sale", "--mode", "none", "-o", "json",
 	}
-	e := invocation{args: args, demo: startEndingOnLoss}.run(t)
-	wantCode(t, e, exit.OK)
+	e := harness.Invocation{Args: args, Demo: startEndingOnLoss}.Run(t)
+	harness.WantCode(t, e, exit.OK)
 	var results demoJSON
-	if err := json.Unmarshal([]byte(e.out), &results); err != nil {
+	if err := json.Unmarshal([]byte(e.Out), &results); err != nil {
 		t.Fatalf("%v: %+v", err, e)
 	}
 	if len(results.Modes) != 1 || results.Modes[0].Mode != "none" || results.Modes[0].LostUpdates == 0 || results.Weather == "" {
@@ -368,8 +327,8 @@ func TestRealTour(t *testing.T) {
 
 // The help is short and names every option. The reference names all that there is.
 func TestDemoHelpAndReference(t *testing.T) {
-	e := invocation{args: []string{"help", "demo"}}.run(t)
-	if n := strings.Count(e.out, "\n"); n > 45 {
+	e := harness.Invocation{Args: []string{"help", "demo"}}.Run(t)
+	if n := strings.Count(e.Out, "\n"); n > 45 {
 		t.Errorf("the help has %d lines", n)
 	}
 	page, err := os.ReadFile("../../docs/reference/demo.md")
@@ -379,9 +338,9 @@ func TestDemoHelpAndReference(t *testing.T) {
 	var names []string
 	c, _, _ := Commands().Find([]string{"demo"})
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if !strings.Contains(e.out, "--"+f.Name) {
+		if !strings.Contains(e.Out, "--"+f.Name) {
 			t.Errorf("the help lacks --%s", f.Name)
-		} else if !strings.Contains(e.out, " --"+f.Name+" ") {
+		} else if !strings.Contains(e.Out, " --"+f.Name+" ") {
 			names = append(names, "--"+f.Name)
 		}
 	})
@@ -404,15 +363,15 @@ func TestDemoHelpAndReference(t *testing.T) {
 // The live view counts the votes of the nodes that the mode uses, and of no others.
 func TestLiveDemoInspectsTheServersOfItsMode(t *testing.T) {
 	t.Parallel()
-	e := invocation{
-		args: []string{"demo", "--kind", "embedded", "--nodes", "3", "--workers", "3", "--mode", "single", "--interval", "100ms"}, inTTY: true, outTTY: true, width: 80,
+	e := harness.Invocation{
+		Args: []string{"demo", "--kind", "embedded", "--nodes", "3", "--workers", "3", "--mode", "single", "--interval", "100ms"}, InTTY: true, OutTTY: true, Width: 80,
 		// It stands in for the inspector of all nodes, and names none.
-		fake: &fakeInspector{watch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
+		Fake: &harness.FakeInspector{OnWatch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
 			emit(inspect.Snapshot{})
 			<-ctx.Done()
 			return ctx.Err()
 		}},
-		tui: func(ctx context.Context, c tui.Config, source tui.Source) error {
+		TUI: func(ctx context.Context, c tui.Config, source tui.Source) error {
 			ctx, cancel := context.WithCancel(ctx)
 			var latest atomic.Pointer[inspect.Snapshot]
 			var watching sync.WaitGroup
@@ -435,27 +394,27 @@ func TestLiveDemoInspectsTheServersOfItsMode(t *testing.T) {
 			}
 			return nil
 		},
-	}.run(t)
-	wantCode(t, e, exit.OK)
+	}.Run(t)
+	harness.WantCode(t, e, exit.OK)
 }
 
 // A demo that ends by itself ends the screen, too, and says why.
 func TestLiveDemoThatEnds(t *testing.T) {
-	d := finished()
-	d.done, d.finishErr = make(chan struct{}), errors.New("a worker panicked")
-	e := invocation{
-		args: []string{"demo"}, inTTY: true, outTTY: true, width: 80,
-		demo: func(context.Context, demo.Config) (democmd.Demo, error) { return d, nil },
-		tui: func(ctx context.Context, _ tui.Config, _ tui.Source) error {
-			close(d.done)
+	d := harness.FinishedDemo()
+	d.Ended, d.FinishErr = make(chan struct{}), errors.New("a worker panicked")
+	e := harness.Invocation{
+		Args: []string{"demo"}, InTTY: true, OutTTY: true, Width: 80,
+		Demo: func(context.Context, demo.Config) (democmd.Demo, error) { return d, nil },
+		TUI: func(ctx context.Context, _ tui.Config, _ tui.Source) error {
+			close(d.Ended)
 			<-ctx.Done()
 			return nil
 		},
-	}.run(t)
-	wantCode(t, e, exit.Failure)
-	wantSentence(t, e, "the demo stopped unexpectedly: a worker panicked")
-	if d.stopped != 1 {
-		t.Errorf("stopped %d times", d.stopped)
+	}.Run(t)
+	harness.WantCode(t, e, exit.Failure)
+	harness.WantSentence(t, e, "the demo stopped unexpectedly: a worker panicked")
+	if d.Stopped != 1 {
+		t.Errorf("stopped %d times", d.Stopped)
 	}
 }
 
@@ -463,9 +422,9 @@ func TestLiveDemoThatEnds(t *testing.T) {
 func TestLiveTour(t *testing.T) {
 	t.Parallel()
 	started := 0
-	e := invocation{
-		args: []string{"demo", "--tour", "--seed", "3"}, env: []string{"DLOCK_NODES=redis://prod:1", "DLOCK_PASSWORD=secret"}, inTTY: true, outTTY: true, width: 80,
-		tui: func(ctx context.Context, c tui.Config, _ tui.Source) error {
+	e := harness.Invocation{
+		Args: []string{"demo", "--tour", "--seed", "3"}, Env: []string{"DLOCK_NODES=redis://prod:1", "DLOCK_PASSWORD=secret"}, InTTY: true, OutTTY: true, Width: 80,
+		TUI: func(ctx context.Context, c tui.Config, _ tui.Source) error {
 			started++
 			if c.Lab != nil || c.Tour == nil || c.Audit != nil {
 				t.Errorf("%+v", c)
@@ -476,12 +435,12 @@ func TestLiveTour(t *testing.T) {
 			}
 			return nil
 		},
-	}.run(t)
-	wantCode(t, e, exit.OK)
+	}.Run(t)
+	harness.WantCode(t, e, exit.OK)
 	if started != 1 {
 		t.Errorf("started %d", started)
 	}
-	if s := e.settings; s.Password != "" || strings.Contains(s.Nodes[0], "prod") {
+	if s := e.Settings; s.Password != "" || strings.Contains(s.Nodes[0], "prod") {
 		t.Errorf("settings %+v", s)
 	}
 }
@@ -490,16 +449,16 @@ func TestLiveTour(t *testing.T) {
 func TestDemoLeavesForTheTour(t *testing.T) {
 	t.Parallel()
 	var shown []string
-	e := invocation{
-		args: []string{"demo", "--kind", "embedded", "--nodes", "1"}, inTTY: true, outTTY: true, width: 80,
-		tui: func(_ context.Context, c tui.Config, _ tui.Source) error {
+	e := harness.Invocation{
+		Args: []string{"demo", "--kind", "embedded", "--nodes", "1"}, InTTY: true, OutTTY: true, Width: 80,
+		TUI: func(_ context.Context, c tui.Config, _ tui.Source) error {
 			if shown = append(shown, c.Title); len(shown) < 4 {
 				c.Switch()
 			}
 			return nil
 		},
-	}.run(t)
-	wantCode(t, e, exit.OK)
+	}.Run(t)
+	harness.WantCode(t, e, exit.OK)
 	if got := strings.Join(shown, ", "); got != "demo, tour, demo, tour" {
 		t.Errorf("the screens were %q", got)
 	}
@@ -519,13 +478,13 @@ func TestDemoFlags(t *testing.T) {
 		"--headless --scenario cron --rate 5": "flash-sale", "--scenario cron --rate 5": "flash-sale", "--faults nosuchfile": "--faults", "--store mysql://x": "postgres",
 		"--headless --store mysql://x": "postgres", "--headless -o yaml": "json", "extra": "no arguments", "--what": "--what", "--mode": "--mode", "--mode=": "none, naive", "--scenario=": "contention",
 	} {
-		e := invocation{args: append([]string{"demo"}, strings.Fields(args)...), inTTY: true, outTTY: true, width: 80,
-			tui: func(context.Context, tui.Config, tui.Source) error { t.Errorf("%s starts", args); return nil }}.run(t)
-		if e.code == exit.OK {
+		e := harness.Invocation{Args: append([]string{"demo"}, strings.Fields(args)...), InTTY: true, OutTTY: true, Width: 80,
+			TUI: func(context.Context, tui.Config, tui.Source) error { t.Errorf("%s starts", args); return nil }}.Run(t)
+		if e.Code == exit.OK {
 			t.Errorf("%s: exit code 0", args)
 		}
-		if !strings.Contains(e.err, want) || strings.Count(strings.TrimSpace(e.err), "\n") > 1 || len(e.err) > 400 {
-			t.Errorf("%s: code %d: %s", args, e.code, e.err)
+		if !strings.Contains(e.Err, want) || strings.Count(strings.TrimSpace(e.Err), "\n") > 1 || len(e.Err) > 400 {
+			t.Errorf("%s: code %d: %s", args, e.Code, e.Err)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -22,20 +23,20 @@ func TestNothingIsLeftOfTheDemo(t *testing.T) {
 	if _, ok := lab.FindServer(); ok {
 		kinds = labtest.Size([]lab.Kind{lab.Process}, []lab.Kind{lab.Embedded, lab.Process})
 	}
-	signal := func(s syscall.Signal) func(*typist) {
-		return func(y *typist) {
-			if err := y.cmd.Process.Signal(s); err != nil {
-				y.t.Error(err)
+	signal := func(s syscall.Signal) func(*harness.Terminal) {
+		return func(y *harness.Terminal) {
+			if err := y.Cmd.Process.Signal(s); err != nil {
+				y.T.Error(err)
 			}
 		}
 	}
 	for _, c := range []struct {
 		name string
-		end  func(*typist)
+		end  func(*harness.Terminal)
 		code int
 	}{
-		{"q", func(y *typist) { y.types("q") }, exit.OK},
-		{"ctrl+c", func(y *typist) { y.types("\x03") }, exit.OK},
+		{"q", func(y *harness.Terminal) { y.Types("q") }, exit.OK},
+		{"ctrl+c", func(y *harness.Terminal) { y.Types("\x03") }, exit.OK},
 		{"kill -TERM", signal(syscall.SIGTERM), exit.OK},
 		{"kill -HUP", signal(syscall.SIGHUP), exit.OK},
 		{"kill -KILL", signal(syscall.SIGKILL), -1},
@@ -51,21 +52,21 @@ func TestNothingIsLeftOfTheDemo(t *testing.T) {
 					temp := t.TempDir()
 					cmd := exec.Command("dlock", "demo", "--kind", string(kind), what)
 					cmd.Env = append(os.Environ(), "TMPDIR="+temp, "TERM=xterm", "NO_COLOR=1", "GOTRACEBACK=none")
-					y := sitDown(t, cmd)
+					y := harness.StartTerminal(t, cmd)
 					if what == "--tour" {
-						y.sees("validity = TTL")
-						y.types(strings.Repeat("\x1b[C", 14)) // to step 15, which has a database
+						y.Sees("validity = TTL")
+						y.Types(strings.Repeat("\x1b[C", 14)) // to step 15, which has a database
 					} else {
-						y.sees("worker-")
-						y.types("Fk1")
-						y.sees("FAULT")
+						y.Sees("worker-")
+						y.Types("Fk1")
+						y.Sees("FAULT")
 					}
 					labtest.Eventually(t, "files, without which nothing is tested", func() bool {
 						there, _ := filepath.Glob(filepath.Join(temp, "*"))
 						return len(there) > 0
 					})
 					c.end(y)
-					if code := y.code(); code != c.code {
+					if code := y.Code(); code != c.code {
 						t.Errorf("exit code %d, want %d", code, c.code)
 					}
 					labtest.Eventually(t, "nothing to be left", func() bool {

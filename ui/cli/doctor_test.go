@@ -12,12 +12,13 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
 // ailing is a picture with findings of every kind, some of them alike.
 func ailing() inspect.Snapshot {
-	s := everyKind()
+	s := harness.EveryKind()
 	for i := range 7 { // two more than doctor shows of one finding
 		l := lockOf(fmt.Sprintf("lock:forever:%d", i), never, "t", "t", "t", "t", "!")
 		l.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.High, Text: "It has no TTL.", Advice: "Find its holder."}}
@@ -43,15 +44,15 @@ func TestDoctorScreens(t *testing.T) {
 		{"healthy-json", 0, []string{"-o", "json"}, healthy, exit.OK},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{args: append([]string{"doctor"}, c.args...), fake: &fakeInspector{snapshot: c.snap}, outTTY: c.width > 0, width: c.width}.run(t)
-			wantCode(t, e, c.code)
-			golden.RequireEqual(t, []byte(e.out))
-			checkPrintable(t, e.out)
-			if len(e.readOnly) != 1 || !e.readOnly[0] {
+			e := harness.Invocation{Args: append([]string{"doctor"}, c.args...), Fake: &harness.FakeInspector{Snapshot: c.snap}, OutTTY: c.width > 0, Width: c.width}.Run(t)
+			harness.WantCode(t, e, c.code)
+			golden.RequireEqual(t, []byte(e.Out))
+			checkPrintable(t, e.Out)
+			if len(e.ReadOnly) != 1 || !e.ReadOnly[0] {
 				t.Error("doctor did not open its nodes read-only")
 			}
 			if strings.Contains(c.name, "json") {
-				wantJSON(t, "doctor", e.out)
+				harness.WantJSON(t, "doctor", e.Out)
 			}
 		})
 	}
@@ -86,12 +87,12 @@ func TestDoctorExitCodes(t *testing.T) {
 		{"no node", picture(3, nil, 0, 1, 2), inspect.ErrNoNode, exit.NoNode, "no node reachable"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{args: []string{"doctor"}, fake: &fakeInspector{snapshot: c.snap, err: c.err}}.run(t)
-			wantCode(t, e, c.code)
+			e := harness.Invocation{Args: []string{"doctor"}, Fake: &harness.FakeInspector{Snapshot: c.snap, Err: c.err}}.Run(t)
+			harness.WantCode(t, e, c.code)
 			if c.said == "" {
-				wantSilentStderr(t, e)
+				harness.WantSilentStderr(t, e)
 			} else {
-				wantSentence(t, e, c.said)
+				harness.WantSentence(t, e, c.said)
 			}
 		})
 	}
@@ -103,17 +104,17 @@ func TestServersThatRefuseAreNotUnreachable(t *testing.T) {
 	s.Target.Nodes[0].Error = "LOADING Redis is loading the dataset in memory"
 	s.Findings = []inspect.NodeFinding{{Finding: inspect.Finding{ID: "not-serving", Severity: inspect.High, Text: "n1 is there"}, Nodes: []string{"n1"}}}
 	for _, args := range [][]string{{"ls"}, {"get", "k"}, {"doctor"}, {"release", "k", "--token", "t", "--audit", "none"}} {
-		e := invocation{args: args, fake: &fakeInspector{snapshot: s, err: inspect.ErrNoNode}}.run(t)
-		wantCode(t, e, exit.Refused)
-		wantSentence(t, e, "LOADING")
+		e := harness.Invocation{Args: args, Fake: &harness.FakeInspector{Snapshot: s, Err: inspect.ErrNoNode}}.Run(t)
+		harness.WantCode(t, e, exit.Refused)
+		harness.WantSentence(t, e, "LOADING")
 	}
 }
 
 func TestProbeWritesNothingWhenReadOnly(t *testing.T) {
-	e := invocation{args: []string{"doctor", "--probe", "--read-only"}, fake: &fakeInspector{}}.run(t)
-	wantCode(t, e, exit.Refused)
-	wantSentence(t, e, "--probe acquires a lock", "rejected by --read-only")
-	if len(e.readOnly) != 0 {
+	e := harness.Invocation{Args: []string{"doctor", "--probe", "--read-only"}, Fake: &harness.FakeInspector{}}.Run(t)
+	harness.WantCode(t, e, exit.Refused)
+	harness.WantSentence(t, e, "--probe acquires a lock", "rejected by --read-only")
+	if len(e.ReadOnly) != 0 {
 		t.Error("it went to the nodes")
 	}
 }
@@ -124,7 +125,7 @@ func TestProbeOnNodes(t *testing.T) {
 }
 
 func testProbeOnNodes(t *testing.T, kind lab.Kind) {
-	s := newSite(t, kind, 3)
+	s := harness.NewSite(t, kind, 3)
 	var d struct {
 		Probe struct {
 			OK    bool
@@ -136,11 +137,11 @@ func testProbeOnNodes(t *testing.T, kind lab.Kind) {
 		}
 		Findings []struct{ ID, Text, Advice string }
 	}
-	probe := func() ending {
+	probe := func() harness.Result {
 		t.Helper()
-		e := s.run("doctor", "--probe", "-o", "json")
-		wantJSON(t, "doctor", e.out)
-		if err := json.Unmarshal([]byte(e.out), &d); err != nil {
+		e := s.Run("doctor", "--probe", "-o", "json")
+		harness.WantJSON(t, "doctor", e.Out)
+		if err := json.Unmarshal([]byte(e.Out), &d); err != nil {
 			t.Fatal(err)
 		}
 		return e
@@ -149,31 +150,31 @@ func testProbeOnNodes(t *testing.T, kind lab.Kind) {
 	if !d.Probe.OK || len(d.Probe.Steps) != 3 {
 		t.Errorf("%+v", d.Probe)
 	}
-	if v := s.stored(1, "lock:dlock-doctor"); v != "" {
+	if v := s.Stored(1, "lock:dlock-doctor"); v != "" {
 		t.Errorf("the probe's lock is still there: %q", v)
 	}
-	text := s.run("doctor", "--probe")
+	text := s.Run("doctor", "--probe")
 	for _, words := range []string{"probe  acquire  done", "probe  renew    done", "probe  release  done"} {
-		if !strings.Contains(text.out, words) {
-			t.Errorf("not %q:\n%s", words, text.out)
+		if !strings.Contains(text.Out, words) {
+			t.Errorf("not %q:\n%s", words, text.Out)
 		}
 	}
 
-	if v := s.stored(1, "lock:node"); v != "" {
+	if v := s.Stored(1, "lock:node"); v != "" {
 		t.Errorf("the probe has left the marker %q on a node that no client uses", v)
 	}
 	// The TTL is that of the probe's lock. A shorter one would also shorten the time that the nodes have to reply.
-	wantCode(t, s.run("acquire", "first-use", "--ttl", "10s", "--wait", labtest.Patience.String()), exit.OK)
+	harness.WantCode(t, s.Run("acquire", "first-use", "--ttl", "10s", "--wait", labtest.Patience.String()), exit.OK)
 
 	// The findings are from after the probe, which ends a quarantine whose time is over.
-	s.do([]int{1}, "SET", "lock:node", "1"+strings.TrimPrefix(s.stored(1, "lock:node"), "0"))
-	wantOnEitherStream(t, s.run("doctor"), "n1 is quarantined")
-	wantOnEitherStream(t, s.run("doctor", "--probe"), "!is quarantined")
+	s.Do([]int{1}, "SET", "lock:node", "1"+strings.TrimPrefix(s.Stored(1, "lock:node"), "0"))
+	harness.WantOnEitherStream(t, s.Run("doctor"), "n1 is quarantined")
+	harness.WantOnEitherStream(t, s.Run("doctor", "--probe"), "!is quarantined")
 
 	// Somebody has it: that is said, and is trouble.
-	s.do([]int{1, 2, 3}, "SET", "lock:dlock-doctor", "foreign", "PX", 3_600_000)
+	s.Do([]int{1, 2, 3}, "SET", "lock:dlock-doctor", "foreign", "PX", 3_600_000)
 	e := probe()
-	wantCode(t, e, exit.Trouble)
+	harness.WantCode(t, e, exit.Trouble)
 	if d.Probe.OK || len(d.Probe.Steps) != 1 || d.Probe.Steps[0].Error == nil || d.Findings[0].ID != "probe" || !strings.Contains(d.Findings[0].Text, "is held by") {
 		t.Fatalf("%+v", d)
 	}
@@ -184,15 +185,15 @@ func testProbeOnNodes(t *testing.T, kind lab.Kind) {
 
 func TestServersThatAreReplicasOfferNoSamples(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
+	s := harness.NewSite(t, lab.Process, 1)
 	for _, want := range []string{"available", "off"} {
-		out := s.run("doctor").out
+		out := s.Run("doctor").Out
 		for _, feature := range []string{"MONITOR", "WAIT", "CLIENT TRACKING"} {
 			if !strings.Contains(out, feature+": "+want+" on n1") {
 				t.Errorf("%s is not %s:\n%s", feature, want, out)
 			}
 		}
 		host, port, _ := strings.Cut(labtest.FreeAddr(t), ":")
-		s.do([]int{1}, "replicaof", host, port)
+		s.Do([]int{1}, "replicaof", host, port)
 	}
 }

@@ -12,20 +12,21 @@ import (
 	"testing"
 
 	"dlock/demo/lab"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
 // Each exit code comes out of a situation as it occurs, on nodes.
 func TestEveryExitCode(t *testing.T) {
 	t.Parallel()
-	whole, few, none := newSite(t, lab.Embedded, 3), newSite(t, lab.Embedded, 3), newSite(t, lab.Embedded, 3)
-	whole.do([]int{1, 2, 3}, "SET", "lock:a", "token-of-a", "PX", 600_000)
-	whole.do([]int{1, 2, 3}, "SET", "lock:forever", "token-f")
-	few.do([]int{1, 2, 3}, "SET", "lock:a", "token-of-a", "PX", 600_000)
-	few.do([]int{1, 2, 3}, "SET", "lock:b", "token-of-b", "PX", 600_000)
-	kill := func(s *site, nodes ...int) {
+	whole, few, none := harness.NewSite(t, lab.Embedded, 3), harness.NewSite(t, lab.Embedded, 3), harness.NewSite(t, lab.Embedded, 3)
+	whole.Do([]int{1, 2, 3}, "SET", "lock:a", "token-of-a", "PX", 600_000)
+	whole.Do([]int{1, 2, 3}, "SET", "lock:forever", "token-f")
+	few.Do([]int{1, 2, 3}, "SET", "lock:a", "token-of-a", "PX", 600_000)
+	few.Do([]int{1, 2, 3}, "SET", "lock:b", "token-of-b", "PX", 600_000)
+	kill := func(s *harness.Site, nodes ...int) {
 		for _, n := range nodes {
-			if err := s.lab.Nodes()[n].Kill(); err != nil {
+			if err := s.Lab.Nodes()[n].Kill(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -40,10 +41,10 @@ func TestEveryExitCode(t *testing.T) {
 		return func() int {
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
-			return Main(ctx, args, []string{"DLOCK_NODES=" + strings.Join(whole.urls, " "), "DLOCK_AUDIT=none"}, strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
+			return Main(ctx, args, []string{"DLOCK_NODES=" + strings.Join(whole.URLs, " "), "DLOCK_AUDIT=none"}, strings.NewReader(""), &bytes.Buffer{}, &bytes.Buffer{})
 		}
 	}
-	on := func(s *site, args ...string) func() int { return func() int { return s.run(args...).code } }
+	on := func(s *harness.Site, args ...string) func() int { return func() int { return s.Run(args...).Code } }
 
 	closed := tattler(t, func([]string) string { return "-NOAUTH Authentication required." })
 	stranger := func(args ...string) func() int {
@@ -98,7 +99,7 @@ func TestEveryExitCode(t *testing.T) {
 		{exit.Interrupted, "ls, interrupted", interrupted("ls")},
 		{exit.Interrupted, "release, interrupted", interrupted("release", "lock:a", "--token", "token-of-a")},
 		{exit.BrokenPipe, "ls without a reader", func() int {
-			return Main(t.Context(), []string{"ls"}, []string{"DLOCK_NODES=" + strings.Join(whole.urls, " "), "DLOCK_TIMEOUT=10s"}, strings.NewReader(""),
+			return Main(t.Context(), []string{"ls"}, []string{"DLOCK_NODES=" + strings.Join(whole.URLs, " "), "DLOCK_TIMEOUT=10s"}, strings.NewReader(""),
 				&brokenWriter{fmt.Errorf("write: %w", syscall.EPIPE)}, &bytes.Buffer{})
 		}},
 	} {
@@ -125,7 +126,7 @@ func TestEveryExitCode(t *testing.T) {
 		}
 	}
 	// Nothing of all this has touched the locks.
-	if whole.stored(1, "lock:a") != "token-of-a" || few.stored(1, "lock:a") != "token-of-a" {
+	if whole.Stored(1, "lock:a") != "token-of-a" || few.Stored(1, "lock:a") != "token-of-a" {
 		t.Error("a lock was released")
 	}
 }

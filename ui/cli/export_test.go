@@ -21,6 +21,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/lockcore"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 )
@@ -31,7 +32,7 @@ type exporting struct {
 	url    string
 	client *http.Client
 	emit   chan inspect.Snapshot
-	stop   func() ending
+	stop   func() harness.Result
 }
 
 // firstLine is a standard output whose first line tells where to ask.
@@ -46,7 +47,7 @@ func startExport(t *testing.T, args ...string) *exporting {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	x := &exporting{t: t, client: &http.Client{Transport: &http.Transport{}}, emit: make(chan inspect.Snapshot)}
-	fake := &fakeInspector{watch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
+	fake := &harness.FakeInspector{OnWatch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
 		for {
 			select {
 			case s := <-x.emit:
@@ -56,11 +57,11 @@ func startExport(t *testing.T, args ...string) *exporting {
 			}
 		}
 	}}
-	address, ended := make(firstLine, 1), make(chan ending, 1)
+	address, ended := make(firstLine, 1), make(chan harness.Result, 1)
 	go func() {
-		ended <- invocation{args: append([]string{"export", "--listen", "127.0.0.1:0"}, args...), fake: fake, stdout: address, ctx: ctx}.run(t)
+		ended <- harness.Invocation{Args: append([]string{"export", "--listen", "127.0.0.1:0"}, args...), Fake: fake, Stdout: address, Ctx: ctx}.Run(t)
 	}()
-	x.stop = func() ending {
+	x.stop = func() harness.Result {
 		cancel()
 		x.client.CloseIdleConnections()
 		e := <-ended
@@ -127,7 +128,7 @@ func TestExport(t *testing.T) {
 	x.want("/locks", 503, "first refresh")
 	x.want("/metrics", 200, "dlock_snapshot_blind 1", "go_goroutines", "process_")
 
-	s := everyKind()
+	s := harness.EveryKind()
 	s.Target.Nodes[4].Error = "WRONGPASS hunter2"
 	x.see(s)
 	x.want("/readyz", 200, "ok")
@@ -137,7 +138,7 @@ func TestExport(t *testing.T) {
 		t.Error("a scrape tells what servers say, or tokens")
 	}
 	_, body := x.get("/locks")
-	wantDocument(t, body)
+	harness.WantDocument(t, body)
 	checkPrintable(t, body)
 
 	for i := range 3 {
@@ -151,9 +152,9 @@ func TestExport(t *testing.T) {
 		t.Errorf("POST: %d", code)
 	}
 	e := x.stop()
-	wantCode(t, e, exit.OK)
-	wantSilentStderr(t, e)
-	if len(e.readOnly) != 1 || !e.readOnly[0] {
+	harness.WantCode(t, e, exit.OK)
+	harness.WantSilentStderr(t, e)
+	if len(e.ReadOnly) != 1 || !e.ReadOnly[0] {
 		t.Error("the nodes were not opened read-only")
 	}
 }
@@ -182,11 +183,11 @@ func TestExportAsksForAPassword(t *testing.T) {
 	}
 	for _, wrong := range []string{"", "\n", "hunter2", ":hunter2", "prom:", "prom:hunter2\nother:x"} {
 		write(wrong)
-		e := invocation{args: []string{"export", "--listen", "127.0.0.1:0", "--web-auth", file}}.run(t)
-		wantCode(t, e, exit.Usage)
-		wantSentence(t, e, "--web-auth")
-		if strings.Contains(e.err, "hunter2") {
-			t.Errorf("%q is told: %s", wrong, e.err)
+		e := harness.Invocation{Args: []string{"export", "--listen", "127.0.0.1:0", "--web-auth", file}}.Run(t)
+		harness.WantCode(t, e, exit.Usage)
+		harness.WantSentence(t, e, "--web-auth")
+		if strings.Contains(e.Err, "hunter2") {
+			t.Errorf("%q is told: %s", wrong, e.Err)
 		}
 	}
 	write("prom:hunter2:x\n")
@@ -204,7 +205,7 @@ func TestExportAsksForAPassword(t *testing.T) {
 			t.Errorf("%q: %d, want %d", credentials, code, want)
 		}
 	}
-	wantSilentStderr(t, x.stop())
+	harness.WantSilentStderr(t, x.stop())
 }
 
 // A certificate that is renewed is used from the next connection on, and a
@@ -225,9 +226,9 @@ func TestExportServesTLS(t *testing.T) {
 	cert, key := authority.Issue(t, "127.0.0.1", time.Hour)
 	_, other := authority.Issue(t, "127.0.0.1", time.Hour)
 	write(cert, other)
-	e := invocation{args: []string{"export", "--listen", "127.0.0.1:0", "--web-cert", certFile, "--web-key", keyFile}}.run(t)
-	wantCode(t, e, exit.Usage)
-	wantSentence(t, e, "--web-cert and --web-key are not a valid key pair")
+	e := harness.Invocation{Args: []string{"export", "--listen", "127.0.0.1:0", "--web-cert", certFile, "--web-key", keyFile}}.Run(t)
+	harness.WantCode(t, e, exit.Usage)
+	harness.WantSentence(t, e, "--web-cert and --web-key are not a valid key pair")
 
 	write(cert, key)
 	x := startExport(t, "--web-cert", certFile, "--web-key", keyFile)
@@ -259,11 +260,11 @@ func TestExportServesTLS(t *testing.T) {
 func TestExportCannotListen(t *testing.T) {
 	x := startExport(t)
 	taken := strings.TrimPrefix(x.url, "http://")
-	e := invocation{args: []string{"export", "--listen", taken}}.run(t)
-	wantCode(t, e, exit.Failure)
-	wantSentence(t, e, "cannot listen on "+taken, "--listen")
-	if len(e.readOnly) != 1 {
-		t.Errorf("opened %d times", len(e.readOnly))
+	e := harness.Invocation{Args: []string{"export", "--listen", taken}}.Run(t)
+	harness.WantCode(t, e, exit.Failure)
+	harness.WantSentence(t, e, "cannot listen on "+taken, "--listen")
+	if len(e.ReadOnly) != 1 {
+		t.Errorf("opened %d times", len(e.ReadOnly))
 	}
 }
 
@@ -344,32 +345,32 @@ func (x *served) pollUntil(line string) {
 // On nodes: what is taken and given back is counted, and a node that ends.
 func TestExportOnNodes(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Embedded, 3)
+	s := harness.NewSite(t, lab.Embedded, 3)
 	// A hold is timed only if the polls around it are at most three intervals apart. So the interval is longer
 	// than any delay of a busy machine, and the test starts each poll.
-	x := exportWith(t, "DLOCK_NODES="+strings.Join(s.urls, " "), "DLOCK_INTERVAL=1m")
+	x := exportWith(t, "DLOCK_NODES="+strings.Join(s.URLs, " "), "DLOCK_INTERVAL=1m")
 	x.await("dlock_snapshot_blind 0")
 	three := []int{1, 2, 3}
 	for i := range 3 {
-		s.do(three, "SET", fmt.Sprintf("lock:order:%d", i), "token", "PX", 3_600_000)
+		s.Do(three, "SET", fmt.Sprintf("lock:order:%d", i), "token", "PX", 3_600_000)
 	}
 	x.pollUntil(`dlock_locks{group="order:\*",state="held"} 3`)
 	x.await(`dlock_events_total{kind="taken"} 3`)
-	s.do(three, "DEL", "lock:order:1")
+	s.Do(three, "DEL", "lock:order:1")
 	x.pollUntil(`dlock_locks{group="order:\*",state="held"} 2`)
 
 	// The token of a holder that waited tells since when.
 	token := lockcore.Token{UUID: uuid.New(), Ticket: time.Now().Add(-3 * time.Second).UnixMicro(), Owner: "web-3:4711"}
-	s.do(three, "SET", "lock:order:9", token.String(), "PX", 3_600_000)
+	s.Do(three, "SET", "lock:order:9", token.String(), "PX", 3_600_000)
 	x.pollUntil(`dlock_locks{group="order:\*",state="held"} 3`)
 	x.poll() // a hold has a duration only if two polls saw it
-	s.do(three, "DEL", "lock:order:9")
+	s.Do(three, "DEL", "lock:order:9")
 	x.pollUntil(`dlock_locks{group="order:\*",state="held"} 2`)
 	x.await(`dlock_wait_seconds_count{group="order:\*"} 1`)
 	x.await(`dlock_wait_seconds_bucket{group="order:\*",le="1"} 0`)
 	x.await(`dlock_hold_seconds_count{group="order:\*"} [1-9]\d*`)
 
-	if err := s.lab.Nodes()[2].Kill(); err != nil {
+	if err := s.Lab.Nodes()[2].Kill(); err != nil {
 		t.Fatal(err)
 	}
 	x.pollUntil(`dlock_node_up{node="n3"} 0`)
@@ -387,12 +388,12 @@ func TestExportOnNodes(t *testing.T) {
 // An exporter outlives its nodes: that they are not there is what it is for.
 func TestExportWithoutNodes(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Embedded, 1)
-	n := s.lab.Nodes()[0]
+	s := harness.NewSite(t, lab.Embedded, 1)
+	n := s.Lab.Nodes()[0]
 	if err := n.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	x := exportNodes(t, s.urls...)
+	x := exportNodes(t, s.URLs...)
 	x.await("dlock_nodes_up 0")
 	x.await("dlock_snapshot_blind 1")
 	x.want("/healthz", 200)

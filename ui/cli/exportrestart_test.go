@@ -6,6 +6,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -43,8 +44,8 @@ func TestExportSeesAMajorityInQuarantine(t *testing.T) {
 	restartWatched(t, x, l.Nodes()[0], false)
 	x.await("dlock_nodes_voting 2")
 	// The quarantine has an end only once a client has found it.
-	if e := (&site{t: t, urls: l.URLs(), state: t.TempDir()}).run("acquire", "other", "--ttl", "1h"); e.code != exit.OK {
-		t.Fatal(e.err)
+	if e := (&harness.Site{T: t, URLs: l.URLs(), State: t.TempDir()}).Run("acquire", "other", "--ttl", "1h"); e.Code != exit.OK {
+		t.Fatal(e.Err)
 	}
 	x.await(`dlock_node_quarantine_end_timestamp_seconds{addr=".*",node="n1"} .*`)
 	x.want("/readyz", 200)

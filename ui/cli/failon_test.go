@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -39,18 +40,18 @@ func TestFailOn(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			for _, format := range []string{"table", "wide", "json", "jsonl", "keys"} {
 				env := []string{"XDG_STATE_HOME=" + t.TempDir()}
-				e := invocation{args: append([]string{"ls", "-o", format}, c.words...), env: env, fake: &fakeInspector{snapshot: c.snap}}.run(t)
-				wantCode(t, e, c.code)
+				e := harness.Invocation{Args: append([]string{"ls", "-o", format}, c.words...), Env: env, Fake: &harness.FakeInspector{Snapshot: c.snap}}.Run(t)
+				harness.WantCode(t, e, c.code)
 				if c.code == exit.OK {
-					wantSilentStderr(t, e)
+					harness.WantSilentStderr(t, e)
 				}
 				for _, words := range c.said {
-					if !strings.Contains(e.err, words) {
-						t.Errorf("stderr lacks %q: %q", words, e.err)
+					if !strings.Contains(e.Err, words) {
+						t.Errorf("stderr lacks %q: %q", words, e.Err)
 					}
 				}
-				if !strings.Contains(e.out, "lock:well") {
-					t.Errorf("-o %s does not list all locks: %s", format, e.out)
+				if !strings.Contains(e.Out, "lock:well") {
+					t.Errorf("-o %s does not list all locks: %s", format, e.Out)
 				}
 			}
 		})
@@ -67,9 +68,9 @@ func TestWordsAreCompleted(t *testing.T) {
 		{[]string{"__complete", "watch", "--event", "node"}, "node-down"},
 		{[]string{"__complete", "doctor", "--acl", ""}, "release"},
 	} {
-		e := invocation{args: c.args}.run(t)
-		if e.code != exit.OK || !strings.Contains(e.out, c.want+"\n") {
-			t.Errorf("%q: code %d, %q", c.args, e.code, e.out)
+		e := harness.Invocation{Args: c.args}.Run(t)
+		if e.Code != exit.OK || !strings.Contains(e.Out, c.want+"\n") {
+			t.Errorf("%q: code %d, %q", c.args, e.Code, e.Out)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/document"
 	"dlock/ui/settings"
@@ -21,19 +22,10 @@ import (
 // printedBy runs a command that has nothing to complain of.
 func printedBy(t *testing.T, args ...string) string {
 	t.Helper()
-	e := invocation{args: args}.run(t)
-	wantCode(t, e, exit.OK)
-	wantSilentStderr(t, e)
-	return e.out
-}
-
-func wantPhrases(t *testing.T, out string, phrases ...string) {
-	t.Helper()
-	for _, phrase := range phrases {
-		if !strings.Contains(strings.Join(strings.Fields(out), " "), phrase) {
-			t.Errorf("%q is not in\n%s", phrase, out)
-		}
-	}
+	e := harness.Invocation{Args: args}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	harness.WantSilentStderr(t, e)
+	return e.Out
 }
 
 func indentedValues(s, indent string) (values []string) {
@@ -71,7 +63,7 @@ func TestFileFormsOfAudits(t *testing.T) {
 	}
 	s := auditedAt(5, "batch", "sending") + auditedAt(5, "batch", "released")
 	want := printedBy(t, report(s)...)
-	wantPhrases(t, want, "hangs")
+	harness.WantPhrases(t, want, "hangs")
 	for form, content := range formsOfJSON(s) {
 		if got := printedBy(t, report(content)...); got != want {
 			t.Errorf("%s: %s", form, got)
@@ -81,7 +73,7 @@ func TestFileFormsOfAudits(t *testing.T) {
 		s[:len(s)-9]: "1 line", `{"schema":1,` + "\n" + s: "1 line", "\x00\x00\n" + s: "1 line",
 		strings.ReplaceAll(s, "hangs", "h\xe4ngt"): "code page",
 	} {
-		wantPhrases(t, invocation{args: report(content)}.run(t).err, message)
+		harness.WantPhrases(t, harness.Invocation{Args: report(content)}.Run(t).Err, message)
 	}
 
 }
@@ -97,14 +89,14 @@ func TestFileOfLinesPasted(t *testing.T) {
 		clitest.Gzip(s): "gzip", "> " + s: "mail", `{\rtf1 ` + s: "RTF", "  1\t" + s: "line numbers", "\"# one\"\n": "spreadsheet",
 	} {
 		name := fileHolding(t, content)
-		wantPhrases(t, invocation{args: []string{"demo", "--headless", "--faults", name}}.run(t).err, message)
-		wantPhrases(t, invocation{args: []string{"config", "--config", name}}.run(t).err, message)
+		harness.WantPhrases(t, harness.Invocation{Args: []string{"demo", "--headless", "--faults", name}}.Run(t).Err, message)
+		harness.WantPhrases(t, harness.Invocation{Args: []string{"config", "--config", name}}.Run(t).Err, message)
 	}
 }
 
 func TestFileFormsOfLooks(t *testing.T) {
 	t.Parallel()
-	for _, name := range labtest.Sample(3, []string{incident(t), storedFolder + "recording-3/sample.rec", storedFolder + "json-1/ls.json"}) {
+	for _, name := range labtest.Sample(3, []string{incident(t), harness.StoredFolder + "recording-3/sample.rec", harness.StoredFolder + "json-1/ls.json"}) {
 		s, want := contentOf(t, name), printedBy(t, "ls", "--from", name, "-o", "json")
 		for form, content := range formsOfJSON(s) {
 			t.Run(filepath.Base(name)+" "+form, func(t *testing.T) {
@@ -117,7 +109,7 @@ func TestFileFormsOfLooks(t *testing.T) {
 }
 
 func TestFileFaultsAreNamed(t *testing.T) {
-	doc, rec := contentOf(t, storedFolder+"json-1/ls.json"), contentOf(t, incident(t))
+	doc, rec := contentOf(t, harness.StoredFolder+"json-1/ls.json"), contentOf(t, incident(t))
 	lines, packed := strings.SplitAfter(rec, "\n"), clitest.Gzip(rec)
 	for _, c := range []struct {
 		content, message string
@@ -129,7 +121,7 @@ func TestFileFaultsAreNamed(t *testing.T) {
 		{strings.Replace(doc, "true,", "true,,", 1), "line 4:", exit.Usage},
 		{strings.Replace(doc, `"quorum": 2`, `"quorum": "2"`, 1), "target.quorum", exit.Usage},
 		{strings.Replace(doc, `"state": "split"`, `"state": "Split"`, 1), "an unrecognized state", exit.Usage},
-		{contentOf(t, storedFolder+"audit-1/audit.jsonl"), "audit log", exit.Usage},
+		{contentOf(t, harness.StoredFolder+"audit-1/audit.jsonl"), "audit log", exit.Usage},
 		{doc[:len(doc)/2] + doc, "1 snapshot of the file cannot be read", exit.Incomplete},
 		{doc + clitest.Encodings(doc)["UTF-16"], "1 snapshot of the file cannot be read", exit.Incomplete},
 		{`{"at":"","dlock":"recording","schema":3}`, "jq -S", exit.Usage},
@@ -143,27 +135,27 @@ func TestFileFaultsAreNamed(t *testing.T) {
 		{packed[:len(packed)-20], "truncated", exit.OK},
 	} {
 		t.Run(c.message, func(t *testing.T) {
-			e := invocation{args: []string{"ls", "--from", fileHolding(t, c.content)}}.run(t)
+			e := harness.Invocation{Args: []string{"ls", "--from", fileHolding(t, c.content)}}.Run(t)
 			if c.code != exit.OK { // else that of the snapshot before
-				wantCode(t, e, c.code)
+				harness.WantCode(t, e, c.code)
 			}
-			wantPhrases(t, e.err, c.message)
+			harness.WantPhrases(t, e.Err, c.message)
 		})
 	}
 }
 
 func TestFileLinesAreMissed(t *testing.T) {
 	lines := strings.SplitAfter(contentOf(t, incident(t)), "\n")
-	report := func(lines ...[]string) ending {
-		return invocation{args: []string{"replay", fileHolding(t, strings.Join(slices.Concat(lines...), "")), "--export", "-"}}.run(t)
+	report := func(lines ...[]string) harness.Result {
+		return harness.Invocation{Args: []string{"replay", fileHolding(t, strings.Join(slices.Concat(lines...), "")), "--export", "-"}}.Run(t)
 	}
 	for n := 2; n < 4; n++ {
-		wantCode(t, report(lines[:n], lines[n+1:]), exit.Incomplete)
-		if twice := report(lines[:n+1], lines[n:]); twice.code != exit.OK || twice.out != report(lines).out {
-			t.Errorf("with line %d twice: %s%s", n, twice.out, twice.err)
+		harness.WantCode(t, report(lines[:n], lines[n+1:]), exit.Incomplete)
+		if twice := report(lines[:n+1], lines[n:]); twice.Code != exit.OK || twice.Out != report(lines).Out {
+			t.Errorf("with line %d twice: %s%s", n, twice.Out, twice.Err)
 		}
 		without := fileHolding(t, strings.Join(slices.Concat(lines[:n], lines[n+1:]), ""))
-		wantPhrases(t, invocation{args: []string{"ls", "--from", without, "--at", fmt.Sprintf("+%ds", 10*(n-1))}}.run(t).err, "at that time")
+		harness.WantPhrases(t, harness.Invocation{Args: []string{"ls", "--from", without, "--at", fmt.Sprintf("+%ds", 10*(n-1))}}.Run(t).Err, "at that time")
 	}
 }
 
@@ -195,11 +187,11 @@ func TestFileOfSeveralLooks(t *testing.T) {
 	}
 	for _, name := range []string{name, fileHolding(t, two.String())} {
 		events := printedBy(t, "watch", "--from", name, "--event", "taken,released,expired,handed-over")
-		wantPhrases(t, events, "handed-over lock:a", "in the last 2m", "released lock:b", "taken lock:c")
+		harness.WantPhrases(t, events, "handed-over lock:a", "in the last 2m", "released lock:b", "taken lock:c")
 		if strings.Count(events, "\n") != 3 {
 			t.Errorf("more happened:\n%s", events)
 		}
-		wantPhrases(t, printedBy(t, "replay", name, "--export", "-"), ", 4 snapshots.")
+		harness.WantPhrases(t, printedBy(t, "replay", name, "--export", "-"), ", 4 snapshots.")
 	}
 }
 
@@ -214,7 +206,7 @@ func TestFileFormsOfSmallFiles(t *testing.T) {
 			if got, err := settings.ReadPEM(file("  -----BEGIN X-----\n  AAAA\n  -----END X-----")); string(got) != "-----BEGIN X-----\nAAAA\n-----END X-----" {
 				t.Errorf("the certificate is %q, %v", got, err)
 			}
-			wantPhrases(t, printedBy(t, "config", "--profile", "büro", "--config", file("```toml\n[profile.büro]\ntag = \"Süd\"\n```\n")), "Süd")
+			harness.WantPhrases(t, printedBy(t, "config", "--profile", "büro", "--config", file("```toml\n[profile.büro]\ntag = \"Süd\"\n```\n")), "Süd")
 		})
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/clitest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -32,12 +33,12 @@ func TestConfigsPastALimitAreRefused(t *testing.T) {
 		{"a = " + strings.Repeat("[", 200_000), "invalid TOML"},
 		{profiles(20_000), ":10001: the file has more than 10000 keys"},
 	} {
-		e := invocation{args: []string{"config", "--config", fileHolding(t, c.config)}}.run(t)
-		wantCode(t, e, exit.Usage)
-		wantSentence(t, e, c.want)
+		e := harness.Invocation{Args: []string{"config", "--config", fileHolding(t, c.config)}}.Run(t)
+		harness.WantCode(t, e, exit.Usage)
+		harness.WantSentence(t, e, c.want)
 	}
 	n := labtest.Size(500, 5000) // 5000 have as many keys as are allowed
-	wantPhrases(t, printedBy(t, "config", "--config", fileHolding(t, profiles(n)), "--profile", fmt.Sprint("p", n-1)), fmt.Sprint("a file:", 2*n))
+	harness.WantPhrases(t, printedBy(t, "config", "--config", fileHolding(t, profiles(n)), "--profile", fmt.Sprint("p", n-1)), fmt.Sprint("a file:", 2*n))
 }
 
 func TestEndlessBlanksAreRefused(t *testing.T) {
@@ -57,9 +58,9 @@ func TestEndlessBlanksAreRefused(t *testing.T) {
 		if err := os.Truncate(name, int64(len(stored))+80<<20); err != nil {
 			t.Fatal(err)
 		}
-		e := invocation{args: []string{"ls", "--from", name}}.run(t)
-		wantCode(t, e, exit.Usage)
-		wantSentence(t, e, "more than 64 MiB of consecutive whitespace")
+		e := harness.Invocation{Args: []string{"ls", "--from", name}}.Run(t)
+		harness.WantCode(t, e, exit.Usage)
+		harness.WantSentence(t, e, "more than 64 MiB of consecutive whitespace")
 	}
 }
 
@@ -69,7 +70,7 @@ func TestAPackedFileIsRecognisedBeforeItIsUnpacked(t *testing.T) {
 	for _, variable := range []string{"TMPDIR", "TMP"} {
 		t.Setenv(variable, filepath.Join(name, "no folder"))
 	}
-	e := invocation{args: []string{"ls", "--from", name}}.run(t)
-	wantCode(t, e, exit.Usage)
-	wantSentence(t, e, "neither a recording nor")
+	e := harness.Invocation{Args: []string{"ls", "--from", name}}.Run(t)
+	harness.WantCode(t, e, exit.Usage)
+	harness.WantSentence(t, e, "neither a recording nor")
 }

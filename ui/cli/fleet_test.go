@@ -15,6 +15,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/tui"
 )
 
@@ -46,10 +47,10 @@ func deployed(t *testing.T) (env []string, eu, us *miniredis.Miniredis) {
 	return []string{"DLOCK_CONFIG=" + name, "DLOCK_TIMEOUT=30s"}, eu, us
 }
 
-func wantPrinted(t *testing.T, e ending, code int, pattern string) {
+func wantPrinted(t *testing.T, e harness.Result, code int, pattern string) {
 	t.Helper()
-	if all := e.out + e.err; e.code != code || !regexp.MustCompile("(?s)"+pattern).MatchString(all) || strings.Contains(all, "secret-") {
-		t.Errorf("want %d and %s, got %d and\n%s", code, pattern, e.code, all)
+	if all := e.Out + e.Err; e.Code != code || !regexp.MustCompile("(?s)"+pattern).MatchString(all) || strings.Contains(all, "secret-") {
+		t.Errorf("want %d and %s, got %d and\n%s", code, pattern, e.Code, all)
 	}
 }
 
@@ -86,14 +87,14 @@ func TestFleetCommands(t *testing.T) {
 		{"eu, ls", 2, `no such profile`},
 		{"eu,us ls --node redis://" + labtest.FreeAddr(t), 2, `remove --node`},
 	} {
-		wantPrinted(t, invocation{args: strings.Fields("--profile " + c.line), env: env}.run(t), c.code, c.pattern)
+		wantPrinted(t, harness.Invocation{Args: strings.Fields("--profile " + c.line), Env: env}.Run(t), c.code, c.pattern)
 	}
 
 	saved := filepath.Join(t.TempDir(), "saved.json")
-	if err := os.WriteFile(saved, []byte(invocation{args: strings.Fields("ls --profile eu,us -o json"), env: env}.run(t).out), 0o600); err != nil {
+	if err := os.WriteFile(saved, []byte(harness.Invocation{Args: strings.Fields("ls --profile eu,us -o json"), Env: env}.Run(t).Out), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	wantPrinted(t, invocation{args: []string{"ls", "--from", saved}}.run(t), 0, ` us +lock:us .* eu +lock:eu `)
+	wantPrinted(t, harness.Invocation{Args: []string{"ls", "--from", saved}}.Run(t), 0, ` us +lock:us .* eu +lock:eu `)
 }
 
 func TestFleetDocumentsFollowTheirSchemas(t *testing.T) {
@@ -101,7 +102,7 @@ func TestFleetDocumentsFollowTheirSchemas(t *testing.T) {
 	env, _, _ := deployed(t)
 	for line, name := range map[string]string{"ls": "ls", "get lock:both": "ls", "doctor": "doctor"} {
 		args := append(strings.Fields(line), "--profile", "eu,us,down", "-o", "json")
-		wantJSON(t, name, invocation{args: args, env: env}.run(t).out)
+		harness.WantJSON(t, name, harness.Invocation{Args: args, Env: env}.Run(t).Out)
 	}
 }
 
@@ -129,22 +130,22 @@ func TestFleetIsGuardedAndRecordedOneByOne(t *testing.T) {
 			}
 		})
 	}
-	e := invocation{args: []string{"--profile", "eu,us", "--interval", "100ms", "--record", folder}, env: env, inTTY: true, outTTY: true,
-		tui: func(ctx context.Context, c tui.Config, s tui.Source) error {
+	e := harness.Invocation{Args: []string{"--profile", "eu,us", "--interval", "100ms", "--record", folder}, Env: env, InTTY: true, OutTTY: true,
+		TUI: func(ctx context.Context, c tui.Config, s tui.Source) error {
 			if o := c.Others[0].Config; c.ReadOnly == "" || o.ReadOnly != "" || o.Deployment != "us" {
 				t.Errorf("eu is read-only by %q, %s by %q", c.ReadOnly, o.Deployment, o.ReadOnly)
 			}
 			release(ctx, c.Others[0].Source, us, "lock:us", true)
 			release(ctx, s, eu, "lock:eu", false)
 			return nil
-		}}.run(t)
-	wantCode(t, e, 0)
+		}}.Run(t)
+	harness.WantCode(t, e, 0)
 	audit, err := os.ReadFile(filepath.Join(filepath.Dir(strings.TrimPrefix(env[0], "DLOCK_CONFIG=")), "us.audit"))
 	if !strings.Contains(string(audit), `"deployment":"us"`) {
 		t.Errorf("the audit file has %s: %v", audit, err)
 	}
-	wantPrinted(t, invocation{args: []string{"watch", "--from", folder, "--event", "released"}}.run(t), 0, `^us .*lock:us.*\neu .*lock:eu`)
-	wantPrinted(t, invocation{args: []string{"replay", folder, "--export", "-"}}.run(t), 0, `# Locks: eu in incident.*# Locks: us in incident`)
+	wantPrinted(t, harness.Invocation{Args: []string{"watch", "--from", folder, "--event", "released"}}.Run(t), 0, `^us .*lock:us.*\neu .*lock:eu`)
+	wantPrinted(t, harness.Invocation{Args: []string{"replay", folder, "--export", "-"}}.Run(t), 0, `# Locks: eu in incident.*# Locks: us in incident`)
 }
 
 func TestFleetExport(t *testing.T) {

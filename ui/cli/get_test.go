@@ -11,22 +11,23 @@ import (
 	"dlock/demo/lab"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
 )
 
 func TestGetScreens(t *testing.T) {
-	s := everyKind()
+	s := harness.EveryKind()
 	for i, l := range s.Locks {
 		t.Run(fmt.Sprintf("%d-%s", i, l.State), func(t *testing.T) {
 			// As on a terminal of 100 columns, without colour.
-			e := invocation{
-				args: []string{"--color=never", "get", "--", l.ID.Key}, outTTY: true, width: 100,
-				fake: &fakeInspector{snapshot: s},
-			}.run(t)
-			wantCode(t, e, exit.Incomplete)
-			golden.RequireEqual(t, []byte(e.out))
-			checkPrintable(t, e.out)
+			e := harness.Invocation{
+				Args: []string{"--color=never", "get", "--", l.ID.Key}, OutTTY: true, Width: 100,
+				Fake: &harness.FakeInspector{Snapshot: s},
+			}.Run(t)
+			harness.WantCode(t, e, exit.Incomplete)
+			golden.RequireEqual(t, []byte(e.Out))
+			checkPrintable(t, e.Out)
 		})
 	}
 }
@@ -46,19 +47,19 @@ func TestGetSaysNoMoreThanItKnows(t *testing.T) {
 		{list, "HELD: the key exists", "token"},
 		{barred, "2 of 3 nodes are unreadable", "unreachable"},
 	} {
-		e := invocation{args: []string{"get", c.lock.ID.Key}, fake: &fakeInspector{snapshot: picture(len(c.lock.Copies), []inspect.Lock{c.lock})}}.run(t)
-		if !strings.Contains(e.out, c.says) || strings.Contains(e.out, c.not) {
-			t.Errorf("lacks %q or has %q:\n%s", c.says, c.not, e.out)
+		e := harness.Invocation{Args: []string{"get", c.lock.ID.Key}, Fake: &harness.FakeInspector{Snapshot: picture(len(c.lock.Copies), []inspect.Lock{c.lock})}}.Run(t)
+		if !strings.Contains(e.Out, c.says) || strings.Contains(e.Out, c.not) {
+			t.Errorf("lacks %q or has %q:\n%s", c.says, c.not, e.Out)
 		}
 	}
 }
 
 func TestGetExplainsDeclaredData(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Embedded, 1)
-	s.do([]int{1}, "SET", "lock:declared", "0f8fad5b-d9cb-469f-a165-70867728950f", "EX", 600)
-	s.do([]int{1}, "SET", "user:name", "Ada Lovelace")
-	config := "--config=" + writeFile(t, "default_profile = 'p'\n[profile.p]\ndata = ['lock:declared']\n")
+	s := harness.NewSite(t, lab.Embedded, 1)
+	s.Do([]int{1}, "SET", "lock:declared", "0f8fad5b-d9cb-469f-a165-70867728950f", "EX", 600)
+	s.Do([]int{1}, "SET", "user:name", "Ada Lovelace")
+	config := "--config=" + harness.WriteFile(t, "default_profile = 'p'\n[profile.p]\ndata = ['lock:declared']\n")
 	for _, c := range []struct{ key, format, says, not string }{
 		{"lock:declared", "text", "LOW declared-data", "add a glob"},
 		{"lock:declared", "text", "DATA: the config marks this key as data", "does not look like a lock"},
@@ -66,37 +67,37 @@ func TestGetExplainsDeclaredData(t *testing.T) {
 		{"lock:declared", "json", "remove its glob", "add a glob"},
 		{"user:name", "text", "add a glob", "declared-data"},
 	} {
-		e := s.run("get", c.key, config, "-o", c.format)
-		wantCode(t, e, exit.OK)
-		if !strings.Contains(e.out, c.says) || strings.Contains(e.out, c.not) {
-			t.Errorf("lacks %q or has %q:\n%s", c.says, c.not, e.out)
+		e := s.Run("get", c.key, config, "-o", c.format)
+		harness.WantCode(t, e, exit.OK)
+		if !strings.Contains(e.Out, c.says) || strings.Contains(e.Out, c.not) {
+			t.Errorf("lacks %q or has %q:\n%s", c.says, c.not, e.Out)
 		}
 	}
 }
 
 func TestOptionsWithoutEffectOnAFileAreReported(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Embedded, 1)
-	s.do([]int{1}, "SET", "lock:a", uniqueToken, "EX", 600)
-	saved := writeFile(t, s.run("ls", "-o", "json").out)
+	s := harness.NewSite(t, lab.Embedded, 1)
+	s.Do([]int{1}, "SET", "lock:a", harness.UniqueToken, "EX", 600)
+	saved := harness.WriteFile(t, s.Run("ls", "-o", "json").Out)
 	for args, option := range map[string]string{
 		"ls --stuck-after 1s": "--stuck-after", "get lock:a --stuck-after 1s": "--stuck-after", "ls --db 2": "--db", "ls --prefix job:": "--prefix",
 	} {
-		e := s.run(append(strings.Fields(args), "--from", saved)...)
-		wantCode(t, e, exit.OK)
-		wantSentence(t, e, option+" has no effect")
+		e := s.Run(append(strings.Fields(args), "--from", saved)...)
+		harness.WantCode(t, e, exit.OK)
+		harness.WantSentence(t, e, option+" has no effect")
 	}
-	wantSilentStderr(t, s.run("ls", "--from", saved))
+	harness.WantSilentStderr(t, s.Run("ls", "--from", saved))
 }
 
 // --node is rejected with --from, so it is no advice for nodes that were down in the file.
 func TestGetFromAFileDoesNotAskForANode(t *testing.T) {
-	saved := invocation{args: []string{"ls", "-o", "json"}, fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
-	down := strings.Replace(saved.out, `"state": "up"`, `"state": "down"`, 1)
-	e := invocation{args: []string{"get", "lock:a", "--from", writeFile(t, down)}}.run(t)
-	wantCode(t, e, exit.NoNode)
-	if strings.Contains(e.err, "--node") {
-		t.Errorf("stderr: %s", e.err)
+	saved := harness.Invocation{Args: []string{"ls", "-o", "json"}, Fake: &harness.FakeInspector{Snapshot: picture(1, nil)}}.Run(t)
+	down := strings.Replace(saved.Out, `"state": "up"`, `"state": "down"`, 1)
+	e := harness.Invocation{Args: []string{"get", "lock:a", "--from", harness.WriteFile(t, down)}}.Run(t)
+	harness.WantCode(t, e, exit.NoNode)
+	if strings.Contains(e.Err, "--node") {
+		t.Errorf("stderr: %s", e.Err)
 	}
 }
 
@@ -109,28 +110,28 @@ func TestGetFromTheShardsThatAnswer(t *testing.T) {
 	}{{here, exit.OK}, {there, exit.Incomplete}} {
 		s := picture(3, []inspect.Lock{c.lock}, 2)
 		s.Target.Topology = inspect.Cluster
-		e := invocation{args: []string{"get", c.lock.ID.Key}, fake: &fakeInspector{snapshot: s}}.run(t)
-		wantCode(t, e, c.code)
+		e := harness.Invocation{Args: []string{"get", c.lock.ID.Key}, Fake: &harness.FakeInspector{Snapshot: s}}.Run(t)
+		harness.WantCode(t, e, c.code)
 	}
 }
 
 func TestGetKeepsTheOrderAskedFor(t *testing.T) {
 	s := picture(1, []inspect.Lock{lockOf("a", in(1e9), "t"), lockOf("b", in(1e9), "t"), lockOf("c", in(1e9), "t")})
-	fake := &fakeInspector{snapshot: s}
-	e := invocation{args: []string{"get", "c", "a", "c", "b", "-o", "jsonl"}, fake: fake}.run(t)
-	wantCode(t, e, exit.OK)
-	wantSilentStderr(t, e)
+	fake := &harness.FakeInspector{Snapshot: s}
+	e := harness.Invocation{Args: []string{"get", "c", "a", "c", "b", "-o", "jsonl"}, Fake: fake}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	harness.WantSilentStderr(t, e)
 	var order []string
-	for line := range strings.Lines(e.out) {
+	for line := range strings.Lines(e.Out) {
 		order = append(order, line[:strings.Index(line, ",")])
 	}
 	if want := []string{`{"key":"c"`, `{"key":"a"`, `{"key":"b"`}; !slices.Equal(order, want) {
 		t.Errorf("order %q", order)
 	}
-	if len(fake.asked) != 1 || !slices.Equal(fake.asked[0], []string{"c", "a", "b"}) {
-		t.Errorf("asked for %q", fake.asked)
+	if len(fake.Asked) != 1 || !slices.Equal(fake.Asked[0], []string{"c", "a", "b"}) {
+		t.Errorf("asked for %q", fake.Asked)
 	}
-	if !e.readOnly[0] {
+	if !e.ReadOnly[0] {
 		t.Error("get did not open its nodes read-only")
 	}
 }
@@ -160,16 +161,16 @@ func TestGetExitCodes(t *testing.T) {
 		{"quotes lost", []string{`lock:a\nb`}, picture(3, nil), exit.NotThere, []string{`"lock:a\\nb"`, "wrap a quoted key in single quotes"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{args: append([]string{"get"}, c.keys...), fake: &fakeInspector{snapshot: c.snap}}.run(t)
-			wantCode(t, e, c.code)
+			e := harness.Invocation{Args: append([]string{"get"}, c.keys...), Fake: &harness.FakeInspector{Snapshot: c.snap}}.Run(t)
+			harness.WantCode(t, e, c.code)
 			if c.code == exit.OK {
-				wantSilentStderr(t, e)
+				harness.WantSilentStderr(t, e)
 				return
 			}
-			wantSentence(t, e, c.words...)
+			harness.WantSentence(t, e, c.words...)
 			found := slices.Contains(c.keys, "lock:a") && c.code != exit.NoNode
-			if found != strings.Contains(e.out, "lock:a") {
-				t.Errorf("stdout: %q", e.out)
+			if found != strings.Contains(e.Out, "lock:a") {
+				t.Errorf("stdout: %q", e.Out)
 			}
 		})
 	}
@@ -178,23 +179,23 @@ func TestGetExitCodes(t *testing.T) {
 // The holder may be healthy, so get prints no release command. Its token, pasted in single
 // quotes as in the runbook, releases exactly what was shown.
 func TestGetPrintsTheTokenButNoReleaseCommand(t *testing.T) {
-	s := everyKind()
+	s := harness.EveryKind()
 	for _, l := range s.Locks {
-		e := invocation{args: []string{"get", "--", l.ID.Key}, fake: &fakeInspector{snapshot: s}}.run(t)
-		if strings.Contains(e.out, "  dlock release ") {
-			t.Errorf("%q: a command to paste:\n%s", l.ID.Key, e.out)
+		e := harness.Invocation{Args: []string{"get", "--", l.ID.Key}, Fake: &harness.FakeInspector{Snapshot: s}}.Run(t)
+		if strings.Contains(e.Out, "  dlock release ") {
+			t.Errorf("%q: a command to paste:\n%s", l.ID.Key, e.Out)
 		}
 		owner, ok := l.Holder()
 		if !ok {
 			continue
 		}
-		_, line, _ := strings.Cut(e.out, "  token     ")
+		_, line, _ := strings.Cut(e.Out, "  token     ")
 		line, _, _ = strings.Cut(line, "\n")
-		fake := &fakeInspector{snapshot: s}
-		r := invocation{args: []string{"--audit", "none", "release", "--token", line, "--", l.ID.Key}, fake: fake}
-		wantCode(t, r.run(t), exit.OK)
-		if len(fake.executed) != 1 || fake.executed[0].ID.Key != l.ID.Key || fake.executed[0].Token != owner.Token {
-			t.Errorf("%s\nreleases %+v", line, fake.executed)
+		fake := &harness.FakeInspector{Snapshot: s}
+		r := harness.Invocation{Args: []string{"--audit", "none", "release", "--token", line, "--", l.ID.Key}, Fake: fake}
+		harness.WantCode(t, r.Run(t), exit.OK)
+		if len(fake.Executed) != 1 || fake.Executed[0].ID.Key != l.ID.Key || fake.Executed[0].Token != owner.Token {
+			t.Errorf("%s\nreleases %+v", line, fake.Executed)
 		}
 	}
 }
@@ -239,11 +240,11 @@ func shellSplit(t *testing.T, line string) []string {
 func TestGetShowsTheTokenThatReleasesALockClassifiedAsData(t *testing.T) {
 	t.Parallel()
 	const key, token = "billing:invoices", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
-	s := newSite(t, lab.Process, 1)
-	s.do([]int{1}, "SET", key, token, "EX", 9000)
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Do([]int{1}, "SET", key, token, "EX", 9000)
 	hash := dialect.Mask(token)
-	wantPhrases(t, s.run("get", key).out, "DATA", "token "+token)
-	wantPhrases(t, s.getOnTerminal(key).out, "DATA", "token "+hash)
-	wantCode(t, s.run("release", key, "--token", hash), exit.OK)
-	wantCode(t, s.run("get", key), exit.NotThere)
+	harness.WantPhrases(t, s.Run("get", key).Out, "DATA", "token "+token)
+	harness.WantPhrases(t, s.GetOnTerminal(key).Out, "DATA", "token "+hash)
+	harness.WantCode(t, s.Run("release", key, "--token", hash), exit.OK)
+	harness.WantCode(t, s.Run("get", key), exit.NotThere)
 }

@@ -5,21 +5,22 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
 func TestRootHelpIsShortAndListsEverything(t *testing.T) {
-	e := invocation{args: []string{"--help"}}.run(t)
-	if lines := strings.Count(e.out, "\n"); lines > 60 {
-		t.Errorf("%d lines, want at most 60:\n%s", lines, e.out)
+	e := harness.Invocation{Args: []string{"--help"}}.Run(t)
+	if lines := strings.Count(e.Out, "\n"); lines > 60 {
+		t.Errorf("%d lines, want at most 60:\n%s", lines, e.Out)
 	}
-	for line := range strings.SplitSeq(e.out, "\n") {
+	for line := range strings.SplitSeq(e.Out, "\n") {
 		if utf8.RuneCountInString(line) > helpWidth {
 			t.Errorf("wider than %d columns: %s", helpWidth, line)
 		}
 	}
 	for _, c := range Commands().Commands() {
-		if !c.Hidden && !strings.Contains(e.out, "\n  "+c.Name()+" ") {
+		if !c.Hidden && !strings.Contains(e.Out, "\n  "+c.Name()+" ") {
 			t.Errorf("%s is not listed", c.Name())
 		}
 	}
@@ -30,17 +31,17 @@ func TestCommandHelpBeginsWithOneSentenceAndTheUsage(t *testing.T) {
 		if !c.HasExample() {
 			continue
 		}
-		e := invocation{args: []string{"help", c.Name()}}.run(t)
-		paragraphs := strings.Split(e.out, "\n\n")
+		e := harness.Invocation{Args: []string{"help", c.Name()}}.Run(t)
+		paragraphs := strings.Split(e.Out, "\n\n")
 		if len(paragraphs) < 4 {
-			t.Fatalf("the help of %s is incomplete:\n%s", c.Name(), e.out)
+			t.Fatalf("the help of %s is incomplete:\n%s", c.Name(), e.Out)
 		}
 		summary, last := strings.ReplaceAll(paragraphs[0], "\n", " "), paragraphs[len(paragraphs)-1]
 		if strings.Contains(summary, ". ") || !strings.HasSuffix(summary, ".") {
 			t.Errorf("%s does not begin with one sentence: %s", c.Name(), summary)
 		}
 		if !strings.HasPrefix(paragraphs[1], "Usage:") || !strings.HasPrefix(paragraphs[2], "Examples:") {
-			t.Errorf("%s does not continue with the usage and examples:\n%s", c.Name(), e.out)
+			t.Errorf("%s does not continue with the usage and examples:\n%s", c.Name(), e.Out)
 		}
 		if !strings.HasPrefix(last, "See docs/") {
 			t.Errorf("%s does not end with a page of the manual: %s", c.Name(), last)
@@ -56,10 +57,10 @@ func TestHelpTopics(t *testing.T) {
 		"options":     {"--via", "--stuck-after", "--version"},
 	} {
 		// An invalid environment must not make the help unavailable.
-		e := invocation{args: []string{"help", topic}, env: []string{"DLOCK_DB=x"}}.run(t)
-		wantCode(t, e, exit.OK)
+		e := harness.Invocation{Args: []string{"help", topic}, Env: []string{"DLOCK_DB=x"}}.Run(t)
+		harness.WantCode(t, e, exit.OK)
 		for _, word := range want {
-			if !strings.Contains(e.out, word) {
+			if !strings.Contains(e.Out, word) {
 				t.Errorf("help %s lacks %q", topic, word)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -38,16 +39,16 @@ func hotToken(turn int64, node int) string {
 // contendForHotLock simulates Redlock clients that take turns at a lock until stop is called. Real clients
 // would stall on a busy machine, and an alarm would then be a true one. So the turn follows from the clock,
 // and a proxy writes its token just before the node gets a request: no read finds a token after its turn.
-func contendForHotLock(s *site, key string) (stop func()) {
+func contendForHotLock(s *harness.Site, key string) (stop func()) {
 	began := time.Now()
 	var stopped atomic.Bool
 	var writing [5]sync.Mutex
 	var clients []*redis.Client
-	for i, n := range s.lab.Nodes() {
-		client := labtest.Client(s.t, n)
+	for i, n := range s.Lab.Nodes() {
+		client := labtest.Client(s.T, n)
 		clients = append(clients, client)
 		written := int64(-1)
-		s.urls[i] = beforeRequests(s.t, n.Addr(), func([]byte) {
+		s.URLs[i] = harness.BeforeRequests(s.T, n.Addr(), func([]byte) {
 			writing[i].Lock()
 			defer writing[i].Unlock()
 			turn := int64(time.Since(began) / hotTurn)
@@ -57,18 +58,18 @@ func contendForHotLock(s *site, key string) (stop func()) {
 			written = turn
 			token := hotToken(turn, i)
 			if token == "" {
-				client.Del(s.t.Context(), key)
+				client.Del(s.T.Context(), key)
 				return
 			}
 			expiry := began.Add(time.Duration(turn)*hotTurn + 10*time.Minute)
-			client.Do(s.t.Context(), "SET", key, token, "PXAT", expiry.UnixMilli())
+			client.Do(s.T.Context(), "SET", key, token, "PXAT", expiry.UnixMilli())
 		})
 	}
 	return func() {
 		stopped.Store(true)
 		for i, client := range clients {
 			writing[i].Lock()
-			client.Del(s.t.Context(), key)
+			client.Del(s.T.Context(), key)
 			writing[i].Unlock()
 		}
 	}
@@ -80,19 +81,19 @@ const hotAlarms = "split,partial,degraded,leftover,unknown"
 func TestListOfAHotLockRaisesNoAlarm(t *testing.T) {
 	t.Parallel()
 	labtest.NeedServer(t)
-	s := newSite(t, lab.Process, 5)
+	s := harness.NewSite(t, lab.Process, 5)
 	stop := contendForHotLock(s, hotKey)
 
 	// Without the second read, about half of these lists fail.
 	for range 10 {
-		e := s.run("ls", "--fail-on", hotAlarms)
-		if e.code != exit.OK {
+		e := s.Run("ls", "--fail-on", hotAlarms)
+		if e.Code != exit.OK {
 			t.Errorf("ls: %+v", e)
 		}
 	}
 
 	stop()
-	s.do([]int{1, 2}, "SET", hotKey, "token-a", "PX", 3_600_000)
-	s.do([]int{3, 4}, "SET", hotKey, "token-b", "PX", 3_600_000)
-	wantCode(t, s.run("ls", "--fail-on", "split"), exit.Trouble)
+	s.Do([]int{1, 2}, "SET", hotKey, "token-a", "PX", 3_600_000)
+	s.Do([]int{3, 4}, "SET", hotKey, "token-b", "PX", 3_600_000)
+	harness.WantCode(t, s.Run("ls", "--fail-on", "split"), exit.Trouble)
 }

@@ -18,6 +18,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/metrics"
 	"dlock/lockcore/node"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 )
@@ -117,7 +118,7 @@ func TestWatchOfAHotLockRaisesNoAlarm(t *testing.T) {
 	if !endsHot || strings.Count(out.String(), "hot: ") != 1 || strings.Contains(out.String(), "split") {
 		t.Errorf("watch:\n%s%s", &out, &errs)
 	}
-	wantCode(t, invocation{args: []string{"ls", "--from", recording, "--fail-on", hotAlarms}}.run(t), exit.OK)
+	harness.WantCode(t, harness.Invocation{Args: []string{"ls", "--from", recording, "--fail-on", hotAlarms}}.Run(t), exit.OK)
 }
 
 func TestMetricsOfAHotLockRaiseNoAlarm(t *testing.T) {

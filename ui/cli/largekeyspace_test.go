@@ -7,11 +7,12 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 )
 
 func TestWatchExplainsALongFirstScan(t *testing.T) {
 	t.Parallel()
-	fake := &fakeInspector{watch: func(_ context.Context, emit func(inspect.Snapshot)) error {
+	fake := &harness.FakeInspector{OnWatch: func(_ context.Context, emit func(inspect.Snapshot)) error {
 		s := inspect.Snapshot{At: fixedNow, Target: inspect.Target{Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}}}}
 		for _, scan := range []inspect.Progress{{Percent: 10}, {Percent: 60}, {Passes: 1}, {Passes: 2}} {
 			s.Scan = scan
@@ -19,10 +20,10 @@ func TestWatchExplainsALongFirstScan(t *testing.T) {
 		}
 		return nil
 	}}
-	e := invocation{args: []string{"watch", "--node", "redis://" + labtest.FreeAddr(t)}, fake: fake, outTTY: true}.run(t)
+	e := harness.Invocation{Args: []string{"watch", "--node", "redis://" + labtest.FreeAddr(t)}, Fake: fake, OutTTY: true}.Run(t)
 	for _, want := range []string{"0 locks found so far", "not reported as", "the first scan is complete"} {
-		if strings.Count(e.err, want) != 1 {
-			t.Errorf("want %q once: %s", want, e.err)
+		if strings.Count(e.Err, want) != 1 {
+			t.Errorf("want %q once: %s", want, e.Err)
 		}
 	}
 }

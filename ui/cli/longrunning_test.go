@@ -17,23 +17,22 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/tui"
 )
 
-const compareAndDelete = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])"
-
 // observer is a command that runs until its context ends.
 type observer struct {
 	name      string
-	out, errs transcript
+	out, errs harness.Transcript
 	code      chan int
 }
 
 // startObserver runs a command. In place of the live view's screen, it traces and prints the keys of the locks.
-func startObserver(ctx context.Context, s *site, args ...string) *observer {
+func startObserver(ctx context.Context, s *harness.Site, args ...string) *observer {
 	o := &observer{name: args[0], code: make(chan int, 1)}
-	env := []string{"TERM=xterm", "DLOCK_NODES=" + s.urls[0], "XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s", "DLOCK_INTERVAL=200ms"}
+	env := []string{"TERM=xterm", "DLOCK_NODES=" + s.URLs[0], "XDG_STATE_HOME=" + s.State, "DLOCK_TIMEOUT=10s", "DLOCK_INTERVAL=200ms"}
 	p := newProgram(env, strings.NewReader(""), &o.out, &o.errs)
 	if o.name == "top" {
 		p.Terminal = func(any) (int, bool) { return 80, true }
@@ -71,7 +70,7 @@ func TestLongRunningCommandsSurviveChangesOfACluster(t *testing.T) {
 	s, nodes := on(t, d), d.Lab.Nodes()
 	const tag = "{b}" // its slot is on the first primary
 	slot, held := node.Slot(tag), "lock:"+tag+":leader"
-	s.do([]int{1}, "SET", held, uuid.NewString(), "PX", 3600_000)
+	s.Do([]int{1}, "SET", held, uuid.NewString(), "PX", 3600_000)
 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -88,7 +87,7 @@ func TestLongRunningCommandsSurviveChangesOfACluster(t *testing.T) {
 			func() bool { return owner.Set(ctx, key+"-held", uuid.NewString(), time.Hour).Err() == nil })
 		labtest.Eventually(t, "who, watch and the live view after "+stage, func() bool {
 			if token := uuid.NewString(); owner.SetNX(ctx, key, token, 500*time.Millisecond).Val() {
-				owner.Eval(ctx, compareAndDelete, []string{key}, last)
+				owner.Eval(ctx, harness.CompareAndDelete, []string{key}, last)
 				last = token
 			}
 			named := strings.Contains(who.out.String(), "overrun  "+key+"  (high, confirmed")
@@ -128,7 +127,7 @@ func TestLongRunningCommandsSurviveChangesOfACluster(t *testing.T) {
 	if code, errs := exporter.end(); code != exit.OK {
 		t.Errorf("export: exit code %d: %s", code, errs)
 	}
-	if e := s.run("watch", "--from", recording); !strings.Contains(e.out, ":restart") {
+	if e := s.Run("watch", "--from", recording); !strings.Contains(e.Out, ":restart") {
 		t.Errorf("the recording ends early: %+v", e)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
@@ -41,25 +42,25 @@ func TestListScreens(t *testing.T) {
 		{"keys", 0, []string{"-o", "keys"}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{
-				args: append([]string{"ls"}, c.args...), env: c.env,
-				fake: &fakeInspector{snapshot: everyKind()}, outTTY: c.width > 0, width: c.width,
-			}.run(t)
-			wantCode(t, e, exit.Incomplete)
+			e := harness.Invocation{
+				Args: append([]string{"ls"}, c.args...), Env: c.env,
+				Fake: &harness.FakeInspector{Snapshot: harness.EveryKind()}, OutTTY: c.width > 0, Width: c.width,
+			}.Run(t)
+			harness.WantCode(t, e, exit.Incomplete)
 			said := "dlock: incomplete: n5 (127.0.0.1:7005) connection refused\n"
-			if !strings.Contains(e.out, "same-server") && c.name != "keys" {
+			if !strings.Contains(e.Out, "same-server") && c.name != "keys" {
 				said = "dlock: n1, n2 are the same server, so its vote counts twice (see dlock doctor)\n" + said
 			}
-			if e.err != said {
-				t.Errorf("stderr is %q, want %q", e.err, said)
+			if e.Err != said {
+				t.Errorf("stderr is %q, want %q", e.Err, said)
 			}
-			if len(e.readOnly) != 1 || !e.readOnly[0] {
+			if len(e.ReadOnly) != 1 || !e.ReadOnly[0] {
 				t.Error("ls did not open its nodes read-only")
 			}
-			golden.RequireEqual(t, []byte(e.out))
-			checkPrintable(t, e.out)
+			golden.RequireEqual(t, []byte(e.Out))
+			checkPrintable(t, e.Out)
 			if c.width > 0 && !strings.Contains(c.name, "wide") {
-				for line := range strings.Lines(e.out) {
+				for line := range strings.Lines(e.Out) {
 					if w := text.Width(text.Safe(clitest.StripColor(strings.TrimSuffix(line, "\n")))); w > c.width {
 						t.Errorf("%d cells on a terminal of %d: %q", w, c.width, line)
 					}
@@ -89,11 +90,11 @@ func TestListColourOnlyOnATerminal(t *testing.T) {
 		{"flag over variable", false, []string{"DLOCK_COLOR=never"}, []string{"--color=always"}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{
-				args: append(c.args, "ls"), env: c.env, outTTY: c.tty, width: 80,
-				fake: &fakeInspector{snapshot: everyKind()},
-			}.run(t)
-			if got := strings.Contains(e.out, "\x1b["); got != c.want {
+			e := harness.Invocation{
+				Args: append(c.args, "ls"), Env: c.env, OutTTY: c.tty, Width: 80,
+				Fake: &harness.FakeInspector{Snapshot: harness.EveryKind()},
+			}.Run(t)
+			if got := strings.Contains(e.Out, "\x1b["); got != c.want {
 				t.Errorf("colour is %v, want %v", got, c.want)
 			}
 		})
@@ -115,30 +116,30 @@ func TestListExitCodes(t *testing.T) {
 	replica.Target.Nodes[1].State = inspect.NodeReplica
 	for _, c := range []struct {
 		name  string
-		fake  *fakeInspector
+		fake  *harness.FakeInspector
 		code  int
 		words []string
 	}{
-		{"all well", &fakeInspector{snapshot: picture(3, one)}, exit.OK, nil},
-		{"a replica answers", &fakeInspector{snapshot: replica}, exit.OK, nil},
-		{"one down", &fakeInspector{snapshot: picture(3, one, 1)}, exit.Incomplete, []string{"n2 (127.0.0.1:7002) connection refused"}},
-		{"none", &fakeInspector{snapshot: picture(3, nil, 0, 1, 2), err: fmt.Errorf("look: %w", inspect.ErrNoNode)}, exit.NoNode, []string{"no node reachable", "n1 (", "n2 (", "n3 ("}},
-		{"all deny", &fakeInspector{snapshot: denied}, exit.Refused, []string{"NOAUTH"}},
-		{"all deny, as an error", &fakeInspector{snapshot: denied, err: inspect.ErrNoNode}, exit.Refused, []string{"NOAUTH"}},
-		{"cut", &fakeInspector{snapshot: cut}, exit.Incomplete, []string{"1234 keys", "narrower"}},
-		{"a key could not be read", &fakeInspector{snapshot: hole}, exit.Incomplete, []string{"could not be read"}},
-		{"unexpected", &fakeInspector{err: errors.New("strange\nthing")}, exit.Failure, []string{`strange\nthing`}},
+		{"all well", &harness.FakeInspector{Snapshot: picture(3, one)}, exit.OK, nil},
+		{"a replica answers", &harness.FakeInspector{Snapshot: replica}, exit.OK, nil},
+		{"one down", &harness.FakeInspector{Snapshot: picture(3, one, 1)}, exit.Incomplete, []string{"n2 (127.0.0.1:7002) connection refused"}},
+		{"none", &harness.FakeInspector{Snapshot: picture(3, nil, 0, 1, 2), Err: fmt.Errorf("look: %w", inspect.ErrNoNode)}, exit.NoNode, []string{"no node reachable", "n1 (", "n2 (", "n3 ("}},
+		{"all deny", &harness.FakeInspector{Snapshot: denied}, exit.Refused, []string{"NOAUTH"}},
+		{"all deny, as an error", &harness.FakeInspector{Snapshot: denied, Err: inspect.ErrNoNode}, exit.Refused, []string{"NOAUTH"}},
+		{"cut", &harness.FakeInspector{Snapshot: cut}, exit.Incomplete, []string{"1234 keys", "narrower"}},
+		{"a key could not be read", &harness.FakeInspector{Snapshot: hole}, exit.Incomplete, []string{"could not be read"}},
+		{"unexpected", &harness.FakeInspector{Err: errors.New("strange\nthing")}, exit.Failure, []string{`strange\nthing`}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{args: []string{"ls"}, fake: c.fake}.run(t)
-			wantCode(t, e, c.code)
+			e := harness.Invocation{Args: []string{"ls"}, Fake: c.fake}.Run(t)
+			harness.WantCode(t, e, c.code)
 			if c.code == exit.OK {
-				wantSilentStderr(t, e)
+				harness.WantSilentStderr(t, e)
 				return
 			}
-			wantSentence(t, e, c.words...)
-			if printed := strings.Contains(e.out, "lock:a"); printed != (c.code == exit.Incomplete) {
-				t.Errorf("what is known was printed: %v\n%s", printed, e.out)
+			harness.WantSentence(t, e, c.words...)
+			if printed := strings.Contains(e.Out, "lock:a"); printed != (c.code == exit.Incomplete) {
+				t.Errorf("what is known was printed: %v\n%s", printed, e.Out)
 			}
 		})
 	}
@@ -147,26 +148,26 @@ func TestListExitCodes(t *testing.T) {
 // What was printed before the last node fell silent is known.
 func TestListThatBreaksOff(t *testing.T) {
 	one := []inspect.Lock{lockOf("lock:a", in(1e9), "t", "t", "t")}
-	fake := &fakeInspector{snapshot: picture(3, one, 0, 1, 2), err: inspect.ErrNoNode}
-	e := invocation{args: []string{"ls", "-o", "keys"}, fake: fake}.run(t)
-	wantCode(t, e, exit.Incomplete)
-	wantSentence(t, e, "incomplete", "no node reachable")
+	fake := &harness.FakeInspector{Snapshot: picture(3, one, 0, 1, 2), Err: inspect.ErrNoNode}
+	e := harness.Invocation{Args: []string{"ls", "-o", "keys"}, Fake: fake}.Run(t)
+	harness.WantCode(t, e, exit.Incomplete)
+	harness.WantSentence(t, e, "incomplete", "no node reachable")
 }
 
 func TestListOfNothing(t *testing.T) {
 	empty := picture(5, nil)
-	e := invocation{args: []string{"ls"}, fake: &fakeInspector{snapshot: empty}, outTTY: true, width: 80}.run(t)
-	wantCode(t, e, exit.OK)
-	wantSentence(t, e, "lock:*", "5 nodes", "dlock ls --all")
-	if e.out != "" {
-		t.Errorf("stdout: %q", e.out)
+	e := harness.Invocation{Args: []string{"ls"}, Fake: &harness.FakeInspector{Snapshot: empty}, OutTTY: true, Width: 80}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	harness.WantSentence(t, e, "lock:*", "5 nodes", "dlock ls --all")
+	if e.Out != "" {
+		t.Errorf("stdout: %q", e.Out)
 	}
 	for _, format := range []string{"table", "wide", "json", "jsonl", "keys"} {
-		e = invocation{args: []string{"ls", "-o", format}, fake: &fakeInspector{snapshot: empty}}.run(t)
-		wantCode(t, e, exit.OK)
-		wantSilentStderr(t, e)
-		if format == "json" && !strings.Contains(e.out, `"locks": []`) {
-			t.Errorf("no document: %s", e.out)
+		e = harness.Invocation{Args: []string{"ls", "-o", format}, Fake: &harness.FakeInspector{Snapshot: empty}}.Run(t)
+		harness.WantCode(t, e, exit.OK)
+		harness.WantSilentStderr(t, e)
+		if format == "json" && !strings.Contains(e.Out, `"locks": []`) {
+			t.Errorf("no document: %s", e.Out)
 		}
 	}
 }
@@ -175,19 +176,19 @@ func TestListOfNothing(t *testing.T) {
 func TestListOfAPartOfAKey(t *testing.T) {
 	empty := picture(5, nil)
 	empty.Scan.Match = []string{"orders"}
-	e := invocation{args: []string{"ls", "orders"}, fake: &fakeInspector{snapshot: empty}, outTTY: true, width: 80}.run(t)
-	wantSentence(t, e, "dlock ls '*orders*'")
+	e := harness.Invocation{Args: []string{"ls", "orders"}, Fake: &harness.FakeInspector{Snapshot: empty}, OutTTY: true, Width: 80}.Run(t)
+	harness.WantSentence(t, e, "dlock ls '*orders*'")
 }
 
 // One very long key does not push the other rows' columns off the screen.
 func TestListWithOneLongKeyInAPipe(t *testing.T) {
 	long := lockOf("lock:"+strings.Repeat("x", 300), in(9e9), "t", "t", "t")
 	short := lockOf("lock:a", in(9e9), "t", "t", "t")
-	e := invocation{args: []string{"ls"}, fake: &fakeInspector{snapshot: picture(3, []inspect.Lock{short, long})}}.run(t)
-	wantCode(t, e, exit.OK)
-	lines := strings.Split(e.out, "\n")
+	e := harness.Invocation{Args: []string{"ls"}, Fake: &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{short, long})}}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	lines := strings.Split(e.Out, "\n")
 	if len(lines) != 4 || len(lines[0]) > 120 || len(lines[1]) > 120 || !strings.Contains(lines[2], long.ID.Key) {
-		t.Errorf("%s", e.out)
+		t.Errorf("%s", e.Out)
 	}
 }
 
@@ -196,9 +197,9 @@ func TestListGivesKeysRoom(t *testing.T) {
 	key := "lock:orders:settle:eu-west:1234567890"
 	one := lockOf(key, in(9e9), strings.Repeat("a", 24), strings.Repeat("b", 24), strings.Repeat("c", 24))
 	long := lockOf("lock:"+strings.Repeat("x", 300), in(9e9), "t", "t", "t")
-	e := invocation{args: []string{"ls"}, fake: &fakeInspector{snapshot: picture(3, []inspect.Lock{one, long})}, outTTY: true, width: 120}.run(t)
-	if !strings.Contains(e.out, key) {
-		t.Errorf("%s", e.out)
+	e := harness.Invocation{Args: []string{"ls"}, Fake: &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{one, long})}, OutTTY: true, Width: 120}.Run(t)
+	if !strings.Contains(e.Out, key) {
+		t.Errorf("%s", e.Out)
 	}
 }
 
@@ -206,9 +207,9 @@ func TestListGivesKeysRoom(t *testing.T) {
 func TestListOfSomethingIsNotEmpty(t *testing.T) {
 	for _, format := range []string{"table", "wide", "json", "jsonl", "keys"} {
 		s := picture(1, []inspect.Lock{lockOf("lock:a", in(1e9), "t")})
-		e := invocation{args: []string{"ls", "-o", format}, fake: &fakeInspector{snapshot: s}, outTTY: true, width: 80}.run(t)
-		wantCode(t, e, exit.OK)
-		wantSilentStderr(t, e)
+		e := harness.Invocation{Args: []string{"ls", "-o", format}, Fake: &harness.FakeInspector{Snapshot: s}, OutTTY: true, Width: 80}.Run(t)
+		harness.WantCode(t, e, exit.OK)
+		harness.WantSilentStderr(t, e)
 	}
 }
 
@@ -230,21 +231,21 @@ func TestListSaysWhatIsWrongWithTheNodes(t *testing.T) {
 		{[]inspect.NodeFinding{full, restarted, twice}, "dlock: n1 and n2 are the same server" + more, "dlock: n1 and n2 are the same server" + more + "dlock: n1 is full" + more},
 	} {
 		s.Findings = c.findings
-		e := invocation{args: []string{"ls"}, fake: &fakeInspector{snapshot: s}, outTTY: true, width: 80}.run(t)
-		wantCode(t, e, exit.OK)
-		if e.err != c.seen {
-			t.Errorf("a person is told %q, want %q", e.err, c.seen)
+		e := harness.Invocation{Args: []string{"ls"}, Fake: &harness.FakeInspector{Snapshot: s}, OutTTY: true, Width: 80}.Run(t)
+		harness.WantCode(t, e, exit.OK)
+		if e.Err != c.seen {
+			t.Errorf("a person is told %q, want %q", e.Err, c.seen)
 		}
 		for _, args := range [][]string{{"ls"}, {"ls", "-o", "wide"}, {"ls", "-o", "json"}, {"ls", "-o", "jsonl"}, {"ls", "-o", "keys"},
 			{"get", "lock:a"}, {"get", "lock:a", "-o", "json"}, {"get", "lock:a", "-o", "jsonl"}} {
-			e := invocation{args: args, fake: &fakeInspector{snapshot: s}}.run(t)
-			wantCode(t, e, exit.OK)
+			e := harness.Invocation{Args: args, Fake: &harness.FakeInspector{Snapshot: s}}.Run(t)
+			harness.WantCode(t, e, exit.OK)
 			said, keys := c.piped, args[len(args)-1] == "keys"
-			if printed := strings.Contains(e.out, c.findings[0].ID); printed || keys {
+			if printed := strings.Contains(e.Out, c.findings[0].ID); printed || keys {
 				said = ""
 			}
-			if e.err != said {
-				t.Errorf("%q: stderr is %q, want %q", args, e.err, said)
+			if e.Err != said {
+				t.Errorf("%q: stderr is %q, want %q", args, e.Err, said)
 			}
 		}
 	}
@@ -263,38 +264,38 @@ func TestListGlobs(t *testing.T) {
 		{[]string{"ls", "--all"}, nil, nil},
 		{[]string{"ls", "--", "-n", `"q"`, "--help"}, nil, []string{"-n", `"q"`, "--help"}},
 	} {
-		e := invocation{args: c.args, env: c.env, fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
-		wantCode(t, e, exit.OK)
-		if fmt.Sprint(e.settings.Look.Match) != fmt.Sprint(c.want) {
-			t.Errorf("%q: match %q, want %q", c.args, e.settings.Look.Match, c.want)
+		e := harness.Invocation{Args: c.args, Env: c.env, Fake: &harness.FakeInspector{Snapshot: picture(1, nil)}}.Run(t)
+		harness.WantCode(t, e, exit.OK)
+		if fmt.Sprint(e.Settings.Look.Match) != fmt.Sprint(c.want) {
+			t.Errorf("%q: match %q, want %q", c.args, e.Settings.Look.Match, c.want)
 		}
-		if all := slices.Contains(c.args, "--all"); e.settings.Look.All != all {
+		if all := slices.Contains(c.args, "--all"); e.Settings.Look.All != all {
 			t.Errorf("%q: all is %v", c.args, !all)
 		}
 	}
 }
 
 func TestListRawKeys(t *testing.T) {
-	s := everyKind()
+	s := harness.EveryKind()
 	for _, args := range [][]string{{"ls", "-0"}, {"ls", "-o", "keys", "-0"}, {"-o", "keys", "ls", "--null"}} {
-		e := invocation{args: args, fake: &fakeInspector{snapshot: s}}.run(t)
+		e := harness.Invocation{Args: args, Fake: &harness.FakeInspector{Snapshot: s}}.Run(t)
 		var want strings.Builder
 		for _, l := range s.Locks {
 			want.WriteString(l.ID.Key + "\x00")
 		}
-		if e.out != want.String() {
-			t.Errorf("%q: %q", args, e.out)
+		if e.Out != want.String() {
+			t.Errorf("%q: %q", args, e.Out)
 		}
 	}
-	e := invocation{args: []string{"ls", "-0", "-o", "json"}, fake: &fakeInspector{}}.run(t)
-	wantCode(t, e, exit.Usage)
+	e := harness.Invocation{Args: []string{"ls", "-0", "-o", "json"}, Fake: &harness.FakeInspector{}}.Run(t)
+	harness.WantCode(t, e, exit.Usage)
 }
 
 // inTwo is an inspector that hands its locks on in two parts.
-type inTwo struct{ *fakeInspector }
+type inTwo struct{ *harness.FakeInspector }
 
 func (i inTwo) Stream(_ context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
-	s := i.snapshot
+	s := i.Snapshot
 	half := len(s.Locks) / 2
 	err := emit(s.At, s.Locks[:half])
 	if err == nil {
@@ -310,7 +311,7 @@ func TestRawKeysAfterAnUnlistableOne(t *testing.T) {
 	p := newProgram(nil, nil, &out, &errs)
 	s := picture(1, []inspect.Lock{lockOf("lock:\x00", never, "t"), lockOf("lock:a", never, "t"), lockOf("lock:\x00\x00", never, "t"), lockOf("lock:b", never, "t")})
 	p.Connect = func(bool) (*cmdutil.Connection, error) {
-		return &cmdutil.Connection{Inspector: inTwo{&fakeInspector{snapshot: s}}, Close: func() {}}, nil
+		return &cmdutil.Connection{Inspector: inTwo{&harness.FakeInspector{Snapshot: s}}, Close: func() {}}, nil
 	}
 	code := p.main(t.Context(), []string{"ls", "-0"})
 	if code != exit.Incomplete || out.String() != "lock:a\x00lock:b\x00" || !strings.Contains(errs.String(), "2 keys containing a NUL byte") {
@@ -324,27 +325,27 @@ func (b brokenWriter) Write([]byte) (int, error) { return 0, b.err }
 
 func TestClosedPipeIsQuiet(t *testing.T) {
 	for _, command := range [][]string{{"ls"}, {"ls", "-o", "json"}, {"ls", "-o", "keys"}, {"get", "lock:orders:42"}, {"version"}} {
-		fake := &fakeInspector{snapshot: everyKind()}
+		fake := &harness.FakeInspector{Snapshot: harness.EveryKind()}
 		if command[0] == "version" {
 			fake = nil
 		}
-		e := invocation{args: command, fake: fake, stdout: &brokenWriter{fmt.Errorf("write: %w", syscall.EPIPE)}}.run(t)
-		wantCode(t, e, exit.BrokenPipe)
-		wantSilentStderr(t, e)
+		e := harness.Invocation{Args: command, Fake: fake, Stdout: &brokenWriter{fmt.Errorf("write: %w", syscall.EPIPE)}}.Run(t)
+		harness.WantCode(t, e, exit.BrokenPipe)
+		harness.WantSilentStderr(t, e)
 	}
-	e := invocation{args: []string{"ls"}, fake: &fakeInspector{snapshot: everyKind()}, stdout: &brokenWriter{syscall.ENOSPC}}.run(t)
-	wantCode(t, e, exit.Failure)
-	wantSentence(t, e, "no space left")
+	e := harness.Invocation{Args: []string{"ls"}, Fake: &harness.FakeInspector{Snapshot: harness.EveryKind()}, Stdout: &brokenWriter{syscall.ENOSPC}}.Run(t)
+	harness.WantCode(t, e, exit.Failure)
+	harness.WantSentence(t, e, "no space left")
 }
 
 func TestJSONLinesAreTheDocumentsLocks(t *testing.T) {
-	doc := invocation{args: []string{"ls", "-o", "json"}, fake: &fakeInspector{snapshot: everyKind()}}.run(t)
-	lines := invocation{args: []string{"ls", "-o", "jsonl"}, fake: &fakeInspector{snapshot: everyKind()}}.run(t)
+	doc := harness.Invocation{Args: []string{"ls", "-o", "json"}, Fake: &harness.FakeInspector{Snapshot: harness.EveryKind()}}.Run(t)
+	lines := harness.Invocation{Args: []string{"ls", "-o", "jsonl"}, Fake: &harness.FakeInspector{Snapshot: harness.EveryKind()}}.Run(t)
 	var parsed struct{ Locks []json.RawMessage }
-	if err := json.Unmarshal([]byte(doc.out), &parsed); err != nil {
+	if err := json.Unmarshal([]byte(doc.Out), &parsed); err != nil {
 		t.Fatal(err)
 	}
-	got := strings.Split(strings.TrimSuffix(lines.out, "\n"), "\n")
+	got := strings.Split(strings.TrimSuffix(lines.Out, "\n"), "\n")
 	if len(got) != len(parsed.Locks) {
 		t.Fatalf("%d lines for %d locks", len(got), len(parsed.Locks))
 	}

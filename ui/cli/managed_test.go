@@ -15,6 +15,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/who"
 	"dlock/ui/tui"
@@ -28,9 +29,9 @@ func TestManagedRedisWithAClusterEndpoint(t *testing.T)   { onManagedRedis(t, 2)
 func onManagedRedis(t *testing.T, shards int, removed ...string) {
 	t.Parallel()
 	m := labtest.StartManaged(t, shards, removed...)
-	s := &site{t: t, lab: m.Lab, urls: []string{m.URL}, state: t.TempDir()}
-	run := func(args ...string) ending {
-		return s.run(append([]string{args[0], "--cacert", m.CAFile}, args[1:]...)...)
+	s := &harness.Site{T: t, Lab: m.Lab, URLs: []string{m.URL}, State: t.TempDir()}
+	run := func(args ...string) harness.Result {
+		return s.Run(append([]string{args[0], "--cacert", m.CAFile}, args[1:]...)...)
 	}
 	samples := len(removed) == 0
 	// One key for each shard. The other shard rejects it.
@@ -48,7 +49,7 @@ func onManagedRedis(t *testing.T, shards int, removed ...string) {
 	}
 
 	watch := func(ctx context.Context, _ tui.Config, source tui.Source) error {
-		until, stop := snapshotsOf(t, ctx, source)
+		until, stop := harness.SnapshotsOf(t, ctx, source)
 		defer stop()
 		for _, key := range keys {
 			onAll("EVAL", "for n = 1, 3000 do redis.pcall('set', 'cache:{' .. ARGV[1] .. '}' .. n, 'x') end", 0, key)
@@ -60,63 +61,63 @@ func onManagedRedis(t *testing.T, shards int, removed ...string) {
 		until("both locks", func(s inspect.Snapshot) bool { return len(s.Locks) == 2 && len(s.Target.Nodes) == shards })
 		return nil
 	}
-	m.WithIdleTimeout(t, func() { liveOn(t, s, watch, "--cacert", m.CAFile, "--scan-budget", "0.1%") })
+	m.WithIdleTimeout(t, func() { harness.LiveOn(t, s, watch, "--cacert", m.CAFile, "--scan-budget", "0.1%") })
 
-	if e := run("get", keys[0]); e.code != exit.OK || !samples && strings.Contains(e.out, "dlock who") {
+	if e := run("get", keys[0]); e.Code != exit.OK || !samples && strings.Contains(e.Out, "dlock who") {
 		t.Errorf("get: %+v", e)
 	}
 	doctor := run("doctor")
 	monitor := map[bool]string{true: "MONITOR: available", false: "MONITOR: removed"}[samples]
-	if doctor.code != exit.OK || !strings.Contains(doctor.out, "CONFIG: removed") || !strings.Contains(doctor.out, monitor) {
+	if doctor.Code != exit.OK || !strings.Contains(doctor.Out, "CONFIG: removed") || !strings.Contains(doctor.Out, monitor) {
 		t.Errorf("doctor: %+v", doctor)
 	}
-	if !strings.Contains(doctor.out, "RESET: available") || strings.Contains(doctor.out, "denied") ||
-		!regexp.MustCompile(`noeviction.*provider's console`).MatchString(doctor.out) {
+	if !strings.Contains(doctor.Out, "RESET: available") || strings.Contains(doctor.Out, "denied") ||
+		!regexp.MustCompile(`noeviction.*provider's console`).MatchString(doctor.Out) {
 		t.Errorf("doctor's advice: %+v", doctor)
 	}
 	if !samples {
-		if e := run("who", keys[0]); e.code != exit.Refused || !strings.Contains(e.err, "--for") || strings.Contains(e.err, "--from") {
+		if e := run("who", keys[0]); e.Code != exit.Refused || !strings.Contains(e.Err, "--for") || strings.Contains(e.Err, "--from") {
 			t.Errorf("who's advice without MONITOR: %+v", e)
 		}
 	}
-	var who ending
+	var who harness.Result
 	// The TLS front runs in this process, and stalls with it.
 	throughFront := redis.NewClient(&redis.Options{Addr: strings.TrimPrefix(m.URL, "rediss://"), TLSConfig: m.TLS})
 	defer func() { _ = throughFront.Close() }()
-	stall := longestStall(t.Context(), throughFront, func() {
+	stall := harness.LongestStall(t.Context(), throughFront, func() {
 		who = whoWithIdleTimeout(t, s, m, keys)
 	})
 	// A connection that is lost to the idle timeout leaves a gap too. With the pause between
 	// two polls, only a stall of half a second can excuse that.
-	reportsStall := stall > 500*time.Millisecond && who.code == exit.Incomplete && strings.Contains(who.out, "Nothing was seen for")
-	succeeded := who.code == exit.OK || reportsStall
-	if samples && (!succeeded || !regexp.MustCompile(`(?s)lock:a.*lock:b|lock:b.*lock:a`).MatchString(who.out)) {
+	reportsStall := stall > 500*time.Millisecond && who.Code == exit.Incomplete && strings.Contains(who.Out, "Nothing was seen for")
+	succeeded := who.Code == exit.OK || reportsStall
+	if samples && (!succeeded || !regexp.MustCompile(`(?s)lock:a.*lock:b|lock:b.*lock:a`).MatchString(who.Out)) {
 		t.Errorf("who: %+v", who)
-	} else if !samples && (who.code == exit.OK || !strings.Contains(who.out+who.err, "MONITOR")) {
+	} else if !samples && (who.Code == exit.OK || !strings.Contains(who.Out+who.Err, "MONITOR")) {
 		t.Errorf("who without MONITOR: %+v", who)
 	}
 	for _, key := range keys {
-		if e := run("release", key, "--token", token, "--yes"); e.code != exit.OK {
+		if e := run("release", key, "--token", token, "--yes"); e.Code != exit.OK {
 			t.Errorf("release: %+v", e)
 		}
 	}
-	if e := run("ls", "-o", "json"); e.code != exit.OK || strings.Contains(e.out, token) {
+	if e := run("ls", "-o", "json"); e.Code != exit.OK || strings.Contains(e.Out, token) {
 		t.Errorf("ls: %+v", e)
 	}
 	// Acquiring keeps to the URL's scheme.
 	if shards > 1 {
-		s.urls[0] = strings.Replace(m.URL, "://", "+cluster://", 1)
+		s.URLs[0] = strings.Replace(m.URL, "://", "+cluster://", 1)
 	}
 	runOutlastsIdleTimeout(t, s, m)
 }
 
 // runOutlastsIdleTimeout ends the command of dlock run after the servers have closed its connections.
-func runOutlastsIdleTimeout(t *testing.T, s *site, m labtest.Managed) {
+func runOutlastsIdleTimeout(t *testing.T, s *harness.Site, m labtest.Managed) {
 	stdin, endCommand := io.Pipe()
 	var errs bytes.Buffer
 	code := make(chan int, 1)
 	go func() {
-		env := []string{"DLOCK_NODES=" + s.urls[0], "XDG_STATE_HOME=" + s.state, "DLOCK_TIMEOUT=10s"}
+		env := []string{"DLOCK_NODES=" + s.URLs[0], "XDG_STATE_HOME=" + s.State, "DLOCK_TIMEOUT=10s"}
 		code <- Main(t.Context(), []string{"run", "--cacert", m.CAFile, "--ttl", "10m", "job", "--", "cat"}, env, stdin, io.Discard, &errs)
 		_ = stdin.Close()
 	}()
@@ -133,19 +134,19 @@ func runOutlastsIdleTimeout(t *testing.T, s *site, m labtest.Managed) {
 		}
 	})
 	// By the end of this command, the TLS front has passed that on.
-	wantCode(t, s.run("get", "--cacert", m.CAFile, "lock:job"), exit.OK)
+	harness.WantCode(t, s.Run("get", "--cacert", m.CAFile, "lock:job"), exit.OK)
 	_ = endCommand.Close()
 	if got := <-code; got != exit.OK || errs.Len() > 0 {
 		t.Errorf("run: exit code %d: %s", got, &errs)
 	}
-	if e := s.run("get", "--cacert", m.CAFile, "lock:job"); e.code == exit.OK {
+	if e := s.Run("get", "--cacert", m.CAFile, "lock:job"); e.Code == exit.OK {
 		t.Errorf("the lock of run is still held: %+v", e)
 	}
 }
 
 // whoWithIdleTimeout turns the timeout on once who has connected. Before that, a stall would
 // let the server close the first connection, and the command would end.
-func whoWithIdleTimeout(t *testing.T, s *site, m labtest.Managed, keys []string) (e ending) {
+func whoWithIdleTimeout(t *testing.T, s *harness.Site, m labtest.Managed, keys []string) (e harness.Result) {
 	connecting, connected := context.WithCancel(t.Context())
 	noteReport := func(who.Report) bool {
 		connected()
@@ -155,7 +156,7 @@ func whoWithIdleTimeout(t *testing.T, s *site, m labtest.Managed, keys []string)
 	running.Go(func() {
 		defer connected()
 		args := []string{"who", "--cacert", m.CAFile, "--for", "3s", keys[0], keys[1]}
-		e = runAwaiting(t, s.env(), args, noteReport, tracedIfPossible, keyPolled(keys[0]), keyPolled(keys[1]))
+		e = harness.RunAwaiting(t, s.Env(), args, noteReport, harness.TracedIfPossible, harness.KeyPolled(keys[0]), harness.KeyPolled(keys[1]))
 	})
 	<-connecting.Done()
 	m.WithIdleTimeout(t, running.Wait)

@@ -11,23 +11,15 @@ import (
 	"testing"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/settings"
 )
 
-func writeFile(t *testing.T, content string) string {
-	t.Helper()
-	name := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return name
-}
-
 // The order of the places a password comes from, and what dlock config says.
 func TestWhereAPasswordComesFrom(t *testing.T) {
-	file := writeFile(t, "of the file\n")
-	config := writeConfig(t, "[profile.env]\npassword_env = \"OWN\"\nsentinel_password_env = \"OWN\"\n[profile.file]\npassword_file = \"pw\"\nsentinel_password_file = \"pw\"\n[profile.none]\n")
+	file := harness.WriteFile(t, "of the file\n")
+	config := harness.WriteConfig(t, "[profile.env]\npassword_env = \"OWN\"\nsentinel_password_env = \"OWN\"\n[profile.file]\npassword_file = \"pw\"\nsentinel_password_file = \"pw\"\n[profile.none]\n")
 	if err := os.WriteFile(filepath.Join(filepath.Dir(config), "pw"), []byte("of the profile's file\r\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -53,12 +45,12 @@ func TestWhereAPasswordComesFrom(t *testing.T) {
 		{"the sentinels' file", []string{"--profile=none"}, sentinel[1:], "", "of the file", settings.FromDefault, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{args: append(slices.Clone(c.args), "ls"), env: c.env, secret: "typed", fake: &fakeInspector{snapshot: picture(1, nil)}}.run(t)
-			wantCode(t, e, exit.OK)
-			if e.settings.Password != c.data || e.settings.SentinelPassword != c.sentinel {
-				t.Errorf("password %q, sentinel's %q", e.settings.Password, e.settings.SentinelPassword)
+			e := harness.Invocation{Args: append(slices.Clone(c.args), "ls"), Env: c.env, Secret: "typed", Fake: &harness.FakeInspector{Snapshot: picture(1, nil)}}.Run(t)
+			harness.WantCode(t, e, exit.OK)
+			if e.Settings.Password != c.data || e.Settings.SentinelPassword != c.sentinel {
+				t.Errorf("password %q, sentinel's %q", e.Settings.Password, e.Settings.SentinelPassword)
 			}
-			_, shown := inForce(t, invocation{args: slices.Clone(c.args), env: c.env})
+			_, shown := inForce(t, harness.Invocation{Args: slices.Clone(c.args), Env: c.env})
 			got := shown["password"]
 			if !got.Secret || got.Set != (c.from != settings.FromDefault) || got.From != c.from || len(got.Values) != 0 || c.where != "" && *got.Where != c.where {
 				t.Errorf("%+v", got)
@@ -71,23 +63,23 @@ func TestWhereAPasswordComesFrom(t *testing.T) {
 }
 
 func TestAskpass(t *testing.T) {
-	fake := func() *fakeInspector { return &fakeInspector{snapshot: picture(1, nil)} }
-	e := invocation{args: []string{"ls", "--askpass"}, secret: "p", fake: fake()}.run(t)
-	wantCode(t, e, exit.OK)
-	if !slices.Equal(e.prompts, []string{"Redis password: "}) {
-		t.Errorf("asked: %q", e.prompts)
+	fake := func() *harness.FakeInspector { return &harness.FakeInspector{Snapshot: picture(1, nil)} }
+	e := harness.Invocation{Args: []string{"ls", "--askpass"}, Secret: "p", Fake: fake()}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	if !slices.Equal(e.Prompts, []string{"Redis password: "}) {
+		t.Errorf("asked: %q", e.Prompts)
 	}
-	e = invocation{args: []string{"ls", "--askpass", "--user", "a\x1b[31m"}, secret: "p", fake: fake()}.run(t)
-	if len(e.prompts) != 1 || !strings.HasPrefix(e.prompts[0], "Redis password for a") {
-		t.Errorf("asked: %q", e.prompts)
+	e = harness.Invocation{Args: []string{"ls", "--askpass", "--user", "a\x1b[31m"}, Secret: "p", Fake: fake()}.Run(t)
+	if len(e.Prompts) != 1 || !strings.HasPrefix(e.Prompts[0], "Redis password for a") {
+		t.Errorf("asked: %q", e.Prompts)
 	}
-	checkPrintable(t, strings.Join(e.prompts, ""))
-	e = invocation{args: []string{"ls", "--askpass"}}.run(t)
-	wantCode(t, e, exit.Usage)
-	wantSentence(t, e, "no password entered")
+	checkPrintable(t, strings.Join(e.Prompts, ""))
+	e = harness.Invocation{Args: []string{"ls", "--askpass"}}.Run(t)
+	harness.WantCode(t, e, exit.Usage)
+	harness.WantSentence(t, e, "no password entered")
 	// Nothing is asked where nothing is logged in to, or the line is wrong.
 	for _, args := range [][]string{{"config", "--askpass"}, {"version", "--askpass"}, {"get", "--askpass"}, {"--askpass", "--help"}} {
-		if e := (invocation{args: args}).run(t); len(e.prompts) > 0 {
+		if e := (harness.Invocation{Args: args}).Run(t); len(e.Prompts) > 0 {
 			t.Errorf("%q asks", args)
 		}
 	}
@@ -101,8 +93,8 @@ func TestAskpassWithoutATerminal(t *testing.T) {
 	}
 	var out, errs bytes.Buffer
 	code := Main(context.Background(), []string{"ls", "--askpass"}, nil, strings.NewReader("typed\n"), &out, &errs)
-	wantCode(t, ending{code: code, out: out.String(), err: errs.String()}, exit.Usage)
-	wantSentence(t, ending{err: errs.String()}, "no terminal available", "DLOCK_PASSWORD_FILE")
+	harness.WantCode(t, harness.Result{Code: code, Out: out.String(), Err: errs.String()}, exit.Usage)
+	harness.WantSentence(t, harness.Result{Err: errs.String()}, "no terminal available", "DLOCK_PASSWORD_FILE")
 }
 
 // A password that everybody on the machine can read is used, and that is told.
@@ -110,26 +102,26 @@ func TestPasswordFilesOfEverybody(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("files have no such permissions")
 	}
-	file := writeFile(t, "prom:hunter2")
-	config := writeConfig(t, "[profile.p]\npassword_file = \""+file+"\"\n")
+	file := harness.WriteFile(t, "prom:hunter2")
+	config := harness.WriteConfig(t, "[profile.p]\npassword_file = \""+file+"\"\n")
 	for _, c := range []struct {
 		names string
-		invocation
+		harness.Invocation
 	}{
-		{"DLOCK_PASSWORD_FILE", invocation{args: []string{"ls"}, env: []string{"DLOCK_PASSWORD_FILE=" + file}}},
-		{"DLOCK_SENTINEL_PASSWORD_FILE", invocation{args: []string{"ls"}, env: []string{"DLOCK_SENTINEL_PASSWORD_FILE=" + file}}},
-		{"password_file", invocation{args: []string{"ls", "--profile=p"}, env: []string{"DLOCK_CONFIG=" + config}}},
-		{"--web-auth", invocation{args: []string{"export", "--listen=127.0.0.1:0", "--web-auth", file}}},
+		{"DLOCK_PASSWORD_FILE", harness.Invocation{Args: []string{"ls"}, Env: []string{"DLOCK_PASSWORD_FILE=" + file}}},
+		{"DLOCK_SENTINEL_PASSWORD_FILE", harness.Invocation{Args: []string{"ls"}, Env: []string{"DLOCK_SENTINEL_PASSWORD_FILE=" + file}}},
+		{"password_file", harness.Invocation{Args: []string{"ls", "--profile=p"}, Env: []string{"DLOCK_CONFIG=" + config}}},
+		{"--web-auth", harness.Invocation{Args: []string{"export", "--listen=127.0.0.1:0", "--web-auth", file}}},
 	} {
 		for mode, told := range map[os.FileMode]bool{0o600: false, 0o640: false, 0o644: true, 0o604: true} {
 			if err := os.Chmod(file, mode); err != nil {
 				t.Fatal(err)
 			}
-			c.fake = &fakeInspector{snapshot: picture(1, nil), watch: func(context.Context, func(inspect.Snapshot)) error { return nil }}
-			e := c.run(t)
-			wantCode(t, e, exit.OK)
-			if got := strings.Contains(e.err, c.names) && strings.Contains(e.err, "world-readable"); got != told || strings.Contains(e.err, "hunter2") {
-				t.Errorf("%s, mode %o: %q", c.names, mode, e.err)
+			c.Fake = &harness.FakeInspector{Snapshot: picture(1, nil), OnWatch: func(context.Context, func(inspect.Snapshot)) error { return nil }}
+			e := c.Run(t)
+			harness.WantCode(t, e, exit.OK)
+			if got := strings.Contains(e.Err, c.names) && strings.Contains(e.Err, "world-readable"); got != told || strings.Contains(e.Err, "hunter2") {
+				t.Errorf("%s, mode %o: %q", c.names, mode, e.Err)
 			}
 		}
 	}

@@ -8,31 +8,22 @@ import (
 	"strings"
 	"testing"
 
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/settings"
 )
 
-// writeConfig writes a config file that only its owner can read.
-func writeConfig(t *testing.T, content string) string {
-	t.Helper()
-	name := filepath.Join(t.TempDir(), "config.toml")
-	if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return name
-}
-
 // inForce runs `dlock config -o json` and returns it, and its settings by name.
-func inForce(t *testing.T, inv invocation) (settings.Listing, map[string]settings.Listed) {
+func inForce(t *testing.T, inv harness.Invocation) (settings.Listing, map[string]settings.Listed) {
 	t.Helper()
-	inv.args = append(inv.args, "config", "-o", "json")
-	e := inv.run(t)
-	wantCode(t, e, exit.OK)
-	if e.settings.ConflictWarning() == "" {
-		wantSilentStderr(t, e)
+	inv.Args = append(inv.Args, "config", "-o", "json")
+	e := inv.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	if e.Settings.ConflictWarning() == "" {
+		harness.WantSilentStderr(t, e)
 	}
 	var c settings.Listing
-	if err := json.Unmarshal([]byte(e.out), &c); err != nil {
+	if err := json.Unmarshal([]byte(e.Out), &c); err != nil {
 		t.Fatal(err)
 	}
 	byName := make(map[string]settings.Listed)
@@ -44,8 +35,8 @@ func inForce(t *testing.T, inv invocation) (settings.Listing, map[string]setting
 
 // A profile's relative files are in its folder.
 func TestFilesOfAProfile(t *testing.T) {
-	file := writeConfig(t, "[profile.p]\nnodes = [\"rediss://n\"]\ncacert = \"ca.pem\"\ncert = \"~/c.pem\"\naudit = \"none\"\n")
-	_, all := inForce(t, invocation{env: []string{"HOME=/home/ana", "DLOCK_PROFILE=p", "DLOCK_CONFIG=" + file}})
+	file := harness.WriteConfig(t, "[profile.p]\nnodes = [\"rediss://n\"]\ncacert = \"ca.pem\"\ncert = \"~/c.pem\"\naudit = \"none\"\n")
+	_, all := inForce(t, harness.Invocation{Env: []string{"HOME=/home/ana", "DLOCK_PROFILE=p", "DLOCK_CONFIG=" + file}})
 	for name, want := range map[string]string{"cacert": filepath.Join(filepath.Dir(file), "ca.pem"), "cert": filepath.Join("/home/ana", "c.pem"), "audit": "none"} {
 		if got := all[name].Values; !slices.Equal(got, []string{want}) {
 			t.Errorf("%s: %q, want %q", name, got, want)
@@ -54,7 +45,7 @@ func TestFilesOfAProfile(t *testing.T) {
 }
 
 func TestWhichProfile(t *testing.T) {
-	file := writeConfig(t, "default_profile = \"one\"\n[profile.one]\nnodes = [\"redis://one\"]\n[profile.two]\nnodes = [\"redis://two\"]\ntag = \"T\"\n")
+	file := harness.WriteConfig(t, "default_profile = \"one\"\n[profile.one]\nnodes = [\"redis://one\"]\n[profile.two]\nnodes = [\"redis://two\"]\ntag = \"T\"\n")
 	home := t.TempDir()
 	usual := filepath.Join(home, "dlock")
 	if err := os.MkdirAll(usual, 0o700); err != nil {
@@ -80,7 +71,7 @@ func TestWhichProfile(t *testing.T) {
 		{nil, []string{"XDG_CONFIG_HOME=/no/such"}, settings.DefaultURL, ""},
 		{nil, []string{"XDG_CONFIG_HOME=" + home, "REDIS_URL=redis://r"}, "redis://r:6379", ""},
 	} {
-		_, all := inForce(t, invocation{args: c.args, env: c.env})
+		_, all := inForce(t, harness.Invocation{Args: c.args, Env: c.env})
 		if got := all["node"].Values; !slices.Equal(got, []string{c.node}) || strings.Join(all["tag"].Values, "") != c.tag {
 			t.Errorf("%q %q: node %q, tag %q", c.args, c.env, got, all["tag"].Values)
 		}
@@ -135,11 +126,11 @@ func TestFaultsOfAConfigFile(t *testing.T) {
 		{"a certificate alone", "[profile.p]\ntls = true\ncert = \"config.toml\"\n", []string{":3: a client certificate requires its private key"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{args: []string{"ls", "--profile", "p", "--config", writeConfig(t, c.content)}}.run(t)
-			wantCode(t, e, exit.Usage)
-			wantSentence(t, e, c.words...)
-			if strings.Contains(e.err, "hunter22") {
-				t.Errorf("a password is printed: %s", e.err)
+			e := harness.Invocation{Args: []string{"ls", "--profile", "p", "--config", harness.WriteConfig(t, c.content)}}.Run(t)
+			harness.WantCode(t, e, exit.Usage)
+			harness.WantSentence(t, e, c.words...)
+			if strings.Contains(e.Err, "hunter22") {
+				t.Errorf("a password is printed: %s", e.Err)
 			}
 		})
 	}
@@ -157,19 +148,19 @@ func TestConfigFileThatCannotBeRead(t *testing.T) {
 		{[]string{"--profile", "p"}, []string{"XDG_CONFIG_HOME=" + dir}, []string{"--profile", "no config file", "--example"}},
 		{nil, []string{"DLOCK_PROFILE=p", "DLOCK_CONFIG=none"}, []string{"DLOCK_PROFILE", "no config file"}},
 	} {
-		e := invocation{args: append(c.args, "ls"), env: c.env}.run(t)
-		wantCode(t, e, exit.Usage)
-		wantSentence(t, e, c.words...)
+		e := harness.Invocation{Args: append(c.args, "ls"), Env: c.env}.Run(t)
+		harness.WantCode(t, e, exit.Usage)
+		harness.WantSentence(t, e, c.words...)
 		for _, args := range [][]string{{"version"}, {"ls", "--help"}, {"completion", "bash"}, {"config", "--example"}} {
-			wantCode(t, invocation{args: append(c.args, args...), env: c.env}.run(t), exit.OK)
+			harness.WantCode(t, harness.Invocation{Args: append(c.args, args...), Env: c.env}.Run(t), exit.OK)
 		}
 	}
 }
 
 // A slip in another profile keeps nobody from this one.
 func TestOnlyTheChosenProfileIsChecked(t *testing.T) {
-	file := writeConfig(t, "[profile.broken]\nfrobnicate = 1\n[profile.p]\ndb = 3\n")
-	_, all := inForce(t, invocation{args: []string{"--config", file, "--profile", "p"}})
+	file := harness.WriteConfig(t, "[profile.broken]\nfrobnicate = 1\n[profile.p]\ndb = 3\n")
+	_, all := inForce(t, harness.Invocation{Args: []string{"--config", file, "--profile", "p"}})
 	if got := all["db"].Values; !slices.Equal(got, []string{"3"}) {
 		t.Errorf("db %q", got)
 	}
@@ -178,7 +169,7 @@ func TestOnlyTheChosenProfileIsChecked(t *testing.T) {
 // What a profile says about reaching nodes is about its own. Credentials go
 // nowhere else.
 func TestCredentialsOfAProfileStayWithItsNodes(t *testing.T) {
-	file := writeConfig(t, `default_profile = "prod"
+	file := harness.WriteConfig(t, `default_profile = "prod"
 [profile.prod]
 nodes = ["rediss://prod"]
 user = "ops"
@@ -218,61 +209,61 @@ password_env = "PROD_PW"
 		{"a profile without nodes", []string{"--node", "redis://other", "--profile", "creds"}, nil, func(s settings.Settings) bool { return s.User == "ops" && s.Password == "hunter22" && s.Tag == "" }, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := invocation{args: append(c.args, "config"), env: append(c.env, env...)}.run(t)
-			wantCode(t, e, exit.OK)
-			if !c.want(e.settings) {
-				t.Errorf("%+v", e.settings)
+			e := harness.Invocation{Args: append(c.args, "config"), Env: append(c.env, env...)}.Run(t)
+			harness.WantCode(t, e, exit.OK)
+			if !c.want(e.Settings) {
+				t.Errorf("%+v", e.Settings)
 			}
-			if c.name != "a profile without nodes" && (!e.settings.ReadOnly || e.settings.Look.StuckAfter.Hours() != 1) {
+			if c.name != "a profile without nodes" && (!e.Settings.ReadOnly || e.Settings.Look.StuckAfter.Hours() != 1) {
 				t.Error("what is not about reaching nodes does not count")
 			}
-			if strings.Contains(e.out, "hunter22") {
-				t.Errorf("the password is printed: %s", e.out)
+			if strings.Contains(e.Out, "hunter22") {
+				t.Errorf("the password is printed: %s", e.Out)
 			}
-			conf, _ := inForce(t, invocation{args: c.args, env: append(c.env, env...)})
-			if strings.Contains(e.out, "not used: ") != (c.unused > 0) || len(conf.Unused) != c.unused {
-				t.Errorf("%d entries are told as not used, want %d:\n%s", len(conf.Unused), c.unused, e.out)
+			conf, _ := inForce(t, harness.Invocation{Args: c.args, Env: append(c.env, env...)})
+			if strings.Contains(e.Out, "not used: ") != (c.unused > 0) || len(conf.Unused) != c.unused {
+				t.Errorf("%d entries are told as not used, want %d:\n%s", len(conf.Unused), c.unused, e.Out)
 			}
 		})
 	}
 	// Somebody who types a profile's name must not look at other nodes.
 	for _, variable := range []string{"REDIS_URL", "DLOCK_NODES"} {
-		e := invocation{args: []string{"ls", "--profile", "prod"}, env: append([]string{variable + "=redis://other"}, env...)}.run(t)
-		wantCode(t, e, exit.Usage)
-		wantSentence(t, e, "--profile", file+":3", "unset "+variable)
+		e := harness.Invocation{Args: []string{"ls", "--profile", "prod"}, Env: append([]string{variable + "=redis://other"}, env...)}.Run(t)
+		harness.WantCode(t, e, exit.Usage)
+		harness.WantSentence(t, e, "--profile", file+":3", "unset "+variable)
 	}
 }
 
 func TestAPasswordInASharedFileIsRefused(t *testing.T) {
 	const config = "[profile.p]\nnodes = [\"redis://:hunter22@h\"]\n[profile.q]\nnodes = [\"redis://h\"]\n"
-	file := writeConfig(t, config)
+	file := harness.WriteConfig(t, config)
 	for mode, refused := range map[os.FileMode]bool{0o600: false, 0o640: true, 0o644: true, 0o400: false} {
 		if err := os.Chmod(file, mode); err != nil {
 			t.Fatal(err)
 		}
-		e := invocation{args: []string{"config", "--config", file, "--profile", "p"}}.run(t)
+		e := harness.Invocation{Args: []string{"config", "--config", file, "--profile", "p"}}.Run(t)
 		if os.PathSeparator == '\\' {
 			continue // there are no such modes
 		}
 		if refused {
-			wantCode(t, e, exit.Usage)
-			wantSentence(t, e, file+":2", "chmod 600", "password_file")
+			harness.WantCode(t, e, exit.Usage)
+			harness.WantSentence(t, e, file+":2", "chmod 600", "password_file")
 		} else {
-			wantCode(t, e, exit.OK)
+			harness.WantCode(t, e, exit.OK)
 		}
-		if strings.Contains(e.out+e.err, "hunter22") {
-			t.Errorf("the password is printed: %s%s", e.out, e.err)
+		if strings.Contains(e.Out+e.Err, "hunter22") {
+			t.Errorf("the password is printed: %s%s", e.Out, e.Err)
 		}
-		wantCode(t, invocation{args: []string{"config", "--config", file, "--profile", "q"}}.run(t), exit.OK)
+		harness.WantCode(t, harness.Invocation{Args: []string{"config", "--config", file, "--profile", "q"}}.Run(t), exit.OK)
 	}
 }
 
 // The example of the help is understood.
 func TestExampleConfig(t *testing.T) {
-	e := invocation{args: []string{"config", "--example"}}.run(t)
-	wantCode(t, e, exit.OK)
-	inForce(t, invocation{args: []string{"--config", writeConfig(t, e.out), "--profile", "prod"}})
-	inForce(t, invocation{args: []string{"--config", writeConfig(t, e.out)}})
+	e := harness.Invocation{Args: []string{"config", "--example"}}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	inForce(t, harness.Invocation{Args: []string{"--config", harness.WriteConfig(t, e.Out), "--profile", "prod"}})
+	inForce(t, harness.Invocation{Args: []string{"--config", harness.WriteConfig(t, e.Out)}})
 }
 
 // So is the one of the documentation.
@@ -287,7 +278,7 @@ func TestExampleInTheDocs(t *testing.T) {
 		t.Fatal("docs/connecting.md shows no config file")
 	}
 	for profile, env := range map[string]string{"prod": "DLOCK_PASSWORD=p", "test": "A=b"} {
-		_, all := inForce(t, invocation{args: []string{"--config", writeConfig(t, example), "--profile", profile}, env: []string{env}})
+		_, all := inForce(t, harness.Invocation{Args: []string{"--config", harness.WriteConfig(t, example), "--profile", profile}, Env: []string{env}})
 		if all["node"].From != settings.FromProfile {
 			t.Errorf("%s: the nodes come from %s", profile, all["node"].From)
 		}

@@ -16,6 +16,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/clitest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
@@ -128,7 +129,7 @@ func inert(s string) (rune, bool) {
 // Whatever stands in Redis, no byte of it acts on the terminal, no line is
 // wider than the terminal, and the JSON says the same bytes.
 func TestNothingFromRedisGetsThrough(t *testing.T) {
-	root := publishedSchema(t)
+	root := harness.PublishedSchema(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		s := anySnapshot(rt)
 		l := output.Options{Width: rapid.IntRange(1, 200).Draw(rt, "width"), Color: rapid.Bool().Draw(rt, "colour"), Voice: words.Voice{ASCII: rapid.Bool().Draw(rt, "ascii")}}
@@ -188,7 +189,7 @@ func TestNothingFromRedisGetsThrough(t *testing.T) {
 		if err := json.Unmarshal(full.Bytes(), &doc); err != nil {
 			rt.Fatal(err)
 		}
-		if faults := root.check(root, "$", doc); len(faults) > 0 {
+		if faults := root.Check(root, "$", doc); len(faults) > 0 {
 			rt.Fatal(faults)
 		}
 		var typed jsonDocumentForTest

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -30,9 +31,9 @@ func TestRedisCLIOptionsAreAnsweredWithNode(t *testing.T) {
 		"watch redis://cache?password=s3cr3t":   "pass a URL with --node",
 		"ls --match cache:6380,password=s3cr3t": "--node",
 	} {
-		e := invocation{args: strings.Fields(line)}.run(t)
-		if e.code != exit.Usage || e.out != "" || !strings.Contains(e.err, want) || strings.Contains(e.err, "s3cr3t") {
-			t.Errorf("dlock %s: exit code %d, stdout %q, stderr %q; want 2 and %q", line, e.code, e.out, e.err, want)
+		e := harness.Invocation{Args: strings.Fields(line)}.Run(t)
+		if e.Code != exit.Usage || e.Out != "" || !strings.Contains(e.Err, want) || strings.Contains(e.Err, "s3cr3t") {
+			t.Errorf("dlock %s: exit code %d, stdout %q, stderr %q; want 2 and %q", line, e.Code, e.Out, e.Err, want)
 		}
 	}
 }
@@ -40,7 +41,7 @@ func TestRedisCLIOptionsAreAnsweredWithNode(t *testing.T) {
 func TestHelpIsStillAskedForWithDashH(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{"-h", "ls -h", "run -h", "run job -h", "run job -h -- true", "ls -h --all", "ls -h lock:*", "release --token -p -h"} {
-		wantPhrases(t, printedBy(t, strings.Fields(line)...), "Usage:")
+		harness.WantPhrases(t, printedBy(t, strings.Fields(line)...), "Usage:")
 	}
 }
 

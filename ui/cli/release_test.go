@@ -17,27 +17,10 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 )
-
-// outcomes makes a result with one outcome per node.
-func outcomes(sum inspect.Outcome, freed bool, nodes ...inspect.Outcome) func(inspect.Plan) inspect.Result {
-	return func(inspect.Plan) inspect.Result {
-		r := inspect.Result{Outcome: sum, Freed: freed, Took: 12 * time.Millisecond}
-		for i, o := range nodes {
-			n := inspect.NodeOutcome{Node: "n" + string(rune('1'+i)), Outcome: o}
-			switch o {
-			case inspect.OutNotReached:
-				n.Detail, n.Expiry = "connection refused", in(12*time.Second)
-			case inspect.OutRefused:
-				n.Detail, n.Expiry = "NOPERM this user has no permissions", never
-			}
-			r.Nodes = append(r.Nodes, n)
-		}
-		return r
-	}
-}
 
 func TestReleaseResults(t *testing.T) {
 	const (
@@ -50,33 +33,33 @@ func TestReleaseResults(t *testing.T) {
 		code  int
 		words []string
 	}{
-		{"everywhere", outcomes(rel, true, rel, rel, rel), exit.OK, []string{"lock:a: released. The lock is free.", "n1  deleted"}},
-		{"one had nothing", outcomes(rel, true, rel, rel, gone), exit.OK, []string{"n3  already gone"}},
-		{"one down", outcomes(rel, true, rel, rel, nope), exit.Incomplete, []string{"n3  not reached: connection refused; the key there expires within 12.0s"}},
-		{"one refuses", outcomes(rel, true, rel, rel, ref), exit.Incomplete, []string{"n3  refused: NOPERM", "no TTL"}},
-		{"still blocked", outcomes(rel, false, rel, chg, chg), exit.OK, []string{"It is not free yet: too many nodes still have"}},
+		{"everywhere", harness.Outcomes(rel, true, rel, rel, rel), exit.OK, []string{"lock:a: released. The lock is free.", "n1  deleted"}},
+		{"one had nothing", harness.Outcomes(rel, true, rel, rel, gone), exit.OK, []string{"n3  already gone"}},
+		{"one down", harness.Outcomes(rel, true, rel, rel, nope), exit.Incomplete, []string{"n3  not reached: connection refused; the key there expires within 12.0s"}},
+		{"one refuses", harness.Outcomes(rel, true, rel, rel, ref), exit.Incomplete, []string{"n3  refused: NOPERM", "no TTL"}},
+		{"still blocked", harness.Outcomes(rel, false, rel, chg, chg), exit.OK, []string{"It is not free yet: too many nodes still have"}},
 		{"free for one", func(inspect.Plan) inspect.Result {
 			return inspect.Result{Outcome: rel, Reserved: "only b\x1b can take it", Nodes: []inspect.NodeOutcome{{Node: "n1", Outcome: rel}}}
 		}, exit.OK, []string{`lock:a: released. It is not free for all clients: only b\x1b can take it`}},
-		{"gone", outcomes(gone, true, gone, gone, gone), exit.NotThere, []string{"lock:a: already gone"}},
-		{"changed", outcomes(chg, false, chg, chg, chg), exit.NotThere, []string{"different holder, not released"}},
-		{"back", outcomes(back, false, back, back, back), exit.NotThere, []string{"the same token is back", "unless a failover"}},
-		{"refused", outcomes(ref, false, ref, ref, ref), exit.Refused, []string{"lock:a: refused"}},
-		{"none reached", outcomes(nope, false, nope, nope, nope), exit.NoNode, []string{"not reached"}},
-		{"too few reached", outcomes(nope, false, gone, nope, nope), exit.Incomplete, []string{"not reached"}},
+		{"gone", harness.Outcomes(gone, true, gone, gone, gone), exit.NotThere, []string{"lock:a: already gone"}},
+		{"changed", harness.Outcomes(chg, false, chg, chg, chg), exit.NotThere, []string{"different holder, not released"}},
+		{"back", harness.Outcomes(back, false, back, back, back), exit.NotThere, []string{"the same token is back", "unless a failover"}},
+		{"refused", harness.Outcomes(ref, false, ref, ref, ref), exit.Refused, []string{"lock:a: refused"}},
+		{"none reached", harness.Outcomes(nope, false, nope, nope, nope), exit.NoNode, []string{"not reached"}},
+		{"too few reached", harness.Outcomes(nope, false, gone, nope, nope), exit.Incomplete, []string{"not reached"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			fake := &fakeInspector{snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(1e9), tokenA, tokenA, tokenA)}), execute: c.do}
-			e := invocation{args: []string{"release", "lock:a", "--token", tokenA, "--audit", "none"}, fake: fake}.run(t)
-			wantCode(t, e, c.code)
-			wantSilentStderr(t, e)
+			fake := &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(1e9), tokenA, tokenA, tokenA)}), OnExecute: c.do}
+			e := harness.Invocation{Args: []string{"release", "lock:a", "--token", tokenA, "--audit", "none"}, Fake: fake}.Run(t)
+			harness.WantCode(t, e, c.code)
+			harness.WantSilentStderr(t, e)
 			for _, w := range c.words {
-				if !strings.Contains(e.out, w) {
-					t.Errorf("stdout lacks %q:\n%s", w, e.out)
+				if !strings.Contains(e.Out, w) {
+					t.Errorf("stdout lacks %q:\n%s", w, e.Out)
 				}
 			}
-			if len(fake.executed) != 1 || fake.dry[0] || e.readOnly[0] {
-				t.Errorf("executed %d, dry %v, read-only %v", len(fake.executed), fake.dry, e.readOnly)
+			if len(fake.Executed) != 1 || fake.Dry[0] || e.ReadOnly[0] {
+				t.Errorf("executed %d, dry %v, read-only %v", len(fake.Executed), fake.Dry, e.ReadOnly)
 			}
 		})
 	}
@@ -86,10 +69,10 @@ func TestReleaseResults(t *testing.T) {
 func TestReleaseOfWhatIsNoKey(t *testing.T) {
 	for key, words := range map[string]string{"deploy": "no such key", "lock:a*": "to release by pattern", "lock:a": "no such key"} {
 		s := picture(3, []inspect.Lock{lockOf(key, inspect.Expiry{}, "", "", "")})
-		e := invocation{args: []string{"release", key, "--if-no-expiry", "--audit", "none"}, fake: &fakeInspector{snapshot: s}}.run(t)
-		wantCode(t, e, exit.NotThere)
-		if !strings.Contains(e.out, words) {
-			t.Errorf("%s: %s", key, e.out)
+		e := harness.Invocation{Args: []string{"release", key, "--if-no-expiry", "--audit", "none"}, Fake: &harness.FakeInspector{Snapshot: s}}.Run(t)
+		harness.WantCode(t, e, exit.NotThere)
+		if !strings.Contains(e.Out, words) {
+			t.Errorf("%s: %s", key, e.Out)
 		}
 	}
 }
@@ -107,10 +90,10 @@ func TestNotSeenIsNotGone(t *testing.T) {
 	} {
 		s := picture(3, []inspect.Lock{gone})
 		s.Target.Nodes[1].Partial = c.partial
-		e := invocation{args: []string{"release", "lock:a", "--token", "t", "--audit", "none"}, fake: &fakeInspector{snapshot: s}}.run(t)
-		wantCode(t, e, c.code)
-		if !strings.Contains(e.out, c.words) {
-			t.Errorf("%q: %s", c.partial, e.out)
+		e := harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--audit", "none"}, Fake: &harness.FakeInspector{Snapshot: s}}.Run(t)
+		harness.WantCode(t, e, c.code)
+		if !strings.Contains(e.Out, c.words) {
+			t.Errorf("%q: %s", c.partial, e.Out)
 		}
 	}
 }
@@ -124,13 +107,13 @@ func TestReadOnlyReleasesNothing(t *testing.T) {
 		{nil, []string{"DLOCK_READ_ONLY=1"}, "DLOCK_READ_ONLY"},
 	} {
 		state := t.TempDir()
-		fake := &fakeInspector{}
-		e := invocation{
-			args: append(c.args, "release", "lock:a", "--token", "t"), env: append(c.env, "XDG_STATE_HOME="+state), fake: fake,
-		}.run(t)
-		wantCode(t, e, exit.Refused)
-		wantSentence(t, e, "rejected by "+c.word, "nothing was sent")
-		if len(e.readOnly) != 0 || len(fake.executed) != 0 {
+		fake := &harness.FakeInspector{}
+		e := harness.Invocation{
+			Args: append(c.args, "release", "lock:a", "--token", "t"), Env: append(c.env, "XDG_STATE_HOME="+state), Fake: fake,
+		}.Run(t)
+		harness.WantCode(t, e, exit.Refused)
+		harness.WantSentence(t, e, "rejected by "+c.word, "nothing was sent")
+		if len(e.ReadOnly) != 0 || len(fake.Executed) != 0 {
 			t.Error("it went to the nodes")
 		}
 	}
@@ -139,15 +122,15 @@ func TestReadOnlyReleasesNothing(t *testing.T) {
 func TestDryRunSendsNothing(t *testing.T) {
 	state := t.TempDir()
 	for _, args := range [][]string{{"--token", "t"}, {}, {"--token", "t", "--read-only"}} {
-		fake := &fakeInspector{snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(1e9), "t", "t", "t")})}
-		e := invocation{args: append([]string{"release", "lock:a", "--dry-run"}, args...), env: []string{"XDG_STATE_HOME=" + state}, fake: fake}.run(t)
-		wantCode(t, e, exit.OK)
-		wantSilentStderr(t, e)
-		if !strings.Contains(e.out, "lock:a: dry run, nothing was sent") || !e.readOnly[0] {
-			t.Errorf("read-only %v: %s", e.readOnly, e.out)
+		fake := &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(1e9), "t", "t", "t")})}
+		e := harness.Invocation{Args: append([]string{"release", "lock:a", "--dry-run"}, args...), Env: []string{"XDG_STATE_HOME=" + state}, Fake: fake}.Run(t)
+		harness.WantCode(t, e, exit.OK)
+		harness.WantSilentStderr(t, e)
+		if !strings.Contains(e.Out, "lock:a: dry run, nothing was sent") || !e.ReadOnly[0] {
+			t.Errorf("read-only %v: %s", e.ReadOnly, e.Out)
 		}
-		if len(fake.dry) != 1 || !fake.dry[0] {
-			t.Errorf("dry runs: %v", fake.dry)
+		if len(fake.Dry) != 1 || !fake.Dry[0] {
+			t.Errorf("dry runs: %v", fake.Dry)
 		}
 	}
 	if left, _ := os.ReadDir(state); len(left) != 0 {
@@ -166,24 +149,24 @@ func TestReleasePrompt(t *testing.T) {
 		{"42\n", true}, {"  42 \r\n", true}, {"42", true},
 		{"y\n", false}, {"yes\n", false}, {"\n", false}, {"43\n", false}, {"", false},
 	} {
-		fake := &fakeInspector{snapshot: s}
-		e := invocation{
-			args: []string{"release", "lock:orders:42", "--audit", "none", "--color", "never"}, stdin: c.answer, fake: fake,
-			inTTY: true, errTTY: true, width: 100,
-		}.run(t)
-		if got := len(fake.executed) == 1; got != c.released {
+		fake := &harness.FakeInspector{Snapshot: s}
+		e := harness.Invocation{
+			Args: []string{"release", "lock:orders:42", "--audit", "none", "--color", "never"}, Stdin: c.answer, Fake: fake,
+			InTTY: true, ErrTTY: true, Width: 100,
+		}.Run(t)
+		if got := len(fake.Executed) == 1; got != c.released {
 			t.Errorf("%q: released %v", c.answer, got)
 		}
 		if c.released {
-			wantCode(t, e, exit.OK)
+			harness.WantCode(t, e, exit.OK)
 		} else {
-			wantCode(t, e, exit.NotThere)
-			if !strings.HasSuffix(e.err, "\n") || !strings.Contains(e.err, "nothing was released") || e.out != "" {
-				t.Errorf("%q: %q", c.answer, e.err)
+			harness.WantCode(t, e, exit.NotThere)
+			if !strings.HasSuffix(e.Err, "\n") || !strings.Contains(e.Err, "nothing was released") || e.Out != "" {
+				t.Errorf("%q: %q", c.answer, e.Err)
 			}
 		}
 		if c.answer == "42\n" {
-			golden.RequireEqual(t, []byte(e.err))
+			golden.RequireEqual(t, []byte(e.Err))
 		}
 	}
 }
@@ -194,12 +177,12 @@ func TestPromptShowsTheLocksOnASmallTerminal(t *testing.T) {
 	for _, key := range []string{"lock:a", "lock:b", "lock:c"} {
 		locks, keys = append(locks, lockOf(key, never, tokenA, tokenA, tokenA, tokenA, tokenA)), append(keys, key)
 		args := append([]string{"release", "--audit", "none", "--color", "never"}, keys...)
-		e := invocation{args: args, stdin: "\n", fake: &fakeInspector{snapshot: picture(5, locks)}, inTTY: true, errTTY: true, width: 80}.run(t)
-		lines := strings.Split(e.err, "\n")
+		e := harness.Invocation{Args: args, Stdin: "\n", Fake: &harness.FakeInspector{Snapshot: picture(5, locks)}, InTTY: true, ErrTTY: true, Width: 80}.Run(t)
+		lines := strings.Split(e.Err, "\n")
 		lines = lines[max(0, len(lines)-12):] // half a screen, since long lines wrap
 		for _, key := range keys {
 			if !slices.ContainsFunc(lines, func(l string) bool { return strings.Contains(l, key) && strings.Contains(l, "HELD") }) {
-				t.Errorf("the state of %s is not shown at the prompt:\n%s", key, e.err)
+				t.Errorf("the state of %s is not shown at the prompt:\n%s", key, e.Err)
 			}
 		}
 	}
@@ -209,13 +192,13 @@ func TestPromptShowsTheLocksOnASmallTerminal(t *testing.T) {
 func TestAnswerAsItIsShown(t *testing.T) {
 	for _, key := range []string{"lock:a", "lock:a b", `lock:a"b`, `lock:a\b`, "lock:-n", "lock:a\nb"} {
 		s := picture(1, []inspect.Lock{lockOf(key, never, "t oken")})
-		ask := func(answer string) (ending, int) {
-			fake := &fakeInspector{snapshot: s}
-			e := invocation{args: []string{"release", "--audit", "none", "--color", "never", "--", key}, stdin: answer, fake: fake, inTTY: true, errTTY: true, width: 100}.run(t)
-			return e, len(fake.executed)
+		ask := func(answer string) (harness.Result, int) {
+			fake := &harness.FakeInspector{Snapshot: s}
+			e := harness.Invocation{Args: []string{"release", "--audit", "none", "--color", "never", "--", key}, Stdin: answer, Fake: fake, InTTY: true, ErrTTY: true, Width: 100}.Run(t)
+			return e, len(fake.Executed)
 		}
 		e, _ := ask("\n")
-		_, question, _ := strings.Cut(e.err, "\nType ")
+		_, question, _ := strings.Cut(e.Err, "\nType ")
 		shown, _, _ := strings.Cut(question, " to release it")
 		if _, released := ask(shown + "\n"); released != 1 {
 			t.Errorf("%q: %s is no answer", key, shown)
@@ -242,14 +225,14 @@ func TestPromptEndsWithTheContext(t *testing.T) {
 	var out, errs bytes.Buffer
 	p := newProgram([]string{"DLOCK_AUDIT=none"}, hangingTerminal{cancel, closed}, &out, &errs)
 	p.Terminal = func(any) (int, bool) { return 80, true }
-	fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{lockOf("lock:a", in(1e9), "t")})}
+	fake := &harness.FakeInspector{Snapshot: picture(1, []inspect.Lock{lockOf("lock:a", in(1e9), "t")})}
 	p.Connect = func(bool) (*cmdutil.Connection, error) {
 		return &cmdutil.Connection{Inspector: fake, Close: func() {}}, nil
 	}
 	if code := p.main(ctx, []string{"release", "lock:a"}); code != exit.Interrupted {
 		t.Errorf("exit code %d: %s", code, errs.String())
 	}
-	if len(fake.executed) != 0 {
+	if len(fake.Executed) != 0 {
 		t.Error("released without an answer")
 	}
 }
@@ -277,16 +260,16 @@ func TestSeveralKeys(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel() // each waits for a renewal
-			fake := &fakeInspector{snapshot: picture(3, locks)}
-			e := invocation{args: append(args, c.more...), stdin: c.stdin, inTTY: c.tty, errTTY: c.tty, fake: fake}.run(t)
-			wantCode(t, e, c.code)
-			if len(fake.executed) != c.released {
-				t.Errorf("executed %d", len(fake.executed))
+			fake := &harness.FakeInspector{Snapshot: picture(3, locks)}
+			e := harness.Invocation{Args: append(args, c.more...), Stdin: c.stdin, InTTY: c.tty, ErrTTY: c.tty, Fake: fake}.Run(t)
+			harness.WantCode(t, e, c.code)
+			if len(fake.Executed) != c.released {
+				t.Errorf("executed %d", len(fake.Executed))
 			}
 			// What was matched is listed before anything is done.
 			for _, w := range []string{"lock:a", "lock:b", "no: it has a TTL and expires in 5.0s", "lock:missing", "no: no such key"} {
-				if !strings.Contains(e.err, w) {
-					t.Errorf("the list lacks %q:\n%s", w, e.err)
+				if !strings.Contains(e.Err, w) {
+					t.Errorf("the list lacks %q:\n%s", w, e.Err)
 				}
 			}
 		})
@@ -299,12 +282,12 @@ func TestAuditFile(t *testing.T) {
 	locks := []inspect.Lock{lockOf("lock:\xff", never, secretToken, secretToken, secretToken)}
 	release := func(token string, do func(inspect.Plan) inspect.Result) {
 		t.Helper()
-		invocation{
-			args: []string{"release", `"lock:\xff"`, "--token", token, "--reason", "INC-1\u202e\n"}, env: []string{"XDG_STATE_HOME=" + state},
-			fake: &fakeInspector{snapshot: picture(3, locks), execute: do},
-		}.run(t)
+		harness.Invocation{
+			Args: []string{"release", `"lock:\xff"`, "--token", token, "--reason", "INC-1\u202e\n"}, Env: []string{"XDG_STATE_HOME=" + state},
+			Fake: &harness.FakeInspector{Snapshot: picture(3, locks), OnExecute: do},
+		}.Run(t)
 	}
-	release(secretToken, outcomes(inspect.OutReleased, true, inspect.OutReleased, inspect.OutReleased, inspect.OutNotReached))
+	release(secretToken, harness.Outcomes(inspect.OutReleased, true, inspect.OutReleased, inspect.OutReleased, inspect.OutNotReached))
 	release("somebody-else", nil)
 
 	file := filepath.Join(state, "dlock", "audit.jsonl")
@@ -359,11 +342,11 @@ func TestNoAuditNoRelease(t *testing.T) {
 		{[]string{"--audit", filepath.Join(t.TempDir(), "no", "dir")}, nil},
 		{nil, nil}, // no HOME
 	} {
-		fake := &fakeInspector{snapshot: picture(1, []inspect.Lock{lockOf("lock:a", in(1e9), "t")})}
-		e := invocation{args: append(c.args, "release", "lock:a", "--token", "t"), env: c.env, fake: fake}.run(t)
-		wantCode(t, e, exit.Failure)
-		wantSentence(t, e, "nothing was released", "--audit none")
-		if len(fake.executed) != 0 {
+		fake := &harness.FakeInspector{Snapshot: picture(1, []inspect.Lock{lockOf("lock:a", in(1e9), "t")})}
+		e := harness.Invocation{Args: append(c.args, "release", "lock:a", "--token", "t"), Env: c.env, Fake: fake}.Run(t)
+		harness.WantCode(t, e, exit.Failure)
+		harness.WantSentence(t, e, "nothing was released", "--audit none")
+		if len(fake.Executed) != 0 {
 			t.Error("released without a record")
 		}
 	}
@@ -372,13 +355,13 @@ func TestNoAuditNoRelease(t *testing.T) {
 // A reader that goes away must not stop a release half-way.
 func TestReleaseGoesOnWithoutAReader(t *testing.T) {
 	locks := []inspect.Lock{lockOf("lock:a", never, "t"), lockOf("lock:b", never, "t")}
-	fake := &fakeInspector{snapshot: picture(1, locks)}
-	e := invocation{
-		args: []string{"release", "lock:a", "lock:b", "--token", "t", "--yes", "--audit", "none"}, fake: fake,
-		stdout: &brokenWriter{syscall.EPIPE},
-	}.run(t)
-	if len(fake.executed) != 2 || e.code != exit.OK {
-		t.Errorf("released %d, exit code %d", len(fake.executed), e.code)
+	fake := &harness.FakeInspector{Snapshot: picture(1, locks)}
+	e := harness.Invocation{
+		Args: []string{"release", "lock:a", "lock:b", "--token", "t", "--yes", "--audit", "none"}, Fake: fake,
+		Stdout: &brokenWriter{syscall.EPIPE},
+	}.Run(t)
+	if len(fake.Executed) != 2 || e.Code != exit.OK {
+		t.Errorf("released %d, exit code %d", len(fake.Executed), e.Code)
 	}
 }
 
@@ -391,21 +374,21 @@ func TestInterruptBetweenReleases(t *testing.T) {
 		locks = append(locks, lockOf(fmt.Sprintf("lock:%d", i), never, "t"))
 		args = append(args, locks[i].ID.Key)
 	}
-	fake := &fakeInspector{snapshot: picture(1, locks)}
-	fake.execute = func(inspect.Plan) inspect.Result {
+	fake := &harness.FakeInspector{Snapshot: picture(1, locks)}
+	fake.OnExecute = func(inspect.Plan) inspect.Result {
 		cancel()
 		return inspect.Result{Outcome: inspect.OutReleased, Freed: true}
 	}
-	e := invocation{args: args, fake: fake, ctx: ctx}.run(t)
-	wantCode(t, e, exit.Interrupted)
+	e := harness.Invocation{Args: args, Fake: fake, Ctx: ctx}.Run(t)
+	harness.WantCode(t, e, exit.Interrupted)
 	// What was begun is finished and said, and nothing more is begun.
-	n := len(fake.executed)
+	n := len(fake.Executed)
 	if n < 1 || n > concurrent {
 		t.Errorf("executed %d", n)
 	}
 	for _, words := range []string{fmt.Sprintf(" %d released", n), fmt.Sprintf(" %d not released", len(locks)-n), ": not released: interrupted before anything was sent"} {
-		if !strings.Contains(e.out, words) {
-			t.Errorf("not %q: %s", words, e.out)
+		if !strings.Contains(e.Out, words) {
+			t.Errorf("not %q: %s", words, e.Out)
 		}
 	}
 }
@@ -424,11 +407,11 @@ func TestAWordAsTokenIsAskedAbout(t *testing.T) {
 		{"nightly-backup", nil, false, 1},
 		{tokenA, nil, true, 1},
 	} {
-		fake := &fakeInspector{snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(5*time.Second), c.token, c.token, c.token)})}
+		fake := &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(5*time.Second), c.token, c.token, c.token)})}
 		args := append([]string{"release", "lock:a", "--token", c.token, "--audit", "none"}, c.more...)
-		e := invocation{args: args, stdin: "\n", inTTY: c.tty, errTTY: c.tty, fake: fake}.run(t)
-		if len(fake.executed) != c.sent {
-			t.Errorf("%v on a terminal %v: %d sent: %s", args, c.tty, len(fake.executed), e.err)
+		e := harness.Invocation{Args: args, Stdin: "\n", InTTY: c.tty, ErrTTY: c.tty, Fake: fake}.Run(t)
+		if len(fake.Executed) != c.sent {
+			t.Errorf("%v on a terminal %v: %d sent: %s", args, c.tty, len(fake.Executed), e.Err)
 		}
 	}
 }

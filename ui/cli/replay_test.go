@@ -13,12 +13,11 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/tui"
 )
-
-func init() { time.Local = time.UTC } // moments of recordings are shown in local time
 
 // later is a snapshot some time after Now.
 func later(s inspect.Snapshot, after time.Duration) inspect.Snapshot {
@@ -43,8 +42,8 @@ func incident(t *testing.T) string {
 	for n, s := range []inspect.Snapshot{
 		picture(3, []inspect.Lock{calm}),
 		withEvents(picture(3, []inspect.Lock{stuck}, 1), 0, all[1:6]...),
-		withEvents(everyKind(), 0, all[1:]...),
-		withEvents(picture(3, []inspect.Lock{calm, lockOf(hostileKey, in(time.Minute), "t", "t", "t")}), 0, all[1:]...),
+		withEvents(harness.EveryKind(), 0, all[1:]...),
+		withEvents(picture(3, []inspect.Lock{calm, lockOf(harness.HostileKey, in(time.Minute), "t", "t", "t")}), 0, all[1:]...),
 	} {
 		for i := range s.Target.Nodes {
 			s.Target.Nodes[i].SampledAt = fixedNow
@@ -57,24 +56,24 @@ func incident(t *testing.T) string {
 }
 
 func TestReport(t *testing.T) {
-	e := invocation{args: []string{"replay", incident(t), "--export", "-"}}.run(t)
-	wantCode(t, e, exit.OK)
-	wantSilentStderr(t, e)
-	golden.RequireEqual(t, []byte(e.out))
-	checkPrintable(t, e.out)
+	e := harness.Invocation{Args: []string{"replay", incident(t), "--export", "-"}}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	harness.WantSilentStderr(t, e)
+	golden.RequireEqual(t, []byte(e.Out))
+	checkPrintable(t, e.Out)
 }
 
 func TestReportGoesToANewFile(t *testing.T) {
 	rec := incident(t)
 	to := filepath.Join(t.TempDir(), "report.md")
-	e := invocation{args: []string{"replay", rec, "--export", to, "--at", "+20s"}}.run(t)
-	wantCode(t, e, exit.OK)
+	e := harness.Invocation{Args: []string{"replay", rec, "--export", to, "--at", "+20s"}}.Run(t)
+	harness.WantCode(t, e, exit.OK)
 	if b, err := os.ReadFile(to); err != nil || !strings.Contains(string(b), ", 2 snapshots.") {
 		t.Errorf("the report is %q (%v)", b, err)
 	}
-	e = invocation{args: []string{"replay", rec, "--export", to}}.run(t)
-	wantCode(t, e, exit.Usage)
-	wantSentence(t, e, "--export", "will not be overwritten")
+	e = harness.Invocation{Args: []string{"replay", rec, "--export", to}}.Run(t)
+	harness.WantCode(t, e, exit.Usage)
+	harness.WantSentence(t, e, "--export", "will not be overwritten")
 }
 
 func TestLooksIntoARecording(t *testing.T) {
@@ -100,20 +99,20 @@ func TestLooksIntoARecording(t *testing.T) {
 		{[]string{"watch", "--from", rec, "--at", "+15s", "-o", "jsonl", "--", "-n*"}, exit.Incomplete, []string{`"event":"no-expiry","key":"-n"`}, []string{"orders", "node-down"}},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
-			e := invocation{args: c.args}.run(t)
-			wantCode(t, e, c.code)
+			e := harness.Invocation{Args: c.args}.Run(t)
+			harness.WantCode(t, e, c.code)
 			for _, w := range c.has {
-				if !strings.Contains(e.out, w) {
-					t.Errorf("stdout lacks %q:\n%s", w, e.out)
+				if !strings.Contains(e.Out, w) {
+					t.Errorf("stdout lacks %q:\n%s", w, e.Out)
 				}
 			}
 			for _, w := range c.not {
-				if strings.Contains(e.out, w) {
-					t.Errorf("stdout has %q:\n%s", w, e.out)
+				if strings.Contains(e.Out, w) {
+					t.Errorf("stdout has %q:\n%s", w, e.Out)
 				}
 			}
-			checkPrintable(t, e.out)
-			if len(e.readOnly) > 0 || len(e.prompts) > 0 {
+			checkPrintable(t, e.Out)
+			if len(e.ReadOnly) > 0 || len(e.Prompts) > 0 {
 				t.Error("nodes were connected to, or a password asked for")
 			}
 		})
@@ -123,15 +122,15 @@ func TestLooksIntoARecording(t *testing.T) {
 // What ls and get print as JSON is a recording of one moment, and says the same
 // when it is printed again.
 func TestASavedDocumentIsARecording(t *testing.T) {
-	first := invocation{args: []string{"ls", "-o", "json"}, fake: &fakeInspector{snapshot: everyKind()}}.run(t)
+	first := harness.Invocation{Args: []string{"ls", "-o", "json"}, Fake: &harness.FakeInspector{Snapshot: harness.EveryKind()}}.Run(t)
 	name := filepath.Join(t.TempDir(), "saved.json")
-	if err := os.WriteFile(name, []byte(first.out), 0o600); err != nil {
+	if err := os.WriteFile(name, []byte(first.Out), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	again := invocation{args: []string{"ls", "-o", "json", "--from", name}}.run(t)
-	wantCode(t, again, exit.Incomplete)
-	want := strings.Split(first.out, "\n")
-	for n, line := range strings.Split(again.out, "\n") {
+	again := harness.Invocation{Args: []string{"ls", "-o", "json", "--from", name}}.Run(t)
+	harness.WantCode(t, again, exit.Incomplete)
+	want := strings.Split(first.Out, "\n")
+	for n, line := range strings.Split(again.Out, "\n") {
 		switch {
 		case n >= len(want):
 			t.Fatalf("line %d is new: %s", n+1, line)
@@ -160,9 +159,9 @@ func TestReplayRunsTheScreen(t *testing.T) {
 		}
 		return nil
 	}
-	e := invocation{args: []string{"replay", incident(t), "--at", "+20s"}, inTTY: true, outTTY: true, tui: screen}.run(t)
-	wantCode(t, e, exit.OK)
-	if wantSilentStderr(t, e); !ran {
+	e := harness.Invocation{Args: []string{"replay", incident(t), "--at", "+20s"}, InTTY: true, OutTTY: true, TUI: screen}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	if harness.WantSilentStderr(t, e); !ran {
 		t.Error("no screen")
 	}
 }
@@ -170,12 +169,12 @@ func TestReplayRunsTheScreen(t *testing.T) {
 func TestWatchRecords(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "r")
 	all := happenings()
-	fake := watched(withEvents(picture(3, nil), 0), later(withEvents(everyKind(), 0, all[:5]...), time.Second))
-	e := invocation{args: []string{"watch", "--for", "50ms", "--record", name}, fake: fake}.run(t)
-	wantCode(t, e, exit.Incomplete)
-	e = invocation{args: []string{"ls", "--from", name, "-o", "keys"}}.run(t)
-	if !strings.Contains(e.out, "lock:billing:invoice:run") {
-		t.Errorf("the recording shows %q (%s)", e.out, e.err)
+	fake := watched(withEvents(picture(3, nil), 0), later(withEvents(harness.EveryKind(), 0, all[:5]...), time.Second))
+	e := harness.Invocation{Args: []string{"watch", "--for", "50ms", "--record", name}, Fake: fake}.Run(t)
+	harness.WantCode(t, e, exit.Incomplete)
+	e = harness.Invocation{Args: []string{"ls", "--from", name, "-o", "keys"}}.Run(t)
+	if !strings.Contains(e.Out, "lock:billing:invoice:run") {
+		t.Errorf("the recording shows %q (%s)", e.Out, e.Err)
 	}
 }
 
@@ -185,10 +184,10 @@ func TestWatchFailsWithItsRecording(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "r")
 	huge := picture(1, []inspect.Lock{lockOf(strings.Repeat("k", record.MinMax), in(time.Minute), "t")})
 	args := []string{"watch", "--for", "50ms", "--record", name, "--record-max", "1MB"}
-	wantCode(t, invocation{args: args, fake: watched(picture(1, nil))}.run(t), exit.OK)
-	e := invocation{args: args, fake: watched(huge)}.run(t)
-	wantCode(t, e, exit.Incomplete)
-	wantSentence(t, e, "recording stopped", "--record-max")
+	harness.WantCode(t, harness.Invocation{Args: args, Fake: watched(picture(1, nil))}.Run(t), exit.OK)
+	e := harness.Invocation{Args: args, Fake: watched(huge)}.Run(t)
+	harness.WantCode(t, e, exit.Incomplete)
+	harness.WantSentence(t, e, "recording stopped", "--record-max")
 }
 
 // A live view that cannot go on recording goes on, and says so once it is left.
@@ -207,9 +206,9 @@ func TestRecordingStopsAndTheScreenGoesOn(t *testing.T) {
 		_ = s.Watch(ctx, func(inspect.Snapshot) { shown++ })
 		return nil
 	}
-	e := invocation{args: []string{"top", "--record", name, "--record-max", "1MB", "--audit", "none"}, inTTY: true, outTTY: true, tui: screen, fake: watched(huge, huge)}.run(t)
-	wantCode(t, e, exit.Incomplete)
-	wantSentence(t, e, "recording stopped", "nothing new was recorded", "--record-max")
+	e := harness.Invocation{Args: []string{"top", "--record", name, "--record-max", "1MB", "--audit", "none"}, InTTY: true, OutTTY: true, TUI: screen, Fake: watched(huge, huge)}.Run(t)
+	harness.WantCode(t, e, exit.Incomplete)
+	harness.WantSentence(t, e, "recording stopped", "nothing new was recorded", "--record-max")
 	if shown != 2 {
 		t.Errorf("%d snapshots were shown", shown)
 	}
@@ -249,9 +248,9 @@ func TestWrongUsageOfRecordings(t *testing.T) {
 		{[]string{"demo", "--headless", "--record", notes}, []string{"omit --headless"}},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
-			e := invocation{args: c.args, fake: watched()}.run(t)
-			wantCode(t, e, exit.Usage)
-			wantSentence(t, e, c.words...)
+			e := harness.Invocation{Args: c.args, Fake: watched()}.Run(t)
+			harness.WantCode(t, e, exit.Usage)
+			harness.WantSentence(t, e, c.words...)
 		})
 	}
 }
@@ -309,10 +308,10 @@ func TestMomentsThatAreNotThere(t *testing.T) {
 		{[]string{"get", "lock:absent", "--from", torn, "--at", "+20s"}, exit.Incomplete, "unreadable at that time"},
 	} {
 		t.Run(strings.Join(c.args, " "), func(t *testing.T) {
-			e := invocation{args: c.args}.run(t)
-			wantCode(t, e, c.code)
-			if !strings.Contains(e.err, c.words) || c.words == "" && e.err != "" {
-				t.Errorf("said %q", e.err)
+			e := harness.Invocation{Args: c.args}.Run(t)
+			harness.WantCode(t, e, c.code)
+			if !strings.Contains(e.Err, c.words) || c.words == "" && e.Err != "" {
+				t.Errorf("said %q", e.Err)
 			}
 		})
 	}
@@ -335,9 +334,9 @@ func TestATimeOfSeveralDays(t *testing.T) {
 	for at, words := range map[string]string{
 		"19:07": "that time occurs on several days of the recording; showing the first, 2026-03-04 19:07:00", "2026-03-05 19:07": "", "-1h": "", "+1h": "", "end": "",
 	} {
-		e := invocation{args: []string{"ls", "--from", name, "--at", at}}.run(t)
-		if wantCode(t, e, exit.OK); !strings.Contains(e.err, words) || words == "" && e.err != "" {
-			t.Errorf("%s: said %q", at, e.err)
+		e := harness.Invocation{Args: []string{"ls", "--from", name, "--at", at}}.Run(t)
+		if harness.WantCode(t, e, exit.OK); !strings.Contains(e.Err, words) || words == "" && e.Err != "" {
+			t.Errorf("%s: said %q", at, e.Err)
 		}
 	}
 }
@@ -367,18 +366,18 @@ func TestTellsWhatIsGoneOfARecording(t *testing.T) {
 		{[]string{"ls", "--from", name, "--at", "05:07:00", "-o", "keys"}, gone},
 		{[]string{"watch", "--from", name, "--at", "05:07:00"}, gone},
 	} {
-		e := invocation{args: c.args}.run(t)
-		wantCode(t, e, exit.OK)
-		if !strings.Contains(e.out+e.err, c.has) {
-			t.Errorf("%v lacks %q:\n%.2000s\n%s", c.args, c.has, e.out, e.err)
+		e := harness.Invocation{Args: c.args}.Run(t)
+		harness.WantCode(t, e, exit.OK)
+		if !strings.Contains(e.Out+e.Err, c.has) {
+			t.Errorf("%v lacks %q:\n%.2000s\n%s", c.args, c.has, e.Out, e.Err)
 		}
 	}
 	if err := os.Remove(name + ".1"); err != nil {
 		t.Fatal(err)
 	}
-	e := invocation{args: []string{"replay", name, "--export", "-"}}.run(t)
-	if want := "belongs to long.rec.1, which is not in the same directory"; !strings.Contains(e.out, want) {
-		t.Errorf("the report lacks %q:\n%.500s", want, e.out)
+	e := harness.Invocation{Args: []string{"replay", name, "--export", "-"}}.Run(t)
+	if want := "belongs to long.rec.1, which is not in the same directory"; !strings.Contains(e.Out, want) {
+		t.Errorf("the report lacks %q:\n%.500s", want, e.Out)
 	}
 }
 
@@ -397,9 +396,9 @@ func TestTellsOfSeveralRecordingsInOne(t *testing.T) {
 	const words = "his file contains overlapping recordings, so events from 2026-03-04 05:06:07 to 2026-03-04 05:06:37 may be counted more than once"
 	for _, args := range [][]string{{"replay", "FILE", "--export", "-"}, {"watch", "--from", "FILE"}} {
 		for file, told := range map[string]bool{name: false, both: true} {
-			e := invocation{args: strings.Split(strings.ReplaceAll(strings.Join(args, "\n"), "FILE", file), "\n")}.run(t)
-			if strings.Contains(e.out+e.err, words) != told {
-				t.Errorf("%q of %s: told should be %v\n%.1000s\n%s", args, file, told, e.out, e.err)
+			e := harness.Invocation{Args: strings.Split(strings.ReplaceAll(strings.Join(args, "\n"), "FILE", file), "\n")}.Run(t)
+			if strings.Contains(e.Out+e.Err, words) != told {
+				t.Errorf("%q of %s: told should be %v\n%.1000s\n%s", args, file, told, e.Out, e.Err)
 			}
 		}
 	}
@@ -422,10 +421,10 @@ func TestReportTellsOtherNodes(t *testing.T) {
 		}
 	}
 	w.Close()
-	e := invocation{args: []string{"replay", name, "--export", "-"}}.run(t)
-	wantCode(t, e, exit.OK)
-	if n := strings.Count(e.out, "Previously monitored:"); n != 1 || !strings.Contains(e.out, "n1 127.0.0.1:7001") || !strings.Contains(e.out, "10.9.9.9:6379") {
-		t.Errorf("told %d times:\n%s", n, e.out)
+	e := harness.Invocation{Args: []string{"replay", name, "--export", "-"}}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	if n := strings.Count(e.Out, "Previously monitored:"); n != 1 || !strings.Contains(e.Out, "n1 127.0.0.1:7001") || !strings.Contains(e.Out, "10.9.9.9:6379") {
+		t.Errorf("told %d times:\n%s", n, e.Out)
 	}
 }
 
@@ -465,8 +464,8 @@ func TestReportOfAnOutage(t *testing.T) {
 		}
 	}
 	w.Close()
-	e := invocation{args: []string{"replay", name, "--export", "-"}}.run(t)
-	wantCode(t, e, exit.OK)
+	e := harness.Invocation{Args: []string{"replay", name, "--export", "-"}}.Run(t)
+	harness.WantCode(t, e, exit.OK)
 	for _, line := range []string{
 		"* **Too few nodes were reachable** from 05:06:17 for 10.0s: 1 of 3, and 2 are needed, so no lock could be acquired or renewed",
 		"* n2: restarted at 05:06:25",
@@ -476,11 +475,11 @@ func TestReportOfAnOutage(t *testing.T) {
 		"* **1 lock lost in a node restart**; the holders may have kept running: `lock:a`",
 		"| LOST when n1 and n2 restarted: the holder may still be running |",
 	} {
-		if strings.Count(e.out, line) != 1 {
+		if strings.Count(e.Out, line) != 1 {
 			t.Errorf("it is not there once: %s", line)
 		}
 	}
-	if strings.Count(e.out, "restarted") != 3 || strings.Count(e.out, "no-persistence") != 1 || t.Failed() {
-		t.Error(e.out)
+	if strings.Count(e.Out, "restarted") != 3 || strings.Count(e.Out, "no-persistence") != 1 || t.Failed() {
+		t.Error(e.Out)
 	}
 }

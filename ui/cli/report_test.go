@@ -13,6 +13,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/record"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -64,9 +65,9 @@ func exportReport(t *testing.T, rec, audit string, code int) string {
 			t.Fatal(err)
 		}
 	}
-	e := invocation{args: []string{"replay", rec, "--export", "-", "--audit", name}}.run(t)
-	wantCode(t, e, code)
-	return e.out
+	e := harness.Invocation{Args: []string{"replay", rec, "--export", "-", "--audit", name}}.Run(t)
+	harness.WantCode(t, e, code)
+	return e.Out
 }
 
 func TestReportOfSeveralRuns(t *testing.T) {
@@ -123,6 +124,6 @@ func TestWatchOfSeveralRuns(t *testing.T) {
 		option, want string
 		code         int
 	}{{"--renewals", gap + release, exit.OK}, {"--for=10s", gap, exit.OK}, {"--at=+20s", release, exit.OK}} {
-		wantPrinted(t, invocation{args: []string{"watch", "--from", rec, c.option}}.run(t), c.code, "^"+c.want)
+		wantPrinted(t, harness.Invocation{Args: []string{"watch", "--from", rec, c.option}}.Run(t), c.code, "^"+c.want)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -39,9 +40,9 @@ func TestReportOfAHungHolderThatWasNotYetOverdue(t *testing.T) {
 	}
 	handOver := inspect.Event{At: atSecond(12), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1"}
 	rec := recordRuns(t, []inspect.Snapshot{hung, withEvents(queuedAt(12, "web-1", 12), 0, handOver)})
-	wantPhrases(t, firstScreen(exportReport(t, rec, auditedAt(12, "batch", "released"), exit.OK)),
+	harness.WantPhrases(t, firstScreen(exportReport(t, rec, auditedAt(12, "batch", "released"), exit.OK)),
 		"**`lock:pay` was force-released**", "by batch, at 10.0.0.5", "last renewed at 05:06:16", "Waiters: 10.0.0.7")
-	wantPhrases(t, firstScreen(exportReport(t, rec, "", exit.OK)),
+	harness.WantPhrases(t, firstScreen(exportReport(t, rec, "", exit.OK)),
 		"waiting for `lock:pay`**: 10.0.0.7. Its longest hold lasted 12.0s", "by batch, at 10.0.0.5")
 }
 
@@ -68,7 +69,7 @@ func TestReportNamesTheStuckHoldAndNotTheNext(t *testing.T) {
 		auditedAt(30, "batch", "released"): "End: force-released at 05:06:37 by ",
 	} {
 		screen := firstScreen(exportReport(t, rec, audit, exit.OK))
-		wantPhrases(t, screen,
+		harness.WantPhrases(t, screen,
 			"**`lock:pay` was BLOCKING**. It was held for about 11m00s or longer by batch",
 			"Since: about 04:55:37 (from its TTL) or earlier",
 			"Waiters: 10.0.0.7; at least 40 attempts refused",
@@ -96,7 +97,7 @@ func TestReportHasAProblemOfAGroupOnce(t *testing.T) {
 	add("lock:order:901", "overdue", time.Hour)
 	add("lock:sync:1", "foreign-release", time.Second)
 	report := exportReport(t, recordRuns(t, []inspect.Snapshot{picture(1, locks)}), "", exit.OK)
-	wantPhrases(t, firstScreen(report),
+	harness.WantPhrases(t, firstScreen(report),
 		"found on 200 locks in `lock:mail:*`", "`lock:sync:1`: foreign-release",
 		"**`lock:order:*` had a LEAK of 202 locks**. `lock:order:900`", "Since: 2026-03-02 05:06:07",
 		"201 still held at the end")
@@ -112,8 +113,8 @@ func TestReportOfALeakWhoseCleanupLooksLikeWaiters(t *testing.T) {
 	polled.Locks[0].Waiters = inspect.Maybe[int]{}
 	polled.Locks[0].Findings = []inspect.Finding{{ID: "overdue"}, {ID: "likely-waiters"}}
 	report := exportReport(t, recordRuns(t, []inspect.Snapshot{leaking, polled}), "", exit.OK)
-	wantPhrases(t, firstScreen(report), "had a LEAK", "Waiters: none were recorded")
-	wantPhrases(t, lockTable(report), "| LEAK |")
+	harness.WantPhrases(t, firstScreen(report), "had a LEAK", "Waiters: none were recorded")
+	harness.WantPhrases(t, lockTable(report), "| LEAK |")
 	if strings.Contains(report, "likely") {
 		t.Errorf("the report claims waiters:\n%s", report)
 	}

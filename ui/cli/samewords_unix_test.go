@@ -19,6 +19,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/tui"
 )
 
@@ -72,7 +73,7 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 				{[]string{"get", key, "--from", rec}, said.get},
 				{[]string{"replay", rec, "--export", "-"}, said.report},
 			} {
-				out := invocation{args: c.args}.run(t).out
+				out := harness.Invocation{Args: c.args}.Run(t).Out
 				if missing := unsaid(out, c.want); len(missing) > 0 {
 					t.Errorf("%s does not say %q:\n%s", c.args[0], missing, out)
 				}
@@ -95,7 +96,7 @@ func recordingOfOne(t *testing.T, key string) string {
 		t.Fatal(err)
 	}
 	defer w.Close()
-	s := everyKind()
+	s := harness.EveryKind()
 	s.Locks = slices.DeleteFunc(s.Locks, func(l *inspect.Lock) bool { return l.ID.Key != key })
 	if err := w.Add(s); err != nil {
 		t.Fatal(err)
@@ -135,8 +136,8 @@ func wantInLiveView(t *testing.T, rec, key string, want []string) {
 			t.Errorf("the live view does not say %q:\n%s", missing, shown)
 		}
 	})
-	invocation{args: []string{"replay", rec}, inTTY: true, outTTY: true, tui: func(_ context.Context, c tui.Config, s tui.Source) error {
+	harness.Invocation{Args: []string{"replay", rec}, InTTY: true, OutTTY: true, TUI: func(_ context.Context, c tui.Config, s tui.Source) error {
 		c.Input, c.Output = tty, tty
 		return tui.Run(ctx, c, s)
-	}}.run(t)
+	}}.Run(t)
 }

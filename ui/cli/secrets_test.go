@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/text"
 )
 
@@ -138,9 +139,9 @@ func noneIsPrinted(t *testing.T, password, echo, blurt, wrong string) {
 
 	// From a file and from a profile, in every way, to servers that
 	// repeat what they are told.
-	secret := writeFile(t, password+"\n")
+	secret := harness.WriteFile(t, password+"\n")
 	for _, addr := range []string{echo, blurt, wrong} {
-		config := writeConfig(t, tomlProfiles(t, map[string]map[string]any{
+		config := harness.WriteConfig(t, tomlProfiles(t, map[string]map[string]any{
 			"file": {"nodes": []string{"redis://" + addr}, "password_file": secret, "sentinel_password_file": secret},
 			"env":  {"nodes": []string{"redis://" + addr}, "user": "ana", "password_env": "PW", "sentinel_password_env": "PW"},
 			"url":  {"nodes": []string{"redis://ana:" + url.PathEscape(password) + "@" + addr}},
@@ -171,8 +172,8 @@ func noneIsPrinted(t *testing.T, password, echo, blurt, wrong string) {
 		try(nil, "ls", flag+"="+raw)
 		try(nil, "config", flag+"="+raw)
 	}
-	try([]string{"DLOCK_CONFIG=" + writeFile(t, password)}, "ls")
-	try([]string{"DLOCK_CONFIG=" + writeFile(t, "[profile.p]\npassword_file = "+password)}, "ls")
+	try([]string{"DLOCK_CONFIG=" + harness.WriteFile(t, password)}, "ls")
+	try([]string{"DLOCK_CONFIG=" + harness.WriteFile(t, "[profile.p]\npassword_file = "+password)}, "ls")
 
 	for i, args := range lines {
 		var out, errs bytes.Buffer

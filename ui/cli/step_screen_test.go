@@ -11,6 +11,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/demo/lab"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -40,20 +41,20 @@ func masked(s string) string {
 // not done.
 func TestStepScreens(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Embedded, 3)
-	few := newSite(t, lab.Embedded, 3)
-	for _, n := range few.lab.Nodes()[1:] {
+	s := harness.NewSite(t, lab.Embedded, 3)
+	few := harness.NewSite(t, lab.Embedded, 3)
+	for _, n := range few.Lab.Nodes()[1:] {
 		if err := n.Kill(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	const nobody = "6f1c1e1e-0d3c-4c1a-9a57-2f6a2f0c9b11/1796118050123456/web-9:1"
-	token := func(resource string) string { return s.stored(1, "lock:"+resource) }
+	token := func(resource string) string { return s.Stored(1, "lock:"+resource) }
 	quick := []string{"--owner", "web-1:7", "--ttl", "5m"}
 	ok := []string{"--", os.Args[0], "-test.run=^$"}
 	for _, c := range []struct {
 		name string
-		on   *site
+		on   *harness.Site
 		args func() []string
 		code int
 		file string // of the schema, "" for text
@@ -76,17 +77,17 @@ func TestStepScreens(t *testing.T) {
 		{"run-no-quorum-json", few, func() []string { return append([]string{"run", "r", "-o", "json"}, ok...) }, exit.NoQuorum, "run"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := c.on.run(c.args()...)
-			wantCode(t, e, c.code)
-			if strings.HasPrefix(e.err, "dlock: waiting for a quorum: ") { // after two seconds, as on a busy machine
-				_, e.err, _ = strings.Cut(e.err, "\n")
+			e := c.on.Run(c.args()...)
+			harness.WantCode(t, e, c.code)
+			if strings.HasPrefix(e.Err, "dlock: waiting for a quorum: ") { // after two seconds, as on a busy machine
+				_, e.Err, _ = strings.Cut(e.Err, "\n")
 			}
 			switch {
 			case c.file == "run":
 				// What the command prints comes before.
-				line := e.err[strings.LastIndex(strings.TrimSuffix(e.err, "\n"), "\n")+1:]
-				wantJSON(t, c.file, line)
-				e.out, e.err = "", line
+				line := e.Err[strings.LastIndex(strings.TrimSuffix(e.Err, "\n"), "\n")+1:]
+				harness.WantJSON(t, c.file, line)
+				e.Out, e.Err = "", line
 				var report struct {
 					ExitCode int `json:"exit_code"`
 				}
@@ -94,9 +95,9 @@ func TestStepScreens(t *testing.T) {
 					t.Errorf("%v: exit code %d, want %d", err, report.ExitCode, c.code)
 				}
 			case c.file != "":
-				wantJSON(t, c.file, e.out)
+				harness.WantJSON(t, c.file, e.Out)
 			}
-			golden.RequireEqual(t, []byte(fmt.Sprintf("%s---- stderr\n%s", masked(e.out), masked(e.err))))
+			golden.RequireEqual(t, []byte(fmt.Sprintf("%s---- stderr\n%s", masked(e.Out), masked(e.Err))))
 		})
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/tui"
 )
@@ -20,9 +21,9 @@ import (
 func TestLocksAreHeldInRedisOnly(t *testing.T) {
 	for scheme, tool := range map[string]string{"postgres": "pg_advisory_lock", "mysql": "GET_LOCK", "etcd": "etcdctl lock", "zk": "Curator"} {
 		for _, command := range []string{"run a -- true", "acquire a", "extend a --token t", "unlock a --token t"} {
-			end := invocation{args: strings.Fields("--node " + scheme + "://db.invalid " + command)}.run(t)
-			if end.code != exit.Usage || !strings.Contains(end.err, tool) {
-				t.Errorf("%s, %s: %d %s", scheme, command, end.code, end.err)
+			end := harness.Invocation{Args: strings.Fields("--node " + scheme + "://db.invalid " + command)}.Run(t)
+			if end.Code != exit.Usage || !strings.Contains(end.Err, tool) {
+				t.Errorf("%s, %s: %d %s", scheme, command, end.Code, end.Err)
 			}
 		}
 	}
@@ -33,9 +34,9 @@ func TestPasswordsOfStoresAreNotShown(t *testing.T) {
 		"postgres://ann:hunter2@db.invalid/shop", "postgresql+psycopg2://ann:hunter2@db.invalid", "postgres://ann@db.invalid?password=hunter2",
 		"mariadb://ann:hunter2@db.invalid", "jdbc:mysql://ann:hunter2@db.invalid", "mysql2://ann:hunter2@db.invalid", "mysql://ann@db.invalid?pwd=hunter2",
 	} {
-		end := invocation{args: []string{"config", "--node", url}}.run(t)
-		if strings.Contains(end.out+end.err, "hunter2") || !strings.Contains(end.out, "://ann") || strings.Contains(end.out, "lock:*") {
-			t.Error(end.out, end.err)
+		end := harness.Invocation{Args: []string{"config", "--node", url}}.Run(t)
+		if strings.Contains(end.Out+end.Err, "hunter2") || !strings.Contains(end.Out, "://ann") || strings.Contains(end.Out, "lock:*") {
+			t.Error(end.Out, end.Err)
 		}
 	}
 }
@@ -85,7 +86,7 @@ func TestPostgresFromListToRelease(t *testing.T) {
 	}
 	dlock(exit.OK, key, "ls", "-o", "keys")
 	doc := dlock(exit.OK, "while_connected", "get", key, "-o", "json")
-	wantJSON(t, "ls", doc)
+	harness.WantJSON(t, "ls", doc)
 	if err := os.WriteFile(saved, []byte(doc), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/creack/pty"
 
 	"dlock/ui/cli/internal/clitest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
@@ -37,7 +38,7 @@ func TestRealTerminal(t *testing.T) {
 	var errs bytes.Buffer
 	p := newProgram([]string{"TERM=xterm"}, tty, tty, &errs)
 	p.Connect = func(bool) (*cmdutil.Connection, error) {
-		return &cmdutil.Connection{Inspector: &fakeInspector{snapshot: everyKind()}, Close: func() {}}, nil
+		return &cmdutil.Connection{Inspector: &harness.FakeInspector{Snapshot: harness.EveryKind()}, Close: func() {}}, nil
 	}
 	if code := p.main(t.Context(), []string{"ls"}); code != exit.Incomplete {
 		t.Errorf("exit code %d: %s", code, errs.String())

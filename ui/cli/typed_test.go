@@ -6,14 +6,15 @@ import (
 	"testing"
 
 	"dlock/demo/lab"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
 func TestWordsAsPeopleTypeThem(t *testing.T) {
 	const token = "0f8fad5b-d9cb-469f-a165-70867728950e"
-	s := newSite(t, lab.Embedded, 1)
+	s := harness.NewSite(t, lab.Embedded, 1)
 	for _, key := range []string{"lock:a", "job:1", "lock:x,y"} {
-		s.do([]int{1}, "SET", key, token)
+		s.Do([]int{1}, "SET", key, token)
 	}
 	for _, c := range []struct {
 		args, keys, says string
@@ -30,9 +31,9 @@ func TestWordsAsPeopleTypeThem(t *testing.T) {
 		{"acquire|job|–ttl|5s", "", "long dash", exit.Usage},
 		{"—all", "", "long dash", exit.Usage},
 	} {
-		e := s.run(strings.Split(c.args, "|")...)
-		keys := slices.Sorted(strings.FieldsSeq(e.out))
-		if e.code != c.code || strings.Join(keys, " ") != c.keys || !strings.Contains(e.err, c.says) || c.says == "" && e.err != "" {
+		e := s.Run(strings.Split(c.args, "|")...)
+		keys := slices.Sorted(strings.FieldsSeq(e.Out))
+		if e.Code != c.code || strings.Join(keys, " ") != c.keys || !strings.Contains(e.Err, c.says) || c.says == "" && e.Err != "" {
 			t.Errorf("%s: %+v", c.args, e)
 		}
 	}
@@ -48,7 +49,7 @@ func TestWordsAsPeopleTypeThem(t *testing.T) {
 		{"lock:a|--token|" + token[:16] + "\r\n" + token[16:], "line break", exit.NotThere},
 		{"lock:a|--token| " + token + "\r", "", exit.OK},
 	} {
-		if e := s.run(strings.Split("release|--yes|"+c.args, "|")...); e.code != c.code || !strings.Contains(e.out+e.err, c.says) {
+		if e := s.Run(strings.Split("release|--yes|"+c.args, "|")...); e.Code != c.code || !strings.Contains(e.Out+e.Err, c.says) {
 			t.Errorf("%s: %+v", c.args, e)
 		}
 	}
@@ -56,8 +57,8 @@ func TestWordsAsPeopleTypeThem(t *testing.T) {
 
 func TestMistakesAreAnsweredWithTheCommandThatWasMeant(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Embedded, 1)
-	s.do([]int{1}, "SET", "lock:orders:42", uniqueToken, "EX", 3600)
+	s := harness.NewSite(t, lab.Embedded, 1)
+	s.Do([]int{1}, "SET", "lock:orders:42", harness.UniqueToken, "EX", 3600)
 	for _, c := range []struct {
 		args, says string
 		code       int
@@ -79,12 +80,12 @@ func TestMistakesAreAnsweredWithTheCommandThatWasMeant(t *testing.T) {
 		{"run|job|--|no-such-program", "!sh -c", exit.NoCommand},
 	} {
 		var out, errs strings.Builder
-		p := newProgram(s.env(), strings.NewReader(""), &out, &errs)
+		p := newProgram(s.Env(), strings.NewReader(""), &out, &errs)
 		p.Terminal = func(stream any) (int, bool) { return 200, stream == p.Stderr }
 		code := p.main(t.Context(), strings.Split(c.args, "|"))
-		e := ending{code: code, out: out.String(), err: errs.String()}
+		e := harness.Result{Code: code, Out: out.String(), Err: errs.String()}
 		phrase, unwanted := strings.CutPrefix(c.says, "!")
-		if e.code != c.code || strings.Contains(e.err, phrase) == unwanted {
+		if e.Code != c.code || strings.Contains(e.Err, phrase) == unwanted {
 			t.Errorf("%s: %+v", c.args, e)
 		}
 	}
@@ -92,9 +93,9 @@ func TestMistakesAreAnsweredWithTheCommandThatWasMeant(t *testing.T) {
 
 func TestLsInAScriptDoesNotSearchForAHint(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Embedded, 1)
-	s.do([]int{1}, "SET", "lock:orders:42", uniqueToken, "EX", 3600)
-	e := s.run("ls", "orders:*")
-	wantCode(t, e, exit.OK)
-	wantOnEitherStream(t, e, "no lock matches", "!prefix")
+	s := harness.NewSite(t, lab.Embedded, 1)
+	s.Do([]int{1}, "SET", "lock:orders:42", harness.UniqueToken, "EX", 3600)
+	e := s.Run("ls", "orders:*")
+	harness.WantCode(t, e, exit.OK)
+	harness.WantOnEitherStream(t, e, "no lock matches", "!prefix")
 }

@@ -16,6 +16,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
@@ -58,13 +59,13 @@ func TestViaReachesEachServerOnce(t *testing.T) {
 func TestViaTracesWithoutALoginForEachSample(t *testing.T) {
 	t.Parallel()
 	b := labtest.StartBastion(t, "")
-	s := newSite(t, lab.Process, 1)
-	s.do([]int{1}, "SET", "lock:job", "token", "PX", 600_000)
-	who := through(t, inward(b, ""), s.urls, "who", "--for", "1h", "--force")
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Do([]int{1}, "SET", "lock:job", "token", "PX", 600_000)
+	who := through(t, inward(b, ""), s.URLs, "who", "--for", "1h", "--force")
 	if err := who.Start(); err != nil {
 		t.Fatal(err)
 	}
-	admin := labtest.Client(t, s.lab.Nodes()[0])
+	admin := labtest.Client(t, s.Lab.Nodes()[0])
 	labtest.Eventually(t, "four samples have begun", func() bool {
 		stats := admin.InfoMap(t.Context(), "commandstats").Item("Commandstats", "cmdstat_monitor")
 		var samples int
@@ -87,7 +88,8 @@ func TestViaChecksTheCertificateOfTheFarHost(t *testing.T) {
 	if err != nil || os.WriteFile(trusted, cert, 0o600) != nil {
 		t.Fatal(err)
 	}
-	urls := []string{"rediss://" + labtest.TLSFront(t, &tls.Config{Certificates: []tls.Certificate{pair}}, newSite(t, lab.Process, 1).lab.Nodes()[0].Addr())}
+	urls := []string{"rediss://" + labtest.TLSFront(t, &tls.Config{Certificates: []tls.Certificate{pair}},
+		harness.NewSite(t, lab.Process, 1).Lab.Nodes()[0].Addr())}
 	wantEnd(t, through(t, via, urls, "run", "--cacert", trusted, "job", "--", "echo", "held"), exit.OK, "held")
 	wantEnd(t, through(t, via, urls, "ls"), exit.NoNode, "TLS: the server's certificate is not signed")
 }
@@ -105,61 +107,61 @@ func TestViaFailsInTheCommandsWords(t *testing.T) {
 
 func TestViaAsksAtTheStartAndNotLater(t *testing.T) {
 	t.Parallel()
-	via, s := inward(labtest.StartBastion(t, "sesame"), "-oStrictHostKeyChecking=ask"), newSite(t, lab.Process, 2)
-	s.do([]int{1, 2}, "SET", "lock:job", "token", "PX", 600_000)
-	watch := through(t, via, s.urls)
+	via, s := inward(labtest.StartBastion(t, "sesame"), "-oStrictHostKeyChecking=ask"), harness.NewSite(t, lab.Process, 2)
+	s.Do([]int{1, 2}, "SET", "lock:job", "token", "PX", 600_000)
+	watch := through(t, via, s.URLs)
 	watch.Path, watch.Args = "/bin/sh", []string{"sh", "-c", "trap '' TTIN TTOU; exec dlock watch"} // as tmux starts a program
-	y := sitDown(t, watch)
-	y.sees("continue connecting") // once for both nodes
-	y.types("yes\n")
+	y := harness.StartTerminal(t, watch)
+	y.Sees("continue connecting") // once for both nodes
+	y.Types("yes\n")
 	for range 2 {
-		y.sees("Enter passphrase")
-		y.types("sesame\n")
+		y.Sees("Enter passphrase")
+		y.Types("sesame\n")
 	}
-	y.sees("1 lock found;")
-	s.do([]int{1}, "CLIENT", "KILL", "TYPE", "normal")
-	y.sees("ssh-add")
-	y.types("\x03") // which arrives only if the terminal is dlock's again
-	y.code()
+	y.Sees("1 lock found;")
+	s.Do([]int{1}, "CLIENT", "KILL", "TYPE", "normal")
+	y.Sees("ssh-add")
+	y.Types("\x03") // which arrives only if the terminal is dlock's again
+	y.Code()
 
-	y = sitDown(t, through(t, via, s.urls, "ls"))
-	y.sees("Enter passphrase")
-	y.types("\x03")
-	if code := y.code(); code != exit.Interrupted {
+	y = harness.StartTerminal(t, through(t, via, s.URLs, "ls"))
+	y.Sees("Enter passphrase")
+	y.Types("\x03")
+	if code := y.Code(); code != exit.Interrupted {
 		t.Errorf("exit code %d after Ctrl-C at the question", code)
 	}
 }
 
 func TestHangingCommandsHoldUpNoOtherDeployment(t *testing.T) {
 	t.Parallel()
-	s, config := newSite(t, lab.Process, 1), filepath.Join(t.TempDir(), "config.toml")
-	s.do([]int{1}, "SET", "lock:job", "token", "PX", 600_000)
+	s, config := harness.NewSite(t, lab.Process, 1), filepath.Join(t.TempDir(), "config.toml")
+	s.Do([]int{1}, "SET", "lock:job", "token", "PX", 600_000)
 	var profiles strings.Builder
 	for name, command := range map[string]string{
 		"asks":    "via = '''" + inward(labtest.StartBastion(t, "sesame"), "") + "'''",
 		"bastion": "via = 'sleep 3600'",
 		"token":   "password_command = 'sleep 3600'",
 	} {
-		profiles.WriteString("[profile." + name + "]\nnodes = ['" + s.urls[0] + "']\n" + command + "\n")
+		profiles.WriteString("[profile." + name + "]\nnodes = ['" + s.URLs[0] + "']\n" + command + "\n")
 	}
 	if err := os.WriteFile(config, []byte(profiles.String()), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	y := sitDown(t, through(t, "", nil, "watch", "--config", config, "--profile=bastion,token,asks", "--command-timeout=1h"))
-	y.sees("Enter passphrase")
-	y.types("sesame\n")
-	y.sees("1 lock found;")
-	y.types("\x03")
-	y.code()
+	y := harness.StartTerminal(t, through(t, "", nil, "watch", "--config", config, "--profile=bastion,token,asks", "--command-timeout=1h"))
+	y.Sees("Enter passphrase")
+	y.Types("sesame\n")
+	y.Sees("1 lock found;")
+	y.Types("\x03")
+	y.Code()
 }
 
 func TestViaLogsInAgainToRelease(t *testing.T) {
 	t.Parallel()
-	s, pid := newSite(t, lab.Process, 1), filepath.Join(t.TempDir(), "pid")
+	s, pid := harness.NewSite(t, lab.Process, 1), filepath.Join(t.TempDir(), "pid")
 	// The second login takes longer than a round trip may.
 	via := "[ -e " + pid + " ] && sleep 2; echo $$ >" + pid + "; exec " + inward(labtest.StartBastion(t, ""), "")
-	wantEnd(t, through(t, via, s.urls, "run", "job", "--timeout=2s", "--ttl=10m", "--", "sh", "-c", "kill -KILL $(cat "+pid+")"), exit.OK, "")
-	if s.stored(1, "lock:job") != "" {
+	wantEnd(t, through(t, via, s.URLs, "run", "job", "--timeout=2s", "--ttl=10m", "--", "sh", "-c", "kill -KILL $(cat "+pid+")"), exit.OK, "")
+	if s.Stored(1, "lock:job") != "" {
 		t.Error("the lock was left behind")
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
@@ -32,7 +33,7 @@ func happenings() []inspect.Event {
 		{At: at(3), Kind: inspect.GainedNode, Key: "lock:orders:42", Node: "n3", Token: tokenA, Owner: "web-3:4711", Text: "now on 3 of 3 nodes; added on n3"},
 		{At: at(4), Kind: inspect.HandedOver, Key: "lock:orders:42", Token: tokenB, Owner: "api-2:9", Text: "from web-3:4711"},
 		{At: at(5), Kind: inspect.Released, Key: "lock:orders:42", Token: tokenB, Owner: "api-2:9"},
-		{At: at(6), Kind: inspect.Ended, Key: hostileKey, Token: "t\x1b]0;owned\a"},
+		{At: at(6), Kind: inspect.Ended, Key: harness.HostileKey, Token: "t\x1b]0;owned\a"},
 		{At: at(7), Kind: inspect.WentSplit, Key: "lock:\xff", Token: "\x80tok", Text: "two\nlines\x1b[2J"},
 		{At: at(8), Kind: inspect.WentNoTTL, Key: "-n", Token: "t", Owner: "o\u202e"},
 		{At: at(9), Kind: inspect.NodeFell, Node: "n2", Text: "connection refused"},
@@ -44,8 +45,8 @@ func happenings() []inspect.Event {
 
 // watched emits snapshots whose events grow as given, and then waits for the
 // end.
-func watched(steps ...inspect.Snapshot) *fakeInspector {
-	return &fakeInspector{watch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
+func watched(steps ...inspect.Snapshot) *harness.FakeInspector {
+	return &harness.FakeInspector{OnWatch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
 		for _, s := range steps {
 			emit(s)
 		}
@@ -76,17 +77,17 @@ func TestWatchScreens(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			fake := watched(withEvents(picture(3, nil), 0), withEvents(picture(3, nil), 0, all[:5]...), withEvents(picture(3, nil), 0, all...))
-			e := invocation{args: append([]string{"watch", "--for", "50ms"}, c.args...), fake: fake}.run(t)
-			wantCode(t, e, exit.Incomplete) // there was a gap
-			wantSentence(t, e, "some events are missing", "gap")
-			golden.RequireEqual(t, []byte(e.out))
-			checkPrintable(t, e.out)
-			if len(e.readOnly) != 1 || !e.readOnly[0] {
+			e := harness.Invocation{Args: append([]string{"watch", "--for", "50ms"}, c.args...), Fake: fake}.Run(t)
+			harness.WantCode(t, e, exit.Incomplete) // there was a gap
+			harness.WantSentence(t, e, "some events are missing", "gap")
+			golden.RequireEqual(t, []byte(e.Out))
+			checkPrintable(t, e.Out)
+			if len(e.ReadOnly) != 1 || !e.ReadOnly[0] {
 				t.Error("watch did not open its nodes read-only")
 			}
 			if c.name == "jsonl" {
-				for line := range strings.Lines(e.out) {
-					wantJSON(t, "watch", line)
+				for line := range strings.Lines(e.Out) {
+					harness.WantJSON(t, "watch", line)
 				}
 			}
 		})
@@ -130,10 +131,10 @@ func TestWatchSaysWhatWasPushedOut(t *testing.T) {
 		many[i] = inspect.Event{At: fixedNow, Kind: inspect.Taken, Key: fmt.Sprintf("lock:%d", i)}
 	}
 	fake := watched(withEvents(picture(1, nil), 0), withEvents(picture(1, nil), 7, many...))
-	e := invocation{args: []string{"watch", "--for", "50ms", "--event", "released"}, fake: fake}.run(t)
-	wantCode(t, e, exit.Incomplete)
-	if !strings.Contains(e.out, "gap") || !strings.Contains(e.out, "7 events dropped") || strings.Contains(e.out, "taken") {
-		t.Errorf("%s", e.out)
+	e := harness.Invocation{Args: []string{"watch", "--for", "50ms", "--event", "released"}, Fake: fake}.Run(t)
+	harness.WantCode(t, e, exit.Incomplete)
+	if !strings.Contains(e.Out, "gap") || !strings.Contains(e.Out, "7 events dropped") || strings.Contains(e.Out, "taken") {
+		t.Errorf("%s", e.Out)
 	}
 }
 
@@ -177,13 +178,13 @@ func TestWatchEnds(t *testing.T) {
 			if c.code == exit.NoNode || c.code == exit.Refused {
 				duration = "1h" // it ends by itself
 			}
-			e := invocation{args: []string{"watch", "--for", duration}, fake: watched(c.steps...)}.run(t)
-			wantCode(t, e, c.code)
+			e := harness.Invocation{Args: []string{"watch", "--for", duration}, Fake: watched(c.steps...)}.Run(t)
+			harness.WantCode(t, e, c.code)
 			if c.code == exit.OK {
-				wantSilentStderr(t, e)
+				harness.WantSilentStderr(t, e)
 				return
 			}
-			wantSentence(t, e, c.words...)
+			harness.WantSentence(t, e, c.words...)
 		})
 	}
 }
@@ -191,30 +192,30 @@ func TestWatchEnds(t *testing.T) {
 // A person who ends a watch has done nothing wrong.
 func TestInterruptedWatchEndsWell(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	fake := &fakeInspector{watch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
+	fake := &harness.FakeInspector{OnWatch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
 		emit(withEvents(picture(1, nil), 0, happenings()[0]))
 		cancel()
 		<-ctx.Done()
 		return ctx.Err()
 	}}
-	e := invocation{args: []string{"watch"}, fake: fake, ctx: ctx}.run(t)
-	wantCode(t, e, exit.OK)
-	wantSilentStderr(t, e)
-	if !strings.Contains(e.out, "lock:orders:42") {
-		t.Errorf("what was seen before was not printed: %q", e.out)
+	e := harness.Invocation{Args: []string{"watch"}, Fake: fake, Ctx: ctx}.Run(t)
+	harness.WantCode(t, e, exit.OK)
+	harness.WantSilentStderr(t, e)
+	if !strings.Contains(e.Out, "lock:orders:42") {
+		t.Errorf("what was seen before was not printed: %q", e.Out)
 	}
 }
 
 func TestWatchWithoutAReader(t *testing.T) {
-	steps := func() *fakeInspector {
+	steps := func() *harness.FakeInspector {
 		return watched(withEvents(picture(1, nil), 0), withEvents(picture(1, nil), 0, happenings()...))
 	}
-	e := invocation{args: []string{"watch"}, fake: steps(), stdout: &brokenWriter{fmt.Errorf("write: %w", syscall.EPIPE)}}.run(t)
-	wantCode(t, e, exit.BrokenPipe)
-	wantSilentStderr(t, e)
-	e = invocation{args: []string{"watch"}, fake: steps(), stdout: &brokenWriter{syscall.ENOSPC}}.run(t)
-	wantCode(t, e, exit.Failure)
-	wantSentence(t, e, "no space left")
+	e := harness.Invocation{Args: []string{"watch"}, Fake: steps(), Stdout: &brokenWriter{fmt.Errorf("write: %w", syscall.EPIPE)}}.Run(t)
+	harness.WantCode(t, e, exit.BrokenPipe)
+	harness.WantSilentStderr(t, e)
+	e = harness.Invocation{Args: []string{"watch"}, Fake: steps(), Stdout: &brokenWriter{syscall.ENOSPC}}.Run(t)
+	harness.WantCode(t, e, exit.Failure)
+	harness.WantSentence(t, e, "no space left")
 }
 
 // A reader that stands still does not stop the looking, nor the end.
@@ -223,7 +224,7 @@ func TestWatchWithAReaderThatStandsStill(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r, w := io.Pipe()
 	looks := 0
-	fake := &fakeInspector{watch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
+	fake := &harness.FakeInspector{OnWatch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
 		var all []inspect.Event
 		for range 100 {
 			all = append(all, happenings()[0])
@@ -233,8 +234,8 @@ func TestWatchWithAReaderThatStandsStill(t *testing.T) {
 		cancel()
 		return ctx.Err()
 	}}
-	e := invocation{args: []string{"watch"}, fake: fake, ctx: ctx, stdout: w}.run(t)
-	wantCode(t, e, exit.OK)
+	e := harness.Invocation{Args: []string{"watch"}, Fake: fake, Ctx: ctx, Stdout: w}.Run(t)
+	harness.WantCode(t, e, exit.OK)
 	if looks != 100 {
 		t.Errorf("%d looks", looks)
 	}
@@ -265,7 +266,7 @@ func TestAnyEventIsOneLine(t *testing.T) {
 		if r, ok := inert(b.String()); !ok || strings.Count(b.String(), "\n") != 1 {
 			rt.Fatalf("%U in %q", r, b.String())
 		}
-		wantJSON(t, "watch", b.String())
+		harness.WantJSON(t, "watch", b.String())
 	})
 }
 
@@ -278,9 +279,9 @@ func TestWatchLooksOftenUnlessTold(t *testing.T) {
 		{[]string{"--interval", "2s"}, nil, 2 * time.Second},
 		{nil, []string{"DLOCK_INTERVAL=3s"}, 3 * time.Second},
 	} {
-		e := invocation{args: append([]string{"watch", "a*", "--for", "1ms"}, c.args...), env: c.env, fake: watched(picture(1, nil))}.run(t)
-		if e.settings.Look.Interval != c.want || fmt.Sprint(e.settings.Look.Match) != "[a*]" {
-			t.Errorf("%q %q: every %v, %q", c.args, c.env, e.settings.Look.Interval, e.settings.Look.Match)
+		e := harness.Invocation{Args: append([]string{"watch", "a*", "--for", "1ms"}, c.args...), Env: c.env, Fake: watched(picture(1, nil))}.Run(t)
+		if e.Settings.Look.Interval != c.want || fmt.Sprint(e.Settings.Look.Match) != "[a*]" {
+			t.Errorf("%q %q: every %v, %q", c.args, c.env, e.Settings.Look.Interval, e.Settings.Look.Match)
 		}
 	}
 }
@@ -302,7 +303,7 @@ func TestWatchShowsThePreviousTokenOfAHandover(t *testing.T) {
 		t.Fatal(err)
 	}
 	for format, want := range map[string]string{"text": "from token 1111aaaa1111aaaa", "jsonl": `"previous":{"token":"1111aaaa1111aaaa"`} {
-		wantPhrases(t, invocation{args: []string{"watch", "--for", "50ms", "-o", format}, fake: watched(steps[0], later(withEvents(heldBy(live.Token), 0, live), time.Second))}.run(t).out, want)
-		wantPhrases(t, printedBy(t, "watch", "--from", file, "-o", format), want) // recorded without a reason, as by a released build
+		harness.WantPhrases(t, harness.Invocation{Args: []string{"watch", "--for", "50ms", "-o", format}, Fake: watched(steps[0], later(withEvents(heldBy(live.Token), 0, live), time.Second))}.Run(t).Out, want)
+		harness.WantPhrases(t, printedBy(t, "watch", "--from", file, "-o", format), want) // recorded without a reason, as by a released build
 	}
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"io"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -14,29 +13,18 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
-	"dlock/ui/cli/internal/exit"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/tui"
 )
-
-// liveOn runs dlock top on a site, with a function in place of the screen.
-func liveOn(t *testing.T, s *site, screen func(context.Context, tui.Config, tui.Source) error, args ...string) {
-	t.Helper()
-	var errs strings.Builder
-	p := newProgram([]string{"TERM=xterm", "XDG_STATE_HOME=" + s.state}, strings.NewReader(""), io.Discard, &errs)
-	p.Terminal, p.runTUI = func(any) (int, bool) { return 80, true }, screen
-	if code := p.main(t.Context(), append([]string{"top", "--node", s.urls[0], "--timeout", "10s", "--interval", "100ms"}, args...)); code != exit.OK {
-		t.Fatalf("exit code %d: %s", code, errs.String())
-	}
-}
 
 func TestTheLiveViewRecordsWhatItHears(t *testing.T) {
 	t.Parallel()
 	const key, token = "lock:report", "zfaY5ErJ/3P7VIvRRK2S5Q=="
-	s := newSite(t, lab.Process, 1)
-	client, recording := s.database(0), filepath.Join(t.TempDir(), "incident.rec")
+	s := harness.NewSite(t, lab.Process, 1)
+	client, recording := s.Database(0), filepath.Join(t.TempDir(), "incident.rec")
 	client.Set(t.Context(), key, token, time.Hour)
-	liveOn(t, s, func(ctx context.Context, c tui.Config, source tui.Source) error {
-		until, stop := snapshotsOf(t, ctx, source)
+	harness.LiveOn(t, s, func(ctx context.Context, c tui.Config, source tui.Source) error {
+		until, stop := harness.SnapshotsOf(t, ctx, source)
 		defer stop()
 		var running sync.WaitGroup
 		defer running.Wait()
@@ -68,12 +56,12 @@ func TestTheLiveViewRecordsWhatItHears(t *testing.T) {
 		return nil
 	}, "--record", recording, "--stuck-after", "1s")
 
-	if report := s.run("replay", recording, "--export", "-").out; !strings.Contains(report, "Clients were seen waiting for `lock:report`") ||
+	if report := s.Run("replay", recording, "--export", "-").Out; !strings.Contains(report, "Clients were seen waiting for `lock:report`") ||
 		!strings.Contains(report, "| holder of ") {
 		t.Errorf("the report lacks the clients:\n%s", report)
 	}
-	doc := s.run("ls", "--from", recording, "-o", "json").out
-	wantJSON(t, "ls", doc)
+	doc := s.Run("ls", "--from", recording, "-o", "json").Out
+	harness.WantJSON(t, "ls", doc)
 	if !strings.Contains(doc, `"waiters_counted"`) {
 		t.Errorf("the recording lacks the sample:\n%s", doc)
 	}
@@ -82,10 +70,10 @@ func TestTheLiveViewRecordsWhatItHears(t *testing.T) {
 func TestTheLiveViewRecordsLockBugs(t *testing.T) {
 	t.Parallel()
 	const key, token = "lock:report", "zfaY5ErJ/3P7VIvRRK2S5Q=="
-	s := newSite(t, lab.Process, 1)
-	client, recording := s.database(0), filepath.Join(t.TempDir(), "incident.rec")
-	liveOn(t, s, func(ctx context.Context, c tui.Config, source tui.Source) error {
-		until, stop := snapshotsOf(t, ctx, source)
+	s := harness.NewSite(t, lab.Process, 1)
+	client, recording := s.Database(0), filepath.Join(t.TempDir(), "incident.rec")
+	harness.LiveOn(t, s, func(ctx context.Context, c tui.Config, source tui.Source) error {
+		until, stop := harness.SnapshotsOf(t, ctx, source)
 		defer stop()
 		var running sync.WaitGroup
 		defer running.Wait()
@@ -109,7 +97,7 @@ func TestTheLiveViewRecordsLockBugs(t *testing.T) {
 		})
 		return nil
 	}, "--record", recording)
-	if report := s.run("replay", recording, "--export", "-").out; !strings.Contains(report, "TWO-HOLDERS (overrun)") ||
+	if report := s.Run("replay", recording, "--export", "-").Out; !strings.Contains(report, "TWO-HOLDERS (overrun)") ||
 		!strings.Contains(report, "neither had released it") {
 		t.Errorf("the report lacks the overrun:\n%s", report)
 	}
@@ -117,20 +105,20 @@ func TestTheLiveViewRecordsLockBugs(t *testing.T) {
 
 func TestTheLiveViewSaysWhyItCannotSample(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
-	liveOn(t, s, func(_ context.Context, c tui.Config, _ tui.Source) error {
+	s := harness.NewSite(t, lab.Process, 1)
+	harness.LiveOn(t, s, func(_ context.Context, c tui.Config, _ tui.Source) error {
 		if c.Sample != nil || c.NoSample != "MONITOR is disabled by --no-monitor" {
 			t.Errorf("with --no-monitor: %q", c.NoSample)
 		}
 		return nil
 	}, "--no-monitor")
-	liveOn(t, s, func(ctx context.Context, c tui.Config, _ tui.Source) error {
+	harness.LiveOn(t, s, func(ctx context.Context, c tui.Config, _ tui.Source) error {
 		ctx, stop := context.WithTimeout(ctx, labtest.Patience)
 		var writer sync.WaitGroup
 		defer writer.Wait()
 		defer stop()
 		writer.Go(func() {
-			client, large := s.database(0), strings.Repeat("x", 2<<20)
+			client, large := s.Database(0), strings.Repeat("x", 2<<20)
 			for tick := time.Tick(200 * time.Millisecond); ctx.Err() == nil; <-tick {
 				client.Set(ctx, "blob", large, 0)
 			}
@@ -152,9 +140,9 @@ func TestTheLiveViewSaysWhyItCannotSample(t *testing.T) {
 		}
 		return nil
 	})
-	s = newSite(t, lab.Process, 1)
-	s.do([]int{1}, "ACL", "SETUSER", "default", "-monitor")
-	liveOn(t, s, func(ctx context.Context, c tui.Config, _ tui.Source) error {
+	s = harness.NewSite(t, lab.Process, 1)
+	s.Do([]int{1}, "ACL", "SETUSER", "default", "-monitor")
+	harness.LiveOn(t, s, func(ctx context.Context, c tui.Config, _ tui.Source) error {
 		if err := c.Sample(ctx, nil); err == nil || !strings.Contains(err.Error(), "the user is not allowed to run MONITOR") {
 			t.Errorf("without the permission: %v", err)
 		}
@@ -164,10 +152,10 @@ func TestTheLiveViewSaysWhyItCannotSample(t *testing.T) {
 
 func TestAnEmptyListNamesLocksUnderOtherNames(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
-	s.database(0).Set(t.Context(), "myapp:lock:import", "zfaY5ErJ/3P7VIvRRK2S5Q==", 0)
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Database(0).Set(t.Context(), "myapp:lock:import", "zfaY5ErJ/3P7VIvRRK2S5Q==", 0)
 	for _, args := range [][]string{{"ls"}, {"who", "--for", "500ms", "--prefix", "lock:"}} {
-		if message := s.run(args...).err; !strings.Contains(message, "about 1 more lock with other key names: --all shows it") {
+		if message := s.Run(args...).Err; !strings.Contains(message, "about 1 more lock with other key names: --all shows it") {
 			t.Errorf("%s: %q", args[0], message)
 		}
 	}
@@ -175,10 +163,10 @@ func TestAnEmptyListNamesLocksUnderOtherNames(t *testing.T) {
 
 func TestAnotherDatabaseKeepsTheSearchAmongAllKeys(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
-	s.database(1).Set(t.Context(), "myapp:lock:import", "zfaY5ErJ/3P7VIvRRK2S5Q==", 0)
-	liveOn(t, s, func(ctx context.Context, c tui.Config, source tui.Source) error {
-		until, stop := snapshotsOf(t, ctx, source)
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Database(1).Set(t.Context(), "myapp:lock:import", "zfaY5ErJ/3P7VIvRRK2S5Q==", 0)
+	harness.LiveOn(t, s, func(ctx context.Context, c tui.Config, source tui.Source) error {
+		until, stop := harness.SnapshotsOf(t, ctx, source)
 		defer stop()
 		source.(tui.Searcher).SetAll(true)
 		if err := c.Databases.Switch(1); err != nil {

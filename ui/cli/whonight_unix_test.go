@@ -20,15 +20,16 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
 
 // overnight is a process of dlock who --for 24h whose standard output is a pipe.
 type overnight struct {
-	*site
+	*harness.Site
 	cmd  *exec.Cmd
 	out  io.ReadCloser
-	errs transcript
+	errs harness.Transcript
 }
 
 const overnightPassword = "correct-horse"
@@ -36,12 +37,12 @@ const overnightPassword = "correct-horse"
 // startOvernight returns once the run has begun. shell is run first, in the same process.
 func startOvernight(t *testing.T, shell string, args ...string) *overnight {
 	t.Helper()
-	n := &overnight{site: newSite(t, lab.Process, 1)}
-	n.do([]int{1}, "ACL", "SETUSER", "night", "on", ">"+overnightPassword, "~*", "&*", "+@all")
+	n := &overnight{Site: harness.NewSite(t, lab.Process, 1)}
+	n.Do([]int{1}, "ACL", "SETUSER", "night", "on", ">"+overnightPassword, "~*", "&*", "+@all")
 	words := []string{"-c", shell + `exec dlock "$@"`, "sh", "who", "--for", "24h", "--force", "--user", "night"} // see TestMain
 	n.cmd = exec.CommandContext(t.Context(), "sh", append(words, args...)...)
 	n.cmd.Env = []string{
-		"PATH=" + os.Getenv("PATH"), "DLOCK_NODES=" + n.urls[0], "XDG_STATE_HOME=" + n.state, "DLOCK_TIMEOUT=10s", "DLOCK_PASSWORD=" + overnightPassword,
+		"PATH=" + os.Getenv("PATH"), "DLOCK_NODES=" + n.URLs[0], "XDG_STATE_HOME=" + n.State, "DLOCK_TIMEOUT=10s", "DLOCK_PASSWORD=" + overnightPassword,
 	}
 	n.cmd.Stderr = &n.errs
 	out, err := n.cmd.StdoutPipe()
@@ -58,7 +59,7 @@ func startOvernight(t *testing.T, shell string, args ...string) *overnight {
 }
 
 func (n *overnight) logName() string {
-	names, _ := filepath.Glob(filepath.Join(n.state, "dlock", "who", "*"))
+	names, _ := filepath.Glob(filepath.Join(n.State, "dlock", "who", "*"))
 	return strings.Join(names, " ")
 }
 
@@ -69,11 +70,11 @@ func (n *overnight) log() string {
 
 // overrun lets holders of a key release too late, until the log has that.
 func (n *overnight) overrun(key string) {
-	n.t.Helper()
-	client, ctx, last := labtest.Client(n.t, n.lab.Nodes()[0]), n.t.Context(), ""
-	labtest.Eventually(n.t, "an overrun in the log", func() bool {
+	n.T.Helper()
+	client, ctx, last := labtest.Client(n.T, n.Lab.Nodes()[0]), n.T.Context(), ""
+	labtest.Eventually(n.T, "an overrun in the log", func() bool {
 		if token := uuid.NewString(); client.SetNX(ctx, key, token, 300*time.Millisecond).Val() {
-			client.Eval(ctx, compareAndDelete, []string{key}, last)
+			client.Eval(ctx, harness.CompareAndDelete, []string{key}, last)
 			last = token
 		}
 		return strings.Contains(n.log(), "overrun  "+strings.TrimSuffix(key, overnightPassword))
@@ -81,16 +82,16 @@ func (n *overnight) overrun(key string) {
 }
 
 func (n *overnight) signal(s syscall.Signal) {
-	n.t.Helper()
+	n.T.Helper()
 	if err := n.cmd.Process.Signal(s); err != nil {
-		n.t.Fatal(err)
+		n.T.Fatal(err)
 	}
 }
 
-func (n *overnight) wait() ending {
+func (n *overnight) wait() harness.Result {
 	out, _ := io.ReadAll(n.out) // the test may have closed it
 	_ = n.cmd.Wait()            // the exit code is checked
-	return ending{code: n.cmd.ProcessState.ExitCode(), out: string(out), err: n.errs.String()}
+	return harness.Result{Code: n.cmd.ProcessState.ExitCode(), Out: string(out), Err: n.errs.String()}
 }
 
 func lastParagraph(s string) string {
@@ -107,11 +108,11 @@ func TestWhoSaysThatAHangupCutItShort(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	e := n.wait()
-	for _, message := range []string{e.out, n.log()} {
+	for _, message := range []string{e.Out, n.log()} {
 		last := lastParagraph(message)
 		if !strings.HasPrefix(message, "Started ") || !strings.Contains(message, n.logName()) || !strings.Contains(message, "\nSummary\n") ||
 			!strings.HasPrefix(last, "Cut short (hangup") || !strings.HasSuffix(last, " of 24h.") {
-			t.Errorf("exit code %d:\n%s%s", e.code, message, e.err)
+			t.Errorf("exit code %d:\n%s%s", e.Code, message, e.Err)
 		}
 	}
 	if info, err := os.Stat(n.logName()); err != nil || info.Mode().Perm() != 0o600 || strings.Contains(n.log(), overnightPassword) {
@@ -126,8 +127,8 @@ func TestWhoKeepsItsResultUnderTimeout(t *testing.T) {
 	n.signal(syscall.SIGTERM)
 	time.Sleep(time.Millisecond)              // the kernel merges pending signals
 	_ = n.cmd.Process.Signal(syscall.SIGTERM) // it may have ended
-	if e := n.wait(); !strings.Contains(e.out, `"cut_short": true`) {
-		t.Errorf("exit code %d:\n%s%s", e.code, e.out, e.err)
+	if e := n.wait(); !strings.Contains(e.Out, `"cut_short": true`) {
+		t.Errorf("exit code %d:\n%s%s", e.Code, e.Out, e.Err)
 	}
 }
 
@@ -152,19 +153,19 @@ func TestWhoIsNotCompleteWhenCutShort(t *testing.T) {
 	n.overrun("lock:report")
 	n.signal(syscall.SIGTERM)
 	e := n.wait()
-	wantCode(t, e, exit.Incomplete)
-	wantJSON(t, "who", e.out)
+	harness.WantCode(t, e, exit.Incomplete)
+	harness.WantJSON(t, "who", e.Out)
 	var doc struct {
 		Complete  bool
 		CutShort  bool `json:"cut_short"`
 		PlannedMS int  `json:"planned_ms"`
 		Log       string
 	}
-	if err := json.Unmarshal([]byte(e.out), &doc); err != nil || doc.Complete || !doc.CutShort || doc.PlannedMS != 24*3600_000 || doc.Log != n.logName() {
+	if err := json.Unmarshal([]byte(e.Out), &doc); err != nil || doc.Complete || !doc.CutShort || doc.PlannedMS != 24*3600_000 || doc.Log != n.logName() {
 		t.Errorf("%v: %+v", err, doc)
 	}
-	if !strings.Contains(e.err, n.logName()) || !strings.Contains(e.err, "Cut short") || !strings.Contains(n.log(), "\nSummary\n") {
-		t.Errorf("%s\n%s", e.err, n.log())
+	if !strings.Contains(e.Err, n.logName()) || !strings.Contains(e.Err, "Cut short") || !strings.Contains(n.log(), "\nSummary\n") {
+		t.Errorf("%s\n%s", e.Err, n.log())
 	}
 }
 
@@ -187,7 +188,7 @@ func TestWhoKeepsItsFindingsWhenThePipeCloses(t *testing.T) {
 				n.overrun("lock:later")
 				n.signal(syscall.SIGTERM)
 			}
-			wantCode(t, n.wait(), exit.BrokenPipe)
+			harness.WantCode(t, n.wait(), exit.BrokenPipe)
 			if !strings.Contains(n.log(), "\nSummary\n") || !strings.HasPrefix(lastParagraph(n.log()), "Cut short ("+c.cause) {
 				t.Error(n.log())
 			}
@@ -197,12 +198,12 @@ func TestWhoKeepsItsFindingsWhenThePipeCloses(t *testing.T) {
 
 func TestWhoSaysWhatTimeItHasCovered(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, lab.Process, 1)
-	e := s.run("who", "--for", "1s", "--no-monitor")
-	if last := lastParagraph(e.out); !strings.HasPrefix(last, "Finished: covered ") || !strings.Contains(last, "(1s)") {
-		t.Error(e.out, e.err)
+	s := harness.NewSite(t, lab.Process, 1)
+	e := s.Run("who", "--for", "1s", "--no-monitor")
+	if last := lastParagraph(e.Out); !strings.HasPrefix(last, "Finished: covered ") || !strings.Contains(last, "(1s)") {
+		t.Error(e.Out, e.Err)
 	}
-	s.state = writeFile(t, "no folder")
-	e = s.run("who", "--for", "1s", "--no-monitor")
-	wantOnEitherStream(t, e, "not kept in a file", "!A copy is kept", "Finished: covered")
+	s.State = harness.WriteFile(t, "no folder")
+	e = s.Run("who", "--for", "1s", "--no-monitor")
+	harness.WantOnEitherStream(t, e, "not kept in a file", "!A copy is kept", "Finished: covered")
 }

@@ -18,6 +18,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore/node"
+	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 )
@@ -159,9 +160,9 @@ func TestWhyHasTheAnswerWhenItStopsByItself(t *testing.T) {
 		if !ok {
 			t.Fatalf("why ended with %v:\n%s%s", err, &out, &errs)
 		}
-		e := ending{code: result.Code, out: out.String(), err: errs.String()}
-		wantCode(t, e, exit.Trouble)
-		wantOnEitherStream(t, e, "billing:run may be abandoned. It blocks 3 clients.")
+		e := harness.Result{Code: result.Code, Out: out.String(), Err: errs.String()}
+		harness.WantCode(t, e, exit.Trouble)
+		harness.WantOnEitherStream(t, e, "billing:run may be abandoned. It blocks 3 clients.")
 		if took := time.Since(began); took > 10*time.Second {
 			t.Errorf("why went on for %v although the problem was certain", took)
 		}

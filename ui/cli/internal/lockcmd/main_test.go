@@ -1,9 +1,10 @@
-package lockcmd
+package lockcmd_test
 
 import (
 	"testing"
 
-	"dlock/lockcore/testdata/leaktest"
+	"dlock/ui/cli"
+	"dlock/ui/cli/internal/clitest/harness"
 )
 
-func TestMain(m *testing.M) { leaktest.Main(m) }
+func TestMain(m *testing.M) { harness.Main(m, harness.Entry{Main: cli.Main, MainWith: cli.MainWith}) }
