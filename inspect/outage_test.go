@@ -40,6 +40,34 @@ func TestAReleaseAfterACleanRestartIsNoLoss(t *testing.T) {
 	}
 }
 
+func TestAPlannedFailoverIsFirstReportedWithAllItsSurvivors(t *testing.T) {
+	t.Parallel()
+	const locks, pollsUntilSkipped = 30, 40
+	e := labtest.StartEndpoint(t)
+	for n := range locks {
+		e.Old.Set(t.Context(), "lock:"+labtest.Token(n), labtest.Token(n), time.Hour)
+	}
+	ctx, stop := context.WithTimeout(t.Context(), 4*labtest.Patience)
+	defer stop()
+	var report string
+	i := New(open(t, []string{e.URL}, node.Options{Dialer: e.Dial}), Config{Interval: MinInterval})
+	_ = i.Watch(ctx, func(s Snapshot) {
+		if s.Seq == pollsUntilSkipped {
+			e.SwapRoles(t)
+			e.MoveAddress()
+		}
+		for _, f := range s.Findings {
+			if f.ID == "failover" {
+				report = f.Text
+				stop()
+			}
+		}
+	})
+	if !strings.Contains(report, "30 survived") {
+		t.Errorf("the first report: %q", report)
+	}
+}
+
 func TestAFailoverBehindOneAddressIsNoRestart(t *testing.T) {
 	t.Parallel()
 	f := newFieldOf(t, lab.Config{Nodes: 2, Kind: lab.Process, Args: []string{"--repl-diskless-sync-delay", "0"}}, Config{})

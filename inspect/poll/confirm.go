@@ -91,6 +91,7 @@ func (in *inspection) needConfirming(
 				continue
 			}
 			one, ok := k.sample(n)
+			ok = ok && !m.isOfOldPrimary(one)
 			switch {
 			case !ok && in.scheduler.defers(m, len(missing[m.at])):
 				unasked = true // it is read later

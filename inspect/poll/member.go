@@ -18,6 +18,8 @@ type member struct {
 	server store.Server
 	status judge.NodeStatus
 	facts  evidence.Facts
+	// failedOver is when its address last moved to a new primary without an outage, or zero.
+	failedOver time.Time
 	// master names the member that this one replicates, "" if there is none or no quorum is involved.
 	master string
 
@@ -259,6 +261,7 @@ func (in *inspection) rerun(m *member, now time.Time) {
 	case f.FailedOver:
 		in.history.Away(name, f.Replaced.Add(-time.Nanosecond)) // samples from Replaced on are the new primary's
 		in.history.Add(judge.NodeReplaced(name, judge.Failover{From: m.status.Addr, To: m.status.Addr}, now))
+		in.compareAfterFailover(m)
 	case !silent:
 		in.history.Away(name, f.Replaced)
 		in.history.Add(judge.NodeBack(name, "went down between refreshes, reachable again", true, now))
@@ -266,6 +269,27 @@ func (in *inspection) rerun(m *member, now time.Time) {
 		in.history.Away(name, f.Started()) // clients may have reached it long before dlock did
 	}
 	m.run = *f
+}
+
+// compareAfterFailover has a Watch read its keys on a member's new primary before its next snapshot, which reports the
+// locks that have survived. The poll that found the failover may have skipped keys, or read them on the old primary.
+func (in *inspection) compareAfterFailover(m *member) {
+	if in.purpose != forWatch {
+		return
+	}
+	m.failedOver = m.facts.Replaced
+	if len(in.known) > maxKeysEachPoll { // the rotation reaches the others within its budget
+		in.onScreen(in.mark)
+		return
+	}
+	for _, k := range in.known {
+		in.mark(k)
+	}
+}
+
+// isOfOldPrimary reports whether a sample predates a failover without an outage. A permission error stays valid.
+func (m *member) isOfOldPrimary(one evidence.Sample) bool {
+	return one.Presence != evidence.Forbidden && one.Sent().Before(m.failedOver)
 }
 
 // noteSurvivors passes to package judge what a reply shows of the writes that a member kept through its last outage.

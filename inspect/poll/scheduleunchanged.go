@@ -39,7 +39,7 @@ func (t *watchScheduler) repeats(m *member, k *knownKey, at int, before, one evi
 	if k.track == nil || k.lock == nil || rebuilt {
 		return false
 	}
-	if m.outdated(before) || !k.track.Stands(k.lock, at, before, one) {
+	if m.outdated(before) || m.isOfOldPrimary(before) || !k.track.Stands(k.lock, at, before, one) {
 		return false
 	}
 	aged := one.Sent().Sub(k.lock.Copies[at].SampledAt) >= store.Spread(t.reuseFor(), k.key)
