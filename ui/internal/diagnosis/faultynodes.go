@@ -46,7 +46,7 @@ func (s *Survey) unreachableNodes() text.Safe {
 func (s *Survey) recentStarts() map[string]time.Time {
 	started := make(map[string]time.Time)
 	for _, f := range s.Findings {
-		if f.ID == evidence.FindingRestarted {
+		if f.ID == evidence.FindingRestarted && len(f.Nodes) > 0 {
 			started[f.Nodes[0]] = f.At.Time()
 		}
 	}
