@@ -83,3 +83,26 @@ func TestThePanelGivesTheRiskOfADegradedLockOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestADegradedLockKeepsItsAdviceWhenTheSurveyListsIt(t *testing.T) {
+	const risk = "quorum is lost if n1, n2 or n3 fails"
+	const advice = "Do not restart any node"
+	l := tuitest.PlainLock("lock:a", "hhhff", 10*time.Minute)
+	l.HeldSince = tuitest.Ago(2 * time.Minute)
+	l.Flags = []inspect.Flag{inspect.Degraded}
+	l.Findings = []inspect.Finding{{ID: "degraded", Severity: inspect.Medium, Text: risk, Advice: advice}}
+	v := new(View)
+	s := tuitest.Fresh(5, *l)
+	s.At = tuitest.Ago(0)
+	sc := show(v, s, 120, 36)
+	sc.CaseOf = v.CaseOf
+	c, listed := v.CaseOf(l)
+	if !listed || c.IsOnlyDegraded() {
+		t.Fatalf("listed is %t; the survey should list the lock, and take its votes for a race", listed)
+	}
+
+	panel := strings.Join(panelOf(sc, l).lines(sc, 120, 30), "\n")
+	if strings.Count(panel, risk) != 1 || !strings.Contains(panel, advice) {
+		t.Errorf("want the risk once, and the advice:\n%s", panel)
+	}
+}
