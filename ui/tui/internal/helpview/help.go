@@ -38,7 +38,7 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 	w, h := sc.Layout.Width-4, sc.Layout.Body()
 	var lines []string
 	if v.Filter.Empty() {
-		lines = slices.Concat(keySections(sc, all, w), legend(sc, w), topics(sc, w))
+		lines = slices.Concat(keySections(sc, all, w), v.legend(sc, w), topics(sc, w))
 	} else {
 		lines = v.searchResults(sc, all, w)
 	}
@@ -109,8 +109,8 @@ func topics(sc *screen.Context, w int) []string {
 func (v *View) searchResults(sc *screen.Context, all []Key, w int) []string {
 	lines := slices.Concat(
 		v.matchingKeys(sc, all, w),
+		v.legend(sc, w),
 		v.filterHelp(sc, w),
-		v.matchingStatuses(sc, w),
 		v.tableHelp(sc, w),
 		v.laneHelp(sc, w),
 	)

@@ -36,7 +36,7 @@ func canOccur(sc *screen.Context, name inspect.StatusName) bool {
 	if !hasOwnBadge(name) {
 		return false
 	}
-	if !sc.Target().OnRedis() && !sc.Several {
+	if !showsRedis(sc) {
 		return !slices.Contains(onlyOnRedis, name)
 	}
 	switch name {
@@ -47,45 +47,91 @@ func canOccur(sc *screen.Context, name inspect.StatusName) bool {
 	return true
 }
 
-// legend explains the statuses, and the votes if there are any.
-func legend(sc *screen.Context, w int) []string {
-	width := columnWidth(w, legendWidth)
-	row := func(st draw.Style, sign, s text.Safe) string { return legendRow(sc, width, st, sign, s) }
-	var statuses []string
+// legendEntry explains a status, a symbol or a term.
+type legendEntry struct {
+	style         draw.Style
+	sign, meaning text.Safe
+	// secondLine continues a meaning that does not fit [legendWidth].
+	secondLine text.Safe
+}
+
+// legend explains the statuses, votes and terms, as far as they pass the help's filter.
+func (v *View) legend(sc *screen.Context, w int) []string {
+	return slices.Concat(
+		v.legendSection(sc, w, "STATUSES, by severity", statusEntries(sc)),
+		v.legendSection(sc, w, "VOTES", voteEntries(sc)),
+		v.legendSection(sc, w, "TERMS", termEntries(sc)),
+	)
+}
+
+func (v *View) legendSection(sc *screen.Context, w int, title text.Safe, entries []legendEntry) []string {
+	found := filter.Keep(v.Filter, entries, func(t *filter.Term, e *legendEntry) bool {
+		return t.Contains(string(title), string(e.sign), string(e.meaning), string(e.secondLine))
+	})
+	if len(found) == 0 {
+		return nil
+	}
+	width := w
+	if v.Filter.Empty() {
+		width = columnWidth(w, legendWidth)
+	}
+	var rows []string
+	for _, e := range found {
+		rows = append(rows, legendRow(sc, width, e.style, e.sign, e.meaning))
+		if e.secondLine != "" {
+			rows = append(rows, legendRow(sc, width, sc.Plain, "", e.secondLine))
+		}
+	}
+	return section(sc, w, title, rows, width)
+}
+
+func statusEntries(sc *screen.Context) (entries []legendEntry) {
 	for _, name := range filter.StatusNames {
 		if !canOccur(sc, name) {
 			continue
 		}
-		st, badge := sc.Badge(inspect.Status{Name: name})
-		statuses = append(statuses, row(st, badge, meaning(sc, name)))
+		e := legendEntry{meaning: meaning(sc, name)}
+		e.style, e.sign = sc.Badge(inspect.Status{Name: name})
 		if name == inspect.StatusDegraded && hasVotes(sc) {
-			statuses = append(statuses, row(sc.Plain, "", "with no redundancy left"))
+			e.secondLine = "with no redundancy left"
 		}
+		entries = append(entries, e)
 	}
-	onRedis := sc.Target().OnRedis() || sc.Several
-	if onRedis {
-		statuses = append(statuses, row(sc.Dim, "HELD "+sc.Glyph.Expiring, meaning(sc, inspect.StatusExpiring)))
+	if showsRedis(sc) {
+		sign := "HELD " + sc.Glyph.Expiring
+		entries = append(entries, legendEntry{style: sc.Dim, sign: sign, meaning: meaning(sc, inspect.StatusExpiring)})
 	}
-	statuses = append(statuses, row(sc.Plain, words.Blocking+"?", "? marks an unconfirmed status"))
-	lines := section(sc, w, "STATUSES, by severity", statuses, width)
-	if !onRedis || !hasVotes(sc) {
-		return lines
-	}
-
-	replica, replicaStyle := sc.NodeGlyph(inspect.NodeReplica)
-	votes := []string{
-		row(sc.Calm, sc.Glyph.This, "has the holder's token"),
-		row(sc.Other, sc.Glyph.Other, "has another token"),
-		row(sc.Dim, sc.Glyph.Free, "key not present"),
-		row(sc.Weak, sc.Glyph.Silent, "unreachable"),
-		row(sc.Weak, sc.Glyph.Unknown, "not readable"),
-		row(replicaStyle, replica, "replica or quarantined"),
-		row(sc.Plain, "quorum", "more than half of the nodes"),
-		row(sc.Plain, "drift", "allowance for clock error"),
-		row(sc.Plain, "fence", "fencing token"),
-	}
-	return append(lines, section(sc, w, "VOTES AND TERMS", votes, width)...)
+	unconfirmed := legendEntry{style: sc.Plain, sign: words.Blocking + "?", meaning: "? marks an unconfirmed status"}
+	return append(entries, unconfirmed)
 }
+
+func voteEntries(sc *screen.Context) []legendEntry {
+	if !showsRedis(sc) || !hasVotes(sc) {
+		return nil
+	}
+	replica, replicaStyle := sc.NodeGlyph(inspect.NodeReplica)
+	return []legendEntry{
+		{style: sc.Calm, sign: sc.Glyph.This, meaning: "has the holder's token"},
+		{style: sc.Other, sign: sc.Glyph.Other, meaning: "has another token"},
+		{style: sc.Dim, sign: sc.Glyph.Free, meaning: "key not present"},
+		{style: sc.Weak, sign: sc.Glyph.Silent, meaning: "unreachable"},
+		{style: sc.Weak, sign: sc.Glyph.Unknown, meaning: "not readable"},
+		{style: replicaStyle, sign: replica, meaning: "replica or quarantined"},
+		{style: sc.Plain, sign: "quorum", meaning: "more than half of the nodes"},
+	}
+}
+
+func termEntries(sc *screen.Context) []legendEntry {
+	if !showsRedis(sc) {
+		return nil
+	}
+	return []legendEntry{
+		{style: sc.Plain, sign: "drift", meaning: "allowance for clock error"},
+		{style: sc.Plain, sign: "fence", meaning: "fencing token"},
+	}
+}
+
+func showsRedis(sc *screen.Context) bool { return sc.Several || sc.Target().OnRedis() }
 
 func hasVotes(sc *screen.Context) bool { return sc.Several || len(sc.Target().Nodes) > 1 }
 

@@ -16,10 +16,12 @@ type term struct {
 	applies bool
 }
 
+const exampleToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+
 // tableColumns has for each column its title, and then the words of its cells. The legend has the
 // statuses and the votes.
 func tableColumns(sc *screen.Context) [][]term {
-	redis := sc.Several || sc.Target().OnRedis()
+	redis := showsRedis(sc)
 	otherStore := sc.Several || !redis
 	redlock := redis && hasVotes(sc)
 	atMost := text.Safe("≤")
@@ -42,8 +44,8 @@ func tableColumns(sc *screen.Context) [][]term {
 		{{"LOCK", "the key, or the pattern of a group", true}},
 		{
 			{"HOLDER", "the holder's name, else its address, else what the key stores", true},
-			{"token", "a value that identifies one hold", true},
-			{"value", "a constant, or the sha256 hash of what may be a secret", redis},
+			{sc.Format().Token(exampleToken), "the ends of a token, which identifies one hold", true},
+			{"sha256:", "the hash of a value that may be a secret", redis},
 			{"(empty)", "the value is an empty string", redis},
 			{"likely, ?", "with an address: the trace has not confirmed it", redis},
 			{"last:", "the last holder that dlock saw", true},
@@ -116,16 +118,4 @@ func (v *View) tableHelp(sc *screen.Context, w int) (out []string) {
 		return nil
 	}
 	return append([]string{draw.NewLine(w).String(), draw.NewLine(w).Add(sc.Strong, "TABLE OF LOCKS").String()}, out...)
-}
-
-// matchingStatuses explains the statuses that the help's filter names.
-func (v *View) matchingStatuses(sc *screen.Context, w int) (out []string) {
-	for _, name := range filter.StatusNames {
-		isNamed := func(f *filter.Term) bool { return f.Contains(string(name)) }
-		if hasOwnBadge(name) && v.Filter.Match(isNamed) {
-			st, badge := sc.Badge(inspect.Status{Name: name})
-			out = append(out, legendRow(sc, w, st, badge, meaning(sc, name)))
-		}
-	}
-	return out
 }

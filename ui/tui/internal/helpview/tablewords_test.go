@@ -24,7 +24,7 @@ var cellSources = map[string][]string{
 	"../lockview/waiters.go":      nil,
 	"../lockview/grouprow.go":     {"badge"},
 
-	"../../../internal/lockdesc/client.go":  {"ID", "Value"},
+	"../../../internal/lockdesc/client.go":  {"ID"},
 	"../../../internal/lockdesc/ttl.go":     {"Cell"},
 	"../../../internal/lockdesc/holders.go": {"none"},
 }
