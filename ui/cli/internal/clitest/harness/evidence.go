@@ -12,9 +12,10 @@ import (
 	"dlock/ui/internal/who"
 )
 
+// Awaited reports whether a report has some evidence.
+//
 // On a busy machine, the time limit of why or who --for can pass before the test's clients have done anything.
 // A test therefore names the evidence that its assertions rest on, and the command goes on until it has that.
-
 type Awaited func(who.Report) bool
 
 // RunAwaiting runs a command once, and keeps its observation going until one report has all the evidence.

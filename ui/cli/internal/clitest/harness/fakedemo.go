@@ -11,7 +11,7 @@ import (
 	"dlock/ui/tui"
 )
 
-// FakeDemo is a demo that has already happened.
+// FakeDemo is a demo with a fixed status, which starts no servers.
 type FakeDemo struct {
 	tui.Lab
 	Current demo.Status

@@ -10,18 +10,16 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 )
 
-// FakeInspector answers with what it was given.
+// FakeInspector returns the given snapshot, and records its calls.
 type FakeInspector struct {
 	cmdutil.Inspector // nil: a method that a test did not expect panics
 	Snapshot          inspect.Snapshot
 	Err               error
 	OnExecute         func(inspect.Plan) inspect.Result
 	OnLook            func()
-	// Later is what a Get answers from the second on, nil for the same.
+	// Later replaces Snapshot after the first call of Get, unless it is nil.
 	Later *inspect.Snapshot
-	// scripting is what is found out about scripts.
-	scripting []inspect.NodeFinding
-	// OnWatch plays a Watch, until it returns.
+	// OnWatch implements Watch.
 	OnWatch func(ctx context.Context, emit func(inspect.Snapshot)) error
 
 	mu       sync.Mutex
@@ -89,11 +87,11 @@ func (f *FakeInspector) Written(context.Context, *inspect.Guard) map[string]insp
 }
 
 func (f *FakeInspector) Scripting(context.Context, inspect.Target) []inspect.NodeFinding {
-	return f.scripting
+	return nil
 }
 
-// Answering plays what the nodes make of each plan: of the first steps the
-// outcomes given, in turn.
+// Answering returns a fake whose releases give their steps these outcomes in rotation. The first is also the
+// outcome of the whole release.
 func Answering(s inspect.Snapshot, outcomes ...inspect.Outcome) *FakeInspector {
 	return &FakeInspector{Snapshot: s, OnExecute: func(p inspect.Plan) inspect.Result {
 		r := inspect.Result{Outcome: outcomes[0], Freed: outcomes[0] == inspect.OutReleased, Took: 12_000_000}

@@ -7,6 +7,7 @@ import (
 	"testing"
 )
 
+// WriteFile writes a temporary file, and returns its path.
 func WriteFile(t *testing.T, content string) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "file")
@@ -35,6 +36,6 @@ func RepositoryFile(name string) string {
 	return "../../../../" + name // from ui/cli/internal/*cmd
 }
 
-// testdata/stored has a folder for each version of a format, with files that a released
-// dlock wrote. They are never rewritten.
+// StoredFolder has a folder for each version of a format, with files that a released dlock wrote.
+// They are never rewritten.
 var StoredFolder = RepositoryFile("ui/cli/testdata/stored") + "/"

@@ -10,7 +10,7 @@ import (
 
 const HostileKey = "lock:x\x1b[31mRED\nsecond\tline\r\u202eabc\\"
 
-// EveryKind is a picture with one lock of each kind that is shown differently.
+// EveryKind is a snapshot with one lock of each kind that is shown differently.
 func EveryKind() inspect.Snapshot {
 	split := clitest.Lock("lock:orders:settle:eu-west", clitest.ExpiresIn(9100*time.Millisecond),
 		clitest.TokenA, clitest.TokenA, clitest.TokenB, clitest.TokenB, "!")
@@ -44,8 +44,7 @@ func EveryKind() inspect.Snapshot {
 		hash.Copies[i].Answer, hash.Copies[i].Type, hash.Copies[i].Expiry = inspect.AnswerHeld, "hash", clitest.ExpiresIn(time.Minute)
 	}
 
-	// A lock with everything that only some libraries tell, and the past that
-	// only somebody who has watched knows.
+	// A lock with the fields that only some libraries store, and the history that only a watch has.
 	shared := clitest.Lock("lock:rw", clitest.ExpiresIn(20*time.Second), clitest.TokenA, clitest.TokenA, clitest.TokenA, clitest.TokenA, "!")
 	shared.Library, shared.Kind, shared.Type, shared.Shared = "redisson", "read-write", "hash", true
 	shared.Candidates, shared.Confidence = []string{"redisson", "redissonlike"}, dialect.Likely

@@ -40,9 +40,9 @@ type Invocation struct {
 type Result struct {
 	Code     int
 	Out, Err string
-	Settings settings.Settings // as they stood at the end
+	Settings settings.Settings // at the end of the run
 	ReadOnly []bool            // how each connection was opened
-	Prompts  []string          // what was asked for
+	Prompts  []string          // of the passwords that were requested
 }
 
 func (inv Invocation) Run(t *testing.T) Result {
@@ -56,7 +56,7 @@ func (inv Invocation) Run(t *testing.T) Result {
 	}
 	env := inv.Env
 	if inv.OutTTY {
-		// A terminal comes with a name; a test that gives one prevails.
+		// A terminal needs TERM. The test's own value overrides this one.
 		env = append([]string{"TERM=xterm"}, env...)
 	}
 	p := NewProgram(env, stdin, stdout, &errs)
@@ -74,7 +74,7 @@ func (inv Invocation) Run(t *testing.T) Result {
 	}
 	connect := p.Connect
 	p.Connect = func(readOnly bool) (*cmdutil.Connection, error) {
-		// The URLs are judged for real; only what answers is a fake.
+		// The real code validates the URLs; only the inspector is a fake.
 		nodes, err := connect(readOnly)
 		if err != nil {
 			return nil, err

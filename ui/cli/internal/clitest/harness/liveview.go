@@ -13,7 +13,7 @@ import (
 	"dlock/ui/tui"
 )
 
-// SnapshotsOf watches a source until stop is called.
+// SnapshotsOf watches a source until stop is called. until waits for a snapshot that meets a condition.
 func SnapshotsOf(t *testing.T, ctx context.Context, source tui.Source) (until func(string, func(inspect.Snapshot) bool), stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	snaps, done := make(chan inspect.Snapshot, 1), make(chan struct{})

@@ -1,7 +1,7 @@
 // Package harness runs the whole command line in the tests of ui/cli and of each command's package:
 // an [Invocation] against a fake inspector, and a [Site] against real servers.
 //
-// It is apart from package clitest because the tests of the packages that it imports use those fixtures.
+// It is separate from clitest to avoid an import cycle: it imports packages whose own tests use clitest.
 package harness
 
 import (

@@ -18,10 +18,10 @@ import (
 // name is an error, so that no field goes out undocumented.
 type Schema map[string]any
 
+// PublishedSchema reads the schema of ls.
 func PublishedSchema(t testing.TB) Schema { return NamedSchema(t, "ls") }
 
-// NamedSchema reads a schema of docs. What it takes from that of ls stands in it
-// as if it were its own.
+// NamedSchema reads a schema of docs. It inlines the references to the schemas of ls and doctor.
 func NamedSchema(t testing.TB, name string) Schema {
 	t.Helper()
 	raw, err := os.ReadFile(RepositoryFile("docs/" + name + ".schema.json"))
@@ -169,13 +169,13 @@ func typeOf(v any) string {
 	return "number"
 }
 
-// WantDocument fails unless out is one document as the schema of ls describes
-// it, WantJSON as that of another command.
+// WantDocument fails unless out is one document that matches the schema of ls.
 func WantDocument(t testing.TB, out string) {
 	t.Helper()
 	WantJSON(t, "ls", out)
 }
 
+// WantJSON is [WantDocument] for the schema of the named command.
 func WantJSON(t testing.TB, name, out string) {
 	t.Helper()
 	root := NamedSchema(t, name)

@@ -26,7 +26,7 @@ func (b *Transcript) String() string {
 	return b.text.String()
 }
 
-// Gauge counts lines, and is told now and then how large the heap is.
+// Gauge is a writer that counts lines, and samples the heap's size at every thousandth write.
 type Gauge struct {
 	Lines, writes int
 	Peak          uint64

@@ -67,11 +67,11 @@ func StartTerminal(t *testing.T, cmd *exec.Cmd) *Terminal {
 	}()
 	go func() {
 		defer close(y.done)
-		_ = cmd.Wait() // the exit code tells
+		_ = cmd.Wait() // Code reports the result
 	}()
 	t.Cleanup(func() {
-		// Whoever has the terminal now, if anybody, goes with the one who started it;
-		// the reader ends when nobody is left on it.
+		// The reader ends only when no process has the terminal open. A failed test may have left
+		// a foreground process group there.
 		if pgrp, err := unix.IoctlGetInt(int(tty.Fd()), unix.TIOCGPGRP); err == nil && pgrp > 0 && t.Failed() {
 			_ = syscall.Kill(-pgrp, syscall.SIGKILL)
 		}
@@ -94,7 +94,7 @@ func (y *Terminal) Types(s string) {
 	}
 }
 
-// Sees waits until the words have appeared, and forgets what is before them.
+// Sees waits until the words have appeared, and discards the output up to their end.
 func (y *Terminal) Sees(words string) {
 	y.T.Helper()
 	deadline := time.After(labtest.Patience)
@@ -117,6 +117,7 @@ func (y *Terminal) Sees(words string) {
 	}
 }
 
+// Code waits for the program to exit, and returns its exit code.
 func (y *Terminal) Code() int {
 	y.T.Helper()
 	select {

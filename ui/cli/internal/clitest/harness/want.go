@@ -45,6 +45,7 @@ func WantOnEitherStream(t *testing.T, e Result, phrases ...string) {
 	}
 }
 
+// WantPhrases checks a text for phrases, whatever its line breaks.
 func WantPhrases(t *testing.T, out string, phrases ...string) {
 	t.Helper()
 	for _, phrase := range phrases {
@@ -54,6 +55,7 @@ func WantPhrases(t *testing.T, out string, phrases ...string) {
 	}
 }
 
+// WantUnsaid checks that neither stream has the exact text.
 func WantUnsaid(t *testing.T, e Result, text string) {
 	t.Helper()
 	if strings.Contains(e.Out+e.Err, text) {
@@ -61,6 +63,7 @@ func WantUnsaid(t *testing.T, e Result, text string) {
 	}
 }
 
+// WantText checks that each message is on one of the streams, with its exact spacing.
 func WantText(t *testing.T, e Result, messages ...string) {
 	t.Helper()
 	for _, s := range messages {
