@@ -35,7 +35,7 @@ func exampleNodes() (nodes []*node.Node, done func()) {
 	}
 }
 
-// Look scans lock:* once. Config.Match selects other keys.
+// The method Look scans lock:* once. Config.Match selects other keys.
 func Example_list() {
 	nodes, done := exampleNodes()
 	defer done()
@@ -59,7 +59,7 @@ func Example_list() {
 	// token "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 }
 
-// Watch delivers snapshots until its context ends. This example stops at the first lock that is held.
+// The method Watch delivers snapshots until its context ends. This example stops at the first lock that is held.
 func Example_watch() {
 	nodes, done := exampleNodes()
 	defer done()

@@ -100,7 +100,7 @@ func TestTheCauseOfALastingQuarantineIsSeen(t *testing.T) {
 	if len(s.Locks) != 1 {
 		t.Fatalf("%d locks, want 1", len(s.Locks))
 	}
-	if got := fmt.Sprint(s.Locks[0].Findings); !strings.Contains(got, "--owner dlock:in-doubt") || strings.Contains(got, "no client holds it") {
+	if got := fmt.Sprint(s.Locks[0].Findings); !strings.Contains(got, "--owner dlock:in-doubt") || strings.Contains(got, "none has a quorum") {
 		t.Errorf("the lock in doubt: %s", got)
 	}
 }
