@@ -14,21 +14,50 @@ import (
 
 // withoutRace removes the verdict on a lock's copies if a race explains it.
 func (s *Survey) withoutRace(l *inspect.Lock, a inspect.Assessment) inspect.Assessment {
-	if a.Copies == inspect.CopiesDegraded && !s.mayHaveLostVote(l, a.Age) {
+	if a.Copies == inspect.CopiesDegraded && s.votersAreHealthy && !s.mayHaveLostVote(l, a.Age) {
 		a.Copies = inspect.CopiesSufficient
 	}
 	return a
 }
 
-// mayHaveLostVote reports whether there is a sign that a node is the cause of a missing vote.
+// hasHealthyVoters reports whether all nodes of a Redlock appear to grant locks.
+func (s *Survey) hasHealthyVoters() bool {
+	if s.Target.Topology != inspect.Redlock || len(s.Blockers) > 0 || len(s.Failovers()) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(s.Target.Nodes, func(n inspect.NodeStatus) bool {
+		return n.State != inspect.NodeUp || s.lacksEveryLock(n.Name)
+	})
+}
+
+// lacksEveryLock reports whether a node has none of many held locks, as when clients cannot reach it or do not
+// list it. Races are unlikely to be lost on the same node every time.
+func (s *Survey) lacksEveryLock(node string) bool {
+	const many = 5
+	lacking := 0
+	for _, l := range s.Locks {
+		if l.State != inspect.Held || !l.Sure() {
+			continue
+		}
+		isVote := func(c inspect.Copy) bool { return c.Node == node && c.Answer == inspect.AnswerHeld }
+		if slices.ContainsFunc(l.Copies, isVote) {
+			return false
+		}
+		lacking++
+	}
+	return lacking >= many
+}
+
+// mayHaveLostVote reports whether a node has lost the lock, or has a key that denies its vote to every holder.
 func (s *Survey) mayHaveLostVote(l *inspect.Lock, age inspect.Age) bool {
 	started := s.recentStarts()
-	isFaulty := func(n inspect.NodeStatus) bool {
-		return n.State != inspect.NodeUp || wasLostInRestart(l, age, n.Name, started)
+	isFaulty := func(c inspect.Copy) bool {
+		isBlocked := c.Answer == inspect.AnswerOther && c.Expiry.Never
+		return isBlocked || wasLostInRestart(l, age, c.Node, started)
 	}
 	holder, _ := l.Holder()
 	isLoss := func(e inspect.Event) bool { return e.Kind == inspect.LostNode && e.Token == holder.Token }
-	return slices.ContainsFunc(s.Target.Nodes, isFaulty) || slices.ContainsFunc(l.History, isLoss)
+	return slices.ContainsFunc(l.Copies, isFaulty) || slices.ContainsFunc(l.History, isLoss)
 }
 
 // RaceNote names the locks whose missing votes a race explains, or is "".
