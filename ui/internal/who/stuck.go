@@ -82,6 +82,15 @@ type stuckLock struct {
 	serial int
 	since  time.Time
 	ended  bool
+	// unreadAt is when its state was last unknown, as in an outage.
+	unreadAt time.Time
+}
+
+// awaitsEvidence reports whether the lock may lack its alarm only because of an outage. After one, the trace has to
+// connect and to see the waiters again.
+func (k *stuckLock) awaitsEvidence(l *inspect.Lock, now time.Time) bool {
+	const recovery = 30 * time.Second
+	return now.Sub(k.unreadAt) < recovery && !l.Renewing()
 }
 
 // noteStuck updates the stuck locks. One whose alarm has ended while its hold lasts was not stuck after
@@ -104,14 +113,20 @@ func (p *Polled) noteStuck(s inspect.Snapshot) {
 			if known != nil && !known.ended {
 				now.serial = known.serial
 				now.since = known.since
+				now.unreadAt = known.unreadAt
 			} else {
 				p.serials++
 				now.serial = p.serials
 			}
 			p.stuck[l.ID.Key] = now
 			p.incidentLog.note(byStatus, now.observation(false))
-		case known.ended || l.State == inspect.Unknown:
+		case known.ended:
+		case l.State == inspect.Unknown:
+			known.unreadAt = s.At
 		case l.State == inspect.Held && holder.Token == known.token && known.ID != string(inspect.StatusConvoy):
+			if known.awaitsEvidence(l, s.At) {
+				continue
+			}
 			delete(p.stuck, l.ID.Key)
 			p.incidentLog.note(byStatus, known.observation(true))
 		default:
