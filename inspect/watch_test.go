@@ -412,7 +412,7 @@ func TestWatchKeyOfAnotherType(t *testing.T) {
 		w.until("the lock", func(s Snapshot) bool { return len(s.Locks) == 1 })
 		pipe := c.TxPipeline()
 		pipe.Del(ctx, "lock:a")
-		pipe.RPush(ctx, "lock:a", "value")
+		pipe.HSet(ctx, "lock:a", "field", "value")
 		if _, err := pipe.Exec(ctx); err != nil {
 			t.Fatal(err)
 		}
@@ -425,4 +425,23 @@ func TestWatchKeyOfAnotherType(t *testing.T) {
 		f.set("lock:a", "second", time.Hour, 1)
 		w.until("the next one", has(Taken, "second"))
 	})
+}
+
+func TestAHeartbeatInAHashIsNoHandoff(t *testing.T) {
+	f := newField(t, lab.Process, 1, Config{Interval: MinInterval})
+	f.exec(1, "hset", "lock:a", "owner", "worker-1", "beat", 0)
+	f.exec(1, "expire", "lock:a", 3600)
+	w := f.watch()
+	token := ""
+	for beat := range 4 {
+		f.exec(1, "hset", "lock:a", "beat", beat)
+		s := w.until("the heartbeat", func(s Snapshot) bool {
+			return len(s.Locks) == 1 && len(s.Locks[0].Owners) == 1 && s.Locks[0].Owners[0].Token != token
+		})
+		l := s.Locks[0]
+		token = l.Owners[0].Token
+		if len(l.History) > 0 || l.Hot() || l.FullTTL == 0 {
+			t.Fatalf("after heartbeat %d: %+v", beat, l)
+		}
+	}
 }

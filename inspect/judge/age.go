@@ -49,9 +49,7 @@ func (c *Case) waitersAskOtherTTL() bool {
 // recordedSince is when the tracked holder already had the lock, according to a timestamp in its value or in the store.
 func (c *Case) recordedSince() (at time.Time, exact bool) {
 	tr := c.track
-	if isWholeHash(tr.lastRead) && !tr.tracked.tokenUnknown {
-		at, exact = dialect.HashHeldBy(tr.lastRead.Entry(), c.now)
-	} else if tr.tracked.tokenUnknown {
+	if tr.tracked.tokenUnknown {
 		if read := c.ballots.anyReading(); read.Usable() && !read.Recognised().KnownForm() {
 			at, exact = dialect.HashHeldBy(read.Entry(), c.now)
 		}
@@ -262,7 +260,7 @@ func (c *Case) lastUse() (used time.Time) {
 
 // seenSince is when the tracked holder acquired the lock according to dlock's own observations.
 func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since time.Time, minimum bool) {
-	if !tr.tracked.identifiesHold() {
+	if tr.tracked.tokenUnknown {
 		// Without the token, a change of holder would go unnoticed.
 		return time.Time{}, false
 	}
@@ -286,7 +284,7 @@ func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since tim
 // rememberAge updates the tracked holder's age from idle times and from the acquisition time in fencing keys.
 func (c *Case) rememberAge() {
 	tr := c.track
-	if !tr.tracked.identifiesHold() {
+	if tr.tracked.tokenUnknown {
 		return
 	}
 	c.rememberListed()

@@ -323,7 +323,8 @@ func (c *Case) anyWrongType() bool { return slices.ContainsFunc(c.ballots, (*Bal
 
 // onlyWrongType reports whether only such values were seen, and all nodes' votes are known.
 func (c *Case) onlyWrongType() bool {
-	return len(c.verdict.Tallies) == 0 && c.anyWrongType() && len(c.lock.Untold()) == 0
+	hasNoToken := countFunc(c.verdict.Tallies, Tally.isOfHash) == len(c.verdict.Tallies)
+	return hasNoToken && c.anyWrongType() && len(c.lock.Untold()) == 0
 }
 
 func (c *Case) wrongTypeText() string {

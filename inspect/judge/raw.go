@@ -48,5 +48,27 @@ func isWholeHash(r *evidence.Reading) bool {
 	return r.Usable() && dialect.IsWholeHash(r.Recognised().Dialect, r.Recognised().Decoded)
 }
 
-// identifiesHold is false for the digest of a hash too. Any write to a field changes that, and data keeps it for years.
-func (h holder) identifiesHold() bool { return !h.tokenUnknown && !dialect.IsHashToken(h.token) }
+func (t Tally) isOfHash() bool { return dialect.IsHashToken(t.Token) }
+
+// discountDigests keeps the digests of whole hashes from counting as different holders: one holder may write a
+// heartbeat, or each node's own time. They stay in the verdict, since a release compares them.
+func (c *Case) discountDigests() {
+	v := &c.verdict
+	digests := countFunc(v.Tallies, Tally.isOfHash)
+	if digests == 0 {
+		return
+	}
+	answers := slices.Clone(c.answers)
+	for n, b := range c.ballots {
+		if b.wrongType() {
+			answers[n].Reply = Foreign
+		}
+	}
+
+	without := Judge(answers, c.Quorum)
+	v.Strange = without.Strange
+	if digests > 1 && len(without.Tallies) == 0 {
+		without.Tallies = v.Tallies
+		*v = without
+	}
+}

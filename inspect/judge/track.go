@@ -163,7 +163,7 @@ func (v *Verdict) holder() (h holder, settled bool) {
 
 // trackedHolder returns the token whose age and renewals are tracked: the one with most votes, even without a quorum.
 func (v *Verdict) trackedHolder() (holder, bool) {
-	if len(v.Tallies) > 0 {
+	if len(v.Tallies) > 0 && !v.Tallies[0].isOfHash() {
 		return holder{held: true, token: v.Tallies[0].Token}, true
 	}
 	if h, settled := v.holder(); settled && h.held {

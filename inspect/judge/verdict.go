@@ -273,6 +273,7 @@ func (c *Case) decide() {
 	c.verdict = c.buffers.decide(c.answers, c.Quorum)
 	c.verdict.prefer(c.track.tracked.token)
 	c.discountRecoveredCopies()
+	c.discountDigests()
 	unknownSinceGone := c.track.gone && c.verdict.State == Unknown
 	if unknownSinceGone && !c.ballots.anyHolds() && c.awaitedUntil().IsZero() {
 		// The lock was seen to be gone before the nodes became unreachable, and no client is known to have tried since.

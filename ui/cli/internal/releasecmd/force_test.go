@@ -193,6 +193,20 @@ func TestAnIdleHashIsNotStuck(t *testing.T) {
 	harness.WantCode(t, s.Run("ls", "--fail-on", "stuck"), exit.OK)
 }
 
+func TestAHashWithEachNodesTimeIsNotSplit(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 5)
+	for _, times := range []string{"12345", "11223", "11122", "11112"} {
+		for i, at := range times {
+			s.Do([]int{i + 1}, "HSET", "lock:hash", "owner", "worker-4", "at", string(at))
+		}
+		s.Do(harness.AllFive, "EXPIRE", "lock:hash", 3600)
+		harness.WantCode(t, s.Run("ls", "--fail-on", "split,degraded,leftover,partial"), exit.OK)
+		harness.WantCode(t, s.Run("release", "lock:hash", "--force"), exit.OK)
+		wantCopies(s, "lock:hash", 0)
+	}
+}
+
 func TestBothFormsOfAName(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
