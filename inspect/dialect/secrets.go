@@ -67,8 +67,9 @@ var (
 	upkeepWords   = vocabularyOf("rotate rotation rotator renew renewal revoke revocation rollover purge prune cleanup")
 	activityWords = vocabularyOf("sync refresh import export migration generation generator update check audit scan " +
 		"expiry expiration distribution signing job task worker")
-	// secretQualifiers say which secret a name means.
-	secretQualifiers = vocabularyOf("api access private client admin root master db")
+	// verbs lacks those that describe a secret as often: deploy_api_key, read_password.
+	verbs = vocabularyOf("change set reset update create add generate regenerate issue reissue provision delete remove " +
+		"expire invalidate replace save get fetch load reload send check verify validate recover forgot migrate refresh sync")
 )
 
 // NamesCredential reports whether a name says that its value is a secret. Unlike [NamedLikeSecret] it ignores mere
@@ -85,26 +86,26 @@ func storesSecret(key string) bool {
 	return !guardsSomething(key) || endsInSecret(key) || hasWordOf(key, leaseWords) // secrets have leases too
 }
 
-// isLockOnWork reports a name such as app:lock:change_password. In door:lock:password a segment names only the secret.
+// isLockOnWork reports a name such as app:lock:change_password, and not door:lock:wifi_password.
 func isLockOnWork(key string) bool {
 	isLockWord := func(segment string) bool {
 		return clueWords()[strings.ToLower(segment)].has(saysLock) && !leaseWords.has(segment)
 	}
 	segments := segmentsOf(key)
-	return slices.ContainsFunc(segments, isLockWord) && !slices.ContainsFunc(segments, hasOnlySecretWords)
+	return slices.ContainsFunc(segments, isLockWord) && !slices.ContainsFunc(segments, hasSecretWithoutVerb)
 }
 
-func hasOnlySecretWords(segment string) bool {
-	hasSecret := false
+// hasSecretWithoutVerb needs a known verb to rule a secret out, since any other word may say which secret it is.
+func hasSecretWithoutVerb(segment string) bool {
 	for word := range wordsOf(segment) {
 		switch {
-		case namesSecret(word) || credentialWords.has(word):
-			hasSecret = true
-		case isLetter(word[0]) && !secretQualifiers.has(word):
+		case verbs.has(word) || upkeepWords.has(word):
 			return false
+		case namesSecret(word) || credentialWords.has(word):
+			return true
 		}
 	}
-	return hasSecret
+	return namesSecret(segment)
 }
 
 // guardsSomething reports whether the other words of a name say what is locked, and not what the value is.
