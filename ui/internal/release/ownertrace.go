@@ -23,6 +23,8 @@ type OwnerTrace struct {
 	mu         sync.Mutex
 	hasSamples bool
 	first      *OwnerCommand
+	// script is the last call with the holder's name whose key is not known to be a lock. What it does may show that.
+	script *OwnerCommand
 	// uses has the keys of all the owner's holds, and no others.
 	uses map[string]keyUse
 }
@@ -87,18 +89,26 @@ func (t *OwnerTrace) addCommand(c trace.SentCommand) {
 		if isHeld && use > before {
 			t.uses[strings.Clone(key)] = use
 		}
-		if named < 0 || t.first != nil {
-			continue
+		switch {
+		case t.first != nil:
+		case t.script != nil && t.script.Key == key && slices.Contains(endsOrRenews, c.Name):
+			t.first = t.script
+		case named < 0:
+		case isHeld || t.usesAsLock(c, key, c.Values[named]):
+			t.first = ownerCommand(c, key, c.Values[named])
+		case key == c.Keys[0] && passesTokenToScript(c, c.Values[named]):
+			t.script = ownerCommand(c, key, c.Values[named])
 		}
-		if isHeld || t.usesAsLock(c, key, c.Values[named]) {
-			t.first = &OwnerCommand{
-				At:    c.At,
-				Addr:  strings.Clone(c.Addr),
-				Name:  strings.ToUpper(c.Name),
-				Key:   strings.Clone(key),
-				Value: strings.Clone(shownValue(key, c.Values[named])),
-			}
-		}
+	}
+}
+
+func ownerCommand(c trace.SentCommand, key, value string) *OwnerCommand {
+	return &OwnerCommand{
+		At:    c.At,
+		Addr:  strings.Clone(c.Addr),
+		Name:  strings.ToUpper(c.Name),
+		Key:   strings.Clone(key),
+		Value: strings.Clone(shownValue(key, value)),
 	}
 }
 
@@ -111,28 +121,35 @@ func (t *OwnerTrace) isInValue(value string) bool {
 // usesAsLock is false for a log or a heartbeat, where a supervisor or a new process may write the name too.
 func (t *OwnerTrace) usesAsLock(c trace.SentCommand, key, value string) bool {
 	// A glob such as * covers those keys as well.
-	isSearched := func(glob string) bool {
-		return dialect.GlobMatches(glob, key) && (dialect.Names(glob) || setsIfAbsent(c))
-	}
-	entry := dialect.Text(key, value)
-	format, _ := dialect.Recognise(entry)
-	hasOnlyName := slices.Contains(t.names, value)
-	acquiresWithToken := setsIfAbsent(c) && !hasOnlyName && dialect.StoresRandomToken(dialect.Clues{Entry: entry})
-	isOtherLock := dialect.MentionsLock(key) || format.Confidence == dialect.Certain || acquiresWithToken
+	isSearched := func(glob string) bool { return dialect.Names(glob) && dialect.GlobMatches(glob, key) }
+	format, _ := dialect.Recognise(dialect.Text(key, value))
+	isLockCommand := setsIfAbsent(c) || c.Name == "delifeq" || hasOption(c, "ifeq")
+	isOtherLock := dialect.MentionsLock(key) || format.Confidence == dialect.Certain || isLockCommand
 	return isOtherLock || slices.ContainsFunc(t.Globs, isSearched)
 }
 
-func setsIfAbsent(c trace.SentCommand) bool {
-	isNX := func(option string) bool { return strings.EqualFold(option, "nx") }
-	return strings.HasSuffix(c.Name, "setnx") || c.Name == "set" && slices.ContainsFunc(c.Values, isNX)
+// passesTokenToScript is false for a log entry, which has several words or fields.
+func passesTokenToScript(c trace.SentCommand, value string) bool {
+	isScript := strings.HasPrefix(c.Name, "eval") || c.Name == "fcall"
+	return isScript && !strings.Contains(value, " ") && !dialect.IsRecord(value)
 }
 
-var holdChanges = strings.Fields(`del unlink delex delifeq expire pexpire expireat pexpireat getex
-	set setex psetex getset hset hdel hincrby zadd zrem sadd srem`)
+func setsIfAbsent(c trace.SentCommand) bool {
+	return strings.HasSuffix(c.Name, "setnx") || c.Name == "set" && hasOption(c, "nx")
+}
+
+func hasOption(c trace.SentCommand, option string) bool {
+	return slices.ContainsFunc(c.Values, func(value string) bool { return strings.EqualFold(value, option) })
+}
+
+var (
+	endsOrRenews = strings.Fields("del unlink delex delifeq expire pexpire expireat pexpireat getex")
+	writesHolder = strings.Fields("set setex psetex getset hset hdel hincrby zadd zrem sadd srem")
+)
 
 // changesHold reports whether a command acquires, renews or releases a lock that exists.
 func changesHold(c trace.SentCommand) bool {
-	return slices.Contains(holdChanges, c.Name) && !setsIfAbsent(c)
+	return slices.Contains(endsOrRenews, c.Name) || slices.Contains(writesHolder, c.Name) && !setsIfAbsent(c)
 }
 
 // shownValue masks what a scan without globs does, and any record, since a script's argument need not be a token.

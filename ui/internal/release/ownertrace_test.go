@@ -35,10 +35,12 @@ func TestOnlyTheNameInACommandOnALockShowsARunningOwner(t *testing.T) {
 		`[0 lua] "hincrby" "other:lock" "web-3:1" "1"`:          true,
 		`[0 10.0.0.1:1] "SET" "order:7" "` + token + `" "nx"`:   true,
 		`[0 10.0.0.1:1] "SETNX" "rotate:logs" "web-3"`:          true,
+		`[0 10.0.0.1:1] "SET" "order:7" "web-3" "NX" "EX" "9"`:  true,
+		`[0 10.0.0.1:1] "SET" "order:7" "web-3" "IFEQ" "web-3"`: true,
+		`[0 10.0.0.1:1] "DELIFEQ" "order:7" "web-3"`:            true,
 
 		`[0 10.0.0.1:1] "SET" "heartbeat" "web-3" "EX" "9"`:      false,
 		`[0 10.0.0.1:1] "SET" "heartbeat" "` + token + `"`:       false,
-		`[0 10.0.0.1:1] "SET" "alerted" "web-3" "NX"`:            false,
 		`[0 10.0.0.1:1] "LPUSH" "supervisor:log" "web-3 died"`:   false,
 		`[2 10.0.0.1:1] "SET" "job" "web-3:77" "NX"`:             false,
 		`[0 10.0.0.1:1] "SET" "job" "web-30:77" "NX"`:            false,
@@ -50,6 +52,25 @@ func TestOnlyTheNameInACommandOnALockShowsARunningOwner(t *testing.T) {
 		w := watchWith(command)
 		if w.OwnerIsRunning() != want || w.Spares("job", unique) != want {
 			t.Errorf("%s: running is %v", command, w.OwnerIsRunning())
+		}
+	}
+}
+
+func TestAScriptOnALockWithoutALockWordShowsARunningOwner(t *testing.T) {
+	for _, c := range []struct {
+		argument, inScript string
+		want               bool
+	}{
+		{"web-3", `"pexpire" "order:7" "9000"`, true},
+		{"web-3:77", `"del" "order:7"`, true},
+		{"web-3", `"del" "order:8"`, false},
+		{"web-3", `"lpush" "order:7" "web-3"`, false},
+		{"web-3 died", `"expire" "order:7" "60"`, false},
+		{"web-4", `"del" "order:7"`, false},
+	} {
+		w := watchWith(`[0 10.0.0.1:1] "EVALSHA" "ab" "1" "order:7" `+strconv.Quote(c.argument), "[0 lua] "+c.inScript)
+		if w.OwnerIsRunning() != c.want {
+			t.Errorf("%s with %s: running is %v", c.inScript, c.argument, !c.want)
 		}
 	}
 }
