@@ -1,6 +1,9 @@
 package diagnosis
 
 import (
+	"slices"
+
+	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/lockdesc"
@@ -27,6 +30,16 @@ func (c Case) mustShowContent() bool {
 	isReleasedByClients := c.Usual.Released > 0 || !l.MayBeData()
 	isMereToken := !l.StoresRecord() && !dialect.NamedLikeSecret(l.ID.Key)
 	return c.mayBePlainData() && (!isReleasedByClients || !isMereToken)
+}
+
+// contentHelps reports whether the key's own answer shows what it stores. That of a random token is only a hash.
+func (c Case) contentHelps() bool {
+	isReadable := func(o inspect.Owner) bool {
+		stored := dialect.Text(c.Lock.ID.Key, c.Lock.StoredToken(o.Token))
+		return !dialect.StoresRandomToken(dialect.Clues{Entry: stored})
+	}
+	isRandomToken := c.Lock.Type == "string" && !slices.ContainsFunc(c.Lock.Owners, isReadable)
+	return c.mustShowContent() || c.mayBePlainData() && !isRandomToken
 }
 
 // mayBePlainData leaves out a library's collections, whose own release also wakes the waiters.

@@ -18,12 +18,14 @@ func TestNoUseByClientsRemovesTheWarningOfData(t *testing.T) {
 		value string
 		assessment
 		inOverview string
+		hasContent bool
 	}{
-		"a record that clients try":     {record, abandoned, "!dlock release"},
-		"a record beside released keys": {record, amongReleased, "!dlock release"},
-		"a token that clients try":      {diagnosistest.Token, abandoned, warning},
-		"a token beside released keys":  {diagnosistest.Token, amongReleased, warning},
-		"a split key":                   {record, assessment{Status: split, Conclusion: inspect.SeemsFaulty}, "!dlock release"},
+		"a record that clients try":     {record, abandoned, "!dlock release", true},
+		"a record beside released keys": {record, amongReleased, "!dlock release", true},
+		"a token that clients try":      {diagnosistest.Token, abandoned, warning, false},
+		"a token beside released keys":  {diagnosistest.Token, amongReleased, warning, false},
+		"a number beside released keys": {"714", amongReleased, warning, true},
+		"a split key":                   {record, assessment{Status: split, Conclusion: inspect.SeemsFaulty}, "!dlock release", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := diagnosistest.New()
@@ -37,6 +39,9 @@ func TestNoUseByClientsRemovesTheWarningOfData(t *testing.T) {
 			wantIn(t, flat(all.writer().Explain(all.Problems[0]).Steps...), c.inOverview)
 			one := surveyOf(s, 14*time.Second, asking("wallet:42"))
 			wantIn(t, flat(one.writer().Explain(*one.Asked).Steps...), "dlock release", warning)
+			if one.Asked.hasUnknownFormat(false) != c.hasContent {
+				t.Errorf("the content is shown: %v", !c.hasContent)
+			}
 		})
 	}
 }
