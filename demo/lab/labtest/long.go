@@ -59,7 +59,8 @@ func Sample[T any](n int, cases []T) []T {
 // PropertyChecks gives the tests of pgregory.net/rapid a short form too, for a package in
 // which they are slow. It is for TestMain; RAPID_CHECKS and -rapid.checks still count.
 func PropertyChecks() {
-	if os.Getenv("RAPID_CHECKS") != "" {
+	hasProperties := flag.Lookup("rapid.checks") != nil
+	if !hasProperties || os.Getenv("RAPID_CHECKS") != "" {
 		return
 	}
 	if err := flag.Set("rapid.checks", QuickSize("5", Size("20", "100"))); err != nil {
