@@ -46,11 +46,22 @@ func (s *survival) keptThrough(f *evidence.Facts) time.Time {
 	if aofLoaded || wasItsReplica {
 		return s.resumed
 	}
-	tookOver := old.ReplID != "" && old.ReplID == f.FormerReplID
-	replicated := tookOver && old.ReplOffset.Known && f.FormerReplEnd > old.ReplOffset.Value
 	// A poll reads the offset last, but its locks are dated when they are classified, just after that.
-	if read := old.At.Add(MinInterval); replicated && read.After(s.newest) {
+	read := old.At.Add(MinInterval)
+	if hasReplicated(f, old) && read.After(s.newest) {
 		return read
 	}
 	return s.newest
+}
+
+// hasReplicated reports whether a server has all writes that the old one had when its facts were read.
+func hasReplicated(f, old *evidence.Facts) bool {
+	if old.ReplID == "" || !old.ReplOffset.Known {
+		return false
+	}
+	// An endpoint can lead to the replica before its promotion.
+	if f.Role == "replica" && f.ReplID == old.ReplID {
+		return f.ReplOffset.Known && f.ReplOffset.Value >= old.ReplOffset.Value
+	}
+	return f.FormerReplID == old.ReplID && f.FormerReplEnd > old.ReplOffset.Value
 }

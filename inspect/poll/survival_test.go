@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -16,6 +17,9 @@ func TestALockIsLostOnlyIfTheServerMayHaveLostItsWrite(t *testing.T) {
 	restarted := func(aofSize evidence.Maybe[int64]) evidence.Facts { return evidence.Facts{AOFSize: aofSize} }
 	promoted := func(end int64) evidence.Facts {
 		return evidence.Facts{Promoted: true, FailedOver: true, FormerReplID: "old", FormerReplEnd: end, AOFSize: size(900)}
+	}
+	unpromoted := func(id string, offset int64) evidence.Facts {
+		return evidence.Facts{Role: "replica", FailedOver: true, ReplID: id, ReplOffset: size(offset)}
 	}
 	for name, c := range map[string]struct {
 		after     evidence.Facts // the file had 500 bytes, and the offset was 500
@@ -33,6 +37,9 @@ func TestALockIsLostOnlyIfTheServerMayHaveLostItsWrite(t *testing.T) {
 		"a new file":                   {after: restarted(size(900)), lost: true},
 		"a replica that had caught up": {after: promoted(501)},
 		"a lagging replica":            {after: promoted(500), survivors: []string{"first"}, lost: true},
+		"caught up, not yet promoted":  {after: unpromoted("old", 500)},
+		"lagging, not yet promoted":    {after: unpromoted("old", 499), lost: true},
+		"another server's replica":     {after: unpromoted("other", 900), lost: true},
 	} {
 		for _, seenDown := range []bool{false, true} {
 			now := time.Now()
@@ -73,7 +80,7 @@ func TestALockIsLostOnlyIfTheServerMayHaveLostItsWrite(t *testing.T) {
 				s.compose()
 			}
 			after := c.after
-			after.RunID, after.Role, after.Replaced = "2", "master", now.Add(time.Second)
+			after.RunID, after.Role, after.Replaced = "2", cmp.Or(after.Role, "master"), now.Add(time.Second)
 			if !after.FailedOver {
 				after.Restarted = after.Replaced
 			}
