@@ -10,6 +10,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
+	"dlock/ui/text"
 )
 
 // Narrow tables and dlock run show a lock's name without its prefix, so such a name is often given for a key.
@@ -29,9 +30,20 @@ func ResolveName(prefix, name string, fits func(key string) bool) string {
 	return name
 }
 
+// ShadowedLock is a lock whose name without the prefix is another key, often the record that it guards.
+type ShadowedLock struct{ Name, Key string }
+
+// WarnOfShadowed names the locks that the user of a command may have meant.
+func (f *Factory) WarnOfShadowed(locks []ShadowedLock) {
+	for _, l := range locks {
+		f.Warnf("%s may be the data that %s guards; for the lock, use that key",
+			text.Argument(l.Name), text.Argument(l.Key))
+	}
+}
+
 // ResolveNames returns for each name the existing key that it means, or else the name. A name that has the prefix
 // costs no query, and is never taken for another key.
-func (f *Factory) ResolveNames(ctx context.Context, in Connections, names []string) []string {
+func (f *Factory) ResolveNames(ctx context.Context, in Connections, names []string) ([]string, []ShadowedLock) {
 	prefix := f.Settings.Prefix()
 	var short, candidates []string
 	for _, name := range names {
@@ -42,20 +54,26 @@ func (f *Factory) ResolveNames(ctx context.Context, in Connections, names []stri
 	}
 	keys := slices.Clone(names)
 	if len(short) == 0 || f.Settings.Store() != dialect.Redis {
-		return keys
+		return keys, nil
 	}
 
 	exists := make(map[string]bool)
 	for _, c := range in {
 		c.markExisting(ctx, candidates, short, exists)
 	}
+	var shadowed []ShadowedLock
 	for i, name := range names {
 		keys[i] = ResolveName(prefix, name, func(key string) bool { return exists[key] })
+		lock := ResolveName(prefix, name, func(key string) bool { return key != name && exists[key] })
+		if lock != keys[i] {
+			shadowed = append(shadowed, ShadowedLock{Name: name, Key: lock})
+		}
 	}
-	return keys
+	return keys, shadowed
 }
 
-// markExisting marks the keys that some node has. Once it has found all of the exact ones, it waits for no other node.
+// markExisting marks the keys that some node has. Once it has found all of the exact ones, it waits only for
+// a majority of the nodes, of which one has each lock that is held.
 func (c *Connection) markExisting(ctx context.Context, keys, exact []string, exists map[string]bool) {
 	if c.Nodes == nil {
 		recorded, _ := c.Get(ctx, keys...) // the read that follows reports a failure
@@ -65,36 +83,49 @@ func (c *Connection) markExisting(ctx context.Context, keys, exact []string, exi
 		return
 	}
 
-	replies := make(chan []string, len(c.Nodes))
-	for _, n := range c.Nodes {
-		go func() { replies <- existingOn(ctx, n, keys) }() // it ends with the node's timeout, or when the node is closed
+	type reply struct {
+		found []string
+		err   error
 	}
+	replies := make(chan reply, len(c.Nodes))
+	for _, n := range c.Nodes {
+		go func() { // it ends with the node's timeout, or when the node is closed
+			found, err := existingOn(ctx, n, keys)
+			replies <- reply{found, err}
+		}()
+	}
+	read := 0
 	for range c.Nodes {
-		for _, key := range <-replies {
+		r := <-replies
+		if r.err == nil || len(r.found) > 0 { // an ACL may deny some of the keys
+			read++
+		}
+		for _, key := range r.found {
 			exists[key] = true
 		}
-		if !slices.ContainsFunc(exact, func(key string) bool { return !exists[key] }) {
+		hasExact := !slices.ContainsFunc(exact, func(key string) bool { return !exists[key] })
+		if hasExact && read > len(c.Nodes)/2 {
 			return
 		}
 	}
 }
 
 // existingOn uses PTTL, since a read would reset the idle time that shows a lock's age.
-func existingOn(ctx context.Context, n *node.Node, keys []string) (found []string) {
+func existingOn(ctx context.Context, n *node.Node, keys []string) (found []string, firstErr error) {
 	const missing = -2
 	pipeline := n.Client().Pipeline()
 	ttls := make([]*redis.Cmd, len(keys))
 	for i, key := range keys {
 		ttls[i] = pipeline.Do(ctx, "pttl", key)
 	}
-	_, _ = pipeline.Exec(ctx) // each command has its own error
+	_, firstErr = pipeline.Exec(ctx) // the other commands may have succeeded
 	for i, reply := range ttls {
 		ttl, err := reply.Int64()
 		if err == nil && ttl != missing {
 			found = append(found, keys[i])
 		}
 	}
-	return found
+	return found, firstErr
 }
 
 // WithoutFileMarks removes what a list of keys has from a file that was saved on Windows: the byte order mark

@@ -226,8 +226,27 @@ func TestBothFormsOfAName(t *testing.T) {
 
 	s.Send("SET both other;SET lock:both " + harness.UniqueToken)
 	harness.WantCode(t, s.Run("release", "both", "--token", harness.UniqueToken), exit.NotThere)
-	harness.WantUnsaid(t, s.GetOnTerminal("both"), "lock:both")
+	harness.WantUnsaid(t, s.GetOnTerminal("both"), harness.UniqueToken)
 	wantCopies(s, "lock:both", 1)
+}
+
+func TestAKeyThatHasTheNameOfALockNamesThatLock(t *testing.T) {
+	t.Parallel()
+	const hint = "order:1 may be the data that lock:order:1 guards"
+	s := harness.NewSite(t, lab.Process, 5)
+	s.Do(harness.AllFive, "MSET", "order:1", `{"id":1}`, "order:2", `{"id":2}`)
+	s.Do([]int{3, 4, 5}, "SET", "lock:order:1", harness.UniqueToken, "EX", 600)
+	harness.WantText(t, s.GetOnTerminal("order:1"), hint)
+	harness.WantUnsaid(t, s.GetOnTerminal("order:2"), "guards")
+	harness.WantUnsaid(t, s.Run("get", "order:1"), hint)
+
+	e := prompted(t, s.Env(), []string{"release", "order:1"}, func() bool { return true })
+	beforePrompt, _, _ := strings.Cut(e.Err, "Type ")
+	if !strings.Contains(beforePrompt, hint) {
+		t.Errorf("the lock is not named before the prompt:\n%s", e.Err)
+	}
+	wantCopies(s, "order:1", 0)
+	wantCopies(s, "lock:order:1", 3)
 }
 
 func TestAListOfKeysWithAByteOrderMark(t *testing.T) {

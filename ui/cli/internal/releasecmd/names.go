@@ -45,7 +45,10 @@ func (o options) withPrefixes(
 	if o.force || !isShown && !o.hasToken {
 		return names
 	}
-	keys := f.ResolveNames(ctx, cmdutil.Connections{c}, names)
+	keys, shadowed := f.ResolveNames(ctx, cmdutil.Connections{c}, names)
+	if isShown || o.isInteractive {
+		f.WarnOfShadowed(shadowed)
+	}
 	for i, key := range keys {
 		if key != names[i] && !isShown && !o.tokenIdentifies(ctx, c, key) {
 			keys[i] = names[i]
