@@ -17,11 +17,12 @@ import (
 
 // traceOwner looks for the owner's name in commands on locks until stop is called, which returns the traced time.
 // A poll learns a key's name one round trip before it reads the value, so it never sees the holder of a shorter job.
+// It also traces an owner that is known to run, to show its command and to suggest no hold that it writes.
 // sampled is closed at the first sample, and is nil if no trace is attempted.
 func (w *watcher) traceOwner(
 	ctx context.Context, watch *release.Watch,
 ) (sampled <-chan struct{}, stop func() time.Duration) {
-	if !watch.OwnerIsInDoubt() || w.nodes.Nodes == nil || w.f.WhyNoMonitor() != "" {
+	if w.nodes.Nodes == nil || w.f.WhyNoMonitor() != "" {
 		return nil, func() time.Duration { return 0 }
 	}
 	trace := watch.Trace(w.ownerName(), typed.Word(w.owner))

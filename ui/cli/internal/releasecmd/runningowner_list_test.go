@@ -3,12 +3,15 @@ package releasecmd_test
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/inspect"
+	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/release"
@@ -166,4 +169,50 @@ func TestARunningOwnerKeepsItsOldHolds(t *testing.T) {
 	e = s.Run("release", "--owner", "web-8:88", "--yes", "--node", running)
 	harness.WantCode(t, e, exit.OK)
 	harness.WantText(t, e, "lock:dead: released")
+}
+
+// The test is not parallel, since it changes the length of the watch. That ends when lock:old is deleted.
+func TestAnOwnerThatAnEarlierRunSawRenewingIsTracedAndReadAgain(t *testing.T) {
+	defer func(wait time.Duration) { release.OwnerRenewalWait = wait }(release.OwnerRenewalWait)
+	release.OwnerRenewalWait = time.Minute
+	const token = "web-3:" + harness.UniqueToken
+	s := harness.NewSite(t, lab.Process, 1)
+	server := s.Database(0)
+	s.Send("SET lock:old " + token + " EX 3600;SET lock:live " + token + " EX 3600")
+	var isTracing atomic.Bool
+	var tracedReads atomic.Int64
+	url := harness.BeforeRequests(t, strings.TrimPrefix(s.URLs[0], "redis://"), func(request []byte) {
+		request = bytes.ToLower(request)
+		if bytes.Contains(request, []byte("\nmonitor\r")) {
+			isTracing.Store(true)
+		}
+		readsOld := bytes.Contains(request, []byte("getrange\r\n$8\r\nlock:old"))
+		if isTracing.Load() && readsOld && tracedReads.Add(1) == 2 {
+			server.Del(t.Context(), "lock:old")
+		}
+	})
+	keepsRunning(t, func() {
+		if isTracing.Load() {
+			server.Set(t.Context(), "lock:live", token, 9*time.Hour+30*time.Minute)
+		}
+	})
+
+	now := time.Now()
+	seen := &inspect.Lock{
+		ID:            inspect.ID{Key: "lock:live"},
+		Expiry:        inspect.Expiry{At: now.Add(time.Hour)},
+		Owners:        []inspect.Owner{{Token: token, Holds: true}},
+		HeldSince:     now.Add(-time.Hour),
+		LastRenewal:   now,
+		RenewalPeriod: 20 * time.Minute,
+	}
+	ages := agecache.Open(s.State, []string{strings.TrimPrefix(url, "redis://")}, time.Now)
+	ages.Share(inspect.Snapshot{At: now, Locks: []*inspect.Lock{seen}})
+
+	e := s.Run("release", "--owner", "web-3", "--yes", "--node", url)
+	harness.WantCode(t, e, exit.NotThere)
+	harness.WantText(t, e, "watching 1 lock for", "sent SET lock:live with web-3")
+	if !regexp.MustCompile(`lock:live .* 9h`).MatchString(e.Err) {
+		t.Errorf("the list has the TTL of the first read:\n%s", e.Err)
+	}
 }
