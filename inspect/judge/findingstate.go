@@ -95,8 +95,8 @@ func (c *Case) splitAdvice() string {
 	return fmt.Sprintf("%s Otherwise, unless renewed, all tokens expire within %s.", freeSplit, timetext.Bound(left))
 }
 
-const freeSplit = "To release it now, stop its holders, which may still be running. Then release the lock for each holder, " +
-	"with X in the live view or with dlock release KEY --token TOKEN and the same connection options."
+const freeSplit = "To release it now, stop its holders, which may still be running. Then release the lock " +
+	"with X in the live view or with dlock release KEY and the same connection options."
 
 // unknownVotesText names the nodes whose vote is unknown. A node that rejects dlock is reachable.
 func (c *Case) unknownVotesText() string {

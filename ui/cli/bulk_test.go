@@ -166,7 +166,7 @@ func TestGoneIsNotGoneWhereANodeIsSilent(t *testing.T) {
 	fake := &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{gone}, 2)}
 	e := harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--audit", "none"}, Fake: fake}.Run(t)
 	harness.WantCode(t, e, exit.Incomplete)
-	if e.Out != "lock:a: already gone: from the readable nodes; the key may remain on n3\non 127.0.0.1:7001, 127.0.0.1:7002, 127.0.0.1:7003, db 0\n" {
+	if e.Out != "lock:a: already gone from the readable nodes; the key may remain on n3\non 127.0.0.1:7001, 127.0.0.1:7002, 127.0.0.1:7003, db 0\n" {
 		t.Errorf("%q", e.Out)
 	}
 }

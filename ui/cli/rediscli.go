@@ -134,6 +134,8 @@ func refuseForeignOptions(root *cobra.Command, args []string) error {
 			}
 		case c.Name() == "run" && operands > 1:
 			return exit.Usagef("the command to run and its options go after --, as in: dlock run nightly -- ./report.sh -v")
+		case c.Flags().Lookup(name[1:]) != nil: // pflag would read -force as -f -o rce
+			return exit.Usagef("unknown option %s; did you mean -%[1]s?", name)
 		case name == "-h" && joined: // pflag's -h=true
 		default:
 			takesValue = target.take(name, value)

@@ -86,7 +86,7 @@ func TestNotSeenIsNotGone(t *testing.T) {
 		words   string
 	}{
 		{"", exit.NotThere, "lock:a: no such key: it is already gone, or the name is wrong\n"},
-		{"is still loading its data", exit.Incomplete, "already gone: or not visible: n2 is still loading its data\n"},
+		{"is still loading its data", exit.Incomplete, "already gone or not visible: n2 is still loading its data\n"},
 	} {
 		s := picture(3, []inspect.Lock{gone})
 		s.Target.Nodes[1].Partial = c.partial

@@ -113,7 +113,11 @@ func whyNot(a *attempt) text.Safe {
 	if a.NoSuchKey && a.Detail == "" {
 		return "no such key: it is already gone, or the name is wrong"
 	}
-	return words.Join(": ", countedOutcome(a), text.CleanMax(wording.Display(a.Detail), 500))
+	detail := text.CleanMax(wording.Display(a.Detail), 500)
+	if a.Outcome == inspect.OutAlreadyGone && a.ExitCode == exit.Incomplete { // the detail continues the phrase
+		return words.Join(" ", countedOutcome(a), detail)
+	}
+	return words.Join(": ", countedOutcome(a), detail)
 }
 
 // reasonNot is whyNot for the RELEASE column, where "no" already says that nothing is released.
