@@ -214,3 +214,11 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 		{Kind: FactStats, Label: "stats", Text: stats},
 	}, func(f Fact) bool { return f.Text == "" })
 }
+
+// UnusualType says how a lock is stored, "" for a Redis string.
+func UnusualType(l *inspect.Lock) text.Safe {
+	if !l.OnRedis() {
+		return Join(" ", Store(l), Prose(l.Kind), "lock") + onlyIf(l.Shared, ", may be shared")
+	}
+	return onlyIf(l.Type != "string", Prose(l.Type))
+}

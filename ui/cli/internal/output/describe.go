@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
@@ -38,9 +39,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.Field("ttl", ttl, Plain)
 	}
 	pg.demand(s, l)
-	for _, f := range words.Facts(l, s.At) {
-		pg.Prose(string(f.Label), f.Text, Plain)
-	}
+	pg.facts(l, s.At)
 
 	var beside []text.Safe
 	for _, c := range l.Companions {
@@ -86,8 +85,37 @@ func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 	if l.Muted {
 		pg.Field("muted", "its unconfirmed alarms are not shown", Plain)
 	}
-	if g := s.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 {
-		pg.Prose("group", text.Clean(g.Pattern)+": "+wording.GroupSummary(g, s.Interval), Plain)
+	pg.group(s.Groups.Of(l.ID.Key), s.Interval)
+}
+
+// group adds how long the holds of a group last. g may be nil.
+func (pg *Page) group(g *inspect.Group, interval time.Duration) {
+	if g == nil || g.Holds() == 0 {
+		return
+	}
+	usual := wording.UsualHold(g, interval)
+	switch {
+	case pg.Width == 0:
+		pg.Prose("group", text.Clean(g.Pattern)+": "+wording.GroupSummary(g, interval), Plain)
+	case usual != "":
+		pg.Prose("usually", usual+" (group "+text.Clean(g.Pattern)+")", Plain)
+	}
+}
+
+// facts adds [words.Facts]. A terminal gets no line about an unknown library, but how the lock is stored.
+func (pg *Page) facts(l *inspect.Lock, now time.Time) {
+	omitsLibrary := pg.Width > 0 && (l.Library == "" || l.Library == dialect.Unknown)
+	for _, f := range words.Facts(l, now) {
+		switch {
+		case omitsLibrary && f.Kind == words.FactLibrary:
+			pg.Prose("type", words.UnusualType(l), Plain)
+			if l.ID.DB != 0 {
+				pg.Field("database", words.Number(l.ID.DB), Plain)
+			}
+		case omitsLibrary && f.Kind == words.FactGuess:
+		default:
+			pg.Prose(string(f.Label), f.Text, Plain)
+		}
 	}
 }
 
@@ -133,7 +161,7 @@ func (pg *Page) holding(s *inspect.Snapshot, l *inspect.Lock) {
 		facts = append(facts, d.Of(words.FactLiveness))
 	}
 	for _, f := range facts {
-		pg.Field(strings.ToLower(string(f.Label)), f.Text, Plain)
+		pg.Prose(strings.ToLower(string(f.Label)), f.Text, Plain)
 	}
 }
 
@@ -145,7 +173,7 @@ func (pg *Page) demand(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.waiters(l, s.At)
 	case l.State != inspect.Held:
 	case l.OnRedis():
-		pg.Field("waiters", waiters.Text()+": one read cannot see them; run dlock why KEY", Plain)
+		pg.Prose("waiters", waiters.Text()+": one read cannot see them; run dlock why KEY", Plain)
 	default:
 		pg.Field("waiters", waiters.Text(), Plain)
 	}
@@ -209,7 +237,7 @@ func (pg *Page) waiters(l *inspect.Lock, now time.Time) {
 	if l.WaitersAreProcesses {
 		all += "; each process may have several threads waiting"
 	}
-	pg.Field("waiters", all, Plain)
+	pg.Prose("waiters", all, Plain)
 	named := l.WaiterList[:min(waitersShown, len(l.WaiterList))]
 	for _, w := range named {
 		waited, givesUp := words.Waits(&w, now)
@@ -246,13 +274,20 @@ func (pg *Page) OtherNodeFindings(findings []inspect.NodeFinding) {
 	pg.NodeFindings(slices.DeleteFunc(slices.Clone(findings), isRepeated))
 }
 
-// NodeFindings adds what is worth attention about the nodes, a line each.
+// NodeFindings adds what is worth attention about the nodes. Piped output has one line for each finding.
 func (pg *Page) NodeFindings(findings []inspect.NodeFinding) {
 	if len(findings) > 0 {
 		pg.Line("")
 	}
 	for _, f := range inspect.Shared(findings) {
-		pg.Line("%s %s", pg.Paint(SeverityStyle(f.Severity), FindingTitle(f.Finding)+":"), text.Clean(f.Sentence()))
+		const indent = 2
+		title := FindingTitle(f.Finding) + ":"
+		lines := text.Wrap(title+" "+text.Clean(f.Sentence()), pg.Width-indent)
+		end := min(len(title), len(lines[0]))
+		pg.Line("%s%s", pg.Paint(SeverityStyle(f.Severity), lines[0][:end]), lines[0][end:])
+		for _, line := range lines[1:] {
+			pg.Line("%*s%s", indent, "", line)
+		}
 	}
 }
 

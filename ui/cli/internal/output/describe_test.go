@@ -34,3 +34,29 @@ func TestATerminalGetsVotesAndHolderOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestATerminalGetsTheUsualHoldAndWrappedFindings(t *testing.T) {
+	s := clitest.Snapshot(1, []inspect.Lock{clitest.Lock("lock:a", clitest.ExpiresIn(time.Minute), "web-1")})
+	s.Interval = time.Second
+	s.Groups = inspect.Groups{{Pattern: "lock:a", P50: 2 * time.Second, Endings: inspect.Endings{Released: 241}}}
+	sentence := strings.Repeat("a long finding ", 8) + "ends."
+	finding := inspect.Finding{ID: "no-persistence", Severity: inspect.Medium, Text: sentence}
+
+	for _, width := range []int{0, 80} {
+		pg := Page{Options: Options{Width: width}}
+		pg.Describe(&s, s.Locks[0])
+		pg.NodeFindings([]inspect.NodeFinding{{Finding: finding}})
+		isPiped := width == 0
+		for part, want := range map[string]bool{
+			"0 of 241 observed holds expired":    isPiped,
+			"library   unknown":                  isPiped,
+			"MEDIUM no-persistence: " + sentence: isPiped,
+			"usually   about 2s":                 !isPiped,
+			"a long\n  finding":                  !isPiped,
+		} {
+			if strings.Contains(pg.String(), part) != want {
+				t.Errorf("at width %d, want %q to be shown: %t\n%s", width, part, want, pg.String())
+			}
+		}
+	}
+}
