@@ -98,3 +98,23 @@ func TestANarrowTableKeepsThePrefixBeforeItNamesTheNodes(t *testing.T) {
 	v := new(View)
 	tuitest.LineWith(t, tableLines(v, show(v, s, 80, 24)), "lock:order:10")
 }
+
+func TestAWideTableKeepsItsBarsBesideTheHoldersOfASplitLock(t *testing.T) {
+	split := tuitest.LockOf("lock:split", "hhooo", inspect.Split, time.Minute)
+	split.Owners = []inspect.Owner{
+		{Name: "worker-a", Token: "a", Votes: []string{"n1", "n2"}},
+		{Name: "worker-b", Token: "b", Votes: []string{"n3", "n4"}},
+		{Name: "worker-c", Token: "c", Votes: []string{"n5"}},
+	}
+	traced := tuitest.PlainLock("lock:job:1", "hhhhh", time.Minute).WithHeard(inspect.Heard{
+		At:      tuitest.Now,
+		Waiters: []inspect.HeardClient{{Addr: "127.0.0.20:4000", Certain: true, Count: 1, At: tuitest.Now}},
+	})
+	traced.Refused = 300
+	s := snapshotAt(0, traced, &split)
+	s.Target = tuitest.Fresh(5).Target
+	v := new(View)
+	lines := tableLines(v, show(v, s, 120, 36))
+	tuitest.LineWith(t, lines, "worker-a + worker-b +1")
+	tuitest.LineWith(t, lines, "━")
+}

@@ -51,7 +51,9 @@ func TestOwnersInACell(t *testing.T) {
 	}{
 		{lock(inspect.Split, "worker-7f9c:4411", "api-2"), 30, "worker-7f9c:4411 + api-2"},
 		{lock(inspect.Split, "worker-7f9c:4411", "api-2"), 20, "worker-7f9c + api-2"},
-		{lock(inspect.Split, "worker-7f9c:4411", "worker-0b13:1", "c"), 20, "worker… + worker… +1"},
+		{lock(inspect.Split, "worker-7f9c:4411", "worker-0b13:1", "c"), 20, "worker-7f9c +2"},
+		{lock(inspect.Split, "worker-a", "worker-b", "worker-c"), 25, "worker-a + worker-b +1"},
+		{lock(inspect.Split, "checkout-a", "invoices-b", "c"), 20, "checko… + invoic… +1"},
 		{lock(inspect.Split, "worker-7f9c:4411", "worker-0b13:1"), 12, "worker-7… +1"},
 		{lock(inspect.Held, "reader-a", "reader-b", "reader-c"), 20, "reader-a +2"},
 		{lock(inspect.Held, "reader-a", "reader-b", "reader-c"), 23, "reader-a + reader-b +1"},
