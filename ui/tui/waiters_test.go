@@ -248,7 +248,7 @@ func TestHotLockKeepsItsRowAndRaisesNoAlarm(t *testing.T) {
 		s.load(onNodes(5, plainLock("lock:b", "hhhhh", time.Minute), l))
 		s.want("2 locks", "HELD lock:a .* HELD lock:b", "!SPLIT|PARTIAL|RELEASED|EXPIRED")
 		s.press("down")
-		s.want("holder changes between refreshes", "!Stop")
+		s.want("This lock changes hands", "!Stop")
 	}
 }
 

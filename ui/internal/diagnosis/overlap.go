@@ -80,8 +80,8 @@ func (c explainedLock) afterExpiredHold() Step {
 	return step
 }
 
-// wasDeletedByOther reports whether a trace shows such a hold. That raises no alarm, but is not healthy either.
-func (c Case) wasDeletedByOther() bool {
+// WasDeletedByOther reports whether a trace shows such a hold. That raises no alarm, but is not healthy either.
+func (c Case) WasDeletedByOther() bool {
 	isDeleted := func(h inspect.TracedHold) bool { return h.Ending == trace.Deleted }
 	return c.Lock.Traced != nil && slices.ContainsFunc(c.Lock.Traced.Holds, isDeleted)
 }
