@@ -134,42 +134,46 @@ var Faults = []FaultInfo{
 	},
 }
 
-// faultActions has the action of each of [Faults], by name. As a field of FaultInfo it would make each package
+type faultAction func(ctx context.Context, d *Demo, target string, by time.Duration) error
+
+// faultActions returns the action of each of [Faults], by name. As a field of FaultInfo it would make each package
 // that lists the faults compile the method wrappers of go-redis's client.
-var faultActions = map[string]func(ctx context.Context, d *Demo, target string, by time.Duration) error{
-	"kill":    onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Kill() }),
-	"restart": onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, false) }),
-	"empty":   onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, true) }),
-	"pause":   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Pause() }),
-	"resume":  onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Resume() }),
-	"cut":     onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
-	"slow":    onLink(func(l *lab.Link, by time.Duration) { l.Slow(by) }),
-	"heal":    heal,
-	"clock":   onNode(func(_ context.Context, n *lab.Node, by time.Duration) error { return n.JumpClock(by) }),
-	"stop": func(_ context.Context, d *Demo, target string, by time.Duration) error {
-		by = cmp.Or(by, d.present().ttl*3/2)
-		return d.orderTo(target, order{stop: by, since: time.Now()})
-	},
-	"wake": func(ctx context.Context, d *Demo, target string, _ time.Duration) error {
-		err := d.wake(target)
-		if d.healStuck(ctx, target) {
-			return nil
-		}
-		return err
-	},
-	"crash": func(_ context.Context, d *Demo, target string, _ time.Duration) error {
-		return d.orderTo(target, order{crash: true, since: time.Now()})
-	},
-	"evict":    evict,
-	"failover": failover,
-	"rejoin": func(ctx context.Context, d *Demo, _ string, _ time.Duration) error {
-		p := d.thePair()
-		if p == nil {
-			return errNoPair
-		}
-		return p.rejoin(ctx)
-	},
-	"stuck": injectStuck,
+func faultActions() map[string]faultAction {
+	return map[string]faultAction{
+		"kill":    onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Kill() }),
+		"restart": onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, false) }),
+		"empty":   onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, true) }),
+		"pause":   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Pause() }),
+		"resume":  onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Resume() }),
+		"cut":     onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
+		"slow":    onLink(func(l *lab.Link, by time.Duration) { l.Slow(by) }),
+		"heal":    heal,
+		"clock":   onNode(func(_ context.Context, n *lab.Node, by time.Duration) error { return n.JumpClock(by) }),
+		"stop": func(_ context.Context, d *Demo, target string, by time.Duration) error {
+			by = cmp.Or(by, d.present().ttl*3/2)
+			return d.orderTo(target, order{stop: by, since: time.Now()})
+		},
+		"wake": func(ctx context.Context, d *Demo, target string, _ time.Duration) error {
+			err := d.wake(target)
+			if d.healStuck(ctx, target) {
+				return nil
+			}
+			return err
+		},
+		"crash": func(_ context.Context, d *Demo, target string, _ time.Duration) error {
+			return d.orderTo(target, order{crash: true, since: time.Now()})
+		},
+		"evict":    evict,
+		"failover": failover,
+		"rejoin": func(ctx context.Context, d *Demo, _ string, _ time.Duration) error {
+			p := d.thePair()
+			if p == nil {
+				return errNoPair
+			}
+			return p.rejoin(ctx)
+		},
+		"stuck": injectStuck,
+	}
 }
 
 var errNoPair = errors.New("no replica is running; switch to replica mode first")
@@ -223,7 +227,7 @@ func (d *Demo) Inject(ctx context.Context, name, target string, by time.Duration
 	d.void(f, target)
 	lossDone := d.beginLoss(f)
 	defer lossDone()
-	if err := faultActions[f.Name](ctx, d, target, by); err != nil {
+	if err := faultActions()[f.Name](ctx, d, target, by); err != nil {
 		if d.life.Err() != nil { // a restart that the end broke off has not failed
 			return errStopped
 		}

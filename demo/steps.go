@@ -77,25 +77,27 @@ var Steps = []Step{
 	},
 }
 
-// stepActions has the action of each of [Steps], by name; [faultActions] says why it is not a field. An action
+// stepActions returns the action of each of [Steps], by name; [faultActions] says why it is not a field. An action
 // reports line by line what it saw, and sets the stage's error if that differs from the step's text.
-var stepActions = map[string]func(*stage){
-	"acquire":       inSlowMotion(false),
-	"refuse":        showRefusal,
-	"ttl":           showLease,
-	"watchdog":      showRenewal,
-	"dead-holder":   showDeadHolder,
-	"minority":      showMinority,
-	"no-quorum":     showNoQuorum,
-	"late-votes":    inSlowMotion(true),
-	"split-vote":    replay("split-vote", true),
-	"failover":      replay("failover", false),
-	"empty-node":    showEmptyNode,
-	"quarantine":    showQuarantine,
-	"clock-jump":    replay("clock", false),
-	"two-steps":     showTwoSteps,
-	"bare-del":      replay("plain-del", false),
-	"paused-holder": replay("paused-holder", false),
-	"fence":         replay("paused-holder", true),
-	"summary":       showSummary,
+func stepActions() map[string]func(*stage) {
+	return map[string]func(*stage){
+		"acquire":       inSlowMotion(false),
+		"refuse":        showRefusal,
+		"ttl":           showLease,
+		"watchdog":      showRenewal,
+		"dead-holder":   showDeadHolder,
+		"minority":      showMinority,
+		"no-quorum":     showNoQuorum,
+		"late-votes":    inSlowMotion(true),
+		"split-vote":    replay("split-vote", true),
+		"failover":      replay("failover", false),
+		"empty-node":    showEmptyNode,
+		"quarantine":    showQuarantine,
+		"clock-jump":    replay("clock", false),
+		"two-steps":     showTwoSteps,
+		"bare-del":      replay("plain-del", false),
+		"paused-holder": replay("paused-holder", false),
+		"fence":         replay("paused-holder", true),
+		"summary":       showSummary,
+	}
 }

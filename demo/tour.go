@@ -177,7 +177,7 @@ func (t *Tour) play(ctx context.Context, step int, lease time.Duration) error {
 	defer cancel()
 	t.stage = t.raise(ctx, uint64(step), lease)
 	if t.stage.err == nil {
-		stepActions[Steps[step].Name](t.stage)
+		stepActions()[Steps[step].Name](t.stage)
 	}
 	return t.stage.err
 }

@@ -120,7 +120,7 @@ type parameters struct {
 }
 
 // tunings are parameters that tune another client and say nothing of the server.
-var tunings = strings.Fields(`protocol timeout dial_timeout read_timeout write_timeout
+const tunings = `protocol timeout dial_timeout read_timeout write_timeout
 	socket_timeout socket_connect_timeout socket_keepalive retry_on_timeout health_check_interval
 	max_retries pool_size max_connections decode_responses encoding
 	client_name clientname family
@@ -131,7 +131,7 @@ var tunings = strings.Fields(`protocol timeout dial_timeout read_timeout write_t
 	pipeline_pool_size pipeline_min_idle_conns pipeline_read_buffer_size pipeline_write_buffer_size
 	disable_identity disableidentity identity_suffix identitysuffix unstable_resp3
 	max_redirects failing_timeout_seconds route_randomly route_by_latency route_by_latency_tolerance
-	use_disconnected_replicas`)
+	use_disconnected_replicas`
 
 // unsupportedSwitches are parameters of go-redis that select a login or may be meant to prevent writes.
 // They are rejected with this advice, unless they are off.
@@ -229,7 +229,7 @@ func readSwitch(name string, values []string) (bool, error) {
 func checkIgnorable(name string, values []string) error {
 	unsupported := "the parameter " + name + " is not supported in a URL; "
 	switch {
-	case slices.Contains(tunings, name):
+	case slices.Contains(strings.Fields(tunings), name):
 		return nil
 	case elsewhere[name] != "":
 		return errors.New(unsupported + "use " + elsewhere[name])
