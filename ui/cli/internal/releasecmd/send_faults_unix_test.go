@@ -148,8 +148,10 @@ func TestExitCode6SaysWhatWasReleased(t *testing.T) {
 	t.Parallel()
 	for _, format := range []string{"text", "json"} {
 		fake := &harness.FakeInspector{
-			Snapshot: clitest.Snapshot(1,
-				[]inspect.Lock{clitest.Lock("lock:a", clitest.ExpiresIn(time.Hour), clitest.TokenA), clitest.Lock("lock:b", clitest.ExpiresIn(time.Hour), clitest.TokenA)}),
+			Snapshot: clitest.Snapshot(1, []inspect.Lock{
+				clitest.Lock("lock:a", clitest.ExpiresIn(time.Hour), clitest.TokenA),
+				clitest.Lock("lock:b", clitest.ExpiresIn(time.Hour), clitest.TokenA),
+			}),
 			OnExecute: func(p inspect.Plan) inspect.Result {
 				if p.ID.Key == "lock:a" {
 					return harness.Outcomes(inspect.OutReleased, true, inspect.OutReleased)(p)

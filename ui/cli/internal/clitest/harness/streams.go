@@ -34,7 +34,8 @@ type Gauge struct {
 
 func (g *Gauge) Write(b []byte) (int, error) {
 	g.Lines += bytes.Count(b, []byte{'\n'})
-	if g.writes++; g.writes%1000 == 1 {
+	g.writes++
+	if g.writes%1000 == 1 {
 		var now runtime.MemStats
 		runtime.ReadMemStats(&now)
 		g.Peak = max(g.Peak, now.HeapInuse)
