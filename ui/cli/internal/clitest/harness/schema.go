@@ -52,10 +52,6 @@ func NamedSchema(t testing.TB, name string) Schema {
 	return s
 }
 
-func (root Schema) def(name string) Schema {
-	return Schema(root["$defs"].(map[string]any)[name].(map[string]any))
-}
-
 // Check returns what is wrong with v, as paths and reasons.
 func (root Schema) Check(s Schema, path string, v any) (faults []string) {
 	fault := func(format string, args ...any) { faults = append(faults, path+": "+fmt.Sprintf(format, args...)) }
