@@ -54,7 +54,7 @@ func schedulerOf(i *Inspector) *watchScheduler {
 
 // sendReport has a member report.
 func sendReport(in *inspection, member int, r store.Report) {
-	in.members[member].launched = time.Now()
+	in.members[member].launched = in.inspector.now()
 	in.applyReply(context.Background(), reply{Report: r, from: in.members[member]})
 }
 

@@ -56,7 +56,7 @@ func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Dur
 		return false
 	}
 	l := k.lock
-	horizon := now.Add(pollsPerRead * interval)
+	horizon := now.Add(pollsPerRead * t.pollPeriod(interval))
 	if l == nil || l.State == judge.Expired {
 		return !slices.ContainsFunc(k.samples, func(s evidence.Sample) bool {
 			return s.Asked == nil || s.Presence != evidence.Absent
@@ -75,6 +75,18 @@ func (t *watchScheduler) isSettled(k *knownKey, now time.Time, interval time.Dur
 		return false
 	}
 	return !t.mustReadBy(k, now.Add(interval)) && !slices.ContainsFunc(k.samples, mayChange)
+}
+
+// pollPeriod is the time between two polls, which exceeds the interval on a slow link. Only a read shortly before
+// the end of a TTL tells an expiry from a release.
+func (t *watchScheduler) pollPeriod(interval time.Duration) time.Duration {
+	period := interval
+	for _, m := range t.members {
+		if m.answers() {
+			period = max(period, m.jobTime)
+		}
+	}
+	return period
 }
 
 // mustReadBy reports whether package judge needs a new sample of a key by some time, for example to say

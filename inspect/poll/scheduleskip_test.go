@@ -69,3 +69,41 @@ func TestOnlyOldQuietLocksRest(t *testing.T) {
 		}
 	}
 }
+
+func TestALockIsReadInTheLastPollsBeforeItExpires(t *testing.T) {
+	const key = "lock:a"
+	for _, c := range []struct {
+		name           string
+		ttl, pollTakes time.Duration
+		settled        bool
+	}{
+		{name: "fast polls", ttl: 5 * time.Second, pollTakes: time.Millisecond, settled: true},
+		{name: "slow polls", ttl: 5 * time.Second, pollTakes: 2 * time.Second, settled: false},
+		{name: "slow polls and a long TTL", ttl: time.Minute, pollTakes: 2 * time.Second, settled: true},
+	} {
+		now := time.Now()
+		i := inspectorOf(1, Config{})
+		i.now = func() time.Time { return now }
+		s := schedulerOf(i)
+		m := s.members[0]
+		progress := store.Progress{Passes: 1, Tracked: now}
+
+		m.launched = now
+		now = now.Add(c.pollTakes)
+		one := heldFor(c.ttl)
+		one.Asked = when(now)
+		report := store.Report{Progress: &progress, Answers: sampled(map[string]evidence.Sample{key: one})}
+		s.applyReply(t.Context(), reply{Report: report, from: m})
+		s.compose()
+
+		// One of two polls may be the lock's turn for its companions.
+		settled := false
+		for range 2 {
+			j := s.next(now)[0]
+			settled = settled || j.isSettled(s.known[key])
+		}
+		if settled != c.settled {
+			t.Errorf("%s: goes without a read: %v, want %v", c.name, settled, c.settled)
+		}
+	}
+}
