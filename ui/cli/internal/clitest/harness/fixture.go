@@ -20,42 +20,58 @@ func EveryKind() inspect.Snapshot {
 
 	forever := clitest.Lock("lock:billing:invoice:run", clitest.Never, "cron-01", "cron-01", "cron-01", "cron-01", "!")
 	forever.Flags = []inspect.Flag{inspect.NoExpiry, inspect.Stuck}
-	forever.HeldSince, forever.HeldIsMinimum = clitest.Now.Add(-62*time.Minute), true
+	forever.HeldSince = clitest.Now.Add(-62 * time.Minute)
+	forever.HeldIsMinimum = true
 	forever.Idle = inspect.Known(62 * time.Minute)
 	forever.Findings = []inspect.Finding{{ID: "no-expiry", Severity: inspect.High, Text: "the key has no TTL",
 		Advice: "release it after confirming that its holder is gone"}}
 
 	held := clitest.Lock("lock:orders:42", clitest.ExpiresIn(8123*time.Millisecond), clitest.TokenA, clitest.TokenA, clitest.TokenA, clitest.TokenA, "!")
-	held.Resource, held.Library = "orders:42", "dlock"
+	held.Resource = "orders:42"
+	held.Library = "dlock"
 	held.FullTTL = 10 * time.Second
 	held.HeldSince = clitest.Now.Add(-12044 * time.Millisecond)
 	held.Owners[0].Since = clitest.Now.Add(-13 * time.Second)
-	held.Fence, held.Waiters = inspect.Known[int64](12), inspect.Known(3)
-	held.Renewals, held.LastRenewal = 4, clitest.Now.Add(-time.Second)
+	held.Fence = inspect.Known[int64](12)
+	held.Waiters = inspect.Known(3)
+	held.Renewals = 4
+	held.LastRenewal = clitest.Now.Add(-time.Second)
 
 	partial := clitest.Lock("lock:cart:checkout:88120", clitest.ExpiresIn(2200*time.Millisecond), "api-9", "", "", "", "!")
 	unknown := clitest.Lock("lock:quota:reset:hourly", inspect.Expiry{}, "#", "#", "#", "", "!")
 	unknown.Type = ""
 
 	hash := clitest.Lock("lock:redisson", clitest.ExpiresIn(time.Minute), "", "", "", "", "!")
-	hash.State, hash.Type, hash.Kind = inspect.Held, "hash", ""
+	hash.State = inspect.Held
+	hash.Type = "hash"
+	hash.Kind = ""
 	hash.Votes.Agree = 4
 	for i := range 4 {
-		hash.Copies[i].Answer, hash.Copies[i].Type, hash.Copies[i].Expiry = inspect.AnswerHeld, "hash", clitest.ExpiresIn(time.Minute)
+		hash.Copies[i].Answer = inspect.AnswerHeld
+		hash.Copies[i].Type = "hash"
+		hash.Copies[i].Expiry = clitest.ExpiresIn(time.Minute)
 	}
 
 	// A lock with the fields that only some libraries store, and the history that only a watch has.
 	shared := clitest.Lock("lock:rw", clitest.ExpiresIn(20*time.Second), clitest.TokenA, clitest.TokenA, clitest.TokenA, clitest.TokenA, "!")
-	shared.Library, shared.Kind, shared.Type, shared.Shared = "redisson", "read-write", "hash", true
-	shared.Candidates, shared.Confidence = []string{"redisson", "redissonlike"}, dialect.Likely
-	shared.Owners[0].Holds, shared.Owners[0].Loss = true, clitest.ExpiresIn(20*time.Second)
-	shared.Owners[0].Thread, shared.Owners[0].Mode, shared.Owners[0].Count = "77", "read", 2
+	shared.Library = "redisson"
+	shared.Kind = "read-write"
+	shared.Type = "hash"
+	shared.Shared = true
+	shared.Candidates = []string{"redisson", "redissonlike"}
+	shared.Confidence = dialect.Likely
+	shared.Owners[0].Holds = true
+	shared.Owners[0].Loss = clitest.ExpiresIn(20 * time.Second)
+	shared.Owners[0].Thread = "77"
+	shared.Owners[0].Mode = "read"
+	shared.Owners[0].Count = 2
 	shared.Owners[0].Until = clitest.Now.Add(19 * time.Second)
 	shared.Owners = append(shared.Owners, inspect.Owner{
 		Token: clitest.TokenB, Name: "api-2:9", Host: "api-2", PID: 9, Count: 1, Mode: "read", Votes: []string{"n1", "n2", "n3"},
 		Holds: true, Loss: clitest.ExpiresIn(9 * time.Second), Expiry: clitest.ExpiresIn(10 * time.Second),
 	})
-	shared.Waiters, shared.WaitersAreProcesses = inspect.Known(3), true
+	shared.Waiters = inspect.Known(3)
+	shared.WaitersAreProcesses = true
 	shared.WaiterList = []dialect.Waiter{
 		{Token: "w1", Owner: "web-1:1", Since: clitest.Now.Add(-3 * time.Second)},
 		{Token: "w\x1b2", Until: clitest.Now.Add(time.Second)},
@@ -69,10 +85,13 @@ func EveryKind() inspect.Snapshot {
 	}
 
 	orphan := clitest.Lock("redisson_lock_queue:{lock:gone}", clitest.ExpiresIn(time.Minute), "", "", "", "", "!")
-	orphan.Library, orphan.Type = "redisson", "list"
+	orphan.Library = "redisson"
+	orphan.Type = "list"
 	orphan.Companion = &inspect.Companion{Key: orphan.ID.Key, Of: "lock:gone", Role: dialect.RoleQueue, Type: "list"}
 	for i := range 4 {
-		orphan.Copies[i].Answer, orphan.Copies[i].Type, orphan.Copies[i].Expiry = inspect.AnswerOther, "list", clitest.ExpiresIn(time.Minute)
+		orphan.Copies[i].Answer = inspect.AnswerOther
+		orphan.Copies[i].Type = "list"
+		orphan.Copies[i].Expiry = clitest.ExpiresIn(time.Minute)
 	}
 	orphan.Findings = []inspect.Finding{{ID: "orphan", Severity: inspect.Medium,
 		Text: "a wait queue whose lock does not exist", Advice: "delete it when no clients are waiting"}}

@@ -106,7 +106,9 @@ func (inv Invocation) Run(t *testing.T) Result {
 		ctx = t.Context()
 	}
 	end.Code = p.Main(ctx, inv.Args)
-	end.Out, end.Err, end.Settings = out.String(), errs.String(), p.Settings
+	end.Out = out.String()
+	end.Err = errs.String()
+	end.Settings = p.Settings
 	if inv.Fake != nil && inv.Fake.Closed != len(end.ReadOnly) {
 		t.Errorf("%d connections were opened and %d closed", len(end.ReadOnly), inv.Fake.Closed)
 	}

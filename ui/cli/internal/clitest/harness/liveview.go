@@ -16,7 +16,8 @@ import (
 // SnapshotsOf watches a source until stop is called. until waits for a snapshot that meets a condition.
 func SnapshotsOf(t *testing.T, ctx context.Context, source tui.Source) (until func(string, func(inspect.Snapshot) bool), stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	snaps, done := make(chan inspect.Snapshot, 1), make(chan struct{})
+	snaps := make(chan inspect.Snapshot, 1)
+	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		_ = source.Watch(ctx, func(s inspect.Snapshot) {
@@ -50,7 +51,8 @@ func LiveOn(t *testing.T, s *Site, screen func(context.Context, tui.Config, tui.
 	t.Helper()
 	var errs strings.Builder
 	p := NewProgram([]string{"TERM=xterm", "XDG_STATE_HOME=" + s.State}, strings.NewReader(""), io.Discard, &errs)
-	p.Terminal, p.RunTUI = func(any) (int, bool) { return 80, true }, screen
+	p.Terminal = func(any) (int, bool) { return 80, true }
+	p.RunTUI = screen
 	if code := p.Main(t.Context(), append([]string{"top", "--node", s.URLs[0], "--timeout", "10s", "--interval", "100ms"}, args...)); code != exit.OK {
 		t.Fatalf("exit code %d: %s", code, errs.String())
 	}

@@ -154,7 +154,8 @@ func (s *Site) Send(commands string) {
 
 // Content describes a key on the first node, and whether it has a TTL.
 func (s *Site) Content(key string) string {
-	c, ctx := s.Database(0), s.T.Context()
+	c := s.Database(0)
+	ctx := s.T.Context()
 	return fmt.Sprint(c.Type(ctx, key).Val(), c.PTTL(ctx, key).Val() > 0, c.Get(ctx, key).Val(), c.HGetAll(ctx, key).Val(), c.SMembersMap(ctx, key).Val(),
 		c.ZRangeWithScores(ctx, key, 0, -1).Val(), c.LRange(ctx, key, 0, -1).Val(), c.XRange(ctx, key, "-", "+").Val())
 }
