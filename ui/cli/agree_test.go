@@ -14,6 +14,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/testdata/agreetest"
 )
@@ -90,7 +91,7 @@ func TestAllCommandsAgree(t *testing.T) {
 		for _, want := range scene.Wants {
 			at := slices.IndexFunc(scene.Locks, func(l *inspect.Lock) bool { return l.ID.Key == want.Key })
 			hasOtherExamples := !strings.Contains(strings.Join(table, ""), want.Key) &&
-				strings.Count(lockTable(report), "| "+want.Status+" |") == 3
+				strings.Count(clitest.LockTable(report), "| "+want.Status+" |") == 3
 			if len(scene.Locks[at].Findings) > 0 && !hasOtherExamples {
 				match("report", report, "`"+want.Key+"` .*\\| "+regexp.QuoteMeta(want.Status)+" \\|")
 			}
@@ -188,4 +189,10 @@ func recordScene(t *testing.T, scene agreetest.Scene) string {
 		t.Fatal(err)
 	}
 	return name
+}
+
+func omittedLocks(report string) (n int) {
+	_, note, _ := strings.Cut(clitest.LockTable(report), "The recording has ")
+	_, _ = fmt.Sscan(note, &n) // without the note, none are omitted
+	return n
 }

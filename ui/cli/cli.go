@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -34,10 +33,12 @@ func Main(ctx context.Context, args, env []string, stdin io.Reader, stdout, stde
 }
 
 // MainWith is [Main] with another Factory, live view and demo. It is for the tests of the commands'
-// packages: other modules cannot make its arguments.
+// packages: other modules cannot make its arguments. It catches no signals, so that it can run in a synctest bubble.
 func MainWith(ctx context.Context, args []string, f *cmdutil.Factory, view livecmd.Runner, demo democmd.Starter) int {
 	f.Version = version()
-	return (&program{f, demo, view}).main(ctx, args)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	return (&program{f, demo, view}).runAndReport(ctx, args)
 }
 
 // program is one run of the command line. Tests replace the demo, the live view and parts of the Factory.
@@ -68,21 +69,16 @@ func (p *program) main(ctx context.Context, args []string) int {
 
 	ctx, stop := procgroup.NotifyContext(ctx)
 	defer stop()
-	release := allowSecondInterrupt(ctx, stop)
+	release := procgroup.AllowSecondInterrupt(ctx, stop)
 	defer release()
 
+	return p.runAndReport(ctx, args)
+}
+
+func (p *program) runAndReport(ctx context.Context, args []string) int {
 	err := p.run(ctx, args)
 	p.Close(err)
 	return p.Report(ctx, err)
-}
-
-// sameInterrupt is how long after an interrupt another signal does not count as a second one: timeout(1) sends
-// its signal to both the process and its group. Tests extend it.
-var sameInterrupt = 200 * time.Millisecond
-
-// allowSecondInterrupt calls stop soon after ctx has ended, so that a second interrupt ends the program at once.
-func allowSecondInterrupt(ctx context.Context, stop func()) (release func() bool) {
-	return context.AfterFunc(ctx, func() { time.AfterFunc(sameInterrupt, stop) })
 }
 
 func (p *program) run(ctx context.Context, args []string) error {

@@ -70,7 +70,7 @@ func measureCommands(b *testing.B, binary string, load lockLoad) {
 		}
 		name, _, _ := strings.Cut(command.args, " ")
 		b.ReportMetric(estimateOfDoctor(b, binary, l.URLs()[n], command.inDoctor), name+"-estimate/s")
-		startWatchProcess(b, binary, command.args, l.URLs()[n])
+		clitest.StartWatchProcess(b, binary, command.args, l.URLs()[n])
 	}
 	runClients := func(d time.Duration) {
 		if load.period == 0 {

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -33,14 +34,6 @@ type exporting struct {
 	client *http.Client
 	emit   chan inspect.Snapshot
 	stop   func() harness.Result
-}
-
-// firstLine is a standard output whose first line tells where to ask.
-type firstLine chan string
-
-func (w firstLine) Write(b []byte) (int, error) {
-	w <- string(b)
-	return len(b), nil
 }
 
 func startExport(t *testing.T, args ...string) *exporting {
@@ -408,5 +401,34 @@ func TestExportWithoutNodes(t *testing.T) {
 	x.await("dlock_snapshot_blind 0")
 	if code, stderr := x.end(); code != exit.OK || stderr != "" {
 		t.Errorf("exit code %d, %s", code, stderr)
+	}
+}
+
+func TestExportDeclaresNamedKeysAsLocks(t *testing.T) {
+	e := startExport(t, "billing-run", "payroll:*", `job\[1\]`).stop()
+	want := []string{"billing-run", `job\[1\]`}
+	if !slices.Equal(e.Settings.Look.Locks, want) {
+		t.Errorf("the declared locks are %q, want %q", e.Settings.Look.Locks, want)
+	}
+}
+
+func TestExportMasksANamedKeyThatMayBeData(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	for _, c := range []struct {
+		key, value string
+		shown      bool
+	}{
+		{"billing-run", "9e384e87-1245-4ec8-aab2-f90743112fb5", false},
+		{"db-password", "hunter-2", false},
+		{"lock:cron", "9e384e87-1245-4ec8-aab2-f90743112fb5", true},
+	} {
+		s.Do([]int{1}, "SET", c.key, c.value)
+		x := exportWith(t, append(s.Env(), "DLOCK_MATCH="+c.key)...)
+		x.await(`dlock_locks\{.*state="held"\} 1`)
+		_, body := x.get("/locks")
+		if !strings.Contains(body, c.key) || strings.Contains(body, c.value) != c.shown {
+			t.Errorf("%s: %s", c.key, body)
+		}
 	}
 }

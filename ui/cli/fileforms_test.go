@@ -57,11 +57,11 @@ func formsOfJSON(s string) map[string]string {
 }
 
 func TestFileFormsOfAudits(t *testing.T) {
-	rec := recordRuns(t, []inspect.Snapshot{queuedAt(0, "batch", 0), queuedAt(9, "web", 8)})
+	rec := harness.RecordRuns(t, []inspect.Snapshot{clitest.QueuedAt(0, "batch", 0), clitest.QueuedAt(9, "web", 8)})
 	report := func(audit string) []string {
 		return []string{"replay", rec, "--export", "-", "--audit", fileHolding(t, audit)}
 	}
-	s := auditedAt(5, "batch", "sending") + auditedAt(5, "batch", "released")
+	s := clitest.AuditedAt(5, "batch", "sending") + clitest.AuditedAt(5, "batch", "released")
 	want := printedBy(t, report(s)...)
 	harness.WantPhrases(t, want, "hangs")
 	for form, content := range formsOfJSON(s) {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"dlock/ui/cli/internal/clitest"
+	"dlock/ui/cli/internal/clitest/harness"
 )
 
 // Short names for the fixtures that most tests here use.
@@ -11,9 +12,15 @@ var (
 	fileHolding    = clitest.TempFile
 	fixedNow       = clitest.Now
 	in             = clitest.ExpiresIn
+	later          = clitest.Later
 	lockOf         = clitest.Lock
 	never          = clitest.Never
 	picture        = clitest.Snapshot
+	tokenSHA256    = clitest.TokenSHA256
+	watched        = harness.Emitting
+	withEvents     = clitest.WithEvents
 )
 
 const tokenA, tokenB = clitest.TokenA, clitest.TokenB
+
+type firstLine = clitest.FirstLine

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -47,13 +46,6 @@ func deployed(t *testing.T) (env []string, eu, us *miniredis.Miniredis) {
 	return []string{"DLOCK_CONFIG=" + name, "DLOCK_TIMEOUT=30s"}, eu, us
 }
 
-func wantPrinted(t *testing.T, e harness.Result, code int, pattern string) {
-	t.Helper()
-	if all := e.Out + e.Err; e.Code != code || !regexp.MustCompile("(?s)"+pattern).MatchString(all) || strings.Contains(all, "secret-") {
-		t.Errorf("want %d and %s, got %d and\n%s", code, pattern, e.Code, all)
-	}
-}
-
 func TestFleetCommands(t *testing.T) {
 	t.Parallel()
 	env, _, _ := deployed(t)
@@ -87,14 +79,14 @@ func TestFleetCommands(t *testing.T) {
 		{"eu, ls", 2, `no such profile`},
 		{"eu,us ls --node redis://" + labtest.FreeAddr(t), 2, `remove --node`},
 	} {
-		wantPrinted(t, harness.Invocation{Args: strings.Fields("--profile " + c.line), Env: env}.Run(t), c.code, c.pattern)
+		harness.WantPrinted(t, harness.Invocation{Args: strings.Fields("--profile " + c.line), Env: env}.Run(t), c.code, c.pattern)
 	}
 
 	saved := filepath.Join(t.TempDir(), "saved.json")
 	if err := os.WriteFile(saved, []byte(harness.Invocation{Args: strings.Fields("ls --profile eu,us -o json"), Env: env}.Run(t).Out), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	wantPrinted(t, harness.Invocation{Args: []string{"ls", "--from", saved}}.Run(t), 0, ` us +lock:us .* eu +lock:eu `)
+	harness.WantPrinted(t, harness.Invocation{Args: []string{"ls", "--from", saved}}.Run(t), 0, ` us +lock:us .* eu +lock:eu `)
 }
 
 func TestFleetDocumentsFollowTheirSchemas(t *testing.T) {
@@ -144,8 +136,10 @@ func TestFleetIsGuardedAndRecordedOneByOne(t *testing.T) {
 	if !strings.Contains(string(audit), `"deployment":"us"`) {
 		t.Errorf("the audit file has %s: %v", audit, err)
 	}
-	wantPrinted(t, harness.Invocation{Args: []string{"watch", "--from", folder, "--event", "released"}}.Run(t), 0, `^us .*lock:us.*\neu .*lock:eu`)
-	wantPrinted(t, harness.Invocation{Args: []string{"replay", folder, "--export", "-"}}.Run(t), 0, `# Locks: eu in incident.*# Locks: us in incident`)
+	harness.WantPrinted(t, harness.Invocation{Args: []string{"watch", "--from", folder, "--event", "released"}}.Run(t), 0,
+		`^us .*lock:us.*\neu .*lock:eu`)
+	harness.WantPrinted(t, harness.Invocation{Args: []string{"replay", folder, "--export", "-"}}.Run(t), 0,
+		`# Locks: eu in incident.*# Locks: us in incident`)
 }
 
 func TestFleetExport(t *testing.T) {

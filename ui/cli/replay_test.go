@@ -19,12 +19,6 @@ import (
 	"dlock/ui/tui"
 )
 
-// later is a snapshot some time after Now.
-func later(s inspect.Snapshot, after time.Duration) inspect.Snapshot {
-	s.Seq, s.At = s.Seq+uint64(after), fixedNow.Add(after)
-	return s
-}
-
 // incident is a recording in which something of everything happens.
 func incident(t *testing.T) string {
 	t.Helper()

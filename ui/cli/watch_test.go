@@ -43,23 +43,6 @@ func happenings() []inspect.Event {
 	}
 }
 
-// watched emits snapshots whose events grow as given, and then waits for the
-// end.
-func watched(steps ...inspect.Snapshot) *harness.FakeInspector {
-	return &harness.FakeInspector{OnWatch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
-		for _, s := range steps {
-			emit(s)
-		}
-		<-ctx.Done()
-		return ctx.Err()
-	}}
-}
-
-func withEvents(s inspect.Snapshot, dropped uint64, events ...inspect.Event) inspect.Snapshot {
-	s.Events, s.EventsDropped = events, dropped
-	return s
-}
-
 func TestWatchScreens(t *testing.T) {
 	all := happenings()
 	for _, c := range []struct {

@@ -70,3 +70,18 @@ func WantAllFields(t *testing.T, got, old string) {
 		}
 	}
 }
+
+// LockTable is the section of a report that lists its locks.
+func LockTable(report string) string {
+	_, rest, _ := strings.Cut(report, "\n## Locks\n")
+	table, _, _ := strings.Cut(rest, "\n## ")
+	return table
+}
+
+// FirstLine is a standard output whose first line has the exporter's address.
+type FirstLine chan string
+
+func (w FirstLine) Write(b []byte) (int, error) {
+	w <- string(b)
+	return len(b), nil
+}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 )
 
 // EndSignals ask a program to end.
@@ -25,6 +26,15 @@ func NotifyContext(ctx context.Context) (context.Context, context.CancelFunc) {
 		return signal.NotifyContext(ctx, signals...)
 	}
 	return context.WithCancel(ctx)
+}
+
+// SameInterrupt is how long after an interrupt another signal does not count as a second one: timeout(1) sends
+// its signal to both the process and its group. Tests extend it.
+var SameInterrupt = 200 * time.Millisecond
+
+// AllowSecondInterrupt calls stop soon after ctx has ended, so that a second interrupt ends the program at once.
+func AllowSecondInterrupt(ctx context.Context, stop func()) (release func() bool) {
+	return context.AfterFunc(ctx, func() { time.AfterFunc(SameInterrupt, stop) })
 }
 
 // notIgnored leaves out the signals that the parent process has set to be ignored, as

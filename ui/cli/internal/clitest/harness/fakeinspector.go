@@ -75,7 +75,8 @@ func (f *FakeInspector) Execute(_ context.Context, p inspect.Plan, dryRun bool) 
 	r := inspect.Result{Plan: p, Outcome: inspect.OutReleased, Freed: true, At: clitest.Now, Took: 12 * time.Millisecond}
 	if f.OnExecute != nil {
 		r = f.OnExecute(p)
-		r.Plan, r.At = p, clitest.Now
+		r.Plan = p
+		r.At = clitest.Now
 	}
 	return r
 }
@@ -117,12 +118,25 @@ func Outcomes(sum inspect.Outcome, freed bool, nodes ...inspect.Outcome) func(in
 			n := inspect.NodeOutcome{Node: "n" + string(rune('1'+i)), Outcome: o}
 			switch o {
 			case inspect.OutNotReached:
-				n.Detail, n.Expiry = "connection refused", clitest.ExpiresIn(12*time.Second)
+				n.Detail = "connection refused"
+				n.Expiry = clitest.ExpiresIn(12 * time.Second)
 			case inspect.OutRefused:
-				n.Detail, n.Expiry = "NOPERM this user has no permissions", clitest.Never
+				n.Detail = "NOPERM this user has no permissions"
+				n.Expiry = clitest.Never
 			}
 			r.Nodes = append(r.Nodes, n)
 		}
 		return r
 	}
+}
+
+// Emitting returns a fake whose Watch emits these snapshots, and then waits until it is cancelled.
+func Emitting(steps ...inspect.Snapshot) *FakeInspector {
+	return &FakeInspector{OnWatch: func(ctx context.Context, emit func(inspect.Snapshot)) error {
+		for _, s := range steps {
+			emit(s)
+		}
+		<-ctx.Done()
+		return ctx.Err()
+	}}
 }

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -70,5 +71,15 @@ func WantText(t *testing.T, e Result, messages ...string) {
 		if !strings.Contains(e.Out+e.Err, s) {
 			t.Errorf("%q is not in:\n%s%s", s, e.Out, e.Err)
 		}
+	}
+}
+
+// WantPrinted matches both streams against a pattern. They must not show a password that begins with "secret-".
+func WantPrinted(t *testing.T, e Result, code int, pattern string) {
+	t.Helper()
+	all := e.Out + e.Err
+	matches := regexp.MustCompile("(?s)" + pattern).MatchString(all)
+	if e.Code != code || !matches || strings.Contains(all, "secret-") {
+		t.Errorf("want %d and %s, got %d and\n%s", code, pattern, e.Code, all)
 	}
 }

@@ -1,4 +1,4 @@
-package cli
+package lockcmd_test
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/cli"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
@@ -27,7 +28,7 @@ func TestTheDefaultTimeoutsAllowForASlowLink(t *testing.T) {
 		{"acquire other --timeout 100ms --ttl 100ms", exit.NoNode, "raise --ttl"},
 	} {
 		var out, errs strings.Builder
-		code := Main(t.Context(), strings.Fields(step.args), env, strings.NewReader(""), &out, &errs)
+		code := cli.Main(t.Context(), strings.Fields(step.args), env, strings.NewReader(""), &out, &errs)
 		if code != step.code || !strings.Contains(out.String()+errs.String(), step.says) {
 			t.Errorf("%s exits with %d: %s%s", step.args, code, &out, &errs)
 		}

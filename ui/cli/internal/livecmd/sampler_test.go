@@ -1,4 +1,4 @@
-package cli
+package livecmd_test
 
 import (
 	"context"
@@ -146,33 +146,6 @@ func TestTheLiveViewSaysWhyItCannotSample(t *testing.T) {
 		if err := c.Sample(ctx, nil); err == nil || !strings.Contains(err.Error(), "the user is not allowed to run MONITOR") {
 			t.Errorf("without the permission: %v", err)
 		}
-		return nil
-	})
-}
-
-func TestAnEmptyListNamesLocksUnderOtherNames(t *testing.T) {
-	t.Parallel()
-	s := harness.NewSite(t, lab.Process, 1)
-	s.Database(0).Set(t.Context(), "myapp:lock:import", "zfaY5ErJ/3P7VIvRRK2S5Q==", 0)
-	for _, args := range [][]string{{"ls"}, {"who", "--for", "500ms", "--prefix", "lock:"}} {
-		if message := s.Run(args...).Err; !strings.Contains(message, "about 1 more lock with other key names: --all shows it") {
-			t.Errorf("%s: %q", args[0], message)
-		}
-	}
-}
-
-func TestAnotherDatabaseKeepsTheSearchAmongAllKeys(t *testing.T) {
-	t.Parallel()
-	s := harness.NewSite(t, lab.Process, 1)
-	s.Database(1).Set(t.Context(), "myapp:lock:import", "zfaY5ErJ/3P7VIvRRK2S5Q==", 0)
-	harness.LiveOn(t, s, func(ctx context.Context, c tui.Config, source tui.Source) error {
-		until, stop := harness.SnapshotsOf(t, ctx, source)
-		defer stop()
-		source.(tui.Searcher).SetAll(true)
-		if err := c.Databases.Switch(1); err != nil {
-			return err
-		}
-		until("the lock of database 1 is listed", func(s inspect.Snapshot) bool { return s.Target.DB == 1 && len(s.Locks) == 1 })
 		return nil
 	})
 }

@@ -1,4 +1,4 @@
-package cli
+package watchcmd_test
 
 import (
 	"context"
@@ -7,13 +7,14 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 )
 
 func TestWatchExplainsALongFirstScan(t *testing.T) {
 	t.Parallel()
 	fake := &harness.FakeInspector{OnWatch: func(_ context.Context, emit func(inspect.Snapshot)) error {
-		s := inspect.Snapshot{At: fixedNow, Target: inspect.Target{Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}}}}
+		s := inspect.Snapshot{At: clitest.Now, Target: inspect.Target{Quorum: 1, Nodes: []inspect.NodeStatus{{Name: "n1", State: inspect.NodeUp}}}}
 		for _, scan := range []inspect.Progress{{Percent: 10}, {Percent: 60}, {Passes: 1}, {Passes: 2}} {
 			s.Scan = scan
 			emit(s)

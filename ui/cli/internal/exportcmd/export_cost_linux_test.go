@@ -1,4 +1,4 @@
-package cli
+package exportcmd
 
 import (
 	"flag"
@@ -19,12 +19,13 @@ var churnFor = flag.Duration("cli.churnfor", 10*time.Minute, "how long Benchmark
 // It reports the peak resident size after half of the time and at the end; memory is level if the
 // two are about equal.
 //
-//	go test ./ui/cli -run - -bench ExportUnderChurn -benchtime 1x -timeout 0
+//	go test ./ui/cli/internal/exportcmd -run - -bench ExportUnderChurn -benchtime 1x -timeout 0
 func BenchmarkExportUnderChurn(b *testing.B) {
 	const rate, ttl = 2500, 1500 * time.Millisecond
 	binary := clitest.BuildProgram(b)
 	l := labtest.Start(b, lab.Config{Nodes: 1, Kind: lab.Process})
-	pipe, export := labtest.Client(b, l.Nodes()[0]).Pipeline(), startWatchProcess(b, binary, "export", l.URLs()[0])
+	pipe := labtest.Client(b, l.Nodes()[0]).Pipeline()
+	export := clitest.StartWatchProcess(b, binary, "export", l.URLs()[0])
 	began, sent, tick := time.Now(), 0, time.Tick(100*time.Millisecond)
 	for b.Loop() {
 		for _, metric := range []string{"half-peak-MB", "peak-MB"} {
@@ -36,9 +37,9 @@ func BenchmarkExportUnderChurn(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			b.ReportMetric(export.peakBytes(b)/1e6, metric)
+			b.ReportMetric(export.PeakBytes(b)/1e6, metric)
 		}
 	}
-	b.ReportMetric(100*export.cpuSeconds(b)/time.Since(began).Seconds(), "cpu-%")
+	b.ReportMetric(100*export.CPUSeconds(b)/time.Since(began).Seconds(), "cpu-%")
 	b.ReportMetric(0, "ns/op")
 }

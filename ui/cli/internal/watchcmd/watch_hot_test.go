@@ -1,4 +1,4 @@
-package cli
+package watchcmd_test
 
 import (
 	"context"
@@ -60,13 +60,13 @@ func (servers simulatedNodes) store(t *testing.T, tokenOf func(node int) string)
 	for i, server := range servers {
 		token := tokenOf(i)
 		if token == "" {
-			server.Del(hotKey)
+			server.Del(harness.HotKey)
 			continue
 		}
-		if err := server.Set(hotKey, token); err != nil {
+		if err := server.Set(harness.HotKey, token); err != nil {
 			t.Error(err)
 		}
-		server.SetTTL(hotKey, 10*time.Minute)
+		server.SetTTL(harness.HotKey, 10*time.Minute)
 	}
 }
 
@@ -76,15 +76,15 @@ func (servers simulatedNodes) contend(t *testing.T) (stop func()) {
 	var clients sync.WaitGroup
 	clients.Go(func() {
 		// The offset keeps the turns from beginning at the same instant as a read.
-		pause := hotTurn / 3
+		pause := harness.HotTurn / 3
 		for turn := int64(0); ; turn++ {
-			servers.store(t, func(node int) string { return hotToken(turn, node) })
+			servers.store(t, func(node int) string { return harness.HotToken(turn, node) })
 			select {
 			case <-time.After(pause):
 			case <-ctx.Done():
 				return
 			}
-			pause = hotTurn
+			pause = harness.HotTurn
 		}
 	})
 	synctest.Wait()
@@ -101,15 +101,14 @@ func TestWatchOfAHotLockRaisesNoAlarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		servers := newSimulatedNodes(t, 5)
 		defer servers.contend(t)()
-		p := newProgram(nil, strings.NewReader(""), &out, &errs)
+		p := harness.NewProgram(nil, strings.NewReader(""), &out, &errs)
 		p.Connect = func(bool) (*cmdutil.Connection, error) {
 			return &cmdutil.Connection{Inspector: servers.inspector(t, p.Settings.Look), Close: func() {}}, nil
 		}
 		args := []string{"watch", "--for", "10s", "--interval", hotInterval.String(), "--record", recording}
-		err := p.run(t.Context(), args)
-		p.Close(err)
-		if err != nil {
-			t.Error(err)
+		code := p.Main(t.Context(), args)
+		if code != exit.OK {
+			t.Errorf("exit code %d: %s", code, &errs)
 		}
 	})
 
@@ -118,7 +117,7 @@ func TestWatchOfAHotLockRaisesNoAlarm(t *testing.T) {
 	if !endsHot || strings.Count(out.String(), "hot: ") != 1 || strings.Contains(out.String(), "split") {
 		t.Errorf("watch:\n%s%s", &out, &errs)
 	}
-	harness.WantCode(t, harness.Invocation{Args: []string{"ls", "--from", recording, "--fail-on", hotAlarms}}.Run(t), exit.OK)
+	harness.WantCode(t, harness.Invocation{Args: []string{"ls", "--from", recording, "--fail-on", harness.HotAlarms}}.Run(t), exit.OK)
 }
 
 func TestMetricsOfAHotLockRaiseNoAlarm(t *testing.T) {

@@ -1,9 +1,8 @@
-package cli
+package whycmd_test
 
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/alicebob/miniredis/v2"
 	"github.com/alicebob/miniredis/v2/server"
 	"github.com/google/uuid"
 
@@ -121,7 +121,9 @@ func TestWhyHasTheAnswerWhenItStopsByItself(t *testing.T) {
 		// A bubble begins in 2000, when MONITOR's timestamps had a digit less.
 		time.Sleep(time.Until(time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)))
 		pollers := &pollerTrace{key: "billing:run", tokens: []string{uuid.NewString(), uuid.NewString(), uuid.NewString()}}
-		simulated := newSimulatedNodes(t, 1)[0]
+		simulated := miniredis.NewMiniRedis()
+		simulated.ClockTTL(true)
+		t.Cleanup(simulated.Close)
 		if err := simulated.Set(pollers.key, uuid.NewString()); err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +138,7 @@ func TestWhyHasTheAnswerWhenItStopsByItself(t *testing.T) {
 		}
 
 		var out, errs strings.Builder
-		p := newProgram(nil, strings.NewReader(""), &out, &errs)
+		p := harness.NewProgram(nil, strings.NewReader(""), &out, &errs)
 		p.Connect = func(bool) (*cmdutil.Connection, error) {
 			nodes, err := node.OpenAll([]string{"redis://127.0.0.1:1"}, node.Options{Dialer: dial})
 			if err != nil {
@@ -153,14 +155,9 @@ func TestWhyHasTheAnswerWhenItStopsByItself(t *testing.T) {
 			}, nil
 		}
 		began := time.Now()
-		err := p.run(t.Context(), []string{"why"})
-		p.Close(err)
+		code := p.Main(t.Context(), []string{"why"})
 
-		result, ok := errors.AsType[*exit.Error](err)
-		if !ok {
-			t.Fatalf("why ended with %v:\n%s%s", err, &out, &errs)
-		}
-		e := harness.Result{Code: result.Code, Out: out.String(), Err: errs.String()}
+		e := harness.Result{Code: code, Out: out.String(), Err: errs.String()}
 		harness.WantCode(t, e, exit.Trouble)
 		harness.WantOnEitherStream(t, e, "billing:run may be abandoned. It blocks 3 clients.")
 		if took := time.Since(began); took > 10*time.Second {

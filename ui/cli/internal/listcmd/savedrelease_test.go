@@ -1,47 +1,14 @@
-package cli
+package listcmd_test
 
 import (
-	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"dlock/demo/lab"
-	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
-
-func TestExportDeclaresNamedKeysAsLocks(t *testing.T) {
-	e := startExport(t, "billing-run", "payroll:*", `job\[1\]`).stop()
-	want := []string{"billing-run", `job\[1\]`}
-	if !slices.Equal(e.Settings.Look.Locks, want) {
-		t.Errorf("the declared locks are %q, want %q", e.Settings.Look.Locks, want)
-	}
-}
-
-func TestExportMasksANamedKeyThatMayBeData(t *testing.T) {
-	t.Parallel()
-	s := harness.NewSite(t, lab.Process, 1)
-	for _, c := range []struct {
-		key, value string
-		shown      bool
-	}{
-		{"billing-run", "9e384e87-1245-4ec8-aab2-f90743112fb5", false},
-		{"db-password", "hunter-2", false},
-		{"lock:cron", "9e384e87-1245-4ec8-aab2-f90743112fb5", true},
-	} {
-		s.Do([]int{1}, "SET", c.key, c.value)
-		x := exportWith(t, append(s.Env(), "DLOCK_MATCH="+c.key)...)
-		x.await(`dlock_locks\{.*state="held"\} 1`)
-		_, body := x.get("/locks")
-		if !strings.Contains(body, c.key) || strings.Contains(body, c.value) != c.shown {
-			t.Errorf("%s: %s", c.key, body)
-		}
-	}
-}
 
 func TestAReleaseFromASavedListNamesTheDatabaseAndWarnsOfData(t *testing.T) {
 	t.Parallel()
@@ -100,35 +67,6 @@ func TestAReleaseFromASavedListSparesTheNextHolder(t *testing.T) {
 		harness.WantCode(t, s.Run(release...), c.code)
 		if s.Stored(1, key) != c.left {
 			t.Errorf("%s: the key has %q", c.name, s.Stored(1, key))
-		}
-	}
-}
-
-func TestWatchWarnsOfARecordingWithoutLocks(t *testing.T) {
-	empty := picture(1, nil)
-	held := queuedAt(0, "batch", 0)
-	for name, c := range map[string]struct {
-		first, second  inspect.Snapshot
-		atStart, atEnd int
-	}{
-		"no lock":      {empty, empty, 1, 1},
-		"a later lock": {empty, held, 1, 0},
-		"an early one": {held, empty, 0, 0},
-	} {
-		file := filepath.Join(t.TempDir(), "r")
-		fake := watched(c.first, later(c.second, time.Second))
-		e := harness.Invocation{Args: []string{"watch", "--for", "50ms", "--record", file}, Fake: fake}.Run(t)
-		harness.WantCode(t, e, exit.OK)
-		atStart := strings.Count(e.Err, "no lock has been recorded so far under 'lock:*'; give a GLOB")
-		atEnd := strings.Count(e.Err, "no lock was recorded")
-		// The recorder may skip a snapshot that another follows at once.
-		whole := recordRuns(t, []inspect.Snapshot{c.first, later(c.second, time.Second)})
-		inReport := strings.Count(exportReport(t, whole, "", exit.OK), "No lock was recorded")
-		if atStart != c.atStart || atEnd != c.atEnd {
-			t.Errorf("%s: %s", name, e.Err)
-		}
-		if inReport != c.atEnd {
-			t.Errorf("%s: the report says %d times that it has no lock", name, inReport)
 		}
 	}
 }

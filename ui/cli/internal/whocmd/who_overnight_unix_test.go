@@ -1,10 +1,9 @@
 //go:build unix
 
-package cli
+package whocmd_test
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"io"
 	"os"
@@ -13,7 +12,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -130,21 +128,6 @@ func TestWhoKeepsItsResultUnderTimeout(t *testing.T) {
 	if e := n.wait(); !strings.Contains(e.Out, `"cut_short": true`) {
 		t.Errorf("exit code %d:\n%s%s", e.Code, e.Out, e.Err)
 	}
-}
-
-func TestASignalRightAfterTheFirstIsNotASecondInterrupt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, interrupt := context.WithCancel(t.Context())
-		stopped := make(chan time.Time)
-		allowSecondInterrupt(ctx, func() { stopped <- time.Now() })
-		time.Sleep(time.Minute)
-		interrupt()
-		interrupted := time.Now()
-		caughtFor := (<-stopped).Sub(interrupted)
-		if caughtFor != 200*time.Millisecond {
-			t.Errorf("signals are caught for %v after the first", caughtFor)
-		}
-	})
 }
 
 func TestWhoIsNotCompleteWhenCutShort(t *testing.T) {

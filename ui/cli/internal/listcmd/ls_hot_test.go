@@ -1,8 +1,6 @@
-package cli
+package listcmd_test
 
 import (
-	"fmt"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,26 +13,6 @@ import (
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
-
-const hotKey = "lock:hot"
-
-// hotTurn is how long a client of the hot lock keeps a token, at most.
-const hotTurn = 20 * time.Millisecond
-
-// hotVotes are what five nodes store during a turn: a letter for each client, and a dot for a free node.
-// Most of them show an acquire or a release in progress.
-var hotVotes = []string{"aaaaa", "aaaa.", "aaa..", "aaaab", "aaabb", "aabb.", "aabbc", "aa...", "ab...", "a....", "....."}
-
-// hotToken is the token that a node stores during a turn, or "".
-func hotToken(turn int64, node int) string {
-	random := rand.New(rand.NewPCG(uint64(turn), 1))
-	votes := hotVotes[random.IntN(len(hotVotes))]
-	client := votes[random.Perm(len(votes))[node]]
-	if client == '.' {
-		return ""
-	}
-	return fmt.Sprintf("7613c2aa-0d4e-4c57-b1f0-%c%011d", client, turn)
-}
 
 // contendForHotLock simulates Redlock clients that take turns at a lock until stop is called. Real clients
 // would stall on a busy machine, and an alarm would then be a true one. So the turn follows from the clock,
@@ -51,17 +29,17 @@ func contendForHotLock(s *harness.Site, key string) (stop func()) {
 		s.URLs[i] = harness.BeforeRequests(s.T, n.Addr(), func([]byte) {
 			writing[i].Lock()
 			defer writing[i].Unlock()
-			turn := int64(time.Since(began) / hotTurn)
+			turn := int64(time.Since(began) / harness.HotTurn)
 			if turn == written || stopped.Load() {
 				return
 			}
 			written = turn
-			token := hotToken(turn, i)
+			token := harness.HotToken(turn, i)
 			if token == "" {
 				client.Del(s.T.Context(), key)
 				return
 			}
-			expiry := began.Add(time.Duration(turn)*hotTurn + 10*time.Minute)
+			expiry := began.Add(time.Duration(turn)*harness.HotTurn + 10*time.Minute)
 			client.Do(s.T.Context(), "SET", key, token, "PXAT", expiry.UnixMilli())
 		})
 	}
@@ -75,25 +53,22 @@ func contendForHotLock(s *harness.Site, key string) (stop func()) {
 	}
 }
 
-// hotAlarms are the statuses that a read in the middle of an acquire or a release could cause.
-const hotAlarms = "split,partial,degraded,leftover,unknown"
-
 func TestListOfAHotLockRaisesNoAlarm(t *testing.T) {
 	t.Parallel()
 	labtest.NeedServer(t)
 	s := harness.NewSite(t, lab.Process, 5)
-	stop := contendForHotLock(s, hotKey)
+	stop := contendForHotLock(s, harness.HotKey)
 
 	// Without the second read, about half of these lists fail.
 	for range 10 {
-		e := s.Run("ls", "--fail-on", hotAlarms)
+		e := s.Run("ls", "--fail-on", harness.HotAlarms)
 		if e.Code != exit.OK {
 			t.Errorf("ls: %+v", e)
 		}
 	}
 
 	stop()
-	s.Do([]int{1, 2}, "SET", hotKey, "token-a", "PX", 3_600_000)
-	s.Do([]int{3, 4}, "SET", hotKey, "token-b", "PX", 3_600_000)
+	s.Do([]int{1, 2}, "SET", harness.HotKey, "token-a", "PX", 3_600_000)
+	s.Do([]int{3, 4}, "SET", harness.HotKey, "token-b", "PX", 3_600_000)
 	harness.WantCode(t, s.Run("ls", "--fail-on", "split"), exit.Trouble)
 }

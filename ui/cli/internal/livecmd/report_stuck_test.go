@@ -1,4 +1,4 @@
-package cli
+package livecmd_test
 
 import (
 	"fmt"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
@@ -16,59 +17,47 @@ func firstScreen(report string) string {
 	return strings.Join(lines[:min(16, len(lines))], "\n")
 }
 
-func lockTable(report string) string {
-	_, rest, _ := strings.Cut(report, "\n## Locks\n")
-	table, _, _ := strings.Cut(rest, "\n## ")
-	return table
-}
-
-func omittedLocks(report string) (n int) {
-	_, note, _ := strings.Cut(lockTable(report), "The recording has ")
-	_, _ = fmt.Sscan(note, &n) // without the note, none are omitted
-	return n
-}
-
 func TestReportOfAHungHolderThatWasNotYetOverdue(t *testing.T) {
-	hung := queuedAt(10, "batch", 0)
+	hung := clitest.QueuedAt(10, "batch", 0)
 	l := hung.Locks[0]
-	l.LastRenewal = atSecond(9)
+	l.LastRenewal = clitest.AtSecond(9)
 	l.Findings = []inspect.Finding{{ID: "waiting", Severity: inspect.Low}}
 	l.Heard = &inspect.Heard{
 		At:      hung.At,
 		Holders: []inspect.HeardClient{{Addr: "10.0.0.5:4711", Certain: true, Token: "batch", At: hung.At}},
 		Waiters: []inspect.HeardClient{{Addr: "10.0.0.7:4711", Certain: true, Count: 1}},
 	}
-	handOver := inspect.Event{At: atSecond(12), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1"}
-	rec := recordRuns(t, []inspect.Snapshot{hung, withEvents(queuedAt(12, "web-1", 12), 0, handOver)})
-	harness.WantPhrases(t, firstScreen(exportReport(t, rec, auditedAt(12, "batch", "released"), exit.OK)),
+	handOver := inspect.Event{At: clitest.AtSecond(12), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1"}
+	rec := harness.RecordRuns(t, []inspect.Snapshot{hung, clitest.WithEvents(clitest.QueuedAt(12, "web-1", 12), 0, handOver)})
+	harness.WantPhrases(t, firstScreen(harness.ExportReport(t, rec, clitest.AuditedAt(12, "batch", "released"), exit.OK)),
 		"**`lock:pay` was force-released**", "by batch, at 10.0.0.5", "last renewed at 05:06:16", "Waiters: 10.0.0.7")
-	harness.WantPhrases(t, firstScreen(exportReport(t, rec, "", exit.OK)),
+	harness.WantPhrases(t, firstScreen(harness.ExportReport(t, rec, "", exit.OK)),
 		"waiting for `lock:pay`**: 10.0.0.7. Its longest hold lasted 12.0s", "by batch, at 10.0.0.5")
 }
 
 func TestReportNamesTheStuckHoldAndNotTheNext(t *testing.T) {
 	// A trace finds the lock after the first scan, so no event says that it was acquired.
-	stuck := queuedAt(10, "batch", 10)
+	stuck := clitest.QueuedAt(10, "batch", 10)
 	l := stuck.Locks[0]
 	l.HeldIsMinimum = true
-	l.EstimatedSince = atSecond(-630)
+	l.EstimatedSince = clitest.AtSecond(-630)
 	l.Refused = 40
 	l.Findings = []inspect.Finding{{ID: "overdue", Severity: inspect.High}}
 	l.Heard = &inspect.Heard{At: stuck.At, Waiters: []inspect.HeardClient{
 		{Addr: "10.0.0.7:4711", Certain: true, Count: 1}, {Addr: "10.0.0.8:4711", Count: 1},
 	}}
-	handOver := inspect.Event{At: atSecond(30), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1", Owner: "web-1"}
-	rec := recordRuns(t, []inspect.Snapshot{
-		picture(1, nil),
+	handOver := inspect.Event{At: clitest.AtSecond(30), Kind: inspect.HandedOver, Key: "lock:pay", Token: "web-1", Owner: "web-1"}
+	rec := harness.RecordRuns(t, []inspect.Snapshot{
+		clitest.Snapshot(1, nil),
 		stuck,
-		withEvents(queuedAt(30, "web-1", 30), 0, handOver),
-		withEvents(queuedAt(900, "web-1", 30), 0, handOver), // the healthy hold is the longer one
+		clitest.WithEvents(clitest.QueuedAt(30, "web-1", 30), 0, handOver),
+		clitest.WithEvents(clitest.QueuedAt(900, "web-1", 30), 0, handOver), // the healthy hold is the longer one
 	})
 	for audit, end := range map[string]string{
-		"":                                 "End: released or deleted at 05:06:37",
-		auditedAt(30, "batch", "released"): "End: force-released at 05:06:37 by ",
+		"": "End: released or deleted at 05:06:37",
+		clitest.AuditedAt(30, "batch", "released"): "End: force-released at 05:06:37 by ",
 	} {
-		screen := firstScreen(exportReport(t, rec, audit, exit.OK))
+		screen := firstScreen(harness.ExportReport(t, rec, audit, exit.OK))
 		harness.WantPhrases(t, screen,
 			"**`lock:pay` was BLOCKING**. It was held for about 11m00s or longer by batch",
 			"Since: about 04:55:37 (from its TTL) or earlier",
@@ -83,9 +72,9 @@ func TestReportNamesTheStuckHoldAndNotTheNext(t *testing.T) {
 func TestReportHasAProblemOfAGroupOnce(t *testing.T) {
 	var locks []inspect.Lock
 	add := func(key, finding string, age time.Duration) {
-		l := *queuedAt(0, "web-1", 0).Locks[0]
+		l := *clitest.QueuedAt(0, "web-1", 0).Locks[0]
 		l.ID.Key = key
-		l.HeldSince = fixedNow.Add(-age)
+		l.HeldSince = clitest.Now.Add(-age)
 		l.Findings = []inspect.Finding{{ID: finding, Severity: inspect.High, Advice: "Fix " + finding}}
 		locks = append(locks, l)
 	}
@@ -96,7 +85,7 @@ func TestReportHasAProblemOfAGroupOnce(t *testing.T) {
 	add("lock:order:900", "leak", 48*time.Hour)
 	add("lock:order:901", "overdue", time.Hour)
 	add("lock:sync:1", "foreign-release", time.Second)
-	report := exportReport(t, recordRuns(t, []inspect.Snapshot{picture(1, locks)}), "", exit.OK)
+	report := harness.ExportReport(t, harness.RecordRuns(t, []inspect.Snapshot{clitest.Snapshot(1, locks)}), "", exit.OK)
 	harness.WantPhrases(t, firstScreen(report),
 		"found on 200 locks in `lock:mail:*`", "`lock:sync:1`: foreign-release",
 		"**`lock:order:*` had a LEAK of 202 locks**. `lock:order:900`", "Since: 2026-03-02 05:06:07",
@@ -107,14 +96,14 @@ func TestReportHasAProblemOfAGroupOnce(t *testing.T) {
 }
 
 func TestReportOfALeakWhoseCleanupLooksLikeWaiters(t *testing.T) {
-	leaking := queuedAt(0, "web-1", -600)
+	leaking := clitest.QueuedAt(0, "web-1", -600)
 	leaking.Locks[0].Findings = []inspect.Finding{{ID: "leak"}, {ID: "overdue"}}
-	polled := queuedAt(1, "web-1", -600)
+	polled := clitest.QueuedAt(1, "web-1", -600)
 	polled.Locks[0].Waiters = inspect.Maybe[int]{}
 	polled.Locks[0].Findings = []inspect.Finding{{ID: "overdue"}, {ID: "likely-waiters"}}
-	report := exportReport(t, recordRuns(t, []inspect.Snapshot{leaking, polled}), "", exit.OK)
+	report := harness.ExportReport(t, harness.RecordRuns(t, []inspect.Snapshot{leaking, polled}), "", exit.OK)
 	harness.WantPhrases(t, firstScreen(report), "had a LEAK", "Waiters: none were recorded")
-	harness.WantPhrases(t, lockTable(report), "| LEAK |")
+	harness.WantPhrases(t, clitest.LockTable(report), "| LEAK |")
 	if strings.Contains(report, "likely") {
 		t.Errorf("the report claims waiters:\n%s", report)
 	}

@@ -1,4 +1,4 @@
-package cli
+package doctorcmd_test
 
 import (
 	"bytes"
@@ -57,7 +57,7 @@ var ownPatterns = []any{"~*permits*", "~sess_*", "~pulp:*", "~uniquejobs:*", "~S
 // corpusFormats reads the keys that the inspector's detection is tested with.
 func corpusFormats(t *testing.T) (all []format) {
 	for _, file := range []string{"keys", "second", "stuck", "incidents"} {
-		lines, err := os.ReadFile("../../inspect/testdata/" + file + ".jsonl")
+		lines, err := os.ReadFile(harness.RepositoryFile("inspect/testdata/" + file + ".jsonl"))
 		if err != nil {
 			t.Fatal(err)
 		}
