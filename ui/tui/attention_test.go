@@ -38,6 +38,11 @@ func TestNodesViewPointsToTheFindingsAndHasTheQuorumOnce(t *testing.T) {
 		if strings.Count(s.view(), "quorum 3") != 1 {
 			t.Errorf("want the quorum once:\n%s", s.view())
 		}
+		s.press("4")
+		s.mustShow("n5 evicts any key")
+		if size[0] >= 80 {
+			s.mustShow("expires.", "Set maxmemory-policy noeviction.")
+		}
 	}
 }
 

@@ -38,6 +38,7 @@ func TestOnlyTheNameInACommandOnALockShowsARunningOwner(t *testing.T) {
 		`[0 10.0.0.1:1] "SET" "order:7" "web-3" "NX" "EX" "9"`:  true,
 		`[0 10.0.0.1:1] "SET" "order:7" "web-3" "IFEQ" "web-3"`: true,
 		`[0 10.0.0.1:1] "DELIFEQ" "order:7" "web-3"`:            true,
+		`[0 10.0.0.1:1] "SET" "job" "{\"worker\":\"web-3\"}"`:   true,
 
 		`[0 10.0.0.1:1] "SET" "heartbeat" "web-3" "EX" "9"`:      false,
 		`[0 10.0.0.1:1] "SET" "heartbeat" "` + token + `"`:       false,
@@ -50,7 +51,7 @@ func TestOnlyTheNameInACommandOnALockShowsARunningOwner(t *testing.T) {
 		`[0 10.0.0.1:1] "memory" "usage" "lock:web-3:job"`:       false,
 	} {
 		w := watchWith(command)
-		if w.OwnerIsRunning() != want || w.Spares("job", unique) != want {
+		if !w.NoteTrace() || w.OwnerIsRunning() != want || w.Spares("job", unique) != want {
 			t.Errorf("%s: running is %v", command, w.OwnerIsRunning())
 		}
 	}

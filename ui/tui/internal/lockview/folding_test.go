@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"dlock/inspect"
 )
@@ -49,6 +50,23 @@ func TestUntimedHoldsFoldAGroupOnlyIfItsLocksAreSoonReplaced(t *testing.T) {
 				break
 			}
 		}
+	}
+}
+
+func TestAGroupStaysFoldedForTwoMinutesAfterItsHoldsWereShort(t *testing.T) {
+	all := groupOfLocks("lock:order", 60)
+	v := new(View)
+	isFoldedAt := func(second, ended int, median time.Duration) bool {
+		s := snapshotAt(second, all[ended:ended+20]...)
+		s.Groups = inspect.Groups{{Pattern: "lock:order:*", P50: median, Endings: inspect.Endings{Released: int64(ended)}}}
+		show(v, s, 120, 36)
+		return len(v.groups) > 0
+	}
+	isFoldedAt(0, 0, time.Second)
+	isFoldedAt(1, 20, time.Second)
+	got := []bool{isFoldedAt(2, 40, time.Hour), isFoldedAt(100, 40, time.Hour), isFoldedAt(130, 40, time.Hour)}
+	if !slices.Equal(got, []bool{true, true, false}) {
+		t.Errorf("folded after 2, 100 and 130 s: %v", got)
 	}
 }
 
