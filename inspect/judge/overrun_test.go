@@ -65,7 +65,8 @@ func TestAHoldThatEndsAtItsExpiry(t *testing.T) {
 
 func TestAHolderThatRenewedIsNotToldToRenew(t *testing.T) {
 	const ttl = 3 * time.Second
-	for renewals, want := range map[int]string{0: "renew the lock", 3: "renewals stopped"} {
+	const unrenewed = "renew the lock. If the code skips the release, a longer TTL makes the waits worse."
+	for renewals, want := range map[int]string{0: unrenewed, 3: "renewals stopped"} {
 		s := newStage(t, 1, Rules{Groups: Groups{{Pattern: "lock:x", Endings: Endings{Released: 20}, Watched: time.Hour, Last: time.Now()}}})
 		for range 1 + renewals {
 			s.step(has(firstToken, ttl))
