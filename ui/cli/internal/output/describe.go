@@ -26,6 +26,10 @@ const (
 func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	pg.Line("%s", pg.Paint(Bold, pg.Key(l.ID.Key)))
 	pg.state(s, l)
+	group := s.Groups.Of(l.ID.Key)
+	if pg.Width == 0 {
+		pg.group(group, s.Interval)
+	}
 	if l.Companion == nil && !l.Has(inspect.Data) {
 		pg.holding(s, l)
 	} else {
@@ -37,6 +41,9 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 			ttl = lockdesc.TTLOf(l, s.At).Cell(pg.Format())
 		}
 		pg.Field("ttl", ttl, Plain)
+	}
+	if pg.Width > 0 { // a person reads the holder first, and compares this with its age
+		pg.group(group, s.Interval)
 	}
 	pg.demand(s, l)
 	pg.facts(l, s.At)
@@ -60,7 +67,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	}
 }
 
-// state adds the state and the status of a lock, and the statistics of its group.
+// state adds the state and the status of a lock.
 func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 	d := lockdesc.Of(l, s.At)
 	style := stateStyle(d.Status)
@@ -85,7 +92,6 @@ func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 	if l.Muted {
 		pg.Field("muted", "its unconfirmed alarms are not shown", Plain)
 	}
-	pg.group(s.Groups.Of(l.ID.Key), s.Interval)
 }
 
 // group adds how long the holds of a group last. g may be nil.
@@ -215,7 +221,11 @@ func (pg *Page) owners(b words.Briefing, l *inspect.Lock) {
 		if len(l.Owners) > 1 && words.InPlaceOfHolder(l, &o) == "" {
 			name = fmt.Sprintf("holder %d", i+1)
 		}
-		pg.Field(name, words.Join(", ", f.Lead, f.Text), Plain)
+		facts := words.OwnerFacts(l, &o, b.Now)
+		if len(l.Owners) == 1 && pg.hasVotesInText(l) { // the table of nodes follows too
+			facts = slices.DeleteFunc(facts, func(s text.Safe) bool { return s == words.OnNodes(o) })
+		}
+		pg.Field(name, words.Join(", ", f.Lead, words.Join(", ", facts...)), Plain)
 		isTokenTheName := o.Called() != "" && f.Lead == text.Argument(l.ReleaseToken(o.Token))
 		if pg.Width == 0 || !isTokenTheName {
 			pg.token(l, o)

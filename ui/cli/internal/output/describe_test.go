@@ -21,8 +21,8 @@ func TestATerminalGetsVotesAndHolderOnce(t *testing.T) {
 
 	const piped = 0
 	for width, counts := range map[int]map[string]int{
-		80:    {"3 of 5": 1, "3/5": 0, "  token  ": 0, "  holder    web-1": 1, "Do not restart.": 1},
-		piped: {"3 of 5": 4, "3/5": 1, "  token  ": 1, "  holder    web-1": 1, "Do not restart.": 1},
+		80:    {"3 of 5": 1, "3/5": 0, "  token  ": 0, "  holder    web-1\n": 1, "Do not restart.": 1},
+		piped: {"3 of 5": 4, "3/5": 1, "  token  ": 1, "  holder    web-1, on n1": 1, "Do not restart.": 1},
 	} {
 		pg := Page{Options: Options{Width: width}}
 		pg.Describe(&s, s.Locks[0])
