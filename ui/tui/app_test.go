@@ -283,7 +283,7 @@ func TestLostQuorumIsSaidInEveryView(t *testing.T) {
 		s.tick()
 		for _, v := range []string{"1", "2", "3", "4", "1", "enter"} {
 			s.press(v)
-			s.mustShow(fn.If(v == "1", "NO QUORUM  for", fn.If(v == "4", "NO QUORUM", says)))
+			s.mustShow(fn.If(v == "1" || v == "2", "NO QUORUM  for", fn.If(v == "4", "NO QUORUM", says)))
 		}
 		s.press("?")
 		s.mustShow("NO QUORUM")

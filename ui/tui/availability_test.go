@@ -69,9 +69,9 @@ func TestAnUnreadableNodeIsNoOutage(t *testing.T) {
 		t.Helper()
 		narrow, wide := screensOf(t, []string{url})
 		for _, s := range []*testScreen{narrow, wide} {
-			for _, view := range []string{"1", "2"} {
+			for view, node := range map[string]string{"1": "this node", "2": "n1"} {
 				s.press(view)
-				s.mustShow("dlock cannot read this node", cause, remedy)
+				s.mustShow("dlock cannot read "+node, cause, remedy)
 				s.mustNotShow("no lock can", "unable to acquire", "UNREACHABLE", "0/1 nodes up", " DOWN")
 			}
 		}

@@ -73,7 +73,7 @@ func compareNodes(s *inspect.Snapshot) []agreement {
 }
 
 func (v *View) Resize(l screen.Layout) {
-	linesBelow := 5 // a gap, and two sentences that may wrap
+	linesBelow := 5 // a gap, and a failure that may wrap
 	if l.Short() {
 		linesBelow = 1
 	}
@@ -92,49 +92,64 @@ func (v *View) SelectedNode(s *inspect.Snapshot) (inspect.NodeStatus, bool) {
 
 func (v *View) Render(sc *screen.Context) []string {
 	w := sc.Layout.Inner()
-	t := sc.Target()
 	p := sc.NewPage(w - 4)
 	if !sc.Layout.Short() {
 		p.Gap()
 	}
-	addQuorum(sc, p)
-	p.Text(v.remark(sc))
+	p.Text(v.remark(sc, p.Width))
 	out := append(v.table(sc, w), draw.Indented(w, p.Lines)...)
 
+	return sc.Framed(v.title(sc), v.Position(""), out)
+}
+
+// title says how many failures a quorum survives, unless the header does.
+func (v *View) title(sc *screen.Context) text.Safe {
+	const frameWidth = 14 // with the title's own word
+	t := sc.Target()
 	members, _, _ := words.Members(t)
 	count := cmp.Or(members, words.Number(t.Up())+"/"+words.Number(len(t.Nodes))+" up")
-	title := "Nodes[" + count + "]" + v.Filter.Title()
-	return sc.Framed(title, v.Position(""), out)
-}
-
-// addQuorum says how many failures locking survives, unless the header does. A lost quorum is said in every view.
-func addQuorum(sc *screen.Context, p *draw.Page) {
-	t := sc.Target()
 	headerHasNodes := sc.Layout.Header == 3 && !sc.Several
-	hasVotes := len(t.Nodes) > 1 && t.Topology != inspect.Cluster
-	if headerHasNodes && hasVotes && !words.QuorumLost(t) {
-		return
+	headerHasMargin := headerHasNodes || words.QuorumLost(t)
+	if hasVotes(t) && !headerHasMargin {
+		room := sc.Layout.Width - frameWidth - text.Width(v.Filter.Title()+v.Position(""))
+		count = sc.Truncate(sc.Counts.Margin(sc.Snap), max(room, text.Width(count)))
 	}
-	st := sc.Strong
-	if words.QuorumLost(t) || sc.NoNewLocks() != "" {
-		st = sc.Alarm
-	}
-	p.Text(st, sc.Counts.Quorum(sc.Snap))
+	return "Nodes[" + count + "]" + v.Filter.Title()
 }
 
-// remark is the failure of the selected node, or else of another. Without a failure it describes the selected node.
-func (v *View) remark(sc *screen.Context) (draw.Style, text.Safe) {
+func hasVotes(t inspect.Target) bool { return len(t.Nodes) > 1 && t.Topology != inspect.Cluster }
+
+// remark is the one line below the table. It says what is wrong, or else describes the selected node.
+func (v *View) remark(sc *screen.Context, w int) (draw.Style, text.Safe) {
 	selected, ok := v.SelectedNode(sc.Snap)
 	if !ok {
 		return sc.Plain, v.NoMatchText(sc, "node")
 	}
-	for _, n := range append([]inspect.NodeStatus{selected}, v.listed(sc.Snap)...) {
-		failure := nodeSentence(sc, &n)
-		if failure != "" {
-			return sc.Plain, words.Join("; ", failure, missingCommands(&selected))
-		}
+	failure := v.failure(sc, selected)
+	missing := fn.OnlyIf(selected.State != inspect.NodeDenied, missingCommands(&selected)) // its failure has the cause
+	switch {
+	case sc.NoNewLocks() != "", failure == "" && words.QuorumLost(sc.Target()):
+		return sc.Alarm, words.Join("; ", sc.Counts.Quorum(sc.Snap), failure)
+	case failure != "":
+		return sc.Plain, words.Join("; ", failure, missing)
 	}
-	return sc.Dim, words.Join("; ", missingCommands(&selected), replicas(&selected), refreshCost(&selected))
+
+	line := words.Join("; ", missing, replicas(&selected))
+	withRisk := words.Join("; ", fn.OnlyIf(!hasVotes(sc.Target()), sc.Counts.Quorum(sc.Snap)), line)
+	if line == "" || text.Width(withRisk) <= w {
+		line = withRisk
+	}
+	const costWidth = 45 // its real width varies, so it would come and go
+	return sc.Plain, words.Join("; ", line, fn.OnlyIf(text.Width(line)+costWidth <= w, refreshCost(&selected)))
+}
+
+// failure is that of the selected node, or else of another, or "".
+func (v *View) failure(sc *screen.Context, selected inspect.NodeStatus) text.Safe {
+	failure := nodeSentence(sc, &selected)
+	for _, n := range v.listed(sc.Snap) {
+		failure = cmp.Or(failure, nodeSentence(sc, &n))
+	}
+	return failure
 }
 
 // nodeRow is a node with its agreement, which follows later where there are many locks.
@@ -147,7 +162,6 @@ type nodeRow struct {
 // nodeColumns are the columns of the table of nodes, for an inner width.
 func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 	t := sc.Target()
-	voting := len(t.Nodes) > 1 && t.Topology != inspect.Cluster
 	replicasFrom := 120
 	if len(t.Nodes) == 1 || t.Topology == inspect.Cluster {
 		replicasFrom = 94
@@ -157,7 +171,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 		return draw.Column[nodeRow]{
 			Title: title,
 			From:  94,
-			Hide:  !voting,
+			Hide:  !hasVotes(t),
 			Width: width,
 			Align: draw.Right,
 			Cell: func(n nodeRow) (draw.Style, text.Safe) {

@@ -2,6 +2,7 @@ package nodeview
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"dlock/inspect"
@@ -15,5 +16,35 @@ func TestAgreementOfNodes(t *testing.T) {
 	want := []agreement{{agree: 3}, {agree: 2}, {differ: 1, missing: 1}}
 	if got := compareNodes(&s); !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
+	}
+}
+
+func TestOneLineFollowsTheTable(t *testing.T) {
+	for _, c := range []struct {
+		width, height int
+		last          inspect.NodeState
+		want          string
+	}{
+		{80, 24, inspect.NodeUp, "15 commands per refresh"},
+		{120, 36, inspect.NodeUp, "15 commands per refresh"},
+		{80, 24, inspect.NodeDown, "n5 unreachable"},
+	} {
+		s := tuitest.Fresh(5)
+		s.Complete = true
+		s.Target.Nodes[0].Commands = 15
+		s.Target.Nodes[4].State = c.last
+		sc := tuitest.ContextOf(&s, c.width, c.height)
+		var v View
+		v.Resize(sc.Layout)
+		v.Load(&s, s.At)()()
+		lines := slices.DeleteFunc(v.Render(sc), func(l string) bool { return strings.Trim(l, " │╰─╯") == "" })
+		headerHasMargin := c.width == 120
+		if strings.Contains(lines[0], "quorum 3: tolerates") == headerHasMargin {
+			t.Errorf("%+v: the title is %q", c, lines[0])
+		}
+		below := lines[2+len(s.Target.Nodes):]
+		if len(below) != 1 || !strings.Contains(below[0], c.want) {
+			t.Errorf("%+v: %q", c, below)
+		}
 	}
 }
