@@ -168,13 +168,18 @@ func (c Client) Label(f Format) text.Safe {
 func (c Client) Value(f Format) text.Safe {
 	short := c.shortToken(f)
 	isQuoted := !f.Live && string(text.Argument(c.Token)) != c.Token
-	switch {
-	case c.mayBeData(), isQuoted:
+	if isQuoted {
 		return "value " + short
-	case len(c.Token) < shortestToken:
-		return `value "` + short + `"`
 	}
-	return "token " + short
+	return c.WithNoun(short)
+}
+
+// WithNoun is [Client.Value] for a place that shows more or less of the value.
+func (c Client) WithNoun(shown text.Safe) text.Safe {
+	if len(c.Token) < shortestToken && !c.mayBeData() {
+		return `value "` + shown + `"`
+	}
+	return c.Noun() + " " + shown
 }
 
 // Noun is what to call the client's whole value.

@@ -183,3 +183,18 @@ func TestALockThatWasNeverHeldHasNoLanes(t *testing.T) {
 		t.Error(all)
 	}
 }
+
+func TestTheDetailsCallAValueWhatThePanelDoes(t *testing.T) {
+	for value, want := range map[string]string{
+		"t-1":              `value "t-1"`,
+		"locked":           `value "locked"`,
+		tuitest.PlainToken: "token " + tuitest.PlainToken,
+	} {
+		l := tuitest.PlainLock("lock:a", "hhhhh", time.Minute)
+		l.Owners[0].Token = value
+		snap := tuitest.Fresh(5)
+		var v View
+		v.Open(*l, tuitest.Now)
+		tuitest.LineWith(t, v.content(tuitest.ContextOf(&snap, 120, 36), 116), "HOLDER    "+want)
+	}
+}

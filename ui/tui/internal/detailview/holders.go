@@ -95,10 +95,7 @@ func addHolder(sc *screen.Context, p *draw.Page, label, who, remark text.Safe) {
 // wholeToken is an owner's token after its noun, in about three lines of a page at most.
 func wholeToken(sc *screen.Context, l *inspect.Lock, o *inspect.Owner, w int) text.Safe {
 	token := cmp.Or(text.CleanMax(l.ReleaseToken(o.Token), 256), "(empty)")
-	if lockdesc.ClientNamed(o.Name, o.Token).Identity == lockdesc.ByConstant {
-		return `value "` + token + `"`
-	}
-	return sc.Truncate(screen.TokenWord(l, o.Token)+" "+token, 3*(w-draw.LabelWidth))
+	return sc.Truncate(lockdesc.ClientOf(l, o).WithNoun(token), 3*(w-draw.LabelWidth))
 }
 
 func addIfAny(p *draw.Page, label, value text.Safe) {

@@ -27,6 +27,9 @@ func (t *attempt) choosing(sc *screen.Context, p *draw.Page, choice, room int) {
 		ask = "This lock is shared. Select the holder to release."
 		rest = "Other active holders are not affected."
 	}
+	if choice == len(t.lock.Owners) {
+		rest = "Every token is deleted."
+	}
 	p.Text(sc.Strong, ask)
 	p.Gap()
 	key := screen.Live.Key(t.id.Key)
@@ -350,14 +353,12 @@ func (t *attempt) planCell(sc *screen.Context, readAt time.Time) (glyph text.Saf
 	if expiry.Never {
 		ttl = "no TTL"
 	}
-	const maxWholeToken = 10
-	value := "token " + sc.Voice().TinyToken(&t.lock, t.token)
-	switch {
-	case dialect.Filler(t.token): // "token lock" would not be recognized as the value "locked"
-		value = "value " + sc.Voice().ShortToken(&t.lock, t.token)
-	case len(t.token) <= maxWholeToken: // nor would "token web-" as web-3:33
-		value = "token " + sc.Voice().ShortToken(&t.lock, t.token)
+	const maxWholeToken = 11
+	value := sc.Voice().TinyToken(&t.lock, t.token)
+	if dialect.Filler(t.token) || len(t.token) <= maxWholeToken { // "web-" would not be recognized as web-3:33
+		value = sc.Voice().ShortToken(&t.lock, t.token)
 	}
+	value = lockdesc.ClientOf(&t.lock, &inspect.Owner{Token: t.token}).WithNoun(value)
 
 	nodes := words.Number(len(t.recipients())) + "/" + words.Number(t.lock.Votes.Of) + " nodes, "
 	message = value + ", " + fn.OnlyIf(t.lock.Votes.Of > 1, nodes) + ttl

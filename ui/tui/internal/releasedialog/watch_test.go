@@ -326,7 +326,7 @@ func TestOldHoldsAreReleasedUnlessTheirOwnerIsTraced(t *testing.T) {
 	}
 	r, _ := open()
 	r.wait(3 * time.Second)
-	r.mustShow(`"release 4"`, "token web-3, ")
+	r.mustShow(`"release 4"`, `value "web-3", `)
 
 	for key, want := range map[string]string{"d": ":lock d and then X", "other:lock": "That covers 3 of the 4 locks"} {
 		r, e := open()
