@@ -135,8 +135,10 @@ func Incident() inspect.Snapshot {
 	split.Findings = []inspect.Finding{{
 		ID:       "split",
 		Severity: inspect.High,
-		Text:     "The nodes disagree, and n3 is unreachable, so one token may still have a quorum (3 of 5 nodes).",
-		Advice:   "To release it now, stop its holders, which may still be running, then release the lock for each holder.",
+		Text: "The nodes disagree: a token from worker-7f9c:4411 on n1 and n2, another from api-2:88 on n4; " +
+			"none has a quorum (3 of 5 nodes).",
+		Advice: "To release it now, stop its holders, which may still be running. Then release the lock " +
+			"with X in the live view or with dlock release KEY and the same connection options.",
 	}}
 
 	noTTL := LockOf("lock:billing:invoice:run", "hhuhh", inspect.Held, 0, inspect.NoExpiry, inspect.Stuck)
