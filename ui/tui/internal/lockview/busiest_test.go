@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
+	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -15,5 +16,24 @@ func TestTheSummaryDoesNotCallALockFreeWhoseRowSaysHeld(t *testing.T) {
 	got := new(infoPanel).heldBy(sc, l)
 	if got != "is between two holds" {
 		t.Error(got)
+	}
+}
+
+func TestTheSummaryOfABusyLockHoldsStill(t *testing.T) {
+	const rateIsKnown = 6
+	v := new(View)
+	h := new(screen.Handovers)
+	for second := range 25 {
+		s := snapshotAt(second, busyLock(second))
+		s.Complete = true
+		sc := show(v, s, 120, 36)
+		sc.Now = s.At
+		sc.Handovers = h
+		v.NoteHandovers(h, s.At)
+		if second >= rateIsKnown {
+			lines := v.summaryPanel(sc).lines(sc, 80, 10)
+			tuitest.LineWith(t, lines[:1], "NO ALERTS")
+			tuitest.LineWith(t, lines[1:2], "lock:a keeps changing hands")
+		}
 	}
 }

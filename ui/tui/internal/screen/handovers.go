@@ -35,6 +35,7 @@ type Handovers struct {
 type turnover struct {
 	tokens []seenToken // the latest, the newest last
 	found  lanes.Found
+	held   *inspect.Lock // from the last snapshot in which it had one holder
 	// now has the counts of the last snapshot, and earlier those at each step of the rate's window.
 	now     counts
 	earlier []counts
@@ -84,6 +85,7 @@ func (t *turnover) note(l *inspect.Lock, at time.Time) {
 	t.now.at = at
 	t.found.Note(l, at)
 	if l.State == inspect.Held && l.Sure() && len(l.Holders()) == 1 {
+		t.held = l
 		token := l.Holders()[0].Token
 		hash := trace.TokenHash(token)
 		if len(t.tokens) == 0 || hash != t.tokens[len(t.tokens)-1].hash {
@@ -179,6 +181,14 @@ func (h *Handovers) find(id inspect.ID, hash string) (token seenToken, place int
 func (h *Handovers) ClientOf(id inspect.ID, token string) text.Safe {
 	seen, _ := h.find(id, trace.TokenHash(token))
 	return ClientName(seen.client.Addr)
+}
+
+// LastHeld returns a lock as it was last seen with a holder, or nil.
+func (h *Handovers) LastHeld(id inspect.ID) *inspect.Lock {
+	if h == nil || h.locks[id] == nil {
+		return nil
+	}
+	return h.locks[id].held
 }
 
 // Found returns the hold that a lock had when it came on the screen.

@@ -14,9 +14,12 @@ const longestTurn = time.Minute / oftenPerMinute
 // isBusy decides [Verdict.IsBusy]. Other stores have facts about each holder's session, which must stay.
 func (sc *Context) isBusy(v *Verdict) bool {
 	l := v.Lock
-	if !l.OnRedis() || !l.Sure() || !sc.hasNothingToReport(v) {
-		return false
-	}
+	return l.OnRedis() && l.Sure() && sc.hasNothingToReport(v) && sc.ChangesHands(l)
+}
+
+// ChangesHands reports whether a lock keeps getting new holders. Under a steady load that does not come and go,
+// as [inspect.Lock.Hot] does.
+func (sc *Context) ChangesHands(l *inspect.Lock) bool {
 	changedAt := l.HeldSince
 	if l.State == inspect.Expired {
 		changedAt = l.GoneAt
