@@ -77,7 +77,7 @@ func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 		if i >= 0 {
 			why = text.Clean(l.Findings[i].Text)
 		}
-		pg.Prose("state", d.StatusCell()+": "+why, style)
+		pg.titled("state", d.StatusCell()+":", why, style)
 		flags := flagsOf(l, s.At)
 		status := text.Clean(strings.ToLower(string(d.StatusCell())))
 		if flags != status && flags != "held,"+status {
@@ -91,6 +91,16 @@ func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 	}
 	if l.Muted {
 		pg.Field("muted", "its unconfirmed alarms are not shown", Plain)
+	}
+}
+
+// titled is [Page.Prose] with the style on its title alone, since several lines in reverse video are hard to read.
+func (pg *Page) titled(name string, title, prose text.Safe, st Style) {
+	lines := text.Wrap(title+" "+prose, pg.Width-labelCells)
+	end := min(len(title), len(lines[0]))
+	pg.Line("%s%s%s", label(name), pg.Paint(st, lines[0][:end]), lines[0][end:])
+	for _, line := range lines[1:] {
+		pg.Field("", line, Plain)
 	}
 }
 
