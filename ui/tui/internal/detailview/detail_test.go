@@ -198,3 +198,16 @@ func TestTheDetailsCallAValueWhatThePanelDoes(t *testing.T) {
 		tuitest.LineWith(t, v.content(tuitest.ContextOf(&snap, 120, 36), 116), "HOLDER    "+want)
 	}
 }
+
+func TestTheDetailsDoNotDenyEarlierWaiters(t *testing.T) {
+	for failed, want := range map[int]string{0: "none seen in 3m", 200: "none at present"} {
+		l := tuitest.PlainLock("lock:a", "hhhhh", time.Minute).WithHeard(inspect.Heard{
+			At: tuitest.Now, For: 3 * time.Minute, Continuous: true, Acquisitions: 200, FailedAttempts: failed,
+		})
+		snap := tuitest.Fresh(5, *l)
+		snap.At = tuitest.Now
+		var v View
+		v.Open(*l, tuitest.Now)
+		tuitest.LineWith(t, v.content(tuitest.ContextOf(&snap, 120, 36), 116), "WAITERS   "+want)
+	}
+}
