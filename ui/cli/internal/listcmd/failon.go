@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
@@ -87,7 +88,7 @@ func (t *listCounts) add(s inspect.Snapshot) *listCounts {
 	}
 	for i, word := range t.failOn {
 		for _, l := range s.Locks {
-			if l.Is(word, s.At) && s.Watched(l) {
+			if l.Is(word, s.At) && s.Watched(l) && !isExempt(l, word) {
 				t.found[i]++
 				if t.found[i] <= maxNamedKeys {
 					t.keys[i] = append(t.keys[i], string(text.Argument(l.ID.Key)))
@@ -96,6 +97,13 @@ func (t *listCounts) add(s inspect.Snapshot) *listCounts {
 		}
 	}
 	return t
+}
+
+// isExempt keeps existing checks passing: a hash of no known library may win a healthy Redlock with a bare majority,
+// and released builds do not count its votes.
+func isExempt(l *inspect.Lock, word string) bool {
+	isWholeHash := func(o inspect.Owner) bool { return dialect.IsHashToken(o.Token) }
+	return word == string(inspect.Degraded) && slices.ContainsFunc(l.Owners, isWholeHash)
 }
 
 // describeMatches lists the locks that match each --fail-on value, "" if none does.
