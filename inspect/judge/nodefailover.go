@@ -44,8 +44,8 @@ func (t *History) WithFailovers(found []NodeFinding) []NodeFinding {
 		})
 		found = append(found, NodeFinding{Nodes: []string{node}, Finding: Finding{
 			ID: evidence.FindingFailover, Severity: Medium, At: happenedAt(in.at),
-			Text:   fmt.Sprintf("%s failed over %s at %s: %s.", node, in.route(), in.at.Format(time.TimeOnly), in.holds()),
-			Advice: "Check the work done under locks around that time: both primaries may have granted a lock, also one that dlock did not see.",
+			Text:   fmt.Sprintf("%s failed over %s by %s: %s.", node, in.route(), in.at.Format(time.TimeOnly), in.holds()),
+			Advice: "Check the work done under locks shortly before that time: both primaries may have granted a lock, also one that dlock did not see.",
 		}})
 		slices.SortStableFunc(found, func(a, b NodeFinding) int { return slices.Compare(a.Nodes, b.Nodes) })
 		found = worstFirst(found)
