@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/stores"
 	"dlock/ui/internal/wording"
@@ -21,7 +22,7 @@ const maxAlike = 5
 // writeDiagnosis puts the findings first on a terminal. Piped output has them last, and one for each node.
 func writeDiagnosis(pg *output.Page, d diagnosis) {
 	if pg.Width > 0 {
-		d.found = mergeNodes(d.found)
+		d.found = withoutRepeatedRisk(mergeNodes(d.found))
 		writeAllFindings(pg, d)
 		writeChecks(pg, d)
 	} else {
@@ -83,6 +84,20 @@ func mergeNodes(found []finding) []finding {
 	merged = append(merged, ofLocks...)
 	slices.SortStableFunc(merged, bySeverity)
 	return merged
+}
+
+// withoutRepeatedRisk drops the finding that sums up the degraded locks, if each of them is printed with its risk.
+func withoutRepeatedRisk(found []finding) []finding {
+	degraded := 0
+	for _, f := range found {
+		if f.ID == evidence.FindingDegraded {
+			degraded++
+		}
+	}
+	if degraded == 0 || degraded > maxAlike {
+		return found
+	}
+	return slices.DeleteFunc(found, func(f finding) bool { return f.ID == evidence.FindingBareQuorum })
 }
 
 // writeNodes adds the table of nodes, and says what could not be checked on them.
@@ -159,11 +174,11 @@ func writeFindings(pg *output.Page, group []finding) {
 	}
 	pg.Line("%s", title)
 	for _, a := range group[:min(maxAlike, len(group))] {
-		evidence := text.Clean(a.Text)
+		sentence := text.Clean(a.Text)
 		if a.lock != nil && len(group) > 1 {
-			evidence = a.where() + ": " + evidence
+			sentence = a.where() + ": " + sentence
 		}
-		pg.Paragraph(2, evidence)
+		pg.Paragraph(2, sentence)
 	}
 	if more := len(group) - maxAlike; more > 0 {
 		pg.Paragraph(2, "and "+words.Number(more)+" more; -o json lists all")

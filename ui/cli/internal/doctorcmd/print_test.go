@@ -45,3 +45,23 @@ func TestATerminalGetsProblemsFirstAndEachOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestATerminalGetsTheRiskOfDegradedLocksOnce(t *testing.T) {
+	for _, c := range []struct {
+		width, locks int
+		hasSum       bool
+	}{{80, 0, true}, {80, 1, false}, {80, maxAlike, false}, {80, maxAlike + 1, true}, {0, 1, true}} {
+		sum := inspect.Finding{ID: evidence.FindingBareQuorum, Severity: inspect.Medium}
+		d := diagnosis{Snapshot: clitest.Snapshot(3, nil), found: []finding{{Finding: sum, nodes: []string{"n1", "n2"}}}}
+		for range c.locks {
+			f := inspect.Finding{ID: evidence.FindingDegraded, Severity: inspect.Medium, Text: "At risk."}
+			d.found = append(d.found, finding{Finding: f, lock: &inspect.ID{Key: "lock:a"}})
+		}
+		pg := &output.Page{Options: output.Options{Width: c.width}}
+		writeDiagnosis(pg, d)
+		out := pg.String()
+		if strings.Contains(out, sum.ID) != c.hasSum || strings.Count(out, "At risk.") != min(c.locks, maxAlike) {
+			t.Errorf("%+v:\n%s", c, out)
+		}
+	}
+}

@@ -77,7 +77,7 @@ func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 		if i >= 0 {
 			why = text.Clean(l.Findings[i].Text)
 		}
-		pg.titled("state", d.StatusCell()+":", why, style)
+		pg.titled(label("state"), labelCells, d.StatusCell()+":", why, style)
 		flags := flagsOf(l, s.At)
 		status := text.Clean(strings.ToLower(string(d.StatusCell())))
 		if flags != status && flags != "held,"+status {
@@ -94,13 +94,14 @@ func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 	}
 }
 
-// titled is [Page.Prose] with the style on its title alone, since several lines in reverse video are hard to read.
-func (pg *Page) titled(name string, title, prose text.Safe, st Style) {
-	lines := text.Wrap(title+" "+prose, pg.Width-labelCells)
+// titled adds prose after a lead, and indents its other lines. Only its title has the style, since several lines in
+// reverse video are hard to read.
+func (pg *Page) titled(lead string, indent int, title, prose text.Safe, st Style) {
+	lines := text.Wrap(title+" "+prose, pg.Width-indent)
 	end := min(len(title), len(lines[0]))
-	pg.Line("%s%s%s", label(name), pg.Paint(st, lines[0][:end]), lines[0][end:])
+	pg.Line("%s%s%s", lead, pg.Paint(st, lines[0][:end]), lines[0][end:])
 	for _, line := range lines[1:] {
-		pg.Field("", line, Plain)
+		pg.Line("%*s%s", indent, "", line)
 	}
 }
 
@@ -301,13 +302,7 @@ func (pg *Page) NodeFindings(findings []inspect.NodeFinding) {
 	}
 	for _, f := range inspect.Shared(findings) {
 		const indent = 2
-		title := FindingTitle(f.Finding) + ":"
-		lines := text.Wrap(title+" "+text.Clean(f.Sentence()), pg.Width-indent)
-		end := min(len(title), len(lines[0]))
-		pg.Line("%s%s", pg.Paint(SeverityStyle(f.Severity), lines[0][:end]), lines[0][end:])
-		for _, line := range lines[1:] {
-			pg.Line("%*s%s", indent, "", line)
-		}
+		pg.titled("", indent, FindingTitle(f.Finding)+":", text.Clean(f.Sentence()), SeverityStyle(f.Severity))
 	}
 }
 
