@@ -54,7 +54,7 @@ func (c *Chart) picture(w window, rows []*row, labelWidth int, o Options) Pictur
 		return Picture{}
 	}
 	p := Picture{Span: w.span, LabelWidth: labelWidth, Axis: w.axis(c.Dated).line(labelWidth, o.ASCII), width: o.Width}
-	p.legend = c.legendOf(rows, o.ASCII)
+	p.legend = c.legendOf(rows, o)
 	for _, r := range rows {
 		p.Rows = append(p.Rows, Row{Line: r.line(labelWidth, o.ASCII), Lock: r.lock, Continues: r.continues})
 	}

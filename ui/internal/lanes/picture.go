@@ -12,6 +12,8 @@ import (
 type Options struct {
 	Width int
 	ASCII bool
+	// IsPiped keeps the words of the legend as released builds print them.
+	IsPiped bool
 	// MaxLanes bounds the lanes of holders; the default is 6. A lane takes two rows where its holds overlap.
 	MaxLanes int
 	// LabelWidth is the column in which the lanes begin. By default it fits the labels.
@@ -101,11 +103,30 @@ func (p Picture) WithLegendOf(other Picture) Picture {
 			all = append(all, e)
 		}
 	}
-	// Remarks have no symbol, and stand last.
-	slices.SortStableFunc(all, func(a, b legendEntry) int {
-		return min(1, len(b.symbol.Text)) - min(1, len(a.symbol.Text))
-	})
+	slices.SortStableFunc(all, func(a, b legendEntry) int { return a.rank - b.rank })
 	p.legend = all
+	return p
+}
+
+// SteadyLegend keeps the routine entries of a live view's legend, which would otherwise change with each hold.
+// The zero value is ready.
+type SteadyLegend struct {
+	entries  []legendEntry
+	isTraced bool
+}
+
+// Extend returns a picture whose legend also has the routine entries of the earlier ones. Those are forgotten when a
+// trace starts or ends, since some remarks depend on it.
+func (s *SteadyLegend) Extend(p Picture, isTraced bool) Picture {
+	var earlier Picture
+	for _, e := range s.entries {
+		isReplaced := slices.ContainsFunc(p.legend, func(present legendEntry) bool { return present.rank == e.rank })
+		if e.isRoutine && !isReplaced && isTraced == s.isTraced {
+			earlier.legend = append(earlier.legend, e)
+		}
+	}
+	p = p.WithLegendOf(earlier)
+	*s = SteadyLegend{entries: p.legend, isTraced: isTraced}
 	return p
 }
 

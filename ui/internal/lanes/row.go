@@ -14,8 +14,10 @@ type row struct {
 	cells     []cell
 	// selfExplanatory says that the label names what the row shows, so that the legend need not.
 	selfExplanatory bool
-	continues       bool
-	lock            int
+	// isUndecided says that its last unobserved cells stand for [Chart.Undecided].
+	isUndecided bool
+	continues   bool
+	lock        int
 }
 
 type cell struct {

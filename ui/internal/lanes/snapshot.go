@@ -97,6 +97,7 @@ func (c *Chart) addUndecided(l *inspect.Lock, since time.Time) {
 
 // captionUndecided writes the reason into the unobserved cells at the right end.
 func (c *Chart) captionUndecided(r *row) {
+	r.isUndecided = c.Undecided != ""
 	first := len(r.cells)
 	for first > 0 && r.cells[first-1].symbol == unobserved {
 		first--

@@ -109,16 +109,37 @@ var legendOrder = []symbol{
 	shortHold, shortHolds, waiting, unobserved,
 }
 
+// routineSymbols come and go in the lane of a healthy lock.
+var routineSymbols = []symbol{
+	acquired, held, renewed, released, handedOver, stillHeld, endUnseen, shortHold, shortHolds, waiting,
+}
+
 type legendEntry struct {
 	symbol  Span
 	meaning text.Safe
+	// rank is its place in a legend: an index of legendOrder, or that of a remark.
+	rank int
+	// isRoutine says that a healthy lock has it at times.
+	isRoutine bool
+}
+
+// The ranks of the remarks, which follow the symbols.
+const (
+	colourRemark = int(symbolCount) + iota
+	pollRemark
+	waitsRemark
+)
+
+func remarkEntry(rank int, remark text.Safe) legendEntry {
+	return legendEntry{meaning: remark, rank: rank, isRoutine: true}
 }
 
 // legendOf explains the symbols in some rows, except where a row's label does that.
-func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
+func (c *Chart) legendOf(rows []*row, o Options) (entries []legendEntry) {
 	var used [symbolCount]bool
 	overlapConfirmed := false
 	coloursTokens := false
+	hasUndecided := slices.ContainsFunc(rows, func(r *row) bool { return r.isUndecided })
 	for _, r := range rows {
 		for _, one := range r.cells {
 			used[one.symbol] = used[one.symbol] || one.text == "" && !r.selfExplanatory
@@ -129,9 +150,12 @@ func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 
 	// They look the same, and the weaker claim holds for both.
 	used[expiredByDesign] = used[expiredByDesign] && !used[expired]
-	for _, s := range legendOrder {
+	for rank, s := range legendOrder {
 		meaning := symbols[s].meaning
 		tone := symbols[s].tone
+		if s == unobserved && hasUndecided && !o.IsPiped {
+			meaning = "no known holder, or not observed"
+		}
 		if s == expired && c.alwaysExpired() {
 			meaning = "expired each time, no release seen"
 		}
@@ -140,20 +164,25 @@ func (c *Chart) legendOf(rows []*row, ascii bool) (entries []legendEntry) {
 			tone = Warning
 		}
 		if used[s] {
-			entries = append(entries, legendEntry{Span{Text: s.glyph(ascii), Tone: tone}, meaning})
+			entries = append(entries, legendEntry{
+				symbol:    Span{Text: s.glyph(o.ASCII), Tone: tone},
+				meaning:   meaning,
+				rank:      rank,
+				isRoutine: slices.Contains(routineSymbols, s),
+			})
 		}
 	}
 
 	if coloursTokens {
-		entries = append(entries, legendEntry{meaning: "(new color: new token)"})
+		entries = append(entries, remarkEntry(colourRemark, "(new color: new token)"))
 	}
 	if c.PollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
 		remark := "(holds under " + wording.Rounded(c.PollInterval) + " may be missing)"
-		entries = append(entries, legendEntry{meaning: remark})
+		entries = append(entries, remarkEntry(pollRemark, remark))
 	}
 	if c.WaitsUnknown && len(c.Busy) > 0 && used[shortHolds] {
 		// A busy lane without a row of waits would read as uncontended.
-		entries = append(entries, legendEntry{meaning: "(waits are unknown without a trace)"})
+		entries = append(entries, remarkEntry(waitsRemark, "(waits are unknown without a trace)"))
 	}
 	return entries
 }
