@@ -91,9 +91,13 @@ func loadRows(s *inspect.Snapshot, wanted filter.Filter) []Row {
 	rows := slices.DeleteFunc(nodeRows(lockinfo.NodeFindings(s)), func(r Row) bool {
 		return !matchFinding(wanted, &r, nil)
 	})
+	listsHot := slices.ContainsFunc(wanted.Terms, namesHot)
 	for i := range s.Locks {
 		l := s.Locks[i]
 		for _, f := range l.Findings {
+			if f.ID == evidence.FindingHot && !listsHot { // its row would come and go under a steady load
+				continue
+			}
 			r := Row{Finding: f, toCheck: lockinfo.IsToCheck(&f, l), aboutLock: true, lock: l.ID}
 			if matchFinding(wanted, &r, l) {
 				rows = append(rows, r)
@@ -103,6 +107,10 @@ func loadRows(s *inspect.Snapshot, wanted filter.Filter) []Row {
 	// The sort is stable, so it keeps the locks' order, worst first.
 	slices.SortStableFunc(rows, func(a, b Row) int { return compare(&a, &b) })
 	return crowded(rows)
+}
+
+func namesHot(t filter.Term) bool {
+	return t.Contains(evidence.FindingHot) || slices.ContainsFunc(t.Either, namesHot)
 }
 
 // compare puts the findings to check first, and then the worst. Those about nodes precede those about locks,

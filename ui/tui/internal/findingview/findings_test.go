@@ -139,3 +139,19 @@ func TestTheFindingsThatTheHeaderCountsAreMarked(t *testing.T) {
 		}
 	}
 }
+
+func TestHotIsListedOnlyIfTheFilterNamesIt(t *testing.T) {
+	l := tuitest.PlainLock("lock:stock", "hhhhh", time.Minute)
+	l.Findings = []inspect.Finding{{ID: "hot", Severity: inspect.Low}}
+	snap := tuitest.Fresh(5, *l)
+	for typed, want := range map[string]bool{
+		"": false, "stock": false, "stock|split": false, "!hot": false,
+		"hot": true, "finding:hot": true, "split|hot": true,
+	} {
+		rows := loadRows(&snap, filter.Parse(typed))
+		isListed := slices.ContainsFunc(rows, func(r Row) bool { return r.ID == "hot" })
+		if isListed != want {
+			t.Errorf("filter %q: listed %v, want %v", typed, isListed, want)
+		}
+	}
+}
