@@ -12,7 +12,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/tui/internal/filter"
-	"dlock/ui/tui/internal/fn"
 )
 
 func (s *testScreen) mustShow(words ...string) {
@@ -273,6 +272,13 @@ func TestTheAgeOfWhatIsOffScreenIsShown(t *testing.T) {
 
 func TestLostQuorumIsSaidInEveryView(t *testing.T) {
 	const says = "NO QUORUM: 2 of 5 nodes up, quorum 3"
+	want := map[string][]string{
+		"1":     {"NO QUORUM  for"},
+		"2":     {"NO QUORUM  for", "no lock can be acquired", "Nodes[2/5 up, quorum 3]"},
+		"3":     {says},
+		"4":     {"NO QUORUM"},
+		"enter": {says},
+	}
 	for _, size := range [][2]int{{120, 36}, {80, 24}, {60, 16}} {
 		s := newScreen(t, size[0], size[1], plain, Config{Lab: &fakeLab{status: demoKilled(3)}})
 		snap := incident()
@@ -283,7 +289,7 @@ func TestLostQuorumIsSaidInEveryView(t *testing.T) {
 		s.tick()
 		for _, v := range []string{"1", "2", "3", "4", "1", "enter"} {
 			s.press(v)
-			s.mustShow(fn.If(v == "1" || v == "2", "NO QUORUM  for", fn.If(v == "4", "NO QUORUM", says)))
+			s.mustShow(want[v]...)
 		}
 		s.press("?")
 		s.mustShow("NO QUORUM")

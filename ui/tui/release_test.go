@@ -29,6 +29,18 @@ func TestReleaseNamesEachOwnerOnce(t *testing.T) {
 	s.mustShow("Select the token", "A  first-one", "B  other-one")
 }
 
+func TestTheChoiceOfAllTokensSaysThatNoneStays(t *testing.T) {
+	const one = "Other tokens are not affected."
+	const all = "Every token is deleted."
+	s := loaded(t, 80, 24, Config{})
+	s.press("X", "down")
+	s.mustShow("> B", one)
+	s.mustNotShow(all)
+	s.press("down")
+	s.mustShow("> both", all)
+	s.mustNotShow(one)
+}
+
 // Nothing arms before everything has been on the screen.
 func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 	for _, size := range []struct {

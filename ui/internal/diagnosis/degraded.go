@@ -44,7 +44,11 @@ func (c explainedLock) withCopies(a Answer) Answer {
 	if c.Copies != inspect.CopiesDegraded {
 		return a
 	}
-	a.Sentence += " It is " + onlyIf(c.Class() == Problem, "also ") + degradedMeaning() + "."
+	meaning := degradedMeaning()
+	if c.ShowsStatus && c.IsOnlyDegraded() {
+		meaning = words.StatusMeaning(inspect.StatusDegraded)
+	}
+	a.Sentence += " It is " + onlyIf(c.Class() == Problem, "also ") + meaning + "."
 	if f == nil {
 		return a
 	}

@@ -184,7 +184,7 @@ func (c Client) WithNoun(shown text.Safe) text.Safe {
 
 // Noun is what to call the client's whole value.
 func (c Client) Noun() text.Safe {
-	if c.mayBeData() {
+	if c.mayBeData() || len(c.Token) < shortestToken {
 		return "value"
 	}
 	return "token"

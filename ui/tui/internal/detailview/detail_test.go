@@ -192,10 +192,15 @@ func TestTheDetailsCallAValueWhatThePanelDoes(t *testing.T) {
 	} {
 		l := tuitest.PlainLock("lock:a", "hhhhh", time.Minute)
 		l.Owners[0].Token = value
+		for i := range l.Copies {
+			l.Copies[i].Token = value
+		}
 		snap := tuitest.Fresh(5)
 		var v View
 		v.Open(*l, tuitest.Now)
-		tuitest.LineWith(t, v.content(tuitest.ContextOf(&snap, 120, 36), 116), "HOLDER    "+want)
+		lines := v.content(tuitest.ContextOf(&snap, 120, 36), 116)
+		tuitest.LineWith(t, lines, "HOLDER    "+want)
+		tuitest.LineWith(t, lines, "only if the "+strings.Fields(want)[0]+" matches")
 	}
 }
 
@@ -210,4 +215,15 @@ func TestTheDetailsDoNotDenyEarlierWaiters(t *testing.T) {
 		v.Open(*l, tuitest.Now)
 		tuitest.LineWith(t, v.content(tuitest.ContextOf(&snap, 120, 36), 116), "WAITERS   "+want)
 	}
+}
+
+func TestAnOldTraceSaysNothingAboutPresentWaiters(t *testing.T) {
+	l := tuitest.PlainLock("lock:a", "hhhhh", time.Minute).WithHeard(inspect.Heard{
+		At: tuitest.Ago(15 * time.Second), For: time.Minute, Acquisitions: 200, FailedAttempts: 200,
+	})
+	snap := tuitest.Fresh(5, *l)
+	snap.At = tuitest.Now
+	var v View
+	v.Open(*l, tuitest.Now)
+	tuitest.LineWith(t, v.content(tuitest.ContextOf(&snap, 120, 36), 116), "WAITERS   none at the end of the trace")
 }

@@ -77,7 +77,7 @@ func TestThePanelGivesTheRiskOfADegradedLockOnce(t *testing.T) {
 			s := tuitest.Fresh(5, *l)
 			sc := tuitest.ContextOf(&s, 120, 36)
 			panel := strings.Join(panelOf(sc, l).lines(sc, 120, 30), "\n")
-			if strings.Count(panel, risk) != 1 {
+			if strings.Count(panel, risk) != 1 || strings.Count(panel, "DEGRADED") != 1 {
 				t.Errorf("%s, %s:\n%s", name, ttl, panel)
 			}
 		}

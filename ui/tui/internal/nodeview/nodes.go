@@ -109,8 +109,11 @@ func (v *View) title(sc *screen.Context) text.Safe {
 	members, _, _ := words.Members(t)
 	count := cmp.Or(members, words.Number(t.Up())+"/"+words.Number(len(t.Nodes))+" up")
 	headerHasNodes := sc.Layout.Header == 3 && !sc.Several
-	headerHasMargin := headerHasNodes || words.QuorumLost(t)
-	if hasVotes(t) && !headerHasMargin {
+	switch {
+	case !hasVotes(t), members != "":
+	case words.QuorumLost(t): // the header has the alarm, but not how many nodes must return
+		count += ", quorum " + words.Number(t.Quorum)
+	case !headerHasNodes:
 		room := sc.Layout.Width - frameWidth - text.Width(v.Filter.Title()+v.Position(""))
 		count = sc.Truncate(sc.Counts.Margin(sc.Snap), max(room, text.Width(count)))
 	}

@@ -10,7 +10,7 @@ import (
 	"dlock/ui/words"
 )
 
-// TokenWord is "token", or "value" if the key may be data or its value is masked.
+// TokenWord is "token", or "value" if the key may be data or its value is masked or short.
 func TokenWord(l *inspect.Lock, token string) text.Safe {
 	return lockdesc.ClientOf(l, &inspect.Owner{Token: token}).Noun()
 }
