@@ -104,7 +104,8 @@ func (d doubt) awaits(m *member, b *judge.Ballot) bool {
 	case d.postponedAt.IsZero():
 		return true
 	}
-	hasHadRequest := !m.busy && !m.launched.Before(d.postponedAt)
+	// A request with the same time as the postponement may be the one that led to it.
+	hasHadRequest := !m.busy && m.launched.After(d.postponedAt)
 	return !hasHadRequest
 }
 

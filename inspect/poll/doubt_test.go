@@ -350,6 +350,20 @@ func TestAVerdictIsPostponedOnlyForAVoteThatCanBeExpected(t *testing.T) {
 	}
 }
 
+func TestARequestBeforeAPostponementDoesNotEndIt(t *testing.T) {
+	for _, earlier := range []time.Duration{time.Millisecond, 0} {
+		d := newDoubtedLock()
+		for _, m := range d.members {
+			m.launched = d.now.Add(-earlier)
+		}
+		for snapshot := range 2 {
+			if !d.isPostponed() {
+				t.Errorf("requests %v earlier: snapshot %d has a verdict from one read", earlier, snapshot)
+			}
+		}
+	}
+}
+
 func TestVotesThatKeepChangingGetAVerdict(t *testing.T) {
 	d := newDoubtedLock()
 	for changes := range mostChanges + 1 {
