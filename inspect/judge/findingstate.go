@@ -19,10 +19,12 @@ func outOf(names []string, of int) string {
 
 func (c *Case) disagreementText() string {
 	l := c.lock
+	// Owners are sorted by votes. A token in a minority of a node's keys has none.
+	voted := countFunc(l.Owners, func(o Owner) bool { return len(o.Votes) > 0 })
 	var parts []string
-	for n, o := range l.Owners {
+	for n, o := range l.Owners[:voted] {
 		if n == 3 {
-			more := len(l.Owners) - n
+			more := voted - n
 			parts = append(parts, fmt.Sprintf("%d more %s elsewhere", more, plural(more, "token", "tokens")))
 			break
 		}
@@ -31,7 +33,18 @@ func (c *Case) disagreementText() string {
 	if names, what := c.ballots.noToken(); len(names) > 0 {
 		parts = append(parts, what+" on "+list(names))
 	}
+	torn := c.ballots.replying(Torn)
+	if len(torn) > 0 {
+		if len(parts) == 0 {
+			return tornText(torn)
+		}
+		parts = append(parts, "no token in a majority of the lock's keys on "+list(torn))
+	}
 	return "The nodes disagree: " + strings.Join(parts, ", ")
+}
+
+func tornText(nodes []string) string {
+	return "No token is in a majority of the lock's keys on " + list(nodes)
 }
 
 func tokenLabel(l *Lock, n int) string {
@@ -291,6 +304,10 @@ func (c *Case) partialText() string {
 		names = o.Votes
 	}
 	text := fmt.Sprintf("The %s exists on %s; quorum is %d.", what, outOf(names, l.Votes.Of), l.Votes.Need)
+	torn := c.ballots.replying(Torn)
+	if len(names) == 0 && len(torn) > 0 {
+		text = tornText(torn) + "."
+	}
 	if c.lossExplainsMinority() {
 		return text
 	}
