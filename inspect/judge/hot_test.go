@@ -160,3 +160,22 @@ func TestRetaken(t *testing.T) {
 		}
 	}
 }
+
+func TestOneReadOfEachNodeConfirmsNoToken(t *testing.T) {
+	s := newStage(t, 3, Rules{})
+	a := has("aaaa", time.Minute)
+	var ballots Ballots
+	for n, answer := range []says{a, a, free} {
+		readAt := s.now.Add(time.Duration(n) * confirmedAfter)
+		ballots = append(ballots, &Ballot{Node: &s.nodes[n], Answers: true, Sampled: true, Sample: answer(readAt)})
+	}
+	for range 2 {
+		if !s.lock.NoteTokens(ballots, 2) {
+			t.Fatal("the token is confirmed without a second read")
+		}
+	}
+	ballots[0].Sample = a(s.now.Add(confirmedAfter))
+	if s.lock.NoteTokens(ballots, 2) {
+		t.Error("a second read has not confirmed the token")
+	}
+}
