@@ -42,6 +42,9 @@ func (t *watchScheduler) repeats(m *member, k *knownKey, at int, before, one evi
 	if m.outdated(before) || m.isOfOldPrimary(before) || !k.track.Stands(k.lock, at, before, one) {
 		return false
 	}
+	if t.history.WasAwaySince(m.status.Name, before.Received()) {
+		return false // the same value may have been written again
+	}
 	aged := one.Sent().Sub(k.lock.Copies[at].SampledAt) >= store.Spread(t.reuseFor(), k.key)
 	if len(t.related.parts[k.key]) > 0 || aged && len(t.known) <= maxKeysEachPoll {
 		return false

@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"errors"
 	"strconv"
 	"testing"
 	"time"
@@ -92,5 +93,29 @@ func TestSlowReplyKeepsTheExpiryUnlessItContradictsIt(t *testing.T) {
 		if l := w.compose().Locks[0]; l.State != judge.Held || !l.Expiry.At.Equal(want) {
 			t.Errorf("%s: %s, with an expiry that is off by %v", c.name, l.State, l.Expiry.At.Sub(want))
 		}
+	}
+}
+
+func TestAConstantValueLosesItsAgeAtItsFirstReadAfterAnOutage(t *testing.T) {
+	w := newUnchangedWatch(0)
+	poll := func(r store.Report) judge.Snapshot {
+		sendReport(w.inspection, 0, r)
+		s := w.compose().Snapshot
+		w.now = w.now.Add(time.Second)
+		return s
+	}
+	read := func() judge.Lock {
+		one := evidence.Sample{Presence: evidence.Present, Reading: w.value, Never: true, Asked: when(w.now)}
+		return lock(t, poll(store.Report{Answers: sampled(map[string]evidence.Sample{"lock:a": one})}), "lock:a")
+	}
+	read()
+	read()
+	before := read().HeldSince
+	poll(store.Report{Err: errors.New("gone")})
+	poll(store.Report{})
+	read()
+	after := read().HeldSince
+	if !after.After(before) {
+		t.Errorf("held since %v, and since %v before the outage", after, before)
 	}
 }
