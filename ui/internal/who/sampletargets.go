@@ -82,14 +82,14 @@ func (p *Polled) keep(now time.Time, has func(key string) bool) float64 {
 }
 
 // confirmExpiries passes to a server's replay the holds that polling has seen expire or vanish.
-func (p *Polled) confirmExpiries(srv *server) {
+func (s *server) confirmExpiries(p *Polled) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, a := range p.targets {
 		if h := a.ended; h.Ending == trace.Expired {
-			srv.replay.ConfirmExpiry(srv.node.DB(), a.key, h.TokenHash, h.End.Add(srv.offset))
+			s.replay.ConfirmExpiry(s.node.DB(), a.key, h.TokenHash, h.End.Add(s.offset))
 		} else if h.Ending == trace.Lost {
-			srv.replay.NoteEarlyEnd(h.TokenHash)
+			s.replay.NoteEarlyEnd(h.TokenHash)
 		}
 	}
 }

@@ -87,15 +87,16 @@ func (c *Connection) markExisting(ctx context.Context, keys, exact []string, exi
 		found []string
 		err   error
 	}
-	replies := make(chan reply, len(c.Nodes))
-	for _, n := range c.Nodes {
+	nodes := ListOf(c.Nodes)
+	replies := make(chan reply, len(nodes))
+	for _, n := range nodes {
 		go func() { // it ends with the node's timeout, or when the node is closed
 			found, err := existingOn(ctx, n, keys)
 			replies <- reply{found, err}
 		}()
 	}
 	read := 0
-	for range c.Nodes {
+	for range nodes {
 		r := <-replies
 		if r.err == nil || len(r.found) > 0 { // an ACL may deny some of the keys
 			read++
@@ -104,7 +105,7 @@ func (c *Connection) markExisting(ctx context.Context, keys, exact []string, exi
 			exists[key] = true
 		}
 		hasExact := !slices.ContainsFunc(exact, func(key string) bool { return !exists[key] })
-		if hasExact && read > len(c.Nodes)/2 {
+		if hasExact && read > len(nodes)/2 {
 			return
 		}
 	}

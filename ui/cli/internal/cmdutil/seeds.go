@@ -11,12 +11,13 @@ func (f *Factory) joinSeeds(c *Connection) {
 	if c.databases == nil {
 		return
 	}
-	whole := node.CommonCluster(f.Context, c.Nodes)
+	seeds := ListOf(c.Nodes)
+	whole := node.CommonCluster(f.Context, seeds)
 	if whole == nil {
 		return
 	}
-	node.CloseAll(c.Nodes)
-	c.Nodes = []*node.Node{whole}
+	node.CloseAll(seeds)
+	c.Nodes = NodeList{whole}
 	c.databases.nodes = c.Nodes
 	c.innermost.Inspector = c.databases.inspect(c.Nodes, c.Holds)
 }

@@ -35,7 +35,7 @@ func newWatchCost(command string, perSecond float64) watchCost {
 
 // estimateCosts returns nil for a recording, and for other stores than Redis.
 func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, d diagnosis) []watchCost {
-	if len(in.Nodes) == 0 || d.Target.Up() == 0 {
+	if in.Nodes == nil || d.Target.Up() == 0 {
 		return nil
 	}
 
@@ -109,7 +109,8 @@ func readInfos(ctx context.Context, in *cmdutil.Connection, t inspect.Target) []
 
 // serverOf returns the server of the node with an index in a target.
 func serverOf(in *cmdutil.Connection, index int, status inspect.NodeStatus) (*node.Node, error) {
-	server := in.Nodes[min(index, len(in.Nodes)-1)]
+	nodes := cmdutil.ListOf(in.Nodes)
+	server := nodes[min(index, len(nodes)-1)]
 	if server.Topology() != node.Single || status.Addr != server.Addr() {
 		return server.Server(status.Addr)
 	}

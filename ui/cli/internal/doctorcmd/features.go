@@ -62,7 +62,7 @@ func checkFeatures(
 	ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, t inspect.Target,
 ) ([]feature, []error) {
 	c, ok := in.(*cmdutil.Connection)
-	if !ok || len(c.Nodes) == 0 {
+	if !ok || c.Nodes == nil {
 		return nil, nil
 	}
 

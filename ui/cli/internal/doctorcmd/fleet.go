@@ -5,13 +5,14 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
 )
 
 // jsonDiagnoses is what `doctor -o json` prints of several deployments.
 type jsonDiagnoses struct {
 	document.Several[jsonExamined]
-	Findings []JSONFinding `json:"findings"`
+	Findings []output.JSONFinding `json:"findings"`
 }
 
 type jsonExamined struct {
@@ -56,13 +57,13 @@ func newDiagnoses(f *cmdutil.Factory, all []diagnosis) jsonDiagnoses {
 	for i, d := range f.Fleet {
 		parts[i] = document.Part{Deployment: d.Deployment, Snapshot: all[i].Snapshot}
 	}
-	findings := []JSONFinding{}
+	findings := []output.JSONFinding{}
 	head := document.SeveralOf(parts, func(i int, d document.Deployment) jsonExamined {
 		one := newDiagnosis(f.Fleet[i], all[i])
 		findings = append(findings, one.Findings...)
 		return jsonExamined{d, one.Scan, one.Probe, one.Features, one.Costs}
 	})
-	slices.SortStableFunc(findings, func(a, b JSONFinding) int {
+	slices.SortStableFunc(findings, func(a, b output.JSONFinding) int {
 		return inspect.Severity(a.Severity).Rank() - inspect.Severity(b.Severity).Rank()
 	})
 	return jsonDiagnoses{head, findings}

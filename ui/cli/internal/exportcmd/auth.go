@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/settings"
 )
@@ -23,7 +24,7 @@ type serverAuth struct {
 	localOnly bool
 }
 
-func newServerAuth(s *settings.Settings, o options) (*serverAuth, error) {
+func newServerAuth(s cmdutil.Settings, o options) (*serverAuth, error) {
 	auth := &serverAuth{}
 	if (o.cert == "") != (o.key == "") {
 		return nil, exit.Usagef("--web-cert and --web-key must be used together")

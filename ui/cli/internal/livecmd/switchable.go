@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/tui"
 )
@@ -32,14 +31,14 @@ type switchable struct {
 // withDatabases lets a live view switch databases, if its deployment has any.
 func withDatabases(f *cmdutil.Factory, s *liveSource, in cmdutil.Inspector, recorded bool) cmdutil.Inspector {
 	d := s.nodes
-	if s.urls != nil || d == nil || len(d.Nodes) == 0 {
+	if s.urls != nil || d == nil || d.Nodes == nil {
 		return in
 	}
-	if f.Deployment != "" || d.Nodes[0].Topology() == node.Cluster {
+	if f.Deployment != "" || d.Nodes.IsCluster() {
 		return in
 	}
 
-	home := d.Nodes[0].DB()
+	home := d.Nodes.DB()
 	sw := &switchable{
 		Inspector: in,
 		home:      home,

@@ -11,7 +11,7 @@ import (
 )
 
 func TestASearchIsRefusedAboveItsLimit(t *testing.T) {
-	f := new(cmdutil.Factory)
+	f := cmdutil.NewFactory(nil, nil, nil, nil)
 	f.Settings.Look.Match = []string{"lock:orders:*"}
 	for nodes, limit := range map[int]int{1: 100_000, 3: 100_000, 5: 75_000} {
 		r := search{matches: make([]match, limit, limit+1)}
