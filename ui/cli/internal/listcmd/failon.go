@@ -102,8 +102,8 @@ func (t *listCounts) add(s inspect.Snapshot) *listCounts {
 // isExempt keeps existing checks passing: a hash of no known library may win a healthy Redlock with a bare majority,
 // and released builds do not count its votes.
 func isExempt(l *inspect.Lock, word string) bool {
-	isWholeHash := func(o inspect.Owner) bool { return dialect.IsHashToken(o.Token) }
-	return word == string(inspect.Degraded) && slices.ContainsFunc(l.Owners, isWholeHash)
+	holder, _ := l.Holder()
+	return word == string(inspect.Degraded) && dialect.IsHashToken(holder.Token)
 }
 
 // describeMatches lists the locks that match each --fail-on value, "" if none does.

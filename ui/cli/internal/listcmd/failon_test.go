@@ -21,4 +21,6 @@ func TestAnUnknownHashOnABareMajorityFailsNoCheck(t *testing.T) {
 
 	s.Do(majority, "SET", "lock:string", "0f8fad5b-d9cb-469f-a165-70867728950e", "EX", "3600")
 	harness.WantCode(t, s.Run("ls", "--fail-on", "degraded"), exit.Trouble)
+	s.Do([]int{3}, "HSET", "lock:string", "owner", "web-1", "job", "17")
+	harness.WantCode(t, s.Run("ls", "--fail-on", "degraded"), exit.Trouble)
 }
