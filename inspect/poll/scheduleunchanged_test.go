@@ -96,7 +96,7 @@ func TestSlowReplyKeepsTheExpiryUnlessItContradictsIt(t *testing.T) {
 	}
 }
 
-func TestAConstantValueLosesItsAgeAtItsFirstReadAfterAnOutage(t *testing.T) {
+func TestAConstantValueLosesItsAgeAfterAnOutage(t *testing.T) {
 	w := newUnchangedWatch(0)
 	poll := func(r store.Report) judge.Snapshot {
 		sendReport(w.inspection, 0, r)

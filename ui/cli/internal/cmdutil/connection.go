@@ -32,7 +32,7 @@ type Inspector interface {
 type Connection struct {
 	Inspector
 	Addrs []string
-	Nodes Nodes        // nil for a recording
+	Nodes Nodes        // nil for a recording or another store
 	store store.Server // in place of nodes, for another store than Redis
 	// Holds is the record of holds that the inspector shares with traces, nil for a recording.
 	Holds *inspect.HoldLog
