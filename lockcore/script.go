@@ -25,7 +25,6 @@ var (
 	restoreScript = lockScript([]string{"token", "fence", "left"}, 1, prelude{}, "common", "restore")
 	discardScript = lockScript([]string{"token", "ends"}, 0, prelude{}, "common", "discard")
 	attachScript  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "common", "attach", "extend")
-	toldScript    = lockScript([]string{"token", "fence"}, 0, prelude{}, "common", "told")
 
 	// These are for a token that is not known to hold the lock. They leave out the fast path, which
 	// reads the whole stored value.

@@ -140,7 +140,7 @@ func (m *nodeModel) serve(below int64) (served, empty bool) {
 		if w.until && w.listen && w.least < 1<<53 {
 			m.fence = max(m.fence+1, w.least)
 			m.holder = token
-			m.heard = append(m.heard, fmt.Sprintf("granted %d %s lock:m", m.fence, token))
+			m.heard = append(m.heard, "", fmt.Sprintf("granted +%d %s lock:m", m.fence, token))
 			return true, false
 		}
 	}

@@ -196,10 +196,24 @@ local function remember_gone(token, ms)
   end
 end
 
+-- Whether a client has subscribed to a channel on this server; nil if this user may not publish
+-- there. The documented ACL lacks PUBSUB, so an empty message counts the receivers. Those of a
+-- pattern, as in PSUBSCRIBE *, are no waiters: they also receive on an unused channel beside it.
+local function is_subscribed(channel)
+  local receivers = redis.pcall('PUBLISH', channel, '')
+  if type(receivers) ~= 'number' then
+    return nil
+  end
+  return receivers > 0 and receivers ~= redis.pcall('PUBLISH', channel .. '-', '')
+end
+
 -- Hand a free lock to whoever has waited longest, if that is somebody who
--- asked before ticket. Being told is being granted: a waiter hears of it on
--- its process' channel. One that has not asked for 5 s, or on whose channel nobody
--- listens, is dropped, so that a dead or frozen waiter delays nobody.
+-- asked before ticket. A waiter that has not asked for 5 s, or is not subscribed
+-- here, is dropped, so that a dead or frozen waiter delays nobody.
+--
+-- The grant is stored before it is published: a message is delivered even if the script fails
+-- afterwards, and also on replicas, whose subscribers are not counted. The plus sign tells this
+-- message from that of older scripts, which publish first. Older waiters read the same number.
 --
 -- Answers whether the lock was handed over, and whether the queue is empty.
 local function serve(ticket)
@@ -229,10 +243,10 @@ local function serve(ticket)
       local counted, since = counter()
       counted = counted or LARGEST
       local fence = math.max(counted + 1, least)
-      local heard = fence <= LARGEST and not (counted == 0 and wrong_clock(0, least, life)) and
-        redis.pcall('PUBLISH', channel, 'granted ' .. int(fence) .. ' ' .. token .. ' ' .. LOCK)
-      if type(heard) == 'number' and heard > 0 then
+      local has_fence = fence <= LARGEST and not (counted == 0 and wrong_clock(0, least, life))
+      if has_fence and is_subscribed(channel) then
         grant(token, ttl, int(fence), life, reads_floor, since)
+        redis.pcall('PUBLISH', channel, 'granted +' .. int(fence) .. ' ' .. token .. ' ' .. LOCK)
         return true, false
       end
     end
