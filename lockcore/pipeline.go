@@ -73,6 +73,7 @@ type call struct {
 	entry   *entry   // the lock, for a script on locks
 	numbers [3]int64 // the script's arguments after the token
 	window  int64    // how long to stay queued without asking again, ms; 0 is not to queue
+	channel *string  // on which a queued token is notified
 	floor   string   // the key that a script with floor.lua gets besides, "" for none
 	args    []any    // for any other script: the arguments of EVAL after the script
 

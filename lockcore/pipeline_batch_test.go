@@ -102,7 +102,7 @@ func TestTheFastPathReadsCountersAsTheFullScriptDoes(t *testing.T) {
 				outcome := func(script *luaScript, floor string) string {
 					n.FlushAll()
 					n.SetTime(now)
-					e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{Ticket: 1, Owner: "o"}, "")
+					e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{Ticket: 1, Owner: "o"})
 					if counter != "" {
 						_ = n.Set(e.keys[1], counter)
 					}
@@ -131,7 +131,7 @@ func TestTheFastPathReadsMarkersAsTheFullScriptDoes(t *testing.T) {
 		outcome := func(script *luaScript) string {
 			n.FlushAll()
 			n.SetTime(fenceEpoch)
-			e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "lock:node", "lock:a", Token{Ticket: 1, Owner: "o"}, "")
+			e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "lock:node", "lock:a", Token{Ticket: 1, Owner: "o"})
 			if marker != "" {
 				_ = n.Set(e.terms.marker, marker)
 			}
@@ -156,10 +156,9 @@ func (n *stillNode) contents() string {
 // someTerms are what calls may have in common.
 var someTerms = rapid.Custom(func(t *rapid.T) terms {
 	return terms{
-		marker:  rapid.SampledFrom([]string{"lock:node", "lock:node", "lock:node", ""}).Draw(t, "marker"),
-		life:    rapid.SampledFrom([]int64{0, 90000}).Draw(t, "life"),
-		ttl:     rapid.SampledFrom([]int64{1000, 5000}).Draw(t, "ttl"),
-		channel: "lock:wake:x",
+		marker: rapid.SampledFrom([]string{"lock:node", "lock:node", "lock:node", ""}).Draw(t, "marker"),
+		life:   rapid.SampledFrom([]int64{0, 90000}).Draw(t, "life"),
+		ttl:    rapid.SampledFrom([]int64{1000, 5000}).Draw(t, "ttl"),
 	}
 })
 
@@ -177,7 +176,7 @@ func TestABundleDoesWhatItsCallsDo(t *testing.T) {
 		entries := func(t *rapid.T) *entry {
 			token := Token{UUID: uuid.UUID{15: byte(rapid.IntRange(0, 3).Draw(t, "token"))}, Owner: "o"}
 			token.Ticket = rapid.Int64Range(1, 4).Draw(t, "ticket")
-			e := newEntry(cfg, "", rapid.SampledFrom([]string{"lock:a", "lock:b", "lock:c"}).Draw(t, "key"), token, "")
+			e := newEntry(cfg, "", rapid.SampledFrom([]string{"lock:a", "lock:b", "lock:c"}).Draw(t, "key"), token)
 			e.terms = common
 			if rapid.IntRange(0, 9).Draw(t, "other terms") == 0 {
 				e.terms = someTerms.Draw(t, "terms")
@@ -190,6 +189,7 @@ func TestABundleDoesWhatItsCallsDo(t *testing.T) {
 				"acquire": func(e *entry) *call {
 					c := e.call(acquireScript, fences.Draw(t, "least"))
 					c.window = window
+					c.channel = new("lock:wake:x")
 					return c
 				},
 				"extend": func(e *entry) *call {
@@ -249,7 +249,7 @@ func TestABundleNoticesTheOneLockThatDiffers(t *testing.T) {
 	const locks = 3
 	of := func(lock int, ticket int64) *entry {
 		cfg := &config{prefix: DefaultPrefix, ttl: time.Second}
-		return newEntry(cfg, "", fmt.Sprint("lock:", lock), Token{UUID: uuid.UUID{byte(lock)}, Ticket: ticket, Owner: "o"}, "lock:wake:x")
+		return newEntry(cfg, "", fmt.Sprint("lock:", lock), Token{UUID: uuid.UUID{byte(lock)}, Ticket: ticket, Owner: "o"})
 	}
 	now := time.UnixMilli(1796118050123)
 	seed := now.Sub(fenceEpoch).Microseconds()
@@ -258,6 +258,7 @@ func TestABundleNoticesTheOneLockThatDiffers(t *testing.T) {
 	other := func(lock int) *call {
 		c := of(lock, 1).call(acquireScript, seed)
 		c.window = 1000
+		c.channel = new("lock:wake:x")
 		return c
 	}
 	each := func(do func(int) *call) []*call { return []*call{do(0), do(1), do(2)} }
@@ -319,7 +320,7 @@ func TestAnErrorInABundleIsThatOfOneCall(t *testing.T) {
 			got := make([]string, 6)
 			add := func(script *luaScript, token string, numbers ...int64) {
 				i := len(calls)
-				e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", fmt.Sprint("lock:", i), Token{}, "")
+				e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", fmt.Sprint("lock:", i), Token{})
 				e.token = token
 				c := e.call(script, numbers...)
 				c.queued = time.Now()
@@ -377,7 +378,7 @@ func TestARunThatIsRefusedIsMadeOneByOne(t *testing.T) {
 			n.FlushAll()
 			var calls []*call
 			for i := range 4 {
-				e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", fmt.Sprint("lock:", i), Token{}, "")
+				e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", fmt.Sprint("lock:", i), Token{})
 				calls = append(calls, e.call(acquireScript, 7))
 			}
 			want := []string{"1 7 1000 0 0 ", "1 7 1000 0 0 ", "1 7 1000 0 0 ", c.alone}

@@ -32,7 +32,7 @@ func TestBatchedAndSingleCallsFailAlike(t *testing.T) {
 		errs := make([]error, calls)
 		pl := new(pipeline)
 		for i := range calls {
-			c := newEntry(&cfg, "", "lock:job", Token{UUID: uuid.New(), Ticket: 1, Owner: "a"}, "").call(acquireScript, cfg.seed(), 0)
+			c := newEntry(&cfg, "", "lock:job", Token{UUID: uuid.New(), Ticket: 1, Owner: "a"}).call(acquireScript, cfg.seed(), 0)
 			c.queued, c.done = time.Now(), func(_ string, _ bool, err error) { errs[i] = err }
 			pl.calls = append(pl.calls, c)
 		}

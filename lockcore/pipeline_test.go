@@ -110,7 +110,7 @@ func TestTheRoundTripIsTheShortestOfLate(t *testing.T) {
 func TestOnlyAnswersTellTheRoundTrip(t *testing.T) {
 	n := newStillNode(t, 1)
 	ask := func() {
-		e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{}, "")
+		e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{})
 		n.answers([]*call{e.call(raiseScript, 1)})
 	}
 	n.Close()

@@ -14,7 +14,7 @@ type testKey struct{}
 func TestSharedCommandsCarryTheFirstValues(t *testing.T) {
 	var calls []*call
 	add := func(ctx context.Context) {
-		e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{}, "")
+		e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{})
 		calls = append(calls, e.carrying(ctx).call(raiseScript, 1))
 	}
 	add(context.Background())
@@ -49,7 +49,7 @@ func TestARequestCarriesItsOwnValues(t *testing.T) {
 		"pointer":        func(v string) context.Context { return context.WithValue(t.Context(), testKey{}, v) },
 		"not comparable": func(v string) context.Context { return listContext{t.Context(), []string{v}} },
 	} {
-		e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{}, "")
+		e := newEntry(&config{prefix: DefaultPrefix, ttl: time.Second}, "", "lock:a", Token{})
 		e.values = with("acquire")
 		for want, ctx := range map[string]context.Context{"acquire": e.values, "release": with("release")} {
 			if got := e.carrying(ctx).values.Value(testKey{}); got != want {

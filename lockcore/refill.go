@@ -64,7 +64,7 @@ func (k *Lock) refill(i int) {
 	l := k.locker
 	ctx := k.Context()
 	token := k.attempt.entry.token
-	read := newEntry(k.cfg, l.marker, k.Key(), Token{}, "")
+	read := newEntry(k.cfg, l.marker, k.Key(), Token{})
 	replies := make(chan vote, 1)
 
 	for pause := minRefillPause; l.sleep(ctx, pause) == nil; pause = min(2*pause, maxRefillPause) {

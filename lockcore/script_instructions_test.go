@@ -22,7 +22,7 @@ import (
 func BenchmarkServerInstructions(b *testing.B) {
 	server := startCountedServer(b)
 	cfg := &config{prefix: DefaultPrefix, ttl: 10 * time.Second, retention: time.Hour, now: time.Now}
-	marker, channel := NodeKey(cfg.prefix), newHandoverListener(cfg.prefix, 1).channel
+	marker, channel := NodeKey(cfg.prefix), newChannel(cfg.prefix)
 	if err := server.pipeliner.client.Set(b.Context(), marker, fmt.Sprintf("0 10000 %040d", 0), 0).Err(); err != nil {
 		b.Fatal(err)
 	}
@@ -40,8 +40,9 @@ func BenchmarkServerInstructions(b *testing.B) {
 					var acquires, releases []*call
 					for i := range size {
 						key := Key(cfg.prefix, fmt.Sprint("job-", i, "-", round%names))
-						e := newEntry(cfg, marker, key, newToken(time.Now().UnixMicro(), "web-3:4711"), channel)
+						e := newEntry(cfg, marker, key, newToken(time.Now().UnixMicro(), "web-3:4711"))
 						acquire := e.call(acquireScript, cfg.seed())
+						acquire.channel = &channel
 						acquire.window, acquire.floor = cfg.ttl.Milliseconds(), floorKey(cfg.prefix, 0)
 						acquires, releases = append(acquires, acquire), append(releases, e.call(releaseScript))
 					}

@@ -88,7 +88,7 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 
 	args = b.appendKeys(args)
 	t := &first.entry.terms
-	terms := [...]any{&t.life, &t.ttl, &first.window, &t.channel}
+	terms := [...]any{&t.life, &t.ttl, &first.window, first.channel}
 	numbers := first.script.own - 1
 	termCount := first.script.terms
 	if b.plain() {
