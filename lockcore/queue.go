@@ -4,6 +4,8 @@ import (
 	"context"
 	"math/rand/v2"
 	"time"
+
+	"dlock/lockcore/node"
 )
 
 // A refused attempt stays in each node's queue, and the release hands the lock to the first
@@ -83,7 +85,7 @@ func (r *rounds) poll(ctx context.Context) *failure {
 	w := &a.queue
 	// Late replies count too: a round is unreached only if no quorum
 	// has replied since the last request.
-	if a.reached() < a.locker.quorum {
+	if a.reached() < a.locker.quorum && !a.reachesOnlyReplicas() {
 		w.unreached++
 		if w.unreached >= 2 {
 			return &failure{rejoin, a.lastError}
@@ -97,6 +99,17 @@ func (r *rounds) poll(ctx context.Context) *failure {
 	}
 	r.begin(ctx)
 	return nil
+}
+
+// reachesOnlyReplicas reports whether a failover is in progress on each node. The waiter then
+// blocks no node, and keeps its ticket for the new primary.
+func (a *attempt) reachesOnlyReplicas() bool {
+	for i := range a.ballots {
+		if node.Classify(a.ballots[i].vote.err) != node.Replica {
+			return false
+		}
+	}
+	return true
 }
 
 // nextPoll is how long to wait before asking again. Only the first waiter
