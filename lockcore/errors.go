@@ -21,7 +21,7 @@ var (
 	// ErrNoQuorum: too few nodes answered to decide.
 	ErrNoQuorum = errors.New("no quorum")
 	// ErrExpiredDuringAcquire: a quorum granted the lock, but so late that
-	// nothing of its validity was left. It was given back.
+	// nothing of its validity was left, or WithReplicas found it gone. It was given back.
 	ErrExpiredDuringAcquire = errors.New("lock expired while it was being acquired")
 	// ErrLost: the lock is not ours any more.
 	ErrLost = errors.New("lock lost")

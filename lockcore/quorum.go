@@ -92,6 +92,10 @@ func (a *attempt) leaseOf(ctx context.Context, nodes []int) (lease, error) {
 	}
 	if a.cfg.replicas > 0 {
 		a.replicas = a.locker.awaitReplicas(ctx, a, nodes)
+		if a.replicas == entryLost {
+			return lease{}, fmt.Errorf("%w: %q was gone when its replicas were counted, as after a failover; try again",
+				ErrExpiredDuringAcquire, a.resource)
+		}
 	}
 	if err := a.checkNodeLists(ctx, won); err != nil {
 		return lease{}, err
