@@ -66,7 +66,8 @@
 //   - The quorum and the validity: quorum.go. rounds.go collects the replies as they arrive.
 //   - The watchdog: watchdog.go, refill.go, and Lock.extendRound in lock.go.
 //   - Fencing tokens: fencing.go.
-//   - Waiting: queue.go. Retries: retry.go. Restarted nodes: quarantine.go, admission.go and recovery.go.
+//   - Waiting: queue.go and handoverlistener.go. Retries: retry.go.
+//   - Restarted nodes: quarantine.go, admission.go and recovery.go.
 //
 // docs/internals/protocol.md explains why each step is safe.
 //

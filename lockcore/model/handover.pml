@@ -5,7 +5,10 @@
  * arbitrary, so a grant raises the counter by any amount, and a restart sets it to any lower
  * value. The quarantine outlasts a vote, as quarantine.pml shows. With DURABLE the node never
  * loses data, and the waiter relies on the counter alone. With CLAIM a handover gives less than the
- * TTL, and only a reply is a vote (shortlease.go). */
+ * TTL, and only a reply is a vote (shortlease.go).
+ *
+ * A message need not come with a grant: an older script publishes first, and stores nothing if it
+ * fails or the subscriber is on a replica. Only a script that has stored the grant marks its message. */
 
 #define TTL 2
 #define LARGEST 3 /* bounds the counter */
@@ -23,6 +26,8 @@ bit queued;
 mtype request;              /* sent, or the verdict; 0 for none */
 byte request_age, replied;  /* replied is the counter in the reply */
 byte message;               /* the fencing token of a handover; 0 for none */
+bit marked;
+bit in_steps;               /* the reply is a refusal in an open slot, which has no counter */
 
 /* The ballot. */
 bit has, reset, excluded;
@@ -30,7 +35,8 @@ byte base_age, fence, highest;
 
 inline grant(to, by) { entry = to; left = TTL; counter = counter + by }
 inline older(t) { if :: t < TTL -> t++ :: else fi }
-inline end_request() { request = 0; request_age = 0; replied = 0 }
+inline end_request() { request = 0; request_age = 0; replied = 0; in_steps = 0 }
+inline publish(number, mark) { message = number; marked = mark }
 #ifdef CLAIM
 #define HANDED 1
 #else
@@ -38,8 +44,10 @@ inline end_request() { request = 0; request_age = 0; replied = 0 }
 #endif
 #if defined(CLAIM) && !defined(UNCLAIMED_COUNTS)
 #define IS_VOTE false
-#else
+#elif defined(UNMARKED_COUNTS)
 #define IS_VOTE true
+#else
+#define IS_VOTE marked
 #endif
 #define MAY_GRANT(by) (!entry && !out && counter + by <= LARGEST)
 
@@ -47,8 +55,17 @@ active proctype world() {
   do
   :: d_step { MAY_GRANT(1) -> grant(others, 1) }
   :: d_step { MAY_GRANT(2) -> grant(others, 2) }
-  :: d_step { MAY_GRANT(1) && queued -> grant(ours, 1); left = HANDED; queued = 0; message = counter }
-  :: d_step { MAY_GRANT(2) && queued -> grant(ours, 2); left = HANDED; queued = 0; message = counter }
+  :: d_step { MAY_GRANT(1) && queued -> grant(ours, 1); left = HANDED; queued = 0; publish(counter, 1) }
+  :: d_step { MAY_GRANT(2) && queued -> grant(ours, 2); left = HANDED; queued = 0; publish(counter, 1) }
+  :: d_step { MAY_GRANT(1) && queued -> grant(ours, 1); left = HANDED; queued = 0; publish(counter, 0) }
+  :: d_step { MAY_GRANT(1) && queued -> queued = 0; publish(counter + 1, 0) } /* without a grant */
+  :: d_step { queued -> queued = 0 } /* dropped, since the node does not count its subscription */
+#ifdef PUBLISH_FIRST
+  :: d_step { MAY_GRANT(1) && queued -> queued = 0; publish(counter + 1, 1) }
+#endif
+#ifdef SHARED_CHANNEL
+  :: d_step { publish(LARGEST, 1) } /* another database of the server has granted */
+#endif
   :: d_step { !entry -> entry = others; left = TTL } /* another library does not count */
   :: d_step { entry == others -> entry = 0; left = 0 }
 #ifndef DURABLE
@@ -69,11 +86,15 @@ active proctype world() {
        :: else -> queued = 1; request = refused
        fi;
        replied = counter }
+  :: d_step { request == sent && !out && entry == others -> request = refused; in_steps = 1 }
 
   :: d_step { request && request != sent -> /* a reply */
        highest = MAX(highest, replied);
 #if !defined(DURABLE) && !defined(COUNTER_AFTER_LOSS)
        reset = reset || request == quarantined || base_age >= TTL;
+#endif
+#ifndef UNCOUNTED_REFUSAL
+       reset = reset || in_steps;
 #endif
 #ifdef LATE_BASE
        base_age = 0;
@@ -95,7 +116,7 @@ active proctype world() {
           IS_VOTE && !reset && !excluded -> has = 1; highest = message; fence = message
        :: else
        fi;
-       message = 0 }
+       publish(0, 0) }
 
   :: d_step { /* a tick */
        if :: left > 1 -> left-- :: else -> left = 0; entry = 0 fi;
