@@ -14,17 +14,21 @@ import (
 const (
 	// The program's hooks would run before the node's, where one that retries sends a lock command twice.
 	hooksField = "hooksMixin"
-	// See noPipelinePool. Without this field, pipelines use the main pool.
+	// See noPipelinePool. Once this field is cleared, pipelines use the main pool.
 	pipelinePoolField = "pipelinePool"
 )
 
 var errUnknownClient = errors.New("the clients of go-redis " + redis.Version() + " cannot be shared safely; " +
 	"open the nodes by URL, or use the version in dlock's go.mod")
 
-// canMakeViews reports whether the hooks can be removed in the go-redis that the program was built with.
+// clientType is the client of the go-redis that the program was built with. Tests replace it.
+var clientType = reflect.TypeFor[redis.Client]()
+
+// canMakeViews reports whether both fields can be cleared. A missing one may only have been renamed.
 func canMakeViews() bool {
-	_, ok := reflect.TypeFor[redis.Client]().FieldByName(hooksField)
-	return ok
+	_, hasHooks := clientType.FieldByName(hooksField)
+	_, hasPipelinePool := clientType.FieldByName(pipelinePoolField)
+	return hasHooks && hasPipelinePool
 }
 
 // view returns a client that shares c's pool, but has no hooks, and has the node's timeout and
@@ -41,12 +45,10 @@ func (n *Node) view(c *redis.Client) *redis.Client {
 	return view
 }
 
-// clearField gives a private field its zero value, if the client has such a field.
+// clearField gives a private field its zero value. canMakeViews has checked that it exists.
 func clearField(c *redis.Client, name string) {
 	field := reflect.ValueOf(c).Elem().FieldByName(name)
-	if field.IsValid() {
-		reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem().SetZero()
-	}
+	reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem().SetZero()
 }
 
 // hooksOf passes a request through the hooks that c has at that moment, and then sends it at most once.
