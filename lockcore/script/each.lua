@@ -8,7 +8,7 @@
 --       each is told itself
 --
 -- Answers a list with each call's answer, or one answer if all are the same.
-local own, answers, readonly = math.floor((#ARGV - 5) / CALLS), {}, 0
+local own, answers = math.floor((#ARGV - 5) / CALLS), {}
 
 -- Serves the remaining calls until one fails: a pcall for each would cost more.
 local function rest()
@@ -32,12 +32,10 @@ while #answers < CALLS do
     if not string.find(text, '^%u+ ') then
       text = 'ERR ' .. text -- an error of Lua, or of a server before 7.0
     end
-    if string.find(text, 'READONLY You', 1, true) then
-      readonly = readonly + 1
-    end
-    if readonly == CALLS then
+    if string.find(text, '^READONLY ') or string.find(text, '^ERR @?user_script:[ %d:]*%-?READONLY ') then
       -- Only an error of the whole command makes the client drop its connection to a
-      -- replica, and so find the new primary.
+      -- replica, and so find the new primary. The earlier calls have only read, since
+      -- the role cannot change during a script.
       return {err = text}
     end
     answers[#answers + 1] = '!' .. text
