@@ -28,6 +28,7 @@ type pipeliner struct {
 	dialing      time.Duration // for a connection that has to be made first
 	background   *background
 	restartGuard *restartGuard // nil for none
+	borrowedPool *borrowedPool // nil for none
 	full         int           // fullPipe for this node
 	batchSize    atomic.Int32  // calls that one command may carry
 	// checkIn must succeed once before anything is sent; nil if it has, or need not.
@@ -107,6 +108,7 @@ func newPipeliner(v voter, b *background) *pipeliner {
 		dialing:      v.DialTimeout(),
 		background:   b,
 		restartGuard: v.restartGuard,
+		borrowedPool: newBorrowedPool(v, b),
 		full:         fullPipe,
 	}
 	if !v.alone {
@@ -384,6 +386,14 @@ func (p *pipeliner) reopen(pl *pipeline) {
 
 // exec sends the batches' commands. Errors are stored in the commands.
 func (p *pipeliner) exec(ctx context.Context, pl *pipeline, batches []*scriptBatch) {
+	p.execOnce(ctx, pl, batches)
+	if p.borrowedPool != nil {
+		p.resendToPrimary(ctx, pl, batches)
+	}
+}
+
+// execOnce is one round trip of exec.
+func (p *pipeliner) execOnce(ctx context.Context, pl *pipeline, batches []*scriptBatch) {
 	if len(batches) == 1 && p.restartGuard == nil {
 		_ = p.client.Process(ctx, batches[0].cmd)
 		return
