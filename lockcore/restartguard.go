@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"dlock/lockcore/node"
 )
 
 // restartGuard detects restarts of a borrowed node that votes among others. The program
@@ -38,6 +40,9 @@ func (g *restartGuard) queueCheckIn(ctx context.Context, pipe redis.Pipeliner) *
 // verifyCheckIn fails the replies that follow a failed check-in. Their error is not a
 // redis.Error, since the scripts did run and what they granted must be released.
 func (g *restartGuard) verifyCheckIn(checkIn *redis.Cmd, batches []*scriptBatch) {
+	if err := checkIn.Err(); node.Classify(err) == node.Replica {
+		g.rejectHarmless(batches, err)
+	}
 	if run, err := checkIn.Text(); err == nil {
 		g.locker.voters[g.node].noteRun(run)
 	} else if slices.ContainsFunc(batches, func(b *scriptBatch) bool { return b.cmd.Err() == nil }) {

@@ -190,6 +190,22 @@ func (b *scriptBatch) silent() bool {
 	return true
 }
 
+// reply returns the reply to call i of a batch that has not failed.
+func (b *scriptBatch) reply(i int) (text string, ok bool) {
+	switch cmd := b.cmd.(type) {
+	case *redis.StringCmd:
+		return cmd.Val(), true
+	case *redis.Cmd:
+		reply := cmd.Val() // of all calls, unless it is a list with one for each
+		list, _ := reply.([]any)
+		if len(list) == len(b.calls) {
+			reply = list[i]
+		}
+		text, ok = reply.(string)
+	}
+	return text, ok
+}
+
 func oneByOne(calls []*call) (batches []*scriptBatch) {
 	for _, c := range calls {
 		batches = append(batches, &scriptBatch{calls: []*call{c}})
@@ -211,17 +227,12 @@ func (b *scriptBatch) finish() (denied []*call) {
 		if err != nil && strings.Contains(err.Error(), commandDenial) { // in the part that the calls share
 			return b.calls
 		}
-		reply := cmd.Val() // of all calls, unless it is a list with one for each
-		list, _ := reply.([]any)
 		for i, c := range b.calls {
 			if err != nil {
 				c.done("", true, c.nameDenied(err))
 				continue
 			}
-			if len(list) == len(b.calls) {
-				reply = list[i]
-			}
-			answer, ok := reply.(string)
+			answer, ok := b.reply(i)
 			text, failed := strings.CutPrefix(answer, "!")
 			switch {
 			case !ok:
