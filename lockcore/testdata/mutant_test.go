@@ -16,6 +16,14 @@ func init() {
 
 func (c *config) broken(mutation string) bool { return c.mutation == mutation }
 
+// cfg has the mutation of the call's Locker, for code that has no other access to it.
+func (c *call) cfg() *config {
+	if c.entry == nil {
+		return new(config)
+	}
+	return &config{mutation: c.entry.mutation}
+}
+
 // mutatedScripts has one script for each source, since calls share a batch only if they share the script.
 var mutatedScripts sync.Map
 
