@@ -3,6 +3,7 @@ package lockcmd
 import (
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"dlock/ui/cli/internal/cmdutil"
@@ -19,10 +20,14 @@ const (
 	// leftoverCheck is how often dlock checks whether those processes have ended. They are
 	// grandchildren, so no event reports it.
 	leftoverCheck = 10 * time.Millisecond
+	// survivorCheck replaces it for processes that dlock may not signal. They can run for hours,
+	// and a check may list all processes.
+	survivorCheck = 250 * time.Millisecond
 )
 
 // supervise returns the command's exit code when it and everything it has started
 // is over. When the lock is lost or about to expire, or --max-hold has passed, it ends them.
+// It waits for processes that it may not signal as long as the lock is held.
 func (r *run) supervise(g *procgroup.Group) int {
 	var (
 		code     int
@@ -51,9 +56,11 @@ func (r *run) supervise(g *procgroup.Group) int {
 		g.IncludeDescendants(envToken + "=" + r.lock.Token().String())
 		end()
 	}
+	r.survivors = survivorWatch{resource: r.options.resource, find: g.Forbidden, isHeld: r.lock.Valid, warnf: r.Warnf}
 	kill := func() {
 		killed = true
 		g.Kill()
+		r.survivors.check()
 		grace = time.After(max(r.options.grace, time.Second))
 	}
 
@@ -68,6 +75,9 @@ func (r *run) supervise(g *procgroup.Group) int {
 		case s := <-r.signals:
 			noteSignal(r.Factory, s)
 			g.Forward(s, r.lock.Valid())
+			if slices.Contains(procgroup.EndSignals, s) && g.RejectsSignals() {
+				r.survivors.check()
+			}
 		case <-expiry.C:
 			left := r.lock.Remaining() - margin
 			expiring = left <= early
@@ -99,6 +109,9 @@ func (r *run) supervise(g *procgroup.Group) int {
 				r.stop(r.locker.why(r.options.resource, r.lock.Err()), r.options.grace)
 			}
 			endAll()
+			if killed {
+				r.survivors.check()
+			}
 		case <-limit:
 			// The lock is kept until the command has ended.
 			limit = nil
@@ -107,8 +120,8 @@ func (r *run) supervise(g *procgroup.Group) int {
 			}
 			endAll()
 		case <-grace:
-			if killed {
-				// What SIGKILL does not end hangs inside the system.
+			if killed && !r.survivors.mustWait() {
+				// What is left hangs inside the system, is a zombie, or has no lock to keep.
 				return code
 			}
 			kill()
@@ -128,9 +141,7 @@ func (r *run) supervise(g *procgroup.Group) int {
 				return code
 			}
 			linger = time.After(lingering)
-			ticker := time.NewTicker(leftoverCheck)
-			defer ticker.Stop()
-			check = ticker.C
+			check = time.After(leftoverCheck)
 		case <-linger:
 			// What it left behind must not outlive the lock.
 			r.leftovers = true
@@ -139,6 +150,7 @@ func (r *run) supervise(g *procgroup.Group) int {
 			if !g.Alive() {
 				return code
 			}
+			check = time.After(r.survivors.checkInterval())
 		}
 	}
 }

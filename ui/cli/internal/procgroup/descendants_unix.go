@@ -7,13 +7,14 @@ import "syscall"
 // process identifies a process, although its number may be reused.
 type process struct {
 	pid     int
-	started string
+	started uint64 // in clock ticks since boot
 }
 
 // descendants finds what the command has started outside its process group, as under
 // timeout, setsid or a shell with job control.
 type descendants struct {
 	mark  string           // an entry of the command's environment, by which its orphans are recognized
+	since uint64           // when the command started
 	known map[process]bool // found earlier; their parents may have ended since
 }
 
@@ -22,7 +23,7 @@ type descendants struct {
 // command was given.
 func (g *Group) IncludeDescendants(mark string) {
 	if g.descendants == nil {
-		g.descendants = &descendants{mark: mark, known: make(map[process]bool)}
+		g.descendants = &descendants{mark: mark, since: g.started, known: make(map[process]bool)}
 	}
 }
 

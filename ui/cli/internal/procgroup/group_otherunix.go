@@ -13,3 +13,6 @@ func parentIsShell() bool { return false }
 
 // outside finds nothing: this system has no /proc to list processes.
 func (*descendants) outside(int) []process { return nil }
+
+// startOf is not needed where no descendants are listed.
+func startOf(int) uint64 { return 0 }

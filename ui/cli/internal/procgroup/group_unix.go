@@ -41,6 +41,7 @@ type Group struct {
 	guardian *guardian
 
 	descendants *descendants // nil until IncludeDescendants
+	started     uint64       // when the command started, 0 if unknown
 
 	tty   *os.File // the terminal that controls us, nil for none
 	modes *term.State
@@ -108,6 +109,7 @@ func (g *Group) wait(started chan<- error, events chan<- Event) {
 	if err == nil {
 		g.pid = g.cmd.Process.Pid
 		g.guardian.guard(g.pid)
+		g.started = startOf(g.pid)
 	}
 	started <- err
 	if err != nil {

@@ -1,6 +1,8 @@
 package procgroup
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"syscall"
@@ -15,6 +17,9 @@ const Supported = false
 type Group struct {
 	cmd    *exec.Cmd
 	Events <-chan Event
+
+	killed  bool
+	killErr error
 }
 
 // Start starts the command.
@@ -31,12 +36,31 @@ func Start(cmd *exec.Cmd, _ chan os.Signal) (*Group, error) {
 }
 
 func (g *Group) Terminate()                 { g.Kill() }
-func (g *Group) Kill()                      { _ = g.cmd.Process.Kill() }
 func (g *Group) Forward(os.Signal, bool)    {}
 func (g *Group) StoppedBy(syscall.Signal)   {}
 func (g *Group) Exited(syscall.Signal) bool { return false }
 func (g *Group) Alive() bool                { return false }
 func (g *Group) Close()                     {}
+
+// Kill ends the command. It does not repeat a success, since Windows denies access to a process that is exiting.
+func (g *Group) Kill() {
+	if !g.killed {
+		g.killErr = g.cmd.Process.Kill()
+		g.killed = g.killErr == nil
+	}
+}
+
+// RejectsSignals is false, since none are forwarded.
+func (g *Group) RejectsSignals() bool { return false }
+
+// Forbidden names the command if Kill was denied and it is still running, and is "" otherwise.
+func (g *Group) Forbidden() string {
+	hasExited := len(g.Events) > 0
+	if hasExited || !errors.Is(g.killErr, os.ErrPermission) {
+		return ""
+	}
+	return fmt.Sprint("process ", g.cmd.Process.Pid)
+}
 
 // ExitByInterrupt does nothing: the console has sent Ctrl-C to the shell too.
 func ExitByInterrupt(Interruption) {}
