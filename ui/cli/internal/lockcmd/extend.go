@@ -21,6 +21,9 @@ it, a lock that has more than the default left keeps that time.
 Do not shorten the TTL of a lock held by "dlock run": the lock could expire
 before the next renewal, while the command is still running.
 
+An extend that timed out can still arrive after a later one and replace its
+TTL, so use the same --ttl for every extend of a token.
+
 Exit codes:
   4  the lock is gone or has a different token
   5  no quorum; outcome unknown
