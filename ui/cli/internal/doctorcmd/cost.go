@@ -1,11 +1,9 @@
 package doctorcmd
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"slices"
-	"sync"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
@@ -34,7 +32,7 @@ func newWatchCost(command string, perSecond float64) watchCost {
 }
 
 // estimateCosts returns nil for a recording, and for other stores than Redis.
-func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, d diagnosis) []watchCost {
+func estimateCosts(f *cmdutil.Factory, in *cmdutil.Connection, d diagnosis, details []serverDetails) []watchCost {
 	if in.Nodes == nil || d.Target.Up() == 0 {
 		return nil
 	}
@@ -45,7 +43,6 @@ func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connecti
 	observing.Interval = f.ObservedInterval()
 	// The exporter does not search for locks under other names.
 	isExported := func(l *inspect.Lock) bool { return polling.All || dialect.MatchesAny(polling.Match, l.ID.Key) }
-	infos := readInfos(ctx, in, d.Target)
 	everything := polling
 	everything.All = true
 
@@ -56,7 +53,7 @@ func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connecti
 			continue
 		}
 		server := inspect.WatchedServer{
-			Info:           infos[i],
+			Info:           details[i].info,
 			DB:             d.Target.DB,
 			At:             d.At,
 			AllowsTracking: d.allows(status, "CLIENT TRACKING", "WAIT"),
@@ -91,20 +88,6 @@ func estimateCosts(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connecti
 		costs = append(costs, newWatchCost(exportAllCommand, exportAll))
 	}
 	return costs
-}
-
-// readInfos returns each node's reply to INFO, or "" where there is none.
-func readInfos(ctx context.Context, in *cmdutil.Connection, t inspect.Target) []string {
-	infos := make([]string, len(t.Nodes))
-	var reads sync.WaitGroup
-	for i, status := range t.Nodes {
-		server, err := serverOf(in, i, status)
-		if err == nil && status.Up() && !slices.Contains(status.Denied, "INFO") {
-			reads.Go(func() { infos[i] = server.Client().Info(ctx).Val() })
-		}
-	}
-	reads.Wait()
-	return infos
 }
 
 // serverOf returns the server of the node with an index in a target.
