@@ -34,7 +34,8 @@ func TestHistoriesWithPlannedFailovers(t *testing.T) {
 		defer h.judge() // an overlap may explain why the history did not finish
 		h.workDuring(func() {
 			for range labtest.Size(1, 5) {
-				p.failOver(lockcore.Key(lockcore.DefaultPrefix, "r0"), waitersAtFailover)
+				p.swapRoles(lockcore.Key(lockcore.DefaultPrefix, "r0"), waitersAtFailover)
+				p.redirect()
 				h.net.count(faultPlannedFailover)
 				h.awaitGrants(grantsAfterFailover)
 			}
@@ -61,7 +62,7 @@ func newHistoryOnPair(t *testing.T, p *replicatedPair) *history {
 	if p.borrowed {
 		// A client borrows one node for each site. It bypasses the link, since go-redis inspects its sockets.
 		h.net = newNetwork(h.plan.seed, nil)
-		h.lend = func(string, *link) *redis.Client { return p.applicationClient(p.dial) }
+		h.lend = func(string, *link) *redis.Client { return p.applicationClient() }
 		return h
 	}
 

@@ -100,8 +100,6 @@ func (p *replicatedPair) must(err error) {
 func (p *replicatedPair) primary() *redis.Client { return p.servers[p.epoch.Load()%2] }
 func (p *replicatedPair) replica() *redis.Client { return p.servers[1-p.epoch.Load()%2] }
 
-type addressDialer = func(ctx context.Context, network, addr string) (net.Conn, error)
-
 // dial replaces that of labtest.Endpoint, whose address moves only once.
 func (p *replicatedPair) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	if !p.sentinel {
@@ -111,24 +109,29 @@ func (p *replicatedPair) dial(ctx context.Context, network, addr string) (net.Co
 }
 
 // applicationClient has the defaults of go-redis, as most borrowed clients do.
-func (p *replicatedPair) applicationClient(dial addressDialer) *redis.Client {
+func (p *replicatedPair) applicationClient() *redis.Client {
 	if !p.sentinel {
-		return redis.NewClient(&redis.Options{Addr: p.addrs[0], Dialer: dial})
+		return redis.NewClient(&redis.Options{Addr: p.addrs[0], Dialer: p.dial})
 	}
 	return redis.NewFailoverClient(&redis.FailoverOptions{
 		MasterName:    "mymaster",
 		SentinelAddrs: []string{p.addrs[0]},
-		Dialer:        dial,
+		Dialer:        p.dial,
 	})
 }
 
-// failOver swaps the roles while at least this many waiters are queued for key.
-// It then leads new connections to the new primary, and closes none of the old ones.
-func (p *replicatedPair) failOver(key string, waiters int64) {
+// swapRoles runs FAILOVER while at least this many waiters are queued for key.
+// Until redirect is called, the address, the sentinel and p.primary still lead to the old primary.
+func (p *replicatedPair) swapRoles(key string, waiters int64) {
 	p.t.Helper()
 	eventually(p.t, "a failover with queued waiters", func() bool { return p.beginFailover(key, waiters) })
 	p.awaitReplication(p.primary(), "master_link_status:up")
 	p.awaitReplication(p.replica(), "state=online")
+}
+
+// redirect leads new connections to the new primary, and closes none of the old ones.
+func (p *replicatedPair) redirect() {
+	p.t.Helper()
 	p.epoch.Add(1)
 	if p.sentinel {
 		p.announce()

@@ -1,12 +1,12 @@
 package lockcore_test
 
 import (
-	"context"
+	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,16 +22,13 @@ const handedTTL = 10 * time.Second
 func TestWaitersKeepTheirTurnAfterAFailover(t *testing.T) {
 	onEachFailoverSetup(t, func(t *testing.T, p *replicatedPair) {
 		const waiters = 3
-		var traffic barrier
-		defer traffic.open()
-		dial := dialThroughBarrier(&traffic, p.dial)
-
-		held, err := p.locker(dial, "holder").TryAcquire(background, "job", lockcore.WithTTL(stallProofTTL))
+		held, err := p.locker().TryAcquire(background, "job", lockcore.WithTTL(stallProofTTL))
 		p.must(err)
 		key := held.Key()
+		var failedPolls [waiters]atomic.Int64
 		turns := make(chan waiterTurn, waiters)
 		for i := range waiters {
-			l := p.locker(dial, fmt.Sprint("waiter", i))
+			l := p.locker(countingFailedPolls(&failedPolls[i]))
 			go func() {
 				k, err := l.Acquire(t.Context(), "job", lockcore.WithWait(time.Hour))
 				turns <- waiterTurn{i, k, err}
@@ -39,11 +36,12 @@ func TestWaitersKeepTheirTurnAfterAFailover(t *testing.T) {
 			p.awaitWaiters(key, i+1)
 		}
 
-		// A waiter gives up its place after two failed polls.
-		// So requests are delayed until the address has moved, however long that takes on this machine.
-		traffic.close()
-		p.failOver(key, waiters)
-		traffic.open()
+		// The address follows late. Two failed polls would cost a waiter its place if the node were unreachable.
+		p.swapRoles(key, waiters)
+		for i := range waiters {
+			eventually(t, "polls that the old primary rejects", func() bool { return failedPolls[i].Load() > 2 })
+		}
+		p.redirect()
 
 		for i := range waiters {
 			p.awaitWaiters(key, waiters-i)
@@ -59,6 +57,14 @@ func TestWaitersKeepTheirTurnAfterAFailover(t *testing.T) {
 		}
 		p.must(held.Release(background))
 	})
+}
+
+func countingFailedPolls(count *atomic.Int64) lockcore.Option {
+	return lockcore.WithObserver(lockcore.Observer{Refused: func(_ string, reason error) {
+		if errors.Is(reason, lockcore.ErrNoQuorum) {
+			count.Add(1)
+		}
+	}})
 }
 
 // waiterTurn is the result of a waiter's Acquire.
@@ -107,16 +113,12 @@ func (p *replicatedPair) awaitWaiters(key string, want int) {
 }
 
 // locker has its own connections, and about the longest node timeout that its TTL allows.
-func (p *replicatedPair) locker(dial addressDialer, owner string) *lockcore.Locker {
+func (p *replicatedPair) locker(opts ...lockcore.Option) *lockcore.Locker {
 	p.t.Helper()
-	n, err := p.openNode(dial)
+	n, err := p.openNode()
 	p.must(err)
 	p.t.Cleanup(func() { n.Close() })
-	opts := []lockcore.Option{
-		lockcore.WithOwner(owner),
-		lockcore.WithTTL(handedTTL),
-		lockcore.WithNodeTimeout(handedTTL - time.Second),
-	}
+	opts = append(opts, lockcore.WithTTL(handedTTL), lockcore.WithNodeTimeout(handedTTL-time.Second))
 	if p.durable {
 		opts = append(opts, lockcore.WithDurable())
 	}
@@ -124,32 +126,10 @@ func (p *replicatedPair) locker(dial addressDialer, owner string) *lockcore.Lock
 	return d.locker(opts...)
 }
 
-func (p *replicatedPair) openNode(dial addressDialer) (*node.Node, error) {
+func (p *replicatedPair) openNode() (*node.Node, error) {
 	if p.borrowed {
-		c := closedLater(p.t, p.applicationClient(dial))
+		c := closedLater(p.t, p.applicationClient())
 		return node.FromClient(c, node.ClientOptions{Timeout: labtest.Patience, DialTimeout: labtest.Patience})
 	}
-	return node.Open(p.url, node.Options{Dialer: dial, Timeout: labtest.Patience, DialTimeout: labtest.Patience})
-}
-
-// dialThroughBarrier delays new connections and requests while b is shut.
-func dialThroughBarrier(b *barrier, dial addressDialer) addressDialer {
-	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		b.pass(ctx.Done())
-		conn, err := dial(ctx, network, addr)
-		if err != nil {
-			return nil, err
-		}
-		return barrierConn{conn.(*net.TCPConn), b}, nil
-	}
-}
-
-type barrierConn struct {
-	*net.TCPConn
-	writes *barrier
-}
-
-func (c barrierConn) Write(data []byte) (int, error) {
-	c.writes.pass(nil)
-	return c.TCPConn.Write(data)
+	return node.Open(p.url, node.Options{Dialer: p.dial, Timeout: labtest.Patience, DialTimeout: labtest.Patience})
 }
