@@ -56,7 +56,7 @@ func (r *run) supervise(g *procgroup.Group) int {
 		g.IncludeDescendants(envToken + "=" + r.lock.Token().String())
 		end()
 	}
-	r.survivors = survivorWatch{resource: r.options.resource, find: g.Forbidden, isHeld: r.lock.Valid, warnf: r.Warnf}
+	r.survivors = survivorWatch{resource: r.options.resource, find: g.Forbidden, isHeld: r.lock.Valid, warnf: r.warnUnlessJSON}
 	kill := func() {
 		killed = true
 		g.Kill()
@@ -166,8 +166,13 @@ func (r *run) heldTooLong() failure {
 // write: what the command prints while it ends is easier to understand then.
 func (r *run) stop(f failure, grace time.Duration) {
 	r.stopped = &f
+	r.warnUnlessJSON("%s; %s", f.sentence, endingWords(grace))
+}
+
+// warnUnlessJSON keeps stderr parsable for scripts, since the report goes there too.
+func (r *run) warnUnlessJSON(format string, args ...any) {
 	if !r.json {
-		r.Warnf("%s; %s", f.sentence, endingWords(grace))
+		r.Warnf(format, args...)
 	}
 }
 

@@ -20,7 +20,6 @@ type survivorWatch struct {
 }
 
 // check looks for survivors. It warns once while the lock is held, and once after a loss.
-// It does so with -o json too, since the report may not come until the user acts.
 func (w *survivorWatch) check() {
 	names := w.find()
 	if names == "" {
@@ -56,4 +55,19 @@ func (w *survivorWatch) checkInterval() time.Duration {
 		return survivorCheck
 	}
 	return leftoverCheck
+}
+
+// addSummary adds what the warnings would have said to the error of a JSON report, which may be empty.
+func (w *survivorWatch) addSummary(sentence string) string {
+	if !w.warnedHeld && !w.warnedLost {
+		return sentence
+	}
+	if sentence != "" {
+		sentence += "; "
+	}
+	sentence += "dlock was not permitted to signal the job, "
+	if w.warnedLost {
+		return sentence + "which kept running without the lock"
+	}
+	return sentence + "and waited for it to exit"
 }

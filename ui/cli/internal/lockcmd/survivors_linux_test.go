@@ -1,6 +1,7 @@
 package lockcmd_test
 
 import (
+	"encoding/json"
 	"os"
 	"os/exec"
 	"slices"
@@ -116,5 +117,17 @@ func TestRunSaysThatASurvivorHasNoLock(t *testing.T) {
 	j.awaitWarning("still running without the lock on job")
 	if _, code := j.awaitEnd(); code != exit.NotThere || strings.Contains(j.stderr.String(), "does not release") {
 		t.Errorf("exit code %d: %s", code, j.stderr)
+	}
+}
+
+func TestRunReportsASurvivorInJSON(t *testing.T) {
+	t.Parallel()
+	j := startSurvivingJob(t, survivor+"; true", "-o", "json")
+	labtest.Client(t, j.node).Del(t.Context(), "lock:job")
+	j.awaitEnd()
+	var report struct{ Error string }
+	err := json.Unmarshal([]byte(j.stderr.String()), &report)
+	if err != nil || !strings.Contains(report.Error, "kept running without the lock") {
+		t.Errorf("%v: %s", err, j.stderr)
 	}
 }
