@@ -19,6 +19,9 @@ const (
 	// probePause is the least time between two attempts to leave a replica. Rejected calls wait for the next
 	// attempt, so it also slows down callers that retry at once.
 	probePause = 100 * time.Millisecond
+	// blindDrainPause is the least time between two drains while the address cannot be checked, as when
+	// only the program's hooks can connect.
+	blindDrainPause = 2 * time.Second
 	// maxReplicaResends is more than one, since a drain misses the connections that are in use.
 	maxReplicaResends = 3
 )
@@ -32,6 +35,8 @@ type borrowedPool struct {
 	mu        sync.Mutex
 	current   *poolMove // nil unless one is scheduled or running
 	notBefore time.Time
+
+	drainedAt time.Time // used only by the running move
 }
 
 // poolMove is one attempt to leave a replica, which all rejected calls share.
@@ -114,9 +119,9 @@ func (p *borrowedPool) joinMove(key any) *poolMove {
 
 func (p *borrowedPool) run(move *poolMove, pause time.Duration, key any) {
 	time.Sleep(pause)
-	// A pool that is drained too early only fills up with new connections to the replica.
-	if !p.leadsToReplica(key) {
+	if p.isDrainDue(p.probeAddress(key)) {
 		p.drain(key)
+		p.drainedAt = time.Now()
 		move.drained = true
 	}
 
@@ -127,15 +132,24 @@ func (p *borrowedPool) run(move *poolMove, pause time.Duration, key any) {
 	close(move.done)
 }
 
-// leadsToReplica reports whether a new connection is known to reach a replica. It needs another client,
+// isDrainDue takes the result of probeAddress. A pool that is drained too early only fills up with
+// new connections to the replica.
+func (p *borrowedPool) isDrainDue(probed error) bool {
+	isPrimary := probed == nil || redis.HasErrorPrefix(probed, "WRONGTYPE")
+	if isPrimary {
+		return true
+	}
+	return node.Classify(probed) != node.Replica && time.Since(p.drainedAt) >= blindDrainPause
+}
+
+// probeAddress sends a probe on a new connection. It needs another client,
 // since a pool does not dial while it has idle connections.
-func (p *borrowedPool) leadsToReplica(key any) bool {
+func (p *borrowedPool) probeAddress(key any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), p.timeout)
 	defer cancel()
 	fresh := redis.NewClient(p.probeOptions())
 	defer fresh.Close()
-	err := node.CatchHugeReply(func() error { return probe(ctx, fresh, key) })
-	return node.Classify(err) == node.Replica
+	return node.CatchHugeReply(func() error { return probe(ctx, fresh, key) })
 }
 
 // probeOptions connect and log in as the program does, but only once.

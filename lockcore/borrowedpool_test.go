@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -194,4 +196,28 @@ func TestBorrowedPoolDoesNotResendWhatMayHaveRun(t *testing.T) {
 			t.Errorf("mutated: %v, the call without a reply was resent: %v", isMutated, wasResent)
 		}
 	}
+}
+
+func TestBorrowedPoolBacksOffWhileTheAddressCannotBeChecked(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		client := redis.NewClient(&redis.Options{
+			Dialer: func(context.Context, string, string) (net.Conn, error) { return nil, io.ErrClosedPipe },
+		})
+		defer client.Close()
+		moves := new(background)
+		moves.idle.L = &moves.mu
+		pool := &borrowedPool{client: client, timeout: time.Second, background: moves}
+
+		began := time.Now()
+		drains := 0
+		for range 51 {
+			if pool.leaveReplica(t.Context(), "lock:job") {
+				drains++
+			}
+		}
+		if drains != 3 || time.Since(began) != 5*time.Second {
+			t.Errorf("%d drains in %v of fake time, want 3 in 5s", drains, time.Since(began))
+		}
+	})
 }
