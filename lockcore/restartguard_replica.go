@@ -30,6 +30,14 @@ func (g *restartGuard) isHarmless(c *call, reply string) bool {
 	switch c.script {
 	case holderScript, holdsScript, markerScript, leftoverScript, predatesScript, clockScript, subscribedStep.script:
 		return true
+	case longScript, firstUseScript, overScript, discardScript: // They store no entry, and can be repeated.
+		return true
+	case restoreScript:
+		return reply == "0" || reply == "-1"
+	case admitScript:
+		r := replyReader{rest: reply}
+		isAdmitted := r.int() == 0
+		return r.err == nil && !isAdmitted
 	case retireScript, raiseScript, birthScript, claimScript, reclaimScript, settleScript:
 		return reply == "0"
 	case extendScript, warilyExtend, lengthenScript, attachScript:

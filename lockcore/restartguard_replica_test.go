@@ -15,7 +15,13 @@ func TestServersReadsOnADemotedPrimaryDoNotBarTheVoter(t *testing.T) {
 		// With a queue, an acquire reads the holder before it tries to write.
 		e.must(e.Old.ZAdd(t.Context(), held.keys[2], redis.Z{Score: 1, Member: "waiter"}).Err())
 		read := func() error {
-			return e.send(held.call(holderScript), e.entry("missing").call(extendScript), e.acquireCall(e.entry("job")))
+			return e.send(
+				held.call(holderScript), e.entry("missing").call(extendScript), e.acquireCall(e.entry("job")),
+				// The new run ID starts a quarantine, so an admission and a recovery follow a failover.
+				&call{script: admitScript, args: []any{1, "lock:node", "an outdated marker", 1, 1, 1}},
+				&call{script: firstUseScript, args: []any{2, "lock:node", "lock:first-use", 1}},
+				e.entry("missing").call(discardScript, 1), e.entry("job").call(restoreScript, 1, 1000),
+			)
 		}
 		e.must(read())
 		e.markAs(e.New)
@@ -38,6 +44,7 @@ func TestAWriteBehindARejectedCheckInBarsTheVoter(t *testing.T) {
 	writes := map[string]func(*borrowedEndpoint) *call{
 		"grant":    func(e *borrowedEndpoint) *call { return e.acquireCall(e.entry("free")) },
 		"put-back": func(e *borrowedEndpoint) *call { return e.entry("missing").call(extendScript, 1, 1) },
+		"copy":     func(e *borrowedEndpoint) *call { return e.entry("copied").call(restoreScript, 1, 1000) },
 		"release":  func(e *borrowedEndpoint) *call { return e.entry("job").call(releaseScript) },
 		"possible handover": func(e *borrowedEndpoint) *call {
 			waiter := e.entry("handed")
