@@ -302,7 +302,8 @@ func refusing(s *luaScript) *luaScript {
 	return r
 }
 
-// Whatever a server says of one call, those beside it have their own answers.
+// Whatever a server says of one call, those beside it have their own answers. Only READONLY
+// fails the whole run, so that the client leaves the replica even if the other calls only read.
 func TestAnErrorInABundleIsThatOfOneCall(t *testing.T) {
 	n := newStillNode(t, 4)
 	script := refusing(raiseScript)
@@ -329,14 +330,17 @@ func TestAnErrorInABundleIsThatOfOneCall(t *testing.T) {
 				}
 				calls = append(calls, c)
 			}
+			failsTheRun := want == node.Replica
 			want, ok := fmt.Sprint(" ", want), fmt.Sprint(" ", node.OK)
 			wanted := []string{"0" + ok, "0" + ok, "0" + ok, "0" + ok, "0 0 " + ok, "1 7 1000 0 0 " + ok}
 			for i := range 4 {
 				if i == bad {
 					add(script, name, 13)
-					wanted[i] = want
 				} else {
 					add(script, "t", 7)
+				}
+				if i == bad || failsTheRun {
+					wanted[i] = want
 				}
 			}
 			n.FlushAll()
