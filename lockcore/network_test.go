@@ -342,6 +342,9 @@ func (w *wire) wait(d time.Duration) bool {
 	}
 }
 
+// isSubscribe matches the whole command name, since the source of a script has that word too.
+func isSubscribe(request []byte) bool { return bytes.Contains(request, []byte("\r\nsubscribe\r\n")) }
+
 func (w *wire) forward() {
 	l := w.link
 	for {
@@ -357,7 +360,7 @@ func (w *wire) forward() {
 			}
 		} else if len(p.data) > 0 {
 			w.mu.Lock()
-			w.used, w.pushes = true, w.pushes || bytes.Contains(p.data, []byte("subscribe"))
+			w.used, w.pushes = true, w.pushes || isSubscribe(p.data)
 			w.mu.Unlock()
 			if l.holdsUp != nil && l.holdsUp(p.data) && !l.heldUp.pass(w.broken) {
 				return

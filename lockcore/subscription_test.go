@@ -1,7 +1,6 @@
 package lockcore_test
 
 import (
-	"bytes"
 	"sync"
 	"testing"
 	"time"
@@ -17,7 +16,7 @@ func TestHandOversResumeAfterASubscriptionFailed(t *testing.T) {
 		"was refused": func(b *bubble, waiter *client) {
 			var once sync.Once
 			waiter.links[0].holdsUp = func(request []byte) bool {
-				if bytes.Contains(request, []byte("subscribe")) {
+				if isSubscribe(request) {
 					once.Do(func() {
 						b.nodes[0].redis.SetError("BUSY Redis is busy running a script")
 						time.AfterFunc(10*time.Millisecond, func() { b.nodes[0].redis.SetError("") })
