@@ -39,7 +39,7 @@ key_test_results() {
   result_key=Key$({
     echo "$generation"
     program_versions
-    env | grep -E '^(DLOCK_|RAPID_|GORACE=|GODEBUG=|GOMAXPROCS=|TZ=)' | sort
+    env | sed -nE '/^(DLOCK_|RAPID_|GORACE=|GODEBUG=|GOMAXPROCS=|TZ=)/p' | sort
   } | sha256sum | cut -c1-40)
   GOFLAGS+=" -skip=$result_key"
 }
