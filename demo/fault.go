@@ -50,6 +50,8 @@ type FaultInfo struct {
 	// VoidsExclusion and VoidsStore are the modes that do not promise exclusion, or
 	// an exact store, once it has been done to a node that they keep locks on.
 	VoidsExclusion, VoidsStore []Mode
+
+	do func(ctx context.Context, d *Demo, target string, by time.Duration) error
 }
 
 // votes are the modes that keep their locks on Redis nodes.
@@ -65,115 +67,89 @@ var Faults = []FaultInfo{
 		Name: "kill", Key: "k", Target: OnNode, HealedBy: "restart", Random: true,
 		Does:           "kill a node with SIGKILL",
 		VoidsExclusion: connected,
+		do:             onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Kill() }),
 	},
 	{
 		Name: "restart", Key: "r", Target: OnNode,
 		Does:           "restart a node with its data",
 		VoidsExclusion: connected,
+		do:             onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, false) }),
 	},
 	{
 		Name: "empty", Key: "w", Target: OnNode, Rough: true,
 		Does:           "restart a node without its data or locks",
 		VoidsExclusion: append([]Mode{ZooKeeper}, votes...), VoidsStore: []Mode{Single, Fenced, ZooKeeper},
+		do: onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, true) }),
 	},
 	{
 		Name: "pause", Key: "p", Target: OnNode, HealedBy: "resume", Random: true,
 		Does: "pause a node: connected, but not responding",
+		do:   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Pause() }),
 	},
 	{
 		Name: "resume", Key: "u", Target: OnNode,
 		Does: "resume a paused node",
+		do:   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Resume() }),
 	},
 	{
 		Name: "cut", Key: "x", Target: OnNode, HealedBy: "heal", Random: true,
 		Does:           "partition a node from all workers",
 		VoidsExclusion: connected,
+		do:             onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
 	},
 	{
 		Name: "slow", Key: "l", Target: OnNode, Takes: true, By: 80 * time.Millisecond, HealedBy: "heal", Random: true,
 		Does: "delay every request to a node",
+		do:   onLink(func(l *lab.Link, by time.Duration) { l.Slow(by) }),
 	},
 	{
 		Name: "heal", Key: "h", Target: OnNode,
 		Does: "restore a node's network and clock",
+		do:   heal,
 	},
 	{
 		Name: "clock", Key: "c", Target: OnNode, Takes: true, By: 10 * time.Second, HealedBy: "heal", Rough: true,
 		Does:           "shift an embedded node's clock",
 		VoidsExclusion: votes,
+		do:             onNode(func(_ context.Context, n *lab.Node, by time.Duration) error { return n.JumpClock(by) }),
 	},
 	{
 		Name: "stop", Key: "g", Target: OnWorker, Takes: true, HealedBy: "wake", Rough: true,
 		Does: "pause a holder just before its write",
+		do:   pauseWorker,
 	},
 	{
 		Name: "wake", Key: "v", Target: OnWorker,
 		Does: "resume a paused worker",
+		do:   resumeWorker,
 	},
 	{
 		Name: "crash", Key: "d", Target: OnWorker, Rough: true,
 		Does: "crash a worker while it holds a lock",
+		do:   crashWorker,
 	},
 	{
 		Name: "evict", Key: "e", Target: OnResource, Rough: true,
 		Does:           "delete a lock's key on every node",
 		VoidsExclusion: append([]Mode{Advisory, Etcd, ZooKeeper}, votes...),
+		do:             evict,
 	},
 	{
 		Name: "failover", Key: "f", Target: OnNothing, HealedBy: "rejoin", Rough: true,
 		Does:           "fail over to a lagging replica",
 		VoidsExclusion: []Mode{Replica},
+		do:             failover,
 	},
 	{
 		Name: "rejoin", Key: "j", Target: OnNothing,
 		Does: "restart the old primary as a replica",
+		do:   rejoin,
 	},
 	{
 		Name: "stuck", Key: "s", Target: OnWorker, Takes: true, By: time.Hour, HealedBy: "wake",
 		Does: "crash a holder whose lock has a long TTL",
+		do:   injectStuck,
 	},
-}
-
-type faultAction func(ctx context.Context, d *Demo, target string, by time.Duration) error
-
-// faultActions returns the action of each of [Faults], by name. As a field of FaultInfo it would make each package
-// that lists the faults compile the method wrappers of go-redis's client.
-func faultActions() map[string]faultAction {
-	return map[string]faultAction{
-		"kill":    onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Kill() }),
-		"restart": onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, false) }),
-		"empty":   onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, true) }),
-		"pause":   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Pause() }),
-		"resume":  onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Resume() }),
-		"cut":     onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
-		"slow":    onLink(func(l *lab.Link, by time.Duration) { l.Slow(by) }),
-		"heal":    heal,
-		"clock":   onNode(func(_ context.Context, n *lab.Node, by time.Duration) error { return n.JumpClock(by) }),
-		"stop": func(_ context.Context, d *Demo, target string, by time.Duration) error {
-			by = cmp.Or(by, d.present().ttl*3/2)
-			return d.orderTo(target, order{stop: by, since: time.Now()})
-		},
-		"wake": func(ctx context.Context, d *Demo, target string, _ time.Duration) error {
-			err := d.wake(target)
-			if d.healStuck(ctx, target) {
-				return nil
-			}
-			return err
-		},
-		"crash": func(_ context.Context, d *Demo, target string, _ time.Duration) error {
-			return d.orderTo(target, order{crash: true, since: time.Now()})
-		},
-		"evict":    evict,
-		"failover": failover,
-		"rejoin": func(ctx context.Context, d *Demo, _ string, _ time.Duration) error {
-			p := d.thePair()
-			if p == nil {
-				return errNoPair
-			}
-			return p.rejoin(ctx)
-		},
-		"stuck": injectStuck,
-	}
 }
 
 var errNoPair = errors.New("no replica is running; switch to replica mode first")
@@ -227,7 +203,7 @@ func (d *Demo) Inject(ctx context.Context, name, target string, by time.Duration
 	d.void(f, target)
 	lossDone := d.beginLoss(f)
 	defer lossDone()
-	if err := faultActions()[f.Name](ctx, d, target, by); err != nil {
+	if err := f.do(ctx, d, target, by); err != nil {
 		if d.life.Err() != nil { // a restart that the end broke off has not failed
 			return errStopped
 		}
@@ -511,6 +487,23 @@ func heal(_ context.Context, d *Demo, target string, _ time.Duration) error {
 	return d.node(target).JumpClock(-ahead)
 }
 
+func pauseWorker(_ context.Context, d *Demo, target string, by time.Duration) error {
+	by = cmp.Or(by, d.present().ttl*3/2)
+	return d.orderTo(target, order{stop: by, since: time.Now()})
+}
+
+func resumeWorker(ctx context.Context, d *Demo, target string, _ time.Duration) error {
+	err := d.wake(target)
+	if d.healStuck(ctx, target) {
+		return nil
+	}
+	return err
+}
+
+func crashWorker(_ context.Context, d *Demo, target string, _ time.Duration) error {
+	return d.orderTo(target, order{crash: true, since: time.Now()})
+}
+
 // ordersKept is how many orders may wait for whoever is inside next.
 const ordersKept = 16
 
@@ -607,4 +600,12 @@ func failover(ctx context.Context, d *Demo, _ string, _ time.Duration) error {
 		d.noteFault("failover", m.key, "the replica was promoted before the release of "+m.key+" reached it, so that lock is blocked until it expires")
 	}
 	return nil
+}
+
+func rejoin(ctx context.Context, d *Demo, _ string, _ time.Duration) error {
+	p := d.thePair()
+	if p == nil {
+		return errNoPair
+	}
+	return p.rejoin(ctx)
 }

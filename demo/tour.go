@@ -35,6 +35,9 @@ type Step struct {
 
 	// main is the moment in which the title is true, counted from 0.
 	main int
+	// do reports line by line what it saw, and sets the stage's error if that differs from Text.
+	// It is a pointer so that steps can be compared.
+	do *func(*stage)
 }
 
 // Seen is how a step went.
@@ -177,7 +180,7 @@ func (t *Tour) play(ctx context.Context, step int, lease time.Duration) error {
 	defer cancel()
 	t.stage = t.raise(ctx, uint64(step), lease)
 	if t.stage.err == nil {
-		stepActions()[Steps[step].Name](t.stage)
+		(*Steps[step].do)(t.stage)
 	}
 	return t.stage.err
 }
