@@ -44,7 +44,7 @@ var Steps = []Step{
 		Text: "Alice and Bob each sell one of 10 phones, under a lock on a single primary with a replica. The primary replies OK before the replica has a copy. This is why Redlock, the algorithm in this tour, uses independent nodes.",
 	},
 	{
-		Name: "empty-node", Title: "A node loses its data", main: 2, do: new(showEmptyNode),
+		Name: "empty-node", Title: "A node loses its data", main: 3, do: new(showEmptyNode),
 		Text: "A quorum guarantees mutual exclusion only while the nodes keep their keys. A node that restarts without its data can vote a second time. dlock's protection against this is disabled for this step.",
 	},
 	{

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"dlock/lockcore"
@@ -165,9 +166,8 @@ func replay(name string, fixed bool) func(*stage) {
 	}
 }
 
-// loseData has Alice hold the lock with three votes, of which n3 then loses one.
-func (s *stage) loseData(ttl time.Duration) {
-	s.onBareQuorum(ttl)
+// loseData has n3 lose one of the three votes with which Alice holds the lock.
+func (s *stage) loseData() {
 	s.say("aaa--", "Alice cannot reach n4 and n5. She holds the lock with three votes.")
 	s.do(func() error { return s.given[2].Restart(s.ctx, true) })
 	s.holds("alice", "unaware that n3 lost the key")
@@ -175,7 +175,18 @@ func (s *stage) loseData(ttl time.Duration) {
 }
 
 func showEmptyNode(s *stage) {
-	s.loseData(longLease)
+	// A client's first acquisition waits for all nodes, for up to a quarter of its TTL.
+	s.partition(s.alice, s.need)
+	var acquiring sync.WaitGroup
+	var err error
+	acquiring.Go(func() { err = s.tryLock(s.alice, 4*s.ttl) })
+	s.is("alice", "WAITING", "for n4 and n5 to reply or time out")
+	s.say("aaa--", "Alice requests the lock. Three nodes vote, and she waits for n4 and n5.")
+	acquiring.Wait()
+	s.do(func() error { return err })
+	s.holds("alice", "")
+
+	s.loseData()
 	s.take(s.bob, longLease)
 	s.stillHolds(s.alice)
 	s.plays(Role{Name: "alice", Does: "HOLDS " + s.resource, Note: "unaware that the lock is lost", Harm: true})
@@ -194,7 +205,8 @@ func showQuarantine(s *stage) {
 	s.release(s.alice)
 	s.read(s.nodes, "-----")
 
-	s.loseData(lockcore.DefaultTTL)
+	s.onBareQuorum(lockcore.DefaultTTL)
+	s.loseData()
 	s.refused()
 	s.stillHolds(s.alice) // or the refusal proves nothing
 	s.holds("alice", "lock still valid")

@@ -110,6 +110,10 @@ const roomyHeight = 28
 func (p *player) render(sc *screen.Context, w, h int, about text.Safe, s demo.Seen, running bool) []string {
 	intro := draw.Hanging(draw.NewLine(w), 1, sc.Plain, about)
 	if len(s.Moments) == 0 {
+		if running {
+			note := draw.NewLine(w).To(1).Add(sc.Dim, "Running this on the nodes; the events follow.")
+			intro = append(intro, draw.NewLine(w).String(), note.String())
+		}
 		return intro
 	}
 
