@@ -74,7 +74,7 @@ type Config struct {
 	// Etcd and ZooKeeper are the URLs of running servers for those modes, as Store is for
 	// [Advisory]. Without a URL the demo starts the installed program when the mode is first on.
 	Etcd, ZooKeeper string
-	// Paced slows the flash sale's workers and delays each restock, so that a sale can be watched.
+	// Paced slows the flash sale's workers and does not restock, so that a sale can be watched.
 	// [None] and [Redlock] then get the sale's default faults only from [Demo.SetSale].
 	Paced bool
 	// SharedLocker makes the workers of [Single] and [Redlock] use one locker, as the goroutines
@@ -138,7 +138,8 @@ type Demo struct {
 	// switching is held by who changes the scenario or the mode, breaking by
 	// who changes what is broken.
 	switching, breaking sync.Mutex
-	runs                int // rounds so far; guarded by switching
+	runs                int  // rounds so far; guarded by switching
+	modeBeforeSale      Mode // guarded by switching
 
 	mu       sync.Mutex
 	setup    setup             // what is played, or was last
@@ -328,12 +329,17 @@ func (d *Demo) Kind() lab.Kind { return d.config.Kind }
 const eventsKept = 100
 
 // note remembers what was done.
-func (d *Demo) note(text string) { d.noteFault("", "", text) }
+func (d *Demo) note(text string) { d.noteEvent(Event{Text: text}) }
 
 func (d *Demo) noteFault(fault, target, text string) {
+	d.noteEvent(Event{Text: text, Fault: fault, Target: target})
+}
+
+func (d *Demo) noteEvent(e Event) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.events = append(d.events, Event{time.Now(), text, fault, target})
+	e.At = time.Now()
+	d.events = append(d.events, e)
 	if len(d.events) > eventsKept {
 		d.events = d.events[len(d.events)-eventsKept:]
 	}

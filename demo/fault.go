@@ -223,11 +223,12 @@ func (d *Demo) Inject(ctx context.Context, name, target string, by time.Duration
 
 // record keeps the list of what lasts, and notes what was done.
 func (d *Demo) record(f FaultInfo, target string, by time.Duration) {
-	text := strings.TrimSpace(f.Name + " " + target)
+	e := Event{Text: strings.TrimSpace(f.Name + " " + target), Fault: f.Name, Target: target}
 	if f.Takes && by != 0 {
-		text += " " + by.String()
+		e.Text += " " + by.String()
+		e.By = by
 	}
-	d.noteFault(f.Name, target, text)
+	d.noteEvent(e)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	before := d.active

@@ -19,6 +19,12 @@ type Refusals struct {
 	Count    int
 }
 
+// Renewal is a successful renewal of a worker's lock by its watchdog.
+type Renewal struct {
+	Worker, Resource string
+	At               time.Time
+}
+
 // HealedFault is a fault that lasted, and is over.
 type HealedFault struct {
 	ActiveFault
@@ -34,6 +40,7 @@ type history struct {
 	mu       sync.Mutex
 	waits    []Waited
 	refusals map[string][]Refusals // by resource
+	renewals []Renewal
 	healed   []HealedFault
 }
 
@@ -50,6 +57,13 @@ func (h *history) addWait(w Waited) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.waits = recent(append(h.waits, w), func(w Waited) time.Time { return w.To })
+}
+
+func (h *history) addRenewal(worker, resource string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.renewals = append(h.renewals, Renewal{worker, resource, time.Now()})
+	h.renewals = recent(h.renewals, func(r Renewal) time.Time { return r.At })
 }
 
 func (h *history) addRefusal(resource string) {
@@ -88,6 +102,7 @@ func (h *history) fill(s *Status) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s.Waits = slices.Clone(h.waits)
+	s.Renewals = slices.Clone(h.renewals)
 	s.Healed = slices.Clone(h.healed)
 	for _, name := range s.Locks {
 		s.Refusals = append(s.Refusals, h.refusals[name]...)

@@ -73,3 +73,15 @@ func TestVisitsTellWhatCameOfALateWrite(t *testing.T) {
 		})
 	}
 }
+
+func TestStatusHasTheRenewalsOfHolders(t *testing.T) {
+	t.Parallel()
+	d := start(t, demo.Config{Kind: lab.Embedded, Nodes: 3, Workers: 3, TTL: 2 * time.Second})
+	until(t, d, "a renewal during a visit", func(s demo.Status) bool {
+		return slices.ContainsFunc(s.Renewals, func(r demo.Renewal) bool {
+			return slices.ContainsFunc(s.Inside, func(v demo.Visit) bool {
+				return v.Worker == r.Worker && v.Resource == r.Resource && v.From.Before(r.At) && v.To.After(r.At)
+			})
+		})
+	})
+}

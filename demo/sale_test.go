@@ -86,6 +86,7 @@ func TestPacedSaleHasFaultsOnlyWhenAsked(t *testing.T) {
 		{func() error { return d.SetSale(ctx, demo.Redlock, true) }, demo.Redlock, true, 4, 3},
 		{func() error { return d.SetSale(ctx, demo.Redlock, false) }, demo.Redlock, false, 4, 3},
 		{func() error { return d.SetMode(ctx, demo.Replica) }, demo.Replica, true, 5, 1},
+		{func() error { return d.SetScenario(ctx, "contention") }, demo.Single, false, 5, 1},
 	} {
 		if err := step.change(); err != nil {
 			t.Fatal(err)
@@ -93,5 +94,19 @@ func TestPacedSaleHasFaultsOnlyWhenAsked(t *testing.T) {
 		if s := d.Status(); s.Mode != step.mode || (s.Scenario.Weather != "") != step.faults || len(s.Table) != step.rows || len(d.LockURLs()) != step.servers {
 			t.Errorf("step %d: mode %s, faults %q, %d results, locks on %q", i, s.Mode, s.Scenario.Weather, len(s.Table), d.LockURLs())
 		}
+	}
+}
+
+func TestOnlyAPacedSaleKeepsItsResult(t *testing.T) {
+	t.Parallel()
+	config := demo.Config{Scenario: "flash-sale", Mode: demo.None, Nodes: 1, Workers: 1, Faults: demo.FaultsNone}
+	until(t, run(t, config), "a second sale", func(s demo.Status) bool { return s.Sale.Number > 1 })
+
+	config.Paced = true
+	d := run(t, config)
+	end := until(t, d, "the end of the sale", func(s demo.Status) bool { return !s.Sale.SoldOut.IsZero() })
+	later := until(t, d, "more buyers", func(s demo.Status) bool { return s.Grants > end.Grants+10 })
+	if s := later.Sale; s.Number != 1 || s.Sold != 100 || !s.Restock.IsZero() {
+		t.Errorf("after its end the sale is %+v", s)
 	}
 }

@@ -111,7 +111,8 @@ func (d *Demo) SetSale(ctx context.Context, m Mode, faults bool) error {
 
 // SetScenario changes what the workers do, in the same manner. The mode stays
 // if the scenario has it, and is [DefaultMode] if not; a paced flash sale begins
-// with [None]. Workers come and go as the scenario wants, unless [Config]
+// with [None], and the mode from before it returns afterwards.
+// Workers come and go as the scenario wants, unless [Config]
 // said how many there are.
 func (d *Demo) SetScenario(ctx context.Context, name string) error {
 	s, err := FindScenario(name)
@@ -121,6 +122,9 @@ func (d *Demo) SetScenario(ctx context.Context, name string) error {
 	d.switching.Lock()
 	defer d.switching.Unlock()
 	m := d.mode
+	if d.config.Paced && d.present().Rate > 0 {
+		m = cmp.Or(d.modeBeforeSale, DefaultMode)
+	}
 	if s.allows(m) != nil {
 		m = DefaultMode
 	}
@@ -139,6 +143,9 @@ func (d *Demo) play(ctx context.Context, u setup, m Mode) error {
 		return errStopped
 	}
 	last, lastMode := d.present(), d.mode
+	if last.Rate == 0 {
+		d.modeBeforeSale = lastMode
+	}
 	// First of all: the old workers may hold the database's lock, and their
 	// time is over.
 	if r := d.endRound(context.WithoutCancel(ctx)); r != nil {

@@ -37,6 +37,8 @@ type Event struct {
 	// Fault and Target are set if one of [Faults] was done. A failover that lost a lock has
 	// one more event before its own, with the lock's key as the Target.
 	Fault, Target string
+	// By is the fault's duration, 0 if it has none.
+	By time.Duration
 }
 
 // Status is the demo at a moment. It is a copy and safe to keep.
@@ -77,9 +79,10 @@ type Status struct {
 	// Inside are the visits of the last seconds, at most 2000; those that are
 	// on come last.
 	Inside []Visit
-	// Waits, Refusals and Healed go back as far. Waits that still last are in Workers.
+	// Waits, Refusals, Renewals and Healed go back as far. Waits that still last are in Workers.
 	Waits    []Waited
 	Refusals []Refusals
+	Renewals []Renewal
 	Healed   []HealedFault
 	// Sale is the current flash sale, of the first product if there are several.
 	Sale Sale

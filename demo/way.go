@@ -178,9 +178,14 @@ func (w *worker) acquire(ctx context.Context, resource string, ttl, patience tim
 		w.demo.history.addRefusal(resource)
 		w.blocked(ctx, resource, reason)
 	}
+	renewed := func(_ string, _ time.Duration, err error) {
+		if err == nil {
+			w.demo.history.addRenewal(w.name, resource)
+		}
+	}
 	lock, err := locker.Acquire(ctx, resource, lockcore.WithWait(cmp.Or(patience, patient)),
 		lockcore.WithTTL(ttl), lockcore.WithNodeTimeout(w.demo.config.nodeTimeout(w.round.setup)),
-		lockcore.WithObserver(lockcore.Observer{Refused: refused}))
+		lockcore.WithObserver(lockcore.Observer{Refused: refused, Renewed: renewed}))
 	switch {
 	case err == nil:
 		return lock, nil

@@ -43,7 +43,7 @@ func TestDemoChart(t *testing.T) {
 		"its lock expires":         {crashed(-2), "", `w4━+×·+`},
 		"work beyond a fixed TTL":  {naive, "", `w4━+×.*\n.*lock ended +(w4)?~+`},
 		"a minority down":          {demoKilled(1), "", `nodes +▁+ n3 down ▁+`},
-		"no quorum":                {longWithoutQuorum, "", `search:reindex +▄{20}`},
+		"no quorum":                {longWithoutQuorum, "", `billing:invoice:run +│\n.*search:reindex +▄{3,6} .*\n.*mail:digest:tue +▄{20}`},
 		"a quorum regained":        {healed, "", `nodes +▁+ n1 down ▁+ n1,n2.*▄+ no quorum.*▄ {10}`},
 		"the waits of one lock":    {refused, selectMail, `worker-4 +·+┣━`},
 		"its waiters and attempts": {refused, selectMail, `waiting +.*3·+.*\n.*refused +'+ 56\+ attempts`},

@@ -2,7 +2,11 @@ package tui
 
 import (
 	"regexp"
+	"strings"
 	"testing"
+
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 )
 
 func TestAWorkerLooksTheSameEverywhere(t *testing.T) {
@@ -20,4 +24,18 @@ func TestAWorkerLooksTheSameEverywhere(t *testing.T) {
 		colours[row[1]] = true
 		s.mustShow(row[1] + "w" + n + "━")
 	}
+}
+
+func TestWithoutAQuorumTheWaitersStandOut(t *testing.T) {
+	s := colouredDemo(t, demoKilled(3))
+	styled := func(st draw.Style, word text.Safe) string {
+		return draw.NewLine(text.Width(word)).Add(st, word).String()
+	}
+	blocked := styled(s.app.styles.Warn, "worker-7 (1.0s)")
+	s.mustShow(blocked)
+	missing := styled(s.app.styles.Weak, "✗✗✗")
+	if !strings.Contains(s.lineWith("search:reindex"), missing) || strings.Contains(s.lineWith("inventory"), missing) {
+		t.Errorf("missing votes must stand out only where a worker waits:\n%s", s.view())
+	}
+	colouredDemo(t, demoKilled(2)).mustNotShow(blocked)
 }

@@ -160,8 +160,8 @@ func TestDemoLayout(t *testing.T) {
 			noQuorum.Holds[name] = demo.Hold{Votes: allVote(demo.VoteOther)}
 		}
 		for want, status := range map[string]demo.Status{
-			"31 updates, none lost, no overlaps": demoWell(), "can still acquire locks.": demoKilled(2), "expire within 6s.": demoKilled(3),
-			"The workers are waiting.": noQuorum, "will write when it resumes.": demoPaused(), "overwriting it. 1 lost": demoWoken(false),
+			"31 updates, none lost, no overlaps": demoWell(), "can still acquire locks.": demoKilled(2), "held locks expire,": demoKilled(3),
+			"workers are blocked.": noQuorum, "will write when it resumes.": demoPaused(), "overwriting it. 1 lost": demoWoken(false),
 			"No update is lost.": demoWoken(true), "3 FAULTS": demoStatus(),
 			"5,209 ops/s 5,000 requests/s": demoWith(func(s *demo.Status) {
 				s.Scenario = demo.Scenarios[6]

@@ -27,7 +27,7 @@ func demoSale(n int, others ...demo.Mode) demo.Status {
 		}
 		s.Mode, s.Scenario.Weather = mode, weather
 		s.Sale = demo.Sale{
-			Number: 1, Phones: 100, Sold: 120, Rejected: 34832, StaleAccepted: 1, SoldOut: secondsAgo(2.5), Restock: secondsAgo(-7.5),
+			Number: 1, Phones: 100, Sold: 120, Rejected: 34832, StaleAccepted: 1, SoldOut: secondsAgo(2.5),
 			Race: demo.Race{Late: "worker-4", First: "worker-9", Read: 70, Found: 50, Paused: true, Accepted: true},
 		}
 		sale, r := &s.Sale, &s.Sale.Race
@@ -77,7 +77,7 @@ func TestSaleSuggestsTheSameLockWithOtherFencing(t *testing.T) {
 	} {
 		for i, from := range pair {
 			s, l := demoScreen(t, 120, 36, demoSale(0, from))
-			s.press(strings.Fields(regexp.MustCompile(`press (m \w)`).FindStringSubmatch(s.view())[1])...)
+			s.press(tipKeys(regexp.MustCompile(`press (m \(mode\), \w)`).FindStringSubmatch(s.view())[1])...)
 			if got, want := strings.Join(l.did, ", "), "mode "+string(pair[1-i]); got != want {
 				t.Errorf("in %s the first tip does %q, want %q", from, got, want)
 			}
@@ -85,11 +85,20 @@ func TestSaleSuggestsTheSameLockWithOtherFencing(t *testing.T) {
 	}
 }
 
-func TestSaleAnnouncesTheRestock(t *testing.T) {
-	status := demoSale(2)
-	status.Sale = demo.Sale{Number: 2, Phones: 100, Stock: 100}
-	s, _ := demoScreen(t, 80, 24, status)
-	s.mustShow("Flash sale: 100 phones", "RESTOCKED", "100 new phones")
+func TestEscLeavesTheSaleForTheScenarioBefore(t *testing.T) {
+	for want, first := range map[string]demo.Status{
+		"scenario contention": demoSale(1),
+		"scenario cron":       demoWith(func(s *demo.Status) { s.Scenario = demo.Scenarios[2] }),
+	} {
+		s, l := demoScreen(t, 80, 24, first)
+		l.status = demoSale(1)
+		s.tick()
+		s.mustShow("esc demo")
+		s.press("1", "esc", "esc")
+		if got := strings.Join(l.did, ", "); got != want {
+			t.Errorf("esc does %q, want %q", got, want)
+		}
+	}
 }
 
 func TestOneKeyLeadsThroughTheSales(t *testing.T) {

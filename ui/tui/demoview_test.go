@@ -62,7 +62,7 @@ func TestDemoSaysWhatHappens(t *testing.T) {
 		},
 		"n2 is unreachable and cannot vote":      func(s *demo.Status) { s.Faults = []demo.ActiveFault{{Name: "cut", Target: "n2"}} },
 		"n1 is down, and no other node":          func(s *demo.Status) { s.Mode, s.Nodes[0].State = demo.Single, lab.Down },
-		"worker-4 holds " + mailLock:             func(s *demo.Status) { *s = demoKilled(3); s.Mode = demo.Single },
+		"CONTENTION:":                            func(s *demo.Status) { *s = demoKilled(3); s.Mode = demo.Single },
 		"worker-4 crashed while holding":         func(s *demo.Status) { x := &s.Inside[len(s.Inside)-1]; x.Died, x.To = true, t0 },
 		"x was evicted":                          func(s *demo.Status) { s.Events = []demo.Event{{At: t0, Text: "evict x", Fault: "evict", Target: "x"}} },
 		"one writer at a time":                   func(s *demo.Status) { s.Mode, s.Holds = demo.Pessimistic, nil },
@@ -94,7 +94,7 @@ func TestDemoNewsStaysUntilReadOrWorseComes(t *testing.T) {
 		status demo.Status
 		want   string
 	}{
-		{0, demoWell(), "worker-4 holds"}, // what is no longer true goes at once
+		{0, demoWell(), "CONTENTION:"}, // what is no longer true goes at once
 		{0, demoPaused(), "acquired it: two holders"},
 		{time.Second, demoKilled(1), "acquired the lock: two holders"},
 		{0, demoWoken(false), "LOST UPDATE"},
@@ -107,15 +107,23 @@ func TestDemoNewsStaysUntilReadOrWorseComes(t *testing.T) {
 	}
 }
 
+// tipKeys are the keys of a tip without their names.
+func tipKeys(tip string) (keys []string) {
+	for named := range strings.SplitSeq(tip, ", ") {
+		keys = append(keys, named[:1])
+	}
+	return keys
+}
+
 func TestDemoTipsDoWhatTheySay(t *testing.T) {
 	for want, status := range map[string]demo.Status{
 		"stuck holder, sale none false, kill n3, stop holder": demoWell(), "restart n3, heal all": demoKilled(3),
-		"restart n3, kill n4, kill n5, split-vote false": demoKilled(1),
-		"mode redlock+fence, stop holder":                demoPaused(), "mode redlock, stop holder": demoWoken(true),
+		"restart n3, kill n4, split-vote false": demoKilled(1),
+		"mode redlock+fence, stop holder":       demoPaused(), "mode redlock, stop holder": demoWoken(true),
 	} {
 		s, l := demoScreen(t, 200, 50, status)
-		for _, tip := range regexp.MustCompile(`│  (?:press|     ) ((?:\w,? )+) \w`).FindAllStringSubmatch(s.view(), -1) {
-			s.press(strings.Fields(strings.ReplaceAll(tip[1], ",", ""))...)
+		for _, tip := range regexp.MustCompile(`│  (?:press|     ) ((?:\w(?: \(\S+\))?,? )+) \w`).FindAllStringSubmatch(s.view(), -1) {
+			s.press(tipKeys(tip[1])...)
 			if tip[1] == "b " {
 				s.press("esc")
 			}
@@ -262,4 +270,11 @@ func TestDemoDoesNotWarnOfItsOwnStart(t *testing.T) {
 	l.status.Table[0].Standstill = 5 * time.Second
 	s.tick()
 	s.mustShow("slow: stalled")
+}
+
+func TestDemoWritesTheStuckFaultInWords(t *testing.T) {
+	s, _ := demoScreen(t, 120, 50, demoWith(func(s *demo.Status) {
+		s.Events = []demo.Event{{At: t0, Text: "stuck holder 1h0m0s", Fault: "stuck", Target: demo.Holder, By: time.Hour}}
+	}))
+	s.mustShow("next holder crashes with a TTL of 1 hour")
 }

@@ -232,6 +232,8 @@ func (a *App) back() cmd {
 	case a.returnsToDemo():
 		a.conf.Switch()
 		return quit
+	case a.showsSale():
+		return a.ask(a.demo.LeaveSale())
 	case a.view == a.home:
 		a.tell("already at the top level; press q to quit")
 	default:
@@ -242,7 +244,7 @@ func (a *App) back() cmd {
 
 func (a *App) nothingToUndo() bool {
 	hasMarks := a.view == viewLocks && a.marked() > 0
-	isAtTopLevel := a.view == a.home && !a.returnsToDemo()
+	isAtTopLevel := a.view == a.home && !a.returnsToDemo() && !a.showsSale()
 	isAdjusted := a.zoom || a.narrowed() || hasMarks
 	return isAtTopLevel && !isAdjusted
 }
@@ -253,7 +255,7 @@ func (a *App) backToDemoHint() text.Safe {
 	switch {
 	case a.zoom || a.narrowed() || hasMarks:
 		return ""
-	case a.returnsToDemo():
+	case a.returnsToDemo(), a.showsSale():
 		return "demo"
 	}
 	return fn.OnlyIf(a.home != viewLocks && a.from == a.home, text.Clean(a.home.name()))

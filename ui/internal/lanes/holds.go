@@ -203,7 +203,7 @@ func (r *row) tag(h *Hold, p Period) { r.writeAtStart(p, h.Tag) }
 // writeAtStart writes the first of some tags that fits.
 func (r *row) writeAtStart(p Period, tags ...text.Safe) {
 	first, last := r.extent(p)
-	at, length := r.longestRun(first, last, acquired, held, working, paused)
+	at, length := r.longestRun(first, last, acquired, held, renewed, working, paused)
 	for _, tag := range tags {
 		fits := len(tag) <= length && at+len(tag) <= last
 		if tag != "" && isASCII(tag) && fits {

@@ -107,9 +107,7 @@ func (c *Chart) overviewRows(w window) []*row {
 	second.labelTone = Warning
 	second.paintHolds(tails)
 
-	for _, wait := range c.Waits {
-		main.paintWait(wait.Period)
-	}
+	main.paintOverviewWaits(c.Waits)
 	for _, h := range holds {
 		second.paintWork(h)
 	}
@@ -136,4 +134,21 @@ func (c *Chart) overviewRows(w window) []*row {
 		second.labelTone = Plain
 	}
 	return []*row{main, second}
+}
+
+// paintOverviewWaits keeps the mark of a lost quorum only where a client waits, since an unused lock blocks no client.
+func (r *row) paintOverviewWaits(waits []Wait) {
+	before := slices.Clone(r.cells)
+	for _, wait := range waits {
+		r.paintWait(wait.Period)
+	}
+	for i, old := range before {
+		switch {
+		case old.symbol != noQuorum:
+		case r.cells[i].symbol == waiting:
+			r.cells[i] = old
+		default:
+			r.cells[i] = cellOf(blank)
+		}
+	}
 }

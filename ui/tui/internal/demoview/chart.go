@@ -83,11 +83,12 @@ func (m *demoStatus) hold(x *demo.Visit, later []*demo.Visit) lanes.Hold {
 		ending = lanes.StillHeld
 	}
 	h := lanes.Hold{
-		Period: lanes.Period{From: x.From, To: x.To},
-		Ending: ending,
-		Holder: words.Name(x.Worker),
-		Tag:    "w" + words.Number(index+1),
-		Series: index + 1,
+		Period:   lanes.Period{From: x.From, To: x.To},
+		Ending:   ending,
+		Holder:   words.Name(x.Worker),
+		Tag:      "w" + words.Number(index+1),
+		Series:   index + 1,
+		Renewals: m.renewals(x),
 	}
 	if !x.StoppedAt.IsZero() {
 		h.Pauses = []lanes.Period{{From: x.StoppedAt, To: x.WokenAt}}

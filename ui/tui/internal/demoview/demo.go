@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/demo"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/demoview/share"
@@ -40,6 +41,8 @@ type View struct {
 	explanation explanation
 	// changing are the modes and scenarios that were requested and have not started yet.
 	changing []text.Safe
+	// beforeSale is the last scenario other than the flash sale.
+	beforeSale string
 }
 
 // SetData takes the demo's status. While frozen, the screen keeps the earlier one.
@@ -48,6 +51,9 @@ func (v *View) SetData(s demo.Status, now time.Time, frozen bool) {
 		before := v.shown
 		v.shown = newDemoStatus(s, now)
 		v.explanation = v.shown.nextExplanation(v.explanation, &before)
+	}
+	if !isSale(&s) {
+		v.beforeSale = s.Scenario.Name
 	}
 	v.Latest = s
 	v.Known = true
@@ -255,7 +261,7 @@ func (v *View) explanationPanel(sc *screen.Context, withResults bool) panel {
 				lines = append(lines, line().Add(sc.Plain, m.faultsText(sc.Layout.Inner()-1)).String())
 			}
 			for _, e := range slices.Backward(m.Events[max(0, len(m.Events)-h):]) {
-				event := draw.Hanging(line().Add(sc.Dim, words.Clock(e.At, false)), 11, sc.Dim, FaultName(e.Text))
+				event := draw.Hanging(line().Add(sc.Dim, words.Clock(e.At, false)), 11, sc.Dim, eventText(e))
 				if len(lines)+len(event) <= h {
 					lines = append(lines, event...)
 				}
@@ -280,9 +286,27 @@ func faultText(f demo.ActiveFault) text.Safe {
 		" ",
 		FaultName(f.Name),
 		words.Prose(f.Target),
-		fn.OnlyIf(f.By != 0, words.Prose(f.By.String())),
+		fn.OnlyIf(f.By != 0, durationText(f.By)),
 		fn.OnlyIf(f.Pending, "(pending)"),
 	)
+}
+
+func eventText(e demo.Event) text.Safe {
+	switch {
+	case e.By == 0:
+		return FaultName(e.Text)
+	case e.Fault == "stuck":
+		return "stuck lock: " + pendingTarget(e.Target) + " crashes with a TTL of " + durationText(e.By)
+	}
+	return faultText(demo.ActiveFault{Name: e.Fault, Target: e.Target, By: e.By})
+}
+
+// durationText is the duration of a fault, with whole hours in words.
+func durationText(d time.Duration) text.Safe {
+	if d > 0 && d%time.Hour == 0 {
+		return words.Plural(int(d/time.Hour), "hour", "hours")
+	}
+	return wording.Exact(d)
 }
 
 // BeginChange shows that the mode or the scenario is changing, until Changed is called.

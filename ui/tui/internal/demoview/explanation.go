@@ -16,11 +16,11 @@ import (
 type explanation struct {
 	text text.Safe
 	tips []tip
-	// rank is the index in explainers, since is when the text appeared, and lock is the
-	// lock that it describes.
+	// rank is the index in explainers, and since is when the text appeared.
 	rank  int
 	since time.Time
-	lock  string
+	// topic counts the routine explanations that came before this one without a break.
+	topic int
 	// afterwards replaces the text when the event is over, for the rest of readingTime.
 	// Without it, the text disappears as soon as it is no longer true.
 	afterwards text.Safe
@@ -28,9 +28,6 @@ type explanation struct {
 
 // isRoutine reports whether it only describes healthy contention.
 func (n explanation) isRoutine() bool { return n.rank == len(explainers) }
-
-// tip suggests keys to press next, and says what they do.
-type tip struct{ keys, does text.Safe }
 
 // readingTime is how long an explanation stays unless something worse comes.
 const readingTime = 8 * time.Second
@@ -74,17 +71,7 @@ func (m *demoStatus) nextExplanation(old explanation, before *demoStatus) explan
 		}
 	}
 
-	stay := ""
-	if unread {
-		stay = old.lock
-	}
-	n := m.contention(stay)
-	n.rank = len(explainers)
-	n.since = m.now
-	if unread && n.lock == old.lock {
-		n.since = old.since
-	}
-	return n
+	return m.nextRoutine(old)
 }
 
 func (m *demoStatus) recent(t time.Time) bool { return m.now.Sub(t) < readingTime }
@@ -92,45 +79,6 @@ func (m *demoStatus) recent(t time.Time) bool { return m.now.Sub(t) < readingTim
 // happened is an explanation that stays true.
 func happened(s text.Safe, tips ...tip) explanation {
 	return explanation{text: s, afterwards: s, tips: tips}
-}
-
-func modeKeys(way demo.Mode) text.Safe {
-	return "m " + modeKey(way)
-}
-
-// nodeKeys are the keys that do a fault to a node, or end that fault.
-func (m *demoStatus) nodeKeys(fault string, n lab.Status) text.Safe {
-	f, _ := demo.FindFault(fault)
-	place := 1 + slices.Index(breakable(&m.Status), n)
-	return "F " + words.Prose(f.Key) + fn.OnlyIf(place <= 9, " "+words.Number(place))
-}
-
-const pauseKeys text.Safe = "F g 0"
-
-var healAll = tip{"H", "to heal all faults"}
-
-var twoHolders = tip{failureKeys("failover"), "to see a failover cause two holders, step by step"}
-
-var stuckLock = tip{"b", "to get a lock stuck, inspect it and release it"}
-
-var firstSale = tip{"n", "to see a flash sale oversell without a lock"}
-
-var classicFailures = tip{"c", "to step through a paused holder, a split vote and other failures"}
-
-var splitVote = tip{failureKeys("split-vote"), "to see two clients split the votes, step by step"}
-
-// betterMode leads to the mode that prevents the present one's damage.
-func (m *demoStatus) betterMode() []tip {
-	switch {
-	case m.modeInfo.PromisesStore:
-		return nil
-	case !m.modeInfo.Locks():
-		return []tip{{modeKeys(demo.Redlock), "to try it with a lock"}}
-	}
-	return []tip{
-		{modeKeys(demo.Fenced), "to enable fencing tokens, which reject stale writes"},
-		{pauseKeys, "to pause a holder"},
-	}
 }
 
 func (m *demoStatus) guaranteeBroken() explanation {
@@ -185,7 +133,8 @@ func (m *demoStatus) writeRefused() explanation {
 				return happened("Each new holder gets a higher fencing token. "+
 					words.Name(x.Worker)+" sent a stale write with token "+words.Number(x.Fence)+
 					"; the database had seen "+words.Number(o.RefusedFor)+" and REJECTED the write. No update is lost.",
-					tip{modeKeys(demo.Redlock) + ", " + pauseKeys, "to try it without fencing: an update is lost"})
+					tip{modeKeys(demo.Redlock), "to turn fencing off, then pause a holder again"},
+					tip{pauseKeys, "to pause a holder"})
 			}
 		}
 	}
@@ -232,13 +181,6 @@ func (m *demoStatus) missingText() text.Safe {
 	return words.Listed(names) + verb + state
 }
 
-// bringBack is the tip that ends the fault of the first node that is missing.
-func (m *demoStatus) bringBack() tip {
-	n := m.missing[0]
-	fault := map[lab.State]string{lab.Down: "kill", lab.Paused: "pause", lab.Up: "cut"}[n.State]
-	return tip{m.nodeKeys(fault, n), "to restore " + words.Name(n.Name)}
-}
-
 func (m *demoStatus) quorumLost() explanation {
 	if !m.noQuorum() {
 		return explanation{}
@@ -258,13 +200,11 @@ func (m *demoStatus) quorumLost() explanation {
 		}
 		return explanation{text: m.missingText() + why + then, tips: []tip{back, healAll}}
 	}
-	anyHeld := slices.ContainsFunc(m.locks, func(l lockRow) bool { return l.Holder != "" })
-	if anyHeld && m.queues() && !m.Stuck.Held() {
-		then = " Held locks expire within " + words.Interval(m.TTL) + "."
+	if m.queues() {
+		then = ": held locks expire, and the waiting workers are blocked"
 	}
 	return explanation{
-		text: m.missingText() + why + " No worker can acquire or renew a lock." +
-			cmp.Or(then, " The workers are waiting."),
+		text: m.missingText() + why + " No worker can acquire or renew a lock" + then + ".",
 		tips: []tip{back, healAll},
 	}
 }
@@ -284,7 +224,7 @@ func (m *demoStatus) deadlock() explanation {
 	return explanation{
 		text:       "DEADLOCK: " + cycle + ". Each holds one lock and waits for the next worker's, until one times out.",
 		afterwards: "DEADLOCK: " + cycle + ". Each held one lock and waited for the next worker's, until one timed out.",
-		tips:       []tip{{"s " + words.Number(ordered), "to see the fix: all acquire their locks in the same order"}},
+		tips:       []tip{{"s (scenario), " + named(words.Number(ordered), "philosophers"), "to see the fix: a fixed lock order"}},
 	}
 }
 
@@ -345,10 +285,7 @@ func (m *demoStatus) holderHalted() (n explanation) {
 
 func (m *demoStatus) holderPaused(l lockRow, x *demo.Visit) explanation {
 	lock := words.Name(l.name)
-	then := text.Safe(" Its lock has expired, but it will write when it resumes.")
-	if l.Holder == x.Worker {
-		then = " It cannot renew the lock, so the TTL counts down."
-	}
+	then := text.Safe(" Without renewals a lock expires, but the worker will still write when it resumes.")
 	if m.Mode == demo.Advisory {
 		then = fn.OnlyIf(l.Holder == x.Worker,
 			" Its connection stays open, so it keeps the lock until it resumes.")
@@ -397,11 +334,8 @@ func (m *demoStatus) nodeMissing() explanation {
 		}
 	}
 	left := slices.DeleteFunc(slices.Clone(m.voters), func(n lab.Status) bool { return !m.Reaches(n) })
-	more := fn.Map(left[m.quorum()-1:], func(n lab.Status) text.Safe { return m.nodeKeys("kill", n) })
-	tips := []tip{
-		m.bringBack(),
-		{text.Join(more, ", "), "to kill " + words.Plural(len(more), "more node", "more nodes") + " and lose quorum"},
-	}
+	killsAnother := "to kill another node" + fn.OnlyIf(len(left) == m.quorum(), " and lose quorum")
+	tips := []tip{m.bringBack(), {m.nodeKeys("kill", left[m.quorum()-1]), killsAnother}}
 	if m.modeInfo.Service == "" {
 		tips = append(tips, splitVote)
 	}
@@ -422,7 +356,7 @@ func (m *demoStatus) nodeMissing() explanation {
 func (m *demoStatus) nodeDegraded() explanation {
 	for _, f := range slices.Backward(m.Faults) {
 		node := words.Name(f.Target)
-		by := words.Prose(f.By.String())
+		by := durationText(f.By)
 		switch {
 		case !slices.ContainsFunc(m.voters, func(n lab.Status) bool { return n.Name == f.Target }):
 		case f.Name == "slow":
@@ -435,71 +369,9 @@ func (m *demoStatus) nodeDegraded() explanation {
 		case f.Name == "clock":
 			return explanation{
 				text: node + "'s clock has jumped by " + by + ". Its existing keys will expire at the wrong time.",
-				tips: []tip{{failureKeys("clock"), "to see a clock jump cause two holders, step by step"}, healAll},
+				tips: []tip{{failureKeys("clock"), "to see it cause two holders"}, healAll},
 			}
 		}
 	}
 	return explanation{}
-}
-
-// contention names the holder of the lock with the most waiters. It keeps the lock stay while that has waiters.
-func (m *demoStatus) contention(stay string) explanation {
-	n := explanation{
-		text: words.Prose("Scenario " + m.Scenario.Name + ": " + m.Scenario.Does + "."),
-		tips: append([]tip{firstSale}, m.faultTips()...),
-	}
-	if m.Mode.CanGetStuck() {
-		n.tips = slices.Insert(n.tips, 0, stuckLock)
-	}
-	if !m.modeInfo.Locks() || len(m.locks) == 0 {
-		n.text = words.Prose("Mode " + string(m.Mode) + ": " + m.modeInfo.Does + ".")
-		return n
-	}
-	if m.Scenario.Name != demo.Scenarios[0].Name { // names would change faster than they can be read
-		return n
-	}
-	l := slices.MinFunc(m.locks, func(a, b lockRow) int {
-		return cmp.Or(
-			fn.TrueFirst(a.Holder != "", b.Holder != ""),
-			fn.TrueFirst(len(a.waiting) > 0, len(b.waiting) > 0),
-			fn.TrueFirst(a.name == stay, b.name == stay),
-			len(b.waiting)-len(a.waiting),
-		)
-	})
-	if l.Holder == "" {
-		return n
-	}
-	n.lock = l.name
-	n.text = words.Name(l.Holder) + " holds " + words.Name(l.name) + ". "
-	if len(l.waiting) == 0 {
-		n.text += "Other workers must wait: only one at a time can be in the critical section."
-	} else {
-		verb := text.Safe(" are")
-		if len(l.waiting) == 1 {
-			verb = " is"
-		}
-		n.text += someOf(workerNames(l.waiting), 3) + verb +
-			" waiting: only one worker at a time can be in the critical section."
-	}
-	return n
-}
-
-// faultTips suggest faults to inject while none is active.
-func (m *demoStatus) faultTips() []tip {
-	if len(m.voters) == 0 {
-		return []tip{
-			classicFailures,
-			{modeKeys(demo.Redlock), "to try it with Redis locks"},
-			{pauseKeys, "to pause a worker in the critical section"},
-		}
-	}
-	n := m.voters[len(m.voters)/2]
-	if i := slices.IndexFunc(m.voters, func(n lab.Status) bool { return n.Name == m.Leader }); i >= 0 {
-		n = m.voters[i]
-	}
-	breaks := tip{m.nodeKeys("kill", n), "to kill node " + words.Name(n.Name) + "; repeat to restart it"}
-	if m.Mode == demo.Replica {
-		return []tip{twoHolders, {"F f", "to fail over while these workers run; repeat to rejoin"}}
-	}
-	return []tip{classicFailures, breaks, {pauseKeys, "to pause a holder" + fn.OnlyIf(m.leased(), " past its TTL")}}
 }

@@ -70,7 +70,7 @@ func (r *FailureRun) atEnd(now time.Time) bool {
 
 // failureKeys are the keys that run a failure from the demo's first screen.
 func failureKeys(name string) text.Safe {
-	return "c " + words.Number(1+failureIndex(name))
+	return "c (examples), " + named(words.Number(1+failureIndex(name)), name)
 }
 
 func failureIndex(name string) int {

@@ -34,7 +34,11 @@ func (v *View) locksPanel(sc *screen.Context, locks []lockRow, cursor int, part 
 		if len(l.waiting) > 0 {
 			waiters = sc.Truncate(m.waitersText(l.waiting, waitW), min(waitW, ln.Room()))
 		}
-		addColoured(sc, ln, waiters)
+		if m.noQuorum() && len(l.waiting) > 0 {
+			ln.Add(sc.Warn, waiters)
+		} else {
+			addColoured(sc, ln, waiters)
+		}
 		lines = append(lines, ln.String())
 	}
 	if len(locks) == 0 {
@@ -67,6 +71,9 @@ func (m *demoStatus) leaseRemark(sc *screen.Context, w int) text.Safe {
 		return ""
 	case m.Mode == demo.Naive:
 		return "the " + ttl + " TTL is not renewed"
+	case m.hasWatchdog():
+		return screen.FirstWithin(w, "a lock expires after "+ttl+", its time to live (TTL), unless the watchdog renews it",
+			"expires after "+ttl+" (TTL) unless the watchdog renews it", "the watchdog renews the TTL", "")
 	}
 	return screen.FirstWithin(w, "a lock expires after "+ttl+", its time to live (TTL), unless the holder renews it",
 		"a lock expires after "+ttl+" (TTL) unless renewed", "holders renew the TTL", "")
@@ -170,7 +177,7 @@ func (m *demoStatus) nameWidth(sc *screen.Context) int {
 	return draw.Widest(m.Locks, 4, most, words.Name)
 }
 
-// addLease adds the time left, and a bar whose full length is the TTL.
+// addLease adds the time left, and a bar whose full length is the TTL. A renewal briefly replaces the bar.
 func (m *demoStatus) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w int) {
 	ttl := m.TTL
 	if l.stuck {
@@ -187,7 +194,10 @@ func (m *demoStatus) addLease(sc *screen.Context, ln *draw.Line, l *lockRow, w i
 	default:
 		timeW := max(text.Width(text.Duration(m.TTL)), text.Width(text.Duration(left)))
 		ln.Add(sc.Plain, sc.FitRight(text.Duration(left), timeW)+" ")
-		if bar := w - timeW - 1; bar > 3 && ttl > 0 {
+		bar := w - timeW - 1
+		if m.justRenewed(l) {
+			ln.Add(sc.Strong, screen.FirstWithin(bar, "renewed", sc.Glyph.Renewing, ""))
+		} else if bar > 3 && ttl > 0 {
 			sc.AddTTLBar(ln, float64(max(0, left))/float64(ttl), left < ttl/4, bar)
 		}
 	}
@@ -202,13 +212,17 @@ func (m *demoStatus) addVotes(
 ) {
 	agree := 0
 	known := true
+	missingStyle := sc.Weak
+	if m.noQuorum() && len(l.waiting) == 0 { // the colour is for the blocked workers
+		missingStyle = sc.Dim
+	}
 	layout.Add(ln, func(i int) (draw.Style, text.Safe) {
 		n := nodes[i]
 		switch vote := l.Votes[n.Name]; {
 		case !slices.Contains(m.voters, n):
 			return sc.Dim, sc.Glyph.Dot
 		case vote == demo.VoteMissing || !m.Reaches(n):
-			return sc.Weak, sc.Glyph.Silent
+			return missingStyle, sc.Glyph.Silent
 		case vote == demo.VoteUnknown:
 			known = false
 			return sc.Dim, sc.Glyph.Unknown

@@ -356,7 +356,7 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 			}
 			add(digit(i+1), n.Name, nodeWords(s, n)+fn.OnlyIf(n.Name == s.Leader, ", leader"), on)
 			if f.Name == "pause" && n.State == lab.Down {
-				out[len(out)-1].why = "node is down; F k restarts it"
+				out[len(out)-1].why = "node is down; restart it first"
 			}
 		}
 	case demo.OnWorker:
@@ -404,9 +404,9 @@ func nodeWords(s *demo.Status, n lab.Status) text.Safe {
 		case "cut":
 			messages = append(messages, "PARTITIONED")
 		case "slow":
-			messages = append(messages, "SLOW "+words.Prose(a.By.String()))
+			messages = append(messages, "SLOW "+wording.Exact(a.By))
 		case "clock":
-			messages = append(messages, "CLOCK "+fn.OnlyIf(a.By >= 0, "+")+words.Prose(a.By.String()))
+			messages = append(messages, "CLOCK "+fn.OnlyIf(a.By >= 0, "+")+wording.Exact(a.By))
 		}
 	}
 	if len(messages) > 1 && n.State == lab.Up {

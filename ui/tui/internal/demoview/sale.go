@@ -73,11 +73,8 @@ func (m *demoStatus) stockPanel(sc *screen.Context) panel {
 	title := "Flash sale: " + words.Number(s.Phones) + " phones, " + grouped(int64(m.result.Needed)) + " requests/s" +
 		fn.OnlyIf(len(m.Locks) > 1, ", product 1")
 	remark := screen.FirstWithin(sc.Layout.Width-text.Width(title)-10, "running at reduced speed", "")
-	switch {
-	case !s.Restock.IsZero():
-		remark = "SOLD OUT; restock in " + words.Number(int(max(0, s.Restock.Sub(m.now).Seconds())+1)) + "s"
-	case s.Number > 1 && s.Sold < s.Phones/2:
-		remark = "RESTOCKED"
+	if !s.SoldOut.IsZero() {
+		remark = "SOLD OUT"
 	}
 
 	lines := make([]string, digitHeight)
@@ -311,8 +308,7 @@ func (m *demoStatus) explainSale() explanation {
 	case s.Stuck:
 		n.text = "A holder crashed or lost its connection between SETNX and EXPIRE. Its lock has no TTL and is never released, so all sales are blocked."
 	case r.Late == "":
-		restocked := s.Number > 1 && s.SoldOut.IsZero()
-		n.text = fn.OnlyIf(restocked, "RESTOCK: "+words.Number(s.Phones)+" new phones. ") + "Each buyer " +
+		n.text = "Each buyer " +
 			fn.OnlyIf(m.modeInfo.Locks() || m.Mode == demo.Pessimistic, "acquires the lock, ") +
 			"reads the stock, subtracts one and writes it back." +
 			fn.OnlyIf(m.modeInfo.Locks() && !s.SoldOut.IsZero(),

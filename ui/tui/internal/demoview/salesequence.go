@@ -1,6 +1,7 @@
 package demoview
 
 import (
+	"cmp"
 	"slices"
 
 	"dlock/demo"
@@ -36,6 +37,14 @@ func presentSale(s *demo.Status, m demo.Mode) int {
 // InSale reports whether the scenario is the flash sale.
 func (v *View) InSale() bool { return isSale(&v.Latest) }
 
+// LeaveSale returns to the scenario from before the sale. It is the zero action during a change.
+func (v *View) LeaveSale() Action {
+	if v.IsChanging() {
+		return Action{}
+	}
+	return Action{Scenario: cmp.Or(v.beforeSale, demo.Scenarios[0].Name)}
+}
+
 // NextSale is the sale after the present one, or else the first. It is nil during a change.
 func (v *View) NextSale() *Sale {
 	if len(v.changing) == 0 {
@@ -59,7 +68,7 @@ func (m *demoStatus) saleTips() []tip {
 		if m.modeInfo.Fenced {
 			with = "without"
 		}
-		does := "to rerun the sale " + with + " fencing tokens"
+		does := "to rerun the sale " + with + " fencing"
 		return append([]tip{{modeKeys(demo.Modes[other].Mode), does}}, tips...)
 	}
 	return tips

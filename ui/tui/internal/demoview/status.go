@@ -109,6 +109,30 @@ func (m *demoStatus) nodes() []lab.Status {
 // leased reports whether locks end by themselves. In PostgreSQL they end with the connection.
 func (m *demoStatus) leased() bool { return m.modeInfo.Locks() && m.Mode != demo.Advisory }
 
+// hasWatchdog reports whether the mode uses dlock's own lock.
+func (m *demoStatus) hasWatchdog() bool { return m.modeInfo.Lock && m.Mode != demo.Naive }
+
+func (m *demoStatus) renewalPeriod() time.Duration { return m.TTL / 3 }
+
+// renewals are the times at which the lock of a visit was renewed.
+func (m *demoStatus) renewals(x *demo.Visit) (times []time.Time) {
+	for _, r := range m.Renewals {
+		isDuring := r.At.After(x.From) && (x.To.IsZero() || r.At.Before(x.To))
+		if isDuring && r.Worker == x.Worker && r.Resource == x.Resource {
+			times = append(times, r.At)
+		}
+	}
+	return times
+}
+
+// justRenewed reports whether a lock's holder has renewed it a moment ago.
+func (m *demoStatus) justRenewed(l *lockRow) bool {
+	since := m.now.Add(-min(time.Second, m.renewalPeriod()/2))
+	return slices.ContainsFunc(l.inside, func(x *demo.Visit) bool {
+		return x.Worker == l.Holder && slices.ContainsFunc(m.renewals(x), since.Before)
+	})
+}
+
 // end is how far a visit has come.
 func (m *demoStatus) end(x *demo.Visit) time.Time { return cmp.Or(x.To, m.now) }
 

@@ -56,7 +56,7 @@ func (g StuckGuide) Lines(sc *screen.Context, h int) []string {
 func (g StuckGuide) sentences() (facts, steps []text.Safe) {
 	s := g.Status.Stuck
 	worker := words.Name(s.Worker)
-	ttl := text.Duration(s.TTL)
+	ttl := durationText(s.TTL)
 	switch {
 	case s.Since.IsZero() && g.workersLackQuorum():
 		return []text.Safe{"No worker can acquire a lock without a quorum."}, []text.Safe{

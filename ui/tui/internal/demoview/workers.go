@@ -33,6 +33,9 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 			if k.State == demo.Lost || k.State == demo.Stopped || k.State == demo.Crashed {
 				return sc.Weak, stateLabels[k.State]
 			}
+			if k.State == demo.Waiting && m.noQuorum() {
+				return sc.Warn, stateLabels[k.State]
+			}
 			return sc.Plain, stateLabels[k.State]
 		}},
 		{Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
