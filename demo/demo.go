@@ -74,9 +74,12 @@ type Config struct {
 	// Etcd and ZooKeeper are the URLs of running servers for those modes, as Store is for
 	// [Advisory]. Without a URL the demo starts the installed program when the mode is first on.
 	Etcd, ZooKeeper string
-	// Paced slows the flash sale's workers and does not restock, so that a sale can be watched.
+	// Paced slows the flash sale's workers and delays each restock, so that a sale can be watched.
 	// [None] and [Redlock] then get the sale's default faults only from [Demo.SetSale].
 	Paced bool
+	// SingleSale ends the flash sale without a restock, so that its result stays.
+	// [Demo.SetScenario] then returns to the mode from before the sale.
+	SingleSale bool
 	// SharedLocker makes the workers of [Single] and [Redlock] use one locker, as the goroutines
 	// of one process do. It is for measuring speed: the locker keeps renewing the lock of a worker
 	// that is paused or has crashed.

@@ -29,7 +29,7 @@ type Sale struct {
 	// Stuck says that a lock without a TTL, which no client will release, blocks the sale.
 	Stuck bool
 	// SoldOut is when a buyer first read a stock of 0, and Restock when the next sale
-	// opens. Both are zero before that, and Restock stays zero in a paced sale.
+	// opens. Both are zero before that, and Restock stays zero with [Config.SingleSale].
 	SoldOut, Restock time.Time
 }
 
@@ -149,19 +149,26 @@ func (r *round) currentSale() Sale {
 	return s.Sale
 }
 
-// soldOut rejects a buyer that found no stock. The first such buyer ends the sale, and opens the
-// next unless the sale is paced: its result must stay on the screen.
+// restockDelay is how long the result of a paced sale stays on the screen.
+const restockDelay = 10 * time.Second
+
+// soldOut rejects a buyer that found no stock. The first such buyer ends the sale, and opens the next if there is one.
 func (s *sale) soldOut(w *worker) {
 	r := s.round
 	restocks := false
+	delay := time.Duration(0)
+	if r.paced {
+		delay = restockDelay
+	}
+
 	s.update(func() {
 		s.Rejected++
 		if s.SoldOut.IsZero() {
 			s.SoldOut = time.Now()
-			restocks = !r.paced
+			restocks = !w.demo.config.SingleSale
 		}
 		if restocks {
-			s.Restock = s.SoldOut
+			s.Restock = s.SoldOut.Add(delay)
 		}
 	})
 	if !restocks {
@@ -169,8 +176,8 @@ func (s *sale) soldOut(w *worker) {
 	}
 
 	w.demo.set(w, Idle, "", 0, "")
-	for r.ctx.Err() == nil && r.openSale(r.ctx, w.demo.store, s.shelf, s.Number+1) != nil {
-		sleep(r.ctx, time.Second)
+	for sleep(r.ctx, delay) && r.openSale(r.ctx, w.demo.store, s.shelf, s.Number+1) != nil {
+		delay = time.Second
 	}
 }
 

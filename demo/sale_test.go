@@ -72,7 +72,7 @@ func TestDefaultFaultsOfTheFlashSale(t *testing.T) {
 // A sale that is watched shows that a lock works before it shows a paused holder.
 func TestPacedSaleHasFaultsOnlyWhenAsked(t *testing.T) {
 	t.Parallel()
-	d := run(t, demo.Config{Mode: demo.Single, Nodes: 3, Workers: 3, Paced: true})
+	d := run(t, demo.Config{Mode: demo.Single, Nodes: 3, Workers: 3, Paced: true, SingleSale: true})
 	ctx := t.Context()
 	for i, step := range []struct {
 		change        func() error
@@ -97,12 +97,15 @@ func TestPacedSaleHasFaultsOnlyWhenAsked(t *testing.T) {
 	}
 }
 
-func TestOnlyAPacedSaleKeepsItsResult(t *testing.T) {
+func TestOnlyASingleSaleKeepsItsResult(t *testing.T) {
 	t.Parallel()
 	config := demo.Config{Scenario: "flash-sale", Mode: demo.None, Nodes: 1, Workers: 1, Faults: demo.FaultsNone}
 	until(t, run(t, config), "a second sale", func(s demo.Status) bool { return s.Sale.Number > 1 })
 
 	config.Paced = true
+	until(t, run(t, config), "a planned restock", func(s demo.Status) bool { return s.Sale.Restock.After(s.Sale.SoldOut) })
+
+	config.SingleSale = true
 	d := run(t, config)
 	end := until(t, d, "the end of the sale", func(s demo.Status) bool { return !s.Sale.SoldOut.IsZero() })
 	later := until(t, d, "more buyers", func(s demo.Status) bool { return s.Grants > end.Grants+10 })

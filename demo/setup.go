@@ -111,8 +111,7 @@ func (d *Demo) SetSale(ctx context.Context, m Mode, faults bool) error {
 
 // SetScenario changes what the workers do, in the same manner. The mode stays
 // if the scenario has it, and is [DefaultMode] if not; a paced flash sale begins
-// with [None], and the mode from before it returns afterwards.
-// Workers come and go as the scenario wants, unless [Config]
+// with [None]. Workers come and go as the scenario wants, unless [Config]
 // said how many there are.
 func (d *Demo) SetScenario(ctx context.Context, name string) error {
 	s, err := FindScenario(name)
@@ -122,7 +121,7 @@ func (d *Demo) SetScenario(ctx context.Context, name string) error {
 	d.switching.Lock()
 	defer d.switching.Unlock()
 	m := d.mode
-	if d.config.Paced && d.present().Rate > 0 {
+	if d.config.SingleSale && d.present().Rate > 0 {
 		m = cmp.Or(d.modeBeforeSale, DefaultMode)
 	}
 	if s.allows(m) != nil {

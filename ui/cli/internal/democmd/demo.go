@@ -157,6 +157,7 @@ func NewCmdDemo(f *cmdutil.Factory, run livecmd.Runner, start Starter, dlock Pro
 
 			if live {
 				conf.Paced = true
+				conf.SingleSale = true
 				if scenario.Rate > 0 && !changed("mode") {
 					conf.Mode = demo.None // the first of the four sales
 				}
