@@ -9,7 +9,7 @@ import (
 	"dlock/lockcore/node"
 )
 
-// FollowOutput samples like [Session.Follow], only to pass the samples to [Shared.OnSample].
+// FollowOutput samples like [Session.Follow], only to pass the samples to [Session.OnSample].
 // It reads no key, and so resets no idle time. It returns the time for which all keys were traced.
 func FollowOutput(ctx context.Context, nodes []*node.Node, reader Reader, onSample func(output string)) time.Duration {
 	s := NewSession(nodes, reader, new(inspect.HoldLog))

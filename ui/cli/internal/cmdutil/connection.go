@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/store"
+	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/settings"
@@ -32,7 +33,7 @@ type Inspector interface {
 type Connection struct {
 	Inspector
 	Addrs []string
-	Nodes Nodes        // nil for a recording or another store
+	Nodes []*node.Node // none for a recording or another store
 	store store.Server // in place of nodes, for another store than Redis
 	// Holds is the record of holds that the inspector shares with traces, nil for a recording.
 	Holds *inspect.HoldLog
@@ -70,9 +71,26 @@ func (f *Factory) Open(readOnly bool) (*Connection, error) {
 
 // OpenURLs is Open for other servers than the configured ones.
 func (f *Factory) OpenURLs(urls []string) (*Connection, error) {
-	other := f.clone()
+	other := *f
 	other.Settings.Nodes = urls
+	other.Connect = other.connectNodes
 	return other.Open(f.Settings.ReadOnly)
+}
+
+// openNodes makes the configured nodes for inspection. Nothing is sent yet.
+func (f *Factory) openNodes(readOnly bool) ([]*node.Node, error) {
+	nodes, err := f.Settings.Open(readOnly)
+	if err != nil {
+		return nil, exit.Usagef("%s", err)
+	}
+	for i, n := range nodes {
+		if n.Topology() == node.Cluster && len(nodes) > 1 {
+			node.CloseAll(nodes)
+			return nil, exit.Usagef("%s: node %d: a cluster cannot be part of a quorum; use it as the only node",
+				f.Settings.From("node"), i+1)
+		}
+	}
+	return nodes, nil
 }
 
 // connectNodes returns an inspector of the configured nodes, with the cached lock ages.
@@ -80,7 +98,7 @@ func (f *Factory) connectNodes(readOnly bool) (*Connection, error) {
 	if f.Settings.Store() != dialect.Redis {
 		return f.connectStore(readOnly)
 	}
-	nodes, err := openNodes(f, readOnly)
+	nodes, err := f.openNodes(readOnly)
 	if err != nil {
 		return nil, err
 	}

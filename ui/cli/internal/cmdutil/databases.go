@@ -13,26 +13,28 @@ import (
 
 // databases makes inspectors of a deployment's databases, and owns their nodes.
 type databases struct {
-	nodes  Nodes // as configured
+	nodes  []*node.Node // as configured
 	config inspect.Config
 	ages   *agecache.Cache // nil for none
 
 	mu     sync.Mutex
-	opened []Nodes
+	opened []*node.Node
 }
 
 // inspect makes an inspector of nodes that are all in one database, whose holds it keeps in log.
-func (d *databases) inspect(nodes Nodes, log *inspect.HoldLog) Inspector {
+func (d *databases) inspect(nodes []*node.Node, log *inspect.HoldLog) Inspector {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.opened = append(d.opened, nodes)
+	d.opened = append(d.opened, nodes...)
 	config := d.config
 	config.Holds = log
 	return d.inspectWithAges(nodes, config)
 }
 
-func (d *databases) inspectWithAges(nodes Nodes, config inspect.Config) Inspector {
-	return caching(d.ages, nodes.DB(), ListOf(nodes), config, nodes.inspect)
+func (d *databases) inspectWithAges(nodes []*node.Node, config inspect.Config) Inspector {
+	return caching(d.ages, nodes[0].DB(), nodes, config, func(c inspect.Config) Inspector {
+		return inspect.New(nodes, c)
+	})
 }
 
 // OnlyKeys returns an inspector of these keys on c's nodes, which does not scan. It is nil without
@@ -70,7 +72,7 @@ func (f *Factory) GetRaw(ctx context.Context, c *Connection, r dialect.RawReques
 		return nil
 	}
 	config := inspect.Config{Raw: &r, Prefix: d.config.Prefix, Data: d.config.Data}
-	s, err := f.presenting(d.nodes.inspect(config)).Get(ctx, r.Key)
+	s, err := f.presenting(inspect.New(d.nodes, config)).Get(ctx, r.Key)
 	if err != nil {
 		return nil
 	}
@@ -81,12 +83,12 @@ func (f *Factory) GetRaw(ctx context.Context, c *Connection, r dialect.RawReques
 func (f *Factory) GetOnce(ctx context.Context, c *Connection, keys []string) (inspect.Snapshot, error) {
 	d := c.databases
 	config := inspect.Config{Prefix: d.config.Prefix, Locks: d.config.Locks, Data: d.config.Data, MaskNamed: true}
-	return f.presenting(d.nodes.inspect(config)).Get(ctx, keys...)
+	return f.presenting(inspect.New(d.nodes, config)).Get(ctx, keys...)
 }
 
 // GetUnmasked is [Factory.GetOnce] for a caller that checks the form of the values, and prints none of them.
 func (c *Connection) GetUnmasked(ctx context.Context, keys []string) (inspect.Snapshot, error) {
-	return c.databases.nodes.inspect(inspect.Config{}).Get(ctx, keys...)
+	return inspect.New(c.databases.nodes, inspect.Config{}).Get(ctx, keys...)
 }
 
 // Discovering returns an inspector of c's nodes that also finds the locks under other names. It is nil
@@ -115,8 +117,8 @@ func (f *Factory) presenting(in Inspector) Inspector {
 // OpenDatabase returns a connection to another database of c's nodes. It does no I/O.
 // Closing c closes it.
 func (f *Factory) OpenDatabase(c *Connection, db int) (*Connection, error) {
-	var nodes NodeList
-	for _, n := range ListOf(c.databases.nodes) {
+	var nodes []*node.Node
+	for _, n := range c.databases.nodes {
 		other, err := n.InDatabase(db)
 		if err != nil {
 			node.CloseAll(nodes)
@@ -132,9 +134,5 @@ func (f *Factory) OpenDatabase(c *Connection, db int) (*Connection, error) {
 func (d *databases) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	var all []*node.Node
-	for _, nodes := range d.opened {
-		all = append(all, ListOf(nodes)...)
-	}
-	node.CloseAll(all)
+	node.CloseAll(d.opened)
 }

@@ -38,7 +38,7 @@ type Factory struct {
 
 	// Context ends when the program is asked to.
 	Context  context.Context
-	Settings Settings
+	Settings settings.Settings
 	Format   string // what -o asks for, or the command's default
 	Debug    *slog.Logger
 	// StrictAges says that something that cannot be undone depends on how long locks have been held.
@@ -75,7 +75,6 @@ func NewFactory(env []string, stdin io.Reader, stdout, stderr io.Writer) *Factor
 		Now:        store.Now,
 		Identity:   func() audit.Identity { return audit.CurrentIdentity(e) },
 		ReadSecret: readTerminal,
-		Settings:   referTo(new(settings.Settings)),
 		Debug:      slog.New(slog.DiscardHandler),
 	}
 	f.Connect = f.connectNodes

@@ -34,8 +34,8 @@ func (f *Factory) prepareFleet(c *cobra.Command) error {
 
 	f.split(names)
 	for _, d := range f.Fleet {
-		d.Settings = referTo(new(settings.Settings))
-		if err := WholeSettings(d).ResolveAs(WholeSettings(f), d.Deployment, draw.Themes()); err != nil {
+		d.Settings = settings.Settings{}
+		if err := d.Settings.ResolveAs(&f.Settings, d.Deployment, draw.Themes()); err != nil {
 			return exit.Usagef("%s", err)
 		}
 		// There is one terminal, and the first profile says how it looks.
@@ -61,7 +61,7 @@ func (f *Factory) split(names []string) {
 	}
 
 	for _, name := range names {
-		d := f.clone()
+		d := *f
 		d.Fleet = nil
 		d.Deployment = name
 		d.NameWidth = cells
@@ -74,7 +74,8 @@ func (f *Factory) split(names []string) {
 			}
 			return f.Terminal(stream)
 		}
-		f.Fleet = append(f.Fleet, d)
+		d.Connect = d.connectNodes
+		f.Fleet = append(f.Fleet, &d)
 	}
 }
 

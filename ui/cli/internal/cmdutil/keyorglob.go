@@ -14,7 +14,7 @@ import (
 // other keys.
 func (f *Factory) NamesKey(ctx context.Context, c *Connection, argument string) bool {
 	_, isName := dialect.GlobName(argument)
-	if isName || !keyExists(ctx, ListOf(c.Nodes), argument) {
+	if isName || !keyExists(ctx, c.Nodes, argument) {
 		return false
 	}
 	shown := text.Shell(argument)

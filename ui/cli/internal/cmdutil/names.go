@@ -87,16 +87,15 @@ func (c *Connection) markExisting(ctx context.Context, keys, exact []string, exi
 		found []string
 		err   error
 	}
-	nodes := ListOf(c.Nodes)
-	replies := make(chan reply, len(nodes))
-	for _, n := range nodes {
+	replies := make(chan reply, len(c.Nodes))
+	for _, n := range c.Nodes {
 		go func() { // it ends with the node's timeout, or when the node is closed
 			found, err := existingOn(ctx, n, keys)
 			replies <- reply{found, err}
 		}()
 	}
 	read := 0
-	for range nodes {
+	for range c.Nodes {
 		r := <-replies
 		if r.err == nil || len(r.found) > 0 { // an ACL may deny some of the keys
 			read++
@@ -105,7 +104,7 @@ func (c *Connection) markExisting(ctx context.Context, keys, exact []string, exi
 			exists[key] = true
 		}
 		hasExact := !slices.ContainsFunc(exact, func(key string) bool { return !exists[key] })
-		if hasExact && read > len(nodes)/2 {
+		if hasExact && read > len(c.Nodes)/2 {
 			return
 		}
 	}

@@ -61,7 +61,7 @@ type Observation struct {
 func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (who.Report, error) {
 	session, forbidden := f.NewWhoSession(in)
 	if forbidden != nil {
-		session = whoSessionOf(who.NewSession(nil, nil, in.Holds))
+		session = who.NewSession(nil, nil, in.Holds)
 	}
 	var running sync.WaitGroup
 	defer running.Wait()

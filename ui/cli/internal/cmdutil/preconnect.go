@@ -17,12 +17,12 @@ const promptWait = 2 * time.Second
 
 // Preconnect runs the tunnel and password commands of the nodes, while the user can still
 // answer their prompts, and before a slow login could use up the TTL of a lock.
-func Preconnect(f *Factory, nodes []*node.Node, purpose settings.Purpose) error {
+func (f *Factory) Preconnect(nodes []*node.Node, purpose settings.Purpose) error {
 	f.warnIgnoredProxy()
-	return f.preconnectError(WholeSettings(f).Approach(f.Context, nodes, purpose))
+	return f.preconnectError(f.Settings.Approach(f.Context, nodes, purpose))
 }
 
-// preconnect is [Preconnect] for a connection to any store.
+// preconnect is [Factory.Preconnect] for a connection to any store.
 func (f *Factory) preconnect(c *Connection) error {
 	f.warnIgnoredProxy()
 	if err := f.runConnectCommands(f.Context, c); err != nil {
@@ -33,15 +33,15 @@ func (f *Factory) preconnect(c *Connection) error {
 }
 
 func (f *Factory) runConnectCommands(ctx context.Context, c *Connection) error {
-	err := WholeSettings(f).Approach(ctx, ListOf(c.Nodes), settings.ToLook)
+	err := f.Settings.Approach(ctx, c.Nodes, settings.ToLook)
 	if err == nil && c.store != nil {
-		WholeSettings(f).ApproachStore(ctx, c.store)
+		f.Settings.ApproachStore(ctx, c.store)
 	}
 	return err
 }
 
 func (f *Factory) warnIgnoredProxy() {
-	if note := WholeSettings(f).IgnoredProxy(); note != "" {
+	if note := f.Settings.IgnoredProxy(); note != "" {
 		// run catches every signal from before here, so a blocked write would outlast them all.
 		var queue output.Queue
 		queue.Add(func() { f.Warnf("%s", note) })

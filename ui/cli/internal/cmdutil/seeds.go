@@ -11,13 +11,12 @@ func (f *Factory) joinSeeds(c *Connection) {
 	if c.databases == nil {
 		return
 	}
-	seeds := ListOf(c.Nodes)
-	whole := node.CommonCluster(f.Context, seeds)
+	whole := node.CommonCluster(f.Context, c.Nodes)
 	if whole == nil {
 		return
 	}
-	node.CloseAll(seeds)
-	c.Nodes = NodeList{whole}
+	node.CloseAll(c.Nodes)
+	c.Nodes = []*node.Node{whole}
 	c.databases.nodes = c.Nodes
 	c.innermost.Inspector = c.databases.inspect(c.Nodes, c.Holds)
 }

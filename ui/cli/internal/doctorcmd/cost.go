@@ -33,7 +33,7 @@ func newWatchCost(command string, perSecond float64) watchCost {
 
 // estimateCosts returns nil for a recording, and for other stores than Redis.
 func estimateCosts(f *cmdutil.Factory, in *cmdutil.Connection, d diagnosis, details []serverDetails) []watchCost {
-	if in.Nodes == nil || d.Target.Up() == 0 {
+	if len(in.Nodes) == 0 || d.Target.Up() == 0 {
 		return nil
 	}
 
@@ -92,8 +92,7 @@ func estimateCosts(f *cmdutil.Factory, in *cmdutil.Connection, d diagnosis, deta
 
 // serverOf returns the server of the node with an index in a target.
 func serverOf(in *cmdutil.Connection, index int, status inspect.NodeStatus) (*node.Node, error) {
-	nodes := cmdutil.ListOf(in.Nodes)
-	server := nodes[min(index, len(nodes)-1)]
+	server := in.Nodes[min(index, len(in.Nodes)-1)]
 	if server.Topology() != node.Single || status.Addr != server.Addr() {
 		return server.Server(status.Addr)
 	}

@@ -62,7 +62,7 @@ func checkFeatures(
 	ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, t inspect.Target,
 ) ([]feature, []error) {
 	c, ok := in.(*cmdutil.Connection)
-	if !ok || c.Nodes == nil {
+	if !ok || len(c.Nodes) == 0 {
 		return nil, nil
 	}
 

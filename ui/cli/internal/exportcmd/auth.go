@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/settings"
 )
@@ -24,7 +23,7 @@ type serverAuth struct {
 	localOnly bool
 }
 
-func newServerAuth(s cmdutil.Settings, o options) (*serverAuth, error) {
+func newServerAuth(s *settings.Settings, o options) (*serverAuth, error) {
 	auth := &serverAuth{}
 	if (o.cert == "") != (o.key == "") {
 		return nil, exit.Usagef("--web-cert and --web-key must be used together")

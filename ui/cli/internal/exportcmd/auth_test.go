@@ -5,17 +5,17 @@ import (
 	"testing"
 
 	"dlock/ui/cli/internal/clitest"
-	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/settings"
 )
 
 func TestFileFormsOfWebAuth(t *testing.T) {
 	for form := range clitest.Encodings("") {
 		t.Run(form, func(t *testing.T) {
 			file := func(s string) string { return clitest.TempFile(t, clitest.Encodings(s)[form]) }
-			s := cmdutil.NewFactory(nil, nil, nil, nil).Settings
+			var s settings.Settings
 			request := httptest.NewRequestWithContext(t.Context(), "GET", "/", nil)
 			request.SetBasicAuth("ana", "pö")
-			if auth, err := newServerAuth(s, options{authentication: file("ana:pö\n\n")}); err != nil || !auth.authenticates(request) {
+			if auth, err := newServerAuth(&s, options{authentication: file("ana:pö\n\n")}); err != nil || !auth.authenticates(request) {
 				t.Errorf("--web-auth lets nobody in: %v", err)
 			}
 		})

@@ -105,7 +105,7 @@ func NewCmdExport(f *cmdutil.Factory) *cobra.Command {
 
 // export polls and serves until ctx ends, which is not an error.
 func export(ctx context.Context, f *cmdutil.Factory, o options) error {
-	auth, err := newServerAuth(f.Deployments()[0].Settings, o)
+	auth, err := newServerAuth(&f.Deployments()[0].Settings, o)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/tui"
 )
@@ -31,14 +32,14 @@ type switchable struct {
 // withDatabases lets a live view switch databases, if its deployment has any.
 func withDatabases(f *cmdutil.Factory, s *liveSource, in cmdutil.Inspector, recorded bool) cmdutil.Inspector {
 	d := s.nodes
-	if s.urls != nil || d == nil || d.Nodes == nil {
+	if s.urls != nil || d == nil || len(d.Nodes) == 0 {
 		return in
 	}
-	if f.Deployment != "" || d.Nodes.IsCluster() {
+	if f.Deployment != "" || d.Nodes[0].Topology() == node.Cluster {
 		return in
 	}
 
-	home := d.Nodes.DB()
+	home := d.Nodes[0].DB()
 	sw := &switchable{
 		Inspector: in,
 		home:      home,

@@ -11,9 +11,9 @@ import (
 // openForLink chooses the default timeout before any lock is requested. It keeps the short one unless only the long
 // one reaches a quorum, as through a distant tunnel.
 func openForLink(f *cmdutil.Factory, l Lease) (*Locker, error) {
-	short := cmdutil.WholeSettings(f).ForNearbyLock()
+	short := f.Settings.ForNearbyLock()
 	if short == nil {
-		return openWith(f, cmdutil.WholeSettings(f), l)
+		return openWith(f, &f.Settings, l)
 	}
 
 	nearby, err := openWith(f, short, l)
@@ -28,7 +28,7 @@ func openForLink(f *cmdutil.Factory, l Lease) (*Locker, error) {
 		return nearby, nil // nothing has timed out, and the lock core reports the cause
 	}
 
-	distant, err := openWith(f, cmdutil.WholeSettings(f), l)
+	distant, err := openWith(f, &f.Settings, l)
 	if err != nil {
 		nearby.Close()
 		return nil, err

@@ -117,7 +117,7 @@ func openWith(f *cmdutil.Factory, s *settings.Settings, l Lease) (*Locker, error
 		limitedByTTL: ttl/2 < s.Timeout,
 	}
 	// After New, which adds what is to be done on each connection.
-	if err := cmdutil.Preconnect(f, nodes, settings.ToLock); err != nil {
+	if err := f.Preconnect(nodes, settings.ToLock); err != nil {
 		opened.Close()
 		return nil, err
 	}

@@ -247,7 +247,7 @@ func run(ctx context.Context, f *cmdutil.Factory, o options, globs []string) err
 	}
 	defer in.Close()
 	session, forbidden := f.NewWhoSession(in)
-	if forbidden != nil && in.Nodes == nil {
+	if forbidden != nil && len(in.Nodes) == 0 {
 		return forbidden
 	}
 
@@ -291,7 +291,7 @@ const (
 
 // sample is dlock who without --for.
 func (r *result) sample(
-	ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, session *cmdutil.WhoSession, request who.Request,
+	ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, session *who.Session, request who.Request,
 ) (who.Report, error) {
 	status := f.NewStatusLine()
 	defer status.Clear()

@@ -149,7 +149,7 @@ func TestWhyHasTheAnswerWhenItStopsByItself(t *testing.T) {
 			config.Holds = new(inspect.HoldLog)
 			return &cmdutil.Connection{
 				Inspector: inspect.New(nodes, config),
-				Nodes:     cmdutil.NodeList(nodes),
+				Nodes:     nodes,
 				Holds:     config.Holds,
 				Close:     func() { node.CloseAll(nodes) },
 			}, nil

@@ -108,7 +108,7 @@ func (inv Invocation) Run(t *testing.T) Result {
 	end.Code = p.Main(ctx, inv.Args)
 	end.Out = out.String()
 	end.Err = errs.String()
-	end.Settings = *cmdutil.WholeSettings(p.Factory)
+	end.Settings = p.Settings
 	if inv.Fake != nil && inv.Fake.Closed != len(end.ReadOnly) {
 		t.Errorf("%d connections were opened and %d closed", len(end.ReadOnly), inv.Fake.Closed)
 	}
