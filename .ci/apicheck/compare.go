@@ -60,14 +60,54 @@ func compare(released, current *module) (names int, breaks []string) {
 	}
 
 	// Types come first, so that a changed signature is reported and not the types in it.
-	for _, pair := range slices.Concat(typeNames, values) {
-		c.object(pair[0], pair[1])
-	}
-	for i := 0; i < len(c.pending); i++ {
-		c.members(c.pending[i], c.successor[c.pending[i]])
-	}
+	c.usableObjects(slices.Concat(typeNames, values))
 	slices.Sort(c.breaks)
 	return names, c.breaks
+}
+
+// usableObjects compares the objects that another module can use, and the types that they lead to.
+// One function may return what another needs, so it repeats until no more become usable.
+func (c *comparison) usableObjects(pairs [][2]types.Object) {
+	var unusable [][2]types.Object
+	for _, pair := range pairs {
+		if c.needsInternalArgument(pair[0]) {
+			unusable = append(unusable, pair)
+			continue
+		}
+		c.object(pair[0], pair[1])
+	}
+	for len(c.pending) > 0 {
+		old := c.pending[0]
+		c.pending = c.pending[1:]
+		c.members(old, c.successor[old])
+	}
+	if len(unusable) < len(pairs) {
+		c.usableObjects(unusable)
+	}
+}
+
+// needsInternalArgument reports whether o is a function that takes a pointer to an internal type which the API
+// compared so far does not expose. Other parameters of internal types accept a literal or an implementation.
+func (c *comparison) needsInternalArgument(o types.Object) bool {
+	function, isFunction := o.(*types.Func)
+	if !isFunction {
+		return false
+	}
+	for parameter := range function.Signature().Params().Variables() {
+		pointer, isPointer := parameter.Type().(*types.Pointer)
+		if isPointer && c.isHidden(pointer.Elem()) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *comparison) isHidden(t types.Type) bool {
+	named, isNamed := types.Unalias(t).(*types.Named)
+	if !isNamed || named.Obj().Pkg() == nil {
+		return false
+	}
+	return !importable(named.Obj().Pkg()) && c.successor[named.Origin()] == nil
 }
 
 func (c *comparison) report(name, format string, args ...any) {

@@ -82,3 +82,30 @@ func TestCompare(t *testing.T) {
 		})
 	}
 }
+
+func TestInternalParametersAreFrozenOnlyIfAProgramCanPassThem(t *testing.T) {
+	const (
+		old     = "type T struct{ A int }; type U struct{}; type Run func(T)"
+		now     = "type T struct{}; type U struct{}; type Run func(T)"
+		removed = "m/internal/q.T.A: removed"
+	)
+	for api, want := range map[string]string{
+		"func F(*q.T) {}":                                        "",
+		"func F(*q.U, q.Run) {}":                                 "",
+		"func F(q.Run) {}":                                       removed,
+		"func F(*q.U, q.Run) {}; type U = q.U":                   removed,
+		"func F(*q.U, q.Run) {}; type S struct{ U *q.U }":        removed,
+		"func F(*q.U, q.Run) {}; func New() *q.U { return nil }": removed,
+	} {
+		_, breaks := compare(loadSource(t, api, old), loadSource(t, api, now))
+		got := strings.Join(breaks, "\n")
+		if got != want {
+			t.Errorf("%s: got %q, want %q", api, got, want)
+		}
+	}
+
+	_, breaks := compare(loadSource(t, "func F(*q.T) {}", old), loadSource(t, "", old))
+	if len(breaks) != 1 {
+		t.Errorf("removing the function gives %q", breaks)
+	}
+}

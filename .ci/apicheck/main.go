@@ -4,6 +4,7 @@
 //
 // It compares declarations for the operating system it runs on. Packages named main and those
 // under an internal folder are not part of the API, but their types are where the API uses them.
+// A function keeps only its name if no other module can make one of its arguments.
 package main
 
 import (
