@@ -82,7 +82,11 @@ func acquire(ctx context.Context, f *cmdutil.Factory, resource string, l Lease) 
 
 	// No watchdog: the lock has to outlive this program, which then cannot renew
 	// it.
-	opts := []lockcore.Option{lockcore.WithWatchdog(false), lockcore.WithObserver(locker.quarantineNotice(f))}
+	opts := []lockcore.Option{
+		lockcore.WithWatchdog(false),
+		lockcore.WithObserver(locker.quarantineNotice(f)),
+		lockcore.WithObserver(locker.holderNotice(f, l.Wait)),
+	}
 	if l.Wait == 0 {
 		opts = append(opts, lockcore.WithoutWait()) // this request may be what starts a quarantine
 	}

@@ -158,10 +158,19 @@ func FailedWith(err error, kind node.Kind) bool {
 // notAcquired says who holds the lock, and for how long.
 func (l *Locker) notAcquired(resource string, e *lockcore.NotAcquiredError) failure {
 	f := failure{
-		code:    exit.NotAcquired,
-		outcome: outcomeNotAcquired,
-		holder:  &stepHolderJSON{Owner: document.Text(e.Owner)},
+		code:     exit.NotAcquired,
+		outcome:  outcomeNotAcquired,
+		holder:   &stepHolderJSON{Owner: document.Text(e.Owner)},
+		sentence: "not acquired: " + l.heldBy(resource, e),
 	}
+	if e.Remaining >= 0 {
+		f.holder.TTLMS = new(e.Remaining.Milliseconds())
+	}
+	return f
+}
+
+// heldBy describes what is in the way of an acquisition.
+func (l *Locker) heldBy(resource string, e *lockcore.NotAcquiredError) string {
 	who := text.Clean(e.Owner)
 	switch {
 	case e.Holder == "" && e.Votes > 0:
@@ -172,23 +181,19 @@ func (l *Locker) notAcquired(resource string, e *lockcore.NotAcquiredError) fail
 	left := text.Safe("with no TTL")
 	if e.Remaining >= 0 {
 		left = "expiring within " + wording.Bound(e.Remaining) + " unless renewed"
-		f.holder.TTLMS = new(e.Remaining.Milliseconds())
 	}
 
 	key := lockcore.Key(l.prefix, resource)
 	if e.Owner == lockcore.DoubtOwner {
 		options := append([]string{"--owner", e.Owner}, l.repeated...)
-		f.sentence = fmt.Sprintf("not acquired: %s is in doubt since a restart, because an earlier holder may still have it, %s; if none is running, use: %s",
+		return fmt.Sprintf("%s is in doubt since a restart, because an earlier holder may still have it, %s; if none is running, use: %s",
 			text.Argument(resource), left, cmdutil.ShellCommand("release", []string{key}, options...))
-		return f
 	}
 	if e.Type != "" {
-		f.sentence = fmt.Sprintf("not acquired: %s is %s, which may be another library's lock or data, %s; check with: %s",
+		return fmt.Sprintf("%s is %s, which may be another library's lock or data, %s; check with: %s",
 			text.Argument(key), typeWords(e.Type), left, cmdutil.ShellCommand("get", []string{key}, l.repeated...))
-		return f
 	}
-	f.sentence = fmt.Sprintf("not acquired: %s is held by %s, %s", text.Argument(resource), who, left)
-	return f
+	return fmt.Sprintf("%s is held by %s, %s", text.Argument(resource), who, left)
 }
 
 func typeWords(kind string) text.Safe {

@@ -18,6 +18,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/stores"
+	"dlock/ui/internal/wording"
 	"dlock/ui/option"
 	"dlock/ui/settings"
 	"dlock/ui/text"
@@ -149,6 +150,25 @@ func (l *Locker) quarantineNotice(f *cmdutil.Factory) lockcore.Observer {
 		few, ok := errors.AsType[*lockcore.NoQuorumError](reason)
 		if ok && few.Answered() > few.Reached && f.Now().Sub(began) >= quietWait {
 			once.Do(func() { f.Warnf("waiting for a quorum: %s", l.quarantine(few)) })
+		}
+	}}
+}
+
+// holderNotice says once, on a terminal, whom an acquisition waits for. Under cron, any output would send a mail.
+func (l *Locker) holderNotice(f *cmdutil.Factory, wait time.Duration) lockcore.Observer {
+	_, isTerminal := f.Terminal(f.Stderr)
+	if wait == 0 || !isTerminal {
+		return lockcore.Observer{}
+	}
+	var once sync.Once
+	return lockcore.Observer{Refused: func(resource string, reason error) {
+		held, isHeld := errors.AsType[*lockcore.NotAcquiredError](reason)
+		if !isHeld {
+			return
+		}
+		isBetweenHolders := held.Holder == "" && held.Remaining == 0
+		if !isBetweenHolders {
+			once.Do(func() { f.Warnf("waiting up to %s: %s", wording.Exact(wait), l.heldBy(resource, held)) })
 		}
 	}}
 }
