@@ -93,3 +93,17 @@ func TestLsOnATerminalSaysThatOtherKeysWereNotRead(t *testing.T) {
 		t.Errorf("hint on a terminal: %t, in a pipe: %t", onTerminal, inPipe)
 	}
 }
+
+func TestLsSuggestsNodeIfAPossibleAddressMatchesNothing(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Embedded, 1)
+	s.Do([]int{1}, "SET", "job:7001", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 600)
+	for arg, want := range map[string]bool{"redis.example:6380": true, "cache:7001": true, "job:7001": false, "job:7": false} {
+		for _, isTerminal := range []bool{true, false} {
+			e := harness.Invocation{Args: []string{"ls", arg}, Env: s.Env(), OutTTY: isTerminal, Width: 80}.Run(t)
+			if e.Code != exit.OK || strings.Contains(e.Err, "give it with --node") != want {
+				t.Errorf("dlock ls %s: exit code %d, stderr %q", arg, e.Code, e.Err)
+			}
+		}
+	}
+}
