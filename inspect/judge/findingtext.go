@@ -27,9 +27,7 @@ func (c Copy) Recovered() Copy {
 // Recovered returns the finding with the facts that its text gives, unless it has facts.
 // It is for readers of stored findings; at is when the text was written.
 func (f Finding) Recovered(at time.Time) Finding {
-	if f.ID == evidence.FindingRetaken || f.ID == evidence.FindingOverrun { // JSON and older recordings have other facts without it
-		f.RenewalsStopped = f.RenewalsStopped || isAboutStoppedRenewals(f.Advice)
-	}
+	f.RenewalsStopped = f.RenewalsStopped || f.hasOldRenewalAdvice()
 	out := Finding{ID: f.ID, Severity: f.Severity, Text: f.Text, Advice: f.Advice}
 	if out != f {
 		return f.withUndated()
@@ -54,8 +52,13 @@ func (f Finding) Recovered(at time.Time) Finding {
 	return out.withUndated()
 }
 
-func isAboutStoppedRenewals(advice string) bool {
-	return strings.HasPrefix(advice, "The holder's renewals stopped") || strings.Contains(advice, "Its renewals stopped")
+// hasOldRenewalAdvice is for files from before RenewalsStopped was stored, which may have other facts.
+// The sentences are those of these files, and need not follow the present advice.
+func (f Finding) hasOldRenewalAdvice() bool {
+	if f.ID != evidence.FindingRetaken && f.ID != evidence.FindingOverrun {
+		return false
+	}
+	return strings.HasPrefix(f.Advice, "The holder's renewals stopped") || strings.Contains(f.Advice, "Its renewals stopped")
 }
 
 // Timeless is Undated, or else Text. It remains for programs that build findings without Undated.

@@ -231,9 +231,10 @@ func bit(set bool) int64 {
 }
 
 // finding leaves out the facts that the text implies, as with the reason of an event.
+// RenewalsStopped is always written, so that the advice does not become part of the format.
 func (e *encoder) finding(o *line, f inspect.Finding) {
 	bare := inspect.Finding{ID: f.ID, Severity: f.Severity, Text: f.Text, Advice: f.Advice}
-	if bare.Recovered(e.st.time(e.st.at)) == f {
+	if !f.RenewalsStopped && bare.Recovered(e.st.time(e.st.at)) == f {
 		f = bare
 	}
 	findingFields.write(e, o, &f)

@@ -493,4 +493,5 @@ func (t *jsonText) findingFacts(f *inspect.Finding) {
 	t.truthIf("data_loss", f.DataLoss)
 	t.truthIf("possible_loss", f.PossibleLoss)
 	t.truthIf("unconfirmed", f.Unconfirmed)
+	t.truthIf("renewals_stopped", f.RenewalsStopped)
 }

@@ -59,16 +59,17 @@ func (d Deployment) snapshot() inspect.Snapshot {
 // finding reads a finding of a document that was written at that time.
 func (f Finding) finding(at time.Time) inspect.Finding {
 	return inspect.Finding{
-		ID:           f.ID,
-		Severity:     inspect.Severity(f.Severity),
-		Text:         f.Text,
-		Advice:       f.Advice,
-		At:           evidence.MomentOf(time.Time(f.Happened)),
-		Threshold:    ofMillis(f.ThresholdMS),
-		Growing:      f.Growing,
-		Restart:      f.Restart,
-		DataLoss:     f.DataLoss,
-		PossibleLoss: f.PossibleLoss,
-		Unconfirmed:  f.Unconfirmed,
+		ID:              f.ID,
+		Severity:        inspect.Severity(f.Severity),
+		Text:            f.Text,
+		Advice:          f.Advice,
+		At:              evidence.MomentOf(time.Time(f.Happened)),
+		Threshold:       ofMillis(f.ThresholdMS),
+		Growing:         f.Growing,
+		Restart:         f.Restart,
+		DataLoss:        f.DataLoss,
+		PossibleLoss:    f.PossibleLoss,
+		Unconfirmed:     f.Unconfirmed,
+		RenewalsStopped: f.RenewalsStopped,
 	}.Recovered(at)
 }

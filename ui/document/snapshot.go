@@ -45,13 +45,14 @@ type Finding struct {
 	Text     string `json:"text"`
 	Advice   string `json:"advice"`
 
-	Happened     timestamp `json:"happened_at,omitzero"`
-	ThresholdMS  int64     `json:"threshold_ms,omitempty"`
-	Growing      bool      `json:"growing,omitempty"`
-	Restart      bool      `json:"restart,omitempty"`
-	DataLoss     bool      `json:"data_loss,omitempty"`
-	PossibleLoss bool      `json:"possible_loss,omitempty"`
-	Unconfirmed  bool      `json:"unconfirmed,omitempty"`
+	Happened        timestamp `json:"happened_at,omitzero"`
+	ThresholdMS     int64     `json:"threshold_ms,omitempty"`
+	Growing         bool      `json:"growing,omitempty"`
+	Restart         bool      `json:"restart,omitempty"`
+	DataLoss        bool      `json:"data_loss,omitempty"`
+	PossibleLoss    bool      `json:"possible_loss,omitempty"`
+	Unconfirmed     bool      `json:"unconfirmed,omitempty"`
+	RenewalsStopped bool      `json:"renewals_stopped,omitempty"`
 }
 
 // jsonNodeFinding is about some nodes, or about all if Nodes is empty.
@@ -98,16 +99,17 @@ func TargetOf(s inspect.Snapshot) Target {
 // FindingOf describes a finding.
 func FindingOf(f inspect.Finding) Finding {
 	return Finding{
-		ID:           f.ID,
-		Severity:     string(f.Severity),
-		Text:         Prose(f.Text),
-		Advice:       Prose(f.Advice),
-		Happened:     timestamp(f.At.Time()),
-		ThresholdMS:  f.Threshold.Milliseconds(),
-		Growing:      f.Growing,
-		Restart:      f.Restart,
-		DataLoss:     f.DataLoss,
-		PossibleLoss: f.PossibleLoss,
-		Unconfirmed:  f.Unconfirmed,
+		ID:              f.ID,
+		Severity:        string(f.Severity),
+		Text:            Prose(f.Text),
+		Advice:          Prose(f.Advice),
+		Happened:        timestamp(f.At.Time()),
+		ThresholdMS:     f.Threshold.Milliseconds(),
+		Growing:         f.Growing,
+		Restart:         f.Restart,
+		DataLoss:        f.DataLoss,
+		PossibleLoss:    f.PossibleLoss,
+		Unconfirmed:     f.Unconfirmed,
+		RenewalsStopped: f.RenewalsStopped,
 	}
 }
