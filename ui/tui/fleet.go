@@ -212,9 +212,11 @@ func (f *fleet) handOver(from *App) {
 		to.input = from.input
 		to.line = from.line
 		to.help = from.help
+		to.muteQuestion = from.muteQuestion
 		from.input = nil
 		from.line = nil
 		from.help = nil
+		from.muteQuestion = nil
 	}
 	for _, a := range f.apps {
 		a.locks.CursorElsewhere = a != to

@@ -151,7 +151,7 @@ func TestMutingAGroupFromTheScreen(t *testing.T) {
 	var saved []string
 	c := Config{SaveMuted: func(globs []string) error { saved = globs; return nil }}
 	s := groupedScreen(t, 120, 36, c, shop(1000, 0))
-	s.press("G", "I")
+	s.press("G", "I", "y")
 	s.mustShow("1 group muted")
 	if !slices.Equal(saved, []string{"lock:order:*"}) {
 		t.Fatalf("saved %q", saved)
@@ -172,7 +172,7 @@ func TestOnlyASavedMuteIsSaidToLast(t *testing.T) {
 		"muted unconfirmed alarms of lock:order:*":                      {},
 	} {
 		s := groupedScreen(t, 120, 36, c, shop(1000, 0))
-		s.press("G", "I")
+		s.press("G", "I", "y")
 		s.mustShow(message)
 	}
 }

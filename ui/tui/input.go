@@ -41,6 +41,8 @@ func (a *App) onKey(k draw.Key) cmd {
 		if e := a.dialogKey(k); !e.Forward {
 			return a.perform(e)
 		}
+	case a.muteQuestion != nil:
+		return a.answerMute(k)
 	case a.input != nil:
 		done := a.input.OnKey(k, func(begun string) []string { return filterOptions(a, begun) })
 		text := a.input.Text

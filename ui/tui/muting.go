@@ -3,6 +3,7 @@ package tui
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	tea "github.com/charmbracelet/bubbletea"
 
@@ -10,7 +11,9 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/mute"
 	"dlock/ui/text"
+	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
 	"dlock/ui/words"
 )
 
@@ -100,9 +103,35 @@ func (a *App) toggleMute() cmd {
 			return slices.Contains(globs, glob)
 		}), "unmuted "+name)
 	}
-	lasting := fn.OnlyIf(a.conf.SaveMuted != nil, ", also in later runs,") // a replay or a demo saves nothing
-	message := "press I to undo: muted unconfirmed alarms" + lasting + " of " + name
-	return a.setMutes(append(slices.Clip(a.mutes.globs), globs[0]), message)
+	a.muteQuestion = &muteQuestion{deployment: a, pattern: patterns[0]}
+	return nil
+}
+
+// muteQuestion is a mute that awaits confirmation. It names its group, since the selection can change meanwhile.
+type muteQuestion struct {
+	deployment *App
+	pattern    string
+}
+
+// lasting is empty for a replay or a demo, which save nothing.
+func (q *muteQuestion) lasting() text.Safe {
+	return fn.OnlyIf(q.deployment.conf.SaveMuted != nil, ", also in later runs,")
+}
+
+func (q *muteQuestion) line(sc *screen.Context) string {
+	return sc.MessageLine(sc.Strong, "Mute unconfirmed alarms"+q.lasting()+" of "+words.Prose(q.pattern)+q.deployment.in()+"?")
+}
+
+// answerMute cancels on any key but y. I reverses the order in htop, so a second I must not confirm.
+func (a *App) answerMute(k draw.Key) cmd {
+	q := a.muteQuestion
+	a.muteQuestion = nil
+	if k.Paste || !strings.EqualFold(k.Name, "y") {
+		return a.tell("nothing was muted")
+	}
+	a.locks.MovedAt = a.now
+	globs := append(slices.Clip(q.deployment.mutes.globs), mute.GlobOf(q.pattern))
+	return q.deployment.setMutes(globs, "press I to undo: muted unconfirmed alarms"+q.lasting()+" of "+words.Prose(q.pattern))
 }
 
 // mutedOnView returns the muted groups of all deployments on the screen, sorted. A glob appears once

@@ -91,6 +91,8 @@ type Config struct {
 	// Title says what is looked at: a host, a profile. It must not hold a
 	// secret.
 	Title string
+	// DefaultServer says that the user has named no server.
+	DefaultServer bool
 	// Env is a short tag such as PROD, shown loudly; "" for none.
 	Env string
 	// EnvColor is the tag's colour: red, orange, green, blue, purple or grey.

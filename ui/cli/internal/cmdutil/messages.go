@@ -40,10 +40,15 @@ func (f *Factory) Report(ctx context.Context, err error) int {
 	return exitErr.Code
 }
 
+// UsesDefaultNode reports whether the user has named neither a node nor a recording.
+func (f *Factory) UsesDefaultNode() bool {
+	recorded := slices.ContainsFunc(f.Deployments(), func(d *Factory) bool { return d.readsRecording })
+	return f.Settings.From("node").Kind == settings.FromDefault && !recorded
+}
+
 // NoNodeHint returns the advice to name a node, or nothing if one was named or a recording is read.
 func (f *Factory) NoNodeHint() string {
-	recorded := slices.ContainsFunc(f.Deployments(), func(d *Factory) bool { return d.readsRecording })
-	if f.Settings.From("node").Kind == settings.FromDefault && !recorded {
+	if f.UsesDefaultNode() {
 		return "; no node was specified: use --node redis://HOST:6379, or set DLOCK_NODES"
 	}
 	return ""
