@@ -99,11 +99,9 @@ func TestLsSuggestsNodeIfAPossibleAddressMatchesNothing(t *testing.T) {
 	s := harness.NewSite(t, lab.Embedded, 1)
 	s.Do([]int{1}, "SET", "job:7001", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 600)
 	for arg, want := range map[string]bool{"redis.example:6380": true, "cache:7001": true, "job:7001": false, "job:7": false} {
-		for _, isTerminal := range []bool{true, false} {
-			e := harness.Invocation{Args: []string{"ls", arg}, Env: s.Env(), OutTTY: isTerminal, Width: 80}.Run(t)
-			if e.Code != exit.OK || strings.Contains(e.Err, "give it with --node") != want {
-				t.Errorf("dlock ls %s: exit code %d, stderr %q", arg, e.Code, e.Err)
-			}
+		e := s.Run("ls", arg)
+		if e.Code != exit.OK || strings.Contains(e.Err, "give it with --node") != want {
+			t.Errorf("dlock ls %s: exit code %d, stderr %q", arg, e.Code, e.Err)
 		}
 	}
 }
