@@ -296,13 +296,13 @@ func (d DeploymentFacts) replicaVoters(add addFinding, follows []int, votes stri
 		}
 		if len(d.Servers) == 1 {
 			add(evidence.FindingReplicaVoter, High, []string{s.Name},
-				fmt.Sprintf("%s is a read-only replica%s: it may be behind, and no lock can be acquired or released there.",
+				fmt.Sprintf("%s is a replica%s: it may be behind, and locks must be acquired and released on its primary.",
 					s.Name, of),
 				"Use the primary instead.")
 			continue
 		}
 		add(evidence.FindingReplicaVoter, High, []string{s.Name},
-			fmt.Sprintf("%s is a read-only replica%s: it only mirrors its primary's vote.", s.Name, of)+votes,
+			fmt.Sprintf("%s is a replica%s: it only mirrors its primary's vote.", s.Name, of)+votes,
 			"Replace it with a server that is not a replica.")
 	}
 }

@@ -84,11 +84,11 @@ func TestNodeFindings(t *testing.T) {
 			{Name: "n1", Addr: "10.0.0.1:6379"}, voter("n2", replicaOf("10.0.0.1:6379", "x")), voter("n3", replicaOf("10.0.0.1:6379", "x")),
 		},
 			want: []string{"replica-voter/high/n2", "replica-voter/high/n3"},
-			says: "n2 is a read-only replica of n1: it only mirrors its primary's vote. Of 3 votes, only 1 is"},
+			says: "n2 is a replica of n1: it only mirrors its primary's vote. Of 3 votes, only 1 is"},
 		{what: "a replica of a server that is not listed", servers: []ServerFacts{voter("n1"), voter("n2"), voter("n3", replicaOf("h:1", "x"))},
 			want: []string{"replica-voter/high/n3"}, says: "it only mirrors its primary's vote."},
 		{what: "a replica alone", topology: evidence.Single, servers: []ServerFacts{voter("n1", replicaOf("h:1", "x"))},
-			want: []string{"replica-voter/high/n1"}, says: "read-only replica of h:1: it may be behind"},
+			want: []string{"replica-voter/high/n1"}, says: "replica of h:1: it may be behind"},
 
 		{what: "clocks apart", servers: []ServerFacts{
 			voter("n1", clock(0, 0)), voter("n2", clock(-time.Second, time.Millisecond)), voter("n3", clock(time.Second, time.Millisecond)),

@@ -308,7 +308,7 @@ func Incident() inspect.Snapshot {
 				Finding: inspect.Finding{
 					ID:       "replica-voter",
 					Severity: inspect.High,
-					Text: "n5 is a read-only replica of n1: it only mirrors its primary's vote. " +
+					Text: "n5 is a replica of n1: it only mirrors its primary's vote. " +
 						"Of 5 votes, only 4 are independent, so the quorum of 3 is misleading.",
 					Advice: "Replace it with a server that is not a replica.",
 				}, Nodes: []string{"n5"},
