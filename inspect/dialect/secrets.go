@@ -43,6 +43,9 @@ func NameInMasked(key, value, parsed string) string {
 	if name == "" {
 		name = Chosen(value)
 	}
+	if isWorkerName(name) && mayBeJobLock(key) {
+		return name
+	}
 	if name == "" || !LockForm(name) && !LockForm(value) {
 		return ""
 	}
@@ -139,6 +142,13 @@ func mayStorePassword(key string) bool {
 		return true
 	}
 	return (NamesCredential(key) || NamedLikeSecret(key)) && !namesJob(key)
+}
+
+// mayBeJobLock is less strict than [namesJob], for a value that is evidence too. Only the value tells
+// cron:cache_key_warmup from jobs:stripe_key_prod, but jobs:db:pass is a password whatever it looks like.
+func mayBeJobLock(key string) bool {
+	isSecret := func(segment string) bool { return endsInSecret(segment) && hasSecretWithoutVerb(segment) }
+	return hasWordOf(key, jobWords) && !namesSecret(key) && !slices.ContainsFunc(segmentsOf(key), isSecret)
 }
 
 // namesJob reports a name that stands for work, such as jobs:key_rotation, and not for a job's secret, as jobs:db:pass.

@@ -126,6 +126,21 @@ func TestWhatIsShownOfALock(t *testing.T) {
 		{"jobs:*", "jobs:vault_sync", "jane:" + uuid, "jane"},
 		{"jobs:*", "jobs:vault_sync", "web-3:Xk3j9Qm2Lp7Zt5Rw8", "web-3"},
 		{"jobs:*", "jobs:vault_sync", "web-3:4711", whole},
+
+		// Where a name may be a job's or a secret's, the value decides.
+		{"cron:*", "cron:cache_key_warmup", "worker-6d5f7b9c8-k4m2x", whole},
+		{"cron:*", "cron:cache_key_warmup", "cache-warmup-29012345-k4m2x", whole},
+		{"cron:*", "cron:key_metrics", "worker-8", whole},
+		{"cron:*", "cron:purge_sessions", "web.1", whole},
+		{"jobs:*", "jobs:boarding_pass_mailer", "mail-worker-12", whole},
+		{"jobs:*", "jobs:license_key_reminder", "billing-7c9f6d8b54-zq2xw", whole},
+		{"cron:*", "cron:key_metrics", "sk-live-42", nothing},
+		{"jobs:*", "jobs:db_pass_prod", "hunter-2", nothing},
+		{"jobs:*", "jobs:db_pass_prod", "worker-2031", nothing},
+		{"jobs:*", "jobs:db_pass_prod", "correct-battery9-horse", nothing},
+		{"jobs:*", "jobs:db:pass", "worker-8", nothing},
+		{"jobs:*", "jobs:db_password_prod", "worker-8", nothing},
+		{"db*", "db:pass_prod", "worker-8", nothing},
 	} {
 		got := shownOf(c.glob, c.key, c.value)
 		if got == c.value {
