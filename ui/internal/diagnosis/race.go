@@ -60,13 +60,18 @@ func (s *Survey) mayHaveLostVote(l *inspect.Lock, age inspect.Age) bool {
 	return slices.ContainsFunc(l.Copies, isFaulty) || slices.ContainsFunc(l.History, isLoss)
 }
 
-// RaceNote names the locks whose missing votes a race explains, or is "".
+// RaceNote names the locks whose missing votes a race may explain, or is "". It mentions a race only if each of
+// them has a vote for another client.
 func (s *Survey) RaceNote(v words.Voice) text.Safe {
 	var keys []string
+	cause := text.Safe("Another client has a vote, as after a race.")
 	for _, l := range s.Locks {
 		isSelected := s.Asked == nil || s.Asked.Lock == l
 		if isSelected && l.CopyVerdict() == inspect.CopiesDegraded && s.assess(l).Copies == inspect.CopiesSufficient {
 			keys = append(keys, l.ID.Key)
+			if len(Case{Lock: l}.nodesWith(inspect.AnswerOther)) == 0 {
+				cause = "All nodes are up, and no cause was seen."
+			}
 		}
 	}
 	if len(keys) == 0 {
@@ -75,5 +80,5 @@ func (s *Survey) RaceNote(v words.Voice) text.Safe {
 	slices.Sort(keys)
 	return wording.Some(keys, 2, v.Key) + words.Verb(len(keys), " has ", " have ") +
 		text.Count(s.Target.Quorum) + " of " + text.Count(len(s.Target.Nodes)) +
-		" votes, as is usual after clients have raced. Do not restart a node during such a hold."
+		" votes. " + cause + " Do not restart a node during such a hold."
 }

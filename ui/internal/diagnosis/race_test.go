@@ -61,3 +61,11 @@ func TestABareQuorumIsAProblemOnlyIfANodeMayBeItsCause(t *testing.T) {
 		}
 	}
 }
+
+func TestARaceIsMentionedOnlyIfAnotherClientHasAVote(t *testing.T) {
+	s := redlockScene()
+	addWithoutN3(s, "lock:a", inspect.Assessment{})
+	wantIn(t, string(surveyOf(s, time.Minute).RaceNote(words.Voice{})), "2 of 3 votes", "no cause was seen", "!race")
+	otherTokenOnN3(false)(s)
+	wantIn(t, string(surveyOf(s, time.Minute).RaceNote(words.Voice{})), "as after a race")
+}

@@ -20,7 +20,9 @@ type Column struct {
 	MinWidth int
 	// CutMiddle cuts out the middle rather than the end.
 	CutMiddle bool
-	owners    bool // its cells are written from the claimants of their row
+	// Whole is for the one column whose cells the user has to type. A cell that does not fit gets a line above its row.
+	Whole  bool
+	owners bool // its cells are written from the claimants of their row
 	// DropOrder orders the columns that may go entirely: 1 goes first, 0 never. Columns
 	// with the same number go together.
 	DropOrder int
@@ -48,12 +50,16 @@ const (
 	maxPadding = 80
 )
 
-// Table adds a table. If the page has a width, no line is wider; else nothing is cut.
+// Table adds a table. If the page has a width, only a [Column.Whole] makes a line wider; else nothing is cut.
 func (pg *Page) Table(t *Table) {
+	long := t.takeLongCells(pg.Width - t.indent)
 	widths := t.fit(pg.Width - t.indent)
 	t.shorten(pg.Options, widths, len(t.Rows), func(row, column int) text.Safe { return t.Rows[row][column].Text })
 	t.line(&pg.Buffer, pg.Options, widths, t.titles(), nil)
 	for i, row := range t.Rows {
+		if long[i] != "" {
+			pg.Line("%*s%s", t.indent, "", long[i])
+		}
 		t.line(&pg.Buffer, pg.Options, widths, row, t.owners[i])
 	}
 }

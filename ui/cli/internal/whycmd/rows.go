@@ -113,13 +113,12 @@ func (p printer) table() {
 // rows prints the rows that stayed held, if any.
 func (p printer) rows() {
 	const indent = 2
-	const shortestKey = 34
 	if len(p.survey.Rows.Suspects()) == 0 {
 		return
 	}
 	list := p.survey.RowList(p.writer())
 	table := output.Table{Columns: []output.Column{
-		{Title: "LOCK", MinWidth: shortestKey, CutMiddle: true}, {Title: "HOLDER", MinWidth: 12},
+		{Title: "LOCK", Whole: true}, {Title: "HOLDER", MinWidth: 12},
 		{Title: "ACQUIRED"}, {Title: "EXPIRES", DropOrder: 1},
 	}}
 	var acquired, expires text.Safe

@@ -93,6 +93,16 @@ var scenes = []struct {
 		addLeaders(s, services...)
 		addQuiet(s, services...)
 	}},
+	{name: "long keys", stage: func(s *diagnosistest.Scene) {
+		addLeaders(s, "dispatch", "shop_production:billing:invoices", "laravel_database_framework/schedule-0f3c9a7be1d24c58a6b0")
+	}},
+	{name: "a blocking lock without a TTL", code: exit.Trouble, stage: func(s *diagnosistest.Scene) {
+		l := s.Add("lock:import", stuck)
+		l.Expiry = inspect.Expiry{Never: true}
+		l.Copies[0].Expiry = l.Expiry
+		l.Owners[0].Expiry = l.Expiry
+		l.Owners[0].Loss = l.Expiry
+	}},
 	{name: "suspects", stage: addSuspects},
 	{name: "a suspect", stage: addSuspects, run: diagnosis.Run{Keys: []string{"stock:aisle:10"}}},
 	{name: "one problem", stage: func(s *diagnosistest.Scene) { s.Add("lock:invoices", abandoned) }, code: exit.Trouble},
@@ -343,6 +353,25 @@ func TestTracedTimeAddsUpExceptOnShards(t *testing.T) {
 		got := tracedTime(c.servers)
 		if got != c.want {
 			t.Errorf("%s: traced for %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestAListHasEachKeyInFull(t *testing.T) {
+	for length := range 100 {
+		key := "lock:" + strings.Repeat("x", length) + ":leader"
+		rows := diagnosis.LockRows{Result: &lockrows.Result{Tables: []lockrows.Table{
+			{Key: "app/jobs", Held: 2, Rows: []lockrows.Row{{Key: "app/jobs/1"}, {Key: key}}},
+		}}}
+		for _, s := range []*diagnosis.Survey{
+			surveyOf(func(s *diagnosistest.Scene) { addLeaders(s, strings.TrimSuffix(key, ":leader")) }, diagnosis.Run{}),
+			surveyOf(func(s *diagnosistest.Scene) { s.Add("lock:a", abandoned); s.Add(key, stuck) }, diagnosis.Run{}),
+			surveyOf(func(*diagnosistest.Scene) {}, diagnosis.Run{Rows: rows}),
+		} {
+			got := screen(s)
+			if !strings.Contains(got, key) || strings.Contains(got, "…") {
+				t.Fatalf("want %s and nothing cut in:\n%s", key, got)
+			}
 		}
 	}
 }

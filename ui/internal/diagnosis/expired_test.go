@@ -1,0 +1,51 @@
+package diagnosis
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/trace"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+	"dlock/ui/internal/who"
+)
+
+func TestAHoldThatExpiredIsNotCalledHealthy(t *testing.T) {
+	const expired, healthy = "hold expired without a release", "looks healthy"
+	earlier := now.Add(-10 * time.Second)
+	for name, c := range map[string]struct {
+		traced inspect.TracedHold
+		polled inspect.Event
+		want   string
+	}{
+		"no end":                {want: healthy},
+		"traced":                {traced: inspect.TracedHold{Ending: trace.Expired, End: now}, want: expired},
+		"polled":                {polled: inspect.Event{Kind: inspect.Ended, At: now}, want: expired},
+		"after a release":       {inspect.TracedHold{Ending: trace.Released, End: earlier}, inspect.Event{Kind: inspect.Ended, At: now}, expired},
+		"before a release":      {inspect.TracedHold{Ending: trace.Expired, End: earlier}, inspect.Event{Kind: inspect.Released, At: now}, healthy},
+		"released just in time": {inspect.TracedHold{Ending: trace.Released, End: now}, inspect.Event{Kind: inspect.Ended, At: now}, healthy},
+	} {
+		for _, state := range []inspect.State{inspect.Expired, inspect.Held} {
+			t.Run(fmt.Sprint(name, ", ", state), func(t *testing.T) {
+				s := diagnosistest.New()
+				l := s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual})
+				l.State = state
+				l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{c.traced}}
+				l.History = []inspect.Event{c.polled}
+				used := func(r *Run) { r.Samples = map[string]who.Lock{"lock:a": {Acquisitions: 1}} }
+				survey := surveyOf(s, time.Minute, asking("lock:a"), used)
+				wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), c.want)
+			})
+		}
+	}
+}
+
+func TestALockThatExpiredDuringARunWithoutATraceIsNotMissing(t *testing.T) {
+	s := diagnosistest.New()
+	l := s.Add("lock:a", assessment{})
+	l.State = inspect.Expired
+	l.History = []inspect.Event{{Kind: inspect.Ended, At: now}}
+	survey := surveyOf(s, time.Minute, asking("lock:a"), untraced)
+	wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "is free now: its last hold expired")
+}
