@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 	"dlock/inspect/store"
 )
 
@@ -20,7 +21,22 @@ type pollingScene struct {
 	joining     time.Duration   // about how far apart the processes start
 	noTTL       bool
 	background  int // so many of the processes, from the first, have no screen
+	// acquired says that the processes have seen the key absent, so that its hold is young.
+	acquired bool
+	// restarts has the last process end and start again and again, as dlock why does.
+	restarts bool
+	// ignored is for how long from the start the results leave out that the key is seen as polled.
+	ignored time.Duration
+	// onRead is called for each read of the value but a process's first. It may be nil.
+	onRead func(sinceLast time.Duration)
 }
+
+// isPaused reports whether a process is between two of its runs.
+func (sc pollingScene) isPaused(process int, at time.Duration) bool {
+	return sc.restarts && process == len(sc.intervals)-1 && at%restartPeriod >= 14*time.Second
+}
+
+const restartPeriod = 22 * time.Second
 
 // run returns when a dlock process first saw the key as polled, and in how many of its
 // samples from then on; the time is 0 if none did.
@@ -36,6 +52,14 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 	starts := make([]time.Duration, len(phases))
 	for n := range phases {
 		phases[n], starts[n] = phase(sc.intervals[n]), time.Duration(n)*sc.joining+phase(sc.joining/2)
+		if sc.acquired {
+			starts[n] = phase(sc.joining)
+			last[n] = evidence.Sample{Presence: evidence.Absent, Asked: when(start)}
+		}
+	}
+	var restartPhase time.Duration
+	if sc.restarts {
+		restartPhase = phase(restartPeriod)
 	}
 	samples, polled := 0, 0
 	for at := step; at < length; at += step {
@@ -48,6 +72,10 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 		}
 		for n, interval := range sc.intervals {
 			if at < starts[n] || !due(at, interval, phases[n]) {
+				continue
+			}
+			if sc.isPaused(n, at+restartPhase) {
+				last[n] = evidence.Sample{}
 				continue
 			}
 			trip := &evidence.Trip{Sent: now, Received: now}
@@ -68,11 +96,14 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 			if q.read && q.idle == nil {
 				readIdleTime()
 			}
+			if q.read && sc.onRead != nil && q.Before.Read != nil {
+				sc.onRead(now.Sub(q.Before.ReadAt()))
+			}
 			if q.read {
 				accessed, q.Sample.Read, q.Sample.Reading = now, trip, reading
 			}
 			last[n] = q.Sample.Succeeds(q.Before)
-			if last[n].Polled() && first == 0 {
+			if last[n].Polled() && first == 0 && at >= sc.ignored {
 				first = at
 			}
 			if first != 0 {
@@ -133,6 +164,42 @@ func TestReadsOfOtherProcessesAreNoPolling(t *testing.T) {
 		}
 		if len(hints) > c.tolerated {
 			t.Errorf("polled in %+v", hints)
+		}
+	}
+
+	// Each process reads a new lock when it finds it, which may give a hint. That must end before it can raise an alarm.
+	for run := range 60 {
+		sc := fiveObservers(time.Duration(1+run%5) * s)
+		first, _ := sc.run(r, 90*s)
+		if first != 0 {
+			t.Errorf("polled after %v in run %d of %+v", first, run, sc)
+		}
+	}
+}
+
+// fiveObservers has an exporter, three views and repeated runs of dlock why, which watch a new lock without a TTL.
+func fiveObservers(joining time.Duration) pollingScene {
+	const s = time.Second
+	return pollingScene{
+		intervals: []time.Duration{s, s, s, s, 250 * time.Millisecond}, background: 1, restarts: true,
+		noTTL: true, acquired: true, joining: joining, ignored: holds.MinStuck,
+	}
+}
+
+func TestPollingIsSeenBesideOtherProcesses(t *testing.T) {
+	t.Parallel()
+	r := rand.New(rand.NewPCG(9, 10))
+	for _, poll := range []time.Duration{50 * time.Millisecond, time.Second} {
+		for range 5 {
+			var longestUnread time.Duration
+			sc := fiveObservers(time.Second)
+			sc.poll = poll
+			sc.restarts = false
+			sc.onRead = func(sinceLast time.Duration) { longestUnread = max(longestUnread, sinceLast) }
+			_, share := sc.run(r, 90*time.Second)
+			if share < 1 || longestUnread > sharedReadPeriod+time.Second {
+				t.Errorf("attempts every %v: seen in %.0f %% of the samples, value unread for %v", poll, 100*share, longestUnread)
+			}
 		}
 	}
 }
