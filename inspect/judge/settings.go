@@ -35,6 +35,9 @@ type Rules struct {
 	Holds *HoldLog
 	// Sought reports whether a key is listed even if it is only a possible lock; nil means that all are.
 	Sought func(key string) bool
+	// TracedReleases has the last release that a trace has seen of some locks. They are listed for Tombstone after
+	// it, even if no poll has found them held.
+	TracedReleases map[string]time.Time
 	// ManyKeys says that so many keys are read that a rare coincidence will occur on one of them.
 	ManyKeys bool
 }

@@ -23,9 +23,10 @@ const (
 // isMuchFaster leaves a margin for the error of an estimate.
 func isMuchFaster(one, other time.Duration) bool { return one < other/3*2 }
 
-// needsAllNames reports whether no pattern can stand for the keys that the scan is to find.
+// needsAllNames reports whether no pattern can stand for the keys that the scan is to find. A search with a
+// survey makes do with the names of that, since the survey reports what it has left out.
 func (p *probe) needsAllNames(s *scanState) bool {
-	return s.discover || p.Scanned != nil || s.covering == allNames
+	return s.discover && !s.survey.running || p.Scanned != nil || s.covering == allNames
 }
 
 // expectedKeys is the size of the database. If the server does not report it, a long pass is assumed to go on.
@@ -50,7 +51,7 @@ func (p *probe) mainPattern(s *scanState) string {
 	if s.canSurveyAllNames(keys) {
 		return allNames
 	}
-	hasTime := s.isRepeated || s.pacer.estimate(lockNames, keys).total() <= surveyTime
+	hasTime := s.isRepeated || s.discover || s.pacer.estimate(lockNames, keys).total() <= surveyTime
 	if hasTime && areLockNames(s.patterns) && s.survey.outside < surveyNames {
 		return lockNames
 	}

@@ -32,6 +32,8 @@ type Layout struct {
 	Slot   func(key string) int
 	// Libraries recognise a lock's other keys by name; nil where a lock is one key.
 	Libraries *dialect.Libraries
+	// ListsPossible reports whether a search has chosen to list a possible lock outside its globs. It may be nil.
+	ListsPossible func(key string) bool
 }
 
 // Sharded reports whether each key is on one of the servers only.

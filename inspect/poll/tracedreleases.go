@@ -1,0 +1,35 @@
+package poll
+
+import (
+	"maps"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/internal/holds"
+)
+
+// takeTracedReleases queues the locks that a trace keeps seeing released. A scan seldom finds one that is held briefly.
+func (w *watch) takeTracedReleases() {
+	releases := holds.Recurring(w.history.Holds, w.inspector.now().Add(-w.history.Tombstone))
+	maps.DeleteFunc(releases, func(key string, _ time.Time) bool { return !w.isLockWithoutValue(key) })
+	for key, at := range releases {
+		if at.Equal(w.history.TracedReleases[key]) {
+			continue
+		}
+		k := w.admit(key)
+		if k != nil {
+			k.over = false
+			w.mark(k)
+		}
+	}
+	w.history.TracedReleases = releases
+}
+
+// isLockWithoutValue reports whether a key that clients acquire and release is listed although it was never read.
+func (w *watch) isLockWithoutValue(key string) bool {
+	libraries := w.layout.Libraries
+	if libraries == nil || !w.inScope(key) || dialect.MatchesAny(libraries.Data, key) {
+		return false
+	}
+	return libraries.Expects(key) || libraries.Suggests(key) || libraries.IsUsed(key)
+}
