@@ -31,6 +31,18 @@ func TestAReaderGetsAFewPossibleLocksOfEachName(t *testing.T) {
 	}
 }
 
+func TestAPrintedListCountsMostFlagsWithATTL(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{Discover: true, Survey: true, ForReader: true})
+	const write = "for n = 1, ARGV[1] do redis.call('set', ARGV[2] .. n .. ':lock', ARGV[3], 'EX', 3000) end return 1"
+	f.exec(1, "EVAL", write, 0, 4000, "user:", "1")
+	f.exec(1, "EVAL", write, 0, 30, "order:", "3iugijqmPof/fCaPmt798w==")
+	s := f.look()
+	if len(s.Locks) != 40 || s.Scan.Others < 3990 || !s.Complete {
+		t.Errorf("%d rows; %+v", len(s.Locks), s.Scan)
+	}
+}
+
 func TestPossibleLocksThatAreGoneMakeRoomForOthers(t *testing.T) {
 	t.Parallel()
 	f := newField(t, lab.Process, 1, Config{Discover: true, ForReader: true})
