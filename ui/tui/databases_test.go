@@ -50,6 +50,21 @@ func TestOtherDatabasesAreOneKeyAway(t *testing.T) {
 	}
 }
 
+func TestAPossibleLockUnderAnotherNameDoesNotKeepTheSearchNarrow(t *testing.T) {
+	for key, widens := range map[string]bool{"user:7:lock": true, "lock:7": false} {
+		s := newScreen(t, 80, 24, plain, Config{SearchAllIfEmpty: true})
+		snap := incident()
+		snap.Scan = inspect.Progress{Match: []string{"lock:*"}, Passes: 1}
+		snap.Locks = snap.Locks[:1]
+		snap.Locks[0].ID.Key = key
+		snap.Locks[0].Flags = []inspect.Flag{inspect.Perhaps}
+		s.load(snap)
+		if s.source.all != widens {
+			t.Errorf("%s: all keys are searched: %v", key, s.source.all)
+		}
+	}
+}
+
 func TestEmptyDefaultPatternWidensTheSearch(t *testing.T) {
 	s, snap := newScreen(t, 80, 24, plain, Config{SearchAllIfEmpty: true}), incident()
 	snap.Locks, snap.Scan = nil, inspect.Progress{Match: []string{"lock:*"}, Percent: 40}

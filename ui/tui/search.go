@@ -1,7 +1,10 @@
 package tui
 
 import (
+	"slices"
+
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/words"
@@ -54,7 +57,9 @@ func (a *App) widenSearch() cmd {
 	if !a.conf.SearchAllIfEmpty || a.locks.SearchAll.Known || a.searching() {
 		return nil
 	}
-	foundNoLock := len(s.Locks) == 0 && s.Scan.Passes != 0 && !s.Blind()
+	// A possible lock under another name may be a flag, which must not keep the search from the real locks.
+	isExpected := func(l *inspect.Lock) bool { return l.Sure() || dialect.MatchesAny(s.Scan.Match, l.ID.Key) }
+	foundNoLock := !slices.ContainsFunc(s.Locks, isExpected) && s.Scan.Passes != 0 && !s.Blind()
 	if !foundNoLock || a.noSearch() != "" {
 		return nil
 	}

@@ -20,15 +20,6 @@ func NameAndHost(l *inspect.Lock, o *inspect.Owner) (name, host string) {
 	return c.Name, o.Host
 }
 
-// SortName is the name of the first holder in a lock's row, as [NameAndHost] has it.
-func SortName(l *inspect.Lock) (name string) {
-	held := WithLastHolder(l)
-	if len(held.Owners) > 0 {
-		name, _ = NameAndHost(held, &held.Owners[0])
-	}
-	return name
-}
-
 // MayBeLabel reports whether an owner's name is only a word beside the token, as in billing:UUID, and
 // nothing marks it as a host. A search for a process of that name finds none or the wrong one, so no
 // advice or release may rest on it.

@@ -54,3 +54,20 @@ func nameInHistory(l *inspect.Lock, token string) string {
 	}
 	return ""
 }
+
+// LastHold is that of a free lock. It has only an end, unless a trace has seen one that was too short
+// for a poll to find.
+func LastHold(l *inspect.Lock) (last inspect.TracedHold) {
+	if l.Traced != nil {
+		for _, h := range l.Traced.Holds {
+			isUnpolled := len(l.Owners) == 0 || h.Start.After(l.GoneAt)
+			if isUnpolled && h.End.After(last.End) {
+				last = h
+			}
+		}
+	}
+	if l.GoneAt.After(last.End) {
+		last.End = l.GoneAt
+	}
+	return last
+}

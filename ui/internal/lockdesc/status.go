@@ -35,7 +35,7 @@ func OnScreen(s inspect.Status) inspect.Status {
 }
 
 // InLiveView is [OnScreen] for a screen that refreshes. HOT only compares holds with the refresh interval, and would
-// come and go under a steady load.
+// come and go under a steady load. The view has its own, steady label for a lock that keeps changing hands.
 func InLiveView(s inspect.Status) inspect.Status {
 	if s.Name == inspect.StatusHot {
 		s.Name = inspect.StatusHeld

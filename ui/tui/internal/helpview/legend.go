@@ -26,7 +26,7 @@ var onlyOnRedis = []inspect.StatusName{
 	inspect.StatusExpiring, inspect.StatusPerhaps, inspect.StatusData, inspect.StatusNoLock,
 }
 
-// hasOwnBadge is false for the statuses that the live view shows as HELD.
+// hasOwnBadge is false for the statuses that the live view shows as HELD or BUSY.
 func hasOwnBadge(name inspect.StatusName) bool {
 	return lockdesc.InLiveView(inspect.Status{Name: name}).Name == name
 }
@@ -100,6 +100,9 @@ func statusEntries(sc *screen.Context) (entries []legendEntry) {
 	if showsRedis(sc) {
 		sign := "HELD " + sc.Glyph.Expiring
 		entries = append(entries, legendEntry{style: sc.Dim, sign: sign, meaning: meaning(sc, inspect.StatusExpiring)})
+		busy := legendEntry{meaning: "keeps changing hands"}
+		busy.style, busy.sign = sc.BusyBadge()
+		entries = append(entries, busy)
 	}
 	unconfirmed := legendEntry{style: sc.Plain, sign: words.Blocking + "?", meaning: "? marks an unconfirmed status"}
 	return append(entries, unconfirmed)

@@ -56,7 +56,8 @@ func (a *activity) update(total int64, held, live int, now time.Time) {
 		a.peak[i] = a.live
 	}
 
-	a.noteBusy(live > 0, now)
+	hadUnpolledHold := a.live == 0 && total > a.total // which a trace has seen
+	a.noteBusy(live > 0 || hadUnpolledHold, now)
 	a.holds[periods-1] += max(0, total-a.total)
 	a.peak[periods-1] = max(a.peak[periods-1], live)
 	a.total = total

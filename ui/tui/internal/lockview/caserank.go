@@ -159,7 +159,7 @@ func compareRanks(a, b caseRank) int {
 	case a.section != b.section:
 		return cmp.Compare(a.section, b.section)
 	case a.lead == b.lead:
-		return diagnosis.Compare(*a.own, *b.own)
+		return diagnosis.CompareWith(*a.own, *b.own, compareNames)
 	}
-	return diagnosis.Compare(*a.lead, *b.lead)
+	return diagnosis.CompareWith(*a.lead, *b.lead, compareNames)
 }

@@ -102,13 +102,18 @@ func unfoldedRows(foldable []*group) map[string]*GroupRow {
 
 // unfoldedRowOf is the row that would stand for a healthy lock if its group were folded, or nil.
 func (v *View) unfoldedRowOf(l *inspect.Lock) *GroupRow {
-	row := v.unfolded[dialect.GroupOf(l.ID.Key)]
-	wider := v.Folds.Of(l.ID.Key)
-	if wider != nil {
-		row = v.unfolded[wider.Pattern]
-	}
+	row := v.unfolded[v.patternOf(l)]
 	if hasProblem(l.Status()) || !l.Sure() || v.cases[l.ID].standsOutOf(row) {
 		return nil
 	}
 	return row
+}
+
+// patternOf names the group of a lock.
+func (v *View) patternOf(l *inspect.Lock) string {
+	wider := v.Folds.Of(l.ID.Key)
+	if wider != nil {
+		return wider.Pattern
+	}
+	return dialect.GroupOf(l.ID.Key)
 }

@@ -12,6 +12,7 @@ import (
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
+	"dlock/ui/tui/internal/screen"
 )
 
 // Order is what the table of locks is sorted by.
@@ -36,13 +37,47 @@ var (
 
 // ranked is a lock with what it is sorted by.
 type ranked struct {
-	i    int32
-	gone bool
-	rank int64
+	i      int32
+	gone   bool
+	rank   int64
+	holder text.Safe // only in the order by holder
 }
 
 func rankedAt(locks []*inspect.Lock, i int, by Order) ranked {
-	return ranked{int32(i), wording.IsOver(locks[i]), rank(locks[i], by)}
+	r := ranked{i: int32(i), gone: wording.IsOver(locks[i]), rank: rank(locks[i], by)}
+	if by == ByOwner {
+		r.rank, r.holder = rankHolder(locks[i])
+	}
+	return r
+}
+
+// The ranks in the order by holder.
+const (
+	namedHolder int64 = iota
+	onlyValue
+	noHolder
+)
+
+// rankHolder returns what the cell HOLDER shows of the first holder, without its labels.
+func rankHolder(l *inspect.Lock) (int64, text.Safe) {
+	c := lockdesc.HoldersOf(lockdesc.WithLastHolder(l)).First()
+	switch {
+	case c.IsKnown():
+		return namedHolder, c.Series()
+	case l.State == inspect.Expired && lockdesc.LastHold(l).Addr != "":
+		return namedHolder, screen.ClientName(lockdesc.LastHold(l).Addr)
+	case c.Identity == lockdesc.Unidentified:
+		return noHolder, ""
+	}
+	return onlyValue, c.ID(lockdesc.Format{Live: true})
+}
+
+// compareHolders takes two locks of one rank. The digits of a random token are no numbers.
+func compareHolders(a, b ranked) int {
+	if a.rank == namedHolder {
+		return compareNames(string(a.holder), string(b.holder))
+	}
+	return cmp.Compare(a.holder, b.holder)
 }
 
 // compareRanked orders equal locks by key.
@@ -51,7 +86,11 @@ func compareRanked(locks []*inspect.Lock, a, b ranked, by Order, reverse bool) i
 	if a.gone != b.gone {
 		return fn.TrueFirst(!a.gone, !b.gone)
 	}
-	if c := cmp.Compare(a.rank, b.rank); c != 0 {
+	c := cmp.Compare(a.rank, b.rank)
+	if c == 0 && by == ByOwner {
+		c = compareHolders(a, b)
+	}
+	if c != 0 {
 		if reverse {
 			return -c
 		}
@@ -59,15 +98,7 @@ func compareRanked(locks []*inspect.Lock, a, b ranked, by Order, reverse bool) i
 	}
 	la := locks[a.i]
 	lb := locks[b.i]
-	if by == ByOwner && a.rank == 0 {
-		if c := cmp.Compare(lockdesc.SortName(la), lockdesc.SortName(lb)); c != 0 {
-			if reverse {
-				return -c
-			}
-			return c
-		}
-	}
-	c := cmp.Compare(la.ID.Key, lb.ID.Key)
+	c = compareNames(la.ID.Key, lb.ID.Key)
 	if reverse && by == ByName {
 		c = -c
 	}
@@ -99,11 +130,6 @@ func rank(l *inspect.Lock, by Order) int64 {
 			return math.MaxInt64
 		}
 		return since.UnixNano()
-	case ByOwner:
-		if lockdesc.SortName(l) == "" {
-			return 1
-		}
-		return 0
 	case ByWaiters:
 		return int64(lockdesc.WaitersOf(l).Rank())
 	default:

@@ -146,7 +146,7 @@ func TestShortHoldsOfAGroupShareARow(t *testing.T) {
 			s.Groups = inspect.Groups{{Pattern: "lock:order:*", P50: median, Endings: inspect.Endings{Released: int64(second)}}}
 			s.Locks[1].HeldSince = s.At
 			show(v, s, 120, 36)
-			if second > handful && (len(v.Rows) != 2 || (v.groupAt(1) != nil) != shares) {
+			if second > handful && (len(v.Rows) != 2+len(v.groups) || (v.groupAt(1) != nil) != shares) {
 				t.Fatalf("holds of %s, after %d s: %v", median, second, v.IDs)
 			}
 		}

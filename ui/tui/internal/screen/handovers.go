@@ -36,6 +36,7 @@ type turnover struct {
 	tokens []seenToken // the latest, the newest last
 	found  lanes.Found
 	held   *inspect.Lock // from the last snapshot in which it had one holder
+	busy   bool          // see [Busy]
 	// now has the counts of the last snapshot, and earlier those at each step of the rate's window.
 	now     counts
 	earlier []counts
@@ -76,6 +77,7 @@ func (h *Handovers) Note(locks []*inspect.Lock, at time.Time) {
 			h.locks[l.ID] = new(turnover)
 		}
 		h.locks[l.ID].note(l, at)
+		h.locks[l.ID].noteBusy(l, h.Rate(l.ID))
 	}
 	maps.DeleteFunc(h.locks, func(_ inspect.ID, t *turnover) bool { return at.Sub(t.now.at) > rateWindow })
 	h.chooseBusiest(locks)

@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/internal/lockdesc"
 )
 
 // longestTurn is how long a hold or a gap may last before a lock no longer counts as busy.
@@ -20,22 +19,19 @@ func (sc *Context) isBusy(v *Verdict) bool {
 // ChangesHands reports whether a lock keeps getting new holders. Under a steady load that does not come and go,
 // as [inspect.Lock.Hot] does.
 func (sc *Context) ChangesHands(l *inspect.Lock) bool {
-	changedAt := l.HeldSince
-	if l.State == inspect.Expired {
-		changedAt = l.GoneAt
+	if l.Hot() || sc.Handovers.isBusy(l.ID) {
+		return true
 	}
-	return l.Hot() || sc.Handovers.Rate(l.ID).Often() && sc.Snap.At.Sub(changedAt) < longestTurn
+	return sc.Handovers.Rate(l.ID).Often() && sc.Snap.At.Sub(lastChange(l)) < longestTurn
 }
 
 func (sc *Context) hasNothingToReport(v *Verdict) bool {
 	l := v.Lock
-	status := lockdesc.InLiveView(lockdesc.StatusOf(l)).Name
-	hasPlainStatus := status == inspect.StatusHeld || status == inspect.StatusReleased
 	hasPlainConclusion := v.Conclusion == inspect.SeemsHealthy || v.Conclusion == inspect.SeemsUndecided
 	hasAlarm := v.Class() != diagnosis.Other || seriousFinding(l) != nil || v.WasDeletedByOther()
 	isUnsettled := sc.Unsettled != nil && sc.Unsettled.ID == l.ID
 	hasDoubt := l.Muted || isUnsettled || sc.MayMissLocks() || sc.HolderState(l) != ""
-	return hasPlainStatus && hasPlainConclusion && !hasAlarm && !hasDoubt
+	return isHeldOrReleased(l) && hasPlainConclusion && !hasAlarm && !hasDoubt
 }
 
 func (sc *Context) describeBusy(v *Verdict) {

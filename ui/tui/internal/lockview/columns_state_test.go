@@ -1,0 +1,91 @@
+package lockview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+func TestABusyLockHasTheVotesOfTheLastRefresh(t *testing.T) {
+	for votes, want := range map[string]string{"fffff": "○○○○○", "ffffu": "○○○○✗"} {
+		s := tuitest.Fresh(5)
+		sc := tuitest.ContextOf(&s, 120, 36)
+		sc.Handovers = new(screen.Handovers)
+		sc.Handovers.Note(tuitest.Refs(tuitest.LockOf("lock:a", "hhhhh", inspect.Held, time.Minute)), s.At)
+		l := tuitest.LockOf("lock:a", votes, inspect.Expired, 0)
+		l.Findings = []inspect.Finding{{ID: evidence.FindingHot, Severity: inspect.Low}}
+		ln := draw.NewLine(30)
+		drawVotes(sc, ln, &l, 30)
+		_, badge := stateOf(sc, &l)
+		if strings.ReplaceAll(ln.String(), " ", "") != want || badge != "● BUSY" {
+			t.Errorf("%s: %s %s", votes, badge, ln)
+		}
+	}
+}
+
+func TestALockIsBusyUntilAHoldLasts(t *testing.T) {
+	const lastBegins = 60
+	handovers := new(screen.Handovers)
+	var labels []string
+	for second := range 80 {
+		began := min(second-second%3, lastBegins)
+		l := heldLock("lock:a")
+		l.Owners[0].Token = fmt.Sprint(tuitest.TokenA, began)
+		l.HeldSince = after(began)
+		if second%3 == 2 && second < lastBegins {
+			l = endedLock("lock:a", second)
+			l.History = []inspect.Event{{Kind: inspect.Released}}
+		}
+		s := snapshotAt(second, l)
+		handovers.Note(s.Locks, s.At)
+		sc := tuitest.ContextOf(&s, 120, 36)
+		sc.Handovers = handovers
+		_, badge := stateOf(sc, l)
+		labels = append(labels, string(badge))
+	}
+	want := slices.Concat(slices.Repeat([]string{"● BUSY"}, 60), slices.Repeat([]string{"● HELD"}, 10))
+	if !slices.Equal(labels[10:], want) {
+		t.Error(labels)
+	}
+}
+
+func TestALockThatDlockRenewsIsNotMarkedLikeThatOfADeadHolder(t *testing.T) {
+	for sinceRenewal, isRenewed := range map[time.Duration]bool{time.Second: true, 25 * time.Second: false} {
+		l := tuitest.PlainLock("lock:a", "h", 30*time.Second-sinceRenewal)
+		l.Library = dialect.Dlock
+		l.HeldSince = tuitest.Ago(time.Minute)
+		l.Waiters = inspect.Known(1)
+		l.FullTTL = 30 * time.Second
+		l.Renewals = 3
+		l.RenewalPeriod = 10 * time.Second
+		l.LastRenewal = tuitest.Ago(sinceRenewal)
+		v := new(View)
+		line := tableLines(v, show(v, snapshotAt(0, l), 120, 36))[1]
+		if strings.Contains(line, "HELD renewed") != isRenewed || strings.Contains(line, "suspect") == isRenewed {
+			t.Errorf("%s after a renewal: %s", sinceRenewal, line)
+		}
+	}
+}
+
+func TestALockThatNoPollFoundHeldNamesItsTracedHolder(t *testing.T) {
+	l := endedLock("lock:a", 0)
+	l.Owners = nil
+	l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{
+		{Addr: "10.0.0.1:4000", Start: after(-2), End: after(-2)},
+		{Addr: "10.0.0.2:4000", Start: after(-1), End: after(-1)},
+	}}
+	v := new(View)
+	line := tableLines(v, show(v, snapshotAt(0, l), 120, 36))[1]
+	if !strings.Contains(line, "last: 10.0.0.2") {
+		t.Error(line)
+	}
+}

@@ -1,0 +1,67 @@
+package lockview
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/tui/internal/fn"
+)
+
+// The row of a group has no holder, TTL or votes, so the lines that the table leaves free show the group's held locks.
+// These spare rows come and go. They stand below all other certain locks, and have no lanes.
+
+// spareLocks has the indexes of the locks that may get a spare row, by group.
+type spareLocks map[*group][]int
+
+// offer takes a healthy lock of a folded group.
+func (s spareLocks) offer(i int, m *member) {
+	if m.sure && !m.isCase && len(s[m.group]) < mostAssessed {
+		s[m.group] = append(s[m.group], i)
+	}
+}
+
+// spareRoom is the number of spare rows that fit beside the other rows. Up to half of the free lines are left
+// to the lanes and the possible locks.
+func (f *folder) spareRoom(o *Arrangement, rows []int) int {
+	const axisAndNodes = 2
+	if o.folding != FoldUnreadable {
+		return 0
+	}
+	free := o.room
+	for _, row := range rows {
+		if row < 0 || f.members.Values[row].sure {
+			free--
+		}
+	}
+	return max(0, free-min(free/2, len(rows)+axisAndNodes))
+}
+
+// spareRows chooses up to n locks, from each group in turn. Those that have a row already come first.
+func (f *folder) spareRows(locks []*inspect.Lock, spare spareLocks, n int) (rows []int) {
+	hasRow := func(i int) bool {
+		_, has := f.arrivals[locks[i].ID]
+		return has
+	}
+	groups := slices.SortedFunc(maps.Keys(spare), func(a, b *group) int { return cmp.Compare(a.pattern, b.pattern) })
+	groups = groups[:min(len(groups), n)]
+	for _, g := range groups {
+		slices.SortStableFunc(spare[g], func(i, j int) int { return fn.TrueFirst(hasRow(i), hasRow(j)) })
+	}
+	for turn := range n {
+		for _, g := range groups {
+			if turn < len(spare[g]) && len(rows) < n {
+				rows = append(rows, spare[g][turn])
+			}
+		}
+	}
+	return rows
+}
+
+// isSpare reports whether a lock's row is a spare one.
+func (v *View) isSpare(l *inspect.Lock) bool {
+	unfolded, isFoldable := v.unfolded[v.patternOf(l)]
+	isFolded := isFoldable && unfolded == nil && v.folds()
+	return isFolded && l.Sure() && !hasProblem(l.Status()) && v.cases[l.ID] == nil
+}

@@ -1,0 +1,67 @@
+package screen
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+)
+
+// Busy labels a lock that keeps changing hands. HELD and RELEASED would alternate, and either is soon untrue.
+const Busy text.Safe = "BUSY"
+
+// busyPerMinute is the rate from which a lock gets that label. It keeps it until a hold or a gap lasts for
+// [longestTurn], which is twice the mean at this rate, so that the label is steady under a steady load.
+const busyPerMinute = 2 * oftenPerMinute
+
+// noteBusy follows [turnover.note].
+func (t *turnover) noteBusy(l *inspect.Lock, rate Rate) {
+	changedAt := lastChange(l)
+	switch {
+	case l.Hot():
+		t.busy = true
+	case changedAt.IsZero(): // the nodes disagree
+	case t.now.at.Sub(changedAt) >= longestTurn:
+		t.busy = false
+	case rate.PerMinute >= busyPerMinute:
+		t.busy = true
+	}
+}
+
+// lastChange is when the present hold or gap began. It is zero if that is unknown.
+func lastChange(l *inspect.Lock) time.Time {
+	if l.State == inspect.Expired {
+		return lockdesc.LastHold(l).End
+	}
+	return l.HeldSince
+}
+
+func (h *Handovers) isBusy(id inspect.ID) bool {
+	return h != nil && h.locks[id] != nil && h.locks[id].busy
+}
+
+// ShowsBusy reports whether a lock is labelled [Busy]. Any other status than held or released says more.
+func (sc *Context) ShowsBusy(l *inspect.Lock) bool {
+	if !l.Hot() && !sc.Handovers.isBusy(l.ID) {
+		return false
+	}
+	return l.OnRedis() && l.Sure() && isHeldOrReleased(l)
+}
+
+func isHeldOrReleased(l *inspect.Lock) bool {
+	status := lockdesc.InLiveView(lockdesc.StatusOf(l)).Name
+	return status == inspect.StatusHeld || status == inspect.StatusReleased
+}
+
+// BusyBadge is [Styles.Badge] for the label [Busy].
+func (k *Styles) BusyBadge() (draw.Style, text.Safe) { return k.Calm, k.Glyph.Held + " " + Busy }
+
+// BadgeOf is the badge of a lock's status, or that of [Busy].
+func (sc *Context) BadgeOf(l *inspect.Lock) (draw.Style, text.Safe) {
+	if sc.ShowsBusy(l) {
+		return sc.BusyBadge()
+	}
+	return sc.Badge(lockdesc.StatusOf(l))
+}
