@@ -92,10 +92,15 @@ func TestTheManualAndTheRulesHaveEveryLockBug(t *testing.T) {
 
 func TestThePageOfStatusesListsThemInTheirOrder(t *testing.T) {
 	row := regexp.MustCompile("(?m)^\\| `\\S ([A-Z?-]+)` \\|")
-	problems, others, _ := strings.Cut(repositoryFile(t, "docs/live-view.md"), "The other statuses are not problems")
+	common, rest, _ := strings.Cut(repositoryFile(t, "docs/live-view.md"), "### Less common statuses")
+	problems, others, _ := strings.Cut(rest, "The other statuses are not problems")
 	want := map[bool][]string{}
 	for _, s := range judge.Statuses() {
-		want[s.Problem()] = append(want[s.Problem()], strings.ToUpper(s.String()))
+		name := strings.ToUpper(s.String())
+		isCommon := slices.ContainsFunc(row.FindAllStringSubmatch(common, -1), func(m []string) bool { return m[1] == name })
+		if !isCommon {
+			want[s.Problem()] = append(want[s.Problem()], name)
+		}
 	}
 	for isProblem, table := range map[bool]string{true: problems, false: others} {
 		var listed []string
