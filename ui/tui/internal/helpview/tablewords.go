@@ -37,6 +37,7 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"STATE", "the lock's status; problems and suspects are listed first", true},
 			{"suspect", "may be stuck, but no problem is certain", true},
 			{"leader?", "its holder is alive, and the waiters may be standbys", true},
+			{"renewed", "clients wait, and dlock renews it for a running holder", redis},
 			{"no TTL", "never expires, but is too young to be a problem", redis},
 			{"muted", "unconfirmed alarms are off for its group", true},
 			{"GROUP", "keys that differ only in an ID; enter lists them", true},
