@@ -82,7 +82,7 @@ func TestLsOnATerminalSaysThatOtherKeysWereNotRead(t *testing.T) {
 		if code := p.main(t.Context(), []string{"ls", "--node", s.URLs[0]}); code != exit.OK {
 			t.Fatalf("exit code %d: %s", code, errs.String())
 		}
-		return strings.Contains(errs.String(), "outside lock:* not read; --all")
+		return strings.Contains(errs.String(), "with other names not read; --all")
 	}
 	s.Do([]int{1}, "SET", "lock:stock", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", "EX", 600)
 	if hints(true) {

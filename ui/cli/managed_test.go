@@ -51,8 +51,9 @@ func onManagedRedis(t *testing.T, shards int, removed ...string) {
 	watch := func(ctx context.Context, _ tui.Config, source tui.Source) error {
 		until, stop := harness.SnapshotsOf(t, ctx, source)
 		defer stop()
+		// These names have a lock word, so without a TTL some would be listed as possible locks.
 		for _, key := range keys {
-			onAll("EVAL", "for n = 1, 3000 do redis.pcall('set', 'cache:{' .. ARGV[1] .. '}' .. n, 'x') end", 0, key)
+			onAll("EVAL", "for n = 1, 3000 do redis.pcall('set', 'cache:{' .. ARGV[1] .. '}' .. n, 'x', 'EX', 200000) end", 0, key)
 		}
 		until("tracking without CONFIG", func(s inspect.Snapshot) bool { return s.Scan.Tracking && s.Target.Samples() == samples })
 		for _, key := range keys {
