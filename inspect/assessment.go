@@ -46,3 +46,14 @@ const (
 	RenewalStopped   = holds.RenewalStopped
 	RenewalAbsent    = holds.RenewalAbsent
 )
+
+// FailoverEffect is what a failover may have done to a hold.
+type FailoverEffect = holds.FailoverEffect
+
+// The values of [FailoverEffect].
+const (
+	NoFailover          = holds.NoFailover
+	CutOff              = holds.CutOff
+	PossiblyCutOff      = holds.PossiblyCutOff
+	RenewedOnOldPrimary = holds.RenewedOnOldPrimary
+)

@@ -29,9 +29,53 @@ func (t *History) noteFailover(e *Event) {
 	}
 	left := t.lastOutage[e.Node]
 	t.failoverReports[e.Node] = &failoverReport{Failover: *f, at: e.At, left: left}
-	if t.Quorum == 1 && !t.extract { // the clients of a Redlock still reach its other nodes
-		holds.NoteFailover(t.Holds, cmp.Or(t.downSince[e.Node], left, e.At), e.At)
+	if !t.logsFailovers() {
+		return
 	}
+	down := t.downSince[e.Node]
+	wasReplacedWhileUp := down.IsZero() && f.From != f.To // behind one address, the old primary is demoted first
+	oldStayedUp := wasReplacedWhileUp || t.contacts[e.Node].timedOut
+	holds.NoteFailover(t.Holds, cmp.Or(down, left, e.At), e.At, oldStayedUp)
+}
+
+// logsFailovers is false for a Redlock, whose clients still reach its other nodes, and for an extract, which has not
+// seen how the outage began.
+func (t *History) logsFailovers() bool { return t.Quorum == 1 && !t.extract }
+
+// notePromotion takes the facts of a node. Those of its first reply may show a failover from before the run.
+func (t *History) notePromotion(node string, f *evidence.Facts) {
+	isFirstReply := t.contacts[node].replied.IsZero()
+	if f.Promoted && isFirstReply && t.logsFailovers() {
+		holds.NotePromotion(t.Holds, f.At)
+	}
+}
+
+// failoverOfHold needs the verdict on the present hold.
+func (c *Case) failoverOfHold() holds.FailoverEffect {
+	s := &c.stuck
+	return holds.FailoverOfRunning(c.Holds, s.group, &s.Running, &s.Verdict, c.now)
+}
+
+// failoverOfRetaken is the effect on the expired hold of [Lock.Retaken].
+func (c *Case) failoverOfRetaken() holds.FailoverEffect {
+	expired := c.retaken()
+	if expired == nil {
+		return holds.NoFailover
+	}
+	return holds.FailoverOfExpiry(c.Holds, c.id.Key, expired.record)
+}
+
+// failoverOfExpiry decides [Assessment.ExpiryFailover].
+func (l *Lock) failoverOfExpiry() holds.FailoverEffect {
+	if l.Retaken() || l.Traced == nil {
+		return l.retakenFailover
+	}
+	for _, h := range slices.Backward(l.Traced.Holds) {
+		if h.Ending == holds.Expired {
+			return h.failover
+		}
+	}
+	return holds.NoFailover
 }
 
 // trackFailover compares the old primary's last copy of the lock with the new primary's first.

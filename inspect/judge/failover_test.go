@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 	"dlock/inspect/trace"
 )
 
@@ -14,6 +15,10 @@ import (
 func (s *server) failOver() {
 	s.track.Add(Event{At: s.now.Add(tick), Kind: NodeFell, Node: "n1"})
 	s.now = s.now.Add(3 * time.Second)
+	s.replacePrimary()
+}
+
+func (s *server) replacePrimary() {
 	s.sampled = s.now
 	s.track.Add(NodeReplaced("n1", Failover{From: "a:1", To: "b:2"}, s.now))
 	if s.replay != nil {
@@ -122,6 +127,140 @@ func TestTheAlarmAboutALostLockEndsAfterItsHoldersRelease(t *testing.T) {
 		s.wait(retakenFor)
 		if s.last.Retaken() == c.ends {
 			t.Errorf("%s, later: %v", name, s.last.Findings)
+		}
+	}
+}
+
+// takeOver has a second client acquire the lock as soon as it expires.
+func (s *server) takeOver(ttl time.Duration) {
+	for !s.attempt(2, secondToken, ttl) {
+		s.wait(tick)
+	}
+	s.wait(time.Second)
+}
+
+func TestALeaderThatMayRenewOnTheOldPrimaryIsNotExcused(t *testing.T) {
+	for name, c := range map[string]struct {
+		failover func(*server)
+		alarms   bool
+	}{
+		"a crash": {(*server).failOver, false},
+		"planned": {(*server).replacePrimary, true},
+		"a partition": {alarms: true, failover: func(s *server) {
+			s.track.TimedOut("n1")
+			s.failOver()
+		}},
+		"a crash long after a timeout": {failover: func(s *server) {
+			s.track.TimedOut("n1")
+			s.track.Replied("n1", s.now)
+			s.failOver()
+		}},
+		"planned, behind one address": {failover: func(s *server) {
+			s.track.Add(NodeReplaced("n1", Failover{From: "a:1", To: "a:1"}, s.now))
+		}},
+	} {
+		for _, traces := range []bool{false, true} {
+			s := newServer(t, true, traces)
+			s.attempt(1, firstToken, 10*time.Second)
+			s.leads(firstToken, 9*time.Second)
+			s.wait(tick)
+			c.failover(s)
+			s.takeOver(10 * time.Second)
+			namesFailover := slices.ContainsFunc(s.last.Findings, func(f Finding) bool {
+				return strings.Contains(f.Text, "old primary") && strings.Contains(f.Advice, "failover") && !f.RenewalsStopped
+			})
+			if (s.verdict() == "overrun") != c.alarms || namesFailover != c.alarms {
+				t.Errorf("%s, traced %t: %q, %v", name, traces, s.verdict(), s.last.Findings)
+			}
+		}
+	}
+}
+
+func TestALeaderThatReachesTheNewPrimaryTooLateIsNotBlamed(t *testing.T) {
+	const ttl = 10 * time.Second
+	s := newServer(t, true, true)
+	s.attempt(1, firstToken, ttl)
+	s.leads(firstToken, 9*time.Second)
+	s.wait(tick)
+	s.replacePrimary()
+	s.takeOver(ttl)
+	s.leads(secondToken, 3*time.Second)
+	s.renew(3, firstToken, ttl)
+	s.wait(time.Second)
+	found, _ := s.replay.Findings()
+	if len(found) != 1 || !strings.Contains(found[0].Fix, "failover") || found[0].RenewalsStopped {
+		t.Errorf("%+v", found)
+	}
+}
+
+func TestOnlyTheWatchOfASinglePrimaryLogsItsFailover(t *testing.T) {
+	for name, c := range map[string]struct {
+		history *History
+		want    bool
+	}{
+		"one primary":       {newStage(t, 1, Rules{}).track, true},
+		"a node of Redlock": {newStage(t, 3, Rules{}).track, false},
+		"an extract":        {newStage(t, 1, Rules{}).track.Extract(nil), false},
+	} {
+		now := time.Now()
+		c.history.Add(NodeReplaced("n1", Failover{From: "a:1", To: "b:2"}, now))
+		if holds.FailedOver(c.history.Holds, now, now) != c.want {
+			t.Errorf("%s: want %t", name, c.want)
+		}
+	}
+}
+
+func TestAPromotionMayExplainOnlyAHoldFromBeforeTheRun(t *testing.T) {
+	const ttl = 12 * time.Second
+	for name, c := range map[string]struct {
+		promoted, isOlder, renews bool
+		want                      holds.FailoverEffect
+	}{
+		"an older hold":  {promoted: true, isOlder: true, want: holds.PossiblyCutOff},
+		"never promoted": {isOlder: true},
+		"a new hold":     {promoted: true},
+		"renewed since":  {promoted: true, isOlder: true, renews: true},
+	} {
+		s := &server{log: new(HoldLog), polls: true}
+		s.stage = newStage(t, 1, Rules{Holds: s.log})
+		if c.isOlder {
+			s.attempt(1, firstToken, ttl)
+			s.now = s.now.Add(3 * time.Second)
+		}
+		s.track.Counted("n1", &evidence.Facts{At: s.now, Promoted: c.promoted})
+		s.wait(time.Second)
+		s.attempt(1, firstToken, ttl)
+		if c.renews {
+			s.renew(1, firstToken, ttl)
+		}
+		s.wait(time.Second)
+		whileHeld := s.last.Assess(nil, s.now).HoldFailover
+		s.takeOver(ttl)
+		s.release(2, secondToken)
+		s.jobs(1, "", ttl)
+		afterExpiry := s.last.Assess(nil, s.now).ExpiryFailover
+		if whileHeld != c.want || afterExpiry != c.want || s.verdict() != "overrun" {
+			t.Errorf("%s: %v, then %v; %v", name, whileHeld, afterExpiry, s.last.Findings)
+		}
+	}
+}
+
+func TestAFailoverStrandsOnlyAHoldThatWasDueToEndInIt(t *testing.T) {
+	for age, want := range map[time.Duration]holds.FailoverEffect{time.Second: holds.CutOff, 2 * time.Minute: holds.NoFailover} {
+		s := newServer(t, true, false)
+		s.jobs(4, "", time.Hour)
+		s.attempt(1, firstToken, time.Hour)
+		s.wait(age)
+		s.failOver()
+		s.wait(time.Minute)
+		if s.last.Assess(nil, s.now).HoldFailover != want {
+			t.Errorf("held for %v before the failover: want %v", age, want)
+		}
+		s.del(1)
+		s.attempt(2, secondToken, time.Hour)
+		s.wait(time.Minute)
+		if s.last.Assess(nil, s.now).HoldFailover != holds.NoFailover {
+			t.Error("the failover explains a later hold")
 		}
 	}
 }

@@ -124,7 +124,9 @@ func (c *Case) classifyRunning() {
 	if l.hasOneHolder() {
 		l.EstimatedSince = cmp.Or(l.EstimatedSince, s.Since)
 		l.hasHistory = holds.HasHistory(s.group)
+		l.holdFailover = c.failoverOfHold()
 	}
+	c.track.isYoungConstant = c.youngWithoutTTL() && l.hasConstantValue()
 }
 
 // youngUntil is until when a hold that was acquired without a TTL is no problem, or zero.
@@ -135,7 +137,11 @@ func (c *Case) youngUntil() time.Time {
 	if !l.Expiry.Never || !c.held() || lostItsTTL {
 		return time.Time{}
 	}
-	return cmp.Or(s.YoungUntil(c.group(), l.earliestStart(c.now), c.StuckAfter, c.now), l.ageAwaitedUntil(c.now))
+	start := l.earliestStart(c.now)
+	if c.track.beganInGap && !start.IsZero() { // otherwise the whole gap would count as its age
+		start = cmp.Or(l.HeldSince, c.now)
+	}
+	return cmp.Or(s.YoungUntil(c.group(), start, c.StuckAfter, c.now), l.ageAwaitedUntil(c.now))
 }
 
 // ageAwaitedUntil is until when [Rules.AwaitAge] applies to a hold whose age has no upper bound, or zero.

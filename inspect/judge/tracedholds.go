@@ -32,7 +32,7 @@ type TracedHold struct {
 	Refused                   int
 	FirstRefused, LastRefused time.Time
 
-	spansFailover bool // recordings do not keep it
+	failover holds.FailoverEffect // recordings do not keep it
 }
 
 // TracedWait is the time for which a connection has tried to acquire a lock. Count is a lower bound of its
@@ -62,7 +62,7 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 	case h.Ending == holds.Released && h.Forced:
 		out.Ending = holds.Deleted
 	case h.Ending == holds.Expired:
-		out.spansFailover = h.SpansFailover
+		out.failover = h.Failover
 		out.Unreleased = !h.LateRelease.IsZero() || holds.ExpiryIsAlarm(g, h)
 		out.ByDesign = !out.Unreleased && holds.ExpiresByDesign(g, h.Refused.Count > 0)
 	}
@@ -79,7 +79,7 @@ func (l *Lock) expiredWanted(u holds.Usual, now time.Time) bool {
 		return h.Ending == holds.Released || h.Unreleased
 	})
 	return isMeantToBeReleased && slices.ContainsFunc(l.Traced.Holds, func(h TracedHold) bool {
-		isExplained := h.ByDesign || h.spansFailover
+		isExplained := h.ByDesign || h.failover == holds.CutOff
 		return h.Ending == holds.Expired && !isExplained && h.wasTriedUntilEnd() && now.Sub(h.End) < recent
 	})
 }

@@ -219,6 +219,8 @@ func (c *Case) rememberTracked(s holder) {
 		c.startTracking(s)
 	} else if c.mayBeReacquired(s) && !c.renewedByHolder(s) {
 		tr.resetAge(c.now)
+	} else if c.gapMayHideNewHold(s) {
+		tr.widenAge(c.now)
 	} else if c.isAttemptInQuarantine() { // its hold has not begun
 		tr.resetAge(c.now)
 		tr.absentAt = tr.firstSeen
@@ -258,6 +260,7 @@ func (c *Case) startTracking(s holder) {
 	if slices.ContainsFunc(tr.contention().otherHolders, func(h Hold) bool { return h.Token == s.token }) {
 		tr.absentAt = 0 // it has shared the lock for an unknown time, and only now comes first
 	}
+	tr.beganInGap = c.appearedInGap(s)
 }
 
 // rememberHolder stores the holders of a lock whose state is known.

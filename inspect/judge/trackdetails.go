@@ -10,6 +10,8 @@ type details struct {
 	ttlsDiffer       bool  // at the last step
 	doubtReported    bool  // an event has reported that the holder may have lost its quorum
 	reset            bool  // the tracked holder's age was reset, see [openTrack.resetAge]
+	beganInGap       bool  // a gap in the polls hides the start of its hold
+	isYoungConstant  bool  // that hold has neither a unique value nor a TTL, and is too young to be a problem
 	ttlDifferSamples uint8 // consecutive samples in which the TTLs differed, up to minTTLDifferSamples
 
 	goneAt    evidence.Moment

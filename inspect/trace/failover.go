@@ -11,11 +11,16 @@ import (
 
 const failoverFix = "Check whether work was done twice around the failover." + fencingFix
 
-// spansFailover takes a hold by the server's clock.
-func (l *lock) spansFailover(h Hold) bool {
+func (l *lock) spansFailover(h Hold) bool { return l.failoverOf(h) == holds.CutOff }
+
+// failoverOf takes a hold by the server's clock.
+func (l *lock) failoverOf(h Hold) holds.FailoverEffect {
+	if l.Holds == nil {
+		return holds.NoFailover
+	}
 	h.Start = h.Start.Add(-l.offset)
 	h.End = h.End.Add(-l.offset)
-	return l.Holds != nil && holds.SpansFailover(l.Holds, l.key, h)
+	return holds.FailoverOfExpiry(l.Holds, l.key, h)
 }
 
 // followsFailover reports whether a time by the server's clock is during a failover, or at most so long after one.
@@ -36,11 +41,29 @@ func (l *lock) withFailover(f Finding) Finding {
 			"It was lost in the failover, or had expired."
 	case f.basis == byCommand && f.Count == 1 && l.followsFailover(f.hold.End, 0):
 		f.Summary += " The expiry came during a failover."
+	case f.basis == byOutcome && f.Count == 1:
+		return f.ExplainedBy(l.failoverOf(f.hold))
+	case f.Count == 1 && l.failoverOf(f.hold) == holds.RenewedOnOldPrimary:
+		f.Summary = holds.RenewedOnOldPrimary.Explain(f.Summary)
+		f.Fix = failoverFix
+		f.RenewalsStopped = false
+		return f
 	default:
 		return f
 	}
 	f.ID = IDLost
 	f.Fix = failoverFix
+	return f
+}
+
+// ExplainedBy returns an overrun of which only the outcome is known, with the failover that may have caused it.
+func (f Finding) ExplainedBy(e holds.FailoverEffect) Finding {
+	if e == holds.RenewedOnOldPrimary {
+		f.Summary = "The lock expired on the new primary, and another client then acquired it."
+		f.RenewalsStopped = false
+	}
+	f.Summary = e.Explain(f.Summary)
+	f.Fix = e.Advice(f.Fix)
 	return f
 }
 

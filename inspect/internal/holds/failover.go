@@ -1,6 +1,7 @@
 package holds
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -10,16 +11,65 @@ import (
 // rejects every key while one shard has no primary.
 
 // outage is the time from when the old primary was found gone until the new one first replied.
-type outage struct{ from, to time.Time }
+type outage struct {
+	from, to time.Time
+	// oldStayedUp says that the old primary may have kept serving its clients.
+	oldStayedUp bool
+}
+
+func (o outage) overlaps(from, to time.Time) bool { return from.Before(o.to) && to.After(o.from) }
+
+// FailoverEffect is what a failover may have done to a hold.
+type FailoverEffect uint8
+
+// The effects. Only CutOff excuses an expiry.
+const (
+	NoFailover FailoverEffect = iota
+	// CutOff says that its release or renewal may have failed in a failover that dlock saw.
+	CutOff
+	// PossiblyCutOff says that it began before the run, on a server that was promoted at an unknown time.
+	PossiblyCutOff
+	// RenewedOnOldPrimary says that its renewals may have succeeded there, so that its holder kept working.
+	RenewedOnOldPrimary
+)
+
+// Explain adds the failover to the text about an expiry.
+func (e FailoverEffect) Explain(expiry string) string {
+	switch e {
+	case PossiblyCutOff:
+		return expiry + " The primary was promoted at an unknown time, so the release may have been lost in a failover."
+	case RenewedOnOldPrimary:
+		return expiry + " After the failover, the old primary may still have accepted the holder's renewals."
+	}
+	return expiry
+}
+
+// Advice returns the advice about an expiry, given that for one without a failover.
+func (e FailoverEffect) Advice(usual string) string {
+	switch e {
+	case PossiblyCutOff:
+		return "First check in the server's log whether it failed over during that hold. If not: " + usual
+	case RenewedOnOldPrimary:
+		return "Check whether work was done twice around the failover. Use a fencing token if two holders must never both write."
+	}
+	return usual
+}
 
 const maxFailovers = 16
 
 // NoteFailover adds the outage of a failover to the log.
-func NoteFailover(l *Log, from, to time.Time) {
+func NoteFailover(l *Log, from, to time.Time, oldStayedUp bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	latest := l.failovers[max(0, len(l.failovers)+1-maxFailovers):]
-	l.failovers = append(latest, outage{from.Add(-PollDelay), to.Add(PollDelay)})
+	l.failovers = append(latest, outage{from.Add(-PollDelay), to.Add(PollDelay), oldStayedUp})
+}
+
+// NotePromotion takes the first reply of a primary that was a replica at some time before.
+func NotePromotion(l *Log, by time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.promotedBy = earlierKnown(l.promotedBy, by)
 }
 
 // FailedOver reports whether a failover was in progress at some time between two others.
@@ -30,29 +80,70 @@ func FailedOver(l *Log, from, to time.Time) bool {
 }
 
 func (l *Log) failedOver(from, to time.Time) bool {
-	return slices.ContainsFunc(l.failovers, func(o outage) bool { return from.Before(o.to) && to.After(o.from) })
+	return slices.ContainsFunc(l.failovers, func(o outage) bool { return o.overlaps(from, to) })
 }
 
-// SpansFailover decides [Hold.SpansFailover] for an observation that may not be in the log.
-func SpansFailover(l *Log, key string, h Hold) bool {
+// FailoverOfExpiry decides [Hold.Failover] for an observation that may not be in the log.
+func FailoverOfExpiry(l *Log, key string, h Hold) FailoverEffect {
+	history := l.History(key)
+	i := Match(history, h)
+	if i >= 0 && history[i].Ending == Expired { // another source may have seen its renewals or its late release
+		h = history[i]
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.spansFailover(key, &h)
+	return l.failoverOfExpiry(key, &h)
 }
 
-// spansFailover goes by the hold's last TTL, since a renewal on the new primary shows that its client has recovered.
-func (l *Log) spansFailover(key string, h *Hold) bool {
-	if len(l.failovers) == 0 || h.Ending != Expired {
-		return false
+// failoverOfExpiry goes by the hold's last TTL, since a renewal on the new primary shows that its client has recovered.
+func (l *Log) failoverOfExpiry(key string, h *Hold) FailoverEffect {
+	if h.Ending != Expired || len(l.failovers) == 0 && l.promotedBy.IsZero() {
+		return NoFailover
 	}
 	ttlSet := h.End.Add(-h.TTL)
-	if h.Renewed {
-		return l.failedOver(ttlSet, h.End)
+	if !h.Renewed {
+		ttlSet = earlierKnown(ttlSet, h.Start)
+		g := l.table.latest(key)
+		if !h.StartSeen && g != nil { // it may have been found only on the new primary
+			ttlSet = earlierKnown(ttlSet, h.End.Add(-g.TTL))
+		}
 	}
-	ttlSet = earlierKnown(ttlSet, h.Start)
-	g := l.table.latest(key)
-	if !h.StartSeen && g != nil { // it may have been found only on the new primary
-		ttlSet = earlierKnown(ttlSet, h.End.Add(-g.TTL))
+	return l.failoverDuring(h, ttlSet, h.End)
+}
+
+// FailoverOfRunning is the effect on a hold that has not ended. The group may be nil.
+func FailoverOfRunning(l *Log, g *Group, r *Running, v *Verdict, now time.Time) FailoverEffect {
+	if v.Renewing() {
+		return NoFailover
 	}
-	return l.failedOver(ttlSet, h.End)
+	ttlSet := slices.MaxFunc([]time.Time{r.NotBefore, r.Renewals.Last, v.Since}, time.Time.Compare)
+	if r.StartSeen {
+		ttlSet = later(ttlSet, r.Start)
+	}
+	// A failover does not explain a hold that was overdue before it.
+	releaseDue := now
+	if HasHistory(g) {
+		releaseDue = cmp.Or(v.Since, r.Start, now).Add(limit(g, now))
+	}
+	h := r.Hold
+	h.New = !r.NotBefore.IsZero()
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.failoverDuring(&h, ttlSet, releaseDue)
+}
+
+// failoverDuring takes the time in which a hold's client should have renewed or released it.
+func (l *Log) failoverDuring(h *Hold, from, to time.Time) FailoverEffect {
+	hadTwoPrimaries := slices.ContainsFunc(l.failovers, func(o outage) bool { return o.oldStayedUp && o.overlaps(from, to) })
+	clientWasSeen := h.StartSeen || h.New || h.Renewed || !h.LateRelease.IsZero()
+	switch {
+	case h.Renewed && hadTwoPrimaries:
+		return RenewedOnOldPrimary
+	case l.failedOver(from, to):
+		return CutOff
+	case !clientWasSeen && from.Before(l.promotedBy):
+		return PossiblyCutOff
+	}
+	return NoFailover
 }

@@ -33,7 +33,8 @@ type Hold struct {
 	EndInferred bool // no release was seen: the key only vanished before its expiry
 	// LateRelease is when its client tried to release it after End.
 	LateRelease time.Time
-	// SpansFailover says that it expired, and that its release or renewal may have failed in a failover.
+	// Failover is what a failover may have to do with its expiry. SpansFailover says that this is [CutOff].
+	Failover      FailoverEffect
 	SpansFailover bool
 
 	// TTL is the one that its client set. That is a lower bound unless New says that the hold began

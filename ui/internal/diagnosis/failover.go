@@ -27,3 +27,77 @@ func (c Case) wasLost() bool {
 	harm := c.harmfulBug()
 	return harm != nil && harm.ID == evidence.FindingLost
 }
+
+// mayBeStranded reports whether a hold that draws attention may only stay because of a failover.
+func (c Case) mayBeStranded() bool {
+	if c.HoldFailover == inspect.NoFailover || c.Holder.Alive() {
+		return false
+	}
+	isLeaked := c.Status.Name == inspect.StatusLeak || c.Status.Name == inspect.StatusLeaked
+	isSuspectHold := c.Class() == Suspect && !c.mayOverlap()
+	return c.isStuck() || isLeaked || isSuspectHold
+}
+
+func (c Case) isAboutExpiry() bool {
+	cause := c.Cause()
+	return cause != nil && (cause.ID == evidence.FindingRetaken || cause.ID == evidence.FindingOverrun)
+}
+
+// failoverBehindExpiry is the effect on an expired hold, if that is the lock's problem and nothing more was seen of
+// its holder.
+func (c Case) failoverBehindExpiry() inspect.FailoverEffect {
+	if !c.isAboutExpiry() || c.hasProvenOverlap() || c.hasConfirmedBug() {
+		return inspect.NoFailover
+	}
+	return c.ExpiryFailover
+}
+
+// expiryInFailover is the sentence about such a problem, or "".
+func (c explainedLock) expiryInFailover() text.Safe {
+	switch c.failoverBehindExpiry() {
+	case inspect.RenewedOnOldPrimary:
+		return c.key + " may have had two holders at once because of the failover: one on each primary."
+	case inspect.PossiblyCutOff:
+		return c.key + " expired and was reacquired. Its release may have been lost in a failover before dlock started; " +
+			"otherwise it may have had two holders at once."
+	}
+	return ""
+}
+
+// responseToFailover is [explainedLock.firstResponse] for such a problem, or "".
+func (c Case) responseToFailover() text.Safe {
+	switch {
+	case c.isAboutExpiry() && c.ExpiryFailover == inspect.RenewedOnOldPrimary:
+		return "Check whether work was done twice around the failover"
+	case c.failoverBehindExpiry() == inspect.PossiblyCutOff:
+		return "Check for a recent failover, and that the earlier holder has stopped"
+	}
+	return ""
+}
+
+// failoverNote names a failover as a possible reason why a hold was not released, or is "".
+func (c Case) failoverNote() text.Safe {
+	effect := inspect.NoFailover
+	if c.mayBeStranded() {
+		effect = c.HoldFailover
+	} else if c.losesHolds() {
+		effect = c.ExpiryFailover
+	}
+	switch effect {
+	case inspect.CutOff:
+		return "A release may have been lost in the failover."
+	case inspect.PossiblyCutOff:
+		return "A release may have been lost in a failover before dlock started."
+	case inspect.RenewedOnOldPrimary:
+		return "Since the failover, its holder may be renewing it on the old primary."
+	}
+	return ""
+}
+
+// failoverNote is for a list of suspects, unless the answer has begun with the failover.
+func (s *Survey) failoverNote() text.Safe {
+	if len(s.Suspects) == 0 || len(s.Failovers()) > 0 {
+		return ""
+	}
+	return s.Suspects[0].failoverNote()
+}

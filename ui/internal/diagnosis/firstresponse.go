@@ -9,6 +9,10 @@ import (
 // firstResponse is a finding's advice in the two lines of the panel: what to check, with the cause or the fix if
 // that is known. It is "" if the finding's advice must do.
 func (c explainedLock) firstResponse() text.Safe {
+	response := c.responseToFailover()
+	if response != "" {
+		return response
+	}
 	switch c.Status.Name {
 	case inspect.StatusTwoHolders:
 		return c.responseToTwoHolders()

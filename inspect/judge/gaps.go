@@ -1,0 +1,80 @@
+package judge
+
+import (
+	"slices"
+	"time"
+)
+
+// A gap is a time without replies from a node, whose clients may have carried on: the link was down, or this machine
+// slept. It may delay a verdict or widen an age, but says nothing about the application.
+
+// contact is when a node last replied, and when its last gap ended.
+type contact struct {
+	replied, gapEnded time.Time
+	// timedOut says that a request since that reply got neither a reply nor a refusal.
+	timedOut bool
+}
+
+func shortestGap(interval time.Duration) time.Duration { return longPause(max(interval, slowPoll)) }
+
+// Replied records a successful request, after the events that it has caused. It reports whether that ends a gap.
+func (t *History) Replied(node string, at time.Time) (endsGap bool) {
+	last := t.contacts[node]
+	next := contact{replied: at, gapEnded: last.gapEnded}
+	endsGap = !last.replied.IsZero() && at.Sub(last.replied) > shortestGap(t.interval)
+	if endsGap {
+		next.gapEnded = at
+	}
+	t.contacts[node] = next
+	return endsGap
+}
+
+// TimedOut records a request to a node that may still be serving its clients, as behind a partition.
+func (t *History) TimedOut(node string) {
+	last := t.contacts[node]
+	last.timedOut = true
+	t.contacts[node] = last
+}
+
+// followsGap reports whether a gap lies between a time and a ballot's sample.
+func (c *Case) followsGap(b *Ballot, since time.Time) bool {
+	return b.Sample.Received().Sub(since) > shortestGap(c.interval) && since.Before(c.contacts[b.Node.Name].gapEnded)
+}
+
+// appearedInGap reports whether a gap hides when a new holder acquired the lock.
+func (c *Case) appearedInGap(h holder) bool {
+	absentAt := c.track.absentAt
+	return absentAt != 0 && slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
+		return c.followsGap(b, absentAt.Time()) && b.has(h)
+	})
+}
+
+// gapMayHideNewHold reports whether a value that is not unique may have been released and stored again in a gap.
+// A hold that was a problem before counts as the same, since a gap ends no alarm.
+func (c *Case) gapMayHideNewHold(h holder) bool {
+	return c.interrupted(h, func(n int) bool {
+		b := c.ballots[n]
+		last := c.track.nodes[n]
+		was := last.sample()
+		if !last.answered() || !c.followsGap(b, was.Sent()) {
+			return true
+		}
+		if !b.Sample.Never {
+			a := c.alarms[c.id.Key]
+			return !c.mayBeReacquired(h) || a != nil && a.isOfHold()
+		}
+		const idlePrecision = time.Second
+		isUntouched := b.Sample.IdleAsked && b.Sample.TouchedAt().Sub(was.Received()) <= idlePrecision
+		return isUntouched || !c.track.isYoungConstant
+	})
+}
+
+// widenAge drops the lower bound of the age. The upper bound also applies to a later hold.
+func (tr *openTrack) widenAge(now time.Time) {
+	absentAt := tr.absentAt
+	absentBefore := tr.absentBefore
+	tr.resetAge(now)
+	tr.absentAt = absentAt
+	tr.absentBefore = absentBefore
+	tr.beganInGap = true
+}
