@@ -208,7 +208,11 @@ func (s *gapScene) checkAlarm(l *inspect.Lock) {
 
 // A gap may delay a verdict or widen an age, and nothing else.
 func TestAGapInThePollsIsNoEvidence(t *testing.T) {
-	for seed := range *gapSeeds {
+	seeds := *gapSeeds
+	if testing.Short() {
+		seeds = min(seeds, 6)
+	}
+	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newGapScene(t, seed)

@@ -52,6 +52,9 @@ func (t *History) notePromotion(node string, f *evidence.Facts) {
 
 // failoverOfHold needs the verdict on the present hold.
 func (c *Case) failoverOfHold() holds.FailoverEffect {
+	if !c.held() || !c.lock.hasOneHolder() {
+		return holds.NoFailover
+	}
 	s := &c.stuck
 	return holds.FailoverOfRunning(c.Holds, s.group, &s.Running, &s.Verdict, c.now)
 }

@@ -152,7 +152,7 @@ func TestALeaderThatMayRenewOnTheOldPrimaryIsNotExcused(t *testing.T) {
 		}},
 		"a crash long after a timeout": {failover: func(s *server) {
 			s.track.TimedOut("n1")
-			s.track.Replied("n1", s.now)
+			s.track.Replied("n1", s.now, s.now)
 			s.failOver()
 		}},
 		"planned, behind one address": {failover: func(s *server) {

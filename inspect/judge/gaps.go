@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -18,15 +19,24 @@ type contact struct {
 func shortestGap(interval time.Duration) time.Duration { return longPause(max(interval, slowPoll)) }
 
 // Replied records a successful request, after the events that it has caused. It reports whether that ends a gap.
-func (t *History) Replied(node string, at time.Time) (endsGap bool) {
+func (t *History) Replied(node string, firstAsked, at time.Time) (endsGap bool) {
 	last := t.contacts[node]
 	next := contact{replied: at, gapEnded: last.gapEnded}
-	endsGap = !last.replied.IsZero() && at.Sub(last.replied) > shortestGap(t.interval)
+	endsGap = at.Sub(cmp.Or(last.replied, firstAsked)) > shortestGap(t.interval)
 	if endsGap {
 		next.gapEnded = at
 	}
 	t.contacts[node] = next
 	return endsGap
+}
+
+// IsInGap reports whether a node's next reply will end a gap, or its last one has, which may have been delayed.
+func (t *History) IsInGap(node string, now time.Time) bool {
+	last := t.contacts[node]
+	if last.replied.IsZero() {
+		return false
+	}
+	return last.replied.Equal(last.gapEnded) || now.Sub(last.replied) > shortestGap(t.interval)
 }
 
 // TimedOut records a request to a node that may still be serving its clients, as behind a partition.

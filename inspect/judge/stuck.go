@@ -124,7 +124,6 @@ func (c *Case) classifyRunning() {
 	if l.hasOneHolder() {
 		l.EstimatedSince = cmp.Or(l.EstimatedSince, s.Since)
 		l.hasHistory = holds.HasHistory(s.group)
-		l.holdFailover = c.failoverOfHold()
 	}
 	c.track.isYoungConstant = c.youngWithoutTTL() && l.hasConstantValue()
 }

@@ -18,6 +18,8 @@ type member struct {
 	server store.Server
 	status judge.NodeStatus
 	facts  evidence.Facts
+	// firstLaunched is when its first job began.
+	firstLaunched time.Time
 	// failedOver is when its address last moved to a new primary without an outage, or zero.
 	failedOver time.Time
 	// master names the member that this one replicates, "" if there is none or no quorum is involved.

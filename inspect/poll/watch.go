@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/inspect/store"
 )
@@ -122,10 +123,21 @@ func (w *watch) search(m *member, j *job) {
 	if m.launched.IsZero() {
 		j.presumedNames = w.earlierNames()
 	}
+	if w.history.IsInGap(m.status.Name, w.inspector.now()) {
+		j.forceRead = orWithoutTTL(j.forceRead)
+	}
 	if m.fresh {
 		j.forceRead = w.freshKeys()
 		j.retry = true
 		m.fresh = false
+	}
+}
+
+// orWithoutTTL extends a selection of keys, which may be nil, by those whose next holder only a read can show.
+func orWithoutTTL(selects func(*knownKey) bool) func(*knownKey) bool {
+	return func(k *knownKey) bool {
+		lacksTTL := slices.ContainsFunc(k.samples, func(s evidence.Sample) bool { return s.Never })
+		return lacksTTL || selects != nil && selects(k)
 	}
 }
 
