@@ -91,7 +91,7 @@ type Raw struct {
 	// Problem is a clause that says why some entries could not be read, or "".
 	Problem string
 
-	fields []Item // of a hash whose only entry is the whole key; see [UnknownHashPart]
+	fields []Item // of a key that is its own only entry; see [WholeCollection]
 }
 
 // Name implements [Dialect].
@@ -200,7 +200,7 @@ func (r *Raw) write(e RawEntry) []string {
 	case r.Type == "string":
 		return []string{"SET", e.Value}
 	case r.fields != nil:
-		return writeHash(r.fields)
+		return writeCollection(r.Type, r.fields)
 	case r.Length == 0:
 		return []string{"RESTORE", "0", e.Value}
 	}

@@ -25,7 +25,7 @@ const hashTokenPrefix = "hash:"
 func InLockPrefix(prefix, key string) bool { return (&Libraries{Prefix: prefix}).inLockPrefix(key) }
 
 // unknownHash is the format of such a hash. If its fields name processes, each is a holder. Otherwise the whole
-// hash is one, whose token is a digest of its content, so that equal copies vote together.
+// hash is one, whose token is a digest of its content, so that equal copies vote together. rawset.go extends it to sets.
 type unknownHash struct{ repeating }
 
 // recogniseHash is [Recognise] with that format as the last one.
@@ -50,6 +50,9 @@ func (unknownHash) Recognise(e Entry) (Decoded, bool) {
 	if e.Cut || len(e.Items) == 0 {
 		return Decoded{}, false
 	}
+	if e.Type != "hash" {
+		return Decoded{Library: Unknown, Holders: []Holder{wholeSet(e)}}, true
+	}
 	holders := unknownHolders(e)
 	if holders != nil {
 		return Decoded{Library: Unknown, Kind: Semaphore, Holders: holders}, true
@@ -63,6 +66,8 @@ func (u unknownHash) Release(e Entry, h Holder) (Release, error) {
 	switch {
 	case part == nil:
 		return Release{}, errors.New("the hash has changed; check it again")
+	case e.Type != "hash":
+		return removeSet(e), nil
 	case part.fields == nil:
 		return part.Release(e, Holder{Token: part.Token(part.Entries[0])})
 	}
@@ -77,7 +82,7 @@ func UnknownHashPart(by Dialect, e Entry, token string) *Raw {
 		return nil
 	}
 	if token == hashToken(e.Items) {
-		return &Raw{Key: e.Key, Type: e.Type, Entries: []RawEntry{{}}, fields: e.Items}
+		return WholeCollection(e)
 	}
 	value, found := e.Item(token)
 	if !found {

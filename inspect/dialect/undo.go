@@ -71,13 +71,8 @@ func rewriteOf(e Entry) (Undo, error) {
 	switch e.Type {
 	case "string":
 		u.args = []string{"SET", e.Value}
-	case "hash":
-		u.args = writeHash(e.Items)
-	case "zset":
-		u.args = []string{"ZADD"}
-		for _, i := range e.Items {
-			u.args = append(u.args, i.Value, i.Name)
-		}
+	case "hash", "zset":
+		u.args = writeCollection(e.Type, e.Items)
 	default:
 		return Undo{}, fmt.Errorf("dlock cannot restore a %s", e.Type)
 	}

@@ -124,8 +124,11 @@ func (p *Plan) warnOfWholeHash() {
 	if len(fields) > len(names) {
 		names = append(names, fmt.Sprintf("%d more", len(fields)-len(names)))
 	}
-	p.warn(WarnOther, fmt.Sprintf("The whole hash is deleted, with its %s %s.",
-		plural(len(fields), "field", "fields"), strings.Join(names, ", ")))
+	noun := plural(len(fields), "member", "members")
+	if p.Type == "hash" {
+		noun = plural(len(fields), "field", "fields")
+	}
+	p.warn(WarnOther, fmt.Sprintf("The whole %s is deleted, with its %s %s.", p.Type, noun, strings.Join(names, ", ")))
 }
 
 // warnOfLibrary adds what the holder's library may do after the release.

@@ -23,11 +23,12 @@ func (p Plan) Raw() *dialect.Raw {
 func (c Copy) Unrecognised() bool { return c.Answer == AnswerDenied && c.foreign }
 
 // UnknownHashPart returns, as one entry, what the release of a token removes from a hash of no known library under the
-// lock prefix. It is nil for any other token. The content may be secret.
+// lock prefix. With [dialect.Libraries.AnyCollection], that may be a set too. It is nil for any other token. The
+// content may be secret.
 func (l *Lock) UnknownHashPart(token string) *dialect.Raw {
 	for i := range l.Copies {
 		read := l.Copies[i].read
-		if read.Type() != "hash" {
+		if read.Type() == "string" {
 			continue
 		}
 		h, found := read.Holder(token)
@@ -41,6 +42,32 @@ func (l *Lock) UnknownHashPart(token string) *dialect.Raw {
 // IsUnknownHash reports whether some owner has a [Lock.UnknownHashPart].
 func (l *Lock) IsUnknownHash() bool {
 	return slices.ContainsFunc(l.Owners, func(o Owner) bool { return l.UnknownHashPart(o.Token) != nil })
+}
+
+// PerNodeCopy returns, as one entry, the collection that has a token of a lock whose tokens differ between the nodes by
+// design. Such a lock has owners only with [dialect.Libraries.AnyCollection]. It is nil for any other lock.
+func (l *Lock) PerNodeCopy(token string) *dialect.Raw {
+	hasQuorum := func(o Owner) bool { return len(o.Votes) >= l.Votes.Need }
+	if slices.ContainsFunc(l.Owners, hasQuorum) {
+		return nil
+	}
+	for i := range l.Copies {
+		read := l.Copies[i].read
+		_, found := read.Holder(token)
+		if found && read.Recognised().Separate && read.Type() != "string" {
+			return dialect.WholeCollection(read.Entry())
+		}
+	}
+	return nil
+}
+
+// countPerNodeTokens makes an owner of each token of such a lock, so that its library's release applies on each node.
+func (c *Case) countPerNodeTokens() {
+	for n, b := range c.ballots {
+		if c.answers[n].Reply == Separate && c.Libraries.ForcesHolder(b.Sample.Reading.Entry()) {
+			c.answers[n].Reply = Stores
+		}
+	}
 }
 
 // isWholeHash reports whether a reading's token is only a digest of the hash that is stored.

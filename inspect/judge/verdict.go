@@ -270,6 +270,7 @@ func kthLargest(copies []evidence.Expiry, k int) evidence.Expiry {
 
 // decide is [Judge], taking the lock's history into account.
 func (c *Case) decide() {
+	c.countPerNodeTokens()
 	c.verdict = c.buffers.decide(c.answers, c.Quorum)
 	c.verdict.prefer(c.track.tracked.token)
 	c.discountRecoveredCopies()

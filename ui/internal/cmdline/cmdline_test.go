@@ -104,3 +104,21 @@ func TestRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestASplitLockGetsForceOnlyIfALaterHolderIsSpared(t *testing.T) {
+	const prompts = "dlock release lock:a"
+	for second, want := range map[inspect.Expiry]string{
+		expiresIn(time.Hour): prompts + " --force --hold expires:2026-03-14T12:01:00Z,expires:2026-03-14T13:00:00Z",
+		{Never: true}:        prompts,
+		{}:                   prompts,
+	} {
+		l := lockOn("one", expiresIn(time.Minute), second)
+		l.State = inspect.Split
+		l.Copies[1].Token = "other"
+		l.Owners = []inspect.Owner{{Token: "one", Votes: []string{"n1"}}, {Token: "other", Votes: []string{"n2"}}}
+		got := ReleaseWhole(l, inspect.Target{}, Access{}).Commands
+		if len(got) != 1 || string(got[0]) != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/release/policy"
 	"dlock/ui/text"
 )
 
@@ -15,7 +16,7 @@ import (
 // mayBeData is the decision of the release that the answer prints. No trace settles it: a client that tries to lock a
 // record's own key sends the same commands, and the release of a similar key says nothing about this value.
 func (c Case) mayBeData() bool {
-	return cmdline.MayDeleteData(c.Lock)
+	return policy.NeedsCheck(c.Lock)
 }
 
 // dataWarning comes before each release of a key that may be data, and is otherwise "".
@@ -44,14 +45,23 @@ func (c Case) contentHelps() bool {
 
 // mayBePlainData leaves out a library's collections, whose own release also wakes the waiters.
 func (c Case) mayBePlainData() bool {
-	return c.mayBeData() && cmdline.MayStoreData(c.Lock)
+	return c.mayBeData() && policy.MayBePrivate(c.Lock)
 }
 
 // client is the lock's first holder.
 func (c Case) client() lockdesc.Client { return lockdesc.HoldersOf(c.Lock).First() }
 
 func (c explainedLock) releases() cmdline.Releases {
+	if c.Lock.OnRedis() && c.Lock.State == inspect.Split || c.isWholeHash() {
+		return cmdline.ReleaseWhole(c.Lock, c.Snapshot.Target, c.Access)
+	}
 	return cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
+}
+
+// isWholeHash reports whether the key is an unknown hash that counts as one holder.
+func (c Case) isWholeHash() bool {
+	owner, _ := c.Lock.Holder()
+	return dialect.IsHashToken(owner.Token) && c.Lock.IsUnknownHash()
 }
 
 // removesStored reports whether the lock's release is that of the entries that its answer shows.

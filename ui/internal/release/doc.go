@@ -9,6 +9,8 @@
 //   - No question covers both unchanged holds and holds that may be in use.
 //   - A plan compares less only after a confirmation that named the change, and never contrary to a condition.
 //
+// Package policy, which package cmdline needs too, says which kinds of key may be deleted at all.
+//
 // runningowner.go keeps the new holds of a restarted holder out of a release, and ownertrace.go finds
 // that holder in a trace. watchguards.go separates busy keys from their neighbours, and omissions.go
 // ranks the locks that a list leaves out.

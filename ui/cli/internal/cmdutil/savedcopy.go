@@ -1,10 +1,13 @@
 package cmdutil
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
@@ -14,60 +17,113 @@ import (
 	"dlock/ui/words"
 )
 
-// SavedCopy is the file that restores what a release has deleted.
-type SavedCopy struct {
-	ID inspect.ID
-	// File is "" if there was nothing to save.
-	File string
-
-	addrs         []string // of the servers that had the entry
-	isStreamEntry bool
+// Copies collects what a release is about to delete from one database. The zero value is empty.
+type Copies struct {
+	ids            []inspect.ID
+	commands       map[string][]string // by the address of the server that they restore
+	hasStreamEntry bool
 }
 
-// SaveCopy saves what a plan is about to delete from a key.
-func (f *Factory) SaveCopy(target inspect.Target, l *inspect.Lock, p *inspect.Plan) (SavedCopy, error) {
+// Add notes what a plan deletes, and reports whether that can be saved. The plans of one key must follow each other.
+func (c *Copies) Add(target inspect.Target, l *inspect.Lock, p *inspect.Plan) bool {
 	raw, entry := removedBy(l, p)
 	if raw == nil {
-		return SavedCopy{}, nil
+		return false
 	}
-	owner, _ := release.OwnerWith(l, p.Token)
-	file, err := f.saveEntry(raw.SavedCommand(entry, owner.Expiry.At))
-	if err != nil {
-		return SavedCopy{}, fmt.Errorf("the state folder cannot be written: %s; set XDG_STATE_HOME to a writable folder",
-			settings.OSReason(err))
+	if c.commands == nil {
+		c.commands = make(map[string][]string)
 	}
+	c.ids = append(c.ids, l.ID)
+	c.hasStreamEntry = c.hasStreamEntry || raw.Type == "stream" && raw.Length > 0
 
-	saved := SavedCopy{ID: l.ID, File: file, isStreamEntry: raw.Type == "stream" && raw.Length > 0}
+	owner, _ := release.OwnerWith(l, p.Token)
+	command := raw.SavedCommand(entry, owner.Expiry.At)
+	for _, addr := range addrsOf(target, owner) {
+		c.commands[addr] = append(c.commands[addr], command)
+	}
+	return true
+}
+
+// unknownAddr stands for an address that the user has to fill in.
+const unknownAddr = "HOST:PORT"
+
+// addrsOf returns the servers that store an owner's token. It is never empty, so that a copy is saved in any case.
+func addrsOf(target inspect.Target, owner inspect.Owner) (addrs []string) {
 	for _, n := range target.Nodes {
 		if slices.Contains(owner.Votes, n.Name) {
-			saved.addrs = append(saved.addrs, n.Addr)
+			addrs = append(addrs, n.Addr)
 		}
+	}
+	if addrs == nil {
+		return []string{unknownAddr}
+	}
+	return addrs
+}
+
+// SavedCopy has the files that restore what a release has deleted.
+type SavedCopy struct {
+	ids            []inspect.ID
+	files          []serverFile
+	hasStreamEntry bool
+}
+
+type serverFile struct{ addr, name string }
+
+// File is the name of the first server's file.
+func (s SavedCopy) File() string { return s.files[0].name }
+
+// SaveCopies writes one file for each server, however many keys there are. Servers with the same content share it.
+// c must not be empty.
+func (f *Factory) SaveCopies(c *Copies) (SavedCopy, error) {
+	saved := SavedCopy{ids: slices.Compact(slices.Clone(c.ids)), hasStreamEntry: c.hasStreamEntry}
+	for _, addr := range slices.Sorted(maps.Keys(c.commands)) {
+		commands := c.commands[addr]
+		same := slices.IndexFunc(saved.files, func(file serverFile) bool { return slices.Equal(c.commands[file.addr], commands) })
+		if same >= 0 {
+			saved.files = append(saved.files, serverFile{addr, saved.files[same].name})
+			continue
+		}
+		name, err := f.saveEntry(strings.Join(commands, "\n"))
+		if err != nil {
+			return SavedCopy{}, fmt.Errorf("the state folder cannot be written: %s; set XDG_STATE_HOME to a writable folder",
+				settings.OSReason(err))
+		}
+		saved.files = append(saved.files, serverFile{addr, name})
 	}
 	return saved, nil
 }
 
 // PrintRestore says on standard error how to restore a copy.
 func (f *Factory) PrintRestore(saved SavedCopy) {
-	var effect text.Safe = "this restores it and replies 1, unless it has expired or exists again"
-	if saved.isStreamEntry {
-		effect = "this appends it with a new ID"
-	}
+	db := saved.ids[0].DB
 	pg := f.NewPage(f.Stderr)
-	pg.Paragraph(0, "A private copy of "+text.Argument(saved.ID.Key)+" is kept for "+words.Number(SavedEntryDays)+
-		" days. If it was data, "+effect+". Add your login and TLS options:")
-	for _, addr := range saved.addrs {
+	pg.Paragraph(0, saved.summary()+" Add your login and TLS options:")
+	for _, file := range saved.files {
 		if f.Settings.Tunnel == nil {
-			pg.Line("  %s", restoreCommand(addr, saved.ID.DB, saved.File))
+			pg.Line("  %s", restoreCommand(file.addr, db, file.name))
 			continue
 		}
 		// From this machine, the same address may lead to another server.
-		pg.Line("  %s", restoreCommand("HOST:PORT", saved.ID.DB, saved.File))
-		pg.Paragraph(4, "redis-cli does not use --via, so forward HOST and PORT to "+text.Clean(addr)+" behind it.")
+		pg.Line("  %s", restoreCommand(unknownAddr, db, file.name))
+		pg.Paragraph(4, "redis-cli does not use --via, so forward HOST and PORT to "+text.Clean(file.addr)+" behind it.")
 	}
 	_ = pg.Print(f.Stderr) // there is nowhere else to say that this failed
 }
 
-// removedBy returns the entry that a plan removes. The key is nil for a collection in a library's format, and
+func (s SavedCopy) summary() text.Safe {
+	days := words.Number(SavedEntryDays) + " days"
+	if len(s.ids) > 1 {
+		return "Private copies of " + text.Count(len(s.ids)) + " keys are kept for " + days +
+			". This restores all that have not expired and do not exist again; for one key, send only its lines of the file."
+	}
+	var effect text.Safe = "this restores it and replies 1, unless it has expired or exists again"
+	if s.hasStreamEntry {
+		effect = "this appends it with a new ID"
+	}
+	return "A private copy of " + text.Argument(s.ids[0].Key) + " is kept for " + days + ". If it was data, " + effect + "."
+}
+
+// removedBy returns the entry that a plan removes. The key is nil for most collections in a library's format, and
 // outside Redis.
 func removedBy(l *inspect.Lock, p *inspect.Plan) (*dialect.Raw, dialect.RawEntry) {
 	raw := p.Raw()
@@ -75,9 +131,9 @@ func removedBy(l *inspect.Lock, p *inspect.Plan) (*dialect.Raw, dialect.RawEntry
 		entry, _ := raw.Find(p.Token)
 		return raw, entry
 	}
-	hash := l.UnknownHashPart(p.Token)
-	if hash != nil {
-		return hash, hash.Entries[0]
+	part := cmp.Or(l.UnknownHashPart(p.Token), l.PerNodeCopy(p.Token))
+	if part != nil {
+		return part, part.Entries[0]
 	}
 	for _, c := range l.Copies {
 		stored, _ := c.Entry()

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"dlock/inspect"
 	"dlock/ui/reach"
 )
 
@@ -12,7 +13,7 @@ func TestARestoreCommandHasNoAddressFromBehindATunnel(t *testing.T) {
 	var out strings.Builder
 	f := NewFactory(nil, strings.NewReader(""), io.Discard, &out)
 	f.Settings.Tunnel = new(reach.Tunnel)
-	f.PrintRestore(SavedCopy{File: "copy", addrs: []string{"127.0.0.1:7001"}})
+	f.PrintRestore(SavedCopy{ids: []inspect.ID{{Key: "k"}}, files: []serverFile{{"127.0.0.1:7001", "copy"}}})
 	for _, want := range []string{"redis-cli -h HOST -p PORT < copy", "to 127.0.0.1:7001"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("want %q in %s", want, &out)

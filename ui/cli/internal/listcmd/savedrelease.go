@@ -5,6 +5,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/release/policy"
 )
 
 // savedRelease adds the commands that release a stuck lock from a file. An exporter's verdict rests on history
@@ -15,7 +16,7 @@ func savedRelease(pg *output.Page, l *inspect.Lock) {
 	}
 	// A file does not say whether only the exporter's globs have made a lock of the key.
 	isLockByItself := dialect.SaysLock(l.ID.Key) || l.Confidence == dialect.Certain
-	mayBeData := !isLockByItself || !l.Sure() || cmdline.MayStoreData(l)
+	mayBeData := !isLockByItself || !l.Sure() || policy.MayBePrivate(l)
 	commands := cmdline.ReleaseSaved(l, mayBeData && l.Type == "string")
 	if len(commands) == 0 {
 		return

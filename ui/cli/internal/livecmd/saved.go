@@ -18,15 +18,19 @@ type savedCopies struct {
 }
 
 func (c *savedCopies) save(target inspect.Target, l *inspect.Lock, p *inspect.Plan) (sentence string, err error) {
-	saved, err := c.f.SaveCopy(target, l, p)
-	if err != nil || saved.File == "" {
+	var copies cmdutil.Copies
+	if !copies.Add(target, l, p) {
+		return "", nil
+	}
+	saved, err := c.f.SaveCopies(&copies)
+	if err != nil {
 		return "", err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.all = append(c.all, saved)
 	return fmt.Sprintf("A private copy is kept for %d days in %s. Quit to see the command that restores it.",
-		cmdutil.SavedEntryDays, saved.File), nil
+		cmdutil.SavedEntryDays, saved.File()), nil
 }
 
 func (c *savedCopies) print() {

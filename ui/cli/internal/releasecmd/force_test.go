@@ -107,6 +107,7 @@ func TestForceSparesAHolderThatArrivesMeanwhile(t *testing.T) {
 		"SET lock:a web-3:4711 EX 600": "SET lock:a web-4:4711 EX 600",
 		"SET lock:b web-3:4711 EX 600": "SET lock:b web-3:4711 EX 900",
 		"SET lock:c web-3:4711":        "SET lock:c web-3:4711",
+		"SADD lock:e web-3:4711":       "SADD lock:e web-4:4711",
 		"HSET lock:d owner web-3:4711": "HSET lock:d owner web-4:4711",
 	} {
 		s.Send(before)

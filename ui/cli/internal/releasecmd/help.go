@@ -2,10 +2,6 @@ package releasecmd
 
 const releaseHelp = `Force-release a stuck lock on every node, unless its holder has changed.
 
-  redis-cli SET lock:order:1 worker-1 NX EX 600   # a client takes a lock
-  dlock ls                                        # see its holder and TTL
-  dlock release lock:order:1 --force              # free it
-
 A release does not stop the holder, so make sure that it has stopped.
 
 --force releases the present holders of exact Redis keys. Without it, confirm

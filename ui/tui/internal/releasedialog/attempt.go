@@ -12,6 +12,7 @@ import (
 	"dlock/ui/holder"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/release"
+	"dlock/ui/internal/release/policy"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -135,7 +136,7 @@ func (t *attempt) mayBeData() bool { return t.lock.MayBeData() || t.history.MayB
 
 // fitsList reports whether the key may be released together with others, for which its use alone is not enough.
 func (t *attempt) fitsList() bool {
-	return t.lock.SureWithoutGlob() && t.history.SureWithoutGlob() && !t.lock.IsUnknownHash()
+	return policy.Allows(&t.lock, policy.InList) && policy.Allows(&t.history, policy.InList)
 }
 
 // caution is what has happened to the hold since it was shown, if the user has to decide about it.

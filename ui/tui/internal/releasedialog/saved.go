@@ -2,14 +2,18 @@ package releasedialog
 
 import (
 	"dlock/inspect"
-	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/release/policy"
 	"dlock/ui/text"
 )
 
-// possibleData returns the key to save before an attempt is sent, or nil. A list has only certain locks.
+// possibleData returns the key to save before an attempt is sent, or nil.
 func (d *releaseDialog) possibleData(t *attempt) *inspect.Lock {
-	needsCopy := !t.fitsList() || cmdline.MayStoreData(&t.lock)
-	if !d.oneLock() || !needsCopy {
+	choice := policy.InList
+	if d.oneLock() {
+		choice = policy.AtPrompt
+	}
+	needsCopy := func(l *inspect.Lock) bool { return policy.For(l, t.token, choice) != policy.Delete }
+	if !needsCopy(&t.lock) && !needsCopy(&t.history) {
 		return nil
 	}
 	return new(t.lock)

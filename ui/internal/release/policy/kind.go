@@ -1,0 +1,77 @@
+package policy
+
+import (
+	"strings"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+)
+
+// kind is what the release of a token would delete.
+type kind uint8
+
+// The rows of the table. "Outside" refers to the lock prefix.
+const (
+	plainLock         kind = iota
+	valuableLock           // passes for a lock, but stores a record or has a secret's name
+	credentialOutside      // passes for a lock
+	lockByName             // may be data, but has the prefix or is a bare lock
+	dataOutside            // may be data
+	unknownHash            // under the prefix
+	otherCollection        // has a token only if it was read with Config.AnyCollection of package inspect
+	numKinds
+)
+
+// kindOf returns the row for one token of a key.
+func kindOf(l *inspect.Lock, token string) kind {
+	part := l.UnknownHashPart(token)
+	switch {
+	case part != nil && part.Type == "hash":
+		return unknownHash
+	case part != nil, l.PerNodeCopy(token) != nil:
+		return otherCollection
+	case !l.SureWithoutGlob() && (InLockPrefix(l) || isBareLock(l, token)):
+		return lockByName
+	case !l.SureWithoutGlob():
+		return dataOutside
+	case !InLockPrefix(l) && mayBeCredential(l):
+		return credentialOutside
+	case hasSecretName(l), isUnprovenString(l) && l.StoresRecord():
+		return valuableLock
+	}
+	return plainLock
+}
+
+// InLockPrefix reports whether a key is under lock:, or under a configured prefix that is for locks only.
+func InLockPrefix(l *inspect.Lock) bool {
+	return dialect.InLockPrefix(strings.TrimSuffix(l.ID.Key, l.Resource), l.ID.Key)
+}
+
+// MayBePrivate reports whether a key's value may be the application's data or a secret, and not a library's token.
+func MayBePrivate(l *inspect.Lock) bool {
+	isPlain := l.OnRedis() && (l.Type == "string" || l.Library == dialect.Unknown)
+	return isPlain && !l.SureWithoutGlob() || hasSecretName(l)
+}
+
+// isBareLock reports a string such as import_lock = 1.
+func isBareLock(l *inspect.Lock, token string) bool {
+	isEntry := dialect.RawRequestFor(l.ID.Key, token) != nil // its value was not classified
+	mayBeValuable := isEntry || l.StoresRecord() || l.Has(inspect.Data) || hasSecretName(l)
+	return isUnprovenString(l) && dialect.SaysLock(l.ID.Key) && !mayBeValuable
+}
+
+// isUnprovenString reports a Redis string whose format does not prove that a lock library has written it.
+func isUnprovenString(l *inspect.Lock) bool {
+	return l.OnRedis() && l.Type == "string" && l.Confidence != dialect.Certain
+}
+
+// hasSecretName goes by the name alone, since an API key can have the form of a library's token.
+func hasSecretName(l *inspect.Lock) bool {
+	return isUnprovenString(l) && dialect.NamedLikeSecret(l.ID.Key)
+}
+
+// mayBeCredential is true of vault:lease:token, and not of lock:session:7, which only guards a secret.
+func mayBeCredential(l *inspect.Lock) bool {
+	key := l.ID.Key
+	return hasSecretName(l) && (!dialect.SaysLock(key) || dialect.NamesCredential(key))
+}

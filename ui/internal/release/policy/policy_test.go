@@ -1,0 +1,48 @@
+package policy
+
+import (
+	"slices"
+	"testing"
+
+	"dlock/ui/internal/reftest"
+)
+
+var kindNames = [numKinds]string{
+	plainLock:         "a lock",
+	valuableLock:      "a lock that stores a record or has a secret's name",
+	credentialOutside: "a credential outside the prefix that passes for a lock, such as `vault:lease:token`",
+	lockByName:        "possible data under the prefix, or a plain string with a lock word, such as `import_lock` = `1`",
+	dataOutside:       "other possible data",
+	unknownHash:       "an [unknown hash](#unknown-formats) under the prefix",
+	otherCollection:   "under the prefix, an unknown set or sorted set, or a Redisson lock with another token on each node",
+}
+
+func TestWhatOneColumnRefusesNoOtherDeletesWithoutACopy(t *testing.T) {
+	for k, row := range table {
+		if slices.Contains(row[:], Refuse) && slices.Contains(row[:], Delete) {
+			t.Errorf("%s: %v", kindNames[k], row)
+		}
+	}
+}
+
+func TestReferenceShowsTheTable(t *testing.T) {
+	actions := map[Action]string{Refuse: "refuse", MustCopy: "must copy", TryCopy: "copy", Delete: "delete"}
+	columns := [numChoices]string{
+		InList:      "List or search",
+		ByCondition: "Condition",
+		ByValue:     "`--token`",
+		AtPrompt:    "Prompt",
+		ByForce:     "`--force`",
+	}
+	reftest.Section(t, "../../../../docs/reference/release.md", "policy", func(string) string {
+		lines := reftest.Header(append([]string{"Key"}, columns[:]...)...)
+		for k, row := range table {
+			cells := []string{kindNames[k]}
+			for _, action := range row {
+				cells = append(cells, actions[action])
+			}
+			lines += reftest.Row(cells...)
+		}
+		return lines
+	})
+}
