@@ -4,7 +4,6 @@ import (
 	"crypto/sha1"
 	_ "embed"
 	"encoding/hex"
-	"strings"
 )
 
 // With [Libraries.AnyCollection], a set or a sorted set of no known library is released as a whole unknown hash is.
@@ -27,15 +26,15 @@ func WholeCollection(e Entry) *Raw {
 	return &Raw{Key: e.Key, Type: e.Type, Entries: []RawEntry{{}}, fields: e.Items}
 }
 
-// wholeSet is the one holder of such a set. Only members that are processes name it, since others may be secrets.
+// wholeSet is the one holder of such a set. It has a name only if its only member is a process: a release by that name
+// must not remove other holders, and other members may be secrets.
 func wholeSet(e Entry) Holder {
-	var names []string
-	for _, h := range unknownHolders(e) {
-		if h.PID != 0 {
-			names = append(names, h.Owner)
-		}
+	whole := Holder{Token: hashToken(e.Items), Count: 1}
+	members := unknownHolders(e)
+	if len(members) == 1 && members[0].PID != 0 {
+		whole.Owner = members[0].Owner
 	}
-	return Holder{Token: hashToken(e.Items), Owner: Excerpt(strings.Join(names, " + ")), Count: 1}
+	return whole
 }
 
 func removeSet(e Entry) Release {

@@ -55,6 +55,23 @@ func TestRefusedAttemptsShowALockUnderAnyName(t *testing.T) {
 	}
 }
 
+func TestWhichKeyIsTriedWithTokens(t *testing.T) {
+	for _, c := range []struct {
+		key, attempt string
+		want         bool
+	}{
+		{"invoices", "SET K $B NX EX 600", true},
+		{"invoices", "SET K 1 NX EX 600", false},
+		{"dedup:7", "SET K $B NX EX 600", false},
+	} {
+		locks := stuck(t, c.key, every(200, 100, 900, "2 "+c.attempt), 300_000).Locks()
+		got := len(locks) == 1 && locks[0].TriedWithTokens
+		if got != c.want {
+			t.Errorf("%+v: %+v", c, locks)
+		}
+	}
+}
+
 func TestWhenOneAttemptIsWorthARead(t *testing.T) {
 	const laravel = "SET laravel_database_cache:a x7Kq2Lm9Zp4Rt8Vw EX 600 NX"
 	for rows, want := range map[string]bool{

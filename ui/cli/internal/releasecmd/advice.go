@@ -25,7 +25,9 @@ func (r *releaser) adviseOnRefusal(a *attempt, condition text.Safe) text.Safe {
 	return condition + ", run this on a terminal: " + r.command([]string{l.ID.Key})
 }
 
-func isPossibleStringLock(a *attempt) bool { return isString(a) && !a.Before.Has(inspect.Data) }
+func isPossibleStringLock(a *attempt) bool {
+	return isString(a) && !a.Before.Has(inspect.Data) && !a.Before.StoresRecord()
+}
 
 // isString reports whether an attempt's token is the value of a Redis key.
 func isString(a *attempt) bool {
@@ -69,6 +71,19 @@ func (r *releaser) adviseOnLostComparisons(attempts []attempt) {
 		a := &attempts[i]
 		if a.Superseded() {
 			a.Advice = r.adviseByValue(a, "to release any holder with this value, even a new one")
+		}
+	}
+}
+
+// adviseOnCollections is for a key that has no holder to release unless it is read for --force.
+func (o options) adviseOnCollections(attempts []attempt) {
+	if o.consent == forced || o.isList() || o.hasToken {
+		return
+	}
+	for i := range attempts {
+		a := &attempts[i]
+		if a.Outcome == inspect.OutRefused && a.Advice == "" && policy.NeedsForce(a.Before) {
+			a.Advice = "if it is a lock and all its holders have stopped, run: " + o.withForce(a.Before.ID.Key)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"slices"
 	"strings"
 
 	"dlock/inspect"
@@ -40,6 +41,20 @@ func kindOf(l *inspect.Lock, token string) kind {
 		return valuableLock
 	}
 	return plainLock
+}
+
+// NeedsForce reports whether a key would be in the table's last row if it were read for --force.
+func NeedsForce(l *inspect.Lock) bool {
+	if !InLockPrefix(l) || l.Companion != nil || l.Has(inspect.Data) || l.MoreOwners() {
+		return false
+	}
+	return slices.ContainsFunc(l.Copies, func(c inspect.Copy) bool {
+		e, _ := c.Entry()
+		format, _ := dialect.Recognise(e)
+		isUnknownSet := format.Library == dialect.Unknown && (e.Type == "set" || e.Type == "zset")
+		differsPerNode := format.Separate && len(l.Owners) == 0
+		return len(e.Items) > 0 && (isUnknownSet || differsPerNode)
+	})
 }
 
 // InLockPrefix reports whether a key is under lock:, or under a configured prefix that is for locks only.
