@@ -92,9 +92,14 @@ func TestNamedEntryIsReleasedOnlyByItsToken(t *testing.T) {
 	s := harness.NewSite(t, lab.Process, 3)
 	s.Send("HSET lock:k owner web-1 password hunter2;XADD events 1-1 a 1;XADD events 1-2 a 2")
 	before := s.Content("lock:k")
-	e, releases := s.WhyStored("lock:k")
+	e, whole := s.WhyStored("lock:k")
 	harness.WantOnEitherStream(t, e, "owner = web-1", "password = sha256:", "!hunter2")
-	if len(releases) != 2 {
+	var releases [][]string
+	for _, field := range []string{"owner", "password"} {
+		_, one := s.WhyStored("lock:k", "--entry", field)
+		releases = append(releases, one...)
+	}
+	if len(whole) != 1 || len(releases) != 2 {
 		t.Fatal(e.Out)
 	}
 	config := filepath.Join(t.TempDir(), "config.toml")
@@ -105,7 +110,7 @@ func TestNamedEntryIsReleasedOnlyByItsToken(t *testing.T) {
 	for _, line := range []string{
 		"release lock:k --token owner --yes", "release lock:k --if-no-expiry --yes", "release --match * --if-no-expiry --yes", "release --owner owner --yes",
 		"release lock:k other --yes --token " + releases[0][3], printed, printed + " --yes --read-only", printed + " --yes --profile p --config " + config,
-		"why lock:* --for 1s",
+		"why lock:* --for 1s", strings.Join(whole[0], " ") + " --yes",
 	} {
 		e = s.Run(strings.Fields(line)...)
 		if s.Content("lock:k") != before || strings.Contains(e.Out, "--token entry:") || e.Code == exit.Usage {

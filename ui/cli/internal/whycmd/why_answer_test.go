@@ -41,7 +41,7 @@ func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 
 	one := in.Why("may be abandoned. It blocks 3 clients.", key)
 	harness.WantCode(t, one, exit.Trouble)
-	harness.WantOnEitherStream(t, one, "daily key", "dlock release 'billing:run 7' --token entry:", "!"+token)
+	harness.WantOnEitherStream(t, one, "daily key", "dlock release 'billing:run 7' --token sha256:", "!"+token)
 	lines := 0
 	for line := range strings.Lines(one.Out) {
 		lines += max(1, len(text.Wrap(text.Clean(strings.TrimSuffix(line, "\n")), 80)))
