@@ -16,7 +16,7 @@ func ReleaseWhole(l *inspect.Lock, target inspect.Target, access Access) Release
 		owners = l.Owners // copies that differ have no quorum
 	}
 	each := ReleaseOf(l, owners, target, access)
-	needsOneToken := len(owners) == 1 && policy.For(l, owners[0].Token, policy.ByValue) != policy.Refuse
+	needsOneToken := len(owners) == 1 && policy.For(l, owners[0].Token, policy.ByToken) != policy.Refuse
 	if len(each.Commands) == 0 || needsOneToken {
 		return each
 	}

@@ -39,7 +39,7 @@ func isString(a *attempt) bool {
 func (r *releaser) adviseByValue(a *attempt, condition text.Safe) text.Safe {
 	key := a.Before.ID.Key
 	more := []string{"--yes"}
-	if policy.For(a.Before, a.Token, policy.ByValue) == policy.Refuse {
+	if policy.For(a.Before, a.Token, policy.ByToken) == policy.Refuse {
 		more = append(more, "--force")
 	}
 	if r.hasToken { // the user knows the value, or has chosen not to see it

@@ -13,7 +13,7 @@ import (
 // table has a row for each [kind] and a column for each [Choice]. What one column refuses, no other deletes without
 // trying to save a copy.
 var table = [numKinds][numChoices]Action{
-	// InList, ByCondition, ByValue, AtPrompt, ByForce
+	// InList, ByCondition, ByToken, AtPrompt, ByForce
 	plainLock:         {Delete, Delete, Delete, Delete, Delete},
 	valuableLock:      {Delete, TryCopy, TryCopy, TryCopy, TryCopy},
 	credentialOutside: {TryCopy, TryCopy, TryCopy, TryCopy, Refuse},
@@ -30,7 +30,7 @@ type Choice uint8
 const (
 	InList      Choice = iota // among several keys, or by a search
 	ByCondition               // alone; --yes adds nothing to that, since xargs may pass a list of one
-	ByValue                   // alone, and its value is in --token or is shown before the release
+	ByToken                   // alone, and its value is in --token or is shown before the release
 	AtPrompt                  // alone, by a person who selects its holder
 	ByForce                   // by its exact name
 	numChoices

@@ -30,7 +30,7 @@ func TestReferenceShowsTheTable(t *testing.T) {
 	columns := [numChoices]string{
 		InList:      "List or search",
 		ByCondition: "Condition",
-		ByValue:     "`--token`",
+		ByToken:     "`--token`",
 		AtPrompt:    "Prompt",
 		ByForce:     "`--force`",
 	}
