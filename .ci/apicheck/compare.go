@@ -22,7 +22,8 @@ type comparison struct {
 }
 
 // compare returns how many package-level names the release exports, and what is incompatible.
-func compare(released, current *module) (names int, breaks []string) {
+// Of the functions in testHooks it compares only the names.
+func compare(released, current *module, testHooks ...string) (names int, breaks []string) {
 	c := &comparison{
 		released:    released,
 		successor:   map[*types.Named]*types.Named{},
@@ -53,61 +54,21 @@ func compare(released, current *module) (names int, breaks []string) {
 				c.report(fullName(old), "was a %s, is a %s", kind(old), kind(now))
 			case kind(old) == "type":
 				typeNames = append(typeNames, [2]types.Object{old, now})
-			default:
+			case !slices.Contains(testHooks, fullName(old)):
 				values = append(values, [2]types.Object{old, now})
 			}
 		}
 	}
 
 	// Types come first, so that a changed signature is reported and not the types in it.
-	c.usableObjects(slices.Concat(typeNames, values))
-	slices.Sort(c.breaks)
-	return names, c.breaks
-}
-
-// usableObjects compares the objects that another module can use, and the types that they lead to.
-// One function may return what another needs, so it repeats until no more become usable.
-func (c *comparison) usableObjects(pairs [][2]types.Object) {
-	var unusable [][2]types.Object
-	for _, pair := range pairs {
-		if c.needsInternalArgument(pair[0]) {
-			unusable = append(unusable, pair)
-			continue
-		}
+	for _, pair := range slices.Concat(typeNames, values) {
 		c.object(pair[0], pair[1])
 	}
-	for len(c.pending) > 0 {
-		old := c.pending[0]
-		c.pending = c.pending[1:]
-		c.members(old, c.successor[old])
+	for i := 0; i < len(c.pending); i++ {
+		c.members(c.pending[i], c.successor[c.pending[i]])
 	}
-	if len(unusable) < len(pairs) {
-		c.usableObjects(unusable)
-	}
-}
-
-// needsInternalArgument reports whether o is a function that takes a pointer to an internal type which the API
-// compared so far does not expose. Other parameters of internal types accept a literal or an implementation.
-func (c *comparison) needsInternalArgument(o types.Object) bool {
-	function, isFunction := o.(*types.Func)
-	if !isFunction {
-		return false
-	}
-	for parameter := range function.Signature().Params().Variables() {
-		pointer, isPointer := parameter.Type().(*types.Pointer)
-		if isPointer && c.isHidden(pointer.Elem()) {
-			return true
-		}
-	}
-	return false
-}
-
-func (c *comparison) isHidden(t types.Type) bool {
-	named, isNamed := types.Unalias(t).(*types.Named)
-	if !isNamed || named.Obj().Pkg() == nil {
-		return false
-	}
-	return !importable(named.Obj().Pkg()) && c.successor[named.Origin()] == nil
+	slices.Sort(c.breaks)
+	return names, c.breaks
 }
 
 func (c *comparison) report(name, format string, args ...any) {

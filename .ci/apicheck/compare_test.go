@@ -83,29 +83,18 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-func TestInternalParametersAreFrozenOnlyIfAProgramCanPassThem(t *testing.T) {
-	const (
-		old     = "type T struct{ A int }; type U struct{}; type Run func(T)"
-		now     = "type T struct{}; type U struct{}; type Run func(T)"
-		removed = "m/internal/q.T.A: removed"
-	)
-	for api, want := range map[string]string{
-		"func F(*q.T) {}":                                        "",
-		"func F(*q.U, q.Run) {}":                                 "",
-		"func F(q.Run) {}":                                       removed,
-		"func F(*q.U, q.Run) {}; type U = q.U":                   removed,
-		"func F(*q.U, q.Run) {}; type S struct{ U *q.U }":        removed,
-		"func F(*q.U, q.Run) {}; func New() *q.U { return nil }": removed,
+func TestATestHookKeepsOnlyItsName(t *testing.T) {
+	const hook, other = "func Hook(*q.T) {};", "func F(*q.T) {};"
+	for _, c := range []struct{ old, now, want string }{
+		{hook, hook, ""},
+		{hook, "", "m/p.Hook: removed"},
+		{hook + other, hook + other, "m/internal/q.T.A: removed"},
 	} {
-		_, breaks := compare(loadSource(t, api, old), loadSource(t, api, now))
+		released := loadSource(t, c.old, "type T struct{ A int }")
+		_, breaks := compare(released, loadSource(t, c.now, "type T struct{}"), "m/p.Hook")
 		got := strings.Join(breaks, "\n")
-		if got != want {
-			t.Errorf("%s: got %q, want %q", api, got, want)
+		if got != c.want {
+			t.Errorf("from %q to %q: got %q, want %q", c.old, c.now, got, c.want)
 		}
-	}
-
-	_, breaks := compare(loadSource(t, "func F(*q.T) {}", old), loadSource(t, "", old))
-	if len(breaks) != 1 {
-		t.Errorf("removing the function gives %q", breaks)
 	}
 }

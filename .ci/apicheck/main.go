@@ -4,7 +4,6 @@
 //
 // It compares declarations for the operating system it runs on. Packages named main and those
 // under an internal folder are not part of the API, but their types are where the API uses them.
-// A function keeps only its name if no other module can make one of its arguments.
 package main
 
 import (
@@ -14,6 +13,9 @@ import (
 	"os"
 	"os/exec"
 )
+
+// testHook keeps only its name, since no other module can make its arguments.
+const testHook = "dlock/ui/cli.MainWith"
 
 func main() {
 	if len(os.Args) < 3 {
@@ -39,7 +41,7 @@ func run(tree string, commits []string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", commit, err)
 		}
-		names, breaks := compare(released, current)
+		names, breaks := compare(released, current, testHook)
 		fmt.Printf("%.7s: %d exported names, %d incompatible changes\n", commit, names, len(breaks))
 		for _, b := range breaks {
 			fmt.Println("  " + b)
