@@ -63,6 +63,9 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 		out.Ending = holds.Deleted
 	case h.Ending == holds.Expired:
 		out.failover = h.Failover
+		if h.SpansFailover { // a caller may set only this field
+			out.failover = holds.CutOff
+		}
 		out.Unreleased = !h.LateRelease.IsZero() || holds.ExpiryIsAlarm(g, h)
 		out.ByDesign = !out.Unreleased && holds.ExpiresByDesign(g, h.Refused.Count > 0)
 	}
