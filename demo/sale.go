@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -305,4 +306,20 @@ func (s *sale) explainBy(race Race) {
 	if s.StaleAccepted == 0 && explainsBetter {
 		s.Race = race
 	}
+}
+
+// modeAfterSale is the mode from before a single sale. A demo that began with the sale keeps its lock, or gets one.
+// The caller holds switching.
+func (d *Demo) modeAfterSale() Mode {
+	if d.mode == None {
+		return cmp.Or(d.modeBeforeSale, DefaultMode)
+	}
+	return cmp.Or(d.modeBeforeSale, d.mode)
+}
+
+// dropPendingFaults keeps a pause or a crash that found no buyer in one sale from changing the result of the next.
+func (d *Demo) dropPendingFaults() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	clear(d.orders)
 }

@@ -113,3 +113,19 @@ func TestOnlyASingleSaleKeepsItsResult(t *testing.T) {
 		t.Errorf("after its end the sale is %+v", s)
 	}
 }
+
+func TestLeavingASingleSaleKeepsTheLockAndDropsPendingFaults(t *testing.T) {
+	t.Parallel()
+	d := run(t, demo.Config{Scenario: "flash-sale", Mode: demo.Single, Nodes: 1, Workers: 1, Faults: demo.FaultsNone, SingleSale: true})
+	until(t, d, "the end of the sale", func(s demo.Status) bool { return !s.Sale.SoldOut.IsZero() })
+	if err := d.Inject(t.Context(), "stop", demo.Holder, time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	if err := d.SetScenario(t.Context(), "contention"); err != nil {
+		t.Fatal(err)
+	}
+	s := d.Status()
+	if s.Mode != demo.Single || len(s.Faults) > 0 {
+		t.Errorf("the mode is %s, with the faults %v", s.Mode, s.Faults)
+	}
+}

@@ -111,7 +111,7 @@ func (d *Demo) SetSale(ctx context.Context, m Mode, faults bool) error {
 
 // SetScenario changes what the workers do, in the same manner. The mode stays
 // if the scenario has it, and is [DefaultMode] if not; a paced flash sale begins
-// with [None]. Workers come and go as the scenario wants, unless [Config]
+// with [None]; see also [Config.SingleSale]. Workers come and go as the scenario wants, unless [Config]
 // said how many there are.
 func (d *Demo) SetScenario(ctx context.Context, name string) error {
 	s, err := FindScenario(name)
@@ -122,7 +122,7 @@ func (d *Demo) SetScenario(ctx context.Context, name string) error {
 	defer d.switching.Unlock()
 	m := d.mode
 	if d.config.SingleSale && d.present().Rate > 0 {
-		m = cmp.Or(d.modeBeforeSale, DefaultMode)
+		m = d.modeAfterSale()
 	}
 	if s.allows(m) != nil {
 		m = DefaultMode
@@ -149,6 +149,9 @@ func (d *Demo) play(ctx context.Context, u setup, m Mode) error {
 	// time is over.
 	if r := d.endRound(context.WithoutCancel(ctx)); r != nil {
 		d.undoPlanned(r)
+	}
+	if d.config.SingleSale && last.Rate > 0 {
+		d.dropPendingFaults()
 	}
 	err := d.begin(ctx, u, m)
 	if err != nil && last.Name != "" {
