@@ -119,7 +119,8 @@ func (q *muteQuestion) lasting() text.Safe {
 }
 
 func (q *muteQuestion) line(sc *screen.Context) string {
-	return sc.MessageLine(sc.Strong, "Mute unconfirmed alarms"+q.lasting()+" of "+words.Prose(q.pattern)+q.deployment.in()+"?")
+	lasting := fn.OnlyIf(q.lasting() != "", ", also in later runs")
+	return sc.MessageLine(sc.Strong, "Mute "+words.Prose(q.pattern)+q.deployment.in()+lasting+"?")
 }
 
 // answerMute cancels on any key but y. I reverses the order in htop, so a second I must not confirm.

@@ -6,7 +6,7 @@ import (
 )
 
 func TestOnlyYConfirmsAMute(t *testing.T) {
-	const question = "Mute unconfirmed alarms, also in later runs, of lock:order:*?"
+	const question = "Mute lock:order:*, also in later runs?"
 	for key, want := range map[string]bool{"y": true, "Y": true, "n": false, "I": false, "enter": false, "esc": false, "q": false} {
 		isSaved := false
 		s := groupedScreen(t, 80, 24, Config{SaveMuted: func([]string) error { isSaved = true; return nil }}, shop(1000, 0))
