@@ -21,26 +21,6 @@ func (l *Lock) hasFinding(id string) bool {
 // several dlock processes follow each other for some seconds by chance.
 const polledAmongMany = 10 * time.Second
 
-const (
-	// polledWithoutTTL spans three pauses between the reads that dlock processes share of a key without a TTL.
-	// Processes that start, or that skip polls, fill one such pause by chance.
-	polledWithoutTTL = 20 * time.Second
-	// shortWatch is for how long a new watch does without that, so that a short run of dlock why still sees waiters.
-	// It must end before [holds.MinStuck].
-	shortWatch = 30 * time.Second
-)
-
-// minPolledFor is for how long a key must be in constant use before other dlock processes are an unlikely cause.
-func (c *Case) minPolledFor(s *evidence.Sample) time.Duration {
-	switch {
-	case s.Never && c.now.Sub(c.track.firstSeen.Time()) >= shortWatch:
-		return polledWithoutTTL
-	case c.ManyKeys:
-		return polledAmongMany
-	}
-	return 0
-}
-
 // polled applies without a quorum too: any token that stays on a node can keep clients waiting.
 func (c *Case) polled() bool {
 	l := c.lock
@@ -51,7 +31,7 @@ func (c *Case) polled() bool {
 		return true
 	}
 	return slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
-		polled := b.Sample.Polled() && b.Sample.PolledFor() >= c.minPolledFor(&b.Sample)
+		polled := b.Sample.Polled() && (!c.ManyKeys || b.Sample.PolledFor() >= polledAmongMany)
 		if !b.Answers || !polled {
 			return false
 		}

@@ -121,36 +121,3 @@ func TestALockThatOnlyItsWaitersExtendIsBlocking(t *testing.T) {
 		}
 	}
 }
-
-func TestAFewSecondsOfReadsRaiseNoAlarmAboutALockWithoutATTL(t *testing.T) {
-	const s = time.Second
-	for name, c := range map[string]struct {
-		from, to time.Duration // of the accesses
-		alarmAt  time.Duration // 0 is never
-	}{
-		"reads of other dlock processes": {from: 40 * s, to: 52 * s},
-		"a waiter from the start":        {to: time.Hour, alarmAt: 45 * s},
-		"a later waiter":                 {from: 60 * s, to: time.Hour, alarmAt: 80 * s},
-	} {
-		st := newStage(t, 1, Rules{StuckAfter: 10 * time.Minute})
-		var accessed time.Duration
-		for at := time.Duration(0); at < 2*time.Minute; at += s {
-			if at >= c.from && at <= c.to {
-				accessed = at
-			}
-			l, _ := st.step(func(now time.Time) evidence.Sample {
-				one := has(plainToken, 0)(now)
-				one.Never = true
-				one.IdleAsked = true
-				one.Touched = one.Asked
-				one.Idle = uint32((at - accessed) / s)
-				return one
-			})
-			want := c.alarmAt > 0 && at >= c.alarmAt
-			if (l.Status().Name == StatusBlocking) != want {
-				t.Errorf("%s: %v after %v", name, l.Status(), at)
-				break
-			}
-		}
-	}
-}

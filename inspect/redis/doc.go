@@ -29,7 +29,7 @@
 // # Reading keys
 //
 //   - sampling.go builds a key's sample, beginning with its TTL, and values.go reads the values of strings.
-//   - reread.go decides when a value is read again, and sharedreads.go has all dlock processes do that together.
+//   - reread.go decides when a value is read again.
 //   - raw.go reads a named key in an unknown format within fixed bounds. Only dlock why KEY and the release of
 //     one of its entries request that, with Config.Raw of package inspect.
 //
