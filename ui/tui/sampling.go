@@ -59,6 +59,11 @@ func (a *App) noteTrace(s *inspect.Snapshot) {
 	}
 }
 
+func (a *App) traceLacksResults() bool {
+	at, began := a.traced[a.shown.Target.DB]
+	return began && at.IsZero()
+}
+
 // traceHasGaps reports whether the trace keeps missing commands, as it does on a busy server.
 func (a *App) traceHasGaps() bool {
 	const timeToBecomeContinuous = 5 * time.Second

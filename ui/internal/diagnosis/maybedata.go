@@ -24,13 +24,22 @@ func (c Case) dataWarning() text.Safe {
 	return onlyIf(c.mayBeData(), "First make sure in the code that this is a lock: data such as a daily key must not be deleted.")
 }
 
-// mustShowContent reports whether a release needs the key's own answer, which shows what it stores. The warning is
+// mustShowContent reports whether a release needs an answer that shows what the key stores. The warning is
 // enough for a mere token of a kind of key that clients release.
 func (c Case) mustShowContent() bool {
-	l := c.Lock
-	isReleasedByClients := c.Usual.Released > 0 || !l.MayBeData()
-	isMereToken := !l.StoresRecord() && !dialect.NamedLikeSecret(l.ID.Key)
-	return c.mayBePlainData() && (!isReleasedByClients || !isMereToken)
+	isReleasedByClients := c.Usual.Released > 0 || !c.Lock.MayBeData()
+	return c.mayBePlainData() && (!isReleasedByClients || !c.storesMereToken())
+}
+
+func (c Case) storesMereToken() bool {
+	return !c.Lock.StoresRecord() && !dialect.NamedLikeSecret(c.Lock.ID.Key)
+}
+
+// mayShowUnasked reports whether polling has read the key's whole value, and a list would show it too.
+func (c Case) mayShowUnasked() bool {
+	owner, _ := c.Lock.Holder()
+	_, isMasked := dialect.Masked(owner.Token)
+	return c.Lock.Type == "string" && c.storesMereToken() && !isMasked
 }
 
 // contentHelps reports whether the key's own answer shows what it stores. That of a random token is only a hash.

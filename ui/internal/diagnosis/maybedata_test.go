@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 )
 
@@ -43,5 +44,29 @@ func TestNoUseByClientsRemovesTheWarningOfData(t *testing.T) {
 				t.Errorf("the content is shown: %v", !c.hasContent)
 			}
 		})
+	}
+}
+
+func TestAnOverviewReadsOnlyAHarmlessValueOfItsBlockingLock(t *testing.T) {
+	for value, want := range map[string]bool{"": true, "1": true, `{"id":42,"balance":714}`: false, dialect.Mask("hunter2"): false} {
+		s := diagnosistest.New()
+		l := s.Add("UserCache~lock", assessment{Status: blocking, Conclusion: inspect.SeemsStuck, Demand: wanted})
+		l.Flags = possibleLock
+		l.Expiry = inspect.Expiry{Never: true}
+		l.Owners[0].Token = value
+		l.Copies[0].Token = value
+		*l = *l.WithHeard(inspect.Heard{Waiters: []inspect.HeardClient{{Certain: true, Count: 1}}})
+
+		wasRead := false
+		failToRead := func(dialect.RawRequest) *inspect.Lock {
+			wasRead = true
+			return nil
+		}
+		all := surveyOf(s, 14*time.Second)
+		all.ReadStored("", failToRead, nil)
+		if wasRead != want {
+			t.Errorf("%q was read: %v", value, wasRead)
+		}
+		wantIn(t, flat(all.writer().Explain(all.Problems[0]).Steps...), "dlock why", "!dlock release")
 	}
 }

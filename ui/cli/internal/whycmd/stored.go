@@ -11,10 +11,11 @@ import (
 	"dlock/ui/text"
 )
 
-// readStored adds the content of a named key in an unknown format to the survey. It does so after
+// readStored adds the content of a key in an unknown format to the survey. It does so after
 // Ctrl+C too, which asks for the answer.
 func readStored(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *diagnosis.Survey, entry string) {
-	if s.Stalled {
+	isJSONOverview := s.Asked == nil && f.Format == "json" // its schema has content only for a named key
+	if s.Stalled || isJSONOverview {
 		return
 	}
 	read := func(r dialect.RawRequest) *inspect.Lock { return f.GetRaw(context.WithoutCancel(ctx), in, r) }

@@ -100,6 +100,12 @@ func (sc *Context) adviseWithoutAlarm(v *Verdict, steps []diagnosis.Step) {
 	}
 }
 
+// mayStartTrace reports whether the key o is likely to show something new about a lock.
+func (sc *Context) mayStartTrace(l *inspect.Lock) bool {
+	lacksTrace := l.Heard == nil || sc.hasOnlyOldTrace(l)
+	return lacksTrace && sc.CanSample && !sc.TraceLacksResults
+}
+
 // hasOnlyOldTrace reports whether all that is known of a lock's waiters is from a trace that ended too
 // long ago to say that none waits now.
 func (sc *Context) hasOnlyOldTrace(l *inspect.Lock) bool {

@@ -1,0 +1,48 @@
+package diagnosis
+
+import (
+	"time"
+
+	"dlock/ui/text"
+)
+
+// Each dlock process reads a lock without a TTL every few seconds, since nothing else shows a new holder. Several of
+// them reset its idle time as often as a waiter does. This file words that doubt, which only a trace can settle.
+
+// mayBeOnlyObserved reports whether the reads of other dlock processes would explain all signs of waiters.
+func (c Case) mayBeOnlyObserved() bool {
+	d := c.Demand
+	isOnlyPolled := d.Polled && !d.Certain() && d.LikelyWaiters == 0
+	return isOnlyPolled && c.Lock.OnRedis() && c.Lock.Expiry.Never
+}
+
+// seemsOnlyRead reports whether a trace would have seen the accesses to such a lock, had they been attempts.
+// A waiter that only checks the key with GET remains possible.
+func (w Writer) seemsOnlyRead(c Case) bool {
+	const enough = 3 * time.Second // the accesses come at least once a second
+	heard := c.Lock.Heard
+	wasTried := heard != nil && heard.FailedAttempts > 0
+	if !c.mayBeOnlyObserved() || wasTried {
+		return false
+	}
+	isRunTraced := w.Run.Traced >= enough && !w.isLittleTraced()
+	return isRunTraced || heard != nil && heard.Continuous
+}
+
+// mayHaveWaiters reports whether clients want the lock, or probably do in spite of what was traced.
+func (w Writer) mayHaveWaiters(c Case) bool { return c.Demand.Any() && !w.seemsOnlyRead(c) }
+
+func (c explainedLock) doubtAboutWaiters() text.Safe {
+	if c.seemsOnlyRead(c.Case) {
+		return "No attempt was traced; other dlock processes may be reading it."
+	}
+	return "Clients may be waiting, or other dlock processes may be reading it."
+}
+
+// withTraceFirst puts the trace before the steps, if it would show whether any client waits.
+func (c explainedLock) withTraceFirst(steps []Step) []Step {
+	if !c.MayStartTrace || !c.mayBeOnlyObserved() {
+		return steps
+	}
+	return append([]Step{c.follow("", "To see whether clients wait:", "15s")}, steps...)
+}
