@@ -20,10 +20,15 @@ var gapSeeds = flag.Uint64("gap-seeds", 24, "how many seeds TestAGapInThePollsIs
 
 const (
 	gapSceneLength = 5 * time.Minute
-	// pollingError is how far a time may be off without any gap: three intervals, and the round trips of a poll.
-	pollingError = 4 * time.Second
+	// slowestPoll is the longest time between two replies that dlock does not take for a gap.
+	slowestPoll    = 4 * time.Second
+	requestTimeout = 2 * time.Second
+	// pollingError is how far a time may be off without a gap, since a key is read up to a timeout before the reply.
+	// A seed fixes the scene but not dlock's jitter, so the checks must hold wherever the polls fall.
+	pollingError = slowestPoll + requestTimeout
 )
 
+// isLikeASlowPoll allows for a gap that takes effect only with the next poll, and so is shorter than planned.
 func (g pollGap) isLikeASlowPoll() bool { return g.to.Sub(g.from) < pollingError }
 
 // gapScene is a seeded application, with the checks of what a Watch says about it.
@@ -129,7 +134,7 @@ func (s *gapScene) planGaps() {
 }
 
 func (s *gapScene) watch(length time.Duration) (first inspect.Snapshot) {
-	n, err := node.Open("redis://127.0.0.1:1", node.Options{Timeout: 2 * time.Second, Dialer: s.dial})
+	n, err := node.Open("redis://127.0.0.1:1", node.Options{Timeout: requestTimeout, Dialer: s.dial})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -206,6 +211,14 @@ func (s *gapScene) checkAlarm(l *inspect.Lock) {
 	}
 }
 
+func (s *gapScene) checkDeadLocks() {
+	for key, all := range s.holds {
+		if all[0].isDead && !s.alarms[key].Problem() {
+			s.fail(key, "a dead lock never has an alarm")
+		}
+	}
+}
+
 // A gap may delay a verdict or widen an age, and nothing else.
 func TestAGapInThePollsIsNoEvidence(t *testing.T) {
 	seeds := *gapSeeds
@@ -222,11 +235,26 @@ func TestAGapInThePollsIsNoEvidence(t *testing.T) {
 				}
 				s.planGaps()
 				s.watch(gapSceneLength)
-				for key, all := range s.holds {
-					if all[0].isDead && !s.alarms[key].Problem() {
-						s.fail(key, "a dead lock never has an alarm")
-					}
+				s.checkDeadLocks()
+			})
+		})
+	}
+}
+
+func TestRepeatedGapsOnlyDelayAnAlarm(t *testing.T) {
+	const length = 8 * time.Minute
+	for _, kind := range []gapKind{linkDrops, linkHangs, dlockSleeps} {
+		t.Run(string(kind), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newGapScene(t, 0)
+				s.jobs("lock:setnx", 4*time.Second, plannedHold{value: "locked", hasWaiters: true})
+				s.stays("lock:import", 5*time.Second, plannedHold{isDead: true, value: "locked", hasWaiters: true})
+				s.stays("lock:export", 5*time.Second, plannedHold{isDead: true, value: "1"})
+				for start := 20 * time.Second; start < length; start += 25 * time.Second {
+					s.gaps = append(s.gaps, pollGap{kind, s.began.Add(start), s.began.Add(start + pollingError)})
 				}
+				s.watch(length)
+				s.checkDeadLocks()
 			})
 		})
 	}

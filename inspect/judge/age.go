@@ -241,6 +241,7 @@ func (tr *openTrack) resetAge(now time.Time) {
 	tr.absentAt = 0
 	tr.usedBefore = 0
 	tr.absentBefore = 0
+	tr.seenBeforeGaps = 0
 }
 
 // lastUse is the latest access to a copy of the first owner according to idle times, or zero if unknown.

@@ -33,8 +33,7 @@ func (t *History) noteFailover(e *Event) {
 		return
 	}
 	down := t.downSince[e.Node]
-	wasReplacedWhileUp := down.IsZero() && f.From != f.To // behind one address, the old primary is demoted first
-	oldStayedUp := wasReplacedWhileUp || t.contacts[e.Node].timedOut
+	oldStayedUp := down.IsZero() && f.From != f.To // behind one address, the old primary is demoted first
 	holds.NoteFailover(t.Holds, cmp.Or(down, left, e.At), e.At, oldStayedUp)
 }
 

@@ -146,15 +146,6 @@ func TestALeaderThatMayRenewOnTheOldPrimaryIsNotExcused(t *testing.T) {
 	}{
 		"a crash": {(*server).failOver, false},
 		"planned": {(*server).replacePrimary, true},
-		"a partition": {alarms: true, failover: func(s *server) {
-			s.track.TimedOut("n1")
-			s.failOver()
-		}},
-		"a crash long after a timeout": {failover: func(s *server) {
-			s.track.TimedOut("n1")
-			s.track.Replied("n1", s.now, s.now)
-			s.failOver()
-		}},
 		"planned, behind one address": {failover: func(s *server) {
 			s.track.Add(NodeReplaced("n1", Failover{From: "a:1", To: "a:1"}, s.now))
 		}},
@@ -172,6 +163,38 @@ func TestALeaderThatMayRenewOnTheOldPrimaryIsNotExcused(t *testing.T) {
 			if (s.verdict() == "overrun") != c.alarms || namesFailover != c.alarms {
 				t.Errorf("%s, traced %t: %q, %v", name, traces, s.verdict(), s.last.Findings)
 			}
+		}
+	}
+}
+
+func TestASuccessorsRenewalShowsThatTheOldLeaderMayHaveRenewed(t *testing.T) {
+	const ttl = 10 * time.Second
+	for _, traces := range []bool{false, true} {
+		s := newServer(t, true, traces)
+		s.attempt(1, firstToken, ttl)
+		s.wait(time.Second)
+		s.replacePrimary()
+		s.takeOver(ttl)
+		if s.verdict() == "overrun" {
+			t.Errorf("traced %t: an alarm before any renewal", traces)
+		}
+		s.leads(secondToken, 9*time.Second)
+		if s.verdict() != "overrun" || s.last.Assess(nil, s.now).ExpiryFailover != holds.RenewedOnOldPrimary {
+			t.Errorf("traced %t: %q, %v", traces, s.verdict(), s.last.Findings)
+		}
+	}
+}
+
+func TestAPromotionMayExplainAHoldThatIsFoundAfterTheFirstPoll(t *testing.T) {
+	const ttlLeft = 4 * time.Second
+	began := time.Unix(1_700_000_000, 0)
+	log := new(HoldLog)
+	holds.NotePromotion(log, began)
+	for delay, want := range map[time.Duration]holds.FailoverEffect{3 * time.Second: holds.PossiblyCutOff, time.Hour: holds.NoFailover} {
+		found := began.Add(delay)
+		h := holds.Hold{Start: found, End: found.Add(ttlLeft), TTL: ttlLeft, Ending: holds.Expired}
+		if holds.FailoverOfExpiry(log, "scheduler:leader", h) != want {
+			t.Errorf("found after %v: want %v", delay, want)
 		}
 	}
 }

@@ -12,8 +12,6 @@ import (
 // contact is when a node last replied, and when its last gap ended.
 type contact struct {
 	replied, gapEnded time.Time
-	// timedOut says that a request since that reply got neither a reply nor a refusal.
-	timedOut bool
 }
 
 func shortestGap(interval time.Duration) time.Duration { return longPause(max(interval, slowPoll)) }
@@ -37,13 +35,6 @@ func (t *History) IsInGap(node string, now time.Time) bool {
 		return false
 	}
 	return last.replied.Equal(last.gapEnded) || now.Sub(last.replied) > shortestGap(t.interval)
-}
-
-// TimedOut records a request to a node that may still be serving its clients, as behind a partition.
-func (t *History) TimedOut(node string) {
-	last := t.contacts[node]
-	last.timedOut = true
-	t.contacts[node] = last
 }
 
 // followsGap reports whether a gap lies between a time and a ballot's sample.
@@ -71,7 +62,8 @@ func (c *Case) gapMayHideNewHold(h holder) bool {
 		}
 		if !b.Sample.Never {
 			a := c.alarms[c.id.Key]
-			return !c.mayBeReacquired(h) || a != nil && a.isOfHold()
+			isOverdue := c.track.seenBeforeGaps > c.StuckAfter || a != nil && a.isOfHold()
+			return isOverdue || !c.mayBeReacquired(h)
 		}
 		const idlePrecision = time.Second
 		isUntouched := b.Sample.IdleAsked && b.Sample.TouchedAt().Sub(was.Received()) <= idlePrecision
@@ -80,10 +72,15 @@ func (c *Case) gapMayHideNewHold(h holder) bool {
 }
 
 // widenAge drops the lower bound of the age. The upper bound also applies to a later hold.
-func (tr *openTrack) widenAge(now time.Time) {
+// The time without a seen release is kept, with the gap as one slow poll, so that repeated gaps only delay an alarm.
+func (c *Case) widenAge() {
+	tr := c.track
+	seenSinceLastGap := time.Duration(max(0, c.lastQuorumAt(tr.tracked)-tr.firstSeen))
+	seen := tr.seenBeforeGaps + seenSinceLastGap + shortestGap(c.interval)
 	absentAt := tr.absentAt
 	absentBefore := tr.absentBefore
-	tr.resetAge(now)
+	tr.resetAge(c.now)
+	tr.seenBeforeGaps = seen
 	tr.absentAt = absentAt
 	tr.absentBefore = absentBefore
 	tr.beganInGap = true

@@ -140,7 +140,11 @@ func (c *Case) youngUntil() time.Time {
 	if c.track.beganInGap && !start.IsZero() { // otherwise the whole gap would count as its age
 		start = cmp.Or(l.HeldSince, c.now)
 	}
-	return cmp.Or(s.YoungUntil(c.group(), start, c.StuckAfter, c.now), l.ageAwaitedUntil(c.now))
+	until := cmp.Or(s.YoungUntil(c.group(), start, c.StuckAfter, c.now), l.ageAwaitedUntil(c.now))
+	if until.IsZero() {
+		return until
+	}
+	return until.Add(-c.track.seenBeforeGaps)
 }
 
 // ageAwaitedUntil is until when [Rules.AwaitAge] applies to a hold whose age has no upper bound, or zero.

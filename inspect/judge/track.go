@@ -220,7 +220,7 @@ func (c *Case) rememberTracked(s holder) {
 	} else if c.mayBeReacquired(s) && !c.renewedByHolder(s) {
 		tr.resetAge(c.now)
 	} else if c.gapMayHideNewHold(s) {
-		tr.widenAge(c.now)
+		c.widenAge()
 	} else if c.isAttemptInQuarantine() { // its hold has not begun
 		tr.resetAge(c.now)
 		tr.absentAt = tr.firstSeen
@@ -251,6 +251,7 @@ func (c *Case) startTracking(s holder) {
 	tr.granted = 0
 	tr.usedBefore = 0
 	tr.absentBefore = 0
+	tr.seenBeforeGaps = 0
 	tr.resetRenewals(c.now)
 	tr.ttlDifferSamples = 0
 	tr.reset = false

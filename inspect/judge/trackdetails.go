@@ -1,6 +1,10 @@
 package judge
 
-import "dlock/inspect/evidence"
+import (
+	"time"
+
+	"dlock/inspect/evidence"
+)
 
 // details is the part of a lock's state that a [Track] stores only if it differs from the usual case: one
 // holder, whose token is the key's value and who was not seen renewing.
@@ -13,6 +17,8 @@ type details struct {
 	beganInGap       bool  // a gap in the polls hides the start of its hold
 	isYoungConstant  bool  // that hold has neither a unique value nor a TTL, and is too young to be a problem
 	ttlDifferSamples uint8 // consecutive samples in which the TTLs differed, up to minTTLDifferSamples
+
+	seenBeforeGaps time.Duration // how long the tracked value was seen before gaps restarted its age
 
 	goneAt    evidence.Moment
 	bareSince evidence.Moment // firstSeen, if a reachable node left the tracked holder a bare quorum; survives resetAge

@@ -161,8 +161,6 @@ func (in *inspection) failed(m *member, f *evidence.Failure, now time.Time) {
 		}
 	case evidence.Denied:
 		state = judge.NodeDenied
-	case evidence.TimedOut:
-		in.history.TimedOut(m.status.Name)
 	}
 	in.become(m, state, f.Text, now)
 	m.status.RepliesLate = f.Cause == evidence.TimedOut && !f.Unconnected

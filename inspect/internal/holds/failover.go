@@ -39,7 +39,7 @@ func (e FailoverEffect) Explain(expiry string) string {
 	case PossiblyCutOff:
 		return expiry + " The primary was promoted at an unknown time, so the release may have been lost in a failover."
 	case RenewedOnOldPrimary:
-		return expiry + " After the failover, the old primary may still have accepted the holder's renewals."
+		return expiry + " After the failover, the old primary may still have accepted the holder's renewals, or its release."
 	}
 	return expiry
 }
@@ -55,7 +55,12 @@ func (e FailoverEffect) Advice(usual string) string {
 	return usual
 }
 
-const maxFailovers = 16
+const (
+	maxFailovers = 16
+	// discoveryTime is how long a scan or a trace may take to find a hold that was there when the run began. Its start
+	// and its TTL are then known only from that time on.
+	discoveryTime = time.Minute
+)
 
 // NoteFailover adds the outage of a failover to the log.
 func NoteFailover(l *Log, from, to time.Time, oldStayedUp bool) {
@@ -70,6 +75,22 @@ func NotePromotion(l *Log, by time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.promotedBy = earlierKnown(l.promotedBy, by)
+}
+
+// NoteRenewal takes a polled renewal of a running hold, which the log gets only at its end.
+func NoteRenewal(l *Log, key string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	k := l.find(key)
+	if k != nil {
+		k.renewed = true
+	}
+}
+
+// clientsRenew reports whether any hold of a key was seen to be renewed.
+func (l *Log) clientsRenew(key string) bool {
+	k := l.find(key)
+	return k != nil && (k.renewed || slices.ContainsFunc(k.records, func(r *Record) bool { return r.hold().Renewed }))
 }
 
 // FailedOver reports whether a failover was in progress at some time between two others.
@@ -108,7 +129,8 @@ func (l *Log) failoverOfExpiry(key string, h *Hold) FailoverEffect {
 			ttlSet = earlierKnown(ttlSet, h.End.Add(-g.TTL))
 		}
 	}
-	return l.failoverDuring(h, ttlSet, h.End)
+	during := l.failoverDuring(ttlSet, h.End, h.Renewed || l.clientsRenew(key))
+	return cmp.Or(during, l.failoverBeforeRun(h, ttlSet.Add(-discoveryTime)))
 }
 
 // FailoverOfRunning is the effect on a hold that has not ended. The group may be nil.
@@ -130,19 +152,25 @@ func FailoverOfRunning(l *Log, g *Group, r *Running, v *Verdict, now time.Time) 
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.failoverDuring(&h, ttlSet, releaseDue)
+	return cmp.Or(l.failoverDuring(ttlSet, releaseDue, h.Renewed), l.failoverBeforeRun(&h, ttlSet))
 }
 
 // failoverDuring takes the time in which a hold's client should have renewed or released it.
-func (l *Log) failoverDuring(h *Hold, from, to time.Time) FailoverEffect {
+func (l *Log) failoverDuring(from, to time.Time, renews bool) FailoverEffect {
 	hadTwoPrimaries := slices.ContainsFunc(l.failovers, func(o outage) bool { return o.oldStayedUp && o.overlaps(from, to) })
-	clientWasSeen := h.StartSeen || h.New || h.Renewed || !h.LateRelease.IsZero()
 	switch {
-	case h.Renewed && hadTwoPrimaries:
+	case renews && hadTwoPrimaries:
 		return RenewedOnOldPrimary
 	case l.failedOver(from, to):
 		return CutOff
-	case !clientWasSeen && from.Before(l.promotedBy):
+	}
+	return NoFailover
+}
+
+// failoverBeforeRun takes the earliest time at which a hold may have got its TTL.
+func (l *Log) failoverBeforeRun(h *Hold, ttlSet time.Time) FailoverEffect {
+	clientWasSeen := h.StartSeen || h.New || h.Renewed || !h.LateRelease.IsZero()
+	if !clientWasSeen && ttlSet.Before(l.promotedBy) {
 		return PossiblyCutOff
 	}
 	return NoFailover

@@ -56,7 +56,8 @@ func (c Case) failoverBehindExpiry() inspect.FailoverEffect {
 func (c explainedLock) expiryInFailover() text.Safe {
 	switch c.failoverBehindExpiry() {
 	case inspect.RenewedOnOldPrimary:
-		return c.key + " may have had two holders at once because of the failover: one on each primary."
+		return c.key + " may have had two holders at once because of the failover: one on each primary, " +
+			"unless the first had released it on the old primary."
 	case inspect.PossiblyCutOff:
 		return c.key + " expired and was reacquired. Its release may have been lost in a failover before dlock started; " +
 			"otherwise it may have had two holders at once."

@@ -38,6 +38,7 @@ func TestTheVerdictNamesAFailoverThatMayBeItsCause(t *testing.T) {
 		want     string
 	}{
 		"two primaries":    {expiredIn(inspect.RenewedOnOldPrimary), retaken, "two holders at once because of the failover"},
+		"or a release":     {expiredIn(inspect.RenewedOnOldPrimary), retaken, "unless the first had released it on the old primary"},
 		"before the run":   {expiredIn(inspect.PossiblyCutOff), retaken, "release may have been lost in a failover"},
 		"a proven overlap": {expiredIn(inspect.PossiblyCutOff), proven, "!failover"},
 		"no failover":      {expiredIn(inspect.NoFailover), retaken, "!failover"},
