@@ -86,7 +86,7 @@ func (s *gapScene) jobs(key string, work time.Duration, like plannedHold) {
 func (s *gapScene) stays(key string, start time.Duration, h plannedHold) {
 	h.value = cmp.Or(h.value, s.token())
 	h.start = s.began.Add(start)
-	h.end = s.began.Add(2 * gapSceneLength)
+	h.end = s.began.Add(2 * inspect.DefaultStuckAfter)
 	s.add(key, h)
 }
 
@@ -242,7 +242,7 @@ func TestAGapInThePollsIsNoEvidence(t *testing.T) {
 }
 
 func TestRepeatedGapsOnlyDelayAnAlarm(t *testing.T) {
-	const length = 8 * time.Minute
+	const length = inspect.DefaultStuckAfter * 3 / 2
 	for _, kind := range []gapKind{linkDrops, linkHangs, dlockSleeps} {
 		t.Run(string(kind), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
