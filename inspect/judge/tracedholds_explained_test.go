@@ -10,15 +10,15 @@ import (
 func TestAnExplainedExpiryIsNoSuspect(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	for name, c := range map[string]struct {
-		group    *Group
-		failover holds.FailoverEffect
-		want     bool
+		group         *Group
+		spansFailover bool
+		want          bool
 	}{
 		"no explanation":                       {want: true},
 		"its group usually expires":            {group: &Group{Endings: Endings{Released: 1, Expired: 1000}}},
-		"a failover may have lost its release": {failover: holds.CutOff},
+		"a failover may have lost its release": {spansFailover: true},
 	} {
-		expired := holds.Hold{Ending: holds.Expired, End: now, Failover: c.failover, SpansFailover: c.failover == holds.CutOff}
+		expired := holds.Hold{Ending: holds.Expired, End: now, SpansFailover: c.spansFailover}
 		expired.Refused.Count = 40
 		expired.Refused.First = now.Add(-5 * time.Second)
 		expired.Refused.Last = now
