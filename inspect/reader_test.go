@@ -31,15 +31,33 @@ func TestAReaderGetsAFewPossibleLocksOfEachName(t *testing.T) {
 	}
 }
 
-func TestAPrintedListCountsMostFlagsWithATTL(t *testing.T) {
+func TestALockThatOneNodeSkippedIsNotNew(t *testing.T) {
 	t.Parallel()
-	f := newField(t, lab.Process, 1, Config{Discover: true, Survey: true, ForReader: true})
-	const write = "for n = 1, ARGV[1] do redis.call('set', ARGV[2] .. n .. ':lock', ARGV[3], 'EX', 3000) end return 1"
-	f.exec(1, "EVAL", write, 0, 4000, "user:", "1")
-	f.exec(1, "EVAL", write, 0, 30, "order:", "3iugijqmPof/fCaPmt798w==")
+	f := newField(t, lab.Process, 3, Config{Discover: true, Survey: true, ForReader: true})
+	const write = "for n = ARGV[1], ARGV[2] do redis.call('set', 'user:' .. n .. ':lock', ARGV[3]) end return 1"
+	for node := 1; node <= 3; node++ {
+		f.exec(node, "EVAL", write, 0, 1, 30, "3iugijqmPof/fCaPmt798w==")
+		if node > 1 { // these nodes stop reading the family
+			f.exec(node, "EVAL", write, 0, 100, 20_000, `{"reason": "too many attempts", "count": 5}`)
+		}
+	}
 	s := f.look()
-	if len(s.Locks) != 40 || s.Scan.Others < 3990 || !s.Complete {
-		t.Errorf("%d rows; %+v", len(s.Locks), s.Scan)
+	for n := 1; n <= 30; n++ {
+		l := lock(t, s, fmt.Sprintf("user:%d:lock", n))
+		if !l.HeldSince.IsZero() && !l.HeldIsMinimum {
+			t.Errorf("%s counts as acquired at %s", l.ID.Key, l.HeldSince)
+		}
+	}
+}
+
+func TestEachScanCountsWhatAReaderDoesNotGet(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{Discover: true, ForReader: true})
+	f.exec(1, "EVAL", "for n = 1, 8 do redis.call('set', 'user:' .. n .. ':lock', 1) end return 1", 0)
+	f.exec(1, "SET", "billing:42", "1")
+	s := f.watch().until("later scans", func(s Snapshot) bool { return s.Scan.Passes > 2 })
+	if s.Scan.MorePossible != 5 || s.Scan.Outside != 1 {
+		t.Errorf("%+v", s.Scan)
 	}
 }
 

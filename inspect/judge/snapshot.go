@@ -199,13 +199,17 @@ type Progress struct {
 	// the keys that a search of all keys skipped, because very many similar keys were not locks. Recordings
 	// keep neither.
 	Others, Unread int
-	// Outside counts all names that do not match, if Config.Survey is set. Recordings do not keep it.
+	// Outside counts all names that do not match, if Config.Survey is set. With Config.Discover, it counts those
+	// that are not read. Recordings do not keep it.
 	Outside int
 	// Unsurveyed says that Others is unknown, because the link is too slow for the names. Recordings do not keep it.
 	Unsurveyed bool
 	// Denied counts the keys outside Match that are named like locks, and that the user may not read. It is
 	// a lower bound. Recordings do not keep it.
 	Denied int
+	// MorePossible counts the possible locks outside Match that Config.ForReader leaves out, because similar ones
+	// are listed. Recordings do not keep it.
+	MorePossible int
 	// Pending counts the locks that were found but are not in the Snapshot, because a reachable node was
 	// not queried for them yet.
 	Pending int

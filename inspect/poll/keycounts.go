@@ -35,15 +35,15 @@ const (
 	elsewhere
 )
 
-// add counts a key by its ballots. base is as [memberList.voters] returns it.
-func (c *keyCounts) add(k *knownKey, base int, ballots judge.Ballots) {
+// add counts a key by its ballots. base is as [memberList.voters] returns it. An optional key never counts as unreadable.
+func (c *keyCounts) add(k *knownKey, base int, ballots judge.Ballots, isOptional bool) {
 	all := make([]byte, 0, 8)
 	for _, b := range ballots {
 		as := denied
 		switch s := &b.Sample; {
 		case !b.Sampled || s.Presence == evidence.Absent:
 			as = notThere
-		case s.Presence == evidence.Present || !b.Answers:
+		case s.Presence == evidence.Present || !b.Answers || isOptional:
 			as = there
 		case s.Reading != nil && s.Reading.Elsewhere:
 			as = elsewhere

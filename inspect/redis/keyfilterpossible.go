@@ -23,13 +23,12 @@ type possibleLock struct {
 	foundBy           *probe
 }
 
-// listsPossible decides whether a possible lock outside the globs is listed.
-func (p *probe) listsPossible(one *candidate, s *evidence.Sample) bool {
+// mayListPossible reports whether a possible lock outside the globs is listed if the bounds allow it.
+func (p *probe) mayListPossible(name string, s *evidence.Sample) bool {
 	if !p.ForReader || s.Presence != evidence.Present || !s.Never || isDenied(s) {
 		return false
 	}
-	mayBeSetNX := s.Reading.Type() == "string" && p.of.libraries.Suggests(one.name)
-	return mayBeSetNX && p.of.possible.admit(p, one)
+	return s.Reading.Type() == "string" && p.of.libraries.Suggests(name)
 }
 
 // admit adds a key if the bounds allow it.

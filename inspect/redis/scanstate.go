@@ -174,6 +174,7 @@ func (s *scanState) finish(keys int64) {
 	s.Passes++
 	s.Unread = s.filter.unread
 	s.Denied = s.filter.denied
+	s.MorePossible = s.filter.omitted
 	s.publishSurvey(keys)
 	if !s.shared {
 		// Reuse the set: the next pass finds about as many names, and growing it is expensive.

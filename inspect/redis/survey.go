@@ -28,6 +28,9 @@ func (s *survey) notePattern(pattern string) {
 
 // publishSurvey reports the counts of a pass over so many keys.
 func (s *scanState) publishSurvey(keys int64) {
+	if s.discover {
+		s.Outside = s.survey.outside
+	}
 	if !s.survey.running {
 		return
 	}

@@ -119,6 +119,7 @@ type Progress struct {
 	Over           bool          // this is the last report of a feed
 	Others, Unread int           // see Progress in package judge
 	Denied         int           // likewise
+	MorePossible   int           // likewise
 	Outside        int           // likewise
 	Unsurveyed     bool          // likewise
 	Cursor         any           // the store's private state, to resume from

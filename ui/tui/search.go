@@ -1,10 +1,8 @@
 package tui
 
 import (
-	"slices"
-
 	"dlock/inspect"
-	"dlock/inspect/dialect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/words"
@@ -57,9 +55,7 @@ func (a *App) widenSearch() cmd {
 	if !a.conf.SearchAllIfEmpty || a.locks.SearchAll.Known || a.searching() {
 		return nil
 	}
-	// A possible lock under another name may be a flag, which must not keep the search from the real locks.
-	isExpected := func(l *inspect.Lock) bool { return l.Sure() || dialect.MatchesAny(s.Scan.Match, l.ID.Key) }
-	foundNoLock := !slices.ContainsFunc(s.Locks, isExpected) && s.Scan.Passes != 0 && !s.Blind()
+	foundNoLock := !lockdesc.HasExpectedLock(s) && s.Scan.Passes != 0 && !s.Blind()
 	if !foundNoLock || a.noSearch() != "" {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // The row of a group has no holder, TTL or votes, so the lines that the table leaves free show the group's held locks.
-// These spare rows come and go. They stand below all other certain locks, and have no lanes.
+// These spare rows come and go. They stand below all other certain locks and the rows of the groups, and have no lanes.
 
 // spareLocks has the indexes of the locks that may get a spare row, by group.
 type spareLocks map[*group][]int
@@ -23,9 +23,9 @@ func (s spareLocks) offer(i int, m *member) {
 }
 
 // spareRoom is the number of spare rows that fit beside the other rows. Up to half of the free lines are left
-// to the lanes and the possible locks.
+// to the lanes, their legend and the possible locks.
 func (f *folder) spareRoom(o *Arrangement, rows []int) int {
-	const axisAndNodes = 2
+	const otherLaneLines = 3 // the axis, the nodes and the legend
 	if o.folding != FoldUnreadable {
 		return 0
 	}
@@ -35,7 +35,7 @@ func (f *folder) spareRoom(o *Arrangement, rows []int) int {
 			free--
 		}
 	}
-	return max(0, free-min(free/2, len(rows)+axisAndNodes))
+	return max(0, free-min(free-free/2, len(rows)+otherLaneLines))
 }
 
 // spareRows chooses up to n locks, from each group in turn. Those that have a row already come first.

@@ -58,3 +58,29 @@ func TestTheSelectionStaysAmongSpareRows(t *testing.T) {
 		}
 	}
 }
+
+func TestALaterLockDoesNotComeBetweenAGroupAndItsSpareRows(t *testing.T) {
+	v := new(View)
+	for second := range 11 {
+		showOrders(v, second, 2)
+	}
+	got := strings.Join(showOrders(v, 11, 2, heldLock("stock")), " ")
+	if got != "stock order:* order:1022 order:1023" {
+		t.Error(got)
+	}
+}
+
+func TestTheLaneOfTheNodesDoesNotReplaceTheLegend(t *testing.T) {
+	for locks := 1; locks < 10; locks++ {
+		hasLegend := func(state inspect.NodeState) bool {
+			v := new(View)
+			s := snapshotAt(10, groupOfLocks("job", locks)...)
+			s.Target.Nodes = []inspect.NodeStatus{{Name: "n1", State: state, Since: after(5)}}
+			section := v.laneSection(show(v, s, 120, 36), 116)
+			return section != nil && len(section.legend) > 0
+		}
+		if hasLegend(inspect.NodeUp) && !hasLegend(inspect.NodeDown) {
+			t.Errorf("%d locks: no legend during an outage", locks)
+		}
+	}
+}
