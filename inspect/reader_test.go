@@ -108,3 +108,15 @@ func TestAReaderGetsTheLocksThatOnlyATraceSeesHeld(t *testing.T) {
 		}
 	}
 }
+
+func TestAReaderLearnsOfAHashThatTheACLHides(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{Discover: true, Survey: true, ForReader: true})
+	f.exec(1, "HSET", "orders:lock", "87f5f9ca-80dc-46b3-a26c-d695337413b7:1", 1)
+	f.exec(1, "EXPIRE", "orders:lock", 300)
+	f.exec(1, "ACL", "SETUSER", "default", "-@hash")
+	s := f.look()
+	if s.Scan.Denied != 1 || !s.Complete {
+		t.Errorf("complete %v; %+v", s.Complete, s.Scan)
+	}
+}
