@@ -18,14 +18,19 @@ var numberedName = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:[a-z]+[-._])*([a-z]+)[-._]\d{1,3}$`)
 })
 
-var roleWords = vocabularyOf("worker runner scheduler consumer executor cron batch celery sidekiq " +
-	"web app api backend server host node pod instance replica")
+// roleWords lacks words such as app, api and server, which also say what a password is for.
+var roleWords = vocabularyOf("worker runner scheduler consumer executor cron celery sidekiq pod")
+
+// webProcess matches web.1 and web-3. After other words, web may be part of a password.
+var webProcess = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^web[-.]\d{1,2}$`) })
 
 // isWorkerName reports whether a value is a pod's name, or a role with a number.
 func isWorkerName(value string) bool {
-	if len(value) > maxCustomToken {
+	hasWordOfSecret := namesSecret(value) || hasWordOf(value, credentialWords)
+	if len(value) > maxCustomToken || hasWordOfSecret {
 		return false
 	}
 	numbered := numberedName().FindStringSubmatch(value)
-	return numbered != nil && roleWords.has(numbered[1]) || podName().MatchString(value)
+	hasRole := numbered != nil && roleWords.has(numbered[1])
+	return hasRole || webProcess().MatchString(value) || podName().MatchString(value)
 }
