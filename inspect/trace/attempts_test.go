@@ -65,7 +65,7 @@ func TestWhichKeyIsTriedWithTokens(t *testing.T) {
 		{"dedup:7", "SET K $B NX EX 600", false},
 	} {
 		locks := stuck(t, c.key, every(200, 100, 900, "2 "+c.attempt), 300_000).Locks()
-		got := len(locks) == 1 && locks[0].TriedWithTokens
+		got := len(locks) == 1 && locks[0].TriedTokens == dialect.TokenFormOf(tokenB)
 		if got != c.want {
 			t.Errorf("%+v: %+v", c, locks)
 		}

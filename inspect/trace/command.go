@@ -46,6 +46,7 @@ type op struct {
 	client client  // zero if the sender did not act for itself
 	// tokens has the value written, or else those of a script's arguments that may be the token.
 	tokens [3]token
+	form   dialect.TokenForm // of a random value that it writes
 	script *script
 	asked  askedTTL // of a script that has set none
 	member bool     // the token is one of a hash or a sorted set, which may have several
@@ -58,6 +59,14 @@ type op struct {
 	joint      bool // it is an attempt on several keys, and fails if any of them exists
 	matched    bool // a script that wrote nothing went on to read the TTL, so it may have found its token
 	cut        bool // the input ended, so the script may have done more
+}
+
+// setValue takes the value that a command writes.
+func (o *op) setValue(value string) {
+	o.tokens[0] = tokenOf(value)
+	if o.tokens[0].class == random {
+		o.form = dialect.TokenFormOf(value)
+	}
 }
 
 // isCheckedRenewal reports whether it sets the TTL only if its token is stored.
@@ -269,7 +278,7 @@ func (p *parser) keyCommand(l line, partial bool) (whole bool) {
 			p.unreadable++
 		}
 		if e.value != nil {
-			o.tokens[0] = tokenOf(*e.value)
+			o.setValue(*e.value)
 			target.classify(*e.value, o)
 		}
 		p.emit(o)

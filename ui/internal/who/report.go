@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
 )
 
@@ -149,10 +150,11 @@ type Lock struct {
 	// Group has the statistics of the lock's group, or is nil.
 	Group *inspect.Group
 
-	server     string // the address of Node
-	unique     bool   // no other client writes the stored token
-	usesTokens bool   // see [trace.Lock.ChecksToken] and [trace.Lock.TriedWithTokens]
-	continuous bool   // see [server.isContinuous]
+	server      string            // the address of Node
+	unique      bool              // no other client writes the stored token
+	checksToken bool              // see [trace.Lock.ChecksToken]
+	triedTokens dialect.TokenForm // see [trace.Lock.TriedTokens]
+	continuous  bool              // see [server.isContinuous]
 }
 
 // Running returns the hold that has not ended, if one is known.
