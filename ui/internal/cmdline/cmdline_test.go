@@ -105,13 +105,9 @@ func TestRelease(t *testing.T) {
 	}
 }
 
-func TestASplitLockGetsForceOnlyIfALaterHolderIsSpared(t *testing.T) {
-	const prompts = "dlock release lock:a"
-	for second, want := range map[inspect.Expiry]string{
-		expiresIn(time.Hour): prompts + " --force --hold expires:2026-03-14T12:01:00Z,expires:2026-03-14T13:00:00Z",
-		{Never: true}:        prompts,
-		{}:                   prompts,
-	} {
+func TestTheCommandForASplitLockPrompts(t *testing.T) {
+	const want = "dlock release lock:a"
+	for _, second := range []inspect.Expiry{expiresIn(time.Hour), {Never: true}, {}} {
 		l := lockOn("one", expiresIn(time.Minute), second)
 		l.State = inspect.Split
 		l.Copies[1].Token = "other"

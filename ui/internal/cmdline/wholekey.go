@@ -1,15 +1,13 @@
 package cmdline
 
 import (
-	"slices"
-
 	"dlock/inspect"
 	"dlock/ui/internal/release/policy"
 	"dlock/ui/text"
 )
 
-// ReleaseWhole returns one command that frees a split lock or an unknown hash on all nodes. It has --force only if
-// --hold spares a later holder, and otherwise prompts.
+// ReleaseWhole returns one command that frees a split lock or an unknown hash on all nodes. It prompts unless a token
+// and --hold spare a later holder. An expiry alone does not, since that holder may have the same one.
 func ReleaseWhole(l *inspect.Lock, target inspect.Target, access Access) Releases {
 	owners := releasable(l)
 	if l.IsUnknownHash() {
@@ -24,32 +22,28 @@ func ReleaseWhole(l *inspect.Lock, target inspect.Target, access Access) Release
 	options, replicaNote, _ := toPrimary(l, target, access.Options)
 	notes := []text.Safe{replicaNote, access.note()}
 	var own []string
+	var hold Hold
 	if len(owners) == 1 {
 		own = TokenOption(owners[0].Token)
+		hold = HoldOf(l, owners[0].Token)
 	}
-	hold := holdOfAll(l, owners)
-	if hold.Unknown() || !policy.Allows(l, policy.ByForce) {
-		notes = append(notes, "The release shows what it removes, and asks for confirmation.")
-	} else {
+	const tokenMayRepeat = true
+	if hold.Identifies(tokenMayRepeat) && policy.Allows(l, policy.ByForce) {
 		own = append(own, "--force", "--hold", hold.String())
+	} else {
+		notes = append(notes, "The release shows what it removes, and asks for confirmation.")
 	}
 	command := Command("release", []string{l.ID.Key}, append(own, options...)...)
 	return Releases{Commands: []text.Safe{command}, Note: sentences(notes...)}
 }
 
-// holdOfAll matches the holds of several owners. It is unknown if a later holder could match it too.
-func holdOfAll(l *inspect.Lock, owners []inspect.Owner) Hold {
-	var all Hold
-	for _, o := range owners {
-		one := HoldOf(l, o.Token)
-		if one.Unknown() || slices.ContainsFunc(one.facts, func(f fact) bool { return f.kind == factNoTTL }) {
-			return Hold{}
-		}
-		for _, f := range one.facts {
-			if !slices.ContainsFunc(all.facts, f.printsAs) {
-				all.facts = append(all.facts, f)
-			}
-		}
+// ReleasePerNode returns a command for each of [policy.PerNodeTokens]. No prompt releases those.
+func ReleasePerNode(l *inspect.Lock, access Access) Releases {
+	var commands []text.Safe
+	for _, token := range policy.PerNodeTokens(l) {
+		own := append(TokenOption(token), "--force")
+		commands = append(commands, Command("release", []string{l.ID.Key}, append(own, access.Options...)...))
 	}
-	return all
+	const effect = "Each command removes one token without a prompt, even if the same client has acquired the lock again."
+	return Releases{Commands: commands, Note: sentences(effect, access.note())}
 }

@@ -77,12 +77,16 @@ func (r *releaser) adviseOnLostComparisons(attempts []attempt) {
 
 // adviseOnCollections is for a key that has no holder to release unless it is read for --force.
 func (o options) adviseOnCollections(attempts []attempt) {
-	if o.consent == forced || o.isList() || o.hasToken {
+	if o.consent == forced || o.isList() {
 		return
 	}
 	for i := range attempts {
 		a := &attempts[i]
-		if a.Outcome == inspect.OutRefused && a.Advice == "" && policy.NeedsForce(a.Before) {
+		switch {
+		case a.Outcome != inspect.OutRefused || a.Advice != "":
+		case o.hasToken && slices.Contains(policy.PerNodeTokens(a.Before), o.token):
+			a.Advice = "if its holder has stopped, run this with each node's token: " + o.withForce(a.Before.ID.Key)
+		case !o.hasToken && policy.NeedsForce(a.Before):
 			a.Advice = "if it is a lock and all its holders have stopped, run: " + o.withForce(a.Before.ID.Key)
 		}
 	}

@@ -24,21 +24,21 @@ func unmet(why release.Reason, l *inspect.Lock, owner inspect.Owner, now time.Ti
 		return "it has a TTL and expires in " + string(text.Duration(left))
 	case release.Young, release.AgeUnproven, release.ExpiresFirst, release.Unprovable, release.Expiring:
 		if l.OnRedis() {
-			return tooYoung(l, now, o.ifHeldFor, why == release.AgeUnproven)
+			return o.tooYoung(l, now, why == release.AgeUnproven)
 		}
 		return tooYoungInStore(l, now, o.ifHeldFor)
 	}
-	return leftClause(why)
+	return o.consent.leftClause(why)
 }
 
 // tooYoung says why a lock is not known to have been held for so long.
-func tooYoung(l *inspect.Lock, now time.Time, least time.Duration, provable bool) string {
+func (o options) tooYoung(l *inspect.Lock, now time.Time, provable bool) string {
 	age := l.ProvenAge(now)
 	advice := "if the holder is gone, use --token (see dlock get) instead of --if-held-for"
 	if provable {
-		advice = nextSteps[release.AgeUnproven]
+		advice = o.consent.nextStep(release.AgeUnproven)
 	}
-	only := fmt.Sprintf("known to be held for only %s, less than %s", text.Duration(age.AtLeast), text.Duration(least))
+	only := fmt.Sprintf("known to be held for only %s, less than %s", text.Duration(age.AtLeast), text.Duration(o.ifHeldFor))
 	idle := "the key's idle time is unknown"
 	if l.Idle.Known {
 		idle = fmt.Sprintf("the key was read or written %s ago", text.Duration(l.Idle.Value))
@@ -53,7 +53,7 @@ func tooYoung(l *inspect.Lock, now time.Time, least time.Duration, provable bool
 		only, cmp.Or(age.Doubt, "the timestamp in the value does not prove a longer hold time"), idle, advice)
 }
 
-// tooYoungInStore is [tooYoung] where the store itself reports the age.
+// tooYoungInStore is [options.tooYoung] where the store itself reports the age.
 func tooYoungInStore(l *inspect.Lock, now time.Time, least time.Duration) string {
 	if l.HeldSince.IsZero() {
 		return l.Habits.Store.Name() +

@@ -142,6 +142,8 @@ func TestForceDeletesOnlyExactLocks(t *testing.T) {
 		{"order:3 -f", exit.Refused, "dlock release order:3\n"},
 		{"order:3 -f --prefix order:", exit.Refused, "may be data"},
 		{"order:4 -f", exit.Refused, "dlock why order:4\n"},
+		{"lock:order:1 -f --hold unknown", exit.Usage, "--hold needs one key and --token;"},
+		{"lock:order:1 -f --hold no-ttl", exit.Usage, "--hold needs one key and --token;"},
 		{"lock:order:1 -y", exit.Usage, "use --force"},
 		{"lock:order:1 -f --if-no-expiry", exit.NotThere, "it has a TTL"},
 		{"lock:order:1 -f --token other", exit.NotThere, "different holder"},

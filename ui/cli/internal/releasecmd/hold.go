@@ -13,9 +13,8 @@ func (o *options) parseHold(c *cobra.Command, given string, keys []string) error
 	if !c.Flags().Changed("hold") {
 		return nil
 	}
-	selectsHolder := o.hasToken || o.consent == forced
-	if !selectsHolder || len(keys) != 1 {
-		return exit.Usagef("--hold needs one key and --token or --force; use the command that dlock why prints")
+	if !o.hasToken || len(keys) != 1 {
+		return exit.Usagef("--hold needs one key and --token; use the command that dlock why prints")
 	}
 	hold, err := cmdline.ParseHold(given)
 	if err != nil {

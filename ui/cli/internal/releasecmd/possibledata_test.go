@@ -181,21 +181,101 @@ func TestWithoutAStateFolderForceKeepsOnlyPossibleData(t *testing.T) {
 	harness.WantCode(t, runAdvice(s, e), exit.OK)
 }
 
-func TestWhyPrintsOneCommandForAWholeKeyThatSparesALaterHolder(t *testing.T) {
+func TestAStraySetWithoutACopyDoesNotFailTheRelease(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 3)
+	s.Do([]int{1, 2}, "SET", "lock:mix", harness.UniqueToken, "EX", 600)
+	s.Do([]int{3}, "SADD", "lock:mix", "a", "b")
+	if err := os.WriteFile(filepath.Join(s.State, "dlock"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, code := range []int{exit.OK, exit.Refused} { // the second run finds only the set
+		harness.WantCode(t, s.Run("release", "lock:mix", "--force", "--audit", "none"), code)
+		wantCopies(s, "lock:mix", 1)
+	}
+}
+
+func TestWhysCommandForAHashSparesALaterHolderWithTheSameExpiry(t *testing.T) {
+	t.Parallel()
+	const key = "lock:hash"
+	s := harness.NewSite(t, lab.Process, 5)
+	plantEachKind(s)
+	command := advisedRelease(s, s.Run("why", key, "--for", "3s"))
+	s.Do(harness.AllFive, "HSET", key, "owner", "worker-5")
+	harness.WantCode(t, s.Run(command...), exit.NotThere)
+	wantCopies(s, key, 5)
+
+	s.Do(harness.AllFive, "HSET", key, "owner", "worker-4")
+	harness.WantCode(t, s.Run(command...), exit.OK)
+	wantCopies(s, key, 0)
+}
+
+func TestWhysCommandForSeveralTokensPrompts(t *testing.T) {
 	t.Parallel()
 	for _, key := range []string{"lock:split", "lock:hash"} {
 		t.Run(key, func(t *testing.T) {
 			t.Parallel()
 			s := harness.NewSite(t, lab.Process, 5)
 			plantEachKind(s)
+			s.Do([]int{1, 2}, "HSET", "lock:hash", "at", 1)
 			s.Do(harness.AllFive, "EXPIRE", key, 3600)
 			command := advisedRelease(s, s.Run("why", key, "--for", "3s"))
-			harness.WantCode(t, s.Run(command...), exit.OK)
+			harness.WantCode(t, s.Run(command...), exit.Usage)
+			harness.WantCode(t, prompted(t, s.Env(), command, func() bool { return true }), exit.OK)
 			wantCopies(s, key, 0)
-
-			s.Do(harness.AllFive, "SET", key, "worker-2", "EX", 7200)
-			harness.WantCode(t, s.Run(command...), exit.NotThere)
-			wantCopies(s, key, 5)
 		})
 	}
+}
+
+func TestWhyHasACommandForASplitLockWithANodeDown(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 5)
+	plantEachKind(s)
+	s.Do(harness.AllFive, "EXPIRE", "lock:split", 3600)
+	why := []string{"why", "lock:split", "--for", "3s", "--node", "unix://" + filepath.Join(t.TempDir(), "down")}
+	for _, url := range s.URLs[:4] {
+		why = append(why, "--node", url)
+	}
+	e := prompted(t, s.Env(), advisedRelease(s, s.Run(why...)), func() bool { return true })
+	harness.WantCode(t, e, exit.Incomplete)
+	wantCopies(s, "lock:split", 0)
+}
+
+func TestEachNodesTokenGetsACommand(t *testing.T) {
+	t.Parallel()
+	const key = "lock:redisson"
+	s := harness.NewSite(t, lab.Process, 3)
+	tokenOn := func(node int) string { return fmt.Sprintf("0887328b-88e3-4a76-ae30-2d8fc1231da%d:57", node) }
+	for node := 1; node <= 3; node++ {
+		s.Do([]int{node}, "HSET", key, tokenOn(node), 1)
+		s.Do([]int{node}, "EXPIRE", key, 3600)
+	}
+	why := s.Run("why", key, "--for", "3s")
+	harness.WantText(t, s.Run("release", key, "--token", tokenOn(1)), "--force --token "+tokenOn(1))
+	for node := 1; node <= 3; node++ {
+		command := "release " + key + " --token " + tokenOn(node) + " --force"
+		harness.WantText(t, why, command)
+		harness.WantCode(t, s.Run(strings.Fields(command)...), exit.OK)
+	}
+	wantCopies(s, key, 0)
+}
+
+func TestNoAdviceIsRejected(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send("HSET lock:h owner web-1 a b;SET lock:a 1;SET nightly " + harness.UniqueToken + " EX 600")
+	harness.WantUnsaid(t, runAdvice(s, s.Run("release", "lock:h", "--if-held-for", "1h", "--watch")), "--watch")
+	for _, condition := range []string{"--if-held-for=1h", "--if-overdue", "--if-no-expiry"} {
+		harness.WantUnsaid(t, s.Run("release", "lock:h", "lock:a", "--force", condition), "--watch")
+	}
+	harness.WantUnsaid(t, s.Run("release", "nightly"), "--force")
+	harness.WantCode(t, runAdvice(s, s.Run("release", "nightly", "--force")), exit.OK)
+}
+
+func TestForceNamesASetAndWarnsOfAnUnknownAge(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 3)
+	s.Send("SADD lock:set a b")
+	s.Do([]int{3}, "SADD", "lock:set", "c") // only the first owner can have an age
+	harness.WantText(t, s.Run("release", "lock:set", "--force"), "removed: the whole set, no TTL, age unknown", "may still be running")
 }

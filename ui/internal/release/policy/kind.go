@@ -57,6 +57,23 @@ func NeedsForce(l *inspect.Lock) bool {
 	})
 }
 
+// PerNodeTokens returns the tokens of a lock that [NeedsForce] because its library writes another one to each node.
+func PerNodeTokens(l *inspect.Lock) (tokens []string) {
+	if len(l.Owners) > 0 || !NeedsForce(l) {
+		return nil
+	}
+	for _, c := range l.Copies {
+		e, _ := c.Entry()
+		format, _ := dialect.Recognise(e)
+		for _, h := range format.Holders {
+			if format.Separate && !slices.Contains(tokens, h.Token) {
+				tokens = append(tokens, h.Token)
+			}
+		}
+	}
+	return tokens
+}
+
 // InLockPrefix reports whether a key is under lock:, or under a configured prefix that is for locks only.
 func InLockPrefix(l *inspect.Lock) bool {
 	return dialect.InLockPrefix(strings.TrimSuffix(l.ID.Key, l.Resource), l.ID.Key)
