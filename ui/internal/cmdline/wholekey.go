@@ -10,7 +10,7 @@ import (
 // and --hold spare a later holder. An expiry alone does not, since that holder may have the same one.
 func ReleaseWhole(l *inspect.Lock, target inspect.Target, access Access) Releases {
 	owners := releasable(l)
-	if l.IsUnknownHash() {
+	if l.IsUnknownHash() || l.State == inspect.Unknown {
 		owners = l.Owners // copies that differ have no quorum
 	}
 	each := ReleaseOf(l, owners, target, access)
