@@ -14,7 +14,7 @@ func TestATokenCheckEndsTheDoubtButAllowsNoBulkRelease(t *testing.T) {
 	}{
 		"a lock by its use": {Lock{ID: ID{Key: "order:7"}, byGlob: true}, false},
 		"a secret's name":   {Lock{ID: ID{Key: "api_key:7"}, byGlob: true}, true},
-		"an ID":             {usedKeyWith(paymentID), true},
+		"an unknown form":   {usedKeyWith("9f2c41d07aae4be1c07a9d"), true},
 		"a word":            {usedKeyWith("paid"), true},
 		"a number":          {usedKeyWith("714"), true},
 		"a document":        {Lock{ID: ID{Key: "wallet:7"}, byGlob: true, Owners: []Owner{{Token: `{"balance":714}`}}}, true},
