@@ -36,14 +36,3 @@ func ReleaseWhole(l *inspect.Lock, target inspect.Target, access Access) Release
 	command := Command("release", []string{l.ID.Key}, append(own, options...)...)
 	return Releases{Commands: []text.Safe{command}, Note: sentences(notes...)}
 }
-
-// ReleasePerNode returns a command for each of [policy.PerNodeTokens]. No prompt releases those.
-func ReleasePerNode(l *inspect.Lock, access Access) Releases {
-	var commands []text.Safe
-	for _, token := range policy.PerNodeTokens(l) {
-		own := append(TokenOption(token), "--force")
-		commands = append(commands, Command("release", []string{l.ID.Key}, append(own, access.Options...)...))
-	}
-	const effect = "Each command removes one token without a prompt, even if the same client has acquired the lock again."
-	return Releases{Commands: commands, Note: sentences(effect, access.note())}
-}

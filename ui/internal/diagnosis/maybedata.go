@@ -61,9 +61,6 @@ func (c Case) mayBePlainData() bool {
 func (c Case) client() lockdesc.Client { return lockdesc.HoldersOf(c.Lock).First() }
 
 func (c explainedLock) releases() cmdline.Releases {
-	if policy.PerNodeTokens(c.Lock) != nil {
-		return cmdline.ReleasePerNode(c.Lock, c.Access)
-	}
 	isSplit := c.Lock.State == inspect.Split || c.Lock.Disputed()
 	if c.Lock.OnRedis() && isSplit || c.isWholeHash() {
 		return cmdline.ReleaseWhole(c.Lock, c.Snapshot.Target, c.Access)

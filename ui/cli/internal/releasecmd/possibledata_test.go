@@ -241,7 +241,8 @@ func TestWhyHasACommandForASplitLockWithANodeDown(t *testing.T) {
 	wantCopies(s, "lock:split", 0)
 }
 
-func TestEachNodesTokenGetsACommand(t *testing.T) {
+// dlock cannot follow the renewals of such a lock, so a running holder looks like a dead one.
+func TestOnlyReleaseOffersToForceTheTokenOfOneNode(t *testing.T) {
 	t.Parallel()
 	const key = "lock:redisson"
 	s := harness.NewSite(t, lab.Process, 3)
@@ -251,10 +252,11 @@ func TestEachNodesTokenGetsACommand(t *testing.T) {
 		s.Do([]int{node}, "EXPIRE", key, 3600)
 	}
 	why := s.Run("why", key, "--for", "3s")
+	harness.WantUnsaid(t, why, "dlock release")
+	harness.WantUnsaid(t, why, "no renewal seen")
 	harness.WantText(t, s.Run("release", key, "--token", tokenOn(1)), "--force --token "+tokenOn(1))
 	for node := 1; node <= 3; node++ {
 		command := "release " + key + " --token " + tokenOn(node) + " --force"
-		harness.WantText(t, why, command)
 		harness.WantCode(t, s.Run(strings.Fields(command)...), exit.OK)
 	}
 	wantCopies(s, key, 0)
