@@ -270,7 +270,7 @@ func TestNoAdviceIsRejected(t *testing.T) {
 	for _, condition := range []string{"--if-held-for=1h", "--if-overdue", "--if-no-expiry"} {
 		harness.WantUnsaid(t, s.Run("release", "lock:h", "lock:a", "--force", condition), "--watch")
 	}
-	harness.WantUnsaid(t, s.Run("release", "nightly"), "--force")
+	harness.WantText(t, s.Run("release", "nightly"), "--force may refuse")
 	harness.WantCode(t, runAdvice(s, s.Run("release", "nightly", "--force")), exit.OK)
 }
 
