@@ -156,7 +156,14 @@ func TestPolledLocksRankFirstAmongPlainLocks(t *testing.T) {
 		}
 		return s.app.counts.Likely() == 2
 	})
-	if first := slices.Sorted(slices.Values(s.keys()[:2])); !slices.Equal(first, polled) {
+	// A slow run has seen job:38 renewed by now. It then looks like a leader with standbys, which does not move up.
+	wantFirst := polled
+	renewed, _ := s.app.locks.CaseOf(&inspect.Lock{ID: inspect.ID{Key: "lock:job:38"}})
+	if renewed.Conclusion == inspect.SeemsLeader {
+		wantFirst = polled[:1]
+	}
+	first := slices.Sorted(slices.Values(s.keys()[:len(wantFirst)]))
+	if !slices.Equal(first, wantFirst) {
 		t.Errorf("first are %v", first)
 	}
 	s.want(`job:37 [^●]* likely`, `> ● HELD suspect (lock:)?job:3[78]`, "2 locks with likely waiters")
