@@ -85,7 +85,6 @@ func acquire(ctx context.Context, f *cmdutil.Factory, resource string, l Lease) 
 	opts := []lockcore.Option{
 		lockcore.WithWatchdog(false),
 		lockcore.WithObserver(locker.quarantineNotice(f)),
-		lockcore.WithObserver(locker.holderNotice(f, l.Wait)),
 	}
 	if l.Wait == 0 {
 		opts = append(opts, lockcore.WithoutWait()) // this request may be what starts a quarantine

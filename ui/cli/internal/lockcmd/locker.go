@@ -155,6 +155,7 @@ func (l *Locker) quarantineNotice(f *cmdutil.Factory) lockcore.Observer {
 }
 
 // holderNotice says once, on a terminal, whom an acquisition waits for. Under cron, any output would send a mail.
+// It is not for acquire: under ssh -t, a script reads stderr together with the token.
 func (l *Locker) holderNotice(f *cmdutil.Factory, wait time.Duration) lockcore.Observer {
 	_, isTerminal := f.Terminal(f.Stderr)
 	if wait == 0 || !isTerminal {

@@ -20,7 +20,7 @@ func TestAWaitOnATerminalNamesTheHolderOnce(t *testing.T) {
 		notices    int
 	}{
 		{"run job --wait 2s", true, 1},
-		{"acquire job --wait 2s", true, 1},
+		{"acquire job --wait 2s", true, 0},
 		{"run job --wait 2s", false, 0},
 		{"run job --wait 2s -o json", true, 0},
 		{"run job", true, 0},
