@@ -27,7 +27,7 @@ const (
 
 // supervise returns the command's exit code when it and everything it has started
 // is over. When the lock is lost or about to expire, or --max-hold has passed, it ends them.
-// It waits for processes that it may not signal as long as the lock is held.
+// It waits for processes that it may not signal as long as the lock is held, unless the command has succeeded.
 func (r *run) supervise(g *procgroup.Group) int {
 	var (
 		code     int
@@ -75,7 +75,9 @@ func (r *run) supervise(g *procgroup.Group) int {
 		case s := <-r.signals:
 			noteSignal(r.Factory, s)
 			g.Forward(s, r.lock.Valid())
-			if slices.Contains(procgroup.EndSignals, s) && g.RejectsSignals() {
+			asksToEnd := slices.Contains(procgroup.EndSignals, s)
+			r.wasSignaled = r.wasSignaled || asksToEnd
+			if asksToEnd && g.RejectsSignals() {
 				r.survivors.check()
 			}
 		case <-expiry.C:
@@ -143,6 +145,9 @@ func (r *run) supervise(g *procgroup.Group) int {
 			linger = time.After(lingering)
 			check = time.After(leftoverCheck)
 		case <-linger:
+			if code == 0 && r.isUndisturbed() && r.survivors.leaveServices(g) {
+				return code
+			}
 			// What it left behind must not outlive the lock.
 			r.leftovers = true
 			end()
@@ -153,6 +158,11 @@ func (r *run) supervise(g *procgroup.Group) int {
 			check = time.After(r.survivors.checkInterval())
 		}
 	}
+}
+
+// isUndisturbed reports whether neither dlock nor a signal has asked the command to end.
+func (r *run) isUndisturbed() bool {
+	return r.stopped == nil && !r.wasSignaled && r.Interrupted == procgroup.NotInterrupted
 }
 
 // heldTooLong is the failure of a command that has reached --max-hold.

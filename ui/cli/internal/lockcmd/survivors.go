@@ -1,8 +1,10 @@
 package lockcmd
 
 import (
+	"fmt"
 	"time"
 
+	"dlock/ui/cli/internal/procgroup"
 	"dlock/ui/text"
 )
 
@@ -17,6 +19,21 @@ type survivorWatch struct {
 	seen       bool // there were some at the last call of mustWait, or since
 	warnedHeld bool
 	warnedLost bool
+	services   string // the warning about survivors that dlock does not wait for
+}
+
+// leaveServices is for a command that has succeeded. It reports whether only survivors remain, and then warns.
+// Those are services that the command has started, and may never exit. A job under "sudo job &" differs:
+// sudo itself remains, and passes signals on.
+func (w *survivorWatch) leaveServices(g *procgroup.Group) bool {
+	names := w.find()
+	if names == "" || !g.RejectsSignals() {
+		return false
+	}
+	w.services = fmt.Sprintf("not permitted to signal %s, which the command left running; the lock on %s is not kept for that",
+		names, text.Argument(w.resource))
+	w.warnf("%s", w.services)
+	return true
 }
 
 // check looks for survivors. It warns once while the lock is held, and once after a loss.
@@ -59,15 +76,20 @@ func (w *survivorWatch) checkInterval() time.Duration {
 
 // addSummary adds what the warnings would have said to the error of a JSON report, which may be empty.
 func (w *survivorWatch) addSummary(sentence string) string {
-	if !w.warnedHeld && !w.warnedLost {
-		return sentence
-	}
-	if sentence != "" {
+	summary := w.summary()
+	if sentence != "" && summary != "" {
 		sentence += "; "
 	}
-	sentence += "dlock was not permitted to signal the job, "
-	if w.warnedLost {
-		return sentence + "which kept running without the lock"
+	return sentence + summary
+}
+
+func (w *survivorWatch) summary() string {
+	const forbidden = "dlock was not permitted to signal the job, "
+	switch {
+	case w.warnedLost:
+		return forbidden + "which kept running without the lock"
+	case w.warnedHeld:
+		return forbidden + "and waited for it to exit"
 	}
-	return sentence + "and waited for it to exit"
+	return w.services
 }

@@ -82,6 +82,9 @@ func TestRunKeepsTheLockOfASurvivor(t *testing.T) {
 		"an orphan":         {script: "(setsid " + survivor + " &); sleep 600", options: maxHold, code: exit.NotThere},
 		"left behind":       {script: "echo $(" + survivor + " &); exit 42", code: 42},
 		"after a signal":    {script: survivor + "; true", signal: syscall.SIGTERM, code: 143},
+		"exit 0 on request": {script: "trap 'exit 0' TERM; " + survivor + " & wait", signal: syscall.SIGTERM},
+		"exit 0 at a limit": {script: "trap 'exit 0' TERM; " + survivor + " & wait", options: maxHold, code: exit.NotThere},
+		"in the background": {script: "sleep 600 & echo $(" + survivor + " &)"},
 		"a rejected signal": {script: "exec " + survivor, signal: syscall.SIGTERM, code: 137},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -107,6 +110,25 @@ func TestRunKeepsTheLockOfASurvivor(t *testing.T) {
 				t.Error("the lock was not released")
 			}
 		})
+	}
+}
+
+func TestRunReleasesAfterItsCommandHasStartedAService(t *testing.T) {
+	t.Parallel()
+	for _, format := range []string{"text", "json"} {
+		j := startSurvivingJob(t, "echo $("+survivor+" &)", "-o", format)
+		_, code := j.awaitEnd()
+		messages := j.stderr.String()
+		warning := "not permitted to signal process " + strconv.Itoa(j.survivor.Pid)
+		if code != exit.OK || !strings.Contains(messages, warning) {
+			t.Errorf("exit code %d: %s", code, messages)
+		}
+		if json.Valid([]byte(messages)) != (format == "json") {
+			t.Errorf("-o %s printed %s", format, messages)
+		}
+		if labtest.Client(t, j.node).Exists(t.Context(), "lock:job").Val() != 0 {
+			t.Error("the lock was not released")
+		}
 	}
 }
 
