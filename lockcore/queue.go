@@ -18,8 +18,11 @@ import (
 //   - It yields: it releases its votes to an older waiter or to the holder, and queues again with
 //     a new token and the same ticket. The oldest waiter yields only to a holder, so there is no livelock.
 //   - It rejoins with a new ticket, if it reaches too few nodes: it must not stay first on those few.
+//   - If no node replies, it rejoins too, since its requests may still arrive. But it keeps its old ticket,
+//     and resumes with that once a quorum replies. model/ticket.pml checks that it blocks no other waiter.
 type waiter struct {
 	joined time.Time     // when it first asked, or rejoined
+	kept   time.Time     // the value of joined before an outage; zero if there is none to resume with
 	lead   time.Duration // the ticketLead that its ticket includes
 	skipState
 
@@ -33,6 +36,8 @@ type waiter struct {
 }
 
 func (w *waiter) ticket() int64 { return ticketAt(w.joined, w.lead) }
+
+func (w *waiter) hasOlderTicket() bool { return !w.kept.IsZero() && !w.kept.Equal(w.joined) }
 
 const (
 	// shortestWindow is the least time for which a node keeps a waiter that
@@ -57,6 +62,12 @@ func (r *rounds) afterRefusal(s roundSummary) *failure {
 	}
 
 	r.extendForQuarantine()
+	if a.reached() >= l.quorum {
+		if a.queue.hasOlderTicket() {
+			return &failure{resume, a.lastError}
+		}
+		a.queue.kept = time.Time{}
+	}
 	if s.granted > 0 && s.older {
 		// After split votes the winner is queued on these nodes, and gets them from this release. Only a
 		// node that is granted again is one that the holder lacks.
@@ -87,6 +98,9 @@ func (r *rounds) poll(ctx context.Context) *failure {
 	// has replied since the last request.
 	if a.reached() < a.locker.quorum && !a.reachesOnlyReplicas() {
 		w.unreached++
+		if a.reached() == 0 && w.kept.IsZero() {
+			w.kept = w.joined
+		}
 		if w.unreached >= 2 {
 			return &failure{rejoin, a.lastError}
 		}
