@@ -41,6 +41,12 @@ func TestEachKindOfStringUnderEachChoice(t *testing.T) {
 		{"lock:api_key", harness.UniqueToken, "delete copy copy copy"},
 		{"lock:count", "12", "keep keep copy copy"},
 		{"import_lock", "1", "keep keep copy copy"},
+		{"global.graph", "f7440f9273f511ee96733e0000000001", "keep keep copy copy"},
+		{"order:payment:20261103", "k3Jd9sLq0ZxYb7TnVw2RaE", "keep keep copy copy"},
+		{"session:7", harness.UniqueToken, "keep keep copy keep"},
+		{"mailer:api_key", harness.UniqueToken, "keep keep copy keep"},
+		{"cache:article:1", harness.UniqueToken, "keep keep copy keep"},
+		{"nightly", record, "keep keep copy keep"},
 		{"door:lock:7", record, "keep keep copy keep"},
 		{"order:1", "paid", "keep keep copy keep"},
 	} {
@@ -265,13 +271,13 @@ func TestOnlyReleaseOffersToForceTheTokenOfOneNode(t *testing.T) {
 func TestNoAdviceIsRejected(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	s.Send("HSET lock:h owner web-1 a b;SET lock:a 1;SET nightly " + harness.UniqueToken + " EX 600")
+	s.Send("HSET lock:h owner web-1 a b;SET lock:a 1;SET rotate_certificate " + harness.UniqueToken + " EX 600")
 	harness.WantUnsaid(t, runAdvice(s, s.Run("release", "lock:h", "--if-held-for", "1h", "--watch")), "--watch")
 	for _, condition := range []string{"--if-held-for=1h", "--if-overdue", "--if-no-expiry"} {
 		harness.WantUnsaid(t, s.Run("release", "lock:h", "lock:a", "--force", condition), "--watch")
 	}
-	harness.WantText(t, s.Run("release", "nightly"), "--force may refuse")
-	harness.WantCode(t, runAdvice(s, s.Run("release", "nightly", "--force")), exit.OK)
+	harness.WantText(t, s.Run("release", "rotate_certificate"), "--force may refuse")
+	harness.WantCode(t, runAdvice(s, s.Run("release", "rotate_certificate", "--force")), exit.OK)
 }
 
 func TestForceNamesASetAndWarnsOfAnUnknownAge(t *testing.T) {
