@@ -42,7 +42,6 @@ func TestEachKindOfStringUnderEachChoice(t *testing.T) {
 		{"lock:count", "12", "keep keep copy copy"},
 		{"import_lock", "1", "keep keep copy copy"},
 		{"global.graph", "f7440f9273f511ee96733e0000000001", "keep keep copy copy"},
-		{"order:payment:20261103", "k3Jd9sLq0ZxYb7TnVw2RaE", "keep keep copy copy"},
 		{"session:7", harness.UniqueToken, "keep keep copy keep"},
 		{"mailer:api_key", harness.UniqueToken, "keep keep copy keep"},
 		{"cache:article:1", harness.UniqueToken, "keep keep copy keep"},
@@ -67,6 +66,25 @@ func TestEachKindOfStringUnderEachChoice(t *testing.T) {
 		}
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: got %q, want %s", c.key, got, c.want)
+		}
+	}
+}
+
+func TestForceFreesALockWithoutALockWord(t *testing.T) {
+	t.Parallel()
+	const key = "order:payment:20261103"
+	for _, nodes := range []int{1, 3} {
+		s := harness.NewSite(t, lab.Process, nodes)
+		s.Send("SET " + key + " k3Jd9sLq0ZxYb7TnVw2RaE EX 600;SET order:1 paid;SET order:2 1200")
+		harness.WantCode(t, s.Run("release", key, "--force"), exit.OK)
+		wantCopies(s, key, 0)
+		if len(savedFiles(s)) == 0 {
+			t.Error("no copy was saved")
+		}
+
+		for _, data := range []string{"order:1", "order:2"} {
+			harness.WantCode(t, s.Run("release", data, "--force", "--prefix", "order:"), exit.Refused)
+			wantCopies(s, data, int64(nodes))
 		}
 	}
 }
