@@ -1,8 +1,9 @@
 package lockcore_test
 
 import (
+	"context"
 	"errors"
-	"sync"
+	"net"
 	"sync/atomic"
 	"testing"
 
@@ -15,16 +16,16 @@ import (
 )
 
 // usedLocker has open connections to the endpoint and to the other nodes.
-func usedLocker(t *testing.T, e *labtest.Endpoint, others ...*node.Node) *lockcore.Locker {
+func usedLocker(t *testing.T, url string, dial redis.DialHook, others ...*node.Node) *lockcore.Locker {
 	t.Helper()
-	n, err := node.Open(e.URL, node.Options{Dialer: e.Dial, Timeout: stallTimeout, DialTimeout: stallTimeout})
+	n, err := node.Open(url, node.Options{Dialer: dial, Timeout: stallTimeout, DialTimeout: stallTimeout})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { n.Close() })
 	d := &deployment{t: t, nodes: append([]*node.Node{n}, others...)}
 	l := d.stallProofLocker(lockcore.WithDurable()) // or the new primary would begin in quarantine
-	k := d.acquire(l, "earlier")
+	k := d.acquire(l, "earlier", lockcore.WithWait(0))
 	eventually(t, "the first lock on all nodes", func() bool { return allEqual(d.stored(k.Key()), k.Token().String()) })
 	return l
 }
@@ -33,7 +34,7 @@ func TestAnAcquisitionWithoutAWaitReachesTheNewPrimary(t *testing.T) {
 	t.Parallel()
 	for _, noWait := range []lockcore.Option{lockcore.WithoutWait(), lockcore.WithWait(0)} {
 		e := labtest.StartEndpoint(t)
-		l := usedLocker(t, e)
+		l := usedLocker(t, e.URL, e.Dial)
 		e.SwapRoles(t)
 		e.MoveAddress()
 
@@ -50,7 +51,7 @@ func TestAnAcquisitionWithoutAWaitReachesTheNewPrimary(t *testing.T) {
 func TestALoneReplicaFailsAfterOneNewConnection(t *testing.T) {
 	t.Parallel()
 	e := labtest.StartEndpoint(t)
-	l := usedLocker(t, e)
+	l := usedLocker(t, e.URL, e.Dial)
 	e.SwapRoles(t)
 
 	var attempts atomic.Int64
@@ -60,34 +61,71 @@ func TestALoneReplicaFailsAfterOneNewConnection(t *testing.T) {
 	}
 }
 
-// Of three nodes one is down, and only the second grants the first attempt. Another client then takes that node or
-// the new primary, so the attempts have two grants together, and no quorum.
+// Of three nodes one is down, and only the second grants the first attempt. If another client then takes that node or
+// the new primary, the attempts have two grants together, and no quorum.
 func TestARetryCountsNoVoteOfTheFirstAttempt(t *testing.T) {
 	t.Parallel()
-	for _, taken := range []string{"the new primary", "the node that has granted"} {
+	for _, taken := range []string{"none", "the new primary", "the second node"} {
 		t.Run(taken, func(t *testing.T) {
 			e := labtest.StartEndpoint(t)
 			d := deployWithTimeout(t, lab.Process, 3, stallTimeout)
-			l := usedLocker(t, e, d.nodes[1:]...)
+			var link gatedLink
+			l := usedLocker(t, e.URL, link.through(e.Dial), d.nodes[1:]...)
 			d.kill(2)
 			e.SwapRoles(t)
 			e.MoveAddress()
 
+			// The first attempt stays open while its request to the old primary is held up.
+			link.gate.close()
+			defer link.gate.open()
+			result := make(chan waiterTurn, 1)
+			go func() {
+				k, err := l.TryAcquire(t.Context(), "job")
+				result <- waiterTurn{lock: k, err: err}
+			}()
 			second := labtest.Client(t, d.lab.Nodes()[1])
-			servers := map[string]*redis.Client{"the new primary": e.New, "the node that has granted": second}
-			interfere := sync.OnceFunc(func() {
-				if second.Exists(t.Context(), "lock:job").Val() != 1 {
-					t.Error("the first attempt has no vote")
-				}
-				servers[taken].Set(t.Context(), "lock:job", "other", stallProofTTL)
+			var firstToken string
+			eventually(t, "the first attempt's vote", func() bool {
+				firstToken = second.Get(t.Context(), "lock:job").Val()
+				return firstToken != ""
 			})
-			betweenAttempts := lockcore.Observer{Refused: func(string, error) { interfere() }}
+			server := map[string]*redis.Client{"the new primary": e.New, "the second node": second}[taken]
+			if server != nil {
+				server.Set(t.Context(), "lock:job", "other", stallProofTTL)
+			}
+			link.gate.open()
 
-			_, err := l.TryAcquire(t.Context(), "job", lockcore.WithObserver(betweenAttempts))
-			refusal, ok := errors.AsType[*lockcore.NotAcquiredError](err)
-			if !ok || refusal.Votes != 1 {
-				t.Errorf("got %v, want a refusal with one vote", err)
+			got := <-result
+			refusal, isRefused := errors.AsType[*lockcore.NotAcquiredError](got.err)
+			if server != nil && (!isRefused || refusal.Votes != 1) {
+				t.Errorf("got %v, want a refusal with one vote", got.err)
+			}
+			if server == nil && (got.err != nil || got.lock.Token().String() == firstToken) {
+				t.Errorf("got %v, want a lock with a new token", got.err)
 			}
 		})
 	}
+}
+
+// gatedLink holds up requests while its gate is closed.
+type gatedLink struct{ gate barrier }
+
+func (g *gatedLink) through(dial redis.DialHook) redis.DialHook {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		return gatedConn{conn, &g.gate}, nil
+	}
+}
+
+type gatedConn struct {
+	net.Conn
+	gate *barrier
+}
+
+func (c gatedConn) Write(request []byte) (int, error) {
+	c.gate.pass(nil)
+	return c.Conn.Write(request)
 }
