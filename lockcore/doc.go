@@ -62,7 +62,8 @@
 //
 //   - Redlock's four steps: Locker.acquire in acquire.go.
 //   - SET NX PX: script/README.md, which explains the Lua scripts.
-//   - The release, a compare-and-delete: script/own.lua and script/release.lua, sent by release.go.
+//   - The release, a compare-and-delete: script/own.lua and script/release.lua, sent by release.go
+//     and repeated by releaseretry.go.
 //   - The quorum and the validity: quorum.go. rounds.go collects the replies as they arrive.
 //   - The watchdog: watchdog.go, refill.go, and Lock.extendRound in lock.go.
 //   - Fencing tokens: fencing.go.

@@ -92,13 +92,19 @@ func (r *pendingRelease) awaitRetries(ctx context.Context) roundResult {
 	l := r.attempt.locker
 	poll := time.NewTicker(minReleaseRetry)
 	defer poll.Stop()
+	var lastRetries <-chan time.Time // a node that stays down must not hold up the program
 	for {
 		round := r.newest()
 		if !r.isWorthAwaiting(round) {
 			return round
 		}
+		if lastRetries == nil && round.ours+round.no >= l.quorum {
+			lastRetries = time.After(maxReleaseRetry * 5 / 4)
+		}
 		select {
 		case <-poll.C:
+		case <-lastRetries:
+			return r.newest()
 		case <-ctx.Done():
 			return r.newest()
 		case <-l.closing:

@@ -29,7 +29,7 @@ func TestAwaitRelease(t *testing.T) {
 		"a restart":             {reply: loading, outages: outages{time.Second}, longest: 2 * time.Second},
 		"a failover":            {reply: replica, outages: outages{time.Second}, longest: 2 * time.Second},
 		"one after the other":   {reply: loading, outages: outages{0, time.Second, 2 * time.Second}, longest: 3 * time.Second},
-		"a quorum returns":      {reply: loading, outages: outages{0, time.Second, never}, unreleased: 1, longest: limit},
+		"a quorum returns":      {reply: loading, outages: outages{0, time.Second, never}, unreleased: 1, longest: 3 * time.Second},
 		"a quorum at once":      {reply: loading, outages: outages{0, 0, never}, unreleased: 1},
 		"only one node returns": {reply: loading, outages: outages{time.Second, never, never}, isKept: true, unreleased: 2, longest: limit},
 		"a permanent rejection": {reply: denied, outages: outages{never}, isKept: true, unreleased: 1},

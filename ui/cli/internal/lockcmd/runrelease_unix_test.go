@@ -20,9 +20,12 @@ func TestRunRepeatsItsReleaseThroughAShortOutage(t *testing.T) {
 		s := harness.NewSite(t, lab.Process, 1)
 		server := s.Database(0)
 		errorStats := func() string { return server.Info(t.Context(), "errorstats").Val() }
-		if errorStats() == "" {
-			t.Skip("INFO errorstats requires Redis 6.2")
+		s.Send("CONFIG SET min-replicas-to-write 1")
+		rejection := server.Eval(t.Context(), "return redis.call('DEL', KEYS[1])", []string{"other"}).Err()
+		if rejection == nil || errorStats() == "" {
+			t.Skip("this server does not reject and count the writes of scripts without a replica")
 		}
+		s.Send("CONFIG SET min-replicas-to-write 0")
 		gate := filepath.Join(t.TempDir(), "gate")
 		ended := make(chan harness.Result, 1)
 		go func() {
