@@ -1,19 +1,21 @@
 /* Progress in the queue (queue.go, retry.go): a waiter that is cut off does not hold up another.
  *
  * Of three nodes one is down, so a healthy waiter needs both of the others. The lock is free. An older waiter
- * hears from at most one node, and its requests may arrive although their replies are lost. It resumes with a
- * kept ticket only when a quorum replies, and is then a healthy waiter itself.
- * In each tick, both waiters send a round or pause, in either order. The assertion bounds the healthy one's wait. */
+ * hears from at most one node, and its requests may arrive although their replies are lost. If a quorum replies
+ * once, it resumes with a kept ticket, and may be cut off again at once.
+ * In each tick, both waiters send a round or pause, in either order. The assertion bounds the healthy one's wait,
+ * counted from the last resumption. */
 
 #define HEALTHY 1
 #define CUT_OFF 2
-#define BOUND 8
+#define BOUND 9
 
 byte holder[2];
 byte queue[2];          /* the set of waiters */
 byte arrives;           /* the set of nodes that get the requests of CUT_OFF */
 bit hears;              /* one of them replies */
 byte oldest = CUT_OFF;
+bit kept;               /* CUT_OFF has kept the oldest ticket */
 byte unreached;
 byte pausing;           /* the set of waiters that may omit their next round */
 byte waited;
@@ -64,6 +66,7 @@ inline healthy() {
 #endif
 
 inline cutOff() {
+  kept = kept || !hears && oldest == CUT_OFF;
   if /* poll */
   :: unreached == 2 && LEAVES ->
      abandon(CUT_OFF); unreached = 0;
@@ -72,7 +75,7 @@ inline cutOff() {
   fi;
   if
   :: pausing & CUT_OFF
-  :: skip;
+  :: skip; /* or the next else would refer to this choice too */
      if :: arrives & 1 -> ask(CUT_OFF, 0) :: else fi;
      if :: arrives & 2 -> ask(CUT_OFF, 1) :: else fi;
      if :: unreached < 2 -> unreached++ :: else fi
@@ -86,10 +89,12 @@ active proctype world() {
      if :: hears = 0 :: hears = (arrives > 0) fi;
      if
      :: healthy(); cutOff()
-     :: skip; cutOff(); healthy() /* without skip, its first else would refer to this choice too */
+     :: cutOff(); healthy()
      fi;
      waited++;
      if :: waited == BOUND -> assert(false) :: else fi
+  :: kept && oldest == HEALTHY -> /* afterRefusal */
+     abandon(CUT_OFF); oldest = CUT_OFF; kept = 0; unreached = 0; waited = 0
   od;
 granted: skip
 }
