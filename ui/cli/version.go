@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 
@@ -10,39 +11,52 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 )
 
+// sourceVersion is the version of this source. .ci/release reads it from this line.
+const sourceVersion = "0.15.0"
+
 // packagedVersion is set by the linker for a release (.goreleaser.yaml), so that
 // the program says what its package says.
 var packagedVersion string
 
-// version is the release. In other builds it is the module's version as the Go
-// tool has recorded it, with the commit where there is one.
+// version is the release. In other builds it is the commit's tag, or else the
+// source's version, with the commit where there is one.
 func version() string {
 	if packagedVersion != "" {
 		return packagedVersion
 	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return "unknown"
+		info = &debug.BuildInfo{}
 	}
-	v := info.Main.Version
-	if v == "" || v == "(devel)" {
-		v = "devel"
-	}
+	return versionOf(info)
+}
+
+func versionOf(info *debug.BuildInfo) string {
 	var commit, dirty string
+
+	// For a commit without a tag, the Go tool records a pseudo-version, which ends in its time and hash.
+	v := info.Main.Version
+	pseudo := regexp.MustCompile(`[-.]\d{14}-([[:xdigit:]]{12})(\+|$)`).FindStringSubmatch(v)
+	if pseudo != nil {
+		commit = pseudo[1]
+	} else if v != "" && v != "(devel)" {
+		return v
+	}
+
 	for _, s := range info.Settings {
 		switch s.Key {
 		case "vcs.revision":
 			commit = s.Value[:min(12, len(s.Value))]
 		case "vcs.modified":
 			if s.Value == "true" {
-				dirty = "+changes"
+				dirty = ".changes"
 			}
 		}
 	}
-	if commit != "" && v == "devel" {
-		v += "-" + commit + dirty
+	if commit == "" {
+		return "v" + sourceVersion
 	}
-	return v
+	return "v" + sourceVersion + "+" + commit + dirty
 }
 
 // addVersionOption makes --version print the version, whatever the other settings are. cobra's own option
