@@ -85,16 +85,20 @@ func (p *program) run(ctx context.Context, args []string) error {
 	p.Context = ctx
 	root := p.root()
 	args = addressesAsNodes(root, args)
-	// Without arguments of its own cobra reads those of the process.
-	root.SetArgs(append([]string{}, args...))
 	// The shell's question for completions is a command that cobra adds only
 	// when it runs.
 	completing := len(args) > 0 && (args[0] == cobra.ShellCompRequestCmd || args[0] == cobra.ShellCompNoDescRequestCmd)
 	if completing {
 		option.Complete(root)
-	} else if err := refuseForeignOptions(root, args); err != nil {
-		return err
+	} else {
+		translated, err := translateOptions(root, args, p.Env)
+		if err != nil {
+			return err
+		}
+		args = translated
 	}
+	// Without arguments of its own cobra reads those of the process.
+	root.SetArgs(append([]string{}, args...))
 	if _, _, err := root.Find(args); err != nil && !completing {
 		return cmdutil.ExplainLongDash(unknownCommand(root, err, args), args)
 	}

@@ -7,6 +7,9 @@
 // commands are in the packages internal/*cmd, each with its help, flags and traits, and
 // with a line in root.go. What they share is in internal/cmdutil.
 //
+// Before cobra parses a line, commandline.go splits off redis-cli's options (rediscli.go)
+// and --json, and translate.go replaces them with dlock's own or refuses the line.
+//
 // The package holds no judgement about locks; it asks package inspect and
 // prints the answer. Standard output carries data and nothing else; standard
 // error carries talk and stays empty when all is well. Everything that came

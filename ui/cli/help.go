@@ -156,6 +156,10 @@ Other Redis URLs:
 Repeat --node for independent Redis nodes (Redlock): a lock is then held if
 more than half of the configured nodes have the same token.
 
+For one server, redis-cli's options work too: -h HOST (--host), -p PORT (--port)
+or -u URL, with -n DB and --tls. They mean the same as --node. A line that could
+mean something else is rejected, and so is -a. In "dlock run", use --db for -n.
+
 Without --node, dlock uses DLOCK_NODES, then REDIS_URL, then the profile, then
 redis://127.0.0.1:6379. Unset both variables to use a profile's nodes. Other
 settings come from their option, then their variable, then the profile.
@@ -169,6 +173,7 @@ the profile's password, and REDISCLI_AUTH (Redis only).
 See docs/connecting.md for more.
 
 Examples:
+  dlock ls -h cache.internal -p 6380 -n 2 --tls
   dlock --node redis://a:6379 --node redis://b:6379 --node redis://c:6379
   dlock --node redis://10.0.0.1:6379 --via 'ssh -W %h:%p bastion' --askpass
   dlock --profile prod-eu,prod-us`
@@ -209,8 +214,11 @@ Files and display:
 
 func optionsHelp(global *pflag.FlagSet) string {
 	return "Global options; each command uses those that apply to it:\n\n" + cmdutil.FlagUsages(global, helpWidth) + `
-Every command accepts -h or --help. Without a command, dlock also accepts the
-options of "dlock top", and -v or --version.`
+--json means -o json, or -o jsonl in watch. For redis-cli's -h HOST, -p, -u and
+-n, see "dlock help connecting".
+
+Every command accepts --help, or -h alone. Without a command, dlock also accepts
+the options of "dlock top", and -v or --version.`
 }
 
 const exitCodesHelp = `Exit codes are stable across versions:

@@ -12,16 +12,11 @@ import (
 func TestRedisCLIOptionsAreAnsweredWithNode(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"run job -h 127.0.0.1 -- true":          "--node redis://127.0.0.1:6379",
-		"-h cache ls":                           "--node redis://cache:6379",
-		"-h cache.internal -p 6380 -n 2":        "--node redis://cache.internal:6380/2",
-		"ls -h ::1 -p 7000":                     "--node redis://[::1]:7000",
-		"ls -o json --host=cache:6380":          "--node redis://cache:6380",
-		"get k --host cache --port 1":           "--node redis://cache:1",
-		"ls -p 6380":                            "--node redis://127.0.0.1:6380",
+		"run job -h cache -- true":              "--node redis://cache:6379",
+		"release k -p 6380 -n 2":                "--node redis://127.0.0.1:6380/2",
 		"ls -n 1":                               "--db 1",
 		"ls -s /run/redis.sock":                 "--node unix:///run/redis.sock",
-		"ls -u rediss://cache/3":                "--node rediss://cache:6379/3",
+		"ls --uri rediss://cache/3":             "--node rediss://cache:6379/3",
 		"ls --url redis://:s3cr3t@cache":        "--node URL",
 		"ls -h cache -a s3cr3t":                 "--node redis://cache:6379, and set DLOCK_PASSWORD",
 		"ls -h cache:6380,password=s3cr3t":      "--node URL",
@@ -40,7 +35,7 @@ func TestRedisCLIOptionsAreAnsweredWithNode(t *testing.T) {
 
 func TestHelpIsStillAskedForWithDashH(t *testing.T) {
 	t.Parallel()
-	for _, line := range []string{"-h", "ls -h", "run -h", "run job -h", "run job -h -- true", "ls -h --all", "ls -h lock:*", "release --token -p -h"} {
+	for _, line := range []string{"-h", "ls -h", "run -h", "run job -h", "ls -h --all", "ls -h lock:*", "release --token -p -h"} {
 		harness.WantPhrases(t, printedBy(t, strings.Fields(line)...), "Usage:")
 	}
 }
