@@ -60,7 +60,18 @@ func (c Case) mayBePlainData() bool {
 // client is the lock's first holder.
 func (c Case) client() lockdesc.Client { return lockdesc.HoldersOf(c.Lock).First() }
 
+// releases gives a script one guarded command for each token, where a person confirms one release of them all.
 func (c explainedLock) releases() cmdline.Releases {
+	fewest := c.fewestReleases()
+	if c.canRun(fewest) || c.Lock.IsUnknownHash() { // a script removes that by its entries
+		return fewest
+	}
+	return cmdline.ReleaseEach(c.Lock, c.Snapshot.Target, c.Access)
+}
+
+func (w Writer) canRun(r cmdline.Releases) bool { return !w.ForScript || !r.NeedsTerminal }
+
+func (c explainedLock) fewestReleases() cmdline.Releases {
 	isSplit := c.Lock.State == inspect.Split || c.Lock.Disputed()
 	if c.Lock.OnRedis() && isSplit || c.isWholeHash() {
 		return cmdline.ReleaseWhole(c.Lock, c.Snapshot.Target, c.Access)
