@@ -104,3 +104,19 @@ func TestStarvationCountsTheAttemptsOfAllHolds(t *testing.T) {
 	wantIn(t, fmt.Sprint(survey.SuspectList(survey.writer(), 3).Rows), "last: 10.0.0.7", "28 in 14s")
 	wantIn(t, fmt.Sprint(survey.writer().Explain(survey.Suspects[0]).Evidence), "28 attempts refused in 14s")
 }
+
+func TestAQueueBehindARenewedLockGetsNoAllClear(t *testing.T) {
+	queued := inspect.Demand{Waiters: 4, Queued: true, Sight: inspect.SightAll}
+	for _, c := range []struct {
+		demand     inspect.Demand
+		kind, want string
+	}{
+		{queued, "", "No problem is certain"},
+		{queued, dialect.Election, "No problem was found"},
+		{wanted, "", "No problem was found"},
+	} {
+		s := diagnosistest.New()
+		s.Add("lock:a", assessment{Conclusion: inspect.SeemsLeader, Holder: renews, Demand: c.demand}).Kind = c.kind
+		wantIn(t, string(surveyOf(s, 14*time.Second).Headline()), c.want)
+	}
+}
