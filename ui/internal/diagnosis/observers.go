@@ -22,7 +22,7 @@ func (w Writer) seemsOnlyRead(c Case) bool {
 	const enough = 3 * time.Second // the accesses come at least once a second
 	heard := c.Lock.Heard
 	wasTried := heard != nil && heard.FailedAttempts > 0
-	if !c.mayBeOnlyObserved() || wasTried {
+	if !c.mayBeOnlyObserved() || wasTried || w.hasPollingHosts(c) {
 		return false
 	}
 	isRunTraced := w.Run.Traced >= enough && !w.isLittleTraced()

@@ -1,0 +1,74 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/trace"
+	"dlock/ui/internal/who"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// Some clients wait with commands that a trace cannot count as attempts, since dashboards, holders and counters send
+// them too. This file names their hosts as possible waiters of the named key. That changes no status.
+
+// commandsOn returns the traced commands on a lock that is held. They are counted only on the key as it was typed.
+func (w Writer) commandsOn(c Case) []trace.CommandCount {
+	isTyped := w.Run.Literal == nil && slices.Contains(w.Run.Keys, c.Lock.ID.Key)
+	if !isTyped || c.Lock.State != inspect.Held || c.looksLikeData() {
+		return nil
+	}
+	return w.Run.Commands
+}
+
+func isRead(c trace.CommandCount) bool {
+	return slices.Contains([]string{"EXISTS", "GET", "MGET", "TTL"}, c.Name)
+}
+
+// isRewrite reports whether a command changes the value even if it fails as an attempt.
+func isRewrite(c trace.CommandCount) bool {
+	return slices.Contains([]string{"INCR", "INCRBY", "GETSET"}, c.Name)
+}
+
+// mayChangeHolder is true of any command that is not known to leave a lock with its holder.
+func mayChangeHolder(c trace.CommandCount) bool {
+	return !isRead(c) && !isRewrite(c) && !c.Renews() && c.Name != "WATCH"
+}
+
+// pollingHosts lists those that check the key more often than their own holds explain.
+func (w Writer) pollingHosts(c Case) []string {
+	const repeatedly = 3
+	commands := w.commandsOn(c)
+	if len(commands) == 0 {
+		return nil
+	}
+	holder := who.Client{Addr: c.client().Traced.Addr}.Host()
+	reads := make(map[string]int)
+	rewrites := make(map[string]int)
+	for _, sent := range commands {
+		checksOwnToken := sent.Name == "GET" && sent.Host == holder
+		switch {
+		case isRead(sent) && !sent.Scripted && !checksOwnToken: // the replay explains the reads of scripts
+			reads[sent.Host] += sent.Count
+		case isRewrite(sent):
+			rewrites[sent.Host] += sent.Count
+		case sent.Renews():
+			reads[sent.Host] -= sent.Count
+		case mayChangeHolder(sent):
+			reads[sent.Host] -= sent.Count
+			rewrites[sent.Host] -= sent.Count
+		}
+	}
+	return slices.DeleteFunc(hostsOf(commands), func(host string) bool {
+		return max(reads[host], rewrites[host]) < repeatedly
+	})
+}
+
+func (w Writer) hasPollingHosts(c Case) bool { return len(w.pollingHosts(c)) > 0 }
+
+// possibleWaiters is "" without such hosts.
+func (c explainedLock) possibleWaiters() text.Safe {
+	hosts := len(c.pollingHosts(c.Case))
+	return onlyIf(hosts > 0, "possibly ("+words.Plural(hosts, "host keeps", "hosts keep")+" polling the key)")
+}
