@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
-	"dlock/ui/internal/who"
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
@@ -43,7 +42,7 @@ func (w Writer) pollingHosts(c Case) []string {
 	if len(commands) == 0 {
 		return nil
 	}
-	holder := who.Client{Addr: c.client().Traced.Addr}.Host()
+	holder := hostOf(c.client().Traced.Addr)
 	reads := make(map[string]int)
 	rewrites := make(map[string]int)
 	for _, sent := range commands {

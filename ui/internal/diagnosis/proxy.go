@@ -1,0 +1,42 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/internal/who"
+	"dlock/ui/text"
+)
+
+// No job runs on a proxy's host, so a check there finds a running holder gone. This file words that doubt.
+
+// mayBeBehindProxy reports whether the holder and all waiters come from one address. That is no sign of a proxy
+// if the servers and the holder all run on this machine.
+func (c explainedLock) mayBeBehindProxy() bool {
+	holder := c.client().Traced.Addr
+	isRemote := func(n inspect.NodeStatus) bool { return !isLocal(n.Addr) }
+	allAreLocal := isLocal(holder) && !slices.ContainsFunc(c.Snapshot.Target.Nodes, isRemote)
+	if holder == "" || allAreLocal || c.Lock.Traced == nil {
+		return false
+	}
+	waits := c.Lock.Traced.Waits
+	isElsewhere := func(w inspect.TracedWait) bool { return hostOf(w.Addr) != hostOf(holder) }
+	return len(waits) > 0 && !slices.ContainsFunc(waits, isElsewhere)
+}
+
+func hostOf(addr string) string { return who.Client{Addr: addr}.Host() }
+
+func isLocal(addr string) bool {
+	host := hostOf(addr)
+	isUnixSocket := host == addr // it has no port
+	return isUnixSocket || slices.Contains([]string{"127.0.0.1", "::1", "localhost"}, host)
+}
+
+// proxyCaveat precedes the advice to check the holder, or is "".
+func (c explainedLock) proxyCaveat() text.Safe {
+	if !c.mayBeBehindProxy() {
+		return ""
+	}
+	return "The holder and its waiters share an address, which may be a proxy's." +
+		onlyIf(c.Holder.Disconnected, " A proxy can close the idle connection of a running job.")
+}
