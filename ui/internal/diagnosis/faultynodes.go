@@ -17,8 +17,29 @@ func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 	if s.Target.Quorum < 2 || s.Stalled || words.QuorumLost(s.Target) {
 		return nil
 	}
-	all := []text.Safe{s.unreachableNodes(), words.Join(" ", s.restartedNodes(), s.degradedLocks(v))}
+	all := []text.Safe{s.unreachableNodes(), words.Join(" ", s.restartedNodes(), s.degradedLocks(v)), s.shardsHint()}
 	return slices.DeleteFunc(all, func(paragraph text.Safe) bool { return paragraph == "" })
+}
+
+// shardsHint is "" unless several nodes have locks, no lock is on two of them, and no failure explains that.
+func (s *Survey) shardsHint() text.Safe {
+	const fewestLocks = 3
+	nodes := make(map[string]bool)
+	locks := 0
+	for _, l := range s.Locks {
+		storedOn := Case{Lock: l}.nodesWith(inspect.AnswerHeld, inspect.AnswerOther)
+		if len(storedOn) > 1 || l.Votes.Unreachable > 0 {
+			return ""
+		}
+		if len(storedOn) == 1 && l.CopyVerdict() == inspect.CopiesPartial {
+			nodes[storedOn[0]] = true
+			locks++
+		}
+	}
+	if locks < fewestLocks || len(nodes) < 2 || s.restartedNodes() != "" {
+		return ""
+	}
+	return "No lock was found on two nodes. If these servers are shards and not a Redlock, inspect one at a time."
 }
 
 func (s *Survey) unreachableNodes() text.Safe {

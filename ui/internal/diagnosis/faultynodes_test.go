@@ -99,3 +99,36 @@ func TestFaultyNodesAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestLocksOnOneNodeEachMayBeOnShards(t *testing.T) {
+	spread := []string{"n1", "n2", "n3"}
+	unchanged := func(*scene) {}
+	for name, c := range map[string]struct {
+		nodes []string
+		stage func(*scene)
+		want  string
+	}{
+		"spread":      {spread, unchanged, "shards"},
+		"too few":     {spread[:2], unchanged, "!shards"},
+		"on one node": {[]string{"n1", "n1", "n1"}, unchanged, "!shards"},
+		"a quorum":    {spread, func(s *scene) { addWithoutN3(s, "lock:a", assessment{}) }, "!shards"},
+		"a restart":   {spread, func(s *scene) { markStarted(s, "n3", time.Minute) }, "!shards"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := redlockScene()
+			for i, node := range c.nodes {
+				l := s.Add(fmt.Sprint("lock:", i), assessment{Status: inspect.CopiesPartial.Status()})
+				l.State = inspect.Partial
+				l.Votes = inspect.Votes{Need: 2, Agree: 1, Of: 3}
+				l.Copies[0].Node = node
+				for _, other := range spread {
+					if other != node {
+						l.Copies = append(l.Copies, inspect.Copy{Node: other, Answer: inspect.AnswerFree})
+					}
+				}
+			}
+			c.stage(s)
+			wantIn(t, fmt.Sprint(surveyOf(s, 14*time.Second).FaultyNodes(words.Voice{})), c.want)
+		})
+	}
+}
