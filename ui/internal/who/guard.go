@@ -281,7 +281,7 @@ func whyUnsupported(info serverInfo) *Refusal {
 	case major > 0 && isTooOld:
 		return &Refusal{Unsupported, "time-limited sampling requires Redis 6.2 or later", ""}
 	case info["role"] == "slave" || info["role"] == "replica":
-		return &Refusal{Unsupported, "it is a replica", ", and clients send their commands to the primary"}
+		return errReplica
 	}
 	return nil
 }

@@ -143,10 +143,15 @@ func (s *server) setOffset(d time.Duration) {
 	s.replay.SetOffset(d)
 }
 
+var errReplica = &Refusal{Unsupported, "it is a replica, and only its primary can be traced", ""}
+
 func monitorError(err error) error {
 	staged, ok := errors.AsType[*node.StageError](err)
 	switch kind := node.Classify(err); {
 	case !ok:
+	case staged.Stage == "WAIT" && strings.Contains(staged.Err.Error(), "with replica instances"):
+		// Behind a load balancer, the role was checked on another server.
+		return errReplica
 	case kind == node.Forbidden && staged.Stage == "MONITOR":
 		return &Refusal{Denied, "the user is not allowed to run MONITOR",
 			"; grant it with ACL SETUSER <user> " + Permissions}
