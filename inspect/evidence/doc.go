@@ -8,5 +8,6 @@
 //     package judge, package trace or a store's package.
 //   - pollingwaiters.go infers likely waiters.
 //   - tolerance.go has the tolerances for comparing two readings of an expiry.
-//   - [Facts.TookOverFrom] decides whether an outage was a failover.
+//   - [Facts.TookOverFrom] decides whether an outage was a failover, and [Facts.IsSiblingOf] whether a load
+//     balancer has only picked another server.
 package evidence

@@ -105,9 +105,21 @@ func (f Facts) Started() time.Time { return f.At.Add(-f.Uptime.Value - time.Seco
 // become a replica.
 func (f Facts) TookOverFrom(before *Facts) bool {
 	sameData := before.ReplID != "" && (f.FormerReplID == before.ReplID || f.ReplID == before.ReplID)
-	ranBeside := f.Uptime.Known && f.At.Add(-f.Uptime.Value+time.Second).Before(before.At)
-	ranBesidePrimary := ranBeside && before.Role == "master"
+	ranBesidePrimary := f.ranBeside(before) && before.Role == "master"
 	return sameData && (f.Promoted || ranBesidePrimary)
+}
+
+// IsSiblingOf reports whether the address has moved from a replica to another running server with the same data, as
+// behind a load balancer. That is neither a restart nor a failover.
+func (f Facts) IsSiblingOf(before *Facts) bool {
+	sameData := before.ReplID != "" && f.ReplID == before.ReplID
+	isOtherServer := f.RunID != before.RunID && f.ranBeside(before)
+	return sameData && isOtherServer && before.Role == "replica" && !f.Promoted
+}
+
+// ranBeside reports whether the server was already running when the facts before were read.
+func (f Facts) ranBeside(before *Facts) bool {
+	return f.Uptime.Known && f.At.Add(-f.Uptime.Value+time.Second).Before(before.At)
 }
 
 // Forgets reports whether persistence is known to be off.

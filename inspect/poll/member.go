@@ -236,7 +236,7 @@ func (in *inspection) rerun(m *member, now time.Time) {
 	name := m.status.Name
 	silent := m.failures > 0
 	known := m.run.RunID != ""
-	same := m.run.RunID == f.RunID
+	same := m.run.RunID == f.RunID || f.IsSiblingOf(&m.run)
 	switch {
 	case m.moved != "": // replace has begun the comparison
 	case silent:

@@ -188,7 +188,7 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	if before.RunID != "" && f.RunID != "" && before.RunID != f.RunID {
 		f.Replaced = received
 		f.FailedOver = f.TookOverFrom(&before)
-		if !f.FailedOver {
+		if !f.FailedOver && !f.IsSiblingOf(&before) {
 			f.Restarted = received
 		}
 		if p.connectedAt.After(before.At) {
@@ -241,7 +241,8 @@ func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
 	if before.Marker.Missing && f.Marker.There {
 		f.Marker.Appeared = received
 	}
-	countsEvictions := before.Evicted.Known && f.Evicted.Known
+	isSibling := f.IsSiblingOf(before) // it has its own counters and clock
+	countsEvictions := before.Evicted.Known && f.Evicted.Known && !isSibling
 	if countsEvictions && f.Evicted.Value != before.Evicted.Value && f.Evicted.Value > 0 {
 		f.EvictedAt = received // a lower count follows a reset of the statistics
 	}
@@ -252,7 +253,7 @@ func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
 	if f.Expired != before.Expired || f.RunID != before.RunID || f.Role != before.Role {
 		f.ExpiredAt = received
 	}
-	if jump, ok := clockJump(before.Clock, f.Clock); ok {
+	if jump, ok := clockJump(before.Clock, f.Clock); ok && !isSibling {
 		f.Jump = jump
 		f.Jumped = received
 	}
