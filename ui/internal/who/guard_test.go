@@ -125,7 +125,7 @@ func TestImitationsOfRedisAreRefusedWithTheReason(t *testing.T) {
 	}{
 		"bulk strings":      {"MONITOR", "+OK\r\n" + bulk(line), Unsupported, "not in the format of Redis", 1},
 		"WAIT returns":      {"WAIT", ":0\r\n", Unsupported, "WAIT returns before the timeout", 1},
-		"a replica":         {"WAIT", "-ERR WAIT cannot be used with replica instances.\r\n", Unsupported, "only its primary", 0},
+		"a replica":         {"WAIT", "-ERR WAIT cannot be used with replica instances.\r\n", Unsupported, "use its primary", 0},
 		"a message":         {"MONITOR", "+OK\r\n>3\r\n", Unsupported, "publishes on dlock:sample", 1},
 		"an oversized line": {"MONITOR", "+OK\r\n+" + line + strings.Repeat("x", 3*maxCommand) + "\r\n", Risky, "over 1 MB of MONITOR output", 1},
 		"no RESET":          {"RESET", "-ERR unknown command 'RESET'\r\n", Unguarded, "rejects RESET", 0},

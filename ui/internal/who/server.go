@@ -143,7 +143,7 @@ func (s *server) setOffset(d time.Duration) {
 	s.replay.SetOffset(d)
 }
 
-var errReplica = &Refusal{Unsupported, "it is a replica, and only its primary can be traced", ""}
+var errReplica = &Refusal{Unsupported, "it is a replica; use its primary", ", to which clients send their commands"}
 
 func monitorError(err error) error {
 	staged, ok := errors.AsType[*node.StageError](err)
