@@ -105,3 +105,39 @@ func TestAFailoverBehindOneAddressIsNoRestart(t *testing.T) {
 		t.Errorf("%+v\n%+v", s.Findings, s.Events)
 	}
 }
+
+func TestAnotherServerBehindABalancerIsNoRestart(t *testing.T) {
+	t.Parallel()
+	e := labtest.StartEndpoint(t)
+	labtest.Eventually(t, "an uptime that proves an earlier start", func() bool {
+		uptime := e.Old.InfoMap(t.Context(), "server").Item("Server", "uptime_in_seconds")
+		return !slices.Contains([]string{"", "0", "1", "2"}, uptime)
+	})
+	var behind atomic.Value
+	behind.Store(e.New.Options().Addr)
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, behind.Load().(string))
+	}
+
+	ctx, stop := context.WithTimeout(t.Context(), labtest.Patience)
+	defer stop()
+	var onPrimary *Snapshot
+	i := New(open(t, []string{e.URL}, node.Options{Dialer: dial}), Config{Interval: MinInterval})
+	_ = i.Watch(ctx, func(s Snapshot) {
+		switch s.Target.Nodes[0].State {
+		case NodeReplica:
+			behind.Store(e.Old.Options().Addr)
+			e.New.ClientKillByFilter(ctx, "type", "normal")
+		case NodeUp:
+			onPrimary = &s
+			stop()
+		}
+	})
+	if onPrimary == nil {
+		t.Fatal("the primary was not reached")
+	}
+	hasFinding := slices.ContainsFunc(onPrimary.Findings, func(f NodeFinding) bool { return f.Restart })
+	if hasFinding || slices.ContainsFunc(onPrimary.Events, func(e Event) bool { return e.Restarted() }) {
+		t.Errorf("%+v\n%+v", onPrimary.Findings, onPrimary.Events)
+	}
+}
