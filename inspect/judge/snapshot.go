@@ -207,9 +207,13 @@ type Progress struct {
 	// Denied counts the keys outside Match that are named like locks, and that the user may not read. It is
 	// a lower bound. Recordings do not keep it.
 	Denied int
-	// MorePossible counts the possible locks outside Match that Config.ForReader leaves out, because similar ones
-	// are listed. Recordings do not keep it.
+	// MorePossible counts the possible locks outside Match that Config.ForReader leaves out, because there are many
+	// similar ones. Recordings do not keep it.
 	MorePossible int
+	// Capped counts the keys that a Look with Config.SampleForms has not read, because it has read many of their
+	// group. Unsampled says that it had no time for all names, and so took no samples. Recordings keep neither.
+	Capped    int
+	Unsampled bool
 	// Pending counts the locks that were found but are not in the Snapshot, because a reachable node was
 	// not queried for them yet.
 	Pending int

@@ -254,6 +254,8 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Scan.Unsurveyed = false                                        // likewise
 	s.Scan.MatchPercent, s.Scan.LockNamesPercent = 0, 0              // like Percent
 	s.Scan.Explicit = false                                          // a command that reads the recording has its own globs
+	s.Scan.Capped = 0                                                // likewise
+	s.Scan.Unsampled = false                                         // likewise
 	s.Scan.MorePossible = 0                                          // likewise
 	s.Scan.Denied = 0                                                // likewise
 	s.Target.Nodes[0].QuarantineEnds = time.Time{}                   // a finding tells it

@@ -58,8 +58,10 @@ func formOf(name string) (form, firstWord uint64) {
 	return form, firstWord
 }
 
+// A word of shortestRandomID bytes is an ID even without a digit.
+const shortestRandomID = 32
+
 func looksLikeID(word string) bool {
-	const shortestRandomID = 32 // which may have no digit
 	isHex := strings.Trim(word, "abcdef") == ""
 	return isHex || len(word) >= shortestRandomID || strings.ContainsFunc(word, unicode.IsDigit)
 }

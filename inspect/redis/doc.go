@@ -35,9 +35,11 @@
 //
 // # Finding locks with other names
 //
+//   - formsearch.go samples each form of name for a person. forms.go counts the names, formreads.go bounds the
+//     reads, and sampledkeys.go classifies and keeps the keys that have no row.
 //   - isolated.go finds the possible locks of cron jobs for dlock why. siblings.go picks the names that few
 //     others resemble, and package dialect rules out data and secrets.
-//   - keyfilterpossible.go chooses the few possible locks without a TTL that a search lists for a person.
+//   - keyfilterpossible.go chooses the few possible locks that a search lists for a person.
 //   - namedsiblings.go adds the keys whose siblings a trace shows to be locks.
 //   - scannednames.go finds the keys of a followed group before the next scan.
 //   - cachesample.go samples a prefix that a library uses for both its cache and its locks.

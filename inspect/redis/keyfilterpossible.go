@@ -3,6 +3,7 @@ package redis
 import (
 	"maps"
 	"sync"
+	"time"
 
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
@@ -16,12 +17,17 @@ const maxPossible, maxPossibleOfWideGroup, maxPossibleOfFamily = 50, 10, 3
 type possibleLocks struct {
 	mu   sync.Mutex
 	keys map[string]possibleLock
+	// dropped has when sampled keys were removed. Their rows outlast that, and must not turn into locks.
+	dropped map[string]time.Time
 }
 
 type possibleLock struct {
 	family, wideGroup uint64
 	foundBy           *probe
+	class             sampledClass // notSampled unless the search by forms has listed it
 }
+
+func (l possibleLock) isSampled() bool { return l.class != notSampled }
 
 // mayListPossible reports whether a possible lock outside the globs is listed if the bounds allow it.
 func (p *probe) mayListPossible(name string, s *evidence.Sample) bool {
@@ -33,8 +39,17 @@ func (p *probe) mayListPossible(name string, s *evidence.Sample) bool {
 
 // admit adds a key if the bounds allow it.
 func (l *possibleLocks) admit(foundBy *probe, one *candidate) bool {
+	return l.add(foundBy, one, notSampled)
+}
+
+// admitSampled is admit for the search by forms.
+func (l *possibleLocks) admitSampled(foundBy *probe, name string, class sampledClass) bool {
+	return l.add(foundBy, &candidate{name: name, nameGroups: groupsOf(name)}, class)
+}
+
+func (l *possibleLocks) add(foundBy *probe, one *candidate, class sampledClass) bool {
 	const firstAndLastWord = 1 // of nameGroups.wideGroups
-	added := possibleLock{one.family, one.wideGroups[firstAndLastWord], foundBy}
+	added := possibleLock{one.family, one.wideGroups[firstAndLastWord], foundBy, class}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, isListed := l.keys[one.name]
@@ -43,15 +58,20 @@ func (l *possibleLocks) admit(foundBy *probe, one *candidate) bool {
 	}
 	if l.keys == nil {
 		l.keys = make(map[string]possibleLock)
+		l.dropped = make(map[string]time.Time)
 	}
 	l.keys[one.name] = added
 	return true
 }
 
 func (l *possibleLocks) hasRoomFor(added possibleLock) bool {
+	ofSearch := 0 // samples must not crowd out the keys with a lock word
 	ofFamily := 0
 	ofWideGroup := 0
 	for _, other := range l.keys {
+		if other.isSampled() == added.isSampled() {
+			ofSearch++
+		}
 		if other.family == added.family {
 			ofFamily++
 		}
@@ -59,7 +79,7 @@ func (l *possibleLocks) hasRoomFor(added possibleLock) bool {
 			ofWideGroup++
 		}
 	}
-	return len(l.keys) < maxPossible && ofWideGroup < maxPossibleOfWideGroup && ofFamily < maxPossibleOfFamily
+	return ofSearch < maxPossible && ofWideGroup < maxPossibleOfWideGroup && ofFamily < maxPossibleOfFamily
 }
 
 // dropMissing removes a node's keys that its last pass has not found again. found is nil before the first pass.
@@ -69,7 +89,33 @@ func (l *possibleLocks) dropMissing(node *probe, found *store.NameSet) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.keys, func(key string, one possibleLock) bool { return one.foundBy == node && !found.Has(key) })
+	now := node.Now()
+	maps.DeleteFunc(l.dropped, func(_ string, at time.Time) bool { return now.Sub(at) > dataAge })
+	for key, one := range l.keys {
+		if one.foundBy != node || found.Has(key) {
+			continue
+		}
+		delete(l.keys, key)
+		if one.isSampled() {
+			l.dropped[key] = now
+		}
+	}
+}
+
+// dropSampled removes the keys that a search of all keys finds by itself, and classifies as it does their siblings.
+func (l *possibleLocks) dropSampled() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	clear(l.dropped)
+	maps.DeleteFunc(l.keys, func(_ string, one possibleLock) bool { return one.class == sampledPossible })
+}
+
+// isSampled is Sampled of the deployment's libraries.
+func (l *possibleLocks) isSampled(key string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, wasSampled := l.dropped[key]
+	return wasSampled || l.keys[key].isSampled()
 }
 
 func (l *possibleLocks) has(key string) bool {

@@ -3,7 +3,6 @@ package redis
 import (
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"dlock/inspect/dialect"
 )
@@ -38,12 +37,11 @@ func patternsOf(name string, patterns []namePattern) (_ []namePattern, hasID boo
 		return nil, false
 	}
 	isDigit := func(c byte) bool { return c-'0' <= 9 }
-	inWord := func(c byte) bool { return isDigit(c) || (c|0x20)-'a' <= 'z'-'a' || c >= utf8.RuneSelf }
 	start := len(name) - len(strings.TrimPrefix(name, ":1:")) // Django's cache version is no ID
 	for to := start; to < len(name); to++ {
 		from := to
 		digits := 0
-		for ; to < len(name) && inWord(name[to]); to++ {
+		for ; to < len(name) && isInWord(name[to]); to++ {
 			if isDigit(name[to]) {
 				digits++
 			}

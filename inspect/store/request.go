@@ -120,6 +120,8 @@ type Progress struct {
 	Others, Unread int           // see Progress in package judge
 	Denied         int           // likewise
 	MorePossible   int           // likewise
+	Capped         int           // likewise
+	Unsampled      bool          // likewise
 	Outside        int           // likewise
 	Unsurveyed     bool          // likewise
 	Cursor         any           // the store's private state, to resume from

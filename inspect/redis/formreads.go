@@ -1,0 +1,148 @@
+package redis
+
+import (
+	"context"
+	"slices"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/store"
+	"dlock/lockcore/node"
+)
+
+const (
+	// maxFormReads bounds the samples of one search, and also its reads of the other keys.
+	maxFormReads = 1000
+	// A key of more than maxSampledBytes is taken for data.
+	maxSampledBytes = 1024
+	// Each denied key is an entry in the server's ACL log. A scan stops sampling after accessChecks denials if no
+	// key was allowed, and otherwise after maxDeniedSamples.
+	accessChecks, maxDeniedSamples = 10, 100
+)
+
+// keyAccess is what the ACL has allowed of the keys outside the scope.
+type keyAccess struct {
+	allowsSome bool
+	denied     int
+}
+
+func (a keyAccess) isWorthTrying() bool {
+	return a.denied < accessChecks || a.allowsSome && a.denied < maxDeniedSamples
+}
+
+// read adds keys to the scan's [sampledKeys].
+func (s *formSearch) read(ctx context.Context, c *cost, names []string) error {
+	state := &s.scan.forms
+	names = names[:min(len(names), maxFormReads, state.keys.room())]
+	if len(names) > 0 && !state.access.allowsSome && state.access.isWorthTrying() {
+		if err := s.checkAccess(ctx, c, names); err != nil {
+			return err
+		}
+		names = slices.DeleteFunc(names, state.keys.has)
+	}
+
+	for some := range slices.Chunk(names, chunk) {
+		if !state.access.isWorthTrying() {
+			break
+		}
+		if err := s.skipLarge(ctx, c, some); err != nil {
+			return err
+		}
+		if err := s.readValues(ctx, c, some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkAccess tries a few keys, and each optional command once, before hundreds are sent in one round trip.
+func (s *formSearch) checkAccess(ctx context.Context, c *cost, names []string) error {
+	b := s.batch()
+	ttls := make(map[string]*redis.Cmd)
+	checks := min(len(names), accessChecks)
+	for n := range checks {
+		name := names[n*len(names)/checks]
+		ttls[name] = b.ask(ctx, "pttl", name)
+	}
+	optional := make(map[string]*redis.Cmd)
+	if s.allowed("MEMORY") {
+		optional["MEMORY"] = b.ask(ctx, "memory", "usage", names[0])
+	}
+	if s.allowed("TYPE") {
+		optional["TYPE"] = b.ask(ctx, "type", names[0])
+	}
+	if _, _, err := s.send(ctx, c, b); err != nil {
+		return err
+	}
+
+	for command, reply := range optional {
+		s.noteReply(command, reply)
+	}
+	for name, reply := range ttls {
+		if deniesKey(reply.Err()) {
+			s.skipDenied(name)
+		} else {
+			s.scan.forms.access.allowsSome = true
+		}
+	}
+	return nil
+}
+
+// skipLarge uses MEMORY USAGE, which does not reset the idle time.
+func (s *formSearch) skipLarge(ctx context.Context, c *cost, names []string) error {
+	if !s.allowed("MEMORY") {
+		return nil
+	}
+	b := s.batch()
+	sizes := make([]*redis.Cmd, len(names))
+	for n, name := range names {
+		sizes[n] = b.ask(ctx, "memory", "usage", name)
+	}
+	if _, _, err := s.send(ctx, c, b); err != nil {
+		return err
+	}
+	for n, name := range names {
+		s.noteReply("MEMORY", sizes[n])
+		bytes, err := sizes[n].Int64()
+		if deniesKey(err) {
+			s.skipDenied(name)
+		} else if bytes > maxSampledBytes {
+			s.scan.forms.keys.put(name, sampledKey{class: notSampled})
+		}
+	}
+	return nil
+}
+
+func (s *formSearch) readValues(ctx context.Context, c *cost, names []string) error {
+	var about []store.Question
+	for _, name := range names {
+		if !s.scan.forms.keys.has(name) {
+			about = append(about, store.Question{Key: name})
+		}
+	}
+	if err := s.sample(ctx, c, about, sampleOptions{quiet: true}); err != nil {
+		return err
+	}
+	for _, a := range about {
+		if isDenied(&a.Sample) {
+			s.skipDenied(a.Key)
+		} else {
+			s.keepSample(s.scan, a.Key, a.Sample)
+		}
+	}
+	return nil
+}
+
+func (s *formSearch) skipDenied(name string) {
+	s.scan.forms.access.denied++
+	s.scan.forms.keys.put(name, sampledKey{class: notSampled})
+}
+
+// noteReply is [probe.note] for a reply that may have no error.
+func (p *probe) noteReply(command string, reply *redis.Cmd) {
+	if err := reply.Err(); err != nil && !nilReply(err) {
+		p.note(command, err)
+	}
+}
+
+func deniesKey(err error) bool { return node.Classify(err) == node.Forbidden && !refusesCommand(err) }

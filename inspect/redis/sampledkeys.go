@@ -1,0 +1,180 @@
+package redis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// maxSampledKeys bounds the memory of [sampledKeys].
+const maxSampledKeys = 20_000
+
+// sampledKeys has the keys that were read for the search by forms, and have no row. The search does not read them
+// again while they exist, since only the first read shows the idle time.
+type sampledKeys struct {
+	byName map[string]sampledKey
+	// unsaved has the reads of this poll that are for [Options.Unlisted].
+	unsaved []store.Question
+}
+
+type sampledKey struct {
+	class     sampledClass
+	isOutside bool             // the passes count it as not read
+	sample    *evidence.Sample // nil for data that no client would use as a lock
+}
+
+type sampledClass uint8
+
+const (
+	notSampled sampledClass = iota // also a key that is too large, or denied
+	sampledData
+	sampledToken // a random token with a long TTL, which is a possible lock only if few names resemble its own
+	sampledPossible
+	sampledLock
+)
+
+// maySample reports whether a name suggests a lock, or at least no secret or data.
+func (p *probe) maySample(name string) bool {
+	libraries := &p.of.libraries
+	_, isCompanion := libraries.Place(name)
+	return !isCompanion && (libraries.Suggests(name) || libraries.MayNameJob(name))
+}
+
+// keepSample takes a read of a key that has no row.
+func (p *probe) keepSample(s *scanState, name string, sample evidence.Sample) {
+	if !s.forms.isEnabled || sample.Presence != evidence.Present || !p.maySample(name) {
+		return
+	}
+	keys := &s.forms.keys
+	key := sampledKey{class: p.classifySample(name, &sample), isOutside: !s.filter.data.Has(name)}
+	isString := sample.Content() == evidence.Legible && sample.Reading.Type() == "string"
+	isShortString := isString && !dialect.IsRecord(sample.Reading.Entry().Value)
+	if key.class != sampledData || isShortString {
+		key.sample = &sample
+	}
+	if !keys.has(name) {
+		keys.put(name, key)
+	}
+	if isShortString && sample.IdleAsked && p.hasAgeToSave(name, key) {
+		keys.unsaved = append(keys.unsaved, store.Question{Key: name, Sample: sample})
+	}
+}
+
+// classifySample returns the class that a key would have as a row of the search.
+func (p *probe) classifySample(name string, sample *evidence.Sample) sampledClass {
+	if sample.Content() != evidence.Legible || sample.Free() {
+		return sampledData
+	}
+	libraries := p.of.libraries
+	libraries.Sampled = func(string) bool { return true }
+	is := sample.Identify(&libraries, name, 0)
+	isCachedRecord := dialect.NamedLikeSetOnce(name) && dialect.IsRecord(sample.Reading.Entry().Value)
+	switch {
+	case is.Is == dialect.Lock:
+		return sampledLock
+	case is.Is == dialect.Data, isCachedRecord: // such as cache:page:bike-lock
+		return sampledData
+	case is.Why != dialect.OnlyIsolated:
+		return sampledPossible
+	case sample.Never: // most are an application's single values
+		return sampledData
+	}
+	return sampledToken
+}
+
+// hasAgeToSave reports whether a string may be a lock's. On independent nodes, one copy of a value that repeats
+// says nothing about the present hold.
+func (p *probe) hasAgeToSave(name string, key sampledKey) bool {
+	if key.sample.StoresRandomToken(name) {
+		return true
+	}
+	mayBeLock := key.class == sampledPossible || dialect.NamesWorker(key.sample.Reading.Entry().Value)
+	return mayBeLock && p.of.topology != evidence.Redlock
+}
+
+// reportUnlisted waits for the end of a request, when the server's facts show whether idle times are valid.
+func (p *probe) reportUnlisted(r *report) {
+	if p.Unlisted == nil || r.Err != nil || r.Facts.Saving {
+		return
+	}
+	for _, read := range r.unlistedReads {
+		p.Unlisted(read.Key, read.Sample)
+	}
+}
+
+func (k sampledKey) isFiltered() bool { return k.class != notSampled && !k.isOutside }
+
+func (k sampledKey) storedSince() time.Time {
+	if k.sample.Touched != nil {
+		return k.sample.TouchedAt()
+	}
+	return k.sample.ReadAt()
+}
+
+func (k *sampledKeys) room() int { return maxSampledKeys - len(k.byName) }
+
+func (k *sampledKeys) get(name string) sampledKey { return k.byName[name] }
+
+func (k *sampledKeys) has(name string) bool {
+	_, found := k.byName[name]
+	return found
+}
+
+func (k *sampledKeys) put(name string, key sampledKey) {
+	if k.byName == nil {
+		k.byName = make(map[string]sampledKey)
+	}
+	if k.room() > 0 {
+		k.byName[name] = key
+	}
+}
+
+func (k *sampledKeys) take(name string) sampledKey {
+	key := k.byName[name]
+	delete(k.byName, name)
+	return key
+}
+
+// takeUnsaved leaves out the keys that have got a row since, whose ages are saved with that.
+func (k *sampledKeys) takeUnsaved(listed *store.NameSet) []store.Question {
+	unsaved := k.unsaved
+	k.unsaved = nil
+	return slices.DeleteFunc(unsaved, func(read store.Question) bool { return listed.Has(read.Key) })
+}
+
+// keepOnly drops the keys that are gone or have a row, and what the filter has read of large forms.
+func (k *sampledKeys) keepOnly(forms []*form, listed *store.NameSet) {
+	kept := make(map[string]sampledKey, len(k.byName))
+	for _, f := range forms {
+		for _, name := range f.names {
+			isNeeded := f.isSmall() || !k.get(name).isFiltered()
+			if k.has(name) && isNeeded && !listed.Has(name) {
+				kept[name] = k.get(name)
+			}
+		}
+	}
+	k.byName = kept
+}
+
+// attachSamples gives another search the idle times that this one has reset.
+func (k *sampledKeys) attachSamples(about []store.Question) {
+	for n := range about {
+		key := k.get(about[n].Key)
+		if key.isOutside && key.sample != nil {
+			about[n].Before = *key.sample
+			about[n].Known = true
+		}
+	}
+}
+
+func (k *sampledKeys) countReadOutside() (count int) {
+	for _, key := range k.byName {
+		if key.isOutside {
+			count++
+		}
+	}
+	return count
+}

@@ -1,0 +1,190 @@
+package inspect
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/demo/lab"
+	"dlock/inspect/evidence"
+)
+
+const (
+	sampledUUID     = "3f2b8c1e-7a4d-4e9b-b6c5-91d0e8a27f43"
+	sampledRedisPy  = "f7440f9273f511ee96733e0000000001"
+	sampledRedisson = sampledUUID + ":112"
+)
+
+func samplingConfig() Config {
+	return Config{Discover: true, Survey: true, ForReader: true, SampleForms: true}
+}
+
+// setIdle writes count strings on the first node. The nth has been idle for n minutes.
+func (f *field) setIdle(format, value string, count int, ttl time.Duration) {
+	f.t.Helper()
+	f.exec(1, "EVAL", `for n = 1, ARGV[3] do
+		local key = string.format(ARGV[1], n)
+		redis.call('set', key, ARGV[2])
+		redis.call('restore', key, ARGV[4], redis.call('dump', key), 'replace', 'idletime', 60 * n)
+	end`, 0, format, value, count, ttl.Milliseconds())
+}
+
+func (f *field) setRedissonLocks(prefix string, count int) {
+	f.t.Helper()
+	f.exec(1, "EVAL", `for n = 1, ARGV[3] do
+		redis.call('hset', ARGV[1] .. n, ARGV[2], 1)
+		redis.call('expire', ARGV[1] .. n, 600)
+	end`, 0, prefix, sampledRedisson, count)
+}
+
+// statistic returns the number that follows a pattern in the first node's INFO, or 0.
+func (f *field) statistic(pattern string) int {
+	info := f.clients[0].Info(f.t.Context(), "all").Val()
+	match := regexp.MustCompile(pattern + `(\d+)`).FindStringSubmatch(info)
+	if match == nil {
+		return 0
+	}
+	n, _ := strconv.Atoi(match[1])
+	return n
+}
+
+func statusesOf(s Snapshot) string {
+	var rows []string
+	for _, l := range s.Locks {
+		rows = append(rows, l.ID.Key+" "+string(l.Status().Name))
+	}
+	slices.Sort(rows)
+	return strings.Join(rows, ", ")
+}
+
+func TestASampledKeyIsALockOnlyInAnUnmistakableFormat(t *testing.T) {
+	t.Parallel()
+	for forReader, want := range map[bool]string{
+		false: "settlement:1 held",
+		true:  "invoice:6 perhaps, invoice:7 perhaps, invoice:8 perhaps, nightly perhaps, settlement:1 held",
+	} {
+		config := samplingConfig()
+		config.ForReader = forReader
+		f := newField(t, lab.Process, 1, config)
+		f.setRedissonLocks("settlement:", 1)
+		f.setIdle("invoice:%d", sampledRedisPy, 8, time.Hour)
+		f.setIdle("nightly", sampledUUID, 1, time.Hour)
+		f.setIdle("installation", sampledUUID, 1, 0)
+		s := f.look()
+		if statusesOf(s) != want || forReader && (s.Scan.MorePossible != 5 || s.Scan.Outside != 0) {
+			t.Errorf("ForReader %v: %s; %+v", forReader, statusesOf(s), s.Scan)
+		}
+		for _, l := range s.Locks {
+			if !l.Sure() && !strings.HasPrefix(l.Owners[0].Token, "sha256:") {
+				t.Errorf("%s shows %s", l.ID.Key, l.Owners[0].Token)
+			}
+		}
+	}
+}
+
+func TestSamplingReadsFewKeysAndEachOnce(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, samplingConfig())
+	f.setIdle("request:%d", sampledRedisPy, 500, time.Hour)
+	f.setIdle("session:%d", sampledUUID, 5, 9*time.Minute)
+	f.setIdle("report:%d", strings.Repeat("x", 2000), 5, 0)
+	w := f.watch()
+	w.until("the first search", func(s Snapshot) bool { return s.Scan.MorePossible == 500 })
+	f.set("request:999", sampledRedisPy, time.Hour, 1)
+	s := w.until("the next search", func(s Snapshot) bool { return s.Scan.MorePossible == 501 })
+	reads := f.statistic("cmdstat_getrange:calls=")
+	if reads != 3 || len(s.Locks) != 0 || s.Scan.Outside != 508 {
+		t.Errorf("%d reads; rows: %s; %+v", reads, statusesOf(s), s.Scan)
+	}
+}
+
+func TestAListReadsAThousandKeysOfAGroup(t *testing.T) {
+	t.Parallel()
+	for prefix, want := range map[string]int{"settlement:": 1000, "app:lock:": 1000, "lock:": 1200} {
+		f := newField(t, lab.Process, 1, samplingConfig())
+		f.setRedissonLocks(prefix, 1200)
+		s := f.look()
+		if len(s.Locks) != want || s.Scan.Capped != 1200-want || s.Scan.Outside != 0 || !s.Complete {
+			t.Errorf("%s: %d rows; %+v", prefix, len(s.Locks), s.Scan)
+		}
+	}
+}
+
+func TestSamplingDoesNotDelayTheFirstRows(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, samplingConfig())
+	f.set("lock:a", sampledUUID, time.Hour, 1)
+	f.setIdle("invoice:%d", sampledRedisPy, 1, time.Hour)
+	w := f.watch()
+	first := w.until("a row", func(s Snapshot) bool { return len(s.Locks) > 0 })
+	later := w.until("later passes", func(s Snapshot) bool { return s.Scan.Passes > 3 })
+	if statusesOf(first) != "lock:a held" || statusesOf(later) != "invoice:1 perhaps, lock:a held" {
+		t.Errorf("first %s; later %s", statusesOf(first), statusesOf(later))
+	}
+}
+
+func TestAPossibleLockKeepsItsAgeUntilThereIsRoom(t *testing.T) {
+	t.Parallel()
+	for _, format := range []string{"import:%d:lock", "import:%d:running"} {
+		t.Run(format, func(t *testing.T) {
+			t.Parallel()
+			f := newField(t, lab.Process, 1, samplingConfig())
+			f.setIdle(format, "true", 8, 0)
+			w := f.watch()
+			s := w.until("three rows", func(s Snapshot) bool { return len(s.Locks) == 3 && s.Scan.MorePossible == 5 })
+			for _, l := range s.Locks {
+				f.del(l.ID.Key, 1)
+			}
+			s = w.until("three others", func(s Snapshot) bool { return s.Scan.MorePossible == 2 })
+			old := slices.DeleteFunc(slices.Clone(s.Locks), func(l *Lock) bool {
+				return l.State != Held || l.HeldSince.IsZero() || s.At.Sub(l.HeldSince) < time.Minute
+			})
+			if len(old) != 3 {
+				t.Errorf("%d old locks among %s", len(old), statusesOf(s))
+			}
+		})
+	}
+}
+
+func TestSamplingStopsSendingWhatIsDenied(t *testing.T) {
+	t.Parallel()
+	for rules, most := range map[string]int{"-type": 1, "-memory": 1, "resetkeys ~lock:*": 12} {
+		f := newField(t, lab.Process, 1, samplingConfig())
+		for letter := 'g'; letter <= 'z'; letter++ {
+			f.setRedissonLocks(fmt.Sprintf("x%c:", letter), 3)
+		}
+		command := []any{"ACL", "SETUSER", "default"}
+		for rule := range strings.FieldsSeq(rules) {
+			command = append(command, rule)
+		}
+		f.exec(1, command...)
+		s := f.look()
+		denials := f.statistic("errorstat_NOPERM:count=")
+		if denials > most || !s.Complete {
+			t.Errorf("%s: %d denials; complete %v", rules, denials, s.Complete)
+		}
+	}
+}
+
+func TestOnlyUnlistedTokensAndWorkersAreReported(t *testing.T) {
+	t.Parallel()
+	var keys []string
+	config := samplingConfig()
+	config.Unlisted = func(key string, _ evidence.Sample) { keys = append(keys, key) }
+	f := newField(t, lab.Process, 1, config)
+	for key, value := range map[string]string{
+		"billing:42": sampledUUID, "rollup": "worker-7", "nightly": sampledUUID,
+		"greeting": "hello", "page:1": `{"id": 1}`, "session:1": sampledUUID,
+	} {
+		f.setIdle(key, value, 1, 2*time.Hour)
+	}
+	s := f.look()
+	slices.Sort(keys)
+	if !slices.Equal(keys, []string{"billing:42", "rollup"}) {
+		t.Errorf("reported %v; rows: %s", keys, statusesOf(s))
+	}
+}
