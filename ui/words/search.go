@@ -36,6 +36,18 @@ func ShowsOthers(p inspect.Progress, by text.Safe) text.Safe {
 	return Others(p) + ": " + by + " shows " + Verb(p.Others, "it", "them")
 }
 
+// OtherNamesUnread says how many keys outside the globs were not read, "" for none.
+func OtherNamesUnread(p inspect.Progress) text.Safe {
+	keys := text.Safe("keys")
+	switch {
+	case AllKeys(p), p.Outside == 0 && !p.Unsampled:
+		return ""
+	case p.Outside > 0:
+		keys = Plural(p.Outside, "key", "keys")
+	}
+	return keys + " with other names not read" + onlyIf(p.Unsampled, " (the server is too large or far to sample them)")
+}
+
 // Unread says how many keys a search left out, "" for none.
 func Unread(p inspect.Progress) text.Safe {
 	if p.Unread == 0 {

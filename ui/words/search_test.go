@@ -27,3 +27,16 @@ func TestLocksThatWereNotCountedAreNotNone(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreadNamesAreMentionedEvenWithoutACount(t *testing.T) {
+	for want, scan := range map[string]inspect.Progress{
+		"2 keys with other names not read":                                               {Outside: 2},
+		"keys with other names not read (the server is too large or far to sample them)": {Unsampled: true},
+		"": {Outside: 2, Match: []string{"*"}},
+	} {
+		got := OtherNamesUnread(scan)
+		if string(got) != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
