@@ -88,7 +88,7 @@ func TestLsOnATerminalSaysThatOtherKeysWereNotRead(t *testing.T) {
 	if hints(true) {
 		t.Error("there is a hint without other keys")
 	}
-	s.Do([]int{1}, "SET", "order:payment:20261103", "Xk3mPq8ZrT5vWb2nLc9dYf", "EX", 600)
+	s.Do([]int{1}, "SET", "cache:payment:20261103", "Xk3mPq8ZrT5vWb2nLc9dYf", "EX", 600)
 	if onTerminal, inPipe := hints(true), hints(false); !onTerminal || inPipe {
 		t.Errorf("hint on a terminal: %t, in a pipe: %t", onTerminal, inPipe)
 	}

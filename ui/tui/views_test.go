@@ -67,12 +67,12 @@ func TestEmptyListExplainsItself(t *testing.T) {
 		words []string
 		not   string
 	}{
-		"nothing":      {nothing(), []string{"No locks are held: no keys match lock:*.", "on 5 nodes, 3 passes so far", "--all", "--match", "another database"}, "may be locks"},
-		"scanning":     {scanning, []string{"Scanning for locks: 17 keys found so far"}, "No locks are held"},
+		"nothing":      {nothing(), []string{"No locks found: no keys match lock:*.", "on 5 nodes, 3 passes so far", "--all", "--match", "another database"}, "may be locks"},
+		"scanning":     {scanning, []string{"Scanning for locks: 17 keys found so far"}, "No locks found"},
 		"scan stopped": {cut, []string{"list may be incomplete"}, ""},
 		"denied":       {denied, []string{"some commands are denied"}, ""},
 		"no locks":     {others, []string{"3 keys match lock:* but none is a lock"}, ""},
-		"unreached":    {unreached(), []string{"1 of 5 nodes readable (quorum 3)", "connection refused", "server is running on that port", "no such host", "hostname is correct", "connection timeout", "a firewall", "NOAUTH", "DLOCK_PASSWORD", "retry in 4s"}, "No locks are held"},
+		"unreached":    {unreached(), []string{"1 of 5 nodes readable (quorum 3)", "connection refused", "server is running on that port", "no such host", "hostname is correct", "connection timeout", "a firewall", "NOAUTH", "DLOCK_PASSWORD", "retry in 4s"}, "No locks found"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, size := range [][2]int{{120, 36}, {100, 30}} {
@@ -225,7 +225,7 @@ func TestWhatIsNotKnownIsNotSaidToBeNone(t *testing.T) {
 		s.load(unreached())
 		for _, key := range []string{"1", "3", "6"} {
 			s.press(key)
-			s.mustNotShow("0 locks", "Holders[0]", "Findings[0]", "No locks are held", "No events since", "Nothing is found")
+			s.mustNotShow("0 locks", "Holders[0]", "Findings[0]", "No locks are held", "No locks found", "No events since", "Nothing is found")
 		}
 	}
 }

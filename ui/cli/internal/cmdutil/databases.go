@@ -53,12 +53,7 @@ func (f *Factory) OnlyGlobs(c *Connection, globs []string) Inspector {
 	if d == nil || len(globs) == 0 {
 		return nil
 	}
-	config := d.config
-	config.Match = globs
-	config.All = false
-	config.Survey = false
-	config.OtherDatabases = false
-	config.Discover = false
+	config := narrowedTo(globs, d.config)
 	config.ReadAfterCancel = 0
 	config.Holds = c.Holds
 	config.UsedBefore = nil // it would hide waiters while another dlock is watching
@@ -89,19 +84,6 @@ func (f *Factory) GetOnce(ctx context.Context, c *Connection, keys []string) (in
 // GetUnmasked is [Factory.GetOnce] for a caller that checks the form of the values, and prints none of them.
 func (c *Connection) GetUnmasked(ctx context.Context, keys []string) (inspect.Snapshot, error) {
 	return inspect.New(c.databases.nodes, inspect.Config{}).Get(ctx, keys...)
-}
-
-// Discovering returns an inspector of c's nodes that also finds the locks under other names. It is nil
-// without Redis nodes, and if the user has chosen the keys.
-func (f *Factory) Discovering(c *Connection) Inspector {
-	d := c.databases
-	if d == nil || !f.hasDefaultScope() {
-		return nil
-	}
-	config := d.config
-	config.Discover = true
-	config.Holds = c.Holds
-	return f.presenting(d.inspectWithAges(d.nodes, config))
 }
 
 // QuoteGlob returns the glob that matches only this key.

@@ -5,5 +5,6 @@
 //
 // Code that only one command needs belongs in the package of that command.
 //
+// scope.go decides which keys a command lists.
 // observe.go runs the MONITOR samples of package who beside a Watch, for dlock who --for and dlock why.
 package cmdutil

@@ -114,7 +114,7 @@ func export(ctx context.Context, f *cmdutil.Factory, o options) error {
 		return err
 	}
 
-	f.EnableSurvey()
+	f.SetScope(cmdutil.ScriptScope)
 	for _, d := range f.Deployments() {
 		declareNamedKeys(&d.Settings.Look)
 	}

@@ -223,7 +223,7 @@ type holdID struct{ key, tokenHash string }
 
 // open connects, and returns the globs with the names of existing keys escaped.
 func open(ctx context.Context, f *cmdutil.Factory, globs []string) (*cmdutil.Connection, []string, error) {
-	f.EnableDiscovery()
+	f.SetTraceScope()
 	in, err := f.OpenObserved()
 	if err != nil {
 		return nil, nil, err

@@ -23,3 +23,13 @@ func TestTheSummarySaysWhatASearchOfAllKeysWouldAdd(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSummaryCountsPossibleLocksWhileNoneIsListed(t *testing.T) {
+	s := snapshotAt(1, heldLock("export:mutex"))
+	s.Scan = inspect.Progress{Match: []string{"lock:*"}, Passes: 1, MorePossible: 5}
+	v := new(View)
+	facts := fmt.Sprint(v.summaryPanel(show(v, s, 80, 24)).brief.Facts)
+	if !strings.Contains(facts, "0 of about 5 PERHAPS keys listed") {
+		t.Error(facts)
+	}
+}

@@ -1,0 +1,95 @@
+package cmdutil
+
+import (
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/settings"
+)
+
+// Scope says which keys a command lists unless the user has chosen them with a glob or a prefix.
+// docs/limits.md has the table for users.
+type Scope uint8
+
+const (
+	// ScriptScope lists the keys under the prefix, and only counts the others that are named like locks.
+	ScriptScope Scope = iota
+	// PersonScope adds the locks under any other name, and a few possible locks of each group.
+	PersonScope
+	// WhyScope adds the locks that are named or used like locks, and the keys that may be a cron job's lock.
+	// When a person asks about all locks, it also adds those under any other name.
+	WhyScope
+)
+
+// SetScope must follow the parsing of the user's globs, and precede connecting.
+func (f *Factory) SetScope(scope Scope) {
+	for _, d := range f.Deployments() {
+		d.setOwnScope(scope)
+	}
+}
+
+func (f *Factory) setOwnScope(scope Scope) {
+	look := &f.Settings.Look
+	look.Survey = len(look.Match) == 0
+	look.Discover = scope != ScriptScope && f.hasDefaultScope()
+	look.ForReader = scope == PersonScope
+	look.Isolated = scope == WhyScope
+	asksAboutAll := scope == WhyScope && look.Subject == "" && f.IsReadByPerson()
+	look.SampleForms = look.Discover && (look.ForReader || asksAboutAll)
+}
+
+// SetListScope sets [PersonScope] for a table of Redis locks on a terminal, unless the user has chosen the keys.
+// Any other list gets [ScriptScope].
+func (f *Factory) SetListScope() {
+	_, isTerminal := f.Terminal(f.Stdout)
+	isTable := f.Format == "table" || f.Format == "wide"
+	for _, d := range f.Deployments() {
+		maySearch := d.hasDefaultScope() && !d.Settings.Look.All && d.Settings.Store() == dialect.Redis
+		if isTerminal && isTable && maySearch {
+			d.setOwnScope(PersonScope)
+		} else {
+			d.setOwnScope(ScriptScope)
+		}
+	}
+}
+
+// SetTraceScope sets the part of [WhyScope] that a trace needs: the locks that are named or used like locks.
+func (f *Factory) SetTraceScope() {
+	for _, d := range f.Deployments() {
+		d.setOwnScope(WhyScope)
+		d.Settings.Look.Isolated = false
+		d.Settings.Look.SampleForms = false
+	}
+}
+
+// HasPersonScope reports whether this deployment has [PersonScope].
+func (f *Factory) HasPersonScope() bool { return f.Settings.Look.ForReader }
+
+// SearchesOtherNames reports whether this deployment's scope goes beyond its globs.
+func (f *Factory) SearchesOtherNames() bool { return f.Settings.Look.Discover }
+
+func (f *Factory) hasDefaultScope() bool {
+	return len(f.Settings.Look.Match) == 0 && f.Settings.From("prefix").Kind == settings.FromDefault
+}
+
+// narrowedTo returns a configuration that lists and counts nothing but the keys that match some globs.
+func narrowedTo(globs []string, config inspect.Config) inspect.Config {
+	config.Match = globs
+	config.All = false
+	config.Survey = false
+	config.OtherDatabases = false
+	config.Discover = false
+	return config
+}
+
+// Discovering returns an inspector of c's nodes that also finds the locks under other names. It is nil
+// without Redis nodes, and if the user has chosen the keys.
+func (f *Factory) Discovering(c *Connection) Inspector {
+	d := c.databases
+	if d == nil || !f.hasDefaultScope() {
+		return nil
+	}
+	config := d.config
+	config.Discover = true
+	config.Holds = c.Holds
+	return f.presenting(d.inspectWithAges(d.nodes, config))
+}
