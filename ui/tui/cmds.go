@@ -116,10 +116,18 @@ func (w *backend) refresh() cmd {
 }
 
 // suspend gives the terminal back and stops the program until it is continued.
-func (w *backend) suspend() cmd { return away(w.stop, w.now) }
+func (w *backend) suspend() cmd { return away(w.timeStop, w.now) }
+
+// timeStop stops the program, and measures for how long. The App's clock cannot show that, since ticks
+// and snapshots advance it before the result arrives.
+func (w *backend) timeStop() resumedMsg {
+	began := w.now()
+	err := w.stop()
+	return resumedMsg{err: err, stoppedFor: inspect.Known(w.now().Sub(began))}
+}
 
 // repaint sets the terminal up again, whatever it has been through.
-func (w *backend) repaint() cmd { return away(func() error { return nil }, w.now) }
+func (w *backend) repaint() cmd { return away(func() resumedMsg { return resumedMsg{} }, w.now) }
 
 func (w *backend) setInterval(d time.Duration) cmd {
 	return w.guarded(func() tea.Msg { w.source.SetInterval(d); return nil })
@@ -347,8 +355,16 @@ func batch(cmds ...cmd) cmd { return tea.Batch(cmds...) }
 // away is a command of the framework's that gives the terminal back as it was,
 // runs f, and takes the terminal again with a screen drawn from nothing. What
 // f returns ends in the message of resumed.
-func away(f func() error, now func() time.Time) cmd {
-	return tea.Exec(pause(f), func(err error) tea.Msg { return timed{resumedMsg{err}, now()} })
+func away(f func() resumedMsg, now func() time.Time) cmd {
+	var resumed resumedMsg
+	run := func() error {
+		resumed = f()
+		return resumed.err
+	}
+	return tea.Exec(pause(run), func(err error) tea.Msg {
+		resumed.err = err
+		return timed{resumed, now()}
+	})
 }
 
 // pause is a function in the shape of the framework's commands.

@@ -104,4 +104,8 @@ type continuedMsg struct{}
 
 // resumedMsg says that the terminal was given away and is ours again. err is
 // why the program did not stop, if it should have.
-type resumedMsg struct{ err error }
+type resumedMsg struct {
+	err error
+	// stoppedFor is unknown after SIGSTOP, of which a process gets no notice.
+	stoppedFor inspect.Maybe[time.Duration]
+}
