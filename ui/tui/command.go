@@ -34,7 +34,7 @@ type command struct {
 func commands() []*command {
 	return []*command{
 		{"filter", "TEXT", filterOptions, func(a *App, arg string) cmd { return a.filterBy(arg) }},
-		{"sort", "COLUMN [reverse]", oneOf(func(*App) []string { return lockview.OrderWords }), (*App).sortBy},
+		{"sort", "COLUMN [reverse]", oneOf(func(*App) []string { return lockview.OrderCompletions }), (*App).sortBy},
 		{"lock", "NAME", lockOptions, (*App).openByName},
 		{"mark", "all, none, owner or overdue", fixed("all", "none", "owner", "overdue"), (*App).markBy},
 		{"release", "[marked, owner or held TIME [GLOB]]", fixed("marked", "owner", "held"), (*App).releaseBy},
@@ -224,12 +224,12 @@ func (a *App) filterBy(arg string) cmd {
 
 func (a *App) sortBy(arg string) cmd {
 	word, rest, _ := strings.Cut(arg, " ")
-	i := max(slices.Index(lockview.OrderWords, word), slices.Index(lockview.OrderAliases, word))
-	if i < 0 || rest != "" && rest != "reverse" {
+	by, found := lockview.OrderNamed(word)
+	if !found || rest != "" && rest != "reverse" {
 		return a.complain("sort by " + words.Join(", ", screen.CleanAll(lockview.OrderWords)...) + "; optionally add reverse")
 	}
 	a.goTo(viewLocks)
-	return a.sortLocks(lockview.Order(i), rest == "reverse")
+	return a.sortLocks(by, rest == "reverse")
 }
 
 // openByName shows a lock by its key, or by its key without the prefix.

@@ -35,6 +35,21 @@ var (
 	orderLabels  = [NumOrders]text.Safe{"state, name", "name", "TTL", "age", "waiters", "holder"}
 )
 
+// severityWord is what the table's border calls [ByTrouble].
+const severityWord = "severity"
+
+// OrderCompletions are the words that the command line completes.
+var OrderCompletions = slices.Concat(OrderWords, []string{severityWord})
+
+// OrderNamed returns the order for a typed word.
+func OrderNamed(word string) (by Order, found bool) {
+	if word == severityWord {
+		return ByTrouble, true
+	}
+	i := max(slices.Index(OrderWords, word), slices.Index(OrderAliases, word))
+	return Order(i), i >= 0
+}
+
 // ranked is a lock with what it is sorted by.
 type ranked struct {
 	i      int32
