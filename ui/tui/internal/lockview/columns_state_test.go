@@ -58,6 +58,31 @@ func TestALockIsBusyUntilAHoldLasts(t *testing.T) {
 	}
 }
 
+func TestABusyLockThatStaysFreeGetsAHollowDot(t *testing.T) {
+	const freedAt = 30
+	handovers := new(screen.Handovers)
+	var labels []string
+	for second := range freedAt + 11 {
+		l := heldLock("lock:a")
+		l.Owners[0].Token = fmt.Sprint(tuitest.TokenA, second)
+		l.HeldSince = after(second)
+		if second >= freedAt {
+			l = endedLock("lock:a", freedAt)
+			l.History = []inspect.Event{{Kind: inspect.Released}}
+		}
+		s := snapshotAt(second, l)
+		handovers.Note(s.Locks, s.At)
+		sc := tuitest.ContextOf(&s, 120, 36)
+		sc.Handovers = handovers
+		_, badge := stateOf(sc, l)
+		labels = append(labels, string(badge))
+	}
+	want := strings.Repeat("● BUSY ", 4) + strings.Repeat("○ BUSY ", 6) + "○ RELEASED"
+	if strings.Join(labels[freedAt:], " ") != want {
+		t.Error(labels[freedAt:])
+	}
+}
+
 func TestALockThatDlockRenewsIsNotMarkedLikeThatOfADeadHolder(t *testing.T) {
 	for sinceRenewal, isRenewed := range map[time.Duration]bool{time.Second: true, 25 * time.Second: false} {
 		l := tuitest.PlainLock("lock:a", "h", 30*time.Second-sinceRenewal)

@@ -16,6 +16,10 @@ const Busy text.Safe = "BUSY"
 // [longestTurn], which is twice the mean at this rate, so that the label is steady under a steady load.
 const busyPerMinute = 2 * oftenPerMinute
 
+// longestGap is how long a free lock keeps the filled dot, which reads as held. With less, the dot would blink
+// between the holds of a lock in steady use.
+const longestGap = 4 * time.Second
+
 // noteBusy follows [turnover.note].
 func (t *turnover) noteBusy(l *inspect.Lock, rate Rate) {
 	changedAt := lastChange(l)
@@ -60,8 +64,13 @@ func (k *Styles) BusyBadge() (draw.Style, text.Safe) { return k.Calm, k.Glyph.He
 
 // BadgeOf is the badge of a lock's status, or that of [Busy].
 func (sc *Context) BadgeOf(l *inspect.Lock) (draw.Style, text.Safe) {
-	if sc.ShowsBusy(l) {
-		return sc.BusyBadge()
+	if !sc.ShowsBusy(l) {
+		return sc.Badge(lockdesc.StatusOf(l))
 	}
-	return sc.Badge(lockdesc.StatusOf(l))
+	changedAt := lastChange(l)
+	hasLasted := !changedAt.IsZero() && sc.Snap.At.Sub(changedAt) >= longestGap
+	if l.State == inspect.Expired && hasLasted {
+		return sc.Dim, sc.Glyph.Gone + " " + Busy
+	}
+	return sc.BusyBadge()
 }
