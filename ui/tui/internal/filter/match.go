@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/wording"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/words"
 )
@@ -43,8 +44,30 @@ func (t *Term) MatchLock(l *inspect.Lock, f *Filter) bool {
 		})
 	default:
 		mayBeToken := len(t.Value) >= tokenPart && t.globs == nil
-		return t.Contains(l.ID.Key) || hasName(l, t) || mayBeToken && hasOwner(l, t)
+		return t.Contains(l.ID.Key) || hasName(l, t) || namesProblem(l, t) || mayBeToken && hasOwner(l, t)
 	}
+}
+
+// problemWords has the statuses that a plain word finds. Those of healthy locks are left out, since they would
+// flood the search for a key such as held-orders.
+var problemWords = func() map[string][]inspect.Status {
+	byWord := map[string][]inspect.Status{string(inspect.StatusLeak): {{Name: inspect.StatusLeaked}}}
+	for _, s := range inspect.Statuses() {
+		if !s.Problem() && !wording.HasAlarmElsewhere(s) {
+			continue
+		}
+		byWord[string(s.Name)] = append(byWord[string(s.Name)], s)
+		if s.Unconfirmed {
+			byWord[s.String()] = []inspect.Status{s}
+		}
+	}
+	return byWord
+}()
+
+// namesProblem reports whether the term is the whole word for the problem in the lock's row.
+func namesProblem(l *inspect.Lock, t *Term) bool {
+	named := problemWords[t.Value]
+	return len(named) > 0 && !t.exact && slices.Contains(named, lockdesc.StatusOf(l))
 }
 
 // isPreset reports whether a preset, which may be typed in part, lets a lock
@@ -62,7 +85,8 @@ func isPreset(l *inspect.Lock, value, self string) bool {
 		case "waiting":
 			return l.Demand().Any()
 		case "stuck":
-			return l.Has(inspect.Stuck)
+			// An old lock counts even if it is renewed: a hung holder looks like a leader.
+			return l.Has(inspect.Stuck) || lockinfo.HasStuckHold(l)
 		case "muted":
 			return l.Muted
 		case "mine":

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 )
 
 func TestProblemEventsIncludeAlarms(t *testing.T) {
@@ -122,6 +123,48 @@ func TestMineFindsTheHostName(t *testing.T) {
 	} {
 		if got := mine.MatchLock(&inspect.Lock{Owners: []inspect.Owner{c.owner}}); got != c.want {
 			t.Errorf("%+v: is:mine matches = %t, want %t", c.owner, got, c.want)
+		}
+	}
+}
+
+func TestStuckLocksAndTheWordsOfProblems(t *testing.T) {
+	held := func(key, finding string, flags ...inspect.Flag) *inspect.Lock {
+		l := &inspect.Lock{ID: inspect.ID{Key: key}, State: inspect.Held, Flags: flags}
+		if finding != "" {
+			l.Findings = []inspect.Finding{{ID: finding, Severity: inspect.Medium}}
+		}
+		return l
+	}
+	locks := []*inspect.Lock{
+		held("leader", "", inspect.Stuck),
+		held("dead", evidence.FindingOverdue),
+		held("muted", evidence.FindingOverdue).Mute(),
+		held("wanted", evidence.FindingUnrenewed),
+		held("first", evidence.FindingLeak),
+		held("second", evidence.FindingLeaked),
+		held("twice", evidence.FindingRetaken),
+		held("overdue-bills", ""),
+		held("held-orders", ""),
+	}
+	for source, want := range map[string]string{
+		"is:stuck":       "leader dead wanted first second",
+		"is:stuck !leak": "leader dead wanted",
+		"OVERDUE":        "dead overdue-bills",
+		"over":           "overdue-bills",
+		"blocking":       "wanted",
+		"two-holders?":   "twice",
+		"leak":           "first second",
+		"leaked":         "second",
+		"held":           "held-orders",
+	} {
+		var got []string
+		for _, l := range locks {
+			if Parse(source).MatchLock(l) {
+				got = append(got, l.ID.Key)
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s matches %s, want %s", source, got, want)
 		}
 	}
 }
