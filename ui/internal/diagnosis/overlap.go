@@ -50,7 +50,7 @@ func (c explainedLock) overlapVerdict() text.Safe {
 		return "may have had two holders at once: a client released it after another had deleted it"
 	}
 	ago := words.Coarse(c.now, c.earlierOverlap)
-	return "was at risk of two holders: dlock why saw that " + ago + " ago, although this run did not"
+	return "was at risk of two holders: dlock saw that " + ago + " ago, although this run did not"
 }
 
 func (c explainedLock) overlapSteps() []Step {

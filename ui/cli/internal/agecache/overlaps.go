@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 )
 
 const (
@@ -43,6 +44,42 @@ func (c *Cache) SaveOverlaps(db int, keys []string) error {
 	return replaceFile(c.currentFile(overlapsFile, db), func(w io.Writer) error {
 		return json.NewEncoder(w).Encode(all)
 	})
+}
+
+// ShownOverlaps saves the overlaps that a live view shows. An exporter saves none, or each cron job beside it would
+// print them. It is not safe for concurrent use.
+type ShownOverlaps struct {
+	cache   *Cache
+	savedAt map[inspect.ID]time.Time
+}
+
+// ShownOverlaps returns the saver for one live view.
+func (c *Cache) ShownOverlaps() *ShownOverlaps {
+	return &ShownOverlaps{cache: c, savedAt: make(map[inspect.ID]time.Time)}
+}
+
+// Save saves each overlap when it first shows, so that it is recalled for as long as its alarm lasts. An alarm that
+// outlasts that time is saved again.
+func (o *ShownOverlaps) Save(s inspect.Snapshot) error {
+	const slack = 10 * time.Second // for the refresh that ends an alarm
+	maps.DeleteFunc(o.savedAt, func(_ inspect.ID, at time.Time) bool { return s.At.Sub(at) > overlapRetention+slack })
+	var keys []string
+	for _, l := range s.Locks {
+		if hasTwoHolders(l) && o.savedAt[l.ID].IsZero() && !o.isMuted(l) {
+			o.savedAt[l.ID] = s.At
+			keys = append(keys, l.ID.Key)
+		}
+	}
+	return o.cache.SaveOverlaps(s.Target.DB, keys)
+}
+
+// isMuted reports whether the user has turned the alarm off in the view, which a snapshot does not show.
+func (o *ShownOverlaps) isMuted(l *inspect.Lock) bool {
+	return dialect.MatchesAny(o.cache.Muted(), l.ID.Key) && !hasTwoHolders(l.Mute())
+}
+
+func hasTwoHolders(l *inspect.Lock) bool {
+	return len(l.Findings) > 0 && l.Status().Name == inspect.StatusTwoHolders
 }
 
 // Overlaps reads the file of a database.

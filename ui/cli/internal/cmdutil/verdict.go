@@ -1,6 +1,8 @@
 package cmdutil
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -40,20 +42,16 @@ func (f *Factory) Recall(verdicts agecache.Verdicts, l *inspect.Lock, now time.T
 
 const runAgain = "; run it again to see the present state"
 
-// RecallOverlap says that dlock why has seen a risk of two holders of a lock, or is "". That is about earlier
-// holds, so it changes no status.
-func (f *Factory) RecallOverlap(overlaps agecache.Overlaps, l *inspect.Lock, now time.Time) text.Safe {
-	at := overlaps.Of(l.ID.Key)
-	if at.IsZero() || f.isExempt(l) {
-		return ""
+// WarnOfSome prints the notes of the first few keys, and counts the others after the words alsoFound.
+func (f *Factory) WarnOfSome(notes map[string]text.Safe, alsoFound string) {
+	const mostNamed = 3
+	keys := slices.Sorted(maps.Keys(notes))
+	for _, key := range keys[:min(mostNamed, len(keys))] {
+		f.Warnf("%s", notes[key])
 	}
-	return OverlapNote(text.Argument(l.ID.Key), at, now)
-}
-
-// OverlapNote dates the risk of two holders of some locks. Only its time is saved, so the note must also be true
-// of a late release after which no second holder was seen.
-func OverlapNote(locks text.Safe, at, now time.Time) text.Safe {
-	return "dlock why found a risk of two holders on " + locks + " at " + dated(at, now) + runAgain
+	if len(keys) > mostNamed {
+		f.Warnf("%s on %s", alsoFound, words.Plural(len(keys)-mostNamed, "other lock", "other locks"))
+	}
 }
 
 func dated(at, now time.Time) text.Safe {

@@ -2,7 +2,6 @@ package listcmd
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 )
@@ -23,13 +21,10 @@ type recallingInspector struct {
 	// verdicts is read after the first reply, which shows the server behind a forwarded port.
 	verdicts func() agecache.Verdicts
 	state    *agecache.Cache
-	// overlaps has those whose locks no read has returned yet.
-	overlaps        agecache.Overlaps
-	hasReadOverlaps bool
-	// notes date the verdicts, and overlapNotes the risk of two holders, by key.
-	notes, overlapNotes map[string]text.Safe
-	// unlistedNote is about the overlaps of keys that a list of all locks lacks.
-	unlistedNote text.Safe
+	// overlaps is nil before the first read.
+	overlaps *cmdutil.OverlapNotes
+	// notes date the verdicts, by key.
+	notes map[string]text.Safe
 	// lacksWaiters says that some key may have waiters that were not seen.
 	lacksWaiters bool
 }
@@ -42,12 +37,11 @@ func recallVerdicts(f *cmdutil.Factory, in cmdutil.Connections) (warn func()) {
 			continue
 		}
 		r := &recallingInspector{
-			Inspector:    in[i].Inspector,
-			f:            d,
-			verdicts:     sync.OnceValue(in[i].State.Verdicts),
-			state:        in[i].State,
-			notes:        make(map[string]text.Safe),
-			overlapNotes: make(map[string]text.Safe),
+			Inspector: in[i].Inspector,
+			f:         d,
+			verdicts:  sync.OnceValue(in[i].State.Verdicts),
+			state:     in[i].State,
+			notes:     make(map[string]text.Safe),
 		}
 		in[i].Inspector = r
 		all = append(all, r)
@@ -92,7 +86,9 @@ func (r *recallingInspector) recall(now time.Time, locks []*inspect.Lock) []*ins
 	r.lacksWaiters = r.lacksWaiters || slices.ContainsFunc(locks, func(l *inspect.Lock) bool {
 		return l.State == inspect.Held && l.OnRedis() && !lockdesc.WaitersOf(l).AreKnown()
 	})
-	r.noteOverlaps(now, locks)
+	if len(locks) > 0 {
+		r.overlapsOf(locks[0].ID.DB).Add(locks, now)
+	}
 	verdicts := r.verdicts()
 	if len(verdicts) == 0 {
 		return locks
@@ -110,62 +106,26 @@ func (r *recallingInspector) recall(now time.Time, locks []*inspect.Lock) []*ins
 }
 
 // overlapsOf reads the file once. A command reads only one database.
-func (r *recallingInspector) overlapsOf(db int) agecache.Overlaps {
-	if !r.hasReadOverlaps {
-		r.overlaps = r.state.Overlaps(db)
-		r.hasReadOverlaps = true
+func (r *recallingInspector) overlapsOf(db int) *cmdutil.OverlapNotes {
+	if r.overlaps == nil {
+		r.overlaps = r.f.NewOverlapNotes(r.state.Overlaps(db))
 	}
 	return r.overlaps
 }
 
-func (r *recallingInspector) noteOverlaps(now time.Time, locks []*inspect.Lock) {
-	for _, l := range locks {
-		overlaps := r.overlapsOf(l.ID.DB)
-		if len(overlaps) == 0 {
-			return
-		}
-		note := r.f.RecallOverlap(overlaps, l, now)
-		if note != "" {
-			r.overlapNotes[l.ID.Key] = note
-		}
-		overlaps.Remove(l.ID.Key)
-	}
-}
-
-// noteUnlisted counts the overlaps of locks that are free just now, or that only their use reveals. The file has no
-// names, so it cannot tell whether they match a glob.
+// noteUnlisted follows a list of all locks.
 func (r *recallingInspector) noteUnlisted(s inspect.Snapshot, err error) {
-	if err != nil || len(r.f.Settings.TypedMatch) > 0 {
-		return
-	}
-	times := slices.Collect(maps.Values(r.overlapsOf(s.Target.DB)))
-	if len(times) > 0 {
-		locks := text.Clean(output.Count(len(times), "unlisted lock"))
-		r.unlistedNote = cmdutil.OverlapNote(locks, slices.MaxFunc(times, time.Time.Compare), s.At)
+	if err == nil {
+		r.overlapsOf(s.Target.DB).AddUnlisted(s.At)
 	}
 }
 
-func (r *recallingInspector) hasNotes() bool {
-	return len(r.notes)+len(r.overlapNotes) > 0 || r.unlistedNote != ""
-}
+func (r *recallingInspector) hasNotes() bool { return len(r.notes) > 0 || !r.overlaps.IsEmpty() }
 
 func (r *recallingInspector) warn() {
 	if !slices.Contains([]string{"table", "wide", "text"}, r.f.Format) {
 		return
 	}
-	r.warnOfSome(r.notes, "a problem")
-	r.warnOfSome(r.overlapNotes, "a risk of two holders")
-	if r.unlistedNote != "" {
-		r.f.Warnf("%s", r.unlistedNote)
-	}
-}
-
-func (r *recallingInspector) warnOfSome(notes map[string]text.Safe, found string) {
-	keys := slices.Sorted(maps.Keys(notes))
-	for _, key := range keys[:min(maxNamedKeys, len(keys))] {
-		r.f.Warnf("%s", notes[key])
-	}
-	if len(keys) > maxNamedKeys {
-		r.f.Warnf("dlock why also found %s on %s", found, output.Count(len(keys)-maxNamedKeys, "other lock"))
-	}
+	r.f.WarnOfSome(r.notes, "dlock why also found a problem")
+	r.overlaps.Warn()
 }

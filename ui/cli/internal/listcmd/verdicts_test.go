@@ -142,9 +142,9 @@ func TestAReleaseDropsTheVerdict(t *testing.T) {
 	harness.WantCode(t, harness.Result{Code: live.Main(t.Context(), []string{"--audit", "none"})}, exit.OK)
 }
 
-func TestLsAndGetMentionTwoHolders(t *testing.T) {
+func TestLsGetAndWhyMentionTwoHolders(t *testing.T) {
 	t.Parallel()
-	const key, found = "lock:meter", "dlock why found a risk of two holders on "
+	const key, found = "lock:meter", "a risk of two holders was found on "
 	s := harness.NewSite(t, lab.Process, 1)
 	s.Do([]int{1}, "SET", key, harness.UniqueToken, "EX", 600)
 	s.Do([]int{1}, "SET", "lock:other", harness.UniqueToken, "EX", 600)
@@ -160,8 +160,14 @@ func TestLsAndGetMentionTwoHolders(t *testing.T) {
 	for _, args := range [][]string{{"get", "lock:other"}, {"ls", "lock:o*"}, {"ls", "--db", "1"}} {
 		harness.WantOnEitherStream(t, s.Run(args...), "!two holders")
 	}
+	why := func(args ...string) harness.Result {
+		return s.Run(append([]string{"why", "--for", "2s"}, args...)...)
+	}
+	harness.WantOnEitherStream(t, why(), found)
+	harness.WantOnEitherStream(t, why("lock:o*"), "!two holders")
 
 	s.Do([]int{1}, "DEL", key) // between two holds
 	harness.WantOnEitherStream(t, s.Run("get", key), "no such lock", found+key+" at ")
 	harness.WantOnEitherStream(t, s.Run("ls"), found+"1 unlisted lock at ")
+	harness.WantOnEitherStream(t, why(), found+"1 unlisted lock at ")
 }

@@ -85,7 +85,7 @@ func (s *liveSource) start(
 	s.closeRecording = closeRecording
 
 	inAnyDatabase := withDatabases(f, s, recorded, record.File != "")
-	audited := &cmdutil.AuditedInspector{Inspector: inAnyDatabase, Log: s.audit}
+	audited := &cmdutil.AuditedInspector{Inspector: withSavedOverlaps(s, inAnyDatabase), Log: s.audit}
 	return withHolders(f, audited), nil
 }
 

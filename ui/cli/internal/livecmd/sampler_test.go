@@ -101,6 +101,7 @@ func TestTheLiveViewRecordsLockBugs(t *testing.T) {
 		!strings.Contains(report, "neither had released it") {
 		t.Errorf("the report lacks the overrun:\n%s", report)
 	}
+	harness.WantOnEitherStream(t, s.Run("get", key), "a risk of two holders was found on "+key)
 }
 
 func TestTheLiveViewSaysWhyItCannotSample(t *testing.T) {
