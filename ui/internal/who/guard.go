@@ -47,6 +47,24 @@ type guards struct {
 	stalled *sample
 	// broken says that a sample has failed since the last check.
 	broken bool
+	// refused is the last sample if a guard has ended it, until the next INFO.
+	refused *refusedSample
+}
+
+// refusedSample is a sample that a guard has ended at its start. MONITOR was running by then, so the large command
+// that the guard saw arriving can still block the server.
+type refusedSample struct {
+	before usage
+	// timedOut says that the server has not replied in time since.
+	timedOut bool
+}
+
+// wasBlocked reports whether the last sample has blocked the server.
+func (g *guards) wasBlocked(now usage) bool {
+	if g.refused != nil { // load alone proves nothing, since it may be why the sample was refused
+		return g.refused.timedOut && now.showsEscaping(g.refused.before)
+	}
+	return g.stalled != nil && now.showsBlocking(g.stalled.before)
 }
 
 // A server that receives large values can be stalled when sampling resumes, and its INFO reports them for
@@ -91,7 +109,9 @@ func (s *server) preferNoMonitor(ctx context.Context, err error) error {
 }
 
 func (s *server) checkSafety(ctx context.Context, force bool) error {
-	if refusal := cmp.Or(s.harmed.refusal(s.Addr), s.stopped); refusal != nil && !force && s.stalled == nil {
+	refusal := cmp.Or(s.harmed.refusal(s.Addr), s.stopped)
+	needsInfo := force || s.stalled != nil || s.refused != nil
+	if refusal != nil && !needsInfo {
 		return refusal
 	}
 	err := s.checkInfo(ctx, force)
@@ -143,8 +163,12 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 		return &Refusal{Risky, "INFO is rejected", ", so the server's load and free memory are unknown"}
 	}
 	if err != nil {
+		timedOut := time.Since(asked) >= s.node.Timeout()
+		if timedOut && s.refused != nil {
+			s.refused.timedOut = true
+		}
 		// If this connection was closed too, the link has dropped the sample, and not the server.
-		s.broken = s.broken && time.Since(asked) >= s.node.Timeout()
+		s.broken = s.broken && timedOut
 		return errors.New(node.Explain(err))
 	}
 
@@ -157,10 +181,11 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	if s.Samples == 0 {
 		s.budget.rate = now.monitorRate()
 	}
-	blocked := s.stalled != nil && now.showsBlocking(s.stalled.before)
+	blocked := s.wasBlocked(now)
 	// A line that exceeds the output buffer limit is never sent.
 	dropped := s.broken && now.showsLargeInput(s.usage)
 	s.stalled = nil
+	s.refused = nil
 	s.broken = false
 	loadIsKnown := now.since(s.usage) <= longestCPUInterval
 
@@ -231,7 +256,7 @@ func (g *guards) measureLoad(now usage) float64 {
 	if elapsed > longestCPUInterval {
 		return 0
 	}
-	g.usage.cpuRate = max(0, now.cpu-before.cpu) / elapsed.Seconds()
+	g.usage = now.withRatesSince(before)
 	return max(g.usage.cpuRate, (now.loop-before.loop)/elapsed.Seconds())
 }
 

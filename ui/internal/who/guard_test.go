@@ -284,6 +284,32 @@ func TestAServerThatASampleHasBlockedIsNotSampledAgain(t *testing.T) {
 	}
 }
 
+func TestASampleThatWasRefusedTooLateIsTheLast(t *testing.T) {
+	t.Parallel()
+	const counters = "server_time_usec:15000000\ntotal_net_input_bytes:10000000\n"
+	url, _ := imitation(t, map[string]string{"INFO": bulk(fullInfo + counters)})
+	for _, c := range []struct {
+		cpuBefore float64 // it has used 2 s since its start
+		timedOut  bool
+		want      string
+	}{
+		{0.5, true, "takes no more samples"},
+		{0.5, false, "a large command"},
+		{1.98, true, "a large command"},
+	} {
+		s := openSession(t, node.Options{}, url)
+		srv := s.newServer("n1", "n1", 0)
+		srv.node = s.nodes[0]
+		m := &sample{
+			refusal: &Refusal{Risky, "a large command", ""},
+			before:  usage{micros: 1e6, cpu: c.cpuBefore, inputPerCommand: 30},
+		}
+		_ = srv.checkEnding(t.Context(), Request{Persistent: true}, m)
+		srv.refused.timedOut = c.timedOut
+		wantRefusal(t, srv.checkSafety(t.Context(), false), Risky, c.want)
+	}
+}
+
 func TestABlockedServerIsNotSampledForAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	url, _ := imitation(t, nil)

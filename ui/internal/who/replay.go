@@ -118,6 +118,7 @@ func (s *server) checkEnding(ctx context.Context, r Request, m *sample) error {
 	switch {
 	case m.refusal != nil:
 		s.pauseIfRisky(r, m.refusal)
+		s.refused = &refusedSample{before: m.before}
 		return m.refusal
 	case m.oversized() && !r.Force:
 		return s.stop("one command produced over 1 MB of MONITOR output during a sample")

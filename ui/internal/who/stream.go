@@ -106,7 +106,9 @@ func (st *stream) checkGuards(m *sample) {
 		return
 	}
 	m.refusal = st.guards.assess(parseInfo(m.start.Info), st.budget.rate, st.force)
-	m.before = st.guards.usage
+	if m.refusal == nil { // otherwise this INFO may count most of a large command already
+		m.before = st.guards.usage
+	}
 }
 
 // take reads a sample and charges the budget. Shortly before the end it requests the next one.

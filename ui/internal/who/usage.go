@@ -10,10 +10,16 @@ import (
 )
 
 const (
-	// A server that used less extra CPU time during a stall was held up by its network or its host, and not by MONITOR.
+	// Less extra CPU time during a stall does not show by itself that MONITOR was the cause.
 	stallCPU = 500 * time.Millisecond
 	// Over a longer time, such as a laptop's sleep, a server's counters say nothing about one sample.
 	longestStall = 2 * time.Minute
+	// Escaping a megabyte slowly enough for a stall takes more CPU time than this, and storing one takes less.
+	leastEscapeTime = 15 * time.Millisecond
+	// A server that runs no commands uses less than this share of a core.
+	idleCPU = 0.01
+	// A higher mean may be due to the first part of a large command.
+	mostInputPerCommand = 4 << 10
 )
 
 // serverInfo has the fields of a reply to INFO.
@@ -76,6 +82,10 @@ type usage struct {
 	cpuRate float64
 	// received is the total input in bytes, and inputRate that of the last second.
 	received, inputRate float64
+	// commands is the total that the server has run.
+	commands float64
+	// cpuPerCommand and inputPerCommand are the means since the previous check, or 0.
+	cpuPerCommand, inputPerCommand float64
 }
 
 func (info serverInfo) usage() usage {
@@ -89,6 +99,7 @@ func (info serverInfo) usage() usage {
 		cpu:       system + user,
 		loop:      info.eventLoopTime(),
 		received:  info.number("total_net_input_bytes"),
+		commands:  info.number("total_commands_processed"),
 		inputRate: max(0, 1024*info.number("instantaneous_input_kbps")),
 	}
 	if info.hasNumber("used_active_time_main_thread") {
@@ -113,8 +124,40 @@ func (u usage) since(before usage) time.Duration {
 	return u.at.Sub(before.at)
 }
 
-// showsBlocking reports whether the server has worked much more than its earlier rate explains.
+// withRatesSince adds the means since an earlier check.
+func (u usage) withRatesSince(before usage) usage {
+	cpu := max(0, u.cpu-before.cpu)
+	u.cpuRate = cpu / u.since(before).Seconds()
+	commands := u.commands - before.commands
+	if commands > 0 {
+		u.cpuPerCommand = cpu / commands
+		u.inputPerCommand = max(0, u.received-before.received) / commands
+	}
+	return u
+}
+
+// showsBlocking reports whether a stall was the server's own work, and not a pause of its link or host.
 func (u usage) showsBlocking(before usage) bool {
+	return u.showsExtraLoad(before) || u.showsEscaping(before)
+}
+
+// showsEscaping reports whether the server has received a large command's worth of input, and used the CPU time to
+// escape it, beyond twice what its number of commands explains. On an overloaded host the same work takes many
+// times as long, so that it need not raise any rate per second.
+func (u usage) showsEscaping(before usage) bool {
+	elapsed := u.since(before)
+	if elapsed >= longestStall || before.inputPerCommand == 0 {
+		return false
+	}
+	commands := u.commands - before.commands
+	extraInput := u.received - before.received - 2*commands*min(before.inputPerCommand, mostInputPerCommand)
+	extraCPU := u.cpu - before.cpu - 2*commands*before.cpuPerCommand - idleCPU*elapsed.Seconds()
+	megabytes := extraInput / (1 << 20)
+	return extraInput > maxCommand && extraCPU >= megabytes*leastEscapeTime.Seconds()
+}
+
+// showsExtraLoad reports whether the server has worked much more than its earlier rate explains.
+func (u usage) showsExtraLoad(before usage) bool {
 	elapsed := u.since(before)
 	extra := u.cpu - before.cpu - before.cpuRate*elapsed.Seconds()
 	return elapsed < longestStall && extra >= max(stallCPU, elapsed/4).Seconds()
