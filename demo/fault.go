@@ -44,12 +44,21 @@ type FaultInfo struct {
 	HealedBy string
 	// Does says in a sentence what it does.
 	Does string
+	// Done confirms it, after the name of its target. It is "" if nothing is to be shown.
+	Done string
 	// Random says that [FaultsRandom] may choose it: every mode must keep its
 	// promises in spite of it, but for VoidsExclusion. Rough says that only [FaultsRough] may.
 	Random, Rough bool
 	// VoidsExclusion and VoidsStore are the modes that do not promise exclusion, or
 	// an exact store, once it has been done to a node that they keep locks on.
 	VoidsExclusion, VoidsStore []Mode
+
+	// alias is what screens and help call a fault whose Name, which results contain, cannot change.
+	alias string
+	// workerAlias is the fault of nodes whose name stands for this one before a worker.
+	workerAlias string
+	// outage says what happened to the node, if the fault keeps it from replying in time.
+	outage string
 
 	do func(ctx context.Context, d *Demo, target string, by time.Duration) error
 }
@@ -66,98 +75,132 @@ var Faults = []FaultInfo{
 	{
 		Name: "kill", Key: "k", Target: OnNode, HealedBy: "restart", Random: true,
 		Does:           "kill a node with SIGKILL",
+		Done:           "killed",
+		outage:         "went down",
 		VoidsExclusion: connected,
 		do:             onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Kill() }),
 	},
 	{
 		Name: "restart", Key: "r", Target: OnNode,
 		Does:           "restart a node with its data",
+		Done:           "restarted",
 		VoidsExclusion: connected,
 		do:             onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, false) }),
 	},
 	{
-		Name: "empty", Key: "w", Target: OnNode, Rough: true,
+		Name: "empty", alias: "wipe", Key: "w", Target: OnNode, Rough: true,
 		Does:           "restart a node without its data or locks",
+		Done:           "restarted without its data",
 		VoidsExclusion: append([]Mode{ZooKeeper}, votes...), VoidsStore: []Mode{Single, Fenced, ZooKeeper},
 		do: onNode(func(ctx context.Context, n *lab.Node, _ time.Duration) error { return n.Restart(ctx, true) }),
 	},
 	{
 		Name: "pause", Key: "p", Target: OnNode, HealedBy: "resume", Random: true,
-		Does: "pause a node: connected, but not responding",
-		do:   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Pause() }),
+		Does:   "pause a node: connected, but not responding",
+		Done:   "paused",
+		outage: "hung",
+		do:     onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Pause() }),
 	},
 	{
 		Name: "resume", Key: "u", Target: OnNode,
 		Does: "resume a paused node",
+		Done: "resumed",
 		do:   onNode(func(_ context.Context, n *lab.Node, _ time.Duration) error { return n.Resume() }),
 	},
 	{
-		Name: "cut", Key: "x", Target: OnNode, HealedBy: "heal", Random: true,
+		Name: "cut", alias: "partition", Key: "x", Target: OnNode, HealedBy: "heal", Random: true,
 		Does:           "partition a node from all workers",
+		Done:           "partitioned from all workers",
+		outage:         "was partitioned",
 		VoidsExclusion: connected,
 		do:             onLink(func(l *lab.Link, _ time.Duration) { l.Cut() }),
 	},
 	{
 		Name: "slow", Key: "l", Target: OnNode, Takes: true, By: 80 * time.Millisecond, HealedBy: "heal", Random: true,
-		Does: "delay every request to a node",
-		do:   onLink(func(l *lab.Link, by time.Duration) { l.Slow(by) }),
+		Does:   "delay every request to a node",
+		Done:   "slowed down",
+		outage: "was slow",
+		do:     onLink(func(l *lab.Link, by time.Duration) { l.Slow(by) }),
 	},
 	{
 		Name: "heal", Key: "h", Target: OnNode,
 		Does: "restore a node's network and clock",
+		Done: "healed",
 		do:   heal,
 	},
 	{
 		Name: "clock", Key: "c", Target: OnNode, Takes: true, By: 10 * time.Second, HealedBy: "heal", Rough: true,
 		Does:           "shift an embedded node's clock",
+		Done:           "has a skewed clock",
 		VoidsExclusion: votes,
 		do:             onNode(func(_ context.Context, n *lab.Node, by time.Duration) error { return n.JumpClock(by) }),
 	},
 	{
-		Name: "stop", Key: "g", Target: OnWorker, Takes: true, HealedBy: "wake", Rough: true,
+		Name: "stop", alias: "gc-pause", workerAlias: "pause", Key: "g",
+		Target: OnWorker, Takes: true, HealedBy: "wake", Rough: true,
 		Does: "pause a holder just before its write",
+		Done: "will pause before its next write",
 		do:   pauseWorker,
 	},
 	{
-		Name: "wake", Key: "v", Target: OnWorker,
+		Name: "wake", workerAlias: "resume", Key: "v", Target: OnWorker,
 		Does: "resume a paused worker",
+		Done: "resumed",
 		do:   resumeWorker,
 	},
 	{
 		Name: "crash", Key: "d", Target: OnWorker, Rough: true,
 		Does: "crash a worker while it holds a lock",
+		Done: "will crash while holding a lock",
 		do:   crashWorker,
 	},
 	{
 		Name: "evict", Key: "e", Target: OnResource, Rough: true,
 		Does:           "delete a lock's key on every node",
+		Done:           "deleted on every node",
 		VoidsExclusion: append([]Mode{Advisory, Etcd, ZooKeeper}, votes...),
 		do:             evict,
 	},
 	{
 		Name: "failover", Key: "f", Target: OnNothing, HealedBy: "rejoin", Rough: true,
 		Does:           "fail over to a lagging replica",
+		Done:           "failed over to the replica",
 		VoidsExclusion: []Mode{Replica},
 		do:             failover,
 	},
 	{
 		Name: "rejoin", Key: "j", Target: OnNothing,
 		Does: "restart the old primary as a replica",
+		Done: "the old primary rejoined as a replica",
 		do:   rejoin,
 	},
 	{
 		Name: "stuck", Key: "s", Target: OnWorker, Takes: true, By: time.Hour, HealedBy: "wake",
 		Does: "crash a holder whose lock has a long TTL",
+		Done: "", // a guide follows it, and a message would soon be outdated
 		do:   injectStuck,
 	},
 }
 
 var errNoPair = errors.New("no replica is running; switch to replica mode first")
 
-// preferredNames are what screens and help call the faults whose Name, which results contain, cannot change.
-var preferredNames = map[string]string{"empty": "wipe", "cut": "partition", "stop": "gc-pause"}
+func (f FaultInfo) preferredName() string { return cmp.Or(f.alias, f.Name) }
 
-func (f FaultInfo) preferredName() string { return cmp.Or(preferredNames[f.Name], f.Name) }
+// ShownFaultName is what screens call a fault. Scripts accept that name too. Any other word is returned as it is.
+func ShownFaultName(name string) string {
+	f, _ := FindFault(name)
+	return cmp.Or(f.alias, f.workerAlias, name)
+}
+
+// forWorker returns the fault that f stands for when its target is a worker.
+func (f FaultInfo) forWorker() FaultInfo {
+	for _, other := range Faults {
+		if other.workerAlias == f.Name {
+			return other
+		}
+	}
+	return f
+}
 
 func errUnknownFault() error {
 	return fmt.Errorf("unknown fault; use %s", listed(Faults, FaultInfo.preferredName))

@@ -348,6 +348,9 @@ func TestFaultsTable(t *testing.T) {
 			t.Errorf("%+v", f)
 		}
 		names[f.Name], keys[f.Key] = true, true
+		if f.Done == "" && f.Name != "stuck" {
+			t.Errorf("%s has no confirmation", f.Name)
+		}
 		if f.HealedBy != "" {
 			if h, ok := demo.FindFault(f.HealedBy); !ok || h.Target != f.Target || h.HealedBy != "" {
 				t.Errorf("%s is healed by %q", f.Name, f.HealedBy)

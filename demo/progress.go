@@ -132,13 +132,16 @@ func (d *Demo) noteOutage() {
 	only, nodes := d.neededNodes(r)
 
 	var last ActiveFault
+	var happened string
 	ill := make(map[string]bool)
 	for _, a := range d.active {
-		if outageVerbs[a.Name] == "" {
+		f, _ := FindFault(a.Name)
+		if f.outage == "" {
 			continue
 		}
 		if a.Target == only || only == "" && d.standsOn(r, a.Target) {
 			last = a
+			happened = f.outage
 			ill[a.Target] = true
 		}
 	}
@@ -151,17 +154,17 @@ func (d *Demo) noteOutage() {
 	}
 	if len(ill) > 0 && r.servers != nil && well >= need {
 		r.count(func(t *tally) {
-			t.outage = cmp.Or(t.outage, fmt.Sprintf("cluster member %s %s", last.Target, outageVerbs[last.Name]))
+			t.outage = cmp.Or(t.outage, fmt.Sprintf("cluster member %s %s", last.Target, happened))
 		})
 	}
 	if len(ill) == 0 || only == "" && well >= need {
 		return
 	}
 
-	why := fmt.Sprintf("its only node, %s, %s", only, outageVerbs[last.Name])
+	why := fmt.Sprintf("its only node, %s, %s", only, happened)
 	if only == "" {
 		why = fmt.Sprintf("needs %d of %d nodes but has %d, because %s %s",
-			need, nodes, well, last.Target, outageVerbs[last.Name])
+			need, nodes, well, last.Target, happened)
 	}
 	r.count(func(t *tally) {
 		if last.Name == "slow" {
@@ -190,6 +193,3 @@ func (d *Demo) neededNodes(r *round) (only string, nodes int) {
 	}
 	return nodeName(0), d.config.Nodes
 }
-
-// outageVerbs describe the faults that keep a node from replying in time.
-var outageVerbs = map[string]string{"kill": "went down", "pause": "hung", "cut": "was partitioned", "slow": "was slow"}

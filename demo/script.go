@@ -88,9 +88,6 @@ func ParseScript(text string) (Script, error) {
 	return script, nil
 }
 
-// workerFaults are the faults that pause and resume stand for when their target is a worker.
-var workerFaults = map[string]string{"pause": "stop", "resume": "wake"}
-
 func namesWorker(target string) bool { return target == Holder || strings.HasPrefix(target, "worker-") }
 
 func parseAct(words []string) (a Act, err error) {
@@ -106,8 +103,8 @@ func parseAct(words []string) (a Act, err error) {
 		return a, errUnknownFault()
 	}
 	rest := words[1:]
-	if name, ok := workerFaults[f.Name]; ok && len(rest) > 0 && namesWorker(strings.ToLower(rest[0])) {
-		f, _ = FindFault(name)
+	if len(rest) > 0 && namesWorker(strings.ToLower(rest[0])) {
+		f = f.forWorker()
 	}
 	a.Fault = f.Name
 	if f.Target != OnNothing {

@@ -23,7 +23,6 @@ import (
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/wording"
 	"dlock/ui/tui"
 )
 
@@ -345,7 +344,7 @@ func TestDemoHelpAndReference(t *testing.T) {
 		}
 	})
 	for _, f := range demo.Faults {
-		names = append(names, wording.Fault(f.Name))
+		names = append(names, demo.ShownFaultName(f.Name))
 	}
 	for _, m := range demo.Modes {
 		names = append(names, string(m.Mode))

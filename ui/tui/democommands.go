@@ -12,7 +12,6 @@ import (
 	"dlock/demo"
 	"dlock/inspect"
 	"dlock/lockcore"
-	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/demoview"
@@ -46,7 +45,7 @@ func faultOptions(a *App, begun string) []string {
 	var out []string
 	if !inTarget {
 		for _, f := range demo.Faults {
-			if shown := wording.Fault(f.Name); !slices.Contains(out, shown) {
+			if shown := demo.ShownFaultName(f.Name); !slices.Contains(out, shown) {
 				out = append(out, shown)
 			}
 		}

@@ -5,13 +5,12 @@ import (
 	"testing"
 
 	"dlock/demo"
-	"dlock/ui/internal/wording"
 )
 
 func TestFaultsCanBeTypedAsShown(t *testing.T) {
 	targets := map[demo.Target]string{demo.OnNode: " n1", demo.OnWorker: " worker-1", demo.OnResource: " orders"}
 	for _, f := range demo.Faults {
-		for _, name := range []string{f.Name, wording.Fault(f.Name)} {
+		for _, name := range []string{f.Name, demo.ShownFaultName(f.Name)} {
 			if acts, err := demo.ParseScript("1s " + name + targets[f.Target]); err != nil || acts[0].Fault != f.Name {
 				t.Errorf("%s: got %v, %v; want the fault %s", name, acts, err, f.Name)
 			}

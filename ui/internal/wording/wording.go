@@ -6,10 +6,7 @@
 // rows.go decides what counts as a lock, for both the live view and the commands.
 package wording
 
-import (
-	"cmp"
-	"strings"
-)
+import "strings"
 
 // Quarantine is the word for a deployment on which only dlock's own clients cannot acquire locks.
 const Quarantine = "QUARANTINE"
@@ -36,17 +33,6 @@ func Role(role string) string {
 		return "primary"
 	}
 	return role
-}
-
-// Fault returns the display name of a demo fault. Scripts accept both names, except that
-// resume stands for wake only before a worker.
-func Fault(name string) string {
-	return cmp.Or(map[string]string{
-		"empty": "wipe",
-		"cut":   "partition",
-		"stop":  "gc-pause",
-		"wake":  "resume",
-	}[name], name)
 }
 
 // Display returns s with each such constant replaced by its display text.

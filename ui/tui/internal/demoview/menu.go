@@ -211,36 +211,20 @@ func heals(f demo.FaultInfo) bool {
 // FaultName is what the screens call a fault, or an event that begins with a fault's name.
 func FaultName(s string) text.Safe {
 	name, _, _ := strings.Cut(s, " ")
-	return words.Prose(wording.Fault(name) + s[len(name):])
+	return words.Prose(demo.ShownFaultName(name) + s[len(name):])
 }
 
 // FaultDone confirms that a fault was injected or healed.
 func FaultDone(a demo.Act) text.Safe {
-	if a.Fault == "stuck" {
-		return "" // the StuckGuide follows it, and a message would soon be outdated
+	f, _ := demo.FindFault(a.Fault)
+	if f.Done == "" {
+		return ""
 	}
 	target := text.CleanMax(a.Target, 40)
 	if a.Target == demo.Holder {
 		target = "the next holder"
 	}
-	done := map[string]text.Safe{
-		"kill":     "killed",
-		"restart":  "restarted",
-		"empty":    "restarted without its data",
-		"pause":    "paused",
-		"resume":   "resumed",
-		"cut":      "partitioned from all workers",
-		"slow":     "slowed down",
-		"heal":     "healed",
-		"clock":    "has a skewed clock",
-		"stop":     "will pause before its next write",
-		"wake":     "resumed",
-		"crash":    "will crash while holding a lock",
-		"evict":    "deleted on every node",
-		"failover": "failed over to the replica",
-		"rejoin":   "the old primary rejoined as a replica",
-	}
-	return words.Join(" ", target, done[a.Fault])
+	return words.Join(" ", target, words.Prose(f.Done))
 }
 
 // healAllKey is the same in the fault menu as outside it. The menu also accepts A.

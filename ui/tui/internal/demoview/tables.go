@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dlock/demo"
-	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -221,7 +220,7 @@ func guarantee(sc *screen.Context, t *demo.ModeTally) (st draw.Style, verdict, w
 		}
 		return sc.Weak, "unsafe", "no lock"
 	case len(t.Voided) > 0:
-		return sc.Plain, "at risk", "does not cover " + words.Listed(fn.Map(t.Voided, wording.Fault))
+		return sc.Plain, "at risk", "does not cover " + words.Listed(fn.Map(t.Voided, demo.ShownFaultName))
 	case t.Shortfall != "":
 		// A mode that does no work loses no update, so "correct" must not stand alone.
 		return sc.Weak, "slow", words.Prose(t.Shortfall)
