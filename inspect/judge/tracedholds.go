@@ -45,6 +45,7 @@ type TracedWait struct {
 
 // NewTracedHold returns a hold with the verdict on its ending. The group may be nil.
 func NewTracedHold(h holds.Hold, g *Group) TracedHold {
+	h = holds.FromCaller(h)
 	out := TracedHold{
 		Addr:         h.Addr,
 		TokenHash:    h.TokenHash,
@@ -63,9 +64,6 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 		out.Ending = holds.Deleted
 	case h.Ending == holds.Expired:
 		out.failover = h.Failover
-		if h.SpansFailover { // a caller may set only this field
-			out.failover = holds.CutOff
-		}
 		out.Unreleased = !h.LateRelease.IsZero() || holds.ExpiryIsAlarm(g, h)
 		out.ByDesign = !out.Unreleased && holds.ExpiresByDesign(g, h.Refused.Count > 0)
 	}

@@ -30,3 +30,14 @@ func TestAnExplainedExpiryIsNoSuspect(t *testing.T) {
 		}
 	}
 }
+
+func TestACallerMaySetEitherFieldForAFailover(t *testing.T) {
+	for name, h := range map[string]holds.Hold{
+		"Failover":      {Ending: holds.Expired, Renewed: true, Failover: holds.CutOff},
+		"SpansFailover": {Ending: holds.Expired, Renewed: true, SpansFailover: true},
+	} {
+		if !ExpiryIsRefuted(new(HoldLog), "lock:leader", h) || NewTracedHold(h, nil).Unreleased {
+			t.Errorf("%s does not excuse the expiry", name)
+		}
+	}
+}

@@ -9,8 +9,6 @@ import (
 // This file keeps the effects of a failover from counting as overruns. Only polling notices a failover, and it may do so
 // after the replay has seen those effects.
 
-const failoverFix = "Check whether work was done twice around the failover." + fencingFix
-
 func (l *lock) spansFailover(h Hold) bool { return l.failoverOf(h) == holds.CutOff }
 
 // failoverOf takes a hold by the server's clock.
@@ -45,14 +43,14 @@ func (l *lock) withFailover(f Finding) Finding {
 		return f.ExplainedBy(l.failoverOf(f.hold))
 	case f.Count == 1 && l.failoverOf(f.hold) == holds.RenewedOnOldPrimary:
 		f.Summary = holds.RenewedOnOldPrimary.Explain(f.Summary)
-		f.Fix = failoverFix
+		f.Fix = holds.FailoverAdvice
 		f.RenewalsStopped = false
 		return f
 	default:
 		return f
 	}
 	f.ID = IDLost
-	f.Fix = failoverFix
+	f.Fix = holds.FailoverAdvice
 	return f
 }
 

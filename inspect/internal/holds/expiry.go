@@ -44,7 +44,8 @@ func ExpiryIsAlarm(g *Group, h Hold) bool {
 
 // ExpiryIsRefuted reports whether later evidence withdraws an alarm about an expiry. More expiries alone do not.
 func ExpiryIsRefuted(g *Group, h Hold) bool {
-	if h.Ending != Expired || h.SpansFailover && h.LateRelease.IsZero() {
+	isDueToFailover := h.Failover == CutOff && h.LateRelease.IsZero()
+	if h.Ending != Expired || isDueToFailover {
 		return true
 	}
 	return h.Constant && !h.Renewed && IsFlag(g)

@@ -33,26 +33,18 @@ const (
 	RenewedOnOldPrimary
 )
 
-// Explain adds the failover to the text about an expiry.
-func (e FailoverEffect) Explain(expiry string) string {
-	switch e {
-	case PossiblyCutOff:
-		return expiry + " The primary was promoted at an unknown time, so the release may have been lost in a failover."
-	case RenewedOnOldPrimary:
-		return expiry + " After the failover, the old primary may still have accepted the holder's renewals, or its release."
-	}
-	return expiry
+// SetFailover sets [Hold.Failover], and keeps the older field in step for the programs that read it.
+func SetFailover(h *Hold, e FailoverEffect) {
+	h.Failover = e
+	h.SpansFailover = e == CutOff
 }
 
-// Advice returns the advice about an expiry, given that for one without a failover.
-func (e FailoverEffect) Advice(usual string) string {
-	switch e {
-	case PossiblyCutOff:
-		return "First check in the server's log whether it failed over during that hold. If not: " + usual
-	case RenewedOnOldPrimary:
-		return "Check whether work was done twice around the failover. Use a fencing token if two holders must never both write."
+// FromCaller converts a hold from outside dlock, which may have only [Hold.SpansFailover] set.
+func FromCaller(h Hold) Hold {
+	if h.SpansFailover {
+		h.Failover = CutOff
 	}
-	return usual
+	return h
 }
 
 const (

@@ -33,8 +33,9 @@ type Hold struct {
 	EndInferred bool // no release was seen: the key only vanished before its expiry
 	// LateRelease is when its client tried to release it after End.
 	LateRelease time.Time
-	// Failover is what a failover may have to do with its expiry. SpansFailover says that this is [CutOff].
-	Failover      FailoverEffect
+	// Failover is what a failover may have to do with its expiry.
+	Failover FailoverEffect
+	// SpansFailover says that Failover is [CutOff]. It is for programs that use it; dlock's rules read only Failover.
 	SpansFailover bool
 
 	// TTL is the one that its client set. That is a lower bound unless New says that the hold began

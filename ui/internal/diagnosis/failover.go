@@ -67,13 +67,11 @@ func (c explainedLock) expiryInFailover() text.Safe {
 
 // responseToFailover is [explainedLock.firstResponse] for such a problem, or "".
 func (c Case) responseToFailover() text.Safe {
-	switch {
-	case c.isAboutExpiry() && c.ExpiryFailover == inspect.RenewedOnOldPrimary:
-		return "Check whether work was done twice around the failover"
-	case c.failoverBehindExpiry() == inspect.PossiblyCutOff:
-		return "Check for a recent failover, and that the earlier holder has stopped"
+	// Two primaries also explain an overlap that is proven.
+	if c.isAboutExpiry() && c.ExpiryFailover == inspect.RenewedOnOldPrimary {
+		return words.Prose(c.ExpiryFailover.FirstCheck())
 	}
-	return ""
+	return words.Prose(c.failoverBehindExpiry().FirstCheck())
 }
 
 // failoverNote names a failover as a possible reason why a hold was not released, or is "".
