@@ -29,6 +29,7 @@ func TestWhenAnExpiryIsAnAlarm(t *testing.T) {
 		"one in which nearly all expire":    {counted(1, 10, Evidence{}), unique, false},
 		"a queued job":                      {counted(9, 1, Evidence{}), Hold{Ending: Expired, Enqueued: true}, false},
 		"a token among unpaired deletes":    {counted(5, 1, Evidence{FreeDeletes: 3}), unique, true},
+		"a token that clients retry for":    {counted(1, 1, Evidence{Awaited: true}), unique, true},
 		"a constant":                        {counted(5, 1, Evidence{}), constant, true},
 		"a constant with few releases":      {counted(4, 1, Evidence{}), constant, false},
 		"a constant that often expires":     {counted(17, 3, Evidence{}), constant, false},
@@ -72,6 +73,27 @@ func TestWhenAHoldWasShortened(t *testing.T) {
 		c.hold.Start, c.hold.End = start, start.Add(c.lasted)
 		if WasShortened(c.group, c.hold) != c.want {
 			t.Errorf("%s: want %v", name, c.want)
+		}
+	}
+}
+
+func TestWhichGroupsHaveTheTTLOfALock(t *testing.T) {
+	for name, c := range map[string]struct {
+		group *Group
+		want  time.Duration
+	}{
+		"jobs that release their locks":              {counted(20, 0, Evidence{}), time.Minute},
+		"a job that has run once":                    {counted(1, 0, Evidence{}), 0},
+		"flags that any client clears":               {counted(20, 0, Evidence{UnpairedDeletes: 15}), 0},
+		"a wanted lock that expires every third run": {counted(20, 10, Evidence{Awaited: true}), 0},
+	} {
+		c.group.Pattern = "job:*"
+		c.group.TTL = time.Minute
+		log := new(Log)
+		log.Seed(Groups{c.group})
+		got := log.UsualLockTTL("job:7")
+		if got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
 }

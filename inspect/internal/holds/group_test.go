@@ -20,7 +20,7 @@ func TestARateNeedsSeveralHoldsOverTime(t *testing.T) {
 }
 
 func TestFoldingKeepsTheSignsOfEitherGroup(t *testing.T) {
-	signs := Evidence{Upkeep: true, UsedAsLock: true}
+	signs := Evidence{Upkeep: true, UsedAsLock: true, Awaited: true}
 	if signs.plus(Evidence{}) != signs || (Evidence{}).plus(signs) != signs {
 		t.Error("a sign was lost")
 	}
@@ -156,6 +156,17 @@ func TestANameLeavesAFoldedGroupWithItsTenthHold(t *testing.T) {
 	}
 }
 
+func TestOtherNamesDoNotUseUpTheBoundOfFoldedGroups(t *testing.T) {
+	log := new(Log)
+	log.Seed(Groups{{Pattern: "lock:user:*", Folded: true}})
+	for _, key := range []string{"lock:user:ann", "lock:nightly", "lock:order:7"} {
+		log.Polled(key, parseHold(t, "A 0..1 released"), second(1), time.Second)
+	}
+	if len(log.table.late) != 1 {
+		t.Errorf("counted %v", log.table.late)
+	}
+}
+
 func TestTheNamesWithinFoldedGroupsAreBounded(t *testing.T) {
 	var late lateGroups
 	for n := range maxLateGroups + 1 {
@@ -174,5 +185,15 @@ func TestABusyFoldedGroupTakesTheNamesThatAreFoldedLater(t *testing.T) {
 	all = foldWords(all)
 	if len(all) != 1 || all[0].Released != 100+minWordsToFold {
 		t.Errorf("%d groups, the first %+v", len(all), all[0])
+	}
+}
+
+func TestADoubleColonIsNoSegmentOfAFoldedGroup(t *testing.T) {
+	perTenant := Groups{{Pattern: "billing:*:invoice:lock", Folded: true}}
+	for key, want := range map[string]bool{"billing:acme:invoice:lock": true, "billing::invoice:lock": false} {
+		isInGroup := perTenant.Of(key) != nil
+		if isInGroup != want {
+			t.Errorf("%s: want %t", key, want)
+		}
 	}
 }

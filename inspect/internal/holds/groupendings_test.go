@@ -162,3 +162,30 @@ func TestALeaseThatIsSeenTwiceIsNotReleasedTogetherWithItself(t *testing.T) {
 		t.Errorf("%+v", g)
 	}
 }
+
+func TestAHoldHasADurationOnlyBetweenTwoKnownTimes(t *testing.T) {
+	for name, c := range map[string]struct {
+		hold string
+		want time.Duration
+	}{
+		"a whole job was traced":              {"A 0..5 released", 5 * time.Second},
+		"a job ended in a gap of the trace":   {"A 0..600 unknown", 0},
+		"a lease of unknown age was released": {"A ~..5 released renewed", 0},
+	} {
+		l := newTestLog(t)
+		l.traced(c.hold)
+		g := l.Group(loggedKey)
+		if g.Max != c.want || g.Longest != c.want {
+			t.Errorf("%s: %+v", name, g)
+		}
+	}
+}
+
+func TestAnExpiryJustAfterAnotherJobsReleaseIsNoBurst(t *testing.T) {
+	h := new(history)
+	h.ended(time.Hour, time.Second, Released, nil)
+	h.ended(time.Hour+time.Second, 2*time.Minute, Expired, nil)
+	if h.group().abandoned() != 1 {
+		t.Errorf("%+v", h.group())
+	}
+}

@@ -3,23 +3,19 @@ package holds
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 )
 
 func TestGroupsAreFoldedAndBounded(t *testing.T) {
-	word := func(n int) string {
-		return strings.Map(func(digit rune) rune { return digit - '0' + 'k' }, fmt.Sprint(n))
-	}
 	table, now := new(groupTable), time.Now()
 	end := func(key string) { table.count(key, &Record{polled: &Hold{Ending: Released}}, now, time.Second) }
 	end("lock:nightly")
 	end("lock:nightly")
 	for n := range 3 * maxGroups {
-		end("lock:user:" + word(n) + ":cart")
+		end("lock:user:" + wordFor(n) + ":cart")
 		end("lock:order:" + fmt.Sprint(n))
-		end("lock:" + word(n))
+		end("lock:" + wordFor(n))
 		now = now.Add(time.Second)
 		if n%50 == 49 {
 			table.publish(now)

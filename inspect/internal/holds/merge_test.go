@@ -85,6 +85,7 @@ func TestMergeEndsAHoldThatPollingNeverFound(t *testing.T) {
 		"polling still sees it":      {traced: "A 2..", polled: "A ~3.. read=10", lock: polledAt10, want: "A 2.."},
 		"polling saw it end":         {traced: "A 2..", polled: "A ~6..8 released read=7", lock: polledAt10, want: "A 2..8 released"},
 		"polling sees another token": {traced: "A 2..", polled: "B ~5.. read=10", lock: polledAt10, want: "A 2..2 unknown, B ~5.."},
+		"its token was not traced":   {traced: "? 2..", polled: "A ~3.. read=10", lock: polledAt10, want: "A 2.."},
 		"polling saw the value only before": {
 			traced: "1 5..", polled: "1 ~0..2 released read=1", lock: polledAt10, want: "1 5..5 unknown, 1 ~0..2 released",
 		},
@@ -133,6 +134,12 @@ func TestMergeJoinsThePiecesOfOneHold(t *testing.T) {
 
 func TestMergeKeepsTheNextHoldApart(t *testing.T) {
 	checkMerges(t, map[string]mergeCase{
+		"the next job stores the same constant at once": {
+			traced: "1 0..5 unknown", polled: "1 ~0.5..6 released read=4, 1 ~6.. read=9", want: "1 0..6 released, 1 ~6..",
+		},
+		"a handover while the poll's reply is on its way": {
+			traced: "A 0..8.5 released, B 8.75..", polled: "A ~0.5.. read=9", want: "A 0..8.5 released, B 8.75..",
+		},
 		"a constant after the last read": {
 			traced: "1 0..2 unknown, 1 ~5.25..", polled: "1 ~0.5.. read=5", want: "1 0.., 1 ~5.25..",
 		},
@@ -171,6 +178,10 @@ func TestMergeDropsAttemptsThatPollingRefutes(t *testing.T) {
 		},
 		"a whole hold at the last read":    {traced: "B 8.5..9.25 released", polled: polled, want: "B 8.5..9.25 released, A ~0.."},
 		"after a piece that has not ended": {traced: "A -1..3 unknown, B 3.25..3.5 expired", polled: polled, want: "A -1.."},
+		"the sample ended during another client's short hold": {
+			traced: "A -1..3 released, B 3.25..3.5 unknown", polled: polled,
+			want: "A -1..3 released, B 3.25..3.5 unknown, A ~3.5..",
+		},
 	})
 }
 
@@ -187,6 +198,9 @@ func TestMergeExtendsAHoldWhilePollingReadsItsToken(t *testing.T) {
 			traced: "1 0..3 released", polled: "1 ~0.5.. read=9", lock: Polling{HeldSince: second(5)}, want: "1 0..3 released, 1 ~5..",
 		},
 		"a constant whose end was not traced": {traced: "1 0..3 unknown", polled: "1 ~0.5..9 released read=8", want: "1 0..9 released"},
+		"polling reads a unique token that the trace could not": {
+			traced: "? 0..3 expired constant", polled: "A ~0.5..9 released read=8", want: "A 0..9 released",
+		},
 		"a token that its client uses for each hold": {
 			traced: "A 0..1 released, A 1.25..2 released", polled: "A ~0.5.. read=9", want: "A 0..1 released, A 1.25..2 released, A ~2..",
 		},
@@ -209,9 +223,13 @@ func TestMergeSaysWhichObservationHasTheEnding(t *testing.T) {
 }
 
 func TestAHoldOfARedlockBeginsWithItsQuorum(t *testing.T) {
-	polled := Sighting{parseHold(t, "A 10..12 released"), second(11)}
-	got := Merge([]Hold{parseHold(t, "A ~0..12 released")}, Polling{Sightings: []Sighting{polled}, Redlock: true})
-	if len(got) != 1 || !got[0].Start.Equal(polled.Start) {
-		t.Errorf("%+v", got)
-	}
+	const polled = "A 10..12 released read=11"
+	redlock := Polling{Redlock: true}
+	checkMerges(t, map[string]mergeCase{
+		"one node had the token long before": {"A ~0..12 released", polled, redlock, "A 10..12 released"},
+		"the poll was only a second late":    {"A ~9..12 released", polled, redlock, "A ~9..12 released"},
+		"the trace saw the acquisition":      {"A 0..12 released", polled, redlock, "A 0..12 released"},
+		"a slow scan found the lock late":    {"A ~0..12 released", "A ~10..12 released read=11", redlock, "A ~0..12 released"},
+		"a single server needs no quorum":    {"A ~0..12 released", polled, Polling{}, "A ~0..12 released"},
+	})
 }

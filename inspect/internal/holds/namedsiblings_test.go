@@ -26,6 +26,9 @@ func TestNamedSiblingsNeedShortHoldsWithOneTTL(t *testing.T) {
 		"a long job":        {"app:push-", []release{acme, globex, {"all", LongWait, time.Hour}}, 0},
 		"they soon expire":  {"app:push-", []release{{"acme", time.Second, time.Minute}, {"globex", time.Second, time.Minute}}, 0},
 		"fields of records": {"order:42:", []release{acme, globex}, 0},
+		"steps of an order": {"order:42:pay-", []release{acme, globex}, 0},
+		"a tenant returns":  {"app:push-", []release{acme, globex, acme}, time.Hour},
+		"a long job first":  {"app:push-", []release{{"all", LongWait, time.Hour}, acme, globex}, 0},
 	} {
 		log := new(Log)
 		for _, r := range c.releases {
@@ -46,5 +49,38 @@ func TestOneBriefSiblingCountsUntilAnotherDiffers(t *testing.T) {
 	after := BriefSiblingTTL(log, "claims:lock:initech")
 	if before != time.Minute || after != 0 {
 		t.Errorf("%v, and %v after a long hold", before, after)
+	}
+}
+
+func TestWhichSiblingsCountOnAServerWithHundredsOfPrefixes(t *testing.T) {
+	for name, c := range map[string]struct {
+		key     string
+		changed bool
+	}{
+		"the same tenant runs again":   {"app:push-acme", false},
+		"a second tenant runs":         {"app:push-globex", true},
+		"yet another kind of job runs": {"app:mail-acme", false},
+	} {
+		log := new(Log)
+		NoteSibling(log, "app:push-acme", time.Second, time.Hour)
+		for n := range 256 {
+			NoteSibling(log, "app:"+wordFor(n)+"-acme", time.Second, time.Hour)
+		}
+		log.Changes()
+		NoteSibling(log, c.key, time.Second, time.Hour)
+		_, patterns := log.Changes()
+		changed := len(patterns) > 0
+		if changed != c.changed {
+			t.Errorf("%s: changed %q", name, patterns)
+		}
+	}
+}
+
+func TestWithoutATraceALockHasNoSiblings(t *testing.T) {
+	for name, log := range map[string]*Log{"a recording": nil, "only polling": new(Log)} {
+		got := BriefSiblingTTL(log, "app:push-acme")
+		if got != 0 {
+			t.Errorf("%s: %v", name, got)
+		}
 	}
 }

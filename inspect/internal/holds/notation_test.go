@@ -10,7 +10,8 @@ import (
 )
 
 // Tests write a hold as "TOKEN START..END ENDING", in seconds, such as "A 0..5 released". The token 1 is a constant, and
-// ? is one that is unknown. ~START is when the hold was first seen. @ADDR, read=LASTREAD and late=LATERELEASE may follow.
+// ? is one that is unknown. ~START is when the hold was first seen. @ADDR, read=LASTREAD and late=LATERELEASE may follow,
+// as may ttl=TTL, first=FIRSTTOKEN and the words constant, new, renewed, enqueued and lingers.
 
 func second(n float64) time.Time { return start.Add(time.Duration(n * float64(time.Second))) }
 
@@ -36,6 +37,20 @@ func parseSighting(t *testing.T, text string) (s Sighting) {
 			s.LastRead = timeOf(value)
 		case name == "late":
 			s.LateRelease = timeOf(value)
+		case name == "ttl":
+			s.TTL = timeOf(value).Sub(start)
+		case name == "first":
+			s.FirstTokenHash = value
+		case name == "constant":
+			s.Constant = true
+		case name == "new":
+			s.New = true
+		case name == "renewed":
+			s.Renewed = true
+		case name == "enqueued":
+			s.Enqueued = true
+		case name == "lingers":
+			s.Lingers = true
 		case name[0] == '@':
 			s.Addr = name[1:]
 		default:

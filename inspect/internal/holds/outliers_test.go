@@ -82,7 +82,11 @@ func TestABusyGroupThatBecomesSlowRaisesItsLimit(t *testing.T) {
 }
 
 func TestACleanupSoonAfterTheStartRaisesNoLimit(t *testing.T) {
-	for ttlLeft, want := range map[time.Duration]time.Duration{50 * time.Minute: time.Second, time.Hour: 40 * time.Second} {
+	for ttlLeft, want := range map[time.Duration]time.Duration{
+		50 * time.Minute: time.Second,
+		time.Hour:        40 * time.Second,
+		0:                40 * time.Second, // a trace that has missed the acquisition knows no TTL
+	} {
 		h := released(time.Second, time.Second, time.Second) // with a TTL of an hour
 		h.ended(40*time.Second, 40*time.Second, Released, func(old *Hold) {
 			old.StartSeen = false
@@ -90,6 +94,52 @@ func TestACleanupSoonAfterTheStartRaisesNoLimit(t *testing.T) {
 		})
 		if h.group().Longest != want {
 			t.Errorf("found with a TTL of %v: %+v", ttlLeft, h.group())
+		}
+	}
+}
+
+func TestWhichHoldsAroundACleanupCountAsUsual(t *testing.T) {
+	const s, stuck = time.Second, time.Hour
+	usual := []time.Duration{2 * s, 4 * s, 3 * s}
+	for name, c := range map[string]struct {
+		at           time.Duration
+		ended, added []time.Duration
+	}{
+		"the oldest leaked lock is deleted first": {at: 2 * time.Hour, ended: []time.Duration{stuck, 40 * s}},
+		"the youngest is deleted first":           {at: 2 * time.Hour, ended: []time.Duration{40 * s, stuck}},
+		"a weekly job's longest hold has faded":   {at: 7 * 24 * time.Hour, ended: []time.Duration{40 * s, stuck}},
+		"a healthy job ends during the cleanup":   {2 * time.Hour, []time.Duration{stuck, s}, []time.Duration{s}},
+	} {
+		h := released(usual...)
+		for _, lasted := range c.ended {
+			h.ended(c.at, lasted, Released, nil)
+		}
+		g := h.group()
+		if g.Longest != 4*s || !slices.Equal(g.Recent, slices.Concat(usual, c.added)) {
+			t.Errorf("%s: longest %v, recent %v", name, g.Longest, g.Recent)
+		}
+	}
+}
+
+func TestWhatFollowsAHoldThatMayHaveBeenStuck(t *testing.T) {
+	for name, c := range map[string]struct {
+		seenAgain, next string
+		want            time.Duration
+	}{
+		"its release is reported again ten seconds later": {seenAgain: "D 10..610 released", want: MinStuck},
+		"it was in fact lost, and three slow jobs follow": {
+			seenAgain: "D 10..610 lost",
+			next:      "E 600..1200 released, F 1200..1800 released, G 1800..2400 released",
+			want:      30 * time.Minute,
+		},
+	} {
+		l := newTestLog(t)
+		outlier := l.traced("A 0..1 released, B 2..3 released, C 4..5 released, D 10..610 released")
+		l.trace.Observe(loggedKey, outlier, parseHold(t, c.seenAgain), second(620))
+		l.traced(c.next)
+		got := limit(l.Group(loggedKey), second(2400))
+		if got != c.want {
+			t.Errorf("%s: the limit is %v, want %v", name, got, c.want)
 		}
 	}
 }

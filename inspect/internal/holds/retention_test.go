@@ -52,3 +52,15 @@ func TestATableIsSearchedOnceAMinute(t *testing.T) {
 		t.Errorf("due after %v seconds", due)
 	}
 }
+
+func TestAKeyThatAnOperatorReleasedIsNotDroppedByAge(t *testing.T) {
+	l := newTestLog(t)
+	for n := range fewKeys + 1 {
+		l.trace.Observe(fmt.Sprint("lock:order:", n), nil, parseHold(t, "A 0..1 released"), second(1))
+	}
+	l.Force("lock:order:7", "A", second(1))
+	l.DropObsolete(start.Add(2 * retention))
+	if !slices.Equal(l.Keys(), []string{"lock:order:7"}) {
+		t.Errorf("kept %q", l.Keys())
+	}
+}

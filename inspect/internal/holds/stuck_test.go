@@ -52,6 +52,23 @@ func cachedAge(ttl time.Duration) func(*Running) {
 	return func(r *Running) { r.StartSeen, r.Renewals.Quiet, r.Demand.Polled, r.Refused.TTL = false, 0, true, ttl }
 }
 
+func queued(d Demand) func(*Running) {
+	return func(r *Running) {
+		r.Enqueued = true
+		r.Demand = d
+	}
+}
+
+// shedLock is a key that may stay after the work, and for which the next runs ask with a TTL.
+func shedLock(asked time.Duration, startSeen bool) func(*Running) {
+	return func(r *Running) {
+		r.Lingers = true
+		r.StartSeen = startSeen
+		r.Demand.Refused = 2
+		r.Refused.TTL = asked
+	}
+}
+
 func TestWhenAHoldIsStuck(t *testing.T) {
 	const s, m = time.Second, time.Minute
 	short, long := []time.Duration{2 * s, 4 * s, 3 * s}, []time.Duration{m, 2 * m, m}
@@ -77,9 +94,16 @@ func TestWhenAHoldIsStuck(t *testing.T) {
 		"an age from an earlier run":     {nil, 90 * s, cachedAge(24 * time.Hour), "unrenewed"},
 		"such an age, and a newer TTL":   {nil, 90 * s, cachedAge(24*time.Hour - 80*s), ""},
 		"a closed connection alone":      {long, 2 * m, func(r *Running) { r.Connection = Closed }, ""},
+
+		"a key that may be data":                   {short, time.Hour, func(r *Running) { r.Unsure = true }, ""},
+		"duplicates of a queued job are dropped":   {nil, time.Hour, queued(Demand{Refused: 2}), ""},
+		"a worker polls for a job's lock":          {nil, time.Hour, queued(Demand{Polled: true}), "unrenewed"},
+		"ShedLock's key still has its full TTL":    {nil, time.Hour, shedLock(24*time.Hour, true), "unrenewed"},
+		"ShedLock's release has shortened the TTL": {nil, time.Hour, shedLock(48*time.Hour, true), ""},
+		"ShedLock's key has an uncertain start":    {nil, time.Hour, shedLock(24*time.Hour, false), ""},
 	} {
 		v := released(c.released...).verdict(c.age, c.change)
-		if v.Overdue != (c.want == "overdue") || v.Unrenewed != (c.want == "unrenewed") {
+		if v.Overdue != (c.want == "overdue") || v.Unrenewed != (c.want == "unrenewed") || v.Stuck() != (c.want != "") {
 			t.Errorf("%s: %+v", name, v)
 		}
 	}
@@ -195,6 +219,7 @@ func TestAConvoyWaitsFarLongerThanItHolds(t *testing.T) {
 		{Waiters: 2, Wait: 2000 * ms, Hold: 50 * ms, Rate: 19}:   false,
 		{Waiters: 6, Wait: 9000 * ms, Hold: 3000 * ms, Rate: .3}: false,
 		{Waiters: 43, Wait: 2000 * ms, Hold: 50 * ms}:            false,
+		{Waiters: 43, Wait: 2000 * ms, Rate: 19}:                 false, // no sample had a whole hold
 
 		{Waiters: 18, Wait: 2000 * ms, LongWait: 9000 * ms, Hold: 900 * ms, Rate: 1}: true,
 		{Waiters: 18, Wait: 2000 * ms, LongWait: 3000 * ms, Hold: 900 * ms, Rate: 1}: false,

@@ -82,3 +82,97 @@ func TestAnAssumedStartIsOnlyAnEstimate(t *testing.T) {
 		}
 	}
 }
+
+func TestWhenAHoldNeedsItsNextVerdict(t *testing.T) {
+	const m = time.Minute
+	jobs := released(10*m, 10*m, 10*m)
+	deadWatchdog := func(r *Running) {
+		r.Renewals.Last = r.Start
+		r.Renewals.Period = 10 * time.Second
+		r.Renewals.Own = true
+	}
+	persisted := func(r *Running) {
+		r.Hold = Hold{Start: r.Start, NoTTL: true}
+		r.Renewals = Renewals{NoTTL: true, LibraryPeriod: 5 * m, DefaultTTL: 25 * m}
+	}
+	alarmed := func(r *Running) {
+		r.Alarmed = true
+		r.Expiry = r.Start.Add(30*m + 30*time.Second)
+	}
+	for name, c := range map[string]struct {
+		before *history
+		age    time.Duration
+		change func(*Running)
+		want   time.Duration // zero for never
+	}{
+		"a job will be overdue long before its expiry":          {jobs, 5 * m, nil, 25 * m},
+		"its watchdog has stopped, so it is stuck now":          {jobs, 5 * m, deadWatchdog, 0},
+		"its alarm has ended, and is due again close to expiry": {jobs, 29 * m, alarmed, m},
+		"a client waits for the first job of its kind":          {released(), 0, awaited, MinStuck},
+		"no client wants the first job of its kind":             {released(), 0, nil, 0},
+		"an operator has removed the TTL of a watchdog's lock":  {released(), m, persisted, 0},
+	} {
+		v := c.before.verdict(c.age, c.change)
+		got := max(0, v.Next.Sub(c.before.now))
+		if got != c.want {
+			t.Errorf("%s: in %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestWhenAClosedConnectionIsTheReasonForAnAlarm(t *testing.T) {
+	const m = time.Minute
+	jobs := counted(9, 0, Evidence{SameConnection: 9, Longest: 10 * m, LongestAt: start})
+	for name, c := range map[string]struct {
+		age                   time.Duration
+		connection            Connection
+		lastRenewal           time.Time
+		overdue, byConnection bool
+	}{
+		"a worker is still connected":          {age: 2 * m},
+		"a worker has crashed":                 {age: 2 * m, connection: Closed, overdue: true, byConnection: true},
+		"a worker has reconnected, and renews": {age: 2 * m, connection: Closed, lastRenewal: second(-5)},
+		"a crashed job is overdue in any case": {age: 40 * m, connection: Closed, overdue: true},
+	} {
+		h := Hold{Start: start.Add(-c.age), Expiry: start.Add(time.Hour), Connection: c.connection}
+		v := Judge(jobs, Running{Hold: h, Renewals: Renewals{Last: c.lastRenewal}}, start)
+		if v.Overdue != c.overdue || v.ByConnection != c.byConnection {
+			t.Errorf("%s: %+v", name, v)
+		}
+	}
+}
+
+func TestWhenAWantedHoldIsOverdueAsSoonAsItIsFound(t *testing.T) {
+	h := released(time.Second, time.Second, time.Second) // with a TTL of an hour
+	for name, c := range map[string]struct {
+		firstSeen time.Time
+		asked     time.Duration
+		want      bool
+	}{
+		"its waiters ask for the usual TTL":          {h.now, time.Hour, true},
+		"they do, and nothing else shows its age":    {time.Time{}, time.Hour, true},
+		"without a trace, it may have a shorter TTL": {h.now, 0, false},
+	} {
+		found := Hold{Start: c.firstSeen, Expiry: h.now.Add(40 * time.Minute), Refused: Attempts{TTL: c.asked}}
+		v := Judge(h.group(), Running{Hold: found, Demand: Demand{Polled: true}}, h.now)
+		if v.Overdue != c.want {
+			t.Errorf("%s: %+v", name, v)
+		}
+	}
+}
+
+func TestForHowLongMeasuredWaitsApply(t *testing.T) {
+	for name, c := range map[string]struct {
+		at   time.Time
+		want bool
+	}{
+		"between two samples of a busy server": {second(-20), true},
+		"a minute after the trace was stopped": {second(-60), false},
+		"without a trace":                      {time.Time{}, false},
+	} {
+		waits := Contention{At: c.at}
+		if waits.Current(start) != c.want {
+			t.Errorf("%s: want %t", name, c.want)
+		}
+	}
+}
