@@ -55,7 +55,7 @@ type FaultInfo struct {
 
 	// alias is what screens and help call a fault whose Name, which results contain, cannot change.
 	alias string
-	// workerAlias is the fault of nodes whose name stands for this one before a worker.
+	// workerAlias is another name for it in scripts, if the target is a worker: "resume worker-1" means wake.
 	workerAlias string
 	// outage says what happened to the node, if the fault keeps it from replying in time.
 	outage string
@@ -186,7 +186,8 @@ var errNoPair = errors.New("no replica is running; switch to replica mode first"
 
 func (f FaultInfo) preferredName() string { return cmp.Or(f.alias, f.Name) }
 
-// ShownFaultName is what screens call a fault. Scripts accept that name too. Any other word is returned as it is.
+// ShownFaultName is what screens call a fault. Any other word is returned as it is.
+// Scripts accept the shown name too, but resume means wake only if its target is a worker.
 func ShownFaultName(name string) string {
 	f, _ := FindFault(name)
 	return cmp.Or(f.alias, f.workerAlias, name)
