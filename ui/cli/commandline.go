@@ -44,6 +44,13 @@ func splitCommandLine(root *cobra.Command, args []string) (*commandLine, error) 
 		args = args[used:]
 	}
 	l.rest = append(l.rest, args...)
+
+	hasDashes := len(args) > 0
+	hasJob := l.is("run") && hasDashes
+	hasResource := l.is("acquire", "extend") && (hasDashes || len(l.operands) > 0)
+	if l.bareH && (hasJob || hasResource) {
+		return nil, missingHost()
+	}
 	return l, nil
 }
 
@@ -126,11 +133,12 @@ func (l *commandLine) read(args []string) (used int, err error) {
 		return withValue, nil
 	case name == "-h":
 		isEmpty := len(args) > 1 && value == ""
-		hidesJob := l.is("run") && slices.Contains(args, "--")
-		if isEmpty || hidesJob {
+		if isEmpty {
 			return 0, missingHost()
 		}
 		l.bareH = true
+	case name == "-c" && insteadOfForeign(l.command, name) == "":
+		return 0, exit.Usagef("unknown option -c; for a Cluster, give the server as --node redis+cluster://HOST:PORT")
 	case expectedValue(name) != "" && insteadOfForeign(l.command, name) == "":
 		return 0, exit.Usagef("%s needs %s; check for an empty variable", name, expectedValue(name))
 	case !isLong && strings.Contains(name, "o"): // as in -ojson or -fo json
@@ -153,7 +161,8 @@ func expectedValue(option string) string {
 	return ""
 }
 
-// missingHost is an error since help is a success: a cron job would report success without having run.
+// missingHost is an error since help is a success: a cron job would report success without having run,
+// and a script would continue without its lock.
 func missingHost() error {
 	return exit.Usagef("-h is not followed by a host; check for an empty variable, or use --help")
 }

@@ -66,6 +66,7 @@ func TestUntranslatedLines(t *testing.T) {
 		"-h", "-h ls", "-h connecting", "-h completion bash", "-h get lock:a", "ls -h=true", "release k --force -h",
 		"ls --match --json", "--token --json release k", "release --token -p 6379", "get -- -h cache --json",
 		"run -n job -- redis-cli -h cache -n 2", "run job --help -- true", "ls --tls",
+		"acquire -h", "-h extend", "acquire k --help", "run job -c true",
 	} {
 		got, err := translateLine(line)
 		if err != nil || got != line {
@@ -84,7 +85,8 @@ func TestLinesWithASecondReadingAreNotTranslated(t *testing.T) {
 		},
 		"not followed by a host": {
 			`ls -h ""`, "run job -h -- true", "run job -h --tls -- true", "ls -h -p 6379", "ls -h --json",
-			"-h release a.b k --force", "-h ls -p 1",
+			"-h release a.b k --force", "-h ls -p 1", "-h run jobs/a -- true",
+			"acquire k -h", "acquire k -h --ttl 1m", "acquire -h jobs/a", "acquire -h --ttl 1m -- k", "extend k -h --token t",
 		},
 		"a host or a key": {"release -h nightly --force", "get -h lock:4242", "get -h a.b:42", "ls -h lock:42"},
 		"configured host": {"DLOCK_NODES=a:1 ls -p 2", "REDIS_URL=redis://a ls -p 2", "DLOCK_PROFILE=prod ls -p 2"},
@@ -96,6 +98,7 @@ func TestLinesWithASecondReadingAreNotTranslated(t *testing.T) {
 		"--no-wait":       {"run job -h a.b -n 2 -- true"},
 		"--listen":        {"export --port 9121", "export -p 9121", "export --host 0.0.0.0"},
 		"--json and -o":   {"ls --json -o keys", "ls --output=keys --json", "ls --json -okeys", "ls --json -0o keys"},
+		"redis+cluster":   {"-c -h a -p 1", "-h a -p 1 -c ls", "get k -c -u redis://:s3cr3t@a"},
 		"go after --":     {"run job echo -h a -p 1", "run job report --json"},
 		"none of your":    {"demo -p 7000", "ls --from file -h a"},
 		"DLOCK_PASSWORD":  {"-h a -a s3cr3t ls", "ls -u redis://:s3cr3t@a -a s3cr3t"},
