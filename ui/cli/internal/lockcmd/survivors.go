@@ -24,7 +24,7 @@ type survivorWatch struct {
 
 // leaveServices is for a command that has succeeded. It reports whether only survivors remain, and then warns.
 // Those are services that the command has started, and may never exit. A job under "sudo job &" differs:
-// sudo itself remains, and passes signals on.
+// by default sudo itself remains, and passes signals on.
 func (w *survivorWatch) leaveServices(g *procgroup.Group) bool {
 	names := w.find()
 	if names == "" || !g.RejectsSignals() {
