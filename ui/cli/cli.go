@@ -85,6 +85,7 @@ func (p *program) run(ctx context.Context, args []string) error {
 	p.Context = ctx
 	root := p.root()
 	args = addressesAsNodes(root, args)
+	untranslated := args
 	// The shell's question for completions is a command that cobra adds only
 	// when it runs.
 	completing := len(args) > 0 && (args[0] == cobra.ShellCompRequestCmd || args[0] == cobra.ShellCompNoDescRequestCmd)
@@ -100,7 +101,7 @@ func (p *program) run(ctx context.Context, args []string) error {
 	// Without arguments of its own cobra reads those of the process.
 	root.SetArgs(append([]string{}, args...))
 	if _, _, err := root.Find(args); err != nil && !completing {
-		return cmdutil.ExplainLongDash(unknownCommand(root, err, args), args)
+		return cmdutil.ExplainLongDash(unknownCommand(root, err, untranslated), args)
 	}
 	return cmdutil.ExplainLongDash(root.ExecuteContext(ctx), args)
 }

@@ -150,3 +150,10 @@ func TestTranslatedLinesReachOnlyTheirServer(t *testing.T) {
 		t.Errorf("the nodes store %q and %q", s.Stored(1, "lock:a"), s.Stored(2, "lock:a"))
 	}
 }
+
+func TestAnUnknownCommandIsNotBlamedOnATranslatedURL(t *testing.T) {
+	t.Parallel()
+	e := harness.Invocation{Args: strings.Fields("-h cache -p 1 hrandfield k")}.Run(t)
+	harness.WantCode(t, e, exit.Usage)
+	harness.WantText(t, e, "unknown command hrandfield")
+}
