@@ -217,3 +217,28 @@ func TestEvictionWithoutInfoDependsOnTheMaxmemorySetting(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherReplicaHasItsOwnClockAndEvictions(t *testing.T) {
+	for runID, isReported := range map[string]bool{"first": true, "second": false} {
+		then := time.Unix(1e9, 0)
+		now := then.Add(5 * time.Second)
+		before := evidence.Facts{
+			At:      then,
+			RunID:   "first",
+			ReplID:  "data",
+			Role:    "replica",
+			Uptime:  evidence.Known(time.Hour),
+			Evicted: evidence.Known[int64](1),
+			Clock:   evidence.ClockReading{Known: true, Server: then, Ours: then},
+		}
+		after := before
+		after.RunID = runID
+		after.Evicted.Value = 9
+		after.Clock = evidence.ClockReading{Known: true, Server: now.Add(time.Minute), Ours: now}
+
+		dateChanges(&before, &after, 0, now)
+		if after.Jumped.Equal(now) != isReported || after.EvictedAt.Equal(now) != isReported {
+			t.Errorf("on the %s replica: a clock jump at %v, an eviction at %v", runID, after.Jumped, after.EvictedAt)
+		}
+	}
+}
