@@ -22,7 +22,7 @@ func (w Writer) commandsOn(c Case) []trace.CommandCount {
 }
 
 func isRead(c trace.CommandCount) bool {
-	return slices.Contains([]string{"EXISTS", "GET", "MGET", "TTL"}, c.Name)
+	return slices.Contains([]string{"EXISTS", "GET", "MGET", "PTTL", "TTL"}, c.Name)
 }
 
 // isRewrite reports whether a command changes the value even if it fails as an attempt.

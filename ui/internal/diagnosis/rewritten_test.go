@@ -21,6 +21,7 @@ func TestAChangedValueIsNoReleaseWithoutADeletion(t *testing.T) {
 	}{
 		"INCR":              {"a 5 INCR; a 5 EXPIRE", run, inspect.HandedOver, stays},
 		"GETSET":            {"a 5 GETSET script", run, inspect.HandedOver, stays},
+		"INCR and PTTL":     {"a 5 INCR script; a 5 PTTL script", run, inspect.HandedOver, stays},
 		"a rate limiter":    {"a 50 INCR; a 2 EXPIRE", run, inspect.Ended, []string{"was free", "!--force"}},
 		"deleted":           {"a 5 INCR; b 1 DEL", run, inspect.HandedOver, healthy},
 		"a semaphore":       {"a 5 INCR; a 5 DECR", run, inspect.HandedOver, healthy},
