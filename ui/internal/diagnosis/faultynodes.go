@@ -17,29 +17,54 @@ func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 	if s.Target.Quorum < 2 || s.Stalled || words.QuorumLost(s.Target) {
 		return nil
 	}
-	all := []text.Safe{s.unreachableNodes(), words.Join(" ", s.restartedNodes(), s.degradedLocks(v)), s.shardsHint()}
+	all := []text.Safe{
+		s.unreachableNodes(),
+		words.Join(" ", s.restartedNodes(), s.degradedLocks(v)),
+		ShardsHint(&s.Snapshot),
+	}
 	return slices.DeleteFunc(all, func(paragraph text.Safe) bool { return paragraph == "" })
 }
 
-// shardsHint is "" unless several nodes have locks, no lock is on two of them, and no failure explains that.
-func (s *Survey) shardsHint() text.Safe {
+// ShardsHint is "" unless several nodes have locks, no lock was seen on two of them, and no failure explains that.
+func ShardsHint(s *inspect.Snapshot) text.Safe {
 	const fewestLocks = 3
+	started := recentStarts(s)
 	nodes := make(map[string]bool)
 	locks := 0
 	for _, l := range s.Locks {
-		storedOn := Case{Lock: l}.nodesWith(inspect.AnswerHeld, inspect.AnswerOther)
-		if len(storedOn) > 1 || l.Votes.Unreachable > 0 {
+		node, count := lastStoredOn(l)
+		if count > 1 || l.Votes.Unreachable > 0 {
 			return ""
 		}
-		if len(storedOn) == 1 && l.CopyVerdict() == inspect.CopiesPartial {
-			nodes[storedOn[0]] = true
-			locks++
+		if count == 0 || l.CopyVerdict() != inspect.CopiesPartial {
+			continue
 		}
+		for restarted := range started {
+			if wasLostInRestart(l, inspect.Age{}, restarted, started) { // a partial lock has no age
+				return ""
+			}
+		}
+		nodes[node] = true
+		locks++
 	}
-	if locks < fewestLocks || len(nodes) < 2 || s.restartedNodes() != "" {
+	if locks < fewestLocks || len(nodes) < 2 {
 		return ""
 	}
 	return "No lock was found on two nodes. If these servers are shards and not a Redlock, inspect one at a time."
+}
+
+// lastStoredOn counts the nodes that store a lock or were seen to drop it, and names one of them.
+func lastStoredOn(l *inspect.Lock) (node string, count int) {
+	for i := range l.Copies {
+		c := &l.Copies[i]
+		isStored := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
+		wasStored := c.Change == inspect.Released || c.Change == inspect.Ended
+		if isStored || wasStored {
+			node = c.Node
+			count++
+		}
+	}
+	return node, count
 }
 
 func (s *Survey) unreachableNodes() text.Safe {
@@ -64,7 +89,7 @@ func (s *Survey) unreachableNodes() text.Safe {
 }
 
 // recentStarts has the start times of the nodes that have not been up for long.
-func (s *Survey) recentStarts() map[string]time.Time {
+func recentStarts(s *inspect.Snapshot) map[string]time.Time {
 	started := make(map[string]time.Time)
 	for _, f := range s.Findings {
 		if f.ID == evidence.FindingRestarted && len(f.Nodes) > 0 {
@@ -76,7 +101,7 @@ func (s *Survey) recentStarts() map[string]time.Time {
 
 // restartedNodes names those that lack a lock which may be older than their start.
 func (s *Survey) restartedNodes() (sentences text.Safe) {
-	started := s.recentStarts()
+	started := recentStarts(&s.Snapshot)
 	for _, n := range s.Target.Nodes {
 		at, isRecent := started[n.Name]
 		if !isRecent {

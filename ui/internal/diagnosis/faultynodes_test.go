@@ -103,6 +103,16 @@ func TestFaultyNodesAreNamed(t *testing.T) {
 func TestLocksOnOneNodeEachMayBeOnShards(t *testing.T) {
 	spread := []string{"n1", "n2", "n3"}
 	unchanged := func(*scene) {}
+	releasedOn := func(nodes ...string) func(*scene) {
+		return func(s *scene) {
+			l := s.Add("lock:free", assessment{})
+			l.State = inspect.Expired
+			l.Copies = nil
+			for _, node := range nodes {
+				l.Copies = append(l.Copies, inspect.Copy{Node: node, Answer: inspect.AnswerFree, Change: inspect.Released})
+			}
+		}
+	}
 	for name, c := range map[string]struct {
 		nodes []string
 		stage func(*scene)
@@ -113,6 +123,9 @@ func TestLocksOnOneNodeEachMayBeOnShards(t *testing.T) {
 		"on one node": {[]string{"n1", "n1", "n1"}, unchanged, "!shards"},
 		"a quorum":    {spread, func(s *scene) { addWithoutN3(s, "lock:a", assessment{}) }, "!shards"},
 		"a restart":   {spread, func(s *scene) { markStarted(s, "n3", time.Minute) }, "!shards"},
+
+		"released on one node": {spread, releasedOn("n1"), "shards"},
+		"released by a quorum": {spread, releasedOn("n1", "n2"), "!shards"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := redlockScene()
@@ -128,7 +141,9 @@ func TestLocksOnOneNodeEachMayBeOnShards(t *testing.T) {
 				}
 			}
 			c.stage(s)
-			wantIn(t, fmt.Sprint(surveyOf(s, 14*time.Second).FaultyNodes(words.Voice{})), c.want)
+			survey := surveyOf(s, 14*time.Second, asking("lock:0"))
+			wantIn(t, fmt.Sprint(survey.FaultyNodes(words.Voice{})), c.want)
+			wantIn(t, string(survey.writer().ExplainUnasked(*survey.Asked).Steps[0].Short), c.want)
 		})
 	}
 }

@@ -50,7 +50,7 @@ func (s *Survey) lacksEveryLock(node string) bool {
 
 // mayHaveLostVote reports whether a node has lost the lock, or has a key that denies its vote to every holder.
 func (s *Survey) mayHaveLostVote(l *inspect.Lock, age inspect.Age) bool {
-	started := s.recentStarts()
+	started := recentStarts(&s.Snapshot)
 	isFaulty := func(c inspect.Copy) bool {
 		isBlocked := c.Answer == inspect.AnswerOther && c.Expiry.Never
 		return isBlocked || wasLostInRestart(l, age, c.Node, started)
