@@ -146,11 +146,14 @@ func (u usage) showsBlocking(before usage) bool {
 // times as long, so that it need not raise any rate per second.
 func (u usage) showsEscaping(before usage) bool {
 	elapsed := u.since(before)
-	if elapsed >= longestStall || before.inputPerCommand == 0 {
+	commands := u.commands - before.commands
+	wasReset := commands < 0 // by a restart, a failover or CONFIG RESETSTAT
+	if elapsed >= longestStall || before.inputPerCommand == 0 || wasReset {
 		return false
 	}
-	commands := u.commands - before.commands
-	extraInput := u.received - before.received - 2*commands*min(before.inputPerCommand, mostInputPerCommand)
+	// The last check may have seen a pipeline of small commands, beside which the usual ones look large and slow.
+	usualInput := max(before.inputPerCommand, before.received/max(1, before.commands))
+	extraInput := u.received - before.received - 2*commands*min(usualInput, mostInputPerCommand)
 	extraCPU := u.cpu - before.cpu - 2*commands*before.cpuPerCommand - idleCPU*elapsed.Seconds()
 	megabytes := extraInput / (1 << 20)
 	return extraInput > maxCommand && extraCPU >= megabytes*leastEscapeTime.Seconds()

@@ -66,3 +66,23 @@ func TestALargeValueIsBlamedHoweverLittleCPUTheServerGets(t *testing.T) {
 		}
 	}
 }
+
+func TestOrdinaryTrafficIsNotTakenForALargeValue(t *testing.T) {
+	t.Parallel()
+	// The server usually runs 5,000 commands of 200 bytes a second, with a tenth of a core.
+	first := usage{micros: 1000e6, cpu: 100, received: 1000e6, commands: 5e6}
+	for name, c := range map[string]struct{ before, after usage }{
+		"a restart during the stall": {
+			usage{micros: 1001e6, cpu: 100.1, received: 1001e6, commands: 5_005_000},
+			usage{micros: 1015e6, cpu: 0.1, received: 1e6, commands: 5000},
+		},
+		"a pipeline of small commands before the stall": {
+			usage{micros: 1001e6, cpu: 100.15, received: 1002e6, commands: 5_045_000},
+			usage{micros: 1015e6, cpu: 101.55, received: 1016e6, commands: 5_115_000},
+		},
+	} {
+		if c.after.showsBlocking(c.before.withRatesSince(first)) {
+			t.Errorf("%s: the sample is blamed", name)
+		}
+	}
+}
