@@ -35,3 +35,11 @@ func TestANamedLockKeepsTheOverlapOfAnEarlierRun(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEarlierOverlapOpensTheHeadline(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("job", assessment{Conclusion: inspect.SeemsHealthy, Age: young})
+	survey := surveyOf(s, 14*time.Second)
+	survey.FollowsOverlap = true
+	wantIn(t, string(survey.Headline()), "two holders was found recently. No other problem")
+}

@@ -163,7 +163,7 @@ func TestLsGetAndWhyMentionTwoHolders(t *testing.T) {
 	why := func(args ...string) harness.Result {
 		return s.Run(append([]string{"why", "--for", "2s"}, args...)...)
 	}
-	harness.WantOnEitherStream(t, why(), found)
+	harness.WantOnEitherStream(t, why(), found, "A risk of two holders was found recently.", "!No problem")
 	harness.WantOnEitherStream(t, why("lock:o*"), "!two holders")
 
 	s.Do([]int{1}, "DEL", key) // between two holds
