@@ -34,7 +34,7 @@ type command struct {
 func commands() []*command {
 	return []*command{
 		{"filter", "TEXT", filterOptions, func(a *App, arg string) cmd { return a.filterBy(arg) }},
-		{"sort", "COLUMN [reverse]", oneOf(func(*App) []string { return lockview.OrderCompletions }), (*App).sortBy},
+		{"sort", "COLUMN [reverse]", oneOf(func(*App) []string { return lockview.OrderCompletions() }), (*App).sortBy},
 		{"lock", "NAME", lockOptions, (*App).openByName},
 		{"mark", "all, none, owner or overdue", fixed("all", "none", "owner", "overdue"), (*App).markBy},
 		{"release", "[marked, owner or held TIME [GLOB]]", fixed("marked", "owner", "held"), (*App).releaseBy},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"dlock/inspect"
@@ -50,7 +51,7 @@ func (t *Term) MatchLock(l *inspect.Lock, f *Filter) bool {
 
 // problemWords has the statuses that a plain word finds. Those of healthy locks are left out, since they would
 // flood the search for a key such as held-orders.
-var problemWords = func() map[string][]inspect.Status {
+var problemWords = sync.OnceValue(func() map[string][]inspect.Status {
 	byWord := map[string][]inspect.Status{string(inspect.StatusLeak): {{Name: inspect.StatusLeaked}}}
 	for _, s := range inspect.Statuses() {
 		if !s.Problem() && !wording.HasAlarmElsewhere(s) {
@@ -62,11 +63,11 @@ var problemWords = func() map[string][]inspect.Status {
 		}
 	}
 	return byWord
-}()
+})
 
 // namesProblem reports whether the term is the whole word for the problem in the lock's row.
 func namesProblem(l *inspect.Lock, t *Term) bool {
-	named := problemWords[t.Value]
+	named := problemWords()[t.Value]
 	return len(named) > 0 && !t.exact && slices.Contains(named, lockdesc.StatusOf(l))
 }
 

@@ -39,7 +39,7 @@ var (
 const severityWord = "severity"
 
 // OrderCompletions are the words that the command line completes.
-var OrderCompletions = slices.Concat(OrderWords, []string{severityWord})
+func OrderCompletions() []string { return slices.Concat(OrderWords, []string{severityWord}) }
 
 // OrderNamed returns the order for a typed word.
 func OrderNamed(word string) (by Order, found bool) {
