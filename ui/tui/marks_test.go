@@ -21,7 +21,7 @@ func TestMarkAllSkipsTheRunningHoldersBelowAGroup(t *testing.T) {
 		s.load(snap)
 	}
 	s.press("M")
-	s.mustShow("GROUP", "order:1122", "3 locks marked", "open it with enter first")
+	s.mustShow("GROUP", "order:1122", "3 locks marked", "open it with enter")
 
 	s.press("M")
 	for range s.app.locks.Rows {

@@ -59,8 +59,8 @@ func (f *folder) spareRows(locks []*inspect.Lock, spare spareLocks, n int) (rows
 	return rows
 }
 
-// IsSpare reports whether a lock's row is a spare one.
-func (v *View) IsSpare(l *inspect.Lock) bool {
+// isSpare reports whether a lock's row is a spare one.
+func (v *View) isSpare(l *inspect.Lock) bool {
 	unfolded, isFoldable := v.unfolded[v.patternOf(l)]
 	isFolded := isFoldable && unfolded == nil && v.folds()
 	return isFolded && l.Sure() && !hasProblem(l.Status()) && v.cases[l.ID] == nil

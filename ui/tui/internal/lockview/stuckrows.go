@@ -1,6 +1,8 @@
 package lockview
 
 import (
+	"slices"
+
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/tui/internal/lockinfo"
@@ -60,3 +62,10 @@ func (f *folder) reservedLines(rows []int) (n int) {
 }
 
 func (m *member) standsOutOfFoldedGroup() bool { return m.group.folded && (m.problem || m.isCase) }
+
+// OnlyFillsLine reports whether the lock in row i is listed only because a line was free, and no alarm says that it has
+// been held too long. Its holder may well be running.
+func (v *View) OnlyFillsLine(i int) bool {
+	l := v.LockAt(i)
+	return v.isSpare(l) || slices.Contains(v.stuckRows, v.Rows[i]) && !lockinfo.HasStuckHold(l)
+}

@@ -64,3 +64,21 @@ func TestTheRowsOfALeakHoldStillAndLeaveTheGroupOnTheScreen(t *testing.T) {
 		v.MovedAt = after(second)
 	}
 }
+
+func TestFreeLinesAddNoSuspectToTheLocksThatAreMarkedTogether(t *testing.T) {
+	for finding, want := range map[string]int{"": fewKeys, evidence.FindingOverdue: 6, evidence.FindingLeak: 6} {
+		v := new(View)
+		for second := range 11 {
+			showOrders(v, second, 6, deadOrders(6, finding)...)
+		}
+		marked := 0
+		for i := range v.Rows {
+			if v.LockAt(i) != nil && !v.OnlyFillsLine(i) {
+				marked++
+			}
+		}
+		if marked != want {
+			t.Errorf("%q: %d locks, want %d", finding, marked, want)
+		}
+	}
+}
