@@ -12,5 +12,6 @@ func (n *Node) InDatabase(db int) (*Node, error) {
 	t.db = db
 	other := open(t, n.options)
 	other.nameless.Store(n.nameless.Load())
+	other.noTouch = n.noTouch
 	return other, nil
 }

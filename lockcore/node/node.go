@@ -123,6 +123,7 @@ type Node struct {
 	monitorRejected atomic.Bool
 	resetLosesLogin atomic.Bool // see errLoginLost
 	endpoint        endpoint
+	noTouch         *noTouchSupport
 
 	mu        sync.Mutex
 	onConnect []func(context.Context, *redis.Conn) error
@@ -183,6 +184,7 @@ func (o Options) patientWith(t target) Options {
 func newNode(t target, o Options) *Node {
 	n := &Node{name: o.Name, addr: t.display(), topology: t.topology, db: t.db, timeout: o.Timeout, target: t, options: o}
 	n.life, n.end = context.WithCancel(context.Background())
+	n.noTouch = newNoTouchSupport()
 	if n.name == "" {
 		n.name = n.addr
 	}
@@ -212,6 +214,7 @@ func open(t target, o Options) *Node {
 	if single, ok := n.client.(*redis.Client); ok && t.topology == Single {
 		single.AddHook(&proxyHook{options: single.Options()})
 		single.AddHook(&n.endpoint.demotion)
+		single.AddHook(handshakeHook{n})
 	}
 	if o.ReadOnly {
 		n.client.AddHook(relay(refuseWrites))

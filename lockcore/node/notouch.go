@@ -1,0 +1,138 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// CLIENT NO-TOUCH keeps a read from resetting a key's idle time. In that mode some versions crash when they look up a
+// key outside a command (redis/redis#14415, valkey-io/valkey#2347): in a migrating slot, and after a write that wakes a
+// blocked client. There are three independent safeguards. This file checks the version and rules out cluster mode,
+// and peek.go limits the mode to reads.
+
+// NoTouch says whether [Node.Peek] uses CLIENT NO-TOUCH on a server, or why not.
+type NoTouch int32
+
+// A node's state only moves down this list. The connection that has ruled the command out may still be in the pool.
+const (
+	NoTouchUnknown       NoTouch = iota // the server has not replied
+	noTouchUntried                      // the server is safe, and has not replied to the command yet
+	NoTouchAccepted                     // reads keep idle times
+	NoTouchDenied                       // by an ACL
+	NoTouchRemoved                      // by the server or a proxy
+	NoTouchUnsafeVersion                // the version lacks the command, may crash, or is unknown
+	NoTouchInCluster                    // the server is in cluster mode
+)
+
+// noTouchOf judges a reply to HELLO. INFO would not do: it needs a permission, and the next connection may reach
+// another server.
+func noTouchOf(hello map[string]any) NoTouch {
+	switch {
+	case hello["mode"] == "cluster":
+		return NoTouchInCluster
+	case hello["mode"] == "standalone" && survivesNoTouch(hello):
+		return noTouchUntried
+	}
+	return NoTouchUnsafeVersion
+}
+
+func survivesNoTouch(hello map[string]any) bool {
+	for field := range hello {
+		if strings.HasSuffix(field, "_version") {
+			return false // another product, which names its own version beside that of Redis
+		}
+	}
+	version := parseRelease(fmt.Sprint(hello["version"]))
+	atLeast := func(other ...int) bool { return slices.Compare(version, other) >= 0 }
+
+	switch hello["server"] {
+	case "redis":
+		// Redis 7.2 is safe, but any Valkey with extended-redis-compatibility reports that version too.
+		predatesBug := atLeast(7, 4, 0) && !atLeast(7, 5, 0)
+		return predatesBug || atLeast(8, 4, 0)
+	case "valkey":
+		return atLeast(8, 1, 4)
+	}
+	return false
+}
+
+// parseRelease returns the three numbers of a released version, and nil for anything else.
+func parseRelease(version string) []int {
+	const unreleased = 200 // a release candidate is 7.9.240, for example, and a development build 255.255.255
+	var major, minor, patch int
+	_, _ = fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch) // the comparison below finds an error
+	if version != fmt.Sprintf("%d.%d.%d", major, minor, patch) || patch >= unreleased {
+		return nil
+	}
+	return []int{major, minor, patch}
+}
+
+// noTouchSupport is what the connections to one server have shown. The nodes for its databases share it.
+type noTouchSupport struct {
+	state        atomic.Int32 // a NoTouch
+	hasBeenTried atomic.Bool
+	firstTryDone chan struct{}
+}
+
+func newNoTouchSupport() *noTouchSupport { return &noTouchSupport{firstTryDone: make(chan struct{})} }
+
+func (s *noTouchSupport) get() NoTouch { return NoTouch(s.state.Load()) }
+
+func (s *noTouchSupport) advance(to NoTouch) {
+	for from := s.get(); from < to; from = s.get() {
+		s.state.CompareAndSwap(int32(from), int32(to))
+	}
+}
+
+func (s *noTouchSupport) isAllowed() bool {
+	state := s.get()
+	return state == noTouchUntried || state == NoTouchAccepted
+}
+
+// MarshalBinary gives the argument that turns the mode on. go-redis calls it while it writes the command, and so
+// after the HELLO of a connection that it has made for this very pipeline.
+func (s *noTouchSupport) MarshalBinary() ([]byte, error) {
+	if s.isAllowed() {
+		return []byte("on"), nil
+	}
+	return []byte("off"), nil
+}
+
+// handshakeHook judges each new connection of a node. It is no [relay], which would allocate for each command.
+type handshakeHook struct{ node *Node }
+
+func (handshakeHook) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (handshakeHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return next
+}
+
+func (h handshakeHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+	return func(ctx context.Context, cmd redis.Cmder) error {
+		err := next(ctx, cmd)
+		hello, isTyped := cmd.(*redis.MapStringInterfaceCmd) // as in the handshake, and unlike our own HELLO
+		switch {
+		case err == nil && cmd.Name() == "auth": // it follows only a HELLO that has failed
+			h.node.noTouch.advance(NoTouchUnsafeVersion)
+		case !isTyped || cmd.Name() != "hello":
+		case err == nil:
+			h.node.noTouch.advance(noTouchOf(hello.Val()))
+		case connectsWithoutHello(err):
+			h.node.noTouch.advance(NoTouchUnsafeVersion)
+		}
+		return err
+	}
+}
+
+// connectsWithoutHello reports whether go-redis uses a connection whose HELLO has failed. After a wrong password
+// that depends on AUTH. An expired password or a full server must not end the mode for the rest of the process.
+func connectsWithoutHello(err error) bool {
+	_, isFatal := errors.AsType[*StageError](helloFailure(err))
+	return !isFatal && !redis.HasErrorPrefix(err, "WRONGPASS")
+}

@@ -1,0 +1,132 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// Peeked describes a pipeline that [Node.Peek] has sent.
+type Peeked struct {
+	KeptIdleTimes bool // the node's reads do not reset idle times
+	Commands      int  // including those that Peek has added
+}
+
+// Peek sends commands as one pipeline, and returns the first error. If they only read, and the server safely
+// allows it, they do not reset the idle times of their keys. That takes no further round trip. It is never so for a
+// node of [FromClient], nor for a whole deployment: see [Node.Server].
+func (n *Node) Peek(ctx context.Context, cmds []redis.Cmder) (Peeked, error) {
+	if !n.mayUseNoTouch() || slices.ContainsFunc(cmds, isWriteOrScript) {
+		return n.sendPlain(ctx, cmds)
+	}
+	if slices.ContainsFunc(cmds, mayTouch) {
+		return n.sendWithNoTouch(ctx, cmds)
+	}
+	peeked, err := n.sendPlain(ctx, cmds)
+	peeked.KeptIdleTimes = n.noTouch.get() == NoTouchAccepted
+	return peeked, err
+}
+
+// CheckNoTouch reports whether [Node.Peek] keeps idle times. It queries the server unless that is known already.
+func (n *Node) CheckNoTouch(ctx context.Context) NoTouch {
+	if n.topology == Cluster || n.whole != nil {
+		return NoTouchInCluster
+	}
+	if n.noTouch.get() == NoTouchUnknown {
+		_ = n.Ping(ctx) // only for the handshake
+	}
+	if n.noTouch.get() == noTouchUntried {
+		_, _ = n.sendWithNoTouch(ctx, nil) // a failure leaves it untried
+	}
+	state := n.noTouch.get()
+	if state == noTouchUntried {
+		return NoTouchUnknown
+	}
+	return state
+}
+
+// mayUseNoTouch is false for a server of a cluster whatever its HELLO says, and without a [handshakeHook].
+func (n *Node) mayUseNoTouch() bool { return n.whole == nil && n.noTouch.isAllowed() }
+
+func isWriteOrScript(cmd redis.Cmder) bool {
+	name := cmd.Name()
+	return name == "eval" || name == "evalsha" || onlyReads(cmd) != nil
+}
+
+// mayTouch reports whether a command may reset an idle time. Most polls have none, and need no further commands.
+func mayTouch(cmd redis.Cmder) bool {
+	switch cmd.Name() {
+	case "pttl", "object", "type", "exists", "scan", "dbsize",
+		"hello", "info", "time", "role", "ping", "config", "command", "client", "pubsub", "script", "cluster":
+		return false
+	}
+	return true
+}
+
+func (n *Node) sendPlain(ctx context.Context, cmds []redis.Cmder) (Peeked, error) {
+	pipe := n.client.Pipeline()
+	_ = pipe.BatchProcess(ctx, cmds...) // only queues them
+	_, err := pipe.Exec(ctx)
+	return Peeked{Commands: len(cmds)}, err
+}
+
+// sendWithNoTouch ends the mode with the pipeline, since releases use the same connections.
+func (n *Node) sendWithNoTouch(ctx context.Context, reads []redis.Cmder) (Peeked, error) {
+	support := n.noTouch
+	if support.hasBeenTried.Swap(true) {
+		select { // so that concurrent reads cause only one denial
+		case <-support.firstTryDone:
+		case <-ctx.Done():
+		}
+	} else {
+		defer close(support.firstTryDone)
+	}
+	if !support.isAllowed() {
+		return n.sendPlain(ctx, reads)
+	}
+
+	on := redis.NewCmd(ctx, "client", "no-touch", support)
+	off := redis.NewCmd(ctx, "client", "no-touch", "off")
+	peeked, err := n.sendPlain(ctx, slices.Concat([]redis.Cmder{on}, reads, []redis.Cmder{off}))
+	_, inSetup := errors.AsType[*StageError](err)
+	isOffRejected := off.Err() != nil && !Classify(off.Err()).Unanswered()
+	switch {
+	case inSetup:
+		return peeked, err
+	case on.Err() == nil && isOffRejected:
+		// A long script or a change of the ACL came in between, so a connection is still in the mode.
+		n.endpoint.demotion.generation.Add(1)
+	case ClosedByPeer(err) && support.get() != NoTouchAccepted: // as a proxy does on a command that it does not know
+		support.advance(NoTouchRemoved)
+		for _, cmd := range reads {
+			cmd.SetErr(nil)
+		}
+		return n.sendPlain(ctx, reads)
+	case Classify(err).Unanswered():
+		return peeked, err
+	}
+
+	support.advance(noTouchAfter(on.Err()))
+	peeked.KeptIdleTimes = on.Err() == nil && support.isAllowed()
+	for _, cmd := range reads {
+		if err := cmd.Err(); err != nil {
+			return peeked, err
+		}
+	}
+	return peeked, nil
+}
+
+// noTouchAfter is what the reply to CLIENT NO-TOUCH shows.
+func noTouchAfter(reply error) NoTouch {
+	switch Classify(reply) {
+	case OK:
+		return NoTouchAccepted
+	case Forbidden:
+		return NoTouchDenied
+	case Refused:
+		return NoTouchRemoved
+	}
+	return NoTouchUnknown
+}
