@@ -345,7 +345,7 @@ func TestHostileCollections(t *testing.T) {
 }
 
 // CLIENT NO-TOUCH makes some servers crash, and they do so on behalf of whoever looks.
-func TestNoTouchIsNeverSent(t *testing.T) {
+func TestNoTouchIsNotSentToAnUnknownServer(t *testing.T) {
 	asked := make(chan []string, 10)
 	f := newFake(t, map[string]server.Cmd{
 		"SCAN": pages([]string{"lock:a"}), "PTTL": reply1(5000), "GETRANGE": bulk("token"),

@@ -245,8 +245,12 @@ func TestGet(t *testing.T) {
 		if _, err := PlanRelease(gone, "token"); !errors.Is(err, ErrGone) {
 			t.Errorf("release of nothing: %v", err)
 		}
+		most := 16
+		if kind == lab.Process && labtest.KeepsIdleTimes(t, f.clients[0]) {
+			most += 4 // CLIENT NO-TOUCH around the reads of the node's marker and of the value
+		}
 		for _, n := range snap.Target.Nodes {
-			if n.Commands > 16 {
+			if n.Commands > most {
 				t.Errorf("%s was sent %d commands for two keys", n.Name, n.Commands)
 			}
 		}

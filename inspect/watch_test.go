@@ -253,6 +253,20 @@ func TestWatchLeavesIdleTimeAlone(t *testing.T) {
 	})
 }
 
+func TestAWatchTellsAWaiterFromItsOwnReads(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{Interval: MinInterval})
+	f.fillOld(2)
+	s := f.watch().until("a likely waiter", func(s Snapshot) bool {
+		f.clients[0].SetNX(t.Context(), "lock:0", "waiter", time.Hour)
+		return len(s.Locks) == 2 && new(lock(t, s, "lock:0")).LikelyAwaited()
+	})
+	quiet := lock(t, s, "lock:1")
+	if quiet.LikelyAwaited() {
+		t.Errorf("a lock that only dlock reads has a waiter: %+v", quiet)
+	}
+}
+
 func TestWatchRefreshAndInterval(t *testing.T) {
 	f := newField(t, lab.Embedded, 1, Config{Interval: time.Hour})
 	w := f.watch()

@@ -30,16 +30,16 @@ func Renewed(before, after Sample) bool {
 // sample before. lastTouch is the last access according to the new idle time, which the server counts in
 // whole seconds.
 func TouchedBetween(before Sample, lastTouch time.Time) bool {
-	last := before.TouchedAt()
-	if at := before.ReadAt(); at.After(last) {
-		last = at
+	known := before.TouchedAt()
+	read := before.OwnRead()
+	if known.IsZero() && read.At.IsZero() {
+		return false
 	}
-	return !last.IsZero() && lastTouch.After(last.Add(IdleGrain))
+	return lastTouch.After(known.Add(IdleGrain)) && !read.Explains(lastTouch)
 }
 
 // IdleGrain is the maximum error of an idle time, which the server computes from a clock that counts
-// seconds and is updated ten times a second. An access this soon after our own read is indistinguishable
-// from that read.
+// seconds and is updated ten times a second. An access this soon after another is indistinguishable from it.
 const IdleGrain = 1200 * time.Millisecond
 
 // Fresher returns the sample whose value was read more recently, or the later sample if that does not decide.
@@ -67,7 +67,7 @@ func SameAnswer(a, b Sample) bool {
 	if a.Presence != b.Presence || a.Presence == Forbidden {
 		return false
 	}
-	if a.Never != b.Never || a.Reading != b.Reading {
+	if a.Never != b.Never || a.Reading != b.Reading || a.keptIdleTime() != b.keptIdleTime() {
 		return false
 	}
 	sameIdleTime := a.IdleAsked == b.IdleAsked && a.TouchedAt().Equal(b.TouchedAt())

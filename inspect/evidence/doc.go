@@ -6,6 +6,7 @@
 //
 //   - findings.go has the ID, title and meaning of each finding. Its text is written beside its rule, in
 //     package judge, package trace or a store's package.
+//   - ownread.go tells dlock's own read from the access of a client.
 //   - pollingwaiters.go infers likely waiters.
 //   - tolerance.go has the tolerances for comparing two readings of an expiry.
 //   - [Facts.TookOverFrom] decides whether an outage was a failover, and [Facts.IsSiblingOf] whether a load

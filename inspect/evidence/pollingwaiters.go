@@ -3,7 +3,8 @@ package evidence
 import "time"
 
 // This file detects waiters that poll. Their only trace is that each failed attempt resets the key's idle
-// time. So do dlock's own reads and the holder's renewals, which must not count.
+// time. So do the holder's renewals and some reads by dlock, which must not count. Even where our own reads keep the
+// idle time, those of an older build or of a user with fewer permissions reset it.
 const (
 	// pollingSamples and pollingSpan are how long the idle time must have stayed at one second or less. The
 	// first read of a value comes before these samples.

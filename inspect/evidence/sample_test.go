@@ -15,7 +15,7 @@ import (
 func drawSample(t *rapid.T, sent time.Time, end time.Time) Sample {
 	rtt := time.Duration(rapid.Int64Range(0, int64(300*time.Millisecond)).Draw(t, "rtt"))
 	at := sent.Add(time.Duration(rapid.Int64Range(0, int64(rtt)).Draw(t, "when")))
-	return Sample{Presence: Present, Asked: &Trip{sent, sent.Add(rtt)}, Life: end.Sub(at).Truncate(time.Millisecond)}
+	return Sample{Presence: Present, Asked: &Trip{Sent: sent, Received: sent.Add(rtt)}, Life: end.Sub(at).Truncate(time.Millisecond)}
 }
 
 func TestSameGrant(t *testing.T) {
@@ -139,7 +139,7 @@ func TestPack(t *testing.T) {
 func TestFrequentReadsDoNotMakeAKeyIdle(t *testing.T) {
 	now, reading := time.Unix(1e9, 0), Decode(dialect.Text("lock:a", "token"), dialect.Libraries{})
 	read := func(idle uint32) Sample {
-		at := &Trip{now, now}
+		at := &Trip{Sent: now, Received: now}
 		return Sample{Presence: Present, Never: true, Reading: reading, Asked: at, Read: at, Touched: at, Idle: idle, IdleAsked: true}
 	}
 	s := read(600)

@@ -259,6 +259,18 @@ func (c *Case) lastUse() (used time.Time) {
 	return used
 }
 
+// readsKeptIdleTimes reports whether no copy's idle time was reset, since [Case.lastUse] goes by the shortest.
+func (c *Case) readsKeptIdleTimes() bool {
+	return !slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
+		return b.Answers && b.present() && !b.Sample.OwnRead().KeptIdleTime()
+	})
+}
+
+// OwnRead describes the read of the lock that dlock made at a time. That of a recording counts as an access.
+func (l *Lock) OwnRead(at time.Time) evidence.OwnRead {
+	return evidence.OwnRead{At: at, KeptAccess: l.keptAccess.Time()}
+}
+
 // seenSince is when the tracked holder acquired the lock according to dlock's own observations.
 func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since time.Time, minimum bool) {
 	if tr.tracked.tokenUnknown {

@@ -52,7 +52,7 @@ func (p *probe) querySize(ctx context.Context, c *cost, questions []*question) e
 		return err
 	}
 
-	at := &evidence.Trip{Sent: sent, Received: received}
+	at := b.trip(sent, received)
 	for _, q := range questions {
 		if q.collection == "" {
 			continue
@@ -164,7 +164,7 @@ func (p *probe) queryItemsOf(ctx context.Context, c *cost, questions []*question
 		return err
 	}
 
-	at := &evidence.Trip{Sent: sent, Received: received}
+	at := b.trip(sent, received)
 	var e dialect.Entry
 	if clock != nil {
 		if reply, err := clock.Result(); err != nil {

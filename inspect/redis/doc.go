@@ -4,13 +4,12 @@
 // Inspecting needs only SCAN and PTTL. A node that rejects another command is not sent it on each
 // poll. Inspecting never sends KEYS, MONITOR or CONFIG SET, and loads no script.
 //
-// Reading a value resets the key's idle time, which is the only evidence of age for other libraries'
+// Reading a value can reset the key's idle time, which is the only evidence of age for other libraries'
 // locks, so the idle time from before the first read is kept. A value is read again only if its TTL is
 // not the predicted one, if the idle time shows an access, on a user's request (Get, Refresh), and at
 // growing intervals: the idle time shows nothing right after a read, and a key without a TTL has no
-// other sign of change. CLIENT NO-TOUCH would preserve the idle time but is never sent: with it Redis
-// 8.0 and Valkey 8.1 crash during a slot migration, and when a release wakes a client that waits in
-// BLPOP.
+// other sign of change. All reads go through Node.Peek, which keeps idle times where that is safe, and
+// [evidence.OwnRead] says whether one did. The schedule is the same in both cases, since it also bounds the load.
 //
 // A scan has one main pass (scan.go), and on a slow link matched passes ahead of it (matchedpass.go).
 // passchoice.go chooses them and their patterns, pacer.go sizes and spaces their pages, and pick.go

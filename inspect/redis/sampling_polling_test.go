@@ -21,6 +21,7 @@ type pollingScene struct {
 	joining     time.Duration   // about how far apart the processes start
 	noTTL       bool
 	background  int // so many of the processes, from the first, have no screen
+	noTouch     int // so many of the processes, from the first, read without resetting the idle time
 	// acquired says that the processes have seen the key absent, so that its hold is young.
 	acquired bool
 	// restarts has the last process end and start again and again, as dlock why does.
@@ -76,7 +77,7 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 				last[n] = evidence.Sample{}
 				continue
 			}
-			trip := &evidence.Trip{Sent: now, Received: now}
+			trip := &evidence.Trip{Sent: now, Received: now, KeptIdleTimes: n < sc.noTouch}
 			q := &question{Question: &store.Question{Key: "lock:a", Before: last[n], Known: last[n].Asked != nil}}
 			q.Sample = evidence.Sample{Presence: evidence.Present, Life: expires.Sub(now), Never: sc.noTTL, Asked: trip}
 			q.Background = n < sc.background
@@ -95,7 +96,11 @@ func (sc pollingScene) run(r *rand.Rand, length time.Duration) (first time.Durat
 				readIdleTime()
 			}
 			if q.read {
-				accessed, q.Sample.Read, q.Sample.Reading = now, trip, reading
+				q.Sample.Read = trip
+				q.Sample.Reading = reading
+			}
+			if q.read && !trip.KeptIdleTimes {
+				accessed = now
 			}
 			last[n] = q.Sample.Succeeds(q.Before)
 			if last[n].Polled() && first == 0 && at >= sc.ignored {
@@ -119,13 +124,15 @@ func TestOwnReadsAndRenewalsAreNoPolling(t *testing.T) {
 	for _, intervals := range [][]time.Duration{{100 * ms}, {400 * ms}, {s}, {2 * s}, {5 * s}, {s, s}, {s, 400 * ms}, {s, s, 400 * ms}} {
 		for _, renew := range []time.Duration{0, 330 * ms, s, 1500 * ms, 2 * s, 3330 * ms, 10 * s} {
 			hints := 0
-			for range 10 {
-				if first, _ := (pollingScene{intervals: intervals, renew: renew}).run(r, time.Minute); first != 0 {
+			runs := 10 * (len(intervals) + 1)
+			for run := range runs {
+				first, _ := pollingScene{intervals: intervals, renew: renew, noTouch: run / 10}.run(r, time.Minute)
+				if first != 0 {
 					hints++
 				}
 			}
 			if hints > 0 {
-				t.Errorf("watched every %v, renewed every %v: polled in %d of 10 runs", intervals, renew, hints)
+				t.Errorf("watched every %v, renewed every %v: polled in %d of %d runs", intervals, renew, hints, runs)
 			}
 		}
 	}
@@ -176,6 +183,21 @@ func TestFiveObserversOfANewLockWithoutATTLCanLookLikeAWaiter(t *testing.T) {
 	t.Error("the key was never seen as polled")
 }
 
+func TestObserversThatKeepIdleTimesAreNoPolling(t *testing.T) {
+	t.Parallel()
+	r := rand.New(rand.NewPCG(5, 6))
+	for olderBuilds := range 3 {
+		for run := range 60 {
+			sc := fiveObservers(time.Duration(1+run%5) * time.Second)
+			sc.noTouch = len(sc.intervals) - olderBuilds
+			first, _ := sc.run(r, 90*time.Second)
+			if first != 0 {
+				t.Errorf("polled after %v in %+v", first, sc)
+			}
+		}
+	}
+}
+
 // fiveObservers has an exporter, three views and repeated runs of dlock why, which watch a new lock without a TTL.
 func fiveObservers(joining time.Duration) pollingScene {
 	const s = time.Second
@@ -189,8 +211,9 @@ func TestPollingIsSeenBesideOtherProcesses(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(9, 10))
 	for _, poll := range []time.Duration{50 * time.Millisecond, time.Second} {
-		for range 5 {
+		for run := range 10 {
 			sc := fiveObservers(time.Second)
+			sc.noTouch = max(0, run-4)
 			sc.poll = poll
 			sc.restarts = false
 			_, share := sc.run(r, 90*time.Second)
@@ -213,8 +236,9 @@ func TestPollingIsSeen(t *testing.T) {
 		{s, 50 * ms, 3330 * ms, 15 * s},
 		{400 * ms, 50 * ms, 10 * s, 12 * s},
 	} {
-		for range 10 {
-			first, share := pollingScene{intervals: []time.Duration{c.interval}, poll: c.poll, renew: c.renew}.run(r, time.Minute)
+		for run := range 20 {
+			sc := pollingScene{intervals: []time.Duration{c.interval}, poll: c.poll, renew: c.renew, noTouch: run / 10}
+			first, share := sc.run(r, time.Minute)
 			if first == 0 || first > c.within || share < 0.9 {
 				t.Errorf("%+v: first seen after %v, then in %.0f %% of the samples", c, first, 100*share)
 				break
@@ -229,7 +253,8 @@ func TestPollingIsSeenInTheBackground(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 8))
 	for _, sc := range []pollingScene{{poll: 50 * ms}, {poll: s}, {poll: 50 * ms, renew: 10 * s}, {poll: 50 * ms, noTTL: true}} {
 		sc.intervals, sc.background = []time.Duration{s}, 1
-		for range 10 {
+		for run := range 20 {
+			sc.noTouch = run / 10
 			if first, share := sc.run(r, time.Minute); first == 0 || first > 12*s || share < 0.9 {
 				t.Errorf("%+v: first seen after %v, then in %.0f %% of the samples", sc, first, 100*share)
 				break

@@ -75,7 +75,7 @@ func (p *probe) queryValue(ctx context.Context, c *cost, command string, questio
 		return err
 	}
 
-	at := &evidence.Trip{Sent: sent, Received: received}
+	at := b.trip(sent, received)
 	clock := p.nodeTime(received)
 	bytes := 0
 	for _, q := range questions {
@@ -205,7 +205,7 @@ func (p *probe) queryKind(ctx context.Context, c *cost, questions []*question) e
 	if err != nil {
 		return err
 	}
-	at := &evidence.Trip{Sent: sent, Received: received}
+	at := b.trip(sent, received)
 	for _, q := range questions {
 		p.readKind(q, at)
 	}

@@ -51,7 +51,11 @@ func TestEarlyValuesKeepIdleTimesAndLibraries(t *testing.T) {
 				t.Errorf("%s: idle for %d s, %+v", q.Key, s.Idle, s.Reading.Decoded())
 			}
 		}
-		if round == 1 && (c.trips != 2 || c.commands != 3*len(about)+2) {
+		commands := 3*len(about) + 2
+		if labtest.KeepsIdleTimes(t, client) {
+			commands += 2 // CLIENT NO-TOUCH ON and OFF
+		}
+		if round == 1 && (c.trips != 2 || c.commands != commands) {
 			t.Errorf("%d commands in %d round trips", c.commands, c.trips)
 		}
 	}
@@ -72,7 +76,7 @@ func TestEarlyValuesLimitTheSizeOfReplies(t *testing.T) {
 	}
 }
 
-// A read resets the idle time. A key that is read twice keeps the one from before, unless a client has used the key in between.
+// A read can reset the idle time. A key that is read twice keeps the one from before, unless a client has used the key in between.
 func TestSecondReadAmongManyKeysKeepsTheIdleTime(t *testing.T) {
 	t.Parallel()
 	const key, idle = "lock:idle", 2 * time.Hour
@@ -110,8 +114,11 @@ func TestSecondReadAmongManyKeysKeepsTheIdleTime(t *testing.T) {
 					t.Fatal(err)
 				}
 				switch between {
-				case "an access": // our own read then counts as a client's
-					about[0].Sample.Read = when(time.Now().Add(-time.Minute))
+				case "an access":
+					client.Get(ctx, key)
+					if !labtest.KeepsIdleTimes(t, client) { // our own read would hide it
+						about[0].Sample.Read = when(time.Now().Add(-time.Minute))
+					}
 				case "a write of the same value":
 					client.Set(ctx, key, "token", 2*time.Hour)
 				}

@@ -8,9 +8,9 @@ import (
 )
 
 // noTouchVersions are Redis 7.4, Redis from 8.4 and Valkey from 8.1.4, without development builds.
-var noTouchVersions = regexp.MustCompile(`(?m)^(` +
+const noTouchVersions = `(?m)^(` +
 	`redis_version:(7\.4|8\.([4-9]|\d\d)|(9|\d\d)\.\d+)\.\d\d?|` +
-	`valkey_version:(8\.1\.([4-9]|\d\d)|(9|\d\d)\.\d+\.\d\d?))\r$`)
+	`valkey_version:(8\.1\.([4-9]|\d\d)|(9|\d\d)\.\d+\.\d\d?))\r$`
 
 // KeepsIdleTimes reports whether dlock must read a standalone server's keys without resetting their idle times.
 // It does not use dlock's own rule, so that tests fail if dlock falls back by mistake.
@@ -18,5 +18,5 @@ func KeepsIdleTimes(t testing.TB, server *redis.Client) bool {
 	t.Helper()
 	info, err := server.Info(t.Context(), "server").Result()
 	must(t, err)
-	return noTouchVersions.MatchString(info)
+	return regexp.MustCompile(noTouchVersions).MatchString(info)
 }
