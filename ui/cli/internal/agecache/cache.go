@@ -21,7 +21,7 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// Cache stores when each token was first seen, from one run of dlock to the next. Reading a value resets
+// Cache stores when each token was first seen, from one run of dlock to the next. Reading a value can reset
 // the key's idle time, which for most libraries is the only evidence of a lock's age; without the cache a
 // periodic check would find every lock new. It is safe for concurrent use.
 type Cache struct {
@@ -152,9 +152,13 @@ func (s entry) endsAlike(ends inspect.Expiry, now time.Time, slack time.Duration
 	return max(off, -off) <= (slack + evidence.ClockDrift(now.Sub(time.UnixMilli(s.last)))).Milliseconds()
 }
 
-// untouched reports whether dlock's last read explains the key's last access.
+func (s entry) ownRead() evidence.OwnRead {
+	return evidence.OwnRead{At: time.UnixMilli(s.last), KeptAccess: fromMillis(s.keptAccess)}
+}
+
+// untouched reports whether the key's last access shows no client since dlock's last read.
 func (s entry) untouched(used time.Time) bool {
-	return !used.IsZero() && used.UnixMilli() <= s.last+useSlack
+	return !used.IsZero() && s.ownRead().Explains(used.Truncate(time.Millisecond))
 }
 
 // quietSince carries forward the time since which the key has been idle, or returns 0 if a client has
@@ -231,6 +235,10 @@ func (c *Cache) UsedBefore(id inspect.ID, token string, used time.Time) time.Tim
 		return time.Time{}
 	}
 	s, _ := c.find(id, token)
+	wasNeverReset := s.ownRead().KeptIdleTime() && s.keptAccess <= s.used+useSlack
+	if wasNeverReset {
+		return time.Time{}
+	}
 	now := c.now()
 	since := s.quietSince(s.used, used, now)
 	if since != 0 && now.Sub(used) < 2*time.Second { // a key that is polled can have an idle time of 1 s

@@ -153,8 +153,11 @@ func TestLaterColumnsKeepTheirMeaning(t *testing.T) {
 		"1 1798555849610 1798555861229 1798555889595 1798555859625 0 0 1798555859625 2003": {
 			since: since, last: last, ends: 1798555889595, sure: then, renewed: then, period: 2003,
 		},
-		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":           {since: since, last: last, sure: last, young: 1798555849214},
-		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 1798555849610 7 later": {since: since, last: last, sure: last, first: since, key: 7},
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":     {since: since, last: last, sure: last, young: 1798555849214},
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 1798555849610 7": {since: since, last: last, sure: last, first: since, key: 7},
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 0 0 1798555849610 later": {
+			since: since, last: last, sure: last, keptAccess: since,
+		},
 	} {
 		_, got, ok := parseEntry(line)
 		if !ok || got != want {

@@ -23,6 +23,8 @@ type entry struct {
 	first int64
 	// key is a hash of the key alone for a unique token without a TTL, and else 0.
 	key int64
+	// keptAccess is that of [evidence.OwnRead] for the last read, or 0. Older builds drop it when they rewrite the file.
+	keptAccess int64
 }
 
 // entries maps holds to entries in less than half the memory of a plain map, which would be a fifth of what
@@ -67,10 +69,10 @@ func (all *entries) put(h holdHash, s entry) {
 		all.index(h, s)
 	}
 
-	b := make([]byte, 0, 11*binary.MaxVarintLen64)
+	b := make([]byte, 0, 12*binary.MaxVarintLen64)
 	for _, n := range [...]int64{
 		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since,
-		s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key,
+		s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key, s.keptAccess,
 	} {
 		b = binary.AppendVarint(b, n)
 	}
@@ -112,6 +114,7 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 	s.young = next()
 	s.first = next()
 	s.key = next()
+	s.keptAccess = next()
 	return s, size
 }
 

@@ -66,7 +66,7 @@ func isUnchanged(was, is os.FileInfo) bool {
 func parseEntry(line string) (holdHash, entry, bool) {
 	column, line, _ := strings.Cut(line, " ")
 	h, err := strconv.ParseUint(column, 16, 64)
-	var n [11]int64
+	var n [12]int64
 	for i := 0; i < len(n) && line != "" && err == nil; i++ {
 		column, line, _ = strings.Cut(line, " ")
 		n[i], err = strconv.ParseInt(column, 10, 64)
@@ -84,10 +84,13 @@ func parseEntry(line string) (holdHash, entry, bool) {
 		young:   n[8],
 		first:   n[9],
 		key:     n[10],
+
+		keptAccess: n[11],
 	}
 	isFirstValid := 0 <= s.first && s.first <= s.last
+	isAccessValid := 0 <= s.keptAccess && s.keptAccess <= s.last
 	isOrdered := 0 < s.since && s.since <= s.sure && s.sure <= s.last
-	return holdHash(h), s, err == nil && isFirstValid && isOrdered
+	return holdHash(h), s, err == nil && isFirstValid && isAccessValid && isOrdered
 }
 
 // Save rewrites the file, merged with what other runs have written meanwhile. The file is
@@ -110,6 +113,7 @@ func (c *Cache) save() error {
 			line := strconv.AppendUint(w.AvailableBuffer(), uint64(e.holdHash), 16)
 			columns := []int64{
 				e.since, e.last, e.ends, e.sure, e.used, e.watched, e.renewed, e.period, e.young, e.first, e.key,
+				e.keptAccess,
 			}
 			for len(columns) > 5 && columns[len(columns)-1] == 0 {
 				columns = columns[:len(columns)-1]

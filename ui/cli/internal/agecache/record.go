@@ -87,8 +87,8 @@ func (c *Cache) RecordWatched(at time.Time, locks []*inspect.Lock) {
 	c.watched.Store(true)
 }
 
-// Share writes the ages of a running watch to the file now and then. The watch's reads have reset
-// the idle times, so other commands have no other evidence.
+// Share writes the ages of a running watch to the file now and then. The watch's reads may have reset
+// the idle times, so that other commands have no other evidence.
 func (c *Cache) Share(s inspect.Snapshot) {
 	c.mu.Lock()
 	if s.At.Before(c.shareAt) {
@@ -128,6 +128,10 @@ func entryOf(l *inspect.Lock, at time.Time) entry {
 	}
 	if l.Idle.Known {
 		s.used = at.Add(-l.Idle.Value).UnixMilli()
+	}
+	read := l.OwnRead(at)
+	if read.KeptIdleTime() {
+		s.keptAccess = min(read.KeptAccess.UnixMilli(), s.last)
 	}
 	young := l.YoungSince()
 	if !young.IsZero() {

@@ -233,7 +233,7 @@ func TestAListByAgeGoesOnWithoutALockThatIsRenewedDuringThePrompt(t *testing.T) 
 	r.check(r.run(true), allOf)
 }
 
-// The first run has reset the idle times, so the second needs the ages that it saved.
+// If the first run has reset the idle times, the second needs the ages that it saved.
 func TestACancelledListByAgeSavesTheAgesForTheNextRun(t *testing.T) {
 	t.Parallel()
 	r := newRenewedDuringPrompt(t)
@@ -241,7 +241,8 @@ func TestACancelledListByAgeSavesTheAgesForTheNextRun(t *testing.T) {
 	stall := harness.LongestStall(t.Context(), r.server, func() {
 		r.run(false)
 		saved, err := os.ReadFile(filepath.Join(r.state, "dlock", "idle.json"))
-		if err != nil || strings.Count(string(saved), `"used"`) < 39 {
+		hasSavedAges := strings.Count(string(saved), `"used"`) >= 39
+		if hasSavedAges == labtest.KeepsIdleTimes(t, r.server) {
 			t.Errorf("saved ages: %s, %v", saved, err)
 		}
 		agreesExceptToAWatch := func() bool { return r.server.DBSize(t.Context()).Val() > 1 }

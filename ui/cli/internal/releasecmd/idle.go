@@ -118,7 +118,7 @@ func (t *idleTimes) carryOver(first, second *inspect.Lock, at time.Time) bool {
 	if t != nil && t.reread[first.ID.Key].After(previous) {
 		previous = t.reread[first.ID.Key]
 	}
-	unused := second.Idle.Known && at.Add(-second.Idle.Value).Sub(previous) <= evidence.IdleGrain
+	unused := second.Idle.Known && first.OwnRead(previous).Explains(at.Add(-second.Idle.Value))
 	if unused && t != nil {
 		t.reread[first.ID.Key] = lastRead(second)
 	}
@@ -132,7 +132,11 @@ func (t *idleTimes) forget(hash string) {
 	}
 }
 
-func worthKeeping(l *inspect.Lock) bool { return l.Idle.Value > evidence.IdleGrain }
+func keptIdleTime(l *inspect.Lock) bool { return l.OwnRead(lastRead(l)).KeptIdleTime() }
+
+// worthKeeping reports whether a read has erased a lock's idle time. Saving one that the server still has would only
+// pass it on to a holder that comes right after the read.
+func worthKeeping(l *inspect.Lock) bool { return l.Idle.Value > evidence.IdleGrain && !keptIdleTime(l) }
 
 // endsAge reports whether a release was sent for an attempt, after which the next holder may write the same value.
 func endsAge(a *attempt) bool { return a.Executed && !a.DryRun && !cmdutil.KeepsAge(&a.Result) }

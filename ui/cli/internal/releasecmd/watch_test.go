@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -106,7 +107,7 @@ func TestTheFirstReleaseByAgeWaitsForARenewal(t *testing.T) {
 	harness.WantText(t, e, "watching 1 lock", "left out 1 lock")
 }
 
-// The idle time cannot tell a handover from dlock's own read just before it.
+// The idle time cannot tell a handover from a read just before it that has reset it.
 func TestAHandoverRightAfterTheFirstReadIsNoticed(t *testing.T) {
 	t.Parallel()
 	for _, selection := range []string{"--match lock:*", "--match lock:* --yes", "--match *lock* --yes", "lock:000 lock:001 lock:002 --yes"} {
@@ -114,9 +115,13 @@ func TestAHandoverRightAfterTheFirstReadIsNoticed(t *testing.T) {
 		h := &holdHistory{t: t, server: s.Database(0), word: "locked", changed: map[string]bool{"lock:001": true}}
 		h.fill("lock:", 3)
 		var handover sync.Once
-		url := harness.BeforeRequests(t, strings.TrimPrefix(s.URLs[0], "redis://"), func([]byte) {
-			if h.server.ObjectIdleTime(t.Context(), "lock:001").Val() < time.Hour {
+		var wasRead atomic.Bool
+		url := harness.BeforeRequests(t, strings.TrimPrefix(s.URLs[0], "redis://"), func(request []byte) {
+			if wasRead.Load() {
 				handover.Do(func() { h.server.Set(t.Context(), "lock:001", "locked", 0) })
+			}
+			if bytes.Contains(request, []byte("getrange\r\n$8\r\nlock:001\r\n")) {
+				wasRead.Store(true)
 			}
 		})
 		args := strings.Fields("release --if-held-for 1h " + patientTimeout + " " + selection)

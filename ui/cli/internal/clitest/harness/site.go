@@ -103,6 +103,8 @@ func (s *Site) Database(db int) *redis.Client {
 // Backdate makes all remembered holds an hour older, and the last poll by the given time.
 func (s *Site) Backdate(look time.Duration) {
 	s.T.Helper()
+	const keptAccess = 11
+	shifts := []time.Duration{time.Hour, look, 0, time.Hour, time.Hour, keptAccess: look} // by column
 	files, _ := filepath.Glob(filepath.Join(s.State, "dlock", "seen*"))
 	for _, file := range files {
 		lines, err := os.ReadFile(file)
@@ -112,7 +114,7 @@ func (s *Site) Backdate(look time.Duration) {
 		var out []byte
 		for line := range strings.Lines(string(lines)) {
 			columns := strings.Fields(line)
-			for i, by := range []time.Duration{time.Hour, look, 0, time.Hour, time.Hour}[:min(5, len(columns)-1)] {
+			for i, by := range shifts[:min(len(shifts), len(columns)-1)] {
 				if n, _ := strconv.ParseInt(columns[i+1], 10, 64); n != 0 {
 					columns[i+1] = fmt.Sprint(n - by.Milliseconds())
 				}
