@@ -2,6 +2,7 @@ package doctorcmd
 
 import (
 	"cmp"
+	"context"
 	"io"
 	"slices"
 	"strconv"
@@ -22,6 +23,8 @@ type aclRole struct {
 	cluster []string
 	// risky lines are only in the manual, which says what they expose.
 	risky []string
+	// readsLocks says that the role gets [noTouchRule] where it applies.
+	readsLocks bool
 }
 
 // The channels of keyspace notifications. A server permits PSUBSCRIBE only for exactly the patterns of a rule.
@@ -65,14 +68,16 @@ func setUser(user string, rules ...string) (lines []string) {
 func acls() []aclRole {
 	return []aclRole{
 		{
-			name: "look",
+			name:       "look",
+			readsLocks: true,
 			lines: setUser("dlock-look",
 				append([]string{"reset resetchannels on >PASSWORD ~lock:* +scan +pttl"}, inspecting...)...),
 			cluster: setUser("dlock-look", "+cluster|slots", "+cluster|nodes", "+asking"),
 			risky:   setUser("dlock-look", "+config|get"),
 		},
 		{
-			name: "release",
+			name:       "release",
+			readsLocks: true,
 			lines: []string{
 				// The categories grant HPTTL where it exists. Servers before Redis 7.4 reject a rule that names it.
 				"ACL SETUSER dlock-release reset resetchannels on >PASSWORD ~lock:* &lock:wake:* +@hash -@write +select +scan +eval +evalsha +get +getrange " +
@@ -97,7 +102,8 @@ func acls() []aclRole {
 			cluster: []string{"ACL SETUSER dlock-lock +cluster|slots", "ACL SETUSER dlock-lock +asking"},
 		},
 		{
-			name: "who",
+			name:       "who",
+			readsLocks: true,
 			lines: setUser("dlock-who", "reset resetchannels on >PASSWORD ~lock:* +scan +pttl "+who.Permissions,
 				strings.Join(inspecting, " ")),
 			cluster: []string{
@@ -123,13 +129,16 @@ func aclRoles() []string {
 	return names
 }
 
-// printACL prints a role's lines. It connects to nothing.
-func printACL(f *cmdutil.Factory, name string) error {
+// printACL prints a role's lines. It needs no reachable node.
+func printACL(ctx context.Context, f *cmdutil.Factory, name string) error {
 	roles := acls()
 	role := roles[slices.IndexFunc(roles, func(r aclRole) bool { return r.name == name })]
 	lines := role.lines
 	if len(role.cluster) > 0 && f.Settings.OnCluster() {
 		lines = append(slices.Clone(lines), role.cluster...)
+	}
+	if role.readsLocks && needsNoTouchRule(ctx, f) {
+		lines = slices.Concat(lines, setUser("dlock-"+role.name, noTouchRule))
 	}
 
 	glob := cmdutil.EscapeGlob(f.Settings.Prefix())

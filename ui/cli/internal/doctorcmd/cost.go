@@ -32,7 +32,7 @@ func newWatchCost(command string, perSecond float64) watchCost {
 }
 
 // estimateCosts returns nil for a recording, and for other stores than Redis.
-func estimateCosts(f *cmdutil.Factory, in *cmdutil.Connection, d diagnosis, details []serverDetails) []watchCost {
+func estimateCosts(f *cmdutil.Factory, in *cmdutil.Connection, d diagnosis) []watchCost {
 	if len(in.Nodes) == 0 || d.Target.Up() == 0 {
 		return nil
 	}
@@ -53,7 +53,7 @@ func estimateCosts(f *cmdutil.Factory, in *cmdutil.Connection, d diagnosis, deta
 			continue
 		}
 		server := inspect.WatchedServer{
-			Info:           details[i].info,
+			Info:           d.details[i].info,
 			DB:             d.Target.DB,
 			At:             d.At,
 			AllowsTracking: d.allows(status, "CLIENT TRACKING", "WAIT"),

@@ -20,6 +20,7 @@ const readOnlySetting = "replica-read-only"
 type serverDetails struct {
 	info     string // the reply to INFO, "" if there is none
 	readOnly string // the value of readOnlySetting, "" if unknown
+	noTouch  node.NoTouch
 }
 
 // readDetails returns an element for each node, and nil for a recording or another store than Redis.
@@ -39,7 +40,7 @@ func readDetails(ctx context.Context, in *cmdutil.Connection, t inspect.Target) 
 	return details
 }
 
-// detailsOf takes one round trip, and leaves out the commands that the server has rejected before.
+// detailsOf leaves out the commands that the server has rejected before.
 func detailsOf(ctx context.Context, server *node.Node, rejected []string) serverDetails {
 	pipe := server.Client().Pipeline()
 	info := new(redis.StringCmd)
@@ -51,7 +52,7 @@ func detailsOf(ctx context.Context, server *node.Node, rejected []string) server
 		setting = pipe.ConfigGet(ctx, readOnlySetting)
 	}
 	_, _ = pipe.Exec(ctx) // a command that fails leaves its value unknown
-	return serverDetails{info: info.Val(), readOnly: setting.Val()[readOnlySetting]}
+	return serverDetails{info: info.Val(), readOnly: setting.Val()[readOnlySetting], noTouch: server.CheckNoTouch(ctx)}
 }
 
 // writableReplicas reports the nodes that accept writes as replicas. That includes primaries, since

@@ -37,6 +37,7 @@ func writeDiagnosis(pg *output.Page, d diagnosis) {
 func writeChecks(pg *output.Page, d diagnosis) {
 	writeNodes(pg, d)
 	writeFeatures(pg, d.features, d.featureErrors)
+	writeReadEffects(pg, d)
 	writeCosts(pg, d.costs)
 	if d.probe != nil {
 		pg.Line("")
