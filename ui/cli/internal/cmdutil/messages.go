@@ -73,7 +73,7 @@ func ErrorText(err error) string {
 // nodes are. Typed as shown, that command would go to the default server.
 func (f *Factory) withTargetHint(message string) string {
 	found := regexp.MustCompile(`\bdlock (ls|get|doctor|watch|top|release|why)\b( --acl)?`).FindStringSubmatch(message)
-	if found == nil || found[2] != "" { // --acl connects to nothing
+	if found == nil || found[2] != "" { // --acl needs no node
 		return message
 	}
 	for _, option := range []string{"node", "profile"} {
