@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
+	"strings"
 
 	_ "modernc.org/sqlite" // the driver
 
@@ -27,7 +28,7 @@ func openSQLite(ctx context.Context, _ string) (*Store, error) {
 		return fail(err)
 	}
 	// Nothing here outlives the program, so nothing is synced to the disk.
-	path := url.URL{Scheme: "file", Path: filepath.ToSlash(filepath.Join(dir, "demo.db")),
+	path := url.URL{Scheme: "file", Path: urlPath(filepath.Join(dir, "demo.db")),
 		RawQuery: "_txlock=immediate&_pragma=journal_mode(WAL)&_pragma=synchronous(OFF)&_pragma=busy_timeout(30000)"}
 	s := &Store{guard: guard, turn: make(chan struct{}, 1)}
 	s.connect = func() (*sql.DB, error) { return sql.Open("sqlite", path.String()) }
@@ -54,4 +55,12 @@ func openSQLite(ctx context.Context, _ string) (*Store, error) {
 		return oneline.Join(s.db.Close(), s.patient.Close(), remove())
 	}
 	return s, nil
+}
+
+// urlPath is a file's name as the path of a URL. Without a slash before it, a drive letter would become the host.
+func urlPath(file string) string {
+	if strings.HasSuffix(filepath.VolumeName(file), ":") {
+		file = "/" + file
+	}
+	return filepath.ToSlash(file)
 }

@@ -197,6 +197,24 @@ func TestNothingRemains(t *testing.T) {
 	}
 }
 
+func TestTheFolderMayHaveTheSpecialCharactersOfAURL(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "Zoë #1 100%")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("TMPDIR", dir)
+	t.Setenv("TMP", dir)
+	s, err := store.Open(t.Context(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	files, err := filepath.Glob(filepath.Join(dir, "*", "demo.db"))
+	if len(files) != 1 {
+		t.Errorf("the folder has the databases %q: %v", files, err)
+	}
+}
+
 func TestErrorsTellNoPassword(t *testing.T) {
 	const password = "s3cr3t%21"
 	for _, url := range []string{
