@@ -7,14 +7,15 @@ import (
 	"os"
 	"os/exec"
 	"syscall"
-	"unsafe"
 
 	"golang.org/x/sys/windows"
+
+	"dlock/ui/internal/jobobject"
 )
 
 // group is a command in a job object, whose processes end when dlock's handle is closed.
 type group struct {
-	job    windows.Handle
+	job    *jobobject.Job
 	asks   chan struct{} // nil: commands share the console, so a prompt is not detected
 	exited chan struct{}
 	code   int
@@ -38,18 +39,12 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 		}
 		go func() { _, _ = io.Copy(in, j.stdin) }()
 	}
-	if err := cmd.Start(); err != nil {
+	started, err := jobobject.Start(cmd)
+	if err != nil {
 		return nil, err
 	}
 
-	g := &group{exited: make(chan struct{})}
-	err := g.enclose(cmd.Process.Pid)
-	// A command that has ended already cannot be enclosed, nor killed.
-	if err != nil && cmd.Process.Kill() == nil {
-		_ = cmd.Wait()
-		g.end()
-		return nil, err
-	}
+	g := &group{job: started, exited: make(chan struct{})}
 	go func() {
 		_ = cmd.Wait()
 		g.code = cmd.ProcessState.ExitCode()
@@ -58,25 +53,7 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	return g, nil
 }
 
-func (g *group) enclose(pid int) (err error) {
-	if g.job, err = windows.CreateJobObject(nil, nil); err != nil {
-		return err
-	}
-	var info windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
-	info.BasicLimitInformation.LimitFlags = windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE
-	if _, err := windows.SetInformationJobObject(g.job, windows.JobObjectExtendedLimitInformation,
-		uintptr(unsafe.Pointer(&info)), uint32(unsafe.Sizeof(info))); err != nil {
-		return err
-	}
-	process, err := windows.OpenProcess(windows.PROCESS_SET_QUOTA|windows.PROCESS_TERMINATE, false, uint32(pid))
-	if err != nil {
-		return err
-	}
-	defer func() { _ = windows.CloseHandle(process) }()
-	return windows.AssignProcessToJobObject(g.job, process)
-}
-
-func (g *group) end() { _ = windows.CloseHandle(g.job) }
+func (g *group) end() { g.job.Close() }
 
 func (g *group) resume() {}
 

@@ -6,25 +6,32 @@ import (
 	"os"
 	"os/exec"
 	"syscall"
+
+	"golang.org/x/sys/windows"
+
+	"dlock/ui/internal/jobobject"
 )
 
-// Supported says that a command and what it starts can be ended together.
+// Supported says that a command can be asked to end before it is killed.
 const Supported = false
 
-// Group is a command. Windows has neither process groups nor signals: the
-// console sends Ctrl-C to all its programs by itself, and to end the command
-// is to kill it. What it has started is not ended with it.
+// Group is a command in a job object. Windows has no signals: the console sends Ctrl-C to all its
+// programs by itself, and to end the command is to kill it with all that it has started.
+//
+// A command that ends by itself may leave processes running, since it has no setsid to start a daemon with.
 type Group struct {
 	cmd    *exec.Cmd
+	job    *jobobject.Job
 	Events <-chan Event
 
-	killed  bool
+	stopped bool // the command was killed or interrupted
 	killErr error
 }
 
 // Start starts the command.
 func Start(cmd *exec.Cmd, _ chan os.Signal) (*Group, error) {
-	if err := cmd.Start(); err != nil {
+	job, err := jobobject.Start(cmd)
+	if err != nil {
 		return nil, err
 	}
 	events := make(chan Event, 1)
@@ -32,22 +39,38 @@ func Start(cmd *exec.Cmd, _ chan os.Signal) (*Group, error) {
 		_ = cmd.Wait() // the exit code tells
 		events <- Event{Exited: true, Code: cmd.ProcessState.ExitCode()}
 	}()
-	return &Group{cmd: cmd, Events: events}, nil
+	return &Group{cmd: cmd, job: job, Events: events}, nil
 }
 
-func (g *Group) Terminate()                 { g.Kill() }
-func (g *Group) Forward(os.Signal, bool)    {}
-func (g *Group) StoppedBy(syscall.Signal)   {}
-func (g *Group) Exited(syscall.Signal) bool { return false }
-func (g *Group) Alive() bool                { return false }
-func (g *Group) Close()                     {}
+func (g *Group) Terminate()               { g.Kill() }
+func (g *Group) StoppedBy(syscall.Signal) {}
 
-// Kill ends the command. It does not repeat a success, since Windows denies access to a process that is exiting.
-func (g *Group) Kill() {
-	if !g.killed {
-		g.killErr = g.cmd.Process.Kill()
-		g.killed = g.killErr == nil
+// Forward only notes the interrupt, which the command has received from the console.
+func (g *Group) Forward(os.Signal, bool) { g.stopped = true }
+
+// Exited is called when the command has exited. Ctrl-C may have ended it before this program has seen that key.
+func (g *Group) Exited(syscall.Signal) bool {
+	if windows.NTStatus(g.cmd.ProcessState.ExitCode()) == windows.STATUS_CONTROL_C_EXIT {
+		g.stopped = true
 	}
+	return false
+}
+
+// Alive reports whether anything is left of a command that was stopped.
+func (g *Group) Alive() bool { return g.stopped && g.job.Alive() }
+
+// Close frees the job object.
+func (g *Group) Close() {
+	if !g.stopped {
+		g.job.Detach()
+	}
+	g.job.Close()
+}
+
+// Kill ends the command and all that it has started.
+func (g *Group) Kill() {
+	g.stopped = true
+	g.killErr = g.job.Kill()
 }
 
 // RejectsSignals is false, since none are forwarded.
@@ -55,15 +78,14 @@ func (g *Group) RejectsSignals() bool { return false }
 
 // Forbidden names the command if Kill was denied and it is still running, and is "" otherwise.
 func (g *Group) Forbidden() string {
-	hasExited := len(g.Events) > 0
-	if hasExited || !errors.Is(g.killErr, os.ErrPermission) {
+	if !errors.Is(g.killErr, os.ErrPermission) || !g.job.Alive() {
 		return ""
 	}
-	return fmt.Sprint("process ", g.cmd.Process.Pid)
+	return fmt.Sprint("process ", g.cmd.Process.Pid, " or its children")
 }
 
 // ExitByInterrupt does nothing: the console has sent Ctrl-C to the shell too.
 func ExitByInterrupt(Interruption) {}
 
-// IncludeDescendants does nothing: only the command itself is ended.
+// IncludeDescendants does nothing: they are in the job object.
 func (g *Group) IncludeDescendants(string) {}
