@@ -207,7 +207,10 @@ Set by run and acquire -o env:
 
 Files and display:
   XDG_CONFIG_HOME               base directory for the config file
+                                (default ~/.config; Windows: %APPDATA%)
   XDG_STATE_HOME                base directory for the audit log and state
+                                (default ~/.local/state;
+                                Windows: %LOCALAPPDATA%)
   NO_COLOR                      disables color, as do CLICOLOR=0 and TERM=dumb;
                                 --color=always wins, except in the live view`
 }
