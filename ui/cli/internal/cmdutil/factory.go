@@ -104,10 +104,11 @@ func (f *Factory) OutputOptions(stream io.Writer) output.Options {
 	}
 	switch f.Settings.Color {
 	case "always":
+		output.EnableEscapes(stream)
 		l.Color = true
 	case "auto":
 		refusesColor := f.Env["NO_COLOR"] != "" || f.Env["CLICOLOR"] == "0" || f.Env["TERM"] == "dumb"
-		l.Color = isTerminal && !refusesColor
+		l.Color = isTerminal && !refusesColor && output.EnableEscapes(stream)
 	}
 	return l
 }
