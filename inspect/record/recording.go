@@ -204,7 +204,7 @@ func open(name string) (*os.File, error) {
 	if !info.Mode().IsRegular() {
 		return nil, errors.New("it is a pipe, a directory or a device, not a file")
 	}
-	f, err := os.Open(name)
+	f, err := openShared(name)
 	if err != nil {
 		return nil, reason(err)
 	}

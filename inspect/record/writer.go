@@ -112,7 +112,7 @@ func mayReplace(name string) (h header, err error) {
 	case info.Size() == 0:
 		return h, nil
 	}
-	f, err := os.Open(name)
+	f, err := openShared(name)
 	if err != nil {
 		return h, reason(err)
 	}
@@ -305,7 +305,7 @@ func (w *Writer) rotate() error {
 	if err := w.file.Close(); err != nil {
 		return reason(err)
 	}
-	if err := os.Rename(w.name, older(w.name)); err != nil {
+	if err := renameOver(w.name, older(w.name)); err != nil {
 		return reason(err)
 	}
 	w.since, w.frame = 0, 0
