@@ -2,13 +2,25 @@ package settings
 
 import (
 	"cmp"
+	"maps"
 	"runtime"
 	"slices"
 	"strings"
 )
 
 // Environment is the environment the program was started with.
+//
+// Windows ignores the case of names, so there each variable is also stored in upper case, and that entry counts.
+// Commands get the original spelling, since programs from Unix depend on it.
 type Environment map[string]string
+
+// lookupName is the name of the entry that counts for a variable.
+func lookupName(name string) string {
+	if runtime.GOOS == "windows" {
+		return strings.ToUpper(name)
+	}
+	return name
+}
 
 // NewEnvironment reads entries of the form NAME=value.
 func NewEnvironment(entries []string) Environment {
@@ -18,6 +30,7 @@ func NewEnvironment(entries []string) Environment {
 		// "=C:=C:\dir" whose name begins with an equals sign.
 		if i := strings.IndexByte(entry[min(1, len(entry)):], '='); i >= 0 {
 			e[entry[:i+1]] = entry[i+2:]
+			e[lookupName(entry[:i+1])] = entry[i+2:]
 		}
 	}
 	return e
@@ -25,8 +38,16 @@ func NewEnvironment(entries []string) Environment {
 
 // Entries is the environment as a process is given it.
 func (e Environment) Entries() []string {
+	spelled := maps.Clone(e)
+	for name := range e {
+		value, found := e[lookupName(name)]
+		if found && lookupName(name) != name {
+			spelled[name] = value
+			delete(spelled, lookupName(name))
+		}
+	}
 	list := make([]string, 0, len(e))
-	for name, value := range e {
+	for name, value := range spelled {
 		list = append(list, name+"="+value)
 	}
 	slices.Sort(list)
@@ -36,7 +57,7 @@ func (e Environment) Entries() []string {
 // First is the value of the first of the variables that is set and not empty.
 func (e Environment) First(names ...string) (value string) {
 	for _, n := range names {
-		value = cmp.Or(value, e[n])
+		value = cmp.Or(value, e[lookupName(n)])
 	}
 	return value
 }

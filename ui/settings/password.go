@@ -104,7 +104,7 @@ func (s *Settings) readPassword(source passwordSource) (string, Origin, error) {
 	case hasEnv && hasFile:
 		return "", Origin{}, fmt.Errorf("%s: set %s or %s, not both", byFile.from, source.keyEnv, source.keyFile)
 	case hasEnv:
-		value := s.env[byEnv.values[0]]
+		value := s.env.First(byEnv.values[0])
 		if value == "" {
 			return "", Origin{}, fmt.Errorf("%s: the variable named by %s is not set", byEnv.from, source.keyEnv)
 		}

@@ -45,7 +45,7 @@ func (f *configFile) at(line int) string {
 // path completes the name of a file: from the config file's folder, with the
 // home directory in place of ~.
 func (s *Settings) path(name string) string {
-	if rest, ok := strings.CutPrefix(name, "~/"); ok {
+	if rest, ok := strings.CutPrefix(filepath.ToSlash(name), "~/"); ok {
 		if home := s.env.First("HOME", "USERPROFILE"); home != "" {
 			return filepath.Join(home, rest)
 		}
