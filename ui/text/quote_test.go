@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/demo/lab/labtest"
+	"dlock/lockcore/testdata/ostest"
 )
 
 func TestQuoteTable(t *testing.T) {
@@ -167,6 +168,13 @@ func throughShell(t interface{ Fatalf(string, ...any) }, line string) []string {
 			for i++; line[i] != '\''; i++ {
 				word = append(word, line[i])
 			}
+		case '"':
+			if !onWindows {
+				t.Fatalf("%s has double quotes", line)
+			}
+			for i++; line[i] != '"'; i++ {
+				word = append(word, line[i])
+			}
 		default:
 			if needsShellQuotes(rune(c)) {
 				t.Fatalf("%q stands outside quotes in %s", c, line)
@@ -228,16 +236,19 @@ func TestShellTable(t *testing.T) {
 		`\';id;#`:        `\\\'';id;#'`,
 		"\xff":           `'"\xff"'`,
 	} {
-		if got := Shell(in); got != want {
+		if got := shellWord(in); got != want {
 			t.Errorf("Shell(%+q) = %s, want %s", in, got, want)
 		}
 	}
-	if got := Shell("dlock", "release", "lock:a b", "--yes"); got != "dlock release 'lock:a b' --yes" {
+	if got := Shell("dlock", "release", "lock:a b", "--yes"); ostest.UnixCommands(got) != "dlock release 'lock:a b' --yes" {
 		t.Errorf("got %s", got)
 	}
 }
 
 func TestShellByARealShell(t *testing.T) {
+	if onWindows {
+		t.Skip("Windows has no POSIX shell") // its bash.exe starts WSL
+	}
 	args := append([]string{`\';echo RAN;#`, `a\`, `a\\b`, `\\\'`, "''", "%self", "=sh", "(echo RAN)", "{a,b}", "!!"}, hostile...)
 	for _, shell := range []string{"sh", "bash", "zsh", "fish"} {
 		t.Run(shell, func(t *testing.T) {

@@ -8,18 +8,32 @@ import "strings"
 // for a quoted argument, stands in the form of [Quote] within single quotes,
 // which dlock reads with [Unquote] wherever it takes a key or a token. The
 // line is fit for a terminal; show it with [Escaped].
+//
+// On Windows it uses double quotes where it can, and a whole command needs its [ShellNote].
 func Shell(args ...string) string {
 	words := make([]string, len(args))
 	for i, a := range args {
-		words[i] = shellWord(a)
+		if onWindows {
+			words[i], _ = windowsWord(a)
+		} else {
+			words[i] = shellWord(a)
+		}
 	}
 	return strings.Join(words, " ")
 }
 
 func shellWord(arg string) string {
-	if arg != "" && arg != "%self" && strings.IndexFunc(arg, needsShellQuotes) < 0 { // fish expands %self
+	if isBareWord(arg) {
 		return arg
 	}
+	return singleQuotedArgument(arg)
+}
+
+func isBareWord(arg string) bool {
+	return arg != "" && arg != "%self" && strings.IndexFunc(arg, needsShellQuotes) < 0 // fish expands %self
+}
+
+func singleQuotedArgument(arg string) string {
 	if quoted := len(arg) >= 2 && arg[0] == '"' && arg[len(arg)-1] == '"'; quoted || !printable(arg) {
 		arg = Quote(arg)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/lockcore/testdata/ostest"
 )
 
 const uniqueToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
@@ -97,7 +98,7 @@ func TestRelease(t *testing.T) {
 		}
 		got, command := Release(c.lock, target, c.access), ""
 		for _, line := range got.Commands {
-			command += string(line)
+			command += ostest.UnixCommands(string(line))
 		}
 		if command != c.command || !strings.Contains(string(got.Note), c.note) || (got.Note == "") != (c.note == "") {
 			t.Errorf("%s: got %q with the note %q", name, command, got.Note)
