@@ -10,6 +10,7 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/inspect"
+	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 )
@@ -57,6 +58,9 @@ func TestTheStuckLockIsOneKeyAwayAtEverySize(t *testing.T) {
 
 func TestTheCommandsForASecondTerminalCanBePasted(t *testing.T) {
 	commands := regexp.MustCompile(`export DLOCK_NODES='(127\.0\.0\.1:2000\d\s*){5}' DLOCK_STUCK_AFTER=\d+s;\s+dlock why\s`)
+	if ostest.Windows {
+		commands = regexp.MustCompile(`\$env:DLOCK_NODES='(127\.0\.0\.1:2000\d\s*){5}';\s+\$env:DLOCK_STUCK_AFTER='\d+s';\s+dlock why\s`)
+	}
 	for _, size := range [][2]int{{80, 24}, {100, 24}, {120, 36}, {160, 12}} {
 		s, _ := demoScreen(t, size[0], size[1], demoStuck())
 		s.mustShow("$ to use a second terminal")

@@ -1,8 +1,13 @@
 package recipe
 
-import "testing"
+import (
+	"cmp"
+	"runtime"
+	"testing"
+)
 
 func TestAKeyInAdviceStaysText(t *testing.T) {
+	onWindows := map[string]string{"": `""`, "/a/$(touch x)/lock": "KEY", "/a/{b}/*": `"/a/{b}/*"`}
 	for key, want := range map[string]string{
 		"/vault/core/lock/7e05": "/vault/core/lock/7e05",
 		"":                      "''",
@@ -13,6 +18,9 @@ func TestAKeyInAdviceStaysText(t *testing.T) {
 		"/a\nb":                 "KEY",
 		"--from-key":            "KEY",
 	} {
+		if runtime.GOOS == "windows" {
+			want = cmp.Or(onWindows[key], want)
+		}
 		got := ShellWord(key, "KEY")
 		if got != want {
 			t.Errorf("%q: got %s, want %s", key, got, want)

@@ -50,7 +50,7 @@ func (r *Result) Command(c Client, row Row) text.Safe {
 			database = r.Database
 		}
 		option("-d", database)
-		return text.Escaped(text.Shell(append(args, "-c", row.Update)...))
+		return commandLine(append(args, "-c", row.Update))
 	}
 
 	if r.IsMariaDB {
@@ -68,5 +68,9 @@ func (r *Result) Command(c Client, row Row) text.Safe {
 	if strings.ContainsFunc(row.Update, func(r rune) bool { return r > '~' }) {
 		args = append(args, "--default-character-set", "utf8mb4")
 	}
-	return text.Escaped(text.Shell(append(args, "-p", "-e", row.Update)...))
+	return commandLine(append(args, "-p", "-e", row.Update))
+}
+
+func commandLine(args []string) text.Safe {
+	return text.Escaped(text.Shell(args...) + text.ShellNote(args...))
 }

@@ -1,6 +1,7 @@
 package demoview
 
 import (
+	"runtime"
 	"slices"
 	"time"
 
@@ -181,11 +182,20 @@ func (g StuckGuide) secondTerminal(sc *screen.Context) (lines []string) {
 	if len(parts) == 0 {
 		return nil
 	}
-	parts[0] = "export DLOCK_NODES='" + parts[0]
-	parts[len(parts)-1] += "' DLOCK_STUCK_AFTER=" + words.Interval(g.StuckAfter) + ";"
+	where := text.Safe("a second terminal")
+	last := len(parts) - 1
+	if runtime.GOOS == "windows" {
+		where = "PowerShell" // cmd.exe allows no line break inside quotes
+		parts[0] = "$env:DLOCK_NODES='" + parts[0]
+		parts[last] += "';"
+		parts = append(parts, "$env:DLOCK_STUCK_AFTER='"+words.Interval(g.StuckAfter)+"';")
+	} else {
+		parts[0] = "export DLOCK_NODES='" + parts[0]
+		parts[last] += "' DLOCK_STUCK_AFTER=" + words.Interval(g.StuckAfter) + ";"
+	}
 	parts = append(parts, "dlock why")
 
-	ln := draw.NewLine(sc.Layout.Width).Add(sc.Dim, " In a second terminal ($ hides this):")
+	ln := draw.NewLine(sc.Layout.Width).Add(sc.Dim, " In "+where+" ($ hides this):")
 	for _, part := range parts {
 		if text.Width(part) >= ln.Room() {
 			lines = append(lines, ln.String())
