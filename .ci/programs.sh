@@ -48,6 +48,7 @@ choose_packages() {
     lua) has lua5.4 || to_install+=(lua5.4) ;; # Dragonfly's version, which converts fewer strings to numbers
     shells) has fish && has zsh || to_install+=(fish zsh) ;; # in which printed commands must stay text
     spin) has spin && has gcc || to_install+=(spin gcc libc6-dev) ;;
+    wine) has wine && has x86_64-w64-mingw32-ld || to_install+=(wine wine64 binutils-mingw-w64-x86-64) ;;
     zookeeper)
       # The server's classes and a client. None of these packages has a service.
       if ! has java || [ ! -e /usr/share/java/zookeeper.jar ] || ! /usr/bin/python3 -c 'import kazoo' 2>/dev/null; then
@@ -104,6 +105,7 @@ prepare() {
     lua) lua5.4 -v; export DLOCK_REQUIRE_LUA=1 ;;
     shells) fish --version; zsh --version; export DLOCK_REQUIRE_SHELLS=1 ;;
     spin) spin -V ;;
+    wine) WINEDEBUG=-all wine --version ;;
     sshd)
       [ "$(id -u)" != 0 ] || mkdir -p /run/sshd # which the service would have made
       ssh -V

@@ -56,11 +56,13 @@ await() {
   done
 }
 
+default_steps() { printf '%s\n' "${steps[@]}" | grep -vxF "${on_request[@]/#/-e}"; }
+
 # Guards against a step that is declared but missing from run_all, and a job that is not awaited.
-require_all_ran_except() {
+require_all_ran() {
   local name
-  for name in "${steps[@]}"; do
-    [ "$name" = "$1" ] || grep -q "^$name .* ok$" "$work/times" || fail "run_all does not run the step $name"
+  for name in $(default_steps); do
+    grep -q "^$name .* ok$" "$work/times" || fail "run_all does not run the step $name"
   done
   [ -z "${!background[*]}" ] || fail "run_all does not await ${!background[*]}"
 }
@@ -122,7 +124,7 @@ main() {
   trap clean_up EXIT
 
   to_run=("${chosen[@]}")
-  [ ${#chosen[@]} -gt 0 ] || to_run=("${steps[@]}")
+  [ ${#chosen[@]} -gt 0 ] || mapfile -t to_run < <(default_steps)
   prepare_cache
   choose_generation
   update_copy

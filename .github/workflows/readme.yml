@@ -1,4 +1,4 @@
-# The README's two commands, and a build for Windows. The full checks are in .ci/run.
+# The README's two commands. The full checks are in .ci/run.
 name: README
 
 on:
@@ -14,9 +14,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest]
+        os: [ubuntu-latest, macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 30
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
@@ -24,13 +24,3 @@ jobs:
           go-version-file: go.mod
       - run: go run -v . demo # without a terminal, it prints its results and exits
       - run: go test ./...
-
-  windows:
-    runs-on: ubuntu-latest
-    timeout-minutes: 15
-    steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: go.mod
-      - run: GOOS=windows go build .
