@@ -86,6 +86,26 @@ func TestASampledKeyIsALockOnlyInAnUnmistakableFormat(t *testing.T) {
 	}
 }
 
+func TestASampledSortedSetOfTokensIsMasked(t *testing.T) {
+	t.Parallel()
+	const token = "ZPXX/Yc7fOR8KmkX3QO3BkjtjpXM8F2V+YRJnN93zlU="
+	f := newField(t, lab.Process, 1, samplingConfig())
+	until := time.Now().Add(time.Hour).UnixMilli()
+	f.exec(1, "ZADD", "user:7:devices", until, token)
+	f.exec(1, "ZADD", "invoice:7", until, token, until, "__write__")
+	f.exec(1, "EXPIRE", "user:7:devices", 3600)
+	f.exec(1, "EXPIRE", "invoice:7", 3600)
+	s := f.look()
+	if statusesOf(s) != "invoice:7 held, user:7:devices perhaps" {
+		t.Error(statusesOf(s))
+	}
+	for _, l := range s.Locks {
+		if !l.Sure() && !strings.HasPrefix(l.Owners[0].Token, "sha256:") {
+			t.Errorf("%s shows %s", l.ID.Key, l.Owners[0].Token)
+		}
+	}
+}
+
 func TestSamplingReadsFewKeysAndEachOnce(t *testing.T) {
 	t.Parallel()
 	f := newField(t, lab.Process, 1, samplingConfig())

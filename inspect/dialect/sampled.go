@@ -11,7 +11,10 @@ func (l *Libraries) isOnlySampled(c Clues) bool {
 	if l.Sampled == nil || l.Expects(key) || !l.Sampled(key) {
 		return false
 	}
-	return !l.proven(c) && !l.Discovers(key) && !l.IsFollowed(key)
+	// An application's tokens, sorted by expiry, look like the readers of a Symfony lock.
+	mayBeTokenIndex := c.Entry.Type == "zset" && c.Decoded.Confidence != Certain && !c.Awaited
+	isUnmistakable := l.proven(c) && !mayBeTokenIndex
+	return !isUnmistakable && !l.Discovers(key) && !l.IsFollowed(key)
 }
 
 // NamesWorker reports whether a value reads as the name of a worker or a process, such as worker-7 or web-1:4711.
