@@ -3,7 +3,6 @@ package redis
 import (
 	"maps"
 	"sync"
-	"time"
 
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
@@ -17,9 +16,13 @@ const maxPossible, maxPossibleOfWideGroup, maxPossibleOfFamily = 50, 10, 3
 type possibleLocks struct {
 	mu   sync.Mutex
 	keys map[string]possibleLock
-	// dropped has when sampled keys were removed. Their rows outlast that, and must not turn into locks.
-	dropped map[string]time.Time
+	// These have the sampled keys that were removed last. A Watch may go on reading such a key for any length of
+	// time, and must not take it for a lock when it is written again.
+	dropped, droppedEarlier map[string]bool
 }
+
+// maxDropped is more than the number of ended keys that a Watch keeps reading.
+const maxDropped = 1000
 
 type possibleLock struct {
 	family, wideGroup uint64
@@ -58,7 +61,7 @@ func (l *possibleLocks) add(foundBy *probe, one *candidate, class sampledClass) 
 	}
 	if l.keys == nil {
 		l.keys = make(map[string]possibleLock)
-		l.dropped = make(map[string]time.Time)
+		l.dropped = make(map[string]bool)
 	}
 	l.keys[one.name] = added
 	return true
@@ -89,15 +92,17 @@ func (l *possibleLocks) dropMissing(node *probe, found *store.NameSet) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now := node.Now()
-	maps.DeleteFunc(l.dropped, func(_ string, at time.Time) bool { return now.Sub(at) > dataAge })
+	if len(l.dropped) >= maxDropped {
+		l.droppedEarlier = l.dropped
+		l.dropped = make(map[string]bool)
+	}
 	for key, one := range l.keys {
 		if one.foundBy != node || found.Has(key) {
 			continue
 		}
 		delete(l.keys, key)
 		if one.isSampled() {
-			l.dropped[key] = now
+			l.dropped[key] = true
 		}
 	}
 }
@@ -107,6 +112,7 @@ func (l *possibleLocks) dropSampled() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.dropped)
+	clear(l.droppedEarlier)
 	maps.DeleteFunc(l.keys, func(_ string, one possibleLock) bool { return one.class == sampledPossible })
 }
 
@@ -114,8 +120,7 @@ func (l *possibleLocks) dropSampled() {
 func (l *possibleLocks) isSampled(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, wasSampled := l.dropped[key]
-	return wasSampled || l.keys[key].isSampled()
+	return l.dropped[key] || l.droppedEarlier[key] || l.keys[key].isSampled()
 }
 
 func (l *possibleLocks) has(key string) bool {
