@@ -58,7 +58,8 @@ func (p *probe) keepSample(s *scanState, name string, sample evidence.Sample) {
 	if !keys.has(name) {
 		keys.put(name, key)
 	}
-	if isShortString && sample.IdleAsked && p.hasAgeToSave(name, key) {
+	hasResetIdleTime := sample.IdleAsked && !sample.OwnRead().KeptIdleTime()
+	if isShortString && hasResetIdleTime && p.hasAgeToSave(name, key) {
 		keys.unsaved = append(keys.unsaved, store.Question{Key: name, Sample: sample})
 	}
 }
