@@ -42,9 +42,14 @@ func writeReadEffects(pg *output.Page, d diagnosis) {
 	}
 }
 
-// needsNoTouchRule reports whether dlock would use that permission on all nodes. The lines of --acl must not depend
-// on a server that the user has not named, nor wait for a login to a tunnel or a password manager.
+// needsNoTouchRule reports whether dlock would use that permission on all nodes of all deployments.
 func needsNoTouchRule(ctx context.Context, f *cmdutil.Factory) bool {
+	return !slices.ContainsFunc(f.Deployments(), func(d *cmdutil.Factory) bool { return !allHaveSafeNoTouch(ctx, d) })
+}
+
+// allHaveSafeNoTouch queries the nodes of one deployment. The lines of --acl must not depend on a server that the
+// user has not named, nor wait for a login to a tunnel or a password manager.
+func allHaveSafeNoTouch(ctx context.Context, f *cmdutil.Factory) bool {
 	runsCommand := f.Settings.Tunnel != nil || f.Settings.From("password-command").Kind != settings.FromDefault
 	if f.UsesDefaultNode() || runsCommand || f.Settings.OnCluster() {
 		return false

@@ -1,6 +1,9 @@
 package doctorcmd_test
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -43,4 +46,31 @@ func TestLeastUsersGetNoTouchOnlyWhereItIsUsed(t *testing.T) {
 	}
 	s.URLs = append(s.URLs, "redis://"+labtest.FreeAddr(t))
 	wantRule("look", false)
+}
+
+func TestTheNoTouchRuleNeedsTheServersOfAllProfiles(t *testing.T) {
+	t.Parallel()
+	var profiles []byte
+	for name, version := range map[string]string{"old": "7.0.15", "new": "8.4.0", "newer": "8.8.0"} {
+		addr := labtest.Answering(t, func(words []string) (string, bool) {
+			if strings.EqualFold(words[0], "hello") {
+				return "*6\r\n+server\r\n+redis\r\n+mode\r\n+standalone\r\n+version\r\n+" + version + "\r\n", true
+			}
+			return "+OK\r\n", true
+		})
+		profiles = fmt.Appendf(profiles, "[profile.%s]\nnodes = [%q]\n", name, addr)
+	}
+	config := filepath.Join(t.TempDir(), "config.toml")
+	if err := os.WriteFile(config, profiles, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	for names, want := range map[string]bool{"new,newer": true, "new,old": false, "old,new": false} {
+		args := []string{"doctor", "--acl", "look", "--config", config, "--profile", names, "--timeout", "10s"}
+		e := harness.Invocation{Args: args}.Run(t)
+		harness.WantCode(t, e, exit.OK)
+		if strings.Contains(e.Out, "+client|no-touch") != want {
+			t.Errorf("%s: want the rule to be %t in:\n%s", names, want, e.Out)
+		}
+	}
 }
