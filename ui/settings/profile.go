@@ -50,7 +50,8 @@ func (s *Settings) path(name string) string {
 			return filepath.Join(home, rest)
 		}
 	}
-	if filepath.IsAbs(name) {
+	startsAtRoot := strings.HasPrefix(filepath.ToSlash(name), "/") // not absolute on Windows, for want of a drive
+	if filepath.IsAbs(name) || startsAtRoot {
 		return name
 	}
 	return filepath.Join(filepath.Dir(s.file.name), name)
