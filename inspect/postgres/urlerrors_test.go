@@ -12,6 +12,7 @@ import (
 func TestARejectedSettingIsNamedWithoutItsValue(t *testing.T) {
 	dir, files := t.TempDir(), certificates()
 	t.Setenv("HOME", dir) // ~/.postgresql may have a certificate and a key
+	t.Setenv("APPDATA", dir)
 	files["text"] = "text"
 	files["services"] = "[other]\nhost=db.invalid\n"
 	files["encrypted"] = "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-128-CBC,00\n\nAAAA\n-----END RSA PRIVATE KEY-----\n"

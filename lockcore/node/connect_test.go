@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/ostest"
 )
 
 // try opens a node and sends one command through it.
@@ -122,9 +122,17 @@ func TestTLSStage(t *testing.T) {
 		want(t, try(t, "redis://"+plain, node.Options{}), node.Hello, "may require TLS")
 	})
 	t.Run("without TLS through a socket", func(t *testing.T) {
+		needUnixSockets(t)
 		err := try(t, "unix:///no/such/socket", node.Options{TLS: true})
 		want(t, err, node.Dial, "no such socket")
 	})
+}
+
+func needUnixSockets(t *testing.T) {
+	t.Helper()
+	if ostest.Windows {
+		t.Skip("Wine has no Unix sockets, and Windows no redis-server to listen on one")
+	}
 }
 
 func TestTLSParts(t *testing.T) {
@@ -183,7 +191,7 @@ func TestStages(t *testing.T) {
 	}{
 		{"nobody there", "redis://" + down, node.Options{}, node.Dial, node.Unreachable, []string{"connection refused"}},
 		{"no such name", "redis://h", fails(&net.OpError{Op: "dial", Err: &net.DNSError{IsNotFound: true}}), node.Dial, node.Unreachable, []string{"host name not found"}},
-		{"no route", "redis://h", fails(&net.OpError{Op: "dial", Err: os.NewSyscallError("connect", syscall.EHOSTUNREACH)}), node.Dial, node.Unreachable, []string{"no route to host"}},
+		{"no route", "redis://h", fails(&net.OpError{Op: "dial", Err: os.NewSyscallError("connect", ostest.HostUnreachable)}), node.Dial, node.Unreachable, []string{"no route to host"}},
 		{"dropped packets", "redis://h", fails(context.DeadlineExceeded), node.Dial, node.TimedOut, []string{"connection timeout"}},
 		{"no socket", "unix:///no/such/socket", node.Options{}, node.Dial, node.Unreachable, []string{"no such socket"}},
 		{"hangs up", "redis://" + scripted(t, nil), node.Options{}, node.Hello, node.Unreachable, []string{"closed by the server", "TLS"}},
@@ -206,6 +214,9 @@ func TestStages(t *testing.T) {
 		{"the primary is down", "redis+sentinel://" + scripted(t, map[string]string{"hello": hello, "sentinel": "*2\r\n$9\r\n127.0.0.1\r\n$1\r\n1\r\n"}) + "/m", node.Options{}, node.Dial, node.Unreachable, []string{"connection refused"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if strings.HasPrefix(c.url, "unix:") {
+				needUnixSockets(t)
+			}
 			err := try(t, c.url, c.options)
 			want(t, err, c.stage, c.words...)
 			if got := node.Classify(err); got != c.kind {

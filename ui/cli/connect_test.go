@@ -17,9 +17,11 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/text"
 	"dlock/ui/tui"
 	"dlock/ui/words"
 )
@@ -139,8 +141,8 @@ func TestSuggestedCommandRepeatsTheConnection(t *testing.T) {
 	config := harness.WriteConfig(t, "[profile.p]\nnodes = [\"rediss://h\"]\npassword_env = \"PW\"\nuser = \"ops\"\ndb = 2\n")
 	e := harness.Invocation{Args: []string{"ls", "--config", config, "--profile", "p", "--sni", "a b", "--tls", "--askpass"}, Env: []string{"PW=hunter22"}, Secret: "typed-word", OutTTY: true, Fake: fake}.Run(t)
 	harness.WantCode(t, e, exit.OK)
-	for _, want := range []string{"--config " + config, "--profile p", "--sni 'a b'", "--tls", "--askpass"} {
-		if !strings.Contains(e.Err, want) {
+	for _, want := range []string{"--config " + text.Shell(config), "--profile p", "--sni 'a b'", "--tls", "--askpass"} {
+		if !ostest.Contains(e.Err, want) {
 			t.Errorf("the hint lacks %s: %s", want, e.Err)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/exit"
@@ -235,7 +236,7 @@ func TestFaultsFromNoFile(t *testing.T) {
 	if err := os.WriteFile(large, bytes.Repeat([]byte("#"), demo.MaxScript+1), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	bad := map[string]string{dir: "directory", large: "64 KiB", filepath.Join(dir, "none"): "no such file"}
+	bad := map[string]string{dir: "directory", large: "64 KiB", filepath.Join(dir, "none"): ostest.NoSuchFile}
 	if _, err := os.Stat("/dev/zero"); err == nil {
 		bad["/dev/zero"] = "64 KiB"
 	}

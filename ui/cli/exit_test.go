@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -67,7 +66,7 @@ func TestEveryExitCode(t *testing.T) {
 		{exit.Usage, "an option that is none", on(whole, "ls", "--nodes")},
 		{exit.Usage, "a live view without a terminal", on(whole)},
 		{exit.NotAcquired, "acquire what is held", on(whole, "acquire", "a")},
-		{exit.NotAcquired, "run under what is held", on(whole, "run", "a", "--", "true")},
+		{exit.NotAcquired, "run under what is held", on(whole, "run", "a", "--", os.Args[0])},
 		{exit.NotThere, "get what is not there", on(whole, "get", "lock:nowhere")},
 		{exit.NotThere, "release of another token", on(whole, "release", "lock:a", "--token", "another")},
 		{exit.NotThere, "release of what is not there", on(whole, "release", "lock:nowhere", "--token", "another")},
@@ -104,11 +103,6 @@ func TestEveryExitCode(t *testing.T) {
 		}},
 	} {
 		t.Run(fmt.Sprintf("%d/%s", c.code, c.what), func(t *testing.T) {
-			if c.code == exit.NotAcquired && strings.Contains(c.what, "run") || c.code == exit.CannotRun {
-				if _, err := exec.LookPath("true"); err != nil {
-					t.Skip("there is no command true, and no mode of a file, on this system")
-				}
-			}
 			if got := c.do(); got != c.code {
 				t.Errorf("exit code %d, want %d", got, c.code)
 			}

@@ -87,7 +87,11 @@ func TestAskpass(t *testing.T) {
 
 // Without a terminal --askpass says what to do instead.
 func TestAskpassWithoutATerminal(t *testing.T) {
-	if f, err := os.OpenFile("/dev/tty", os.O_RDWR, 0); err == nil {
+	terminal := "/dev/tty"
+	if runtime.GOOS == "windows" {
+		terminal = "CONIN$"
+	}
+	if f, err := os.OpenFile(terminal, os.O_RDWR, 0); err == nil {
 		f.Close()
 		t.Skip("there is a terminal")
 	}

@@ -13,6 +13,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
+	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -227,7 +228,7 @@ func TestWrongUsageOfRecordings(t *testing.T) {
 		{[]string{"get", "k", "--at", "-5m"}, []string{"--at", "add --from FILE"}},
 		{[]string{"watch", "--at", "12:30"}, []string{"--at", "add --from FILE"}},
 		{[]string{"ls", "--from", rec, "--node", "redis://h"}, []string{"--node cannot be used"}},
-		{[]string{"ls", "--from", "/no/such/file"}, []string{"cannot open the recording: no such file"}},
+		{[]string{"ls", "--from", "no-such-file"}, []string{"cannot open the recording: " + ostest.NoSuchFile}},
 		{[]string{"ls", "--from", notes}, []string{"neither a recording nor"}},
 		{[]string{"ls", "--from", filepath.Dir(notes)}, []string{"not a file"}},
 		{[]string{"export", "--web-auth", ""}, []string{"--web-auth needs a file name"}},

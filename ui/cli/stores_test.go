@@ -20,7 +20,7 @@ import (
 
 func TestLocksAreHeldInRedisOnly(t *testing.T) {
 	for scheme, tool := range map[string]string{"postgres": "pg_advisory_lock", "mysql": "GET_LOCK", "etcd": "etcdctl lock", "zk": "Curator"} {
-		for _, command := range []string{"run a -- true", "acquire a", "extend a --token t", "unlock a --token t"} {
+		for _, command := range []string{"run a -- dlock", "acquire a", "extend a --token t", "unlock a --token t"} {
 			end := harness.Invocation{Args: strings.Fields("--node " + scheme + "://db.invalid " + command)}.Run(t)
 			if end.Code != exit.Usage || !strings.Contains(end.Err, tool) {
 				t.Errorf("%s, %s: %d %s", scheme, command, end.Code, end.Err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"dlock/demo/lab"
+	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
@@ -85,7 +86,10 @@ func TestMistakesAreAnsweredWithTheCommandThatWasMeant(t *testing.T) {
 		code := p.main(t.Context(), strings.Split(c.args, "|"))
 		e := harness.Result{Code: code, Out: out.String(), Err: errs.String()}
 		phrase, unwanted := strings.CutPrefix(c.says, "!")
-		if e.Code != c.code || strings.Contains(e.Err, phrase) == unwanted {
+		if ostest.Windows && strings.Contains(phrase, "sh -c") {
+			phrase = `-- cmd /c "LINE"`
+		}
+		if e.Code != c.code || ostest.Contains(e.Err, phrase) == unwanted {
 			t.Errorf("%s: %+v", c.args, e)
 		}
 	}

@@ -2,11 +2,13 @@ package tui
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/inspect"
+	"dlock/lockcore/testdata/ostest"
 )
 
 // scenes are the screens that are kept as files.
@@ -85,6 +87,9 @@ func TestScreens(t *testing.T) {
 					}
 					if s.app.dialog.TakesText() {
 						s.pressNow("pgup") // takes away the remark on the last key
+					}
+					if ostest.Windows && strings.Contains(s.view(), "ctrl+z\x1b") {
+						t.Skip("Windows cannot suspend a program, so the help dims that key")
 					}
 					if sc.name == "locks" { // the one scene that is kept whole
 						golden.RequireEqual(t, s.view()+"\n")

@@ -2,6 +2,7 @@
 package testdeps
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"strings"
@@ -14,6 +15,9 @@ func Sources(t testing.TB, pkg string) {
 	t.Helper()
 	const folderAndModule = "{{with .Module}}{{if .Main}}{{$.Dir}}\n{{.GoMod}}{{end}}{{end}}"
 	paths, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", folderAndModule, pkg).Output()
+	if errors.Is(err, exec.ErrNotFound) {
+		t.Skip("needs the go command") // which a cross-compiled test lacks, as under Wine
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -12,7 +13,10 @@ import (
 // first use. Allocated bytes stand for the time, since they do not depend on the machine's load.
 // This test binary links all of the program, and none of the tables of its tests.
 func TestPackagesAllocateLittleBeforeMain(t *testing.T) {
-	const limit = 130_000
+	limit := 130_000
+	if runtime.GOOS == "windows" {
+		limit += 1500 // package noquery allocates more there
+	}
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^$")
 	cmd.Env = []string{"GODEBUG=inittrace=1"} // the environment is copied, so its size would count
 	trace, err := cmd.CombinedOutput()

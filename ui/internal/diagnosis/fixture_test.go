@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 	"dlock/ui/words"
@@ -47,7 +48,7 @@ func wantIn(t *testing.T, got string, phrases ...string) {
 	t.Helper()
 	for _, phrase := range phrases {
 		bare, unwanted := strings.CutPrefix(phrase, "!")
-		if strings.Contains(got, bare) == unwanted {
+		if ostest.Contains(got, bare) == unwanted {
 			t.Errorf("want %q in: %s", phrase, got)
 		}
 	}

@@ -3,6 +3,8 @@ package draw
 import (
 	"strings"
 	"testing"
+
+	"dlock/lockcore/testdata/ostest"
 )
 
 // Each colour of the environment's tag has a style of its own where there are
@@ -59,6 +61,9 @@ func TestDepth(t *testing.T) {
 		{"TERM=xterm-256color NO_COLOR=1", DepthAttrs}, {"TERM=xterm-256color CLICOLOR=0", DepthAttrs},
 		{"TERM=vt100", DepthAttrs}, {"TERM=dumb NO_COLOR=1", DepthNone},
 	} {
+		if ostest.Windows && c.want == Depth16 {
+			c.want = Depth256 // its console has them whatever TERM says
+		}
 		if got := DetectDepth(getenv(c.env)); got != c.want {
 			t.Errorf("%s: %v, want %v", c.env, got, c.want)
 		}

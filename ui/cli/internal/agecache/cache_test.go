@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/lockcore/testdata/ostest"
 )
 
 // A lock that is taken again and again by the same name gets no older from one poll to
@@ -80,7 +81,7 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 	}
 	file := first.file
 	info, err := os.Stat(file)
-	if err != nil || info.Mode().Perm() != 0o600 {
+	if err != nil || !ostest.IsPrivate(info) {
 		t.Errorf("%v, %v", info, err)
 	}
 	if ages := open(); !since(ages, "lock:a", now).Equal(now) || !since(ages, "lock:b", now).Equal(now) ||

@@ -3,6 +3,7 @@ package clitest
 import (
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"testing"
 )
 
@@ -11,6 +12,9 @@ import (
 func BuildProgram(b *testing.B) string {
 	b.Helper()
 	program := filepath.Join(b.TempDir(), "dlock")
+	if runtime.GOOS == "windows" {
+		program += ".exe"
+	}
 	if out, err := exec.Command("go", "build", "-o", program, "dlock").CombinedOutput(); err != nil {
 		b.Fatalf("go build: %v\n%s", err, out)
 	}

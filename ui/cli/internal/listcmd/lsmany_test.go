@@ -27,6 +27,7 @@ func TestALongListIsPrintedAsAShortOne(t *testing.T) {
 	folder := t.TempDir()
 	for _, temporary := range []string{folder, filepath.Join(folder, "missing")} {
 		t.Setenv("TMPDIR", temporary)
+		t.Setenv("TMP", temporary)
 		for _, options := range []string{"", "-o wide", "-o json", "--fail-on split"} {
 			for _, terminal := range []bool{false, true} {
 				s := harness.EveryKind()

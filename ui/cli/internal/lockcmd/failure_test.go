@@ -11,6 +11,7 @@ import (
 
 	"dlock/lockcore"
 	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/settings"
@@ -40,7 +41,7 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 	few := func(errs ...error) error {
 		return &lockcore.NoQuorumError{Need: 2, Reached: 3 - len(at(errs...)), Of: 3, Nodes: at(errs...)}
 	}
-	down, slow, noperm := syscall.ECONNREFUSED, context.DeadlineExceeded, serverReply("NOPERM no hunter22\x1b[2J")
+	down, slow, noperm := ostest.ConnectionRefused, context.DeadlineExceeded, serverReply("NOPERM no hunter22\x1b[2J")
 	shard := &node.ServerError{Addr: "h9:9\a", Err: noperm}
 	resting := &lockcore.QuarantineError{Left: time.Second}
 	const token = "6f1c1e1e-0d3c-4c1a-9a57-2f6a2f0c9b11/1796118050123456/web-3:4711"
@@ -99,7 +100,7 @@ func TestWhyALockWasNotToBeHad(t *testing.T) {
 }
 
 func TestLacksWitnesses(t *testing.T) {
-	down, timed, unmarked := syscall.ECONNREFUSED, &lockcore.QuarantineError{Left: time.Second}, &lockcore.QuarantineError{}
+	down, timed, unmarked := ostest.ConnectionRefused, &lockcore.QuarantineError{Left: time.Second}, &lockcore.QuarantineError{}
 	for name, c := range map[string]struct {
 		of   int
 		errs []error

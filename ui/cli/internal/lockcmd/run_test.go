@@ -3,7 +3,6 @@ package lockcmd
 import (
 	"errors"
 	"io"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +24,7 @@ func TestNoNodeWasNamedToRun(t *testing.T) {
 		if err := errors.Join(flags.Parse(strings.Fields(named)), f.Settings.Resolve(false)); err != nil {
 			t.Fatal(err)
 		}
-		f.Settings.Nodes, f.Settings.Timeout = []string{"unix://" + filepath.Join(t.TempDir(), "none")}, time.Second
+		f.Settings.Nodes, f.Settings.Timeout = []string{"unix:///no/such/socket"}, time.Second
 		err := runLocked(t.Context(), f, runOptions{resource: "job", command: []string{"true"}})
 		if code := f.Report(t.Context(), err); code != exit.NoNode || strings.Contains(stderr.String(), "no node was specified") != want ||
 			strings.Count(stderr.String(), "\n") != 1 {

@@ -1,7 +1,7 @@
 package releasecmd
 
 import (
-	"strings"
+	"regexp"
 	"testing"
 
 	"dlock/inspect"
@@ -26,7 +26,7 @@ func TestASearchIsRefusedAboveItsLimit(t *testing.T) {
 		}
 
 		// The advice must leave no key out, and select none twice.
-		quoted := strings.Split(refusal.Error(), "'")
+		quoted := regexp.MustCompile(`['"]`).Split(refusal.Error(), -1)
 		for _, key := range []string{"lock:orders:14", "lock:orders:5", "lock:orders:ff"} {
 			if dialect.GlobMatches(quoted[1], key) == dialect.GlobMatches(quoted[3], key) {
 				t.Errorf("%s: %v", key, refusal)

@@ -371,7 +371,7 @@ func TestAVariableAgainstAProfileForbidsWriting(t *testing.T) {
 			continue
 		}
 		for _, args := range []string{
-			"release lock:a --if-no-expiry", "acquire a", "run a -- true", "unlock a --token TOKEN", "extend a --token TOKEN --ttl 1m", "doctor --probe",
+			"release lock:a --if-no-expiry", "acquire a", "run a -- dlock", "unlock a --token TOKEN", "extend a --token TOKEN --ttl 1m", "doctor --probe",
 		} {
 			e, _ := run(strings.Replace(args, "TOKEN", harness.UniqueToken+"/1772600767000000/web-3:4711", 1))
 			harness.WantCode(t, e, exit.Refused)

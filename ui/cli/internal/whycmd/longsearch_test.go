@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 )
@@ -115,7 +116,7 @@ func TestTheStepAfterAnUnfinishedScanFinishesIt(t *testing.T) {
 	}
 
 	slow := screen(searchSurvey(new(longSearch), 14, 8, locks{"leader": standbysWait}))
-	if !strings.HasSuffix(slow, "  dlock ls '*[Ll]ock*'\n") {
+	if !strings.HasSuffix(ostest.UnixCommands(slow), "  dlock ls '*[Ll]ock*'\n") {
 		t.Errorf("with minutes to go:\n%s", slow)
 	}
 

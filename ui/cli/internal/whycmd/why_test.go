@@ -13,6 +13,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/cmdline"
@@ -200,7 +201,7 @@ func TestScreens(t *testing.T) {
 		}
 		fmt.Fprintf(&all, "==== %s\n%s", c.name, screen(s))
 	}
-	golden.RequireEqual(t, all.String())
+	golden.RequireEqual(t, ostest.UnixCommands(all.String()))
 }
 
 func TestNoCommandForAGapFollowsAFix(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"dlock/lockcore/testdata/ostest"
 )
 
 // WantCode checks the exit code, and prints the output if it differs.
@@ -28,7 +30,7 @@ func WantSentence(t *testing.T, e Result, words ...string) {
 		t.Errorf("stderr is not one sentence: %q", e.Err)
 	}
 	for _, w := range words {
-		if !strings.Contains(e.Err, w) {
+		if !ostest.Contains(e.Err, w) {
 			t.Errorf("stderr does not say %q: %q", w, e.Err)
 		}
 	}
@@ -40,7 +42,7 @@ func WantOnEitherStream(t *testing.T, e Result, phrases ...string) {
 	t.Helper()
 	message := strings.Join(strings.Fields(e.Out+" "+e.Err), " ")
 	for _, phrase := range phrases {
-		if phrase, not := strings.CutPrefix(phrase, "!"); strings.Contains(message, phrase) == not {
+		if phrase, not := strings.CutPrefix(phrase, "!"); ostest.Contains(message, phrase) == not {
 			t.Errorf("%q is said: %v\n%s%s", phrase, not, e.Out, e.Err)
 		}
 	}
@@ -50,7 +52,7 @@ func WantOnEitherStream(t *testing.T, e Result, phrases ...string) {
 func WantPhrases(t *testing.T, out string, phrases ...string) {
 	t.Helper()
 	for _, phrase := range phrases {
-		if !strings.Contains(strings.Join(strings.Fields(out), " "), phrase) {
+		if !ostest.Contains(strings.Join(strings.Fields(out), " "), phrase) {
 			t.Errorf("%q is not in\n%s", phrase, out)
 		}
 	}
@@ -59,7 +61,7 @@ func WantPhrases(t *testing.T, out string, phrases ...string) {
 // WantUnsaid checks that neither stream has the exact text.
 func WantUnsaid(t *testing.T, e Result, text string) {
 	t.Helper()
-	if strings.Contains(e.Out+e.Err, text) {
+	if ostest.Contains(e.Out+e.Err, text) {
 		t.Errorf("%q is in:\n%s%s", text, e.Out, e.Err)
 	}
 }
@@ -68,7 +70,7 @@ func WantUnsaid(t *testing.T, e Result, text string) {
 func WantText(t *testing.T, e Result, messages ...string) {
 	t.Helper()
 	for _, s := range messages {
-		if !strings.Contains(e.Out+e.Err, s) {
+		if !ostest.Contains(e.Out+e.Err, s) {
 			t.Errorf("%q is not in:\n%s%s", s, e.Out, e.Err)
 		}
 	}
