@@ -28,6 +28,7 @@ var proseAllowed = map[string]int{
 	"inspect/redis/release.go":   1,
 	"inspect/redis/probe.go":     1,
 	"inspect/redis/scripts.go":   1,
+	"ui/internal/who/server.go":  1,
 	"ui/words/unreadable.go":     4,
 	// The error of a library, or the output of a user's command.
 	"demo/store/postgres.go":              2,
