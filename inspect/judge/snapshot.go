@@ -214,6 +214,11 @@ type Progress struct {
 	// group. Unsampled says that it had no time for all names, and so took no samples. Recordings keep neither.
 	Capped    int
 	Unsampled bool
+	// BeyondMatch says that Config.SampleForms applies, so that locks may have any name. SamplesDenied says that the
+	// ACL has denied some samples. Recordings keep neither.
+	BeyondMatch, SamplesDenied bool
+	// LargestGroup is a glob for the largest sampled group in MorePossible, or "". Recordings do not keep it.
+	LargestGroup string
 	// Pending counts the locks that were found but are not in the Snapshot, because a reachable node was
 	// not queried for them yet.
 	Pending int

@@ -255,6 +255,9 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Scan.MatchPercent, s.Scan.LockNamesPercent = 0, 0              // like Percent
 	s.Scan.Explicit = false                                          // a command that reads the recording has its own globs
 	s.Scan.Capped = 0                                                // likewise
+	s.Scan.BeyondMatch = false                                       // likewise
+	s.Scan.SamplesDenied = false                                     // likewise
+	s.Scan.LargestGroup = ""                                         // likewise
 	s.Scan.Unsampled = false                                         // likewise
 	s.Scan.MorePossible = 0                                          // likewise
 	s.Scan.Denied = 0                                                // likewise

@@ -121,6 +121,8 @@ type Progress struct {
 	Denied         int           // likewise
 	MorePossible   int           // likewise
 	Capped         int           // likewise
+	SamplesDenied  bool          // likewise
+	LargestGroup   string        // likewise
 	Unsampled      bool          // likewise
 	Outside        int           // likewise
 	Unsurveyed     bool          // likewise
