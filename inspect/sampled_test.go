@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/inspect/evidence"
 )
 
@@ -117,7 +118,7 @@ func TestSamplingReadsFewKeysAndEachOnce(t *testing.T) {
 	f.set("request:999", sampledRedisPy, time.Hour, 1)
 	s := w.until("the next search", func(s Snapshot) bool { return s.Scan.MorePossible == 501 })
 	reads := f.statistic("cmdstat_getrange:calls=")
-	if reads != 3 || len(s.Locks) != 0 || s.Scan.Outside != 508 {
+	if reads != 3 || len(s.Locks) != 0 || s.Scan.Outside != 508 || s.Scan.LargestGroup != "request:*" {
 		t.Errorf("%d reads; rows: %s; %+v", reads, statusesOf(s), s.Scan)
 	}
 }
@@ -159,7 +160,10 @@ func TestAPossibleLockKeepsItsAgeUntilThereIsRoom(t *testing.T) {
 			for _, l := range s.Locks {
 				f.del(l.ID.Key, 1)
 			}
-			s = w.until("three others", func(s Snapshot) bool { return s.Scan.MorePossible == 2 })
+			s = w.until("three others", func(s Snapshot) bool {
+				held := slices.DeleteFunc(slices.Clone(s.Locks), func(l *Lock) bool { return l.State != Held })
+				return s.Scan.MorePossible == 2 && len(held) == 3
+			})
 			old := slices.DeleteFunc(slices.Clone(s.Locks), func(l *Lock) bool {
 				return l.State != Held || l.HeldSince.IsZero() || s.At.Sub(l.HeldSince) < time.Minute
 			})
@@ -198,13 +202,89 @@ func TestOnlyUnlistedTokensAndWorkersAreReported(t *testing.T) {
 	f := newField(t, lab.Process, 1, config)
 	for key, value := range map[string]string{
 		"billing:42": sampledUUID, "rollup": "worker-7", "nightly": sampledUUID,
+		"job:nightly": "true", "job:title": "Head of sales", "beta": "true",
 		"greeting": "hello", "page:1": `{"id": 1}`, "session:1": sampledUUID,
 	} {
 		f.setIdle(key, value, 1, 2*time.Hour)
 	}
 	s := f.look()
 	slices.Sort(keys)
-	if !slices.Equal(keys, []string{"billing:42", "rollup"}) {
+	want := []string{"billing:42", "job:nightly", "rollup"}
+	if labtest.KeepsIdleTimes(t, f.clients[0]) {
+		want = nil
+	}
+	if !slices.Equal(keys, want) {
 		t.Errorf("reported %v; rows: %s", keys, statusesOf(s))
+	}
+}
+
+func TestSamplingFindsThePrefixThatAnACLAllows(t *testing.T) {
+	t.Parallel()
+	for rule, lastDenied := range map[string]rune{"+acl": 'z', "-acl": 'n'} {
+		f := newField(t, lab.Process, 1, samplingConfig())
+		if f.clients[0].Do(t.Context(), "ACL", "DRYRUN", "default", "PING").Err() != nil {
+			t.Skip("the server lacks ACL DRYRUN")
+		}
+		for letter := 'g'; letter <= lastDenied; letter++ {
+			f.setRedissonLocks(fmt.Sprintf("x%c:", letter), 3)
+		}
+		f.set("billing:invoice:1", sampledUUID, 9*time.Minute, 1)
+		f.exec(1, "ACL", "SETUSER", "default", "resetkeys", "~lock:*", "~billing:*", rule)
+		s := f.look()
+		denials := f.statistic("errorstat_NOPERM:count=")
+		if statusesOf(s) != "billing:invoice:1 perhaps" || denials > 12 || !s.Scan.SamplesDenied {
+			t.Errorf("%s: %d denials; rows: %s; %+v", rule, denials, statusesOf(s), s.Scan)
+		}
+	}
+}
+
+func TestTheTTLShowsTheOldestPossibleLockWithoutAnIdleTime(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, samplingConfig())
+	f.setIdle("invoice:%d", sampledRedisPy, 8, time.Hour)
+	f.set("invoice:777", sampledRedisPy, 39*time.Minute, 1)
+	got := statusesOf(f.look())
+	if got != "invoice:7 perhaps, invoice:777 perhaps, invoice:8 perhaps" {
+		t.Error(got)
+	}
+}
+
+func TestKeysThatAnotherNodeHasFoundAreNotUnread(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 3, samplingConfig())
+	for n := 1; n <= 3; n++ {
+		f.exec(n, "EVAL", `for n = 1, 1500 do redis.call('set', 'app:lock:' .. n, ARGV[1], 'ex', 600) end`, 0, sampledUUID)
+	}
+	s := f.look()
+	if len(s.Locks)+s.Scan.Capped != 1500 {
+		t.Errorf("%d rows; %+v", len(s.Locks), s.Scan)
+	}
+}
+
+func TestASmallFormIsFollowedUntilWaitersShowALock(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, samplingConfig())
+	f.set("invoice:777", sampledRedisPy, time.Hour, 1)
+	f.set("download:777", sampledRedisPy, time.Hour, 1)
+	w := f.watch()
+	s := w.until("the first search", func(s Snapshot) bool { return len(s.Locks) == 2 })
+	for n := range 10 {
+		key := fmt.Sprint("invoice:", n)
+		f.set(key, sampledRedisPy, time.Hour, 1)
+		due := s.Scan.Passes + 4
+		s = w.until(key, func(s Snapshot) bool { return strings.Contains(statusesOf(s), key+" perhaps") })
+		if s.Scan.Passes > due {
+			t.Fatalf("%s is listed after pass %d, and was due after %d", key, s.Scan.Passes, due)
+		}
+		f.del(key, 1)
+	}
+
+	s = w.until("a lock", func(s Snapshot) bool {
+		f.exec(1, "SETNX", "invoice:777", sampledUUID)
+		f.exec(1, "GET", "download:777")
+		return slices.ContainsFunc(s.Locks, (*Lock).LikelyAwaited)
+	})
+	if !strings.Contains(statusesOf(s), "download:777 perhaps") {
+		t.Error(statusesOf(s))
 	}
 }

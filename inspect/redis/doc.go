@@ -34,6 +34,7 @@
 //
 // # Finding locks with other names
 //
+//   - formaccess.go keeps the samples within the ACL. followedforms.go follows their small forms in a Watch.
 //   - formsearch.go samples each form of name for a person. forms.go counts the names, formreads.go bounds the
 //     reads, and sampledkeys.go classifies and keeps the keys that have no row.
 //   - isolated.go finds the possible locks of cron jobs for dlock why. siblings.go picks the names that few

@@ -7,7 +7,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dlock/inspect/store"
-	"dlock/lockcore/node"
 )
 
 const (
@@ -15,34 +14,22 @@ const (
 	maxFormReads = 1000
 	// A key of more than maxSampledBytes is taken for data.
 	maxSampledBytes = 1024
-	// Each denied key is an entry in the server's ACL log. A scan stops sampling after accessChecks denials if no
-	// key was allowed, and otherwise after maxDeniedSamples.
-	accessChecks, maxDeniedSamples = 10, 100
 )
-
-// keyAccess is what the ACL has allowed of the keys outside the scope.
-type keyAccess struct {
-	allowsSome bool
-	denied     int
-}
-
-func (a keyAccess) isWorthTrying() bool {
-	return a.denied < accessChecks || a.allowsSome && a.denied < maxDeniedSamples
-}
 
 // read adds keys to the scan's [sampledKeys].
 func (s *formSearch) read(ctx context.Context, c *cost, names []string) error {
 	state := &s.scan.forms
 	names = names[:min(len(names), maxFormReads, state.keys.room())]
-	if len(names) > 0 && !state.access.allowsSome && state.access.isWorthTrying() {
-		if err := s.checkAccess(ctx, c, names); err != nil {
-			return err
-		}
-		names = slices.DeleteFunc(names, state.keys.has)
+	if len(names) == 0 {
+		return nil
 	}
+	if err := s.skipForbidden(ctx, c, names); err != nil {
+		return err
+	}
+	names = slices.DeleteFunc(names, state.keys.has)
 
 	for some := range slices.Chunk(names, chunk) {
-		if !state.access.isWorthTrying() {
+		if state.access.denied >= maxDeniedSamples {
 			break
 		}
 		if err := s.skipLarge(ctx, c, some); err != nil {
@@ -50,39 +37,6 @@ func (s *formSearch) read(ctx context.Context, c *cost, names []string) error {
 		}
 		if err := s.readValues(ctx, c, some); err != nil {
 			return err
-		}
-	}
-	return nil
-}
-
-// checkAccess tries a few keys, and each optional command once, before hundreds are sent in one round trip.
-func (s *formSearch) checkAccess(ctx context.Context, c *cost, names []string) error {
-	b := s.batch()
-	ttls := make(map[string]*redis.Cmd)
-	checks := min(len(names), accessChecks)
-	for n := range checks {
-		name := names[n*len(names)/checks]
-		ttls[name] = b.ask(ctx, "pttl", name)
-	}
-	optional := make(map[string]*redis.Cmd)
-	if s.allowed("MEMORY") {
-		optional["MEMORY"] = b.ask(ctx, "memory", "usage", names[0])
-	}
-	if s.allowed("TYPE") {
-		optional["TYPE"] = b.ask(ctx, "type", names[0])
-	}
-	if _, _, err := s.send(ctx, c, b); err != nil {
-		return err
-	}
-
-	for command, reply := range optional {
-		s.noteReply(command, reply)
-	}
-	for name, reply := range ttls {
-		if deniesKey(reply.Err()) {
-			s.skipDenied(name)
-		} else {
-			s.scan.forms.access.allowsSome = true
 		}
 	}
 	return nil
@@ -107,7 +61,7 @@ func (s *formSearch) skipLarge(ctx context.Context, c *cost, names []string) err
 		if deniesKey(err) {
 			s.skipDenied(name)
 		} else if bytes > maxSampledBytes {
-			s.scan.forms.keys.put(name, sampledKey{class: notSampled})
+			s.skip(name)
 		}
 	}
 	return nil
@@ -133,8 +87,7 @@ func (s *formSearch) readValues(ctx context.Context, c *cost, names []string) er
 	return nil
 }
 
-func (s *formSearch) skipDenied(name string) {
-	s.scan.forms.access.denied++
+func (s *formSearch) skip(name string) {
 	s.scan.forms.keys.put(name, sampledKey{class: notSampled})
 }
 
@@ -144,5 +97,3 @@ func (p *probe) noteReply(command string, reply *redis.Cmd) {
 		p.note(command, err)
 	}
 }
-
-func deniesKey(err error) bool { return node.Classify(err) == node.Forbidden && !refusesCommand(err) }

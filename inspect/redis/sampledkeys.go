@@ -2,6 +2,7 @@ package redis
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect/dialect"
@@ -93,7 +94,17 @@ func (p *probe) hasAgeToSave(name string, key sampledKey) bool {
 		return true
 	}
 	mayBeLock := key.class == sampledPossible || dialect.NamesWorker(key.sample.Reading.Entry().Value)
-	return mayBeLock && p.of.topology != evidence.Redlock
+	return (mayBeLock || p.marksJob(name, *key.sample)) && p.of.topology != evidence.Redlock
+}
+
+// marksJob reports a key such as job:nightly with the value true, which lacks only a glob and a TTL to be a lock.
+func (p *probe) marksJob(name string, sample evidence.Sample) bool {
+	libraries := p.of.libraries
+	libraries.Named = []string{dialect.PrefixGlob(name)}
+	sample.Never = false
+	sample.Life = time.Minute
+	isOneWord := !strings.Contains(sample.Reading.Entry().Value, " ")
+	return isOneWord && libraries.Hints(name) && sample.Identify(&libraries, name, 0).Is == dialect.Lock
 }
 
 // reportUnlisted waits for the end of a request, when the server's facts show whether idle times are valid.
@@ -108,11 +119,38 @@ func (p *probe) reportUnlisted(r *report) {
 
 func (k sampledKey) isFiltered() bool { return k.class != notSampled && !k.isOutside }
 
-func (k sampledKey) storedSince() time.Time {
-	if k.sample.Touched != nil {
+// storedSince is an estimate, only for the order of rows. Waiters and earlier runs reset the idle time, so it also
+// uses how much of the usual TTL is gone. A key that lacks its siblings' TTL counts as the oldest by that measure.
+func (k sampledKey) storedSince(usualTTL time.Duration) time.Time {
+	since := k.sample.ReadAt().Add(-max(0, usualTTL-k.ttl()))
+	if k.sample.Touched != nil && k.sample.TouchedAt().Before(since) {
 		return k.sample.TouchedAt()
 	}
-	return k.sample.ReadAt()
+	return since
+}
+
+// ttl is what remained at the read, or 0.
+func (k sampledKey) ttl() time.Duration {
+	if k.sample == nil || k.sample.Never {
+		return 0
+	}
+	return k.sample.Life
+}
+
+// usualTTL is the upper quartile, so that one long TTL does not make all other keys look old.
+func (k *sampledKeys) usualTTL(f *form) time.Duration {
+	var ttls []time.Duration
+	for _, name := range f.names {
+		ttl := k.get(name).ttl()
+		if ttl > 0 {
+			ttls = append(ttls, ttl)
+		}
+	}
+	if len(ttls) == 0 {
+		return 0
+	}
+	slices.Sort(ttls)
+	return ttls[len(ttls)*3/4]
 }
 
 func (k *sampledKeys) room() int { return maxSampledKeys - len(k.byName) }

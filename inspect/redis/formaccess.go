@@ -1,0 +1,180 @@
+package redis
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/inspect/dialect"
+	"dlock/lockcore/node"
+)
+
+// Each denied key is an entry in the server's ACL log, which keeps only 128. So after a denial the search asks
+// ACL DRYRUN, which logs nothing. Without that command it reads only under the prefixes of keys that were allowed.
+
+const (
+	// firstAccessChecks keys show whether the ACL restricts keys at all.
+	firstAccessChecks = 5
+	// A scan tries no new prefix after maxDeniedChecks denials, and stops sampling after maxDeniedSamples.
+	maxDeniedChecks, maxDeniedSamples = 10, 100
+	// maxAccessRounds bounds the round trips that try prefixes before one read.
+	maxAccessRounds = 4
+)
+
+// keyAccess is what the ACL has allowed of the keys outside the scope.
+type keyAccess struct {
+	prefixes     map[string]bool // those that were tried, and whether a key was allowed
+	deniedGroups map[string]bool
+	denied       int
+
+	hasTriedDryRun bool
+	dryRunUser     string // "" unless ACL DRYRUN works
+}
+
+func firstSegment(name string) string {
+	segment, _, _ := strings.Cut(dialect.GroupOf(name), ":")
+	return segment
+}
+
+// untried returns a name under each of so many prefixes. A prefix with a denied key comes last, for an ACL such as
+// ~app:billing:*.
+func (a *keyAccess) untried(names []string, most int) []string {
+	var first, last []string
+	chosen := make(map[string]bool)
+	for _, name := range names {
+		prefix := firstSegment(name)
+		group := dialect.GroupOf(name)
+		isAllowed, wasTried := a.prefixes[prefix]
+		switch {
+		case isAllowed || chosen[group] || a.deniedGroups[group]:
+		case wasTried || chosen[prefix]:
+			last = append(last, name)
+		default:
+			first = append(first, name)
+		}
+		chosen[prefix] = true
+		chosen[group] = true
+	}
+	all := slices.Concat(first, last)
+	return all[:max(0, min(most, len(all)))]
+}
+
+// skipForbidden marks the keys that the ACL denies, or may deny.
+func (s *formSearch) skipForbidden(ctx context.Context, c *cost, names []string) error {
+	access := &s.scan.forms.access
+	if len(access.prefixes) == 0 {
+		access.prefixes = make(map[string]bool)
+		access.deniedGroups = make(map[string]bool)
+		if err := s.checkAccess(ctx, c, access.untried(names, firstAccessChecks)); err != nil {
+			return err
+		}
+	}
+	if access.denied == 0 {
+		return nil
+	}
+	if !access.hasTriedDryRun {
+		if err := s.tryDryRun(ctx, c, names[0]); err != nil {
+			return err
+		}
+		access.hasTriedDryRun = true
+	}
+	if access.dryRunUser != "" {
+		return s.skipByDryRun(ctx, c, names)
+	}
+	return s.skipByPrefix(ctx, c, names)
+}
+
+// checkAccess tries a few keys, and at first each optional command, before hundreds are sent in one round trip.
+func (s *formSearch) checkAccess(ctx context.Context, c *cost, names []string) error {
+	access := &s.scan.forms.access
+	b := s.batch()
+	ttls := make(map[string]*redis.Cmd)
+	for _, name := range names {
+		ttls[name] = b.ask(ctx, "pttl", name)
+	}
+	isFirst := len(access.prefixes) == 0
+	optional := make(map[string]*redis.Cmd)
+	if isFirst && s.allowed("MEMORY") {
+		optional["MEMORY"] = b.ask(ctx, "memory", "usage", names[0])
+	}
+	if isFirst && s.allowed("TYPE") {
+		optional["TYPE"] = b.ask(ctx, "type", names[0])
+	}
+	if _, _, err := s.send(ctx, c, b); err != nil {
+		return err
+	}
+
+	for command, reply := range optional {
+		s.noteReply(command, reply)
+	}
+	for name, reply := range ttls {
+		prefix := firstSegment(name)
+		isAllowed := !deniesKey(reply.Err())
+		access.prefixes[prefix] = access.prefixes[prefix] || isAllowed
+		if !isAllowed {
+			s.skipDenied(name)
+		}
+	}
+	return nil
+}
+
+func (s *formSearch) tryDryRun(ctx context.Context, c *cost, name string) error {
+	replies, _, err := s.sendAll(ctx, c, [][]any{{"acl", "whoami"}})
+	if err != nil {
+		return err
+	}
+	user, _ := replies[0].Text()
+	if user == "" {
+		return nil
+	}
+	replies, _, err = s.sendAll(ctx, c, [][]any{{"acl", "dryrun", user, "pttl", name}})
+	if err == nil && replies[0].Err() == nil {
+		s.scan.forms.access.dryRunUser = user
+	}
+	return err
+}
+
+func (s *formSearch) skipByDryRun(ctx context.Context, c *cost, names []string) error {
+	commands := make([][]any, len(names))
+	for n, name := range names {
+		commands[n] = []any{"acl", "dryrun", s.scan.forms.access.dryRunUser, "pttl", name}
+	}
+	replies, _, err := s.sendAll(ctx, c, commands)
+	if err != nil {
+		return err
+	}
+	for n, name := range names {
+		reply, err := replies[n].Text()
+		if err != nil { // the ACL has changed
+			s.scan.forms.access.dryRunUser = ""
+		} else if reply != "OK" {
+			s.skip(name)
+		}
+	}
+	return nil
+}
+
+func (s *formSearch) skipByPrefix(ctx context.Context, c *cost, names []string) error {
+	access := &s.scan.forms.access
+	for range maxAccessRounds {
+		if err := s.checkAccess(ctx, c, access.untried(names, maxDeniedChecks-access.denied)); err != nil {
+			return err
+		}
+	}
+	for _, name := range names {
+		if !access.prefixes[firstSegment(name)] || access.deniedGroups[dialect.GroupOf(name)] {
+			s.skip(name)
+		}
+	}
+	return nil
+}
+
+func (s *formSearch) skipDenied(name string) {
+	s.scan.forms.access.denied++
+	s.scan.forms.access.deniedGroups[dialect.GroupOf(name)] = true
+	s.skip(name)
+}
+
+func deniesKey(err error) bool { return node.Classify(err) == node.Forbidden && !refusesCommand(err) }
