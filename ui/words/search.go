@@ -45,7 +45,14 @@ func OtherNamesUnread(p inspect.Progress) text.Safe {
 	case p.Outside > 0:
 		keys = Plural(p.Outside, "key", "keys")
 	}
-	return keys + " with other names not read" + onlyIf(p.Unsampled, " (the server is too large or far to sample them)")
+	return keys + " with other names not read" +
+		onlyIf(p.Unsampled, " (the server is too large or far to sample them)") +
+		onlyIf(p.SamplesDenied, " (the ACL denies some to this user)")
+}
+
+// MorePossible counts the possible locks that have no row, and names their largest group.
+func MorePossible(p inspect.Progress) text.Safe {
+	return "about " + Unsure(p.MorePossible) + onlyIf(p.LargestGroup != "", ", such as "+text.Argument(p.LargestGroup))
 }
 
 // Unread says how many keys a search left out, "" for none.

@@ -89,3 +89,18 @@ func TestOnlyFiltersTheRowsThatAPersonGets(t *testing.T) {
 		t.Errorf("on a terminal: %s\nin a pipe: %s", shown, piped)
 	}
 }
+
+func TestAListDoesNotMakeTheCheckOfAJobPass(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Do([]int{1}, "ACL", "SETUSER", "default", "-info") // the uptime would disprove the saved ages
+	for key, value := range map[string]string{"job:mail": "worker-7", "job:nightly": "true", "job:import": "1700000000"} {
+		s.Do([]int{1}, "EVAL", `redis.call('set', KEYS[1], ARGV[1])
+			return redis.call('restore', KEYS[1], 0, redis.call('dump', KEYS[1]), 'replace', 'idletime', 7200)`, 1, key, value)
+	}
+	shown := shownToPerson(t, s, "ls", "--only", "problem")
+	check := s.Run("ls", "job:*", "--fail-on", "stuck")
+	if !strings.Contains(shown, "and some other names") || !strings.Contains(check.Err, "3 locks stuck") {
+		t.Error(shown, check.Out, check.Err)
+	}
+}

@@ -29,6 +29,8 @@ func ScanScope(scan inspect.Progress) text.Safe {
 	names := GlobList(scan)
 	if words.AllKeys(scan) {
 		names = "all keys"
+	} else if scan.BeyondMatch {
+		names += " and some other names"
 	}
 	return words.Join("; ", "scanned "+names, words.ShowsOthers(scan, "--all"), words.Unread(scan))
 }

@@ -33,3 +33,22 @@ func TestTheSummaryCountsPossibleLocksWhileNoneIsListed(t *testing.T) {
 		t.Error(facts)
 	}
 }
+
+func TestAnEmptySearchOfOtherNamesSaysEachLimitOnce(t *testing.T) {
+	s := snapshotAt(1)
+	s.Scan = inspect.Progress{
+		Match: []string{"lock:*"}, Passes: 1, Outside: 400, MorePossible: 150,
+		BeyondMatch: true, SamplesDenied: true, LargestGroup: "order:*",
+	}
+	v := new(View)
+	sc := show(v, s, 250, 36)
+	title, _, _ := v.lines(sc, 250, 20)
+	page := sc.NewPage(250)
+	v.nothingFound(sc, page)
+	shown := fmt.Sprint(title, page.Lines)
+	for part, want := range map[string]int{"a to search": 1, "order:*": 1, "ACL": 1, "Scanned all": 0, "in lock:*": 0} {
+		if strings.Count(shown, part) != want {
+			t.Errorf("want %q %d times in %s", part, want, shown)
+		}
+	}
+}
