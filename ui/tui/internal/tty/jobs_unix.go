@@ -19,6 +19,9 @@ var errNotStopped = errors.New("cannot suspend: no shell to return to")
 // ever wake it.
 const stopTimeout = 500 * time.Millisecond
 
+// stopTicks is the number of parts in which stopTimeout is counted.
+const stopTicks = 10
+
 // Jobs takes part in the shell's job control: it suspends the process once the terminal is
 // restored, and reports when it continues.
 type Jobs struct {
@@ -84,14 +87,21 @@ func (j *Jobs) Stop() error {
 	if err := syscall.Kill(0, stopSignal); err != nil {
 		return err
 	}
-	timer := time.NewTimer(stopTimeout)
-	defer timer.Stop()
-	select {
-	case <-woken:
-		return nil
-	case <-timer.C:
+	ticker := time.NewTicker(stopTimeout / stopTicks)
+	defer ticker.Stop()
+	return j.awaitContinuation(woken, ticker.C)
+}
+
+// awaitContinuation counts the timeout in ticks, since a ticker drops those that a stopped process misses.
+// A timer would run out during the stop, and could fire before SIGCONT is delivered.
+func (j *Jobs) awaitContinuation(woken <-chan struct{}, ticks <-chan time.Time) error {
+	for range stopTicks {
+		select {
+		case <-woken:
+			return nil
+		case <-ticks:
+		}
 	}
-	// After a long stop both are due at once.
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.waiting = nil
