@@ -41,6 +41,14 @@ func clientSummary(c inspect.HeardClient, now time.Time) text.Safe {
 	return Certainty(c) + ", seen " + Coarse(now, c.At) + " ago" + onlyIf(c.Closed, "; connection closed")
 }
 
+// holderSummary fits beside an address at 80 columns. Pools and proxies close the connections of running holders.
+func holderSummary(c inspect.HeardClient, now time.Time) text.Safe {
+	if c.Closed {
+		return Certainty(c) + "; disconnected, may still be running"
+	}
+	return clientSummary(c, now)
+}
+
 // HeardFrom is the traced address of a holder. It is empty for a lock that was not sampled.
 func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 	c, named := l.HeardHolder(o.Token)
@@ -50,7 +58,7 @@ func HeardFrom(l *inspect.Lock, o inspect.Owner, now time.Time) Fact {
 			Kind:  FactAddress,
 			Label: "address",
 			Lead:  text.CleanMax(c.Addr, 60),
-			Short: "(" + clientSummary(c, now) + ")",
+			Short: "(" + holderSummary(c, now) + ")",
 			Text:  "(" + ClientText(c, now) + ")" + onlyIf(c.Closed, "; the holder may still be running"),
 		}
 	case l.Heard == nil || l.State == inspect.Expired:

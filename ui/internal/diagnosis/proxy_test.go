@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -35,6 +36,7 @@ func TestASharedAddressMayBeAProxy(t *testing.T) {
 			}
 			survey := surveyOf(s, 14*time.Second)
 			wantIn(t, flat(survey.writer().Explain(survey.Problems[0]).Steps...), c.want...)
+			wantIn(t, fmt.Sprint(survey.writer().Explain(survey.Problems[0]).Evidence), "may still be running")
 		})
 	}
 }
