@@ -12,6 +12,9 @@ import (
 // Some clients wait with commands that a trace cannot count as attempts, since dashboards, holders and counters send
 // them too. This file names their hosts as possible waiters of the named key. That changes no status.
 
+// repeatedly is the least number of commands that show a loop.
+const repeatedly = 3
+
 // commandsOn returns the traced commands on a lock that is held. They are counted only on the key as it was typed.
 func (w Writer) commandsOn(c Case) []trace.CommandCount {
 	isTyped := w.Run.Literal == nil && slices.Contains(w.Run.Keys, c.Lock.ID.Key)
@@ -26,9 +29,9 @@ func isRead(c trace.CommandCount) bool {
 }
 
 // isRewrite reports whether a command changes the value even if it fails as an attempt.
-func isRewrite(c trace.CommandCount) bool {
-	return slices.Contains([]string{"INCR", "INCRBY", "GETSET"}, c.Name)
-}
+func isRewrite(c trace.CommandCount) bool { return isIncrement(c) || c.Name == "GETSET" }
+
+func isIncrement(c trace.CommandCount) bool { return c.Name == "INCR" || c.Name == "INCRBY" }
 
 // mayChangeHolder is true of any command that is not known to leave a lock with its holder.
 func mayChangeHolder(c trace.CommandCount) bool {
@@ -37,7 +40,6 @@ func mayChangeHolder(c trace.CommandCount) bool {
 
 // pollingHosts lists those that check the key more often than their own holds explain.
 func (w Writer) pollingHosts(c Case) []string {
-	const repeatedly = 3
 	commands := w.commandsOn(c)
 	if len(commands) == 0 {
 		return nil

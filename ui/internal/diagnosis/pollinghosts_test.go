@@ -33,7 +33,7 @@ func TestHostsThatPollArePossibleWaiters(t *testing.T) {
 	for commands, mayWait := range map[string]bool{
 		"a 28 EXISTS; a 28 WATCH":   true,
 		"a 5 GET":                   true,
-		"a 5 INCR; a 5 EXPIRE":      true,
+		"a 5 GETSET; a 5 EXPIRE":    true,
 		"a 9 GET; b 9 PEXPIRE":      true,
 		"holder 9 EXISTS":           true,
 		"holder 9 GET":              false,

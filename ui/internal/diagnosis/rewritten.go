@@ -2,8 +2,10 @@ package diagnosis
 
 import (
 	"slices"
+	"strconv"
 
 	"dlock/inspect"
+	"dlock/inspect/trace"
 	"dlock/ui/internal/release/policy"
 	"dlock/ui/text"
 )
@@ -12,16 +14,44 @@ import (
 // This file has the answer about a named key whose trace shows that there was no release. It raises no alarm,
 // since a counter gets the same commands.
 
-// IsOnlyRewritten reports whether the holds that polling has seen of a lock are only changes of its value.
+// IsOnlyRewritten reports whether a lock's value changes with no sign of a release.
 func (w Writer) IsOnlyRewritten(c Case) bool {
-	commands := w.commandsOn(c)
-	if !slices.ContainsFunc(commands, isRewrite) || slices.ContainsFunc(commands, mayChangeHolder) {
+	mayMissDeletion := w.isLittleTraced() || c.hasEvent(inspect.Released)
+	hasOtherVerdict := c.Class() == Problem || c.mayOverlap() || c.Lock.Muted || !c.Lock.Sure()
+	if mayMissDeletion || hasOtherVerdict {
 		return false
 	}
-	mayMissDeletion := w.isLittleTraced() || c.hasEvent(inspect.Released)
 	valueChanged := c.Lock.Hot() || c.hasEvent(inspect.HandedOver)
-	hasOtherVerdict := c.Class() == Problem || c.mayOverlap() || c.Lock.Muted || !c.Lock.Sure()
-	return valueChanged && !mayMissDeletion && !hasOtherVerdict
+	if w.Run.Literal != nil { // commands are counted only on the key as it was typed
+		return valueChanged && c.isUnacquiredNumber()
+	}
+	commands := w.commandsOn(c)
+	if !slices.ContainsFunc(commands, isRewrite) || slices.ContainsFunc(commands, mayEndHold) {
+		return false
+	}
+	return valueChanged || keepIncrementing(commands)
+}
+
+// mayEndHold excepts SETNX, which changes nothing while the key exists.
+func mayEndHold(c trace.CommandCount) bool { return mayChangeHolder(c) && c.Name != "SETNX" }
+
+// keepIncrementing shows changes that polling has missed. GETSET shows none, since it may write the same value.
+func keepIncrementing(commands []trace.CommandCount) bool {
+	increments := 0
+	for _, c := range commands {
+		if isIncrement(c) {
+			increments += c.Count
+		}
+	}
+	return increments >= repeatedly
+}
+
+// isUnacquiredNumber reports whether the lock stores a count or a timestamp, and no acquisition was seen.
+func (c Case) isUnacquiredNumber() bool {
+	holder, _ := c.Lock.Holder()
+	_, err := strconv.ParseFloat(holder.Token, 64)
+	wasAcquired := c.hasEvent(inspect.Taken) || c.Lock.Heard != nil && c.Lock.Heard.Acquisitions > 0
+	return err == nil && c.Lock.State == inspect.Held && !wasAcquired
 }
 
 func (c Case) hasEvent(kind inspect.EventKind) bool {
@@ -30,7 +60,18 @@ func (c Case) hasEvent(kind inspect.EventKind) bool {
 
 // rewritten leaves out the age, the holder and the usual hold time, which all rest on the changing value.
 func (c explainedLock) rewritten() Answer {
-	facts := []Fact{{AboutWaiting, c.possibleWaiters()}, {AboutExpires, c.expires()}}
+	if c.Run.Literal != nil {
+		const lead = "To see whether clients release it, give the whole key:"
+		return Answer{
+			Sentence: c.key + " keeps changing its value, but was not seen to be free.",
+			Steps:    []Step{{Lead: lead, Commands: c.Why(c.Lock.ID.Key)}},
+		}
+	}
+	waiting := c.possibleWaiters()
+	if c.Demand.Certain() {
+		waiting = c.waiting()
+	}
+	facts := []Fact{{AboutWaiting, waiting}, {AboutExpires, c.expires()}}
 	return Answer{
 		Sentence: c.key + " keeps changing its value, but no client was seen to delete it. " +
 			"It may be a counter, or a held lock that each refused attempt changes.",

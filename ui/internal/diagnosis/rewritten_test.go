@@ -22,6 +22,8 @@ func TestAChangedValueIsNoReleaseWithoutADeletion(t *testing.T) {
 		"INCR":              {"a 5 INCR; a 5 EXPIRE", run, inspect.HandedOver, stays},
 		"GETSET":            {"a 5 GETSET script", run, inspect.HandedOver, stays},
 		"INCR and PTTL":     {"a 5 INCR script; a 5 PTTL script", run, inspect.HandedOver, stays},
+		"SETNX first":       {"a 5 SETNX; a 5 GETSET; a 5 EXPIRE", run, inspect.HandedOver, stays},
+		"SETNX and DEL":     {"a 5 SETNX; a 5 GETSET; a 2 DEL", run, inspect.HandedOver, healthy},
 		"a rate limiter":    {"a 50 INCR; a 2 EXPIRE", run, inspect.Ended, []string{"was free", "!--force"}},
 		"deleted":           {"a 5 INCR; b 1 DEL", run, inspect.HandedOver, healthy},
 		"a semaphore":       {"a 5 INCR; a 5 DECR", run, inspect.HandedOver, healthy},
@@ -33,6 +35,42 @@ func TestAChangedValueIsNoReleaseWithoutADeletion(t *testing.T) {
 			l := s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young})
 			l.History = []inspect.Event{{Kind: c.event}, {Kind: inspect.HandedOver}}
 			survey := surveyOf(s, run, asking("lock:a"), sending(c.commands), func(r *Run) { r.Traced = c.traced })
+			wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), c.want...)
+		})
+	}
+}
+
+func TestATracedIncrementIsAChangeThatPollingNeedNotSee(t *testing.T) {
+	for commands, want := range map[string][]string{
+		"a 14 INCR":   {"keeps changing", "possibly (1 host keeps polling", "!--token"},
+		"a 1 INCR":    {"!keeps changing"},
+		"a 14 GETSET": {"!keeps changing"},
+	} {
+		s := diagnosistest.New()
+		s.Add("lock:a", assessment{Demand: unwanted})
+		survey := surveyOf(s, 14*time.Second, asking("lock:a"), sending(commands))
+		wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), want...)
+	}
+}
+
+func TestAChangingNumberThatIsFoundByNameIsNotCalledHealthy(t *testing.T) {
+	for name, c := range map[string]struct {
+		value        string
+		acquisitions int
+		want         []string
+	}{
+		"a number": {"35", 0, []string{"not seen to be free", "dlock why lock:order:4", "!healthy"}},
+		"acquired": {"35", 9, []string{"looks healthy"}},
+		"a token":  {diagnosistest.Token, 0, []string{"looks healthy"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			healthy := assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young}
+			survey := surveyByName(healthy, func(s *scene, _ *Run) {
+				l := s.Locks[1]
+				l.Owners[0].Token = c.value
+				l.History = []inspect.Event{{Kind: inspect.HandedOver}}
+				l.Heard = &inspect.Heard{At: now, Acquisitions: c.acquisitions}
+			})
 			wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), c.want...)
 		})
 	}
