@@ -20,9 +20,19 @@ func TestTheCommandsInJSONNeedNoTerminal(t *testing.T) {
 
 	for _, key := range []string{"lock:split", "lock:hash", "lock:expiring"} {
 		e := harness.RunAwaiting(t, s.Env(), []string{"why", key, "--for", "1s", "-o", "json"}, harness.ScanFinished)
-		var answer struct{ Verdicts []struct{ Commands []string } }
+		var answer struct {
+			Verdicts []struct {
+				Advice   string
+				Commands []string
+			}
+		}
 		if err := json.Unmarshal([]byte(e.Out), &answer); err != nil || len(answer.Verdicts) == 0 {
 			t.Fatalf("%v: %s%s", err, e.Out, e.Err)
+		}
+		advice := answer.Verdicts[0].Advice
+		needsYes := key == "lock:hash"
+		if strings.Contains(advice, "add --yes") != needsYes || needsYes && strings.Contains(advice, "above") {
+			t.Errorf("%s: %s", key, advice)
 		}
 		for _, command := range answer.Verdicts[0].Commands {
 			if !strings.Contains(command, " --token ") {
