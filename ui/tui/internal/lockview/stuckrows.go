@@ -69,3 +69,9 @@ func (v *View) OnlyFillsLine(i int) bool {
 	l := v.LockAt(i)
 	return v.isSpare(l) || slices.Contains(v.stuckRows, v.Rows[i]) && !lockinfo.HasStuckHold(l)
 }
+
+// IsSuspect reports whether a lock's row calls it a suspect.
+func (v *View) IsSuspect(id inspect.ID) bool {
+	c := v.cases[id]
+	return c.isSuspect() && !hasProblem(c.Lock.Status())
+}
