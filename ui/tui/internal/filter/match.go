@@ -68,7 +68,12 @@ var problemWords = sync.OnceValue(func() map[string][]inspect.Status {
 // namesProblem reports whether the term is the whole word for the problem in the lock's row.
 func namesProblem(l *inspect.Lock, t *Term) bool {
 	named := problemWords()[t.Value]
-	return len(named) > 0 && !t.exact && slices.Contains(named, lockdesc.StatusOf(l))
+	if len(named) == 0 || t.exact {
+		return false
+	}
+	// A lock stays overdue when its row gets a worse status, such as LEAK.
+	staysOverdue := t.Value == string(inspect.StatusOverdue) && lockinfo.IsOverdue(l)
+	return staysOverdue || slices.Contains(named, lockdesc.StatusOf(l))
 }
 
 // isPreset reports whether a preset, which may be typed in part, lets a lock

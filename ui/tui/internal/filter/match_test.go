@@ -168,3 +168,15 @@ func TestStuckLocksAndTheWordsOfProblems(t *testing.T) {
 		}
 	}
 }
+
+func TestOverdueFindsTheOverdueLocksOfALeak(t *testing.T) {
+	for _, finding := range []string{evidence.FindingLeak, evidence.FindingLeaked} {
+		l := &inspect.Lock{State: inspect.Held, Findings: []inspect.Finding{
+			{ID: finding, Severity: inspect.Medium},
+			{ID: evidence.FindingOverdue, Severity: inspect.Low},
+		}}
+		if !Parse("overdue").MatchLock(l) {
+			t.Errorf("a lock with the status %s is not found", l.Status())
+		}
+	}
+}
