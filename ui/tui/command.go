@@ -226,7 +226,8 @@ func (a *App) sortBy(arg string) cmd {
 	word, rest, _ := strings.Cut(arg, " ")
 	by, found := lockview.OrderNamed(word)
 	if !found || rest != "" && rest != "reverse" {
-		return a.complain("sort by " + words.Join(", ", screen.CleanAll(lockview.OrderWords)...) + "; optionally add reverse")
+		orders := words.Join(", ", screen.CleanAll(lockview.OrderCompletions())...)
+		return a.complain("sort by " + orders + " [reverse]")
 	}
 	a.goTo(viewLocks)
 	return a.sortLocks(by, rest == "reverse")

@@ -60,7 +60,7 @@ func TestCommands(t *testing.T) {
 func TestComplaintGoesWithTheNextLine(t *testing.T) {
 	s := loaded(t, 120, 36, Config{})
 	s.typeLine("sort sideways")
-	s.mustShow("sort by state, name")
+	s.mustShow("sort by state, name", "severity [reverse]")
 	s.typeLine("sort ttl")
 	s.mustNotShow("sort by state, name")
 }
