@@ -43,6 +43,12 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := started.Refusal(); err != nil { // a tunnel would outlive dlock
+		_ = started.Kill()
+		_ = cmd.Wait()
+		started.Close()
+		return nil, err
+	}
 
 	g := &group{job: started, exited: make(chan struct{})}
 	go func() {

@@ -3,6 +3,7 @@ package jobobject
 import (
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"runtime"
 	"syscall"
@@ -14,15 +15,18 @@ import (
 // Job is a command and its descendants. Windows kills them when this program ends, however it ends.
 //
 // No process may leave the job: the shells of Git Bash and Cygwin would take every child out if that were allowed.
-type Job struct{ handle windows.Handle }
+type Job struct {
+	handle  windows.Handle
+	command *os.Process
+	refusal error
+}
 
 // Start starts the command in a new job. The caller waits for the command, and closes the job.
 func Start(cmd *exec.Cmd) (*Job, error) {
-	handle, err := windows.CreateJobObject(nil, nil)
+	j, err := create(windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE)
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a job object: %w", err)
 	}
-	j := &Job{handle}
 	if err := j.start(cmd); err != nil {
 		j.Close()
 		return nil, err
@@ -30,10 +34,20 @@ func Start(cmd *exec.Cmd) (*Job, error) {
 	return j, nil
 }
 
-func (j *Job) start(cmd *exec.Cmd) error {
-	if err := j.setLimits(windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE); err != nil {
-		return fmt.Errorf("cannot configure a job object: %w", err)
+func create(limits uint32) (*Job, error) {
+	handle, err := windows.CreateJobObject(nil, nil)
+	if err != nil {
+		return nil, err
 	}
+	j := &Job{handle: handle}
+	if err := j.setLimits(limits); err != nil {
+		j.Close()
+		return nil, err
+	}
+	return j, nil
+}
+
+func (j *Job) start(cmd *exec.Cmd) error {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
@@ -43,17 +57,34 @@ func (j *Job) start(cmd *exec.Cmd) error {
 		return err
 	}
 
+	j.command = cmd.Process
 	pid := uint32(cmd.Process.Pid)
-	err := j.assign(pid)
-	if err == nil {
-		err = resume(pid)
+	j.refusal = j.assign(pid)
+	if j.refusal == nil {
+		acceptBreakaway(pid)
 	}
-	if err != nil {
+	if err := resume(pid); err != nil {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		return fmt.Errorf("cannot run it in a job object: %w", err)
 	}
 	return nil
+}
+
+// Refusal is why the command runs outside the job, or nil. Windows can refuse the assignment if this program is
+// itself in a restricted job. Kill then ends only the command, and Close ends nothing.
+func (j *Job) Refusal() error { return j.refusal }
+
+// acceptBreakaway puts a process into a nested job that its children may leave. A start with
+// CREATE_BREAKAWAY_FROM_JOB then succeeds, and that child stays in the outer job. Few commands need this, so errors
+// are ignored.
+func acceptBreakaway(pid uint32) {
+	inner, err := create(windows.JOB_OBJECT_LIMIT_BREAKAWAY_OK)
+	if err != nil {
+		return
+	}
+	defer inner.Close() // a job lasts as long as its processes
+	_ = inner.assign(pid)
 }
 
 func (j *Job) setLimits(flags uint32) error {
@@ -109,7 +140,12 @@ func resumeThread(id uint32) (wasSuspended bool) {
 }
 
 // Kill ends all processes with exit code 1. It does not wait for them.
-func (j *Job) Kill() error { return windows.TerminateJobObject(j.handle, 1) }
+func (j *Job) Kill() error {
+	if j.refusal != nil {
+		return j.command.Kill()
+	}
+	return windows.TerminateJobObject(j.handle, 1)
+}
 
 // accounting is JOBOBJECT_BASIC_ACCOUNTING_INFORMATION.
 type accounting struct {
@@ -131,7 +167,7 @@ func (j *Job) Alive() bool {
 }
 
 // Detach lets the remaining processes outlive Close and this program.
-func (j *Job) Detach() { _ = j.setLimits(0) }
+func (j *Job) Detach() { _ = j.setLimits(windows.JOB_OBJECT_LIMIT_BREAKAWAY_OK) }
 
 // Close kills the remaining processes, unless they are detached.
 func (j *Job) Close() { _ = windows.CloseHandle(j.handle) }

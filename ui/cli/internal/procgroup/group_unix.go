@@ -318,3 +318,6 @@ func (g *Group) setForeground(pgrp int) {
 	signal.Ignore(syscall.SIGTTOU)
 	_ = unix.IoctlSetPointerInt(int(g.tty.Fd()), unix.TIOCSPGRP, pgrp)
 }
+
+// Refusal is nil: only Windows can refuse to group a command with its children.
+func (g *Group) Refusal() error { return nil }

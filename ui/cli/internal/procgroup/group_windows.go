@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"syscall"
 
 	"golang.org/x/sys/windows"
@@ -30,6 +31,8 @@ type Group struct {
 
 // Start starts the command.
 func Start(cmd *exec.Cmd, _ chan os.Signal) (*Group, error) {
+	// cmd.exe runs batch files, and would take ./job.bat for the command "." with an option.
+	cmd.Args = append([]string{filepath.FromSlash(cmd.Args[0])}, cmd.Args[1:]...)
 	job, err := jobobject.Start(cmd)
 	if err != nil {
 		return nil, err
@@ -72,6 +75,9 @@ func (g *Group) Kill() {
 	g.stopped = true
 	g.killErr = g.job.Kill()
 }
+
+// Refusal is why only the command itself can be ended, or nil.
+func (g *Group) Refusal() error { return g.job.Refusal() }
 
 // RejectsSignals is false, since none are forwarded.
 func (g *Group) RejectsSignals() bool { return false }

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/windows"
 )
 
 // TestMain lets the test binary play the processes of a job.
@@ -37,6 +39,10 @@ func play(role, addr string) error {
 		return err
 	case "script":
 		return inRole("worker", addr).Run()
+	case "breakaway":
+		worker := inRole("worker", addr)
+		worker.SysProcAttr = &windows.SysProcAttr{CreationFlags: windows.CREATE_BREAKAWAY_FROM_JOB}
+		return worker.Run()
 	case "launcher":
 		return inRole("worker", addr).Start()
 	}
@@ -96,6 +102,26 @@ func TestTerminateEndsWhatTheCommandHasStarted(t *testing.T) {
 	}
 }
 
+func TestAChildThatBreaksAwayStartsAndIsEnded(t *testing.T) {
+	g, worker := startJob(t, "breakaway")
+	defer g.Close()
+	g.Terminate()
+	awaitDeath(t, worker)
+	<-g.Events
+}
+
+func TestABatchFileMayBeNamedWithASlash(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(t, os.WriteFile("job.bat", []byte("@exit 42\r\n"), 0o600))
+	g, err := Start(exec.Command("./job.bat"), nil)
+	must(t, err)
+	defer g.Close()
+	end := <-g.Events
+	if end.Code != 42 {
+		t.Errorf("the exit code is %d", end.Code)
+	}
+}
+
 func TestTheJobEndsWithAKilledSupervisor(t *testing.T) {
 	var supervisor *exec.Cmd
 	worker := startWorker(t, "supervisor", func(cmd *exec.Cmd) error {
@@ -105,6 +131,14 @@ func TestTheJobEndsWithAKilledSupervisor(t *testing.T) {
 	must(t, supervisor.Process.Kill())
 	_ = supervisor.Wait()
 	awaitDeath(t, worker)
+}
+
+func TestASupervisorMayItselfRunInAJob(t *testing.T) {
+	g, worker := startJob(t, "supervisor")
+	defer g.Close()
+	g.Terminate()
+	awaitDeath(t, worker)
+	<-g.Events
 }
 
 func TestAnInterruptedCommandLeavesNothing(t *testing.T) {
