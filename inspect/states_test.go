@@ -119,6 +119,9 @@ func TestServerStates(t *testing.T) {
 				}
 			}
 			c.into(t, l, clients[2])
+			if c.name == "CLIENT PAUSE WRITE" && strings.Contains(clients[2].Info(t.Context(), "clients").Val(), "paused_actions:") {
+				c.finding = "paused" // only Valkey reports a pause
+			}
 			nodes := open(t, l.URLs(), node.Options{ReadOnly: true})
 			if c.says == "timed out" {
 				nodes = append(nodes[:2:2], open(t, l.URLs(), node.Options{Timeout: slow, ReadOnly: true})[2])
