@@ -75,10 +75,10 @@ func (s *formSearch) skipForbidden(ctx context.Context, c *cost, names []string)
 		return nil
 	}
 	if !access.hasTriedDryRun {
+		access.hasTriedDryRun = true // also if it fails, since a proxy may close the connection each time
 		if err := s.tryDryRun(ctx, c, names[0]); err != nil {
 			return err
 		}
-		access.hasTriedDryRun = true
 	}
 	if access.dryRunUser != "" {
 		return s.skipByDryRun(ctx, c, names)
