@@ -261,11 +261,11 @@ func TestKeysThatAnotherNodeHasFoundAreNotUnread(t *testing.T) {
 	}
 }
 
-func TestASmallFormIsFollowedUntilWaitersShowALock(t *testing.T) {
+func TestASmallFormIsFollowedAndPollingMakesNoLockOfIt(t *testing.T) {
 	t.Parallel()
 	f := newField(t, lab.Process, 1, samplingConfig())
 	f.set("invoice:777", sampledRedisPy, time.Hour, 1)
-	f.set("download:777", sampledRedisPy, time.Hour, 1)
+	f.set("lock:control", sampledRedisPy, time.Hour, 1)
 	w := f.watch()
 	s := w.until("the first search", func(s Snapshot) bool { return len(s.Locks) == 2 })
 	for n := range 10 {
@@ -279,12 +279,20 @@ func TestASmallFormIsFollowedUntilWaitersShowALock(t *testing.T) {
 		f.del(key, 1)
 	}
 
-	s = w.until("a lock", func(s Snapshot) bool {
-		f.exec(1, "SETNX", "invoice:777", sampledUUID)
-		f.exec(1, "GET", "download:777")
+	poll := func() {
+		f.exec(1, "GET", "invoice:777")
+		f.exec(1, "GET", "lock:control")
+	}
+	s = w.until("the polling is noticed", func(s Snapshot) bool {
+		poll()
 		return slices.ContainsFunc(s.Locks, (*Lock).LikelyAwaited)
 	})
-	if !strings.Contains(statusesOf(s), "download:777 perhaps") {
+	due := s.Scan.Passes + 10
+	s = w.until("further passes", func(s Snapshot) bool {
+		poll()
+		return s.Scan.Passes >= due
+	})
+	if !strings.Contains(statusesOf(s), "invoice:777 perhaps") {
 		t.Error(statusesOf(s))
 	}
 }

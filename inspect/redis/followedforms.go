@@ -6,31 +6,24 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
-	"dlock/inspect/store"
 )
 
 // Most holds are shorter than formSearchEvery, so a Watch searches a small form with possible locks after each pass.
-// That also shows whether the form's keys come and go as locks do.
+// They stay possible locks: a job's handle that a client polls and then deletes is used just like an awaited lock.
 
 const (
 	// A form is followed until it has had no possible lock for followFormFor, or has become large.
 	followFormFor    = 10 * time.Minute
 	maxFollowedForms = 100
-	// Clients delete nearly all locks, and leave many tokens unused.
-	minDeletedKeys, deletedPerOtherKey = 10, 4
+	// Fewer expired keys than minExpiredKeys may be the locks of one crashed process.
+	minExpiredKeys = 10
 )
 
 // followedForm has what became of the possible locks of a form.
 type followedForm struct {
 	openedAt         time.Time // by the latest search
-	present          map[string]followedKey
+	present          map[string]evidence.Expiry
 	deleted, expired int
-	longestLife      time.Duration // of a deleted key, as far as it was seen
-}
-
-type followedKey struct {
-	foundAt time.Time
-	expiry  evidence.Expiry
 }
 
 // follow must run before the opened forms' keys get rows, and so lose their samples.
@@ -57,14 +50,14 @@ func (s *formSearch) followKeys(f *form, now time.Time) {
 		if len(state.followed) >= maxFollowedForms || !slices.ContainsFunc(f.names, s.needsFollowing) {
 			return
 		}
-		followed = &followedForm{present: make(map[string]followedKey)}
+		followed = &followedForm{present: make(map[string]evidence.Expiry)}
 		state.followed[f.id] = followed
 	}
 	followed.openedAt = now
 	for _, name := range f.names {
 		_, isKnown := followed.present[name]
 		if !isKnown && s.needsFollowing(name) {
-			followed.present[name] = followedKey{now, state.keys.get(name).sample.Expiry()}
+			followed.present[name] = state.keys.get(name).sample.Expiry()
 		}
 	}
 }
@@ -74,39 +67,30 @@ func (s *formSearch) needsFollowing(name string) bool { return s.deservesRow(nam
 
 // countEnded takes the form as the last pass has found it, or nil.
 func (f *followedForm) countEnded(found *form, now time.Time) {
-	for name, key := range f.present {
+	for name, expiry := range f.present {
 		if found != nil && slices.Contains(found.names, name) {
 			continue
 		}
 		delete(f.present, name)
-		if key.expiry.Never || now.Before(key.expiry.At) {
+		if expiry.Never || now.Before(expiry.At) {
 			f.deleted++
-			f.longestLife = max(f.longestLife, now.Sub(key.foundAt))
 		} else {
 			f.expired++
 		}
 	}
 }
 
-// showsWaiters reports whether clients that have polled a key for so long wait for a lock. A token may be polled
-// too until it is consumed, but hardly for twice as long as any of its siblings has existed.
-func (f *followedForm) showsWaiters(polledFor time.Duration) bool {
-	areReleased := f.deleted >= max(minDeletedKeys, deletedPerOtherKey*(f.expired+len(f.present)))
-	return areReleased && polledFor > 2*f.longestLife
+// isSearchedEachPass is false for nil, and for keys that mostly expire: clients delete nearly all locks, and a
+// Watch must not read each of an application's short-lived tokens.
+func (f *followedForm) isSearchedEachPass() bool {
+	return f != nil && f.expired < max(minExpiredKeys, f.deleted)
 }
 
-// noteUseAsLock ends the special doubt about the sampled keys that clients wait for.
-func (p *probe) noteUseAsLock(s *scanState, known []store.Question) {
-	for n := range known {
-		key := &known[n]
-		if !key.Before.Polled() {
-			continue
-		}
-		for _, f := range s.forms.followed {
-			_, isOfForm := f.present[key.Key]
-			if isOfForm && f.showsWaiters(key.Before.PolledFor()) {
-				p.of.possible.markUsed(key.Key)
-			}
+func (f *formState) searchesEachPass() bool {
+	for _, followed := range f.followed {
+		if followed.isSearchedEachPass() {
+			return true
 		}
 	}
+	return false
 }

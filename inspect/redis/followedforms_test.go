@@ -1,22 +1,39 @@
 package redis
 
 import (
+	"strconv"
 	"testing"
 	"time"
+
+	"dlock/inspect/evidence"
 )
 
-func TestPolledTokensAreNotTakenForAwaitedLocks(t *testing.T) {
+func TestKeysThatMostlyExpireAreNotSearchedInEachPass(t *testing.T) {
 	t.Parallel()
+	now := time.Now()
 	for name, c := range map[string]struct {
-		form followedForm
-		want bool
+		deleted, expired int
+		want             bool
 	}{
-		"brief holds":           {followedForm{deleted: 40, longestLife: 5 * time.Second}, true},
-		"few are consumed":      {followedForm{deleted: 3, longestLife: 5 * time.Second}, false},
-		"many expire unused":    {followedForm{deleted: 40, expired: 15, longestLife: 5 * time.Second}, false},
-		"polled until consumed": {followedForm{deleted: 40, longestLife: 40 * time.Second}, false},
+		"released locks":     {40, 0, true},
+		"a crashed process":  {0, 3, true},
+		"some locks expire":  {40, 15, true},
+		"short-lived tokens": {5, 40, false},
 	} {
-		if c.form.showsWaiters(time.Minute) != c.want {
+		followed := &followedForm{present: make(map[string]evidence.Expiry)}
+		for n := range c.deleted + c.expired {
+			ttl := time.Minute
+			if n < c.expired {
+				ttl = -time.Second
+			}
+			followed.present[strconv.Itoa(n)] = evidence.Expiry{At: now.Add(ttl)}
+		}
+		followed.countEnded(nil, now)
+		state := formState{isEnabled: true, nextDue: now.Add(time.Second)}
+		state.followed = map[uint64]*followedForm{1: followed}
+		state.begin(now)
+		isSearched := state.counter != nil
+		if isSearched != c.want {
 			t.Errorf("%s: want %v", name, c.want)
 		}
 	}

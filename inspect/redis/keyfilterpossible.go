@@ -116,20 +116,6 @@ func (l *possibleLocks) dropSampled() {
 	maps.DeleteFunc(l.keys, func(_ string, one possibleLock) bool { return one.class == sampledPossible })
 }
 
-// markUsed has a sampled key classified like any other. A mere token would be data then, and lose its row.
-func (l *possibleLocks) markUsed(key string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	one := l.keys[key]
-	if one.class != sampledPossible {
-		return
-	}
-	one.class = notSampled
-	l.keys[key] = one
-	delete(l.dropped, key)
-	delete(l.droppedEarlier, key)
-}
-
 // lists is true also between two holds of a sampled key, so that its row stays as that of a lock does.
 func (l *possibleLocks) lists(key string) bool { return l.has(key) || l.isSampled(key) }
 
