@@ -32,6 +32,8 @@ func StartEndpoint(t testing.TB) *Endpoint {
 	host, port, _ := net.SplitHostPort(nodes[0].Addr())
 	must(t, e.New.Do(t.Context(), "replicaof", host, port).Err())
 	awaitReplicationInfo(t, e.Old, "state=online")
+	// The primary says so once it has sent its snapshot. A failover is aborted until the replica has loaded that.
+	awaitReplicationInfo(t, e.New, "master_link_status:up")
 	return e
 }
 
