@@ -38,7 +38,7 @@ func TestTheCommandsInJSONNeedNoTerminal(t *testing.T) {
 			if !strings.Contains(command, " --token ") {
 				t.Errorf("not guarded: %s", command)
 			}
-			args := strings.Fields(strings.ReplaceAll(command, "'", ""))[1:]
+			args := strings.Fields(strings.NewReplacer("'", "", `"`, "").Replace(command))[1:]
 			harness.WantCode(t, s.Run(append(args, "--yes")...), exit.OK)
 		}
 		for _, n := range s.Lab.Nodes() {
