@@ -80,11 +80,13 @@ func (f *followedForm) countEnded(found *form, now time.Time) {
 	}
 }
 
-// isSearchedEachPass is false for nil, and for keys that mostly expire: clients delete nearly all locks, and a
-// Watch must not read each of an application's short-lived tokens.
-func (f *followedForm) isSearchedEachPass() bool {
-	return f != nil && f.expired < max(minExpiredKeys, f.deleted)
+// mostlyExpires suggests an application's short-lived tokens, since clients delete nearly all locks. f may be nil.
+func (f *followedForm) mostlyExpires() bool {
+	return f != nil && f.expired >= max(minExpiredKeys, f.deleted)
 }
+
+// isSearchedEachPass is false for nil, and for tokens, of which a Watch must not read each.
+func (f *followedForm) isSearchedEachPass() bool { return f != nil && !f.mostlyExpires() }
 
 func (f *formState) searchesEachPass() bool {
 	for _, followed := range f.followed {

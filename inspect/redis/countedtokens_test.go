@@ -1,0 +1,59 @@
+package redis
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+func TestOnlyARandomEndOfANameIsASecret(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]bool{
+		"magiclink:16dc368a89b428b2485484313ba67a39":        true,
+		"verify/Zk9T0bXw7mPe2LhV5sAgq3Rt8YuN4cDf":           true,
+		"16dc368a89b428b2485484313ba67a39":                  true,
+		"shareLink:3f2b8c1e-7a4d-4e9b-b6c5-91d0e8a27f43":    true,
+		"invoice:3f2b8c1e-7a4d-4e9b-b6c5-91d0e8a27f43":      false,
+		"invoice:65a1f0c2e4b0a93d7c51e8f4":                  false,
+		"invoice:4711":                                      false,
+		"billing:monthly-statement-of-accounts":             false,
+		"tenant:16dc368a89b428b2485484313ba67a39:migration": false,
+	} {
+		if endsInSecret(name) != want {
+			t.Errorf("%s: want %v", name, want)
+		}
+	}
+}
+
+func TestAKeyAmongExpiringSiblingsGetsNoRow(t *testing.T) {
+	t.Parallel()
+	released := &followedForm{deleted: 40, expired: 15}
+	expiring := &followedForm{deleted: 5, expired: 40}
+	for name, c := range map[string]struct {
+		key      string
+		lacksTTL bool
+		siblings *followedForm
+		hasRow   bool
+	}{
+		"no sibling has ended": {"download:7", false, nil, true},
+		"released siblings":    {"download:7", false, released, true},
+		"expiring siblings":    {"download:7", false, expiring, false},
+		"it lacks their TTL":   {"download:7", true, expiring, true},
+		"a lock word":          {"download:7:lock", false, expiring, true},
+	} {
+		search := formSearch{probe: &probe{of: new(deployment)}, scan: new(scanState)}
+		search.ForReader = true
+		search.scan.filter.begin(time.Now())
+		f := &form{id: 1, names: []string{c.key}, count: 1}
+		search.scan.forms.followed = map[uint64]*followedForm{f.id: c.siblings}
+		sample := &evidence.Sample{Life: time.Minute, Never: c.lacksTTL}
+		search.scan.forms.keys.put(c.key, sampledKey{class: sampledPossible, sample: sample})
+
+		rows := len(search.list([]*form{f}))
+		counted := search.count([]*form{f}, nil).possible
+		if (rows == 1) != c.hasRow || rows+counted != 1 {
+			t.Errorf("%s: %d rows, and %d counted", name, rows, counted)
+		}
+	}
+}
