@@ -296,3 +296,57 @@ func TestASmallFormIsFollowedAndPollingMakesNoLockOfIt(t *testing.T) {
 		t.Error(statusesOf(s))
 	}
 }
+
+func TestOnlyTinyHashesAreReadUnderTheNamesOfSecrets(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, samplingConfig())
+	f.setRedissonLocks("refresh_token:", 8)
+	f.setIdle("api_key:%d", sampledRedisPy, 5, time.Hour)
+	f.exec(1, "HSET", "session:1", sampledRedisson, 1, "cart", strings.Repeat("x", 500))
+	s := f.look()
+	if len(s.Locks) != 8 || s.Scan.Outside != 6 || s.Scan.MorePossible != 0 {
+		t.Errorf("rows: %s; %+v", statusesOf(s), s.Scan)
+	}
+
+	for _, l := range s.Locks {
+		f.del(l.ID.Key, 1)
+	}
+	f.exec(1, "CONFIG", "RESETSTAT")
+	f.look()
+	reads := f.statistic("cmdstat_(?:get|getrange|hlen|hgetall|hscan):calls=")
+	if reads != 0 {
+		t.Errorf("%d reads of secrets", reads)
+	}
+}
+
+func TestANumberedLockMakesNoPossibleLocksOfOtherNumberedKeys(t *testing.T) {
+	t.Parallel()
+	for _, lock := range []string{"basket", "stock"} { // before and after the samples of their form
+		f := newField(t, lab.Process, 1, samplingConfig())
+		f.setIdle("item%d", `{"id": 1}`, 500, 0)
+		f.setRedissonLocks(lock, 1)
+		w := f.watch()
+		w.until("the lock", func(s Snapshot) bool { return len(s.Locks) == 1 })
+		f.setRedissonLocks("refresh_token:", 1)
+		s := w.until("the next search", func(s Snapshot) bool { return len(s.Locks) == 2 })
+		if s.Scan.MorePossible != 0 {
+			t.Errorf("rows: %s; %+v", statusesOf(s), s.Scan)
+		}
+	}
+}
+
+func TestTheSearchForHashesEndsAtADenial(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, samplingConfig())
+	for letter := 'g'; letter <= 'z'; letter++ {
+		f.setRedissonLocks(fmt.Sprintf("session:x%c:", letter), 3)
+	}
+	f.setRedissonLocks("billing:", 1)
+	f.exec(1, "ACL", "SETUSER", "default", "resetkeys", "~lock:*", "~billing:*")
+	s := f.look()
+	aclLog := f.clients[0].Do(t.Context(), "ACL", "LOG", 128).Val()
+	denials := strings.Count(fmt.Sprint(aclLog), "session:")
+	if statusesOf(s) != "billing:1 held" || denials != 15 || !s.Complete || s.Scan.SamplesDenied {
+		t.Errorf("%d denials; rows: %s; %+v", denials, statusesOf(s), s.Scan)
+	}
+}

@@ -37,7 +37,8 @@
 //   - formaccess.go keeps the samples within the ACL. followedforms.go follows their small forms in a Watch.
 //   - formsearch.go samples each form of name for a person. forms.go counts the names, formreads.go bounds the
 //     reads, and sampledkeys.go classifies and keeps the keys that have no row.
-//   - countedtokens.go keeps an application's tokens out of its rows.
+//   - countedtokens.go keeps an application's tokens out of its rows. hashsearch.go adds the locks that are
+//     hashes, under the names that it skips.
 //   - isolated.go finds the possible locks of cron jobs for dlock why. siblings.go picks the names that few
 //     others resemble, and package dialect rules out data and secrets.
 //   - keyfilterpossible.go chooses the few possible locks that a search lists for a person.

@@ -28,6 +28,8 @@ type keyAccess struct {
 	prefixes     map[string]bool // those that were tried, and whether a key was allowed
 	deniedGroups map[string]bool
 	denied       int
+	// hasDeniedType ends only the [hashSearch], whose keys the other steps do not read.
+	hasDeniedType bool
 
 	hasTriedDryRun bool
 	dryRunUser     string // "" unless ACL DRYRUN works
