@@ -2,9 +2,9 @@ package redis
 
 import (
 	"slices"
-	"strings"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/internal/keyname"
 )
 
 const (
@@ -13,65 +13,31 @@ const (
 	maxSiblings, maxSingleWords = 5, 100
 	// These bound the memory in a keyspace of unrelated names.
 	maxRareNames, maxNamePatterns = 10_000, 200_000
-	maxNameLength, maxNameWords   = 128, 8
 )
 
 // siblingCounter finds the names of a pass that may be a job's: they have no ID and few siblings, and
 // do not suggest data.
 type siblingCounter struct {
-	counts map[namePattern]int
+	counts map[keyname.Pattern]int
 	// hinted has the names with a word such as job, which the others must not crowd out.
 	hinted, others []string
 	named          namedSiblings
 }
 
-// namePattern is a name without one of its words.
-type namePattern struct{ before, after string }
-
-func newSiblingCounter() *siblingCounter { return &siblingCounter{counts: make(map[namePattern]int)} }
-
-// patternsOf appends a pattern for each word of a name. Of a name with one ID it gives only the pattern without
-// that ID, and none if the name has several or is too long.
-func patternsOf(name string, patterns []namePattern) (_ []namePattern, hasID bool) {
-	if len(name) > maxNameLength {
-		return nil, false
-	}
-	isDigit := func(c byte) bool { return c-'0' <= 9 }
-	start := len(name) - len(strings.TrimPrefix(name, ":1:")) // Django's cache version is no ID
-	for to := start; to < len(name); to++ {
-		from := to
-		digits := 0
-		for ; to < len(name) && isInWord(name[to]); to++ {
-			if isDigit(name[to]) {
-				digits++
-			}
-		}
-		pattern := namePattern{name[:from], name[to:]}
-		isID := digits > 1 || digits == to-from // s3 and v2 are words
-		switch {
-		case from == to:
-		case isID && hasID, len(patterns) == maxNameWords:
-			return nil, hasID
-		case isID:
-			patterns = append(patterns[:0], pattern)
-			hasID = true
-		case !hasID:
-			patterns = append(patterns, pattern)
-		}
-	}
-	return patterns, hasID
+func newSiblingCounter() *siblingCounter {
+	return &siblingCounter{counts: make(map[keyname.Pattern]int)}
 }
 
-func (s *siblingCounter) isCommon(p namePattern) bool {
-	if p == (namePattern{}) {
+func (s *siblingCounter) isCommon(p keyname.Pattern) bool {
+	if p == (keyname.Pattern{}) {
 		return s.counts[p] > maxSingleWords
 	}
 	return s.counts[p] > maxSiblings
 }
 
 func (s *siblingCounter) add(name string, of *dialect.Libraries) {
-	var buffer [maxNameWords]namePattern
-	patterns, hasID := patternsOf(name, buffer[:0])
+	var buffer [keyname.MaxWords]keyname.Pattern
+	patterns, hasID := keyname.Patterns(name, buffer[:0])
 	if len(patterns) > 0 && !hasID {
 		s.named.add(name)
 	}
@@ -99,7 +65,7 @@ func (s *siblingCounter) rareNames() []string {
 	slices.Sort(s.hinted)
 	slices.Sort(s.others)
 	return slices.DeleteFunc(slices.Compact(slices.Concat(s.hinted, s.others)), func(name string) bool {
-		patterns, _ := patternsOf(name, nil)
+		patterns, _ := keyname.Patterns(name, nil)
 		return slices.ContainsFunc(patterns, s.isCommon)
 	})
 }

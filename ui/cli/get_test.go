@@ -239,7 +239,7 @@ func shellSplit(t *testing.T, line string) []string {
 
 func TestGetShowsTheTokenThatReleasesALockClassifiedAsData(t *testing.T) {
 	t.Parallel()
-	const key, token = "billing:invoices", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+	const key, token = "billing:4711", "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 	s := harness.NewSite(t, lab.Process, 1)
 	s.Do([]int{1}, "SET", key, token, "EX", 9000)
 	hash := dialect.Mask(token)

@@ -60,6 +60,8 @@ func tableOfKeyspace(t *testing.T, app keyspace) string {
 	withLock := append(slices.Clip(app.groups), otherLock)
 	alone := keyspaceSite{site, app.groups}.runCommands()
 	beside := keyspaceSite{site, withLock}.runCommands()
+	alone.checkAgreement(t)
+	beside.checkAgreement(t)
 	if alone.table(app.groups) != beside.table(app.groups) {
 		t.Errorf("alone:\n%sbeside a held lock:\n%s", alone.table(app.groups), beside.table(app.groups))
 	}
@@ -70,6 +72,21 @@ func tableOfKeyspace(t *testing.T, app keyspace) string {
 type wordsByKey map[string]string
 
 type keyspaceResults struct{ ls, piped, all, get, view, why, force wordsByKey }
+
+func (r keyspaceResults) checkAgreement(t *testing.T) {
+	t.Helper()
+	for key := range r.ls {
+		if r.all[key] == "" {
+			t.Errorf("ls --all omits %s, which ls lists", key)
+		}
+	}
+	for key, status := range r.get {
+		isListed := r.ls[key] != "" || r.all[key] != "" || r.view[key] != ""
+		if isListed && status == "DATA" {
+			t.Errorf("get calls %s data, although it is listed", key)
+		}
+	}
+}
 
 func (r keyspaceResults) table(groups []keyGroup) string {
 	var out strings.Builder

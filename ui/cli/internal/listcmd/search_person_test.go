@@ -104,3 +104,17 @@ func TestAListDoesNotMakeTheCheckOfAJobPass(t *testing.T) {
 		t.Error(shown, check.Out, check.Err)
 	}
 }
+
+func TestAScriptGetsNoPossibleLockOfACronJob(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	writeIdle(s, "nightly", idleToken, time.Minute)
+	harness.WantOnEitherStream(t, s.GetOnTerminal("nightly"), "PERHAPS", "sha256:", "!"+idleToken)
+	harness.WantOnEitherStream(t, s.Run("get", "nightly"), "DATA", "!PERHAPS")
+	lists := s.Run("ls", "--all").Out +
+		shownToPerson(t, s, "ls", "--all", "-o", "json") +
+		shownToPerson(t, s, "ls", "--all", "-o", "keys")
+	if strings.Contains(lists, "nightly") {
+		t.Error(lists)
+	}
+}
