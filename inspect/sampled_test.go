@@ -350,3 +350,14 @@ func TestTheSearchForHashesEndsAtADenial(t *testing.T) {
 		t.Errorf("%d denials; rows: %s; %+v", denials, statusesOf(s), s.Scan)
 	}
 }
+
+func TestACachedPageIsNoLockOfACronJob(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, Config{Discover: true, Isolated: true})
+	f.set("cache:page:bike-lock", "<html><p>news</p></html>", time.Hour, 1)
+	f.set("nightly", sampledUUID, time.Hour, 1)
+	got := statusesOf(f.look())
+	if got != "nightly perhaps" {
+		t.Error(got)
+	}
+}

@@ -73,11 +73,10 @@ func (p *probe) classifySample(name string, sample *evidence.Sample) sampledClas
 	libraries := p.of.libraries
 	libraries.Sampled = func(string) bool { return true }
 	is := sample.Identify(&libraries, name, 0)
-	isCachedRecord := dialect.NamedLikeSetOnce(name) && dialect.IsRecord(sample.Reading.Entry().Value)
 	switch {
 	case is.Is == dialect.Lock:
 		return sampledLock
-	case is.Is == dialect.Data, isCachedRecord: // such as cache:page:bike-lock
+	case is.Is == dialect.Data, isCachedRecord(name, sample):
 		return sampledData
 	case is.Why != dialect.OnlyIsolated:
 		return sampledPossible
@@ -85,6 +84,11 @@ func (p *probe) classifySample(name string, sample *evidence.Sample) sampledClas
 		return sampledData
 	}
 	return sampledToken
+}
+
+// isCachedRecord reports a key such as cache:page:bike-lock, which only a word of its name makes a possible lock.
+func isCachedRecord(name string, sample *evidence.Sample) bool {
+	return dialect.NamedLikeSetOnce(name) && dialect.IsRecord(sample.Reading.Entry().Value)
 }
 
 // hasAgeToSave reports whether a string may be a lock's. On independent nodes, one copy of a value that repeats
