@@ -13,6 +13,7 @@ func TestAChangedValueIsNoReleaseWithoutADeletion(t *testing.T) {
 	const run = 14 * time.Second
 	stays := []string{"no client was seen to delete it", "its holder is not running", "!healthy", "!usually"}
 	healthy := []string{"looks healthy"}
+	overwritten := []string{"not seen to expire", "shared marker", "with NX", "!healthy", "!--force"}
 	for name, c := range map[string]struct {
 		commands string
 		traced   time.Duration
@@ -28,6 +29,10 @@ func TestAChangedValueIsNoReleaseWithoutADeletion(t *testing.T) {
 		"deleted":           {"a 5 INCR; b 1 DEL", run, inspect.HandedOver, healthy},
 		"a semaphore":       {"a 5 INCR; a 5 DECR", run, inspect.HandedOver, healthy},
 		"a missed deletion": {"a 5 INCR", run, inspect.Released, healthy},
+		"SET":               {"a 5 SET; b 5 SET", run, inspect.HandedOver, overwritten},
+		"SETEX and GET":     {"a 5 SETEX; a 5 GET; b 5 SETEX", run, inspect.HandedOver, overwritten},
+		"SET and DEL":       {"a 5 SET; a 5 DEL script", run, inspect.HandedOver, healthy},
+		"SET after expiry":  {"a 5 SET; b 5 SET", run, inspect.Ended, []string{"!overwrite"}},
 		"a short trace":     {"a 5 INCR", time.Second, inspect.HandedOver, []string{"traced for only"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,5 +78,17 @@ func TestAChangingNumberThatIsFoundByNameIsNotCalledHealthy(t *testing.T) {
 			})
 			wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), c.want...)
 		})
+	}
+}
+
+func TestRefusedAttemptsAndAMissedReleaseAreNoOverwrites(t *testing.T) {
+	for handovers, want := range map[int]string{1: "looks healthy", 5: "overwrite each other"} {
+		s := diagnosistest.New()
+		l := s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young, Demand: wanted})
+		for range handovers {
+			l.History = append(l.History, inspect.Event{Kind: inspect.HandedOver})
+		}
+		survey := surveyOf(s, 14*time.Second, asking("lock:a"), sending("a 50 SET; b 50 SET"))
+		wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), want)
 	}
 }
