@@ -78,6 +78,7 @@ var keyspaces = []keyspace{
 		{trulyLock, "job-lock:default:report", 1, storesShedLock, time.Hour, "ShedLock's format is a lock"},
 		{trulyLock, "shelf#", 1, storesUUID, tokenTTL, "MISSED: the samples of its form are all item#"},
 		{trulyLock, "rotate_key:#", 1, storesUUID, tokenTTL, "MISSED: no string with such a name is sampled"},
+		{trulyLock, "inventory", 1, storesUUID, time.Hour, "MISSED: beside item#, a name of one word is not rare"},
 		{trulyData, "item#", 150, storesJSON, 0, "a record is data"},
 		{trulyData, "spring:session:UUID", 20, storesHash, time.Hour, "so is a hash of no known format"},
 	}},
