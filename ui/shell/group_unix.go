@@ -18,6 +18,8 @@ import (
 
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
+
+	"dlock/ui/internal/children"
 )
 
 const sh = "/bin/sh"
@@ -73,7 +75,7 @@ func startGroup(j job, env []string, stderr *os.File) (*group, error) {
 		}
 	}
 
-	if err := cmd.Start(); err != nil {
+	if err := children.Start(cmd); err != nil {
 		close(g.exited)
 		g.end()
 		return nil, err
@@ -94,7 +96,7 @@ func (g *group) startGuard() (notIgnored string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if err := guard.Start(); err != nil {
+	if err := children.Start(guard); err != nil {
 		return "", err
 	}
 	g.guard = guard
@@ -106,6 +108,7 @@ func (g *group) startGuard() (notIgnored string, err error) {
 func (g *group) wait(p *os.Process) {
 	defer close(g.exited)
 	defer func() { _ = p.Release() }()
+	defer children.Forget(p.Pid)
 	for {
 		var status syscall.WaitStatus
 		_, err := syscall.Wait4(p.Pid, &status, syscall.WUNTRACED, nil)
@@ -144,6 +147,7 @@ func (g *group) end() {
 		g.send(syscall.SIGKILL)
 	}
 	_ = g.guard.Wait()
+	children.Forget(g.id)
 	go func() {
 		// Orphans become our children under dlock run, and where dlock is process 1.
 		<-g.exited

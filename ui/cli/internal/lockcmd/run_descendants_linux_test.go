@@ -37,3 +37,22 @@ func TestRunEndsDescendantsOutsideTheGroup(t *testing.T) {
 		})
 	}
 }
+
+func TestRunReapsOrphansWhileTheJobRuns(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("setsid"); err != nil {
+		t.Skip(err)
+	}
+	// Each orphan exits only after its parent. As a zombie it would still accept signals.
+	const script = `
+		orphan='while kill -0 $0; do sleep 0.01; done'
+		for how in env setsid env setsid; do
+			pid=$(sh -c '$0 sh -c "$1" $$ >&2 & echo $!' $how "$orphan")
+			while kill -0 $pid; do sleep 0.01; done
+		done
+		exit 7`
+	j := startJob(t, io.Discard, "dlock", "run", "job", "--", "sh", "-c", script)
+	if output, code := j.awaitEnd(); code != 7 {
+		t.Errorf("exit code %d, output %q", code, output)
+	}
+}

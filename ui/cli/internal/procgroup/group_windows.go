@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/windows"
 
@@ -47,6 +48,12 @@ func Start(cmd *exec.Cmd, _ chan os.Signal) (*Group, error) {
 
 func (g *Group) Terminate()               { g.Kill() }
 func (g *Group) StoppedBy(syscall.Signal) {}
+
+// TerminateOnce is Terminate, since no signal is forwarded on Windows.
+func (g *Group) TerminateOnce(time.Duration) bool {
+	g.Terminate()
+	return true
+}
 
 // Forward only notes the interrupt, which the command has received from the console.
 func (g *Group) Forward(os.Signal, bool) { g.stopped = true }

@@ -7,6 +7,8 @@ import (
 	"io"
 	"os/exec"
 	"syscall"
+
+	"dlock/ui/internal/children"
 )
 
 // guardianScript reads a process group, and kills it when its input ends.
@@ -28,7 +30,7 @@ func startGuardian() *guardian {
 	cmd.Dir = "/"
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	input, err := cmd.StdinPipe()
-	if err != nil || cmd.Start() != nil {
+	if err != nil || children.Start(cmd) != nil {
 		return nil
 	}
 	return &guardian{cmd, input}
@@ -45,5 +47,6 @@ func (g *guardian) dismiss() {
 	if g != nil {
 		_ = g.cmd.Process.Kill()
 		_ = g.cmd.Wait()
+		children.Forget(g.cmd.Process.Pid)
 	}
 }
