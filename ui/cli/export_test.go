@@ -399,9 +399,11 @@ func TestExportWithoutNodes(t *testing.T) {
 	}
 	x.await("dlock_nodes_up 1")
 	x.await("dlock_snapshot_blind 0")
-	if code, stderr := x.end(); code != exit.OK || stderr != "" {
+	code, stderr := x.end()
+	if code != exit.OK || strings.Count(stderr, "\n") != 2 {
 		t.Errorf("exit code %d, %s", code, stderr)
 	}
+	harness.WantPhrases(t, stderr, "no node reachable: n1", "a node can be read again")
 }
 
 func TestExportDeclaresNamedKeysAsLocks(t *testing.T) {
