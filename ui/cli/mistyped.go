@@ -63,7 +63,7 @@ var foreignOptions = []struct{ options, commands, instead string }{
 	{"-u --unlock", "run acquire", "use dlock unlock RESOURCE --token T"},
 	{"-w --watch --follow", "ls get", "dlock watch prints each change, and dlock without a command opens the live view"},
 	{"-a -A", "dlock top ls watch export", "to search all keys, use --all"},
-	{"--redis --redis-url --server --addr", "", "use --node redis://HOST:6379"},
+	{"--redis --redis-url --server --addr", "", "use --node redis://HOST:6379, or rediss:// for TLS"},
 	{"--no-color --no-colour --nocolor", "", "use --color never, or set NO_COLOR=1"},
 }
 

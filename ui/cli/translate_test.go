@@ -67,6 +67,7 @@ func TestUntranslatedLines(t *testing.T) {
 		"ls --match --json", "--token --json release k", "release --token -p 6379", "get -- -h cache --json",
 		"run -n job -- redis-cli -h cache -n 2", "run job --help -- true", "ls --tls",
 		"acquire -h", "-h extend", "acquire k --help", "run job -c true",
+		"unlock -h", "-h release", "doctor --probe -h", "why lock:a -h", "ls -o json -h", "ls --fail-on stuck --help",
 	} {
 		got, err := translateLine(line)
 		if err != nil || got != line {
@@ -87,6 +88,10 @@ func TestLinesWithASecondReadingAreNotTranslated(t *testing.T) {
 			`ls -h ""`, "run job -h -- true", "run job -h --tls -- true", "ls -h -p 6379", "ls -h --json",
 			"-h release a.b k --force", "-h ls -p 1", "-h run jobs/a -- true",
 			"acquire k -h", "acquire k -h --ttl 1m", "acquire -h jobs/a", "acquire -h --ttl 1m -- k", "extend k -h --token t",
+			"ls -h --fail-on stuck", "-h ls --fail-on=stuck", "ls --fail-on stuck -h", "who -h --fail-on high",
+			"doctor -h --probe", "-h doctor --watch 0", "why -h lock:a", "ls -h -okeys", "get k -h -o json",
+			"release k -h --force", "release k -h -fy", "release -f -h lock:a", "release k -h --if-held-for 1h",
+			"release -h --owner web", "release -f -h -- k", "-h release k", "unlock k -h --token t", "unlock k -h",
 		},
 		"a host or a key": {"release -h nightly --force", "get -h lock:4242", "get -h a.b:42", "ls -h lock:42"},
 		"configured host": {"DLOCK_NODES=a:1 ls -p 2", "REDIS_URL=redis://a ls -p 2", "DLOCK_PROFILE=prod ls -p 2"},
@@ -108,6 +113,27 @@ func TestLinesWithASecondReadingAreNotTranslated(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cr3t") {
 				t.Errorf("%s: got %q, %v; want an error with %q", line, got, err, want)
 			}
+		}
+	}
+}
+
+func TestAdviceKeepsWhatProtectsTheConnection(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ line, want string }{
+		{"ls -h a -p 1 -a s3cr3t --tls", "use --node redis://a:1 --tls, and set DLOCK_PASSWORD"},
+		{"--tls=true -h a -p 1 -a s3cr3t ls", "redis://a:1 --tls,"},
+		{"ls -h a -p 1 -a s3cr3t --tls=false", "redis://a:1, and set"},
+		{"run job -h a -p 1 -a s3cr3t -- curl --tls --cacert f", "redis://a:1, and set"},
+		{"ls --uri redis://a?ssl=true", "rediss://a:6379"},
+		{"ls --url redis://:s3cr3t@a --tls", "--node URL --tls"},
+		{"export --host a --tls", "redis://a:6379 --tls"},
+		{"get k -h a --tls --cacert f --cert=f --key f --sni b", "--tls, and keep your --cacert, --cert, --key, --sni"},
+		{"why -h a --via s3cr3t --user u --read-only --no-monitor", "keep your --via, --user, --read-only, --no-monitor"},
+		{"ls -c -h a --tls", "rediss+cluster:// for TLS"},
+	} {
+		_, err := translateLine(c.line)
+		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "s3cr3t") {
+			t.Errorf("%s: got %v; want an error with %q", c.line, err, c.want)
 		}
 	}
 }
