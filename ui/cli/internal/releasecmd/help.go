@@ -4,7 +4,8 @@ const releaseHelp = `Force-release a stuck lock on every node, unless its holder
 
 A release does not stop the holder, so make sure that it has stopped.
 
---force releases the present holders of exact Redis keys. Without it, confirm
+--force releases the present holders of the named Redis keys. On a terminal,
+one name from "dlock acquire" or "dlock run" works too. Without --force, confirm
 at the prompt, or select the holder with --token, --owner or an --if option.
 All given conditions must be met. Releases are written to the audit log.
 
