@@ -263,3 +263,45 @@ func TestAListOfKeysWithAByteOrderMark(t *testing.T) {
 	harness.WantCode(t, s.Run("release", "\ufefflock:c", "--token", harness.UniqueToken), exit.OK)
 	wantCopies(s, "lock:c", 1)
 }
+
+func TestForceFreesAUniqueJobOnlyWithACopy(t *testing.T) {
+	t.Parallel()
+	const digest = "0f8fad5bd9cb469fa16570867728950e"
+	const job = "b1d2e3f4a5b6c7d8e9f00112"
+	const leaked = "uniquejobs:" + digest + ":EXISTS"
+	s := harness.NewSite(t, lab.Process, 1)
+	wantKept := func(key string, options ...string) {
+		t.Helper()
+		harness.WantCode(t, s.Run(append([]string{"release", key}, options...)...), exit.Refused)
+		wantCopies(s, key, 1)
+	}
+
+	for key, value := range map[string]string{
+		"uniquejobs:live":                   "8.0.10",
+		"uniquejobs:" + digest + ":VERSION": "6.0.25",
+		"uniquejobs:" + digest:              job, // from version 7, a companion of the lock
+		"cache:" + digest + ":EXISTS":       job,
+		leaked:                              `{"id":1}`,
+	} {
+		s.Do([]int{1}, "SET", key, value)
+		wantKept(key, "--force")
+	}
+
+	for _, key := range []string{leaked, "sidekiq_unique:" + digest} {
+		s.Do([]int{1}, "SET", key, job)
+		harness.WantUnsaid(t, s.Run("ls", "--all", "-o", "keys"), key)
+		wantKept(key, "--if-no-expiry", "--yes")
+		e := s.Run("release", key, "--force")
+		harness.WantCode(t, e, exit.OK)
+		wantCopies(s, key, 0)
+		restoreSaved(s, e)
+		if s.Stored(1, key) != job {
+			t.Errorf("%s was not restored", key)
+		}
+	}
+
+	config := harness.WriteConfig(t, "[profile.app]\ndata = [\"uniquejobs:*\"]\n")
+	wantKept(leaked, "--force", "--config", config, "--profile", "app", "--node", s.URLs[0])
+	s.State = savedFiles(s)[0] // no folder can be created in a file
+	wantKept(leaked, "--force", "--audit", "none")
+}
