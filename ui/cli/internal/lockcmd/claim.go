@@ -21,9 +21,18 @@ type claim struct {
 	// hash is set if the token was given as a list masks it. [Locker.resolve] then finds the token.
 	hash  string
 	fence int64
+	// unlocks says that the user wants to free the lock, so that an error may suggest a release.
+	unlocks bool
 }
 
-const notOwnToken = "is not a token from dlock acquire; to release another library's lock, use dlock release KEY --token T"
+// notOwnToken is the error for a value in another format. It is not repeated: a password may have slipped in here.
+func (by *claim) notOwnToken(source string) error {
+	advice := "pass the token that it printed, since dlock extends only its own locks"
+	if by.unlocks {
+		advice = "to release another library's lock, use dlock release KEY --token T"
+	}
+	return exit.Usagef("%s is not a token from dlock acquire; %s", source, advice)
+}
 
 func (by *claim) registerToken(c *cobra.Command) {
 	c.Flags().StringVar(&by.typed, "token", "", "the `token` that acquire or ls printed (default $"+envToken+")")
@@ -56,7 +65,7 @@ func (by *claim) read(c *cobra.Command, args []string, prefix string, env settin
 	}
 	if by.typed == "" {
 		var other string
-		if c.Name() == "unlock" {
+		if by.unlocks {
 			other = "; to free a lock that another client holds, use dlock release KEY"
 		}
 		return exit.Usagef("%s needs the lock's token: use --token T, or set %s%s", c.CommandPath(), envToken, other)
@@ -78,8 +87,7 @@ func (by *claim) read(c *cobra.Command, args []string, prefix string, env settin
 		return exit.Usagef("%s contains whitespace; pass it exactly as dlock acquire printed it", from)
 	}
 	if !ok {
-		// It is not repeated: a password may have slipped in here.
-		return exit.Usagef("%s %s", from, notOwnToken)
+		return by.notOwnToken(from)
 	}
 	by.token = token
 	return nil

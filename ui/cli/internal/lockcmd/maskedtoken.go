@@ -11,7 +11,6 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/lockcore"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/cli/internal/exit"
 )
 
 // resolve finds the token of a claim that has only its hash, and reports a failure as the command would. A list masks
@@ -26,7 +25,7 @@ func (l *Locker) resolve(ctx context.Context, f *cmdutil.Factory, by *claim) err
 	}
 	token, ok := lockcore.ParseToken(value)
 	if !ok {
-		return exit.Usagef("the value with that hash %s", notOwnToken)
+		return by.notOwnToken("the value with that hash")
 	}
 	by.token = token
 	return nil

@@ -32,10 +32,8 @@ const unlockExamples = `  dlock unlock orders:42 --token "$TOKEN"
 
 // NewCmdUnlock returns dlock unlock.
 func NewCmdUnlock(f *cmdutil.Factory) *cobra.Command {
-	var (
-		by claim
-		l  Lease
-	)
+	by := claim{unlocks: true}
+	var l Lease
 	c := &cobra.Command{
 		Use:               "unlock RESOURCE --token T [options]",
 		Short:             "Release a lock that you hold, by token (Redis only)",
