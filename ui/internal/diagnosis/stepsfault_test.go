@@ -37,3 +37,18 @@ func TestTheActionOnAReplicaNamesThePrimary(t *testing.T) {
 		})
 	}
 }
+
+func TestTheReleaseOfASplitIsDescribedOnlyWhereItIsPrinted(t *testing.T) {
+	s := diagnosistest.New()
+	l := s.Add("lock:a", assessment{Status: split, Conclusion: inspect.SeemsFaulty})
+	l.State = inspect.Split
+	l.Owners = append(l.Owners, inspect.Owner{Token: "worker-b", Votes: []string{"n2"}})
+	l.Copies = append(l.Copies, l.Copies[0])
+	l.Copies[1].Node = "n2"
+	l.Copies[1].Token = "worker-b"
+
+	all := surveyOf(s, 14*time.Second)
+	wantIn(t, flat(all.writer().Explain(all.Problems[0]).Steps...), checkSplitHolders, "dlock why lock:a", "!release")
+	one := surveyOf(s, 14*time.Second, asking("lock:a"))
+	wantIn(t, flat(one.writer().Explain(*one.Asked).Steps...), "The release shows", "dlock release lock:a")
+}
