@@ -119,7 +119,8 @@ func (p Plan) Guarded(g *Guard) Plan {
 	case omitted != nil && p.Weak:
 		p.warn(WarnOther, "Not every key of this list is watched, "+fallback)
 	case omitted == nil:
-		p.rewordNotUnique("The value is not unique. dlock asks again if the key has been written.")
+		p.rewordNotUnique("A new holder could have the same value, " +
+			"so dlock asks again if the lock is renewed or reacquired before you confirm.")
 	}
 	return p
 }

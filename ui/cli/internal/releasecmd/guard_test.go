@@ -178,3 +178,17 @@ func TestAProxyThatClosesTheConnectionOnWatchCanRelease(t *testing.T) {
 	harness.WantText(t, e, "WATCH or MULTI is not allowed on n1")
 	h.check(e, allOf)
 }
+
+func TestThePromptSaysWhenItWouldAskAgain(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	for value, says := range map[string]string{
+		"worker-a":          "same value, so dlock asks again if the lock is renewed or reacquired before you confirm",
+		harness.UniqueToken: "!asks again",
+	} {
+		s.Do([]int{1}, "SET", "lock:a", value, "EX", 3600)
+		e := prompted(t, s.Env(), []string{"release", "lock:a"}, func() bool { return true })
+		harness.WantCode(t, e, exit.OK)
+		harness.WantOnEitherStream(t, e, says)
+	}
+}
