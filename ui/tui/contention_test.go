@@ -121,8 +121,8 @@ func TestATracedClientHasOneColour(t *testing.T) {
 		}
 		used = append(used, colours...)
 	}
-	if !slices.Equal(coloursOf(row, "●"), slices.Repeat(used[:1], 5)) {
-		t.Errorf("the votes lack the holder's colour: %q", row)
+	if len(coloursOf(row, "●")) > 0 {
+		t.Errorf("healthy votes have a colour: %q", row)
 	}
 }
 

@@ -253,7 +253,7 @@ func TestHotLockKeepsItsRowAndRaisesNoAlarm(t *testing.T) {
 		l.State, l.Owners[0].Holds, l.Findings = state, false, []inspect.Finding{{ID: "hot", Severity: inspect.Low}}
 		s := &serverScreen{testScreen: newScreen(t, 80, 24, plain, Config{}), test: t}
 		s.load(onNodes(5, plainLock("lock:b", "hhhhh", time.Minute), l))
-		s.want("2 locks", "BUSY lock:a .* HELD lock:b", "!SPLIT|PARTIAL|RELEASED|EXPIRED")
+		s.want("2 locks", "ACTIVE lock:a .* HELD lock:b", "!SPLIT|PARTIAL|RELEASED|EXPIRED")
 		s.press("down")
 		s.want("This lock changes hands", "!Stop")
 	}

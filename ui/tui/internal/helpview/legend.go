@@ -26,7 +26,7 @@ var onlyOnRedis = []inspect.StatusName{
 	inspect.StatusExpiring, inspect.StatusPerhaps, inspect.StatusData, inspect.StatusNoLock,
 }
 
-// hasOwnBadge is false for the statuses that the live view shows as HELD or BUSY.
+// hasOwnBadge is false for the statuses that the live view shows as HELD or ACTIVE.
 func hasOwnBadge(name inspect.StatusName) bool {
 	return lockdesc.InLiveView(inspect.Status{Name: name}).Name == name
 }
@@ -100,9 +100,9 @@ func statusEntries(sc *screen.Context) (entries []legendEntry) {
 	if showsRedis(sc) {
 		sign := "HELD " + sc.Glyph.Expiring
 		entries = append(entries, legendEntry{style: sc.Dim, sign: sign, meaning: meaning(sc, inspect.StatusExpiring)})
-		busy := legendEntry{meaning: "keeps changing hands"}
-		busy.style, busy.sign = sc.BusyBadge()
-		entries = append(entries, busy)
+		active := legendEntry{meaning: "keeps changing hands"}
+		active.style, active.sign = sc.ActiveBadge()
+		entries = append(entries, active)
 	}
 	unconfirmed := legendEntry{style: sc.Plain, sign: words.Blocking + "?", meaning: "? marks an unconfirmed status"}
 	return append(entries, unconfirmed)
@@ -113,14 +113,19 @@ func voteEntries(sc *screen.Context) []legendEntry {
 		return nil
 	}
 	replica, replicaStyle := sc.NodeGlyph(inspect.NodeReplica)
+	degraded := sc.QuorumStyle(inspect.CopiesDegraded)
+	noQuorum := sc.QuorumStyle(inspect.CopiesPartial)
+	vote := sc.Glyph.This
 	return []legendEntry{
-		{style: sc.Calm, sign: sc.Glyph.This, meaning: "has the holder's token"},
+		{style: sc.Calm, sign: vote, meaning: "has the holder's token"},
 		{style: sc.Other, sign: sc.Glyph.Other, meaning: "has another token"},
 		{style: sc.Dim, sign: sc.Glyph.Free, meaning: "key not present"},
 		{style: sc.Weak, sign: sc.Glyph.Silent, meaning: "unreachable"},
 		{style: sc.Weak, sign: sc.Glyph.Unknown, meaning: "not readable"},
 		{style: replicaStyle, sign: replica, meaning: "replica or quarantined"},
 		{style: sc.Plain, sign: "quorum", meaning: "more than half of the nodes"},
+		{style: degraded, sign: vote + vote + vote + " 3/5", meaning: "one more failure loses quorum"},
+		{style: noQuorum, sign: vote + vote + " 2/5", meaning: "no known quorum"},
 	}
 }
 

@@ -8,11 +8,11 @@ import (
 	"dlock/ui/tui/internal/tuitest"
 )
 
-func TestTheSummaryDoesNotCallALockFreeWhoseRowSaysBusy(t *testing.T) {
+func TestTheSummaryDoesNotCallALockFreeWhoseRowSaysActive(t *testing.T) {
 	l := busyLock(0).WithHeard(inspect.Heard{At: tuitest.Now, Continuous: true})
 	v := new(View)
 	sc := show(v, snapshotAt(0, l), 120, 36)
-	tuitest.LineWith(t, tableLines(v, sc), "BUSY")
+	tuitest.LineWith(t, tableLines(v, sc), "ACTIVE")
 	got := new(infoPanel).heldBy(sc, l)
 	if got != "is between two holds" {
 		t.Error(got)

@@ -26,7 +26,7 @@ func TestABusyLockHasTheVotesOfTheLastRefresh(t *testing.T) {
 		ln := draw.NewLine(30)
 		drawVotes(sc, ln, &l, 30)
 		_, badge := stateOf(sc, &l)
-		if strings.ReplaceAll(ln.String(), " ", "") != want || badge != "● BUSY" {
+		if strings.ReplaceAll(ln.String(), " ", "") != want || badge != "● ACTIVE" {
 			t.Errorf("%s: %s %s", votes, badge, ln)
 		}
 	}
@@ -52,7 +52,7 @@ func TestALockIsBusyUntilAHoldLasts(t *testing.T) {
 		_, badge := stateOf(sc, l)
 		labels = append(labels, string(badge))
 	}
-	want := slices.Concat(slices.Repeat([]string{"● BUSY"}, 60), slices.Repeat([]string{"● HELD"}, 10))
+	want := slices.Concat(slices.Repeat([]string{"● ACTIVE"}, 60), slices.Repeat([]string{"● HELD"}, 10))
 	if !slices.Equal(labels[10:], want) {
 		t.Error(labels)
 	}
@@ -77,7 +77,7 @@ func TestABusyLockThatStaysFreeGetsAHollowDot(t *testing.T) {
 		_, badge := stateOf(sc, l)
 		labels = append(labels, string(badge))
 	}
-	want := strings.Repeat("● BUSY ", 4) + strings.Repeat("○ BUSY ", 6) + "○ RELEASED"
+	want := strings.Repeat("● ACTIVE ", 4) + strings.Repeat("○ ACTIVE ", 6) + "○ RELEASED"
 	if strings.Join(labels[freedAt:], " ") != want {
 		t.Error(labels[freedAt:])
 	}
@@ -112,5 +112,28 @@ func TestALockThatNoPollFoundHeldNamesItsTracedHolder(t *testing.T) {
 	line := tableLines(v, show(v, snapshotAt(0, l), 120, 36))[1]
 	if !strings.Contains(line, "last: 10.0.0.2") {
 		t.Error(line)
+	}
+}
+
+func TestTheNotesOfAnActiveLock(t *testing.T) {
+	for want, change := range map[string]func(*row){
+		"● ACTIVE":       func(r *row) { r.lock.Flags = []inspect.Flag{inspect.NoExpiry} },
+		"● ACTIVE muted": func(r *row) { r.lock.Muted = true },
+		"● HELD suspect": func(r *row) { r.asked = &rankedCase{current: true} },
+	} {
+		r := row{lock: heldLock("lock:a")}
+		r.lock.Findings = []inspect.Finding{
+			{ID: evidence.FindingHot, Severity: inspect.Low},
+			{ID: evidence.FindingNoExpiry, Severity: inspect.Low},
+		}
+		change(&r)
+		v := new(View)
+		sc := show(v, snapshotAt(0, r.lock), 80, 24)
+		table, _ := v.columns(sc)
+		line := table.Row(draw.NewLine(80), r).String()
+		state, _, _ := strings.Cut(line, "lock:a")
+		if strings.TrimSpace(state) != want {
+			t.Errorf("want %s: %s", want, line)
+		}
 	}
 }

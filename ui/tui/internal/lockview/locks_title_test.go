@@ -41,3 +41,33 @@ func TestTheTitleCountsTheFreeRows(t *testing.T) {
 		t.Error(title)
 	}
 }
+
+func TestTheTitleSaysWhenTheNamesOmitTheirPrefix(t *testing.T) {
+	const long = "inventory:warehouse:north-rhine-westphalia:reconciliation"
+	for name, c := range map[string]struct {
+		key         string
+		w, others   int
+		beyondMatch bool
+		want        string
+	}{
+		"a short key":       {key: "lock:a", w: 80, want: `1 lock in lock:*`},
+		"a long key":        {key: "lock:" + long, w: 80, want: `1 lock in lock:*, shown without "lock:"`},
+		"a wide screen":     {key: "lock:" + long, w: 250, want: `1 lock in lock:*`},
+		"among other names": {key: "lock:" + long, w: 80, beyondMatch: true, want: `1 lock, shown without "lock:"`},
+		"only other names":  {key: long, w: 80, beyondMatch: true, want: `1 lock`},
+		"missing rows": {
+			key: "lock:" + long, w: 75, others: 3, beyondMatch: true,
+			want: `1 lock, "lock:" omitted, about 3 more elsewhere (a: search all)`,
+		},
+		"room for one note": {key: "lock:" + long, w: 60, others: 3, want: `1 lock in lock:*, about 3 more (a: search all)`},
+	} {
+		s := snapshotAt(0, heldLock(c.key))
+		s.Scan.Others = c.others
+		s.Scan.BeyondMatch = c.beyondMatch
+		v := new(View)
+		title, _, lines := v.lines(show(v, s, c.w, 24), c.w, 20)
+		if string(title) != c.want {
+			t.Errorf("%s: %s\n%s", name, title, lines[1])
+		}
+	}
+}

@@ -36,7 +36,7 @@ type turnover struct {
 	tokens []seenToken // the latest, the newest last
 	found  lanes.Found
 	held   *inspect.Lock // from the last snapshot in which it had one holder
-	busy   bool          // see [Busy]
+	busy   bool          // see [Active]
 	// now has the counts of the last snapshot, and earlier those at each step of the rate's window.
 	now     counts
 	earlier []counts

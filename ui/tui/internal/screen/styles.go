@@ -37,6 +37,18 @@ func (k *Styles) AnswerGlyph(a inspect.Answer) (draw.Style, text.Safe) {
 	return st, k.Voice().Mark(a)
 }
 
+// QuorumStyle is the style of the votes for a lock's first token. It goes by the verdict and not by their number,
+// which also drops during each healthy race and handover.
+func (k *Styles) QuorumStyle(v inspect.CopyVerdict) draw.Style {
+	switch v {
+	case inspect.CopiesSufficient:
+		return k.Calm
+	case inspect.CopiesDegraded:
+		return k.Look
+	}
+	return k.Severe
+}
+
 // NodeGlyph is the glyph and the style of a node's state.
 func (sc *Context) NodeGlyph(s inspect.NodeState) (text.Safe, draw.Style) {
 	switch s {

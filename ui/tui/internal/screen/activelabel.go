@@ -9,8 +9,9 @@ import (
 	"dlock/ui/tui/draw"
 )
 
-// Busy labels a lock that keeps changing hands. HELD and RELEASED would alternate, and either is soon untrue.
-const Busy text.Safe = "BUSY"
+// Active labels a busy lock, which keeps changing hands. HELD and RELEASED would alternate, and either is soon untrue.
+// The word must also fit between two holds, when the lock is free.
+const Active text.Safe = "ACTIVE"
 
 // busyPerMinute is the rate from which a lock gets that label. It keeps it until a hold or a gap lasts for
 // [longestTurn], which is twice the mean at this rate, so that the label is steady under a steady load.
@@ -46,8 +47,8 @@ func (h *Handovers) isBusy(id inspect.ID) bool {
 	return h != nil && h.locks[id] != nil && h.locks[id].busy
 }
 
-// ShowsBusy reports whether a lock is labelled [Busy]. Any other status than held or released says more.
-func (sc *Context) ShowsBusy(l *inspect.Lock) bool {
+// ShowsActive reports whether a lock is labelled [Active]. Any other status than held or released says more.
+func (sc *Context) ShowsActive(l *inspect.Lock) bool {
 	if !l.Hot() && !sc.Handovers.isBusy(l.ID) {
 		return false
 	}
@@ -59,18 +60,18 @@ func isHeldOrReleased(l *inspect.Lock) bool {
 	return status == inspect.StatusHeld || status == inspect.StatusReleased
 }
 
-// BusyBadge is [Styles.Badge] for the label [Busy].
-func (k *Styles) BusyBadge() (draw.Style, text.Safe) { return k.Calm, k.Glyph.Held + " " + Busy }
+// ActiveBadge is [Styles.Badge] for the label [Active].
+func (k *Styles) ActiveBadge() (draw.Style, text.Safe) { return k.Calm, k.Glyph.Held + " " + Active }
 
-// BadgeOf is the badge of a lock's status, or that of [Busy].
+// BadgeOf is the badge of a lock's status, or that of [Active].
 func (sc *Context) BadgeOf(l *inspect.Lock) (draw.Style, text.Safe) {
-	if !sc.ShowsBusy(l) {
+	if !sc.ShowsActive(l) {
 		return sc.Badge(lockdesc.StatusOf(l))
 	}
 	changedAt := lastChange(l)
 	hasLasted := !changedAt.IsZero() && sc.Snap.At.Sub(changedAt) >= longestGap
 	if l.State == inspect.Expired && hasLasted {
-		return sc.Dim, sc.Glyph.Gone + " " + Busy
+		return sc.Dim, sc.Glyph.Gone + " " + Active
 	}
-	return sc.BusyBadge()
+	return sc.ActiveBadge()
 }

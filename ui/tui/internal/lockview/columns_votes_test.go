@@ -1,0 +1,112 @@
+package lockview
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/text"
+	"dlock/ui/tui/draw"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+func themedContext(t *testing.T, theme string, depth draw.Depth) *screen.Context {
+	t.Helper()
+	kit, err := draw.NewKit(theme, depth, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := tuitest.Fresh(5)
+	sc := tuitest.ContextOf(&s, 120, 36)
+	sc.Kit = kit
+	sc.Holders = new(screen.HolderColours)
+	return sc
+}
+
+func votedLock(answers string, state inspect.State, flags ...inspect.Flag) *inspect.Lock {
+	l := tuitest.LockOf("lock:a", answers, state, time.Minute, flags...)
+	return &l
+}
+
+func TestTheColourOfTheVotesIsThatOfTheirQuorum(t *testing.T) {
+	sc := themedContext(t, "default", draw.Depth256)
+	inHandover := votedLock("hhoff", inspect.Split)
+	inHandover.Findings = []inspect.Finding{{ID: evidence.FindingHot, Severity: inspect.Low}}
+	for name, c := range map[string]struct {
+		lock *inspect.Lock
+		want draw.Style
+	}{
+		"healthy":                 {votedLock("hhhhh", inspect.Held), sc.Calm},
+		"a node is down":          {votedLock("hhhhu", inspect.Held), sc.Calm},
+		"just after a race":       {votedLock("hhhoo", inspect.Held), sc.Calm},
+		"during a handover":       {inHandover, sc.Calm},
+		"no TTL on all nodes":     {votedLock("hhhhh", inspect.Held, inspect.NoExpiry), sc.Calm},
+		"degraded":                {votedLock("hhhff", inspect.Held, inspect.Degraded), sc.Look},
+		"no TTL on one node":      {votedLock("hffff", inspect.Partial, inspect.NoExpiry), sc.Severe},
+		"split":                   {votedLock("hhoof", inspect.Split), sc.Severe},
+		"the quorum is not known": {votedLock("hhuuf", inspect.Unknown), sc.Severe},
+		"possibly data":           {votedLock("hffff", inspect.Partial, inspect.Perhaps), sc.Dim},
+	} {
+		strip := draw.NewLine(5)
+		for _, reply := range c.lock.Copies {
+			st, glyph := sc.AnswerGlyph(reply.Answer)
+			switch reply.Answer {
+			case inspect.AnswerHeld:
+				st = c.want
+			case inspect.AnswerUnreachable:
+				st = sc.Plain
+			}
+			strip.Add(st, glyph)
+		}
+		count := draw.NewLine(3).Add(c.want, text.Count(c.lock.Votes.Agree)+"/5")
+		for _, want := range []*draw.Line{strip, count} {
+			got := draw.NewLine(want.Width)
+			drawVotes(sc, got, c.lock, want.Width)
+			if got.String() != want.String() {
+				t.Errorf("%s: %q, want %q", name, got, want)
+			}
+		}
+	}
+}
+
+func TestAnotherTokenDiffersFromTheVotesOfADegradedLock(t *testing.T) {
+	sc := themedContext(t, "default", draw.Depth256)
+	got := draw.NewLine(5)
+	drawVotes(sc, got, votedLock("hhhoo", inspect.Held, inspect.Degraded), 5)
+	want := draw.NewLine(5).Add(sc.Look, "●●●").Add(sc.Plain, "◆◆")
+	if got.String() != want.String() {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestTheSelectedRowKeepsTheColourOfAMissingQuorum(t *testing.T) {
+	sc := themedContext(t, "default", draw.Depth256)
+	l := votedLock("hhfff", inspect.Partial)
+	ln := lockRow(sc, 10, l.ID, true)
+	drawVotes(sc, ln, l, 5)
+	got := ln.Add(sc.Plain, "age").String()
+	votes := draw.NewLine(2).Add(sc.Severe, "●●").String()
+	bar := draw.NewLine(3).Add(sc.Cursor, "age").String()
+	if !strings.Contains(got, votes) || !strings.HasSuffix(got, bar) {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestEveryThemeHasThreeStylesOfVotes(t *testing.T) {
+	for _, theme := range draw.Themes() {
+		for _, depth := range []draw.Depth{draw.DepthAttrs, draw.Depth16, draw.Depth256} {
+			sc := themedContext(t, theme, depth)
+			styles := map[draw.Style]bool{
+				sc.QuorumStyle(inspect.CopiesSufficient): true,
+				sc.QuorumStyle(inspect.CopiesDegraded):   true,
+				sc.QuorumStyle(inspect.CopiesPartial):    true,
+			}
+			if len(styles) != 3 {
+				t.Errorf("%s at depth %d has %d", theme, depth, len(styles))
+			}
+		}
+	}
+}
