@@ -26,6 +26,14 @@ func (c Case) lastHoldExpired() bool {
 	return hasExpired && !why.Has(inspect.CauseMaybeRenewed) && !c.Lock.Hot()
 }
 
+// anyHoldExpired reports whether a trace or a poll has seen a hold run to the end of its TTL.
+func (c Case) anyHoldExpired() bool {
+	isExpired := func(h inspect.TracedHold) bool { return h.Ending == trace.Expired }
+	showsExpiry := func(e inspect.Event) bool { return e.Kind == inspect.Ended || e.Why().Has(inspect.CauseAfterExpiry) }
+	traced := cmp.Or(c.Lock.Traced, new(inspect.Traced)).Holds
+	return slices.ContainsFunc(traced, isExpired) || slices.ContainsFunc(c.Lock.History, showsExpiry)
+}
+
 func (c Case) lastTracedEnd() (last inspect.TracedHold) {
 	for _, h := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Holds {
 		if h.Ending != trace.StillHeld && h.End.After(last.End) {

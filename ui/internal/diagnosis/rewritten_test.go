@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/trace"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 )
 
@@ -91,4 +92,13 @@ func TestRefusedAttemptsAndAMissedReleaseAreNoOverwrites(t *testing.T) {
 		survey := surveyOf(s, 14*time.Second, asking("lock:a"), sending("a 50 SET; b 50 SET"))
 		wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), want)
 	}
+}
+
+func TestALockThatKeepsExpiringIsNotOverwritten(t *testing.T) {
+	s := diagnosistest.New()
+	l := s.Add("lock:a", assessment{Age: young})
+	l.History = []inspect.Event{{Kind: inspect.HandedOver, At: now}}
+	l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{{Ending: trace.Expired, End: now.Add(-10 * time.Second)}}}
+	survey := surveyOf(s, 14*time.Second, asking("lock:a"), sending("a 50 SET; b 50 SET"))
+	wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), "!overwrite", "!not seen to expire")
 }
