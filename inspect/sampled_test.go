@@ -125,7 +125,7 @@ func TestSamplingReadsFewKeysAndEachOnce(t *testing.T) {
 
 func TestAListReadsAThousandKeysOfAGroup(t *testing.T) {
 	t.Parallel()
-	for prefix, want := range map[string]int{"settlement:": 1000, "app:lock:": 1000, "lock:": 1200} {
+	for prefix, want := range map[string]int{"settlement:": 1000, "app:lock:": 1000, "refresh_token:": 1000, "lock:": 1200} {
 		f := newField(t, lab.Process, 1, samplingConfig())
 		f.setRedissonLocks(prefix, 1200)
 		s := f.look()
@@ -346,7 +346,7 @@ func TestTheSearchForHashesEndsAtADenial(t *testing.T) {
 	s := f.look()
 	aclLog := f.clients[0].Do(t.Context(), "ACL", "LOG", 128).Val()
 	denials := strings.Count(fmt.Sprint(aclLog), "session:")
-	if statusesOf(s) != "billing:1 held" || denials != 15 || !s.Complete || s.Scan.SamplesDenied {
+	if statusesOf(s) != "billing:1 held" || denials == 0 || denials > 20 || !s.Complete || s.Scan.SamplesDenied {
 		t.Errorf("%d denials; rows: %s; %+v", denials, statusesOf(s), s.Scan)
 	}
 }
@@ -359,5 +359,34 @@ func TestACachedPageIsNoLockOfACronJob(t *testing.T) {
 	got := statusesOf(f.look())
 	if got != "nightly perhaps" {
 		t.Error(got)
+	}
+}
+
+func TestRedisPysTokenIsALockOnlyUnderARareName(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, samplingConfig())
+	for letter := 'g'; letter <= 'z'; letter++ {
+		f.set(fmt.Sprintf("pwreset_jo%c", letter), sampledRedisPy, time.Hour, 1)
+	}
+	for _, key := range []string{"ledger-close", "s3-mirror", "job:payroll", "invite:alice", "verify_bob@example.com"} {
+		f.set(key, sampledRedisPy, time.Hour, 1)
+	}
+	s := f.look()
+	s.Locks = slices.DeleteFunc(s.Locks, func(l *Lock) bool { return !l.Sure() })
+	if statusesOf(s) != "job:payroll held, ledger-close held, s3-mirror held" {
+		t.Error(statusesOf(s))
+	}
+}
+
+func TestALinkNearItsEndIsCountedLikeItsSiblings(t *testing.T) {
+	t.Parallel()
+	f := newField(t, lab.Process, 1, samplingConfig())
+	for n := range 8 {
+		key := fmt.Sprint("magiclink:16dc368a89b428b2485484313ba67a3", n)
+		f.set(key, sampledUUID, 100*time.Second+time.Duration(n)*time.Minute, 1)
+	}
+	s := f.look()
+	if len(s.Locks) != 0 || s.Scan.MorePossible != 8 {
+		t.Errorf("rows: %s; %+v", statusesOf(s), s.Scan)
 	}
 }

@@ -10,15 +10,23 @@ import (
 func TestOnlyARandomEndOfANameIsASecret(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]bool{
-		"magiclink:16dc368a89b428b2485484313ba67a39":        true,
-		"verify/Zk9T0bXw7mPe2LhV5sAgq3Rt8YuN4cDf":           true,
-		"16dc368a89b428b2485484313ba67a39":                  true,
-		"shareLink:3f2b8c1e-7a4d-4e9b-b6c5-91d0e8a27f43":    true,
-		"invoice:3f2b8c1e-7a4d-4e9b-b6c5-91d0e8a27f43":      false,
-		"invoice:65a1f0c2e4b0a93d7c51e8f4":                  false,
-		"invoice:4711":                                      false,
-		"billing:monthly-statement-of-accounts":             false,
-		"tenant:16dc368a89b428b2485484313ba67a39:migration": false,
+		"magiclink:16dc368a89b428b2485484313ba67a39":         true,
+		"verify/Zk9T0bXw7mPe2LhV5sAgq3Rt8YuN4cDf":            true,
+		"16dc368a89b428b2485484313ba67a39":                   true,
+		"shareLink:3f2b8c1e-7a4d-4e9b-b6c5-91d0e8a27f43":     true,
+		"invoice:3f2b8c1e-7a4d-4e9b-b6c5-91d0e8a27f43":       false,
+		"invoice:65a1f0c2e4b0a93d7c51e8f4":                   false,
+		"verify_16dc368a89b428b2485484313ba67a39":            true,
+		"verify:Zk9T0bXw7m-e2LhV5sAgq3Rt8Yu_4cDfZk9T0bXw7mP": true,
+		"Payout-3f2b8c1e-7a4d-4e9b-b6c5-91d0e8a27f43":        false,
+		"linkedin:3f2b8c1e-7a4d-4e9b-b6c5-91d0e8a27f43":      false,
+		"order:01HZX3K7Q9M2V5T8R4W6Y1B0CD":                   false,
+		"payment:pi_3Zk9T0bXw7mPe2LhV5sAgq3R":                false,
+		"wallet:0x16Dc368a89B428b2485484313bA67a3916dc368a":  false,
+		"GenerateMonthlyInvoices2024":                        false,
+		"invoice:4711":                                       false,
+		"billing:monthly-statement-of-accounts":              false,
+		"tenant:16dc368a89b428b2485484313ba67a39:migration":  false,
 	} {
 		if endsInSecret(name) != want {
 			t.Errorf("%s: want %v", name, want)

@@ -47,8 +47,12 @@ func (s *formSearch) skipLarge(ctx context.Context, c *cost, names []string) err
 	if !s.allowed("MEMORY") {
 		return nil
 	}
-	sizes, err := s.askEach(ctx, c, names, "memory", "usage")
-	if err != nil {
+	b := s.batch()
+	sizes := make([]*redis.Cmd, len(names))
+	for n, name := range names {
+		sizes[n] = b.ask(ctx, "memory", "usage", name)
+	}
+	if _, _, err := s.send(ctx, c, b); err != nil {
 		return err
 	}
 	for n, name := range names {
@@ -61,17 +65,6 @@ func (s *formSearch) skipLarge(ctx context.Context, c *cost, names []string) err
 		}
 	}
 	return nil
-}
-
-// askEach sends a command for each key, in one round trip.
-func (s *formSearch) askEach(ctx context.Context, c *cost, names []string, command ...any) ([]*redis.Cmd, error) {
-	b := s.batch()
-	replies := make([]*redis.Cmd, len(names))
-	for n, name := range names {
-		replies[n] = b.ask(ctx, append(slices.Clip(command), name)...)
-	}
-	_, _, err := s.send(ctx, c, b)
-	return replies, err
 }
 
 func (s *formSearch) readValues(ctx context.Context, c *cost, names []string) error {

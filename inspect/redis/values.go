@@ -21,7 +21,7 @@ func (p *probe) queryValues(ctx context.Context, c *cost, questions []*question)
 			q.collection = q.Before.Reading.Type()
 			continue
 		}
-		if q.early {
+		if q.early || q.collection != "" {
 			continue
 		}
 		rest = append(rest, q)

@@ -138,7 +138,7 @@ func (s keyspaceSite) runCommands() (r keyspaceResults) {
 	r.ls = statusesInTable(s.fresh().onTerminal("ls"))
 	r.piped = statusesInTable(s.fresh().Run("ls").Out)
 	r.all = statusesInTable(s.fresh().onTerminal("ls", "--all"))
-	r.get = s.fresh().get()
+	r.get = s.fresh().get(r.ls)
 	r.view = s.fresh().view()
 	r.why = s.fresh().why()
 	r.force = s.fresh().force()
@@ -185,11 +185,15 @@ func statusesInTable(table string) wordsByKey {
 	return statuses
 }
 
-func (s keyspaceSite) get() wordsByKey {
+// get asks about the listed keys, and the first of each group.
+func (s keyspaceSite) get(listed wordsByKey) wordsByKey {
+	keys := maps.Clone(listed)
+	for _, g := range s.groups {
+		keys[g.keys()[0]] = ""
+	}
 	statuses := make(wordsByKey)
 	stateLine := regexp.MustCompile(`(?m)^  state +([A-Z ?-]+)`)
-	for _, g := range s.groups {
-		key := g.keys()[0]
+	for key := range keys {
 		details := s.onTerminal("get", key)
 		state := stateLine.FindStringSubmatch(details)
 		if state == nil {

@@ -27,8 +27,8 @@ func (s keyspaceSite) checkSearch() {
 	r := keyspaceResults{
 		ls:  statusesInTable(s.onTerminal("ls")),
 		all: statusesInTable(s.onTerminal("ls", "--all")),
-		get: s.get(),
 	}
+	r.get = s.get(r.ls)
 	r.checkAgreement(s.T)
 	for _, g := range s.groups {
 		for _, key := range g.keys() {
