@@ -124,7 +124,10 @@ func voteEntries(sc *screen.Context) []legendEntry {
 		{style: sc.Weak, sign: sc.Glyph.Unknown, meaning: "not readable"},
 		{style: replicaStyle, sign: replica, meaning: "replica or quarantined"},
 		{style: sc.Plain, sign: "quorum", meaning: "more than half of the nodes"},
-		{style: degraded, sign: vote + vote + vote + " 3/5", meaning: "one more failure loses quorum"},
+		{
+			style: degraded, sign: vote + vote + vote + " 3/5",
+			meaning: "one more failure loses quorum", secondLine: "(not marked if due to outages)",
+		},
 		{style: noQuorum, sign: vote + vote + " 2/5", meaning: "no known quorum"},
 	}
 }

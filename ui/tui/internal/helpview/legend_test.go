@@ -16,6 +16,7 @@ func TestSearchingTheHelpFindsTheLegend(t *testing.T) {
 		{5, "✗", "unreachable"},
 		{5, "quorum", "more than half of the nodes"},
 		{5, "votes", "one more failure loses quorum"},
+		{5, "votes", "not marked if due to outages"},
 		{5, "votes", "no known quorum"},
 		{1, "active", "keeps changing hands"},
 		{5, "degraded", "with no redundancy left"},

@@ -115,25 +115,36 @@ func TestALockThatNoPollFoundHeldNamesItsTracedHolder(t *testing.T) {
 	}
 }
 
-func TestTheNotesOfAnActiveLock(t *testing.T) {
-	for want, change := range map[string]func(*row){
-		"● ACTIVE":       func(r *row) { r.lock.Flags = []inspect.Flag{inspect.NoExpiry} },
-		"● ACTIVE muted": func(r *row) { r.lock.Muted = true },
-		"● HELD suspect": func(r *row) { r.asked = &rankedCase{current: true} },
+func TestAnActiveLockKeepsItsLabelWhateverItsNote(t *testing.T) {
+	suspect := &rankedCase{current: true}
+	leader := new(rankedCase)
+	leader.Conclusion = inspect.SeemsLeader
+	for _, c := range []struct {
+		want   string
+		change func(*row)
+	}{
+		{"● ACTIVE", func(r *row) { r.lock.Flags = []inspect.Flag{inspect.NoExpiry} }},
+		{"● ACTIVE", func(r *row) { r.asked = leader }},
+		{"● ACTIVE muted", func(r *row) { r.lock.Muted = true }},
+		{"ACTIVE suspect", func(r *row) { r.asked = suspect }},
+		{"ACTIVE suspect", func(r *row) {
+			r.asked = suspect
+			r.lock.State = inspect.Expired
+		}},
 	} {
 		r := row{lock: heldLock("lock:a")}
 		r.lock.Findings = []inspect.Finding{
 			{ID: evidence.FindingHot, Severity: inspect.Low},
 			{ID: evidence.FindingNoExpiry, Severity: inspect.Low},
 		}
-		change(&r)
+		c.change(&r)
 		v := new(View)
 		sc := show(v, snapshotAt(0, r.lock), 80, 24)
 		table, _ := v.columns(sc)
 		line := table.Row(draw.NewLine(80), r).String()
 		state, _, _ := strings.Cut(line, "lock:a")
-		if strings.TrimSpace(state) != want {
-			t.Errorf("want %s: %s", want, line)
+		if strings.TrimSpace(state) != c.want {
+			t.Errorf("want %s: %s", c.want, line)
 		}
 	}
 }
