@@ -28,7 +28,7 @@ func inward(b *labtest.Bastion, options string) string {
 // through is the program as a process, on nodes that are named as a bastion knows them.
 func through(t *testing.T, via string, urls []string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(t.Context(), "dlock", args...)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GORACE=" + os.Getenv("GORACE"),
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GORACE=" + os.Getenv("GORACE"), "XDG_STATE_HOME=" + t.TempDir(),
 		"DLOCK_AUDIT=none", "DLOCK_TIMEOUT=10s", "DLOCK_COMMAND_TIMEOUT=1m", "DLOCK_VIA=" + via,
 		"DLOCK_NODES=" + strings.ReplaceAll(strings.Join(urls, " "), "127.0.0.1", "inside.invalid")}
 	return cmd

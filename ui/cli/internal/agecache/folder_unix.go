@@ -13,9 +13,9 @@ import (
 )
 
 // WritableDir returns the folder for [Open]: usual if ages can be saved there, and otherwise a private folder in
-// the first of the temporary folders that allows one. If none does, it returns usual, so that a save fails.
+// the first of the temporary folders that allows one. If none does, it returns usual, which may be "" for none.
 func WritableDir(usual string, temporary ...string) string {
-	if canWrite(filepath.Join(usual, "dlock")) {
+	if usual != "" && canWrite(filepath.Join(usual, "dlock")) {
 		return usual
 	}
 	user := os.Geteuid()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"os"
 	"time"
 
 	"dlock/inspect/store"
@@ -60,6 +61,8 @@ type Factory struct {
 	// Only a member of a fleet has the following: its name, and the width of the longest name.
 	Deployment string
 	NameWidth  int
+
+	hasOwnNodes bool // as in the demo or a replay, which must leave no files
 }
 
 // NewFactory returns a Factory on the real terminal, clock and servers. Its settings are
@@ -117,3 +120,6 @@ func (f *Factory) OutputOptions(stream io.Writer) output.Options {
 func (f *Factory) NewPage(stream io.Writer) *output.Page {
 	return &output.Page{Options: f.OutputOptions(stream)}
 }
+
+// IsEmbedded reports whether dlock runs as a part of a larger program, which has given it another output stream.
+func (f *Factory) IsEmbedded() bool { return f.Stdout != os.Stdout }

@@ -50,7 +50,8 @@ func (f *Factory) Prepare(c *cobra.Command) error {
 	case c.Flags().Changed("at") && need != NeedsAppearance:
 		return exit.Usagef("--at requires a recording: add --from FILE")
 	}
-	if err := f.Settings.Resolve(need == NeedsAppearance); err != nil {
+	f.hasOwnNodes = need == NeedsAppearance
+	if err := f.Settings.Resolve(f.hasOwnNodes); err != nil {
 		return exit.Usagef("%s", err)
 	}
 	f.pruneSavedEntries()
