@@ -33,7 +33,7 @@ func RepositoryFile(name string) string {
 	if strings.HasSuffix(folder, filepath.Join("ui", "cli")) {
 		return "../../" + name
 	}
-	return "../../../../" + name // from ui/cli/internal/*cmd
+	return "../../../../" + name // from ui/cli/internal/e2e
 }
 
 // StoredFolder has a folder for each version of a format, with files that a released dlock wrote.
