@@ -35,7 +35,7 @@ func TestRedisCLIOptionsAreAnsweredWithNode(t *testing.T) {
 
 func TestHelpIsStillAskedForWithDashH(t *testing.T) {
 	t.Parallel()
-	for _, line := range []string{"-h", "ls -h", "run -h", "run job -h", "ls -h --all", "ls -h lock:*", "release --token -p -h"} {
+	for _, line := range []string{"-h", "ls -h", "run -h", "run job -h", "ls -h --all", "ls -h lock:*", "release --token -p -h", "release -h --help"} {
 		harness.WantPhrases(t, printedBy(t, strings.Fields(line)...), "Usage:")
 	}
 }
