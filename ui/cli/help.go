@@ -250,7 +250,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
   141  broken pipe: the output was closed
 
 run exits with its command's exit code, or 128 + N if signal N killed it. With
-several keys, release uses the most severe code, in this order: 1, 6, 7, 4, 8.`
+several keys, release uses the most severe code, in this order: 1, 6, 7, 8, 4.`
 
 // helpCommand is cobra's help command, except that an unknown topic is wrong
 // usage.

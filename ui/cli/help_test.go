@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -46,6 +47,21 @@ func TestCommandHelpBeginsWithOneSentenceAndTheUsage(t *testing.T) {
 		if !strings.HasPrefix(last, "See docs/") {
 			t.Errorf("%s does not end with a page of the manual: %s", c.Name(), last)
 		}
+	}
+}
+
+func TestHelpRanksExitCodesAsReleaseDoes(t *testing.T) {
+	_, order, _ := strings.Cut(exitCodesHelp, "in this order: ")
+	previous := exit.Failure
+	for word := range strings.SplitSeq(order, ", ") {
+		code, err := strconv.Atoi(strings.TrimSuffix(word, "."))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if exit.Worse(previous, code) != previous {
+			t.Errorf("the help ranks %d above %d", previous, code)
+		}
+		previous = code
 	}
 }
 
