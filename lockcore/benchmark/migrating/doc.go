@@ -1,3 +1,3 @@
-// Package migrating contains the Go programs of docs/limits.md. Its tests run them
-// side by side on real servers, and check the page against them.
+// Package migrating has one program in each Go library that docs/reference/lock.md compares. Its tests run them
+// side by side on real servers.
 package migrating

@@ -24,24 +24,17 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestThePageShowsThesePrograms(t *testing.T) {
+func TestThePageComparesTheseVersions(t *testing.T) {
 	read := func(name string) string {
 		text, err := os.ReadFile(name)
 		must(t, err)
 		return string(text)
 	}
-	page := read("../../../docs/limits.md")
-	shown := ""
-	for _, block := range regexp.MustCompile("(?s)```go(\n.*?)```").FindAllStringSubmatch(page, -1) {
-		shown += block[1]
-	}
-	if _, code, _ := strings.Cut(read("programs_test.go"), "\n)\n"); shown != code {
-		t.Errorf("docs/limits.md differs from programs_test.go, and shows:%s", shown)
-	}
+	page := read("../../../docs/reference/lock.md")
 	for _, library := range []string{"redsync", "redislock"} {
 		version := regexp.MustCompile(library + `\S* v(\S+)`).FindStringSubmatch(read("../go.mod"))[1]
 		if !strings.Contains(page, library+" "+version) {
-			t.Errorf("check the table in docs/limits.md against %s %s, and name that version there", library, version)
+			t.Errorf("check the table in docs/reference/lock.md against %s %s, and name that version there", library, version)
 		}
 	}
 }

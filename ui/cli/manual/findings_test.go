@@ -92,8 +92,8 @@ func TestTheManualAndTheRulesHaveEveryLockBug(t *testing.T) {
 
 func TestThePageOfStatusesListsThemInTheirOrder(t *testing.T) {
 	row := regexp.MustCompile("(?m)^\\| `\\S ([A-Z?-]+)` \\|")
-	common, rest, _ := strings.Cut(repositoryFile(t, "docs/live-view.md"), "### Less common statuses")
-	problems, others, _ := strings.Cut(rest, "The other statuses are not problems")
+	common := repositoryFile(t, "docs/live-view.md")
+	problems, others, _ := strings.Cut(repositoryFile(t, "docs/reference/statuses.md"), "## Other statuses")
 	want := map[bool][]string{}
 	for _, s := range judge.Statuses() {
 		name := strings.ToUpper(s.String())
@@ -108,7 +108,7 @@ func TestThePageOfStatusesListsThemInTheirOrder(t *testing.T) {
 			listed = append(listed, m[1])
 		}
 		if !slices.Equal(listed, want[isProblem]) {
-			t.Errorf("docs/live-view.md lists %v, want %v", listed, want[isProblem])
+			t.Errorf("docs/reference/statuses.md lists %v, want %v", listed, want[isProblem])
 		}
 	}
 }

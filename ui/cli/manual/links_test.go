@@ -39,6 +39,22 @@ func TestLinksInTheManualResolve(t *testing.T) {
 	}
 }
 
+// What a user needs belongs in a chapter or in the reference.
+func TestLinksOfUsersPagesAvoidTheInternals(t *testing.T) {
+	t.Parallel()
+	alsoForContributors := []string{"docs/README.md", "docs/reference/benchmarks.md"}
+	for _, page := range filesUnder(t, "docs", ".md") {
+		if path.Dir(page) == "docs/internals" || slices.Contains(alsoForContributors, page) {
+			continue
+		}
+		for _, link := range markdownLink.FindAllStringSubmatch(prose(t, page), -1) {
+			if strings.Contains(link[1], "internals/") {
+				t.Errorf("%s links to %s", page, link[1])
+			}
+		}
+	}
+}
+
 // Help texts and errors send users to pages by their paths.
 func TestLinksInGoStringsResolve(t *testing.T) {
 	t.Parallel()

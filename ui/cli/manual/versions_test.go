@@ -15,7 +15,7 @@ func TestTheManualNamesVersionsByNumber(t *testing.T) {
 	}
 	for _, page := range append(filesUnder(t, "docs", ".md"), "README.md") {
 		want := 0
-		if page == "docs/internals/compatibility.md" {
+		if page == "docs/upgrading.md" {
 			want = 1
 		}
 		content := repositoryFile(t, page)
