@@ -26,7 +26,7 @@ func (s Status) String() string {
 // StatusName says what is wrong with a lock, whatever the cause.
 type StatusName string
 
-// The names of statuses. docs/live-view.md explains them.
+// The names of statuses. docs/reference/statuses.md explains them.
 const (
 	StatusSplit      StatusName = "split"
 	StatusBlocking   StatusName = "blocking"
