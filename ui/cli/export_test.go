@@ -134,6 +134,7 @@ func TestExport(t *testing.T) {
 	harness.WantDocument(t, body)
 	checkPrintable(t, body)
 
+	s.Target.Nodes = slices.Clone(s.Target.Nodes) // the exporter may still be reading the last snapshot
 	for i := range 3 {
 		s.Target.Nodes[i].State = inspect.NodeDown
 	}
