@@ -15,6 +15,7 @@ import (
 	"github.com/creack/pty"
 
 	"dlock/demo/lab/labtest"
+	"dlock/ui/internal/ptytest"
 )
 
 // askpassChild is set in a process that runs the command line on its terminal.
@@ -44,7 +45,7 @@ func TestAskpassOnATerminal(t *testing.T) {
 			t.Fatal(err)
 		}
 		var screen strings.Builder
-		r := bufio.NewReader(tty)
+		r := bufio.NewReader(ptytest.Output(tty))
 		for {
 			b, err := r.ReadByte()
 			if err != nil {

@@ -13,6 +13,7 @@ import (
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/ptytest"
 	"dlock/ui/text"
 )
 
@@ -32,7 +33,9 @@ func TestRealTerminal(t *testing.T) {
 	shown := make(chan string)
 	go func() {
 		var b bytes.Buffer
-		io.Copy(&b, ptm) // ends with an error when the other side is closed
+		if _, err := io.Copy(&b, ptytest.Output(ptm)); err != nil {
+			t.Error(err)
+		}
 		shown <- b.String()
 	}()
 	var errs bytes.Buffer

@@ -3,6 +3,7 @@
 package noquery
 
 import (
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -13,6 +14,7 @@ import (
 	"github.com/creack/pty"
 
 	"dlock/demo/lab/labtest"
+	"dlock/ui/internal/ptytest"
 )
 
 // buildAs builds testdata/main.go with a copy of this package, in a module of that path.
@@ -65,8 +67,8 @@ func TestNothingIsAskedUnderAHostedPath(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, _ := io.ReadAll(terminal) // on Linux a terminal ends with an error
-			err = run.Wait()
+			got, err := io.ReadAll(ptytest.Output(terminal))
+			err = errors.Join(err, run.Wait())
 			terminal.Close()
 			want += " dark=true\r\n"
 			if err != nil || string(got) != want {

@@ -16,6 +16,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/ui/internal/ptytest"
 )
 
 // Terminal is a pseudo-terminal on which a program runs.
@@ -50,9 +51,10 @@ func StartTerminal(t *testing.T, cmd *exec.Cmd) *Terminal {
 	read := make(chan struct{})
 	go func() {
 		defer close(read)
+		output := ptytest.Output(tty)
 		buf := make([]byte, 4096)
 		for {
-			n, err := tty.Read(buf)
+			n, err := output.Read(buf)
 			y.mu.Lock()
 			y.screen.Write(buf[:n])
 			y.mu.Unlock()
