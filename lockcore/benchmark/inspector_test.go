@@ -91,6 +91,8 @@ func releaseRueidislock(t *testing.T, majority int32) {
 	open := func() rueidislock.Locker {
 		locker, err := rueidislock.NewLocker(rueidislock.LockerOption{
 			KeyMajority: majority, ClientOption: rueidis.ClientOption{InitAddress: []string{l.Nodes()[0].Addr()}},
+			// The library gives up a key for good after this timeout. The default of 20 ms expires on a busy machine.
+			TryNextAfter: labtest.Patience,
 		})
 		if err != nil {
 			t.Fatal(err)
