@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -39,19 +40,23 @@ func TestOnlyARandomEndOfANameIsASecret(t *testing.T) {
 
 func TestAKeyAmongExpiringSiblingsGetsNoRow(t *testing.T) {
 	t.Parallel()
+	const random = "3f2b8c1e7a4d4e9bb6c591d0e8a27f43"
+	const redisPy = "5b1f6a2ce9b111f0a3c40242ac110002"
 	released := &followedForm{deleted: 40, expired: 15}
 	expiring := &followedForm{deleted: 5, expired: 40}
 	for name, c := range map[string]struct {
 		key      string
+		value    string
 		lacksTTL bool
 		siblings *followedForm
 		hasRow   bool
 	}{
-		"no sibling has ended": {"download:7", false, nil, true},
-		"released siblings":    {"download:7", false, released, true},
-		"expiring siblings":    {"download:7", false, expiring, false},
-		"it lacks their TTL":   {"download:7", true, expiring, true},
-		"a lock word":          {"download:7:lock", false, expiring, true},
+		"no sibling has ended": {"download:7", random, false, nil, true},
+		"released siblings":    {"download:7", random, false, released, true},
+		"expiring siblings":    {"download:7", random, false, expiring, false},
+		"it lacks their TTL":   {"download:7", random, true, expiring, true},
+		"a lock word":          {"download:7:lock", random, false, expiring, true},
+		"a library's format":   {"download:7", redisPy, false, expiring, true},
 	} {
 		search := formSearch{probe: &probe{of: new(deployment)}, scan: new(scanState)}
 		search.ForReader = true
@@ -59,6 +64,7 @@ func TestAKeyAmongExpiringSiblingsGetsNoRow(t *testing.T) {
 		f := &form{id: 1, names: []string{c.key}, count: 1}
 		search.scan.forms.followed = map[uint64]*followedForm{f.id: c.siblings}
 		sample := &evidence.Sample{Life: time.Minute, Never: c.lacksTTL}
+		sample.Reading = evidence.Decode(dialect.Text(c.key, c.value), dialect.Libraries{})
 		search.scan.forms.keys.put(c.key, sampledKey{class: sampledPossible, sample: sample})
 
 		rows := len(search.list([]*form{f}))
