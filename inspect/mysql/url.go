@@ -25,6 +25,7 @@ const defaultTimeout = 2 * time.Second
 var (
 	errURL = errors.New("invalid URL; use mysql://USER@HOST:3306/DATABASE, " +
 		"with %XX for special characters in a password")
+	errPort         = errors.New("the port is invalid; use a number from 1 to 65535, as in mysql://HOST:3306")
 	errSeveralHosts = errors.New("the URL lists several hosts, but each MySQL server has its own locks; " +
 		"name only the server that the application writes to")
 	errTLSParameter = errors.New("the URL has a TLS parameter that dlock does not support; " +
@@ -59,9 +60,15 @@ func parse(raw string, o access.Options) (target, error) {
 	if strings.Contains(hosts, ",") {
 		return target{}, errSeveralHosts
 	}
+	if strings.Contains(hosts, "(") {
+		return target{}, errURL
+	}
+	if _, port, err := net.SplitHostPort(hosts); err == nil && !isPortOrEmpty(port) {
+		return target{}, errPort
+	}
 
 	u, err := url.Parse("mysql://" + rest)
-	if err != nil || strings.Contains(hosts, "(") {
+	if err != nil || !isPortOrEmpty(u.Port()) {
 		return target{}, errURL
 	}
 	params, err := readParameters(rawQuery)
@@ -69,9 +76,6 @@ func parse(raw string, o access.Options) (target, error) {
 		return target{}, err
 	}
 	port := cmp.Or(u.Port(), "3306")
-	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return target{}, errURL
-	}
 
 	c := driver.NewConfig()
 	c.Net = "tcp"
@@ -95,6 +99,11 @@ func parse(raw string, o access.Options) (target, error) {
 	c.Logger = &driver.NopLogger{}
 	t := target{Options: o, config: c}
 	return t, t.configureTLS(params, cmp.Or(u.Hostname(), "127.0.0.1"))
+}
+
+func isPortOrEmpty(text string) bool {
+	_, err := strconv.ParseUint(text, 10, 16)
+	return err == nil || text == ""
 }
 
 // localUser is the default of the mysql client too.

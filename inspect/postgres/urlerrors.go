@@ -24,6 +24,7 @@ var configCauses = []struct{ inPgx, sentence string }{
 	{"sslmode is invalid", "sslmode must be disable, allow, prefer, require, verify-ca or verify-full"},
 	{"invalid sslcertmode", "sslcertmode must be disable, allow or require"},
 	{"failed to read service", "the service was not found; check service or PGSERVICE against ~/.pg_service.conf or PGSERVICEFILE"},
+	{"invalid port", "the port is invalid; use a number from 1 to 65535 in the URL or PGPORT"},
 	{"invalid connect_timeout", "connect_timeout must be a whole number of seconds"},
 	{"unknown target_session_attrs", "target_session_attrs must be any, read-write, read-only, primary, standby or prefer-standby"},
 	{"unknown channel_binding", "channel_binding must be disable, prefer or require"},

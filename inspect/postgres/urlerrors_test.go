@@ -38,7 +38,8 @@ func TestARejectedSettingIsNamedWithoutItsValue(t *testing.T) {
 		"channel_binding=s3cr3t":                                   "channel_binding must be",
 		"require_auth=s3cr3t":                                      "require_auth must",
 		"max_protocol_version=s3cr3t":                              "max_protocol_version must",
-		"port=s3cr3t&min_protocol_version=3.0":                     "invalid URL",
+		"port=s3cr3t&min_protocol_version=3.0":                     "the port is invalid",
+		"port=99999":                                               "the port is invalid",
 	} {
 		_, err := parse("postgres://ann:s3cr3t@db.invalid/shop?"+strings.ReplaceAll(params, "DIR", dir), access.Options{})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cr3t") {

@@ -44,6 +44,9 @@ var errSeveralHosts = errors.New("the URL lists several hosts; pass --node once 
 
 var errNoScheme = errors.New("the URL must start with redis://, rediss://, unix://, redis+sentinel:// or redis+cluster://")
 
+// errPort does not repeat the port, which is the password in a URL that lacks its @host.
+var errPort = errors.New("the port is invalid; use a number from 1 to 65535, as in redis://host:6379")
+
 // parse reads a node URL. Its errors contain no part of the URL but database numbers, since
 // every other part of a mistyped URL may be a piece of a password.
 func parse(rawURL string) (target, error) {
@@ -54,6 +57,9 @@ func parse(rawURL string) (target, error) {
 	rawURL, hosts := splitHosts(rawURL)
 	if strings.Contains(strings.Join(hosts, ""), ";") {
 		return target{}, errors.New("the URL has a semicolon in its host; start each node with redis://, and put commas between the hosts of one URL")
+	}
+	if slices.ContainsFunc(hosts, hasInvalidPort) && !mayCutPassword(rawURL) {
+		return target{}, errPort
 	}
 	u, err := url.Parse(rawURL)
 	if err != nil {
@@ -174,6 +180,24 @@ func splitHosts(rawURL string) (string, []string) {
 	return scheme + "://" + authority[:at] + first + rest[end:], hosts
 }
 
+func isPort(text string) bool {
+	n, err := strconv.ParseUint(text, 10, 16)
+	return err == nil && n > 0
+}
+
+func hasInvalidPort(host string) bool {
+	_, port, err := net.SplitHostPort(host)
+	return err == nil && port != "" && !isPort(port)
+}
+
+// mayCutPassword reports whether an @ follows a /, ? or #. What seems to be host:port may then be a user and the start
+// of a password.
+func mayCutPassword(rawURL string) bool {
+	_, rest, _ := strings.Cut(rawURL, "://")
+	end := strings.IndexAny(rest, "/?#")
+	return end >= 0 && strings.Contains(rest[end:], "@")
+}
+
 var errNoHost = errors.New("the URL has a comma without a host; add the host, or remove the comma")
 
 // addresses completes hosts with a port. No host means this machine only in a URL that
@@ -198,7 +222,7 @@ func addresses(hosts []string, port string) ([]string, error) {
 		if p == "" {
 			p = port
 		}
-		if n, err := strconv.Atoi(p); err != nil || n < 1 || n > 65535 {
+		if !isPort(p) {
 			return nil, errors.New("the URL has a port that is not between 1 and 65535; " + hint)
 		}
 		out = append(out, net.JoinHostPort(host, p))

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"strings"
 	"testing"
 )
@@ -84,6 +85,28 @@ func TestDoubtfulURLsAreToldTheForm(t *testing.T) {
 		"redis://ann@h?auth_empty_password=true":      "auth_empty_password",
 	} {
 		if _, err := ParseURL(url); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cr3t") {
+			t.Errorf("%s: %v", url, err)
+		}
+	}
+}
+
+func TestAnInvalidPortIsToldFromAnUnencodedPassword(t *testing.T) {
+	for _, url := range []string{
+		"h:99999", "redis://h:65536/1", "redis://h:0", "redis://h:-1", "redis://h:$PORT", "redis://[::1]:99999",
+		"rediss://ann:s3cr3t@h:99999", "redis+cluster://a:1,b:x", "redis+sentinel://a,b:99999/m", "redis://ann:s3cr3t",
+	} {
+		if _, err := ParseURL(url); !errors.Is(err, errPort) {
+			t.Errorf("%s: %v", url, err)
+		}
+	}
+	for _, password := range []string{"99999/x", "99999?x", "99999#x", "99999x/y", "x@y:99999/z"} {
+		_, err := ParseURL("redis://ann:" + password + "@h")
+		if err == nil || !strings.Contains(err.Error(), hint) || strings.Contains(err.Error(), "99999") {
+			t.Errorf("%s: %v", password, err)
+		}
+	}
+	for _, url := range []string{"h:1", "h:65535", "redis://h:", "redis://[::1]", "unix:///run/redis:99999"} {
+		if _, err := ParseURL(url); err != nil {
 			t.Errorf("%s: %v", url, err)
 		}
 	}
