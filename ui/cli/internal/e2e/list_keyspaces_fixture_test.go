@@ -63,7 +63,7 @@ var keyspaces = []keyspace{
 		{trulyLock, "billing:lock:#", 1, storesRedisPy, time.Hour, "a lock word and a token make a lock"},
 		{trulyLock, "qo_tasks.import", 1, storesRedisPy, time.Hour, "so does a library's prefix, here celery-once's"},
 		{trulyLock, "ledger-close", 1, storesRedisPy, time.Hour, "so does redis-py's token under a name without an ID"},
-		{trulyData, "pwreset_alice", 1, storesRedisPy, time.Hour, "WRONG: up to five such names pass for jobs' names"},
+		{trulyData, "pwreset_alice", 1, storesRedisPy, time.Hour, "WRONG: up to five such names, or 100 single words, pass for jobs' names"},
 		{trulyLock, "shop:settlement", 1, storesRedisPy, time.Hour, "a word after a colon may be an ID"},
 		{trulyData, "export:#", 1, storesRedisPy, time.Hour, "a job's handle looks the same as a lock with an ID"},
 		{trulyLock, "reclaim:workers:mail", 1, storesRedisPy, 0, "redis-py sets no TTL by default"},
