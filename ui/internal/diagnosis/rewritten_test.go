@@ -102,3 +102,14 @@ func TestALockThatKeepsExpiringIsNotOverwritten(t *testing.T) {
 	survey := surveyOf(s, 14*time.Second, asking("lock:a"), sending("a 50 SET; b 50 SET"))
 	wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), "!overwrite", "!not seen to expire")
 }
+
+func TestAHolderIsNamedOnlyIfRefusedClientsDoNotWrite(t *testing.T) {
+	for commands, want := range map[string]string{"a 5 SET": "web-1", "a 5 GETSET": "!web-1"} {
+		s := diagnosistest.New()
+		l := s.Add("lock:a", assessment{Age: young})
+		l.Owners[0].Name = "web-1"
+		l.History = []inspect.Event{{Kind: inspect.HandedOver}}
+		survey := surveyOf(s, 14*time.Second, asking("lock:a"), sending(commands))
+		wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), "keeps changing", want)
+	}
+}
