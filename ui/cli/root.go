@@ -93,5 +93,6 @@ func (p *program) root() *cobra.Command {
 	}
 	root.SetUsageFunc(printUsage)
 	addVersionOption(root, p.Version)
+	addNodesAlias(root)
 	return root
 }

@@ -122,6 +122,7 @@ func noneIsPrinted(t *testing.T, password, echo, blurt, wrong string) {
 	// A URL in the wrong place, or in pieces.
 	for _, args := range [][]string{
 		{raw}, {"ls", raw}, {"get", raw}, {"release", raw, "--token", "t"}, {"help", raw}, {"completion", raw}, {"top", raw}, {"version", raw}, {"demo", raw},
+		{"--nod", raw}, {"--nod=" + raw, "ls"},
 		{"--nodes", raw}, {"--nodes=" + raw, "ls"}, {"ls", "--node" + raw}, {"--timeout", raw, "ls"}, {"--timeout=" + raw, "ls"}, {"--db", raw, "ls"}, {"--color", raw, "ls"},
 		{"-o", raw, "ls"}, {"-o" + raw, "ls"}, {"-" + raw, "ls"}, {"ls", "-x" + raw}, {"--=" + raw}, {"--read-only=" + raw, "ls"}, {"--theme", raw}, {"--debug", raw, "ls"},
 		{"acquire", raw}, {"unlock", raw}, {"unlock", "k", "--token", raw}, {"extend", "k", "--token", raw, "--fence", raw}, {"run", raw}, {"run", raw, "--", "true"}, {"run", "k", "--ttl", raw, "--", "true"}, {"acquire", "k", "--owner", raw},

@@ -30,6 +30,9 @@ func TestTranslatedLines(t *testing.T) {
 	for _, c := range []struct{ line, want string }{
 		{"-h cache", "--node redis://cache:6379"},
 		{"-h localhost", "--node redis://localhost:6379"},
+		{"-h list", "--node redis://list:6379"},
+		{"-h list list", "ls --node redis://list:6379"},
+		{"list:6379", "--node=list:6379"},
 		{"-h cache ls", "ls --node redis://cache:6379"},
 		{"-h cache.internal -p 6380 -n 2 --tls", "--node redis://cache.internal:6380/2 --tls"},
 		{"--tls -h 10.0.0.1 --user ls get k", "get --node redis://10.0.0.1:6379 --tls --user ls k"},
@@ -82,7 +85,7 @@ func TestLinesWithASecondReadingAreNotTranslated(t *testing.T) {
 		"given twice": {
 			"ls -h a -h b", "ls -p 1 --port 2", "ls -h a:6379 -p 2", "ls -h a --node b:6379", "ls -u redis://:s3cr3t@a -p 1",
 			"ls -u redis://a -u redis://b", "ls --profile prod -h a", "doctor 10.0.0.1:1 -h a", "ls 10.0.0.1:1 -h a",
-			"-h a 10.0.0.1", "ls -h a -n 1 -n 2", "ls -u redis://a -n 2 --db 3",
+			"-h a 10.0.0.1", "ls -h a -n 1 -n 2", "ls -u redis://a -n 2 --db 3", "ls -h a --nodes b:6379",
 		},
 		"not followed by a host": {
 			`ls -h ""`, "run job -h -- true", "run job -h --tls -- true", "ls -h -p 6379", "ls -h --json",

@@ -1,8 +1,10 @@
 package settings
 
 import (
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"dlock/lockcore/node"
 )
@@ -50,7 +52,6 @@ func withoutFinalSeparator(text string) []string {
 // splitAddresses takes host:port,host:port apart, also with semicolons. Any other text stays whole:
 // these characters may also be in a password, or between the hosts of one URL.
 func splitAddresses(list string) (addresses []string) {
-	isNoAddress := func(word string) bool { return isNoRedisURL(word) || strings.Contains(word, "://") }
 	for part := range strings.SplitSeq(strings.ReplaceAll(list, ";", ","), ",") {
 		words := strings.Fields(part)
 		if len(words) == 0 || slices.ContainsFunc(words, isNoAddress) {
@@ -60,6 +61,14 @@ func splitAddresses(list string) (addresses []string) {
 	}
 	return addresses
 }
+
+// isNoAddress takes any number for a port, so that the error is about that node's port and not about the list.
+func isNoAddress(word string) bool {
+	withValidPort := portNumber().ReplaceAllString(word, ":6379")
+	return isNoRedisURL(withValidPort) || strings.Contains(word, "://")
+}
+
+var portNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`:\d+(/\d+)?$`) })
 
 func isNoRedisURL(text string) bool {
 	_, err := node.ParseURL(text)
