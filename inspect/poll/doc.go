@@ -32,6 +32,7 @@
 //   - await.go decides how long a poll waits for a slow node, and whether its old samples count meanwhile.
 //   - ballots.go builds a ballot for each voter, and decides whether its sample counts.
 //   - confirm.go rereads the keys on which nodes disagree, and doubt.go decides when a Watch reports that.
+//   - sleep.go keeps the verdicts from before a sleep until the locks are read again.
 //   - survival.go decides which writes a server kept through an outage.
 //   - canceledscan.go reads what an interrupted scan has found.
 //

@@ -32,6 +32,7 @@ type Inspector struct {
 	config     Config
 	quorum     int
 	now        func() time.Time
+	slept      func(from, to time.Time) time.Duration
 	seq        atomic.Uint64
 	all        atomic.Bool                // see SetAll
 	hasScreen  atomic.Bool                // SetVisible was called
@@ -54,7 +55,7 @@ type Inspector struct {
 func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 	c = WithDefaults(c)
 	i := &Inspector{
-		deployment: d, config: c, quorum: 1, now: now, interval: c.Interval,
+		deployment: d, config: c, quorum: 1, now: now, slept: store.Slept, interval: c.Interval,
 		refresh: make(chan struct{}, 1), nudge: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
 	i.all.Store(c.All)
