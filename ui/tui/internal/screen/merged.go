@@ -84,10 +84,7 @@ func MergedTable[V Mergeable, R any](
 		out = append(out, merged)
 	}
 
-	title := text.Safe("IN")
-	if sc.Layout.Boxed {
-		title = "DEPLOYMENT"
-	}
+	title := DeploymentTitle(sc)
 	width := max(text.Width(title), m.NameWidth)
 	name := draw.Column[RowRef]{Title: title, Width: width, Pad: 1, Draw: func(ln *draw.Line, r RowRef, w int) {
 		of := m.Contexts[r.Deployment]
@@ -99,6 +96,14 @@ func MergedTable[V Mergeable, R any](
 		ln.Over = over
 	}}
 	return NewTable(sc, slices.Insert(out, 1, name))
+}
+
+// DeploymentTitle is the title of the column that [MergedTable] adds.
+func DeploymentTitle(sc *Context) text.Safe {
+	if sc.Layout.Boxed {
+		return "DEPLOYMENT"
+	}
+	return "IN"
 }
 
 // Render draws the table in a frame, with foot below it. order is the frame's remark.
