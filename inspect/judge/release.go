@@ -81,6 +81,10 @@ func (p Plan) Keys() []string {
 }
 
 // Step is the command for one key on one node. A lock with several keys has several steps per node.
+//
+// [PlanRelease] and the other functions that return a [Plan] build the steps. Copies of a plan share them, so
+// code that changes a step of a finished plan clones the slice first. What is sent is the unexported action, and
+// never the text in Command. A plan is rejected as a whole if one of its steps has Send set but no action.
 type Step struct {
 	Node string
 	Key  string // raw bytes

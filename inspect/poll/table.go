@@ -26,7 +26,15 @@ type table struct {
 	scratch    judge.Ballots // reused by ballots
 }
 
-// knownKey is the state of one key. There may be a million, so it is kept small.
+// knownKey is what a [table] keeps of one key between polls: the nodes' samples, and the history and the lock that
+// package judge derived from them. There may be a million, so it is kept small.
+//
+// [table.enter] creates it, and only the inspection's own goroutine changes it. Invariants:
+//
+//   - It is in table.known until it is dropped. A queue or a request in flight may refer to it after that, and
+//     must check dropped. A key that is found again gets a new knownKey.
+//   - samples may be shorter than the list of voters, and has a zero entry for a voter without a sample.
+//     [knownKey.sample] handles both.
 type knownKey struct {
 	key string // raw bytes
 	// samples has each voter's last sample, in the order of [memberList.voters].

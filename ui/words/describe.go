@@ -11,7 +11,9 @@ import (
 	"dlock/ui/text"
 )
 
-// Fact is a sentence behind a label.
+// Fact is one labelled line about a lock, such as its holder or its age. Functions such as [Describe] word it, so that
+// all commands and views agree. Those select facts by Kind, and may shorten their own copy. Its texts are sanitised,
+// and have no styles: the caller adds those.
 type Fact struct {
 	Label text.Safe
 	// Lead is how the sentence begins, if that is to stand out. Text is the rest, and
