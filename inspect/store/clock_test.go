@@ -3,22 +3,9 @@ package store
 import (
 	"testing"
 	"time"
-	"unsafe"
-)
 
-// reading is a time after base at which the two clocks have advanced differently. No function of package time makes one.
-func reading(t *testing.T, base time.Time, wall, monotonic time.Duration) time.Time {
-	t.Helper()
-	at := base.Add(wall)
-	(*struct {
-		wall uint64
-		ext  int64
-	})(unsafe.Pointer(&at)).ext += int64(monotonic - wall)
-	if at.Sub(base) != monotonic || at.Round(0).Sub(base) != wall {
-		t.Fatal("the layout of time.Time has changed")
-	}
-	return at
-}
+	"dlock/inspect/testdata/clocktest"
+)
 
 func TestDurationsIncludeASleepAndNeverShrink(t *testing.T) {
 	const s = time.Second
@@ -38,7 +25,7 @@ func TestDurationsIncludeASleepAndNeverShrink(t *testing.T) {
 		var c clock
 		previous := c.read(func() time.Time { return base })
 		for i, step := range steps {
-			now := c.read(func() time.Time { return reading(t, base, step.wall, step.monotonic) })
+			now := c.read(func() time.Time { return clocktest.Reading(t, base, step.wall, step.monotonic) })
 			if got := now.Sub(base); got != step.want || now.Before(previous) {
 				t.Errorf("%s, step %d: %v have passed, want %v", name, i, got, step.want)
 			}
