@@ -33,3 +33,26 @@ func TestAWorkerUnderAScriptGetsOneSIGTERM(t *testing.T) {
 		})
 	}
 }
+
+// timeout(1) sends its signal to dlock, and then to dlock's process group.
+func TestAJobUnderTimeoutGetsOneSIGTERM(t *testing.T) {
+	t.Parallel()
+	const job = `trap "echo TERM" TERM; trap "exit 3" WINCH; echo ready; while :; do sleep 1 >/dev/null & wait; done`
+	j := startJob(t, new(harness.Transcript), "env", "TEST_ONE_INTERRUPT=1", "dlock", "run", "job", "--grace=1s", "--", "sh", "-c", job)
+	send := func(pid int, s syscall.Signal) {
+		t.Helper()
+		if err := syscall.Kill(pid, s); err != nil {
+			t.Fatal(err)
+		}
+	}
+	pid := j.cmd.Process.Pid
+	j.awaitLine()
+	send(pid, syscall.SIGTERM)
+	j.awaitLine()
+	send(-pid, syscall.SIGTERM)
+	send(pid, syscall.SIGWINCH) // pending signals are handled in the order of their numbers, so this one comes last
+	output, code := j.awaitEnd()
+	if output != "" || code != 3 {
+		t.Errorf("exit code %d, and after the first signal the output %q", code, output)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"syscall"
 	"testing"
+	"time"
 )
 
 func TestEventOfAWaitStatus(t *testing.T) {
@@ -23,6 +24,27 @@ func TestEventOfAWaitStatus(t *testing.T) {
 	for status, want := range cases {
 		if got := eventOf(status); got != want {
 			t.Errorf("status %#x: got %+v, want %+v", status, got, want)
+		}
+	}
+}
+
+func TestOnlyAQuickRepetitionIsTheSameRequestToEnd(t *testing.T) {
+	const ms = time.Millisecond
+	began := time.Now()
+	requests := make(endRequests)
+	for _, c := range []struct {
+		signal syscall.Signal
+		after  time.Duration
+		isNew  bool
+	}{
+		{syscall.SIGINT, 0, true},
+		{syscall.SIGTERM, 10 * ms, true},
+		{syscall.SIGINT, 30 * ms, false},
+		{syscall.SIGTERM, 190 * ms, false},
+		{syscall.SIGTERM, 300 * ms, true}, // a repetition does not extend the time
+	} {
+		if requests.add(c.signal, began.Add(c.after)) != c.isNew {
+			t.Errorf("%v after %v: want a new request: %v", c.signal, c.after, c.isNew)
 		}
 	}
 }
