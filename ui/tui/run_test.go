@@ -166,6 +166,23 @@ func TestStamp(t *testing.T) {
 	}
 }
 
+func TestATerminalWithoutASizeGetsTheUsualOne(t *testing.T) {
+	f := stamp(func() time.Time { return t0 }, nil)
+	s := newScreen(t, 0, 0, look{}, Config{})
+	s.load(incident())
+	for _, c := range []struct{ reported, want tea.WindowSizeMsg }{
+		{tea.WindowSizeMsg{}, tea.WindowSizeMsg{Width: 80, Height: 24}},
+		{tea.WindowSizeMsg{Width: 100}, tea.WindowSizeMsg{Width: 100, Height: 24}},
+		{tea.WindowSizeMsg{Width: 120, Height: 36}, tea.WindowSizeMsg{Width: 120, Height: 36}},
+	} {
+		s.send(f(nil, c.reported))
+		lines := s.lines()
+		if len(lines) != c.want.Height || len([]rune(lines[0])) != c.want.Width {
+			t.Errorf("at %v:\n%s", c.reported, s.view())
+		}
+	}
+}
+
 // burst presses keys that came in one piece.
 func (s *testScreen) burst(keys string) {
 	s.now = s.now.Add(500 * time.Millisecond)
