@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -100,12 +101,31 @@ func TestEveryThemeHasThreeStylesOfVotes(t *testing.T) {
 		for _, depth := range []draw.Depth{draw.DepthAttrs, draw.Depth16, draw.Depth256} {
 			sc := themedContext(t, theme, depth)
 			styles := map[draw.Style]bool{
-				sc.QuorumStyle(inspect.CopiesSufficient): true,
-				sc.QuorumStyle(inspect.CopiesDegraded):   true,
-				sc.QuorumStyle(inspect.CopiesPartial):    true,
+				sc.QuorumStyles(inspect.CopiesSufficient).Dots: true,
+				sc.QuorumStyles(inspect.CopiesDegraded).Dots:   true,
+				sc.QuorumStyles(inspect.CopiesPartial).Dots:    true,
 			}
 			if len(styles) != 3 {
 				t.Errorf("%s at depth %d has %d", theme, depth, len(styles))
+			}
+		}
+	}
+}
+
+func TestNoFullDotHasABackground(t *testing.T) {
+	// Reverse video, or a colour of the background.
+	onBackground := regexp.MustCompile(`\x1b\[(\d+;)*(7|4\d|10\d)(;\d+)*m●`)
+	for _, theme := range draw.Themes() {
+		for _, depth := range []draw.Depth{draw.DepthAttrs, draw.Depth16, draw.Depth256} {
+			sc := themedContext(t, theme, depth)
+			for _, l := range []*inspect.Lock{votedLock("hhhff", inspect.Held, inspect.Degraded), votedLock("hhfff", inspect.Partial)} {
+				for _, width := range []int{5, 30} {
+					ln := draw.NewLine(width)
+					drawVotes(sc, ln, l, width)
+					if !strings.Contains(ln.String(), "●") || onBackground.MatchString(ln.String()) {
+						t.Errorf("%s at depth %d: %q", theme, depth, ln)
+					}
+				}
 			}
 		}
 	}
