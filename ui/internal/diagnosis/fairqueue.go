@@ -44,7 +44,7 @@ func (c explainedLock) reserved() Answer {
 	finding := reservationOf(c.Run.Reserved)
 	answer := Answer{Evidence: []Fact{{AboutWaiting, words.Prose(finding.Text)}}}
 	step := Step{Kind: StepWait, Advice: words.Prose(finding.Advice)}
-	if c.isLittleTraced() {
+	if c.Run.Traced == 0 || c.isLittleTraced() {
 		answer.Sentence = c.key + " has " + words.Plural(c.Run.Reserved.Waiters.Value, "client", "clients") +
 			" in its queue. It is not held now" + c.butLittleTraced() + ", so short holds may be missed."
 	} else {

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -45,10 +46,10 @@ func whyOnTerminal(s *harness.Site, lock string, args ...string) harness.Result 
 }
 
 // followRunbook asks why, and runs the first command of each answer until that has released a lock.
-func followRunbook(s *harness.Site, typed, lock string) {
+// It returns all that was printed before.
+func followRunbook(s *harness.Site, typed, lock string) (shown string) {
 	s.T.Helper()
 	const mostAnswers = 5
-	var shown string
 	for range mostAnswers {
 		answer := whyOnTerminal(s, lock, typed)
 		shown += answer.Out + answer.Err
@@ -68,11 +69,12 @@ func followRunbook(s *harness.Site, typed, lock string) {
 		// A stall can misdate --hold. The runbook then says to ask again.
 		if released.Code != exit.NotThere {
 			harness.WantCode(s.T, released, exit.OK)
-			return
+			return shown
 		}
 		shown += released.Out + released.Err
 	}
 	s.T.Fatalf("%s was not released:\n%s", lock, shown)
+	return shown
 }
 
 // plantDead writes a lock that no client has used for 20 minutes.
@@ -121,6 +123,8 @@ func TestTheRunbookReleasesADeadLockAndKeepsItsRecord(t *testing.T) {
 		{"ShedLock", plain("job-lock:default:order:42", "ADDED:2024-03-02T03:00:00.123Z@web-1")},
 		{"Symfony", format{{"zadd", "lock:order:42", "4070908800000", "q8Zk3vPb0xR7nW1eJt5YcHu9Lm2DsAf6Gi4KoXwE7zQ="}}},
 	}
+	// These add another word to the name, so they are only named above the release of its record.
+	withOtherWords := []string{"another word", "redsync", "ShedLock"}
 	for _, f := range labtest.Sample(3, formats) {
 		for ask, c := range map[string]struct{ typed, record string }{
 			"key": {f.key(), ""}, "key and record": {f.key(), paidOrder},
@@ -133,7 +137,10 @@ func TestTheRunbookReleasesADeadLockAndKeepsItsRecord(t *testing.T) {
 				if c.record != "" {
 					s.Send("SET order:42 " + c.record)
 				}
-				followRunbook(s, c.typed, f.key())
+				shown := followRunbook(s, c.typed, f.key())
+				if strings.Contains(shown, "release order:42 ") && !slices.Contains(withOtherWords, f.name) {
+					t.Errorf("the release of the record was printed:\n%s", shown)
+				}
 				wantOnlyTheRecord(t, s.Database(0), f.key(), c.record)
 			})
 		}
@@ -197,4 +204,20 @@ func TestARecordKeepsItsAnswerForScriptsAndEntries(t *testing.T) {
 	flag := whyOnTerminal(s, "lock:crm:import", "import")
 	harness.WantPrinted(t, flag, exit.OK, `(?s)dlock why lock:crm:import.*dlock release import `)
 	harness.WantUnsaid(t, briefWhy(s, "import"), "lock:crm")
+}
+
+func TestOtherRecordsWithTheNameAreNotOfferedAsItsLock(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send("HSET user:7 name ann;SET balance:user:7 1999;SADD followers:user:7 a b")
+	plantDead(t, s.Database(0), deadOrderLock)
+	harness.WantOnEitherStream(t, whyOnTerminal(s, "lock:order:42", "user:7"), "user:7", "!balance:", "!followers:")
+}
+
+func TestAMissingNameLeadsToAllLocksBesideAnotherDatabase(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Database(1).Set(t.Context(), "page:1", "cached", 0)
+	plantDead(t, s.Database(0), deadOrderLock)
+	harness.WantPrinted(t, whyOnTerminal(s, "lock:order:42", "checkout"), exit.OK, `(?s)dlock why checkout --db 1.*To check all locks`)
 }
