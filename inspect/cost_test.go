@@ -29,7 +29,7 @@ func BenchmarkLive(b *testing.B) {
 	const watched, changes = 30 * time.Second, 10
 	l := labtest.Start(b, lab.Config{Nodes: 5, Kind: lab.Process})
 	labtest.Fill(b, l, *benchLocks)
-	opened, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second})
+	opened, err := node.OpenAll(l.URLs(), node.Options{Timeout: 5 * time.Second, DialTimeout: 5 * time.Second})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -16,7 +16,7 @@ func TestServersKeepARawEntryThatHasChanged(t *testing.T) {
 	t.Parallel()
 	servers := labtest.Start(t, lab.Config{Nodes: 1, Kind: lab.Process})
 	admin := labtest.Client(t, servers.Nodes()[0])
-	nodes, err := node.OpenAll(servers.URLs(), node.Options{Timeout: 10 * time.Second})
+	nodes, err := node.OpenAll(servers.URLs(), node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -123,7 +123,7 @@ func startCountedServer(b *testing.B) *countedServer {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { _ = server.Wait() })
-	n, err := node.Open("unix://"+socket, node.Options{Timeout: 10 * time.Second})
+	n, err := node.Open("unix://"+socket, node.Options{Timeout: 10 * time.Second, DialTimeout: 10 * time.Second})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -86,7 +86,10 @@ func TestLeastUsersThatArePrintedReadIdleTimesAndNotifications(t *testing.T) {
 		if out, err := create.CombinedOutput(); err != nil || strings.Trim(string(out), "OK\n") != "" {
 			t.Fatalf("%s: %s, %v", role, out, err)
 		}
-		user, err := node.Open(url, node.Options{Username: "dlock-" + role, Password: "PASSWORD", Timeout: labtest.Patience})
+		user, err := node.Open(url, node.Options{
+			Username: "dlock-" + role, Password: "PASSWORD",
+			Timeout: labtest.Patience, DialTimeout: labtest.Patience,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
