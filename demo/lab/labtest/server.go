@@ -3,7 +3,9 @@ package labtest
 import (
 	"errors"
 	"net"
+	"os"
 	"os/exec"
+	"runtime"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -11,6 +13,20 @@ import (
 	"dlock/demo/lab"
 	"dlock/lockcore/locktest/port"
 )
+
+// BestKind is redis-server where it can run, and otherwise an embedded node.
+// Where [RequireRedis] is set it is always redis-server, so that [Start] fails if that is missing.
+//
+// It is only for a test that checks the same on both kinds. An embedded node has no MONITOR, ACL, CONFIG or
+// replication, and its idle times differ, so a test that relies on them could pass there without checking anything.
+func BestKind() lab.Kind {
+	_, isInstalled := lab.FindServer()
+	canRun := isInstalled && runtime.GOOS != "windows"
+	if canRun || os.Getenv(RequireRedis) == "1" {
+		return lab.Process
+	}
+	return lab.Embedded
+}
 
 // StartServer starts a redis-server on an address of this machine where no lab
 // puts one, such as 127.0.0.2, on the port of a node that the test has. It ends
