@@ -1,7 +1,6 @@
 package poll
 
 import (
-	"slices"
 	"time"
 
 	"dlock/inspect/evidence"
@@ -16,15 +15,18 @@ import (
 // shortestSleep is above the usual corrections of a clock, which look like a sleep.
 const shortestSleep = 5 * time.Second
 
-// awaitsReadAfterSleep reports whether a listed lock has a vote that was read before a sleep.
-func (in *inspection) awaitsReadAfterSleep(k *knownKey, ballots judge.Ballots, now time.Time) bool {
+// readBeforeSleep returns when a vote for a listed lock was read, if the machine has slept since.
+func (in *inspection) readBeforeSleep(k *knownKey, ballots judge.Ballots, now time.Time) (read time.Time, hasSlept bool) {
 	// A key that keeps its verdict is read first. Too many of those would delay the reads of real changes.
 	isReadInEachPoll := in.purpose == forWatch && len(in.known) <= maxKeysEachPoll
 	if !isReadInEachPoll || k.lock == nil {
-		return false
+		return time.Time{}, false
 	}
-	return slices.ContainsFunc(ballots, func(b *judge.Ballot) bool {
+	for _, b := range ballots {
 		isVote := b.Answers && b.Sampled && b.Sample.Presence == evidence.Present
-		return isVote && in.inspector.slept(b.Sample.Sent(), now) > shortestSleep
-	})
+		if isVote && in.inspector.slept(b.Sample.Sent(), now) > shortestSleep {
+			return b.Sample.Sent(), true
+		}
+	}
+	return time.Time{}, false
 }

@@ -48,6 +48,17 @@ func TestOnlyAReadAfterASleepMakesALockStuck(t *testing.T) {
 	}
 }
 
+func TestALockIsAssessedAsOfItsReadBeforeASleep(t *testing.T) {
+	w := pausedWatch(8 * time.Hour)
+	if early := w.now.Sub(w.firstLock(t).AssessedAt(w.now)); early.Round(time.Hour) != 8*time.Hour {
+		t.Errorf("before a read it is assessed as of %v ago", early)
+	}
+	w.reply(w.keys, 0, w.end.Sub(w.now))
+	if at := w.firstLock(t).AssessedAt(w.now); !at.Equal(w.now) {
+		t.Errorf("after a read it is assessed as of %v ago", w.now.Sub(at))
+	}
+}
+
 func TestAnOldSampleKeepsNoVerdictWithoutASleep(t *testing.T) {
 	for _, correction := range []time.Duration{0, 3 * time.Second} {
 		if l := pausedWatch(correction).firstLock(t); !l.Has(judge.Stuck) {

@@ -3,9 +3,11 @@ package diagnosis
 import (
 	"cmp"
 	"testing"
+	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/diagnosis/diagnosistest"
 )
 
 func TestACauseBelongsToTheStatus(t *testing.T) {
@@ -24,5 +26,24 @@ func TestACauseBelongsToTheStatus(t *testing.T) {
 		if cmp.Or(cause, new(inspect.Finding)).ID != c.want {
 			t.Errorf("%+v: the cause is %+v", c, cause)
 		}
+	}
+}
+
+func TestASleepMakesNoSuspectOfALockThatWasNotReadSince(t *testing.T) {
+	scene := diagnosistest.New()
+	l := scene.Add("lock:order:4", assessment{})
+	l.HeldSince = scene.At.Add(-time.Second)
+	l.HeldIsMinimum = false
+	l.Expiry.At = scene.At.Add(24 * time.Hour)
+	read := scene.At
+	before := Of(&scene.Snapshot, l)
+
+	scene.At = read.Add(8 * time.Hour)
+	if Of(&scene.Snapshot, l).Suspicion == before.Suspicion {
+		t.Fatal("a hold of 8 h is as suspicious as one of a second")
+	}
+	l.KeepAsOf(read)
+	if after := Of(&scene.Snapshot, l); after.Suspicion != before.Suspicion || after.Conclusion != before.Conclusion {
+		t.Errorf("the suspicion is %v, and was %v before the sleep", after.Suspicion, before.Suspicion)
 	}
 }
