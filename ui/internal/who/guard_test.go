@@ -203,6 +203,7 @@ func endStreamWith(srv *server, output string, end error) {
 	m.stream = io.MultiReader(strings.NewReader(output), iotest.ErrReader(end))
 	m.allowed = burstBytes
 	m.requested = m.opened
+	m.observed = m.opened
 	m.read()
 	close(m.done)
 	srv.next = m

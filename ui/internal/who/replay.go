@@ -92,9 +92,9 @@ func (s *server) replaySample(m *sample, isFirst bool) (start time.Time) {
 	stats, _, _ := s.replay.ReadSample(strings.NewReader(m.text()))
 	start = m.first
 	if start.IsZero() {
-		start = m.opened.Add(s.offset)
+		start = m.observed.Add(s.offset)
 	} else if !s.timed {
-		s.setOffset(start.Sub(m.opened))
+		s.setOffset(start.Sub(m.observed))
 	}
 	if !s.replay.Continued {
 		s.tracedSince = start

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dlock/inspect/store"
 	"dlock/lockcore/node"
 )
 
@@ -96,6 +97,7 @@ func (st *stream) awaitStart(m *sample) {
 		m.start, m.err = st.conn.Next()
 	}
 	m.opened = time.Now()
+	m.observed = store.Now()
 	m.before = st.guards.usage
 }
 
