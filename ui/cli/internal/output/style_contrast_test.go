@@ -139,7 +139,7 @@ func (c terminalColours) contrast(t *testing.T, sgr string) float64 {
 		switch p := parameters[i]; {
 		case p == 1:
 			isBold = true
-		case p < 10: // such as reverse, which keeps the ratio
+		case p < 10: // reverse keeps the ratio, and the tone of faint text is up to the terminal
 		case p == 38:
 			i += 2
 			foreground = parameters[i]

@@ -112,7 +112,7 @@ func TestEveryThemeHasThreeStylesOfVotes(t *testing.T) {
 	}
 }
 
-func TestNoFullDotHasABackground(t *testing.T) {
+func TestNoDotOfALockInDangerHasABackground(t *testing.T) {
 	// Reverse video, or a colour of the background.
 	onBackground := regexp.MustCompile(`\x1b\[(\d+;)*(7|4\d|10\d)(;\d+)*m●`)
 	for _, theme := range draw.Themes() {
@@ -128,5 +128,14 @@ func TestNoFullDotHasABackground(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestTheCountOfALostQuorumIsAnAlarmWith16Colours(t *testing.T) {
+	sc := themedContext(t, "default", draw.Depth16)
+	got := draw.NewLine(30)
+	drawVotes(sc, got, votedLock("hhfff", inspect.Partial), 30)
+	if want := draw.NewLine(3).Add(sc.Alarm, "2/5").String(); !strings.Contains(got.String(), want) {
+		t.Errorf("%q lacks %q", got, want)
 	}
 }
