@@ -33,6 +33,8 @@ func TestANamesOwnLockAddsOnlyTheWordLock(t *testing.T) {
 		"{order:4}:lock": true, "order:4_LOCK": true, "/locks/order:4": true, "lock||order:4": true,
 		"order:4": false, "order:4:mutex": false, "lock:eu:order:4": false, "lock:order:4:lock": false,
 		"lock:order:42": false, "lock:order:4:s": false, "block:order:4": false, "order:4:locked": false,
+		"order:lock:4": true, "order_locks:4": true, "order:block:4": false, "order:lock:42": false,
+		"order:lock:eu:4": false, "orderlock:4": false, "or:lock:der:4": false,
 	} {
 		if isOwnLock(key, "order:4") != want {
 			t.Errorf("%q: want %v", key, want)

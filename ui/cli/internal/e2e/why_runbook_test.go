@@ -113,6 +113,7 @@ func TestTheRunbookReleasesADeadLockAndKeepsItsRecord(t *testing.T) {
 		{"UUID", plain("lock:order:42", harness.UniqueToken)},
 		{"hash tag", plain("lock:{order:42}", harness.UniqueToken)},
 		{"suffix", plain("order:42:lock", harness.UniqueToken)},
+		{"within the name", plain("order:lock:42", harness.UniqueToken)},
 		{"another word", plain("order:42:mutex", harness.UniqueToken)},
 		{"SETNX", format{{"setnx", "lock:order:42", 1}}},
 		{"node-redlock", plain("locks:order:42", "f3a9c1d27b4e8c605d1f92ab7e43c0d8")},
