@@ -32,7 +32,7 @@ var Failures = []Failure{
 		Broken: "primary and replica", Fixed: "Redlock on 5 independent nodes",
 	},
 	{
-		Name: "clock", Title: "A node's clock jumps 500 ms ahead", play: playClock,
+		Name: "clock", Title: "A node's clock jumps ahead", play: playClock,
 		Intro: "Alice and Bob each sell one of 10 phones under a lock that needs 3 of 5 nodes. " +
 			"Each node expires its key by its own clock.",
 		Broken: "Redlock without fencing tokens", Fixed: "Redlock with fencing tokens",

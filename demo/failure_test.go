@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"dlock/demo/lab"
 )
@@ -40,7 +42,7 @@ func TestFailuresDoDamageUnlessFixed(t *testing.T) {
 	lanes := map[string]map[string]string{
 		"failover false":      {"primary": "free; alice; down", "replica": "free; promoted; bob", "bob": "2 holders; write 9", "database": lost},
 		"failover true":       {"n2-n5": "alice; bob", "bob": "waiting; acquired; write 8", "database": "stock 10; stock 9; stock 8"},
-		"clock false":         {"n3": "alice; +500 ms; expired; bob", "bob": "2 holders; write 9", "database": lost},
+		"clock false":         {"n3": "alice; +N ms; expired; bob", "bob": "2 holders; write 9", "database": lost},
 		"clock true":          {"alice": "token 1; REJECTED", "max token": "1; 2", "database": "stock 10; stock 9"},
 		"paused-holder false": {"Redis": "alice; expired; bob", "alice": "acquired; read 10; paused; write 9", "database": lost},
 		"paused-holder true":  {"alice": "token 1; read 10; paused; REJECTED", "bob": "token 2; write 9", "database": "stock 10; stock 9"},
@@ -51,6 +53,7 @@ func TestFailuresDoDamageUnlessFixed(t *testing.T) {
 		"plain-del false":     {"Redis": "alice; bob; free; carol", "alice": "acquired; expired; DEL", "database": lost},
 		"plain-del true":      {"Redis": "alice; bob; carol", "carol": "waiting; write 8", "database": "stock 10; stock 9; stock 8"},
 	}
+	jumpLength := regexp.MustCompile(`\+\d+ ms`) // which depends on the attempt
 	kinds := []lab.Kind{lab.Embedded}
 	if _, ok := lab.FindServer(); ok {
 		kinds = append(kinds, lab.Process)
@@ -77,12 +80,26 @@ func TestFailuresDoDamageUnlessFixed(t *testing.T) {
 						CheckRecorded(t, fmt.Sprint(f.Name, "-", fixed), trace, traceTexts)
 					}
 					for lane, want := range lanes[name] {
-						if got := laneLabels(trace, lane); got != want {
+						got := jumpLength.ReplaceAllString(laneLabels(trace, lane), "+N ms")
+						if got != want {
 							t.Errorf("%s on %s: %s shows %q, want %q", name, kind, lane, got, want)
 						}
 					}
 				}
 			})
+		}
+	}
+}
+
+func TestEachAttemptLeavesMoreTimeForASecondHolder(t *testing.T) {
+	t.Parallel()
+	for ttl, want := range map[time.Duration]time.Duration{
+		2 * time.Second: 500 * time.Millisecond,
+		4 * time.Second: 2 * time.Second,
+		6 * time.Second: 3 * time.Second,
+	} {
+		if got := clockJump(ttl); got != want {
+			t.Errorf("with a TTL of %v the clock jumps %v, want %v", ttl, got, want)
 		}
 	}
 }

@@ -103,12 +103,17 @@ func playNodeLoss(ctx context.Context, r *recorder) error {
 	return s.conclude("A majority of independent nodes keeps the lock when one node fails.")
 }
 
-// clockError is how far the clock of one node jumps.
-const clockError = 500 * time.Millisecond
+// clockJump is how far the clock of one node jumps. Bob has only that long to become a second holder, so it grows with
+// the TTL of each attempt on a busy machine.
+func clockJump(ttl time.Duration) time.Duration {
+	const leastUntilExpiry = 1500 * time.Millisecond // for Alice to acquire the lock
+	return ttl - max(leastUntilExpiry, ttl/2)
+}
 
 const fencingLesson = "Alice's sale fails: the database rejects any fencing token below the highest it has seen."
 
 func playClock(ctx context.Context, r *recorder, fixed bool) error {
+	clockError := clockJump(r.ttl)
 	s := openShop(ctx, r, fixed)
 	// A redis-server reads the clock of the machine.
 	nodes := s.startNodes(5, lab.Embedded)

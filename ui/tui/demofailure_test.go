@@ -58,7 +58,7 @@ func TestDemoFailureKeys(t *testing.T) {
 		wait         time.Duration
 		shows, hides string
 	}{
-		{"c", 0, "A node's clock jumps 500 ms ahead", "Step"},
+		{"c", 0, "A node's clock jumps ahead", "Step"},
 		{"2", 0, "A acquires.", "A is paused."},
 		{"", 2 * time.Second, "A is paused.", "FAILED"},
 		{"space", time.Minute, "Step 2 of 3", "FAILED"},
