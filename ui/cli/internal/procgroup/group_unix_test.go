@@ -28,23 +28,21 @@ func TestEventOfAWaitStatus(t *testing.T) {
 	}
 }
 
-func TestOnlyAQuickRepetitionIsTheSameRequestToEnd(t *testing.T) {
+func TestOnlyAQuickRepetitionIsTheSameSIGTERM(t *testing.T) {
 	const ms = time.Millisecond
 	began := time.Now()
-	requests := make(endRequests)
+	var g Group
 	for _, c := range []struct {
-		signal syscall.Signal
-		after  time.Duration
-		isNew  bool
+		after time.Duration
+		isNew bool
 	}{
-		{syscall.SIGINT, 0, true},
-		{syscall.SIGTERM, 10 * ms, true},
-		{syscall.SIGINT, 30 * ms, false},
-		{syscall.SIGTERM, 190 * ms, false},
-		{syscall.SIGTERM, 300 * ms, true}, // a repetition does not extend the time
+		{0, true},
+		{30 * ms, false},
+		{190 * ms, false},
+		{300 * ms, true}, // a repetition does not extend the time
 	} {
-		if requests.add(c.signal, began.Add(c.after)) != c.isNew {
-			t.Errorf("%v after %v: want a new request: %v", c.signal, c.after, c.isNew)
+		if g.noteTerm(began.Add(c.after)) != c.isNew {
+			t.Errorf("after %v: want a new signal: %v", c.after, c.isNew)
 		}
 	}
 }
