@@ -30,6 +30,12 @@ var knownLowContrast = []string{
 	"16 colours, on white: tags[green]",
 	"16 colours, on white: tokens[0]",
 	"16 colours, on white: tokens[2]",
+	// Darker tones would be dim on black, so only the theme light has them.
+	"256 colours, theme default, on white: series[0]",
+	"256 colours, theme default, on white: series[2]",
+	"256 colours, theme default, on white: series[5]",
+	"256 colours, theme default, on white: series[8]",
+	"256 colours, theme default, on white: tokens[1]",
 }
 
 func TestEveryTextColourIsReadableOnWhiteAndBlack(t *testing.T) {
