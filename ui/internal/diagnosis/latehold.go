@@ -12,8 +12,7 @@ import (
 
 // isFoundLate reports whether only its unknown age keeps a hold out of the suspects.
 func (s *Survey) isFoundLate(c Case) bool {
-	beganMeanwhile := c.Age.Earliest.After(s.Began)
-	return c.Lock.OnRedis() && c.mayBeForgotten() && !c.isOld(s.At) && !beganMeanwhile
+	return c.Lock.OnRedis() && c.mayBeForgotten() && !c.isOld(s.At) && !s.beganMeanwhile(c)
 }
 
 // FoundLate returns the sorted keys of the holds that are worth watching for some more seconds.

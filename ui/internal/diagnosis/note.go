@@ -5,7 +5,7 @@ import (
 	"dlock/ui/text"
 )
 
-// The notes on suspects, in dlock why and in the live view.
+// The notes on suspects and other holds, in dlock why and in the live view.
 const (
 	NoteNoTTL      text.Safe = "no TTL"
 	NoteLeader     text.Safe = "leader?"
@@ -16,6 +16,8 @@ const (
 	noteWaiters    text.Safe = "clients wait"
 	noteData       text.Safe = "may be data"
 	noteHeld       text.Safe = "still held"
+	noteRenewed    text.Safe = "renewed"
+	noteChanges    text.Safe = "value changes"
 )
 
 // Note says in a few words why a lock is a suspect. It is "" for any other lock.

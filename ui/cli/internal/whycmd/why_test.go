@@ -85,6 +85,7 @@ var scenes = []struct {
 }{
 	{name: "healthy", stage: func(s *diagnosistest.Scene) { s.Add("lock:a", inspect.Assessment{Conclusion: inspect.SeemsHealthy}) }},
 	{name: "a leader", stage: func(s *diagnosistest.Scene) { addLeaders(s, "dispatch") }},
+	{name: "a leader and other holds", stage: func(s *diagnosistest.Scene) { addLeaders(s, "dispatch"); addHeld(s) }},
 	{name: "quiet locks", stage: func(s *diagnosistest.Scene) {
 		addQuiet(s, "cleanup")
 		s.Add("backup:lock", inspect.Assessment{Demand: demand(0, 0)}).Expiry = inspect.Expiry{Never: true}

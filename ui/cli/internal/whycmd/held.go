@@ -1,0 +1,50 @@
+package whycmd
+
+import (
+	"slices"
+
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/diagnosis"
+)
+
+// The table of held locks is not cut to fewer rows than the line that it replaces has names.
+const (
+	mostHeldRows  = 5
+	leastHeldRows = 4
+)
+
+// fittingHeldRows gives the table the room that the rest of the answer leaves. It is 0 if that is too little.
+func (p printer) fittingHeldRows() int {
+	if len(p.held) == 0 {
+		return 0
+	}
+	for p.heldRows = mostHeldRows; p.heldRows >= leastHeldRows; p.heldRows-- {
+		if p.height(nil) <= screenLines {
+			return p.heldRows
+		}
+	}
+	return 0
+}
+
+// stillHeld prints the table of held locks, or else a line with some of its possible locks.
+func (p printer) stillHeld() {
+	if p.heldRows == 0 {
+		p.guesses()
+		return
+	}
+	list, rest := p.held.List(p.writer(), p.heldRows)
+	table := output.Table{Columns: []output.Column{
+		{Title: "LOCK", Whole: true}, {Title: "TTL"}, {Title: "AGE"}, {Title: "NOTE"},
+	}}
+	for _, r := range list.Rows {
+		table.Rows = append(table.Rows, []output.Cell{keyCell(r), {Text: r.TTL}, {Text: r.Age}, {Text: r.Note}})
+	}
+	if !slices.ContainsFunc(list.Rows, func(r diagnosis.Row) bool { return r.Note != "" }) {
+		table.DropColumn("NOTE")
+	}
+	p.headline(list.Title, output.Plain)
+	p.lockTable(&table, list.Rows)
+	if rest != "" {
+		p.page.Paragraph(tableIndent, rest)
+	}
+}

@@ -1,0 +1,58 @@
+package whycmd
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+)
+
+var unwantedLeader = inspect.Assessment{Conclusion: inspect.SeemsLeader, Holder: renews}
+
+// addHeld adds a renewed lock, and possible locks of which the last is the youngest.
+func addHeld(s *diagnosistest.Scene) {
+	s.Add("lock:housekeeping", unwantedLeader)
+	keys := strings.Fields("auto_lock door_lock edit_lock idle_lock seat:1:lock seat:2:lock labels_lock")
+	for i, key := range keys {
+		age := time.Duration(len(keys)-i) * time.Hour
+		l := s.Add(key, inspect.Assessment{Age: inspect.Age{Latest: now.Add(-age)}})
+		l.Flags = []inspect.Flag{inspect.Perhaps}
+		l.Expiry = inspect.Expiry{Never: true}
+		l.Owners[0].Loss = l.Expiry
+		l.Idle.Value = age
+	}
+}
+
+func TestHeldLocksGetOnlyTheRoomThatSuspectsLeave(t *testing.T) {
+	services := strings.Fields("audit billing cart dispatch export feed import mail")
+	for leaders := range len(services) + 1 {
+		got := screen(surveyOf(func(s *diagnosistest.Scene) {
+			addLeaders(s, services[:leaders]...)
+			addHeld(s)
+		}, diagnosis.Run{}))
+
+		if strings.Count(got, "\n") > screenLines || strings.Count(got, ":leader") != leaders {
+			t.Errorf("the answer is too long, or lacks one of %d suspects:\n%s", leaders, got)
+		}
+		if strings.Count(got, "labels_lock") != 1 {
+			t.Errorf("the youngest possible lock is not named once:\n%s", got)
+		}
+		if strings.Contains(got, "Still held") != (leaders <= 6) {
+			t.Errorf("with %d suspects:\n%s", leaders, got)
+		}
+	}
+}
+
+func TestALongerSearchReportsTheHeldLocksThatItFinds(t *testing.T) {
+	l := &longSearch{isAllowed: true}
+	l.begin(searchSurvey(l, 14, 30, locks{"known": unwantedLeader}))
+	if l.foundOtherHolds(searchSurvey(l, 70, 100, locks{"known": unwantedLeader})) {
+		t.Error("a lock of the first answer is worth a second one")
+	}
+	if !l.foundOtherHolds(searchSurvey(l, 70, 100, locks{"known": unwantedLeader, "found": unwantedLeader})) {
+		t.Error("a new lock is not worth a second answer")
+	}
+}
