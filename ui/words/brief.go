@@ -98,10 +98,15 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	}
 
 	r.Facts = slices.Concat(r.Facts, shortened(d.All(FactExpiry)), []Fact{hint}, Details(l))
-	if g := b.Snapshot.Groups.Of(l.ID.Key); g != nil && g.Holds() > 0 && !findingComparesWithGroup(l) {
+	g := b.Snapshot.Groups.Of(l.ID.Key)
+	isInFinding := findingComparesWithGroup(l) || explained == evidence.FindingHeldLong
+	if g != nil && g.Holds() > 0 && !isInFinding {
 		r.Facts = append(r.Facts, Fact{Label: "usually", Text: wording.UsualHold(g, b.Snapshot.Interval)})
 	}
 	for _, f := range l.Findings {
+		if wording.HasUsualTime(g) {
+			f = wording.BesideUsualTime(f)
+		}
 		if f.ID != explained && !evidence.KindOf(f.ID).Is(evidence.Restated) {
 			r.Facts = append(r.Facts, Fact{Kind: FactNote, Label: "note", Text: Prose(f.Text)})
 		}

@@ -6,6 +6,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -62,8 +63,8 @@ func Stats(s *inspect.Stats) text.Safe {
 	out := Plural(s.Holds, "acquisition", "acquisitions") +
 		"; hold time ~" + text.Duration(mean.Round(tenth)) + " avg, " +
 		text.Duration(s.Longest.Round(tenth)) + " max"
-	if wait, ok := s.MeanWait(); ok {
-		out += "; wait time " + text.Duration(wait) + " avg, " + text.Duration(s.LongestWait) + " max"
+	if waits := wording.WaitTimes(s); waits != "" {
+		out += "; wait time " + waits
 	}
 	return out
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/ui/text"
 )
 
@@ -75,6 +76,27 @@ func UsualHold(g *inspect.Group, interval time.Duration) text.Safe {
 	}
 	expired := text.Count(g.Expired) + " of " + text.Count(g.Holds()) + " holds expired"
 	return cmp.Or(usual, "unknown") + "; " + expired
+}
+
+// HasUsualTime reports whether [UsualHold] has a duration. g may be nil.
+func HasUsualTime(g *inspect.Group) bool { return g != nil && g.Holds() > 0 && g.P50 > 0 }
+
+// BesideUsualTime returns a finding for a screen that has the usual hold time of the lock's group. The stored text of
+// held-long has another figure for that, from the holds of one key.
+func BesideUsualTime(f inspect.Finding) inspect.Finding {
+	if f.ID == evidence.FindingHeldLong {
+		f.Text = "Held over twice as long as the earlier holds of this key."
+	}
+	return f
+}
+
+// WaitTimes is "1.2s avg, 3.0s max", or "" if no wait for the lock was timed. s may be nil.
+func WaitTimes(s *inspect.Stats) text.Safe {
+	mean, isKnown := s.MeanWait()
+	if !isKnown {
+		return ""
+	}
+	return text.Duration(mean) + " avg, " + text.Duration(s.LongestWait) + " max"
 }
 
 // GroupTTL is the TTL that a group's clients set. It is zero until a hold was seen from its start to its end:

@@ -46,7 +46,8 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		pg.group(group, s.Interval)
 	}
 	pg.demand(s, l)
-	pg.facts(l, s.At)
+	hasUsualTime := pg.Width > 0 && wording.HasUsualTime(group) // a script may read each figure
+	pg.facts(l, s.At, hasUsualTime)
 
 	var beside []text.Safe
 	for _, c := range l.Companions {
@@ -60,7 +61,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 		name = ""
 	}
 
-	pg.findings(l)
+	pg.findings(l, hasUsualTime)
 	if l.OnRedis() {
 		pg.Line("")
 		pg.copies(s, l)
@@ -120,7 +121,7 @@ func (pg *Page) group(g *inspect.Group, interval time.Duration) {
 }
 
 // facts adds [words.Facts]. A terminal gets no line about an unknown library, but how the lock is stored.
-func (pg *Page) facts(l *inspect.Lock, now time.Time) {
+func (pg *Page) facts(l *inspect.Lock, now time.Time, hasUsualTime bool) {
 	omitsLibrary := pg.Width > 0 && (l.Library == "" || l.Library == dialect.Unknown)
 	for _, f := range words.Facts(l, now) {
 		switch {
@@ -130,6 +131,8 @@ func (pg *Page) facts(l *inspect.Lock, now time.Time) {
 				pg.Field("database", words.Number(l.ID.DB), Plain)
 			}
 		case omitsLibrary && f.Kind == words.FactGuess:
+		case hasUsualTime && f.Kind == words.FactStats:
+			pg.Prose("waits", wording.WaitTimes(l.Stats), Plain)
 		default:
 			pg.Prose(string(f.Label), f.Text, Plain)
 		}
@@ -196,12 +199,15 @@ func (pg *Page) demand(s *inspect.Snapshot, l *inspect.Lock) {
 	}
 }
 
-func (pg *Page) findings(l *inspect.Lock) {
+func (pg *Page) findings(l *inspect.Lock, hasUsualTime bool) {
 	var advised []string
 	for _, f := range shownFindings(l) {
 		if pg.isInState(l, f) {
 			pg.Prose("action", text.Clean(f.Advice), Plain)
 			continue
+		}
+		if hasUsualTime {
+			f = wording.BesideUsualTime(f)
 		}
 		pg.Prose("finding", FindingTitle(f)+": "+text.Clean(f.Text), SeverityStyle(f.Severity))
 		if l.OnRedis() || !slices.Contains(advised, f.Advice) { // a store gives several findings its own advice

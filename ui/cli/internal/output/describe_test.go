@@ -60,3 +60,24 @@ func TestATerminalGetsTheUsualHoldAndWrappedFindings(t *testing.T) {
 		}
 	}
 }
+
+func TestALockHasOneUsualHoldTime(t *testing.T) {
+	l := clitest.Lock("lock:a", clitest.ExpiresIn(time.Minute), "web-1")
+	l.Stats = &inspect.Stats{Holds: 3, Longest: 8400 * time.Millisecond}
+	l.Findings = []inspect.Finding{{ID: evidence.FindingHeldLong, Severity: inspect.Low, Text: "4.9s on average"}}
+	s := clitest.Snapshot(1, []inspect.Lock{l})
+	timed := inspect.Groups{{Pattern: "lock:a", P50: 2 * time.Second, Endings: inspect.Endings{Released: 6}}}
+
+	for _, s.Groups = range []inspect.Groups{nil, timed} {
+		pg := Page{Options: Options{Width: 80}}
+		pg.Describe(&s, s.Locks[0])
+		hasGroup := s.Groups != nil
+		for part, want := range map[string]bool{
+			"held-long": true, "usually   about 2s": hasGroup, "on average": !hasGroup, "8.4s max": !hasGroup,
+		} {
+			if strings.Contains(pg.String(), part) != want {
+				t.Errorf("want %q to be shown: %t\n%s", part, want, pg.String())
+			}
+		}
+	}
+}
