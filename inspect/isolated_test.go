@@ -90,3 +90,25 @@ func TestAnIsolatedKeyNeedsNoRandomTokenIfItIsNamedLikeAJob(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// The filter reads such a key first, and leaves it out. Any node may then list it, and all read it again.
+func TestAnIsolatedKeyKeepsItsAgeAfterTheFiltersRead(t *testing.T) {
+	t.Parallel()
+	for _, nodes := range []int{1, 3} {
+		f := newField(t, lab.Process, nodes, Config{Discover: true, Isolated: true})
+		for n := 1; n <= nodes; n++ {
+			f.exec(n, "EVAL", `redis.call('set', KEYS[1], 'yes')
+				redis.call('restore', KEYS[1], 0, redis.call('dump', KEYS[1]), 'replace', 'idletime', 7200)`, 1, "labels_lock")
+		}
+		// This node's scan ends last.
+		f.exec(nodes, "EVAL", `for n = 1, 20000 do redis.call('set', 'page:' .. n, n) end`, 0)
+
+		s := f.watch().until("all copies", func(s Snapshot) bool {
+			return s.Scan.Passes > 0 && len(s.Locks) == 1 && s.Locks[0].Votes.Agree == nodes
+		})
+		l := s.Locks[0]
+		if l.HeldSince.IsZero() || s.At.Sub(l.HeldSince) < time.Hour || l.Status().Problem() {
+			t.Errorf("on %d nodes it is %v since %v", nodes, l.Status(), l.HeldSince)
+		}
+	}
+}

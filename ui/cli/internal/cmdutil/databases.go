@@ -2,6 +2,7 @@ package cmdutil
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 
@@ -74,11 +75,19 @@ func (f *Factory) GetRaw(ctx context.Context, c *Connection, r dialect.RawReques
 	return LocksByKey(s.Locks)[r.Key]
 }
 
-// GetOnce reads Redis keys that a scan has passed. It masks their values, and keeps nothing for later runs.
+// GetOnce reads Redis keys that a scan has passed. It masks their values, and saves no ages of data.
 func (f *Factory) GetOnce(ctx context.Context, c *Connection, keys []string) (inspect.Snapshot, error) {
 	d := c.databases
 	config := inspect.Config{Prefix: d.config.Prefix, Locks: d.config.Locks, Data: d.config.Data, MaskNamed: true}
-	return f.presenting(inspect.New(d.nodes, config)).Get(ctx, keys...)
+	// The scan's read may have reset their idle times.
+	config.Earlier = d.config.Earlier
+	config.UsedBefore = d.config.UsedBefore
+	s, err := f.presenting(inspect.New(d.nodes, config)).Get(ctx, keys...)
+	if d.ages != nil {
+		isData := func(l *inspect.Lock) bool { return l.Has(inspect.Data) }
+		d.ages.Record(s.At, slices.DeleteFunc(slices.Clone(s.Locks), isData))
+	}
+	return s, err
 }
 
 // GetUnmasked is [Factory.GetOnce] for a caller that checks the form of the values, and prints none of them.
