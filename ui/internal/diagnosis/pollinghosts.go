@@ -68,6 +68,9 @@ func (w Writer) pollingHosts(c Case) []string {
 
 func (w Writer) hasPollingHosts(c Case) bool { return len(w.pollingHosts(c)) > 0 }
 
+// missesPollingHosts reports whether the lock was found by its name, so that its commands were not counted.
+func (c explainedLock) missesPollingHosts() bool { return c.Run.Literal != nil && c.Lock.OnRedis() }
+
 // possibleWaiters is "" without such hosts.
 func (c explainedLock) possibleWaiters() text.Safe {
 	hosts := len(c.pollingHosts(c.Case))

@@ -113,3 +113,32 @@ func TestAHolderIsNamedOnlyIfRefusedClientsDoNotWrite(t *testing.T) {
 		wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), "keeps changing", want)
 	}
 }
+
+func TestAPossibleLockThatWaitersIncrementHasANextStep(t *testing.T) {
+	const key = "lock:order:4"
+	untraced := func(r *Run) { r.Traced = 0 }
+	byName := func(r *Run) { r.Literal = surveyOf(diagnosistest.New(), time.Second); r.Literal.Asked = new(Case) }
+	for name, c := range map[string]struct {
+		run   func(*Run)
+		event inspect.EventKind
+		want  []string
+	}{
+		"by its key":         {sending("a 5 INCRBY"), inspect.HandedOver, []string{"may be a counter", "its holder is not running"}},
+		"by its name":        {byName, inspect.HandedOver, []string{"dlock why " + key, "!dlock release"}},
+		"without a trace":    {untraced, inspect.HandedOver, []string{"stop them, and repeat this", "!dlock release"}},
+		"deleted":            {sending("a 5 INCRBY; a 2 DEL"), inspect.HandedOver, []string{"!If work is stuck"}},
+		"released, by name":  {byName, inspect.Released, []string{"!dlock why"}},
+		"released, untraced": {untraced, inspect.Released, []string{"!If work is stuck"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := diagnosistest.New()
+			l := s.Add(key, assessment{Conclusion: inspect.SeemsHealthy, Age: young})
+			l.Flags = possibleLock
+			l.Owners[0].Token = "35"
+			l.History = []inspect.Event{{Kind: c.event}, {Kind: inspect.HandedOver}}
+			survey := surveyOf(s, 14*time.Second, asking(key), c.run)
+			survey.Stored = &Stored{Type: "string", key: key}
+			wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), c.want...)
+		})
+	}
+}
