@@ -32,7 +32,7 @@ IS       what the key really is
 -        no row
 2 HELD   two keys of the group have such a row
 PIPED    ls in a pipe. LS, --ALL, GET and WHY are on a terminal
-WHY      a "row" in its table, which has one for a group, or only "named" as data or a lock
+WHY      a "row" among its suspects, which have one for a group, or only "named" as still held
 --FORCE  a script's release KEY --force "frees" the key, first saves a "copy", or "refuses"
 
 GET and --FORCE are given the first key of a group.
@@ -228,7 +228,8 @@ func (s keyspaceSite) why() wordsByKey {
 	for word := range strings.FieldsSeq(answer) {
 		shown[strings.TrimRight(word, ",.")] = "named"
 	}
-	for _, row := range regexp.MustCompile(`(?m)^  (\S+)`).FindAllStringSubmatch(answer, -1) {
+	suspects, _, _ := strings.Cut(answer, "Still held")
+	for _, row := range regexp.MustCompile(`(?m)^  (\S+)`).FindAllStringSubmatch(suspects, -1) {
 		shown[row[1]] = "row"
 	}
 	return shown

@@ -3,6 +3,7 @@ package whycmd
 import (
 	"slices"
 
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/diagnosis"
 )
@@ -18,12 +19,27 @@ func (p printer) fittingHeldRows() int {
 	if len(p.held) == 0 {
 		return 0
 	}
+	room := screenLines
+	for _, note := range p.notes {
+		room -= p.lineHeight(note)
+	}
 	for p.heldRows = mostHeldRows; p.heldRows >= leastHeldRows; p.heldRows-- {
-		if p.height(nil) <= screenLines {
+		if p.height(nil) <= room {
 			return p.heldRows
 		}
 	}
 	return 0
+}
+
+// notesAfter returns the lines that usually follow an answer.
+func notesAfter(s *diagnosis.Survey) []string {
+	switch {
+	case s.ScanGoesOn:
+		return []string{"", string(searchGoesOn)}
+	case s.NodeTrouble:
+		return []string{"dlock: " + cmdutil.CompletenessOf(s.Snapshot).Message}
+	}
+	return nil
 }
 
 // stillHeld prints the table of held locks, or else a line with some of its possible locks.

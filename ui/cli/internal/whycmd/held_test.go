@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 )
@@ -40,7 +41,7 @@ func TestHeldLocksGetOnlyTheRoomThatSuspectsLeave(t *testing.T) {
 		if strings.Count(got, "labels_lock") != 1 {
 			t.Errorf("the youngest possible lock is not named once:\n%s", got)
 		}
-		if strings.Contains(got, "Still held") != (leaders <= 6) {
+		if strings.Contains(got, "Still held") != (leaders <= 7) {
 			t.Errorf("with %d suspects:\n%s", leaders, got)
 		}
 	}
@@ -54,5 +55,20 @@ func TestALongerSearchReportsTheHeldLocksThatItFinds(t *testing.T) {
 	}
 	if !l.foundOtherHolds(searchSurvey(l, 70, 100, locks{"known": unwantedLeader, "found": unwantedLeader})) {
 		t.Error("a new lock is not worth a second answer")
+	}
+}
+
+func TestHeldLocksLeaveRoomForWhatFollowsTheAnswer(t *testing.T) {
+	s := surveyOf(func(s *diagnosistest.Scene) {
+		addLeaders(s, "audit", "billing", "cart")
+		addHeld(s)
+	}, diagnosis.Run{})
+	for lines := range 8 {
+		p := printer{page: &output.Page{Options: output.Options{Width: 80}}, survey: s}
+		p.notes = []string{strings.Repeat("x", lines*80+1)}
+		p.write()
+		if strings.Count(p.page.String(), "\n")+lines+1 > screenLines {
+			t.Errorf("no room for %d more lines:\n%s", lines+1, p.page.String())
+		}
 	}
 }
