@@ -167,7 +167,7 @@ func TestAQuarantineHasNoCountdownWhileANodeIsDown(t *testing.T) {
 		s := newScreen(t, size[0], size[1], plain, Config{})
 		s.load(snap)
 		s.mustShow("QUARANTINE", "Restore the nodes that are down")
-		s.mustNotShow("for about", "still works")
+		s.mustNotShow("for about", "have a quorum", "are a quorum")
 	}
 }
 
