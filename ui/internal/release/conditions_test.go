@@ -103,6 +103,20 @@ func TestOnlyAListLeavesOutHoldsThatMayBeRunning(t *testing.T) {
 	}
 }
 
+func TestAListLeavesOutAHoldThatAnEarlierRunKnewToBeYoung(t *testing.T) {
+	for wasFree, want := range map[time.Duration]Reason{90 * time.Second: Recent, time.Hour: Selected} {
+		rules := judge.Rules{
+			Earlier:    func(inspect.ID, string, inspect.Expiry, time.Time) (own, word time.Time) { return own, word },
+			YoungSince: func(inspect.ID, string) time.Time { return start.Add(-wasFree) },
+		}
+		l := classified(rules, "lock:a", replyWithoutTTL(dialect.Text("lock:a", unique)))
+		got := Conditions{NoExpiry: true, List: true}.Exclusion(l, nil, start)
+		if got != want {
+			t.Errorf("free %v ago: reason %d, want %d", wasFree, got, want)
+		}
+	}
+}
+
 func TestWhatAnotherConfirmationCanOverrule(t *testing.T) {
 	const written, renewed, unknown = inspect.ChangeWritten, inspect.ChangeRenewed, inspect.ChangeUnknown
 	const inBatch, heldBack = inspect.ChangeInBatch, inspect.ChangeHeldBack
@@ -188,6 +202,17 @@ func TestOwnedBy(t *testing.T) {
 		if OwnedBy(l, l.Owners[0], c.name) {
 			t.Errorf("%+v: a lock that has ended has an owner", c)
 		}
+	}
+}
+
+func TestAMaskedValueNamesOnlyTheOwnerOfAConfirmedLock(t *testing.T) {
+	l := classified(judge.Rules{}, "a", replyWithoutTTL(dialect.Text("a", unique)))
+	masked := inspect.Owner{Token: dialect.Mask(unique)}
+	if !OwnedBy(l, masked, unique) {
+		t.Error("a confirmed lock is not selected by its stored value")
+	}
+	if OwnedBy(with(l, onlyPossible), masked, unique) {
+		t.Error("a possible lock is selected by its stored value")
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 )
 
@@ -35,6 +36,23 @@ func (s stored) read(at time.Time) *inspect.Lock {
 	return l
 }
 
+// classified returns the lock for one node's reply at start. It has the private fields that stored.read cannot set.
+func classified(rules judge.Rules, key string, reply evidence.Sample) *inspect.Lock {
+	rules.Quorum = 1
+	rules.StuckAfter = 10 * time.Minute
+	reply.Asked = &evidence.Trip{Sent: start, Received: start}
+	node := &judge.NodeStatus{Name: "n1", State: judge.NodeUp}
+	ballots := judge.Ballots{{Node: node, Answers: true, Sampled: true, Sample: reply}}
+
+	history := judge.NewHistory(rules)
+	history.Begin(start, time.Second)
+	return history.Step(new(judge.Track), inspect.ID{Key: key}, ballots).Lock
+}
+
+func replyWithoutTTL(e dialect.Entry) evidence.Sample {
+	return evidence.Sample{Presence: evidence.Present, Never: true, Reading: evidence.Decode(e, dialect.Libraries{})}
+}
+
 // with returns a lock after a change to it.
 func with(l *inspect.Lock, change func(*inspect.Lock)) *inspect.Lock {
 	change(l)
@@ -42,6 +60,18 @@ func with(l *inspect.Lock, change func(*inspect.Lock)) *inspect.Lock {
 }
 
 func inPostgres(l *inspect.Lock) { l.Habits.Store, l.Habits.Session = dialect.Postgres, true }
+
+func sharedWithWeb4(l *inspect.Lock) {
+	l.Shared = true
+	l.Owners = append(l.Owners, inspect.Owner{Token: "web-4", Holds: true})
+}
+
+func seenForAnHour(l *inspect.Lock) {
+	l.HeldSince = start.Add(-time.Hour)
+	l.HeldIsMinimum = true
+}
+
+func onlyPossible(l *inspect.Lock) { l.Flags = append(l.Flags, inspect.Perhaps) }
 
 func guardOf(state judge.WatchState, keys ...string) *inspect.Guard {
 	g := &inspect.Guard{States: make(map[judge.NodeKey]judge.WatchState), Requested: make(map[string]bool)}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 )
 
@@ -92,6 +94,69 @@ func TestAHoldThatWasSeenToEndIsFinal(t *testing.T) {
 	for _, err := range []error{h.Polled(l, true), h.Read(l, constant)} {
 		if !errors.Is(err, ErrReacquired) {
 			t.Error(err)
+		}
+	}
+}
+
+const session = "session 7"
+
+// sessionLock is a lock whose release is a command that also ends some other locks.
+func sessionLock(command string, also ...string) *inspect.Lock {
+	listing := evidence.Listing{
+		Store:   dialect.Postgres,
+		Session: true,
+		Decoded: dialect.Decoded{Kind: dialect.Mutex, Holders: []dialect.Holder{{Token: session}}},
+		Ending: func(dialect.Holder) (evidence.Ending, error) {
+			return evidence.Ending{Command: command, Also: also}, nil
+		},
+	}
+	return classified(judge.Rules{Store: dialect.Postgres}, "a", listing.Sample("a"))
+}
+
+func TestTheReleaseOfASessionEndsOnlyWhatWasShown(t *testing.T) {
+	const command = "end transaction 1"
+	for name, c := range map[string]struct {
+		then *inspect.Lock
+		want error
+	}{
+		"unchanged":           {sessionLock(command, "b"), nil},
+		"one lock fewer":      {sessionLock(command), nil},
+		"one lock more":       {sessionLock(command, "b", "c"), ErrOtherLocks},
+		"another transaction": {sessionLock("end transaction 2", "b"), ErrOtherLocks},
+	} {
+		var h Hold
+		if err := h.Read(sessionLock(command, "b"), session); err != nil {
+			t.Fatal(err)
+		}
+		if err := h.Read(c.then, session); !errors.Is(err, c.want) {
+			t.Errorf("%s: %v, want %v", name, err, c.want)
+		}
+		if h.Plan.Steps[0].Command != command || !slices.Equal(h.Plan.Also, []string{"b"}) {
+			t.Errorf("%s: the plan is not the one that was shown: %+v", name, h.Plan)
+		}
+	}
+}
+
+func TestALaterReadReplacesOnlyThePlanOfAnUnchangedUniqueToken(t *testing.T) {
+	for name, c := range map[string]struct {
+		token      string
+		change     inspect.Change
+		isReplaced bool
+	}{
+		"a unique token":   {unique, inspect.ChangeNone, true},
+		"a constant value": {constant, inspect.ChangeNone, false},
+		"a stopped list":   {unique, inspect.ChangeHeldBack, false},
+	} {
+		s := stored{key: "a", token: c.token, expires: start.Add(time.Hour)}
+		h := shownHold(t, Conditions{List: true}, guardOf(judge.Watching, "a"), s)
+		if c.change != inspect.ChangeNone {
+			h.Reopen(stoppedBy(h.Plan, c.change), true)
+		}
+		s.expires = s.expires.Add(time.Millisecond) // too little to count as a renewal
+		err := h.Read(s.read(start.Add(time.Second)), c.token)
+		isReplaced := h.Plan.Steps[0].Expiry.At.Equal(s.expires)
+		if err != nil || isReplaced != c.isReplaced {
+			t.Errorf("%s: replaced is %t, %v", name, isReplaced, err)
 		}
 	}
 }

@@ -76,6 +76,65 @@ func TestAScriptOnALockWithoutALockWordShowsARunningOwner(t *testing.T) {
 	}
 }
 
+func TestWhichCallsBeforeARenewalShowARunningOwner(t *testing.T) {
+	for call, want := range map[string]bool{
+		`"FCALL" "renew" "1" "order:7" "web-3"`:                          true,
+		`"EVALSHA" "ab" "2" "order:7" "channel" "web-3"`:                 true,
+		`"EVALSHA" "ab" "2" "channel" "order:7" "web-3"`:                 false,
+		`"EVALSHA" "ab" "1" "order:7" "{\"died\":\"web-3\",\"code\":9}"`: false,
+		`"LPUSH" "order:7" "web-3"`:                                      false,
+	} {
+		w := watchWith("[0 10.0.0.1:1] "+call, `[0 lua] "pexpire" "order:7" "9000"`)
+		if w.OwnerIsRunning() != want {
+			t.Errorf("%s: running is %t", call, !want)
+		}
+	}
+}
+
+func TestATraceFindsTheOwnerByAnyNameThatIdentifiesIt(t *testing.T) {
+	const hex = "0f8fad5bd9cb469fa16570867728950e"
+	for name, c := range map[string]struct {
+		owner, value string
+		want         bool
+	}{
+		"a word of the value":         {"web-5", "web-5:77", true},
+		"host and PID stored apart":   {"web-5:77", "web-5_77_" + hex, true},
+		"another PID":                 {"web-5:77", "web-5_78_" + hex, false},
+		"an empty name":               {"", otherUnique, false},
+		"a value that any client has": {"1", "1", false},
+	} {
+		w := watchOfWeb3(stored{key: "job", token: unique}.read(start))
+		w.Trace(c.owner).Add(sampleOf(`[0 10.0.0.1:1] "SETNX" "job" ` + strconv.Quote(c.value)))
+		w.NoteTrace()
+		if w.OwnerIsRunning() != c.want {
+			t.Errorf("%s: running is %t", name, !c.want)
+		}
+	}
+}
+
+func TestALibrarysTokenShowsARunningOwnerOnAnyKey(t *testing.T) {
+	const shedLockRenewal = `[0 10.0.0.1:1] "SET" "order:7" "ADDED:2026-03-04T05:06:07Z@web-3" "XX" "PX" "9000"`
+	if !watchWith(shedLockRenewal).Spares("job", unique) {
+		t.Error("the owner's hold is not spared")
+	}
+}
+
+func TestARepeatedHeartbeatShowsNoRunningOwner(t *testing.T) {
+	const heartbeat = `[0 10.0.0.1:1] "SET" "heartbeat" "web-3"`
+	if watchWith(heartbeat, heartbeat).OwnerIsRunning() {
+		t.Error("the heartbeat counts as a lock")
+	}
+}
+
+func TestAnEmptyTraceDoesNotOverruleARead(t *testing.T) {
+	w := watchWith()
+	w.Read([]*inspect.Lock{stored{key: "job"}.read(start)}, start)
+	w.NoteTrace()
+	if !w.OwnerIsRunning() {
+		t.Error("the owner's release no longer counts")
+	}
+}
+
 func TestAnOperatorsReleaseShowsNoRunningOwner(t *testing.T) {
 	plan, err := inspect.PlanRelease(*stored{"job", unique, start.Add(time.Hour), 0}.read(start), unique)
 	if err != nil {

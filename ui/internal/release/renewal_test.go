@@ -69,6 +69,8 @@ func TestAListByOwnerLeavesOutRenewedHolds(t *testing.T) {
 		"another holder renews":    {with(stored{"a", "web-4", inAnHour, 0}.read(start), renews), stored{"a", "web-4", inAnHour, 0}.read(end), Selected},
 		"dead, and just read":      {fresh(), fresh(), Selected},
 		"renewed":                  {fresh(), extended(), Renewed},
+		"old, and renewed":         {with(fresh(), seenForAnHour), extended(), Renewed},
+		"its value cannot be read": {fresh(), with(fresh(), func(l *inspect.Lock) { l.Owners = nil }), Selected},
 		"extended by a new reader": {fresh(), with(extended(), shared), Selected},
 		"released":                 {fresh(), stored{key: "a"}.read(end), Ended},
 		"acquired by a waiter":     {fresh(), stored{"a", "web-4", inAnHour, 0}.read(end), Ended},

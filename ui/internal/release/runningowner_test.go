@@ -1,13 +1,22 @@
 package release
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 )
 
 func ofWeb3(l *inspect.Lock) { l.Owners[0].Name = "web-3" }
+
+// watchOfWeb3 returns a watch of one lock, whose first holder it calls web-3.
+func watchOfWeb3(l *inspect.Lock) *Watch {
+	w := new(Watch)
+	w.AddOwned(with(l, ofWeb3), l.Owners[0].Token, nil, start)
+	return w
+}
 
 func TestWhatShowsThatAnOwnerIsRunning(t *testing.T) {
 	inAnHour := start.Add(time.Hour)
@@ -21,6 +30,7 @@ func TestWhatShowsThatAnOwnerIsRunning(t *testing.T) {
 		"a hold expires":           {stored{key: "short"}.read(end), Selected},
 		"another holder acquires":  {stored{"b", otherUnique, inAnHour, 0}.read(end), Selected},
 		"a scan finds an old hold": {with(stored{"b", otherUnique, inAnHour, time.Hour}.read(end), ofWeb3), Selected},
+		"a new key may be data":    {with(with(stored{"b", otherUnique, inAnHour, 0}.read(end), ofWeb3), onlyPossible), Selected},
 		"a renewal":                {stored{"a", unique, inAnHour.Add(time.Minute), 0}.read(end), OwnerRunning},
 		"a release":                {stored{key: "a"}.read(end), OwnerRunning},
 		"a new token":              {with(stored{"short", otherUnique, inAnHour, 0}.read(end), ofWeb3), OwnerRunning},
@@ -42,13 +52,79 @@ func TestWhatShowsThatAnOwnerIsRunning(t *testing.T) {
 	}
 }
 
-func TestPollingProvesNoAgeOfAConstantWithoutATTL(t *testing.T) {
-	for token, want := range map[string]time.Duration{constant: time.Second, unique: time.Hour} {
-		l := stored{key: "a", token: token, idle: time.Second}.read(start)
-		l.HeldSince = start.Add(-time.Hour)
-		got := ageOfHold(l, token, start)
-		if got != want {
-			t.Errorf("%s: %v, want %v", token, got, want)
+func TestTheReleaseOfAHoldWithoutATTLShowsARunningOwner(t *testing.T) {
+	w := watchOfWeb3(stored{key: "a", token: unique}.read(start))
+	w.Read([]*inspect.Lock{stored{key: "a"}.read(start)}, start)
+	if !w.OwnerIsRunning() {
+		t.Error("the release counts as an expiry")
+	}
+}
+
+func TestWhichHoldsOfAnOwnerAreGuarded(t *testing.T) {
+	young := stored{key: "a", token: "web-3"}
+	for name, c := range map[string]struct {
+		lock *inspect.Lock
+		want []string
+	}{
+		"young, without a TTL":     {young.read(start), []string{"a"}},
+		"old":                      {stored{key: "a", token: "web-3", idle: time.Hour}.read(start), nil},
+		"its expiry shows a write": {stored{key: "a", token: "web-3", expires: start.Add(time.Hour)}.read(start), nil},
+		"other holders write it":   {with(young.read(start), sharedWithWeb4), nil},
+	} {
+		got := watchOfWeb3(c.lock).OwnedKeysToGuard()
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAWriteThatAGuardSawShowsARunningOwner(t *testing.T) {
+	for name, c := range map[string]struct {
+		change    inspect.Change
+		isRunning bool
+	}{
+		"a write to the key":   {inspect.ChangeWritten, true},
+		"a write to its batch": {inspect.ChangeInBatch, true},
+		"a lost connection":    {inspect.ChangeUnknown, false},
+	} {
+		l := stored{key: "a", token: "web-3"}.read(start)
+		w := watchOfWeb3(l)
+		w.Written(new(inspect.Guard), map[string]inspect.Change{"a": c.change}, start)
+		if w.Spares("a", "web-3") != c.isRunning || w.OwnerIsInDoubt() == c.isRunning {
+			t.Errorf("%s: spared is %t, in doubt is %t", name, w.Spares("a", "web-3"), w.OwnerIsInDoubt())
+		}
+		if w.Done() != c.isRunning {
+			t.Errorf("%s: done is %t", name, w.Done())
+		}
+		isSuggested := len(w.Suggested([]*inspect.Lock{l})) == 1
+		if isSuggested == c.isRunning {
+			t.Errorf("%s: suggested is %t", name, isSuggested)
+		}
+	}
+}
+
+func TestPollingProvesAnAgeOnlyIfItWouldShowAHandover(t *testing.T) {
+	const idle, polled = time.Second, time.Hour
+	lock := func(token string) *inspect.Lock { return stored{key: "a", token: token, idle: idle}.read(start) }
+	timestamp := func(l *inspect.Lock) { l.Owners[0].Since = start.Add(-polled) }
+	declaredData := func(l *inspect.Lock) { l.Findings = []inspect.Finding{{ID: evidence.FindingDeclaredData}} }
+	for name, c := range map[string]struct {
+		lock  *inspect.Lock
+		token string
+		want  time.Duration
+	}{
+		"a unique token":              {lock(unique), unique, polled},
+		"a constant":                  {lock(constant), constant, idle},
+		"a constant with a TTL":       {stored{"a", constant, start.Add(time.Hour), idle}.read(start), constant, polled},
+		"a constant with a timestamp": {with(lock(constant), timestamp), constant, polled},
+		"a constant without a plan":   {with(lock(constant), declaredData), constant, idle},
+		"a session":                   {with(lock(constant), inPostgres), constant, polled},
+		"a second holder":             {with(lock(unique), sharedWithWeb4), "web-4", idle},
+	} {
+		c.lock.HeldSince = start.Add(-polled)
+		got := ageOfHold(c.lock, c.token, start)
+		if got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 )
 
@@ -20,7 +21,6 @@ func reasonOf(w *Watch, key string) Reason {
 func TestHowLongALockIsWatched(t *testing.T) {
 	inAnHour := start.Add(time.Hour)
 	timestamp := func(l *inspect.Lock) { l.Owners[0].Since = start.Add(-time.Hour) }
-	old := func(l *inspect.Lock) { l.HeldSince, l.HeldIsMinimum = start.Add(-time.Hour), true }
 	lock := func(token string, expires time.Time, idle time.Duration) *inspect.Lock {
 		return stored{"a", token, expires, idle}.read(start)
 	}
@@ -36,16 +36,16 @@ func TestHowLongALockIsWatched(t *testing.T) {
 	}{
 		"proven":                      {byAge, lock(unique, noTTL, time.Hour), false, Selected, 0, false},
 		"partly proven":               {byAge, lock(unique, noTTL, 20*time.Second), false, AgeUnproven, 40 * time.Second, true},
-		"old, and may be reused":      {byAge, with(lock(unique, noTTL, time.Second), old), false, Selected, maxRenewalWait - time.Second, true},
+		"old, and may be reused":      {byAge, with(lock(unique, noTTL, time.Second), seenForAnHour), false, Selected, maxRenewalWait - time.Second, true},
 		"unproven, with a TTL":        {byAge, lock(unique, inAnHour, 45*time.Second), false, AgeUnproven, 15 * time.Second, false},
 		"too short a TTL":             {byAge, lock(unique, start.Add(time.Second), 0), false, Expiring, 0, false},
-		"old, but expires soon":       {byAge, with(lock(unique, start.Add(time.Second), 0), old), false, Expiring, 0, false},
-		"old, and may be renewed":     {byAge, with(lock(unique, inAnHour, 0), old), false, Selected, maxRenewalWait, false},
-		"old, and named alone":        {Conditions{HeldFor: time.Minute}, with(lock(unique, inAnHour, 0), old), false, Selected, 0, false},
+		"old, but expires soon":       {byAge, with(lock(unique, start.Add(time.Second), 0), seenForAnHour), false, Expiring, 0, false},
+		"old, and may be renewed":     {byAge, with(lock(unique, inAnHour, 0), seenForAnHour), false, Selected, maxRenewalWait, false},
+		"old, and named alone":        {Conditions{HeldFor: time.Minute}, with(lock(unique, inAnHour, 0), seenForAnHour), false, Selected, 0, false},
 		"constant with an expiry":     {byAge, lock(constant, inAnHour, time.Hour), false, Selected, 0, false},
 		"constant, guarded in time":   {byAge, lock(constant, noTTL, time.Hour), true, Selected, 0, false},
 		"constant, read unguarded":    {byAge, lock(constant, noTTL, time.Hour), false, AgeUnproven, time.Minute, true},
-		"constant, dated":             {byAge, with(with(lock(constant, noTTL, time.Hour), timestamp), old), false, Selected, 0, false},
+		"constant, dated":             {byAge, with(with(lock(constant, noTTL, time.Hour), timestamp), seenForAnHour), false, Selected, 0, false},
 		"constant, dated in vain":     {byAge, with(lock(constant, noTTL, 0), timestamp), false, AgeUnproven, time.Minute, true},
 		"constant and shared":         {byAge, with(lock(constant, noTTL, time.Hour), func(l *inspect.Lock) { l.Shared = true }), false, Unprovable, 0, false},
 		"unique and shared":           {byAge, with(lock(unique, noTTL, 0), func(l *inspect.Lock) { l.Shared = true }), false, AgeUnproven, time.Minute, false},
@@ -98,6 +98,31 @@ func TestAWatchKeepsOnlyTheHoldsThatStayUnchanged(t *testing.T) {
 		isProven := e.Lock != nil && e.Lock.HeldSince.Equal(start) && e.Estimated.Equal(start.Add(-time.Hour))
 		if e.LeftOut != c.want || isProven != (c.want == Selected) || !w.Done() {
 			t.Errorf("%s: %+v", key, e)
+		}
+	}
+}
+
+func TestAWatchTellsAReacquisitionFromARenewal(t *testing.T) {
+	w := Watch{Conditions: byAge}
+	w.Add(stored{key: "a", token: unique, expires: start.Add(time.Hour)}.read(start), nil, start, false, true)
+	end := w.End()
+	reacquired := stored{key: "a", token: unique, expires: end.Add(time.Hour)}.read(end)
+	reacquired.History = []inspect.Event{{At: end, Kind: inspect.Released, Token: unique}}
+	w.Read([]*inspect.Lock{reacquired}, end)
+	if reasonOf(&w, "a") != Changed {
+		t.Errorf("reason %d, want %d", reasonOf(&w, "a"), Changed)
+	}
+}
+
+// Without HeldFor, a watch would prove the age of any hold at once.
+func TestAnOverdueConstantNeedsAGuardBeforeItsFirstRead(t *testing.T) {
+	l := stored{key: "a", token: constant, idle: time.Hour}.read(start)
+	l.Findings = []inspect.Finding{{ID: evidence.FindingOverdue}}
+	for guarded, want := range map[bool]Reason{true: Selected, false: Unprovable} {
+		w := Watch{Conditions: Conditions{Overdue: true, List: true}}
+		got := w.Add(l, nil, start, guarded, true)
+		if got != want {
+			t.Errorf("guarded %t: reason %d, want %d", guarded, got, want)
 		}
 	}
 }
