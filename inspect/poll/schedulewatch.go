@@ -167,7 +167,7 @@ func (t *watchScheduler) due(p *draft) []*knownKey {
 		}
 	}
 
-	work := t.dirty
+	work := slices.DeleteFunc(t.dirty, func(k *knownKey) bool { return k.dropped })
 	t.dirty = nil
 	for _, k := range work {
 		k.dirty = false
