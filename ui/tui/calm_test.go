@@ -96,7 +96,13 @@ func TestThePanelSaysThatNoClientCanGetALockWhileNodesAreDown(t *testing.T) {
 	snap.Target.Nodes[3].State, snap.Target.Nodes[4].State = inspect.NodeDown, inspect.NodeDown
 	s := foldedScreen(t, 120, 36, Config{}, snap)
 	s.mustShow("cannot be acquired by any client")
-	s.mustNotShow("locking still works")
+	s.mustNotShow("a quorum")
+
+	held := lockOf("payout:site:2", "hhhuu", inspect.Held, time.Hour)
+	snap.Locks = refs(held)
+	s = foldedScreen(t, 120, 36, Config{}, snap)
+	s.mustShow("a quorum")
+	s.mustNotShow("cannot be acquired by any client")
 }
 
 func TestTheBlockingLocksOfALeakShareOneRow(t *testing.T) {
