@@ -12,6 +12,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/seedtest"
 )
 
 // Faults that only a cluster can have.
@@ -45,7 +46,7 @@ func TestHistoriesWithFailovers(t *testing.T) {
 	}
 	const shards = 3
 	p := plan{
-		seed: rand.Uint64(), nodes: 2 * shards, clients: 24, resources: 9, ttl: 4 * time.Second, rounds: 1 << 30,
+		seed: seedtest.Seed(t), nodes: 2 * shards, clients: 24, resources: 9, ttl: 4 * time.Second, rounds: 1 << 30,
 		nodeTimeout: 100 * time.Millisecond, latency: 200 * time.Microsecond, crashes: 1, brisk: true,
 		odds: odds{spike: 0.01, spikes: 150 * time.Millisecond, cutBefore: 0.003, cutAfter: 0.003, mute: 0.002, losePush: 0.05, latePush: 0.05},
 	}

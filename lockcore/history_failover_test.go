@@ -12,6 +12,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
+	"dlock/lockcore/testdata/seedtest"
 )
 
 const (
@@ -30,7 +31,7 @@ func TestHistoriesWithPlannedFailovers(t *testing.T) {
 		t.Skip("takes several seconds")
 	}
 	onEachFailoverSetup(t, func(t *testing.T, p *replicatedPair) {
-		h := newHistoryOnPair(t, p)
+		h := newHistoryOnPair(t, p, seedtest.Seed(t))
 		defer h.judge() // an overlap may explain why the history did not finish
 		h.workDuring(func() {
 			for range labtest.Size(1, 5) {
@@ -43,10 +44,10 @@ func TestHistoriesWithPlannedFailovers(t *testing.T) {
 	})
 }
 
-func newHistoryOnPair(t *testing.T, p *replicatedPair) *history {
+func newHistoryOnPair(t *testing.T, p *replicatedPair, seed uint64) *history {
 	h := &history{t: t}
 	h.plan = plan{
-		seed: rand.Uint64(), nodes: 1, clients: 12, resources: 1, rounds: 1 << 30,
+		seed: seed, nodes: 1, clients: 12, resources: 1, rounds: 1 << 30,
 		// The queue must outlive FAILOVER's pause of up to a second.
 		// With a TTL over 10 s, a waiter would not rely on a handover's message.
 		ttl:         2 * time.Second,

@@ -18,6 +18,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
+	"dlock/lockcore/testdata/seedtest"
 )
 
 var historyTime = flag.Duration("lockcore.history", defaultHistoryTime(), "how long to run each history on redis-server; 10m gives more than 10,000 grants")
@@ -76,7 +77,7 @@ func TestHistoriesOnRedisServer(t *testing.T) {
 			if *historyTime > time.Minute { // short ones do not have their grants in time if they share the processors
 				t.Parallel()
 			}
-			p.seed = rand.Uint64()
+			p.seed = seedtest.Seed(t)
 			p.nodes, p.clients, p.resources, p.rounds = *historyNodes, 8, 2, 1<<30
 			p.nodeTimeout, p.latency, p.crashes, p.brisk = 100*time.Millisecond, 200*time.Microsecond, 1, true
 			p.odds = odds{spike: 0.01, spikes: 150 * time.Millisecond, cutBefore: 0.003, cutAfter: 0.003, mute: 0.002, losePush: 0.05, latePush: 0.05}

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
+	"dlock/lockcore/testdata/seedtest"
 )
 
 // programHook is a hook of the program, for commands and pipelines alike.
@@ -373,7 +373,7 @@ func TestBorrowedVotersOfEachKind(t *testing.T) {
 
 func TestHistoryOverBorrowedClients(t *testing.T) {
 	p := plan{
-		seed: rand.Uint64(), nodes: 5, clients: 6, resources: 2, ttl: 600 * time.Millisecond, brief: 150 * time.Millisecond, rounds: 1 << 30,
+		seed: seedtest.Seed(t), nodes: 5, clients: 6, resources: 2, ttl: 600 * time.Millisecond, brief: 150 * time.Millisecond, rounds: 1 << 30,
 		nodeTimeout: 100 * time.Millisecond, latency: 200 * time.Microsecond, crashes: 1, brisk: true,
 		odds: odds{spike: 0.01, spikes: 150 * time.Millisecond, cutBefore: 0.003, cutAfter: 0.003, mute: 0.002, losePush: 0.05, latePush: 0.05},
 	}

@@ -3,7 +3,6 @@ package poll
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"reflect"
 	"slices"
 	"testing"
@@ -215,7 +214,7 @@ func TestMerge(t *testing.T) {
 				want = append(want, l)
 			}
 		}
-		rand.Shuffle(len(gone), func(a, b int) { gone[a], gone[b] = gone[b], gone[a] })
+		gone = rapid.Permutation(gone).Draw(t, "order")
 		want = append(want, fresh...)
 		judge.Sort(want)
 		got := merge(before, gone, fresh)

@@ -13,6 +13,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"dlock/lockcore/fence"
+	"dlock/lockcore/testdata/seedtest"
 )
 
 // ask is an operation on the fenced register: a write under a token, or a read
@@ -200,7 +201,7 @@ func (h *holders) work(client, rounds int, rng *rand.Rand) {
 func TestHistory(t *testing.T) {
 	onEachLevel(t, func(t *testing.T, s *store, level sql.IsolationLevel) {
 		h := &holders{t: t, s: s, level: level, started: time.Now()}
-		seed := rand.Uint64()
+		seed := seedtest.Seed(t)
 		var group sync.WaitGroup
 		for client := range 6 {
 			group.Go(func() { h.work(client, 12, rand.New(rand.NewPCG(seed, uint64(client)))) })

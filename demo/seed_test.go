@@ -1,0 +1,3 @@
+package demo_test
+
+import _ "dlock/lockcore/testdata/seedtest" // The properties draw the same cases on every run.
