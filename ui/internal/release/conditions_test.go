@@ -190,6 +190,7 @@ func TestOwnedBy(t *testing.T) {
 		{"web-3:" + unique, "web-3", "web-3", true},
 		{unique, "", unique, true},
 		{"web-30", "", "web-3", false},
+		{"web-3:" + unique, "web-4", "web-3", false},
 		{unique, "", "", false},
 		{"1", "", "1", false},
 	} {
@@ -210,6 +211,9 @@ func TestAMaskedValueNamesOnlyTheOwnerOfAConfirmedLock(t *testing.T) {
 	masked := inspect.Owner{Token: dialect.Mask(unique)}
 	if !OwnedBy(l, masked, unique) {
 		t.Error("a confirmed lock is not selected by its stored value")
+	}
+	if !OwnedBy(l, masked, masked.Token) {
+		t.Error("a confirmed lock is not selected by the mask that is shown")
 	}
 	if OwnedBy(with(l, onlyPossible), masked, unique) {
 		t.Error("a possible lock is selected by its stored value")
