@@ -51,7 +51,8 @@ func TestGroupStatistics(t *testing.T) {
 
 func TestAnExpiryIsJudgedByItsGroup(t *testing.T) {
 	const ttl = 30 * time.Second
-	draw := rand.New(rand.NewPCG(1, 2))
+	source := new(rand.PCG)
+	draw := rand.New(source)
 	job := func(int) time.Duration { return time.Duration(2+draw.IntN(2)) * time.Second }
 	for name, c := range map[string]struct {
 		value string
@@ -70,6 +71,7 @@ func TestAnExpiryIsJudgedByItsGroup(t *testing.T) {
 			return min(ttl-2*time.Second, time.Duration(draw.ExpFloat64()*float64(6*time.Second)))
 		}, ""},
 	} {
+		source.Seed(1, 2) // A case has the same holds in any order of the map.
 		s := newStage(t, 1, Rules{})
 		s.step(free)
 		for n := range c.holds {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -159,7 +160,7 @@ func TestDemoLayout(t *testing.T) {
 		for name := range noQuorum.Holds {
 			noQuorum.Holds[name] = demo.Hold{Votes: allVote(demo.VoteOther)}
 		}
-		for want, status := range map[string]demo.Status{
+		statuses := map[string]demo.Status{
 			"31 updates, none lost, no overlaps": demoWell(), "can still acquire locks.": demoKilled(2), "held locks expire,": demoKilled(3),
 			"workers are blocked.": noQuorum, "will write when it resumes.": demoPaused(), "overwriting it. 1 lost": demoWoken(false),
 			"No update is lost.": demoWoken(true), "3 FAULTS": demoStatus(),
@@ -176,8 +177,9 @@ func TestDemoLayout(t *testing.T) {
 					s.Nodes = append(s.Nodes, lab.Status{Name: fmt.Sprint("n", i), State: lab.Down})
 				}
 			}),
-		} {
-			s := colouredDemo(t, status)
+		}
+		for _, want := range slices.Sorted(maps.Keys(statuses)) { // The order decides the random sizes.
+			s := colouredDemo(t, statuses[want])
 			c.check(s, want, "[1] locks")
 			s.press("w")
 			c.check(s)
@@ -249,9 +251,10 @@ func TestDemoLayout(t *testing.T) {
 	})
 	t.Run("slow motion", func(t *testing.T) {
 		s := colouredDemo(t, demoKilled(1))
-		for key, name := range map[string]string{"a": "tour-acquire", "f": "tour-late-votes"} {
+		recordings := map[string]string{"a": "tour-acquire", "f": "tour-late-votes"}
+		for _, key := range slices.Sorted(maps.Keys(recordings)) {
 			s.press("a", key, "g")
-			for _, line := range recordedRun[demo.Seen](t, name).Lines {
+			for _, line := range recordedRun[demo.Seen](t, recordings[key]).Lines {
 				c.check(s, line)
 				s.press("right")
 			}
