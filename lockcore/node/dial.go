@@ -85,7 +85,11 @@ func handshake(ctx context.Context, raw net.Conn, addr string, c *tls.Config) (n
 		}
 	}
 	conn := tls.Client(raw, c)
-	return &tlsConn{conn}, conn.HandshakeContext(ctx)
+	err := conn.HandshakeContext(ctx)
+	if ClosedByPeer(err) {
+		err = redisHandshakeError{err}
+	}
+	return &tlsConn{conn}, err
 }
 
 // noting has a dialer remember whether the server is on this machine.

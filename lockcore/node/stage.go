@@ -155,7 +155,7 @@ func helloFailure(err error) error {
 	switch text := reply.Error(); {
 	case strings.HasPrefix(text, "DENIED"):
 		return fmt.Errorf("%w", &StageError{Auth, farewell(text)})
-	case strings.HasPrefix(text, "ERR max number of clients"):
+	case strings.HasPrefix(text, tooManyClients):
 		return fmt.Errorf("%w", &StageError{Hello, farewell(text)})
 	}
 	return err

@@ -82,7 +82,7 @@ func knock(conn net.Conn) error {
 	switch reply := strings.TrimSpace(string(line)); {
 	case len(line) > 0 && line[0] != '+' && line[0] != '-':
 		return errNoRedis
-	case strings.HasPrefix(reply, "-DENIED"), strings.HasPrefix(reply, "-ERR max number of clients"):
+	case strings.HasPrefix(reply, "-DENIED"), strings.HasPrefix(reply, "-"+tooManyClients):
 		return farewell(reply[1:])
 	}
 	return err

@@ -93,7 +93,7 @@ func featuresOf(
 
 	rejections, err := server.Rejections(ctx, commands...)
 	if err != nil {
-		return nil, fmt.Errorf("not checked on %s (the check needs HELLO and MULTI): %w", status.Name, err)
+		return nil, notChecked(status.Name, err)
 	}
 	if f.WhyNoMonitor() == "" {
 		rejections = append(rejections, server.CheckReset(ctx))
@@ -116,6 +116,14 @@ func featuresOf(
 		all = append(all, feature{status.Name, optional[i].name, state, optional[i].without})
 	}
 	return all, nil
+}
+
+// notChecked says why a node's features are unknown. The check needs a connection of its own, which can fail too.
+func notChecked(name string, err error) error {
+	if node.Classify(err).Transient() {
+		return fmt.Errorf("not checked on %s: %s", name, node.Explain(err))
+	}
+	return fmt.Errorf("not checked on %s (the check needs HELLO and MULTI): %w", name, err)
 }
 
 func notificationState(ctx context.Context, server *node.Node) availability {

@@ -18,3 +18,15 @@ func TestASlowServerIsNotBlamedOnAFirewall(t *testing.T) {
 		}
 	}
 }
+
+func TestAFullServerIsNotBlamedOnAccessOrOnlyOnTLS(t *testing.T) {
+	for reason, state := range map[string]inspect.NodeState{
+		"HELLO: ERR max number of clients reached":         inspect.NodeDenied,
+		"TLS: connection closed by the server or a tunnel": inspect.NodeDown,
+	} {
+		got := string(stageAdvice(inspect.Target{}, &inspect.NodeStatus{State: state, Error: reason}))
+		if !strings.Contains(got, "maxclients") || strings.Contains(got, "denied") {
+			t.Errorf("%s: %s", reason, got)
+		}
+	}
+}
