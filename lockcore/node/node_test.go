@@ -204,3 +204,18 @@ func FuzzOpen(f *testing.F) {
 		}
 	})
 }
+
+func TestAScriptThatFindsTheClusterDownMayBeRetried(t *testing.T) {
+	const down = " while the cluster is down and readonly"
+	for text, want := range map[string]Kind{
+		"@user_script: 1: Lua script attempted to execute a write command" + down: NotServing, // Redis 6.2
+		"ERR Script attempted to execute a write command" + down:                  NotServing, // Redis 7.0 and 8.8
+		"ERR Can not execute a write command 'set'" + down:                        NotServing, // Valkey 9.1
+		"ERR Can not execute a command 'get' while the cluster is down":           NotServing,
+		"NOPERM No permissions to access the 'job" + down + "' key":               Forbidden,
+	} {
+		if got := Classify(reply(text)); got != want {
+			t.Errorf("%q is %d, want %d", text, got, want)
+		}
+	}
+}

@@ -169,7 +169,7 @@ func (r routing) watch(err error) {
 			r.cluster.doubt()
 		}
 	case NotServing:
-		if text := err.Error(); strings.HasPrefix(text, "CLUSTERDOWN") || strings.HasPrefix(text, "MASTERDOWN") {
+		if text := err.Error(); isClusterDown(text) || strings.HasPrefix(text, "MASTERDOWN") {
 			r.cluster.doubt()
 		}
 	}

@@ -265,7 +265,11 @@ func TestWhatMostServersTellCounts(t *testing.T) {
 func TestAServerThatIsNoPrimaryAnyMore(t *testing.T) {
 	const first, second = "10.0.0.1:1", "10.0.0.2:1"
 	replica := strings.Replace(slots(first), "*3\r\n:0\r\n", "*4\r\n:0\r\n", 1) + "*3\r\n$8\r\n10.0.0.2\r\n:1\r\n$1\r\ny\r\n"
-	for name, refuse := range map[string]string{"gone": "", "a replica": "-READONLY You can't write against a read only replica.\r\n"} {
+	for name, refuse := range map[string]string{
+		"gone":      "",
+		"a replica": "-READONLY You can't write against a read only replica.\r\n",
+		"cut off":   "-ERR Script attempted to execute a write command while the cluster is down and readonly\r\n",
+	} {
 		t.Run(name, func(t *testing.T) {
 			var mu sync.Mutex
 			over := false
