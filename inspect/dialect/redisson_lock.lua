@@ -1,6 +1,7 @@
 -- Releases a lock of Redisson: what one thread holds, however often it entered.
 -- KEYS[1] the lock, KEYS[2] the queue of a fair one, KEYS[3] until when each in
--- it waits, by its client's clock in ms
+-- it waits, by its client's clock in ms. Without those two, as in an open slot,
+-- LINDEX fails and the queue is left as it is.
 -- ARGV[1] client and thread, ARGV[2] how often it entered, ARGV[3] channel
 local no = compare(ARGV[2], 'HGET', ARGV[1])
 if no then

@@ -23,7 +23,12 @@ local left, longest = redis.call('HGETALL', KEYS[1]), 0
 for i = 1, #left, 2 do
   local entered = left[i] ~= 'mode' and tonumber(left[i + 1]) or 0
   for n = 1, math.min(entered, 64) do
-    local life = redis.pcall('PTTL', ARGV[5] .. left[i] .. ':rwlock_timeout:' .. n)
+    local name = ARGV[5] .. left[i] .. ':rwlock_timeout:' .. n
+    local life = redis.pcall('PTTL', name)
+    -- A server that imports the slot may not have the key yet. It then rejects a command with two keys.
+    if life == -2 and type(redis.pcall('EXISTS', KEYS[1], name)) ~= 'number' then
+      life = nil
+    end
     longest = math.max(longest, type(life) == 'number' and life ~= -1 and life or math.huge)
   end
 end

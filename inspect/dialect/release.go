@@ -180,6 +180,13 @@ func (r Release) firstKeyOnly() Release {
 	return single
 }
 
+// orAlone has the release repeat its script with the lock's own key only, if an open slot fails it.
+// The script must compare nothing but that key, and must not fail between a write and the removal of the holder.
+func (r Release) orAlone() Release {
+	r.alone = &Release{script: r.script, keys: r.keys[:1], args: r.args}
+	return r
+}
+
 // Unchanged returns a release that also compares how long the holder's part has to
 // live: no more than most, or for ever if most is negative. It is for tokens that
 // repeat, see [Repeats]. ok is false for the zero Release.
@@ -210,6 +217,9 @@ func (r Release) ExpiringAt(t time.Time) Release {
 	if r.strict {
 		r.args = slices.Clone(r.args)
 		r.args[len(r.args)-3] = strconv.FormatInt(t.UnixMilli(), 10)
+	}
+	if r.alone != nil {
+		r.alone = new(r.alone.ExpiringAt(t))
 	}
 	return r
 }

@@ -3,7 +3,9 @@ package dialect
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -39,5 +41,26 @@ func TestEffectOfAReleaseInAMigratingSlot(t *testing.T) {
 		if got, err := r.Send(t.Context(), c.server); err != nil || got != c.want {
 			t.Errorf("%s: effect %d, %v; want %d", name, got, err, c.want)
 		}
+	}
+}
+
+// recordingSlot is a migratingSlot that keeps the arguments of each script.
+type recordingSlot struct {
+	migratingSlot
+	sent [][]any
+}
+
+func (r *recordingSlot) EvalSha(ctx context.Context, sha string, keys []string, args ...any) *redis.Cmd {
+	r.sent = append(r.sent, args)
+	return r.migratingSlot.EvalSha(ctx, sha, keys, args...)
+}
+
+func TestAReleaseInAMigratingSlotComparesTheSameExpiry(t *testing.T) {
+	single := Release{script: deleteScript, keys: []string{"lock"}}
+	strict, _ := Release{script: evictScript, keys: []string{"lock", "queue"}, alone: &single}.Unchanged(time.Second)
+	server := recordingSlot{migratingSlot: migratingSlot{rejection: errors.New("TRYAGAIN"), reply: 1}}
+	_, err := strict.ExpiringAt(time.UnixMilli(5000)).Send(t.Context(), &server)
+	if err != nil || len(server.sent) != 2 || !slices.Equal(server.sent[0], server.sent[1]) {
+		t.Errorf("sent %q: %v", server.sent, err)
 	}
 }

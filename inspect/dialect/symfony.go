@@ -63,5 +63,6 @@ func (d symfony) Release(e Entry, h Holder) (Release, error) {
 	if _, err := known(d, e, h); err != nil {
 		return Release{}, err
 	}
-	return Release{script: symfonyScript, keys: []string{e.Key}, args: []string{h.Token}}, nil
+	// The script reads the key after it has removed the last holder, which fails in an open slot.
+	return Release{script: symfonyScript, keys: []string{e.Key}, args: []string{h.Token}}.orAlone(), nil
 }
