@@ -375,8 +375,8 @@ func (d DeploymentFacts) lookups(add addFinding) {
 	if d.Uncovered > 0 {
 		add(evidence.FindingSlotsUncovered, High, nil,
 			fmt.Sprintf("%d of 16384 slots are not served, or the cluster does not report their server's address, so nothing in them can be locked.",
-				d.Uncovered), "Assign the slots, for example with redis-cli --cluster fix HOST:PORT; "+
-				"if CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
+				d.Uncovered), "Assign the slots. "+clusterFixWarning+
+				" If CLUSTER SLOTS shows ? for a server, set its cluster-announce-hostname.")
 	}
 }
 
