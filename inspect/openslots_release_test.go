@@ -7,6 +7,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore/node"
 )
@@ -97,4 +98,19 @@ func TestServersReportTheReleaseOfASymfonyLockInAnOpenSlot(t *testing.T) {
 	expiry := time.Now().Add(time.Hour).UnixMilli()
 	h := openSlotAfter(t, []any{"zadd", key, expiry, token, expiry, "__write__"}, []any{"pexpireat", key, expiry})
 	h.wantRelease(key, h.plan(key, token), OutReleased, 0)
+}
+
+func TestServersTakeADeniedExistsForNoOpenSlot(t *testing.T) {
+	t.Parallel()
+	const key = "lock:{t}shared"
+	f, i := hand(t, lab.Process, 1)
+	f.exec(1, "hset", key, "mode", "read", thread1, 1, thread2, 1)
+	f.exec(1, "set", key+":"+thread1+":rwlock_timeout:1", 1, "ex", 3600) // the other reader's has expired
+	f.exec(1, "expire", key, 3600)
+	p := f.plan(key, thread1)
+	f.exec(1, "acl", "setuser", "default", "-exists")
+	r := i.Execute(t.Context(), p, false)
+	if r.Outcome != OutReleased || f.clients[0].Type(t.Context(), key).Val() != "none" {
+		t.Errorf("the lock is not free: %s, %+v", r.Outcome, r.Nodes)
+	}
 }

@@ -26,7 +26,8 @@ for i = 1, #left, 2 do
     local name = ARGV[5] .. left[i] .. ':rwlock_timeout:' .. n
     local life = redis.pcall('PTTL', name)
     -- A server that imports the slot may not have the key yet. It then rejects a command with two keys.
-    if life == -2 and type(redis.pcall('EXISTS', KEYS[1], name)) ~= 'number' then
+    local canCheck = life == -2 and redis.pcall('EXISTS', KEYS[1]) == 1 -- the ACL may deny it
+    if canCheck and type(redis.pcall('EXISTS', KEYS[1], name)) ~= 'number' then
       life = nil
     end
     longest = math.max(longest, type(life) == 'number' and life ~= -1 and life or math.huge)
