@@ -17,7 +17,7 @@ const (
 	noteData       text.Safe = "may be data"
 	noteHeld       text.Safe = "still held"
 	noteRenewed    text.Safe = "renewed"
-	noteChanges    text.Safe = "value changes"
+	noteChanges    text.Safe = "value changes; may be busy"
 )
 
 // Note says in a few words why a lock is a suspect. It is "" for any other lock.

@@ -82,6 +82,8 @@ func (f *Factory) GetOnce(ctx context.Context, c *Connection, keys []string) (in
 	// The scan's read may have reset their idle times.
 	config.Earlier = d.config.Earlier
 	config.UsedBefore = d.config.UsedBefore
+	config.YoungSince = d.config.YoungSince
+	config.RenewedBefore = d.config.RenewedBefore
 	s, err := f.presenting(inspect.New(d.nodes, config)).Get(ctx, keys...)
 	if d.ages != nil {
 		isData := func(l *inspect.Lock) bool { return l.Has(inspect.Data) }

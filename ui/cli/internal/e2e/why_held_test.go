@@ -20,9 +20,23 @@ func TestWhyKeepsTheAgeOfAPossibleLock(t *testing.T) {
 	for _, command := range []string{"why", "ls"} {
 		e := s.RunOn(harness.Typed, command)
 		for _, key := range keys {
-			if !regexp.MustCompile(key + ` .*none +\D+(2h0|1h59m)`).MatchString(e.Out) {
+			if !isTwoHoursOld(e, key) {
 				t.Errorf("%s is not two hours old in %s:\n%s", key, command, e.Out)
 			}
 		}
 	}
+}
+
+func TestAPipedWhyKeepsTheAgeOfARarePossibleLock(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.SetIdle("labels_lock", "yes", 0)
+	e := harness.RunAwaiting(t, s.Env(), []string{"why", "--for", "1s"}, harness.KeyPolled("labels_lock"))
+	if !isTwoHoursOld(e, "labels_lock") {
+		t.Error(e.Out)
+	}
+}
+
+func isTwoHoursOld(e harness.Result, key string) bool {
+	return regexp.MustCompile(key + ` .*(2h0\dm|1h59m)`).MatchString(e.Out)
 }

@@ -50,10 +50,10 @@ func (p printer) stillHeld() {
 	}
 	list, rest := p.held.List(p.writer(), p.heldRows)
 	table := output.Table{Columns: []output.Column{
-		{Title: "LOCK", Whole: true}, {Title: "TTL"}, {Title: "AGE"}, {Title: "NOTE"},
+		{Title: "LOCK", Whole: true}, {Title: "AGE"}, {Title: "TTL"}, {Title: "NOTE"},
 	}}
 	for _, r := range list.Rows {
-		table.Rows = append(table.Rows, []output.Cell{keyCell(r), {Text: r.TTL}, {Text: r.Age}, {Text: r.Note}})
+		table.Rows = append(table.Rows, []output.Cell{keyCell(r), {Text: r.Age}, {Text: r.TTL}, {Text: r.Note}})
 	}
 	if !slices.ContainsFunc(list.Rows, func(r diagnosis.Row) bool { return r.Note != "" }) {
 		table.DropColumn("NOTE")
