@@ -1,6 +1,7 @@
 package cmdutil
 
 import (
+	"runtime"
 	"runtime/debug"
 	"testing"
 )
@@ -22,9 +23,97 @@ func TestHeapIsLimitedWhileAllWatchesTogetherHaveManyLocks(t *testing.T) {
 func TestMemoryLimitLeavesRoomAboveTheLiveHeap(t *testing.T) {
 	t.Parallel()
 	const overhead = 10 << 20
+	policy := heapPolicy{budget: memoryBudget}
 	for live := int64(1 << 20); live < 16<<30; live += live / 8 {
-		if limit := memoryLimit(live, overhead); limit < memoryBudget || limit-overhead < live+live/10 {
+		if limit := policy.limit(live, overhead); limit < memoryBudget || limit-overhead < live+live/10 {
 			t.Errorf("a limit of %d for a live heap of %d", limit, live)
 		}
+	}
+}
+
+// The settings of a program that embeds the CLI.
+const (
+	ownLimit   = 5 << 30
+	ownPercent = 123
+)
+
+func setOwnCollector(t *testing.T) {
+	t.Setenv("GOGC", "")
+	t.Setenv("GOMEMLIMIT", "")
+	runtime.GC() // the limit must not follow the heap of an earlier test
+	limit := debug.SetMemoryLimit(ownLimit)
+	percent := debug.SetGCPercent(ownPercent)
+	t.Cleanup(func() {
+		debug.SetMemoryLimit(limit)
+		debug.SetGCPercent(percent)
+	})
+}
+
+func wantCollector(t *testing.T, limit int64, percent int) {
+	t.Helper()
+	gotLimit := debug.SetMemoryLimit(-1)
+	gotPercent := debug.SetGCPercent(percent)
+	if gotLimit != limit || gotPercent != percent {
+		t.Errorf("a limit of %d and %d%%, want %d and %d%%", gotLimit, gotPercent, limit, percent)
+	}
+}
+
+func wantTightLimit(t *testing.T) {
+	t.Helper()
+	if limit := debug.SetMemoryLimit(-1); limit < tightBudget || limit >= memoryBudget {
+		t.Errorf("the limit is %d", limit)
+	}
+}
+
+func TestTightMemoryLastsFromManyLocksUntilTheEnd(t *testing.T) {
+	setOwnCollector(t)
+	var m TightMemory
+	m.NoteLocks(tightManyLocks - 1)
+	wantCollector(t, ownLimit, ownPercent)
+	m.NoteLocks(tightManyLocks)
+	wantTightLimit(t)
+	m.NoteLocks(0)
+	wantTightLimit(t)
+	m.End()
+	wantCollector(t, ownLimit, ownPercent)
+}
+
+func TestCommandsThatOverlapGiveTheMemorySettingsBack(t *testing.T) {
+	setOwnCollector(t)
+	var first, second TightMemory
+	first.NoteLocks(manyLocks)
+	heapLimit.add(manyLocks)
+	second.NoteLocks(manyLocks)
+	second.Cap(1 << 30)
+	first.End()
+	wantTightLimit(t)
+	second.End()
+	wantCollector(t, memoryBudget, mostGrowth)
+	heapLimit.add(-manyLocks)
+	wantCollector(t, ownLimit, ownPercent)
+}
+
+func TestTheEnvironmentOverridesTightMemory(t *testing.T) {
+	const ceiling = 1 << 30
+	for variable, cappedLimit := range map[string]int64{"GOGC": ceiling, "GOMEMLIMIT": ownLimit} {
+		t.Run(variable, func(t *testing.T) {
+			setOwnCollector(t)
+			t.Setenv(variable, "off")
+			var m TightMemory
+			m.NoteLocks(manyLocks)
+			wantCollector(t, ownLimit, ownPercent)
+			m.Cap(ceiling)
+			wantCollector(t, cappedLimit, ownPercent)
+			m.End()
+			wantCollector(t, ownLimit, ownPercent)
+		})
+	}
+}
+
+func TestMemoryLimitStopsAtTheCeiling(t *testing.T) {
+	t.Parallel()
+	policy := heapPolicy{budget: tightBudget, ceiling: 400 << 20}
+	if limit := policy.limit(350<<20, 0); limit != policy.ceiling {
+		t.Errorf("the limit is %d", limit)
 	}
 }
