@@ -39,15 +39,21 @@ type tailWriter struct{ end []byte }
 
 func (w *tailWriter) Write(b []byte) (int, error) {
 	w.end = append(w.end, b...)
-	w.end = w.end[max(0, len(w.end)-400):]
+	w.end = w.end[max(0, len(w.end)-2000):]
 	return len(b), nil
 }
 
 // runRelease runs a program on the dead worker's locks, and checks the end of its output.
 func runRelease(b *testing.B, program string, l *lab.Lab, want string, args ...string) processCost {
 	b.Helper()
+	return runMeasured(b, program, l, want, append([]string{"release", "--owner", deadWorker}, args...)...)
+}
+
+// runMeasured runs a command that must succeed, and checks the end of its output.
+func runMeasured(b *testing.B, program string, l *lab.Lab, want string, args ...string) processCost {
+	b.Helper()
 	var out, errs tailWriter
-	cmd := exec.Command(program, append([]string{"release", "--owner", deadWorker}, args...)...)
+	cmd := exec.Command(program, args...)
 	cmd.Env = []string{"DLOCK_NODES=" + strings.Join(l.URLs(), " "), "XDG_STATE_HOME=" + b.TempDir()}
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	began := time.Now()
