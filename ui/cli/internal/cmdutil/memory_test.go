@@ -23,9 +23,9 @@ func TestHeapIsLimitedWhileAllWatchesTogetherHaveManyLocks(t *testing.T) {
 func TestMemoryLimitLeavesRoomAboveTheLiveHeap(t *testing.T) {
 	t.Parallel()
 	const overhead = 10 << 20
-	policy := heapPolicy{budget: memoryBudget}
+	h := heapLimiter{locks: manyLocks}
 	for live := int64(1 << 20); live < 16<<30; live += live / 8 {
-		if limit := policy.limit(live, overhead); limit < memoryBudget || limit-overhead < live+live/10 {
+		if limit := h.limit(live, overhead); limit < memoryBudget || limit-overhead < live+live/10 {
 			t.Errorf("a limit of %d for a live heap of %d", limit, live)
 		}
 	}
@@ -84,7 +84,7 @@ func TestCommandsThatOverlapGiveTheMemorySettingsBack(t *testing.T) {
 	first.NoteLocks(manyLocks)
 	heapLimit.add(manyLocks)
 	second.NoteLocks(manyLocks)
-	second.Cap(1 << 30)
+	second.Cap()
 	first.End()
 	wantTightLimit(t)
 	second.End()
@@ -94,15 +94,14 @@ func TestCommandsThatOverlapGiveTheMemorySettingsBack(t *testing.T) {
 }
 
 func TestTheEnvironmentOverridesTightMemory(t *testing.T) {
-	const ceiling = 1 << 30
-	for variable, cappedLimit := range map[string]int64{"GOGC": ceiling, "GOMEMLIMIT": ownLimit} {
+	for variable, cappedLimit := range map[string]int64{"GOGC": memoryCeiling, "GOMEMLIMIT": ownLimit} {
 		t.Run(variable, func(t *testing.T) {
 			setOwnCollector(t)
 			t.Setenv(variable, "off")
 			var m TightMemory
 			m.NoteLocks(manyLocks)
 			wantCollector(t, ownLimit, ownPercent)
-			m.Cap(ceiling)
+			m.Cap()
 			wantCollector(t, cappedLimit, ownPercent)
 			m.End()
 			wantCollector(t, ownLimit, ownPercent)
@@ -112,8 +111,9 @@ func TestTheEnvironmentOverridesTightMemory(t *testing.T) {
 
 func TestMemoryLimitStopsAtTheCeiling(t *testing.T) {
 	t.Parallel()
-	policy := heapPolicy{budget: tightBudget, ceiling: 400 << 20}
-	if limit := policy.limit(350<<20, 0); limit != policy.ceiling {
+	release := map[*TightMemory]bool{new(TightMemory): true}
+	h := heapLimiter{tight: release, capped: release}
+	if limit := h.limit(350<<20, 0); limit != memoryCeiling {
 		t.Errorf("the limit is %d", limit)
 	}
 }
