@@ -73,14 +73,16 @@ func (f *Factory) Observe(ctx context.Context, in *Connection, o Observation) (w
 	connecting, endConnecting := context.WithCancel(watching)
 	defer endConnecting()
 	running.Go(func() {
+		isSent := false // a second snapshot would stay in the channel, and keep all its locks in memory
 		failed <- SaveMemory(in).Watch(watching, func(s inspect.Snapshot) {
 			session.Polled.Observe(s)
 			pending := words.Pending(s.Target)
 			if !pending {
 				endConnecting()
 			}
-			if len(first) == 0 && (!pending || QuorumHasReplied(s.Target)) {
+			if !isSent && (!pending || QuorumHasReplied(s.Target)) {
 				first <- s
+				isSent = true
 			}
 		})
 	})

@@ -3,9 +3,11 @@ package cmdutil
 import (
 	"context"
 	"io"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"dlock/inspect"
 	"dlock/ui/internal/who"
@@ -53,4 +55,46 @@ func TestAnObservationBeginsWithAQuorum(t *testing.T) {
 			}
 		})
 	}
+}
+
+// rereadingInspector emits another version of one lock each second.
+type rereadingInspector struct {
+	Inspector
+	versions chan weak.Pointer[inspect.Lock]
+}
+
+func (i rereadingInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
+	target := inspect.Target{Quorum: 1, Nodes: []inspect.NodeStatus{{State: inspect.NodeUp}}}
+	for range cap(i.versions) {
+		l := &inspect.Lock{ID: inspect.ID{Key: "lock:a"}, State: inspect.Held}
+		i.versions <- weak.Make(l)
+		emit(inspect.Snapshot{At: time.Now(), Target: target, Locks: []*inspect.Lock{l}})
+		time.Sleep(time.Second)
+	}
+	<-ctx.Done()
+	runtime.KeepAlive(emit) // as a running Watch does
+	return ctx.Err()
+}
+
+func TestAnObservationKeepsNoEarlierSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		versions := make(chan weak.Pointer[inspect.Lock], 4)
+		in := &Connection{Inspector: rereadingInspector{versions: versions}, Holds: new(inspect.HoldLog)}
+		_, err := NewFactory(nil, nil, io.Discard, io.Discard).Observe(t.Context(), in, Observation{
+			Limit:    time.Hour,
+			Interval: time.Minute,
+			Update: func(who.Report) (bool, error) {
+				runtime.GC()
+				for n := 1; len(versions) > 1; n++ {
+					if (<-versions).Value() != nil {
+						t.Errorf("the lock of snapshot %d is still in memory", n)
+					}
+				}
+				return true, nil
+			},
+		})
+		if err != nil || len(versions) != 1 {
+			t.Fatalf("%d snapshots were not checked: %v", len(versions), err)
+		}
+	})
 }
