@@ -95,7 +95,7 @@ func TestAnIsolatedKeyNeedsNoRandomTokenIfItIsNamedLikeAJob(t *testing.T) {
 func TestAnIsolatedKeyKeepsItsAgeAfterTheFiltersRead(t *testing.T) {
 	t.Parallel()
 	for _, nodes := range []int{1, 3} {
-		f := newField(t, lab.Process, nodes, Config{Discover: true, Isolated: true})
+		f := newField(t, lab.Process, nodes, Config{Discover: true, Isolated: true, SampleForms: true})
 		for n := 1; n <= nodes; n++ {
 			f.exec(n, "EVAL", `redis.call('set', KEYS[1], 'yes')
 				redis.call('restore', KEYS[1], 0, redis.call('dump', KEYS[1]), 'replace', 'idletime', 7200)`, 1, "labels_lock")

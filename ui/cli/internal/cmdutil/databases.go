@@ -79,13 +79,16 @@ func (f *Factory) GetRaw(ctx context.Context, c *Connection, r dialect.RawReques
 func (f *Factory) GetOnce(ctx context.Context, c *Connection, keys []string) (inspect.Snapshot, error) {
 	d := c.databases
 	config := inspect.Config{Prefix: d.config.Prefix, Locks: d.config.Locks, Data: d.config.Data, MaskNamed: true}
-	// The scan's read may have reset their idle times.
-	config.Earlier = d.config.Earlier
-	config.UsedBefore = d.config.UsedBefore
-	config.YoungSince = d.config.YoungSince
-	config.RenewedBefore = d.config.RenewedBefore
+	// Spot checks have saved the ages whose idle times the scan's read may have reset.
+	keepsAges := d.ages != nil && d.config.SampleForms
+	if keepsAges {
+		config.Earlier = d.config.Earlier
+		config.UsedBefore = d.config.UsedBefore
+		config.YoungSince = d.config.YoungSince
+		config.RenewedBefore = d.config.RenewedBefore
+	}
 	s, err := f.presenting(inspect.New(d.nodes, config)).Get(ctx, keys...)
-	if d.ages != nil {
+	if keepsAges {
 		isData := func(l *inspect.Lock) bool { return l.Has(inspect.Data) }
 		d.ages.Record(s.At, slices.DeleteFunc(slices.Clone(s.Locks), isData))
 	}

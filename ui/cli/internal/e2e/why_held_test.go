@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/clitest/harness"
 )
 
@@ -27,12 +28,13 @@ func TestWhyKeepsTheAgeOfAPossibleLock(t *testing.T) {
 	}
 }
 
-func TestAPipedWhyKeepsTheAgeOfARarePossibleLock(t *testing.T) {
+func TestAPipedWhyHasTheAgeOfAPossibleLockWhereReadsKeepIt(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	s.SetIdle("labels_lock", "yes", 0)
 	e := harness.RunAwaiting(t, s.Env(), []string{"why", "--for", "1s"}, harness.KeyPolled("labels_lock"))
-	if !isTwoHoursOld(e, "labels_lock") {
+	harness.WantOnEitherStream(t, e, "Still held", "labels_lock")
+	if labtest.KeepsIdleTimes(t, s.Database(0)) && !isTwoHoursOld(e, "labels_lock") {
 		t.Error(e.Out)
 	}
 }
