@@ -123,7 +123,7 @@ func (c *Case) left() time.Duration {
 
 func (c *Case) heldLong() bool {
 	usual, ok := usualHold(c.lock)
-	return ok && c.age() > usual && !c.stuck.Overdue
+	return ok && c.age() > usual && !c.stuck.Overdue && !c.stuck.MayBeTerm
 }
 
 func (c *Case) heldLongText() string {

@@ -37,15 +37,29 @@ type server struct {
 }
 
 func newServer(t *testing.T, polls, traces bool) *server {
+	s := newIdleServer(t, polls, traces)
+	s.wait(2 * tick)
+	return s
+}
+
+// newIdleServer has not been polled or traced yet.
+func newIdleServer(t *testing.T, polls, traces bool) *server {
 	s := &server{log: new(HoldLog), polls: polls}
 	s.stage = newStage(t, 1, Rules{Holds: s.log})
 	s.now = time.Unix(1_800_000_000, 0)
 	s.sampled = s.now
 	if traces {
-		s.replay = trace.New(trace.Config{Holds: s.log, Follow: func(int, string) bool { return true }, IsLock: func(string) bool { return true }})
+		s.replay = traceOfAllKeys(s.log)
 	}
-	s.wait(2 * tick)
 	return s
+}
+
+func traceOfAllKeys(log *HoldLog) *trace.Replay {
+	return trace.New(trace.Config{
+		Holds:  log,
+		Follow: func(int, string) bool { return true },
+		IsLock: func(string) bool { return true },
+	})
 }
 
 func (s *server) stored() string {
@@ -58,11 +72,16 @@ func (s *server) stored() string {
 func (s *server) command(client string, words ...string) {
 	s.now = s.now.Add(100 * time.Microsecond)
 	s.accessed = s.now
-	fmt.Fprintf(&s.monitor, "+%d.%06d [0 %s]", s.now.Unix(), s.now.Nanosecond()/1000, client)
+	s.monitor.WriteString(monitorLine(s.now, client, words...))
+}
+
+func monitorLine(at time.Time, client string, words ...string) string {
+	var line strings.Builder
+	fmt.Fprintf(&line, "+%d.%06d [0 %s]", at.Unix(), at.Nanosecond()/1000, client)
 	for _, word := range words {
-		fmt.Fprintf(&s.monitor, " %q", word)
+		fmt.Fprintf(&line, " %q", word)
 	}
-	s.monitor.WriteString("\r\n")
+	return line.String() + "\r\n"
 }
 
 func address(host int) string { return fmt.Sprintf("10.0.0.%d:5000", host) }
@@ -223,15 +242,28 @@ func (s *server) leads(token string, d time.Duration) {
 	}
 }
 
+// terms has n leaders in a row, each of which releases the lock.
+func (s *server) terms(n int, d time.Duration) {
+	for range n {
+		token := uuid.NewString()
+		s.attempt(1, token, 10*time.Second)
+		s.leads(token, d)
+		s.release(1, token)
+	}
+}
+
 func constant() string { return "1" }
 
 func TestPollingAndTracesGiveTheSameVerdict(t *testing.T) {
 	const ttl = 10 * time.Second
+	foundToken := uuid.NewString()
 	for name, c := range map[string]struct {
 		run  func(*server)
 		want string
 		// traceOnly says that the evidence is in commands that leave no change for polling to see.
 		traceOnly bool
+		// isFoundHeld says that the lock has foundToken from the start.
+		isFoundHeld bool
 	}{
 		"jobs":                      {run: func(s *server) { s.jobs(12, "", ttl) }},
 		"jobs with a constant":      {run: func(s *server) { s.jobs(12, "1", ttl) }},
@@ -241,6 +273,15 @@ func TestPollingAndTracesGiveTheSameVerdict(t *testing.T) {
 			token := uuid.NewString()
 			s.attempt(1, token, ttl)
 			s.tries(tick, ttl)
+			s.leads(token, 3*time.Minute)
+		}},
+		"a leader after a rolling deploy": {isFoundHeld: true, run: func(s *server) {
+			s.tries(tick, ttl)
+			s.leads(foundToken, 9*time.Second)
+			s.release(1, foundToken)
+			s.terms(4, 9*time.Second)
+			token := uuid.NewString()
+			s.attempt(1, token, ttl)
 			s.leads(token, 3*time.Minute)
 		}},
 		"a minimum hold time": {run: func(s *server) {
@@ -334,7 +375,13 @@ func TestPollingAndTracesGiveTheSameVerdict(t *testing.T) {
 		}},
 	} {
 		for source, uses := range map[string][2]bool{"polling": {true, false}, "a capture": {false, true}, "both": {true, true}} {
-			s, want := newServer(t, uses[0], uses[1]), c.want
+			s, want := newIdleServer(t, uses[0], uses[1]), c.want
+			if c.isFoundHeld {
+				s.value = foundToken
+				s.accessed = s.now
+				s.expiry = s.now.Add(ttl)
+			}
+			s.wait(2 * tick)
 			if c.traceOnly && s.replay == nil {
 				want = ""
 			}
@@ -373,7 +420,7 @@ func TestTheAgeOfAnOlderHoldIsEstimatedFromTheWaitersTTL(t *testing.T) {
 		s.stage = newStage(t, 1, Rules{Holds: s.log})
 		s.sampled, s.accessed, s.expiry = s.now, s.now, s.now.Add(40*time.Minute)
 		acquired := s.now.Add(-20 * time.Minute)
-		s.replay = trace.New(trace.Config{Holds: s.log, Follow: func(int, string) bool { return true }, IsLock: func(string) bool { return true }})
+		s.replay = traceOfAllKeys(s.log)
 		s.wait(tick)
 		for _, ttl := range c.asked {
 			s.wait(2 * time.Second)

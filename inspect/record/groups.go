@@ -25,6 +25,9 @@ var groupFields = tupleOf(1,
 	elementOf(asInt64, func(v *inspect.Group) *int64 { return &v.Unknown }),
 	elementOf(asInt64, func(v *inspect.Group) *int64 { return &v.Lost }),
 	elementOf(asBool, func(v *inspect.Group) *bool { return &v.Folded }),
+	// Without these, a replay would compare a leader's term with the short ones of its deploy.
+	elementOf(asInt, func(v *inspect.Group) *int { return &v.Election.HandoversLeft }),
+	elementOf(asDuration, func(v *inspect.Group) *time.Duration { return &v.Election.Surplus }),
 )
 
 func findGroup(groups inspect.Groups, pattern string) (at int, found bool) {

@@ -67,6 +67,7 @@ func (g *Group) noteRelease(h *Hold) (conclusive bool) {
 		return false
 	}
 	g.LastConclusive = h.End
+	g.Election.noteHandover()
 	return true
 }
 

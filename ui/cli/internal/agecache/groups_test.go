@@ -22,6 +22,9 @@ func TestGroupsAreKeptBetweenRuns(t *testing.T) {
 		P50: 5, Max: 6, TTL: 7, Watched: 8, Last: now, Recent: []time.Duration{9},
 		Evidence: inspect.GroupEvidence{Longest: 10, LongestAt: now, Late: 1, UsedAsLock: true},
 	}
+	nightly.Election.HandoversLeft = 11
+	nightly.Election.Surplus = -12
+	nightly.Election.LastPolled = now
 	orders := &inspect.Group{Pattern: "lock:order:*", Endings: inspect.Endings{Released: 7}, Last: now}
 	watch(nightly)
 	watch(&inspect.Group{Pattern: "lock:nightly", Endings: inspect.Endings{Released: 1}, Last: now}, orders) // a run that began earlier
