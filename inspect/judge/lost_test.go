@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -406,6 +407,50 @@ func TestOnlyAConfirmedLossChangesTheStatusOfAPartialLock(t *testing.T) {
 		}
 		if !l.hasFinding("lost") {
 			t.Errorf("%s: no loss among %+v", name, l.Findings)
+		}
+	}
+}
+
+func TestALossIsReportedForAsLongAsItsGroupsWorkCanLast(t *testing.T) {
+	const token = "7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d"
+	const day = 24 * time.Hour
+	queuedJob := func(now time.Time) evidence.Sample {
+		sample := has(token, day)(now)
+		sample.Reading = evidence.Decode(dialect.Text("asynq:{default}:unique:mail:", token), dialect.Libraries{})
+		return sample
+	}
+	for name, c := range map[string]struct {
+		// longest is that of the group's released holds, or zero without history.
+		longest time.Duration
+		hold    says
+		lasts   time.Duration
+	}{
+		"short jobs":                  {5 * time.Second, has(token, day), 5 * time.Minute},
+		"long jobs":                   {20 * time.Minute, has(token, day), time.Hour},
+		"a TTL below the limit":       {20 * time.Minute, has(token, 30*time.Minute), 30 * time.Minute},
+		"short jobs without a TTL":    {5 * time.Second, hasForever(token), 5 * time.Minute},
+		"a job that may be queued":    {5 * time.Second, queuedJob, day},
+		"no history":                  {0, has(token, day), day},
+		"no history, and with no TTL": {0, hasForever(token), time.Hour},
+	} {
+		var groups Groups
+		if c.longest > 0 {
+			history := GroupEvidence{Longest: c.longest, LongestAt: time.Now()}
+			groups = Groups{{Pattern: "lock:x", Endings: Endings{Released: 5}, Evidence: history}}
+		}
+		s := newStage(t, 1, Rules{Groups: groups})
+		s.step(c.hold)
+		s.track.Away("n1", s.now.Add(time.Second))
+		s.step(nil)
+		s.step(free)
+
+		l, _ := s.after(c.lasts-10*time.Second, free)
+		if !l.Status().Problem() || s.ruling.Over || !strings.Contains(fmt.Sprint(l.Findings), token[:8]) {
+			t.Errorf("%s, just before %v: %v, %v", name, c.lasts, l.Status(), l.Findings)
+		}
+		s.after(20*time.Second, free)
+		if !s.ruling.Over {
+			t.Errorf("%s: it is still listed after %v", name, c.lasts)
 		}
 	}
 }
