@@ -19,12 +19,8 @@ func (p printer) fittingHeldRows() int {
 	if len(p.held) == 0 {
 		return 0
 	}
-	room := screenLines
-	for _, note := range p.notes {
-		room -= p.lineHeight(note)
-	}
 	for p.heldRows = mostHeldRows; p.heldRows >= leastHeldRows; p.heldRows-- {
-		if p.height(nil) <= room {
+		if p.spareLines() >= 0 {
 			return p.heldRows
 		}
 	}
