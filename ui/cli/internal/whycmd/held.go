@@ -1,11 +1,13 @@
 package whycmd
 
 import (
+	"cmp"
 	"slices"
 
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/text"
 )
 
 // The table of held locks is not cut to fewer rows than the line that it replaces has names.
@@ -56,7 +58,12 @@ func (p printer) stillHeld() {
 	}
 	p.headline(list.Title, output.Plain)
 	p.lockTable(&table, list.Rows)
-	if rest != "" {
-		p.page.Paragraph(tableIndent, rest)
+	width := cmp.Or(p.page.Width, narrowest) - tableIndent
+	for _, line := range rest.Lines(width, p.hasSpareLine) {
+		if text.Width(line) > width {
+			p.page.Paragraph(tableIndent, line)
+			continue
+		}
+		p.page.Line("%*s%s", tableIndent, "", line) // wrapping would change the spaces in a key
 	}
 }

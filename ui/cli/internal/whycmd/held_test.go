@@ -1,6 +1,7 @@
 package whycmd
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/diagnosis/diagnosistest"
+	"dlock/ui/text"
 )
 
 var unwantedLeader = inspect.Assessment{Conclusion: inspect.SeemsLeader, Holder: renews}
@@ -69,6 +71,34 @@ func TestHeldLocksLeaveRoomForWhatFollowsTheAnswer(t *testing.T) {
 		p.write()
 		if strings.Count(p.page.String(), "\n")+lines+1 > screenLines {
 			t.Errorf("no room for %d more lines:\n%s", lines+1, p.page.String())
+		}
+	}
+}
+
+func TestNamesInTheLastLineCostNoRowAndBreakNoCommand(t *testing.T) {
+	keys := []string{"export_lock", "shop_production:billing:export_lock", strings.Repeat("请求", 8) + "_lock", "two  spaces_lock"}
+	for _, key := range keys {
+		for leaders := range 8 {
+			screenWith := func(key string) string {
+				return screen(surveyOf(func(s *diagnosistest.Scene) {
+					addLeaders(s, someServices[:leaders]...)
+					addHeld(s)
+					s.Add("lock:outbox", unwantedLeader)
+					s.Add("lock:scheduler", unwantedLeader)
+					s.Add(key, inspect.Assessment{}).Flags = []inspect.Flag{inspect.Perhaps}
+				}, diagnosis.Run{}))
+			}
+			got := screenWith(key)
+			wantSameRows(t, screenWith(strings.Repeat("x", 80)+"_lock"), got)
+			hasWideLine := slices.ContainsFunc(strings.Split(got, "\n"), func(line string) bool {
+				return text.Width(text.Clean(line)) > 80
+			})
+			if hasWideLine || !strings.Contains(got, " (see dlock ls and dlock why -o json)\n") {
+				t.Errorf("a line is broken:\n%s", got)
+			}
+			if leaders == 0 && !strings.Contains(got, "such as "+string(text.Argument(key))) {
+				t.Errorf("%s is not named:\n%s", key, got)
+			}
 		}
 	}
 }

@@ -32,6 +32,7 @@ func (p printer) write() {
 	p.held = p.survey.Held()
 	p.heldRows = p.fittingHeldRows()
 	p.secondRows = p.fittingSecondRows()
+	p.hasSpareLine = p.heldRows > 0 && p.spareLines() > 0
 	p.writeWith(sets)
 }
 

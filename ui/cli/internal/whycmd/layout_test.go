@@ -23,7 +23,7 @@ func addRetried(s *diagnosistest.Scene, lead time.Duration, jobs ...string) {
 // rowKeys returns the first word of each indented line, which includes the key of each row.
 func rowKeys(screen string) (keys []string) {
 	for line := range strings.Lines(screen) {
-		isRow := strings.HasPrefix(line, "  ") && !strings.Contains(line, "(see ")
+		isRow := strings.HasPrefix(line, "  ") && !strings.HasPrefix(line, "  and ") && !strings.HasPrefix(line, "  (see ")
 		if isRow {
 			keys = append(keys, strings.Fields(line)[0])
 		}
