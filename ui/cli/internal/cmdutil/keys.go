@@ -63,9 +63,10 @@ func AllDenied(l inspect.Lock) bool {
 }
 
 // MissingKeyHint helps with the commonest reasons why nothing is found under a key: the
-// shell took the quotes away with which dlock prints it, it is a pattern, or it
+// shell took the quotes away with which dlock prints it, it is a pattern, it has a stray character, or it
 // is the name that was given to dlock run, whose key has a prefix.
 func MissingKeyHint(prefix, key string) string {
+	stray := StrayCharacter(key)
 	switch {
 	case WithoutFileMarks(key) != key:
 		return "the key has a byte order mark or a carriage return; save the list as plain UTF-8 with Unix line ends"
@@ -73,6 +74,8 @@ func MissingKeyHint(prefix, key string) string {
 		return `in a shell, wrap a quoted key in single quotes: '"…"'`
 	case strings.ContainsAny(key, "*?"):
 		return "an exact key is required; ls and watch accept patterns"
+	case stray != "":
+		return "the name has " + stray
 	case !strings.HasPrefix(key, prefix):
 		return "try " + string(text.Argument(prefix+key)) + "; dlock run adds the prefix"
 	}
