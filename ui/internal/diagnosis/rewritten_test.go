@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/dialect"
-	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 )
@@ -142,53 +140,5 @@ func TestAPossibleLockThatWaitersIncrementHasANextStep(t *testing.T) {
 			survey.Stored = &Stored{Type: "string", key: key}
 			wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), c.want...)
 		})
-	}
-}
-
-func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
-	changing := []string{"not seen to be free", "each refused attempt", "stop them", "!changes holders", "!healthy", "!dlock release"}
-	normal := []string{"changes holders normally", "!stop them"}
-	briefly := func(commands string) func(*Run) {
-		return func(r *Run) {
-			sending(commands)(r)
-			r.Traced = time.Second
-		}
-	}
-	for name, c := range map[string]struct {
-		value string
-		event inspect.EventKind
-		run   func(*Run)
-		want  []string
-	}{
-		"a count":               {"35", inspect.HandedOver, untraced, changing},
-		"a short trace":         {"35", inspect.HandedOver, briefly("a 1 INCR"), changing},
-		"a deletion in a trace": {"35", inspect.HandedOver, briefly("a 1 INCR; a 1 DEL"), []string{"looks healthy"}},
-		"released":              {"35", inspect.Released, untraced, normal},
-		"acquired":              {"35", inspect.Taken, untraced, normal},
-		"a timestamp":           {"1772421600", inspect.HandedOver, untraced, normal},
-		"milliseconds":          {"1772421600000", inspect.HandedOver, untraced, normal},
-		"a fraction":            {"35.5", inspect.HandedOver, untraced, normal},
-		"a token":               {diagnosistest.Token, inspect.HandedOver, untraced, normal},
-		"a masked value":        {dialect.Mask("35"), inspect.HandedOver, untraced, normal},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := diagnosistest.New()
-			l := s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young})
-			l.Owners[0].Token = c.value
-			l.History = []inspect.Event{{Kind: c.event}, {Kind: inspect.HandedOver}}
-			survey := surveyOf(s, 14*time.Second, asking("lock:a"), c.run)
-			wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), c.want...)
-		})
-	}
-}
-
-func TestACountThatChangesFasterThanPollsIsNotCalledANewHolder(t *testing.T) {
-	for value, want := range map[string]string{"35": "keeps changing its value", diagnosistest.Token: "changes holders quickly"} {
-		s := diagnosistest.New()
-		l := s.Add("lock:a", assessment{Age: young})
-		l.Owners[0].Token = value
-		l.Findings = []inspect.Finding{{ID: evidence.FindingHot}}
-		view := Writer{Snapshot: &s.Snapshot, Named: true}
-		wantIn(t, string(view.ExplainUnasked(newCase(l, s.Assess(l), now)).Sentence), want)
 	}
 }

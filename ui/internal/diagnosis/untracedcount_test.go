@@ -1,0 +1,70 @@
+package diagnosis
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+)
+
+func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
+	changing := []string{"not seen to be free", "each refused attempt", "stop them", "!changes holders", "!healthy", "!usually"}
+	normal := []string{"changes holders normally", "!stop them"}
+	briefly := func(commands string) func(*Run) {
+		return func(r *Run) {
+			sending(commands)(r)
+			r.Traced = time.Second
+		}
+	}
+	for name, c := range map[string]struct {
+		value string
+		event inspect.EventKind
+		run   func(*Run)
+		want  []string
+	}{
+		"a count":               {"35", inspect.HandedOver, untraced, changing},
+		"a short trace":         {"35", inspect.HandedOver, briefly("a 1 INCR"), changing},
+		"a deletion in a trace": {"35", inspect.HandedOver, briefly("a 1 INCR; a 1 DEL"), []string{"looks healthy"}},
+		"released":              {"35", inspect.Released, untraced, normal},
+		"acquired":              {"35", inspect.Taken, untraced, normal},
+		"a timestamp":           {"1772421600", inspect.HandedOver, untraced, normal},
+		"milliseconds":          {"1772421600000", inspect.HandedOver, untraced, normal},
+		"a fraction":            {"35.5", inspect.HandedOver, untraced, normal},
+		"a token":               {diagnosistest.Token, inspect.HandedOver, untraced, normal},
+		"a masked value":        {dialect.Mask("35"), inspect.HandedOver, untraced, normal},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := diagnosistest.New()
+			l := s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young})
+			l.Owners[0].Token = c.value
+			l.History = []inspect.Event{{Kind: c.event}, {Kind: inspect.HandedOver}}
+			survey := surveyOf(s, 14*time.Second, asking("lock:a"), c.run)
+			wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), c.want...)
+		})
+	}
+}
+
+func TestACountThatChangesFasterThanPollsIsNotCalledANewHolder(t *testing.T) {
+	for value, want := range map[string]string{"35": "keeps changing its value", diagnosistest.Token: "changes holders quickly"} {
+		s := diagnosistest.New()
+		l := s.Add("lock:a", assessment{Age: young})
+		l.Owners[0].Token = value
+		l.Findings = []inspect.Finding{{ID: evidence.FindingHot}}
+		view := Writer{Snapshot: &s.Snapshot, Named: true}
+		wantIn(t, string(view.ExplainUnasked(newCase(l, s.Assess(l), now)).Sentence), want)
+	}
+}
+
+func TestTheChangingProcessIDOfASessionIsNoCount(t *testing.T) {
+	s := diagnosistest.New()
+	l := s.Add("shop/advisory:7", assessment{Conclusion: inspect.SeemsHealthy, Demand: unwanted, Age: young})
+	inPostgres(s, l)
+	l.Owners[0].Token = "4211"
+	l.History = []inspect.Event{{Kind: inspect.HandedOver}}
+	survey := surveyOf(s, 14*time.Second, asking(l.ID.Key), untraced)
+	wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "looks healthy")
+}
