@@ -28,14 +28,36 @@ func TestWhyKeepsTheAgeOfAPossibleLock(t *testing.T) {
 	}
 }
 
-func TestAPipedWhyHasTheAgeOfAPossibleLockWhereReadsKeepIt(t *testing.T) {
+// An age that a piped run kept would reorder its JSON, and change the result of a script's later check.
+func TestAPipedWhyHasTheAgeOfAPossibleLockOnlyWhereReadsKeepIt(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
+	keepsIdleTimes := labtest.KeepsIdleTimes(t, s.Database(0))
 	s.SetIdle("labels_lock", "yes", 0)
 	e := harness.RunAwaiting(t, s.Env(), []string{"why", "--for", "1s"}, harness.KeyPolled("labels_lock"))
 	harness.WantOnEitherStream(t, e, "Still held", "labels_lock")
-	if labtest.KeepsIdleTimes(t, s.Database(0)) && !isTwoHoursOld(e, "labels_lock") {
-		t.Error(e.Out)
+	if isTwoHoursOld(e, "labels_lock") != keepsIdleTimes {
+		t.Errorf("reads keep idle times: %v\n%s", keepsIdleTimes, e.Out)
+	}
+}
+
+// why lists no such key, and reads it again at the end of its run.
+func TestAPipedWhyUsesNoSavedAgeOfAnUnlistedKey(t *testing.T) {
+	t.Parallel()
+	const key = "order:42:lock"
+	s := harness.NewSite(t, lab.Process, 1)
+	keepsIdleTimes := labtest.KeepsIdleTimes(t, s.Database(0))
+	s.SetIdle(key, "yes", 0)
+	s.SetIdle("labels_lock", "yes", 0)
+	s.Send("ACL SETUSER default -info") // a saved age does not count if the server is known to be younger
+	listed := s.RunOn(harness.Typed, "ls")
+	if !isTwoHoursOld(listed, key) {
+		t.Fatalf("ls has no age to save:\n%s", listed.Out)
+	}
+	e := harness.RunAwaiting(t, s.Env(), []string{"why", "--for", "1s"}, harness.KeyPolled("labels_lock"))
+	harness.WantOnEitherStream(t, e, key)
+	if isTwoHoursOld(e, key) != keepsIdleTimes {
+		t.Errorf("reads keep idle times: %v\n%s", keepsIdleTimes, e.Out)
 	}
 }
 
