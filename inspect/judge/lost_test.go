@@ -454,3 +454,19 @@ func TestALossIsReportedForAsLongAsItsGroupsWorkCanLast(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTermsOfADeployDoNotShortenTheAlarmForALostLeader(t *testing.T) {
+	const ttl = 30 * time.Minute
+	leader := has("7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d", ttl)
+	deployed := &Group{Pattern: "lock:x", Endings: Endings{Released: 5}}
+	deployed.Election.HandoversLeft = 40
+	s := newStage(t, 1, Rules{Groups: Groups{deployed}})
+	s.step(leader)
+	s.after(ttl/3, leader)
+	s.track.Away("n1", s.now.Add(time.Second))
+	s.step(nil)
+	s.step(free)
+	if l, _ := s.after(ttl-time.Minute, free); !l.Status().Problem() || s.ruling.Over {
+		t.Errorf("%v, %v", l.Status(), l.Findings)
+	}
+}

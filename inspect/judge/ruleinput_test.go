@@ -74,3 +74,13 @@ func TestAQueueCountsOnlyWhileItsSampleApplies(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 }
+
+func TestOnlyTheQueueOfDlocksOwnLockRulesOutALeader(t *testing.T) {
+	now := time.Now()
+	for library, want := range map[string]bool{dialect.Dlock: true, "redisson": false} {
+		l := Lock{State: Held, Library: library, Waiters: evidence.Known(2)}
+		if got := l.running(l.Demand(), now).QueuesJobs; got != want {
+			t.Errorf("%s: QueuesJobs is %v", library, got)
+		}
+	}
+}

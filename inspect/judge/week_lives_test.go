@@ -107,6 +107,15 @@ func (m lifeMaker) thenHangs(w work, lasts int) lifeMaker {
 	})
 }
 
+func (m lifeMaker) thenRuns(w work, lasts int) lifeMaker {
+	return func(r *rand.Rand) life {
+		l := m(r)
+		from := l.last().to + w.period
+		l.holds = append(l.holds, w.holds(r, from, from+lasts)...)
+		return l
+	}
+}
+
 func (m lifeMaker) withLastHolderDead() lifeMaker {
 	return m.changed(func(l *life) {
 		l.last().renewsUntil = 0
@@ -133,6 +142,8 @@ func watchedDaysBefore(*life, []int) {}
 func watchedSecondsBefore(l *life, starts []int) { l.watchFrom = starts[0] - 8 }
 
 func installedAnHourBefore(l *life, starts []int) { l.holds[0].from = starts[0] - anHour }
+
+func restartedInALaterDeploy(l *life, starts []int) { l.restartsAt = []int{starts[1] + 5} }
 
 func restartedBeforeEach(l *life, starts []int) {
 	for _, start := range starts {
@@ -194,21 +205,23 @@ type work struct {
 // slowWork says how long every nth hold lasts. Its zero value is for none.
 type slowWork struct{ every, least, most int }
 
-func (w work) runsFor(end int) lifeMaker {
-	return func(r *rand.Rand) (l life) {
-		for from := aMinute; from < end; {
-			h := plannedHold{from: from, to: from + drawBetween(r, w.least, w.most), ttl: w.ttl, isAwaited: w.isAwaited}
-			if w.slow.every > 0 && (len(l.holds)+1)%w.slow.every == 0 {
-				h.to = from + drawBetween(r, w.slow.least, w.slow.most)
-			}
-			if w.hasWatchdog {
-				h.renewsUntil = h.to
-			}
-			l.holds = append(l.holds, h)
-			from = max(from+w.period, h.to+r.IntN(2))
+func (w work) holds(r *rand.Rand, from, end int) (all []plannedHold) {
+	for from < end {
+		h := plannedHold{from: from, to: from + drawBetween(r, w.least, w.most), ttl: w.ttl, isAwaited: w.isAwaited}
+		if w.slow.every > 0 && (len(all)+1)%w.slow.every == 0 {
+			h.to = from + drawBetween(r, w.slow.least, w.slow.most)
 		}
-		return l
+		if w.hasWatchdog {
+			h.renewsUntil = h.to
+		}
+		all = append(all, h)
+		from = max(from+w.period, h.to+r.IntN(2))
 	}
+	return all
+}
+
+func (w work) runsFor(end int) lifeMaker {
+	return func(r *rand.Rand) life { return life{holds: w.holds(r, aMinute, end)} }
 }
 
 // hangsAfter is found running, works for so long, and then hangs for half a day.

@@ -297,6 +297,7 @@ func (o *holdOutcome) falseAlarm() string {
 
 func (o *holdOutcome) wrongConclusion() string {
 	switch {
+	case o.falseAlarm() != "": // it counts once
 	case o.concludedAt != 0 && o.conclusion != SeemsLeader:
 		return fmt.Sprintf("conclusion %d instead of SeemsLeader on %s", o.conclusion, weekClock(o.concludedAt))
 	case o.isCompared:

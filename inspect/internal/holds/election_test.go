@@ -14,6 +14,7 @@ const rollingDeploy = "A ~0..9 released renewed, B 10..19 released renewed, C 20
 func groupAfter(t *testing.T, key, series string) *Group {
 	t.Helper()
 	log := new(Log)
+	log.Groups(start)
 	for _, s := range parseSeries(t, series) {
 		log.Polled(key, s.Hold, s.End, time.Second)
 	}
@@ -41,9 +42,10 @@ func TestWhichGroupsMayBeElections(t *testing.T) {
 		"a pause in which it was not read":  {withID, term + ", B ~30000..30010 released renewed", true},
 		"a job whose lock is mostly free":   {leaderKey, "A ~0..9 released renewed, B 30..40 released renewed", false},
 		"a lock that is mostly held":        {leaderKey, "A ~0..9 released renewed, B 20..40 released renewed", true},
+		"one that is free half of the time": {leaderKey, "A ~0..9 released, B 20..31 released", false},
 		"a long term after a slow election": {leaderKey, "A ~0..1 released, B 30..40 released, C 41..99 released", true},
 	} {
-		if g := groupAfter(t, c.key, c.series); g.mayBeElection() != c.want {
+		if g := groupAfter(t, c.key, c.series); MayBeElection(g) != c.want {
 			t.Errorf("%s: %+v", name, g.Election)
 		}
 	}
@@ -56,12 +58,12 @@ func TestALockThatKeepsChangingHandsIsNoElection(t *testing.T) {
 		renewed(h)
 	})
 	for n := range maxHandovers {
-		if !h.group().mayBeElection() {
+		if !MayBeElection(h.group()) {
 			t.Fatalf("no election after %d handovers", n)
 		}
 		h.end(10*time.Second, Released)
 	}
-	if h.group().mayBeElection() {
+	if MayBeElection(h.group()) {
 		t.Errorf("%+v", h.group().Election)
 	}
 }
@@ -72,7 +74,7 @@ func TestAHangThatAnOperatorEndedIsNoTerm(t *testing.T) {
 	hung := parseHold(t, "A ~0..21600 released renewed")
 	log.Force(key, hung.TokenHash, hung.End.Add(-time.Second))
 	log.Polled(key, hung, hung.End, time.Second)
-	if g := log.Group(key); g.mayBeElection() {
+	if g := log.Group(key); MayBeElection(g) {
 		t.Errorf("%+v", g.Election)
 	}
 }
@@ -83,7 +85,7 @@ func TestASavedHistoryIsNotTakenForADeploy(t *testing.T) {
 	log := new(Log)
 	log.Seed(Groups{&saved})
 	log.Polled(leaderKey, parseHold(t, "D ~100..105 released"), second(105), time.Second)
-	if g := log.Group(leaderKey); g.mayBeElection() {
+	if g := log.Group(leaderKey); MayBeElection(g) {
 		t.Errorf("%+v", g.Election)
 	}
 }
@@ -92,20 +94,18 @@ func TestOnlyAHoldThatIsRenewedOnTimeMayBeATerm(t *testing.T) {
 	const ttl = 10 * time.Minute
 	now := second(3600)
 	g := groupAfter(t, leaderKey, rollingDeploy)
+	onTime := Renewals{Last: now, TTL: ttl}
 	for name, c := range map[string]struct {
-		renewals Renewals
-		demand   Demand
-		isTerm   bool
+		renewals           Renewals
+		queuesJobs, isTerm bool
 	}{
-		"a leader":                        {Renewals{Last: now, TTL: ttl}, Demand{Waiters: 2}, true},
-		"a leader with queued standbys":   {Renewals{Last: now, TTL: ttl}, Demand{Waiters: 2, Queued: true}, true},
-		"a leader with dlock's lock":      {Renewals{Last: now, TTL: ttl, Own: true}, Demand{}, true},
-		"a queue of dlock's own lock":     {Renewals{Last: now, TTL: ttl, Own: true}, Demand{Waiters: 2, Queued: true}, false},
-		"a holder that never renewed":     {Renewals{Quiet: time.Minute, TTL: ttl}, Demand{Waiters: 2}, false},
-		"a leader whose renewals stopped": {Renewals{Last: now.Add(-time.Minute), Period: time.Second, TTL: ttl}, Demand{}, false},
+		"a leader":                        {renewals: onTime, isTerm: true},
+		"a queue of jobs":                 {renewals: onTime, queuesJobs: true},
+		"a holder that never renewed":     {renewals: Renewals{Quiet: time.Minute, TTL: ttl}},
+		"a leader whose renewals stopped": {renewals: Renewals{Last: now.Add(-time.Minute), Period: time.Second, TTL: ttl}},
 	} {
 		hold := Hold{Start: second(50), StartSeen: true, TTL: ttl, Expiry: now.Add(ttl - time.Minute)}
-		v := Judge(g, Running{Hold: hold, Renewals: c.renewals, Demand: c.demand}, now)
+		v := Judge(g, Running{Hold: hold, Renewals: c.renewals, QueuesJobs: c.queuesJobs}, now)
 		if v.MayBeTerm != c.isTerm || v.Overdue == c.isTerm {
 			t.Errorf("%s: %+v", name, v)
 		}
