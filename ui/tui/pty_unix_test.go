@@ -94,6 +94,11 @@ func child(mode string) int {
 		s = strayPanics{fake}
 	case "command-panics":
 		c.Lab = &labPanics{}
+	case "demo":
+		c.Lab = &fakeLab{status: demoWell()}
+	case "fleet":
+		c.Deployment = "prod"
+		c.Others = []Other{{Config{Deployment: "staging"}, &fakeSource{snap: fake.snap}}}
 	}
 	if err := Run(context.Background(), c, s); err != nil {
 		fmt.Fprintln(os.Stderr, "Run:", err)

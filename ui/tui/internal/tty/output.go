@@ -1,5 +1,5 @@
 // Package tty handles the terminal beside bubbletea: it sends only the cells that changed, takes
-// part in job control, and restores the terminal after a crash.
+// part in job control, detects that the terminal was closed, and restores it after a crash.
 package tty
 
 import (

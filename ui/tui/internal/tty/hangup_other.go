@@ -1,0 +1,12 @@
+//go:build !unix
+
+package tty
+
+import (
+	"context"
+	"io"
+)
+
+// AwaitHangup reports false at once. Windows notifies every process of a console that is closed,
+// and Go delivers that as SIGTERM.
+func AwaitHangup(context.Context, io.Reader) bool { return false }
