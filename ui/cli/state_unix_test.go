@@ -31,7 +31,7 @@ func TestAgesAreKeptWithoutAWritableHome(t *testing.T) {
 	labtest.Eventually(t, "the lock to be stuck", func() bool { return run(check).Code == exit.Trouble })
 	harness.WantText(t, run(check), "only in a temporary folder")
 	harness.WantUnsaid(t, run("ls"), "temporary folder")
-	harness.WantText(t, run("release lock:a --force"), "the audit log cannot be written")
+	harness.WantText(t, run("release lock:a --force"), "the audit log cannot be written: /dev/null/.local/state/dlock/audit.jsonl")
 }
 
 // A systemd service has no HOME by default.

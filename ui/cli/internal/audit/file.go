@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -23,6 +24,15 @@ import (
 type logFile struct {
 	name string
 	own  bool // the default file, whose directory and mode dlock manages
+}
+
+// explain adds the path of the default file to an error, since the user may not know it. A name that the
+// user gave is not repeated: it may be a misplaced password.
+func (a logFile) explain(err error) error {
+	if !a.own {
+		return err
+	}
+	return fmt.Errorf("%s: %w", a.name, err)
 }
 
 // open also reports whether every user of the machine can read or write the file.

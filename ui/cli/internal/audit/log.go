@@ -136,7 +136,7 @@ func Open(name string, o Options) (log *Log, public bool, err error) {
 	file := logFile{name: name, own: o.Managed}
 	f, public, err := file.open()
 	if err != nil {
-		return nil, false, err
+		return nil, false, file.explain(err)
 	}
 	_ = f.Close() // nothing was written
 	return &Log{
@@ -324,7 +324,7 @@ func (log *Log) append(rec entry) error {
 	}
 	err, _ := log.writes.Do(line.Bytes(), func(lines [][]byte) error { return log.file.append(bytes.Join(lines, nil)) })
 	if err != nil {
-		return errors.New("cannot write to the audit log: " + err.Error())
+		return errors.New("cannot write to the audit log: " + log.file.explain(err).Error())
 	}
 	return nil
 }
