@@ -201,7 +201,7 @@ func TestDemoLayout(t *testing.T) {
 		}
 	})
 	t.Run("sales", func(t *testing.T) {
-		results := []string{"137 OVERSOLD", "100 CORRECT", "120 OVERSOLD", "100 CORRECT"}
+		results := []string{"137 sold: OVERSOLD", "100 sold: CORRECT", "120 sold: OVERSOLD", "100 sold: CORRECT"}
 		for n, lesson := range []string{"causes overselling.", "exactly 100 phones were sold.", "fencing can.", "Nothing is oversold."} {
 			injected := "holder pauses crashes"
 			if n < 2 {

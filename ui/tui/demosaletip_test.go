@@ -25,7 +25,7 @@ func TestSaleShowsItsLockWithVotesAndWaiters(t *testing.T) {
 	}
 	for _, size := range [][2]int{{80, 24}, {100, 24}, {100, 30}, {120, 36}} {
 		s, _ := demoScreen(t, size[0], size[1], status)
-		s.mustShow("sale:phone:1", "worker-4", "VOTES", "WAITERS", "worker-1", "120 OVERSOLD", "fencing can.", "press n")
+		s.mustShow("sale:phone:1", "worker-4", "VOTES", "WAITERS", "worker-1", "120 sold: OVERSOLD", "fencing can.", "press n")
 		if size[0] == 80 {
 			s.mustShow("●●●●●", "ACCEPTED")
 		}

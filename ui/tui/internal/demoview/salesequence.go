@@ -76,8 +76,7 @@ func (m *demoStatus) saleTips() []tip {
 
 func (m *demoStatus) salesPanel(sc *screen.Context) panel {
 	w := sc.Layout.Inner()
-	// The last title is the longest, and the columns before it leave it room if they can.
-	column := max(len("> lock + pause "), min(26, (w-text.Width(sales[len(sales)-1].title)-2)/(len(sales)-1)))
+	column := max(len("> lock + pause "), min(26, w/len(sales)))
 	title := draw.NewLine(w)
 	result := draw.NewLine(w)
 	for i, x := range sales {
@@ -100,16 +99,28 @@ func (m *demoStatus) salesPanel(sc *screen.Context) panel {
 			result.Add(sc.Dim, "not run yet")
 			continue
 		}
-		s := m.Table[j].Sale
-		if word, _ := s.Verdict(); s.Oversold() > 0 || !s.SoldOut.IsZero() {
-			result.Add(sc.Strong, words.Number(s.Sold)+" ").Add(verdictStyle(sc, s, sc.Weak), words.Prose(word))
-		} else {
-			result.Add(sc.Plain, words.Number(s.Sold)+" so far")
-		}
+		addSaleResult(sc, result, m.Table[j].Sale, column)
 	}
 	lines := []string{title.String(), result.String()}
 	return panel{
 		title: "Results: phones sold", rank: 2, least: len(lines), want: len(lines),
 		draw: func(int) ([]string, text.Safe) { return lines, "worst sale of each" },
+	}
+}
+
+// addSaleResult adds how many phones were sold. Without the word "sold", the number before OVERSOLD
+// would read as the excess.
+func addSaleResult(sc *screen.Context, ln *draw.Line, s demo.Sale, width int) {
+	sold := words.Number(s.Sold)
+	verdict, _ := s.Verdict()
+	style := verdictStyle(sc, s, sc.Weak)
+	isDecided := s.Oversold() > 0 || !s.SoldOut.IsZero()
+	switch {
+	case !isDecided:
+		ln.Add(sc.Plain, sold+" so far")
+	case width >= len("120 sold: OVERSOLD  "):
+		ln.Add(sc.Strong, sold+" sold: ").Add(style, words.Prose(verdict))
+	default:
+		ln.Add(style, sold+"/"+words.Number(s.Phones)+" sold")
 	}
 }
