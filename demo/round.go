@@ -125,7 +125,7 @@ func (d *Demo) sweep(ctx context.Context, last, next setup) {
 	keys := append(keysOf(last), keysOf(next)...)
 	var wg sync.WaitGroup
 	for _, n := range d.lockServers() {
-		wg.Go(func() { n.Client().Del(ctx, keys...) })
+		wg.Go(func() { _ = resend(n, func() error { return n.Client().Del(ctx, keys...).Err() }) })
 	}
 	wg.Wait()
 }
@@ -139,11 +139,15 @@ func (d *Demo) sweepLate(ctx context.Context) {
 	if mode == Naive {
 		return
 	}
-	c := d.operator.nodes[0].Client()
+	n := d.operator.nodes[0]
 	for _, key := range keysOf(u) {
-		if c.PTTL(ctx, key).Val() == pttlEndless {
-			c.Del(ctx, key)
-		}
+		_ = resend(n, func() error {
+			ttl, err := n.Client().PTTL(ctx, key).Result()
+			if ttl != pttlEndless {
+				return err
+			}
+			return n.Client().Del(ctx, key).Err()
+		})
 	}
 }
 

@@ -263,7 +263,8 @@ func (d *Demo) sweepAbandoned(ctx context.Context) {
 	d.mu.Unlock()
 	for _, s := range ended {
 		for _, n := range d.lockServers() {
-			n.Client().Eval(ctx, deleteIfEqual, []string{s.Key()}, s.Token)
+			// After a failure, the node's next restart or resume sweeps again.
+			_ = resend(n, func() error { return n.Client().Eval(ctx, deleteIfEqual, []string{s.Key()}, s.Token).Err() })
 		}
 	}
 }

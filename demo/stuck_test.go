@@ -111,6 +111,27 @@ func TestNoStuckKeyStaysOnANodeThatWasDown(t *testing.T) {
 	}
 }
 
+// The workers get a quorum without that node, so a key that stays would show only after another fault.
+func TestHealAllRemovesTheStuckKeyFromARestartedNode(t *testing.T) {
+	t.Parallel()
+	d := run(t, oneWallet(demo.Redlock, 1))
+	stuck := getStuck(t, d)
+	until(t, d, "a connection to each node, which the kill breaks", func(demo.Status) bool {
+		vote := d.Look(t.Context()).Holds[stuck.Resource].Votes["n2"]
+		return vote != demo.VoteUnknown
+	})
+	inject(t, d, "kill", "n2", 0)
+	if err := d.HealAll(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, n := range d.Status().Nodes {
+		if clientOf(t, n).Get(t.Context(), stuck.Key()).Val() == stuck.Token {
+			t.Errorf("%s still has the stuck key", n.Name)
+		}
+	}
+}
+
 func TestStuckNeedsTheLockCore(t *testing.T) {
 	t.Parallel()
 	d := run(t, oneWallet(demo.None, 1))
