@@ -82,7 +82,7 @@ func (m *demoStatus) salesPanel(sc *screen.Context) panel {
 	for i, x := range sales {
 		on := i == presentSale(&m.Status, m.modeInfo.Mode)
 		at := i*column + 2
-		name := screen.FirstWithin(w-at, x.title, "+ fencing")
+		name := screen.FirstWithin(w-at, x.title, "pause + fencing", "+ fencing")
 		st := sc.Plain
 		mark := text.Safe(" ")
 		if on {
