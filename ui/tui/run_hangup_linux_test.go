@@ -57,10 +57,7 @@ func TestRunEndsWhenItsTerminalIsClosed(t *testing.T) {
 				t.Errorf("%q was never shown: %v", shown, err)
 			}
 			emulator.Close()
-			err = c.Wait()
-			// A read of the keyboard that coincides with the hangup fails, which ends the view too.
-			hasReadFailed := strings.Contains(stderr.String(), "error reading input")
-			if ctx.Err() != nil || err != nil && !hasReadFailed {
+			if err := c.Wait(); err != nil {
 				t.Errorf("the view did not end by itself: %v\n%s", err, &stderr)
 			}
 		})

@@ -25,6 +25,17 @@ func AwaitHangup(ctx context.Context, in io.Reader) bool {
 	return awaitHangup(ctx, in, ticker.C)
 }
 
+// IsClosed reports whether in is a terminal that was closed. A read of the keyboard can fail before
+// [AwaitHangup] notices that.
+func IsClosed(in io.Reader) bool {
+	f, isFile := in.(term.File)
+	if !isFile {
+		return false
+	}
+	_, err := term.GetState(f.Fd())
+	return errors.Is(err, syscall.EIO)
+}
+
 // awaitHangup reads the terminal's modes at each tick. Unlike a read or a write, that also
 // succeeds in a background job and while the output is stalled.
 func awaitHangup(ctx context.Context, in io.Reader, ticks <-chan time.Time) bool {
@@ -34,7 +45,7 @@ func awaitHangup(ctx context.Context, in io.Reader, ticks <-chan time.Time) bool
 	}
 	fd := f.Fd()
 	if _, err := term.GetState(fd); err != nil {
-		return errors.Is(err, syscall.EIO) // the terminal was closed while dlock started
+		return IsClosed(in) // while dlock started
 	}
 
 	for {
