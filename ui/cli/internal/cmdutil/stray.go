@@ -28,7 +28,8 @@ func StrayCharacter(key string) string {
 	return ""
 }
 
-var throughFirstWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\PL*\pL+`) })
+// throughFirstWord matches the start of a key, such as "lock:".
+var throughFirstWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\PL*\pL+[^\pL\pN]?`) })
 
 // startsAgainAfter tells a list of keys from one key that contains the separator, such as lock:geo:52.52,13.40.
 func startsAgainAfter(key, separator string) bool {

@@ -21,6 +21,8 @@ func TestAStrayCharacterIsNamedUnlessRealKeysHaveIt(t *testing.T) {
 		"lock:geo:52.52,13.40":              "",
 		"lock:sync:remote,local":            "",
 		"lock:nightly report":               "",
+		"lock:account lock":                 "",
+		"job1,job2":                         "a comma",
 		"52,13":                             "",
 	} {
 		stray := StrayCharacter(key)
