@@ -22,6 +22,7 @@ type Track struct {
 	valueForm       valueForm
 	masked          bool // the holder's value was masked
 	withoutTTL      bool // with expiresAt, the stored form of openTrack.expiry
+	count           countTrend
 	// samples and renewals count for the tracked holder. samples saturates at its maximum.
 	samples  int16
 	renewals int32

@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"cmp"
 	"slices"
-	"strconv"
 
 	"dlock/inspect"
 )
@@ -26,19 +25,11 @@ func (w Writer) isUntracedCount(c Case) bool {
 	seemsBusy := c.Conclusion == inspect.SeemsHealthy || c.Conclusion == inspect.SeemsUndecided && l.Hot()
 	hasOtherVerdict := c.Class() != Other || c.mayOverlap() || l.Muted
 	hasEndedHold := c.WasDeletedByOther() || c.anyHoldExpired() || slices.ContainsFunc(w.commandsOn(c), mayEndHold)
-	return seemsBusy && !hasOtherVerdict && !hasEndedHold && c.storesCount() && c.seemsIncremented()
+	return seemsBusy && !hasOtherVerdict && !hasEndedHold && c.CountsUp && c.seemsIncremented()
 }
 
 // lacksCommands reports whether too few of the clients' commands were counted to show that none deletes a key.
 func (w Writer) lacksCommands() bool { return w.Run.Traced == 0 || w.isLittleTraced() }
-
-// storesCount reports whether the value is a whole number. It leaves out timestamps, which many healthy locks store.
-func (c Case) storesCount() bool {
-	const bits = 30 // a Unix time has needed more since 2004
-	holder, _ := c.Lock.Holder()
-	_, err := strconv.ParseUint(holder.Token, 10, bits)
-	return err == nil
-}
 
 // untracedCount leaves out the age and the usual hold time, which rest on the changing value.
 func (c explainedLock) untracedCount() Answer {

@@ -12,6 +12,7 @@ import (
 )
 
 func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
+	const processID = "4200"
 	changing := []string{"not seen to be free", "each refused attempt", "stop them", "!changes holders", "!healthy", "!usually"}
 	normal := []string{"changes holders normally", "!stop them"}
 	briefly := func(commands string) func(*Run) {
@@ -31,15 +32,13 @@ func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
 		"a deletion in a trace": {"35", inspect.HandedOver, briefly("a 1 INCR; a 1 DEL"), []string{"looks healthy"}},
 		"released":              {"35", inspect.Released, untraced, normal},
 		"acquired":              {"35", inspect.Taken, untraced, normal},
-		"a timestamp":           {"1772421600", inspect.HandedOver, untraced, normal},
-		"milliseconds":          {"1772421600000", inspect.HandedOver, untraced, normal},
-		"a fraction":            {"35.5", inspect.HandedOver, untraced, normal},
-		"a token":               {diagnosistest.Token, inspect.HandedOver, untraced, normal},
-		"a masked value":        {dialect.Mask("35"), inspect.HandedOver, untraced, normal},
+		"a masked count":        {dialect.Mask("35"), inspect.HandedOver, untraced, changing},
+		"a process ID":          {processID, inspect.HandedOver, untraced, normal},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := diagnosistest.New()
-			l := s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young})
+			countsUp := c.value != processID
+			l := s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young, CountsUp: countsUp})
 			l.Owners[0].Token = c.value
 			l.History = []inspect.Event{{Kind: c.event}, {Kind: inspect.HandedOver}}
 			survey := surveyOf(s, 14*time.Second, asking("lock:a"), c.run)
@@ -51,7 +50,7 @@ func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
 func TestACountThatChangesFasterThanPollsIsNotCalledANewHolder(t *testing.T) {
 	for value, want := range map[string]string{"35": "keeps changing its value", diagnosistest.Token: "changes holders quickly"} {
 		s := diagnosistest.New()
-		l := s.Add("lock:a", assessment{Age: young})
+		l := s.Add("lock:a", assessment{Age: young, CountsUp: value == "35"})
 		l.Owners[0].Token = value
 		l.Findings = []inspect.Finding{{ID: evidence.FindingHot}}
 		view := Writer{Snapshot: &s.Snapshot, Named: true}
@@ -61,7 +60,7 @@ func TestACountThatChangesFasterThanPollsIsNotCalledANewHolder(t *testing.T) {
 
 func TestTheChangingProcessIDOfASessionIsNoCount(t *testing.T) {
 	s := diagnosistest.New()
-	l := s.Add("shop/advisory:7", assessment{Conclusion: inspect.SeemsHealthy, Demand: unwanted, Age: young})
+	l := s.Add("shop/advisory:7", assessment{Conclusion: inspect.SeemsHealthy, Demand: unwanted, Age: young, CountsUp: true})
 	inPostgres(s, l)
 	l.Owners[0].Token = "4211"
 	l.History = []inspect.Event{{Kind: inspect.HandedOver}}

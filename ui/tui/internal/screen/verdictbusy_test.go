@@ -7,23 +7,27 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/tui/internal/tuitest"
 )
 
 func TestALockWhoseCountChangesIsNotSaidToChangeHands(t *testing.T) {
-	for value, want := range map[string]string{
-		"35":           "keeps changing its value",
-		"1772421600":   "changes holders",
-		tuitest.TokenA: "changes holders",
-	} {
-		l := tuitest.PlainLock("lock:a", "h", time.Hour)
-		l.Owners[0].Token = value
+	for countsUp, want := range map[bool]string{true: "keeps changing its value", false: "changes hands"} {
+		l := tuitest.PlainLock("lock:a", "hhhhh", time.Hour)
+		l.Owners[0].Token = "35"
 		l.Findings = []inspect.Finding{{ID: evidence.FindingHot, Severity: inspect.Low}}
-		s := tuitest.Fresh(1, *l)
+		s := tuitest.Fresh(5, *l)
 		s.At = tuitest.Now
-		verdict := tuitest.ContextOf(&s, 80, 24).Verdict(s.Locks[0])
-		if !strings.Contains(string(verdict.Sentence), want) {
-			t.Errorf("%s: want %q in: %s", value, want, verdict.Sentence)
+		sc := tuitest.ContextOf(&s, 80, 24)
+		sc.CaseOf = func(l *inspect.Lock) (diagnosis.Case, bool) {
+			c := diagnosis.Of(&s, l)
+			c.Conclusion = inspect.SeemsHealthy
+			c.CountsUp = countsUp
+			return c, true
+		}
+		verdict := sc.Verdict(s.Locks[0])
+		if !strings.Contains(string(verdict.Sentence), want) || verdict.IsBusy == countsUp {
+			t.Errorf("want %q in: %s; IsBusy is %v", want, verdict.Sentence, verdict.IsBusy)
 		}
 	}
 }
