@@ -41,11 +41,11 @@ func TestWhichGroupsMayBeElections(t *testing.T) {
 		"a shorter vacancy":                 {withID, term + ", B 21899..21910 released renewed", true},
 		"a pause in which it was not read":  {withID, term + ", B ~30000..30010 released renewed", true},
 		"a job whose lock is mostly free":   {leaderKey, "A ~0..9 released renewed, B 30..40 released renewed", false},
-		"a lock that is mostly held":        {leaderKey, "A ~0..9 released renewed, B 15..30 released renewed", true},
+		"a lock that is mostly held":        {leaderKey, "A ~0..9 released renewed, B 20..40 released renewed", true},
 		"a queue of brief holds":            {leaderKey, "A ~0..2 released, B 2..4 released, C 4..6 released", false},
 		"one brief term in a deploy":        {leaderKey, "A ~0..9 released, B 9..10 released, C 10..20 released", true},
 		"one that is free half of the time": {leaderKey, "A ~0..9 released, B 20..31 released", false},
-		"a long term after a slow election": {leaderKey, "A ~0..1 released, B 30..40 released, C 41..199 released", true},
+		"a long term after a slow election": {leaderKey, "A ~0..1 released, B 30..40 released, C 41..99 released", true},
 	} {
 		if g := groupAfter(t, c.key, c.series); MayBeElection(g) != c.want {
 			t.Errorf("%s: %+v", name, g.Election)
