@@ -19,7 +19,8 @@ const (
 func (c *Case) trackCount() {
 	tr := c.track
 	present, _ := c.verdict.trackedHolder()
-	hasChanged := present.held && tr.tracked.held && present != tr.tracked
+	areKnown := present.held && !present.tokenUnknown && tr.tracked.held && !tr.tracked.tokenUnknown
+	hasChanged := areKnown && present != tr.tracked
 	switch {
 	case tr.count == noCount:
 	case c.verdict.State == Expired:

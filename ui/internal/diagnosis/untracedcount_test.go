@@ -33,7 +33,7 @@ func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
 		"released":              {"35", inspect.Released, untraced, normal},
 		"acquired":              {"35", inspect.Taken, untraced, normal},
 		"a masked count":        {dialect.Mask("35"), inspect.HandedOver, untraced, changing},
-		"a process ID":          {processID, inspect.HandedOver, untraced, normal},
+		"no rising count":       {processID, inspect.HandedOver, untraced, normal},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := diagnosistest.New()
