@@ -123,6 +123,11 @@ func (m lifeMaker) withLastHolderDead() lifeMaker {
 	})
 }
 
+// withLastHolderKilled lets the last hold expire instead of being released.
+func (m lifeMaker) withLastHolderKilled() lifeMaker {
+	return m.changed(func(l *life) { l.last().renewsUntil = l.last().to - l.last().ttl })
+}
+
 func drawBetween(r *rand.Rand, least, most int) int { return least + r.IntN(most-least+1) }
 
 // deploys describes the rolling deploys of a service with a leader.
@@ -142,6 +147,18 @@ func watchedDaysBefore(*life, []int) {}
 func watchedSecondsBefore(l *life, starts []int) { l.watchFrom = starts[0] - 8 }
 
 func installedAnHourBefore(l *life, starts []int) { l.holds[0].from = starts[0] - anHour }
+
+// installedAfterACrashLoop has ten processes that each lead for 5s of a minute, just before the first term.
+func installedAfterACrashLoop(l *life, starts []int) {
+	first := &l.holds[0]
+	first.from = starts[0] - aDay
+	crashed := *first
+	for range 10 {
+		crashed.from -= aMinute
+		crashed.to = crashed.from + 5
+		l.holds = append(l.holds, crashed)
+	}
+}
 
 func restartedInALaterDeploy(l *life, starts []int) { l.restartsAt = []int{starts[1] + 5} }
 

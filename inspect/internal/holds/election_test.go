@@ -53,6 +53,57 @@ func TestWhichGroupsMayBeElections(t *testing.T) {
 	}
 }
 
+func TestALongHoldIsNoTermIfItsLockWasMostlyFree(t *testing.T) {
+	const (
+		job   = "A 0..9 released, B 60..69 released, C 120..129 released, "
+		queue = "A 0..59 released, B 60..119 released, C 120..179 released, "
+		night = "N 180..30000 released renewed"
+		// The lock is free for two thirds of this deploy.
+		slowDeploy = ", O 30020..30030 released renewed, P 30050..30060 released renewed"
+	)
+	for name, c := range map[string]struct {
+		series       string
+		wantElection bool
+	}{
+		"a hung job":                       {job + night, false},
+		"one that was killed":              {job + "N 180..30000 expired renewed", false},
+		"one that was found running":       {"Z ~-60..-51 released, " + job + night, false},
+		"a job without history":            {"A 0..9 released, B 60..69 released, " + night, true},
+		"a queue that is never free":       {queue + night, true},
+		"a lock that is mostly held again": {job + "D 130..179 released, E 179..400 released, N 400..30000 released renewed", true},
+		"a second long hold":               {job + night + ", Q 30001..60000 released renewed", true},
+		"one after a slow deploy":          {job + night + slowDeploy + ", Q 30080..60000 released renewed", true},
+	} {
+		if g := groupAfter(t, leaderKey, c.series); MayBeElection(g) != c.wantElection {
+			t.Errorf("%s: %+v", name, g.Election)
+		}
+	}
+}
+
+// Version 0.19.0 reads the same fields, and takes a group for an election if it has handovers left and no deficit.
+func TestAJobIsSavedWithoutHandovers(t *testing.T) {
+	const job = "A 0..9 released, B 60..69 released, C 120..129 released"
+	for series, wantDeficit := range map[string]bool{job: true, job + ", N 180..30000 released renewed": false} {
+		if e := groupAfter(t, leaderKey, series).Election; e.HandoversLeft != 0 || e.wasMostlyFree() != wantDeficit {
+			t.Errorf("%s: %+v", series, e)
+		}
+	}
+}
+
+func TestAJobThatWasSavedWithoutItsDeficitRegainsItInOneRun(t *testing.T) {
+	saved := *groupAfter(t, leaderKey, "A 0..9 released, B 60..69 released, C 120..129 released")
+	saved.Election.Surplus = 0 // as version 0.19.0 saves it
+	log := new(Log)
+	log.Seed(Groups{&saved})
+	log.Groups(second(130))
+	for _, s := range parseSeries(t, "D 180..189 released, N 240..30000 released renewed") {
+		log.Polled(leaderKey, s.Hold, s.End, time.Second)
+	}
+	if g := log.Group(leaderKey); MayBeElection(g) {
+		t.Errorf("%+v", g.Election)
+	}
+}
+
 func TestALockThatKeepsChangingHandsIsNoElection(t *testing.T) {
 	h := &history{now: start}
 	h.ended(0, minTerm, Released, func(h *Hold) {
