@@ -109,21 +109,14 @@ func said(t *testing.T, word string) bool {
 	return false
 }
 
-// alertExpressions are the queries of docs/alerts.yml, each on one line.
-func alertExpressions(t *testing.T) []string {
-	var out []string
-	for line := range strings.Lines(document(t, "alerts.yml")) {
-		if expr, ok := strings.CutPrefix(strings.TrimSpace(line), "expr: "); ok {
-			out = append(out, expr)
-		}
-	}
-	return out
-}
+// ruleExpression matches a query of docs/alerts.yml, with its further lines, which are indented more deeply.
+var ruleExpression = regexp.MustCompile(`(?m)^ {8}expr: .*(?:\n {10}.*)*`)
 
 func TestAlertsAskForWhatThereIs(t *testing.T) {
-	all := alertExpressions(t)
-	if n := strings.Count(document(t, "alerts.yml"), "- alert: "); n == 0 || n != len(all) {
-		t.Errorf("%d alerts and %d expressions", n, len(all))
+	rules := document(t, "alerts.yml")
+	all := ruleExpression.FindAllString(rules, -1)
+	if n := strings.Count(rules, "- alert: ") + strings.Count(rules, "- record: "); n == 0 || n != len(all) {
+		t.Errorf("%d rules and %d expressions", n, len(all))
 	}
 	for _, expr := range all {
 		checkExpression(t, expr)
@@ -229,11 +222,12 @@ func TestMonitoringIsDocumented(t *testing.T) {
 		}
 	}
 	alerts := document(t, "alerts.yml")
+	tests := document(t, "alerts_test.yml") + document(t, "stated-limits_test.yml")
 	for _, name := range regexp.MustCompile(`(?s)- alert: (\w+).*?docs/monitoring.md#(\w+)`).FindAllStringSubmatch(alerts, -1) {
 		if !strings.Contains(text, "\n### "+name[1]+"\n") || name[2] != strings.ToLower(name[1]) {
 			t.Errorf("%s does not lead to a paragraph of its own", name[1])
 		}
-		if !strings.Contains(document(t, "alerts_test.yml"), "alertname: "+name[1]) {
+		if !strings.Contains(tests, "alertname: "+name[1]) {
 			t.Errorf("%s is not tested", name[1])
 		}
 	}
@@ -242,6 +236,20 @@ func TestMonitoringIsDocumented(t *testing.T) {
 func TestPromtoolOnAlerts(t *testing.T) {
 	labtest.Promtool(t, "", "check", "rules", "--lint=all", "--lint-fatal", docs+"alerts.yml")
 	labtest.Promtool(t, "", "test", "rules", docs+"alerts_test.yml")
+}
+
+func TestPromtoolOnStatedLimits(t *testing.T) {
+	labtest.Promtool(t, "", "check", "rules", "--lint=all", "--lint-fatal", docs+"stated-limits.yml")
+	labtest.Promtool(t, "", "test", "rules", docs+"stated-limits_test.yml")
+}
+
+func TestTheManualsQueryForMisspeltGroupsIsTested(t *testing.T) {
+	_, rest, _ := strings.Cut(document(t, "reference/metrics.md"), "```promql\n")
+	query, _, _ := strings.Cut(rest, "```")
+	oneLine := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	if query == "" || !strings.Contains(oneLine(document(t, "stated-limits_test.yml")), oneLine(query)) {
+		t.Errorf("stated-limits_test.yml lacks this query: %s", query)
+	}
 }
 
 // The queries of the dashboard are put into a file of rules, which promtool can

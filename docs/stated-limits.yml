@@ -1,0 +1,32 @@
+# What your team knows about its locks. Copy this file, replace the examples with your own groups,
+# and list it under rule_files beside alerts.yml. docs/monitoring.md explains it.
+#
+# A group is the label "group" of dlock_locks: the key without "lock:", and with * for each ID.
+groups:
+  - name: dlock-statements
+    rules:
+      # No hold of lock:nightly lasts longer than two hours.
+      - record: dlock:max_hold:seconds
+        labels: {group: nightly}
+        expr: 2 * 3600
+
+      # No hold of a key such as lock:order:42 lasts longer than a minute.
+      - record: dlock:max_hold:seconds
+        labels: {group: 'order:*'}
+        expr: 60
+
+      # For lock:backfill, any length is normal.
+      - record: dlock:max_hold:seconds
+        labels: {group: backfill}
+        expr: +Inf
+
+      # lock:scheduler is always held and renewed.
+      - record: dlock:leaders
+        labels: {group: scheduler}
+        expr: 1
+
+      # A statement applies to each deployment, unless it names one, which is the exporter's --profile.
+      # There it replaces the general statement. With this one, staging needs no scheduler.
+      # - record: dlock:leaders
+      #   labels: {group: scheduler, deployment: staging}
+      #   expr: 0
