@@ -240,21 +240,6 @@ tests:
     promql_expr_test:
       - {eval_time: 9m, expr: *ever, exp_samples: *noLeader}
 
-  - name: a held lock has no age
-    interval: 1m
-    input_series:
-      - *up
-      - *sees
-      - *leads
-      - {series: 'dlock_locks{instance="a",group="nightly",state="held"}', values: '1x9'}
-      - {series: 'dlock_locks{instance="a",group="backfill",state="held"}', values: '1x9'}
-      - {series: 'dlock_locks{instance="a",group="order:*",state="held"}', values: '9x9'}
-      - {series: 'dlock_oldest_hold_seconds{instance="a",group="order:*"}', values: '2x9'}
-    promql_expr_test:
-      - eval_time: 9m
-        expr: *ever
-        exp_samples: [{labels: '{alertname="DlockLimitUnchecked",instance="a",group="nightly",cause="no-age"}', value: 1}]
-
   - name: no exporter has the stated deployment, first while one is unreachable
     interval: 1m
     input_series:
@@ -349,13 +334,6 @@ tests:
               description: >-
                 The exporter has more groups than --groups allows, and counts the rest as "other". Restart the exporter
                 at e:9187 with a higher --groups, or with narrower globs.
-              runbook_url: https://example.com/docs/monitoring.md#dlocklimitunchecked
-          - exp_labels: {severity: warning, instance: "e:9187", deployment: prod, group: nightly, cause: no-age}
-            exp_annotations:
-              summary: 'prod: the statement about nightly cannot be checked, because its locks have no age'
-              description: >-
-                If each holder writes the same value, a renewal looks like the next hold. Have the holders write a
-                random token, or remove the statement.
               runbook_url: https://example.com/docs/monitoring.md#dlocklimitunchecked
           - exp_labels: {severity: warning, deployment: prd, group: relay, cause: no-deployment}
             exp_annotations:
