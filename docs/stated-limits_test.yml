@@ -220,7 +220,7 @@ tests:
       - {series: 'dlock_locks{instance="a",group="other",state="held"}', values: '1x9 stale 1 stale 1x6 stale'}
       - {series: 'dlock_locks{instance="a",group="scheduler",state="held"}', values: '_x20 1x10'}
     promql_expr_test:
-      - eval_time: 19m
+      - eval_time: 13m
         expr: *firing
         exp_samples: &inOther
           - {labels: '{alertname="DlockLimitUnchecked",instance="a",group="nightly",cause="too-many-groups"}', value: 1}
