@@ -48,3 +48,36 @@ func TestANamesOwnLockAddsOnlyTheWordLock(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyALockWordMayPrecedeANameWithoutASeparator(t *testing.T) {
+	for _, c := range []struct {
+		key, name string
+		want      bool
+	}{
+		{"_lockshop.views:top", "shop.views:top", true},
+		{"lock42", "42", true},
+		{"locks42", "42", true},
+		{"LockOrder:4", "Order:4", true},
+		{"lockorder:4", "order:4", true},
+		{"lockerrors:4", "errors:4", true},
+
+		{"lock:order:4", "order:4", false},
+		{"deadlock", "dead", false},
+		{"order:4lock", "order:4", false},
+		{"block42", "42", false},
+		{"mutex42", "42", false},
+		{"app:lock42", "42", false},
+		{"lock42:eu", "42", false},
+		{"lock42", "2", false},
+		{"lock", "", false},
+		{"locks", "s", false},
+		{"_LOCKS:4", "S:4", false},
+		{"locker", "er", false},
+		{"locked:4", "ed:4", false},
+		{"lockout:42", "out:42", false},
+	} {
+		if HasJoinedName(c.key, c.name) != c.want {
+			t.Errorf("%q for %q: want %v", c.key, c.name, c.want)
+		}
+	}
+}

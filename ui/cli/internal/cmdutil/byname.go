@@ -12,7 +12,8 @@ import (
 	"dlock/ui/words"
 )
 
-// NameMatches maps names that are no keys to the stored locks that have them, by [diagnosis.HasName].
+// NameMatches maps names that are no keys to the stored locks that have them, by [diagnosis.HasName] or else
+// by [diagnosis.HasJoinedName].
 type NameMatches map[string][]*inspect.Lock
 
 // MatchNames is [Factory.WholeKeys] under any prefix, for commands that only read. It also returns the snapshot that
@@ -38,15 +39,33 @@ func (f *Factory) MatchNames(
 	read, _ := c.Get(ctx, slices.Compact(keys)...) // a failed read costs only the hint
 	matches := make(NameMatches)
 	for _, name := range names {
-		for _, l := range read.Locks {
-			isMeant := l.ID.Key == whole[name] || l.ID.Key != name && diagnosis.HasName(l.ID.Key, name)
-			if isMeant && IsStored(l) {
-				matches[name] = append(matches[name], l)
-			}
-		}
+		matches[name] = storedWithName(read.Locks, name, whole[name])
 	}
 	return matches, read
 }
+
+// storedWithName selects the locks that a name may stand for. wholeKey is the name with the prefix, or "".
+func storedWithName(locks []*inspect.Lock, name, wholeKey string) []*inspect.Lock {
+	var separated, joined []*inspect.Lock
+	for _, l := range locks {
+		key := l.ID.Key
+		switch {
+		case !IsStored(l) || key == name:
+		case key == wholeKey || diagnosis.HasName(key, name):
+			separated = append(separated, l)
+		case diagnosis.HasJoinedName(key, name) && IsLockByItself(l):
+			joined = append(joined, l)
+		}
+	}
+	if len(separated) == 0 {
+		return joined
+	}
+	return separated
+}
+
+// IsLockByItself reports whether a key is a lock without a glob, or has a lock word. A key such as locksmith is
+// neither, although a search for smith makes a lock of any token in it.
+func IsLockByItself(l *inspect.Lock) bool { return l.SureWithoutGlob() || dialect.SaysLock(l.ID.Key) }
 
 // AssumeLocks says that some globs stand for a key that the user has asked about, and must not unmask its value.
 // Call it before adding them to the scan. A glob that the user has also given keeps its effect.
@@ -74,9 +93,11 @@ func (f *Factory) searchNames(ctx context.Context, c *Connection, names []string
 	}
 	return slices.DeleteFunc(f.SearchForHint(ctx, c, globs), func(key string) bool {
 		hasName := slices.ContainsFunc(names, func(name string) bool { return diagnosis.HasName(key, name) })
+		isJoined := slices.ContainsFunc(names, func(name string) bool { return diagnosis.HasJoinedName(key, name) })
 		// A glob makes a lock of any token.
 		seemsData := dialect.NamedLikeData(key) || dialect.NamedLikeSecret(key)
-		return !hasName || seemsData && !dialect.SaysLock(key)
+		isSeparated := hasName && (!seemsData || dialect.SaysLock(key))
+		return !isSeparated && !isJoined
 	})
 }
 
