@@ -19,6 +19,7 @@ func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 	}
 	all := []text.Safe{
 		s.unreachableNodes(),
+		s.twoHolders(v),
 		words.Join(" ", s.restartedNodes(), s.degradedLocks(v)),
 		ShardsHint(&s.Snapshot),
 	}
@@ -121,14 +122,19 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 	return sentences
 }
 
+// startedBefore reports whether one node has been up for clearly longer than another that has recently started.
+func startedBefore(started map[string]time.Time, earlier, later string) bool {
+	const together = 2 * time.Second // uptimes are in whole seconds
+	return started[earlier].Before(started[later].Add(-together))
+}
+
 // wasLostInRestart is false if all nodes started together: the holder may then have raced for its votes.
 func wasLostInRestart(l *inspect.Lock, age inspect.Age, node string, started map[string]time.Time) bool {
-	const together = 2 * time.Second // uptimes are in whole seconds
 	lacks := func(c inspect.Copy) bool {
 		return c.Node == node && (c.Answer == inspect.AnswerFree || c.Answer == inspect.AnswerOther)
 	}
 	hasOlderCopy := func(c inspect.Copy) bool {
-		return c.Answer == inspect.AnswerHeld && started[c.Node].Before(started[node].Add(-together))
+		return c.Answer == inspect.AnswerHeld && startedBefore(started, c.Node, node)
 	}
 	if !slices.ContainsFunc(l.Copies, lacks) || !slices.ContainsFunc(l.Copies, hasOlderCopy) {
 		return false

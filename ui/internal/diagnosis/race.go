@@ -67,7 +67,7 @@ func (s *Survey) RaceNote(v words.Voice) text.Safe {
 	cause := text.Safe("Another client has a vote, as after a race.")
 	for _, l := range s.Locks {
 		isSelected := s.Asked == nil || s.Asked.Lock == l
-		if isSelected && l.CopyVerdict() == inspect.CopiesDegraded && s.assess(l).Copies == inspect.CopiesSufficient {
+		if isSelected && s.mayHaveRaced(l) {
 			keys = append(keys, l.ID.Key)
 			if len(Case{Lock: l}.nodesWith(inspect.AnswerOther)) == 0 {
 				cause = "All nodes are up, and no cause was seen."
@@ -81,4 +81,10 @@ func (s *Survey) RaceNote(v words.Voice) text.Safe {
 	return wording.Some(keys, 2, v.Key) + words.Verb(len(keys), " has ", " have ") +
 		text.Count(s.Target.Quorum) + " of " + text.Count(len(s.Target.Nodes)) +
 		" votes. " + cause + " Do not restart a node during such a hold."
+}
+
+// mayHaveRaced is false for a lock with a [rival], which has its own warning.
+func (s *Survey) mayHaveRaced(l *inspect.Lock) bool {
+	isExplained := l.CopyVerdict() == inspect.CopiesDegraded && s.assess(l).Copies == inspect.CopiesSufficient
+	return isExplained && s.rivalOf(l) == nil
 }

@@ -77,6 +77,21 @@ func addSixProblems(s *diagnosistest.Scene) {
 	}
 }
 
+// addTwoHolders makes a Redlock whose node n2 has restarted, and has then voted for a second client.
+func addTwoHolders(s *diagnosistest.Scene) {
+	s.Target = inspect.Target{Topology: inspect.Redlock, Quorum: 2}
+	l := s.Add("lock:invoices", abandoned)
+	held := l.Copies[0]
+	l.Copies = []inspect.Copy{held, held, {Answer: inspect.AnswerOther, Token: "first", HasToken: true}}
+	for i := range l.Copies {
+		l.Copies[i].Node = fmt.Sprint("n", i+1)
+		s.Target.Nodes = append(s.Target.Nodes, inspect.NodeStatus{Name: l.Copies[i].Node, State: inspect.NodeUp})
+	}
+	l.Findings = []inspect.Finding{{ID: evidence.FindingLeftover, Advice: "Its client may still be running."}}
+	restart := inspect.Finding{ID: evidence.FindingRestarted, At: evidence.MomentOf(now.Add(-21 * time.Minute))}
+	s.Findings = []inspect.NodeFinding{{Finding: restart, Nodes: []string{"n2"}}}
+}
+
 var scenes = []struct {
 	name  string
 	stage func(*diagnosistest.Scene)
@@ -259,6 +274,19 @@ func TestJSONListsEachProblemAndSuspect(t *testing.T) {
 	}
 	if doc.Complete || !doc.NotSeen[0].Incomplete {
 		t.Errorf("a denied key: %s", written)
+	}
+}
+
+func TestTheWarningOfTwoHoldersPrecedesTheRelease(t *testing.T) {
+	for _, keys := range [][]string{nil, {"lock:invoices"}} {
+		s := surveyOf(addTwoHolders, diagnosis.Run{Keys: keys})
+		verdict := newDocument(s, cmdline.Access{}).Verdicts[0]
+		for _, answer := range []string{screen(s), verdict.Advice + strings.Join(verdict.Commands, "")} {
+			isFirst := strings.HasPrefix(answer, "lock:invoices may have two holders: n2 restarted 21m")
+			if !isFirst || !strings.Contains(answer, "dlock release") {
+				t.Errorf("keys %q:\n%s", keys, answer)
+			}
+		}
 	}
 }
 

@@ -1,0 +1,114 @@
+package diagnosis
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// A Redlock node that restarts empty can vote for a second client while the first still runs. The first one's token is
+// then on a minority, as is that of a race's loser. This file tells the two apart by the nodes' start times.
+
+// rival is a token without a quorum that may have had one before some nodes restarted.
+type rival struct {
+	lock *inspect.Lock
+	// nodes store the token. restarted have the holder's votes, and would complete those to a quorum.
+	nodes, restarted []string
+	// leftover is the lock's finding about such a token, whose advice dlock get prints too.
+	leftover *inspect.Finding
+}
+
+// rivalOf is nil unless a lock may have two holders for that reason.
+func (s *Survey) rivalOf(l *inspect.Lock) *rival {
+	leftover := Case{Lock: l}.findingWithID(evidence.FindingLeftover)
+	if leftover == nil || l.State != inspect.Held || !l.Sure() {
+		return nil
+	}
+	started := recentStarts(&s.Snapshot)
+	for _, c := range l.Copies {
+		if c.Answer != inspect.AnswerOther || !c.HasToken {
+			continue
+		}
+		r := rival{lock: l, nodes: nodesWithOtherToken(l, c.Token), leftover: leftover}
+		r.restarted = votersStartedAfter(l, r.nodes, started)
+		if len(r.restarted) > 0 && len(r.nodes)+len(r.restarted) >= s.Target.Quorum {
+			return &r
+		}
+	}
+	return nil
+}
+
+func nodesWithOtherToken(l *inspect.Lock, token string) (nodes []string) {
+	for _, c := range l.Copies {
+		if c.Answer == inspect.AnswerOther && c.HasToken && c.Token == token {
+			nodes = append(nodes, c.Node)
+		}
+	}
+	return nodes
+}
+
+// votersStartedAfter lists the holder's nodes that have recently started, and later than one of some other nodes.
+// If all started together, no token is older than the start.
+func votersStartedAfter(l *inspect.Lock, others []string, started map[string]time.Time) (nodes []string) {
+	for _, node := range (Case{Lock: l}).nodesWith(inspect.AnswerHeld) {
+		isOlder := func(other string) bool { return startedBefore(started, other, node) }
+		if slices.ContainsFunc(others, isOlder) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// twoHolders warns of the first of the answer's locks that have a rival and counts the others, or is "".
+func (s *Survey) twoHolders(v words.Voice) text.Safe {
+	var rivals []*rival
+	for _, l := range s.Locks {
+		if !s.isInAnswer(l) {
+			continue
+		}
+		r := s.rivalOf(l)
+		if r != nil {
+			rivals = append(rivals, r)
+		}
+	}
+	if len(rivals) == 0 {
+		return ""
+	}
+	first := slices.MinFunc(rivals, func(a, b *rival) int { return strings.Compare(a.lock.ID.Key, b.lock.ID.Key) })
+	others := "The same applies to " + words.Plural(len(rivals)-1, "other lock", "other locks") + "."
+	return words.Join(" ", s.rivalWarning(first, v), onlyIf(len(rivals) > 1, others))
+}
+
+func (s *Survey) isInAnswer(l *inspect.Lock) bool {
+	if s.IsAmbiguous() {
+		return slices.ContainsFunc(s.Matches, func(c Case) bool { return c.Lock == l })
+	}
+	return s.Asked == nil || s.Asked.Lock == l || s.Cause.Lock == l
+}
+
+// TwoHoldersWarning is what [Survey.FaultyNodes] says of a lock that may have two holders after a restart, or "".
+func (s *Survey) TwoHoldersWarning(l *inspect.Lock, v words.Voice) text.Safe {
+	r := s.rivalOf(l)
+	if r == nil {
+		return ""
+	}
+	return s.rivalWarning(r, v)
+}
+
+func (s *Survey) rivalWarning(r *rival, v words.Voice) text.Safe {
+	started := recentStarts(&s.Snapshot)
+	var restarts []text.Safe
+	for _, node := range r.restarted {
+		restarts = append(restarts, words.Name(node)+" restarted "+words.Coarse(s.At, started[node])+" ago")
+	}
+	otherVotes := words.Listed(r.nodes) + words.Verb(len(r.nodes), " stores", " store") + " another client's token"
+	return words.Join(" ",
+		v.Key(r.lock.ID.Key)+" may have two holders: "+text.Join(restarts, ", ")+", and "+otherVotes+".",
+		words.Prose(r.leftover.Advice),
+		"Do not restart another node.")
+}
