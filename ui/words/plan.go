@@ -8,7 +8,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 )
 
@@ -120,8 +119,8 @@ func Servers(t inspect.Target, l *inspect.Lock, single bool, most int) text.Safe
 }
 
 // ArmWord is what has to be typed: the last segment of the name, or, where
-// that cannot be typed as it is seen, the beginning of the token. Of a key that may be
-// data it is the whole name, if that can be typed.
+// that cannot be typed as it is seen, the beginning of the token. If other tokens begin alike, it is the end of the
+// name. Of a key that may be data it is the whole name, if that can be typed.
 func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
 	if !l.SureWithoutGlob() && typeable(l.ID.Key) {
 		return l.ID.Key, "the full name"
@@ -130,7 +129,6 @@ func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
 	name := cmp.Or(l.Resource, l.ID.Key)
 	i := strings.LastIndexAny(name, ":/")
 	// Where a library ends all names alike, that end would confirm none of them.
-	commonEndings := []string{"lock", "locked", "grabbed"}
 	for i > 0 && slices.Contains(commonEndings, strings.ToLower(strings.TrimLeft(name[i+1:], ":/"))) {
 		i = strings.LastIndexAny(name[:i], ":/")
 	}
@@ -146,10 +144,7 @@ func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
 	if typeable(word) {
 		return word, what
 	}
-	if head := wording.FirstRunes(token, 4); typeable(head) {
-		return head, "the first characters of the token"
-	}
-	return "release", "the word"
+	return shortArmWord(name, token)
 }
 
 // WholeNames confirm a release as [ArmWord] does: who types more of a name than was asked
