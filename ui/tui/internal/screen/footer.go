@@ -56,9 +56,15 @@ func (sc *Context) MessageLine(st draw.Style, s text.Safe) string {
 	if s == "" {
 		return l.String()
 	}
-	l.Add(st, " "+sc.Truncate(s, max(0, sc.Layout.Width-3))+" ")
+	l.Add(st, " "+sc.Truncate(s, max(0, sc.Layout.Width-messageMargins))+" ")
 	return l.String()
 }
+
+// messageMargins is the number of cells of a message line that have no text.
+const messageMargins = 3
+
+// WrapMessage divides a text into parts that each fit a [Context.MessageLine] of that width.
+func WrapMessage(s text.Safe, width int) []text.Safe { return draw.Wrap(s, width-messageMargins) }
 
 // CompletionLine draws the completions of a field in place of the key line, or usage if there are
 // none.
