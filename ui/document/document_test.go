@@ -72,3 +72,16 @@ func TestASavedLockShowsTheSameSigns(t *testing.T) {
 		}
 	}
 }
+
+func TestACompleteSnapshotIsNotReadAsAFirstScan(t *testing.T) {
+	for _, complete := range []bool{true, false} {
+		var saved strings.Builder
+		if err := WriteSnapshot(&saved, inspect.Snapshot{At: time.UnixMilli(1772600767089), Complete: complete}); err != nil {
+			t.Fatal(err)
+		}
+		s, err := readSnapshot(strings.NewReader(saved.String()))
+		if err != nil || (s.Scan.Passes > 0) != complete {
+			t.Errorf("complete is %v: %+v, %v", complete, s.Scan, err)
+		}
+	}
+}

@@ -33,6 +33,9 @@ func (d Deployment) snapshot() inspect.Snapshot {
 		Complete: d.Complete,
 		Target:   inspect.Target{Topology: inspect.Topology(d.Target.Topology), Quorum: d.Target.Quorum},
 	}
+	if d.Complete { // a document has no progress, which would read as a first scan that has just begun
+		s.Scan.Passes = 1
+	}
 	s.Target.DB = d.Target.DB
 	s.Target.Store = dialect.StoreOf(d.Target.Store)
 	for _, n := range d.Target.Nodes {

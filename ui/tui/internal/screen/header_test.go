@@ -1,0 +1,23 @@
+package screen_test
+
+import (
+	"strings"
+	"testing"
+
+	"dlock/inspect"
+	"dlock/ui/tui/internal/screen"
+	"dlock/ui/tui/internal/tuitest"
+)
+
+func TestAReplayWithoutProgressClaimsNoNumberOfKeys(t *testing.T) {
+	for keys, want := range map[int64]string{0: "incomplete", 500: "first scan: 500 keys"} {
+		s := tuitest.Fresh(5)
+		s.Scan = inspect.Progress{Keys: keys}
+		sc := tuitest.ContextOf(&s, 120, 36)
+		sc.Replay = new(screen.Position)
+		header := strings.Join(sc.Header(), "\n")
+		if !strings.Contains(header, want) {
+			t.Errorf("want %q in:\n%s", want, header)
+		}
+	}
+}
