@@ -28,6 +28,11 @@ var groupFields = tupleOf(1,
 	// Without these, a replay would compare a leader's term with the short ones of its deploy.
 	elementOf(asInt, func(v *inspect.Group) *int { return &v.Election.HandoversLeft }),
 	elementOf(asDuration, func(v *inspect.Group) *time.Duration { return &v.Election.Surplus }),
+	// Without these, a replay would have another usual hold time than the live view, or one where that had none.
+	elementOf(asDuration, func(v *inspect.Group) *time.Duration { return &v.Longest }),
+	elementOf(asInt64, func(v *inspect.Group) *int64 { return &v.Inconclusive }),
+	elementOf(asInt64, func(v *inspect.Group) *int64 { return &v.Late }),
+	elementOf(asInt64, func(v *inspect.Group) *int64 { return &v.Simultaneous }),
 )
 
 func findGroup(groups inspect.Groups, pattern string) (at int, found bool) {
@@ -62,6 +67,7 @@ func (s *state) readGroups(in *scanner) {
 	in.list(func(int) {
 		g := new(inspect.Group)
 		groupFields.read(s, in, g)
+		g.FromRecording = true
 		switch at, known := findGroup(s.groups, g.Pattern); {
 		case known && g.Holds() == 0:
 			s.groups = slices.Delete(s.groups, at, at+1)

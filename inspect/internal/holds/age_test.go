@@ -115,3 +115,14 @@ func TestAnEstimateMustAddToTheKnownAge(t *testing.T) {
 		}
 	}
 }
+
+func TestARecordingWithoutTheLongestReleaseMakesNoNormalHoldUnusual(t *testing.T) {
+	g := &Group{P50: time.Minute, Max: time.Minute, Endings: Endings{Released: 9}}
+	g.FromRecording = true
+	for seconds, want := range map[int]bool{50: false, 600: true} {
+		age := Age{Latest: start.Add(-time.Duration(seconds) * time.Second)}
+		if UsualOf(g, age, start).Exceeded != want || OutlastsShortHolds(g, age, start) {
+			t.Errorf("a hold of %d s: %+v", seconds, UsualOf(g, age, start))
+		}
+	}
+}
