@@ -1,6 +1,9 @@
 package judge
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // Clients that acquire with INCR change the value with each refused attempt, which polling takes for a handover. This
 // file follows the stored values, since a hot lock has no events for them, and a masked one does not show them.
@@ -30,6 +33,23 @@ func (c *Case) trackCount() {
 	case hasChanged:
 		tr.count = noCount
 	}
+}
+
+// CountsUp is [Assessment.CountsUp], for a caller that needs no other part of the assessment.
+func (l *Lock) CountsUp() bool { return l.countsUp }
+
+// SetCountsUp restores [Lock.CountsUp] in a lock that is being read from a recording.
+func (l *Lock) SetCountsUp(countsUp bool) { l.countsUp = countsUp }
+
+// WasTaken reports whether the lock's history has an acquisition. A [Taken] also ends each period in which a lock is
+// hot. A rising count has not been free since dlock found it, so only its first event can be an acquisition.
+func (l *Lock) WasTaken() bool {
+	first := slices.IndexFunc(l.History, func(e Event) bool { return e.Kind == Taken })
+	if !l.countsUp {
+		return first >= 0
+	}
+	hasAllEvents := len(l.History) < maxEventsPerLock
+	return first == 0 && hasAllEvents
 }
 
 // isHigherCount leaves out timestamps, which many healthy locks store.

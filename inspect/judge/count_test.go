@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,6 +31,25 @@ func TestOnlyAWholeNumberThatKeepsRisingCountsUp(t *testing.T) {
 		}
 		if got := l.Assess(nil, s.now).CountsUp; got != want {
 			t.Errorf("%s: CountsUp is %v", values, got)
+		}
+	}
+}
+
+func TestTheEndOfAHotPeriodIsNoAcquisitionOfARisingCount(t *testing.T) {
+	taken := Event{Kind: Taken}
+	hot := Event{Kind: HandedOver}
+	for name, c := range map[string]struct {
+		history        []Event
+		countsUp, want bool
+	}{
+		"after a hot period":        {[]Event{hot, taken}, true, false},
+		"after events were dropped": {slices.Repeat([]Event{taken, hot}, maxEventsPerLock/2), true, false},
+		"the first event":           {[]Event{taken, hot}, true, true},
+		"no rising count":           {[]Event{hot, taken}, false, true},
+	} {
+		l := Lock{History: c.history, countsUp: c.countsUp}
+		if l.WasTaken() != c.want {
+			t.Errorf("%s: want %v", name, c.want)
 		}
 	}
 }

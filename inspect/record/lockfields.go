@@ -62,6 +62,12 @@ var lockFields = []lockField{
 	field("es", asTime, func(l *inspect.Lock) *time.Time { return &l.EstimatedSince }),
 	field("rf", asInt, func(l *inspect.Lock) *int { return &l.Refused }),
 	field("ro", asBool, func(l *inspect.Lock) *bool { return &l.RefusedAtOnce }),
+	{
+		key:   "cu",
+		same:  func(_ *encoder, l, old *inspect.Lock) bool { return l.CountsUp() == old.CountsUp() },
+		write: func(_ *encoder, o *line, l, _ *inspect.Lock) { o.bool(l.CountsUp()) },
+		read:  func(_ *state, in *scanner, l *inspect.Lock) { l.SetCountsUp(in.bool()) },
+	},
 	field("hd", traceResultFields.optional(), func(l *inspect.Lock) **inspect.Heard { return &l.Heard }),
 	{key: "tr", same: sameTraced, write: writeTraced, read: readTraced},
 }

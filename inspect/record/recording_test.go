@@ -248,6 +248,7 @@ func TestKeepsEveryField(t *testing.T) {
 	var s inspect.Snapshot
 	fill(reflect.ValueOf(&s).Elem(), new(int))
 	l := s.Locks[0]
+	l.SetCountsUp(true)
 	s.Scan.Percent, s.Scan.Tracking, s.Scan.Untracked = 0, false, "" // AsOf tells what may be missing
 	s.Target.DB, s.Target.Databases = 0, nil                         // each lock has its database
 	s.Scan.Others, s.Scan.Unread, s.Scan.Outside = 0, 0, 0           // hints for who can search again
@@ -285,5 +286,8 @@ func TestKeepsEveryField(t *testing.T) {
 	}
 	if d := difference(s, got, 0); d != "" {
 		t.Errorf("it is not what it was%s", d)
+	}
+	if !got.Locks[0].CountsUp() {
+		t.Error("the rising count is missing")
 	}
 }

@@ -72,9 +72,11 @@ func (r result) gaps() []who.Gap { return cmp.Or(r.Polling, new(who.Polling)).Ga
 func (p printer) coverage(globs []string) text.Safe {
 	noBug := text.Safe("No lock bug was seen")
 	joint := text.Safe(" on ")
+	counting := p.countingKeys()
+	hasEndedHold := func(l who.Lock) bool { return endSeen(l) && !slices.Contains(counting, l.Key) }
 	for _, glob := range globs {
 		key, only := dialect.GlobName(glob)
-		wasSeenToEnd := func(l who.Lock) bool { return l.Key == key && endSeen(l) }
+		wasSeenToEnd := func(l who.Lock) bool { return l.Key == key && hasEndedHold(l) }
 		if !only || slices.ContainsFunc(p.result.Locks, wasSeenToEnd) {
 			noBug = noBug + joint + p.Key(glob)
 			joint = ", "
@@ -87,7 +89,7 @@ func (p printer) coverage(globs []string) text.Safe {
 		return "The capture is damaged, so it cannot show that there was no lock bug."
 	case len(p.gaps()) > 0:
 		return "dlock cannot tell whether there was a lock bug: a lock changed hands while nothing was seen."
-	case !polledOthers && !slices.ContainsFunc(p.result.Locks, endSeen):
+	case !polledOthers && !slices.ContainsFunc(p.result.Locks, hasEndedHold):
 		return "No hold of the selected locks was seen to be released or to expire, so dlock cannot tell whether they have a bug."
 	case p.Polling != nil:
 		return noBug + ". That does not rule one out: polling misses short holds, and samples miss the commands between them."

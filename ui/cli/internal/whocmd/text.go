@@ -41,6 +41,7 @@ func (p printer) summary(globs []string) {
 	p.deletedByOthers()
 	p.neverReleased()
 	p.servers(globs)
+	p.counts()
 	if len(r.Findings)+len(notWithdrawn(r.Report)) == 0 {
 		p.Paragraph(0, p.coverage(globs))
 	}
@@ -78,7 +79,7 @@ func (p printer) locks() {
 			p.Line("")
 			p.details(l)
 		}
-		if named {
+		if named && !p.onlyCountsUp(l) {
 			p.timeline(l)
 		}
 	}
@@ -134,8 +135,8 @@ func (p printer) polling(globs []string) {
 	if c == nil {
 		return
 	}
-	line := safef("Polled %s for %s: %s ended.",
-		output.GlobList(c.Last.Scan), text.Latency(p.At.Sub(c.Began)), output.Count(c.Holds, "hold"))
+	line := safef("Polled %s for %s: %s.",
+		output.GlobList(c.Last.Scan), text.Latency(p.At.Sub(c.Began)), p.polledEndings())
 	if missed := words.NotPolled(c.Last.Scan); missed != "" {
 		line += " Not covered: " + missed + "."
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -84,6 +85,9 @@ func growthCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
 }
 
 func acquisitionsCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
+	if r.lock != nil && diagnosis.OnlyCountsUp(r.lock) {
+		return sc.Dim, "?"
+	}
 	n := perMinute(r.acquisitions)
 	if r.lock != nil {
 		rate := sc.Handovers.Rate(r.lock.ID)

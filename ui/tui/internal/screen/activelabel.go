@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
@@ -48,11 +49,12 @@ func (h *Handovers) isBusy(id inspect.ID) bool {
 }
 
 // ShowsActive reports whether a lock is labelled [Active]. Any other status than held or released says more.
+// A rising count is no sign of a new holder, since refused clients may increment it.
 func (sc *Context) ShowsActive(l *inspect.Lock) bool {
 	if !l.Hot() && !sc.Handovers.isBusy(l.ID) {
 		return false
 	}
-	return l.OnRedis() && l.Sure() && isHeldOrReleased(l)
+	return l.OnRedis() && l.Sure() && isHeldOrReleased(l) && !diagnosis.OnlyCountsUp(l)
 }
 
 func isHeldOrReleased(l *inspect.Lock) bool {

@@ -1,0 +1,60 @@
+package whocmd
+
+import (
+	"slices"
+
+	"dlock/inspect/trace"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/who"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// Polling takes each INCR of a refused client for the end of a hold. This file keeps the text from saying so.
+
+// countingKeys returns the polled locks whose count has only risen, unless a sample shows that they changed hands.
+func (r result) countingKeys() (keys []string) {
+	if r.Polling == nil {
+		return nil
+	}
+	for _, polled := range r.Polling.Last.Locks {
+		key := polled.ID.Key
+		mayBeCounter := !polled.Sure() && !slices.Contains(r.named, key)
+		if mayBeCounter || !diagnosis.OnlyCountsUp(polled) {
+			continue
+		}
+		refutes := func(l who.Lock) bool { return l.Key == key && wasSampledInUse(l) }
+		if !slices.ContainsFunc(r.Locks, refutes) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+func wasSampledInUse(l who.Lock) bool {
+	isSeenRelease := func(h trace.Hold) bool { return h.Ending == trace.Released && !h.EndInferred }
+	return l.Acquisitions > 0 || slices.ContainsFunc(l.Holds, isSeenRelease)
+}
+
+func (r result) onlyCountsUp(l who.Lock) bool { return slices.Contains(r.countingKeys(), l.Key) }
+
+// polledEndings is what polling has counted.
+func (r result) polledEndings() text.Safe {
+	if len(r.countingKeys()) > 0 {
+		return words.Plural(r.Polling.Holds, "change", "changes") + " of value or holder"
+	}
+	return safef("%s ended", output.Count(r.Polling.Holds, "hold"))
+}
+
+// counts names those locks.
+func (p printer) counts() {
+	keys := p.countingKeys()
+	for _, key := range keys[:min(len(keys), maxDetails)] {
+		p.Paragraph(0, diagnosis.CountSentence(p.Key(key)))
+	}
+	more := len(keys) - maxDetails
+	if more > 0 {
+		p.Paragraph(0, "The same applies to "+words.Plural(more, "more lock", "more locks")+".")
+	}
+}

@@ -1,0 +1,66 @@
+package whocmd
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/trace"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/who"
+)
+
+func TestIncrementsAreNotCountedAsEndedHolds(t *testing.T) {
+	asCount := []string{"8 changes of value or holder", "lock:a keeps changing its value", "cannot tell whether"}
+	asHolds := []string{"8 holds ended", "No lock bug was seen on lock:a", "AFTER PREVIOUS"}
+	for name, c := range map[string]struct {
+		change   func(*who.Lock)
+		countsUp bool
+	}{
+		"a rising count":        {func(*who.Lock) {}, true},
+		"a count that fell":     {func(l *who.Lock) { l.State.SetCountsUp(false) }, false},
+		"a sampled acquisition": {func(l *who.Lock) { l.Acquisitions = 1 }, false},
+		"a sampled release":     {func(l *who.Lock) { l.Holds[0].EndInferred = false }, false},
+	} {
+		l := incrementedLock()
+		c.change(&l)
+		got := summaryOf(l, "lock:a")
+		for i := range asCount {
+			if strings.Contains(got, asCount[i]) != c.countsUp || strings.Contains(got, asHolds[i]) == c.countsUp {
+				t.Errorf("%s, about %q and %q:\n%s", name, asCount[i], asHolds[i], got)
+			}
+		}
+	}
+}
+
+func TestAPossibleCounterIsMentionedOnlyIfItIsNamed(t *testing.T) {
+	l := incrementedLock()
+	l.State.Flags = []inspect.Flag{inspect.Data}
+	const sentence = "keeps changing its value"
+	if strings.Contains(summaryOf(l), sentence) || !strings.Contains(summaryOf(l, "lock:a"), sentence) {
+		t.Error(summaryOf(l), summaryOf(l, "lock:a"))
+	}
+}
+
+func incrementedLock() who.Lock {
+	state := &inspect.Lock{
+		ID:         inspect.ID{Key: "lock:a"},
+		State:      inspect.Held,
+		Confidence: dialect.Likely,
+		Owners:     []inspect.Owner{{Token: "35", Holds: true}},
+		History:    []inspect.Event{{Kind: inspect.HandedOver}},
+	}
+	state.SetCountsUp(true)
+	hold := trace.Hold{Start: midnight, End: midnight.Add(time.Second), Ending: trace.Released, EndInferred: true}
+	return who.Lock{Key: "lock:a", At: midnight.Add(8 * time.Second), State: state, Holds: []trace.Hold{hold}}
+}
+
+func summaryOf(l who.Lock, named ...string) string {
+	polling := &who.Polling{Began: midnight, Holds: 8, Last: inspect.Snapshot{Locks: []*inspect.Lock{l.State}}}
+	report := who.Report{Began: midnight, At: l.At, Locks: []who.Lock{l}, Polling: polling}
+	page := new(output.Page)
+	printer{Page: page, result: result{Report: report, named: named}}.summary(named)
+	return page.String()
+}
