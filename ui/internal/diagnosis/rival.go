@@ -67,10 +67,7 @@ func votersStartedAfter(l *inspect.Lock, others []string, started map[string]tim
 // twoHolders warns of the first of the answer's locks that have a rival and counts the others, or is "".
 func (s *Survey) twoHolders(v words.Voice) text.Safe {
 	var rivals []*rival
-	for _, l := range s.Locks {
-		if !s.isInAnswer(l) {
-			continue
-		}
+	for _, l := range s.answeredLocks() {
 		r := s.rivalOf(l)
 		if r != nil {
 			rivals = append(rivals, r)
@@ -84,11 +81,20 @@ func (s *Survey) twoHolders(v words.Voice) text.Safe {
 	return words.Join(" ", s.rivalWarning(first, v), onlyIf(len(rivals) > 1, others))
 }
 
-func (s *Survey) isInAnswer(l *inspect.Lock) bool {
-	if s.IsAmbiguous() {
-		return slices.ContainsFunc(s.Matches, func(c Case) bool { return c.Lock == l })
+// answeredLocks returns those that the answer is about.
+func (s *Survey) answeredLocks() (locks []*inspect.Lock) {
+	switch {
+	case s.IsAmbiguous():
+		for _, c := range s.Matches {
+			locks = append(locks, c.Lock)
+		}
+		return locks
+	case s.Asked == nil:
+		return s.Locks
+	case s.Cause.Lock == nil || s.Cause.Lock == s.Asked.Lock:
+		return []*inspect.Lock{s.Asked.Lock}
 	}
-	return s.Asked == nil || s.Asked.Lock == l || s.Cause.Lock == l
+	return []*inspect.Lock{s.Asked.Lock, s.Cause.Lock}
 }
 
 // TwoHoldersWarning is what [Survey.FaultyNodes] says of a lock that may have two holders after a restart, or "".

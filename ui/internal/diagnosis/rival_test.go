@@ -115,3 +115,14 @@ func TestTwoHoldersAreReportedOnlyForTheLocksOfTheAnswer(t *testing.T) {
 	wantIn(t, nodeWarnings(surveyOf(scene, time.Minute, asking("lock:b"))), "lock:b may have", "!other lock")
 	wantIn(t, nodeWarnings(surveyOf(scene, time.Minute, asking("lock:raced"))), "!two holders")
 }
+
+func TestTwoHoldersAreReportedForEachLockThatHasTheName(t *testing.T) {
+	scene := fiveNodeScene()
+	markStarted(scene, "n3", time.Minute)
+	scene.Add("orders", inspect.Assessment{}).State = inspect.Expired
+	for _, key := range []string{"lock:mail", "lock:orders:1", "lock:orders:2"} {
+		addVoted(scene, key, "aaHHH")
+	}
+	s := surveyOf(scene, time.Minute, asking("orders")).ByName(func(string) time.Time { return time.Time{} })
+	wantIn(t, nodeWarnings(s), "lock:orders:1 may have two holders", "The same applies to 1 other lock.")
+}
