@@ -39,12 +39,12 @@ func wasSampledInUse(l who.Lock) bool {
 
 func (r result) onlyCountsUp(l who.Lock) bool { return slices.Contains(r.countingKeys(), l.Key) }
 
-// polledEndings is what polling has counted.
+// polledEndings continues a sentence with the number of ended holds, or is "" if that would include increments.
 func (r result) polledEndings() text.Safe {
 	if len(r.countingKeys()) > 0 {
-		return words.Plural(r.Polling.Holds, "change", "changes") + " of value or holder"
+		return ""
 	}
-	return safef("%s ended", output.Count(r.Polling.Holds, "hold"))
+	return safef(": %s ended", output.Count(r.Polling.Holds, "hold"))
 }
 
 // counts names those locks.

@@ -13,7 +13,7 @@ import (
 )
 
 func TestIncrementsAreNotCountedAsEndedHolds(t *testing.T) {
-	asCount := []string{"8 changes of value or holder", "lock:a keeps changing its value", "cannot tell whether"}
+	asCount := []string{"for 8.0s. ", "lock:a keeps changing its value", "cannot tell whether"}
 	asHolds := []string{"8 holds ended", "No lock bug was seen on lock:a", "AFTER PREVIOUS"}
 	for name, c := range map[string]struct {
 		change   func(*who.Lock)
@@ -32,6 +32,13 @@ func TestIncrementsAreNotCountedAsEndedHolds(t *testing.T) {
 				t.Errorf("%s, about %q and %q:\n%s", name, asCount[i], asHolds[i], got)
 			}
 		}
+	}
+}
+
+func TestIncrementsDoNotShowThatThereWasNoBug(t *testing.T) {
+	got := summaryOf(incrementedLock())
+	if strings.Contains(got, "No lock bug was seen") || !strings.Contains(got, "cannot tell whether") {
+		t.Error(got)
 	}
 }
 

@@ -89,6 +89,8 @@ func (p printer) coverage(globs []string) text.Safe {
 		return "The capture is damaged, so it cannot show that there was no lock bug."
 	case len(p.gaps()) > 0:
 		return "dlock cannot tell whether there was a lock bug: a lock changed hands while nothing was seen."
+	case len(counting) > 0 && !slices.ContainsFunc(p.result.Locks, hasEndedHold):
+		return "dlock cannot tell whether there was a lock bug, since a new value need not be a new hold."
 	case !polledOthers && !slices.ContainsFunc(p.result.Locks, hasEndedHold):
 		return "No hold of the selected locks was seen to be released or to expire, so dlock cannot tell whether they have a bug."
 	case p.Polling != nil:

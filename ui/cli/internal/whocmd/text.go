@@ -135,7 +135,7 @@ func (p printer) polling(globs []string) {
 	if c == nil {
 		return
 	}
-	line := safef("Polled %s for %s: %s.",
+	line := safef("Polled %s for %s%s.",
 		output.GlobList(c.Last.Scan), text.Latency(p.At.Sub(c.Began)), p.polledEndings())
 	if missed := words.NotPolled(c.Last.Scan); missed != "" {
 		line += " Not covered: " + missed + "."
