@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -32,6 +33,14 @@ func TestALongRefusalIsShownWholeUntilTheNextKey(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestALongFailureThatNoKeyHasCausedOutlastsTheNextKey(t *testing.T) {
+	t.Parallel()
+	s := loaded(t, 80, 24, Config{})
+	s.send(resumedMsg{err: errors.New("cannot suspend: " + strings.Repeat("a long cause, ", 10))})
+	s.press("j")
+	s.mustShow("cannot suspend")
 }
 
 func TestScreensWithALongRefusal(t *testing.T) {

@@ -155,7 +155,7 @@ func (a *App) startRequestedTrace() cmd {
 	case a.canSample():
 		return a.startSampling()
 	case a.conf.NoSample != "":
-		a.focus().complain("not tracing: " + words.Prose(a.conf.NoSample))
+		a.focus().warn("not tracing: " + words.Prose(a.conf.NoSample))
 	}
 	return nil
 }
