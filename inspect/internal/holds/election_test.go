@@ -55,9 +55,10 @@ func TestWhichGroupsMayBeElections(t *testing.T) {
 
 func TestALongHoldIsNoTermIfItsLockWasMostlyFree(t *testing.T) {
 	const (
-		job   = "A 0..9 released, B 60..69 released, C 120..129 released, "
-		queue = "A 0..59 released, B 60..119 released, C 120..179 released, "
-		night = "N 180..30000 released renewed"
+		job          = "A 0..9 released, B 60..69 released, C 120..129 released, "
+		foundRunning = "A ~0..9 released, B 240..249 released, C 480..489 released, D 720..729 released, "
+		queue        = "A 0..59 released, B 60..119 released, C 120..179 released, "
+		night        = "N 180..30000 released renewed"
 		// The lock is free for two thirds of this deploy.
 		slowDeploy = ", O 30020..30030 released renewed, P 30050..30060 released renewed"
 	)
@@ -67,7 +68,8 @@ func TestALongHoldIsNoTermIfItsLockWasMostlyFree(t *testing.T) {
 	}{
 		"a hung job":                       {job + night, false},
 		"one that was killed":              {job + "N 180..30000 expired renewed", false},
-		"one that was found running":       {"Z ~-60..-51 released, " + job + night, false},
+		"one that was found running":       {foundRunning + "N 960..30000 released renewed", false},
+		"a leader found in a slow deploy":  {"Z ~-60..-51 released, " + job + night, true},
 		"a job without history":            {"A 0..9 released, B 60..69 released, " + night, true},
 		"a queue that is never free":       {queue + night, true},
 		"a lock that is mostly held again": {job + "D 130..179 released, E 179..400 released, N 400..30000 released renewed", true},
