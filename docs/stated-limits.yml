@@ -1,7 +1,8 @@
 # What your team knows about its locks. Copy this file, replace the examples with your own groups,
 # and list it under rule_files beside alerts.yml. docs/monitoring.md explains it.
 #
-# A group is the label "group" of dlock_locks: the key without "lock:", and with * for each ID.
+# A group is the label "group" of dlock_locks: the key without "lock:", and with * for each ID or run of digits.
+# So lock:s3-sync is in 's*-sync'.
 groups:
   - name: dlock-statements
     rules:
@@ -26,7 +27,8 @@ groups:
         expr: 1
 
       # A statement applies to each deployment, unless it names one, which is the exporter's --profile.
-      # There it replaces the general statement. With this one, staging needs no scheduler.
+      # There it replaces the general statement. With this one, staging needs no scheduler,
+      # and its lock raises no alert there, however long it is held.
       # - record: dlock:leaders
       #   labels: {group: scheduler, deployment: staging}
       #   expr: 0

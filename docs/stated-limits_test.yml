@@ -25,6 +25,16 @@ tests:
         exp_samples: [{labels: '{alertname="DlockHeldTooLong",instance="a",group="nightly"}', value: 1}]
       - {eval_time: 126m, expr: *firing}
 
+  - name: a failed scrape and a stall do not resolve a hold's alert
+    interval: 15s
+    input_series:
+      - {series: 'up{job="dlock",instance="a"}', values: '1 1 0 1x9'}
+      - {series: 'dlock_snapshot_blind{job="dlock",instance="a"}', values: '0 0 stale 0 1 1 0x6'}
+      - {series: 'dlock_oldest_hold_seconds{job="dlock",instance="a",group="nightly"}', values: '9000 9015 stale 9045 stale _ 9090 stale'}
+    promql_expr_test:
+      - {eval_time: 90s, expr: 'sum(count_over_time(ALERTS{alertname="DlockHeldTooLong"}[1h]))', exp_samples: [{labels: '{}', value: 7}]}
+      - {eval_time: 105s, expr: *firing}
+
   - name: only the two guesses give way, and only for stated groups
     interval: 1m
     input_series:
