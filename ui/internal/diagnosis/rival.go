@@ -64,10 +64,10 @@ func votersStartedAfter(l *inspect.Lock, others []string, started map[string]tim
 	return nodes
 }
 
-// twoHolders warns of the first of the answer's locks that have a rival and counts the others, or is "".
+// twoHolders warns of the first of the listed locks that have a rival and counts the others, or is "".
 func (s *Survey) twoHolders(v words.Voice) text.Safe {
 	var rivals []*rival
-	for _, l := range s.answeredLocks() {
+	for _, l := range s.listedLocks() {
 		r := s.rivalOf(l)
 		if r != nil {
 			rivals = append(rivals, r)
@@ -81,8 +81,9 @@ func (s *Survey) twoHolders(v words.Voice) text.Safe {
 	return words.Join(" ", s.rivalWarning(first, v), onlyIf(len(rivals) > 1, others))
 }
 
-// answeredLocks returns those that the answer is about.
-func (s *Survey) answeredLocks() (locks []*inspect.Lock) {
+// listedLocks leaves out the lock that the answer about one key explains. Its warning stands beside its steps, since
+// the top of such an answer can scroll off a small screen.
+func (s *Survey) listedLocks() (locks []*inspect.Lock) {
 	switch {
 	case s.IsAmbiguous():
 		for _, c := range s.Matches {
@@ -91,13 +92,13 @@ func (s *Survey) answeredLocks() (locks []*inspect.Lock) {
 		return locks
 	case s.Asked == nil:
 		return s.Locks
-	case s.Cause.Lock == nil || s.Cause.Lock == s.Asked.Lock:
+	case s.Cause.Lock != s.Asked.Lock:
 		return []*inspect.Lock{s.Asked.Lock}
 	}
-	return []*inspect.Lock{s.Asked.Lock, s.Cause.Lock}
+	return nil
 }
 
-// TwoHoldersWarning is what [Survey.FaultyNodes] says of a lock that may have two holders after a restart, or "".
+// TwoHoldersWarning says that a lock may have two holders after a restart, or is "".
 func (s *Survey) TwoHoldersWarning(l *inspect.Lock, v words.Voice) text.Safe {
 	r := s.rivalOf(l)
 	if r == nil {

@@ -89,12 +89,14 @@ func TestTwoHoldersNeedRestartsThatCompleteOneTokensQuorum(t *testing.T) {
 				if s.Count()+len(s.Degraded) > 0 {
 					t.Errorf("%d problems, %d degraded locks", s.Count(), len(s.Degraded))
 				}
-				for _, said := range []string{nodeWarnings(s), string(s.TwoHoldersWarning(l, words.Voice{}))} {
-					if c.warning == "" {
-						wantIn(t, said, "!two holders")
-					} else {
-						wantIn(t, said, "lock:a may have two holders: "+c.warning, leftoverAdvice, "!same applies")
-					}
+				said := nodeWarnings(s)
+				if s.Asked != nil {
+					said = string(s.TwoHoldersWarning(l, words.Voice{}))
+				}
+				if c.warning == "" {
+					wantIn(t, said, "!two holders")
+				} else {
+					wantIn(t, said, "lock:a may have two holders: "+c.warning, leftoverAdvice, "!same applies")
 				}
 			}
 		})
@@ -112,7 +114,6 @@ func TestTwoHoldersAreReportedOnlyForTheLocksOfTheAnswer(t *testing.T) {
 	all := surveyOf(scene, time.Minute)
 	wantIn(t, nodeWarnings(all), "lock:a may have two holders", "The same applies to 1 other lock.")
 	wantIn(t, string(all.RaceNote(words.Voice{})), "lock:raced has 3 of 5 votes", "!lock:a", "!lock:b")
-	wantIn(t, nodeWarnings(surveyOf(scene, time.Minute, asking("lock:b"))), "lock:b may have", "!other lock")
 	wantIn(t, nodeWarnings(surveyOf(scene, time.Minute, asking("lock:raced"))), "!two holders")
 }
 

@@ -282,11 +282,19 @@ func TestTheWarningOfTwoHoldersPrecedesTheRelease(t *testing.T) {
 		s := surveyOf(addTwoHolders, diagnosis.Run{Keys: keys})
 		verdict := newDocument(s, cmdline.Access{}).Verdicts[0]
 		for _, answer := range []string{screen(s), verdict.Advice + strings.Join(verdict.Commands, "")} {
-			isFirst := strings.HasPrefix(answer, "lock:invoices may have two holders: n2 restarted 21m")
-			if !isFirst || !strings.Contains(answer, "dlock release") {
+			_, after, _ := strings.Cut(answer, "lock:invoices may have two holders: n2 restarted 21m")
+			if !strings.Contains(after, "dlock release") || strings.Count(answer, "two holders") != 1 {
 				t.Errorf("keys %q:\n%s", keys, answer)
 			}
 		}
+	}
+}
+
+func TestTheWarningOfTwoHoldersFollowsTheEvidenceOfOneKey(t *testing.T) {
+	answer := screen(surveyOf(addTwoHolders, diagnosis.Run{Keys: []string{"lock:invoices"}}))
+	before, _, _ := strings.Cut(answer, "may have two holders")
+	if !strings.Contains(before, "  held  ") {
+		t.Error(answer)
 	}
 }
 
