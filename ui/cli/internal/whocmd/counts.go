@@ -37,7 +37,10 @@ func wasSampledInUse(l who.Lock) bool {
 	return l.Acquisitions > 0 || slices.ContainsFunc(l.Holds, isSeenRelease)
 }
 
-func (r result) onlyCountsUp(l who.Lock) bool { return slices.Contains(r.countingKeys(), l.Key) }
+// hasFalseHolds is false without samples, since the holds may then be those of a busy lock with rising process IDs.
+func (r result) hasFalseHolds(l who.Lock) bool {
+	return r.Sampled() && slices.Contains(r.countingKeys(), l.Key)
+}
 
 // polledEndings continues a sentence with the number of ended holds, or is "" if that would include increments.
 func (r result) polledEndings() text.Safe {
@@ -50,8 +53,12 @@ func (r result) polledEndings() text.Safe {
 // counts names those locks.
 func (p printer) counts() {
 	keys := p.countingKeys()
+	var limit text.Safe
+	if !p.Sampled() {
+		limit = "Polling takes each new value for a new hold."
+	}
 	for _, key := range keys[:min(len(keys), maxDetails)] {
-		p.Paragraph(0, diagnosis.CountSentence(p.Key(key)))
+		p.Paragraph(0, words.Join(" ", diagnosis.CountSentence(p.Key(key)), limit))
 	}
 	more := len(keys) - maxDetails
 	if more > 0 {

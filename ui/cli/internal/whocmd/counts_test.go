@@ -1,6 +1,7 @@
 package whocmd
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +15,7 @@ import (
 
 func TestIncrementsAreNotCountedAsEndedHolds(t *testing.T) {
 	asCount := []string{"for 8.0s. ", "lock:a keeps changing its value", "cannot tell whether"}
-	asHolds := []string{"8 holds ended", "No lock bug was seen on lock:a", "AFTER PREVIOUS"}
+	asHolds := []string{"8 holds ended", "No lock bug was seen on lock:a"}
 	for name, c := range map[string]struct {
 		change   func(*who.Lock)
 		countsUp bool
@@ -27,10 +28,23 @@ func TestIncrementsAreNotCountedAsEndedHolds(t *testing.T) {
 		l := incrementedLock()
 		c.change(&l)
 		got := summaryOf(l, "lock:a")
-		for i := range asCount {
-			if strings.Contains(got, asCount[i]) != c.countsUp || strings.Contains(got, asHolds[i]) == c.countsUp {
-				t.Errorf("%s, about %q and %q:\n%s", name, asCount[i], asHolds[i], got)
+		for _, part := range slices.Concat(asCount, asHolds) {
+			isWanted := slices.Contains(asCount, part) == c.countsUp
+			if strings.Contains(got, part) != isWanted {
+				t.Errorf("%s, about %q:\n%s", name, part, got)
 			}
+		}
+	}
+}
+
+func TestTheHoldsOfARisingCountAreListedOnlyWithoutSamples(t *testing.T) {
+	const table, limit = "AFTER PREVIOUS", "Polling takes each new value for a new hold."
+	for _, samples := range []int{0, 1} {
+		r := resultOf(incrementedLock(), "lock:a")
+		r.Servers = []who.Server{{Samples: samples}}
+		got := r.printed()
+		if strings.Contains(got, table) != (samples == 0) || strings.Contains(got, limit) != (samples == 0) {
+			t.Errorf("%d samples:\n%s", samples, got)
 		}
 	}
 }
@@ -64,10 +78,16 @@ func incrementedLock() who.Lock {
 	return who.Lock{Key: "lock:a", At: midnight.Add(8 * time.Second), State: state, Holds: []trace.Hold{hold}}
 }
 
-func summaryOf(l who.Lock, named ...string) string {
+func summaryOf(l who.Lock, named ...string) string { return resultOf(l, named...).printed() }
+
+func resultOf(l who.Lock, named ...string) result {
 	polling := &who.Polling{Began: midnight, Holds: 8, Last: inspect.Snapshot{Locks: []*inspect.Lock{l.State}}}
 	report := who.Report{Began: midnight, At: l.At, Locks: []who.Lock{l}, Polling: polling}
+	return result{Report: report, named: named}
+}
+
+func (r result) printed() string {
 	page := new(output.Page)
-	printer{Page: page, result: result{Report: report, named: named}}.summary(named)
+	printer{Page: page, result: r}.summary(r.named)
 	return page.String()
 }

@@ -79,7 +79,7 @@ func (p printer) locks() {
 			p.Line("")
 			p.details(l)
 		}
-		if named && !p.onlyCountsUp(l) {
+		if named && !p.hasFalseHolds(l) {
 			p.timeline(l)
 		}
 	}
