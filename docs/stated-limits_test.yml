@@ -35,6 +35,16 @@ tests:
       - {eval_time: 90s, expr: 'sum(count_over_time(ALERTS{alertname="DlockHeldTooLong"}[1h]))', exp_samples: [{labels: '{}', value: 7}]}
       - {eval_time: 105s, expr: *firing}
 
+  - name: a released lock's alert resolves beside a blind deployment, and no failed scrape brings it back
+    interval: 15s
+    input_series:
+      - {series: 'up{job="dlock",instance="a"}', values: '1 1 1 1 0 1x5'}
+      - {series: 'dlock_snapshot_blind{job="dlock",instance="a",deployment="prod"}', values: '0 0 0 0 stale 0x5'}
+      - {series: 'dlock_snapshot_blind{job="dlock",instance="a",deployment="staging"}', values: '1 1 1 1 stale 1x5'}
+      - {series: 'dlock_oldest_hold_seconds{job="dlock",instance="a",deployment="prod",group="nightly"}', values: '9000 9015 stale'}
+    promql_expr_test:
+      - {eval_time: 2m, expr: 'sum(count_over_time(ALERTS{alertname="DlockHeldTooLong"}[1h]))', exp_samples: [{labels: '{}', value: 2}]}
+
   - name: only the two guesses give way, and only for stated groups
     interval: 1m
     input_series:
@@ -315,10 +325,11 @@ tests:
               summary: 'prod: a lock in order:* is held for longer than its stated limit (1m 15s so far)'
               description: >-
                 For the keys and their ages, run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock
-                ls --from locks.json 'lock:order:*' 'order:*'`. The lock may have no problem status, since only
-                Prometheus knows the limit. `dlock get KEY --from locks.json` shows the holder and its token, and `dlock
-                why KEY --profile prod` helps to find the holder. Once it has stopped, run `dlock release KEY --token
-                TOKEN --profile prod`. In stores other than Redis, `dlock why` prints the release.
+                ls --from locks.json 'lock:order:*' 'order:*'`. A glob may match nothing, or other groups too, and the
+                lock may have no problem status, so go by its name and age. `dlock get KEY --from locks.json` shows the
+                holder and its token, and `dlock why KEY --profile prod` helps to find the holder. Once it has stopped,
+                run `dlock release KEY --token TOKEN --profile prod`. If every holder writes the same value, add
+                `--if-held-for 5m --watch`. In stores other than Redis, `dlock why` prints the release.
               runbook_url: https://example.com/docs/monitoring.md#dlockheldtoolong
       - eval_time: 9m
         alertname: DlockNoLeader
@@ -329,10 +340,11 @@ tests:
               summary: "prod: a leader is missing in it's [relay] (2 stated)"
               description: >-
                 For the keys, run `curl -fsS -o locks.json 'http://e:9187/locks?deployment=prod' && dlock ls --from
-                locks.json 'lock:it*s *relay*' 'it*s *relay*'`. If the lock is not listed, start its service, or read
-                its log; if that has a leader, check the stated group and the exporter's globs. If the lock is listed,
-                `dlock get KEY --from locks.json` shows whether it is renewed, and its holder and token. Once that holder
-                has stopped, run `dlock release KEY --token TOKEN --profile prod`. In stores other than Redis, `dlock why
+                locks.json 'lock:it*s *relay*' 'it*s *relay*'`. A glob may match nothing, or other groups too. If the
+                service has a leader, check the stated group and the exporter's globs. If the lock is missing, start the
+                service, or read its log. Otherwise `dlock get KEY --from locks.json` shows whether it is renewed, and its
+                holder and token. Once that holder has stopped, run `dlock release KEY --token TOKEN --profile prod`. If
+                every holder writes the same value, add `--if-held-for 5m --watch`. In stores other than Redis, `dlock why
                 KEY` prints the release.
               runbook_url: https://example.com/docs/monitoring.md#dlocknoleader
       - eval_time: 9m
