@@ -44,10 +44,9 @@ func hasCommonStart(token string) bool {
 // tokenLabel matches a word such as entry:, sha256: or worker-. It needs a letter after f, which a UUID lacks.
 var tokenLabel = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-f]*[g-z][a-z]*[0-9]*[:_=/-]`) })
 
-// endOfName is short enough to remain visible in a name that has lost its middle, and begins with a whole word if one
-// fits. It is "" if too little of it can be typed.
+// endOfName returns the last words of a name, or "" if too little of it can be typed.
 func endOfName(name string) string {
-	const shortest, longest = 4, 12
+	const shortest, enough = 4, 8
 	const separators = ":/._-{}"
 	name = strings.TrimRight(name, separators)
 	last := strings.LastIndexAny(name, separators)
@@ -56,16 +55,14 @@ func endOfName(name string) string {
 	}
 
 	start := len(name)
-	for start > 0 && len(name)-start < longest && typeable(name[start-1:]) {
+	for start > 0 && typeable(name[start-1:]) {
+		beginsWord := strings.ContainsAny(name[start-1:start], separators)
+		if beginsWord && len(name)-start >= enough {
+			break
+		}
 		start--
 	}
-	end := name[start:]
-	splitsWord := start > 0 && typeable(name[start-1:]) && !strings.ContainsAny(name[start-1:start], separators)
-	nextWord := strings.IndexAny(end, separators)
-	if splitsWord && nextWord >= 0 && len(end)-nextWord > shortest {
-		end = end[nextWord:]
-	}
-	end = strings.TrimLeft(end, separators)
+	end := strings.TrimLeft(name[start:], separators)
 	if len(end) < shortest {
 		return ""
 	}

@@ -24,7 +24,7 @@ func TestTheWordForALongNameBelongsToItsLock(t *testing.T) {
 		{long + "_LOCK", entry, "tenant-4711"},
 		{"lock:{" + uuid + "}", entry, "5b6c7d8e9f01"},
 		{"lock:send_the_monthly_report_for_customers", entry, "customers"},
-		{"lock:send_the_monthly_report_of_warehouses_7", entry, "warehouses_7"},
+		{"lock:send_the_monthly_report_of_subscriptions_42", entry, "subscriptions_42"},
 		{"lock:report for acme", entry, "acme"},
 		{"lock:注文", entry, "328e"},
 		{"lock:注文-1", "sha256:f8105a3261da9a43", "f810"},
