@@ -55,7 +55,7 @@ func (p printer) counts() {
 	keys := p.countingKeys()
 	var limit text.Safe
 	if !p.Sampled() {
-		limit = "Polling takes each new value for a new hold."
+		limit = "Polling takes each new value for a release and a new hold."
 	}
 	for _, key := range keys[:min(len(keys), maxDetails)] {
 		p.Paragraph(0, words.Join(" ", diagnosis.CountSentence(p.Key(key)), limit))

@@ -38,7 +38,7 @@ func TestIncrementsAreNotCountedAsEndedHolds(t *testing.T) {
 }
 
 func TestTheHoldsOfARisingCountAreListedOnlyWithoutSamples(t *testing.T) {
-	const table, limit = "AFTER PREVIOUS", "Polling takes each new value for a new hold."
+	const table, limit = "AFTER PREVIOUS", "Polling takes each new value for a release and a new hold."
 	for _, samples := range []int{0, 1} {
 		r := resultOf(incrementedLock(), "lock:a")
 		r.Servers = []who.Server{{Samples: samples}}
