@@ -81,8 +81,8 @@ func (s *Survey) twoHolders(v words.Voice) text.Safe {
 	return words.Join(" ", s.rivalWarning(first, v), onlyIf(len(rivals) > 1, others))
 }
 
-// listedLocks leaves out the lock that the answer about one key explains. Its warning stands beside its steps, since
-// the top of such an answer can scroll off a small screen.
+// listedLocks returns the answer's locks, except the one that an answer about one key explains. Its warning stands
+// beside its steps, since the top of such an answer can scroll off a small screen.
 func (s *Survey) listedLocks() (locks []*inspect.Lock) {
 	switch {
 	case s.IsAmbiguous():

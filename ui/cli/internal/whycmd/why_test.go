@@ -298,6 +298,19 @@ func TestTheWarningOfTwoHoldersFollowsTheEvidenceOfOneKey(t *testing.T) {
 	}
 }
 
+func TestAnAnswerByNameEndsWithAStuckLockThatItLeavesOut(t *testing.T) {
+	stage := func(s *diagnosistest.Scene) {
+		s.Add("import", inspect.Assessment{}).State = inspect.Expired
+		s.Add("_lockimport", abandoned)
+		s.Add("lock:crm:import", inspect.Assessment{Conclusion: inspect.SeemsHealthy})
+	}
+	s := surveyOf(stage, diagnosis.Run{Keys: []string{"import"}}).ByName(func(string) time.Time { return time.Time{} })
+	_, after, _ := strings.Cut(screen(s), "lock:crm:import")
+	if !strings.Contains(after, "_lockimport has that name too") {
+		t.Error(screen(s))
+	}
+}
+
 func TestAStallDiscardsNothing(t *testing.T) {
 	reportAt := func(seconds int, nodes ...inspect.NodeState) who.Report {
 		s := diagnosistest.New()
