@@ -84,7 +84,8 @@ func (c *Case) recallEarlierRuns() {
 		}
 	}
 
-	if c.YoungSince != nil && c.Store == dialect.Redis && c.verdict.Expiry.Never {
+	needsUpperBound := c.verdict.Expiry.Never || c.stated != nil
+	if c.YoungSince != nil && c.Store == dialect.Redis && needsUpperBound {
 		tr.absentBefore = evidence.MomentOf(c.YoungSince(c.id, token))
 	}
 	at, word := c.Earlier(c.id, token, c.verdict.Expiry, used)

@@ -170,7 +170,8 @@ func (t *History) noteAlarm(l *Lock, s *stuckCase, hold holdID, event Event) {
 	traced := s.waits.Waiters > 0 && s.waits.Current(t.now)
 	a.traceLapsed = a.traced && !traced && s.waits.Waiters > 0
 	a.traced = traced
-	if s.Overdue && !s.Demand.Any() && !s.Renewing() {
+	mayBeLeaked := s.Overdue && !s.Shared && !s.Demand.Any() && !s.Renewing()
+	if mayBeLeaked {
 		t.joinLeak(key, a, s)
 	} else {
 		t.leaveLeak(key, a)

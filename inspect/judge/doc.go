@@ -38,6 +38,8 @@
 //     which stands beside that on its hold.
 //   - alarm.go reports the start and the end of an alarm, and alarmend.go decides when it weakens or ends.
 //     mute.go takes unconfirmed alarms off a lock.
+//   - statement.go picks the user's statement about a key, statedhold.go applies it to a hold, and leaders.go finds
+//     the stated leaders that are missing.
 //   - related.go finds leaks and chains, and decides which lock of a deadlock has the alarm.
 //
 // # Releases

@@ -123,7 +123,8 @@ func (c *Case) left() time.Duration {
 
 func (c *Case) heldLong() bool {
 	usual, ok := usualHold(c.lock)
-	return ok && c.age() > usual && !c.stuck.Overdue && !c.stuck.MayBeTerm
+	isGuessed := c.lock.Stated == nil && !c.stuck.Overdue && !c.stuck.MayBeTerm
+	return ok && c.age() > usual && isGuessed
 }
 
 func (c *Case) heldLongText() string {
@@ -135,7 +136,7 @@ func (c *Case) heldLongText() string {
 
 func (c *Case) renewedForever() bool {
 	l := c.lock
-	if l.Renewals < minRenewalsForever || l.FullTTL <= 0 {
+	if l.Renewals < minRenewalsForever || l.FullTTL <= 0 || l.Stated != nil {
 		return false
 	}
 	return c.age() >= time.Minute && c.age() > 10*l.FullTTL

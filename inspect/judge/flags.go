@@ -46,7 +46,7 @@ func (c *Case) flags() []Flag {
 	if l.State != Held {
 		return flags
 	}
-	isOld := !l.HeldSince.IsZero() && c.age() >= c.StuckAfter
+	isOld := l.Stated == nil && !l.HeldSince.IsZero() && c.age() >= c.StuckAfter
 	if isOld && !c.isRunMarker() && !c.usuallyExpires() {
 		flags = append(flags, Stuck)
 	}

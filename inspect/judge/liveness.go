@@ -27,7 +27,8 @@ func (l *Lock) blocksAnyWaiter() bool {
 	}
 	// The standbys of a leader wait for its named lock in MySQL for as long as it lives.
 	mayBeLeader := l.isElection() || l.Habits.Store == dialect.MySQL && l.Kind == dialect.Advisory
-	return l.Has(Stuck) && !mayBeLeader || l.hasStoreFault()
+	isTooOld := l.Has(Stuck) && (!mayBeLeader || l.Stated != nil)
+	return isTooOld || l.hasStoreFault()
 }
 
 // WaitingSince is when the longest wait for the lock began, by that waiter's clock. It is zero if there are

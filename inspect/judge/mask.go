@@ -83,11 +83,10 @@ func (c *Case) declaredLibraries() *dialect.Libraries {
 	}
 	isAssumed := func(glob string) bool { return slices.Contains(c.AssumedLocks, glob) }
 	declared := *c.Libraries
-	if slices.ContainsFunc(declared.Locks, isAssumed) { // they are copies of the user's globs in Named
-		declared.Locks = slices.DeleteFunc(slices.Clone(declared.Locks), isAssumed)
-	} else {
-		declared.Named = slices.DeleteFunc(slices.Clone(declared.Named), isAssumed)
-	}
+	// Those in Locks are copies of the user's globs in Named.
+	isOnlyAssumed := func(glob string) bool { return isAssumed(glob) && !slices.Contains(c.Libraries.Locks, glob) }
+	declared.Locks = slices.DeleteFunc(slices.Clone(declared.Locks), isAssumed)
+	declared.Named = slices.DeleteFunc(slices.Clone(declared.Named), isOnlyAssumed)
 	return &declared
 }
 

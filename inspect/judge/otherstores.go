@@ -220,7 +220,9 @@ var listedRules = []rule{
 		say("This lock is not tied to a session or lease, so it never expires."),
 		say("Identify which program left the lock behind.")},
 	{evidence.FindingBlocking, High, func(c *Case) bool { return c.lock.Blocking() }, (*Case).waitingText, say(stopHolder)},
-	{evidence.FindingStuck, Medium, flagged(Stuck), (*Case).stuckText,
+	{evidence.FindingOverdue, Medium, func(c *Case) bool { return c.stuck.Overdue },
+		ofStuck((*stuckCase).overdueText), say(stopHolder)},
+	{evidence.FindingStuck, Medium, (*Case).isStuckByDefault, (*Case).stuckText,
 		say("This is normal for a leader. For any other holder, check what it is doing.")},
 	{evidence.FindingHeldLong, Medium, (*Case).heldLong, (*Case).heldLongText, say(stopHolder)},
 	{evidence.FindingRenewalStopped, Medium, (*Case).renewalStopped, (*Case).renewalStoppedText, (*Case).expiresAtAdvice},
@@ -236,7 +238,8 @@ const stopHolder = "Check that the holder is making progress. If not, stop its p
 // blamesHolder reports whether a finding of [listedRules] advises to stop the holder.
 func blamesHolder(f Finding) bool {
 	switch f.ID {
-	case evidence.FindingBlocking, evidence.FindingHeldLong, evidence.FindingWaiters, evidence.FindingWaiting:
+	case evidence.FindingBlocking, evidence.FindingOverdue, evidence.FindingHeldLong,
+		evidence.FindingWaiters, evidence.FindingWaiting:
 		return true
 	}
 	return false

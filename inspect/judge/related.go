@@ -31,8 +31,8 @@ type leak struct {
 	oldest   time.Time
 	newest   time.Time
 	usual    string // see [stuckCase.usualText]
-	group    *Group
-	changed  bool // in the current step
+	group    *Group // may be nil
+	changed  bool   // in the current step
 }
 
 type leakMember struct {
@@ -41,13 +41,22 @@ type leakMember struct {
 	step  int // in which it was last classified
 }
 
+// groupPattern also works for a hold that is overdue by a statement, whose group may have no statistics.
+func (s *stuckCase) groupPattern(key string) string {
+	if s.group == nil {
+		return dialect.GroupOf(key)
+	}
+	return s.group.Pattern
+}
+
 func (t *History) joinLeak(key string, a *alarm, s *stuckCase) {
-	if a.leak != nil && a.leak.pattern != s.group.Pattern {
+	pattern := s.groupPattern(key)
+	if a.leak != nil && a.leak.pattern != pattern {
 		t.leaveLeak(key, a)
 	}
-	k := t.leaks[s.group.Pattern]
+	k := t.leaks[pattern]
 	if k == nil {
-		k = &leak{pattern: s.group.Pattern, members: make(map[string]leakMember)}
+		k = &leak{pattern: pattern, members: make(map[string]leakMember)}
 		t.leaks[k.pattern] = k
 	}
 	if k.members == nil { // a copy, see [History.Extract]
@@ -170,6 +179,9 @@ func (k *leak) text(now time.Time) string {
 			" at " + rounded(perMinute) + " or more a minute"
 	}
 	text += "; " + k.usual + "."
+	if k.group == nil {
+		return text
+	}
 	if last := k.group.LastRelease; !last.IsZero() && last.Before(k.newest) {
 		text += " No release was seen since " + clock(last, now) + "."
 	}

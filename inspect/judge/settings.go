@@ -19,6 +19,8 @@ type Rules struct {
 	UsedBefore            func(id ID, token string, used time.Time) time.Time
 	YoungSince            func(id ID, token string) time.Time
 	RenewedBefore         func(id ID, token string, ends evidence.Expiry) (last time.Time, period time.Duration)
+	Statements            Statements
+	EarlierLeaders        func() []Leadership
 	// Libraries decide which keys are locks; nil means that all are.
 	Libraries *dialect.Libraries
 	// Data has the globs of keys that the user has declared data. On Redis, Libraries apply them.

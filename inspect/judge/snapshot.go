@@ -41,6 +41,10 @@ type Snapshot struct {
 	// have ended since the Snapshot before, by [dialect.GroupOf]; recordings omit it.
 	Groups  Groups
 	Endings map[string]Endings
+	// Statements are those of Config.Statements. Leaders has an entry for each one about leaders whose keys are
+	// scanned for. A Get has no Leaders.
+	Statements Statements
+	Leaders    []Leadership
 }
 
 // Blind reports whether held locks may be missing from the Snapshot, or not shown as held: fewer than a
@@ -49,8 +53,12 @@ type Snapshot struct {
 func (s Snapshot) Blind() bool {
 	scanFinished := s.Scan.Passes > 0 && !s.Scan.Cut && s.Scan.Pending == 0
 	scanned := len(s.Scan.Match) == 0 || scanFinished
+	return !s.readsEnoughNodes() || !scanned
+}
+
+func (s *Snapshot) readsEnoughNodes() bool {
 	whole := countFunc(s.Target.Nodes, func(n NodeStatus) bool { return n.Up() && n.Partial == "" })
-	return whole < s.Target.Needed() || !scanned
+	return whole >= s.Target.Needed()
 }
 
 // NewEvents returns the events since an earlier snapshot of the same Watch, and how many of them were

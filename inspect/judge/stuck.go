@@ -121,6 +121,8 @@ func (c *Case) classifyRunning() {
 		s.group = c.group()
 	}
 	s.Verdict = holds.Judge(s.group, s.Running, c.now)
+	c.flagStated()
+	l.lapsed = c.hasLapsed()
 	if l.hasOneHolder() {
 		l.EstimatedSince = cmp.Or(l.EstimatedSince, s.Since)
 		l.hasHistory = holds.HasHistory(s.group)
@@ -135,6 +137,9 @@ func (c *Case) youngUntil() time.Time {
 	lostItsTTL := l.FullTTL > 0 || l.isOwn()
 	if !l.Expiry.Never || !c.held() || lostItsTTL {
 		return time.Time{}
+	}
+	if l.Stated.IsJob() {
+		return c.allowedUntil()
 	}
 	start := l.earliestStart(c.now)
 	if c.track.beganInGap && !start.IsZero() { // otherwise the whole gap would count as its age
@@ -158,6 +163,9 @@ func (l *Lock) ageAwaitedUntil(now time.Time) time.Time {
 // youngWithoutTTLText does not call a hold recent whose age is only awaited.
 func (l *Lock) youngWithoutTTLText(now time.Time) string {
 	const risk = "If its holder dies, it stays until it is deleted."
+	if l.Stated.IsJob() {
+		return "It has no TTL, and is not known to have passed a stated limit. " + risk
+	}
 	if l.earliestStart(now).IsZero() {
 		return "It has no TTL, and was found only seconds ago. " + risk
 	}
@@ -189,8 +197,11 @@ func (s *stuckCase) refusedText() string {
 	return ""
 }
 
-// usualText compares with the group's released holds.
+// usualText compares with the stated limit, or else with the group's released holds.
 func (s *stuckCase) usualText() string {
+	if s.Stated.Applies() {
+		return limitText(s.Stated.Limit)
+	}
 	g := s.group
 	if longest := holds.Longest(g, s.now); longest > 0 {
 		return fmt.Sprintf("the longest of %d released holds in %s lasted %s",
@@ -200,20 +211,22 @@ func (s *stuckCase) usualText() string {
 }
 
 func (s *stuckCase) overdueText() string {
-	how := "with no renewal seen"
+	how := " with no renewal seen"
 	switch {
+	case s.Shared: // only a stated limit applies, and a renewal may be any holder's
+		how = ""
 	case s.Renewing():
-		how = "and still renewed"
+		how = " and still renewed"
 	case s.Renewed:
-		how = "and its renewals have stopped"
+		how = " and its renewals have stopped"
 	case s.NoTTL:
-		how = "without a TTL"
+		how = " without a TTL"
 	}
 	why := s.usualText()
 	if s.ByConnection {
 		why = "the connection that acquired it has closed, and holders in " + clip(s.group.Pattern) + " keep theirs open until they release"
 	}
-	return fmt.Sprintf("Held for %s %s; %s.%s", s.age(), how, why, s.refusedText())
+	return fmt.Sprintf("Held for %s%s; %s.%s", s.age(), how, why, s.refusedText())
 }
 
 func (s *stuckCase) overdueAdvice() string {

@@ -68,6 +68,7 @@ var lockFields = []lockField{
 		write: func(_ *encoder, o *line, l, _ *inspect.Lock) { o.bool(l.CountsUp()) },
 		read:  func(_ *state, in *scanner, l *inspect.Lock) { l.SetCountsUp(in.bool()) },
 	},
+	{key: "sd", same: sameStated, write: writeStated, read: readStated},
 	field("hd", traceResultFields.optional(), func(l *inspect.Lock) **inspect.Heard { return &l.Heard }),
 	{key: "tr", same: sameTraced, write: writeTraced, read: readTraced},
 }

@@ -43,6 +43,9 @@ type state struct {
 	total    uint64   // events up to now
 	stay     stay
 
+	statements inspect.Statements
+	leaders    []inspect.Leadership
+
 	locks   []*lock // by number; nil for one that is gone
 	number  map[string]int
 	copies  int
@@ -120,6 +123,8 @@ func (s *state) reset() {
 	s.topology, s.quorum, s.nodes, s.asked, s.findings, s.scan = "", 0, nil, nil, nil, inspect.Progress{}
 	s.events, s.apart, s.stay, s.locks, s.copies = nil, nil, stay{}, nil, 0
 	s.groups = nil
+	s.statements = nil
+	s.leaders = nil
 	s.allRecalled()
 	s.number, s.past = make(map[string]int), make(map[string][]inspect.Event)
 	s.words, s.kinds, s.holders = nil, nil, make(map[string]string)
@@ -357,7 +362,7 @@ func (s *state) snapshot() inspect.Snapshot {
 	out := inspect.Snapshot{
 		Seq: s.seq, At: s.time(s.at), Complete: s.complete, Interval: s.interval,
 		Target:   inspect.Target{Store: s.store, Topology: s.topology, Quorum: s.quorum, Nodes: slices.Clone(s.nodes)},
-		Findings: s.findings, Scan: s.scan, Groups: s.groups,
+		Findings: s.findings, Scan: s.scan, Groups: s.groups, Statements: s.statements, Leaders: s.leaders,
 		Events: s.events[:len(s.events):len(s.events)], EventsDropped: s.total - uint64(len(s.events)),
 		EventsApart: s.apart[:min(len(s.apart), len(s.events))],
 	}

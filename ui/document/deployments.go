@@ -37,6 +37,7 @@ type Deployment struct {
 	At       timestamp `json:"at"`
 	Complete bool      `json:"complete"`
 	Target   Target    `json:"target"`
+	Stated
 }
 
 // Several begins a document about several deployments, each of which a D describes.
@@ -56,6 +57,7 @@ func SeveralOf[D any](parts []Part, describe func(i int, d Deployment) D) Severa
 		}
 		out.Complete = out.Complete && p.Complete
 		d := Deployment{Name: p.Deployment, At: timestamp(p.At), Complete: p.Complete, Target: TargetOf(p.Snapshot)}
+		d.Stated = StatedOf(&p.Snapshot)
 		out.Deployments = append(out.Deployments, describe(i, d))
 	}
 	out.Head = HeadAt(newest)

@@ -53,6 +53,7 @@ type jsonLock struct {
 	EstimatedMS *int64           `json:"held_estimate_ms,omitempty"`
 	Refused     int              `json:"refused,omitempty"`
 	AtOnce      bool             `json:"refused_at_once,omitempty"`
+	Stated      *Statement       `json:"stated,omitempty"`
 	CompanionOf *Key             `json:"companion_of"`
 	Companions  []jsonCompanion  `json:"companions"`
 	Store       *jsonStore       `json:"store,omitempty"`
@@ -183,6 +184,7 @@ func (t *jsonText) lock(l *inspect.Lock, now time.Time) {
 		t.number("refused", int64(l.Refused))
 	}
 	t.truthIf("refused_at_once", l.RefusedAtOnce)
+	t.stated(l.Stated)
 
 	if l.Companion != nil && l.Companion.Of != "" {
 		t.begin("companion_of", '{')
@@ -385,6 +387,7 @@ func (j *jsonLock) lock(at time.Time) inspect.Lock {
 		Idle:          maybeOf(j.IdleMS, ofMillis),
 		Refused:       j.Refused,
 		RefusedAtOnce: j.AtOnce,
+		Stated:        j.Stated.statement(),
 	}
 	if j.EstimatedMS != nil {
 		l.EstimatedSince = at.Add(-ofMillis(*j.EstimatedMS))

@@ -36,6 +36,7 @@ func (d Deployment) snapshot() inspect.Snapshot {
 	if d.Complete { // a document has no progress, which would read as a first scan that has just begun
 		s.Scan.Passes = 1
 	}
+	d.addTo(&s)
 	s.Target.DB = d.Target.DB
 	s.Target.Store = dialect.StoreOf(d.Target.Store)
 	for _, n := range d.Target.Nodes {

@@ -9,9 +9,10 @@ import (
 // Snapshot is what `ls -o json` and `get -o json` print.
 type Snapshot struct {
 	Head
-	Complete bool       `json:"complete"`
-	Target   Target     `json:"target"`
-	Locks    []jsonLock `json:"locks"`
+	Complete bool   `json:"complete"`
+	Target   Target `json:"target"`
+	Stated
+	Locks []jsonLock `json:"locks"`
 }
 
 // Target is the nodes, with what is worth attention about them.

@@ -67,7 +67,7 @@ func (d *Long) Print(s inspect.Snapshot) error {
 		return cmp.Or(cmp.Compare(a.place, b.place), strings.Compare(a.key, b.key))
 	})
 	var failed error
-	empty := Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), []jsonLock{}}
+	empty := Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), StatedOf(&s), []jsonLock{}}
 	err := writeWithLocks(d.to, empty, len(d.locks), func(t *jsonText, i int) {
 		l := d.locks[i]
 		t.b = slices.Grow(t.b, int(l.length))[:l.length]

@@ -68,6 +68,8 @@ func (w *walk) document(take func(*jsonLock) error) error {
 		"at":          &w.single.At,
 		"complete":    &w.single.Complete,
 		"target":      &w.single.Target,
+		"statements":  &w.single.Statements,
+		"leaders":     &w.single.Leaders,
 		"deployments": &w.several,
 	}
 	listed := false

@@ -33,7 +33,7 @@ func Write(w io.Writer, v any, indent bool) error {
 // WriteSnapshot prints a document lock by lock, since a lock takes many times as
 // much memory as JSON.
 func WriteSnapshot(w io.Writer, s inspect.Snapshot) error {
-	empty := Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), []jsonLock{}}
+	empty := Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), StatedOf(&s), []jsonLock{}}
 	return writeWithLocks(w, empty, len(s.Locks), func(t *jsonText, i int) { t.lock(s.Locks[i], s.At) })
 }
 

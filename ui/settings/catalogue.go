@@ -59,6 +59,9 @@ var catalogue = []setting{
 	{flag: "no-monitor", variable: "DLOCK_NO_MONITOR", key: "no_monitor", kind: boolValue, reach: looking},
 	{flag: "trace", variable: "DLOCK_TRACE", key: "trace", kind: boolValue, reach: looking},
 	{flag: "stuck-after", variable: "DLOCK_STUCK_AFTER", key: "stuck_after", kind: unitValue, reach: looking},
+	{flag: flagMaxHold, variable: "DLOCK_MAX_HOLD", key: keyMaxHold, kind: tableValue, reach: looking},
+	// Other nodes than the profile's would lack its leaders.
+	{flag: flagLeader, variable: "DLOCK_LEADER", key: keyLeaders, kind: tableValue, reach: reaching},
 	{flag: "mute", variable: "DLOCK_MUTE", key: "mute", kind: listValue, reach: looking},
 	{flag: "audit", variable: "DLOCK_AUDIT", key: "audit", reach: looking, file: true},
 	{flag: "color", variable: "DLOCK_COLOR", key: "color", reach: showing},
@@ -119,6 +122,7 @@ const (
 	listValue             // of texts
 	boolValue             // true or false
 	numberValue           // a whole one
+	tableValue            // of statements, by glob
 )
 
 func (k valueKind) takes() string {

@@ -81,6 +81,17 @@ read_only = true
 # mouse = false
 # theme = "default"
 
+# What you know about your locks replaces dlock's guesses. Of several globs, a
+# whole key wins, and then the longest. Keep these tables last in the profile.
+# The longest normal hold; "none" says that any length is normal:
+# [profile.prod.max_hold]
+# "lock:nightly" = "2h"
+# "lock:order:*" = "1m"
+# "lock:backfill" = "none"
+# How many locks are always held and renewed:
+# [profile.prod.leaders]
+# "lock:scheduler" = 1
+
 [profile.test]
 nodes = ["redis://127.0.0.1:6379"]
 `

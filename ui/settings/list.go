@@ -91,6 +91,8 @@ func (s *Settings) List() Listing {
 			add("match", false, s.Globs()...)
 		case "mute":
 			add("mute", false, s.Mute...)
+		case flagMaxHold, flagLeader:
+			add(one.flag, false, s.statedAs(one.flag)...)
 		case "password-command":
 			add(one.flag, true) // the line may have a secret in it
 		case "audit":

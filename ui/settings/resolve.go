@@ -44,7 +44,8 @@ func (s *Settings) Resolve(ownNodes bool) error {
 
 	s.StateDir = s.env.stateDir()
 	for _, resolve := range []func() error{
-		s.resolveAgainstURLs, s.resolvePrefix, s.resolveTag, s.resolveHolder, s.resolveVia, s.resolvePasswords,
+		s.resolveAgainstURLs, s.resolvePrefix, s.resolveStatements,
+		s.resolveTag, s.resolveHolder, s.resolveVia, s.resolvePasswords,
 	} {
 		if err := resolve(); err != nil {
 			return err
@@ -128,6 +129,9 @@ func (s *Settings) resolveOne(one setting) error {
 			return nil
 		}
 		s.origins[one.flag] = e.from
+		if one.kind == tableValue { // resolveStatements reads it
+			return nil
+		}
 		name = e.from.where + ": " + e.key
 		value = e.values[0]
 		list = e.values

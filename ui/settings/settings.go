@@ -42,6 +42,10 @@ type Settings struct {
 	Debug    string
 	Output   string
 
+	// Statements are not part of Look, since a release must not depend on them.
+	Statements                  inspect.Statements
+	typedMaxHolds, typedLeaders []string
+
 	noMonitor bool
 
 	Tag, TagColor string   // of the environment
@@ -135,6 +139,10 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 		"start the live view with tracing on, to show holders and waiters (toggle with o)")
 	f.Var(option.Duration(&s.Look.StuckAfter, inspect.DefaultStuckAfter, time.Second), "stuck-after",
 		"minimum age for a lock to be flagged stuck")
+	f.StringArrayVar(&s.typedMaxHolds, flagMaxHold, nil,
+		"longest normal hold of some locks, as `GLOB=TIME`; the TIME none allows any length; repeatable")
+	f.StringArrayVar(&s.typedLeaders, flagLeader, nil,
+		"N locks (default 1) are always held and renewed, as `GLOB[=N]`; repeatable")
 	f.StringArrayVar(&s.Mute, "mute", nil, "key `glob` whose unconfirmed alarms are expected; repeatable")
 	f.StringVar(&s.Audit, "audit", "",
 		"audit log `file` for releases, or none (default $XDG_STATE_HOME/dlock/audit.jsonl)")

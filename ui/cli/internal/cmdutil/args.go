@@ -45,6 +45,7 @@ func (f *Factory) MatchArgs(c *cobra.Command, args []string) ([]string, error) {
 	for _, d := range append([]*Factory{f}, f.Fleet...) {
 		d.Settings.TypedMatch = globs
 		d.Settings.Look.Match = meant
+		d.hasKeyArguments = true
 	}
 	return meant, nil
 }
