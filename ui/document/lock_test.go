@@ -37,6 +37,7 @@ var omitted = map[string]string{
 	"Copies.Type":         "written once, for the lock",
 	"Copies.Change":       overTime,
 	"Copies.ChangedAt":    overTime,
+	"Copies.AbsentAt":     overTime,
 	"History":             overTime,
 	"Traced":              overTime,
 	"Stats":               overTime,

@@ -14,7 +14,7 @@ import (
 // FaultyNodes has a paragraph for each kind of fault of a Redlock's minority. Those come before any advice about a lock,
 // since they may be its cause. Faults that stop all locking are [Survey.Blockers] instead.
 func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
-	if s.Target.Quorum < 2 || s.Stalled || words.QuorumLost(s.Target) {
+	if !s.judgesNodes() {
 		return nil
 	}
 	all := []text.Safe{
@@ -24,6 +24,11 @@ func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 		ShardsHint(&s.Snapshot),
 	}
 	return slices.DeleteFunc(all, func(paragraph text.Safe) bool { return paragraph == "" })
+}
+
+// judgesNodes reports whether the survey is of a Redlock that still has a quorum.
+func (s *Survey) judgesNodes() bool {
+	return s.Target.Quorum >= 2 && !s.Stalled && !words.QuorumLost(s.Target)
 }
 
 // ShardsHint is "" unless several nodes have locks, no lock was seen on two of them, and no failure explains that.

@@ -53,15 +53,44 @@ func nodesWithOtherToken(l *inspect.Lock, token string) (nodes []string) {
 }
 
 // votersStartedAfter lists the holder's nodes that have recently started, and later than one of some other nodes.
-// If all started together, no token is older than the start.
+// If all started together, no token is older than the start. Nor is one that was seen to appear afterwards.
 func votersStartedAfter(l *inspect.Lock, others []string, started map[string]time.Time) (nodes []string) {
 	for _, node := range (Case{Lock: l}).nodesWith(inspect.AnswerHeld) {
-		isOlder := func(other string) bool { return startedBefore(started, other, node) }
-		if slices.ContainsFunc(others, isOlder) {
+		mayBeOlder := func(c inspect.Copy) bool {
+			isOnOlderNode := slices.Contains(others, c.Node) && startedBefore(started, c.Node, node)
+			return isOnOlderNode && !wasWrittenAfter(c, started[node])
+		}
+		if slices.ContainsFunc(l.Copies, mayBeOlder) {
 			nodes = append(nodes, node)
 		}
 	}
 	return nodes
+}
+
+func wasWrittenAfter(c inspect.Copy, start time.Time) bool {
+	const precision = time.Second // of an uptime
+	return c.AbsentAt.Time().After(start.Add(precision))
+}
+
+// UnlistedRivals returns the locks that may have two holders, and that are in none of the survey's lists.
+func (s *Survey) UnlistedRivals() (cases []Case) {
+	if s.Asked != nil || !s.judgesNodes() {
+		return nil
+	}
+	listed := make(map[*inspect.Lock]bool)
+	for _, c := range slices.Concat(s.Problems, s.Suspects, s.Degraded) {
+		listed[c.Lock] = true
+	}
+	for _, l := range s.Locks {
+		if !listed[l] && s.rivalOf(l) != nil {
+			c := newCase(l, s.assess(l), s.At)
+			c.Conclusion = inspect.SeemsSuspect
+			c.Suspicion = Unusual
+			cases = append(cases, c)
+		}
+	}
+	slices.SortFunc(cases, Compare)
+	return cases
 }
 
 // twoHolders warns of the first of the listed locks that have a rival and counts the others, or is "".

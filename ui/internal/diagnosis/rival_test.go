@@ -127,3 +127,42 @@ func TestTwoHoldersAreReportedForEachLockThatHasTheName(t *testing.T) {
 	s := surveyOf(scene, time.Minute, asking("orders")).ByName(func(string) time.Time { return time.Time{} })
 	wantIn(t, nodeWarnings(s), "lock:orders:1 may have two holders", "The same applies to 1 other lock.")
 }
+
+func TestATokenThatAppearedAfterARestartIsNoSecondHolder(t *testing.T) {
+	for name, c := range map[string]struct {
+		absentAgo [2]time.Duration
+		want      string
+	}{
+		"after it":            {[2]time.Duration{5 * time.Second, 5 * time.Second}, "!two holders"},
+		"before it":           {[2]time.Duration{40 * time.Second, 40 * time.Second}, "two holders"},
+		"at the same time":    {[2]time.Duration{30 * time.Second, 30 * time.Second}, "two holders"},
+		"only one copy after": {[2]time.Duration{5 * time.Second, 40 * time.Second}, "two holders"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scene := fiveNodeScene()
+			markStarted(scene, "n3", 30*time.Second)
+			l := addVoted(scene, "lock:a", "aaHHH")
+			for i, ago := range c.absentAgo {
+				l.Copies[i].AbsentAt = evidence.MomentOf(scene.At.Add(-ago))
+			}
+			wantIn(t, nodeWarnings(surveyOf(scene, time.Minute)), c.want)
+		})
+	}
+}
+
+func TestALockWithTwoHoldersIsListedOnce(t *testing.T) {
+	scene := fiveNodeScene()
+	markStarted(scene, "n3", 30*time.Second)
+	l := addVoted(scene, "lock:a", "aaHHH")
+	addVoted(scene, "lock:raced", "a-HHH")
+	s := surveyOf(scene, time.Minute)
+	s.Suspects = nil
+	unlisted := s.UnlistedRivals()
+	if len(unlisted) != 1 || unlisted[0].Lock != l || unlisted[0].Kind() != "unusual" {
+		t.Fatalf("%+v", unlisted)
+	}
+	s.Suspects = []*Case{&unlisted[0]}
+	if len(s.UnlistedRivals()) > 0 {
+		t.Error("a suspect is listed again")
+	}
+}

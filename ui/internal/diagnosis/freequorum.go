@@ -1,0 +1,63 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/trace"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// With a node down, one token on a minority can leave no quorum free. In one read, a dead holder's token looks like that
+// of a client which tries the nodes in turn and is waiting for the unreachable one. Only time tells them apart.
+
+// noFreeQuorum is the sentence about a lock that [Case.lacksFreeQuorum].
+func (c explainedLock) noFreeQuorum() text.Safe {
+	down := c.nodesWith(inspect.AnswerUnreachable)
+	unreachable := words.Listed(down) + words.Verb(len(down), " is", " are") + " unreachable"
+	taken := "it is taken on " + words.Listed(c.nodesWith(inspect.AnswerHeld, inspect.AnswerOther))
+	switch {
+	case c.tokensComeAndGo():
+		return c.key + " is in use, but had no quorum at the last read: " + taken + ", and " + unreachable +
+			". Its client may still be acquiring it."
+	case c.now.Sub(c.takenSince()) < inspect.LongWait:
+		return c.key + " has no free quorum now: " + taken + ", and " + unreachable +
+			". Other clients cannot acquire it until it is released or expires."
+	}
+	return c.key + " cannot be acquired by any client while " + unreachable + ": " + taken + ", so no quorum is free."
+}
+
+// takenSince is since when the lock's present tokens are known to be stored. It is zero if they are older than the live view.
+func (c explainedLock) takenSince() time.Time {
+	since := c.Run.Began
+	held := c.Lock.HeldSince
+	if !held.IsZero() && held.Before(since) {
+		since = held
+	}
+	for _, one := range c.Lock.Copies {
+		if one.HasToken && one.AbsentAt.Time().After(since) {
+			since = one.AbsentAt.Time()
+		}
+	}
+	return since
+}
+
+// tokensComeAndGo reports whether a token has recently been released, or replaced on a node.
+func (c explainedLock) tokensComeAndGo() bool {
+	isRecent := func(at time.Time) bool { return c.now.Sub(at) < inspect.LongWait }
+	wasReplaced := func(one inspect.Copy) bool { return one.Change == inspect.HandedOver && isRecent(one.ChangedAt) }
+	traced := c.lastTracedEnd()
+	return traced.Ending == trace.Released && isRecent(traced.End) || slices.ContainsFunc(c.Lock.Copies, wasReplaced)
+}
+
+// restoreNodes does not advise waiting for the expiry of a token that its client is about to release.
+func (c explainedLock) restoreNodes() Step {
+	step := Step{Kind: StepFix, Advice: c.causeAdvice(), Lead: "To check the servers:", Commands: c.command("doctor", nil)}
+	if c.tokensComeAndGo() {
+		step.Advice = "Restore the unreachable nodes: a client that waits for them keeps other clients out meanwhile."
+		step.Short = "Restore the unreachable nodes"
+	}
+	return step
+}
