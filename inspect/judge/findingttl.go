@@ -167,6 +167,9 @@ func (c *Case) renewedRegularly() bool {
 func (c *Case) renewalStoppedText() string {
 	l := c.lock
 	h := c.stuck.Holder
+	if l.lapsed {
+		return c.lapsedText()
+	}
 	if h.Assumed {
 		return c.defaultRenewalText()
 	}

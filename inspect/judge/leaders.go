@@ -3,12 +3,14 @@ package judge
 import (
 	"slices"
 	"time"
+
+	"dlock/inspect/internal/holds"
 )
 
 // This file decides whether stated leaders are missing, and since when.
 
-// LeaderGrace is for how long a missing leader is only a suspect. A deploy or an election leaves such a gap.
-const LeaderGrace = 5 * time.Minute
+// LeaderGrace is for how long a missing leader is only a suspect.
+const LeaderGrace = holds.LeaderGrace
 
 // maxLapsed bounds [Leadership.Lapsed].
 const maxLapsed = 20

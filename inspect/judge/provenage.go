@@ -82,7 +82,8 @@ func (l Lock) WithoutEstimates(now time.Time) Lock {
 // with a shorter TTL than the group had so far is estimated to be old from its first moment.
 func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
 	p := l.ProvenAge(now)
-	usesEstimate := p.estimated || !l.EstimatedSince.IsZero()
+	// A statement must not widen a release, so its hold has to be overdue in its group too.
+	usesEstimate := p.estimated || !l.EstimatedSince.IsZero() || l.Stated != nil
 	owner, _ := l.Holder()
 	if l.hasConstantValue() && owner.Since.IsZero() {
 		usesEstimate = true

@@ -61,19 +61,31 @@ func limitText(limit time.Duration) string { return "its stated limit is " + tim
 // It is false in a recording, whose [Snapshot.Leaders] has that fact.
 func (l *Lock) Lapsed() bool { return l.lapsed }
 
-// hasLapsed also accepts the word of another process that has watched for longer, if the lock has the expiry that it saw.
-func (c *Case) hasLapsed() bool {
+// recallLapse accepts the word of another process that a leader has stopped renewing, if the lock still has the expiry
+// that it saw. The evidence about the holder stays this process's own.
+func (c *Case) recallLapse() {
 	const sameExpiry = 2 * time.Second
 	l := c.lock
-	if c.stuck.Lapsed || !l.Stated.IsLeader() || c.EarlierLeaders == nil {
-		return c.stuck.Lapsed
+	s := &c.stuck
+	if !l.Stated.IsLeader() || c.EarlierLeaders == nil {
+		return
 	}
 	isUnchanged := func(was LapsedLeader) bool {
 		return was.Key == l.ID.Key && !was.Expiry.IsZero() && was.Expiry.Sub(l.Expiry.At).Abs() < sameExpiry
 	}
-	return slices.ContainsFunc(c.EarlierLeaders(), func(earlier Leadership) bool {
-		return slices.ContainsFunc(earlier.Lapsed, isUnchanged)
-	})
+	for _, earlier := range c.EarlierLeaders() {
+		if slices.ContainsFunc(earlier.Lapsed, isUnchanged) {
+			s.Running.RecallLapse(&s.Verdict, cmp.Or(earlier.MissingSince, c.now), c.now)
+		}
+	}
+}
+
+func (c *Case) lapsedText() string {
+	const text = "It is a stated leader's lock, and its renewals have stopped"
+	if c.stuck.Holder.Missed() {
+		return text + ": none for " + timetext.Rounded(c.stuck.Holder.Quiet) + "."
+	}
+	return text + "."
 }
 
 // Standing says how a hold compares with its statement.

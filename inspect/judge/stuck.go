@@ -122,7 +122,8 @@ func (c *Case) classifyRunning() {
 	}
 	s.Verdict = holds.Judge(s.group, s.Running, c.now)
 	c.flagStated()
-	l.lapsed = c.hasLapsed()
+	c.recallLapse()
+	l.lapsed = s.Lapsed
 	if l.hasOneHolder() {
 		l.EstimatedSince = cmp.Or(l.EstimatedSince, s.Since)
 		l.hasHistory = holds.HasHistory(s.group)

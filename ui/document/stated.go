@@ -43,7 +43,7 @@ func StatedOf(s *inspect.Snapshot) (out Stated) {
 		out.Statements = append(out.Statements, StatementOf(&s.Statements[i]))
 	}
 	for _, l := range s.Leaders {
-		out.Leaders = append(out.Leaders, leadershipOf(l, s.At))
+		out.Leaders = append(out.Leaders, LeadershipOf(l, s.At))
 	}
 	return out
 }
@@ -59,7 +59,8 @@ func StatementOf(s *inspect.Statement) Statement {
 	}
 }
 
-func leadershipOf(l inspect.Leadership, now time.Time) Leadership {
+// LeadershipOf describes the leaders of one statement. Pass the time of the snapshot.
+func LeadershipOf(l inspect.Leadership, now time.Time) Leadership {
 	out := Leadership{
 		Glob: Prose(l.Glob), Stated: l.Stated, Leading: l.Leading, Lapsed: []jsonLapsed{},
 		MissingIsMinimum: l.MissingIsMinimum, Unread: l.Unread, Problem: l.IsProblem(now),

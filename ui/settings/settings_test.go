@@ -51,6 +51,10 @@ func samples(one setting) [3]string {
 	switch one.flag {
 	case "node":
 		return [3]string{"redis://a:1", "redis://b:1", "redis://c:1"}
+	case flagMaxHold:
+		return [3]string{"a=2s", "b=3s", "c=5s"}
+	case flagLeader:
+		return [3]string{"a=1", "b=3", "c=5"}
 	case "holder-command":
 		return [3]string{"a %o", "b %h", "c %p"}
 	case "color":
@@ -80,6 +84,9 @@ func TestPrecedenceOfEverySetting(t *testing.T) {
 				quoted = "[" + quoted + "]"
 			case boolValue, numberValue:
 				quoted = values[2]
+			case tableValue:
+				glob, value, _ := strings.Cut(values[2], "=")
+				quoted = fmt.Sprintf("{%s = %q}", glob, value)
 			}
 			config := "default_profile = \"p\"\n[profile.p]\n"
 			if one.key != "" {
@@ -245,7 +252,8 @@ func TestPasswordsInURLsWithSeveralHostsAreKnown(t *testing.T) {
 func TestExampleShowsEveryKey(t *testing.T) {
 	var all strings.Builder
 	for line := range strings.Lines(Example) {
-		if commented, ok := strings.CutPrefix(line, "# "); ok && strings.Contains(commented, " = ") {
+		commented, ok := strings.CutPrefix(line, "# ")
+		if ok && (strings.Contains(commented, " = ") || strings.HasPrefix(commented, "[profile.")) {
 			line = commented
 		}
 		all.WriteString(line)

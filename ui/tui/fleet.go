@@ -258,9 +258,10 @@ func (a *App) name() text.Safe { return text.CleanMax(a.conf.Deployment, 40) }
 // health orders deployments, the worst first.
 func (a *App) health() int {
 	t := a.shown.Target
+	isProblem := func(l inspect.Leadership) bool { return l.IsProblem(a.shown.At) }
 	worstFirst := []bool{
 		a.broken != "" || words.QuorumLost(t) || words.NoNewLocks(&a.shown) != "",
-		a.counts.Trouble > 0,
+		a.counts.Trouble > 0 || slices.ContainsFunc(a.shown.Leaders, isProblem),
 		!a.loaded || a.shown.Blind(),
 		a.lost.Text(a.shownTime()) != "",
 		t.Up() < len(t.Nodes),

@@ -41,6 +41,7 @@ const (
 	FactGuess    FactKind = "guess" // at the library
 	FactLibrary  FactKind = "library"
 	FactAccess   FactKind = "access"
+	FactStated   FactKind = "stated"
 )
 
 // Description is the facts about one lock that apply to it.
@@ -206,6 +207,7 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 	}
 
 	return slices.DeleteFunc([]Fact{
+		{Kind: FactStated, Label: "stated", Text: Stated(l, now)},
 		{Label: "fence", Text: onlyIf(l.Fence.Known, Number(l.Fence.Value))},
 		{Kind: FactAttempts, Label: "activity", Text: HeardActivity(l, now)},
 		{Kind: FactAttempts, Label: "attempts", Text: attempts},

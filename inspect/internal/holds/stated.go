@@ -11,6 +11,9 @@ import (
 // AnyLength is the limit of a hold that is never overdue.
 const AnyLength = time.Duration(math.MaxInt64)
 
+// LeaderGrace is for how long a missing leader is only a suspect. A deploy or an election leaves such a gap.
+const LeaderGrace = 5 * time.Minute
+
 // Stated is what the user knows about a hold. The zero value is no statement.
 type Stated struct {
 	// Limit is the longest normal hold, or [AnyLength].
@@ -33,10 +36,12 @@ func (r *Running) judgeStated(g *Group, v *Verdict, now time.Time) {
 		return
 	}
 
-	needsOperator := !r.Shared && (!v.FreesItself || r.Alarmed)
-	if needsOperator {
+	if r.needsOperator(v) {
 		holder := r.provenLiveness(v.Holder, now)
 		v.Stalled = v.reached(r.stalledAt(holder, now), now)
+		if v.Lapsed {
+			v.Stalled = v.reached(v.LapsesAt.Add(LeaderGrace), now) || v.Stalled
+		}
 		if v.Lapsed && r.Demand.Any() {
 			v.Unrenewed = v.reached(r.unrenewedAt(holder, now), now) && r.Demand.Persistent(now)
 		}
@@ -51,6 +56,20 @@ func (r *Running) judgeStated(g *Group, v *Verdict, now time.Time) {
 	}
 	if v.Stuck() {
 		v.Next = time.Time{}
+	}
+}
+
+// needsOperator reports whether missing renewals can raise an alarm.
+func (r *Running) needsOperator(v *Verdict) bool {
+	return !r.Shared && !r.Unsure && (!v.FreesItself || r.Alarmed)
+}
+
+// RecallLapse adds to a verdict that a stated leader had stopped renewing by a time, as another process saw.
+func (r *Running) RecallLapse(v *Verdict, since, now time.Time) {
+	v.Lapsed = true
+	v.LapsesAt = earlierKnown(v.LapsesAt, since)
+	if r.needsOperator(v) {
+		v.Stalled = v.reached(since.Add(LeaderGrace), now) || v.Stalled
 	}
 }
 

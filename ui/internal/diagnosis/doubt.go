@@ -37,7 +37,8 @@ func (c explainedLock) storedExpiresSoon() bool {
 func (c Case) mayRenewRarely() bool {
 	left, expires := c.Lock.Expiry.Remaining(c.at)
 	wasNeverRenewed := c.Holder.Renewal == inspect.RenewalUnknown || c.Holder.Renewal == inspect.RenewalAbsent
-	return expires && wasNeverRenewed && !c.Usual.Known && c.Holder.Quiet < left
+	mayBeLeader := !c.Usual.Known && c.Lock.Stated == nil
+	return expires && wasNeverRenewed && mayBeLeader && c.Holder.Quiet < left
 }
 
 // waitForEvidence returns the step that replaces the release of a lock without an alarm, if it is too early for one.
@@ -49,7 +50,7 @@ func (c explainedLock) waitForEvidence() (step Step, isTooEarly bool) {
 	switch {
 	case c.expiresOrRenewsSoon():
 		step = c.waitAMinute("Within a minute it expires, or a renewal shows that its holder is running.")
-	case !c.isOld(c.now):
+	case !c.isOld(c.now) && c.Standing != inspect.Lapsed:
 		step = c.waitAMinute("It is too early to tell whether this hold ends or stays.")
 	default:
 		return Step{}, false
@@ -69,7 +70,7 @@ func (c explainedLock) doubt() (all, own text.Safe) {
 	case c.mayBeLeftToExpire():
 		own = "It expires soon unless it is renewed, so release it only if work cannot wait."
 	case c.Conclusion == inspect.SeemsAbandoned:
-	case c.Usual.Known || c.Lock.Expiry.Never:
+	case c.Usual.Known || c.Lock.Expiry.Never || c.Lock.Stated != nil:
 		own = c.doubtAboutHolder()
 	default:
 		own = c.doubtAboutHolder()

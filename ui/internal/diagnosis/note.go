@@ -7,17 +7,21 @@ import (
 
 // The notes on suspects and other holds, in dlock why and in the live view.
 const (
-	NoteNoTTL      text.Safe = "no TTL"
-	NoteLeader     text.Safe = "leader?"
-	noteTwoHolders text.Safe = "two holders?"
-	noteStarvation text.Safe = "starvation?"
-	noteExpired    text.Safe = "a hold expired"
-	noteStuck      text.Safe = "may be stuck"
-	noteWaiters    text.Safe = "clients wait"
-	noteData       text.Safe = "may be data"
-	noteHeld       text.Safe = "still held"
-	noteRenewed    text.Safe = "renewed"
-	noteChanges    text.Safe = "value changes; may be busy"
+	NoteNoTTL        text.Safe = "no TTL"
+	NoteLeader       text.Safe = "leader?"
+	NoteStatedLeader text.Safe = "leader"
+	noteAgeUnknown   text.Safe = "age unknown"
+	noteWithinLimit  text.Safe = "within its limit"
+	noteNotRenewed   text.Safe = "not renewed"
+	noteTwoHolders   text.Safe = "two holders?"
+	noteStarvation   text.Safe = "starvation?"
+	noteExpired      text.Safe = "a hold expired"
+	noteStuck        text.Safe = "may be stuck"
+	noteWaiters      text.Safe = "clients wait"
+	noteData         text.Safe = "may be data"
+	noteHeld         text.Safe = "still held"
+	noteRenewed      text.Safe = "renewed"
+	noteChanges      text.Safe = "value changes; may be busy"
 )
 
 // Note says in a few words why a lock is a suspect. It is "" for any other lock.
@@ -30,6 +34,12 @@ func (c Case) Note() text.Safe {
 		return noteTwoHolders
 	case c.SoleWinner != "":
 		return noteStarvation
+	case c.Standing == inspect.Lapsed:
+		return noteNotRenewed
+	case c.Standing == inspect.AgeUnknown && c.Suspicion != Unusual:
+		return noteAgeUnknown
+	case c.Standing == inspect.WithinLimit && c.Suspicion == Young:
+		return noteWithinLimit
 	case c.LacksTTL, neverExpires:
 		return NoteNoTTL
 	case c.losesHolds():

@@ -17,10 +17,11 @@ type jsonDiagnoses struct {
 
 type jsonExamined struct {
 	document.Deployment
-	Scan     jsonScan    `json:"scan"`
-	Probe    *jsonProbe  `json:"probe"`
-	Features []feature   `json:"features,omitempty"`
-	Costs    []watchCost `json:"costs,omitempty"`
+	Scan       jsonScan           `json:"scan"`
+	Probe      *jsonProbe         `json:"probe"`
+	Features   []feature          `json:"features,omitempty"`
+	Costs      []watchCost        `json:"costs,omitempty"`
+	Statements []statementMatches `json:"statements,omitempty"`
 }
 
 // printDiagnoses prints the diagnosis of each deployment, the worst first.
@@ -61,7 +62,7 @@ func newDiagnoses(f *cmdutil.Factory, all []diagnosis) jsonDiagnoses {
 	head := document.SeveralOf(parts, func(i int, d document.Deployment) jsonExamined {
 		one := newDiagnosis(f.Fleet[i], all[i])
 		findings = append(findings, one.Findings...)
-		return jsonExamined{d, one.Scan, one.Probe, one.Features, one.Costs}
+		return jsonExamined{d, one.Scan, one.Probe, one.Features, one.Costs, one.Statements}
 	})
 	slices.SortStableFunc(findings, func(a, b output.JSONFinding) int {
 		return inspect.Severity(a.Severity).Rank() - inspect.Severity(b.Severity).Rank()

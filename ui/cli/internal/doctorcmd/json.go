@@ -9,13 +9,14 @@ import (
 // jsonDiagnosis is what `doctor -o json` prints.
 type jsonDiagnosis struct {
 	document.Head
-	Complete bool                 `json:"complete"`
-	Target   document.Target      `json:"target"`
-	Scan     jsonScan             `json:"scan"`
-	Findings []output.JSONFinding `json:"findings"`
-	Probe    *jsonProbe           `json:"probe"`
-	Features []feature            `json:"features,omitempty"`
-	Costs    []watchCost          `json:"costs,omitempty"`
+	Complete   bool                 `json:"complete"`
+	Target     document.Target      `json:"target"`
+	Scan       jsonScan             `json:"scan"`
+	Findings   []output.JSONFinding `json:"findings"`
+	Probe      *jsonProbe           `json:"probe"`
+	Features   []feature            `json:"features,omitempty"`
+	Costs      []watchCost          `json:"costs,omitempty"`
+	Statements []statementMatches   `json:"statements,omitempty"`
 }
 
 // jsonScan is which names were looked at. Others is null where they were not counted.
@@ -30,13 +31,14 @@ func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
 	found := of.found
 	pr := of.probe
 	d := jsonDiagnosis{
-		Head:     document.HeadAt(s.At),
-		Complete: s.Complete,
-		Features: of.features,
-		Costs:    of.costs,
-		Target:   document.TargetOf(s),
-		Findings: make([]output.JSONFinding, 0, len(found)),
-		Scan:     jsonScan{Match: document.Texts(s.Scan.Match), Unread: s.Scan.Unread},
+		Head:       document.HeadAt(s.At),
+		Complete:   s.Complete,
+		Features:   of.features,
+		Costs:      of.costs,
+		Statements: matchStatements(&s),
+		Target:     document.TargetOf(s),
+		Findings:   make([]output.JSONFinding, 0, len(found)),
+		Scan:       jsonScan{Match: document.Texts(s.Scan.Match), Unread: s.Scan.Unread},
 	}
 	if f.Settings.Look.Survey && !s.Scan.Unsurveyed {
 		d.Scan.Others = &s.Scan.Others

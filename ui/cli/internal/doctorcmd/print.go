@@ -38,6 +38,7 @@ func writeChecks(pg *output.Page, d diagnosis) {
 	writeNodes(pg, d)
 	writeFeatures(pg, d.features, d.featureErrors)
 	writeReadEffects(pg, d)
+	writeStatements(pg, &d.Snapshot)
 	writeCosts(pg, d.costs)
 	if d.probe != nil {
 		pg.Line("")

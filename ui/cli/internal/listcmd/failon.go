@@ -62,15 +62,15 @@ const maxNamedKeys = 3
 type listCounts struct {
 	listed, possible int
 	muted            int
-	data             int // those among possible that have the state DATA
-	// For each word of --fail-on: of how many locks it is true, and the first of those.
+	data             int      // those among possible that have the state DATA
+	ofUnknownAge     someKeys // whose stated limit cannot be checked
+	// found has the locks of which each word of --fail-on is true.
 	failOn []string
-	found  []int
-	keys   [][]string
+	found  []someKeys
 }
 
 func newListCounts(failOn []string) *listCounts {
-	return &listCounts{failOn: failOn, found: make([]int, len(failOn)), keys: make([][]string, len(failOn))}
+	return &listCounts{failOn: failOn, found: make([]someKeys, len(failOn))}
 }
 
 func (t *listCounts) add(s inspect.Snapshot) *listCounts {
@@ -85,14 +85,14 @@ func (t *listCounts) add(s inspect.Snapshot) *listCounts {
 		if !l.Sure() {
 			t.possible++
 		}
+		if l.Standing(s.At) == inspect.AgeUnknown {
+			t.ofUnknownAge.add(l.ID.Key)
+		}
 	}
 	for i, word := range t.failOn {
 		for _, l := range s.Locks {
 			if l.Is(word, s.At) && s.Watched(l) && !isExempt(l, word) {
-				t.found[i]++
-				if t.found[i] <= maxNamedKeys {
-					t.keys[i] = append(t.keys[i], string(text.Argument(l.ID.Key)))
-				}
+				t.found[i].add(l.ID.Key)
 			}
 		}
 	}
@@ -107,21 +107,21 @@ func isExempt(l *inspect.Lock, word string) bool {
 }
 
 // describeMatches lists the locks that match each --fail-on value, "" if none does.
-func (t *listCounts) describeMatches() string {
+func (t *listCounts) describeMatches(s *inspect.Snapshot) string {
 	var parts []string
 	for i, word := range t.failOn {
-		n := t.found[i]
-		keys := t.keys[i]
-		if n == 0 {
+		found := &t.found[i]
+		if found.n == 0 {
 			continue
-		}
-		if n > maxNamedKeys {
-			keys = append(keys[:maxNamedKeys], fmt.Sprintf("and %d more", n-maxNamedKeys))
 		}
 		if word == "problem" {
 			word = "with a problem"
 		}
-		parts = append(parts, fmt.Sprintf("%s %s (%s)", output.Count(n, "lock"), word, strings.Join(keys, ", ")))
+		parts = append(parts, fmt.Sprintf("%s %s (%s)", output.Count(found.n, "lock"), word, found.names()))
+	}
+	leaders := describeMissingLeaders(s, t.failOn)
+	if leaders != "" {
+		parts = append(parts, leaders)
 	}
 	return strings.Join(parts, "; ")
 }
@@ -130,7 +130,7 @@ func (t *listCounts) describeMatches() string {
 // list, if any.
 func checkFailOn(f *cmdutil.Factory, s inspect.Snapshot, counts *listCounts) error {
 	gap := cmdutil.CompletenessOf(s)
-	found := counts.describeMatches()
+	found := counts.describeMatches(&s)
 	if found == "" {
 		return gap.Err()
 	}

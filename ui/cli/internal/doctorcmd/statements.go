@@ -1,0 +1,68 @@
+package doctorcmd
+
+import (
+	"dlock/inspect"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/document"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// statementMatches counts the keys that a statement matches now.
+type statementMatches struct {
+	document.Statement
+	Locks int `json:"locks"`
+	// Possible keys may be data, so that no limit is checked on them.
+	Possible int `json:"possible"`
+}
+
+func matchStatements(s *inspect.Snapshot) (all []statementMatches) {
+	for i := range s.Statements {
+		statement := &s.Statements[i]
+		m := statementMatches{Statement: document.StatementOf(statement)}
+		for _, l := range s.Locks {
+			switch {
+			case l.Stated == nil, l.State == inspect.Expired, !statement.Matches(l.ID.Key):
+			case l.Sure():
+				m.Locks++
+			default:
+				m.Possible++
+			}
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+func writeStatements(pg *output.Page, s *inspect.Snapshot) {
+	if len(s.Statements) == 0 {
+		return
+	}
+	table := output.Table{Columns: []output.Column{{Title: "STATEMENT", Whole: true}, {Title: "STATES"}, {Title: "MATCHES NOW"}}}
+	hasPossible := false
+	hasUnmatched := false
+	for i, m := range matchStatements(s) {
+		matches := words.Plural(m.Locks, "lock", "locks")
+		if m.Possible > 0 {
+			matches += ", and " + text.Count(m.Possible) + " that may be data"
+		}
+		hasPossible = hasPossible || m.Possible > 0
+		hasUnmatched = hasUnmatched || m.Locks+m.Possible == 0
+		statement := &s.Statements[i]
+		table.Rows = append(table.Rows, []output.Cell{
+			{Text: words.Name(statement.Glob)}, {Text: words.Statement(statement)}, {Text: matches},
+		})
+	}
+
+	pg.Line("")
+	pg.Table(&table)
+	for _, l := range words.MissingLeaders(s) {
+		pg.Paragraph(2, pg.MissingLeader(l, s.At)+": "+pg.WhyNoLeader(l)+".")
+	}
+	if hasUnmatched {
+		pg.Paragraph(2, "A job's glob matches only while the job runs. It must match the whole key, with a prefix such as lock:.")
+	}
+	if hasPossible {
+		pg.Paragraph(2, `No limit is checked on a key that may be data. Correct the glob, or add it to "locks" in the config file.`)
+	}
+}

@@ -1,0 +1,150 @@
+package e2e
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"dlock/demo/lab"
+	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest/harness"
+	"dlock/ui/cli/internal/exit"
+)
+
+func listedKeys(s *harness.Site, args ...string) (keys []string) {
+	for _, l := range s.Document(append([]string{"ls"}, args...)...).Locks {
+		keys = append(keys, l.Key)
+	}
+	return slices.Sorted(slices.Values(keys))
+}
+
+func TestAllCommandsAgreeOnAStatedLimit(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	late := uuid.NewString()
+	s.SetIdle("billing:42", late, 5*time.Hour)
+	s.SetIdle("nightly-report", "1", 5*time.Hour)
+	s.SetIdle("lock:backfill", uuid.NewString(), 5*time.Hour)
+	run := func(args ...string) harness.Result {
+		return s.Run(append(args, "--max-hold=billing:*=1h", "--max-hold=nightly-report=1h", "--max-hold=lock:backfill=none")...)
+	}
+
+	for _, word := range []string{"problem", "overdue", "stuck"} {
+		harness.WantPrinted(t, run("ls", "--fail-on", word), exit.Trouble, `found 2 locks .*\(billing:42, nightly-report\)`)
+	}
+	harness.WantPhrases(t, run("get", "billing:42").Out, "its stated limit is 1h", "a limit of 1h for billing:*")
+	harness.WantPhrases(t, run("doctor").Out, "billing:*", "a limit of 1h", "1 lock")
+	harness.WantJSON(t, "doctor", run("doctor", "-o", "json").Out)
+
+	e := run("why", "billing:*", "--for", "1s")
+	harness.WantCode(t, e, exit.Trouble)
+	harness.WantPhrases(t, e.Out, "a limit of 1h for billing:*", "dlock release billing:42")
+
+	e = run("why", "lock:backfill", "--for", "2s")
+	harness.WantPhrases(t, e.Out, "any length was stated as normal", "dlock release lock:backfill")
+	if e.Code == exit.Trouble {
+		t.Errorf("an allowed hold is a problem:\n%s", e.Out)
+	}
+
+	saved := harness.WriteFile(t, run("ls", "-o", "json").Out)
+	harness.WantPhrases(t, s.Run("get", "billing:42", "--from", saved).Out, "a limit of 1h for billing:*")
+}
+
+func TestStatedGlobsAreListedUnlessTheCommandNamesOthers(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send(fmt.Sprintf("SET lock:a %s EX 600;SET billing:1 %[1]s EX 600;SET job:1 %[1]s EX 600", uuid.New()))
+	const stated = "--max-hold=billing:*=1h"
+	if keys := listedKeys(s, stated); !slices.Equal(keys, []string{"billing:1", "lock:a"}) {
+		t.Errorf("by default: %q", keys)
+	}
+	if keys := listedKeys(s, stated, "job:*"); !slices.Equal(keys, []string{"job:1"}) {
+		t.Errorf("with a glob: %q", keys)
+	}
+}
+
+func TestAMistakenStatementDeletesAndShowsNoData(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	secret := uuid.NewString()
+	s.SetIdle("order:1", secret, 5*time.Hour)
+	s.SetIdle("order:2", `{"customer":"someone","total":12}`, 0)
+	s.SetIdle("nightly", "enabled", 0)
+	stated := []string{"--max-hold=order:*=1m", "--max-hold=nightly=1m"}
+
+	e := s.Run(append([]string{"ls", "--only", "problem", "-o", "wide"}, stated...)...)
+	for _, unsaid := range []string{secret, "order:2", "nightly"} {
+		harness.WantUnsaid(t, e, unsaid)
+	}
+	for _, args := range [][]string{
+		{"release", "--match", "order:*", "--if-held-for", "1m", "--yes"},
+		{"release", "--match", "order:*", "--if-overdue", "--yes"},
+		{"release", "order:1", "--force"},
+		{"release", "nightly", "--force"},
+	} {
+		without := s.Run(args...)
+		if with := s.Run(append(args, stated...)...); with.Code != without.Code {
+			t.Errorf("%q exits with %d instead of %d: %s", args, with.Code, without.Code, with.Err)
+		}
+	}
+	for _, key := range []string{"order:1", "order:2", "nightly"} {
+		if s.Stored(1, key) == "" {
+			t.Errorf("%s was deleted", key)
+		}
+	}
+}
+
+func TestAStatedLeakWithoutHistoryHasOneRelease(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	for n := range 8 {
+		s.SetIdle(fmt.Sprint("lock:order:", n), uuid.NewString(), 5*time.Hour)
+	}
+	const bulk = "dlock release --match 'lock:order:*' --if-held-for 2m --watch"
+	e := s.Run("why", "lock:order:*", "--for", "2s", "--max-hold=lock:order:*=90s")
+	harness.WantCode(t, e, exit.Trouble)
+	harness.WantPhrases(t, e.Out, "is leaking", bulk)
+
+	// That command would also release a lock that may be held for longer.
+	e = s.Run("why", "lock:order:*", "--for", "2s", "--max-hold=lock:order:*=90s", "--max-hold=lock:order:77=none")
+	harness.WantPhrases(t, e.Out, "is leaking", "by their keys", "dlock release lock:order:")
+	harness.WantUnsaid(t, e, "--match")
+}
+
+func TestAMissingLeaderIsASuspectAtFirst(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send(fmt.Sprintf("SET lock:shard:1 %s EX 600;SET lock:cron %[1]s EX 600", uuid.New()))
+	run := func(args ...string) harness.Result {
+		return s.Run(append(args, "--leader=lock:scheduler", "--leader=lock:shard:*=2", "--leader=lock:cron")...)
+	}
+
+	e := run("ls", "--fail-on", "problem")
+	harness.WantCode(t, e, exit.OK)
+	harness.WantPhrases(t, e.Err, "lock:scheduler has no leader", "lock:shard:* has only 1 of its 2 leaders")
+	harness.WantDocument(t, run("ls", "-o", "json").Out)
+
+	e = run("why", "lock:scheduler", "--for", "2s")
+	harness.WantCode(t, e, exit.OK)
+	harness.WantPhrases(t, e.Out, "lock:scheduler has had no leader for at least", "Start its service")
+	harness.WantUnsaid(t, e, "lock:shard")
+	harness.WantJSON(t, "why", run("why", "--for", "1s", "-o", "json").Out)
+
+	recording := filepath.Join(t.TempDir(), "leaders.rec")
+	harness.WantCode(t, run("watch", "--record", recording, "--for", "1s"), exit.OK)
+	harness.WantPhrases(t, s.Run("ls", "--from", recording).Err, "lock:scheduler has")
+}
+
+func TestALeaderThatStaysMissingFailsACheck(t *testing.T) {
+	t.Parallel()
+	snapshot := harness.EveryKind()
+	snapshot.Locks = nil
+	snapshot.Leaders = []inspect.Leadership{{Glob: "lock:scheduler", Stated: 1, MissingSince: snapshot.At.Add(-6 * time.Minute)}}
+	e := harness.Invocation{Args: []string{"ls", "--fail-on", "problem"}, Fake: harness.Answering(snapshot)}.Run(t)
+	harness.WantCode(t, e, exit.Trouble)
+	harness.WantPhrases(t, e.Err, "NO LEADER: lock:scheduler has had no leader for 6m", "found 1 missing leader (lock:scheduler)")
+}

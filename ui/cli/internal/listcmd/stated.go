@@ -1,0 +1,70 @@
+package listcmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// warnStated follows a table with what its rows cannot show: the stated leaders that are missing, and the limits that
+// could not be checked. A healthy system has short holds of unknown age, so only a terminal gets that line.
+func warnStated(f *cmdutil.Factory, s *inspect.Snapshot, counts *listCounts) {
+	if f.Format != "table" && f.Format != "wide" {
+		return
+	}
+	voice := f.OutputOptions(f.Stderr).Voice
+	for _, l := range words.MissingLeaders(s) {
+		label := text.Safe("suspect")
+		if l.IsProblem(s.At) {
+			label = words.NoLeader
+		}
+		f.Warnf("%s: %s: %s", label, voice.MissingLeader(l, s.At), voice.WhyNoLeader(l))
+	}
+
+	_, isTerminal := f.Terminal(f.Stdout)
+	if isTerminal && counts.ofUnknownAge.n > 0 {
+		f.Warnf("%s may be past the stated limit, since the age is unknown; an exporter or the live view sees holds begin",
+			counts.ofUnknownAge.names())
+	}
+}
+
+// someKeys counts keys, and keeps the first few.
+type someKeys struct {
+	n     int
+	first []string
+}
+
+func (k *someKeys) add(key string) {
+	k.n++
+	if k.n <= maxNamedKeys {
+		k.first = append(k.first, string(text.Argument(key)))
+	}
+}
+
+func (k *someKeys) names() string {
+	names := slices.Clone(k.first)
+	if k.n > maxNamedKeys {
+		names = append(names, fmt.Sprintf("and %d more", k.n-maxNamedKeys))
+	}
+	return strings.Join(names, ", ")
+}
+
+// describeMissingLeaders is the part of --fail-on problem that is about no lock, or "".
+func describeMissingLeaders(s *inspect.Snapshot, failOn []string) string {
+	var globs someKeys
+	for _, l := range s.Leaders {
+		if l.IsProblem(s.At) && slices.Contains(failOn, inspect.WordProblem) {
+			globs.add(l.Glob)
+		}
+	}
+	if globs.n == 0 {
+		return ""
+	}
+	return output.Count(globs.n, "missing leader") + " (" + globs.names() + ")"
+}

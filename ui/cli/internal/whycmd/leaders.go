@@ -1,0 +1,45 @@
+package whycmd
+
+import (
+	"dlock/ui/cli/internal/output"
+	"dlock/ui/document"
+	"dlock/ui/internal/diagnosis"
+	"dlock/ui/words"
+)
+
+// missingLeaders prints the stated leaders that are missing. They have no row, since they may have no key.
+func (p printer) missingLeaders() {
+	const mostExplained = 3
+	all := p.survey.MissingLeaders
+	for i, l := range all[:min(len(all), mostExplained)] {
+		style := output.Bold
+		if l.IsProblem(p.survey.At) {
+			style = output.Warning
+		}
+		answer := p.survey.ExplainLeader(p.writer(), l)
+		p.headline(answer.Sentence, style)
+		// The step of another lock's problem must stay the only command.
+		if i == 0 && len(answer.Steps) > 0 && (len(p.survey.Problems) == 0 || len(answer.Steps[0].Commands) == 0) {
+			p.step(answer.Steps[0])
+		}
+	}
+	if len(all) > mostExplained {
+		others := words.Plural(len(all)-mostExplained, "other statement lacks", "other statements lack")
+		p.page.Paragraph(0, others+" a leader too; dlock ls names each.")
+	}
+}
+
+// jsonLeader is a stated leader that is missing.
+type jsonLeader struct {
+	document.Leadership
+	Text string `json:"text"`
+	jsonSteps
+}
+
+func newMissingLeaders(s *diagnosis.Survey, w diagnosis.Writer) (all []jsonLeader) {
+	for _, l := range s.MissingLeaders {
+		answer := s.ExplainLeader(w, l)
+		all = append(all, jsonLeader{document.LeadershipOf(l, s.At), string(answer.Sentence), newSteps(answer.Steps...)})
+	}
+	return all
+}

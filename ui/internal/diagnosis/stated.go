@@ -1,0 +1,153 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// This file words what follows from the user's statements, and selects the stated leaders that are missing.
+
+// missingLeaders leaves out those that a named lock has nothing to do with.
+func (s *Survey) missingLeaders() []inspect.Leadership {
+	return slices.DeleteFunc(words.MissingLeaders(&s.Snapshot), func(l inspect.Leadership) bool {
+		statement := inspect.Statement{Glob: l.Glob}
+		return len(s.Keys) > 0 && !statement.Matches(s.Keys[0])
+	})
+}
+
+// countLeaderProblems leaves out a missing leader whose lock is a problem itself.
+func (s *Survey) countLeaderProblems() (n int) {
+	for _, l := range s.MissingLeaders {
+		if l.IsProblem(s.At) && !s.hasLapsedProblem(l) {
+			n++
+		}
+	}
+	return n
+}
+
+func (s *Survey) hasLapsedProblem(l inspect.Leadership) bool {
+	return slices.ContainsFunc(l.Lapsed, func(one inspect.LapsedLeader) bool {
+		return slices.ContainsFunc(s.Problems, func(c *Case) bool { return c.Lock.ID.Key == one.Key })
+	})
+}
+
+// ExplainLeader is the answer about a missing leader. It has no step if the answer about a lock follows.
+func (s *Survey) ExplainLeader(w Writer, l inspect.Leadership) Answer {
+	a := Answer{Sentence: w.Voice.MissingLeader(l, s.At) + ": " + w.Voice.WhyNoLeader(l) + "."}
+	var grace text.Safe
+	if !l.IsProblem(s.At) {
+		grace = "A deploy leaves such a gap, so it counts as a problem only after " + wording.Exact(inspect.LeaderGrace) + "."
+	}
+	isExplained := s.hasLapsedProblem(l) || s.Asked != nil && s.Asked.Standing == inspect.Lapsed
+	switch {
+	case isExplained:
+	case len(l.Lapsed) > 0:
+		a.Steps = []Step{{Advice: grace, Lead: "For its holder and the next step:", Commands: w.Why(l.Lapsed[0].Key)}}
+	default:
+		const mistyped = "If the service has a leader, correct the statement; dlock doctor shows what each one matches."
+		a.Steps = []Step{{Kind: StepFix, Advice: words.Join(" ", grace, words.StartLeader, mistyped)}}
+	}
+	return a
+}
+
+// IsOnlyMissingLeader reports whether the answer about a missing leader is all that there is to say of the named key.
+func (s *Survey) IsOnlyMissingLeader() bool {
+	return len(s.MissingLeaders) > 0 && s.IsMissing() && len(s.Commands) == 0 && !s.IsAmbiguous()
+}
+
+// statedSuspicion is that of a stated job with no other evidence against it than its length and its waiters.
+func (c Case) statedSuspicion() (suspicion Suspicion, applies bool) {
+	isJob := c.Standing == inspect.WithinLimit || c.Standing == inspect.AgeUnknown
+	isDecided := c.Conclusion != inspect.SeemsUndecided && c.Conclusion != inspect.SeemsSuspect
+	hasOtherEvidence := c.Holder.Renewal == inspect.RenewalStopped || c.ExpiredWanted || c.SoleWinner != ""
+	switch {
+	case !isJob || isDecided || hasOtherEvidence || c.Lock.Muted || c.changesHands():
+		return NoSuspicion, false
+	case c.Standing == inspect.WithinLimit && c.Suspect():
+		return Young, true
+	case c.Standing == inspect.WithinLimit:
+		return NoSuspicion, true
+	case !c.Suspect() && c.isOld(c.at):
+		return Quiet, true
+	}
+	return NoSuspicion, false
+}
+
+// statedVerdict follows the key of a lock that is no problem. It is "" if other evidence says more.
+func (c explainedLock) statedVerdict() text.Safe {
+	if c.Standing == inspect.Lapsed {
+		return "is a stated leader's lock, but its renewals have stopped"
+	}
+	_, applies := c.statedSuspicion()
+	limit, isLimited := c.Lock.Stated.Limit()
+	isPlainHold := applies || c.Conclusion == inspect.SeemsUndecided && !c.Lock.Muted
+	switch {
+	case c.Standing == inspect.AgeUnknown && (isPlainHold || c.Suspicion == Wanted || c.Suspicion == Renewing):
+		return "is held, and its age is unknown, so it may have passed its stated limit of " + wording.Exact(limit)
+	case c.Standing != inspect.WithinLimit || !isPlainHold:
+		return ""
+	case isLimited:
+		return "is held, within its stated limit of " + wording.Exact(limit)
+	}
+	return "is held, and any length was stated as normal"
+}
+
+// withStated puts the statement about a lock before the usual hold time, which it replaces if that is unknown.
+func (c explainedLock) withStated(facts []Fact) []Fact {
+	if c.Lock.Stated == nil || len(facts) == 0 {
+		return facts
+	}
+	stated := Fact{AboutStated, words.Stated(c.Lock, c.now)}
+	at := slices.IndexFunc(facts, func(f Fact) bool { return f.Topic == AboutUsually })
+	switch {
+	case at < 0:
+		return append(facts, stated)
+	case c.Usual.Known && c.Lock.Stated.IsJob():
+		return slices.Insert(facts, at, stated)
+	}
+	return slices.Replace(facts, at, at+1, stated)
+}
+
+// breaksStatement reports whether the lock's problem rests on what the user has stated, and so on no guess.
+func (c Case) breaksStatement() bool {
+	return c.Standing == inspect.PastLimit || c.Standing == inspect.Lapsed
+}
+
+// matchesOtherLimits reports whether the glob of a stated leak may also match locks whose holds may last longer.
+func matchesOtherLimits(s *inspect.Snapshot, glob string, own *inspect.Statement) bool {
+	ownLimit, _ := own.Limit()
+	mayLastLonger := func(other *inspect.Statement) bool {
+		limit, isLimited := other.Limit()
+		return !isLimited || limit > ownLimit
+	}
+	for i := range s.Statements {
+		other := &s.Statements[i]
+		isExempted := dialect.GlobMatches(glob, other.Glob) && s.Statements.Of(other.Glob) == other
+		if isExempted && mayLastLonger(other) {
+			return true
+		}
+	}
+	isOtherLock := func(l *inspect.Lock) bool {
+		return l.Companion == nil && dialect.GlobMatches(glob, l.ID.Key) && mayLastLonger(l.Stated)
+	}
+	group := inspect.Statement{Glob: glob}
+	return !group.IsCoveredBy([]string{own.Glob}) || slices.ContainsFunc(s.Locks, isOtherLock)
+}
+
+// endLeakWithOtherLimits releases one lock, since a release takes no statements and could not tell the others apart.
+func (c explainedLock) endLeakWithOtherLimits(glob string) []Step {
+	if c.Named && c.asked != nil && c.asked.Status.Name == inspect.StatusLeaked {
+		c.Case = *c.asked
+	}
+	c.key = keyWithName(c.Voice, c.Lock)
+	rest := Step{
+		Kind:   StepFix,
+		Advice: "Other locks that match " + words.Name(glob) + " may be held for longer, so release the leaked ones by their keys.",
+	}
+	return append([]Step{rest}, c.release()...)
+}
