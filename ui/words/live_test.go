@@ -96,9 +96,9 @@ func TestTokensAreToldApart(t *testing.T) {
 
 func TestArmWord(t *testing.T) {
 	for key, want := range map[string]string{
-		"lock:search:reindex": "reindex", "lock:plain": "plain", "single": "single", "a/b": "b", "lock:x:": "x:", "lock:注文": "a91f", "lock:a\x1bb": "a91f",
-		"lock:" + strings.Repeat("n", 40): "a91f", "lock:a b": "a91f", "": "a91f", `lock:a\b`: "a91f",
-		"bull:mail:17:lock": "17:lock", "uniquejobs:9c:LOCKED": "9c:LOCKED", "redbeat::lock": "redbeat::lock", "lock:padlock": "padlock",
+		"lock:search:reindex": "reindex", "lock:plain": "plain", "single": "single", "a/b": "b", "lock:x:": "x:", "lock:注文": "release", "lock:a\x1bb": "release",
+		"lock:" + strings.Repeat("n", 40): "release", "lock:a b": "release", "": "release", `lock:a\b`: "release",
+		"bull:mail:17:lock": "lock", "uniquejobs:9c:LOCKED": "LOCKED", "lock:user:7:sync": "sync", "lock:padlock": "padlock",
 	} {
 		l := inspect.Lock{ID: inspect.ID{Key: key}}
 		l.Resource = strings.TrimPrefix(key, "lock:")

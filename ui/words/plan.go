@@ -118,33 +118,26 @@ func Servers(t inspect.Target, l *inspect.Lock, single bool, most int) text.Safe
 	return Join(", ", named, onlyIf(t.Store == dialect.Redis, "db "+Number(l.ID.DB)))
 }
 
-// ArmWord is what has to be typed: the last segment of the name, or, where
-// that cannot be typed as it is seen, the beginning of the token. If other tokens begin alike, it is the end of the
-// name. Of a key that may be data it is the whole name, if that can be typed.
+// ArmWord is what has to be typed: the last part of the name if that is short and can be typed, and otherwise
+// "release". It only has to make a person stop and read, so locks may share it, and the token does not matter.
+// Of a key that may be data it is the whole name, if that can be typed.
 func ArmWord(l inspect.Lock, token string) (word string, what text.Safe) {
 	if !l.SureWithoutGlob() && typeable(l.ID.Key) {
 		return l.ID.Key, "the full name"
 	}
 
-	name := cmp.Or(l.Resource, l.ID.Key)
-	i := strings.LastIndexAny(name, ":/")
-	// Where a library ends all names alike, that end would confirm none of them.
-	for i > 0 && slices.Contains(commonEndings, strings.ToLower(strings.TrimLeft(name[i+1:], ":/"))) {
-		i = strings.LastIndexAny(name[:i], ":/")
+	word = cmp.Or(l.Resource, l.ID.Key)
+	i := strings.LastIndexAny(word, ":/")
+	if i < len(word)-1 {
+		word = word[i+1:]
 	}
-	if i >= 0 && i < len(name)-1 {
-		name = name[i+1:]
+	switch {
+	case !typeable(word):
+		return "release", "the word"
+	case word == l.ID.Key, word == l.Resource && !strings.HasSuffix(l.ID.Key, word):
+		return word, "the name"
 	}
-
-	word = name
-	what = "the last part of the name"
-	if word == l.ID.Key || word == l.Resource && !strings.HasSuffix(l.ID.Key, word) {
-		what = "the name"
-	}
-	if typeable(word) {
-		return word, what
-	}
-	return shortArmWord(name, token)
+	return word, "the last part of the name"
 }
 
 // WholeNames confirm a release as [ArmWord] does: who types more of a name than was asked

@@ -20,11 +20,11 @@ func TestArmWordCanBeTyped(t *testing.T) {
 		{"lock:orders:42", "t", "42"},
 		{"lock", "t", "lock"},
 		{"lock:", "t", "lock:"},
-		{"lock:注文", "5d02c1f0", "5d02"},
-		{"lock:a\nb", "5d02c1f0", "5d02"},
-		{"lock: x", "5d02c1f0", "5d02"},
+		{"lock:注文", "5d02c1f0", "release"},
+		{"lock:a\nb", "5d02c1f0", "release"},
+		{"lock: x", "5d02c1f0", "release"},
 		{"lock:\xff", "\x00\x01", "release"},
-		{"lock:" + strings.Repeat("x", 65), "ab", "ab"},
+		{"lock:" + strings.Repeat("x", 65), "ab", "release"},
 	} {
 		if got, _ := ArmWord(inspect.Lock{ID: inspect.ID{Key: c.key}}, c.token); got != c.want {
 			t.Errorf("%q: %q, want %q", c.key, got, c.want)

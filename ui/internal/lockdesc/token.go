@@ -87,9 +87,6 @@ func otherTokens(l *inspect.Lock, token string) []string {
 	return out
 }
 
-// UniquePart is the part of a token that the live view shows the ends of.
-func UniquePart(token string) string { return unique(token) }
-
 // unique is the part of a token that tells it from others: the first that was made
 // at random, else all of it.
 func unique(token string) string {
