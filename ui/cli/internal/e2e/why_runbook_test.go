@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -124,8 +123,6 @@ func TestTheRunbookReleasesADeadLockAndKeepsItsRecord(t *testing.T) {
 		{"ShedLock", plain("job-lock:default:order:42", "ADDED:2024-03-02T03:00:00.123Z@web-1")},
 		{"Symfony", format{{"zadd", "lock:order:42", "4070908800000", "q8Zk3vPb0xR7nW1eJt5YcHu9Lm2DsAf6Gi4KoXwE7zQ="}}},
 	}
-	// These add another word to the name, so they are only named above the release of its record.
-	withOtherWords := []string{"another word", "redsync", "ShedLock"}
 	for _, f := range labtest.Sample(3, formats) {
 		for ask, c := range map[string]struct{ typed, record string }{
 			"key": {f.key(), ""}, "key and record": {f.key(), paidOrder},
@@ -139,7 +136,7 @@ func TestTheRunbookReleasesADeadLockAndKeepsItsRecord(t *testing.T) {
 					s.Send("SET order:42 " + c.record)
 				}
 				shown := followRunbook(s, c.typed, f.key())
-				if strings.Contains(shown, "release order:42 ") && !slices.Contains(withOtherWords, f.name) {
+				if strings.Contains(shown, "release order:42 ") {
 					t.Errorf("the release of the record was printed:\n%s", shown)
 				}
 				wantOnlyTheRecord(t, s.Database(0), f.key(), c.record)

@@ -3,6 +3,7 @@ package harness
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,10 +12,10 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// LastEntryRelease returns the answer about a key, and its last release without --hold, which a stall can misdate.
+// LastEntryRelease returns the JSON answer about a key, and its last release without --hold, which a stall can misdate.
 func (s *Site) LastEntryRelease(key string) (e Result, args []string) {
 	s.T.Helper()
-	e = s.Run("why", key, "--for", "1s")
+	e = s.Run("why", key, "--for", "1s", "-o", "json")
 	tokens := regexp.MustCompile(`entry:[\w:]+`).FindAllString(e.Out, -1)
 	if len(tokens) == 0 {
 		s.T.Fatal(e.Out, e.Err)
@@ -61,19 +62,39 @@ func (s *Site) withoutReadDelay(answer, key string, longestRead time.Duration) s
 	return strings.ReplaceAll(answer, hold[1], expiry.UTC().Round(time.Second).Format(time.RFC3339))
 }
 
-// WhyStored returns the answer about a key in an unknown format, and the arguments of its releases.
+// WhyStored returns the answer about a key in an unknown format, and the arguments of its releases. A key without a
+// sign of a lock needs --entry or -o json among the arguments.
 func (s *Site) WhyStored(args ...string) (e Result, releases [][]string) {
 	s.T.Helper()
 	earliestRead := time.Now().Add(time.Second) // the key is read after the observation
 	e = RunAwaiting(s.T, s.Env(), slices.Concat([]string{"why", "--for", "1s"}, args), ScanFinished)
 	e.Out = s.withoutReadDelay(e.Out, args[0], time.Since(earliestRead))
 	WantOnEitherStream(s.T, e, "cannot tell whether it is a lock or data", "!dlock get")
-	for line := range strings.Lines(e.Out) {
-		if strings.HasPrefix(line, "  dlock release ") {
-			releases = append(releases, strings.Fields(strings.ReplaceAll(line, "'", ""))[1:])
+	for _, command := range s.commandsIn(e.Out) {
+		if strings.HasPrefix(command, "dlock release ") {
+			releases = append(releases, strings.Fields(strings.ReplaceAll(command, "'", ""))[1:])
 		}
 	}
 	return e, releases
+}
+
+// commandsIn returns those of the first verdict of an answer in JSON, or the indented lines of a text.
+func (s *Site) commandsIn(answer string) (commands []string) {
+	s.T.Helper()
+	if strings.HasPrefix(answer, "{") {
+		var doc struct{ Verdicts []struct{ Commands []string } }
+		if err := json.Unmarshal([]byte(answer), &doc); err != nil || len(doc.Verdicts) == 0 {
+			s.T.Fatal(err, answer)
+		}
+		return doc.Verdicts[0].Commands
+	}
+	for line := range strings.Lines(answer) {
+		command, isIndented := strings.CutPrefix(line, "  ")
+		if isIndented {
+			commands = append(commands, command)
+		}
+	}
+	return commands
 }
 
 // ReleaseAndUndo confirms a release on a terminal, calls between, and undoes the release after a typo.

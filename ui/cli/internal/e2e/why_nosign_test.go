@@ -1,0 +1,94 @@
+package e2e
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/lab"
+	"dlock/ui/cli/internal/clitest/harness"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/who"
+)
+
+func TestAKeyWithoutASignOfALockGetsNoRelease(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ key, setup, ifLock string }{
+		"record":      {"order:42", "SET order:42 " + paidOrder, "run dlock release KEY."},
+		"session":     {"session:1", "SET session:1 " + harness.UniqueToken + " EX 3600", "run dlock release KEY."},
+		"hash":        {"limiter", "HSET limiter rate 5;EXPIRE limiter 59", "--entry NAME"},
+		"list":        {"chat:7", "RPUSH chat:7 hello", "--entry NAME"},
+		"long string": {"page", "SET page " + strings.Repeat("<p>", 3000), "-o json"},
+		"huge string": {"blob", "SETRANGE blob 2000000 a", "larger than 1 MiB"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := harness.NewSite(t, lab.Process, 1)
+			s.Send(c.setup)
+			e := briefWhy(s, c.key)
+			harness.WantOnEitherStream(t, e, "looks like data", "stored", c.ifLock, "!--token")
+			harness.WantPrinted(t, e, exit.OK, `(?m)^  dlock why$`)
+		})
+	}
+}
+
+func TestALockThatLooksLikeDataIsFreedInASecondStep(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ setup, entry string }{
+		"counter": {setup: "HSET k count 1", entry: "count"},
+		"job IDs": {setup: "ZADD k 1 job-17 2 job-18;ZADD rest 2 job-18", entry: "job-17"},
+		"JSON":    {setup: `SET k {"busy":true}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := harness.NewSite(t, lab.Process, 1)
+			s.Send(c.setup)
+			harness.WantOnEitherStream(t, briefWhy(s, "k"), "looks like data")
+			release := []string{"release", "k"}
+			if c.entry != "" {
+				_, releases := s.WhyStored("k", "--entry", c.entry)
+				release = releases[0]
+			}
+
+			var out strings.Builder
+			p := harness.NewProgram(s.Env(), strings.NewReader("k\n\n"), &out, &out)
+			p.Terminal = func(any) (int, bool) { return 200, true }
+			code := p.Main(t.Context(), release)
+			if code != exit.OK || s.Content("k") != s.Content("rest") {
+				t.Errorf("exit code %d, and %q is left:\n%s", code, s.Content("k"), &out)
+			}
+		})
+	}
+}
+
+func TestARecordsNameLeadsToItsLockInAnotherDatabase(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send("SET order:42 " + paidOrder)
+	plantDead(t, s.Database(1), format{{"set", "lock:order:42", harness.UniqueToken}})
+
+	hasSeenLocks := func(r who.Report) bool {
+		others := r.Polling.Last.Target.Databases
+		return harness.ScanFinished(r) && len(others) > 0 && others[0].Locks > 0
+	}
+	first := harness.RunAwaiting(t, s.Env(), []string{"why", "order:42", "--for", "1s"}, hasSeenLocks)
+	harness.WantPrinted(t, first, exit.OK, `(?m)^  dlock why order:42 --db 1$`)
+
+	second := whyOnTerminal(s, "lock:order:42", "order:42", "--db", "1")
+	harness.WantPrinted(t, second, exit.Trouble, `(?s)order:42 is in database 0.*dlock release lock:order:42 `)
+	harness.WantUnsaid(t, second, "release order:42")
+}
+
+func TestAKeyNamedLikeDataShowsItsRefusals(t *testing.T) {
+	const key = "idempotency:payment:90417"
+	in := harness.NewClientSite(t)
+	in.Admin.Set(t.Context(), key, "processing", time.Hour)
+	in.Repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.SetNX(ctx, key, "processing", time.Hour) })
+	in.Evidence = []harness.Awaited{func(r who.Report) bool { return len(r.Locks) > 0 && r.Locks[0].FailedAttempts > 2 }}
+	e := in.Why("attempts refused", key, "--for", "2s")
+	harness.WantOnEitherStream(t, e, "named like data, which must not be deleted", "dlock release "+key)
+	harness.WantCode(t, e, exit.OK)
+}
