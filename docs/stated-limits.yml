@@ -1,5 +1,6 @@
-# What your team knows about its locks. Copy this file, replace the examples with your own groups,
-# and list it under rule_files beside alerts.yml. docs/monitoring.md explains it.
+# The older way to state what your team knows about its locks, which only Prometheus sees. Prefer dlock's
+# --max-hold and --leader: docs/reference/metrics.md has both, and the steps to convert.
+# To use this file, replace the examples with your own groups, and list it under rule_files beside alerts.yml.
 #
 # A group is the label "group" of dlock_locks: the key without "lock:", and with * for each ID or run of digits.
 # So lock:s3-sync is in 's*-sync'.

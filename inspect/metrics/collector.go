@@ -25,12 +25,14 @@ type Collector struct {
 	set        *group.Set
 	hold, wait *prometheus.HistogramVec
 	endings    *prometheus.CounterVec
+	stated     *statedDescs
 
 	// Only Observe uses these. The classes hold for these globs and the present groups.
-	classes lockcache.Classes[class]
-	match   []string
-	ended   map[string]int64 // holds, by group that has a place
-	read    lastRead
+	classes  lockcache.Classes[class]
+	match    []string
+	ended    map[string]int64 // holds, by group that has a place
+	read     lastRead
+	verdicts statedVerdicts
 
 	mu     sync.Mutex
 	last   *inspect.Snapshot // without its locks and events; nil before the first
@@ -47,6 +49,7 @@ type Collector struct {
 // group.MaxGroups. Each group has about 35 series.
 func New(groups int) *Collector {
 	c := &Collector{set: group.NewSet(groups), ended: make(map[string]int64), events: make(map[inspect.EventKind]uint64)}
+	c.stated = newStatedDescs()
 	for _, k := range inspect.EventKinds() {
 		c.events[k] = 0
 	}
@@ -89,6 +92,7 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	if scanned {
 		t = c.countGroups(&s)
 	}
+	c.verdicts.count(&t, &s, c.set.Of)
 	c.read.keepProblems(&t, &s)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -189,7 +193,7 @@ func (c *Collector) drop(name string) {
 
 // Describe implements prometheus.Collector.
 func (c *Collector) Describe(descs chan<- *prometheus.Desc) {
-	for _, d := range described {
+	for _, d := range slices.Concat(described, c.stated.all) {
 		descs <- d
 	}
 	c.hold.Describe(descs)
@@ -225,6 +229,7 @@ func (c *Collector) Collect(metrics chan<- prometheus.Metric) {
 		out.nodeFindings(n, c.last.Findings)
 	}
 	out.tally(c.tally)
+	out.stated(c.stated, c.tally)
 }
 
 // sink sends metrics to whoever collects them.

@@ -8,6 +8,8 @@
 // package group folds names, and bounds how many there are. With 5 nodes and the
 // usual bound there are fewer than a thousand series.
 //
+// Each statement has its own series, under its glob and outside that bound.
+//
 // What is not known is not exported: before the first scan of the nodes is over
 // there is no count of locks, and a node that does not answer has no round trip.
 // Everything is as of the newest look, whose moment is a metric too.

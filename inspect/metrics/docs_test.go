@@ -243,6 +243,29 @@ func TestPromtoolOnStatedLimits(t *testing.T) {
 	labtest.Promtool(t, "", "test", "rules", docs+"stated-limits_test.yml")
 }
 
+func TestPromtoolOnStatements(t *testing.T) {
+	document(t, "statements_test.yml") // for the test cache
+	labtest.Promtool(t, "", "test", "rules", docs+"statements_test.yml")
+}
+
+// vmalert's -external.label and the labels of a group in Prometheus 3 are added to each recorded series.
+func TestPromtoolOnStatedLimitsWithALabelOnRecordedSeries(t *testing.T) {
+	record := regexp.MustCompile(`(?m)^ {6}- record: .*\n`)
+	// The tests from this one on compare all labels.
+	tests, _, _ := strings.Cut(document(t, "stated-limits_test.yml"), "  - name: the manual's query")
+	folder := t.TempDir()
+	for name, text := range map[string]string{
+		"alerts.yml":        record.ReplaceAllString(document(t, "alerts.yml"), "${0}        labels: {engine: e}\n"),
+		"stated-limits.yml": strings.ReplaceAll(document(t, "stated-limits.yml"), "labels: {", "labels: {engine: e, "),
+		"test.yml":          tests,
+	} {
+		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	labtest.Promtool(t, "", "test", "rules", filepath.Join(folder, "test.yml"))
+}
+
 func TestTheManualsQueryForMisspeltGroupsIsTested(t *testing.T) {
 	_, rest, _ := strings.Cut(document(t, "reference/metrics.md"), "```promql\n")
 	query, _, _ := strings.Cut(rest, "```")

@@ -19,10 +19,11 @@ type lastRead struct {
 	at    time.Time
 }
 
+func isRead(s *inspect.Snapshot) bool { return s.Scan.Passes > 0 && s.Target.Up() >= s.Target.Needed() }
+
 // keepProblems remembers the tally of a snapshot, or adds the last known problems to it if too few nodes were read.
 func (r *lastRead) keepProblems(t *tally, s *inspect.Snapshot) {
-	wasRead := s.Scan.Passes > 0 && s.Target.Up() >= s.Target.Needed()
-	if wasRead {
+	if isRead(s) {
 		*r = lastRead{tally: *t, at: s.At}
 		return
 	}
@@ -31,6 +32,11 @@ func (r *lastRead) keepProblems(t *tally, s *inspect.Snapshot) {
 	}
 	for p, n := range r.tally.problems {
 		t.problems[p] = max(t.problems[p], n)
+	}
+	if t.statedProblems != nil {
+		for p, n := range r.tally.statedProblems {
+			t.statedProblems[p] = max(t.statedProblems[p], n)
+		}
 	}
 	for name, n := range r.tally.leaked {
 		t.leaked[name] = max(t.leaked[name], n)

@@ -24,6 +24,9 @@ type tally struct {
 	urgencies map[string]int
 	// unreadSuspects has the last groupTally.suspect of the groups that are missing during a stall.
 	unreadSuspects map[string]int
+	// stated has the statements by glob, and statedProblems those of the problems for which a statement has the alert.
+	stated         map[string]*statedTally
+	statedProblems map[problem]int
 }
 
 type problem struct {
