@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"slices"
+	"strings"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/judge"
@@ -35,11 +36,20 @@ func assumeStated(c *Config) (named []string) {
 	given := slices.Concat(c.Match, c.Locks)
 	// A search of all keys skips those that look like data, so it covers no statement.
 	covering := slices.DeleteFunc(slices.Clone(c.Match), func(glob string) bool { return !dialect.Names(glob) })
-	for _, s := range c.Statements {
+	all := slices.Clone(c.Statements)
+	for _, glob := range c.WatchedElsewhere {
+		key, isKey := dialect.GlobName(glob)
+		if isKey && !strings.ContainsAny(key, "*?") {
+			glob = key
+		}
+		all = append(all, Statement{Glob: glob})
+	}
+	for _, s := range all {
 		glob := s.Pattern()
 		if slices.Contains(given, glob) {
 			continue
 		}
+		given = append(given, glob)
 		_, isWhole := s.Key() // it is then read in each poll, however long the scan takes
 		if c.ScanStated && (isWhole || !s.IsCoveredBy(covering)) {
 			c.Match = append(slices.Clip(c.Match), glob)

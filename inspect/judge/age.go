@@ -75,17 +75,13 @@ func (c *Case) recordedSince() (at time.Time, exact bool) {
 // predates our first poll.
 func (c *Case) recallEarlierRuns() {
 	tr := c.track
-	token := tr.tracked.token
+	token := c.recalledToken()
 	used := c.lastUse()
-	if c.Store != dialect.Redis {
-		token = c.holdName()
-		if token == "" {
-			return
-		}
+	if c.Store != dialect.Redis && token == "" {
+		return
 	}
 
-	needsUpperBound := c.verdict.Expiry.Never || c.stated != nil
-	if c.YoungSince != nil && c.Store == dialect.Redis && needsUpperBound {
+	if c.YoungSince != nil && c.needsUpperBound() {
 		tr.absentBefore = evidence.MomentOf(c.YoungSince(c.id, token))
 	}
 	at, word := c.Earlier(c.id, token, c.verdict.Expiry, used)
@@ -103,16 +99,28 @@ func (c *Case) recallEarlierRuns() {
 		tr.usedBefore = evidence.MomentOf(c.UsedBefore(c.id, token, used))
 	}
 	if c.RenewedBefore != nil && c.Store == dialect.Redis {
-		c.recallRenewal(at)
+		last, period := c.RenewedBefore(c.id, token, c.verdict.Expiry)
+		c.acceptRenewal(at, last, period)
 	}
 }
 
-// recallRenewal gives a hold the renewal that goes with its saved age, since an old lock without one looks abandoned.
+// recalledToken is the name by which other runs know the tracked hold.
+func (c *Case) recalledToken() string {
+	if c.Store != dialect.Redis {
+		return c.holdName()
+	}
+	return c.track.tracked.token
+}
+
+func (c *Case) needsUpperBound() bool {
+	return c.Store == dialect.Redis && (c.verdict.Expiry.Never || c.stated != nil)
+}
+
+// acceptRenewal gives a hold the renewal that goes with its saved age, since an old lock without one looks abandoned.
 // A saved time may be too early, so it can show that the holder renews on time, but not that it has stopped.
-func (c *Case) recallRenewal(heldAt time.Time) {
+func (c *Case) acceptRenewal(heldAt, last time.Time, period time.Duration) {
 	tr := c.track
 	expiry := c.verdict.Expiry
-	last, period := c.RenewedBefore(c.id, tr.tracked.token, expiry)
 	if last.Before(heldAt) || expiry.At.IsZero() {
 		return
 	}
@@ -238,6 +246,9 @@ func (tr *openTrack) resetAge(now time.Time) {
 	tr.firstSeen = evidence.MomentOf(now)
 	tr.reset = true
 	tr.heldAt = 0
+	if tr.reportedAt != 0 {
+		tr.reportedAt = tr.firstSeen
+	}
 	tr.granted = 0
 	tr.absentAt = 0
 	tr.usedBefore = 0

@@ -25,6 +25,7 @@ type ProvenAge struct {
 
 // ProvenAge is [Lock.Age] without the timestamps that may be older than the hold. Pass the time of the read.
 func (l *Lock) ProvenAge(now time.Time) (p ProvenAge) {
+	l = l.WithoutReport()
 	if l.OnRedis() {
 		p.Doubt, p.estimated = l.doubtOfTimestamp(now)
 	}
@@ -66,6 +67,7 @@ func (l *Lock) doubtOfTimestamp(now time.Time) (doubt string, inHeldSince bool) 
 
 // WithoutEstimates returns the lock as a confirmation shows it: with no age but the proven one.
 func (l Lock) WithoutEstimates(now time.Time) Lock {
+	l = *l.WithoutReport()
 	p := l.ProvenAge(now)
 	l.EstimatedSince = time.Time{}
 	if p.estimated {
@@ -82,12 +84,12 @@ func (l Lock) WithoutEstimates(now time.Time) Lock {
 // with a shorter TTL than the group had so far is estimated to be old from its first moment.
 func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
 	p := l.ProvenAge(now)
-	// A statement must not widen a release, so its hold has to be overdue in its group too.
-	usesEstimate := p.estimated || !l.EstimatedSince.IsZero() || l.Stated != nil
+	// A statement or a report must not widen a release, so the proven age has to be overdue in its group too.
+	usesEstimate := p.estimated || !l.EstimatedSince.IsZero() || l.Stated != nil || l.ownSince != 0
 	owner, _ := l.Holder()
 	if l.hasConstantValue() && owner.Since.IsZero() {
 		usesEstimate = true
-		p.AtLeast = l.timeWithoutWrite(now)
+		p.AtLeast = l.WithoutReport().timeWithoutWrite(now)
 	}
 	return l.Overdue() && (!usesEstimate || holds.Outlasts(g, p.AtLeast, now))
 }

@@ -18,6 +18,7 @@ type Rules struct {
 	Earlier               func(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
 	UsedBefore            func(id ID, token string, used time.Time) time.Time
 	YoungSince            func(id ID, token string) time.Time
+	Reported              func(id ID, token string, ends evidence.Expiry, used time.Time) Report
 	RenewedBefore         func(id ID, token string, ends evidence.Expiry) (last time.Time, period time.Duration)
 	Statements            Statements
 	EarlierLeaders        func() []Leadership

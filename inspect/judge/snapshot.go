@@ -156,6 +156,9 @@ type NodeStatus struct {
 	Partial string
 	// Role is "master" or "replica". Role and Version are "" if unknown.
 	Role, Version string
+	// RunID changes with each start of the server, and a replica shares ReplID with its primary. They are raw bytes,
+	// and "" if unknown. Recordings keep neither.
+	RunID, ReplID string
 	// Primary is the host:port that a replica follows, as raw bytes, or "". Recordings do not keep it.
 	Primary string
 	// RTT is the shortest round trip of the last poll.

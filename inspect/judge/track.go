@@ -38,6 +38,7 @@ type Track struct {
 	// The remaining fields are about the tracked holder.
 	firstSeen  evidence.Moment
 	heldAt     evidence.Moment // it already held the lock at this time; see [Track.noteHeldAt]
+	reportedAt evidence.Moment // like heldAt, according to a [Report]; it is set if there was any
 	absentAt   evidence.Moment // it did not have its quorum yet at this time
 	usedBefore evidence.Moment // the last access to the key, if an earlier dlock run has reset the idle time
 	fullTTL    time.Duration
@@ -238,6 +239,9 @@ func (c *Case) rememberTracked(s holder) {
 	if predatesFirstPoll && c.Earlier != nil && !s.tokenUnknown {
 		c.recallEarlierRuns()
 	}
+	if predatesFirstPoll && c.Reported != nil && !s.tokenUnknown {
+		c.applyReport()
+	}
 	tr.fullTTL = max(tr.fullTTL, c.quorumTTL(s))
 }
 
@@ -249,6 +253,7 @@ func (c *Case) startTracking(s holder) {
 	tr.samples = 0
 	tr.fullTTL = 0
 	tr.heldAt = 0
+	tr.reportedAt = 0
 	tr.granted = 0
 	tr.usedBefore = 0
 	tr.absentBefore = 0

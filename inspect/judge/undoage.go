@@ -20,6 +20,7 @@ func (t *History) Restored(undo Result, now time.Time) {
 	if undo.Outcome != OutPutBack || was == nil || was.HeldSince.IsZero() {
 		return
 	}
+	was = was.WithoutReport()
 	if t.restored == nil {
 		t.restored = make(map[string]restoration)
 	}

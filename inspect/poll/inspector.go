@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/inspect/store"
@@ -59,6 +60,9 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 		refresh: make(chan struct{}, 1), nudge: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
 	i.all.Store(c.All)
+	if d.Layout().Store == dialect.Redis {
+		i.earlier = c.FirstKeys
+	}
 	i.hung.timedOut = make(map[string]time.Time)
 	i.throttle.slots = make(chan struct{}, maxSending)
 	if l := d.Layout(); l.Topology == evidence.Redlock {
@@ -92,6 +96,7 @@ func (i *Inspector) newHistory() *judge.History {
 		Store:          layout.Store,
 		YoungSince:     c.YoungSince,
 		RenewedBefore:  c.RenewedBefore,
+		Reported:       c.Reported,
 		Muted:          c.Muted,
 		Statements:     c.Statements,
 		EarlierLeaders: c.EarlierLeaders,

@@ -189,6 +189,8 @@ func environmentHelp(global *pflag.FlagSet) string {
   REDISCLI_AUTH                 fallback password, as in redis-cli
   DLOCK_SENTINEL_PASSWORD       password for Sentinel
   DLOCK_SENTINEL_PASSWORD_FILE  file that contains the Sentinel password
+  DLOCK_EXPORTER_PASSWORD       password for the user in the URL of --exporter
+  DLOCK_EXPORTER_PASSWORD_FILE  file that contains that password
 
 Variables that correspond to options; the command line takes precedence:
   DLOCK_CONFIG                  --config

@@ -62,6 +62,7 @@ var catalogue = []setting{
 	{flag: flagMaxHold, variable: "DLOCK_MAX_HOLD", key: keyMaxHold, kind: tableValue, reach: looking},
 	// Other nodes than the profile's would lack its leaders.
 	{flag: flagLeader, variable: "DLOCK_LEADER", key: keyLeaders, kind: tableValue, reach: reaching},
+	{flag: flagExporter, variable: "DLOCK_EXPORTER", key: "exporter", reach: reaching},
 	{flag: "mute", variable: "DLOCK_MUTE", key: "mute", kind: listValue, reach: looking},
 	{flag: "audit", variable: "DLOCK_AUDIT", key: "audit", reach: looking, file: true},
 	{flag: "color", variable: "DLOCK_COLOR", key: "color", reach: showing},
@@ -81,6 +82,8 @@ const (
 	keyPasswordEnv          = "password_env"
 	keySentinelPasswordFile = "sentinel_password_file"
 	keySentinelPasswordEnv  = "sentinel_password_env"
+	keyExporterPasswordFile = "exporter_password_file"
+	keyExporterPasswordEnv  = "exporter_password_env"
 )
 
 var tagColors = []string{"red", "orange", "green", "blue", "purple", "grey"}
@@ -89,6 +92,7 @@ var profileGlobs = []string{keyLocks, keyData}
 
 var profileTexts = []string{
 	keyPasswordFile, keyPasswordEnv, keySentinelPasswordFile, keySentinelPasswordEnv, keyTag, keyTagColor,
+	keyExporterPasswordFile, keyExporterPasswordEnv,
 }
 
 func profileKeys() []string {

@@ -39,6 +39,12 @@ read_only = true
 # via = "ssh -W %h:%p bastion"
 # command_timeout = "15s"
 
+# A running dlock export. The live view, ls, get and why start with its ages and
+# statements. If it has a password, put the user name before the host.
+# exporter = "https://ops@monitor.internal:9187"
+# exporter_password_file = "exporter.password"
+# exporter_password_env = "PROD_EXPORTER_PASSWORD"
+
 # A command that prints output if a holder is alive, and nothing if it is gone:
 # %o is the holder, %h its host, %p its PID, and %a the address from dlock who.
 # holder_command = "kubectl --context prod -n shop get pod %o --ignore-not-found -o name"

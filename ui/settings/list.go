@@ -62,7 +62,7 @@ func (s *Settings) List() Listing {
 			Where:  document.Text(o.where),
 		}
 		for _, v := range values {
-			if text.HasCredentials(v) && name != "node" {
+			if text.HasCredentials(v) && name != "node" && name != flagExporter {
 				v = "(URL hidden)"
 			}
 			if v != "" {
@@ -93,6 +93,8 @@ func (s *Settings) List() Listing {
 			add("mute", false, s.Mute...)
 		case flagMaxHold, flagLeader:
 			add(one.flag, false, s.statedAs(one.flag)...)
+		case flagExporter:
+			add(one.flag, false, s.ShownExporter())
 		case "password-command":
 			add(one.flag, true) // the line may have a secret in it
 		case "audit":

@@ -44,7 +44,7 @@ func (s *Settings) Resolve(ownNodes bool) error {
 
 	s.StateDir = s.env.stateDir()
 	for _, resolve := range []func() error{
-		s.resolveAgainstURLs, s.resolvePrefix, s.resolveStatements,
+		s.resolveAgainstURLs, s.resolvePrefix, s.resolveStatements, s.resolveExporter,
 		s.resolveTag, s.resolveHolder, s.resolveVia, s.resolvePasswords,
 	} {
 		if err := resolve(); err != nil {

@@ -11,6 +11,10 @@ import (
 // Secrets are the passwords, in every form in which a server may repeat them.
 func (a Access) Secrets() node.Secrets {
 	secrets := []string{a.Password, a.SentinelPassword}
+	if a.exporterURL != nil {
+		password, _ := a.exporterURL.User.Password()
+		secrets = append(secrets, password)
+	}
 	for _, raw := range a.Nodes {
 		if storeOf(raw) != dialect.Redis {
 			secrets = append(secrets, storeSecrets(raw)...)

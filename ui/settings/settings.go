@@ -2,6 +2,7 @@ package settings
 
 import (
 	"cmp"
+	"net/url"
 	"path/filepath"
 	"time"
 
@@ -88,6 +89,8 @@ type Access struct {
 	overridesDB            bool // DB replaces the database of the URLs
 	cacert, cert, key, sni string
 	sentinelSource         node.PasswordSource
+	exporter               string
+	exporterURL            *url.URL // nil for none; it may have a password
 	passwordCommand        string
 	passwordTTL            time.Duration
 }
@@ -143,6 +146,8 @@ func (s *Settings) Register(f *pflag.FlagSet, env Environment, themes []string) 
 		"longest normal hold of some locks, as `GLOB=TIME`; the TIME none allows any length; repeatable")
 	f.StringArrayVar(&s.typedLeaders, flagLeader, nil,
 		"N locks (default 1) are always held and renewed, as `GLOB[=N]`; repeatable")
+	f.StringVar(&s.exporter, flagExporter, "",
+		"`URL` of a dlock export whose ages and statements the live view, ls, get and why start with, or none")
 	f.StringArrayVar(&s.Mute, "mute", nil, "key `glob` whose unconfirmed alarms are expected; repeatable")
 	f.StringVar(&s.Audit, "audit", "",
 		"audit log `file` for releases, or none (default $XDG_STATE_HOME/dlock/audit.jsonl)")

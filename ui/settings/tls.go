@@ -45,6 +45,8 @@ func (s *Settings) tlsConfig() (*tls.Config, error) {
 	switch {
 	case len(given) == 0:
 		return nil, nil
+	case !s.encrypts() && s.exporterUsesTLS() && s.cert+s.key+s.sni == "":
+		return nil, nil
 	case !s.encrypts():
 		return nil, fmt.Errorf("%s is a TLS setting but no node uses TLS; add --tls, or use rediss://", given[0])
 	}

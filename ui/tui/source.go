@@ -143,6 +143,9 @@ type Config struct {
 	NoSample string
 	// Trace starts the screen with tracing on.
 	Trace bool
+	// Exporter says whether the source has an exporter's evidence: both results are false while it is being queried.
+	// It is nil if no exporter is set.
+	Exporter func() (isComplete, isMissing bool)
 	// SamplePaused reports whether Sample is waiting to try again. It may be nil.
 	SamplePaused func() bool
 	// SampleFailure says why a running Sample cannot sample some server at present, or returns "". It may be nil.

@@ -211,7 +211,10 @@ func (c *Cache) Since(id inspect.ID, token string, ends inspect.Expiry, used tim
 	if !ok {
 		return own, word
 	}
+	return c.sinceOf(s, token, ends, used)
+}
 
+func (c *Cache) sinceOf(s entry, token string, ends inspect.Expiry, used time.Time) (own, word time.Time) {
 	now := c.now()
 	if !c.Strict {
 		ofOwn, ofWord := s.unbrokenSince(ends, used, now)
@@ -251,6 +254,10 @@ func (c *Cache) UsedBefore(id inspect.ID, token string, used time.Time) time.Tim
 // always sets the same TTL, so an expiry that has moved since then shows how much later the last renewal was.
 func (c *Cache) RenewedBefore(id inspect.ID, token string, ends inspect.Expiry) (last time.Time, period time.Duration) {
 	s, _ := c.find(id, token)
+	return c.renewalOf(s, ends)
+}
+
+func (c *Cache) renewalOf(s entry, ends inspect.Expiry) (last time.Time, period time.Duration) {
 	now := c.now()
 	renewed := s.renewed
 	hasMoved := !s.endsAlike(ends, now, evidence.SlowReplySlack)

@@ -63,6 +63,8 @@ func (c *Cache) ForRelease(locks []*inspect.Lock) []*inspect.Lock {
 	}
 	locks = slices.Clone(locks)
 	for i, l := range locks {
+		l = l.WithoutReport()
+		locks[i] = l
 		o, _ := l.Holder()
 		s, found := c.find(l.ID, l.StoredToken(o.Token))
 		hasMinimumAge := l.HeldIsMinimum && !l.HeldSince.IsZero()

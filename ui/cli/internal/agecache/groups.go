@@ -83,21 +83,25 @@ func (f *GroupFile) read() (groups inspect.Groups) {
 			g.dropAttempts()
 		}
 		if f.now().Sub(g.Last) < retention && min(g.Released, g.Expired, g.Lost, g.Unknown) >= 0 {
-			groups = append(groups, &inspect.Group{
-				Pattern:  g.Pattern,
-				Folded:   g.Folded,
-				P50:      g.P50,
-				Max:      g.Max,
-				TTL:      g.TTL,
-				Watched:  g.Watched,
-				Last:     g.Last,
-				Recent:   g.Recent,
-				Endings:  inspect.Endings{Released: g.Released, Expired: g.Expired, Lost: g.Lost, Unknown: g.Unknown},
-				Evidence: g.evidence(),
-			})
+			groups = append(groups, g.group())
 		}
 	}
 	return inspect.Groups{}.Merged(groups)
+}
+
+func (g *storedGroup) group() *inspect.Group {
+	return &inspect.Group{
+		Pattern:  g.Pattern,
+		Folded:   g.Folded,
+		P50:      g.P50,
+		Max:      g.Max,
+		TTL:      g.TTL,
+		Watched:  g.Watched,
+		Last:     g.Last,
+		Recent:   g.Recent,
+		Endings:  inspect.Endings{Released: g.Released, Expired: g.Expired, Lost: g.Lost, Unknown: g.Unknown},
+		Evidence: g.evidence(),
+	}
 }
 
 // evidence completes a group from a file that has only counts and durations. Its Max cannot serve as the
@@ -138,26 +142,31 @@ func (f *GroupFile) save() {
 	}
 	var stored []storedGroup
 	for _, g := range f.groups.Merged(f.read()) {
-		stored = append(stored, storedGroup{
-			Pattern:       g.Pattern,
-			Folded:        g.Folded,
-			Released:      g.Released,
-			Expired:       g.Expired,
-			Lost:          g.Lost,
-			Unknown:       g.Unknown,
-			P50:           g.P50,
-			Max:           g.Max,
-			TTL:           g.TTL,
-			Watched:       g.Watched,
-			Last:          g.Last,
-			Recent:        g.Recent,
-			GroupEvidence: g.Evidence,
-			ByQuorum:      f.Redlock,
-		})
+		one := storedGroupOf(g)
+		one.ByQuorum = f.Redlock
+		stored = append(stored, one)
 	}
 	_ = replaceFile(f.file, func(w io.Writer) error { return json.NewEncoder(w).Encode(stored) })
 	f.unsaved = false
 	f.saveAt = f.now().Add(saveGroupsEvery)
+}
+
+func storedGroupOf(g *inspect.Group) storedGroup {
+	return storedGroup{
+		Pattern:       g.Pattern,
+		Folded:        g.Folded,
+		Released:      g.Released,
+		Expired:       g.Expired,
+		Lost:          g.Lost,
+		Unknown:       g.Unknown,
+		P50:           g.P50,
+		Max:           g.Max,
+		TTL:           g.TTL,
+		Watched:       g.Watched,
+		Last:          g.Last,
+		Recent:        g.Recent,
+		GroupEvidence: g.Evidence,
+	}
 }
 
 func readJSON[T any](file string, into *T) bool {

@@ -18,6 +18,7 @@ func (c *Cache) Record(at time.Time, locks []*inspect.Lock) {
 
 func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duration) {
 	for _, l := range locks {
+		l = l.WithoutReport() // a later release relies on what is saved
 		c.endEarlierHold(at, l)
 		if watched > 0 && (l.HeldSince.IsZero() || at.Sub(l.HeldSince) < shareEvery) {
 			continue // most holds are short, and would only fill the file

@@ -17,6 +17,8 @@ type databases struct {
 	nodes  []*node.Node // as configured
 	config inspect.Config
 	ages   *agecache.Cache // nil for none
+	// exporter is for the configured database only. It is nil for none.
+	exporter *exporterLink
 
 	mu     sync.Mutex
 	opened []*node.Node
@@ -33,7 +35,11 @@ func (d *databases) inspect(nodes []*node.Node, log *inspect.HoldLog) Inspector 
 }
 
 func (d *databases) inspectWithAges(nodes []*node.Node, config inspect.Config) Inspector {
-	return caching(d.ages, nodes[0].DB(), nodes, config, func(c inspect.Config) Inspector {
+	link := d.exporter
+	if nodes[0].DB() != d.nodes[0].DB() {
+		link = nil
+	}
+	return recalling(link, d.ages, nodes[0].DB(), nodes, config, func(c inspect.Config) Inspector {
 		return inspect.New(nodes, c)
 	})
 }

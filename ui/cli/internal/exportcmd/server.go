@@ -17,6 +17,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/metrics"
+	"dlock/ui/cli/internal/exported"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
 )
@@ -26,6 +27,8 @@ type exporter struct {
 	all      []*deployment
 	registry *prometheus.Registry
 	listing  sync.Mutex
+	// evidenceReaders counts the clients of the short form of /locks.
+	evidenceReaders atomic.Int32
 }
 
 type deployment struct {
@@ -33,6 +36,7 @@ type deployment struct {
 	collector *metrics.Collector
 	now       func() time.Time
 	started   time.Time
+	leaders   *leaderMemory // may be nil
 	last      atomic.Pointer[inspect.Snapshot]
 }
 
@@ -66,6 +70,9 @@ func newExporter(groups int, now func() time.Time, deployments []string) *export
 func (e *deployment) observe(s inspect.Snapshot) {
 	e.collector.Observe(s)
 	e.last.Store(&s)
+	if e.leaders != nil {
+		e.leaders.observe(s)
+	}
 }
 
 func (e *exporter) handler() http.Handler {
@@ -75,7 +82,9 @@ func (e *exporter) handler() http.Handler {
 		Timeout:             10 * time.Second,
 		EnableOpenMetrics:   true,
 	}))
-	mux.HandleFunc("GET /locks", e.about(e.locks))
+	mux.HandleFunc("GET /locks", func(w http.ResponseWriter, r *http.Request) {
+		e.about(func(w http.ResponseWriter, asked []*deployment) { e.locks(w, r, asked) })(w, r)
+	})
 	mux.HandleFunc("GET "+pathHealth, e.about(func(w http.ResponseWriter, asked []*deployment) {
 		writeStatus(w, cmp.Or(checked(asked, (*deployment).healthy)...))
 	}))
@@ -176,7 +185,7 @@ func (e *deployment) ready() error {
 
 // locks serves the output of ls -o json. That is large for many locks, so they are written one by one, to
 // one reader at a time.
-func (e *exporter) locks(w http.ResponseWriter, asked []*deployment) {
+func (e *exporter) locks(w http.ResponseWriter, r *http.Request, asked []*deployment) {
 	var parts []document.Part
 	for _, d := range asked {
 		s := d.last.Load()
@@ -187,6 +196,10 @@ func (e *exporter) locks(w http.ResponseWriter, asked []*deployment) {
 		parts = append(parts, document.Part{Deployment: d.name, Snapshot: *s})
 	}
 
+	if r.URL.Query().Get(exported.FormParameter) == exported.ShortForm {
+		e.evidence(w, r, parts)
+		return
+	}
 	if !e.listing.TryLock() {
 		w.Header().Set("Retry-After", "1")
 		writeStatus(w, errors.New("another client is reading the locks; try again"))

@@ -1,6 +1,7 @@
 package listcmd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -131,6 +132,9 @@ func (t *listCounts) describeMatches(s *inspect.Snapshot) string {
 func checkFailOn(f *cmdutil.Factory, s inspect.Snapshot, counts *listCounts) error {
 	gap := cmdutil.CompletenessOf(s)
 	found := counts.describeMatches(&s)
+	if found == "" && len(counts.failOn) > 0 {
+		return cmp.Or(gap.Err(), f.ExporterErr())
+	}
 	if found == "" {
 		return gap.Err()
 	}

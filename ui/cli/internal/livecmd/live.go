@@ -18,6 +18,8 @@ type liveSource struct {
 	audit *audit.Log
 	// urls is set in a demo, whose servers change and have one database.
 	urls Servers
+	// exporterFailures is nil in a demo.
+	exporterFailures *failureRelay
 
 	// start sets the other fields.
 	samplers       *samplers
@@ -39,8 +41,9 @@ func Show(
 	return live(ctx, f, run, record, liveSource{screen: c, in: in, nodes: in, urls: urls})
 }
 
-// noticesPerSource is room for a conflict of settings and a failed recording, so that no sender blocks.
-const noticesPerSource = 2
+// noticesPerSource is room for a conflict of settings, a failed exporter and a failed recording, so that no
+// sender blocks.
+const noticesPerSource = 3
 
 // live runs the live view until the user quits. It takes one source for each of f's deployments, in their order.
 func live(
@@ -71,6 +74,9 @@ func live(
 func (s *liveSource) start(
 	f *cmdutil.Factory, record cmdutil.RecordOptions, notices chan<- string,
 ) (tui.Source, error) {
+	if s.exporterFailures != nil {
+		s.exporterFailures.notices = notices
+	}
 	sampled := withSamples(f, s)
 	followed, disconnect := withServers(f, s, sampled)
 	recorded, closeRecording, err := f.Record(followed, record, func(failure string) {

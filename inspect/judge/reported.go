@@ -1,0 +1,100 @@
+package judge
+
+import (
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// This file keeps what another machine reports about a hold apart from this process's own evidence. A report counts in
+// each verdict, but proves nothing to a release and is never saved.
+
+// Report is what another machine has seen of a hold, by this process's clock. Each field is zero if it is unknown.
+type Report struct {
+	// Since is when a unique token already held the lock, and SinceIfRepeated when a value that may repeat did.
+	Since, SinceIfRepeated time.Time
+	// NotBefore is a time at which the hold had not begun.
+	NotBefore     time.Time
+	LastRenewal   time.Time
+	RenewalPeriod time.Duration
+}
+
+// applyReport follows [Case.recallEarlierRuns], whose evidence it only adds to.
+func (c *Case) applyReport() {
+	tr := c.track
+	token := c.recalledToken()
+	if token == "" {
+		return
+	}
+	r := c.Reported(c.id, token, c.verdict.Expiry, c.lastUse())
+	if r == (Report{}) {
+		return
+	}
+
+	tr.reportedAt = tr.firstSeen
+	if c.needsUpperBound() {
+		tr.absentBefore = max(tr.absentBefore, evidence.MomentOf(r.NotBefore))
+	}
+	since := r.Since
+	if !since.Equal(r.SinceIfRepeated) && tr.lastRead.Repeats(token) {
+		since = r.SinceIfRepeated
+	}
+	if since.IsZero() {
+		return
+	}
+	if !c.restartedSince(since) {
+		tr.reportedAt = min(tr.reportedAt, evidence.MomentOf(since))
+	}
+	if tr.renewals == 0 {
+		c.acceptRenewal(since, r.LastRenewal, r.RenewalPeriod)
+	}
+}
+
+// addReportedAge lengthens the age of the lock, and notes what it was without the report.
+func (c *Case) addReportedAge() {
+	l := c.lock
+	tr := c.track
+	if tr.reportedAt == 0 {
+		return
+	}
+	l.renewalIsRecalled = tr.lastRenewal <= tr.firstSeen
+	l.ownSince = evidence.MomentOf(c.now)
+	if !l.HeldSince.IsZero() && !l.ageAssumed() {
+		l.ownSince = evidence.MomentOf(l.HeldSince)
+	}
+	if tr.reportedAt < min(tr.firstSeen, l.ownSince) && !l.startSeen() {
+		isAssumedOlder := l.ageAssumed() && l.HeldSince.Before(tr.reportedAt.Time())
+		if !isAssumedOlder {
+			l.HeldSince = tr.reportedAt.Time()
+			l.HeldIsMinimum = true
+			l.EstimatedSince = time.Time{}
+		}
+	}
+}
+
+// WithoutReport returns the lock with only the age and the renewals that dlock has seen on this machine. Its
+// status stays. It returns l itself if there was no [Report] about it.
+func (l *Lock) WithoutReport() *Lock {
+	if l.ownSince == 0 {
+		return l
+	}
+	own := *l
+	own.ownSince = 0
+	if !l.ageAssumed() {
+		own.HeldSince = l.ownSince.Time()
+		own.HeldIsMinimum = !l.startSeen()
+	}
+	// The first renewal may be the reported one, and it takes two more to measure a period.
+	if l.Renewals < 3 {
+		own.RenewalPeriod = 0
+	}
+	if l.Renewals == 1 && l.renewalIsRecalled {
+		own.Renewals = 0
+		own.LastRenewal = time.Time{}
+	}
+	if l.observed != nil {
+		own.observed = new(*l.observed)
+		own.observed.notBefore = time.Time{}
+	}
+	return &own
+}

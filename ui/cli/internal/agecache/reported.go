@@ -1,0 +1,125 @@
+package agecache
+
+import (
+	"cmp"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
+)
+
+// This file applies the rules for saved ages to the holds that an exporter reports. They stay in memory.
+
+const (
+	// MaxReported bounds the memory that a reply can take.
+	MaxReported = 1_000_000
+	// pollGap is for how long after the exporter's snapshot a value without a TTL counts as the same hold, although
+	// clients access it. Any two polls treat it so, and its waiters would otherwise always hide its age.
+	pollGap = 5 * time.Second
+	// startSlack is how long before the poll that saw a hold begin it may have been acquired.
+	startSlack = time.Second
+)
+
+// Reported has the holds of another process's snapshot. Once it is filled it is safe for concurrent use.
+type Reported struct{ cache Cache }
+
+// ReportedHold is one hold, by this process's clock. A time is zero if it is unknown.
+type ReportedHold struct {
+	Key string
+	// Token may be masked. In other stores than Redis it is [inspect.Lock.HoldName].
+	Token       string
+	Since       time.Time
+	StartSeen   bool
+	Expiry      inspect.Expiry
+	LastRenewal time.Time
+	Period      time.Duration
+}
+
+// NewReported returns an empty table.
+func NewReported(now func() time.Time) *Reported {
+	r := new(Reported)
+	r.cache.now = now
+	r.cache.NotePolling() // the exporter does, and so would have seen a token being reused
+	return r
+}
+
+// Add takes a hold as it was seen at a time.
+func (r *Reported) Add(at time.Time, h ReportedHold) {
+	s := entry{last: at.UnixMilli(), since: min(cmp.Or(h.Since, at).UnixMilli(), at.UnixMilli())}
+	s.sure = s.since
+	s.watched = maxWatched.Milliseconds()
+	if !h.Expiry.Never {
+		s.ends = h.Expiry.At.UnixMilli()
+	}
+	if !h.LastRenewal.IsZero() {
+		s.renewed = h.LastRenewal.UnixMilli()
+		s.period = h.Period.Milliseconds()
+	}
+	isLasting := s.renewed != 0 || s.last-s.since >= longHold.Milliseconds()
+	if isLasting && !h.Expiry.Never {
+		s.first = s.since
+	}
+	if h.StartSeen {
+		s.young = 1 // the time follows from since, and would take six bytes
+	}
+	r.cache.known.put(hashOfHold(inspect.ID{Key: h.Key}, h.Token), s)
+}
+
+func (r *Reported) find(key, token string) (entry, bool) {
+	s, found := r.cache.find(inspect.ID{Key: key}, token)
+	if !found {
+		return r.cache.find(inspect.ID{Key: key}, dialect.Mask(token))
+	}
+	return s, found
+}
+
+// Has reports whether a Redis lock that was just read has the reported token.
+func (r *Reported) Has(l *inspect.Lock) bool {
+	o, _ := l.Holder()
+	_, found := r.find(l.ID.Key, l.StoredToken(o.Token))
+	return found
+}
+
+// Of is [inspect.Config.Reported] for Redis.
+func (r *Reported) Of(id inspect.ID, token string, ends inspect.Expiry, used time.Time) (report judge.Report) {
+	s, found := r.find(id.Key, token)
+	if !found {
+		return report
+	}
+
+	now := r.cache.now()
+	if now.Sub(time.UnixMilli(s.last)) < pollGap {
+		used = time.Time{}
+	}
+	report.Since, report.SinceIfRepeated = r.cache.sinceOf(s, token, ends, used)
+	report.LastRenewal, report.RenewalPeriod = r.cache.renewalOf(s, ends)
+	if s.young != 0 {
+		report.NotBefore = time.UnixMilli(s.since).Add(-startSlack)
+	}
+	return report
+}
+
+// OfNamed is [Reported.Of] for a store that names its holds.
+func (r *Reported) OfNamed(_ inspect.ID, name string, _ inspect.Expiry, _ time.Time) (report judge.Report) {
+	s, _ := r.cache.find(inspect.ID{}, name)
+	report.Since = fromMillis(s.since)
+	report.SinceIfRepeated = report.Since
+	return report
+}
+
+// Proves reports whether a lock that was just read has a reported hold that other servers would not have by chance.
+func (r *Reported) Proves(l *inspect.Lock) bool {
+	o, isHeld := l.Holder()
+	if !isHeld {
+		return false
+	}
+	if !l.OnRedis() {
+		return !r.OfNamed(l.ID, l.HoldName(), l.Expiry, time.Time{}).Since.IsZero()
+	}
+	report := r.Of(l.ID, l.StoredToken(o.Token), l.Expiry, time.Time{})
+	if mayRepeat(l) {
+		return !l.Expiry.Never && !report.SinceIfRepeated.IsZero()
+	}
+	return !report.Since.IsZero()
+}

@@ -1,0 +1,195 @@
+package cmdutil
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/store"
+	"dlock/ui/cli/internal/exit"
+	"dlock/ui/cli/internal/exported"
+)
+
+// This file gets the exporter's evidence for one deployment. informed.go gives it to the inspectors.
+
+// exporterRetry is how soon the live view queries an exporter again that it could not use.
+const exporterRetry = 15 * time.Second
+
+// ExporterState says whether a command has the exporter's evidence.
+type ExporterState struct {
+	// IsSettled is set once the first query has ended.
+	IsSettled bool
+	// Failure is a sentence with the cause if some or all of the evidence is missing, and else "".
+	Failure string
+	// IsUnconfirmed says that nothing shows whether the exporter has the same servers.
+	IsUnconfirmed bool
+}
+
+// exporterLink is shared by all inspectors of a deployment.
+type exporterLink struct {
+	f *Factory
+	// inBackground is set for the live view, which neither waits nor prints.
+	inBackground bool
+	onFailure    func(sentence string)
+
+	querying sync.Mutex
+
+	mu       sync.Mutex
+	state    ExporterState
+	evidence *exported.Evidence
+}
+
+// UseExporter makes the inspectors start with what the exporter knows, if the settings name one. Their first read
+// waits for it, and prints one line if it fails. It must precede connecting. No release may follow.
+func (f *Factory) UseExporter() {
+	for _, d := range f.Deployments() {
+		d.linkExporter(func(sentence string) { d.Warnf("%s", sentence) })
+	}
+}
+
+// UseExporterInBackground is [Factory.UseExporter] for the live view of one deployment. Its Watch begins at once, and
+// again when the evidence has arrived. onFailure is called for the first failure. The results of Get may be released.
+func (f *Factory) UseExporterInBackground(onFailure func(sentence string)) {
+	f.linkExporter(onFailure)
+	if f.exporter != nil {
+		f.exporter.inBackground = true
+	}
+}
+
+// UseExporterSilently is [Factory.UseExporter] for a command that prints [Factory.ExporterState] itself.
+func (f *Factory) UseExporterSilently() {
+	for _, d := range f.Deployments() {
+		d.linkExporter(func(string) {})
+	}
+}
+
+func (f *Factory) linkExporter(onFailure func(string)) {
+	if f.Settings.HasExporter() {
+		f.exporter = &exporterLink{f: f, onFailure: onFailure}
+	}
+}
+
+// ExporterState is zero without an exporter.
+func (f *Factory) ExporterState() ExporterState {
+	_, state := f.exporter.current()
+	return state
+}
+
+// HasExporterEvidence reports whether verdicts may rest on the exporter's word, and so must not be saved.
+func (f *Factory) HasExporterEvidence() bool {
+	evidence, _ := f.exporter.current()
+	return evidence != nil
+}
+
+// ExporterErr is the result of a check that has found nothing: it is incomplete without the exporter's evidence.
+func (f *Factory) ExporterErr() error {
+	if f.ExporterState().Failure != "" {
+		return exit.Silent(exit.Incomplete) // the cause was printed
+	}
+	return nil
+}
+
+func (e *exporterLink) current() (*exported.Evidence, ExporterState) {
+	if e == nil {
+		return nil, ExporterState{}
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.evidence, e.state
+}
+
+// await queries the exporter unless that was done. own reads the servers without its evidence.
+func (e *exporterLink) await(ctx context.Context, own Inspector) *exported.Evidence {
+	e.querying.Lock()
+	defer e.querying.Unlock()
+	_, state := e.current()
+	if !state.IsSettled {
+		e.query(ctx, own)
+	}
+	evidence, _ := e.current()
+	return evidence
+}
+
+// keepTrying returns nil only if ctx has ended.
+func (e *exporterLink) keepTrying(ctx context.Context, own Inspector) *exported.Evidence {
+	for ctx.Err() == nil {
+		e.query(ctx, own)
+		evidence, state := e.current()
+		if evidence != nil {
+			return evidence
+		}
+		pause := exporterRetry
+		if !state.IsSettled {
+			pause = time.Second
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(pause):
+		}
+	}
+	return nil
+}
+
+// query leaves the state as it is if no node replies, since the servers cannot be compared then.
+func (e *exporterLink) query(ctx context.Context, own Inspector) {
+	var ours inspect.Snapshot
+	var reading sync.WaitGroup
+	reading.Go(func() { ours, _ = own.Get(ctx) }) // the nodes have any error
+	reply, err := e.fetch(ctx)
+	reading.Wait()
+	if ctx.Err() != nil {
+		return
+	}
+
+	var evidence *exported.Evidence
+	if reply != nil && ours.Target.Up() == 0 {
+		err = errors.New("cannot be compared with nodes that do not reply")
+		if e.inBackground {
+			return
+		}
+	} else if reply != nil {
+		var mismatch error
+		evidence, mismatch = reply.About(ours.Target, e.f.Settings.Deployment(), func(keys []string) []*inspect.Lock {
+			s, _ := own.Get(ctx, keys...)
+			return s.Locks
+		})
+		if mismatch != nil {
+			err = mismatch
+		}
+	}
+	e.settle(evidence, err)
+}
+
+func (e *exporterLink) fetch(ctx context.Context) (reply *exported.Reply, err error) {
+	s := &e.f.Settings
+	access, err := s.Exporter()
+	if err != nil {
+		return nil, fmt.Errorf("cannot be queried: %w", err)
+	}
+	if s.Tunnel == nil || e.inBackground {
+		return exported.Fetch(ctx, access, store.Now)
+	}
+	s.Terminal.Offer(ctx, func() bool { // the tunnel may prompt
+		reply, err = exported.Fetch(ctx, access, store.Now)
+		return errors.Is(err, exported.ErrNoReply)
+	})
+	return reply, err
+}
+
+func (e *exporterLink) settle(evidence *exported.Evidence, err error) {
+	state := ExporterState{IsSettled: true, IsUnconfirmed: evidence != nil && evidence.IsUnconfirmed}
+	if err != nil {
+		state.Failure = "the exporter " + err.Error()
+	}
+	e.mu.Lock()
+	isFirst := !e.state.IsSettled
+	e.state = state
+	e.evidence = evidence
+	e.mu.Unlock()
+	if isFirst && err != nil {
+		e.onFailure(state.Failure)
+	}
+}

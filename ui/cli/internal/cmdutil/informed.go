@@ -1,0 +1,179 @@
+package cmdutil
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/exported"
+)
+
+// opener makes an inspector, which starts with the evidence unless that is nil.
+type opener func(*exported.Evidence) Inspector
+
+// informedInspector replaces its inspector once, when the exporter's evidence has arrived. An inspector's
+// statements and scope are fixed.
+type informedInspector struct {
+	link *exporterLink
+	open opener
+	// own reads single keys without any of this command's state, to compare the servers.
+	own   Inspector
+	holds *inspect.HoldLog // may be nil
+
+	mu         sync.Mutex
+	inner      Inspector
+	isInformed bool
+	// The next inspector gets these too.
+	interval time.Duration
+	all      inspect.Maybe[bool]
+	visible  inspect.Maybe[[]string]
+	// guards has the contexts of the guards that may be open.
+	guards []context.Context
+}
+
+func (i *informedInspector) current() Inspector {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.inner
+}
+
+// ready returns the inspector for a read. Except in the live view, it waits for the exporter.
+func (i *informedInspector) ready(ctx context.Context) Inspector {
+	if !i.link.inBackground {
+		i.inform(i.link.await(ctx, i.own))
+	}
+	return i.current()
+}
+
+func (i *informedInspector) inform(evidence *exported.Evidence) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.isInformed || evidence == nil {
+		return
+	}
+	i.isInformed = true
+	i.inner = i.open(evidence)
+	if i.interval > 0 {
+		i.inner.SetInterval(i.interval)
+	}
+	if i.all.Known {
+		i.inner.SetAll(i.all.Value)
+	}
+	if i.visible.Known {
+		i.inner.SetVisible(i.visible.Value)
+	}
+}
+
+func (i *informedInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
+	i.mu.Lock()
+	waits := i.isInformed || !i.link.inBackground
+	i.mu.Unlock()
+	if waits {
+		return i.ready(ctx).Watch(ctx, emit)
+	}
+
+	uninformed, end := context.WithCancel(ctx)
+	arrived := make(chan *exported.Evidence, 1)
+	go func() {
+		defer end()
+		evidence := i.link.keepTrying(uninformed, i.own)
+		i.awaitGuards(uninformed)
+		arrived <- evidence
+	}()
+	err := i.current().Watch(uninformed, emit)
+	hasFailed := uninformed.Err() == nil
+	end()
+	evidence := <-arrived
+	if hasFailed || ctx.Err() != nil {
+		return err
+	}
+
+	if i.holds != nil {
+		i.holds.Reset() // only an empty log takes the statistics of other runs
+	}
+	i.inform(evidence)
+	return i.current().Watch(ctx, emit)
+}
+
+// awaitGuards lets a release end on the inspector on which it began.
+func (i *informedInspector) awaitGuards(ctx context.Context) {
+	for ctx.Err() == nil {
+		i.mu.Lock()
+		open := i.openGuards()
+		i.mu.Unlock()
+		if len(open) == 0 {
+			return
+		}
+		select {
+		case <-open[0].Done():
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (i *informedInspector) openGuards() []context.Context {
+	return slices.DeleteFunc(slices.Clone(i.guards), func(guard context.Context) bool { return guard.Err() != nil })
+}
+
+func (i *informedInspector) Guard(ctx context.Context, keys ...string) *inspect.Guard {
+	i.mu.Lock()
+	i.guards = append(i.openGuards(), ctx)
+	i.mu.Unlock()
+	return i.current().Guard(ctx, keys...)
+}
+
+func (i *informedInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
+	return i.ready(ctx).Look(ctx)
+}
+
+func (i *informedInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
+	return i.ready(ctx).Stream(ctx, emit)
+}
+
+// Get leaves the exporter's evidence out of the live view's reads, which are for releases.
+func (i *informedInspector) Get(ctx context.Context, keys ...string) (inspect.Snapshot, error) {
+	s, err := i.ready(ctx).Get(ctx, keys...)
+	if i.link.inBackground {
+		s.Locks = replaced(s.Locks, func(n int) *inspect.Lock { return s.Locks[n].WithoutReport() })
+	}
+	return s, err
+}
+
+func (i *informedInspector) Written(ctx context.Context, g *inspect.Guard) map[string]inspect.Change {
+	return i.current().Written(ctx, g)
+}
+
+func (i *informedInspector) Execute(ctx context.Context, p inspect.Plan, dryRun bool) inspect.Result {
+	return i.current().Execute(ctx, p, dryRun)
+}
+
+func (i *informedInspector) Scripting(ctx context.Context, t inspect.Target) []inspect.NodeFinding {
+	return i.current().Scripting(ctx, t)
+}
+
+func (i *informedInspector) Refresh() { i.current().Refresh() }
+
+func (i *informedInspector) SetInterval(d time.Duration) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.interval = d
+	i.inner.SetInterval(d)
+}
+
+func (i *informedInspector) SetVisible(keys []string) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.visible = inspect.Known(slices.Clone(keys))
+	i.inner.SetVisible(keys)
+}
+
+func (i *informedInspector) SetAll(all bool) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.all = inspect.Known(all)
+	i.inner.SetAll(all)
+}

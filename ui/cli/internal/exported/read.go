@@ -1,0 +1,270 @@
+package exported
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/cli/internal/agecache"
+	"dlock/ui/document"
+)
+
+// These bound a reply after decompression.
+const (
+	maxReplyBytes  = 512 << 20
+	maxMemberBytes = 8 << 20 // of one lock, or another member
+	maxDeployments = 64
+	maxDuration    = 10 * 365 * 24 * time.Hour
+	// maxSnapshotAge allows for an exporter with a long interval.
+	maxSnapshotAge = 5 * time.Minute
+	// maxFirstKeys bounds [Evidence.FirstKeys].
+	maxFirstKeys = 1000
+	// Servers compare each glob with each key, and older ones take exponential time in the number of stars.
+	maxKeyBytes = 1024
+	maxStars    = 8
+)
+
+var (
+	errInvalid  = errors.New("sends a reply that is not dlock's /locks; check the address")
+	errCut      = errors.New("has ended its reply early; try again")
+	errTooLarge = errors.New("sends more than dlock reads; give it narrower globs")
+	errNewer    = errors.New("is of a later version of dlock; upgrade this one")
+	errGlob     = errors.New("has a glob with too many stars or bytes; shorten it")
+)
+
+// Reply is what an exporter knows about each of its deployments.
+type Reply struct {
+	now func() time.Time
+	// received is by this process's clock. sent is the same moment by the exporter's, rounded down to seconds, or zero.
+	received, sent time.Time
+	deployments    []*Evidence
+	locks          int
+}
+
+// Evidence is what an exporter knows about one deployment, by this process's clock.
+type Evidence struct {
+	Holds      *agecache.Reported
+	Groups     inspect.Groups
+	Statements inspect.Statements
+	Leaders    agecache.SeenLeaders
+	// Globs say where the exporter finds locks.
+	Globs []string
+	// FirstKeys are those of its worst locks.
+	FirstKeys []string
+	// IsUnconfirmed says that nothing shows whether the servers are the same.
+	IsUnconfirmed bool
+
+	name   string
+	at     time.Time
+	target target
+	// witnesses has the keys of a few holds that other servers would lack, the lasting ones first.
+	witnesses []string
+	lasting   int
+}
+
+// limitedReader ends with errTooLarge.
+type limitedReader struct {
+	io.Reader
+	total, member int64
+}
+
+func (r *limitedReader) Read(b []byte) (int, error) {
+	if r.total > maxReplyBytes || r.member > maxMemberBytes {
+		return 0, errTooLarge
+	}
+	n, err := r.Reader.Read(b)
+	r.total += int64(n)
+	r.member += int64(n)
+	return n, err
+}
+
+// read keeps one lock in memory at a time.
+func (r *Reply) read(body io.Reader) error {
+	in := &limitedReader{Reader: body}
+	decoder := json.NewDecoder(in)
+	err := r.readHead(decoder)
+	for err == nil && decoder.More() {
+		in.member = 0
+		var j lock
+		if err = decoder.Decode(&j); err == nil {
+			err = r.add(&j)
+		}
+	}
+	if err == nil {
+		err = expect(decoder, ']')
+	}
+
+	switch {
+	case err == nil, slices.Contains([]error{errTooLarge, errNewer, errGlob}, err):
+		return err
+	case len(r.deployments) > 0 && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
+		return errCut
+	}
+	return errInvalid
+}
+
+func expect(decoder *json.Decoder, delimiter json.Delim) error {
+	t, err := decoder.Token()
+	if err == nil && t != delimiter {
+		return errInvalid
+	}
+	return err
+}
+
+// readHead reads up to the first lock.
+func (r *Reply) readHead(decoder *json.Decoder) error {
+	var h head
+	var single deployment
+	members := map[json.Token]any{
+		"schema":      &h.Schema,
+		"deployments": &h.Deployments,
+		"at":          &single.At,
+		"target":      &single.Target,
+		"statements":  &single.Statements,
+		"leaders":     &single.Leaders,
+	}
+	if err := expect(decoder, '{'); err != nil {
+		return err
+	}
+	for {
+		name, err := decoder.Token()
+		if err != nil {
+			return err
+		}
+		if name == "locks" {
+			break
+		}
+		if err := decoder.Decode(cmp.Or(members[name], any(new(json.RawMessage)))); err != nil {
+			return err
+		}
+	}
+
+	if len(h.Deployments) == 0 {
+		h.Deployments = []deployment{single}
+	}
+	switch {
+	case h.Schema > document.Schema:
+		return errNewer
+	case h.Schema != document.Schema, len(h.Deployments) > maxDeployments:
+		return errInvalid
+	}
+	for i := range h.Deployments {
+		e, err := r.evidenceOf(&h.Deployments[i])
+		if err != nil {
+			return err
+		}
+		r.deployments = append(r.deployments, e)
+	}
+	return expect(decoder, '[')
+}
+
+func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
+	theirs, err := time.Parse(time.RFC3339Nano, d.At)
+	if err != nil || len(d.Target.Nodes) == 0 {
+		return nil, errInvalid
+	}
+	e := &Evidence{name: d.Name, target: d.Target, Holds: agecache.NewReported(r.now)}
+	e.at = r.received.Add(-r.snapshotAge(d, theirs))
+	e.Leaders.At = e.at
+	if e.Statements, e.Leaders.Leaders, err = d.Checked(e.at); err != nil {
+		return nil, err
+	}
+
+	e.Globs = slices.DeleteFunc(d.Match, func(glob string) bool { return glob == "" || !dialect.Names(glob) })
+	hasCostlyStatement := slices.ContainsFunc(e.Statements, func(s inspect.Statement) bool { return isCostly(s.Glob) })
+	switch {
+	case len(e.Globs) > 2*inspect.MaxStatements: // it scans for its statements too
+		return nil, errInvalid
+	case hasCostlyStatement || slices.ContainsFunc(e.Globs, isCostly):
+		return nil, errGlob
+	case d.Groups != nil:
+		e.Groups, err = agecache.DecodeGroups(d.Groups, theirs, e.at)
+	}
+	return e, err
+}
+
+func isCostly(glob string) bool {
+	return len(glob) > maxKeyBytes || strings.Count(glob, "*") > maxStars
+}
+
+// snapshotAge compares only times of the exporter's own clock.
+func (r *Reply) snapshotAge(d *deployment, theirs time.Time) time.Duration {
+	switch {
+	case d.AgeMS != nil:
+		return duration(*d.AgeMS)
+	case r.sent.IsZero():
+		return 0
+	}
+	return min(max(0, r.sent.Add(time.Second/2).Sub(theirs)), maxDuration)
+}
+
+func duration(ms int64) time.Duration {
+	return time.Duration(min(max(0, ms), maxDuration.Milliseconds())) * time.Millisecond
+}
+
+func (r *Reply) add(j *lock) error {
+	r.locks++
+	at := slices.IndexFunc(r.deployments, func(e *Evidence) bool { return e.name == j.Deployment })
+	if len(r.deployments) == 1 {
+		at = 0
+	}
+	isHeld := j.State == "" || j.State == string(inspect.Held)
+	switch {
+	case r.locks > agecache.MaxReported:
+		return errTooLarge
+	case at >= 0 && isHeld:
+		r.deployments[at].add(j)
+	}
+	return nil
+}
+
+func (e *Evidence) add(j *lock) {
+	h := agecache.ReportedHold{
+		Key:    raw(j.Key, j.KeyBytes),
+		Token:  raw(j.Holder.Token, j.Holder.TokenBytes),
+		Expiry: inspect.Expiry{Never: j.TTLMS == nil},
+		Period: duration(j.Lease.PeriodMS),
+	}
+	if j.TTLMS != nil {
+		h.Expiry.At = e.at.Add(duration(*j.TTLMS))
+	}
+	if j.Lease.RenewedMS != nil {
+		h.LastRenewal = e.at.Add(-duration(*j.Lease.RenewedMS))
+	}
+	isAssumed := j.HeldMS != nil && j.EstimatedMS != nil && *j.HeldMS == *j.EstimatedMS
+	if j.HeldMS != nil && !isAssumed {
+		h.Since = e.at.Add(-duration(*j.HeldMS))
+		h.StartSeen = !j.HeldIsMinimum
+	}
+
+	if len(h.Key) <= maxKeyBytes {
+		e.noteWitness(h)
+		isUsual := j.Status == "" || j.Status == string(inspect.StatusHeld)
+		if !isUsual && len(e.FirstKeys) < maxFirstKeys {
+			e.FirstKeys = append(e.FirstKeys, h.Key)
+		}
+	}
+	if e.target.Store != "" {
+		h.Token = e.holdName(j, h)
+		h.Key = ""
+	}
+	if h.Token != "" {
+		e.Holds.Add(e.at, h)
+	}
+}
+
+func (e *Evidence) holdName(j *lock, h agecache.ReportedHold) string {
+	if j.HoldName != nil || j.Fence == nil {
+		return string(j.HoldName)
+	}
+	l := inspect.Lock{ID: inspect.ID{Key: h.Key}, State: inspect.Held, Owners: []inspect.Owner{{Token: h.Token}}}
+	l.Habits.Store = dialect.StoreOf(e.target.Store)
+	l.Fence = inspect.Known(*j.Fence)
+	return l.HoldName()
+}

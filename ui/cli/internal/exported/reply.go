@@ -1,0 +1,84 @@
+package exported
+
+import (
+	"encoding/json"
+
+	"dlock/ui/document"
+)
+
+// With this query parameter and value, /locks has the short form. An older exporter ignores it. The members that both
+// forms have mean the same, so that one reader takes either.
+const (
+	FormParameter = "form"
+	ShortForm     = "evidence"
+)
+
+// head is what precedes the locks. A reply has either Deployments, or the members of one deployment.
+type head struct {
+	Schema      int          `json:"schema"`
+	Deployments []deployment `json:"deployments"`
+}
+
+type deployment struct {
+	Name   string `json:"deployment"`
+	At     string `json:"at"`
+	Target target `json:"target"`
+	document.Stated
+
+	// Only the short form has the rest. AgeMS is the age of the snapshot when the reply began.
+	AgeMS  *int64          `json:"age_ms"`
+	Match  []string        `json:"match"`
+	Groups json.RawMessage `json:"groups"`
+}
+
+type target struct {
+	Quorum int      `json:"quorum"`
+	Nodes  []server `json:"nodes"`
+	Store  string   `json:"store,omitempty"`
+	DB     int      `json:"db,omitempty"`
+}
+
+type server struct {
+	Addr    string `json:"addr"`
+	State   string `json:"state"`
+	Version string `json:"version"`
+	// IDs has hashes of the server's run and of its replication history. Only the short form has them.
+	IDs []string `json:"ids"`
+}
+
+type lock struct {
+	Deployment    string  `json:"deployment,omitempty"`
+	Key           string  `json:"key"`
+	KeyBytes      []byte  `json:"key_b64,omitempty"`
+	Holder        holder  `json:"holder"`
+	TTLMS         *int64  `json:"ttl_ms,omitempty"`
+	HeldMS        *int64  `json:"held_ms,omitempty"`
+	HeldIsMinimum bool    `json:"held_is_minimum,omitempty"`
+	EstimatedMS   *int64  `json:"held_estimate_ms,omitempty"`
+	Lease         renewal `json:"lease,omitzero"`
+	// The short form leaves out the usual values of these two.
+	State  string `json:"state,omitempty"`
+	Status string `json:"status,omitempty"`
+
+	// HoldName is that of a lock in another store than Redis. The full form has only the fencing token, which names most.
+	HoldName []byte `json:"hold_name,omitempty"`
+	Fence    *int64 `json:"fence,omitempty"`
+}
+
+type holder struct {
+	Token      string `json:"token"`
+	TokenBytes []byte `json:"token_b64,omitempty"`
+}
+
+type renewal struct {
+	RenewedMS *int64 `json:"renewed_ms,omitempty"`
+	PeriodMS  int64  `json:"period_ms,omitempty"`
+}
+
+// raw prefers the bytes of a text that is not UTF-8.
+func raw(text string, bytes []byte) string {
+	if bytes != nil {
+		return string(bytes)
+	}
+	return text
+}

@@ -1,0 +1,116 @@
+package exported
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"io"
+	"time"
+	"unicode/utf8"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/agecache"
+	"dlock/ui/document"
+)
+
+// Write writes the short form. The worst locks of each deployment come first, as in its snapshot.
+func Write(w io.Writer, parts []document.Part, now time.Time) error {
+	h := head{Schema: document.Schema}
+	for i := range parts {
+		d, err := deploymentOf(&parts[i], now)
+		if err != nil {
+			return err
+		}
+		h.Deployments = append(h.Deployments, d)
+	}
+	begin, err := json.Marshal(h)
+	if err != nil {
+		return err
+	}
+
+	// The reader takes the arrival of the first byte for the time now.
+	if _, err := w.Write(append(bytes.TrimSuffix(begin, []byte("}")), `,"locks":[`...)); err != nil {
+		return err
+	}
+	out := bufio.NewWriterSize(w, 64<<10)
+	encoder := json.NewEncoder(out)
+	separator := ""
+	for _, p := range parts {
+		for _, l := range p.Locks {
+			j, isHeld := lockOf(l, p.At)
+			if !isHeld {
+				continue
+			}
+			if len(parts) > 1 {
+				j.Deployment = p.Deployment
+			}
+			_, _ = out.WriteString(separator) // Encode reports the error
+			separator = ","
+			if err := encoder.Encode(&j); err != nil {
+				return err
+			}
+		}
+	}
+	_, _ = out.WriteString("]}\n")
+	return out.Flush()
+}
+
+func deploymentOf(p *document.Part, now time.Time) (d deployment, err error) {
+	d = deployment{
+		Name:   p.Deployment,
+		At:     p.At.UTC().Format(time.RFC3339Nano),
+		Target: targetOf(p.Target),
+		Stated: document.StatedOf(&p.Snapshot),
+		AgeMS:  millisSince(p.At, now),
+		Match:  document.Texts(p.Scan.Match),
+	}
+	d.Groups, err = agecache.EncodeGroups(p.Groups)
+	return d, err
+}
+
+func targetOf(t inspect.Target) target {
+	out := target{Quorum: t.Quorum, DB: t.DB}
+	if !t.OnRedis() {
+		out.Store = t.Store.String()
+	}
+	for _, n := range t.Nodes {
+		out.Nodes = append(out.Nodes, server{Addr: n.Addr, State: string(n.State), Version: n.Version, IDs: idsOf(n)})
+	}
+	return out
+}
+
+func lockOf(l *inspect.Lock, at time.Time) (j lock, isHeld bool) {
+	o, hasOwner := l.Holder()
+	if !hasOwner || l.State != inspect.Held {
+		return j, false
+	}
+	j = lock{
+		TTLMS:         document.RemainingMS(l.Expiry, at),
+		HeldMS:        millisSince(l.HeldSince, at),
+		HeldIsMinimum: l.HeldIsMinimum,
+		EstimatedMS:   millisSince(l.EstimatedSince, at),
+		Lease:         renewal{millisSince(l.LastRenewal, at), l.RenewalPeriod.Milliseconds()},
+		HoldName:      []byte(l.HoldName()),
+	}
+	j.Key, j.KeyBytes = textOrBytes(l.ID.Key)
+	j.Holder.Token, j.Holder.TokenBytes = textOrBytes(l.ReleaseToken(o.Token))
+	status := l.Status()
+	if status.Name != inspect.StatusHeld {
+		j.Status = status.String()
+	}
+	return j, true
+}
+
+func millisSince(t, now time.Time) *int64 {
+	if t.IsZero() {
+		return nil
+	}
+	return new(max(0, now.Sub(t)).Milliseconds())
+}
+
+func textOrBytes(s string) (string, []byte) {
+	if utf8.ValidString(s) {
+		return s, nil
+	}
+	return "", []byte(s)
+}
