@@ -144,6 +144,15 @@ func TestAStatedLeaderLapsesOnlyWhenItStopsRenewing(t *testing.T) {
 	}
 }
 
+func TestAStatementHidesNoLeaderThatWasNeverSeenToRenew(t *testing.T) {
+	s := newStage(t, 1, ledBy(1))
+	l := s.poll(0, 20*time.Second, fixedHold)
+	l.Waiters = evidence.Known(2)
+	if a := l.Assess(nil, s.now); !a.Suspect() {
+		t.Errorf("conclusion %d", a.Conclusion)
+	}
+}
+
 func TestALeaderThatRenewsRarelyDoesNotLapse(t *testing.T) {
 	s := newStage(t, 1, ledBy(1))
 	for age := time.Duration(0); age < 2*time.Hour; age += time.Second {

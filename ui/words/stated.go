@@ -70,7 +70,7 @@ func (v Voice) MissingLeader(l inspect.Leadership, now time.Time) text.Safe {
 	length := Steady(l.MissingFor(now))
 	switch {
 	case l.MissingFor(now) < time.Second && l.MissingIsMinimum:
-		return name + " has " + has + ", and dlock has not seen since when"
+		return name + " has " + has + ", for an unknown time"
 	case l.MissingIsMinimum:
 		length = "at least " + length
 	}

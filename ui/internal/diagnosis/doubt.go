@@ -37,7 +37,7 @@ func (c explainedLock) storedExpiresSoon() bool {
 func (c Case) mayRenewRarely() bool {
 	left, expires := c.Lock.Expiry.Remaining(c.at)
 	wasNeverRenewed := c.Holder.Renewal == inspect.RenewalUnknown || c.Holder.Renewal == inspect.RenewalAbsent
-	mayBeLeader := !c.Usual.Known && c.Lock.Stated == nil
+	mayBeLeader := c.Standing == inspect.Leading || !c.Usual.Known && c.Lock.Stated == nil
 	return expires && wasNeverRenewed && mayBeLeader && c.Holder.Quiet < left
 }
 

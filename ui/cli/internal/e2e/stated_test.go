@@ -27,7 +27,7 @@ func TestAllCommandsAgreeOnAStatedLimit(t *testing.T) {
 	s := harness.NewSite(t, lab.Process, 1)
 	late := uuid.NewString()
 	s.SetIdle("billing:42", late, 5*time.Hour)
-	s.SetIdle("nightly-report", "1", 5*time.Hour)
+	s.SetIdle("nightly-report", "yes", 5*time.Hour)
 	s.SetIdle("lock:backfill", uuid.NewString(), 5*time.Hour)
 	run := func(args ...string) harness.Result {
 		return s.Run(append(args, "--max-hold=billing:*=1h", "--max-hold=nightly-report=1h", "--max-hold=lock:backfill=none")...)
