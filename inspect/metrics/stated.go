@@ -105,7 +105,8 @@ func isMissingLeader(l *inspect.Lock, all []inspect.Leadership) bool {
 func (v *statedVerdicts) isUnproven(l *inspect.Lock) bool {
 	needsRenewals := l.State == inspect.Held && !l.Expiry.At.IsZero()
 	wasSeenAcquired := !l.HeldIsMinimum && l.HeldSince.After(v.began)
-	return needsRenewals && !l.Lapsed() && !l.Renewing() && !wasSeenAcquired
+	wasSeenRenewed := l.Renewals > 0 && l.LastRenewal.After(v.began)
+	return needsRenewals && !l.Lapsed() && !wasSeenRenewed && !wasSeenAcquired
 }
 
 // noteUnproven goes through all statements, since a leader counts for each one that matches.

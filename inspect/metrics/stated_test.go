@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/evidence"
 	"dlock/inspect/metrics"
 )
 
@@ -93,13 +92,16 @@ func TestTheVerdictOnLeaders(t *testing.T) {
 		s.Leaders = []inspect.Leadership{leaders}
 		return s
 	}
-	held := func(findings ...string) inspect.Snapshot {
-		l := heldWith("lock:scheduler", findings...)
+	renewedAt := func(at time.Time) inspect.Snapshot {
+		l := heldWith("lock:scheduler")
+		l.Renewals = 1
+		l.LastRenewal = at
 		l.Expiry.At = now.Add(time.Hour)
 		return of(inspect.Leadership{Leading: 1}, l)
 	}
 	goneFor := func(d time.Duration) inspect.Snapshot { return of(inspect.Leadership{MissingSince: now.Add(-d)}) }
-	renewed := held(evidence.FindingRenewing)
+	renewed := renewedAt(now.Add(time.Second))
+	held := renewedAt(now.Add(-time.Second)) // before the exporter started
 	unread := of(inspect.Leadership{MissingSince: now.Add(-time.Hour), Unread: true})
 
 	for name, c := range map[string]struct {
@@ -109,10 +111,10 @@ func TestTheVerdictOnLeaders(t *testing.T) {
 		"a leader renews":              {[]inspect.Snapshot{renewed}, clear},
 		"a deploy":                     {[]inspect.Snapshot{renewed, goneFor(time.Minute)}, clear},
 		"five minutes":                 {[]inspect.Snapshot{renewed, goneFor(inspect.LeaderGrace)}, missing},
-		"a successor":                  {[]inspect.Snapshot{goneFor(time.Hour), held()}, clear},
+		"a successor":                  {[]inspect.Snapshot{goneFor(time.Hour), held}, clear},
 		"a restart without a leader":   {[]inspect.Snapshot{goneFor(time.Minute)}, none},
-		"a restart with a frozen one":  {[]inspect.Snapshot{held(), goneFor(time.Minute)}, none},
-		"five minutes after a restart": {[]inspect.Snapshot{held(), goneFor(inspect.LeaderGrace)}, missing},
+		"a restart with a frozen one":  {[]inspect.Snapshot{held, goneFor(time.Minute)}, none},
+		"five minutes after a restart": {[]inspect.Snapshot{held, goneFor(inspect.LeaderGrace)}, missing},
 		"an outage":                    {[]inspect.Snapshot{goneFor(time.Hour), unread}, none},
 	} {
 		t.Run(name, func(t *testing.T) {
