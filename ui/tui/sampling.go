@@ -232,5 +232,13 @@ func (a *App) samplingTag() text.Safe {
 	if a.samplingPaused() {
 		return "TRACE PAUSED"
 	}
-	return fn.OnlyIf(a.isSampling(), "TRACING")
+	return fn.OnlyIf(a.isSampling(), words.Join(" ", "TRACING", a.sampledNode()))
+}
+
+// sampledNode is "" except on a Redlock, and beside other deployments, whose nodes have the same names.
+func (a *App) sampledNode() text.Safe {
+	if a.fleet != nil || a.conf.SampledNode == nil {
+		return ""
+	}
+	return text.Clean(a.conf.SampledNode())
 }

@@ -150,6 +150,8 @@ type Config struct {
 	SamplePaused func() bool
 	// SampleFailure says why a running Sample cannot sample some server at present, or returns "". It may be nil.
 	SampleFailure func() string
+	// SampledNode names the node of a Redlock that a running Sample traces, or returns "". It may be nil.
+	SampledNode func() string
 	// TracedBugs returns all that Sample has found in a database. Snapshots have only the recent bugs of listed locks. It may be nil.
 	TracedBugs func(db int) []trace.Finding
 	// FollowSamples returns at once, and passes the MONITOR output of Sample to take until ctx ends. It may be nil.

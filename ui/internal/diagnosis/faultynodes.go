@@ -20,6 +20,7 @@ func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 	all := []text.Safe{
 		s.unreachableNodes(),
 		s.twoHolders(v),
+		s.skippedNodes(v),
 		words.Join(" ", s.restartedNodes(), s.degradedLocks(v)),
 		ShardsHint(&s.Snapshot),
 	}

@@ -14,6 +14,7 @@ const (
 	noteWithinLimit  text.Safe = "within its limit"
 	noteNotRenewed   text.Safe = "not renewed"
 	noteTwoHolders   text.Safe = "two holders?"
+	noteFewNodes     text.Safe = "too few nodes"
 	noteStarvation   text.Safe = "starvation?"
 	noteExpired      text.Safe = "a hold expired"
 	noteStuck        text.Safe = "may be stuck"
@@ -30,7 +31,9 @@ func (c Case) Note() text.Safe {
 	switch {
 	case c.Suspicion == NoSuspicion:
 		return ""
-	case c.mayOverlap():
+	case c.ClientsLackQuorum():
+		return noteFewNodes
+	case c.mayOverlap(), c.skipped.hasDifferentNodes():
 		return noteTwoHolders
 	case c.SoleWinner != "":
 		return noteStarvation

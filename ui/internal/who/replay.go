@@ -89,6 +89,9 @@ func (s *server) replaySample(m *sample, isFirst bool) (start time.Time) {
 	if s.onSample != nil {
 		s.onSample(m.text())
 	}
+	if s.tokens != nil && !m.first.IsZero() {
+		s.tokens.add(s, m, s.replay.Continued)
+	}
 	stats, _, _ := s.replay.ReadSample(strings.NewReader(m.text()))
 	start = m.first
 	if start.IsZero() {

@@ -12,8 +12,10 @@
 // Keys, user names, client names and error texts are raw bytes from a server.
 //
 // Only a Sampler of package node can start a sample. On Redlock nodes, voters.go picks one node to trace for
-// all locks, and reads the votes. A poll can find a token before its sample has ended, so recent.go looks up
-// its client in the output so far. The live view adds the results to its snapshots before those are recorded.
+// all locks, and reads the votes. witness.go samples the others for their tokens (tokenlog.go), from which search.go
+// moves the trace and reach.go finds the nodes that clients skip. A poll can find a token before its sample
+// has ended, so recent.go looks up its client in the output so far. The live view
+// adds the results to its snapshots before those are recorded.
 package who
 
 import (
@@ -63,6 +65,8 @@ type Client struct {
 	Connection          Connection
 	// Connected is when the connection was opened, to the second and by this process's clock. Zero is unknown.
 	Connected time.Time
+
+	takesNoLocks bool // its login has failed, or it is a sample's connection
 }
 
 // Host is the address without its port.
@@ -221,6 +225,9 @@ type Report struct {
 	// Began is the start of the session's first sample, and At the end of its last.
 	Began, At time.Time
 	Servers   []Server
+	// Voter names the node of a Redlock that is traced now. Reach is zero without [Request.AllNodes].
+	Voter string
+	Reach Reach
 	// Locks is sorted by [Lock.AverageWaiters], the highest first.
 	Locks []Lock
 	// Findings is sorted as by [trace.Replay.Findings], and has times by this process's clock.

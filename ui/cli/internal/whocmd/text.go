@@ -105,8 +105,12 @@ func (p printer) servers(globs []string) {
 		if s.Samples == 0 {
 			continue
 		}
+		server := text.Clean(s.Addr)
+		if p.Voter != "" {
+			server += ", node " + text.Clean(s.Name) + " of the Redlock,"
+		}
 		line := safef("Sampled %s for %s (%s elapsed): %s, %d kB.",
-			text.Clean(s.Addr), text.Latency(s.Heard), text.Latency(p.At.Sub(p.Began)),
+			server, text.Latency(s.Heard), text.Latency(p.At.Sub(p.Began)),
 			output.Count(s.Commands, "command"), (s.Bytes+999)/1000)
 		if s.Throttled {
 			line += " The server's traffic allows only short samples."

@@ -1,0 +1,198 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/who"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// dlock may reach all nodes of a Redlock while a client does not. This file words what the samples of all nodes show of
+// that. A plain lock on one of the nodes looks the same, so it makes a lock a suspect at most.
+
+// Skipped is a lock that some clients try without some nodes.
+type Skipped struct {
+	Lock *inspect.Lock
+	// Skips has those that miss the most nodes first.
+	Skips []who.Skip
+	// spare is the number of nodes beyond a quorum.
+	spare int
+}
+
+// LacksQuorum reports whether some clients cannot get a quorum.
+func (k *Skipped) LacksQuorum() bool { return k != nil && slices.ContainsFunc(k.Skips, k.Stops) }
+
+// Stops reports whether a skip misses too many nodes for a quorum.
+func (k *Skipped) Stops(skip who.Skip) bool { return len(skip.Missed) > k.spare }
+
+func (k *Skipped) hasDifferentNodes() bool {
+	return k != nil && slices.ContainsFunc(k.Skips, func(skip who.Skip) bool { return len(skip.OtherHosts) > 0 })
+}
+
+// isSuspect is false if all clients reach the same quorum.
+func (k *Skipped) isSuspect() bool { return k.LacksQuorum() || k.hasDifferentNodes() }
+
+// ClientsLackQuorum reports whether some of the holds that a trace shows were only attempts.
+func (c Case) ClientsLackQuorum() bool { return c.skipped.LacksQuorum() }
+
+// addSkipped finds the answer's locks whose clients skip nodes, and adds the suspects among them.
+func (s *Survey) addSkipped() {
+	if len(s.Reach.Skips) == 0 || !s.judgesNodes() {
+		return
+	}
+	for _, l := range s.skippedLocks() {
+		k := &Skipped{Lock: l, spare: len(s.Target.Nodes) - s.Target.Quorum}
+		for _, skip := range s.Reach.Skips {
+			skip.Missed = s.withoutRestarted(skip)
+			if len(skip.Missed) > 0 && slices.Contains(skip.Keys, l.ID.Key) {
+				k.Skips = append(k.Skips, skip)
+			}
+		}
+		if len(k.Skips) > 0 && !l.Muted {
+			s.Skipped = append(s.Skipped, k)
+			s.attach(k)
+		}
+	}
+	slices.SortStableFunc(s.Skipped, compareSkipped)
+}
+
+// skippedLocks returns the named locks, or else one lock for each skip.
+func (s *Survey) skippedLocks() (locks []*inspect.Lock) {
+	switch {
+	case s.IsAmbiguous():
+		return s.listedLocks()
+	case s.Asked != nil:
+		return slices.Compact([]*inspect.Lock{s.Asked.Lock, s.Cause.Lock})
+	}
+	for _, skip := range s.Reach.Skips {
+		i := slices.IndexFunc(s.Locks, hasKey(skip.Keys[0]))
+		if i >= 0 && !slices.Contains(locks, s.Locks[i]) {
+			locks = append(locks, s.Locks[i])
+		}
+	}
+	return locks
+}
+
+// withoutRestarted leaves out the missed nodes to which clients may not have reconnected yet.
+func (s *Survey) withoutRestarted(skip who.Skip) []string {
+	const longestBackoff = time.Minute
+	started := recentStarts(&s.Snapshot)
+	return slices.DeleteFunc(slices.Clone(skip.Missed), func(node string) bool {
+		return s.At.Sub(started[node]) < longestBackoff && startedBefore(started, skip.Reached[0], node)
+	})
+}
+
+// attach marks the cases of a lock. It leaves their assessments alone, which decide the exit code and when the run ends.
+func (s *Survey) attach(k *Skipped) {
+	isOfLock := func(c *Case) bool { return c != nil && c.Lock == k.Lock }
+	if k.isSuspect() && !slices.ContainsFunc(slices.Concat(s.Problems, s.Suspects), isOfLock) {
+		s.Suspects = append(s.Suspects, new(newCase(k.Lock, s.assess(k.Lock), s.At)))
+		s.guessed = slices.DeleteFunc(s.guessed, isOfLock)
+		s.OtherHolds = slices.DeleteFunc(s.OtherHolds, func(l *inspect.Lock) bool { return l == k.Lock })
+	}
+	for _, c := range slices.Concat(s.Problems, s.Suspects, s.Degraded, []*Case{s.Asked, s.Cause}) {
+		if !isOfLock(c) {
+			continue
+		}
+		c.skipped = k
+		if k.isSuspect() && c.Class() != Problem {
+			c.Suspicion = Unusual
+		}
+	}
+}
+
+// compareSkipped takes nil for a lock whose clients reach all nodes.
+func compareSkipped(a, b *Skipped) int {
+	switch {
+	case a.LacksQuorum() != b.LacksQuorum():
+		return firstIf(a.LacksQuorum())
+	case a.isSuspect() != b.isSuspect():
+		return firstIf(a.isSuspect())
+	}
+	return 0
+}
+
+// Statement says which clients reach which nodes. subject stands for the lock.
+func (k *Skipped) Statement(subject text.Safe) text.Safe {
+	const mostSkips, mostHosts = 3, 3
+	var clauses text.Safe
+	shown := k.Skips[:min(len(k.Skips), mostSkips)]
+	for _, skip := range shown {
+		others := slices.DeleteFunc(slices.Clone(skip.OtherHosts), func(host string) bool {
+			hasClause := func(other who.Skip) bool { return slices.Contains(other.Hosts, host) }
+			return len(shown) > 1 && slices.ContainsFunc(shown, hasClause)
+		})
+		clause := wording.Some(skip.Hosts, mostHosts, text.Clean) + words.Verb(len(skip.Hosts), " reaches ", " reach ") +
+			words.Listed(skip.Reached) + ", but not " + words.Listed(skip.Missed)
+		if len(others) > 0 {
+			clause += ", unlike other clients (" + wording.Some(others, mostHosts, text.Clean) + ")"
+		}
+		clauses = words.Join("; ", clauses, clause)
+	}
+	switch {
+	case k.LacksQuorum():
+		return subject + " is tried on too few nodes for a quorum: " + clauses + "."
+	case k.hasDifferentNodes():
+		return subject + " has clients that use different nodes: " + clauses + "."
+	}
+	return subject + " is not tried on all nodes: " + clauses + "."
+}
+
+// Advice says what follows from the statement, and what to check.
+func (k *Skipped) Advice() text.Safe {
+	const check = "Check its network, its login and its list of nodes."
+	first := k.Skips[0]
+	atOnce := onlyIf(k.hasDifferentNodes(), "If their lists of nodes differ, two clients may hold it at once.")
+	if k.LacksQuorum() {
+		var plain text.Safe = "A Redlock with a shorter list of nodes looks the same."
+		if len(first.Reached) == 1 {
+			plain = "A plain lock on " + words.Listed(first.Reached) + " looks the same, and works."
+		}
+		if k.hasDifferentNodes() {
+			plain = "If it uses " + words.Listed(first.Reached) + " alone, as for a plain lock, two clients may hold it at once."
+		}
+		return "On a Redlock, such a client has acquired nothing. " + check + " " + plain
+	}
+	var margin text.Safe = "Such a client tolerates fewer failures."
+	if len(first.Missed) == k.spare {
+		margin = "One more failure stops such a client."
+	}
+	return words.Join(" ", atOnce, margin, check)
+}
+
+// skippedNodes is the paragraph of an overview about the first such lock, or "".
+func (s *Survey) skippedNodes(v words.Voice) text.Safe {
+	isAboutOneLock := s.Asked != nil && s.Cause == s.Asked && !s.IsAmbiguous()
+	if len(s.Skipped) == 0 || isAboutOneLock {
+		return ""
+	}
+	first := s.Skipped[0]
+	more := len(s.Skipped) - 1
+	others := "Clients of " + words.Plural(more, "other lock", "other locks") + " skip nodes too."
+	return words.Join(" ", first.Statement(v.Key(first.Lock.ID.Key)), first.Advice(), onlyIf(more > 0, others))
+}
+
+// withSkippedNodes adds the statement to the answer about a lock. It replaces a verdict that would reassure.
+func (c explainedLock) withSkippedNodes(a Answer) Answer {
+	k := c.skipped
+	if k == nil || !c.Named && !c.ForScript { // an overview begins with it
+		return a
+	}
+	step := Step{Kind: StepFix, Advice: k.Advice()}
+	seemsFine := c.Class() == Other && (c.Conclusion == inspect.SeemsHealthy || c.Lock.State == inspect.Expired)
+	if !seemsFine || !k.isSuspect() && !c.missing {
+		a.Sentence += " " + k.Statement("It")
+		a.Steps = append(a.Steps, step)
+		return a
+	}
+	a.Sentence = k.Statement(c.key)
+	a.Steps = []Step{step}
+	if k.LacksQuorum() { // it would count the attempts as acquisitions
+		a.Evidence = nil
+	}
+	return a
+}

@@ -1,0 +1,120 @@
+package diagnosis
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+	"dlock/ui/internal/who"
+	"dlock/ui/words"
+)
+
+// releasedRedlock has a free lock whose holds seem to end normally.
+func releasedRedlock() (*diagnosistest.Scene, func(*Run)) {
+	scene := redlockScene()
+	l := scene.Add("lock:a", inspect.Assessment{
+		Status: inspect.Status{Name: inspect.StatusReleased}, Conclusion: inspect.SeemsHealthy,
+	})
+	l.State = inspect.Expired
+	l.Owners = nil
+	return scene, func(r *Run) {
+		r.Samples = map[string]who.Lock{"lock:a": {Acquisitions: 5}}
+		for _, n := range scene.Target.Nodes {
+			r.Reach.Nodes = append(r.Reach.Nodes, who.SampledNode{Name: n.Name, Heard: r.Traced})
+		}
+	}
+}
+
+func skipping(reached, missed string, others ...string) func(*Run) {
+	return func(r *Run) {
+		r.Reach.Skips = append(r.Reach.Skips, who.Skip{
+			Keys: []string{"lock:a"}, Hosts: []string{"10.0.0.7"}, OtherHosts: others,
+			Reached: strings.Fields(reached), Missed: strings.Fields(missed),
+		})
+		r.Reach.OnQuorum = map[string]bool{"lock:a": len(strings.Fields(reached)) > 1}
+	}
+}
+
+func answerAboutAsked(s *Survey) string {
+	answer := s.writer().Explain(*s.Asked)
+	return string(answer.Sentence) + " " + flat(answer.Steps...)
+}
+
+func TestClientsThatSkipNodesMakeALockASuspectAtMost(t *testing.T) {
+	for name, c := range map[string]struct {
+		skip      func(*Run)
+		isSuspect bool
+		want      []string
+	}{
+		"one node": {skipping("n1", "n2 n3"), true, []string{
+			"too few nodes", "10.0.0.7 reaches n1, but not n2 and n3", "acquired nothing", "its login", "plain lock on n1", "!healthy",
+		}},
+		"a quorum":          {skipping("n2 n3", "n1"), false, []string{"not tried on all nodes", "One more failure", "!at once"}},
+		"different nodes":   {skipping("n2 n3", "n1", "10.0.0.8"), true, []string{"different nodes", "10.0.0.8", "at once", "!healthy"}},
+		"one node, and all": {skipping("n3", "n1 n2", "10.0.0.8"), true, []string{"acquired nothing", "at once", "!and works"}},
+		"one node untraced": {skipping("n1", "n3"), false, []string{"reaches n1, but not n3", "!acquired nothing", "!healthy"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scene, traced := releasedRedlock()
+			scene.Add("lock:0", inspect.Assessment{Conclusion: inspect.SeemsSuspect, LacksTTL: true})
+			all := surveyOf(scene, time.Minute, traced, c.skip)
+			wantIn(t, nodeWarnings(all), c.want...)
+			if isFirst := all.Suspects[0].Lock.ID.Key == "lock:a"; isFirst != c.isSuspect {
+				t.Errorf("it is the first suspect: %t", isFirst)
+			}
+
+			one := surveyOf(scene, time.Minute, traced, c.skip, asking("lock:a"))
+			wantIn(t, answerAboutAsked(one), c.want...)
+			wantIn(t, nodeWarnings(one), "!reaches")
+			for _, s := range []*Survey{all, one} {
+				if s.Count()+len(s.Degraded) > 0 || !s.IsComplete() {
+					t.Error("the exit code has changed")
+				}
+			}
+			if one.isOpen {
+				t.Error("the run would take longer")
+			}
+		})
+	}
+}
+
+func TestClientsMayNeedAMinuteToReachARestartedNode(t *testing.T) {
+	for ago, want := range map[time.Duration]string{20 * time.Second: "!reaches", 2 * time.Minute: "but not n1"} {
+		scene, traced := releasedRedlock()
+		markStarted(scene, "n1", ago)
+		wantIn(t, nodeWarnings(surveyOf(scene, time.Minute, traced, skipping("n2 n3", "n1"))), want)
+	}
+}
+
+func TestALockTracedOnOneNodeIsHealthyOnlyOnAQuorum(t *testing.T) {
+	scene, traced := releasedRedlock()
+	onlyFirst := func(r *Run) {
+		for i := range r.Reach.Nodes[1:] {
+			r.Reach.Nodes[i+1].Heard = 0
+			r.Reach.Nodes[i+1].Err = &who.Refusal{Cause: who.Risky, Reason: "it is 90% busy"}
+		}
+	}
+	s := surveyOf(scene, time.Minute, traced, asking("lock:a"))
+	wantIn(t, answerAboutAsked(s)+string(s.untracedNodes().What), "looks healthy", "!traced")
+
+	s = surveyOf(scene, time.Minute, traced, onlyFirst, asking("lock:a"))
+	wantIn(t, answerAboutAsked(s), "on n1, but was not seen on a quorum", "!healthy")
+	wantIn(t, string(s.Gaps(s.writer())[0].What), "reach n2 and n3, since only n1 was traced (n2: it is 90% busy)")
+	if !s.IsComplete() {
+		t.Error("the exit code has changed")
+	}
+
+	scene.Locks[0].History = []inspect.Event{{Kind: inspect.Taken}}
+	wantIn(t, answerAboutAsked(surveyOf(scene, time.Minute, traced, onlyFirst, asking("lock:a"))), "looks healthy")
+}
+
+func TestANodeThatIsDownIsNotReportedAsUntraced(t *testing.T) {
+	scene, traced := releasedRedlock()
+	scene.Target.Nodes[2].State = inspect.NodeDown
+	s := surveyOf(scene, time.Minute, traced, func(r *Run) { r.Reach.Nodes[2].Heard = 0 })
+	if said := words.Join(" ", s.untracedNodes().What, s.skippedNodes(words.Voice{})); said != "" {
+		t.Error(said)
+	}
+}
