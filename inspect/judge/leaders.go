@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
 )
 
@@ -157,7 +158,8 @@ func (f *followedLeaders) isReadable(s *Snapshot) bool {
 	isReadByName := isWhole && s.Target.OnRedis() && slices.Contains(s.Scan.Match, f.statement.Pattern())
 	isScanned := s.Scan.Passes > 0 && !s.Scan.Cut
 	mayBeUnread := f.count.unread > 0 && f.count.leading+f.count.unread >= f.shown.Stated
-	return s.readsEnoughNodes() && (isScanned || isReadByName) && !mayBeUnread
+	omitsLocks := slices.ContainsFunc(s.Findings, func(f NodeFinding) bool { return f.ID == evidence.FindingUnlistedLocks })
+	return s.readsEnoughNodes() && (isScanned || isReadByName) && !mayBeUnread && !omitsLocks
 }
 
 // pause keeps a time without a check out of the time for which a leader has been missing.

@@ -118,6 +118,14 @@ func TestOnlyAWholeKeyIsMissingBeforeTheScanEnds(t *testing.T) {
 	}
 }
 
+func TestAStoreThatOmitsLocksProvesNoLeaderMissing(t *testing.T) {
+	s := newLeaderScene("lock:x", 1)
+	s.snapshot.Findings = []NodeFinding{{Finding: Finding{ID: evidence.FindingUnlistedLocks}}}
+	if l := s.run(time.Second); l.IsMissing() {
+		t.Errorf("%+v", l)
+	}
+}
+
 func TestAnEarlierProcessCountsUntilTheLeaderIsSeen(t *testing.T) {
 	s := newLeaderScene("lock:x", 1, Leadership{Glob: "lock:x", Stated: 1, MissingSince: time.Unix(1_800_000_000-600, 0)})
 	if l := s.run(time.Second); !s.isProblem(l) {
