@@ -30,14 +30,24 @@ func (c explainedLock) isTried() bool {
 
 // suggestsLock reports whether an entry has a lock word, or is a random token under a name that is no secret's.
 func (e rankedEntry) suggestsLock() bool {
-	isLockWord := !dialect.IsRecord(e.Value) && dialect.MentionsLock(e.Value) // any long text may have that word
-	if isLockWord || dialect.SaysLock(e.Name) {
+	isFieldName := e.raw.Type == "hash" // the name of any other entry is its content
+	hasLockName := dialect.SaysLock(e.Name) && (isFieldName || isLabel(e.Name))
+	hasLockValue := dialect.MentionsLock(e.Value) && isLabel(e.Value)
+	if hasLockName || hasLockValue {
 		return true
 	}
 	if e.raw.Type != "string" || dialect.NamedLikeSecret(e.raw.Key) {
 		return false
 	}
-	return dialect.StoresRandomToken(dialect.Clues{Entry: dialect.Text(e.raw.Key, e.Value)})
+	// Without this library, any text that is no name would count as a known format's token.
+	unknown := dialect.Decoded{Library: dialect.Unknown}
+	return dialect.StoresRandomToken(dialect.Clues{Entry: dialect.Text(e.raw.Key, e.Value), Decoded: unknown})
+}
+
+// isLabel is false for a document or a sentence, which may have any word.
+func isLabel(s string) bool {
+	const mostWords = 3
+	return !dialect.IsRecord(s) && len(strings.Fields(s)) <= mostWords
 }
 
 // asData replaces the verdict and the steps of a key without a sign of a lock.
