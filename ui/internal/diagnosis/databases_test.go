@@ -38,22 +38,17 @@ func TestAMissingNameRefersToTheOtherDatabases(t *testing.T) {
 	}
 }
 
-func TestAKeyInAnotherDatabaseLeavesTheAnswerIncomplete(t *testing.T) {
-	for name, c := range map[string]struct {
-		assessment
-		about string
-	}{
-		"a quiet lock":   {assessment{Age: longAgo}, "lock:order:4"},
-		"a healthy lock": {assessment{Conclusion: inspect.SeemsHealthy, Age: young}, "order:4"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := surveyByName(c.assessment, func(s *scene, _ *Run) {
-				s.Target.Databases = []inspect.Database{{Number: 1, Found: []string{"order:4"}}}
-			})
-			wantIn(t, fmt.Sprint(s.Gaps(s.writer())), "where the key exists (--db 1)", "dlock why order:4 --db 1")
-			if s.Asked.Lock.ID.Key != c.about || s.IsComplete() {
-				t.Errorf("the answer is about %s, and complete is %v", s.Asked.Lock.ID.Key, s.IsComplete())
-			}
+func TestAKeyInAnotherDatabaseLeadsToItsLockAndKeepsItsResult(t *testing.T) {
+	dead := assessment{Status: blocking, Conclusion: inspect.SeemsAbandoned, Demand: wanted}
+	for _, namesDatabase := range []bool{false, true} {
+		s := surveyByName(dead, func(s *scene, r *Run) {
+			s.Target.Databases = []inspect.Database{{Number: 1, Found: []string{"order:4"}}}
+			r.NamesDatabase = namesDatabase
 		})
+		wantIn(t, flat(s.WithSameName(s.writer(), nil)...), "dlock why lock:order:4", "!order:42")
+		wantIn(t, fmt.Sprint(s.Gaps(s.writer())), "where the key exists (--db 1)")
+		if s.Count() > 0 || s.IsComplete() != namesDatabase {
+			t.Errorf("with --db %v: %d problems, and complete is %v", namesDatabase, s.Count(), s.IsComplete())
+		}
 	}
 }

@@ -77,9 +77,12 @@ func TestARecordsNameLeadsToItsLockInAnotherDatabase(t *testing.T) {
 	first := harness.RunAwaiting(t, s.Env(), []string{"why", "order:42", "--for", "1s"}, hasSeenLocks)
 	harness.WantPrinted(t, first, exit.OK, `(?m)^  dlock why order:42 --db 1$`)
 
-	second := whyOnTerminal(s, "lock:order:42", "order:42", "--db", "1")
-	harness.WantPrinted(t, second, exit.Trouble, `(?s)order:42 is in database 0.*dlock release lock:order:42 `)
-	harness.WantUnsaid(t, second, "release order:42")
+	second := harness.RunAwaiting(t, s.Env(), []string{"why", "order:42", "--db", "1", "--for", "1s"}, harness.ScanFinished)
+	harness.WantPrinted(t, second, exit.OK, `(?m)^  dlock why lock:order:42 --db 1$`)
+	harness.WantUnsaid(t, second, "dlock release")
+
+	third := whyOnTerminal(s, "lock:order:42", "lock:order:42", "--db", "1")
+	harness.WantPrinted(t, third, exit.Trouble, `dlock release lock:order:42 `)
 }
 
 func TestAKeyNamedLikeDataShowsItsRefusals(t *testing.T) {
