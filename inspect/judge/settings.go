@@ -20,6 +20,7 @@ type Rules struct {
 	YoungSince            func(id ID, token string) time.Time
 	Reported              func(id ID, token string, ends evidence.Expiry, used time.Time) Report
 	RenewedBefore         func(id ID, token string, ends evidence.Expiry) (last time.Time, period time.Duration)
+	LocksElsewhere        map[string]bool // the keys that Config.WatchedElsewhere names in full
 	Statements            Statements
 	EarlierLeaders        func() []Leadership
 	// Libraries decide which keys are locks; nil means that all are.

@@ -97,10 +97,26 @@ func (i *Inspector) newHistory() *judge.History {
 		YoungSince:     c.YoungSince,
 		RenewedBefore:  c.RenewedBefore,
 		Reported:       c.Reported,
+		LocksElsewhere: wholeKeys(c.WatchedElsewhere),
 		Muted:          c.Muted,
 		Statements:     c.Statements,
 		EarlierLeaders: c.EarlierLeaders,
 	})
+}
+
+// wholeKeys returns the keys of the globs that match only one, or nil.
+func wholeKeys(globs []string) (keys map[string]bool) {
+	for _, glob := range globs {
+		key, isKey := dialect.GlobName(glob)
+		if !isKey {
+			continue
+		}
+		if keys == nil {
+			keys = make(map[string]bool)
+		}
+		keys[key] = true
+	}
+	return keys
 }
 
 // Look takes one complete snapshot: it scans all nodes in parallel for Config.Match and reads the keys that

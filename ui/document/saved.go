@@ -34,6 +34,8 @@ type Saved struct {
 type SavedLook struct {
 	// Head is the snapshot without its locks.
 	Head inspect.Snapshot
+	// OmitsReleased leaves out the locks with the status released, which would be read as expired.
+	OmitsReleased bool
 
 	deployment string
 	text       io.ReaderAt
@@ -144,7 +146,7 @@ func (s *Saved) add(offset int64) (length int64, err error) {
 		if time.Time(d.At).IsZero() {
 			d.At = w.single.At
 		}
-		s.Looks[d.Name] = append(s.Looks[d.Name], SavedLook{d.snapshot(), d.Name, s.text, offset})
+		s.Looks[d.Name] = append(s.Looks[d.Name], SavedLook{Head: d.snapshot(), deployment: d.Name, text: s.text, offset: offset})
 	}
 	return w.InputOffset(), nil
 }
@@ -154,6 +156,9 @@ func (l SavedLook) Each(take func(*inspect.Lock) error) error {
 	w := newWalk(l.text, l.offset)
 	return w.explain(w.document(func(j *jsonLock) error {
 		if l.deployment != "" && j.Deployment != l.deployment {
+			return nil
+		}
+		if l.OmitsReleased && j.Status == string(inspect.StatusReleased) {
 			return nil
 		}
 		lock := j.lock(l.Head.At)

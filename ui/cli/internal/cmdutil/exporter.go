@@ -59,11 +59,27 @@ func (f *Factory) UseExporterInBackground(onFailure func(sentence string)) {
 	}
 }
 
-// UseExporterSilently is [Factory.UseExporter] for a command that prints [Factory.ExporterState] itself.
-func (f *Factory) UseExporterSilently() {
-	for _, d := range f.Deployments() {
-		d.linkExporter(func(string) {})
+// UseExporterBehindStatusLine is [Factory.UseExporter] for a command that shows a status line while it connects. The
+// command calls warn when it has cleared that, and may do so again.
+func (f *Factory) UseExporterBehindStatusLine() (warn func()) {
+	f.linkExporter(func(string) {})
+	return sync.OnceFunc(func() {
+		failure := f.ExporterState().Failure
+		if failure != "" {
+			f.Warnf("%s", failure)
+		}
+	})
+}
+
+// CheckExporter queries the exporter, if the settings name one, and gives its evidence to no inspector.
+func (f *Factory) CheckExporter(ctx context.Context, c *Connection) ExporterState {
+	if !f.Settings.HasExporter() {
+		return ExporterState{}
 	}
+	link := &exporterLink{f: f, onFailure: func(string) {}}
+	link.query(ctx, c)
+	_, state := link.current()
+	return state
 }
 
 func (f *Factory) linkExporter(onFailure func(string)) {

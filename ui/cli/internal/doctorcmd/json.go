@@ -16,6 +16,7 @@ type jsonDiagnosis struct {
 	Probe      *jsonProbe           `json:"probe"`
 	Features   []feature            `json:"features,omitempty"`
 	Costs      []watchCost          `json:"costs,omitempty"`
+	Exporter   *exporterCheck       `json:"exporter,omitempty"`
 	Statements []statementMatches   `json:"statements,omitempty"`
 }
 
@@ -35,6 +36,7 @@ func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
 		Complete:   s.Complete,
 		Features:   of.features,
 		Costs:      of.costs,
+		Exporter:   of.exporter,
 		Statements: matchStatements(&s),
 		Target:     document.TargetOf(s),
 		Findings:   make([]output.JSONFinding, 0, len(found)),

@@ -40,6 +40,7 @@ func writeChecks(pg *output.Page, d diagnosis) {
 	writeReadEffects(pg, d)
 	writeStatements(pg, &d.Snapshot)
 	writeCosts(pg, d.costs)
+	d.exporter.write(pg)
 	if d.probe != nil {
 		pg.Line("")
 		d.probe.write(pg)

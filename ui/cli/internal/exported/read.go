@@ -23,8 +23,6 @@ const (
 	maxDuration    = 10 * 365 * 24 * time.Hour
 	// maxSnapshotAge allows for an exporter with a long interval.
 	maxSnapshotAge = 5 * time.Minute
-	// maxFirstKeys bounds [Evidence.FirstKeys].
-	maxFirstKeys = 1000
 	// Servers compare each glob with each key, and older ones take exponential time in the number of stars.
 	maxKeyBytes = 1024
 	maxStars    = 8
@@ -49,20 +47,23 @@ type Reply struct {
 
 // Evidence is what an exporter knows about one deployment, by this process's clock.
 type Evidence struct {
-	Holds      *agecache.Reported
-	Groups     inspect.Groups
-	Statements inspect.Statements
-	Leaders    agecache.SeenLeaders
-	// Globs say where the exporter finds locks.
-	Globs []string
-	// FirstKeys are those of its worst locks.
-	FirstKeys []string
+	holds      *agecache.Reported
+	groups     inspect.Groups
+	statements inspect.Statements
+	leaders    agecache.SeenLeaders
+	// globs say where the exporter finds locks.
+	globs []string
+	// firstKeys are those of its worst locks.
+	firstKeys []string
 	// IsUnconfirmed says that nothing shows whether the servers are the same.
 	IsUnconfirmed bool
 
 	name   string
 	at     time.Time
 	target target
+	// guessesGlobs says that globs may lack some of the locks. guessed counts those that were added for them.
+	guessesGlobs bool
+	guessed      int
 	// witnesses has the keys of a few holds that other servers would lack, the lasting ones first.
 	witnesses []string
 	lasting   int
@@ -169,22 +170,23 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 	if err != nil || len(d.Target.Nodes) == 0 {
 		return nil, errInvalid
 	}
-	e := &Evidence{name: d.Name, target: d.Target, Holds: agecache.NewReported(r.now)}
+	e := &Evidence{name: d.Name, target: d.Target, holds: agecache.NewReported(r.now)}
 	e.at = r.received.Add(-r.snapshotAge(d, theirs))
-	e.Leaders.At = e.at
-	if e.Statements, e.Leaders.Leaders, err = d.Checked(e.at); err != nil {
+	e.leaders.At = e.at
+	if e.statements, e.leaders.Leaders, err = d.Checked(e.at); err != nil {
 		return nil, err
 	}
 
-	e.Globs = slices.DeleteFunc(d.Match, func(glob string) bool { return glob == "" || !dialect.Names(glob) })
-	hasCostlyStatement := slices.ContainsFunc(e.Statements, func(s inspect.Statement) bool { return isCostly(s.Glob) })
-	switch {
-	case len(e.Globs) > 2*inspect.MaxStatements: // it scans for its statements too
+	if len(d.Match) > 2*inspect.MaxStatements { // it scans for its statements too
 		return nil, errInvalid
-	case hasCostlyStatement || slices.ContainsFunc(e.Globs, isCostly):
+	}
+	e.takeGlobs(d.Match, d.AgeMS != nil)
+	hasCostlyStatement := slices.ContainsFunc(e.statements, func(s inspect.Statement) bool { return isCostly(s.Glob) })
+	switch {
+	case hasCostlyStatement || slices.ContainsFunc(e.globs, isCostly):
 		return nil, errGlob
 	case d.Groups != nil:
-		e.Groups, err = agecache.DecodeGroups(d.Groups, theirs, e.at)
+		e.groups, err = agecache.DecodeGroups(d.Groups, theirs, e.at)
 	}
 	return e, err
 }
@@ -245,17 +247,14 @@ func (e *Evidence) add(j *lock) {
 
 	if len(h.Key) <= maxKeyBytes {
 		e.noteWitness(h)
-		isUsual := j.Status == "" || j.Status == string(inspect.StatusHeld)
-		if !isUsual && len(e.FirstKeys) < maxFirstKeys {
-			e.FirstKeys = append(e.FirstKeys, h.Key)
-		}
+		e.noteKey(h.Key, inspect.StatusName(cmp.Or(j.Status, string(inspect.StatusHeld))))
 	}
 	if e.target.Store != "" {
 		h.Token = e.holdName(j, h)
 		h.Key = ""
 	}
 	if h.Token != "" {
-		e.Holds.Add(e.at, h)
+		e.holds.Add(e.at, h)
 	}
 }
 

@@ -126,13 +126,13 @@ func (e *Evidence) compareWithoutIDs(own target, get func(keys []string) []*insp
 	if len(e.witnesses) > 0 {
 		locks = get(e.witnesses)
 	}
-	if slices.ContainsFunc(locks, e.Holds.Proves) {
+	if slices.ContainsFunc(locks, e.holds.Proves) {
 		return sameServers
 	}
 
 	mayBeSameVersion := func(a, b server) bool { return a.Version == b.Version || a.Version == "" || b.Version == "" }
 	// Without a TTL, a value such as 1 neither proves nor refutes.
-	isReported := func(l *inspect.Lock) bool { return l.State == inspect.Unknown || e.Holds.Has(l) }
+	isReported := func(l *inspect.Lock) bool { return l.State == inspect.Unknown || e.holds.Has(l) }
 	lacksLastingHolds := e.lasting > 0 && len(locks) > 0 && !slices.ContainsFunc(locks, isReported)
 	namesHolds := dialect.StoreOf(own.Store) == dialect.Redis
 	switch {

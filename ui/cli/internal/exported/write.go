@@ -28,7 +28,6 @@ func Write(w io.Writer, parts []document.Part, now time.Time) error {
 		return err
 	}
 
-	// The reader takes the arrival of the first byte for the time now.
 	if _, err := w.Write(append(bytes.TrimSuffix(begin, []byte("}")), `,"locks":[`...)); err != nil {
 		return err
 	}

@@ -21,3 +21,14 @@ func TestAReplayWithoutProgressClaimsNoNumberOfKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHeaderSaysWhetherItHasTheExportersEvidence(t *testing.T) {
+	for _, want := range []string{"querying exporter", "with exporter", "NO EXPORTER"} {
+		s := tuitest.Fresh(5)
+		sc := tuitest.ContextOf(&s, 80, 24)
+		sc.Exporter = func() (bool, bool) { return want == "with exporter", want == "NO EXPORTER" }
+		if !strings.Contains(sc.Headline(), want) {
+			t.Errorf("want %q in %q", want, sc.Headline())
+		}
+	}
+}

@@ -1,0 +1,56 @@
+package exported
+
+import (
+	"slices"
+	"strings"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+)
+
+// This file decides which keys a command reads because the exporter does.
+
+const (
+	maxFirstKeys = 1000
+	// maxGuessedGlobs is small, since each key of a scan is compared with each glob.
+	maxGuessedGlobs = 50
+)
+
+// takeGlobs keeps the globs that say where locks are. An older exporter sends none, and one that searches all keys has
+// locks outside them.
+func (e *Evidence) takeGlobs(match []string, isComplete bool) {
+	isSearch := func(glob string) bool { return glob == "" || !dialect.Names(glob) }
+	e.guessesGlobs = !isComplete || slices.ContainsFunc(match, isSearch)
+	e.globs = slices.DeleteFunc(match, isSearch)
+
+	// A statement's own rules decide whether its key is a lock.
+	for _, s := range e.statements {
+		e.globs = slices.DeleteFunc(e.globs, func(glob string) bool { return glob == s.Pattern() })
+	}
+}
+
+// noteKey takes the keys in the order of the reply, so the worst locks get the room.
+func (e *Evidence) noteKey(key string, status inspect.StatusName) {
+	if status == inspect.StatusPerhaps || status == inspect.StatusData || e.target.Store != "" {
+		return
+	}
+	if status != inspect.StatusHeld && len(e.firstKeys) < maxFirstKeys {
+		e.firstKeys = append(e.firstKeys, key)
+	}
+
+	hasRoom := e.guessesGlobs && e.guessed < maxGuessedGlobs
+	if hasRoom && key != "" && !dialect.GlobMatches(inspect.DefaultMatch, key) && !dialect.MatchesAny(e.globs, key) {
+		e.globs = append(e.globs, globOf(key))
+		e.guessed++
+	}
+}
+
+// globOf returns the glob of a key's group if that is narrow and safe to send, and else that of the key alone.
+func globOf(key string) string {
+	group := dialect.GroupOf(key)
+	isNarrow := !strings.HasPrefix(group, "*") && !strings.ContainsAny(key, `*?[\`)
+	if isNarrow && !isCostly(group) && dialect.GlobMatches(group, key) {
+		return group
+	}
+	return strings.TrimSuffix(dialect.PrefixGlob(key), "*")
+}
