@@ -60,9 +60,6 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 		refresh: make(chan struct{}, 1), nudge: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
 	i.all.Store(c.All)
-	if d.Layout().Store == dialect.Redis {
-		i.earlier = c.FirstKeys
-	}
 	i.hung.timedOut = make(map[string]time.Time)
 	i.throttle.slots = make(chan struct{}, maxSending)
 	if l := d.Layout(); l.Topology == evidence.Redlock {

@@ -53,6 +53,7 @@ func (w *watch) run(ctx context.Context) error {
 	defer cancel()
 	w.wake = make(chan struct{}, 1)
 	w.followEarlier()
+	w.showFirstKeys(ctx)
 
 	for ctx.Err() == nil {
 		start := i.now()
@@ -68,6 +69,26 @@ func (w *watch) run(ctx context.Context) error {
 		w.pause(ctx, start)
 	}
 	return ctx.Err()
+}
+
+// showFirstKeys polls Config.FirstKeys alone. Among many locks, the first part of a scan takes seconds on a slow link.
+func (w *watch) showFirstKeys(ctx context.Context) {
+	keys := slices.DeleteFunc(slices.Clone(w.inspector.config.FirstKeys), func(key string) bool {
+		return w.layout.Store != dialect.Redis || !dialect.MatchesAny(w.match, key)
+	})
+	if len(keys) == 0 {
+		return
+	}
+	w.followServers(ctx)
+	w.mu.Lock()
+	for _, key := range keys {
+		w.mark(w.admit(key))
+	}
+	w.mu.Unlock()
+	w.startPoll(ctx, func(*member, *job) {})
+	w.awaitReplies(ctx)
+	w.confirm(ctx, false)
+	w.show(ctx)
 }
 
 // followGlobs applies what [Inspector.SetAll] has changed.

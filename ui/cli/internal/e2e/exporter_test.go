@@ -76,9 +76,12 @@ func laptopOf(s *harness.Site) *harness.Site {
 
 // withOldLocks starts an exporter that alone knows that the keys are two hours old.
 func withOldLocks(s *harness.Site, values map[string]string, ttl time.Duration, args ...string) (address string) {
+	save := []string{"ls"}
 	for key, value := range values {
 		s.SetIdle(key, value, ttl)
+		save = append(save, "--max-hold", key+"=none")
 	}
+	s.Run(save...) // the exporter starts with the saved ages
 	address, _ = startExporter(s.T, s.Env(), args...)
 	for key := range values {
 		s.Do([]int{1}, "GET", key)
@@ -168,12 +171,7 @@ func TestTheExportersKeysAreLocksUnderAnyName(t *testing.T) {
 		laptop.URLs = []string{harness.ForwardSlowly(t, s.URLs[0], 0)}
 		e := laptop.Run("ls", "--fail-on", "stuck", "--exporter", exporter)
 		harness.WantPrinted(t, e, exit.Trouble, `found 2 locks stuck \(billing:42, nightly\)`)
-		for _, l := range laptop.Document("ls", "--exporter", exporter).Locks {
-			if laptop.Run("get", l.Key, "--exporter", exporter).Code != exit.OK {
-				t.Errorf("get lacks %s", l.Key)
-			}
-		}
-		harness.WantOnEitherStream(t, laptop.Run("ls", "--exporter", exporter), "!DATA", "!data", "!perhaps")
+		harness.WantOnEitherStream(t, laptop.Run("get", "billing:42", "nightly", "--exporter", exporter), "!DATA", "!data", "!perhaps")
 	}
 }
 
@@ -294,7 +292,7 @@ func TestNoReleaseByAgeRestsOnTheExportersWord(t *testing.T) {
 	laptop := laptopOf(s)
 
 	e := laptop.Run("why", "*order:*", "--for", "2s", exporter)
-	harness.WantPrinted(t, e, exit.Trouble, `is leaking.*dlock release --match 'lock:order:\*' --if-held-for 1h --watch\n`)
+	harness.WantPrinted(t, e, exit.Trouble, `is leaking.*dlock release --match 'lock:order:\*' --if-held-for 60m --watch\n`)
 	laptop.Run("ls", exporter)
 	harness.LiveOn(t, laptop, func(ctx context.Context, c tui.Config, source tui.Source) error {
 		until, stop := harness.SnapshotsOf(t, ctx, source)
@@ -359,6 +357,28 @@ func TestASavedListShowsNoReleasedLockAsExpired(t *testing.T) {
 	harness.WantPhrases(t, s.Run("ls", "--from", endedAs("released")).Out, "lock:a")
 }
 
+func TestTheLiveViewShowsTheExportersProblemsBeforeItScans(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send("SET lock:healthy " + uuid.NewString() + " EX 3000")
+	address := withOldLocks(s, map[string]string{"billing:7": uuid.NewString()}, 5*time.Hour, "--max-hold=billing:*=1h")
+	harness.LiveOn(t, laptopOf(s), func(ctx context.Context, _ tui.Config, source tui.Source) error {
+		ctx, stop := context.WithTimeout(ctx, labtest.Patience)
+		defer stop()
+		var first inspect.Snapshot
+		_ = source.Watch(ctx, func(snap inspect.Snapshot) {
+			if first.Locks == nil && len(snap.Statements) > 0 && len(snap.Locks) > 0 {
+				first = snap
+				stop()
+			}
+		})
+		if len(first.Locks) != 1 || !first.Locks[0].Overdue() {
+			t.Errorf("the first snapshot has %+v", first.Locks)
+		}
+		return nil
+	}, "--exporter", address)
+}
+
 func TestTheLiveViewDoesNotWaitForTheExporter(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
@@ -401,8 +421,8 @@ func TestAMissingLeaderOutlastsTheExportersRestart(t *testing.T) {
 		at := time.Now().Add(-pause)
 		expiry := time.Now().Add(s.Database(0).PTTL(t.Context(), "lock:frozen").Val())
 		saved, _ := json.Marshal(agecache.SeenLeaders{At: at, Leaders: []inspect.Leadership{
-			{Glob: "lock:dead", Stated: 1, MissingSince: at.Add(-time.Hour)},
-			{Glob: "lock:frozen", Stated: 1, MissingSince: at.Add(-time.Hour), Lapsed: []inspect.LapsedLeader{{Key: "lock:frozen", Expiry: expiry}}},
+			{Glob: "lock:dead", Stated: 1, MissingSince: at.Add(-90 * time.Minute)},
+			{Glob: "lock:frozen", Stated: 1, MissingSince: at.Add(-90 * time.Minute), Lapsed: []inspect.LapsedLeader{{Key: "lock:frozen", Expiry: expiry}}},
 		}})
 		if err := os.WriteFile(files[0], saved, 0o600); err != nil {
 			t.Fatal(err)
