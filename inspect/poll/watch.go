@@ -76,7 +76,7 @@ func (w *watch) showFirstKeys(ctx context.Context) {
 	keys := slices.DeleteFunc(slices.Clone(w.inspector.config.FirstKeys), func(key string) bool {
 		return w.layout.Store != dialect.Redis || !dialect.MatchesAny(w.match, key)
 	})
-	if len(keys) == 0 {
+	if len(keys) == 0 || len(w.earlierNames()) > 0 {
 		return
 	}
 	w.followServers(ctx)

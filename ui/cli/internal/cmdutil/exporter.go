@@ -11,6 +11,7 @@ import (
 	"dlock/inspect/store"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/exported"
+	"dlock/ui/settings"
 )
 
 // This file gets the exporter's evidence for one deployment. informed.go gives it to the inspectors.
@@ -175,6 +176,9 @@ func (e *exporterLink) query(ctx context.Context, own Inspector) {
 		if mismatch != nil {
 			err = mismatch
 		}
+	}
+	if evidence != nil && e.f.Settings.From("stuck-after").Kind != settings.FromDefault {
+		evidence.StuckAfter = 0
 	}
 	e.settle(evidence, err)
 }

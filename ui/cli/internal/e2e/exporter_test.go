@@ -143,6 +143,14 @@ func TestCommandsStartWithTheExportersAgesAndStatements(t *testing.T) {
 	readers.Wait()
 }
 
+func TestTheExportersStuckAfterAppliesUnlessOneIsGiven(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	exporter := "--exporter=" + withOldLocks(s, map[string]string{"lock:a": uuid.NewString()}, 5*time.Hour, "--stuck-after=3h")
+	harness.WantCode(t, laptopOf(s).Run("ls", "--fail-on", "stuck", exporter), exit.OK)
+	harness.WantCode(t, laptopOf(s).Run("ls", "--fail-on", "stuck", exporter, "--stuck-after=10m"), exit.Trouble)
+}
+
 func TestTheExportersAgeIsOnlyForTheSameHold(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)

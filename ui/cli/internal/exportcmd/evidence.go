@@ -16,7 +16,7 @@ import (
 const maxEvidenceReaders = 16
 
 // evidence serves the short form of /locks, with which other dlock commands start.
-func (e *exporter) evidence(w http.ResponseWriter, r *http.Request, parts []document.Part) {
+func (e *exporter) evidence(w http.ResponseWriter, r *http.Request, asked []*deployment, snapshots []document.Part) {
 	defer e.evidenceReaders.Add(-1)
 	if e.evidenceReaders.Add(1) > maxEvidenceReaders {
 		w.Header().Set("Retry-After", "1")
@@ -24,6 +24,10 @@ func (e *exporter) evidence(w http.ResponseWriter, r *http.Request, parts []docu
 		return
 	}
 
+	var parts []exported.Part
+	for i, d := range asked {
+		parts = append(parts, exported.Part{Part: snapshots[i], StuckAfter: d.stuckAfter})
+	}
 	w.Header().Set("Content-Type", "application/json")
 	isPacked := strings.Contains(r.Header.Get("Accept-Encoding"), "gzip")
 	if isPacked {

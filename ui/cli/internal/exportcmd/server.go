@@ -32,12 +32,13 @@ type exporter struct {
 }
 
 type deployment struct {
-	name      string // "" without a profile
-	collector *metrics.Collector
-	now       func() time.Time
-	started   time.Time
-	leaders   *leaderMemory // may be nil
-	last      atomic.Pointer[inspect.Snapshot]
+	name       string // "" without a profile
+	collector  *metrics.Collector
+	now        func() time.Time
+	started    time.Time
+	stuckAfter time.Duration
+	leaders    *leaderMemory // may be nil
+	last       atomic.Pointer[inspect.Snapshot]
 }
 
 // deploymentLabel names the deployment in a series and in a query.
@@ -197,7 +198,7 @@ func (e *exporter) locks(w http.ResponseWriter, r *http.Request, asked []*deploy
 	}
 
 	if r.URL.Query().Get(exported.FormParameter) == exported.ShortForm {
-		e.evidence(w, r, parts)
+		e.evidence(w, r, asked, parts)
 		return
 	}
 	if !e.listing.TryLock() {

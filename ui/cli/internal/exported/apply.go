@@ -1,6 +1,7 @@
 package exported
 
 import (
+	"cmp"
 	"time"
 
 	"dlock/inspect"
@@ -12,6 +13,7 @@ func (e *Evidence) AddTo(c *inspect.Config, now func() time.Time) {
 	own := len(c.Statements)
 	c.Statements = c.Statements.With(e.statements)
 	c.Statements = c.Statements[:min(len(c.Statements), max(own, inspect.MaxStatements))]
+	c.StuckAfter = cmp.Or(e.StuckAfter, c.StuckAfter)
 	c.FirstKeys = e.firstKeys
 	c.Reported = e.holds.OfNamed
 	if e.target.Store == "" {

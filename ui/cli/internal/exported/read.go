@@ -55,6 +55,8 @@ type Evidence struct {
 	globs []string
 	// firstKeys are those of its worst locks.
 	firstKeys []string
+	// StuckAfter is the exporter's setting, or zero if it is unknown or does not apply.
+	StuckAfter time.Duration
 	// IsUnconfirmed says that nothing shows whether the servers are the same.
 	IsUnconfirmed bool
 
@@ -173,6 +175,9 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 	e := &Evidence{name: d.Name, target: d.Target, holds: agecache.NewReported(r.now)}
 	e.at = r.received.Add(-r.snapshotAge(d, theirs))
 	e.leaders.At = e.at
+	if duration(d.StuckAfterMS) >= time.Second {
+		e.StuckAfter = duration(d.StuckAfterMS)
+	}
 	if e.statements, e.leaders.Leaders, err = d.Checked(e.at); err != nil {
 		return nil, err
 	}

@@ -26,9 +26,10 @@ type deployment struct {
 	document.Stated
 
 	// Only the short form has the rest. AgeMS is the age of the snapshot when the reply began.
-	AgeMS  *int64          `json:"age_ms"`
-	Match  []string        `json:"match"`
-	Groups json.RawMessage `json:"groups"`
+	AgeMS        *int64          `json:"age_ms"`
+	StuckAfterMS int64           `json:"stuck_after_ms"`
+	Match        []string        `json:"match"`
+	Groups       json.RawMessage `json:"groups"`
 }
 
 type target struct {

@@ -13,8 +13,14 @@ import (
 	"dlock/ui/document"
 )
 
+// Part is what an exporter knows about one deployment.
+type Part struct {
+	document.Part
+	StuckAfter time.Duration
+}
+
 // Write writes the short form. The worst locks of each deployment come first, as in its snapshot.
-func Write(w io.Writer, parts []document.Part, now time.Time) error {
+func Write(w io.Writer, parts []Part, now time.Time) error {
 	h := head{Schema: document.Schema}
 	for i := range parts {
 		d, err := deploymentOf(&parts[i], now)
@@ -54,14 +60,15 @@ func Write(w io.Writer, parts []document.Part, now time.Time) error {
 	return out.Flush()
 }
 
-func deploymentOf(p *document.Part, now time.Time) (d deployment, err error) {
+func deploymentOf(p *Part, now time.Time) (d deployment, err error) {
 	d = deployment{
-		Name:   p.Deployment,
-		At:     p.At.UTC().Format(time.RFC3339Nano),
-		Target: targetOf(p.Target),
-		Stated: document.StatedOf(&p.Snapshot),
-		AgeMS:  millisSince(p.At, now),
-		Match:  document.Texts(p.Scan.Match),
+		Name:         p.Deployment,
+		At:           p.At.UTC().Format(time.RFC3339Nano),
+		Target:       targetOf(p.Target),
+		Stated:       document.StatedOf(&p.Snapshot),
+		AgeMS:        millisSince(p.At, now),
+		StuckAfterMS: p.StuckAfter.Milliseconds(),
+		Match:        document.Texts(p.Scan.Match),
 	}
 	d.Groups, err = agecache.EncodeGroups(p.Groups)
 	return d, err
