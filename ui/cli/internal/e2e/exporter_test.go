@@ -76,12 +76,9 @@ func laptopOf(s *harness.Site) *harness.Site {
 
 // withOldLocks starts an exporter that alone knows that the keys are two hours old.
 func withOldLocks(s *harness.Site, values map[string]string, ttl time.Duration, args ...string) (address string) {
-	save := []string{"ls"}
 	for key, value := range values {
 		s.SetIdle(key, value, ttl)
-		save = append(save, "--max-hold", key+"=none")
 	}
-	s.Run(save...) // the exporter starts with the saved ages
 	address, _ = startExporter(s.T, s.Env(), args...)
 	for key := range values {
 		s.Do([]int{1}, "GET", key)
@@ -122,7 +119,7 @@ func asOlderExporter(t *testing.T, address string) string {
 func TestCommandsStartWithTheExportersAgesAndStatements(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	values := map[string]string{"lock:late": uuid.NewString(), "lock:one": "1", "lock:allowed": uuid.NewString()}
+	values := map[string]string{"lock:late": uuid.NewString(), "lock:one": "locked", "lock:allowed": uuid.NewString()}
 	exporter := "--exporter=" + withOldLocks(s, values, 5*time.Hour, "--max-hold=lock:*=1h", "--max-hold=lock:allowed=none")
 
 	harness.WantCode(t, laptopOf(s).Run("ls", "--fail-on", "overdue", "--max-hold=lock:*=1h"), exit.OK)
@@ -154,9 +151,9 @@ func TestTheExportersStuckAfterAppliesUnlessOneIsGiven(t *testing.T) {
 func TestTheExportersAgeIsOnlyForTheSameHold(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	values := map[string]string{"lock:renewed": uuid.NewString(), "lock:token": uuid.NewString(), "lock:one": "1"}
+	values := map[string]string{"lock:renewed": uuid.NewString(), "lock:token": uuid.NewString(), "lock:one": "locked"}
 	reply := bodyOf(t, withOldLocks(s, values, time.Hour)+"/locks?form=evidence")
-	s.Send("EXPIRE lock:renewed 7200;SET lock:one 1 EX 7200;SET lock:token " + uuid.NewString() + " KEEPTTL")
+	s.Send("EXPIRE lock:renewed 7200;SET lock:one locked EX 7200;SET lock:token " + uuid.NewString() + " KEEPTTL")
 
 	// The exporter's clock is wrong too.
 	reply = regexp.MustCompile(`"at":"\d{4}`).ReplaceAllString(reply, `"at":"1999`)
@@ -171,7 +168,7 @@ func replying(t *testing.T, body string) string {
 func TestTheExportersKeysAreLocksUnderAnyName(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	values := map[string]string{"billing:42": uuid.NewString(), "nightly": "1"}
+	values := map[string]string{"billing:42": uuid.NewString(), "nightly": "locked"}
 	address := withOldLocks(s, values, 5*time.Hour, "billing:*", "nightly")
 	for _, exporter := range []string{address, asOlderExporter(t, address)} {
 		// The older one is compared by its holds, since the laptop has another address.
