@@ -37,6 +37,9 @@ func resolved(t *testing.T, args, env []string, ownNodes bool) *Settings {
 // samples are three values of each setting, as a flag and a variable take them
 // and as `dlock config` shows them.
 func samples(one setting) [3]string {
+	if one.flag == flagExporter {
+		return [3]string{"http://a:1", "http://b:1", "http://c:1"}
+	}
 	switch one.kind {
 	case unitValue:
 		if one.flag == "scan-budget" {
