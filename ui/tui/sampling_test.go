@@ -113,6 +113,17 @@ func TestTheViewCanStartWithTracingOn(t *testing.T) {
 	s.mustNotShow("TRACING")
 }
 
+func TestTheHeaderNamesTheTracedNodeOfARedlock(t *testing.T) {
+	var asked [][]string
+	c := traceable(&asked)
+	c.SampledNode = func() string { return "n2" }
+	s := newScreen(t, 80, 24, plain, c)
+	s.load(sampledLock(nil))
+	s.app.onKey(draw.Key{Name: "o", Typed: "o", At: s.now}) // the trace never returns
+	s.load(sampledLock(nil))
+	s.mustShow("TRACING n2")
+}
+
 func TestTracingFollowsASwitchOfDatabases(t *testing.T) {
 	for _, on := range []bool{true, false} {
 		var asked [][]string
