@@ -96,7 +96,8 @@ func TestTokensAreToldApart(t *testing.T) {
 
 func TestArmWord(t *testing.T) {
 	for key, want := range map[string]string{
-		"lock:search:reindex": "reindex", "lock:plain": "plain", "single": "single", "a/b": "b", "lock:x:": "x:", "lock:注文": "release", "lock:a\x1bb": "release",
+		"lock:search:reindex": "reindex", "lock:plain": "plain", "single": "single", "a/b": "b", "lock:x:": "x:",
+		"lock:注文": "release", "lock:a\x1bb": "release",
 		"lock:" + strings.Repeat("n", 40): "release", "lock:a b": "release", "": "release", `lock:a\b`: "release",
 		"bull:mail:17:lock": "lock", "uniquejobs:9c:LOCKED": "LOCKED", "lock:user:7:sync": "sync", "lock:padlock": "padlock",
 	} {

@@ -200,7 +200,7 @@ func TestARecordKeepsItsAnswerForScriptsAndEntries(t *testing.T) {
 	harness.WantPrinted(t, entry, exit.OK, `(?s)dlock why lock:order:42.*dlock release order:42 `)
 
 	flag := whyOnTerminal(s, "lock:crm:import", "import")
-	harness.WantPrinted(t, flag, exit.OK, `(?s)dlock why lock:crm:import.*dlock release import `)
+	harness.WantPrinted(t, flag, exit.OK, `(?s)dlock why lock:crm:import.*run dlock release KEY`)
 	harness.WantUnsaid(t, briefWhy(s, "import"), "lock:crm")
 }
 
