@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"time"
 
 	"dlock/inspect/evidence"
@@ -22,10 +23,7 @@ type Report struct {
 // applyReport follows [Case.recallEarlierRuns], whose evidence it only adds to.
 func (c *Case) applyReport() {
 	tr := c.track
-	token := c.recalledToken()
-	if token == "" {
-		return
-	}
+	token := cmp.Or(c.recalledToken(), tr.tracked.token)
 	r := c.Reported(c.id, token, c.verdict.Expiry, c.lastUse())
 	if r == (Report{}) {
 		return

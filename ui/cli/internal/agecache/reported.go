@@ -27,7 +27,7 @@ type Reported struct{ cache Cache }
 // ReportedHold is one hold, by this process's clock. A time is zero if it is unknown.
 type ReportedHold struct {
 	Key string
-	// Token may be masked. In other stores than Redis it is [inspect.Lock.HoldName].
+	// Token may be masked. In other stores than Redis it is [inspect.Lock.HoldName] if there is one, and Key is then empty.
 	Token       string
 	Since       time.Time
 	StartSeen   bool
@@ -100,9 +100,16 @@ func (r *Reported) Of(id inspect.ID, token string, ends inspect.Expiry, used tim
 	return report
 }
 
-// OfNamed is [Reported.Of] for a store that names its holds.
-func (r *Reported) OfNamed(_ inspect.ID, name string, _ inspect.Expiry, _ time.Time) (report judge.Report) {
-	s, _ := r.cache.find(inspect.ID{}, name)
+// OfNamed is [Reported.Of] for another store than Redis. A hold without a name goes by its key and its session's token.
+// That session may have locked again, so the report counts only for as long as the exporter's next poll would.
+func (r *Reported) OfNamed(id inspect.ID, name string, _ inspect.Expiry, _ time.Time) (report judge.Report) {
+	s, isNamed := r.cache.find(inspect.ID{}, name)
+	if !isNamed {
+		s, _ = r.cache.find(inspect.ID{Key: id.Key}, name)
+		if r.cache.now().Sub(time.UnixMilli(s.last)) >= pollGap {
+			return report
+		}
+	}
 	report.Since = fromMillis(s.since)
 	report.SinceIfRepeated = report.Since
 	return report

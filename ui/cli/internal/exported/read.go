@@ -254,8 +254,9 @@ func (e *Evidence) add(j *lock) {
 		e.noteWitness(h)
 		e.noteKey(h.Key, inspect.StatusName(cmp.Or(j.Status, string(inspect.StatusHeld))))
 	}
-	if e.target.Store != "" {
-		h.Token = e.holdName(j, h)
+	name := e.holdName(j, h)
+	if name != "" {
+		h.Token = name
 		h.Key = ""
 	}
 	if h.Token != "" {
@@ -263,7 +264,11 @@ func (e *Evidence) add(j *lock) {
 	}
 }
 
+// holdName is "" on Redis, and for a hold that its store does not identify.
 func (e *Evidence) holdName(j *lock, h agecache.ReportedHold) string {
+	if e.target.Store == "" {
+		return ""
+	}
 	if j.HoldName != nil || j.Fence == nil {
 		return string(j.HoldName)
 	}
