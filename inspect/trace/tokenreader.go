@@ -106,7 +106,10 @@ func scriptTokens(output string) (hashes []uint64) {
 		if len(args) < 2 {
 			continue
 		}
-		keys, _ := parseNumber(args[1])
+		keys, isNumber := parseNumber(args[1])
+		if !isNumber { // the server rejects the call
+			continue
+		}
 		for _, arg := range args[min(2+keys, int64(len(args))):] {
 			t := tokenOf(arg)
 			if t.class == random {

@@ -23,6 +23,7 @@ func TestATokenReaderListsAttemptsAndReleasesThatSucceeded(t *testing.T) {
 		"another client's DEL":       {[][]string{{attempt, other + `] "DEL" "job"`}}, "attempt", true},
 		"a script without effect":    {[][]string{{call, `lua] "get" "lock:node"`}}, "", true},
 		"a constant":                 {[][]string{{client + `] "SET" "job" "1" "NX" "PX" "9000"`, client + `] "DEL" "job"`}}, "", false},
+		"too many keys":              {[][]string{{client + `] "EVAL" "return 1" "9223372036854775807"`}}, "", false},
 		"a key that is not followed": {[][]string{{strings.Replace(attempt, "job", "cache", 1)}}, "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
