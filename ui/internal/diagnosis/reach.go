@@ -145,6 +145,7 @@ func (k *Skipped) Statement(subject text.Safe) text.Safe {
 // Advice says what follows from the statement, and what to check.
 func (k *Skipped) Advice() text.Safe {
 	const check = "Check its network, its login and its list of nodes."
+	const stopsAtQuorum = "A healthy client that stops at a quorum looks the same."
 	first := k.Skips[0]
 	atOnce := onlyIf(k.hasDifferentNodes(), "If their lists of nodes differ, two clients may hold it at once.")
 	if k.LacksQuorum() {
@@ -161,7 +162,7 @@ func (k *Skipped) Advice() text.Safe {
 	if len(first.Missed) == k.spare {
 		margin = "One more failure stops such a client."
 	}
-	return words.Join(" ", atOnce, margin, check)
+	return words.Join(" ", atOnce, margin, check, onlyIf(first.MayStopAtQuorum, stopsAtQuorum))
 }
 
 // skippedNodes is the paragraph of an overview about the first such lock, or "".

@@ -43,6 +43,10 @@ func answerAboutAsked(s *Survey) string {
 }
 
 func TestClientsThatSkipNodesMakeALockASuspectAtMost(t *testing.T) {
+	firstQuorum := func(r *Run) {
+		skipping("n1 n2", "n3")(r)
+		r.Reach.Skips[0].MayStopAtQuorum = true
+	}
 	for name, c := range map[string]struct {
 		skip      func(*Run)
 		isSuspect bool
@@ -51,7 +55,8 @@ func TestClientsThatSkipNodesMakeALockASuspectAtMost(t *testing.T) {
 		"one node": {skipping("n1", "n2 n3"), true, []string{
 			"too few nodes", "10.0.0.7 reaches n1, but not n2 and n3", "acquired nothing", "its login", "plain lock on n1", "!healthy",
 		}},
-		"a quorum":          {skipping("n2 n3", "n1"), false, []string{"not tried on all nodes", "One more failure", "!at once"}},
+		"a quorum":          {skipping("n2 n3", "n1"), false, []string{"not tried on all nodes", "One more failure", "!at once", "!looks the same"}},
+		"the first quorum":  {firstQuorum, false, []string{"not tried on all nodes", "stops at a quorum looks the same"}},
 		"different nodes":   {skipping("n2 n3", "n1", "10.0.0.8"), true, []string{"different nodes", "10.0.0.8", "at once", "!healthy"}},
 		"one node, and all": {skipping("n3", "n1 n2", "10.0.0.8"), true, []string{"acquired nothing", "at once", "!and works"}},
 		"one node untraced": {skipping("n1", "n3"), false, []string{"reaches n1, but not n3", "!acquired nothing", "!healthy"}},

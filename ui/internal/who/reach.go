@@ -40,6 +40,8 @@ type Skip struct {
 	Reached, Missed []string
 	// OtherHosts try locks of that group on the missed nodes.
 	OtherHosts []string
+	// MayStopAtQuorum says that the reached nodes are just the first quorum, so the clients may not want the others.
+	MayStopAtQuorum bool
 }
 
 // nodeSet has a bit for each node's index.
@@ -168,7 +170,8 @@ func (c *comparison) skips() (skips []Skip) {
 		missed := c.missedBy(grants) &^ reached
 		// A process such as dlock run can be done with its quorum before it has connected to a distant node.
 		mayExitEarly := len(c.nodes)-missed.size() >= c.quorum && !hasLastingConnection(grants)
-		if missed == 0 || mayExitEarly || c.mayStopAtQuorum(p, missed) || c.hasTokenPerNode(p, grants) {
+		seemsToStop := c.isFirstQuorum(p.reached, missed) && c.mayBeConnected(p.host, missed)
+		if missed == 0 || mayExitEarly || seemsToStop || c.hasTokenPerNode(p, grants) {
 			continue
 		}
 		alike := pattern{p.group, reached, missed}
@@ -178,6 +181,7 @@ func (c *comparison) skips() (skips []Skip) {
 	for p, grants := range patterns {
 		skip := Skip{Reached: c.names(p.reached), Missed: c.names(p.missed), OtherHosts: c.hostsOn(p.missed, p.group)}
 		skip.Keys, skip.Hosts = keysAndHosts(grants)
+		skip.MayStopAtQuorum = c.isFirstQuorum(p.reached, p.missed)
 		skips = append(skips, skip)
 	}
 	slices.SortFunc(skips, func(a, b Skip) int {
@@ -243,13 +247,15 @@ func (c *comparison) missedBy(grants []grant) (missed nodeSet) {
 	return missed
 }
 
-// mayStopAtQuorum reports whether a party uses just the first quorum of the nodes, and may have connections to the others.
-func (c *comparison) mayStopAtQuorum(p party, missed nodeSet) bool {
-	if p.reached.size() != c.quorum || missed.first() < p.reached.last() {
-		return false
-	}
+// isFirstQuorum reports whether a client that tries the nodes in turn, and stops at a quorum, would reach the same ones.
+func (c *comparison) isFirstQuorum(reached, missed nodeSet) bool {
+	return reached.size() == c.quorum && reached.last() < missed.first()
+}
+
+// mayBeConnected is false if one of some nodes is known to have no client from a host.
+func (c *comparison) mayBeConnected(host string, nodes nodeSet) bool {
 	for i, n := range c.nodes {
-		if missed.has(i) && n.clients != nil && !hasLoggedInHost(n.clients, p.host) {
+		if nodes.has(i) && n.clients != nil && !hasLoggedInHost(n.clients, host) {
 			return false
 		}
 	}

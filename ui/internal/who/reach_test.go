@@ -97,7 +97,21 @@ func TestANodeThatWasNotSampledAtTheTimeIsNotMissed(t *testing.T) {
 	}
 }
 
-func TestAClientWithoutAConnectionDoesNotStopAtAQuorum(t *testing.T) {
+func TestOnlyAClientOfTheFirstQuorumMayHaveStoppedThere(t *testing.T) {
+	for attempt, want := range map[string]bool{"gg-": true, "ggg--": true, "g-g": false, "g--": false, "gggg-": false} {
+		s := newTokenScene(len(attempt))
+		s.try("lock:a", "a", strings.Repeat(attempt+" ", 3))
+		for _, n := range s.nodes {
+			n.clients = map[string]Client{}
+		}
+		skips := s.reach().Skips
+		if len(skips) != 1 || skips[0].MayStopAtQuorum != want {
+			t.Errorf("%s: %+v", attempt, skips)
+		}
+	}
+}
+
+func TestAClientOfTheFirstQuorumIsListedOnlyWithoutAConnectionToTheOthers(t *testing.T) {
 	for list, isSkip := range map[string]bool{
 		"addr=10.0.0.1:1 cmd=set user=app":      false,
 		"addr=10.0.0.2:1 cmd=set user=app":      true,

@@ -206,7 +206,7 @@ func (s *Session) listen(ctx context.Context, r Request, srv *server) error {
 		if srv.Err != nil {
 			return srv.Err
 		}
-		if time.Since(listed) > clientsAge && ctx.Err() == nil { // for [discount] and [tokenLog.mayStopAtQuorum]
+		if time.Since(listed) > clientsAge && ctx.Err() == nil { // for [discount] and [comparison.mayBeConnected]
 			listed = time.Now()
 			srv.listClients(ctx)
 		}
