@@ -14,7 +14,7 @@ import (
 func FollowOutput(ctx context.Context, nodes []*node.Node, reader Reader, onSample func(output string)) time.Duration {
 	s := NewSession(nodes, reader, new(inspect.HoldLog))
 	s.OnSample = onSample
-	allServersNoLocks := Request{Any: true, Data: []string{"*"}, Persistent: true}
+	allServersNoLocks := Request{Any: true, Data: []string{"*"}, Persistent: true, selectsNoLock: true}
 	report, _ := s.Follow(ctx, allServersNoLocks, nil) // a failure shows in the traced time
 
 	var total time.Duration

@@ -42,7 +42,7 @@ func (q *search) counts(key string) bool { return len(q.keys) == 0 || slices.Con
 
 // beginSearch prepares the sampling of a Redlock's other nodes for a request.
 func (s *Session) beginSearch(r Request) {
-	if len(s.nodes) < 2 || len(s.nodes) > maxVoters {
+	if len(s.nodes) < 2 || len(s.nodes) > maxVoters || r.selectsNoLock {
 		return
 	}
 	s.search = search{always: r.AllNodes}
@@ -79,15 +79,28 @@ func (s *Session) seekClients(srv *server) {
 	}
 }
 
-// isSearching reports whether a short run should go on, since it has found no lock command on the one node that it has tried.
+// isSearching reports whether a short run should go on, since it has found no lock command on the one node that it has
+// tried. It does not wait for that node's budget, which can take 20 s.
 func (s *Session) isSearching() bool {
 	if len(s.witnesses) == 0 {
 		return false
 	}
-	hasMoved := true
 	for _, srv := range s.servers {
-		hasMoved = hasMoved && (srv.voter != s.voters.sampled || srv.Samples == 0)
+		if srv.voter == s.voters.sampled && srv.Samples > 0 {
+			return s.search.isUnfinished(store.Now()) && !srv.waitsForBudget()
+		}
 	}
-	q := &s.search
-	return hasMoved || q.isQuiet && (q.began.IsZero() || store.Now().Sub(q.began) < shortestSearch)
+	return true // the trace has just moved
+}
+
+func (q *search) isUnfinished(now time.Time) bool {
+	return q.isQuiet && (q.began.IsZero() || now.Sub(q.began) < shortestSearch)
+}
+
+func (s *server) waitsForBudget() bool {
+	if s.stream != nil { // it owns the budget
+		return false
+	}
+	_, full := s.budget.affords(time.Now())
+	return !full
 }

@@ -170,3 +170,46 @@ func TestOtherNodesAreSearchedOnlyBrieflyAndWhileTheTracedOneIsQuiet(t *testing.
 		}
 	}
 }
+
+func TestAShortRunDoesNotWaitForItsBudgetToSearch(t *testing.T) {
+	t.Parallel()
+	s := openSession(t, node.Options{}, "redis://127.0.0.1:1", "redis://127.0.0.1:2")
+	s.beginSearch(Request{})
+	s.search.isQuiet = true
+	traced := s.newServer("n1", s.nodes[0].Addr(), 0)
+	traced.Samples = 1
+	s.servers[traced.Addr] = traced
+	if !s.isSearching() {
+		t.Error("it does not search")
+	}
+	traced.budget.spend(100*burstBytes, time.Now())
+	if s.isSearching() {
+		t.Error("it waits for the budget")
+	}
+	s.voters.moveTo(1)
+	if !s.isSearching() {
+		t.Error("it ends before a sample of the node that has the lock commands")
+	}
+}
+
+func TestFollowingTheOutputSamplesOneNode(t *testing.T) {
+	t.Parallel()
+	l := startServers(t, 3)
+	s := openSession(t, node.Options{}, l.URLs()...)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	samples := 0
+	FollowOutput(ctx, s.nodes, s.reader, func(string) {
+		samples++
+		if samples == 3 {
+			cancel()
+		}
+	})
+	hasNoSample := func(n *node.Node) bool {
+		stats, err := n.Client().Info(t.Context(), "commandstats").Result()
+		return err == nil && !strings.Contains(stats, "cmdstat_monitor")
+	}
+	if samples < 3 || !slices.ContainsFunc(s.nodes, hasNoSample) {
+		t.Errorf("all nodes were sampled for %d samples of one", samples)
+	}
+}
