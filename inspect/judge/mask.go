@@ -47,7 +47,8 @@ func (b *Ballot) mayStoreKey() bool { return b.Sampled && !b.Sample.Free() }
 // checkValues records whether some node has a value that must not be shown. Without a value the last result stays.
 func (c *Case) checkValues(isStored bool) {
 	libraries, _ := c.declaredLibraries().ForMasking(c.id.Key)
-	if isStored && libraries != c.Libraries && !c.isLockTo(libraries) {
+	mayBeLockByName := libraries != c.Libraries || c.isNamedInFull()
+	if isStored && mayBeLockByName && !c.isLockTo(libraries) {
 		c.track.valueForm = opaqueValue
 		return
 	}
@@ -64,6 +65,9 @@ func (c *Case) checkValues(isStored bool) {
 		c.track.valueForm = usualValue
 	}
 }
+
+// isNamedInFull reports whether a statement or another machine names the key, which can make a lock of data.
+func (c *Case) isNamedInFull() bool { return c.isStatedKey() || c.LocksElsewhere[c.id.Key] }
 
 func (c *Case) storesOnlyNames() bool {
 	return !slices.ContainsFunc(c.ballots, func(b *Ballot) bool {

@@ -23,15 +23,23 @@ func statedFacts(s *Statement) holds.Stated {
 // isStatedLock reports whether a statement makes a lock of a key that it names in full. A glob does that as
 // any other glob of the user's. A record, or a plain word without a TTL, stays data: the user may have left out a prefix.
 func (c *Case) isStatedLock(b *Ballot) bool {
+	if !c.isStatedKey() {
+		return false
+	}
+	e := b.Sample.Reading.Entry()
+	if e.Type != "string" || !e.HasValue || dialect.IsRecord(e.Value) {
+		return false
+	}
+	return !b.Sample.Never || b.Sample.StoresRandomToken(c.id.Key)
+}
+
+// isStatedKey reports whether the statement that applies names the key in full.
+func (c *Case) isStatedKey() bool {
 	if c.stated == nil {
 		return false
 	}
 	_, isWhole := c.stated.Key()
-	e := b.Sample.Reading.Entry()
-	if !isWhole || e.Type != "string" || !e.HasValue || dialect.IsRecord(e.Value) {
-		return false
-	}
-	return !b.Sample.Never || b.Sample.StoresRandomToken(c.id.Key)
+	return isWhole
 }
 
 // flagStated gives a hold past its limit the flag that other locks get from [Rules.StuckAfter].

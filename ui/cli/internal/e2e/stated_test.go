@@ -98,6 +98,17 @@ func TestAMistakenStatementDeletesAndShowsNoData(t *testing.T) {
 	}
 }
 
+func TestNeitherAStatementNorTheExporterUnmasksATypedKey(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send("SET nightly private-word EX 3000")
+	address, _ := startExporter(t, s.Env(), "nightly")
+	for _, option := range []string{"--max-hold=nightly=1h", "--exporter=" + address} {
+		e := laptopOf(s).Run("ls", "nightly", "-o", "wide", option)
+		harness.WantOnEitherStream(t, e, "HELD", "sha256:", "!private-word")
+	}
+}
+
 func TestAStatedLeakWithoutHistoryHasOneRelease(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
