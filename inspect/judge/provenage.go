@@ -83,6 +83,9 @@ func (l Lock) WithoutEstimates(now time.Time) Lock {
 // ProvenOverdue reports whether the lock is [Lock.Overdue] in its group without an estimate of its age. A hold
 // with a shorter TTL than the group had so far is estimated to be old from its first moment.
 func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
+	if g != nil && g.Reported {
+		return false
+	}
 	p := l.ProvenAge(now)
 	// A statement or a report must not widen a release, so the proven age has to be overdue in its group too.
 	usesEstimate := p.estimated || !l.EstimatedSince.IsZero() || l.Stated != nil || l.ownSince != 0

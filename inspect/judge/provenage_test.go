@@ -7,6 +7,20 @@ import (
 	"dlock/inspect/evidence"
 )
 
+func TestReportedHoldTimesMakeNoLockOverdueForARelease(t *testing.T) {
+	g := new(Group)
+	g.Released = 20
+	l := heldBy(randomToken, copyWith(randomToken, inAMinute))
+	l.Findings = []Finding{{ID: evidence.FindingOverdue}}
+	l.HeldSince = plannedAt.Add(-time.Hour)
+	for _, isReported := range []bool{false, true} {
+		g.Reported = isReported
+		if l.ProvenOverdue(g, plannedAt) == isReported {
+			t.Errorf("reported: %t, and proven: %[1]t", isReported)
+		}
+	}
+}
+
 func TestOnlyAProvenAgeMakesALockOverdueForARelease(t *testing.T) {
 	g := new(Group)
 	g.Released, g.Longest, g.LongestAt = 20, time.Minute, plannedAt

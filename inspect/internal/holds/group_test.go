@@ -20,7 +20,7 @@ func TestARateNeedsSeveralHoldsOverTime(t *testing.T) {
 }
 
 func TestFoldingKeepsTheSignsOfEitherGroup(t *testing.T) {
-	signs := Evidence{Upkeep: true, UsedAsLock: true, Awaited: true}
+	signs := Evidence{Upkeep: true, UsedAsLock: true, Awaited: true, Reported: true}
 	if signs.plus(Evidence{}) != signs || (Evidence{}).plus(signs) != signs {
 		t.Error("a sign was lost")
 	}

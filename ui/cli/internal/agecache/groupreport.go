@@ -46,6 +46,7 @@ func DecodeGroups(data json.RawMessage, theirs, ours time.Time) (groups inspect.
 				*t = ours.Add(-min(max(0, theirs.Sub(*t)), maxReportedDuration))
 			}
 		}
+		g.Reported = true
 		groups = append(groups, g.group())
 	}
 	return inspect.Groups{}.Merged(groups), nil

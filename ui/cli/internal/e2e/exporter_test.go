@@ -345,6 +345,16 @@ func TestACommandTakesTheExportersUsualHoldTimes(t *testing.T) {
 	labtest.Eventually(t, "three releases", func() bool {
 		return strings.Contains(laptopOf(s).Run("ls", "--groups", "-o", "json", "--exporter", address).Out, `"released": 3`)
 	})
+
+	harness.LiveOn(t, laptopOf(s), func(ctx context.Context, _ tui.Config, source tui.Source) error {
+		until, stop := harness.SnapshotsOf(t, ctx, source)
+		defer stop()
+		until("statistics on which no release rests", func(snap inspect.Snapshot) bool {
+			g := snap.Groups.Of("lock:order:1")
+			return g != nil && g.Reported
+		})
+		return nil
+	}, "--exporter", address)
 }
 
 func TestASavedListShowsNoReleasedLockAsExpired(t *testing.T) {
