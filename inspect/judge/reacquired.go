@@ -40,6 +40,7 @@ func (c *Case) reviewRenewal() {
 // resetRenewals drops the renewals of an earlier hold.
 func (tr *openTrack) resetRenewals(now time.Time) {
 	tr.renewals = 0
+	tr.reportedRenewal = false
 	tr.lastRenewal = 0
 	tr.beforeRenewal = 0
 	tr.round = evidence.MomentOf(now)

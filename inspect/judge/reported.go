@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 // This file keeps what another machine reports about a hold apart from this process's own evidence. A report counts in
@@ -45,7 +46,25 @@ func (c *Case) applyReport() {
 	}
 	if tr.renewals == 0 {
 		c.acceptRenewal(since, r.LastRenewal, r.RenewalPeriod)
+		tr.reportedRenewal = tr.renewals > 0
 	}
+}
+
+func (tr *openTrack) hasOnlyReportedRenewal() bool { return tr.reportedRenewal && tr.renewals == 1 }
+
+// forgetReportedRenewal drops a reported renewal once the next one is overdue. It can show that the holder is alive,
+// but only a renewal that this machine has seen can show that it has stopped.
+func (c *Case) forgetReportedRenewal() {
+	tr := c.track
+	if !tr.hasOnlyReportedRenewal() {
+		return
+	}
+	reported := holds.Renewals{Last: tr.lastRenewal.Time(), Period: tr.renewalTimer.period(), TTL: tr.fullTTL}
+	if !reported.Liveness(c.now).Missed() {
+		return
+	}
+	tr.resetRenewals(tr.firstSeen.Time())
+	tr.fullTTL = max(0, reported.TTL-tr.firstSeen.Time().Sub(reported.Last)) // what was left at the first read
 }
 
 // addReportedAge lengthens the age of the lock, and notes what it was without the report.
@@ -55,7 +74,7 @@ func (c *Case) addReportedAge() {
 	if tr.reportedAt == 0 {
 		return
 	}
-	l.renewalIsRecalled = tr.lastRenewal <= tr.firstSeen
+	l.renewalIsReported = tr.hasOnlyReportedRenewal()
 	l.ownSince = evidence.MomentOf(c.now)
 	if !l.HeldSince.IsZero() && !l.ageAssumed() {
 		l.ownSince = evidence.MomentOf(l.HeldSince)
@@ -86,7 +105,7 @@ func (l *Lock) WithoutReport() *Lock {
 	if l.Renewals < 3 {
 		own.RenewalPeriod = 0
 	}
-	if l.Renewals == 1 && l.renewalIsRecalled {
+	if l.renewalIsReported {
 		own.Renewals = 0
 		own.LastRenewal = time.Time{}
 	}

@@ -16,6 +16,7 @@ type details struct {
 	reset            bool  // the tracked holder's age was reset, see [openTrack.resetAge]
 	beganInGap       bool  // a gap in the polls hides the start of its hold
 	isYoungConstant  bool  // that hold has neither a unique value nor a TTL, and is too young to be a problem
+	reportedRenewal  bool  // the first renewal of the tracked holder is that of a [Report]
 	ttlDifferSamples uint8 // consecutive samples in which the TTLs differed, up to minTTLDifferSamples
 
 	seenBeforeGaps time.Duration // how long the tracked value was seen before gaps restarted its age

@@ -1,0 +1,50 @@
+package judge
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
+)
+
+func TestAReportedRenewalNeverShowsThatTheHolderHasStopped(t *testing.T) {
+	const ttl = time.Hour
+	for name, c := range map[string]struct {
+		renewedAt time.Duration
+		want      holds.Renewal
+	}{
+		"only reported": {0, holds.RenewalUnknown},
+		"also seen":     {2 * time.Second, holds.RenewalStopped},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var s *stage
+			report := func(ID, string, evidence.Expiry, time.Time) Report {
+				last := s.now.Add(-time.Second)
+				return Report{Since: s.now.Add(-time.Minute), LastRenewal: last, RenewalPeriod: 2 * time.Second}
+			}
+			s = newStage(t, 1, Rules{Reported: report})
+			hold := func(age time.Duration) says {
+				if age >= c.renewedAt {
+					age -= c.renewedAt
+				}
+				return has(statedToken, ttl-age)
+			}
+
+			l := s.poll(0, 0, hold)
+			if !l.Assess(nil, s.now).Holder.Renews() || l.WithoutReport().Renewals != 0 {
+				t.Errorf("at first: %+v", l.Assess(nil, s.now).Holder)
+			}
+			for age := time.Second; age <= 30*time.Second; age += time.Second {
+				l = s.poll(age, age, hold)
+				if c.renewedAt == 0 && l.hasFinding(evidence.FindingRenewalStopped) {
+					t.Fatalf("after %v: %+v", age, l.Findings)
+				}
+			}
+			holder := l.Assess(nil, s.now).Holder
+			if holder.Renewal != c.want {
+				t.Errorf("in the end: %+v", holder)
+			}
+		})
+	}
+}
