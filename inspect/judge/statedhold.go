@@ -83,7 +83,7 @@ func (c *Case) recallLapse() {
 	}
 	for _, earlier := range c.EarlierLeaders() {
 		if slices.ContainsFunc(earlier.Lapsed, isUnchanged) {
-			s.Running.RecallLapse(&s.Verdict, cmp.Or(earlier.MissingSince, c.now), c.now)
+			s.RecallLapse(&s.Verdict, cmp.Or(earlier.MissingSince, c.now), c.now)
 		}
 	}
 }
