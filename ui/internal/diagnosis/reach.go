@@ -21,6 +21,10 @@ type Skipped struct {
 	Skips []who.Skip
 	// spare is the number of nodes beyond a quorum.
 	spare int
+	// needsFailedNode says that some clients have a quorum only if they reach a node that is down or has just restarted.
+	needsFailedNode bool
+	// isShortOfQuorum says that some clients were seen on fewer nodes than a quorum, whatever they do on the others.
+	isShortOfQuorum bool
 }
 
 // LacksQuorum reports whether some clients cannot get a quorum.
@@ -34,7 +38,9 @@ func (k *Skipped) hasDifferentNodes() bool {
 }
 
 // isSuspect is false if all clients reach the same quorum.
-func (k *Skipped) isSuspect() bool { return k.LacksQuorum() || k.hasDifferentNodes() }
+func (k *Skipped) isSuspect() bool {
+	return k.LacksQuorum() || k.hasDifferentNodes() || k != nil && k.needsFailedNode
+}
 
 // ClientsLackQuorum reports whether some of the holds that a trace shows were only attempts.
 func (c Case) ClientsLackQuorum() bool { return c.skipped.LacksQuorum() }
@@ -47,10 +53,15 @@ func (s *Survey) addSkipped() {
 	for _, l := range s.skippedLocks() {
 		k := &Skipped{Lock: l, spare: len(s.Target.Nodes) - s.Target.Quorum}
 		for _, skip := range s.Reach.Skips {
+			available := s.availableTo(skip)
 			skip.Missed = s.withoutRestarted(skip)
-			if len(skip.Missed) > 0 && slices.Contains(skip.Keys, l.ID.Key) {
-				k.Skips = append(k.Skips, skip)
+			if len(skip.Missed) == 0 || !slices.Contains(skip.Keys, l.ID.Key) {
+				continue
 			}
+			k.Skips = append(k.Skips, skip)
+			isShort := len(skip.Reached) < s.Target.Quorum
+			k.isShortOfQuorum = k.isShortOfQuorum || isShort
+			k.needsFailedNode = k.needsFailedNode || isShort && available < s.Target.Quorum
 		}
 		if len(k.Skips) > 0 && !l.Muted {
 			s.Skipped = append(s.Skipped, k)
@@ -58,6 +69,16 @@ func (s *Survey) addSkipped() {
 		}
 	}
 	slices.SortStableFunc(s.Skipped, compareSkipped)
+}
+
+// availableTo counts the nodes that are up, and that the clients of a skip were not seen to miss.
+func (s *Survey) availableTo(skip who.Skip) (nodes int) {
+	for _, n := range s.Target.Nodes {
+		if n.Up() && !slices.Contains(skip.Missed, n.Name) {
+			nodes++
+		}
+	}
+	return nodes
 }
 
 // skippedLocks returns the named locks, or else one lock for each skip.
@@ -159,7 +180,12 @@ func (k *Skipped) Advice() text.Safe {
 		return "On a Redlock, such a client has acquired nothing. " + check + " " + plain
 	}
 	var margin text.Safe = "Such a client tolerates fewer failures."
-	if len(first.Missed) == k.spare {
+	switch {
+	case k.needsFailedNode:
+		margin = "That is no quorum, so it has acquired nothing unless it also reaches a node that is down or has just restarted."
+	case k.isShortOfQuorum:
+		margin = "That is no quorum, so it has acquired nothing unless it also reaches a node that was not traced."
+	case len(first.Missed) == k.spare:
 		margin = "One more failure stops such a client."
 	}
 	return words.Join(" ", atOnce, margin, check, onlyIf(first.MayStopAtQuorum, stopsAtQuorum))
@@ -192,7 +218,7 @@ func (c explainedLock) withSkippedNodes(a Answer) Answer {
 	}
 	a.Sentence = k.Statement(c.key)
 	a.Steps = []Step{step}
-	if k.LacksQuorum() { // it would count the attempts as acquisitions
+	if k.isShortOfQuorum { // it would count the attempts as acquisitions
 		a.Evidence = nil
 	}
 	return a

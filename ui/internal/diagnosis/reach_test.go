@@ -42,6 +42,16 @@ func answerAboutAsked(s *Survey) string {
 	return string(answer.Sentence) + " " + flat(answer.Steps...)
 }
 
+func TestAClientThatNeedsAFailedNodeIsASuspect(t *testing.T) {
+	scene, traced := releasedRedlock()
+	scene.Target.Nodes[1].State = inspect.NodeDown
+	s := surveyOf(scene, time.Minute, traced, skipping("n1", "n3"), asking("lock:a"))
+	wantIn(t, answerAboutAsked(s), "reaches n1, but not n3", "a node that is down", "!One more failure")
+	if len(s.Suspects) != 1 {
+		t.Errorf("%d suspects", len(s.Suspects))
+	}
+}
+
 func TestClientsThatSkipNodesMakeALockASuspectAtMost(t *testing.T) {
 	firstQuorum := func(r *Run) {
 		skipping("n1 n2", "n3")(r)
@@ -59,7 +69,7 @@ func TestClientsThatSkipNodesMakeALockASuspectAtMost(t *testing.T) {
 		"the first quorum":  {firstQuorum, false, []string{"not tried on all nodes", "stops at a quorum looks the same"}},
 		"different nodes":   {skipping("n2 n3", "n1", "10.0.0.8"), true, []string{"different nodes", "10.0.0.8", "at once", "!healthy"}},
 		"one node, and all": {skipping("n3", "n1 n2", "10.0.0.8"), true, []string{"acquired nothing", "at once", "!and works"}},
-		"one node untraced": {skipping("n1", "n3"), false, []string{"reaches n1, but not n3", "!acquired nothing", "!healthy"}},
+		"one node untraced": {skipping("n1", "n3"), false, []string{"reaches n1, but not n3", "unless it also reaches", "!One more failure", "!healthy"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			scene, traced := releasedRedlock()
