@@ -84,8 +84,10 @@ func (c explainedLock) searchForLock() Step {
 		return Step{Lead: "To look for the lock that blocks your work:", Commands: c.command("why", nil)}
 	}
 	db := others[0].Number
-	there := c.inDatabase(db)
-	// Without a lock of that name, the answer for that database only leads back to this key.
-	otherwise := "If its lock is not in database " + words.Number(db) + ", run dlock why without a key."
-	return Step{Lead: words.Join(" ", otherwise, there.Text()), Commands: there.Commands}
+	// With the key, the answer for that database would lead back here unless it has a lock of that name.
+	all := c.Writer
+	all.Run.Keys = nil
+	there := all.inDatabase(db)
+	lead := "Run dlock why without a key to look for the lock that blocks your work. Database " + words.Number(db) + " has locks too."
+	return Step{Lead: words.Join(" ", lead, there.Text()), Commands: there.Commands}
 }

@@ -98,7 +98,7 @@ func TestTheSearchForARecordsLock(t *testing.T) {
 		"no locks seen": {others: []inspect.Database{{Number: 1}}, step: "!--db", gaps: "in database 1"},
 		"locks": {
 			others: []inspect.Database{{Number: 1}, {Number: 3, Locks: 2}},
-			step:   "dlock why order:4 --db 3", gaps: "databases 3 (about 2 locks)",
+			step:   "dlock why --db 3", gaps: "databases 3 (about 2 locks)",
 		},
 		"a URL": {others: []inspect.Database{{Number: 3, Locks: 2}}, isInURL: true, step: "with /3", gaps: "!/3"},
 	} {

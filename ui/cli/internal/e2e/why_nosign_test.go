@@ -75,7 +75,9 @@ func TestARecordsNameLeadsToItsLockInAnotherDatabase(t *testing.T) {
 		return harness.ScanFinished(r) && len(others) > 0 && others[0].Locks > 0
 	}
 	first := harness.RunAwaiting(t, s.Env(), []string{"why", "order:42", "--for", "1s"}, hasSeenLocks)
-	harness.WantPrinted(t, first, exit.OK, `(?m)^  dlock why order:42 --db 1$`)
+	harness.WantPrinted(t, first, exit.OK, `(?m)^  dlock why --db 1$`)
+	search := whyOnTerminal(s, "lock:order:42", "--db", "1")
+	harness.WantPrinted(t, search, exit.Trouble, `dlock (why|release) lock:order:42 `)
 
 	second := harness.RunAwaiting(t, s.Env(), []string{"why", "order:42", "--db", "1", "--for", "1s"}, harness.ScanFinished)
 	harness.WantPrinted(t, second, exit.OK, `(?m)^  dlock why lock:order:42 --db 1$`)
