@@ -30,7 +30,8 @@ func (c *Case) isStatedLock(b *Ballot) bool {
 	if e.Type != "string" || !e.HasValue || dialect.IsRecord(e.Value) {
 		return false
 	}
-	return !b.Sample.Never || b.Sample.StoresRandomToken(c.id.Key)
+	holder, _ := b.Sample.Reading.Holder(e.Value)
+	return !b.Sample.Never || holder.PID != 0 || b.Sample.StoresRandomToken(c.id.Key)
 }
 
 // isStatedKey reports whether the statement that applies names the key in full.

@@ -46,6 +46,8 @@ type Settings struct {
 	// Statements are not part of Look, since a release must not depend on them.
 	Statements                  inspect.Statements
 	typedMaxHolds, typedLeaders []string
+	// IgnoresStatements is set before Resolve, for a command that has another option --max-hold.
+	IgnoresStatements bool
 
 	noMonitor bool
 

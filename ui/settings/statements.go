@@ -77,6 +77,9 @@ func (s *Settings) claims(flag, key string, typedClaims []string) (all []claim) 
 }
 
 func (s *Settings) resolveStatements() error {
+	if s.IgnoresStatements {
+		return nil
+	}
 	for _, c := range s.claims(flagMaxHold, keyMaxHold, s.typedMaxHolds) {
 		limit, err := parseMaxHold(c.value)
 		if err == nil {

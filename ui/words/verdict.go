@@ -89,6 +89,9 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 		if s.Unconfirmed {
 			return "its renewals have stopped"
 		}
+		if l.Stated != nil {
+			return "held past its stated limit"
+		}
 		return meanings[s.Name]
 	case inspect.StatusLongHeld:
 		waiters := lockdesc.WaitersOf(l)

@@ -20,6 +20,11 @@ func (s *Survey) missingLeaders() []inspect.Leadership {
 	})
 }
 
+// LacksLeaderForLong reports whether a missing leader is a problem.
+func (s *Survey) LacksLeaderForLong() bool {
+	return len(s.MissingLeaders) > 0 && s.MissingLeaders[0].IsProblem(s.At)
+}
+
 // countLeaderProblems leaves out a missing leader whose lock is a problem itself.
 func (s *Survey) countLeaderProblems() (n int) {
 	for _, l := range s.MissingLeaders {
@@ -46,6 +51,7 @@ func (s *Survey) ExplainLeader(w Writer, l inspect.Leadership) Answer {
 	isExplained := s.hasLapsedProblem(l) || s.Asked != nil && s.Asked.Standing == inspect.Lapsed
 	switch {
 	case isExplained:
+		a.Sentence = w.Voice.MissingLeader(l, s.At) + "."
 	case len(l.Lapsed) > 0:
 		a.Steps = []Step{{Advice: grace, Lead: "For its holder and the next step:", Commands: w.Why(l.Lapsed[0].Key)}}
 	default:

@@ -51,6 +51,8 @@ func (f *Factory) Prepare(c *cobra.Command) error {
 		return exit.Usagef("--at requires a recording: add --from FILE")
 	}
 	f.hasOwnNodes = need == NeedsAppearance
+	// A script may well keep the value of dlock run --max-hold in DLOCK_MAX_HOLD.
+	f.Settings.IgnoresStatements = c.LocalNonPersistentFlags().Lookup("max-hold") != nil
 	if err := f.Settings.Resolve(f.hasOwnNodes); err != nil {
 		return exit.Usagef("%s", err)
 	}

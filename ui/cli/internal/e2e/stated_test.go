@@ -67,6 +67,23 @@ func TestStatedGlobsAreListedUnlessTheCommandNamesOthers(t *testing.T) {
 	}
 }
 
+func TestACheckSaysThatItCannotTellAnAge(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send("SET lock:job web-3:4711 EX 600;SET report web-3:4711")
+	e := s.Run("ls", "--fail-on", "overdue", "-o", "keys", "--max-hold=lock:job=1h", "--max-hold=report=1h")
+	harness.WantCode(t, e, exit.OK)
+	harness.WantPhrases(t, e.Err, "the stated limit is not checked", "lock:job", "report")
+}
+
+func TestRunIgnoresTheVariableOfStatements(t *testing.T) {
+	t.Parallel()
+	e := harness.Invocation{Args: []string{"run", "job"}, Env: []string{"DLOCK_MAX_HOLD=5m"}}.Run(t)
+	harness.WantUnsaid(t, e, "DLOCK_MAX_HOLD")
+	e = harness.Invocation{Args: []string{"ls"}, Env: []string{"DLOCK_MAX_HOLD=5m"}}.Run(t)
+	harness.WantPrinted(t, e, exit.Usage, "DLOCK_MAX_HOLD: the time is missing")
+}
+
 func TestAMistakenStatementDeletesAndShowsNoData(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
@@ -142,7 +159,7 @@ func TestAMissingLeaderIsASuspectAtFirst(t *testing.T) {
 	e = run("why", "lock:scheduler", "--for", "2s")
 	harness.WantCode(t, e, exit.OK)
 	harness.WantPhrases(t, e.Out, "lock:scheduler has had no leader for at least", "Start its service")
-	harness.WantUnsaid(t, e, "lock:shard")
+	harness.WantUnsaid(t, e, "lock:shard:* has")
 	harness.WantJSON(t, "why", run("why", "--for", "1s", "-o", "json").Out)
 
 	recording := filepath.Join(t.TempDir(), "leaders.rec")

@@ -13,9 +13,10 @@ import (
 )
 
 // warnStated follows a table with what its rows cannot show: the stated leaders that are missing, and the limits that
-// could not be checked. A healthy system has short holds of unknown age, so only a terminal gets that line.
+// could not be checked. A check by age gets them in any format, since it would pass without a word.
 func warnStated(f *cmdutil.Factory, s *inspect.Snapshot, counts *listCounts) {
-	if f.Format != "table" && f.Format != "wide" {
+	isTable := f.Format == "table" || f.Format == "wide"
+	if !isTable && !slices.ContainsFunc(counts.failOn, dependsOnAge) {
 		return
 	}
 	voice := f.OutputOptions(f.Stderr).Voice
@@ -27,9 +28,8 @@ func warnStated(f *cmdutil.Factory, s *inspect.Snapshot, counts *listCounts) {
 		f.Warnf("%s: %s: %s", label, voice.MissingLeader(l, s.At), voice.WhyNoLeader(l))
 	}
 
-	_, isTerminal := f.Terminal(f.Stdout)
-	if isTerminal && counts.ofUnknownAge.n > 0 {
-		f.Warnf("%s may be past the stated limit, since the age is unknown; an exporter or the live view sees holds begin",
+	if counts.ofUnknownAge.n > 0 {
+		f.Warnf("age unknown, so the stated limit is not checked: %s; --exporter or the live view has more ages",
 			counts.ofUnknownAge.names())
 	}
 }

@@ -18,8 +18,12 @@ func (p printer) missingLeaders() {
 		}
 		answer := p.survey.ExplainLeader(p.writer(), l)
 		p.headline(answer.Sentence, style)
+		if i > 0 || len(answer.Steps) == 0 {
+			continue
+		}
 		// The step of another lock's problem must stay the only command.
-		if i == 0 && len(answer.Steps) > 0 && (len(p.survey.Problems) == 0 || len(answer.Steps[0].Commands) == 0) {
+		isSecondProblem := l.IsProblem(p.survey.At) && len(answer.Steps[0].Commands) == 0
+		if len(p.survey.Problems) == 0 || isSecondProblem {
 			p.step(answer.Steps[0])
 		}
 	}
