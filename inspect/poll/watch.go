@@ -71,7 +71,7 @@ func (w *watch) run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// showFirstKeys polls Config.FirstKeys alone. Among many locks, the first part of a scan takes seconds on a slow link.
+// showFirstKeys polls Config.FirstKeys before the scan, whose first part takes seconds among many locks on a slow link.
 func (w *watch) showFirstKeys(ctx context.Context) {
 	keys := slices.DeleteFunc(slices.Clone(w.inspector.config.FirstKeys), func(key string) bool {
 		return w.layout.Store != dialect.Redis || !dialect.MatchesAny(w.match, key)
@@ -81,7 +81,7 @@ func (w *watch) showFirstKeys(ctx context.Context) {
 	}
 	w.followServers(ctx)
 	w.mu.Lock()
-	for _, key := range keys {
+	for _, key := range slices.Concat(keys, w.leaderKeys()) {
 		w.mark(w.admit(key))
 	}
 	w.mu.Unlock()
@@ -89,6 +89,17 @@ func (w *watch) showFirstKeys(ctx context.Context) {
 	w.awaitReplies(ctx)
 	w.confirm(ctx, false)
 	w.show(ctx)
+}
+
+// leaderKeys are the stated leaders that each poll must read, since a snapshot without them says that they are missing.
+func (w *watch) leaderKeys() (keys []string) {
+	for _, s := range w.inspector.config.Statements {
+		key, isWhole := s.Key()
+		if isWhole && s.Leaders.Value > 0 && slices.Contains(w.match, s.Pattern()) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
 // followGlobs applies what [Inspector.SetAll] has changed.

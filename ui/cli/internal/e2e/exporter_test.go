@@ -376,7 +376,9 @@ func TestTheLiveViewShowsTheExportersProblemsBeforeItScans(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	s.Send("SET lock:healthy " + uuid.NewString() + " EX 3000")
-	address := withOldLocks(s, map[string]string{"billing:7": uuid.NewString()}, 5*time.Hour, "--max-hold=billing:*=1h")
+	s.Send("SET mail:leader " + uuid.NewString() + " EX 3000")
+	address := withOldLocks(s, map[string]string{"billing:7": uuid.NewString()}, 5*time.Hour,
+		"--max-hold=billing:*=1h", "--leader=mail:leader")
 	harness.LiveOn(t, laptopOf(s), func(ctx context.Context, _ tui.Config, source tui.Source) error {
 		ctx, stop := context.WithTimeout(ctx, labtest.Patience)
 		defer stop()
@@ -387,8 +389,11 @@ func TestTheLiveViewShowsTheExportersProblemsBeforeItScans(t *testing.T) {
 				stop()
 			}
 		})
-		if len(first.Locks) != 1 || !first.Locks[0].Overdue() {
-			t.Errorf("the first snapshot has %+v", first.Locks)
+		if len(first.Locks) != 2 || first.Locks[0].Overdue() == first.Locks[1].Overdue() {
+			t.Errorf("the first snapshot has %+v, want the overdue lock and the leader", first.Locks)
+		}
+		if len(first.Leaders) != 1 || first.Leaders[0].IsMissing() {
+			t.Errorf("the first snapshot has the leaders %+v", first.Leaders)
 		}
 		return nil
 	}, "--exporter", address)
