@@ -255,6 +255,7 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Scan.Unsurveyed = false                                        // likewise
 	s.Scan.MatchPercent, s.Scan.LockNamesPercent = 0, 0              // like Percent
 	s.Scan.Explicit = false                                          // a command that reads the recording has its own globs
+	s.Scan.Chosen = nil                                              // likewise
 	s.Scan.Capped = 0                                                // likewise
 	s.Scan.BeyondMatch = false                                       // likewise
 	s.Scan.SamplesDenied = false                                     // likewise
