@@ -65,6 +65,8 @@ func (c explainedLock) mayBeLeftToExpire() bool { return c.FreesItself && !c.isK
 // without it. own leaves out what is true of keys in general, for the live view, whose release has a dialog.
 func (c explainedLock) doubt() (all, own text.Safe) {
 	switch {
+	case c.hasNormalAge():
+		own = words.Join(" ", c.dataWarning(), "Release it only if its holder is known to be dead.")
 	case c.mayBeData():
 		own = words.Join(" ", c.dataWarning(), onlyIf(c.mayRenewRarely(), "Its holder may be a leader that renews rarely."))
 	case c.mayBeLeftToExpire():

@@ -73,7 +73,7 @@ func (s *Survey) lockNameGlobs() []string {
 }
 
 // withoutLongWatch withholds the alarms that only the extra time for the scan would raise. A leader that renews every
-// few minutes looks abandoned to anyone who watches it for one, and a run in a pipe does not.
+// few minutes looks abandoned to anyone who watches it for one, and a usual run does not.
 func (s *Survey) withoutLongWatch(assess func(*inspect.Lock) inspect.Assessment) func(*inspect.Lock) inspect.Assessment {
 	if s.MayAlarm == nil {
 		return assess

@@ -60,23 +60,27 @@ func (c Case) mayBePlainData() bool {
 // client is the lock's first holder.
 func (c Case) client() lockdesc.Client { return lockdesc.HoldersOf(c.Lock).First() }
 
-// releases gives a script one guarded command for each token, where a person confirms one release of them all.
+// releases has one command for all tokens of a split lock, or for all fields of an unknown hash.
 func (c explainedLock) releases() cmdline.Releases {
-	fewest := c.fewestReleases()
-	if c.canRun(fewest) || c.Lock.IsUnknownHash() { // a script removes that by its entries
-		return fewest
-	}
-	return cmdline.ReleaseEach(c.Lock, c.Snapshot.Target, c.Access)
-}
-
-func (w Writer) canRun(r cmdline.Releases) bool { return !w.ForScript || !r.NeedsTerminal }
-
-func (c explainedLock) fewestReleases() cmdline.Releases {
 	isSplit := c.Lock.State == inspect.Split || c.Lock.Disputed()
 	if c.Lock.OnRedis() && isSplit || c.isWholeHash() {
 		return cmdline.ReleaseWhole(c.Lock, c.Snapshot.Target, c.Access)
 	}
 	return cmdline.Release(c.Lock, c.Snapshot.Target, c.Access)
+}
+
+// TokenReleases divides the release in an answer into a guarded command for each token, if it covers several and so
+// must prompt. It is nil for any other answer.
+func (w Writer) TokenReleases(c Case, a Answer) []text.Safe {
+	if !a.hasRelease() || c.Lock.IsUnknownHash() { // the fields of that have their own releases
+		return nil
+	}
+	whole := explainedLock{Writer: w, Case: c}.releases()
+	isWhole := func(s Step) bool { return slices.Equal(s.Commands, whole.Commands) }
+	if !whole.NeedsTerminal || !slices.ContainsFunc(a.Steps, isWhole) {
+		return nil
+	}
+	return cmdline.ReleaseEach(c.Lock, w.Snapshot.Target, w.Access).Commands
 }
 
 // isWholeHash reports whether the key is an unknown hash that counts as one holder.

@@ -14,18 +14,34 @@ import (
 // hurry copies the last command, so a named key gets a release only if something suggests a lock. This file decides
 // that, and has the answer about any other key.
 
-// hasSignOfLock reports whether more than the user's question suggests that a stored key is a lock.
+// hasSignOfLock reports whether more than the user's question suggests that a stored key is a lock. That the key passes
+// for a lock or is a suspect does not: the question alone does that to any short value with a TTL that stays.
 func (c explainedLock) hasSignOfLock() bool {
-	isListed := c.Class() != Other || c.Lock.Sure() || c.mayBeLock() || c.OutlastsSimilar
-	return isListed || dialect.MentionsLock(c.Lock.ID.Key) || c.Run.Stored.hasLockContent || c.isTried()
+	l := c.Lock
+	isNamedAsLock := dialect.MentionsLock(l.ID.Key) || l.Stated != nil
+	hasLockContent := c.Run.Stored.hasLockContent || c.hasFormOfLock()
+	return c.Class() == Problem || !l.MayBeData() || isNamedAsLock || hasLockContent || c.isTried() || c.isLikeUsedLocks()
+}
+
+// hasFormOfLock reports whether a key that passes for a lock has a library's format, or names its holder's process.
+func (c Case) hasFormOfLock() bool {
+	holder, _ := c.Lock.Holder()
+	passesForLock := c.Lock.Sure() || c.Lock.Isolated()
+	return passesForLock && (c.Lock.Confidence != dialect.Possible || holder.PID != 0)
 }
 
 // isTried reports whether a client has tried to create the key, or a field of it. Reads do not count, since the
 // clients of a cache send them too.
 func (c explainedLock) isTried() bool {
 	createsIfMissing := func(sent trace.CommandCount) bool { return strings.HasSuffix(sent.Name, "SETNX") }
-	wasRefused := c.Lock.RefusedAttempts() > 0 || c.Run.Samples[c.Lock.ID.Key].FailedAttempts > 0
-	return wasRefused || slices.ContainsFunc(c.Run.Commands, createsIfMissing)
+	traced := c.Run.Samples[c.Lock.ID.Key]
+	wasRefused := c.Demand.Certain() || c.Lock.RefusedAttempts() > 0 || traced.FailedAttempts > 0
+	return wasRefused || traced.Acquisitions > 0 || slices.ContainsFunc(c.Run.Commands, createsIfMissing)
+}
+
+// isLikeUsedLocks reports whether clients were seen to acquire and release keys with similar names.
+func (c Case) isLikeUsedLocks() bool {
+	return c.OutlastsSimilar || c.LacksTTL || c.Lock.Sure() && c.Usual.Released > 0
 }
 
 // suggestsLock reports whether an entry has a lock word, or is a random token under a name that is no secret's.
@@ -36,7 +52,8 @@ func (e rankedEntry) suggestsLock() bool {
 	if hasLockName || hasLockValue {
 		return true
 	}
-	if e.raw.Type != "string" || dialect.NamedLikeSecret(e.raw.Key) {
+	// A small record in a binary format, such as Protocol Buffers, looks like random bytes.
+	if e.raw.Type != "string" || dialect.NamedLikeSecret(e.raw.Key) || dialect.IsRawBytes(e.Value) {
 		return false
 	}
 	// Without this library, any text that is no name would count as a known format's token.
@@ -60,6 +77,14 @@ func (c explainedLock) asData(a Answer) Answer {
 	return a
 }
 
+// asPossibleData is [explainedLock.asData] for a key that passes for a lock by its value and TTL alone.
+func (c explainedLock) asPossibleData(a Answer) Answer {
+	a = c.asData(a)
+	a.Sentence = c.key + " may be data or a lock: its value and TTL fit both, and dlock saw no other sign of a lock."
+	a.Evidence = slices.DeleteFunc(a.Evidence, func(f Fact) bool { return f.Topic == AboutHolder || f.Topic == AboutUsually })
+	return a
+}
+
 // ifItIsALock serves the locks that look just like data. It has no command that could be pasted unchanged.
 func (c explainedLock) ifItIsALock() text.Safe {
 	const condition = "If the application's code shows that it is a lock, "
@@ -73,8 +98,8 @@ func (c explainedLock) ifItIsALock() text.Safe {
 	case stored.problem != "":
 		return condition + "remove it with the program that created it: " + words.Prose(stored.problem) + "."
 	}
-	// It has no entry to pick, and only its token selects it for a release.
-	return condition + "repeat this with -o json, which has its release."
+	// Only its token selects it for a release.
+	return condition + "repeat this with --entry " + wholeValue + " for its release."
 }
 
 // searchForLock has only a lead and a command. Applications often keep their locks in a database of their own.

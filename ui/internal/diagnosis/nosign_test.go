@@ -25,6 +25,7 @@ func TestWhichEntriesSuggestALock(t *testing.T) {
 
 		{"string", "session:7", "", diagnosistest.Token, false},
 		{"string", "order:7", "", "paid", false},
+		{"string", "order:7", "", "\x08\x96\x01\x12\x04paid\x18\xe8\x07", false},
 		{"string", "chat:7", "", `{"text":"my lock is broken"}`, false},
 		{"string", "note:7", "", "the lock of my door is broken", false},
 		{"list", "chat:7", "the lock of my door is broken", "", false},
@@ -64,9 +65,9 @@ func TestOnlyASignOfALockLeadsToARelease(t *testing.T) {
 	}
 	unused := func(*scene, *Run) {}
 	for name, c := range map[string]struct {
-		key               string
-		change            func(*scene, *Run)
-		forScript, isData bool
+		key    string
+		change func(*scene, *Run)
+		isData bool
 	}{
 		"no sign":        {key: "jobs", change: unused, isData: true},
 		"reads":          {key: "jobs", change: sends("HGET"), isData: true},
@@ -76,12 +77,10 @@ func TestOnlyASignOfALockLeadsToARelease(t *testing.T) {
 		"a lock word":    {key: "jobs:locked", change: unused},
 		"its content":    {key: "jobs", change: func(_ *scene, r *Run) { r.Stored.hasLockContent = true }},
 		"a picked entry": {key: "jobs", change: func(_ *scene, r *Run) { r.Stored.picked = "a" }},
-		"JSON":           {key: "jobs", change: unused, forScript: true},
+		"a statement":    {key: "jobs", change: func(s *scene, _ *Run) { s.Locks[0].Stated = &inspect.Statement{Glob: "jobs"} }},
 	} {
 		s := surveyOfHash(c.key, c.change)
-		w := s.writer()
-		w.ForScript = c.forScript
-		answer := w.Explain(*s.Asked)
+		answer := s.writer().Explain(*s.Asked)
 		if (answer.Steps[0].Kind == StepSearch) != c.isData {
 			t.Errorf("%s: %s %s", name, answer.Sentence, flat(answer.Steps...))
 		}

@@ -206,7 +206,7 @@ func (s *Survey) skippedNodes(v words.Voice) text.Safe {
 // withSkippedNodes adds the statement to the answer about a lock. It replaces a verdict that would reassure.
 func (c explainedLock) withSkippedNodes(a Answer) Answer {
 	k := c.skipped
-	if k == nil || !c.Named && !c.ForScript { // an overview begins with it
+	if k == nil || !c.Named && !c.StandsAlone { // an overview begins with it
 		return a
 	}
 	step := Step{Kind: StepFix, Advice: k.Advice()}

@@ -84,6 +84,15 @@ func (c Case) statedSuspicion() (suspicion Suspicion, applies bool) {
 	return NoSuspicion, false
 }
 
+// hasNormalAge reports whether a hold is proven to be within its stated limit, and nothing else is wrong with it.
+func (c Case) hasNormalAge() bool {
+	_, isPlainJob := c.statedSuspicion()
+	return isPlainJob && c.Standing == inspect.WithinLimit && c.Class() != Problem
+}
+
+// letItFinish comes before any other step for such a hold.
+const letItFinish = "Its age is normal, so wait for its holder to finish."
+
 // statedVerdict follows the key of a lock that is no problem. It is "" if other evidence says more.
 func (c explainedLock) statedVerdict() text.Safe {
 	if c.Standing == inspect.Lapsed {

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"dlock/demo/lab"
-	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/clitest/harness"
 )
 
@@ -28,25 +27,22 @@ func TestWhyKeepsTheAgeOfAPossibleLock(t *testing.T) {
 	}
 }
 
-// An age that a piped run kept would reorder its JSON, and change the result of a script's later check.
-func TestAPipedWhyHasTheAgeOfAPossibleLockOnlyWhereReadsKeepIt(t *testing.T) {
+func TestAPipedWhyHasTheAgeOfAPossibleLock(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	keepsIdleTimes := labtest.KeepsIdleTimes(t, s.Database(0))
 	s.SetIdle("labels_lock", "yes", 0)
 	e := harness.RunAwaiting(t, s.Env(), []string{"why", "--for", "1s"}, harness.KeyPolled("labels_lock"))
 	harness.WantOnEitherStream(t, e, "Still held", "labels_lock")
-	if isTwoHoursOld(e, "labels_lock") != keepsIdleTimes {
-		t.Errorf("reads keep idle times: %v\n%s", keepsIdleTimes, e.Out)
+	if !isTwoHoursOld(e, "labels_lock") {
+		t.Errorf("its age is lost:\n%s", e.Out)
 	}
 }
 
 // why lists no such key, and reads it again at the end of its run.
-func TestAPipedWhyUsesNoSavedAgeOfAnUnlistedKey(t *testing.T) {
+func TestAPipedWhyUsesTheSavedAgeOfAnUnlistedKey(t *testing.T) {
 	t.Parallel()
 	const key = "order:42:lock"
 	s := harness.NewSite(t, lab.Process, 1)
-	keepsIdleTimes := labtest.KeepsIdleTimes(t, s.Database(0))
 	s.SetIdle(key, "yes", 0)
 	s.SetIdle("labels_lock", "yes", 0)
 	s.Send("ACL SETUSER default -info") // a saved age does not count if the server is known to be younger
@@ -56,8 +52,8 @@ func TestAPipedWhyUsesNoSavedAgeOfAnUnlistedKey(t *testing.T) {
 	}
 	e := harness.RunAwaiting(t, s.Env(), []string{"why", "--for", "1s"}, harness.KeyPolled("labels_lock"))
 	harness.WantOnEitherStream(t, e, key)
-	if isTwoHoursOld(e, key) != keepsIdleTimes {
-		t.Errorf("reads keep idle times: %v\n%s", keepsIdleTimes, e.Out)
+	if !isTwoHoursOld(e, key) {
+		t.Errorf("its age is lost:\n%s", e.Out)
 	}
 }
 

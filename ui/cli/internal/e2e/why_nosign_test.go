@@ -17,12 +17,13 @@ import (
 func TestAKeyWithoutASignOfALockGetsNoRelease(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ key, setup, ifLock string }{
-		"record":      {"order:42", "SET order:42 " + paidOrder, "run dlock release KEY."},
-		"session":     {"session:1", "SET session:1 " + harness.UniqueToken + " EX 3600", "run dlock release KEY."},
-		"hash":        {"limiter", "HSET limiter rate 5;EXPIRE limiter 59", "--entry NAME"},
-		"list":        {"chat:7", "RPUSH chat:7 hello", "--entry NAME"},
-		"long string": {"page", "SET page " + strings.Repeat("<p>", 3000), "-o json"},
-		"huge string": {"blob", "SETRANGE blob 2000000 a", "larger than 1 MiB"},
+		"record":        {"order:42", "SET order:42 " + paidOrder, "run dlock release KEY."},
+		"session":       {"session:1", "SET session:1 " + harness.UniqueToken + " EX 3600", "run dlock release KEY."},
+		"hash":          {"limiter", "HSET limiter rate 5;EXPIRE limiter 59", "--entry NAME"},
+		"list":          {"chat:7", "RPUSH chat:7 hello", "--entry NAME"},
+		"long string":   {"page", "SET page " + strings.Repeat("<p>", 3000), "--entry value"},
+		"binary record": {"order:7", "SET order:7 \x08\x96\x01\x12\x04paid\x18\xe8\x07", "run dlock release KEY."},
+		"huge string":   {"blob", "SETRANGE blob 2000000 a", "larger than 1 MiB"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -35,12 +36,36 @@ func TestAKeyWithoutASignOfALockGetsNoRelease(t *testing.T) {
 	}
 }
 
+func TestAShortValueWithATTLNeedsAnotherSignOfALock(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ key, value, want string }{
+		"a word":      {"order:1", "paid", "!--token"},
+		"a flag":      {"nightly", "1", "!--token"},
+		"a process":   {"job:nightly", "web-1:4242", "dlock release job:nightly --token"},
+		"a token":     {"order:1", harness.UniqueToken, "dlock release order:1 --token"},
+		"a lock word": {"order:1:lock", "1", "dlock release order:1:lock --token"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := harness.NewSite(t, lab.Process, 1)
+			plantDead(t, s.Database(0), format{{"set", c.key, c.value, "ex", 3600}})
+			e := whyOnTerminal(s, c.key, c.key)
+			harness.WantOnEitherStream(t, e, c.want)
+			if c.want == "!--token" {
+				harness.WantOnEitherStream(t, e, "may be data or a lock", "run dlock release KEY")
+			}
+		})
+	}
+}
+
 func TestALockThatLooksLikeDataIsFreedInASecondStep(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ setup, entry string }{
-		"counter": {setup: "HSET k count 1", entry: "count"},
-		"job IDs": {setup: "ZADD k 1 job-17 2 job-18;ZADD rest 2 job-18", entry: "job-17"},
-		"JSON":    {setup: `SET k {"busy":true}`},
+		"counter":            {setup: "HSET k count 1", entry: "count"},
+		"job IDs":            {setup: "ZADD k 1 job-17 2 job-18;ZADD rest 2 job-18", entry: "job-17"},
+		"JSON":               {setup: `SET k {"busy":true}`},
+		"long string":        {setup: "SET k " + strings.Repeat("<p>", 3000), entry: "value"},
+		"field called value": {setup: "HSET k value 1 other 2;HSET rest other 2", entry: "value"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

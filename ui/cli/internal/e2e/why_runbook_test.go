@@ -185,7 +185,7 @@ func TestANameLeadsToItsLockForAUserWhoMayReadOnlyLocks(t *testing.T) {
 	harness.WantCode(t, answer, exit.Incomplete)
 }
 
-func TestARecordKeepsItsAnswerForScriptsAndEntries(t *testing.T) {
+func TestARecordKeepsItsAnswerOnlyForAnEntry(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	s.Send("HSET order:42 state paid;SET import running")
@@ -194,14 +194,14 @@ func TestARecordKeepsItsAnswerForScriptsAndEntries(t *testing.T) {
 	harness.WantCode(t, whyOnTerminal(s, "lock:order:42", "order:42"), exit.Trouble)
 
 	asJSON := whyOnTerminal(s, "lock:order:42", "order:42", "-o", "json")
-	harness.WantCode(t, asJSON, exit.OK)
-	harness.WantUnsaid(t, asJSON, "lock:order:42")
+	harness.WantPrinted(t, asJSON, exit.Trouble, `dlock release lock:order:42 `)
+	harness.WantUnsaid(t, asJSON, "release order:42")
 	entry := whyOnTerminal(s, "lock:order:42", "order:42", "--entry", "state")
 	harness.WantPrinted(t, entry, exit.OK, `(?s)dlock why lock:order:42.*dlock release order:42 `)
 
 	flag := whyOnTerminal(s, "lock:crm:import", "import")
 	harness.WantPrinted(t, flag, exit.OK, `(?s)dlock why lock:crm:import.*run dlock release KEY`)
-	harness.WantUnsaid(t, briefWhy(s, "import"), "lock:crm")
+	harness.WantPrinted(t, briefWhy(s, "import"), exit.OK, `dlock why lock:crm:import`)
 }
 
 func TestOtherRecordsWithTheNameAreNotOfferedAsItsLock(t *testing.T) {

@@ -50,7 +50,7 @@ func TestHeldLocksGetOnlyTheRoomThatSuspectsLeave(t *testing.T) {
 }
 
 func TestALongerSearchReportsTheHeldLocksThatItFinds(t *testing.T) {
-	l := &longSearch{isAllowed: true}
+	l := new(longSearch)
 	l.begin(searchSurvey(l, 14, 30, locks{"known": unwantedLeader}))
 	if l.foundOtherHolds(searchSurvey(l, 70, 100, locks{"known": unwantedLeader})) {
 		t.Error("a lock of the first answer is worth a second one")

@@ -32,24 +32,22 @@ var standbysWait = inspect.Assessment{Conclusion: inspect.SeemsSuspect, Demand: 
 
 func TestOnlyAnUnfinishedScanWithoutAProblemGoesOn(t *testing.T) {
 	for name, c := range map[string]struct {
-		isAllowed bool
-		percent   int
-		change    func(*diagnosis.Survey)
-		held      locks
-		want      bool
+		percent int
+		change  func(*diagnosis.Survey)
+		held    locks
+		want    bool
 	}{
-		"on a terminal":        {isAllowed: true, percent: 30, held: locks{"leader": standbysWait}, want: true},
-		"in a pipe":            {percent: 30},
-		"all names scanned":    {isAllowed: true, percent: 100},
-		"with a problem":       {isAllowed: true, percent: 30, held: locks{"dead": abandoned}},
-		"after a stall":        {isAllowed: true, percent: 30, change: func(s *diagnosis.Survey) { s.Stalled = true }},
-		"with a minority down": {isAllowed: true, percent: 30, change: func(s *diagnosis.Survey) { s.NodeTrouble = true }, want: true},
-		"without SCAN": {isAllowed: true, change: func(s *diagnosis.Survey) {
+		"without a problem":    {percent: 30, held: locks{"leader": standbysWait}, want: true},
+		"all names scanned":    {percent: 100},
+		"with a problem":       {percent: 30, held: locks{"dead": abandoned}},
+		"after a stall":        {percent: 30, change: func(s *diagnosis.Survey) { s.Stalled = true }},
+		"with a minority down": {percent: 30, change: func(s *diagnosis.Survey) { s.NodeTrouble = true }, want: true},
+		"without SCAN": {change: func(s *diagnosis.Survey) {
 			s.Scan.Percent = 0
 			s.NodeTrouble = true
 		}},
 	} {
-		l := &longSearch{isAllowed: c.isAllowed}
+		l := new(longSearch)
 		s := searchSurvey(l, 14, c.percent, c.held)
 		if c.change != nil {
 			c.change(s)
@@ -88,7 +86,7 @@ func TestALongerSearchAlarmsOnlyOnWhatItFinds(t *testing.T) {
 			{40, 100, locks{"cron": justFound}}, {50, 100, locks{"cron": justFound}},
 		}},
 	} {
-		l := &longSearch{isAllowed: true}
+		l := new(longSearch)
 		l.begin(searchSurvey(l, 14, 30, locks{"leader": standbysWait}))
 		var last *diagnosis.Survey
 		for i, at := range c.steps {
@@ -105,14 +103,14 @@ func TestALongerSearchAlarmsOnlyOnWhatItFinds(t *testing.T) {
 
 func TestTheStepAfterAnUnfinishedScanFinishesIt(t *testing.T) {
 	const finish = "To finish the scan of lock names:\n  dlock why --for 90s\n"
-	l := &longSearch{isAllowed: true}
+	l := new(longSearch)
 	s := searchSurvey(l, 14, 30, locks{"leader": standbysWait})
 	if !strings.HasSuffix(screen(s), finish) || strings.Contains(screen(s), "dlock why leader") {
-		t.Errorf("in a pipe:\n%s", screen(s))
+		t.Errorf("with --for:\n%s", screen(s))
 	}
 	l.begin(s)
 	if strings.Contains(screen(s), "--for 90s") {
-		t.Errorf("on a terminal:\n%s", screen(s))
+		t.Errorf("as the scan goes on:\n%s", screen(s))
 	}
 
 	slow := screen(searchSurvey(new(longSearch), 14, 8, locks{"leader": standbysWait}))

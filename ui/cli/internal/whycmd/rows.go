@@ -211,9 +211,10 @@ func (doc *jsonAnswer) addRows(s *diagnosis.Survey, w diagnosis.Writer) {
 		for _, row := range t.Rows {
 			answer := w.ExplainRow(row)
 			v := jsonVerdict{
-				Key:    document.KeyOf(row.Key),
-				Status: string(inspect.StatusHeld),
-				Text:   string(answer.Sentence),
+				Key:      document.KeyOf(row.Key),
+				Status:   string(inspect.StatusHeld),
+				Text:     string(answer.Sentence),
+				Evidence: newEvidence(answer),
 			}
 			if row.ExpiredIfUTC {
 				v.Status = string(inspect.StatusUnknown)
@@ -241,6 +242,8 @@ func (doc *jsonAnswer) addRows(s *diagnosis.Survey, w diagnosis.Writer) {
 	t := s.Rows.Tables[0]
 	asked.Text = string(w.ExplainTable(t))
 	asked.jsonSteps = newSteps()
+	asked.Evidence = nil
+	asked.Figures = nil
 	switch {
 	case len(verdicts) == 1:
 		*asked = verdicts[0]

@@ -14,8 +14,7 @@ import (
 // readStored adds the content of a key in an unknown format to the survey. It does so after
 // Ctrl+C too, which asks for the answer.
 func readStored(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *diagnosis.Survey, entry string) {
-	isJSONOverview := s.Asked == nil && f.Format == "json" // its schema has content only for a named key
-	if s.Stalled || isJSONOverview {
+	if s.Stalled {
 		return
 	}
 	read := func(r dialect.RawRequest) *inspect.Lock { return f.GetRaw(context.WithoutCancel(ctx), in, r) }
@@ -26,7 +25,7 @@ func readStored(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection,
 }
 
 func (p printer) stored(lines []text.Safe) {
-	label := "stored"
+	label := string(diagnosis.AboutStored)
 	for _, line := range lines {
 		p.page.Prose(label, line, output.Plain)
 		label = ""

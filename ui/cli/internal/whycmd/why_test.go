@@ -266,7 +266,7 @@ func TestJSONListsEachProblemAndSuspect(t *testing.T) {
 		got = append(got, fmt.Sprint(v.Key, " ", v.Problem, " ", strings.Fields(v.Commands[0])[1]))
 	}
 	want := []string{
-		"lock:order:7 true release", "lock:order:8 true release", "lock:audit true why", "lock:export true why", "lock:import true why", "lock:mail true why",
+		"lock:order:7 true why", "lock:order:8 true why", "lock:audit true why", "lock:export true why", "lock:import true why", "lock:mail true why",
 		"lock:payout true why", "qo_shop.invoices false why", "stock:aisle:10 false why", "stock:aisle:11 false why", "dispatch:leader false why",
 	}
 	if !slices.Equal(got, want) || len(doc.Verdicts) != 7 {

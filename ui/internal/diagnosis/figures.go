@@ -1,0 +1,53 @@
+package diagnosis
+
+import (
+	"dlock/inspect"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/text"
+)
+
+// Figures has the values that an answer's evidence words, as far as they differ from the lock's assessment.
+type Figures struct {
+	// Age is zero if it is unknown.
+	Age inspect.Age
+	// Holders has the names or addresses of those that are known. It is empty for a key that looks like data.
+	Holders []text.Safe
+	// HolderAddr is the first holder's traced connection, or "".
+	HolderAddr string
+	// SeesWaiters says that a client which waits would have been counted.
+	SeesWaiters      bool
+	Waiters, Refused int
+	WaitingHosts     []string
+}
+
+// Figures returns those of a lock.
+func (w Writer) Figures(c Case) Figures {
+	f := Figures{
+		Waiters:      c.waiters(),
+		Refused:      max(c.Demand.Refused, c.refusedWhileStarving()),
+		WaitingHosts: c.hostsOfWaiters(),
+	}
+	isTraced := w.Run.Traced > 0 && !w.isLittleTraced()
+	f.SeesWaiters = isTraced || c.Demand.Sight == inspect.SightAll && w.Run.Traced == 0
+	if c.Lock.State == inspect.Expired {
+		return f
+	}
+	if !w.IsOnlyRewritten(c) { // only the age of the last value would be known
+		f.Age = lockdesc.AgeOf(c.Lock, w.Snapshot.At).Age
+	}
+	if c.looksLikeData() {
+		return f
+	}
+
+	holders := lockdesc.HoldersOf(c.Lock)
+	for i := range holders.Len() {
+		client := holders.At(i)
+		if client.IsKnown() && client.Role != lockdesc.Attempt {
+			f.Holders = append(f.Holders, client.ID(w.format()))
+		}
+	}
+	if len(f.Holders) > 0 {
+		f.HolderAddr = holders.First().Traced.Addr
+	}
+	return f
+}

@@ -1,0 +1,47 @@
+package diagnosis
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+)
+
+func TestOnlyAHoldWithinItsLimitIsCalledNormal(t *testing.T) {
+	began := now.Add(-5 * time.Minute)
+	age := inspect.Age{Earliest: began, Latest: began}
+	stopped := inspect.Liveness{Renewal: inspect.RenewalStopped, Period: time.Second, Quiet: time.Minute}
+	for name, c := range map[string]struct {
+		assessment
+		isNormal, isSuspect bool
+	}{
+		"within it": {assessment{Standing: inspect.WithinLimit, Age: age, Demand: unwanted}, true, false},
+		"with waiters": {
+			assessment{Standing: inspect.WithinLimit, Age: age, Demand: wanted, Conclusion: inspect.SeemsSuspect}, true, true,
+		},
+		"no more renewals": {
+			assessment{Standing: inspect.WithinLimit, Age: age, Holder: stopped, Conclusion: inspect.SeemsSuspect}, false, true,
+		},
+		"an unknown age": {assessment{Standing: inspect.AgeUnknown, Age: longAgo, Demand: unwanted}, false, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scene := diagnosistest.New()
+			scene.Add("lock:backup", c.assessment).Stated = &inspect.Statement{Glob: "lock:backup", MaxHold: time.Hour}
+			if got := len(surveyOf(scene, 14*time.Second).Suspects) > 0; got != c.isSuspect {
+				t.Errorf("it is a suspect: %v", got)
+			}
+
+			s := surveyOf(scene, 14*time.Second, asking("lock:backup"))
+			steps := s.writer().Explain(*s.Asked).Steps
+			last := flat(steps[len(steps)-1])
+			wantIn(t, last, "dlock release lock:backup")
+			if c.isNormal {
+				wantIn(t, flat(steps[0]), "Its age is normal", "!dlock release")
+				wantIn(t, last, "only if its holder is known to be dead")
+			} else {
+				wantIn(t, flat(steps...), "!normal")
+			}
+		})
+	}
+}
