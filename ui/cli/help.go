@@ -36,7 +36,7 @@ const rootExamples = `  dlock demo
   dlock why --node redis://10.0.0.1:6379
   dlock why lock:orders:42
   dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
-  dlock run nightly-report --wait 10m -- ./report.sh`
+  dlock run nightly-report --node redis://10.0.0.1:6379 -- ./report.sh`
 
 // printUsage replaces cobra's template, which would keep the linker from dropping unused methods.
 func printUsage(c *cobra.Command) error {
@@ -161,8 +161,9 @@ or -u URL, with -n DB and --tls. They mean the same as --node. A line that could
 mean something else is rejected, and so is -a. In "dlock run", use --db for -n.
 
 Without --node, dlock uses DLOCK_NODES, then REDIS_URL, then the profile, then
-redis://127.0.0.1:6379. Unset both variables to use a profile's nodes. Other
-settings come from their option, then their variable, then the profile.
+redis://127.0.0.1:6379; run, acquire, extend and unlock have no such default.
+Unset both variables to use a profile's nodes. Other settings come from their
+option, then their variable, then the profile.
 A profile's password and connection settings are normally ignored if its nodes
 are replaced. "dlock config" shows each value and its source.
 

@@ -166,6 +166,31 @@ func (j *Job) Alive() bool {
 	return err != nil || info.activeProcesses > 0
 }
 
+// processList is JOBOBJECT_BASIC_PROCESS_ID_LIST.
+type processList struct {
+	_      uint32 // assigned processes
+	listed uint32
+	ids    [1024]uintptr
+}
+
+// Processes returns the IDs of the running processes; none if they cannot be listed.
+func (j *Job) Processes() []uint32 {
+	var list processList
+	var pinner runtime.Pinner // as in setLimits
+	pinner.Pin(&list)
+	defer pinner.Unpin()
+	err := windows.QueryInformationJobObject(j.handle, windows.JobObjectBasicProcessIdList,
+		uintptr(unsafe.Pointer(&list)), uint32(unsafe.Sizeof(list)), nil)
+	if err != nil {
+		return nil
+	}
+	var ids []uint32
+	for _, id := range list.ids[:list.listed] {
+		ids = append(ids, uint32(id))
+	}
+	return ids
+}
+
 // Detach lets the remaining processes outlive Close and this program.
 func (j *Job) Detach() { _ = j.setLimits(windows.JOB_OBJECT_LIMIT_BREAKAWAY_OK) }
 

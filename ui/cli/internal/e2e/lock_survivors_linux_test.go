@@ -70,6 +70,7 @@ func (j survivingJob) awaitRenewals(count int) {
 func TestRunKeepsTheLockOfASurvivor(t *testing.T) {
 	t.Parallel()
 	maxHold := []string{"--max-hold=3s"}
+	stops := []string{"--stop-background"}
 	for name, c := range map[string]struct {
 		script  string
 		options []string
@@ -80,11 +81,12 @@ func TestRunKeepsTheLockOfASurvivor(t *testing.T) {
 		"beside a zombie":   {script: "(sleep 600 & exec " + survivor + "); true", options: maxHold, code: exit.NotThere},
 		"outside the group": {script: "setsid " + survivor + "; true", options: maxHold, code: exit.NotThere},
 		"an orphan":         {script: "(setsid " + survivor + " &); sleep 600", options: maxHold, code: exit.NotThere},
-		"left behind":       {script: "echo $(" + survivor + " &); exit 42", code: 42},
+		"left behind":       {script: "echo $(" + survivor + " &); exit 42", options: stops, code: 42},
 		"after a signal":    {script: survivor + "; true", signal: syscall.SIGTERM, code: 143},
 		"exit 0 on request": {script: "trap 'exit 0' TERM; " + survivor + " & wait", signal: syscall.SIGTERM},
 		"exit 0 at a limit": {script: "trap 'exit 0' TERM; " + survivor + " & wait", options: maxHold, code: exit.NotThere},
-		"in the background": {script: "sleep 600 & echo $(" + survivor + " &)"},
+		"in the background": {script: "sleep 600 & echo $(" + survivor + " &)", options: stops},
+		"background work":   {script: "echo $(setsid " + survivor + " &)", options: maxHold, code: exit.NotThere},
 		"a rejected signal": {script: "exec " + survivor, signal: syscall.SIGTERM, code: 137},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -115,8 +117,13 @@ func TestRunKeepsTheLockOfASurvivor(t *testing.T) {
 
 func TestRunReleasesAfterItsCommandHasStartedAService(t *testing.T) {
 	t.Parallel()
-	for _, format := range []string{"text", "json"} {
-		j := startSurvivingJob(t, "echo $("+survivor+" &)", "-o", format)
+	const service = "echo $(" + survivor + " &)"
+	quoted := "'" + strings.ReplaceAll(service, "'", `'\''`) + "'"
+	asBySudo := "exec bash -c '" + closeDescriptors + `eval "$0"' ` + quoted
+	for format, j := range map[string]survivingJob{
+		"text": startSurvivingJob(t, asBySudo),
+		"json": startSurvivingJob(t, service, "-o", "json", "--stop-background"),
+	} {
 		_, code := j.awaitEnd()
 		messages := j.stderr.String()
 		warning := "not permitted to signal process " + strconv.Itoa(j.survivor.Pid)

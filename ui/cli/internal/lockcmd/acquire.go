@@ -19,6 +19,8 @@ and "dlock unlock".
 
 The lock is not renewed: it expires after --ttl unless you extend it.
 
+` + namedServerHelp + `
+
 Output formats:
   -o text  the token
   -o env   a shell command that exports DLOCK_RESOURCE, DLOCK_TOKEN and
@@ -35,7 +37,7 @@ Exit codes:
 
 See docs/locking.md.`
 
-const acquireExamples = `  TOKEN=$(dlock acquire orders:42 --ttl 30s) || exit
+const acquireExamples = `  TOKEN=$(dlock acquire orders:42 --node redis://10.0.0.1:6379 --ttl 30s) || exit
   dlock acquire orders:42 --wait 10s --owner deploy/web-3 -o json
   grant=$(dlock acquire orders:42 -o env) && eval "$grant"`
 
@@ -60,6 +62,9 @@ func NewCmdAcquire(f *cmdutil.Factory) *cobra.Command {
 			}
 			if f.Format == "env" && string(text.Escaped(resource)) != resource {
 				return exit.Usagef("-o env does not support names with unprintable characters; use -o json")
+			}
+			if err := requireNamedServer(f, c); err != nil {
+				return err
 			}
 			return acquire(c.Context(), f, resource, l)
 		},
@@ -92,9 +97,6 @@ func acquire(ctx context.Context, f *cmdutil.Factory, resource string, l Lease) 
 	k, err := locker.Acquire(ctx, resource, opts...)
 	if err != nil {
 		return locker.reportFailure(ctx, f, resource, locker.why(resource, err))
-	}
-	if warning := defaultNodeWarning(f); warning != "" {
-		f.Warnf("%s", warning)
 	}
 
 	f.Debug.Debug("acquired", "resource", string(text.Argument(resource)), "fence", k.Fence(), "valid", k.Remaining())

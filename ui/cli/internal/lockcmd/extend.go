@@ -24,6 +24,8 @@ before the next renewal, while the command is still running.
 An extend that timed out can still arrive after a later one and replace its
 TTL, so use the same --ttl for every extend of a token.
 
+` + namedServerHelp + `
+
 Exit codes:
   4  the lock is gone or has a different token
   5  no quorum; outcome unknown
@@ -32,7 +34,7 @@ Exit codes:
 
 See docs/locking.md.`
 
-const extendExamples = `  dlock extend orders:42 --token "$TOKEN" --ttl 30s
+const extendExamples = `  dlock extend orders:42 --node redis://10.0.0.1:6379 --token "$TOKEN" --ttl 30s
   dlock extend orders:42 -o json`
 
 // NewCmdExtend returns dlock extend.
@@ -51,6 +53,9 @@ func NewCmdExtend(f *cmdutil.Factory) *cobra.Command {
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := cmp.Or(requireRedis(f), by.read(c, args, f.Settings.Prefix(), f.Env)); err != nil {
+				return err
+			}
+			if err := requireNamedServer(f, c); err != nil {
 				return err
 			}
 			return extend(c.Context(), f, by, l, c.Flags().Changed("ttl"))

@@ -51,6 +51,10 @@ func (l *Locker) why(resource string, err error) failure {
 		kept  *lockcore.NotReleasedError
 	)
 	switch {
+	case errors.Is(err, lockcore.ErrReleaseUnconfirmed):
+		return failure{code: exit.NoQuorum, outcome: outcomeNotReleased, sentence: fmt.Sprintf(
+			"the lock on %s was gone after a short outage: either its release got no reply, or it was lost before that",
+			text.Argument(resource))}
 	case errors.As(err, &lost):
 		return failure{
 			code:     exit.NotThere,

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"dlock/inspect"
@@ -209,13 +210,18 @@ func (l *Locker) servers(resource string) text.Safe {
 	return words.Servers(t, &inspect.Lock{ID: inspect.ID{DB: l.nodes[0].DB()}}, false, len(l.nodes))
 }
 
-// defaultNodeWarning is for a lock on a server that the user has not named, as under cron, which
-// drops DLOCK_NODES. It is "" if the user has.
-func defaultNodeWarning(f *cmdutil.Factory) string {
-	if f.Settings.From("node").Kind != settings.FromDefault {
-		return ""
+const namedServerHelp = `Name the server with --node, DLOCK_NODES, REDIS_URL or a profile. This command
+has no default, since each host would lock on its own localhost.`
+
+// requireNamedServer rejects the default address. Cron drops DLOCK_NODES, and each host would then
+// run the job under a lock of its own.
+func requireNamedServer(f *cmdutil.Factory, c *cobra.Command) error {
+	if !f.UsesDefaultNode() {
+		return nil
 	}
-	return "locked on the default address, localhost, which other hosts do not use" + f.NoNodeHint()
+	return exit.Usagef("%s needs a named server, since each host would lock on its own localhost: "+
+		"use --node redis://HOST:6379, or set DLOCK_NODES (for cron, in the crontab); "+
+		"for a lock on this host only, HOST is 127.0.0.1", c.Name())
 }
 
 // requireRedis refuses to take, extend or give back a lock in another store.

@@ -13,9 +13,6 @@ import (
 // releaseRetryLimit is about as long as a planned failover takes.
 const releaseRetryLimit = 5 * time.Second
 
-// errReleaseUnconfirmed says that a repeated release did not find the lock.
-var errReleaseUnconfirmed = errors.New("the release was not confirmed")
-
 // release releases the lock after the command has exited. It outlasts a short outage, after which other clients
 // would wait for the whole TTL.
 func (r *run) release(ctx context.Context) error {
@@ -30,7 +27,7 @@ func (r *run) release(ctx context.Context) error {
 
 	err = r.awaitRelease(ctx)
 	if errors.Is(err, lockcore.ErrLost) {
-		return errReleaseUnconfirmed
+		return lockcore.ErrReleaseUnconfirmed
 	}
 	return err
 }

@@ -19,15 +19,20 @@ const unlockHelp = `Release a lock from "dlock acquire" if its token matches --t
 The lock passes to the next waiter. If you do not have the token, or the lock
 belongs to another library, use "dlock release".
 
+If Redis is unavailable, the release is repeated for up to 5s.
+
+` + namedServerHelp + `
+
 Exit codes:
   4  the lock is gone or has a different token
-  5  too few nodes confirmed the release; the lock may stay until it expires
+  5  too few nodes confirmed the release; the lock may stay until it expires,
+     unless the message says that it is gone
   6  no node reachable, or the key's primary in a cluster is unreachable
   7  all reachable nodes deny access or reply READONLY, or --read-only is set
 
 See docs/locking.md.`
 
-const unlockExamples = `  dlock unlock orders:42 --token "$TOKEN"
+const unlockExamples = `  dlock unlock orders:42 --node redis://10.0.0.1:6379 --token "$TOKEN"
   DLOCK_TOKEN=$TOKEN dlock unlock orders:42`
 
 // NewCmdUnlock returns dlock unlock.
@@ -43,6 +48,9 @@ func NewCmdUnlock(f *cmdutil.Factory) *cobra.Command {
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := cmp.Or(requireRedis(f), by.read(c, args, f.Settings.Prefix(), f.Env)); err != nil {
+				return err
+			}
+			if err := requireNamedServer(f, c); err != nil {
 				return err
 			}
 			return unlock(c.Context(), f, by, l)
@@ -62,7 +70,9 @@ func unlock(ctx context.Context, f *cmdutil.Factory, by claim, l Lease) error {
 	if err := locker.resolve(ctx, f, &by); err != nil {
 		return err
 	}
-	if err := locker.ReleaseToken(ctx, by.resource, by.token); err != nil {
+	retrying, cancel := context.WithTimeout(ctx, releaseRetryLimit)
+	defer cancel()
+	if err := locker.AwaitReleaseToken(retrying, by.resource, by.token); err != nil {
 		fail := locker.why(by.resource, err)
 		if errors.Is(err, lockcore.ErrNotReleased) {
 			fail.sentence += "; other clients must wait until it expires"

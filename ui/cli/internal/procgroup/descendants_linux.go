@@ -2,45 +2,12 @@ package procgroup
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
 )
-
-type procStat struct {
-	process
-	parent, group int
-	ended         bool
-}
-
-// outside lists the command's running descendants that have left its process group.
-func (d *descendants) outside(group int) []process {
-	self := os.Getpid()
-	children := make(map[int][]procStat)
-	var queue []procStat
-	for _, p := range processes() {
-		// As a subreaper this program is the parent of the command's orphans. It has
-		// children of its own too, such as a tunnel to a node.
-		isKnown := p.group == group || d.known[p.process]
-		if isKnown || p.parent == self && d.isOrphan(p.process) {
-			queue = append(queue, p)
-		} else {
-			children[p.parent] = append(children[p.parent], p)
-		}
-	}
-
-	var found []process
-	for ; len(queue) > 0; queue = queue[1:] {
-		p := queue[0]
-		queue = append(queue, children[p.pid]...)
-		d.known[p.process] = true
-		if p.group != group && !p.ended {
-			found = append(found, p.process)
-		}
-	}
-	return found
-}
 
 // processes lists those that can be read; none without /proc.
 func processes() []procStat {
@@ -65,7 +32,8 @@ func processes() []procStat {
 func readStat(pid int) (procStat, bool) {
 	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // empty if it has just ended
 	// The name in parentheses may contain anything. The fields from the third follow it.
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+	nameEnd := bytes.LastIndexByte(stat, ')')
+	fields := strings.Fields(string(stat[nameEnd+1:]))
 	if len(fields) < 20 {
 		return procStat{}, false
 	}
@@ -73,6 +41,7 @@ func readStat(pid int) (procStat, bool) {
 	threads := fields[17]
 	p := procStat{
 		process: process{pid: pid},
+		name:    string(stat[bytes.IndexByte(stat, '(')+1 : nameEnd]),
 		ended:   state == "X" || state == "Z" && threads == "1",
 	}
 	p.parent, _ = strconv.Atoi(fields[1])
@@ -111,4 +80,19 @@ func (d *descendants) isOrphan(p process) bool {
 func hasEnv(pid int, entry string) bool {
 	env, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
 	return err == nil && slices.Contains(strings.Split(string(env), "\x00"), entry)
+}
+
+// isHeldBy reports whether a process has the write end under its inherited number. Those of other users cannot be read.
+func (p *workPipe) isHeldBy(pid int) bool {
+	if p == nil || pid == os.Getpid() {
+		return false
+	}
+	// The links are compared, since following one could hang on a network file system.
+	theirs, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, p.number))
+	if err != nil {
+		return false
+	}
+	var ours string
+	p.withReadEnd(func(fd int) { ours, _ = os.Readlink(fmt.Sprint("/proc/self/fd/", fd)) })
+	return theirs == ours
 }

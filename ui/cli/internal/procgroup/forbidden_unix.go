@@ -19,12 +19,14 @@ type member struct {
 func isForbidden(pid int) bool { return syscall.Kill(pid, 0) == syscall.EPERM }
 
 // RejectsSignals reports whether forwarded signals reach no process, for lack of permission.
-func (g *Group) RejectsSignals() bool { return isForbidden(-g.pid) }
+func (g *Group) RejectsSignals() bool { return !g.isEmpty && isForbidden(-g.pid) }
 
 // Forbidden names the running processes that this program may not signal, as in "process 12",
 // and is "" if there are none. It covers the group and included descendants.
-func (g *Group) Forbidden() string {
-	return nameForbidden(g.pid, members(g.pid), g.outside(), isForbidden)
+func (g *Group) Forbidden() string { return g.forbiddenWith(g.outside()) }
+
+func (g *Group) forbiddenWith(outside []process) string {
+	return nameForbidden(g.number(), members(g.number()), outside, isForbidden)
 }
 
 // nameForbidden tests each process, because a signal to the group proves little: it succeeds if
@@ -47,7 +49,7 @@ func nameForbidden(group int, inside []member, outside []process, rejects func(p
 		return "process " + pids[0]
 	case len(pids) > 1:
 		return "processes " + strings.Join(pids, " ")
-	case len(inside) == 0 && rejects(-group):
+	case len(inside) == 0 && group != noGroup && rejects(-group):
 		// The system may hide other users' processes, as /proc does with hidepid.
 		return fmt.Sprint("process group ", group)
 	}

@@ -11,8 +11,8 @@ func endWithParent(*syscall.SysProcAttr) {}
 // parentIsShell is not known on this system.
 func parentIsShell() bool { return false }
 
-// outside finds nothing: this system has no /proc to list processes.
-func (*descendants) outside(int) []process { return nil }
+// isOrphan is false: on this system, orphans do not become our children.
+func (*descendants) isOrphan(process) bool { return false }
 
-// startOf is not needed where no descendants are listed.
+// startOf is not needed where no orphans are adopted.
 func startOf(int) uint64 { return 0 }

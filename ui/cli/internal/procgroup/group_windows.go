@@ -20,18 +20,21 @@ const Supported = false
 // Group is a command in a job object. Windows has no signals: the console sends Ctrl-C to all its
 // programs by itself, and to end the command is to kill it with all that it has started.
 //
-// A command that ends by itself may leave processes running, since it has no setsid to start a daemon with.
+// Unless its background work is followed, a command that ends by itself may leave processes running, since it has
+// no setsid to start a daemon with.
 type Group struct {
 	cmd    *exec.Cmd
 	job    *jobobject.Job
 	Events <-chan Event
 
+	followsBackground bool
+
 	stopped bool // the command was killed or interrupted
 	killErr error
 }
 
-// Start starts the command.
-func Start(cmd *exec.Cmd, _ chan os.Signal) (*Group, error) {
+// Start starts the command. Without followsBackground, [Group.HasBackground] is always false.
+func Start(cmd *exec.Cmd, _ chan os.Signal, followsBackground bool) (*Group, error) {
 	// cmd.exe runs batch files, and would take ./job.bat for the command "." with an option.
 	cmd.Args = append([]string{filepath.FromSlash(cmd.Args[0])}, cmd.Args[1:]...)
 	job, err := jobobject.Start(cmd)
@@ -43,7 +46,7 @@ func Start(cmd *exec.Cmd, _ chan os.Signal) (*Group, error) {
 		_ = cmd.Wait() // the exit code tells
 		events <- Event{Exited: true, Code: cmd.ProcessState.ExitCode()}
 	}()
-	return &Group{cmd: cmd, job: job, Events: events}, nil
+	return &Group{cmd: cmd, job: job, Events: events, followsBackground: followsBackground}, nil
 }
 
 func (g *Group) Terminate()               { g.Kill() }
@@ -66,8 +69,35 @@ func (g *Group) Exited(syscall.Signal) bool {
 	return false
 }
 
-// Alive reports whether anything is left of a command that was stopped.
-func (g *Group) Alive() bool { return g.stopped && g.job.Alive() }
+// Alive reports whether background work is left, or anything of a command that was stopped.
+func (g *Group) Alive() bool { return (g.stopped || g.followsBackground) && g.job.Alive() }
+
+// HasBackground reports whether the job object has processes, although the command has ended by itself.
+func (g *Group) HasBackground() bool { return g.followsBackground && !g.stopped && g.job.Alive() }
+
+// Background lists the processes of HasBackground.
+func (g *Group) Background() []Process {
+	var found []Process
+	for _, id := range g.job.Processes() {
+		found = append(found, Process{ID: int(id), Name: programOf(id)})
+	}
+	return found
+}
+
+// programOf is the name of a process's file, or "" if that cannot be read.
+func programOf(id uint32) string {
+	process, err := windows.OpenProcess(windows.PROCESS_QUERY_LIMITED_INFORMATION, false, id)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = windows.CloseHandle(process) }()
+	var path [windows.MAX_PATH]uint16
+	size := uint32(len(path))
+	if windows.QueryFullProcessImageName(process, 0, &path[0], &size) != nil {
+		return ""
+	}
+	return filepath.Base(windows.UTF16ToString(path[:size]))
+}
 
 // Close frees the job object.
 func (g *Group) Close() {

@@ -32,7 +32,7 @@ func inRole(role, addr string) *exec.Cmd {
 func play(role, addr string) error {
 	switch role {
 	case "supervisor":
-		g, err := Start(inRole("script", addr), nil)
+		g, err := Start(inRole("script", addr), nil, false)
 		if err == nil {
 			<-g.Events
 		}
@@ -78,7 +78,7 @@ func startWorker(t *testing.T, role string, start func(*exec.Cmd) error) net.Con
 func startJob(t *testing.T, role string) (g *Group, worker net.Conn) {
 	t.Helper()
 	worker = startWorker(t, role, func(cmd *exec.Cmd) (err error) {
-		g, err = Start(cmd, nil)
+		g, err = Start(cmd, nil, false)
 		return err
 	})
 	return g, worker
@@ -113,7 +113,7 @@ func TestAChildThatBreaksAwayStartsAndIsEnded(t *testing.T) {
 func TestABatchFileMayBeNamedWithASlash(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, os.WriteFile("job.bat", []byte("@exit 42\r\n"), 0o600))
-	g, err := Start(exec.Command("./job.bat"), nil)
+	g, err := Start(exec.Command("./job.bat"), nil, false)
 	must(t, err)
 	defer g.Close()
 	end := <-g.Events
@@ -163,4 +163,21 @@ func TestACommandThatEndsByItselfMayLeaveADaemon(t *testing.T) {
 	must(t, err)
 	_, err = worker.Read(make([]byte, 1))
 	must(t, err)
+}
+
+func TestBackgroundWorkIsFollowedUntilItExits(t *testing.T) {
+	var g *Group
+	worker := startWorker(t, "launcher", func(cmd *exec.Cmd) (err error) {
+		g, err = Start(cmd, nil, true)
+		return err
+	})
+	defer g.Close()
+	g.Exited((<-g.Events).Signal)
+	if !g.Alive() || !g.HasBackground() {
+		t.Error("the lock would be released while the worker runs")
+	}
+	must(t, worker.Close())
+	for g.HasBackground() { // no event reports it
+		time.Sleep(time.Millisecond)
+	}
 }

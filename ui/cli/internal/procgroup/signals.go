@@ -66,3 +66,9 @@ const (
 	// CommandInterrupted: the command had the terminal, and so got Ctrl-C alone.
 	CommandInterrupted
 )
+
+// Process is a running process, for a message.
+type Process struct {
+	ID   int
+	Name string // of its program, "" if unknown
+}
