@@ -16,6 +16,7 @@ import (
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
+	"dlock/ui/cli/internal/exit"
 	"dlock/ui/testdata/agreetest"
 )
 
@@ -63,13 +64,13 @@ func TestAllCommandsAgree(t *testing.T) {
 			}
 			res := harness.Invocation{Args: []string{"get", want.Key, "--from", file}}.Run(t)
 			got := res.Out
-			if got == "" && strings.Contains(rows[at], "EXPIRED") { // get prints no lock that is gone
+			if got == "" && res.Code == exit.NotThere { // get prints no lock that is gone
 				if want.Problem {
 					match("get", res.Err, `no such lock: \S+ \(`+status+": ")
 				}
 				continue
 			}
-			match("get", got, "(?m)^  (status +"+status+":|state +"+status+"[,:])")
+			match("get", got, "(?m)^  state +"+onScreen+":")
 			match("get", got, "(holder|token) .*"+holder)
 			match("get", got, "held +for "+want.Age)
 			if want.Age != "" && want.Status != "PERHAPS" {

@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -186,11 +187,11 @@ func testProbeOnNodes(t *testing.T, kind lab.Kind) {
 func TestServersThatAreReplicasOfferNoSamples(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	for _, want := range []string{"available", "off"} {
+	for _, want := range []string{"available on n1: .*%s", "%s: off on n1"} {
 		out := s.Run("doctor").Out
 		for _, feature := range []string{"MONITOR", "WAIT", "CLIENT TRACKING"} {
-			if !strings.Contains(out, feature+": "+want+" on n1") {
-				t.Errorf("%s is not %s:\n%s", feature, want, out)
+			if line := fmt.Sprintf(want, feature); !regexp.MustCompile(line).MatchString(out) {
+				t.Errorf("%q is missing in:\n%s", line, out)
 			}
 		}
 		host, port, _ := strings.Cut(labtest.FreeAddr(t), ":")

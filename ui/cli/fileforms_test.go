@@ -187,7 +187,7 @@ func TestFileOfSeveralLooks(t *testing.T) {
 	}
 	for _, name := range []string{name, fileHolding(t, two.String())} {
 		events := printedBy(t, "watch", "--from", name, "--event", "taken,released,expired,handed-over")
-		harness.WantPhrases(t, events, "handed-over lock:a", "in the last 2m", "released lock:b", "taken lock:c")
+		harness.WantPhrases(t, events, "handed-over lock:a", "in the last 2m", "released lock:b", "acquired lock:c")
 		if strings.Count(events, "\n") != 3 {
 			t.Errorf("more happened:\n%s", events)
 		}

@@ -247,12 +247,12 @@ func TestHostileNamesOnNodes(t *testing.T) {
 		for _, arg := range printed {
 			releases.Go(func() {
 				doc := s.Document("get", arg)
-				if len(doc.Locks) != 1 || doc.Locks[0].Holder == nil || doc.Locks[0].Holder.TokenB64 == nil {
+				if len(doc.Locks) != 1 || doc.Locks[0].Holder == nil {
 					t.Errorf("get %s: %+v", arg, doc.Locks)
 					return
 				}
 				// The token is not UTF-8, so JSON carries its quoted
-				// form, which --token takes.
+				// form or its hash, which --token takes.
 				e := s.Run("release", arg, "--token", doc.Locks[0].Holder.Token)
 				harness.WantCode(t, e, exit.OK)
 				checkPrintable(t, e.Out)

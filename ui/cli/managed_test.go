@@ -68,11 +68,11 @@ func onManagedRedis(t *testing.T, shards int, removed ...string) {
 		t.Errorf("get: %+v", e)
 	}
 	doctor := run("doctor")
-	monitor := map[bool]string{true: "MONITOR: available", false: "MONITOR: removed"}[samples]
+	monitor := map[bool]string{true: ", MONITOR,", false: "MONITOR: removed"}[samples]
 	if doctor.Code != exit.OK || !strings.Contains(doctor.Out, "CONFIG: removed") || !strings.Contains(doctor.Out, monitor) {
 		t.Errorf("doctor: %+v", doctor)
 	}
-	if !strings.Contains(doctor.Out, "RESET: available") || strings.Contains(doctor.Out, "denied") ||
+	if !strings.Contains(doctor.Out, ", RESET\n") || strings.Contains(doctor.Out, "denied") ||
 		!regexp.MustCompile(`noeviction.*provider's console`).MatchString(doctor.Out) {
 		t.Errorf("doctor's advice: %+v", doctor)
 	}

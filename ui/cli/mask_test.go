@@ -18,7 +18,7 @@ import (
 	"dlock/ui/tui"
 )
 
-func TestOnlyAScriptGetsTheValueOfAPossibleLock(t *testing.T) {
+func TestNoFormatHasTheValueOfAPossibleLock(t *testing.T) {
 	t.Parallel()
 	const secret = "3d138b8f04a5c97e61b20040ec5c19"
 	s, hash := harness.NewSite(t, lab.Process, 1), dialect.Mask(secret)
@@ -61,6 +61,8 @@ func TestOnlyAScriptGetsTheValueOfAPossibleLock(t *testing.T) {
 		"json":      s.Run("ls", "--all", "-o", "json").Out,
 		"wide":      s.Run("ls", "--all", "-o", "wide").Out,
 		"get":       s.GetOnTerminal("api_key:2").Out,
+		"piped get": s.Run("get", "api_key:2").Out,
+		"get json":  s.Run("get", "api_key:2", "-o", "json").Out,
 		"recording": contentOf(t, recording),
 		"audit":     contentOf(t, audit),
 	} {
@@ -68,8 +70,6 @@ func TestOnlyAScriptGetsTheValueOfAPossibleLock(t *testing.T) {
 			t.Errorf("%s has the value, or lacks its hash:\n%s", name, shown)
 		}
 	}
-	harness.WantPhrases(t, s.Run("get", "api_key:2", "-o", "json").Out, secret)
-	harness.WantPhrases(t, s.Run("get", "api_key:2").Out, "token "+secret)
 	harness.WantCode(t, s.Run("release", "api_key:2", "--token", dialect.Mask("another value")), exit.NotThere)
 	for key, token := range map[string]string{"api_key:2": secret, "api_key:3": hash} {
 		harness.WantCode(t, s.Run("release", key, "--token", token), exit.OK)
@@ -97,7 +97,7 @@ func TestAGlobDoesNotUnmaskAValueUnderASecretsName(t *testing.T) {
 		harness.WantPhrases(t, shown, dialect.Mask(secret), "worker-7")
 	}
 	harness.WantPhrases(t, s.Run("ls", "billing:*", "-o", "json").Out, token)
-	harness.WantPhrases(t, s.Run("get", "billing:api_key", "-o", "json").Out, secret)
+	harness.WantUnsaid(t, s.Run("get", "billing:api_key", "-o", "json"), secret)
 }
 
 func TestAGlobShowsTheTokensOfOrdinaryLocks(t *testing.T) {
@@ -172,7 +172,7 @@ func TestWhyGetAndTheViewMaskTheSameValues(t *testing.T) {
 				harness.WantOnEitherStream(t, why, want...)
 			}
 			harness.WantOnEitherStream(t, s.GetOnTerminal(key), want...)
-			harness.WantOnEitherStream(t, s.Run("get", key), "token "+c.value, "!masked")
+			harness.WantOnEitherStream(t, s.Run("get", key), want...)
 			l := firstSnapshot(s, "--all")[key]
 			if l == nil || l.Owners[0].Token != token {
 				t.Errorf("the view has %+v, want the token %s", l, token)
@@ -185,7 +185,7 @@ func TestGetNamesTheHolderOfAMaskedValue(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	s.Do([]int{1}, "SET", "jobs:signing", "worker-7:"+harness.UniqueToken, "EX", 3600)
-	harness.WantOnEitherStream(t, s.GetOnTerminal("jobs:signing"), "holder worker-7", "token sha256:", "-o json shows it")
+	harness.WantOnEitherStream(t, s.GetOnTerminal("jobs:signing"), "holder worker-7", "token sha256:", "redis-cli shows it")
 
 	// A mask would hide nothing of a value that is only that name, but a password can look like one.
 	s.Do([]int{1}, "SET", "nightly", "worker-7", "EX", 3600)

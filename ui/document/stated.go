@@ -1,6 +1,7 @@
 package document
 
 import (
+	"io"
 	"time"
 
 	"dlock/inspect"
@@ -72,6 +73,16 @@ func LeadershipOf(l inspect.Leadership, now time.Time) Leadership {
 		out.Lapsed = append(out.Lapsed, jsonLapsed{KeyOf(one.Key), max(0, one.Expiry.Sub(now)).Milliseconds()})
 	}
 	return out
+}
+
+// WriteMissingLeader prints the line of ls -o jsonl for a statement that has too few leaders.
+func WriteMissingLeader(w io.Writer, deployment string, l inspect.Leadership, now time.Time) error {
+	line := struct {
+		Head
+		Deployment    string     `json:"deployment,omitempty"`
+		MissingLeader Leadership `json:"missing_leader"`
+	}{HeadAt(now), deployment, LeadershipOf(l, now)}
+	return Write(w, line, false)
 }
 
 // stated writes a lock's statement as a [Statement] is written.

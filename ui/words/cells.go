@@ -33,18 +33,6 @@ func State(l *inspect.Lock) text.Safe {
 	return text.Clean(s)
 }
 
-// Owners lists all clients that claim or share the lock, for one cell.
-func (v Voice) Owners(l *inspect.Lock) text.Safe { return Join(" + ", v.Claimants(l)...) }
-
-// Claimants are the names in a lock's row: the holder or would-be holder, or each of several that
-// claim or share the lock.
-func (v Voice) Claimants(l *inspect.Lock) []text.Safe {
-	if v.Live {
-		return lockdesc.HoldersOf(l).Names(v.format())
-	}
-	return lockdesc.HoldersOf(l).Piped(v.format())
-}
-
 // TimeLeft is the time until the lock expires unless it is renewed. Live, it is [Voice.Countdown].
 func (v Voice) TimeLeft(l *inspect.Lock, now time.Time) text.Safe {
 	switch {

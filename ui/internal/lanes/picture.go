@@ -12,8 +12,6 @@ import (
 type Options struct {
 	Width int
 	ASCII bool
-	// IsPiped keeps the words of the legend as released builds print them.
-	IsPiped bool
 	// MaxLanes bounds the lanes of holders; the default is 6. A lane takes two rows where its holds overlap.
 	MaxLanes int
 	// LabelWidth is the column in which the lanes begin. By default it fits the labels.

@@ -36,10 +36,8 @@ func TestTheLegendDoesNotCallASplitUnobserved(t *testing.T) {
 	c := watched(60)
 	c.Undecided = "no token has a quorum"
 	c.unobserve(since(20))
-	for isPiped, want := range map[bool]string{false: "░ no known holder", true: "░ not observed"} {
-		legend := joined(c.Draw(Options{Width: 76, IsPiped: isPiped}).Legend(76))
-		if !strings.Contains(legend, want) {
-			t.Errorf("legend %q lacks %q", legend, want)
-		}
+	legend := joined(c.Draw(Options{Width: 76}).Legend(76))
+	if !strings.Contains(legend, "░ no known holder") {
+		t.Errorf("legend %q", legend)
 	}
 }

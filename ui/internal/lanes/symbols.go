@@ -153,7 +153,7 @@ func (c *Chart) legendOf(rows []*row, o Options) (entries []legendEntry) {
 	for rank, s := range legendOrder {
 		meaning := symbols[s].meaning
 		tone := symbols[s].tone
-		if s == unobserved && hasUndecided && !o.IsPiped {
+		if s == unobserved && hasUndecided {
 			meaning = "no known holder, or not observed"
 		}
 		if s == expired && c.alwaysExpired() {

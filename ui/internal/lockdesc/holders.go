@@ -70,14 +70,6 @@ func (h Holders) Names(f Format) []text.Safe {
 	})
 }
 
-// Piped are the parts of the column OWNER. Scripts get "?" for a lock without owners, whatever the reason.
-func (h Holders) Piped(f Format) []text.Safe {
-	if h.Len() == 0 {
-		return []text.Safe{"?"}
-	}
-	return h.list(f, func(c Client) text.Safe { return c.Piped(f) })
-}
-
 // Cell joins their names.
 func (h Holders) Cell(f Format) text.Safe { return text.Join(h.Names(f), " + ") }
 

@@ -39,7 +39,7 @@ func Of(l *inspect.Lock, now time.Time) Description {
 	}
 }
 
-// Headings are the titles of the columns that tables of locks share on a terminal, in their order.
+// Headings are the titles of the columns that tables of locks share, in their order.
 var Headings = []text.Safe{"STATE", "LOCK", "HOLDER", "TTL", "VOTES", "AGE", "WAITERS"}
 
 // Format changes how a fact is written, and never which fact is.

@@ -39,25 +39,6 @@ func MedianBound(g *inspect.Group, interval time.Duration) time.Duration {
 	return g.P50 + interval
 }
 
-// GroupSummary is "1 of 240 observed holds expired; p50 at most 2.0s, TTL 30.0s". interval is that of the refreshes.
-func GroupSummary(g *inspect.Group, interval time.Duration) text.Safe {
-	message := text.Count(g.Expired) + " of " + text.Count(g.Holds()) + " observed holds expired"
-	separator := text.Safe("; ")
-	bound := MedianBound(g, interval)
-	if bound > 0 {
-		p50 := text.Duration(bound)
-		if bound < 100*time.Millisecond {
-			p50 = text.Latency(bound)
-		}
-		message += separator + "p50 at most " + p50
-		separator = ", "
-	}
-	if ttl := GroupTTL(g); ttl > 0 {
-		message += separator + "TTL " + text.Duration(ttl)
-	}
-	return message
-}
-
 // UsualHold follows the word "usually": "about 2s", or "about 2s; 3 of 20 holds expired". It is "" if no hold was
 // timed or has expired. interval is that of the refreshes.
 func UsualHold(g *inspect.Group, interval time.Duration) text.Safe {

@@ -125,7 +125,7 @@ func (f *Factory) OpenFrom(c *cobra.Command, o *FromOptions, globs []string) (*C
 		r.Close()
 		o.damaged = f.saved.Lost > 0 // the times of the unreadable snapshots are unknown
 		saved := &savedInspector{then, f.saved.Looks[f.Deployment][then.index], f.Settings.Look.LookMost}
-		saved.snapshot.OmitsReleased = f.isPlainListForPerson(c)
+		saved.snapshot.OmitsReleased = !c.Flags().Changed("fail-on") && !c.Flags().Changed("only")
 		return &Connection{Inspector: f.muting(saved), Close: func() {}}, nil
 	}
 	if r.DamagedAt(then.index) || r.LostAt(at) {
@@ -133,13 +133,6 @@ func (f *Factory) OpenFrom(c *cobra.Command, o *FromOptions, globs []string) (*C
 		f.Warnf("the recording is unreadable at that time; showing the previous snapshot, or the first if there is none")
 	}
 	return &Connection{Inspector: f.muting(then), Close: func() { r.Close() }}, nil
-}
-
-// isPlainListForPerson is false where a script or a check may count on each lock of a file.
-func (f *Factory) isPlainListForPerson(c *cobra.Command) bool {
-	_, isTerminal := f.Terminal(f.Stdout)
-	isTable := f.Format == "table" || f.Format == "wide"
-	return isTerminal && isTable && !c.Flags().Changed("fail-on") && !c.Flags().Changed("only")
 }
 
 // RecordingGlobs returns the globs that filter a recording. Without globs or --match, all

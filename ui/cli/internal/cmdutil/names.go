@@ -96,7 +96,12 @@ func (c *Connection) markExisting(ctx context.Context, keys, exact []string, exi
 	}
 	read := 0
 	for range c.Nodes {
-		r := <-replies
+		var r reply
+		select {
+		case r = <-replies:
+		case <-ctx.Done():
+			return
+		}
 		if r.err == nil || len(r.found) > 0 { // an ACL may deny some of the keys
 			read++
 		}

@@ -137,7 +137,7 @@ func notificationState(ctx context.Context, server *node.Node) availability {
 	return off
 }
 
-// writeFeatures has a row for each feature and state. On a terminal, one last row has all that is available.
+// writeFeatures has a row for each feature and state. One last row has all that is available.
 func writeFeatures(pg *output.Page, features []feature, failures []error) {
 	if len(features)+len(failures) > 0 {
 		pg.Line("\nOptional features")
@@ -145,12 +145,8 @@ func writeFeatures(pg *output.Page, features []feature, failures []error) {
 	for _, err := range failures {
 		pg.Paragraph(2, text.Clean(err.Error()))
 	}
-	if pg.Width > 0 {
-		writeFeatureRows(pg, features, removed, denied, off, unchecked)
-		writeAvailable(pg, features)
-	} else {
-		writeFeatureRows(pg, features, available, removed, denied, off, unchecked)
-	}
+	writeFeatureRows(pg, features, removed, denied, off, unchecked)
+	writeAvailable(pg, features)
 }
 
 // writeAvailable lists the features that all checked nodes have.

@@ -19,16 +19,10 @@ import (
 // counted.
 const maxAlike = 5
 
-// writeDiagnosis puts the findings first on a terminal. Piped output has them last, and one for each node.
 func writeDiagnosis(pg *output.Page, d diagnosis) {
-	if pg.Width > 0 {
-		d.found = withoutRepeatedRisk(mergeNodes(d.found))
-		writeAllFindings(pg, d)
-		writeChecks(pg, d)
-	} else {
-		writeChecks(pg, d)
-		writeAllFindings(pg, d)
-	}
+	d.found = withoutRepeatedRisk(mergeNodes(d.found))
+	writeAllFindings(pg, d)
+	writeChecks(pg, d)
 	writeScope(pg, d)
 	pg.Line("%s", summaryOf(d.found, d.Snapshot))
 }

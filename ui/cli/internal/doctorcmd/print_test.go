@@ -10,7 +10,7 @@ import (
 	"dlock/ui/cli/internal/output"
 )
 
-func TestATerminalGetsProblemsFirstAndEachOnce(t *testing.T) {
+func TestProblemsComeFirstAndEachOnce(t *testing.T) {
 	d := diagnosis{Snapshot: clitest.Snapshot(3, nil)}
 	for _, name := range []string{"n1", "n2", "n3"} {
 		f := inspect.Finding{ID: evidence.FindingNoPersistence, Severity: inspect.Medium, Text: name + " has no AOF."}
@@ -22,17 +22,11 @@ func TestATerminalGetsProblemsFirstAndEachOnce(t *testing.T) {
 	}
 	d.features[1].State = denied
 
-	const piped = 0
-	for width, parts := range map[int][]string{
-		80: {
-			"n1 has no AOF. Also affects n2 and n3.\n  Enable it.\n\nNODE", "features\n  CONFIG: denied on n1",
-			"available on n1 n2 n3: INFO, OBJECT\n", "1 medium",
-		},
-		piped: {
-			"NODE", "INFO: available on n1 n2 n3", "CONFIG: available on n2 n3", "CONFIG: denied on n1",
-			"n1 has no AOF.\n  n2 has no AOF.\n  n3 has no AOF.\n", "3 medium",
-		},
-	} {
+	parts := []string{
+		"n1 has no AOF. Also affects n2 and n3.\n  Enable it.\n\nNODE", "features\n  CONFIG: denied on n1",
+		"available on n1 n2 n3: INFO, OBJECT\n", "1 medium",
+	}
+	for _, width := range []int{0, 80} {
 		pg := &output.Page{Options: output.Options{Width: width}}
 		writeDiagnosis(pg, d)
 		rest := pg.String()
@@ -46,11 +40,11 @@ func TestATerminalGetsProblemsFirstAndEachOnce(t *testing.T) {
 	}
 }
 
-func TestATerminalGetsTheRiskOfDegradedLocksOnce(t *testing.T) {
+func TestTheRiskOfDegradedLocksIsStatedOnce(t *testing.T) {
 	for _, c := range []struct {
 		width, locks int
 		hasSum       bool
-	}{{80, 0, true}, {80, 1, false}, {80, maxAlike, false}, {80, maxAlike + 1, true}, {0, 1, true}} {
+	}{{80, 0, true}, {80, 1, false}, {80, maxAlike, false}, {80, maxAlike + 1, true}, {0, 1, false}} {
 		sum := inspect.Finding{ID: evidence.FindingBareQuorum, Severity: inspect.Medium}
 		d := diagnosis{Snapshot: clitest.Snapshot(3, nil), found: []finding{{Finding: sum, nodes: []string{"n1", "n2"}}}}
 		for range c.locks {

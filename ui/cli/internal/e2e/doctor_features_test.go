@@ -15,7 +15,7 @@ func TestDoctorSaysWhatPreventsSamplesOrItsCheck(t *testing.T) {
 	server := l.Nodes()[0]
 	s := &harness.Site{T: t, Lab: l, URLs: []string{"redis://oncall:opensesame@" + server.Addr()}, State: t.TempDir()}
 	for rule, want := range map[string]string{
-		"+subscribe":    "SUBSCRIBE: available on n1",
+		"+subscribe":    "WAIT, SUBSCRIBE, MONITOR",
 		"-subscribe":    "SUBSCRIBE: denied on n1",
 		"resetchannels": "SUBSCRIBE: denied on n1",
 		"-multi":        "not checked on n1 (the check needs HELLO and MULTI)",

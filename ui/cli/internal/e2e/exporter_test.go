@@ -369,7 +369,7 @@ func TestASavedListShowsNoReleasedLockAsExpired(t *testing.T) {
 	onTerminal := harness.Terminals{Out: true}
 	harness.WantOnEitherStream(t, s.RunOn(onTerminal, "ls", "--from", endedAs("released")), "!lock:a")
 	harness.WantPhrases(t, s.RunOn(onTerminal, "ls", "--from", endedAs("expired")).Out, "lock:a")
-	harness.WantPhrases(t, s.Run("ls", "--from", endedAs("released")).Out, "lock:a")
+	harness.WantOnEitherStream(t, s.Run("ls", "--from", endedAs("released")), "!lock:a")
 }
 
 func TestTheLiveViewShowsTheExportersProblemsBeforeItScans(t *testing.T) {

@@ -106,12 +106,12 @@ func TestScriptsGetTheStatusUnlessItIsMuted(t *testing.T) {
 		code    int
 		out, no string
 	}{
-		{"ls --fail-on two-holders", exit.Trouble, "two-holders?", "muted"},
+		{"ls --fail-on two-holders", exit.Trouble, "TWO-HOLDERS?", "muted"},
 		{"ls --only problem -o json", exit.OK, `"status": "two-holders?"`, "muted"},
 		{"watch -o jsonl", exit.OK, `"status":"two-holders?"`, "expected"},
-		{"ls --fail-on two-holders --mute lock:other:*", exit.Trouble, "two-holders?", "muted"},
-		{"ls --fail-on two-holders --mute lock:cron:*", exit.OK, "HELD,muted", "two-holders"},
-		{"ls --fail-on problem --mute lock:cron:*", exit.Trouble, "SPLIT", "two-holders"},
+		{"ls --fail-on two-holders --mute lock:other:*", exit.Trouble, "TWO-HOLDERS?", "muted"},
+		{"ls --fail-on two-holders --mute lock:cron:*", exit.OK, "HELD muted", "TWO-HOLDERS"},
+		{"ls --fail-on problem --mute lock:cron:*", exit.Trouble, "SPLIT", "TWO-HOLDERS"},
 		{"get lock:cron:a -o json --mute lock:cron:*", exit.OK, `"muted": true`, "medium"},
 		{"watch --mute lock:cron:*", exit.OK, "the previous hold expired", "TWO-HOLDERS"},
 	} {

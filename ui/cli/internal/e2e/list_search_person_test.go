@@ -110,7 +110,7 @@ func TestAScriptGetsNoPossibleLockOfACronJob(t *testing.T) {
 	s := harness.NewSite(t, lab.Process, 1)
 	writeIdle(s, "nightly", idleToken, time.Minute)
 	harness.WantOnEitherStream(t, s.GetOnTerminal("nightly"), "PERHAPS", "sha256:", "!"+idleToken)
-	harness.WantOnEitherStream(t, s.Run("get", "nightly"), "DATA", "!PERHAPS")
+	harness.WantOnEitherStream(t, s.Run("get", "nightly"), "PERHAPS", "!"+idleToken)
 	lists := s.Run("ls", "--all").Out +
 		shownToPerson(t, s, "ls", "--all", "-o", "json") +
 		shownToPerson(t, s, "ls", "--all", "-o", "keys")

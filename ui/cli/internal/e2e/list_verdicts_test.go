@@ -32,7 +32,7 @@ func TestLsAndGetKeepWhatWhyHasFound(t *testing.T) {
 
 	list := s.Run("ls", "billing:*", "--fail-on", "problem")
 	harness.WantCode(t, list, exit.Trouble)
-	harness.WantOnEitherStream(t, list, "HELD,blocking?", " ~2", "dlock why found billing:run BLOCKING? at ")
+	harness.WantOnEitherStream(t, list, "BLOCKING? billing:run", " ~2", "dlock why found billing:run BLOCKING? at ")
 	harness.WantOnEitherStream(t, s.Run("get", key), "BLOCKING?", "for about 2", "attempts refused", "Found by dlock why at ")
 
 	release := s.Run("release", key, "--if-held-for", "10m", "--yes", "--audit", "none")

@@ -19,7 +19,7 @@ func TestNameWithoutItsPrefix(t *testing.T) {
 		key := "lock:" + name
 		s.Do([]int{1}, "SET", key, harness.UniqueToken)
 		for _, args := range [][]string{
-			{"get", name}, {"release", name, "--token", "another"}, {"release", name, "--if-no-expiry"},
+			{"release", name, "--token", "another"}, {"release", name, "--if-no-expiry"},
 			{"release", name, "--dry-run"}, {"release", name, "--owner", "w", "--yes"}, {"release", name, "other", "--if-held-for", "1s", "--yes"},
 		} {
 			e := s.Run(args...)
@@ -30,6 +30,8 @@ func TestNameWithoutItsPrefix(t *testing.T) {
 			}
 		}
 	}
+	harness.WantCode(t, s.Run("get", "stuck", "-o", "json"), exit.OK)
+	harness.WantText(t, s.Run("get", "lock:repo:1"), "lock:lock:repo:1 exists; use the full key")
 	harness.WantText(t, s.Run("release", "lock:absent", "--token", harness.UniqueToken), "lock:absent: no such key: it is already gone")
 	harness.WantText(t, s.Run("release", "lock:s*", "--token", harness.UniqueToken), "to release by pattern")
 }
@@ -41,7 +43,7 @@ func TestDataUnderAPrefixWithoutALockWord(t *testing.T) {
 	s.Do(one, "SET", "orders:1001", `{"id":1001,"user":"jane"}`)
 	s.Do(one, "SET", "orders:1003:assignee", "w1", "EX", 3600)
 	s.Do(one, "SET", "orders:42", harness.UniqueToken, "EX", 3600)
-	if e := s.Run("ls", "--prefix", "orders:"); strings.Count(e.Out, "PERHAPS") != 2 || strings.Count(e.Out, "HELD ") != 2 { // with the title HELD FOR
+	if e := s.Run("ls", "--prefix", "orders:"); strings.Count(e.Out, "PERHAPS") != 2 || strings.Count(e.Out, "HELD ") != 1 {
 		t.Errorf("only orders:42 is a sure lock:\n%s", e.Out)
 	}
 	harness.WantCode(t, s.Run("ls", "--prefix", "orders:", "--fail-on", "no-expiry"), exit.OK)

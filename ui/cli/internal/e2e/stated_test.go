@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -153,7 +154,7 @@ func TestAMissingLeaderIsASuspectAtFirst(t *testing.T) {
 
 	e := run("ls", "--fail-on", "problem")
 	harness.WantCode(t, e, exit.OK)
-	harness.WantPhrases(t, e.Err, "lock:scheduler has no leader", "lock:shard:* has only 1 of its 2 leaders")
+	harness.WantPhrases(t, e.Out, "lock:scheduler has no leader", "lock:shard:* has only 1 of its 2 leaders")
 	harness.WantDocument(t, run("ls", "-o", "json").Out)
 
 	e = run("why", "lock:scheduler", "--for", "2s")
@@ -164,7 +165,7 @@ func TestAMissingLeaderIsASuspectAtFirst(t *testing.T) {
 
 	recording := filepath.Join(t.TempDir(), "leaders.rec")
 	harness.WantCode(t, run("watch", "--record", recording, "--for", "1s"), exit.OK)
-	harness.WantPhrases(t, s.Run("ls", "--from", recording).Err, "lock:scheduler has")
+	harness.WantPhrases(t, s.Run("ls", "--from", recording).Out, "lock:scheduler has")
 }
 
 func TestALeaderThatStaysMissingFailsACheck(t *testing.T) {
@@ -174,5 +175,18 @@ func TestALeaderThatStaysMissingFailsACheck(t *testing.T) {
 	snapshot.Leaders = []inspect.Leadership{{Glob: "lock:scheduler", Stated: 1, MissingSince: snapshot.At.Add(-6 * time.Minute)}}
 	e := harness.Invocation{Args: []string{"ls", "--fail-on", "problem"}, Fake: harness.Answering(snapshot)}.Run(t)
 	harness.WantCode(t, e, exit.Trouble)
-	harness.WantPhrases(t, e.Err, "NO LEADER: lock:scheduler has had no leader for 6m", "found 1 missing leader (lock:scheduler)")
+	harness.WantPhrases(t, e.Out, "NO LEADER: lock:scheduler has had no leader for 6m")
+	harness.WantPhrases(t, e.Err, "found 1 missing leader (lock:scheduler)")
+
+	for args, want := range map[string]string{
+		"ls --only problem":          "NO LEADER: lock:scheduler",
+		"ls --only problem -o jsonl": `"missing_leader":{"glob":"lock:scheduler"`,
+		"ls --only split -o jsonl":   "",
+		"ls -o keys":                 "",
+	} {
+		out := harness.Invocation{Args: strings.Fields(args), Fake: harness.Answering(snapshot)}.Run(t).Out
+		if !strings.Contains(out, want) || want == "" && out != "" {
+			t.Errorf("%s printed %q, want %q", args, out, want)
+		}
+	}
 }

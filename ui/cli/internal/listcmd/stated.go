@@ -9,25 +9,15 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/text"
-	"dlock/ui/words"
 )
 
-// warnStated follows a table with what its rows cannot show: the stated leaders that are missing, and the limits that
-// could not be checked. A check by age gets them in any format, since it would pass without a word.
-func warnStated(f *cmdutil.Factory, s *inspect.Snapshot, counts *listCounts) {
+// warnStated follows a table with the limits that could not be checked. A check by age gets them in any format, since
+// it would pass without a word.
+func warnStated(f *cmdutil.Factory, counts *listCounts) {
 	isTable := f.Format == "table" || f.Format == "wide"
 	if !isTable && !slices.ContainsFunc(counts.failOn, dependsOnAge) {
 		return
 	}
-	voice := f.OutputOptions(f.Stderr).Voice
-	for _, l := range words.MissingLeaders(s) {
-		label := text.Safe("suspect")
-		if l.IsProblem(s.At) {
-			label = words.NoLeader
-		}
-		f.Warnf("%s: %s: %s", label, voice.MissingLeader(l, s.At), voice.WhyNoLeader(l))
-	}
-
 	if counts.ofUnknownAge.n > 0 {
 		f.Warnf("age unknown, so the stated limit is not checked: %s; --exporter or the live view has more ages",
 			counts.ofUnknownAge.names())

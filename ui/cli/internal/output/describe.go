@@ -26,27 +26,18 @@ const (
 func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	pg.Line("%s", pg.Paint(Bold, pg.Key(l.ID.Key)))
 	pg.state(s, l)
-	group := s.Groups.Of(l.ID.Key)
-	if pg.Width == 0 {
-		pg.group(group, s.Interval)
-	}
 	if l.Companion == nil && !l.Has(inspect.Data) {
 		pg.holding(s, l)
 	} else {
 		for _, o := range l.Owners[:min(MaxOwners, len(l.Owners))] {
 			pg.token(l, o)
 		}
-		ttl := pg.TimeLeft(l, s.At)
-		if pg.Width > 0 {
-			ttl = lockdesc.TTLOf(l, s.At).Cell(pg.Format())
-		}
-		pg.Field("ttl", ttl, Plain)
+		pg.Field("ttl", lockdesc.TTLOf(l, s.At).Cell(pg.Format()), Plain)
 	}
-	if pg.Width > 0 { // a person reads the holder first, and compares this with its age
-		pg.group(group, s.Interval)
-	}
+	group := s.Groups.Of(l.ID.Key)
+	pg.group(group, s.Interval)
 	pg.demand(s, l)
-	hasUsualTime := pg.Width > 0 && wording.HasUsualTime(group) // a script may read each figure
+	hasUsualTime := wording.HasUsualTime(group)
 	pg.facts(l, s.At, hasUsualTime)
 
 	var beside []text.Safe
@@ -71,24 +62,16 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 // state adds the state and the status of a lock.
 func (pg *Page) state(s *inspect.Snapshot, l *inspect.Lock) {
 	d := lockdesc.Of(l, s.At)
-	style := stateStyle(d.Status)
 	why := words.Voice{ASCII: pg.ASCII, Live: true}.Why(s, l, s.At)
-	if pg.Width > 0 {
-		i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return pg.isInState(l, f) })
-		if i >= 0 {
-			why = text.Clean(l.Findings[i].Text)
-		}
-		pg.titled(label("state"), labelCells, d.StatusCell()+":", why, style)
-		flags := flagsOf(l, s.At)
-		status := text.Clean(strings.ToLower(string(d.StatusCell())))
-		if flags != status && flags != "held,"+status {
-			pg.Field("flags", flags, Plain)
-		}
-	} else { // scripts find the words of a piped ls here
-		pg.Field("state", words.StateAt(l, s.At)+": "+pg.Why(s, l, s.At), style)
-		if l.Sure() && l.Companion == nil && string(d.Status.Name) != string(l.State) {
-			pg.Field("status", words.StatusWord(d.Status)+": "+why, style)
-		}
+	i := slices.IndexFunc(l.Findings, func(f inspect.Finding) bool { return isInState(l, f) })
+	if i >= 0 {
+		why = text.Clean(l.Findings[i].Text)
+	}
+	pg.titled(label("state"), labelCells, d.StatusCell()+":", why, stateStyle(d.Status))
+	flags := flagsOf(l, s.At)
+	status := text.Clean(strings.ToLower(string(d.StatusCell())))
+	if flags != status && flags != "held,"+status {
+		pg.Field("flags", flags, Plain)
 	}
 	if l.Muted {
 		pg.Field("muted", "its unconfirmed alarms are not shown", Plain)
@@ -112,17 +95,14 @@ func (pg *Page) group(g *inspect.Group, interval time.Duration) {
 		return
 	}
 	usual := wording.UsualHold(g, interval)
-	switch {
-	case pg.Width == 0:
-		pg.Prose("group", text.Clean(g.Pattern)+": "+wording.GroupSummary(g, interval), Plain)
-	case usual != "":
+	if usual != "" {
 		pg.Prose("usually", usual+" (group "+text.Clean(g.Pattern)+")", Plain)
 	}
 }
 
-// facts adds [words.Facts]. A terminal gets no line about an unknown library, but how the lock is stored.
+// facts adds [words.Facts]. In place of an unknown library, it says how the lock is stored.
 func (pg *Page) facts(l *inspect.Lock, now time.Time, hasUsualTime bool) {
-	omitsLibrary := pg.Width > 0 && (l.Library == "" || l.Library == dialect.Unknown)
+	omitsLibrary := l.Library == "" || l.Library == dialect.Unknown
 	for _, f := range words.Facts(l, now) {
 		switch {
 		case omitsLibrary && f.Kind == words.FactLibrary:
@@ -146,15 +126,15 @@ var voteFindings = map[inspect.StatusName]string{
 	inspect.StatusSplit:    evidence.FindingSplit,
 }
 
-// isInState reports whether a finding's text is the explanation of the state. Piped output has both.
-func (pg *Page) isInState(l *inspect.Lock, f inspect.Finding) bool {
+// isInState reports whether a finding's text is the explanation of the state.
+func isInState(l *inspect.Lock, f inspect.Finding) bool {
 	id, isAboutVotes := voteFindings[lockdesc.StatusOf(l).Name]
-	return pg.Width > 0 && isAboutVotes && f.ID == id && len(l.Owners) > 0
+	return isAboutVotes && f.ID == id && len(l.Owners) > 0
 }
 
-// hasVotesInText reports whether a terminal gets the count of votes from the state or a finding.
-func (pg *Page) hasVotesInText(l *inspect.Lock) bool {
-	if pg.Width == 0 || len(l.Owners) == 0 {
+// hasVotesInText reports whether the state or a finding has the count of votes.
+func hasVotesInText(l *inspect.Lock) bool {
+	if len(l.Owners) == 0 {
 		return false
 	}
 	switch lockdesc.StatusOf(l).Name {
@@ -168,7 +148,7 @@ func (pg *Page) hasVotesInText(l *inspect.Lock) bool {
 func (pg *Page) holding(s *inspect.Snapshot, l *inspect.Lock) {
 	b := words.Briefing{Voice: pg.Voice, Snapshot: s, Now: s.At}
 	d := words.Describe(b, l)
-	if l.OnRedis() && l.Votes.Of != 1 && !pg.hasVotesInText(l) {
+	if l.OnRedis() && l.Votes.Of != 1 && !hasVotesInText(l) {
 		pg.Field("votes", words.Tally(l), Plain)
 	}
 	pg.owners(b, l)
@@ -202,7 +182,7 @@ func (pg *Page) demand(s *inspect.Snapshot, l *inspect.Lock) {
 func (pg *Page) findings(l *inspect.Lock, hasUsualTime bool) {
 	var advised []string
 	for _, f := range shownFindings(l) {
-		if pg.isInState(l, f) {
+		if isInState(l, f) {
 			pg.Prose("action", text.Clean(f.Advice), Plain)
 			continue
 		}
@@ -239,12 +219,12 @@ func (pg *Page) owners(b words.Briefing, l *inspect.Lock) {
 			name = fmt.Sprintf("holder %d", i+1)
 		}
 		facts := words.OwnerFacts(l, &o, b.Now)
-		if len(l.Owners) == 1 && pg.hasVotesInText(l) { // the table of nodes follows too
+		if len(l.Owners) == 1 && hasVotesInText(l) { // the table of nodes follows too
 			facts = slices.DeleteFunc(facts, func(s text.Safe) bool { return s == words.OnNodes(o) })
 		}
 		pg.Field(name, words.Join(", ", f.Lead, words.Join(", ", facts...)), Plain)
 		isTokenTheName := o.Called() != "" && f.Lead == text.Argument(l.ReleaseToken(o.Token))
-		if pg.Width == 0 || !isTokenTheName {
+		if !isTokenTheName {
 			pg.token(l, o)
 		}
 	}
@@ -295,9 +275,9 @@ func (pg *Page) copies(s *inspect.Snapshot, l *inspect.Lock) {
 	pg.Table(t)
 }
 
-// OtherNodeFindings is [Page.NodeFindings] after [Page.Describe]. On a terminal it does not repeat the locks' votes.
+// OtherNodeFindings is [Page.NodeFindings] after [Page.Describe]. It does not repeat the locks' votes.
 func (pg *Page) OtherNodeFindings(findings []inspect.NodeFinding) {
-	isRepeated := func(f inspect.NodeFinding) bool { return pg.Width > 0 && f.ID == evidence.FindingBareQuorum }
+	isRepeated := func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingBareQuorum }
 	pg.NodeFindings(slices.DeleteFunc(slices.Clone(findings), isRepeated))
 }
 

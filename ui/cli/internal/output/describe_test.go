@@ -10,7 +10,7 @@ import (
 	"dlock/ui/cli/internal/clitest"
 )
 
-func TestATerminalGetsVotesAndHolderOnce(t *testing.T) {
+func TestVotesAndHolderAreDescribedOnce(t *testing.T) {
 	l := clitest.Lock("lock:a", clitest.ExpiresIn(time.Minute), "web-1", "web-1", "web-1", "", "")
 	l.Flags = []inspect.Flag{inspect.Degraded}
 	l.Findings = []inspect.Finding{{
@@ -19,11 +19,8 @@ func TestATerminalGetsVotesAndHolderOnce(t *testing.T) {
 	s := clitest.Snapshot(5, []inspect.Lock{l})
 	ofNodes := inspect.Finding{ID: evidence.FindingBareQuorum, Severity: inspect.Medium, Text: "1 lock has 3 of 5."}
 
-	const piped = 0
-	for width, counts := range map[int]map[string]int{
-		80:    {"3 of 5": 1, "3/5": 0, "  token  ": 0, "  holder    web-1\n": 1, "Do not restart.": 1},
-		piped: {"3 of 5": 4, "3/5": 1, "  token  ": 1, "  holder    web-1, on n1": 1, "Do not restart.": 1},
-	} {
+	counts := map[string]int{"3 of 5": 1, "3/5": 0, "  token  ": 0, "  holder    web-1\n": 1, "Do not restart.": 1}
+	for _, width := range []int{0, 80} {
 		pg := Page{Options: Options{Width: width}}
 		pg.Describe(&s, s.Locks[0])
 		pg.OtherNodeFindings([]inspect.NodeFinding{{Finding: ofNodes}})
@@ -35,7 +32,7 @@ func TestATerminalGetsVotesAndHolderOnce(t *testing.T) {
 	}
 }
 
-func TestATerminalGetsTheUsualHoldAndWrappedFindings(t *testing.T) {
+func TestAPipeGetsTheSameDescriptionUnwrapped(t *testing.T) {
 	s := clitest.Snapshot(1, []inspect.Lock{clitest.Lock("lock:a", clitest.ExpiresIn(time.Minute), "web-1")})
 	s.Interval = time.Second
 	s.Groups = inspect.Groups{{Pattern: "lock:a", P50: 2 * time.Second, Endings: inspect.Endings{Released: 241}}}
@@ -48,10 +45,10 @@ func TestATerminalGetsTheUsualHoldAndWrappedFindings(t *testing.T) {
 		pg.NodeFindings([]inspect.NodeFinding{{Finding: finding}})
 		isPiped := width == 0
 		for part, want := range map[string]bool{
-			"0 of 241 observed holds expired":    isPiped,
-			"library   unknown":                  isPiped,
+			"0 of 241 observed holds expired":    false,
+			"library   unknown":                  false,
 			"MEDIUM no-persistence: " + sentence: isPiped,
-			"usually   about 2s":                 !isPiped,
+			"usually   about 2s":                 true,
 			"a long\n  finding":                  !isPiped,
 		} {
 			if strings.Contains(pg.String(), part) != want {

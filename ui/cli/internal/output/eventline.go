@@ -15,7 +15,7 @@ const eventClock = "15:04:05.000  "
 func (pg *Page) EventLine(lead string, e *inspect.Event, about text.Safe) {
 	const kindCells = len(inspect.GainedNode) // the longest
 	name := pg.Event(e)
-	if e.Kind == inspect.Taken && pg.Width > 0 { // scripts rely on the released name in a pipe
+	if e.Kind == inspect.Taken {
 		name = words.LiveEventName(e.Kind)
 	}
 	line := lead + e.At.Format(eventClock) + pg.Paint(eventStyle(e.Kind), name)

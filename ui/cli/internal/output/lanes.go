@@ -16,7 +16,7 @@ func (pg *Page) Lanes(c lanes.Chart) {
 	if width == 0 {
 		width = pipeWidth
 	}
-	for _, line := range c.Draw(lanes.Options{Width: width, ASCII: pg.ASCII, IsPiped: pg.Width == 0}).Lines() {
+	for _, line := range c.Draw(lanes.Options{Width: width, ASCII: pg.ASCII}).Lines() {
 		var painted strings.Builder
 		for _, s := range line {
 			painted.WriteString(pg.Paint(laneStyles[s.Tone], s.Text))

@@ -3,6 +3,7 @@ package output
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect"
@@ -13,7 +14,7 @@ import (
 	"dlock/ui/words"
 )
 
-// The columns of ls as scripts get them. screentable.go adapts them to a terminal.
+// A table of locks has the cells, the headings and the order of columns of the live view.
 
 type lockRow struct {
 	lock *inspect.Lock
@@ -25,46 +26,64 @@ type lockColumn struct {
 	cell func(*lockRow) Cell
 }
 
-func firstColumns(o Options, now time.Time) []lockColumn {
+func firstColumns(o Options) []lockColumn {
 	return []lockColumn{
-		{
-			Column{Title: "STATE"},
-			func(r *lockRow) Cell { return Cell{words.StateAt(r.lock, now), stateStyle(r.Status)} },
-		},
+		{Column{Title: "STATE"}, statusCell},
 		// Most of the width goes to the key, whose ends matter more than its middle.
 		{
-			Column{Title: "KEY", MinWidth: 20, CutMiddle: true},
+			Column{Title: "LOCK", MinWidth: 20, CutMiddle: true},
 			func(r *lockRow) Cell { return Cell{o.Key(r.lock.ID.Key), Plain} },
 		},
 		{
-			Column{Title: "OWNER", MinWidth: 12, DropOrder: 4, owners: true},
-			func(r *lockRow) Cell { return Cell{o.Owners(r.lock), Plain} },
+			Column{Title: "HOLDER", MinWidth: 12, DropOrder: 4, owners: true},
+			func(r *lockRow) Cell { return Cell{holderCell(o, r.Holders), Plain} },
 		},
 		{
 			Column{Title: "TTL", AlignRight: true},
-			func(r *lockRow) Cell { return Cell{o.TimeLeft(r.lock, now), stateStyle(r.Status)} },
-		},
-		{
-			Column{Title: "HELD FOR", AlignRight: true, DropOrder: 2},
-			func(r *lockRow) Cell { return Cell{r.Age.HeldFor(o.Format()), Plain} },
+			func(r *lockRow) Cell { return Cell{r.TTL.Cell(o.Format()), stateStyle(r.Status)} },
 		},
 		{
 			Column{Title: "VOTES", usual: "1/1", AlignRight: true, DropOrder: 3},
 			func(r *lockRow) Cell { return Cell{r.Votes.Cell(), Plain} },
 		},
+		{
+			Column{Title: "AGE", AlignRight: true, DropOrder: 2},
+			func(r *lockRow) Cell { return Cell{r.Age.Cell(o.Format()), Plain} },
+		},
 	}
 }
 
-func listColumns(o Options, now time.Time) []lockColumn {
+func statusCell(r *lockRow) Cell {
+	c := Cell{r.StatusCell(), stateStyle(r.Status)}
+	if r.lock.Muted {
+		c.Text += " muted"
+	}
+	return c
+}
+
+func waitersColumn(o Options) lockColumn {
+	return lockColumn{
+		Column{Title: "WAITERS", AlignRight: true, DropOrder: 3},
+		func(r *lockRow) Cell { return Cell{r.Waiters.Cell(o.Format()), Plain} },
+	}
+}
+
+// flagsOf has a lock's state and flags, as --only and --fail-on take them.
+func flagsOf(l *inspect.Lock, now time.Time) text.Safe {
+	return text.Clean(strings.ToLower(string(words.StateAt(l, now))))
+}
+
+func listColumns(o Options) []lockColumn {
 	library := lockColumn{
 		Column{Title: "LIBRARY", usual: dialect.Unknown, DropOrder: 1},
 		func(r *lockRow) Cell { return Cell{text.Clean(r.lock.Library), Faint} },
 	}
-	return append(firstColumns(o, now), library)
+	return append(firstColumns(o), library)
 }
 
 func wideColumns(o Options, now time.Time) []lockColumn {
-	return append(firstColumns(o, now), []lockColumn{
+	return append(firstColumns(o), []lockColumn{
+		waitersColumn(o),
 		{Column{Title: "NODES"}, func(r *lockRow) (marks Cell) {
 			for _, c := range r.lock.Copies {
 				marks.Text += o.Mark(c.Answer)
@@ -75,12 +94,6 @@ func wideColumns(o Options, now time.Time) []lockColumn {
 			Column{Title: "FENCE", AlignRight: true},
 			func(r *lockRow) Cell { return Cell{OrUnknown(r.lock.Fence, words.Number), Plain} },
 		},
-		{Column{Title: "WAITERS", AlignRight: true}, func(r *lockRow) Cell {
-			if r.lock.LikelyAwaited() {
-				return Cell{"likely", Plain}
-			}
-			return Cell{OrUnknown(r.lock.Waiters, words.Number), Plain}
-		}},
 		{
 			Column{Title: "IDLE", AlignRight: true},
 			func(r *lockRow) Cell { return Cell{OrUnknown(r.lock.Idle, text.Duration), Plain} },
@@ -94,6 +107,7 @@ func wideColumns(o Options, now time.Time) []lockColumn {
 			}
 			return Cell{"?", Plain}
 		}},
+		{Column{Title: "FLAGS"}, func(r *lockRow) Cell { return Cell{flagsOf(r.lock, now), Plain} }},
 		{Column{Title: "FINDINGS"}, func(r *lockRow) Cell {
 			var ids text.Safe
 			for _, f := range r.lock.Findings {
@@ -114,10 +128,7 @@ func emptyTable(columns []lockColumn) *Table {
 
 // BriefLockTable returns a table with only the first columns of ls, for the caller to add its own.
 func BriefLockTable(pg *Page, s inspect.Snapshot, locks []*inspect.Lock) *Table {
-	columns := withoutVotes(firstColumns(pg.Options, s.At), s.Target)
-	if pg.Width > 0 {
-		columns = forTerminal(columns, pg.Format())
-	}
+	columns := withoutVotes(firstColumns(pg.Options), pg.Options, s.Target)
 	t := emptyTable(columns)
 	t.Rows = make([][]Cell, len(locks))
 	for i, l := range locks {
@@ -130,20 +141,45 @@ func BriefLockTable(pg *Page, s inspect.Snapshot, locks []*inspect.Lock) *Table 
 	return t
 }
 
-// withoutVotes puts the waiters in the place of the columns that only Redis can fill.
-func withoutVotes(columns []lockColumn, t inspect.Target) []lockColumn {
+// withoutVotes replaces the columns that only Redis can fill with the waiters, which follow the age.
+func withoutVotes(columns []lockColumn, o Options, t inspect.Target) []lockColumn {
 	if t.OnRedis() {
 		return columns
 	}
 	columns = slices.DeleteFunc(columns, func(c lockColumn) bool {
 		isMissingFence := c.Title == "FENCE" && stores.Of(t.Store).NoFence
-		unavailable := c.Title == "NODES" || c.Title == "IDLE" || isMissingFence
-		return unavailable || c.Title == "WAITERS"
+		return isMissingFence || slices.Contains([]text.Safe{"VOTES", "NODES", "IDLE", "WAITERS"}, c.Title)
 	})
-	votes := slices.IndexFunc(columns, func(c lockColumn) bool { return c.Title == "VOTES" })
-	columns[votes] = lockColumn{
-		Column{Title: "WAITERS", AlignRight: true, DropOrder: 3},
-		func(r *lockRow) Cell { return Cell{OrUnknown(r.lock.Waiters, words.Number), Plain} },
+	age := slices.IndexFunc(columns, func(c lockColumn) bool { return c.Title == "AGE" })
+	return slices.Insert(columns, age+1, waitersColumn(o))
+}
+
+// LockTable is [Page.Table] for a table of locks whose cells the caller has written. The columns that the live view
+// has come first, in its order.
+func (pg *Page) LockTable(t *Table) {
+	order := make([]int, len(t.Columns))
+	for i := range order {
+		order[i] = i
 	}
-	return columns
+	place := func(i int) int {
+		at := slices.Index(lockdesc.Headings, t.Columns[i].Title)
+		if at < 0 {
+			return len(lockdesc.Headings)
+		}
+		return at
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(place(a), place(b)) })
+
+	t.Columns = inOrder(t.Columns, order)
+	for i, row := range t.Rows {
+		t.Rows[i] = inOrder(row, order)
+	}
+	pg.Table(t)
+}
+
+func inOrder[T any](items []T, order []int) (ordered []T) {
+	for _, i := range order {
+		ordered = append(ordered, items[i])
+	}
+	return ordered
 }

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+	"time"
 
 	"dlock/inspect"
+	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/document"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
@@ -50,14 +52,14 @@ func TestOwnersAreCutOneByOne(t *testing.T) {
 		l, out, o := &inspect.Lock{State: inspect.Split, Owners: c.owners}, new(bytes.Buffer), Options{}
 		o.Width = 80
 		table := Table{Columns: []Column{{owners: true}}}
-		table.line(out, o, []int{c.width}, []Cell{{Text: o.Owners(l)}}, claimantsOf(o.Format(), lockdesc.HoldersOf(l)))
+		table.line(out, o, []int{c.width}, []Cell{{Text: lockdesc.HoldersOf(l).Cell(o.Format())}}, claimantsOf(o.Format(), lockdesc.HoldersOf(l)))
 		if got := strings.TrimSpace(out.String()); got != string(c.want) {
 			t.Errorf("%v in %d cells: %s, want %s", c.owners, c.width, got, c.want)
 		}
 	}
 }
 
-func TestATerminalHasTheTitlesOfTheLiveView(t *testing.T) {
+func TestATableHasTheTitlesOfTheLiveView(t *testing.T) {
 	plain := &inspect.Lock{ID: inspect.ID{Key: "a"}, State: inspect.Held, Library: "unknown", Votes: inspect.Votes{Agree: 1, Of: 1}}
 	other := &inspect.Lock{ID: inspect.ID{Key: "b"}, State: inspect.Unknown, Library: "redisson", Votes: inspect.Votes{Of: 1}}
 	for _, c := range []struct {
@@ -66,7 +68,7 @@ func TestATerminalHasTheTitlesOfTheLiveView(t *testing.T) {
 		locks []*inspect.Lock
 		want  string
 	}{
-		{0, false, []*inspect.Lock{plain}, "STATE KEY OWNER TTL HELD FOR VOTES LIBRARY"},
+		{0, false, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL AGE"},
 		{100, false, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL AGE"},
 		{100, false, []*inspect.Lock{plain, other}, "STATE LOCK HOLDER TTL VOTES AGE LIBRARY"},
 		{100, true, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL VOTES AGE WAITERS NODES FENCE IDLE LIBRARY KIND TOKEN FLAGS FINDINGS"},
@@ -83,17 +85,23 @@ func TestATerminalHasTheTitlesOfTheLiveView(t *testing.T) {
 	}
 }
 
-func TestOnlyATerminalShowsAMissingTTLAsNone(t *testing.T) {
-	s := inspect.Snapshot{Locks: []*inspect.Lock{{ID: inspect.ID{Key: "a"}, State: inspect.Held, Expiry: inspect.Expiry{Never: true}}}}
-	for width, want := range map[int]string{0: " never ", 100: " none "} {
-		for _, wide := range []bool{false, true} {
-			pg, out := &Page{Options: Options{Width: width}}, new(strings.Builder)
-			if err := pg.Locks(out, wide, document.Part{Snapshot: s}); err != nil {
-				t.Fatal(err)
-			}
-			if !strings.Contains(out.String(), want) {
-				t.Errorf("at width %d, %q is missing in:\n%s", width, want, out)
-			}
+func TestAPipedTableHasTheWordsOfTheTerminalUncut(t *testing.T) {
+	const token = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+	s := clitest.Snapshot(1, []inspect.Lock{
+		clitest.Lock("lock:a", inspect.Expiry{Never: true}, "web-1"),
+		clitest.Lock("lock:b", clitest.ExpiresIn(time.Minute), token),
+	})
+	s.Locks[1].Owners[0].Name = ""
+	table := func(width int) string {
+		pg, out := &Page{Options: Options{Width: width}}, new(strings.Builder)
+		if err := pg.Locks(out, false, document.Part{Snapshot: s}); err != nil {
+			t.Fatal(err)
 		}
+		return strings.Join(strings.Fields(out.String()), " ")
+	}
+	piped := table(0)
+	want := strings.Replace(table(100), "5d02c1f0-8a5…b7c6f1be8aa", token, 1)
+	if piped != want || !strings.Contains(piped, token) || !strings.Contains(piped, " none ") {
+		t.Errorf("got  %s\nwant %s", piped, want)
 	}
 }

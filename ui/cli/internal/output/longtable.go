@@ -19,15 +19,14 @@ import (
 type LongTable struct {
 	out  io.Writer
 	wide bool
-	// onTerminal says that a person reads the table. unusual marks the columns in which a row lacks the usual value.
-	onTerminal bool
-	unusual    []bool
-	page       *Page
-	target     inspect.Target
-	rows       []packedRow
-	styles     [][]Style // each combination that a row has
-	widest     []Cell    // of each column
-	widths     []int     // of those cells
+	// unusual marks the columns in which a row lacks the usual value.
+	unusual []bool
+	page    *Page
+	target  inspect.Target
+	rows    []packedRow
+	styles  [][]Style // each combination that a row has
+	widest  []Cell    // of each column
+	widths  []int     // of those cells
 }
 
 type packedRow struct {
@@ -49,7 +48,7 @@ func (r *packedRow) cell(column int) text.Safe {
 
 // NewLongTable returns an empty table of locks, which Print writes to out through pg.
 func NewLongTable(pg *Page, out io.Writer, target inspect.Target, wide bool) *LongTable {
-	t := &LongTable{out: out, wide: wide, onTerminal: pg.Width > 0, page: pg, target: target}
+	t := &LongTable{out: out, wide: wide, page: pg, target: target}
 	if wide {
 		pg.Width = 0 // -o wide is never truncated
 	}
@@ -66,21 +65,12 @@ func (pg *Page) Locks(out io.Writer, wide bool, parts ...document.Part) error {
 }
 
 func (t *LongTable) columns(p document.Part) []lockColumn {
-	columns := listColumns(t.page.Options, p.At)
+	columns := listColumns(t.page.Options)
 	if t.wide {
 		columns = wideColumns(t.page.Options, p.At)
 	}
 	if p.Deployment == "" {
-		columns = withoutVotes(columns, t.target)
-	}
-	if t.onTerminal {
-		columns = forTerminal(columns, t.page.Format())
-	}
-	if t.onTerminal && t.wide {
-		columns = slices.Insert(columns, len(columns)-1, flagsColumn(p.At))
-	}
-	if p.Deployment == "" {
-		return columns
+		return withoutVotes(columns, t.page.Options, t.target)
 	}
 	return slices.Insert(columns, 1, lockColumn{Column{Title: "DEPLOYMENT"}, func(*lockRow) Cell {
 		return Cell{text.Clean(p.Deployment), Plain}
@@ -167,18 +157,16 @@ func (t *LongTable) sort() {
 func (t *LongTable) Print(s inspect.Snapshot) error { return t.print(document.Part{Snapshot: s}) }
 
 func (t *LongTable) print(parts ...document.Part) error {
-	if len(t.rows) == 0 && t.page.Width > 0 {
-		return nil // on a terminal no titles without rows; what was scanned is said instead
+	if len(t.rows) == 0 && !t.wide {
+		return nil // no titles without rows; what was scanned is said instead
 	}
 
 	t.sort()
 	pg := t.page
 	shape := emptyTable(t.columns(parts[0]))
 	shape.Rows = [][]Cell{t.widest}
-	if t.onTerminal {
-		for i, unusual := range t.unusual {
-			shape.Columns[i].hidden = !t.wide && !unusual && shape.Columns[i].usual != ""
-		}
+	for i, unusual := range t.unusual {
+		shape.Columns[i].hidden = !t.wide && !unusual && shape.Columns[i].usual != ""
 	}
 
 	widths := shape.fit(pg.Width)

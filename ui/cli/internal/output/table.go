@@ -12,7 +12,7 @@ import (
 // Column is one column of a table and how it shrinks when the terminal is too narrow.
 type Column struct {
 	Title text.Safe
-	// usual is a value that says nothing: a terminal leaves the column of a [LongTable] out if every row has it.
+	// usual is a value that says nothing: a [LongTable] leaves the column out if every row has it.
 	usual      text.Safe
 	hidden     bool
 	AlignRight bool

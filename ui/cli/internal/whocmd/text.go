@@ -239,13 +239,13 @@ func hasStoredName(holders lockdesc.Holders) bool {
 	return holders.Any(func(c lockdesc.Client) bool { return c.Identity == lockdesc.ByName && !c.Last })
 }
 
-// holderCell has the name that other tables have on a terminal. In a pipe it has only the traced host.
+// holderCell has the name that other tables have, or else the traced host.
 func (p printer) holderCell(l who.Lock) output.Cell {
 	stored := lockdesc.HoldersOf(l.State)
 	switch {
 	case l.State.State == inspect.Expired:
 		return output.Cell{Text: "now free", Style: output.Faint}
-	case p.Width > 0 && hasStoredName(stored):
+	case hasStoredName(stored):
 		return output.Cell{Text: stored.Cell(p.Format())}
 	case len(l.Holders) == 0:
 		return output.Cell{Text: "not seen", Style: output.Faint}
