@@ -95,6 +95,34 @@ tests:
     promql_expr_test:
       - {eval_time: 11m, expr: *firing}
 
+  - name: a statement that is recorded in Prometheus is reported until it is removed, and hides no other alert
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'dlock:max_hold:seconds{group="nightly",team="billing"}', values: '7200x4 stale'}
+      - {series: 'dlock:leaders{deployment="prod",group="scheduler"}', values: '1x4 stale'}
+      - {series: 'dlock_locks_problem{group="nightly",status="blocking"}', values: '1x4 stale'}
+    alert_rule_test:
+      - eval_time: 0m
+        alertname: DlockLimitUnchecked
+        exp_alerts:
+          - exp_labels: {severity: warning, group: nightly}
+            exp_annotations:
+              summary: the statement about nightly is not checked, so it cannot page
+              description: &move >-
+                Move the record dlock:max_hold:seconds or dlock:leaders to max_hold or leaders in the exporter's profile.
+              runbook_url: docs/monitoring.md#dlocklimitunchecked
+          - exp_labels: {severity: warning, deployment: prod, group: scheduler}
+            exp_annotations:
+              summary: 'prod: the statement about scheduler is not checked, so it cannot page'
+              description: *move
+              runbook_url: docs/monitoring.md#dlocklimitunchecked
+    promql_expr_test:
+      - eval_time: 4m
+        expr: group by (group) (ALERTS{alertname="DlockBlocking",alertstate="firing"})
+        exp_samples: [{labels: '{group="nightly"}', value: 1}]
+      - {eval_time: 5m, expr: *firing}
+
   - name: the command of each alert
     interval: 1m
     input_series:
@@ -110,7 +138,7 @@ tests:
       - eval_time: 9m
         alertname: DlockHeldTooLong
         exp_alerts:
-          - exp_labels: {severity: critical, stated: dlock, instance: "e:9187", deployment: prod, glob: "lock:shard[0-3]:*"}
+          - exp_labels: {severity: critical, instance: "e:9187", deployment: prod, glob: "lock:shard[0-3]:*"}
             exp_annotations:
               summary: 'prod: locks in lock:shard[0-3]:* are held for longer than their stated limit (2)'
               description: >-
@@ -120,7 +148,7 @@ tests:
       - eval_time: 9m
         alertname: DlockNoLeader
         exp_alerts:
-          - exp_labels: {severity: critical, stated: dlock, instance: "e:9187", glob: '-it''s $(x) `y` A\B[1]'}
+          - exp_labels: {severity: critical, instance: "e:9187", glob: '-it''s $(x) `y` A\B[1]'}
             exp_annotations:
               summary: 'e:9187: leaders are missing in -it''s $(x) `y` A\B[1] (1)'
               description: >-

@@ -115,7 +115,7 @@ var ruleExpression = regexp.MustCompile(`(?m)^ {8}expr: .*(?:\n {10}.*)*`)
 func TestAlertsAskForWhatThereIs(t *testing.T) {
 	rules := document(t, "alerts.yml")
 	all := ruleExpression.FindAllString(rules, -1)
-	if n := strings.Count(rules, "- alert: ") + strings.Count(rules, "- record: "); n == 0 || n != len(all) {
+	if n := strings.Count(rules, "- alert: "); n == 0 || n != len(all) {
 		t.Errorf("%d rules and %d expressions", n, len(all))
 	}
 	for _, expr := range all {
@@ -204,7 +204,7 @@ func TestDashboardAsksForWhatThereIs(t *testing.T) {
 
 // The manual describes every metric and every alert, and no others.
 func TestMonitoringIsDocumented(t *testing.T) {
-	text := document(t, "monitoring.md") + document(t, "reference/metrics.md")
+	text := document(t, "monitoring.md") + document(t, "reference/metrics.md") + document(t, "reference/statements.md")
 	known := exported()
 	for name := range known {
 		if !strings.Contains(text, "`"+name+"`") && !strings.Contains(text, "`"+name+"{") {
@@ -222,7 +222,7 @@ func TestMonitoringIsDocumented(t *testing.T) {
 		}
 	}
 	alerts := document(t, "alerts.yml")
-	tests := document(t, "alerts_test.yml") + document(t, "stated-limits_test.yml")
+	tests := document(t, "alerts_test.yml") + document(t, "statements_test.yml")
 	for _, name := range regexp.MustCompile(`(?s)- alert: (\w+).*?docs/monitoring.md#(\w+)`).FindAllStringSubmatch(alerts, -1) {
 		if !strings.Contains(text, "\n### "+name[1]+"\n") || name[2] != strings.ToLower(name[1]) {
 			t.Errorf("%s does not lead to a paragraph of its own", name[1])
@@ -238,41 +238,9 @@ func TestPromtoolOnAlerts(t *testing.T) {
 	labtest.Promtool(t, "", "test", "rules", docs+"alerts_test.yml")
 }
 
-func TestPromtoolOnStatedLimits(t *testing.T) {
-	labtest.Promtool(t, "", "check", "rules", "--lint=all", "--lint-fatal", docs+"stated-limits.yml")
-	labtest.Promtool(t, "", "test", "rules", docs+"stated-limits_test.yml")
-}
-
 func TestPromtoolOnStatements(t *testing.T) {
 	document(t, "statements_test.yml") // for the test cache
 	labtest.Promtool(t, "", "test", "rules", docs+"statements_test.yml")
-}
-
-// vmalert's -external.label and the labels of a group in Prometheus 3 are added to each recorded series.
-func TestPromtoolOnStatedLimitsWithALabelOnRecordedSeries(t *testing.T) {
-	record := regexp.MustCompile(`(?m)^ {6}- record: .*\n`)
-	// The tests from this one on compare all labels.
-	tests, _, _ := strings.Cut(document(t, "stated-limits_test.yml"), "  - name: the manual's query")
-	folder := t.TempDir()
-	for name, text := range map[string]string{
-		"alerts.yml":        record.ReplaceAllString(document(t, "alerts.yml"), "${0}        labels: {engine: e}\n"),
-		"stated-limits.yml": strings.ReplaceAll(document(t, "stated-limits.yml"), "labels: {", "labels: {engine: e, "),
-		"test.yml":          tests,
-	} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	labtest.Promtool(t, "", "test", "rules", filepath.Join(folder, "test.yml"))
-}
-
-func TestTheManualsQueryForMisspeltGroupsIsTested(t *testing.T) {
-	_, rest, _ := strings.Cut(document(t, "reference/metrics.md"), "```promql\n")
-	query, _, _ := strings.Cut(rest, "```")
-	oneLine := func(text string) string { return strings.Join(strings.Fields(text), " ") }
-	if query == "" || !strings.Contains(oneLine(document(t, "stated-limits_test.yml")), oneLine(query)) {
-		t.Errorf("stated-limits_test.yml lacks this query: %s", query)
-	}
 }
 
 // The queries of the dashboard are put into a file of rules, which promtool can
