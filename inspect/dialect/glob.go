@@ -94,3 +94,25 @@ func MatchesAny(globs []string, key string) bool {
 
 // PrefixGlob returns the glob of all keys that begin with a prefix.
 func PrefixGlob(prefix string) string { return globbed(prefix) + "*" }
+
+// GlobFault says why a glob is malformed, or is "". Redis accepts such a glob, which then matches other keys than
+// were meant, or none.
+func GlobFault(glob string) string {
+	class := -1 // the offset of the [ that is open
+	for g := 0; g < len(glob); g++ {
+		switch {
+		case glob[g] == '\\':
+			g++
+		case glob[g] == '[' && class < 0:
+			class = g
+		case glob[g] == ']' && class >= 0 && g == class+1:
+			return "has an empty []"
+		case glob[g] == ']':
+			class = -1
+		}
+	}
+	if class >= 0 {
+		return "has a [ without a ]"
+	}
+	return ""
+}

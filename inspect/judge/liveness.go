@@ -18,7 +18,9 @@ const LongWait = holds.LongWait
 
 // Blocking reports whether the lock is stuck and has known waiters. If a store other than Redis reports a
 // serious problem with the holder, the lock need not be old.
-func (l *Lock) Blocking() bool { return l.Waiters.Value > 0 && l.blocksAnyWaiter() }
+func (l *Lock) Blocking() bool {
+	return l.Waiters.Value > 0 && l.blocksAnyWaiter() && !l.isFoundLeader()
+}
 
 // blocksAnyWaiter reports whether a known waiter would make the lock [Lock.Blocking].
 func (l *Lock) blocksAnyWaiter() bool {
@@ -124,7 +126,7 @@ const WordProblem = "problem"
 // Is reports whether the lock matches a filter word: a state, a flag, [WordBlocking], [WordSilent],
 // [WordProblem] or a status. A status matches whether it is confirmed or not; for BLOCKING that word is
 // "blocking?". A [Lock.Hot] lock is not split, partial or unknown, and a muted one is not stuck or silent.
-// "overdue" matches [Lock.Overdue], whatever the status.
+// Nor is one stuck that is [Lock.OnlyFound] and [Lock.Renewing]. "overdue" matches [Lock.Overdue], whatever the status.
 func (l *Lock) Is(word string, now time.Time) bool {
 	switch word {
 	case WordBlocking:
@@ -132,7 +134,7 @@ func (l *Lock) Is(word string, now time.Time) bool {
 	case WordSilent:
 		return l.Silent(now) && !l.Muted
 	case string(Stuck):
-		return l.Has(Stuck) && !l.Muted
+		return l.Has(Stuck) && !l.Muted && !l.isFoundLeader()
 	case WordProblem:
 		return l.Status().Problem()
 	case "blocking?":

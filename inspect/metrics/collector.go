@@ -75,14 +75,16 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	c.mu.Unlock()
 	scanned := s.Scan.Passes > 0
 	if scanned && !ranked {
-		// Names that come first must not keep out those that many locks have.
-		c.set.AddLargest(func(yield func(string) bool) {
-			for i := range s.Locks {
-				if s.Locks[i].State != inspect.Expired && s.Watched(s.Locks[i]) && !yield(resource(s.Locks[i].ID.Key)) {
-					return
+		// Names that come first must not keep out those that many locks have, nor a search's finds the chosen keys.
+		for _, onlyFound := range []bool{false, true} {
+			c.set.AddLargest(func(yield func(string) bool) {
+				for _, l := range s.Locks {
+					if l.OnlyFound == onlyFound && l.State != inspect.Expired && s.Watched(l) && !yield(resource(l.ID.Key)) {
+						return
+					}
 				}
-			}
-		})
+			})
+		}
 	}
 	// A node that does not serve cannot be scanned, and its finding must count all the same.
 	t := count(&s, lockcache.Each(nil), c.set.Of)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/evidence"
 	"dlock/lockcore/metrics/group"
 )
 
@@ -98,9 +97,7 @@ type leak struct {
 // leakOf is the pattern that the locks of one leak share, or "" for a lock that is in none. It may span
 // several groups of the metrics, which never fold words.
 func leakOf(s *inspect.Snapshot, l *inspect.Lock) string {
-	// The status does not show this, since a worse one such as no-expiry comes first.
-	ofLeak := func(f inspect.Finding) bool { return f.ID == evidence.FindingLeak || f.ID == evidence.FindingLeaked }
-	if l.Muted || !slices.ContainsFunc(l.Findings, ofLeak) {
+	if !l.InLeak() {
 		return ""
 	}
 	if g := s.Groups.Of(l.ID.Key); g != nil {

@@ -137,7 +137,8 @@ func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
 	}
 	in.startPoll(ctx, func(_ *member, j *job) { j.find = find() })
 	in.awaitReplies(ctx)
-	if !in.tooManyKeys && !in.isScanCanceled() {
+	givesUp := func() bool { return in.tooManyKeys && !in.inspector.config.Discover }
+	if !givesUp() && !in.isScanCanceled() {
 		_ = in.rescan(ctx, func(members []*member) error {
 			for _, m := range members {
 				m.interrupted = true
@@ -147,12 +148,16 @@ func (in *inspection) look(ctx context.Context) (judge.Snapshot, error) {
 			return nil
 		})
 	}
-	if in.tooManyKeys {
+	if givesUp() {
 		return in.compose().Snapshot, ErrTooMany
 	}
 	in.rereadStale(ctx)
 	in.confirm(ctx, false)
-	return in.compose().Snapshot, in.failure(ctx)
+	err := in.failure(ctx)
+	if err == nil && in.tooManyKeys {
+		err = ErrTooMany
+	}
+	return in.compose().Snapshot, err
 }
 
 // Get reads these keys and never scans. A key that no node has is returned as a Lock that is Expired, or

@@ -114,7 +114,7 @@ func (f *stream) scan(ctx context.Context, members []*member) error {
 	for _, m := range members {
 		if m.failures == 0 {
 			find := store.Find{
-				Match: f.match, Survey: c.Survey, Thorough: c.LookMost > 0, Budget: c.ScanBudget,
+				Match: f.match, Survey: c.Survey && !c.Discover, Thorough: c.LookMost > 0, Budget: c.ScanBudget,
 				Limit: store.Limit{Names: max(1, streamPage/len(f.members))}, Sort: f.sorter(m, firstQuestions),
 			}
 			m.scanned = store.Progress{}

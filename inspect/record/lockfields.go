@@ -56,6 +56,7 @@ var lockFields = []lockField{
 	field("wl", waiterFields.list(), func(l *inspect.Lock) *[]dialect.Waiter { return &l.WaiterList }),
 	field("wp", asBool, func(l *inspect.Lock) *bool { return &l.WaitersAreProcesses }),
 	field("mu", asBool, func(l *inspect.Lock) *bool { return &l.Muted }),
+	field("of", asBool, func(l *inspect.Lock) *bool { return &l.OnlyFound }),
 	field("fi", asList(asFinding), func(l *inspect.Lock) *[]inspect.Finding { return &l.Findings }),
 	field("st", asStats, func(l *inspect.Lock) **inspect.Stats { return &l.Stats }),
 	field("ga", asTime, func(l *inspect.Lock) *time.Time { return &l.GoneAt }),

@@ -519,8 +519,11 @@ type Frame struct {
 
 // frameOf is the only frame of a [Moment].
 func frameOf(s *inspect.Snapshot) *Frame {
-	return &Frame{At: s.At, Events: s.Events, state: &state{complete: s.Complete, findings: s.Findings}, alone: s.Locks, target: &s.Target}
+	return &Frame{At: s.At, Events: s.Events, state: &state{complete: s.Complete, findings: s.Findings, scan: s.Scan}, alone: s.Locks, target: &s.Target}
 }
+
+// OnlyFound is [inspect.Progress.OnlyFound] of the snapshot.
+func (f *Frame) OnlyFound(key string) bool { return f.state.scan.OnlyFound(key) }
 
 // Locks calls each for every lock of the snapshot, in no certain order. When the
 // nodes were asked about it is not filled in. It must not be kept or changed.

@@ -255,7 +255,6 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Scan.Unsurveyed = false                                        // likewise
 	s.Scan.MatchPercent, s.Scan.LockNamesPercent = 0, 0              // like Percent
 	s.Scan.Explicit = false                                          // a command that reads the recording has its own globs
-	s.Scan.Chosen = nil                                              // likewise
 	s.Scan.Capped = 0                                                // likewise
 	s.Scan.BeyondMatch = false                                       // likewise
 	s.Scan.SamplesDenied = false                                     // likewise
@@ -270,6 +269,7 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Target.Nodes[0].Removed, s.Target.Nodes[0].Primary = nil, ""   // likewise
 	s.Target.Nodes[0].RunID, s.Target.Nodes[0].ReplID = "", ""       // they compare live servers
 	s.Target.Store = 1                                               // is kept by its name, so it must have one
+	l.History[0].OnlyFound, s.Events[0].OnlyFound = false, false     // they follow from Scan.Chosen
 	l.History[0].Key = l.ID.Key                                      // as in every history
 	s.Groups[0].Recent, s.Endings = nil, nil                         // the totals and P50 follow from them
 	s.Groups[0].Evidence = recordedEvidence(s.Groups[0].Evidence)    // the verdicts are recorded instead

@@ -55,6 +55,7 @@ var scanFields = tupleOf(1,
 	elementOf(asTime, func(v *inspect.Progress) *time.Time { return &v.Oldest }),
 	elementOf(asTime, func(v *inspect.Progress) *time.Time { return &v.AsOf }),
 	elementOf(asTime, func(v *inspect.Progress) *time.Time { return &v.Dropped }),
+	elementOf(asTexts, func(v *inspect.Progress) *[]string { return &v.Chosen }),
 )
 
 var findingFields = tupleOf(4,

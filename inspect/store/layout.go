@@ -34,6 +34,8 @@ type Layout struct {
 	Libraries *dialect.Libraries
 	// ListsPossible reports whether a search has chosen to list a possible lock outside its globs. It may be nil.
 	ListsPossible func(key string) bool
+	// AddedToAll reports whether a search of all keys has found a key only by its spot checks. It may be nil.
+	AddedToAll func(key string) bool
 }
 
 // Sharded reports whether each key is on one of the servers only.

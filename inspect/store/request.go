@@ -67,7 +67,8 @@ type Find struct {
 	// Thorough makes a Feed read idle times too, however many locks there are.
 	Thorough bool
 	// GiveUp, if above 0, lets a [Streamer] abort a search that has found more names and has read none of
-	// their keys. It then reads none, and sets Report.GaveUp.
+	// their keys. It then reads none, and sets Report.GaveUp. With Discover it drops only the unread names that
+	// match, and goes on for the others.
 	GiveUp int
 	// Last is the progress so far. Anew follows an outage, and restarts the current pass unless the server is
 	// known to be the same. With SlotsMoved it always does.

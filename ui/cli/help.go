@@ -245,6 +245,7 @@ const exitCodesHelp = `Exit codes are stable across versions:
        who: MONITOR is denied, disabled or unsafe
   8    incomplete: dlock printed partial results or completed only part of the
        operation, for example because a node was unreachable
+       ls --fail-on: the age of a lock with a --max-hold is unknown
        why, who: a problem may have been missed (their help lists the causes)
   9    why, doctor or --fail-on found a problem; demo: a guarantee was violated
   126  run: the command cannot be executed

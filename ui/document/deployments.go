@@ -74,8 +74,13 @@ type jsonParts struct {
 func WriteParts(w io.Writer, parts []Part) error {
 	rows := Rows(parts)
 	empty := jsonParts{SeveralOf(parts, func(_ int, d Deployment) Deployment { return d }), []jsonLock{}}
-	return writeWithLocks(w, empty, len(rows), func(t *jsonText, i int) {
-		t.deployment = rows[i].Of.Deployment
-		t.lock(rows[i].Lock, rows[i].Of.At)
+	return writeLists(w, empty, lockRows{
+		count:     len(rows),
+		searched:  slices.ContainsFunc(parts, func(p Part) bool { return p.Scan.Chosen != nil }),
+		onlyFound: func(i int) bool { return rows[i].Lock.OnlyFound },
+		write: func(t *jsonText, i int) {
+			t.deployment = rows[i].Of.Deployment
+			t.lock(rows[i].Lock, rows[i].Of.At)
+		},
 	})
 }

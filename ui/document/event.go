@@ -12,6 +12,7 @@ type jsonEvent struct {
 	Deployment string `json:"deployment,omitempty"`
 	Event      string `json:"event"`
 	Key
+	OtherLock
 	Node *string `json:"node"`
 	token
 	Owner *string      `json:"owner"`
@@ -54,7 +55,7 @@ func WriteEvent(w io.Writer, deployment string, e *inspect.Event) error {
 		out.Doubt = inspect.Perhaps
 	}
 	if e.Key != "" {
-		out.Key = KeyOf(e.Key)
+		out.Key, out.OtherLock = SubjectOf(e.Key, e.OnlyFound)
 	}
 
 	r := e.Why()

@@ -11,6 +11,13 @@ type Groups struct {
 	Head
 	Complete bool    `json:"complete"`
 	Groups   []Group `json:"groups"`
+	// Others are the groups outside the chosen keys, since a script may release each pattern of Groups.
+	Others []Group `json:"other_groups,omitempty"`
+}
+
+// OtherGroup is the line of -o jsonl for one of [Groups.Others].
+type OtherGroup struct {
+	Group Group `json:"other_group"`
 }
 
 // Group is the statistics of a group of keys. What is not known is null.

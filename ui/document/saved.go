@@ -154,7 +154,7 @@ func (s *Saved) add(offset int64) (length int64, err error) {
 // Each reads the locks one by one. It ends with an error of take.
 func (l SavedLook) Each(take func(*inspect.Lock) error) error {
 	w := newWalk(l.text, l.offset)
-	return w.explain(w.document(func(j *jsonLock) error {
+	return w.explain(w.document(func(j *jsonLock, onlyFound bool) error {
 		if l.deployment != "" && j.Deployment != l.deployment {
 			return nil
 		}
@@ -163,6 +163,7 @@ func (l SavedLook) Each(take func(*inspect.Lock) error) error {
 		}
 		lock := j.lock(l.Head.At)
 		lock.ID.DB = l.Head.Target.DB
+		lock.OnlyFound = onlyFound
 		return take(&lock)
 	}))
 }

@@ -25,9 +25,11 @@ type Long struct {
 }
 
 type spooled struct {
-	key           string
-	offset        int64
-	place, length int32
+	key       string
+	offset    int64
+	length    int32
+	place     int16
+	onlyFound bool
 }
 
 // NewLong begins a document. Close it.
@@ -43,10 +45,11 @@ func (d *Long) Add(at time.Time, locks []*inspect.Lock) {
 		t.b = t.b[:0]
 		t.lock(l, at)
 		d.locks = append(d.locks, spooled{
-			key:    strings.Clone(l.ID.Key),
-			offset: d.size + int64(len(d.rest)),
-			place:  int32(l.Place()),
-			length: int32(len(t.b)),
+			key:       strings.Clone(l.ID.Key),
+			offset:    d.size + int64(len(d.rest)),
+			length:    int32(len(t.b)),
+			place:     int16(l.Place()),
+			onlyFound: l.OnlyFound,
 		})
 		d.rest = append(d.rest, t.b...)
 	}
@@ -68,7 +71,7 @@ func (d *Long) Print(s inspect.Snapshot) error {
 	})
 	var failed error
 	empty := Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), StatedOf(&s), []jsonLock{}}
-	err := writeWithLocks(d.to, empty, len(d.locks), func(t *jsonText, i int) {
+	write := func(t *jsonText, i int) {
 		l := d.locks[i]
 		t.b = slices.Grow(t.b, int(l.length))[:l.length]
 		if l.offset >= d.size {
@@ -85,6 +88,12 @@ func (d *Long) Print(s inspect.Snapshot) error {
 			t.companions(s.Companions[l.key])
 			t.end('}')
 		}
+	}
+	err := writeLists(d.to, empty, lockRows{
+		count:     len(d.locks),
+		searched:  s.Scan.Chosen != nil,
+		onlyFound: func(i int) bool { return d.locks[i].onlyFound },
+		write:     write,
 	})
 	return cmp.Or(failed, err)
 }

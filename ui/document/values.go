@@ -50,6 +50,20 @@ type Key struct {
 	Base64 *string `json:"key_b64"`
 }
 
+// OtherLock takes the place of the [Key] of an event or a finding if that is outside the chosen keys, since a script
+// may delete each key that it gets.
+type OtherLock struct {
+	Other *Key `json:"other_lock,omitempty"`
+}
+
+// SubjectOf names the lock of an event or a finding, in one of its two results.
+func SubjectOf(raw string, onlyFound bool) (Key, OtherLock) {
+	if onlyFound {
+		return Key{}, OtherLock{new(KeyOf(raw))}
+	}
+	return KeyOf(raw), OtherLock{}
+}
+
 // KeyOf names a key by its raw bytes.
 func KeyOf(raw string) Key {
 	value, b64 := Bytes(raw)

@@ -61,8 +61,11 @@ func (w *walk) token() (json.Token, error) {
 	return t, err
 }
 
+// lockTaker gets a lock, and whether it is one of other_locks.
+type lockTaker func(j *jsonLock, onlyFound bool) error
+
 // document reads the head, and hands each lock to take. Without take locks are passed over.
-func (w *walk) document(take func(*jsonLock) error) error {
+func (w *walk) document(take lockTaker) error {
 	known := map[string]any{
 		"schema":      &w.schema,
 		"at":          &w.single.At,
@@ -84,12 +87,15 @@ func (w *walk) document(take func(*jsonLock) error) error {
 		case name == "locks":
 			w.member = name
 			listed = true
-			err = w.locks(take)
+			err = w.locks(take, false)
+		case name == "other_locks":
+			w.member = name
+			err = w.locks(take, true)
 		case known[name] != nil:
 			w.member = name
 			err = w.decode(known[name])
 		default:
-			line = line || name == "key"
+			line = line || name == "key" || name == "other_lock"
 			err = w.decode(new(json.RawMessage))
 		}
 	}
@@ -113,7 +119,7 @@ func (w *walk) document(take func(*jsonLock) error) error {
 	return nil
 }
 
-func (w *walk) locks(take func(*jsonLock) error) error {
+func (w *walk) locks(take lockTaker, onlyFound bool) error {
 	if t, err := w.token(); err != nil {
 		return err
 	} else if t != json.Delim('[') {
@@ -125,7 +131,7 @@ func (w *walk) locks(take func(*jsonLock) error) error {
 		if take == nil {
 			err = w.decode(&passed)
 		} else {
-			err = w.lock(take)
+			err = w.lock(take, onlyFound)
 		}
 		if err != nil {
 			return err
@@ -136,7 +142,7 @@ func (w *walk) locks(take func(*jsonLock) error) error {
 }
 
 // lock refuses states that are not known, since such a lock would pass for healthy.
-func (w *walk) lock(take func(*jsonLock) error) error {
+func (w *walk) lock(take lockTaker, onlyFound bool) error {
 	var j jsonLock
 	if err := w.decode(&j); err != nil {
 		return err
@@ -152,7 +158,7 @@ func (w *walk) lock(take func(*jsonLock) error) error {
 	if j.Value == nil || !slices.Contains(states, inspect.State(j.State)) || hasUnknownAnswer {
 		return errLock
 	}
-	return take(&j)
+	return take(&j, onlyFound)
 }
 
 // explain words a fault, and repeats nothing of the file.

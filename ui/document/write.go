@@ -34,11 +34,31 @@ func Write(w io.Writer, v any, indent bool) error {
 // much memory as JSON.
 func WriteSnapshot(w io.Writer, s inspect.Snapshot) error {
 	empty := Snapshot{HeadAt(s.At), s.Complete, TargetOf(s), StatedOf(&s), []jsonLock{}}
-	return writeWithLocks(w, empty, len(s.Locks), func(t *jsonText, i int) { t.lock(s.Locks[i], s.At) })
+	return writeLists(w, empty, lockRows{
+		count:     len(s.Locks),
+		searched:  s.Scan.Chosen != nil,
+		onlyFound: func(i int) bool { return s.Locks[i].OnlyFound },
+		write:     func(t *jsonText, i int) { t.lock(s.Locks[i], s.At) },
+	})
+}
+
+// lockRows are the locks of a document, by their index.
+type lockRows struct {
+	count int
+	// searched adds other_locks even if it is empty, so that a script always or never gets that member.
+	searched  bool
+	onlyFound func(i int) bool
+	write     func(t *jsonText, i int)
 }
 
 // writeWithLocks prints a document that ends with an empty list, with n locks in that list.
 func writeWithLocks(w io.Writer, empty any, n int, lock func(t *jsonText, i int)) error {
+	return writeLists(w, empty, lockRows{count: n, onlyFound: func(int) bool { return false }, write: lock})
+}
+
+// writeLists is [writeWithLocks] for the chosen locks. The others get their own member, since a script may delete
+// each key of the first.
+func writeLists(w io.Writer, empty any, rows lockRows) error {
 	const none = "[]\n}\n" // what a document without locks ends with
 	out := bufio.NewWriterSize(w, 64<<10)
 	var b strings.Builder
@@ -47,35 +67,62 @@ func writeWithLocks(w io.Writer, empty any, n int, lock func(t *jsonText, i int)
 	}
 	out.WriteString(strings.TrimSuffix(b.String(), none))
 
-	between := "[\n    "
-	var one jsonText
-	var indented bytes.Buffer
-	for i := range n {
-		out.WriteString(between)
-		between = ",\n    "
-		one.b = one.b[:0]
-		lock(&one, i)
-		indented.Reset()
-		if err := json.Indent(&indented, one.b, "    ", "  "); err != nil {
+	written, err := rows.writeList(out, false)
+	if err != nil {
+		return err
+	}
+	if rows.searched || written < rows.count {
+		out.WriteString(",\n  \"other_locks\": ")
+		if _, err := rows.writeList(out, true); err != nil {
 			return err
 		}
-		out.Write(indented.Bytes())
 	}
-
-	if n > 0 {
-		out.WriteString("\n  ]\n}\n")
-	} else {
-		out.WriteString(none)
-	}
+	out.WriteString("\n}\n")
 	return out.Flush()
 }
 
-// WriteLocks prints a line for each lock, with its deployment if the part names one.
+// writeList prints either the chosen locks or the others as an array.
+func (rows lockRows) writeList(out *bufio.Writer, onlyFound bool) (written int, err error) {
+	between := "[\n    "
+	var one jsonText
+	var indented bytes.Buffer
+	for i := range rows.count {
+		if rows.onlyFound(i) != onlyFound {
+			continue
+		}
+		out.WriteString(between)
+		between = ",\n    "
+		one.b = one.b[:0]
+		rows.write(&one, i)
+		indented.Reset()
+		if err := json.Indent(&indented, one.b, "    ", "  "); err != nil {
+			return written, err
+		}
+		out.Write(indented.Bytes())
+		written++
+	}
+
+	if written > 0 {
+		out.WriteString("\n  ]")
+	} else {
+		out.WriteString("[]")
+	}
+	return written, nil
+}
+
+// WriteLocks prints a line for each lock, with its deployment if the part names one. A lock outside the chosen keys
+// is wrapped, so that its line has no key for a script to delete.
 func WriteLocks(w io.Writer, s Part) error {
 	const enough = 64 << 10
 	t := jsonText{b: make([]byte, 0, enough+enough/4), deployment: s.Deployment}
 	for _, l := range s.Locks {
-		t.lock(l, s.At)
+		if l.OnlyFound {
+			t.b = append(t.b, `{"other_lock":`...)
+			t.lock(l, s.At)
+			t.b = append(t.b, '}')
+		} else {
+			t.lock(l, s.At)
+		}
 		t.b = append(t.b, '\n')
 		if len(t.b) >= enough {
 			if _, err := w.Write(t.b); err != nil {

@@ -11,6 +11,7 @@ import (
 	"dlock/lockcore/typed"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/cmdline"
+	"dlock/ui/settings"
 	"dlock/ui/text"
 )
 
@@ -30,8 +31,39 @@ func KeyArgs(c *cobra.Command, args []string) ([]string, error) {
 }
 
 // MatchArgs reads globs from the command line as KeyArgs does. If there are any,
-// they take the place of --match.
+// they take the place of --match. It rejects a malformed glob, also in the settings.
 func (f *Factory) MatchArgs(c *cobra.Command, args []string) ([]string, error) {
+	globs, err := f.KeyOrGlobArgs(c, args)
+	if err != nil {
+		return nil, err
+	}
+	return globs, CheckGlobs(globs)
+}
+
+// CheckGlobs returns a usage error for a malformed glob.
+func CheckGlobs(globs []string) error {
+	if err := settings.CheckGlobSyntax(globs); err != nil {
+		return exit.Usagef("%s", err)
+	}
+	return nil
+}
+
+// CheckSearch is [CheckGlobs] for the settings of all deployments.
+func (f *Factory) CheckSearch() error {
+	for _, d := range f.Deployments() {
+		if err := d.Settings.CheckSearch(); err != nil {
+			return exit.Usagef("%s", err)
+		}
+	}
+	return nil
+}
+
+// KeyOrGlobArgs is [Factory.MatchArgs] for a command that takes the name of an existing key for that key. It calls
+// [CheckGlobs] for the other arguments.
+func (f *Factory) KeyOrGlobArgs(c *cobra.Command, args []string) ([]string, error) {
+	if err := f.CheckSearch(); err != nil {
+		return nil, err
+	}
 	globs, err := KeyArgs(c, args)
 	if len(globs) == 0 {
 		return nil, err

@@ -160,8 +160,22 @@ func (i *replayInspector) Look(context.Context) (inspect.Snapshot, error) {
 	if len(i.match) > 0 {
 		s.Scan.Match = i.match
 		s.Scan.Explicit = true
+		s = asChosen(s)
 	}
 	return s, err
+}
+
+// asChosen returns a snapshot of a file whose locks the user has selected, however its writer has found them.
+func asChosen(s inspect.Snapshot) inspect.Snapshot {
+	s.Scan.Chosen = nil
+	s.Locks = slices.Clone(s.Locks)
+	for n, l := range s.Locks {
+		if l.OnlyFound {
+			s.Locks[n] = new(*l)
+			s.Locks[n].OnlyFound = false
+		}
+	}
+	return s
 }
 
 // Stream hands on all at once.
@@ -179,5 +193,5 @@ func (i *replayInspector) Stream(
 // Get returns those of the keys that were there.
 func (i *replayInspector) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) {
 	s, err := i.recording.At(i.index)
-	return record.Only(s, keys), err
+	return asChosen(record.Only(s, keys)), err
 }

@@ -88,6 +88,7 @@ func (i *savedInspector) Stream(
 	var ended error
 	err := i.snapshot.Each(func(l *inspect.Lock) error {
 		if MatchesGlobs(i.match, l.ID.Key) {
+			l.OnlyFound = l.OnlyFound && len(i.match) == 0 // a glob chooses it
 			lot = append(lot, l)
 		}
 		if full := lot; len(full) == cap(full) {
@@ -116,5 +117,5 @@ func (i *savedInspector) Get(_ context.Context, keys ...string) (inspect.Snapsho
 		_, found := slices.BinarySearch(sorted, key)
 		return found
 	})
-	return record.Only(s, keys), openError(err)
+	return asChosen(record.Only(s, keys)), openError(err)
 }

@@ -1,6 +1,9 @@
 package doctorcmd
 
 import (
+	"slices"
+
+	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
@@ -45,6 +48,8 @@ func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
 	if f.Settings.Look.Survey && !s.Scan.Unsurveyed {
 		d.Scan.Others = &s.Scan.Others
 	}
+	// Without a chosen lock, the others are all that a script can mean.
+	hasChosenLock := slices.ContainsFunc(s.Locks, func(l *inspect.Lock) bool { return !s.Scan.OnlyFound(l.ID.Key) })
 	for _, a := range found {
 		one := output.JSONFinding{
 			Deployment: f.Deployment,
@@ -52,7 +57,7 @@ func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
 			Nodes:      document.Texts(a.nodes),
 		}
 		if a.lock != nil {
-			one.Key = document.KeyOf(a.lock.Key)
+			one.Key, one.OtherLock = document.SubjectOf(a.lock.Key, hasChosenLock && s.Scan.OnlyFound(a.lock.Key))
 		}
 		d.Findings = append(d.Findings, one)
 	}

@@ -130,8 +130,11 @@ func writeScope(pg *output.Page, d diagnosis) {
 		return
 	}
 	scope := output.ScanScope(d.Scan)
-	if d.searched {
-		scope += "; searched the other keys for locks"
+	if d.Scan.Chosen != nil {
+		scope += "; also checked the other keys that are named like locks"
+	}
+	if d.Scan.Denied > 0 {
+		scope += "; could not read " + words.Denied(d.Scan)
 	}
 	pg.Paragraph(0, scope)
 	if d.Target.OnRedis() {

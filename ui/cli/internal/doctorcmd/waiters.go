@@ -53,14 +53,9 @@ func awaitsLocks(s inspect.Snapshot) bool {
 	return s.Blind() && (awaitsNode || isScanning)
 }
 
-// watchWaiters replaces the locks of s that may block clients by what a watch finds of them. scope has made s.
+// watchWaiters replaces the locks of s that may block clients by what a watch finds of them.
 func watchWaiters(
-	ctx context.Context,
-	f *cmdutil.Factory,
-	in *cmdutil.Connection,
-	scope cmdutil.Inspector,
-	s *inspect.Snapshot,
-	limit time.Duration,
+	ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *inspect.Snapshot, limit time.Duration,
 ) error {
 	// The idle time of the first read rules out no lock: the age cache discounts accesses that may
 	// have been another dlock's.
@@ -107,7 +102,7 @@ func watchWaiters(
 	})
 
 	if nodeFailed { // the first read would report the node as up
-		again, err := scope.Look(ctx)
+		again, err := in.Look(ctx)
 		*s = again
 		return cmdutil.SnapshotError(ctx, again, err)
 	}

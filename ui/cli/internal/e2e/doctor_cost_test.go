@@ -36,11 +36,12 @@ func TestDoctorEstimatesTheCostOfWatching(t *testing.T) {
 		s.Do([]int{1}, "SET", fmt.Sprint("billing:", n, ":lock"), labtest.Token(n), "EX", 3600)
 	}
 	usual := perSecond()
-	if usual[export] != idle[export] || usual[live] <= idle[live] || usual[who] <= idle[who] {
-		t.Errorf("%v without locks, and %v with locks that only export does not find", idle, usual)
+	if usual[export] <= idle[export] || usual[live] <= idle[live] || usual[who] <= idle[who] {
+		t.Errorf("%v without locks, and %v with locks under other names", idle, usual)
 	}
-	if idle[exportAll] != 0 || usual[exportAll] <= usual[export] {
-		t.Errorf("%v without locks, and %v with locks that need export --all", idle, usual)
+	prefixed := perSecond("--prefix", "lock:")
+	if usual[exportAll] != 0 || prefixed[export] != idle[export] || prefixed[exportAll] <= prefixed[export] {
+		t.Errorf("%v by default, and %v with a prefix, which needs export --all", usual, prefixed)
 	}
 	if slower := perSecond("--interval", "5s"); slower[live] >= usual[live] || slower[who] >= usual[who] {
 		t.Errorf("%v with a longer interval, and %v without", slower, usual)

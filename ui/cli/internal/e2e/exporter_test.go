@@ -122,7 +122,7 @@ func TestCommandsStartWithTheExportersAgesAndStatements(t *testing.T) {
 	values := map[string]string{"lock:late": uuid.NewString(), "lock:one": "locked", "lock:allowed": uuid.NewString()}
 	exporter := "--exporter=" + withOldLocks(s, values, 5*time.Hour, "--max-hold=lock:*=1h", "--max-hold=lock:allowed=none")
 
-	harness.WantCode(t, laptopOf(s).Run("ls", "--fail-on", "overdue", "--max-hold=lock:*=1h"), exit.OK)
+	harness.WantCode(t, laptopOf(s).Run("ls", "--fail-on", "overdue", "--max-hold=lock:*=1h"), exit.Incomplete)
 	harness.WantPrinted(t, laptopOf(s).Run("ls", "--fail-on", "overdue", exporter), exit.Trouble, `found 2 locks .*\(lock:late, lock:one\)`)
 	harness.WantCode(t, laptopOf(s).Run("ls", "--fail-on", "overdue", exporter, "--max-hold=lock:*=3h"), exit.OK)
 	harness.WantPhrases(t, laptopOf(s).Run("get", "lock:one", exporter).Out, "its stated limit is 1h")

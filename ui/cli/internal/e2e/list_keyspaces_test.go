@@ -31,7 +31,6 @@ read the keys, which are five minutes old. No client is running. Another held lo
 IS       what the key really is
 -        no row
 2 HELD   two keys of the group have such a row
-PIPED    ls in a pipe. LS, --ALL, GET and WHY are on a terminal
 WHY      a "row" among its suspects, which have one for a group, or only "named" as still held
 --FORCE  a script's release KEY --force "frees" the key, first saves a "copy", or "refuses"
 
@@ -71,7 +70,7 @@ func tableOfKeyspace(t *testing.T, app keyspace) string {
 // wordsByKey has what one command says of each key that it shows.
 type wordsByKey map[string]string
 
-type keyspaceResults struct{ ls, piped, all, get, view, why, force wordsByKey }
+type keyspaceResults struct{ ls, all, get, view, why, force wordsByKey }
 
 func (r keyspaceResults) checkAgreement(t *testing.T) {
 	t.Helper()
@@ -92,8 +91,8 @@ func (r keyspaceResults) table(groups []keyGroup) string {
 	var out strings.Builder
 	table := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
 	// The commands' columns have fixed widths, so that a changed cell changes only its line.
-	const format = "%s\t%s\t%v\t%s\t%s\t%-9s\t%-5s\t%-11s\t%-7s\t%-9s\t%-5s\t%-7s\t%s\n"
-	fmt.Fprintf(table, format, "IS", "KEY", "N", "VALUE", "TTL", "LS", "PIPED", "--ALL", "GET", "VIEW", "WHY", "--FORCE", "RULE")
+	const format = "%s\t%s\t%v\t%s\t%s\t%-9s\t%-11s\t%-7s\t%-9s\t%-5s\t%-7s\t%s\n"
+	fmt.Fprintf(table, format, "IS", "KEY", "N", "VALUE", "TTL", "LS", "--ALL", "GET", "VIEW", "WHY", "--FORCE", "RULE")
 	for _, g := range groups {
 		ttl := "none"
 		if g.ttl > 0 {
@@ -101,7 +100,7 @@ func (r keyspaceResults) table(groups []keyGroup) string {
 		}
 		keys := g.keys()
 		fmt.Fprintf(table, format, g.truth, g.name, g.count, g.content, ttl,
-			r.ls.cell(keys), r.piped.cell(keys), r.all.cell(keys), r.get.cell(keys[:1]),
+			r.ls.cell(keys), r.all.cell(keys), r.get.cell(keys[:1]),
 			r.view.cell(keys), r.why.cell(keys), r.force.cell(keys[:1]), g.rule)
 	}
 	_ = table.Flush() // a Builder does not fail
@@ -136,7 +135,6 @@ type keyspaceSite struct {
 
 func (s keyspaceSite) runCommands() (r keyspaceResults) {
 	r.ls = statusesInTable(s.fresh().onTerminal("ls"))
-	r.piped = statusesInTable(s.fresh().Run("ls").Out)
 	r.all = statusesInTable(s.fresh().onTerminal("ls", "--all"))
 	r.get = s.fresh().get(r.ls)
 	r.view = s.fresh().view()

@@ -48,7 +48,7 @@ func BenchmarkListAgainstFloor(b *testing.B) {
 	ls := func(format string, headerLines int) cpuUse {
 		return measureCPU(b, client, format, func() {
 			var lines lineCounter
-			code := cli.Main(context.Background(), []string{"ls", "-o", format}, env, strings.NewReader(""), &lines, os.Stderr)
+			code := cli.Main(context.Background(), []string{"ls", "lock:*", "-o", format}, env, strings.NewReader(""), &lines, os.Stderr)
 			if code != exit.OK || int(lines) != *floorLocks+headerLines {
 				b.Fatalf("ls -o %s: %d lines, exit code %d", format, lines, code)
 			}

@@ -66,27 +66,25 @@ func TestASampledKeyWithoutARowKeepsItsAge(t *testing.T) {
 	}
 }
 
-func TestWhySamplesOtherNamesOnlyForAPerson(t *testing.T) {
+func TestWhySamplesOtherNamesInAPipe(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	s.Do([]int{1}, "HSET", "settlement:4711", idleToken+":112", 1, "mode", "read")
-	shown := shownToPerson(t, s, "why")
-	piped := s.Run("why", "--for", "1s").Out
-	if !strings.Contains(shown, "settlement:4711") || strings.Contains(piped, "settlement:4711") {
-		t.Errorf("on a terminal: %s\nin a pipe: %s", shown, piped)
-	}
+	e := harness.RunAwaiting(t, s.Env(), []string{"why", "--for", "1s"}, harness.KeyPolled("settlement:4711"))
+	harness.WantPhrases(t, e.Out, "settlement:4711")
 }
 
-func TestOnlyFiltersTheRowsThatAPersonGets(t *testing.T) {
+func TestOnlyFiltersLocksUnderOtherNames(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	s.Database(0).Set(t.Context(), "billing:lock:1", idleToken, time.Hour)
 	s.Database(0).Set(t.Context(), "billing:lock:2", idleToken, 0)
 	shown := shownToPerson(t, s, "ls", "--only", "no-expiry")
 	piped := s.Run("ls", "--only", "no-expiry").Out
-	isFiltered := strings.Contains(shown, "billing:lock:2") && !strings.Contains(shown, "billing:lock:1")
-	if !isFiltered || strings.Contains(piped, "billing") {
-		t.Errorf("on a terminal: %s\nin a pipe: %s", shown, piped)
+	for _, list := range []string{shown, piped} {
+		if !strings.Contains(list, "billing:lock:2") || strings.Contains(list, "billing:lock:1") {
+			t.Error(list)
+		}
 	}
 }
 
@@ -105,16 +103,16 @@ func TestAListDoesNotMakeTheCheckOfAJobPass(t *testing.T) {
 	}
 }
 
-func TestAScriptGetsNoPossibleLockOfACronJob(t *testing.T) {
+func TestAScriptGetsThePossibleLockOfACronJobOnlyInOtherLocks(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	writeIdle(s, "nightly", idleToken, time.Minute)
 	harness.WantOnEitherStream(t, s.GetOnTerminal("nightly"), "PERHAPS", "sha256:", "!"+idleToken)
 	harness.WantOnEitherStream(t, s.Run("get", "nightly"), "PERHAPS", "!"+idleToken)
-	lists := s.Run("ls", "--all").Out +
-		shownToPerson(t, s, "ls", "--all", "-o", "json") +
-		shownToPerson(t, s, "ls", "--all", "-o", "keys")
-	if strings.Contains(lists, "nightly") {
-		t.Error(lists)
+	harness.WantPhrases(t, s.Run("ls", "--all").Out, "nightly")
+	harness.WantUnsaid(t, s.Run("ls", "--all", "-o", "keys"), "nightly")
+	keys := keysInDocument(t, s.Run("ls", "--all", "-o", "json").Out)
+	if keys.String() != " | nightly" {
+		t.Errorf("the JSON has %s", keys)
 	}
 }

@@ -68,15 +68,6 @@ func TestStatedGlobsAreListedUnlessTheCommandNamesOthers(t *testing.T) {
 	}
 }
 
-func TestACheckSaysThatItCannotTellAnAge(t *testing.T) {
-	t.Parallel()
-	s := harness.NewSite(t, lab.Process, 1)
-	s.Send("SET lock:job web-3:4711 EX 600;SET report web-3:4711")
-	e := s.Run("ls", "--fail-on", "overdue", "-o", "keys", "--max-hold=lock:job=1h", "--max-hold=report=1h")
-	harness.WantCode(t, e, exit.OK)
-	harness.WantPhrases(t, e.Err, "the stated limit is not checked", "lock:job", "report")
-}
-
 func TestRunIgnoresTheVariableOfStatements(t *testing.T) {
 	t.Parallel()
 	e := harness.Invocation{Args: []string{"run", "job"}, Env: []string{"DLOCK_MAX_HOLD=5m"}}.Run(t)

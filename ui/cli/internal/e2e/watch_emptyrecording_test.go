@@ -28,7 +28,7 @@ func TestWatchWarnsOfARecordingWithoutLocks(t *testing.T) {
 		fake := harness.Emitting(c.first, clitest.Later(c.second, time.Second))
 		e := harness.Invocation{Args: []string{"watch", "--for", "50ms", "--record", file}, Fake: fake}.Run(t)
 		harness.WantCode(t, e, exit.OK)
-		atStart := strings.Count(e.Err, "no lock has been recorded so far under "+text.Shell("lock:*")+"; give a GLOB")
+		atStart := strings.Count(e.Err, "no lock has been recorded so far under "+text.Shell("lock:*")+" or a name like a lock's; give a GLOB")
 		atEnd := strings.Count(e.Err, "no lock was recorded")
 		// The recorder may skip a snapshot that another follows at once.
 		whole := harness.RecordRuns(t, []inspect.Snapshot{c.first, clitest.Later(c.second, time.Second)})

@@ -192,7 +192,7 @@ func TestAllCommandsFindLocksUnderOtherNames(t *testing.T) {
 	in.Admin.Set(t.Context(), "app:1:report-lock", uuid.NewString(), 0)
 	in.Admin.Set(t.Context(), "session:"+uuid.NewString(), uuid.NewString(), time.Hour)
 	harness.WantOnEitherStream(t, in.Run("doctor", "--watch", "0"), "app:1:report-lock", "and 1 lock;", "!session:")
-	harness.WantOnEitherStream(t, in.Run("ls"), "about 1 more lock with other key names")
+	harness.WantOnEitherStream(t, in.Run("ls"), "app:1:report-lock", "!session:")
 
 	polled := in.RunAwaiting([]string{"who", "--for", "1s", "--no-monitor"}, harness.KeyPolled("app:1:report-lock"))
 	if !regexp.MustCompile(`Polled \S+ \S*app:`).MatchString(polled.Out) {
@@ -202,7 +202,7 @@ func TestAllCommandsFindLocksUnderOtherNames(t *testing.T) {
 	var watched harness.Transcript
 	t.Cleanup(in.Clients.Wait)
 	in.Clients.Go(func() {
-		args := []string{"watch", "--node", in.Server.URL(), "--timeout", "10s"}
+		args := []string{"watch", "--prefix", "lock:", "--node", in.Server.URL(), "--timeout", "10s"}
 		cli.Main(t.Context(), args, nil, strings.NewReader(""), io.Discard, &watched)
 	})
 	labtest.Eventually(t, "watch says what it does not cover", func() bool {
@@ -213,9 +213,9 @@ func TestAllCommandsFindLocksUnderOtherNames(t *testing.T) {
 func TestDoctorSaysWhatItSearchedAndNamesWhy(t *testing.T) {
 	in := harness.NewClientSite(t)
 	in.Abandon("shop.invoices", 0) // only the attempts of clients could show that this is a lock
-	harness.WantOnEitherStream(t, in.Run("doctor"), "and 0 locks", "scanned lock:*; searched the other keys for locks", "run dlock why")
+	harness.WantOnEitherStream(t, in.Run("doctor"), "and 0 locks", "scanned lock:*; also checked the other keys that are named like locks", "run dlock why")
 	in.Abandon("lock:report", 0)
-	harness.WantOnEitherStream(t, in.Run("doctor", "--watch", "0"), "and 1 lock", "!searched the other keys", "run dlock why")
+	harness.WantOnEitherStream(t, in.Run("doctor", "--watch", "0"), "and 1 lock", "also checked the other keys", "run dlock why")
 }
 
 func TestAnExistingKeyIsNotTakenForAGlob(t *testing.T) {

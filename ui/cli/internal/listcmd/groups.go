@@ -20,17 +20,32 @@ import (
 type groupRow struct {
 	*inspect.Group
 	held int
+	// onlyFound says that the group is outside the chosen keys.
+	onlyFound bool
+}
+
+// heldLocks counts the locks of a group that are held, and those of them that only a search has found.
+type heldLocks struct{ all, onlyFound int }
+
+func (h heldLocks) plus(other heldLocks) heldLocks {
+	return heldLocks{h.all + other.all, h.onlyFound + other.onlyFound}
 }
 
 func lsGroups(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections) error {
 	rows := make([][]groupRow, len(in))
 	parts, ends := snapshotAll(ctx, f, func(i int) (s inspect.Snapshot, err error) {
-		held := make(map[string]int)
+		held := make(map[string]heldLocks)
 		s, err = in[i].Stream(ctx, func(_ time.Time, locks []*inspect.Lock) error {
 			for _, l := range locks {
-				if l.State == inspect.Held && l.Sure() {
-					held[dialect.GroupOf(l.ID.Key)]++
+				if l.State != inspect.Held || !l.Sure() {
+					continue
 				}
+				one := heldLocks{all: 1}
+				if l.OnlyFound {
+					one.onlyFound = 1
+				}
+				pattern := dialect.GroupOf(l.ID.Key)
+				held[pattern] = held[pattern].plus(one)
 			}
 			return nil
 		})
@@ -50,7 +65,12 @@ func lsGroups(ctx context.Context, f *cmdutil.Factory, in cmdutil.Connections) e
 		}
 		ends[i] = cmdutil.CompletenessOf(parts[i].Snapshot).Err()
 		for _, r := range rows[i] {
-			all.Groups = append(all.Groups, document.GroupOf(d.Deployment, r.Group, r.held))
+			g := document.GroupOf(d.Deployment, r.Group, r.held)
+			if r.onlyFound {
+				all.Others = append(all.Others, g)
+			} else {
+				all.Groups = append(all.Groups, g)
+			}
 		}
 		pg.DeploymentHeading(d.Deployment)
 		if len(rows[i]) > 0 {
@@ -71,21 +91,29 @@ func printGroups(f *cmdutil.Factory, table *output.Page, all document.Groups) (e
 		for _, g := range all.Groups {
 			err = cmp.Or(err, document.Write(f.Stdout, g, false))
 		}
+		for _, g := range all.Others {
+			err = cmp.Or(err, document.Write(f.Stdout, document.OtherGroup{Group: g}, false))
+		}
 		return err
 	}
 	return table.Print(f.Stdout)
 }
 
-// groupRows lists the groups that have a held lock or match the scan's globs. held counts by pattern.
-func groupRows(s inspect.Snapshot, held map[string]int) (rows []groupRow) {
+// groupRows lists the groups that have a held lock or match the scan's globs, and all after a search of other names.
+// held counts by pattern.
+func groupRows(s inspect.Snapshot, held map[string]heldLocks) (rows []groupRow) {
 	groups := s.Groups.Including(slices.Collect(maps.Keys(held)))
-	counts := make(map[*inspect.Group]int)
+	counts := make(map[*inspect.Group]heldLocks)
 	for pattern, n := range held {
-		counts[groups.Of(pattern)] += n
+		g := groups.Of(pattern)
+		counts[g] = counts[g].plus(n)
 	}
 	for _, g := range groups {
-		if counts[g] > 0 || cmdutil.MatchesGlobs(s.Scan.Match, g.Pattern) {
-			rows = append(rows, groupRow{g, counts[g]})
+		switch n := counts[g]; {
+		case n.all > 0:
+			rows = append(rows, groupRow{g, n.all, n.onlyFound == n.all})
+		case s.Scan.Chosen != nil || cmdutil.MatchesGlobs(s.Scan.Match, g.Pattern):
+			rows = append(rows, groupRow{g, 0, s.Scan.OnlyFound(g.Pattern)})
 		}
 	}
 	return rows

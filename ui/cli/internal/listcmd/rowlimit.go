@@ -15,21 +15,18 @@ import (
 const healthyRowsOfGroup = 10
 
 // shorteningInspector counts the healthy locks beyond healthyRowsOfGroup instead of listing them.
-type shorteningInspector struct {
-	cmdutil.Inspector
-	globs []string
-}
+type shorteningInspector struct{ cmdutil.Inspector }
 
 func (n shorteningInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
 	s, err := n.Inspector.Look(ctx)
-	rows := rowLimiter{globs: n.globs, healthy: make(map[string]int)}
+	rows := rowLimiter{healthy: make(map[string]int)}
 	s.Locks = rows.keep(s.At, s.Locks)
 	rows.addOmittedTo(&s.Scan)
 	return s, err
 }
 
 func (n shorteningInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
-	rows := rowLimiter{globs: n.globs, healthy: make(map[string]int)}
+	rows := rowLimiter{healthy: make(map[string]int)}
 	s, err := n.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
 		return emit(at, rows.keep(at, locks))
 	})
@@ -39,7 +36,6 @@ func (n shorteningInspector) Stream(ctx context.Context, emit func(time.Time, []
 
 // rowLimiter counts the rows of one list.
 type rowLimiter struct {
-	globs                         []string
 	healthy                       map[string]int // by group
 	omittedLocks, omittedPossible int
 }
@@ -69,7 +65,7 @@ func (g *rowLimiter) keep(now time.Time, locks []*inspect.Lock) []*inspect.Lock 
 func (g *rowLimiter) admit(l *inspect.Lock) bool {
 	healthy := []inspect.Status{{Name: inspect.StatusHeld}, {Name: inspect.StatusHot}, {Name: inspect.StatusPerhaps}}
 	needsRow := !slices.Contains(healthy, l.Status()) || len(l.WaiterList) > 0
-	if needsRow || dialect.MatchesAny(g.globs, l.ID.Key) {
+	if needsRow || !l.OnlyFound {
 		return true
 	}
 	group := dialect.GroupOf(l.ID.Key)

@@ -6,23 +6,9 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/text"
 )
-
-// warnStated follows a table with the limits that could not be checked. A check by age gets them in any format, since
-// it would pass without a word.
-func warnStated(f *cmdutil.Factory, counts *listCounts) {
-	isTable := f.Format == "table" || f.Format == "wide"
-	if !isTable && !slices.ContainsFunc(counts.failOn, dependsOnAge) {
-		return
-	}
-	if counts.ofUnknownAge.n > 0 {
-		f.Warnf("age unknown, so the stated limit is not checked: %s; --exporter or the live view has more ages",
-			counts.ofUnknownAge.names())
-	}
-}
 
 // someKeys counts keys, and keeps the first few.
 type someKeys struct {

@@ -9,4 +9,5 @@ type JSONFinding struct {
 	document.Finding
 	Nodes []string `json:"nodes"`
 	document.Key
+	document.OtherLock
 }

@@ -8,7 +8,7 @@ import (
 	"dlock/ui/text"
 )
 
-// emptyRecording warns of a recording without locks. Most locks are not under the default glob, and the user would
+// emptyRecording warns of a recording without locks. Many locks are not named like locks, and the user would
 // otherwise find out only after the incident.
 type emptyRecording struct {
 	hasLock bool
@@ -39,6 +39,9 @@ func scopeHint(f *cmdutil.Factory, s *inspect.Snapshot) string {
 	if !s.Target.OnRedis() || f.Settings.Look.All {
 		return ""
 	}
-	globs := text.Shell(f.Settings.Globs()...)
-	return " under " + string(text.Escaped(globs)) + "; give a GLOB that matches your keys, or add --all"
+	scope := string(text.Escaped(text.Shell(f.Settings.Globs()...)))
+	if f.SearchesOtherNames() {
+		scope += " or a name like a lock's"
+	}
+	return " under " + scope + "; give a GLOB that matches your keys, or add --all"
 }

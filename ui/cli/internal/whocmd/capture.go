@@ -28,6 +28,10 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 		}
 	}
 
+	if err := cmdutil.CheckGlobs(globs); err != nil {
+		return err
+	}
+
 	in := f.Stdin
 	name := "standard input"
 	if o.from != "-" {

@@ -95,7 +95,7 @@ func NewCmdWho(f *cmdutil.Factory) *cobra.Command {
 		Annotations:       cmdutil.Traits{cmdutil.TraitFormats: "text json", cmdutil.TraitCapture: "yes"},
 		ValidArgsFunction: f.CompleteKeys,
 		RunE: func(c *cobra.Command, args []string) error {
-			globs, err := f.MatchArgs(c, args)
+			globs, err := f.KeyOrGlobArgs(c, args)
 			if err != nil {
 				return err
 			}
@@ -229,6 +229,10 @@ func open(ctx context.Context, f *cmdutil.Factory, globs []string) (*cmdutil.Con
 		return nil, nil, err
 	}
 	escaped := f.EscapeKeys(ctx, in, globs)
+	if err := cmdutil.CheckGlobs(escaped); err != nil {
+		in.Close()
+		return nil, nil, err
+	}
 	if !slices.Equal(escaped, globs) {
 		in.Close() // its scope is the globs
 		f.Settings.Look.Match = escaped
