@@ -6,7 +6,7 @@ import (
 )
 
 // The nodes of a Redlock get the same token from a client, whatever its address is on each. This file lists the tokens
-// in samples without replaying them, so that those of several nodes can be compared.
+// in samples without replaying them, so that they can be compared with those that other nodes store.
 
 // TokenUse is an attempt to acquire a lock with a random token, or the release of one.
 type TokenUse struct {
@@ -20,12 +20,8 @@ type TokenUse struct {
 	Releases, Checked bool
 }
 
-// Tokens is what one sample shows.
-type Tokens struct {
-	Uses []TokenUse
-	// Sent has the hashes of all random tokens that the server received, also in scripts that left the key alone.
-	Sent []uint64
-}
+// TokenID returns the form in which a stored token compares with [TokenUse.Token]. The token may be masked already.
+func TokenID(stored string) uint64 { return storedToken(stored).hash }
 
 // TokenReader reads the consecutive samples of one server. It is not safe for concurrent use.
 type TokenReader struct {
@@ -36,20 +32,14 @@ type TokenReader struct {
 
 type keyClient struct{ key, addr string }
 
-// NewTokenReader reads the keys of a database that follow selects. counted is a key for [TokenReader.Commands], or "".
-func NewTokenReader(db int, follow func(key string) bool, counted string) *TokenReader {
+// NewTokenReader reads the keys of a database that follow selects.
+func NewTokenReader(db int, follow func(key string) bool) *TokenReader {
 	replay := New(Config{Follow: func(in int, key string) bool { return in == db && follow(key) }})
-	if counted != "" {
-		replay.CountCommands(db, counted)
-	}
 	return &TokenReader{replay: replay, tried: make(map[keyClient]uint64)}
 }
 
-// Commands is like [Replay.Commands].
-func (r *TokenReader) Commands() []CommandCount { return r.replay.Commands() }
-
 // Read takes the output of a sample.
-func (r *TokenReader) Read(output string) (found Tokens) {
+func (r *TokenReader) Read(output string) (found []TokenUse) {
 	if len(r.replay.table.locks) > maxCached || len(r.tried) > maxCached {
 		clear(r.replay.table.locks)
 		clear(r.tried)
@@ -57,20 +47,19 @@ func (r *TokenReader) Read(output string) (found Tokens) {
 	_, _, _ = r.replay.ReadSample(strings.NewReader(output)) // the operations up to an error remain valid
 	for _, o := range r.replay.pending {
 		if o.lock != nil && o.client.addr != "" {
-			r.add(&found, o)
+			found = append(found, r.usesOf(o)...)
 		}
 	}
-	found.Sent = append(found.Sent, scriptTokens(output)...)
 	return found
 }
 
-func (r *TokenReader) add(found *Tokens, o *op) {
+func (r *TokenReader) usesOf(o *op) (uses []TokenUse) {
 	use := TokenUse{Key: o.lock.key, Addr: o.client.addr, Host: o.client.host, At: timeOf(o.at)}
 	sender := keyClient{use.Key, use.Addr}
 	if o.kind == opDelete && r.tried[sender] != 0 {
 		use.Token = r.tried[sender]
 		use.Releases = true
-		found.Uses = append(found.Uses, use)
+		uses = append(uses, use)
 		delete(r.tried, sender)
 	}
 
@@ -82,40 +71,13 @@ func (r *TokenReader) add(found *Tokens, o *op) {
 			continue
 		}
 		use.Token = t.hash
-		found.Sent = append(found.Sent, t.hash)
 		if isAttempt && i == 0 {
 			r.tried[sender] = t.hash
-			found.Uses = append(found.Uses, use)
+			uses = append(uses, use)
 		} else if use.Releases { // any of these arguments may be the token
 			delete(r.tried, sender)
-			found.Uses = append(found.Uses, use)
+			uses = append(uses, use)
 		}
 	}
-}
-
-// scriptTokens returns the random arguments of all script calls. A script may refuse a client without touching
-// its key, as dlock's own does on a quarantined node, or serve many locks at once.
-func scriptTokens(output string) (hashes []uint64) {
-	for text := range strings.Lines(output) {
-		l, ok := parseLine(text)
-		isCall := l.name == "eval" || l.name == "evalsha" || l.name == "fcall"
-		if !ok || !isCall {
-			continue
-		}
-		args, _ := l.args()
-		if len(args) < 2 {
-			continue
-		}
-		keys, isNumber := parseNumber(args[1])
-		if !isNumber { // the server rejects the call
-			continue
-		}
-		for _, arg := range args[min(2+keys, int64(len(args))):] {
-			t := tokenOf(arg)
-			if t.class == random {
-				hashes = append(hashes, t.hash)
-			}
-		}
-	}
-	return hashes
+	return uses
 }

@@ -12,18 +12,19 @@ import (
 )
 
 // FaultyNodes has a paragraph for each kind of fault of a Redlock's minority. Those come before any advice about a lock,
-// since they may be its cause. Faults that stop all locking are [Survey.Blockers] instead.
+// since they may be its cause. Faults that stop all locking are [Survey.Blockers] instead. A stall that dlock has caused
+// comes first, on any topology.
 func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 	if !s.judgesNodes() {
-		return nil
+		return s.stallNotices()
 	}
-	all := []text.Safe{
+	all := append(s.stallNotices(),
 		s.unreachableNodes(),
 		s.twoHolders(v),
 		s.skippedNodes(v),
 		words.Join(" ", s.restartedNodes(), s.degradedLocks(v)),
 		ShardsHint(&s.Snapshot),
-	}
+	)
 	return slices.DeleteFunc(all, func(paragraph text.Safe) bool { return paragraph == "" })
 }
 

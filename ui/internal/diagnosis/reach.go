@@ -11,8 +11,8 @@ import (
 	"dlock/ui/words"
 )
 
-// dlock may reach all nodes of a Redlock while a client does not. This file words what the samples of all nodes show of
-// that. A plain lock on one of the nodes looks the same, so it makes a lock a suspect at most.
+// dlock may reach all nodes of a Redlock while a client does not. This file words what is known of that. A plain
+// lock on one of the nodes looks the same, so it makes a lock a suspect and the answer incomplete, but is no problem.
 
 // Skipped is a lock that some clients try without some nodes.
 type Skipped struct {
@@ -107,7 +107,7 @@ func (s *Survey) withoutRestarted(skip who.Skip) []string {
 	})
 }
 
-// attach marks the cases of a lock. It leaves their assessments alone, which decide the exit code and when the run ends.
+// attach marks the cases of a lock. It leaves their assessments alone, which decide what is a problem and when the run ends.
 func (s *Survey) attach(k *Skipped) {
 	isOfLock := func(c *Case) bool { return c != nil && c.Lock == k.Lock }
 	if k.isSuspect() && !slices.ContainsFunc(slices.Concat(s.Problems, s.Suspects), isOfLock) {
@@ -184,11 +184,22 @@ func (k *Skipped) Advice() text.Safe {
 	case k.needsFailedNode:
 		margin = "That is no quorum, so it has acquired nothing unless it also reaches a node that is down or has just restarted."
 	case k.isShortOfQuorum:
-		margin = "That is no quorum, so it has acquired nothing unless it also reaches a node that was not traced."
+		margin = "That is no quorum, so it has acquired nothing unless it also reaches a node that was not checked."
 	case len(first.Missed) == k.spare:
 		margin = "One more failure stops such a client."
 	}
 	return words.Join(" ", atOnce, margin, check, onlyIf(first.MayStopAtQuorum, stopsAtQuorum))
+}
+
+// doubtfulQuorum has a gap if clients seem to reach no quorum, or different nodes. Only their code can tell.
+func (s *Survey) doubtfulQuorum() []Gap {
+	switch {
+	case len(s.Skipped) == 0 || !s.Skipped[0].isSuspect():
+		return nil
+	case s.Skipped[0].LacksQuorum() || s.Skipped[0].needsFailedNode:
+		return []Gap{{What: "whether those clients need a quorum", Cause: "clients seem to reach no quorum"}}
+	}
+	return []Gap{{What: "whether those clients list the same nodes", Cause: "clients seem to use different nodes"}}
 }
 
 // skippedNodes is the paragraph of an overview about the first such lock, or "".

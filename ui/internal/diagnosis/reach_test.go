@@ -47,8 +47,8 @@ func TestAClientThatNeedsAFailedNodeIsASuspect(t *testing.T) {
 	scene.Target.Nodes[1].State = inspect.NodeDown
 	s := surveyOf(scene, time.Minute, traced, skipping("n1", "n3"), asking("lock:a"))
 	wantIn(t, answerAboutAsked(s), "reaches n1, but not n3", "a node that is down", "!One more failure")
-	if len(s.Suspects) != 1 {
-		t.Errorf("%d suspects", len(s.Suspects))
+	if len(s.Suspects) != 1 || s.IsComplete() {
+		t.Errorf("%d suspects; complete: %t", len(s.Suspects), s.IsComplete())
 	}
 }
 
@@ -84,8 +84,8 @@ func TestClientsThatSkipNodesMakeALockASuspectAtMost(t *testing.T) {
 			wantIn(t, answerAboutAsked(one), c.want...)
 			wantIn(t, nodeWarnings(one), "!reaches")
 			for _, s := range []*Survey{all, one} {
-				if s.Count()+len(s.Degraded) > 0 || !s.IsComplete() {
-					t.Error("the exit code has changed")
+				if s.Count()+len(s.Degraded) > 0 || s.IsComplete() == c.isSuspect {
+					t.Errorf("%d problems; complete: %t", s.Count(), s.IsComplete())
 				}
 			}
 			if one.isOpen {
@@ -108,10 +108,15 @@ func TestALockTracedOnOneNodeIsHealthyOnlyOnAQuorum(t *testing.T) {
 	onlyFirst := func(r *Run) {
 		for i := range r.Reach.Nodes[1:] {
 			r.Reach.Nodes[i+1].Heard = 0
+			r.Reach.Nodes[i+1].Unchecked = true
 			r.Reach.Nodes[i+1].Err = &who.Refusal{Cause: who.Risky, Reason: "it is 90% busy"}
 		}
 	}
 	s := surveyOf(scene, time.Minute, traced, asking("lock:a"))
+	wantIn(t, answerAboutAsked(s), "is acquired and released, but was not seen on a quorum", "!healthy")
+
+	proven := func(r *Run) { r.Reach.OnQuorum = map[string]bool{"lock:a": true} }
+	s = surveyOf(scene, time.Minute, traced, proven, asking("lock:a"))
 	wantIn(t, answerAboutAsked(s)+string(s.untracedNodes().What), "looks healthy", "!traced")
 
 	s = surveyOf(scene, time.Minute, traced, onlyFirst, asking("lock:a"))
@@ -128,7 +133,7 @@ func TestALockTracedOnOneNodeIsHealthyOnlyOnAQuorum(t *testing.T) {
 func TestANodeThatIsDownIsNotReportedAsUntraced(t *testing.T) {
 	scene, traced := releasedRedlock()
 	scene.Target.Nodes[2].State = inspect.NodeDown
-	s := surveyOf(scene, time.Minute, traced, func(r *Run) { r.Reach.Nodes[2].Heard = 0 })
+	s := surveyOf(scene, time.Minute, traced, func(r *Run) { r.Reach.Nodes[2] = who.SampledNode{Name: "n3", Unchecked: true} })
 	if said := words.Join(" ", s.untracedNodes().What, s.skippedNodes(words.Voice{})); said != "" {
 		t.Error(said)
 	}

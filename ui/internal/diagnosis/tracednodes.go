@@ -10,47 +10,50 @@ import (
 	"dlock/ui/words"
 )
 
-// This file says which nodes of a Redlock were traced, if others could not be.
+// This file says which nodes of a Redlock were traced, and which were not checked at all.
 
-// TracedNodes names the nodes of a Redlock that were sampled for a fair part of the traced time.
+// TracedNodes names the nodes of a Redlock that had a turn.
 func (r Run) TracedNodes() (names []string) {
 	for _, n := range r.Reach.Nodes {
-		if n.Heard > 0 && n.Heard >= r.Traced/4 {
+		if n.Heard > 0 {
 			names = append(names, n.Name)
 		}
 	}
 	return names
 }
 
-// untracedNodes leaves out a node that is down or was only briefly away, unless the others are too few for a quorum.
-// It leaves the answer complete, since polling reads those nodes.
+// UncheckedNodes names the nodes of a Redlock of which it is unknown which clients reach them. It leaves out one that is down.
+func (s *Survey) UncheckedNodes() (names []string) {
+	for i, n := range s.Reach.Nodes {
+		isUp := i < len(s.Target.Nodes) && s.Target.Nodes[i].Up()
+		if n.Unchecked && isUp {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// untracedNodes leaves the answer complete, since polling reads those nodes.
 func (s *Survey) untracedNodes() Gap {
 	traced := s.TracedNodes()
-	var untraced []string
+	unchecked := s.UncheckedNodes()
+	if len(traced) == 0 || len(unchecked) == 0 {
+		return Gap{}
+	}
 	var reason text.Safe
-	for i, n := range s.Reach.Nodes {
+	for _, n := range s.Reach.Nodes {
 		refusal, isRefused := errors.AsType[*who.Refusal](n.Err)
-		isUp := i < len(s.Target.Nodes) && s.Target.Nodes[i].Up()
-		matters := len(traced) < s.Target.Quorum || isRefused && n.Heard == 0
-		if !isUp || !matters || slices.Contains(traced, n.Name) {
-			continue
-		}
-		untraced = append(untraced, n.Name)
-		if isRefused && reason == "" {
+		if isRefused && reason == "" && slices.Contains(unchecked, n.Name) {
 			reason = " (" + words.Name(n.Name) + ": " + words.Prose(refusal.Reason) + ")"
 		}
 	}
-	if len(traced) == 0 || len(untraced) == 0 {
-		return Gap{}
-	}
-	return Gap{What: "which clients reach " + words.Listed(untraced) + ", since only " + words.Listed(traced) +
+	return Gap{What: "which clients reach " + words.Listed(unchecked) + ", since only " + words.Listed(traced) +
 		words.Verb(len(traced), " was", " were") + " traced" + reason}
 }
 
 // lacksProvenQuorum reports whether the lock's traced holds may all have been attempts on a minority of a Redlock.
 func (c explainedLock) lacksProvenQuorum() bool {
-	traced := len(c.Run.TracedNodes())
-	mayBeMinority := traced > 0 && traced < c.Snapshot.Target.Quorum || c.skipped != nil
+	mayBeMinority := len(c.Run.TracedNodes()) > 0 || c.skipped != nil
 	if !mayBeMinority || c.Lock.State == inspect.Held || c.Run.Reach.OnQuorum[c.Lock.ID.Key] {
 		return false
 	}
@@ -59,9 +62,12 @@ func (c explainedLock) lacksProvenQuorum() bool {
 
 // unprovenVerdict follows the key.
 func (c explainedLock) unprovenVerdict() text.Safe {
-	nodes := c.Run.TracedNodes()
-	if c.skipped != nil {
-		nodes = c.skipped.Skips[0].Reached
+	var where text.Safe
+	switch {
+	case c.skipped != nil:
+		where = " on " + words.Listed(c.skipped.Skips[0].Reached)
+	case len(c.Run.TracedNodes()) == 1:
+		where = " on " + words.Listed(c.Run.TracedNodes())
 	}
-	return "is acquired and released on " + words.Listed(nodes) + ", but was not seen on a quorum of nodes"
+	return "is acquired and released" + where + ", but was not seen on a quorum of nodes"
 }

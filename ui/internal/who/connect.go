@@ -32,6 +32,8 @@ func (s *server) open(ctx context.Context, r Request, d time.Duration) (*sample,
 	affordable, _ := s.budget.affords(time.Now()) // the check may have learned the rate
 	st := &stream{
 		conn:   s.conn,
+		turn:   s.turn,
+		voter:  s.voterAddr,
 		addr:   s.Addr,
 		db:     s.db,
 		force:  r.Force,
@@ -57,7 +59,7 @@ func (s *server) streamSettings(r Request) *streamSettings {
 	// One sample is often enough for a request that is not persistent.
 	needsMore := r.Persistent || s.Heard > s.sampledBefore
 	return &streamSettings{
-		continues: needsMore && s.ReadErr == nil,
+		continues: needsMore && s.ReadErr == nil && !s.isLeaving,
 		reserve:   s.reserve,
 		offset:    s.offset,
 		clients:   s.clients,

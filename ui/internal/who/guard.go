@@ -16,6 +16,9 @@ import (
 const (
 	// A server with less free memory or more CPU use is sampled only with Request.Force.
 	minFreeMemory, maxCPU = 8 << 20, 0.7
+	// A server that evicts keys needs more: room for a value of 5 MB and its line of MONITOR, which escapes a byte with
+	// up to four. By default it drops a sample whose output is larger than this.
+	minFreeIfEvicting = 32 << 20
 	// The buffer of a stalled sample must fit into the rest of the free memory, even if MONITOR sends
 	// surge times what the measured input lets expect, and at least leastSurge bytes a second.
 	surge, leastSurge = 8, 16 << 20
@@ -49,6 +52,8 @@ type guards struct {
 	broken bool
 	// refused is the last sample if a guard has ended it, until the next INFO.
 	refused *refusedSample
+	// lastEnding is from the last line of the last sample to its end. checkedEnding is for [Session.checkForHarm].
+	lastEnding, checkedEnding Stall
 }
 
 // refusedSample is a sample that a guard has ended at its start. MONITOR was running by then, so the large command
@@ -195,8 +200,10 @@ func (s *server) checkInfo(ctx context.Context, force bool) error {
 	switch {
 	case force, whyUnsupported(info) != nil:
 	case blocked:
+		s.noteStall()
 		return s.stop(stallReason)
 	case dropped:
+		s.noteStall()
 		return s.stop("it dropped a sample after over 1 MB of input")
 	case showsNoPressure && !loadIsKnown:
 		if err := sleep(ctx, cpuInterval); err != nil {
@@ -215,7 +222,7 @@ func (g *guards) assess(info serverInfo, rate float64, force bool) error {
 	free := limit - info.number("used_memory")
 	g.longest = 0
 	if limit > 0 && !force {
-		g.longest = longestSample(free, max(now.monitorRate(), rate))
+		g.longest = longestSample(free-info.memoryReserve(), max(now.monitorRate(), rate))
 	}
 
 	if refusal := whyUnsupported(info); refusal != nil {
@@ -311,9 +318,17 @@ func whyUnsupported(info serverInfo) *Refusal {
 	return nil
 }
 
-// longestSample is how long a sample may be, with so many bytes free and so many expected each second.
-func longestSample(free, rate float64) time.Duration {
-	seconds := (free - minFreeMemory) / max(surge*rate, leastSurge)
+// memoryReserve is the free memory that no sample may count on.
+func (info serverInfo) memoryReserve() float64 {
+	if info["maxmemory_policy"] == "noeviction" {
+		return minFreeMemory
+	}
+	return minFreeIfEvicting
+}
+
+// longestSample is how long a sample may be, with so many bytes to spare and so many expected each second.
+func longestSample(spare, rate float64) time.Duration {
+	seconds := spare / max(surge*rate, leastSurge)
 	return time.Duration(min(max(seconds, 0), time.Hour.Seconds()) * float64(time.Second))
 }
 

@@ -57,7 +57,7 @@ func TestFreeMemoryLimitsASample(t *testing.T) {
 		free, rate float64
 		want       time.Duration
 	}{{249 * mb, 0, sampleTime}, {16 * mb, 0, sampleTime / 2}, {48 * mb, 20 * mb, sampleTime / 4}} {
-		if got := (&guards{longest: longestSample(c.free, c.rate)}).fit(sampleTime); got != c.want {
+		if got := (&guards{longest: longestSample(c.free-minFreeMemory, c.rate)}).fit(sampleTime); got != c.want {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}
@@ -407,5 +407,21 @@ func TestPressureComesBeforeAMissingField(t *testing.T) {
 		info := parseInfo(fullInfo + "server_time_usec:2000000\n" + c.changed + "\n")
 		delete(info, c.lacks)
 		wantRefusal(t, g.assess(info, 0, false), c.cause, c.reason)
+	}
+}
+
+func TestAServerThatEvictsNeedsRoomForALargeValue(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		policy    string
+		freeMB    int
+		isRefused bool
+	}{{"allkeys-lru", 16, true}, {"volatile-ttl", 30, true}, {"", 30, true}, {"allkeys-lru", 40, false}, {"noeviction", 16, false}} {
+		info := parseInfo(fullInfo)
+		info["maxmemory"] = fmt.Sprint(c.freeMB << 20)
+		info["maxmemory_policy"] = c.policy
+		if err := new(guards).assess(info, 0, false); (err != nil) != c.isRefused {
+			t.Errorf("%+v: %v", c, err)
+		}
 	}
 }

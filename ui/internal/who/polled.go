@@ -21,7 +21,8 @@ const maxPolled, maxIncidents = 4 * maxLocks, 200
 // Polled keeps the alarms of a Watch, and what it has covered. The log of holds has the rest. It is safe
 // for concurrent use.
 type Polled struct {
-	log *inspect.HoldLog
+	log    *inspect.HoldLog
+	tokens *tokenLog // the session's, or nil
 
 	mu          sync.Mutex
 	polling     Polling
@@ -111,6 +112,9 @@ type incident struct {
 
 // Observe takes the next snapshot of a Watch.
 func (p *Polled) Observe(s inspect.Snapshot) {
+	if p.tokens != nil {
+		p.tokens.addStored(s.Locks, s.At)
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	last := p.polling.Last

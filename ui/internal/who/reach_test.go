@@ -2,6 +2,7 @@ package who
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,161 +11,231 @@ import (
 	"dlock/inspect/trace"
 )
 
-// tokenScene is a log in which each node was sampled for a minute.
-type tokenScene struct {
-	tokenLog
-	tokens uint64
+// sceneClient tries a lock once a second. attempt has a letter for each node: g is granted and released, r is refused,
+// and h is not released. With - it has no connection, with i an idle one, and with c one that only another service uses.
+type sceneClient struct {
+	key, host, attempt string
+	// reconnects says that no connection lasts, and until is the second of its last attempt if that is not 0.
+	reconnects bool
+	until      int
+	// aliases has its address on some nodes.
+	aliases map[int]string
 }
 
-func newTokenScene(nodes int) *tokenScene {
-	s := &tokenScene{tokenLog: tokenLog{isLock: dialect.SaysLock}}
-	for i := range nodes {
-		whole := tokenSample{since: epoch, until: epoch.Add(time.Minute)}
-		s.nodes = append(s.nodes, &nodeTokens{name: fmt.Sprint("n", i+1), samples: []tokenSample{whole}})
+func (c sceneClient) addr(voter int) string {
+	if c.aliases[voter] != "" {
+		return c.aliases[voter] + ":5000"
 	}
-	return s
+	return c.host + ":5000"
 }
 
-// try adds one attempt every 3 s. Each has a letter for each node: g is granted and released, o the same with a token of its
-// own, r is refused, h is not released, and - does not arrive. The client has another address on each node.
-func (s *tokenScene) try(key, host string, attempts string) {
-	for n, attempt := range strings.Fields(attempts) {
-		s.tokens += 100
-		for i, result := range attempt {
-			m := &s.nodes[i].samples[0]
-			at := epoch.Add(time.Duration(n+1) * 3 * time.Second)
-			use := trace.TokenUse{Key: key, Token: s.tokens, Host: fmt.Sprint(host, i+1), At: at}
-			use.Addr = use.Host + ":5000"
-			if result == 'o' {
-				use.Token += uint64(i)
+func clientAt(host int, attempt string) sceneClient {
+	return sceneClient{key: "lock:a", host: fmt.Sprint("10.0.0.", host), attempt: attempt}
+}
+
+func atSecond(n int) time.Time { return epoch.Add(time.Duration(n) * time.Second) }
+
+// playScene samples the node with each digit of turns for one second, and takes a census after each.
+func playScene(turns string, clients ...sceneClient) *tokenLog {
+	log := &tokenLog{isLock: dialect.SaysLock, stored: make(map[keyToken]*storedToken)}
+	for i := range len(clients[0].attempt) {
+		log.nodes = append(log.nodes, &nodeTokens{name: fmt.Sprint("n", i+1)})
+	}
+	for n, digit := range turns {
+		voter := int(digit - '1')
+		var uses []trace.TokenUse
+		for i, c := range clients {
+			use := trace.TokenUse{Key: c.key, Token: uint64(100*n + i), Addr: c.addr(voter), At: atSecond(n).Add(time.Second / 2)}
+			use.Host = Client{Addr: use.Addr}.Host()
+			if !strings.ContainsRune("grh", rune(c.attempt[voter])) || c.until > 0 && n > c.until {
+				continue
 			}
-			if result != '-' {
-				m.Sent = append(m.Sent, use.Token)
-				m.Uses = append(m.Uses, use)
-			}
-			if result == 'g' || result == 'o' {
+			uses = append(uses, use)
+			if c.attempt[voter] == 'g' {
 				use.Releases = true
-				m.Uses = append(m.Uses, use)
+				uses = append(uses, use)
 			}
 		}
+		log.addUses(voter, period{atSecond(n), atSecond(n + 1)}, uses)
+		log.addCensus(atSecond(n+1), listingsOf(clients, atSecond(n+1)))
 	}
+	return log
 }
 
-func (s *tokenScene) said() string {
+func listingsOf(clients []sceneClient, now time.Time) (listings []*listing) {
+	for voter := range len(clients[0].attempt) {
+		var list strings.Builder
+		for _, c := range clients {
+			idle := 0
+			if c.attempt[voter] == 'i' {
+				idle = 30
+			}
+			if c.attempt[voter] != '-' && !c.reconnects {
+				fmt.Fprintf(&list, "addr=%s age=100 idle=%d cmd=set user=app\n", c.addr(voter), idle)
+			}
+		}
+		listings = append(listings, parseListing(list.String(), now))
+	}
+	return listings
+}
+
+func skipsOf(log *tokenLog) string {
 	var all []string
-	for _, skip := range s.reach().Skips {
-		all = append(all, fmt.Sprint(skip.Hosts, skip.Reached, skip.Missed, skip.OtherHosts))
+	for _, skip := range log.compare(0).reach().Skips {
+		all = append(all, strings.ReplaceAll(fmt.Sprint(skip.Hosts, skip.Reached, skip.Missed, skip.OtherHosts), "10.0.0.", "h"))
 	}
 	return strings.Join(all, "; ")
 }
 
-func TestOnlyGrantedAndReleasedTokensShowSkippedNodes(t *testing.T) {
-	for name, c := range map[string]struct{ a, b, want string }{
-		"one node":           {a: "g-- g-- g--", want: "[a1] [n1] [n2 n3] []"},
-		"a quorum":           {a: "-gg -gg -gg", want: "[a2] [n2 n3] [n1] []"},
-		"two of five":        {a: "-g-g- -g-g-", want: "[a2] [n2 n4] [n1 n3 n5] []"},
-		"an old list":        {a: "--g --g", b: "ggg", want: "[a3] [n3] [n1 n2] [b1 b2]"},
-		"different nodes":    {a: "g-g g-g g-g", b: "-gg -gg -gg", want: "[a1] [n1 n3] [n2] [b2]; [b2] [n2 n3] [n1] [a1]"},
-		"refused in between": {a: "g-- r-- g--", want: "[a1] [n1] [n2 n3] []"},
+func TestTheNodesThatClientsMiss(t *testing.T) {
+	const stays, tours = "11111", "1112223331"
+	with := func(c sceneClient, change func(*sceneClient)) sceneClient {
+		change(&c)
+		return c
+	}
+	reconnecting := func(c *sceneClient) { c.reconnects = true }
+	behindNAT := func(c *sceneClient) { c.aliases = map[int]string{1: "10.9.9.2", 2: "10.9.9.3"} }
+	localTo := func(voter int) func(*sceneClient) {
+		return func(c *sceneClient) { c.aliases = map[int]string{voter: "127.0.0.1"} }
+	}
+	onKey := func(key string) func(*sceneClient) { return func(c *sceneClient) { c.key = key } }
+	type clients = []sceneClient
+	for name, c := range map[string]struct {
+		turns   string
+		clients clients
+		want    string
+	}{
+		"one node":          {stays, clients{clientAt(1, "g--")}, "[h1] [n1] [n2 n3] []"},
+		"stale connections": {stays, clients{clientAt(1, "gii")}, "[h1] [n1] [n2 n3] []"},
+		"a quorum":          {stays, clients{clientAt(1, "g-g")}, "[h1] [n1 n3] [n2] []"},
+		"two of five":       {stays, clients{clientAt(1, "g--g-")}, "[h1] [n1 n4] [n2 n3 n5] []"},
+		"an old list":       {tours, clients{clientAt(1, "--g"), clientAt(2, "ggg")}, "[h1] [n3] [n1 n2] [h2]"},
+		"different nodes": {
+			tours, clients{clientAt(1, "gg-"), clientAt(2, "-gg")}, "[h1] [n1 n2] [n3] [h2]; [h2] [n2 n3] [n1] [h1]",
+		},
+		"different nodes for different keys of a group": {
+			tours, clients{with(clientAt(1, "gg-"), onKey("lock:order:1")), with(clientAt(2, "-gg"), onKey("lock:order:2"))},
+			"[h1] [n1 n2] [n3] []; [h2] [n2 n3] [n1] []",
+		},
+		"another service on its host": {tours, clients{clientAt(1, "gcc")}, "[h1] [n1] [n2 n3] []"},
+		"short connections":           {tours, clients{with(clientAt(1, "g--"), reconnecting)}, "[h1] [n1] [n2 n3] []"},
 
-		"all nodes":                {a: "ggg ggr grg"},
-		"one attempt":              {a: "g--"},
-		"stops at a refusal":       {a: "r-- r-- r--"},
-		"stops at a later refusal": {a: "gr--- gr--- gr---"},
-		"stops at a quorum":        {a: "gg- gg- gg-"},
-		"any quorum":               {a: "-gg g-g -gg g-g gg-"},
-		"on its way":               {a: "h-- h-- h--"},
-		"has reconnected":          {a: "-gg -gg -gg ggg"},
-		"a token per node":         {a: "ooo ooo ooo"},
+		"all nodes":                     {tours, clients{clientAt(1, "ggg")}, ""},
+		"one attempt":                   {"1", clients{clientAt(1, "g--")}, ""},
+		"stops at a refusal":            {tours, clients{clientAt(1, "r--")}, ""},
+		"on its way":                    {tours, clients{clientAt(1, "h--")}, ""},
+		"stops at the first quorum":     {stays, clients{clientAt(1, "ggi")}, ""},
+		"stops at another quorum":       {stays, clients{clientAt(1, "gig")}, ""},
+		"short connections, no turns":   {stays, clients{with(clientAt(1, "ggg"), reconnecting)}, ""},
+		"one silent node":               {tours, clients{clientAt(1, "gcg")}, ""},
+		"has finished before the turns": {tours, clients{with(clientAt(1, "ggg"), func(c *sceneClient) { c.until = 2 })}, ""},
+		"behind NAT":                    {tours, clients{with(clientAt(1, "ggg"), behindNAT)}, ""},
+		"one on the host of each node": {
+			tours, clients{with(clientAt(1, "ggg"), localTo(0)), with(clientAt(2, "ggg"), localTo(1)), with(clientAt(3, "ggg"), localTo(2))}, "",
+		},
+		"data": {tours, clients{with(clientAt(1, "g--"), onKey("request:1"))}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newTokenScene(len(strings.Fields(c.a)[0]))
-			s.try("lock:a", "a", c.a)
-			s.try("lock:a", "b", c.b)
-			if got := s.said(); got != c.want {
+			if got := skipsOf(playScene(c.turns, c.clients...)); got != c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}
 		})
 	}
 }
 
-func TestANodeThatWasNotSampledAtTheTimeIsNotMissed(t *testing.T) {
-	s := newTokenScene(3)
-	s.try("lock:a", "a", "g-- g-- g--")
-	s.nodes[1].samples[0].since = epoch.Add(7 * time.Second)
-	if got, want := s.said(), "[a1] [n1] [n3] []"; got != want {
-		t.Errorf("%q, want %q", got, want)
-	}
-}
-
-func TestOnlyAClientOfTheFirstQuorumMayHaveStoppedThere(t *testing.T) {
-	for attempt, want := range map[string]bool{"gg-": true, "ggg--": true, "g-g": false, "g--": false, "gggg-": false} {
-		s := newTokenScene(len(attempt))
-		s.try("lock:a", "a", strings.Repeat(attempt+" ", 3))
-		for _, n := range s.nodes {
-			n.clients = map[string]Client{}
-		}
-		skips := s.reach().Skips
+func TestEachExactQuorumMayBeWhereAClientStops(t *testing.T) {
+	for attempt, want := range map[string]bool{"gg-": true, "g-g": true, "g--gg": true, "g--": false, "gggg-": false} {
+		skips := playScene("111", clientAt(1, attempt)).compare(0).reach().Skips
 		if len(skips) != 1 || skips[0].MayStopAtQuorum != want {
 			t.Errorf("%s: %+v", attempt, skips)
 		}
 	}
 }
 
-func TestAClientOfTheFirstQuorumIsListedOnlyWithoutAConnectionToTheOthers(t *testing.T) {
-	for list, isSkip := range map[string]bool{
-		"addr=10.0.0.1:1 cmd=set user=app":      false,
-		"addr=10.0.0.2:1 cmd=set user=app":      true,
-		"addr=10.0.0.1:1 cmd=auth user=app":     false,
-		"addr=10.0.0.1:1 cmd=auth user=default": true,
-		"addr=10.0.0.1:1 cmd=wait user=app":     true,
-		"addr=10.0.0.1:1 cmd=pttl name=dlock":   true,
+func TestAPolledTokenProvesItsNodes(t *testing.T) {
+	log := playScene("111", clientAt(1, "g--"))
+	log.noteStored(keyToken{"lock:a", 100}, 1, only(2), atSecond(1))
+	c := log.compare(0)
+	if skipsOf(log) != "[h1] [n1 n2] [n3] []" || !c.reach().OnQuorum["lock:a"] || c.unproven(nil) != 0 {
+		t.Errorf("%+v", c.reach())
+	}
+}
+
+func TestALongHoldWithoutANodeRulesOutAnotherAddress(t *testing.T) {
+	for lasted, want := range map[int]string{0: "", 1: "[h1] [n1] [n2 n3] []"} {
+		log := playScene("111", clientAt(1, "g--"), clientAt(2, "-cc"))
+		for _, at := range []int{1, 1 + lasted} {
+			log.noteStored(keyToken{"lock:a", 100}, 0, only(1)|only(2), atSecond(at))
+		}
+		if got := skipsOf(log); got != want {
+			t.Errorf("%d s: %q, want %q", lasted, got, want)
+		}
+	}
+}
+
+func TestAClientMayStopAtALaterRefusal(t *testing.T) {
+	log := playScene("111", clientAt(1, "griii"))
+	for _, at := range []int{0, 3} {
+		log.noteStored(keyToken{"lock:a", 7}, 1, 0, atSecond(at))
+	}
+	if got := skipsOf(log); got != "" {
+		t.Error(got)
+	}
+}
+
+func TestOnlyOpenQuestionsNeedAnotherNode(t *testing.T) {
+	for _, c := range []struct {
+		turns, attempt string
+		want           nodeSet
+	}{
+		{"111", "ggg", only(1) | only(2)},
+		{"1112", "ggg", 0},
+		{"111", "g--", 0},
+		{"111222", "gcccc", only(1) | only(2) | only(3) | only(4)},
+		{"111222333444", "gcccc", 0},
 	} {
-		s := newTokenScene(3)
-		s.try("lock:a", "10.0.0.", "gg- gg- gg-")
-		s.nodes[2].clients, _ = parseClients(list, epoch)
-		if got := s.said(); (got != "") != isSkip {
-			t.Errorf("%s: %q", list, got)
+		if got := playScene(c.turns, clientAt(1, c.attempt)).compare(0).unproven([]string{"lock:a"}); got != c.want {
+			t.Errorf("%+v: %b", c, got)
 		}
 	}
 }
 
-func TestTheLocksOfAGroupCountTogetherAndDataNotAtAll(t *testing.T) {
-	s := newTokenScene(3)
-	for _, key := range []string{"lock:order:1", "lock:order:2", "request:1", "request:2"} {
-		s.try(key, "a", "-g-")
-	}
-	skips := s.reach().Skips
-	if len(skips) != 1 || len(skips[0].Keys) != 2 || !strings.HasPrefix(skips[0].Keys[0], "lock:order:") {
-		t.Errorf("%+v", skips)
-	}
-}
-
-func TestForgottenSamplesAndGapsCoverNothing(t *testing.T) {
-	second := func(n int) time.Time { return epoch.Add(time.Duration(n) * time.Second) }
-	var n nodeTokens
-	for i := range 100 {
-		n.add(tokenSample{since: second(i), until: second(i + 1)}, i != 80)
-	}
-	for at, want := range map[int]bool{10: false, 60: true, 80: false, 90: true, 100: false} {
-		if n.covers(second(at), second(at)) != want {
-			t.Errorf("second %d: want %t", at, want)
+func TestAConnectionThatCannotLockIsNotListed(t *testing.T) {
+	for line, want := range map[string]bool{
+		"cmd=set user=app":      true,
+		"cmd=auth user=app":     true,
+		"cmd=wait flags=b":      true,
+		"cmd=auth user=default": false,
+		"cmd=wait flags=OPb":    false,
+		"cmd=replconf flags=S":  false,
+		"cmd=pttl name=dlock":   false,
+	} {
+		_, got := parseListing("addr=10.0.0.1:1 "+line, epoch).active[peer{host: "10.0.0.1"}]
+		if got != want {
+			t.Errorf("%s: %t", line, got)
 		}
 	}
 }
 
-func TestAShortLivedProcessIsReportedOnlyWithoutAQuorum(t *testing.T) {
-	for attempts, want := range map[string]string{"-gg -gg -gg": "", "-g- -g- -g-": "[a2] [n2] [n1 n3] []"} {
-		s := newTokenScene(3)
-		s.try("lock:a", "a", attempts)
-		for _, n := range s.nodes {
-			for i := range n.samples[0].Uses {
-				u := &n.samples[0].Uses[i]
-				u.Addr = fmt.Sprint(u.Host, ":", u.Token)
-			}
-		}
-		if got := s.said(); got != want {
-			t.Errorf("%s: %q, want %q", attempts, got, want)
+func TestANodeWithoutAListOrATurnIsUnchecked(t *testing.T) {
+	log := playScene("111", clientAt(1, "ggg"))
+	log.nodes[2].active = nil
+	isUnchecked := func(n SampledNode) bool { return n.Unchecked }
+	if nodes := log.compare(0).reach().Nodes; slices.IndexFunc(nodes, isUnchecked) != 2 {
+		t.Errorf("%+v", nodes)
+	}
+}
+
+func TestAcquisitionsStayCountedWhenTheirHostLosesItsQuorum(t *testing.T) {
+	var f followed
+	for _, step := range []struct {
+		attempt          string
+		replayed, wanted int
+	}{{"ggg", 10, 10}, {"g--", 14, 10}, {"g--", 17, 10}, {"ggg", 20, 13}} {
+		l := Lock{Key: "lock:a", Acquisitions: step.replayed, Acquirers: []Acquirer{{"10.0.0.1", step.replayed}}}
+		f.discountAttempts(&l, playScene("1112", clientAt(1, step.attempt)).compare(0))
+		if l.Acquisitions != step.wanted || l.FailedAttempts != step.replayed-step.wanted {
+			t.Errorf("%+v: %d acquisitions, %d failed", step, l.Acquisitions, l.FailedAttempts)
 		}
 	}
 }

@@ -90,7 +90,7 @@ func (s *server) replaySample(m *sample, isFirst bool) (start time.Time) {
 		s.onSample(m.text())
 	}
 	if s.tokens != nil && !m.first.IsZero() {
-		s.tokens.add(s, m, s.replay.Continued)
+		s.tokens.addSample(s.voter, m)
 	}
 	stats, _, _ := s.replay.ReadSample(strings.NewReader(m.text()))
 	start = m.first
@@ -118,6 +118,10 @@ func (s *server) replaySample(m *sample, isFirst bool) (start time.Time) {
 
 // checkEnding returns why a sample has failed, and pauses or stops the sampling of a server that it may have harmed.
 func (s *server) checkEnding(ctx context.Context, r Request, m *sample) error {
+	s.lastEnding = endingOf(m)
+	if m.oversized() {
+		s.Stall = s.lastEnding
+	}
 	switch {
 	case m.refusal != nil:
 		s.pauseIfRisky(r, m.refusal)

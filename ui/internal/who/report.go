@@ -12,8 +12,9 @@
 // Keys, user names, client names and error texts are raw bytes from a server.
 //
 // Only a Sampler of package node can start a sample. On Redlock nodes, voters.go picks one node to trace for
-// all locks, and reads the votes. witness.go samples the others for their tokens (tokenlog.go), from which search.go
-// moves the trace and reach.go finds the nodes that clients skip. A poll can find a token before its sample
+// all locks, and reads the votes. turn.go keeps MONITOR to one node at a time. route.go finds the nodes that clients
+// skip, from their tokens (tokenlog.go) and connections (census.go), and tour.go moves the trace where those leave a
+// question open. A poll can find a token before its sample
 // has ended, so recent.go looks up its client in the output so far. The live view
 // adds the results to its snapshots before those are recorded.
 package who
@@ -65,8 +66,6 @@ type Client struct {
 	Connection          Connection
 	// Connected is when the connection was opened, to the second and by this process's clock. Zero is unknown.
 	Connected time.Time
-
-	takesNoLocks bool // its login has failed, or it is a sample's connection
 }
 
 // Host is the address without its port.
@@ -145,6 +144,9 @@ type Lock struct {
 	Acquirers                      []Acquirer // the most frequent first
 	DeletedByOthers, StrayReleases int        // see [trace.Lock]
 	jobQueue                       bool       // see [trace.Lock.JobQueue]
+	// WithoutQuorum has the hosts whose attempts the traced node of a Redlock has granted, although they seem to reach no
+	// quorum. Those count as failed, and not as acquisitions.
+	WithoutQuorum []Acquirer
 	// Holds has the latest ones, oldest first, with times by this process's clock.
 	Holds []trace.Hold
 	// Hold covers the holds whose start was sampled, and Wait the waits after a failed attempt.
@@ -216,6 +218,8 @@ type Server struct {
 	Err, ClientsErr error
 	// ReadErr is the server's rejection of a command that reads expiries.
 	ReadErr error
+	// Stall is the last time that a sample has blocked the server, or zero.
+	Stall Stall
 
 	continuous bool // see [server.isContinuous]
 }

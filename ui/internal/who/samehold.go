@@ -1,6 +1,7 @@
 package who
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -49,11 +50,12 @@ func (l *Lock) keepHolder(old *Lock) {
 type counts struct {
 	heard, waited                time.Duration
 	acquisitions, failedAttempts int
+	acquirers                    map[string]int // by host
 }
 
 // moveTo returns the lock as it is followed on another node of a Redlock.
 func (f *followed) moveTo(srv *server) *followed {
-	moved := &followed{server: srv, countsFrom: srv.sampledBefore, last: f.last, elsewhere: f.elsewhere}
+	moved := &followed{server: srv, countsFrom: srv.sampledBefore, last: f.last, elsewhere: f.elsewhere, tallies: f.tallies}
 	if moved.elsewhere == nil {
 		moved.elsewhere = make(map[*server]counts)
 	}
@@ -62,6 +64,7 @@ func (f *followed) moveTo(srv *server) *followed {
 		waited:         f.replayed.Waited,
 		acquisitions:   f.replayed.Acquisitions,
 		failedAttempts: f.replayed.FailedAttempts,
+		acquirers:      f.replayed.Acquirers,
 	}
 	delete(moved.elsewhere, srv) // its replay still has its own counts
 	return moved
@@ -80,4 +83,10 @@ func (l *Lock) addCounts(c counts) {
 	l.Waited += c.waited
 	l.Acquisitions += c.acquisitions
 	l.FailedAttempts += c.failedAttempts
+	byHost := make(map[string]int)
+	maps.Copy(byHost, c.acquirers)
+	for _, a := range l.Acquirers {
+		byHost[a.Host] += a.Count
+	}
+	l.Acquirers = sortedAcquirers(byHost)
 }

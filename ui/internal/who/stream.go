@@ -15,6 +15,8 @@ const (
 	requestLead = 250 * time.Millisecond
 	// A stream ends when so many of its samples have not been replayed.
 	maxBacklog = 8
+	// lateTimer is how late a server with the default hz setting ends a sample.
+	lateTimer = 100 * time.Millisecond
 )
 
 // stream takes consecutive samples of one server, for as long as the guards and the budget allow. It has its own
@@ -29,6 +31,10 @@ type stream struct {
 	db     int
 	force  bool
 	recent *Recent
+	// turn is taken for the node with the address voter. Without a reply, the samples so far are over by endsBy.
+	turn   *turn
+	voter  string
+	endsBy time.Time
 	// guards and budget are the server's. Only the stream may use them until done is closed.
 	guards *guards
 	budget *budget
@@ -55,9 +61,13 @@ type streamSettings struct {
 
 // start returns the first sample, which lasts d. The caller has checked the server.
 func (st *stream) start(ctx context.Context, d time.Duration) (*sample, error) {
+	if err := st.turn.take(ctx, st.voter); err != nil {
+		return nil, err
+	}
 	first := st.request(ctx, d)
 	st.awaitStart(first)
 	if first.err != nil {
+		st.turn.leave(st.endsBy)
 		return nil, first.err
 	}
 	st.roundTrip = first.opened.Sub(first.requested)
@@ -68,6 +78,7 @@ func (st *stream) start(ctx context.Context, d time.Duration) (*sample, error) {
 // run takes the sample m, which has started, and all that follow it.
 func (st *stream) run(ctx context.Context, m *sample) {
 	defer close(st.done)
+	defer func() { st.turn.leave(st.endsBy) }()
 	for {
 		if m.err == nil && m.refusal == nil {
 			st.take(ctx, m)
@@ -87,6 +98,7 @@ func (st *stream) request(ctx context.Context, d time.Duration) *sample {
 	m := &sample{planned: d, done: make(chan struct{})}
 	m.stream = st.conn
 	m.requested = time.Now()
+	st.endsBy = m.requested.Add(requestLead + 2*st.roundTrip + d + lateTimer)
 	m.err = st.conn.Request(ctx, d)
 	return m
 }
@@ -97,6 +109,9 @@ func (st *stream) awaitStart(m *sample) {
 		m.start, m.err = st.conn.Next()
 	}
 	m.opened = time.Now()
+	if m.err == nil {
+		st.endsBy = m.opened.Add(m.planned + lateTimer)
+	}
 	m.observed = store.Now()
 	m.before = st.guards.usage
 }
@@ -171,6 +186,8 @@ func (st *stream) handOver(m *sample) *sample {
 	if !m.isComplete() {
 		_ = st.conn.Close()
 		m.next = nil
+	} else if m.next == nil && !st.conn.IsSingle() { // the server has confirmed its RESET
+		st.endsBy = time.Time{}
 	}
 	next := m.next // the session owns m once done is closed
 	st.backlog.Add(1)

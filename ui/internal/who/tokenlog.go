@@ -1,122 +1,128 @@
 package who
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
 	"dlock/lockcore/node"
 )
 
 const (
-	// A log keeps the tokens of tokenMemory, and of those at most maxTokens for each node.
-	tokenMemory, maxTokens = time.Minute, 30_000
+	// A log keeps the evidence of tokenMemory, and of that at most maxTokens attempts for each node.
+	tokenMemory, maxTokens = time.Minute, 10_000
 	// skew is how much earlier or later than on one node a client's command may seem to arrive on another.
 	skew = 400 * time.Millisecond
 )
 
-// tokenLog has the tokens that each node of a Redlock has recently received, and when it was sampled. Its times are
-// by this process's clock. It is safe for concurrent use, but each node's samples must be added one at a time.
+// tokenLog has the recent evidence of which nodes of a Redlock its clients reach: the attempts in each node's samples,
+// the tokens that reads have found, and each node's clients. Its times are by this process's clock. It is safe for
+// concurrent use, but samples must be added one at a time.
 type tokenLog struct {
 	mu    sync.Mutex
-	nodes []*nodeTokens
+	nodes []*nodeTokens // empty except on a Redlock
 	// isLock selects the keys that are locks by their names.
 	isLock func(key string) bool
+	stored map[keyToken]*storedToken
+}
+
+type keyToken struct {
+	key   string
+	token uint64
+}
+
+// storedToken is what the reads have shown of a token.
+type storedToken struct {
+	// on has the nodes that have ever stored it, and free those that had no such key at each read.
+	on, free    nodeSet
+	first, last time.Time
 }
 
 type nodeTokens struct {
-	name    string
-	reader  *trace.TokenReader
-	samples []tokenSample
-	// commands are those on the key [Request.Counted].
-	commands []trace.CommandCount
-	clients  map[string]Client // by address; nil if unknown
-	heard    time.Duration
-	err      error // why the last attempt to sample has failed
+	name     string
+	reader   *trace.TokenReader
+	attempts []*attempt // the oldest first
+	samples  []period   // likewise
+	// heard is the sampled time, of which the log has dropped the first part.
+	heard, forgotten time.Duration
+	// active has the time of each peer's last command. It is nil until the node's clients were listed.
+	active  map[peer]time.Time
+	lasting map[string]peer // of the last listing
 }
 
-type tokenSample struct {
-	trace.Tokens
-	// since is when the samples without a gap began, and until is the end of this one.
-	since, until time.Time
+type period struct{ from, until time.Time }
+
+// party is one host's clients of a group of locks.
+type party struct{ group, host string }
+
+// attempt is a token that a node has received.
+type attempt struct {
+	party
+	keyToken
+	voter int
+	addr  string
+	at    time.Time
+	// heard is the node's sampled time until then.
+	heard time.Duration
+	// released is zero unless the node has granted the token, and its client has removed it.
+	released time.Time
+	// listed has the nodes whose clients were listed after that, while its connection, that of peer, was still open.
+	listed nodeSet
+	peer   peer
 }
+
+func (a *attempt) wasGranted() bool { return !a.released.IsZero() }
 
 func (t *tokenLog) reset(nodes []*node.Node, r Request) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.isLock = r.filter()
+	t.stored = make(map[keyToken]*storedToken)
 	t.nodes = nil
 	for _, n := range nodes {
-		t.nodes = append(t.nodes, &nodeTokens{name: n.Name(), reader: trace.NewTokenReader(n.DB(), r.follows(), r.Counted)})
+		t.nodes = append(t.nodes, &nodeTokens{name: n.Name(), reader: trace.NewTokenReader(n.DB(), r.follows())})
 	}
 }
 
-// add takes a server's sample. continued says that no command was missed since its last.
-func (t *tokenLog) add(srv *server, m *sample, continued bool) {
-	n := t.nodes[srv.voter]
-	found := n.reader.Read(m.text())
+// addSample takes the output of a node's sample.
+func (t *tokenLog) addSample(voter int, m *sample) {
+	uses := t.nodes[voter].reader.Read(m.text())
 	// The first line of a sample is its own WAIT, which relates the server's clock to ours.
-	for i := range found.Uses {
-		found.Uses[i].At = m.observed.Add(found.Uses[i].At.Sub(m.first))
+	for i := range uses {
+		uses[i].At = m.observed.Add(uses[i].At.Sub(m.first))
 	}
-	commands := n.reader.Commands()
-
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	n.commands = commands
-	n.clients = srv.clients
-	n.err = nil
-	n.add(tokenSample{found, m.observed, m.observed.Add(m.length())}, continued)
+	t.addUses(voter, period{m.observed, m.observed.Add(m.length())}, uses)
 }
 
-func (n *nodeTokens) add(m tokenSample, continued bool) {
-	n.heard += m.until.Sub(m.since)
-	last := len(n.samples) - 1
-	if continued && last >= 0 && m.since.Sub(n.samples[last].until) < sampleTime {
-		m.since = n.samples[last].since
-	}
-	n.samples = append(n.samples, m)
-
-	size := 0
-	for i, old := range slices.Backward(n.samples) {
-		size += len(old.Sent)
-		isNewest := i == len(n.samples)-1
-		if !isNewest && (size > maxTokens || m.until.Sub(old.until) > tokenMemory) {
-			n.forgetUntil(old.until, i+1)
-			return
+func (t *tokenLog) addUses(voter int, sampled period, uses []trace.TokenUse) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	n := t.nodes[voter]
+	unreleased := make(map[keyToken]*attempt)
+	for _, a := range n.attempts {
+		if !a.wasGranted() {
+			unreleased[a.keyToken] = a
 		}
 	}
-}
-
-// forgetUntil drops the first samples. The time that they covered then proves nothing.
-func (n *nodeTokens) forgetUntil(end time.Time, count int) {
-	n.samples = slices.Delete(n.samples, 0, count)
-	for i := range n.samples {
-		if n.samples[i].since.Before(end) {
-			n.samples[i].since = end
+	for _, u := range uses {
+		id := keyToken{u.Key, u.Token}
+		if !u.Releases {
+			a := &attempt{party: party{dialect.GroupOf(u.Key), u.Host}, keyToken: id, voter: voter, addr: u.Addr, at: u.At}
+			a.heard = n.heard + u.At.Sub(sampled.from)
+			n.attempts = append(n.attempts, a)
+			unreleased[id] = a
+		} else if unreleased[id] != nil && t.isOnLock(u) {
+			unreleased[id].released = u.At
+			delete(unreleased, id)
 		}
 	}
-}
-
-// covers reports whether the node's samples would have shown a command that another node has received in a period.
-func (n *nodeTokens) covers(from, to time.Time) bool {
-	return slices.ContainsFunc(n.samples, func(m tokenSample) bool {
-		return from.Sub(m.since) >= skew && m.until.Sub(to) >= skew
-	})
-}
-
-func (t *tokenLog) noteErr(voter int, err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.nodes[voter].err = err
-}
-
-func (t *tokenLog) errOf(voter int) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.nodes[voter].err
+	n.samples = append(n.samples, sampled)
+	n.heard += sampled.until.Sub(sampled.from)
+	t.forget(sampled.until.Add(-tokenMemory))
 }
 
 // isOnLock leaves out the idempotency keys and cache entries that one of the servers may have too.
@@ -124,46 +130,103 @@ func (t *tokenLog) isOnLock(u trace.TokenUse) bool {
 	return t.isLock(u.Key) || u.Checked && !dialect.NamedLikeData(u.Key)
 }
 
-// usedWithout finds a lock command after a time whose token a node did not receive, although it was sampled. It returns
-// the node that did and the time, which is zero if there is none.
-func (t *tokenLog) usedWithout(voter int, after time.Time, counts func(key string) bool) (other int, at time.Time) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	reached := t.reachedNodes()
-	for i, n := range t.nodes {
-		for _, m := range n.samples {
-			for _, u := range m.Uses {
-				isMissed := u.At.After(after) && !reached[u.Token].has(voter) && n.err == nil
-				if isMissed && counts(u.Key) && t.isOnLock(u) && t.nodes[voter].covers(u.At, u.At) {
-					return i, u.At
-				}
-			}
-		}
-	}
-	return 0, time.Time{}
-}
-
-// reachedNodes returns the nodes that have received each token.
-func (t *tokenLog) reachedNodes() map[uint64]nodeSet {
-	reached := make(map[uint64]nodeSet)
-	for i, n := range t.nodes {
-		for _, m := range n.samples {
-			for _, token := range m.Sent {
-				reached[token] |= only(i)
-			}
-		}
-	}
-	return reached
-}
-
-// mostCommands returns the counted commands of the node that has received the most.
-func (t *tokenLog) mostCommands() (most []trace.CommandCount) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (t *tokenLog) forget(before time.Time) {
+	maps.DeleteFunc(t.stored, func(_ keyToken, s *storedToken) bool { return s.last.Before(before) })
 	for _, n := range t.nodes {
-		if countCommands(n.commands) > countCommands(most) {
-			most = n.commands
+		for len(n.samples) > 0 && n.samples[0].until.Before(before) {
+			n.forgotten += n.samples[0].until.Sub(n.samples[0].from)
+			n.samples = n.samples[1:]
+		}
+		n.attempts = slices.Delete(n.attempts, 0, max(0, len(n.attempts)-maxTokens))
+		n.attempts = slices.DeleteFunc(n.attempts, func(a *attempt) bool { return a.at.Before(before) })
+		maps.DeleteFunc(n.active, func(_ peer, at time.Time) bool { return at.Before(before.Add(-tokenMemory)) })
+	}
+}
+
+// addStored takes locks as they were read. Only the first count, so that a poll stays cheap: the session reads those in use.
+func (t *tokenLog) addStored(locks []*inspect.Lock, at time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.nodes) == 0 {
+		return
+	}
+	for _, l := range locks[:min(len(locks), maxLocks)] {
+		free := nodesWith(l, inspect.AnswerFree)
+		for i, c := range l.Copies {
+			isStored := c.Answer == inspect.AnswerHeld || c.Answer == inspect.AnswerOther
+			if isStored && c.HasToken {
+				t.noteStored(keyToken{l.ID.Key, trace.TokenID(c.Token)}, i, free, at)
+			}
 		}
 	}
-	return most
 }
+
+func (t *tokenLog) noteStored(id keyToken, voter int, free nodeSet, at time.Time) {
+	if t.stored[id] == nil && len(t.stored) < maxTokens {
+		t.stored[id] = &storedToken{free: free, first: at}
+	}
+	s := t.stored[id]
+	if s != nil {
+		s.on |= only(voter)
+		s.free &= free
+		s.last = at
+	}
+}
+
+func nodesWith(l *inspect.Lock, answers ...inspect.Answer) (nodes nodeSet) {
+	for i, c := range l.Copies {
+		if slices.Contains(answers, c.Answer) {
+			nodes |= only(i)
+		}
+	}
+	return nodes
+}
+
+// addCensus takes each node's clients, or nil, as they were listed after a time.
+func (t *tokenLog) addCensus(began time.Time, listings []*listing) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var listed nodeSet
+	for i, l := range listings {
+		if l != nil {
+			listed |= only(i)
+		}
+	}
+	for i, n := range t.nodes {
+		if !listed.has(i) {
+			continue
+		}
+		if n.active == nil {
+			n.active = make(map[peer]time.Time)
+		}
+		n.lasting = listings[i].lasting
+		for p, at := range listings[i].active {
+			noteLatest(n.active, p, at)
+		}
+		for _, a := range n.attempts {
+			p, isOpen := n.lasting[a.addr]
+			if isOpen && a.wasGranted() && began.Sub(a.at) > skew && began.After(a.released) {
+				a.listed |= listed
+				a.peer = p
+			}
+		}
+	}
+}
+
+// heardDuring is for how long the node was sampled in a period.
+func (n *nodeTokens) heardDuring(p period) (heard time.Duration) {
+	for _, m := range n.samples {
+		if m.from.After(p.from) && m.until.Before(p.until) {
+			heard += m.until.Sub(m.from)
+		}
+	}
+	return heard
+}
+
+// hasBeenActive reports whether a peer may have sent a command since a time. CLIENT LIST counts whole seconds.
+func (n *nodeTokens) hasBeenActive(p peer, since time.Time) bool {
+	const rounding = 2 * time.Second
+	return n.active[p].After(since.Add(-rounding))
+}
+
+func (n *nodeTokens) lists(p peer) bool { return !n.active[p].IsZero() }

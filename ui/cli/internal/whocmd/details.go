@@ -38,12 +38,26 @@ func (p printer) details(l who.Lock) {
 		}
 		p.Prose("acquired", safef("%s%s", output.Count(l.Acquisitions, "time"), strings.Join(hosts, "")), output.Plain)
 	}
+	p.withoutQuorum(l)
 	if l.StrayReleases > 0 {
 		p.Prose("released", safef("%s with a token that was not stored", output.Count(l.StrayReleases, "attempt")),
 			output.Plain)
 	}
 	p.times("hold", l.Hold)
 	p.times("wait", l.Wait)
+}
+
+// withoutQuorum explains why the attempts that the traced node has granted are no acquisitions.
+func (p printer) withoutQuorum(l who.Lock) {
+	if len(l.WithoutQuorum) == 0 {
+		return
+	}
+	var hosts []string
+	for _, a := range l.WithoutQuorum[:min(len(l.WithoutQuorum), maxClients)] {
+		hosts = append(hosts, fmt.Sprintf("%s from %s", output.Count(a.Count, "attempt"), a.Host))
+	}
+	p.Prose("failed", safef("%s, which reached too few nodes for a quorum; dlock why names the nodes",
+		strings.Join(hosts, " and ")), output.Plain)
 }
 
 func (p printer) waiters(l who.Lock) {

@@ -114,6 +114,7 @@ type jsonLock struct {
 	Waiters         []jsonWaiter   `json:"waiters"`
 	WaitedMS        int64          `json:"waited_ms"`
 	FailedAttempts  int            `json:"failed_attempts"`
+	WithoutQuorum   int            `json:"attempts_without_quorum,omitempty"`
 	Refused         int            `json:"refused"`
 	Acquisitions    int            `json:"acquisitions"`
 	Rate            float64        `json:"acquisitions_per_second"`
@@ -258,6 +259,10 @@ func newLock(r result, l who.Lock) jsonLock {
 	}
 	if h, running := l.Running(); running {
 		out.Refused = h.Refused.Count
+	}
+
+	for _, a := range l.WithoutQuorum {
+		out.WithoutQuorum += a.Count
 	}
 
 	for _, h := range l.Holders {

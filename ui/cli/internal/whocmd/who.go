@@ -22,6 +22,7 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
 	"dlock/ui/holder"
+	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/who"
 	"dlock/ui/option"
 	"dlock/ui/text"
@@ -404,6 +405,9 @@ func conclude(ctx context.Context, f *runLog, in *cmdutil.Connection, r result) 
 	for _, s := range r.Servers {
 		if s.Err != nil {
 			f.Warnf("%s", samplingError(fmt.Errorf("cannot sample %s: %w", s.Addr, s.Err)))
+		}
+		if !s.Stall.To.IsZero() {
+			f.Warnf("%s", diagnosis.StallNotice(s))
 		}
 		if s.LoneShard && !s.Replaced {
 			f.Warnf("%s is one shard of a cluster whose announced addresses are unknown or unreachable, so other locks are missing; "+

@@ -6,10 +6,12 @@ import (
 	"dlock/ui/words"
 )
 
-// jsonReach has the members that only the answer about a Redlock has.
+// jsonReach has the members about the servers that were traced. Most answers have none.
 type jsonReach struct {
-	TracedNodes  []string   `json:"traced_nodes,omitempty"`
-	SkippedNodes []jsonSkip `json:"skipped_nodes,omitempty"`
+	TracedNodes    []string   `json:"traced_nodes,omitempty"`
+	UncheckedNodes []string   `json:"unchecked_nodes,omitempty"`
+	SkippedNodes   []jsonSkip `json:"skipped_nodes,omitempty"`
+	StalledByTrace []string   `json:"stalled_by_trace,omitempty"`
 }
 
 type jsonSkip struct {
@@ -24,7 +26,10 @@ type jsonSkip struct {
 }
 
 func newReach(s *diagnosis.Survey, v words.Voice) jsonReach {
-	out := jsonReach{TracedNodes: document.Texts(s.TracedNodes())}
+	out := jsonReach{TracedNodes: document.Texts(s.TracedNodes()), UncheckedNodes: document.Texts(s.UncheckedNodes())}
+	for _, srv := range s.StalledByTrace {
+		out.StalledByTrace = append(out.StalledByTrace, document.Prose(srv.Addr))
+	}
 	for _, k := range s.Skipped {
 		for _, skip := range k.Skips {
 			out.SkippedNodes = append(out.SkippedNodes, jsonSkip{

@@ -2,7 +2,6 @@ package who
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/inspect"
 	"dlock/lockcore/node"
 )
 
@@ -59,125 +59,125 @@ func awaitReport(t *testing.T, s *Session, r Request, isEnough func(Report) bool
 	return found
 }
 
-func TestSamplesOfAllNodesShowWhichOnesAClientReaches(t *testing.T) {
+func TestAttemptsOnOneNodeAreNoAcquisitions(t *testing.T) {
 	t.Parallel()
 	l := startServers(t, 3)
 	lockOn(t, l, 0)
 	s := openSession(t, node.Options{}, l.URLs()...)
-	r := awaitReport(t, s, Request{Any: true, AllNodes: true}, func(r Report) bool {
+	r := awaitReport(t, s, Request{Keys: []string{testKey}, AllNodes: true}, func(r Report) bool {
 		return len(r.Reach.Skips) > 0 && len(r.Reach.Skips[0].Missed) == 2
 	})
 	skip := r.Reach.Skips[0]
 	if fmt.Sprint(skip.Keys, skip.Reached, skip.Missed) != "["+testKey+"] [n1] [n2 n3]" || r.Reach.OnQuorum[testKey] {
 		t.Errorf("%+v", r.Reach)
 	}
+	got, _ := r.Lock(testKey)
+	if got.Acquisitions > 0 || len(got.Acquirers) > 0 || len(got.WithoutQuorum) != 1 || got.FailedAttempts == 0 {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestShortHoldsOnAllNodesAreProvenToHaveAQuorum(t *testing.T) {
+	t.Parallel()
+	l := startServers(t, 3)
+	lockOn(t, l, 0, 1, 2)
+	s := openSession(t, node.Options{}, l.URLs()...)
+	request := Request{Keys: []string{testKey}, Counted: testKey, AllNodes: true}
+	r := awaitReport(t, s, request, func(r Report) bool { return r.Reach.OnQuorum[testKey] })
+	got, _ := r.Lock(testKey)
+	if len(r.Reach.Skips) > 0 || len(got.WithoutQuorum) > 0 {
+		t.Errorf("%+v, %+v", r.Reach, got)
+	}
 }
 
 func TestTheTraceMovesToTheNodeThatHasLockCommands(t *testing.T) {
 	t.Parallel()
 	l := startServers(t, 3)
-	lockOn(t, l, 2)
+	lockOn(t, l, 1, 2)
 	s := openSession(t, node.Options{}, l.URLs()...)
 	r := awaitReport(t, s, Request{Keys: []string{testKey}}, func(r Report) bool {
 		got, _ := r.Lock(testKey)
 		return got.Acquisitions > 0
 	})
-	if r.Voter != "n3" {
+	if r.Voter == "n1" {
 		t.Errorf("%s is traced", r.Voter)
 	}
 }
 
-func TestOtherNodesAreGuardedAsTheTracedOne(t *testing.T) {
+// Each sample begins and ends with a command of its own, and the test's servers have one clock.
+func TestNoTwoNodesAreSampledAtOnce(t *testing.T) {
 	t.Parallel()
 	l := startServers(t, 3)
-	lockOn(t, l, 0, 1, 2)
-	full := labtest.Client(t, l.Nodes()[1])
-	if err := full.ConfigSet(t.Context(), "maxmemory", "6mb").Err(); err != nil {
-		t.Fatal(err)
-	}
 	s := openSession(t, node.Options{}, l.URLs()...)
-	refusalOf := func(n SampledNode) string {
-		refusal, refused := errors.AsType[*Refusal](n.Err)
-		if !refused {
-			return ""
+	var samples []*sample
+	s.OnSample = func(output string) {
+		m := new(sample)
+		for line := range strings.Lines(output) {
+			m.noteTime(line)
 		}
-		return refusal.Reason
+		samples = append(samples, m)
 	}
-
-	// Force applies only to the traced node.
-	large := labtest.Client(t, l.Nodes()[2])
-	r := awaitReport(t, s, Request{Any: true, AllNodes: true, Force: true}, func(r Report) bool {
-		if r.Reach.Nodes[2].Heard > sampleTime && s.Harmed.refusal(l.Nodes()[2].Addr()) == nil {
-			large.Set(t.Context(), "blob", strings.Repeat("\x01", 300<<10), 0)
-		}
-		return refusalOf(r.Reach.Nodes[2]) != "" && s.Harmed.refusal(l.Nodes()[2].Addr()) != nil
+	awaitReport(t, s, Request{Any: true, AllNodes: true}, func(r Report) bool {
+		return !slices.ContainsFunc(r.Reach.Nodes, func(n SampledNode) bool { return n.Heard == 0 })
 	})
-	if !strings.Contains(refusalOf(r.Reach.Nodes[1]), "maxmemory") || r.Reach.Nodes[1].Heard > 0 {
-		t.Errorf("%+v", r.Reach.Nodes[1])
+	for i := 1; i < len(samples); i++ {
+		if !samples[i].first.IsZero() && samples[i].first.Before(samples[i-1].last) {
+			t.Errorf("sample %d began at %v, before the end of the last at %v", i, samples[i].first, samples[i-1].last)
+		}
 	}
+}
+
+func TestAVisitIsGuardedEvenIfTheTraceIsForced(t *testing.T) {
+	t.Parallel()
+	l := startServers(t, 3)
+	full := labtest.Client(t, l.Nodes()[1])
+	mustSucceed(t, full.ConfigSet(t.Context(), "maxmemory", "6mb").Err())
+	s := openSession(t, node.Options{}, l.URLs()...)
+	r := awaitReport(t, s, Request{Any: true, AllNodes: true, Force: true}, func(r Report) bool {
+		return r.Reach.Nodes[1].Err != nil
+	})
+	wantRefusal(t, r.Reach.Nodes[1].Err, Risky, "maxmemory")
 	if strings.Contains(full.Info(t.Context(), "commandstats").Val(), "cmdstat_monitor") {
 		t.Error("a node without free memory got MONITOR")
 	}
 }
 
-func TestANodeKeepsItsBudgetAndPauseWhenTheTraceMoves(t *testing.T) {
+func TestAReportNamesTheNodeThatASampleHasStalled(t *testing.T) {
 	t.Parallel()
-	s := openSession(t, node.Options{}, "redis://127.0.0.1:1", "redis://127.0.0.1:2")
-	ended, end := context.WithCancel(t.Context())
-	end()
-	r := Request{AllNodes: true}
-	s.beginSearch(r)
-	addr := s.nodes[1].Addr()
-	traced := s.newServer("n2", addr, 0)
-	traced.voter = 1
-	traced.budget.spend(1000, epoch)
-	traced.pause.begin(epoch)
-	traced.stopped = errReplica
-	s.servers[addr] = traced
-
-	s.arrangeWitnesses(ended, r)
-	s.stopWitnesses()
-	own := s.witnesses[1].servers[addr]
-	if own.budget != traced.budget || own.pause != traced.pause || own.stopped == nil {
-		t.Fatalf("%+v", own)
-	}
-
-	own.budget.spend(5000, epoch)
-	s.voters.moveTo(1)
-	s.arrangeWitnesses(ended, r)
-	s.stopWitnesses()
-	if traced.budget.spent != 6000 {
-		t.Errorf("%+v", traced.budget)
+	l := startServers(t, 3)
+	lockOn(t, l, 0, 1, 2)
+	s := openSession(t, node.Options{}, l.URLs()...)
+	large := labtest.Client(t, l.Nodes()[0])
+	r := awaitReport(t, s, Request{Any: true}, func(r Report) bool {
+		large.Set(t.Context(), "blob", strings.Repeat("\x01", 300<<10), 0)
+		return len(r.Stalled()) > 0
+	})
+	got := r.Stalled()[0]
+	if got.Name != "n1" || got.Stall.From.Before(r.Began) || got.Stall.To.After(r.At) {
+		t.Errorf("%+v", got)
 	}
 }
 
-func TestOtherNodesAreSearchedOnlyBrieflyAndWhileTheTracedOneIsQuiet(t *testing.T) {
-	for _, c := range []struct {
-		search search
-		want   []int
-	}{
-		{search{}, nil},
-		{search{isQuiet: true}, []int{0, 1, 2, 3, 4, 24, 25, 26, 27, 28}},
-	} {
-		var got []int
-		for second := range 30 {
-			if c.search.wantsWitnesses(epoch.Add(time.Duration(second) * time.Second)) {
-				got = append(got, second)
-			}
-		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("%v, want %v", got, c.want)
-		}
+func TestTheTraceStaysWhileALockHasWaiters(t *testing.T) {
+	s := NewSession(nil, nil, nil)
+	s.tour = tour{isOn: true, unproven: only(1), lastUse: epoch}
+	held := &followed{last: Lock{State: &inspect.Lock{State: inspect.Held}}}
+	s.locks["lock:a"] = held
+	if s.wantedNodes(Request{Persistent: true}, epoch) != only(1) {
+		t.Error("it does not visit")
+	}
+	held.last.Waiters = []Waiter{{Certainty: Certain, Count: 1}}
+	if s.wantedNodes(Request{Persistent: true}, epoch) != 0 {
+		t.Error("it leaves the waiters")
 	}
 }
 
 func TestAShortRunDoesNotWaitForItsBudgetToSearch(t *testing.T) {
-	t.Parallel()
-	s := openSession(t, node.Options{}, "redis://127.0.0.1:1", "redis://127.0.0.1:2")
-	s.beginSearch(Request{})
-	s.search.isQuiet = true
-	traced := s.newServer("n1", s.nodes[0].Addr(), 0)
+	s := NewSession(nil, nil, nil)
+	s.tour = tour{isOn: true, next: 1}
+	traced := s.newServer("n1", "n1", 0)
 	traced.Samples = 1
+	traced.tokens = s.tokens
 	s.servers[traced.Addr] = traced
 	if !s.isSearching() {
 		t.Error("it does not search")
@@ -185,10 +185,6 @@ func TestAShortRunDoesNotWaitForItsBudgetToSearch(t *testing.T) {
 	traced.budget.spend(100*burstBytes, time.Now())
 	if s.isSearching() {
 		t.Error("it waits for the budget")
-	}
-	s.voters.moveTo(1)
-	if !s.isSearching() {
-		t.Error("it ends before a sample of the node that has the lock commands")
 	}
 }
 

@@ -1,0 +1,54 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/who"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// A client whose attempt times out during a stall never learns that the server has granted it, and leaves its token
+// there. If dlock's own sample was the cause, that is no fault of the application.
+
+// StallNotice says that a sample has stalled a server.
+func StallNotice(srv who.Server) text.Safe {
+	return "dlock's own trace stalled " + text.Clean(srv.Addr) + " at " + text.Clean(srv.Stall.From.Format(time.TimeOnly)) +
+		", since MONITOR blocks a server while it escapes a large value. Clients may have timed out, and left tokens " +
+		"behind or lost a lock, through no fault of theirs. Use --no-monitor on a server that gets such values."
+}
+
+func (s *Survey) stallNotices() (paragraphs []text.Safe) {
+	for _, srv := range s.StalledByTrace {
+		paragraphs = append(paragraphs, StallNotice(srv))
+	}
+	return paragraphs
+}
+
+// mayStemFromStall reports whether the lock is stored on a server since about the time at which a sample stalled that.
+func (c explainedLock) mayStemFromStall() bool {
+	return slices.ContainsFunc(c.Run.StalledByTrace, func(srv who.Server) bool {
+		// The server runs the waiting commands after the stall, and the next poll finds their tokens.
+		const pollDelay = 2 * time.Second
+		isDuring := func(at time.Time) bool { return at.After(srv.Stall.From) && at.Before(srv.Stall.To.Add(pollDelay)) }
+		return slices.ContainsFunc(c.Lock.Copies, func(one inspect.Copy) bool {
+			isStored := one.Answer == inspect.AnswerHeld || one.Answer == inspect.AnswerOther
+			isOnServer := one.Node == srv.Name || c.Snapshot.Target.Quorum < 2
+			wasWritten := isDuring(c.Lock.HeldSince) || one.Change != inspect.Renewed && isDuring(one.ChangedAt)
+			return isStored && isOnServer && wasWritten
+		})
+	})
+}
+
+// withOwnStall names the stall as the likely cause, in place of the advice to change the application.
+func (c explainedLock) withOwnStall(a Answer) Answer {
+	if c.Class() == Other || c.Holder.Renews() || !c.mayStemFromStall() {
+		return a
+	}
+	a.Sentence = words.Join(" ", a.Sentence, "It was written as dlock's own trace stalled the server, "+
+		"so its client may have timed out without knowing that it has the lock.")
+	a.Steps = slices.DeleteFunc(slices.Clone(a.Steps), func(step Step) bool { return step.Kind == StepFix })
+	return a
+}

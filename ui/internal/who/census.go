@@ -1,0 +1,163 @@
+package who
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"dlock/inspect/store"
+	"dlock/lockcore/node"
+)
+
+// census reads CLIENT LIST on all nodes of a Redlock. Unlike MONITOR, that is safe on all at once, and so shows which
+// nodes a host did not use while it tried a lock on the traced one. It runs beside the samples, which a slow node must
+// not delay.
+type census struct {
+	began, next time.Time
+	// unsupported has the nodes that reject CLIENT LIST. Another attempt would only add to their ACL log.
+	unsupported nodeSet
+	done        chan struct{} // nil before the first; the other fields are the session's once it is closed
+}
+
+// peer is the clients of one host. dlock's own are apart, since most of those only inspect.
+type peer struct {
+	host    string
+	isDlock bool
+}
+
+// listing is one node's CLIENT LIST, without the connections that cannot take a lock.
+type listing struct {
+	// active has the time of each peer's last command.
+	active map[peer]time.Time
+	// lasting has the connections that are too old to be those of a process which is still connecting, by address.
+	lasting map[string]peer
+	size    int
+}
+
+func parseListing(text string, now time.Time) *listing {
+	const lastingAge = 2 // seconds
+	l := &listing{active: make(map[peer]time.Time), lasting: make(map[string]peer)}
+	for fields := range clientLines(text) {
+		l.size++
+		failsToLogIn := fields["user"] == "default" && (fields["cmd"] == "auth" || fields["cmd"] == "hello")
+		isSample := fields["cmd"] == "wait" && strings.Contains(fields["flags"], "P")
+		isReplica := fields["cmd"] == "replconf"
+		if failsToLogIn || isSample || isReplica {
+			continue
+		}
+		p := peer{host: unixClient, isDlock: fields["name"] == node.ClientName}
+		addr, isIP := clientAddr(fields["addr"])
+		if isIP {
+			p.host = Client{Addr: addr}.Host()
+		}
+		idle, _ := strconv.ParseUint(fields["idle"], 10, 32) // a server that omits it shows no host as idle
+		noteLatest(l.active, p, now.Add(-time.Duration(idle)*time.Second))
+		age, _ := strconv.ParseUint(fields["age"], 10, 32)
+		if isIP && age >= lastingAge {
+			l.lasting[addr] = p
+		}
+	}
+	return l
+}
+
+func noteLatest[K comparable](times map[K]time.Time, key K, at time.Time) {
+	if at.After(times[key]) {
+		times[key] = at
+	}
+}
+
+// clientLines yields the fields of each line of CLIENT LIST. It reuses the map.
+func clientLines(text string) func(yield func(fields map[string]string) bool) {
+	return func(yield func(map[string]string) bool) {
+		fields := make(map[string]string)
+		for line := range strings.Lines(text) {
+			clear(fields)
+			for field := range strings.FieldsSeq(line) {
+				name, value, _ := strings.Cut(field, "=")
+				fields[name] = value
+			}
+			if !yield(fields) {
+				return
+			}
+		}
+	}
+}
+
+// clientAddr returns an address of CLIENT LIST as a trace has it.
+func clientAddr(field string) (addr string, isIP bool) {
+	parsed, err := netip.ParseAddrPort(field)
+	if err != nil {
+		return "", false
+	}
+	return netip.AddrPortFrom(parsed.Addr().WithZone(""), parsed.Port()).String(), true
+}
+
+func (c *census) isRunning() bool {
+	select {
+	case <-c.done:
+		return false
+	default:
+		return c.done != nil
+	}
+}
+
+func (c *census) wait() {
+	if c.done != nil {
+		<-c.done
+	}
+}
+
+// startIfDue lists the clients of some nodes, less often the longer a run has lasted.
+func (c *census) startIfDue(ctx context.Context, nodes []*node.Node, skipped nodeSet, log *tokenLog) {
+	const shortestPause, longestPause = 500 * time.Millisecond, 15 * time.Second
+	now := store.Now()
+	if c.isRunning() || now.Before(c.next) {
+		return
+	}
+	c.began = cmp.Or(c.began, now)
+	done := make(chan struct{})
+	c.done = done
+	go func() {
+		defer close(done)
+		listings := c.list(ctx, nodes, skipped)
+		log.addCensus(now, listings)
+		pause := min(max(now.Sub(c.began)/4, shortestPause), longestPause)
+		for _, l := range listings {
+			if l != nil { // as in [server.listClients]
+				pause = max(pause, time.Duration(l.size)*time.Millisecond)
+			}
+		}
+		c.next = now.Add(pause)
+	}()
+}
+
+// list returns nil for each node that it cannot list.
+func (c *census) list(ctx context.Context, nodes []*node.Node, skipped nodeSet) []*listing {
+	listings := make([]*listing, len(nodes))
+	errs := make([]error, len(nodes))
+	var running sync.WaitGroup
+	for i, n := range nodes {
+		if (skipped | c.unsupported).has(i) || n.Topology() == node.Cluster {
+			continue
+		}
+		running.Go(func() {
+			text, err := n.Client().ClientList(ctx).Result()
+			errs[i] = err
+			if err == nil {
+				listings[i] = parseListing(text, store.Now())
+			}
+		})
+	}
+	running.Wait()
+	for i, err := range errs {
+		kind := node.Classify(err)
+		if kind == node.Forbidden || kind == node.Refused {
+			c.unsupported |= only(i)
+		}
+	}
+	return listings
+}
