@@ -15,8 +15,8 @@ import (
 const maxLabel = 80
 
 // Of returns the group of a name: "order:42" is in "order:*". Numbers, UUIDs,
-// hashes and random identifiers become *, as do dates and addresses, which are
-// numbers side by side. The name may be any bytes; the group is valid UTF-8,
+// hashes, random identifiers and email addresses become *, as do dates and IP
+// addresses, which are numbers side by side. The name may be any bytes; the group is valid UTF-8,
 // printable, not empty and of 80 bytes at most, and is its own group.
 func Of(name string) string {
 	var f folder
@@ -33,9 +33,14 @@ type folder struct {
 // fold returns the group of a name, which is valid until the next call.
 func (f *folder) fold(name string) []byte {
 	f.n = 0
+	mail := findEmail(name)
 	for len(name) > 0 && f.n <= maxLabel {
 		n := uuidLen
-		if uuid(name) {
+		if len(name) <= mail.fromEnd {
+			n = len(name) - mail.after
+			f.star()
+			mail = findEmail(name[n:])
+		} else if uuid(name) {
 			f.star()
 		} else if n = wordLen(name); n > 0 {
 			f.word(name[:n])

@@ -37,8 +37,14 @@ func TestOf(t *testing.T) {
 		"\xff\xfe":                                   "??",
 		"rtl:\u202eabc":                              "rtl:?abc",
 		"":                                           "(empty)",
-		"*-*":                                        "*",
-		strings.Repeat("long ", 40):                  strings.Repeat("long ", 15) + "lo…",
+		"user:alice@example.com:cart":                "user:*:cart",
+		"sync:j.o'neil+x@mail-1.example.co.uk_lock": "sync:*_lock",
+		"a@b.de:zoë%40example.com":                  "*:*",
+		"npm:left-pad@1.2.3":                        "npm:left-pad@*",
+		"celery@worker":                             "celery@worker",
+		"npm:@scope.name":                           "npm:@scope.name",
+		"*-*":                                       "*",
+		strings.Repeat("long ", 40):                 strings.Repeat("long ", 15) + "lo…",
 	} {
 		if got := group.Of(name); got != want {
 			t.Errorf("%q is in %q, want %q", name, got, want)
