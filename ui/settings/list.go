@@ -3,6 +3,7 @@ package settings
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
@@ -97,6 +98,8 @@ func (s *Settings) List() Listing {
 			add(one.flag, false, s.ShownExporter())
 		case "password-command":
 			add(one.flag, true) // the line may have a secret in it
+		case "via", "holder-command":
+			add(one.flag, false, withoutArguments(flag.Value.String()))
 		case "audit":
 			add("audit", false, s.AuditFile())
 		default:
@@ -124,6 +127,20 @@ func (s *Settings) List() Listing {
 		})
 	}
 	return c
+}
+
+// withoutArguments returns the program of a command line. Its arguments and variables may be secrets.
+func withoutArguments(line string) string {
+	words := strings.Fields(line)
+	switch {
+	case len(words) == 0:
+		return ""
+	case strings.ContainsAny(words[0], "=$`;|&<>("):
+		return "(hidden)"
+	case len(words) == 1:
+		return words[0]
+	}
+	return words[0] + " (arguments hidden)"
 }
 
 // databases returns the setting db and its origin, or the databases in use if the nodes' URLs select others.

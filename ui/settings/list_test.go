@@ -6,6 +6,22 @@ import (
 	"testing"
 )
 
+func TestListShowsNoArgumentsOfCommands(t *testing.T) {
+	for line, want := range map[string]string{
+		"sshpass -p s3cr3t ssh -W %h:%p bastion": "sshpass (arguments hidden)",
+		"TOKEN=s3cr3t tunnel %h":                 "(hidden)",
+		"/usr/bin/to-%h":                         "/usr/bin/to-%h",
+	} {
+		for _, name := range []string{"via", "holder-command"} {
+			list := resolved(t, []string{"--" + name, line}, nil, false).List().Settings
+			got := list[slices.IndexFunc(list, func(l Listed) bool { return l.Name == name })]
+			if !got.Set || !slices.Equal(got.Values, []string{want}) {
+				t.Errorf("--%s %q is listed as %q, want %q", name, line, got.Values, want)
+			}
+		}
+	}
+}
+
 func TestListShowsTheValuesInUse(t *testing.T) {
 	for _, c := range []struct {
 		args, env, name, want string

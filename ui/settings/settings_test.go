@@ -126,6 +126,9 @@ func TestPrecedenceOfEverySetting(t *testing.T) {
 				if got.From != c.from || c.where != "" && (got.Where == nil || *got.Where != c.where) || c.where == "" && got.Where != nil {
 					t.Errorf("%s: from %s, %v", c.name, got.From, got.Where)
 				}
+				if one.flag == "holder-command" {
+					c.value = withoutArguments(c.value)
+				}
 				if c.value != "" && !got.Secret && !slices.Equal(got.Values, []string{c.value}) {
 					t.Errorf("%s: %q, want %q", c.name, got.Values, c.value)
 				}
