@@ -10,9 +10,9 @@ import (
 // [WithoutRole], it is the group's label in metrics.
 func GroupOf(key string) string {
 	if resource, ok := strings.CutPrefix(key, DlockPrefix); ok && resource != "" {
-		return DlockPrefix + group.Of(resource) + roleSuffix(key)
+		return DlockPrefix + group.Of(FoldSecrets(resource)) + roleSuffix(key)
 	}
-	return group.Of(key) + roleSuffix(key)
+	return group.Of(FoldSecrets(key)) + roleSuffix(key)
 }
 
 // roleSuffix keeps keys with different roles in different groups, so that they do not lend each other their TTL and

@@ -28,6 +28,9 @@ const (
 	saysCacheOrLimit                       // the kind of saysLookup that clients race to write
 )
 
+// suggestsLock are the clues that can make a lock of a key.
+const suggestsLock = saysLock | saysLocked | saysWork
+
 func (c nameClues) has(anyOf nameClues) bool { return c&anyOf != 0 }
 
 var clueWords = sync.OnceValue(func() map[string]nameClues {
@@ -93,6 +96,9 @@ func cluesOfName(key string) (clues nameClues) {
 		if otherSense {
 			clue &^= saysLock
 		}
+		if clue.has(suggestsLock) && isInRandomString(key, span{i - len(word), i}) {
+			clue = 0
+		}
 		otherSense = changesSense(word, key[i:])
 		// lock_version and lock:a:fence are about locks, while version:lock is the lock of a version.
 		if clue.has(saysMetadata) && !last.has(saysLock) {
@@ -114,6 +120,62 @@ func cluesOfName(key string) (clues nameClues) {
 		clues |= saysWork | saysRunning
 	}
 	return clues
+}
+
+// isInRandomString reports whether letters spell a word only by chance, as they do in some of a million session IDs.
+func isInRandomString(key string, word span) bool {
+	run := widened(key, word, isAlnum)
+	if run == word {
+		return false
+	}
+	// Three letters are common enough to turn up in the short pieces between a token's - and _ too.
+	if word.to-word.from <= len("lck") {
+		run = widened(key, word, func(c byte) bool { return isAlnum(c) || c == '-' || c == '_' })
+	}
+	if run.to-run.from < shortestRandomPart || !mayBeSessionID(run.of(key)) {
+		return false
+	}
+	before := key[run.from:word.from]
+	rest := before + ":" + key[word.to:run.to]
+	return !readsAsWords(rest) && !endsInSpokenWord(before) && !hasIDBeside(rest, word.of(key))
+}
+
+// endsInSpokenWord reports what says which lock it is, as Sync does in S3ToGCSSyncLockV2.
+func endsInSpokenWord(s string) bool {
+	const shortest = 4
+	word := lastWordOf(s)
+	return len(word) >= shortest && strings.HasSuffix(s, word) && pronounceable(word)
+}
+
+func widened(key string, s span, belongs func(byte) bool) span {
+	for s.from > 0 && belongs(key[s.from-1]) {
+		s.from--
+	}
+	for s.to < len(key) && belongs(key[s.to]) {
+		s.to++
+	}
+	return s
+}
+
+// hasIDBeside reports an ID in an alphabet that cannot spell the word: a number, a hash or a ULID, as in orderLock1234567890.
+func hasIDBeside(rest, word string) bool {
+	const shortestNumber, shortestHash, shortestULID = 8, 12, 20
+	isHexadecimal := func(c byte) bool { return isHexDigit(c) || c == '-' || 'A' <= c && c <= 'F' }
+	isCapitalOrDigit := func(c byte) bool { return isAlnum(c) && !isSmall(c) }
+	isULID := word != strings.ToUpper(word) && longestRun(rest, isCapitalOrDigit) >= shortestULID
+	return isULID || longestRun(rest, isDigit) >= shortestNumber || longestRun(rest, isHexadecimal) >= shortestHash
+}
+
+func longestRun(s string, belongs func(byte) bool) (longest int) {
+	run := 0
+	for i := range len(s) {
+		run++
+		if !belongs(s[i]) {
+			run = 0
+		}
+		longest = max(longest, run)
+	}
+	return longest
 }
 
 // MentionsLock is [SaysLock] for words such as "locked" too, which are more often used of accounts than of work.

@@ -7,7 +7,10 @@ import (
 	"strings"
 )
 
-const maskPrefix = "sha256:"
+const (
+	maskPrefix = "sha256:"
+	maskDigits = 16
+)
 
 // Mask returns what is shown instead of a value that may be a secret: the start of its
 // hash. A value such as 1 or locked is no secret and is returned as it is.
@@ -16,13 +19,16 @@ func Mask(value string) string {
 		return value
 	}
 	sum := sha256.Sum256([]byte(value))
-	return maskPrefix + hex.EncodeToString(sum[:8])
+	return maskPrefix + hex.EncodeToString(sum[:maskDigits/2])
 }
 
-// Masked returns the hash in a token that [Mask] has made.
+// Masked returns the hash in a token that [Mask] or [HideHashes] has made.
 func Masked(token string) (hash string, ok bool) {
+	if IsHidden(token) {
+		return token[len(hiddenPrefix):], true
+	}
 	hash, ok = strings.CutPrefix(token, maskPrefix)
-	return hash, ok && isHex(hash, 16)
+	return hash, ok && isHex(hash, maskDigits)
 }
 
 // MaskedCommand is [Release.Command] with the token masked. It is for display only.

@@ -95,12 +95,14 @@ var longWord = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 // help to find a holder.
 func maskRandomParts(value string) string {
 	return longWord().ReplaceAllStringFunc(value, func(word string) string {
-		if !LockForm(word) && (looksUnique(word) || scrambled(word)) {
+		if isRandomWord(word) {
 			return Mask(word)
 		}
 		return word
 	})
 }
+
+func isRandomWord(word string) bool { return (looksUnique(word) || scrambled(word)) && !LockForm(word) }
 
 // RestoreCommands returns the lines for redis-cli that write the entry of a token again, unless it
 // exists. expires is zero for no TTL. There are none if [Raw.Shown] does not show all of the entry, or

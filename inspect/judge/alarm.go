@@ -148,6 +148,7 @@ func (c *Case) trackAlarm() {
 	}
 	if len(l.Findings) > 0 || c.alarms[c.id.Key] != nil || c.stuck.waits.Deadlocked {
 		event := Event{Token: c.shownToken(c.track.tracked), Owner: c.ownerName(c.track.tracked)}
+		event.isGuessable = c.track.isGuessable
 		c.noteAlarm(l, &c.stuck, c.holdID(), event)
 	}
 }

@@ -25,6 +25,12 @@ func (c *Case) masks() bool {
 	return c.Mask && form != nameValue && (c.track.identity.Is != dialect.Lock || form == opaqueValue)
 }
 
+// mask returns the hash of a value, and notes if that would give the value away.
+func (c *Case) mask(value string) string {
+	c.track.isGuessable = c.track.isGuessable || dialect.IsGuessable(value)
+	return dialect.Mask(value)
+}
+
 // classifyValues records the form of the nodes' values. While no node stores the key the last result stays, since an
 // ended lock still names its last holder.
 func (c *Case) classifyValues() {
@@ -40,6 +46,16 @@ func (c *Case) classifyValues() {
 	if isStored && c.masks() && c.storesOnlyNames() {
 		tr.valueForm = nameValue
 	}
+	tr.isGuessable = tr.isGuessable || slices.ContainsFunc(c.ballots, c.hasGuessableDigest)
+}
+
+func (c *Case) hasGuessableDigest(b *Ballot) bool {
+	if !b.mayStoreKey() || !isWholeHash(b.Sample.Reading) {
+		return false
+	}
+	e := b.Sample.Reading.Entry()
+	e.Key = c.id.Key
+	return dialect.HasGuessableDigest(e)
 }
 
 func (b *Ballot) mayStoreKey() bool { return b.Sampled && !b.Sample.Free() }
@@ -137,13 +153,13 @@ func (c *Case) maskValues() {
 	}
 	l := c.lock
 	for i := range l.Owners {
-		l.Owners[i].Token = dialect.Mask(l.Owners[i].Token)
+		l.Owners[i].Token = c.mask(l.Owners[i].Token)
 	}
 	for i := range l.Copies {
 		one := &l.Copies[i]
-		one.Token = dialect.Mask(one.Token)
+		one.Token = c.mask(one.Token)
 		for n := range one.Tokens {
-			one.Tokens[n] = dialect.Mask(one.Tokens[n])
+			one.Tokens[n] = c.mask(one.Tokens[n])
 		}
 	}
 }

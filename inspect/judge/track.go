@@ -21,6 +21,7 @@ type Track struct {
 	identified      bool
 	valueForm       valueForm
 	masked          bool // the holder's value was masked
+	isGuessable     bool // some masked value of the key could be found from its hash
 	withoutTTL      bool // with expiresAt, the stored form of openTrack.expiry
 	count           countTrend
 	// samples and renewals count for the tracked holder. samples saturates at its maximum.

@@ -359,7 +359,9 @@ func truth(b bool) float64 {
 }
 
 // resource is what stands for a key in its group's name.
-func resource(key string) string { return strings.TrimPrefix(key, lockcore.DefaultPrefix) }
+func resource(key string) string {
+	return dialect.FoldSecrets(strings.TrimPrefix(key, lockcore.DefaultPrefix))
+}
 
 // label makes bytes of a server a label: valid UTF-8, printable, and short.
 func label(s string) string {

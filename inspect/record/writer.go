@@ -185,7 +185,7 @@ func (w *Writer) Add(s inspect.Snapshot) error {
 	if err := w.isOurs(); err != nil {
 		return err
 	}
-	return w.add(s)
+	return w.add(s.WithoutGuessableHashes())
 }
 
 func (w *Writer) add(s inspect.Snapshot) error {

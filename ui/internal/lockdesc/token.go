@@ -23,7 +23,7 @@ func (f Format) Token(token string) text.Safe {
 		return "(empty)"
 	}
 	if hash, masked := dialect.Masked(token); masked {
-		return "sha256:" + text.Clean(hash[:6]) // its ends would pass for those of the value
+		return text.Clean(strings.TrimSuffix(token, hash[6:])) // its ends would pass for those of the value
 	}
 	token = unique(token)
 	if utf8.RuneCountInString(token) <= 10 {

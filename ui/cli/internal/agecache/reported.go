@@ -2,6 +2,7 @@ package agecache
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -19,15 +20,21 @@ const (
 	pollGap = 5 * time.Second
 	// startSlack is how long before the poll that saw a hold begin it may have been acquired.
 	startSlack = time.Second
+	// anyValue stands for a token that the exporter hides.
+	anyValue = "\x00hidden"
 )
 
 // Reported has the holds of another process's snapshot. Once it is filled it is safe for concurrent use.
-type Reported struct{ cache Cache }
+type Reported struct {
+	cache          Cache
+	hasMaskedNames bool
+}
 
 // ReportedHold is one hold, by this process's clock. A time is zero if it is unknown.
 type ReportedHold struct {
+	// Key may be masked.
 	Key string
-	// Token may be masked. In other stores than Redis it is [inspect.Lock.HoldName] if there is one, and Key is then empty.
+	// Token may be masked or hidden. In other stores than Redis it is [inspect.Lock.HoldName] if there is one, and Key is then empty.
 	Token       string
 	Since       time.Time
 	StartSeen   bool
@@ -63,27 +70,45 @@ func (r *Reported) Add(at time.Time, h ReportedHold) {
 	if h.StartSeen {
 		s.young = 1 // the time follows from since, and would take six bytes
 	}
+	if dialect.IsHidden(h.Token) {
+		h.Token = anyValue
+	}
+	r.hasMaskedNames = r.hasMaskedNames || dialect.IsMaskedName(cmp.Or(h.Key, h.Token))
 	r.cache.known.put(hashOfHold(inspect.ID{Key: h.Key}, h.Token), s)
 }
 
-func (r *Reported) find(key, token string) (entry, bool) {
-	s, found := r.cache.find(inspect.ID{Key: key}, token)
-	if !found {
-		return r.cache.find(inspect.ID{Key: key}, dialect.Mask(token))
+// maskOf returns what the exporter may have done to the texts about a key.
+func (r *Reported) maskOf(key string) func(string) string {
+	if !r.hasMaskedNames {
+		return func(text string) string { return text }
 	}
-	return s, found
+	return dialect.SecretsInNames(key).Mask
+}
+
+// find looks a hold up in each form in which an exporter may report it. isHidden says that only the key has matched.
+func (r *Reported) find(key, token string) (s entry, isHidden, found bool) {
+	mask := r.maskOf(key)
+	for _, name := range slices.Compact([]string{key, mask(key)}) {
+		for _, form := range []string{token, mask(token), dialect.Mask(token), anyValue} {
+			s, found = r.cache.find(inspect.ID{Key: name}, form)
+			if found {
+				return s, form == anyValue, true
+			}
+		}
+	}
+	return s, false, false
 }
 
 // Has reports whether a Redis lock that was just read has the reported token.
 func (r *Reported) Has(l *inspect.Lock) bool {
 	o, _ := l.Holder()
-	_, found := r.find(l.ID.Key, l.StoredToken(o.Token))
+	_, _, found := r.find(l.ID.Key, l.StoredToken(o.Token))
 	return found
 }
 
 // Of is [inspect.Config.Reported] for Redis.
 func (r *Reported) Of(id inspect.ID, token string, ends inspect.Expiry, used time.Time) (report judge.Report) {
-	s, found := r.find(id.Key, token)
+	s, isHidden, found := r.find(id.Key, token)
 	if !found {
 		return report
 	}
@@ -92,7 +117,12 @@ func (r *Reported) Of(id inspect.ID, token string, ends inspect.Expiry, used tim
 	if now.Sub(time.UnixMilli(s.last)) < pollGap {
 		used = time.Time{}
 	}
-	report.Since, report.SinceIfRepeated = r.cache.sinceOf(s, token, ends, used)
+	if isHidden { // the value may have changed, so only the TTL can show that the hold is the same
+		_, report.SinceIfRepeated = r.cache.sinceOf(s, anyValue, ends, used)
+		report.Since = report.SinceIfRepeated
+	} else {
+		report.Since, report.SinceIfRepeated = r.cache.sinceOf(s, token, ends, used)
+	}
 	report.LastRenewal, report.RenewalPeriod = r.cache.renewalOf(s, ends)
 	if s.young != 0 {
 		report.NotBefore = time.UnixMilli(s.since).Add(-startSlack)
@@ -105,7 +135,10 @@ func (r *Reported) Of(id inspect.ID, token string, ends inspect.Expiry, used tim
 func (r *Reported) OfNamed(id inspect.ID, name string, _ inspect.Expiry, _ time.Time) (report judge.Report) {
 	s, isNamed := r.cache.find(inspect.ID{}, name)
 	if !isNamed {
-		s, _ = r.cache.find(inspect.ID{Key: id.Key}, name)
+		s, isNamed = r.cache.find(inspect.ID{}, r.maskOf(id.Key)(name))
+	}
+	if !isNamed {
+		s, _, _ = r.find(id.Key, name)
 		if r.cache.now().Sub(time.UnixMilli(s.last)) >= pollGap {
 			return report
 		}

@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/output"
@@ -135,11 +136,12 @@ func (rec *entry) release() record.Release {
 	} else if rec.Detail != nil {
 		outcome += ": " + *rec.Detail
 	}
+	// A hidden token cannot be compared, so its key and its time decide.
 	return record.Release{
 		At:       time.Time(rec.At),
 		Key:      document.RawKey(rec.Key),
 		Owner:    orEmpty(rec.Owner),
-		Names:    func(token string) bool { return tokenHash(token) == hash },
+		Names:    func(token string) bool { return tokenHash(token) == hash || dialect.IsHidden(token) },
 		Operator: Identity{rec.Operator, orEmpty(rec.SudoUser)}.String(),
 		Reason:   orEmpty(rec.Reason),
 		Outcome:  outcome,

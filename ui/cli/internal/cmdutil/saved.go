@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/exit"
@@ -112,10 +113,14 @@ func openError(err error) error {
 }
 
 func (i *savedInspector) Get(_ context.Context, keys ...string) (inspect.Snapshot, error) {
-	sorted := slices.Sorted(slices.Values(keys))
+	sorted := slices.Clone(keys)
+	for _, key := range keys {
+		sorted = append(sorted, dialect.MaskName(key))
+	}
+	slices.Sort(sorted)
 	s, err := i.snapshot.Snapshot(func(key string) bool {
 		_, found := slices.BinarySearch(sorted, key)
 		return found
 	})
-	return asChosen(record.Only(s, keys)), openError(err)
+	return asChosen(record.Only(s.WithNamesOf(keys), keys)), openError(err)
 }

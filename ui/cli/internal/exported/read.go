@@ -251,7 +251,9 @@ func (e *Evidence) add(j *lock) {
 	}
 
 	if len(h.Key) <= maxKeyBytes {
-		e.noteWitness(h)
+		if !dialect.IsMaskedName(h.Key) && !dialect.IsHidden(h.Token) { // or it could not be read and compared
+			e.noteWitness(h)
+		}
 		e.noteKey(h.Key, inspect.StatusName(cmp.Or(j.Status, string(inspect.StatusHeld))))
 	}
 	name := e.holdName(j, h)

@@ -34,7 +34,7 @@ func (e *Evidence) noteKey(key string, status inspect.StatusName) {
 	if status == inspect.StatusPerhaps || status == inspect.StatusData || e.target.Store != "" {
 		return
 	}
-	if status != inspect.StatusHeld && len(e.firstKeys) < maxFirstKeys {
+	if status != inspect.StatusHeld && len(e.firstKeys) < maxFirstKeys && !dialect.IsMaskedName(key) {
 		e.firstKeys = append(e.firstKeys, key)
 	}
 

@@ -1,17 +1,26 @@
 package listcmd
 
 import (
+	"slices"
+
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/release/policy"
+	"dlock/ui/text"
 )
 
 // savedRelease adds the commands that release a stuck lock from a file. An exporter's verdict rests on history
 // that a new dlock why lacks, so that may print no release.
 func savedRelease(pg *output.Page, l *inspect.Lock) {
 	if !l.OnRedis() || !releaseHelps(l.Status()) {
+		return
+	}
+	if isWithheld(l) {
+		pg.Line("")
+		pg.Paragraph(0, "The file masks the name or the value that a release needs. With your --node or --profile, run:")
+		pg.Line("  %s", lookUp(l.ID.Key))
 		return
 	}
 	// A file does not say whether only the exporter's globs have made a lock of the key.
@@ -32,6 +41,22 @@ func savedRelease(pg *output.Page, l *inspect.Lock) {
 	for _, command := range commands {
 		pg.Line("  %s", command)
 	}
+}
+
+func isWithheld(l *inspect.Lock) bool {
+	isHidden := func(o inspect.Owner) bool {
+		_, isHash := dialect.Masked(o.Token)
+		return dialect.IsHidden(o.Token) || !isHash && dialect.IsMaskedName(o.Token)
+	}
+	return dialect.IsMaskedName(l.ID.Key) || slices.ContainsFunc(l.Owners, isHidden)
+}
+
+// lookUp returns the command that reads from the servers what a file lacks.
+func lookUp(key string) text.Safe {
+	if dialect.IsMaskedName(key) {
+		return cmdline.Command("ls", []string{dialect.FoldSecrets(key)})
+	}
+	return cmdline.Command("why", []string{key})
 }
 
 func releaseHelps(s inspect.Status) bool {

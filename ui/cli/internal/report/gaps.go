@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/text"
 )
 
 // unseenStart returns the note for a hold that began before the recording or in a gap of it.
@@ -43,7 +42,7 @@ func (r report) gaps(s *record.Summary) {
 	r.more(maxEvents, len(s.Breaks))
 
 	for _, e := range s.Gaps[:min(maxEvents, len(s.Gaps))] {
-		r.line("* %s: %s", e.At.Format(r.day), inMarkdown(text.CleanMax(e.Text, 300)))
+		r.line("* %s: %s", e.At.Format(r.day), r.prose(e.Text))
 	}
 	if s.Missed > 0 {
 		r.line("* %s occurred but could not be recorded", output.Count(int(s.Missed), "event"))
@@ -51,7 +50,7 @@ func (r report) gaps(s *record.Summary) {
 	r.more(maxEvents, len(s.Gaps))
 
 	for _, o := range s.Outages[:min(maxEvents, len(s.Outages))] {
-		r.line("* Keys on %s %s: %s", prose(o.Node), r.while(o.From, o.To, o.Over, o.Cut), outageText(o, "the node"))
+		r.line("* Keys on %s %s: %s", r.prose(o.Node), r.while(o.From, o.To, o.Over, o.Cut), outageText(o, "the node"))
 	}
 	r.more(maxEvents, len(s.Outages))
 

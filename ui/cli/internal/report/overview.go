@@ -202,7 +202,7 @@ func (r report) holdEnd(h record.Hold) string {
 		at += " or earlier"
 	}
 	if e := ending(h); e.Forgotten() || e.PossiblyEvicted() {
-		return "The lock was " + prose(e.Why().Loss()) + " " + at
+		return "The lock was " + r.prose(e.Why().Loss()) + " " + at
 	}
 	switch h.Ended {
 	case "":
@@ -270,7 +270,7 @@ func (r report) shortOutages(s *record.Summary) {
 		}) {
 			continue // the line about the server has said it
 		}
-		r.line("* %s %s", outageText(o, prose(o.Node)), r.while(o.From, o.To, o.Over, o.Cut))
+		r.line("* %s %s", outageText(o, r.prose(o.Node)), r.while(o.From, o.To, o.Over, o.Cut))
 	}
 	r.seeBelow(len(s.Outages), "outage")
 }
@@ -338,7 +338,7 @@ func (r report) shortReleases(s *record.Summary) {
 	actions := partition(done, releaseTopic(s))
 	for _, same := range firstFew(actions) {
 		e := same[0]
-		who := prose(e.Operator)
+		who := r.prose(e.Operator)
 		did := "force-released " + keyInMarkdown(e.Key)
 		more := ""
 		if e.Undo {
@@ -349,7 +349,7 @@ func (r report) shortReleases(s *record.Summary) {
 			more = ". The operator's name is unknown"
 		}
 		if e.Reason != "" {
-			more += `. Reason: "` + prose(e.Reason) + `"`
+			more += `. Reason: "` + r.prose(e.Reason) + `"`
 		}
 		r.line("* **%s %s** at %s. The holder was %s%s", who, did, r.clock(e.At), r.releasedHolder(s, e), more)
 		r.moreInGroup(s, e.Key, len(same)-1, "more such action")
@@ -413,7 +413,7 @@ func (r report) shortGaps(s *record.Summary) {
 	}
 	r.seeBelow(len(s.Breaks), "gap")
 	for _, e := range firstFew(s.Gaps) {
-		r.line("* **Gap** until %s: %s", r.clock(e.At), prose(e.Text))
+		r.line("* **Gap** until %s: %s", r.clock(e.At), r.prose(e.Text))
 	}
 	r.seeBelow(len(s.Gaps), "gap")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
@@ -37,12 +38,13 @@ type report struct {
 	start time.Time
 	// audited says that an audit file was read.
 	audited bool
+	masks   masks
 }
 
 // Write writes the report of a recording of that name. notes say what is to be
 // known of the recording itself; empty ones are left out.
 func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary, audited bool) {
-	r := report{b: b, day: "15:04:05", start: s.From, audited: audited}
+	r := report{b: b, day: "15:04:05", start: s.From, audited: audited, masks: masksOf(s)}
 	if s.From.Format(time.DateOnly) != s.To.Format(time.DateOnly) {
 		r.day = "2006-01-02 15:04:05"
 	}
@@ -104,8 +106,9 @@ var markupEscaper = strings.NewReplacer(
 	`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`, "|", `\|`, "~", `\~`, "$", `\$`,
 )
 
-// keyInMarkdown is a key as it is printed elsewhere, as code.
+// keyInMarkdown is a key as it is printed elsewhere, as code and without the ID of a session.
 func keyInMarkdown(key string) string {
+	key = dialect.MaskName(key)
 	shown := string(text.Argument(key))
 	if len(shown) > 200 {
 		shown = string(text.CleanMax(key, 200))
@@ -125,8 +128,14 @@ func (r report) who(owner, token string) string {
 	if owner == "" && token == "" {
 		return "unknown"
 	}
+	if owner == "" {
+		number, isHash := r.masks.value(token)
+		if isHash {
+			return "value " + number
+		}
+	}
 	const longest = 200
-	label := lockdesc.ClientNamed(owner, token).Label(lockdesc.Format{})
+	label := lockdesc.ClientNamed(r.masks.secrets.Mask(owner), r.masks.secrets.Mask(token)).Label(lockdesc.Format{})
 	return inMarkdown(text.Fitter{}.Truncate(label, longest))
 }
 
@@ -239,7 +248,7 @@ func (r report) actions(s *record.Summary) {
 	shown = shown[:min(maxEvents, len(shown))]
 	for _, e := range shown {
 		holder := r.who(e.Owner, e.Token)
-		outcome := prose(wording.Display(e.Outcome))
+		outcome := r.prose(wording.Display(e.Outcome))
 		if !e.Seen {
 			holder += " (not in the recording)"
 		}
@@ -247,13 +256,13 @@ func (r report) actions(s *record.Summary) {
 			outcome = "undo: " + outcome
 		}
 		r.row(r.clock(e.At), keyInMarkdown(e.Key), holder,
-			cmp.Or(prose(e.Operator), "unknown"), cmp.Or(prose(e.Reason), "-"), outcome)
+			cmp.Or(r.prose(e.Operator), "unknown"), cmp.Or(r.prose(e.Reason), "-"), outcome)
 	}
 	r.more(len(shown), len(s.Releases))
 }
 
 // prose is a sentence from outside, for a report.
-func prose(raw string) string { return inMarkdown(text.CleanMax(raw, 300)) }
+func (r report) prose(raw string) string { return r.masks.sentence(raw, 300) }
 
 func (r report) nodes(s *record.Summary) {
 	if len(s.Outages) == 0 {
@@ -268,7 +277,7 @@ func (r report) nodes(s *record.Summary) {
 	r.table("Node", "Start", "Duration", "Reason")
 	for _, o := range s.Outages[:min(maxEvents, len(s.Outages))] {
 		r.row(inMarkdown(text.Clean(o.Node))+" "+inMarkdown(text.Clean(o.Addr)), o.From.Format(r.day),
-			r.lasted(o.To.Sub(o.From), o.Over, o.Cut), inMarkdown(text.CleanMax(o.Why, 300)))
+			r.lasted(o.To.Sub(o.From), o.Over, o.Cut), r.prose(o.Why))
 	}
 	r.more(maxEvents, len(s.Outages))
 }
@@ -332,7 +341,7 @@ func (r report) findings(s *record.Summary) {
 		}
 		r.row(f.From.Format(r.day), lasted, inMarkdown(text.Clean(string(f.Severity))),
 			r.about(&f)+r.recurrence(s, same),
-			id+inMarkdown(text.CleanMax(f.Text, 500)), inMarkdown(text.CleanMax(f.Advice, 500)))
+			id+r.masks.sentence(f.Text, 500), r.masks.sentence(f.Advice, 500))
 	}
 	r.more(maxFindings, len(distinct))
 }

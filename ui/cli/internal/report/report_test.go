@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/clitest"
 )
@@ -42,6 +43,22 @@ func wantReport(t *testing.T, s *record.Summary, want, unwanted []string) {
 	if t.Failed() {
 		t.Log(b.String())
 	}
+}
+
+func TestReportHasNoSessionIDAndNoHashOfAValue(t *testing.T) {
+	const id = "73fps0bpfuj5jkj85mcjrtljo4"
+	key := "PHPREDIS_SESSION:" + id + "_LOCK"
+	pin := dialect.Mask("4821")
+	locks := []record.LockSummary{
+		{Key: key, Count: 1, Longest: record.Hold{Owner: "cart-" + id, Token: "cart-" + id}},
+		{Key: "lock:door:password", Count: 1, Longest: record.Hold{Token: pin}},
+	}
+	found := record.Found{Key: "lock:door:password", Finding: inspect.Finding{
+		ID: "deadlock", Severity: inspect.High, Text: "The holder with token " + pin + ", waits for " + key + ".",
+	}}
+	wantReport(t, &record.Summary{Locks: locks, Findings: []record.Found{found}},
+		[]string{"`PHPREDIS_SESSION:" + dialect.Mask(id) + "_LOCK`", "| value (masked 1) |", "with token (masked 1), waits"},
+		[]string{id[:8], id[len(id)-8:], pin[len("sha256:"):][:6]})
 }
 
 func TestLostLocksAreNotReportedAsReleased(t *testing.T) {

@@ -124,7 +124,7 @@ func (r report) stuckEnd(s *record.Summary, h *record.StuckHold) string {
 
 	i := slices.IndexFunc(s.Releases, func(e record.Release) bool { return e.Key == h.Key && endedBy(h.Hold, e) })
 	if i >= 0 && s.Releases[i].Operator != "" {
-		end += " by " + prose(s.Releases[i].Operator)
+		end += " by " + r.prose(s.Releases[i].Operator)
 	}
 	if h.Next != nil {
 		end += ". The next hold seen began at " + r.clock(h.Next.From)

@@ -1,0 +1,119 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+
+	"dlock/demo/lab"
+	"dlock/inspect/dialect"
+	"dlock/ui/cli/internal/clitest/harness"
+	"dlock/ui/cli/internal/exit"
+)
+
+const (
+	sessionID   = "kqzwvhtrplmnbxcd2fgsjyae"
+	sessionLock = "lock:session:" + sessionID
+	doorPIN     = "4821"
+)
+
+// wantNoSecrets takes the start of each secret, since a label or a cell may have only a part of it.
+func wantNoSecrets(t *testing.T, what, content string, secrets ...string) {
+	t.Helper()
+	for _, secret := range secrets {
+		if strings.Contains(content, secret[:12]) {
+			t.Errorf("%s has %s:\n%s", what, secret, content)
+		}
+	}
+}
+
+func hashOf(value string) string {
+	hash, _ := dialect.Masked(dialect.Mask(value))
+	return hash
+}
+
+func savedAs(t *testing.T, name, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestExporterMasksSecretsAndCommandsStillGetTheAges(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	const password = "hunter2"
+	token := uuid.NewString()
+	values := map[string]string{
+		sessionLock: token, "vault:lease:db": password, "vault:lease:web": token, "lock:mail:alice.smith@example.com": token,
+	}
+	limits := []string{"--max-hold=lock:session:*=1h", "--max-hold=vault:lease:*=1h"}
+	address := withOldLocks(s, values, 5*time.Hour, limits...)
+	for _, path := range []string{"/locks", "/locks?form=evidence", "/metrics"} {
+		wantNoSecrets(t, path, bodyOf(t, address+path), sessionID, hashOf(password))
+	}
+	wantNoSecrets(t, "/metrics", bodyOf(t, address+"/metrics"), "alice.smith@example.com")
+
+	for _, exporter := range []string{address, asOlderExporter(t, address)} {
+		for _, key := range []string{sessionLock, "vault:lease:db", "vault:lease:web"} {
+			harness.WantPhrases(t, laptopOf(s).Run("get", key, "--exporter", exporter).Out, "its stated limit is 1h")
+		}
+	}
+
+	saved := savedAs(t, "locks.json", bodyOf(t, address+"/locks"))
+	get := func(key string) harness.Result { return s.Run("get", key, "--from", saved) }
+	harness.WantOnEitherStream(t, get(dialect.MaskName(sessionLock)), "dlock ls 'lock:session:*'", "!dlock release")
+	harness.WantOnEitherStream(t, get(sessionLock), "dlock release "+sessionLock+" --token "+dialect.Mask(token))
+	harness.WantOnEitherStream(t, get("vault:lease:db"), "dlock why vault:lease:db", "!dlock release")
+	harness.WantOnEitherStream(t, get("vault:lease:web"), "dlock release vault:lease:web --token "+dialect.Mask(token))
+	harness.WantCode(t, s.Run("release", "vault:lease:web", "--token", dialect.Mask(token), "--yes"), exit.OK)
+	harness.WantCode(t, s.Run("release", "vault:lease:db", "--token", dialect.Mask(password), "--yes"), exit.OK)
+}
+
+func TestExporterWithAPasswordShowsNamesButNoGuessableHash(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	values := map[string]string{sessionLock: uuid.NewString(), "lock:door:password": doorPIN}
+	address := withOldLocks(s, values, time.Hour, "--web-auth", savedAs(t, "web.auth", "ops:made-up-password\n"))
+	locks := bodyOf(t, strings.Replace(address, "//", "//ops:made-up-password@", 1)+"/locks")
+	harness.WantOnEitherStream(t, harness.Result{Out: locks}, sessionLock, `"token": "hidden:`, "!"+hashOf(doorPIN))
+}
+
+func TestRecordingAndReportHaveNoGuessableHash(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Do([]int{1}, "SET", sessionLock, uuid.NewString(), "EX", 3600)
+	s.Do([]int{1}, "SET", "lock:door:password", doorPIN, "EX", 3600)
+	s.Do([]int{1}, "HSET", "lock:safe", "owner", "web-1", "pin", doorPIN)
+	recording := filepath.Join(t.TempDir(), "incident.rec")
+	harness.WantCode(t, s.Run("watch", "--for", "2s", "--record", recording), exit.OK)
+
+	content, err := os.ReadFile(recording)
+	if err != nil {
+		t.Fatal(err)
+	}
+	harness.WantOnEitherStream(t, harness.Result{Out: string(content)}, sessionLock, "hidden:", "!sha256:", "!hash:")
+	report := s.Run("replay", recording, "--export", "-").Out
+	harness.WantOnEitherStream(t, harness.Result{Out: report}, dialect.MaskName(sessionLock), "lock:door:password", "!hidden:")
+	wantNoSecrets(t, "the report", report, sessionID, hashOf(doorPIN))
+}
+
+func TestDryRunShowsNoSecret(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	const secret = "correct-horse-battery"
+	token := uuid.NewString()
+	s.Do([]int{1}, "SET", "vault:lease:db", secret, "EX", 3600)
+	s.Do([]int{1}, "SET", "lock:a", token, "EX", 3600)
+	for _, more := range [][]string{nil, {"-o", "json"}, {"--force", "-o", "json"}} {
+		e := s.Run(append([]string{"release", "vault:lease:db", "--dry-run"}, more...)...)
+		harness.WantOnEitherStream(t, e, dialect.Mask(secret), "!"+secret)
+	}
+	harness.WantOnEitherStream(t, s.Run("release", "lock:a", "--dry-run"), token, "!sha256:")
+}
