@@ -2,8 +2,10 @@ package record
 
 import (
 	"testing"
+	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 )
 
 func TestARecordedUndoIsDoneIfItRestoredTheLock(t *testing.T) {
@@ -15,5 +17,21 @@ func TestARecordedUndoIsDoneIfItRestoredTheLock(t *testing.T) {
 		if got := m.releases["a"][0].Done; got != want {
 			t.Errorf("%q: done is %t", text, got)
 		}
+	}
+}
+
+func TestAReleaseOfAHiddenValueGetsTheTokenOfTheHoldThatItEnded(t *testing.T) {
+	at := time.Unix(1_800_000_000, 0)
+	release := &Release{At: at, Done: true, Names: dialect.IsHidden}
+	m := summing{releases: map[string][]*Release{"a": {release}}}
+	m.saw("a", dialect.HideHashes(dialect.Mask("earlier")))
+	if !release.Seen || release.Token != "" {
+		t.Errorf("before the end of a hold: %+v", release)
+	}
+
+	ended := Hold{Token: dialect.HideHashes(dialect.Mask("later")), From: at.Add(-time.Minute)}
+	m.attributeToRelease("a", &ended, at, at)
+	if release.Token != ended.Token || ended.Ended != inspect.Operator {
+		t.Errorf("%+v ended %+v", release, ended)
 	}
 }
