@@ -13,9 +13,9 @@ import (
 )
 
 // LastEntryRelease returns the JSON answer about a key, and its last release without --hold, which a stall can misdate.
-func (s *Site) LastEntryRelease(key string) (e Result, args []string) {
+func (s *Site) LastEntryRelease(key string, options ...string) (e Result, args []string) {
 	s.T.Helper()
-	e = s.Run("why", key, "--for", "1s", "-o", "json")
+	e = s.Run(append([]string{"why", key, "--for", "1s", "-o", "json"}, options...)...)
 	tokens := regexp.MustCompile(`entry:[\w:]+`).FindAllString(e.Out, -1)
 	if len(tokens) == 0 {
 		s.T.Fatal(e.Out, e.Err)
