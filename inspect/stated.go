@@ -2,7 +2,6 @@ package inspect
 
 import (
 	"slices"
-	"strings"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/judge"
@@ -38,10 +37,6 @@ func assumeStated(c *Config) (named []string) {
 	covering := slices.DeleteFunc(slices.Clone(c.Match), func(glob string) bool { return !dialect.Names(glob) })
 	all := slices.Clone(c.Statements)
 	for _, glob := range c.WatchedElsewhere {
-		key, isKey := dialect.GlobName(glob)
-		if isKey && !strings.ContainsAny(key, "*?") {
-			glob = key
-		}
 		all = append(all, Statement{Glob: glob})
 	}
 	for _, s := range all {

@@ -39,7 +39,7 @@
 //   - alarm.go reports the start and the end of an alarm, and alarmend.go decides when it weakens or ends.
 //     mute.go takes unconfirmed alarms off a lock.
 //   - statement.go picks the user's statement about a key, statedhold.go applies it to a hold, and leaders.go finds
-//     the stated leaders that are missing.
+//     the stated leaders that are missing. restate.go applies statements to a saved snapshot.
 //   - related.go finds leaks and chains, and decides which lock of a deadlock has the alarm.
 //
 // # Releases

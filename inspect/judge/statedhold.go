@@ -44,9 +44,8 @@ func (c *Case) isStatedKey() bool {
 }
 
 // flagStated gives a hold past its limit the flag that other locks get from [Rules.StuckAfter].
-func (c *Case) flagStated() {
-	l := c.lock
-	if l.Stated == nil || !c.stuck.Overdue {
+func (l *Lock) flagStated(v holds.Verdict) {
+	if l.Stated == nil || !v.Overdue {
 		return
 	}
 	at := slices.Index(l.Flags, NoExpiry) + 1
@@ -59,8 +58,7 @@ func (c *Case) isStuckByDefault() bool { return c.lock.Has(Stuck) && c.lock.Stat
 
 // allowedUntil is until when a stated job needs no TTL: it is not known to have passed its limit before.
 func (c *Case) allowedUntil() time.Time {
-	const century = 100 * 365 * 24 * time.Hour
-	return cmp.Or(c.lock.HeldSince, c.now).Add(min(c.lock.Stated.MaxHold, century))
+	return cmp.Or(c.lock.HeldSince, c.now).Add(min(c.lock.Stated.MaxHold, Forever))
 }
 
 // limitText is a clause about a limit that was passed.
@@ -70,23 +68,24 @@ func limitText(limit time.Duration) string { return "its stated limit is " + tim
 // It is false in a recording, whose [Snapshot.Leaders] has that fact.
 func (l *Lock) Lapsed() bool { return l.lapsed }
 
-// recallLapse accepts the word of another process that a leader has stopped renewing, if the lock still has the expiry
-// that it saw. The evidence about the holder stays this process's own.
-func (c *Case) recallLapse() {
+// reportedLapse is since when a leader has stopped renewing by the word of another process, or zero. That counts if
+// the lock still has the expiry that it saw. The holder is not called dead for it.
+func (c *Case) reportedLapse() (since time.Time) {
 	const sameExpiry = 2 * time.Second
 	l := c.lock
-	s := &c.stuck
 	if !l.Stated.IsLeader() || c.EarlierLeaders == nil {
-		return
+		return since
 	}
 	isUnchanged := func(was LapsedLeader) bool {
 		return was.Key == l.ID.Key && !was.Expiry.IsZero() && was.Expiry.Sub(l.Expiry.At).Abs() < sameExpiry
 	}
 	for _, earlier := range c.EarlierLeaders() {
-		if slices.ContainsFunc(earlier.Lapsed, isUnchanged) {
-			s.RecallLapse(&s.Verdict, cmp.Or(earlier.MissingSince, c.now), c.now)
+		began := cmp.Or(earlier.MissingSince, c.now)
+		if slices.ContainsFunc(earlier.Lapsed, isUnchanged) && (since.IsZero() || began.Before(since)) {
+			since = began
 		}
 	}
+	return since
 }
 
 func (c *Case) lapsedText() string {

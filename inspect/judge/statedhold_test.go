@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/holds"
 )
 
 const statedToken = "0b1f6c52-93d4-4c0e-8a57-6f2e1d9b7a33"
@@ -182,5 +183,27 @@ func TestAnEarlierLapseCountsOnlyForTheSameExpiry(t *testing.T) {
 				t.Error("its holder is called dead for renewals that this process has not seen")
 			}
 		})
+	}
+}
+
+func TestALapsedLeaderThatIsOlderThanItsTTLIsNotRenewed(t *testing.T) {
+	const ttl = 10 * time.Minute
+	for _, hasLapsed := range []bool{false, true} {
+		var s *stage
+		rules := ledBy(1)
+		rules.Earlier = func(ID, string, evidence.Expiry, time.Time) (own, word time.Time) {
+			return s.now.Add(-time.Hour), time.Time{}
+		}
+		if hasLapsed {
+			rules.EarlierLeaders = func() []Leadership {
+				return []Leadership{{Glob: "lock:x", Stated: 1, Lapsed: []LapsedLeader{{"lock:x", s.now.Add(ttl - time.Minute)}}}}
+			}
+		}
+		s = newStage(t, 1, rules)
+		l, _ := s.step(has(statedToken, ttl-time.Minute))
+		l.observed = &observed{traced: holds.Hold{Refused: holds.Attempts{Count: 5, TTL: ttl}}} // a standby shows the TTL
+		if a := l.Assess(nil, s.now); a.Holder.Alive() == hasLapsed {
+			t.Errorf("lapsed: %v, holder: %+v", hasLapsed, a.Holder)
+		}
 	}
 }

@@ -114,6 +114,8 @@ func (c *Case) classifyRunning() {
 		return
 	}
 	l.awaitsAge = c.AwaitAge
+	lapsedSince := c.reportedLapse()
+	l.lapsed = !lapsedSince.IsZero()
 	s.Running = l.running(c.demand(), c.now)
 	s.ByDesign = c.usuallyExpires()
 	s.Alarmed = s.evidence.alarmed
@@ -121,8 +123,10 @@ func (c *Case) classifyRunning() {
 		s.group = c.group()
 	}
 	s.Verdict = holds.Judge(s.group, s.Running, c.now)
-	c.flagStated()
-	c.recallLapse()
+	l.flagStated(s.Verdict)
+	if l.lapsed {
+		s.RecallLapse(&s.Verdict, lapsedSince, c.now)
+	}
 	l.lapsed = s.Lapsed
 	if l.hasOneHolder() {
 		l.EstimatedSince = cmp.Or(l.EstimatedSince, s.Since)

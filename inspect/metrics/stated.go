@@ -22,6 +22,7 @@ type statedTally struct {
 	pastLimit        int
 	oldest           inspect.Maybe[time.Duration]
 	leading          inspect.Maybe[int]
+	lastSeen         time.Time // when one of its locks was last held, or zero
 
 	overdue, missing inspect.Maybe[int] // the verdicts
 }
@@ -31,6 +32,7 @@ type statedTally struct {
 type statedVerdicts struct {
 	began            time.Time
 	overdue, missing map[string]bool
+	lastSeen         map[string]time.Time
 }
 
 // count adds the statements of a snapshot to its tally.
@@ -40,11 +42,12 @@ func (v *statedVerdicts) count(t *tally, s *inspect.Snapshot, groupOf func(name 
 	}
 	if v.began.IsZero() {
 		*v = statedVerdicts{began: s.At, overdue: make(map[string]bool), missing: make(map[string]bool)}
+		v.lastSeen = make(map[string]time.Time)
 	}
 	t.stated = make(map[string]*statedTally)
 	t.statedProblems = make(map[problem]int)
 	for _, statement := range s.Statements {
-		t.stated[statement.Glob] = &statedTally{Statement: statement, isRead: isRead(s)}
+		t.stated[statement.Glob] = &statedTally{Statement: statement, isRead: isRead(s), lastSeen: v.lastSeen[statement.Glob]}
 	}
 
 	for _, l := range s.Locks {
@@ -53,6 +56,9 @@ func (v *statedVerdicts) count(t *tally, s *inspect.Snapshot, groupOf func(name 
 		}
 		one := t.stated[l.Stated.Glob]
 		one.add(l, s.At)
+		if leaders := t.stated[l.Stated.LeaderGlob]; leaders != nil {
+			leaders.count(l, s.At) // its limit does not apply
+		}
 		if l.Stated.IsLeader() && v.isUnproven(l) {
 			t.noteUnproven(l, s.Leaders)
 		}
@@ -68,6 +74,7 @@ func (v *statedVerdicts) count(t *tally, s *inspect.Snapshot, groupOf func(name 
 
 	for _, one := range t.stated {
 		v.decideOverdue(one, s)
+		v.lastSeen[one.Glob] = one.lastSeen
 	}
 	for _, leaders := range s.Leaders {
 		one := t.stated[leaders.Glob]
@@ -78,14 +85,29 @@ func (v *statedVerdicts) count(t *tally, s *inspect.Snapshot, groupOf func(name 
 	}
 }
 
+// count notes that the statement has a lock. One that is gone counts as seen, since a snapshot may have no more of a short hold.
+func (one *statedTally) count(l *inspect.Lock, now time.Time) {
+	seen := now
+	if l.State == inspect.Expired {
+		seen = l.GoneAt
+	}
+	if seen.After(one.lastSeen) {
+		one.lastSeen = seen
+	}
+	if l.State == inspect.Held {
+		one.held++
+	}
+}
+
+// add is count for the statement that has the lock's limit.
 func (one *statedTally) add(l *inspect.Lock, now time.Time) {
+	one.count(l, now)
 	if l.Is(string(inspect.Unknown), now) {
 		one.unreadable++
 	}
 	if l.State != inspect.Held {
 		return
 	}
-	one.held++
 	if l.Standing(now) == inspect.AgeUnknown {
 		one.ageUnknown++
 	}
@@ -97,7 +119,7 @@ func (one *statedTally) add(l *inspect.Lock, now time.Time) {
 // isMissingLeader reports whether a lock's holder has stopped renewing it, and no other leader makes up for that.
 func isMissingLeader(l *inspect.Lock, all []inspect.Leadership) bool {
 	return l.Lapsed() && slices.ContainsFunc(all, func(leaders inspect.Leadership) bool {
-		return leaders.Glob == l.Stated.Glob && !leaders.MissingSince.IsZero()
+		return leaders.Glob == l.Stated.GlobOfLeaders() && !leaders.MissingSince.IsZero()
 	})
 }
 
@@ -140,4 +162,15 @@ func (v *statedVerdicts) decideMissing(one *statedTally, leaders inspect.Leaders
 		return
 	}
 	v.missing[one.Glob] = true
+}
+
+// StatedLastSeen returns, by the glob of each statement, when one of its locks was last held. That is zero if none was seen.
+func (c *Collector) StatedLastSeen() map[string]time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	seen := make(map[string]time.Time)
+	for glob, one := range c.tally.stated {
+		seen[glob] = one.lastSeen
+	}
+	return seen
 }

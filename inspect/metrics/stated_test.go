@@ -147,3 +147,21 @@ func TestSimilarGlobsKeepTheirOwnSeries(t *testing.T) {
 	c.Observe(statedSnapshot(all))
 	wantLines(t, c, long+`a"} 60`, long+`b"} 60`, `xfe`, `xff`)
 }
+
+func TestAStatementRemembersAHoldBetweenTwoScrapes(t *testing.T) {
+	all := inspect.Statements{orders, {Glob: "lock:ordr:*", MaxHold: time.Minute}}
+	c := metrics.New(0)
+	c.Observe(statedSnapshot(all, heldFor("lock:order:1", time.Second)))
+	later := statedSnapshot(all)
+	later.At = later.At.Add(time.Minute)
+	c.Observe(later)
+	wantLines(t, c, `dlock_stated_locks{glob="lock:order:*"} 0`, `dlock_stated_last_seen_timestamp_seconds{glob="lock:ordr:*"} 0`,
+		fmt.Sprintf(`dlock_stated_last_seen_timestamp_seconds{glob="lock:order:*"} %g`, float64(now.Unix())))
+}
+
+func TestALeaderWithItsOwnLimitCountsForBothStatements(t *testing.T) {
+	all := inspect.Statements{{Glob: "lock:shard:*", Leaders: inspect.Known(2)}, {Glob: "lock:shard:1", MaxHold: time.Hour}}
+	c := metrics.New(0)
+	c.Observe(statedSnapshot(all, heldFor("lock:shard:1", time.Second), heldFor("lock:shard:2", time.Second)))
+	wantLines(t, c, `dlock_stated_locks{glob="lock:shard:*"} 2`, `dlock_stated_locks{glob="lock:shard:1"} 1`)
+}

@@ -14,7 +14,7 @@ import (
 type statedDescs struct {
 	locks, limit, oldest, ageUnknown, overdue *prometheus.Desc
 	leaders, leading, missing                 *prometheus.Desc
-	problems                                  *prometheus.Desc
+	lastSeen, problems                        *prometheus.Desc
 
 	all []*prometheus.Desc
 }
@@ -28,6 +28,8 @@ func newStatedDescs() *statedDescs {
 		return one
 	}
 	d.locks = add("stated_locks", "Held locks to which the statement applies.", glob)
+	d.lastSeen = add("stated_last_seen_timestamp_seconds",
+		"When one of the statement's locks was last held, also between scrapes; 0 if this run of the exporter has seen none.", glob)
 	d.limit = add("stated_limit_seconds", "The limit of --max-hold; +Inf for none.", glob)
 	d.oldest = add("stated_oldest_hold_seconds", "Largest known age of the statement's locks, often a lower bound.", glob)
 	d.ageUnknown = add("stated_age_unknown", "Locks that may be past the limit, but are not known to be.", glob)
@@ -52,6 +54,7 @@ func (out sink) stated(d *statedDescs, t tally) {
 		if one.MaxHold != 0 {
 			out.gauge(d.limit, one.limitSeconds(), glob)
 		}
+		out.gauge(d.lastSeen, float64(max(0, one.lastSeen.Unix())), glob)
 		out.number(d.leaders, one.Leaders, glob)
 		out.number(d.leading, one.leading, glob)
 		out.number(d.missing, one.missing, glob)

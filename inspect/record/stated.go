@@ -15,6 +15,7 @@ var statementFields = sync.OnceValue(func() *tuple[inspect.Statement] {
 		elementOf(asText, func(v *inspect.Statement) *string { return &v.Glob }),
 		elementOf(via(asInt64, maxHoldToMillis, maxHoldOfMillis), func(v *inspect.Statement) *time.Duration { return &v.MaxHold }),
 		elementOf(asMaybe(asInt), func(v *inspect.Statement) *inspect.Maybe[int] { return &v.Leaders }),
+		elementOf(asText, func(v *inspect.Statement) *string { return &v.LeaderGlob }),
 	)
 })
 

@@ -19,6 +19,10 @@ type Statement struct {
 	MaxHoldMS int64  `json:"max_hold_ms,omitempty"`
 	AnyLength bool   `json:"any_length,omitempty"`
 	Leaders   *int   `json:"leaders,omitempty"`
+	// LeaderGlob is only for the statement of a lock.
+	LeaderGlob string `json:"leader_glob,omitempty"`
+	// LastSeenMS is how long ago an exporter last saw one of its locks. Only the short form of /locks has it.
+	LastSeenMS *int64 `json:"last_seen_ms,omitempty"`
 }
 
 // Leadership is an [inspect.Leadership] in JSON. It has durations, so that a reader's clock does not matter.
@@ -53,10 +57,11 @@ func StatedOf(s *inspect.Snapshot) (out Stated) {
 func StatementOf(s *inspect.Statement) Statement {
 	limit, _ := s.Limit()
 	return Statement{
-		Glob:      Prose(s.Glob),
-		MaxHoldMS: limit.Milliseconds(),
-		AnyLength: s.MaxHold == inspect.AnyLength,
-		Leaders:   maybeNull(s.Leaders, same[int]),
+		Glob:       Prose(s.Glob),
+		MaxHoldMS:  limit.Milliseconds(),
+		AnyLength:  s.MaxHold == inspect.AnyLength,
+		Leaders:    maybeNull(s.Leaders, same[int]),
+		LeaderGlob: Prose(s.LeaderGlob),
 	}
 }
 
@@ -100,6 +105,9 @@ func (t *jsonText) stated(s *inspect.Statement) {
 	if s.IsLeader() {
 		t.number("leaders", int64(s.Leaders.Value))
 	}
+	if s.LeaderGlob != "" {
+		t.prose("leader_glob", s.LeaderGlob)
+	}
 	t.end('}')
 }
 
@@ -129,6 +137,7 @@ func (j *Statement) statement() *inspect.Statement {
 		return nil
 	}
 	s := &inspect.Statement{Glob: j.Glob, MaxHold: ofMillis(j.MaxHoldMS), Leaders: maybeOf(j.Leaders, same[int])}
+	s.LeaderGlob = j.LeaderGlob
 	if j.AnyLength {
 		s.MaxHold = inspect.AnyLength
 	}

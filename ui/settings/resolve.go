@@ -44,7 +44,7 @@ func (s *Settings) Resolve(ownNodes bool) error {
 
 	s.StateDir = s.env.stateDir()
 	for _, resolve := range []func() error{
-		s.resolveAgainstURLs, s.resolvePrefix, s.resolveStatements, s.resolveExporter,
+		s.resolveAgainstURLs, s.resolvePrefix, s.ResolveStatements, s.resolveExporter,
 		s.resolveTag, s.resolveHolder, s.resolveVia, s.resolvePasswords,
 	} {
 		if err := resolve(); err != nil {
@@ -129,7 +129,7 @@ func (s *Settings) resolveOne(one setting) error {
 			return nil
 		}
 		s.origins[one.flag] = e.from
-		if one.kind == tableValue { // resolveStatements reads it
+		if one.kind == tableValue { // ResolveStatements reads it
 			return nil
 		}
 		name = e.from.where + ": " + e.key

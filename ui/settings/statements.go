@@ -3,6 +3,7 @@ package settings
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 	"dlock/lockcore/typed"
 	"dlock/ui/option"
 	"dlock/ui/text"
@@ -23,9 +25,24 @@ const (
 	keyMaxHold  = "max_hold"
 	keyLeaders  = "leaders"
 
-	anyLength  = "none"
-	maxLeaders = 100_000
+	anyLength = "none"
 )
+
+var errUnquotedGlob = errors.New(`put the glob in double quotes, or in 'single quotes' if it has a backslash`)
+
+// hasUnquotedGlob reports whether a line that is not TOML has a statement whose glob needs quotes. table is the path
+// of the heading above it.
+func hasUnquotedGlob(table []string, line string) bool {
+	isOfStatements := func(key string) bool { return key == keyMaxHold || key == keyLeaders }
+	first := regexp.MustCompile(`\w*`).FindString(strings.TrimSpace(line))
+	isUnderHeading := len(table) > 2 && isOfStatements(table[len(table)-1])
+	if !isUnderHeading && !isOfStatements(first) {
+		return false
+	}
+	unquoted := regexp.MustCompile(`"(\\.|[^"\\])*"|'[^']*'`).ReplaceAllString(line, "")
+	const oddKey = `(^|[{,])\s*[\w.-]*[^\w.\s="'{,-][^\s=]*\s*=`
+	return regexp.MustCompile(oddKey).MatchString(unquoted)
+}
 
 // claim is one line of such a table, or one use of its option.
 type claim struct {
@@ -49,7 +66,7 @@ func (f *configFile) claimsOf(profile, key string, value any) (claims []claim, e
 		case isSetting:
 			return nil, fmt.Errorf("%s: %s is a setting of the profile; move it above the heading of %s", where, glob, key)
 		case isNested:
-			return nil, fmt.Errorf("%s: put the glob in double quotes", where)
+			return nil, fmt.Errorf("%s: %w", where, errUnquotedGlob)
 		}
 		claims = append(claims, claim{glob, fmt.Sprint(table[glob]), where + ": " + key})
 	}
@@ -62,8 +79,7 @@ func (s *Settings) claims(flag, key string, typedClaims []string) (all []claim) 
 	if from.Kind == FromProfile {
 		return s.chosen[key].claims
 	}
-	for _, word := range typedClaims {
-		word = typed.Word(word)
+	for _, word := range splitClaims(typedClaims) {
 		c := claim{glob: word, where: from.where}
 		if at := strings.LastIndexByte(word, '='); at >= 0 {
 			c.glob = typed.Word(word[:at])
@@ -76,7 +92,22 @@ func (s *Settings) claims(flag, key string, typedClaims []string) (all []claim) 
 	return all
 }
 
-func (s *Settings) resolveStatements() error {
+// splitClaims separates statements at the commas that separate globs. A URL stays whole, so that it is rejected
+// before a part of its password becomes a glob.
+func splitClaims(values []string) (all []string) {
+	for _, value := range values {
+		parts := typed.Parts(value)
+		if parts == nil || text.HasCredentials(value) {
+			parts = []string{typed.Word(value)}
+		}
+		all = append(all, parts...)
+	}
+	return all
+}
+
+// ResolveStatements is part of [Settings.Resolve]. Without configured nodes a command that wants statements calls it
+// afterwards, and gets those of the options and variables.
+func (s *Settings) ResolveStatements() error {
 	if s.IgnoresStatements {
 		return nil
 	}
@@ -125,19 +156,21 @@ func parseMaxHold(value string) (time.Duration, error) {
 		return inspect.AnyLength, nil
 	}
 	if value == "" {
-		return 0, errors.New("the time is missing; write GLOB=TIME, for example 'lock:nightly=2h', or none for any length")
+		return 0, errors.New(`the time is missing; write GLOB=TIME for each glob, as in 'lock:a=2h,lock:b=none', and \, for a comma in a key`)
 	}
-	limit, err := typed.Duration(value)
-	if err != nil || limit < time.Second {
-		return 0, errors.New(`the time must have a unit and be at least 1s, for example "90s" or "2h"; "none" allows any length`)
+	length, err := typed.Duration(value)
+	limit, isValid := judge.LimitOf(length)
+	if err != nil || !isValid {
+		return 0, fmt.Errorf(`the time must have a unit and be at least %s, for example "90s" or "2h"; "none" allows any length`,
+			judge.MinLimit)
 	}
 	return limit, nil
 }
 
 func parseLeaders(value string) (int, error) {
 	count, err := strconv.Atoi(typed.Word(value))
-	if err != nil || count < 0 || count > maxLeaders {
-		return 0, fmt.Errorf("the number of leaders must be an integer from 0 to %d", maxLeaders)
+	if err != nil || !judge.IsLeaderCount(count) {
+		return 0, fmt.Errorf("the number of leaders must be an integer from 0 to %d", judge.MaxLeaders)
 	}
 	return count, nil
 }

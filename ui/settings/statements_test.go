@@ -65,6 +65,13 @@ func TestABadStatementNamesItsLineAndNoValue(t *testing.T) {
 		{table: "[profile.p.leaders]\n\"lock:a\" = true\n", want: ":5: leaders: the number of leaders must be an integer"},
 		{table: "[profile.p.leaders]\n\"lock:a\" = -1\n", want: ":5: leaders: the number of leaders must be an integer"},
 		{table: "leaders = [\"lock:a\"]\n", want: ":4: leaders must be a table"},
+		{table: "[profile.p.max_hold]\nlock:nightly = \"1m\"\n", want: ":5: put the glob in double quotes"},
+		{table: "[profile.p.leaders]\n*:leader = 1\n", want: ":5: put the glob in double quotes"},
+		{table: "[profile.p.leaders]\nApp\\Cron = 1\n", want: ":5: put the glob in double quotes"},
+		{table: "leaders = {\"a\" = 1, lock:b = 1}\n", want: ":4: put the glob in double quotes"},
+		{table: "[profile.p.max_hold]\n\"lock:a=b\" = 2h\n", want: ":5: invalid TOML; a value must be"},
+		{option: "--max-hold=lock:a,lock:b=1m", want: "--max-hold: the time is missing; write GLOB=TIME for each glob"},
+		{option: "--leader=redis://u:secret,x@h", want: "--leader: expected a glob but got a URL"},
 		{option: "--max-hold=2h", want: "--max-hold: the time is missing; write GLOB=TIME"},
 		{option: "--leader=lock:a=b", want: "--leader: the number of leaders"},
 		{option: "--leader=redis://u:secret@h", want: "--leader: expected a glob but got a URL"},
@@ -83,6 +90,32 @@ func TestAProfilesLeadersAreNotExpectedOnOtherNodes(t *testing.T) {
 	file := writeFile(t, statedProfile+"max_hold = {\"lock:a\" = \"1m\"}\nleaders = {\"lock:b\" = 1}\n")
 	s := resolved(t, []string{"--node", "redis://other:1"}, []string{"DLOCK_CONFIG=" + file}, false)
 	if !slices.Equal(s.Statements, inspect.Statements{{Glob: "lock:a", MaxHold: time.Minute}}) {
+		t.Errorf("%+v", s.Statements)
+	}
+}
+
+func TestACommaSeparatesStatementsAsItDoesGlobs(t *testing.T) {
+	want := inspect.Statements{
+		{Glob: "a", MaxHold: time.Minute},
+		{Glob: `b\,c`, MaxHold: time.Hour},
+		{Glob: "{d,e}:*", Leaders: evidence.Known(2)},
+		{Glob: "f", Leaders: evidence.Known(1)},
+	}
+	typed := resolved(t, []string{`--max-hold=a=1m,b\,c=1h`, "--leader={d,e}:*=2, f"}, nil, false)
+	for name, s := range map[string]*Settings{
+		"options":         typed,
+		"variables":       resolved(t, nil, []string{`DLOCK_MAX_HOLD=a=1m, b\,c=1h`, "DLOCK_LEADER={d,e}:*=2,f"}, false),
+		"printed options": resolved(t, typed.ReleaseAccess().VerdictOptions, nil, false),
+	} {
+		if !slices.Equal(s.Statements, want) {
+			t.Errorf("%s: %+v", name, s.Statements)
+		}
+	}
+}
+
+func TestAVeryLongLimitIsAnyLength(t *testing.T) {
+	s := resolved(t, []string{"--max-hold=lock:a=999999h"}, nil, false)
+	if !slices.Equal(s.Statements, inspect.Statements{{Glob: "lock:a", MaxHold: inspect.AnyLength}}) {
 		t.Errorf("%+v", s.Statements)
 	}
 }

@@ -29,7 +29,7 @@ func parseTOML(data []byte) (root map[string]any, lines map[string]int, line int
 			line, _ = fault.Position()
 		}
 		all := strings.Split("\n"+string(data), "\n") // line 0 is not known
-		return nil, nil, line, tomlFault(err, all[min(line, len(all)-1)])
+		return nil, nil, line, tomlFault(err, keys.table, all[min(line, len(all)-1)])
 	}
 	if keys.parser.Error() != nil {
 		return nil, nil, 0, errTOML
@@ -48,6 +48,7 @@ const (
 type keyLines struct {
 	parser       unstable.Parser
 	lines        map[string]int // by the path of a key, see pathOf
+	table        []string       // the path of the last heading
 	keys         int
 	offset, line int // of the last key read
 }
@@ -55,13 +56,12 @@ type keyLines struct {
 // read stops without an error at a syntax error, which the decoder describes better.
 func (k *keyLines) read(data []byte) (err error) {
 	k.parser.Reset(data)
-	var table []string
 	for err == nil && k.parser.NextExpression() {
 		switch e := k.parser.Expression(); e.Kind {
 		case unstable.Table, unstable.ArrayTable:
-			table, err = k.noteKey(nil, e)
+			k.table, err = k.noteKey(nil, e)
 		case unstable.KeyValue:
-			err = k.noteValue(table, e)
+			err = k.noteValue(k.table, e)
 		}
 	}
 	return err

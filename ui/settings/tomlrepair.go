@@ -48,7 +48,7 @@ func windowsPath(s string) string {
 }
 
 // tomlFault names the cause of a parser's complaint about a line, and repeats neither.
-func tomlFault(complaint error, line string) error {
+func tomlFault(complaint error, table []string, line string) error {
 	mentions := func(words string) bool { return strings.Contains(complaint.Error(), words) }
 	switch rewritten := textfile.Rewritten([]byte(line)); {
 	case rewritten != nil:
@@ -59,6 +59,8 @@ func tomlFault(complaint error, line string) error {
 		return errors.New("duplicate key or table; remove one of them")
 	case strings.ContainsAny(line, "“”„‘’"):
 		return errors.New(`this line has curly quotes; use "straight" ones`)
+	case hasUnquotedGlob(table, line):
+		return errUnquotedGlob
 	case strings.Contains(line, `\`):
 		return errors.New(`invalid TOML; in "double quotes" a backslash starts an escape, so double it or use 'single quotes'`)
 	case strings.HasPrefix(strings.TrimSpace(line), "["):

@@ -33,10 +33,11 @@ func Stated(l *inspect.Lock, now time.Time) text.Safe {
 	if l.Stated == nil {
 		return ""
 	}
-	stated := Statement(l.Stated)
-	key, _ := l.Stated.Key()
-	if key != l.ID.Key {
-		stated += " for " + Name(l.Stated.Glob)
+	stated := statementFor(l.ID.Key, l.Stated)
+	if l.Stated.LeaderGlob != "" {
+		leaders := inspect.Statement{Glob: l.Stated.LeaderGlob, Leaders: l.Stated.Leaders}
+		limit := inspect.Statement{Glob: l.Stated.Glob, MaxHold: l.Stated.MaxHold}
+		stated = statementFor(l.ID.Key, &leaders) + ", and " + statementFor(l.ID.Key, &limit)
 	}
 	switch {
 	case l.State == inspect.Held && !l.Sure() && l.Stated.IsJob():
@@ -45,6 +46,12 @@ func Stated(l *inspect.Lock, now time.Time) text.Safe {
 		return stated + "; the age of this hold is unknown"
 	}
 	return stated
+}
+
+// statementFor adds the glob, unless that is just the key.
+func statementFor(key string, s *inspect.Statement) text.Safe {
+	named, _ := s.Key()
+	return Statement(s) + onlyIf(named != key, " for "+Name(s.Glob))
 }
 
 // MissingLeaders returns the stated leaders of a snapshot that are known to be missing, the problems first.

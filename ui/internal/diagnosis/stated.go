@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 
 	"dlock/inspect"
@@ -142,7 +143,8 @@ func matchesOtherLimits(s *inspect.Snapshot, glob string, own *inspect.Statement
 	}
 	for i := range s.Statements {
 		other := &s.Statements[i]
-		isExempted := dialect.GlobMatches(glob, other.Glob) && s.Statements.Of(other.Glob) == other
+		name, _ := other.Key()
+		isExempted := dialect.GlobMatches(glob, cmp.Or(name, other.Glob)) && other.WinsOver(own)
 		if isExempted && mayLastLonger(other) {
 			return true
 		}

@@ -73,14 +73,17 @@ func (f *Factory) UseExporterBehindStatusLine() (warn func()) {
 }
 
 // CheckExporter queries the exporter, if the settings name one, and gives its evidence to no inspector.
-func (f *Factory) CheckExporter(ctx context.Context, c *Connection) ExporterState {
+func (f *Factory) CheckExporter(ctx context.Context, c *Connection) (ExporterState, exported.Sightings) {
 	if !f.Settings.HasExporter() {
-		return ExporterState{}
+		return ExporterState{}, exported.Sightings{}
 	}
 	link := &exporterLink{f: f, onFailure: func(string) {}}
 	link.query(ctx, c)
-	_, state := link.current()
-	return state
+	evidence, state := link.current()
+	if evidence == nil {
+		return state, exported.Sightings{}
+	}
+	return state, evidence.Sightings
 }
 
 func (f *Factory) linkExporter(onFailure func(string)) {

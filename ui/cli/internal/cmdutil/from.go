@@ -45,8 +45,13 @@ func (o *FromOptions) RegisterAt(c *cobra.Command, moment string) {
 		"`time` in the recording: 12:30:05, 2026-03-14T12:30:05Z, +5m from the start or -5m from the end "+moment)
 }
 
-// OpenRecording opens the recording of a command.
+// OpenRecording opens the recording of a command that plays it, with the verdicts and events of its time.
 func (f *Factory) OpenRecording(c *cobra.Command, name string) (*record.Recording, error) {
+	for _, flag := range []string{"max-hold", "leader"} {
+		if f.Settings.From(flag).Kind == settings.FromFlag {
+			f.Warnf("--%s does not change recorded events; give it to ls --from or get --from", flag)
+		}
+	}
 	return f.openRecordingWith(c, name, true)
 }
 
@@ -116,7 +121,8 @@ func (f *Factory) OpenFrom(c *cobra.Command, o *FromOptions, globs []string) (*C
 		f.Warnf("snapshot at %s (recorded from %s to %s)",
 			output.Timestamp(r.Time(then.index)), output.Timestamp(from), output.Timestamp(to))
 	}
-	if _, err := r.At(then.index); err != nil {
+	written, err := r.At(then.index)
+	if err != nil {
 		r.Close()
 		return nil, exit.Errorf(exit.Failure, "cannot read the recording: %s", err)
 	}
@@ -126,13 +132,13 @@ func (f *Factory) OpenFrom(c *cobra.Command, o *FromOptions, globs []string) (*C
 		o.damaged = f.saved.Lost > 0 // the times of the unreadable snapshots are unknown
 		saved := &savedInspector{then, f.saved.Looks[f.Deployment][then.index], f.Settings.Look.LookMost}
 		saved.snapshot.OmitsReleased = !c.Flags().Changed("fail-on") && !c.Flags().Changed("only")
-		return &Connection{Inspector: f.muting(saved), Close: func() {}}, nil
+		return &Connection{Inspector: f.muting(f.restating(saved, saved.snapshot.Head, then.match)), Close: func() {}}, nil
 	}
 	if r.DamagedAt(then.index) || r.LostAt(at) {
 		o.damaged = true
 		f.Warnf("the recording is unreadable at that time; showing the previous snapshot, or the first if there is none")
 	}
-	return &Connection{Inspector: f.muting(then), Close: func() { r.Close() }}, nil
+	return &Connection{Inspector: f.muting(f.restating(then, written, then.match)), Close: func() { r.Close() }}, nil
 }
 
 // RecordingGlobs returns the globs that filter a recording. Without globs or --match, all

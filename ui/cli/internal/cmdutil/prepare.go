@@ -65,6 +65,9 @@ func (f *Factory) Prepare(c *cobra.Command) error {
 	case err != nil:
 		return err
 	case c.Flags().Changed("from") && c.Annotations[TraitCapture] == "":
+		if err := f.Settings.ResolveStatements(); err != nil {
+			return exit.Usagef("%s", err)
+		}
 		return f.SplitRecording(c.Flags().Lookup("from").Value.String())
 	case need != NeedsAppearance && f.Settings.Several() != nil:
 		return f.prepareFleet(c)

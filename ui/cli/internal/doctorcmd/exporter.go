@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/exported"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/text"
 )
@@ -13,12 +14,13 @@ type exporterCheck struct {
 	URL    string `json:"url"`
 	Usable bool   `json:"usable"`
 	Text   string `json:"text"`
+	exported.Sightings
 }
 
 // checkExporter returns nil if no exporter is set.
 func checkExporter(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection) *exporterCheck {
-	state := f.CheckExporter(ctx, in)
-	check := &exporterCheck{URL: f.Settings.ShownExporter(), Usable: state.Failure == ""}
+	state, sightings := f.CheckExporter(ctx, in)
+	check := &exporterCheck{URL: f.Settings.ShownExporter(), Usable: state.Failure == "", Sightings: sightings}
 	switch {
 	case !state.IsSettled:
 		return nil
@@ -36,5 +38,6 @@ func (c *exporterCheck) write(pg *output.Page) {
 	if c != nil {
 		pg.Line("")
 		pg.Paragraph(0, text.Clean(c.URL+": "+c.Text))
+		writeSightings(pg, c.Sightings)
 	}
 }

@@ -1,7 +1,10 @@
 package doctorcmd
 
 import (
+	"time"
+
 	"dlock/inspect"
+	"dlock/ui/cli/internal/exported"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
 	"dlock/ui/text"
@@ -60,9 +63,32 @@ func writeStatements(pg *output.Page, s *inspect.Snapshot) {
 		pg.Paragraph(2, pg.MissingLeader(l, s.At)+": "+pg.WhyNoLeader(l)+".")
 	}
 	if hasUnmatched {
-		pg.Paragraph(2, "A job's glob matches only while the job runs. It must match the whole key, with a prefix such as lock:.")
+		pg.Paragraph(2, "A job's glob matches only while the job runs; an exporter knows when it last did. "+
+			"It must match the whole key, with a prefix such as lock:.")
 	}
 	if hasPossible {
 		pg.Paragraph(2, `No limit is checked on a key that may be data. Correct the glob, or add it to "locks" in the config file.`)
+	}
+}
+
+// writeSightings tells a job that is not running now from a misspelt glob.
+func writeSightings(pg *output.Page, seen exported.Sightings) {
+	if len(seen.Statements) == 0 {
+		return
+	}
+	length := func(ms int64) text.Safe { return words.Steady(time.Duration(ms) * time.Millisecond) }
+	table := output.Table{Columns: []output.Column{{Title: "EXPORTER'S STATEMENT", Whole: true}, {Title: "LAST MATCHED"}}}
+	hasUnmatched := false
+	for _, one := range seen.Statements {
+		last := "never in " + length(seen.WatchedMS)
+		if one.LastSeenMS != nil {
+			last = length(*one.LastSeenMS) + " ago"
+		}
+		hasUnmatched = hasUnmatched || one.LastSeenMS == nil
+		table.Rows = append(table.Rows, []output.Cell{{Text: words.Name(one.Glob)}, {Text: last}})
+	}
+	pg.Table(&table)
+	if hasUnmatched {
+		pg.Paragraph(2, "If a job has held its lock for longer than a poll in that time, check its glob.")
 	}
 }

@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -133,6 +134,8 @@ func TestAStatedLeakWithoutHistoryHasOneRelease(t *testing.T) {
 	e = s.Run("why", "lock:order:*", "--for", "2s", "--max-hold=lock:order:*=90s", "--max-hold=lock:order:77=none")
 	harness.WantPhrases(t, e.Out, "is leaking", "by their keys", "dlock release lock:order:")
 	harness.WantUnsaid(t, e, "--match")
+	e = s.Run("why", "lock:order:*", "--for", "2s", "--max-hold=lock:order:*=90s,lock:order:[89]=none")
+	harness.WantPhrases(t, e.Out, "by their keys")
 }
 
 func TestAMissingLeaderIsASuspectAtFirst(t *testing.T) {
@@ -180,4 +183,93 @@ func TestALeaderThatStaysMissingFailsACheck(t *testing.T) {
 			t.Errorf("%s printed %q, want %q", args, out, want)
 		}
 	}
+}
+
+func TestTypedLimitsGiveAFileTheStatusesOfItsServer(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.SetIdle("lock:backfill", uuid.NewString(), 5*time.Hour)
+	s.SetIdle("lock:forever", uuid.NewString(), 0)
+	for n := range 6 {
+		s.SetIdle(fmt.Sprint("lock:order:", n), uuid.NewString(), 5*time.Hour)
+	}
+	recording := filepath.Join(t.TempDir(), "locks.rec")
+	harness.WantCode(t, s.Run("watch", "--record", recording, "--for", "1s"), exit.OK)
+	files := []string{
+		recording,
+		harness.WriteFile(t, s.Run("ls", "-o", "json").Out),
+		harness.WriteFile(t, s.Run("ls", "-o", "json", "--max-hold=lock:*=1m").Out),
+	}
+
+	for _, stated := range []string{"lock:*=none", "lock:*=100h,lock:backfill=1m", "lock:*=100h,lock:forever=1m"} {
+		for _, word := range []string{"problem", "overdue", "stuck"} {
+			args := []string{"--only", word, "--max-hold", stated}
+			want := listedKeys(s, args...)
+			for n, file := range files {
+				if got := listedKeys(s, append(args, "--from", file)...); !slices.Equal(got, want) {
+					t.Errorf("%q lists %q from file %d, and %q from the server", args, got, n, want)
+				}
+			}
+		}
+	}
+	harness.WantPhrases(t, s.Run("get", "lock:backfill", "--from", files[1], "--max-hold=lock:*=1m").Out, "its stated limit is 1m")
+	harness.WantPhrases(t, s.Run("watch", "--from", recording, "--max-hold=lock:*=1m").Err, "does not change recorded events")
+
+	// Whichever lock has the alarm of the leak, the others stay a problem without it.
+	for n := range 6 {
+		e := s.Run("ls", "lock:order:*", "--from", files[2], "--fail-on", "problem", fmt.Sprintf("--max-hold=lock:order:%d=none", n))
+		harness.WantPrinted(t, e, exit.Trouble, "found 5 locks")
+	}
+}
+
+func TestTheLeadersOfAFileFollowGlobsAndTypedStatements(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send(fmt.Sprintf("SET lock:shard:1 %s EX 600;SET lock:order:1 %[1]s EX 600", uuid.New()))
+	const stated = "--leader=lock:shard:*=2"
+	recording := filepath.Join(t.TempDir(), "leaders.rec")
+	harness.WantCode(t, s.Run("watch", "--record", recording, "--for", "1s", stated), exit.OK)
+	list := harness.WriteFile(t, s.Run("ls", "-o", "json", stated).Out)
+
+	for _, file := range []string{recording, list} {
+		ls := func(args ...string) harness.Result { return s.Run(append([]string{"ls", "--from", file}, args...)...) }
+		harness.WantPhrases(t, ls("lock:s*").Out, "only 1 of its 2 leaders")
+		harness.WantPhrases(t, ls("--leader=lock:shard:*=3").Out, "only 1 of its 3 leaders")
+		harness.WantUnsaid(t, ls("lock:order:*"), "leader")
+		harness.WantUnsaid(t, ls("--leader=lock:shard:*=1,lock:order:1"), "leader")
+		harness.WantPhrases(t, ls("--leader=job:cron").Err, "may lack some keys")
+	}
+	harness.WantPhrases(t, s.Run("ls", "--from", recording, "--leader=lock:cron").Out, "lock:cron has no leader")
+}
+
+func TestAStatedClassWorksInEachCommandOfAnExporter(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send(fmt.Sprintf("SET lock:shard:0 %s EX 600;SET lock:shard:1 %[1]s EX 600;SET lock:shard:7 %[1]s EX 600", uuid.New()))
+	address, _ := startExporter(t, s.Env(), "--leader=lock:shard:[0-2]=3", "--max-hold=lock:shard:1=999999h,lock:stok:*=1m")
+	run := func(args ...string) harness.Result { return laptopOf(s).Run(append(args, "--exporter", address)...) }
+
+	e := run("ls", "--fail-on", "problem")
+	harness.WantCode(t, e, exit.OK)
+	harness.WantPhrases(t, e.Out, "only 2 of its 3 leaders")
+	harness.WantPhrases(t, run("why", "lock:shard:[0-2]", "--for", "1s").Out, "only 2 of its 3 leaders")
+
+	const both = "3 leaders for lock:shard:[0-2], and any length"
+	saved := run("ls", "-o", "json").Out
+	harness.WantDocument(t, saved)
+	harness.WantPhrases(t, s.Run("get", "lock:shard:1", "--from", harness.WriteFile(t, saved)).Out, both)
+
+	out := run("doctor").Out
+	for _, row := range []string{`lock:shard:\[0-2\] +\S+ ago`, `lock:stok:\* +never in`} {
+		if !regexp.MustCompile(row).MatchString(out) {
+			t.Errorf("no row %s in:\n%s", row, out)
+		}
+	}
+	harness.WantJSON(t, "doctor", run("doctor", "-o", "json").Out)
+}
+
+func TestAnExporterRejectsAStatementThatCommandsWould(t *testing.T) {
+	t.Parallel()
+	e := harness.NewSite(t, lab.Process, 1).Run("export", "--listen=127.0.0.1:0", "--leader="+strings.Repeat("a*", 9))
+	harness.WantPrinted(t, e, exit.Usage, "more than 8 stars")
 }

@@ -26,7 +26,9 @@ func (e *exporter) evidence(w http.ResponseWriter, r *http.Request, asked []*dep
 
 	var parts []exported.Part
 	for i, d := range asked {
-		parts = append(parts, exported.Part{Part: snapshots[i], StuckAfter: d.stuckAfter})
+		parts = append(parts, exported.Part{
+			Part: snapshots[i], StuckAfter: d.stuckAfter, LastSeen: d.collector.StatedLastSeen(), Started: d.started,
+		})
 	}
 	w.Header().Set("Content-Type", "application/json")
 	isPacked := strings.Contains(r.Header.Get("Accept-Encoding"), "gzip")

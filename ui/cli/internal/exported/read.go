@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -57,6 +58,7 @@ type Evidence struct {
 	firstKeys []string
 	// StuckAfter is the exporter's setting, or zero if it is unknown or does not apply.
 	StuckAfter time.Duration
+	Sightings  Sightings
 	// IsUnconfirmed says that nothing shows whether the servers are the same.
 	IsUnconfirmed bool
 
@@ -182,18 +184,27 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 		return nil, err
 	}
 
+	e.Sightings = d.sightings()
+
 	if len(d.Match) > 2*inspect.MaxStatements { // it scans for its statements too
 		return nil, errInvalid
 	}
 	e.takeGlobs(d.Match, d.AgeMS != nil)
-	hasCostlyStatement := slices.ContainsFunc(e.statements, func(s inspect.Statement) bool { return isCostly(s.Glob) })
 	switch {
-	case hasCostlyStatement || slices.ContainsFunc(e.globs, isCostly):
+	case CheckStatements(e.statements) != nil || slices.ContainsFunc(e.globs, isCostly):
 		return nil, errGlob
 	case d.Groups != nil:
 		e.groups, err = agecache.DecodeGroups(d.Groups, theirs, e.at)
 	}
 	return e, err
+}
+
+// CheckStatements returns an error if commands would reject the reply of an exporter with these statements.
+func CheckStatements(all inspect.Statements) error {
+	if slices.ContainsFunc(all, func(s inspect.Statement) bool { return isCostly(s.Glob) }) {
+		return fmt.Errorf("a stated glob has more than %d stars or %d bytes; shorten it", maxStars, maxKeyBytes)
+	}
+	return nil
 }
 
 func isCostly(glob string) bool {

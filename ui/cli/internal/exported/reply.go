@@ -27,6 +27,7 @@ type deployment struct {
 
 	// Only the short form has the rest. AgeMS is the age of the snapshot when the reply began.
 	AgeMS        *int64          `json:"age_ms"`
+	WatchedMS    *int64          `json:"watched_ms,omitempty"`
 	StuckAfterMS int64           `json:"stuck_after_ms"`
 	Match        []string        `json:"match"`
 	Groups       json.RawMessage `json:"groups"`

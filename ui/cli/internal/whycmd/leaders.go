@@ -1,6 +1,12 @@
 package whycmd
 
 import (
+	"context"
+	"slices"
+	"strings"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
 	"dlock/ui/internal/diagnosis"
@@ -46,4 +52,17 @@ func newMissingLeaders(s *diagnosis.Survey, w diagnosis.Writer) (all []jsonLeade
 		all = append(all, jsonLeader{document.LeadershipOf(l, s.At), string(answer.Sentence), newSteps(answer.Steps...)})
 	}
 	return all
+}
+
+// mayBeStatedClass reports whether an argument that reads as a key may be a stated glob such as lock:shard:[0-2], which
+// an alert's command repeats.
+func mayBeStatedClass(f *cmdutil.Factory, argument string) bool {
+	hasOnlyBrackets := strings.Contains(argument, "[") && !diagnosis.IsGlob(argument)
+	return hasOnlyBrackets && (len(f.Settings.Statements) > 0 || f.Settings.HasExporter())
+}
+
+// isStatedGlob reads no key. It gets the statements from a snapshot, since that has the exporter's too.
+func isStatedGlob(ctx context.Context, in cmdutil.Inspector, glob string) bool {
+	s, _ := in.Get(ctx) // the run that follows reports any error
+	return slices.ContainsFunc(s.Statements, func(one inspect.Statement) bool { return one.Pattern() == glob })
 }
