@@ -283,6 +283,16 @@ func (l *Lock) OwnRead(at time.Time) evidence.OwnRead {
 	return evidence.OwnRead{At: at, KeptAccess: l.keptAccess.Time()}
 }
 
+// WasUntouchedFor reports whether the idle time rules out any access in that time before a read, also one that
+// [Lock.Idle] takes for the read of an earlier dlock process.
+func (l *Lock) WasUntouchedFor(d time.Duration) bool {
+	idle := l.Idle.Value
+	if l.discountedAccess > l.usedAt {
+		idle -= time.Duration(l.discountedAccess - l.usedAt)
+	}
+	return l.Idle.Known && idle > d
+}
+
 // seenSince is when the tracked holder acquired the lock according to dlock's own observations.
 func (tr *openTrack) seenSince(now time.Time, interval time.Duration) (since time.Time, minimum bool) {
 	if tr.tracked.tokenUnknown {

@@ -57,9 +57,10 @@ func awaitsLocks(s inspect.Snapshot) bool {
 func watchWaiters(
 	ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *inspect.Snapshot, limit time.Duration,
 ) error {
-	// The idle time of the first read rules out no lock: the age cache discounts accesses that may
-	// have been another dlock's.
-	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return !mayBlock(l, s.At) })
+	// Only the first read can rule out clients that poll, since on older servers it resets the idle time.
+	locks := slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool {
+		return !mayBlock(l, s.At) || l.WasUntouchedFor(polledIdle)
+	})
 	slices.SortStableFunc(locks, func(a, b *inspect.Lock) int { return cmp.Compare(a.Idle.Value, b.Idle.Value) })
 	var keys []string
 	for _, l := range locks[:min(len(locks), maxWatched)] {
