@@ -3,6 +3,7 @@ package settings
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dlock/lockcore/node"
@@ -65,6 +66,16 @@ func (s *Settings) Open(readOnly bool) ([]*node.Node, error) {
 		}
 	}
 	return nodes, nil
+}
+
+// UseDatabase has the effect of the option --db on later connections and printed commands. No URL may name a database.
+func (s *Settings) UseDatabase(db int) error {
+	if err := s.flags.Set("db", strconv.Itoa(db)); err != nil {
+		return err
+	}
+	s.DB = db
+	s.origins["db"] = Origin{FromFlag, "--db"}
+	return nil
 }
 
 // resolveAgainstURLs settles what both a setting and a URL name. An option beats a variable, and

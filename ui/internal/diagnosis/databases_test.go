@@ -18,7 +18,7 @@ func TestAMissingNameRefersToTheOtherDatabases(t *testing.T) {
 		want          []string
 	}{
 		"a name":            {isComplete: true, want: []string{both, "dlock why order:4 --db 3"}},
-		"a chosen database": {namesDatabase: true, isComplete: true, want: []string{both, "--db 3"}},
+		"a chosen database": {namesDatabase: true, isComplete: true, want: []string{both, "(--db 3)", "!dlock why"}},
 		"a whole key":       {found: []string{"order:4"}, want: []string{"where the key exists", "dlock why order:4 --db 1"}},
 	} {
 		t.Run(name, func(t *testing.T) {

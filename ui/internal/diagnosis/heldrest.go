@@ -60,8 +60,9 @@ func (h Held) likeliestKeys(w Writer) (keys []text.Safe) {
 }
 
 // whereListed names the commands that list the keys of these groups.
-func (h Held) whereListed() text.Safe {
+func (h Held) whereListed(w Writer) text.Safe {
 	hasHolds := slices.ContainsFunc(h, func(g *heldGroup) bool { return !g.first.isGuess })
 	hasGuesses := slices.ContainsFunc(h, func(g *heldGroup) bool { return g.first.isGuess })
-	return words.Join(" and ", onlyIf(hasHolds, "dlock ls"), onlyIf(hasGuesses, "dlock why -o json"))
+	db := w.databaseOption()
+	return words.Join(" and ", onlyIf(hasHolds, "dlock ls"+db), onlyIf(hasGuesses, "dlock why -o json"+db))
 }

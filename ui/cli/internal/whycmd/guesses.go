@@ -142,14 +142,19 @@ func (p printer) guesses() {
 }
 
 type jsonGuesses struct {
-	Keys      []document.Key `json:"data_or_locks,omitempty"`
-	Truncated bool           `json:"data_or_locks_truncated,omitempty"`
+	Keys      []jsonGuess `json:"data_or_locks,omitempty"`
+	Truncated bool        `json:"data_or_locks_truncated,omitempty"`
+}
+
+type jsonGuess struct {
+	document.Key
+	DB int `json:"db"`
 }
 
 func newGuesses(s *diagnosis.Survey) jsonGuesses {
 	out := jsonGuesses{Truncated: s.MoreGuesses}
 	for _, c := range s.Guesses() {
-		out.Keys = append(out.Keys, document.KeyOf(c.Lock.ID.Key))
+		out.Keys = append(out.Keys, jsonGuess{Key: document.KeyOf(c.Lock.ID.Key)})
 	}
 	return out
 }

@@ -114,6 +114,7 @@ func newFigures(w diagnosis.Writer, c diagnosis.Case) *jsonFigures {
 // jsonHeld is a key that stays held, and was not seen to block work.
 type jsonHeld struct {
 	document.Key
+	DB        int       `json:"db"`
 	MayBeData bool      `json:"may_be_data"`
 	Renewed   bool      `json:"renewed"`
 	Note      text.Safe `json:"note"`

@@ -15,6 +15,7 @@ import (
 
 type jsonVerdict struct {
 	document.Key
+	DB      int    `json:"db"`
 	Status  string `json:"status"`
 	Problem bool   `json:"problem"`
 	Text    string `json:"text"`
@@ -103,7 +104,7 @@ func askedVerdict(s *diagnosis.Survey, w diagnosis.Writer) jsonVerdict {
 	if lacksLeader {
 		answer = withMissingLeader(s, w, answer)
 	}
-	answer.Steps = append(answer.Steps, afterMissingKey(s, w))
+	answer.Steps = append(answer.Steps, afterMissingKey(s, w), s.OtherKeys(w))
 
 	v := verdictOf(s, w, *s.Cause, answer)
 	v.Key = document.KeyOf(s.Asked.Lock.ID.Key)
@@ -141,6 +142,6 @@ func ambiguousVerdict(s *diagnosis.Survey, w diagnosis.Writer) jsonVerdict {
 		Status:    s.Asked.WorstStatus().String(),
 		Problem:   hasProblem(s, *s.Asked),
 		Text:      string(words.Join(" ", list.Title, keys)),
-		jsonSteps: newSteps(list.Step),
+		jsonSteps: newSteps(list.Step, s.OtherKeys(w)),
 	}
 }

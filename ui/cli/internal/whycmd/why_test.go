@@ -306,7 +306,7 @@ func TestAnAnswerByNameEndsWithAStuckLockThatItLeavesOut(t *testing.T) {
 	}
 	s := surveyOf(stage, diagnosis.Run{Keys: []string{"import"}}).ByName(func(string) time.Time { return time.Time{} })
 	_, after, _ := strings.Cut(screen(s), "lock:crm:import")
-	if !strings.Contains(after, "_lockimport has that name too") {
+	if !strings.Contains(after, "has that name too: _lockimport. It may be stuck.") {
 		t.Error(screen(s))
 	}
 }

@@ -1,0 +1,146 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// Applications often keep their locks in a database of their own. This file decides whether a run goes on to a second
+// database, and what the two answers then say.
+
+// Pair describes a run that checks two databases.
+type Pair struct {
+	// Other is the database that this answer is not about. The answer does not lead there.
+	Other int
+	// IsOptional says that the first answer was complete without this database. What dlock cannot see here must then
+	// not fail the check of a healthy system.
+	IsOptional bool
+}
+
+// NextDatabase returns the likeliest other database, if this one has nothing that explains stuck work.
+func (s *Survey) NextDatabase() (db int, exists bool) {
+	hasDatabases := s.Target.OnRedis() && s.Target.Topology != evidence.Cluster
+	mayGoOn := !s.NamesDatabase && s.Pair == nil && !s.Interrupted && !s.Stalled
+	if !hasDatabases || !mayGoOn || s.hasLead() {
+		return 0, false
+	}
+	if s.Asked != nil && !s.lacksName() {
+		return 0, false
+	}
+
+	others := slices.Clone(s.Target.Databases)
+	for _, number := range s.RetriedIn { // polling may not have listed a new one yet
+		if !slices.ContainsFunc(others, hasNumber(number)) {
+			others = append(others, inspect.Database{Number: number})
+		}
+	}
+	if len(others) == 0 {
+		return 0, false
+	}
+	likeliest := slices.MinFunc(others, s.compareDatabases)
+	return likeliest.Number, s.HasSignOfLocks(likeliest.Number) || s.Asked != nil || s.Checked == 0
+}
+
+// HasSignOfLocks reports whether another database has keys that are named like locks, or that clients keep trying.
+func (s *Survey) HasSignOfLocks(db int) bool {
+	hasLockNames := func(other inspect.Database) bool { return other.Number == db && other.Locks > 0 }
+	return slices.Contains(s.RetriedIn, db) || slices.ContainsFunc(s.Target.Databases, hasLockNames)
+}
+
+// hasLead reports whether the answer has a problem, or a suspect that is rare on a healthy system.
+func (s *Survey) hasLead() bool {
+	isStrong := func(c *Case) bool { return c.Suspicion < Quiet }
+	return s.Count()+len(s.Degraded) > 0 || slices.ContainsFunc(s.Suspects, isStrong)
+}
+
+// lacksName reports whether the named key is neither held nor used here, and stands for no lock that may be stuck.
+func (s *Survey) lacksName() bool {
+	return s.Literal == nil && s.isUnusedHere() && !slices.ContainsFunc(s.locksWithName(), Case.isWorthNaming)
+}
+
+// compareDatabases puts the likeliest first.
+func (s *Survey) compareDatabases(a, b inspect.Database) int {
+	hasKey := func(db inspect.Database) bool { return s.Asked != nil && s.hasNamedKey(db) }
+	return cmp.Or(
+		trueFirst(hasKey(a), hasKey(b)),
+		trueFirst(s.isRetriedIn(a), s.isRetriedIn(b)),
+		cmp.Compare(b.Locks, a.Locks),
+		cmp.Compare(a.Number, b.Number),
+	)
+}
+
+func trueFirst(a, b bool) int {
+	if a == b {
+		return 0
+	}
+	return firstIf(a)
+}
+
+func (s *Survey) isRetriedIn(db inspect.Database) bool {
+	return slices.Contains(s.RetriedIn, db.Number)
+}
+
+func hasNumber(number int) func(inspect.Database) bool {
+	return func(db inspect.Database) bool { return db.Number == number }
+}
+
+// Before returns the answer of a run that goes on to another database.
+func (s *Survey) Before(db int) *Survey {
+	first := *s
+	first.Pair = &Pair{Other: db}
+	first.dropPairedDatabase()
+	return &first
+}
+
+// dropPairedDatabase keeps all gaps and steps from referring to the other database of the run.
+func (s *Survey) dropPairedDatabase() {
+	if s.Pair == nil {
+		return
+	}
+	s.Target.Databases = slices.DeleteFunc(slices.Clone(s.Target.Databases), hasNumber(s.Pair.Other))
+	s.RetriedIn = slices.DeleteFunc(slices.Clone(s.RetriedIn), func(number int) bool { return number == s.Pair.Other })
+}
+
+// Outranks reports whether the answer about a second database comes before that about the first.
+func (s *Survey) Outranks() bool {
+	if s.Asked == nil {
+		return s.hasLead()
+	}
+	return s.hasLead() || !s.namesNothing() || len(s.KeysWithName()) > 0
+}
+
+// AllClear is the whole answer about a second database that has nothing to show, and otherwise "". It leaves the first
+// answer and its command on the screen.
+func (s *Survey) AllClear(v words.Voice) text.Safe {
+	if s.Outranks() || s.ScanGoesOn || !s.IsComplete() {
+		return ""
+	}
+	if s.Asked != nil {
+		unscanned := onlyIf(!s.isScanned(), ", but the scan did not finish")
+		return s.plainWriter().withDatabase("No key or lock with the name " + v.Key(s.Keys[0]) + " was found" + unscanned + ".")
+	}
+	hasList := len(s.Suspects)+len(s.OtherHolds)+len(s.guessed) > 0
+	return onlyIf(!hasList && s.isScanned(), s.Headline())
+}
+
+// withDatabase names the database of a verdict in a run that checks two. The user has not chosen it, and it may belong to
+// another environment.
+func (w Writer) withDatabase(verdict text.Safe) text.Safe {
+	if w.Run.Pair == nil {
+		return verdict
+	}
+	return "Database " + words.Number(w.Snapshot.Target.DB) + ": " + verdict
+}
+
+// databaseOption follows a command within a sentence, which has no other connection options.
+func (w Writer) databaseOption() text.Safe {
+	if w.Run.Pair == nil {
+		return ""
+	}
+	return " --db " + words.Number(w.Snapshot.Target.DB)
+}

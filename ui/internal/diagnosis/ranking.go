@@ -1,0 +1,154 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+	"dlock/ui/words"
+)
+
+// This file has the one order of the keys that contain a name, whether they are polled or only scanned.
+
+// MostSimilar is how many such keys are kept.
+const MostSimilar = 8
+
+// Ranking keeps the keys that are the likeliest to be the lock of a name.
+type Ranking struct {
+	Name string
+	best []rankedKey
+}
+
+type rankedKey struct {
+	key        string
+	mayBeLock  bool // by its name, its content or its use
+	hasName    bool // as a whole, and not as a part of a longer word or ID
+	mayBeStuck bool
+}
+
+func compareRanks(a, b rankedKey) int {
+	return cmp.Or(
+		trueFirst(a.mayBeLock, b.mayBeLock),
+		trueFirst(a.hasName, b.hasName),
+		trueFirst(a.mayBeStuck, b.mayBeStuck),
+		cmp.Compare(len(a.key), len(b.key)),
+		cmp.Compare(a.key, b.key),
+	)
+}
+
+// Add takes a key that contains the name, and of which nothing else is known.
+func (r *Ranking) Add(key string) { r.add(r.byName(key)) }
+
+func (r *Ranking) byName(key string) rankedKey {
+	return rankedKey{
+		key:       key,
+		mayBeLock: dialect.MentionsLock(key) && !dialect.NamedLikeData(key),
+		hasName:   HasName(key, r.Name) || HasJoinedName(key, r.Name),
+	}
+}
+
+// add keeps the rank that a key had first.
+func (r *Ranking) add(k rankedKey) {
+	at, _ := slices.BinarySearchFunc(r.best, k, compareRanks)
+	isSame := func(other rankedKey) bool { return other.key == k.key }
+	if at < MostSimilar && k.key != r.Name && !slices.ContainsFunc(r.best, isSame) {
+		r.best = slices.Insert(r.best, at, k)[:min(len(r.best)+1, MostSimilar)]
+	}
+}
+
+// Keys has the likeliest first.
+func (r *Ranking) Keys() (keys []string) {
+	for _, k := range r.best {
+		keys = append(keys, k.key)
+	}
+	return keys
+}
+
+// KeysWithName returns the likeliest of the polled locks and scanned keys that contain the named key.
+func (s *Survey) KeysWithName() []string {
+	return s.rankKeys(func(rankedKey) bool { return true }).Keys()
+}
+
+func (s *Survey) rankKeys(keeps func(rankedKey) bool) *Ranking {
+	r := &Ranking{Name: s.Keys[0]}
+	lower := strings.ToLower(r.Name)
+	containsName := func(name string) bool { return strings.Contains(strings.ToLower(name), lower) }
+	for _, l := range s.Locks {
+		isLock := l.Sure() && l.Companion == nil && s.WasSeen(l)
+		if !isLock || !containsName(l.ID.Key) && !containsName(KnownName(l)) {
+			continue
+		}
+		k := s.rankLock(r, l)
+		if keeps(k) {
+			r.add(k)
+		}
+	}
+	for _, key := range s.Similar {
+		k := r.byName(key)
+		if keeps(k) {
+			r.add(k)
+		}
+	}
+	return r
+}
+
+func (s *Survey) rankLock(r *Ranking, l *inspect.Lock) rankedKey {
+	k := r.byName(l.ID.Key)
+	k.mayBeLock = k.mayBeLock || !s.isLockBySearch(l)
+	k.hasName = k.hasName || HasName(KnownName(l), r.Name)
+	k.mayBeStuck = k.mayBeLock && k.hasName && newCase(l, s.assess(l), s.At).isWorthNaming()
+	return k
+}
+
+// OtherKeys names the keys that have the given name too, and that the answer would otherwise hide. It is zero if there
+// are none.
+func (s *Survey) OtherKeys(w Writer) Step {
+	const mostNamed = 3
+	others := s.hiddenKeys()
+	if len(others) == 0 {
+		return Step{}
+	}
+	first := others[0]
+	listed := wording.Some(others[:min(len(others), mostNamed)], mostNamed, func(k rankedKey) text.Safe { return w.Voice.Key(k.key) })
+	listed += onlyIf(len(others) > mostNamed, ", among others")
+	step := Step{Advice: words.Verb(len(others), "Another key has", "Other keys have") + " that name too: " + listed + "."}
+	if first.mayBeStuck {
+		step.Advice += " " + words.Verb(len(others), "It", "The first") + " may be stuck."
+	}
+
+	// A reader in a hurry copies the last command, which must stay that of a lock that may be stuck.
+	hasBetterCommand := s.Literal == nil || s.Count() > 0 || slices.ContainsFunc(s.Matches, Case.isWorthNaming)
+	if first.mayBeLock && !hasBetterCommand {
+		step.Lead = "To check " + words.Verb(len(others), "it", "the first") + ":"
+		step.Commands = w.Why(first.key)
+	}
+	return step
+}
+
+// hiddenKeys leaves out data if the answer has a problem or is about a record, beside which it would only distract.
+func (s *Survey) hiddenKeys() []rankedKey {
+	typed, answered := s.Literal, s.Matches
+	if s.Literal == nil {
+		if !s.mayNameRecord() || s.IsMissing() {
+			return nil
+		}
+		typed = s
+		answered = s.locksWithName() // see [Survey.WithSameName]
+	}
+	isAnswered := make(map[string]bool, len(answered)+1)
+	for _, c := range answered {
+		isAnswered[c.Lock.ID.Key] = true
+	}
+	isAnswered[typed.Keys[0]] = true
+
+	wantsData := typed.IsMissing() && s.Count() == 0
+	return typed.rankKeys(func(k rankedKey) bool {
+		place, mayBeCompanion := dialect.LockOf(k.key)
+		belongsToAnswer := isAnswered[k.key] || mayBeCompanion && isAnswered[place.Lock]
+		return k.hasName && !belongsToAnswer && (k.mayBeLock || wantsData)
+	}).best
+}
