@@ -83,9 +83,7 @@ func (p *program) runAndReport(ctx context.Context, args []string) int {
 
 func (p *program) run(ctx context.Context, args []string) error {
 	p.Context = ctx
-	if err := p.checkCmdQuotes(args); err != nil {
-		return err
-	}
+	args = p.fromWindowsShell(args)
 	root := p.root()
 	args = addressesAsNodes(root, args)
 	untranslated := args

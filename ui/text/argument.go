@@ -20,6 +20,9 @@ func Argument(raw string) Safe {
 	if q[0] != '"' {
 		q = `"` + q + `"`
 	}
+	if onWindows {
+		q = withoutCmdSyntax(q)
+	}
 	// A shell expands these within double quotes too, and would keep a backslash before "!".
 	return Safe(strings.NewReplacer("$", `\$`, "`", "\\`", "!", `\x21`).Replace(q))
 }

@@ -37,7 +37,8 @@
 //     [Argument] is that form as dlock's own commands print and take it.
 //   - [Shell] for a POSIX shell: Quote's form inside single quotes where needed.
 //     A shell removes Quote's own double quotes, so use Shell for anything that
-//     a person is meant to paste there. On Windows it prefers double quotes.
+//     a person is meant to paste there. On Windows it uses double quotes.
+//   - [Foreign] for the arguments of other programs, which do not read Quote's form.
 //
 // All functions are pure and safe for concurrent use. Widths are in terminal
 // cells; a width below zero counts as zero.

@@ -9,12 +9,12 @@ import "strings"
 // which dlock reads with [Unquote] wherever it takes a key or a token. The
 // line is fit for a terminal; show it with [Escaped].
 //
-// On Windows it uses double quotes where it can, and a whole command needs its [ShellNote].
+// On Windows the line is for cmd.exe, PowerShell and Git Bash instead.
 func Shell(args ...string) string {
 	words := make([]string, len(args))
 	for i, a := range args {
 		if onWindows {
-			words[i], _ = windowsWord(a)
+			words[i] = windowsWord(a)
 		} else {
 			words[i] = shellWord(a)
 		}
@@ -33,8 +33,12 @@ func isBareWord(arg string) bool {
 	return arg != "" && arg != "%self" && strings.IndexFunc(arg, needsShellQuotes) < 0 // fish expands %self
 }
 
+func isInDoubleQuotes(arg string) bool {
+	return len(arg) >= 2 && arg[0] == '"' && arg[len(arg)-1] == '"'
+}
+
 func singleQuotedArgument(arg string) string {
-	if quoted := len(arg) >= 2 && arg[0] == '"' && arg[len(arg)-1] == '"'; quoted || !printable(arg) {
+	if isInDoubleQuotes(arg) || !printable(arg) {
 		arg = Quote(arg)
 	}
 	return SingleQuoted(arg)

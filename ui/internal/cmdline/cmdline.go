@@ -13,7 +13,7 @@ import (
 )
 
 // Command is a dlock command line that sh, bash, zsh and fish all read as these arguments.
-// On Windows it can end with a comment that names the shells which do, so append nothing to it.
+// On Windows, cmd.exe, PowerShell and Git Bash do.
 func Command(name string, keys []string, options ...string) text.Safe {
 	words := []string{"dlock", name}
 	if slices.ContainsFunc(keys, needsSeparator) {
@@ -21,7 +21,7 @@ func Command(name string, keys []string, options ...string) text.Safe {
 	} else {
 		words = slices.Concat(words, keys, options)
 	}
-	return text.Escaped(text.Shell(words...) + text.ShellNote(words...))
+	return text.Escaped(text.Shell(words...))
 }
 
 // needsSeparator reports whether a key would be taken for an option or a server's URL unless -- precedes it.

@@ -72,5 +72,5 @@ func (r *Result) Command(c Client, row Row) text.Safe {
 }
 
 func commandLine(args []string) text.Safe {
-	return text.Escaped(text.Shell(args...) + text.ShellNote(args...))
+	return text.Escaped(text.Foreign(args...) + text.ForeignNote(args...))
 }

@@ -155,5 +155,5 @@ func restoreCommand(addr string, db int, file string) text.Safe {
 	if db > 0 {
 		command = append(command, "-n", strconv.Itoa(db))
 	}
-	return text.Escaped(text.Shell(command...) + " < " + text.Shell(file) + text.ShellNote(append(command, file)...))
+	return text.Escaped(text.Foreign(command...) + " < " + text.Foreign(file) + text.ForeignNote(append(command, file)...))
 }
