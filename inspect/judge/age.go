@@ -11,8 +11,8 @@ import (
 )
 
 // heldSince estimates when the tracked holder acquired the lock; minimum is set if it may have been
-// earlier, and assumed if it rests on the library's default TTL. Every age that is displayed, flagged
-// or used to select locks for release comes from here.
+// earlier, and assumed if it rests on the library's default TTL. Every age that is displayed or flagged
+// comes from here; [Case.fillProof] limits it for a release.
 func (c *Case) heldSince() (since time.Time, minimum, assumed bool) {
 	tr := c.track
 	since, minimum = tr.seenSince(c.now, c.interval)
@@ -94,6 +94,7 @@ func (c *Case) recallEarlierRuns() {
 
 	if !c.restartedSince(at) {
 		tr.noteHeldAt(evidence.MomentOf(at))
+		tr.noteProvenAt(evidence.MomentOf(at))
 	}
 	if c.UsedBefore != nil && !used.IsZero() {
 		tr.usedBefore = evidence.MomentOf(c.UsedBefore(c.id, token, used))
@@ -240,12 +241,19 @@ func (tr *Track) noteHeldAt(at evidence.Moment) {
 	}
 }
 
+func (tr *Track) noteProvenAt(at evidence.Moment) {
+	if tr.provenAt == 0 || at < tr.provenAt {
+		tr.provenAt = at
+	}
+}
+
 // resetAge drops the evidence of the tracked holder's age, which may be about an earlier hold with the
 // same value. So may later idle times: they are not read again after each write.
 func (tr *openTrack) resetAge(now time.Time) {
 	tr.firstSeen = evidence.MomentOf(now)
 	tr.reset = true
 	tr.heldAt = 0
+	tr.provenAt = 0
 	if tr.reportedAt != 0 {
 		tr.reportedAt = tr.firstSeen
 	}
@@ -335,6 +343,8 @@ func (c *Case) rememberAge() {
 	touched := kthTime(touchTimes, c.Quorum)
 	if !tr.reset && !touched.IsZero() && touched.Before(c.now) {
 		tr.noteHeldAt(evidence.MomentOf(touched))
+		proven := kthTime(c.ballots.collect(few[:0], tr.tracked, (*Ballot).provenTouch), c.Quorum)
+		tr.noteProvenAt(evidence.MomentOf(proven))
 	}
 
 	if tr.granted != 0 {

@@ -1,68 +1,115 @@
 package judge
 
 import (
-	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
 	"dlock/inspect/internal/timetext"
 )
 
-// A release needs more proof of an age than a warning does. This file leaves out what is only likely.
+// A release needs more proof of an age than a warning does. This file leaves out what is only likely, and what rests on
+// the clock of the holder or of the server alone.
 
 // ProvenAge is how long the first owner has certainly held a lock.
 type ProvenAge struct {
 	// AtLeast is zero unless Known, and with Exact it is the age itself.
 	AtLeast      time.Duration
 	Known, Exact bool
-	// Doubt is a clause that says why the lock's value proves no age, or "".
+	// Doubt is a clause that says why no more is proven, or "".
 	Doubt string
 
-	estimated bool // Lock.HeldSince rests on that value all the same
+	estimated bool // Lock.HeldSince is earlier than what is proven
 }
 
-// ProvenAge is [Lock.Age] without the timestamps that may be older than the hold. Pass the time of the read.
+// unproven is Lock.provenSince if nothing but the idle time can prove an age.
+const unproven evidence.Moment = math.MaxInt64
+
+// ProvenAge is the part of [Lock.Age] that a release may rely on. Pass the time of the read.
 func (l *Lock) ProvenAge(now time.Time) (p ProvenAge) {
 	l = l.WithoutReport()
-	if l.OnRedis() {
-		p.Doubt, p.estimated = l.doubtOfTimestamp(now)
-	}
-	if !l.HeldSince.IsZero() && !p.estimated {
-		p.AtLeast = max(0, now.Sub(l.HeldSince))
+	since := l.ProvenSince()
+	p.estimated = !since.Equal(l.HeldSince)
+	if !since.IsZero() && (!p.estimated || since.Before(now)) {
+		p.AtLeast = max(0, now.Sub(since))
 		p.Known = true
-		p.Exact = l.startSeen()
+		p.Exact = l.startSeen() && !p.estimated
 	}
 	if l.Idle.Known { // an acquisition writes the key
-		p.AtLeast = max(p.AtLeast, l.Idle.Value)
+		p.AtLeast = max(p.AtLeast, l.ProvenIdle(now))
 		p.Known = true
+	}
+	if l.OnRedis() {
+		p.Doubt = l.doubtOfAge(now)
 	}
 	return p
 }
 
-func (l *Lock) doubtOfTimestamp(now time.Time) (doubt string, inHeldSince bool) {
+// ProvenSince is [Lock.HeldSince] as far as it is proven, or zero. It may include a [Report].
+func (l *Lock) ProvenSince() time.Time {
 	owner, _ := l.Holder()
-	if owner.Since.IsZero() {
-		return "the value does not show when the lock was acquired", false
+	isFromValue := l.OnRedis() && (l.ageAssumed() || l.HeldSince.Equal(owner.Since))
+	switch {
+	case l.HeldSince.IsZero(), l.provenSince == unproven, l.provenSince == 0 && isFromValue:
+		return time.Time{}
+	case l.provenSince > evidence.MomentOf(l.HeldSince):
+		return l.provenSince.Time()
 	}
-	if dialect.AgeIsEstimate(l.Library) {
-		return "the age of " + l.Library + " locks is an estimate", true
+	return l.HeldSince
+}
+
+// LimitProof makes [Lock.ProvenSince] no earlier than a time. Call it on a copy.
+func (l *Lock) LimitProof(since time.Time) {
+	l.provenSince = max(l.provenSince, evidence.MomentOf(since))
+}
+
+// TakeAge gives a copy of a lock the age, and its proof, that another read has of the same hold.
+func (l *Lock) TakeAge(from *Lock) {
+	l.HeldSince = from.HeldSince
+	l.HeldIsMinimum = from.HeldIsMinimum
+	l.provenSince = from.provenSince
+}
+
+// fillProof follows the lock's own HeldSince.
+func (c *Case) fillProof() {
+	l := c.lock
+	tr := c.track
+	if c.Store != dialect.Redis || l.HeldSince.IsZero() {
+		return
 	}
-	library, _ := dialect.ByName(l.Library)
-	at, exact := dialect.HeldBy(library, l.ID.Key, dialect.Holder{Token: owner.Token, Since: owner.Since}, now)
-	switch left, ends := l.Expiry.Remaining(now); {
-	case at.IsZero():
-		return "the timestamp in the value may be when the holder started or began waiting", false
-	case exact, at.After(now), !l.HeldIsMinimum:
-	case ends && !l.Expiry.Never && left < now.Sub(at):
-		// A new hold with an old time in its value looks like this, and expires by itself.
-		return fmt.Sprintf("the timestamp in the value may predate this lock, which expires in %s",
-			timetext.Rounded(left.Round(time.Second))), true
-	case at.Equal(at.Truncate(15 * time.Minute)): // a full hour in India or Nepal is none in UTC
-		return "the timestamp in the value is exactly on the hour or a quarter hour, so it may be a job's scheduled time", true
+	since := tr.firstSeen
+	if tr.provenAt != 0 {
+		since = min(since, tr.provenAt)
 	}
-	return "", false
+	if tr.granted != 0 { // by the server's clock
+		since = min(since, tr.granted+evidence.Moment(max(0, l.ClockOffset().Value)))
+	}
+	if tr.tracked.tokenUnknown {
+		since = unproven
+	}
+	if since > evidence.MomentOf(l.HeldSince) {
+		l.provenSince = since
+	}
+}
+
+func (l *Lock) doubtOfAge(now time.Time) string {
+	owner, _ := l.Holder()
+	offset := l.ClockOffset().Value
+	doubted := l.Idle.Value - l.ProvenIdle(now)
+	switch {
+	case doubted > 0 && doubted <= offset:
+		return "the server's clock is " + timetext.Rounded(offset) + " ahead of this machine's"
+	case doubted > 0:
+		return "the idle time may be left from an LFU maxmemory-policy or another setting of the server's clock"
+	case owner.Since.IsZero():
+		return "the value does not show when the lock was acquired"
+	case dialect.AgeIsEstimate(l.Library):
+		return "the age of " + l.Library + " locks is an estimate"
+	}
+	return "the timestamp in the value is no proof"
 }
 
 // WithoutEstimates returns the lock as a confirmation shows it: with no age but the proven one.
@@ -70,6 +117,7 @@ func (l Lock) WithoutEstimates(now time.Time) Lock {
 	l = *l.WithoutReport()
 	p := l.ProvenAge(now)
 	l.EstimatedSince = time.Time{}
+	l.provenSince = 0
 	if p.estimated {
 		l.HeldSince = time.Time{}
 		l.HeldIsMinimum = true
@@ -80,29 +128,43 @@ func (l Lock) WithoutEstimates(now time.Time) Lock {
 	return l
 }
 
-// ProvenOverdue reports whether the lock is [Lock.Overdue] in its group without an estimate of its age. A hold
-// with a shorter TTL than the group had so far is estimated to be old from its first moment.
-func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
-	if g != nil && g.Reported {
-		return false
+// OverdueLimit is the age at which the lock is overdue: its stated limit, or else that of its group, which may be nil.
+func (l *Lock) OverdueLimit(g *Group, now time.Time) (limit time.Duration, isLimited bool) {
+	if l.Stated != nil {
+		return l.Stated.Limit()
 	}
+	usual := l.Assess(g, now).Usual
+	return usual.Limit, usual.Known
+}
+
+// ProvenOverdue reports whether the lock is [Lock.Overdue] by its proven age. A hold with a shorter TTL than its
+// group had so far is estimated to be old from its first moment.
+func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
 	p := l.ProvenAge(now)
-	// A statement or a report must not widen a release, so the proven age has to be overdue in its group too.
-	usesEstimate := p.estimated || !l.EstimatedSince.IsZero() || l.Stated != nil || l.ownSince != 0
-	owner, _ := l.Holder()
-	if l.hasConstantValue() && owner.Since.IsZero() {
+	usesEstimate := p.estimated || !l.EstimatedSince.IsZero() || l.ownSince != 0
+	if l.hasConstantValue() {
 		usesEstimate = true
 		p.AtLeast = l.WithoutReport().timeWithoutWrite(now)
 	}
-	return l.Overdue() && (!usesEstimate || holds.Outlasts(g, p.AtLeast, now))
+	switch {
+	case !l.Overdue():
+		return false
+	case l.Stated != nil:
+		limit, isLimited := l.Stated.Limit()
+		return isLimited && p.AtLeast >= limit
+	case g != nil && g.Reported:
+		return false
+	}
+	return !usesEstimate || holds.Outlasts(g, p.AtLeast, now)
 }
 
 // timeWithoutWrite is how long the key has certainly not been acquired again. Polls do not see a handover to a
 // holder with the same value: it looks like a renewal, or like nothing at all if there is no TTL.
 func (l *Lock) timeWithoutWrite(now time.Time) time.Duration {
-	if l.Expiry.Never || l.HeldSince.IsZero() {
-		return l.Idle.Value
+	since := l.ProvenSince()
+	if l.Expiry.Never || since.IsZero() {
+		return l.ProvenIdle(now)
 	}
-	lastWrite := slices.MaxFunc([]time.Time{l.HeldSince, l.LastRenewal}, time.Time.Compare)
-	return max(l.Idle.Value, now.Sub(lastWrite))
+	lastWrite := slices.MaxFunc([]time.Time{since, l.LastRenewal}, time.Time.Compare)
+	return max(l.ProvenIdle(now), now.Sub(lastWrite))
 }

@@ -116,12 +116,18 @@ func TestALimitAppliesToAHoldThatExpiresSoon(t *testing.T) {
 	}
 }
 
-func TestAStatementWidensNoReleaseOfOverdueLocks(t *testing.T) {
-	s := newStage(t, 1, limited(time.Minute))
-	s.step(free)
-	l := s.poll(0, 2*time.Minute, fixedHold)
-	if !l.Overdue() || l.ProvenOverdue(s.track.groups.Of(l.ID.Key), s.now) {
-		t.Errorf("overdue: %v, and also for a release", l.Overdue())
+func TestAStatedLimitDecidesWhichHoldsAreOverdueForARelease(t *testing.T) {
+	for limit, want := range map[time.Duration]bool{time.Minute: true, time.Hour: false} {
+		s := newStage(t, 1, limited(limit))
+		s.step(free)
+		l := s.poll(0, 2*time.Minute, fixedHold)
+		if l.Overdue() != want || l.ProvenOverdue(nil, s.now) != want {
+			t.Errorf("limit %v: overdue is %v, and for a release %v", limit, l.Overdue(), !want)
+		}
+		l.LimitProof(s.now.Add(-time.Second))
+		if l.ProvenOverdue(nil, s.now) {
+			t.Errorf("limit %v: overdue for a release without a proven age", limit)
+		}
 	}
 }
 

@@ -39,6 +39,7 @@ type Track struct {
 	// The remaining fields are about the tracked holder.
 	firstSeen  evidence.Moment
 	heldAt     evidence.Moment // it already held the lock at this time; see [Track.noteHeldAt]
+	provenAt   evidence.Moment // like heldAt, as far as a release may rely on it
 	reportedAt evidence.Moment // like heldAt, according to a [Report]; it is set if there was any
 	absentAt   evidence.Moment // it did not have its quorum yet at this time
 	usedBefore evidence.Moment // the last access to the key, if an earlier dlock run has reset the idle time
@@ -254,6 +255,7 @@ func (c *Case) startTracking(s holder) {
 	tr.samples = 0
 	tr.fullTTL = 0
 	tr.heldAt = 0
+	tr.provenAt = 0
 	tr.reportedAt = 0
 	tr.granted = 0
 	tr.usedBefore = 0

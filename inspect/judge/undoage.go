@@ -37,9 +37,10 @@ func (c *Case) restoreAge() {
 		return
 	}
 	tr.heldAt = evidence.MomentOf(r.was.HeldSince)
+	tr.provenAt = evidence.MomentOf(r.was.ProvenSince())
 	tr.absentAt = 0
 	tr.absentBefore = 0
-	if !r.was.HeldIsMinimum {
+	if !r.was.HeldIsMinimum && tr.provenAt == tr.heldAt {
 		tr.granted = tr.heldAt
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
@@ -18,7 +19,7 @@ func workerPicture(down ...int) inspect.Snapshot {
 	shared.Shared = true
 	shared.Owners[0].Holds = true
 	shared.Owners = append(shared.Owners, inspect.Owner{Token: "2@worker-9", Holds: true, Votes: []string{"n1", "n2", "n3"}})
-	return picture(3, []inspect.Lock{
+	s := picture(3, []inspect.Lock{
 		lockOf("task:1", never, dead, dead, dead),
 		lockOf("task:2", in(5e9), dead, dead, dead),
 		lockOf("task:3", never, "2@worker-9", "2@worker-9", "2@worker-9"),
@@ -26,6 +27,10 @@ func workerPicture(down ...int) inspect.Snapshot {
 		lockOf("task:5", inspect.Expiry{}, "#", "#", "#"),
 		shared,
 	}, down...)
+	for _, l := range s.Locks {
+		l.Confidence = dialect.Certain // a lock by a guess would need a saved copy
+	}
+	return s
 }
 
 func TestReleaseOfAnOwner(t *testing.T) {

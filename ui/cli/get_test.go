@@ -195,6 +195,7 @@ func TestGetPrintsTheTokenButNoReleaseCommand(t *testing.T) {
 			line = string(text.Argument(owner.Token))
 			harness.WantPhrases(t, e.Out, "holder "+line)
 		}
+		l.Confidence = dialect.Certain // a lock by a guess would need a saved copy
 		fake := &harness.FakeInspector{Snapshot: s}
 		r := harness.Invocation{Args: []string{"--audit", "none", "release", "--token", line, "--", l.ID.Key}, Fake: fake}
 		harness.WantCode(t, r.Run(t), exit.OK)

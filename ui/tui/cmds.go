@@ -168,15 +168,20 @@ func (w *backend) readLocks(dialog context.Context, t ticket, e releasedialog.Ef
 
 // execute carries a plan out and records it. The recording belongs to the
 // release: it is made even when nobody is there any more to see it.
-func (w *backend) execute(t ticket, p inspect.Plan, dryRun bool, save func() text.Safe) cmd {
+func (w *backend) execute(t ticket, p inspect.Plan, dryRun bool, save func() (text.Safe, error)) cmd {
 	return w.guarded(func() tea.Msg {
 		if !w.running.begin() {
 			return nil
 		}
 		defer w.running.end()
-		saved := save()
-		w.announceRelease(&p, dryRun)
-		r := w.source.Execute(w.ctx, p, dryRun)
+		var r inspect.Result
+		saved, unsaved := save()
+		if unsaved != nil {
+			r = refusedWithoutCopy(p, unsaved)
+		} else {
+			w.announceRelease(&p, dryRun)
+			r = w.source.Execute(w.ctx, p, dryRun)
+		}
 		var err error
 		if !dryRun && w.audit != nil {
 			err = w.audit(r)

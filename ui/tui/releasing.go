@@ -11,6 +11,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/lockcore/typed"
 	"dlock/ui/internal/release"
+	"dlock/ui/internal/wording"
 	"dlock/ui/text"
 	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
@@ -212,20 +213,40 @@ func (a *App) perform(e releasedialog.Effect) cmd {
 	return batch(cmds...)
 }
 
-// saver returns what saves a request's possible data and words the result. It runs outside the screen's loop.
-func (a *App) saver(r releasedialog.Request) func() text.Safe {
+// saver returns what saves a request's possible data and words the result. It runs outside the screen's loop, and
+// fails if the release must not be sent.
+func (a *App) saver(r releasedialog.Request) func() (text.Safe, error) {
 	save := a.conf.SaveCopy
 	target := a.live.Target
-	return func() text.Safe {
+	return func() (text.Safe, error) {
 		if save == nil || r.PossibleData == nil {
-			return ""
+			return "", nil
 		}
 		sentence, err := save(target, r.PossibleData, &r.Plan)
-		if err != nil {
-			return "NO COPY SAVED: " + words.Prose(err.Error()) + "."
+		if err == nil {
+			return words.Prose(sentence), nil
 		}
-		return words.Prose(sentence)
+		failure := "NO COPY SAVED: " + words.Prose(err.Error()) + "."
+		if r.MustCopy {
+			return failure, err
+		}
+		return failure, nil
 	}
+}
+
+// refusedWithoutCopy is the result of a plan that was not sent.
+func refusedWithoutCopy(p inspect.Plan, cause error) inspect.Result {
+	r := inspect.Result{Plan: p, Outcome: inspect.OutRefused, At: time.Now()}
+	for _, s := range p.Steps {
+		r.Nodes = append(r.Nodes, inspect.NodeOutcome{
+			Node:    s.Node,
+			Key:     s.Key,
+			Outcome: inspect.OutRefused,
+			Detail:  "nothing was sent: " + wording.NeedsCopy(cause),
+			Expiry:  s.Expiry,
+		})
+	}
+	return r
 }
 
 // guardContext lasts until the release dialog closes, like those of its earlier guards.

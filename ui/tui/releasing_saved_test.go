@@ -15,11 +15,14 @@ func TestReleaseSavesPossibleDataFirst(t *testing.T) {
 		flags  []inspect.Flag
 		err    error
 		copies int
+		sent   int
 		shown  string
 	}{
-		{"stamp", []inspect.Flag{inspect.Perhaps}, nil, 1, "It is saved."},
-		{"lock:pwd", nil, errBoom, 1, "NO COPY SAVED: boom"},
-		{"lock:job", nil, nil, 0, "Released"},
+		{"stamp", []inspect.Flag{inspect.Perhaps}, nil, 1, 1, "It is saved."},
+		{"stamp", []inspect.Flag{inspect.Perhaps}, errBoom, 1, 0, "NO COPY SAVED: boom"},
+		{"guess", nil, errBoom, 1, 0, "NO COPY SAVED: boom"},
+		{"lock:pwd", nil, errBoom, 1, 1, "NO COPY SAVED: boom"},
+		{"lock:job", nil, nil, 0, 1, "Released"},
 	} {
 		t.Run(c.key, func(t *testing.T) {
 			l := lockOf(c.key, "hhhhh", inspect.Held, time.Hour)
@@ -44,7 +47,7 @@ func TestReleaseSavesPossibleDataFirst(t *testing.T) {
 			s.press(strings.Split(c.key, "")...)
 			s.press("tab", "enter")
 			s.mustShow(c.shown)
-			if copies != c.copies || len(source.executed) != 1 {
+			if copies != c.copies || len(source.executed) != c.sent {
 				t.Errorf("%d copies before %d releases", copies, len(source.executed))
 			}
 		})

@@ -164,7 +164,7 @@ type Config struct {
 	// Audit may be nil.
 	Audit Audit
 	// SaveCopy is called before the release of a key that may be data. Its sentence or its error is shown beside
-	// the result, and neither stops the release. It may be nil.
+	// the result, and an error stops the release unless the key is surely a lock. It may be nil.
 	SaveCopy func(inspect.Target, *inspect.Lock, *inspect.Plan) (sentence string, err error)
 	// Operator is the name that goes to the audit line, for the dialog.
 	Operator string

@@ -22,7 +22,12 @@ type Conditions struct {
 	Named bool
 	// List says that several locks are selected together, so that the user cannot weigh each.
 	List bool
+	// Insists says that the user has given --force or the token, which alone select a single hold that is renewed.
+	Insists bool
 }
+
+// sparesRenewed reports whether an age selects no hold that is seen to renew.
+func (c Conditions) sparesRenewed() bool { return c.List || !c.Insists }
 
 // NeedsAge reports whether a condition is about the age of the hold.
 func (c Conditions) NeedsAge() bool { return c.HeldFor > 0 || c.Overdue }
@@ -91,10 +96,11 @@ func provable(l *inspect.Lock, wait time.Duration, at time.Time) Reason {
 }
 
 func provenAge(l *inspect.Lock, at time.Time) judge.ProvenAge {
+	l = l.WithoutReport()
 	switch {
 	case l.OnRedis() && mayHaveChangedHands(l):
 		age := l.ProvenAge(at)
-		age.AtLeast = min(age.AtLeast, max(l.Idle.Value, at.Sub(l.LastRenewal)))
+		age.AtLeast = min(age.AtLeast, max(l.ProvenIdle(at), at.Sub(l.LastRenewal)))
 		age.Exact = false
 		return age
 	case l.OnRedis():
@@ -108,7 +114,7 @@ func provenAge(l *inspect.Lock, at time.Time) judge.ProvenAge {
 // mayHaveChangedHands reports whether a renewal that polling has seen may have been a new holder with the same value.
 func mayHaveChangedHands(l *inspect.Lock) bool {
 	owner, _ := l.Holder()
-	if l.LastRenewal.IsZero() || !owner.Since.IsZero() {
+	if l.LastRenewal.IsZero() {
 		return false
 	}
 	plan, err := inspect.PlanRelease(*l, owner.Token)
@@ -125,11 +131,10 @@ func (c Conditions) Exclusion(l *inspect.Lock, g *inspect.Group, at time.Time) R
 	}
 
 	a := l.Assess(g, at)
-	heldForProvesOverdue := a.Usual.Known && c.HeldFor >= a.Usual.Limit
 	switch {
-	case c.List && a.Holder.Renews():
+	case c.sparesRenewed() && a.Holder.Renews():
 		return Renewed
-	case c.Overdue && !heldForProvesOverdue && !l.ProvenOverdue(g, at):
+	case c.Overdue && !c.heldForProvesOverdue(l, g, at) && !l.ProvenOverdue(g, at):
 		return Estimated
 	case c.Overdue: // that rule has considered the expiry
 	case c.List && l.OnRedis():
@@ -138,6 +143,11 @@ func (c Conditions) Exclusion(l *inspect.Lock, g *inspect.Group, at time.Time) R
 		}
 	}
 	return Selected
+}
+
+func (c Conditions) heldForProvesOverdue(l *inspect.Lock, g *inspect.Group, at time.Time) bool {
+	limit, isLimited := l.OverdueLimit(g, at)
+	return isLimited && c.HeldFor >= limit
 }
 
 func isRecent(l *inspect.Lock, at time.Time) bool {

@@ -74,7 +74,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestOnlyAListLeavesOutHoldsThatMayBeRunning(t *testing.T) {
+func TestWhichHoldsAreLeftOutSinceTheyMayBeRunning(t *testing.T) {
 	recent := with(stored{key: "a", token: unique}.read(start), func(l *inspect.Lock) { l.HeldSince = start.Add(-2 * time.Second) })
 	expiring := func() *inspect.Lock {
 		return stored{key: "a", token: unique, expires: start.Add(20 * time.Second)}.read(start)
@@ -95,9 +95,14 @@ func TestOnlyAListLeavesOutHoldsThatMayBeRunning(t *testing.T) {
 		"an expiring lease":  {Conditions{HeldFor: time.Second}, with(expiring(), func(l *inspect.Lock) { l.Habits.Store = dialect.Etcd }), Selected},
 	} {
 		alone := c.conditions.Exclusion(c.lock, nil, start)
+		insisted := Conditions{HeldFor: c.conditions.HeldFor, Insists: true}.Exclusion(c.lock, nil, start)
 		c.conditions.List = true
 		inList := c.conditions.Exclusion(c.lock, nil, start)
-		if alone != Selected || inList != c.inList {
+		wantAlone := Selected
+		if c.inList == Renewed {
+			wantAlone = Renewed
+		}
+		if alone != wantAlone || inList != c.inList || insisted != Selected {
 			t.Errorf("%s: reason %d alone and %d in a list, want %d", name, alone, inList, c.inList)
 		}
 	}
@@ -256,15 +261,15 @@ func TestAConstantValueIsNoOlderThanItsLastRenewal(t *testing.T) {
 	}
 }
 
-func TestATimestampShowsThatARenewalWasNoHandover(t *testing.T) {
+func TestATimestampProvesNoAge(t *testing.T) {
 	l := stored{key: "a", token: constant, expires: start.Add(9 * time.Hour)}.read(start)
 	l.HeldSince = start.Add(-time.Second)
 	if byAge.Check(l, l.Owners[0], start) != Young {
 		t.Error("the age of a hold that was never renewed is in doubt")
 	}
 	l.Owners[0].Since, l.HeldSince, l.LastRenewal = start.Add(-time.Hour), start.Add(-time.Hour), start
-	if byAge.Check(l, l.Owners[0], start) != Selected {
-		t.Error("a renewal has ended the age")
+	if byAge.Check(l, l.Owners[0], start) != AgeUnproven {
+		t.Error("the timestamp has proven an age")
 	}
 }
 

@@ -102,13 +102,19 @@ func (o *Omissions) Undecided() (all Omission) {
 	return all
 }
 
-// Suggested returns the locks for which to suggest a release by key: all of a few, or else the most wanted.
+// Suggested returns the few locks for which to suggest a release by key. One without a sign that it is stuck looks
+// just like a hold that began a moment ago.
 func (g Omission) Suggested() []Omitted {
-	if g.Count <= MaxSuggested {
-		return g.Named
+	suspects := slices.DeleteFunc(slices.Clone(g.Named), func(one Omitted) bool { return !one.mayBeStuck() })
+	return suspects[:min(len(suspects), MaxSuggested)]
+}
+
+func (a Omitted) mayBeStuck() bool {
+	var readAt time.Time
+	for _, c := range a.Lock.Copies {
+		readAt = later(readAt, c.SampledAt)
 	}
-	wanted := slices.DeleteFunc(slices.Clone(g.Named), func(one Omitted) bool { return !one.Demand.Any() })
-	return wanted[:min(len(wanted), MaxSuggested)]
+	return a.Lock.Overdue() || a.Demand.Any() && !isRecent(a.Lock, readAt)
 }
 
 // Detached copies a lock of a Stream, which reuses its memory and that of two of its lists.

@@ -27,7 +27,7 @@ func TestOmissionsNameTheWantedLocksFirst(t *testing.T) {
 	var o Omissions
 	o.Add(lock("young", 0), Young)
 	o.Add(lock("retried", 0), AgeUnproven)
-	wantNamed(t, o.Undecided().Suggested(), "retried")
+	wantNamed(t, o.Undecided().Suggested()) // so far it looks like a new hold
 
 	reused := new(inspect.Lock) // as by a Stream
 	for n := range 100 {
@@ -44,4 +44,13 @@ func TestOmissionsNameTheWantedLocksFirst(t *testing.T) {
 	if len(groups) != 3 || groups[0].Why != ExpiresFirst || groups[1].Count != 101 || o.Undecided().Count != 102 {
 		t.Errorf("%+v", groups)
 	}
+}
+
+func TestNoReleaseIsSuggestedForAWantedHoldThatIsKnownToBeNew(t *testing.T) {
+	l := stored{key: "a", token: unique}.read(start)
+	l.Waiters = inspect.Known(2)
+	l.HeldSince = start.Add(-2 * time.Second)
+	var o Omissions
+	o.Add(l, AgeUnproven)
+	wantNamed(t, o.Undecided().Suggested())
 }

@@ -32,16 +32,19 @@ func RenewalWait(l *inspect.Lock, token string, at time.Time) time.Duration {
 	if !CanRenew(l, token) {
 		return 0
 	}
-	return max(0, min(untilNearExpiry(l, token, at), maxRenewalWait-quietTime(l)))
+	return max(0, min(untilNearExpiry(l, token, at), maxRenewalWait-quietTime(l, at)))
 }
 
 // quietTime is how long a key was certainly not accessed.
-func quietTime(l *inspect.Lock) time.Duration { return max(0, l.Idle.Value-evidence.IdleGrain) }
+func quietTime(l *inspect.Lock, at time.Time) time.Duration {
+	return max(0, l.ProvenIdle(at)-evidence.IdleGrain)
+}
 
 // untilNearExpiry is the time until nine tenths of a hold's TTL are known to have passed.
 func untilNearExpiry(l *inspect.Lock, token string, at time.Time) time.Duration {
-	ttl := quietTime(l) + holderExpiry(l, token).Sub(at)
-	return max(0, ttl/10*9-quietTime(l))
+	quiet := quietTime(l, at)
+	ttl := quiet + holderExpiry(l, token).Sub(at)
+	return max(0, ttl/10*9-quiet)
 }
 
 // MayRenewLater reports whether a watchdog that renews at a third of the TTL would not be due within [RenewalWait].

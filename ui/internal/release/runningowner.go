@@ -107,15 +107,15 @@ func (w *Watch) activityWait(l *inspect.Lock, token string, untilOld time.Durati
 func ageOfHold(l *inspect.Lock, token string, at time.Time) time.Duration {
 	first, _ := l.Holder()
 	age := provenAge(l, at).AtLeast
-	if first.Token != token || age > l.Idle.Value && hidesHandovers(l, first) {
-		return l.Idle.Value
+	if first.Token != token || age > l.ProvenIdle(at) && hidesHandovers(l, first) {
+		return l.ProvenIdle(at)
 	}
 	return age
 }
 
 // hidesHandovers reports whether polling would take several holds in a row for one.
 func hidesHandovers(l *inspect.Lock, owner inspect.Owner) bool {
-	if !l.OnRedis() || !l.Expiry.Never || !owner.Since.IsZero() {
+	if !l.OnRedis() || !l.Expiry.Never {
 		return false
 	}
 	plan, err := inspect.PlanRelease(*l, owner.Token)

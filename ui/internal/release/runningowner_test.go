@@ -116,7 +116,7 @@ func TestPollingProvesAnAgeOnlyIfItWouldShowAHandover(t *testing.T) {
 		"a unique token":              {lock(unique), unique, polled},
 		"a constant":                  {lock(constant), constant, idle},
 		"a constant with a TTL":       {stored{"a", constant, start.Add(time.Hour), idle}.read(start), constant, polled},
-		"a constant with a timestamp": {with(lock(constant), timestamp), constant, polled},
+		"a constant with a timestamp": {with(lock(constant), timestamp), constant, idle},
 		"a constant without a plan":   {with(lock(constant), declaredData), constant, idle},
 		"a session":                   {with(lock(constant), inPostgres), constant, polled},
 		"a second holder":             {with(lock(unique), sharedWithWeb4), "web-4", idle},

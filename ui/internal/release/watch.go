@@ -81,10 +81,8 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 	}
 
 	h := &watched{token: owner.Token, estimated: l.EstimatedSince, quietUntil: at.Add(c.quietWait(l, owner.Token, at))}
-	// A timestamp that proves no age may be the same for each hold.
-	lacksTimestamp := owner.Since.IsZero() || why == AgeUnproven
 	needsUnguardedAge := c.NeedsAge() && !guarded
-	onlyTokenIdentifies := needsUnguardedAge && l.Expiry.Never && lacksTimestamp
+	onlyTokenIdentifies := needsUnguardedAge && l.Expiry.Never
 	if why == Selected && !onlyTokenIdentifies && !h.quietUntil.After(at) {
 		return why // most locks of a long list, for which a plan would be wasted
 	}
@@ -111,8 +109,8 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 	}
 	if onlyTokenIdentifies && !plan.Weak && l.Watchable() {
 		h.need = guardWanted
-		if c.List {
-			h.quietUntil = at.Add(c.reuseWait() - l.Idle.Value)
+		if c.sparesRenewed() {
+			h.quietUntil = at.Add(c.reuseWait() - l.ProvenIdle(at))
 		}
 	}
 
@@ -122,15 +120,15 @@ func (w *Watch) Add(l *inspect.Lock, g *inspect.Group, at time.Time, guarded, pr
 	return why
 }
 
-// quietWait is how long a hold of a list has to stay as it is, whatever its age. A timestamp in its value
+// quietWait is how long a hold has to stay as it is, whatever its age. The time of its grant
 // or an earlier run can prove the age of a hold that is renewed all the time.
 func (c Conditions) quietWait(l *inspect.Lock, token string, at time.Time) time.Duration {
 	switch {
-	case !c.List, !l.OnRedis():
+	case !l.OnRedis():
 		return 0
-	case c.NeedsAge():
+	case c.NeedsAge() && c.sparesRenewed():
 		return RenewalWait(l, token, at)
-	case c.OnlyNoExpiry():
+	case c.OnlyNoExpiry() && c.List:
 		return max(0, handoverWait-l.Idle.Value)
 	}
 	return 0

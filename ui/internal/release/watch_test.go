@@ -26,6 +26,8 @@ func TestHowLongALockIsWatched(t *testing.T) {
 	}
 	var noTTL time.Time
 	noExpiry := Conditions{NoExpiry: true, List: true}
+	alone := Conditions{HeldFor: time.Minute}
+	byToken := Conditions{HeldFor: time.Minute, Insists: true}
 	for name, c := range map[string]struct {
 		conditions Conditions
 		lock       *inspect.Lock
@@ -41,11 +43,13 @@ func TestHowLongALockIsWatched(t *testing.T) {
 		"too short a TTL":             {byAge, lock(unique, start.Add(time.Second), 0), false, Expiring, 0, false},
 		"old, but expires soon":       {byAge, with(lock(unique, start.Add(time.Second), 0), seenForAnHour), false, Expiring, 0, false},
 		"old, and may be renewed":     {byAge, with(lock(unique, inAnHour, 0), seenForAnHour), false, Selected, maxRenewalWait, false},
-		"old, and named alone":        {Conditions{HeldFor: time.Minute}, with(lock(unique, inAnHour, 0), seenForAnHour), false, Selected, 0, false},
+		"old, and named alone":        {alone, with(lock(unique, inAnHour, 0), seenForAnHour), false, Selected, maxRenewalWait, false},
+		"named, and long idle":        {alone, lock(unique, inAnHour, time.Minute), false, Selected, 0, false},
+		"named with its token":        {byToken, with(lock(unique, inAnHour, 0), seenForAnHour), false, Selected, 0, false},
 		"constant with an expiry":     {byAge, lock(constant, inAnHour, time.Hour), false, Selected, 0, false},
 		"constant, guarded in time":   {byAge, lock(constant, noTTL, time.Hour), true, Selected, 0, false},
 		"constant, read unguarded":    {byAge, lock(constant, noTTL, time.Hour), false, AgeUnproven, time.Minute, true},
-		"constant, dated":             {byAge, with(with(lock(constant, noTTL, time.Hour), timestamp), seenForAnHour), false, Selected, 0, false},
+		"constant, dated":             {byAge, with(with(lock(constant, noTTL, time.Hour), timestamp), seenForAnHour), false, AgeUnproven, time.Minute, true},
 		"constant, dated in vain":     {byAge, with(lock(constant, noTTL, 0), timestamp), false, AgeUnproven, time.Minute, true},
 		"constant and shared":         {byAge, with(lock(constant, noTTL, time.Hour), func(l *inspect.Lock) { l.Shared = true }), false, Unprovable, 0, false},
 		"unique and shared":           {byAge, with(lock(unique, noTTL, 0), func(l *inspect.Lock) { l.Shared = true }), false, AgeUnproven, time.Minute, false},

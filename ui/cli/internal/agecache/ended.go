@@ -55,23 +55,25 @@ func (c *Cache) end(h holdHash, at time.Time) {
 // NoteReleasing says that this run is not Strict, but makes its single reads for a release, as the live view does.
 func (c *Cache) NoteReleasing() { c.releasing.Store(true) }
 
-// ForRelease returns locks that were just recorded. After [Cache.NoteReleasing], they have only the
-// ages that Strict accepts.
-func (c *Cache) ForRelease(locks []*inspect.Lock) []*inspect.Lock {
-	if !c.releasing.Load() {
+// ForRelease returns locks that were just recorded. With Strict, or after [Cache.NoteReleasing], they prove only the
+// saved ages that this read has confirmed.
+func (c *Cache) ForRelease(at time.Time, locks []*inspect.Lock) []*inspect.Lock {
+	if !c.Strict && !c.releasing.Load() {
 		return locks
 	}
 	locks = slices.Clone(locks)
 	for i, l := range locks {
-		l = l.WithoutReport()
-		locks[i] = l
+		own := l.WithoutReport()
+		if c.releasing.Load() {
+			locks[i] = own
+		}
 		o, _ := l.Holder()
 		s, found := c.find(l.ID, l.StoredToken(o.Token))
-		hasMinimumAge := l.HeldIsMinimum && !l.HeldSince.IsZero()
-		mayBeRecalled := l.OnRedis() && hasMinimumAge && o.Since.IsZero()
-		if found && mayBeRecalled && s.sure > l.HeldSince.UnixMilli() {
-			locks[i] = new(*l)
-			locks[i].HeldSince = fromMillis(s.sure)
+		proven := own.ProvenSince()
+		mayBeRecalled := found && l.OnRedis() && !proven.IsZero()
+		if mayBeRecalled && s.sure > proven.UnixMilli() && !own.ProvenAge(at).Exact {
+			locks[i] = new(*locks[i])
+			locks[i].LimitProof(fromMillis(s.sure))
 		}
 	}
 	return locks

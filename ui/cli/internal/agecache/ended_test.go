@@ -78,7 +78,7 @@ func TestTheLiveViewReleasesByNoAgeFromBeforeAGap(t *testing.T) {
 		now = now.Add(gap)
 		ages.NoteReleasing()
 		ages.Record(now, read)
-		since := ages.ForRelease(read)[0].HeldSince
+		since := ages.ForRelease(now, read)[0].ProvenSince()
 		if since.Equal(began) != keepsAge || !read[0].HeldSince.Equal(began) {
 			t.Errorf("after %s, the age counts from %v", gap, since)
 		}

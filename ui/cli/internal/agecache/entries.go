@@ -10,7 +10,7 @@ type entry struct {
 	since int64 // there is no evidence of another hold since then
 	last  int64 // the last read
 	ends  int64 // 0 for never
-	sure  int64 // every read has confirmed the same hold since then
+	sure  int64 // the age is proven, and every read has confirmed the same hold since then
 	used  int64 // the key's last access by another client, 0 if unknown
 	// watched is for how long after last a running watch will have written a newer entry.
 	watched int64
@@ -25,6 +25,8 @@ type entry struct {
 	key int64
 	// keptAccess is that of [evidence.OwnRead] for the last read, or 0. Older builds drop it when they rewrite the file.
 	keptAccess int64
+	// clock is the offset of the server's clock by which sure was last checked; see [packedOffset]. Older builds drop it too.
+	clock int64
 }
 
 // entries maps holds to entries in less than half the memory of a plain map, which would be a fifth of what
@@ -69,10 +71,10 @@ func (all *entries) put(h holdHash, s entry) {
 		all.index(h, s)
 	}
 
-	b := make([]byte, 0, 12*binary.MaxVarintLen64)
+	b := make([]byte, 0, 13*binary.MaxVarintLen64)
 	for _, n := range [...]int64{
 		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since,
-		s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key, s.keptAccess,
+		s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key, s.keptAccess, s.clock,
 	} {
 		b = binary.AppendVarint(b, n)
 	}
@@ -115,6 +117,7 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 	s.first = next()
 	s.key = next()
 	s.keptAccess = next()
+	s.clock = next()
 	return s, size
 }
 

@@ -19,8 +19,8 @@ const (
 	// commonFile is where older builds keep the holds of all deployments.
 	commonFile = "seen"
 	// maxLineBytes is more than a line takes, and usualLineBytes is about what it takes.
-	maxLineBytes   = 160
-	usualLineBytes = 75
+	maxLineBytes   = 180
+	usualLineBytes = 90
 	// maxLockWait is how long a run waits for another one, which may have been killed.
 	maxLockWait = 3 * time.Second
 )
@@ -66,7 +66,7 @@ func isUnchanged(was, is os.FileInfo) bool {
 func parseEntry(line string) (holdHash, entry, bool) {
 	column, line, _ := strings.Cut(line, " ")
 	h, err := strconv.ParseUint(column, 16, 64)
-	var n [12]int64
+	var n [13]int64
 	for i := 0; i < len(n) && line != "" && err == nil; i++ {
 		column, line, _ = strings.Cut(line, " ")
 		n[i], err = strconv.ParseInt(column, 10, 64)
@@ -86,6 +86,7 @@ func parseEntry(line string) (holdHash, entry, bool) {
 		key:     n[10],
 
 		keptAccess: n[11],
+		clock:      n[12],
 	}
 	isFirstValid := 0 <= s.first && s.first <= s.last
 	isAccessValid := 0 <= s.keptAccess && s.keptAccess <= s.last
@@ -113,7 +114,7 @@ func (c *Cache) save() error {
 			line := strconv.AppendUint(w.AvailableBuffer(), uint64(e.holdHash), 16)
 			columns := []int64{
 				e.since, e.last, e.ends, e.sure, e.used, e.watched, e.renewed, e.period, e.young, e.first, e.key,
-				e.keptAccess,
+				e.keptAccess, e.clock,
 			}
 			for len(columns) > 5 && columns[len(columns)-1] == 0 {
 				columns = columns[:len(columns)-1]

@@ -34,10 +34,8 @@ func (c *Cache) record(at time.Time, locks []*inspect.Lock, watched time.Duratio
 // recordHold stores the hold of a lock in Redis, merged with what earlier reads have seen of it.
 func (c *Cache) recordHold(at time.Time, l *inspect.Lock, watched time.Duration) {
 	o, ok := l.Holder()
-	hasExactAge := !o.Since.IsZero() && l.Age(at).Exact()
-	nothingToSave := hasExactAge && l.LastRenewal.IsZero() && !c.Strict
 	isHeld := ok && o.Holds
-	if !isHeld || nothingToSave || !l.Expiry.IsKnown() {
+	if !isHeld || !l.Expiry.IsKnown() {
 		return
 	}
 
@@ -55,7 +53,7 @@ func (c *Cache) recordHold(at time.Time, l *inspect.Lock, watched time.Duration)
 	if again && before.endsAlike(l.Expiry, at, evidence.SlowReplySlack) {
 		s = c.continued(before, s, l)
 	} else if again {
-		s = s.afterNewExpiry(before)
+		s = s.afterNewExpiry(before, provenQuietSince(l, at))
 	}
 	s.first = c.firstSeen(before, s, l)
 	if l.Expiry.Never && !mayRepeat(l) {
@@ -120,7 +118,7 @@ func (c *Cache) Share(s inspect.Snapshot) {
 }
 
 func entryOf(l *inspect.Lock, at time.Time) entry {
-	s := entry{since: at.UnixMilli(), last: at.UnixMilli()}
+	s := entry{since: at.UnixMilli(), last: at.UnixMilli(), clock: packedOffset(l)}
 	if !l.HeldSince.IsZero() && !l.HeldSince.Equal(l.EstimatedSince) { // a later run takes a saved age for proven
 		s.since = min(s.since, l.HeldSince.UnixMilli())
 	}
@@ -138,20 +136,28 @@ func entryOf(l *inspect.Lock, at time.Time) entry {
 	if !young.IsZero() {
 		s.young = young.UnixMilli()
 	}
-	s.sure = s.since
+	s.sure = s.last
+	proven := l.ProvenSince()
+	if !proven.IsZero() {
+		s.sure = min(max(s.since, proven.UnixMilli()), s.last)
+	}
+	if l.Age(at).Exact() { // the next read shows that again, and would take a saved time for a lower bound
+		s.since = s.sure
+	}
 	if !l.LastRenewal.IsZero() {
 		s.renewed = l.LastRenewal.UnixMilli()
 		s.period = l.RenewalPeriod.Milliseconds()
-		s.sure = min(max(s.since, s.renewed), s.last)
+		s.sure = min(max(s.sure, s.renewed), s.last)
 	}
 	return s
 }
 
-// afterNewExpiry merges an entry with an earlier one that has the same token and another expiry.
-func (s entry) afterNewExpiry(before entry) entry {
+// afterNewExpiry merges an entry with an earlier one that has the same token and another expiry. quiet is
+// that of [provenQuietSince].
+func (s entry) afterNewExpiry(before entry, quiet int64) entry {
 	// The time of the renewal may be an estimate, on which no release may rest. A write right after the last
 	// read looks like that read, so the idle time may span it.
-	s.sure = min(max(s.sure, cmp.Or(s.used, s.last), before.last+useSlack), s.last)
+	s.sure = min(max(s.sure, cmp.Or(quiet, s.last), before.last+useSlack), s.last)
 	if s.renewed == 0 && before.ends > 0 && s.ends > before.ends { // this run has not seen when that happened
 		s.renewed = before.last
 		s.period = before.period
@@ -209,13 +215,15 @@ func (c *Cache) continued(before, s entry, l *inspect.Lock) entry {
 	// Without a TTL, only the idle time shows that a non-unique value was not written again.
 	mayHaveRepeated := l.Expiry.Never && mayRepeat(l) && !before.untouched(used)
 	mayBeRewritten := mayHaveRepeated || before.mayBeReacquired(used, now)
+	sure, clock := before.sureByBothClocks(s.clock)
 	switch {
-	case before.endsAlike(l.Expiry, now, evidence.OtherClockSlack) && !mayBeRewritten:
-		s.sure = before.sure
+	case before.endsAlike(l.Expiry, now, evidence.OtherClockSlack) && !mayBeRewritten && sure != 0:
+		s.sure = sure
+		s.clock = clock
 	case used.IsZero():
 		s.sure = s.last
 	default:
-		s.sure = used.Add(time.Second).UnixMilli()
+		s.sure = provenQuietSince(l, now) + time.Second.Milliseconds()
 	}
 	s.sure = min(max(s.sure, s.since), s.last)
 	return s

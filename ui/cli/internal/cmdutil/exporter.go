@@ -44,7 +44,8 @@ type exporterLink struct {
 }
 
 // UseExporter makes the inspectors start with what the exporter knows, if the settings name one. Their first read
-// waits for it, and prints one line if it fails. It must precede connecting. No release may follow.
+// waits for it, and prints one line if it fails. It must precede connecting. A release may rely only on
+// [inspect.Lock.ProvenAge].
 func (f *Factory) UseExporter() {
 	for _, d := range f.Deployments() {
 		d.linkExporter(func(sentence string) { d.Warnf("%s", sentence) })

@@ -118,6 +118,7 @@ func (i *informedInspector) openGuards() []context.Context {
 }
 
 func (i *informedInspector) Guard(ctx context.Context, keys ...string) *inspect.Guard {
+	i.ready(ctx) // the guard belongs to the inspector that sends the release
 	i.mu.Lock()
 	i.guards = append(i.openGuards(), ctx)
 	i.mu.Unlock()

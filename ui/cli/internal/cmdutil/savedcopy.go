@@ -2,6 +2,7 @@ package cmdutil
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -23,6 +24,9 @@ type Copies struct {
 	commands       map[string][]string // by the address of the server that they restore
 	hasStreamEntry bool
 }
+
+// ErrNoCopy is why a key cannot be saved if [Copies.Add] rejects it.
+var ErrNoCopy = errors.New("dlock has not read enough of it to save a copy; check it with dlock why")
 
 // Add notes what a plan deletes, and reports whether that can be saved. The plans of one key must follow each other.
 func (c *Copies) Add(target inspect.Target, l *inspect.Lock, p *inspect.Plan) bool {
@@ -123,8 +127,7 @@ func (s SavedCopy) summary() text.Safe {
 	return "A private copy of " + text.Argument(s.ids[0].Key) + " is kept for " + days + ". If it was data, " + effect + "."
 }
 
-// removedBy returns the entry that a plan removes. The key is nil for most collections in a library's format, and
-// outside Redis.
+// removedBy returns the entry that a plan removes. The key is nil if that was not read, and outside Redis.
 func removedBy(l *inspect.Lock, p *inspect.Plan) (*dialect.Raw, dialect.RawEntry) {
 	raw := p.Raw()
 	if raw != nil {
@@ -137,12 +140,37 @@ func removedBy(l *inspect.Lock, p *inspect.Plan) (*dialect.Raw, dialect.RawEntry
 	}
 	for _, c := range l.Copies {
 		stored, _ := c.Entry()
-		if l.OnRedis() && stored.HasValue && c.Stores(p.Token) {
+		if !l.OnRedis() || !c.Stores(p.Token) {
+			continue
+		}
+		if stored.HasValue {
 			entry := dialect.RawEntry{Item: dialect.Item{Value: stored.Value}}
 			return &dialect.Raw{Key: l.ID.Key, Type: "string", Entries: []dialect.RawEntry{entry}}, entry
 		}
+		part := removedFrom(stored, l.StoredToken(p.Token))
+		if part != nil {
+			return part, part.Entries[0]
+		}
 	}
 	return nil, dialect.RawEntry{}
+}
+
+// removedFrom returns what the release of a token removes from a collection in a library's format: the item of that
+// name if there are other holders, and else all of it.
+func removedFrom(e dialect.Entry, token string) *dialect.Raw {
+	if !slices.Contains([]string{"hash", "set", "zset"}, e.Type) || len(e.Items) == 0 {
+		return nil
+	}
+	format, _ := dialect.Recognise(e)
+	value, isItem := e.Item(token)
+	switch {
+	case isItem && (len(format.Holders) > 1 || e.Cut):
+		entry := dialect.RawEntry{Item: dialect.Item{Name: token, Value: value}}
+		return &dialect.Raw{Key: e.Key, Type: e.Type, Length: int64(len(e.Items)), Entries: []dialect.RawEntry{entry}}
+	case e.Cut:
+		return nil
+	}
+	return dialect.WholeCollection(e)
 }
 
 // restoreCommand sends a saved file to a server.

@@ -3,7 +3,7 @@ package cmdutil
 import "dlock/ui/settings"
 
 // ApplyStatements makes the user's statements count for this deployment's inspectors. Their keys are scanned for too,
-// unless the command line has chosen others. A release does not call it, so that no statement changes what it may delete.
+// unless the command line has chosen others.
 func (f *Factory) ApplyStatements() {
 	look := &f.Settings.Look
 	look.Statements = f.Settings.Statements

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"dlock/demo/lab"
-	"dlock/inspect"
-	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/text"
@@ -82,15 +80,16 @@ func TestAGlobCountsEvenIfItRepeatsThePrefix(t *testing.T) {
 }
 
 func TestPossibleLockIsReleasedAtThePrompt(t *testing.T) {
-	l := clitest.Lock("orders:7", clitest.Never, harness.UniqueToken)
-	l.Flags = []inspect.Flag{inspect.Perhaps}
-	for answer, sent := range map[string]int{"7": 0, "orders:7": 1} {
-		fake := &harness.FakeInspector{Snapshot: clitest.Snapshot(1, []inspect.Lock{l})}
-		e := harness.Invocation{
-			Args: []string{"release", "orders:7", "--if-no-expiry", "--audit", "none"}, Stdin: answer + "\n", InTTY: true, ErrTTY: true, Fake: fake,
-		}.Run(t)
-		if len(fake.Executed) != sent {
-			t.Errorf("%q: %d sent\n%s", answer, len(fake.Executed), e.Err)
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	for answer, isReleased := range map[string]bool{"7": false, "orders:7": true} {
+		s.Send("SET orders:7 " + harness.UniqueToken)
+		var said strings.Builder
+		p := harness.NewProgram(s.Env(), strings.NewReader(answer+"\n"), &said, &said)
+		p.Terminal = func(any) (int, bool) { return 80, true }
+		p.Main(t.Context(), []string{"release", "orders:7", "--if-no-expiry"})
+		if (s.Stored(1, "orders:7") == "") != isReleased {
+			t.Errorf("%q:\n%s", answer, &said)
 		}
 	}
 }

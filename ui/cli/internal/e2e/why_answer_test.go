@@ -50,7 +50,8 @@ func TestWhyNamesADeadHolderAndItsCommandReleasesIt(t *testing.T) {
 		t.Errorf("%d lines:\n%s", lines, one.Out)
 	}
 	printed := regexp.MustCompile(`--token (\S+) --hold (\S+)`).FindStringSubmatch(one.Out)
-	harness.WantCode(t, in.Run("release", key, "--token", printed[1], "--hold", printed[2], "--yes", "--audit", "none"), exit.OK)
+	release := []string{"release", key, "--token", printed[1], "--hold", printed[2], "--yes", "--node", in.Server.URL()}
+	harness.WantCode(t, harness.RunAwaiting(t, []string{"XDG_STATE_HOME=" + t.TempDir(), "DLOCK_TIMEOUT=10s"}, release), exit.OK)
 }
 
 // One run has all that takes many seconds to show.

@@ -7,7 +7,8 @@ A release does not stop the holder, so make sure that it has stopped.
 --force releases the present holders of the named Redis keys. On a terminal,
 one name from "dlock acquire" or "dlock run" works too. Without --force, confirm
 at the prompt, or select the holder with --token, --owner or an --if option.
-All given conditions must be met. Releases are written to the audit log.
+All given conditions must be met. Without --force or --token, they spare a hold
+that is renewed; seeing that can take 30s. Releases go to the audit log.
 
 Exit codes:
   0  released, even if a waiter has the lock now; or --dry-run would send it

@@ -16,13 +16,14 @@ import (
 )
 
 // A holder command that queries the wrong place reports every holder as gone, so
-// --if-holder-gone also watches for a renewal.
+// --if-holder-gone also watches for a renewal. So does --owner with keys, since a holder may be back under its name.
 
 // firstRenewalPause is short, so that a holder that renews often ends the wait early.
 const firstRenewalPause = 500 * time.Millisecond
 
 // spareRenewed watches the locks that were read at a time, and declines those that are renewed.
-func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector, at time.Time, attempts []attempt) {
+func (p *pass) spareRenewed(ctx context.Context, at time.Time, attempts []attempt) {
+	f := p.f
 	var watched []*attempt
 	var wait time.Duration
 	now := f.Now()
@@ -34,8 +35,13 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 			wait = max(wait, release.RenewalWait(a.Before, a.Token, at)-awake)
 		}
 	}
+	purpose := "before trusting the holder command"
+	if !p.ifHolderGone {
+		wait = min(wait, release.OwnerRenewalWait)
+		purpose = "to see whether the holder is running"
+	}
 	if wait >= time.Second {
-		f.Warnf("watching for a renewal for %s before trusting the holder command", text.Duration(wait))
+		f.Warnf("watching for a renewal for %s %s", text.Duration(wait), purpose)
 	}
 
 	pause := firstRenewalPause
@@ -49,11 +55,11 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 		last := !time.Now().Before(end)
 		var unchanged []*attempt
 		for part := range slices.Chunk(watched, readAtOnce) {
-			s, _ := in.Get(ctx, keysOf(part)...) // a failure shows in the state of each lock
+			s, _ := p.in.Get(ctx, keysOf(part)...) // a failure shows in the state of each lock
 			locks := cmdutil.LocksByKey(s.Locks)
 			for _, a := range part {
 				l := cmp.Or(locks[a.Before.ID.Key], &inspect.Lock{State: inspect.Unknown})
-				declineIfRenewed(a, l, last)
+				p.declineIfRenewed(a, l, last)
 				if planned(*a) && !last {
 					unchanged = append(unchanged, a)
 				}
@@ -64,8 +70,12 @@ func spareRenewed(ctx context.Context, f *cmdutil.Factory, in cmdutil.Inspector,
 }
 
 // declineIfRenewed takes a later read of an attempt's lock. After the last one no doubt may remain.
-func declineIfRenewed(a *attempt, l *inspect.Lock, isLast bool) {
+func (o options) declineIfRenewed(a *attempt, l *inspect.Lock, isLast bool) {
 	switch renewed, byAnyHolder := release.IsRenewed(a.Before, l, a.Token); {
+	case renewed && byAnyHolder && !o.ifHolderGone:
+		return // as in a search by owner, another holder's renewal shows nothing
+	case renewed && !o.ifHolderGone:
+		a.Detail = o.consent.leftClause(release.Renewed)
 	case renewed && byAnyHolder:
 		a.Detail = "the lock was just renewed, and its holders share one TTL, so this holder may be running; " +
 			"if you know that it has stopped, release it without --if-holder-gone"

@@ -11,15 +11,16 @@ import (
 )
 
 // table has a row for each [kind] and a column for each [Choice]. What one column refuses, no other deletes without
-// trying to save a copy.
+// a saved copy.
 var table = [numKinds][numChoices]Action{
 	// InList, ByCondition, ByToken, AtPrompt, ByForce
 	plainLock:         {Delete, Delete, Delete, Delete, Delete},
 	valuableLock:      {Delete, TryCopy, TryCopy, TryCopy, TryCopy},
-	credentialOutside: {TryCopy, TryCopy, TryCopy, TryCopy, Refuse},
-	lockByName:        {Refuse, Refuse, TryCopy, TryCopy, MustCopy},
-	dataOutside:       {Refuse, Refuse, TryCopy, TryCopy, Refuse},
-	unknownHash:       {Refuse, Refuse, Refuse, TryCopy, MustCopy},
+	guessedLock:       {MustCopy, MustCopy, MustCopy, MustCopy, MustCopy},
+	credentialOutside: {MustCopy, MustCopy, MustCopy, MustCopy, Refuse},
+	lockByName:        {Refuse, Refuse, MustCopy, MustCopy, MustCopy},
+	dataOutside:       {Refuse, Refuse, MustCopy, MustCopy, Refuse},
+	unknownHash:       {Refuse, Refuse, Refuse, MustCopy, MustCopy},
 	otherCollection:   {Refuse, Refuse, Refuse, Refuse, MustCopy},
 }
 

@@ -288,8 +288,7 @@ func (t *attempt) withHistory() inspect.Lock {
 		l.LastRenewal = t.history.LastRenewal
 	}
 	if l.HeldSince.IsZero() || !t.history.HeldSince.IsZero() && t.history.HeldSince.Before(l.HeldSince) {
-		l.HeldSince = t.history.HeldSince
-		l.HeldIsMinimum = t.history.HeldIsMinimum
+		l.TakeAge(&t.history)
 	}
 	l.RenewalPeriod = cmp.Or(t.history.RenewalPeriod, l.RenewalPeriod)
 	if t.history.Has(inspect.Stuck) && !l.Has(inspect.Stuck) {

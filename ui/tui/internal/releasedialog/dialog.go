@@ -68,6 +68,8 @@ type Request struct {
 	Plan inspect.Plan
 	// PossibleData is the key as it was read, if its value must be saved first. The result goes to OnSaved.
 	PossibleData *inspect.Lock
+	// MustCopy says that Plan must not be sent if that fails.
+	MustCopy bool
 }
 
 // Open reports whether either dialog is on the screen.

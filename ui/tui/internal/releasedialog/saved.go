@@ -1,22 +1,21 @@
 package releasedialog
 
 import (
-	"dlock/inspect"
 	"dlock/ui/internal/release/policy"
 	"dlock/ui/text"
 )
 
-// possibleData returns the key to save before an attempt is sent, or nil.
-func (d *releaseDialog) possibleData(t *attempt) *inspect.Lock {
+// requireCopy has the key saved before an attempt is sent, if the policy wants that.
+func (d *releaseDialog) requireCopy(r *Request, t *attempt) {
 	choice := policy.InList
 	if d.oneLock() {
 		choice = policy.AtPrompt
 	}
-	needsCopy := func(l *inspect.Lock) bool { return policy.For(l, t.token, choice) != policy.Delete }
-	if !needsCopy(&t.lock) && !needsCopy(&t.history) {
-		return nil
+	strictest := min(policy.For(&t.lock, t.token, choice), policy.For(&t.history, t.token, choice))
+	if strictest != policy.Delete {
+		r.PossibleData = new(t.lock)
+		r.MustCopy = strictest != policy.TryCopy
 	}
-	return new(t.lock)
 }
 
 // OnSaved takes the sentence about a request's saved copy, before OnResult takes its result.

@@ -19,7 +19,9 @@ func TestASplitKeyWhoseTokensClientsCheckCanBeReleasedWhole(t *testing.T) {
 		if a.choices() != choices {
 			t.Errorf("%d choices, want %d", a.choices(), choices)
 		}
-		needsCopy := (&releaseDialog{allOwners: true, what: "both holders"}).possibleData(a) != nil
+		var request Request
+		(&releaseDialog{allOwners: true, what: "both holders"}).requireCopy(&request, a)
+		needsCopy := request.PossibleData != nil && request.MustCopy
 		if a.fitsList() || !needsCopy {
 			t.Errorf("in a list of locks: %v, saved first: %v", a.fitsList(), needsCopy)
 		}

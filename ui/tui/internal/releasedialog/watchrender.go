@@ -45,7 +45,11 @@ func renderUndecided(sc *screen.Context, p *draw.Page, undecided release.Omissio
 		return
 	}
 	shortKey := func(key string) text.Safe { return sc.TruncateMiddle(screen.Live.Key(key), p.Width/2) }
-	p.Text(sc.Weak, "May be stuck, but not proven: "+wording.LeftOutNames(undecided, shortKey))
+	heading := text.Safe("May be stuck, but not proven: ")
+	if len(undecided.Suggested()) == 0 {
+		heading = "Age not proven: "
+	}
+	p.Text(sc.Weak, heading+wording.LeftOutNames(undecided, shortKey))
 	for i, one := range undecided.Suggested() {
 		if i == 0 {
 			p.Text(sc.Plain, "If you know that its holder has stopped, press esc and release it by key:")

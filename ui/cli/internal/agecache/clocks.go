@@ -1,0 +1,42 @@
+package agecache
+
+import (
+	"time"
+
+	"dlock/inspect"
+)
+
+// A saved age grows by this machine's clock. For a release it counts only as far as the server's has advanced too.
+
+// offsetSlack is how much two measurements of the same offset may differ.
+const offsetSlack = 2 * time.Second
+
+// packedOffset is entry.clock: twice the seconds of [inspect.Lock.ClockOffset] plus 1, or 0 if that is unknown.
+func packedOffset(l *inspect.Lock) int64 {
+	offset := l.ClockOffset()
+	if !offset.Known {
+		return 0
+	}
+	return 2*int64(offset.Value/time.Second) + 1
+}
+
+// sureByBothClocks returns the fields sure and clock for the next entry of the same hold, which was read with a
+// packed offset. sure is 0 if only one of the two reads has the server's time.
+func (s entry) sureByBothClocks(offset int64) (sure, clock int64) {
+	serverGained := time.Duration(offset>>1-s.clock>>1) * time.Second
+	switch {
+	case (offset == 0) != (s.clock == 0):
+		return 0, offset
+	case serverGained.Abs() <= offsetSlack:
+		return s.sure, s.clock // small differences must not add up over many reads
+	}
+	return s.sure + max(0, -serverGained.Milliseconds()), offset
+}
+
+// provenQuietSince is since when the idle time proves that a key was not written, or 0 if that is unknown.
+func provenQuietSince(l *inspect.Lock, at time.Time) int64 {
+	if !l.Idle.Known {
+		return 0
+	}
+	return at.Add(-l.ProvenIdle(at)).UnixMilli()
+}
