@@ -34,6 +34,58 @@ func GlobMatches(glob, key string) bool {
 	return strings.TrimLeft(glob[g:], "*") == ""
 }
 
+// GlobCovers reports whether a glob is sure to match each key that another one matches.
+func GlobCovers(glob, other string) bool {
+	g := 0
+	o := 0
+	star := -1 // the offset of the last star in the glob
+	from := 0  // the other's offset to backtrack to
+	for o < len(other) {
+		if g < len(glob) && glob[g] == '*' {
+			star = g
+			from = o
+			g++
+			continue
+		}
+		if coversByte(glob, g, other, o) {
+			g = afterElement(glob, g)
+			o = afterElement(other, o)
+			continue
+		}
+		if star < 0 {
+			return false
+		}
+		from = afterElement(other, from)
+		g = star + 1
+		o = from
+	}
+	return strings.TrimLeft(glob[g:], "*") == ""
+}
+
+// coversByte reports whether the other glob's element at o matches one byte, and the glob's at g each such byte.
+func coversByte(glob string, g int, other string, o int) bool {
+	if g >= len(glob) || other[o] == '*' {
+		return false
+	}
+	for b := range 256 {
+		_, isInOther := globByte(other, o, byte(b))
+		if !isInOther {
+			continue
+		}
+		_, isInGlob := globByte(glob, g, byte(b))
+		if !isInGlob {
+			return false
+		}
+	}
+	return true
+}
+
+// afterElement returns the offset that follows a glob's byte, wildcard or class.
+func afterElement(glob string, g int) int {
+	next, _ := globByte(glob, g, 0)
+	return next
+}
+
 // GlobName returns the name that a glob matches, if it is the only one.
 func GlobName(glob string) (name string, only bool) {
 	if !strings.ContainsAny(glob, `*?[\`) {

@@ -95,11 +95,7 @@ func (s *Statement) IsCoveredBy(globs []string) bool {
 	if isWhole {
 		return dialect.MatchesAny(globs, key)
 	}
-	return slices.ContainsFunc(globs, func(glob string) bool {
-		prefix, isOpen := strings.CutSuffix(glob, "*")
-		_, isPlain := dialect.GlobName(prefix)
-		return glob == s.Glob || isOpen && isPlain && strings.HasPrefix(s.Glob, prefix)
-	})
+	return slices.ContainsFunc(globs, func(glob string) bool { return dialect.GlobCovers(glob, s.Glob) })
 }
 
 // Statements has at most one statement for each glob.
