@@ -176,7 +176,9 @@ func TestTheExportersKeysAreLocksUnderAnyName(t *testing.T) {
 		laptop.URLs = []string{harness.ForwardSlowly(t, s.URLs[0], 0)}
 		e := laptop.Run("ls", "--fail-on", "stuck", "--exporter", exporter)
 		harness.WantPrinted(t, e, exit.Trouble, `found 2 locks stuck \(billing:42, nightly\)`)
-		harness.WantOnEitherStream(t, laptop.Run("get", "billing:42", "nightly", "--exporter", exporter), "!DATA", "!data", "!perhaps")
+		e = laptop.Run("get", "billing:42", "nightly", "--exporter", exporter)
+		harness.WantPrinted(t, e, exit.OK, `billing:42.*HELD.*nightly.*HELD`)
+		harness.WantOnEitherStream(t, e, "!DATA", "!data", "!perhaps", "!the exporter")
 	}
 }
 
@@ -283,7 +285,7 @@ func TestAnExportersTLSAndPassword(t *testing.T) {
 	harness.WantPrinted(t, s.Run("config", as("secret-word@")), exit.OK, "https://127")
 	s.Send("SET lock:new " + uuid.NewString() + " EX 3000")
 	e := laptopOf(s).Run("why", "lock:new", "--for", "1s", as("ops:secret-word@"), ca)
-	harness.WantPrinted(t, e, e.Code, "dlock why lock:new .*--exporter '?https://ops@127")
+	harness.WantPrinted(t, e, exit.OK, "dlock why lock:new .*--exporter '?https://ops@127")
 }
 
 func TestNoReleaseByAgeRestsOnTheExportersWord(t *testing.T) {
@@ -298,7 +300,7 @@ func TestNoReleaseByAgeRestsOnTheExportersWord(t *testing.T) {
 
 	e := laptop.Run("why", "*order:*", "--for", "2s", exporter)
 	harness.WantPrinted(t, e, exit.Trouble, `is leaking.*dlock release --match 'lock:order:\*' --if-held-for 60m --watch\n`)
-	laptop.Run("ls", exporter)
+	harness.WantCode(t, laptop.Run("ls", exporter), exit.OK)
 	harness.LiveOn(t, laptop, func(ctx context.Context, c tui.Config, source tui.Source) error {
 		until, stop := harness.SnapshotsOf(t, ctx, source)
 		defer stop()
@@ -318,7 +320,8 @@ func TestNoReleaseByAgeRestsOnTheExportersWord(t *testing.T) {
 		return nil
 	}, exporter)
 
-	laptop.Run("release", "--match", "lock:order:*", "--if-held-for", "1h", "--yes", exporter)
+	e = laptop.Run("release", "--match", "lock:order:*", "--if-held-for", "1h", "--yes", exporter)
+	harness.WantPrinted(t, e, exit.NotThere, "left out 8 locks.*its age is not proven")
 	for key := range values {
 		if s.Stored(1, key) == "" {
 			t.Errorf("%s was released", key)
