@@ -23,6 +23,12 @@ func (l *Libraries) Shows(e Entry, d Decoded) bool {
 	return hasLockFormat && !mayBeSecret
 }
 
+// IsPlainToken reports whether an entry is a string with a random token, such as a UUID, and at most its holder beside it.
+func IsPlainToken(e Entry) bool {
+	isBare := !strings.ContainsAny(e.Value, " {[") && !mayContainSecret(e.Value)
+	return e.Type == "string" && isBare && hasRandomToken(e.Value)
+}
+
 // ForMasking returns the libraries that decide whether a key's value is shown, and whether they differ from l. A glob
 // or a prefix such as billing: also matches the secrets beside the locks, so it does not count for a secret's name.
 func (l *Libraries) ForMasking(key string) (libraries *Libraries, narrowed bool) {

@@ -22,7 +22,20 @@ const (
 // masks reports whether the key's current value must be masked.
 func (c *Case) masks() bool {
 	form := c.track.valueForm
-	return c.Mask && form != nameValue && (c.track.identity.Is != dialect.Lock || form == opaqueValue)
+	if !c.Mask || form == nameValue {
+		return false
+	}
+	return form == opaqueValue || c.track.identity.Is != dialect.Lock && !c.showsPossibleToken()
+}
+
+// showsPossibleToken reports whether [Rules.ShowsPossibleTokens] applies to the key.
+func (c *Case) showsPossibleToken() bool {
+	if !c.ShowsPossibleTokens || c.track.identity.Is != dialect.Perhaps || dialect.NamedLikeSecret(c.id.Key) {
+		return false
+	}
+	return !slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
+		return b.mayStoreKey() && !dialect.IsPlainToken(b.Sample.Reading.Entry())
+	})
 }
 
 // mask returns the hash of a value, and notes if that would give the value away.

@@ -31,6 +31,8 @@ type Rules struct {
 	Muted []string
 	// Mask replaces the value of a key that may not be a lock with its hash.
 	Mask bool
+	// ShowsPossibleTokens exempts the random token of a possible lock from Mask, unless the key is named like a secret.
+	ShowsPossibleTokens bool
 	// AssumedLocks has the globs of keys that count as locks, but may be data for the purpose of Mask.
 	AssumedLocks []string
 	// Groups are the statistics of earlier runs.

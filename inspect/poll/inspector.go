@@ -183,6 +183,7 @@ func (i *Inspector) get(ctx context.Context, keys []string, found bool) (judge.S
 	in.markHung()
 	in.replies = make(chan reply, len(in.members)) // an unreachable node may reply after the Get has returned
 	in.history.Mask = found || live != nil
+	in.history.ShowsPossibleTokens = i.config.ShowsPossibleTokens && live == nil
 	in.history.Sought = nil
 	for _, key := range in.expect(live, wanted) {
 		in.enter(key)

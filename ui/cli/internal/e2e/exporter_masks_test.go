@@ -117,3 +117,30 @@ func TestDryRunShowsNoSecret(t *testing.T) {
 	}
 	harness.WantOnEitherStream(t, s.Run("release", "lock:a", "--dry-run"), token, "!sha256:")
 }
+
+func TestDryRunHasAWorkingCommandOrSaysThatItHasNone(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	const warning = "matches nothing"
+	for _, c := range []struct {
+		key, value string
+		ttl        int
+		isShown    bool
+	}{
+		{"invoice:7", uuid.NewString(), 60, true},
+		{"import:running", uuid.NewString(), 3600, true},
+		{"csrf:7", uuid.NewString(), 60, false},
+		{"visitor:7", uuid.NewString(), 86400, false},
+		{"export:running", "correct-horse-battery", 60, false},
+	} {
+		for _, format := range []string{"text", "json"} {
+			s.Do([]int{1}, "SET", c.key, c.value, "EX", c.ttl)
+			e := s.Run("release", c.key, "--token", c.value, "--dry-run", "-o", format)
+			if c.isShown {
+				harness.WantOnEitherStream(t, e, "EVAL", c.value, "!sha256:", "!"+warning)
+			} else {
+				harness.WantOnEitherStream(t, e, "EVAL", dialect.Mask(c.value), "!"+c.value, warning)
+			}
+		}
+	}
+}
