@@ -12,7 +12,6 @@ type jsonEvent struct {
 	Deployment string `json:"deployment,omitempty"`
 	Event      string `json:"event"`
 	Key
-	OtherLock
 	Node *string `json:"node"`
 	token
 	Owner *string      `json:"owner"`
@@ -28,7 +27,13 @@ type jsonEvent struct {
 
 	Status     string `json:"status,omitempty"`
 	Comparison string `json:"comparison,omitempty"`
+
+	Other *jsonEvent `json:"other_lock,omitempty"`
 }
+
+// otherLockEvent is the kind of the line that wraps the event of a lock outside the chosen keys. A script that selects
+// a kind gets no such lock, and one that reads each line finds all the required members.
+const otherLockEvent = "other-lock"
 
 type jsonFailover struct {
 	From string `json:"from"`
@@ -55,7 +60,7 @@ func WriteEvent(w io.Writer, deployment string, e *inspect.Event) error {
 		out.Doubt = inspect.Perhaps
 	}
 	if e.Key != "" {
-		out.Key, out.OtherLock = SubjectOf(e.Key, e.OnlyFound)
+		out.Key = KeyOf(e.Key)
 	}
 
 	r := e.Why()
@@ -73,6 +78,9 @@ func WriteEvent(w io.Writer, deployment string, e *inspect.Event) error {
 	}
 	if f := r.Failover; f != nil {
 		out.Failover = &jsonFailover{Prose(f.From), Prose(f.To)}
+	}
+	if e.OnlyFound && e.Key != "" {
+		return Write(w, jsonEvent{Head: out.Head, Deployment: deployment, Event: otherLockEvent, Other: &out}, false)
 	}
 	return Write(w, out, false)
 }

@@ -50,13 +50,13 @@ type Key struct {
 	Base64 *string `json:"key_b64"`
 }
 
-// OtherLock takes the place of the [Key] of an event or a finding if that is outside the chosen keys, since a script
+// OtherLock takes the place of the [Key] of a finding if that is outside the chosen keys, since a script
 // may delete each key that it gets.
 type OtherLock struct {
 	Other *Key `json:"other_lock,omitempty"`
 }
 
-// SubjectOf names the lock of an event or a finding, in one of its two results.
+// SubjectOf names the lock of a finding, in one of its two results.
 func SubjectOf(raw string, onlyFound bool) (Key, OtherLock) {
 	if onlyFound {
 		return Key{}, OtherLock{new(KeyOf(raw))}

@@ -69,6 +69,7 @@ func keysInLines(t *testing.T, out string) (keys keysByMember) {
 	for line := range strings.Lines(out) {
 		var one struct {
 			Key   string
+			Event string
 			Other *struct{ Key string } `json:"other_lock"`
 		}
 		if err := json.Unmarshal([]byte(line), &one); err != nil {
@@ -79,6 +80,9 @@ func keysInLines(t *testing.T, out string) (keys keysByMember) {
 		}
 		if one.Other != nil {
 			keys.others = append(keys.others, one.Other.Key)
+		}
+		if one.Other != nil && one.Event != "" && one.Event != "other-lock" {
+			t.Errorf("a script that selects this event gets null for a key: %s", line)
 		}
 	}
 	return keysByMember{slices.Compact(slices.Sorted(slices.Values(keys.chosen))), slices.Compact(slices.Sorted(slices.Values(keys.others)))}
