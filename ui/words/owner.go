@@ -52,7 +52,7 @@ func (v Voice) Who(name, token string) text.Safe {
 func (v Voice) Owner(o inspect.Owner) text.Safe {
 	c := lockdesc.ClientNamed(o.Name, o.Token)
 	isLast := v.Live && len(o.Votes) == 0 && c.Identity >= lockdesc.ByToken
-	return onlyIf(isLast, lockdesc.LastLabel) + c.Piped(v.format())
+	return onlyIf(isLast, lockdesc.LastLabel) + c.Stored(v.format())
 }
 
 // Called is what an owner is called, "" where people cannot tell who it is.

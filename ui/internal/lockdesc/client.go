@@ -209,8 +209,8 @@ func (c Client) marked(id text.Safe) text.Safe {
 	return onlyIf(c.Last && c.Identity != Unidentified, LastLabel) + id + modeMark(c.mode)
 }
 
-// Piped is the client in the column OWNER, which scripts parse. It never has an address or a constant.
-func (c Client) Piped(f Format) text.Safe {
+// Stored is the client as its lock's value names it. It never has an address or a constant.
+func (c Client) Stored(f Format) text.Safe {
 	if c.Identity == ByAddress {
 		c = ClientNamed("", c.Token)
 	}

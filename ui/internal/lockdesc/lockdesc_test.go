@@ -30,7 +30,7 @@ func TestAClientIsCalledByItsNameThenItsAddressThenItsValue(t *testing.T) {
 	const address = "10.0.0.7:4711"
 	for _, c := range []struct {
 		token, addr string
-		want        [4]text.Safe // ID, Who, Label, Piped
+		want        [4]text.Safe // ID, Who, Label, Stored
 	}{
 		{"worker-7", "", [4]text.Safe{"worker-7", "worker-7", "worker-7", "worker-7"}},
 		{"worker-7", address, [4]text.Safe{"worker-7", "worker-7", "worker-7", "worker-7"}},
@@ -46,7 +46,7 @@ func TestAClientIsCalledByItsNameThenItsAddressThenItsValue(t *testing.T) {
 			l.Heard = &inspect.Heard{Holders: []inspect.HeardClient{{Addr: c.addr, Token: c.token, Certain: true}}}
 		}
 		client := Of(l, now).Holders.First()
-		got := [4]text.Safe{client.ID(live), client.Who(live), client.Label(live), client.Piped(live)}
+		got := [4]text.Safe{client.ID(live), client.Who(live), client.Label(live), client.Stored(live)}
 		if got != c.want {
 			t.Errorf("%q at %q: %q, want %q", c.token, c.addr, got, c.want)
 		}

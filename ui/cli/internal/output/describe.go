@@ -281,7 +281,7 @@ func (pg *Page) OtherNodeFindings(findings []inspect.NodeFinding) {
 	pg.NodeFindings(slices.DeleteFunc(slices.Clone(findings), isRepeated))
 }
 
-// NodeFindings adds what is worth attention about the nodes. Piped output has one line for each finding.
+// NodeFindings adds what is worth attention about the nodes.
 func (pg *Page) NodeFindings(findings []inspect.NodeFinding) {
 	if len(findings) > 0 {
 		pg.Line("")

@@ -63,7 +63,7 @@ func (s *Site) withoutReadDelay(answer, key string, longestRead time.Duration) s
 }
 
 // WhyStored returns the answer about a key in an unknown format, and the arguments of its releases. A key without a
-// sign of a lock needs --entry or -o json among the arguments.
+// sign of a lock needs --entry among the arguments.
 func (s *Site) WhyStored(args ...string) (e Result, releases [][]string) {
 	s.T.Helper()
 	earliestRead := time.Now().Add(time.Second) // the key is read after the observation
