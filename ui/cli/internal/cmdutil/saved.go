@@ -47,15 +47,25 @@ func (f *Factory) openSaved(name string) error {
 // to choose a time.
 func (f *Factory) savedRecording(withLocks bool) (*record.Recording, error) {
 	snapshots := f.saved.Looks[f.Deployment]
+	f.savedOthers = make(map[string]bool)
 	return record.Series(len(snapshots), f.saved.Lost, func(n int) (inspect.Snapshot, error) {
 		if err := f.Context.Err(); err != nil || !withLocks {
 			return snapshots[n].Head, err
 		}
 		s, err := snapshots[n].Snapshot(nil)
 		slices.SortStableFunc(s.Locks, inspect.CompareLocks) // jq may have sorted them otherwise
+		for _, l := range s.Locks {
+			if l.OnlyFound {
+				f.savedOthers[l.ID.Key] = true
+			}
+		}
 		return s, err
 	})
 }
+
+// IsSavedAsOther reports whether the saved snapshots of [Factory.OpenRecording] have a key in other_locks. Unlike a
+// recording, they do not have the globs of the chosen keys.
+func (f *Factory) IsSavedAsOther(key string) bool { return f.savedOthers[key] }
 
 // savedInspector reads one saved document, and keeps only the requested locks.
 type savedInspector struct {

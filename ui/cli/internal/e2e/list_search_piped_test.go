@@ -147,6 +147,21 @@ func TestEventsUnderOtherNamesHaveNoKey(t *testing.T) {
 	}
 }
 
+func TestEventsOfSavedListsKeepOtherNamesApart(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	saved := s.Run("ls", "-o", "json").Out
+	s.Send("SET lock:a " + harness.UniqueToken + ";SET billing:lock:1 " + harness.UniqueToken)
+	saved += s.Run("ls", "-o", "json").Out
+	s.Send("DEL lock:a billing:lock:1")
+	saved += s.Run("ls", "-o", "json").Out
+
+	events := s.Run("watch", "--from", harness.WriteFile(t, saved), "-o", "jsonl").Out
+	if got := keysInLines(t, events).String(); got != "lock:a | billing:lock:1" {
+		t.Errorf("the keys are %q in\n%s", got, events)
+	}
+}
+
 func TestAPossibleLockUnderAnotherNameFailsNoCheck(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
