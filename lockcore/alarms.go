@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"container/heap"
+	"slices"
 	"sync"
 	"time"
 )
@@ -112,6 +113,16 @@ func (s *schedule) run() {
 			s.closeAll()
 			return
 		}
+	}
+}
+
+// renewAll brings the renewals of all locks forward. A lock without an alarm is being renewed.
+func (s *schedule) renewAll() {
+	s.mu.Lock()
+	all := slices.Clone(s.alarms)
+	s.mu.Unlock()
+	for _, a := range all {
+		a.lock.renewSoon()
 	}
 }
 

@@ -62,7 +62,7 @@ func (p *pipeliner) resendToPrimary(ctx context.Context, pl *pipeline, batches [
 			return
 		}
 		for _, b := range batches {
-			b.prepare(ctx, true) // Scripts are not replicated since Redis 7.0.
+			p.prepare(ctx, b, true) // Scripts are not replicated since Redis 7.0.
 		}
 		p.execOnce(ctx, pl, batches)
 	}
@@ -147,14 +147,14 @@ func (p *borrowedPool) isDrainDue(probed error) bool {
 func (p *borrowedPool) probeAddress(key any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), p.timeout)
 	defer cancel()
-	fresh := redis.NewClient(p.probeOptions())
+	fresh := redis.NewClient(loginOptions(p.client, p.timeout))
 	defer fresh.Close()
 	return node.CatchHugeReply(func() error { return probe(ctx, fresh, key) })
 }
 
-// probeOptions connect and log in as the program does, but only once.
-func (p *borrowedPool) probeOptions() *redis.Options {
-	theirs := p.client.Options()
+// loginOptions connect and log in as a client does, but only once.
+func loginOptions(client *redis.Client, timeout time.Duration) *redis.Options {
+	theirs := client.Options()
 	return &redis.Options{
 		Network:                      theirs.Network,
 		Addr:                         theirs.Addr,
@@ -169,8 +169,8 @@ func (p *borrowedPool) probeOptions() *redis.Options {
 		CredentialsProviderContext:   theirs.CredentialsProviderContext,
 		StreamingCredentialsProvider: theirs.StreamingCredentialsProvider,
 
-		DialTimeout:              p.timeout,
-		ReadTimeout:              p.timeout,
+		DialTimeout:              timeout,
+		ReadTimeout:              timeout,
 		ContextTimeoutEnabled:    true,
 		MaxRetries:               -1,
 		DialerRetries:            1,

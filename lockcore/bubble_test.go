@@ -156,6 +156,7 @@ type bubbleNode struct {
 	run     int        // counts the starts of the server; 0 where it reports no run id
 	started time.Time
 	refusal string
+	info    string // further lines of INFO
 
 	emptyPages atomic.Int32 // of a scan, where the server reports a run id
 }
@@ -195,7 +196,7 @@ func (n *bubbleNode) leftovers() []string {
 	n.tick()
 	var keys []string
 	for _, k := range n.redis.Keys() {
-		if k != "lock:node" && !strings.HasPrefix(k, "lock:fence:") {
+		if k != "lock:node" && k != singleMarker && !strings.HasPrefix(k, "lock:fence:") {
 			v, _ := n.redis.Get(k)
 			keys = append(keys, k+"="+v)
 		}

@@ -46,7 +46,9 @@
 // A node that comes back without its data, or from a restart that may have
 // cost it the last of it, does not vote until every lock it may have forgotten
 // is over. This needs others that remember: see below for all nodes that are emptied
-// at once.
+// at once. A single server, also behind Sentinel, grants no lock for the longest TTL, at most
+// 30 s, after a restart or a failover that may have lost some. A Locker keeps one more
+// connection to it, so that holders learn of a restart, or of a key that is gone, at once.
 //
 // Concurrent callers share round trips: what is to be sent to a node while
 // other requests are on their way goes out in one pipeline. Hooks of go-redis, such as
@@ -68,7 +70,7 @@
 //   - The watchdog: watchdog.go, refill.go, and Lock.extendRound in lock.go.
 //   - Fencing tokens: fencing.go.
 //   - Waiting: queue.go and handoverlistener.go. Retries: retry.go.
-//   - Restarted nodes: quarantine.go, admission.go and recovery.go.
+//   - Restarted nodes: quarantine.go, admission.go and recovery.go; single.go for a single server.
 //
 // docs/internals/protocol.md explains why each step is safe.
 //
@@ -95,7 +97,8 @@
 // node, or one such as queue:{lock:a}. queue:emails is an ordinary name.
 //
 // Beside it stand lock:fence:{…}, lock:queue:{…} and lock:wait:{…} (see
-// [Companion]), and lock:node once per node. What belongs to a resource that
+// [Companion]), and a marker once per node (see [NodeKey] and [SingleMarkerKey]).
+// What belongs to a resource that
 // nobody uses any more disappears by itself, after an hour at most (see [WithFenceRetention]).
 //
 // # What it does not promise
@@ -105,12 +108,12 @@
 // holds it; only the storage that it writes to can refuse such a write, by the
 // fencing token (package lockcore/fence does it for SQL databases). The same
 // holds for a node whose clock jumps ahead or that evicts a lock: enough of
-// these at once give the lock to two. A Sentinel deployment or a Cluster can
-// forget a lock in a failover ([WithReplicas] makes it less likely).
+// these at once give the lock to two. A Cluster can grant a lock again
+// after a failover ([WithReplicas] makes it less likely).
 //
 // Nodes that all lose their data at once, as by FLUSHALL on each of them, look like a
-// new deployment to a client that has just been started, and a single node does to
-// every client: they grant locks at once, while a holder from before takes its own to
+// new deployment to a client that has just been started, and a single server that is
+// flushed does to every client: they grant locks at once, while a holder from before takes its own to
 // be valid until it is renewed next, which is a third of the TTL at most, or without
 // a watchdog until its time is over. A client that was already running waits only 12 s,
 // since no node can show it the longer locks. Before nodes are emptied, stop what uses

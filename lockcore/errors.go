@@ -115,6 +115,7 @@ func (e *expiredError) Unwrap() error { return ErrExpiredDuringAcquire }
 // data or may have, so that it could have granted locks it does not know of. It
 // stays out until they are over: for about DefaultTTL, or for as long as a longer
 // lock may last that cannot be copied to it, and until enough other nodes reply.
+// A single server stays out for the longest TTL in use, at most 30 s.
 type QuarantineError struct {
 	// Left is how long it stays out; 0 if that has only just been found, and 1 ms if it
 	// only waits for a client that reaches enough other nodes.
@@ -123,15 +124,19 @@ type QuarantineError struct {
 	Obstacle *Obstacle
 
 	witnessed bool // see Marker.Witnessed
+	alone     bool // the node is a single server
 }
 
 func (e *QuarantineError) Error() string {
 	text := "in quarantine"
 	switch {
-	case e.Left == admissionDue && !e.witnessed:
+	case e.Left == admissionDue && !e.witnessed && !e.alone:
 		text += " until enough other nodes reply"
 	case e.Left > 0:
 		text += fmt.Sprintf(" for %v", max(time.Second, e.Left.Round(time.Second)))
+	}
+	if e.alone {
+		return text + ", because it restarted or failed over and may have lost locks"
 	}
 	// The marker does not record the cause, and a new node looks like one that lost its data.
 	text += ", because it restarted or was found empty and may have lost locks"

@@ -704,7 +704,7 @@ func TestAClockThatIsFarAheadGrantsNothing(t *testing.T) {
 		if !errors.Is(err, lockcore.ErrNoQuorum) || !strings.Contains(err.Error(), "clock") {
 			t.Errorf("got %v", err)
 		}
-		if keys := d.nodes[0].Client().Keys(background, "lock:*").Val(); len(keys) != 0 {
+		if keys := d.nodes[0].Client().Keys(background, "lock:*").Val(); !slices.Equal(keys, []string{singleMarker}) {
 			t.Errorf("it left %q", keys)
 		}
 		// A counter that is ahead already is counted on from, by anybody.

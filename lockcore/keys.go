@@ -74,6 +74,11 @@ func Key(prefix, resource string) string { return prefix + resource }
 // no lock.
 func NodeKey(prefix string) string { return prefix + nodeName }
 
+// SingleMarkerKey returns the key of a single server's marker. It is not [NodeKey], because the server may be
+// a Redlock node of other clients, whose quarantine a client without witnesses must not end. It is the
+// one other key that older inspectors take for no lock, whatever its value.
+func SingleMarkerKey(prefix string) string { return ObstacleKey(prefix) }
+
 // CompanionKey returns the name of a lock key's companion. A key without a
 // hash tag becomes the tag, so lock:a has lock:fence:{lock:a}; a key that has
 // one is used as it is and its own tag rules, so lock:{a}:b has

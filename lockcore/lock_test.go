@@ -408,6 +408,7 @@ func TestMaxHoldEndsRenewal(t *testing.T) {
 	played(t, 1, ttl, func(t *testing.T, b *bubble) {
 		c := b.actor(0)
 		defer c.close()
+		c.take("first", 0).release() // a new server pauses
 		called := time.Now()
 		k := c.take("job", 0, lockcore.WithMaxHold(most)).lock
 		ended(t, "the maximum hold time", k.Done())

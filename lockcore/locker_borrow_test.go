@@ -104,6 +104,7 @@ func TestBorrowedClientIsUsedAndLeftAlone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := openOne(t, fmt.Sprint("redis://", addr, "/", o.DB))
+			must(t, d.locker().Do(background, "first", noWork, lockcore.WithoutWait())) // a new server needs further scripts
 			c := closedLater(t, redis.NewClient(o))
 			var early, late atomic.Int64
 			c.AddHook(countingScripts(&early))

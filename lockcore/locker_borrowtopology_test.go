@@ -33,7 +33,11 @@ func TestBorrowedFailoverClients(t *testing.T) {
 	}
 	twins.Close()
 
-	d, l := openOne(t, set.URL), borrowing(t, client(0, false))
+	d := openOne(t, set.URL)
+	// The crash would start a quarantine of 30 s.
+	l, err := lockcore.FromClient(client(0, false), trusting, lockcore.WithTTL(time.Hour), lockcore.WithWait(labtest.Patience))
+	must(t, err)
+	defer l.Close()
 	k := d.acquire(l, "job", lockcore.WithReplicas(1, time.Minute))
 	if n, _ := k.Replicas(); n != 1 {
 		t.Fatalf("%d replicas confirmed", n)

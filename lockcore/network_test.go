@@ -301,6 +301,8 @@ func (w *wire) handshake(data []byte, up bool) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	checkIn := bytes.HasPrefix(data, []byte("*9\r\n$4\r\neval\r\n")) && bytes.Contains(data, []byte("-- Mark a node"))
+	isOneCommand := bytes.Count(data, []byte("\r\neval")) == 1
+	checkIn = checkIn || isOneCommand && bytes.Contains(data, []byte("READONLY this server is a replica"))
 	if up && (checkIn || bytes.Contains(data, []byte("$5\r\nhello\r\n")) || bytes.HasPrefix(data, []byte("*3\r\n$6\r\nclient\r\n")) || bytes.HasPrefix(data, []byte("*1\r\n$4\r\ninfo\r\n"))) {
 		w.shaking++
 		return true

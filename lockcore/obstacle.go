@@ -55,19 +55,26 @@ func (l *Locker) noteObstacle(i int, failure error) {
 	client := l.voters[i].Client()
 	key := ObstacleKey(l.cfg.prefix)
 	o, met := errors.AsType[*Obstacle](failure)
-	switch {
-	case met:
+	if met {
 		o.Keys = o.Keys[:min(len(o.Keys), maxObstacleKeys)]
+	}
+	stored := client.Get(ctx, key).Val()
+	switch {
+	case IsMarker(stored): // of clients that list this node alone, see SingleMarkerKey
+	case met:
 		client.Set(ctx, key, strings.Join(append([]string{obstacleTag}, o.Keys...), "\x00"), obstacleLife)
 	case failure == nil:
 		client.Del(ctx, key)
 	default:
-		o = ParseObstacle(client.Get(ctx, key).Val())
+		o = ParseObstacle(stored)
 	}
 	l.admissions[i].obstacle.Store(o)
 }
 
 func (l *Locker) quarantineError(i int, left time.Duration) *QuarantineError {
+	if l.single != nil {
+		return &QuarantineError{Left: left, alone: true}
+	}
 	if !l.isLong(left) {
 		return &QuarantineError{Left: left, witnessed: l.admissions[i].witnessed.Load()}
 	}

@@ -28,6 +28,8 @@ type pipeliner struct {
 	dialing      time.Duration // for a connection that has to be made first
 	background   *background
 	restartGuard *restartGuard // nil for none
+	reloadGuard  *restartGuard // nil for none, see guardFor
+	single       *singleNode   // nil for none
 	borrowedPool *borrowedPool // nil for none
 	full         int           // fullPipe for this node
 	batchSize    atomic.Int32  // calls that one command may carry
@@ -317,7 +319,7 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 
 	pl.batches = p.groupCalls(fresh, pl.batches)
 	for _, b := range pl.batches {
-		b.prepare(ctx, false)
+		p.prepare(ctx, b, false)
 	}
 	p.exec(ctx, pl, pl.batches)
 	p.observe(start, time.Now(), !node.Classify(pl.batches[0].cmd.Err()).Unanswered())
@@ -326,6 +328,11 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 		p.reopen(pl)
 	}
 	p.resend(ctx, pl, p.deliver(pl.batches))
+}
+
+func (p *pipeliner) prepare(ctx context.Context, b *scriptBatch, whole bool) {
+	b.omitsMarker = p.single.omitsMarker()
+	b.prepare(ctx, whole)
 }
 
 // dropOverdue fails the calls that were queued for longer than their timeout, and returns the
@@ -349,6 +356,8 @@ func (p *pipeliner) deliver(batches []*scriptBatch) (again []*scriptBatch) {
 		case err != nil && strings.HasPrefix(err.Error(), "NOSCRIPT"):
 			// The node was restarted, or its scripts were flushed.
 			again = append(again, b)
+		case p.single.hasFailedForMarker(b):
+			again = append(again, b)
 		case b.refused():
 			if strings.HasPrefix(err.Error(), "CROSSSLOT") {
 				p.batchSize.Store(1) // a cluster, although not configured as one
@@ -367,10 +376,14 @@ func (p *pipeliner) resend(ctx context.Context, pl *pipeline, again []*scriptBat
 		batches := again
 		again = nil
 		for _, b := range batches {
-			b.prepare(ctx, true)
+			p.prepare(ctx, b, true)
 		}
 		p.exec(ctx, pl, batches)
 		for _, b := range batches {
+			if p.single.hasFailedForMarker(b) {
+				again = append(again, b)
+				continue
+			}
 			again = append(again, oneByOne(b.finish())...)
 		}
 	}
@@ -394,7 +407,8 @@ func (p *pipeliner) exec(ctx context.Context, pl *pipeline, batches []*scriptBat
 
 // execOnce is one round trip of exec.
 func (p *pipeliner) execOnce(ctx context.Context, pl *pipeline, batches []*scriptBatch) {
-	if len(batches) == 1 && p.restartGuard == nil {
+	guard := p.guardFor(batches[0])
+	if len(batches) == 1 && guard == nil {
 		_ = p.client.Process(ctx, batches[0].cmd)
 		return
 	}
@@ -402,9 +416,9 @@ func (p *pipeliner) execOnce(ctx context.Context, pl *pipeline, batches []*scrip
 	if pl.pipe == nil {
 		pl.pipe = p.client.Pipeline()
 	}
-	if p.restartGuard != nil {
-		checkIn := p.restartGuard.queueCheckIn(ctx, pl.pipe)
-		defer p.restartGuard.verifyCheckIn(checkIn, batches)
+	if guard != nil {
+		checkIn := guard.queueCheckIn(ctx, pl.pipe)
+		defer guard.verifyCheckIn(checkIn, batches)
 	}
 
 	for _, b := range batches {

@@ -14,32 +14,57 @@ import (
 	"dlock/lockcore/node"
 )
 
-// restartGuard detects restarts of a borrowed node that votes among others. The program
-// opens connections too, so any connection may lead to a restarted server. Each pipeline
-// therefore begins with a check-in: what follows it runs on the same server.
+// restartGuard begins a pipeline with a check-in: what follows that runs on the same server. A borrowed
+// node needs one in each pipeline, since the program opens connections too, and any of them may lead to a
+// restarted server. Other nodes need one only when they have lost their scripts, see guardFor.
 type restartGuard struct {
 	locker *Locker
 	node   int
 	// unchecked is when a script last ran behind a check-in that the server refused.
 	unchecked atomic.Pointer[time.Time]
+	// isDue is set while the last check-in has failed for a reason that may pass.
+	isDue atomic.Bool
+}
+
+// guardFor returns the guard of a pipeline that begins with this batch, or nil if it needs none.
+//
+// A proxy can keep a connection open while the server behind it restarts. But a restarted server has no scripts.
+// So a script is loaded only behind a check-in, and a server that runs it by its hash has had one.
+func (p *pipeliner) guardFor(first *scriptBatch) *restartGuard {
+	if p.reloadGuard != nil && (first.whole || p.reloadGuard.isDue.Load()) {
+		return p.reloadGuard
+	}
+	return p.restartGuard
 }
 
 // checkInSource is sent whole, since the rest of a pipeline would run after a NOSCRIPT.
-// So comments and indents are left out.
-var checkInSource = sync.OnceValue(func() string {
-	return regexp.MustCompile(`(?m)^ *(--.*\n)?`).ReplaceAllString(body("checkin"), "")
-})
+var checkInSource = sync.OnceValue(func() string { return withoutComments(body("checkin")) })
+
+// withoutComments shortens a script that is sent often.
+func withoutComments(source string) string {
+	return regexp.MustCompile(`(?m)^ *(--.*\n)?`).ReplaceAllString(source, "")
+}
 
 func (g *restartGuard) queueCheckIn(ctx context.Context, pipe redis.Pipeliner) *redis.Cmd {
-	if g.locker.marker == "" {
-		return pipe.Eval(ctx, checkInSource(), nil)
+	l := g.locker
+	source := checkInSource()
+	if l.single != nil {
+		source = suspendSource()
 	}
-	return pipe.Eval(ctx, checkInSource(), []string{g.locker.marker}, g.locker.cfg.trustRestarts)
+	if l.marker == "" || l.single.omitsMarker() {
+		return pipe.Eval(ctx, source, nil)
+	}
+	return pipe.Eval(ctx, source, []string{l.marker}, l.cfg.trustRestarts)
 }
 
 // verifyCheckIn fails the replies that follow a failed check-in. Their error is not a
 // redis.Error, since the scripts did run and what they granted must be released.
 func (g *restartGuard) verifyCheckIn(checkIn *redis.Cmd, batches []*scriptBatch) {
+	if g.locker.single != nil || !g.locker.voters[g.node].Borrowed() {
+		g.verifyPipeline(checkIn, batches)
+		return
+	}
+
 	if err := checkIn.Err(); node.Classify(err) == node.Replica {
 		g.rejectHarmless(batches, err)
 	}
@@ -53,6 +78,42 @@ func (g *restartGuard) verifyCheckIn(checkIn *redis.Cmd, batches []*scriptBatch)
 	for _, b := range batches {
 		if err != nil && b.cmd.Err() == nil {
 			b.cmd.SetErr(err)
+		}
+	}
+}
+
+// verifyPipeline is verifyCheckIn without a bar on later votes. A single node needs none, since a grant that
+// has failed here is in no quorum. And own connections have checked in, unless a proxy hides the restart.
+func (g *restartGuard) verifyPipeline(checkIn *redis.Cmd, batches []*scriptBatch) {
+	l := g.locker
+	run, err := checkIn.Text()
+	if isDue := mayPass(err); isDue != g.isDue.Load() { // a write by every pipeline would make them contend
+		g.isDue.Store(isDue)
+	}
+
+	switch {
+	case err == nil && l.single != nil:
+		l.voters[g.node].noteRun(run)
+		l.noteOnlyRun(run)
+	case err == nil && run != "":
+		l.voters[g.node].noteRun(run)
+	case l.single != nil && rejectsMarker(err):
+		l.single.unprotected.Store(true)
+	case mayPass(err):
+		failUnchecked(batches, err)
+	}
+}
+
+// failUnchecked fails the replies that must not count after a check-in has failed.
+func failUnchecked(batches []*scriptBatch, cause error) {
+	for _, b := range batches {
+		script := b.calls[0].script
+		switch {
+		case b.cmd.Err() != nil:
+		case node.Classify(cause) == node.Replica:
+			b.cmd.SetErr(cause)
+		case script == acquireScript || script == attachScript:
+			b.cmd.SetErr(errors.New("rejected the restart check: " + node.Explain(cause)))
 		}
 	}
 }

@@ -18,7 +18,9 @@ func waitBehind(t *testing.T, e *labtest.Endpoint, mutation lockcore.Option) *ob
 	t.Cleanup(func() { _ = n.Close() })
 	d := &deployment{t: t, nodes: []*node.Node{n}}
 	d.acquire(d.stallProofLocker(), "job")
-	return d.startWaiter(mutation)
+	w := d.startWaiter(mutation)
+	awaitTracking(t, e.Old) // an earlier failover could not be proven lossless
+	return w
 }
 
 func TestASubscriptionFollowsThePrimary(t *testing.T) {

@@ -36,6 +36,9 @@ func (r *revotes) pause(att *attempt, refusal error, asked time.Time) (time.Dura
 func (r *revotes) pauseForQuarantine(att *attempt, refusal error, asked time.Time) (time.Duration, bool) {
 	left, ok := quarantineLeft(refusal)
 	longest := max(att.cfg.ttl, att.cfg.brief)
+	if att.locker.single != nil {
+		longest = singleLimit
+	}
 	waited := elapsed(asked, att.cfg.now())
 	endsTooLate := waited > leaseRecoveryWait && waited+left > leaseRecoveryWait+withDrift(longest)
 	if !ok || endsTooLate {

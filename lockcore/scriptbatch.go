@@ -20,6 +20,14 @@ type scriptBatch struct {
 	calls []*call
 	args  []any
 	cmd   redis.Cmder
+
+	whole       bool // cmd has the script's source
+	omitsMarker bool // see singleNode.unprotected
+}
+
+func (b *scriptBatch) hasMarker() bool {
+	e := b.calls[0].entry
+	return e != nil && e.terms.marker != "" && !b.omitsMarker
 }
 
 // groupCalls groups calls of the same script into batches, reusing the memory of
@@ -74,6 +82,7 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 		script = script.many
 	}
 	script.load()
+	b.whole = whole
 
 	args := slices.Grow(b.args[:0], 11+7*n)
 	if whole {
@@ -114,7 +123,7 @@ func (b *scriptBatch) appendKeys(args []any) []any {
 	first := b.calls[0]
 	t := &first.entry.terms
 	keys := 4 * len(b.calls)
-	if t.marker != "" {
+	if b.hasMarker() {
 		keys++
 	}
 	if first.floor != "" {
@@ -127,7 +136,7 @@ func (b *scriptBatch) appendKeys(args []any) []any {
 			args = append(args, &c.entry.keys[i])
 		}
 	}
-	if t.marker != "" {
+	if b.hasMarker() {
 		args = append(args, &t.marker)
 	}
 	if first.floor != "" {

@@ -81,6 +81,7 @@ func (n *bubbleNode) identify() {
 	n.redis.Server().SetPreHook(func(peer *server.Peer, command string, args ...string) bool {
 		n.runMu.Lock()
 		refusal, run, up := n.refusal, n.run, time.Since(n.started)
+		info := n.info
 		n.runMu.Unlock()
 		switch {
 		case refusal != "" && !n.site.isDown():
@@ -88,7 +89,7 @@ func (n *bubbleNode) identify() {
 		case command == "SCAN" && args[0] != wholeScan:
 			n.scanPage(peer, args)
 		case command == "INFO":
-			peer.WriteBulk(fmt.Sprintf("# Server\r\nrun_id:%d\r\nuptime_in_seconds:%d\r\nmaster_replid2:0000\r\n", run, up/time.Second))
+			peer.WriteBulk(fmt.Sprintf("# Server\r\nrun_id:%d\r\nuptime_in_seconds:%d\r\nmaster_replid2:0000\r\n%s", run, up/time.Second, info))
 		default:
 			return false
 		}

@@ -21,12 +21,14 @@
 //
 // # Losing a lock
 //
-// If all nodes are emptied, the holder notices at its next renewal. If a majority is killed or
+// If all nodes are emptied, the holder notices at its next renewal; a single node's holder also
+// when that node restarts. If a majority is killed or
 // paused, it notices when its TTL ends. To simulate a crash, call Acquire and close the locker.
 //
 // # Differences from real servers
 //
-// A restarted node votes at once, so use Empty to cause a quarantine. There is no Sentinel,
+// A restarted node votes at once, so use Empty to cause a quarantine; a single node must
+// also restart under a running locker. There is no Sentinel,
 // Cluster, replication, TLS or ACL, and scripts are too slow for benchmarks. The nodes listen on
 // loopback ports from 11000 to 20999, so they do not work in a testing/synctest bubble.
 package locktest

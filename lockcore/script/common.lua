@@ -236,8 +236,9 @@ local function serve(ticket)
       if life ~= '0' then
         -- least is the waiter's clock when it last asked. Record and counter may come from a
         -- snapshot, so that clock is advanced by the record's age. Nodes that vote round the
-        -- age down: they then agree on the number as a rule, which saves the raise.
-        local step = MARKER and math.min(tonumber(ttl), 100) or 1
+        -- age down: they then agree on the number as a rule, which saves the raise. A single
+        -- node's token has 8001 as its third group.
+        local step = MARKER and not string.find(token, '^%x+%-%x+%-8001%-') and math.min(tonumber(ttl), 100) or 1
         least = least + math.max(0, age - age % step) * 1000
       end
       local counted, since = counter()
