@@ -99,7 +99,11 @@ const holdersInQuarantine = "A running holder loses its lock unless a quorum of 
 // quarantine finds nodes that are in quarantine, and whether that prevents all grants.
 func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 	inUse := slices.ContainsFunc(d.Servers, func(s ServerFacts) bool { return s.Answers && s.Facts.Marker.There })
-	if d.Topology != evidence.Redlock || !inUse {
+	if !inUse {
+		return
+	}
+	if d.Topology != evidence.Redlock {
+		d.quarantineAlone(add, now)
 		return
 	}
 
@@ -175,6 +179,19 @@ func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
 			fmt.Sprintf("%s %s quarantined (data loss or first start) %s.%s",
 				list(blank), plural(len(blank), "is", "are"), blankEnd, effect),
 			holdersInQuarantine+d.quarantineRemedy(now)+" To protect the locks of other clients, keep a node that lost data offline for their longest TTL.")
+	}
+}
+
+// quarantineAlone is for a single server, whose quarantine needs no witnesses and ends by itself.
+func (d DeploymentFacts) quarantineAlone(add addFinding, now time.Time) {
+	for i := range d.Servers {
+		s := &d.Servers[i]
+		if end := s.Resting(now); !end.IsZero() {
+			add(evidence.FindingQuarantine, High, []string{s.Name},
+				fmt.Sprintf("%s is quarantined (restarted or failed over) %s, so dlock clients cannot acquire locks. "+
+					"Clients that use plain SET NX ignore the quarantine.", s.Name, until(end, now)),
+				"Wait: it ends by itself. A running holder keeps its lock if the server still has it.")
+		}
 	}
 }
 

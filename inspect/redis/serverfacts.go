@@ -125,7 +125,7 @@ func (p *probe) readFacts(ctx context.Context, c *cost) error {
 	}, "time")
 	ask("ROLE", func(reply any) { f.Role, f.Master, f.Behind = readRole(reply) }, "role")
 
-	// Only Redlock nodes have a restart marker.
+	// The marker of a single server is read only if it can matter, see completeFacts.
 	f.Marker = (evidence.Marker{})
 	if p.of.topology == evidence.Redlock {
 		key := lockcore.NodeKey(p.Prefix)
@@ -223,12 +223,30 @@ func (p *probe) completeFacts(ctx context.Context, c *cost, f *evidence.Facts, s
 	}
 	f.MaxMemory = cmp.Or(f.MaxMemory, f.MaxMemorySetting)
 	if !f.Marker.Until.IsZero() {
-		f.Marker.Obstacle = p.readObstacle(ctx, c)
+		f.Marker.Obstacle = (*evidence.Obstacle)(lockcore.ParseObstacle(p.readOwnKey(ctx, c, lockcore.ObstacleKey(p.Prefix))))
+	}
+	if p.mayBeQuarantinedAlone(f) {
+		// Only a running quarantine counts: an outdated marker costs the next client nothing, or starts one.
+		m := readMarker(p.readOwnKey(ctx, c, lockcore.SingleMarkerKey(p.Prefix)))
+		if m.Run == f.RunID && f.Clock.Known && m.Until.After(f.Clock.Server) {
+			f.Marker = m
+		}
 	}
 	f.PingMisconf = evidence.Maybe[bool]{}
 	if !f.SaveBlocksWrites().Known {
 		f.PingMisconf = p.pingMisconf(ctx, c)
 	}
+}
+
+// quarantinedUptime is above the longest quarantine of a single server, and leaves its clients time to reconnect.
+const quarantinedUptime = 2 * time.Minute
+
+// mayBeQuarantinedAlone spares a single server that has neither started lately nor been promoted a round trip.
+func (p *probe) mayBeQuarantinedAlone(f *evidence.Facts) bool {
+	isAlone := p.of.topology == evidence.Single || p.of.topology == evidence.Sentinel
+	isYoung := f.Uptime.Known && f.Uptime.Value < quarantinedUptime
+	mayRead := p.allowed("GETRANGE") || p.allowed("GET")
+	return isAlone && mayRead && (isYoung || f.Promoted)
 }
 
 // dateChanges gives the facts f their time, and records what has happened to the server since the facts before.
@@ -441,21 +459,20 @@ func (p *probe) readMaxMemory(ctx context.Context, c *cost) evidence.Maybe[int64
 	return evidence.Maybe[int64]{}
 }
 
-// readObstacle reads why clients cannot shorten the server's quarantine; nil if that is unknown.
-func (p *probe) readObstacle(ctx context.Context, c *cost) *evidence.Obstacle {
+// readOwnKey returns the text under one of the lock core's keys, or "" if that fails.
+func (p *probe) readOwnKey(ctx context.Context, c *cost, key string) string {
 	b := p.batch()
-	key := lockcore.ObstacleKey(p.Prefix)
 	args := []any{"getrange", key, 0, dialect.MaxToken}
 	if !p.allowed("GETRANGE") {
 		args = []any{"get", key}
 	}
 	cmd := b.ask(ctx, args...)
 	if _, _, err := p.send(ctx, c, b); err != nil {
-		return nil
+		return ""
 	}
 	reply, _ := cmd.Result()
 	text, _ := reply.(string)
-	return (*evidence.Obstacle)(lockcore.ParseObstacle(text))
+	return text
 }
 
 // pingMisconf finds out without a write whether the server rejects writes with MISCONF: it then rejects PING

@@ -98,7 +98,7 @@ func acls() []aclRole {
 			lines: []string{"ACL SETUSER dlock-lock reset resetchannels on >PASSWORD ~lock:* " +
 				"&lock:wake:* +select +eval +evalsha +get +set +del +exists +type +pttl +pexpire " +
 				"+hget +hgetall +hset +hdel +zadd +zrange +zrank +zrem +time +publish +subscribe +unsubscribe +ping +getrange +scan",
-				"ACL SETUSER dlock-lock +info", "ACL SETUSER dlock-lock +wait"},
+				"ACL SETUSER dlock-lock +info", "ACL SETUSER dlock-lock +wait", "ACL SETUSER dlock-lock +client|tracking"},
 			cluster: []string{"ACL SETUSER dlock-lock +cluster|slots", "ACL SETUSER dlock-lock +asking"},
 		},
 		{

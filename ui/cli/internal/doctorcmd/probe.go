@@ -32,6 +32,8 @@ type probeStep struct {
 	took    time.Duration
 	failure string // in one sentence, "" if it was done
 	advice  string
+	// unprotected is what the quarantine does not cover for this user, which the acquisition has shown.
+	unprotected []string
 }
 
 // runProbe acquires, renews and releases a lock with a reserved name. The error is a usage error or
@@ -68,6 +70,7 @@ func runProbe(ctx context.Context, f *cmdutil.Factory) (probeReport, error) {
 		return err
 	})
 	if lock != nil {
+		r[0].unprotected = locker.Unprotected(ctx)
 		step("renew", func() error { return lock.Extend(ctx) })
 		// Also if it could not be renewed, or the command was interrupted.
 		step("release", func() error { return lock.Release(context.Background()) })
@@ -97,6 +100,17 @@ func (r probeReport) write(pg *output.Page) {
 		}
 		pg.Line("probe  %-7s  %-6s  %s", s.name, outcome, text.Latency(s.took))
 	}
+	for _, cause := range r.unprotected() {
+		pg.Paragraph(0, text.Clean("Unprotected: "+cause+"."))
+	}
+}
+
+func (r probeReport) unprotected() []string {
+	var causes []string
+	for _, s := range r {
+		causes = append(causes, s.unprotected...)
+	}
+	return causes
 }
 
 // jsonProbe is the probe in `doctor -o json`.
@@ -104,6 +118,8 @@ type jsonProbe struct {
 	Resource string          `json:"resource"`
 	OK       bool            `json:"ok"`
 	Steps    []jsonProbeStep `json:"steps"`
+
+	Unprotected []string `json:"unprotected,omitempty"`
 }
 
 type jsonProbeStep struct {
@@ -115,7 +131,7 @@ type jsonProbeStep struct {
 
 func (r probeReport) json() *jsonProbe {
 	_, ok := r.finding()
-	out := &jsonProbe{Resource: probeResource, OK: ok, Steps: []jsonProbeStep{}}
+	out := &jsonProbe{Resource: probeResource, OK: ok, Steps: []jsonProbeStep{}, Unprotected: r.unprotected()}
 	for _, s := range r {
 		out.Steps = append(out.Steps, jsonProbeStep{
 			Step:   s.name,

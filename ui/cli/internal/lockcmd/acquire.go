@@ -94,7 +94,7 @@ func acquire(ctx context.Context, f *cmdutil.Factory, resource string, l Lease) 
 	if l.Wait == 0 {
 		opts = append(opts, lockcore.WithoutWait()) // this request may be what starts a quarantine
 	}
-	k, err := locker.Acquire(ctx, resource, opts...)
+	k, err := locker.acquire(ctx, resource, l.Wait, opts...)
 	if err != nil {
 		return locker.reportFailure(ctx, f, resource, locker.why(resource, err))
 	}

@@ -102,6 +102,8 @@ func (l *Locker) noQuorum(resource string, few *lockcore.NoQuorumError) failure 
 		f.sentence = "no node accepts the lock: " + l.reasons(few.Nodes) + l.aclHint(few)
 	case l.onCluster():
 		f.sentence = fmt.Sprintf("the cluster rejects %s: %s", text.Argument(resource), l.reasons(few.Nodes))
+	case few.Of == 1 && onlyQuarantine(few):
+		f.sentence = fmt.Sprintf("cannot acquire %s: %s; retry after that", text.Argument(resource), l.quarantine(few))
 	case few.Of == 1:
 		f.sentence = fmt.Sprintf("the only node rejects %s: %s", text.Argument(resource), l.reasons(few.Nodes))
 	case onlyQuarantine(few):

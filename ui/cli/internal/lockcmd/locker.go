@@ -46,7 +46,7 @@ type Lease struct {
 // registerRestarts is for every command that connects the lock core, since any of them would start a quarantine.
 func (l *Lease) registerRestarts(f *pflag.FlagSet) {
 	f.BoolVar(&l.trustRestarts, "trust-restarts", false,
-		"let a Redlock node that restarts with its data vote at once; the first client to connect decides for all, and a crash can then allow two holders")
+		"skip the quarantine of a server that restarts or fails over with its data; the first client to connect decides for all, and a crash can then allow two holders")
 }
 
 func (l *Lease) registerTTL(f *pflag.FlagSet) {
@@ -150,7 +150,11 @@ func (l *Locker) quarantineNotice(f *cmdutil.Factory) lockcore.Observer {
 	return lockcore.Observer{Refused: func(resource string, reason error) {
 		few, ok := errors.AsType[*lockcore.NoQuorumError](reason)
 		if ok && few.Answered() > few.Reached && f.Now().Sub(began) >= quietWait {
-			once.Do(func() { f.Warnf("waiting for a quorum: %s", l.quarantine(few)) })
+			what := "a quorum"
+			if few.Of == 1 {
+				what = "the server"
+			}
+			once.Do(func() { f.Warnf("waiting for %s: %s", what, l.quarantine(few)) })
 		}
 	}}
 }

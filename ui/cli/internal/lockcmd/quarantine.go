@@ -1,6 +1,7 @@
 package lockcmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -9,6 +10,17 @@ import (
 	"dlock/ui/text"
 	"dlock/ui/words"
 )
+
+// acquire is Acquire, but outlasts a single server's quarantine even if --wait is shorter, as it does without --wait.
+func (l *Locker) acquire(ctx context.Context, resource string, wait time.Duration, opts ...lockcore.Option) (*lockcore.Lock, error) {
+	k, err := l.Acquire(ctx, resource, opts...)
+	few, ok := errors.AsType[*lockcore.NoQuorumError](err)
+	isQuarantined := ok && few.Of == 1 && onlyQuarantine(few)
+	if wait == 0 || !isQuarantined || ctx.Err() != nil {
+		return k, err
+	}
+	return l.Acquire(ctx, resource, append(opts, lockcore.WithoutWait())...)
+}
 
 // onlyQuarantine reports whether every node that did not vote is in quarantine.
 func onlyQuarantine(few *lockcore.NoQuorumError) bool {
@@ -49,5 +61,8 @@ func (l *Locker) quarantine(few *lockcore.NoQuorumError) string {
 		end += "; that cannot be shortened: " + text.CleanMax(l.secrets.Redact(obstacle.Error()), 500)
 	}
 	cause := words.Verb(len(quarantined), "restarted or was found empty, and is", "restarted or were found empty, and are")
+	if few.Of == 1 {
+		cause = "restarted or failed over, may have lost locks, and is"
+	}
 	return fmt.Sprintf("%s %s in quarantine%s", words.Listed(quarantined), cause, end)
 }
