@@ -52,6 +52,11 @@ func (r *revotes) pauseForQuarantine(att *attempt, refusal error, asked time.Tim
 		return 0, false
 	}
 
+	// The review of a single server may still waive its quarantine, and a holder would then be named.
+	if att.locker.single != nil && left == admissionDue {
+		return pollPause(3), true
+	}
+
 	// Other clients' attempts change from round to round. A value that stays may be the minimum hold of a
 	// host that has just run this job, so waiting until it expires would run the job twice.
 	before := r.found

@@ -98,6 +98,7 @@ func (l *Locker) watchServer() {
 			lastContact = time.Now()
 		}
 		l.single.watch.interrupted.Store(true)
+		l.single.watch.keys.dropEnded()
 
 		// Only a lease that is still valid makes it urgent.
 		pause := resubscribePause
@@ -122,10 +123,12 @@ func (l *Locker) watchOn(ctx context.Context, t *node.Tether, isFirst bool, firs
 	if !isPrimary {
 		return false
 	}
+	known := firstRun
 	if !isFirst || run != firstRun {
 		if left, err := l.review(); err != nil || left != 0 {
 			l.sawQuarantine(0)
 		}
+		known = l.single.known.load()
 		l.schedule.renewAll()
 	}
 
@@ -139,7 +142,7 @@ func (l *Locker) watchOn(ctx context.Context, t *node.Tether, isFirst bool, firs
 		case <-t.Broken():
 			return true
 		case <-w.reviewed:
-			if known := l.single.known.load(); run != "" && known != run {
+			if l.single.known.load() != known {
 				return true
 			}
 		case <-tick.C:

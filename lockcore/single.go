@@ -89,6 +89,9 @@ func (l *Locker) noteOnlyRun(run string) {
 	case run == "" || run == known:
 	case known == "":
 		l.single.known.seen.Store(run)
+	case l.single.omitsMarker(): // there is nothing to review
+		l.single.known.seen.Store(run)
+		l.single.watch.noteReview()
 	default:
 		l.sawQuarantine(0)
 	}
@@ -125,9 +128,9 @@ func (s *singleNode) hasFailedForMarker(b *scriptBatch) bool {
 }
 
 // Unprotected says in one sentence for each cause what the quarantine of a single server does not cover for
-// this user. Call it after a first acquisition, which finds out whether the marker's key can be used.
+// this user. Call it after a first acquisition, which finds that out.
 // It returns nothing for several nodes, for a cluster, and with [WithDurable].
-func (l *Locker) Unprotected(ctx context.Context) []string {
+func (l *Locker) Unprotected() []string {
 	if l.single == nil {
 		return nil
 	}
@@ -135,9 +138,7 @@ func (l *Locker) Unprotected(ctx context.Context) []string {
 		return []string{"the key " + l.marker + " is denied, in another slot, or has another value, " +
 			"so a held lock can be granted again after any restart or failover"}
 	}
-
-	info, err := l.voters[0].Client().Info(ctx).Result()
-	if passRefusal(err) == nil && infoField(info, "run_id") == "" {
+	if l.single.known.load() == "" {
 		return []string{"INFO is denied or has no run ID, " +
 			"so a held lock can be granted again after a failover or a restart from a snapshot"}
 	}

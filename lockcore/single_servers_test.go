@@ -193,7 +193,7 @@ func TestServersGrantLocksWithoutTheQuarantinesPermissions(t *testing.T) {
 			must(t, err)
 			must(t, newProcess().ReleaseToken(background, "job", k.Token()))
 
-			got := strings.Join(l.Unprotected(background), "; ")
+			got := strings.Join(l.Unprotected(), "; ")
 			if (got == "") != (c.unprotected == "") || !strings.Contains(got, c.unprotected) {
 				t.Errorf("%+v: unprotected is %q", c, got)
 			}

@@ -3,6 +3,7 @@ package lockcore
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -15,7 +16,12 @@ import (
 // begins a quarantine, waives it, lengthens it or ends it. Any client may review at any time, since the
 // marker is replaced only if neither it nor the server has changed.
 
-var swapScript = luaFile("swap")
+var (
+	infoScript = luaFile("info")
+	swapScript = luaFile("swap")
+)
+
+var errNoMarkerKey = errors.New("the marker's key cannot be used")
 
 const (
 	// holderGrace is how long a server that has just started stays without a marker. Holders reconnect
@@ -71,12 +77,14 @@ func (l *Locker) followAlone(began time.Time) (again bool) {
 // review returns how long the quarantine still lasts. It leaves a new server without a marker.
 func (l *Locker) review() (left time.Duration, err error) {
 	s, err := l.sight(l.marker)
+	if errors.Is(err, errNoMarkerKey) {
+		return 0, nil
+	}
 	if err != nil {
 		return 0, err
 	}
 
 	switch {
-	case l.single.omitsMarker():
 	case s.marker.valid:
 		left, err = l.replaceMarker(s, l.birthAfter(s))
 	case l.wasEmptied(s):
@@ -139,6 +147,9 @@ func (l *Locker) wasEmptied(s sighting) bool {
 // markAsNew gives the node a voting marker, unless a review or a holder finds that it was emptied.
 func (l *Locker) markAsNew(lock string, ttl time.Duration) error {
 	s, err := l.sight(lock)
+	if errors.Is(err, errNoMarkerKey) {
+		return nil // the next round goes without it
+	}
 	if err != nil || s.marker.valid {
 		return err
 	}
@@ -197,29 +208,44 @@ func (l *Locker) awaitMarking(ctx context.Context, lock string, ttl time.Duratio
 }
 
 // sight reads INFO first: if the swap finds the same run, then the marker and the time are that server's.
+// It fails with errNoMarkerKey if that key cannot be used.
 func (l *Locker) sight(route string) (sighting, error) {
-	v := l.voters[0]
-	ctx, cancel := context.WithTimeout(context.Background(), v.DialTimeout()+(setupCommands+1)*v.Timeout())
-	defer cancel()
-	info, err := v.Client().Info(ctx).Result()
-	if err := passRefusal(err); err != nil {
-		return sighting{}, err
+	if l.single.omitsMarker() {
+		return sighting{}, errNoMarkerKey
 	}
 
-	s := sighting{info: info, run: infoField(info, "run_id"), route: route}
-	if !l.single.omitsMarker() {
-		// Also on a replica, since only READONLY makes a borrowed pool drop its connection.
-		s.marker, err = parseMarkerReply(v.evalOn(markerScript, []string{route, l.marker}))
-		if rejectsMarker(err) || err == nil && !s.marker.valid && s.marker.text != "" {
-			l.single.unprotected.Store(true)
-		} else if err != nil {
-			return sighting{}, err
-		}
+	v := l.voters[0]
+	keys := []string{route, l.marker}
+	s := sighting{route: route}
+	var err error
+	s.info, err = v.readInfo(keys)
+	if err == nil {
+		s.marker, err = parseMarkerReply(v.evalOn(markerScript, keys))
 	}
-	if isReplica(info) {
-		return sighting{}, errReplica
+	s.run = infoField(s.info, "run_id")
+
+	isForeign := !s.marker.valid && s.marker.text != ""
+	switch {
+	case rejectsMarker(err) || isForeign:
+		l.single.unprotected.Store(true)
+		return s, errNoMarkerKey
+	case err == nil && isReplica(s.info):
+		return s, errReplica
 	}
-	return s, nil
+	return s, err
+}
+
+// readInfo prefers the INFO of scripts, as the check-in does. It is "" if the server rejects both.
+func (v voter) readInfo(keys []string) (string, error) {
+	info, err := v.evalOn(infoScript, keys)
+	if err != nil || infoField(info, "run_id") != "" {
+		return info, err
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), v.DialTimeout()+v.Timeout())
+	defer cancel()
+	info, err = v.Client().Info(ctx).Result()
+	return info, passRefusal(err)
 }
 
 // replaceMarker records a birth and the present run, and ends a quarantine that is over.
@@ -248,7 +274,7 @@ func (l *Locker) replaceMarker(s sighting, birth int64) (left time.Duration, err
 }
 
 func (l *Locker) swapMarker(s sighting, marker string) (written bool, err error) {
-	if marker == s.marker.text || l.single.omitsMarker() {
+	if marker == s.marker.text {
 		return true, nil
 	}
 	reply, err := l.voters[0].evalOn(swapScript, []string{s.route, l.marker}, s.marker.text, marker, s.run)

@@ -70,7 +70,7 @@ func runProbe(ctx context.Context, f *cmdutil.Factory) (probeReport, error) {
 		return err
 	})
 	if lock != nil {
-		r[0].unprotected = locker.Unprotected(ctx)
+		r[0].unprotected = locker.Unprotected()
 		step("renew", func() error { return lock.Extend(ctx) })
 		// Also if it could not be renewed, or the command was interrupted.
 		step("release", func() error { return lock.Release(context.Background()) })
