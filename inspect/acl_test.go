@@ -346,7 +346,7 @@ func TestLeastUserLocks(t *testing.T) {
 					for _, entry := range log.([]any) {
 						fields := entry.([]any)
 						for i := 0; i+1 < len(fields); i += 2 {
-							if fields[i] == "object" && !slices.Contains([]any{"client|setname", "client", "info"}, fields[i+1]) {
+							if fields[i] == "object" && !slices.Contains([]any{"client|setname", "client|tracking", "client", "info"}, fields[i+1]) {
 								t.Errorf("%s was refused %v", n.Name(), fields[i+1])
 							}
 						}

@@ -181,7 +181,7 @@ func TestBorrowedPoolDoesNotResendWhatMayHaveRun(t *testing.T) {
 			err := send()
 			if !isLost {
 				isLost = true
-				cmds[1].SetErr(io.ErrUnexpectedEOF)
+				cmds[len(cmds)-1].SetErr(io.ErrUnexpectedEOF)
 			}
 			return err
 		}))

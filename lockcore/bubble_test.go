@@ -42,6 +42,7 @@ type plan struct {
 	skew          time.Duration // the most that clients' clocks differ by; 0 for less than fencing tokens allow for
 	nodeTimeout   time.Duration
 	durable       bool
+	trusting      bool // clients trust restarts
 	latency       time.Duration
 	calm          bool // nothing goes wrong at all
 	wild          bool // nodes' clocks jump

@@ -100,6 +100,9 @@ func (c *client) start() {
 	if c.w.plan.durable {
 		opts = append(opts, lockcore.WithDurable())
 	}
+	if c.w.plan.trusting {
+		opts = append(opts, trusting)
+	}
 	if c.w.plan.retiring {
 		opts = append(opts, lockcore.WithRecentNames(0))
 	}

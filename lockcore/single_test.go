@@ -28,6 +28,12 @@ func (n *bubbleNode) replaceBy(data snapshot, info string) {
 	n.started = n.started.Add(-time.Hour)
 }
 
+// restartWithScripts is a restart that no missing script reveals, as from a snapshot of Redis 6.
+func (n *bubbleNode) restartWithScripts(from snapshot) {
+	n.site.crash()
+	n.start(from)
+}
+
 const promoted = "role:master\r\nconnected_slaves:1\r\nsecond_repl_offset:42\r\n"
 
 // overlaps reports whether a new process is granted "job" before a lock's validity ends.
@@ -41,13 +47,13 @@ func (s *scene) overlaps(k *lockcore.Lock) bool {
 func restartFromASnapshot(s *scene) bool {
 	old := s.nodes[0].save()
 	k := s.acquire("job", unrenewed)
-	s.nodes[0].restart(old)
+	s.nodes[0].restartWithScripts(old)
 	return s.overlaps(k)
 }
 
 // Only the client of another lock can tell that the server is not new.
 func emptyRestart(s *scene) bool {
-	s.acquire("other")
+	s.acquire("other", lockcore.WithoutWait()) // a waiter's subscription would reconnect too
 	time.Sleep(100 * time.Millisecond)
 	k := s.acquire("job", unrenewed)
 	s.nodes[0].restart(noData)

@@ -546,7 +546,7 @@ func TestDlockReleaseServesTheNext(t *testing.T) {
 			t.Errorf("learnt %+v, the fence is %d", x, stuck.Fence())
 		}
 		for _, key := range c.Keys(t.Context(), "*").Val() {
-			if key == e.Key || key == lockcore.NodeKey("app:lock:") {
+			if key == e.Key || key == lockcore.SingleMarkerKey("app:lock:") {
 				continue
 			}
 			at, ok := d.(Companioned).LockOf(key)

@@ -79,6 +79,8 @@ type Facts struct {
 
 	Databases *[]Database // those that have keys; nil if there is none or it is not known
 
+	CachedScripts Maybe[int64] // 0 shows that no client of dlock has used this run
+
 	Marker Marker
 	Peers  *[]Peer // nil if none is known
 

@@ -41,6 +41,7 @@ func clearInfo(f *evidence.Facts) {
 	f.Evicted = evidence.Maybe[int64]{}
 	f.AOFSize = evidence.Maybe[int64]{}
 	f.Expired = evidence.Maybe[int64]{}
+	f.CachedScripts = evidence.Maybe[int64]{}
 	f.Databases = nil
 
 	f.AOF = evidence.Maybe[bool]{}
@@ -58,6 +59,7 @@ func readInfo(f *evidence.Facts, text string) {
 	counts := map[string]*evidence.Maybe[int64]{
 		"maxmemory": &f.MaxMemory, "used_memory": &f.UsedMemory, "aof_current_size": &f.AOFSize,
 		"evicted_keys": &f.Evicted, "expired_keys": &f.Expired, "master_repl_offset": &f.ReplOffset,
+		"number_of_cached_scripts": &f.CachedScripts,
 	}
 
 	for name, value := range node.InfoFields(text) {

@@ -241,12 +241,13 @@ func (p *probe) completeFacts(ctx context.Context, c *cost, f *evidence.Facts, s
 // quarantinedUptime is above the longest quarantine of a single server, and leaves its clients time to reconnect.
 const quarantinedUptime = 2 * time.Minute
 
-// mayBeQuarantinedAlone spares a single server that has neither started lately nor been promoted a round trip.
+// mayBeQuarantinedAlone saves most single servers a round trip.
 func (p *probe) mayBeQuarantinedAlone(f *evidence.Facts) bool {
 	isAlone := p.of.topology == evidence.Single || p.of.topology == evidence.Sentinel
 	isYoung := f.Uptime.Known && f.Uptime.Value < quarantinedUptime
 	mayRead := p.allowed("GETRANGE") || p.allowed("GET")
-	return isAlone && mayRead && (isYoung || f.Promoted)
+	isUnused := f.CachedScripts.Known && f.CachedScripts.Value == 0
+	return isAlone && mayRead && !isUnused && (isYoung || f.Promoted)
 }
 
 // dateChanges gives the facts f their time, and records what has happened to the server since the facts before.
