@@ -96,6 +96,9 @@ func (k *client) locker(mode Mode, d *Demo) (*lockcore.Locker, error) {
 	if !d.config.Quarantine || mode == Single {
 		options = append(options, lockcore.WithDurable())
 	}
+	if mode == Replica { // it shows what a failover does to a lock without a quarantine
+		options = append(options, lockcore.WithTrustedRestarts())
+	}
 	locker, err := lockcore.New(voters, options...)
 	if err != nil {
 		return nil, err

@@ -64,7 +64,7 @@ func (e *borrowedEndpoint) must(err error) {
 // markAs stores the marker of a voting node, with the run ID of server.
 func (e *borrowedEndpoint) markAs(server *redis.Client) {
 	run := node.InfoField(server.Info(e.t.Context(), "server").Val(), "run_id")
-	e.must(e.Old.Set(e.t.Context(), "lock:node", "0 3600000 "+run, 0).Err())
+	e.must(e.Old.Set(e.t.Context(), e.locker.marker, "0 3600000 "+run, 0).Err())
 }
 
 func (e *borrowedEndpoint) fillPool() {
@@ -171,7 +171,8 @@ func TestServersBorrowedPoolIsKeptUntilTheAddressFollows(t *testing.T) {
 func TestBorrowedPoolDoesNotResendWhatMayHaveRun(t *testing.T) {
 	t.Parallel()
 	for _, mutation := range Variants(t, "any resend") {
-		e := borrowEndpoint(t, 1, mutation)
+		// A quarantine would refuse what is resent.
+		e := borrowEndpoint(t, 1, func(c *config) { *c = c.with([]Option{mutation, WithTrustedRestarts()}) })
 		held := e.hold("job")
 		e.must(e.send(held.call(extendScript))) // The server now has both scripts.
 		e.SwapRoles(t)

@@ -191,6 +191,7 @@ func TestAClientThatDoesNotQueueGetsItsShare(t *testing.T) {
 					defer c.close()
 					lockers = append(lockers, c.locker)
 				}
+				must(t, lockers[0].Do(background, "first", noWork)) // a new server's pause would be the other client's turn
 				crew := work(t, hold, lockers...)
 				s := b.stranger(t)
 				defer s.close()

@@ -55,7 +55,7 @@ func restartFromASnapshot(s *scene) bool {
 func emptyRestart(s *scene) bool {
 	s.acquire("other", lockcore.WithoutWait()) // a waiter's subscription would reconnect too
 	time.Sleep(100 * time.Millisecond)
-	k := s.acquire("job", unrenewed)
+	k := s.acquire("job", unrenewed, lockcore.WithoutWait())
 	s.nodes[0].restart(noData)
 	return s.overlaps(k)
 }
