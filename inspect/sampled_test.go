@@ -113,6 +113,7 @@ func TestSamplingReadsFewKeysAndEachOnce(t *testing.T) {
 	f.setIdle("request:%d", sampledRedisPy, 500, time.Hour)
 	f.setIdle("session:%d", sampledUUID, 5, 9*time.Minute)
 	f.setIdle("report:%d", strings.Repeat("x", 2000), 5, 0)
+	f.clients[0].ScriptFlush(t.Context()) // or the marker is read too, since a client of dlock may have been here
 	w := f.watch()
 	w.until("the first search", func(s Snapshot) bool { return s.Scan.MorePossible == 500 })
 	f.set("request:999", sampledRedisPy, time.Hour, 1)
