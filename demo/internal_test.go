@@ -39,7 +39,7 @@ func TestPair(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { n.Close() })
-			l, err := lockcore.New([]*node.Node{n}, lockcore.WithTrustedRestarts(), lockcore.WithOwner(name), lockcore.WithTTL(time.Minute),
+			l, err := lockcore.New([]*node.Node{n}, lockcore.WithDurable(), lockcore.WithOwner(name), lockcore.WithTTL(time.Minute),
 				lockcore.WithNodeTimeout(5*time.Second), lockcore.WithWait(5*time.Second))
 			if err != nil {
 				t.Fatal(err)

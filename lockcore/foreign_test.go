@@ -23,7 +23,8 @@ func TestAHugeValueIsAHolder(t *testing.T) {
 	client := labtest.Client(t, l.Nodes()[0])
 	// This user may read all of a companion and not all of a lock, so that the server
 	// notes it when a client tries.
-	if err := client.Do(background, "ACL", "SETUSER", "thrifty", "on", ">pw", "~*", "&*", "+@all", "-get", "(+get ~lock:fence:* ~"+singleMarker+")").Err(); err != nil {
+	readable := "(+get ~lock:fence:* ~" + singleMarker + ")"
+	if err := client.Do(background, "ACL", "SETUSER", "thrifty", "on", ">pw", "~*", "&*", "+@all", "-get", readable).Err(); err != nil {
 		t.Fatal(err)
 	}
 	nodes, err := node.OpenAll(l.URLs(), node.Options{Timeout: patient, DialTimeout: patient, Username: "thrifty", Password: "pw"})
