@@ -123,6 +123,18 @@ var alertIncidents = []alertIncident{
 		code: exit.Trouble, says: `past its stated limit.*dlock release lock:nightly`, cure: (*onCall).follow,
 	},
 	{
+		alert: "DlockHeldTooLong", variant: "of a glob with only brackets", export: []string{"--max-hold=lock:shard:[0-2]=1h"},
+		before: abandoning(5*time.Hour, "lock:shard:1"),
+		metric: "dlock_stated_overdue", series: aboveZero,
+		code: exit.Trouble, says: `past its stated limit.*dlock release lock:shard:1`, cure: (*onCall).follow,
+	},
+	{
+		alert: "DlockHeldTooLong", variant: "of a PHP class", export: []string{`--max-hold=lock:App\Jobs\Sync=1h`},
+		before: abandoning(5*time.Hour, `lock:App\Jobs\Sync`),
+		metric: "dlock_stated_overdue", series: aboveZero,
+		code: exit.Trouble, says: `past its stated limit.*dlock release 'lock:App`, cure: (*onCall).follow,
+	},
+	{
 		alert: "DlockHeldTooLong", variant: "of two locks", export: []string{"--max-hold=lock:team#a:*=1h"},
 		before: abandoning(5*time.Hour, "lock:team#a:1", "lock:team#a:2"),
 		metric: "dlock_stated_overdue", series: aboveZero,
