@@ -300,6 +300,7 @@ func (o *onCall) loseALock() {
 	o.awaitListed("lock:job")
 	killing(1)(o)
 	o.restoreNodes(harness.Result{})
+	o.await("dlock_locks_problem", `.*status="lost`) // the restart can be known a poll earlier
 }
 
 // abandoning leaves locks that are two hours old.
