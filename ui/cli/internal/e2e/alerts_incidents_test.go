@@ -81,7 +81,7 @@ var alertIncidents = []alertIncident{
 	{
 		alert: "DlockClockJump", kind: lab.Embedded, cause: (*onCall).jumpClock,
 		metric: "dlock_node_findings", series: `.*id="clock-jump".*severity="high"` + aboveZero,
-		says: `The clock on n1 jumped forward`,
+		says: `The clock on n1 jumped forward.*no lock was saved from`,
 	},
 	{
 		alert: "DlockNodeForgot", cause: (*onCall).loseALock,
