@@ -14,6 +14,8 @@ type Voice struct {
 	// ages are whole seconds, which do not flicker. What is printed once is exact
 	// instead, and keys and tokens are quoted as the commands take them.
 	Live bool
+	// WholeTokens leaves printed tokens uncut, for output that has no width.
+	WholeTokens bool
 	// Letters keeps the owners' letters from one screen to the next. It may be nil.
 	Letters *Letters
 }
@@ -21,7 +23,9 @@ type Voice struct {
 // Fitter cuts and pads with the marks of v.
 func (v Voice) Fitter() text.Fitter { return text.Fitter{ASCII: v.ASCII} }
 
-func (v Voice) format() lockdesc.Format { return lockdesc.Format{ASCII: v.ASCII, Live: v.Live} }
+func (v Voice) format() lockdesc.Format {
+	return lockdesc.Format{ASCII: v.ASCII, Live: v.Live, WholeTokens: v.WholeTokens}
+}
 
 func (v Voice) choose(unicode, ascii text.Safe) text.Safe {
 	if v.ASCII {

@@ -48,6 +48,8 @@ type Format struct {
 	ASCII bool
 	// Live has short tokens, and times that change seldom. Otherwise names and tokens are quoted as commands take them.
 	Live bool
+	// WholeTokens leaves printed tokens uncut, for output that has no width.
+	WholeTokens bool
 }
 
 func (f Format) mark(unicode, ascii text.Safe) text.Safe {

@@ -16,6 +16,9 @@ const printedToken = 24
 // Token is enough of a token to know it again. Live that is the first and the last
 // four characters of what makes the token unique.
 func (f Format) Token(token string) text.Safe {
+	if f.WholeTokens {
+		return text.Argument(token)
+	}
 	if !f.Live {
 		return f.fitter().TruncateMiddle(text.Argument(token), printedToken)
 	}

@@ -19,7 +19,9 @@ func (pg *Page) EventLine(lead string, e *inspect.Event, about text.Safe) {
 		name = words.LiveEventName(e.Kind)
 	}
 	line := lead + e.At.Format(eventClock) + pg.Paint(eventStyle(e.Kind), name)
-	rest := words.Join("  ", about, pg.EventDetail(e))
+	voice := pg.Voice
+	voice.WholeTokens = pg.Width == 0 // a log is searched for a token
+	rest := words.Join("  ", about, voice.EventDetail(e))
 	if rest == "" {
 		pg.Line("%s", line)
 		return

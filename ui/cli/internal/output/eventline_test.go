@@ -31,3 +31,17 @@ func TestEventWrapsBetweenWords(t *testing.T) {
 		}
 	}
 }
+
+func TestAPipedEventHasWholeTokens(t *testing.T) {
+	const token, previous = "0b9f6a52-6f0c-4b52-9a55-2f1f3f0c9d11", "7c1e44d0-93ab-4f07-8d26-5be0a17c3e92"
+	e := inspect.Event{At: clitest.Now, Kind: inspect.HandedOver, Key: "order:1:lock", Token: token,
+		Reason: &inspect.Reason{FromToken: previous}}
+	for width, isWhole := range map[int]bool{0: true, 80: false} {
+		pg := Page{Options: Options{Width: width}}
+		pg.EventLine("", &e, pg.EventSubject(&e))
+		got := pg.String()
+		if strings.Contains(got, token) != isWhole || strings.Contains(got, previous) != isWhole {
+			t.Errorf("in %d columns: %s", width, got)
+		}
+	}
+}

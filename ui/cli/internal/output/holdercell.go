@@ -5,7 +5,6 @@ import (
 
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/text"
-	"dlock/ui/words"
 )
 
 // claimant is one part of a lock's HOLDER cell. token is the whole token, if shown is its short form.
@@ -28,14 +27,9 @@ func claimantsOf(f lockdesc.Format, holders lockdesc.Holders) (all []claimant) {
 
 // holderCell has whole tokens where nothing is cut.
 func holderCell(o Options, holders lockdesc.Holders) text.Safe {
-	if o.Width > 0 {
-		return holders.Cell(o.Format())
-	}
-	var cell text.Safe
-	for _, c := range claimantsOf(o.Format(), holders) {
-		cell = words.Join(" + ", cell, cmp.Or(c.token, c.shown))
-	}
-	return cell
+	f := o.Format()
+	f.WholeTokens = o.Width == 0
+	return holders.Cell(f)
 }
 
 // fitOwners writes claimants that are too wide for their column. A token keeps both ends.
