@@ -156,7 +156,7 @@ func TestGetExitCodes(t *testing.T) {
 		{"silent nodes decide", []string{"lock:b"}, picture(3, []inspect.Lock{open}, 1, 2), exit.Incomplete, []string{"n2", "n3"}},
 		{"no node", []string{"lock:a"}, picture(3, nil, 0, 1, 2), exit.NoNode, []string{"no node reachable"}},
 		{"not permitted", []string{"lock:d"}, picture(3, []inspect.Lock{denied}), exit.Refused, []string{"read denied: lock:d: NOPERM"}},
-		{"a resource", []string{"deploy"}, picture(3, nil), exit.NotThere, []string{"no such lock: deploy (try lock:deploy; dlock run adds the prefix)"}},
+		{"no key with or without the prefix", []string{"deploy"}, picture(3, nil), exit.NotThere, []string{"no such lock: deploy\n"}},
 		{"a pattern", []string{"lock:a*"}, picture(3, nil), exit.NotThere, []string{"an exact key"}},
 		{"quotes lost", []string{`lock:a\nb`}, picture(3, nil), exit.NotThere, []string{`"lock:a\\nb"`, "wrap a quoted key in single quotes"}},
 	} {

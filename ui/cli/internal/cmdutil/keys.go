@@ -63,9 +63,8 @@ func AllDenied(l inspect.Lock) bool {
 }
 
 // MissingKeyHint helps with the commonest reasons why nothing is found under a key: the
-// shell took the quotes away with which dlock prints it, it is a pattern, it has a stray character, or it
-// is the name that was given to dlock run, whose key has a prefix.
-func MissingKeyHint(prefix, key string) string {
+// shell took the quotes away with which dlock prints it, it is a pattern, or it has a stray character.
+func MissingKeyHint(key string) string {
 	stray := StrayCharacter(key)
 	switch {
 	case WithoutFileMarks(key) != key:
@@ -76,8 +75,6 @@ func MissingKeyHint(prefix, key string) string {
 		return "an exact key is required; ls and watch accept patterns"
 	case stray != "":
 		return "the name has " + stray
-	case !strings.HasPrefix(key, prefix):
-		return "try " + string(text.Argument(prefix+key)) + "; dlock run adds the prefix"
 	}
 	return ""
 }

@@ -29,7 +29,7 @@ func TestAStrayCharacterIsNamedUnlessRealKeysHaveIt(t *testing.T) {
 		if (stray == "") != (want == "") || !strings.Contains(stray, want) {
 			t.Errorf("%q has %q, want %q", key, stray, want)
 		}
-		if !strings.Contains(MissingKeyHint("lock:", key), want) {
+		if !strings.Contains(MissingKeyHint(key), want) {
 			t.Errorf("the hint for %q lacks %q", key, want)
 		}
 	}
