@@ -40,6 +40,15 @@ func MaskName(key string) string { return replaceSpans(key, secretSpans(key), Ma
 // IsMaskedName reports whether a name has a part that [MaskName] has replaced, so that no server has such a key.
 func IsMaskedName(name string) bool { return len(maskSpans(name)) > 0 }
 
+// BeforeMask returns what precedes the first part of a name that [MaskName] has replaced.
+func BeforeMask(name string) (before string, isMasked bool) {
+	spans := maskSpans(name)
+	if len(spans) == 0 {
+		return name, false
+	}
+	return name[:spans[0].from], true
+}
+
 // NameSecrets is a set of the parts that [MaskName] replaces.
 type NameSecrets map[string]bool
 

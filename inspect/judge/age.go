@@ -257,6 +257,7 @@ func (tr *openTrack) resetAge(now time.Time) {
 	if tr.reportedAt != 0 {
 		tr.reportedAt = tr.firstSeen
 	}
+	tr.reportedStart = false
 	tr.granted = 0
 	tr.absentAt = 0
 	tr.usedBefore = 0

@@ -16,7 +16,9 @@ type Report struct {
 	// Since is when a unique token already held the lock, and SinceIfRepeated when a value that may repeat did.
 	Since, SinceIfRepeated time.Time
 	// NotBefore is a time at which the hold had not begun.
-	NotBefore     time.Time
+	NotBefore time.Time
+	// StartSeen says that the hold began at Since.
+	StartSeen     bool
 	LastRenewal   time.Time
 	RenewalPeriod time.Duration
 }
@@ -43,6 +45,7 @@ func (c *Case) applyReport() {
 	}
 	if !c.restartedSince(since) {
 		tr.reportedAt = min(tr.reportedAt, evidence.MomentOf(since))
+		tr.reportedStart = r.StartSeen
 	}
 	if tr.renewals == 0 {
 		c.acceptRenewal(since, r.LastRenewal, r.RenewalPeriod)
@@ -97,6 +100,7 @@ func (l *Lock) WithoutReport() *Lock {
 	}
 	own := *l
 	own.ownSince = 0
+	own.startIsRecalled = false
 	if !l.ageAssumed() {
 		own.HeldSince = l.ownSince.Time()
 		own.HeldIsMinimum = !l.startSeen()

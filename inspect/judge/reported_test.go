@@ -48,3 +48,20 @@ func TestAReportedRenewalNeverShowsThatTheHolderHasStopped(t *testing.T) {
 		})
 	}
 }
+
+func TestAReportedStartIsShownButProvesNothing(t *testing.T) {
+	for _, startSeen := range []bool{true, false} {
+		since := time.Now().Add(-time.Minute).Truncate(time.Millisecond)
+		report := func(ID, string, evidence.Expiry, time.Time) Report { return Report{Since: since, StartSeen: startSeen} }
+		s := newStage(t, 1, Rules{Reported: report})
+		l := s.poll(0, 3*time.Second, fixedHold)
+		age := l.Assess(nil, s.now).Age
+		if age.Exact() != startSeen || !age.Latest.Equal(since) {
+			t.Errorf("start seen %t: %+v", startSeen, age)
+		}
+		proven := l.ProvenAge(s.now)
+		if proven.Exact || proven.AtLeast > 10*time.Second || l.WithoutReport().Age(s.now).Exact() {
+			t.Errorf("start seen %t: proven %+v", startSeen, proven)
+		}
+	}
+}

@@ -21,6 +21,7 @@ type Track struct {
 	identified      bool
 	valueForm       valueForm
 	masked          bool // the holder's value was masked
+	reportedStart   bool // reportedAt is when the hold began
 	isGuessable     bool // some masked value of the key could be found from its hash
 	withoutTTL      bool // with expiresAt, the stored form of openTrack.expiry
 	count           countTrend
@@ -244,6 +245,7 @@ func (c *Case) rememberTracked(s holder) {
 	if predatesFirstPoll && c.Reported != nil && !s.tokenUnknown {
 		c.applyReport()
 	}
+	c.followTracedRelease()
 	tr.fullTTL = max(tr.fullTTL, c.quorumTTL(s))
 }
 
@@ -257,6 +259,7 @@ func (c *Case) startTracking(s holder) {
 	tr.heldAt = 0
 	tr.provenAt = 0
 	tr.reportedAt = 0
+	tr.reportedStart = false
 	tr.granted = 0
 	tr.usedBefore = 0
 	tr.absentBefore = 0

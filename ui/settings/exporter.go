@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,17 +35,21 @@ type Exporter struct {
 }
 
 // HasExporter reports whether the setting names one.
-func (s *Settings) HasExporter() bool { return s.exporterURL != nil }
+func (s *Settings) HasExporter() bool { return s.exporterURL != nil || s.exporterErr != nil }
 
+// resolveExporter fails only for the option. A variable or a profile also reaches commands that need no exporter.
 func (s *Settings) resolveExporter() error {
 	if s.exporter == "" || s.exporter == "none" {
 		return nil
 	}
 	u, err := parseExporter(s.exporter)
 	if err != nil {
-		return fmt.Errorf("%s: %w", s.From(flagExporter), err)
+		s.exporterErr = fmt.Errorf("%s: %w", s.From(flagExporter), err)
 	}
 	s.exporterURL = u
+	if s.From(flagExporter).Kind == FromFlag {
+		return s.exporterErr
+	}
 	return nil
 }
 
@@ -80,6 +85,9 @@ func parseExporter(raw string) (*url.URL, error) {
 // Exporter needs [Settings.HasExporter]. It reads the password and the CA file only now, so that a fault in them stops
 // no command that does without the exporter.
 func (s *Settings) Exporter() (e Exporter, err error) {
+	if s.exporterErr != nil {
+		return e, s.exporterErr
+	}
 	e.URL = *s.exporterURL
 	e.URL.User = nil
 	e.URL.Path += "/locks"
@@ -121,6 +129,20 @@ func (a Access) exporterUsesTLS() bool {
 	return a.exporterURL != nil && a.exporterURL.Scheme == "https"
 }
 
+// hasTLSOnlyForExporter reports whether --cacert or --insecure is set for an exporter, and not for nodes that lack TLS
+// by mistake. An exporter that is overridden counts too, since its CA file stays in the profile.
+func (s *Settings) hasTLSOnlyForExporter() bool {
+	isSet := s.cacert != "" || s.Insecure
+	if !isSet || s.encrypts() || s.cert+s.key+s.sni != "" {
+		return false
+	}
+	isTurnedOff := s.exporter == "none" && s.From(flagExporter).Kind == FromFlag
+	named := append([]string{s.exporter, s.env.First("DLOCK_EXPORTER")}, s.chosen[flagExporter].values...)
+	return isTurnedOff || slices.ContainsFunc(named, func(raw string) bool {
+		return strings.HasPrefix(strings.ToLower(strings.TrimSpace(raw)), "https://")
+	})
+}
+
 // exporterTLS trusts the system's authorities besides that of --cacert, which may be only the nodes'.
 func (s *Settings) exporterTLS() (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: s.Insecure}
@@ -152,6 +174,9 @@ func (s *Settings) checkTunnelToExporter() error {
 
 // ShownExporter is the setting without a password, or "". A user name alone is left out if it may be a mistyped password.
 func (s *Settings) ShownExporter() string {
+	if s.exporterErr != nil {
+		return "(invalid)"
+	}
 	if s.exporterURL == nil {
 		return ""
 	}

@@ -184,5 +184,8 @@ func (s *Settings) Repeated() []string {
 			options = append(options, "--"+name)
 		}
 	}
+	if s.hasTLSOnlyForExporter() { // without it the TLS options would be rejected
+		options = append(options, s.repeatedExporter()...)
+	}
 	return append(options, s.RepeatedPrefix()...)
 }

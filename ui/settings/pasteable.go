@@ -52,7 +52,10 @@ func (s *Settings) Pasteable() []string {
 // ReleaseAccess is what a printed release command needs to know of these settings.
 func (s *Settings) ReleaseAccess() cmdline.Access {
 	access := cmdline.Access{Options: s.Pasteable(), User: s.User, ReadOnlyBy: s.ReadOnlyBy()}
-	access.VerdictOptions = append(s.repeatedStatements(), s.repeatedExporter()...)
+	access.VerdictOptions = s.repeatedStatements()
+	if !s.hasTLSOnlyForExporter() { // or Options has it
+		access.VerdictOptions = append(access.VerdictOptions, s.repeatedExporter()...)
+	}
 	for _, raw := range s.Nodes {
 		u := userinfo(raw)
 		if u != nil && u.Username() != "" {

@@ -93,6 +93,7 @@ type Access struct {
 	sentinelSource         node.PasswordSource
 	exporter               string
 	exporterURL            *url.URL // nil for none; it may have a password
+	exporterErr            error    // why a variable or a profile names no valid one
 	passwordCommand        string
 	passwordTTL            time.Duration
 }

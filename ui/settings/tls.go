@@ -13,6 +13,9 @@ const MaxPEM = 1 << 20
 
 // tlsConfig reads what the settings say about TLS, nil for the defaults.
 func (s *Settings) tlsConfig() (*tls.Config, error) {
+	if s.hasTLSOnlyForExporter() {
+		return nil, nil
+	}
 	parts := node.TLSParts{ServerName: s.sni, Insecure: s.Insecure}
 	var given, files []string // where each came from
 	if s.sni != "" {
@@ -44,8 +47,6 @@ func (s *Settings) tlsConfig() (*tls.Config, error) {
 	given = append(given, files...)
 	switch {
 	case len(given) == 0:
-		return nil, nil
-	case !s.encrypts() && s.exporterUsesTLS() && s.cert+s.key+s.sni == "":
 		return nil, nil
 	case !s.encrypts():
 		return nil, fmt.Errorf("%s is a TLS setting but no node uses TLS; add --tls, or use rediss://", given[0])

@@ -28,6 +28,33 @@ func (t *Trace) Offered(key, tokenHash string, at time.Time) {
 	t.offers[key] = append(others[max(0, len(others)+1-maxOffers):], offer{tokenHash, at})
 }
 
+// Reacquired returns the latest traced release of a token after which the key had that token again, and since when it
+// had. Both are zero if there is none. tokenHash is called only if the trace has seen such a release.
+func (l *Log) Reacquired(key string, tokenHash func() string) (released, acquired time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	k := l.find(key)
+	if k == nil {
+		return released, acquired
+	}
+	for i, first := range k.records {
+		was := first.traced
+		if was == nil || was.Ending != Released || !was.End.After(released) {
+			continue
+		}
+		for _, r := range k.records[i+1:] {
+			next := r.traced
+			isAgain := next != nil && next.TokenHash == was.TokenHash && !next.Start.Before(was.End)
+			if isAgain && was.TokenHash == tokenHash() {
+				released = was.End
+				acquired = next.Start
+				break
+			}
+		}
+	}
+	return released, acquired
+}
+
 // NotBefore returns a time at which the hold that a read has found had not begun according to a trace, or zero.
 // It is for a hold that the trace has not recorded. tokenHash is called only if the trace knows the key.
 func (l *Log) NotBefore(key string, tokenHash func() string) (at time.Time) {

@@ -16,7 +16,7 @@ type entry struct {
 	watched int64
 	// renewed is the last renewal that a run has seen, and period the time between two. Each is 0 if unknown.
 	renewed, period int64
-	// young is [inspect.Lock.YoungSince] at the last read, or 0.
+	// young is [inspect.Lock.StartBound] at the last read, or 0.
 	young int64
 	// first is when a unique token was first seen, whatever its renewals since then. It is 0 unless
 	// [lastsThroughRenewals].

@@ -132,7 +132,7 @@ func entryOf(l *inspect.Lock, at time.Time) entry {
 	if read.KeptIdleTime() {
 		s.keptAccess = min(read.KeptAccess.UnixMilli(), s.last)
 	}
-	young := l.YoungSince()
+	young := l.StartBound()
 	if !young.IsZero() {
 		s.young = young.UnixMilli()
 	}

@@ -18,8 +18,6 @@ const (
 	// pollGap is for how long after the exporter's snapshot a value without a TTL counts as the same hold, although
 	// clients access it. Any two polls treat it so, and its waiters would otherwise always hide its age.
 	pollGap = 5 * time.Second
-	// startSlack is how long before the poll that saw a hold begin it may have been acquired.
-	startSlack = time.Second
 	// anyValue stands for a token that the exporter hides.
 	anyValue = "\x00hidden"
 )
@@ -125,7 +123,8 @@ func (r *Reported) Of(id inspect.ID, token string, ends inspect.Expiry, used tim
 	}
 	report.LastRenewal, report.RenewalPeriod = r.cache.renewalOf(s, ends)
 	if s.young != 0 {
-		report.NotBefore = time.UnixMilli(s.since).Add(-startSlack)
+		report.NotBefore = time.UnixMilli(s.since).Add(-judge.StartSlack)
+		report.StartSeen = true
 	}
 	return report
 }
@@ -145,6 +144,7 @@ func (r *Reported) OfNamed(id inspect.ID, name string, _ inspect.Expiry, _ time.
 	}
 	report.Since = fromMillis(s.since)
 	report.SinceIfRepeated = report.Since
+	report.StartSeen = s.young != 0
 	return report
 }
 

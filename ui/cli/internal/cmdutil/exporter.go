@@ -1,6 +1,7 @@
 package cmdutil
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/store"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/exported"
@@ -16,8 +18,12 @@ import (
 
 // This file gets the exporter's evidence for one deployment. informed.go gives it to the inspectors.
 
-// exporterRetry is how soon the live view queries an exporter again that it could not use.
-const exporterRetry = 15 * time.Second
+const (
+	// exporterRetry is how soon the live view queries an exporter again that it could not use.
+	exporterRetry = 15 * time.Second
+	// exporterRecheck is how often it checks that the exporter still has the same statements.
+	exporterRecheck = 30 * time.Second
+)
 
 // ExporterState says whether a command has the exporter's evidence.
 type ExporterState struct {
@@ -36,11 +42,19 @@ type exporterLink struct {
 	inBackground bool
 	onFailure    func(sentence string)
 
+	// recheck asks the live view's link to query the exporter at once.
+	recheck chan struct{}
+
 	querying sync.Mutex
+	wanted   exported.Query
 
 	mu       sync.Mutex
 	state    ExporterState
 	evidence *exported.Evidence
+	// shortfall is why the evidence is partial, or nil.
+	shortfall error
+	// hasRetriedCut keeps a proxy that cuts off each long reply from restarting the view again and again.
+	hasRetriedCut bool
 }
 
 // UseExporter makes the inspectors start with what the exporter knows, if the settings name one. Their first read
@@ -53,11 +67,12 @@ func (f *Factory) UseExporter() {
 }
 
 // UseExporterInBackground is [Factory.UseExporter] for the live view of one deployment. Its Watch begins at once, and
-// again when the evidence has arrived. onFailure is called for the first failure. The results of Get may be released.
+// again when evidence has arrived. onFailure is called for the first failure. The results of Get may be released.
 func (f *Factory) UseExporterInBackground(onFailure func(sentence string)) {
 	f.linkExporter(onFailure)
 	if f.exporter != nil {
 		f.exporter.inBackground = true
+		f.exporter.recheck = make(chan struct{}, 1)
 	}
 }
 
@@ -71,6 +86,42 @@ func (f *Factory) UseExporterBehindStatusLine() (warn func()) {
 			f.Warnf("%s", failure)
 		}
 	})
+}
+
+// AskExporterForKeys spares the command the exporter's other locks. Inspectors that have read keep their evidence.
+// withProblems adds all locks that need attention.
+func (f *Factory) AskExporterForKeys(keys []string, withProblems bool) {
+	query := exported.Query{AllProblems: withProblems}
+	for _, key := range keys {
+		query.Keys = append(query.Keys, key)
+		place, mayBeCompanion := dialect.LockOf(key)
+		if mayBeCompanion && place.Lock != "" {
+			query.Keys = append(query.Keys, place.Lock)
+		}
+	}
+	f.exporter.want(query)
+}
+
+// AskExporterForGlobs is [Factory.AskExporterForKeys] for the globs of the command line, if it has any.
+func (f *Factory) AskExporterForGlobs() {
+	if f.hasTypedGlobs() && !f.Settings.Look.All {
+		f.exporter.want(exported.Query{Globs: f.Settings.Look.Match})
+	}
+}
+
+// want makes the next inspector query the exporter again, unless that has failed.
+func (e *exporterLink) want(query exported.Query) {
+	if e == nil {
+		return
+	}
+	e.querying.Lock()
+	defer e.querying.Unlock()
+	e.wanted = query
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.state.Failure == "" {
+		e.state.IsSettled = false
+	}
 }
 
 // CheckExporter queries the exporter, if the settings name one, and gives its evidence to no inspector.
@@ -134,24 +185,62 @@ func (e *exporterLink) await(ctx context.Context, own Inspector) *exported.Evide
 	return evidence
 }
 
-// keepTrying returns nil only if ctx has ended.
-func (e *exporterLink) keepTrying(ctx context.Context, own Inspector) *exported.Evidence {
-	for ctx.Err() == nil {
+// awaitChange returns the evidence that replaces what the live view has. Either is nil for none: statements that are
+// known to be outdated are dropped even if the new ones cannot be used. It returns have if ctx ends.
+func (e *exporterLink) awaitChange(ctx context.Context, own Inspector, have *exported.Evidence) *exported.Evidence {
+	if have != nil {
+		e.pause(ctx)
+	}
+	for ; ctx.Err() == nil; e.pause(ctx) {
+		if have != nil && !e.needsReplacing(ctx, have) {
+			continue
+		}
 		e.query(ctx, own)
-		evidence, state := e.current()
-		if evidence != nil {
+		evidence, _ := e.current()
+		if evidence != have && ctx.Err() == nil {
 			return evidence
 		}
-		pause := exporterRetry
-		if !state.IsSettled {
-			pause = time.Second
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
 	}
-	return nil
+	return have
+}
+
+// needsReplacing is false if the exporter cannot be reached, since its statements most likely still apply.
+func (e *exporterLink) needsReplacing(ctx context.Context, have *exported.Evidence) bool {
+	reply, err := e.fetch(ctx, exported.Query{NoLocks: true})
+	if ctx.Err() != nil {
+		return false
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	retriesCut := errors.Is(e.shortfall, exported.ErrCut) && !e.hasRetriedCut
+	if err == nil && (retriesCut || reply.Outdates(have)) {
+		e.hasRetriedCut = retriesCut
+		return true
+	}
+	e.state.Failure = failureOf(cmp.Or(err, e.shortfall))
+	return false
+}
+
+func (e *exporterLink) pause(ctx context.Context) {
+	_, state := e.current()
+	wait := exporterRecheck
+	if !state.IsSettled {
+		wait = time.Second
+	} else if state.Failure != "" {
+		wait = exporterRetry
+	}
+	select {
+	case <-ctx.Done():
+	case <-e.recheck:
+	case <-time.After(wait):
+	}
+}
+
+func failureOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return "the exporter " + err.Error()
 }
 
 // query leaves the state as it is if no node replies, since the servers cannot be compared then.
@@ -159,7 +248,7 @@ func (e *exporterLink) query(ctx context.Context, own Inspector) {
 	var ours inspect.Snapshot
 	var reading sync.WaitGroup
 	reading.Go(func() { ours, _ = own.Get(ctx) }) // the nodes have any error
-	reply, err := e.fetch(ctx)
+	reply, err := e.fetch(ctx, e.wanted)
 	reading.Wait()
 	if ctx.Err() != nil {
 		return
@@ -187,17 +276,17 @@ func (e *exporterLink) query(ctx context.Context, own Inspector) {
 	e.settle(evidence, err)
 }
 
-func (e *exporterLink) fetch(ctx context.Context) (reply *exported.Reply, err error) {
+func (e *exporterLink) fetch(ctx context.Context, query exported.Query) (reply *exported.Reply, err error) {
 	s := &e.f.Settings
 	access, err := s.Exporter()
 	if err != nil {
 		return nil, fmt.Errorf("cannot be queried: %w", err)
 	}
 	if s.Tunnel == nil || e.inBackground {
-		return exported.Fetch(ctx, access, store.Now)
+		return exported.Fetch(ctx, access, query, store.Now)
 	}
 	s.Terminal.Offer(ctx, func() bool { // the tunnel may prompt
-		reply, err = exported.Fetch(ctx, access, store.Now)
+		reply, err = exported.Fetch(ctx, access, query, store.Now)
 		return errors.Is(err, exported.ErrNoReply)
 	})
 	return reply, err
@@ -205,13 +294,12 @@ func (e *exporterLink) fetch(ctx context.Context) (reply *exported.Reply, err er
 
 func (e *exporterLink) settle(evidence *exported.Evidence, err error) {
 	state := ExporterState{IsSettled: true, IsUnconfirmed: evidence != nil && evidence.IsUnconfirmed}
-	if err != nil {
-		state.Failure = "the exporter " + err.Error()
-	}
+	state.Failure = failureOf(err)
 	e.mu.Lock()
 	isFirst := !e.state.IsSettled
 	e.state = state
 	e.evidence = evidence
+	e.shortfall = err
 	e.mu.Unlock()
 	if isFirst && err != nil {
 		e.onFailure(state.Failure)

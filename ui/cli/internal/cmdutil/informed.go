@@ -13,7 +13,7 @@ import (
 // opener makes an inspector, which starts with the evidence unless that is nil.
 type opener func(*exported.Evidence) Inspector
 
-// informedInspector replaces its inspector once, when the exporter's evidence has arrived. An inspector's
+// informedInspector replaces its inspector when the exporter's evidence has arrived or changed. An inspector's
 // statements and scope are fixed.
 type informedInspector struct {
 	link *exporterLink
@@ -22,9 +22,9 @@ type informedInspector struct {
 	own   Inspector
 	holds *inspect.HoldLog // may be nil
 
-	mu         sync.Mutex
-	inner      Inspector
-	isInformed bool
+	mu       sync.Mutex
+	inner    Inspector
+	evidence *exported.Evidence // that of inner
 	// The next inspector gets these too.
 	interval time.Duration
 	all      inspect.Maybe[bool]
@@ -42,18 +42,19 @@ func (i *informedInspector) current() Inspector {
 // ready returns the inspector for a read. Except in the live view, it waits for the exporter.
 func (i *informedInspector) ready(ctx context.Context) Inspector {
 	if !i.link.inBackground {
-		i.inform(i.link.await(ctx, i.own))
+		i.inform(nil, i.link.await(ctx, i.own))
 	}
 	return i.current()
 }
 
-func (i *informedInspector) inform(evidence *exported.Evidence) {
+// inform does nothing unless the inspector still has the evidence old.
+func (i *informedInspector) inform(old, evidence *exported.Evidence) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.isInformed || evidence == nil {
+	if i.evidence != old || evidence == old {
 		return
 	}
-	i.isInformed = true
+	i.evidence = evidence
 	i.inner = i.open(evidence)
 	if i.interval > 0 {
 		i.inner.SetInterval(i.interval)
@@ -67,34 +68,44 @@ func (i *informedInspector) inform(evidence *exported.Evidence) {
 }
 
 func (i *informedInspector) Watch(ctx context.Context, emit func(inspect.Snapshot)) error {
-	i.mu.Lock()
-	waits := i.isInformed || !i.link.inBackground
-	i.mu.Unlock()
-	if waits {
+	if !i.link.inBackground {
 		return i.ready(ctx).Watch(ctx, emit)
 	}
+	for {
+		hasChanged, err := i.watchUntilChange(ctx, emit)
+		if !hasChanged {
+			return err
+		}
+	}
+}
 
-	uninformed, end := context.WithCancel(ctx)
+// watchUntilChange ends when it has replaced the inspector.
+func (i *informedInspector) watchUntilChange(ctx context.Context, emit func(inspect.Snapshot)) (bool, error) {
+	i.mu.Lock()
+	have := i.evidence
+	i.mu.Unlock()
+
+	unchanged, end := context.WithCancel(ctx)
 	arrived := make(chan *exported.Evidence, 1)
 	go func() {
 		defer end()
-		evidence := i.link.keepTrying(uninformed, i.own)
-		i.awaitGuards(uninformed)
+		evidence := i.link.awaitChange(unchanged, i.own, have)
+		i.awaitGuards(unchanged)
 		arrived <- evidence
 	}()
-	err := i.current().Watch(uninformed, emit)
-	hasFailed := uninformed.Err() == nil
+	err := i.current().Watch(unchanged, emit)
+	hasFailed := unchanged.Err() == nil
 	end()
 	evidence := <-arrived
 	if hasFailed || ctx.Err() != nil {
-		return err
+		return false, err
 	}
 
 	if i.holds != nil {
 		i.holds.Reset() // only an empty log takes the statistics of other runs
 	}
-	i.inform(evidence)
-	return i.current().Watch(ctx, emit)
+	i.inform(have, evidence)
+	return true, nil
 }
 
 // awaitGuards lets a release end on the inspector on which it began.
@@ -156,7 +167,13 @@ func (i *informedInspector) Scripting(ctx context.Context, t inspect.Target) []i
 	return i.current().Scripting(ctx, t)
 }
 
-func (i *informedInspector) Refresh() { i.current().Refresh() }
+func (i *informedInspector) Refresh() {
+	i.current().Refresh()
+	select {
+	case i.link.recheck <- struct{}{}:
+	default:
+	}
+}
 
 func (i *informedInspector) SetInterval(d time.Duration) {
 	i.mu.Lock()

@@ -7,5 +7,9 @@ import "dlock/ui/settings"
 func (f *Factory) ApplyStatements() {
 	look := &f.Settings.Look
 	look.Statements = f.Settings.Statements
-	look.ScanStated = !f.hasKeyArguments && f.Settings.From("match").Kind != settings.FromFlag
+	look.ScanStated = !f.hasTypedGlobs()
+}
+
+func (f *Factory) hasTypedGlobs() bool {
+	return f.hasKeyArguments || f.Settings.From("match").Kind == settings.FromFlag
 }

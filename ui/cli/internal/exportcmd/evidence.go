@@ -2,7 +2,6 @@ package exportcmd
 
 import (
 	"compress/gzip"
-	"errors"
 	"io"
 	"net/http"
 	"strings"
@@ -19,9 +18,18 @@ const maxEvidenceReaders = 16
 func (e *exporter) evidence(w http.ResponseWriter, r *http.Request, asked []*deployment, snapshots []document.Part) {
 	defer e.evidenceReaders.Add(-1)
 	if e.evidenceReaders.Add(1) > maxEvidenceReaders {
-		w.Header().Set("Retry-After", "1")
-		writeStatus(w, errors.New("too many clients are reading the locks; try again"))
+		writeBusy(w, "too many clients are reading the locks; try again")
 		return
+	}
+
+	query := exported.QueryOf(r.URL.Query())
+	for i := range snapshots {
+		s := &snapshots[i].Snapshot
+		if query.NoLocks {
+			s.Locks = nil
+		}
+		*s = e.served(*s)
+		s.Locks = query.Select(s)
 	}
 
 	var parts []exported.Part

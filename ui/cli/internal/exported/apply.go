@@ -2,6 +2,7 @@ package exported
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"dlock/inspect"
@@ -43,4 +44,15 @@ func (e *Evidence) reportOf(id inspect.ID, token string, ends inspect.Expiry, us
 		r.NotBefore = time.Time{}
 	}
 	return r
+}
+
+// Outdates reports whether the exporter has other statements, globs or another --stuck-after than in some earlier
+// evidence, or has found the locks that it lacked then.
+func (r *Reply) Outdates(earlier *Evidence) bool {
+	return !slices.ContainsFunc(r.deployments, func(e *Evidence) bool {
+		hasSameScope := e.name == earlier.name && slices.Equal(e.ownGlobs, earlier.ownGlobs)
+		hasSameRules := e.ownStuckAfter == earlier.ownStuckAfter && slices.Equal(e.statements, earlier.statements)
+		hasCaughtUp := earlier.isIncomplete && !e.isIncomplete
+		return hasSameScope && hasSameRules && !hasCaughtUp
+	})
 }

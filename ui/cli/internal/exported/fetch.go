@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -20,30 +22,36 @@ const (
 	readWait  = 10 * time.Second
 	// retryPause is the mean pause after a reply that the exporter is busy.
 	retryPause = 200 * time.Millisecond
+	// unexplainedRetries is for HTTP 503 without [BusyRetryAfter]: that of a proxy, or of an older exporter that starts.
+	unexplainedRetries = 3
 )
+
+// BusyRetryAfter is the header Retry-After with which the exporter says that it runs, but cannot reply yet.
+const BusyRetryAfter = "1"
 
 // Each error of this package completes a sentence whose subject is the exporter. None repeats a text of its reply.
 var (
 	// ErrNoReply is also the result of a tunnel that waits at a prompt.
 	ErrNoReply = errors.New("does not reply in time; check the address")
-	errBusy    = errors.New("is busy with other clients or still starting; try again")
+	errBusy    = errors.New("is busy with other clients or still starting (HTTP 503); try again")
 	errSlow    = fmt.Errorf("has not sent all locks within %s", readWait)
 )
 
-// Fetch requests what the exporter knows. If the list of locks is too long or too slow, it returns the reply so far
-// together with the error. now is the clock of the inspectors.
-func Fetch(ctx context.Context, e settings.Exporter, now func() time.Time) (*Reply, error) {
+// Fetch requests what the exporter knows. If the list of locks is too long, too slow or cut off, it returns the
+// reply so far together with the error. now is the clock of the inspectors.
+func Fetch(ctx context.Context, e settings.Exporter, q Query, now func() time.Time) (*Reply, error) {
 	transport := &http.Transport{
 		TLSClientConfig:        e.TLS,
 		DialContext:            e.Dial,
 		MaxResponseHeaderBytes: 64 << 10,
+		DisableKeepAlives:      true,
 	}
-	defer transport.CloseIdleConnections()
+	defer transport.CloseIdleConnections() // and ends a dial that is still running
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
 	limit := time.AfterFunc(replyWait+e.DialTime, func() { cancel(ErrNoReply) })
-	response, err := request(ctx, transport, e)
+	response, err := request(ctx, transport, e, q)
 	limit.Stop()
 	if err != nil {
 		return nil, err
@@ -54,11 +62,11 @@ func Fetch(ctx context.Context, e settings.Exporter, now func() time.Time) (*Rep
 	defer limit.Stop()
 	sent, _ := http.ParseTime(response.Header.Get("Date"))
 	r := &Reply{now: now, received: now(), sent: sent}
-	err = r.read(response.Body)
+	err = r.read(response.Body, q)
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	isPartial := len(r.deployments) > 0 && (errors.Is(err, errSlow) || errors.Is(err, errTooLarge))
+	isPartial := len(r.deployments) > 0 && (errors.Is(err, errSlow) || errors.Is(err, errTooLarge) || errors.Is(err, ErrCut))
 	if err != nil && !isPartial {
 		return nil, err
 	}
@@ -66,8 +74,9 @@ func Fetch(ctx context.Context, e settings.Exporter, now func() time.Time) (*Rep
 }
 
 // request follows no redirect, which could lead the password to another host.
-func request(ctx context.Context, transport *http.Transport, e settings.Exporter) (*http.Response, error) {
+func request(ctx context.Context, transport *http.Transport, e settings.Exporter, q Query) (*http.Response, error) {
 	query := e.URL.Query()
+	maps.Copy(query, q.values())
 	query.Set(FormParameter, ShortForm)
 	e.URL.RawQuery = query.Encode()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, e.URL.String(), nil)
@@ -78,11 +87,12 @@ func request(ctx context.Context, transport *http.Transport, e settings.Exporter
 		r.SetBasicAuth(e.User, e.Password)
 	}
 
-	for wasBusy := false; ; wasBusy = true {
+	var unavailable error // the cause of the last HTTP 503
+	for retries := 0; ; retries++ {
 		response, err := transport.RoundTrip(r)
 		switch {
-		case err != nil && wasBusy && ctx.Err() != nil:
-			return nil, errBusy
+		case err != nil && unavailable != nil && ctx.Err() != nil:
+			return nil, unavailable
 		case err != nil && ctx.Err() != nil:
 			return nil, context.Cause(ctx)
 		case err != nil:
@@ -91,12 +101,18 @@ func request(ctx context.Context, transport *http.Transport, e settings.Exporter
 			return response, nil
 		}
 		_ = response.Body.Close()
-		if response.StatusCode != http.StatusServiceUnavailable {
-			return nil, statusError(response.StatusCode, e)
+		unavailable = statusError(response.StatusCode, e)
+		switch {
+		case response.StatusCode != http.StatusServiceUnavailable:
+			return nil, unavailable
+		case response.Header.Get("Retry-After") == BusyRetryAfter:
+			unavailable = errBusy
+		case retries >= unexplainedRetries:
+			return nil, unavailable
 		}
 		select {
 		case <-ctx.Done():
-			return nil, errBusy
+			return nil, unavailable
 		case <-time.After(retryPause/2 + rand.N(retryPause)):
 		}
 	}
@@ -114,6 +130,8 @@ func statusError(code int, e settings.Exporter) error {
 		return errors.New("rejects the request (HTTP 400); if it uses TLS, write https://")
 	case code == http.StatusNotFound && e.URL.Query().Has("deployment"):
 		return errors.New("has no such deployment (HTTP 404); use the name of one of its profiles")
+	case code == http.StatusBadGateway, code == http.StatusServiceUnavailable, code == http.StatusGatewayTimeout:
+		return fmt.Errorf("is down, or its proxy cannot reach it (HTTP %d); check that it runs", code)
 	}
 	return fmt.Errorf("replies with HTTP %d; check the address", code)
 }
@@ -134,6 +152,8 @@ func connectionError(err error, e settings.Exporter) error {
 		return errors.New("has a host name that cannot be resolved; check the address")
 	case isSystemError:
 		return fmt.Errorf("is unreachable (%s); check that it runs", errno.Error())
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return errors.New("has closed the connection without a reply; check that it runs")
 	}
 	return errors.New("does not reply with HTTP; check the address")
 }

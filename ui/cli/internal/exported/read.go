@@ -1,7 +1,9 @@
 package exported
 
 import (
+	"bytes"
 	"cmp"
+	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,7 +23,10 @@ const (
 	maxReplyBytes  = 512 << 20
 	maxMemberBytes = 8 << 20 // of one lock, or another member
 	maxDeployments = 64
-	maxDuration    = 10 * 365 * 24 * time.Hour
+	// An element of three bytes can take hundreds in memory. These bound one list of the head, and all together.
+	maxListElements = 4 * inspect.MaxStatements
+	maxHeadElements = 400_000
+	maxDuration     = 10 * 365 * 24 * time.Hour
 	// maxSnapshotAge allows for an exporter with a long interval.
 	maxSnapshotAge = 5 * time.Minute
 	// Servers compare each glob with each key, and older ones take exponential time in the number of stars.
@@ -29,9 +34,11 @@ const (
 	maxStars    = 8
 )
 
+// ErrCut says that the connection has ended or broken during the reply.
+var ErrCut = errors.New("has ended its reply early; try again")
+
 var (
 	errInvalid  = errors.New("sends a reply that is not dlock's /locks; check the address")
-	errCut      = errors.New("has ended its reply early; try again")
 	errTooLarge = errors.New("sends more than dlock reads; give it narrower globs")
 	errNewer    = errors.New("is of a later version of dlock; upgrade this one")
 	errGlob     = errors.New("has a glob with too many stars or bytes; shorten it")
@@ -44,6 +51,8 @@ type Reply struct {
 	received, sent time.Time
 	deployments    []*Evidence
 	locks          int
+	// elements counts those of the lists in the head.
+	elements int
 }
 
 // Evidence is what an exporter knows about one deployment, by this process's clock.
@@ -62,6 +71,12 @@ type Evidence struct {
 	// IsUnconfirmed says that nothing shows whether the servers are the same.
 	IsUnconfirmed bool
 
+	// ownStuckAfter is StuckAfter even if that does not apply, and ownGlobs lacks those that were guessed.
+	ownStuckAfter time.Duration
+	ownGlobs      []string
+
+	isIncomplete bool
+
 	name   string
 	at     time.Time
 	target target
@@ -77,6 +92,8 @@ type Evidence struct {
 type limitedReader struct {
 	io.Reader
 	total, member int64
+	// failure is that of the connection or of the decompression, unlike an error in the JSON.
+	failure error
 }
 
 func (r *limitedReader) Read(b []byte) (int, error) {
@@ -86,14 +103,20 @@ func (r *limitedReader) Read(b []byte) (int, error) {
 	n, err := r.Reader.Read(b)
 	r.total += int64(n)
 	r.member += int64(n)
+	if err != nil && err != io.EOF {
+		r.failure = err
+	}
 	return n, err
 }
 
 // read keeps one lock in memory at a time.
-func (r *Reply) read(body io.Reader) error {
+func (r *Reply) read(body io.Reader, q Query) error {
 	in := &limitedReader{Reader: body}
 	decoder := json.NewDecoder(in)
 	err := r.readHead(decoder)
+	if err == nil && q.NoLocks { // an older exporter sends them all the same
+		return nil
+	}
 	for err == nil && decoder.More() {
 		in.member = 0
 		var j lock
@@ -108,8 +131,10 @@ func (r *Reply) read(body io.Reader) error {
 	switch {
 	case err == nil, slices.Contains([]error{errTooLarge, errNewer, errGlob}, err):
 		return err
+	case in.failure != nil && errors.Is(err, in.failure) && !errors.Is(err, gzip.ErrHeader):
+		return ErrCut
 	case len(r.deployments) > 0 && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)):
-		return errCut
+		return ErrCut
 	}
 	return errInvalid
 }
@@ -145,7 +170,7 @@ func (r *Reply) readHead(decoder *json.Decoder) error {
 		if name == "locks" {
 			break
 		}
-		if err := decoder.Decode(cmp.Or(members[name], any(new(json.RawMessage)))); err != nil {
+		if err := r.decodeMember(decoder, members[name]); err != nil {
 			return err
 		}
 	}
@@ -169,6 +194,42 @@ func (r *Reply) readHead(decoder *json.Decoder) error {
 	return expect(decoder, '[')
 }
 
+// decodeMember skips the value if into is nil.
+func (r *Reply) decodeMember(decoder *json.Decoder, into any) error {
+	var value json.RawMessage
+	if err := decoder.Decode(&value); err != nil || into == nil {
+		return err
+	}
+	tokens := json.NewDecoder(bytes.NewReader(value))
+	tokens.UseNumber()
+	if err := r.countElements(tokens); err != nil {
+		return err
+	}
+	return json.Unmarshal(value, into)
+}
+
+// countElements reads one value, and fails as soon as its lists are too long. The decoder has bounded its depth.
+func (r *Reply) countElements(tokens *json.Decoder) error {
+	first, err := tokens.Token()
+	isList := first == json.Delim('[')
+	if err != nil || !isList && first != json.Delim('{') {
+		return err
+	}
+	for n := 1; tokens.More(); n++ {
+		if isList {
+			r.elements++
+		}
+		if isList && n > maxListElements || r.elements > maxHeadElements {
+			return errInvalid
+		}
+		if err := r.countElements(tokens); err != nil {
+			return err
+		}
+	}
+	_, err = tokens.Token()
+	return err
+}
+
 func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 	theirs, err := time.Parse(time.RFC3339Nano, d.At)
 	if err != nil || len(d.Target.Nodes) == 0 {
@@ -190,6 +251,9 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 		return nil, errInvalid
 	}
 	e.takeGlobs(d.Match, d.AgeMS != nil)
+	e.isIncomplete = d.IsIncomplete
+	e.ownStuckAfter = e.StuckAfter
+	e.ownGlobs = slices.Sorted(slices.Values(e.globs))
 	switch {
 	case CheckStatements(e.statements) != nil || slices.ContainsFunc(e.globs, isCostly):
 		return nil, errGlob
@@ -262,7 +326,7 @@ func (e *Evidence) add(j *lock) {
 	}
 
 	if len(h.Key) <= maxKeyBytes {
-		if !dialect.IsMaskedName(h.Key) && !dialect.IsHidden(h.Token) { // or it could not be read and compared
+		if isComparable(h.Key, h.Token) {
 			e.noteWitness(h)
 		}
 		e.noteKey(h.Key, inspect.StatusName(cmp.Or(j.Status, string(inspect.StatusHeld))))

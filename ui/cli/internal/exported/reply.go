@@ -31,6 +31,8 @@ type deployment struct {
 	StuckAfterMS int64           `json:"stuck_after_ms"`
 	Match        []string        `json:"match"`
 	Groups       json.RawMessage `json:"groups"`
+	// IsIncomplete says that the exporter has not finished its first scan.
+	IsIncomplete bool `json:"incomplete,omitempty"`
 }
 
 type target struct {

@@ -40,10 +40,8 @@ func idsOf(n inspect.NodeStatus) (ids []string) {
 }
 
 func (e *Evidence) noteWitness(h agecache.ReportedHold) {
-	hasTimeLeft := h.Expiry.Never || h.Expiry.At.Sub(e.at) >= lastingTTL
-	isLasting := hasTimeLeft && !h.Since.IsZero() && e.at.Sub(h.Since) >= lastingAge
 	switch {
-	case isLasting && e.lasting < maxWitnesses:
+	case isLasting(h.Since, h.Expiry, e.at) && e.lasting < maxWitnesses:
 		e.witnesses = slices.Insert(e.witnesses, 0, h.Key)
 		e.witnesses = e.witnesses[:min(len(e.witnesses), maxWitnesses)]
 		e.lasting++
