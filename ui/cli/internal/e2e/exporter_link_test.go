@@ -88,7 +88,7 @@ func TestTheStartOfAHoldOutlastsTheExportersRestarts(t *testing.T) {
 func TestTheExporterSendsOnlyTheLocksThatACommandNeeds(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	s.Do([]int{1}, "EVAL", "for n = 1, 500 do redis.call('set', 'lock:order:' .. n, redis.sha1hex(n), 'ex', 7200) end", 0)
+	s.Do([]int{1}, "EVAL", "for n = 1, 500 do redis.call('set', 'lock:order:' .. n, redis.sha1hex(n), 'ex', 7200) end return 1", 0)
 	token := uuid.NewString()
 	address := withOldLocks(s, map[string]string{sessionLock: token, "lock:allowed": token, "lock:late": token}, 5*time.Hour,
 		"--max-hold=lock:*=3h", "--max-hold=lock:late=1h")
