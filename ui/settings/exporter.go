@@ -37,6 +37,9 @@ type Exporter struct {
 // HasExporter reports whether the setting names one.
 func (s *Settings) HasExporter() bool { return s.exporterURL != nil || s.exporterErr != nil }
 
+// CheckExporterURL is for the commands that use the exporter.
+func (s *Settings) CheckExporterURL() error { return s.exporterErr }
+
 // resolveExporter fails only for the option. A variable or a profile also reaches commands that need no exporter.
 func (s *Settings) resolveExporter() error {
 	if s.exporter == "" || s.exporter == "none" {
