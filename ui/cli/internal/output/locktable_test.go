@@ -69,6 +69,8 @@ func TestATableHasTheTitlesOfTheLiveView(t *testing.T) {
 		want  string
 	}{
 		{0, false, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL AGE"},
+		{0, false, nil, "STATE LOCK HOLDER TTL AGE"},
+		{100, false, nil, ""},
 		{100, false, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL AGE"},
 		{100, false, []*inspect.Lock{plain, other}, "STATE LOCK HOLDER TTL VOTES AGE LIBRARY"},
 		{100, true, []*inspect.Lock{plain}, "STATE LOCK HOLDER TTL VOTES AGE WAITERS NODES FENCE IDLE LIBRARY KIND TOKEN FLAGS FINDINGS"},

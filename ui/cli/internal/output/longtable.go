@@ -157,8 +157,8 @@ func (t *LongTable) sort() {
 func (t *LongTable) Print(s inspect.Snapshot) error { return t.print(document.Part{Snapshot: s}) }
 
 func (t *LongTable) print(parts ...document.Part) error {
-	if len(t.rows) == 0 && !t.wide {
-		return nil // no titles without rows; what was scanned is said instead
+	if len(t.rows) == 0 && t.page.Width > 0 {
+		return nil // a terminal is told what was scanned instead, but an empty file would look like a failed command
 	}
 
 	t.sort()
