@@ -18,6 +18,8 @@ type sceneClient struct {
 	// reconnects says that no connection lasts, and until is the second of its last attempt if that is not 0.
 	reconnects bool
 	until      int
+	// It sends nothing from the second restsFrom until before restsUntil.
+	restsFrom, restsUntil int
 	// aliases has its address on some nodes.
 	aliases map[int]string
 }
@@ -28,6 +30,8 @@ func (c sceneClient) addr(voter int) string {
 	}
 	return c.host + ":5000"
 }
+
+func (c sceneClient) rests(second int) bool { return c.restsFrom <= second && second < c.restsUntil }
 
 func clientAt(host int, attempt string) sceneClient {
 	return sceneClient{key: "lock:a", host: fmt.Sprint("10.0.0.", host), attempt: attempt}
@@ -47,7 +51,7 @@ func playScene(turns string, clients ...sceneClient) *tokenLog {
 		for i, c := range clients {
 			use := trace.TokenUse{Key: c.key, Token: uint64(100*n + i), Addr: c.addr(voter), At: atSecond(n).Add(time.Second / 2)}
 			use.Host = Client{Addr: use.Addr}.Host()
-			if !strings.ContainsRune("grh", rune(c.attempt[voter])) || c.until > 0 && n > c.until {
+			if !strings.ContainsRune("grh", rune(c.attempt[voter])) || c.until > 0 && n > c.until || c.rests(n) {
 				continue
 			}
 			uses = append(uses, use)
@@ -69,6 +73,9 @@ func listingsOf(clients []sceneClient, now time.Time) (listings []*listing) {
 			idle := 0
 			if c.attempt[voter] == 'i' {
 				idle = 30
+			}
+			if second := int(now.Sub(epoch).Seconds()) - 1; c.rests(second) {
+				idle = second - c.restsFrom + 1
 			}
 			if c.attempt[voter] != '-' && !c.reconnects {
 				fmt.Fprintf(&list, "addr=%s age=100 idle=%d cmd=set user=app\n", c.addr(voter), idle)
@@ -94,6 +101,7 @@ func TestTheNodesThatClientsMiss(t *testing.T) {
 		return c
 	}
 	reconnecting := func(c *sceneClient) { c.reconnects = true }
+	resting := func(c *sceneClient) { c.restsFrom, c.restsUntil = 3, 9 }
 	behindNAT := func(c *sceneClient) { c.aliases = map[int]string{1: "10.9.9.2", 2: "10.9.9.3"} }
 	localTo := func(voter int) func(*sceneClient) {
 		return func(c *sceneClient) { c.aliases = map[int]string{voter: "127.0.0.1"} }
@@ -129,6 +137,7 @@ func TestTheNodesThatClientsMiss(t *testing.T) {
 		"short connections, no turns":   {stays, clients{with(clientAt(1, "ggg"), reconnecting)}, ""},
 		"one silent node":               {tours, clients{clientAt(1, "gcg")}, ""},
 		"has finished before the turns": {tours, clients{with(clientAt(1, "ggg"), func(c *sceneClient) { c.until = 2 })}, ""},
+		"rests during the turns":        {tours, clients{with(clientAt(1, "ggg"), resting)}, ""},
 		"behind NAT":                    {tours, clients{with(clientAt(1, "ggg"), behindNAT)}, ""},
 		"one on the host of each node": {
 			tours, clients{with(clientAt(1, "ggg"), localTo(0)), with(clientAt(2, "ggg"), localTo(1)), with(clientAt(3, "ggg"), localTo(2))}, "",

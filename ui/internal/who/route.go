@@ -119,13 +119,14 @@ func (c *comparison) findSilent(g *groupUse) {
 	}
 }
 
-// longestPause is the longest sampled time without any of some attempts.
+// longestPause is the longest known time without any of some attempts. While the trace was on other nodes, only
+// CLIENT LIST shows that a client has paused.
 func (n *nodeTokens) longestPause(attempts []*attempt) (longest time.Duration) {
 	for i, a := range attempts[1:] {
 		pause := a.heard - attempts[i].heard
 		wasAway := a.at.Sub(attempts[i].at)-pause >= glanceTime
 		if wasAway { // it has the end of one pause and the start of another
-			pause /= 2
+			pause = max(pause/2, attempts[i].idle)
 		}
 		longest = max(longest, pause)
 	}

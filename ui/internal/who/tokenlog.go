@@ -73,6 +73,8 @@ type attempt struct {
 	// listed has the nodes whose clients were listed after that, while its connection, that of peer, was still open.
 	listed nodeSet
 	peer   peer
+	// idle is the longest time for which a listing has since shown that peer sent nothing to the node.
+	idle time.Duration
 }
 
 func (a *attempt) wasGranted() bool { return !a.released.IsZero() }
@@ -205,6 +207,9 @@ func (t *tokenLog) addCensus(began time.Time, listings []*listing) {
 		}
 		for _, a := range n.attempts {
 			p, isOpen := n.lasting[a.addr]
+			if isOpen { // CLIENT LIST can count a second too many
+				a.idle = max(a.idle, began.Sub(listings[i].active[p])-time.Second)
+			}
 			if isOpen && a.wasGranted() && began.Sub(a.at) > skew && began.After(a.released) {
 				a.listed |= listed
 				a.peer = p
