@@ -5,17 +5,14 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/lfu"
 )
 
 // An idle time is the server's clock minus 24 bits that are stored with the key. This file finds how much of it
 // would remain if that clock had been set, or if those bits were no time of day.
 
-const (
-	// idleRange is the time after which the stored seconds wrap around.
-	idleRange = 1 << 24 * time.Second
-	// lfuMinutes is the number of minutes after which those of an LFU policy do.
-	lfuMinutes = 1 << 16
-)
+// idleRange is the time after which the stored seconds wrap around.
+const idleRange = 1 << 24 * time.Second
 
 // ProvenIdle is how much of [Lock.Idle] a release may rely on. Pass the time of the read.
 func (l *Lock) ProvenIdle(now time.Time) time.Duration {
@@ -26,18 +23,8 @@ func (l *Lock) ProvenIdle(now time.Time) time.Duration {
 func provenIdle(idle time.Duration, now time.Time, offset time.Duration) time.Duration {
 	offset = offset.Truncate(time.Second) // less is the error of its measurement
 	byOurClock := max(0, idle-offset) % idleRange
-	ifLFU := idleIfLFU(idle, now.Add(offset)) - max(0, offset)
+	ifLFU := lfu.LeastIdle(idle, now.Add(offset)) - max(0, offset)
 	return max(0, min(idle, byOurClock, ifLFU))
-}
-
-// idleIfLFU is how long a key has at least been idle if it was last accessed under an LFU policy, which stores the
-// minute of that access in the upper 16 bits. For a true idle time the result is arbitrary, and mostly weeks.
-func idleIfLFU(idle time.Duration, serverNow time.Time) time.Duration {
-	// An idle time that is older than serverNow makes the minute too late, by one for every 256 s.
-	const maxEarly, rounding = 8, 2
-	stored := serverNow.Add(-idle).Unix() % int64(idleRange/time.Second)
-	minutes := (serverNow.Unix()/60-stored>>8+maxEarly)%lfuMinutes - maxEarly
-	return time.Duration(max(0, minutes-rounding)) * time.Minute
 }
 
 // ClockOffset is the largest [NodeStatus.ClockOffset] among the Redis nodes that store the lock, in whole seconds.

@@ -26,6 +26,7 @@ func TestAnIdleTimeCountsOnlyAsFarAsBothClocksAllow(t *testing.T) {
 }
 
 func TestAnIdleTimeLeftFromLFUProvesNoMoreThanTheLastAccess(t *testing.T) {
+	const lfuMinutes = 1 << 16
 	for _, age := range []time.Duration{0, 59 * time.Second, 9 * time.Minute, 3 * time.Hour} {
 		for _, counter := range []int64{0, 5, 255} {
 			for now := idleReadAt; now.Before(idleReadAt.AddDate(1, 0, 0)); now = now.Add(17*time.Hour + time.Second) {

@@ -59,7 +59,7 @@ func TestOnlyALongListOmitsKeysFromItsGuard(t *testing.T) {
 }
 
 func TestALockThatExpiresSoonIsSelectedIfNoWatchdogRenewsIt(t *testing.T) {
-	now := time.Now()
+	now := start
 	for idle, want := range map[time.Duration]Reason{5 * time.Second: Expiring, 2 * time.Hour: Selected} {
 		l := &inspect.Lock{
 			State: inspect.Held, Expiry: inspect.Expiry{At: now.Add(25 * time.Second)}, Owners: []inspect.Owner{{Token: "t", Holds: true}},

@@ -14,7 +14,7 @@ func TestRenewalWait(t *testing.T) {
 		{time.Hour, time.Minute, 0},
 		{10 * time.Second, 11200 * time.Millisecond, 8 * time.Second},
 	} {
-		now := time.Now()
+		now := start
 		l := &inspect.Lock{Owners: []inspect.Owner{{Token: "t", Expiry: inspect.Expiry{At: now.Add(c.ttl)}}}, Idle: inspect.Known(c.idle)}
 		got := RenewalWait(l, "t", now)
 		if got != c.want {

@@ -14,9 +14,11 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/inspect/store"
+	"dlock/inspect/testdata/clocktest"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/cli/internal/exported"
 )
 
 // keepRenewing moves a key's expiry far enough for any read to show it, until stop is called.
@@ -85,8 +87,29 @@ func TestIfOverdueReleasesNothingWithoutTheExportersStatements(t *testing.T) {
 	}
 }
 
-func TestNeitherATimestampNorAnLFUCounterProvesAnAge(t *testing.T) {
+func TestIfOverdueNeedsOnlyTheStatementsOfTheExportersReply(t *testing.T) {
 	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	address, stop := startExporter(t, laptopOf(s).Env(), "--max-hold=lock:late=1h", "--max-hold=lock:normal=3h")
+	const beginOfLocks = `"locks":[`
+	head, _, _ := strings.Cut(bodyOf(t, address+"/locks?"+exported.FormParameter+"="+exported.ShortForm), beginOfLocks)
+	tooLarge := replying(t, head+beginOfLocks+`{"key":"`+strings.Repeat("x", 20<<20))
+	stop() // its reads would reset the idle times
+	s.SetIdle("lock:late", clitest.TokenA, time.Hour)
+	s.SetIdle("lock:normal", clitest.TokenB, time.Hour)
+
+	e := s.Run("release", "--match", "lock:*", "--if-overdue", "--yes", "--exporter", tooLarge)
+
+	harness.WantOnEitherStream(t, e, "sends more than dlock reads")
+	if e.Code != exit.OK || s.Stored(1, "lock:late") != "" || s.Stored(1, "lock:normal") == "" {
+		t.Errorf("%+v", e)
+	}
+}
+
+// It is not parallel, since other tests would then depend on the date.
+func TestNeitherATimestampNorAnLFUCounterProvesAnAge(t *testing.T) {
+	clocktest.RuleOutLFU(false)
+	defer clocktest.RuleOutLFU(true)
 	s := harness.NewSite(t, lab.Process, 1, "--maxmemory-policy", "volatile-lfu")
 	s.Do([]int{1}, "SET", "lock:lfu", clitest.TokenA, "EX", 3600)
 	s.Send("CONFIG SET maxmemory-policy noeviction")
