@@ -130,6 +130,24 @@ func TestALockTracedOnOneNodeIsHealthyOnlyOnAQuorum(t *testing.T) {
 	wantIn(t, answerAboutAsked(surveyOf(scene, time.Minute, traced, onlyFirst, asking("lock:a"))), "looks healthy")
 }
 
+func TestALockThatWasNotSeenOnAQuorumNamesTheOtherNodes(t *testing.T) {
+	scene, traced := releasedRedlock()
+	for isOnQuorum, want := range map[bool]string{false: "whether its clients reach n3 (", true: "!n3"} {
+		s := surveyOf(scene, time.Minute, traced, asking("lock:a"), func(r *Run) {
+			r.Reach.OnQuorum = map[string]bool{"lock:a": isOnQuorum}
+			r.Reach.Unseen = map[string][]string{"lock:a": {"n3"}}
+		})
+		var said string
+		for _, g := range s.Gaps(s.writer()) {
+			said += string(g.What)
+		}
+		wantIn(t, said, want)
+		if !s.IsComplete() {
+			t.Error("the exit code has changed")
+		}
+	}
+}
+
 func TestANodeThatIsDownIsNotReportedAsUntraced(t *testing.T) {
 	scene, traced := releasedRedlock()
 	scene.Target.Nodes[2].State = inspect.NodeDown

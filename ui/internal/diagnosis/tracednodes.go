@@ -51,6 +51,20 @@ func (s *Survey) untracedNodes() Gap {
 		words.Verb(len(traced), " was", " were") + " traced" + reason}
 }
 
+// unseenNodes says why a named lock that seems healthy was not seen on a quorum, unless the answer has another cause.
+func (s *Survey) unseenNodes(w Writer) Gap {
+	if s.Asked == nil || s.Asked.Conclusion != inspect.SeemsHealthy || s.Asked.skipped != nil {
+		return Gap{}
+	}
+	unseen := s.Reach.Unseen[s.Asked.Lock.ID.Key]
+	asked := explainedLock{Writer: w, Case: *s.Asked}
+	if len(unseen) == 0 || !asked.lacksProvenQuorum() || len(s.UncheckedNodes()) > 0 {
+		return Gap{}
+	}
+	return Gap{What: "whether its clients reach " + words.Listed(unseen) +
+		" (nodes are traced in turn, which can miss a healthy lock that is rarely used)"}
+}
+
 // lacksProvenQuorum reports whether the lock's traced holds may all have been attempts on a minority of a Redlock.
 func (c explainedLock) lacksProvenQuorum() bool {
 	mayBeMinority := len(c.Run.TracedNodes()) > 0 || c.skipped != nil

@@ -14,6 +14,8 @@ type Reach struct {
 	Skips []Skip
 	// OnQuorum has the keys whose clients' tokens a quorum of nodes has received or stored.
 	OnQuorum map[string]bool
+	// Unseen has, by key, the nodes on which no token of its clients was found.
+	Unseen map[string][]string
 }
 
 // SampledNode says for how long a node was sampled, and why the last attempt has failed if it did.
@@ -39,14 +41,19 @@ type Skip struct {
 }
 
 func (c *comparison) reach() Reach {
-	r := Reach{Skips: c.skips(), OnQuorum: make(map[string]bool)}
+	r := Reach{Skips: c.skips(), OnQuorum: make(map[string]bool), Unseen: make(map[string][]string)}
 	for _, n := range c.nodes {
 		r.Nodes = append(r.Nodes, SampledNode{Name: n.name, Heard: n.heard, Unchecked: n.heard == 0 && n.active == nil})
 	}
+	seen := make(map[string]nodeSet)
 	for _, route := range c.routes {
 		for key := range route.keys {
 			r.OnQuorum[key] = r.OnQuorum[key] || c.hasQuorum(route)
+			seen[key] |= route.proven
 		}
+	}
+	for key, nodes := range seen {
+		r.Unseen[key] = c.names(c.all &^ (nodes | c.down))
 	}
 	return r
 }

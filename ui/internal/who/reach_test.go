@@ -209,6 +209,13 @@ func TestOnlyOpenQuestionsNeedAnotherNode(t *testing.T) {
 	}
 }
 
+func TestTheNodesWithoutATokenAreListedUnlessTheyAreDown(t *testing.T) {
+	got := playScene("111222", clientAt(1, "ggccc")).compare(only(4)).reach().Unseen["lock:a"]
+	if fmt.Sprint(got) != "[n3 n4]" {
+		t.Error(got)
+	}
+}
+
 func TestAConnectionThatCannotLockIsNotListed(t *testing.T) {
 	for line, want := range map[string]bool{
 		"cmd=set user=app":      true,
