@@ -21,6 +21,7 @@
 //   - polledholds.go observes how a hold ended, and tracedholds.go says that of a traced hold. reacquired.go
 //     takes back a renewal that a trace shows to be a release and an acquisition.
 //   - hot.go, overrun.go, lost*.go and failover.go detect those conditions. count.go follows a value that only rises.
+//   - refutation.go decides when tokens without a quorum are only a race or a leftover.
 //   - buildlock.go builds the Lock, and age.go decides its HeldSince. gaps.go keeps a time without replies out of it.
 //   - order.go has the order of locks in snapshots and JSON, which must not change.
 //   - otherstores.go has what differs for the stores other than Redis.

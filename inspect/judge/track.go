@@ -116,7 +116,7 @@ type nodeChange struct {
 	renewals *renewalTimer
 }
 
-// Clone returns an independent copy, or nil for nil.
+// Clone returns an independent copy, or nil for nil. A release must see each stored token, so the copy knows no leftovers.
 func (tr *Track) Clone() *Track {
 	if tr == nil {
 		return nil
@@ -125,6 +125,7 @@ func (tr *Track) Clone() *Track {
 	c.nodes = slices.Clone(tr.nodes)
 	if tr.unusual != nil {
 		c.unusual = new(*tr.unusual)
+		c.unusual.quorums = nil
 	}
 	return &c
 }

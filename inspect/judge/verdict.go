@@ -275,6 +275,8 @@ func (c *Case) decide() {
 	c.verdict.prefer(c.track.tracked.token)
 	c.discountRecoveredCopies()
 	c.discountDigests()
+	c.trackQuorums()
+	c.discountLeftovers()
 	unknownSinceGone := c.track.gone && c.verdict.State == Unknown
 	if unknownSinceGone && !c.ballots.anyHolds() && c.awaitedUntil().IsZero() {
 		// The lock was seen to be gone before the nodes became unreachable, and no client is known to have tried since.

@@ -165,6 +165,8 @@ func whyGone(l *inspect.Lock, now time.Time) text.Safe {
 	why := text.Safe("not held")
 	if l.Votes.Of == 1 {
 		why = "the key no longer exists"
+	} else if findingOf(l, evidence.FindingLeftover) != nil {
+		why = "not held; a minority of nodes has a leftover token"
 	} else if !l.GoneAt.IsZero() {
 		why = "the key was removed " + lockdesc.GoneFor(l, now, Coarse(now, l.GoneAt), "at least ") + " ago"
 	}
@@ -180,7 +182,7 @@ func whyGone(l *inspect.Lock, now time.Time) text.Safe {
 // is no token, or cannot be read. It is "" for every other lock, and where
 // nodes that do not tell decide the state.
 func WhyNoOwner(l *inspect.Lock) text.Safe {
-	if len(l.Owners) > 0 || l.State == inspect.Unknown && l.Votes.Unreachable > 0 {
+	if len(l.Owners) > 0 || l.State == inspect.Expired || l.State == inspect.Unknown && l.Votes.Unreachable > 0 {
 		return ""
 	}
 	var s text.Safe

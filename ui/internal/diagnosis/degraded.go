@@ -33,6 +33,15 @@ func (c Case) WorstStatus() inspect.Status {
 	return c.Status
 }
 
+// leftover is the text of that finding, or "".
+func (c Case) leftover() text.Safe {
+	f := c.findingWithID(evidence.FindingLeftover)
+	if f == nil {
+		return ""
+	}
+	return words.Prose(f.Text)
+}
+
 func degradedMeaning() text.Safe {
 	return words.StatusWord(inspect.CopiesDegraded.Status()) + ": " + words.StatusMeaning(inspect.StatusDegraded)
 }

@@ -22,16 +22,17 @@ func (c explainedLock) noFreeQuorum() text.Safe {
 	case c.tokensComeAndGo():
 		return c.key + " is in use, but had no quorum at the last read: " + taken + ", and " + unreachable +
 			". Its client may still be acquiring it."
-	case c.now.Sub(c.takenSince()) < inspect.LongWait:
+	case c.now.Sub(c.takenSince(c.Run.Began)) < inspect.LongWait:
 		return c.key + " has no free quorum now: " + taken + ", and " + unreachable +
 			". Other clients cannot acquire it until it is released or expires."
 	}
 	return c.key + " cannot be acquired by any client while " + unreachable + ": " + taken + ", so no quorum is free."
 }
 
-// takenSince is since when the lock's present tokens are known to be stored. It is zero if they are older than the live view.
-func (c explainedLock) takenSince() time.Time {
-	since := c.Run.Began
+// takenSince is since when the lock's present tokens are known to be stored, in a run that began at a time. It is zero if
+// they are older than the live view.
+func (c Case) takenSince(began time.Time) time.Time {
+	since := began
 	held := c.Lock.HeldSince
 	if !held.IsZero() && held.Before(since) {
 		since = held

@@ -23,7 +23,8 @@ type extension struct {
 }
 
 func (e *extension) isOver(s *diagnosis.Survey) bool {
-	late := s.FoundLate()
+	late := slices.Concat(s.FoundLate(), s.LateLeftovers())
+	slices.Sort(late)
 	if !e.hasBegun {
 		e.hasBegun = true
 		e.awaited = slices.Clone(late)
