@@ -51,7 +51,10 @@ type Facts struct {
 	MaxMemorySetting Maybe[int64] // from CONFIG GET; read only if INFO lacks it
 	UsedMemory       Maybe[int64]
 	Evicted          Maybe[int64]
-	EvictedAt        time.Time // when Evicted was last found to have risen
+	EvictedAt        time.Time    // when Evicted was last found to have risen
+	Evictable        Maybe[int64] // the keys with a TTL, in all databases
+	OOMErrors        Maybe[int64] // the commands that it has rejected for lack of memory
+	OOMErrorsAt      time.Time    // when OOMErrors was last found to have risen
 	Expired          Maybe[int64]
 	ExpiredAt        time.Time // when Expired was first read, or last found to have changed
 	Flushes          Maybe[Flushes]

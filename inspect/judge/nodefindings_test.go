@@ -125,7 +125,16 @@ func TestNodeFindings(t *testing.T) {
 		},
 		{what: "full, and evicting what expires",
 			servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) { f.MaxMemory, f.Eviction = evidence.Known[int64](1<<20), "volatile-lru" }))},
-			want:    []string{"eviction/high/n1", "out-of-memory/high/n1"}},
+			want:    []string{"eviction/high/n1"}},
+		{what: "full, and no key expires", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
+			f.MaxMemory, f.Eviction, f.Evictable = evidence.Known[int64](1<<20), "volatile-lru", evidence.Known[int64](0)
+		}))}, want: []string{"eviction/high/n1", "out-of-memory/high/n1"}},
+		{what: "full, with new errors", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
+			f.MaxMemory, f.Eviction, f.At, f.OOMErrorsAt = evidence.Known[int64](1<<20), "volatile-lru", now, now
+		}))}, want: []string{"eviction/high/n1", "out-of-memory/high/n1"}},
+		{what: "full, with old errors", servers: []ServerFacts{voter("n1", fact(func(f *evidence.Facts) {
+			f.MaxMemory, f.Eviction, f.At, f.OOMErrorsAt = evidence.Known[int64](1<<20), "volatile-lru", now, now.Add(-time.Hour)
+		}))}, want: []string{"eviction/high/n1"}},
 		{
 			what: "full and evicting any", servers: []ServerFacts{
 				voter("n1", fact(func(f *evidence.Facts) { f.MaxMemory, f.Eviction = evidence.Known[int64](1<<20), "allkeys-random" })),

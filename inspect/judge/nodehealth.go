@@ -62,8 +62,7 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	f := s.Facts
 	limited := f.MaxMemory.Known && f.MaxMemory.Value > 0
 	full := limited && f.UsedMemory.Known && f.UsedMemory.Value >= f.MaxMemory.Value
-	mayNotEvict := f.Eviction == "noeviction" || strings.HasPrefix(f.Eviction, "volatile")
-	if full && f.Role != "replica" && mayNotEvict {
+	if full && f.Role != "replica" && cannotMakeRoom(f) {
 		unless := ""
 		if f.Eviction != "noeviction" {
 			unless = " unless keys are evicted"
@@ -94,6 +93,16 @@ func (d DeploymentFacts) memory(s ServerFacts, one addOne) {
 	}
 	one(evidence.FindingEviction, severity, text,
 		"Set maxmemory-policy noeviction, or keep locks on a dedicated server."+s.whereToSet())
+}
+
+// cannotMakeRoom reports whether a full server rejects writes. A cache is full all the time, and evicts before each write.
+func cannotMakeRoom(f evidence.Facts) bool {
+	const errorsCountFor = 30 * time.Second
+	if !strings.HasPrefix(f.Eviction, "volatile") {
+		return f.Eviction == "noeviction"
+	}
+	hasNewErrors := !f.OOMErrorsAt.IsZero() && f.At.Sub(f.OOMErrorsAt) < errorsCountFor
+	return hasNewErrors || f.Evictable == evidence.Known[int64](0)
 }
 
 // persistence adds the finding that a restart would lose the server's locks.

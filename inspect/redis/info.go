@@ -39,6 +39,8 @@ func clearInfo(f *evidence.Facts) {
 	f.MaxMemory = evidence.Maybe[int64]{}
 	f.UsedMemory = evidence.Maybe[int64]{}
 	f.Evicted = evidence.Maybe[int64]{}
+	f.Evictable = evidence.Maybe[int64]{}
+	f.OOMErrors = evidence.Maybe[int64]{}
 	f.AOFSize = evidence.Maybe[int64]{}
 	f.Expired = evidence.Maybe[int64]{}
 	f.CachedScripts = evidence.Maybe[int64]{}
@@ -62,6 +64,10 @@ func readInfo(f *evidence.Facts, text string) {
 		"number_of_cached_scripts": &f.CachedScripts,
 	}
 
+	// These sections have no line for a count of zero.
+	f.Evictable.Known = strings.Contains(text, "# Keyspace")
+	f.OOMErrors.Known = strings.Contains(text, "# Errorstats")
+
 	for name, value := range node.InfoFields(text) {
 		if count := counts[name]; count != nil {
 			if n, ok := nonNegative(value); ok {
@@ -72,6 +78,8 @@ func readInfo(f *evidence.Facts, text string) {
 		switch name {
 		case "valkey_version":
 			valkey = value
+		case "errorstat_OOM":
+			f.OOMErrors = countIn(value, "count")
 		case "mem_not_counted_for_evict":
 			if n, ok := nonNegative(value); ok {
 				uncounted = n
@@ -82,6 +90,9 @@ func readInfo(f *evidence.Facts, text string) {
 			if db, ok := readDatabase(name, value); ok && len(databases) < maxDatabases {
 				databases = append(databases, db)
 				f.Databases = &databases
+				withTTL := countIn(value, "expires")
+				f.Evictable.Value += withTTL.Value
+				f.Evictable.Known = f.Evictable.Known && withTTL.Known
 			}
 			if replica, lag, ok := readReplica(name, value); ok {
 				replicas = append(replicas, replica)
@@ -100,6 +111,18 @@ func readInfo(f *evidence.Facts, text string) {
 	if f.UsedMemory.Known {
 		f.UsedMemory.Value = max(0, f.UsedMemory.Value-uncounted)
 	}
+}
+
+// countIn reads one count of a value such as keys=5,expires=2.
+func countIn(value, name string) evidence.Maybe[int64] {
+	for part := range strings.SplitSeq(value, ",") {
+		number, isNamed := strings.CutPrefix(part, name+"=")
+		n, ok := nonNegative(number)
+		if isNamed && ok {
+			return evidence.Known(n)
+		}
+	}
+	return evidence.Maybe[int64]{}
 }
 
 // readInfoField parses a field of INFO that needs no other field.

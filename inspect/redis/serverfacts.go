@@ -265,6 +265,10 @@ func dateChanges(before, f *evidence.Facts, db int, received time.Time) {
 	if countsEvictions && f.Evicted.Value != before.Evicted.Value && f.Evicted.Value > 0 {
 		f.EvictedAt = received // a lower count follows a reset of the statistics
 	}
+	countsErrors := before.OOMErrors.Known && f.OOMErrors.Known && !isSibling
+	if countsErrors && f.OOMErrors.Value > before.OOMErrors.Value {
+		f.OOMErrorsAt = received
+	}
 	if flushedBetween(before, f, db) {
 		f.FlushedAfter = before.At
 		f.FlushedBy = received
