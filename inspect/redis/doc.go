@@ -42,6 +42,7 @@
 //   - isolated.go finds the possible locks of cron jobs for dlock why. siblings.go picks the names that few
 //     others resemble, and package dialect rules out data and secrets.
 //   - keyfilterpossible.go chooses the few possible locks that a search lists for a person.
+//   - otherlocks.go bounds the locks that a Watch for one key finds beside it.
 //   - namedsiblings.go adds the keys whose siblings a trace shows to be locks.
 //   - scannednames.go finds the keys of a followed group before the next scan.
 //   - cachesample.go samples a prefix that a library uses for both its cache and its locks.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"testing"
+	"time"
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
@@ -30,6 +31,30 @@ func BenchmarkWhyCost(b *testing.B) {
 				cost = runMeasured(b, program, l, allOthers, "why", "--for", "30s")
 			}
 			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(cost.cpu.Seconds(), "cpu-s")
+			b.ReportMetric(cost.peakMB, "peak-MB")
+		})
+	}
+}
+
+// BenchmarkWhyKey measures dlock why for one lock among many of its group and of another, beside dlock get.
+//
+//	go test ./ui/cli/internal/e2e -run - -bench WhyKey -benchtime 1x
+func BenchmarkWhyKey(b *testing.B) {
+	program := clitest.BuildProgram(b)
+	defer debug.SetGCPercent(debug.SetGCPercent(50))
+	l := labtest.Start(b, lab.Config{Nodes: 1, Kind: lab.Process})
+	labtest.Fill(b, l, 200_000)
+	client := labtest.Client(b, l.Nodes()[0])
+	if err := client.Set(b.Context(), "lock:billing", labtest.Token(0), time.Hour).Err(); err != nil {
+		b.Fatal(err)
+	}
+	for _, args := range [][]string{{"get", "lock:billing"}, {"why", "lock:billing"}, {"why", "lock:order:7"}} {
+		b.Run(args[0]+"/"+args[1], func(b *testing.B) {
+			var cost processCost
+			for b.Loop() {
+				cost = runMeasured(b, program, l, "lock:", args...)
+			}
 			b.ReportMetric(cost.cpu.Seconds(), "cpu-s")
 			b.ReportMetric(cost.peakMB, "peak-MB")
 		})
