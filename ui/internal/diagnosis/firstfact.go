@@ -1,0 +1,44 @@
+package diagnosis
+
+import (
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/wording"
+	"dlock/ui/text"
+)
+
+// A verdict waits for renewals and waiters, but some facts about a named lock need only one read.
+
+// firstReads is the time in which a fact is still well ahead of the verdict.
+const firstReads = 2 * time.Second
+
+// FirstFact says what is already certain about the named lock's problem, at the start of a run. It is "" otherwise.
+func (s *Survey) FirstFact(w Writer) text.Safe {
+	c := s.Asked
+	if c == nil || s.IsAmbiguous() || s.Elapsed() > firstReads {
+		return ""
+	}
+	if c.Class() != Problem || c.Lock.State != inspect.Held || !c.Lock.OnRedis() {
+		return ""
+	}
+	var fact text.Safe
+	switch {
+	case c.Standing == inspect.PastLimit:
+		limit, _ := c.Lock.Stated.Limit()
+		fact = " is held past its stated limit of " + wording.Exact(limit) + "."
+	case c.Lock.Expiry.Never && c.isOld(s.At):
+		fact = " has no TTL."
+	default:
+		return ""
+	}
+	return w.withDatabase(w.Voice.Key(c.Lock.ID.Key)+fact) + " Checking its clients."
+}
+
+// isSettledByLimit reports whether a hold is past its stated limit, and both its renewals and its waiters are known.
+// A client that tries a key resets its idle time.
+func (c Case) isSettledByLimit() bool {
+	isUntouched := c.Lock.Idle.Value >= inspect.LongWait
+	isUnrenewed := c.Holder.Renewal == inspect.RenewalAbsent || c.Holder.Renewal == inspect.RenewalStopped
+	return c.Standing == inspect.PastLimit && isUnrenewed && (isUntouched || c.Demand.Any())
+}
