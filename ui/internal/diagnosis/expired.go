@@ -53,10 +53,22 @@ func (c Case) lastPolledEnd() inspect.Event {
 	return inspect.Event{}
 }
 
-// expiredUnlikeItsGroup reports whether the lock seems healthy only because other holds were released.
-func (c Case) expiredUnlikeItsGroup() bool {
-	return c.Conclusion == inspect.SeemsHealthy && !c.Lock.Habits.Lingers && c.lastHoldExpired()
+// followsExpiry reports whether an expiry is the most that is known of a lock: it seems healthy only because other
+// holds were released, or it has no verdict and that hold has only just ended.
+func (c explainedLock) followsExpiry() bool {
+	l := c.Lock
+	if l.Habits.Lingers || !c.lastHoldExpired() {
+		return false
+	}
+	beganInRun := !c.Run.Began.IsZero() && c.Age.Earliest.After(c.Run.Began)
+	hasNewHolder := l.State == inspect.Held && (c.changesHands() || beganInRun)
+	wasWanted := l.State == inspect.Expired && c.refusedInRun() > 0
+	isOpen := c.Conclusion == inspect.SeemsUndecided && l.Sure() && !l.Muted && !c.looksLikeData()
+	return c.Conclusion == inspect.SeemsHealthy || isOpen && (hasNewHolder || wasWanted)
 }
+
+// refusedInRun counts the failed attempts of the whole run, also those on earlier holds.
+func (c explainedLock) refusedInRun() int { return c.Run.Samples[c.Lock.ID.Key].FailedAttempts }
 
 // expiredVerdict follows the key.
 func (c Case) expiredVerdict() text.Safe {

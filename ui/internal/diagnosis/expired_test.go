@@ -49,3 +49,15 @@ func TestALockThatExpiredDuringARunWithoutATraceIsNotMissing(t *testing.T) {
 	survey := surveyOf(s, time.Minute, asking("lock:a"), untraced)
 	wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "is free now: its last hold expired")
 }
+
+func TestATakeoverAfterAnExpiryIsSaidInAGroupWithoutReleases(t *testing.T) {
+	s := diagnosistest.New()
+	l := s.Add("lock:a", assessment{Age: young})
+	l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{{Ending: trace.Expired, End: now.Add(-time.Second)}}}
+	refused := func(r *Run) { r.Samples = map[string]who.Lock{"lock:a": {Acquisitions: 1, FailedAttempts: 14}} }
+	survey := surveyOf(s, time.Minute, asking("lock:a"), refused)
+	answer := survey.writer().Explain(*survey.Asked)
+	wantIn(t, string(answer.Sentence), "after a hold expired without a release")
+	wantIn(t, fmt.Sprint(answer.Evidence), "14", "!none seen")
+	wantIn(t, flat(answer.Steps...), "outlasted the TTL", "!dlock release")
+}
