@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"dlock/inspect/evidence"
 )
 
 // This file counts the commands on one key as they were sent, whether or not the replay can explain them.
@@ -38,8 +40,7 @@ type commandCounter struct {
 	entries map[commandEntry]int
 	// caller sent the last command, which is the script of the commands that follow it.
 	caller string
-	// inspectors are the connections that read the key as dlock does.
-	inspectors map[string]bool
+	reads  ownReads
 }
 
 type commandEntry struct {
@@ -59,23 +60,26 @@ func (r *Replay) CountCommands(db int, key string) {
 		quoted = `"` + key[:firstEscaped]
 	}
 	r.counter = &commandCounter{
-		db:         db,
-		key:        key,
-		quoted:     quoted,
-		counts:     make(map[Command]int),
-		inspectors: make(map[string]bool),
+		db:     db,
+		key:    key,
+		quoted: quoted,
+		counts: make(map[Command]int),
 	}
 	r.counter.entries = make(map[commandEntry]int)
 }
 
-// Commands returns those counts by host, and then the most frequent first. It leaves out the reads that
-// dlock sends too.
-func (r *Replay) Commands() (all []CommandCount) {
+// Commands returns those counts by host, and then the most frequent first. It leaves out the reads of
+// dlock's connections. isDlock says whether the server lists a connection as dlock's, and may be nil.
+func (r *Replay) Commands(isDlock func(addr string) evidence.Maybe[bool]) (all []CommandCount) {
 	if r.counter == nil {
 		return nil
 	}
 	repeated := r.counter.mostRepeatedEntries()
+	counts := r.counter.reads.ofOtherClients(isDlock)
 	for command, n := range r.counter.counts {
+		counts[command] += n
+	}
+	for command, n := range counts {
 		all = append(all, CommandCount{command, n, repeated[command].name})
 	}
 	slices.SortFunc(all, func(a, b CommandCount) int {
@@ -92,14 +96,7 @@ func (c *commandCounter) add(l line) {
 	if l.db != c.db || !strings.Contains(l.rest, c.quoted) || !c.isAboutKey(l) {
 		return
 	}
-	if !scripted && isInspection(l.name) {
-		if len(c.inspectors) < maxCached {
-			c.inspectors[strings.Clone(l.source)] = true
-		}
-		return
-	}
-	// dlock falls back on GET where it may not send GETRANGE.
-	if !scripted && l.name == "get" && c.inspectors[l.source] {
+	if !scripted && c.reads.take(l) {
 		return
 	}
 	command := Command{parseClient(c.caller).host, strings.ToUpper(l.name), scripted}
@@ -157,16 +154,6 @@ func (c *commandCounter) isAboutKey(l line) bool {
 		if step <= 0 {
 			break
 		}
-	}
-	return false
-}
-
-// isInspection reports whether dlock reads keys with a command.
-func isInspection(name string) bool {
-	switch name {
-	case "pttl", "object", "memory", "getrange", "type", "hlen", "hgetall", "hscan", "hpttl",
-		"zcard", "zrange", "zscan", "scard", "smembers", "sscan", "llen", "lrange":
-		return true
 	}
 	return false
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"dlock/inspect/evidence"
 )
 
 func TestCommandsAreCountedByHost(t *testing.T) {
@@ -12,7 +14,7 @@ func TestCommandsAreCountedByHost(t *testing.T) {
 	sample(t, r, 1, "0 1 PEXPIRE k 25000; 10 1:2 PEXPIRE k 25000; 20 2 EVALSHA r 1 k $A | get k; 30 2 DEL other k; 31 2 DEL other;"+
 		"40 3 PTTL k; 41 3 OBJECT IDLETIME k; 42 3 GET k; 50 4 GET k; 60 5 SET other k; 70 5 PUBLISH k 1")
 	const want = "[{{10.0.0.1 PEXPIRE false} 2 } {{10.0.0.2 DEL false} 1 } {{10.0.0.2 GET true} 1 } {{10.0.0.4 GET false} 1 }]"
-	got := fmt.Sprint(r.Commands())
+	got := fmt.Sprint(r.Commands(nil))
 	if got != want {
 		t.Error(got)
 	}
@@ -23,7 +25,7 @@ func TestCommandsOnABinaryKeyAreCounted(t *testing.T) {
 	r := New(Config{})
 	r.CountCommands(3, "a\"\n\xff")
 	_, _, err := r.ReadSample(strings.NewReader(fmt.Sprintf(line+line, 0, 3) + ">3\r\n"))
-	got := r.Commands()
+	got := r.Commands(nil)
 	if err != nil || len(got) != 1 || got[0].Count != 1 || !got[0].Renews() {
 		t.Errorf("%+v, %v", got, err)
 	}
@@ -34,5 +36,20 @@ func TestReadingAnExpiryIsNoRenewal(t *testing.T) {
 		if (Command{Name: name}).Renews() != want {
 			t.Errorf("%s renews: want %v", name, want)
 		}
+	}
+}
+
+func TestOnlyTheReadsOfDlocksConnectionsAreLeftOut(t *testing.T) {
+	r := New(Config{})
+	r.CountCommands(0, "lock:k")
+	sample(t, r, 1, "0 1 PTTL k; 1 1:2 HGETALL k; 10 2 HGETALL k; 20 2 HGETALL k; 30 3 PTTL k")
+	listed := func(addr string) evidence.Maybe[bool] { return evidence.Known(strings.HasPrefix(addr, "10.0.0.1:")) }
+	got := fmt.Sprint(r.Commands(listed))
+	if got != "[{{10.0.0.2 HGETALL false} 2 } {{10.0.0.3 PTTL false} 1 }]" {
+		t.Errorf("with a list of clients: %s", got)
+	}
+	got = fmt.Sprint(r.Commands(nil))
+	if got != "[{{10.0.0.2 HGETALL false} 2 }]" {
+		t.Errorf("without one: %s", got)
 	}
 }

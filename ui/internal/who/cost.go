@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"dlock/inspect/evidence"
 	"dlock/lockcore/node"
 )
 
@@ -27,6 +28,22 @@ func isOwnPoll(line string, clients map[string]Client) bool {
 	addr := head[strings.LastIndexByte(head, ' ')+1:]
 	isRead := slices.ContainsFunc(pipelinedReads, func(name string) bool { return strings.HasPrefix(command, name) })
 	return isRead && clients[addr].Name == node.ClientName
+}
+
+// dlockConnections returns whether the server lists an address as dlock's. It is nil if no connection has dlock's name,
+// as behind a proxy or without the permission to set it.
+func (s *server) dlockConnections() func(addr string) evidence.Maybe[bool] {
+	for _, c := range s.clients {
+		if c.Name == node.ClientName {
+			return s.isDlock
+		}
+	}
+	return nil
+}
+
+func (s *server) isDlock(addr string) evidence.Maybe[bool] {
+	c, isListed := s.clients[addr]
+	return evidence.Maybe[bool]{Value: c.Name == node.ClientName, Known: isListed}
 }
 
 // EstimateCommands returns about how many commands per second continuous samples add to those of a Watch, on a
