@@ -3,6 +3,7 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -164,7 +165,7 @@ var alertIncidents = []alertIncident{
 		},
 	},
 	{
-		alert: "DlockBlocking", before: (*onCall).blockRedissonClient, cause: endingHolds("lock:order:"),
+		alert: "DlockBlocking", before: (*onCall).blockRedissonClient, repeated: endingHolds("lock:order:"),
 		metric: "dlock_locks_problem", series: `.*status="blocking"` + aboveZero,
 		code: exit.Trouble, says: `dlock release lock:order:42`, cure: (*onCall).follow,
 	},
@@ -180,21 +181,21 @@ var alertIncidents = []alertIncident{
 		},
 	},
 	{
-		alert: "DlockStuck", before: abandoning(5*time.Hour, "lock:order:42"), cause: endingHolds("lock:order:"),
+		alert: "DlockStuck", before: abandoning(5*time.Hour, "lock:order:42"), repeated: endingHolds("lock:order:"),
 		metric: "dlock_locks_problem", series: `.*status="overdue\??"` + aboveZero,
 		code: exit.Trouble, says: `dlock release lock:order:42`, cure: (*onCall).follow,
 	},
 	{
 		alert: "DlockStuck", variant: "of a key without a lock word", export: []string{"billing:*"},
-		before: abandoning(5*time.Hour, "billing:42"), cause: endingHolds("billing:"),
+		before: abandoning(5*time.Hour, "billing:42"), repeated: endingHolds("billing:"),
 		metric: "dlock_locks_problem", series: `.*status="overdue\??"` + aboveZero,
 		code: exit.Trouble, says: `dlock release billing:42`, cure: (*onCall).follow,
 	},
 	{
-		alert:  "DlockLeak",
-		before: abandoning(5*time.Hour, "lock:order:41", "lock:order:42", "lock:order:43", "lock:order:44", "lock:order:45"),
-		cause:  endingHolds("lock:order:"),
-		metric: "dlock_locks_leaked", series: aboveZero,
+		alert:    "DlockLeak",
+		before:   abandoning(5*time.Hour, "lock:order:41", "lock:order:42", "lock:order:43", "lock:order:44", "lock:order:45"),
+		repeated: endingHolds("lock:order:"),
+		metric:   "dlock_locks_leaked", series: aboveZero,
 		code: exit.Trouble, says: `is leaking.*dlock release --match`, cure: (*onCall).follow, isSlow: true,
 	},
 	{
@@ -312,11 +313,11 @@ func abandoning(ttl time.Duration, keys ...string) func(*onCall) {
 	}
 }
 
-// endingHolds shows the exporter that the holds of a group are short.
+// endingHolds shows the exporter that the holds of a group are short. One that begins during a stall does not count.
 func endingHolds(prefix string) func(*onCall) {
 	return func(o *onCall) {
-		for n := range 4 {
-			key := fmt.Sprint(prefix, n)
+		for range 4 {
+			key := fmt.Sprint(prefix, 100+rand.N(1_000_000))
 			o.Send("SET " + key + " " + uuid.NewString() + " EX 3000")
 			o.awaitListed(key)
 			o.Send("DEL " + key)
@@ -343,9 +344,8 @@ func lackingLeader(glob string) func(*onCall) {
 			o.T.Fatalf("saved: %q", files)
 		}
 		missing := inspect.Leadership{Glob: glob, Stated: 1, MissingSince: time.Now().Add(-time.Hour)}
-		ttl := o.Database(0).PTTL(o.T.Context(), glob).Val()
-		if ttl > 0 {
-			missing.Lapsed = []inspect.LapsedLeader{{Key: glob, Expiry: time.Now().Add(ttl)}}
+		if o.Database(0).Exists(o.T.Context(), glob).Val() > 0 {
+			missing.Lapsed = []inspect.LapsedLeader{{Key: glob, Expiry: o.ExpiryOf(glob)}}
 		}
 		saved, err := json.Marshal(agecache.SeenLeaders{At: time.Now(), Leaders: []inspect.Leadership{missing}})
 		o.must(err)
@@ -360,7 +360,8 @@ func (o *onCall) scrapeHolder() *lockcore.Locker {
 	o.T.Cleanup(func() { node.CloseAll(nodes) })
 
 	metrics := lockmetrics.New(lockmetrics.Options{})
-	locker, err := lockcore.New(nodes, lockcore.WithNodeTimeout(2*time.Second), lockcore.WithObserver(metrics.Observer()))
+	locker, err := lockcore.New(nodes,
+		lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(labtest.Patience), lockcore.WithObserver(metrics.Observer()))
 	o.must(err)
 	o.T.Cleanup(func() { _ = locker.Close() })
 

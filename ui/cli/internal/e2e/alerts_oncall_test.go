@@ -31,6 +31,8 @@ type alertIncident struct {
 	server, export []string
 	// before runs before the exporter starts, and cause once it is ready.
 	before, cause func(*onCall)
+	// repeated is a cause that the exporter may miss. It runs until the series is there.
+	repeated func(*onCall)
 	// metric is the one in the alert's query, and series a pattern for its labels and value while the alert fires.
 	metric, series string
 	// code and says are what the alert's first command must give.
@@ -76,6 +78,9 @@ func (i alertIncident) play(t *testing.T, rule alertRule, profile string) {
 
 	var labels map[string]string
 	labtest.Eventually(t, "the alert's series", func() bool {
+		if i.repeated != nil {
+			i.repeated(o)
+		}
 		labels = o.labelsOf(i.metric, i.series)
 		return labels != nil
 	})

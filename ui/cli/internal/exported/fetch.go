@@ -63,7 +63,7 @@ func Fetch(ctx context.Context, e settings.Exporter, q Query, now func() time.Ti
 	sent, _ := http.ParseTime(response.Header.Get("Date"))
 	r := &Reply{now: now, received: now(), sent: sent}
 	err = r.read(response.Body, q)
-	if err != nil && ctx.Err() != nil {
+	if errors.Is(err, ErrCut) && ctx.Err() != nil { // any other fault is the reply's, however long it took to find
 		err = context.Cause(ctx)
 	}
 	isPartial := len(r.deployments) > 0 && (errors.Is(err, errSlow) || errors.Is(err, errTooLarge) || errors.Is(err, ErrCut))

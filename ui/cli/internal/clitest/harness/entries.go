@@ -54,7 +54,7 @@ func (s *Site) withoutReadDelay(answer, key string, longestRead time.Duration) s
 	if hold == nil {
 		return answer
 	}
-	expiry := s.expiryOf(key)
+	expiry := s.ExpiryOf(key)
 	printed, err := time.Parse(time.RFC3339, hold[1])
 	if err != nil || printed.Sub(expiry).Abs() > rounding+longestRead {
 		s.T.Fatalf("the key expires at %v:\n%s", expiry, answer)

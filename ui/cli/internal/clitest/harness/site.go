@@ -162,8 +162,8 @@ func (s *Site) Content(key string) string {
 		c.ZRangeWithScores(ctx, key, 0, -1).Val(), c.LRange(ctx, key, 0, -1).Val(), c.XRange(ctx, key, "-", "+").Val())
 }
 
-// expiryOf is when a key expires on the first node. It goes by the server's clock, so that no stall shifts it.
-func (s *Site) expiryOf(key string) time.Time {
+// ExpiryOf is when a key expires on the first node. It goes by the server's clock, so that no stall shifts it.
+func (s *Site) ExpiryOf(key string) time.Time {
 	ctx := s.T.Context()
 	tx := s.Database(0).TxPipeline()
 	now := tx.Time(ctx)
