@@ -24,7 +24,7 @@ func TestTheExportersAgeOfASessionsLock(t *testing.T) {
 		return strings.Contains(bodyOf(t, address+"/locks"), "its stated limit is 1s")
 	})
 
-	harness.WantCode(t, laptopOf(site).Run("ls", "*nightly", "--fail-on", "overdue", limit), exit.OK)
+	harness.WantCode(t, laptopOf(site).Run("ls", "*nightly", "--fail-on", "overdue", limit), exit.Incomplete)
 	harness.WantCode(t, laptopOf(site).Run("ls", "*nightly", "--fail-on", "overdue", "--exporter", address), exit.Trouble)
 	e := laptopOf(site).Run("why", "*nightly", "--for", "1s", "--exporter", address)
 	harness.WantPrinted(t, e, exit.Trouble, `(?s)is held past its stated limit.*KILL`)
