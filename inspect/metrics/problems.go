@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"dlock/inspect"
@@ -14,7 +15,7 @@ import (
 // of one without.
 
 // noProblem is the urgency of a group whose locks have no problem.
-var noProblem = len(inspect.Statuses())
+var noProblem = sync.OnceValue(func() int { return len(inspect.Statuses()) })
 
 // urgency orders the statuses that are problems, the most urgent lowest.
 func urgency(s inspect.Status) int {
@@ -73,7 +74,7 @@ func (t tally) urgencyOf(name string) int {
 	if u, ok := t.urgencies[name]; ok {
 		return u
 	}
-	return noProblem
+	return noProblem()
 }
 
 // size is the number of locks in a group.
