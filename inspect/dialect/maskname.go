@@ -113,7 +113,8 @@ func secretSpans(name string) []span {
 		part := s.of(name)
 		follows := func(ending string) bool { return strings.HasPrefix(name[s.to:], ending) }
 		isSessionID := slices.ContainsFunc(sessionLockEndings, follows) && !isUUID(strings.ToLower(part))
-		return !isSessionID && !(hasHint && isRandomWord(part))
+		mayBeSecret := hasHint && isRandomWord(part)
+		return !isSessionID && !mayBeSecret
 	})
 }
 

@@ -35,7 +35,7 @@ func joinDocuments(doc, other jsonAnswer) jsonAnswer {
 	doc.Suspects = append(doc.Suspects, other.Suspects...)
 	doc.StillHeld = append(doc.StillHeld, other.StillHeld...)
 	doc.NotSeen = append(doc.NotSeen, other.NotSeen...)
-	doc.jsonGuesses.Keys = append(doc.jsonGuesses.Keys, other.jsonGuesses.Keys...)
+	doc.Keys = append(doc.Keys, other.Keys...)
 	doc.Truncated = doc.Truncated || other.Truncated
 	for _, note := range other.Notes {
 		if !slices.Contains(doc.Notes, note) { // most are about the servers
@@ -60,7 +60,7 @@ func (doc *jsonAnswer) setDatabase(db int) {
 	for i := range doc.NotSeen {
 		doc.NotSeen[i].DB = db
 	}
-	for i := range doc.jsonGuesses.Keys {
-		doc.jsonGuesses.Keys[i].DB = db
+	for i := range doc.Keys {
+		doc.Keys[i].DB = db
 	}
 }

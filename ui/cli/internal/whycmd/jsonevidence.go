@@ -66,7 +66,7 @@ type jsonFigures struct {
 	Standing      *string             `json:"standing"`
 }
 
-var renewalWords = map[inspect.Renewal]string{
+var renewalWords = [...]string{
 	inspect.RenewalUnknown:   "unknown",
 	inspect.RenewalNotNeeded: "not-needed",
 	inspect.RenewalOnTime:    "on-time",
@@ -74,7 +74,7 @@ var renewalWords = map[inspect.Renewal]string{
 	inspect.RenewalAbsent:    "absent",
 }
 
-var standingWords = map[inspect.Standing]string{
+var standingWords = [...]string{
 	inspect.WithinLimit: "within-limit",
 	inspect.AgeUnknown:  "age-unknown",
 	inspect.PastLimit:   "past-limit",
