@@ -35,7 +35,9 @@ type singleNode struct {
 	known runID
 	// unprotected is set while the marker's key cannot be used. Locks are then granted without it.
 	unprotected atomic.Bool
-	watch       serverWatch
+	// deniesCheckIn is set while an ACL denies the check-in itself, which then shows nothing about INFO.
+	deniesCheckIn atomic.Bool
+	watch         serverWatch
 }
 
 // hasSingleMarker reports whether the nodes are one server that can be quarantined. A cluster is not:
@@ -59,6 +61,7 @@ func (l *Locker) checkInAlone(ctx context.Context, server redis.Cmdable) error {
 		keys = nil
 		run, err = server.Eval(ctx, suspendSource(), keys, l.cfg.trustRestarts).Text()
 	}
+	l.single.deniesCheckIn.Store(err != nil && node.Classify(err) == node.Forbidden)
 	if err != nil {
 		return passRefusal(err) // also that of a sentinel, which runs no scripts
 	}
@@ -128,10 +131,10 @@ func (s *singleNode) hasFailedForMarker(b *scriptBatch) bool {
 }
 
 // Unprotected says in one sentence for each cause what the quarantine of a single server does not cover for
-// this user. Call it after a first acquisition, which finds that out.
+// this user. Call it after a first acquisition, which finds that out even if an ACL denies the lock.
 // It returns nothing for several nodes, for a cluster, and with [WithDurable].
 func (l *Locker) Unprotected() []string {
-	if l.single == nil {
+	if l.single == nil || l.single.deniesCheckIn.Load() {
 		return nil
 	}
 	if l.single.omitsMarker() {

@@ -65,12 +65,15 @@ func runProbe(ctx context.Context, f *cmdutil.Factory) (probeReport, error) {
 	}
 
 	var lock *lockcore.Lock
-	step("acquire", func() (err error) {
+	step("acquire", func() error {
 		lock, err = locker.Acquire(ctx, probeResource, lockcore.WithWatchdog(false))
 		return err
 	})
-	if lock != nil {
+	// A key pattern that is narrowed to the user's own locks denies the probe's lock as well as the marker.
+	if lock != nil || lockcmd.FailedWith(err, node.Forbidden) {
 		r[0].unprotected = locker.Unprotected()
+	}
+	if lock != nil {
 		step("renew", func() error { return lock.Extend(ctx) })
 		// Also if it could not be renewed, or the command was interrupted.
 		step("release", func() error { return lock.Release(context.Background()) })
