@@ -281,7 +281,7 @@ func (c *Case) stuckAdvice() string {
 	case sign == SignStopped:
 		return ask + ": its renewals have stopped, but a holder that is only paused may resume its work."
 	case c.lock.Renewals > 0:
-		return ask + ": it is still renewing, and will not detect the release until its next renewal."
+		return ask + ": it is still renewing, and may not detect the release until its next renewal."
 	case sign == SignEndless:
 		return ask + ": with no TTL there are no renewals to show whether it is alive."
 	case sign == SignUnrenewed:
