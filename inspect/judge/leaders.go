@@ -30,6 +30,9 @@ type Leadership struct {
 	// Unread says that the locks that could not be read may be the missing ones. Leading and MissingSince
 	// then continue the last check, so that an outage neither raises nor ends an alarm.
 	Unread bool
+	// Unwatched is for [Rules.EarlierLeaders]: the time since the other process's last check, which MissingSince
+	// leaves out. It does count for a lapsed lock, whose unchanged expiry shows that no client renewed it meanwhile.
+	Unwatched time.Duration `json:"-"`
 }
 
 // LapsedLeader is a lock whose holder has stopped renewing it.

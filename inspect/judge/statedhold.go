@@ -80,7 +80,7 @@ func (c *Case) reportedLapse() (since time.Time) {
 		return was.Key == l.ID.Key && !was.Expiry.IsZero() && was.Expiry.Sub(l.Expiry.At).Abs() < sameExpiry
 	}
 	for _, earlier := range c.EarlierLeaders() {
-		began := cmp.Or(earlier.MissingSince, c.now)
+		began := cmp.Or(earlier.MissingSince, c.now).Add(-earlier.Unwatched)
 		if slices.ContainsFunc(earlier.Lapsed, isUnchanged) && (since.IsZero() || began.Before(since)) {
 			since = began
 		}

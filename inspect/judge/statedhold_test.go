@@ -192,6 +192,29 @@ func TestAnEarlierLapseCountsOnlyForTheSameExpiry(t *testing.T) {
 	}
 }
 
+// A restarted exporter and a view that is opened during the grace period never see the lock's renewals.
+func TestAnEarlierLapseBecomesAProblemWhileTheLockIsWatched(t *testing.T) {
+	const ttl = time.Hour
+	var s *stage
+	var checked time.Time
+	rules := ledBy(1)
+	rules.EarlierLeaders = func() []Leadership {
+		return []Leadership{{
+			Glob: "lock:x", Stated: 1, Lapsed: []LapsedLeader{{"lock:x", checked.Add(ttl)}},
+			MissingSince: s.now.Add(-2 * time.Minute), Unwatched: s.now.Sub(checked),
+		}}
+	}
+	s = newStage(t, 1, rules)
+	checked = s.now
+	frozen := func(age time.Duration) says { return has(statedToken, ttl-age) }
+	if l := s.poll(0, 2*time.Minute, frozen); !l.Lapsed() || l.Status().Problem() {
+		t.Fatalf("within the grace period: lapsed %v, %s", l.Lapsed(), l.Status())
+	}
+	if l := s.poll(2*time.Minute+time.Second, 4*time.Minute, frozen); l.Status() != (Status{StatusOverdue, true}) {
+		t.Errorf("after it: %s", l.Status())
+	}
+}
+
 func TestALapsedLeaderThatIsOlderThanItsTTLIsNotRenewed(t *testing.T) {
 	const ttl = 10 * time.Minute
 	for _, hasLapsed := range []bool{false, true} {

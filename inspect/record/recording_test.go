@@ -274,6 +274,7 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Groups[0].Recent, s.Endings = nil, nil                         // the totals and P50 follow from them
 	s.Groups[0].Evidence = recordedEvidence(s.Groups[0].Evidence)    // the verdicts are recorded instead
 	s.Groups[0].Election.LastPolled = time.Time{}                    // a replay learns nothing
+	s.Leaders[0].Unwatched = 0                                       // only another process's leaders have it
 	name := filepath.Join(t.TempDir(), "r")
 	w, err := Create(name, MinMax, "test")
 	if err != nil {

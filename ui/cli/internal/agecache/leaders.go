@@ -29,6 +29,7 @@ func (seen SeenLeaders) AsOf(now time.Time) []inspect.Leadership {
 	for i, l := range leaders {
 		if !l.MissingSince.IsZero() {
 			leaders[i].MissingSince = now.Add(-l.MissingFor(seen.At))
+			leaders[i].Unwatched = now.Sub(seen.At)
 		}
 	}
 	return leaders
