@@ -71,7 +71,11 @@ func MissingLeaders(s *inspect.Snapshot) []inspect.Leadership {
 func (v Voice) MissingLeader(l inspect.Leadership, now time.Time) text.Safe {
 	has := text.Safe("no leader")
 	if l.Stated > 1 {
-		has = "only " + Number(l.Leading) + " of its " + Number(l.Stated) + " leaders"
+		found := "only " + Number(l.Leading)
+		if l.Leading == 0 {
+			found = "none"
+		}
+		has = found + " of its " + Number(l.Stated) + " leaders"
 	}
 	name := Name(l.Glob)
 	length := Steady(l.MissingFor(now))
