@@ -16,7 +16,7 @@ import (
 // default interval, that is until the next poll.
 const lastingAfter = 900 * time.Millisecond
 
-// quorumHistory is what the holds of a Redlock say about its other tokens. It is immutable: clones of a track share it.
+// quorumHistory is what the holds of a Redlock say about its other tokens. It is replaced, and never changed.
 type quorumHistory struct {
 	// ended has the last two holds that have lost their quorum, the later one first. That one may be the leftover.
 	ended [2]endedQuorum
