@@ -35,6 +35,8 @@ type singleNode struct {
 	known runID
 	// unprotected is set while the marker's key cannot be used. Locks are then granted without it.
 	unprotected atomic.Bool
+	// hasSlots is like unprotected, but no check-in clears it: that names no lock's key, so it cannot tell.
+	hasSlots atomic.Bool
 	// deniesCheckIn is set while an ACL denies the check-in itself, which then shows nothing about INFO.
 	deniesCheckIn atomic.Bool
 	watch         serverWatch
@@ -47,7 +49,9 @@ func hasSingleMarker(nodes []*node.Node, cfg *config) bool {
 }
 
 // omitsMarker reports whether scripts are to be sent without the marker. s may be nil.
-func (s *singleNode) omitsMarker() bool { return s != nil && s.unprotected.Load() }
+func (s *singleNode) omitsMarker() bool {
+	return s != nil && (s.unprotected.Load() || s.hasSlots.Load())
+}
 
 // checkInAlone is checkIn for a single node. It takes one round trip where scripts may run INFO.
 func (l *Locker) checkInAlone(ctx context.Context, server redis.Cmdable) error {
@@ -125,9 +129,9 @@ func (s *singleNode) hasFailedForMarker(b *scriptBatch) bool {
 	// A cluster behind one address accepts the marker's key alone, but not beside a lock's.
 	isInOtherSlot := strings.HasPrefix(rejection.Error(), "CROSSSLOT") || strings.Contains(rejection.Error(), "same slot")
 	if isInOtherSlot && len(b.calls) == 1 {
-		s.unprotected.Store(true)
+		s.hasSlots.Store(true)
 	}
-	return s.unprotected.Load()
+	return s.omitsMarker()
 }
 
 // Unprotected says in one sentence for each cause what the quarantine of a single server does not cover for

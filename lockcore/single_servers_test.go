@@ -168,6 +168,34 @@ func TestServersGrantNothingAsWritableReplicas(t *testing.T) {
 	})
 }
 
+func TestServersGiveNoVoteAsWritableReplicas(t *testing.T) {
+	t.Parallel()
+	replica, admin := startOneServer(t)
+	primary, primaryAdmin := startOneServer(t)
+	host, port, _ := net.SplitHostPort(primary.Addr())
+	must(t, admin.ConfigSet(background, "replica-read-only", "no").Err())
+	must(t, admin.Do(background, "replicaof", host, port).Err())
+
+	for _, borrowed := range []bool{false, true} {
+		for _, durable := range []lockcore.Option{nil, lockcore.WithDurable()} {
+			opts := []lockcore.Option{durable, lockcore.WithNodeTimeout(stallTimeout), lockcore.WithTTL(time.Hour)}
+			var l *lockcore.Locker
+			var err error
+			if borrowed {
+				l, err = lockcore.FromClients([]*redis.Client{admin, primaryAdmin}, opts...)
+			} else {
+				l, err = lockcore.Open([]string{"redis://" + replica.Addr(), "redis://" + primary.Addr()}, opts...)
+			}
+			must(t, err)
+			err = l.Do(background, "job", noWork, lockcore.WithWait(0))
+			if few, ok := errors.AsType[*lockcore.NoQuorumError](err); !ok || few.Nodes[0].Node != "n1" {
+				t.Errorf("borrowed: %v, durable: %v: got %v", borrowed, durable != nil, err)
+			}
+			must(t, l.Close())
+		}
+	}
+}
+
 func TestServersGrantLocksWithoutTheQuarantinesPermissions(t *testing.T) {
 	onOwnAndBorrowed(t, func(t *testing.T, open func(*redis.Options) *lockcore.Locker) {
 		for _, c := range []struct{ rules, value, unprotected string }{
@@ -200,6 +228,27 @@ func TestServersGrantLocksWithoutTheQuarantinesPermissions(t *testing.T) {
 			if c.value != "" && admin.Get(background, singleMarker).Val() != c.value {
 				t.Error("the value under the marker's key was replaced")
 			}
+		}
+	})
+}
+
+// Many managed services are a cluster behind one address.
+func TestServersWithSlotsStayUnprotectedOnANewConnection(t *testing.T) {
+	onOwnAndBorrowed(t, func(t *testing.T, open func(*redis.Options) *lockcore.Locker) {
+		addr := labtest.FreeAddr(t)
+		labtest.StartServer(t, addr, "--cluster-enabled", "yes")
+		admin := closedLater(t, redis.NewClient(&redis.Options{Addr: addr}))
+		must(t, admin.ClusterAddSlotsRange(background, 0, node.SlotCount-1).Err())
+		eventually(t, "the cluster to be ready", func() bool {
+			return strings.Contains(admin.ClusterInfo(background).Val(), "cluster_state:ok")
+		})
+
+		l := open(&redis.Options{Addr: addr})
+		must(t, l.Do(background, "job", noWork, lockcore.WithoutWait()))
+		must(t, admin.ClientKillByFilter(background, "type", "normal").Err())
+		l.Check(background) // connects without naming a lock
+		if len(l.Unprotected()) == 0 {
+			t.Error("the server counts as protected")
 		}
 	})
 }
