@@ -83,6 +83,22 @@ func TestASurveyCountsWhatTheLinkAllows(t *testing.T) {
 	}
 }
 
+func TestASearchSaysIfItHadNoTimeForAllNames(t *testing.T) {
+	for rtt, isUnsampled := range map[time.Duration]bool{nearbyRTT: false, laptopRTT: true} {
+		simulate(t, rtt.String(), func(t *testing.T) {
+			server := keyspace(100_000, rtt)
+			search := server.search(t, "lock:*")
+			search.Discover = true
+			search.Survey = true
+			search.poll(t, nil)
+			search.requireAll(t, server)
+			if search.Last.Unsampled != isUnsampled {
+				t.Errorf("%+v", search.Last)
+			}
+		})
+	}
+}
+
 func TestAGivenCountIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := keyspace(50_000, laptopRTT)

@@ -67,6 +67,19 @@ func (f *Factory) OnlyGlobs(c *Connection, globs []string) Inspector {
 	return f.presenting(d.inspectWithAges(d.nodes, config))
 }
 
+// Unhurried returns an inspector of c's nodes that waits for all names, see [inspect.Config.Hurried]. It is nil
+// without Redis nodes.
+func (f *Factory) Unhurried(c *Connection) Inspector {
+	d := c.databases
+	if d == nil {
+		return nil
+	}
+	config := d.config
+	config.Hurried = false
+	config.Holds = c.Holds
+	return f.presenting(d.inspectWithAges(d.nodes, config))
+}
+
 // GetRaw reads the entries of one key on c's nodes. It returns nil after a failure, and without Redis nodes.
 func (f *Factory) GetRaw(ctx context.Context, c *Connection, r dialect.RawRequest) *inspect.Lock {
 	d := c.databases

@@ -1,9 +1,6 @@
 package doctorcmd
 
 import (
-	"slices"
-
-	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/document"
@@ -49,7 +46,7 @@ func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
 		d.Scan.Others = &s.Scan.Others
 	}
 	// Without a chosen lock, the others are all that a script can mean.
-	hasChosenLock := slices.ContainsFunc(s.Locks, func(l *inspect.Lock) bool { return !s.Scan.OnlyFound(l.ID.Key) })
+	hasChosen := hasChosenLock(s)
 	for _, a := range found {
 		one := output.JSONFinding{
 			Deployment: f.Deployment,
@@ -57,7 +54,7 @@ func newDiagnosis(f *cmdutil.Factory, of diagnosis) jsonDiagnosis {
 			Nodes:      document.Texts(a.nodes),
 		}
 		if a.lock != nil {
-			one.Key, one.OtherLock = document.SubjectOf(a.lock.Key, hasChosenLock && s.Scan.OnlyFound(a.lock.Key))
+			one.Key, one.OtherLock = document.SubjectOf(a.lock.Key, hasChosen && s.Scan.OnlyFound(a.lock.Key))
 		}
 		d.Findings = append(d.Findings, one)
 	}

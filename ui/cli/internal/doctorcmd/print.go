@@ -130,7 +130,11 @@ func writeScope(pg *output.Page, d diagnosis) {
 		return
 	}
 	scope := output.ScanScope(d.Scan)
-	if d.Scan.Chosen != nil {
+	switch {
+	case d.Scan.Chosen == nil, d.Scan.Unsurveyed: // only the globs were searched
+	case d.Scan.Unsampled:
+		scope += `; also checked the other names with "lock", but the server is too large or far for the rest: --all checks them`
+	default:
 		scope += "; also checked the other keys that are named like locks"
 	}
 	if d.Scan.Denied > 0 {

@@ -59,3 +59,20 @@ func TestTheRiskOfDegradedLocksIsStatedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestTheScopeSaysWhichOtherNamesWereChecked(t *testing.T) {
+	globs := []string{"lock:*"}
+	for want, scan := range map[string]inspect.Progress{
+		"also checked the other keys that are named like locks\n":     {},
+		`also checked the other names with "lock", but the server is`: {Unsampled: true},
+		"--all searches for them\n":                                   {Unsampled: true, Unsurveyed: true},
+	} {
+		scan.Match = globs
+		scan.Chosen = globs
+		pg := &output.Page{}
+		writeScope(pg, diagnosis{Snapshot: inspect.Snapshot{Scan: scan}})
+		if !strings.Contains(pg.String(), want) {
+			t.Errorf("%q is missing in:\n%s", want, pg.String())
+		}
+	}
+}

@@ -103,7 +103,7 @@ func watchWaiters(
 	})
 
 	if nodeFailed { // the first read would report the node as up
-		again, err := in.Look(ctx)
+		again, err := look(ctx, f, in)
 		*s = again
 		return cmdutil.SnapshotError(ctx, again, err)
 	}
