@@ -3,10 +3,10 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -315,9 +315,10 @@ func abandoning(ttl time.Duration, keys ...string) func(*onCall) {
 
 // endingHolds shows the exporter that the holds of a group are short. One that begins during a stall does not count.
 func endingHolds(prefix string) func(*onCall) {
+	var ended atomic.Int64 // each hold needs a new key
 	return func(o *onCall) {
 		for range 4 {
-			key := fmt.Sprint(prefix, 100+rand.N(1_000_000))
+			key := fmt.Sprint(prefix, 100+ended.Add(1))
 			o.Send("SET " + key + " " + uuid.NewString() + " EX 3000")
 			o.awaitListed(key)
 			o.Send("DEL " + key)
