@@ -38,16 +38,20 @@ func TestSpansStandUnderTheCallersSpan(t *testing.T) {
 				if strings.Contains(fmt.Sprint(s.Attributes()), "part-of-the-token") {
 					t.Errorf("%s tells the token", s.Name())
 				}
-				if strings.HasPrefix(s.Name(), "eval") || s.Name() == "incr" {
+				// A single server gets each script in a pipeline, after the check for a restart.
+				command := s.Name()[strings.LastIndex(s.Name(), " ")+1:]
+				if strings.HasPrefix(command, "eval") || command == "incr" {
 					// Close, which has no context, retires the counter after the release.
 					released := strings.HasSuffix(strings.Join(children, " "), "incr evalsha eval")
-					if released && !s.Parent().IsValid() {
+					// A new server gets its marker for all callers.
+					mayBeForMarker := name == "server" && !slices.Contains(children, "incr")
+					if (released || mayBeForMarker) && !s.Parent().IsValid() {
 						continue
 					}
 					if !s.Parent().Equal(caller.SpanContext()) {
 						t.Errorf("%s has another parent", s.Name())
 					}
-					children = append(children, s.Name())
+					children = append(children, command)
 				}
 			}
 			// A new server has to be sent each script.
