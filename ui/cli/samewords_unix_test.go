@@ -33,23 +33,23 @@ func TestAllSayTheSameOfALock(t *testing.T) {
 		"lock:orders:settle:eu-west": {
 			ls: []string{"SPLIT", "web-3:4711 + api-2:9", "9.1s", "2/5"},
 			get: []string{
-				"no quorum: nodes store different tokens", "on n3 and n4", "in 9.1s unless renewed (longest TTL)",
+				"two holders; neither has a quorum", "on n3 and n4", "in 9.1s unless renewed (longest TTL)",
 				"redsync mutex (unconfirmed)", "possibly redsync, based only on the value format",
 			},
 			report: []string{"two holders; neither has a quorum (3 of 5 nodes)", "wait 9.1s, or release one of them"},
 			// The live view has the sentence and the next step of why in place of these, and no guess at the library.
 			notLive: []string{
-				"no quorum: nodes store different tokens", "possibly redsync, based only on the value format",
+				"two holders; neither has a quorum", "possibly redsync, based only on the value format",
 				"two holders; neither has a quorum (3 of 5 nodes)", "wait 9.1s, or release one of them",
 			},
 			why: []string{"is split: 2 holders may be running, and none has a quorum"},
 		},
 		"lock:billing:invoice:run": {
-			ls:     []string{"HELD", "cron-01", "never", "≥1h02m", "4/5"},
+			ls:     []string{"NO-EXPIRY", "cron-01", "none", "≥1h02m", "4/5"},
 			get:    []string{"4/5 (quorum 3)", "never (no TTL)", "for at least 1h02m"},
 			report: []string{"the key has no TTL"},
 			// The live view shows the flag and its meaning in place of the state.
-			notLive: []string{"HELD", "4 of 5 nodes store the same token (quorum 3)", "the key has no TTL"},
+			notLive: []string{"4 of 5 nodes store the same token (quorum 3)", "the key has no TTL"},
 			why:     []string{"has no TTL, so it stays until it is deleted"},
 		},
 		"lock:quota:reset:hourly": {

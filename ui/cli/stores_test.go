@@ -104,7 +104,7 @@ func TestPostgresFromListToRelease(t *testing.T) {
 	}
 	live.main(t.Context(), []string{"--record", recording})
 	for _, from := range [][]string{nil, {"--from", saved}, {"--from", recording}} {
-		dlock(exit.OK, "while connected", append([]string{"ls", key}, from...)...)
+		dlock(exit.OK, " session ", append([]string{"ls", key}, from...)...)
 		dlock(exit.OK, "2 locks in this session", append([]string{"get", key}, from...)...)
 	}
 

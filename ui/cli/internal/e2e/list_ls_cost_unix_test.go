@@ -31,7 +31,7 @@ var floorLocks = flag.Int("cli.plainlocks", 200_000, "how many locks BenchmarkLi
 
 // BenchmarkListAgainstFloor compares the CPU time of ls with its floor: a bare client
 // that scans for the same keys and reads them with pipelined PTTL and GET. The locks are
-// plain ones, with a UUID as the value. The table also needs OBJECT IDLETIME, for HELD FOR;
+// plain ones, with a UUID as the value. The table also needs OBJECT IDLETIME, for AGE;
 // idletime-server-x-floor is what that costs the server when the bare client sends it.
 // Each metric is the median over the iterations:
 //
