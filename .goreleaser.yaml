@@ -7,7 +7,7 @@ snapshot:
 
 before:
   hooks:
-    - go run -trimpath ./ui/cli/manual .manual v{{ .Version }}
+    - go run -trimpath ./ui/cli/internal/manual .manual v{{ .Version }}
 
 builds:
   - env: [CGO_ENABLED=0]

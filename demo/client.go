@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"dlock/demo/internal/service"
 	"dlock/demo/lab"
-	"dlock/demo/service"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 )

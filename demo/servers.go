@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"dlock/demo/internal/service"
 	"dlock/demo/lab"
-	"dlock/demo/service"
 	"dlock/lockcore/consensus"
 	"dlock/lockcore/oneline"
 )

@@ -8,8 +8,8 @@ import (
 	"net"
 	"time"
 
+	"dlock/demo/internal/service"
 	"dlock/demo/lab"
-	"dlock/demo/service"
 	"dlock/lockcore"
 	"dlock/lockcore/fence"
 )

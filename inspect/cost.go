@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/poll"
-	"dlock/inspect/redis"
+	"dlock/inspect/internal/poll"
+	"dlock/inspect/internal/redis"
 	"dlock/inspect/store"
 )
 

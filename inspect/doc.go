@@ -35,6 +35,6 @@
 // never a row number, never the displayed text.
 //
 // Strings in these types that came from Redis (keys, tokens, owners, error
-// texts) are raw bytes. They must go through the cleaner of package ui/text
+// texts) are raw bytes. They must go through the cleaner of package ui/internal/text
 // before they reach a terminal.
 package inspect

@@ -3,8 +3,8 @@ package inspect
 import (
 	"context"
 
+	"dlock/inspect/internal/poll"
 	"dlock/inspect/judge"
-	"dlock/inspect/poll"
 )
 
 type (

@@ -16,7 +16,7 @@ import (
 var storedTextFiles = []string{"inspect/judge/eventtext.go", "inspect/judge/findingtext.go"}
 
 // otherText has the files and folders whose fields of these names are a server's reply or a user's input.
-var otherText = []string{"lockcore/", "ui/tui/draw/textfield.go"}
+var otherText = []string{"lockcore/", "ui/internal/draw/textfield.go"}
 
 // proseAllowed is the number of lines in which a file inspects text, and whose text that is.
 var proseAllowed = map[string]int{
@@ -24,13 +24,13 @@ var proseAllowed = map[string]int{
 	"inspect/dialect/gocraft.go":         1,
 	"inspect/dialect/release.go":         1,
 	"inspect/judge/execution.go":         1,
-	"inspect/poll/member.go":             1,
-	"inspect/redis/release.go":           1,
-	"inspect/redis/probe.go":             1,
-	"inspect/redis/scripts.go":           1,
+	"inspect/internal/poll/member.go":    1,
+	"inspect/internal/redis/release.go":  1,
+	"inspect/internal/redis/probe.go":    1,
+	"inspect/internal/redis/scripts.go":  1,
 	"ui/cli/internal/releasecmd/plan.go": 1,
-	"ui/internal/who/server.go":          1,
-	"ui/words/unreadable.go":             4,
+	"inspect/who/server.go":              1,
+	"ui/internal/words/unreadable.go":    4,
 	// The error of a library, or the output of a user's command.
 	"demo/store/postgres.go":              2,
 	"inspect/postgres/connect.go":         2, // and a reply of PgBouncer
@@ -39,7 +39,7 @@ var proseAllowed = map[string]int{
 	"ui/cli/internal/exportcmd/auth.go":   1,
 	"ui/cli/internal/exportcmd/export.go": 1,
 	"ui/cli/mistyped.go":                  1,
-	"ui/settings/tomlrepair.go":           1,
+	"ui/internal/settings/tomlrepair.go":  1,
 	// An error of the lock core, which names no option or address. These may only shrink.
 	"ui/cli/internal/cmdutil/completeness.go": 1,
 	"ui/cli/internal/lockcmd/failure.go":      2,

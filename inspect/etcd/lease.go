@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/ensemble"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/ensemble"
 	"dlock/inspect/store"
 	"dlock/lockcore/consensus"
 )

@@ -16,7 +16,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/access"
-	"dlock/inspect/ensemble"
+	"dlock/inspect/internal/ensemble"
 	"dlock/lockcore/consensus"
 	"dlock/lockcore/node"
 )

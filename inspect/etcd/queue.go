@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/ensemble"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/ensemble"
 	"dlock/inspect/internal/recipe"
 	"dlock/lockcore/consensus"
 )

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"dlock/inspect/ensemble"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/ensemble"
 	"dlock/lockcore/consensus"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/ensemble"
+	"dlock/inspect/internal/ensemble"
 	"dlock/inspect/internal/recipe"
 	"dlock/lockcore/consensus"
 )

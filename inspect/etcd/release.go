@@ -9,8 +9,8 @@ import (
 
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
-	"dlock/inspect/ensemble"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/ensemble"
 	"dlock/lockcore/consensus"
 )
 

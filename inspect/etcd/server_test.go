@@ -17,7 +17,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
-	"dlock/inspect/ensemble"
+	"dlock/inspect/internal/ensemble"
 	"dlock/inspect/store"
 	"dlock/lockcore/consensus"
 	"dlock/lockcore/node"

@@ -12,7 +12,7 @@ import (
 	"sync"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/ensemble"
+	"dlock/inspect/internal/ensemble"
 	"dlock/inspect/internal/recipe"
 	"dlock/lockcore/consensus"
 )

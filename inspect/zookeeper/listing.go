@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/ensemble"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/ensemble"
 	"dlock/inspect/internal/recipe"
 	"dlock/lockcore/consensus"
 )

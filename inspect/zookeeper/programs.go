@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dlock/inspect/ensemble"
+	"dlock/inspect/internal/ensemble"
 	"dlock/inspect/internal/recipe"
 )
 

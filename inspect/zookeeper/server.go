@@ -10,8 +10,8 @@ import (
 
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
-	"dlock/inspect/ensemble"
 	"dlock/inspect/evidence"
+	"dlock/inspect/internal/ensemble"
 	"dlock/inspect/store"
 	"dlock/lockcore/consensus"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"dlock/inspect/ensemble"
+	"dlock/inspect/internal/ensemble"
 	"dlock/lockcore/consensus"
 )
 

@@ -17,7 +17,7 @@ import (
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/testdata/agreetest"
+	"dlock/ui/internal/testdata/agreetest"
 )
 
 // The views are checked against the same scenes in ui/tui.

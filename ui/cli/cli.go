@@ -14,7 +14,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/livecmd"
 	"dlock/ui/cli/internal/procgroup"
-	"dlock/ui/option"
+	"dlock/ui/internal/option"
 	"dlock/ui/tui"
 )
 

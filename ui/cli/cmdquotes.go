@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // fromWindowsShell decodes the escaped arguments of a command that dlock has printed on Windows.

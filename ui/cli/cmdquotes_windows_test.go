@@ -9,7 +9,7 @@ import (
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/cmdline"
-	"dlock/ui/shell"
+	"dlock/ui/internal/shell"
 )
 
 func TestAPrintedReleaseInCmd(t *testing.T) {

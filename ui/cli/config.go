@@ -8,9 +8,9 @@ import (
 
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
-	"dlock/ui/settings"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 const configHelp = `Show each setting with its value and its source: an option, an environment

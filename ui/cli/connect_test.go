@@ -21,9 +21,9 @@ import (
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui"
-	"dlock/ui/words"
 )
 
 // runMain runs the program as main does.

@@ -15,8 +15,8 @@ import (
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
-	"dlock/ui/settings"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/settings"
 )
 
 // printedBy runs a command that has nothing to complain of.

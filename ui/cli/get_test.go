@@ -13,7 +13,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestGetScreens(t *testing.T) {

@@ -2,7 +2,7 @@ package cli
 
 import (
 	"dlock/lockcore/node"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 func newRedactor(urls []string, password string) node.Secrets {

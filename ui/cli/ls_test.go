@@ -19,7 +19,7 @@ import (
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestListScreens(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/who"
 	"dlock/ui/tui"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/option"
+	"dlock/ui/internal/option"
 )
 
 // missingCommands says what to do in place of the commands that users expect and dlock lacks.

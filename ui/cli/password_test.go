@@ -13,7 +13,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // The order of the places a password comes from, and what dlock config says.

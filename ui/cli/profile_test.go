@@ -10,7 +10,7 @@ import (
 
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // inForce runs `dlock config -o json` and returns it, and its settings by name.

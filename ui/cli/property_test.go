@@ -19,9 +19,9 @@ import (
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // hostile draws strings of the bytes that make trouble.

@@ -17,7 +17,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/clitest/harness"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // tattler is a server that answers each command with an error that repeats the

@@ -10,7 +10,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
-	"dlock/ui/cli/internal/agecache"
+	"dlock/inspect/agecache"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )

@@ -10,7 +10,7 @@ import (
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 func storedOf(t *testing.T, glob string) []string {

@@ -14,7 +14,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/ptytest"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // A real terminal is recognised, with its width and its colours.

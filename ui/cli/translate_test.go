@@ -9,7 +9,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // translateLine takes a line that may begin with a variable, and in which "" is an empty argument.

@@ -19,8 +19,8 @@ import (
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/words"
 )
 
 // happenings has an event of each kind, and hostile bytes.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockview"
-	"dlock/ui/words"
 )
 
 // What changes how the views show their data: order, pause, interval, zoom.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/filter"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 )
 
 // healthyCompany has a leader with standbys, a long job, a free lock, and short holds of wallets.

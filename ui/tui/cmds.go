@@ -14,12 +14,12 @@ import (
 	"dlock/demo"
 	"dlock/inspect"
 	"dlock/inspect/store"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/tui/internal/releasedialog"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // cmd is work that is done outside the loop and ends in one message.

@@ -8,13 +8,13 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore/typed"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // command is one word of the command line that takes an argument. Besides

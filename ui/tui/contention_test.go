@@ -14,7 +14,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 )
 
 // Three clients take turns at a plain lock on five nodes, for two seconds each.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 )
 
 func TestAWorkerLooksTheSameEverywhere(t *testing.T) {

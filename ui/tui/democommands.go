@@ -12,12 +12,12 @@ import (
 	"dlock/demo"
 	"dlock/inspect"
 	"dlock/lockcore"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // What can be asked of a demo or a tour, by a key or on the command line.

@@ -2,8 +2,8 @@ package tui
 
 import (
 	"dlock/demo"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/fn"
 )

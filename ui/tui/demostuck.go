@@ -7,7 +7,7 @@ import (
 
 	"dlock/demo"
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dlock/demo"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/screen"
 )

@@ -13,7 +13,7 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/screen"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/fn"
 )
 

@@ -13,7 +13,7 @@ import (
 	"dlock/demo/store"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // This file has the keys that behave differently when there are several deployments.

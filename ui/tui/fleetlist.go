@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/screen"
 )
 

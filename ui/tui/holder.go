@@ -9,11 +9,11 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 
 	"dlock/inspect"
-	"dlock/ui/holder"
-	"dlock/ui/text"
+	"dlock/ui/internal/holder"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // How the live view asks whether a holder is alive: by a key, and for the release dialog.

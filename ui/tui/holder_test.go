@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/holder"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/holder"
 	"dlock/ui/tui/internal/fn"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 )
 
 // onKey sends a key to the component that has the input focus.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/helpview"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // group is a heading of the help screen.

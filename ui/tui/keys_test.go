@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/screen"
 )
 

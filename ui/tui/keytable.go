@@ -3,9 +3,9 @@ package tui
 import (
 	"runtime"
 
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/stores"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"

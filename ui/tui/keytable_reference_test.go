@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"dlock/ui/internal/reftest"
-	"dlock/ui/tui/draw"
+	"dlock/inspect/testdata/reftest"
+	"dlock/ui/internal/draw"
 )
 
 func TestReferenceOfKeys(t *testing.T) {

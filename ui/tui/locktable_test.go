@@ -10,7 +10,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/screen"
 )
 

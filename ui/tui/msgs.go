@@ -5,8 +5,8 @@ import (
 
 	"dlock/demo"
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/tui/internal/screen"
 )

@@ -13,7 +13,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 )
 
 var sgr = regexp.MustCompile("\x1b\\[[0-9;]*m")

@@ -9,16 +9,16 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/release"
 	"dlock/lockcore/typed"
-	"dlock/ui/internal/release"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/releasedialog"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // This file opens the release dialog and carries out its effects.

@@ -3,7 +3,7 @@ package tui
 import (
 	"time"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 )

@@ -16,7 +16,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/tty"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/screen"
 )
 

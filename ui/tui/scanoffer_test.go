@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 func TestTheViewOffersATraceDuringTheFirstScan(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	tea "github.com/charmbracelet/bubbletea"
 
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/fn"
 )
 

@@ -5,12 +5,12 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/stores"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // What the row under the cursor is about: where enter leads, and what is copied.

@@ -10,7 +10,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 
 	"dlock/demo"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/screen"
 )
 

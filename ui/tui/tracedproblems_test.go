@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 )
 
 func TestTheSummaryKeepsAProblemThatATraceHasShown(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/demoview"
 	"dlock/ui/tui/internal/detailview"
 	"dlock/ui/tui/internal/eventview"

@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/detailview"
 	"dlock/ui/tui/internal/findingview"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/lockview"
 	"dlock/ui/tui/internal/nodeview"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 func TestNoFindingsIsNotSaidOfWhatCannotBeSeen(t *testing.T) {

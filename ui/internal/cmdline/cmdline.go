@@ -1,6 +1,6 @@
 // Package cmdline builds the dlock commands that are printed for a user to paste into a shell.
 //
-// A printed release is tied to the [Hold] that was classified, because the lock may change hands before the
+// A printed release is tied to the [dlock/inspect/release.HoldID] that was classified, because the lock may change hands before the
 // user runs the command.
 package cmdline
 
@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"dlock/lockcore/typed"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Command is a dlock command line that sh, bash, zsh and fish all read as these arguments.

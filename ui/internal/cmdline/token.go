@@ -3,7 +3,7 @@ package cmdline
 import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/internal/release/policy"
+	"dlock/inspect/release/policy"
 )
 
 // printedToken masks a value that may be private.

@@ -2,8 +2,9 @@ package cmdline
 
 import (
 	"dlock/inspect"
-	"dlock/ui/internal/release/policy"
-	"dlock/ui/text"
+	"dlock/inspect/release"
+	"dlock/inspect/release/policy"
+	"dlock/ui/internal/text"
 )
 
 // ReleaseWhole returns one command that frees a split lock or an unknown hash on all nodes. It prompts unless a token
@@ -19,10 +20,10 @@ func ReleaseWhole(l *inspect.Lock, target inspect.Target, access Access) Release
 	options, replicaNote, _ := toPrimary(l, target, access.Options)
 	notes := []text.Safe{replicaNote, access.note()}
 	var own []string
-	var hold Hold
+	var hold release.HoldID
 	if len(owners) == 1 {
 		own = TokenOption(owners[0].Token)
-		hold = HoldOf(l, owners[0].Token)
+		hold = release.HoldIDOf(l, owners[0].Token)
 	}
 	const tokenMayRepeat = true
 	isGuarded := hold.Identifies(tokenMayRepeat) && policy.Allows(l, policy.ByForce)

@@ -1,8 +1,8 @@
 package diagnosis
 
 import (
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // This file says that a trace has covered little of a run, and what helps.

@@ -5,8 +5,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // A case is about a lock's hold, so that it has the same class, place and steps as on healthy nodes. That the lock is

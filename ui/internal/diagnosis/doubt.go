@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // A holder that was not seen to be alive may still be running. This file decides when that rules out a release,

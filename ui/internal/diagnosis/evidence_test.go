@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestABoundIsNotCalledTheLongestRelease(t *testing.T) {

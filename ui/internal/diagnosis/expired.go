@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // A lock seems healthy if the holds of its group are released. This file has the answer for one whose own hold was not.

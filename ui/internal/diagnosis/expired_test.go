@@ -7,8 +7,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/internal/who"
 )
 
 func TestAHoldThatExpiredIsNotCalledHealthy(t *testing.T) {

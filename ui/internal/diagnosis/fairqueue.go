@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // A fair lock without a holder admits only its first waiter, so dead waiters block it. A healthy one is in the same

@@ -7,8 +7,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/who"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/internal/who"
 )
 
 func TestAFairLockIsReservedOnlyIfATraceHasSeenNoHolder(t *testing.T) {

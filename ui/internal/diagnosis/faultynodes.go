@@ -6,9 +6,9 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // FaultyNodes has a paragraph for each kind of fault of a Redlock's minority. Those come before any advice about a lock,

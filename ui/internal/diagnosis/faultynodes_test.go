@@ -11,7 +11,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 func redlockScene() *diagnosistest.Scene {

@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Figures has the values that an answer's evidence words, as far as they differ from the lock's assessment.

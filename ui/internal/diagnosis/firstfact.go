@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // A verdict waits for renewals and waiters, but some facts about a named lock need only one read.

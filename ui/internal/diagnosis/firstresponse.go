@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // firstResponse is a finding's advice in the two lines of the panel: what to check, with the cause or the fix if

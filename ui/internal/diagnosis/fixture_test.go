@@ -9,7 +9,7 @@ import (
 	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 type scene = diagnosistest.Scene

@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"slices"
 
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // This file has the steps for a server that lacks what a safe trace needs, such as RESET.

@@ -6,8 +6,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // With a node down, one token on a minority can leave no quorum free. In one read, a dead holder's token looks like that

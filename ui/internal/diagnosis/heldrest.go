@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // This file has the line after the table of held locks. It names the likeliest possible locks that have no row, since

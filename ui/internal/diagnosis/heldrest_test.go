@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestOldFlagsAndHealthyLocksDoNotHideTheLatestPossibleLock(t *testing.T) {

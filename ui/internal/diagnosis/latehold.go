@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"dlock/ui/internal/wording"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // The age of a hold is often known only from when the scan found it. Until that is [inspect.LongWait] ago, a dead lock

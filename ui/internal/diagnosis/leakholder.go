@@ -5,7 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // leakHolders counts the locks of a leak by the name of their holder, or else by its traced host.

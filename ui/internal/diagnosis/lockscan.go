@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // In a large keyspace or over a slow link, the scan takes longer than a run. This file has the step that finishes it,

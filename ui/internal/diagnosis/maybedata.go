@@ -5,10 +5,10 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/release/policy"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/release/policy"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // This file decides whether an answer treats its key as possible data.

@@ -6,8 +6,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // Applications often keep their locks in a database of their own. This file decides whether a run goes on to a second

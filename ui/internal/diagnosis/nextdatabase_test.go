@@ -9,7 +9,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 func TestARunGoesOnToTheLikeliestDatabase(t *testing.T) {

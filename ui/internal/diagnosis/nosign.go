@@ -6,8 +6,8 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // A log names a lock by its resource, and that name is often the key of the record that the lock guards. A reader in a

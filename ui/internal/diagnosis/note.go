@@ -2,7 +2,7 @@ package diagnosis
 
 import (
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // The notes on suspects and other holds, in dlock why and in the live view.

@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"time"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Each dlock process reads a lock without a TTL every few seconds, since nothing else shows a new holder. Several of

@@ -5,8 +5,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // This file has the signs of two holders. They come and go, so a run that misses them does not refute an earlier one.

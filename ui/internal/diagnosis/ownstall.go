@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/inspect/who"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // A client whose attempt times out during a stall never learns that the server has granted it, and leaves its token

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/who"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/internal/who"
 )
 
 func TestATokenFromTheTracesOwnStallIsNotBlamedOnTheApplication(t *testing.T) {

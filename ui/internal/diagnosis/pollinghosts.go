@@ -5,8 +5,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // Some clients wait with commands that a trace cannot count as attempts, since dashboards, holders and counters send

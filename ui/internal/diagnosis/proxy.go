@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
+	"dlock/inspect/who"
+	"dlock/ui/internal/text"
 )
 
 // No job runs on a proxy's host, so a check there finds a running holder gone. This file words that doubt.

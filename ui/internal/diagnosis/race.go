@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // When clients race for a Redlock, the winner often gets a quorum and no more. That lock is degraded, but nothing

@@ -7,7 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 func findingOnN3(id string, severity inspect.Severity) func(*scene) {

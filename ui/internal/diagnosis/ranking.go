@@ -7,9 +7,9 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // This file has the one order of the keys that contain a name, whether they are polled or only scanned.

@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/internal/who"
+	"dlock/inspect/who"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // dlock may reach all nodes of a Redlock while a client does not. This file words what is known of that. A plain

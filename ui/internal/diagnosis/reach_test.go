@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/who"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/internal/who"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // releasedRedlock has a free lock whose holds seem to end normally.

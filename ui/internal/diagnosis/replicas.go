@@ -2,7 +2,7 @@ package diagnosis
 
 import (
 	"dlock/inspect"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // PrimaryAlone is for a list of nodes with replicas and only one primary. That is more often copied from an

@@ -7,8 +7,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // A Redlock node that restarts empty can vote for a second client while the first still runs. The first one's token is

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"dlock/ui/internal/lockrows"
+	"dlock/inspect/lockrows"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // LockRows is what was read from an application's tables. Only dlock why reads them.
@@ -87,7 +87,9 @@ func (w Writer) rowStep(row lockrows.Row) Step {
 	}
 
 	rows := w.Run.Rows
-	step := Step{Kind: StepRelease, Advice: check, Commands: []text.Safe{rows.Command(rows.Client, row)}}
+	args := rows.Command(rows.Client, row)
+	command := text.Escaped(text.Foreign(args...) + text.ForeignNote(args...))
+	step := Step{Kind: StepRelease, Advice: check, Commands: []text.Safe{command}}
 	step.Lead = "Then run this as a user that may write to the table" +
 		onlyIf(rows.Client.Tunnelled, ", on the host that --via reaches")
 	if row.BareFlag {

@@ -7,7 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/trace"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 func TestTheAnswerHasTheCommandsOnTheKey(t *testing.T) {

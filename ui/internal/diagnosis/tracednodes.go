@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/inspect/who"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // This file says which nodes of a Redlock were traced, and which were not checked at all.

@@ -2,7 +2,7 @@ package diagnosis
 
 import (
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // A free lock seems to change hands if others of its group do, or if clients queue for it. This file has the verdict on

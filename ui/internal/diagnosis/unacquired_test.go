@@ -6,8 +6,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/internal/who"
 )
 
 func TestOnlyALockWithAKnownHoldIsSaidToBeAcquired(t *testing.T) {

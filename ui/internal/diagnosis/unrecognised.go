@@ -5,8 +5,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // isUnrecognised reports whether etcd or ZooKeeper has something under the name that matches no lock recipe.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Polling takes each INCR of a refused client for a new hold. This file has the answer about a lock that stores such

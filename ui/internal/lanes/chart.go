@@ -3,7 +3,7 @@ package lanes
 import (
 	"time"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Chart is what is known of one lock over time. Only Now is required, and no list needs an order.

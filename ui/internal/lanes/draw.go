@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 const (

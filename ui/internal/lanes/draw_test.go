@@ -10,7 +10,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 	"pgregory.net/rapid"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 var now = time.Date(2026, 11, 3, 3, 0, 0, 0, time.UTC)

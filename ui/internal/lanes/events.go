@@ -9,7 +9,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // past is what a lock's events say about its holds. The events have the verdicts, and this only pairs them.

@@ -1,6 +1,6 @@
 package lanes
 
-import "dlock/ui/text"
+import "dlock/ui/internal/text"
 
 // Symbol is a character of a lane, with its meaning.
 type Symbol struct {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // This file paints holds on a row.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // addOutages adds those of the nodes that vote on a lock, and returns the times in which too few of them replied.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Options are the room and the characters that a chart may use. Only Width is required.

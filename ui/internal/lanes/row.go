@@ -3,7 +3,7 @@ package lanes
 import (
 	"slices"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // row is one line of cells, on which symbols are painted in any order.

@@ -3,7 +3,7 @@ package lanes
 import (
 	"slices"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // This file draws the rows below the lanes.

@@ -8,7 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/trace"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // FromSnapshot returns the chart of a polled lock, from its events, the nodes' events and what a trace has added.

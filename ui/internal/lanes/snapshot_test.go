@@ -11,7 +11,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
-	"dlock/ui/internal/who"
+	"dlock/inspect/who"
 )
 
 const key = "lock:job"

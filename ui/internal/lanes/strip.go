@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // Strip returns the holds of all holders in one line of exactly o.Width, between the two ends of its time

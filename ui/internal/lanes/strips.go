@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Strips draws exactly one row for each chart, so that no row moves in a live view, and then the

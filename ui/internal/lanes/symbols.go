@@ -3,8 +3,8 @@ package lanes
 import (
 	"slices"
 
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // symbol is what one cell shows. Of two symbols in one cell the greater is drawn.

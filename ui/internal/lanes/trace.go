@@ -7,8 +7,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
+	"dlock/inspect/who"
+	"dlock/ui/internal/text"
 )
 
 // FromTrace returns the chart of one lock of a report, with a lane for each host. If the report was joined

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // window maps time to cells. Cells begin at fixed times, so that a live chart moves as a whole.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // Age is the age of a hold as it is shown. Columns, sentences and sort orders

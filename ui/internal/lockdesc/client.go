@@ -6,8 +6,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // Identity is the best that is known of who a client is.

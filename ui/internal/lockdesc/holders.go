@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"dlock/inspect"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // Holders are the clients in a lock's row: its holder, each of several that claim or share it, or its last holder.

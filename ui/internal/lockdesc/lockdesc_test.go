@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 const uuid = "1ba2c3d4-1111-4222-8333-44445555582e"

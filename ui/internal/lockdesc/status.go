@@ -5,8 +5,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // StatusOf is the status that a person reads. A possible loss comes before its symptoms: the locks that

@@ -6,8 +6,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // printedToken is how many cells a token takes where it stands for a name.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // Expiry is how a hold ends if its holder does nothing.

@@ -2,7 +2,7 @@ package lockdesc
 
 import (
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Votes counts the nodes that store the first holder's token.

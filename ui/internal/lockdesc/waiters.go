@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // Waiting is what the evidence shows of a lock's waiters.

@@ -10,11 +10,11 @@ import (
 	"dlock/inspect/access"
 	"dlock/inspect/dialect"
 	"dlock/inspect/etcd"
+	"dlock/inspect/lockrows"
 	"dlock/inspect/mysql"
 	"dlock/inspect/postgres"
 	"dlock/inspect/zookeeper"
-	"dlock/ui/internal/lockrows"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Store describes one kind of server.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // The forms of a duration on screens, beside text.Duration and text.Latency, which have all digits that fit a cell.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestRoundUp(t *testing.T) {

@@ -2,7 +2,7 @@ package wording
 
 import (
 	"dlock/inspect/dialect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // RawEntry shows an entry of a key in an unknown format. redact removes dlock's own credentials.

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // actionDelay is how long after it was sent a force-release or an undo can show in a poll.

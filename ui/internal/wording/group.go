@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Rate writes how often something happens, in the shortest unit with at least one: 12/s, 1.5/min.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"dlock/ui/internal/release"
-	"dlock/ui/text"
+	"dlock/inspect/release"
+	"dlock/ui/internal/text"
 )
 
 // leftOutClauses say of one lock why a release leaves it out.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Failed are the nodes that are down or refuse us, the first to fail first.

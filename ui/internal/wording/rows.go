@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // IsGone leaves out a hot lock between two holds, whose row would otherwise keep jumping.

@@ -3,7 +3,7 @@ package wording
 import (
 	"time"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // TimeOfDay formats a time in the zone of now. A time from another day has its date.

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"dlock/inspect/textfile"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // logFile is opened for each write, since it may be rotated or removed while the live view runs.

@@ -17,11 +17,11 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/release"
 	"dlock/inspect/store"
-	"dlock/ui/document"
-	"dlock/ui/holder"
-	"dlock/ui/internal/release"
-	"dlock/ui/settings"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/holder"
+	"dlock/ui/internal/settings"
 )
 
 // outcomeSending is the outcome of a line that is written before a release is

@@ -19,9 +19,9 @@ import (
 	"dlock/inspect/record"
 	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
-	"dlock/ui/settings"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 // maxLineBytes bounds a line of an audit file, which may be any file by mistake.

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/agecache"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
 	"dlock/lockcore/node"
-	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/clitest"
 )
 

@@ -11,8 +11,8 @@ import (
 	"dlock/lockcore/typed"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/cmdline"
-	"dlock/ui/settings"
-	"dlock/ui/text"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 // KeyArgs reads keys or globs from the command line. One in double quotes is decoded, as everything that dlock

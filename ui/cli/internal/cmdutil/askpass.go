@@ -10,7 +10,7 @@ import (
 	"golang.org/x/term"
 
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func (f *Factory) askPassword(ctx context.Context) error {

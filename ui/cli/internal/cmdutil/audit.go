@@ -6,7 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/audit"
-	"dlock/ui/holder"
+	"dlock/ui/internal/holder"
 )
 
 var errNoStateDir = errors.New("no home directory to store it in")

@@ -8,8 +8,8 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // NameMatches maps names that are no keys to the stored locks that have them, by [diagnosis.HasName] or else

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/inspect/dialect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Completeness describes what a snapshot lacks, and the exit code for that. The zero value

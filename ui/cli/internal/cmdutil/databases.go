@@ -7,9 +7,9 @@ import (
 	"sync"
 
 	"dlock/inspect"
+	"dlock/inspect/agecache"
 	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
-	"dlock/ui/cli/internal/agecache"
 )
 
 // databases makes inspectors of a deployment's databases, and owns their nodes.

@@ -13,7 +13,7 @@ import (
 	"dlock/inspect/store"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/exported"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // This file gets the exporter's evidence for one deployment. informed.go gives it to the inspectors.

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 // Several deployments at once. Each has its own Factory, so that no setting,

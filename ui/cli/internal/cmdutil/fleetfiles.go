@@ -11,7 +11,7 @@ import (
 
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // The recording of several deployments is a folder with an ordinary recording of each.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"dlock/inspect/agecache"
 	"dlock/lockcore/node"
-	"dlock/ui/cli/internal/agecache"
 )
 
 // forwardedNodes keeps the saved state with the server that it is about, where a local port may lead to another.

@@ -12,8 +12,8 @@ import (
 	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/settings"
 	"dlock/ui/internal/wording"
-	"dlock/ui/settings"
 )
 
 // FromOptions say which recording, and which moment of it, a command is about

@@ -6,7 +6,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // NamesKey reports whether an argument that looks like a glob is the name of a key that exists, and

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // WholeKeys maps each name to the lock that exists under the prefix and that name, for a hint.

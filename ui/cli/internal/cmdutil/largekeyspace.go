@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // lateScan is the age of a scan from which watch and export warn.

@@ -10,9 +10,9 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // Report prints an error, if there is one, and returns the exit code.

@@ -10,7 +10,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Narrow tables and dlock run show a lock's name without its prefix, so such a name is often given for a key.

@@ -10,9 +10,9 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/store"
-	"dlock/ui/internal/who"
-	"dlock/ui/settings"
-	"dlock/ui/words"
+	"dlock/inspect/who"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/words"
 )
 
 // pollInterval is that of dlock watch, so that all commands see the same expiries.

@@ -10,7 +10,7 @@ import (
 	"weak"
 
 	"dlock/inspect"
-	"dlock/ui/internal/who"
+	"dlock/inspect/who"
 )
 
 // slowNodeInspector has three nodes, of which the last replies only after a delay.

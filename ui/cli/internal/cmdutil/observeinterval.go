@@ -3,7 +3,7 @@ package cmdutil
 import (
 	"time"
 
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // ObservedInterval is the time between the polls of a connection from [Factory.OpenObserved].

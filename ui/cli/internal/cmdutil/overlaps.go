@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/cli/internal/agecache"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/inspect/agecache"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // OverlapNotes says on which locks the live view or dlock why has lately seen a risk of two holders. That is about

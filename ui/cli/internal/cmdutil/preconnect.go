@@ -8,7 +8,7 @@ import (
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // promptWait is how long a ready deployment waits for another's command to prompt. A command that

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
-	"dlock/ui/words"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/words"
 )
 
 // Traits are a command's Annotations. They tell [Factory.Prepare] what the command needs.

@@ -10,7 +10,7 @@ import (
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/option"
+	"dlock/ui/internal/option"
 )
 
 // RecordOptions say whether and where what is seen is recorded.

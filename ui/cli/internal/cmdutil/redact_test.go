@@ -6,7 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // Redacting makes a copy: snapshots are shared with their other receivers.

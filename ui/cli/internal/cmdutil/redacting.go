@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // redactingInspector removes secrets from all results, and writes the debug log.

@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/judge"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // restatingInspector makes statements mean for a file what they mean for a server.

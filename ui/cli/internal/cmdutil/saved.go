@@ -14,9 +14,9 @@ import (
 	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/settings"
 	"dlock/ui/internal/wording"
-	"dlock/ui/settings"
 )
 
 // openSaved opens a file with what ls -o json has printed, for as long as the program runs.

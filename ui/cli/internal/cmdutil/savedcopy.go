@@ -12,10 +12,10 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/internal/release"
-	"dlock/ui/settings"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/inspect/release"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // Copies collects what a release is about to delete from one database. The zero value is empty.

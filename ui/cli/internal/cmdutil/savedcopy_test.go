@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/ui/reach"
+	"dlock/ui/internal/reach"
 )
 
 func TestARestoreCommandHasNoAddressFromBehindATunnel(t *testing.T) {

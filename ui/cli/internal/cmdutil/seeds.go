@@ -2,7 +2,7 @@ package cmdutil
 
 import (
 	"dlock/lockcore/node"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // joinSeeds makes a connection to several servers of one cluster inspect that cluster. Applications list such seeds

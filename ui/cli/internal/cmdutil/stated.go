@@ -1,6 +1,6 @@
 package cmdutil
 
-import "dlock/ui/settings"
+import "dlock/ui/internal/settings"
 
 // ApplyStatements makes the user's statements count for this deployment's inspectors. Their keys are scanned for too,
 // unless the command line has chosen others.

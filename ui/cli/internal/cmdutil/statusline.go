@@ -3,7 +3,7 @@ package cmdutil
 import (
 	"fmt"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // StatusLine is one line of progress on standard error, if that is a terminal.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // StrayCharacter describes what a missing key may have from a list or from pasted text, in words that continue

@@ -8,7 +8,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/playback"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // ParseMoment parses the value of --at, and returns usual if that is empty. warning is set for a time outside

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/agecache"
 	"dlock/inspect/dialect"
-	"dlock/ui/cli/internal/agecache"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // Recalled is one read of a lock, with what dlock why has just found about it.

@@ -1,8 +1,8 @@
 package cmdutil
 
 import (
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/who"
 )
 
 // NewWhoSession returns a session that samples c's nodes, unless the settings forbid MONITOR.

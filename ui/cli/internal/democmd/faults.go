@@ -13,8 +13,8 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/option"
-	"dlock/ui/settings"
+	"dlock/ui/internal/option"
+	"dlock/ui/internal/settings"
 )
 
 // readFaults returns the preset or the script that --faults gives, inline or in a file.

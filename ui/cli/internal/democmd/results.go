@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dlock/demo"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 // results is what `demo --headless` prints.

@@ -9,8 +9,8 @@ import (
 
 	"dlock/demo"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/option"
-	"dlock/ui/text"
+	"dlock/ui/internal/option"
+	"dlock/ui/internal/text"
 )
 
 func (t results) write(w io.Writer) error {

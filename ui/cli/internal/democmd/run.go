@@ -11,8 +11,8 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/livecmd"
-	"dlock/ui/document"
-	"dlock/ui/settings"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/settings"
 	"dlock/ui/tui"
 )
 

@@ -10,13 +10,13 @@ import (
 
 	"dlock/demo"
 	"dlock/inspect"
+	"dlock/inspect/release"
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/cmdline"
-	"dlock/ui/option"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/option"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // This file prints the last stage of the demo without a terminal: a stuck lock and its release.
@@ -80,17 +80,17 @@ func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, l
 }
 
 // readHold returns the value of --hold that dlock why prints for the stuck lock.
-func readHold(ctx context.Context, d Demo, stuck demo.StuckLock) (cmdline.Hold, error) {
+func readHold(ctx context.Context, d Demo, stuck demo.StuckLock) (release.HoldID, error) {
 	nodes, err := node.OpenAll(d.URLs(), node.Options{Timeout: nodeTimeout, ReadOnly: true})
 	if err != nil {
-		return cmdline.Hold{}, err
+		return release.HoldID{}, err
 	}
 	defer node.CloseAll(nodes)
 	s, err := inspect.New(nodes, inspect.Config{}).Get(ctx, stuck.Key())
 	if err != nil || len(s.Locks) == 0 {
-		return cmdline.Hold{}, err
+		return release.HoldID{}, err
 	}
-	return cmdline.HoldOf(s.Locks[0], stuck.Token), nil
+	return release.HoldIDOf(s.Locks[0], stuck.Token), nil
 }
 
 const stuckIntro = `

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"dlock/inspect/who"
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // aclRole is a role and the lines for redis-cli that make a user with the

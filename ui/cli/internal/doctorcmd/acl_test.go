@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"dlock/ui/internal/reftest"
+	"dlock/inspect/testdata/reftest"
 )
 
 func TestReferenceOfPermissions(t *testing.T) {

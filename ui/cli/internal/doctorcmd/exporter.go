@@ -6,7 +6,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exported"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // exporterCheck says whether other commands can start with what the exporter knows.

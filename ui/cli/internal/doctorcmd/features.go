@@ -11,7 +11,7 @@ import (
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // availability is whether a node allows a feature, as doctor prints it.

@@ -6,7 +6,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 // jsonDiagnoses is what `doctor -o json` prints of several deployments.

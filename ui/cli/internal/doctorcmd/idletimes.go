@@ -8,8 +8,8 @@ import (
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/settings"
-	"dlock/ui/text"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 // noTouchRule lets reads keep idle times. Servers before Redis 7.2 reject a line that has it.

@@ -3,7 +3,7 @@ package doctorcmd
 import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 // jsonDiagnosis is what `doctor -o json` prints.

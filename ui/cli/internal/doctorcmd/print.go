@@ -10,9 +10,9 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/stores"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // maxAlike is how many locks are shown with the same finding before the rest is

@@ -12,8 +12,8 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/lockcmd"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 )
 
 const (

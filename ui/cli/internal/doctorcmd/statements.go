@@ -6,9 +6,9 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/exported"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // statementMatches counts the keys that a statement matches now.

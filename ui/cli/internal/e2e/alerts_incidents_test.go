@@ -16,10 +16,10 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/inspect/agecache"
 	"dlock/lockcore"
 	lockmetrics "dlock/lockcore/metrics"
 	"dlock/lockcore/node"
-	"dlock/ui/cli/internal/agecache"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )

@@ -18,11 +18,11 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/who"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui"
-	"dlock/ui/words"
 )
 
 const keyspacesLegend = `What each command shows of an application's keys, with no options, on one Redis. Each command is the first to

@@ -10,11 +10,11 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/inspect"
+	"dlock/inspect/agecache"
 	"dlock/inspect/evidence"
-	"dlock/ui/cli/internal/agecache"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/who"
 	"dlock/ui/tui"
 )
 

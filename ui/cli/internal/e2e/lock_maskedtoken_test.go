@@ -9,7 +9,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // listedHold is what a script takes from ls -o json.

@@ -8,8 +8,8 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/clitest/harness"
-	"dlock/ui/internal/who"
 )
 
 // limitAtOutput notes the memory limit of the process at the last write.

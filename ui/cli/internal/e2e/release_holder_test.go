@@ -14,7 +14,7 @@ import (
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/holder"
+	"dlock/ui/internal/holder"
 	"dlock/ui/tui"
 )
 

@@ -16,6 +16,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/access"
 	"dlock/inspect/postgres"
+	"dlock/inspect/release"
 	"dlock/inspect/store"
 	"dlock/ui/cli"
 	"dlock/ui/cli/internal/clitest/harness"
@@ -184,7 +185,7 @@ func TestHoldSparesATableLockAfterAStatementDuringThePrompt(t *testing.T) {
 		l, token := s.Locks[0], s.Locks[0].Owners[0].Token
 		session, _, _ := strings.Cut(token, "/") // needs a confirmation
 		questions := 0
-		e := prompted(t, env, []string{"release", key, "--token", session, "--hold", cmdline.HoldOf(l, token).String()}, func() bool {
+		e := prompted(t, env, []string{"release", key, "--token", session, "--hold", release.HoldIDOf(l, token).String()}, func() bool {
 			questions++
 			return !works || holder.Ping(t.Context()) == nil
 		})

@@ -7,7 +7,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestNameWithoutItsPrefix(t *testing.T) {

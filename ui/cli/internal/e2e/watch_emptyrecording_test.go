@@ -10,7 +10,7 @@ import (
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestWatchWarnsOfARecordingWithoutLocks(t *testing.T) {

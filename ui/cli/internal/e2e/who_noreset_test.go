@@ -9,8 +9,8 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/clitest/harness"
-	"dlock/ui/internal/who"
 )
 
 func TestWithoutResetCommandsLeadToAForcedTrace(t *testing.T) {

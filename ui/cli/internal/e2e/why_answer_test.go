@@ -19,11 +19,11 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/cli"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // The wording, the order and the stopping rule are tested from constructed assessments, in packages diagnosis and whycmd.

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"dlock/demo/lab"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/who"
 )
 
 // deadInDatabase1 has only data in database 0.

@@ -9,9 +9,9 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/who"
 )
 
 func TestAKeyWithoutASignOfALockGetsNoRelease(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 // serverAuth holds the exporter's TLS configuration, and decides which requests are allowed.

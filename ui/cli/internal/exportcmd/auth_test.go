@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dlock/ui/cli/internal/clitest"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 func TestFileFormsOfWebAuth(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"dlock/ui/cli/internal/exported"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 // maxEvidenceReaders allows for everyone who is paged at once. Each reader keeps a snapshot in memory.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/agecache"
 	"dlock/inspect/dialect"
-	"dlock/ui/cli/internal/agecache"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 // These bound a reply after decompression.

@@ -3,7 +3,7 @@ package exported
 import (
 	"encoding/json"
 
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 // With this query parameter and value, /locks has the short form. An older exporter ignores it. The members that both

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/agecache"
 	"dlock/inspect/dialect"
-	"dlock/ui/cli/internal/agecache"
 )
 
 // This file decides which of the exporter's deployments has this command's servers, whose addresses may differ.

@@ -8,7 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 // snapshotAll asks all deployments at once. A part whose end is not nil has no locks, unless ctx has ended.

@@ -11,9 +11,9 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // groupRow is a group with the number of its locks that are held.

@@ -7,7 +7,7 @@ import (
 
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 // readAfterInterrupt is enough to read the keys found so far through a slow tunnel. A second Ctrl+C exits at once.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/cli/internal/agecache"
+	"dlock/inspect/agecache"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 )

@@ -8,7 +8,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 // maxInMemory is up to how many locks ls has all in memory at once, at 3 KB each.

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/document"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // printMissingLeaders follows a list with the stated leaders that are missing, since those may have no row.

@@ -5,10 +5,10 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/release/policy"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/cmdline"
-	"dlock/ui/internal/release/policy"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // savedRelease adds the commands that release a stuck lock from a file. An exporter's verdict rests on history

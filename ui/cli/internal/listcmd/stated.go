@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // someKeys counts keys, and keeps the first few.

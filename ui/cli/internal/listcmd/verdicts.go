@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/cli/internal/agecache"
+	"dlock/inspect/agecache"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // recallingInspector adds to single reads what dlock why has just found about the same locks. A release does not

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/holder"
+	"dlock/ui/internal/holder"
 	"dlock/ui/tui"
 )
 

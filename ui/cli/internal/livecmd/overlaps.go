@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"dlock/inspect"
-	"dlock/ui/cli/internal/agecache"
+	"dlock/inspect/agecache"
 	"dlock/ui/cli/internal/cmdutil"
 )
 

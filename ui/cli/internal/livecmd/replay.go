@@ -16,10 +16,10 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/mute"
-	"dlock/ui/option"
-	"dlock/ui/text"
+	"dlock/ui/internal/option"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui"
-	"dlock/ui/words"
 )
 
 // replayed is a player with the positions that screens know.

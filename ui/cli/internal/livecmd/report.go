@@ -19,9 +19,9 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/cli/internal/report"
 	"dlock/ui/internal/mute"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/settings"
-	"dlock/ui/text"
 )
 
 // exportReport writes one file with the report of each deployment.

@@ -3,7 +3,7 @@ package livecmd
 import (
 	"testing"
 
-	"dlock/ui/internal/who"
+	"dlock/inspect/who"
 )
 
 func TestARefusalNamesTheCommandThatTraces(t *testing.T) {

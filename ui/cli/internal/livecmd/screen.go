@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 	"dlock/ui/tui"
 )
 

@@ -10,8 +10,8 @@ import (
 	"dlock/lockcore"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 )
 
 const acquireHelp = `Acquire the lock on RESOURCE and print its token, for use with "dlock extend"

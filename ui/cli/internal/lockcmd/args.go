@@ -8,7 +8,7 @@ import (
 
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // resourceArg reads the name of a resource from the command line, as KeyArgs

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dlock/ui/cli/internal/procgroup"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // namedProcesses is how many processes the waiting line names.

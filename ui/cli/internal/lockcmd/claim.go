@@ -9,8 +9,8 @@ import (
 	"dlock/lockcore"
 	"dlock/lockcore/typed"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/settings"
-	"dlock/ui/text"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 // claim names a grant that an earlier command was given.

@@ -8,7 +8,7 @@ import (
 	"dlock/lockcore"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/procgroup"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // A command must be gone before another client can be granted its lock. So when renewals keep

@@ -9,8 +9,8 @@ import (
 
 	"dlock/lockcore"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/document"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 )
 
 const extendHelp = `Reset the TTL of a lock from "dlock acquire" if its token matches --token.

@@ -10,9 +10,9 @@ import (
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // failure is why a lock was not taken, kept or given back: an exit code, one

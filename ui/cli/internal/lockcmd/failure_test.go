@@ -14,7 +14,7 @@ import (
 	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 )
 
 type serverReply string

@@ -18,12 +18,12 @@ import (
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
+	"dlock/ui/internal/option"
+	"dlock/ui/internal/settings"
 	"dlock/ui/internal/stores"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/option"
-	"dlock/ui/settings"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // defaultLease is the TTL of the locks that the command line takes. It is

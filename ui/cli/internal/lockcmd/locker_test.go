@@ -12,7 +12,7 @@ import (
 
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 )
 
 // The nodes are replaced after the settings were resolved, so the default address is never contacted.

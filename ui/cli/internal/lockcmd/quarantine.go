@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dlock/lockcore"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // acquire is Acquire, but outlasts a single server's quarantine even if --wait is shorter, as it does without --wait.

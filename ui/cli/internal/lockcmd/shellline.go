@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // shellLineHint continues the error for a command that seems to be a quoted shell line, and is "" for any other.

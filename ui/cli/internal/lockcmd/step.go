@@ -8,8 +8,8 @@ import (
 	"dlock/lockcore"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 )
 
 // stepJSON is what the commands that take, keep or give back a lock print with

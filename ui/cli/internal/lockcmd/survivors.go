@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dlock/ui/cli/internal/procgroup"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // survivorWatch follows the command's processes that dlock may not signal, as under sudo.

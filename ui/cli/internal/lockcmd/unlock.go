@@ -10,8 +10,8 @@ import (
 
 	"dlock/lockcore"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/document"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 )
 
 const unlockHelp = `Release a lock from "dlock acquire" if its token matches --token.

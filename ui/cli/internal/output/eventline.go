@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 const eventClock = "15:04:05.000  "

@@ -7,7 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestEventWrapsBetweenWords(t *testing.T) {

@@ -1,6 +1,6 @@
 package output
 
-import "dlock/ui/document"
+import "dlock/ui/internal/document"
 
 // JSONFinding is a finding about nodes (all of them if there are none named),
 // or about a lock where Key is not null.

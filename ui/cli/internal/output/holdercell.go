@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // claimant is one part of a lock's HOLDER cell. token is the whole token, if shown is its short form.

@@ -10,8 +10,8 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/stores"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // A table of locks has the cells, the headings and the order of columns of the live view.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 )
 
 func TestSimilarKeysStayDifferentInANarrowTable(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestATokenIsShortenedOnce(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/document"
+	"dlock/ui/internal/document"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // LongTable is the table of ls and ls -o wide. It keeps one string for each row, not the locks,

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Page is human-readable text that is built first and printed with one write.

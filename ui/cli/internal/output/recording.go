@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect/record"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Timestamp formats a time in a recording for display.

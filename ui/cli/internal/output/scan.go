@@ -7,9 +7,9 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // GlobList returns the globs of a scan, separated by spaces. A scan that finds its own may have dozens.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 )
 
 // leastContrast is what WCAG 2 requires of large text and of symbols.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Column is one column of a table and how it shrinks when the terminal is too narrow.

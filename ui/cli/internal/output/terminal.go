@@ -6,7 +6,7 @@ import (
 	"golang.org/x/term"
 
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // TerminalFunc reports whether a stream is a terminal, and how many columns it has

@@ -3,7 +3,7 @@ package output
 import (
 	"slices"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // takeLongCells empties the cells of a [Column.Whole] that do not fit beside the columns that cannot be dropped.

@@ -5,10 +5,10 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/release/policy"
 	"dlock/ui/internal/cmdline"
-	"dlock/ui/internal/release/policy"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 // The complete commands that release a key which was kept.

@@ -2,12 +2,12 @@ package releasecmd
 
 import (
 	"dlock/inspect"
+	"dlock/inspect/release"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
-	"dlock/ui/holder"
-	"dlock/ui/internal/release"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/holder"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // attempt is one token of one key on its way through a release. It has a plan and no outcome until it is

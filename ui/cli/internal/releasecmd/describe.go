@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/cli/internal/agecache"
+	"dlock/inspect/agecache"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/internal/lockdesc"
 )

@@ -1,10 +1,13 @@
 package releasecmd
 
 import (
+	"time"
+
 	"github.com/spf13/cobra"
 
+	"dlock/inspect/release"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/cmdline"
+	"dlock/ui/internal/text"
 )
 
 // --hold ties a release to the hold that dlock why has judged, however much later the command is run.
@@ -16,7 +19,7 @@ func (o *options) parseHold(c *cobra.Command, given string, keys []string) error
 	if !o.hasToken || len(keys) != 1 {
 		return exit.Usagef("--hold needs one key and --token; use the command that dlock why prints")
 	}
-	hold, err := cmdline.ParseHold(given)
+	hold, err := release.ParseHoldID(given)
 	if err != nil {
 		return exit.Usagef("--hold: %s", err)
 	}
@@ -38,4 +41,23 @@ func (o options) refuseUnidentified(attempts []attempt) {
 					"confirm on a terminal, or add --yes to release whichever hold has this value")
 		}
 	}
+}
+
+// holdDifference returns a clause that says how a hold differs from the one that --hold describes.
+func holdDifference(d release.Difference) string {
+	const renewed = ", so it was renewed or acquired again"
+	by := string(text.Duration(d.By.Round(time.Second)))
+	switch d.Kind {
+	case release.NotComparable:
+		return "its expiry or last statement cannot be read, so it may be another hold"
+	case release.OtherStatement:
+		return "its session has run another statement, so it is working or has acquired the lock again"
+	case release.LostTTL:
+		return "it has no TTL now" + renewed
+	case release.GainedTTL:
+		return "it has a TTL now" + renewed
+	case release.OtherExpiry:
+		return "its expiry differs by " + by + renewed + ", or --hold is from a machine whose clock differs"
+	}
+	return "its holder's timestamp has moved by " + by + renewed
 }

@@ -3,13 +3,13 @@ package releasecmd
 import (
 	"context"
 
+	"dlock/inspect/release"
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
-	"dlock/ui/holder"
-	"dlock/ui/internal/release"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/holder"
+	"dlock/ui/internal/text"
 )
 
 // checkHolders gives the planned attempts their answers. With mustBeGone it declines those

@@ -7,7 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // The line above the question is not broken in the middle of a word.

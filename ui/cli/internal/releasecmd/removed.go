@@ -6,11 +6,11 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/release"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/release"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // What --force says about the holds that it has removed, since no prompt has shown them.

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/release"
 	"dlock/inspect/store"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
-	"dlock/ui/internal/release"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 )
 
 // A holder command that queries the wrong place reports every holder as gone, so

@@ -9,8 +9,8 @@ import (
 	"dlock/lockcore/typed"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // What a release checks before it ends a session in PostgreSQL.

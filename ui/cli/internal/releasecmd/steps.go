@@ -9,8 +9,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // scriptPrinter prints the commands of plans, and each script once for a node. Later commands name it by its

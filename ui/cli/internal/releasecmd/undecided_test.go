@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/release"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/internal/release"
 )
 
 // oneRetried has locks that were all accessed at one time. A client keeps trying lock:wanted.

@@ -6,7 +6,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/record"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // This file decides the order and the names of findings in a report.

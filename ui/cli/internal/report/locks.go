@@ -9,8 +9,8 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 func (r report) locks(s *record.Summary) {

@@ -6,7 +6,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/record"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // A report is made to be shared. This file keeps the IDs of sessions and the hashes of secrets out of it.

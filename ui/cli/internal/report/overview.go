@@ -11,7 +11,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // overview writes "Summary", the worst first: proven bugs, stuck locks, other bugs, and what kept

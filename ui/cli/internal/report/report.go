@@ -14,9 +14,9 @@ import (
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // Limits that keep a report readable; the recording has the rest.

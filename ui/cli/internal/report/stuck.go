@@ -9,7 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // This file writes what a postmortem needs of a stuck hold: whose it was, since when, who waited and how it ended.

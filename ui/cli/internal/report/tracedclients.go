@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"dlock/inspect/record"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // shortTracedClients names, for the locks with most waiters, the clients that MONITOR samples showed.

@@ -5,7 +5,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // emptyRecording warns of a recording without locks. Many locks are not named like locks, and the user would

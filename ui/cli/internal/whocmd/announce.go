@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 const (

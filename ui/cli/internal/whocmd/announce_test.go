@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/who"
 )
 
 var midnight = time.Date(2026, 11, 3, 0, 0, 0, 0, time.Local)

@@ -12,12 +12,12 @@ import (
 
 	"dlock/inspect/textfile"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/who"
-	"dlock/ui/settings"
-	"dlock/ui/text"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 // runCapture is dlock who --from.

@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // Polling takes each INCR of a refused client for the end of a hold. This file keeps the text from saying so.

@@ -9,8 +9,8 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/who"
 )
 
 func TestIncrementsAreNotCountedAsEndedHolds(t *testing.T) {

@@ -8,12 +8,12 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 func (p printer) details(l who.Lock) {

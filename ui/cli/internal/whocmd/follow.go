@@ -8,10 +8,10 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/store"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/who"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // follower is dlock who --for: it polls all the time, samples where it may, and prints what it finds.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // maxGroups bounds the groups of the summary.

@@ -5,11 +5,11 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
-	"dlock/ui/document"
-	"dlock/ui/holder"
-	"dlock/ui/internal/who"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/holder"
 )
 
 // jsonReport is described by docs/who.schema.json.

@@ -10,8 +10,8 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/settings"
-	"dlock/ui/text"
+	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 // logWidth is where the lines of a log are wrapped.

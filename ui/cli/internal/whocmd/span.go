@@ -5,8 +5,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/output"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 )
 
 const zonedTime = time.DateTime + " MST"

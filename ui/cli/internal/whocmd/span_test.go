@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"dlock/ui/internal/who"
+	"dlock/inspect/who"
 )
 
 func TestALongOutageMakesARunIncomplete(t *testing.T) {

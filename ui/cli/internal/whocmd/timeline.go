@@ -6,10 +6,10 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/lanes"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // timeline draws the latest holds of a lock, and lists their exact times, by which an application's log is searched.

@@ -7,8 +7,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/who"
 )
 
 func TestALockThatCannotBeReadIsNotStillHeld(t *testing.T) {

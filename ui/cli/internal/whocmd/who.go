@@ -16,17 +16,17 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
+	"dlock/inspect/who"
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
-	"dlock/ui/holder"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/internal/who"
-	"dlock/ui/option"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/holder"
+	"dlock/ui/internal/option"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 const whoHelp = `Identify the clients that hold or wait for Redis locks, by address, and find

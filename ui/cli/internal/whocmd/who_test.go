@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/ui/internal/who"
+	"dlock/inspect/who"
 )
 
 func TestAfterAFailoverTheNewPrimaryDecidesTheResult(t *testing.T) {

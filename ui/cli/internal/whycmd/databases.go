@@ -7,13 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dlock/inspect/who"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/document"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // This file repeats the question for a second database, if [diagnosis.Survey.NextDatabase] names one.

@@ -13,8 +13,8 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/document"
 )
 
 // A search lists no key whose content it does not understand. This file finds those with a lock word among the scanned

@@ -7,7 +7,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // The table of held locks is not cut to fewer rows than the line that it replaces has names.

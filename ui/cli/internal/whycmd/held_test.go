@@ -10,7 +10,7 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 var unwantedLeader = inspect.Assessment{Conclusion: inspect.SeemsLeader, Holder: renews}

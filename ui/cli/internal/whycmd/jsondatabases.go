@@ -3,7 +3,7 @@ package whycmd
 import (
 	"slices"
 
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // joinedDocument has the answers about both databases, the more important one first in each list.

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/document"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/text"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
 )
 
 // jsonFact is a line of evidence, for people.

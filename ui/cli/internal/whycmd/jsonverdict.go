@@ -5,10 +5,10 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // This file has the verdicts in JSON. Each has the sentence, the evidence and the steps that print.go prints.

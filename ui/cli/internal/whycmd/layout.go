@@ -6,7 +6,7 @@ import (
 
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // This file fits an answer to the screen.

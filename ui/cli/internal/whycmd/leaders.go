@@ -8,9 +8,9 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/words"
 )
 
 // missingLeaders prints the stated leaders that are missing. They have no row, since they may have no key.

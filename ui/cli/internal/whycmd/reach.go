@@ -1,9 +1,9 @@
 package whycmd
 
 import (
-	"dlock/ui/document"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/words"
+	"dlock/ui/internal/document"
+	"dlock/ui/internal/words"
 )
 
 // jsonReach has the members about the servers that were traced. Most answers have none.

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/lockrows"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/document"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/internal/lockrows"
+	"dlock/ui/internal/document"
 	"dlock/ui/internal/stores"
-	"dlock/ui/text"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // rowReader reads lock rows beside the polls. It has its own connection, so that a slow scan does not

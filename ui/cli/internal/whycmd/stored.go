@@ -8,7 +8,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/diagnosis"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // readStored adds the content of a key in an unknown format to the survey. It does so after

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"dlock/inspect/who"
 	"dlock/ui/internal/diagnosis/diagnosistest"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestATraceCountsOnlyIfItCoversEachShard(t *testing.T) {

@@ -13,6 +13,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/lockrows"
+	"dlock/inspect/who"
 	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
@@ -20,9 +22,7 @@ import (
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/diagnosis/diagnosistest"
 	"dlock/ui/internal/lanes"
-	"dlock/ui/internal/lockrows"
-	"dlock/ui/internal/who"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 var now = diagnosistest.Now

@@ -8,11 +8,11 @@ import (
 
 	"dlock/demo"
 	"dlock/lockcore"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // millis rounds up, as the elapsed time of the sum is rounded.

@@ -8,9 +8,9 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/ui/internal/lanes"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // This file turns the demo's status into the data of lane charts.

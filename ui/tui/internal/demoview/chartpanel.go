@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"dlock/demo"
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lanes"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // chartLabelWidth is the column in which the lanes begin, less the indent. It is that of HOLDER in the table above.

@@ -3,10 +3,10 @@ package demoview
 import (
 	"strings"
 
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // forProjector is sc with bold headings and no faint text, which a projector washes out.

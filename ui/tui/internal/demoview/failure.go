@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"dlock/demo"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // failurePace is how long a step of a failure is the newest one on the screen.

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"dlock/demo"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // timeline draws the lanes of a trace up to a step, with gap lines between those that exchange

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"dlock/demo"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // Sale is one of the flash sales that the screen leads through.

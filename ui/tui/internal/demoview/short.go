@@ -3,8 +3,8 @@ package demoview
 import (
 	"slices"
 
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/screen"
 )
 

@@ -8,11 +8,11 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // StuckGuide leads from a stuck lock to its release, in two lines below the demo or the inspector's views.

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"dlock/demo"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // resultOfMode is a mode's result in the current scenario, since scenarios are not comparable.

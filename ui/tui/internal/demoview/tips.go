@@ -5,9 +5,9 @@ import (
 
 	"dlock/demo"
 	"dlock/demo/lab"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/words"
 )
 
 // tip suggests keys to press next, and says what they do.

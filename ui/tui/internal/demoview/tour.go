@@ -5,11 +5,11 @@ import (
 	"context"
 
 	"dlock/demo"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // tourWidth is the width that the steps are written for.

@@ -10,9 +10,9 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/tuitest"
-	"dlock/ui/words"
 )
 
 // A lock with very many holders and waiters is still drawn at once, and says

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lanes"
-	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/screen"
 )
 

@@ -5,13 +5,13 @@ import (
 	"slices"
 
 	"dlock/inspect"
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // fewOwners is how many holders leave room for five nodes on the first page. More are listed further down.

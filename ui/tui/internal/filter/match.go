@@ -10,8 +10,8 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/lockinfo"
-	"dlock/ui/words"
 )
 
 // MatchLock reports whether a lock passes.

@@ -8,7 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/lockcore/typed"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // How the text of a filter is read, and how a term is looked for in other text.

@@ -9,13 +9,13 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // View is everything that is worth attention, of locks and nodes, worst

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"

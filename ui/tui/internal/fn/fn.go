@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // If is a where the condition holds, else b. Both are evaluated; prefer an if statement.

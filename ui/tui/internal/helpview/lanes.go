@@ -3,8 +3,8 @@ package helpview
 import (
 	"slices"
 
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lanes"
-	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/screen"
 )

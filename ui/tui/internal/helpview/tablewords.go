@@ -2,11 +2,11 @@ package helpview
 
 import (
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // term is a word or sign of the table of locks.

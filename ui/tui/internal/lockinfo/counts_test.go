@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // A bug that a trace has found is still there while no client holds the lock.

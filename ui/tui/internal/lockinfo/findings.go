@@ -7,7 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // What the list of findings has a row for. The header counts those rows that need attention now.

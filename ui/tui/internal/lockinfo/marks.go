@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/internal/release"
+	"dlock/inspect/release"
 )
 
 // Marks are the locks that the user has selected for a bulk action. A mark has the lock's identity

@@ -11,8 +11,8 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
-	"dlock/inspect/poll"
-	"dlock/ui/words"
+	"dlock/inspect/testdata/polltest"
+	"dlock/ui/internal/words"
 )
 
 const twoHolders, deadHolder = "two holders", "a dead holder"
@@ -135,7 +135,7 @@ func score(t *testing.T, sc scenario, w *world, seed uint64) {
 		harmed    bool
 		start     = time.Now()
 	)
-	_ = poll.New(w, sc.config, time.Now).Watch(ctx, func(s inspect.Snapshot) {
+	_ = polltest.New(w, sc.config).Watch(ctx, func(s inspect.Snapshot) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.catchUp()

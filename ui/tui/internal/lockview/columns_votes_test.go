@@ -8,8 +8,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"
 )

@@ -6,7 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/words"
+	"dlock/ui/internal/words"
 )
 
 // Folding says which locks share the row of their group.

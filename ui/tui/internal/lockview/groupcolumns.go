@@ -5,12 +5,12 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // groupColumns have the figures of groups. Polling misses short holds, so what it counts is a lower

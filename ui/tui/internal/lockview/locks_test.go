@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/tuitest"
 )

@@ -11,7 +11,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/trace"
-	"dlock/ui/testdata/agreetest"
+	"dlock/ui/internal/testdata/agreetest"
 	"dlock/ui/tui/internal/tuitest"
 )
 

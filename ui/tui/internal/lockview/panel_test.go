@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/holder"
+	"dlock/ui/internal/holder"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"
-	"dlock/ui/words"
 )
 
 // Owners are ordered by votes, so their order can change while their letters stay.

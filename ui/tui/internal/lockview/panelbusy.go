@@ -5,10 +5,10 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // busyFacts describes a lock that keeps changing hands. It has the same short lines during a hold and between

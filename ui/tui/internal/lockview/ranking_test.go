@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/tuitest"
-	"dlock/ui/words"
 )
 
 // heldLock expires too soon to be a suspect.

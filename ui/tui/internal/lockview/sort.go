@@ -8,8 +8,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"

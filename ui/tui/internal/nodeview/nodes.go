@@ -9,13 +9,13 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // View is the table of nodes. Their findings are in the list of findings.

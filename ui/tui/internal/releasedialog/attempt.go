@@ -9,16 +9,16 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/holder"
+	"dlock/inspect/release"
+	"dlock/inspect/release/policy"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/holder"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/release"
-	"dlock/ui/internal/release/policy"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // attempt is one lock in the release dialog: whose token is meant, whether the newest read still

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/internal/release"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/inspect/release"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/fn"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/judge"
-	"dlock/ui/holder"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/holder"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"

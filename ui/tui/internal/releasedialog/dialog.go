@@ -12,14 +12,14 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/holder"
-	"dlock/ui/internal/release"
+	"dlock/inspect/release"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/holder"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // Dialog is the release and undo dialogs of one deployment, and the release that can be

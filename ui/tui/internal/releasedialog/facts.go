@@ -6,15 +6,15 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/ui/holder"
+	"dlock/inspect/release"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/holder"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/release"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // What the release dialog says of its locks: of a single lock in full, of a list in rows.

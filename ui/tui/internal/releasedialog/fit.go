@@ -3,10 +3,10 @@ package releasedialog
 import (
 	"slices"
 
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // This file fits the dialogs into few lines. No sentence is left out: what has no room scrolls.

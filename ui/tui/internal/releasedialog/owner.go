@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/internal/release"
+	"dlock/inspect/release"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 )

@@ -10,7 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/judge"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"
 )

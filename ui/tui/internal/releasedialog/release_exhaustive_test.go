@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/tuitest"
-	"dlock/ui/words"
 )
 
 // step is one thing that can happen to an open dialog.

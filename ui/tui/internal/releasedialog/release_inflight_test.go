@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 )
 
 func TestALongListSpeedsUpToALimit(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/tuitest"
 )
 

@@ -1,8 +1,8 @@
 package releasedialog
 
 import (
-	"dlock/ui/internal/release/policy"
-	"dlock/ui/text"
+	"dlock/inspect/release/policy"
+	"dlock/ui/internal/text"
 )
 
 // requireCopy has the key saved before an attempt is sent, if the policy wants that.

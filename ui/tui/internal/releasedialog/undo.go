@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // The undo of the last release is offered for a minute. The dialog confirms it, sends it and shows the result.

@@ -12,7 +12,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/judge"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/tuitest"
 )

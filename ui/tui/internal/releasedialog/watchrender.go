@@ -3,13 +3,13 @@ package releasedialog
 import (
 	"time"
 
-	"dlock/ui/internal/release"
+	"dlock/inspect/release"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/wording"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
-	"dlock/ui/words"
 )
 
 // What the dialog says of a watch, and of the locks that it leaves out.

@@ -4,12 +4,12 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/holder"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/holder"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/words"
 )
 
 // This file makes the one action of a [Verdict] from the steps of an answer, and its background from the rest.

@@ -5,9 +5,9 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/diagnosis"
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/text"
 )
 
 // Active labels a busy lock, which keeps changing hands. HELD and RELEASED would alternate, and either is soon untrue.

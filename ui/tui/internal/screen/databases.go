@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/words"
 )
 
 // databaseTag names the database for the header, unless it is 0 and no other has keys.

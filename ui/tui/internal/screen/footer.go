@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
 )
 
 // Hint is a key and the word for what it does.

@@ -7,10 +7,10 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/trace"
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lanes"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/holder"
+	"dlock/ui/internal/holder"
 	"dlock/ui/tui/internal/fn"
 )
 

@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/holder"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/holder"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/words"
 )
 
 // HolderFact is what the holder command says of one owner. The state is "" while there is no

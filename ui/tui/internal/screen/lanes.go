@@ -2,8 +2,8 @@ package screen
 
 import (
 	"dlock/inspect"
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lanes"
-	"dlock/ui/tui/draw"
 	"dlock/ui/tui/internal/fn"
 )
 

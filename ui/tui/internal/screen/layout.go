@@ -1,9 +1,9 @@
 package screen
 
 import (
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
-	"dlock/ui/words"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // The smallest screen that anything useful fits on.

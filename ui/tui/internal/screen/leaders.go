@@ -1,10 +1,10 @@
 package screen
 
 import (
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/words"
 )
 
 // addMissingLeaders names a missing leader in the header, since it may have no row and the panel may be about a lock.

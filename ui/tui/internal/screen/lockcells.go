@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
-	"dlock/ui/words"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // The cells that the table of locks shares with the demo's table: a holder's colour, the TTL bar and the votes.

@@ -3,7 +3,7 @@ package screen
 import (
 	"testing"
 
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 func TestHoldersOnOneScreenHaveDifferentColoursWhileOthersComeAndGo(t *testing.T) {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"slices"
 
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/words"
 )
 
 // Mergeable is a view that can list the rows of several deployments. Each deployment has its own

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"dlock/ui/internal/playback"
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
 )
 
 // Position is the playback position in a recording.

@@ -1,9 +1,9 @@
 package screen
 
 import (
-	"dlock/ui/text"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/words"
 )
 
 // What the screen says about locks that the scan has not reached yet.

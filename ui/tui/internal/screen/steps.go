@@ -4,10 +4,10 @@ import (
 	"strings"
 
 	"dlock/inspect"
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
-	"dlock/ui/words"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // TokenWord is "token", or "value" if the key may be data or its value is masked or short.

@@ -7,8 +7,8 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/tuitest"
-	"dlock/ui/words"
 )
 
 func behindOneURL(topology inspect.Topology, store dialect.Store, state inspect.NodeState, peers ...inspect.Peer) *inspect.Snapshot {

@@ -4,11 +4,11 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/text"
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/words"
 )
 
 // View is what fills the screen between the header and the key line. A view is a struct that

@@ -11,7 +11,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/term"
 
-	"dlock/ui/tui/draw"
+	"dlock/ui/internal/draw"
 )
 
 // NewWriter lets whole writes of several goroutines follow one another on the

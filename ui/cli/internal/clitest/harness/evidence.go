@@ -9,7 +9,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
-	"dlock/ui/internal/who"
+	"dlock/inspect/who"
 )
 
 // Awaited reports whether a report has some evidence.

@@ -13,7 +13,7 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/livecmd"
-	"dlock/ui/settings"
+	"dlock/ui/internal/settings"
 	"dlock/ui/tui"
 )
 

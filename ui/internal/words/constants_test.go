@@ -1,0 +1,20 @@
+package words
+
+import (
+	"testing"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/textfile"
+)
+
+func TestReleasedConstantsHaveDisplayText(t *testing.T) {
+	for _, value := range []string{
+		evidence.WhyNoString, evidence.WhyTooLarge, textfile.NotUTF8,
+		string(inspect.OutChanged), string(inspect.OutCameBack),
+	} {
+		if got := Prose(value); string(got) == value {
+			t.Errorf("%q is shown as it is stored", value)
+		}
+	}
+}

@@ -1,0 +1,164 @@
+package words
+
+import (
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/wording"
+)
+
+// AddVotes counts a lock towards the margin of the deployment.
+func (c *Census) AddVotes(l *inspect.Lock) {
+	if l.Votes.Agree == l.Votes.Of {
+		return
+	}
+	if c.weakest == nil {
+		c.weakest = new(inspect.Margin)
+	}
+	c.weakest.Add(l)
+}
+
+// Margin is [Census.Margin] where nothing is known but the states of the nodes.
+func Margin(t inspect.Target) text.Safe { return Census{}.Margin(&inspect.Snapshot{Target: t}) }
+
+// Quorum is [Census.Quorum] where nothing is known but the states of the nodes.
+func Quorum(t inspect.Target) text.Safe { return Census{}.Quorum(&inspect.Snapshot{Target: t}) }
+
+// Margin says how many nodes answer, and how many failures locking survives.
+func (c Census) Margin(s *inspect.Snapshot) text.Safe { return c.margin(s, "") }
+
+// margin has a noun for the nodes unless a label says what is counted.
+func (c Census) margin(s *inspect.Snapshot, noun text.Safe) text.Safe {
+	t := s.Target
+	if members, _, _ := Members(t); members != "" {
+		return members
+	}
+
+	n := len(t.Nodes)
+	up := t.Up()
+	votes := s.Voting()
+	state := text.Safe(" up")
+	if t.Unreadable() > 0 {
+		state = " readable"
+	}
+	message := Number(up) + " of " + Number(n) + noun + state
+	isPrimaryUp := t.Topology == inspect.Sentinel && n == 1 && up == 1
+	if isPrimaryUp && t.Nodes[0].Replicas.Known {
+		return "primary up, " + Plural(t.Nodes[0].Replicas.Value, "replica", "replicas")
+	}
+	if n == 1 || t.Topology == inspect.Cluster {
+		return message
+	}
+
+	message += onlyIf(votes < up, ", "+Number(votes)+" can vote") + ", quorum " + Number(t.Quorum)
+	spare := votes - t.Quorum
+	switch exception := c.exception(s); {
+	case Pending(t), NoNewLocks(s) != "": // the latter has its own banner
+		return message
+	case exception != "":
+		return message + ": " + exception
+	case spare < 0:
+		return message + ": " + Outage(t)
+	case spare == 0:
+		return message + ": no redundancy" + onlyIf(votes < n, " left") + forDlockClients(s)
+	default:
+		failures := Number(spare) + onlyIf(votes < n, " more") + Verb(spare, " failure", " failures")
+		return message + ": tolerates " + failures + forDlockClients(s)
+	}
+}
+
+// forDlockClients qualifies a margin that leaves out quarantined nodes, which other clients still use.
+func forDlockClients(s *inspect.Snapshot) text.Safe {
+	quarantined := nodeFinding(s, evidence.FindingQuarantine) != nil || nodeFinding(s, evidence.FindingForgot) != nil
+	return onlyIf(quarantined, " for dlock clients")
+}
+
+// exception is what to say in place of a margin that counts nodes, where the evidence
+// contradicts that margin or does not support it; else "".
+func (c Census) exception(s *inspect.Snapshot) text.Safe {
+	t := s.Target
+	spare := s.Voting() - t.Quorum
+	hasWeakLocks := c.weakest != nil && c.weakest.Locks > 0
+	switch {
+	case spare <= 0 && t.Unreadable() > 0 && spare+t.Unreadable() >= 0:
+		return cannotRead(t)
+	case spare < 0:
+		return ""
+	case nodeFinding(s, evidence.FindingSameServer) != nil:
+		return "some nodes are the same server"
+	case hasWeakLocks && c.weakest.Spare < t.Up()-len(Voiceless(t))-t.Quorum && c.weakest.Spare <= spare:
+		return Prose(c.weakest.String())
+	case spare > 0 && s.Blind():
+		return "fault tolerance not yet known"
+	}
+	return ""
+}
+
+// Quorum says how far the deployment is from losing its quorum, in a sentence of its own.
+func (c Census) Quorum(s *inspect.Snapshot) text.Safe {
+	t := s.Target
+	n := len(t.Nodes)
+	up := t.Up()
+	replicas := Voiceless(t)
+	switch blocked := NoNewLocks(s); {
+	case n == 0:
+		return "no node is configured"
+	case blocked != "":
+		return blocked
+	case t.Topology == inspect.Cluster:
+		return Number(up) + " of " + Plural(n, "shard up", "shards up") +
+			"; a shard failure loses the locks on that shard"
+	case !t.OnRedis() && up > 0:
+		members, _, _ := Members(t)
+		return Join("; ", members, Prose(t.Store.Name())+" is up and manages its own locks")
+	case n == 1 && up == 1 && t.Nodes[0].Replicas == inspect.Known(0):
+		return "single point of failure: one server, no replica"
+	case n == 1 && up == 1:
+		return "single primary: if it fails, locks not yet replicated are lost"
+	case unreadable(t):
+		return refusalText(t)
+	case n == 1:
+		return "UNREACHABLE: the server is not responding, so locks cannot be read"
+	case Pending(t) && up < t.Quorum:
+		return Number(up) + " of " + Number(n) + " nodes have replied, quorum " + Number(t.Quorum)
+	case up < t.Quorum:
+		return "NO QUORUM: " + Number(up) + " of " + Number(n) + " nodes up, quorum " +
+			Number(t.Quorum) + "; no lock can be " + onlyIf(up > 0, "acquired or ") + "verified"
+	}
+	margin := c.margin(s, " nodes")
+	if len(replicas) > 0 {
+		margin += "; " + Listed(replicas) + " " + Verb(len(replicas), "is a replica", "are replicas")
+	}
+	return margin
+}
+
+// NewLocksBlocked is the word for a deployment on which, by [NoNewLocks], no client can acquire a lock.
+const NewLocksBlocked text.Safe = "NO NEW LOCKS"
+
+// NoNewLocks says that readable nodes reject new locks, and why; "" unless that is certain.
+func NoNewLocks(s *inspect.Snapshot) text.Safe {
+	clause, certain := s.NoNewLocks()
+	return onlyIf(certain, Prose(clause))
+}
+
+// NoNewLocksWord sums up [NoNewLocks].
+func NoNewLocksWord(s *inspect.Snapshot) text.Safe {
+	if scope, _, _ := s.Rejects(); scope == inspect.RejectsDlock {
+		return wording.Quarantine
+	}
+	return NewLocksBlocked
+}
+
+// Outage says what follows from [QuorumLost], as far as dlock can tell. Where it reaches
+// no node at all, the fault may be on its own side.
+func Outage(t inspect.Target) text.Safe {
+	switch {
+	case unreadable(t):
+		return cannotRead(t)
+	case t.Up()+t.Unreadable() == 0 && len(t.Nodes) == 1:
+		return "locks cannot be read"
+	case t.Up()+t.Unreadable() == 0:
+		return "no node is reachable"
+	}
+	return "no lock can be acquired or renewed"
+}
