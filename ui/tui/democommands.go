@@ -180,7 +180,7 @@ func (a *App) withDemoLock(use func(*inspect.Lock) cmd) cmd {
 	case elsewhere != "":
 		return a.complain(elsewhere)
 	case l == nil:
-		return a.tell(words.Name(name) + " was free at the last refresh")
+		return a.tell(text.Name(name) + " was free at the last refresh")
 	}
 	return use(l)
 }

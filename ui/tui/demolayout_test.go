@@ -73,7 +73,7 @@ func newLayoutChecker(t *testing.T) *layoutChecker {
 	for _, pattern := range []string{
 		"*.go", "internal/demoview/*.go", "internal/helpview/*.go", "internal/screen/*.go",
 		"../../demo/*.go", "../../demo/store/*.go", "../../inspect/judge/status.go",
-		"../internal/words/*.go", "../internal/wording/*.go", "../internal/lanes/*.go",
+		"../internal/words/*.go", "../internal/lanes/*.go",
 	} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {

@@ -13,7 +13,6 @@ import (
 	"dlock/lockcore/typed"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
@@ -159,7 +158,7 @@ func (a *App) ownersLocks() (owned lockinfo.Marks, name, why text.Safe) {
 			owned.Set(other.ID, other.Owners[i].Token)
 		}
 	}
-	return owned, words.Name(o.Called()), ""
+	return owned, text.Name(o.Called()), ""
 }
 
 // openRelease opens the dialog; the arguments are those of OpenRelease.
@@ -242,7 +241,7 @@ func refusedWithoutCopy(p inspect.Plan, cause error) inspect.Result {
 			Node:    s.Node,
 			Key:     s.Key,
 			Outcome: inspect.OutRefused,
-			Detail:  "nothing was sent: " + wording.NeedsCopy(cause),
+			Detail:  "nothing was sent: " + words.NeedsCopy(cause),
 			Expiry:  s.Expiry,
 		})
 	}

@@ -1,6 +1,6 @@
 // Package timetext writes the durations in findings and events. Recordings store these texts, and package judge
 // reads some of them back with [time.ParseDuration]. They therefore do not follow the screens, whose forms are in
-// ui/internal/wording.
+// ui/internal/text.
 package timetext
 
 import (

@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -80,7 +79,7 @@ func (s *Survey) unreachableNodes() text.Safe {
 	for _, n := range s.Target.Nodes {
 		isBlocker := func(f inspect.NodeFinding) bool { return slices.Contains(f.Nodes, n.Name) }
 		if n.State == inspect.NodeDown && !slices.ContainsFunc(s.Blockers, isBlocker) {
-			down = append(down, words.Name(n.Name)+" ("+text.Clean(n.Addr)+")")
+			down = append(down, text.Name(n.Name)+" ("+text.Clean(n.Addr)+")")
 		}
 	}
 	if len(down) == 0 {
@@ -88,7 +87,7 @@ func (s *Survey) unreachableNodes() text.Safe {
 	}
 	var impact text.Safe
 	if s.Voting() >= s.Target.Quorum {
-		impact = "The other nodes are a quorum, but " + wording.ClientsMayWaitForAll + "."
+		impact = "The other nodes are a quorum, but " + words.ClientsMayWaitForAll + "."
 	}
 	return words.Join(" ",
 		words.Join(" and ", down...)+words.Verb(len(down), " is", " are")+" unreachable.",
@@ -122,7 +121,7 @@ func (s *Survey) restartedNodes() (sentences text.Safe) {
 			}
 		}
 		if lost > 0 {
-			sentences = words.Join(" ", sentences, words.Name(n.Name)+" restarted "+words.Coarse(s.At, at)+
+			sentences = words.Join(" ", sentences, text.Name(n.Name)+" restarted "+words.Coarse(s.At, at)+
 				" ago, and lacks "+words.Plural(lost, "lock", "locks")+" that other nodes still store.")
 		}
 	}

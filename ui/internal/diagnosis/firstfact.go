@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // A verdict waits for renewals and waiters, but some facts about a named lock need only one read.
@@ -26,7 +25,7 @@ func (s *Survey) FirstFact(w Writer) text.Safe {
 	switch {
 	case c.Standing == inspect.PastLimit:
 		limit, _ := c.Lock.Stated.Limit()
-		fact = " is held past its stated limit of " + wording.Exact(limit) + "."
+		fact = " is held past its stated limit of " + text.Exact(limit) + "."
 	case c.Lock.Expiry.Never && c.isOld(s.At):
 		fact = " has no TTL."
 	default:

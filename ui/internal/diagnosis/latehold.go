@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"slices"
 
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
 
@@ -31,6 +31,6 @@ func (s *Survey) lateHolds(w Writer) Gap {
 	if len(keys) == 0 {
 		return Gap{}
 	}
-	names := wording.Some(keys, mostNamed, w.Voice.Key)
+	names := text.Some(keys, mostNamed, w.Voice.Key)
 	return Gap{What: "whether " + names + ", found only seconds ago, " + words.Verb(len(keys), "stays", "stay") + " held"}
 }

@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -78,7 +77,7 @@ func (s *Survey) RaceNote(v words.Voice) text.Safe {
 		return ""
 	}
 	slices.Sort(keys)
-	return wording.Some(keys, 2, v.Key) + words.Verb(len(keys), " has ", " have ") +
+	return text.Some(keys, 2, v.Key) + words.Verb(len(keys), " has ", " have ") +
 		text.Count(s.Target.Quorum) + " of " + text.Count(len(s.Target.Nodes)) +
 		" votes. " + cause + " Do not restart a node during such a hold."
 }

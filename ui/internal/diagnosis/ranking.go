@@ -8,7 +8,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -113,7 +112,7 @@ func (s *Survey) OtherKeys(w Writer) Step {
 		return Step{}
 	}
 	first := others[0]
-	listed := wording.Some(others[:min(len(others), mostNamed)], mostNamed, func(k rankedKey) text.Safe { return w.Voice.Key(k.key) })
+	listed := text.Some(others[:min(len(others), mostNamed)], mostNamed, func(k rankedKey) text.Safe { return w.Voice.Key(k.key) })
 	listed += onlyIf(len(others) > mostNamed, ", among others")
 	step := Step{Advice: words.Verb(len(others), "Another key has", "Other keys have") + " that name too: " + listed + "."}
 	if first.mayBeStuck {

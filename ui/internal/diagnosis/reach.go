@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/who"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -147,10 +146,10 @@ func (k *Skipped) Statement(subject text.Safe) text.Safe {
 			hasClause := func(other who.Skip) bool { return slices.Contains(other.Hosts, host) }
 			return len(shown) > 1 && slices.ContainsFunc(shown, hasClause)
 		})
-		clause := wording.Some(skip.Hosts, mostHosts, text.Clean) + words.Verb(len(skip.Hosts), " reaches ", " reach ") +
+		clause := text.Some(skip.Hosts, mostHosts, text.Clean) + words.Verb(len(skip.Hosts), " reaches ", " reach ") +
 			words.Listed(skip.Reached) + ", but not " + words.Listed(skip.Missed)
 		if len(others) > 0 {
-			clause += ", unlike other clients (" + wording.Some(others, mostHosts, text.Clean) + ")"
+			clause += ", unlike other clients (" + text.Some(others, mostHosts, text.Clean) + ")"
 		}
 		clauses = words.Join("; ", clauses, clause)
 	}

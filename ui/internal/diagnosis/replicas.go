@@ -2,7 +2,7 @@ package diagnosis
 
 import (
 	"dlock/inspect"
-	"dlock/ui/internal/words"
+	"dlock/ui/internal/text"
 )
 
 // PrimaryAlone is for a list of nodes with replicas and only one primary. That is more often copied from an
@@ -26,7 +26,7 @@ func (s *Survey) PrimaryAlone(w Writer) Gap {
 	if len(s.Keys) > 0 {
 		commands = w.Why(s.Keys[0])
 	}
-	name := words.Name(s.Target.Nodes[primaries[0]].Name)
+	name := text.Name(s.Target.Nodes[primaries[0]].Name)
 	return Gap{
 		What: "the locks of clients that use only the primary, " + name,
 		Step: Step{

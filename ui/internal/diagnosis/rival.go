@@ -140,7 +140,7 @@ func (s *Survey) rivalWarning(r *rival, v words.Voice) text.Safe {
 	started := recentStarts(&s.Snapshot)
 	var restarts []text.Safe
 	for _, node := range r.restarted {
-		restarts = append(restarts, words.Name(node)+" restarted "+words.Coarse(s.At, started[node])+" ago")
+		restarts = append(restarts, text.Name(node)+" restarted "+words.Coarse(s.At, started[node])+" ago")
 	}
 	otherVotes := words.Listed(r.nodes) + words.Verb(len(r.nodes), " stores", " store") + " another client's token"
 	return words.Join(" ",

@@ -7,7 +7,6 @@ import (
 
 	"dlock/inspect/lockrows"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -35,16 +34,16 @@ func (w Writer) ExplainRow(row lockrows.Row) Answer {
 			" has expired if its expiry is in UTC. In a time zone west of UTC, it may still be held."
 	}
 
-	held := onlyIf(row.Since != "", "since "+words.Name(row.Since)+noZone+"the age is unknown")
+	held := onlyIf(row.Since != "", "since "+text.Name(row.Since)+noZone+"the age is unknown")
 	if row.Age != nil {
 		held = "for " + Duration(*row.Age)
 	}
-	expires := onlyIf(row.Expiry != "", words.Name(row.Expiry)+noZone+"the TTL is unknown")
+	expires := onlyIf(row.Expiry != "", text.Name(row.Expiry)+noZone+"the TTL is unknown")
 	if row.TTL != nil {
 		expires = rowExpiry(row)
 	}
 	evidence := []Fact{
-		{AboutHolder, cmp.Or(words.Name(row.Holder), "not stored")},
+		{AboutHolder, cmp.Or(text.Name(row.Holder), "not stored")},
 		{AboutHeld, held},
 		{AboutExpires, expires},
 	}
@@ -173,7 +172,7 @@ func (s *Survey) RowList(w Writer) RowList {
 
 	for _, t := range tables[:min(len(tables), mostLines)] {
 		for _, row := range oldestAndNewest(t.Rows, each) {
-			line := RowLine{Key: w.Voice.Key(row.Key), Holder: cmp.Or(words.Name(row.Holder), "unknown")}
+			line := RowLine{Key: w.Voice.Key(row.Key), Holder: cmp.Or(text.Name(row.Holder), "unknown")}
 			line.Acquired = toSeconds(row.Since)
 			line.Expires = rowExpiry(row)
 			if row.Age != nil {
@@ -205,7 +204,7 @@ func shortestWatch(rows []lockrows.Row) time.Duration {
 }
 
 func toSeconds(stored string) text.Safe {
-	return words.Name(stored[:min(len(stored), len(time.DateTime))])
+	return text.Name(stored[:min(len(stored), len(time.DateTime))])
 }
 
 func rowExpiry(row lockrows.Row) text.Safe {
@@ -226,7 +225,7 @@ func (s *Survey) tablesWhere(meets func(lockrows.Table) bool) []lockrows.Table {
 }
 
 func (w Writer) tableNames(tables []lockrows.Table) text.Safe {
-	return wording.Some(tables, mostTableNames, func(t lockrows.Table) text.Safe { return w.Voice.Key(t.Key) })
+	return text.Some(tables, mostTableNames, func(t lockrows.Table) text.Safe { return w.Voice.Key(t.Key) })
 }
 
 // TablesRead names the tables that were read, in whole sentences. It is "" if there are none.

@@ -6,7 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/text"
 )
 
 // withRenewalTrace puts a longer run before the check of a holder that renews less often than this run has watched,
@@ -22,7 +22,7 @@ func (c explainedLock) withRenewalTrace(check Step) []Step {
 		return []Step{check}
 	}
 
-	length := wording.RoundUp(period.Round(time.Second)+margin, margin)
+	length := text.RoundUp(period.Round(time.Second)+margin, margin)
 	check.Lead = ""
 	check.Commands = nil
 	trace := Step{

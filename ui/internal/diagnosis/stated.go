@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -47,7 +46,7 @@ func (s *Survey) ExplainLeader(w Writer, l inspect.Leadership) Answer {
 	a := Answer{Sentence: w.Voice.MissingLeader(l, s.At) + ": " + w.Voice.WhyNoLeader(l) + "."}
 	var grace text.Safe
 	if !l.IsProblem(s.At) {
-		grace = "A deploy leaves such a gap, so it counts as a problem only after " + wording.Exact(inspect.LeaderGrace) + "."
+		grace = "A deploy leaves such a gap, so it counts as a problem only after " + text.Exact(inspect.LeaderGrace) + "."
 	}
 	isExplained := s.hasLapsedProblem(l) || s.Asked != nil && s.Asked.Standing == inspect.Lapsed
 	switch {
@@ -104,11 +103,11 @@ func (c explainedLock) statedVerdict() text.Safe {
 	isPlainHold := applies || c.Conclusion == inspect.SeemsUndecided && !c.Lock.Muted
 	switch {
 	case c.Standing == inspect.AgeUnknown && (isPlainHold || c.Suspicion == Wanted || c.Suspicion == Renewing):
-		return "is held, and its age is unknown, so it may have passed its stated limit of " + wording.Exact(limit)
+		return "is held, and its age is unknown, so it may have passed its stated limit of " + text.Exact(limit)
 	case c.Standing != inspect.WithinLimit || !isPlainHold:
 		return ""
 	case isLimited:
-		return "is held, within its stated limit of " + wording.Exact(limit)
+		return "is held, within its stated limit of " + text.Exact(limit)
 	}
 	return "is held, and any length was stated as normal"
 }
@@ -164,7 +163,7 @@ func (c explainedLock) endLeakWithOtherLimits(glob string) []Step {
 	c.key = keyWithName(c.Voice, c.Lock)
 	rest := Step{
 		Kind:   StepFix,
-		Advice: "Other locks that match " + words.Name(glob) + " may be held for longer, so release the leaked ones by their keys.",
+		Advice: "Other locks that match " + text.Name(glob) + " may be held for longer, so release the leaked ones by their keys.",
 	}
 	return append([]Step{rest}, c.release()...)
 }

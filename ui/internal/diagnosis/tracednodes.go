@@ -44,7 +44,7 @@ func (s *Survey) untracedNodes() Gap {
 	for _, n := range s.Reach.Nodes {
 		refusal, isRefused := errors.AsType[*who.Refusal](n.Err)
 		if isRefused && reason == "" && slices.Contains(unchecked, n.Name) {
-			reason = " (" + words.Name(n.Name) + ": " + words.Prose(refusal.Reason) + ")"
+			reason = " (" + text.Name(n.Name) + ": " + words.Prose(refusal.Reason) + ")"
 		}
 	}
 	return Gap{What: "which clients reach " + words.Listed(unchecked) + ", since only " + words.Listed(traced) +

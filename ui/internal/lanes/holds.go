@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // This file paints holds on a row.
@@ -172,7 +171,7 @@ func (r *row) captionHold(h *Hold) {
 	if h.Ending == StillHeld && lasted >= 10*time.Second { // as the age beside the chart, which is rounded down
 		lasted = lasted.Truncate(time.Second)
 	}
-	length := wording.Rounded(lasted)
+	length := text.Rounded(lasted)
 	if h.StartUnseen {
 		length += "+"
 	}

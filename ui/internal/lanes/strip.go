@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Strip returns the holds of all holders in one line of exactly o.Width, between the two ends of its time
@@ -18,7 +17,7 @@ func (c Chart) Strip(o Options) Line {
 		return nil
 	}
 	span := c.span(o, o.Width-axisWidth)
-	left := "-" + wording.Rounded(span) + " "
+	left := "-" + text.Rounded(span) + " "
 	right := text.Safe(" now")
 	w := newWindow(c.Now, span, o.Width-len(left)-len(right))
 	r := c.stripRow(w, (*row).captionHold)

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // symbol is what one cell shows. Of two symbols in one cell the greater is drawn.
@@ -177,7 +176,7 @@ func (c *Chart) legendOf(rows []*row, o Options) (entries []legendEntry) {
 		entries = append(entries, remarkEntry(colourRemark, "(new color: new token)"))
 	}
 	if c.PollInterval > 0 && slices.ContainsFunc(rows, (*row).looksFree) {
-		remark := "(holds under " + wording.Rounded(c.PollInterval) + " may be missing)"
+		remark := "(holds under " + text.Rounded(c.PollInterval) + " may be missing)"
 		entries = append(entries, remarkEntry(pollRemark, remark))
 	}
 	if c.WaitsUnknown && len(c.Busy) > 0 && used[shortHolds] {

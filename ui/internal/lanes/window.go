@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // window maps time to cells. Cells begin at fixed times, so that a live chart moves as a whole.
@@ -78,7 +77,7 @@ func (w window) axis(dated bool) *row {
 	}
 	for ago := w.span; ago > 0; ago -= tick {
 		at := int((w.span-ago)/w.step) - w.skipped
-		label := "-" + wording.Rounded(ago)
+		label := "-" + text.Rounded(ago)
 		if at+len(label) < w.cells-len(end) {
 			r.write(at, label, Dim)
 		}

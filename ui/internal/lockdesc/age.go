@@ -7,7 +7,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Age is the age of a hold as it is shown. Columns, sentences and sort orders
@@ -70,11 +69,11 @@ func (a Age) Cell(f Format) text.Safe {
 // HeldFor is the age of the hold alone, with a mark before a bound or an estimate. Scripts parse it.
 func (a Age) HeldFor(f Format) text.Safe {
 	write := text.Duration
-	bound := wording.Bound
+	bound := text.Bound
 	least := time.Duration(0)
 	if f.Live {
-		write = wording.Steady
-		bound = wording.SteadyBound
+		write = text.Steady
+		bound = text.SteadyBound
 		least = time.Second
 	}
 	since, isUpperBound := a.Shown()
@@ -154,13 +153,13 @@ func (a Age) BeforeRelease(proven Age) text.Safe {
 	return "age not proven"
 }
 
-func (a Age) elapsed(since time.Time) text.Safe { return wording.Seconds(a.now.Sub(since)) }
+func (a Age) elapsed(since time.Time) text.Safe { return text.Seconds(a.now.Sub(since)) }
 
 func (a Age) atMost(since time.Time) text.Safe {
-	return wording.Seconds(wording.RoundUp(max(time.Second, a.now.Sub(since)), time.Second))
+	return text.Seconds(text.RoundUp(max(time.Second, a.now.Sub(since)), time.Second))
 }
 
-func (a Age) clock(at time.Time) text.Safe { return wording.TimeOfDay(at, a.now, time.TimeOnly) }
+func (a Age) clock(at time.Time) text.Safe { return text.TimeOfDay(at, a.now, time.TimeOnly) }
 
 // endedUnseen reports whether a lock's last hold ended during an outage or a gap, so that
 // GoneAt is only when dlock noticed.

@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Identity is the best that is known of who a client is.
@@ -135,7 +134,7 @@ func (c Client) ID(f Format) text.Safe {
 	switch c.Identity {
 	case ByName:
 		if f.Live {
-			return wording.Name(c.Name)
+			return text.Name(c.Name)
 		}
 		return text.Word(c.Name)
 	case ByAddress:
@@ -143,7 +142,7 @@ func (c Client) ID(f Format) text.Safe {
 	case ByToken:
 		return c.shortToken(f)
 	case ByConstant:
-		return wording.Name(c.Token)
+		return text.Name(c.Token)
 	}
 	return "?"
 }

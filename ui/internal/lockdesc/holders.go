@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Holders are the clients in a lock's row: its holder, each of several that claim or share it, or its last holder.
@@ -117,12 +116,12 @@ func (h Holders) none(f Format) text.Safe {
 
 // Companion says what a key beside a lock is: "queue key for lock:a".
 func (f Format) Companion(c *inspect.Companion) text.Safe {
-	role := cmp.Or(wording.Name(string(c.Role)), "companion") // a saved document has no role
+	role := cmp.Or(text.Name(string(c.Role)), "companion") // a saved document has no role
 	switch {
 	case c.Of == "":
 		return role + " key for the node"
 	case f.Live:
-		return role + " key for " + wording.Name(c.Of)
+		return role + " key for " + text.Name(c.Of)
 	}
 	return role + " key for " + text.Argument(c.Of)
 }

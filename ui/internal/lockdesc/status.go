@@ -6,7 +6,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // StatusOf is the status that a person reads. A possible loss comes before its symptoms: the locks that
@@ -44,4 +43,4 @@ func InLiveView(s inspect.Status) inspect.Status {
 }
 
 // StatusCell is the status in capitals, as screens name it.
-func (d Description) StatusCell() text.Safe { return wording.Capitals(OnScreen(d.Status).String()) }
+func (d Description) StatusCell() text.Safe { return text.Capitals(OnScreen(d.Status).String()) }

@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // printedToken is how many cells a token takes where it stands for a name.
@@ -30,9 +29,9 @@ func (f Format) Token(token string) text.Safe {
 	}
 	token = unique(token)
 	if utf8.RuneCountInString(token) <= 10 {
-		return wording.Name(token)
+		return text.Name(token)
 	}
-	return text.Clean(wording.FirstRunes(token, 4)) + f.ellipsis() + text.Clean(lastRunes(token, 4))
+	return text.Clean(text.FirstRunes(token, 4)) + f.ellipsis() + text.Clean(lastRunes(token, 4))
 }
 
 // ShortToken is [Format.Token], with as much more as tells the token from the lock's
@@ -63,11 +62,11 @@ func (f Format) TinyToken(l *inspect.Lock, token string) text.Safe {
 	}
 	n := 4
 	for _, o := range others {
-		for len(wording.FirstRunes(token, n)) < len(token) && wording.FirstRunes(token, n) == wording.FirstRunes(o, n) {
+		for len(text.FirstRunes(token, n)) < len(token) && text.FirstRunes(token, n) == text.FirstRunes(o, n) {
 			n++
 		}
 	}
-	head := wording.FirstRunes(token, n)
+	head := text.FirstRunes(token, n)
 	if n <= most {
 		return text.Clean(head)
 	}

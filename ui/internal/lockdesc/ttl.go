@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Expiry is how a hold ends if its holder does nothing.
@@ -71,9 +70,9 @@ func (t TTL) Cell(f Format) text.Safe {
 	case t.Left == 0:
 		return "0s" + onlyIf(t.Unverified, "?")
 	case t.AtMost && t.Left >= time.Second:
-		return f.atMost() + wording.Seconds(wording.RoundUp(t.Left, time.Second))
+		return f.atMost() + text.Seconds(text.RoundUp(t.Left, time.Second))
 	case f.Live:
-		return wording.Seconds(t.Left)
+		return text.Seconds(t.Left)
 	}
 	return text.Duration(t.Left)
 }

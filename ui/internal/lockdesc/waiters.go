@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Waiting is what the evidence shows of a lock's waiters.
@@ -136,7 +135,7 @@ func (w Waiters) Queue(now time.Time) text.Safe {
 	if w.processes {
 		return w.Counted()
 	}
-	longest := onlyIf(!w.Since.IsZero(), wording.Seconds(now.Sub(w.Since)))
+	longest := onlyIf(!w.Since.IsZero(), text.Seconds(now.Sub(w.Since)))
 	return onlyIf(w.atLeast, "at least ") + ClientsWait(w.Count, longest)
 }
 

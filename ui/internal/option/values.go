@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"dlock/lockcore/typed"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
 
@@ -67,7 +67,7 @@ func repeatable(s string) bool {
 }
 
 // ShortDuration is time.Duration's own form without trailing zero units.
-func ShortDuration(d time.Duration) string { return string(wording.Exact(d)) }
+func ShortDuration(d time.Duration) string { return string(text.Exact(d)) }
 
 // Count is a flag that takes a whole number within bounds.
 func Count(to *int, value, least, most int) pflag.Value {

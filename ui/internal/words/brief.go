@@ -9,7 +9,6 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Brief is what the panel of the live view says: one word with what is wrong, some
@@ -101,11 +100,11 @@ func (b Briefing) OfLock(l *inspect.Lock) Brief {
 	g := b.Snapshot.Groups.Of(l.ID.Key)
 	isInFinding := findingComparesWithGroup(l) || explained == evidence.FindingHeldLong
 	if g != nil && g.Holds() > 0 && !isInFinding {
-		r.Facts = append(r.Facts, Fact{Label: "usually", Text: wording.UsualHold(g, b.Snapshot.Interval)})
+		r.Facts = append(r.Facts, Fact{Label: "usually", Text: UsualHold(g, b.Snapshot.Interval)})
 	}
 	for _, f := range l.Findings {
-		if wording.HasUsualTime(g) {
-			f = wording.BesideUsualTime(f)
+		if HasUsualTime(g) {
+			f = BesideUsualTime(f)
 		}
 		if f.ID != explained && !evidence.KindOf(f.ID).Is(evidence.Restated) {
 			r.Facts = append(r.Facts, Fact{Kind: FactNote, Label: "note", Text: Prose(f.Text)})
@@ -173,7 +172,7 @@ func (b Briefing) clock(t time.Time) text.Safe {
 	if t.IsZero() {
 		return Clock(t, false)
 	}
-	return wording.TimeOfDay(t, b.Now, time.TimeOnly)
+	return text.TimeOfDay(t, b.Now, time.TimeOnly)
 }
 
 // onlyIf is s where the condition holds, else "".

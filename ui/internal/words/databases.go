@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // databasesNamed is how many databases a sentence names.
@@ -16,7 +15,7 @@ func DatabasesWithKeys(t inspect.Target) text.Safe {
 	if len(t.Databases) == 0 {
 		return ""
 	}
-	list := wording.Some(t.Databases, databasesNamed, func(db inspect.Database) text.Safe {
+	list := text.Some(t.Databases, databasesNamed, func(db inspect.Database) text.Safe {
 		return Number(db.Number) + " (" + Plural(db.Keys, "key", "keys") + ")"
 	})
 	others := Verb(len(t.Databases), "database ", "databases ") + list

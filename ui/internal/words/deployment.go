@@ -8,7 +8,6 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // The summaries of a deployment without an alarm.
@@ -111,7 +110,7 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 		r.Facts = append(r.Facts, Fact{Label: "nodes", Kind: FactNodes, Text: c.Margin(b.Snapshot)})
 	}
 	// Beside a node that is down, a lock that never was renewed would read as its victim.
-	if l := c.Oldest; l != nil && (l.Renewals > 0 || len(wording.Failed(b.Snapshot.Target)) == 0) {
+	if l := c.Oldest; l != nil && (l.Renewals > 0 || len(Failed(b.Snapshot.Target)) == 0) {
 		which := b.some(sample{c.Silent, l}) + Verb(c.Silent, " is", " are") + " not being renewed"
 		r.Facts = append(r.Facts, Fact{
 			Label: "renewal",
@@ -143,7 +142,7 @@ func (b Briefing) adviceWhenClear() text.Safe {
 
 func (b Briefing) nodeCandidates(c Census, lost Loss) (all []candidate) {
 	t := b.Snapshot.Target
-	if down := wording.Failed(t); QuorumLost(t) {
+	if down := Failed(t); QuorumLost(t) {
 		all = append(all, candidate{headline: headNoQuorum, Brief: b.withoutQuorum(c, down)})
 	} else if len(down) > 0 {
 		all = append(all, candidate{headline: headNodesDown, Brief: b.withoutNodes(c, down)})

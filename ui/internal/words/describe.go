@@ -8,7 +8,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Fact is one labelled line about a lock, such as its holder or its age. Functions such as [Describe] word it, so that
@@ -177,11 +176,11 @@ func (b Briefing) expiry(l *inspect.Lock) Fact {
 	case left == 0 || l.Habits.Session:
 	case l.State == inspect.Unknown && l.Votes.Need > 1:
 		f.Label = "TTL"
-		f.Text = b.Countdown(l, b.Now) + "; expires on all nodes within " + wording.SteadyBound(left)
+		f.Text = b.Countdown(l, b.Now) + "; expires on all nodes within " + text.SteadyBound(left)
 	case l.State != inspect.Held:
-		f.Short = "at " + b.clock(l.Ends().At) + ", in " + wording.Seconds(left)
+		f.Short = "at " + b.clock(l.Ends().At) + ", in " + text.Seconds(left)
 	default:
-		f.Short = "in " + wording.Seconds(left) + " unless renewed"
+		f.Short = "in " + text.Seconds(left) + " unless renewed"
 	}
 	return f
 }
@@ -211,7 +210,7 @@ func Facts(l *inspect.Lock, now time.Time) []Fact {
 		{Label: "fence", Text: onlyIf(l.Fence.Known, Number(l.Fence.Value))},
 		{Kind: FactAttempts, Label: "activity", Text: HeardActivity(l, now)},
 		{Kind: FactAttempts, Label: "attempts", Text: attempts},
-		{Kind: FactAccess, Label: "accessed", Text: onlyIf(idle, wording.Seconds(l.Idle.Value)+" ago (possibly by dlock)")},
+		{Kind: FactAccess, Label: "accessed", Text: onlyIf(idle, text.Seconds(l.Idle.Value)+" ago (possibly by dlock)")},
 		kind,
 		{Kind: FactGuess, Text: onlyIf(!l.Has(inspect.Data), Doubt(l))},
 		{Label: "behavior", Text: onlyIf(l.State != inspect.Expired, Habits(behaviour))},

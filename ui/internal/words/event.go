@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Event is what happened, in at most twelve cells. Printed, that is the event's
@@ -77,7 +76,7 @@ func (v Voice) EventDetail(e *inspect.Event) text.Safe {
 		who = Join(" ", who, "(possible lock)")
 	}
 
-	within := onlyIf(r.Unseen > 0, "within the last "+wording.Rounded(r.Unseen))
+	within := onlyIf(r.Unseen > 0, "within the last "+text.Rounded(r.Unseen))
 	sender := onlyIf(r.Operator != "", "sent by "+Prose(r.Operator))
 	expired := onlyIf(r.Has(inspect.CauseAfterExpiry), "the previous hold expired")
 	compared := onlyIf(r.Comparison != "", " ("+Prose(r.Comparison)+")")
@@ -137,7 +136,7 @@ const hotEvent text.Safe = "holder changes faster than dlock refreshes; acquisit
 
 // previous names the holder before a handover, "" if it is not known.
 func (v Voice) previous(r inspect.Reason) text.Safe {
-	if name := Name(r.From); name != "" || r.FromToken == "" {
+	if name := text.Name(r.From); name != "" || r.FromToken == "" {
 		return name
 	}
 	return lockdesc.ClientNamed("", r.FromToken).Label(v.format())

@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Lasted is how long a recorded hold lasted, marked if it was longer or shorter than
@@ -17,7 +16,7 @@ func Lasted(d time.Duration, longer, shorter bool) text.Safe {
 	case longer:
 		return "≥ " + text.Duration(d)
 	case shorter:
-		return "≤ " + wording.Bound(d)
+		return "≤ " + text.Bound(d)
 	}
 	return text.Duration(d)
 }
@@ -58,5 +57,5 @@ func HoldOutcome(e *inspect.Event) text.Safe {
 		rest = "its TTL expired" + onlyIf(e.Retaken(), ", so "+stillRunning(1))
 	}
 	// "The last 9s" has no meaning in a report, which is read later.
-	return Join(": ", Join(" ", name, onlyIf(r.Unseen > 0, "(noticed up to "+wording.Rounded(r.Unseen)+" later)")), rest)
+	return Join(": ", Join(" ", name, onlyIf(r.Unseen > 0, "(noticed up to "+text.Rounded(r.Unseen)+" later)")), rest)
 }

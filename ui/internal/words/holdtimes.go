@@ -7,7 +7,6 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Ends says when the lock ends, and how much of that is safe, as it
@@ -63,7 +62,7 @@ func Stats(s *inspect.Stats) text.Safe {
 	out := Plural(s.Holds, "acquisition", "acquisitions") +
 		"; hold time ~" + text.Duration(mean.Round(tenth)) + " avg, " +
 		text.Duration(s.Longest.Round(tenth)) + " max"
-	if waits := wording.WaitTimes(s); waits != "" {
+	if waits := WaitTimes(s); waits != "" {
 		out += "; wait time " + waits
 	}
 	return out

@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // SignWord answers "alive?" in a cell.
@@ -83,7 +82,7 @@ func repeats(l *inspect.Lock) bool {
 func restored(l *inspect.Lock) bool {
 	o, _ := l.Holder()
 	return slices.ContainsFunc(l.History, func(e inspect.Event) bool {
-		return wording.Restores(&e) && e.Token == o.Token && wording.Follows(l.HeldSince, &e)
+		return Restores(&e) && e.Token == o.Token && Follows(l.HeldSince, &e)
 	})
 }
 
@@ -106,7 +105,7 @@ func StateAt(l *inspect.Lock, now time.Time) text.Safe {
 	if l.Hot() {
 		s += ",hot"
 	}
-	if status := l.Status(); (status.Problem() || wording.HasAlarmElsewhere(status)) && !namedByState(l, status) {
+	if status := l.Status(); (status.Problem() || HasAlarmElsewhere(status)) && !namedByState(l, status) {
 		s += "," + text.Clean(status.String())
 	}
 	if l.Muted {

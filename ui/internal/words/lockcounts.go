@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Census is what the brief of a deployment tells of all its locks.
@@ -87,7 +86,7 @@ func (c *Census) AddHints(l *inspect.Lock, n int) {
 		h.severe.add(l, n)
 	}
 	// A hot lock and one with a convoy are only free between two holds.
-	if wording.IsGone(l) && !l.Hot() && l.Status().Name != inspect.StatusConvoy {
+	if IsGone(l) && !l.Hot() && l.Status().Name != inspect.StatusConvoy {
 		return
 	}
 

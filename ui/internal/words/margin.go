@@ -4,7 +4,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // AddVotes counts a lock towards the margin of the deployment.
@@ -144,7 +143,7 @@ func NoNewLocks(s *inspect.Snapshot) text.Safe {
 // NoNewLocksWord sums up [NoNewLocks].
 func NoNewLocksWord(s *inspect.Snapshot) text.Safe {
 	if scope, _, _ := s.Rejects(); scope == inspect.RejectsDlock {
-		return wording.Quarantine
+		return Quarantine
 	}
 	return NewLocksBlocked
 }

@@ -7,7 +7,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Voiceless are the nodes that answer and cannot be a vote: what a replica
@@ -68,7 +67,7 @@ func Members(t inspect.Target) (count text.Safe, down []string, unchecked int) {
 
 // NodeState is a node's state in capitals.
 func NodeState(s inspect.NodeState) text.Safe {
-	return wording.Capitals(cmp.Or(s, inspect.NodePending))
+	return text.Capitals(cmp.Or(s, inspect.NodePending))
 }
 
 // RTT is a round trip, "-" when it is not known.

@@ -3,7 +3,7 @@ package words
 import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/text"
 )
 
 // withoutNewLocks is the brief of a deployment whose readable nodes reject new locks.
@@ -19,12 +19,12 @@ func (b Briefing) withoutNewLocks() Brief {
 	}
 
 	r.Head.Text = Prose(effect)
-	end := wording.QuarantineEnd(s)
+	end := QuarantineEnd(s)
 	if end.After(b.Now) {
-		r.Head.Text += " for about " + wording.SteadyBound(end.Sub(b.Now))
+		r.Head.Text += " for about " + text.SteadyBound(end.Sub(b.Now))
 		r.Do.Text = "Wait, or press " + b.findingsKey() + " for details."
 	}
-	if wording.IsQuarantinedInOutage(s) {
+	if IsQuarantinedInOutage(s) {
 		r.Do.Text = "Restore the nodes that are down: a quarantine ends only once enough other nodes are up."
 		r.Do.Short = "Restore the nodes that are down, so that the quarantine can end."
 	}

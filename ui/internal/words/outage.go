@@ -8,7 +8,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // What the summary says of nodes that are down or reject dlock.
@@ -26,7 +25,7 @@ func NoQuorum(t inspect.Target) text.Safe {
 
 // NoQuorumFor says for how long the quorum has been lost.
 func NoQuorumFor(t inspect.Target, now time.Time) text.Safe {
-	return failedFor(wording.LostQuorumWith(t), now)
+	return failedFor(LostQuorumWith(t), now)
 }
 
 // failedFor knows that a node which has never answered may have failed before we came.
@@ -53,7 +52,7 @@ func (b Briefing) withoutNodes(c Census, down []inspect.NodeStatus) Brief {
 	address := onlyIf(len(down) == 1, " ("+text.CleanMax(n.Addr, 60)+")")
 	r := Brief{
 		Head: Fact{
-			Label: b.Fitter().Truncate(Name(n.Name), 10) + " " + NodeState(n.State),
+			Label: b.Fitter().Truncate(text.Name(n.Name), 10) + " " + NodeState(n.State),
 			Text:  Join(": ", b.failedSince(n), Prose(n.Error)),
 			Short: b.failedSince(n),
 		},
@@ -93,7 +92,7 @@ func impactOfMinority(c Census) Fact {
 	if c.Locks == 0 || c.hints.status.Problem() {
 		known = "the other nodes are a quorum"
 	}
-	return Fact{Label: "impact", Text: known + ", but " + wording.ClientsMayWaitForAll, Short: known}
+	return Fact{Label: "impact", Text: known + ", but " + ClientsMayWaitForAll, Short: known}
 }
 
 // memberCandidates are the briefs about the members of a store that serves.
@@ -120,7 +119,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	t := b.Snapshot.Target
 	if unreadable(t) {
 		return Brief{
-			Head: Fact{Label: NoQuorum(t), Text: b.failedSince(wording.LostQuorumWith(t)) + ": " + cannotRead(t)},
+			Head: Fact{Label: NoQuorum(t), Text: b.failedSince(LostQuorumWith(t)) + ": " + cannotRead(t)},
 			Facts: []Fact{{
 				Label: "impact",
 				Text:  "dlock cannot see lock holders, or whether locking works",
@@ -149,7 +148,7 @@ func (b Briefing) withoutQuorum(c Census, down []inspect.NodeStatus) Brief {
 	quorum := onlyIf(len(t.Nodes) > 1, ": quorum is "+Number(t.Quorum)+" of "+Number(len(t.Nodes))+" nodes")
 
 	r := Brief{
-		Head:  Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(wording.LostQuorumWith(t)), cause)},
+		Head:  Fact{Label: NoQuorum(t), Text: Join(": ", b.failedSince(LostQuorumWith(t)), cause)},
 		Facts: []Fact{{Label: "impact", Text: means + quorum, Short: means}},
 		Do:    Fact{Text: "Restore " + back + "; press 2 to view nodes." + onlyIf(b.Releases, " Release needs a quorum.")},
 	}
@@ -170,15 +169,15 @@ func (b Briefing) expiriesInOutage(c Census) Fact {
 		return ends
 	}
 
-	first := "in " + Steady(c.FirstEnd.Sub(b.Now))
+	first := "in " + text.Steady(c.FirstEnd.Sub(b.Now))
 	if c.vague {
-		first = "within " + wording.SteadyBound(c.FirstEnd.Sub(b.Now))
+		first = "within " + text.SteadyBound(c.FirstEnd.Sub(b.Now))
 	}
 	lapsed := onlyIf(c.lapsed > 0, Plural(c.lapsed, "lock", "locks")+" may have expired")
 	next := Join("; ", never, lapsed, "next expiry "+first)
 	ends.Text = next + " (" + b.Fitter().TruncateMiddle(b.Key(c.first.ID.Key), 30) + ")"
 	if c.LastEnd.After(c.FirstEnd) {
-		last := wording.SteadyBound(c.LastEnd.Sub(b.Now))
+		last := text.SteadyBound(c.LastEnd.Sub(b.Now))
 		ends.Text += "; all " + onlyIf(c.noTTL > 0, "others ") + "expire within " + last
 	}
 	ends.Text += "; holders may keep running"

@@ -7,7 +7,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Release is a plan that was carried out or rehearsed, with the lock around it.
@@ -73,7 +72,7 @@ func copyLeft(e inspect.Expiry, now time.Time) text.Safe {
 	case !known:
 		return ""
 	case left > 0:
-		return "; the key there expires within " + wording.Bound(left)
+		return "; the key there expires within " + text.Bound(left)
 	}
 	return "; the key there has now expired"
 }

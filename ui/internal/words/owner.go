@@ -37,7 +37,7 @@ const longName = 200
 func (v Voice) Who(name, token string) text.Safe {
 	switch {
 	case name != "" && v.Live:
-		return Name(name)
+		return text.Name(name)
 	case name != "":
 		return text.CleanMax(name, longName)
 	case token != "":

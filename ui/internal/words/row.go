@@ -7,14 +7,10 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // The cells of the live table. They change as seldom as they can, which spares
 // the eye and slow links.
-
-// Steady is a length of time in seconds, and from one minute on in minutes.
-func Steady(d time.Duration) text.Safe { return wording.Steady(d) }
 
 // SplitSince is when a lock that is split was seen to become so, else zero.
 func SplitSince(l *inspect.Lock) time.Time {

@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // AllKeys reports whether a scan searches among all keys.
@@ -77,7 +76,7 @@ func Missed(p inspect.Progress) text.Safe {
 	if p.Misses > time.Minute {
 		step = 30 * time.Second
 	}
-	return onlyIf(p.Misses > 0, "locks held under "+wording.Seconds((p.Misses+step-1).Truncate(step))+" can be missed")
+	return onlyIf(p.Misses > 0, "locks held under "+text.Seconds((p.Misses+step-1).Truncate(step))+" can be missed")
 }
 
 // Unsure counts keys that are only possible locks.

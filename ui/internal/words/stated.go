@@ -5,7 +5,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // This file words the user's statements, and the stated leaders that are missing.
@@ -18,7 +17,7 @@ func Statement(s *inspect.Statement) text.Safe {
 	var hold, leaders text.Safe
 	limit, isLimited := s.Limit()
 	if isLimited {
-		hold = "a limit of " + wording.Exact(limit)
+		hold = "a limit of " + text.Exact(limit)
 	} else if s.MaxHold == inspect.AnyLength {
 		hold = "any length"
 	}
@@ -51,7 +50,7 @@ func Stated(l *inspect.Lock, now time.Time) text.Safe {
 // statementFor adds the glob, unless that is just the key.
 func statementFor(key string, s *inspect.Statement) text.Safe {
 	named, _ := s.Key()
-	return Statement(s) + onlyIf(named != key, " for "+Name(s.Glob))
+	return Statement(s) + onlyIf(named != key, " for "+text.Name(s.Glob))
 }
 
 // MissingLeaders returns the stated leaders of a snapshot that are known to be missing, the problems first.
@@ -77,8 +76,8 @@ func (v Voice) MissingLeader(l inspect.Leadership, now time.Time) text.Safe {
 		}
 		has = found + " of its " + Number(l.Stated) + " leaders"
 	}
-	name := Name(l.Glob)
-	length := Steady(l.MissingFor(now))
+	name := text.Name(l.Glob)
+	length := text.Steady(l.MissingFor(now))
 	switch {
 	case l.MissingFor(now) < time.Second && l.MissingIsMinimum:
 		return name + " has " + has + ", for an unknown time"
@@ -99,7 +98,7 @@ func (v Voice) WhyNoLeader(l inspect.Leadership) text.Safe {
 	case len(l.Lapsed) == 1 && l.Lapsed[0].Key == l.Glob:
 		return "the lock is held, but its renewals have stopped"
 	case len(l.Lapsed) > 0:
-		return "the renewals of " + wording.Some(l.Lapsed, mostNamed, key) + " have stopped"
+		return "the renewals of " + text.Some(l.Lapsed, mostNamed, key) + " have stopped"
 	case l.Leading > 0:
 		return "no other such lock is held"
 	}
@@ -128,6 +127,6 @@ func (b Briefing) leaderCandidates() []candidate {
 		fact := Fact{Label: "leader", Text: long, Short: short}
 		return []candidate{advising(headProblem, Fact{Label: NoLeader, Text: long, Short: short}, advice, fact)}
 	}
-	wait := "Wait: a deploy leaves such a gap. It counts as a problem after " + wording.Exact(inspect.LeaderGrace) + "."
+	wait := "Wait: a deploy leaves such a gap. It counts as a problem after " + text.Exact(inspect.LeaderGrace) + "."
 	return []candidate{advising(headUnseen, noAlarmBut(short), wait, Fact{Label: "suspect", Text: long, Short: short})}
 }

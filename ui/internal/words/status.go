@@ -6,7 +6,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // twoHolders is a status that events and summaries name too.
@@ -14,7 +13,7 @@ var twoHolders = inspect.Status{Name: inspect.StatusTwoHolders, Unconfirmed: tru
 
 // StatusWord is a status in capitals, with a question mark if it is unconfirmed.
 func StatusWord(s inspect.Status) text.Safe {
-	return wording.Capitals(s.Name) + onlyIf(s.Unconfirmed, "?")
+	return text.Capitals(s.Name) + onlyIf(s.Unconfirmed, "?")
 }
 
 var meanings = map[inspect.StatusName]text.Safe{

@@ -4,7 +4,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // The words for locks in other stores than Redis, which have no votes, copies or values.
@@ -26,7 +25,7 @@ func Details(l *inspect.Lock) (facts []Fact) {
 }
 
 // Also names what else a release ends, up to so many; "" for nothing.
-func (v Voice) Also(p *inspect.Plan, most int) text.Safe { return wording.Some(p.Also, most, v.Key) }
+func (v Voice) Also(p *inspect.Plan, most int) text.Safe { return text.Some(p.Also, most, v.Key) }
 
 func whyInStore(l *inspect.Lock) text.Safe {
 	switch {

@@ -3,7 +3,6 @@ package words
 import (
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Voice says where words are shown. The zero Voice prints Unicode.
@@ -39,12 +38,9 @@ func (v Voice) atLeast() text.Safe { return v.choose("≥", ">=") }
 // maxTextBytes is how much of a foreign sentence is ever shown in one place.
 const maxTextBytes = 1024
 
-// Name cleans a name that came from a server.
-func Name(s string) text.Safe { return wording.Name(s) }
-
 // Prose cleans a sentence that may have bytes of a server in it. Released constants in it
 // are replaced by their display text.
-func Prose(s string) text.Safe { return text.CleanMax(wording.Display(s), maxTextBytes) }
+func Prose(s string) text.Safe { return text.CleanMax(Display(s), maxTextBytes) }
 
 // Key is a key as it is shown, never empty.
 func (v Voice) Key(key string) text.Safe {
@@ -54,5 +50,5 @@ func (v Voice) Key(key string) text.Safe {
 	case key == "":
 		return "(empty name)"
 	}
-	return Name(key)
+	return text.Name(key)
 }

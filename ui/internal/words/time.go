@@ -6,7 +6,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Age is a duration for people, "?" when it is not known.
@@ -22,7 +21,7 @@ func Coarse(now, then time.Time) text.Safe {
 	if then.IsZero() {
 		return "?"
 	}
-	return wording.Seconds(now.Sub(then))
+	return text.Seconds(now.Sub(then))
 }
 
 // Ago is how long ago something was, for a sentence or a column.
@@ -67,5 +66,5 @@ func Interval(d time.Duration) text.Safe {
 	if d%time.Second == 0 {
 		return Number(int(d/time.Second)) + "s"
 	}
-	return wording.Exact(d)
+	return text.Exact(d)
 }

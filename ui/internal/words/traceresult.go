@@ -124,7 +124,7 @@ func HeardActivity(l *inspect.Lock, now time.Time) text.Safe {
 	}
 	return Plural(h.Acquisitions, "acquisition", "acquisitions") + " and " +
 		Plural(h.FailedAttempts, "failed attempt", "failed attempts") +
-		" in " + Steady(h.For) + ", last traced " + Coarse(now, h.At) + " ago"
+		" in " + text.Steady(h.For) + ", last traced " + Coarse(now, h.At) + " ago"
 }
 
 // traceHint names the key that traces, where a trace could show more.

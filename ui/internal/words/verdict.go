@@ -9,7 +9,6 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // Why says in one sentence what the state of a lock of this snapshot means.
@@ -103,7 +102,7 @@ func whyFlagged(l *inspect.Lock, s inspect.Status) text.Safe {
 		}
 		for _, f := range l.Findings {
 			if f.Threshold > 0 {
-				return "held longer than " + wording.Exact(f.Threshold)
+				return "held longer than " + text.Exact(f.Threshold)
 			}
 		}
 		fallthrough

@@ -13,7 +13,7 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/settings"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 )
 
 // FromOptions say which recording, and which moment of it, a command is about
@@ -73,7 +73,7 @@ func (f *Factory) openRecordingWith(c *cobra.Command, name string, withLocks boo
 		return nil, openError(err)
 	}
 	if r.Recoded() {
-		f.Warnf("the recording %s", wording.Display(textfile.NotUTF8))
+		f.Warnf("the recording %s", words.Display(textfile.NotUTF8))
 	}
 	if r.CutOff() {
 		f.Warnf("the recording is truncated; its last, incomplete snapshot was skipped")

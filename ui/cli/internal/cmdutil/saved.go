@@ -16,7 +16,7 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/settings"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 )
 
 // openSaved opens a file with what ls -o json has printed, for as long as the program runs.
@@ -32,7 +32,7 @@ func (f *Factory) openSaved(name string) error {
 	}
 	f.opened = append(f.opened, f.saved, file)
 	if f.saved.Recoded {
-		f.Warnf("the file %s", wording.Display(textfile.NotUTF8))
+		f.Warnf("the file %s", words.Display(textfile.NotUTF8))
 	}
 	if f.saved.Lost > 0 {
 		f.Warnf("%s of the file cannot be read: %s", output.Count(f.saved.Lost, "snapshot"), f.saved.Why)

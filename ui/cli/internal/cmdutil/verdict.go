@@ -9,7 +9,6 @@ import (
 	"dlock/inspect/agecache"
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -55,7 +54,7 @@ func (f *Factory) WarnOfSome(notes map[string]text.Safe, alsoFound string) {
 }
 
 func dated(at, now time.Time) text.Safe {
-	return wording.TimeOfDay(at, now, time.TimeOnly) + " (" + words.Coarse(now, at) + " ago)"
+	return text.TimeOfDay(at, now, time.TimeOnly) + " (" + words.Coarse(now, at) + " ago)"
 }
 
 // isExempt reports whether this run's settings rule out an alarm, which those of the earlier run did not.

@@ -11,7 +11,6 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/stores"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -239,7 +238,7 @@ func nodeTable(s inspect.Snapshot) *output.Table {
 			{Text: text.Clean(n.Name), Style: output.Plain},
 			{Text: text.Clean(n.Addr), Style: output.Faint},
 			{Text: text.Clean(string(n.State)), Style: st},
-			{Text: word(wording.Role(n.Role)), Style: output.Plain},
+			{Text: word(words.Role(n.Role)), Style: output.Plain},
 			{Text: word(n.Version), Style: output.Plain},
 			{Text: output.OrUnknown(n.RTT, text.Latency), Style: output.Plain},
 			{Text: words.Offset(n.ClockOffset), Style: output.Plain},

@@ -53,7 +53,7 @@ func writeStatements(pg *output.Page, s *inspect.Snapshot) {
 		hasUnmatched = hasUnmatched || m.Locks+m.Possible == 0
 		statement := &s.Statements[i]
 		table.Rows = append(table.Rows, []output.Cell{
-			{Text: words.Name(statement.Glob)}, {Text: words.Statement(statement)}, {Text: matches},
+			{Text: text.Name(statement.Glob)}, {Text: words.Statement(statement)}, {Text: matches},
 		})
 	}
 
@@ -76,7 +76,7 @@ func writeSightings(pg *output.Page, seen exported.Sightings) {
 	if len(seen.Statements) == 0 {
 		return
 	}
-	length := func(ms int64) text.Safe { return words.Steady(time.Duration(ms) * time.Millisecond) }
+	length := func(ms int64) text.Safe { return text.Steady(time.Duration(ms) * time.Millisecond) }
 	table := output.Table{Columns: []output.Column{{Title: "EXPORTER'S STATEMENT", Whole: true}, {Title: "LAST MATCHED"}}}
 	hasUnmatched := false
 	for _, one := range seen.Statements {
@@ -85,7 +85,7 @@ func writeSightings(pg *output.Page, seen exported.Sightings) {
 			last = length(*one.LastSeenMS) + " ago"
 		}
 		hasUnmatched = hasUnmatched || one.LastSeenMS == nil
-		table.Rows = append(table.Rows, []output.Cell{{Text: words.Name(one.Glob)}, {Text: last}})
+		table.Rows = append(table.Rows, []output.Cell{{Text: text.Name(one.Glob)}, {Text: last}})
 	}
 	pg.Table(&table)
 	if hasUnmatched {

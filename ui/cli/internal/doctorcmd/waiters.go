@@ -12,7 +12,7 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 )
 
 // One read cannot see clients that poll, nor that a holder has stopped renewing. So doctor
@@ -92,7 +92,7 @@ func watchWaiters(
 			}
 		}
 		maps.Copy(watched, cmdutil.LocksByKey(now.Locks))
-		nodeFailed = len(wording.Failed(now.Target)) > len(wording.Failed(s.Target))
+		nodeFailed = len(words.Failed(now.Target)) > len(words.Failed(s.Target))
 		if nodeFailed || open == 0 && !awaitsLocks(now) {
 			stop()
 		} else if announce && open > 0 {

@@ -13,7 +13,7 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 )
 
 // groupRow is a group with the number of its locks that are held.
@@ -147,14 +147,14 @@ func groupTable(rows []groupRow, interval time.Duration, ascii bool) *output.Tab
 	for _, r := range rows {
 		rate := text.Safe("?")
 		if perSecond, known := r.Rate(); known {
-			rate = atLeast + wording.Rate(perSecond)
+			rate = atLeast + words.Rate(perSecond)
 		}
 		var cells []output.Cell
 		for _, s := range []text.Safe{
 			text.Clean(r.Pattern), text.Count(r.held), text.Count(r.Holds()), text.Count(r.Released),
 			text.Count(r.Expired), text.Count(r.Lost), text.Count(r.Unknown),
-			duration(atMost, wording.MedianBound(r.Group, interval)),
-			duration("", r.Max), duration("", wording.GroupTTL(r.Group)), rate,
+			duration(atMost, words.MedianBound(r.Group, interval)),
+			duration("", r.Max), duration("", words.GroupTTL(r.Group)), rate,
 		} {
 			cells = append(cells, output.Cell{Text: s})
 		}

@@ -21,7 +21,7 @@ import (
 	"dlock/ui/internal/mute"
 	"dlock/ui/internal/settings"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 )
 
 // exportReport writes one file with the report of each deployment.
@@ -98,7 +98,7 @@ func readAudit(f *cmdutil.Factory) (t audit.Trail, err error) {
 		return t, err
 	}
 	if t.Recoded {
-		f.Warnf("the audit log %s", wording.Display(textfile.NotUTF8))
+		f.Warnf("the audit log %s", words.Display(textfile.NotUTF8))
 	}
 	if note := t.Note(); note != "" {
 		f.Warnf("%s", note)

@@ -12,7 +12,6 @@ import (
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 // failure is why a lock was not taken, kept or given back: an exit code, one
@@ -186,7 +185,7 @@ func (l *Locker) heldBy(resource string, e *lockcore.NotAcquiredError) string {
 	}
 	left := text.Safe("with no TTL")
 	if e.Remaining >= 0 {
-		left = "expiring within " + wording.Bound(e.Remaining) + " unless renewed"
+		left = "expiring within " + text.Bound(e.Remaining) + " unless renewed"
 	}
 
 	key := lockcore.Key(l.prefix, resource)

@@ -22,7 +22,6 @@ import (
 	"dlock/ui/internal/settings"
 	"dlock/ui/internal/stores"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -175,7 +174,7 @@ func (l *Locker) holderNotice(f *cmdutil.Factory, wait time.Duration) lockcore.O
 		}
 		isBetweenHolders := held.Holder == "" && held.Remaining == 0
 		if !isBetweenHolders {
-			once.Do(func() { f.Warnf("waiting up to %s: %s", wording.Exact(wait), l.heldBy(resource, held)) })
+			once.Do(func() { f.Warnf("waiting up to %s: %s", text.Exact(wait), l.heldBy(resource, held)) })
 		}
 	}}
 }

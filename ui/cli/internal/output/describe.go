@@ -12,7 +12,6 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -37,7 +36,7 @@ func (pg *Page) Describe(s *inspect.Snapshot, l *inspect.Lock) {
 	group := s.Groups.Of(l.ID.Key)
 	pg.group(group, s.Interval)
 	pg.demand(s, l)
-	hasUsualTime := wording.HasUsualTime(group)
+	hasUsualTime := words.HasUsualTime(group)
 	pg.facts(l, s.At, hasUsualTime)
 
 	var beside []text.Safe
@@ -94,7 +93,7 @@ func (pg *Page) group(g *inspect.Group, interval time.Duration) {
 	if g == nil || g.Holds() == 0 {
 		return
 	}
-	usual := wording.UsualHold(g, interval)
+	usual := words.UsualHold(g, interval)
 	if usual != "" {
 		pg.Prose("usually", usual+" (group "+text.Clean(g.Pattern)+")", Plain)
 	}
@@ -112,7 +111,7 @@ func (pg *Page) facts(l *inspect.Lock, now time.Time, hasUsualTime bool) {
 			}
 		case omitsLibrary && f.Kind == words.FactGuess:
 		case hasUsualTime && f.Kind == words.FactStats:
-			pg.Prose("waits", wording.WaitTimes(l.Stats), Plain)
+			pg.Prose("waits", words.WaitTimes(l.Stats), Plain)
 		default:
 			pg.Prose(string(f.Label), f.Text, Plain)
 		}
@@ -187,7 +186,7 @@ func (pg *Page) findings(l *inspect.Lock, hasUsualTime bool) {
 			continue
 		}
 		if hasUsualTime {
-			f = wording.BesideUsualTime(f)
+			f = words.BesideUsualTime(f)
 		}
 		pg.Prose("finding", FindingTitle(f)+": "+text.Clean(f.Text), SeverityStyle(f.Severity))
 		if l.OnRedis() || !slices.Contains(advised, f.Advice) { // a store gives several findings its own advice
@@ -248,7 +247,7 @@ func (pg *Page) waiters(l *inspect.Lock, now time.Time) {
 	named := l.WaiterList[:min(waitersShown, len(l.WaiterList))]
 	for _, w := range named {
 		waited, givesUp := words.Waits(&w, now)
-		pg.Field("", words.Join(", ", cmp.Or(words.Name(w.Owner), text.Argument(w.Token)), waited, givesUp), Plain)
+		pg.Field("", words.Join(", ", cmp.Or(text.Name(w.Owner), text.Argument(w.Token)), waited, givesUp), Plain)
 	}
 	if more := l.Waiters.Value - len(named); more > 0 && len(named) > 0 {
 		pg.Field("", "and "+words.Number(more)+" more", Plain)
@@ -267,7 +266,7 @@ func (pg *Page) copies(s *inspect.Snapshot, l *inspect.Lock) {
 	}}
 	for _, c := range l.Copies {
 		answer, token, ttl := pg.Copy(l, &c, s.At)
-		message := cmp.Or(words.Join(": ", token, text.CleanMax(wording.Display(c.Error), 300)), "-")
+		message := cmp.Or(words.Join(": ", token, text.CleanMax(words.Display(c.Error), 300)), "-")
 		t.Rows = append(t.Rows, []Cell{
 			{text.Clean(c.Node), Plain}, {text.Clean(addr[c.Node]), Faint}, {answer, answerStyles[c.Answer]}, {ttl, Plain}, {message, Plain},
 		})
@@ -294,5 +293,5 @@ func (pg *Page) NodeFindings(findings []inspect.NodeFinding) {
 
 // FindingTitle is a finding's severity and name.
 func FindingTitle(f inspect.Finding) text.Safe {
-	return wording.Capitals(f.Severity) + " " + words.FindingName(f)
+	return text.Capitals(f.Severity) + " " + words.FindingName(f)
 }

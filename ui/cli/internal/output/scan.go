@@ -8,7 +8,6 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -37,7 +36,7 @@ func ScanScope(scan inspect.Progress) text.Safe {
 
 // CountLocks is "36 locks (plus 1 possible lock)", counted as in the live view.
 func CountLocks(locks []*inspect.Lock) string {
-	var rows wording.Rows
+	var rows words.Rows
 	for _, l := range locks {
 		rows.Add(l, 1)
 	}

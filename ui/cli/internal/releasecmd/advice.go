@@ -8,7 +8,7 @@ import (
 	"dlock/inspect/release/policy"
 	"dlock/ui/internal/cmdline"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 )
 
 // The complete commands that release a key which was kept.
@@ -50,7 +50,7 @@ func (r *releaser) adviseByValue(a *attempt, condition text.Safe) text.Safe {
 	if isString(a) {
 		token = a.Before.StoredToken(token)
 		entry := dialect.RawEntry{Item: dialect.Item{Value: token}}
-		shown := wording.RawEntry(&dialect.Raw{Key: key, Type: "string"}, entry, r.f.Settings.Secrets().Redact)
+		shown := words.RawEntry(&dialect.Raw{Key: key, Type: "string"}, entry, r.f.Settings.Secrets().Redact)
 		if token == "" {
 			shown = "an empty string"
 		} else if string(shown) != token {

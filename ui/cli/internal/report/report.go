@@ -15,7 +15,6 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 )
 
@@ -248,7 +247,7 @@ func (r report) actions(s *record.Summary) {
 	shown = shown[:min(maxEvents, len(shown))]
 	for _, e := range shown {
 		holder := r.who(e.Owner, e.Token)
-		outcome := r.prose(wording.Display(e.Outcome))
+		outcome := r.prose(words.Display(e.Outcome))
 		if !e.Seen {
 			holder += " (not in the recording)"
 		}

@@ -6,7 +6,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 )
 
 const zonedTime = time.DateTime + " MST"
@@ -29,7 +28,7 @@ func (s span) firstLine(page *output.Page, target inspect.Target, log string) {
 		nodes = append(nodes, safef("and %d more", more))
 	}
 	page.Paragraph(0, safef("Started %s: watching %s for %s, until %s.",
-		s.began.Format(zonedTime), text.Join(nodes, ", "), wording.Exact(s.planned),
+		s.began.Format(zonedTime), text.Join(nodes, ", "), text.Exact(s.planned),
 		s.began.Add(s.planned).Format(time.DateTime)))
 	if log != "" {
 		page.Paragraph(0, "If this output does not end with the time covered, it was cut off. A copy is kept in:")
@@ -41,10 +40,10 @@ func (s span) firstLine(page *output.Page, target inspect.Target, log string) {
 // lastLine says what time the result covers.
 func (r result) lastLine(page *output.Page) {
 	covered := safef("covered %s to %s", r.began.Format(time.DateTime), r.At.Format(zonedTime))
-	line := safef("Finished: %s (%s)", covered, wording.Exact(r.planned))
+	line := safef("Finished: %s (%s)", covered, text.Exact(r.planned))
 	if r.cutShort != nil {
 		line = safef("Cut short (%s): %s, only %s of %s",
-			r.cutShort, covered, text.Latency(r.At.Sub(r.began)), wording.Exact(r.planned))
+			r.cutShort, covered, text.Latency(r.At.Sub(r.began)), text.Exact(r.planned))
 	}
 	if r.Polling.Blind > 0 {
 		line += ". Nothing was seen for " + text.Latency(r.Polling.Blind) + " of that time"

@@ -57,7 +57,7 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 	})
 	timedOut := draw.NewLine(w).To(laneAt+cell(a.Timeout)).Add(sc.Frame, sc.Glyph.Vert).String()
 
-	key := words.Name(lockcore.Key(lockcore.DefaultPrefix, m.Resource))
+	key := text.Name(lockcore.Key(lockcore.DefaultPrefix, m.Resource))
 	command := draw.NewLine(w).Add(alice, " alice")
 	command.Add(sc.Plain, ": SET "+key+" <token> NX PX "+words.Number(a.TTL.Milliseconds()))
 	note := draw.NewLine(w).Add(sc.Dim, screen.Fitting(command.Room()-2,
@@ -109,7 +109,7 @@ func requestLanes(sc *screen.Context, w int, m demo.Moment, a demo.Acquisition, 
 				release = "key deleted"
 			}
 		}
-		ln := lane.addTo(draw.NewLine(w).Add(sc.Strong, " "+words.Name(r.Node)).To(laneAt))
+		ln := lane.addTo(draw.NewLine(w).Add(sc.Strong, " "+text.Name(r.Node)).To(laneAt))
 		tab(ln, replyAt).Add(replyStyle, reply)
 		tab(ln, replyAt+replyW).Add(releaseStyle, release)
 		out = append(out, ln.String())

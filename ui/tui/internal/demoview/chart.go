@@ -8,6 +8,7 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/ui/internal/lanes"
+	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -52,12 +53,12 @@ func (m *demoStatus) charts(locks []lockRow) []lanes.Chart {
 		Now: m.now, Observed: []lanes.Period{{From: known}}, Shared: !m.modeInfo.Excludes,
 		NoQuorum: m.withoutQuorum(outages),
 		Outages: fn.Map(outages, func(f demo.HealedFault) lanes.Outage {
-			return lanes.Outage{Period: lanes.Period{From: f.Since, To: f.Until}, Node: words.Name(f.Target)}
+			return lanes.Outage{Period: lanes.Period{From: f.Since, To: f.Until}, Node: text.Name(f.Target)}
 		}),
 	}
 	return fn.Map(locks, func(l lockRow) lanes.Chart {
 		c := common
-		c.Name = words.Name(l.name)
+		c.Name = text.Name(l.name)
 		c.Waits = m.waits(l)
 		c.Overlaps = m.overlaps(l)
 		for i := range l.visits {
@@ -85,7 +86,7 @@ func (m *demoStatus) hold(x *demo.Visit, later []*demo.Visit) lanes.Hold {
 	h := lanes.Hold{
 		Period:   lanes.Period{From: x.From, To: x.To},
 		Ending:   ending,
-		Holder:   words.Name(x.Worker),
+		Holder:   text.Name(x.Worker),
 		Tag:      "w" + words.Number(index+1),
 		Series:   index + 1,
 		Renewals: m.renewals(x),
@@ -182,7 +183,7 @@ func (m *demoStatus) waits(l lockRow) (all []lanes.Wait) {
 		if cmp.Or(to, m.now).Sub(from) >= shortest && !from.Before(m.Since) {
 			all = append(all, lanes.Wait{
 				Period: lanes.Period{From: from, To: to},
-				Holder: words.Name(worker),
+				Holder: text.Name(worker),
 				Count:  1,
 			})
 		}

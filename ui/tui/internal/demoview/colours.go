@@ -5,7 +5,6 @@ import (
 
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/screen"
 )
 
@@ -23,7 +22,7 @@ func workerStyle(sc *screen.Context, name string, otherwise draw.Style) draw.Sty
 	if screen.WorkerIndex(name) < 0 {
 		return otherwise
 	}
-	return sc.HolderStyle(words.Name(name), otherwise)
+	return sc.HolderStyle(text.Name(name), otherwise)
 }
 
 func addColoured(sc *screen.Context, ln *draw.Line, s text.Safe) {

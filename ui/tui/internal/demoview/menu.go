@@ -9,7 +9,6 @@ import (
 	"dlock/demo/lab"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -297,7 +296,7 @@ func pendingTarget(target string) text.Safe {
 	if target == demo.Holder {
 		return "next holder"
 	}
-	return words.Name(target)
+	return text.Name(target)
 }
 
 var targetWords = map[demo.Target]text.Safe{demo.OnNode: "node", demo.OnWorker: "worker", demo.OnResource: "lock"}
@@ -348,7 +347,7 @@ func targetChoices(f demo.FaultInfo, s *demo.Status) []choice {
 		for i, w := range s.Workers {
 			state := stateLabels[w.State]
 			if w.Resource != "" {
-				state += " (" + words.Name(w.Resource) + ")"
+				state += " (" + text.Name(w.Resource) + ")"
 			}
 			add(digit(i+1), w.Name, state, active(s, f.Name, w.Name))
 		}
@@ -388,9 +387,9 @@ func nodeWords(s *demo.Status, n lab.Status) text.Safe {
 		case "cut":
 			messages = append(messages, "PARTITIONED")
 		case "slow":
-			messages = append(messages, "SLOW "+wording.Exact(a.By))
+			messages = append(messages, "SLOW "+text.Exact(a.By))
 		case "clock":
-			messages = append(messages, "CLOCK "+fn.OnlyIf(a.By >= 0, "+")+wording.Exact(a.By))
+			messages = append(messages, "CLOCK "+fn.OnlyIf(a.By >= 0, "+")+text.Exact(a.By))
 		}
 	}
 	if len(messages) > 1 && n.State == lab.Up {

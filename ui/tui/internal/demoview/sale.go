@@ -198,7 +198,7 @@ func (m *demoStatus) racePanel(sc *screen.Context) panel {
 		x[3] -= 2
 	}
 	lane := func(name string) *draw.Line {
-		return tab(draw.NewLine(w).To(1).Add(workerStyle(sc, name, sc.Strong), words.Name(name)), x[0])
+		return tab(draw.NewLine(w).To(1).Add(workerStyle(sc, name, sc.Strong), text.Name(name)), x[0])
 	}
 	token := func(n int64) text.Safe { return fn.OnlyIf(n > 0 && n < 1e6 && w >= 78, ", token "+words.Number(n)) }
 	read := "read " + words.Number(r.Read)
@@ -294,8 +294,8 @@ func (m *demoStatus) explainSaleOrOutage() explanation {
 func (m *demoStatus) explainSale() explanation {
 	s := m.Sale
 	r := m.Sale.Race
-	late := words.Name(r.Late)
-	first := words.Name(r.First)
+	late := text.Name(r.Late)
+	first := text.Name(r.First)
 	read := words.Number(r.Read)
 	wrote := words.Number(r.Read - 1)
 	lost := text.Safe("'s lock expired")

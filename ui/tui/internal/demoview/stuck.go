@@ -56,7 +56,7 @@ func (g StuckGuide) Lines(sc *screen.Context, h int) []string {
 // sentences say what has happened and what follows. Each has its longest form first.
 func (g StuckGuide) sentences() (facts, steps []text.Safe) {
 	s := g.Status.Stuck
-	worker := words.Name(s.Worker)
+	worker := text.Name(s.Worker)
 	ttl := durationText(s.TTL)
 	switch {
 	case s.Since.IsZero() && g.workersLackQuorum():
@@ -71,7 +71,7 @@ func (g StuckGuide) sentences() (facts, steps []text.Safe) {
 		return g.outcome(), g.lesson()
 	}
 
-	crashed := worker + " crashed holding " + words.Name(s.Resource)
+	crashed := worker + " crashed holding " + text.Name(s.Resource)
 	waiting := words.Number(g.waiting()) + " waiting."
 	return []text.Safe{crashed + " (TTL " + ttl + "); " + waiting, crashed + "; " + waiting, crashed + "."}, g.nextStep()
 }
@@ -134,7 +134,7 @@ func (g StuckGuide) lesson() []text.Safe {
 		long = "A fault deleted it, not a release. A running holder would have lost it too."
 		short = "A fault deleted it, not a release."
 	}
-	worker := words.Name(g.Status.Stuck.Worker)
+	worker := text.Name(g.Status.Stuck.Worker)
 	restarts := " " + worker + " restarts now."
 	return []text.Safe{long + " " + worker + " restarts as a new process.", long + restarts, short + restarts, short}
 }
@@ -154,11 +154,11 @@ func (g StuckGuide) waiting() (n int) {
 // outcome says how the lock ended, and how far its queue has drained.
 func (g StuckGuide) outcome() []text.Safe {
 	s := g.Status.Stuck
-	ended := words.Name(s.Worker) + "'s lock was removed"
+	ended := text.Name(s.Worker) + "'s lock was removed"
 	if s.Expired {
-		ended = words.Name(s.Worker) + "'s lock expired"
+		ended = text.Name(s.Worker) + "'s lock expired"
 	} else if s.Lost {
-		ended = words.Name(s.Worker) + "'s lock was lost"
+		ended = text.Name(s.Worker) + "'s lock was lost"
 	}
 
 	left := g.waiting()
@@ -168,7 +168,7 @@ func (g StuckGuide) outcome() []text.Safe {
 	} else if left == 0 {
 		queue = "the old queue has drained." // the table may show newer waiters
 	}
-	next := fn.OnlyIf(s.Next != "", " and "+words.Name(s.Next)+" was next")
+	next := fn.OnlyIf(s.Next != "", " and "+text.Name(s.Next)+" was next")
 	return []text.Safe{ended + next + "; " + queue, ended + "; " + queue}
 }
 

@@ -283,7 +283,7 @@ func Inspected(s *demo.Status) (what text.Safe, hasLocks bool) {
 	case info.Service != "":
 		return "showing the demo's " + words.Prose(info.Service) + "; esc goes back, F injects a fault", true
 	case s.Mode == demo.Replica:
-		return "showing the primary, " + words.Name(s.Primary) + ", as n1; esc goes back, F injects a fault", true
+		return "showing the primary, " + text.Name(s.Primary) + ", as n1; esc goes back, F injects a fault", true
 	default:
 		return "showing the demo's locks; esc goes back, F injects a fault", true
 	}

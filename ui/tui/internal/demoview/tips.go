@@ -14,7 +14,7 @@ import (
 type tip struct{ keys, does text.Safe }
 
 // named is a key with what it chooses in a menu, since a bare sequence of keys reads like a code.
-func named(key text.Safe, name string) text.Safe { return key + " (" + words.Name(name) + ")" }
+func named(key text.Safe, name string) text.Safe { return key + " (" + text.Name(name) + ")" }
 
 func modeKeys(mode demo.Mode) text.Safe { return "m (mode), " + named(modeKey(mode), string(mode)) }
 
@@ -61,7 +61,7 @@ func (m *demoStatus) betterMode() []tip {
 func (m *demoStatus) bringBack() tip {
 	n := m.missing[0]
 	remedy := map[lab.State]string{lab.Down: "restart", lab.Paused: "resume", lab.Up: "heal"}[n.State]
-	return tip{m.nodeKeys(remedy, n), "to restore " + words.Name(n.Name)}
+	return tip{m.nodeKeys(remedy, n), "to restore " + text.Name(n.Name)}
 }
 
 // routineTips are shown while nothing is wrong.
@@ -86,7 +86,7 @@ func (m *demoStatus) faultTips() []tip {
 	if i := slices.IndexFunc(m.voters, func(n lab.Status) bool { return n.Name == m.Leader }); i >= 0 {
 		n = m.voters[i]
 	}
-	breaks := tip{m.nodeKeys("kill", n), "to kill node " + words.Name(n.Name) + "; repeat to restart it"}
+	breaks := tip{m.nodeKeys("kill", n), "to kill node " + text.Name(n.Name) + "; repeat to restart it"}
 	if m.Mode == demo.Replica {
 		return []tip{twoHolders, {faultKeys("failover"), "to fail over now; repeat to rejoin"}}
 	}

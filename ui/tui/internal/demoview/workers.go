@@ -27,7 +27,7 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 	w := sc.Layout.Inner()
 	t := screen.NewTable(sc, []draw.Column[demo.Worker]{
 		{Title: "WORKER", Width: 9, Most: 20, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return workerStyle(sc, k.Name, sc.Plain), words.Name(k.Name)
+			return workerStyle(sc, k.Name, sc.Plain), text.Name(k.Name)
 		}},
 		{Title: "STATE", Width: 8, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
 			if k.State == demo.Lost || k.State == demo.Stopped || k.State == demo.Crashed {
@@ -39,7 +39,7 @@ func (v *View) workersPanel(sc *screen.Context, workers []demo.Worker) panel {
 			return sc.Plain, stateLabels[k.State]
 		}},
 		{Title: "LOCK", Width: m.nameWidth(sc), Align: draw.Middle, Cell: func(k demo.Worker) (draw.Style, text.Safe) {
-			return sc.CellOr("-", k.Resource != "", sc.Plain, words.Name(k.Resource))
+			return sc.CellOr("-", k.Resource != "", sc.Plain, text.Name(k.Resource))
 		}},
 		{
 			Title: "FENCING TOKEN",
@@ -92,7 +92,7 @@ func (m *demoStatus) why(k demo.Worker) text.Safe {
 	h := m.Holds[k.Resource]
 	heldByOther := h.Holder != "" && h.Holder != k.Name
 	if k.State == demo.Waiting && heldByOther && !m.noQuorum() {
-		return words.Name(h.Holder) + " holds the lock"
+		return text.Name(h.Holder) + " holds the lock"
 	}
 	return cmp.Or(words.Prose(k.Note), fn.OnlyIf(k.State == demo.Working, "in the critical section"))
 }

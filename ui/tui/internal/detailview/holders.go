@@ -8,7 +8,6 @@ import (
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -36,14 +35,14 @@ func addHolders(sc *screen.Context, p *draw.Page, l *inspect.Lock, d words.Descr
 		p.Field(holdersLabel(l), words.Join("   ", words.Join(", ", who...), age))
 	}
 	for _, f := range sc.HolderFacts(l) {
-		p.Styled(sc.Strong, wording.Capitals(f.Label), screen.FactText(f))
+		p.Styled(sc.Strong, text.Capitals(f.Label), screen.FactText(f))
 	}
 }
 
 func holdersLabel(l *inspect.Lock) text.Safe {
 	holders := lockdesc.HoldersOf(l)
 	if !holders.Any(func(c lockdesc.Client) bool { return c.Role == lockdesc.Holder }) {
-		return wording.Capitals(holders.First().Role.Word())
+		return text.Capitals(holders.First().Role.Word())
 	}
 	return words.Verb(max(1, holders.Len()), "HOLDER", "HOLDERS")
 }
@@ -114,7 +113,7 @@ func ownersTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 		}
 		o := &l.Owners[i]
 		f := words.DescribeOwner(sc.Briefing(), l, *o)
-		label := wording.Capitals(words.OwnerLabel(l, o, sc.Voice().OwnerLetter(l, i)))
+		label := text.Capitals(words.OwnerLabel(l, o, sc.Voice().OwnerLetter(l, i)))
 		who := f.Short
 		if words.Called(o) == "" {
 			who = wholeToken(sc, l, o, w)

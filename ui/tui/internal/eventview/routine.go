@@ -46,7 +46,7 @@ func routineLines(sc *screen.Context, w, h, targetAt int, listed []text.Safe) []
 // holderNames returns the names of the client that has an event's token, the longest first, or nil.
 func holderNames(sc *screen.Context, e *inspect.Event) []text.Safe {
 	if e.Owner != "" {
-		return []text.Safe{words.Name(e.Owner)}
+		return []text.Safe{text.Name(e.Owner)}
 	}
 	if sc.TracedAt.IsZero() && sc.Replay == nil { // saves a pass over all locks
 		return nil

@@ -9,7 +9,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/lockinfo"
 )
@@ -54,7 +53,7 @@ func (t *Term) MatchLock(l *inspect.Lock, f *Filter) bool {
 var problemWords = sync.OnceValue(func() map[string][]inspect.Status {
 	byWord := map[string][]inspect.Status{string(inspect.StatusLeak): {{Name: inspect.StatusLeaked}}}
 	for _, s := range inspect.Statuses() {
-		if !s.Problem() && !wording.HasAlarmElsewhere(s) {
+		if !s.Problem() && !words.HasAlarmElsewhere(s) {
 			continue
 		}
 		byWord[string(s.Name)] = append(byWord[string(s.Name)], s)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 )
 
 // Restated are those of the events that only repeat an operator's action: the release that
@@ -19,7 +19,7 @@ func Restated(events []inspect.Event) map[*inspect.Event]bool {
 		if e := &events[i]; e.Forced() {
 			k := effect{inspect.Released, e.Key, e.Token}
 			actions[k] = append(actions[k], e)
-		} else if wording.Restores(e) {
+		} else if words.Restores(e) {
 			k := effect{inspect.Taken, e.Key, e.Token}
 			actions[k] = append(actions[k], e)
 		}
@@ -30,7 +30,7 @@ func Restated(events []inspect.Event) map[*inspect.Event]bool {
 		e := &events[i]
 		k := effect{e.Kind, e.Key, e.Token}
 		// Each action has one effect: the next holder may use the same value.
-		n := slices.IndexFunc(actions[k], func(a *inspect.Event) bool { return wording.Follows(e.At, a) })
+		n := slices.IndexFunc(actions[k], func(a *inspect.Event) bool { return words.Follows(e.At, a) })
 		if n < 0 {
 			continue
 		}

@@ -7,7 +7,6 @@ import (
 	"dlock/ui/internal/diagnosis"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -81,7 +80,7 @@ func growthCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
 	if r.group == nil || r.group.activity.growth() == 0 {
 		return sc.Plain, ""
 	}
-	return sc.Strong, "+" + wording.Rate(r.group.activity.growth())
+	return sc.Strong, "+" + words.Rate(r.group.activity.growth())
 }
 
 func acquisitionsCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
@@ -118,6 +117,6 @@ func medianCell(sc *screen.Context, r row) (draw.Style, text.Safe) {
 		return sc.Plain, ""
 	}
 	const jitter = 100 * time.Millisecond // by which two polls are more than whole seconds apart
-	median := wording.MedianBound(s, sc.Snap.Interval).Truncate(jitter)
-	return sc.Plain, atMost(sc) + wording.SteadyBound(max(time.Second, median))
+	median := words.MedianBound(s, sc.Snap.Interval).Truncate(jitter)
+	return sc.Plain, atMost(sc) + text.SteadyBound(max(time.Second, median))
 }

@@ -6,7 +6,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/screen"
 )
@@ -24,7 +23,7 @@ func busyFacts(sc *screen.Context, l *inspect.Lock) []words.Fact {
 	var usual text.Safe
 	g := sc.Snap.Groups.Of(l.ID.Key)
 	if g != nil {
-		usual = wording.UsualHold(g, sc.Snap.Interval)
+		usual = words.UsualHold(g, sc.Snap.Interval)
 	}
 	return []words.Fact{
 		busyHolder(sc, l, d),

@@ -9,7 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
@@ -59,7 +59,7 @@ type ranked struct {
 }
 
 func rankedAt(locks []*inspect.Lock, i int, by Order) ranked {
-	r := ranked{i: int32(i), gone: wording.IsOver(locks[i]), rank: rank(locks[i], by)}
+	r := ranked{i: int32(i), gone: words.IsOver(locks[i]), rank: rank(locks[i], by)}
 	if by == ByOwner {
 		r.rank, r.holder = rankHolder(locks[i])
 	}

@@ -11,7 +11,6 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
@@ -225,7 +224,7 @@ func nodeColumns(sc *screen.Context, w int) []draw.Column[nodeRow] {
 		count("MISSING", 7, sc.Weak, func(n nodeRow) int { return n.missing }),
 		{Title: "ROLE", From: 94, Width: 7, Cell: func(n nodeRow) (draw.Style, text.Safe) {
 			st := about(sc, n, evidence.FindingReplicaVoter, evidence.FindingSameServer, evidence.FindingClusterShard)
-			return st, screen.OrUnknown(wording.Role(n.Role))
+			return st, screen.OrUnknown(words.Role(n.Role))
 		}},
 		{
 			Title: "REPLICAS",
@@ -324,7 +323,7 @@ func replicas(n *inspect.NodeStatus) text.Safe {
 	}
 	s := words.Plural(n.Replicas.Value, "replica of ", "replicas of ") + text.CleanMax(n.Name, 40)
 	if n.ReplicaLag.Known {
-		lag := wording.Bound(n.ReplicaLag.Value)
+		lag := text.Bound(n.ReplicaLag.Value)
 		s += ", " + words.Verb(n.Replicas.Value, "", "up to ") + lag + " behind"
 	}
 	return s
@@ -356,7 +355,7 @@ func matchNode(t *filter.Term, n *inspect.NodeStatus) bool {
 	state := string(words.NodeState(n.State))
 	switch t.Field {
 	case "":
-		return t.Contains(n.Name, n.Addr, state, n.Role, wording.Role(n.Role), n.Version, n.Eviction, n.Error)
+		return t.Contains(n.Name, n.Addr, state, n.Role, words.Role(n.Role), n.Version, n.Eviction, n.Error)
 	case "node":
 		return t.Equals(n.Name)
 	case "state":

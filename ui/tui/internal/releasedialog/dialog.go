@@ -16,7 +16,6 @@ import (
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/holder"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/screen"
@@ -132,7 +131,7 @@ func (d *Dialog) OpenReleaseByAge(
 	asksHolders bool,
 	now time.Time,
 ) Effect {
-	r, e := newReleaseByAge(scope+" held for "+wording.Exact(heldFor), locks, heldFor, now)
+	r, e := newReleaseByAge(scope+" held for "+text.Exact(heldFor), locks, heldFor, now)
 	if r != nil {
 		d.release = r
 		r.recorded = recorded

@@ -11,7 +11,6 @@ import (
 	"dlock/ui/internal/holder"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -370,7 +369,7 @@ func (t *attempt) planCell(sc *screen.Context, readAt time.Time) (glyph text.Saf
 		message += fn.OnlyIf(t.lock.Waiters.Value > 0, "; "+sc.Voice().Successor(&t.lock, t.owner(), sc.Wall))
 		message += fn.OnlyIf(t.Plan.NoUndo != "", "; NO UNDO")
 	}
-	message = words.Join("; ", message, wording.Observed(t.evidence, readAt))
+	message = words.Join("; ", message, words.Observed(t.evidence, readAt))
 
 	facts := t.facts()
 	answer, state := sc.HolderFact(&facts, t.owner())

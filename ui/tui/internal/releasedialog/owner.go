@@ -7,7 +7,7 @@ import (
 	"dlock/inspect/release"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
+	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
 )
@@ -59,12 +59,12 @@ func (d *releaseDialog) renderOwner(sc *screen.Context, p *draw.Page) {
 	switch {
 	case d.owner == nil:
 	case d.owner.OwnerIsRunning():
-		p.Text(sc.Weak, wording.OwnerRunning)
+		p.Text(sc.Weak, words.OwnerRunning)
 		if d.owner.OwnerCommand() != nil {
-			p.Text(sc.Plain, wording.OwnerCommand(d.owner.OwnerCommand()))
+			p.Text(sc.Plain, words.OwnerCommand(d.owner.OwnerCommand()))
 		}
 	case d.owner.OwnerIsInDoubt() && isBeforeRelease && d.items[0].lock.OnRedis():
-		p.Text(sc.Weak, wording.OwnerUnseen("", 0, fn.OnlyIf(d.isTraced, "the trace's samples")))
+		p.Text(sc.Weak, words.OwnerUnseen("", 0, fn.OnlyIf(d.isTraced, "the trace's samples")))
 	}
 }
 
@@ -75,7 +75,7 @@ func (d *releaseDialog) renderSpared(sc *screen.Context, p *draw.Page) {
 	}
 	const forAnyKey text.Safe = ":lock KEY and then X"
 	suggested := d.owner.Suggested(d.spared)
-	p.Text(sc.Plain, wording.Restarted)
+	p.Text(sc.Plain, words.Restarted)
 	for _, l := range suggested {
 		p.Text(sc.Plain, ":lock "+text.Argument(l.ID.Key)+" and then X")
 	}
@@ -83,6 +83,6 @@ func (d *releaseDialog) renderSpared(sc *screen.Context, p *draw.Page) {
 	case len(suggested) == 0:
 		p.Text(sc.Plain, forAnyKey)
 	case len(suggested) < len(d.spared):
-		p.Text(sc.Plain, wording.OtherSpared(len(suggested), len(d.spared), forAnyKey))
+		p.Text(sc.Plain, words.OtherSpared(len(suggested), len(d.spared), forAnyKey))
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"dlock/inspect/release"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/wording"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -16,7 +15,7 @@ import (
 
 func (d *releaseDialog) leftOutLines() (lines []text.Safe) {
 	for _, g := range d.leftOut.ByReason() {
-		lines = append(lines, wording.LeftOutCount(g.Why, g.Count)+": "+wording.LeftOutNames(g, screen.Live.Key))
+		lines = append(lines, words.LeftOutCount(g.Why, g.Count)+": "+words.LeftOutNames(g, screen.Live.Key))
 	}
 	return lines
 }
@@ -34,7 +33,7 @@ func (d *releaseDialog) renderRest(sc *screen.Context, p *draw.Page) {
 	rest := words.Plural(len(d.rest), "lock", "locks") + " whose age is not proven"
 	switch {
 	case d.canWatchRest():
-		p.Text(sc.Strong, "Press w to watch "+rest+", for about "+wording.Exact(d.watch.Conditions.HeldFor)+".")
+		p.Text(sc.Strong, "Press w to watch "+rest+", for about "+text.Exact(d.watch.Conditions.HeldFor)+".")
 	case len(d.rest) > 0:
 		p.Text(sc.Plain, "Afterwards you can watch "+rest+".")
 	}
@@ -49,7 +48,7 @@ func renderUndecided(sc *screen.Context, p *draw.Page, undecided release.Omissio
 	if len(undecided.Suggested()) == 0 {
 		heading = "Age not proven: "
 	}
-	p.Text(sc.Weak, heading+wording.LeftOutNames(undecided, shortKey))
+	p.Text(sc.Weak, heading+words.LeftOutNames(undecided, shortKey))
 	for i, one := range undecided.Suggested() {
 		if i == 0 {
 			p.Text(sc.Plain, "If you know that its holder has stopped, press esc and release it by key:")
@@ -77,7 +76,7 @@ func (d *releaseDialog) renderWatch(sc *screen.Context, p *draw.Page) {
 
 	bar := draw.NewLine(p.Width)
 	sc.AddBar(bar, sc.Strong, sc.Wall.Sub(d.watchBegan).Seconds()/end.Sub(d.watchBegan).Seconds(), barWidth)
-	left := wording.Seconds(end.Sub(sc.Wall).Round(time.Second))
+	left := text.Seconds(end.Sub(sc.Wall).Round(time.Second))
 	locks := len(d.watch.Keys())
 	unchanged := fn.OnlyIf(locks > 0, ", "+words.Number(locks)+" unchanged")
 	p.Add(bar.Add(sc.Plain, "  "+left+" left"+unchanged).String())

@@ -19,8 +19,8 @@ func (sc *Context) addMissingLeaders(l *draw.Line) {
 		room -= len("  10 BLOCKING ")
 	}
 	first := missing[0]
-	name := words.Name(first.Glob) + fn.OnlyIf(len(missing) > 1, " +"+text.Count(len(missing)-1))
-	length := fn.OnlyIf(first.MissingIsMinimum, sc.Glyph.AtLeast) + words.Steady(first.MissingFor(sc.Snap.At))
+	name := text.Name(first.Glob) + fn.OnlyIf(len(missing) > 1, " +"+text.Count(len(missing)-1))
+	length := fn.OnlyIf(first.MissingIsMinimum, sc.Glyph.AtLeast) + text.Steady(first.MissingFor(sc.Snap.At))
 
 	if !first.IsProblem(sc.Snap.At) {
 		note := Fitting(room, "no leader for "+length+": "+name, "no leader: "+name, "no leader")

@@ -1,10 +1,4 @@
-// Package wording holds the display text of exported constants whose values cannot change,
-// because programs compare them and recordings and audit logs store them. It also has the
-// rules of display that package words shares with the views and commands. What describes one lock
-// is in package lockdesc.
-//
-// rows.go decides what counts as a lock, for both the live view and the commands.
-package wording
+package words
 
 import "strings"
 

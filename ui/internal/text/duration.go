@@ -1,47 +1,42 @@
-package wording
+package text
 
 import (
 	"strings"
 	"time"
-
-	"dlock/ui/internal/text"
 )
 
-// The forms of a duration on screens, beside text.Duration and text.Latency, which have all digits that fit a cell.
+// The forms of a duration on screens, beside Duration and Latency, which have all digits that fit a cell.
 // A view chooses one of them, and writes none of its own.
 
 // Seconds rounds down to whole seconds, for a time that counts up or down on a screen: <1s, 12s, 2m10s.
-func Seconds(d time.Duration) text.Safe {
+func Seconds(d time.Duration) Safe {
 	switch {
 	case d < time.Second:
 		return "<1s"
 	case d < time.Minute:
-		return text.Count(int(d/time.Second)) + "s"
+		return Count(int(d/time.Second)) + "s"
 	}
-	return text.Duration(d)
+	return Duration(d)
 }
 
 // Steady is [Seconds], but has whole minutes from one minute on, so that a table changes seldom.
-func Steady(d time.Duration) text.Safe {
+func Steady(d time.Duration) Safe {
 	if d >= time.Minute && d < time.Hour {
-		return text.Count(int(d/time.Minute)) + "m"
+		return Count(int(d/time.Minute)) + "m"
 	}
 	return Seconds(d)
 }
 
 // Brief is [Steady] for a measured time in a sentence. It keeps the fractions of a short one: 3.1ms, 1.5s, 12s, 2m.
-func Brief(d time.Duration) text.Safe {
+func Brief(d time.Duration) Safe {
 	if d < 10*time.Second {
-		return text.Latency(d)
+		return Latency(d)
 	}
 	return Steady(d.Round(time.Second))
 }
 
-// Rounded is [text.Rounded], as for the labels of a chart: 250ms, 1.5s, 2m, 2m10s.
-func Rounded(d time.Duration) text.Safe { return text.Rounded(d) }
-
 // Exact is for a configured duration, which it writes as options take it: 500ms, 1m30s, 24h.
-func Exact(d time.Duration) text.Safe {
+func Exact(d time.Duration) Safe {
 	s := d.String()
 	if strings.HasSuffix(s, "m0s") {
 		s = strings.TrimSuffix(s, "0s")
@@ -49,21 +44,21 @@ func Exact(d time.Duration) text.Safe {
 	if strings.HasSuffix(s, "h0m") {
 		s = strings.TrimSuffix(s, "0m")
 	}
-	return text.Clean(s)
+	return Clean(s)
 }
 
 // SteadyBound is Steady rounded up, for a time that a reader may wait out.
-func SteadyBound(d time.Duration) text.Safe {
+func SteadyBound(d time.Duration) Safe {
 	if d >= time.Minute {
 		return Steady(RoundUp(d, time.Minute))
 	}
 	return Steady(RoundUp(d, time.Second))
 }
 
-// Bound is [text.Duration] rounded up, for an upper bound.
-func Bound(d time.Duration) text.Safe { return text.Duration(RoundUp(d, 0)) }
+// Bound is [Duration] rounded up, for an upper bound.
+func Bound(d time.Duration) Safe { return Duration(RoundUp(d, 0)) }
 
-// RoundUp prepares an upper bound for text.Duration, which rounds down. It rounds d up to
+// RoundUp prepares an upper bound for Duration, which rounds down. It rounds d up to
 // the last digit that is written, and at least to a multiple of unit.
 func RoundUp(d, unit time.Duration) time.Duration {
 	const day = 24 * time.Hour

@@ -1,4 +1,4 @@
-package wording
+package words
 
 import (
 	"cmp"
@@ -48,9 +48,9 @@ func UsualHold(g *inspect.Group, interval time.Duration) text.Safe {
 	case g.P50 <= interval/2 && g.P50 < time.Second: // which only a trace measures
 		usual = "about " + text.Latency(g.P50)
 	case g.P50 > interval/2 && g.P50 < interval*5/4: // a hold that one poll has seen may have been far shorter
-		usual = "about " + SteadyBound(max(time.Second, interval)) + " or less"
+		usual = "about " + text.SteadyBound(max(time.Second, interval)) + " or less"
 	default:
-		usual = "about " + Steady(max(time.Second, g.P50.Round(time.Second)))
+		usual = "about " + text.Steady(max(time.Second, g.P50.Round(time.Second)))
 	}
 	if g.Expired == 0 {
 		return usual

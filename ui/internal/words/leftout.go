@@ -1,4 +1,4 @@
-package wording
+package words
 
 import (
 	"cmp"
@@ -64,7 +64,7 @@ func OwnerUnseen(scope text.Safe, gap time.Duration, traced text.Safe) text.Safe
 	}
 	jobs := text.Safe("short jobs")
 	if gap > 0 {
-		jobs = "jobs shorter than about " + Seconds(max(gap, time.Second).Round(time.Second))
+		jobs = "jobs shorter than about " + text.Seconds(max(gap, time.Second).Round(time.Second))
 	}
 	if traced == "" {
 		return notSeen + ", but without a trace (MONITOR) its " + jobs + " can go unnoticed. Check that it is not running."
@@ -85,7 +85,7 @@ func LeftOutCount(why release.Reason, locks int) text.Safe {
 
 // LeftOutNames names the locks that were left out, with what is known of their waiters.
 func LeftOutNames(g release.Omission, keyText func(string) text.Safe) text.Safe {
-	names := Some(g.Named, len(g.Named), func(one release.Omitted) text.Safe {
+	names := text.Some(g.Named, len(g.Named), func(one release.Omitted) text.Safe {
 		key := keyText(one.Lock.ID.Key)
 		switch {
 		case one.Demand.Certain():

@@ -1,11 +1,9 @@
-package wording
+package text
 
 import (
 	"math"
 	"testing"
 	"time"
-
-	"dlock/ui/internal/text"
 )
 
 func TestRoundUp(t *testing.T) {
@@ -28,7 +26,7 @@ func TestRoundUp(t *testing.T) {
 }
 
 func TestTheFormsOfADuration(t *testing.T) {
-	for given, want := range map[string][4]text.Safe{ // Seconds, Steady, Brief, Rounded
+	for given, want := range map[string][4]Safe{ // Seconds, Steady, Brief, Rounded
 		"3.14ms": {"<1s", "<1s", "3.1ms", "3ms"},
 		"500ms":  {"<1s", "<1s", "500ms", "500ms"},
 		"1.58s":  {"1s", "1s", "1.5s", "1.6s"},
@@ -40,7 +38,7 @@ func TestTheFormsOfADuration(t *testing.T) {
 		"24h":    {"1d0h", "1d0h", "1d0h", "24h"},
 	} {
 		d, err := time.ParseDuration(given)
-		got := [4]text.Safe{Seconds(d), Steady(d), Brief(d), Rounded(d)}
+		got := [4]Safe{Seconds(d), Steady(d), Brief(d), Rounded(d)}
 		if err != nil || got != want {
 			t.Errorf("%s: %q, %v; want %q", given, got, err, want)
 		}
@@ -51,7 +49,7 @@ func TestTheFormsOfADuration(t *testing.T) {
 }
 
 func TestABoundIsNeverRoundedDown(t *testing.T) {
-	for d, want := range map[time.Duration]text.Safe{
+	for d, want := range map[time.Duration]Safe{
 		300 * time.Millisecond:         "1s",
 		7 * time.Second:                "7s",
 		59500 * time.Millisecond:       "1m",
