@@ -47,7 +47,6 @@ type Cache struct {
 	nodes, file string    // addrs with that number, and the file of the holds
 	muted       *[]string // nil until they are read
 	known       entries
-	common      entries           // the entries of older builds, by commonHash
 	loaded      os.FileInfo       // the file as it was last read
 	unsaved     int64             // the time of the oldest entry that is not in the file, or 0
 	shareAt     time.Time         // when a watch is to write the file next
@@ -103,13 +102,11 @@ func (c *Cache) open(server int) {
 		c.nodes += " " + strconv.Itoa(server)
 	}
 	c.known = entries{}
-	c.common = entries{}
 	c.loaded = nil
 	c.unsaved = 0
 	c.added = 0
 	c.muted = nil
-	c.file = c.fileOf(commonFile, 0)
-	c.read(filepath.Join(c.dir, commonFile), &c.common, nil)
+	c.file = c.fileOf(holdsFile, 0)
 	c.load()
 	c.isFirstRun = c.loaded == nil
 }
@@ -142,8 +139,10 @@ func (c *Cache) currentFile(kind string, db int) string {
 	return c.fileOf(kind, db)
 }
 
+// fileOf names a file by a hash of the deployment. The hashed text must not change, or saved mutes would be lost.
 func (c *Cache) fileOf(kind string, db int) string {
-	return filepath.Join(c.dir, fmt.Sprintf("%s.%016x", kind, c.commonHash(inspect.ID{DB: db}, "")))
+	sum := sha256.Sum256(fmt.Appendf(nil, `%s %d "" ""`, c.nodes, db))
+	return filepath.Join(c.dir, fmt.Sprintf("%s.%x", kind, sum[:8]))
 }
 
 // expired reports whether the entry can be dropped.
@@ -160,12 +159,6 @@ func hashOfHold(id inspect.ID, token string) holdHash {
 	var room [256]byte
 	b := binary.AppendVarint(binary.AppendVarint(room[:0], int64(id.DB)), int64(len(id.Key)))
 	return holdHash(xxhash.Sum64(append(append(b, id.Key...), token...)))
-}
-
-// commonHash names a hold in the common file.
-func (c *Cache) commonHash(id inspect.ID, token string) holdHash {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %q %q", c.nodes, id.DB, id.Key, token))
-	return holdHash(binary.BigEndian.Uint64(sum[:]))
 }
 
 // endsAlike reports whether a hold expires at the same time as the cached one.
@@ -218,15 +211,7 @@ func (s entry) unbrokenSince(ends inspect.Expiry, used, now time.Time) (own, wor
 func (c *Cache) find(id inspect.ID, token string) (s entry, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lookUp(hashOfHold(id, token), id, token)
-}
-
-func (c *Cache) lookUp(h holdHash, id inspect.ID, token string) (s entry, ok bool) {
-	s, ok = c.known.get(h)
-	if !ok && c.common.len() > 0 {
-		return c.common.get(c.commonHash(id, token))
-	}
-	return s, ok
+	return c.known.get(hashOfHold(id, token))
 }
 
 // Since returns since when earlier runs have seen a hold, or zero. own applies to a unique

@@ -1,10 +1,7 @@
 package agecache
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -113,36 +110,6 @@ func TestMemoryBearsWhateverIsInItsFile(t *testing.T) {
 	now = now.Add(2 * retention)
 	if ages := open(); ages.known.len() != 0 {
 		t.Errorf("%d are still remembered", ages.known.len())
-	}
-}
-
-func TestMemoryTakesOverTheCommonFile(t *testing.T) {
-	dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
-	then := now.Add(-time.Hour)
-	sum := sha256.Sum256([]byte(`"a b" 2 "lock:a" "j\"ü\n"`))
-	line := fmt.Appendf(nil, "%x %d %d 0 %[2]d\n", sum[:8], then.UnixMilli(), now.UnixMilli())
-	if err := os.Mkdir(filepath.Join(dir, "dlock"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "dlock", "seen"), line, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	ages := Open(dir, []string{"b", "a"}, func() time.Time { return now })
-	if own, _ := ages.Since(inspect.ID{DB: 2, Key: "lock:a"}, "j\"ü\n", inspect.Expiry{Never: true}, now); !own.Equal(then) {
-		t.Errorf("held since %v", own)
-	}
-}
-
-func TestStoredHoldsAreRemembered(t *testing.T) {
-	ages := &Cache{file: "../../ui/cli/testdata/stored/holds-1/seen", now: fromMillis(1798180601000).UTC}
-	ages.load()
-	for hash, want := range map[holdHash]entry{
-		0xe2e03579a03434c3: {since: 1798180594773, last: 1798180600119, sure: 1798180594773},
-		0x7cd95f6341b2b002: {since: 1798180594824, last: 1798180600119, ends: 1798184193999, sure: 1798180594824},
-	} {
-		if got, _ := ages.known.get(hash); got != want {
-			t.Errorf("%x: %+v, want %+v", hash, got, want)
-		}
 	}
 }
 

@@ -13,7 +13,7 @@ func TestASavedAgeCountsOnlyAsFarAsTheServersClockHasAdvanced(t *testing.T) {
 		"a slow reply":              {packed(0), packed(-1), sure, packed(0)},
 		"ours was set forward":      {packed(3), packed(-1197), sure + 1200*time.Second.Milliseconds(), packed(-1197)},
 		"the server's was":          {packed(0), packed(1200), sure, packed(1200)},
-		"saved by an older build":   {unknown, packed(0), 0, packed(0)},
+		"saved without an offset":   {unknown, packed(0), 0, packed(0)},
 		"the server has no command": {unknown, unknown, sure, unknown},
 	} {
 		gotSure, gotClock := entry{sure: sure, clock: c.before}.sureByBothClocks(c.now)

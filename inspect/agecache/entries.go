@@ -23,9 +23,9 @@ type entry struct {
 	first int64
 	// key is a hash of the key alone for a unique token without a TTL, and else 0.
 	key int64
-	// keptAccess is that of [evidence.OwnRead] for the last read, or 0. Older builds drop it when they rewrite the file.
+	// keptAccess is that of [evidence.OwnRead] for the last read, or 0.
 	keptAccess int64
-	// clock is the offset of the server's clock by which sure was last checked; see [packedOffset]. Older builds drop it too.
+	// clock is the offset of the server's clock by which sure was last checked; see [packedOffset].
 	clock int64
 }
 

@@ -16,8 +16,7 @@ import (
 // The file has one line for each hold: its hash and its entry.
 
 const (
-	// commonFile is where older builds keep the holds of all deployments.
-	commonFile = "seen"
+	holdsFile = "seen"
 	// maxLineBytes is more than a line takes, and usualLineBytes is about what it takes.
 	maxLineBytes   = 180
 	usualLineBytes = 90
@@ -25,35 +24,32 @@ const (
 	maxLockWait = 3 * time.Second
 )
 
-// load merges what other runs have written since the file was last read.
-func (c *Cache) load() { c.loaded = c.read(c.file, &c.known, c.loaded) }
-
-// read merges a file unless it is unchanged since was, and returns its current info. Errors are ignored:
-// the ages are then learned again.
-func (c *Cache) read(file string, into *entries, was os.FileInfo) os.FileInfo {
-	info, err := os.Stat(file)
+// load merges what other runs have written since the file was last read. Errors are ignored: the ages are then
+// learned again.
+func (c *Cache) load() {
+	info, err := os.Stat(c.file)
 	if err != nil || !info.Mode().IsRegular() { // a pipe would keep us waiting
-		return was
+		return
 	}
-	if isUnchanged(was, info) {
-		return was
+	if isUnchanged(c.loaded, info) {
+		return
 	}
 
-	f, err := os.Open(file)
+	f, err := os.Open(c.file)
 	if err != nil {
-		return was
+		return
 	}
 	defer f.Close()
 
 	now := c.now()
-	into.reserve(int(min(info.Size()/usualLineBytes, maxEntries)))
+	c.known.reserve(int(min(info.Size()/usualLineBytes, maxEntries)))
 	for lines := bufio.NewScanner(io.LimitReader(f, maxLineBytes*maxEntries)); lines.Scan(); {
 		h, s, ok := parseEntry(lines.Text())
-		if have, _ := into.get(h); ok && !s.expired(now) && s.last > have.last {
-			into.put(h, s)
+		if have, _ := c.known.get(h); ok && !s.expired(now) && s.last > have.last {
+			c.known.put(h, s)
 		}
 	}
-	return info
+	c.loaded = info
 }
 
 // isUnchanged compares two states of a file. was may be nil.
@@ -61,8 +57,8 @@ func isUnchanged(was, is os.FileInfo) bool {
 	return was != nil && os.SameFile(was, is) && was.ModTime().Equal(is.ModTime()) && was.Size() == is.Size()
 }
 
-// parseEntry reads a line. The columns after the fifth time are left out where they are 0, and the
-// common file lacks the fifth too. Every build ignores the columns after those that it knows.
+// parseEntry reads a line. The columns after the fifth time are left out where they are 0.
+// Further columns are ignored, since the next version may add some and share the file.
 func parseEntry(line string) (holdHash, entry, bool) {
 	column, line, _ := strings.Cut(line, " ")
 	h, err := strconv.ParseUint(column, 16, 64)
@@ -205,7 +201,7 @@ func removeStaleFiles(file, kind string) {
 func (c *Cache) Lock(ctx context.Context) (end func()) {
 	ctx, cancel := context.WithTimeout(ctx, maxLockWait)
 	defer cancel()
-	mark := c.currentFile(commonFile, 0) + ".looking"
+	mark := c.currentFile(holdsFile, 0) + ".looking"
 	_ = os.MkdirAll(filepath.Dir(mark), 0o700)
 	for os.IsExist(os.Mkdir(mark, 0o700)) && ctx.Err() == nil {
 		if info, err := os.Stat(mark); err == nil && time.Since(info.ModTime()) > maxLockWait {

@@ -20,9 +20,6 @@ const (
 
 // GroupFile keeps the statistics of one database's groups between runs. It is safe for concurrent use.
 type GroupFile struct {
-	// Redlock says that the deployment has several nodes. Set it before the first use.
-	Redlock bool
-
 	cache *Cache
 	db    int
 	now   func() time.Time
@@ -50,8 +47,6 @@ type storedGroup struct {
 	Last     time.Time       `json:"last"`
 	Recent   []time.Duration `json:"recent"`
 	inspect.GroupEvidence
-	// ByQuorum says that the holds of a Redlock were checked against all its nodes; see [storedGroup.dropAttempts].
-	ByQuorum bool `json:"by_quorum,omitempty"`
 }
 
 // Groups returns the file of a database. It does no I/O.
@@ -79,9 +74,6 @@ func (f *GroupFile) read() (groups inspect.Groups) {
 		return nil
 	}
 	for _, g := range stored {
-		if f.Redlock {
-			g.dropAttempts()
-		}
 		if f.now().Sub(g.Last) < retention && min(g.Released, g.Expired, g.Lost, g.Unknown) >= 0 {
 			groups = append(groups, g.group())
 		}
@@ -100,19 +92,8 @@ func (g *storedGroup) group() *inspect.Group {
 		Last:     g.Last,
 		Recent:   g.Recent,
 		Endings:  inspect.Endings{Released: g.Released, Expired: g.Expired, Lost: g.Lost, Unknown: g.Unknown},
-		Evidence: g.evidence(),
+		Evidence: g.GroupEvidence,
 	}
-}
-
-// evidence completes a group from a file that has only counts and durations. Its Max cannot serve as the
-// longest hold, since that includes the holds that expired.
-func (g *storedGroup) evidence() inspect.GroupEvidence {
-	e := g.GroupEvidence
-	if e.LongestAt.IsZero() && len(g.Recent) > 0 {
-		e.Longest = slices.Max(g.Recent)
-		e.LongestAt = g.Last
-	}
-	return e
 }
 
 // Share takes the statistics of a running watch, and saves them now and then.
@@ -142,9 +123,7 @@ func (f *GroupFile) save() {
 	}
 	var stored []storedGroup
 	for _, g := range f.groups.Merged(f.read()) {
-		one := storedGroupOf(g)
-		one.ByQuorum = f.Redlock
-		stored = append(stored, one)
+		stored = append(stored, storedGroupOf(g))
 	}
 	_ = replaceFile(f.file, func(w io.Writer) error { return json.NewEncoder(w).Encode(stored) })
 	f.unsaved = false

@@ -39,9 +39,8 @@ func (c *Cache) recordHold(at time.Time, l *inspect.Lock, watched time.Duration)
 		return
 	}
 
-	token := l.StoredToken(o.Token)
-	h := hashOfHold(l.ID, token)
-	before, again := c.lookUp(h, l.ID, token)
+	h := hashOfHold(l.ID, l.StoredToken(o.Token))
+	before, again := c.known.get(h)
 	if !again {
 		c.added++
 		if c.added > maxEntries {
@@ -74,7 +73,7 @@ func (c *Cache) recordHold(at time.Time, l *inspect.Lock, watched time.Duration)
 // Forget ends the age of a hold that dlock may have released, and drops its verdict. The next holder may write the
 // same token too soon for the idle time to show it.
 func (c *Cache) Forget(id inspect.ID, token string) {
-	c.dropVerdicts(id, token)
+	c.dropVerdicts(id)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.end(hashOfHold(id, token), c.now())

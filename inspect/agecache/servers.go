@@ -24,7 +24,7 @@ const (
 )
 
 type knownServer struct {
-	// Number tells its files from those of the others. 0 has the files that older builds wrote.
+	// Number tells its files from those of the others. 0 also has the files of runs that identify no server.
 	Number int                  `json:"number"`
 	Nodes  map[string]knownNode `json:"nodes"` // by address
 }

@@ -1,6 +1,8 @@
 package agecache
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -27,7 +29,7 @@ func TestMutesStayWithTheirServer(t *testing.T) {
 			cache.Follow(map[string]node.Identity{"127.0.0.1:6379": id})
 			return cache
 		}
-		// As an older build, which knew only the address.
+		// This run has not identified the server.
 		if err := Open(dir, []string{"127.0.0.1:6379"}, time.Now).SaveMuted([]string{"lock:*"}); err != nil || run(first).Muted() == nil {
 			t.Fatal("the mute was not kept:", err)
 		}
@@ -59,5 +61,20 @@ func TestTwoLiveViewsKeepEachOthersMutes(t *testing.T) {
 	save(other, "old", "kept", "b")
 	if got := open().Muted(); !slices.Equal(got, []string{"kept", "a", "b"}) {
 		t.Errorf("saved %q", got)
+	}
+}
+
+func TestSavedMutesAreFoundUnderTheirName(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, "dlock", "muted.13c30d16c0415f00")
+	if err := os.Mkdir(filepath.Dir(file), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, []byte(`["lock:job:*"]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cache := Open(dir, []string{"127.0.0.1:28022", "127.0.0.1:28021", "127.0.0.1:28023"}, time.Now)
+	if got := cache.Muted(); !slices.Equal(got, []string{"lock:job:*"}) {
+		t.Errorf("muted %q", got)
 	}
 }

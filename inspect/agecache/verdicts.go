@@ -32,7 +32,7 @@ type Verdict struct {
 	Status      inspect.StatusName `json:"status"`
 	Unconfirmed bool               `json:"unconfirmed,omitzero"`
 	Findings    []savedFinding     `json:"findings"` // the cause first
-	// Key is a hash of the key alone. Older files lack it.
+	// Key is a hash of the key alone.
 	Key int64 `json:"key,omitzero"`
 	// Expires is zero for a hold without a TTL.
 	Expires   time.Time `json:"expires,omitzero"`
@@ -99,7 +99,7 @@ type loadedVerdicts struct {
 
 // dropVerdicts removes the verdicts on a key from the file at once, since a live view may run for hours more. It goes
 // by the key, because the release of an entry has another token than the hold.
-func (c *Cache) dropVerdicts(id inspect.ID, token string) {
+func (c *Cache) dropVerdicts(id inspect.ID) {
 	file := c.currentFile(verdictsFile, 0)
 	loaded := &c.verdicts
 	loaded.mu.Lock()
@@ -118,12 +118,10 @@ func (c *Cache) dropVerdicts(id inspect.ID, token string) {
 	}
 
 	key := hashOfKey(id)
-	hold := hashOfHold(id, token)
-	_, hasHold := loaded.all[hold]
-	if !hasHold && !loaded.keys[key] {
+	if !loaded.keys[key] {
 		return
 	}
-	maps.DeleteFunc(loaded.all, func(h holdHash, v Verdict) bool { return h == hold || v.Key == key })
+	maps.DeleteFunc(loaded.all, func(_ holdHash, v Verdict) bool { return v.Key == key })
 	_ = loaded.all.write(file) // an unwritable folder must not stop a release
 }
 

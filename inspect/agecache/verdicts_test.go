@@ -120,10 +120,10 @@ func TestAReleaseDropsOnlyTheVerdictOfItsKey(t *testing.T) {
 	}
 }
 
-func TestVerdictsOfAnEarlierVersionStillOpen(t *testing.T) {
-	// As 061e810 wrote it. The hash is that of the lock below.
+func TestVerdictsOfTheLastReleaseOpen(t *testing.T) {
+	// As 0.21.0 writes it. The hashes are those of the lock below.
 	const saved = `{"17368215577629527305":{"at":"2027-01-01T00:38:44.883058534Z","status":"blocking","unconfirmed":true,` +
-		`"findings":[{"id":"unrenewed","severity":"high","unconfirmed":true}],` +
+		`"findings":[{"id":"unrenewed","severity":"high","unconfirmed":true}],"key":8520497289926050557,` +
 		`"expires":"2027-01-01T01:18:05.404479317Z","estimated":"2027-01-01T00:18:05.404479317Z","refused":26}}`
 	const token = "1ba2c3d4-1111-4222-8333-44445555582e"
 	now := time.Date(2027, 1, 1, 0, 39, 0, 0, time.UTC)
