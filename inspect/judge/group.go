@@ -34,7 +34,6 @@ func UsualHold(g *Group, now time.Time) (longest time.Duration, known bool) {
 
 // ExpiryIsRefuted reports whether later evidence withdraws the alarm about a hold that expired.
 func ExpiryIsRefuted(log *HoldLog, key string, h holds.Hold) bool {
-	h = holds.FromCaller(h)
 	history := log.History(key)
 	if i := holds.Match(history, h); i >= 0 {
 		h = history[i]

@@ -45,7 +45,6 @@ type TracedWait struct {
 
 // NewTracedHold returns a hold with the verdict on its ending. The group may be nil.
 func NewTracedHold(h holds.Hold, g *Group) TracedHold {
-	h = holds.FromCaller(h)
 	out := TracedHold{
 		Addr:         h.Addr,
 		TokenHash:    h.TokenHash,

@@ -10,15 +10,15 @@ import (
 func TestAnExplainedExpiryIsNoSuspect(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	for name, c := range map[string]struct {
-		group         *Group
-		spansFailover bool
-		want          bool
+		group    *Group
+		failover holds.FailoverEffect
+		want     bool
 	}{
 		"no explanation":                       {want: true},
 		"its group usually expires":            {group: &Group{Endings: Endings{Released: 1, Expired: 1000}}},
-		"a failover may have lost its release": {spansFailover: true},
+		"a failover may have lost its release": {failover: holds.CutOff},
 	} {
-		expired := holds.Hold{Ending: holds.Expired, End: now, SpansFailover: c.spansFailover}
+		expired := holds.Hold{Ending: holds.Expired, End: now, Failover: c.failover}
 		expired.Refused.Count = 40
 		expired.Refused.First = now.Add(-5 * time.Second)
 		expired.Refused.Last = now
@@ -27,17 +27,6 @@ func TestAnExplainedExpiryIsNoSuspect(t *testing.T) {
 		a := l.Assess(c.group, now)
 		if a.ExpiredWanted != c.want {
 			t.Errorf("%s: %+v", name, a)
-		}
-	}
-}
-
-func TestACallerMaySetEitherFieldForAFailover(t *testing.T) {
-	for name, h := range map[string]holds.Hold{
-		"Failover":      {Ending: holds.Expired, Renewed: true, Failover: holds.CutOff},
-		"SpansFailover": {Ending: holds.Expired, Renewed: true, SpansFailover: true},
-	} {
-		if !ExpiryIsRefuted(new(HoldLog), "lock:leader", h) || NewTracedHold(h, nil).Unreleased {
-			t.Errorf("%s does not excuse the expiry", name)
 		}
 	}
 }

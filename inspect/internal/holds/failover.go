@@ -33,20 +33,6 @@ const (
 	RenewedOnOldPrimary
 )
 
-// SetFailover sets [Hold.Failover], and keeps the older field in step for the programs that read it.
-func SetFailover(h *Hold, e FailoverEffect) {
-	h.Failover = e
-	h.SpansFailover = e == CutOff
-}
-
-// FromCaller converts a hold from outside dlock, which may have only [Hold.SpansFailover] set.
-func FromCaller(h Hold) Hold {
-	if h.SpansFailover {
-		h.Failover = CutOff
-	}
-	return h
-}
-
 const (
 	maxFailovers = 16
 	// discoveryTime is how long a scan or a trace may take to find a hold that was there when the run began. Its start

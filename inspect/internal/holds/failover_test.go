@@ -40,9 +40,6 @@ func TestWhichExpiriesAFailoverExplains(t *testing.T) {
 		if unlogged != c.want || logged.Failover != c.want {
 			t.Errorf("%s: %v, and %v once it is logged; want %v", name, unlogged, logged.Failover, c.want)
 		}
-		if logged.SpansFailover != (c.want == CutOff) {
-			t.Errorf("%s: SpansFailover is %t", name, logged.SpansFailover)
-		}
 	}
 }
 
@@ -124,7 +121,7 @@ func TestAFailoverExcusesOnlyAHolderThatWasCutOff(t *testing.T) {
 		"the promotion may have been a month back": {"A ~0..30 expired", PossiblyCutOff, true},
 	} {
 		h := parseHold(t, c.hold)
-		SetFailover(&h, c.effect)
+		h.Failover = c.effect
 		if ExpiryIsAlarm(counted(9, 1, Evidence{}), h) != c.alarm {
 			t.Errorf("%s: want alarm %t", name, c.alarm)
 		}

@@ -35,8 +35,6 @@ type Hold struct {
 	LateRelease time.Time
 	// Failover is what a failover may have to do with its expiry.
 	Failover FailoverEffect
-	// SpansFailover says that Failover is [CutOff]. It is for programs that use it; dlock's rules read only Failover.
-	SpansFailover bool
 
 	// TTL is the one that its client set. That is a lower bound unless New says that the hold began
 	// while the key was watched. Expiry is when the key expires unless it is renewed, and NoTTL says that it does not.
