@@ -17,7 +17,7 @@ func TestAKeyWithoutTheTTLOfItsSiblingsIsASuspectBeforeTheNextScan(t *testing.T)
 	f.exec(1, "MSET", key, "1", "sync:23", `{"items": [1, 2]}`, "sync:24", "1", "sync:22:done", "1")
 	w := f.watch()
 	w.until("a scan", func(s Snapshot) bool { return s.Scan.Passes > 0 })
-	holds.Follow(log, "sync:11", true)
+	log.Follow("sync:11", true)
 	s := w.until("a suspect", func(s Snapshot) bool {
 		return slices.ContainsFunc(s.Locks, func(l *Lock) bool { return s.Assess(l).Suspect() })
 	})
@@ -69,7 +69,7 @@ func TestAKeyThatOutlastsItsNamedSiblingsIsListedBeforeTheNextScan(t *testing.T)
 	w := f.watch()
 	w.until("a scan", func(s Snapshot) bool { return s.Scan.Passes > 0 })
 	for _, key := range []string{records + "ann", records + "bob", secrets + "lock", secrets + "mutex", prefix + "acme", prefix + "globex"} {
-		holds.NoteSibling(log, key, time.Second, time.Hour)
+		log.NoteSibling(key, time.Second, time.Hour)
 	}
 	s := w.until("two locks", func(s Snapshot) bool { return len(s.Locks) >= 2 })
 	for name, outlasts := range map[string]bool{"initech": true, "backup": false} {

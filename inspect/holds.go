@@ -10,21 +10,8 @@ import (
 
 // The functions for callers that add a trace to a [HoldLog], or present its holds.
 
-// UsualHold returns the longest hold that a group's clients have released, see [judge.UsualHold].
-func UsualHold(g *Group, now time.Time) (longest time.Duration, known bool) {
-	return judge.UsualHold(g, now)
-}
-
-// ExpiryIsRefuted reports whether later evidence withdraws the alarm about a hold that expired.
-func ExpiryIsRefuted(log *HoldLog, key string, h trace.Hold) bool {
-	return judge.ExpiryIsRefuted(log, key, h)
-}
-
-// MayAlwaysOverrun reports whether a hold expired in a group that was never seen to release or renew.
-func MayAlwaysOverrun(g *Group, h trace.Hold) bool { return judge.MayAlwaysOverrun(g, h) }
-
 // SameHold returns the index of the hold that h is another observation of, or -1.
-func SameHold(all []trace.Hold, h trace.Hold) int { return judge.SameHold(all, h) }
+func SameHold(all []trace.Hold, h trace.Hold) int { return holds.Match(all, h) }
 
 // The arguments and the result of [MergeHolds].
 type (

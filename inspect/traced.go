@@ -14,6 +14,3 @@ type (
 
 // NewTracedHold returns a hold with the verdict on its ending. The group may be nil.
 func NewTracedHold(h trace.Hold, g *Group) TracedHold { return judge.NewTracedHold(h, g) }
-
-// ExpiresByDesign reports whether a group's statistics show that its keys are meant to expire. The group may be nil.
-func ExpiresByDesign(g *Group) bool { return judge.ExpiresByDesign(g) }

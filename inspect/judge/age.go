@@ -43,7 +43,7 @@ func (c *Case) heldSince() (since time.Time, minimum, assumed bool) {
 
 func (c *Case) waitersAskOtherTTL() bool {
 	traced, _, _ := c.Holds.Traced(c.id.Key)
-	return holds.AskOtherTTL(traced.Refused, c.defaultTTL())
+	return traced.Refused.AskOtherTTL(c.defaultTTL())
 }
 
 // recordedSince is when the tracked holder already had the lock, according to a timestamp in its value or in the store.

@@ -48,7 +48,7 @@ func refused(n int, apart, ttl time.Duration) change {
 		for i := range n {
 			s.observed.traced.Refused.Add(before(time.Duration(n-i)*apart), ttl)
 		}
-		s.Refused, s.RefusedAtOnce = n, holds.AtOnce(s.observed.traced.Refused)
+		s.Refused, s.RefusedAtOnce = n, s.observed.traced.Refused.AtOnce()
 	}
 }
 

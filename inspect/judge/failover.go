@@ -34,7 +34,7 @@ func (t *History) noteFailover(e *Event) {
 	}
 	down := t.downSince[e.Node]
 	oldStayedUp := down.IsZero() && f.From != f.To // behind one address, the old primary is demoted first
-	holds.NoteFailover(t.Holds, cmp.Or(down, left, e.At), e.At, oldStayedUp)
+	t.Holds.NoteFailover(cmp.Or(down, left, e.At), e.At, oldStayedUp)
 }
 
 // logsFailovers is false for a Redlock, whose clients still reach its other nodes, and for an extract, which has not
@@ -45,7 +45,7 @@ func (t *History) logsFailovers() bool { return t.Quorum == 1 && !t.extract }
 func (t *History) notePromotion(node string, f *evidence.Facts) {
 	isFirstReply := t.contacts[node].replied.IsZero()
 	if f.Promoted && isFirstReply && t.logsFailovers() {
-		holds.NotePromotion(t.Holds, f.At)
+		t.Holds.NotePromotion(f.At)
 	}
 }
 
@@ -55,7 +55,7 @@ func (c *Case) failoverOfHold() holds.FailoverEffect {
 		return holds.NoFailover
 	}
 	s := &c.stuck
-	return holds.FailoverOfRunning(c.Holds, s.group, &s.Running, &s.Verdict, c.now)
+	return c.Holds.FailoverOfRunning(s.group, &s.Running, &s.Verdict, c.now)
 }
 
 // failoverOfRetaken is the effect on the expired hold of [Lock.Retaken].
@@ -64,7 +64,7 @@ func (c *Case) failoverOfRetaken() holds.FailoverEffect {
 	if expired == nil {
 		return holds.NoFailover
 	}
-	return holds.FailoverOfExpiry(c.Holds, c.id.Key, expired.record)
+	return c.Holds.FailoverOfExpiry(c.id.Key, expired.record)
 }
 
 // failoverOfExpiry decides [Assessment.ExpiryFailover].

@@ -189,11 +189,11 @@ func TestAPromotionMayExplainAHoldThatIsFoundAfterTheFirstPoll(t *testing.T) {
 	const ttlLeft = 4 * time.Second
 	began := time.Unix(1_700_000_000, 0)
 	log := new(HoldLog)
-	holds.NotePromotion(log, began)
+	log.NotePromotion(began)
 	for delay, want := range map[time.Duration]holds.FailoverEffect{3 * time.Second: holds.PossiblyCutOff, time.Hour: holds.NoFailover} {
 		found := began.Add(delay)
 		h := holds.Hold{Start: found, End: found.Add(ttlLeft), TTL: ttlLeft, Ending: holds.Expired}
-		if holds.FailoverOfExpiry(log, "scheduler:leader", h) != want {
+		if log.FailoverOfExpiry("scheduler:leader", h) != want {
 			t.Errorf("found after %v: want %v", delay, want)
 		}
 	}
@@ -227,7 +227,7 @@ func TestOnlyTheWatchOfASinglePrimaryLogsItsFailover(t *testing.T) {
 	} {
 		now := time.Now()
 		c.history.Add(NodeReplaced("n1", Failover{From: "a:1", To: "b:2"}, now))
-		if holds.FailedOver(c.history.Holds, now, now) != c.want {
+		if c.history.Holds.FailedOver(now, now) != c.want {
 			t.Errorf("%s: want %t", name, c.want)
 		}
 	}

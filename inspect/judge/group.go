@@ -3,7 +3,6 @@ package judge
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"dlock/inspect/internal/holds"
 	"dlock/inspect/trace"
@@ -22,34 +21,6 @@ type (
 	// Groups is sorted by pattern, and immutable.
 	Groups = holds.Groups
 )
-
-// UsualHold returns the longest hold that a group's clients have released, if it has enough releases to
-// compare a hold with. The group may be nil.
-func UsualHold(g *Group, now time.Time) (longest time.Duration, known bool) {
-	if !holds.HasHistory(g) {
-		return 0, false
-	}
-	return holds.Longest(g, now), true
-}
-
-// ExpiryIsRefuted reports whether later evidence withdraws the alarm about a hold that expired.
-func ExpiryIsRefuted(log *HoldLog, key string, h holds.Hold) bool {
-	history := log.History(key)
-	if i := holds.Match(history, h); i >= 0 {
-		h = history[i]
-	}
-	return holds.ExpiryIsRefuted(log.Group(key), h)
-}
-
-// MayAlwaysOverrun reports whether a hold expired in a group that was never seen to release or renew. A key
-// that is meant to expire looks like that, and so does a job whose late releases were not seen.
-func MayAlwaysOverrun(g *Group, h holds.Hold) bool {
-	neverGivenUp := g != nil && g.Released+g.Late == 0 && !g.Upkeep
-	return h.Ending == holds.Expired && !h.Renewed && neverGivenUp
-}
-
-// SameHold returns the index of the hold that h is another observation of, or -1.
-func SameHold(all []holds.Hold, h holds.Hold) int { return holds.Match(all, h) }
 
 // WithRunning returns the latest holds of a lock with the one that it has now, which polling adds to a
 // log only when it ends.

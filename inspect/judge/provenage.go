@@ -7,7 +7,6 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/holds"
 	"dlock/inspect/internal/timetext"
 )
 
@@ -155,7 +154,7 @@ func (l *Lock) ProvenOverdue(g *Group, now time.Time) bool {
 	case g != nil && g.Reported:
 		return false
 	}
-	return !usesEstimate || holds.Outlasts(g, p.AtLeast, now)
+	return !usesEstimate || g.IsOutlastedBy(p.AtLeast, now)
 }
 
 // timeWithoutWrite is how long the key has certainly not been acquired again. Polls do not see a handover to a

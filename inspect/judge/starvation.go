@@ -13,7 +13,7 @@ func (l *Lock) soleWinner(usual holds.Usual, now time.Time) string {
 		return ""
 	}
 	latest := l.Traced.Holds[len(l.Traced.Holds)-1]
-	if now.Sub(latest.Start) >= holds.NormalWait(usual) { // that hold is stuck, or the trace has ended
+	if now.Sub(latest.Start) >= usual.NormalWait() { // that hold is stuck, or the trace has ended
 		return ""
 	}
 	for _, wait := range l.Traced.Waits {

@@ -45,7 +45,7 @@ func (c *Case) fillObserved() {
 		waits.Deadlocked = false
 	}
 	l.Refused = traced.Refused.Count
-	l.RefusedAtOnce = holds.AtOnce(traced.Refused)
+	l.RefusedAtOnce = traced.Refused.AtOnce()
 	c.stuck.waits = waits
 	o := observed{traced: traced, waits: waits}
 	if l.State == Held && !l.startSeen() {
@@ -130,7 +130,7 @@ func (c *Case) classifyRunning() {
 	l.lapsed = s.Lapsed
 	if l.hasOneHolder() {
 		l.EstimatedSince = cmp.Or(l.EstimatedSince, s.Since)
-		l.hasHistory = holds.HasHistory(s.group)
+		l.hasHistory = s.group.HasHistory()
 	}
 	c.track.isYoungConstant = c.youngWithoutTTL() && l.hasConstantValue()
 }
@@ -208,7 +208,7 @@ func (s *stuckCase) usualText() string {
 		return limitText(s.Stated.Limit)
 	}
 	g := s.group
-	if longest := holds.Longest(g, s.now); longest > 0 {
+	if longest := g.FadedLongest(s.now); longest > 0 {
 		return fmt.Sprintf("the longest of %d released holds in %s lasted %s",
 			g.Released, clip(g.Pattern), timetext.Rounded(longest))
 	}
@@ -303,10 +303,10 @@ func StuckInCapture(log *HoldLog, now time.Time) (stuck []*Lock) {
 		s.evidence.wait = t.tracedHolderWait(waits)
 		s.evidence.convoy = sighting{}.next(waits.Current(now) && waits.Convoy(), now)
 		s.evidence.queue = waits
-		l := &Lock{ID: ID{Key: key}, State: Held, Refused: h.Refused.Count, RefusedAtOnce: holds.AtOnce(h.Refused)}
+		l := &Lock{ID: ID{Key: key}, State: Held, Refused: h.Refused.Count, RefusedAtOnce: h.Refused.AtOnce()}
 		if found {
 			s.Running = capturedHold(h, l.Demand(), now)
-			s.ByDesign = holds.ExpiresByDesign(s.group, s.Demand.Persistent(now))
+			s.ByDesign = s.group.ExpiresByDesign(s.Demand.Persistent(now))
 			s.Verdict = holds.Judge(s.group, s.Running, now)
 		}
 		if s.Overdue {

@@ -63,8 +63,8 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 		out.Ending = holds.Deleted
 	case h.Ending == holds.Expired:
 		out.failover = h.Failover
-		out.Unreleased = !h.LateRelease.IsZero() || holds.ExpiryIsAlarm(g, h)
-		out.ByDesign = !out.Unreleased && holds.ExpiresByDesign(g, h.Refused.Count > 0)
+		out.Unreleased = !h.LateRelease.IsZero() || g.ExpiryIsAlarm(h)
+		out.ByDesign = !out.Unreleased && g.ExpiresByDesign(h.Refused.Count > 0)
 	}
 	return out
 }
@@ -89,6 +89,3 @@ func (h TracedHold) wasTriedUntilEnd() bool {
 	tried := h.LastRefused.Sub(h.FirstRefused)
 	return tried >= time.Second && h.End.Sub(h.LastRefused) <= tried
 }
-
-// ExpiresByDesign reports whether a group's statistics show that its keys are meant to expire. The group may be nil.
-func ExpiresByDesign(g *Group) bool { return holds.ExpiresByDesign(g, false) }

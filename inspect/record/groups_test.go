@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/internal/holds"
 )
 
 // recordedEvidence is the part of a group's evidence that a reader gets.
@@ -86,7 +85,7 @@ func TestARecordedGroupIsAnElectionOnlyWithHandoversAndNoDeficit(t *testing.T) {
 		must(t, err)
 
 		got := replayed.Groups.Of("lock:sync")
-		if got == nil || got.Election != g.Election || holds.MayBeElection(got) != c.isElection {
+		if got == nil || got.Election != g.Election || got.MayBeElection() != c.isElection {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

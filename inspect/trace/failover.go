@@ -18,13 +18,13 @@ func (l *lock) failoverOf(h Hold) holds.FailoverEffect {
 	}
 	h.Start = h.Start.Add(-l.offset)
 	h.End = h.End.Add(-l.offset)
-	return holds.FailoverOfExpiry(l.Holds, l.key, h)
+	return l.Holds.FailoverOfExpiry(l.key, h)
 }
 
 // followsFailover reports whether a time by the server's clock is during a failover, or at most so long after one.
 func (l *lock) followsFailover(at time.Time, within time.Duration) bool {
 	at = at.Add(-l.offset)
-	return l.Holds != nil && holds.FailedOver(l.Holds, at.Add(-within), at)
+	return l.Holds != nil && l.Holds.FailedOver(at.Add(-within), at)
 }
 
 // withFailover turns an overrun into a loss if its client could not keep the lock through a failover. A lock that
@@ -72,7 +72,7 @@ func (l *lock) noteFailedRelease(o *op) {
 	}
 	for _, t := range o.tokens {
 		if t.class >= word {
-			holds.NoteFailedRelease(l.Holds, l.key, t.String(), l.local(o.at))
+			l.Holds.NoteFailedRelease(l.key, t.String(), l.local(o.at))
 		}
 	}
 }

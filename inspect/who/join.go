@@ -115,7 +115,7 @@ func (p *Polled) review() {
 // failover, the log may have moved the loss to the next hold, and the incident follows it.
 func (p *Polled) stands(key, id string, in *incident) bool {
 	if id == trace.IDOverrun {
-		return !inspect.ExpiryIsRefuted(p.log, key, in.hold)
+		return !p.log.ExpiryIsRefuted(key, in.hold)
 	}
 	history := p.log.History(key)
 	i := inspect.SameHold(history, in.hold)

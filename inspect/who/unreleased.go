@@ -3,7 +3,6 @@ package who
 import (
 	"slices"
 
-	"dlock/inspect"
 	"dlock/inspect/trace"
 )
 
@@ -22,7 +21,7 @@ func (r Report) NeverReleased() []Lock {
 func (l Lock) mayAlwaysOverrun() bool {
 	for i := 1; i < len(l.Holds); i++ {
 		before := l.Holds[i-1]
-		if inspect.MayAlwaysOverrun(l.Group, before) && before.TokenHash != l.Holds[i].TokenHash {
+		if l.Group.MayAlwaysOverrun(before) && before.TokenHash != l.Holds[i].TokenHash {
 			return true
 		}
 	}

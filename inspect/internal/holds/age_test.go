@@ -42,8 +42,8 @@ func TestWhenAHoldIsFarOlderThanUsual(t *testing.T) {
 		"some keys of its group expire":            {oneExpired.group(), old, false, false},
 		"the only other job took a minute":         {released(time.Minute).group(), old, false, false},
 	} {
-		exceeded := UsualOf(c.group, c.age, start).Exceeded
-		outlastsShort := OutlastsShortHolds(c.group, c.age, start)
+		exceeded := c.group.Usual(c.age, start).Exceeded
+		outlastsShort := c.age.OutlastsShortHolds(c.group, start)
 		if exceeded != c.exceeded || outlastsShort != c.outlastsShort {
 			t.Errorf("%s: exceeded %t, outlasts short holds %t", name, exceeded, outlastsShort)
 		}
@@ -86,7 +86,7 @@ func TestWhenWaitersAskForAnotherTTL(t *testing.T) {
 		// A gap in the trace may come between any two attempts.
 		for gap := range len(c.asked) + 1 {
 			all := attemptsWith(c.asked[:gap]).plus(attemptsWith(c.asked[gap:]))
-			if AskOtherTTL(all, time.Hour) != c.want || all.Count != len(c.asked) {
+			if all.AskOtherTTL(time.Hour) != c.want || all.Count != len(c.asked) {
 				t.Errorf("%s, with a gap after %d: %+v", name, gap, all)
 			}
 		}
@@ -121,8 +121,8 @@ func TestARecordingWithoutTheLongestReleaseMakesNoNormalHoldUnusual(t *testing.T
 	g.FromRecording = true
 	for seconds, want := range map[int]bool{50: false, 600: true} {
 		age := Age{Latest: start.Add(-time.Duration(seconds) * time.Second)}
-		if UsualOf(g, age, start).Exceeded != want || OutlastsShortHolds(g, age, start) {
-			t.Errorf("a hold of %d s: %+v", seconds, UsualOf(g, age, start))
+		if g.Usual(age, start).Exceeded != want || age.OutlastsShortHolds(g, start) {
+			t.Errorf("a hold of %d s: %+v", seconds, g.Usual(age, start))
 		}
 	}
 }

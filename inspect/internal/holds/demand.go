@@ -81,10 +81,10 @@ func (d Demand) Compare(o Demand) int {
 }
 
 // AtOnce reports whether there were several attempts, all within a second.
-func AtOnce(a Attempts) bool { return a.Count > 1 && a.Last.Sub(a.First) < time.Second }
+func (a Attempts) AtOnce() bool { return a.Count > 1 && a.Last.Sub(a.First) < time.Second }
 
 // NormalWait is for how long one healthy hold of a group may keep a client waiting.
-func NormalWait(u Usual) time.Duration {
+func (u Usual) NormalWait() time.Duration {
 	if !u.Known {
 		return LongWait
 	}
@@ -92,7 +92,7 @@ func NormalWait(u Usual) time.Duration {
 }
 
 // LostRace reports whether all attempts came as the hold began, as those of the other hosts of a cron job do.
-func LostRace(d Demand, a Age) bool {
+func (d Demand) LostRace(a Age) bool {
 	const raceTime = 2 * time.Second
 	isTimed := !d.LastRefused.IsZero() && !a.Earliest.IsZero()
 	noWaiters := d.Waiters == 0 && !d.Polled

@@ -22,7 +22,7 @@ func TestWhichAttemptsCameAtOnce(t *testing.T) {
 		for _, n := range c.seconds {
 			a.Add(second(n), 0)
 		}
-		if AtOnce(a) != c.want {
+		if a.AtOnce() != c.want {
 			t.Errorf("%s: want %t", name, c.want)
 		}
 	}
@@ -42,7 +42,7 @@ func TestWhenClientsHaveOnlyLostARace(t *testing.T) {
 		"a recording lacks the times of attempts":    {Demand{Refused: 2}, acquired, false},
 		"the hold began before dlock started":        {Demand{Refused: 2, LastRefused: second(0.5)}, Age{Latest: start}, false},
 	} {
-		if LostRace(c.demand, c.age) != c.want {
+		if c.demand.LostRace(c.age) != c.want {
 			t.Errorf("%s: want %t", name, c.want)
 		}
 	}

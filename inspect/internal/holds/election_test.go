@@ -47,7 +47,7 @@ func TestWhichGroupsMayBeElections(t *testing.T) {
 		"one that is free half of the time": {leaderKey, "A ~0..9 released, B 20..31 released", false},
 		"a long term after a slow election": {leaderKey, "A ~0..1 released, B 30..40 released, C 41..99 released", true},
 	} {
-		if g := groupAfter(t, c.key, c.series); MayBeElection(g) != c.want {
+		if g := groupAfter(t, c.key, c.series); g.MayBeElection() != c.want {
 			t.Errorf("%s: %+v", name, g.Election)
 		}
 	}
@@ -76,7 +76,7 @@ func TestALongHoldIsNoTermIfItsLockWasMostlyFree(t *testing.T) {
 		"a second long hold":               {job + night + ", Q 30001..60000 released renewed", true},
 		"one after a slow deploy":          {job + night + slowDeploy + ", Q 30080..60000 released renewed", true},
 	} {
-		if g := groupAfter(t, leaderKey, c.series); MayBeElection(g) != c.wantElection {
+		if g := groupAfter(t, leaderKey, c.series); g.MayBeElection() != c.wantElection {
 			t.Errorf("%s: %+v", name, g.Election)
 		}
 	}
@@ -101,7 +101,7 @@ func TestAJobThatWasSavedWithoutItsDeficitRegainsItInOneRun(t *testing.T) {
 	for _, s := range parseSeries(t, "D 180..189 released, N 240..30000 released renewed") {
 		log.Polled(leaderKey, s.Hold, s.End, time.Second)
 	}
-	if g := log.Group(leaderKey); MayBeElection(g) {
+	if g := log.Group(leaderKey); g.MayBeElection() {
 		t.Errorf("%+v", g.Election)
 	}
 }
@@ -113,12 +113,12 @@ func TestALockThatKeepsChangingHandsIsNoElection(t *testing.T) {
 		renewed(h)
 	})
 	for n := range maxHandovers {
-		if !MayBeElection(h.group()) {
+		if !h.group().MayBeElection() {
 			t.Fatalf("no election after %d handovers", n)
 		}
 		h.end(10*time.Second, Released)
 	}
-	if MayBeElection(h.group()) {
+	if h.group().MayBeElection() {
 		t.Errorf("%+v", h.group().Election)
 	}
 }
@@ -129,7 +129,7 @@ func TestAHangThatAnOperatorEndedIsNoTerm(t *testing.T) {
 	hung := parseHold(t, "A ~0..21600 released renewed")
 	log.Force(key, hung.TokenHash, hung.End.Add(-time.Second))
 	log.Polled(key, hung, hung.End, time.Second)
-	if g := log.Group(key); MayBeElection(g) {
+	if g := log.Group(key); g.MayBeElection() {
 		t.Errorf("%+v", g.Election)
 	}
 }
@@ -140,7 +140,7 @@ func TestASavedHistoryIsNotTakenForADeploy(t *testing.T) {
 	log := new(Log)
 	log.Seed(Groups{&saved})
 	log.Polled(leaderKey, parseHold(t, "D ~100..105 released"), second(105), time.Second)
-	if g := log.Group(leaderKey); MayBeElection(g) {
+	if g := log.Group(leaderKey); g.MayBeElection() {
 		t.Errorf("%+v", g.Election)
 	}
 }

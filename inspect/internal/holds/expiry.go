@@ -6,7 +6,7 @@ import (
 )
 
 // A job that outlasts its TTL looks the same as a key that is meant to expire. The rules of this file tell
-// them apart by the other holds of the group. They are functions, since Group's methods are a released API.
+// them apart by the other holds of the group.
 
 const (
 	// usualEndingRatio is the factor by which the usual ending must outnumber the other.
@@ -20,9 +20,9 @@ const (
 
 // ExpiryIsAlarm reports whether a hold that expired was meant to be released or renewed. The group,
 // which may be nil, includes that hold.
-func ExpiryIsAlarm(g *Group, h Hold) bool {
+func (g *Group) ExpiryIsAlarm(h Hold) bool {
 	switch {
-	case ExpiryIsRefuted(g, h), WasShortened(g, h):
+	case g.ExpiryIsRefuted(h), h.WasShortened(g):
 		return false
 	case h.Renewed:
 		return true
@@ -43,16 +43,33 @@ func ExpiryIsAlarm(g *Group, h Hold) bool {
 }
 
 // ExpiryIsRefuted reports whether later evidence withdraws an alarm about an expiry. More expiries alone do not.
-func ExpiryIsRefuted(g *Group, h Hold) bool {
+func (g *Group) ExpiryIsRefuted(h Hold) bool {
 	isDueToFailover := h.Failover == CutOff && h.LateRelease.IsZero()
 	if h.Ending != Expired || isDueToFailover {
 		return true
 	}
-	return h.Constant && !h.Renewed && IsFlag(g)
+	return h.Constant && !h.Renewed && g.IsFlag()
+}
+
+// ExpiryIsRefuted is [Group.ExpiryIsRefuted] with all that the log has on the hold and its group.
+func (l *Log) ExpiryIsRefuted(key string, h Hold) bool {
+	history := l.History(key)
+	i := Match(history, h)
+	if i >= 0 {
+		h = history[i]
+	}
+	return l.Group(key).ExpiryIsRefuted(h)
+}
+
+// MayAlwaysOverrun reports whether a hold expired in a group that was never seen to release or renew. A key
+// that is meant to expire looks like that, and so does a job whose late releases were not seen. g may be nil.
+func (g *Group) MayAlwaysOverrun(h Hold) bool {
+	neverGivenUp := g != nil && g.Released+g.Late == 0 && !g.Upkeep
+	return h.Ending == Expired && !h.Renewed && neverGivenUp
 }
 
 // IsFlag reports whether keys with a constant value are set and cleared without regard to a holder.
-func IsFlag(g *Group) bool {
+func (g *Group) IsFlag() bool {
 	if g == nil {
 		return false
 	}
@@ -78,7 +95,7 @@ func SignsOfAFlag(deletes, expiries, releases int64, awaited bool) bool {
 func (l *Log) UsualLockTTL(key string) time.Duration { return usualLockTTL(l.Group(key)) }
 
 func usualLockTTL(g *Group) time.Duration {
-	if !HasHistory(g) || IsFlag(g) {
+	if !g.HasHistory() || g.IsFlag() {
 		return 0
 	}
 	return g.TTL
@@ -86,7 +103,7 @@ func usualLockTTL(g *Group) time.Duration {
 
 // ExpiresByDesign reports whether the statistics show that the group's keys are meant to expire. tried says
 // that clients keep trying to acquire the key in question: clearing a dead holder would then do harm.
-func ExpiresByDesign(g *Group, tried bool) bool {
+func (g *Group) ExpiresByDesign(tried bool) bool {
 	if g == nil {
 		return false
 	}
@@ -124,7 +141,7 @@ func (g *Group) endsAtRandom(ttl time.Duration) bool {
 // WasShortened reports whether a hold that expired had been released by shortening its TTL, as ShedLock does
 // for a minimum hold time. Either it ended well before the TTL that it was seen with, or its library does
 // that and only a TTL below that of the group's other holds was seen.
-func WasShortened(g *Group, h Hold) bool {
+func (h Hold) WasShortened(g *Group) bool {
 	wellBelow := func(a, b time.Duration) bool { return a < b && !sameTTL(a, b) }
 	if h.Ending != Expired || h.Renewed {
 		return false

@@ -43,7 +43,7 @@ func TestWhenAnExpiryIsAnAlarm(t *testing.T) {
 		"a renewed constant beside a flag":  {counted(19, 1, Evidence{FreeDeletes: 1}), Hold{Ending: Expired, Constant: true, Renewed: true}, true},
 		"a constant that other hosts clear": {counted(20, 1, Evidence{UnpairedDeletes: 5}), constant, false},
 	} {
-		if ExpiryIsAlarm(c.group, c.hold) != c.want {
+		if c.group.ExpiryIsAlarm(c.hold) != c.want {
 			t.Errorf("%s: want %v", name, c.want)
 		}
 	}
@@ -71,7 +71,7 @@ func TestWhenAHoldWasShortened(t *testing.T) {
 		"another library's short TTL":        {g, m, Hold{Ending: Expired, TTL: m}, false},
 	} {
 		c.hold.Start, c.hold.End = start, start.Add(c.lasted)
-		if WasShortened(c.group, c.hold) != c.want {
+		if c.hold.WasShortened(c.group) != c.want {
 			t.Errorf("%s: want %v", name, c.want)
 		}
 	}

@@ -41,7 +41,7 @@ const (
 )
 
 // NoteFailover adds the outage of a failover to the log.
-func NoteFailover(l *Log, from, to time.Time, oldStayedUp bool) {
+func (l *Log) NoteFailover(from, to time.Time, oldStayedUp bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	latest := l.failovers[max(0, len(l.failovers)+1-maxFailovers):]
@@ -49,14 +49,14 @@ func NoteFailover(l *Log, from, to time.Time, oldStayedUp bool) {
 }
 
 // NotePromotion takes the first reply of a primary that was a replica at some time before.
-func NotePromotion(l *Log, by time.Time) {
+func (l *Log) NotePromotion(by time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.promotedBy = earlierKnown(l.promotedBy, by)
 }
 
 // NoteRenewal takes a polled renewal of a running hold, which the log gets only at its end.
-func NoteRenewal(l *Log, key string) {
+func (l *Log) NoteRenewal(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	k := l.find(key)
@@ -72,7 +72,7 @@ func (l *Log) clientsRenew(key string) bool {
 }
 
 // FailedOver reports whether a failover was in progress at some time between two others.
-func FailedOver(l *Log, from, to time.Time) bool {
+func (l *Log) FailedOver(from, to time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.failedOver(from, to)
@@ -83,7 +83,7 @@ func (l *Log) failedOver(from, to time.Time) bool {
 }
 
 // FailoverOfExpiry decides [Hold.Failover] for an observation that may not be in the log.
-func FailoverOfExpiry(l *Log, key string, h Hold) FailoverEffect {
+func (l *Log) FailoverOfExpiry(key string, h Hold) FailoverEffect {
 	history := l.History(key)
 	i := Match(history, h)
 	if i >= 0 && history[i].Ending == Expired { // another source may have seen its renewals or its late release
@@ -112,7 +112,7 @@ func (l *Log) failoverOfExpiry(key string, h *Hold) FailoverEffect {
 }
 
 // FailoverOfRunning is the effect on a hold that has not ended. The group may be nil.
-func FailoverOfRunning(l *Log, g *Group, r *Running, v *Verdict, now time.Time) FailoverEffect {
+func (l *Log) FailoverOfRunning(g *Group, r *Running, v *Verdict, now time.Time) FailoverEffect {
 	if v.Renewing() {
 		return NoFailover
 	}
@@ -122,7 +122,7 @@ func FailoverOfRunning(l *Log, g *Group, r *Running, v *Verdict, now time.Time) 
 	}
 	// A failover does not explain a hold that was overdue before it.
 	releaseDue := now
-	if HasHistory(g) {
+	if g.HasHistory() {
 		releaseDue = cmp.Or(v.Since, r.Start, now).Add(limit(g, now))
 	}
 	h := r.Hold

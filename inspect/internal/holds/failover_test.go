@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-func primaryCrashesAt100(l *testLog) { NoteFailover(&l.Log, second(100), second(105), false) }
-func switchoverAt100(l *testLog)     { NoteFailover(&l.Log, second(100), second(105), true) }
-func promotedBeforeRun(l *testLog)   { NotePromotion(&l.Log, second(0)) }
+func primaryCrashesAt100(l *testLog) { l.NoteFailover(second(100), second(105), false) }
+func switchoverAt100(l *testLog)     { l.NoteFailover(second(100), second(105), true) }
+func promotedBeforeRun(l *testLog)   { l.NotePromotion(second(0)) }
 
 func TestWhichExpiriesAFailoverExplains(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -35,7 +35,7 @@ func TestWhichExpiriesAFailoverExplains(t *testing.T) {
 		l := newTestLog(t)
 		c.servers(l)
 		h := parseHold(t, c.hold)
-		unlogged := FailoverOfExpiry(&l.Log, loggedKey, h)
+		unlogged := l.FailoverOfExpiry(loggedKey, h)
 		logged := l.Polled(loggedKey, h, h.End, time.Second)
 		if unlogged != c.want || logged.Failover != c.want {
 			t.Errorf("%s: %v, and %v once it is logged; want %v", name, unlogged, logged.Failover, c.want)
@@ -74,9 +74,9 @@ func TestWhatTheLogAddsToAnExpiryAroundASwitchover(t *testing.T) {
 		switchoverAt100(l)
 		l.traced(c.logged)
 		if c.successorRenews {
-			NoteRenewal(&l.Log, loggedKey)
+			l.NoteRenewal(loggedKey)
 		}
-		got := FailoverOfExpiry(&l.Log, loggedKey, parseHold(t, c.hold))
+		got := l.FailoverOfExpiry(loggedKey, parseHold(t, c.hold))
 		if got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
@@ -102,7 +102,7 @@ func TestWhichRunningHoldsAFailoverMayHaveStranded(t *testing.T) {
 		c.servers(l)
 		r := Running{Hold: parseHold(t, c.hold)}
 		v := Verdict{Holder: Liveness{Renewal: c.renewal}}
-		got := FailoverOfRunning(&l.Log, shortJobs, &r, &v, second(200))
+		got := l.FailoverOfRunning(shortJobs, &r, &v, second(200))
 		if got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
@@ -122,7 +122,7 @@ func TestAFailoverExcusesOnlyAHolderThatWasCutOff(t *testing.T) {
 	} {
 		h := parseHold(t, c.hold)
 		h.Failover = c.effect
-		if ExpiryIsAlarm(counted(9, 1, Evidence{}), h) != c.alarm {
+		if counted(9, 1, Evidence{}).ExpiryIsAlarm(h) != c.alarm {
 			t.Errorf("%s: want alarm %t", name, c.alarm)
 		}
 	}

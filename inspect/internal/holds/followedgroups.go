@@ -19,7 +19,7 @@ type followedGroups struct {
 
 // Follow has searches list the keys of this key's group. usesTTL says that a client has acquired the
 // key with a TTL, and released it.
-func Follow(l *Log, key string, usesTTL bool) {
+func (l *Log) Follow(key string, usesTTL bool) {
 	const maxFollowed = 256
 	pattern := siblingPattern(key)
 	l.mu.Lock()

@@ -20,7 +20,7 @@ func TestTheSiblingsOfAFollowedKey(t *testing.T) {
 		{"q1:active", "u1:active", false}, // the same, without a namespace
 	} {
 		log := new(Log)
-		Follow(log, c.released, true)
+		log.Follow(c.released, true)
 		followed, usesTTL := log.Followed(c.other)
 		if followed != c.want || usesTTL != c.want {
 			t.Errorf("%s beside %s: followed %v, with a TTL %v", c.other, c.released, followed, usesTTL)
@@ -30,11 +30,11 @@ func TestTheSiblingsOfAFollowedKey(t *testing.T) {
 
 func TestWhatFollowingAKeyChanges(t *testing.T) {
 	nothing := func(*Log) {}
-	polled := func(l *Log) { Follow(l, "sync:1", false) }
-	traced := func(l *Log) { Follow(l, "sync:1", true) }
+	polled := func(l *Log) { l.Follow("sync:1", false) }
+	traced := func(l *Log) { l.Follow("sync:1", true) }
 	manyGroups := func(l *Log) {
 		for n := range 256 {
-			Follow(l, wordFor(n)+":1", false)
+			l.Follow(wordFor(n)+":1", false)
 		}
 	}
 	type result struct{ followed, usesTTL, changed bool }
@@ -55,7 +55,7 @@ func TestWhatFollowingAKeyChanges(t *testing.T) {
 		log := new(Log)
 		c.before(log)
 		log.Changes()
-		Follow(log, c.key, c.usesTTL)
+		log.Follow(c.key, c.usesTTL)
 		followed, usesTTL := log.Followed(c.key)
 		_, changed := log.Changes()
 		got := result{followed, usesTTL, len(changed) > 0}

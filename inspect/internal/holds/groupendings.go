@@ -30,7 +30,7 @@ func (c *contribution) learnFromRelease(g *Group, h *Hold, now time.Time) {
 		g.Recent = append(g.Recent[max(0, len(g.Recent)+1-maxRecent):], d)
 	}
 	// A lower bound can only raise a limit that other holds give.
-	if before := Longest(g, now); d > before {
+	if before := g.FadedLongest(now); d > before {
 		if c.longest == 0 {
 			c.longestBefore = before
 		}

@@ -43,7 +43,7 @@ func TestWhichReleasesGiveAHistory(t *testing.T) {
 		for n := range time.Duration(6) {
 			h.ended(n*c.apart, c.lasted, Released, c.change)
 		}
-		if g := h.group(); HasHistory(g) != c.want || g.Released != 6 {
+		if g := h.group(); g.HasHistory() != c.want || g.Released != 6 {
 			t.Errorf("%s: %+v", name, g)
 		}
 	}
@@ -73,7 +73,7 @@ func TestALongHoldBeforeThereIsAHistory(t *testing.T) {
 	} {
 		h := new(history)
 		h.ended(time.Hour, c.lasted, Released, c.change)
-		if got := Longest(h.group(), h.now); got != c.want {
+		if got := h.group().FadedLongest(h.now); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 type holdName struct{ key, tokenHash string }
 
 // AwaitRelease has the log keep the failed release of a lost hold. It returns the time of the last one, or zero.
-func AwaitRelease(l *Log, key, tokenHash string) time.Time {
+func (l *Log) AwaitRelease(key, tokenHash string) time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	name := holdName{key, tokenHash}
@@ -23,7 +23,7 @@ func AwaitRelease(l *Log, key, tokenHash string) time.Time {
 }
 
 // NoteFailedRelease takes a release that did not find its token. It may come before polling has noticed the loss.
-func NoteFailedRelease(l *Log, key, tokenHash string, at time.Time) {
+func (l *Log) NoteFailedRelease(key, tokenHash string, at time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	name := holdName{key, tokenHash}

@@ -19,10 +19,10 @@ func TestWhichFailedReleasesAreKept(t *testing.T) {
 		l := newTestLog(t)
 		l.traced(c.traced)
 		if c.awaited {
-			AwaitRelease(&l.Log, loggedKey, "A")
+			l.AwaitRelease(loggedKey, "A")
 		}
-		NoteFailedRelease(&l.Log, loggedKey, "A", second(5))
-		if AwaitRelease(&l.Log, loggedKey, "A").Equal(second(5)) != c.kept {
+		l.NoteFailedRelease(loggedKey, "A", second(5))
+		if l.AwaitRelease(loggedKey, "A").Equal(second(5)) != c.kept {
 			t.Errorf("%s: want %t", name, c.kept)
 		}
 	}
@@ -31,7 +31,7 @@ func TestWhichFailedReleasesAreKept(t *testing.T) {
 func TestTheReleasesAwaitedAfterALargeFlushAreBounded(t *testing.T) {
 	l := new(Log)
 	for n := range maxKeys + 1 {
-		AwaitRelease(l, fmt.Sprint("lock:order:", n), "A")
+		l.AwaitRelease(fmt.Sprint("lock:order:", n), "A")
 	}
 	if len(l.failedReleases) > maxKeys {
 		t.Error(len(l.failedReleases))

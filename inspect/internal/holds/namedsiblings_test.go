@@ -32,7 +32,7 @@ func TestNamedSiblingsNeedShortHoldsWithOneTTL(t *testing.T) {
 	} {
 		log := new(Log)
 		for _, r := range c.releases {
-			NoteSibling(log, c.prefix+r.word, r.held, r.ttl)
+			log.NoteSibling(c.prefix+r.word, r.held, r.ttl)
 		}
 		got := log.SiblingTTL(c.prefix + "initech")
 		if got != c.want {
@@ -43,10 +43,10 @@ func TestNamedSiblingsNeedShortHoldsWithOneTTL(t *testing.T) {
 
 func TestOneBriefSiblingCountsUntilAnotherDiffers(t *testing.T) {
 	log := new(Log)
-	NoteSibling(log, "claims:lock:acme", time.Second, time.Minute)
-	before := BriefSiblingTTL(log, "claims:lock:initech")
-	NoteSibling(log, "claims:lock:all", LongWait, time.Minute)
-	after := BriefSiblingTTL(log, "claims:lock:initech")
+	log.NoteSibling("claims:lock:acme", time.Second, time.Minute)
+	before := log.BriefSiblingTTL("claims:lock:initech")
+	log.NoteSibling("claims:lock:all", LongWait, time.Minute)
+	after := log.BriefSiblingTTL("claims:lock:initech")
 	if before != time.Minute || after != 0 {
 		t.Errorf("%v, and %v after a long hold", before, after)
 	}
@@ -62,12 +62,12 @@ func TestWhichSiblingsCountOnAServerWithHundredsOfPrefixes(t *testing.T) {
 		"yet another kind of job runs": {"app:mail-acme", false},
 	} {
 		log := new(Log)
-		NoteSibling(log, "app:push-acme", time.Second, time.Hour)
+		log.NoteSibling("app:push-acme", time.Second, time.Hour)
 		for n := range 256 {
-			NoteSibling(log, "app:"+wordFor(n)+"-acme", time.Second, time.Hour)
+			log.NoteSibling("app:"+wordFor(n)+"-acme", time.Second, time.Hour)
 		}
 		log.Changes()
-		NoteSibling(log, c.key, time.Second, time.Hour)
+		log.NoteSibling(c.key, time.Second, time.Hour)
 		_, patterns := log.Changes()
 		changed := len(patterns) > 0
 		if changed != c.changed {
@@ -78,7 +78,7 @@ func TestWhichSiblingsCountOnAServerWithHundredsOfPrefixes(t *testing.T) {
 
 func TestWithoutATraceALockHasNoSiblings(t *testing.T) {
 	for name, log := range map[string]*Log{"a recording": nil, "only polling": new(Log)} {
-		got := BriefSiblingTTL(log, "app:push-acme")
+		got := log.BriefSiblingTTL("app:push-acme")
 		if got != 0 {
 			t.Errorf("%s: %v", name, got)
 		}

@@ -27,7 +27,7 @@ type cleanup struct {
 type baseline struct {
 	longest   time.Duration
 	longestAt time.Time
-	// faded and limit are the results of [Longest] and [limit].
+	// faded and limit are the results of [Group.FadedLongest] and [limit].
 	faded, limit time.Duration
 }
 
@@ -53,7 +53,7 @@ func (g *Group) updateBaseline(now time.Time) {
 	if justRaised && g.cleanup.before.limit > 0 {
 		return
 	}
-	g.cleanup.before = baseline{longest: g.Longest, longestAt: g.LongestAt, faded: Longest(g, now), limit: limit(g, now)}
+	g.cleanup.before = baseline{longest: g.Longest, longestAt: g.LongestAt, faded: g.FadedLongest(now), limit: limit(g, now)}
 }
 
 func (g *Group) restoreBaseline() {
@@ -87,7 +87,7 @@ func (g *Group) countOutlier(h *Hold) (isSlowWork bool) {
 
 // endedInCleanup reports whether a hold would raise the limit just after an outlier has ended.
 func (g *Group) endedInCleanup(h *Hold, now time.Time) bool {
-	return now.Sub(g.cleanup.lastOutlier) < cleanupWindow && h.duration() > Longest(g, now)
+	return now.Sub(g.cleanup.lastOutlier) < cleanupWindow && h.duration() > g.FadedLongest(now)
 }
 
 // isOutlier reports whether a released hold may have been stuck. An operator's DEL, or a force-release by
@@ -95,7 +95,7 @@ func (g *Group) endedInCleanup(h *Hold, now time.Time) bool {
 func (g *Group) isOutlier(h *Hold) bool {
 	age := h.duration()
 	mayBeAbandoned := !h.StartSeen && !h.New && !h.Renewed
-	if !HasHistory(g) {
+	if !g.HasHistory() {
 		return mayBeAbandoned && age >= MinStuck
 	}
 	if mayBeAbandoned && h.TTL > 0 {

@@ -16,7 +16,7 @@ func TestOnlyAHistoryMakesAnAgeOverdue(t *testing.T) {
 		"it takes twice as long as usual":       {released(m, m, m), 2 * m, false},
 		"it has run only once before":           {released(m), time.Hour, false},
 	} {
-		if Outlasts(c.before.group(), c.age, c.before.now) != c.want {
+		if c.before.group().IsOutlastedBy(c.age, c.before.now) != c.want {
 			t.Errorf("%s: want %t", name, c.want)
 		}
 	}

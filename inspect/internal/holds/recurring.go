@@ -63,7 +63,7 @@ func (l *Log) findRecurring(key string) *recurringKey {
 
 // Recurring returns the last release of each recurring key, if that was after a time. It forgets the other keys, which
 // makes room for new ones.
-func Recurring(l *Log, after time.Time) map[string]time.Time {
+func (l *Log) Recurring(after time.Time) map[string]time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.recurring = slices.DeleteFunc(l.recurring, func(r recurringKey) bool { return !r.released.After(after) })

@@ -23,7 +23,7 @@ func TestWhichKeysRecur(t *testing.T) {
 		l := newTestLog(t)
 		l.polled(c.polled)
 		l.traced(c.traced)
-		got := Recurring(&l.Log, start)[loggedKey]
+		got := l.Recurring(start)[loggedKey]
 		if !got.Equal(c.want) {
 			t.Errorf("%s: last released at %v, want %v", name, got, c.want)
 		}
@@ -44,7 +44,7 @@ func TestRecurringKeysAreBounded(t *testing.T) {
 				l.trace.Observe(c.key(n), nil, s.Hold, s.End)
 			}
 		}
-		got := len(Recurring(&l.Log, start))
+		got := len(l.Recurring(start))
 		if got != c.want {
 			t.Errorf("%s: %d keys, want %d", name, got, c.want)
 		}

@@ -205,7 +205,7 @@ func TestSimultaneousExpiriesCountOnce(t *testing.T) {
 			h.now = h.now.Add(apart - time.Hour)
 			h.end(time.Hour, Expired)
 		}
-		if g := h.Group("lock:job:1"); ExpiresByDesign(g, false) != want || ExpiresByDesign(g, true) {
+		if g := h.Group("lock:job:1"); g.ExpiresByDesign(false) != want || g.ExpiresByDesign(true) {
 			t.Errorf("%v apart: %+v", apart, g)
 		}
 	}
@@ -243,7 +243,7 @@ func TestAConstantWhoseHoldTimesVaryWidelyMayExpire(t *testing.T) {
 	} {
 		g := &Group{Watched: time.Minute, Recent: c.recent}
 		g.Released, g.Expired = 20, 1
-		if ExpiryIsAlarm(g, Hold{Ending: Expired, Constant: true, TTL: 10 * s}) != c.alarm {
+		if g.ExpiryIsAlarm(Hold{Ending: Expired, Constant: true, TTL: 10 * s}) != c.alarm {
 			t.Errorf("%s: want alarm %v", name, c.alarm)
 		}
 	}

@@ -77,7 +77,7 @@ func TestAnAssumedStartIsOnlyAnEstimate(t *testing.T) {
 		r.AssumedStart, r.Refused.TTL = r.Start.Add(-assumed), c.asked
 		g := *h.Group("lock:job:1")
 		g.TTLStreak, g.MixedTTLs = 0, false
-		if Judge(&g, r, h.now).Overdue != c.overdue || AskOtherTTL(r.Refused, 24*time.Hour) != (c.asked > 0) {
+		if Judge(&g, r, h.now).Overdue != c.overdue || r.Refused.AskOtherTTL(24*time.Hour) != (c.asked > 0) {
 			t.Errorf("%s: %+v", name, Judge(&g, r, h.now))
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dlock/inspect/evidence"
-	"dlock/inspect/internal/holds"
 	"dlock/inspect/store"
 )
 
@@ -42,7 +41,7 @@ func TestReleasesDuringTheFirstScanGiveAGroupItsHistory(t *testing.T) {
 			}
 		}
 		g := s.compose().Groups.Of("lock:order:1000")
-		if g == nil || holds.HasHistory(g) != c.want {
+		if g == nil || g.HasHistory() != c.want {
 			t.Errorf("%s: %+v", name, g)
 		}
 	}

@@ -63,7 +63,7 @@ func (in *inspection) follow(key string) {
 		return
 	}
 	if in.purpose == forWatch && in.inspector.config.Discover {
-		holds.Follow(in.history.Holds, key, false)
+		in.history.Holds.Follow(key, false)
 	}
 	if len(in.followed) >= maxFollowed || dialect.MatchesAny(in.followed, key) {
 		return

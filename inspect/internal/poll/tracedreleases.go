@@ -5,12 +5,11 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/internal/holds"
 )
 
 // takeTracedReleases queues the locks that a trace keeps seeing released. A scan seldom finds one that is held briefly.
 func (w *watch) takeTracedReleases() {
-	releases := holds.Recurring(w.history.Holds, w.inspector.now().Add(-w.history.Tombstone))
+	releases := w.history.Holds.Recurring(w.inspector.now().Add(-w.history.Tombstone))
 	maps.DeleteFunc(releases, func(key string, _ time.Time) bool { return !w.isLockWithoutValue(key) })
 	for key, at := range releases {
 		if at.Equal(w.history.TracedReleases[key]) {

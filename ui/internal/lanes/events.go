@@ -40,7 +40,7 @@ func pollLag(s *inspect.Snapshot) time.Duration { return 3*s.Interval + time.Sec
 func readEvents(s *inspect.Snapshot, l *inspect.Lock, hotEnds []hotEnd, now time.Time) past {
 	p := past{first: now, expiry: Expired, lag: pollLag(s), hotEnds: hotEnds}
 	events := eventsOf(s, l)
-	if l.UsuallyExpires() || inspect.ExpiresByDesign(s.Groups.Of(l.ID.Key)) {
+	if l.UsuallyExpires() || s.Groups.Of(l.ID.Key).ExpiresByDesign(false) {
 		p.expiry = ExpiredByDesign
 	}
 
