@@ -8,17 +8,13 @@ import (
 // The result of [Lock.Assess] and its parts.
 type (
 	Assessment = judge.Assessment
-	Conclusion = judge.Conclusion
-	Unseen     = judge.Unseen
 	Demand     = holds.Demand
-	Sight      = holds.Sight
 	Liveness   = holds.Liveness
-	Renewal    = holds.Renewal
 	Age        = holds.Age
 	Usual      = holds.Usual
 )
 
-// The values of [Conclusion], [Unseen], [Sight] and [Renewal].
+// The values of [judge.Conclusion], [judge.Unseen], [holds.Sight] and [holds.Renewal].
 const (
 	SeemsUndecided     = judge.SeemsUndecided
 	SeemsHealthy       = judge.SeemsHealthy
@@ -28,15 +24,9 @@ const (
 	SeemsHung          = judge.SeemsHung
 	SeemsStuck         = judge.SeemsStuck
 	SeemsAbandoned     = judge.SeemsAbandoned
-	SeemsFaulty        = judge.SeemsFaulty
 
 	UnseenWaiters = judge.UnseenWaiters
-	UnseenHolder  = judge.UnseenHolder
-	UnseenStart   = judge.UnseenStart
-	UnseenHistory = judge.UnseenHistory
-	UnseenNodes   = judge.UnseenNodes
 
-	SightNone     = holds.SightNone
 	SightIdleTime = holds.SightIdleTime
 	SightAll      = holds.SightAll
 

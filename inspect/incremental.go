@@ -1,8 +1,6 @@
 package inspect
 
 import (
-	"iter"
-
 	"dlock/inspect/internal/lockcache"
 )
 
@@ -16,9 +14,6 @@ type (
 	// LockEdit lists the indexes of the locks that an update removed and added.
 	LockEdit = lockcache.Edit
 )
-
-// EachLock is the counterpart of LockClasses.Representatives in which each lock stands for itself.
-func EachLock(locks []*Lock) iter.Seq2[*Lock, int] { return lockcache.Each(locks) }
 
 // InsertAt makes room for elements at ascending indexes of the result, such as
 // LockEdit.Added. The caller sets those elements.

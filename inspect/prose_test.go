@@ -137,9 +137,6 @@ func (p prose) inspects(n ast.Node) bool {
 		if called == "TrimSuffix" && exprString(n.Args[1]) == `"."` {
 			return false // a full stop says nothing
 		}
-		if called == "Timeless" {
-			return true // it cuts the text of a finding that has no Undated
-		}
 		return len(n.Args) > 0 && p.is(n.Args[0]) && slices.ContainsFunc(searches, func(s string) bool { return strings.HasPrefix(called, s) })
 	case *ast.BinaryExpr:
 		return (n.Op == token.EQL || n.Op == token.NEQ) && (p.is(n.X) && isSentence(n.Y) || p.is(n.Y) && isSentence(n.X))
@@ -170,7 +167,6 @@ func inspections(file *ast.File) (found []ast.Node) {
 func TestInspectionsOfTextAreFound(t *testing.T) {
 	for code, want := range map[string]int{
 		`strings.HasSuffix(c.Error, forbids)`:                        1,
-		`f.Timeless()`:                                               1,
 		`strings.Cut(err.Error(), "; ")`:                             1,
 		`strings.FieldsFunc(r.Reason, comma)`:                        1,
 		`said := strings.ToLower(f.Text); _ = said == "lost"`:        1,

@@ -11,18 +11,16 @@ import (
 type (
 	Statement    = judge.Statement
 	Statements   = judge.Statements
-	Standing     = judge.Standing
 	Leadership   = judge.Leadership
 	LapsedLeader = judge.LapsedLeader
 )
 
-// The limits of statements, and the values of [Standing].
+// The limits of statements, and the values of [judge.Standing].
 const (
 	AnyLength     = judge.AnyLength
 	MaxStatements = judge.MaxStatements
 	LeaderGrace   = judge.LeaderGrace
 
-	Unstated    = judge.Unstated
 	WithinLimit = judge.WithinLimit
 	AgeUnknown  = judge.AgeUnknown
 	PastLimit   = judge.PastLimit

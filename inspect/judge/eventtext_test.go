@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"reflect"
 	"strings"
 	"testing"
@@ -106,8 +107,8 @@ func TestFactsOfStoredFindings(t *testing.T) {
 		if c.timeless == "" {
 			c.timeless = c.text
 		}
-		if got := (Finding{ID: c.id, Text: c.text}).Recovered(at); got != c.want || got.Timeless() != c.timeless {
-			t.Errorf("%q: %+v, %q", c.text, got, got.Timeless())
+		if got := (Finding{ID: c.id, Text: c.text}).Recovered(at); got != c.want || cmp.Or(got.Undated, got.Text) != c.timeless {
+			t.Errorf("%q: %+v", c.text, got)
 		}
 	}
 }

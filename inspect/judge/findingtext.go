@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"strings"
 	"time"
 
@@ -60,9 +59,6 @@ func (f Finding) hasOldRenewalAdvice() bool {
 	}
 	return strings.HasPrefix(f.Advice, "The holder's renewals stopped") || strings.Contains(f.Advice, "Its renewals stopped")
 }
-
-// Timeless is Undated, or else Text. It remains for programs that build findings without Undated.
-func (f Finding) Timeless() string { return cmp.Or(f.withUndated().Undated, f.Text) }
 
 // withUndated completes a finding that was stored without Undated.
 func (f Finding) withUndated() Finding {

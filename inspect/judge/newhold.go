@@ -7,15 +7,6 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// NewHold is [Plan.ChangeIn] as a clause, for the changes that suggest a new hold rather than an active
-// holder; else it is "".
-func (p Plan) NewHold(l *Lock) string {
-	if c := p.ChangeIn(l); c == ChangeReacquired || p.Weak {
-		return changeClauses[c]
-	}
-	return ""
-}
-
 // renewed reports whether a later read shows that the token was written again.
 func (p Plan) renewed(l *Lock) bool {
 	return lastRead(l).After(lastRead(p.from)) && (p.rewritten(l) || p.regranted(l))

@@ -52,8 +52,10 @@ func TestNewHold(t *testing.T) {
 			}
 			later := read(token, shown.Add(3*time.Second))
 			c.change(later)
-			if (plan.NewHold(later) != "") != want {
-				t.Errorf("%s, token %s: %q", name, token, plan.NewHold(later))
+			change := plan.ChangeIn(later)
+			suggestsNewHold := change == ChangeReacquired || plan.Weak && changeClauses[change] != ""
+			if suggestsNewHold != want {
+				t.Errorf("%s, token %s: %v", name, token, change)
 			}
 		}
 	}

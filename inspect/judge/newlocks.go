@@ -68,9 +68,6 @@ func (s *Snapshot) Voting() (voting int) {
 	return voting
 }
 
-// Granting is the same as [Snapshot.Voting].
-func (s *Snapshot) Granting() (granting int) { return s.Voting() }
-
 // NoNewLocks returns a clause such as "no new lock can be acquired: maxmemory reached on n1" if readable
 // nodes prevent new locks, else "". certain is false for [RejectsPossibly]. Nodes that dlock
 // cannot read are assumed to grant locks.

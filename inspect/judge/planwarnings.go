@@ -27,9 +27,6 @@ func (p Plan) WarningsOf(kinds ...WarningKind) []string { return p.selectWarning
 // WarningsExcept returns the warnings of all other kinds.
 func (p Plan) WarningsExcept(kinds ...WarningKind) []string { return p.selectWarnings(kinds, false) }
 
-// WarningsWithOthers returns the warnings that apply when the other owners are released too.
-func (p Plan) WarningsWithOthers() []string { return p.WarningsExcept(WarnOtherToken) }
-
 func (p Plan) selectWarnings(kinds []WarningKind, among bool) (selected []string) {
 	for i, text := range p.Warnings {
 		kind := WarnOther

@@ -14,7 +14,7 @@ func TestWarningsAreSelectedByKind(t *testing.T) {
 	if got := p.WarningsOf(WarnHolderContinues, WarnMayBeData); !slices.Equal(got, []string{"data", "holder"}) {
 		t.Errorf("selected %q", got)
 	}
-	if got := p.WarningsWithOthers(); len(got) != 4 || slices.Contains(got, "token") {
+	if got := p.WarningsExcept(WarnOtherToken); len(got) != 4 || slices.Contains(got, "token") {
 		t.Errorf("with the other owners: %q", got)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/access"
+	"dlock/inspect/judge"
 )
 
 func TestTransactionsThatPollEachOthersLocks(t *testing.T) {
@@ -126,7 +127,7 @@ func TestALeaderWithStandbysIsOnlyASuspect(t *testing.T) {
 	if a.Status.Problem() || !a.Suspect() {
 		t.Errorf("after a day: %+v", a)
 	}
-	for id, want := range map[string]inspect.Conclusion{
+	for id, want := range map[string]judge.Conclusion{
 		"idle-holder": inspect.SeemsStuck, "idle-in-transaction": inspect.SeemsStuck, "pooler-leak": inspect.SeemsAbandoned,
 	} {
 		l.Waiters, l.Findings = inspect.Known(1), []inspect.Finding{{ID: id, Severity: inspect.High}}

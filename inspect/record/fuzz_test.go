@@ -59,7 +59,7 @@ func FuzzOpen(f *testing.F) {
 		if err := r.Scan(0, func(f *Frame) error { told++; return nil }); err == nil && told != r.Len() {
 			t.Fatalf("a scan shows %d of %d pictures", told, r.Len())
 		}
-		if _, err := r.Summarise(time.Time{}); err != nil && r.Damaged() == 0 {
+		if _, err := r.Summarise(time.Time{}, nil, func(string) bool { return false }); err != nil && r.Damaged() == 0 {
 			t.Fatal(err)
 		}
 	})

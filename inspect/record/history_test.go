@@ -12,6 +12,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
 )
 
 // start is when the histories of the tests begin.
@@ -226,7 +227,7 @@ func (w *world) grant(l *inspect.Lock, how inspect.EventKind) {
 	if how == inspect.HandedOver { // mostly from the holder that a reader expects
 		why = &inspect.Reason{From: l.Owners[0].Name, FromToken: l.Owners[0].Token}
 		if w.chance(4) {
-			why.FromToken, why.Cause, why.LostOn = "other "+w.text(), inspect.CauseLost, []string{w.text(), "n2"}
+			why.FromToken, why.Cause, why.LostOn = "other "+w.text(), judge.CauseLost, []string{w.text(), "n2"}
 		}
 	}
 	l.Owners = []inspect.Owner{{Token: token, Name: w.text(), Host: w.text(), PID: w.n(9), Count: 1, Since: w.at}}

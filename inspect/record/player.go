@@ -47,9 +47,6 @@ type Player struct {
 	again bool // the snapshot is to be emitted though it is the same; under mu
 }
 
-// NewPlayer plays a recording, which it does not close.
-func NewPlayer(r *Recording) *Player { return NewPlayers(r)[0] }
-
 // Position tells where the player stands.
 func (p *Player) Position() Position {
 	p.mu.Lock()

@@ -33,7 +33,7 @@ func played(t *testing.T, test func(p *Player, shown func() uint64)) {
 	w.Close()
 	r := opened(t, name)
 	synctest.Test(t, func(t *testing.T) {
-		p := NewPlayer(r)
+		p := NewPlayers(r)[0]
 		ctx, cancel := context.WithCancel(t.Context())
 		last := uint64(1 << 40)
 		done := make(chan error)
@@ -126,7 +126,7 @@ func TestPlayerFollowsWhatGrows(t *testing.T) {
 	add(1)
 	r := opened(t, name)
 	synctest.Test(t, func(t *testing.T) {
-		p := NewPlayer(r)
+		p := NewPlayers(r)[0]
 		ctx, cancel := context.WithCancel(t.Context())
 		last, done := uint64(1<<40), make(chan error)
 		go func() { done <- p.Watch(ctx, func(s inspect.Snapshot) { last = s.Seq }) }()

@@ -204,17 +204,9 @@ func newSumming() *summing {
 	}
 }
 
-// Summarise goes through the recording from a moment on, from its beginning if
-// that is the zero time.
-func (r *Recording) Summarise(from time.Time) (*Summary, error) { return r.SummariseWith(from, nil) }
-
-// SummariseWith also takes in releases that are known from elsewhere, as from an audit file.
-func (r *Recording) SummariseWith(from time.Time, told []Release) (*Summary, error) {
-	return r.SummariseMuted(from, told, func(string) bool { return false })
-}
-
-// SummariseMuted also applies [inspect.Lock.Mute] to the locks whose key muted selects.
-func (r *Recording) SummariseMuted(from time.Time, told []Release, muted func(key string) bool) (*Summary, error) {
+// Summarise goes through the recording from a moment on, from its beginning if that is the zero time. It takes in
+// the releases that are known from elsewhere, as from an audit file, and mutes the locks whose key muted selects.
+func (r *Recording) Summarise(from time.Time, told []Release, muted func(key string) bool) (*Summary, error) {
 	first := 0
 	if !from.IsZero() {
 		first = r.Index(from)

@@ -16,18 +16,6 @@ var withoutValues = strings.Fields(`del unlink exists touch mget watch rename re
 	object memory pubsub subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe
 	acl client cluster command config function hello script`)
 
-// Values yields the keys and the values of each command of a sample that has values, in any database and also in
-// scripts. The results of the commands are unknown. A replay keeps only hashes, which do not show a holder's name.
-func Values(sample string) iter.Seq2[[]string, []string] {
-	return func(yield func(keys, values []string) bool) {
-		for c := range SentCommands(sample) {
-			if len(c.Values) > 0 && !yield(c.Keys, c.Values) {
-				return
-			}
-		}
-	}
-}
-
 // SentCommand is a command that has values or deletes keys. Its texts share the memory of the sample.
 type SentCommand struct {
 	// At is by the server's clock.
@@ -42,7 +30,8 @@ type SentCommand struct {
 	ByOperator bool
 }
 
-// SentCommands is [Values] with each command's sender, and with the deletions.
+// SentCommands yields each command of a sample that has values or deletes keys, in any database and also in
+// scripts. The results of the commands are unknown. A replay keeps only hashes, which do not show a holder's name.
 func SentCommands(sample string) iter.Seq[SentCommand] {
 	return func(yield func(SentCommand) bool) {
 		var c SentCommand // the commands of a script keep the sender of its call

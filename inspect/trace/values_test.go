@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestValues(t *testing.T) {
+func TestValuesOfSentCommands(t *testing.T) {
 	for command, want := range map[string]string{
 		`[0 10.0.0.1:1] "SET" "k" "v" "EX" "9" "nx"`:      `[k] [v EX 9 nx]`,
 		`[0 lua] "hset" "k" "a\"b" "1"`:                   `[k] [a"b 1]`,
@@ -22,8 +22,10 @@ func TestValues(t *testing.T) {
 		`[0 10.0.0.1:1] "scan" "0" "match" "lock:name:*"`: ``,
 	} {
 		got := ""
-		for keys, values := range Values("+OK\r\n+1700000000.000001 " + command + "\r\n") {
-			got += fmt.Sprint(keys, values)
+		for c := range SentCommands("+OK\r\n+1700000000.000001 " + command + "\r\n") {
+			if len(c.Values) > 0 {
+				got += fmt.Sprint(c.Keys, c.Values)
+			}
 		}
 		if got != want {
 			t.Errorf("%s: %s, want %s", command, got, want)

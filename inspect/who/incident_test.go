@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
 	"dlock/inspect/trace"
 )
 
@@ -95,7 +96,7 @@ func TestPollingGoesOnReportingAfterManyKeys(t *testing.T) {
 	for i := range keys {
 		key, at := fmt.Sprint("lock:order:", i), float64(10*i)
 		ended(p, key, at, at+5, trace.Lost)
-		observe(p, at+5.3, polledLock(key, tokenB, at+5.3, at+10), handover(inspect.CauseLost))
+		observe(p, at+5.3, polledLock(key, tokenB, at+5.3, at+10), handover(judge.CauseLost))
 	}
 	if r := p.Join(Report{}, nil); len(r.Incidents) != keys || len(r.Findings) != maxIncidents || !r.MoreFindings {
 		t.Errorf("%d incidents, %d findings", len(r.Incidents), len(r.Findings))

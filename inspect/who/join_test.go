@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/judge"
 	"dlock/inspect/trace"
 )
 
 func TestPolledEvidenceIsInOrderOfTime(t *testing.T) {
-	for ending, cause := range map[trace.Ending]inspect.Cause{trace.Lost: inspect.CauseLost, trace.Expired: inspect.CauseAfterExpiry} {
+	for ending, cause := range map[trace.Ending]inspect.Cause{trace.Lost: judge.CauseLost, trace.Expired: inspect.CauseAfterExpiry} {
 		p := newPolled()
 		observe(p, 4, polledLock("k", tokenA, 0, 30))
 		ended(p, "k", 0, 5.5, ending)

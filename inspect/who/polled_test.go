@@ -10,6 +10,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 	"dlock/inspect/trace"
 )
 
@@ -73,8 +74,8 @@ func TestPolledAlarmsAreFindings(t *testing.T) {
 		{"a usual expiry", trace.Expired, handover(inspect.CauseAfterExpiry | inspect.CauseExpected), ""},
 		{"an expiry that a later release explains", trace.Expired,
 			inspect.Event{Kind: inspect.AlarmRaised, Reason: &inspect.Reason{Cause: inspect.CauseAfterExpiry}}, "overrun"},
-		{"a restart", trace.Lost, handover(inspect.CauseLost), "lost"},
-		{"an eviction", trace.Unknown, handover(inspect.CauseEvicted), "lost"},
+		{"a restart", trace.Lost, handover(judge.CauseLost), "lost"},
+		{"an eviction", trace.Unknown, handover(judge.CauseEvicted), "lost"},
 		{"a release", trace.Released, inspect.Event{Kind: inspect.Released}, ""},
 	} {
 		p := newPolled()
@@ -127,7 +128,7 @@ func TestAPolledOverrunInAJobQueueBlamesNoProducer(t *testing.T) {
 }
 
 func TestATracedReleaseWithdrawsAPolledAlarm(t *testing.T) {
-	for ending, cause := range map[trace.Ending]inspect.Cause{trace.Expired: inspect.CauseAfterExpiry, trace.Lost: inspect.CauseLost} {
+	for ending, cause := range map[trace.Ending]inspect.Cause{trace.Expired: inspect.CauseAfterExpiry, trace.Lost: judge.CauseLost} {
 		p := newPolled()
 		ended(p, "k", 0, 5, ending)
 		observe(p, 5.3, polledLock("k", tokenB, 5.3, 10), handover(cause))
@@ -294,7 +295,7 @@ func TestOnlyTheDeniedLockHasAGap(t *testing.T) {
 }
 
 func TestTheFixOfALossNeedsNoServerSettings(t *testing.T) {
-	for _, cause := range []inspect.Cause{inspect.CauseLost, inspect.CauseLost | inspect.CauseFlushed} {
+	for _, cause := range []inspect.Cause{judge.CauseLost, judge.CauseLost | inspect.CauseFlushed} {
 		p := newPolled()
 		observe(p, 1, polledLock("k", tokenA, 0, 30))
 		ended(p, "k", 0, 1.4, trace.Lost)

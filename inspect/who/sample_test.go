@@ -9,6 +9,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/inspect/judge"
 	"dlock/inspect/trace"
 	"dlock/lockcore/node"
 )
@@ -109,7 +110,7 @@ func TestARestartLosesTheHoldThatWasStoredLast(t *testing.T) {
 		source.Interrupted(second(5))
 		ended(p, "k", 1.2, 7, trace.Lost)
 		observe(p, 7, &inspect.Lock{ID: inspect.ID{Key: "k"}, State: inspect.Expired},
-			inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: inspect.CauseLost}})
+			inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: judge.CauseLost}})
 		for range 2 {
 			r := p.Join(sampledReport(), nil)
 			var clients [][]string

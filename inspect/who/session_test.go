@@ -234,7 +234,13 @@ func TestServersEndASampleThatIsNotRead(t *testing.T) {
 		"the timer":        {100 * time.Millisecond, func() {}},
 		"the buffer limit": {time.Hour, func() { admin.Set(t.Context(), "data", value, 0) }},
 	} {
-		stream, err := n.Monitor(t.Context(), c.length)
+		stream, err := n.OpenSampler(t.Context())
+		if err == nil {
+			err = stream.Request(t.Context(), c.length)
+		}
+		if err == nil {
+			_, err = stream.Next()
+		}
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,6 @@ import (
 	"net"
 	"strings"
 	"testing"
-	"time"
 
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore/node"
@@ -24,7 +23,7 @@ func connectionFailures(t *testing.T, url string, o node.Options) map[string]err
 
 	ctx := t.Context()
 	failures := map[string]error{"command": n.Ping(ctx), "RESET": n.CheckReset(ctx)}
-	_, failures["MONITOR"] = n.Monitor(ctx, time.Second)
+	_, failures["MONITOR"] = n.OpenSampler(ctx)
 	_, failures["tracking"] = n.Listen(ctx, node.Interest{})
 	_, failures["MULTI"] = n.Rejections(ctx)
 	_, failures["WATCH"] = n.WatchKey(ctx, "lock:a")

@@ -11,7 +11,12 @@ import (
 	"time"
 )
 
-// Sampler is one connection for any number of samples like that of [Node.Monitor], with the same precautions.
+// Sampler is one connection on which a server reports the commands that it runs, in any number of short samples.
+// They show all clients' commands with their values, so none of it may be printed. MONITOR writes nothing,
+// so a read-only node sends it.
+//
+// A plain MONITOR whose reader stalls grows the server's memory until keys are evicted. This connection subscribes
+// first, so the pub/sub output buffer limit applies. MONITOR is not sent to a server that rejects a precaution.
 //
 // A sample is one write: INFO, SUBSCRIBE, MONITOR, WAIT, INFO, RESET and HELLO. The server therefore ends it whatever
 // happens to this process. If the next sample arrives during the WAIT, the server starts it directly after
@@ -203,8 +208,7 @@ func (s *Sampler) Request(ctx context.Context, d time.Duration) error {
 	}
 
 	s.length = d
-	s.conn.sent = time.Now()
-	if err := s.conn.conn.SetWriteDeadline(s.conn.sent.Add(s.patience())); err != nil {
+	if err := s.conn.conn.SetWriteDeadline(time.Now().Add(s.patience())); err != nil {
 		return err
 	}
 	return s.conn.write(commands)

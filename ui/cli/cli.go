@@ -32,13 +32,15 @@ func Main(ctx context.Context, args, env []string, stdin io.Reader, stdout, stde
 	return code
 }
 
-// MainWith is [Main] with another Factory, live view and demo. It is for the tests of the commands'
-// packages: other modules cannot make its arguments. It catches no signals, so that it can run in a synctest bubble.
+// MainWith is the part of [Main] that catches no signals, so that the commands' tests can run it in
+// a synctest bubble, with another Factory, live view and demo.
 func MainWith(ctx context.Context, args []string, f *cmdutil.Factory, view livecmd.Runner, demo democmd.Starter) int {
-	f.Version = version()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	return (&program{f, demo, view}).runAndReport(ctx, args)
+	p := &program{f, demo, view}
+	err := p.run(ctx, args)
+	p.Close(err)
+	return p.Report(ctx, err)
 }
 
 // program is one run of the command line. Tests replace the demo, the live view and parts of the Factory.
@@ -49,9 +51,7 @@ type program struct {
 }
 
 func newProgram(env []string, stdin io.Reader, stdout, stderr io.Writer) *program {
-	p := &program{cmdutil.NewFactory(env, stdin, stdout, stderr), democmd.Start, tui.Run}
-	p.Version = version()
-	return p
+	return &program{cmdutil.NewFactory(env, stdin, stdout, stderr), democmd.Start, tui.Run}
 }
 
 func (p *program) main(ctx context.Context, args []string) int {
@@ -72,13 +72,7 @@ func (p *program) main(ctx context.Context, args []string) int {
 	release := procgroup.AllowSecondInterrupt(ctx, stop)
 	defer release()
 
-	return p.runAndReport(ctx, args)
-}
-
-func (p *program) runAndReport(ctx context.Context, args []string) int {
-	err := p.run(ctx, args)
-	p.Close(err)
-	return p.Report(ctx, err)
+	return MainWith(ctx, args, p.Factory, p.runTUI, p.demo)
 }
 
 func (p *program) run(ctx context.Context, args []string) error {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/doctorcmd"
 	"dlock/ui/cli/internal/exit"
@@ -53,12 +54,12 @@ func runNested(ctx context.Context, args, env []string, out io.Writer) error {
 	return err
 }
 
-// Commands returns the command tree, to write documentation from. [Main] runs commands.
-func Commands() *cobra.Command {
-	return newProgram(nil, strings.NewReader(""), io.Discard, io.Discard).root()
-}
+func (p *program) root() *cobra.Command { return NewCmdRoot(p.Factory, p.runTUI, p.demo) }
 
-func (p *program) root() *cobra.Command {
+// NewCmdRoot returns the command tree, from which the manual is written too. [Main] runs commands.
+func NewCmdRoot(f *cmdutil.Factory, view livecmd.Runner, demo democmd.Starter) *cobra.Command {
+	f.Version = version()
+	p := &program{f, demo, view}
 	root := livecmd.NewCmdTop(p.Factory, p.runTUI, "dlock")
 	root.SetIn(p.Stdin)
 	root.SetOut(p.Stdout)

@@ -10,6 +10,7 @@ import (
 	"dlock/demo"
 	"dlock/demo/lab"
 	"dlock/inspect"
+	"dlock/inspect/judge"
 	"dlock/lockcore/testdata/ostest"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -234,7 +235,7 @@ func TestActionsWhoseKeysTheDemoTakesCanBeTyped(t *testing.T) {
 	lost.Resource = "payout"
 	lost.State = inspect.Expired
 	lost.GoneAt = ago(time.Minute)
-	loss := inspect.Event{At: lost.GoneAt, Kind: inspect.Released, Key: lost.ID.Key, Reason: &inspect.Reason{Cause: inspect.CauseLost}}
+	loss := inspect.Event{At: lost.GoneAt, Kind: inspect.Released, Key: lost.ID.Key, Reason: &inspect.Reason{Cause: judge.CauseLost}}
 	lost.History = []inspect.Event{loss}
 	s.load(snap)
 	s.press("j")

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/judge"
 )
 
 func TestALostLockCanBeDismissed(t *testing.T) {
@@ -12,7 +13,7 @@ func TestALostLockCanBeDismissed(t *testing.T) {
 		snap := sampledLock(nil)
 		l := snap.Locks[0]
 		l.ID.Key, l.Resource, l.State, l.GoneAt = "lock:payout", "payout", inspect.Expired, at
-		l.History = []inspect.Event{{At: at, Kind: inspect.Released, Key: l.ID.Key, Reason: &inspect.Reason{Cause: inspect.CauseLost}}}
+		l.History = []inspect.Event{{At: at, Kind: inspect.Released, Key: l.ID.Key, Reason: &inspect.Reason{Cause: judge.CauseLost}}}
 		return snap
 	}
 	s := newScreen(t, 80, 24, plain, Config{})

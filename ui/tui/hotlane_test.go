@@ -7,13 +7,14 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 )
 
 func TestALaneKeepsTheTimeInWhichItsLockWasHot(t *testing.T) {
 	t.Parallel()
 	const hotFor = 20
 	s := newScreen(t, 120, 36, plain, Config{})
-	events := []inspect.Event{{At: t0, Kind: inspect.HandedOver, Key: "lock:a", Reason: &inspect.Reason{Cause: inspect.CauseHot}}}
+	events := []inspect.Event{{At: t0, Kind: inspect.HandedOver, Key: "lock:a", Reason: &inspect.Reason{Cause: judge.CauseHot}}}
 	for second := range hotFor + 1 {
 		s.now = t0.Add(time.Duration(second) * time.Second)
 		l := plainLock("lock:a", "h", time.Hour)

@@ -15,7 +15,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/fn"
-	"dlock/ui/tui/internal/lockinfo"
+	"dlock/ui/tui/internal/tuitest"
 )
 
 // job is a lock on five nodes that its owner renews.
@@ -249,7 +249,7 @@ func TestReadOnlyPanelAdvisesNoRelease(t *testing.T) {
 func TestLockThatWaitsForItsTurnIsNotSilent(t *testing.T) {
 	snap := onCall("well")
 	snap.At, snap.Scan.Oldest = t0.Add(25*time.Second), t0
-	if got := lockinfo.Count(&snap, nil).Silent; got != 1 {
+	if got := tuitest.Count(&snap, nil).Silent; got != 1 {
 		t.Errorf("%d are silent, want the backup alone", got)
 	}
 }

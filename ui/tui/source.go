@@ -131,10 +131,6 @@ type Config struct {
 	SaveMuted func(globs []string) error
 	// Filter is the text that is in the filter at the start.
 	Filter string
-	// SearchAllIfEmpty has no effect.
-	//
-	// Deprecated: SampleForms of [inspect.Config] finds the locks under other names.
-	SearchAllIfEmpty bool
 	// Databases is nil where the source has one database only.
 	Databases *Databases
 	// Sample listens with MONITOR to some locks, or without keys to all, until ctx ends. The

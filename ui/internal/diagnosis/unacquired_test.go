@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/judge"
 	"dlock/inspect/trace"
 	"dlock/inspect/who"
 	"dlock/ui/internal/diagnosis/diagnosistest"
@@ -30,7 +31,7 @@ func TestOnlyALockWithAKnownHoldIsSaidToBeAcquired(t *testing.T) {
 			hasHold: true,
 		},
 	} {
-		for conclusion, ofKnownHold := range map[inspect.Conclusion]string{
+		for conclusion, ofKnownHold := range map[judge.Conclusion]string{
 			inspect.SeemsHealthy: "clients acquire and release it",
 			inspect.SeemsSuspect: "changes hands",
 		} {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/judge"
 )
 
 func readSnapshot(r io.ReaderAt) (inspect.Snapshot, error) {
@@ -57,7 +58,7 @@ func TestOtherJSONIsNoSnapshot(t *testing.T) {
 
 func TestASavedLockShowsTheSameSigns(t *testing.T) {
 	at := time.UnixMilli(1772600767089)
-	for ago, want := range map[time.Duration]inspect.Sign{time.Second: inspect.SignRenewed, 8 * time.Second: inspect.SignStopped} {
+	for ago, want := range map[time.Duration]judge.Sign{time.Second: inspect.SignRenewed, 8 * time.Second: inspect.SignStopped} {
 		lock := &inspect.Lock{
 			State: inspect.Held, Flags: []inspect.Flag{inspect.Stuck}, Waiters: inspect.Known(2), Expiry: inspect.Expiry{At: at.Add(time.Second)},
 			Renewals: 9, LastRenewal: at.Add(-ago), RenewalPeriod: 3 * time.Second,

@@ -95,14 +95,9 @@ type jsonAttemptNode struct {
 	ExpiresInMS *int64  `json:"expires_in_ms"`
 }
 
-// WriteRelease prints the outcomes of all attempts of one command. It encodes one at a time, since
+// WriteRelease prints the outcomes of all attempts of one command. It asks for one at a time, since
 // the commands of a large dry run take much memory.
-func WriteRelease(w io.Writer, at time.Time, dryRun bool, exitCode int, attempts []Attempt) error {
-	return WriteReleaseOf(w, at, dryRun, exitCode, len(attempts), func(i int) *Attempt { return &attempts[i] })
-}
-
-// WriteReleaseOf is [WriteRelease] for a caller that keeps its attempts in a smaller form.
-func WriteReleaseOf(w io.Writer, at time.Time, dryRun bool, exitCode, count int, attempt func(int) *Attempt) error {
+func WriteRelease(w io.Writer, at time.Time, dryRun bool, exitCode, count int, attempt func(int) *Attempt) error {
 	var failed error
 	empty := jsonRelease{HeadAt(at), dryRun, exitCode, []jsonAttempt{}}
 	err := writeWithLocks(w, empty, count, func(t *jsonText, i int) {

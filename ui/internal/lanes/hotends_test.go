@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 	"dlock/inspect/trace"
 )
 
@@ -18,8 +19,8 @@ func hotHistory(at float64, idle bool) (*inspect.Snapshot, *inspect.Lock) {
 		calmHold = 12
 	}
 	events := []inspect.Event{
-		event(28, inspect.Taken, "a", 0), event(26, inspect.HandedOver, "", inspect.CauseHot),
-		event(calmHold, inspect.Taken, "b", 0), event(8, inspect.HandedOver, "", inspect.CauseHot), event(4, inspect.Taken, "c", 0),
+		event(28, inspect.Taken, "a", 0), event(26, inspect.HandedOver, "", judge.CauseHot),
+		event(calmHold, inspect.Taken, "b", 0), event(8, inspect.HandedOver, "", judge.CauseHot), event(4, inspect.Taken, "c", 0),
 	}
 	s, l := polled(1, "c", slices.DeleteFunc(events, func(e inspect.Event) bool { return e.At.After(ago(at)) })...)
 	s.At = ago(at)

@@ -10,6 +10,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 	"dlock/inspect/trace"
 	"dlock/inspect/who"
 )
@@ -54,10 +55,10 @@ func TestChartsOfSnapshots(t *testing.T) {
 			return s, l
 		},
 		"lost-without-a-quorum": func() (*inspect.Snapshot, *inspect.Lock) {
-			lost := event(10, released, "a", inspect.CauseLost)
+			lost := event(10, released, "a", judge.CauseLost)
 			lost.Reason.Unseen = 20 * time.Second
 			s, l := polled(3, "b", event(55, taken, "a", 0), nodeEvent(45, inspect.NodeFell, "n3"), nodeEvent(30, inspect.NodeFell, "n2"),
-				nodeEvent(10, inspect.NodeWentUp, "n2"), nodeEvent(10, inspect.NodeWentUp, "n3"), lost, event(8, taken, "b", inspect.CauseAfterLoss))
+				nodeEvent(10, inspect.NodeWentUp, "n2"), nodeEvent(10, inspect.NodeWentUp, "n3"), lost, event(8, taken, "b", judge.CauseAfterLoss))
 			attempt := inspect.TracedHold{Addr: "10.0.0.1:1", TokenHash: "x", Start: ago(20), End: ago(19.9), StartSeen: true, Ending: trace.Released}
 			l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{attempt}}
 			return s, l
@@ -79,11 +80,11 @@ func TestChartsOfSnapshots(t *testing.T) {
 			return s, l
 		},
 		"forced-after-a-hot-time": func() (*inspect.Snapshot, *inspect.Lock) {
-			return polled(1, "", event(55, taken, "a", 0), event(52, handedOver, "", inspect.CauseHot), event(40, taken, "b", 0),
+			return polled(1, "", event(55, taken, "a", 0), event(52, handedOver, "", judge.CauseHot), event(40, taken, "b", 0),
 				event(9, released, "b", 0), event(9.5, inspect.Operator, "b", inspect.CauseForced))
 		},
 		"hot-after-a-trace": func() (*inspect.Snapshot, *inspect.Lock) {
-			s, l := polled(1, "z", event(50, taken, "a", 0), event(48, handedOver, "", inspect.CauseHot))
+			s, l := polled(1, "z", event(50, taken, "a", 0), event(48, handedOver, "", judge.CauseHot))
 			l.Findings, l.Traced = []inspect.Finding{{ID: evidence.FindingHot}}, new(inspect.Traced)
 			for i := range 3 {
 				start := 9 - float64(i)/2
@@ -146,8 +147,8 @@ func TestHoldOfUnknownLengthIsNotDrawnAsShort(t *testing.T) {
 }
 
 func TestAcquisitionAfterAPossibleEvictionMarksTwoHolders(t *testing.T) {
-	s, l := polled(1, "b", event(25, inspect.Taken, "a", 0), event(20, inspect.Released, "a", inspect.CauseEvicted),
-		event(10, inspect.Taken, "b", inspect.CauseAfterLoss|inspect.CauseUnconfirmed))
+	s, l := polled(1, "b", event(25, inspect.Taken, "a", 0), event(20, inspect.Released, "a", judge.CauseEvicted),
+		event(10, inspect.Taken, "b", judge.CauseAfterLoss|inspect.CauseUnconfirmed))
 	drawn := joined(FromSnapshot(s, l, ago(60), now).Draw(Options{Width: 76}).Lines())
 	if !strings.Contains(drawn, "two holders?") {
 		t.Errorf("no row for possibly two holders:\n%s", drawn)

@@ -11,6 +11,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 	"dlock/inspect/trace"
 )
 
@@ -166,7 +167,7 @@ func TestLikelyWaitersShowFromTheAlarm(t *testing.T) {
 
 func TestAHotLockSaysThatWaitsAreUnknown(t *testing.T) {
 	for _, listsWaiters := range []bool{false, true} {
-		s, l := polled(1, "z", event(48, inspect.HandedOver, "", inspect.CauseHot))
+		s, l := polled(1, "z", event(48, inspect.HandedOver, "", judge.CauseHot))
 		l.Findings, l.Waiters.Known = []inspect.Finding{{ID: evidence.FindingHot}}, listsWaiters
 		got := joined(FromSnapshot(s, l, ago(60), now).Draw(Options{Width: 76}).Lines())
 		if strings.Contains(got, "waits are unknown without a trace") == listsWaiters {

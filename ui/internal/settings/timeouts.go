@@ -34,13 +34,3 @@ func (s *Settings) ForNearbyLock() *Settings {
 	nearby.Timeout = node.DefaultTimeout
 	return &nearby
 }
-
-// AllowSlowServer does nothing.
-//
-// Deprecated: the default timeout allows for a slow server.
-func (s *Settings) AllowSlowServer() {}
-
-// TimeoutOption returns no option.
-//
-// Deprecated: all inspections have the same default timeout.
-func (s *Settings) TimeoutOption(time.Duration) []string { return nil }

@@ -24,9 +24,6 @@ func FitRight(s Safe, w int) Safe { return Fitter{}.FitRight(s, w) }
 // Truncate returns s in at most w cells, cut at the right with an ellipsis.
 func Truncate(s Safe, w int) Safe { return Fitter{}.Truncate(s, w) }
 
-// TruncateMiddle returns s in at most w cells, cut as [Fitter.FitMiddle] does.
-func TruncateMiddle(s Safe, w int) Safe { return Fitter{}.TruncateMiddle(s, w) }
-
 // Fit is the function [Fit] with this Fitter's ellipsis.
 func (f Fitter) Fit(s Safe, w int) Safe {
 	s, width := f.truncate(s, w)

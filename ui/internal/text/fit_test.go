@@ -46,7 +46,7 @@ func TestFitTable(t *testing.T) {
 		if got, want := Truncate(c.s, c.w), Safe(strings.TrimRight(string(c.fit), " ")); got != want {
 			t.Errorf("Truncate(%q, %d) = %q, want %q", c.s, c.w, got, want)
 		}
-		if got, want := TruncateMiddle(c.s, c.w), Safe(strings.TrimRight(string(c.middle), " ")); got != want {
+		if got, want := (Fitter{}).TruncateMiddle(c.s, c.w), Safe(strings.TrimRight(string(c.middle), " ")); got != want {
 			t.Errorf("TruncateMiddle(%q, %d) = %q, want %q", c.s, c.w, got, want)
 		}
 	}

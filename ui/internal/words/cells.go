@@ -1,12 +1,9 @@
 package words
 
 import (
-	"cmp"
 	"strings"
-	"time"
 
 	"dlock/inspect"
-	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 )
 
@@ -31,28 +28,4 @@ func State(l *inspect.Lock) text.Safe {
 		}
 	}
 	return text.Clean(s)
-}
-
-// TimeLeft is the time until the lock expires unless it is renewed. Live, it is [Voice.Countdown].
-func (v Voice) TimeLeft(l *inspect.Lock, now time.Time) text.Safe {
-	switch {
-	case l.Habits.Session:
-		return WhileConnected
-	case v.Live:
-		return cmp.Or(v.Countdown(l, now), "-")
-	}
-	return v.TTL(l.Ends(), now)
-}
-
-// HeldFor is how long the present owner has had the lock. Live, it is [Voice.HeldSteady].
-func (v Voice) HeldFor(l *inspect.Lock, now time.Time) text.Safe {
-	if v.Live {
-		return v.HeldSteady(l, now)
-	}
-	return lockdesc.AgeOf(l, now).HeldFor(v.format())
-}
-
-// Votes is "4/5"; "?/5" when only nodes that do not tell can have the lock.
-func Votes(l *inspect.Lock) text.Safe {
-	return lockdesc.VotesOf(l).Cell()
 }

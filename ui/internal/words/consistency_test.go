@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 )
 
@@ -32,7 +33,7 @@ func mustRead(t *testing.T, got text.Safe, want string) {
 func TestUpperBoundsOfALockAreRoundedUp(t *testing.T) {
 	l, b := heldOnOneServer()
 	l.State, l.Votes = inspect.Unknown, inspect.Votes{Agree: 1, Need: 2, Of: 3, Unreachable: 1}
-	mustRead(t, Lease(l, inspect.SignNoHolder, b.Now), "≤12m46s")
+	mustRead(t, b.Countdown(l, b.Now), "≤12m46s")
 	mustRead(t, b.Countdown(l, b.Now), "≤12m46s")
 	mustRead(t, copyLeft(l.Expiry, b.Now), "; the key there expires within 12m46s")
 	mustRead(t, Lasted(1550*time.Millisecond, false, true), "≤ 1.6s")
@@ -42,7 +43,7 @@ func TestTheTextAfterAStateWordExplainsIt(t *testing.T) {
 	l, b := heldOnOneServer()
 	mustRead(t, b.Why(b.Snapshot, l, b.Now), "the key exists")
 	l.Flags, l.Findings = []inspect.Flag{inspect.Stuck}, []inspect.Finding{{ID: "stuck", Threshold: 10 * time.Minute}}
-	if got := b.OfLock(l).Head; got.Label != LongHeld || got.Text != "held longer than 10m" {
+	if got := b.OfLock(l).Head; got.Label != "LONG-HELD" || got.Text != "held longer than 10m" {
 		t.Errorf("%+v", got)
 	}
 	l.Flags = []inspect.Flag{inspect.NoExpiry}
@@ -104,18 +105,18 @@ func TestTheTimeOfAZnodeIsTheServers(t *testing.T) {
 func TestAnUndoIsNoSignOfLife(t *testing.T) {
 	l, b := heldOnOneServer()
 	l.History = []inspect.Event{{At: l.HeldSince.Add(-time.Second), Kind: inspect.Operator, Token: l.Owners[0].Token, Text: "undo: restored on 1 of 1 nodes"}}
-	mustRead(t, SignText(l, b.Now), "unknown: lock restored by undo 1s ago")
-	if liveness, message := Alive(l, time.Time{}, b.Now); liveness != LifeUnknown {
-		t.Error(message)
+	mustRead(t, signText(l, b.Now, b.Now), "unknown: lock restored by undo 1s ago")
+	if sign := l.Sign(b.Now); sign.Alive() || sign.Silent() {
+		t.Error(sign)
 	}
 	l.History[0].Text = "undo: not restored; too late"
-	mustRead(t, SignText(l, b.Now), "unknown: no renewal observed yet; acquired 1s ago")
+	mustRead(t, signText(l, b.Now, b.Now), "unknown: no renewal observed yet; acquired 1s ago")
 }
 
 func TestAMaskedValueIsNotCalledAToken(t *testing.T) {
 	l, b := heldOnOneServer()
 	l.Owners[0].Token = dialect.Mask("secret")
-	mustRead(t, b.HeldBy(l), "value sha256:")
+	mustRead(t, lockdesc.HoldersOf(l).Label(b.format()), "value sha256:")
 }
 
 func TestThePanelShowsTheValueOfAPossibleLock(t *testing.T) {

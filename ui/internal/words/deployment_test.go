@@ -88,7 +88,7 @@ func TestAHighFindingOfAHeldLockIsAnAlert(t *testing.T) {
 
 func TestTakingALockIsNoSignOfLife(t *testing.T) {
 	l := &inspect.Lock{State: inspect.Held, HeldSince: ago(19 * time.Second), Expiry: inspect.Expiry{At: now.Add(time.Hour)}}
-	if got := SignText(l, now); got != "unknown: no renewal observed yet; acquired 19s ago" || l.Sign(now).Alive() {
+	if got := signText(l, now, now); got != "unknown: no renewal observed yet; acquired 19s ago" || l.Sign(now).Alive() {
 		t.Errorf("%q, alive %v", got, l.Sign(now).Alive())
 	}
 }
@@ -112,7 +112,7 @@ func TestOnlyATracedHolderIsAlive(t *testing.T) {
 			ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Owners: []inspect.Owner{{Token: c.token}},
 			LastRenewal: ago(4 * time.Second), Expiry: inspect.Expiry{At: now.Add(time.Hour)}, Heard: &inspect.Heard{Holders: []inspect.HeardClient{c.traced}},
 		}
-		if got := SignText(l, now); string(got) != c.want {
+		if got := signText(l, now, now); string(got) != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}

@@ -107,11 +107,6 @@ func DescribeOwner(b Briefing, l *inspect.Lock, o inspect.Owner) Fact {
 	}
 }
 
-// HeldBy is [Voice.Owners], with a traced address or a labelled token in place of the only name.
-func (v Voice) HeldBy(l *inspect.Lock) text.Safe {
-	return lockdesc.HoldersOf(l).Label(v.format())
-}
-
 // owners says who holds the lock, or else who claims it where.
 func (b Briefing) owners(l *inspect.Lock) (facts []Fact) {
 	if len(l.Owners) == 0 {

@@ -21,13 +21,6 @@ func Lasted(d time.Duration, longer, shorter bool) text.Safe {
 	return text.Duration(d)
 }
 
-// HowEnded is [HoldOutcome] for an event of which only the kind and the text are known.
-//
-// Deprecated: Use [HoldOutcome].
-func HowEnded(kind inspect.EventKind, message string) text.Safe {
-	return HoldOutcome(&inspect.Event{Kind: kind, Text: message})
-}
-
 // HoldOutcome says how a recorded hold ended, from the event that ended it. Without a kind
 // the hold outlived the recording.
 func HoldOutcome(e *inspect.Event) text.Safe {

@@ -6,15 +6,6 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// Library is the library as it is named everywhere, with a question mark if
-// others write the same; "?" if it is not known.
-func Library(l *inspect.Lock) text.Safe {
-	if !recognised(l) {
-		return "?"
-	}
-	return Prose(l.Library) + onlyIf(guessed(l), "?")
-}
-
 func recognised(l *inspect.Lock) bool { return l.Library != "" && l.Library != dialect.Unknown }
 
 func guessed(l *inspect.Lock) bool {

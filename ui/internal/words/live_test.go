@@ -19,16 +19,14 @@ func ago(d time.Duration) time.Time { return now.Add(-d) }
 
 func TestDoubtAboutTheLibrary(t *testing.T) {
 	for want, l := range map[string]inspect.Lock{
-		"dlock|": {Library: dialect.Dlock, Confidence: dialect.Certain},
-		"?|":     {Library: dialect.Unknown},
-		"redsync?|possibly redsync, based only on the value format": {Library: "redsync", Confidence: dialect.Possible},
-		"bull|likely bull, based on the key's format":               {Library: "bull", Confidence: dialect.Likely},
-		"redisson|":                                   {Library: "redisson", Confidence: dialect.Certain},
-		"?|the value format matches a, b or c":        {Library: dialect.Unknown, Candidates: []string{"a", "b", "c"}},
-		"a/b?|the value format matches a or b":        {Library: "a/b", Candidates: []string{"a", "b"}, Confidence: dialect.Possible},
-		"a|likely a; the value format matches a or b": {Library: "a", Candidates: []string{"a", "b"}, Confidence: dialect.Likely},
+		"": {Library: dialect.Dlock, Confidence: dialect.Certain},
+		"possibly redsync, based only on the value format": {Library: "redsync", Confidence: dialect.Possible},
+		"likely bull, based on the key's format":           {Library: "bull", Confidence: dialect.Likely},
+		"the value format matches a, b or c":               {Library: dialect.Unknown, Candidates: []string{"a", "b", "c"}},
+		"the value format matches a or b":                  {Library: "a/b", Candidates: []string{"a", "b"}, Confidence: dialect.Possible},
+		"likely a; the value format matches a or b":        {Library: "a", Candidates: []string{"a", "b"}, Confidence: dialect.Likely},
 	} {
-		if got := string(Library(&l) + "|" + Doubt(&l)); got != want {
+		if got := string(Doubt(&l)); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
@@ -59,7 +57,7 @@ func TestReplicasAreNoVotes(t *testing.T) {
 			tg.Nodes = append(tg.Nodes, n)
 		}
 		tg.Quorum = len(tg.Nodes)/2 + 1
-		if got := Quorum(tg); got != c.says {
+		if got := (Census{}).Quorum(&inspect.Snapshot{Target: tg}); got != c.says {
 			t.Errorf("%d up, %d replicas, %d down: it says %q", c.up, c.replicas, c.down, got)
 		}
 	}
@@ -133,28 +131,25 @@ func TestAliveHint(t *testing.T) {
 	young := base
 	young.HeldSince, young.HeldIsMinimum = ago(2*time.Second), false
 	for name, c := range map[string]struct {
-		l     inspect.Lock
-		since time.Time
-		want  Life
+		l             inspect.Lock
+		alive, silent bool
 	}{
-		"renewed lately":      {renewed, ago(time.Hour), LifeAlive},
-		"renewed long ago":    {quietOne, ago(time.Hour), LifeSilent},
-		"never renewed":       {base, ago(time.Hour), LifeUnknown},
-		"just began to look":  {base, ago(time.Second), LifeUnknown},
-		"renews by habit":     {usual, ago(40 * time.Second), LifeUnknown},
-		"habit, just looked":  {usual, ago(10 * time.Second), LifeUnknown},
-		"renewals stopped":    {stopped, ago(time.Hour), LifeSilent},
-		"no expiry":           {forever, ago(time.Hour), LifeUnknown},
-		"no expiry and idle":  {idle, ago(time.Hour), LifeUnknown},
-		"first seen just now": {newcomer, ago(time.Hour), LifeUnknown},
-		"just taken":          {young, ago(time.Hour), LifeUnknown},
+		"renewed lately":      {l: renewed, alive: true},
+		"renewed long ago":    {l: quietOne, silent: true},
+		"never renewed":       {l: base},
+		"renews by habit":     {l: usual},
+		"renewals stopped":    {l: stopped, silent: true},
+		"no expiry":           {l: forever},
+		"no expiry and idle":  {l: idle},
+		"first seen just now": {l: newcomer},
+		"just taken":          {l: young},
 	} {
-		if got, says := Alive(&c.l, c.since, now); got != c.want || says != SignText(&c.l, now) || says != Renewals(&c.l, c.since, now) {
-			t.Errorf("%s: %v (%s), want %v", name, got, says, c.want)
+		if sign := c.l.Sign(now); sign.Alive() != c.alive || sign.Silent() != c.silent {
+			t.Errorf("%s: %s", name, signText(&c.l, now, now))
 		}
 	}
 	for _, l := range []inspect.Lock{forever, idle} {
-		if _, says := Alive(&l, ago(time.Hour), now); !strings.Contains(string(says), "no renewals to observe") {
+		if says := signText(&l, now, now); !strings.Contains(string(says), "no renewals to observe") {
 			t.Errorf("without expiry: %s", says)
 		}
 	}

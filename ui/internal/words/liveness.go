@@ -9,20 +9,6 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// SignWord answers "alive?" in a cell.
-func SignWord(s inspect.Sign) text.Safe {
-	switch {
-	case s.Alive():
-		return "yes"
-	case s.Silent():
-		return "idle"
-	}
-	return "?"
-}
-
-// SignText answers "alive?" with the evidence.
-func SignText(l *inspect.Lock, now time.Time) text.Safe { return signText(l, now, now) }
-
 // signText judges as of the time of the last read, after which a renewal cannot have been seen.
 func signText(l *inspect.Lock, read, now time.Time) text.Safe {
 	lastRenewal := onlyIf(!l.LastRenewal.IsZero(), "; last renewal "+Coarse(now, l.LastRenewal)+" ago")

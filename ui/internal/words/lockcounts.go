@@ -120,12 +120,6 @@ func mayHideWaiters(l *inspect.Lock) bool {
 // Likely counts the locks that are [inspect.Lock.LikelyAwaited].
 func (c Census) Likely() int { return c.hints.likely }
 
-// AllVisible reports whether it is known of every lock that no client waits long for it,
-// and no lock has a problem.
-func (c Census) AllVisible() bool {
-	return c.Awaited == nil && c.hints.hidden+c.hints.unsure+c.hints.likely == 0 && !c.hints.status.Problem()
-}
-
 // HiddenWaiters says of how many locks the waiters are not visible, "" if of none.
 func (c Census) HiddenWaiters() text.Safe {
 	if c.hints.hidden <= 0 {

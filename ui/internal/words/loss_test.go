@@ -7,13 +7,14 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 )
 
 func TestALossEndsWithItsLastRow(t *testing.T) {
 	s := inspect.Snapshot{At: now}
 	for _, key := range []string{"lock:a", "lock:b"} {
 		s.Events = append(s.Events, inspect.Event{
-			At: ago(time.Minute), Kind: inspect.Released, Key: key, Reason: &inspect.Reason{Cause: inspect.CauseLost | inspect.CauseFailover},
+			At: ago(time.Minute), Kind: inspect.Released, Key: key, Reason: &inspect.Reason{Cause: judge.CauseLost | inspect.CauseFailover},
 		})
 		s.Locks = append(s.Locks, &inspect.Lock{ID: inspect.ID{Key: key}, State: inspect.Expired, Findings: []inspect.Finding{{ID: evidence.FindingLost}}})
 	}

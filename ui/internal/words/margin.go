@@ -17,12 +17,6 @@ func (c *Census) AddVotes(l *inspect.Lock) {
 	c.weakest.Add(l)
 }
 
-// Margin is [Census.Margin] where nothing is known but the states of the nodes.
-func Margin(t inspect.Target) text.Safe { return Census{}.Margin(&inspect.Snapshot{Target: t}) }
-
-// Quorum is [Census.Quorum] where nothing is known but the states of the nodes.
-func Quorum(t inspect.Target) text.Safe { return Census{}.Quorum(&inspect.Snapshot{Target: t}) }
-
 // Margin says how many nodes answer, and how many failures locking survives.
 func (c Census) Margin(s *inspect.Snapshot) text.Safe { return c.margin(s, "") }
 

@@ -109,17 +109,6 @@ func (v Voice) Outcome(r *Release) text.Safe {
 	return Join(". ", Prose(string(r.Outcome))+where, v.stateAfter(r))
 }
 
-// WhySuperseded is [WhatChanged] for a holder that was active after the lock was read.
-func WhySuperseded(p *inspect.Plan) text.Safe {
-	switch {
-	case p.Does != "":
-		return WhatChanged(p, inspect.ChangeStatement)
-	case p.NoExpiry:
-		return WhatChanged(p, inspect.ChangeGainedTTL)
-	}
-	return WhatChanged(p, inspect.ChangeRenewed)
-}
-
 // WhatChanged explains a plan that no longer applies although its token is still there.
 func WhatChanged(p *inspect.Plan, c inspect.Change) text.Safe {
 	switch c {

@@ -10,12 +10,6 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// Nameless stands for the name of an owner whose token tells none.
-const Nameless text.Safe = "(the value names nobody)"
-
-// UnknownOwner is what screens show in place of [Nameless].
-const UnknownOwner text.Safe = "(unknown holder)"
-
 // Attempt stands in the place of "holder" for an owner that [inspect.Lock.MayBeAttempt].
 const Attempt text.Safe = "attempt?"
 
@@ -128,18 +122,6 @@ func OwnerFacts(l *inspect.Lock, o *inspect.Owner, now time.Time) []text.Safe {
 	return parts
 }
 
-// Waiters counts who waits for a lock, or says that their number is not known.
-func Waiters(l *inspect.Lock) text.Safe {
-	w := lockdesc.WaitersOf(l)
-	switch {
-	case !w.AreKnown():
-		return "waiters unknown"
-	case w.Waiting == lockdesc.WaitersLikely:
-		return "waiters likely"
-	}
-	return w.Counted()
-}
-
 // Waits says for how long a waiter has waited and when it gives up; either is ""
 // if it is not known.
 func Waits(w *dialect.Waiter, now time.Time) (waited, givesUp text.Safe) {
@@ -157,11 +139,3 @@ func Waits(w *dialect.Waiter, now time.Time) (waited, givesUp text.Safe) {
 
 // Letter tells the i-th of a lock's owners from the others.
 func Letter(i int) text.Safe { return text.Clean(string(rune('A' + i%26))) }
-
-// UnrecordedWaiters says what is known about the waiters of a lock that records none.
-// It is "" if their number is known.
-func UnrecordedWaiters(l *inspect.Lock) text.Safe {
-	w := lockdesc.WaitersOf(l)
-	hasNumber := w.Count > 0 || w.Waiting == lockdesc.NoWaiters && w.Refused == 0
-	return onlyIf(!hasNumber, w.Text())
-}

@@ -59,19 +59,6 @@ func WithoutScript(command, note string) string {
 	return "EVAL (" + note + ")" + rest[len(script):]
 }
 
-// Sends names the kind of command that a plan sends.
-//
-// Deprecated: Use [Does].
-func Sends(p *inspect.Plan) text.Safe {
-	if p.Does != "" {
-		return "compare-and-terminate"
-	}
-	if dialect.KeepsKey(p.Library) {
-		return "compare-and-update"
-	}
-	return "compare-and-delete"
-}
-
 // Does says what a plan's script does on a node.
 func Does(p *inspect.Plan) text.Safe {
 	if p.Does != "" {

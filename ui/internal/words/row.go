@@ -17,13 +17,6 @@ func SplitSince(l *inspect.Lock) time.Time {
 	return lockdesc.SplitSince(l)
 }
 
-// HeldSteady is how long the present owner has had the lock. Of a split lock that no owner
-// is known to have held, it is how long the lock has been split.
-func (v Voice) HeldSteady(l *inspect.Lock, now time.Time) text.Safe {
-	v.Live = true
-	return lockdesc.AgeOf(l, now).Cell(v.format())
-}
-
 // Countdown is the remaining TTL of a lock, for a cell.
 func (v Voice) Countdown(l *inspect.Lock, now time.Time) text.Safe {
 	if l.State == inspect.Expired && !l.GoneAt.IsZero() {

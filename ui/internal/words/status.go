@@ -47,7 +47,6 @@ func StatusMeaning(name inspect.StatusName) text.Safe { return meanings[name] }
 const (
 	Blocking text.Safe = "BLOCKING"
 	Lost     text.Safe = "LOST"
-	LongHeld text.Safe = "LONG-HELD"
 	Hot      text.Safe = "HOT"
 	Perhaps  text.Safe = "PERHAPS"
 	Data     text.Safe = "DATA"

@@ -8,9 +8,6 @@ import (
 
 // The words for locks in other stores than Redis, which have no votes, copies or values.
 
-// WhileConnected stands in the place of the time to live of a lock that ends with its session.
-const WhileConnected text.Safe = "while connected"
-
 // Store names where a lock is kept.
 func Store(l *inspect.Lock) text.Safe { return Prose(l.Habits.Store.Name()) }
 

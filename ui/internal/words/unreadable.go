@@ -60,9 +60,6 @@ func refusalAction(t inspect.Target) Fact {
 
 func cause(n *inspect.NodeStatus) text.Safe { return Prose(strings.TrimRight(n.Error, ". ")) }
 
-// RefusalAdvice is what to do about a node that rejects the password.
-const RefusalAdvice text.Safe = "set DLOCK_PASSWORD, and --user where the server has users"
-
 // Remedy is what to do about a node that dlock cannot read, "" if its error does not tell.
 func Remedy(t inspect.Target, n *inspect.NodeStatus) text.Safe {
 	switch message := strings.ToLower(n.Error); {

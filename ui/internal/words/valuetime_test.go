@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
 )
 
@@ -45,7 +46,7 @@ func TestTheTimeInAValueOnlyBoundsTheAge(t *testing.T) {
 		if got := Held(l, now); string(got) != c.held {
 			t.Errorf("%+v: held %s", c, got)
 		}
-		for _, got := range []text.Safe{Voice{}.HeldFor(l, now), Voice{Live: true}.HeldSteady(l, now)} {
+		for _, got := range []text.Safe{lockdesc.AgeOf(l, now).HeldFor(Voice{}.format()), lockdesc.AgeOf(l, now).Cell(Voice{Live: true}.format())} {
 			if !strings.HasPrefix(string(got), c.want) {
 				t.Errorf("%+v: %s", c, got)
 			}
@@ -67,7 +68,7 @@ func TestAnEstimateWithinTheBoundOfAValueIsTheAge(t *testing.T) {
 	} {
 		l := &inspect.Lock{State: inspect.Held, Library: "redis-py", Owners: []inspect.Owner{owner}}
 		l.EstimatedSince = now.Add(-estimate)
-		piped := string(Voice{}.HeldFor(l, now))
+		piped := string(lockdesc.AgeOf(l, now).HeldFor(Voice{}.format()))
 		if !strings.HasPrefix(string(Held(l, now)), want) || !strings.HasPrefix(piped, "≤11m") {
 			t.Errorf("%v: held %s, piped as %s", estimate, Held(l, now), piped)
 		}

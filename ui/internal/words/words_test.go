@@ -71,11 +71,11 @@ func TestPrintedCellsAreExactAndLiveCellsAreShort(t *testing.T) {
 		Owners: []inspect.Owner{{Token: "0123456789abcdef0123", Mode: "read", Votes: []string{"n1"}}},
 	}
 	for v, want := range map[Voice]text.Safe{
-		printed:       `"a b"|0123456789abcdef0123 (r)|0.0s|≥2.5s`,
-		{ASCII: true}: `"a b"|0123456789abcdef0123 (r)|0.0s|>=2.5s`,
-		live:          "a b|0123…0123 (r)|0s|≥2s",
+		printed:       `"a b"|0123456789abcdef0123 (r)|≥2.5s`,
+		{ASCII: true}: `"a b"|0123456789abcdef0123 (r)|>=2.5s`,
+		live:          "a b|0123…0123 (r)|≥2s",
 	} {
-		if got := Join("|", v.Key(l.ID.Key), lockdesc.HoldersOf(l).Cell(v.format()), v.TimeLeft(l, now), v.HeldFor(l, now)); got != want {
+		if got := Join("|", v.Key(l.ID.Key), lockdesc.HoldersOf(l).Cell(v.format()), lockdesc.AgeOf(l, now).Cell(v.format())); got != want {
 			t.Errorf("%+v says %q, want %q", v, got, want)
 		}
 	}

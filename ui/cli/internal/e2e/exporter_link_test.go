@@ -17,6 +17,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/tui"
@@ -45,7 +46,7 @@ func TestAnOpenViewFollowsTheExportersStatements(t *testing.T) {
 	harness.LiveOn(t, laptopOf(s), func(ctx context.Context, c tui.Config, source tui.Source) error {
 		until, stop := harness.SnapshotsOf(t, ctx, source)
 		defer stop()
-		wantView := func(what string, standing inspect.Standing, lacksExporter bool) {
+		wantView := func(what string, standing judge.Standing, lacksExporter bool) {
 			source.Refresh()
 			until(what, func(snap inspect.Snapshot) bool {
 				_, isMissing := c.Exporter()

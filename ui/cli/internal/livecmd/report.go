@@ -65,7 +65,7 @@ func addReport(f *cmdutil.Factory, b *bytes.Buffer, r *record.Recording, name, g
 	} else if err != nil {
 		return exit.Usagef("cannot read the --audit file: %s", err)
 	}
-	sum, err := r.SummariseMuted(at, audit.Releases, mute.Globs(f.Settings.Mute))
+	sum, err := r.Summarise(at, audit.Releases, mute.Globs(f.Settings.Mute))
 	if err != nil {
 		return exit.Errorf(exit.Failure, "cannot read the recording: %s", err)
 	}

@@ -14,7 +14,6 @@ import (
 	"dlock/inspect/metrics"
 	"dlock/inspect/testdata/reftest"
 	lockmetrics "dlock/lockcore/metrics"
-	"dlock/ui/cli"
 )
 
 const reference = "../../../../docs/reference/"
@@ -23,7 +22,7 @@ const reference = "../../../../docs/reference/"
 const helpFooter = `See "dlock help options" for the global options, such as --node and -o.`
 
 func TestReferenceOfCommands(t *testing.T) {
-	root := cli.Commands()
+	root := commandTree()
 	examples := regexp.MustCompile(`(?m)^Examples:\n(  .*\n)+\n?`)
 	described := make(map[string]string)
 	var index []string

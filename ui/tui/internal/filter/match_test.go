@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 )
 
 func TestProblemEventsIncludeAlarms(t *testing.T) {
@@ -19,8 +20,8 @@ func TestProblemEventsIncludeAlarms(t *testing.T) {
 		{"release", inspect.Event{Kind: inspect.Released}, false},
 		{"handover", inspect.Event{Kind: inspect.HandedOver}, false},
 		{"node down", inspect.Event{Kind: inspect.NodeFell}, true},
-		{"loss", inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: inspect.CauseLost}}, true},
-		{"eviction", inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: inspect.CauseEvicted}}, true},
+		{"loss", inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: judge.CauseLost}}, true},
+		{"eviction", inspect.Event{Kind: inspect.Released, Reason: &inspect.Reason{Cause: judge.CauseEvicted}}, true},
 		{"acquisition after an expiry", inspect.Event{Kind: inspect.Taken, Reason: &inspect.Reason{Cause: inspect.CauseAfterExpiry}}, true},
 	} {
 		if got := Parse("is:problem").MatchEvent(&c.event); got != c.want {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dlock/inspect"
-	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -32,7 +31,7 @@ func TestARaceDoesNotChangeTheMargin(t *testing.T) {
 		s.At = tuitest.Now
 		s.Complete = true
 		s.Locks = tuitest.Refs(l)
-		got := lockinfo.Count(&s, nil).Margin(&s)
+		got := tuitest.Count(&s, nil).Margin(&s)
 		if !strings.Contains(string(got), c.want) {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
 		}

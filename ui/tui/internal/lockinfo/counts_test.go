@@ -15,7 +15,8 @@ func TestAHighFindingIsAnAlertBetweenTwoHolds(t *testing.T) {
 		s.Locks = []*inspect.Lock{
 			{ID: inspect.ID{Key: "lock:payouts"}, State: inspect.Expired, Findings: []inspect.Finding{{ID: "foreign-release", Severity: severity}}},
 		}
-		if got := (words.Briefing{Snapshot: &s}).OfAll(Count(&s, nil).Census, words.Loss{}); string(got.Head.Label) != want {
+		counts, _ := new(Counter).Count(&s, nil)
+		if got := (words.Briefing{Snapshot: &s}).OfAll(counts.Census, words.Loss{}); string(got.Head.Label) != want {
 			t.Errorf("%s: want %s, got %v", severity, want, got)
 		}
 	}

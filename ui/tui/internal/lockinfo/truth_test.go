@@ -130,6 +130,7 @@ func score(t *testing.T, sc scenario, w *world, seed uint64) {
 	ctx, stop := context.WithTimeout(t.Context(), sc.history+2*time.Minute)
 	defer stop()
 	var (
+		counter   Counter
 		counts    Counts
 		harmSince time.Time
 		harmed    bool
@@ -139,7 +140,8 @@ func score(t *testing.T, sc scenario, w *world, seed uint64) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.catchUp()
-		w.watched, counts = true, Count(&s, counts.Queues)
+		w.watched = true
+		counts, _ = counter.Count(&s, counts.Queues)
 		b := words.Briefing{Voice: words.Voice{Live: true}, Snapshot: &s, Now: s.At}
 		summary, l := b.OfAll(counts.Census, words.LossOf(&s)), ByID(&s, inspect.ID{Key: simKey})
 		var status inspect.Status

@@ -9,7 +9,6 @@ import (
 	"dlock/inspect"
 	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/lockdesc"
-	"dlock/ui/tui/internal/lockinfo"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -42,7 +41,7 @@ func TestARowWithoutAQuorum(t *testing.T) {
 		waiter := inspect.HeardClient{Addr: "10.0.0.12:5000", Certain: true, Count: 1}
 		snap := snapshotAt(0, l.WithHeard(inspect.Heard{At: tuitest.Now, Waiters: []inspect.HeardClient{waiter}}))
 		snap.Target = tuitest.Fresh(2).Target
-		nextExpiry := lockinfo.Count(&snap, nil).FirstEnd
+		nextExpiry := tuitest.Count(&snap, nil).FirstEnd
 		if nextExpiry.IsZero() != (c.want[0] == "no quorum") {
 			t.Errorf("%s: the summary's next expiry is %v", name, nextExpiry)
 		}

@@ -71,7 +71,8 @@ func TestThePanelKeepsTheCauseThatItsActionRefersTo(t *testing.T) {
 	for cause, isOnlyExpiry := range map[string]bool{expired: true, overlapped: false} {
 		l := tuitest.PlainLock("lock:a", "hhhhh", time.Hour)
 		l.Findings = []inspect.Finding{{
-			ID: evidence.FindingOverrun, Severity: inspect.High, Unconfirmed: isOnlyExpiry, Text: cause, Advice: trace.ExpiryFix,
+			ID: evidence.FindingOverrun, Severity: inspect.High, Unconfirmed: isOnlyExpiry, Text: cause,
+			Advice: trace.ExpiryFixFor(trace.Hold{}, dialect.Settings{}),
 		}}
 		s := tuitest.Fresh(5, *l)
 		sc := tuitest.ContextOf(&s, 120, 36)

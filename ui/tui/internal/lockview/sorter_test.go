@@ -12,6 +12,7 @@ import (
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/lockinfo"
+	"dlock/ui/tui/internal/tuitest"
 )
 
 // sortedRows lists the locks that match in a new view, also those that have ended.
@@ -22,7 +23,7 @@ func sortedRows(locks []*inspect.Lock, f filter.Filter, by Order, reverse bool) 
 
 // arrangeFromScratch reads and sorts every lock. It takes the cases as given, since those depend on earlier snapshots.
 func arrangeFromScratch(o Arrangement, known cases) (rows []int, counts lockinfo.Counts) {
-	locks, counts := o.Snap.Locks, lockinfo.Count(&o.Snap, o.queues)
+	locks, counts := o.Snap.Locks, tuitest.Count(&o.Snap, o.queues)
 	for i, l := range locks {
 		if o.filter.MatchLock(l) && (!ended(l) || known[l.ID] != nil || o.listsEnded || l.ID == o.selected) {
 			rows = append(rows, i)

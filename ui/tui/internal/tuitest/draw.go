@@ -22,7 +22,7 @@ func ContextOf(s *inspect.Snapshot, w, h int) *screen.Context {
 	k := PlainStyles()
 	return &screen.Context{
 		Styles: k, Layout: screen.NewLayout(w, h, false), Snap: s, Loaded: true,
-		Counts: lockinfo.Count(s, nil), Marks: &lockinfo.Marks{}, Now: Now, Wall: Now, Since: Ago(5 * time.Minute),
+		Counts: Count(s, nil), Marks: &lockinfo.Marks{}, Now: Now, Wall: Now, Since: Ago(5 * time.Minute),
 	}
 }
 
@@ -36,4 +36,15 @@ func LineWith(t *testing.T, lines []string, what string) string {
 	}
 	t.Fatalf("no line has %q:\n%s", what, strings.Join(lines, "\n"))
 	return ""
+}
+
+// Count counts each lock of a snapshot, without the shortcuts of [lockinfo.Counter].
+func Count(s *inspect.Snapshot, before map[inspect.ID]lockinfo.Queue) lockinfo.Counts {
+	return lockinfo.Count(s, before, func(yield func(*inspect.Lock, int) bool) {
+		for _, l := range s.Locks {
+			if !yield(l, 1) {
+				return
+			}
+		}
+	})
 }
