@@ -1,6 +1,7 @@
 // Package demo runs the real lock core on real nodes with workers that contend
 // and write to a real store, so that people can watch locks, break things, and
 // see what each way to lock makes of it. Nothing it shows is acted.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // A [Scenario] says what the workers do, a [Mode] how they are kept apart,
 // [Faults] what can be broken. Modes are changed while it runs; each has a

@@ -1,20 +1,31 @@
-// Package inspect looks at locks that live in Redis, judges them, explains
-// them and, when a person asks for it, releases them.
+// Package inspect lists, watches and releases the Redis locks of any library.
 //
-// It is the door: [New] opens an [Inspector], which makes each [Snapshot] and carries out
-// each [Plan]. The work is done in the packages below, see docs/internals/architecture.md: poll says
-// what a Watch asks when, redis what is sent to a server and what never is, judge what the
-// answers mean.
-//
-// The examples show how to list the locks ([Inspector.Look]), watch them ([Inspector.Watch]) and release
-// one ([PlanRelease]). In short:
+// Connect with [dlock/lockcore/node.OpenAll], and pass the nodes to [New]. Several nodes are the nodes of a Redlock.
 //
 //	nodes, err := node.OpenAll([]string{"redis://localhost:6379"}, node.Options{})
 //	if err != nil {
 //		return err
 //	}
 //	defer node.CloseAll(nodes)
-//	snapshot, err := inspect.New(nodes, inspect.Config{}).Look(ctx)
+//	inspector := inspect.New(nodes, inspect.Config{}) // scans lock:*; Match selects other keys
+//
+// To list the locks once, call Look, or Get for known keys. Each [Lock] of the [Snapshot] has
+// its holder, its remaining TTL, the nodes that store it, and its status.
+//
+//	snapshot, err := inspector.Look(ctx)
+//
+// To watch them, call Watch. It delivers a snapshot for each refresh until its context ends.
+//
+//	err = inspector.Watch(ctx, func(snapshot inspect.Snapshot) { … })
+//
+// To release one, make a [Plan] for the token that was read, and execute it. A holder with
+// another token keeps its lock, and the [Result] has each node's outcome.
+//
+//	plan, err := inspect.PlanRelease(*lock, lock.Owners[0].Token)
+//	result := inspector.Execute(ctx, plan, false) // true is a dry run
+//
+// The examples are complete programs. What they and the manual show keeps working in the next
+// release. The other names are for dlock itself, and may change.
 //
 // # What a lock is
 //
@@ -35,6 +46,5 @@
 // never a row number, never the displayed text.
 //
 // Strings in these types that came from Redis (keys, tokens, owners, error
-// texts) are raw bytes. They must go through the cleaner of package ui/internal/text
-// before they reach a terminal.
+// texts) are raw bytes. Quote them, as with %q, before they reach a terminal.
 package inspect

@@ -1,5 +1,6 @@
 // Style checks the two rules of layout for which golangci-lint has no linter: an assignment has its own
-// line, and a line has at most 160 columns. It skips the files whose path existed at a commit.
+// line, and a line has at most 160 columns. It skips the files whose path existed at a commit,
+// also if their package has moved since.
 //
 //	style ROOT COMMIT
 package main
@@ -14,6 +15,8 @@ import (
 	"strings"
 )
 
+var formerPath = strings.NewReplacer("ui/internal/text/", "ui/text/", "ui/tui/internal/noquery/", "ui/tui/noquery/")
+
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) != 3 {
@@ -24,7 +27,7 @@ func main() {
 	exempt := gitFiles(root, "ls-tree", "-r", "--name-only", commit)
 	failed := false
 	for _, path := range gitFiles(root, "ls-files", "*.go") {
-		if slices.Contains(exempt, path) {
+		if slices.Contains(exempt, formerPath.Replace(path)) {
 			continue
 		}
 		source, err := os.ReadFile(filepath.Join(root, path))

@@ -2,6 +2,7 @@
 // restarted with or without their data, paused, put into another time, and cut
 // off from a client or slowed towards it (see [Link]). The demo breaks them in
 // front of people, the tests of every package behind them.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // Redis nodes are of two kinds. Embedded nodes live in this process and need
 // nothing installed. Process nodes are redis-server children, for what only

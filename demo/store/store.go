@@ -2,6 +2,7 @@
 // balance or a calendar, kept in rows that are read, thought about and written
 // back, and a ledger of what was done to them. It counts damage from what is
 // stored, never from what a worker says it did.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // A row can be written in four ways, one for each answer to the question of
 // who keeps two workers from overwriting each other: nobody or a lock outside

@@ -1,4 +1,5 @@
 // Package access has the connection options and the server interface of the stores other than Redis.
+// Its Go API is for dlock itself, and may change in any release.
 package access
 
 import (

@@ -1,6 +1,7 @@
 // Package agecache keeps the ages of locks between runs of dlock, in one file for each
 // deployment, and the statistics of groups in another. Ages are stored by hash and statistics by
 // pattern; no file has a token. A file that is missing or damaged costs only what it held.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // record.go stores the ages. [Cache.Since] decides which age of an earlier run still applies, and renewed.go
 // does so across renewals. clocks.go checks it against the server's clock.

@@ -1,5 +1,6 @@
 // Package etcd inspects the locks of etcd: those of etcdctl lock and elect, of the lock
 // service, and of Mutex and Election of the Go client. A release revokes the holder's lease.
+// Its Go API is for dlock itself, and may change in any release.
 package etcd
 
 import (

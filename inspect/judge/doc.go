@@ -1,6 +1,7 @@
 // Package judge classifies locks. From the current and earlier replies of all nodes for a key, it derives
 // one [Lock] with its state, holders and findings, and the [Event] values for what changed. It also plans
 // releases ([PlanRelease]). It does no I/O and reads no clock: the time is an argument.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // The rules that compare a hold with its group are in package holds, since a trace needs them too.
 //

@@ -1,4 +1,5 @@
 // Package lockrows finds the locks that are rows of a table in PostgreSQL, MySQL or MariaDB, for dlock why.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // It picks tables by their columns (rule.go, catalog.go), reads the held rows twice (watch.go,
 // query.go), and writes the UPDATE that would release one (update.go). It sends only SELECT statements,

@@ -1,4 +1,5 @@
 // Package metrics makes Prometheus metrics of what an inspection sees.
+// Its Go API is for dlock itself, and may change in any release.
 //
 //	Inspector.Watch -> Collector.Observe -> tally -> Collector.Collect -> /metrics
 //

@@ -1,6 +1,7 @@
 // Package mysql inspects the locks of a MySQL or MariaDB server: named locks, and the rows and tables that a
 // client waits for. It never writes and releases nothing, since KILL cannot check that its session still
 // holds the lock. See docs/stores.md.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // sources.go decides which of a server's tables are read, and advice.go tells the user how to free a lock. The
 // rules that also apply to PostgreSQL are in package sqlstore.

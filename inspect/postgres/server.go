@@ -1,6 +1,7 @@
 // Package postgres inspects the locks of a PostgreSQL server: advisory locks, and the tables, rows
 // and transactions that a client waits for. A poll only reads the catalog. A release terminates the
 // holder's session, since one session cannot release another's lock. See docs/stores.md.
+// Its Go API is for dlock itself, and may change in any release.
 package postgres
 
 import (

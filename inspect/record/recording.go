@@ -1,4 +1,5 @@
 // Package record keeps what an inspection saw in a file, and shows it again.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // A recording is a file of JSON lines: a header, a key frame with all of a
 // snapshot, and then what has changed with each snapshot. A [Writer] appends to

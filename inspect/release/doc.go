@@ -1,5 +1,6 @@
 // Package release decides what a force-release may send. The prompt of dlock release and the dialog of the live view
 // keep only input and rendering, and no other code changes what a plan compares. It has no I/O, clock or text.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // A front end checks each lock against the [Conditions], and gathers the evidence that is missing with
 // a [Watch]. It gives its reads to a [Hold], asks about the holds that [Next] returns, sends the plans

@@ -1,5 +1,6 @@
 // Package who finds the clients that hold and wait for Redis locks of any library, from
 // short MONITOR samples joined with CLIENT LIST.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // A [Session] schedules the samples (session.go), replays them (replay.go), and then reads the locks (evaluate.go).
 // Meanwhile a [stream] takes the next samples on the same connection, within a byte budget and while the

@@ -1,5 +1,6 @@
 // Package zookeeper inspects the locks that Curator, kazoo and go-zookeeper keep in ZooKeeper.
 // It never writes: no release is safe over the protocol of ZooKeeper's clients.
+// Its Go API is for dlock itself, and may change in any release.
 package zookeeper
 
 import (

@@ -1,6 +1,7 @@
 // Package consensus implements the etcd and ZooKeeper calls that the inspector needs to read
 // locks and the demo to acquire them. It takes the options of package node and follows its rules:
 // opening does no I/O, read-only mode is enforced where requests are sent, and errors contain no secret.
+// Its Go API is for dlock itself, and may change in any release.
 package consensus
 
 import (

@@ -1,4 +1,5 @@
 // Package oneline formats errors without line breaks, so that each error is one log line.
+// Its Go API is for dlock itself, and may change in any release.
 package oneline
 
 import "strings"

@@ -1,5 +1,6 @@
 // Package typed parses words, globs, durations and sizes as users type them or paste them from
 // chat tools and env files. It rejects ambiguous input.
+// Its Go API is for dlock itself, and may change in any release.
 package typed
 
 import (

@@ -1,5 +1,6 @@
 // Package cli is dlock's command line: what people type during an incident
 // and what scripts parse. Names, exit codes and JSON fields are a contract.
+// Its Go API is for dlock itself, and may change in any release.
 //
 //	arguments, environment -> settings -> connect -> inspect -> words, document
 //

@@ -2,6 +2,7 @@
 // the nodes, the events, the findings and, over a demo,
 // its workers; the command line; and the dialog that force-releases one lock or
 // several. Over a [Recording] the same screens show the past.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // Data flows one way:
 //

@@ -1,4 +1,5 @@
 // Package labtest gives tests a lab of Redis nodes that ends with the test.
+// Its Go API is for dlock itself, and may change in any release.
 package labtest
 
 import (

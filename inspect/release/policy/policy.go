@@ -1,5 +1,6 @@
 // Package policy has the table that decides what a release may delete, and what it saves first. dlock release, the
 // live view and the commands that dlock why prints all follow it.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // policy.go has the table, and kind.go finds the row of a key.
 package policy

@@ -1,5 +1,6 @@
 // Package embedded is an in-process Redis server that can be killed, paused and emptied,
 // and whose keys expire in real time. Tests use it through locktest or the demo's lab.
+// Its Go API is for dlock itself, and may change in any release.
 package embedded
 
 import (

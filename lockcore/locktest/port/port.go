@@ -1,5 +1,6 @@
 // Package port reserves a TCP port for a node that is killed and restarted, so that tests
 // in other processes cannot take it meanwhile.
+// Its Go API is for dlock itself, and may change in any release.
 package port
 
 import (

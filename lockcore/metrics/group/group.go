@@ -1,6 +1,7 @@
 // Package group puts names of locks into groups, so that a metric may have one
 // series for each group: with one for each name there would be as many series as
 // there ever were orders.
+// Its Go API is for dlock itself, and may change in any release.
 //
 // [Of] folds what differs from one lock of a kind to the next, and a [Set]
 // bounds how many groups there are.

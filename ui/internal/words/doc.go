@@ -2,10 +2,9 @@
 // the commands, the report and the live view use the same words.
 //
 // It neither classifies nor draws: it takes values of package inspect and a time, and returns
-// [text.Safe]. The caller chooses colours, columns and labels. Scripts parse the cells and events
-// of a [Voice] that is not live, so those must not change. Sentences may.
+// [text.Safe]. The caller chooses colours, columns and labels.
 //
-// The internal package lockdesc decides a lock's status, holder, age and TTL, and describe.go puts them into labelled
+// Package lockdesc decides a lock's status, holder, age and TTL, and describe.go puts them into labelled
 // lines. deployment.go has the summary of a deployment, and brief*.go the facts in the live view's panel.
 // Text that only one command or view shows belongs in its own package.
 package words

@@ -85,7 +85,8 @@ func TestAttemptsAreNoHolders(t *testing.T) {
 	l.HeldSince = time.Time{}
 	s := tuitest.Fresh(2, l)
 	b := tuitest.ContextOf(&s, 120, 36).Briefing()
-	if cell, fact := lockdesc.HoldersOf(&l).Label(lockdesc.Format{Live: true}), words.Describe(b, &l).Of(words.FactHolder); cell != "attempt? worker-7f9c:4411" || fact.Label != "attempt?" {
+	cell := lockdesc.HoldersOf(&l).Label(lockdesc.Format{Live: true})
+	if fact := words.Describe(b, &l).Of(words.FactHolder); cell != "attempt? worker-7f9c:4411" || fact.Label != "attempt?" {
 		t.Errorf("cell %q, fact %+v", cell, fact)
 	}
 }
@@ -95,7 +96,8 @@ func TestAFormerHolderIsCalledSo(t *testing.T) {
 	s := tuitest.Fresh(2, l)
 	l.HeldSince, l.History = time.Time{}, []inspect.Event{{At: tuitest.Ago(time.Second), Kind: inspect.Released, Token: l.Owners[0].Token}}
 	b := tuitest.ContextOf(&s, 120, 36).Briefing()
-	if cell, fact := lockdesc.HoldersOf(&l).Label(lockdesc.Format{Live: true}), words.Describe(b, &l).Of(words.FactHolder); cell != "former worker-7f9c:4411" || fact.Label != "former" {
+	cell := lockdesc.HoldersOf(&l).Label(lockdesc.Format{Live: true})
+	if fact := words.Describe(b, &l).Of(words.FactHolder); cell != "former worker-7f9c:4411" || fact.Label != "former" {
 		t.Errorf("cell %q, fact %+v", cell, fact)
 	}
 }
