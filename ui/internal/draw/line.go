@@ -2,6 +2,7 @@ package draw
 
 import (
 	"strings"
+	"unicode/utf8"
 
 	"dlock/ui/internal/text"
 )
@@ -58,6 +59,19 @@ func cut(s text.Safe, room int) text.Safe {
 }
 
 const ellipsis text.Safe = "…"
+
+// prefix is the longest head of s of at most w cells that ends at a rune.
+func prefix(s text.Safe, w int) text.Safe {
+	end := 0
+	for end < len(s) {
+		_, n := utf8.DecodeRuneInString(string(s[end:]))
+		if text.Width(s[:end+n]) > w {
+			break
+		}
+		end += n
+	}
+	return s[:end]
+}
 
 // turn ends the open style, unless it is this one, and begins this one.
 func (l *Line) turn(st Style) {
@@ -118,7 +132,7 @@ func Ends(width int, left, right *Line) string {
 // behind what lead has already.
 func Hanging(lead *Line, x int, st Style, s text.Safe) []string {
 	var out []string
-	for _, part := range Wrap(s, lead.Width-x) {
+	for _, part := range text.HardWrap(s, lead.Width-x) {
 		out = append(out, lead.To(x).Add(st, part).String())
 		lead = NewLine(lead.Width)
 	}

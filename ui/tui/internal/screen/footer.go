@@ -64,7 +64,7 @@ func (sc *Context) MessageLine(st draw.Style, s text.Safe) string {
 const messageMargins = 3
 
 // WrapMessage divides a text into parts that each fit a [Context.MessageLine] of that width.
-func WrapMessage(s text.Safe, width int) []text.Safe { return draw.Wrap(s, width-messageMargins) }
+func WrapMessage(s text.Safe, width int) []text.Safe { return text.HardWrap(s, width-messageMargins) }
 
 // CompletionLine draws the completions of a field in place of the key line, or usage if there are
 // none.
