@@ -2,12 +2,12 @@ package judge
 
 import (
 	"math"
-	"slices"
 	"time"
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/internal/timetext"
+	"dlock/inspect/timeorder"
 )
 
 // A release needs more proof of an age than a warning does. This file leaves out what is only likely, and what rests on
@@ -164,6 +164,6 @@ func (l *Lock) timeWithoutWrite(now time.Time) time.Duration {
 	if l.Expiry.Never || since.IsZero() {
 		return l.ProvenIdle(now)
 	}
-	lastWrite := slices.MaxFunc([]time.Time{since, l.LastRenewal}, time.Time.Compare)
+	lastWrite := timeorder.Later(since, l.LastRenewal)
 	return max(l.ProvenIdle(now), now.Sub(lastWrite))
 }

@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
+	"dlock/inspect/timeorder"
 )
 
 // Request selects the rows to read.
@@ -189,9 +190,9 @@ func (w *watcher) read(ctx context.Context, t *watched) {
 	case needsLongScan:
 		t.due = t.end
 	case t.isBareFlag():
-		t.due = earlier(t.end, t.read.Add(flagInterval))
+		t.due = timeorder.Earlier(t.end, t.read.Add(flagInterval))
 	default:
-		t.due = earlier(t.end, t.read.Add(rowInterval))
+		t.due = timeorder.Earlier(t.end, t.read.Add(rowInterval))
 	}
 }
 
@@ -209,7 +210,7 @@ func (w *watcher) keepScanned(ctx context.Context, t *watched, rows [][]value) {
 	}
 	t.wasHeld = len(t.records)
 	t.scanned = t.read
-	t.end = earlier(t.read.Add(w.window), w.lastRead)
+	t.end = timeorder.Earlier(t.read.Add(w.window), w.lastRead)
 }
 
 // withNewest adds to a truncated scan, whose rows may all be leftovers from long ago. Without a primary
@@ -225,13 +226,6 @@ func (w *watcher) withNewest(ctx context.Context, t lockTable, rows [][]value) [
 		}
 	}
 	return rows
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
 }
 
 func (w *watcher) wants(t lockTable, r record) bool {

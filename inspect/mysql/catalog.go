@@ -11,6 +11,7 @@ import (
 
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
+	"dlock/inspect/timeorder"
 )
 
 // catalog is the server's state in one poll. Its times are by the server's clock.
@@ -240,7 +241,7 @@ func (c *catalog) dateSessions(last *catalog) {
 		switch {
 		case s.waitsForRow():
 			// A wait is no older than its statement.
-			began := slices.MaxFunc([]time.Time{s.transaction.waitingSince, s.since}, time.Time.Compare)
+			began := timeorder.Later(s.transaction.waitingSince, s.since)
 			s.waitingSince = steady(began, before.waitingSince)
 		case !s.isWaiting:
 		case before.isWaiting && before.since.Equal(s.since):

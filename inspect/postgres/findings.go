@@ -13,6 +13,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/internal/sqlstore"
+	"dlock/inspect/timeorder"
 )
 
 // longWait is the time after which a wait or an idle session is no longer normal for a database.
@@ -123,16 +124,9 @@ func (s *session) chainAdvice() string {
 func (l *lock) waitingSince() (since time.Time) {
 	for _, w := range l.waiters {
 		// Before version 14 a wait has no start, and that of its query is used.
-		since = earlierKnown(since, cmp.Or(w.wait.since, w.changed))
+		since = timeorder.EarlierKnown(since, cmp.Or(w.wait.since, w.changed))
 	}
 	return since
-}
-
-func earlierKnown(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }
 
 // remark is the most important finding about one holder, with an empty ID for none.

@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/timeorder"
 )
 
 // maxDescribed limits the holders of one lock whose sessions are shown in detail.
@@ -123,10 +124,10 @@ func (l *lock) addScope(out *evidence.Listing) {
 // heldBy is the earliest time at which a holder is known to have had the lock. A wait proves that
 // only if it is for the holder's transaction: an advisory lock may have changed hands.
 func (l *lock) heldBy(h hold) time.Time {
-	at := earlierKnown(h.inactiveSince(), l.since)
+	at := timeorder.EarlierKnown(h.inactiveSince(), l.since)
 	for _, w := range l.waiters {
 		if h.xid != "" && w.wait.xid == h.xid {
-			at = earlierKnown(at, w.wait.since)
+			at = timeorder.EarlierKnown(at, w.wait.since)
 		}
 	}
 	return at

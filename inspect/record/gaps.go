@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 )
 
 // Break is a gap in a recording, from the last snapshot before it to the first after it. Damaged
@@ -68,7 +69,7 @@ func (r *Recording) Breaks() func(*Frame) (Break, bool) {
 		}
 		b := Break{From: seen, To: f.At, Damaged: c.damaged}
 		broken := !first && c.seam(f) && f.At.After(seen)
-		seen = later(seen, f.At)
+		seen = timeorder.Later(seen, f.At)
 		c.pass(f)
 		return b, broken
 	}
@@ -118,11 +119,4 @@ func (f *Frame) pending() bool {
 	return slices.ContainsFunc(f.Target().Nodes, func(n inspect.NodeStatus) bool {
 		return n.State == inspect.NodePending
 	})
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

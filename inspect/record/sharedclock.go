@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 )
 
 // clock is the playback position that the players of several recordings share.
@@ -38,7 +39,7 @@ func (c *clock) span() (from, to time.Time) {
 		if i == 0 || first.Before(from) {
 			from = first
 		}
-		to = later(to, last)
+		to = timeorder.Later(to, last)
 	}
 	return from, to
 }

@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/timeorder"
 )
 
 // This file ties a lock's problem to the hold that had it, for a recording's [Summary]. The lock's other holders
@@ -111,7 +112,7 @@ func (s *stuckHold) observe(l *inspect.Lock, status inspect.Status) {
 		s.Status = status
 	}
 	s.wasLeaked = s.wasLeaked || status.Name == inspect.StatusLeak
-	s.LastRenewal = later(s.LastRenewal, l.LastRenewal)
+	s.LastRenewal = timeorder.Later(s.LastRenewal, l.LastRenewal)
 	s.MostWaiters = max(s.MostWaiters, l.Waiters.Value)
 	s.Refused = max(s.Refused, l.Refused)
 	s.LikelyAwaited = s.LikelyAwaited || l.LikelyAwaited()

@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/timeorder"
 )
 
 // Summary is what happened in a recording, as a report tells it. All names and
@@ -238,7 +239,7 @@ func (m *summing) frame(f *Frame, first, fresh bool) {
 		return
 	}
 	seam := !first && m.seam(f)
-	s.To, s.Missed = later(s.To, f.At), s.Missed+f.Missed
+	s.To, s.Missed = timeorder.Later(s.To, f.At), s.Missed+f.Missed
 	m.nodes(f, first)
 	m.shortage(f)
 	if !first { // what was before the beginning is no part of it

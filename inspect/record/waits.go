@@ -8,6 +8,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/timeorder"
 )
 
 // This file follows each lock's wait queue through a recording, for its [Summary].
@@ -115,7 +116,7 @@ func (q *queue) heldBy(h *Hold) {
 			if h.Ended != "" && h.To.Before(to) {
 				to = h.To
 			}
-			return to.Sub(later(h.From, q.From))
+			return to.Sub(timeorder.Later(h.From, q.From))
 		})
 	}
 	q.holder = h
@@ -147,7 +148,7 @@ func (q *queue) see(list []dialect.Waiter, holder *Hold, at time.Time) {
 			continue
 		case q.granted(stay, holder):
 			stay.Ended = inspect.Taken
-			stay.To = later(q.waitedUntil(stay), holder.From)
+			stay.To = timeorder.Later(q.waitedUntil(stay), holder.From)
 			stay.Late = q.Cut && holder.Before
 		case q.Cut:
 			stay.Ended = inspect.Gap

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 )
 
 const (
@@ -112,7 +113,7 @@ func (g Omission) Suggested() []Omitted {
 func (a Omitted) mayBeStuck() bool {
 	var readAt time.Time
 	for _, c := range a.Lock.Copies {
-		readAt = later(readAt, c.SampledAt)
+		readAt = timeorder.Later(readAt, c.SampledAt)
 	}
 	return a.Lock.Overdue() || a.Demand.Any() && !isRecent(a.Lock, readAt)
 }

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/timeorder"
 )
 
 // maxRenewalWait covers the usual watchdogs, which renew at a third of a TTL of up to 90 s.
@@ -103,8 +104,8 @@ func (w *Watch) AddOwned(l *inspect.Lock, token string, g *inspect.Group, at tim
 		}, at)
 	default:
 		h.tokens = append(h.tokens, token)
-		h.quietUntil = later(h.quietUntil, at.Add(wait))
-		h.searchUntil = later(h.searchUntil, searchUntil)
+		h.quietUntil = timeorder.Later(h.quietUntil, at.Add(wait))
+		h.searchUntil = timeorder.Later(h.searchUntil, searchUntil)
 	}
 	return Selected
 }

@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/timeorder"
 )
 
 // The user asserts that an owner is dead, and a watch looks for evidence against that. With any, the owner keeps all
@@ -81,8 +82,8 @@ func (w *Watch) ownerWaitEnd() time.Time {
 	if w.owner.isRunning || w.owner.minWait == 0 {
 		return time.Time{}
 	}
-	from := later(w.owner.began, w.SearchEnded)
-	checkedAt := later(from, w.owner.checkedAt)
+	from := timeorder.Later(w.owner.began, w.SearchEnded)
+	checkedAt := timeorder.Later(from, w.owner.checkedAt)
 	end := from.Add(w.owner.minWait + w.sleptBetween(from, checkedAt))
 	if !checkedAt.Before(end) {
 		return time.Time{}
@@ -93,7 +94,7 @@ func (w *Watch) ownerWaitEnd() time.Time {
 // activityWait is how long a young hold waits for a sign of its owner on any key. The hold's own
 // idle time does not count, since it says nothing about the owner's other jobs. The wait ends before the hold expires.
 func (w *Watch) activityWait(l *inspect.Lock, token string, untilOld time.Duration, at time.Time) time.Duration {
-	limit := later(at, w.SearchEnded).Add(OwnerRenewalWait).Sub(at)
+	limit := timeorder.Later(at, w.SearchEnded).Add(OwnerRenewalWait).Sub(at)
 	switch {
 	case !l.OnRedis():
 		return 0

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 )
 
 const (
@@ -145,25 +146,18 @@ func (w *Watch) include(key string, h *watched, at time.Time) {
 	h.awakeAsOf = at
 	w.holds[key] = h
 	w.keys = append(w.keys, key)
-	w.lastRestart = later(w.lastRestart, w.end(h).Add(w.end(h).Sub(at)))
+	w.lastRestart = timeorder.Later(w.lastRestart, w.end(h).Add(w.end(h).Sub(at)))
 }
 
 // end is when a hold has been watched for long enough.
 func (w *Watch) end(h *watched) time.Time {
 	if h.owned != nil && !w.owner.isRunning {
-		return later(h.quietUntil, h.searchUntil)
+		return timeorder.Later(h.quietUntil, h.searchUntil)
 	}
 	if h.since.IsZero() {
 		return h.quietUntil
 	}
-	return later(h.quietUntil, h.since.Add(w.Conditions.HeldFor))
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
+	return timeorder.Later(h.quietUntil, h.since.Add(w.Conditions.HeldFor))
 }
 
 func (w *Watch) keysOf(matches func(*watched) bool) (keys []string) {
@@ -258,7 +252,7 @@ func (w *Watch) Done() bool { return w.keysOf(w.isPending) == nil && w.ownerWait
 func (w *Watch) End() time.Time {
 	end := w.ownerWaitEnd()
 	for _, key := range w.keysOf(w.isPending) {
-		end = later(end, w.end(w.holds[key]))
+		end = timeorder.Later(end, w.end(w.holds[key]))
 	}
 	return end
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect/store"
+	"dlock/inspect/timeorder"
 )
 
 // A sleep of the machine does not count towards a [Watch]. dlock sees nothing during it, and a step of the wall
@@ -25,7 +26,7 @@ func (w *Watch) skipSleeps(now time.Time) {
 // skipSleepsOf moves a hold's start and its waits by the sleeps until now.
 func (w *Watch) skipSleepsOf(h *watched, now time.Time) {
 	slept := w.sleptBetween(h.awakeAsOf, now)
-	h.awakeAsOf = later(h.awakeAsOf, now)
+	h.awakeAsOf = timeorder.Later(h.awakeAsOf, now)
 	for _, t := range []*time.Time{&h.since, &h.quietUntil, &h.searchUntil} {
 		if !t.IsZero() {
 			*t = t.Add(slept)

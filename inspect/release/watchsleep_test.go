@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/judge"
+	"dlock/inspect/timeorder"
 )
 
 func TestASleepDoesNotCountTowardsAWatch(t *testing.T) {
@@ -13,7 +14,7 @@ func TestASleepDoesNotCountTowardsAWatch(t *testing.T) {
 	asleep := start.Add(time.Second)
 	awake := asleep.Add(sleep)
 	slept := func(from, to time.Time) time.Duration {
-		began := later(from, asleep)
+		began := timeorder.Later(from, asleep)
 		return max(0, min(awake.Sub(began), to.Sub(began)))
 	}
 	withTTL := stored{key: "a", token: unique, expires: start.Add(time.Hour)}

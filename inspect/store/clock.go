@@ -3,6 +3,8 @@ package store
 import (
 	"sync"
 	"time"
+
+	"dlock/inspect/timeorder"
 )
 
 // Now is [time.Now] for observations: the difference between two results includes the time that the machine slept.
@@ -46,7 +48,7 @@ func (c *clock) read(now func() time.Time) time.Time {
 
 	awake := t.Sub(c.last)
 	previous := c.result().Round(0)
-	c.steady = later(c.steady.Add(awake), wall)
+	c.steady = timeorder.Later(c.steady.Add(awake), wall)
 	if wall.Sub(c.last)-awake > shortestSleep {
 		c.sleeps = append(c.sleeps, sleep{began: previous.Add(awake), ended: c.steady})
 	}
@@ -65,15 +67,8 @@ func (c *clock) slept(from, to time.Time) (total time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, s := range c.sleeps {
-		began := later(s.began, from)
+		began := timeorder.Later(from, s.began)
 		total += max(0, min(s.ended.Sub(began), to.Sub(began)))
 	}
 	return total
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

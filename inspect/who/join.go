@@ -10,6 +10,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/store"
+	"dlock/inspect/timeorder"
 	"dlock/inspect/trace"
 )
 
@@ -264,6 +265,6 @@ func joinFinding(all []trace.Finding, found trace.Finding) []trace.Finding {
 		all[i] = found
 	}
 	all[i].Count = max(known.Count, found.Count)
-	all[i].Last = slices.MaxFunc([]time.Time{known.Last, found.Last}, time.Time.Compare)
+	all[i].Last = timeorder.Later(known.Last, found.Last)
 	return all
 }

@@ -12,6 +12,7 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/store"
+	"dlock/inspect/timeorder"
 	"dlock/inspect/trace"
 )
 
@@ -363,7 +364,7 @@ func (p *Polled) settingsOf(key string) dialect.Settings {
 func (p *Polled) dropOldestKey() {
 	latest := func(key string) (at time.Time) {
 		for _, in := range p.incidents[key] {
-			at = slices.MaxFunc([]time.Time{at, in.at}, time.Time.Compare)
+			at = timeorder.Later(at, in.at)
 		}
 		return at
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"dlock/inspect/timeorder"
 )
 
 // During a failover, releases and renewals fail or reach the old primary. A hold of that time may then expire
@@ -52,7 +54,7 @@ func (l *Log) NoteFailover(from, to time.Time, oldStayedUp bool) {
 func (l *Log) NotePromotion(by time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.promotedBy = earlierKnown(l.promotedBy, by)
+	l.promotedBy = timeorder.EarlierKnown(l.promotedBy, by)
 }
 
 // NoteRenewal takes a polled renewal of a running hold, which the log gets only at its end.
@@ -101,10 +103,10 @@ func (l *Log) failoverOfExpiry(key string, h *Hold) FailoverEffect {
 	}
 	ttlSet := h.End.Add(-h.TTL)
 	if !h.Renewed {
-		ttlSet = earlierKnown(ttlSet, h.Start)
+		ttlSet = timeorder.EarlierKnown(ttlSet, h.Start)
 		g := l.table.latest(key)
 		if !h.StartSeen && g != nil { // it may have been found only on the new primary
-			ttlSet = earlierKnown(ttlSet, h.End.Add(-g.TTL))
+			ttlSet = timeorder.EarlierKnown(ttlSet, h.End.Add(-g.TTL))
 		}
 	}
 	during := l.failoverDuring(ttlSet, h.End, h.Renewed || l.clientsRenew(key))
@@ -118,7 +120,7 @@ func (l *Log) FailoverOfRunning(g *Group, r *Running, v *Verdict, now time.Time)
 	}
 	ttlSet := slices.MaxFunc([]time.Time{r.NotBefore, r.Renewals.Last, v.Since}, time.Time.Compare)
 	if r.StartSeen {
-		ttlSet = later(ttlSet, r.Start)
+		ttlSet = timeorder.Later(ttlSet, r.Start)
 	}
 	// A failover does not explain a hold that was overdue before it.
 	releaseDue := now

@@ -3,6 +3,8 @@ package holds
 import (
 	"slices"
 	"time"
+
+	"dlock/inspect/timeorder"
 )
 
 // This file decides what a group learns from a hold that has ended. One event, such as a deploy, a crash or an
@@ -14,7 +16,7 @@ func (c *contribution) learnFromRelease(g *Group, h *Hold, now time.Time) {
 		c.withdrawRelease(g)
 		return
 	}
-	g.LastRelease = later(g.LastRelease, h.End)
+	g.LastRelease = timeorder.Later(g.LastRelease, h.End)
 	d := h.duration()
 	// A second observation of the hold must not be compared with the first.
 	if !c.compared {

@@ -3,6 +3,8 @@ package holds
 import (
 	"cmp"
 	"time"
+
+	"dlock/inspect/timeorder"
 )
 
 // Ending is how a hold ended.
@@ -114,8 +116,8 @@ const PollDelay = time.Second
 // overlap is for how long two observations ran at the same time, and negative for a pause between them.
 // It reports false if they cannot be of one hold.
 func overlap(a, b *Hold) (d time.Duration, same bool) {
-	from := later(a.Start, b.Start)
-	to := cmp.Or(earlierKnown(a.End, b.End), from.Add(PollDelay))
+	from := timeorder.Later(a.Start, b.Start)
+	to := cmp.Or(timeorder.EarlierKnown(a.End, b.End), from.Add(PollDelay))
 	d = to.Sub(from)
 	if follows(a, b) || follows(b, a) {
 		return d, false
@@ -178,19 +180,4 @@ func (h Hold) completed(polled Hold) Hold {
 	h.Enqueued = h.Enqueued || polled.Enqueued
 	h.Lingers = h.Lingers || polled.Lingers
 	return h
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
-
-// earlierKnown ignores a zero time, which stands for an unknown one.
-func earlierKnown(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }

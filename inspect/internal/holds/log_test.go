@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"dlock/inspect/timeorder"
 )
 
 const loggedKey = "lock:job:1"
@@ -30,7 +32,7 @@ func (l *testLog) polled(series string) {
 
 func (l *testLog) traced(series string) (last *Record) {
 	for _, s := range parseSeries(l.t, series) {
-		last = l.trace.Observe(loggedKey, nil, s.Hold, later(s.Start, s.End))
+		last = l.trace.Observe(loggedKey, nil, s.Hold, timeorder.Later(s.Start, s.End))
 	}
 	return last
 }

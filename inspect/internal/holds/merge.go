@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"dlock/inspect/timeorder"
 )
 
 // This file merges the traced holds of a lock with the polled ones. A trace has gaps, follows one node
@@ -247,7 +249,7 @@ func (c *correction) correctEnd() {
 	case isRival || c.endIsProven(h.Hold) && mayBeStoredAgain: // it was acquired again between two samples
 		rest.Start = h.End
 		if c.End.IsZero() {
-			rest.Start = later(h.End, c.lock.HeldSince)
+			rest.Start = timeorder.Later(h.End, c.lock.HeldSince)
 		}
 		c.last++
 		c.reacquired = true

@@ -3,6 +3,8 @@ package holds
 import (
 	"slices"
 	"time"
+
+	"dlock/inspect/timeorder"
 )
 
 // A read of a key can be newer than the trace, which sees no replies and learns only later which attempt has
@@ -68,7 +70,7 @@ func (l *Log) NotBefore(key string, tokenHash func() string) (at time.Time) {
 	if k := l.find(key); k != nil {
 		for _, r := range k.records {
 			if r.traced != nil && r.traced.Ending == Released {
-				at = later(at, r.traced.End)
+				at = timeorder.Later(at, r.traced.End)
 			}
 		}
 	}

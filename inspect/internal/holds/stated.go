@@ -3,6 +3,8 @@ package holds
 import (
 	"math"
 	"time"
+
+	"dlock/inspect/timeorder"
 )
 
 // This file has the rules for a hold about which the user has made a statement. They replace those that guess from
@@ -67,7 +69,7 @@ func (r *Running) needsOperator(v *Verdict) bool {
 // RecallLapse adds to a verdict that a stated leader had stopped renewing by a time, as another process saw.
 func (r *Running) RecallLapse(v *Verdict, since, now time.Time) {
 	v.Lapsed = true
-	v.LapsesAt = earlierKnown(v.LapsesAt, since)
+	v.LapsesAt = timeorder.EarlierKnown(v.LapsesAt, since)
 	if r.needsOperator(v) {
 		v.Stalled = v.reached(since.Add(LeaderGrace), now) || v.Stalled
 	}
@@ -84,5 +86,5 @@ func (r *Running) lapsesAt(h Liveness, now time.Time) time.Time {
 		return missed
 	}
 	ttl := r.Expiry.Sub(now) + h.Quiet
-	return later(missed, now.Add(MissedAfter(ttl/3)-h.Quiet))
+	return timeorder.Later(missed, now.Add(MissedAfter(ttl/3)-h.Quiet))
 }

@@ -3,6 +3,8 @@ package lanes
 import (
 	"slices"
 	"time"
+
+	"dlock/inspect/timeorder"
 )
 
 // The lengths of a live view's time axis.
@@ -24,7 +26,7 @@ func (a *Axis) Span(nodes Chart, charts []Chart, since time.Time, interval time.
 	const narrowsAfter = 30 * time.Second
 
 	now := nodes.Now
-	start := later(since, earliestToShow(nodes, charts))
+	start := timeorder.Later(since, earliestToShow(nodes, charts))
 	at, _ := slices.BinarySearch(axisSpans, now.Sub(start))
 	legible := longestLegible(charts)
 	span := min(axisSpans[min(at, len(axisSpans)-1)], legible)
@@ -75,7 +77,7 @@ func earliestToShow(nodes Chart, charts []Chart) time.Time {
 	recent := now.Add(-axisSpans[0])
 	include := func(p Period) {
 		if p.end(now).After(recent) {
-			earliest = earlier(earliest, p.From)
+			earliest = timeorder.Earlier(earliest, p.From)
 		}
 	}
 

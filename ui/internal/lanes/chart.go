@@ -3,6 +3,7 @@ package lanes
 import (
 	"time"
 
+	"dlock/inspect/timeorder"
 	"dlock/ui/internal/text"
 )
 
@@ -146,7 +147,9 @@ func (p Period) end(now time.Time) time.Time {
 }
 
 // activeUntil is until when the client acted as the holder.
-func (h *Hold) activeUntil(now time.Time) time.Time { return later(h.end(now), h.WorkedUntil) }
+func (h *Hold) activeUntil(now time.Time) time.Time {
+	return timeorder.Later(h.end(now), h.WorkedUntil)
+}
 
 // endIsKnown reports whether the hold is known to have lasted until To.
 func (h *Hold) endIsKnown() bool { return h.Ending != Unknown && !h.EndUnseen }
@@ -171,9 +174,9 @@ func (c *Chart) overlaps() []Overlap {
 		}
 		for j := range c.Holds {
 			other := &c.Holds[j]
-			both := Period{later(late.To, other.From), earlier(late.WorkedUntil, other.activeUntil(c.Now))}
+			both := Period{timeorder.Later(late.To, other.From), timeorder.Earlier(late.WorkedUntil, other.activeUntil(c.Now))}
 			if !other.endIsKnown() { // only its start is certain
-				both.To = earlier(both.To, other.From.Add(time.Nanosecond))
+				both.To = timeorder.Earlier(both.To, other.From.Add(time.Nanosecond))
 			}
 			if j != i && both.From.Before(both.To) {
 				all = append(all, Overlap{Period: both})
@@ -181,18 +184,4 @@ func (c *Chart) overlaps() []Overlap {
 		}
 	}
 	return all
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
 }

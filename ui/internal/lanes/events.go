@@ -7,6 +7,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/timeorder"
 	"dlock/inspect/trace"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
@@ -45,7 +46,7 @@ func readEvents(s *inspect.Snapshot, l *inspect.Lock, hotEnds []hotEnd, now time
 	}
 
 	for i := range events {
-		p.first = earlier(p.first, events[i].At)
+		p.first = timeorder.Earlier(p.first, events[i].At)
 		p.read(&events[i], l.Shared)
 	}
 	for i := range events { // an operator's event may come before or after its effect
@@ -167,7 +168,7 @@ func (p *past) raiseLastExpiry() {
 func (p *past) end(h *observedHold, e *inspect.Event, how Ending) {
 	p.blocking = time.Time{}
 	p.split = time.Time{}
-	h.lastRead = later(h.lastRead, e.Earliest().Add(-p.lag))
+	h.lastRead = timeorder.Later(h.lastRead, e.Earliest().Add(-p.lag))
 	h.To = e.At
 	h.Ending = how
 	h.EndUnseen = e.Late()
@@ -182,10 +183,10 @@ func (p *past) end(h *observedHold, e *inspect.Event, how Ending) {
 		h.Ending = Unknown
 	case h.outlasted: // in older recordings, Held counts only from when it became the first holder
 	case e.Held.Known && h.StartUnseen:
-		h.From = earlier(h.From, e.At.Add(-e.Held.Value))
+		h.From = timeorder.Earlier(h.From, e.At.Add(-e.Held.Value))
 		h.StartUnseen = false
 	case e.Held.Known: // it stops at the expiry, which the poll came after
-		h.To = earlier(h.To, h.From.Add(e.Held.Value))
+		h.To = timeorder.Earlier(h.To, h.From.Add(e.Held.Value))
 	}
 }
 
@@ -218,7 +219,7 @@ func (p *past) endHot(by time.Time) {
 		return
 	}
 	end := cmp.Or(p.hotEnds[i].freeSince, p.hotEnds[i].at)
-	p.busy = append(p.busy, Period{from, later(from, earlier(end, by))})
+	p.busy = append(p.busy, Period{from, timeorder.Later(from, timeorder.Earlier(end, by))})
 }
 
 // addRunning adds the present holders, of which those that dlock found at its start have no event.
@@ -232,7 +233,7 @@ func (p *past) addRunning(l *inspect.Lock, polledAt, now time.Time) {
 		if l.State == inspect.Held {
 			read = cmp.Or(read, polledAt)
 		}
-		h.lastRead = later(h.lastRead, read.Add(-evidence.LatencySlack))
+		h.lastRead = timeorder.Later(h.lastRead, read.Add(-evidence.LatencySlack))
 
 		since := provenSince(l)
 		provenEarlier := !since.IsZero() && since.Before(h.From)

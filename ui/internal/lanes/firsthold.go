@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 	"dlock/inspect/trace"
 )
 
@@ -24,7 +25,7 @@ func (f *Found) Note(l *inspect.Lock, now time.Time) {
 	case f.since.IsZero() || now.Before(f.since): // a replay may have gone back
 		*f = Found{owner: owner, since: l.HeldSince, until: now, sinceIsMinimum: l.HeldIsMinimum}
 	case owner.Token == f.owner.Token && !l.HeldSince.After(f.since):
-		f.until = later(f.until, now)
+		f.until = timeorder.Later(f.until, now)
 	}
 }
 
@@ -41,7 +42,7 @@ func (p *past) addFound(f Found, l *inspect.Lock, now time.Time) {
 	if f.since.IsZero() || now.Before(f.since) {
 		return
 	}
-	until := earlier(f.until, now)
+	until := timeorder.Earlier(f.until, now)
 	undecided := l.State != inspect.Held && l.State != inspect.Expired
 	if undecided && len(p.holds) == 0 && !l.Hot() {
 		p.add(f.owner.Token, f.owner.Name, until)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/timeorder"
 	"dlock/ui/internal/text"
 )
 
@@ -131,7 +132,7 @@ func (c *Chart) paintUnseenStarts(r *row, holds []*Hold) {
 			other := &c.Holds[i]
 			excludes := !c.Shared || other.Holder == h.Holder
 			if excludes && other.From.Before(h.From) {
-				unseen.From = later(unseen.From, other.end(c.Now))
+				unseen.From = timeorder.Later(unseen.From, other.end(c.Now))
 			}
 		}
 		if unseen.From.Before(unseen.To) {
@@ -142,7 +143,7 @@ func (c *Chart) paintUnseenStarts(r *row, holds []*Hold) {
 
 func (r *row) paintPauses(h *Hold, during Period) {
 	for _, p := range h.Pauses {
-		part := Period{later(p.From, during.From), earlier(p.end(r.now), during.end(r.now))}
+		part := Period{timeorder.Later(p.From, during.From), timeorder.Earlier(p.end(r.now), during.end(r.now))}
 		if part.From.Before(part.To) {
 			r.fill(part, cellOf(paused))
 		}

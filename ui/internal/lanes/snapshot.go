@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 	"dlock/inspect/trace"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
@@ -51,11 +52,11 @@ func (f Found) Chart(s *inspect.Snapshot, l *inspect.Lock, hot *HotEnds, since, 
 
 	// A scan finds a lock some time after it was acquired, and old events are dropped, so nothing is
 	// known before the first evidence.
-	first := earlier(s.At, past.first)
+	first := timeorder.Earlier(s.At, past.first)
 	for i := range c.Holds {
-		first = earlier(first, c.Holds[i].From)
+		first = timeorder.Earlier(first, c.Holds[i].From)
 	}
-	c.Observed = []Period{{From: later(since, first)}}
+	c.Observed = []Period{{From: timeorder.Later(since, first)}}
 	for _, gap := range slices.Concat(past.unseen, blind, pauses(s, now)) {
 		c.unobserve(gap)
 	}
@@ -139,7 +140,7 @@ func (c *Chart) endStaleHolds(l *inspect.Lock) {
 			h.Ending = Unknown
 			h.To = c.Now
 			if !l.GoneAt.IsZero() {
-				h.To = later(h.From, l.GoneAt)
+				h.To = timeorder.Later(h.From, l.GoneAt)
 			}
 		}
 	}

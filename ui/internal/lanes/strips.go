@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 	"dlock/ui/internal/text"
 )
 
@@ -91,7 +92,7 @@ func (c Chart) HasOutage(span time.Duration) bool {
 // is when polling began.
 func OfGroup(name text.Safe, busy []Period, since, now time.Time) Chart {
 	if len(busy) > 0 { // a scan may have found the group long after polling began
-		since = later(since, busy[0].From)
+		since = timeorder.Later(since, busy[0].From)
 	}
 	return Chart{Name: name, Now: now, Observed: []Period{{From: since}}, Busy: busy}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 	"dlock/inspect/trace"
 	"dlock/inspect/who"
 	"dlock/ui/internal/text"
@@ -15,7 +16,7 @@ import (
 // with polling, the chart has what [FromSnapshot] would draw as well.
 func FromTrace(r who.Report, l who.Lock) Chart {
 	lock := *cmp.Or(l.State, new(inspect.Lock))
-	now := later(r.At, l.At)
+	now := timeorder.Later(r.At, l.At)
 	// The report does not say when its samples were taken, so they count as observation only if they
 	// had next to no gaps.
 	sampledThroughout := l.Heard > 0 && l.Heard >= r.At.Sub(r.Began)*9/10
@@ -62,10 +63,10 @@ func (c *Chart) unobserve(gap Period) {
 	var rest []Period
 	for _, p := range c.Observed {
 		if p.From.Before(gap.From) {
-			rest = append(rest, Period{p.From, earlier(p.end(c.Now), gap.From)})
+			rest = append(rest, Period{p.From, timeorder.Earlier(p.end(c.Now), gap.From)})
 		}
 		if to := gap.end(c.Now); p.end(c.Now).After(to) {
-			rest = append(rest, Period{later(p.From, to), p.To})
+			rest = append(rest, Period{timeorder.Later(p.From, to), p.To})
 		}
 	}
 	c.Observed = rest
@@ -144,7 +145,7 @@ func (c *Chart) addTraced(polled []observedHold, at time.Time, t *inspect.Traced
 	for _, m := range inspect.MergeHolds(traced, p) {
 		c.Holds = append(c.Holds, mergedHold(m, t.Holds, polled))
 		if m.StartSeen && m.Addr != "" {
-			acquired = later(acquired, m.Start)
+			acquired = timeorder.Later(acquired, m.Start)
 		}
 	}
 	c.addTracedWaits(t.Waits, acquired)
@@ -156,7 +157,7 @@ func (c *Chart) addTracedWaits(waits []inspect.TracedWait, acquired time.Time) {
 	for _, w := range waits {
 		c.Waits = append(c.Waits, Wait{Period: Period{w.First, w.Last}, Holder: hostOf(w.Addr), Addr: w.Addr})
 		if w.Count > 0 {
-			from := earlier(later(w.First, acquired), w.Last)
+			from := timeorder.Earlier(timeorder.Later(w.First, acquired), w.Last)
 			c.Waits = append(c.Waits, Wait{Period: Period{from, w.Last}, Count: w.Count})
 		}
 	}
@@ -224,6 +225,6 @@ func (c *Chart) endAtNext() {
 		if h.Ending == StillHeld {
 			h.Ending = Unknown
 		}
-		h.To = earlier(h.end(c.Now), next.From)
+		h.To = timeorder.Earlier(h.end(c.Now), next.From)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"dlock/inspect/timeorder"
 	"dlock/ui/internal/text"
 )
 
@@ -43,7 +44,7 @@ func (w window) cell(t time.Time) int {
 
 // middle is a time in the middle of a cell.
 func (w window) middle(cell int) time.Time {
-	return earlier(w.now, w.now.Add(w.rest-w.step*time.Duration(w.cells-1-cell)-w.step/2))
+	return timeorder.Earlier(w.now, w.now.Add(w.rest-w.step*time.Duration(w.cells-1-cell)-w.step/2))
 }
 
 // extent returns the first and last cell of a period. The last is -1 if it lies before the window.

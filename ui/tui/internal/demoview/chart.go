@@ -7,6 +7,7 @@ import (
 
 	"dlock/demo"
 	"dlock/demo/lab"
+	"dlock/inspect/timeorder"
 	"dlock/ui/internal/lanes"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
@@ -26,7 +27,7 @@ const fullVisits = 1900
 // chartSpan is the longest span for which the demo remembers all visits, or else the shortest.
 func (m *demoStatus) chartSpan() time.Duration {
 	for _, span := range chartSpans {
-		if !m.forgottenUntil().After(fn.Later(m.Since, m.now.Add(-span))) {
+		if !m.forgottenUntil().After(timeorder.Later(m.Since, m.now.Add(-span))) {
 			return span
 		}
 	}
@@ -47,7 +48,7 @@ func (m *demoStatus) charts(locks []lockRow) []lanes.Chart {
 	if len(m.Table) > 1 {
 		began = m.Since
 	}
-	known := fn.Later(m.forgottenUntil(), began)
+	known := timeorder.Later(m.forgottenUntil(), began)
 	outages := m.outages()
 	common := lanes.Chart{
 		Now: m.now, Observed: []lanes.Period{{From: known}}, Shared: !m.modeInfo.Excludes,
@@ -150,7 +151,7 @@ func (m *demoStatus) endAfterCrash(x *demo.Visit, later []*demo.Visit) (time.Tim
 	}
 	switch {
 	case len(later) > 0 && later[0].From.Before(end):
-		return fn.Later(x.To, later[0].From), lanes.Unknown
+		return timeorder.Later(x.To, later[0].From), lanes.Unknown
 	case end.After(m.now):
 		return time.Time{}, lanes.StillHeld
 	}
@@ -171,7 +172,7 @@ func (m *demoStatus) overlaps(l lockRow) (all []lanes.Overlap) {
 			}
 			all = append(all, lanes.Overlap{Period: lanes.Period{From: x.From, To: end}})
 		}
-		occupiedUntil = fn.Later(occupiedUntil, m.end(x))
+		occupiedUntil = timeorder.Later(occupiedUntil, m.end(x))
 	}
 	return all
 }

@@ -3,7 +3,6 @@ package fn
 
 import (
 	"slices"
-	"time"
 
 	"dlock/ui/internal/text"
 )
@@ -50,20 +49,4 @@ func TrueFirst(a, b bool) int {
 		return -1
 	}
 	return 1
-}
-
-// Later is the later of two times.
-func Later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
-
-// Earliest is the earlier of two moments, of which either may not be known.
-func Earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
 }

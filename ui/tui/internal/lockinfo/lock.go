@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 	"dlock/ui/tui/internal/fn"
 )
 
@@ -58,7 +59,7 @@ func ReadAt(l *inspect.Lock) time.Time { return LastReply(l, func(*inspect.Copy)
 func LastReply(l *inspect.Lock, meets func(*inspect.Copy) bool) (at time.Time) {
 	for i := range l.Copies {
 		if c := &l.Copies[i]; meets(c) {
-			at = fn.Later(at, c.SampledAt)
+			at = timeorder.Later(at, c.SampledAt)
 		}
 	}
 	return at

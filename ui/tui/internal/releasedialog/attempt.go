@@ -11,6 +11,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/release"
 	"dlock/inspect/release/policy"
+	"dlock/inspect/timeorder"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/holder"
 	"dlock/ui/internal/lockdesc"
@@ -313,7 +314,7 @@ func (t *attempt) describe(sc *screen.Context, readAt time.Time) (words.Briefing
 		l.Owners = []inspect.Owner{o}
 		l.Expiry = o.Expiry
 	}
-	b := words.Briefing{Voice: sc.Voice(), Snapshot: &inspect.Snapshot{At: fn.Later(readAt, sc.Snap.At)}, Now: sc.Wall}
+	b := words.Briefing{Voice: sc.Voice(), Snapshot: &inspect.Snapshot{At: timeorder.Later(readAt, sc.Snap.At)}, Now: sc.Wall}
 	return b, words.Describe(b, new(l.WithoutEstimates(b.Snapshot.At)))
 }
 

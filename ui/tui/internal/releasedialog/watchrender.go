@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"dlock/inspect/release"
+	"dlock/inspect/timeorder"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
@@ -64,7 +65,7 @@ func (d *releaseDialog) renderWatch(sc *screen.Context, p *draw.Page) {
 		return
 	}
 
-	end := fn.Later(d.watch.End(), sc.Wall)
+	end := timeorder.Later(d.watch.End(), sc.Wall)
 	unproven := d.stillUnproven()
 	purpose := text.Safe("Watching for locks that are in use.")
 	if unproven.Count > 0 {

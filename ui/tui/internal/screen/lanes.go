@@ -2,9 +2,9 @@ package screen
 
 import (
 	"dlock/inspect"
+	"dlock/inspect/timeorder"
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lanes"
-	"dlock/ui/tui/internal/fn"
 )
 
 // Lanes returns the lines of a lane chart, styled and filled to a width.
@@ -25,7 +25,7 @@ func (sc *Context) LockChart(l *inspect.Lock, found lanes.Found) lanes.Chart {
 		seen, _ := sc.Handovers.find(l.ID, h.TokenHash)
 		if h.Holder == "" && seen.client.Addr != "" {
 			h.Addr = seen.client.Addr
-			h.From = fn.Earliest(h.From, seen.client.At)
+			h.From = timeorder.EarlierKnown(h.From, seen.client.At)
 		}
 		if h.Addr != "" {
 			h.Holder = ClientName(h.Addr)
