@@ -24,7 +24,7 @@ func (w Writer) butLittleTraced() text.Safe {
 		return ", but clients were not traced"
 	}
 	elapsed := w.Snapshot.At.Sub(w.Run.Began)
-	return ", but clients were traced for only " + Duration(w.Run.Traced) + " of " + Duration(elapsed)
+	return ", but clients were traced for only " + text.Brief(w.Run.Traced) + " of " + text.Brief(elapsed)
 }
 
 const givePrefix = `If your locks have no word such as "lock" in their names, give their prefix, ` +

@@ -27,7 +27,7 @@ func (s *Survey) NamesTable() bool {
 // ExplainRow words the verdict on a row. Its step has the UPDATE, where there is one.
 func (w Writer) ExplainRow(row lockrows.Row) Answer {
 	const noZone = " as stored; without a time zone, "
-	sentence := w.Voice.Key(row.Key) + " stayed held for " + Duration(row.Unchanged) +
+	sentence := w.Voice.Key(row.Key) + " stayed held for " + text.Brief(row.Unchanged) +
 		". Its row does not show whether the holder is dead or busy."
 	if row.ExpiredIfUTC {
 		sentence = w.Voice.Key(row.Key) +
@@ -36,7 +36,7 @@ func (w Writer) ExplainRow(row lockrows.Row) Answer {
 
 	held := onlyIf(row.Since != "", "since "+text.Name(row.Since)+noZone+"the age is unknown")
 	if row.Age != nil {
-		held = "for " + Duration(*row.Age)
+		held = "for " + text.Brief(*row.Age)
 	}
 	expires := onlyIf(row.Expiry != "", text.Name(row.Expiry)+noZone+"the TTL is unknown")
 	if row.TTL != nil {
@@ -144,7 +144,7 @@ func WhyUnread(t lockrows.Table) text.Safe {
 // RowsSentence counts the rows that stayed held. There must be some.
 func (s *Survey) RowsSentence() text.Safe {
 	rows := s.Rows.Suspects()
-	return words.Plural(len(rows), "row", "rows") + " stayed held for " + Duration(shortestWatch(rows)) + "."
+	return words.Plural(len(rows), "row", "rows") + " stayed held for " + text.Brief(shortestWatch(rows)) + "."
 }
 
 // RowList is a table of the rows that stayed held.
@@ -163,7 +163,7 @@ type RowLine struct{ Key, Holder, Acquired, Expires text.Safe }
 func (s *Survey) RowList(w Writer) RowList {
 	const mostLines, fewestOfEach = 20, 3
 	all := s.Rows.Suspects()
-	list := RowList{Title: "These rows of lock tables stayed held for " + Duration(shortestWatch(all)) + ":"}
+	list := RowList{Title: "These rows of lock tables stayed held for " + text.Brief(shortestWatch(all)) + ":"}
 	tables := slices.DeleteFunc(slices.Clone(s.Rows.Tables), func(t lockrows.Table) bool { return len(t.Rows) == 0 })
 	each := min(fewestOfEach, max(1, mostLines/len(tables)))
 	if s.NamesTable() {
@@ -176,7 +176,7 @@ func (s *Survey) RowList(w Writer) RowList {
 			line.Acquired = toSeconds(row.Since)
 			line.Expires = rowExpiry(row)
 			if row.Age != nil {
-				line.Acquired = Duration(*row.Age) + " ago"
+				line.Acquired = text.Brief(*row.Age) + " ago"
 			}
 			list.Lines = append(list.Lines, line)
 		}
@@ -212,9 +212,9 @@ func rowExpiry(row lockrows.Row) text.Safe {
 	case row.TTL == nil:
 		return toSeconds(row.Expiry)
 	case *row.TTL < 0:
-		return Duration(-*row.TTL) + " ago"
+		return text.Brief(-*row.TTL) + " ago"
 	}
-	return "in " + Duration(*row.TTL)
+	return "in " + text.Brief(*row.TTL)
 }
 
 func (s *Survey) tablesWhere(meets func(lockrows.Table) bool) []lockrows.Table {

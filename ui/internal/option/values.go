@@ -39,7 +39,7 @@ func Duration(to *time.Duration, value, least time.Duration) pflag.Value {
 		if *to == 0 {
 			return ""
 		}
-		return ShortDuration(*to)
+		return string(text.Exact(*to))
 	}
 	return &checked{kind: "duration", show: show, set: func(s string) error {
 		if repeatable(s) && s != "0" {
@@ -50,7 +50,7 @@ func Duration(to *time.Duration, value, least time.Duration) pflag.Value {
 			return err
 		}
 		if v < least {
-			return fmt.Errorf("must be at least %s", ShortDuration(least))
+			return fmt.Errorf("must be at least %s", text.Exact(least))
 		}
 		*to = v
 		return nil
@@ -65,9 +65,6 @@ func repeatable(s string) bool {
 	}
 	return strings.Trim(s, "0123456789.") == "" && strings.Trim(s, ".") == s
 }
-
-// ShortDuration is time.Duration's own form without trailing zero units.
-func ShortDuration(d time.Duration) string { return string(text.Exact(d)) }
 
 // Count is a flag that takes a whole number within bounds.
 func Count(to *int, value, least, most int) pflag.Value {

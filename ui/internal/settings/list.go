@@ -8,7 +8,6 @@ import (
 	"dlock/inspect/dialect"
 	"dlock/lockcore/node"
 	"dlock/ui/internal/document"
-	"dlock/ui/internal/option"
 	"dlock/ui/internal/text"
 )
 
@@ -84,10 +83,10 @@ func (s *Settings) List() Listing {
 		case "timeout":
 			name := "timeout"
 			if lock := s.ForNearbyLock(); lock != nil && s.Store() == dialect.Redis { // there are two defaults
-				add(name, false, option.ShortDuration(lock.Timeout))
+				add(name, false, string(text.Exact(lock.Timeout)))
 				name = "timeout (inspect)"
 			}
-			addFrom(name, s.From("timeout"), false, option.ShortDuration(s.Timeout))
+			addFrom(name, s.From("timeout"), false, string(text.Exact(s.Timeout)))
 		case "match":
 			add("match", false, s.Globs()...)
 		case "mute":

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"dlock/inspect/textfile"
-	"dlock/ui/internal/option"
+	"dlock/ui/internal/text"
 )
 
 // pipeTimeout is how long a pipe that was given in place of a file may take.
@@ -46,7 +46,7 @@ func ReadSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 	data, err := io.ReadAll(io.LimitReader(f, max+1))
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, nil, fmt.Errorf("reading timed out after %s", option.ShortDuration(pipeTimeout))
+		return nil, nil, fmt.Errorf("reading timed out after %s", text.Exact(pipeTimeout))
 	case err != nil:
 		return nil, nil, err
 	case int64(len(data)) > max:

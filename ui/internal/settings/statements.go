@@ -13,7 +13,6 @@ import (
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 	"dlock/lockcore/typed"
-	"dlock/ui/internal/option"
 	"dlock/ui/internal/text"
 )
 
@@ -185,7 +184,7 @@ func (s *Settings) statedAs(flag string) (values []string) {
 		case one.MaxHold == inspect.AnyLength:
 			values = append(values, one.Glob+"="+anyLength)
 		default:
-			values = append(values, one.Glob+"="+option.ShortDuration(one.MaxHold))
+			values = append(values, one.Glob+"="+string(text.Exact(one.MaxHold)))
 		}
 	}
 	return values

@@ -13,8 +13,8 @@ import (
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/option"
 	"dlock/ui/internal/settings"
+	"dlock/ui/internal/text"
 )
 
 // readFaults returns the preset or the script that --faults gives, inline or in a file.
@@ -60,7 +60,7 @@ func warnLateFaults(f *cmdutil.Factory, opts options) {
 	}
 	if first := slices.IndexFunc(script, func(a demo.Act) bool { return a.At >= end }); first >= 0 {
 		f.Warnf("--faults: the run ends after %s, too early for %d of %s; the last is at %s, so increase --duration",
-			option.ShortDuration(end), len(script)-first, output.Count(len(script), "fault"),
-			option.ShortDuration(script[len(script)-1].At))
+			text.Exact(end), len(script)-first, output.Count(len(script), "fault"),
+			text.Exact(script[len(script)-1].At))
 	}
 }

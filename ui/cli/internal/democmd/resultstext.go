@@ -9,7 +9,6 @@ import (
 
 	"dlock/demo"
 	"dlock/ui/cli/internal/output"
-	"dlock/ui/internal/option"
 	"dlock/ui/internal/text"
 )
 
@@ -19,7 +18,7 @@ func (t results) write(w io.Writer) error {
 	fmt.Fprintf(&b, "%s for %s: %s, %s, %s, %s, TTL %s, seed %d\n", t.Scenario, string(text.Duration(ran)),
 		output.Count(len(t.Nodes), t.Kind+" node"), output.Count(t.Workers, "worker"),
 		output.Count(t.Resources, "lock"), t.Store,
-		option.ShortDuration(time.Duration(t.TTLMS)*time.Millisecond), t.Seed)
+		text.Exact(time.Duration(t.TTLMS)*time.Millisecond), t.Seed)
 
 	if t.Weather != "" {
 		fmt.Fprintf(&b, "%s\n", wrapAt("default faults, the same in every mode: "+t.Weather, 2))
@@ -167,18 +166,14 @@ func perSecond(rate float64) string {
 	return countOrDot(int64(rate))
 }
 
-// micros writes a short time with three digits or less.
+// micros is [text.Latency], but keeps the microseconds of a wait without a lock.
 func micros(us int64) string {
 	switch {
 	case us == 0:
 		return nothing
 	case us < 1000:
 		return fmt.Sprintf("%dµs", us)
-	case us < 100_000:
-		return fmt.Sprintf("%.1fms", float64(us)/1000)
-	case us < 1_000_000:
-		return fmt.Sprintf("%dms", us/1000)
 	default:
-		return fmt.Sprintf("%.1fs", float64(us)/1e6)
+		return string(text.Latency(time.Duration(us) * time.Microsecond))
 	}
 }

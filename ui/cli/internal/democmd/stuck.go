@@ -14,7 +14,6 @@ import (
 	"dlock/lockcore/node"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
-	"dlock/ui/internal/option"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
@@ -50,8 +49,8 @@ func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, l
 		return exit.Errorf(exit.Failure, "the demo cannot read its stuck lock: %s", err)
 	}
 	waiters := cmp.Or(words.Listed(blockedWorkers(status)), "no worker yet")
-	after := option.ShortDuration(limit)
-	_, err = fmt.Fprintf(f.Stdout, stuckIntro, stuck.Worker, stuck.Resource, option.ShortDuration(stuck.TTL), waiters, after)
+	after := string(text.Exact(limit))
+	_, err = fmt.Fprintf(f.Stdout, stuckIntro, stuck.Worker, stuck.Resource, text.Exact(stuck.TTL), waiters, after)
 	if err != nil {
 		return err
 	}
