@@ -20,6 +20,7 @@ var ambiguousWide = ansi.StringWidth(ellipsisRune) != 1
 func AmbiguousWide() bool { return ambiguousWide }
 
 // Width returns how many cells s takes, by grapheme cluster.
+// With [ansi.StringWidth] instead, a frame of the live view costs half as much again.
 func Width(s Safe) int {
 	width := 0
 	for rest := string(s); rest != ""; {
