@@ -9,6 +9,7 @@ import (
 	"math"
 	"os"
 	"time"
+	"unicode/utf8"
 
 	"dlock/inspect/textfile"
 )
@@ -33,14 +34,13 @@ type entry struct {
 const startMost = 160
 
 // noLook is what a line may consist of without a loss. A line of zeros may have been a look.
-const noLook = " \t\r\n\x1a`"
+const noLook = " \t\r\n"
 
 // part is one file of a recording.
 type part struct {
 	file      *os.File          // nil in a Series
 	tidied    *textfile.Scratch // read in place of the file, if there is one
 	cut, torn bool              // the packed file lacks its end; the last line does
-	recoded   bool              // some of its text is not UTF-8
 	place     int64             // of the last line, counted from its header
 	end       int64             // of the last line that is in the index
 	began     time.Time         // when the recording did, if there were older files of it
@@ -57,8 +57,7 @@ type span struct{ from, to int64 }
 // the moment can be read. What follows the last line end counts only if it is whole: it may
 // be written at this moment.
 func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error) {
-	from, checked := p.end, &textfile.Checked{R: textfile.From(p.text(), p.end)}
-	in := bufio.NewReaderSize(checked, 1<<16)
+	in := bufio.NewReaderSize(textfile.From(p.text(), p.end), 1<<16)
 	for counted, skipped := 0, 0; ; {
 		b, length, err := readLine(in)
 		first := p.end == 0
@@ -72,12 +71,14 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 				return nil, 0, errHeader
 			}
 			p.torn = len(bytes.Trim(b, noLook+textfile.Padding)) > 0
-			p.recoded = p.recoded || checked.BadBefore(p.end-from)
 			return into, lost, nil
 		} else if last {
 			in.Reset(textfile.From(p.text(), p.end+length))
 		} else if err != nil {
 			return nil, 0, reason(err)
+		}
+		if p.isRecoded(b, length) {
+			return nil, 0, textfile.EncodingError(p.file)
 		}
 		h, isHeader, err := readHeader(b)
 		switch {
@@ -126,10 +127,23 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 }
 
 // isWhole reports whether the rest of the part lacks only the end of its line.
-func (p *part) isWhole(length int64) bool {
+func (p *part) isWhole(length int64) bool { return json.Valid(p.next(length)) }
+
+// isRecoded reports whether the next line, which begins with start, is complete but not UTF-8.
+// An incomplete line may end within a character.
+func (p *part) isRecoded(start []byte, length int64) bool {
+	line := start
+	if int64(len(start)) < length {
+		line = p.next(length)
+	}
+	return !utf8.Valid(line) && json.Valid(line)
+}
+
+// next reads the line that follows the index.
+func (p *part) next(length int64) []byte {
 	b := make([]byte, min(length, maxLine))
 	n, _ := p.text().ReadAt(b, p.end)
-	return json.Valid(b[:n])
+	return b[:n]
 }
 
 // readLine returns the beginning of a line, up to headerMost, and its length

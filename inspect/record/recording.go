@@ -358,13 +358,6 @@ func (r *Recording) CutOff() bool {
 	return slices.ContainsFunc(r.files, func(p *part) bool { return p.cut || p.torn })
 }
 
-// Recoded reports whether some text of the recording is not the UTF-8 that was written.
-func (r *Recording) Recoded() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.ContainsFunc(r.files, func(p *part) bool { return p.recoded })
-}
-
 // At returns the n-th snapshot, from 0 to below Len. It may be kept like any
 // other. The error is that of the file system.
 func (r *Recording) At(n int) (inspect.Snapshot, error) {

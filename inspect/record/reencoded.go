@@ -18,7 +18,8 @@ var (
 		"and recordings depend on field order; use the original file")
 	errHeader    = errors.New("its first line is damaged, or a program has rewritten its values; use the original file")
 	errRewritten = errors.New("no snapshot in it can be read: it is damaged, " +
-		"or an email client or terminal wrapped its long lines; use the original file")
+		"or its long lines were wrapped; use the original file")
+	errPreamble = errors.New("other text precedes the recording; use the original file")
 	errHeadless = errors.New(`its first line, which starts with {"dlock":"recording", is missing; ` +
 		`use the complete file`)
 )
@@ -51,7 +52,7 @@ func (p *part) tidy() error {
 
 // reshaped returns the text of a recording from its header on, nil if the file needs no tidying.
 func reshaped(f io.ReaderAt) (io.Reader, error) {
-	in, same, err := textfile.Read(f)
+	in, same, err := textfile.Read(textfile.From(f, 0))
 	if err != nil {
 		return nil, err
 	}
@@ -60,10 +61,6 @@ func reshaped(f io.ReaderAt) (io.Reader, error) {
 	first, _, _ := bytes.Cut(start, []byte("\n"))
 	if _, ok, _ := readHeader(first); ok && same {
 		return nil, nil
-	}
-	isPrompt := bytes.HasPrefix(first, []byte("$ "))
-	if err := textfile.Rewritten(first); err != nil && bytes.Contains(start, headerStart) && !isPrompt {
-		return nil, err
 	}
 
 	found := regexp.MustCompile(`[{,]\s*"dlock"\s*:\s*"recording"`).FindIndex(start)
@@ -77,6 +74,11 @@ func reshaped(f io.ReaderAt) (io.Reader, error) {
 		return nil, ErrNoRecording
 	case start[found[0]] == ',':
 		return nil, errReordered
+	}
+
+	// jq -s puts the lines into an array.
+	if at := len(start) - len(bytes.TrimLeft(start, " \t\r\n[")); at < found[0] {
+		return nil, textfile.ErrorAt(start, at, errPreamble)
 	}
 	_, err = in.Discard(found[0])
 	return in, err

@@ -9,15 +9,13 @@ import (
 )
 
 // Compact writes each JSON object on one line, without white space. Damaged text is kept, for the reader to
-// count, up to where beginsLine detects the next record. Text after a code fence is dropped up to the next
-// brace.
+// count, up to where beginsLine detects the next record.
 func Compact(w io.Writer, r io.Reader, beginsLine func([]byte) bool) (read int64, err error) {
 	in := bufio.NewReaderSize(r, 1<<16)
 	out := bufio.NewWriterSize(w, 1<<16)
 	depth := 0
 	quoted := false
 	escaped := false
-	afterFence := false
 	for ; ; read++ {
 		c, err := in.ReadByte()
 		if errors.Is(err, io.EOF) {
@@ -26,29 +24,20 @@ func Compact(w io.Writer, r io.Reader, beginsLine func([]byte) bool) (read int64
 			return read, cmp.Or(out.Flush(), err)
 		}
 
-		staysAfterFence := afterFence && c != '{' && c != '}'
-		if !staysAfterFence {
-			afterFence = depth == 0 && c == '`' && skip(in, "``")
-		}
-		if afterFence && c != '\n' {
-			continue
-		}
-
 		switch {
-		case c == '\n' || c == '\r':
+		case c == '\n':
 			if next, _ := in.Peek(32); depth > 0 && !quoted && !beginsLine(next) {
 				continue
 			}
-			c = '\n'
 			depth = 0
 			quoted = false
 			escaped = false
 		case quoted:
 			quoted = escaped || c != '"'
 			escaped = !escaped && c == '\\'
-		case c == ' ' || c == '\t':
+		case c == ' ' || c == '\t' || c == '\r':
 			continue
-		case depth == 0 && strings.IndexByte("[],`"+invisible, c) >= 0: // left by jq -s, a chat tool or joining files
+		case depth == 0 && strings.IndexByte("[],"+Mark, c) >= 0: // left by jq -s, or by joining files
 			continue
 		case c == '"':
 			quoted = true

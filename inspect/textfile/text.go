@@ -1,65 +1,99 @@
-// Package textfile reads text files as plain UTF-8, undoing what editors, PowerShell, chat tools
-// and gzip do to them.
+// Package textfile reads text files as UTF-8. A file may have a byte order mark, which UTF-16 requires,
+// and a large one may be gzipped. Nothing else is converted, and no encoding is guessed.
+// The package serves dlock's own commands, and carries no promise of compatibility.
 package textfile
 
 import (
+	"bufio"
 	"bytes"
-	"regexp"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/encoding/unicode/utf32"
+	"golang.org/x/text/transform"
 )
 
 // Mark is the byte order mark in UTF-8. Files that were joined have it in the middle, too.
 const Mark = "\xef\xbb\xbf"
 
-// StartBytes is how much of a file [Wide] and [Packed] look at.
-const StartBytes = 512
+// Padding is what a file system can leave in place of a write that a crash has interrupted.
+const Padding = "\x00"
 
-// Padding may follow a text: the Ctrl-Z of copy on Windows, and zeros that fill a block.
-const Padding = "\x1a\x00"
+const (
+	gzipMagic  = "\x1f\x8b"
+	bufferSize = 64 << 10
+)
 
-// Wide detects UTF-16 and UTF-32 from the first bytes of a file. It is nil for other encodings.
-func Wide(start []byte) encoding.Encoding {
-	has := func(mark string) bool { return bytes.HasPrefix(start, []byte(mark)) }
-	// Without a mark, two letters of ASCII show the order.
-	letters := func(at int) bool {
-		if len(start) < 4 {
-			return false
-		}
-		highBytesAreZero := start[1-at] == 0 && start[3-at] == 0
-		return highBytesAreZero && start[at]-1 < 127 && start[at+2]-1 < 127
+// ErrEncoding is the fault of a line that is in another encoding, or is not text at all.
+var ErrEncoding = errors.New("it is not UTF-8 text; save the file as UTF-8")
+
+// decoder passes on the bytes of a file without a mark unchanged. Replacing invalid ones would change a name
+// or a password.
+func decoder() transform.Transformer { return unicode.BOMOverride(transform.Nop) }
+
+// Decode returns the text of a small file.
+func Decode(data []byte) ([]byte, error) {
+	text, _, err := transform.Bytes(decoder(), data)
+	isUnchanged := bytes.HasSuffix(data, text)
+	if err != nil || isUnchanged {
+		return text, err
 	}
-
-	switch {
-	case has("\xff\xfe\x00\x00"):
-		return utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)
-	case has("\x00\x00\xfe\xff"):
-		return utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)
-	case has("\xff\xfe"), letters(0):
-		return unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	case has("\xfe\xff"), letters(1):
-		return unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	// The decoder replaces invalid UTF-16, and reads UTF-32 as UTF-16 with zeros.
+	if at := bytes.IndexAny(text, "\ufffd\x00"); at >= 0 {
+		return nil, ErrorAt(text, at, ErrEncoding)
 	}
-	return nil
+	return text, nil
 }
 
-// Decode returns a file's content without a byte order mark, and in UTF-8 if it is valid UTF-16 or
-// UTF-32. Other bytes stay, since a password may be any bytes.
-func Decode(data []byte) []byte {
-	if wide := Wide(data); wide != nil {
-		if text, err := wide.NewDecoder().Bytes(data); err == nil && !bytes.Contains(text, []byte("\ufffd")) {
-			data = text
+// Read returns the text of a large file. same says that the text is the file's own bytes.
+func Read(file io.Reader) (text *bufio.Reader, same bool, err error) {
+	raw := bufio.NewReaderSize(&blankLimiter{r: file}, bufferSize)
+	peeked, _ := raw.Peek(len(Mark))
+	start := string(peeked)
+
+	var unpacked io.Reader = raw
+	if bytes.HasPrefix(peeked, []byte(gzipMagic)) {
+		z, err := gzip.NewReader(raw)
+		if err != nil {
+			return nil, false, errors.New("it is a damaged gzip file; copy it again")
 		}
+		unpacked = &blankLimiter{r: z}
 	}
-	return bytes.TrimPrefix(data, []byte(Mark))
+
+	text = bufio.NewReaderSize(transform.NewReader(unpacked, decoder()), bufferSize)
+	peeked, _ = text.Peek(len(Mark))
+	return text, string(peeked) == start, nil
 }
 
-// Lines ends each line with a newline alone, and takes out invisible marks, padding and the code
-// fence of a chat tool. Each line keeps its number.
-func Lines(text []byte) []byte {
-	text = regexp.MustCompile(`\r+\n|\r`).ReplaceAll(bytes.TrimRight(text, Padding), []byte("\n"))
-	text = regexp.MustCompile("(?m)^["+invisible+"]+|["+invisible+"]+$").ReplaceAll(text, nil)
-	return regexp.MustCompile("(?m)^```\\w* *$|\\A```|```\\s*\\z").ReplaceAll(text, nil)
+// From reads a file from an offset to its end. It fails within a run of more than 64 MiB of blanks.
+func From(f io.ReaderAt, offset int64) io.Reader {
+	return &blankLimiter{r: io.NewSectionReader(f, offset, math.MaxInt64-offset)}
+}
+
+// ErrorAt adds the line of an offset in a text to an error.
+func ErrorAt(text []byte, offset int, err error) error {
+	return fmt.Errorf("line %d: %w", 1+bytes.Count(text[:offset], []byte("\n")), err)
+}
+
+// EncodingError returns [ErrEncoding] with the first line of a large file that is not UTF-8. It reads the file
+// again, since [Compact] does not keep the numbers of lines.
+func EncodingError(f io.ReaderAt) error {
+	text, _, err := Read(From(f, 0))
+	if err != nil {
+		return err
+	}
+	for line := 1; ; {
+		switch r, size, err := text.ReadRune(); {
+		case err != nil:
+			return ErrEncoding
+		case r == utf8.RuneError && size == 1:
+			return fmt.Errorf("line %d: %w", line, ErrEncoding)
+		case r == '\n':
+			line++
+		}
+	}
 }

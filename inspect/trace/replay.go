@@ -116,7 +116,7 @@ func (r *Replay) take(l line, oversized, last bool, s *Stats) bool {
 
 // skip counts a line of a capture that has no command, and reports whether it is an interruption.
 func (r *Replay) skip(text string, oversized, last bool, s *Stats) (interruption bool) {
-	text = strings.Trim(text, " \t\r\n\x00\x1a\ufeff")
+	text = strings.Trim(text, " \t\r\n\x00\ufeff")
 	switch {
 	case oversized:
 		s.Oversized++
@@ -151,10 +151,9 @@ func (r *Replay) ReadCapture(in io.Reader) (s Stats, err error) {
 	for err == nil && (s.Commands > 0 || s.Damaged+s.Oversized < maxPreamble) {
 		text, oversized, readErr := r.nextLine()
 		err = readErr
-		// MONITOR writes only ASCII, so no-break spaces come from a chat tool.
-		text = strings.ReplaceAll(text, "\u00a0", " ")
 		l, ok := parseLine(text)
-		if !ok {
+		// MONITOR escapes CR, so one within a line would hide the commands that follow it.
+		if !ok || strings.Contains(strings.TrimSpace(l.rest), "\r") {
 			interrupted = r.skip(text, oversized, err != nil, &s) || interrupted
 			continue
 		}

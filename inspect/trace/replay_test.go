@@ -25,7 +25,7 @@ func TestCapturesAsPeopleSaveThem(t *testing.T) {
 		{"plain", plain, "overrun confirmed", Stats{Commands: 5}},
 		{"CRLF and empty lines", strings.ReplaceAll(plain, "\n", "\r\n\r\n"), "overrun confirmed", Stats{Commands: 5}},
 		{"a prefix", "redis-1  | [x] " + strings.ReplaceAll(strings.TrimSpace(plain), "\n", "\nredis-1  | [x] "), "overrun confirmed", Stats{Commands: 5}},
-		{"non-breaking spaces", strings.ReplaceAll(plain, " ", "\u00a0"), "overrun confirmed", Stats{Commands: 5}},
+		{"CR alone", strings.ReplaceAll(plain, "\n", "\r"), "", Stats{Cut: true}},
 		{"a cut line", plain + `1700000002.000000 [0 10.0.0.1:5000] "SET" "lo`, "overrun confirmed", Stats{Commands: 6, Cut: true}},
 		{"a large value", first + huge + rest, "overrun confirmed", Stats{Commands: 6, Oversized: 1}},
 		{"an interruption", first + "Error: Server closed the connection\nOK\n" + rest + capture("1600 9 PING"),

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -44,10 +45,13 @@ func formsOfJSON(s string) map[string]string {
 	forms["gzip"], forms["gzip of UTF-16"] = clitest.Gzip(s), clitest.Gzip(forms["UTF-16"])
 	forms["jq"] = strings.Join(indentedValues(s, "  "), "\n")
 	forms["jq -s"] = "[\n" + strings.Join(indentedValues(s, "\t"), ",\n") + "\n]\n"
-	forms["chat"] = "```json\n" + strings.Join(indentedValues(s, ""), "\n") + "\n```\n"
-	forms["chat with words"], forms["tight fence"] = "Here:\n```text\n"+s+"```\nthanks\n", "```"+strings.TrimSpace(s)+"```"
-	forms["Ctrl-Z"], forms["zeros"] = strings.TrimSpace(s)+"\x1a", s+"\x00\x00\x00"
-	forms["non-breaking spaces"] = strings.Join(indentedValues(s, "\u00a0"), "\n")
+	forms["zeros"] = s + "\x00\x00\x00"
+	return forms
+}
+
+// rewrittenForms are forms of a file of several lines that have to be rejected.
+func rewrittenForms(s string) map[string]string {
+	forms := clitest.OtherEncodings(s)
 	for line := range strings.SplitSeq(strings.TrimSpace(s), "\n") {
 		forms["mail"] += "> " + line + "\n"
 		forms["colours"] += "\x1b[1;39m" + line + "\x1b[0m\n"
@@ -71,26 +75,57 @@ func TestFileFormsOfAudits(t *testing.T) {
 	}
 	for content, message := range map[string]string{
 		s[:len(s)-9]: "1 line", `{"schema":1,` + "\n" + s: "1 line", "\x00\x00\n" + s: "1 line",
-		strings.ReplaceAll(s, "hangs", "h\xe4ngt"): "code page",
+		strings.ReplaceAll(s, "hangs", "h\xe4ngt"): "line 1: it is not UTF-8",
+		"\r\n\r\n> {}": "line 3 is not",
 	} {
 		harness.WantPhrases(t, harness.Invocation{Args: report(content)}.Run(t).Err, message)
 	}
-
+	for _, content := range rewrittenForms(s) {
+		e := harness.Invocation{Args: report(content)}.Run(t)
+		harness.WantCode(t, e, exit.Usage)
+		harness.WantSentence(t, e, "line 1")
+	}
 }
 
-func TestFileOfLinesPasted(t *testing.T) {
-	const s = "# one\n1s kill n1"
-	for _, content := range []string{"\u200b" + s, s + "\x1a", s + "\x00\x00", "```" + s + "```\n"} {
-		if got, _, err := settings.ReadLines(fileHolding(t, content), 100); string(got) != s || err != nil {
-			t.Errorf("%q reads as %q, %v", content, got, err)
+func TestRewrittenFilesAreRejected(t *testing.T) {
+	const s = "# one\n# two\n"
+	small := rewrittenForms(s)
+	small["gzip"] = clitest.Gzip(s)
+	small["CR"] = strings.ReplaceAll(s, "\n", "\r")
+	small["chat"] = "```\n" + s + "```\n"
+	for _, c := range []struct {
+		command string
+		forms   map[string]string
+	}{
+		{"demo --headless --faults", small},
+		{"config --config", small},
+		{"ls --from", rewrittenForms(contentOf(t, harness.StoredFolder+"recording-3/sample.rec"))},
+		{"ls --from", rewrittenForms(contentOf(t, harness.StoredFolder+"json-1/ls.json"))},
+	} {
+		for form, content := range c.forms {
+			t.Run(c.command+" "+form, func(t *testing.T) {
+				e := harness.Invocation{Args: append(strings.Fields(c.command), fileHolding(t, content))}.Run(t)
+				harness.WantCode(t, e, exit.Usage)
+				if !regexp.MustCompile(`line \d|:1: `).MatchString(e.Err) {
+					t.Errorf("no line is named: %s", e.Err)
+				}
+			})
 		}
 	}
-	for content, message := range map[string]string{
-		clitest.Gzip(s): "gzip", "> " + s: "mail", `{\rtf1 ` + s: "RTF", "  1\t" + s: "line numbers", "\"# one\"\n": "spreadsheet",
-	} {
-		name := fileHolding(t, content)
-		harness.WantPhrases(t, harness.Invocation{Args: []string{"demo", "--headless", "--faults", name}}.Run(t).Err, message)
-		harness.WantPhrases(t, harness.Invocation{Args: []string{"config", "--config", name}}.Run(t).Err, message)
+}
+
+func TestSecretsAreNotMisread(t *testing.T) {
+	var s settings.Settings
+	for _, content := range []string{clitest.OtherEncodings("secret")["UTF-32"], "\xff\xfea\x00\x00\xd8", "\xff\xfea\x00b"} {
+		if got, err := s.PasswordFile(fileHolding(t, content), ""); !strings.Contains(fmt.Sprint(err), "line 1") {
+			t.Errorf("%q is read as %q, %v", content, got, err)
+		}
+	}
+	const block = "-----BEGIN X-----\nAAAA\n-----END X-----\n"
+	for _, margin := range []string{"  ", "> ", "\ufeff"} {
+		if _, err := settings.ReadPEM(fileHolding(t, block+margin+block)); !strings.Contains(fmt.Sprint(err), "line 4") {
+			t.Errorf("after %q: %v", margin, err)
+		}
 	}
 }
 
@@ -116,7 +151,7 @@ func TestFileFaultsAreNamed(t *testing.T) {
 		code             int
 	}{
 		{"", "is empty", exit.Usage},
-		{"PK\x03\x04", "zip", exit.Usage},
+		{"PK\x03\x04", "neither a recording", exit.Usage},
 		{doc[:len(doc)/2], "ends in the middle", exit.Usage},
 		{strings.Replace(doc, "true,", "true,,", 1), "line 4:", exit.Usage},
 		{strings.Replace(doc, `"quorum": 2`, `"quorum": "2"`, 1), "target.quorum", exit.Usage},
@@ -128,9 +163,11 @@ func TestFileFaultsAreNamed(t *testing.T) {
 		{strings.Join(lines[1:], ""), "first line", exit.Usage},
 		{strings.Replace(rec, "recording", "RECORDING", 1), "first line is damaged", exit.Usage},
 		{strings.ReplaceAll(strings.Replace(rec, ",", ",\n", 1), "lock:", "lo\nck:"), "long lines", exit.Usage},
-		{strings.ReplaceAll(rec, "lock:", "lock:\xc9"), "code page", exit.OK},
-		{strings.ReplaceAll(doc, `"key": "`, "\"key\": \"\xc9"), "code page", exit.OK},
-		{strings.ReplaceAll(doc, " ", "\u00a0"), "non-breaking spaces", exit.Usage},
+		{strings.ReplaceAll(rec, "lock:", "lock:\xc9"), "line 2: it is not UTF-8", exit.Usage},
+		{strings.ReplaceAll(doc, `"key": "`, "\"key\": \"\xc9"), "not UTF-8", exit.Usage},
+		{strings.ReplaceAll(doc, " ", "\u00a0"), "invalid JSON", exit.Usage},
+		{doc + rewrittenForms(doc)["mail"], "1 snapshot of the file cannot be read", exit.Incomplete},
+		{"\n```\n" + rec + "```\n", "line 2: other text", exit.Usage},
 		{rec[:len(rec)-9], "truncated", exit.OK},
 		{packed[:len(packed)-20], "truncated", exit.OK},
 	} {
@@ -141,6 +178,14 @@ func TestFileFaultsAreNamed(t *testing.T) {
 			}
 			harness.WantPhrases(t, e.Err, c.message)
 		})
+	}
+}
+
+func TestARecordingThatWasCutWithinACharacterOpens(t *testing.T) {
+	rec := contentOf(t, incident(t))
+	e := harness.Invocation{Args: []string{"ls", "--from", fileHolding(t, rec+"{\"t\":1,\"x\":\"\xc3\n"+rec)}}.Run(t)
+	if want := printedBy(t, "ls", "--from", fileHolding(t, rec)); e.Out != want {
+		t.Errorf("got %s%s", e.Out, e.Err)
 	}
 }
 
@@ -203,10 +248,10 @@ func TestFileFormsOfSmallFiles(t *testing.T) {
 			if got, err := s.PasswordFile(file("paß wört\n"), ""); got != "paß wört" {
 				t.Errorf("the password is %q, %v", got, err)
 			}
-			if got, err := settings.ReadPEM(file("  -----BEGIN X-----\n  AAAA\n  -----END X-----")); string(got) != "-----BEGIN X-----\nAAAA\n-----END X-----" {
+			if got, err := settings.ReadPEM(file("-----BEGIN X-----\nAAAA\n-----END X-----")); string(got) != "-----BEGIN X-----\nAAAA\n-----END X-----" {
 				t.Errorf("the certificate is %q, %v", got, err)
 			}
-			harness.WantPhrases(t, printedBy(t, "config", "--profile", "büro", "--config", file("```toml\n[profile.büro]\ntag = \"Süd\"\n```\n")), "Süd")
+			harness.WantPhrases(t, printedBy(t, "config", "--profile", "büro", "--config", file("[profile.büro]\ntag = \"Süd\"\n")), "Süd")
 		})
 	}
 }

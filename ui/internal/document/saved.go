@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -23,8 +24,6 @@ type Saved struct {
 	// Lost counts the documents that cannot be read, and Why is the fault of the first.
 	Lost int
 	Why  error
-	// Recoded says that some text of the snapshots is not UTF-8.
-	Recoded bool
 
 	text     io.ReaderAt
 	unpacked *textfile.Scratch
@@ -46,7 +45,7 @@ type SavedLook struct {
 // other text between documents, as 2>&1 and date leave them, are passed over.
 func OpenSaved(f io.ReaderAt) (*Saved, error) {
 	s := &Saved{text: f, Looks: make(map[string][]SavedLook)}
-	in, same, err := textfile.Read(f)
+	in, same, err := textfile.Read(textfile.From(f, 0))
 	cut := false
 	if err == nil && !same {
 		err = recognize(f)
@@ -92,9 +91,12 @@ func OpenSaved(f io.ReaderAt) (*Saved, error) {
 // maxPreamble is how much other text may precede the first document of a packed or re-encoded file.
 const maxPreamble = 16 << 20
 
+// errNoObject is the fault of a file in which no document begins.
+var errNoObject = fmt.Errorf("line 1: %w", errNoDocument)
+
 // recognize refuses a file that has no document near its beginning, before it is unpacked to disk.
 func recognize(f io.ReaderAt) error {
-	in, _, err := textfile.Read(f)
+	in, _, err := textfile.Read(textfile.From(f, 0))
 	if err != nil {
 		return err
 	}
@@ -106,16 +108,15 @@ func recognize(f io.ReaderAt) error {
 	if bytes.Contains(start, []byte(`"schema"`)) && bytes.Contains(start, []byte(`"key"`)) {
 		return errLines
 	}
-	return cmp.Or(textfile.Rewritten(start[:textfile.StartBytes]), errNoDocument)
+	return errNoObject
 }
 
 func (s *Saved) check() error {
-	start := make([]byte, textfile.StartBytes)
-	switch n, _ := s.text.ReadAt(start, 0); {
+	switch n, _ := s.text.ReadAt(make([]byte, 1), 0); {
 	case n == 0:
 		return errors.New("the file is empty")
 	case len(s.Looks) == 0:
-		return cmp.Or(textfile.Rewritten(start[:n]), s.Why, errNoDocument)
+		return cmp.Or(s.Why, errNoObject)
 	case len(s.Looks) > 1 && s.Looks[""] != nil:
 		return errors.New("it mixes single-deployment and multi-deployment snapshots; keep them in separate files")
 	}
@@ -135,7 +136,6 @@ func (s *Saved) add(offset int64) (length int64, err error) {
 		return 0, err
 	}
 
-	s.Recoded = s.Recoded || w.checked.BadBefore(w.InputOffset())
 	if len(w.several) == 0 {
 		w.several = []Deployment{w.single}
 	}
@@ -181,14 +181,16 @@ func (l SavedLook) Snapshot(wanted func(key string) bool) (inspect.Snapshot, err
 	return s, err
 }
 
-// nextObject finds the next JSON object, also one in UTF-16, which is then reported as damaged.
+// nextObject finds the next JSON object. It also stops at a document that was appended in another encoding or
+// with other text in its lines, which is then reported as damaged and not passed over.
 func nextObject(f io.ReaderAt, from int64) (int64, error) {
 	return nextBrace(f, from, func(rest []byte) bool {
 		if len(rest) == 0 {
 			return true
 		}
 		maybeUTF16 := rest[0] == 0 || rest[0] >= 0x80
-		return rest[0] == '"' || maybeUTF16
+		own, _, _ := bytes.Cut(rest, []byte("{"))
+		return rest[0] == '"' || maybeUTF16 || bytes.Contains(own, []byte(`"schema"`))
 	})
 }
 

@@ -10,6 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/transform"
+
 	"dlock/inspect"
 	"dlock/inspect/textfile"
 )
@@ -29,11 +32,10 @@ var (
 // walk goes through one document, whose members may have any order.
 type walk struct {
 	*json.Decoder
-	text    io.ReaderAt
-	offset  int64
-	room    io.LimitedReader
-	checked textfile.Checked
-	value   int64 // where the value begins that was read last
+	text   io.ReaderAt
+	offset int64
+	room   io.LimitedReader
+	value  int64 // where the value begins that was read last
 
 	member  string // the one being read, if it is known
 	schema  int
@@ -42,8 +44,10 @@ type walk struct {
 }
 
 func newWalk(text io.ReaderAt, offset int64) *walk {
-	w := &walk{text: text, offset: offset, checked: textfile.Checked{R: textfile.From(text, offset)}}
-	w.room = io.LimitedReader{R: bufio.NewReaderSize(&w.checked, 16<<10), N: valueMost}
+	w := &walk{text: text, offset: offset}
+	// encoding/json would replace invalid bytes, and so change a key.
+	valid := transform.NewReader(bufio.NewReaderSize(textfile.From(text, offset), 16<<10), encoding.UTF8Validator)
+	w.room = io.LimitedReader{R: valid, N: valueMost}
 	w.Decoder = json.NewDecoder(&w.room)
 	return w
 }
@@ -169,6 +173,8 @@ func (w *walk) explain(err error) error {
 		err = fmt.Errorf("a value is larger than %d MiB", valueMost>>20)
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return errCut
+	case errors.Is(err, encoding.ErrInvalidUTF8):
+		err = textfile.ErrEncoding
 	case syntax:
 		err = errors.New("invalid JSON")
 	case mistyped:

@@ -1,7 +1,7 @@
 package settings
 
 import (
-	"cmp"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -52,19 +52,34 @@ func ReadSmall(name string, max int64) ([]byte, os.FileInfo, error) {
 	case int64(len(data)) > max:
 		return nil, nil, fmt.Errorf("it is larger than %d KiB", max>>10)
 	}
-	return textfile.Decode(data), info, nil
+	data, err = textfile.Decode(data)
+	return data, info, err
 }
 
-// ReadLines is [ReadSmall] for a file of lines, whatever they end with.
+// ReadLines is [ReadSmall] for a file of lines. It turns CRLF into LF.
 func ReadLines(name string, max int64) ([]byte, os.FileInfo, error) {
 	data, info, err := ReadSmall(name, max)
-	return textfile.Lines(data), info, cmp.Or(err, textfile.Packed(data))
+	if err != nil {
+		return nil, nil, err
+	}
+	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
+	if at := bytes.IndexByte(data, 0); at >= 0 {
+		return nil, nil, textfile.ErrorAt(data, at, textfile.ErrEncoding)
+	}
+	// A comment would hide the lines that follow it.
+	if at := bytes.IndexByte(data, '\r'); at >= 0 {
+		return nil, nil, textfile.ErrorAt(data, at, errors.New("it ends with CR alone; save the file with LF or CRLF"))
+	}
+	return data, info, nil
 }
 
-// ReadPEM reads certificates or a key, also where they are indented as in a YAML file.
+// ReadPEM reads certificates or a key. It rejects a block that encoding/pem would skip in silence.
 func ReadPEM(name string) ([]byte, error) {
 	data, _, err := ReadLines(name, MaxPEM)
-	return regexp.MustCompile(`(?m)^[ \t]+`).ReplaceAll(data, nil), err
+	if at := regexp.MustCompile(`(?m)^[^#\n]+-----BEGIN `).FindIndex(data); at != nil {
+		return nil, textfile.ErrorAt(data, at[0], errors.New("-----BEGIN must start the line; remove what precedes it"))
+	}
+	return data, err
 }
 
 // OSReason is why the operating system refused a file, without the file's name.

@@ -2,13 +2,10 @@ package settings
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"dlock/inspect/textfile"
 )
 
 // tomlPieces matches texts in quotes, a comment, or a word.
@@ -18,6 +15,7 @@ const tomlPieces = `(?s)"""(?:\\.|[^\\])*?"{3,5}|'''.*?'{3,5}|"(?:\\[^\n]|[^"\\\
 const tomlFileSetting = `\b(?:\w+_file|cacert|cert|key|audit)[\t\p{Zs}]*=[\t\p{Zs}]*"[^"/\n]*[^"/\\\n]"`
 
 // repairTOML rewrites what is not TOML but can mean only one thing. Lines keep their numbers.
+// It must stay: dlock has accepted such config files, and a stored file opens in every later release.
 func repairTOML(doc string) string {
 	return regexp.MustCompile(tomlFileSetting+"|"+tomlPieces).ReplaceAllStringFunc(doc, repairPiece)
 }
@@ -50,10 +48,8 @@ func windowsPath(s string) string {
 // tomlFault names the cause of a parser's complaint about a line, and repeats neither.
 func tomlFault(complaint error, table []string, line string) error {
 	mentions := func(words string) bool { return strings.Contains(complaint.Error(), words) }
-	switch rewritten := textfile.Rewritten([]byte(line)); {
-	case rewritten != nil:
-		return fmt.Errorf("invalid TOML: %w", rewritten)
-	case !utf8.ValidString(line) || strings.Contains(line, "\x00"):
+	switch {
+	case !utf8.ValidString(line):
 		return errors.New("this line is not valid UTF-8; save the file as UTF-8")
 	case mentions("already"):
 		return errors.New("duplicate key or table; remove one of them")

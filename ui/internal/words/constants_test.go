@@ -5,12 +5,11 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/evidence"
-	"dlock/inspect/textfile"
 )
 
 func TestReleasedConstantsHaveDisplayText(t *testing.T) {
 	for _, value := range []string{
-		evidence.WhyNoString, evidence.WhyTooLarge, textfile.NotUTF8,
+		evidence.WhyNoString, evidence.WhyTooLarge,
 		string(inspect.OutChanged), string(inspect.OutCameBack),
 	} {
 		if got := Prose(value); string(got) == value {

@@ -13,9 +13,6 @@ var display = strings.NewReplacer(
 	// ensemble.PatroniRefusal
 	"taking Patroni's leader key away starts a failover of the database",
 	"deleting Patroni's leader key starts a database failover",
-	// textfile.NotUTF8
-	"has text that is not UTF-8, as from a Windows code page, so names with letters outside ASCII are wrong",
-	"is not valid UTF-8 (possibly a Windows code page), so names with non-ASCII characters are wrong",
 	// inspect.Outcome
 	"owner changed, not touched", "different holder, not released",
 	"came back (its holder re-created it)", "the same token is back",

@@ -133,8 +133,8 @@ func isStandardStream(info os.FileInfo) bool {
 	return false
 }
 
-// checkAuditLog rejects a file that appended lines would damage: a packed file, or one
-// that is neither empty nor has an audit record near its start.
+// checkAuditLog rejects a file that appended lines would damage: one that is compressed or in UTF-16,
+// or that is neither empty nor has an audit record near its start.
 func checkAuditLog(name string) error {
 	f, err := os.Open(name)
 	if err != nil {
@@ -145,21 +145,17 @@ func checkAuditLog(name string) error {
 	buffer := startBuffers.Get().(*fileStart)
 	defer startBuffers.Put(buffer)
 	n, _ := io.ReadFull(f, buffer[:])
-	start := buffer[:n]
-	if err := textfile.Packed(start); err != nil {
-		return err
-	}
-	if wide := textfile.Wide(start); wide != nil {
-		start, _ = wide.NewDecoder().Bytes(start)
-	}
-	start = bytes.Trim(start, " \t\r\n"+textfile.Mark+textfile.Padding)
+	start := bytes.Trim(buffer[:n], " \t\r\n"+textfile.Mark+textfile.Padding)
 
 	// A full disk may have cut off the first record.
 	head := []byte(`{"schema":1,"at":"`)
 	isCutRecord := bytes.HasPrefix(start, head) && !bytes.Contains(start, []byte("\n")) && !json.Valid(start)
 	torn := bytes.HasPrefix(head, start) || isCutRecord
-	if !torn && !auditField().Match(start) {
-		return errors.New("it is not empty and is not an audit log")
+	field := auditField().FindIndex(start)
+	// An archive can contain a record unchanged, but has zeros in its header.
+	hasRecord := field != nil && !bytes.Contains(start[:field[0]], []byte{0})
+	if !torn && !hasRecord {
+		return errors.New("it is not empty and is not an audit log in uncompressed UTF-8")
 	}
 	return nil
 }
@@ -193,9 +189,8 @@ func restrict(f *os.File, own bool) (open bool, err error) {
 	return info.Mode().Perm()&0o007 != 0, nil
 }
 
-// fitLine makes a line fit the end of a file. The line gets the file's encoding, which an
-// editor may have changed. If the last line is incomplete, as after a crash, what ends it comes first.
-// Else neither line could be read.
+// fitLine makes a line fit the end of a file. If the last line is incomplete, as after a crash, what ends it
+// comes first. Else neither line could be read.
 func fitLine(f *os.File, line []byte) []byte {
 	info, err := f.Stat()
 	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
@@ -207,23 +202,16 @@ func fitLine(f *os.File, line []byte) []byte {
 	}
 	defer r.Close()
 
-	start := make([]byte, textfile.StartBytes)
-	newline := []byte("\n")
-	n, _ := r.ReadAt(start, 0)
-	if wide := textfile.Wide(start[:n]); wide != nil { // which can encode everything
-		line, _ = wide.NewEncoder().Bytes(line)
-		newline, _ = wide.NewEncoder().Bytes(newline)
-	}
-	if endsMidLine(r, newline) {
-		return slices.Concat(recordEnd(lastLine(r)), newline, line)
+	if endsMidLine(r) {
+		return slices.Concat(recordEnd(lastLine(r)), []byte("\n"), line)
 	}
 	return line
 }
 
 // endsMidLine reports whether the last line is incomplete and stays so. A line that
 // another process is appending can be visible in part.
-func endsMidLine(f *os.File, newline []byte) bool {
-	last := make([]byte, len(newline))
+func endsMidLine(f *os.File) bool {
+	last := make([]byte, 1)
 	before := int64(-1)
 	for range 10 {
 		info, err := f.Stat()
@@ -234,7 +222,7 @@ func endsMidLine(f *os.File, newline []byte) bool {
 			break
 		}
 		before = info.Size()
-		if _, err = f.ReadAt(last, before-int64(len(last))); err != nil || bytes.Equal(last, newline) {
+		if _, err = f.ReadAt(last, before-1); err != nil || last[0] == '\n' {
 			return false
 		}
 		time.Sleep(20 * time.Millisecond)

@@ -3,16 +3,16 @@ package audit
 import (
 	"context"
 	"encoding/json"
-	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"dlock/inspect"
-	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/clitest"
 )
 
@@ -131,26 +131,19 @@ func TestStoredAuditLinesAreThoseOfToday(t *testing.T) {
 	}
 }
 
-func TestAppendsInTheEncodingOfTheFile(t *testing.T) {
-	for form := range clitest.Encodings("") {
-		t.Run(form, func(t *testing.T) {
-			file := func(s string) string { return clitest.TempFile(t, clitest.Encodings(s)[form]) }
-			log, err := openAppend(file(clitest.AuditLine))
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer log.Close()
-			if got := textfile.Lines(textfile.Decode([]byte(clitest.ReadFile(t, log.Name()) + string(fitLine(log, []byte("[]\n")))))); string(got) !=
-				clitest.AuditLine+"[]\n" {
-				t.Errorf("the audit log is %q", got)
-			}
-		})
-	}
-}
-
-func TestAPackedFileIsNotAppendedTo(t *testing.T) {
-	if _, err := openAppend(clitest.TempFile(t, clitest.Gzip(clitest.AuditLine))); !strings.Contains(fmt.Sprint(err), "compressed with gzip") {
-		t.Errorf("got %v", err)
+func TestOnlyUncompressedUTF8IsAppendedTo(t *testing.T) {
+	forms := clitest.Encodings(clitest.AuditLine)
+	maps.Copy(forms, clitest.OtherEncodings(clitest.AuditLine))
+	forms["gzip"] = clitest.Gzip(clitest.AuditLine)
+	forms["tar"] = "audit.jsonl\x00\x00ustar\x00" + clitest.AuditLine
+	for form, content := range forms {
+		log, err := openAppend(clitest.TempFile(t, content))
+		if err == nil {
+			log.Close()
+		}
+		if want := slices.Contains([]string{"CRLF", "mark", "no last newline"}, form); want != (err == nil) {
+			t.Errorf("%s: got %v", form, err)
+		}
 	}
 }
 

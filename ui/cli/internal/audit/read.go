@@ -3,10 +3,10 @@ package audit
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"regexp"
@@ -31,7 +31,6 @@ const maxLineBytes = 16 << 20
 type Trail struct {
 	WasRead    bool
 	Releases   []record.Release // oldest first
-	Recoded    bool             // the file is not in UTF-8
 	unreadable int              // lines
 }
 
@@ -59,8 +58,6 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 	if err != nil {
 		return t, err
 	}
-	start, _ := in.Peek(textfile.StartBytes)
-	rewritten := textfile.Rewritten(start)
 
 	compact, w := io.Pipe()
 	defer compact.Close()
@@ -73,6 +70,7 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 	lines := bufio.NewScanner(compact)
 	attempts := make(map[string]int)
 	records := 0
+	leadingBlanks := 0 // lines
 	heading := false
 	zeros := 0
 	for lines.Buffer(nil, maxLineBytes); lines.Scan(); {
@@ -84,6 +82,9 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 			zeros = 1
 		}
 		if len(line) == 0 {
+			if !heading && t.unreadable == 0 {
+				leadingBlanks++
+			}
 			continue
 		}
 		// Zero bytes that are not at the end of the file may have been a line.
@@ -100,7 +101,9 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 			t.unreadable++
 			continue
 		}
-		t.Recoded = t.Recoded || !utf8.Valid(line)
+		if !utf8.Valid(line) {
+			return t, textfile.EncodingError(f)
+		}
 		records++
 		if deployment != "" && rec.Deployment != "" && rec.Deployment != deployment {
 			continue
@@ -118,10 +121,8 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 	}
 
 	if records == 0 && (heading || t.unreadable > 0) {
-		return t, cmp.Or(
-			rewritten,
-			errors.New("it contains no complete audit log entry; dlock config shows the path of the log"),
-		)
+		return t, fmt.Errorf("line %d is not a complete audit log entry, and none follows; "+
+			"dlock config shows the path of the log", leadingBlanks+1)
 	}
 	slices.SortStableFunc(t.Releases, func(a, b record.Release) int { return a.At.Compare(b.At) })
 	t.WasRead = true

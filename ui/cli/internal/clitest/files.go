@@ -17,17 +17,26 @@ func Encodings(s string) map[string]string {
 	crlf := strings.ReplaceAll(s, "\n", "\r\n")
 	forms := map[string]string{
 		"CRLF":            crlf,
-		"CR":              strings.ReplaceAll(s, "\n", "\r"),
 		"no last newline": strings.TrimSuffix(s, "\n"),
 	}
 	for name, e := range map[string]encoding.Encoding{
-		"mark":            unicode.UTF8BOM,
-		"UTF-16":          unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
-		"UTF-16BE":        unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
+		"mark":     unicode.UTF8BOM,
+		"UTF-16":   unicode.UTF16(unicode.LittleEndian, unicode.UseBOM),
+		"UTF-16BE": unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
+	} {
+		forms[name], _ = e.NewEncoder().String(crlf)
+	}
+	return forms
+}
+
+// OtherEncodings is a text in the encodings that dlock rejects.
+func OtherEncodings(s string) map[string]string {
+	forms := make(map[string]string)
+	for name, e := range map[string]encoding.Encoding{
 		"UTF-16 unmarked": unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM),
 		"UTF-32":          utf32.UTF32(utf32.LittleEndian, utf32.UseBOM),
 	} {
-		forms[name], _ = e.NewEncoder().String(crlf)
+		forms[name], _ = e.NewEncoder().String(s)
 	}
 	return forms
 }

@@ -9,11 +9,9 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/record"
-	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/settings"
-	"dlock/ui/internal/words"
 )
 
 // FromOptions say which recording, and which moment of it, a command is about
@@ -71,9 +69,6 @@ func (f *Factory) openRecordingWith(c *cobra.Command, name string, withLocks boo
 	}
 	if err != nil {
 		return nil, openError(err)
-	}
-	if r.Recoded() {
-		f.Warnf("the recording %s", words.Display(textfile.NotUTF8))
 	}
 	if r.CutOff() {
 		f.Warnf("the recording is truncated; its last, incomplete snapshot was skipped")

@@ -11,12 +11,10 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/record"
-	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/settings"
-	"dlock/ui/internal/words"
 )
 
 // openSaved opens a file with what ls -o json has printed, for as long as the program runs.
@@ -31,9 +29,6 @@ func (f *Factory) openSaved(name string) error {
 		return err
 	}
 	f.opened = append(f.opened, f.saved, file)
-	if f.saved.Recoded {
-		f.Warnf("the file %s", words.Display(textfile.NotUTF8))
-	}
 	if f.saved.Lost > 0 {
 		f.Warnf("%s of the file cannot be read: %s", output.Count(f.saved.Lost, "snapshot"), f.saved.Why)
 	}

@@ -1,7 +1,6 @@
 package democmd
 
 import (
-	"cmp"
 	"errors"
 	"os"
 	"slices"
@@ -9,7 +8,6 @@ import (
 	"time"
 
 	"dlock/demo"
-	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/cli/internal/output"
@@ -35,7 +33,7 @@ func readFaults(f *cmdutil.Factory, given string) (string, error) {
 	}
 	acts, err := demo.ParseScript(script)
 	if err != nil {
-		return "", exit.Usagef("--faults: %s", cmp.Or(textfile.Rewritten([]byte(script)), err))
+		return "", exit.Usagef("--faults: %s", err)
 	}
 	if len(acts) == 0 {
 		f.Warnf("--faults: the script contains no faults; add lines such as 2s kill n1")

@@ -51,7 +51,6 @@ func TestWhoReadsCapturesAsPeopleSaveThem(t *testing.T) {
 		"plain":         plain,
 		"gzip":          packed.String(),
 		"cut gzip":      packed.String()[:packed.Len()-12],
-		"CR":            strings.ReplaceAll(plain, "\n", "\r"),
 		"UTF-16, CRLF":  "\xff\xfe" + strings.Join(strings.Split(strings.ReplaceAll(plain, "\n", "\r\n"), ""), "\x00") + "\x00",
 		"a prefix":      strings.ReplaceAll(plain, "\n", "\n\x1b[36mredis-1  |\x1b[0m "),
 		"a cut line":    plain[:len(plain)-9],
@@ -73,11 +72,11 @@ func TestWhoSaysWhyAFileIsNoCapture(t *testing.T) {
 		reversed = line + reversed
 	}
 	for input, want := range map[string]string{
-		"":                                      "it is empty",
-		"OK\n":                                  "ran no command",
-		"NOAUTH Authentication required.\n":     "refusal of MONITOR",
-		"PK\x03\x04":                            "compressed with zip",
-		"\x04\x22\x4d\x18":                      "compressed with lz4",
+		"":                                  "it is empty",
+		"OK\n":                              "ran no command",
+		"NOAUTH Authentication required.\n": "refusal of MONITOR",
+		"PK\x03\x04":                        "line 1 is not",
+		strings.ReplaceAll(lines[1]+lines[2], "\n", "\r"): "line 1 is not",
 		"name,hunter2\n":                        "not the output of MONITOR",
 		"ERROR redlock: deadlock\n":             "not the output of MONITOR",
 		`{"dlock":"recording","schema":3}`:      "dlock's own output",

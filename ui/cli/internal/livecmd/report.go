@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"dlock/inspect/record"
-	"dlock/inspect/textfile"
 	"dlock/ui/cli/internal/audit"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -21,7 +20,6 @@ import (
 	"dlock/ui/internal/mute"
 	"dlock/ui/internal/settings"
 	"dlock/ui/internal/text"
-	"dlock/ui/internal/words"
 )
 
 // exportReport writes one file with the report of each deployment.
@@ -96,9 +94,6 @@ func readAudit(f *cmdutil.Factory) (t audit.Trail, err error) {
 	}
 	if t, err = audit.Read(f.Context, name, f.Deployment); err != nil {
 		return t, err
-	}
-	if t.Recoded {
-		f.Warnf("the audit log %s", words.Display(textfile.NotUTF8))
 	}
 	if note := t.Note(); note != "" {
 		f.Warnf("%s", note)

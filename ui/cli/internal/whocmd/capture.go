@@ -20,6 +20,9 @@ import (
 	"dlock/ui/internal/text"
 )
 
+// startBytes is how much of a file [whyNoCapture] looks at.
+const startBytes = 512
+
 // runCapture is dlock who --from.
 func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string) error {
 	for _, name := range []string{"node", "db", "for", "force", "check-holder", "sample-budget"} {
@@ -47,11 +50,11 @@ func runCapture(c *cobra.Command, f *cmdutil.Factory, o options, globs []string)
 	}
 	in, stop := untilInterrupted(c.Context(), in)
 	defer stop()
-	lines, err := textfile.Stream(in)
+	lines, _, err := textfile.Read(in)
 	if err != nil {
 		return exit.Errorf(exit.Failure, "cannot read the capture: %s", settings.OSReason(err))
 	}
-	start, _ := lines.Peek(textfile.StartBytes)
+	start, _ := lines.Peek(startBytes)
 	start = bytes.Clone(start)
 
 	request, named := f.WhoRequest(globs)
@@ -146,7 +149,7 @@ func untilInterrupted(ctx context.Context, in io.Reader) (_ io.Reader, stop func
 func whyNoCapture(start []byte) string {
 	const how = "; save one with redis-cli monitor > FILE"
 	has := func(s string) bool { return bytes.Contains(start, []byte(s)) }
-	start = bytes.Trim(start, " \t\r\n\ufeff")
+	start = bytes.Trim(start, " \t\r\n")
 	switch {
 	case len(start) == 0:
 		return "it is empty" + how
@@ -161,8 +164,5 @@ func whyNoCapture(start []byte) string {
 	case has(`"schema"`) && bytes.HasPrefix(start, []byte("{")):
 		return "it is dlock's own output, not that of MONITOR; open recordings with dlock replay"
 	}
-	if err := textfile.Rewritten(start); err != nil {
-		return err.Error()
-	}
-	return "it is not the output of MONITOR" + how
+	return "line 1 is not the output of MONITOR, and no command follows" + how
 }
