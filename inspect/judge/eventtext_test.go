@@ -3,7 +3,6 @@ package judge
 import (
 	"cmp"
 	"reflect"
-	"strings"
 	"testing"
 	"time"
 
@@ -36,11 +35,6 @@ func TestNoNameChangesTheCausesOfAnEvent(t *testing.T) {
 		e := s.track.eventLog.events[0]
 		if r := e.Why(); e.Kind != HandedOver || r.Cause != 0 || r.Unseen != 0 || r.From == "" || l.Retaken() {
 			t.Errorf("a handover from %q: %+v, %+v", name, e, r)
-		}
-
-		// Released builds go by the end of the text.
-		if text := (Reason{From: name}).Text(HandedOver); strings.HasSuffix(text, cameBack) || strings.HasSuffix(text, "may still be working") {
-			t.Errorf("a released build would misread %q", text)
 		}
 
 		x, _ := NewExecution(Plan{Operator: name}, 1, false, false, s.now)

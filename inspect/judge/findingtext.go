@@ -7,8 +7,9 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// Recordings and JSON documents of released builds have the facts of a finding or a copy only in
-// its text. Only this file reads that text.
+// Older recordings and JSON documents have the facts of a finding only in its text, so these parsers must stay
+// for those files to open whole. No JSON document has Undated, and no recording has the facts of a copy.
+// Only this file reads that text.
 
 const (
 	keepsGrowing   = ", and their number keeps growing"

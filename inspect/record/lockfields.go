@@ -238,16 +238,9 @@ func bit(set bool) int64 {
 	return 0
 }
 
-// finding leaves out the facts that the text implies, as with the reason of an event.
-// RenewalsStopped is always written, so that the advice does not become part of the format.
-func (e *encoder) finding(o *line, f inspect.Finding) {
-	bare := inspect.Finding{ID: f.ID, Severity: f.Severity, Text: f.Text, Advice: f.Advice}
-	if !f.RenewalsStopped && bare.Recovered(e.st.time(e.st.at)) == f {
-		f = bare
-	}
-	findingFields.write(e, o, &f)
-}
+func (e *encoder) finding(o *line, f inspect.Finding) { findingFields.write(e, o, &f) }
 
+// finding restores the facts that recordings of 0.21.0 and earlier have only in the text.
 func (s *state) finding(in *scanner) (f inspect.Finding) {
 	findingFields.read(s, in, &f)
 	return f.Recovered(s.time(s.at))

@@ -2,9 +2,8 @@ package record
 
 import "dlock/inspect"
 
-// An event's text is a stored format, since released builds read it. A reason is written only
-// where that text and the holder before do not imply it: the previous token would otherwise
-// stand in the file twice.
+// Recordings of 0.21.0 and earlier omit a reason that follows from the event's text and the previous holder.
+// This file restores it, and must stay so that those recordings open whole.
 
 // impliedReason is the reason of an event that was recorded without one. holder is the token
 // that held its lock before, "" if that is not known.
@@ -17,30 +16,6 @@ func impliedReason(e *inspect.Event, holder string) *inspect.Reason {
 	r := bare.Why()
 	r.FromToken = holder
 	return &r
-}
-
-// repeatedTokens bounds what a key frame spends on the token before the oldest handover of each
-// lock. For all locks of a busy deployment, that would add a third to its size.
-const repeatedTokens = 100
-
-// needsReason reports whether a reader would get an event's reason wrong unless it is written.
-// repeated says that an earlier line has the event.
-func (e *encoder) needsReason(ev *inspect.Event, holder string, repeated bool) bool {
-	if ev.Reason == nil {
-		return false
-	}
-
-	read := new(inspect.Event{Kind: ev.Kind, Text: ev.Text, Token: ev.Token})
-	read.Reason = impliedReason(read, holder)
-	why := read.Why()
-	losesToken := why.FromToken == "" && ev.Reason.FromToken != ""
-	if repeated && ev.Reason.Cause == 0 && losesToken {
-		e.spareTokens--
-		if e.spareTokens < 0 {
-			why.FromToken = ev.Reason.FromToken
-		}
-	}
-	return !reasonFields.same(ev.Reason, &why)
 }
 
 // holderAfter is the token that an event shows to hold its lock, "" for none.

@@ -8,9 +8,9 @@ import (
 	"dlock/inspect/evidence"
 )
 
-// The arrays of docs/internals/recording-format.md. Released readers update nodes and votes in
-// place, so those are written in full. What a released reader skips must contain no word (interned
-// string), or that reader would number all later words wrongly.
+// The arrays of docs/internals/recording-format.md. Some earlier readers of format 3 update nodes and votes in
+// place, so those are written in full. A new element must contain no word (interned string): a reader that
+// skips it would number all later words wrongly.
 
 // nodeFacts change rarely.
 var nodeFacts = tupleOf(13,
