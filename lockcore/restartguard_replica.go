@@ -28,9 +28,9 @@ func (g *restartGuard) areHarmless(b *scriptBatch) bool {
 // A script that is not listed is distrusted.
 func (g *restartGuard) isHarmless(c *call, reply string) bool {
 	switch c.script {
-	case holderScript, holdsScript, markerScript, leftoverScript, predatesScript, clockScript, subscribedStep.script:
+	case holderScript, holdsScript, markerScript, leftoverScript, clockScript, subscribedStep.script:
 		return true
-	case longScript, firstUseScript, overScript, discardScript: // They store no entry, and can be repeated.
+	case longScript, overScript, discardScript: // They store no entry, and can be repeated.
 		return true
 	case restoreScript:
 		return reply == "0" || reply == "-1"

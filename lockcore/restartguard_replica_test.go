@@ -19,7 +19,6 @@ func TestServersReadsOnADemotedPrimaryDoNotBarTheVoter(t *testing.T) {
 				held.call(holderScript), e.entry("missing").call(extendScript), e.acquireCall(e.entry("job")),
 				// The new run ID starts a quarantine, so an admission and a recovery follow a failover.
 				&call{script: admitScript, args: []any{1, "lock:node", "an outdated marker", 1, 1, 1}},
-				&call{script: firstUseScript, args: []any{2, "lock:node", "lock:first-use", 1}},
 				e.entry("missing").call(discardScript, 1), e.entry("job").call(restoreScript, 1, 1000),
 			)
 		}

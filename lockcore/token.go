@@ -47,13 +47,14 @@ func newToken(ticket int64, owner string) Token {
 const listVersion = 8
 
 // withListedNodes writes the length of the client's node list into the token. The number then
-// stays with the entry through handovers and copies, also those of older clients.
+// stays with the entry through handovers and copies.
 func (t Token) withListedNodes(n int) Token {
 	binary.BigEndian.PutUint16(t.UUID[6:], listVersion<<12|uint16(min(n, 0xfff)))
 	return t
 }
 
-// listedNodes returns 0 for a token without that number.
+// listedNodes returns 0 for a token without that number: a placeholder, or a claim in an open slot.
+// Neither is a grant.
 func (t Token) listedNodes() int {
 	if t.UUID.Version() != listVersion {
 		return 0

@@ -3,10 +3,8 @@
  * with a compatible list keeps nobody out.
  *
  * A list is the first one, two or three nodes. The first client was granted the lock before the
- * second one asks, and may be an older client, whose token has no number. Replies arrive in any order.
- * The assumptions are those of protocol.md: all nodes reply in time, a holder with the longest list
- * has the first node, and an older client of a single node was granted the lock before that node had
- * a marker. */
+ * second one asks. Replies arrive in any order. The assumptions are those of protocol.md: all nodes
+ * reply in time, and a holder with the longest list has the first node. */
 
 #define BIT(i) (1 << (i))
 #define ALL(n) (BIT(n) - 1)
@@ -15,7 +13,7 @@
 
 byte first, second; /* the lengths of the lists */
 byte entries;       /* the nodes that have the first client's token */
-bit older, held;
+bit held;
 byte replied, votes;
 bit rejected;
 bit isFirst, granted; /* of the second client's acquisition */
@@ -23,12 +21,7 @@ bit isFirst, granted; /* of the second client's acquisition */
 #ifdef ANY_NODE_LIST
 #define OTHER_LIST false
 #else
-#define OTHER_LIST (!older && (first > second + 1 || second > first + 1))
-#endif
-#ifdef USED_IS_NEW
-#define PREDATES false
-#else
-#define PREDATES (older && first == 1 && (replied & entries))
+#define OTHER_LIST (first > second + 1 || second > first + 1)
 #endif
 #ifdef FIRST_QUORUM
 #define HEARD true
@@ -38,7 +31,7 @@ bit isFirst, granted; /* of the second client's acquisition */
 #ifdef LATE_LIST_IGNORED
 #define LOST false
 #else
-#define LOST (rejected || PREDATES)
+#define LOST rejected
 #endif
 
 inline reply(i) {
@@ -52,15 +45,14 @@ inline reply(i) {
 
 active proctype world() {
   select(first : 1 .. 3); select(second : 1 .. 3); select(entries : 1 .. 7);
-  if :: older = 1 :: skip fi;
   if :: isFirst = 1 :: skip fi;
   entries = entries & ALL(first);
   held = QUORUM(entries, first) && (entries & 1 || second > 1);
 end:
   do
   :: reply(0) :: reply(1) :: reply(2)
-  :: d_step { QUORUM(votes, second) && HEARD && !rejected && !PREDATES -> granted = 1; assert(isFirst == 0 || held == 0) }
+  :: d_step { QUORUM(votes, second) && HEARD && !rejected -> granted = 1; assert(isFirst == 0 || held == 0) }
   :: d_step { granted && replied == ALL(second) && !LOST -> assert(held == 0) }
-  :: d_step { first == second && QUORUM(votes, second) && (rejected || PREDATES) -> assert(false) }
+  :: d_step { first == second && QUORUM(votes, second) && rejected -> assert(false) }
   od
 }
