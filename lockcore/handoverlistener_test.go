@@ -93,7 +93,7 @@ func messagesSoFar(t *testing.T, primary *redis.Client, sub *redis.PubSub, chann
 	return payloads
 }
 
-// Older waiters count any message as a vote, so this test reads the channel itself.
+// A waiter counts the message as a vote, so none may be published without its grant.
 func TestServersPublishOnlyStoredHandovers(t *testing.T) {
 	t.Parallel()
 	e := labtest.StartEndpoint(t)

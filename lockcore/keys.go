@@ -62,7 +62,7 @@ const (
 // floorName begins the reserved names whose counters are a node's own records.
 const floorName = "dlock-floor:{"
 
-// internalCounter has the form of a counter, which the inspectors of all releases take for no lock.
+// internalCounter has the form of a counter, which inspectors take for no lock.
 func internalCounter(prefix, tag string) string {
 	return CompanionKey(prefix, FenceCompanion, prefix+floorName+tag+"}")
 }
@@ -76,7 +76,7 @@ func NodeKey(prefix string) string { return prefix + nodeName }
 
 // SingleMarkerKey returns the key of a single server's marker. It is not [NodeKey], because the server may be
 // a Redlock node of other clients, whose quarantine a client without witnesses must not end. It is the
-// one other key that older inspectors take for no lock, whatever its value.
+// one other key that the inspector of 0.21.0 takes for no lock, whatever its value.
 func SingleMarkerKey(prefix string) string { return ObstacleKey(prefix) }
 
 // CompanionKey returns the name of a lock key's companion. A key without a

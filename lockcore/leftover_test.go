@@ -93,7 +93,7 @@ func TestARecordedTokenCannotBeAttached(t *testing.T) {
 	playRestarts(t, 3, nil, func(s *scene) {
 		k := s.acquire("job", tenMinutes)
 		s.missRelease(func() { s.is("the release", k.Release(background), nil) })
-		for _, n := range s.nodes[1:] { // as a released client's recovery does
+		for _, n := range s.nodes[1:] { // as a recovery that has not seen the record does
 			s.is("the copy", n.redis.Set(k.Key(), k.Token().String()), nil)
 		}
 		s.is("the token", s.attach(k), lockcore.ErrLost)

@@ -8,7 +8,7 @@ import "time"
 // follows. model/handover.pml checks the votes.
 
 // queueWindow is how long a waiter stays queued without asking again, and the longest lease that a
-// handover gives it. serve in common.lua, also that of older clients, relies on both being the same.
+// handover gives it. serve in common.lua relies on both being the same.
 func (c *config) queueWindow() time.Duration {
 	if c.ttl > c.brief {
 		return max(shortestWindow, c.brief/2)

@@ -7,8 +7,8 @@
  * loses data, and the waiter relies on the counter alone. With CLAIM a handover gives less than the
  * TTL, and only a reply is a vote (shortlease.go).
  *
- * A message need not come with a grant: an older script publishes first, and stores nothing if it
- * fails or the subscriber is on a replica. Only a script that has stored the grant marks its message. */
+ * A message without the plus sign need not come with a grant. Only a script that has stored the grant
+ * marks its message. */
 
 #define TTL 2
 #define LARGEST 3 /* bounds the counter */

@@ -1,7 +1,7 @@
-/* Retirement beside handovers and older clients (retire.go): on one node, each grant has a larger
- * fencing token than the last. fence.pml has the floors of several nodes.
+/* Retirement beside handovers and clients without the floor (retire.go): on one node, each grant has
+ * a larger fencing token than the last. fence.pml has the floors of several nodes.
  *
- * A client's clock is anywhere up to the node's. An older client ignores the floor, and its clock is
+ * A client's clock is anywhere up to the node's. One client cannot read the floor, and its clock is
  * behind by less than MARGIN. As protocol.md says, it may get a smaller token if a counter was
  * deleted at once before its first grant. A handover does not read the floor. */
 
@@ -14,7 +14,7 @@
 byte time = MARGIN, counter, floor, newest;
 byte queued;   /* the smallest token in the waiter's record; 0 for no waiter */
 byte expires;  /* ticks until a counter that Close has retired expires; 0 if it stays */
-bit shared;    /* an older client was granted the lock */
+bit shared;    /* the client without the floor was granted the lock */
 bit deleted;   /* a counter was deleted at once before that */
 
 hidden byte least;

@@ -8,9 +8,8 @@
 -- ARGV[4] the longest rest of a quarantine that needs no recovery, ms
 --
 -- If no more than that is left, the birth gets a leading zero: the other nodes need not be read
--- again. Released clients read the same number, and every check-in writes a birth without it.
--- A longer quarantine gets none, because a released client's admission removes the zero, and a
--- recovery fails if the marker changes.
+-- again. Every check-in writes a birth without it. A longer quarantine gets none, since its
+-- recovery still needs the other nodes.
 --
 -- Answers "left marker": the ms that the quarantine still lasts, 0 if the node votes, or -1
 -- if the marker has changed and nothing was written; and the marker as it is.

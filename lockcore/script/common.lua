@@ -92,8 +92,8 @@ end
 -- Make a token the owner. The lock must be free. The counter goes first: if
 -- the second command failed, a number would be skipped and none repeated.
 --
--- The time keeps a leading zero while all who were granted this counter read the floor. Released
--- scripts read the same number, and write none. Only such a counter is retired.
+-- The time keeps a leading zero while all who were granted this counter read the floor. Only such
+-- a counter is retired: a client whose ACL or proxy rejects the floor's key has nothing else to count from.
 local function grant(token, ttl, fence, life, reads_floor, since)
   count(fence, (reads_floor and string.sub(since, 1, 1) == '0' and '0' or '') .. int(now()), life)
   redis.call('SET', LOCK, token, 'PX', ttl)
@@ -212,8 +212,8 @@ end
 -- here, is dropped, so that a dead or frozen waiter delays nobody.
 --
 -- The grant is stored before it is published: a message is delivered even if the script fails
--- afterwards, and also on replicas, whose subscribers are not counted. The plus sign tells this
--- message from that of older scripts, which publish first. Older waiters read the same number.
+-- afterwards, and also on replicas, whose subscribers are not counted. The plus sign says that
+-- the grant is stored. Waiters, also those of 0.21.0, count no message without it as a vote.
 --
 -- Answers whether the lock was handed over, and whether the queue is empty.
 local function serve(ticket)

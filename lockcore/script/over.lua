@@ -6,7 +6,7 @@
 --         the records of one outage do not displace those of the next.
 -- had     1 if one of those nodes is known to have had the entry
 --
--- The record is one of a released token, so older clients respect it and clean it up.
+-- The record is one of a released token, so the other scripts respect it and clean it up.
 -- Its last word tells it from those that keep.lua writes, whose lock is still held.
 --
 -- Answers 1.

@@ -2,7 +2,7 @@
 --
 -- token   unused
 -- fence   the caller's last fencing token for this lock; a larger counter has a later user
--- how     0 delete the counter; 1 keep it for a minute, for older clients whose clocks are behind;
+-- how     0 delete the counter; 1 keep it for a minute, for clients that cannot read the floor;
 --         2 delete it without raising the floor
 --
 -- The counter stays
@@ -26,7 +26,7 @@ if used and redis.call('EXISTS', QUEUE) == 1 then
   return '0'
 end
 if counted > floor and how ~= '2' then
-  redis.call('SET', FLOOR, digits .. ' ' .. listed)
+  redis.call('SET', FLOOR, digits .. ' 0')
   floor = counted
 end
 if not used and how ~= '1' then

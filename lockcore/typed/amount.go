@@ -35,6 +35,7 @@ func amount(s string) (number float64, unit, rest string, err error) {
 }
 
 // Duration reads what [time.ParseDuration] does, and also 10 min, 1h30, 1,5 h and 2 days.
+// Config files have such forms, as in 1d, and must keep opening.
 func Duration(s string) (time.Duration, error) {
 	s = Word(s)
 	if d, err := time.ParseDuration(s); err == nil {
