@@ -9,6 +9,9 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // A long listing is read over gRPC, since the gateway's JSON costs etcd several times what the
@@ -22,12 +25,6 @@ func grpcTransport(a access) *http.Transport {
 	t.Protocols.SetUnencryptedHTTP2(true) // TLS is the dialer's
 	return t
 }
-
-// The wire types of protobuf that etcd's ranges use.
-const (
-	wireVarint = 0
-	wireBytes  = 2
-)
 
 // grpcHeader is the size of a message's compression flag and length.
 const grpcHeader = 5
@@ -69,13 +66,13 @@ func (c *Etcd) keysOverGRPC(
 
 // rangeRequest encodes the gRPC message for one page of keys.
 func rangeRequest(from, end []byte, revision int64) []byte {
-	// The fields of RangeRequest: key, range_end, limit, revision and keys_only.
+	const key, rangeEnd, limit, atRevision, keysOnly = 1, 2, 3, 4, 8 // fields of RangeRequest
 	body := make([]byte, grpcHeader)
-	body = append(binary.AppendUvarint(append(body, 1<<3|wireBytes), uint64(len(from))), from...)
-	body = append(binary.AppendUvarint(append(body, 2<<3|wireBytes), uint64(len(end))), end...)
-	body = binary.AppendUvarint(append(body, 3<<3|wireVarint), pageKeys)
-	body = binary.AppendUvarint(append(body, 4<<3|wireVarint), uint64(revision))
-	body = append(body, 8<<3|wireVarint, 1)
+	body = protowire.AppendBytes(protowire.AppendTag(body, key, protowire.BytesType), from)
+	body = protowire.AppendBytes(protowire.AppendTag(body, rangeEnd, protowire.BytesType), end)
+	body = protowire.AppendVarint(protowire.AppendTag(body, limit, protowire.VarintType), pageKeys)
+	body = protowire.AppendVarint(protowire.AppendTag(body, atRevision, protowire.VarintType), uint64(revision))
+	body = protowire.AppendVarint(protowire.AppendTag(body, keysOnly, protowire.VarintType), 1)
 	binary.BigEndian.PutUint32(body[1:], uint32(len(body)-grpcHeader))
 	return body
 }
@@ -84,7 +81,7 @@ func rangeRequest(from, end []byte, revision int64) []byte {
 func parsePage(message []byte) (p Page, ok bool) {
 	const kvs, more = 2, 3 // fields of RangeResponse
 	keysOK := true
-	ok = eachField(message, func(field, number uint64, data []byte) {
+	ok = eachField(message, func(field protowire.Number, number uint64, data []byte) {
 		switch field {
 		case more:
 			p.More = number != 0
@@ -99,7 +96,7 @@ func parsePage(message []byte) (p Page, ok bool) {
 
 func parseKV(message []byte) (kv KV, ok bool) {
 	const key, created, lease = 1, 2, 6 // fields of KeyValue
-	ok = eachField(message, func(field, number uint64, data []byte) {
+	ok = eachField(message, func(field protowire.Number, number uint64, data []byte) {
 		switch field {
 		case key:
 			kv.Key = data
@@ -113,26 +110,29 @@ func parseKV(message []byte) (kv KV, ok bool) {
 }
 
 // eachField visits the fields of a protobuf message, and reports whether all could be read.
-func eachField(message []byte, visit func(field, number uint64, data []byte)) bool {
+func eachField(message []byte, visit func(field protowire.Number, number uint64, data []byte)) bool {
 	for len(message) > 0 {
-		tag, n := binary.Uvarint(message)
-		if n <= 0 {
+		field, kind, n := protowire.ConsumeTag(message)
+		if n < 0 {
 			return false
 		}
-		number, m := binary.Uvarint(message[n:])
-		if m <= 0 {
+		message = message[n:]
+
+		var number uint64
+		var data []byte
+		switch kind {
+		case protowire.VarintType:
+			number, n = protowire.ConsumeVarint(message)
+		case protowire.BytesType:
+			data, n = protowire.ConsumeBytes(message)
+		default: // etcd's ranges have no other type
 			return false
 		}
-		message = message[n+m:]
-		switch {
-		case tag&7 == wireVarint:
-			visit(tag>>3, number, nil)
-		case tag&7 == wireBytes && number <= uint64(len(message)):
-			visit(tag>>3, 0, message[:number:number])
-			message = message[number:]
-		default:
+		if n < 0 {
 			return false
 		}
+		visit(field, number, slices.Clip(data))
+		message = message[n:]
 	}
 	return true
 }
