@@ -14,6 +14,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/inspect/judge"
 	"dlock/lockcore/node"
 )
 
@@ -336,7 +337,7 @@ func TestStreamKnowsAges(t *testing.T) {
 	parallelUnlessRace(t)
 	hour := time.Now().Add(-time.Hour)
 	for _, budget := range []float64{0.5, 1} {
-		f := newField(t, lab.Embedded, 3, Config{ScanBudget: budget, Earlier: func(ID, string, Expiry, time.Time) (own, word time.Time) { return hour, hour }})
+		f := newField(t, lab.Embedded, 3, Config{ScanBudget: budget, Memory: firstSeen{at: hour}})
 		f.set("lock:a", "token", 0, 1, 2, 3)
 		got, _ := f.stream()
 		if l := got["lock:a"]; l.HeldSince.After(hour) || !l.HeldIsMinimum {
@@ -401,3 +402,10 @@ func parallelUnlessRace(t *testing.T) {
 		t.Parallel()
 	}
 }
+
+type firstSeen struct {
+	judge.NoMemory
+	at time.Time
+}
+
+func (m firstSeen) Since(ID, string, Expiry, time.Time) (own, word time.Time) { return m.at, m.at }

@@ -24,7 +24,7 @@ type checkedLeaders struct {
 	Leaders inspect.Leadership `json:"leaders"`
 }
 
-// MissingLeaders is [inspect.Config.EarlierLeaders] for the runs before this one.
+// MissingLeaders is [judge.Memory.Leaders] for the runs before this one.
 func (c *Cache) MissingLeaders(db int) (missing []inspect.Leadership) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -23,7 +23,7 @@ type SeenLeaders struct {
 	Leaders []inspect.Leadership `json:"leaders"`
 }
 
-// AsOf is [inspect.Config.EarlierLeaders]. The time since At was not watched, so no leader counts as missing in it.
+// AsOf is [judge.Memory.Leaders]. The time since At was not watched, so no leader counts as missing in it.
 func (seen SeenLeaders) AsOf(now time.Time) []inspect.Leadership {
 	leaders := slices.Clone(seen.Leaders)
 	for i, l := range leaders {

@@ -104,7 +104,7 @@ func (r *Reported) Has(l *inspect.Lock) bool {
 	return found
 }
 
-// Of is [inspect.Config.Reported] for Redis.
+// Of is [judge.Memory.Reported] for Redis.
 func (r *Reported) Of(id inspect.ID, token string, ends inspect.Expiry, used time.Time) (report judge.Report) {
 	s, isHidden, found := r.find(id.Key, token)
 	if !found {

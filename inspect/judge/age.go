@@ -81,10 +81,10 @@ func (c *Case) recallEarlierRuns() {
 		return
 	}
 
-	if c.YoungSince != nil && c.needsUpperBound() {
-		tr.absentBefore = evidence.MomentOf(c.YoungSince(c.id, token))
+	if c.needsUpperBound() {
+		tr.absentBefore = evidence.MomentOf(c.Memory.YoungSince(c.id, token))
 	}
-	at, word := c.Earlier(c.id, token, c.verdict.Expiry, used)
+	at, word := c.Memory.Since(c.id, token, c.verdict.Expiry, used)
 	if !at.Equal(word) && tr.lastRead.Repeats(token) {
 		at = word
 	}
@@ -96,11 +96,11 @@ func (c *Case) recallEarlierRuns() {
 		tr.noteHeldAt(evidence.MomentOf(at))
 		tr.noteProvenAt(evidence.MomentOf(at))
 	}
-	if c.UsedBefore != nil && !used.IsZero() {
-		tr.usedBefore = evidence.MomentOf(c.UsedBefore(c.id, token, used))
+	if !used.IsZero() {
+		tr.usedBefore = evidence.MomentOf(c.Memory.UsedBefore(c.id, token, used))
 	}
-	if c.RenewedBefore != nil && c.Store == dialect.Redis {
-		last, period := c.RenewedBefore(c.id, token, c.verdict.Expiry)
+	if c.Store == dialect.Redis {
+		last, period := c.Memory.RenewedBefore(c.id, token, c.verdict.Expiry)
 		c.acceptRenewal(at, last, period)
 	}
 }

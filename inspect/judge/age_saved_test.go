@@ -21,8 +21,7 @@ func TestASavedAgeComesWithItsRenewal(t *testing.T) {
 		"the age does not continue":    {time.Time{}, now.Add(-4 * s), StatusHeld},
 	} {
 		stage := newStage(t, 1, Rules{
-			Earlier:       func(ID, string, evidence.Expiry, time.Time) (own, word time.Time) { return c.heldAt, c.heldAt },
-			RenewedBefore: func(ID, string, evidence.Expiry) (time.Time, time.Duration) { return c.renewed, 10 * s },
+			Memory: &fakeMemory{own: c.heldAt, word: c.heldAt, renewed: c.renewed, period: 10 * s},
 		})
 		stage.now = now
 		l, _ := stage.after(0, has("aaaa", 26*s))

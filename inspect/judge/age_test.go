@@ -82,9 +82,9 @@ func TestCachedAgeOfANonUniqueValueEndsAtARestart(t *testing.T) {
 		"same expiry":    {has("1", time.Hour), time.Minute, true},
 		"unique token":   {hasForever("acc070dc-bafa-4fb4-9444-7be2c0a1d53c"), time.Minute, true},
 	} {
-		var seen time.Time
-		s := newStage(t, 1, Rules{Earlier: func(ID, string, evidence.Expiry, time.Time) (own, word time.Time) { return seen, seen }})
-		seen = s.now.Add(-time.Hour)
+		s := newStage(t, 1, Rules{})
+		seen := s.now.Add(-time.Hour)
+		s.track.Memory = &fakeMemory{own: seen, word: seen}
 		s.track.Away("n1", s.now.Add(-c.uptime))
 		if l, _ := s.step(c.answer); l.HeldSince.Equal(seen) != c.continues {
 			t.Errorf("%s: held since %v", name, l.HeldSince)

@@ -343,9 +343,7 @@ func TestTheViewAwaitsTheAgeOfALockWithoutATTL(t *testing.T) {
 	longAgo := s.now.Add(-time.Hour)
 	for name, rules := range map[string]Rules{
 		"outside the view": {},
-		"known to be old": {AwaitAge: true, Earlier: func(ID, string, evidence.Expiry, time.Time) (own, word time.Time) {
-			return longAgo, longAgo
-		}},
+		"known to be old":  {AwaitAge: true, Memory: &fakeMemory{own: longAgo, word: longAgo}},
 	} {
 		l, _ := newStage(t, 1, rules).step(hasForever("aaaa"))
 		if l.Status().Name != StatusNoExpiry {
@@ -373,10 +371,7 @@ func TestALaterRunKnowsThatALockWithoutATTLIsYoung(t *testing.T) {
 		"proven to be old":  {since, since.Add(-time.Minute), time.Minute, false},
 		"a clock went back": {since.Add(time.Hour), time.Time{}, time.Minute, false},
 	} {
-		s := newStage(t, 1, Rules{
-			Earlier:    func(ID, string, evidence.Expiry, time.Time) (own, word time.Time) { return c.heldAt, c.heldAt },
-			YoungSince: func(ID, string) time.Time { return c.saved },
-		})
+		s := newStage(t, 1, Rules{Memory: &fakeMemory{own: c.heldAt, word: c.heldAt, young: c.saved}})
 		s.now = first.now.Add(c.later)
 		l, _ := s.step(hasForever("aaaa"))
 		if l.Status().Problem() == c.young || l.YoungSince().Equal(since) != c.young || l.ProvenAge(s.now).Exact {

@@ -24,6 +24,7 @@
 //   - hot.go, overrun.go, lost*.go and failover.go detect those conditions. count.go follows a value that only rises.
 //   - refutation.go decides when tokens without a quorum are only a race or a leftover.
 //   - buildlock.go builds the Lock, and age.go decides its HeldSince. gaps.go keeps a time without replies out of it.
+//   - memory.go has what other runs have seen, and reported.go keeps the part from another machine apart.
 //   - order.go has the order of locks in snapshots and JSON, which must not change.
 //   - otherstores.go has what differs for the stores other than Redis.
 //

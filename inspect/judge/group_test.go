@@ -119,7 +119,7 @@ func TestAKeyThatExpiresByDesignIsNoProblemAtAnyAge(t *testing.T) {
 		"two crashed holders":   {firstToken, Endings{Expired: 2}, day, true},
 		"many idempotency keys": {firstToken, Endings{Expired: 500}, day, false},
 	} {
-		s := newStage(t, 1, Rules{StuckAfter: time.Minute, Groups: Groups{{Pattern: "lock:x", Endings: c.endings, TTL: day}}})
+		s := newStage(t, 1, Rules{StuckAfter: time.Minute, Memory: &fakeMemory{groups: Groups{{Pattern: "lock:x", Endings: c.endings, TTL: day}}}})
 		for age := time.Duration(0); age < 90*time.Second; age += time.Second {
 			l, _ := s.step(polledWith(c.value, c.ttl-age))
 			alarm := l.Status().Problem() || slices.ContainsFunc(l.Findings, func(f Finding) bool { return f.Severity != Low })
@@ -145,7 +145,7 @@ func TestAnOldLockThatIsRenewedOnTime(t *testing.T) {
 		"a hung job":                {firstToken, short, "blocking?", "blocking"},
 		"a value that names no one": {"locked", short, "held", "held"},
 	} {
-		s := newStage(t, 1, Rules{StuckAfter: time.Minute, Groups: c.groups})
+		s := newStage(t, 1, Rules{StuckAfter: time.Minute, Memory: &fakeMemory{groups: c.groups}})
 		var l Lock
 		for age := time.Duration(0); age < 2*time.Minute; age += time.Second {
 			l, _ = s.step(polledWith(c.value, ttl-age%(6*time.Second)))

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"dlock/inspect/evidence"
 	"dlock/inspect/internal/holds"
 	"dlock/inspect/trace"
 )
@@ -26,9 +25,9 @@ func TestATracedReleaseEndsAHoldWhoseValueComesBack(t *testing.T) {
 			watched := 30 * time.Second
 			if isReported {
 				watched = 5 * time.Second
-				rules.Reported = func(ID, string, evidence.Expiry, time.Time) Report {
+				rules.Memory = &fakeMemory{report: func() Report {
 					return Report{Since: time.Now().Add(-time.Hour), StartSeen: true}
-				}
+				}}
 			}
 			s := newStage(t, 1, rules)
 			l := s.poll(0, watched, renewedHold)

@@ -145,7 +145,7 @@ func TestRetaken(t *testing.T) {
 		}, false},
 		"taken minutes later": {slices.Concat([]says{a(2400 * ms), a(1400 * ms), a(400 * ms)}, all(90, free), []says{b}), false},
 	} {
-		st := newStage(t, 1, Rules{Groups: Groups{{Pattern: "lock:x", Endings: Endings{Released: 1}}}})
+		st := newStage(t, 1, Rules{Memory: &fakeMemory{groups: Groups{{Pattern: "lock:x", Endings: Endings{Released: 1}}}}})
 		var l Lock
 		for _, read := range c.reads {
 			l, _ = st.step(read)

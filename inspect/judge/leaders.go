@@ -30,7 +30,7 @@ type Leadership struct {
 	// Unread says that the locks that could not be read may be the missing ones. Leading and MissingSince
 	// then continue the last check, so that an outage neither raises nor ends an alarm.
 	Unread bool
-	// Unwatched is for [Rules.EarlierLeaders]: the time since the other process's last check, which MissingSince
+	// Unwatched is for [Memory.Leaders]: the time since the other process's last check, which MissingSince
 	// leaves out. It does count for a lapsed lock, whose unchanged expiry shows that no client renewed it meanwhile.
 	Unwatched time.Duration `json:"-"`
 }
@@ -78,7 +78,7 @@ type leaderCount struct {
 }
 
 // NewLeaderCheck follows the statements about leaders whose keys a scan for these globs finds. earlier is
-// [Rules.EarlierLeaders].
+// [Memory.Leaders].
 func NewLeaderCheck(all Statements, match []string, earlier func() []Leadership) *LeaderCheck {
 	c := &LeaderCheck{earlier: earlier}
 	for i := range all {
@@ -131,7 +131,7 @@ func (c *LeaderCheck) Show(s *Snapshot) {
 			f.pause(elapsed)
 		}
 		f.update(s)
-		if !f.wasFound && !f.isRecalled && c.earlier != nil {
+		if !f.wasFound && !f.isRecalled {
 			f.recall(c.earlier())
 		}
 		s.Leaders = append(s.Leaders, f.shown)

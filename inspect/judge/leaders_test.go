@@ -140,7 +140,7 @@ func TestAnEarlierProcessCountsUntilTheLeaderIsSeen(t *testing.T) {
 func TestLeadersOutsideTheScanAreNotChecked(t *testing.T) {
 	statements := Statements{{Glob: "job:*", Leaders: evidence.Known(1)}, {Glob: "lock:none", Leaders: evidence.Known(0)}}
 	var s Snapshot
-	NewLeaderCheck(statements, []string{"lock:*"}, nil).Show(&s)
+	NewLeaderCheck(statements, []string{"lock:*"}, NoMemory{}.Leaders).Show(&s)
 	if len(s.Leaders) > 0 {
 		t.Errorf("%+v", s.Leaders)
 	}

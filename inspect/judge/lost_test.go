@@ -438,7 +438,7 @@ func TestALossIsReportedForAsLongAsItsGroupsWorkCanLast(t *testing.T) {
 			history := GroupEvidence{Longest: c.longest, LongestAt: time.Now()}
 			groups = Groups{{Pattern: "lock:x", Endings: Endings{Released: 5}, Evidence: history}}
 		}
-		s := newStage(t, 1, Rules{Groups: groups})
+		s := newStage(t, 1, Rules{Memory: &fakeMemory{groups: groups}})
 		s.step(c.hold)
 		s.track.Away("n1", s.now.Add(time.Second))
 		s.step(nil)
@@ -460,7 +460,7 @@ func TestTheTermsOfADeployDoNotShortenTheAlarmForALostLeader(t *testing.T) {
 	leader := has("7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d", ttl)
 	deployed := &Group{Pattern: "lock:x", Endings: Endings{Released: 5}}
 	deployed.Election.HandoversLeft = 40
-	s := newStage(t, 1, Rules{Groups: Groups{deployed}})
+	s := newStage(t, 1, Rules{Memory: &fakeMemory{groups: Groups{deployed}}})
 	s.step(leader)
 	s.after(ttl/3, leader)
 	s.track.Away("n1", s.now.Add(time.Second))

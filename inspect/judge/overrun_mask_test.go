@@ -12,7 +12,7 @@ import (
 func TestAMaskedHolderThatOverranIsNamedByItsHash(t *testing.T) {
 	const token = "7613aaaa-6d7e-4a07-9a5e-1f6b0c2d3c0d"
 	released := Groups{{Pattern: "lock:x", Endings: Endings{Released: 9}}}
-	s := newStage(t, 1, Rules{Mask: true, Groups: released})
+	s := newStage(t, 1, Rules{Mask: true, Memory: &fakeMemory{groups: released}})
 	s.step(free)
 	s.lock.valueForm = opaqueValue
 	for left := 5 * time.Second; left > 0; left -= time.Second {

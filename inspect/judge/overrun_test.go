@@ -42,7 +42,8 @@ func TestAHoldThatEndsAtItsExpiry(t *testing.T) {
 		"constant, renewed in time":  {"1", ttl / 2, []says{has("1", ttl)}, moved, []EventKind{Renewed}, ""},
 	} {
 		for _, nodes := range []int{1, 5} {
-			s := newStage(t, nodes, Rules{Groups: Groups{{Pattern: "lock:x", Endings: Endings{Released: 20}, Watched: time.Hour, Last: time.Now()}}})
+			released := Groups{{Pattern: "lock:x", Endings: Endings{Released: 20}, Watched: time.Hour, Last: time.Now()}}
+			s := newStage(t, nodes, Rules{Memory: &fakeMemory{groups: released}})
 			s.step(all(nodes, has(c.value, ttl))...)
 			l, _ := s.after(ttl-c.left, all(nodes, has(c.value, c.left))...)
 			var events []EventKind
@@ -67,7 +68,8 @@ func TestAHolderThatRenewedIsNotToldToRenew(t *testing.T) {
 	const ttl = 3 * time.Second
 	const unrenewed = "renew the lock. If the code skips the release, a longer TTL makes the waits worse."
 	for renewals, want := range map[int]string{0: unrenewed, 3: "renewals stopped"} {
-		s := newStage(t, 1, Rules{Groups: Groups{{Pattern: "lock:x", Endings: Endings{Released: 20}, Watched: time.Hour, Last: time.Now()}}})
+		released := Groups{{Pattern: "lock:x", Endings: Endings{Released: 20}, Watched: time.Hour, Last: time.Now()}}
+		s := newStage(t, 1, Rules{Memory: &fakeMemory{groups: released}})
 		for range 1 + renewals {
 			s.step(has(firstToken, ttl))
 		}
@@ -181,7 +183,7 @@ func TestAShortIntervalDoesNotHideAnExpiryBetweenSlowPolls(t *testing.T) {
 	const ttl = 5 * time.Second
 	released := Groups{{Pattern: "lock:x", Endings: Endings{Released: 20}, Watched: time.Hour, Last: time.Now()}}
 	for left, want := range map[time.Duration]bool{900 * time.Millisecond: true, 1900 * time.Millisecond: false} {
-		s := newStage(t, 1, Rules{Groups: released})
+		s := newStage(t, 1, Rules{Memory: &fakeMemory{groups: released}})
 		s.interval = 400 * time.Millisecond
 		s.step(has(firstToken, ttl))
 		s.after(2*time.Second, has(firstToken, 3*time.Second))

@@ -27,7 +27,7 @@ type Report struct {
 func (c *Case) applyReport() {
 	tr := c.track
 	token := cmp.Or(c.recalledToken(), tr.tracked.token)
-	r := c.Reported(c.id, token, c.verdict.Expiry, c.lastUse())
+	r := c.Memory.Reported(c.id, token, c.verdict.Expiry, c.lastUse())
 	if r == (Report{}) {
 		return
 	}

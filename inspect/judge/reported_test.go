@@ -19,11 +19,11 @@ func TestAReportedRenewalNeverShowsThatTheHolderHasStopped(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var s *stage
-			report := func(ID, string, evidence.Expiry, time.Time) Report {
+			report := func() Report {
 				last := s.now.Add(-time.Second)
 				return Report{Since: s.now.Add(-time.Minute), LastRenewal: last, RenewalPeriod: 2 * time.Second}
 			}
-			s = newStage(t, 1, Rules{Reported: report})
+			s = newStage(t, 1, Rules{Memory: &fakeMemory{report: report}})
 			hold := func(age time.Duration) says {
 				if age >= c.renewedAt {
 					age -= c.renewedAt
@@ -52,8 +52,8 @@ func TestAReportedRenewalNeverShowsThatTheHolderHasStopped(t *testing.T) {
 func TestAReportedStartIsShownButProvesNothing(t *testing.T) {
 	for _, startSeen := range []bool{true, false} {
 		since := time.Now().Add(-time.Minute).Truncate(time.Millisecond)
-		report := func(ID, string, evidence.Expiry, time.Time) Report { return Report{Since: since, StartSeen: startSeen} }
-		s := newStage(t, 1, Rules{Reported: report})
+		report := func() Report { return Report{Since: since, StartSeen: startSeen} }
+		s := newStage(t, 1, Rules{Memory: &fakeMemory{report: report}})
 		l := s.poll(0, 3*time.Second, fixedHold)
 		age := l.Assess(nil, s.now).Age
 		if age.Exact() != startSeen || !age.Latest.Equal(since) {

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"dlock/inspect/dialect"
-	"dlock/inspect/evidence"
 )
 
 // Rules are the settings for classifying locks. Config in package poll documents them.
@@ -15,14 +14,8 @@ type Rules struct {
 	StuckAfter, Tombstone time.Duration
 	AwaitAge              bool
 	EventRing             int
-	Earlier               func(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
-	UsedBefore            func(id ID, token string, used time.Time) time.Time
-	YoungSince            func(id ID, token string) time.Time
-	Reported              func(id ID, token string, ends evidence.Expiry, used time.Time) Report
-	RenewedBefore         func(id ID, token string, ends evidence.Expiry) (last time.Time, period time.Duration)
 	LocksElsewhere        map[string]bool // the keys that Config.WatchedElsewhere names in full
 	Statements            Statements
-	EarlierLeaders        func() []Leadership
 	// Libraries decide which keys are locks; nil means that all are.
 	Libraries *dialect.Libraries
 	// Data has the globs of keys that the user has declared data. On Redis, Libraries apply them.
@@ -35,8 +28,8 @@ type Rules struct {
 	ShowsPossibleTokens bool
 	// AssumedLocks has the globs of keys that count as locks, but may be data for the purpose of Mask.
 	AssumedLocks []string
-	// Groups are the statistics of earlier runs.
-	Groups Groups
+	// Memory is nil if nothing is known from other runs.
+	Memory Memory
 	// Holds takes the holds that end, and may have those of a trace. If it is nil, the History has its own.
 	Holds *HoldLog
 	// Sought reports whether a key is listed even if it is only a possible lock; nil means that all are.

@@ -73,13 +73,13 @@ func (l *Lock) Lapsed() bool { return l.lapsed }
 func (c *Case) reportedLapse() (since time.Time) {
 	const sameExpiry = 2 * time.Second
 	l := c.lock
-	if !l.Stated.IsLeader() || c.EarlierLeaders == nil {
+	if !l.Stated.IsLeader() || c.Memory == nil {
 		return since
 	}
 	isUnchanged := func(was LapsedLeader) bool {
 		return was.Key == l.ID.Key && !was.Expiry.IsZero() && was.Expiry.Sub(l.Expiry.At).Abs() < sameExpiry
 	}
-	for _, earlier := range c.EarlierLeaders() {
+	for _, earlier := range c.Memory.Leaders() {
 		began := cmp.Or(earlier.MissingSince, c.now).Add(-earlier.Unwatched)
 		if slices.ContainsFunc(earlier.Lapsed, isUnchanged) && (since.IsZero() || began.Before(since)) {
 			since = began

@@ -109,7 +109,7 @@ func TestAStatedJobOfUnknownAgeIsNoLeader(t *testing.T) {
 func TestALimitAppliesToAHoldThatExpiresSoon(t *testing.T) {
 	rules := limited(time.Minute)
 	began := time.Now().Add(-5 * time.Minute)
-	rules.Earlier = func(ID, string, evidence.Expiry, time.Time) (own, word time.Time) { return began, time.Time{} }
+	rules.Memory = &fakeMemory{own: began}
 	s := newStage(t, 1, rules)
 	if l := s.poll(0, 0, renewedHold); l.Status().Name != StatusOverdue {
 		t.Errorf("%s", l.Status())
@@ -175,10 +175,10 @@ func TestAnEarlierLapseCountsOnlyForTheSameExpiry(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var s *stage
 			rules := ledBy(1)
-			rules.EarlierLeaders = func() []Leadership {
+			rules.Memory = &fakeMemory{leaders: func() []Leadership {
 				lapsed := []LapsedLeader{{"lock:x", s.now.Add(40 * time.Minute)}}
 				return []Leadership{{Glob: "lock:x", Stated: 1, Lapsed: lapsed, MissingSince: s.now.Add(-6 * time.Minute)}}
-			}
+			}}
 			s = newStage(t, 1, rules)
 			l, _ := s.step(has(statedToken, 40*time.Minute+renewedBy))
 			isSame := renewedBy == 0
@@ -198,12 +198,12 @@ func TestAnEarlierLapseBecomesAProblemWhileTheLockIsWatched(t *testing.T) {
 	var s *stage
 	var checked time.Time
 	rules := ledBy(1)
-	rules.EarlierLeaders = func() []Leadership {
+	rules.Memory = &fakeMemory{leaders: func() []Leadership {
 		return []Leadership{{
 			Glob: "lock:x", Stated: 1, Lapsed: []LapsedLeader{{"lock:x", checked.Add(ttl)}},
 			MissingSince: s.now.Add(-2 * time.Minute), Unwatched: s.now.Sub(checked),
 		}}
-	}
+	}}
 	s = newStage(t, 1, rules)
 	checked = s.now
 	frozen := func(age time.Duration) says { return has(statedToken, ttl-age) }
@@ -220,15 +220,15 @@ func TestALapsedLeaderThatIsOlderThanItsTTLIsNotRenewed(t *testing.T) {
 	for _, hasLapsed := range []bool{false, true} {
 		var s *stage
 		rules := ledBy(1)
-		rules.Earlier = func(ID, string, evidence.Expiry, time.Time) (own, word time.Time) {
-			return s.now.Add(-time.Hour), time.Time{}
-		}
+		memory := new(fakeMemory)
+		rules.Memory = memory
 		if hasLapsed {
-			rules.EarlierLeaders = func() []Leadership {
+			memory.leaders = func() []Leadership {
 				return []Leadership{{Glob: "lock:x", Stated: 1, Lapsed: []LapsedLeader{{"lock:x", s.now.Add(ttl - time.Minute)}}}}
 			}
 		}
 		s = newStage(t, 1, rules)
+		memory.own = s.now.Add(-time.Hour)
 		l, _ := s.step(has(statedToken, ttl-time.Minute))
 		l.observed = &observed{traced: holds.Hold{Refused: holds.Attempts{Count: 5, TTL: ttl}}} // a standby shows the TTL
 		if a := l.Assess(nil, s.now); a.Holder.Alive() == hasLapsed {

@@ -240,10 +240,8 @@ func (c *Case) rememberTracked(s holder) {
 	c.rememberAge()
 	c.restoreAge()
 	predatesFirstPoll := tr.samples == 1 && tr.absentAt == 0
-	if predatesFirstPoll && c.Earlier != nil && !s.tokenUnknown {
+	if predatesFirstPoll && c.Memory != nil && !s.tokenUnknown {
 		c.recallEarlierRuns()
-	}
-	if predatesFirstPoll && c.Reported != nil && !s.tokenUnknown {
 		c.applyReport()
 	}
 	c.followTracedRelease()

@@ -161,7 +161,7 @@ func newWeekWatcher(t *testing.T, saved Groups, at int) *weekWatcher {
 	if err := json.Unmarshal(data, &groups); err != nil {
 		t.Fatal(err)
 	}
-	rules := usual(Rules{StuckAfter: 10 * time.Minute, Groups: groups, Holds: new(HoldLog)}, 1)
+	rules := usual(Rules{StuckAfter: 10 * time.Minute, Memory: &fakeMemory{groups: groups}, Holds: new(HoldLog)}, 1)
 	return &weekWatcher{History: NewHistory(rules), keys: make(map[int]*watchedKey), began: at, polled: at - 1}
 }
 

@@ -107,12 +107,16 @@ func TestWhichHoldsAreLeftOutSinceTheyMayBeRunning(t *testing.T) {
 	}
 }
 
+type youngMemory struct {
+	judge.NoMemory
+	since time.Time
+}
+
+func (m youngMemory) YoungSince(inspect.ID, string) time.Time { return m.since }
+
 func TestAListLeavesOutAHoldThatAnEarlierRunKnewToBeYoung(t *testing.T) {
 	for wasFree, want := range map[time.Duration]Reason{90 * time.Second: Recent, time.Hour: Selected} {
-		rules := judge.Rules{
-			Earlier:    func(inspect.ID, string, inspect.Expiry, time.Time) (own, word time.Time) { return own, word },
-			YoungSince: func(inspect.ID, string) time.Time { return start.Add(-wasFree) },
-		}
+		rules := judge.Rules{Memory: youngMemory{since: start.Add(-wasFree)}}
 		l := classified(rules, "lock:a", replyWithoutTTL(dialect.Text("lock:a", unique)))
 		got := Conditions{NoExpiry: true, List: true}.Exclusion(l, nil, start)
 		if got != want {

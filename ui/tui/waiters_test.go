@@ -17,6 +17,7 @@ import (
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
 	"dlock/lockcore/node"
 	"dlock/ui/tui/internal/fn"
 )
@@ -224,12 +225,15 @@ func TestLateRenewerIsNotSilent(t *testing.T) {
 	})
 }
 
+type earlierReleases struct{ judge.NoMemory }
+
+func (earlierReleases) Groups() inspect.Groups {
+	return inspect.Groups{{Pattern: "lock:overrun", Endings: inspect.Endings{Released: 50}}}
+}
+
 func TestExpiredAndRetakenLockIsReported(t *testing.T) {
 	t.Parallel()
-	releases := func() inspect.Groups {
-		return inspect.Groups{{Pattern: "lock:overrun", Endings: inspect.Endings{Released: 50}}}
-	}
-	s := newServerScreen(t, 1, inspect.Config{Interval: 300 * time.Millisecond, Groups: releases})
+	s := newServerScreen(t, 1, inspect.Config{Interval: 300 * time.Millisecond, Memory: earlierReleases{}})
 	// Each waiter takes the lock as soon as the last holder's TTL is over, and never releases it.
 	n := 0
 	s.every(50*time.Millisecond, func(ctx context.Context) {

@@ -113,10 +113,6 @@ type Config struct {
 	Statements judge.Statements
 	// ScanStated adds the keys of Statements to those that are scanned for.
 	ScanStated bool
-	// EarlierLeaders, if not nil, returns the Snapshot.Leaders of another process that has watched until now, by this
-	// process's clock. They count until this one has seen the leader. It is called for each snapshot and for
-	// each lock of a stated leader, by several goroutines at a time.
-	EarlierLeaders func() []judge.Leadership
 	// AwaitAge makes a Redis lock without a TTL no problem until it is known to be [judge.LongWait] old. It is for a
 	// Watch that a person reads, since a short job looks the same at first.
 	AwaitAge bool
@@ -143,32 +139,13 @@ type Config struct {
 	// Tombstone is how long an ended lock stays listed: 10 s by default, and at most 2 s while more than
 	// 8,000 are listed.
 	Tombstone time.Duration
-	// Earlier, if not nil, returns when an earlier process first saw a hold, or the zero time. It is called
-	// once per new holder, by several goroutines at a time. The same token may belong to another hold,
-	// which shows in the expiry and in used, the key's last access (zero if unknown). own applies to a
-	// unique token, and word to a value that other holds may have too. In stores other than Redis the token
-	// is [judge.Lock.HoldName].
-	Earlier func(id judge.ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
-	// UsedBefore, if not nil, is called for a hold that Earlier knows. If the key's last access was dlock's
-	// own read, it returns the last access by another client, and otherwise the zero time.
-	UsedBefore func(id judge.ID, token string, used time.Time) time.Time
-	// YoungSince, if not nil, returns the [judge.Lock.StartBound] that an earlier process had for a token, or the zero
-	// time. It is called like Earlier, for Redis locks that have no TTL or have a statement.
-	YoungSince func(id judge.ID, token string) time.Time
-	// RenewedBefore, if not nil, is called for a Redis hold that Earlier knows. It returns the last renewal that
-	// follows from what earlier processes saw, or the zero time, and the renewal period, or 0.
-	RenewedBefore func(id judge.ID, token string, ends evidence.Expiry) (last time.Time, period time.Duration)
-	// Reported, if not nil, is called like Earlier, and returns what another machine has seen of a hold. That counts in
-	// each verdict, but not in [judge.Lock.ProvenAge].
-	Reported func(id judge.ID, token string, ends evidence.Expiry, used time.Time) judge.Report
-	// WatchedElsewhere are globs of that machine's Redis locks. They are treated like those of Statements, ScanStated
+	// Memory, if not nil, is what other runs of dlock have seen.
+	Memory judge.Memory
+	// WatchedElsewhere are globs of another machine's Redis locks. They are treated like those of Statements, ScanStated
 	// included, but a key that one names in full counts as a lock whatever it stores.
 	WatchedElsewhere []string
 	// FirstKeys are Redis keys that the first Watch shows before it begins to scan, as far as they match.
 	FirstKeys []string
-	// Groups returns the statistics of earlier runs, as in Snapshot.Groups. It is called for each
-	// Look, Get, Stream and Watch, by several goroutines at a time, and may be nil.
-	Groups func() judge.Groups
 	// Holds, if not nil, keeps the holds that a Watch sees end, and the statistics of all calls. A trace may add
 	// its own observations there, which then count in all verdicts. It is for one database and one Watch at a time.
 	Holds *judge.HoldLog

@@ -53,7 +53,7 @@ func newInspection(i *Inspector, p purpose) *inspection {
 		migrations: make(map[int]migration),
 		doubts:     make(map[*knownKey]doubt),
 	}
-	in.leaders = judge.NewLeaderCheck(i.config.Statements, i.config.Match, i.config.EarlierLeaders)
+	in.leaders = judge.NewLeaderCheck(i.config.Statements, i.config.Match, judge.MemoryOrNone(i.config.Memory).Leaders)
 	in.known = make(map[string]*knownKey)
 	in.maxKeys = i.config.MaxKeys
 	in.related = newRelatedKeys()

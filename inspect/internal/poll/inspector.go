@@ -70,13 +70,9 @@ func New(d store.Deployment, c Config, now func() time.Time) *Inspector {
 
 func (i *Inspector) newHistory() *judge.History {
 	c := i.config
-	var groups judge.Groups
-	if c.Groups != nil {
-		groups = c.Groups()
-	}
 	layout := i.deployment.Layout()
 	return judge.NewHistory(judge.Rules{
-		Groups:         groups,
+		Memory:         c.Memory,
 		Holds:          c.Holds,
 		Mask:           true,
 		AssumedLocks:   c.AssumedLocks,
@@ -86,18 +82,12 @@ func (i *Inspector) newHistory() *judge.History {
 		AwaitAge:       c.AwaitAge,
 		Tombstone:      c.Tombstone,
 		EventRing:      c.EventRing,
-		Earlier:        c.Earlier,
-		UsedBefore:     c.UsedBefore,
 		Libraries:      layout.Libraries,
 		Data:           c.Data,
 		Store:          layout.Store,
-		YoungSince:     c.YoungSince,
-		RenewedBefore:  c.RenewedBefore,
-		Reported:       c.Reported,
 		LocksElsewhere: wholeKeys(c.WatchedElsewhere),
 		Muted:          c.Muted,
 		Statements:     c.Statements,
-		EarlierLeaders: c.EarlierLeaders,
 	})
 }
 

@@ -37,7 +37,7 @@ func TestOnlyAnUnbrokenHoldAgesBetweenRuns(t *testing.T) {
 			dir := t.TempDir()
 			run := func(l *evidence.Listing) time.Duration {
 				ages := agecache.Open(dir, []string{"db"}, time.Now)
-				in := inspect.Open([]store.Server{clitest.OneLockStore{List: func() *evidence.Listing { return l }}}, inspect.Config{Earlier: ages.SinceNamed})
+				in := inspect.Open([]store.Server{clitest.OneLockStore{List: func() *evidence.Listing { return l }}}, inspect.Config{Memory: ages.NamedMemory()})
 				s, err := caching(ages, 0, nil, inspect.Config{}, func(inspect.Config) Inspector { return in }).Get(t.Context(), "a")
 				if err != nil || ages.Save() != nil {
 					t.Fatal("not read or not saved:", err)
@@ -63,7 +63,7 @@ func TestAWatchStartsAgainForAnotherServer(t *testing.T) {
 		server := clitest.OneLockStore{List: func() *evidence.Listing { return clitest.AdvisoryLock("ann", time.Second, dialect.Extra{}) }}
 		log := new(inspect.HoldLog)
 		log.Seed(inspect.Groups{{Pattern: "job:*", Endings: inspect.Endings{Released: 9}, Last: time.Now()}})
-		config := inspect.Config{Earlier: ages.SinceNamed, Holds: log}
+		config := inspect.Config{Memory: ages.NamedMemory(), Holds: log}
 		in := caching(ages, 0, nil, config, func(c inspect.Config) Inspector { return inspect.Open([]store.Server{server}, c) })
 		ctx, end := context.WithTimeout(t.Context(), 100*time.Second)
 		defer end()

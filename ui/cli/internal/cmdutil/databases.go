@@ -9,6 +9,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/agecache"
 	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
 	"dlock/lockcore/node"
 )
 
@@ -19,6 +20,7 @@ type databases struct {
 	ages   *agecache.Cache // nil for none
 	// exporter is for the configured database only. It is nil for none.
 	exporter *exporterLink
+	leaders  func() []inspect.Leadership // see [Factory.EarlierLeaders]
 
 	mu     sync.Mutex
 	opened []*node.Node
@@ -40,7 +42,7 @@ func (d *databases) inspectWithAges(nodes []*node.Node, config inspect.Config) I
 		link = nil
 	}
 	return recalling(link, d.ages, nodes[0].DB(), nodes, config, func(c inspect.Config) Inspector {
-		return inspect.New(nodes, c)
+		return inspect.New(nodes, withLeaders(c, d.leaders))
 	})
 }
 
@@ -63,7 +65,8 @@ func (f *Factory) OnlyGlobs(c *Connection, globs []string) Inspector {
 	config := narrowedTo(globs, d.config)
 	config.ReadAfterCancel = 0
 	config.Holds = c.Holds
-	config.UsedBefore = nil // it would hide waiters while another dlock is watching
+	// A saved access would hide waiters while another dlock is watching.
+	config.Memory = withoutAccesses{judge.MemoryOrNone(config.Memory)}
 	return f.presenting(d.inspectWithAges(d.nodes, config))
 }
 
@@ -101,10 +104,7 @@ func (f *Factory) GetOnce(ctx context.Context, c *Connection, keys []string) (in
 	// Spot checks have saved the ages whose idle times the scan's read may have reset.
 	keepsAges := d.ages != nil && d.config.SampleForms
 	if keepsAges {
-		config.Earlier = d.config.Earlier
-		config.UsedBefore = d.config.UsedBefore
-		config.YoungSince = d.config.YoungSince
-		config.RenewedBefore = d.config.RenewedBefore
+		config.Memory = d.config.Memory
 	}
 	s, err := f.presenting(inspect.New(d.nodes, config)).Get(ctx, keys...)
 	if keepsAges {

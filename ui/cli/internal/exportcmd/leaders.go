@@ -35,7 +35,7 @@ func (m *leaderMemory) attach(c *cmdutil.Connection) {
 	}
 }
 
-// earlier is [inspect.Config.EarlierLeaders].
+// earlier is [cmdutil.Factory.EarlierLeaders].
 func (m *leaderMemory) earlier() []inspect.Leadership {
 	m.load.Do(func() {
 		if m.state != nil {

@@ -16,34 +16,48 @@ func (e *Evidence) AddTo(c *inspect.Config, now func() time.Time) {
 	c.Statements = c.Statements[:min(len(c.Statements), max(own, inspect.MaxStatements))]
 	c.StuckAfter = cmp.Or(e.StuckAfter, c.StuckAfter)
 	c.FirstKeys = e.firstKeys
-	c.Reported = e.holds.OfNamed
-	if e.target.Store == "" {
-		c.Reported = e.reportOf
+	c.Memory = informedMemory{judge.MemoryOrNone(c.Memory), e, now}
+	if e.isOfRedis() {
 		c.WatchedElsewhere = e.globs
-	}
-	if e.IsUnconfirmed {
-		return
-	}
-
-	if len(e.leaders.Leaders) > 0 {
-		c.EarlierLeaders = func() []inspect.Leadership { return e.leaders.AsOf(now()) }
-	}
-	saved := c.Groups
-	c.Groups = func() inspect.Groups {
-		if saved == nil {
-			return e.groups
-		}
-		return saved().Merged(e.groups)
 	}
 }
 
-func (e *Evidence) reportOf(id inspect.ID, token string, ends inspect.Expiry, used time.Time) judge.Report {
+func (e *Evidence) isOfRedis() bool { return e.target.Store == "" }
+
+// informedMemory adds an exporter's evidence to what this machine has saved.
+type informedMemory struct {
+	judge.Memory
+	evidence *Evidence
+	now      func() time.Time
+}
+
+func (m informedMemory) Reported(id inspect.ID, token string, ends inspect.Expiry, used time.Time) judge.Report {
+	e := m.evidence
+	if !e.isOfRedis() {
+		return e.holds.OfNamed(id, token, ends, used)
+	}
 	r := e.holds.Of(id, token, ends, used)
 	if e.IsUnconfirmed && ends.Never { // other servers may well have the same key with the value 1
 		r.SinceIfRepeated = time.Time{}
 		r.NotBefore = time.Time{}
 	}
 	return r
+}
+
+func (m informedMemory) Groups() inspect.Groups {
+	saved := m.Memory.Groups()
+	if m.evidence.IsUnconfirmed {
+		return saved
+	}
+	return saved.Merged(m.evidence.groups)
+}
+
+func (m informedMemory) Leaders() []inspect.Leadership {
+	e := m.evidence
+	if e.IsUnconfirmed || len(e.leaders.Leaders) == 0 {
+		return m.Memory.Leaders()
+	}
+	return e.leaders.AsOf(m.now())
 }
 
 // Outdates reports whether the exporter has other statements, globs or another --stuck-after than in some earlier

@@ -11,6 +11,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/inspect/judge"
 	"dlock/inspect/testdata/polltest"
 	"dlock/ui/internal/words"
 )
@@ -51,9 +52,7 @@ func scenarios() []scenario {
 	pause := working(func(w *world, c *simClient) { c.pausedUntil = w.now.Add(12 * s) })
 	soonStuck := inspect.Config{StuckAfter: 30 * s}
 	afterThreeWeeks := soonStuck
-	afterThreeWeeks.Groups = func() inspect.Groups {
-		return inspect.Groups{{Pattern: simKey, Endings: inspect.Endings{Expired: 21}, TTL: 24 * time.Hour}}
-	}
+	afterThreeWeeks.Memory = threeWeeksOfExpiries{}
 	return []scenario{
 		{name: "a cache key", workload: workload{ttl: 5 * s, work: s, marker: true}, values: "constant"},
 		{name: "once per period", workload: workload{ttl: m, work: s, marker: true, named: true}, values: "constant", history: 3 * m},
@@ -205,4 +204,10 @@ func falseStatement(w *world, b words.Briefing, l *inspect.Lock) string {
 		return "no action needed"
 	}
 	return ""
+}
+
+type threeWeeksOfExpiries struct{ judge.NoMemory }
+
+func (threeWeeksOfExpiries) Groups() inspect.Groups {
+	return inspect.Groups{{Pattern: simKey, Endings: inspect.Endings{Expired: 21}, TTL: 24 * time.Hour}}
 }

@@ -1,0 +1,70 @@
+package judge
+
+import (
+	"time"
+
+	"dlock/inspect/evidence"
+)
+
+// Memory is what other runs of dlock have seen, on this machine or on an exporter's. Several goroutines call it at
+// a time. Times are by this process's clock, and zero if they are unknown.
+//
+// The methods about a hold are called for a holder that predates the first poll. In stores other than Redis, its token
+// is [Lock.HoldName]. The same token may belong to another hold, which shows in the expiry and in used, the key's
+// last access.
+type Memory interface {
+	// Since returns when an earlier run first saw a hold. own applies to a unique token, and word to a value that
+	// other holds may have too.
+	Since(id ID, token string, ends evidence.Expiry, used time.Time) (own, word time.Time)
+	// UsedBefore is called for a hold that Since knows. If the key's last access was dlock's own read, it returns
+	// the last access by another client.
+	UsedBefore(id ID, token string, used time.Time) time.Time
+	// RenewedBefore is called for a Redis hold that Since knows. It returns the last renewal that follows from what
+	// earlier runs saw, and the renewal period or 0.
+	RenewedBefore(id ID, token string, ends evidence.Expiry) (last time.Time, period time.Duration)
+	// YoungSince returns the [Lock.StartBound] that an earlier run had for a token. It is called for Redis locks
+	// that have no TTL or have a statement.
+	YoungSince(id ID, token string) time.Time
+	// Reported returns what another machine has seen of a hold. That counts in each verdict, but not in [Lock.ProvenAge].
+	Reported(id ID, token string, ends evidence.Expiry, used time.Time) Report
+
+	// Groups returns the statistics of other runs. It is called once for each Look, Get, Stream and Watch.
+	Groups() Groups
+	// Leaders returns the [Snapshot.Leaders] of another run. They count until this one has seen the leader.
+	// It is called for each snapshot, and for each lock of a stated leader.
+	Leaders() []Leadership
+}
+
+// NoMemory is a [Memory] that knows nothing. One that knows only some things embeds it.
+type NoMemory struct{}
+
+// Since implements [Memory].
+func (NoMemory) Since(ID, string, evidence.Expiry, time.Time) (own, word time.Time) { return own, word }
+
+// UsedBefore implements [Memory].
+func (NoMemory) UsedBefore(ID, string, time.Time) time.Time { return time.Time{} }
+
+// RenewedBefore implements [Memory].
+func (NoMemory) RenewedBefore(ID, string, evidence.Expiry) (last time.Time, period time.Duration) {
+	return last, 0
+}
+
+// YoungSince implements [Memory].
+func (NoMemory) YoungSince(ID, string) time.Time { return time.Time{} }
+
+// Reported implements [Memory].
+func (NoMemory) Reported(ID, string, evidence.Expiry, time.Time) Report { return Report{} }
+
+// Groups implements [Memory].
+func (NoMemory) Groups() Groups { return nil }
+
+// Leaders implements [Memory].
+func (NoMemory) Leaders() []Leadership { return nil }
+
+// MemoryOrNone returns m, or [NoMemory] if that is nil.
+func MemoryOrNone(m Memory) Memory {
+	if m == nil {
+		return NoMemory{}
+	}
+	return m
+}
