@@ -339,7 +339,7 @@ func TestALockThatOnlyATraceFindsIsNotTakenForNew(t *testing.T) {
 	f.set(key, "x7Kq2Lm9Zp4Rt8Vw", time.Hour, 1)
 	w := f.watch()
 	w.until("a second scan", func(s Snapshot) bool { return s.Scan.Passes > 1 })
-	log.NewTrace().Contended(key, holds.Contention{}, time.Now())
+	log.NewTrace().Contended(key, holds.Contention{})
 	l := w.untilLock("listed", key, func(l Lock) bool { return l.State == Held })
 	if age := l.Assess(nil, time.Now()).Age; !age.Earliest.IsZero() {
 		t.Errorf("it is taken to be younger than the scan: %+v", age)

@@ -240,22 +240,13 @@ func (r Release) Command() string {
 // Run sends the release once: EVALSHA, and EVAL where the server does not know
 // the script. The error is the node's, as its client returned it.
 func (r Release) Run(ctx context.Context, c redis.Scripter) (Effect, error) {
-	effect, err := r.Send(ctx, c)
-	if effect == DeletedAlone {
-		effect = Deleted
-	}
-	return effect, err
-}
-
-// Send is Run for a caller that has to tell [DeletedAlone] from [Deleted].
-func (r Release) Send(ctx context.Context, c redis.Scripter) (Effect, error) {
 	args := make([]any, len(r.args))
 	for i, a := range r.args {
 		args[i] = a
 	}
 	n, err := r.script.built().run.Run(ctx, c, r.keys, args...).Int64()
 	if r.crossSlot != nil && redis.HasErrorPrefix(err, "CROSSSLOT") {
-		return r.firstKeyOnly().Send(ctx, c)
+		return r.firstKeyOnly().Run(ctx, c)
 	}
 	if refused, begun := lockcore.OpenSlot(err); refused && r.alone != nil {
 		effect, err := r.alone.Run(ctx, c)

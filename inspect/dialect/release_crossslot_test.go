@@ -52,7 +52,7 @@ func TestALockLikePythonRedisLockIsReleasedOnACluster(t *testing.T) {
 		"by its token and expiry": {strict.ExpiringAt(time.UnixMilli(5000)), *deleteScript.strict, []any{e.Value, "5000", "1", "1000"}},
 	} {
 		var server separateSlots
-		effect, err := c.release.Send(t.Context(), &server)
+		effect, err := c.release.Run(t.Context(), &server)
 		if err != nil || effect != Deleted {
 			t.Errorf("%s: effect %d, %v", name, effect, err)
 		}

@@ -38,7 +38,7 @@ func TestEffectOfAReleaseInAMigratingSlot(t *testing.T) {
 		"deleted by the first script":         {migratingSlot{rejection: stopped, reply: 0}, DeletedAlone},
 		"and acquired before the second":      {migratingSlot{rejection: stopped, reply: -1}, DeletedAlone},
 	} {
-		if got, err := r.Send(t.Context(), c.server); err != nil || got != c.want {
+		if got, err := r.Run(t.Context(), c.server); err != nil || got != c.want {
 			t.Errorf("%s: effect %d, %v; want %d", name, got, err, c.want)
 		}
 	}
@@ -59,7 +59,7 @@ func TestAReleaseInAMigratingSlotComparesTheSameExpiry(t *testing.T) {
 	single := Release{script: deleteScript, keys: []string{"lock"}}
 	strict, _ := Release{script: evictScript, keys: []string{"lock", "queue"}, alone: &single}.Unchanged(time.Second)
 	server := recordingSlot{migratingSlot: migratingSlot{rejection: errors.New("TRYAGAIN"), reply: 1}}
-	_, err := strict.ExpiringAt(time.UnixMilli(5000)).Send(t.Context(), &server)
+	_, err := strict.ExpiringAt(time.UnixMilli(5000)).Run(t.Context(), &server)
 	if err != nil || len(server.sent) != 2 || !slices.Equal(server.sent[0], server.sent[1]) {
 		t.Errorf("sent %q: %v", server.sent, err)
 	}

@@ -178,7 +178,7 @@ func (s *severalLocks) deadlock() func(second int, isSeen bool) map[string]says 
 			if isSeen {
 				waits = holds.Contention{At: s.now, WaitsFor: other, Deadlocked: true}
 			}
-			s.trace.Contended(key, waits, s.now)
+			s.trace.Contended(key, waits)
 			answers[key] = has(tokens[key], time.Hour-time.Duration(second)*time.Second)
 		}
 		return answers
@@ -360,7 +360,7 @@ func steadyWorkloads() map[string]map[string]func(*testing.T, *rand.Rand) worklo
 						waits.At = s.now
 						answer = busyLock(r)
 					}
-					tr.Contended("lock:x", waits, s.now)
+					tr.Contended("lock:x", waits)
 					l, _ := s.step(answer)
 					return &l
 				}
@@ -482,7 +482,7 @@ func TestAConvoyEndsOnEvidence(t *testing.T) {
 				if waits.Waiters > 0 {
 					waits.At = s.now.Add(time.Second)
 				}
-				tr.Contended("lock:x", waits, s.now)
+				tr.Contended("lock:x", waits)
 				l, _ := s.step(answer)
 				return l
 			}
@@ -506,11 +506,11 @@ func TestAConvoyThatIsOnlyKeptSaysWhenItWasSeen(t *testing.T) {
 		tr := s.track.Holds.NewTrace()
 		queue := longQueueOf9
 		queue.At = s.now.Add(time.Second)
-		tr.Contended("lock:x", queue, s.now)
+		tr.Contended("lock:x", queue)
 		l, _ := s.step(has(uuid.NewString(), time.Hour))
 		shown, _ := l.StuckFinding()
 
-		tr.Contended("lock:x", holds.Contention{}, s.now)
+		tr.Contended("lock:x", holds.Contention{})
 		l, _ = s.step(answer)
 		kept, _ := l.StuckFinding()
 		if shown.ID != evidence.FindingConvoy || shown.At != 0 || kept.At != happenedAt(queue.At) {
@@ -531,7 +531,7 @@ func TestTheQueueOfAReleasedLockIsNoConvoy(t *testing.T) {
 	for range keepFor/time.Second + 1 {
 		waits := longQueueOf9
 		waits.At = s.now
-		tr.Contended("lock:x", waits, s.now)
+		tr.Contended("lock:x", waits)
 		l, _ := s.step(has(uuid.NewString(), time.Hour))
 		statuses = append(statuses, l.Status().Name)
 	}
@@ -653,7 +653,7 @@ func TestAWaitIsNotKeptForTheNextHolderOfTheOtherLock(t *testing.T) {
 	for second := 3; second < 6; second++ {
 		after := answers(second, false)
 		after["lock:b"] = has(next, time.Hour-time.Duration(second)*time.Second)
-		s.trace.Contended("lock:b", holds.Contention{At: s.now, WaitsFor: "lock:a", Deadlocked: true}, s.now)
+		s.trace.Contended("lock:b", holds.Contention{At: s.now, WaitsFor: "lock:a", Deadlocked: true})
 		a = s.stepAll(after)["lock:a"]
 	}
 	if a.Status().Problem() || a.chained() {
@@ -667,9 +667,9 @@ func TestAConvoyEndsWithoutAChangeOfItsLock(t *testing.T) {
 	step := func(second int) Lock {
 		return *s.stepAll(map[string]says{"lock:a": has(plainToken, time.Hour-time.Duration(second)*time.Second)})["lock:a"]
 	}
-	s.trace.Contended("lock:a", holds.Contention{At: s.now, Waiters: 9, Wait: 5 * time.Minute, Hold: 30 * time.Second, Rate: 0.03}, s.now)
+	s.trace.Contended("lock:a", holds.Contention{At: s.now, Waiters: 9, Wait: 5 * time.Minute, Hold: 30 * time.Second, Rate: 0.03})
 	step(-1)
-	s.trace.Contended("lock:a", holds.Contention{}, s.now)
+	s.trace.Contended("lock:a", holds.Contention{})
 	got := secondsUntil(StatusConvoy, step)
 	if got != int(keepFor.Seconds()) {
 		t.Errorf("it ends after %d s", got)

@@ -110,7 +110,7 @@ func TestAnAlarmThatOnlyATraceShowsIsNotRefutedByItsEnd(t *testing.T) {
 			s.wait(holds.MinStuck)
 		}
 		waits.At = s.now
-		s.log.NewTrace().Contended("lock:x", waits, s.now)
+		s.log.NewTrace().Contended("lock:x", waits)
 		s.wait(holds.ContentionLasts + time.Second)
 		last := s.track.eventLog.events[len(s.track.eventLog.events)-1]
 		if last.Kind != AlarmEnded || !strings.HasPrefix(last.Text, want) {

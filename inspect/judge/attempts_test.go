@@ -104,7 +104,7 @@ func TestWithoutAQuorumAKeyIsListedWhileItIsStoredOrWanted(t *testing.T) {
 		for _, answers := range tt.before {
 			s.step(answers...)
 		}
-		s.track.Holds.NewTrace().Contended("lock:x", holds.Contention{At: s.now, Waiters: tt.waiters}, s.now)
+		s.track.Holds.NewTrace().Contended("lock:x", holds.Contention{At: s.now, Waiters: tt.waiters})
 		l, _ := s.step(outage...)
 		if l.State != tt.state || s.ruling.OnlyAttempted != tt.onlyAttempted {
 			t.Errorf("%s: %s, only attempted %v", tt.name, l.State, s.ruling.OnlyAttempted)

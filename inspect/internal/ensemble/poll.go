@@ -53,7 +53,7 @@ const (
 type Looker struct {
 	Source Source
 
-	now *func() time.Time // nil except in tests; a pointer keeps Looker comparable
+	now func() time.Time // nil except in tests
 
 	mu    sync.Mutex
 	facts evidence.Facts
@@ -185,7 +185,7 @@ func spending(keys int, each time.Duration) store.Spending {
 func (l *Looker) search(ctx context.Context, f *store.Find) ([]string, *store.Progress, error) {
 	now := store.Now
 	if l.now != nil {
-		now = *l.now
+		now = l.now
 	}
 	p := &store.Progress{Passes: f.Last.Passes + 1, Began: now()}
 	stalls := stall.StartMeter(now)

@@ -54,7 +54,7 @@ func TestOwnStallsDoNotDelayTheNextSearch(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				source := new(delayedSource)
-				l := Looker{Source: source, now: new(source.now)}
+				l := Looker{Source: source, now: source.now}
 				var r store.Report
 				for _, source.delay = range tt.delays {
 					r = l.Look(t.Context(), store.Request{Find: &store.Find{

@@ -126,7 +126,7 @@ func TestTheLogKeepsTheLatestHoldsOfTheLatestKeys(t *testing.T) {
 		t.Errorf("kept %s", formatSeries(all...))
 	}
 	for i := range 2 * maxKeys {
-		l.trace.Contended(fmt.Sprint("other:", i), Contention{}, start)
+		l.trace.Contended(fmt.Sprint("other:", i), Contention{})
 	}
 	if keys := l.Keys(); len(keys) > 2*maxKeys || slices.Contains(keys, loggedKey) {
 		t.Errorf("kept %d keys", len(keys))

@@ -12,13 +12,6 @@ type earlierTrace struct {
 	Hold  // with only the attempts that this trace has counted
 }
 
-func (r *Record) earlierTraces() []earlierTrace {
-	if r.earlier == nil {
-		return nil
-	}
-	return *r.earlier
-}
-
 // moveTo lets another trace continue the record, and reports whether it does. A node on which the hold has ended may
 // only have lost its copy.
 func (r *Record) moveTo(t *Trace, next *Hold) bool {
@@ -27,18 +20,18 @@ func (r *Record) moveTo(t *Trace, next *Hold) bool {
 		return false
 	}
 	last := earlierTrace{r.trace, *r.traced}
-	for _, e := range r.earlierTraces() {
+	for _, e := range r.earlier {
 		last.Refused.Count -= e.Refused.Count
 	}
 	// A trace that returns still has its own count.
-	others := slices.DeleteFunc(r.earlierTraces(), func(e earlierTrace) bool { return e.trace == t })
-	r.earlier = new(append(others, last))
+	others := slices.DeleteFunc(r.earlier, func(e earlierTrace) bool { return e.trace == t })
+	r.earlier = append(others, last)
 	return true
 }
 
 // addEarlier completes an observation with those of other nodes.
 func (r *Record) addEarlier(h *Hold) {
-	for _, e := range slices.Backward(r.earlierTraces()) {
+	for _, e := range slices.Backward(r.earlier) {
 		if e.Start.Before(h.Start) {
 			h.Start = e.Start
 			h.StartSeen = e.StartSeen

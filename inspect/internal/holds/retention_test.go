@@ -27,7 +27,7 @@ func TestWhichKeysAreDroppedByAge(t *testing.T) {
 			l.trace.Observe(tc.key, nil, s.Hold, s.Start)
 		}
 		for i := range tc.others {
-			l.trace.Contended(fmt.Sprint("other:", i), Contention{}, start)
+			l.trace.Contended(fmt.Sprint("other:", i), Contention{})
 		}
 		before := l.Group(tc.key)
 		reported, kept := slices.Contains(l.DropObsolete(later), tc.key), l.History(tc.key) != nil

@@ -35,7 +35,7 @@ func (p *probe) sendAction(
 	case a.Undo != nil:
 		effect, err = a.Undo.Run(ctx, client, store.Now)
 	case a.Script != nil:
-		effect, err = a.Script.Send(ctx, client)
+		effect, err = a.Script.Run(ctx, client)
 	default:
 		return 0, &evidence.Failure{
 			Cause: evidence.OtherCause,
