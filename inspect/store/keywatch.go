@@ -12,27 +12,21 @@ import (
 type KeyWatcher interface {
 	// WatchKey watches a key until ctx ends. [evidence.FailureOf] classifies the error.
 	WatchKey(ctx context.Context, key string) (KeyWatch, error)
+	// WatchList is WatchKey for several keys, with one connection.
+	WatchList(ctx context.Context, keys []string) (ListWatch, error)
+	// MaxWatches is how many watches of either kind the server can have at a time, or 0 for no limit.
+	MaxWatches() int
+	// FreeConnections is how many more clients the server accepts.
+	FreeConnections(context.Context) evidence.Maybe[int]
 }
 
-// KeyWatch serves one release. If it is also a [ListWatch], it can be checked until Begin.
+// KeyWatch serves one release. It can be checked until Begin.
 type KeyWatch interface {
+	ListWatch
 	// Begin fails if the server no longer watches the key. It writes nothing.
 	Begin(context.Context) error
 	// Release follows Begin, and is [Server.Release] unless its error is [ErrWritten] or [ErrWatchLost].
 	Release(context.Context, evidence.Action) (dialect.Effect, error)
-}
-
-// ListWatcher is a [KeyWatcher] that can also watch many keys with one connection.
-type ListWatcher interface {
-	// MaxWatches is how many watches of either kind the server can have at a time, or 0 for no limit.
-	MaxWatches() int
-	// WatchList is [KeyWatcher.WatchKey] for several keys.
-	WatchList(ctx context.Context, keys []string) (ListWatch, error)
-}
-
-// ConnectionCounter is a server that can tell how many more clients it accepts.
-type ConnectionCounter interface {
-	FreeConnections(context.Context) evidence.Maybe[int]
 }
 
 // ListWatch shows that one of its keys was written, but not which.

@@ -9,7 +9,7 @@ import (
 )
 
 // Server is one server of a lock store. It is safe for concurrent use, and comparable. It may also be
-// a [Listener], a [Streamer], a [Queuer], a [Reserver] or a [Scripter].
+// a [Listener], a [Streamer], a [Queuer], a [KeyWatcher] or a [Scripter].
 type Server interface {
 	// Describe identifies the server, without I/O.
 	Describe() Description
@@ -53,11 +53,7 @@ type Notices interface {
 	Pick(most int, into map[string]struct{}) (more bool)
 	// Count is the number of notifications received, unknown while the server sends none.
 	Count() evidence.Maybe[int]
-}
-
-// Ender is [Notices] that also report whether a key was deleted, expired or evicted.
-type Ender interface {
-	// Endings returns those received since the last call, oldest first.
+	// Endings returns the deletions, expiries and evictions that were received since the last call, oldest first.
 	Endings() []evidence.KeyEnd
 }
 
@@ -76,14 +72,10 @@ type Feed interface {
 	End() []string
 }
 
-// Queuer is a server on which the queue of a lock outlives the lock.
+// Queuer is a server on which the queue of a lock outlives the lock, so that a free lock may be kept for a waiter.
 type Queuer interface {
 	// Queue returns the remaining waiters of the lock with that last reading, in queue order.
 	Queue(ctx context.Context, was *evidence.Reading) []dialect.Waiter
-}
-
-// Reserver is a server on which a lock that is free may be kept for a waiter.
-type Reserver interface {
 	// Queues returns the waiters of these free locks, by key. Unreadable queues are left out.
 	Queues(ctx context.Context, free []string) map[string]dialect.Queue
 }

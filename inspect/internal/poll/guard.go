@@ -99,7 +99,7 @@ func (gs *guards) listToQuery(g *judge.Guard) *watchedList {
 func watchLimit(layout *store.Layout) (connections int, inBatches bool) {
 	connections = MaxGuarded
 	for _, server := range layout.Servers {
-		watcher, can := server.(store.ListWatcher)
+		watcher, can := server.(store.KeyWatcher)
 		if !can {
 			return MaxGuarded, false
 		}

@@ -71,6 +71,8 @@ func (s *watchingServer) Release(_ context.Context, a evidence.Action) (dialect.
 
 func (s *watchingServer) MaxWatches() int { return s.limit }
 
+func (*watchingServer) FreeConnections(context.Context) (unknown evidence.Maybe[int]) { return unknown }
+
 func (s *watchingServer) WatchKey(ctx context.Context, key string) (store.KeyWatch, error) {
 	return s.watch(ctx, []string{key})
 }

@@ -59,14 +59,10 @@ func (b *watchedBatch) change() judge.Change {
 func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
 	l := &watchedList{batchOf: make(map[string]*watchedBatch), addrs: make(map[string]string)}
 	for at, w := range watches {
-		checkable, can := w.KeyWatch.(store.ListWatch)
-		if !can {
-			continue
-		}
 		if l.batchOf[at.Key] == nil {
 			l.batchOf[at.Key] = &watchedBatch{watches: make(map[string]store.ListWatch), alone: true}
 		}
-		l.batchOf[at.Key].watches[at.Node] = checkable
+		l.batchOf[at.Key].watches[at.Node] = w.KeyWatch
 		l.addrs[at.Node] = w.addr
 		l.batchOf[at.Key].ends = append(l.batchOf[at.Key].ends, w.end)
 	}
@@ -107,15 +103,14 @@ func (i *Inspector) watchList(
 
 // noteFreeConnections asks only a server that has accepted a watch, since any other may be down.
 func (l *watchedList) noteFreeConnections(ctx context.Context, server store.Server, g *judge.Guard) {
-	counter, canCount := server.(store.ConnectionCounter)
 	name := server.Describe().Name
 	l.mu.Lock()
 	_, isWatching := l.addrs[name]
 	l.mu.Unlock()
-	if !canCount || !isWatching {
+	if !isWatching {
 		return
 	}
-	free := counter.FreeConnections(ctx)
+	free := server.(store.KeyWatcher).FreeConnections(ctx)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if free.Known && (!g.FreeConnections.Known || free.Value < g.FreeConnections.Value) {
@@ -125,7 +120,7 @@ func (l *watchedList) noteFreeConnections(ctx context.Context, server store.Serv
 
 func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.Server, keys []string) error {
 	watching, end := context.WithCancel(ctx)
-	w, err := server.(store.ListWatcher).WatchList(watching, keys)
+	w, err := server.(store.KeyWatcher).WatchList(watching, keys)
 	if err != nil {
 		end()
 		return err

@@ -106,8 +106,8 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	}
 	st.Partial = f.Partial(in.layout.Topology)
 	st.NoMonitor = f.NoMonitor
-	if notices, ok := m.notices.(store.Ender); ok {
-		in.history.Notified(st.Name, notices.Endings())
+	if m.notices != nil {
+		in.history.Notified(st.Name, m.notices.Endings())
 	}
 	if in.purpose == forGet {
 		st.Partial = f.Partial(evidence.Cluster) // a shard redirects the keys of other shards

@@ -24,7 +24,7 @@ func (in *inspection) reserved(ctx context.Context, s *judge.Snapshot) {
 	byNode := make([]map[string]dialect.Queue, len(in.members))
 	var asked sync.WaitGroup
 	for n, m := range in.members {
-		if server, ok := in.layout.Named(m.status.Name).(store.Reserver); ok && len(free[m.status.Name]) > 0 {
+		if server, ok := in.layout.Named(m.status.Name).(store.Queuer); ok && len(free[m.status.Name]) > 0 {
 			asked.Go(func() { byNode[n] = server.Queues(ctx, free[m.status.Name]) })
 		}
 	}

@@ -61,6 +61,18 @@ func (m *modelRedis) WatchKey(context.Context, string) (store.KeyWatch, error) {
 	return w, nil
 }
 
+func (m *modelRedis) WatchList(ctx context.Context, _ []string) (store.ListWatch, error) {
+	return m.WatchKey(ctx, modelKey)
+}
+
+func (*modelRedis) MaxWatches() int { return 0 }
+
+func (*modelRedis) FreeConnections(context.Context) (unknown evidence.Maybe[int]) { return unknown }
+
+func (*modelWatch) Check(context.Context) error {
+	panic("the model checks a watch only in its release")
+}
+
 func (w *modelWatch) Begin(context.Context) (err error) {
 	w.redis.with(func() {
 		if w.connection != w.redis.connection {
