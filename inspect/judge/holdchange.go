@@ -83,8 +83,11 @@ func (c Change) OfList() bool { return c == ChangeInBatch || c == ChangeHeldBack
 
 // Changed is called instead of [Execution.Sent] for a step that a change has stopped.
 func (e *Execution) Changed(step int, c Change) {
-	e.Withheld(step, changeClauses[c])
-	e.Nodes[step].change = c
+	o := &e.Nodes[step]
+	o.Outcome = OutChanged
+	o.Detail = changeClauses[c]
+	o.tokenRemains = true
+	o.change = c
 }
 
 // Change says why a result is [Result.Superseded].

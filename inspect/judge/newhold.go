@@ -143,11 +143,3 @@ func expiryMoved(was, is Copy) bool {
 	slack := evidence.OtherClockSlack + evidence.ClockDrift(is.SampledAt.Sub(was.SampledAt))
 	return by > slack+was.RTT || -by > slack+is.RTT
 }
-
-// Withheld is [Execution.Changed] with a clause of the caller's own.
-func (e *Execution) Withheld(step int, why string) {
-	o := &e.Nodes[step]
-	o.Outcome = OutChanged
-	o.Detail = why
-	o.tokenRemains = true
-}
