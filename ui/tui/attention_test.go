@@ -72,11 +72,7 @@ func TestHelpListsTheFilterTerms(t *testing.T) {
 		s.app.setFilter("filter")
 		s.mustShow(slices.Concat([]string{"FILTER TERMS", "orders|cart", "^orders"}, filter.Presets, filter.FlagWords)...)
 		for _, field := range filter.Fields {
-			listed := field
-			if field == "lib" {
-				listed = "library"
-			}
-			s.mustShow(listed + ":")
+			s.mustShow(field + ":")
 		}
 		s.app.setFilter("regex")
 		s.mustShow("orders|cart")

@@ -101,9 +101,7 @@ func filterOptions(a *App, begun string) []string {
 	switch {
 	case !inValue:
 		for _, f := range filter.Fields {
-			if f != "lib" {
-				all = append(all, f+":")
-			}
+			all = append(all, f+":")
 		}
 	case field == "is":
 		all = prefixed(field+":", filter.Presets)
@@ -216,7 +214,7 @@ func (a *App) filterBy(arg string) cmd {
 	if a.activeFilter() == nil {
 		a.goTo(viewLocks)
 	}
-	if slices.Contains(filter.Presets, arg) || arg == "trouble" {
+	if slices.Contains(filter.Presets, arg) {
 		arg = "is:" + arg
 	}
 	return a.setFilter(arg)

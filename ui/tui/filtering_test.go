@@ -65,7 +65,7 @@ func TestEveryListHasAFilter(t *testing.T) {
 		rows               int
 	}{
 		{"1", "orders:*", "us-east", 2}, {"3", "lock:cart:*", "88120", 2},
-		{"2", "redis-d", "redis-d.prod", 1}, {"2", "state: down", "redis-c.prod", 1}, {"2", "is:trouble", "redis-e.prod", 2},
+		{"2", "redis-d", "redis-d.prod", 1}, {"2", "state: down", "redis-c.prod", 1}, {"2", "is:problem", "redis-e.prod", 2},
 		{"6", "clock", "The clock on n5", 1}, {"6", "billing", "no TTL", 1}, {"6", "high !split", "evicts any key", 2},
 		{"?", "waiters", "w F2 F3", -1},
 	} {

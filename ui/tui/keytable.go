@@ -340,7 +340,7 @@ func moving(name string, m draw.Move, label text.Safe, keys ...string) *binding 
 // sorting is the row of a key that sorts the locks by one column.
 func sorting(key string, by lockview.Order, label text.Safe) *binding {
 	return &binding{
-		name:  "sort-" + lockview.OrderAliases[by],
+		name:  "sort-" + lockview.OrderWords[by],
 		keys:  []string{key},
 		in:    viewLocks,
 		group: groupSort,

@@ -43,7 +43,7 @@ func TestSortingLeadsToTheTop(t *testing.T) {
 		for _, sort := range []func(){func() { s.press("s", "s") }, func() { s.typeLine("sort ttl") }} {
 			s.typeLine("sort name")
 			s.press("down")
-			s.typeLine("sort trouble")
+			s.typeLine("sort state")
 			s.press("down", "up")
 			sort()
 			if id, _ := s.app.locks.Selected(); id.Key != last || s.app.locks.Offset != 0 {

@@ -50,7 +50,7 @@ type Term struct {
 
 // Fields are the words that may stand before a colon. Keys are full of
 // colons, so everything else is plain text.
-var Fields = []string{"state", "owner", "node", "flag", "library", "lib", "kind", "finding", "is"}
+var Fields = []string{"state", "owner", "node", "flag", "library", "kind", "finding", "is"}
 
 // Presets are the operands of is:, the questions that are asked most often.
 var Presets = []string{"problem", "no-expiry", "waiting", "stuck", "mine", "muted"}
@@ -69,9 +69,9 @@ func (f Filter) Unknown(nodes []inspect.NodeStatus) text.Safe {
 		switch t.Field {
 		case "state":
 			statuses := fn.Map(inspect.Statuses(), inspect.Status.String)
-			known = slices.Concat(statuses, SignWords, FlagWords, kindWords, NodeStateWords, signAliases)
+			known = slices.Concat(statuses, SignWords, FlagWords, kindWords, NodeStateWords)
 		case "flag":
-			known = slices.Concat(SignWords, FlagWords, kindWords, signAliases)
+			known = slices.Concat(SignWords, FlagWords, kindWords)
 		case "node":
 			if slices.ContainsFunc(nodes, func(n inspect.NodeStatus) bool { return t.Equals(n.Name) }) {
 				continue
@@ -92,9 +92,6 @@ func (f Filter) Unknown(nodes []inspect.NodeStatus) text.Safe {
 	return ""
 }
 
-// idle is what the table of locks calls [inspect.WordSilent].
-const idle = "idle"
-
 // StatusNames has each name of a status once, the worst first.
 var StatusNames = func() (names []inspect.StatusName) {
 	for _, s := range inspect.Statuses() {
@@ -104,14 +101,6 @@ var StatusNames = func() (names []inspect.StatusName) {
 	}
 	return names
 }()
-
-// statusAliases are the words that earlier releases showed in the STATE column.
-var statusAliases = map[string]string{
-	"contended":  "blocking?",
-	"at-risk":    "two-holders",
-	"reacquired": "two-holders",
-	"missing":    "lost?",
-}
 
 // The words that state: and flag: look for, of locks, nodes and events.
 var (
@@ -123,8 +112,7 @@ var (
 		string(inspect.Degraded),
 		string(inspect.Leftover),
 	}
-	SignWords      = []string{inspect.WordBlocking, idle}
-	signAliases    = []string{inspect.WordSilent}
+	SignWords      = []string{inspect.WordBlocking, inspect.WordSilent}
 	NodeStateWords = []string{
 		string(inspect.NodeUp), string(inspect.NodeDown), string(inspect.NodeReplica),
 		string(inspect.NodeDenied), string(inspect.NodePending),

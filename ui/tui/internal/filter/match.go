@@ -113,7 +113,7 @@ func hasFlag(l *inspect.Lock, t *Term, at time.Time) bool {
 	if t.Contains(inspect.WordBlocking) && l.Blocking() {
 		return true
 	}
-	if t.Contains(idle, inspect.WordSilent) && l.Silent(at) {
+	if t.Contains(inspect.WordSilent) && l.Silent(at) {
 		return true
 	}
 	return slices.ContainsFunc(l.Flags, func(f inspect.Flag) bool { return t.Contains(string(f)) })
@@ -180,5 +180,5 @@ func (t *Term) MatchEvent(e *inspect.Event) bool {
 // hasKind matches an event's name on the screen, in dlock watch, or that of its finding.
 func hasKind(e *inspect.Event, t *Term) bool {
 	named := t.Contains(string(e.Kind), string(words.Voice{Live: true}.Event(e)))
-	return named || e.Retaken() && t.Contains("retaken", "reacquired")
+	return named || e.Retaken() && t.Contains("retaken")
 }

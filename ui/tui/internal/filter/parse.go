@@ -14,7 +14,7 @@ import (
 // How the text of a filter is read, and how a term is looked for in other text.
 
 // Parse reads "text !text state:x owner:x node:x flag:x library:x kind:x
-// finding:x is:x", where lib: is short for library:, and owner:=x is an owner or a
+// finding:x is:x", where owner:=x is an owner or a
 // host of just that name. A value may stand in quotes, and apart from its field.
 // a|b is either, and ^ and $ anchor a value without quotes. There is no text it refuses.
 func Parse(s string) Filter { return parse(s, Fields) }
@@ -79,25 +79,12 @@ func cutSelector(s string, t Term, fields []string) (selected Term, left string)
 // cutOperand takes one value off the front of s, for the field of t.
 func cutOperand(s string, t Term) (operand Term, left string) {
 	t.Value, left = cutValue(s)
-	t.Value = resolveAlias(t.Field, fold(t.Value))
+	t.Value = fold(t.Value)
 	t.globs = globsIn(t.Value)
 	if opening, _ := utf8.DecodeRuneInString(s); closingQuotes[opening] == "" {
 		t.readAnchors()
 	}
 	return t, left
-}
-
-// resolveAlias maps the earlier name of a status to the present one, and any prefix of "is:trouble"
-// to is:problem.
-func resolveAlias(field, value string) string {
-	takesStatus := field == "state" || field == "flag" || field == "kind"
-	if word, ok := statusAliases[value]; ok && takesStatus {
-		return word
-	}
-	if field == "is" && value != "" && strings.HasPrefix("trouble", value) {
-		return "problem"
-	}
-	return value
 }
 
 // globsIn are the globs that a value may be meant as, nil for plain text.
@@ -131,9 +118,6 @@ func cutField(s string, fields []string) (field, left string) {
 	name = fold(name)
 	if !found || !slices.Contains(fields, name) {
 		return "", s
-	}
-	if name == "lib" {
-		return "library", left
 	}
 	return name, left
 }

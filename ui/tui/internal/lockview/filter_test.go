@@ -31,9 +31,9 @@ func TestFilterTerms(t *testing.T) {
 		"": 6, "orders": 2, "ORDERS": 2, "!orders": 4, "nothing-like-this": 0, "lock:orders": 2, "注文": 1, "orders !us": 1,
 		"state:split": 1, "state:stuck": 1, "state:": 6, "!state:held !state:expired": 1, "state:expired": 1, "state:released": 0,
 		"flag:no-expiry": 1, "owner:cron": 1, "owner:worker-7F9C": 5, "node:n2": 4, "node:n2 orders": 2, "node:n9": 0,
-		"lib:redislock": 1, "library:redislock": 1, "library:dlock": 5, "!library:dlock": 1, "kind:fair": 1, "lib:fair": 0,
-		"is:problem": 2, "is:pr": 2, "is:nonsense|trouble": 2, "is:trouble": 2, "is:no-expiry": 1,
-		"is:waiting": 1, "is:mine": 2, "!is:mine": 4, "is:tr": 2, "is:nonsense": 0, "is:": 6,
+		"library:redislock": 1, "library:dlock": 5, "!library:dlock": 1, "kind:fair": 1, "library:fair": 0,
+		"is:problem": 2, "is:pr": 2, "is:nonsense|problem": 2, "is:no-expiry": 1,
+		"is:waiting": 1, "is:mine": 2, "!is:mine": 4, "is:nonsense": 0, "is:": 6,
 	} {
 		f := filter.Parse(text).OnHost("mybox.example.org")
 		if got := len(sortedRows(tuitest.Refs(locks...), f, ByTrouble, false)); got != want {

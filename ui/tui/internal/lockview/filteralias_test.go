@@ -24,12 +24,12 @@ func TestEventsMatchShownAndPrintedNames(t *testing.T) {
 	}
 }
 
-func TestIdleIsAnAliasOfSilent(t *testing.T) {
+func TestSilentSelectsTheLockThatIsNotRenewed(t *testing.T) {
 	stopped := tuitest.LockOf("lock:a", "hhh", inspect.Held, time.Second)
 	stopped.Renewals, stopped.LastRenewal, stopped.RenewalPeriod = 3, tuitest.Ago(29*time.Second), 5*time.Second
 	renewed := stopped
 	renewed.LastRenewal = tuitest.Now
-	for _, source := range []string{"flag:idle", "flag:silent", "state:idle", "state:silent"} {
+	for _, source := range []string{"flag:silent", "state:silent"} {
 		f := filter.Parse(source).ForSnapshot(&inspect.Snapshot{At: tuitest.Now})
 		if !f.MatchLock(&stopped) || f.MatchLock(&renewed) || f.Unknown(nil) != "" {
 			t.Errorf("%s does not select only the lock that is not renewed", source)

@@ -28,11 +28,10 @@ const (
 	NumOrders // how many there are
 )
 
-// OrderWords and OrderAliases are the orders as they are typed, orderLabels as the table's border has them.
+// OrderWords are the orders as they are typed, orderLabels as the table's border has them.
 var (
-	OrderWords   = []string{"state", "name", "ttl", "age", "waiters", "holder"}
-	OrderAliases = []string{"trouble", "name", "ttl", "held", "waiters", "owner"}
-	orderLabels  = [NumOrders]text.Safe{"state, name", "name", "TTL", "age", "waiters", "holder"}
+	OrderWords  = []string{"state", "name", "ttl", "age", "waiters", "holder"}
+	orderLabels = [NumOrders]text.Safe{"state, name", "name", "TTL", "age", "waiters", "holder"}
 )
 
 // severityWord is what the table's border calls [ByTrouble].
@@ -46,7 +45,7 @@ func OrderNamed(word string) (by Order, found bool) {
 	if word == severityWord {
 		return ByTrouble, true
 	}
-	i := max(slices.Index(OrderWords, word), slices.Index(OrderAliases, word))
+	i := slices.Index(OrderWords, word)
 	return Order(i), i >= 0
 }
 
