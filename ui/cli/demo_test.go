@@ -382,7 +382,7 @@ func TestLiveDemoInspectsTheServersOfItsMode(t *testing.T) {
 				if err := c.Lab.SetMode(ctx, mode); err != nil {
 					return err
 				}
-				voters := c.Lab.Status().Voters()
+				voters := c.Lab.Look(t.Context()).Voters()
 				labtest.Eventually(t, "the servers of mode "+string(mode), func() bool {
 					s := latest.Load()
 					if s == nil || mode == demo.Redlock {

@@ -11,7 +11,6 @@ import (
 	"github.com/aymanbagabas/go-osc52/v2"
 	tea "github.com/charmbracelet/bubbletea"
 
-	"dlock/demo"
 	"dlock/inspect"
 	"dlock/inspect/store"
 	"dlock/ui/internal/text"
@@ -93,21 +92,14 @@ func realTick(ctx context.Context) func(int, time.Duration) cmd {
 }
 
 func (w *backend) pollLab() cmd {
-	return w.guarded(func() tea.Msg { return labPolledMsg{w.labStatus()} })
-}
-
-func (w *backend) labStatus() demo.Status {
-	if l, ok := w.lab.(looker); ok {
-		return l.Look(w.ctx)
-	}
-	return w.lab.Status()
+	return w.guarded(func() tea.Msg { return labPolledMsg{w.lab.Look(w.ctx)} })
 }
 
 // changeLab is tellLab for a way or a scenario, which the screen shows as changing until the end.
 func (w *backend) changeLab(x demoview.Action) cmd {
 	return w.guarded(func() tea.Msg {
 		said := w.tellLab(x)()
-		return labChangedMsg{w.labStatus(), said}
+		return labChangedMsg{w.lab.Look(w.ctx), said}
 	})
 }
 
@@ -270,7 +262,7 @@ func (w *backend) tellLab(x demoview.Action) cmd {
 		case x.Scenario != "":
 			err, what, done = w.lab.SetScenario(ctx, x.Scenario), words.Prose(x.Scenario), words.Prose("scenario "+x.Scenario)
 		case x.Sale != nil:
-			err, what = w.setSale(ctx, x.Sale), "flash sale"
+			err, what = w.lab.SetSale(ctx, x.Sale.Mode, x.Sale.Faults), "flash sale"
 		default:
 			err, what = w.lab.Inject(ctx, x.Act.Fault, x.Act.Target, x.Act.By), demoview.FaultName(x.Act.Fault)
 			if x.Act.Target != "" {

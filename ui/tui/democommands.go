@@ -139,18 +139,6 @@ func (w *backend) setMode(ctx context.Context, x demoview.Action) error {
 	return w.lab.Inject(ctx, x.Act.Fault, x.Act.Target, x.Act.By)
 }
 
-// saleLab is a [Lab] that also runs the flash sale with and without its default faults.
-type saleLab interface {
-	SetSale(ctx context.Context, m demo.Mode, faults bool) error
-}
-
-func (w *backend) setSale(ctx context.Context, s *demoview.Sale) error {
-	if lab, ok := w.lab.(saleLab); ok {
-		return lab.SetSale(ctx, s.Mode, s.Faults)
-	}
-	return errors.New("this demo cannot change the sale's faults")
-}
-
 // turn goes to another step of the tour.
 func (a *App) turn(by int) cmd {
 	to := a.tour.Wanted + by
@@ -185,11 +173,6 @@ func (a *App) withDemoLock(use func(*inspect.Lock) cmd) cmd {
 	return use(l)
 }
 
-// reproducer is a [Lab] that also runs the classic failures.
-type reproducer interface {
-	Reproduce(ctx context.Context, name string, fixed bool) (demo.Trace, error)
-}
-
 // failureReproducedMsg brings the outcome of a run.
 type failureReproducedMsg struct {
 	run   *demoview.FailureRun
@@ -200,18 +183,9 @@ type failureReproducedMsg struct {
 func (w *backend) reproduce(run *demoview.FailureRun) cmd {
 	ctx, name, fixed := run.Begin(w.ctx), run.Name, run.WithFix
 	return w.guarded(func() tea.Msg {
-		lab, ok := w.lab.(reproducer)
-		if !ok {
-			return failureReproducedMsg{run: run, err: errors.New("this demo cannot start servers")}
-		}
-		trace, err := lab.Reproduce(ctx, name, fixed)
+		trace, err := w.lab.Reproduce(ctx, name, fixed)
 		return failureReproducedMsg{run, trace, err}
 	})
-}
-
-// slowMotionLab is a [Lab] that also records one acquisition.
-type slowMotionLab interface {
-	SlowMotion(ctx context.Context, fail bool) (demo.Seen, error)
 }
 
 // slowMotionMsg brings a recorded acquisition.
@@ -224,16 +198,12 @@ type slowMotionMsg struct {
 // slowMotion records a new acquisition, and turns to it.
 func (a *App) slowMotion(fail bool) cmd {
 	w := a.backend
-	lab, ok := w.lab.(slowMotionLab)
-	if !ok {
-		return a.complain("this demo cannot record an acquisition")
-	}
 	run := a.slow.Begin(fail, a.demo.Latest.Faults)
 	a.goTo(viewSlowMotion)
 	return w.guarded(func() tea.Msg {
 		ctx, cancel := context.WithTimeout(w.ctx, labTimeout)
 		defer cancel()
-		seen, err := lab.SlowMotion(ctx, fail)
+		seen, err := w.lab.SlowMotion(ctx, fail)
 		return slowMotionMsg{run, seen, err}
 	})
 }

@@ -91,7 +91,7 @@ func TestHelpOpensOnEveryDemoScreenBelowItsHeader(t *testing.T) {
 		"": "change scenario", "a": "slow-motion acquisition", "c": "A node's clock jumps", "c 2": "last step", "F": "heal all", "m": "redlock+fence",
 	} {
 		for _, closes := range []string{"?", "esc", "q"} {
-			s := newScreen(t, 80, 24, plain, Config{Lab: recordingLab{&fakeLab{status: demoWell()}}})
+			s := newScreen(t, 80, 24, plain, Config{Lab: &fakeLab{status: demoWell()}})
 			s.load(incident())
 			s.tick()
 			s.press(strings.Fields(keys)...)

@@ -164,14 +164,8 @@ func (a *App) releaseDemoLock() cmd {
 	return a.withDemoLock(func(l *inspect.Lock) cmd { return a.openRelease("", []*inspect.Lock{l}, nil) })
 }
 
-// checkedLab is a [Lab] whose checker must know of force-releases.
-type checkedLab interface {
-	BeforeRelease(token string)
-}
-
 func (w *backend) announceRelease(p *inspect.Plan, dryRun bool) {
-	lab, isChecked := w.lab.(checkedLab)
-	if isChecked && !dryRun {
-		lab.BeforeRelease(p.Token)
+	if w.lab != nil && !dryRun {
+		w.lab.BeforeRelease(p.Token)
 	}
 }

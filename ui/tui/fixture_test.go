@@ -209,7 +209,8 @@ func (l *fakeLab) note(s string) error {
 	return l.err
 }
 
-func (l *fakeLab) Status() demo.Status { return l.status }
+func (l *fakeLab) Look(context.Context) demo.Status { return l.status }
+func (l *fakeLab) BeforeRelease(string)             {}
 func (l *fakeLab) Inject(_ context.Context, fault, target string, by time.Duration) error {
 	if by != 0 {
 		target += " " + by.String()

@@ -78,7 +78,7 @@ func (p strayPanics) Refresh() { go func() { panic("boom out of reach \x1b[2J") 
 // labPanics panics in the first command of all.
 type labPanics struct{ fakeLab }
 
-func (*labPanics) Status() demo.Status { panic("boom in a command") }
+func (*labPanics) Look(context.Context) demo.Status { panic("boom in a command") }
 
 func child(mode string) int {
 	fake := &fakeSource{snap: incident(), emit: make(chan inspect.Snapshot)}

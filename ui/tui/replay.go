@@ -31,8 +31,9 @@ type Recording interface {
 	JumpTo(at time.Time)
 	// ToEvent and ToFinding move to the nearest snapshot that has a new event
 	// or a new finding, later for 1 and earlier for -1, and report whether
-	// there is one.
+	// there is one. ToChange is ToEvent without renewals.
 	ToEvent(step int) bool
+	ToChange(step int) bool
 	ToFinding(step int) bool
 }
 
@@ -85,17 +86,13 @@ func seeks(find func(Recording, int) bool, step int, none text.Safe) func(*App) 
 	}
 }
 
-// seeksEvent is a key that looks for an event. It passes over renewals while they are
-// hidden, if the recording has a method ToChange for that.
+// seeksEvent is a key that looks for an event. It passes over renewals while they are hidden.
 func seeksEvent(step int, none text.Safe) func(*App) cmd {
 	return func(a *App) cmd {
-		hidden := !a.events.Renewals
-		return seeks(func(r Recording, step int) bool {
-			if c, ok := r.(interface{ ToChange(step int) bool }); ok && hidden {
-				return c.ToChange(step)
-			}
-			return r.ToEvent(step)
-		}, step, none)(a)
+		if a.events.Renewals {
+			return seeks(Recording.ToEvent, step, none)(a)
+		}
+		return seeks(Recording.ToChange, step, none)(a)
 	}
 }
 

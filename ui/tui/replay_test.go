@@ -36,6 +36,7 @@ func (r *fakeRecording) ToEvent(step int) bool {
 	r.did = append(r.did, fmt.Sprintf("event %+d", step))
 	return r.more
 }
+func (r *fakeRecording) ToChange(step int) bool { return r.ToEvent(step) }
 func (r *fakeRecording) ToFinding(step int) bool {
 	r.did = append(r.did, fmt.Sprintf("finding %+d", step))
 	return r.more

@@ -14,10 +14,8 @@ import (
 	"dlock/ui/tui/internal/screen"
 )
 
-// recordingLab has an acquisition of three moments: the start, the first vote and the end.
-type recordingLab struct{ *fakeLab }
-
-func (l recordingLab) SlowMotion(_ context.Context, fail bool) (demo.Seen, error) {
+// SlowMotion has three moments: the start, the first vote and the end.
+func (l *fakeLab) SlowMotion(_ context.Context, fail bool) (demo.Seen, error) {
 	const ms = time.Millisecond
 	ok := func(node string, sent, done time.Duration) demo.Request {
 		return demo.Request{Node: node, Sent: sent * ms, Done: done * ms, Result: "OK", Replied: true, OK: true}
@@ -46,7 +44,7 @@ func (l recordingLab) SlowMotion(_ context.Context, fail bool) (demo.Seen, error
 
 func slowMotionScreen(t *testing.T, w, h int) (*testScreen, *fakeLab) {
 	l := &fakeLab{status: demoKilled(1)}
-	s := newScreen(t, w, h, plain, Config{Title: "demo", Lab: recordingLab{l}})
+	s := newScreen(t, w, h, plain, Config{Title: "demo", Lab: l})
 	s.load(incident())
 	s.tick()
 	s.press("a")

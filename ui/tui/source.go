@@ -46,18 +46,22 @@ var _ guarder = (*inspect.Inspector)(nil)
 // Lab is a demo that can be broken and changed from the screen. *demo.Demo is
 // one. All methods are safe for concurrent use.
 type Lab interface {
-	Status() demo.Status
+	// Look returns the status, with the leases and votes of the locks.
+	Look(ctx context.Context) demo.Status
 	// Inject does a fault of [demo.Faults], or heals one.
 	Inject(ctx context.Context, fault, target string, by time.Duration) error
 	// HealAll ends every fault that lasts.
 	HealAll(ctx context.Context) error
 	SetMode(ctx context.Context, m demo.Mode) error
 	SetScenario(ctx context.Context, name string) error
-}
-
-// looker is a [Lab] that also tells the leases and votes of its locks.
-type looker interface {
-	Look(ctx context.Context) demo.Status
+	// SetSale runs the flash sale with or without its default faults.
+	SetSale(ctx context.Context, m demo.Mode, faults bool) error
+	// Reproduce runs a classic failure, or its fix.
+	Reproduce(ctx context.Context, name string, fixed bool) (demo.Trace, error)
+	// SlowMotion records one acquisition.
+	SlowMotion(ctx context.Context, fail bool) (demo.Seen, error)
+	// BeforeRelease tells the demo's checker of a force-release.
+	BeforeRelease(token string)
 }
 
 // Tour is a guided tour. *demo.Tour is one. All methods are safe for concurrent

@@ -19,10 +19,9 @@ import (
 // Demo is what the commands need of demo.Demo.
 type Demo interface {
 	tui.Lab
-	Look(ctx context.Context) demo.Status
+	Status() demo.Status
 	URLs() []string
 	LockURLs() []string
-	SetMode(ctx context.Context, m demo.Mode) error
 	Done() <-chan struct{}
 	Finish(ctx context.Context) (demo.Status, error)
 	Stop() error
