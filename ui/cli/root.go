@@ -19,7 +19,7 @@ import (
 	"dlock/ui/cli/internal/watchcmd"
 	"dlock/ui/cli/internal/whocmd"
 	"dlock/ui/cli/internal/whycmd"
-	"dlock/ui/tui"
+	"dlock/ui/internal/draw"
 )
 
 // commands lists the commands. Each constructor is in a file of its name, with its help.
@@ -74,7 +74,7 @@ func NewCmdRoot(f *cmdutil.Factory, view livecmd.Runner, demo democmd.Starter) *
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		return exit.Usagef("%s", mistypedOption(c, err))
 	})
-	p.Settings.Register(root.PersistentFlags(), p.Env, tui.Themes())
+	p.Settings.Register(root.PersistentFlags(), p.Env, draw.Themes())
 	p.RegisterCompletions(root)
 	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
 		if err := p.Prepare(c); err != nil {

@@ -41,7 +41,7 @@ func commands() []*command {
 		{"unmute", "[GROUP]", oneOf(func(a *App) []string { return slices.Compact(a.mutedOnView()) }), (*App).unmuteBy},
 		{"db", "NUMBER", oneOf(databaseOptions), (*App).showDatabaseBy},
 		{"interval", "TIME", fixed("500ms", "1s", "2s", "5s", "10s", "30s"), (*App).setIntervalBy},
-		{"theme", "NAME", fixed(Themes()...), (*App).setTheme},
+		{"theme", "NAME", fixed(draw.Themes()...), (*App).setTheme},
 		{"ascii", "on or off", fixed("on", "off"), (*App).setASCII},
 		{"save", "[FILE]", nil, (*App).saveAs},
 		{"copy", "[name, cli or json]", fixed("name", "cli", "json"), (*App).copyBy},

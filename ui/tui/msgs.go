@@ -6,9 +6,9 @@ import (
 	"dlock/demo"
 	"dlock/inspect"
 	"dlock/ui/internal/draw"
+	"dlock/ui/internal/playback"
 	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/lockview"
-	"dlock/ui/tui/internal/screen"
 )
 
 // The messages App understands, besides the framework's size message. Answers
@@ -67,7 +67,7 @@ type loadedMsg struct{ take func() }
 // positionMsg tells where the player of a recording stands. said is for the
 // message line, if it is not empty.
 type positionMsg struct {
-	position screen.Position
+	position playback.Position
 	said     text.Safe
 }
 

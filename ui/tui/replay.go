@@ -3,6 +3,7 @@ package tui
 import (
 	"time"
 
+	"dlock/ui/internal/playback"
 	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/fn"
 	"dlock/ui/tui/internal/screen"
@@ -16,7 +17,7 @@ import (
 type Recording interface {
 	Source
 	// Position tells where the player stands.
-	Position() Position
+	Position() playback.Position
 	// Play goes on, or begins again at the start when the end is reached;
 	// Pause stands still. Follow shows the newest snapshot and what comes, until
 	// anything else is asked for.
@@ -36,13 +37,6 @@ type Recording interface {
 	ToChange(step int) bool
 	ToFinding(step int) bool
 }
-
-// Position is where the player of a recording stands. Moment is the time that
-// is shown, From and To are the recording's ends, of which the second may grow.
-// Began is when it had begun if what was recorded before From is gone, else the
-// zero time. Following, which counts as playing, says that it is that end that is
-// shown.
-type Position = screen.Position
 
 // recordingReason is why nothing can be released over a recording.
 const recordingReason = "this is a recording"

@@ -9,20 +9,21 @@ import (
 	"pgregory.net/rapid"
 
 	"dlock/inspect"
+	"dlock/ui/internal/playback"
 	"dlock/ui/tui/internal/screen"
 )
 
 // fakeRecording is a player that is only told about.
 type fakeRecording struct {
 	*fakeSource
-	pos  screen.Position
+	pos  playback.Position
 	did  []string
 	more bool
 }
 
-func (r *fakeRecording) Position() screen.Position { return r.pos }
-func (r *fakeRecording) Play()                     { r.did, r.pos.Playing = append(r.did, "play"), true }
-func (r *fakeRecording) Pause()                    { r.did, r.pos.Playing = append(r.did, "pause"), false }
+func (r *fakeRecording) Position() playback.Position { return r.pos }
+func (r *fakeRecording) Play()                       { r.did, r.pos.Playing = append(r.did, "play"), true }
+func (r *fakeRecording) Pause()                      { r.did, r.pos.Playing = append(r.did, "pause"), false }
 func (r *fakeRecording) Follow() {
 	r.did, r.pos.Playing, r.pos.Following, r.pos.Moment = append(r.did, "follow"), true, true, r.pos.To
 }
@@ -44,7 +45,7 @@ func (r *fakeRecording) ToFinding(step int) bool {
 
 // replayed is a screen over a recording of the incident, an hour and more ago.
 func replayed(t testing.TB) (*testScreen, *fakeRecording) {
-	rec := &fakeRecording{fakeSource: &fakeSource{snap: incident()}, pos: screen.Position{Moment: t0, From: t0.Add(-time.Hour), To: t0.Add(time.Hour), Speed: 1}}
+	rec := &fakeRecording{fakeSource: &fakeSource{snap: incident()}, pos: playback.Position{Moment: t0, From: t0.Add(-time.Hour), To: t0.Add(time.Hour), Speed: 1}}
 	s := newScreen(t, 120, 36, plain, Config{})
 	w := s.app.backend
 	w.source, w.recording = rec, rec
@@ -168,12 +169,12 @@ func TestReplayJumps(t *testing.T) {
 	s.typeLine("jump 10:00")
 	s.mustShow("nothing was recorded before Mar 14 11:04:31")
 	// Over midnight a time of day is that of the next day.
-	night := screen.Position{From: time.Date(2026, 1, 1, 23, 0, 0, 0, time.UTC), To: time.Date(2026, 1, 2, 2, 0, 0, 0, time.UTC)}
+	night := playback.Position{From: time.Date(2026, 1, 1, 23, 0, 0, 0, time.UTC), To: time.Date(2026, 1, 2, 2, 0, 0, 0, time.UTC)}
 	if at, ok := night.ParseMoment("01:00"); !ok || at.Day() != 2 {
 		t.Errorf("01:00 is %v", at)
 	}
 	// Of several days it is the one that is looked at.
-	days := screen.Position{From: time.Date(2026, 1, 1, 20, 0, 0, 0, time.UTC), To: time.Date(2026, 1, 5, 18, 0, 0, 0, time.UTC)}
+	days := playback.Position{From: time.Date(2026, 1, 1, 20, 0, 0, 0, time.UTC), To: time.Date(2026, 1, 5, 18, 0, 0, 0, time.UTC)}
 	for _, c := range []struct{ moment, day int }{{1, 2}, {3, 3}, {5, 4}} {
 		days.Moment = time.Date(2026, 1, c.moment, 0, 0, 0, 0, time.UTC)
 		if c.moment == 1 {

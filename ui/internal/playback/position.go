@@ -8,11 +8,13 @@ import (
 	"dlock/lockcore/typed"
 )
 
-// Position is the playback position in a recording. Package tui exports it under the same name and
-// documents its fields, so an exported method here is public API.
+// Position is where the player of a recording stands.
 type Position struct {
-	Moment, From, To   time.Time
-	Began              time.Time
+	// Moment is the time that is shown. From and To are the recording's ends, of which the second may grow.
+	Moment, From, To time.Time
+	// Began is when the recording began if the part before From is gone, and else zero.
+	Began time.Time
+	// Following says that the newest snapshot is shown. It counts as playing.
 	Playing, Following bool
 	Speed              float64
 }

@@ -288,7 +288,7 @@ func (v Voice) Others(r *Release) text.Safe {
 		case o.Name == "" && !v.Live:
 			names = append(names, text.Truncate(text.Argument(o.Token), longName))
 		default:
-			names = append(names, v.Who(Called(&o), o.Token))
+			names = append(names, v.Who(o.Called(), o.Token))
 		}
 	}
 	return Join(", ", names...)

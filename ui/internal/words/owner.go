@@ -49,9 +49,6 @@ func (v Voice) Owner(o inspect.Owner) text.Safe {
 	return onlyIf(isLast, lockdesc.LastLabel) + c.Stored(v.format())
 }
 
-// Called is what an owner is called, "" where people cannot tell who it is.
-func Called(o *inspect.Owner) string { return o.Called() }
-
 // OnNodes says which nodes store an owner's token.
 func OnNodes(o inspect.Owner) text.Safe {
 	if len(o.Votes) == 0 {

@@ -17,6 +17,7 @@ import (
 	"dlock/ui/cli/internal/output"
 	"dlock/ui/internal/mute"
 	"dlock/ui/internal/option"
+	"dlock/ui/internal/playback"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 	"dlock/ui/tui"
@@ -32,7 +33,7 @@ func (r replayed) Watch(ctx context.Context, emit func(inspect.Snapshot)) error 
 	return r.Player.Watch(ctx, func(s inspect.Snapshot) { emit(r.muted.Snapshot(s)) })
 }
 
-func (r replayed) Position() tui.Position { return tui.Position(r.Player.Position()) }
+func (r replayed) Position() playback.Position { return playback.Position(r.Player.Position()) }
 
 const replayHelp = `Replay a recording in the live view.
 

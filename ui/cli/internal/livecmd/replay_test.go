@@ -11,6 +11,7 @@ import (
 	"dlock/inspect/record"
 	"dlock/ui/cli/internal/clitest"
 	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/internal/playback"
 	"dlock/ui/tui"
 )
 
@@ -52,7 +53,7 @@ func TestAReplayBeginsWithItsFirstResult(t *testing.T) {
 		"with --at":       {offsets: []time.Duration{first, 24 * time.Hour}, at: "+1m"},
 		"with one result": {offsets: []time.Duration{first}},
 	} {
-		var got tui.Position
+		var got playback.Position
 		run := func(_ context.Context, _ tui.Config, s tui.Source) error {
 			got = s.(tui.Recording).Position()
 			return nil

@@ -115,7 +115,7 @@ func ownersTable(sc *screen.Context, l *inspect.Lock, w int) []string {
 		f := words.DescribeOwner(sc.Briefing(), l, *o)
 		label := text.Capitals(words.OwnerLabel(l, o, sc.Voice().OwnerLetter(l, i)))
 		who := f.Short
-		if words.Called(o) == "" {
+		if o.Called() == "" {
 			who = wholeToken(sc, l, o, w)
 		}
 		addHolder(sc, p, label, who, f.Text)

@@ -127,7 +127,7 @@ const tokenPart = 8
 func hasName(l *inspect.Lock, t *Term) bool {
 	return slices.ContainsFunc(l.Owners, func(o inspect.Owner) bool {
 		c, traced := l.HeardHolder(o.Token)
-		return t.Contains(words.Called(&o)) || traced && t.Contains(c.Addr)
+		return t.Contains(o.Called()) || traced && t.Contains(c.Addr)
 	})
 }
 

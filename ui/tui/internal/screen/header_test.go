@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"dlock/inspect"
-	"dlock/ui/tui/internal/screen"
+	"dlock/ui/internal/playback"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -14,7 +14,7 @@ func TestAReplayWithoutProgressClaimsNoNumberOfKeys(t *testing.T) {
 		s := tuitest.Fresh(5)
 		s.Scan = inspect.Progress{Keys: keys}
 		sc := tuitest.ContextOf(&s, 120, 36)
-		sc.Replay = new(screen.Position)
+		sc.Replay = new(playback.Position)
 		header := strings.Join(sc.Header(), "\n")
 		if !strings.Contains(header, want) {
 			t.Errorf("want %q in:\n%s", want, header)

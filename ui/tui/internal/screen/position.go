@@ -8,12 +8,9 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// Position is the playback position in a recording.
-type Position = playback.Position
-
 // OutsideRecording says why a moment is not shown that was asked for, "" if it is. What
 // is typed names whole seconds.
-func OutsideRecording(p Position, at time.Time) text.Safe {
+func OutsideRecording(p playback.Position, at time.Time) text.Safe {
 	switch {
 	case at.After(p.To.Add(time.Second)):
 		return "nothing was recorded after " + timestampText(p.To)
