@@ -66,7 +66,7 @@ func (a Age) Cell(f Format) text.Safe {
 	return a.HeldFor(f)
 }
 
-// HeldFor is the age of the hold alone, with a mark before a bound or an estimate. Scripts parse it.
+// HeldFor is the age of the hold alone, with a mark before a bound or an estimate.
 func (a Age) HeldFor(f Format) text.Safe {
 	write := text.Duration
 	bound := text.Bound

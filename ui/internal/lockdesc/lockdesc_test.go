@@ -148,7 +148,7 @@ func TestTheTTLOfOneExpiry(t *testing.T) {
 	}{
 		{inspect.Expiry{At: now.Add(1500 * time.Millisecond)}, [3]text.Safe{"1.5s", "1.5s", "in 1.5s"}},
 		{inspect.Expiry{At: now.Add(-time.Second)}, [3]text.Safe{"0s?", "0.0s", "now (estimated)"}},
-		{inspect.Expiry{Never: true}, [3]text.Safe{"none", "never", "never"}},
+		{inspect.Expiry{Never: true}, [3]text.Safe{"none", "none", "never"}},
 		{inspect.Expiry{}, [3]text.Safe{"?", "?", "at an unknown time"}},
 	} {
 		ttl := TTLUntil(c.end, now)

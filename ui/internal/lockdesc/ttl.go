@@ -77,11 +77,9 @@ func (t TTL) Cell(f Format) text.Safe {
 	return text.Duration(t.Left)
 }
 
-// Precise is [TTL.Cell] with tenths of a second, for comparing nodes and for scripts. Those parse "never".
+// Precise is [TTL.Cell] with tenths of a second, for comparing nodes.
 func (t TTL) Precise(f Format) text.Safe {
 	switch {
-	case t.Expiry == NeverExpires && !f.Live:
-		return "never"
 	case t.Expiry != Expires:
 		return t.Cell(f)
 	case t.Left == 0 && f.Live:

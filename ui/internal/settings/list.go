@@ -156,7 +156,7 @@ func (s *Settings) databases() (from Origin, numbers []string) {
 	from = s.From("db")
 	setting := strconv.Itoa(s.DB)
 	appliesToAll := !slices.ContainsFunc(numbers, func(n string) bool { return n != setting })
-	// A setting that the user has made keeps its row, which scripts read, if it applies to any node.
+	// A setting that the user has made keeps its row if it applies to any node.
 	if appliesToAll || from.Kind != FromDefault && slices.Contains(numbers, setting) {
 		return from, []string{setting}
 	}

@@ -41,7 +41,7 @@ func statusAfter(e *inspect.Event) text.Safe {
 }
 
 // LiveEventName is the name of a kind of event in the live view. The kinds themselves are
-// released values of watch --event and of JSON, and cannot be renamed.
+// the values of watch --event and of JSON, on which scripts rely.
 func LiveEventName(kind inspect.EventKind) text.Safe {
 	switch kind {
 	case inspect.Taken:

@@ -61,7 +61,7 @@ func TestAHolderRightAfterAReadDoesNotInheritTheAge(t *testing.T) {
 	harness.WantCode(t, s.Run(check...), exit.OK)
 }
 
-// A user without the permission reads and saves as an older build does.
+// The reads of a user without the permission reset the idle time.
 func TestASavedAgeOutlastsReadsOfBothKinds(t *testing.T) {
 	t.Parallel()
 	for command, want := range map[string]int{

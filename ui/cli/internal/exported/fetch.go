@@ -22,7 +22,7 @@ const (
 	readWait  = 10 * time.Second
 	// retryPause is the mean pause after a reply that the exporter is busy.
 	retryPause = 200 * time.Millisecond
-	// unexplainedRetries is for HTTP 503 without [BusyRetryAfter]: that of a proxy, or of an older exporter that starts.
+	// unexplainedRetries is for HTTP 503 without [BusyRetryAfter]: that of a proxy, or of an exporter up to 0.21.0 that starts.
 	unexplainedRetries = 3
 )
 

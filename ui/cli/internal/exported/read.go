@@ -114,7 +114,7 @@ func (r *Reply) read(body io.Reader, q Query) error {
 	in := &limitedReader{Reader: body}
 	decoder := json.NewDecoder(in)
 	err := r.readHead(decoder)
-	if err == nil && q.NoLocks { // an older exporter sends them all the same
+	if err == nil && q.NoLocks { // an exporter up to 0.21.0 sends them all the same
 		return nil
 	}
 	for err == nil && decoder.More() {

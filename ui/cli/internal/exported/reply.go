@@ -6,8 +6,8 @@ import (
 	"dlock/ui/internal/document"
 )
 
-// With this query parameter and value, /locks has the short form. An older exporter ignores it. The members that both
-// forms have mean the same, so that one reader takes either.
+// With this query parameter and value, /locks has the short form. An exporter before 0.21.0 ignores it. The members
+// that both forms have mean the same, so that one reader takes either.
 const (
 	FormParameter = "form"
 	ShortForm     = "evidence"

@@ -16,8 +16,8 @@ const (
 	maxGuessedGlobs = 50
 )
 
-// takeGlobs keeps the globs that say where locks are. An older exporter sends none, and one that searches all keys has
-// locks outside them.
+// takeGlobs keeps the globs that say where locks are. An exporter before 0.21.0 sends none, and one that searches all
+// keys has locks outside them.
 func (e *Evidence) takeGlobs(match []string, isComplete bool) {
 	isSearch := func(glob string) bool { return glob == "" || !dialect.Names(glob) }
 	e.guessesGlobs = !isComplete || slices.ContainsFunc(match, isSearch)
