@@ -19,8 +19,8 @@ const (
 // The reasons why a value is not a token.
 const (
 	WhyLongValue = "the value is longer than 4096 bytes and cannot be a lock token"
-	WhyNoString  = "the key is no string and cannot be a lock token"
-	WhyTooLarge  = "what the key holds is too large to be a lock's, so it was not read"
+	WhyNoString  = "the key is not a string and cannot be a lock token"
+	WhyTooLarge  = "the value is too large to be a lock, so it was not read"
 )
 
 // Reading is a key's value together with its decoded library and holders. It is immutable, and shared by

@@ -109,7 +109,7 @@ type Step struct {
 // Outcome is the result of a release, on one node or overall.
 type Outcome string
 
-// The outcomes, as the command line prints them.
+// The outcomes, as audit logs store them.
 const (
 	OutReleased    Outcome = "released"
 	OutAlreadyGone Outcome = "already gone"
@@ -119,6 +119,17 @@ const (
 	OutNotReached  Outcome = "not reached"
 	OutNotSent     Outcome = "not sent" // dry run
 )
+
+// Text is the outcome as a person reads it.
+func (o Outcome) Text() string {
+	switch o {
+	case OutChanged:
+		return "different holder, not released"
+	case OutCameBack:
+		return "the same token is back"
+	}
+	return string(o)
+}
 
 // Result reports what a release did.
 type Result struct {

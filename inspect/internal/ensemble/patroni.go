@@ -18,4 +18,4 @@ func Patroni(key string) (d dialect.Decoded, ok bool) {
 }
 
 // PatroniRefusal is why that key is not released.
-const PatroniRefusal = "taking Patroni's leader key away starts a failover of the database. Use patronictl switchover."
+const PatroniRefusal = "deleting Patroni's leader key starts a database failover. Use patronictl switchover."

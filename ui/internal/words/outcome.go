@@ -27,7 +27,7 @@ func (r *Release) Planned(n inspect.NodeOutcome) bool {
 
 // OnNode says what happened on one node, or would happen there.
 func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
-	what := Prose(string(n.Outcome))
+	what := Prose(n.Outcome.Text())
 	left := text.Safe("")
 	if n.Outcome == inspect.OutChanged && r.Superseded() {
 		what = "unchanged"
@@ -48,7 +48,6 @@ func (r *Release) OnNode(n inspect.NodeOutcome, now time.Time) text.Safe {
 			what = "unchanged"
 		}
 	case inspect.OutCameBack:
-		what = "the same token is back"
 		left = copyLeft(n.Expiry, now)
 	case inspect.OutNotReached, inspect.OutRefused:
 		if !dialect.KeepsKey(r.Plan.Library) {
@@ -106,7 +105,7 @@ func (v Voice) Outcome(r *Release) text.Safe {
 		// The outcome is that of most nodes, and would read as if nothing had changed.
 		return Join(". ", "released on only "+Number(deleted)+" of "+Number(len(r.Nodes))+" nodes", v.stateAfter(r))
 	}
-	return Join(". ", Prose(string(r.Outcome))+where, v.stateAfter(r))
+	return Join(". ", Prose(r.Outcome.Text())+where, v.stateAfter(r))
 }
 
 // WhatChanged explains a plan that no longer applies although its token is still there.

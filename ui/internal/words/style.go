@@ -38,9 +38,8 @@ func (v Voice) atLeast() text.Safe { return v.choose("≥", ">=") }
 // maxTextBytes is how much of a foreign sentence is ever shown in one place.
 const maxTextBytes = 1024
 
-// Prose cleans a sentence that may have bytes of a server in it. Released constants in it
-// are replaced by their display text.
-func Prose(s string) text.Safe { return text.CleanMax(Display(s), maxTextBytes) }
+// Prose cleans a sentence that may have bytes of a server in it.
+func Prose(s string) text.Safe { return text.CleanMax(s, maxTextBytes) }
 
 // Key is a key as it is shown, never empty.
 func (v Voice) Key(key string) text.Safe {

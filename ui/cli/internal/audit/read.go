@@ -131,8 +131,8 @@ func Read(ctx context.Context, name, deployment string) (t Trail, err error) {
 
 func (rec *entry) release() record.Release {
 	hash := orEmpty(rec.TokenSHA256)
-	outcome := rec.Outcome
-	if outcome == outcomeSending {
+	outcome := inspect.Outcome(rec.Outcome).Text()
+	if rec.Outcome == outcomeSending {
 		outcome = "unknown: dlock exited while sending"
 	} else if rec.Detail != nil {
 		outcome += ": " + *rec.Detail

@@ -266,7 +266,7 @@ func (pg *Page) copies(s *inspect.Snapshot, l *inspect.Lock) {
 	}}
 	for _, c := range l.Copies {
 		answer, token, ttl := pg.Copy(l, &c, s.At)
-		message := cmp.Or(words.Join(": ", token, text.CleanMax(words.Display(c.Error), 300)), "-")
+		message := cmp.Or(words.Join(": ", token, text.CleanMax(c.Error, 300)), "-")
 		t.Rows = append(t.Rows, []Cell{
 			{text.Clean(c.Node), Plain}, {text.Clean(addr[c.Node]), Faint}, {answer, answerStyles[c.Answer]}, {ttl, Plain}, {message, Plain},
 		})

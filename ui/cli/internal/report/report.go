@@ -247,7 +247,7 @@ func (r report) actions(s *record.Summary) {
 	shown = shown[:min(maxEvents, len(shown))]
 	for _, e := range shown {
 		holder := r.who(e.Owner, e.Token)
-		outcome := r.prose(words.Display(e.Outcome))
+		outcome := r.prose(e.Outcome)
 		if !e.Seen {
 			holder += " (not in the recording)"
 		}

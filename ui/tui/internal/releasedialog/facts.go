@@ -320,7 +320,7 @@ func (t *attempt) outcomeCell(
 ) (glyph text.Safe, st draw.Style, message text.Safe) {
 	outcome := func() text.Safe {
 		if tokenOnly {
-			return words.Prose(string(t.result.Outcome))
+			return words.Prose(t.result.Outcome.Text())
 		}
 		return sc.Voice().Outcome(t.release())
 	}

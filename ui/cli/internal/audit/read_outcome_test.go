@@ -1,0 +1,10 @@
+package audit
+
+import "testing"
+
+func TestAStoredOutcomeIsReadInTheWordsOfTheScreen(t *testing.T) {
+	rec := entry{Outcome: "owner changed, not touched", Detail: new("token mismatch")}
+	if got := rec.release().Outcome; got != "different holder, not released: token mismatch" {
+		t.Errorf("the outcome is %q", got)
+	}
+}
