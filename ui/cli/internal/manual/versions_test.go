@@ -9,9 +9,13 @@ import (
 // Hashes have no order, so only the table that maps them to numbers may have them.
 func TestTheManualNamesVersionsByNumber(t *testing.T) {
 	t.Parallel()
-	released := regexp.MustCompile(`(?m)^  ([0-9a-f]{7})[0-9a-f]{33}\b`).FindAllStringSubmatch(repositoryFile(t, ".ci/run"), -1)
+	row := regexp.MustCompile(`(?m)^\| [\d.]+ \| ([0-9a-f]{7}) \|$`)
+	released := row.FindAllStringSubmatch(repositoryFile(t, "docs/upgrading.md"), -1)
 	if len(released) == 0 {
-		t.Fatal(".ci/run lists no released commit")
+		t.Fatal("docs/upgrading.md lists no released commit")
+	}
+	if newest := released[0][1]; !strings.Contains(repositoryFile(t, ".ci/run"), "\nlast_release="+newest) {
+		t.Errorf("the table of versions begins with %s, which is not last_release in .ci/run", newest)
 	}
 	for _, page := range append(filesUnder(t, "docs", ".md"), "README.md") {
 		want := 0
