@@ -2,8 +2,8 @@ package record
 
 import "dlock/inspect"
 
-// Recordings of 0.21.0 and earlier omit a reason that follows from the event's text and the previous holder.
-// This file restores it, and must stay so that those recordings open whole.
+// A reason is stored, except that of a plain handover: it is only the previous holder, whose token is already in
+// the file. Recordings of 0.21.0 and earlier also omit every other reason that the event's text implies.
 
 // impliedReason is the reason of an event that was recorded without one. holder is the token
 // that held its lock before, "" if that is not known.
@@ -16,6 +16,33 @@ func impliedReason(e *inspect.Event, holder string) *inspect.Reason {
 	r := bare.Why()
 	r.FromToken = holder
 	return &r
+}
+
+// repeatedTokens bounds what a key frame spends on the token before the oldest handover of each
+// lock. For all locks of a busy deployment, that would add a third to its size.
+const repeatedTokens = 100
+
+// needsReason reports whether an event's reason is written. repeated says that an earlier line has the event.
+// The reasons of plain handovers would add half to the recording of a contended lock.
+func (e *encoder) needsReason(ev *inspect.Event, holder string, repeated bool) bool {
+	if ev.Reason == nil {
+		return false
+	}
+	if ev.Kind != inspect.HandedOver || ev.Reason.Cause != 0 {
+		return true
+	}
+
+	read := new(inspect.Event{Kind: ev.Kind, Text: ev.Text, Token: ev.Token})
+	read.Reason = impliedReason(read, holder)
+	why := read.Why()
+	losesToken := why.FromToken == "" && ev.Reason.FromToken != ""
+	if repeated && losesToken {
+		e.spareTokens--
+		if e.spareTokens < 0 {
+			why.FromToken = ev.Reason.FromToken
+		}
+	}
+	return !reasonFields.same(ev.Reason, &why)
 }
 
 // holderAfter is the token that an event shows to hold its lock, "" for none.
