@@ -16,8 +16,7 @@ import (
 const configHelp = `Show each setting with its value and its source: an option, an environment
 variable, a line of the config file, or the default.
 
-The servers' passwords are hidden, but a secret in a command such as that of
---via can appear.
+Passwords are hidden, and so are the arguments of commands such as --via's.
 Groups that were muted in the live view are listed last.
 
 Profiles in the config file ($XDG_CONFIG_HOME/dlock/config.toml) define nodes

@@ -261,7 +261,7 @@ func TestAnExporterThatCannotBeUsedGetsOneLine(t *testing.T) {
 func TestAnExportersTLSAndPassword(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	s.Send("SET lock:new " + uuid.NewString() + " EX 3000") // its start is not seen, so why suggests a longer run
+	s.Send("SET lock:new " + uuid.NewString() + " EX 3000") // why suggests a longer run, or a release once it is older
 	address := withOldLocks(s, map[string]string{"lock:old": uuid.NewString()}, 5*time.Hour,
 		"--web-auth", harness.WriteConfig(t, "ops:secret-word\n"))
 	front := httptest.NewUnstartedServer(forwardTo(address, func(*url.URL) {}))
@@ -285,7 +285,7 @@ func TestAnExportersTLSAndPassword(t *testing.T) {
 	harness.WantPrinted(t, s.Run("config", as("ops:secret-word@")), exit.OK, "https://ops@127")
 	harness.WantPrinted(t, s.Run("config", as("secret-word@")), exit.OK, "https://127")
 	e := laptopOf(s).Run("why", "lock:new", "--for", "1s", as("ops:secret-word@"), ca)
-	harness.WantPrinted(t, e, exit.OK, "dlock why lock:new .*--exporter '?https://ops@127")
+	harness.WantPrinted(t, e, exit.OK, "dlock (why|release) lock:new .*--exporter '?https://ops@127")
 }
 
 func TestNoReleaseByAgeRestsOnTheExportersWord(t *testing.T) {
