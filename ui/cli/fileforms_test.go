@@ -127,6 +127,12 @@ func TestSecretsAreNotMisread(t *testing.T) {
 			t.Errorf("after %q: %v", margin, err)
 		}
 	}
+
+	// A selection in a YAML file begins behind the indentation of its first line.
+	const selected = "-----BEGIN X-----\n  AAAA\n  -----END X-----\n"
+	if _, err := settings.ReadPEM(fileHolding(t, selected+block)); !strings.Contains(fmt.Sprint(err), "line 3") {
+		t.Errorf("with an indented end: %v", err)
+	}
 }
 
 func TestFileFormsOfLooks(t *testing.T) {

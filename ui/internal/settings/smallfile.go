@@ -76,8 +76,9 @@ func ReadLines(name string, max int64) ([]byte, os.FileInfo, error) {
 // ReadPEM reads certificates or a key. It rejects a block that encoding/pem would skip in silence.
 func ReadPEM(name string) ([]byte, error) {
 	data, _, err := ReadLines(name, MaxPEM)
-	if at := regexp.MustCompile(`(?m)^[^#\n]+-----BEGIN `).FindIndex(data); at != nil {
-		return nil, textfile.ErrorAt(data, at[0], errors.New("-----BEGIN must start the line; remove what precedes it"))
+	if at := regexp.MustCompile(`(?m)^[^#\n]+(-----(?:BEGIN|END)) `).FindSubmatchIndex(data); at != nil {
+		boundary := data[at[2]:at[3]]
+		return nil, textfile.ErrorAt(data, at[0], fmt.Errorf("%s must start the line; remove what precedes it", boundary))
 	}
 	return data, err
 }
