@@ -123,7 +123,7 @@ func agree(t *testing.T, s demo.Status, m demo.ModeTally) {
 	must("only locks need nodes", info.Locks() || m.Losses+m.NoQuorum+m.Deadlocks == 0)
 	must("only a fence refuses tokens", info.Fenced || m.Refused == 0)
 	must("only versions conflict", m.Mode == demo.Optimistic || m.Conflicts == 0)
-	must("no more is wrong than was stored", m.Store.Wrong() <= uint64(m.Store.Entries))
+	must("no more is wrong than was stored", max(m.Store.Lost, m.Store.Twice) <= m.Store.Entries)
 	must("all damage is lost updates", m.Store.Damaged() == (m.Store.Lost > 0) && m.Store.Twice <= m.Store.Lost)
 	must("a phone too many is a lost update", m.Scenario != "flash-sale" || m.Store.Oversold <= m.Store.Lost)
 	must("damage takes two inside", !m.Store.Damaged() || m.DoubleEntries > 0)

@@ -10,6 +10,7 @@ import (
 
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
+	"dlock/inspect/judge"
 	"dlock/lockcore"
 	"dlock/lockcore/node"
 )
@@ -114,7 +115,7 @@ func TestUndoGoesToTheNodesThatHadTheLockAndOnlyIfNobodyCame(t *testing.T) {
 	r := forced(t, i, "lock:a")
 
 	f.set("lock:a", "token-next", time.Hour, 5)
-	if u := undone(t, i, r, OutNotPutBack, slices.Repeat([]Outcome{OutNotSent}, 5)...); u.Taker.Token != "token-next" {
+	if u := undone(t, i, r, judge.OutNotPutBack, slices.Repeat([]Outcome{OutNotSent}, 5)...); u.Taker.Token != "token-next" {
 		t.Errorf("%+v", u.Taker)
 	}
 	f.del("lock:a", 5)
@@ -123,7 +124,7 @@ func TestUndoGoesToTheNodesThatHadTheLockAndOnlyIfNobodyCame(t *testing.T) {
 	if l := seenBy(t, i, "lock:a"); l.State != Held || l.Votes.Agree != 3 || l.Copies[3].Token != "token-left" {
 		t.Errorf("%+v", l.Copies)
 	}
-	undone(t, i, r, OutNotPutBack)
+	undone(t, i, r, judge.OutNotPutBack)
 
 	f.del("lock:a", 1, 2, 3)
 	kill(t, f.lab, "n3")
@@ -173,7 +174,7 @@ func TestUndoOfOwnLocks(t *testing.T) {
 		// Another client had the lock meanwhile, on two nodes. The third cannot know.
 		r := forced(t, i, "lock:a")
 		giveBack(ownLock(t, i, f.lab.URLs()[:2], "a"))
-		if u := undone(t, i, r, OutNotPutBack, OutNotPutBack, OutNotPutBack, OutTakenBack); !strings.Contains(u.Why, "it was acquired in the meantime") {
+		if u := undone(t, i, r, judge.OutNotPutBack, judge.OutNotPutBack, judge.OutNotPutBack, OutTakenBack); !strings.Contains(u.Why, "it was acquired in the meantime") {
 			t.Error(u.Why)
 		}
 		if err := second.Extend(t.Context()); !errors.Is(err, lockcore.ErrLost) || seenBy(t, i, "lock:a").State != Expired {

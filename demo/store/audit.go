@@ -22,11 +22,6 @@ type Audit struct {
 // Damaged tells whether anything is wrong.
 func (a Audit) Damaged() bool { return a.Oversold != 0 || a.Lost != 0 || a.OffBy != 0 || a.Twice != 0 }
 
-// Wrong counts the entries that did damage, each once, so at most Entries. What
-// is oversold, off or done twice follows from lost updates and is no further
-// damage.
-func (a Audit) Wrong() uint64 { return uint64(max(a.Lost, a.Twice, 0)) }
-
 // Add returns the sum of two runs' audits.
 func (a Audit) Add(b Audit) Audit {
 	return Audit{a.Entries + b.Entries, a.Oversold + b.Oversold, a.Lost + b.Lost, a.OffBy + b.OffBy, a.Twice + b.Twice}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/judge"
 	"dlock/ui/cli/internal/clitest"
 )
 
@@ -44,7 +45,7 @@ func TestUndoIsOnRecord(t *testing.T) {
 	if err := a.recordSending(plan); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.RecordResult(inspect.Result{Plan: plan, Outcome: inspect.OutNotPutBack, Why: "taken", Taker: inspect.Owner{Token: "secret-too"}}); err != nil {
+	if err := a.RecordResult(inspect.Result{Plan: plan, Outcome: judge.OutNotPutBack, Why: "taken", Taker: inspect.Owner{Token: "secret-too"}}); err != nil {
 		t.Fatal(err)
 	}
 	raw, err := os.ReadFile(file)
