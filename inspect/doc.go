@@ -36,7 +36,7 @@
 // signals that stand beside it. Companions and further keys are folded into
 // their lock's row if their type fits their name. A queue that stands there
 // without its lock for longer than a hand-over takes is a row of its own that is
-// no lock ([Lock.Companion]).
+// no lock (Lock.Companion).
 //
 // # Honesty
 //

@@ -12,7 +12,7 @@ import (
 )
 
 // Package judge returns typed values, and text is written from them. Only these files, which
-// read what released builds have stored, take that text apart.
+// read the sentences of stored files, take that text apart.
 var storedTextFiles = []string{"inspect/judge/eventtext.go", "inspect/judge/findingtext.go"}
 
 // otherText has the files and folders whose fields of these names are a server's reply or a user's input.

@@ -37,7 +37,7 @@ type Summary struct {
 	Findings []Found
 	// Actions are the releases by a person, Gaps when nothing was looked at.
 	Actions, Gaps []inspect.Event
-	// Releases are the Actions together with what [Recording.SummariseWith] was told,
+	// Releases are the Actions together with what [Recording.Summarise] was told,
 	// oldest first.
 	Releases []Release
 	// Waits are when somebody waited for a lock, the longest first. Of each lock the three

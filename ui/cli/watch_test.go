@@ -287,6 +287,6 @@ func TestWatchShowsThePreviousTokenOfAHandover(t *testing.T) {
 	}
 	for format, want := range map[string]string{"text": "from token 1111aaaa1111aaaa", "jsonl": `"previous":{"token":"1111aaaa1111aaaa"`} {
 		harness.WantPhrases(t, harness.Invocation{Args: []string{"watch", "--for", "50ms", "-o", format}, Fake: watched(steps[0], later(withEvents(heldBy(live.Token), 0, live), time.Second))}.Run(t).Out, want)
-		harness.WantPhrases(t, printedBy(t, "watch", "--from", file, "-o", format), want) // recorded without a reason, as by a released build
+		harness.WantPhrases(t, printedBy(t, "watch", "--from", file, "-o", format), want) // recorded without a reason
 	}
 }
