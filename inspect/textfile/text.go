@@ -1,6 +1,6 @@
 // Package textfile reads text files as UTF-8. A file may have a byte order mark, which UTF-16 requires,
 // and a large one may be gzipped. Nothing else is converted, and no encoding is guessed.
-// The package serves dlock's own commands, and carries no promise of compatibility.
+// Its Go API is for dlock itself, and may change in any release.
 package textfile
 
 import (

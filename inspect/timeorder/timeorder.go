@@ -1,5 +1,5 @@
 // Package timeorder picks one of two times, which the built-in min and max cannot.
-// It is for dlock's own use, and its names can change in any release.
+// Its Go API is for dlock itself, and may change in any release.
 package timeorder
 
 import "time"
