@@ -37,7 +37,8 @@ func TestOnlyAnUnbrokenHoldAgesBetweenRuns(t *testing.T) {
 			dir := t.TempDir()
 			run := func(l *evidence.Listing) time.Duration {
 				ages := agecache.Open(dir, []string{"db"}, time.Now)
-				in := inspect.Open([]store.Server{clitest.OneLockStore{List: func() *evidence.Listing { return l }}}, inspect.Config{Memory: ages.NamedMemory()})
+				server := clitest.OneLockStore{List: func() *evidence.Listing { return l }}
+				in := inspect.Open([]store.Server{server}, inspect.Config{Memory: ages.NamedMemory()})
 				s, err := caching(ages, 0, nil, inspect.Config{}, func(inspect.Config) Inspector { return in }).Get(t.Context(), "a")
 				if err != nil || ages.Save() != nil {
 					t.Fatal("not read or not saved:", err)

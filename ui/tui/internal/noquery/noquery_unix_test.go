@@ -25,7 +25,7 @@ func buildAs(t *testing.T, module string) string {
 	for from, to := range map[string]string{
 		"../../../../go.mod": "go.mod",
 		"../../../../go.sum": "go.sum",
-		"testdata/main.go":   "main.go",
+		"testdata/main.go":   "ui/tui/main.go",
 		"noquery.go":         "ui/tui/internal/noquery/noquery.go",
 		"early/early.go":     "ui/tui/internal/noquery/early/early.go",
 	} {
@@ -41,7 +41,7 @@ func buildAs(t *testing.T, module string) string {
 			t.Fatal(err)
 		}
 	}
-	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", "program", ".")
+	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", "program", "./ui/tui")
 	build.Dir, build.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
