@@ -174,8 +174,8 @@ func TestUndoOfOwnLocks(t *testing.T) {
 		// Another client had the lock meanwhile, on two nodes. The third cannot know.
 		r := forced(t, i, "lock:a")
 		giveBack(ownLock(t, i, f.lab.URLs()[:2], "a"))
-		if u := undone(t, i,
-			r, judge.OutNotPutBack, judge.OutNotPutBack, judge.OutNotPutBack, OutTakenBack); !strings.Contains(u.Why, "it was acquired in the meantime") {
+		u := undone(t, i, r, judge.OutNotPutBack, judge.OutNotPutBack, judge.OutNotPutBack, OutTakenBack)
+		if !strings.Contains(u.Why, "it was acquired in the meantime") {
 			t.Error(u.Why)
 		}
 		if err := second.Extend(t.Context()); !errors.Is(err, lockcore.ErrLost) || seenBy(t, i, "lock:a").State != Expired {
