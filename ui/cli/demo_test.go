@@ -336,7 +336,7 @@ func TestDemoHelpAndReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	var names []string
-	c, _, _ := newProgram(nil, nil, nil, nil).root().Find([]string{"demo"})
+	c, _, _ := Commands().Find([]string{"demo"})
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if !strings.Contains(e.Out, "--"+f.Name) {
 			t.Errorf("the help lacks --%s", f.Name)

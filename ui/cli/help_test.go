@@ -20,7 +20,7 @@ func TestRootHelpIsShortAndListsEverything(t *testing.T) {
 			t.Errorf("wider than %d columns: %s", helpWidth, line)
 		}
 	}
-	for _, c := range newProgram(nil, nil, nil, nil).root().Commands() {
+	for _, c := range Commands().Commands() {
 		if !c.Hidden && !strings.Contains(e.Out, "\n  "+c.Name()+" ") {
 			t.Errorf("%s is not listed", c.Name())
 		}
@@ -28,7 +28,7 @@ func TestRootHelpIsShortAndListsEverything(t *testing.T) {
 }
 
 func TestCommandHelpBeginsWithOneSentenceAndTheUsage(t *testing.T) {
-	for _, c := range newProgram(nil, nil, nil, nil).root().Commands() {
+	for _, c := range Commands().Commands() {
 		if !c.HasExample() {
 			continue
 		}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/democmd"
 	"dlock/ui/cli/internal/doctorcmd"
 	"dlock/ui/cli/internal/exit"
@@ -54,12 +53,14 @@ func runNested(ctx context.Context, args, env []string, out io.Writer) error {
 	return err
 }
 
-func (p *program) root() *cobra.Command { return NewCmdRoot(p.Factory, p.runTUI, p.demo) }
+// Commands returns the command tree for the program in internal/manual. It takes no Factory, since that
+// program would then compile the method wrappers of go-redis's client.
+func Commands() *cobra.Command {
+	return newProgram(nil, strings.NewReader(""), io.Discard, io.Discard).root()
+}
 
-// NewCmdRoot returns the command tree, from which the manual is written too. [Main] runs commands.
-func NewCmdRoot(f *cmdutil.Factory, view livecmd.Runner, demo democmd.Starter) *cobra.Command {
-	f.Version = version()
-	p := &program{f, demo, view}
+func (p *program) root() *cobra.Command {
+	p.Version = version()
 	root := livecmd.NewCmdTop(p.Factory, p.runTUI, "dlock")
 	root.SetIn(p.Stdin)
 	root.SetOut(p.Stdout)

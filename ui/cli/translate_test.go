@@ -20,7 +20,7 @@ func translateLine(line string) (string, error) {
 		env = args[:1]
 		args = args[1:]
 	}
-	root := newProgram(nil, nil, nil, nil).root()
+	root := Commands()
 	args, err := translateOptions(root, addressesAsNodes(root, args), settings.NewEnvironment(env))
 	return strings.Join(args, " "), err
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"compress/gzip"
-	"io"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -23,7 +22,7 @@ var outdent = strings.NewReplacer("\n.EX\n", "\n.in 0\n.EX\n", "\n.EE\n", "\n.EE
 
 // writePages writes a packed page for each command and each topic of the help.
 func writePages(dir, version string) error {
-	for _, c := range documented(commandTree()) {
+	for _, c := range documented(cli.Commands()) {
 		var page, packed bytes.Buffer
 		header := &doc.GenManHeader{
 			Title:  strings.ToUpper(pageName(c)),
@@ -100,7 +99,3 @@ func toMarkdown(c *cobra.Command) {
 var markup = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("[\\\\`*_\\[\\]<>#&~|:]") })
 
 func escape(plain string) string { return markup().ReplaceAllString(plain, `\$0`) }
-
-func commandTree() *cobra.Command {
-	return cli.NewCmdRoot(cmdutil.NewFactory(nil, strings.NewReader(""), io.Discard, io.Discard), nil, nil)
-}

@@ -14,6 +14,7 @@ import (
 	"dlock/inspect/metrics"
 	"dlock/inspect/testdata/reftest"
 	lockmetrics "dlock/lockcore/metrics"
+	"dlock/ui/cli"
 )
 
 const reference = "../../../../docs/reference/"
@@ -22,7 +23,7 @@ const reference = "../../../../docs/reference/"
 const helpFooter = `See "dlock help options" for the global options, such as --node and -o.`
 
 func TestReferenceOfCommands(t *testing.T) {
-	root := commandTree()
+	root := cli.Commands()
 	examples := regexp.MustCompile(`(?m)^Examples:\n(  .*\n)+\n?`)
 	described := make(map[string]string)
 	var index []string

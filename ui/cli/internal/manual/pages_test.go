@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"dlock/ui/cli"
 	"dlock/ui/cli/internal/cmdutil"
 )
 
@@ -39,7 +40,7 @@ func TestPagesSayAllThatTheHelpSays(t *testing.T) {
 		t.Fatal(err)
 	}
 	words := func(s string) string { return strings.Join(strings.Fields(s), " ") }
-	for _, c := range documented(commandTree()) {
+	for _, c := range documented(cli.Commands()) {
 		page := words(readPage(t, filepath.Join(dir, pageName(c)+".1.gz")))
 		help := strings.Join([]string{c.Short, c.Use, c.Long, c.Example, cmdutil.FlagUsages(c.LocalFlags(), 0)}, "\n")
 		for line := range strings.Lines(help) {
