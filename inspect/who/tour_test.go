@@ -15,6 +15,7 @@ import (
 	"dlock/demo/lab"
 	"dlock/demo/lab/labtest"
 	"dlock/inspect"
+	"dlock/inspect/store"
 	"dlock/lockcore/node"
 )
 
@@ -169,6 +170,74 @@ func TestTheTraceStaysWhileALockHasWaiters(t *testing.T) {
 	held.last.Waiters = []Waiter{{Certainty: Certain, Count: 1}}
 	if s.wantedNodes(Request{Persistent: true}, epoch) != 0 {
 		t.Error("it leaves the waiters")
+	}
+}
+
+// Otherwise each visit would sample a node that has used up its budget, or that a guard has refused.
+func TestANodeKeepsItsBudgetAndPauseWhenTheTraceMoves(t *testing.T) {
+	t.Parallel()
+	l := startServers(t, 2)
+	s := openSession(t, node.Options{}, l.URLs()...)
+	r := Request{Any: true, AllNodes: true}
+	s.tour = tour{isOn: true, visited: make([]time.Time, len(s.nodes))}
+	s.tokens.reset(s.nodes, r)
+	moveTo := func(voter int) *server {
+		s.arriveAt(voter)
+		servers, _, err := s.serversOf(t.Context(), voter, r)
+		mustSucceed(t, err)
+		return servers[0]
+	}
+
+	before := moveTo(1)
+	before.budget.spend(1000, epoch)
+	before.pause.begin(epoch)
+	before.stopped = errReplica
+	wantBudget := before.budget
+	wantPause := before.pause
+
+	moveTo(0)
+	after := moveTo(1)
+	if after.budget != wantBudget || after.pause != wantPause || after.stopped == nil {
+		t.Errorf("%+v", after)
+	}
+}
+
+func TestNoNodeIsVisitedAfterASampleHasStalledOne(t *testing.T) {
+	s := NewSession(nil, nil, nil)
+	s.tour = tour{isOn: true, unproven: only(2), lastUse: epoch}
+	visited := s.newServer("n2", "n2", 0)
+	visited.voter = 1
+	s.servers[visited.Addr] = visited
+	if s.wantedNodes(Request{Persistent: true}, epoch) != only(2) {
+		t.Error("it does not visit")
+	}
+	visited.Stall = Stall{From: epoch, To: epoch.Add(time.Second)}
+	if s.wantedNodes(Request{Persistent: true}, epoch) != 0 {
+		t.Error("it may stall the next node too")
+	}
+}
+
+func TestOtherNodesAreSearchedOnlyWhileTheTracedOneIsQuietAndNotAgainAtOnce(t *testing.T) {
+	const home, other = 0, 1
+	for name, c := range map[string]struct {
+		sinceUse, sinceVisit time.Duration
+		want                 int
+	}{
+		"in use":       {sinceUse: -time.Hour, sinceVisit: time.Hour, want: home},
+		"quiet":        {sinceUse: time.Hour, sinceVisit: time.Hour, want: other},
+		"just visited": {sinceUse: time.Hour, sinceVisit: 0, want: home},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := openSession(t, node.Options{}, "redis://127.0.0.1:1", "redis://127.0.0.1:2")
+			r := Request{Persistent: true}
+			now := store.Now()
+			s.tour = tour{isOn: true, lastUse: now.Add(-c.sinceUse), visited: []time.Time{now, now.Add(-c.sinceVisit)}}
+			s.tokens.reset(s.nodes, r)
+			s.tokens.nodes[home].heard = turnTime
+			if got := s.chooseNext(r, s.newServer("n1", "n1", 0)); got != c.want {
+				t.Errorf("node %d is next, want %d", got, c.want)
+			}
+		})
 	}
 }
 
