@@ -55,6 +55,9 @@ type Request struct {
 	Counted string
 	// AllNodes checks which nodes of a Redlock the clients reach, for [Report.Reach].
 	AllNodes bool
+	// KeepsNode keeps the trace on a node that gets lock commands, although others could show whether the clients
+	// have a quorum. A move leaves a gap, and a holder that acquires in it is never named.
+	KeepsNode bool
 	// Force samples a server that is refused as [Risky] or [Unguarded].
 	Force bool
 	// Budget raises the bytes per second that each server may send, on average.

@@ -202,7 +202,7 @@ func (t *tour) shortestTurn(r Request, wanted nodeSet, now time.Time) time.Durat
 func (s *Session) wantedNodes(r Request, now time.Time) (wanted nodeSet) {
 	t := &s.tour
 	isQuiet := t.isQuiet(now)
-	if r.Persistent {
+	if r.Persistent && !r.KeepsNode {
 		wanted = t.unproven
 	}
 	if isQuiet || t.checksAll {

@@ -173,6 +173,18 @@ func TestTheTraceStaysWhileALockHasWaiters(t *testing.T) {
 	}
 }
 
+func TestARequestThatKeepsItsNodeLeavesOnlyAQuietOne(t *testing.T) {
+	s := NewSession(nil, nil, nil)
+	s.tour = tour{isOn: true, unproven: only(1), lastUse: epoch}
+	r := Request{Persistent: true, KeepsNode: true}
+	if s.wantedNodes(r, epoch) != 0 {
+		t.Error("it leaves a node that is in use")
+	}
+	if !s.wantedNodes(r, epoch.Add(2*quietTime)).has(1) {
+		t.Error("it stays on a quiet node")
+	}
+}
+
 // Otherwise each visit would sample a node that has used up its budget, or that a guard has refused.
 func TestANodeKeepsItsBudgetAndPauseWhenTheTraceMoves(t *testing.T) {
 	t.Parallel()
