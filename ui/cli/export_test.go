@@ -286,8 +286,8 @@ func exportWith(t *testing.T, env ...string) *served {
 	env = append([]string{"DLOCK_TIMEOUT=10s", "DLOCK_INTERVAL=100ms"}, env...)
 	p := newProgram(env, strings.NewReader(""), address, &errs)
 	connect := p.Connect
-	p.Connect = func(readOnly bool) (*cmdutil.Connection, error) {
-		c, err := connect(readOnly)
+	p.Connect = func(f *cmdutil.Factory, readOnly bool) (*cmdutil.Connection, error) {
+		c, err := connect(f, readOnly)
 		if err == nil {
 			x.refresh = c.Refresh
 		}

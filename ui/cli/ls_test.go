@@ -310,7 +310,7 @@ func TestRawKeysAfterAnUnlistableOne(t *testing.T) {
 	var out, errs strings.Builder
 	p := newProgram(nil, nil, &out, &errs)
 	s := picture(1, []inspect.Lock{lockOf("lock:\x00", never, "t"), lockOf("lock:a", never, "t"), lockOf("lock:\x00\x00", never, "t"), lockOf("lock:b", never, "t")})
-	p.Connect = func(bool) (*cmdutil.Connection, error) {
+	p.Connect = func(*cmdutil.Factory, bool) (*cmdutil.Connection, error) {
 		return &cmdutil.Connection{Inspector: inTwo{&harness.FakeInspector{Snapshot: s}}, Close: func() {}}, nil
 	}
 	code := p.main(t.Context(), []string{"ls", "-0"})

@@ -226,7 +226,7 @@ func TestPromptEndsWithTheContext(t *testing.T) {
 	p := newProgram([]string{"DLOCK_AUDIT=none"}, hangingTerminal{cancel, closed}, &out, &errs)
 	p.Terminal = func(any) (int, bool) { return 80, true }
 	fake := &harness.FakeInspector{Snapshot: picture(1, []inspect.Lock{lockOf("lock:a", in(1e9), "t")})}
-	p.Connect = func(bool) (*cmdutil.Connection, error) {
+	p.Connect = func(*cmdutil.Factory, bool) (*cmdutil.Connection, error) {
 		return &cmdutil.Connection{Inspector: fake, Close: func() {}}, nil
 	}
 	if code := p.main(ctx, []string{"release", "lock:a"}); code != exit.Interrupted {

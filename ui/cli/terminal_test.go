@@ -40,7 +40,7 @@ func TestRealTerminal(t *testing.T) {
 	}()
 	var errs bytes.Buffer
 	p := newProgram([]string{"TERM=xterm"}, tty, tty, &errs)
-	p.Connect = func(bool) (*cmdutil.Connection, error) {
+	p.Connect = func(*cmdutil.Factory, bool) (*cmdutil.Connection, error) {
 		return &cmdutil.Connection{Inspector: &harness.FakeInspector{Snapshot: harness.EveryKind()}, Close: func() {}}, nil
 	}
 	if code := p.main(t.Context(), []string{"ls"}); code != exit.Incomplete {

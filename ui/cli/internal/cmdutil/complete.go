@@ -55,7 +55,7 @@ func (f *Factory) CompleteKeys(c *cobra.Command, args []string, typed string) ([
 }
 
 func (f *Factory) lockKeys(ctx context.Context, prefix string) ([]string, error) {
-	c, err := f.Connect(true)
+	c, err := f.Connect(f, true)
 	if err != nil {
 		return nil, err
 	}

@@ -74,7 +74,7 @@ func (f *Factory) split(names []string) {
 			}
 			return f.Terminal(stream)
 		}
-		d.Connect = d.connectNodes
+		d.Connect = (*Factory).connectNodes
 		f.Fleet = append(f.Fleet, &d)
 	}
 }

@@ -22,7 +22,7 @@ func TestThePromptWrapsBetweenAddresses(t *testing.T) {
 	var out, errs bytes.Buffer
 	p := harness.NewProgram([]string{"DLOCK_AUDIT=none", "NO_COLOR=1"}, strings.NewReader("no\n"), &out, &errs)
 	p.Terminal = func(any) (int, bool) { return 80, true }
-	p.Connect = func(bool) (*cmdutil.Connection, error) {
+	p.Connect = func(*cmdutil.Factory, bool) (*cmdutil.Connection, error) {
 		return &cmdutil.Connection{Inspector: fake, Close: func() {}}, nil
 	}
 	p.Main(t.Context(), []string{"release", "lock:a"})

@@ -102,7 +102,7 @@ func TestWatchOfAHotLockRaisesNoAlarm(t *testing.T) {
 		servers := newSimulatedNodes(t, 5)
 		defer servers.contend(t)()
 		p := harness.NewProgram(nil, strings.NewReader(""), &out, &errs)
-		p.Connect = func(bool) (*cmdutil.Connection, error) {
+		p.Connect = func(*cmdutil.Factory, bool) (*cmdutil.Connection, error) {
 			return &cmdutil.Connection{Inspector: servers.inspector(t, p.Settings.Look), Close: func() {}}, nil
 		}
 		args := []string{"watch", "--for", "10s", "--interval", hotInterval.String(), "--record", recording}

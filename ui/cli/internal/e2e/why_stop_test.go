@@ -139,7 +139,7 @@ func TestWhyHasTheAnswerWhenItStopsByItself(t *testing.T) {
 
 		var out, errs strings.Builder
 		p := harness.NewProgram(nil, strings.NewReader(""), &out, &errs)
-		p.Connect = func(bool) (*cmdutil.Connection, error) {
+		p.Connect = func(*cmdutil.Factory, bool) (*cmdutil.Connection, error) {
 			nodes, err := node.OpenAll([]string{"redis://127.0.0.1:1"}, node.Options{Dialer: dial})
 			if err != nil {
 				return nil, err

@@ -5,8 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"dlock/inspect/who"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
@@ -33,42 +31,38 @@ type databaseSearch struct {
 	documents []jsonAnswer
 }
 
-type runner = func(*cobra.Command, []string) error
+func newDatabaseSearch(f *cmdutil.Factory, duration time.Duration) *databaseSearch {
+	// Statements and an exporter describe one database, and --for sets the time of the whole run.
+	describesOne := len(f.Settings.Statements) > 0 || f.Settings.HasExporter()
+	return &databaseSearch{mayGoOn: !describesOne && duration == 0, began: time.Now()}
+}
 
-// inTwoDatabases lets a command go on to a second database. opts are those that ask uses.
-func inTwoDatabases(f *cmdutil.Factory, opts *options, ask runner) runner {
-	return func(c *cobra.Command, args []string) error {
-		// Statements and an exporter describe one database, and --for sets the time of the whole run.
-		describesOne := len(f.Settings.Statements) > 0 || f.Settings.HasExporter()
-		d := &databaseSearch{mayGoOn: !describesOne && opts.duration == 0, began: time.Now()}
-		opts.databases = d
-		unselected := f.Settings.Look
-		firstResult := ask(c, args)
-		if len(d.answers) == 0 {
-			return firstResult
-		}
-
-		if f.Format != "json" {
-			note := "dlock now checks database " + words.Number(d.next) + ". Ctrl+C stops it."
-			if err := printNote(f, note, true); err != nil {
-				return err
-			}
-		}
-		f.Settings.Look = unselected
-		if err := f.Settings.UseDatabase(d.next); err != nil {
-			return d.giveUp(c.Context(), f, err)
-		}
-		secondResult := ask(c, args)
-		if len(d.answers) == 1 {
-			return d.giveUp(c.Context(), f, secondResult)
-		}
-		if f.Format == "json" {
-			if err := document.Write(f.Stdout, d.joinedDocument(), true); err != nil {
-				return err
-			}
-		}
-		return cmp.Or(secondResult, firstResult)
+// ask runs the passes for the first database, and again if its answer goes on to a second one.
+func (d *databaseSearch) ask(ctx context.Context, f *cmdutil.Factory, first pass) error {
+	firstResult := runPasses(ctx, f, first)
+	if len(d.answers) == 0 {
+		return firstResult
 	}
+
+	if f.Format != "json" {
+		note := "dlock now checks database " + words.Number(d.next) + ". Ctrl+C stops it."
+		if err := printNote(f, note, true); err != nil {
+			return err
+		}
+	}
+	if err := f.Settings.UseDatabase(d.next); err != nil {
+		return d.giveUp(ctx, f, err)
+	}
+	secondResult := runPasses(ctx, f, first)
+	if len(d.answers) == 1 {
+		return d.giveUp(ctx, f, secondResult)
+	}
+	if f.Format == "json" {
+		if err := document.Write(f.Stdout, d.joinedDocument(), true); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(secondResult, firstResult)
 }
 
 // prepare tells the observation of the second database about the first.

@@ -73,9 +73,9 @@ func (inv Invocation) Run(t *testing.T) Result {
 		}
 	}
 	connect := p.Connect
-	p.Connect = func(readOnly bool) (*cmdutil.Connection, error) {
+	p.Connect = func(f *cmdutil.Factory, readOnly bool) (*cmdutil.Connection, error) {
 		// The real code validates the URLs; only the inspector is a fake.
-		nodes, err := connect(readOnly)
+		nodes, err := connect(f, readOnly)
 		if err != nil {
 			return nil, err
 		}
