@@ -60,7 +60,7 @@ func TestExporterMasksSecretsAndCommandsStillGetTheAges(t *testing.T) {
 	}
 	wantNoSecrets(t, "/metrics", bodyOf(t, address+"/metrics"), "alice.smith@example.com")
 
-	for _, exporter := range []string{address, asOlderExporter(t, address)} {
+	for _, exporter := range []string{address, withoutServerIDs(t, address)} {
 		for _, key := range []string{sessionLock, "vault:lease:db", "vault:lease:web"} {
 			harness.WantPhrases(t, laptopOf(s).Run("get", key, "--exporter", exporter).Out, "its stated limit is 1h")
 		}

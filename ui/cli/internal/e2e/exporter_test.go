@@ -103,16 +103,16 @@ func serve(t *testing.T, handler http.Handler) string {
 	return server.URL
 }
 
-// asOlderExporter has only the full /locks, and is busy at each first request.
-func asOlderExporter(t *testing.T, address string) string {
+// withoutServerIDs is as an exporter of servers that do not identify themselves, behind a proxy that fails once.
+func withoutServerIDs(t *testing.T, address string) string {
 	var requests atomic.Int32
-	full := forwardTo(address, func(u *url.URL) { u.RawQuery = "" })
 	return serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if requests.Add(1)%2 == 1 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
-		full.ServeHTTP(w, r)
+		reply := bodyOf(t, address+r.URL.RequestURI())
+		_, _ = io.WriteString(w, regexp.MustCompile(`"ids":\[.*?\]`).ReplaceAllString(reply, `"ids":null`))
 	}))
 }
 
@@ -170,8 +170,8 @@ func TestTheExportersKeysAreLocksUnderAnyName(t *testing.T) {
 	s := harness.NewSite(t, lab.Process, 1)
 	values := map[string]string{"billing:42": uuid.NewString(), "nightly": "locked"}
 	address := withOldLocks(s, values, 5*time.Hour, "billing:*", "nightly")
-	for _, exporter := range []string{address, asOlderExporter(t, address)} {
-		// The older one is compared by its holds, since the laptop has another address.
+	for _, exporter := range []string{address, withoutServerIDs(t, address)} {
+		// The second one is compared by its holds, since the laptop has another address.
 		laptop := laptopOf(s)
 		laptop.URLs = []string{harness.ForwardSlowly(t, s.URLs[0], 0)}
 		e := laptop.Run("ls", "--fail-on", "stuck", "--exporter", exporter)
@@ -196,10 +196,10 @@ func TestAnExporterWithSeveralDeploymentsIsSearchedForTheseServers(t *testing.T)
 		return strings.Contains(locks, "lock:old") && strings.Contains(locks, "lock:other")
 	})
 	s.Do([]int{1}, "GET", "lock:old")
-	for _, exporter := range []string{address, asOlderExporter(t, address)} {
+	for _, exporter := range []string{address, withoutServerIDs(t, address)} {
 		harness.WantPrinted(t, laptopOf(s).Run("ls", "--fail-on", "stuck", "--exporter", exporter), exit.Trouble, "lock:old")
 	}
-	for _, exporter := range []string{address + "?deployment=a", asOlderExporter(t, address)} {
+	for _, exporter := range []string{address + "?deployment=a", withoutServerIDs(t, address)} {
 		e := harness.NewSite(t, lab.Process, 1).Run("ls", "--fail-on", "stuck", "--exporter", exporter)
 		harness.WantPrinted(t, e, exit.Incomplete, "the exporter watches other servers")
 	}
@@ -213,6 +213,7 @@ func TestAnExporterThatCannotBeUsedGetsOneLine(t *testing.T) {
 	s.Send("SET lock:a " + uuid.NewString() + " EX 3000")
 	address, stop := startExporter(t, s.Env(), "--max-hold=lock:a=1h", "--leader=lock:leader")
 	good := bodyOf(t, address+"/locks?form=evidence")
+	full := bodyOf(t, address+"/locks")
 	stop()
 	changed := func(from, to string) string {
 		return replying(t, regexp.MustCompile(from).ReplaceAllString(good, to))
@@ -227,6 +228,8 @@ func TestAnExporterThatCannotBeUsedGetsOneLine(t *testing.T) {
 		{replying(t, good[:len(good)-20]), "ended its reply early"},
 		{replying(t, `{"x":"`+strings.Repeat("a", 20<<20)), "more than dlock reads"},
 		{changed(`"schema":1`, `"schema":2`), "later version"},
+		{changed(`"watched_ms":\d+,`, ""), "upgrade it"},
+		{replying(t, full), "upgrade it"},
 		{changed(`"max_hold_ms":\d+`, `"max_hold_ms":9223372036854775807`), invalid},
 		{changed(`"max_hold_ms":\d+`, `"max_hold_ms":-1`), invalid},
 		{changed(`"missing_ms":\d+`, `"missing_ms":9223372036854775807`), invalid},

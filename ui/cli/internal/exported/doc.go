@@ -2,7 +2,7 @@
 // statements and missing leaders.
 //
 // reply.go has the format, a short form of the exporter's /locks, and write.go writes it. query.go selects its locks.
-// fetch.go requests it, and read.go reads it or the full /locks, as hostile input.
+// fetch.go requests it, and read.go reads it as hostile input.
 // servers.go decides whether it is about the same servers, scope.go which keys it adds to a scan,
 // and apply.go gives it to an inspector.
 package exported

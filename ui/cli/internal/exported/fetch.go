@@ -22,7 +22,7 @@ const (
 	readWait  = 10 * time.Second
 	// retryPause is the mean pause after a reply that the exporter is busy.
 	retryPause = 200 * time.Millisecond
-	// unexplainedRetries is for HTTP 503 without [BusyRetryAfter]: that of a proxy, or of an exporter up to 0.21.0 that starts.
+	// unexplainedRetries is for HTTP 503 without [BusyRetryAfter], which is that of a proxy.
 	unexplainedRetries = 3
 )
 
@@ -60,9 +60,8 @@ func Fetch(ctx context.Context, e settings.Exporter, q Query, now func() time.Ti
 
 	limit = time.AfterFunc(readWait, func() { cancel(errSlow) })
 	defer limit.Stop()
-	sent, _ := http.ParseTime(response.Header.Get("Date"))
-	r := &Reply{now: now, received: now(), sent: sent}
-	err = r.read(response.Body, q)
+	r := &Reply{now: now, received: now()}
+	err = r.read(response.Body)
 	if errors.Is(err, ErrCut) && ctx.Err() != nil { // any other fault is the reply's, however long it took to find
 		err = context.Cause(ctx)
 	}

@@ -10,7 +10,7 @@ import (
 	"dlock/inspect/dialect"
 )
 
-// This file selects the locks of a reply. An exporter before 0.22 ignores that, and sends all.
+// This file selects the locks of a reply.
 
 const (
 	keyParameter   = "key"

@@ -14,7 +14,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/agecache"
-	"dlock/inspect/dialect"
 	"dlock/ui/internal/document"
 )
 
@@ -41,16 +40,17 @@ var (
 	errInvalid  = errors.New("sends a reply that is not dlock's /locks; check the address")
 	errTooLarge = errors.New("sends more than dlock reads; give it narrower globs")
 	errNewer    = errors.New("is of a later version of dlock; upgrade this one")
+	errOlder    = errors.New("is older than dlock 0.22.0; upgrade it")
 	errGlob     = errors.New("has a glob with too many stars or bytes; shorten it")
 )
 
 // Reply is what an exporter knows about each of its deployments.
 type Reply struct {
 	now func() time.Time
-	// received is by this process's clock. sent is the same moment by the exporter's, rounded down to seconds, or zero.
-	received, sent time.Time
-	deployments    []*Evidence
-	locks          int
+	// received is by this process's clock.
+	received    time.Time
+	deployments []*Evidence
+	locks       int
 	// elements counts those of the lists in the head.
 	elements int
 }
@@ -110,13 +110,10 @@ func (r *limitedReader) Read(b []byte) (int, error) {
 }
 
 // read keeps one lock in memory at a time.
-func (r *Reply) read(body io.Reader, q Query) error {
+func (r *Reply) read(body io.Reader) error {
 	in := &limitedReader{Reader: body}
 	decoder := json.NewDecoder(in)
 	err := r.readHead(decoder)
-	if err == nil && q.NoLocks { // an exporter up to 0.21.0 sends them all the same
-		return nil
-	}
 	for err == nil && decoder.More() {
 		in.member = 0
 		var j lock
@@ -129,7 +126,7 @@ func (r *Reply) read(body io.Reader, q Query) error {
 	}
 
 	switch {
-	case err == nil, slices.Contains([]error{errTooLarge, errNewer, errGlob}, err):
+	case err == nil, slices.Contains([]error{errTooLarge, errNewer, errOlder, errGlob}, err):
 		return err
 	case in.failure != nil && errors.Is(err, in.failure) && !errors.Is(err, gzip.ErrHeader):
 		return ErrCut
@@ -150,14 +147,9 @@ func expect(decoder *json.Decoder, delimiter json.Delim) error {
 // readHead reads up to the first lock.
 func (r *Reply) readHead(decoder *json.Decoder) error {
 	var h head
-	var single deployment
 	members := map[json.Token]any{
 		"schema":      &h.Schema,
 		"deployments": &h.Deployments,
-		"at":          &single.At,
-		"target":      &single.Target,
-		"statements":  &single.Statements,
-		"leaders":     &single.Leaders,
 	}
 	if err := expect(decoder, '{'); err != nil {
 		return err
@@ -175,14 +167,14 @@ func (r *Reply) readHead(decoder *json.Decoder) error {
 		}
 	}
 
-	if len(h.Deployments) == 0 {
-		h.Deployments = []deployment{single}
-	}
+	isOlder := func(d deployment) bool { return d.WatchedMS == nil }
 	switch {
 	case h.Schema > document.Schema:
 		return errNewer
 	case h.Schema != document.Schema, len(h.Deployments) > maxDeployments:
 		return errInvalid
+	case len(h.Deployments) == 0, slices.ContainsFunc(h.Deployments, isOlder):
+		return errOlder
 	}
 	for i := range h.Deployments {
 		e, err := r.evidenceOf(&h.Deployments[i])
@@ -236,7 +228,7 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 		return nil, errInvalid
 	}
 	e := &Evidence{name: d.Name, target: d.Target, holds: agecache.NewReported(r.now)}
-	e.at = r.received.Add(-r.snapshotAge(d, theirs))
+	e.at = r.received.Add(-duration(d.AgeMS))
 	e.leaders.At = e.at
 	if duration(d.StuckAfterMS) >= time.Second {
 		e.StuckAfter = duration(d.StuckAfterMS)
@@ -250,7 +242,7 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 	if len(d.Match) > 2*inspect.MaxStatements { // it scans for its statements too
 		return nil, errInvalid
 	}
-	e.takeGlobs(d.Match, d.AgeMS != nil)
+	e.takeGlobs(d.Match)
 	e.isIncomplete = d.IsIncomplete
 	e.ownStuckAfter = e.StuckAfter
 	e.ownGlobs = slices.Sorted(slices.Values(e.globs))
@@ -275,17 +267,6 @@ func isCostly(glob string) bool {
 	return len(glob) > maxKeyBytes || strings.Count(glob, "*") > maxStars
 }
 
-// snapshotAge compares only times of the exporter's own clock.
-func (r *Reply) snapshotAge(d *deployment, theirs time.Time) time.Duration {
-	switch {
-	case d.AgeMS != nil:
-		return duration(*d.AgeMS)
-	case r.sent.IsZero():
-		return 0
-	}
-	return min(max(0, r.sent.Add(time.Second/2).Sub(theirs)), maxDuration)
-}
-
 func duration(ms int64) time.Duration {
 	return time.Duration(min(max(0, ms), maxDuration.Milliseconds())) * time.Millisecond
 }
@@ -296,11 +277,10 @@ func (r *Reply) add(j *lock) error {
 	if len(r.deployments) == 1 {
 		at = 0
 	}
-	isHeld := j.State == "" || j.State == string(inspect.Held)
 	switch {
 	case r.locks > agecache.MaxReported:
 		return errTooLarge
-	case at >= 0 && isHeld:
+	case at >= 0:
 		r.deployments[at].add(j)
 	}
 	return nil
@@ -331,26 +311,11 @@ func (e *Evidence) add(j *lock) {
 		}
 		e.noteKey(h.Key, inspect.StatusName(cmp.Or(j.Status, string(inspect.StatusHeld))))
 	}
-	name := e.holdName(j, h)
-	if name != "" {
-		h.Token = name
+	if !e.isOfRedis() && len(j.HoldName) > 0 {
+		h.Token = string(j.HoldName)
 		h.Key = ""
 	}
 	if h.Token != "" {
 		e.holds.Add(e.at, h)
 	}
-}
-
-// holdName is "" on Redis, and for a hold that its store does not identify.
-func (e *Evidence) holdName(j *lock, h agecache.ReportedHold) string {
-	if e.target.Store == "" {
-		return ""
-	}
-	if j.HoldName != nil || j.Fence == nil {
-		return string(j.HoldName)
-	}
-	l := inspect.Lock{ID: inspect.ID{Key: h.Key}, State: inspect.Held, Owners: []inspect.Owner{{Token: h.Token}}}
-	l.Habits.Store = dialect.StoreOf(e.target.Store)
-	l.Fence = inspect.Known(*j.Fence)
-	return l.HoldName()
 }

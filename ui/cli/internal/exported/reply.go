@@ -6,14 +6,13 @@ import (
 	"dlock/ui/internal/document"
 )
 
-// With this query parameter and value, /locks has the short form. An exporter before 0.21.0 ignores it. The members
-// that both forms have mean the same, so that one reader takes either.
+// With this query parameter and value, /locks has the short form.
 const (
 	FormParameter = "form"
 	ShortForm     = "evidence"
 )
 
-// head is what precedes the locks. A reply has either Deployments, or the members of one deployment.
+// head is what precedes the locks.
 type head struct {
 	Schema      int          `json:"schema"`
 	Deployments []deployment `json:"deployments"`
@@ -25,9 +24,10 @@ type deployment struct {
 	Target target `json:"target"`
 	document.Stated
 
-	// Only the short form has the rest. AgeMS is the age of the snapshot when the reply began.
-	AgeMS        *int64          `json:"age_ms"`
-	WatchedMS    *int64          `json:"watched_ms,omitempty"`
+	// AgeMS is the age of the snapshot when the reply began.
+	AgeMS int64 `json:"age_ms"`
+	// WatchedMS is for how long the exporter has run. It is nil in the reply of one that is too old to be read.
+	WatchedMS    *int64          `json:"watched_ms"`
 	StuckAfterMS int64           `json:"stuck_after_ms"`
 	Match        []string        `json:"match"`
 	Groups       json.RawMessage `json:"groups"`
@@ -46,7 +46,7 @@ type server struct {
 	Addr    string `json:"addr"`
 	State   string `json:"state"`
 	Version string `json:"version"`
-	// IDs has hashes of the server's run and of its replication history. Only the short form has them.
+	// IDs has hashes of the server's run and of its replication history.
 	IDs []string `json:"ids"`
 }
 
@@ -60,13 +60,11 @@ type lock struct {
 	HeldIsMinimum bool    `json:"held_is_minimum,omitempty"`
 	EstimatedMS   *int64  `json:"held_estimate_ms,omitempty"`
 	Lease         renewal `json:"lease,omitzero"`
-	// The short form leaves out the usual values of these two.
-	State  string `json:"state,omitempty"`
+	// Status is left out if it is the usual one.
 	Status string `json:"status,omitempty"`
 
-	// HoldName is that of a lock in another store than Redis. The full form has only the fencing token, which names most.
+	// HoldName is that of a lock in another store than Redis.
 	HoldName []byte `json:"hold_name,omitempty"`
-	Fence    *int64 `json:"fence,omitempty"`
 }
 
 type holder struct {

@@ -16,11 +16,10 @@ const (
 	maxGuessedGlobs = 50
 )
 
-// takeGlobs keeps the globs that say where locks are. An exporter before 0.21.0 sends none, and one that searches all
-// keys has locks outside them.
-func (e *Evidence) takeGlobs(match []string, isComplete bool) {
+// takeGlobs keeps the globs that say where locks are. An exporter that searches all keys has locks outside them.
+func (e *Evidence) takeGlobs(match []string) {
 	isSearch := func(glob string) bool { return glob == "" || !dialect.Names(glob) }
-	e.guessesGlobs = !isComplete || slices.ContainsFunc(match, isSearch)
+	e.guessesGlobs = slices.ContainsFunc(match, isSearch)
 	e.globs = slices.DeleteFunc(match, isSearch)
 
 	// A statement's own rules decide whether its key is a lock.

@@ -118,7 +118,7 @@ func (e *Evidence) compare(ours inspect.Target, get func(keys []string) []*inspe
 	return e.compareWithoutIDs(own, get)
 }
 
-// compareWithoutIDs is for an exporter before 0.21.0, and for servers that do not identify themselves.
+// compareWithoutIDs is for servers that do not identify themselves.
 func (e *Evidence) compareWithoutIDs(own target, get func(keys []string) []*inspect.Lock) likeness {
 	var locks []*inspect.Lock
 	if len(e.witnesses) > 0 {

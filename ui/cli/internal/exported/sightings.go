@@ -2,7 +2,7 @@ package exported
 
 import "time"
 
-// Sightings say when the exporter last saw a lock of each of its statements. An exporter before 0.22 sends none.
+// Sightings say when the exporter last saw a lock of each of its statements.
 type Sightings struct {
 	// WatchedMS is for how long it has looked for them.
 	WatchedMS  int64      `json:"watched_ms,omitempty"`
@@ -23,7 +23,7 @@ func (d *deployment) addSightings(p *Part, now time.Time) {
 }
 
 func (d *deployment) sightings() (all Sightings) {
-	if d.WatchedMS == nil || len(d.Statements) == 0 {
+	if len(d.Statements) == 0 {
 		return all
 	}
 	all.WatchedMS = duration(*d.WatchedMS).Milliseconds()
