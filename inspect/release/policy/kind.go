@@ -17,6 +17,7 @@ type kind uint8
 const (
 	plainLock         kind = iota
 	valuableLock           // passes for a lock, but stores a record or has a secret's name
+	lockOutside            // passes for a lock, but neither the user's settings nor a certain format say so
 	guessedLock            // passes for a lock only by the form of its value
 	credentialOutside      // passes for a lock
 	lockByName             // may be data, but has the prefix or is a bare lock
@@ -42,6 +43,8 @@ func kindOf(l *inspect.Lock, token string) kind {
 		return credentialOutside
 	case isGuess(l):
 		return guessedLock
+	case l.OnRedis() && !isKnownLock(l):
+		return lockOutside
 	case hasSecretName(l), isUnprovenString(l) && l.StoresRecord():
 		return valuableLock
 	}
@@ -137,6 +140,11 @@ func mayBeLockUnscoped(l *inspect.Lock) bool {
 // isUnprovenString reports a Redis string whose format does not prove that a lock library has written it.
 func isUnprovenString(l *inspect.Lock) bool {
 	return l.OnRedis() && l.Type == "string" && l.Confidence != dialect.Certain
+}
+
+// isKnownLock is false of a key that has only a lock word, as a library's loan ebook:lease:42 does too.
+func isKnownLock(l *inspect.Lock) bool {
+	return InLockPrefix(l) || l.Declared() || l.Confidence == dialect.Certain
 }
 
 // isGuess reports a string that neither its name nor the user's settings mark as a lock. Data has such values too.

@@ -17,6 +17,7 @@ var table = [numKinds][numChoices]Action{
 	// InList, ByCondition, ByToken, AtPrompt, ByForce
 	plainLock:         {Delete, Delete, Delete, Delete, Delete},
 	valuableLock:      {Delete, TryCopy, TryCopy, TryCopy, TryCopy},
+	lockOutside:       {TryCopy, TryCopy, TryCopy, TryCopy, TryCopy},
 	guessedLock:       {MustCopy, MustCopy, MustCopy, MustCopy, MustCopy},
 	credentialOutside: {MustCopy, MustCopy, MustCopy, MustCopy, Refuse},
 	lockByName:        {Refuse, Refuse, MustCopy, MustCopy, MustCopy},

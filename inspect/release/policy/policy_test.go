@@ -10,6 +10,7 @@ import (
 var kindNames = [numKinds]string{
 	plainLock:         "a lock",
 	valuableLock:      "a lock that stores a record or has a secret's name",
+	lockOutside:       "a lock outside the prefix and `locks`, unless its format is certain",
 	guessedLock:       "a string without a lock word that is a lock only by its value, such as redis-py's UUID",
 	credentialOutside: "a credential outside the prefix that passes for a lock, such as `vault:lease:token`",
 	lockByName:        "possible data under the prefix, or a lock-like string outside it",
