@@ -28,7 +28,7 @@ func TestIntentIsRecordedFirst(t *testing.T) {
 		before = string(raw)
 		return inspect.Result{Outcome: inspect.OutReleased, Freed: true}
 	}
-	harness.Invocation{Args: []string{"release", "lock:a", "--token", "t"}, Env: []string{"XDG_STATE_HOME=" + state}, Fake: fake}.Run(t)
+	harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--yes"}, Env: []string{"XDG_STATE_HOME=" + state}, Fake: fake}.Run(t)
 	var rec struct{ Outcome, Attempt, Key string }
 	if err := json.Unmarshal([]byte(before), &rec); err != nil || rec.Outcome != "sending" || rec.Attempt == "" || rec.Key != "lock:a" {
 		t.Errorf("%v: %s", err, before)
@@ -44,7 +44,7 @@ func TestRecordAfterATornLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	fake := &harness.FakeInspector{Snapshot: picture(1, []inspect.Lock{lockOf("lock:a", never, "t")})}
-	harness.WantCode(t, harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--audit", file}, Fake: fake}.Run(t), exit.OK)
+	harness.WantCode(t, harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--yes", "--audit", file}, Fake: fake}.Run(t), exit.OK)
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

@@ -106,7 +106,7 @@ func TestAFullServerGrantsNoLock(t *testing.T) {
 	harness.WantOnEitherStream(t, s.Run("get", "lock:a"), banner)
 	_, report := watchUntil(s, banner, func() {})
 	harness.WantOnEitherStream(t, report, "no lock can be acquired there")
-	e := s.Run("release", "lock:a", "--token", "token-a")
+	e := s.Run("release", "lock:a", "--token", "token-a", "--yes")
 	harness.WantCode(t, e, exit.OK)
 	harness.WantOnEitherStream(t, e, "The lock is free, but "+banner, "!The lock is free.")
 }

@@ -197,7 +197,7 @@ func TestGetPrintsTheTokenButNoReleaseCommand(t *testing.T) {
 		}
 		l.Confidence = dialect.Certain // a lock by a guess would need a saved copy
 		fake := &harness.FakeInspector{Snapshot: s}
-		r := harness.Invocation{Args: []string{"--audit", "none", "release", "--token", line, "--", l.ID.Key}, Fake: fake}
+		r := harness.Invocation{Args: []string{"--audit", "none", "release", "--token", line, "--yes", "--", l.ID.Key}, Fake: fake}
 		harness.WantCode(t, r.Run(t), exit.OK)
 		if len(fake.Executed) != 1 || fake.Executed[0].ID.Key != l.ID.Key || fake.Executed[0].Token != owner.Token {
 			t.Errorf("%s\nreleases %+v", line, fake.Executed)

@@ -134,7 +134,7 @@ func TestReleaseOnNodes(t *testing.T) {
 			t.Error("released in spite of --read-only")
 		}
 
-		e = s.Run("release", "lock:a", "--token", "token-of-a", "--reason", "test")
+		e = s.Run("release", "lock:a", "--token", "token-of-a", "--yes", "--reason", "test")
 		harness.WantCode(t, e, exit.OK)
 		harness.WantSentence(t, e, "--token is not unique")
 		for n := range harness.AllFive {
@@ -147,7 +147,7 @@ func TestReleaseOnNodes(t *testing.T) {
 		if !strings.Contains(e.Out, "already gone") {
 			t.Errorf("%s", e.Out)
 		}
-		e = s.Run("release", "lock:split", "--token", "token-b")
+		e = s.Run("release", "lock:split", "--token", "token-b", "--yes")
 		harness.WantCode(t, e, exit.OK)
 		if s.Stored(1, "lock:split") != "token-a" || s.Stored(3, "lock:split") != "" {
 			t.Errorf("of a split lock the wrong side went: n1 %q n3 %q", s.Stored(1, "lock:split"), s.Stored(3, "lock:split"))
@@ -253,7 +253,7 @@ func TestHostileNamesOnNodes(t *testing.T) {
 				}
 				// The token is not UTF-8, so JSON carries its quoted
 				// form or its hash, which --token takes.
-				e := s.Run("release", arg, "--token", doc.Locks[0].Holder.Token)
+				e := s.Run("release", arg, "--token", doc.Locks[0].Holder.Token, "--yes")
 				harness.WantCode(t, e, exit.OK)
 				checkPrintable(t, e.Out)
 			})
@@ -289,7 +289,7 @@ func TestSingleNode(t *testing.T) {
 	if len(doc.Locks) != 1 || doc.Locks[0].State != "held" || len(doc.Locks[0].Flags) != 0 {
 		t.Errorf("%+v", doc.Locks)
 	}
-	e := s.Run("release", "lock:a", "--token", "token-of-a")
+	e := s.Run("release", "lock:a", "--token", "token-of-a", "--yes")
 	harness.WantCode(t, e, exit.OK)
 }
 
@@ -326,7 +326,7 @@ func TestReleaseRefusedByTheServer(t *testing.T) {
 	s := harness.NewSite(t, lab.Process, 1)
 	s.Do([]int{1}, "SET", "lock:a", "token-of-a", "PX", 3_600_000)
 	s.Do([]int{1}, "CONFIG", "SET", "min-replicas-to-write", "1")
-	e := s.Run("release", "lock:a", "--token", "token-of-a")
+	e := s.Run("release", "lock:a", "--token", "token-of-a", "--yes")
 	harness.WantCode(t, e, exit.Refused)
 	if !strings.Contains(e.Out, "NOREPLICAS") {
 		t.Errorf("%s", e.Out)

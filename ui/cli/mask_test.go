@@ -72,7 +72,7 @@ func TestNoFormatHasTheValueOfAPossibleLock(t *testing.T) {
 	}
 	harness.WantCode(t, s.Run("release", "api_key:2", "--token", dialect.Mask("another value")), exit.NotThere)
 	for key, token := range map[string]string{"api_key:2": secret, "api_key:3": hash} {
-		harness.WantCode(t, s.Run("release", key, "--token", token), exit.OK)
+		harness.WantCode(t, s.Run("release", key, "--token", token, "--yes"), exit.OK)
 		if s.Stored(1, key) != "" {
 			t.Errorf("%s is still there", key)
 		}

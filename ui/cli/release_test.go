@@ -404,7 +404,8 @@ func TestAWordAsTokenIsAskedAbout(t *testing.T) {
 	}{
 		{"nightly-backup", nil, true, 0},
 		{"nightly-backup", []string{"--yes"}, true, 1},
-		{"nightly-backup", nil, false, 1},
+		{"nightly-backup", nil, false, 0},
+		{"nightly-backup", []string{"--yes"}, false, 1},
 		{tokenA, nil, true, 1},
 	} {
 		fake := &harness.FakeInspector{Snapshot: picture(3, []inspect.Lock{lockOf("lock:a", in(5*time.Second), c.token, c.token, c.token)})}

@@ -107,7 +107,7 @@ func TestCommandsOnACluster(t *testing.T) {
 		if e := s.Run("get", key); e.Code != exit.OK || e.Err != "" || !strings.Contains(e.Out, "token-of-"+key) {
 			t.Errorf("get %s: %+v", key, e)
 		}
-		if e := s.Run("release", key, "--token", "token-of-"+key); e.Code != exit.OK {
+		if e := s.Run("release", key, "--token", "token-of-"+key, "--yes"); e.Code != exit.OK {
 			t.Errorf("release %s: %+v", key, e)
 		}
 		if e := s.Run("get", key); e.Code != exit.NotThere {
@@ -148,7 +148,7 @@ func TestCommandsOnSentinel(t *testing.T) {
 	if got := topologyOf(t, e); got != "sentinel 1" || !strings.Contains(e.Out, s.Lab.Nodes()[0].Addr()) {
 		t.Errorf("%s: %+v", got, e)
 	}
-	if e := s.Run("release", "lock:a", "--token", "token-of-a"); e.Code != exit.OK || s.Stored(1, "lock:a") != "" {
+	if e := s.Run("release", "lock:a", "--token", "token-of-a", "--yes"); e.Code != exit.OK || s.Stored(1, "lock:a") != "" {
 		t.Errorf("%+v", e)
 	}
 }

@@ -23,7 +23,7 @@ func TestOnlyAnAuditLogIsAppendedTo(t *testing.T) {
 	} {
 		file := clitest.TempFile(t, content)
 		fake := &harness.FakeInspector{Snapshot: clitest.Snapshot(1, []inspect.Lock{clitest.Lock("lock:a", clitest.Never, "t")})}
-		e := harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--audit", file}, Fake: fake}.Run(t)
+		e := harness.Invocation{Args: []string{"release", "lock:a", "--token", "t", "--yes", "--audit", file}, Fake: fake}.Run(t)
 		if isLog {
 			harness.WantCode(t, e, exit.OK)
 			continue

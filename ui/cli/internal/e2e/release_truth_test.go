@@ -57,7 +57,7 @@ func TestDataUnderAPrefixWithoutALockWord(t *testing.T) {
 	if s.Stored(1, "orders:1001") == "" || s.Stored(1, "orders:1003:assignee") == "" {
 		t.Fatal("data was deleted")
 	}
-	harness.WantCode(t, s.Run("release", "--prefix", "orders:", "orders:1003:assignee", "--token", "w1"), exit.OK)
+	harness.WantCode(t, s.Run("release", "--prefix", "orders:", "orders:1003:assignee", "--token", "w1", "--yes"), exit.OK)
 }
 
 func TestAGlobCountsEvenIfItRepeatsThePrefix(t *testing.T) {

@@ -10,6 +10,9 @@ at the prompt, or select the holder with --token, --owner or an --if option.
 All given conditions must be met. Without --force or --token, they spare a hold
 that is renewed; seeing that can take 30s. Releases go to the audit log.
 
+In a script, a --token that every holder may store, such as 1, also needs
+--hold expires:TIME, --yes or --force.
+
 Exit codes:
   0  released, even if a waiter has the lock now; or --dry-run would send it
   1  the audit log cannot be written, or another unexpected failure

@@ -33,12 +33,33 @@ func (o options) identifies(a attempt) bool { return o.conditions().Identifies(&
 // unidentified reports whether --hold was given, and only the user can decide if this is still that hold.
 func (o options) unidentified(a attempt) bool { return planned(a) && o.hold != nil && !o.identifies(a) }
 
+// mayMeanAnyHolder reports whether only --token selects the hold, with a value such as 1 that each holder may store.
+// A process or a time in the value tells the holders apart.
+func (o options) mayMeanAnyHolder(a attempt) bool {
+	isByValueAlone := o.hasToken && o.hold == nil && !o.conditions().NeedsSameHold()
+	if !planned(a) || !isByValueAlone || !a.Plan.Weak || !a.Before.OnRedis() {
+		return false
+	}
+	owner, _ := release.OwnerWith(a.Before, a.Token)
+	namesProcess := owner.PID != 0 || owner.Thread != ""
+	hasTime := !owner.Since.IsZero() || !owner.Until.IsZero()
+	return !namesProcess && !hasTime
+}
+
+// refuseUnidentified is for a script that has not said that it means any hold with its value.
 func (o options) refuseUnidentified(attempts []attempt) {
+	const byValue = "add --yes to release whichever hold has this value"
 	for i, a := range attempts {
-		if o.unidentified(a) {
+		switch {
+		case o.unidentified(a):
 			attempts[i] = declined(a.Before, a.Token,
-				"nothing shows whether this is still the hold that was reported; "+
-					"confirm on a terminal, or add --yes to release whichever hold has this value")
+				"nothing shows whether this is still the hold that was reported; confirm on a terminal, or "+byValue)
+		case o.mayMeanAnyHolder(a):
+			advice := byValue
+			if !a.Before.Expiry.Never {
+				advice = "use --hold as dlock why prints it, or " + byValue
+			}
+			attempts[i] = declined(a.Before, a.Token, "every holder may store this value, so this may be a new holder; "+advice)
 		}
 	}
 }
