@@ -164,6 +164,7 @@ tests:
               description: >-
                 These locks remain until a client deletes them. `dlock why 'nightly' --exporter http://e:9187 <your
                 --node options>` shows the holder, and the release to run if it is gone.
+                For a false alarm, see docs/monitoring.md#false-alarms.
               runbook_url: docs/monitoring.md#dlocknoexpiry
           - exp_labels: {severity: warning, flag: no-expiry, instance: "e:9187", group: other}
             exp_annotations:
@@ -171,6 +172,7 @@ tests:
               description: >-
                 These locks remain until a client deletes them. `dlock why '*' --exporter http://e:9187 <your
                 --node options>` shows the holder, and the release to run if it is gone.
+                For a false alarm, see docs/monitoring.md#false-alarms.
               runbook_url: docs/monitoring.md#dlocknoexpiry
           - exp_labels: {severity: warning, flag: no-expiry, instance: "e:9187", group: "a'; rm x; 'b"}
             exp_annotations:
@@ -178,4 +180,5 @@ tests:
               description: >-
                 These locks remain until a client deletes them. `dlock why '*a** rm x* *b' --exporter http://e:9187 <your
                 --node options>` shows the holder, and the release to run if it is gone.
+                For a false alarm, see docs/monitoring.md#false-alarms.
               runbook_url: docs/monitoring.md#dlocknoexpiry

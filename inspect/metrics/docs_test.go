@@ -223,7 +223,7 @@ func TestMonitoringIsDocumented(t *testing.T) {
 	}
 	alerts := document(t, "alerts.yml")
 	tests := document(t, "alerts_test.yml") + document(t, "statements_test.yml")
-	for _, name := range regexp.MustCompile(`(?s)- alert: (\w+).*?docs/monitoring.md#(\w+)`).FindAllStringSubmatch(alerts, -1) {
+	for _, name := range regexp.MustCompile(`(?s)- alert: (\w+).*?runbook_url: .*?docs/monitoring.md#(\w+)`).FindAllStringSubmatch(alerts, -1) {
 		if !strings.Contains(text, "\n### "+name[1]+"\n") || name[2] != strings.ToLower(name[1]) {
 			t.Errorf("%s does not lead to a paragraph of its own", name[1])
 		}
