@@ -12,6 +12,7 @@ var (
 	mu sync.Mutex
 	// awaited counts by process ID, since an ID can be reused between a wait and Forget.
 	awaited = make(map[int]int)
+	starts  int
 )
 
 // Start starts a command whose exit status belongs to the caller. Call [Forget] after waiting for it.
@@ -22,10 +23,32 @@ func Start(cmd *exec.Cmd) error {
 		return err
 	}
 	awaited[cmd.Process.Pid]++
+	starts++
 	return nil
 }
 
-// Forget says that a process from [Start] has been waited for, so that an orphan may get its ID.
+// Starts is how many commands [Start] has started.
+func Starts() int {
+	mu.Lock()
+	defer mu.Unlock()
+	return starts
+}
+
+// Claim makes the exit status of an orphan the caller's. Call [Forget] after waiting for it.
+func Claim(pid int) {
+	mu.Lock()
+	defer mu.Unlock()
+	awaited[pid]++
+}
+
+// IsAwaited reports whether a process is from [Start] or [Claim].
+func IsAwaited(pid int) bool {
+	mu.Lock()
+	defer mu.Unlock()
+	return awaited[pid] > 0
+}
+
+// Forget says that a process from [Start] or [Claim] has been waited for, so that an orphan may get its ID.
 func Forget(pid int) {
 	mu.Lock()
 	defer mu.Unlock()
@@ -35,7 +58,7 @@ func Forget(pid int) {
 	}
 }
 
-// IfAdopted calls reap unless the child is from [Start], and returns its result or false.
+// IfAdopted calls reap unless the child is awaited, and returns its result or false.
 // No command starts meanwhile, so reap must not block.
 func IfAdopted(pid int, reap func() bool) bool {
 	mu.Lock()

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,10 +17,12 @@ import (
 )
 
 const (
-	waitsForBackground = "use --stop-background"
+	waitsForBackground = "--stop-background would terminate"
 
 	// gatedWork runs until the file $0 exists, or the test has removed its folder.
-	gatedWork = `echo $$; until [ -e "$0" ] || [ ! -d "${0%/*}" ]; do sleep 0.05; done; echo done`
+	gatedWork = `echo $$; : >"$0.began"; until [ -e "$0" ] || [ ! -d "${0%/*}" ]; do sleep 0.05; done; echo done`
+	// untilWorking follows a script that has started it.
+	untilWorking = ` until [ -e "$1.began" ]; do sleep 0.05; done; `
 	// closeDescriptors is what a daemon does, in bash.
 	closeDescriptors = `for ((fd = 3; fd < 255; fd++)); do eval "exec $fd>&-"; done; `
 )
@@ -87,24 +88,22 @@ func (j backgroundJob) signal(s syscall.Signal) {
 
 func TestRunKeepsTheLockForBackgroundWork(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		script string
-		code   int
-	}{
-		"in the group":         {script: inTheGroup},
-		"outside the group":    {script: outsideTheGroup},
-		"after a failure":      {script: inTheGroup + " exit 42", code: 42},
-		"with own descriptors": {script: "exec 3>&1 4>&1 5>&- 6>&- 7>&- 8>&- 9>&1 10>&1; " + inTheGroup},
+	for name, script := range map[string]string{
+		"in the group":         inTheGroup,
+		"outside the group":    outsideTheGroup,
+		"without the pipe":     closeDescriptors + inTheGroup,
+		"with the mark alone":  closeDescriptors + "set -m; " + inTheGroup,
+		"with own descriptors": "exec 3>&1 4>&1 5>&- 6>&- 7>&- 8>&- 9>&1 10>&1; " + inTheGroup,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			j := startBackgroundJob(t, c.script)
+			j := startBackgroundJob(t, script)
 			j.awaitWaitingLine()
 			if !j.isLocked() {
 				t.Error("the lock was released beside the work")
 			}
 			j.openGate()
-			if output, code := j.awaitEnd(); output != "done\n" || code != c.code || j.isLocked() {
+			if output, code := j.awaitEnd(); output != "done\n" || code != exit.OK || j.isLocked() {
 				t.Errorf("exit code %d, output %q, locked: %v", code, output, j.isLocked())
 			}
 			messages := j.stderr.String()
@@ -157,28 +156,43 @@ func TestASignalThatEndsTheCommandStopsItsWorkOutsideTheGroup(t *testing.T) {
 	}
 }
 
-func TestADaemonNeitherKeepsTheLockNorIsStopped(t *testing.T) {
+func TestRunTerminatesTheWorkThatItDoesNotWaitFor(t *testing.T) {
 	t.Parallel()
-	j := startBackgroundJob(t, closeDescriptors+outsideTheGroup+" exit 0", "-o", "json")
-	labtest.Eventually(t, "the report", func() bool { return json.Valid([]byte(j.stderr.String())) })
-	if j.isLocked() {
-		t.Error("the daemon keeps the lock")
-	}
-	j.openGate()
-	if output, code := j.awaitEnd(); output != "done\n" || code != exit.OK {
-		t.Errorf("exit code %d, output %q: %s", code, output, j.stderr)
+	for name, c := range map[string]struct {
+		option string
+		code   int
+	}{
+		"after a failure":   {"--max-hold=1h", 42},
+		"--stop-background": {"--stop-background", exit.OK},
+	} {
+		for place, script := range map[string]string{"in the group": inTheGroup, "outside": outsideTheGroup} {
+			t.Run(name+", "+place, func(t *testing.T) {
+				t.Parallel()
+				j := startBackgroundJob(t, script+untilWorking+"exit "+strconv.Itoa(c.code), c.option)
+				if output, code := j.awaitEnd(); output != "" || code != c.code || j.isLocked() {
+					t.Errorf("exit code %d, output %q, locked: %v", code, output, j.isLocked())
+				}
+				messages := j.stderr.String()
+				if !strings.HasPrefix(messages, "dlock: terminated") || !strings.Contains(messages, "PID "+strconv.Itoa(j.worker)) {
+					t.Errorf("messages: %s", messages)
+				}
+			})
+		}
 	}
 }
 
-// Such a helper is the proxy command of an ssh connection that persists.
-func TestAHelperWithoutThePipeIsTerminatedAfterTheWork(t *testing.T) {
+func TestAForwardedSignalThatEndsTheWorkGivesItsCode(t *testing.T) {
 	t.Parallel()
-	j := startBackgroundJob(t, "("+closeDescriptors+"exec sleep 600) & "+inTheGroup)
-	j.awaitWaitingLine()
-	j.openGate()
-	output, code := j.awaitEnd()
-	if output != "done\n" || code != exit.OK || !strings.Contains(j.stderr.String(), "terminated the processes") {
-		t.Errorf("exit code %d, output %q: %s", code, output, j.stderr)
+	for place, script := range map[string]string{"in the group": inTheGroup, "outside": outsideTheGroup} {
+		t.Run(place, func(t *testing.T) {
+			t.Parallel()
+			j := startBackgroundJob(t, script)
+			j.awaitWaitingLine()
+			j.signal(syscall.SIGUSR1)
+			if output, code := j.awaitEnd(); output != "" || code != 128+int(syscall.SIGUSR1) {
+				t.Errorf("exit code %d, output %q: %s", code, output, j.stderr)
+			}
+		})
 	}
 }
 

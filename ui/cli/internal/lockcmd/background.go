@@ -7,15 +7,26 @@ import (
 
 	"dlock/ui/cli/internal/procgroup"
 	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
-// namedProcesses is how many processes the waiting line names.
+// namedProcesses is how many processes a message names.
 const namedProcesses = 4
 
 // waitingLine says why dlock keeps running after its command has exited.
 func waitingLine(resource string, background []procgroup.Process) string {
-	return fmt.Sprintf("the command has exited, but the lock on %s is kept while its background work runs%s; "+
-		"to skip this wait, use --stop-background", text.Argument(resource), listProcesses(background))
+	advice := "--stop-background would terminate that work instead"
+	if !procgroup.Supported {
+		advice = "--stop-background would leave that work running without the lock"
+	}
+	return fmt.Sprintf("the command has exited, but the lock on %s is kept while its background work runs%s; %s",
+		text.Argument(resource), listProcesses(background), advice)
+}
+
+// daemonLine names what dlock neither waits for nor stops.
+func daemonLine(resource string, daemons []procgroup.Process) string {
+	return fmt.Sprintf("the lock on %s is not kept for %s that the command left running%s",
+		text.Argument(resource), words.Verb(len(daemons), "a daemon", "the daemons"), listProcesses(daemons))
 }
 
 // listProcesses is "" if the system shows none.

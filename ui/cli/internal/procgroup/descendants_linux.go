@@ -2,17 +2,73 @@ package procgroup
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
-// processes lists those that can be read; none without /proc.
+// hasOwnProc is false without /proc, and for that of another PID namespace, which has other numbers than kill.
+var hasOwnProc = sync.OnceValue(func() bool {
+	self, _ := os.Readlink("/proc/self")
+	return self == strconv.Itoa(os.Getpid())
+})
+
+// relatives lists at least the command's descendants that can be read. They stay below a subreaper,
+// so the other processes of a large host need not be read.
+func relatives() []procStat {
+	self := os.Getpid()
+	_, err := os.Stat(fmt.Sprintf("/proc/%d/task/%d/children", self, self)) // some kernels lack these files
+	if err != nil || !isSubreaper() || !hasOwnProc() {
+		return processes()
+	}
+
+	// The children of a process that exits meanwhile move to this one, whose own are therefore read again.
+	const passes = 3
+	var found []procStat
+	isSeen := make(map[int]bool)
+	for range passes {
+		before := len(isSeen)
+		for queue := childrenOf(self); len(queue) > 0; queue = queue[1:] {
+			pid := queue[0]
+			if isSeen[pid] {
+				continue
+			}
+			isSeen[pid] = true
+			if p, ok := readStat(pid); ok {
+				found = append(found, p)
+			}
+			queue = append(queue, childrenOf(pid)...)
+		}
+		if len(isSeen) == before {
+			break
+		}
+	}
+	return found
+}
+
+// childrenOf is empty for a process that has just ended.
+func childrenOf(pid int) []int {
+	folder := fmt.Sprintf("/proc/%d/task/", pid)
+	threads, _ := os.ReadDir(folder)
+	var found []int
+	for _, thread := range threads {
+		list, _ := os.ReadFile(folder + thread.Name() + "/children")
+		for field := range strings.FieldsSeq(string(list)) {
+			if child, err := strconv.Atoi(field); err == nil {
+				found = append(found, child)
+			}
+		}
+	}
+	return found
+}
+
+// processes lists all that can be read.
 func processes() []procStat {
-	// The /proc of another PID namespace has other numbers than kill.
-	if self, _ := os.Readlink("/proc/self"); self != strconv.Itoa(os.Getpid()) {
+	if !hasOwnProc() {
 		return nil
 	}
 	entries, _ := os.ReadDir("/proc")
@@ -30,6 +86,9 @@ func processes() []procStat {
 }
 
 func readStat(pid int) (procStat, bool) {
+	if !hasOwnProc() {
+		return procStat{}, false
+	}
 	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // empty if it has just ended
 	// The name in parentheses may contain anything. The fields from the third follow it.
 	nameEnd := bytes.LastIndexByte(stat, ')')
@@ -46,14 +105,9 @@ func readStat(pid int) (procStat, bool) {
 	}
 	p.parent, _ = strconv.Atoi(fields[1])
 	p.group, _ = strconv.Atoi(fields[2])
+	p.session, _ = strconv.Atoi(fields[3])
 	p.started, _ = strconv.ParseUint(fields[19], 10, 64)
 	return p, true
-}
-
-// startOf is when a process started, or 0 if that cannot be read.
-func startOf(pid int) uint64 {
-	p, _ := readStat(pid)
-	return p.started
 }
 
 // members lists the processes of a group that /proc shows.
@@ -67,32 +121,25 @@ func members(group int) []member {
 	return found
 }
 
-// isOrphan reports whether a child of this program comes from the command.
-func (d *descendants) isOrphan(p process) bool {
-	if hasEnv(p.pid, d.mark) {
-		return true
-	}
-	// Another user's environment cannot be read, and this program's own children run as its user.
-	// A child that is older than the command was inherited through exec.
-	return p.started >= d.since && isForbidden(p.pid)
+// environmentOf is empty for another user's process.
+func environmentOf(pid int) []string {
+	env, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
+	return strings.Split(string(env), "\x00")
 }
 
-func hasEnv(pid int, entry string) bool {
-	env, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
-	return err == nil && slices.Contains(strings.Split(string(env), "\x00"), entry)
-}
-
-// isHeldBy reports whether a process has the write end under its inherited number. Those of other users cannot be read.
-func (p *workPipe) isHeldBy(pid int) bool {
-	if p == nil || pid == os.Getpid() {
-		return false
+func (p *workPipe) useBy(pid int) pipeUse {
+	if pid == os.Getpid() {
+		return lacksPipe
 	}
 	// The links are compared, since following one could hang on a network file system.
 	theirs, err := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", pid, p.number))
-	if err != nil {
-		return false
+	if errors.Is(err, fs.ErrPermission) {
+		return mayHoldPipe
 	}
 	var ours string
 	p.withReadEnd(func(fd int) { ours, _ = os.Readlink(fmt.Sprint("/proc/self/fd/", fd)) })
-	return theirs == ours
+	if err == nil && theirs == ours {
+		return holdsPipe
+	}
+	return lacksPipe
 }

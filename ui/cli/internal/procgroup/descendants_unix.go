@@ -3,8 +3,14 @@
 package procgroup
 
 import (
+	"maps"
 	"os"
+	"slices"
 	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"dlock/ui/internal/children"
 )
 
 // process identifies a process, although its number may be reused.
@@ -16,96 +22,168 @@ type process struct {
 // procStat is a row of the system's list of processes.
 type procStat struct {
 	process
-	name          string
-	parent, group int
-	ended         bool
+	name                   string
+	parent, group, session int
+	ended                  bool
 }
 
-// descendants finds what the command has started outside its process group, as under
-// timeout, setsid or a shell with job control. Without a mark, it finds only the processes that
-// have the pipe open, and what those have started.
-type descendants struct {
-	pipe  *workPipe
-	mark  string           // an entry of the command's environment, by which its orphans are recognized
-	since uint64           // when the command started
+// startOf is when a process started, or 0 if that cannot be read.
+func startOf(pid int) uint64 {
+	p, _ := readStat(pid)
+	return p.started
+}
+
+// isRunning is false for a zombie, and if another process has got the number.
+func (p process) isRunning() bool {
+	now, ok := readStat(p.pid)
+	return ok && now.process == p && !now.ended
+}
+
+// signal sends nothing if the number has been reused since the process was listed. On Linux, the
+// handle keeps it from being reused between that test and the signal.
+func (p process) signal(s syscall.Signal) {
+	handle, _ := os.FindProcess(p.pid) // never fails on Unix
+	defer func() { _ = handle.Release() }()
+	if p.isRunning() {
+		_ = handle.Signal(s) // it may have ended, or be another user's
+	}
+}
+
+// probes read what a list of processes does not show. Tests replace them.
+type probes struct {
+	hasMark     func(pid int) bool
+	pipeUse     func(pid int) pipeUse
+	isForbidden func(pid int) bool
+	isOwnChild  func(pid int) bool // this program has started it
+}
+
+func systemProbes(pipe *workPipe, mark string) probes {
+	return probes{
+		hasMark:     func(pid int) bool { return mark != "" && slices.Contains(environmentOf(pid), mark) },
+		pipeUse:     pipe.useBy,
+		isForbidden: isForbidden,
+		isOwnChild:  children.IsAwaited,
+	}
+}
+
+// family finds the descendants of a command. The session proves nothing, since it also has the caller's shell.
+type family struct {
+	probes
+	command     process
+	session     int
+	callerGroup int // the process group of dlock
+	adopter     int // the process that gets the command's orphans, where the system allows that
+	// adoptsNoOthers reports whether the adopter can have no orphans but the command's.
+	adoptsNoOthers func() bool
+
 	known map[process]bool // found earlier; their parents may have ended since
+	// pinned stay work wherever they go. A signal that ends a parent must not turn its child into a daemon.
+	pinned map[process]bool
 }
 
-func newDescendants(pipe *workPipe) *descendants {
-	return &descendants{pipe: pipe, known: make(map[process]bool)}
-}
-
-// IncludeDescendants makes Terminate, Kill and Alive apply to all descendants outside the group,
-// daemons too, where the system lists them. mark is an entry of the environment that only this
-// command was given.
-func (g *Group) IncludeDescendants(mark string) {
-	g.descendants.mark = mark
-	g.descendants.since = g.started
-}
-
-func (g *Group) outside() []process { return g.descendants.outside(g.number()) }
-
-// outside lists the running descendants that have left the process group.
-func (d *descendants) outside(group int) []process {
-	if d == nil {
-		return nil
+// newFamily is for a command that this program is about to start.
+func newFamily(pipe *workPipe, mark string) *family {
+	session, _ := unix.Getsid(0) // cannot fail for this process
+	return &family{
+		probes:         systemProbes(pipe, mark),
+		session:        session,
+		callerGroup:    unix.Getpgrp(),
+		adopter:        os.Getpid(),
+		adoptsNoOthers: func() bool { return false },
+		known:          make(map[process]bool),
+		pinned:         make(map[process]bool),
 	}
-	hasPipe := d.pipe.isOpen()
-	if d.mark == "" && len(d.known) == 0 && !hasPipe {
-		return nil
-	}
+}
 
-	children := make(map[int][]procStat)
-	var queue []procStat
-	for _, p := range processes() {
-		isWorking := hasPipe && d.pipe.isHeldBy(p.pid)
-		if isWorking || d.known[p.process] || d.isMarked(p, group) {
-			queue = append(queue, p)
-		} else {
-			children[p.parent] = append(children[p.parent], p)
+// descendants returns those of the listed processes that are known to come from the command, and remembers them.
+// It adds adopted processes that reject signals, whose origin cannot be read: this program's own children run as
+// its user. They may keep the lock, but make no child of theirs a descendant.
+func (f *family) descendants(listed []procStat, group int) []procStat {
+	sessions := make(map[int]int)
+	var younger []procStat
+	for _, p := range listed {
+		sessions[p.pid] = p.session
+		if p.started >= f.command.started {
+			younger = append(younger, p)
 		}
 	}
 
-	var found []process
-	for ; len(queue) > 0; queue = queue[1:] {
-		p := queue[0]
-		queue = append(queue, children[p.pid]...)
-		d.known[p.process] = true
-		if p.group != group && !p.ended {
-			found = append(found, p.process)
+	found := withOffspring(younger, func(p procStat) bool {
+		if f.known[p.process] || p.group == group {
+			return true
+		}
+		if p.parent == f.adopter {
+			return f.isAdopted(p) && f.isFromCommand(p)
+		}
+		isOrphan := p.parent == 1 || sessions[p.parent] != f.session
+		return f.pipeUse(p.pid) == holdsPipe || isOrphan && f.isMarkedInSession(p)
+	})
+	for _, p := range found {
+		f.known[p.process] = true
+	}
+	for _, p := range younger {
+		if !f.known[p.process] && f.isAdopted(p) && f.isForbidden(p.pid) {
+			found = append(found, p)
 		}
 	}
 	return found
 }
 
-// isMarked reports whether IncludeDescendants has added a process, with all that it has started.
-func (d *descendants) isMarked(p procStat, group int) bool {
-	if d.mark == "" {
-		return false
-	}
-	// As a subreaper this program is the parent of the command's orphans. It has
-	// children of its own too, such as a tunnel to a node.
-	return p.group == group || p.parent == os.Getpid() && d.isOrphan(p.process)
+// isAdopted reports whether a process is a child of this program that it has not started itself.
+func (f *family) isAdopted(p procStat) bool {
+	return p.parent == f.adopter && p.group != f.callerGroup && !f.isOwnChild(p.pid)
 }
 
-// sendAll signals the group and the descendants outside it, and reports whether there were
-// any. They are listed first, while their parents still run.
-func (g *Group) sendAll(signals ...syscall.Signal) bool {
-	outside := g.outside()
-	for _, s := range signals {
-		g.sendWith(outside, s)
-	}
-	return len(outside) > 0
+// isFromCommand tests an adopted process. It may also come from a tunnel to a node, or from a child that
+// was inherited through exec.
+func (f *family) isFromCommand(p procStat) bool {
+	return f.adoptsNoOthers() || f.hasMark(p.pid) || f.pipeUse(p.pid) == holdsPipe
 }
 
-// sendWith signals the group and those processes.
-func (g *Group) sendWith(outside []process, s syscall.Signal) {
-	g.send(s)
-	sendTo(outside, s)
+// isMarkedInSession tests an orphan that another process has adopted. Elsewhere the mark may be a copy,
+// as after docker run -e.
+func (f *family) isMarkedInSession(p procStat) bool {
+	return p.session == f.session && p.group != f.callerGroup && f.hasMark(p.pid)
 }
 
-func sendTo(processes []process, s syscall.Signal) {
-	for _, p := range processes {
-		_ = syscall.Kill(p.pid, s) // it may have ended, or be another user's
+// forgetEnded keeps the memory of a long job small. A list can miss a process, so each missing one is read again.
+func (f *family) forgetEnded(listed []procStat) {
+	isListed := make(map[process]bool)
+	for _, p := range listed {
+		isListed[p.process] = true
 	}
+	maps.DeleteFunc(f.known, func(p process, _ bool) bool { return !isListed[p] && !p.isRunning() })
+	maps.DeleteFunc(f.pinned, func(p process, _ bool) bool { return !f.known[p] })
+}
+
+// withOffspring returns the roots, followed by all that they have started.
+func withOffspring(all []procStat, isRoot func(procStat) bool) []procStat {
+	var found []procStat
+	byParent := make(map[int][]procStat)
+	for _, p := range all {
+		if isRoot(p) {
+			found = append(found, p)
+		} else {
+			byParent[p.parent] = append(byParent[p.parent], p)
+		}
+	}
+	for i := 0; i < len(found); i++ {
+		parent := found[i]
+		for _, child := range byParent[parent.pid] {
+			if child.started >= parent.started { // otherwise the number was reused during the listing
+				found = append(found, child)
+			}
+		}
+		delete(byParent, parent.pid)
+	}
+	return found
+}
+
+// topmost returns the processes whose parents are not among them.
+func topmost(all []procStat) []procStat {
+	isListed := make(map[int]bool)
+	for _, p := range all {
+		isListed[p.pid] = true
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(p procStat) bool { return isListed[p.parent] })
 }

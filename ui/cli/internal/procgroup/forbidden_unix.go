@@ -22,10 +22,14 @@ func isForbidden(pid int) bool { return syscall.Kill(pid, 0) == syscall.EPERM }
 func (g *Group) RejectsSignals() bool { return !g.isEmpty && isForbidden(-g.pid) }
 
 // Forbidden names the running processes that this program may not signal, as in "process 12",
-// and is "" if there are none. It covers the group and included descendants.
-func (g *Group) Forbidden() string { return g.forbiddenWith(g.outside()) }
+// and is "" if there are none. It covers the group, the work and included descendants.
+func (g *Group) Forbidden() string { return g.forbiddenIn(g.count()) }
 
-func (g *Group) forbiddenWith(outside []process) string {
+func (g *Group) forbiddenIn(c census) string {
+	var outside []process
+	for _, p := range c.outside(g.number()) {
+		outside = append(outside, p.process)
+	}
 	return nameForbidden(g.number(), members(g.number()), outside, isForbidden)
 }
 

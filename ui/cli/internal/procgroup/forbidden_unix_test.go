@@ -50,7 +50,7 @@ func TestMembersTellsAZombieFromARunningProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	labtest.Eventually(t, "a zombie", func() bool { return !slices.Contains(members(pid), running) })
-	if got := (&Group{pid: pid}).Forbidden(); got != "" {
+	if got := (&Group{pid: pid}).forbiddenIn(census{}); got != "" {
 		t.Errorf("a zombie is reported as %s", got)
 	}
 }

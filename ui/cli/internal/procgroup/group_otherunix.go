@@ -2,7 +2,10 @@
 
 package procgroup
 
-import "syscall"
+import (
+	"os"
+	"syscall"
+)
 
 // endWithParent does nothing: on this system only the guardian ties a command's life
 // to ours.
@@ -11,8 +14,11 @@ func endWithParent(*syscall.SysProcAttr) {}
 // parentIsShell is not known on this system.
 func parentIsShell() bool { return false }
 
-// isOrphan is false: on this system, orphans do not become our children.
-func (*descendants) isOrphan(process) bool { return false }
+// adoptsOnlyFutureOrphans is false: on this system, orphans do not become our children.
+func adoptsOnlyFutureOrphans() bool { return false }
 
-// startOf is not needed where no orphans are adopted.
-func startOf(int) uint64 { return 0 }
+// ownProgram returns the path of this program, which is "" if it is unknown.
+func ownProgram(int) (string, *os.File) {
+	path, _ := os.Executable()
+	return path, nil
+}

@@ -31,10 +31,12 @@ type Group struct {
 
 	stopped bool // the command was killed or interrupted
 	killErr error
+
+	terminated []Process
 }
 
-// Start starts the command. Without followsBackground, [Group.HasBackground] is always false.
-func Start(cmd *exec.Cmd, _ chan os.Signal, followsBackground bool) (*Group, error) {
+// Start starts the command.
+func Start(cmd *exec.Cmd, _ chan os.Signal, o Options) (*Group, error) {
 	// cmd.exe runs batch files, and would take ./job.bat for the command "." with an option.
 	cmd.Args = append([]string{filepath.FromSlash(cmd.Args[0])}, cmd.Args[1:]...)
 	job, err := jobobject.Start(cmd)
@@ -46,7 +48,7 @@ func Start(cmd *exec.Cmd, _ chan os.Signal, followsBackground bool) (*Group, err
 		_ = cmd.Wait() // the exit code tells
 		events <- Event{Exited: true, Code: cmd.ProcessState.ExitCode()}
 	}()
-	return &Group{cmd: cmd, job: job, Events: events, followsBackground: followsBackground}, nil
+	return &Group{cmd: cmd, job: job, Events: events, followsBackground: o.FollowsBackground}, nil
 }
 
 func (g *Group) Terminate()               { g.Kill() }
@@ -110,6 +112,9 @@ func (g *Group) Close() {
 // Kill ends the command and all that it has started.
 func (g *Group) Kill() {
 	g.stopped = true
+	if g.terminated == nil {
+		g.terminated = g.Background()
+	}
 	g.killErr = g.job.Kill()
 }
 
@@ -130,5 +135,23 @@ func (g *Group) Forbidden() string {
 // ExitByInterrupt does nothing: the console has sent Ctrl-C to the shell too.
 func ExitByInterrupt(Interruption) {}
 
-// IncludeDescendants does nothing: they are in the job object.
-func (g *Group) IncludeDescendants(string) {}
+// IncludeDaemons does nothing: all descendants are in the job object.
+func (g *Group) IncludeDaemons() {}
+
+// IncludeAll does nothing either.
+func (g *Group) IncludeAll() {}
+
+// Track does nothing, since the job object follows the descendants.
+func (g *Group) Track() {}
+
+// Pause is least, since checks are cheap.
+func (g *Group) Pause(least time.Duration) time.Duration { return least }
+
+// Daemons is empty: on Windows every descendant is work.
+func (g *Group) Daemons() []Process { return nil }
+
+// EndedBy is 0, since no signal is forwarded.
+func (g *Group) EndedBy() syscall.Signal { return 0 }
+
+// Terminated lists the processes that were running at the first Kill.
+func (g *Group) Terminated() []Process { return g.terminated }

@@ -32,7 +32,7 @@ func inRole(role, addr string) *exec.Cmd {
 func play(role, addr string) error {
 	switch role {
 	case "supervisor":
-		g, err := Start(inRole("script", addr), nil, false)
+		g, err := Start(inRole("script", addr), nil, Options{})
 		if err == nil {
 			<-g.Events
 		}
@@ -78,7 +78,7 @@ func startWorker(t *testing.T, role string, start func(*exec.Cmd) error) net.Con
 func startJob(t *testing.T, role string) (g *Group, worker net.Conn) {
 	t.Helper()
 	worker = startWorker(t, role, func(cmd *exec.Cmd) (err error) {
-		g, err = Start(cmd, nil, false)
+		g, err = Start(cmd, nil, Options{})
 		return err
 	})
 	return g, worker
@@ -113,7 +113,7 @@ func TestAChildThatBreaksAwayStartsAndIsEnded(t *testing.T) {
 func TestABatchFileMayBeNamedWithASlash(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, os.WriteFile("job.bat", []byte("@exit 42\r\n"), 0o600))
-	g, err := Start(exec.Command("./job.bat"), nil, false)
+	g, err := Start(exec.Command("./job.bat"), nil, Options{})
 	must(t, err)
 	defer g.Close()
 	end := <-g.Events
@@ -168,7 +168,7 @@ func TestACommandThatEndsByItselfMayLeaveADaemon(t *testing.T) {
 func TestBackgroundWorkIsFollowedUntilItExits(t *testing.T) {
 	var g *Group
 	worker := startWorker(t, "launcher", func(cmd *exec.Cmd) (err error) {
-		g, err = Start(cmd, nil, true)
+		g, err = Start(cmd, nil, Options{FollowsBackground: true})
 		return err
 	})
 	defer g.Close()

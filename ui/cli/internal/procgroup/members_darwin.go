@@ -1,6 +1,10 @@
 package procgroup
 
-import "golang.org/x/sys/unix"
+import (
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
 
 // zombieState is SZOMB of sys/proc.h.
 const zombieState = 5
@@ -15,21 +19,40 @@ func members(group int) []member {
 	return found
 }
 
-// processes lists those that can be read.
-func processes() []procStat {
+// relatives lists all processes that can be read, since orphans go to launchd.
+func relatives() []procStat {
 	all, _ := unix.SysctlKinfoProcSlice("kern.proc.all")
 	var found []procStat
-	for _, p := range all {
-		if p.Proc.P_pid == 0 { // the kernel, which is its own parent
-			continue
+	for i := range all {
+		if all[i].Proc.P_pid != 0 { // the kernel, which is its own parent
+			found = append(found, statOf(&all[i]))
 		}
-		found = append(found, procStat{
-			process: process{pid: int(p.Proc.P_pid), started: uint64(p.Proc.P_starttime.Nano())},
-			name:    unix.ByteSliceToString(p.Proc.P_comm[:]),
-			parent:  int(p.Eproc.Ppid),
-			group:   int(p.Eproc.Pgid),
-			ended:   p.Proc.P_stat == zombieState,
-		})
 	}
 	return found
+}
+
+func readStat(pid int) (procStat, bool) {
+	p, err := unix.SysctlKinfoProc("kern.proc.pid", pid)
+	if err != nil {
+		return procStat{}, false
+	}
+	return statOf(p), true
+}
+
+func statOf(p *unix.KinfoProc) procStat {
+	session, err := unix.Getsid(int(p.Proc.P_pid))
+	return procStat{
+		process: process{pid: int(p.Proc.P_pid), started: uint64(p.Proc.P_starttime.Nano())},
+		name:    unix.ByteSliceToString(p.Proc.P_comm[:]),
+		parent:  int(p.Eproc.Ppid),
+		group:   int(p.Eproc.Pgid),
+		session: session,
+		ended:   p.Proc.P_stat == zombieState || err == unix.ESRCH,
+	}
+}
+
+// environmentOf also returns the arguments, which precede the environment. It is empty for another user's process.
+func environmentOf(pid int) []string {
+	raw, _ := unix.SysctlRaw("kern.procargs2", pid)
+	return strings.Split(string(raw), "\x00")
 }

@@ -5,7 +5,11 @@ package procgroup
 // members finds nothing on this system, so only the group as a whole is tested.
 func members(int) []member { return nil }
 
-// processes finds nothing on this system.
-func processes() []procStat { return nil }
+// relatives finds nothing on this system, so only the group and the pipe show work.
+func relatives() []procStat { return nil }
 
-func (*workPipe) isHeldBy(int) bool { return false }
+func readStat(int) (procStat, bool) { return procStat{}, false }
+
+func environmentOf(int) []string { return nil }
+
+func (*workPipe) useBy(int) pipeUse { return mayHoldPipe }

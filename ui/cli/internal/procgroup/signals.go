@@ -49,6 +49,17 @@ func notIgnored(signals ...os.Signal) []os.Signal {
 	return kept
 }
 
+// Options are those of [Start].
+type Options struct {
+	// FollowsBackground says that the caller means to wait for background work. Without it, work that cannot be
+	// stopped is not followed, and on Windows none is.
+	FollowsBackground bool
+	// Mark is an entry of the environment that only this command is given. It identifies orphans.
+	Mark string
+	// IsEmbedded says that a larger program may have children that package children does not know.
+	IsEmbedded bool
+}
+
 // Event is a change of the command's state: it was stopped, or it has exited.
 type Event struct {
 	Exited bool

@@ -17,8 +17,8 @@ const (
 	spareNumbers = 8
 )
 
-// workPipe tells whether the command's work goes on. The command inherits the write end, and passes it to all that
-// it starts, as it would the descriptor of flock. A daemon closes it. A nil workPipe is closed.
+// workPipe is inherited by the command, which passes the write end to all that it starts, as it would the descriptor
+// of flock. It proves where a process comes from, and shows work that this program can neither list nor signal.
 type workPipe struct {
 	read, write *os.File
 	number      int // of the write end in the command
@@ -27,13 +27,23 @@ type workPipe struct {
 	copies []*os.File
 }
 
+// pipeUse is whether a process has the write end under its inherited number.
+type pipeUse int
+
+const (
+	lacksPipe pipeUse = iota
+	holdsPipe
+	mayHoldPipe // its descriptors cannot be read
+)
+
 // attachWorkPipe adds the pipe to the command's descriptors. Those that it would inherit anyway keep their numbers.
 func attachWorkPipe(cmd *exec.Cmd) (*workPipe, error) {
 	read, write, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	p := &workPipe{read: read, write: write, number: freePipeNumber()}
+	p := &workPipe{read: read, write: write}
+	p.withReadEnd(func(fd int) { p.number = freePipeNumber(fd) })
 
 	// Without close-on-exec the pipe would need no list, but other children of this program would get it too.
 	const firstExtra = 3
@@ -55,11 +65,12 @@ func attachWorkPipe(cmd *exec.Cmd) (*workPipe, error) {
 	return p, nil
 }
 
-// freePipeNumber avoids inherited descriptors, such as the pipe of an outer dlock.
-func freePipeNumber() int {
+// freePipeNumber avoids inherited descriptors, such as the pipe of an outer dlock. It also avoids the read end,
+// or any child of this program would seem to have the pipe between its fork and its exec.
+func freePipeNumber(readEnd int) int {
 	number := lowestPipeNumber
 	for fd := number; fd <= number+spareNumbers; fd++ {
-		if isInheritable(fd) {
+		if isInheritable(fd) || fd == readEnd {
 			number = fd + 1
 		}
 	}
@@ -73,16 +84,13 @@ func isInheritable(fd int) bool {
 
 // handOver closes this program's write end, once the command has it.
 func (p *workPipe) handOver() {
-	if p != nil {
-		_ = p.write.Close()
-	}
+	_ = p.write.Close()
+	// Passing the read end to the guardian has made it blocking.
+	p.withReadEnd(func(fd int) { _ = unix.SetNonblock(fd, true) })
 }
 
 // isOpen reports whether some process has the write end.
 func (p *workPipe) isOpen() bool {
-	if p == nil {
-		return false
-	}
 	isAtEnd := false
 	p.withReadEnd(func(fd int) {
 		var discarded [4096]byte
@@ -100,9 +108,6 @@ func (p *workPipe) withReadEnd(use func(fd int)) {
 }
 
 func (p *workPipe) close() {
-	if p == nil {
-		return
-	}
 	for _, f := range append(p.copies, p.read, p.write) {
 		_ = f.Close()
 	}
