@@ -119,11 +119,12 @@ func TestLaterColumnsKeepTheirMeaning(t *testing.T) {
 	for line, want := range map[string]entry{
 		"1 1798555849610 1798555861229 0 1798555861229 1798555859625 3396": {since: since, last: last, sure: last, used: then, watched: 3396},
 		"1 1798555849610 1798555861229 1798555889595 1798555859625 0 0 1798555859625 2003": {
-			since: since, last: last, ends: 1798555889595, sure: then, renewed: then, period: 2003,
+			since: since, last: last, ends: 1798555889595, sure: last, renewed: then, period: 2003, // an idle time may have given sure
 		},
+		"1 1798555849610 1798555861229 0 1798555859625 0 0 0 0 0 0 0 0 0 1":       {since: since, last: last, sure: then},
 		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":     {since: since, last: last, sure: last, young: 1798555849214},
 		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 1798555849610 7": {since: since, last: last, sure: last, first: since, key: 7},
-		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 0 0 1798555849610 -3 later": {
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 0 0 1798555849610 -3 1 later": {
 			since: since, last: last, sure: last, keptAccess: since, clock: -3,
 		},
 	} {
@@ -153,16 +154,15 @@ func TestAWatchSharesItsAges(t *testing.T) {
 		t.Errorf("the older age did not win: %v, %v", own, word)
 	}
 
-	renewed, strict := inspect.Expiry{At: now.Add(time.Hour)}, open()
+	renewed := inspect.Expiry{At: now.Add(time.Hour)}
 	if own, word := open().Since(old.ID, token, renewed, now); !own.Equal(since) || !word.Equal(since) {
 		t.Errorf("renewed during the watch: %v, %v", own, word)
 	}
 	if own, word := open().Since(old.ID, "1", renewed, now); !own.Equal(since) || !word.IsZero() {
 		t.Errorf("a value that names no holder has a new TTL: %v, %v", own, word)
 	}
-	strict.Strict = true
-	if own, word := strict.Since(old.ID, token, renewed, now); !own.IsZero() || !word.IsZero() {
-		t.Errorf("a release relies on %v", own)
+	if !open().SeenSince(old.ID, token, renewed, now, false).IsZero() {
+		t.Error("a release relies on the time before the renewal")
 	}
 	now = now.Add(maxWatched)
 	if own, _ := open().Since(old.ID, token, renewed, now); !own.IsZero() {
@@ -179,8 +179,8 @@ func TestAReleaseTrustsNoSavedAgeOfANonUniqueValue(t *testing.T) {
 			Owners: []inspect.Owner{{Token: "worker-1", Holds: true}}, HeldSince: now.Add(-time.Hour), HeldIsMinimum: true,
 		}
 		ages.Record(now, []*inspect.Lock{l})
-		ages.Strict, now = true, now.Add(idle)
-		_, word := ages.Since(l.ID, "worker-1", l.Expiry, now.Add(-idle))
+		now = now.Add(idle)
+		word := ages.SeenSince(l.ID, "worker-1", l.Expiry, now.Add(-idle), true)
 		if !word.IsZero() {
 			t.Errorf("with an idle time of %s, the age counts from %v", idle, word)
 		}
@@ -216,7 +216,7 @@ func TestARenewalThatAWatchSawEndsTheProvenAge(t *testing.T) {
 	now = now.Add(time.Second)
 	ages := Open(dir, []string{"a"}, clock)
 	ages.Strict = true
-	since, _ := ages.Since(read.ID, "t", read.Expiry, now)
+	since := ages.SeenSince(read.ID, "t", read.Expiry, now, false)
 	if !since.Equal(watched.LastRenewal) {
 		t.Errorf("a release takes the hold to be unchanged for %v", now.Sub(since))
 	}
@@ -242,9 +242,8 @@ func TestANewExpiryEndsTheProvenAgeWhateverTheIdleTime(t *testing.T) {
 	l.Idle = inspect.Known(time.Hour + time.Minute)
 	ages.Record(now, []*inspect.Lock{&l})
 
-	ages.Strict = true
-	since, _ := ages.Since(l.ID, "t", l.Expiry, now)
-	if since.Before(renewed) || since.After(renewed.Add(time.Second)) {
+	since := ages.SeenSince(l.ID, "t", l.Expiry, now, false)
+	if !since.Equal(now) {
 		t.Errorf("a release takes the hold to be unchanged for %v, and it was renewed %v ago", now.Sub(since), now.Sub(renewed))
 	}
 }
@@ -288,16 +287,13 @@ func TestTheLastRenewalFollowsTheExpiry(t *testing.T) {
 	now = seen.Add(14 * s)
 	for name, c := range map[string]struct {
 		expiry time.Duration
-		strict bool
 		want   time.Time
 	}{
-		"the same expiry":   {28 * s, false, l.LastRenewal},
-		"one more renewal":  {38 * s, false, seen.Add(8 * s)},
-		"a longer TTL":      {time.Hour, false, now},
-		"an earlier expiry": {16 * s, false, time.Time{}},
-		"for a release":     {28 * s, true, time.Time{}},
+		"the same expiry":   {28 * s, l.LastRenewal},
+		"one more renewal":  {38 * s, seen.Add(8 * s)},
+		"a longer TTL":      {time.Hour, now},
+		"an earlier expiry": {16 * s, time.Time{}},
 	} {
-		ages.Strict = c.strict
 		last, period := ages.RenewedBefore(l.ID, "t", inspect.Expiry{At: seen.Add(c.expiry)})
 		if !last.Equal(c.want) || !last.IsZero() && period != 10*s {
 			t.Errorf("%s: %v, every %v", name, last, period)
@@ -306,10 +302,8 @@ func TestTheLastRenewalFollowsTheExpiry(t *testing.T) {
 
 	// The same token may have been written again with a shorter TTL, later than the estimate says.
 	l.Expiry.At, l.LastRenewal = seen.Add(38*s), seen.Add(8*s)
-	ages.Strict = false
 	ages.Record(now, []*inspect.Lock{l})
-	ages.Strict = true
-	since, _ := ages.Since(l.ID, "t", l.Expiry, now)
+	since := ages.SeenSince(l.ID, "t", l.Expiry, now, false)
 	if since.Before(now) {
 		t.Errorf("a release takes the hold to be unchanged for %v", now.Sub(since))
 	}

@@ -57,11 +57,10 @@ func TestAReleaseTrustsTheAgeOfAReusableTokenOnlyWhileItIsSeen(t *testing.T) {
 		}
 		now = now.Add(c.after)
 		ages, used := open(), now
-		ages.Strict = true
 		if c.isUntouched {
 			used = first
 		}
-		own, _ := ages.Since(l.ID, randomToken, never, used)
+		own := ages.SeenSince(l.ID, randomToken, never, used, false)
 		if own.Equal(l.HeldSince) != c.want {
 			t.Errorf("%s: the age counts from %v", name, own)
 		}

@@ -10,7 +10,7 @@ type entry struct {
 	since int64 // there is no evidence of another hold since then
 	last  int64 // the last read
 	ends  int64 // 0 for never
-	sure  int64 // the age is proven, and every read has confirmed the same hold since then
+	sure  int64 // the first read of the hold; every later one has confirmed it, and its expiry
 	used  int64 // the key's last access by another client, 0 if unknown
 	// watched is for how long after last a running watch will have written a newer entry.
 	watched int64

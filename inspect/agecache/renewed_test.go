@@ -89,8 +89,8 @@ func TestAReleaseTrustsTheAgeOfAUniqueTokenWhateverTheIdleTime(t *testing.T) {
 			ages.Record(now, []*inspect.Lock{l})
 			now = now.Add(time.Minute)
 		}
-		ages.Strict = true
-		own, word := ages.Since(inspect.ID{Key: "lock:a"}, randomToken, ends, now)
+		own := ages.SeenSince(inspect.ID{Key: "lock:a"}, randomToken, ends, now, false)
+		word := ages.SeenSince(inspect.ID{Key: "lock:a"}, randomToken, ends, now, true)
 		if !own.Equal(began) || !word.IsZero() {
 			t.Errorf("without a TTL is %v: a unique token is held since %v, and another value since %v", never, own, word)
 		}

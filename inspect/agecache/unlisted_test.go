@@ -34,8 +34,7 @@ func TestTheAgeOfAnUnlistedKeyIsNotForARelease(t *testing.T) {
 		}
 
 		_, shown := ages.Since(id, "worker-7", read.Expiry(), read.ReadAt())
-		ages.Strict = true
-		strict, _ := ages.Since(id, "worker-7", read.Expiry(), read.ReadAt())
+		strict := ages.SeenSince(id, "worker-7", read.Expiry(), read.ReadAt(), false)
 		if shown.Sub(start) != c.wantShown || strict.Sub(start) != c.wantStrict {
 			t.Errorf("%s: shown since %v, for a release since %v", name, shown.Sub(start), strict.Sub(start))
 		}

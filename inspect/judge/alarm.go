@@ -127,7 +127,7 @@ func (a *alarm) isOfHold() bool {
 	return a.stuck || a.evidence.wait.deadlocked || a.reported&^CauseConvoy != 0
 }
 
-func (c *Case) holdID() holdID { return holdID{c.track.tracked, c.track.firstSeen} }
+func (c *Case) holdID() holdID { return holdID{c.track.tracked, c.track.firstSeen()} }
 
 // blockingHoldHasEnded reports whether the lock was blocking clients at its last step, with a hold that is now over.
 func (c *Case) blockingHoldHasEnded() bool {

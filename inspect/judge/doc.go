@@ -23,7 +23,8 @@
 //     takes back a renewal that a trace shows to be a release and an acquisition.
 //   - hot.go, overrun.go, lost*.go and failover.go detect those conditions. count.go follows a value that only rises.
 //   - refutation.go decides when tokens without a quorum are only a race or a leftover.
-//   - buildlock.go builds the Lock, and age.go decides its HeldSince. gaps.go keeps a time without replies out of it.
+//   - buildlock.go builds the Lock, and age.go decides its HeldSince. gaps.go keeps a time without replies out of it,
+//     and inheritedidle.go an idle time that may be false. startbounds.go has the record of each bound and its source.
 //   - memory.go has what other runs have seen, and reported.go keeps the part from another machine apart.
 //   - order.go has the order of locks in snapshots and JSON, which must not change.
 //   - otherstores.go has what differs for the stores other than Redis.

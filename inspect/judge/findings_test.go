@@ -67,7 +67,7 @@ func TestLockFindings(t *testing.T) {
 				l.Habits, l.Idle, l.Expiry = behaviour, evidence.Known(8*time.Second), in(22*time.Second)
 			}), Track{samples: 1}, "", ""},
 		{"its library renews, and we watched it run down", base(func(l *Lock) { l.Habits, l.Expiry = behaviour, in(8*time.Second) }),
-			Track{samples: 22, firstSeen: evidence.MomentOf(ago(22 * time.Second))}, "renewal-stopped low", "Not renewed for 22s"},
+			Track{samples: 22, start: startBounds{firstPoll: evidence.MomentOf(ago(22 * time.Second))}}, "renewal-stopped low", "Not renewed for 22s"},
 		{"ends far apart", base(func(l *Lock) {
 			l.Copies = append(l.Copies, Copy{Node: "n2", Answer: AnswerHeld, Expiry: in(20 * time.Second)},
 				Copy{Node: "n3", Answer: AnswerOther, Expiry: in(time.Hour)})

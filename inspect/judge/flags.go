@@ -34,7 +34,7 @@ func (c *Case) flags() []Flag {
 	if tr := c.track; !bare || l.Votes.Agree+c.verdict.Silent == l.Votes.Of {
 		tr.bareSince = 0
 	} else if tr.bareSince == 0 {
-		tr.bareSince = tr.firstSeen
+		tr.bareSince = tr.firstSeen()
 	}
 
 	if l.State == Expired {
@@ -70,8 +70,8 @@ func (c *Case) flags() []Flag {
 func (c *Case) raceOverAt() time.Time {
 	tr := c.track
 	v := &c.verdict
-	since := cmp.Or(tr.bareSince, tr.firstSeen).Time()
-	startSeen := c.steps > 0 && (tr.absentAt != 0 || tr.reset)
+	since := cmp.Or(tr.bareSince, tr.firstSeen()).Time()
+	startSeen := c.steps > 0 && (tr.start[pollWithout] != 0 || tr.reset)
 	onlyUnreachableLack := v.Agree+v.Silent == len(c.ballots)
 	hadOutage := func(b *Ballot) bool { return b.voteKnown() && c.lastOutage[b.Node.Name].After(since) }
 	if !startSeen || onlyUnreachableLack || slices.ContainsFunc(c.ballots, hadOutage) {

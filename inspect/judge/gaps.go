@@ -44,7 +44,7 @@ func (c *Case) followsGap(b *Ballot, since time.Time) bool {
 
 // appearedInGap reports whether a gap hides when a new holder acquired the lock.
 func (c *Case) appearedInGap(h holder) bool {
-	absentAt := c.track.absentAt
+	absentAt := c.track.start[pollWithout]
 	return absentAt != 0 && slices.ContainsFunc(c.ballots, func(b *Ballot) bool {
 		return c.followsGap(b, absentAt.Time()) && b.has(h)
 	})
@@ -75,13 +75,12 @@ func (c *Case) gapMayHideNewHold(h holder) bool {
 // The time without a seen release is kept, with the gap as one slow poll, so that repeated gaps only delay an alarm.
 func (c *Case) widenAge() {
 	tr := c.track
-	seenSinceLastGap := time.Duration(max(0, c.lastQuorumAt(tr.tracked)-tr.firstSeen))
+	seenSinceLastGap := time.Duration(max(0, c.lastQuorumAt(tr.tracked)-tr.firstSeen()))
 	seen := tr.seenBeforeGaps + seenSinceLastGap + shortestGap(c.interval)
-	absentAt := tr.absentAt
-	absentBefore := tr.absentBefore
+	before := tr.start
 	tr.resetAge(c.now)
 	tr.seenBeforeGaps = seen
-	tr.absentAt = absentAt
-	tr.absentBefore = absentBefore
+	tr.start[pollWithout] = before[pollWithout]
+	tr.start[runWithout] = before[runWithout]
 	tr.beganInGap = true
 }

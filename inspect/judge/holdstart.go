@@ -7,7 +7,7 @@ import (
 	"dlock/inspect/trace"
 )
 
-// This file has the starts of holds that this run's polls have not seen. HeldSince stays a lower bound for a release.
+// This file has the starts of holds that this run's polls have not seen.
 
 const (
 	// StartSlack is how long before the poll that saw a hold begin it may have been acquired.
@@ -24,7 +24,7 @@ func (c *Case) recallsStart() bool {
 		return false
 	}
 	isNear := func(m evidence.Moment) bool { return m != 0 && l.HeldSince.Sub(m.Time()).Abs() <= startPrecision }
-	return tr.reportedStart && isNear(tr.reportedAt) || c.stated != nil && isNear(tr.absentBefore)
+	return tr.reportedStart && isNear(tr.start[exporter]) || c.stated != nil && isNear(tr.start[runWithout])
 }
 
 // StartBound is a time at which the present hold had not begun, for a later run, or zero. Without it that run could not
@@ -55,9 +55,9 @@ func (c *Case) followTracedRelease() {
 
 	end := evidence.MomentOf(released)
 	isEarlier := func(m evidence.Moment) bool { return m != 0 && m < end }
-	if isEarlier(tr.firstSeen) || isEarlier(tr.heldAt) || isEarlier(tr.reportedAt) {
+	if isEarlier(tr.start.earliest(startSource.isLocal).at) || isEarlier(tr.start[exporter]) {
 		tr.resetAge(acquired)
 		tr.resetRenewals(c.now)
-		tr.absentAt = end
+		tr.start[pollWithout] = end
 	}
 }

@@ -51,7 +51,7 @@ func (c *Case) compareNodes() nodeChanges {
 			c.noteLostCopy(&changes, n, before, &last.Sample)
 		case !hadIt && has:
 			changes.gained = append(changes.gained, b.Node.Name)
-			changes.late = changes.late || b.Sample.AbsentAt().After(tr.firstSeen.Time().Add(propagationTime))
+			changes.late = changes.late || b.Sample.AbsentAt().After(tr.firstSeen().Time().Add(propagationTime))
 		}
 	}
 

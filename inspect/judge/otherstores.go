@@ -189,8 +189,8 @@ func (c *Case) rememberListed() {
 	tr := c.track
 	at := evidence.MomentOf(recorded)
 	// A row lock is held before it is visible. Any other hold began after the lock was last seen without it.
-	if at >= tr.absentAt || c.isRowLock() {
-		tr.noteHeldAt(at)
+	if at >= tr.start[pollWithout] || c.isRowLock() {
+		tr.start.note(earlierSighting, recorded)
 	}
 }
 

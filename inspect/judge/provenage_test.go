@@ -19,6 +19,12 @@ func TestReportedHoldTimesMakeNoLockOverdueForARelease(t *testing.T) {
 			t.Errorf("reported: %t, and proven: %[1]t", isReported)
 		}
 	}
+	for ownLimit, want := range map[time.Duration]bool{time.Minute: true, 2 * time.Hour: false} {
+		g.OwnLimit = ownLimit
+		if l.ProvenOverdue(g, plannedAt) != want {
+			t.Errorf("with this machine's limit of %v, overdue is not %t", ownLimit, want)
+		}
+	}
 }
 
 func TestOnlyAProvenAgeMakesALockOverdueForARelease(t *testing.T) {
@@ -50,9 +56,10 @@ func TestPollsDoNotProveTheAgeOfANonUniqueValue(t *testing.T) {
 	}{
 		"unique":           {token: randomToken, expiry: noTTL, want: true},
 		"no TTL":           {token: "1", expiry: noTTL},
-		"no TTL, but idle": {token: "locked", expiry: noTTL, idle: time.Hour, want: true},
-		"the same TTL":     {token: "1", expiry: inAMinute, want: true},
-		"a new TTL":        {token: "1", expiry: inAMinute, renewed: plannedAt.Add(-5 * time.Second)},
+		"no TTL, but idle": {token: "locked", expiry: noTTL, idle: time.Hour},
+		"the same TTL":     {token: "1", expiry: inAMinute, idle: time.Hour, want: true},
+		"it is accessed":   {token: "1", expiry: inAMinute},
+		"a new TTL":        {token: "1", expiry: inAMinute, idle: time.Hour, renewed: plannedAt.Add(-5 * time.Second)},
 	} {
 		l := heldBy(c.token, copyWith(c.token, c.expiry))
 		l.Findings, l.Expiry = []Finding{{ID: evidence.FindingOverdue}}, c.expiry

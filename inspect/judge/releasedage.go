@@ -20,7 +20,7 @@ func (tr *Track) Released(r *Result, now time.Time) {
 		return
 	}
 	open := tr.open()
-	if open.tracked.token == r.Plan.StoredToken() && tr.firstSeen < evidence.MomentOf(r.At) {
+	if open.tracked.token == r.Plan.StoredToken() && tr.firstSeen() < evidence.MomentOf(r.At) {
 		open.resetAge(now)
 		open.close()
 	}

@@ -32,9 +32,9 @@ func (c *Case) applyReport() {
 		return
 	}
 
-	tr.reportedAt = tr.firstSeen
+	tr.start[exporter] = tr.firstSeen()
 	if c.needsUpperBound() {
-		tr.absentBefore = max(tr.absentBefore, evidence.MomentOf(r.NotBefore))
+		tr.start.note(runWithout, r.NotBefore)
 	}
 	since := r.Since
 	if !since.Equal(r.SinceIfRepeated) && tr.lastRead.Repeats(token) {
@@ -44,7 +44,7 @@ func (c *Case) applyReport() {
 		return
 	}
 	if !c.restartedSince(since) {
-		tr.reportedAt = min(tr.reportedAt, evidence.MomentOf(since))
+		tr.start.note(exporter, since)
 		tr.reportedStart = r.StartSeen
 	}
 	if tr.renewals == 0 {
@@ -66,44 +66,41 @@ func (c *Case) forgetReportedRenewal() {
 	if !reported.Liveness(c.now).Missed() {
 		return
 	}
-	tr.resetRenewals(tr.firstSeen.Time())
-	tr.fullTTL = max(0, reported.TTL-tr.firstSeen.Time().Sub(reported.Last)) // what was left at the first read
+	tr.resetRenewals(tr.firstSeen().Time())
+	tr.fullTTL = max(0, reported.TTL-tr.firstSeen().Time().Sub(reported.Last)) // what was left at the first read
 }
 
 // addReportedAge lengthens the age of the lock, and notes what it was without the report.
 func (c *Case) addReportedAge() {
 	l := c.lock
 	tr := c.track
-	if tr.reportedAt == 0 {
+	reported := tr.start[exporter]
+	if reported == 0 {
 		return
 	}
 	l.renewalIsReported = tr.hasOnlyReportedRenewal()
-	l.ownSince = evidence.MomentOf(c.now)
-	if !l.HeldSince.IsZero() && !l.ageAssumed() {
-		l.ownSince = evidence.MomentOf(l.HeldSince)
-	}
-	if tr.reportedAt < min(tr.firstSeen, l.ownSince) && !l.startSeen() {
-		isAssumedOlder := l.ageAssumed() && l.HeldSince.Before(tr.reportedAt.Time())
-		if !isAssumedOlder {
-			l.HeldSince = tr.reportedAt.Time()
-			l.HeldIsMinimum = true
-			l.EstimatedSince = time.Time{}
-		}
+	l.start.hasReport = true
+	own := bound{evidence.MomentOf(l.HeldSince), l.start.source}
+	isOlder := reported < tr.firstSeen() && (own.at == 0 || reported < own.at)
+	if isOlder && !l.startSeen() {
+		l.start.own = own
+		l.start.ownIsMinimum = l.HeldIsMinimum
+		l.EstimatedSince = time.Time{}
+		l.setAge(bound{reported, exporter}, true)
 	}
 }
 
 // WithoutReport returns the lock with only the age and the renewals that dlock has seen on this machine. Its
 // status stays. It returns l itself if there was no [Report] about it.
 func (l *Lock) WithoutReport() *Lock {
-	if l.ownSince == 0 {
+	if !l.start.hasReport {
 		return l
 	}
 	own := *l
-	own.ownSince = 0
-	own.startIsRecalled = false
-	if !l.ageAssumed() {
-		own.HeldSince = l.ownSince.Time()
-		own.HeldIsMinimum = !l.startSeen()
+	own.start.hasReport = false
+	own.start.isRecalled = false
+	if l.start.source == exporter {
+		own.setAge(l.start.own, l.start.ownIsMinimum)
 	}
 	// The first renewal may be the reported one, and it takes two more to measure a period.
 	if l.Renewals < 3 {

@@ -88,9 +88,9 @@ func (c *Case) isPresentHold(h *holds.Hold) bool {
 	if !tr.lastRead.Repeats(tr.tracked.token) {
 		return true
 	}
-	began := tr.absentAt.Time()
+	began := tr.start[pollWithout].Time()
 	if tr.reset {
-		began = tr.firstSeen.Time().Add(-2 * c.interval)
+		began = tr.firstSeen().Time().Add(-2 * c.interval)
 	}
 	return h.Start.After(began) || h.Refused.Last.After(began)
 }
@@ -123,6 +123,7 @@ func (c *Case) classifyRunning() {
 		s.group = c.group()
 	}
 	s.Verdict = holds.Judge(s.group, s.Running, c.now)
+	l.isOverdueByIdleTime = l.verdictByIdleTime(s.group, c.now).Overdue
 	l.flagStated(s.Verdict)
 	if l.lapsed {
 		s.RecallLapse(&s.Verdict, lapsedSince, c.now)

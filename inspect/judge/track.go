@@ -38,11 +38,7 @@ type Track struct {
 	lastQuorum evidence.Moment
 
 	// The remaining fields are about the tracked holder.
-	firstSeen  evidence.Moment
-	heldAt     evidence.Moment // it already held the lock at this time; see [Track.noteHeldAt]
-	provenAt   evidence.Moment // like heldAt, as far as a release may rely on it
-	reportedAt evidence.Moment // like heldAt, according to a [Report]; it is set if there was any
-	absentAt   evidence.Moment // it did not have its quorum yet at this time
+	start      startBounds
 	usedBefore evidence.Moment // the last access to the key, if an earlier dlock run has reset the idle time
 	fullTTL    time.Duration
 }
@@ -229,7 +225,7 @@ func (c *Case) rememberTracked(s holder) {
 		c.widenAge()
 	} else if c.isAttemptInQuarantine() { // its hold has not begun
 		tr.resetAge(c.now)
-		tr.absentAt = tr.firstSeen
+		tr.start[pollWithout] = tr.firstSeen()
 	}
 	if tr.samples == 0 || c.hasNewSample && tr.samples < math.MaxInt16 {
 		tr.samples++
@@ -239,7 +235,7 @@ func (c *Case) rememberTracked(s holder) {
 
 	c.rememberAge()
 	c.restoreAge()
-	predatesFirstPoll := tr.samples == 1 && tr.absentAt == 0
+	predatesFirstPoll := tr.samples == 1 && tr.start[pollWithout] == 0
 	if predatesFirstPoll && c.Memory != nil && !s.tokenUnknown {
 		c.recallEarlierRuns()
 		c.applyReport()
@@ -252,25 +248,20 @@ func (c *Case) rememberTracked(s holder) {
 func (c *Case) startTracking(s holder) {
 	tr := c.track
 	tr.tracked = s
-	tr.firstSeen = evidence.MomentOf(c.now)
+	tr.start = startBounds{firstPoll: evidence.MomentOf(c.now)}
 	tr.samples = 0
 	tr.fullTTL = 0
-	tr.heldAt = 0
-	tr.provenAt = 0
-	tr.reportedAt = 0
 	tr.reportedStart = false
-	tr.granted = 0
 	tr.usedBefore = 0
-	tr.absentBefore = 0
 	tr.seenBeforeGaps = 0
 	tr.resetRenewals(c.now)
 	tr.ttlDifferSamples = 0
 	tr.reset = false
 	tr.bareSince = 0
 
-	tr.absentAt = evidence.MomentOf(c.notBefore(s))
+	tr.start[pollWithout] = evidence.MomentOf(c.notBefore(s))
 	if slices.ContainsFunc(tr.contention().otherHolders, func(h Hold) bool { return h.Token == s.token }) {
-		tr.absentAt = 0 // it has shared the lock for an unknown time, and only now comes first
+		tr.start[pollWithout] = 0 // it has shared the lock for an unknown time, and only now comes first
 	}
 	tr.beganInGap = c.appearedInGap(s)
 }

@@ -22,7 +22,7 @@ type details struct {
 	seenBeforeGaps time.Duration // how long the tracked value was seen before gaps restarted its age
 
 	goneAt    evidence.Moment
-	bareSince evidence.Moment // firstSeen, if a reachable node left the tracked holder a bare quorum; survives resetAge
+	bareSince evidence.Moment // the first poll, if a reachable node left the tracked holder a bare quorum; survives resetAge
 	voteLoss  *voteLoss       // nil if there is none, or once it has an event
 	contended *contention     // nil for none
 	turnover  *turnover       // nil unless its tokens have changed quickly
@@ -33,8 +33,6 @@ type details struct {
 
 	// The remaining fields are about the holder whose age and renewals are tracked.
 	tracked       holder
-	granted       evidence.Moment // when the quorum was granted, from the fencing keys
-	absentBefore  evidence.Moment // like Track.absentAt, according to an earlier run
 	lastRenewal   evidence.Moment
 	beforeRenewal evidence.Moment // the last read without that renewal; zero if this run has not seen one
 	round         evidence.Moment // when the current or last renewal began
@@ -53,7 +51,7 @@ func (tr *Track) usualDetails() details {
 		return details{}
 	}
 	h := holder{held: true, token: tr.lastRead.OnlyToken()}
-	return details{holder: h, lastOwner: h.token, tracked: h, round: tr.firstSeen}
+	return details{holder: h, lastOwner: h.token, tracked: h, round: tr.firstSeen()}
 }
 
 func (tr *Track) open() openTrack {

@@ -3,8 +3,6 @@ package judge
 import (
 	"maps"
 	"time"
-
-	"dlock/inspect/evidence"
 )
 
 // restoration is a recent undo: the lock as it was before its release, and the restored token.
@@ -33,14 +31,13 @@ func (t *History) Restored(undo Result, now time.Time) {
 func (c *Case) restoreAge() {
 	tr := c.track
 	r, ok := c.restored[c.id.Key]
-	if !ok || tr.tracked.token != r.token || tr.firstSeen.Time().Sub(r.at) > longPause(c.interval) {
+	if !ok || tr.tracked.token != r.token || tr.firstSeen().Time().Sub(r.at) > longPause(c.interval) {
 		return
 	}
-	tr.heldAt = evidence.MomentOf(r.was.HeldSince)
-	tr.provenAt = evidence.MomentOf(r.was.ProvenSince())
-	tr.absentAt = 0
-	tr.absentBefore = 0
-	if !r.was.HeldIsMinimum && tr.provenAt == tr.heldAt {
-		tr.granted = tr.heldAt
+	tr.start = startBounds{firstPoll: tr.firstSeen(), exporter: tr.start[exporter]}
+	tr.start.note(idleTime, r.was.HeldSince)
+	tr.start.note(earlierSighting, r.was.SeenSince())
+	if r.was.ProvenAge(r.at).Exact {
+		tr.start.note(grant, r.was.HeldSince)
 	}
 }

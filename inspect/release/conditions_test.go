@@ -38,26 +38,29 @@ func TestCheck(t *testing.T) {
 		lock       *inspect.Lock
 		want       Reason
 	}{
-		"no condition":              {Conditions{}, with(with(lock(time.Hour, 0), unknownTTL), inPostgres), Selected},
-		"the hold":                  {Conditions{Hold: holdCondition(t, "no-ttl")}, lock(0, 0), Selected},
-		"another hold":              {Conditions{Hold: holdCondition(t, "no-ttl")}, lock(time.Hour, 0), OtherHold},
-		"no TTL":                    {noExpiry, lock(0, 0), Selected},
-		"a TTL":                     {noExpiry, lock(time.Hour, 0), HasTTL},
-		"an unknown TTL":            {noExpiry, with(lock(0, 0), unknownTTL), TTLUnknown},
-		"a session":                 {noExpiry, with(lock(0, 0), inPostgres), EndsWithSession},
-		"overdue":                   {Conditions{Overdue: true}, with(lock(time.Hour, 0), overdue), Selected},
-		"not overdue":               {Conditions{Overdue: true}, lock(time.Hour, 0), NotOverdue},
-		"idle for long enough":      {old, lock(time.Second, 10*time.Minute), Selected},
-		"seen for long enough":      {old, with(lock(0, 0), heldSince(time.Hour, true)), Selected},
-		"seen to begin":             {old, with(lock(0, 0), heldSince(time.Minute, false)), Young},
-		"just read":                 {old, lock(0, 0), AgeUnproven},
-		"outlasts the watch":        {old, lock(2*time.Minute, 9*time.Minute), AgeUnproven},
-		"expires during the watch":  {old, lock(2*time.Minute, 0), ExpiresFirst},
-		"expires soon":              {old, lock(30*time.Second, 0), Expiring},
-		"no expiry to compare":      {old, with(lock(0, 0), unknownTTL), Unprovable},
-		"an old session lock":       {old, with(with(lock(0, 0), inPostgres), heldSince(time.Hour, true)), Selected},
-		"a young session lock":      {old, with(with(lock(0, 0), inPostgres), heldSince(time.Minute, false)), Young},
-		"a session lock of any age": {old, with(lock(0, time.Hour), inPostgres), Unprovable},
+		"no condition":                {Conditions{}, with(with(lock(time.Hour, 0), unknownTTL), inPostgres), Selected},
+		"the hold":                    {Conditions{Hold: holdCondition(t, "no-ttl")}, lock(0, 0), Selected},
+		"another hold":                {Conditions{Hold: holdCondition(t, "no-ttl")}, lock(time.Hour, 0), OtherHold},
+		"no TTL":                      {noExpiry, lock(0, 0), Selected},
+		"a TTL":                       {noExpiry, lock(time.Hour, 0), HasTTL},
+		"an unknown TTL":              {noExpiry, with(lock(0, 0), unknownTTL), TTLUnknown},
+		"a session":                   {noExpiry, with(lock(0, 0), inPostgres), EndsWithSession},
+		"overdue":                     {Conditions{Overdue: true}, with(lock(time.Hour, 0), overdue), Selected},
+		"not overdue":                 {Conditions{Overdue: true}, lock(time.Hour, 0), NotOverdue},
+		"idle for long enough":        {old, idleForAnHour(replyWithTTL(unique)), AgeUnproven},
+		"granted long ago":            {old, grantedAnHourAgo(unique), Selected},
+		"a constant, left alone":      {old, stored{"a", constant, start.Add(time.Hour), time.Hour}.read(start), Selected},
+		"a constant that is accessed": {old, with(stored{"a", constant, start.Add(time.Hour), 0}.read(start), seenForAnHour), AgeUnproven},
+		"seen for long enough":        {old, with(lock(0, 0), heldSince(time.Hour, true)), Selected},
+		"seen to begin":               {old, with(lock(0, 0), heldSince(time.Minute, false)), Young},
+		"just read":                   {old, lock(0, 0), AgeUnproven},
+		"outlasts the watch":          {old, lock(2*time.Minute, 9*time.Minute), AgeUnproven},
+		"expires during the watch":    {old, lock(2*time.Minute, 0), ExpiresFirst},
+		"expires soon":                {old, lock(30*time.Second, 0), Expiring},
+		"no expiry to compare":        {old, with(lock(0, 0), unknownTTL), Unprovable},
+		"an old session lock":         {old, with(with(lock(0, 0), inPostgres), heldSince(time.Hour, true)), Selected},
+		"a young session lock":        {old, with(with(lock(0, 0), inPostgres), heldSince(time.Minute, false)), Young},
+		"a session lock of any age":   {old, with(lock(0, 0), inPostgres), Unprovable},
 	} {
 		got := c.conditions.Check(c.lock, c.lock.Owners[0], start)
 		if got != c.want {
@@ -255,7 +258,7 @@ func TestAConstantValueIsNoOlderThanItsLastRenewal(t *testing.T) {
 		renewed time.Duration
 		want    Reason
 	}{{constant, 40 * time.Second, AgeUnproven}, {constant, 2 * time.Minute, Selected}, {unique, 40 * time.Second, Selected}} {
-		l := stored{key: "a", token: c.token, expires: start.Add(time.Hour)}.read(start)
+		l := stored{key: "a", token: c.token, expires: start.Add(time.Hour), idle: time.Hour}.read(start)
 		l.HeldSince, l.Renewals, l.LastRenewal = start.Add(-time.Hour), 9, start.Add(-c.renewed)
 		got := Conditions{HeldFor: time.Minute}.Check(l, l.Owners[0], start)
 		if got != c.want {
@@ -277,7 +280,7 @@ func TestATimestampProvesNoAge(t *testing.T) {
 }
 
 func TestOverdueNeedsAUsualHoldTimeOrAProvenAge(t *testing.T) {
-	l := stored{key: "a", token: unique, expires: start.Add(time.Hour)}.read(start)
+	l := stored{key: "a", token: unique, expires: start.Add(time.Hour), idle: time.Minute}.read(start)
 	l.Findings = []inspect.Finding{{ID: evidence.FindingOverdue}}
 	c := Conditions{Overdue: true, HeldFor: time.Hour}
 	proven := c.Exclusion(l, nil, start)

@@ -19,9 +19,9 @@ const (
 
 // stored is a key on one node.
 type stored struct {
-	key, token string    // the token is "" if the key is absent
-	expires    time.Time // zero for no TTL
-	idle       time.Duration
+	key, token string        // the token is "" if the key is absent
+	expires    time.Time     // zero for no TTL
+	idle       time.Duration // dlock has seen the hold for that long too
 }
 
 func (s stored) read(at time.Time) *inspect.Lock {
@@ -29,6 +29,9 @@ func (s stored) read(at time.Time) *inspect.Lock {
 	c := inspect.Copy{Node: "n1", SampledAt: at, Answer: inspect.AnswerFree}
 	if s.token != "" {
 		l.State, l.Expiry, l.Idle = inspect.Held, inspect.Expiry{At: s.expires, Never: s.expires.IsZero()}, inspect.Known(s.idle)
+		if s.idle > 0 {
+			l.HeldSince, l.HeldIsMinimum = at.Add(-s.idle), true
+		}
 		l.Owners = []inspect.Owner{{Token: s.token, Holds: true, Votes: []string{"n1"}, Expiry: l.Expiry}}
 		c.Answer, c.Token, c.HasToken, c.Expiry, c.Type = inspect.AnswerHeld, s.token, true, l.Expiry, "string"
 	}
@@ -41,12 +44,33 @@ func classified(rules judge.Rules, key string, reply evidence.Sample) *inspect.L
 	rules.Quorum = 1
 	rules.StuckAfter = 10 * time.Minute
 	reply.Asked = &evidence.Trip{Sent: start, Received: start}
-	node := &judge.NodeStatus{Name: "n1", State: judge.NodeUp}
+	node := &judge.NodeStatus{Name: "n1", State: judge.NodeUp, ClockOffset: evidence.Known[time.Duration](0)}
 	ballots := judge.Ballots{{Node: node, Answers: true, Sampled: true, Sample: reply}}
 
 	history := judge.NewHistory(rules)
 	history.Begin(start, time.Second)
 	return history.Step(new(judge.Track), inspect.ID{Key: key}, ballots).Lock
+}
+
+// replyWithTTL is the reply for a string that expires in an hour.
+func replyWithTTL(token string) evidence.Sample {
+	reading := evidence.Decode(dialect.Text("a", token), dialect.Libraries{})
+	return evidence.Sample{Presence: evidence.Present, Life: time.Hour, Reading: reading}
+}
+
+// grantedAnHourAgo is a lock whose stamp proves its age, but not that it is unrenewed.
+func grantedAnHourAgo(token string) *inspect.Lock {
+	reply := replyWithTTL(token)
+	reply.Beside = evidence.BesideOf(dialect.Extra{Granted: start.Add(-time.Hour)})
+	return classified(judge.Rules{}, "a", reply)
+}
+
+// idleForAnHour is a lock that dlock reads for the first time.
+func idleForAnHour(reply evidence.Sample) *inspect.Lock {
+	reply.IdleAsked = true
+	reply.Idle = 3600
+	reply.Touched = &evidence.Trip{Sent: start, Received: start}
+	return classified(judge.Rules{}, "a", reply)
 }
 
 func replyWithoutTTL(e dialect.Entry) evidence.Sample {

@@ -24,6 +24,7 @@ func TestExclusionOf(t *testing.T) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, ago(time.Second), 10*time.Second
 		}, Renewed},
 		"stopped": {func(l *inspect.Lock) {
+			l.HeldSince = ago(time.Hour)
 			l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, ago(time.Minute), 10*time.Second
 		}, Selected},
 	} {

@@ -14,7 +14,7 @@ import (
 type ownedLock struct {
 	first      *inspect.Lock
 	token      string
-	age        time.Duration // at least
+	age        time.Duration // see [apparentAge]
 	hasChanged bool
 }
 

@@ -22,8 +22,9 @@ const (
 	ExpiresFirst // it may be old enough, but expires before a Watch could prove that
 	Unprovable   // it may be old enough, but a Watch cannot prove that
 	Renewed
-	OwnerRunning // its holder was seen running during the watch
-	Estimated    // it is overdue only by an estimate of its age
+	OwnerRunning  // its holder was seen running during the watch
+	Estimated     // it is overdue only by an estimate of its age
+	ReportedLimit // it is overdue only by the hold times that an exporter has seen
 	// Expiring covers the watchdogs that one read cannot show: their TTLs are short.
 	Expiring
 	Ended          // it expired or was released while it was watched for a renewal
@@ -42,6 +43,6 @@ func (r Reason) WatchCanSettle() bool {
 
 // Undecided reports whether the reason is a lack of proof, so that the lock may be as dead as those that are released.
 func (r Reason) Undecided() bool {
-	unproven := []Reason{ExpiresFirst, Unprovable, Estimated, Unguarded, OverLimit}
+	unproven := []Reason{ExpiresFirst, Unprovable, Estimated, ReportedLimit, Unguarded, OverLimit}
 	return r.WatchCanSettle() || slices.Contains(unproven, r)
 }

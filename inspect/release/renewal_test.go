@@ -8,17 +8,23 @@ import (
 )
 
 func TestRenewalWait(t *testing.T) {
-	for _, c := range []struct{ ttl, idle, want time.Duration }{
-		{10 * time.Second, 0, 9 * time.Second},
-		{time.Hour, 0, maxRenewalWait},
-		{time.Hour, time.Minute, 0},
-		{10 * time.Second, 11200 * time.Millisecond, 8 * time.Second},
+	seen := func(ttl, seenFor time.Duration) *inspect.Lock {
+		return stored{"a", unique, start.Add(ttl), seenFor}.read(start)
+	}
+	for name, c := range map[string]struct {
+		lock *inspect.Lock
+		want time.Duration
+	}{
+		"a short TTL":           {seen(10*time.Second, 0), 9 * time.Second},
+		"a long TTL":            {seen(time.Hour, 0), maxRenewalWait},
+		"seen for long":         {seen(time.Hour, time.Minute), 0},
+		"seen for half of it":   {seen(10*time.Second, 10*time.Second), 8 * time.Second},
+		"only an idle time":     {idleForAnHour(replyWithTTL(unique)), maxRenewalWait},
+		"only an earlier grant": {grantedAnHourAgo(unique), maxRenewalWait},
 	} {
-		now := start
-		l := &inspect.Lock{Owners: []inspect.Owner{{Token: "t", Expiry: inspect.Expiry{At: now.Add(c.ttl)}}}, Idle: inspect.Known(c.idle)}
-		got := RenewalWait(l, "t", now)
+		got := RenewalWait(c.lock, unique, start)
 		if got != c.want {
-			t.Errorf("%+v: %v", c, got)
+			t.Errorf("%s: %v", name, got)
 		}
 	}
 }
@@ -61,15 +67,15 @@ func TestAListByOwnerLeavesOutRenewedHolds(t *testing.T) {
 		first, then *inspect.Lock // then is nil if the lock need not be read again
 		want        Reason
 	}{
-		"no TTL":                   {lock(time.Time{}, shortTime), nil, Selected},
+		"no TTL":                   {lock(time.Time{}, shortTime), lock(time.Time{}, shortTime), Selected},
 		"no TTL, and just used":    {lock(time.Time{}, 0), lock(time.Time{}, 0), Selected},
-		"idle":                     {lock(inAnHour, time.Hour), nil, Selected},
+		"seen for long":            {lock(inAnHour, time.Hour), nil, Selected},
 		"known to renew":           {with(fresh(), renews), nil, Renewed},
 		"a TTL that is shared":     {with(with(fresh(), renews), shared), nil, Selected},
 		"another holder renews":    {with(stored{"a", "web-4", inAnHour, 0}.read(start), renews), stored{"a", "web-4", inAnHour, 0}.read(end), Selected},
 		"dead, and just read":      {fresh(), fresh(), Selected},
 		"renewed":                  {fresh(), extended(), Renewed},
-		"old, and renewed":         {with(fresh(), seenForAnHour), extended(), Renewed},
+		"old, and renewed":         {grantedAnHourAgo("web-3"), extended(), Renewed},
 		"its value cannot be read": {fresh(), with(fresh(), func(l *inspect.Lock) { l.Owners = nil }), Selected},
 		"extended by a new reader": {fresh(), with(extended(), shared), Selected},
 		"released":                 {fresh(), stored{key: "a"}.read(end), Ended},
@@ -115,7 +121,7 @@ func TestEachPermitOfAnOwnerHasItsOwnReason(t *testing.T) {
 	}
 }
 
-func TestAnIdleHoldMayExpireWhileOthersAreWatched(t *testing.T) {
+func TestAnOldHoldMayExpireWhileOthersAreWatched(t *testing.T) {
 	var w Watch
 	w.AddOwned(stored{"a", "web-3", start.Add(5 * time.Second), time.Hour}.read(start), "web-3", nil, start)
 	if w.End().Sub(start) != 2500*time.Millisecond || reasonOf(&w, "a") != Selected {

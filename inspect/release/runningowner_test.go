@@ -67,7 +67,8 @@ func TestWhichHoldsOfAnOwnerAreGuarded(t *testing.T) {
 		want []string
 	}{
 		"young, without a TTL":     {young.read(start), []string{"a"}},
-		"old":                      {stored{key: "a", token: "web-3", idle: time.Hour}.read(start), nil},
+		"old":                      {stored{key: "a", token: unique, idle: time.Hour}.read(start), nil},
+		"old, but it may repeat":   {stored{key: "a", token: "web-3", idle: time.Hour}.read(start), []string{"a"}},
 		"its expiry shows a write": {stored{key: "a", token: "web-3", expires: start.Add(time.Hour)}.read(start), nil},
 		"other holders write it":   {with(young.read(start), sharedWithWeb4), nil},
 	} {
@@ -114,12 +115,12 @@ func TestPollingProvesAnAgeOnlyIfItWouldShowAHandover(t *testing.T) {
 		want  time.Duration
 	}{
 		"a unique token":              {lock(unique), unique, polled},
-		"a constant":                  {lock(constant), constant, idle},
+		"a constant":                  {lock(constant), constant, 0},
 		"a constant with a TTL":       {stored{"a", constant, start.Add(time.Hour), idle}.read(start), constant, polled},
-		"a constant with a timestamp": {with(lock(constant), timestamp), constant, idle},
-		"a constant without a plan":   {with(lock(constant), declaredData), constant, idle},
+		"a constant with a timestamp": {with(lock(constant), timestamp), constant, 0},
+		"a constant without a plan":   {with(lock(constant), declaredData), constant, 0},
 		"a session":                   {with(lock(constant), inPostgres), constant, polled},
-		"a second holder":             {with(lock(unique), sharedWithWeb4), "web-4", idle},
+		"a second holder":             {with(lock(unique), sharedWithWeb4), "web-4", 0},
 	} {
 		c.lock.HeldSince = start.Add(-polled)
 		got := ageOfHold(c.lock, c.token, start)

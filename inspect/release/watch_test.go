@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/judge"
 )
@@ -36,17 +37,19 @@ func TestHowLongALockIsWatched(t *testing.T) {
 		wait       time.Duration
 		needsGuard bool
 	}{
-		"proven":                      {byAge, lock(unique, noTTL, time.Hour), false, Selected, 0, false},
+		"proven":                      {byAge, lock(unique, inAnHour, time.Hour), false, Selected, 0, false},
+		"only idle":                   {byAge, idleForAnHour(replyWithTTL(unique)), false, AgeUnproven, time.Minute, false},
 		"partly proven":               {byAge, lock(unique, noTTL, 20*time.Second), false, AgeUnproven, 40 * time.Second, true},
-		"old, and may be reused":      {byAge, with(lock(unique, noTTL, time.Second), seenForAnHour), false, Selected, maxRenewalWait - time.Second, true},
+		"old, and may be reused":      {byAge, with(lock(unique, noTTL, time.Second), seenForAnHour), false, Selected, maxRenewalWait, true},
 		"unproven, with a TTL":        {byAge, lock(unique, inAnHour, 45*time.Second), false, AgeUnproven, 15 * time.Second, false},
 		"too short a TTL":             {byAge, lock(unique, start.Add(time.Second), 0), false, Expiring, 0, false},
 		"old, but expires soon":       {byAge, with(lock(unique, start.Add(time.Second), 0), seenForAnHour), false, Expiring, 0, false},
-		"old, and may be renewed":     {byAge, with(lock(unique, inAnHour, 0), seenForAnHour), false, Selected, maxRenewalWait, false},
-		"old, and named alone":        {alone, with(lock(unique, inAnHour, 0), seenForAnHour), false, Selected, maxRenewalWait, false},
-		"named, and long idle":        {alone, lock(unique, inAnHour, time.Minute), false, Selected, 0, false},
-		"named with its token":        {byToken, with(lock(unique, inAnHour, 0), seenForAnHour), false, Selected, 0, false},
+		"old, and may be renewed":     {byAge, grantedAnHourAgo(unique), false, Selected, maxRenewalWait, false},
+		"old, and named alone":        {alone, grantedAnHourAgo(unique), false, Selected, maxRenewalWait, false},
+		"named, and long seen":        {alone, lock(unique, inAnHour, time.Minute), false, Selected, 0, false},
+		"named with its token":        {byToken, grantedAnHourAgo(unique), false, Selected, 0, false},
 		"constant with an expiry":     {byAge, lock(constant, inAnHour, time.Hour), false, Selected, 0, false},
+		"constant, expiry unproven":   {byAge, lock(constant, inAnHour, 0), false, AgeUnproven, time.Minute, true},
 		"constant, guarded in time":   {byAge, lock(constant, noTTL, time.Hour), true, Selected, 0, false},
 		"constant, read unguarded":    {byAge, lock(constant, noTTL, time.Hour), false, AgeUnproven, time.Minute, true},
 		"constant, dated":             {byAge, with(with(lock(constant, noTTL, time.Hour), timestamp), seenForAnHour), false, AgeUnproven, time.Minute, true},
@@ -54,8 +57,8 @@ func TestHowLongALockIsWatched(t *testing.T) {
 		"constant and shared":         {byAge, with(lock(constant, noTTL, time.Hour), func(l *inspect.Lock) { l.Shared = true }), false, Unprovable, 0, false},
 		"unique and shared":           {byAge, with(lock(unique, noTTL, 0), func(l *inspect.Lock) { l.Shared = true }), false, AgeUnproven, time.Minute, false},
 		"no condition on its age":     {Conditions{List: true}, lock(constant, noTTL, 0), false, Selected, 0, false},
-		"no TTL, just accessed":       {noExpiry, lock(constant, noTTL, time.Second), false, Selected, handoverWait - time.Second, false},
-		"no TTL, left alone for long": {noExpiry, lock(constant, noTTL, time.Hour), false, Selected, 0, false},
+		"no TTL, just accessed":       {noExpiry, lock(constant, noTTL, time.Second), false, Selected, handoverWait, false},
+		"no TTL, left alone for long": {noExpiry, lock(constant, noTTL, time.Hour), false, Selected, handoverWait, false},
 	} {
 		w := Watch{Conditions: c.conditions}
 		got := w.Add(c.lock, nil, start, c.guarded, true)
@@ -91,7 +94,9 @@ func TestAWatchKeepsOnlyTheHoldsThatStayUnchanged(t *testing.T) {
 		w.Add(with(c.first.read(start), func(l *inspect.Lock) { l.EstimatedSince = start.Add(-time.Hour) }), nil, start, false, true)
 		changed, changedBack = append(changed, c.then.read(start.Add(time.Second))), append(changedBack, c.first.read(start.Add(time.Minute)))
 	}
-	w.GuardBegan(nil, start)
+	for w.KeysToGuard() != nil {
+		w.GuardBegan(guardOf(judge.Watching, w.KeysToGuard()...), start)
+	}
 	w.Read(append(changed, stored{key: "another key"}.read(start)), start.Add(time.Minute-time.Millisecond))
 	if w.Done() || reasonOf(&w, "dead") != Unread || len(w.Keys()) != 2 {
 		t.Fatalf("before the time is up: %q", w.Keys())
@@ -119,15 +124,24 @@ func TestAWatchTellsAReacquisitionFromARenewal(t *testing.T) {
 }
 
 // Without HeldFor, a watch would prove the age of any hold at once.
-func TestAnOverdueConstantNeedsAGuardBeforeItsFirstRead(t *testing.T) {
-	l := stored{key: "a", token: constant, idle: time.Hour}.read(start)
+func TestAnOverdueConstantWithoutATTLIsNotProven(t *testing.T) {
+	l := idleForAnHour(replyWithoutTTL(dialect.Text("a", constant)))
 	l.Findings = []inspect.Finding{{ID: evidence.FindingOverdue}}
-	for guarded, want := range map[bool]Reason{true: Selected, false: Unprovable} {
+	for _, guarded := range []bool{true, false} {
 		w := Watch{Conditions: Conditions{Overdue: true, List: true}}
 		got := w.Add(l, nil, start, guarded, true)
-		if got != want {
-			t.Errorf("guarded %t: reason %d, want %d", guarded, got, want)
+		if got != Estimated {
+			t.Errorf("guarded %t: reason %d", guarded, got)
 		}
+	}
+}
+
+func TestAWatchProvesNoAgeOfAConstantWithoutAGuard(t *testing.T) {
+	w := Watch{Conditions: byAge}
+	w.Add(stored{key: "a", token: constant, expires: start.Add(time.Hour)}.read(start), nil, start, false, true)
+	w.GuardBegan(guardOf(judge.WatchRejected, "a"), start)
+	if reasonOf(&w, "a") != Unguarded {
+		t.Errorf("reason %d", reasonOf(&w, "a"))
 	}
 }
 

@@ -29,10 +29,8 @@ func TestASleepDoesNotCountTowardsAWatch(t *testing.T) {
 			w.Add(l, nil, start, false, true)
 			w.GuardBegan(guardOf(judge.Watching, "a"), start)
 		}},
-		"a renewal of an old hold": {withTTL, func(w *Watch, l *inspect.Lock) {
-			l.HeldSince = start.Add(-time.Hour)
-			l.HeldIsMinimum = true
-			w.Add(l, nil, start, false, true)
+		"a renewal of an old hold": {withTTL, func(w *Watch, _ *inspect.Lock) {
+			w.Add(grantedAnHourAgo(unique), nil, start, false, true)
 		}},
 		"signs of its owner": {withTTL, func(w *Watch, l *inspect.Lock) { w.AddOwned(l, unique, nil, start) }},
 	} {

@@ -96,6 +96,7 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	m.refusal = ""
 	st.Role = f.Role
 	st.Version = f.Version
+	st.ReusesArguments = judge.ReusesScriptArguments(f)
 	st.Eviction = f.Eviction
 	st.Replicas = f.Replicas
 	st.ReplicaLag = f.Lag

@@ -26,6 +26,7 @@ func AgeOf(l *inspect.Lock, now time.Time) Age {
 	case a.Earliest.IsZero():
 	case a.Estimated.Before(a.Earliest.Add(-clockError)):
 		a.Estimated = time.Time{}
+		a.IsFromIdleTime = false
 	case a.Estimated.Before(a.Earliest):
 		a.Estimated = a.Earliest
 	}
@@ -96,7 +97,7 @@ func (a Age) Text() text.Safe {
 	since, isUpperBound := a.Shown()
 	switch {
 	case !a.Estimated.IsZero():
-		return "for about " + a.elapsed(a.Estimated) + ", since " + a.clock(a.Estimated) + " (from its TTL)"
+		return "for about " + a.elapsed(a.Estimated) + ", since " + a.clock(a.Estimated) + " (from " + a.basis() + ")"
 	case isUpperBound:
 		most := a.atMost(since)
 		if a.Latest.IsZero() {
@@ -117,7 +118,7 @@ func (a Age) Phrase() text.Safe {
 	case !a.IsKnown():
 		return "age unknown"
 	case !a.Estimated.IsZero():
-		return "held for about " + a.elapsed(a.Estimated) + ", by its TTL"
+		return "held for about " + a.elapsed(a.Estimated) + ", by " + a.basis()
 	}
 	return "held " + a.Text()
 }
@@ -137,20 +138,40 @@ func (a Age) Ago() text.Safe {
 }
 
 // BeforeRelease is [Age.Phrase] for a confirmation. proven is what a release may rely on, which can be less than
-// other screens show: a TTL gives only an estimate, and several holders may have written one value in turn.
+// other screens show: a TTL gives only an estimate, and a new hold can inherit an idle time.
 func (a Age) BeforeRelease(proven Age) text.Safe {
+	const rounding = 2 * time.Second
 	isEstimate := !a.Estimated.IsZero()
+	seemsLonger := !a.Latest.IsZero() && cmp.Or(proven.Latest, a.now).Sub(a.Latest) > rounding
 	switch {
 	case proven.IsKnown() && isEstimate:
-		return proven.Phrase() + " (about " + a.elapsed(a.Estimated) + " by its TTL)"
+		return proven.Phrase() + " (about " + a.elapsed(a.Estimated) + " by " + a.basis() + ")"
+	case proven.IsKnown() && seemsLonger:
+		return proven.Phrase() + " (probably " + a.elapsed(a.Latest) + ")"
 	case proven.IsKnown():
 		return proven.Phrase()
 	case isEstimate:
 		return a.Phrase() + "; not proven"
 	case a.IsKnown():
-		return a.Phrase() + ", possibly by several holders in turn"
+		return "probably " + a.Phrase()
 	}
 	return "age not proven"
+}
+
+// OfSeveralHolds is [Age.BeforeRelease] for a value that polls cannot tell from that of the next holder.
+func (a Age) OfSeveralHolds() text.Safe {
+	if a.IsKnown() && a.Estimated.IsZero() {
+		return a.Phrase() + ", possibly by several holders in turn"
+	}
+	return a.BeforeRelease(Age{})
+}
+
+// basis names what the estimate rests on.
+func (a Age) basis() text.Safe {
+	if a.IsFromIdleTime {
+		return "its idle time"
+	}
+	return "its TTL"
 }
 
 func (a Age) elapsed(since time.Time) text.Safe { return text.Seconds(a.now.Sub(since)) }

@@ -70,7 +70,8 @@ func TestAConfirmationKeepsTheShownAgeAndSaysWhatIsProven(t *testing.T) {
 		want          text.Safe
 	}{
 		{bound, bound, "held for at least 54s"},
-		{bound, unknown, "held for at least 54s, possibly by several holders in turn"},
+		{bound, unknown, "probably held for at least 54s"},
+		{Age{Age: inspect.Age{Latest: now.Add(-20 * time.Minute)}, now: now}, bound, "held for at least 54s (probably 20m00s)"},
 		{estimate, bound, "held for at least 54s (about 20m00s by its TTL)"},
 		{estimate, unknown, "held for about 20m00s, by its TTL; not proven"},
 		{unknown, unknown, "age not proven"},

@@ -41,6 +41,7 @@ type exporterLink struct {
 	// inBackground is set for the live view, which neither waits nor prints.
 	inBackground bool
 	onFailure    func(sentence string)
+	onlyAges     bool // see [Factory.UseExportersAges]
 
 	// recheck asks the live view's link to query the exporter at once.
 	recheck chan struct{}
@@ -63,6 +64,14 @@ type exporterLink struct {
 func (f *Factory) UseExporter() {
 	for _, d := range f.Deployments() {
 		d.linkExporter(func(sentence string) { d.Warnf("%s", sentence) })
+	}
+}
+
+// UseExportersAges is [Factory.UseExporter] for one deployment, and leaves out what decides which keys are locks.
+func (f *Factory) UseExportersAges() {
+	f.linkExporter(func(sentence string) { f.Warnf("%s", sentence) })
+	if f.exporter != nil {
+		f.exporter.onlyAges = true
 	}
 }
 

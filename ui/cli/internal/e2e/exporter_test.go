@@ -324,7 +324,8 @@ func TestNoReleaseByAgeRestsOnTheExportersWord(t *testing.T) {
 	}, exporter)
 
 	e = laptop.Run("release", "--match", "lock:order:*", "--if-held-for", "1h", "--yes", exporter)
-	harness.WantPrinted(t, e, exit.NotThere, "left out 8 locks.*its age is not proven")
+	harness.WantPrinted(t, e, exit.Incomplete,
+		`left out 8 locks.*its age is not proven.*dlock release --match 'lock:order:\*' --if-held-for 1h --watch --yes`)
 	for key := range values {
 		if s.Stored(1, key) == "" {
 			t.Errorf("%s was released", key)

@@ -50,7 +50,7 @@ func TestCronAndAKeyThatWasUsed(t *testing.T) {
 		s.Do([]int{1}, "SETNX", "lock:a", "next")
 		harness.WantCode(t, s.Run("ls", "--fail-on", "stuck"), code)
 		s.LeaveAlone("lock:a")
-		harness.WantCode(t, s.Run("release", "lock:a", "--token", value, "--if-held-for", "30m", "--yes"), exit.NotThere)
+		harness.WantText(t, s.Run("release", "lock:a", "--token", value, "--if-held-for", "30m", "--yes"), "lock:a: not released")
 	}
 }
 

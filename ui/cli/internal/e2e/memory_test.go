@@ -41,7 +41,8 @@ func TestWhyAndAReleaseLimitMemoryUntilTheyHaveAnswered(t *testing.T) {
 	const locks = 2000
 	own := debug.SetMemoryLimit(-1)
 	for _, command := range []string{"why --for 1s", "release --match lock:job:* --if-held-for 1m --yes"} {
-		s := siteWithIdleLocks(t, locks) // after the reads of why, a release would watch them first
+		s := siteWithIdleLocks(t, locks)
+		s.SaveSightings(s.URLs[0], 2*time.Minute, s.Database(0).Keys(t.Context(), "lock:job:*").Val()...)
 		out := limitAtOutput{limit: own}
 		var errs strings.Builder
 		p := harness.NewProgram(s.Env(), strings.NewReader(""), &out, &errs)

@@ -43,14 +43,14 @@ func TestAnotherMachineStillSeesTheAgeAfterAList(t *testing.T) {
 	harness.WantCode(t, s.Run("ls", "lock:a", "--fail-on", "stuck"), exit.Trouble)
 	s.State = t.TempDir()
 	e := s.Run("release", "--match", "lock:*", "--if-held-for", "4m", "--yes")
-	harness.WantOnEitherStream(t, e, "total: 3 released")
+	harness.WantPrinted(t, e, exit.Incomplete, "kept 3 locks that look old enough")
 }
 
 func TestAHolderRightAfterAReadDoesNotInheritTheAge(t *testing.T) {
 	t.Parallel()
 	s := siteThatKeepsIdleTimes(t, 1)
 	s.SetIdle("lock:released", "locked", 0)
-	harness.WantCode(t, releaseByAge(s, "lock:released", "--dry-run"), exit.OK)
+	harness.WantCode(t, releaseByAge(s, "lock:released", "--dry-run"), exit.Incomplete)
 	s.Do([]int{1}, "SET", "lock:released", "locked")
 	harness.WantCode(t, releaseByAge(s, "lock:released", "--yes"), exit.NotThere)
 
@@ -66,7 +66,7 @@ func TestASavedAgeOutlastsReadsOfBothKinds(t *testing.T) {
 	t.Parallel()
 	for command, want := range map[string]int{
 		"ls --fail-on stuck":                        exit.Trouble,
-		"release lock:a --if-held-for 1h --dry-run": exit.OK,
+		"release lock:a --if-held-for 1h --dry-run": exit.Incomplete,
 	} {
 		s := siteThatKeepsIdleTimes(t, 1)
 		s.SetIdle("lock:a", "locked", 0)
@@ -91,8 +91,8 @@ func TestADryRunSavesTheAgeIfOneNodeResetsIt(t *testing.T) {
 	dump := s.Database(0).Dump(t.Context(), "lock:a").Val()
 	s.Do([]int{1, 2, 3}, "RESTORE", "lock:a", 0, dump, "REPLACE", "IDLETIME", 7200)
 	s.Do([]int{2}, "ACL", "SETUSER", "default", "-client|no-touch")
-	harness.WantCode(t, releaseByAge(s, "lock:a", "--dry-run"), exit.OK)
-	harness.WantCode(t, releaseByAge(s, "lock:a", "--yes"), exit.OK)
+	harness.WantCode(t, releaseByAge(s, "lock:a", "--dry-run"), exit.Incomplete)
+	harness.WantCode(t, releaseByAge(s, "lock:a", "--yes"), exit.Incomplete)
 }
 
 func TestAReleaseByAgeSparesARueidisHolderThatRenews(t *testing.T) {
@@ -109,6 +109,7 @@ func TestAReleaseByAgeSparesARueidisHolderThatRenews(t *testing.T) {
 			s.Do([]int{1}, "RESTORE", key, expiry, server.Dump(t.Context(), key).Val(), "REPLACE", "ABSTTL", "IDLETIME", 7200)
 		}
 	}
+	s.SaveSightings(s.URLs[0], 2*time.Hour, keys["dead"][0], keys["live"][0])
 	args := []string{"release", "--match", "rueidislock:*", "--if-held-for", "1h"}
 	harness.WantText(t, s.Run(append(args, "--dry-run")...), "total: 2 would be released")
 

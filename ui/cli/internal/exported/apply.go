@@ -16,10 +16,15 @@ func (e *Evidence) AddTo(c *inspect.Config, now func() time.Time) {
 	c.Statements = c.Statements[:min(len(c.Statements), max(own, inspect.MaxStatements))]
 	c.StuckAfter = cmp.Or(e.StuckAfter, c.StuckAfter)
 	c.FirstKeys = e.firstKeys
-	c.Memory = informedMemory{judge.MemoryOrNone(c.Memory), e, now}
+	e.AddAgesTo(c, now)
 	if e.isOfRedis() {
 		c.WatchedElsewhere = e.globs
 	}
+}
+
+// AddAgesTo is [Evidence.AddTo] without the statements and globs, which can make a key count as a lock.
+func (e *Evidence) AddAgesTo(c *inspect.Config, now func() time.Time) {
+	c.Memory = informedMemory{judge.MemoryOrNone(c.Memory), e, now}
 }
 
 func (e *Evidence) isOfRedis() bool { return e.target.Store == "" }
@@ -49,7 +54,7 @@ func (m informedMemory) Groups() inspect.Groups {
 	if m.evidence.IsUnconfirmed {
 		return saved
 	}
-	return saved.Merged(m.evidence.groups)
+	return saved.WithReported(m.evidence.groups, m.now())
 }
 
 func (m informedMemory) Leaders() []inspect.Leadership {

@@ -20,7 +20,8 @@ type attempt struct {
 
 	Token, Detail                  string
 	Executed, MayBeData, NoSuchKey bool
-	isExplained                    bool // the list gives the reason in Detail once for all its locks
+	isExplained                    bool           // the list gives the reason in Detail once for all its locks
+	unmet                          release.Reason // the condition that its first read did not meet
 	ExitCode                       int
 	Holder                         holder.Answer
 	AuditErr                       error

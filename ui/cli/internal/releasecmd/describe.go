@@ -13,16 +13,14 @@ import (
 const usedAsLock = "Only its use by clients shows that this key is a lock. The release deletes the key."
 
 // promptEvidence is what dlock get shows of a lock, and a release may not rely on. Only the prompt reads it.
-// It is zero for a list, whose table shows what the conditions were checked against.
+// It is zero for a list.
 type promptEvidence struct {
-	estimatedSince time.Time
-	state          *agecache.Cache // has the verdicts of dlock why, or is nil
+	state *agecache.Cache // has the verdicts of dlock why, or is nil
 }
 
 // describe leaves the attempt unchanged.
 func (e promptEvidence) describe(f *cmdutil.Factory, a *attempt, now time.Time) cmdutil.Recalled {
 	l := *a.Before
-	l.EstimatedSince = e.estimatedSince
 	if e.state == nil || a.Plan.Raw() != nil {
 		return cmdutil.Recalled{Lock: &l}
 	}

@@ -13,6 +13,9 @@ that is renewed; seeing that can take 30s. Releases go to the audit log.
 In a script, a --token that every holder may store, such as 1, also needs
 --hold expires:TIME, --yes or --force.
 
+Only what dlock has seen on this machine proves an age, or the time in its own
+locks. An idle time does not, so add --watch to --if-held-for.
+
 Exit codes:
   0  released, even if a waiter has the lock now; or --dry-run would send it
   1  the audit log cannot be written, or another unexpected failure
@@ -23,8 +26,8 @@ Exit codes:
   7  rejected by a server or --read-only, the key cannot be released safely,
      or too many locks are selected
   8  a lock may remain: a node was unreachable, failed over or rejected the
-     release, some keys could not be read or watched, or some nodes have the
-     key again
+     release, some keys could not be read or watched, some nodes have the key
+     again, or a lock looks old enough but its age is not proven
 
 With several locks, some may have been released even if the code is not 0.
 If both 8 and 4 apply, it is 8.
@@ -33,4 +36,4 @@ See docs/runbook.md, and docs/reference/release.md for the special cases.`
 
 const releaseExamples = `  dlock release lock:orders:42 --force --reason 'INC-4711, holder died'
   dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
-  dlock release --match 'lock:orders:*' --if-held-for 10m --dry-run`
+  dlock release --match 'lock:orders:*' --if-held-for 1m --watch`

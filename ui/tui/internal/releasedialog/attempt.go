@@ -331,6 +331,9 @@ func (t *attempt) age(b words.Briefing) text.Safe {
 	if lockinfo.SoleToken(&t.history) == t.token {
 		shown.EstimatedSince = t.history.EstimatedSince
 	}
+	if t.Plan.NeedsGuard() {
+		return lockdesc.AgeOf(&shown, b.Now).OfSeveralHolds()
+	}
 	return lockdesc.AgeOf(&shown, b.Now).BeforeRelease(lockdesc.AgeOf(&proven, b.Now))
 }
 

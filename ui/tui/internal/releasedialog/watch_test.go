@@ -20,6 +20,7 @@ import (
 const uniqueToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 
 // storedLock is a key on one node. Its TTL counts from the start of the test, and is 0 for none.
+// The view has seen its hold for as long as it was idle by then.
 type storedLock struct {
 	token     string
 	ttl, idle time.Duration
@@ -27,8 +28,9 @@ type storedLock struct {
 }
 
 var (
-	oldLock      = storedLock{token: uniqueToken, idle: time.Hour}
+	oldLock      = storedLock{token: uniqueToken, ttl: time.Hour, idle: time.Hour}
 	unprovenLock = storedLock{token: "1", ttl: time.Hour}
+	unprovenUUID = storedLock{token: uniqueToken, ttl: time.Hour}
 	extendedLock = storedLock{token: "1", ttl: 2 * time.Hour}
 )
 
@@ -58,6 +60,9 @@ func (r *watchRig) locks() (locks []*inspect.Lock) {
 			ID: inspect.ID{Key: key}, Type: "string", State: inspect.Held, Votes: inspect.Votes{Need: 1, Of: 1}, Expiry: expiry, Idle: inspect.Known(s.idle),
 			Owners: []inspect.Owner{{Token: s.token, Holds: true, Votes: []string{"n1"}, Expiry: expiry}},
 			Copies: []inspect.Copy{{Node: "n1", SampledAt: r.now, Answer: inspect.AnswerHeld, Token: s.token, HasToken: true, Expiry: expiry, Type: "string"}},
+		}
+		if s.idle > 0 {
+			l.HeldSince, l.HeldIsMinimum = tuitest.Now.Add(-s.idle), true
 		}
 		if s.adjust != nil {
 			s.adjust(l)
@@ -141,7 +146,7 @@ func (r *watchRig) mustRelease(keys ...string) {
 
 func TestTheFinalGuardHasExactlyTheOfferedKeys(t *testing.T) {
 	r := newWatchRig(t, map[string]storedLock{
-		"a-live": unprovenLock, "b-live": {token: "1"}, "c-dead": unprovenLock, "d-dead": unprovenLock, "e-dead": {token: "1"},
+		"a-live": unprovenLock, "b-live": {token: "1"}, "c-dead": unprovenUUID, "d-dead": unprovenUUID, "e-dead": unprovenLock,
 	})
 	r.perform(r.byAge())
 	r.stored["a-live"], r.written, r.guarded = extendedLock, map[string]inspect.Change{"b-live": inspect.ChangeWritten}, nil
@@ -158,9 +163,9 @@ func TestTheFinalGuardHasExactlyTheOfferedKeys(t *testing.T) {
 }
 
 func TestAHandoverBetweenTheWatchAndItsFinalGuardIsLeftOut(t *testing.T) {
-	r := newWatchRig(t, map[string]storedLock{"dead": unprovenLock, "gone": unprovenLock, "new": unprovenLock})
+	r := newWatchRig(t, map[string]storedLock{"dead": unprovenUUID, "gone": unprovenUUID, "new": unprovenUUID})
 	r.beforeGuard = func() {
-		r.stored["new"] = extendedLock
+		r.stored["new"] = storedLock{token: uniqueToken, ttl: 2 * time.Hour}
 		delete(r.stored, "gone")
 	}
 	r.perform(r.byAge())
@@ -360,7 +365,7 @@ func TestAnOldLockThatMayBeInUseIsNotListedAtOnce(t *testing.T) {
 		}},
 	})
 	r.perform(r.byAge())
-	r.mustShow("recently: constant", "renews it: expiring")
+	r.mustShow("long enough: constant", "renews it: expiring")
 	r.mustRelease("old")
 }
 
