@@ -84,19 +84,29 @@ func (p *program) run(ctx context.Context, args []string) error {
 	// The shell's question for completions is a command that cobra adds only
 	// when it runs.
 	completing := len(args) > 0 && (args[0] == cobra.ShellCompRequestCmd || args[0] == cobra.ShellCompNoDescRequestCmd)
+	hasBareH := false
 	if completing {
 		option.Complete(root)
 	} else {
-		translated, err := translateOptions(root, args, p.Env)
+		line, err := splitCommandLine(root, args)
 		if err != nil {
 			return err
 		}
-		args = translated
+		hasBareH = line.bareH
+		args, err = line.translateOptions(args, p.Env)
+		if err != nil {
+			return err
+		}
 	}
 	// Without arguments of its own cobra reads those of the process.
 	root.SetArgs(append([]string{}, args...))
 	if _, _, err := root.Find(args); err != nil && !completing {
 		return cmdutil.ExplainLongDash(unknownCommand(root, err, untranslated), args)
 	}
-	return cmdutil.ExplainLongDash(root.ExecuteContext(ctx), args)
+	_, isTerminal := p.Terminal(p.Stdout)
+	err := root.ExecuteContext(ctx)
+	if err == nil && hasBareH && !isTerminal { // a script would take the help for a result
+		return missingHost()
+	}
+	return cmdutil.ExplainLongDash(err, args)
 }

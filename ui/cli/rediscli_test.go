@@ -33,11 +33,33 @@ func TestRedisCLIOptionsAreAnsweredWithNode(t *testing.T) {
 	}
 }
 
-func TestHelpIsStillAskedForWithDashH(t *testing.T) {
+func TestABareHSucceedsOnlyAloneOnATerminal(t *testing.T) {
 	t.Parallel()
-	for _, line := range []string{"-h", "ls -h", "run -h", "run job -h", "ls -h --all", "ls -h lock:*", "release --token -p -h", "release -h --help"} {
-		harness.WantPhrases(t, printedBy(t, strings.Fields(line)...), "Usage:")
+	for _, c := range []struct {
+		line                   string
+		onTerminal, printsHelp bool
+		code                   int
+	}{
+		{"-h", true, true, exit.OK},
+		{"why -h", true, true, exit.OK},
+		{"-h why", true, true, exit.OK},
+		{"completion bash -h", true, true, exit.OK},
+		{"-h", false, true, exit.Usage},
+		{"why -h", false, true, exit.Usage},
+		{"doctor -h", false, true, exit.Usage},
+		{"release lock:job --force -h", true, false, exit.Usage},
+		{"release lock:job --force -h", false, false, exit.Usage},
+		{"release lock:job --force --help", false, true, exit.OK},
+	} {
+		e := harness.Invocation{Args: strings.Fields(c.line), OutTTY: c.onTerminal, Width: 80}.Run(t)
+		namesCause := strings.Contains(e.Err, "not followed by a host")
+		if e.Code != c.code || strings.Contains(e.Out, "Usage:") != c.printsHelp || namesCause != (c.code != exit.OK) {
+			t.Errorf("%+v: exit code %d, stdout %.40q, stderr %q", c, e.Code, e.Out, e.Err)
+		}
 	}
+	e := harness.Invocation{Args: []string{"relase", "k", "-h"}}.Run(t)
+	harness.WantCode(t, e, exit.Usage)
+	harness.WantSentence(t, e, "release")
 }
 
 func TestASentinelsPortSuggestsItsScheme(t *testing.T) {

@@ -21,7 +21,12 @@ func translateLine(line string) (string, error) {
 		args = args[1:]
 	}
 	root := Commands()
-	args, err := translateOptions(root, addressesAsNodes(root, args), settings.NewEnvironment(env))
+	args = addressesAsNodes(root, args)
+	l, err := splitCommandLine(root, args)
+	if err != nil {
+		return "", err
+	}
+	args, err = l.translateOptions(args, settings.NewEnvironment(env))
 	return strings.Join(args, " "), err
 }
 
@@ -66,11 +71,11 @@ func TestTranslatedLines(t *testing.T) {
 func TestUntranslatedLines(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{
-		"-h", "-h ls", "-h connecting", "-h completion bash", "-h get lock:a", "ls -h=true", "release k --force -h",
+		"-h", "-h ls", "-h connecting", "-h completion bash", "ls -h=true",
 		"ls --match --json", "--token --json release k", "release --token -p 6379", "get -- -h cache --json",
 		"run -n job -- redis-cli -h cache -n 2", "run job --help -- true", "ls --tls",
 		"acquire -h", "-h extend", "acquire k --help", "run job -c true",
-		"unlock -h", "-h release", "doctor --probe -h", "why lock:a -h", "ls -o json -h", "ls --fail-on stuck --help",
+		"unlock -h", "-h release", "ls --fail-on stuck --help",
 	} {
 		got, err := translateLine(line)
 		if err != nil || got != line {
@@ -95,6 +100,8 @@ func TestLinesWithASecondReadingAreNotTranslated(t *testing.T) {
 			"doctor -h --probe", "-h doctor --watch 0", "why -h lock:a", "ls -h -okeys", "get k -h -o json",
 			"release k -h --force", "release k -h -fy", "release -f -h lock:a", "release k -h --if-held-for 1h",
 			"release -h --owner web", "release -f -h -- k", "-h release k", "unlock k -h --token t", "unlock k -h",
+			"-h get lock:a", "release k --force -h", "doctor --probe -h", "why lock:a -h", "ls -o json -h", "run job -h",
+			"ls -h --all", "ls -h lock:*", "release --token -p -h", "release -h --help", "ls -h --",
 		},
 		"a host or a key": {"release -h nightly --force", "get -h lock:4242", "get -h a.b:42", "ls -h lock:42"},
 		"configured host": {"DLOCK_NODES=a:1 ls -p 2", "REDIS_URL=redis://a ls -p 2", "DLOCK_PROFILE=prod ls -p 2"},
