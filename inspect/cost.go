@@ -23,6 +23,8 @@ type WatchedServer struct {
 	Copies []Copy
 	At     time.Time
 	Unread int
+	// Records counts the keys beside those that are [Lock.SeemsRecord].
+	Records int
 }
 
 // EstimateCommands returns about how many commands per second a Watch sends to a server, once it has run for a
@@ -35,10 +37,15 @@ func EstimateCommands(c Config, s WatchedServer, hasScreen bool) float64 {
 		find.Match = append(find.Match, "*")
 	}
 	overhead, tracked := redis.Overhead(s.Info, s.DB, s.AllowsTracking, find, c.ScanCount)
-	locks := len(s.Copies) + s.Unread
+	locks := len(s.Copies) + s.Unread + s.Records
 	quiet := poll.QuietReads(c, locks, hasScreen, tracked)
 	busy := poll.BusyReads(c, locks, hasScreen)
 	perPoll := float64(s.Unread) * (quiet.TTL + quiet.IdleTime)
+	perRecord := quiet.TTL + quiet.IdleTime
+	if !hasScreen && !c.All {
+		perRecord = poll.RestingCommands(c)
+	}
+	perPoll += float64(s.Records) * perRecord
 	queries := make(map[string]float64) // a poll sends a query once, however many locks share it
 	libraries := dialect.Libraries{Own: dialect.Dlocks(c.Prefix, 1)}
 	for _, one := range s.Copies {

@@ -73,7 +73,7 @@ func (d DeploymentFacts) Findings(locks []*Lock, now time.Time) []NodeFinding {
 	}
 	var longest time.Duration
 	for _, l := range locks {
-		longest = max(longest, l.FullTTL)
+		longest = max(longest, l.LongestWork())
 	}
 
 	for n := range d.Servers {
@@ -107,7 +107,7 @@ func (d DeploymentFacts) longestBefore(locks []*Lock, server *ServerFacts) time.
 
 	var longest time.Duration
 	for _, l := range locks {
-		if l.FullTTL <= longest || l.State == Expired {
+		if l.LongestWork() <= longest || l.State == Expired {
 			continue
 		}
 		at := slices.IndexFunc(l.Copies, func(c Copy) bool { return c.Node == server.Name })

@@ -37,6 +37,11 @@ type Rules struct {
 	// TracedReleases has the last release that a trace has seen of some locks. They are listed for Tombstone after
 	// it, even if no poll has found them held.
 	TracedReleases map[string]time.Time
+	// Chosen is [Progress.Chosen]. LongLived has the groups with many long TTLs; see [MinLongLived]. It is never modified.
+	Chosen    []string
+	LongLived map[string]bool
+	// DoubtsChosen says that the user has only asked about the chosen keys, so that a trace may show them to be records.
+	DoubtsChosen bool
 	// ManyKeys says that so many keys are read that a rare coincidence will occur on one of them.
 	ManyKeys bool
 }

@@ -16,6 +16,9 @@ import (
 
 // evaluate reads the present state of the sampled servers' locks, and updates their results.
 func (s *Session) evaluate(ctx context.Context, r Request, sampled []*server, serverOf func(string) *server) error {
+	if s.Polled.log != nil {
+		s.Polled.log.NoteSample()
+	}
 	// To keep this short, finished locks are left to the poller, which adds them again as keys.
 	keys := slices.DeleteFunc(s.selectKeys(r, sampled, serverOf), func(key string) bool {
 		if !r.Persistent {

@@ -31,6 +31,13 @@ func QuietReads(c Config, locks int, hasScreen, tracked bool) Reads {
 	return Reads{mix(background.TTL), mix(background.IdleTime), mix(background.Companions)}
 }
 
+// RestingCommands estimates the commands per poll for a key that seems to be a record, in a Watch without a screen. It
+// follows the rules of schedulerecords.go. c must have its defaults.
+func RestingCommands(c Config) float64 {
+	const perRead = 3 // the TTL, the idle time and the value
+	return perRead * min(1, c.Interval.Seconds()/restFor.Seconds())
+}
+
 // BusyReads is [QuietReads] for a lock that clients write all the time.
 func BusyReads(c Config, locks int, hasScreen bool) Reads {
 	reads := QuietReads(c, locks, hasScreen, false)

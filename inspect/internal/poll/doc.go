@@ -28,6 +28,7 @@
 //   - watch.go starts a poll once per interval, and scheduler.go decides which node is queried for what.
 //   - followedgroups.go adds the groups that a search has found, and schedulesuspects.go the locks that may
 //     block clients. scheduleskip.go leaves out the reads that would show nothing new.
+//   - longlived.go counts the keys that may be records, and schedulerecords.go reads those only rarely.
 //   - tracedreleases.go adds the locks that only a trace sees held.
 //   - await.go decides how long a poll waits for a slow node, and whether its old samples count meanwhile.
 //   - ballots.go builds a ballot for each voter, and decides whether its sample counts.

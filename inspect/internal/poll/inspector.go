@@ -76,6 +76,7 @@ func (i *Inspector) newHistory() *judge.History {
 		Holds:          c.Holds,
 		Mask:           true,
 		AssumedLocks:   c.AssumedLocks,
+		DoubtsChosen:   c.DoubtsMatch,
 		Quorum:         i.quorum,
 		Prefix:         c.Prefix,
 		StuckAfter:     c.StuckAfter,

@@ -35,6 +35,7 @@ type member struct {
 	notices        store.Notices                 // nil without a subscription
 	unlisten       context.CancelFunc
 	backlog        backlog // only [watchScheduler] reads it
+	checkedPasses  int     // see [watchScheduler.wakeRecords]
 
 	late    bool          // a Watch has stopped waiting for its job
 	jobTime time.Duration // how long its slowest recent job took
@@ -317,7 +318,7 @@ func (t *table) longestOn(m *member, now time.Time) time.Duration {
 		one, ok := k.sample(at)
 		switch {
 		case !ok || one.Presence != evidence.Present:
-		case one.Never:
+		case one.Never, k.lock.SeemsRecord():
 			longest = max(longest, judge.RestartShown)
 		default:
 			longest = max(longest, one.Expiry().At.Sub(now))

@@ -15,7 +15,7 @@ type nodeLocks struct{ table lockcache.Table[lockSpan] }
 
 // lockSpan is what those findings need of a lock that lacks no vote.
 type lockSpan struct {
-	ttl   time.Duration   // FullTTL, or alwaysPicked
+	ttl   time.Duration   // LongestWork, or alwaysPicked
 	since evidence.Moment // 0 if the lock is gone or its age is unknown
 }
 
@@ -30,7 +30,7 @@ func spanOf(l *judge.Lock) lockSpan {
 	case slices.ContainsFunc(l.Copies, func(c judge.Copy) bool { return c.Answer == judge.AnswerFree }):
 		return lockSpan{ttl: alwaysPicked}
 	}
-	return lockSpan{l.FullTTL, evidence.MomentOf(l.HeldSince)}
+	return lockSpan{l.LongestWork(), evidence.MomentOf(l.HeldSince)}
 }
 
 // pick returns a subset of locks for which [judge.DeploymentFacts.Findings] is the same: those

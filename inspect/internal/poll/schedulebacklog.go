@@ -57,6 +57,7 @@ func (m *member) nextChunk() []*knownKey {
 func (t *watchScheduler) reported(m *member, r *store.Report) {
 	t.noteWritten(m, r.Written)
 	t.noteFoundByWrite(r.Written)
+	t.wakeRecords(m, r)
 	if m.backlog.behind && len(m.backlog.owed) > 0 {
 		if !m.answers() {
 			m.back = m.launched

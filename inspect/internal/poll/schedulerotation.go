@@ -56,7 +56,7 @@ func (t *watchScheduler) rotate(now time.Time, interval time.Duration) []job {
 	t.eachSuspect(add)
 	t.onScreen(add)
 
-	keys := t.shares(visible)
+	keys := t.shares(t.withoutResting(visible, now, interval))
 	rotated := t.shares(t.nextInRotation(hot, now, interval))
 	all := sync.OnceValue(func() [][]*knownKey { return t.shares(t.allKeys()) })
 	jobs := make([]job, len(t.members))
@@ -143,7 +143,7 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 	}
 
 	if r.next >= len(r.pass) {
-		r.pass = t.byAge()
+		r.pass = t.byAge(now, interval)
 		r.next = 0
 		r.began = now
 	}
@@ -151,6 +151,9 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 		k := r.pass[r.next]
 		if _, part := t.related.partOf[k.key]; part {
 			continue // it is read with its lock
+		}
+		if t.rests(k, now, interval) { // since the pass began
+			continue
 		}
 		r.oldest = t.askedAt(k)
 		if !r.oldest.Before(r.began) {
@@ -164,16 +167,18 @@ func (t *watchScheduler) nextInRotation(hot map[*knownKey]struct{}, now time.Tim
 	return keys
 }
 
-// byAge lists all known keys, oldest sample first. The keys of one round trip keep the order in which they
+// byAge lists the keys that do not rest, oldest sample first. The keys of one round trip keep the order in which they
 // were found, which is their order in memory: among many keys, cache misses dominate the cost of a poll.
-func (t *watchScheduler) byAge() []*knownKey {
+func (t *watchScheduler) byAge(now time.Time, interval time.Duration) []*knownKey {
 	type aged struct {
 		key *knownKey
 		at  int64
 	}
 	all := make([]aged, 0, len(t.known))
 	for _, k := range t.known {
-		all = append(all, aged{k, t.askedAt(k).UnixNano() + int64(k.rank)})
+		if !t.rests(k, now, interval) {
+			all = append(all, aged{k, t.askedAt(k).UnixNano() + int64(k.rank)})
+		}
 	}
 	slices.SortFunc(all, func(a, b aged) int { return cmp.Compare(a.at, b.at) })
 	keys := make([]*knownKey, len(all))

@@ -241,7 +241,7 @@ func TestUnchangedFirstLocksAreRebuiltEachPollOnlyOnScreen(t *testing.T) {
 func TestKeysOfOneRoundTripKeepTheirOrder(t *testing.T) {
 	s, keys := crew(1, 1000)
 	reportKeys(s, time.Now(), keys[:400])
-	if got, want := keysOf(s.byAge()), slices.Concat(keys[400:], keys[:400]); !slices.Equal(got, want) {
+	if got, want := keysOf(s.byAge(time.Time{}, time.Second)), slices.Concat(keys[400:], keys[:400]); !slices.Equal(got, want) {
 		t.Errorf("the pass begins with %q, want %q", got[:5], want[:5])
 	}
 }

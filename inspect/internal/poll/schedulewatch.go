@@ -55,6 +55,7 @@ type keySchedule struct {
 	prioritised     bool          // it is in rotation.front
 	retired         bool          // it is in watchScheduler.lingering
 	late            bool          // it was found after the first scan
+	mayHaveChanged  bool          // since its last sample; see [watchScheduler.wakeRecords]
 }
 
 func newWatchScheduler(in *inspection) *watchScheduler {
@@ -87,6 +88,9 @@ func (t *watchScheduler) next(now time.Time) []job {
 	isSettled := func(k *knownKey) bool { return t.isSettled(k, now, interval) }
 	t.rotation = rotation{}
 	for n, m := range t.members {
+		if !m.needsAllKeys() {
+			jobs[n].keys = t.withoutResting(jobs[n].keys, now, interval)
+		}
 		jobs[n].companionsDue = t.companionsDue
 		jobs[n].inBackground = t.inBackground
 		jobs[n].isSettled = isSettled
@@ -98,6 +102,7 @@ func (t *watchScheduler) next(now time.Time) []job {
 }
 
 func (t *watchScheduler) sampled(k *knownKey, from *member, voter int, before evidence.Sample) {
+	k.schedule.mayHaveChanged = false
 	if one := k.samples[voter]; !k.lingers(before, one) && !t.repeats(from, k, voter, before, one) {
 		t.changed(k)
 	}

@@ -76,6 +76,9 @@ func (in *inspection) classifyDue(p *draft) {
 	work := in.scheduler.due(p)
 	p.Locks = make([]*judge.Lock, 0, len(work))
 	in.history.ManyKeys = len(in.known) > manyKeys
+	if in.purpose == forLook || in.purpose == forWatch { // the others never have a whole group
+		in.countLongLived(work, p.Scan.Chosen)
+	}
 	in.history.Begin(p.At, p.Interval)
 	for _, k := range work {
 		before := k.lock

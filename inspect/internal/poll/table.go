@@ -22,6 +22,7 @@ type table struct {
 	overrun    bool // keys were left out because of that limit
 	related    relatedKeys
 	keyCounts  keyCounts
+	longLived  longLivedKeys
 	allocators keyAllocators
 	scratch    judge.Ballots // reused by ballots
 }
@@ -50,6 +51,8 @@ type knownKey struct {
 	// but it is not classified: without its track, unreachable nodes would make it unknown.
 	over         bool
 	foundByWrite bool // see [judge.Ballot]
+	// scannedBy has the voters whose running scan has found it. The scans change it too, under the table's mutex.
+	scannedBy voterSet
 }
 
 // share deduplicates a sample's reading with an equal one from another node, to save memory.
@@ -126,6 +129,7 @@ func (t *table) drop(key string) {
 	delete(t.related.orphans, key)
 	if k, ok := t.known[key]; ok {
 		t.keyCounts.remove(k)
+		t.longLived.remove(k)
 		k.dropped = true
 		delete(t.known, key)
 	}
@@ -162,7 +166,9 @@ func (t *table) recall(m *member, names []string) []store.Question {
 	for _, name := range names {
 		a := store.Question{Key: name, Companions: true}
 		if k := t.known[name]; k != nil {
-			a.Before, a.Known = k.sample(t.place(m, name))
+			voter := t.place(m, name)
+			k.scannedBy.add(voter)
+			a.Before, a.Known = k.sample(voter)
 			if a.Known && a.Before.Presence != evidence.Absent {
 				continue
 			}

@@ -1,0 +1,88 @@
+package poll
+
+import (
+	"maps"
+	"slices"
+
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+)
+
+// longLivedKeys counts the keys of each group that were seen with a TTL above [judge.LongLivedTTL].
+type longLivedKeys struct {
+	groupOf map[*knownKey]string
+	sizes   map[string]int
+	// large is [judge.Rules.LongLived]. A Get shares it, so it is replaced and never modified.
+	large map[string]bool
+}
+
+func (c *longLivedKeys) add(k *knownKey) {
+	if _, isCounted := c.groupOf[k]; isCounted {
+		return
+	}
+	if c.groupOf == nil {
+		c.groupOf = make(map[*knownKey]string)
+		c.sizes = make(map[string]int)
+	}
+	group := dialect.GroupOf(k.key)
+	c.groupOf[k] = group
+	c.sizes[group]++
+}
+
+func (c *longLivedKeys) remove(k *knownKey) {
+	group, isCounted := c.groupOf[k]
+	if !isCounted {
+		return
+	}
+	delete(c.groupOf, k)
+	c.sizes[group]--
+	if c.sizes[group] == 0 {
+		delete(c.sizes, group)
+	}
+}
+
+// updateLarge returns the groups that have become large, or no longer are.
+func (c *longLivedKeys) updateLarge() (changed map[string]bool) {
+	large := make(map[string]bool)
+	for group, size := range c.sizes {
+		if size >= judge.MinLongLived {
+			large[group] = true
+		}
+	}
+	if maps.Equal(large, c.large) {
+		return nil
+	}
+	changed = maps.Clone(large)
+	maps.Copy(changed, c.large)
+	maps.DeleteFunc(changed, func(group string, _ bool) bool { return large[group] == c.large[group] })
+	c.large = large
+	return changed
+}
+
+// countLongLived precedes the classification of some keys, so that no verdict depends on their order.
+func (in *inspection) countLongLived(work []*knownKey, chosen []string) {
+	isLongLived := func(s evidence.Sample) bool {
+		return s.Presence == evidence.Present && !s.Never && s.Life > judge.LongLivedTTL
+	}
+	in.history.Chosen = chosen
+	for _, k := range work {
+		switch {
+		case k.dropped || !k.there():
+			in.longLived.remove(k)
+		case slices.ContainsFunc(k.samples, isLongLived) && in.history.MayBeRecord(k.key):
+			in.longLived.add(k)
+		}
+	}
+
+	changed := in.longLived.updateLarge()
+	in.history.LongLived = in.longLived.large
+	if len(changed) == 0 {
+		return
+	}
+	for key, k := range in.known {
+		if k.lock != nil && in.history.MayBeRecord(key) && changed[dialect.GroupOf(key)] {
+			in.mark(k)
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package poll
+
+import (
+	"slices"
+	"time"
+
+	"dlock/inspect/evidence"
+	"dlock/inspect/store"
+)
+
+// Keys that seem to be records raise no alarm, and there may be thousands. Without a screen they rest: a Watch reads one
+// only when a server reports a write, when a scan no longer finds it, before it expires, and once in restFor.
+
+// restFor bounds how late a new value or TTL is seen on a server that does not report writes.
+const restFor = 15 * time.Minute
+
+// rests reports whether a key is left out of this poll.
+func (t *watchScheduler) rests(k *knownKey, now time.Time, interval time.Duration) bool {
+	l := k.lock
+	if !t.hasRestingKeys() || l == nil || !l.OnlyFound || !l.SeemsRecord() || k.schedule.mayHaveChanged {
+		return false
+	}
+	// A new hold may be the one whose release shows that the group's keys are locks.
+	if l.HeldSince.IsZero() || now.Sub(l.HeldSince) < skipAfterPolls*interval {
+		return false
+	}
+	horizon := now.Add(pollsPerRead * t.pollPeriod(interval))
+	if l.Expiry.At.Before(horizon) || t.mustReadBy(k, horizon) {
+		return false
+	}
+
+	_, voters := t.voters(k.key)
+	for n, m := range voters {
+		one, isSampled := k.sample(n)
+		isCurrent := isSampled && !m.outdated(one) && !m.isOfOldPrimary(one)
+		if m.answers() && (!isCurrent || restTurn(k.key, one.Sent()) != restTurn(k.key, now)) {
+			return false
+		}
+	}
+	return true
+}
+
+func (t *watchScheduler) hasRestingKeys() bool {
+	return len(t.longLived.large) > 0 && !t.hasScreen && !t.refreshing
+}
+
+// restTurn numbers the periods of restFor. They begin at another time for each key, so that the reads are spread evenly.
+func restTurn(key string, at time.Time) int64 {
+	return (at.Unix() + int64(store.Scatter(key))) / int64(restFor.Seconds())
+}
+
+// withoutResting does not change keys, which the members' jobs may share.
+func (t *watchScheduler) withoutResting(keys []*knownKey, now time.Time, interval time.Duration) []*knownKey {
+	if !t.hasRestingKeys() {
+		return keys
+	}
+	return slices.DeleteFunc(slices.Clone(keys), func(k *knownKey) bool { return t.rests(k, now, interval) })
+}
+
+// wakeRecords schedules the keys that a member's report shows to be written, or that its scan has passed without
+// finding them.
+func (t *watchScheduler) wakeRecords(m *member, r *store.Report) {
+	if len(t.longLived.large) == 0 {
+		return
+	}
+	for _, name := range r.Written {
+		t.wake(t.known[name])
+	}
+	if m.checkedPasses == m.scanned.Passes {
+		return
+	}
+	m.checkedPasses = m.scanned.Passes
+	for _, k := range t.known {
+		voter := t.place(m, k.key)
+		one, isSampled := k.sample(voter)
+		if isSampled && one.Presence == evidence.Present && !k.scannedBy.take(voter) {
+			t.wake(k)
+		}
+	}
+}
+
+// wake takes a key that may be nil.
+func (t *watchScheduler) wake(k *knownKey) {
+	if k != nil && k.lock != nil && k.lock.SeemsRecord() {
+		k.schedule.mayHaveChanged = true
+		t.rotation.prioritise(k)
+	}
+}
+
+// voterSet has a bit for each of the first voters. Any further ones are never in it.
+type voterSet uint8
+
+func (s *voterSet) add(voter int) {
+	if voter >= 0 {
+		*s |= 1 << voter
+	}
+}
+
+// take removes a voter, and reports whether it was in the set.
+func (s *voterSet) take(voter int) bool {
+	was := *s
+	*s &^= 1 << voter
+	return *s != was
+}

@@ -1,0 +1,54 @@
+package diagnosis
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/mute"
+	"dlock/ui/internal/text"
+)
+
+// This file words the answer about a key that seems to be a record, and that clients read. A release would delete data
+// that is in use, so the answer has none.
+
+// isReadRecord reports whether clients have accessed such a key during a trace that has shown no attempt to acquire it.
+func (w Writer) isReadRecord(c Case) bool {
+	l := c.Lock
+	if !l.SeemsRecord() || c.Class() == Problem {
+		return false
+	}
+	if slices.ContainsFunc(w.commandsOn(c), isRead) {
+		return true
+	}
+	if w.isLittleTraced() { // the accesses may be attempts that fell into its gaps
+		return false
+	}
+	traced := w.Run.Traced
+	if l.Heard != nil && l.Heard.Continuous {
+		traced = max(traced, l.Heard.For)
+	}
+	return wasAccessedWithin(l, traced)
+}
+
+func wasAccessedWithin(l *inspect.Lock, d time.Duration) bool {
+	return l.Idle.Known && l.Idle.Value < d-2*evidence.IdleGrain
+}
+
+const readRecordVerdict = "is probably data: clients only read it, and many keys of its group last for over a day"
+
+func (c explainedLock) classifyRecord() Step {
+	const doNotDelete = "Do not delete it."
+	globs := "[" + text.Clean(strconv.Quote(mute.GlobOf(dialect.GroupOf(c.Lock.ID.Key)))) + "]"
+	classify := "To hide such keys, put data = " + globs + " in your profile (see dlock config). " +
+		"If they are locks whose waiters only read them, put locks = " + globs + " there, and ask again."
+	return Step{
+		Kind:       StepFix,
+		Advice:     doNotDelete + " " + classify,
+		Short:      "Do not delete it; name its group under data or locks in your profile",
+		Background: classify,
+	}
+}
