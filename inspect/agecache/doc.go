@@ -9,5 +9,6 @@
 // holds dlock why has just found stuck. unlisted.go stores the ages of keys that a search has read and not listed.
 // reported.go and groupreport.go take what an exporter knows, and save none of it. leaders.go saves missing leaders
 // for an exporter's restart, and checkedleaders.go for the next run of another command.
+// checkedvalues.go saves since when a periodic check has found the same values.
 // memory.go gives what was saved to an inspector.
 package agecache

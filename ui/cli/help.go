@@ -159,6 +159,8 @@ more than half of the configured nodes have the same token.
 For one server, redis-cli's options work too: -h HOST (--host), -p PORT (--port)
 or -u URL, with -n DB and --tls. They mean the same as --node. A line that could
 mean something else is rejected, and so is -a. In "dlock run", use --db for -n.
+Since a variable may be empty, -h without a host exits with 2, except alone on a
+terminal. --help always prints the help.
 
 Without --node, dlock uses DLOCK_NODES, then REDIS_URL, then the profile, then
 redis://127.0.0.1:6379; run, acquire, extend and unlock have no such default.
@@ -245,7 +247,8 @@ const exitCodesHelp = `Exit codes are stable across versions:
        who: MONITOR is denied, disabled or unsafe
   8    incomplete: dlock printed partial results or completed only part of the
        operation, for example because a node was unreachable
-       ls --fail-on: the age of a lock with a --max-hold is unknown
+       ls --fail-on: the age of a lock with a --max-hold is unknown, or
+       each run has found the same value for longer than that
        why, who: a problem may have been missed (their help lists the causes)
   9    why, doctor or --fail-on found a problem; demo: a guarantee was violated
   126  run: the command cannot be executed

@@ -114,3 +114,56 @@ func TestWhatCanNeverMatchIsAUsageError(t *testing.T) {
 	harness.WantPrinted(t, s.Run("ls", `lock:\[a`, "-o", "keys"), exit.OK, `lock:\[a`)
 	harness.WantPhrases(t, s.Run("who", "--for", "1s", "--no-monitor", "lock:[a").Err, "is the name of a key")
 }
+
+// backdateValues moves the first sightings of the checks' values two hours into the past.
+func backdateValues(t *testing.T, s *harness.Site) {
+	t.Helper()
+	files, _ := filepath.Glob(filepath.Join(s.State, "dlock", "values.*"))
+	for _, file := range files {
+		var firstSeen map[string]int64
+		content, _ := os.ReadFile(file)
+		if err := json.Unmarshal(content, &firstSeen); err != nil {
+			t.Fatal(err)
+		}
+		for hold := range firstSeen {
+			firstSeen[hold] -= (2 * time.Hour).Milliseconds()
+		}
+		content, _ = json.Marshal(firstSeen)
+		if err := os.WriteFile(file, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestACheckIsIncompleteOnceARenewedValueOutlastsItsLimit(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	run := func(options string) harness.Result { return s.Run(strings.Fields("ls " + options)...) }
+	const check = "--fail-on problem --max-hold=lock:job=1h"
+	for _, value := range []string{uuidFrom("hung"), "1"} {
+		s.State = t.TempDir()
+		s.Send("SET lock:job " + value + " EX 300")
+		harness.WantCode(t, run(check), exit.OK)
+		harness.WantCode(t, run(check), exit.OK)
+		backdateValues(t, s)
+		s.Send("EXPIRE lock:job 600")
+		run("lock:other --fail-on problem --max-hold=lock:other=1h") // another check keeps it
+
+		hung := run(check)
+		harness.WantCode(t, hung, exit.Incomplete)
+		harness.WantSentence(t, hung, "same value", "lock:job", "dlock why")
+		harness.WantCode(t, run(check+" -o keys"), exit.Incomplete)
+		harness.WantCode(t, run(check+" --mute lock:job"), exit.OK)
+		harness.WantCode(t, run("--fail-on problem --max-hold=lock:job=3h"), exit.OK)
+		harness.WantCode(t, run("--fail-on split --max-hold=lock:job=1h"), exit.OK)
+		harness.WantCode(t, run(check), exit.Incomplete)
+
+		for _, between := range []string{"DEL lock:job", "SET lock:job next EX 600"} {
+			backdateValues(t, s)
+			s.Send(between)
+			harness.WantCode(t, run(check), exit.OK)
+			s.Send("SET lock:job " + value + " EX 600")
+			harness.WantCode(t, run(check), exit.OK)
+		}
+	}
+}

@@ -3,45 +3,65 @@ package listcmd
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
-// healthyRowsOfGroup bounds a group outside the globs. It may be thousands of flags, which would bury the other locks.
-const healthyRowsOfGroup = 10
+// rowsOfGroup bounds the rows that a table can do without. There may be thousands, which would bury the other locks.
+const rowsOfGroup = 10
 
-// shorteningInspector counts the healthy locks beyond healthyRowsOfGroup instead of listing them.
-type shorteningInspector struct{ cmdutil.Inspector }
+// shorteningInspector counts those locks of a group beyond rowsOfGroup instead of listing them.
+type shorteningInspector struct {
+	cmdutil.Inspector
+	// failOn has the words of a check, whose table needs only the problems. A plain one has all chosen keys.
+	failOn []string
+	// noteLocks gets the locks before any is left out.
+	noteLocks func([]*inspect.Lock)
 
-func (n shorteningInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
-	s, err := n.Inspector.Look(ctx)
-	rows := rowLimiter{healthy: make(map[string]int)}
-	s.Locks = rows.keep(s.At, s.Locks)
-	rows.addOmittedTo(&s.Scan)
-	return s, err
-}
-
-func (n shorteningInspector) Stream(ctx context.Context, emit func(time.Time, []*inspect.Lock) error) (inspect.Snapshot, error) {
-	rows := rowLimiter{healthy: make(map[string]int)}
-	s, err := n.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
-		return emit(at, rows.keep(at, locks))
-	})
-	rows.addOmittedTo(&s.Scan)
-	return s, err
-}
-
-// rowLimiter counts the rows of one list.
-type rowLimiter struct {
-	healthy                       map[string]int // by group
+	scan    inspect.Progress // of the Look, which a Stream follows if there are very many locks
+	rows    map[string]int   // by group
+	omitted map[string]int   // by group
+	// omittedLocks and omittedPossible divide their sum.
 	omittedLocks, omittedPossible int
 }
 
+func (n *shorteningInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
+	s, err := n.Inspector.Look(ctx)
+	n.scan = s.Scan
+	n.reset()
+	s.Locks = n.keep(s.At, s.Locks)
+	n.addOmittedTo(&s.Scan)
+	return s, err
+}
+
+func (n *shorteningInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
+	n.reset()
+	s, err := n.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
+		return emit(at, n.keep(at, locks))
+	})
+	n.addOmittedTo(&s.Scan)
+	return s, err
+}
+
+func (n *shorteningInspector) reset() {
+	n.rows = make(map[string]int)
+	n.omitted = make(map[string]int)
+	n.omittedLocks = 0
+	n.omittedPossible = 0
+}
+
 // keep prefers the oldest locks of a group, since one of those may be stuck.
-func (g *rowLimiter) keep(now time.Time, locks []*inspect.Lock) []*inspect.Lock {
+func (n *shorteningInspector) keep(now time.Time, locks []*inspect.Lock) []*inspect.Lock {
+	n.noteLocks(locks)
 	since := make(map[*inspect.Lock]time.Time, len(locks))
 	for _, l := range locks {
 		since[l] = cmp.Or(l.Age(now).Since(), now)
@@ -50,30 +70,55 @@ func (g *rowLimiter) keep(now time.Time, locks []*inspect.Lock) []*inspect.Lock 
 	slices.SortStableFunc(oldestFirst, func(a, b *inspect.Lock) int { return since[a].Compare(since[b]) })
 	kept := make(map[*inspect.Lock]bool)
 	for _, l := range oldestFirst {
-		switch {
-		case g.admit(l):
-			kept[l] = true
-		case l.Sure():
-			g.omittedLocks++
-		default:
-			g.omittedPossible++
-		}
+		kept[l] = n.needsRow(now, l) || n.admit(l)
 	}
 	return slices.DeleteFunc(slices.Clone(locks), func(l *inspect.Lock) bool { return !kept[l] })
 }
 
-func (g *rowLimiter) admit(l *inspect.Lock) bool {
-	healthy := []inspect.Status{{Name: inspect.StatusHeld}, {Name: inspect.StatusHot}, {Name: inspect.StatusPerhaps}}
-	needsRow := !slices.Contains(healthy, l.Status()) || len(l.WaiterList) > 0
-	if needsRow || !l.OnlyFound {
-		return true
+func (n *shorteningInspector) needsRow(now time.Time, l *inspect.Lock) bool {
+	if len(n.failOn) > 0 {
+		s := inspect.Snapshot{At: now, Scan: n.scan}
+		failsBy := func(word string) bool { return s.FailsCheck(l, word) }
+		return l.Status().Problem() || l.InLeak() || slices.ContainsFunc(n.failOn, failsBy)
 	}
-	group := dialect.GroupOf(l.ID.Key)
-	g.healthy[group]++
-	return g.healthy[group] <= healthyRowsOfGroup
+	healthy := []inspect.Status{{Name: inspect.StatusHeld}, {Name: inspect.StatusHot}, {Name: inspect.StatusPerhaps}}
+	return !l.OnlyFound || !slices.Contains(healthy, l.Status()) || len(l.WaiterList) > 0
 }
 
-func (g *rowLimiter) addOmittedTo(scan *inspect.Progress) {
-	scan.Others += g.omittedLocks
-	scan.MorePossible += g.omittedPossible
+// admit counts a lock as a row of its group, or else as omitted.
+func (n *shorteningInspector) admit(l *inspect.Lock) bool {
+	group := dialect.GroupOf(l.ID.Key)
+	if n.rows[group] < rowsOfGroup {
+		n.rows[group]++
+		return true
+	}
+	n.omitted[group]++
+	if l.Sure() {
+		n.omittedLocks++
+	} else {
+		n.omittedPossible++
+	}
+	return false
+}
+
+// addOmittedTo leaves the count of a plain table to the notes on what its search has left out.
+func (n *shorteningInspector) addOmittedTo(scan *inspect.Progress) {
+	if len(n.failOn) == 0 {
+		scan.Others += n.omittedLocks
+		scan.MorePossible += n.omittedPossible
+	}
+}
+
+// printOmitted follows the table of a check. It writes to stdout, since cron would mail a note on stderr after each run.
+func (r *lister) printOmitted() error {
+	n := r.shortener
+	if n == nil || len(n.failOn) == 0 {
+		return nil
+	}
+	pg := r.NewPage(r.Stdout)
+	for _, group := range slices.Sorted(maps.Keys(n.omitted)) {
+		line := text.Count(n.omitted[group]) + " more in " + pg.Voice.Key(group) + " not listed; -o json has all"
+		pg.Paragraph(0, words.Join(": ", text.Clean(r.Deployment), line))
+	}
+	return pg.Print(r.Stdout)
 }

@@ -1,0 +1,147 @@
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dlock/demo/lab"
+	"dlock/inspect"
+	"dlock/inspect/who"
+	"dlock/ui/cli/internal/clitest/harness"
+	"dlock/ui/cli/internal/exit"
+)
+
+const loanTTL = 14 * 24 * time.Hour
+
+// plantOld writes keys with random values that no client has used for two hours.
+func plantOld(t *testing.T, server *redis.Client, format string, count int, ttl time.Duration) (keys []string) {
+	t.Helper()
+	for n := range count {
+		key := fmt.Sprintf(format, 1000+n)
+		server.Set(t.Context(), key, uuidFrom(key), 0)
+		dump := server.Dump(t.Context(), key).Val()
+		if err := server.Do(t.Context(), "RESTORE", key, ttl.Milliseconds(), dump, "REPLACE", "IDLETIME", 7200).Err(); err != nil {
+			t.Fatal(err)
+		}
+		keys = append(keys, key)
+	}
+	return keys
+}
+
+func TestRecordsWithALockWordFailNoCheck(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	hideUptime(s)
+	plantOld(t, s.Database(0), "ebook:lease:%d", 30, loanTTL)
+	const byAge = "problem,stuck,silent,long-held,overdue,blocking"
+	saved := s.Run("ls", "--fail-on", byAge, "-o", "json")
+	harness.WantCode(t, saved, exit.OK)
+	file := filepath.Join(t.TempDir(), "locks.json")
+	if err := os.WriteFile(file, []byte(saved.Out), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	harness.WantCode(t, s.Run("ls", "--fail-on", byAge, "--from", file), exit.OK)
+	harness.WantPrinted(t, s.Run("ls"), exit.OK, `(LONG-HELD +ebook:lease:\d+ [^\n]*\n){30}`)
+	harness.WantOnEitherStream(t, s.Run("doctor"), "may be a lock or data", "!Held for", "!MEDIUM")
+
+	chosen := s.Run("ls", "ebook:*", "--fail-on", "stuck")
+	harness.WantPrinted(t, chosen, exit.Trouble, "30 locks stuck")
+	harness.WantUnsaid(t, chosen, "data =")
+
+	plantOld(t, s.Database(0), "billing:lock:%d", 30, time.Hour)
+	s.SetIdle("import:lock", harness.UniqueToken, loanTTL)
+	harness.WantPrinted(t, s.Run("ls", "--fail-on", "stuck"), exit.Trouble, "31 locks stuck")
+}
+
+func TestRecordsDoNotKeepARestartAnAlarm(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	plantOld(t, s.Database(0), "ebook:lease:%d", 30, loanTTL)
+	harness.WantOnEitherStream(t, s.Run("doctor", "--watch", "0"), "30 locks", "!may have lost locks")
+	plantOld(t, s.Database(0), "lock:ebook:%d", 30, loanTTL)
+	harness.WantOnEitherStream(t, s.Run("doctor", "--watch", "0"), "may have lost locks")
+}
+
+func TestACheckPrintsTheLineThatMarksItsKeysAsData(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	hideUptime(s)
+	plantOld(t, s.Database(0), "car:lease:%d", 3, loanTTL)
+	plantOld(t, s.Database(0), "flat:lease:%d", 3, loanTTL)
+	config := filepath.Join(t.TempDir(), "config.toml")
+	runWith := func(line string, args ...string) harness.Result {
+		if err := os.WriteFile(config, []byte("[profile.prod]\n"+line+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return harness.RunAwaiting(t, append(s.Env(), "DLOCK_CONFIG="+config), append(args, "--profile", "prod"))
+	}
+
+	for _, check := range [][]string{{"ls", "--fail-on", "stuck"}, {"doctor"}} {
+		failed := runWith(`data = ["car:*"]`, check...)
+		harness.WantCode(t, failed, exit.Trouble)
+		line := regexp.MustCompile(`data = \[.*\]`).FindString(failed.Err)
+		if line != `data = ["car:*", "flat:lease:*"]` {
+			t.Fatalf("%v says %q", check, failed.Err)
+		}
+		harness.WantCode(t, runWith(line, check...), exit.OK)
+
+		s.SetIdle("lock:dead", harness.UniqueToken, 0)
+		harness.WantUnsaid(t, runWith("", check...), "data =")
+		s.Send("DEL lock:dead")
+	}
+}
+
+func TestRecordsAddLittleToTheExportersCost(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	perSecond := func(args ...string) int {
+		var d struct {
+			Costs []struct {
+				PerSecond int `json:"commands_per_second"`
+			}
+		}
+		e := s.Run(append([]string{"doctor", "--watch", "0", "-o", "json"}, args...)...)
+		if err := json.Unmarshal([]byte(e.Out), &d); err != nil {
+			t.Fatal(err)
+		}
+		const export = 1
+		return d.Costs[export].PerSecond
+	}
+	idle := perSecond()
+	plantOld(t, s.Database(0), "ebook:lease:%d", 300, loanTTL)
+	found := perSecond()
+	chosen := perSecond("ebook:*")
+	if found > idle+2 || chosen < 10*idle {
+		t.Errorf("%d commands a second without the keys, %d with them, and %d with their glob", idle, found, chosen)
+	}
+}
+
+func TestWhyPrintsNoReleaseForARecordThatIsOnlyRead(t *testing.T) {
+	in := harness.NewClientSite(t)
+	loans := plantOld(t, in.Admin, "ebook:lease:%d", 30, loanTTL)
+	in.Repeat(100*time.Millisecond, func(ctx context.Context, c *redis.Conn) { c.Get(ctx, loans[0]) })
+	in.Evidence = []harness.Awaited{seemsRecord(loans[0], true)}
+	e := in.Why("is probably data", loans[0], "--for", "2s")
+	harness.WantOnEitherStream(t, e, `data = ["ebook:lease:*"]`, "!dlock release", "!abandoned")
+
+	in.Poll(loans[1])
+	in.Evidence = []harness.Awaited{seemsRecord(loans[0], true), seemsRecord(loans[1], false)}
+	harness.WantUnsaid(t, in.Why("refused", loans[1], "--for", "2s"), "probably data")
+}
+
+func seemsRecord(key string, want bool) harness.Awaited {
+	return func(r who.Report) bool {
+		return r.Polling != nil && slices.ContainsFunc(r.Polling.Last.Locks, func(l *inspect.Lock) bool {
+			return l.ID.Key == key && l.SeemsRecord() == want
+		})
+	}
+}

@@ -1,0 +1,170 @@
+package listcmd
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/cli/internal/cmdutil"
+	"dlock/ui/cli/internal/output"
+)
+
+// One read cannot tell a dead holder's lock without a TTL from a job of a few seconds. So a check watches such a hold
+// before it fails for it, and leaves it out if it ends.
+
+const (
+	// shortHold is the longest that a check waits, and the age from which it does not.
+	shortHold         = inspect.LongWait
+	shortHoldInterval = 250 * time.Millisecond
+	// maxAwaitedHolds bounds the work of that watch. Further holds fail the check as they were read.
+	maxAwaitedHolds = 1000
+)
+
+// awaitingInspector leaves out the holds without a TTL that would fail a check, and that end within shortHold.
+type awaitingInspector struct {
+	cmdutil.Inspector
+	f      *cmdutil.Factory
+	nodes  *cmdutil.Connection
+	failOn []string
+	scan   inspect.Progress // of the Look, which a Stream follows if there are very many locks
+}
+
+func (n *awaitingInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
+	s, err := n.Inspector.Look(ctx)
+	n.scan = s.Scan
+	if err != nil {
+		return s, err
+	}
+	awaited := make(awaitedHolds)
+	n.setAside(s.At, s.Locks, awaited)
+	ended := n.awaitEnds(ctx, awaited)
+	s.Locks = ended.deleteFrom(s.Locks)
+	return s, ctx.Err()
+}
+
+func (n *awaitingInspector) Stream(
+	ctx context.Context, emit func(time.Time, []*inspect.Lock) error,
+) (inspect.Snapshot, error) {
+	awaited := make(awaitedHolds)
+	s, err := n.Inspector.Stream(ctx, func(at time.Time, locks []*inspect.Lock) error {
+		n.setAside(at, locks, awaited)
+		return emit(at, awaited.deleteFrom(locks))
+	})
+	if len(awaited) == 0 {
+		return s, err
+	}
+	locks := slices.SortedFunc(maps.Values(awaited), inspect.CompareLocks)
+	if err == nil {
+		locks = n.awaitEnds(ctx, awaited).deleteFrom(locks)
+	}
+	return s, cmp.Or(err, emit(s.At, locks), ctx.Err())
+}
+
+// awaitedHolds has locks by key, as they were first read.
+type awaitedHolds map[string]*inspect.Lock
+
+// deleteFrom does not change the slice.
+func (h awaitedHolds) deleteFrom(locks []*inspect.Lock) []*inspect.Lock {
+	if len(h) == 0 {
+		return locks
+	}
+	return slices.DeleteFunc(slices.Clone(locks), func(l *inspect.Lock) bool { return h[l.ID.Key] != nil })
+}
+
+func (n *awaitingInspector) setAside(now time.Time, locks []*inspect.Lock, awaited awaitedHolds) {
+	for _, l := range locks {
+		if len(awaited) < maxAwaitedHolds && n.mayBeShortHold(now, l) {
+			awaited[l.ID.Key] = l
+		}
+	}
+}
+
+// mayBeShortHold reports whether a lock fails the check only for lack of a TTL, and is not known to be old.
+func (n *awaitingInspector) mayBeShortHold(now time.Time, l *inspect.Lock) bool {
+	if !l.OnRedis() || !l.Has(inspect.NoExpiry) {
+		return false
+	}
+	since := l.Age(now).Latest
+	if !since.IsZero() && now.Sub(since) >= shortHold {
+		return false
+	}
+
+	s := inspect.Snapshot{At: now, Scan: n.scan}
+	failing := slices.DeleteFunc(slices.Clone(n.failOn), func(word string) bool { return !s.FailsCheck(l, word) })
+	hasOtherReason := func(word string) bool {
+		isItsProblem := word == inspect.WordProblem && l.Status().Name == inspect.StatusNoExpiry
+		return word != string(inspect.NoExpiry) && !isItsProblem
+	}
+	return len(failing) > 0 && !slices.ContainsFunc(failing, hasOtherReason)
+}
+
+// awaitEnds returns the holds that it has seen end. It polls, since reading the values as often would reset their idle
+// times, and look like a waiter to other dlock processes.
+func (n *awaitingInspector) awaitEnds(ctx context.Context, awaited awaitedHolds) (ended awaitedHolds) {
+	keys := slices.Sorted(maps.Keys(awaited))
+	only := n.f.OnlyKeys(n.nodes, keys)
+	if only == nil {
+		return nil
+	}
+	_, announces := n.f.Terminal(n.f.Stderr)
+	if announces {
+		n.f.Warnf("watching %s without a TTL for up to %s, in case of a short hold", output.Count(len(keys), "lock"), shortHold)
+	}
+
+	only.SetInterval(shortHoldInterval * time.Duration(1+3*len(keys)/maxAwaitedHolds))
+	only.SetVisible(keys) // so that each poll reads their idle times, which show a new holder
+	watching, stop := context.WithTimeout(ctx, shortHold)
+	defer stop()
+	ended = make(awaitedHolds)
+	noteEnds := func(locks []*inspect.Lock) {
+		for _, later := range locks {
+			first := awaited[later.ID.Key]
+			if first != nil && hasEnded(first, later) {
+				ended[later.ID.Key] = first
+			}
+		}
+	}
+	hasScanned := false
+	_ = only.Watch(watching, func(s inspect.Snapshot) { // it ends with its context
+		noteEnds(s.Locks)
+		if !hasScanned && !s.Blind() {
+			hasScanned = true
+			noteEnds(getUnlisted(watching, only, keys, s))
+		}
+		if len(ended) == len(awaited) {
+			stop()
+		}
+	})
+	return ended
+}
+
+// getUnlisted reads the keys that a first scan lacks. Most are gone, but only a read shows that. It is nil after an error.
+func getUnlisted(ctx context.Context, in cmdutil.Inspector, keys []string, scanned inspect.Snapshot) []*inspect.Lock {
+	listed := cmdutil.LocksByKey(scanned.Locks)
+	keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return listed[key] != nil })
+	if len(keys) == 0 {
+		return nil
+	}
+	s, err := in.Get(ctx, keys...)
+	if err != nil {
+		return nil
+	}
+	return s.Locks
+}
+
+// hasEnded reports whether a later read shows that a hold without a TTL is over, or has got one.
+func hasEnded(first, later *inspect.Lock) bool {
+	if later.State != inspect.Held {
+		return later.State == inspect.Expired
+	}
+	staysStored := func(was inspect.Owner) bool {
+		token := first.StoredToken(was.Token)
+		return slices.ContainsFunc(later.Owners, func(o inspect.Owner) bool { return later.StoredToken(o.Token) == token })
+	}
+	knowsOwners := len(first.Owners) > 0 && len(later.Owners) > 0 && !first.MoreOwners() && !later.MoreOwners()
+	hasOtherHolder := knowsOwners && !slices.ContainsFunc(first.Owners, staysStored)
+	return hasOtherHolder || !later.Expiry.Never
+}
