@@ -73,12 +73,12 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	c.mu.Lock()
 	ranked := c.ranked
 	c.mu.Unlock()
-	scanned := s.Scan.Passes > 0
+	known, scanned := scannedPart(s)
 	if scanned && !ranked {
 		// Names that come first must not keep out those that many locks have, nor a search's finds the chosen keys.
 		for _, onlyFound := range []bool{false, true} {
 			c.set.AddLargest(func(yield func(string) bool) {
-				for _, l := range s.Locks {
+				for _, l := range known.Locks {
 					if l.OnlyFound == onlyFound && l.State != inspect.Expired && s.Watched(l) && !yield(resource(l.ID.Key)) {
 						return
 					}
@@ -92,13 +92,13 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 		c.classes, c.match = lockcache.Classes[class]{}, s.Scan.Match
 	}
 	if scanned {
-		t = c.countGroups(&s)
+		t = c.countGroups(&known)
 	}
 	c.verdicts.count(&t, &s, c.set.Of)
 	c.read.keepProblems(&t, &s)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.ranked, c.tally = ranked || scanned, t
+	c.ranked, c.tally = ranked || s.Scan.Passes > 0, t
 	fresh, missed := s.NewEvents(c.seen)
 	c.seen = s.EventCount()
 	c.missed += missed
@@ -124,6 +124,19 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	c.passes += c.newPasses(&s)
 	c.outage += timeWithoutQuorum(c.last, &s)
 	c.last = &s
+}
+
+// scannedPart returns the snapshot with the locks whose number is known, and false if that is so of none. A slow first
+// scan covers the chosen keys long before the others, and their alerts need not wait.
+func scannedPart(s inspect.Snapshot) (part inspect.Snapshot, isKnown bool) {
+	if s.Scan.Passes > 0 {
+		return s, true
+	}
+	if s.Scan.MatchPercent < 100 || slices.Contains(s.Scan.Match, "*") {
+		return s, false
+	}
+	s.Locks = slices.DeleteFunc(slices.Clone(s.Locks), func(l *inspect.Lock) bool { return l.OnlyFound })
+	return s, true
 }
 
 // countedHolds says by key whether the holds that these events end count as those of a lock. A key

@@ -11,7 +11,7 @@
 //
 // Each statement has its own series, under its glob and outside that bound.
 //
-// What is not known is not exported: before the first scan of the nodes is over
+// What is not known is not exported: before the first scan has covered their names
 // there is no count of locks, and a node that does not answer has no round trip.
 // Everything is as of the newest look, whose moment is a metric too.
 //

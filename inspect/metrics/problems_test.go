@@ -114,6 +114,24 @@ func TestAProblemPrecedesTheLargestGroupOfTheFirstScan(t *testing.T) {
 	wantLines(t, c, `problem{group="payout",status="overdue"} 1`, `locks{group="other",state="held"} 2`)
 }
 
+func TestTheChosenKeysCountOnceTheFirstScanHasCoveredThem(t *testing.T) {
+	found := overdue("billing:lock")
+	found.OnlyFound = true
+	s := snapshotOf(overdue("lock:payout"), found)
+	c := metrics.New(0)
+	s.Scan = inspect.Progress{Match: []string{"lock:*"}, Percent: 10, MatchPercent: 99}
+	c.Observe(s)
+	wantLines(t, c, `!group="payout"`)
+
+	s.Scan.MatchPercent = 100
+	c.Observe(s)
+	wantLines(t, c, `problem{group="payout",status="overdue"} 1`, "snapshot_blind 1", `!group="billing:lock"`)
+
+	s.Scan = inspect.Progress{Match: []string{"lock:*"}, Passes: 1}
+	c.Observe(s)
+	wantLines(t, c, `problem{group="payout",status="overdue"} 1`, `problem{group="billing:lock",status="overdue"} 1`)
+}
+
 func TestMoreProblemsThanPlaces(t *testing.T) {
 	c := metrics.New(2)
 	locks := []inspect.Lock{lock("lock:x", inspect.Held, inspect.NoExpiry), overdue("lock:y")}

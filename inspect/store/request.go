@@ -21,12 +21,16 @@ type Request struct {
 	// Discovered means that it left out the names that [Find.Discover] does not read.
 	PassedAll, Discovered bool
 	Passed                time.Time
-	Facts                 bool // also read the server's facts if they are old
-	Plain                 bool // read only TTLs and values
-	Once                  bool // no poll follows, so a key that is read again must keep its idle time
-	Retry                 bool // retry what was rejected or postponed
-	Refresh               bool // the user has asked for this poll
-	Answered              bool // the server replied to the previous request
+	// Matched is [Progress.MatchBegan], and stands in for Passed for the keys that match the globs Match.
+	Matched time.Time
+	Match   []string
+
+	Facts    bool // also read the server's facts if they are old
+	Plain    bool // read only TTLs and values
+	Once     bool // no poll follows, so a key that is read again must keep its idle time
+	Retry    bool // retry what was rejected or postponed
+	Refresh  bool // the user has asked for this poll
+	Answered bool // the server replied to the previous request
 }
 
 // Question is a key to read, with its previous and its new sample.
@@ -130,6 +134,8 @@ type Progress struct {
 	Cursor         any           // the store's private state, to resume from
 
 	MatchPercent, LockNamesPercent int // see Progress in package judge
+	// MatchBegan is Began for a faster pass that finds only the keys which match Find.Match, without the glob *.
+	MatchBegan time.Time
 
 	Percent   int       // of the pass under way, 0 if not known
 	Tracked   time.Time // since when the server reports written keys, zero if it does not

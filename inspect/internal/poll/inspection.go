@@ -148,6 +148,8 @@ func (in *inspection) prepareRequest(m *member, j job) store.Request {
 		Total:      len(in.known),
 		Passed:     m.scanned.Began,
 		PassedAll:  m.scanned.Unread == 0,
+		Matched:    m.scanned.MatchBegan,
+		Match:      in.match,
 		Facts:      j.facts,
 		Plain:      j.plain,
 		Refresh:    j.retry,
@@ -243,6 +245,7 @@ func (in *inspection) applyReply(ctx context.Context, r reply) {
 func (m *member) takeProgress(p store.Progress, err error) {
 	if err != nil {
 		p.Began = m.scanned.Began
+		p.MatchBegan = m.scanned.MatchBegan
 		p.Unread = max(p.Unread, m.scanned.Unread)
 	}
 	m.scanned = p

@@ -11,7 +11,8 @@
 // other sign of change. All reads go through Node.Peek, which keeps idle times where that is safe, and
 // [evidence.OwnRead] says whether one did. The schedule is the same in both cases, since it also bounds the load.
 //
-// A scan has one main pass (scan.go), and on a slow link matched passes ahead of it (matchedpass.go).
+// A scan has one main pass (scan.go), and on a slow link matched passes ahead of it (matchedpass.go). The
+// end of one shows which of the later locks under the globs are new.
 // passchoice.go chooses them and their patterns, pacer.go sizes and spaces their pages, and pick.go
 // decides which names are read. link.go estimates the cost of the network. readahead.go fetches
 // pages between the polls of a Watch. resume.go keeps a cursor through an outage, and reconnect.go lets a

@@ -2,21 +2,26 @@ package redis
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/store"
 )
 
 // maxMatchedNames ends a matched pass whose pattern leaves out too little to be of use.
 const maxMatchedNames = 20_000
 
-// matchedPass runs ahead of a slow pass over all names. Like tracking, it only says which keys to read sooner.
+// matchedPass runs ahead of a slow pass over all names. It says which keys to read sooner, and once it has ended,
+// that any other lock under the globs is new.
 type matchedPass struct {
 	pass
 	reader   pageReader
 	names    int  // of this pass
 	complete bool // some pass has reached its end
 	nextDue  time.Time
+	// coversFrom is the start of this pass, or of the main one if that has had its first names.
+	coversFrom time.Time
 }
 
 // startReaders lets the passes of a Watch go on until the next poll.
@@ -42,9 +47,11 @@ func (p *probe) startReaders(ctx context.Context, s *scanState, f *store.Find) {
 func (m *matchedPass) begin(s *scanState, now time.Time) {
 	m.start(now)
 	m.names = 0
+	m.coversFrom = now
 	if !m.complete { // the main pass has just seen the names before its cursor
 		m.cursor = s.cursor
 		m.visited = s.visited
+		m.coversFrom = s.started
 	}
 }
 
@@ -80,6 +87,7 @@ func (p *probe) takeMatched(ctx context.Context, c *cost, s *scanState) (found [
 
 		m.names += len(names)
 		if !m.running {
+			s.noteMatched(m)
 			m.complete = true
 			// The passes share the budget for repeated scans.
 			m.nextDue = m.started.Add(time.Duration(float64(m.spent) * float64(len(s.matched)) / s.budget))
@@ -88,6 +96,20 @@ func (p *probe) takeMatched(ctx context.Context, c *cost, s *scanState) (found [
 		}
 	}
 	return found, nil
+}
+
+// noteMatched follows the end of a matched pass.
+func (s *scanState) noteMatched(m *matchedPass) {
+	coversGlobs := m.pattern != lockNames || areLockNames(s.patterns)
+	if coversGlobs && m.coversFrom.After(s.MatchBegan) {
+		s.MatchBegan = m.coversFrom
+	}
+}
+
+// isMatched reports whether the pass of [store.Request.Matched] would have reported a key, whatever it stores.
+func (p *probe) isMatched(key string, globs []string) bool {
+	matches := func(glob string) bool { return glob != allNames && dialect.GlobMatches(glob, key) }
+	return p.of.libraries.Expects(key) && slices.ContainsFunc(globs, matches)
 }
 
 // matchedPercents returns how far the scan has come with the names that match the globs, and with those that contain

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -192,9 +193,10 @@ func without(found, others []store.Question) []store.Question {
 // presumeAbsent records that keys which were never read on this node were absent when its last
 // complete scan began: SCAN returns every key that exists throughout. It leaves out companions, which
 // are not read in the pass that finds them. Unless that scan read all keys, it also leaves out names
-// that do not suggest a lock, which may have been skipped.
+// that do not suggest a lock, which may have been skipped. Until the first scan is complete, a matched
+// pass shows the same of its names.
 func (p *probe) presumeAbsent(about []store.Question, q store.Request, unchanged *unchangedKeys) {
-	passed := q.Passed
+	passed := cmp.Or(q.Passed, q.Matched)
 	if passed.IsZero() {
 		return
 	}
@@ -206,7 +208,8 @@ func (p *probe) presumeAbsent(about []store.Question, q store.Request, unchanged
 		if a.Known || p.of.withoutTTL.has(a.Key) || p.of.possible.has(a.Key) || p.of.libraries.IsIsolated(a.Key) {
 			continue
 		}
-		if p.others.Load().mayHaveSkipped(a.Key) {
+		isUnscanned := q.Passed.IsZero() && !p.isMatched(a.Key, q.Match)
+		if isUnscanned || p.others.Load().mayHaveSkipped(a.Key) {
 			continue
 		}
 		// That scan may have taken a key for data whose use has made it a lock since.

@@ -144,6 +144,34 @@ func TestMatchedPassesFindLocksAheadOfASlowPass(t *testing.T) {
 	})
 }
 
+func TestALockThatAMatchedPassHasNotFoundIsNew(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := keyspace(1_000_000, laptopRTT)
+		search := server.search(t, "lock:*")
+		search.Discover = true
+		began := time.Now()
+		isNew := func(key string, globs ...string) bool {
+			about := []store.Question{{Key: key}}
+			search.probe.presumeAbsent(about, store.Request{Matched: search.Last.MatchBegan, Match: globs, PassedAll: true}, nil)
+			return about[0].Known
+		}
+		for search.Last.MatchPercent < 100 && search.Last.Passes == 0 {
+			if isNew("lock:new", "lock:*") {
+				t.Fatalf("a lock counts as new at %+v", search.Last)
+			}
+			search.watch(t, time.Millisecond, nil)
+		}
+
+		search.requireAll(t, server)
+		if p := search.Last; p.Passes > 0 || p.MatchBegan.Sub(began) > time.Second || !isNew("lock:new", "lock:*") {
+			t.Errorf("%+v", p)
+		}
+		if isNew("orders:lock", "lock:*") || isNew("lock:new", "job:*", "*") {
+			t.Error("a key that the pass need not have found counts as new")
+		}
+	})
+}
+
 func TestAScanOfOnlyLockNamesSuspendsTheOthers(t *testing.T) {
 	for _, tt := range []struct {
 		name           string
