@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"dlock/inspect/store"
@@ -18,8 +17,6 @@ import (
 // not delay.
 type census struct {
 	began, next time.Time
-	// unsupported has the nodes that reject CLIENT LIST. Another attempt would only add to their ACL log.
-	unsupported nodeSet
 	done        chan struct{} // nil before the first; the other fields are the session's once it is closed
 }
 
@@ -96,15 +93,6 @@ func clientAddr(field string) (addr string, isIP bool) {
 	return netip.AddrPortFrom(parsed.Addr().WithZone(""), parsed.Port()).String(), true
 }
 
-func (c *census) isRunning() bool {
-	select {
-	case <-c.done:
-		return false
-	default:
-		return c.done != nil
-	}
-}
-
 func (c *census) wait() {
 	if c.done != nil {
 		<-c.done
@@ -112,18 +100,19 @@ func (c *census) wait() {
 }
 
 // startIfDue lists the clients of some nodes, less often the longer a run has lasted.
-func (c *census) startIfDue(ctx context.Context, nodes []*node.Node, skipped nodeSet, log *tokenLog) {
+func (c *census) startIfDue(ctx context.Context, m *monitors, down nodeSet, log *tokenLog) {
 	const shortestPause, longestPause = 500 * time.Millisecond, 15 * time.Second
 	now := store.Now()
-	if c.isRunning() || now.Before(c.next) {
+	if isOpen(c.done) || now.Before(c.next) {
 		return
 	}
 	c.began = cmp.Or(c.began, now)
 	done := make(chan struct{})
 	c.done = done
+	lists := m.listAll(ctx, down)
 	go func() {
 		defer close(done)
-		listings := c.list(ctx, nodes, skipped)
+		listings := awaitListings(lists)
 		log.addCensus(now, listings)
 		pause := min(max(now.Sub(c.began)/4, shortestPause), longestPause)
 		for _, l := range listings {
@@ -135,28 +124,16 @@ func (c *census) startIfDue(ctx context.Context, nodes []*node.Node, skipped nod
 	}()
 }
 
-// list returns nil for each node that it cannot list.
-func (c *census) list(ctx context.Context, nodes []*node.Node, skipped nodeSet) []*listing {
-	listings := make([]*listing, len(nodes))
-	errs := make([]error, len(nodes))
-	var running sync.WaitGroup
-	for i, n := range nodes {
-		if (skipped | c.unsupported).has(i) || n.Topology() == node.Cluster {
+// awaitListings returns nil for each node that was not listed.
+func awaitListings(lists []*clientList) []*listing {
+	listings := make([]*listing, len(lists))
+	for i, list := range lists {
+		if list == nil {
 			continue
 		}
-		running.Go(func() {
-			text, err := n.Client().ClientList(ctx).Result()
-			errs[i] = err
-			if err == nil {
-				listings[i] = parseListing(text, store.Now())
-			}
-		})
-	}
-	running.Wait()
-	for i, err := range errs {
-		kind := node.Classify(err)
-		if kind == node.Forbidden || kind == node.Refused {
-			c.unsupported |= only(i)
+		<-list.done
+		if list.err == nil {
+			listings[i] = parseListing(list.text, list.received)
 		}
 	}
 	return listings

@@ -19,14 +19,20 @@ type connection struct {
 }
 
 // open checks the server and starts a stream. Its first sample lasts at most d, and what the budget has left.
+// It returns nil without an error if the trace has to join a monitor on another node.
 func (s *server) open(ctx context.Context, r Request, d time.Duration) (*sample, error) {
 	if time.Now().After(s.pause.until) {
 		s.stopped = nil
 	}
 	wasIdle := s.conn != nil
+	awaitMonitors := s.monitors.refresh(ctx, s.downVoters) // beside the check, so that it adds no round trip
 	if err := s.checkAndConnect(ctx, r.Force); err != nil {
 		s.pauseIfRisky(r, err)
 		return nil, err
+	}
+	awaitMonitors()
+	if !s.monitors.allows(s.voter, s.downVoters) {
+		return nil, nil
 	}
 
 	affordable, _ := s.budget.affords(time.Now()) // the check may have learned the rate
@@ -52,6 +58,7 @@ func (s *server) open(ctx context.Context, r Request, d time.Duration) (*sample,
 		return nil, monitorError(err)
 	}
 	s.stream = st
+	s.monitors.recheck(ctx, s.downVoters, st.done)
 	return first, nil
 }
 

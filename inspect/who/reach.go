@@ -153,6 +153,7 @@ func (s *Session) addReach(r *Report) {
 		return
 	}
 	r.Voter = s.nodes[s.voters.sampled].Name()
+	defer s.addSkipped(r)
 	if !s.tour.isOn {
 		return
 	}

@@ -21,7 +21,8 @@ func (s *server) takeSample(ctx context.Context, r Request, d time.Duration) (be
 	asked := time.Now()
 	isFirst := s.next == nil
 	if isFirst {
-		if s.next, err = s.open(ctx, r, d); err != nil {
+		s.next, err = s.open(ctx, r, d)
+		if s.next == nil {
 			return began, err
 		}
 		// Read within the sample, an expiry is known to hold until the next command that is seen.

@@ -13,7 +13,8 @@
 // Keys, user names, client names and error texts are raw bytes from a server.
 //
 // Only a Sampler of package node can start a sample. On Redlock nodes, voters.go picks one node to trace for
-// all locks, and reads the votes. turn.go keeps MONITOR to one node at a time. route.go finds the nodes that clients
+// all locks, and reads the votes. turn.go keeps MONITOR to one node at a time, and monitors.go to the node on which
+// another process runs it. route.go finds the nodes that clients
 // skip, from their tokens (tokenlog.go) and connections (census.go), and tour.go moves the trace where those leave a
 // question open. A poll can find a token before its sample
 // has ended, so recent.go looks up its client in the output so far. The live view
@@ -233,6 +234,9 @@ type Report struct {
 	// Voter names the node of a Redlock that is traced now. Reach is zero without [Request.AllNodes].
 	Voter string
 	Reach Reach
+	// Skipped names the nodes that were due to be sampled and never were, because other clients ran MONITOR on those of
+	// Monitored.
+	Skipped, Monitored []string
 	// Locks is sorted by [Lock.AverageWaiters], the highest first.
 	Locks []Lock
 	// Findings is sorted as by [trace.Replay.Findings], and has times by this process's clock.

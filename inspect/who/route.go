@@ -16,6 +16,7 @@ const maxVoters = 64
 
 func only(voter int) nodeSet         { return 1 << voter }
 func (s nodeSet) has(voter int) bool { return s&only(voter) != 0 }
+func (s nodeSet) first() int         { return bits.TrailingZeros64(uint64(s)) }
 func (s nodeSet) size() int          { return bits.OnesCount64(uint64(s)) }
 
 // route is what is known of the nodes that a party reaches.

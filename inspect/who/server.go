@@ -83,6 +83,9 @@ type server struct {
 	voter     int
 	voterAddr string
 	turn      *turn
+	// monitors is the session's, and downVoters has its nodes that were down at the start of the round.
+	monitors   *monitors
+	downVoters nodeSet
 	// isLeaving says that the trace moves to another node after the running sample.
 	isLeaving bool
 
@@ -237,7 +240,9 @@ func (s *server) listClients(ctx context.Context) {
 		return
 	}
 	asked := store.Now()
+	noteMonitors := s.monitors.expect(s.voter, true)
 	text, err := s.node.Client().ClientList(ctx).Result()
+	noteMonitors(text, err)
 	s.ClientsErr = err
 	if err == nil {
 		s.clients, s.blocked = parseClients(text, asked)

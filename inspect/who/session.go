@@ -96,6 +96,10 @@ type Session struct {
 	tokens *tokenLog
 	census census
 	tour   tour
+	// monitors keeps the trace on the nodes that already run MONITOR. For the sake of the joined ones it has left out
+	// the skipped ones.
+	monitors        *monitors
+	joined, skipped nodeSet
 
 	locks map[string]*followed
 	// follows and requested are the key filters of the present request.
@@ -133,14 +137,15 @@ type followed struct {
 func NewSession(nodes []*node.Node, reader Reader, log *inspect.HoldLog) *Session {
 	tokens := new(tokenLog)
 	return &Session{
-		Polled:  Polled{log: log, tokens: tokens},
-		tokens:  tokens,
-		Harmed:  new(Harmed),
-		nodes:   nodes,
-		reader:  reader,
-		servers: make(map[string]*server),
-		locks:   make(map[string]*followed),
-		data:    make(map[string]bool),
+		Polled:   Polled{log: log, tokens: tokens},
+		tokens:   tokens,
+		monitors: newMonitors(nodes),
+		Harmed:   new(Harmed),
+		nodes:    nodes,
+		reader:   reader,
+		servers:  make(map[string]*server),
+		locks:    make(map[string]*followed),
+		data:     make(map[string]bool),
 	}
 }
 
@@ -190,6 +195,7 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 	s.began = cmp.Or(s.began, store.Now())
 	s.counted = cmp.Or(s.counted, r.Counted)
 	defer s.Recent.clear()
+	defer s.monitors.running.Wait()
 	defer s.disconnectAllExcept(nil)
 	defer s.census.wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -210,6 +216,7 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 	report := s.report()
 	sampled := false
 	for failures := 0; ctx.Err() == nil; {
+		s.joinMonitor()
 		targeted := s.Polled.addKeys(r)
 		targeted.Force = r.Force && !s.tour.isVisiting // the user has forced the trace of one node
 		s.sampleTargets(targeted)
@@ -244,9 +251,9 @@ func (s *Session) run(ctx context.Context, r Request, progress func(Report), eno
 		if r.Persistent {
 			givesUp = refused && !refusal.Cause.YieldsToForce() && !report.Sampled()
 		}
-		report.Err = err
+		report.Err = s.explainJoined(err)
 		if givesUp {
-			return report, err
+			return report, report.Err
 		}
 		progress(report)
 		_ = sleep(ctx, sampleTime)
@@ -435,6 +442,7 @@ func (s *Session) newServer(name, addr string, db int) *server {
 	}
 	srv.harmed = s.Harmed
 	srv.turn = turnOf(s.nodes)
+	srv.monitors = s.monitors
 	srv.polled = &s.Polled
 	srv.recent = &s.Recent
 	srv.onSample = s.OnSample
@@ -449,6 +457,7 @@ func (s *Session) round(ctx context.Context, r Request) (evaluated bool, err err
 	servers, serverOf, err := s.serversOf(ctx, s.voters.sampled, r)
 	s.voters.failed = err != nil
 	if err != nil {
+		s.monitors.refresh(ctx, s.downNodes()) // or a monitor that this node once had would keep the trace here
 		return false, err
 	}
 	s.serverOf = serverOf
@@ -463,6 +472,7 @@ func (s *Session) round(ctx context.Context, r Request) (evaluated bool, err err
 			srv.Err = down
 			continue
 		}
+		srv.downVoters = s.downNodes()
 		srv.confirmExpiries(&s.Polled)
 		s.prepareReplay(srv)
 		running.Go(func() {

@@ -68,8 +68,8 @@ func (s *Session) beginTour(ctx context.Context, r Request) {
 	}
 	s.tokens.reset(s.nodes, r)
 	s.settleAt(s.voters.sampled)
-	s.census = census{unsupported: s.census.unsupported}
-	s.census.startIfDue(ctx, s.nodes, s.downNodes(), s.tokens)
+	s.census = census{}
+	s.census.startIfDue(ctx, s.monitors, s.downNodes(), s.tokens)
 }
 
 // settleAt makes a node the home of the trace.
@@ -113,7 +113,7 @@ func (s *Session) steer(ctx context.Context, r Request) {
 	if !t.isOn {
 		return
 	}
-	s.census.startIfDue(ctx, s.nodes, s.downNodes(), s.tokens)
+	s.census.startIfDue(ctx, s.monitors, s.downNodes(), s.tokens)
 	if s.voters.sampled != t.at { // see [voters.followClients]
 		s.settleAt(s.voters.sampled)
 	}
@@ -169,7 +169,7 @@ func (s *Session) noteUse(srv *server) {
 func (s *Session) chooseNext(r Request, srv *server) int {
 	t := &s.tour
 	now := store.Now()
-	wanted := s.wantedNodes(r, now)
+	wanted := s.allowedOf(s.wantedNodes(r, now))
 	heard := s.tokens.nodes[t.at].heard - t.heardBefore
 	if srv.stream != nil { // the running sample is finished first
 		heard += sampleTime

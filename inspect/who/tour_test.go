@@ -105,27 +105,90 @@ func TestTheTraceMovesToTheNodeThatHasLockCommands(t *testing.T) {
 	}
 }
 
-// Each sample begins and ends with a command of its own, and the test's servers have one clock.
+// sampleLog has the times of samples. Each begins and ends with a command of its own, and the test's servers have one clock.
+type sampleLog struct {
+	mu      sync.Mutex
+	samples []*sample
+}
+
+func (l *sampleLog) add(output string) {
+	m := new(sample)
+	for line := range strings.Lines(output) {
+		m.noteTime(line)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !m.first.IsZero() {
+		l.samples = append(l.samples, m)
+	}
+}
+
+func (l *sampleLog) wantNoOverlap(t *testing.T) {
+	t.Helper()
+	slices.SortFunc(l.samples, func(a, b *sample) int { return a.first.Compare(b.first) })
+	for i := 1; i < len(l.samples); i++ {
+		if l.samples[i].first.Before(l.samples[i-1].last) {
+			t.Errorf("sample %d began at %v, before the end of the last at %v", i, l.samples[i].first, l.samples[i-1].last)
+		}
+	}
+}
+
+func hasSampledAllNodes(r Report) bool {
+	return !slices.ContainsFunc(r.Reach.Nodes, func(n SampledNode) bool { return n.Heard == 0 })
+}
+
+func TestATourSamplesOneNodeAfterAnother(t *testing.T) {
+	t.Parallel()
+	s := openSession(t, node.Options{}, startServers(t, 3).URLs()...)
+	var log sampleLog
+	s.OnSample = log.add
+	r := awaitReport(t, s, Request{Any: true, AllNodes: true}, hasSampledAllNodes)
+	log.wantNoOverlap(t)
+	if len(r.Monitored) > 0 {
+		t.Errorf("its own samples on %v count as another client's", r.Monitored)
+	}
+}
+
+// Two sessions begin with different nodes. Without CLIENT LIST, only their turn keeps them apart.
 func TestNoTwoNodesAreSampledAtOnce(t *testing.T) {
 	t.Parallel()
-	l := startServers(t, 3)
-	s := openSession(t, node.Options{}, l.URLs()...)
-	var samples []*sample
-	s.OnSample = func(output string) {
-		m := new(sample)
-		for line := range strings.Lines(output) {
-			m.noteTime(line)
-		}
-		samples = append(samples, m)
+	l := startServers(t, 2)
+	for _, n := range l.Nodes() {
+		mustSucceed(t, labtest.Client(t, n).Do(t.Context(), "acl", "setuser", "default", "-client").Err())
 	}
-	awaitReport(t, s, Request{Any: true, AllNodes: true}, func(r Report) bool {
-		return !slices.ContainsFunc(r.Reach.Nodes, func(n SampledNode) bool { return n.Heard == 0 })
+	urls := l.URLs()
+	first := openSession(t, node.Options{}, urls[0], urls[1])
+	second := openSession(t, node.Options{}, urls[1], urls[0])
+	var log sampleLog
+	first.OnSample = log.add
+	second.OnSample = log.add
+
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	var running sync.WaitGroup
+	defer running.Wait()
+	var last Report
+	startSecond := sync.OnceFunc(func() {
+		running.Go(func() {
+			last, _ = second.Follow(ctx, Request{Any: true, Persistent: true}, func(r Report) {
+				if r.Sampled() {
+					cancel()
+				}
+			})
+		})
 	})
-	for i := 1; i < len(samples); i++ {
-		if !samples[i].first.IsZero() && samples[i].first.Before(samples[i-1].last) {
-			t.Errorf("sample %d began at %v, before the end of the last at %v", i, samples[i].first, samples[i-1].last)
+	awaitReport(t, first, Request{Any: true}, func(r Report) bool {
+		if !r.Sampled() {
+			return false
 		}
+		startSecond()
+		return slices.ContainsFunc(r.Servers, func(s Server) bool { return s.Samples >= 5 })
+	})
+	running.Wait()
+	if !last.Sampled() {
+		t.Fatalf("the second session got no turn: %+v", last)
 	}
+	log.wantNoOverlap(t)
 }
 
 func TestAVisitIsGuardedEvenIfTheTraceIsForced(t *testing.T) {

@@ -56,6 +56,19 @@ func (t *turn) tryTake(node string, now time.Time) bool {
 	return true
 }
 
+// samplesOn returns how many samples of this process a node may be running.
+func (t *turn) samplesOn(node string, now time.Time) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case node != t.node:
+		return 0
+	case now.Before(t.until):
+		return t.streams + 1
+	}
+	return t.streams
+}
+
 // leave ends a stream whose samples are over at a time, which is zero if the server has confirmed their end.
 func (t *turn) leave(until time.Time) {
 	t.mu.Lock()

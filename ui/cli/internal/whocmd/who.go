@@ -39,8 +39,9 @@ KEY, it also lists the latest holds.
 It samples with MONITOR for 1s, and continues while it expects a renewal or a
 waiter. Use --for 15s if waiters retry less than once a second. Ctrl+C prints
 the results so far. To protect the server, each sample is limited in duration
-and size. A lock's value may be shown and saved as its holder's name; other
-values are not.
+and size. On Redlock it samples one node at a time, and stays on a node where
+another client runs MONITOR. A lock's value may be shown and saved as its
+holder's name; other values are not.
 
 A holder is reported as confirmed, likely or not seen. A client that acquired
 the lock before the sample is not seen if it never renews, or renews with EXPIRE
@@ -421,6 +422,10 @@ func conclude(ctx context.Context, f *runLog, in *cmdutil.Connection, r result) 
 		if s.ReadErr != nil {
 			f.Warnf("cannot read all expiries on %s, so holders and bugs may be missed: %s", s.Addr, s.ReadErr)
 		}
+	}
+	if len(r.Skipped) > 0 {
+		f.Warnf("skipped %s while another client ran MONITOR on %s, since that can stall a quorum if it runs on several nodes",
+			words.Listed(r.Skipped), words.Listed(r.Monitored))
 	}
 	if r.Polling != nil && r.Polling.Denied > 0 {
 		f.Warnf("some locks could not be read because the ACL denied their keys; grant this user access, or use a glob that excludes them")
