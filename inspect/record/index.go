@@ -48,6 +48,8 @@ type part struct {
 	// differences can be read.
 	whole bool
 	spans []span // of each header
+	// The last line with an end, and the text after it, may be something else than the beginning of a snapshot.
+	lastIsStray, tailIsStray bool
 }
 
 // span is from when to when a run of recording went, in ms.
@@ -70,7 +72,8 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 			if first {
 				return nil, 0, errHeader
 			}
-			p.torn = len(bytes.Trim(b, noLook+textfile.Padding)) > 0
+			p.tailIsStray = isStray(b)
+			p.torn = !p.tailIsStray && len(bytes.Trim(b, noLook+textfile.Padding)) > 0
 			return into, lost, nil
 		} else if last {
 			in.Reset(textfile.From(p.text(), p.end+length))
@@ -79,6 +82,9 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 		}
 		if p.isRecoded(b, length) {
 			return nil, 0, textfile.EncodingError(p.file)
+		}
+		if len(bytes.Trim(b, noLook)) > 0 {
+			p.lastIsStray = isStray(b)
 		}
 		h, isHeader, err := readHeader(b)
 		switch {
@@ -124,6 +130,14 @@ func (p *part) index(number uint8, into []entry) (_ []entry, lost int, err error
 		}
 		p.end += length
 	}
+}
+
+// isStray reports whether a text cannot be what is left of a snapshot or a header that was cut off. It may be newer
+// snapshots in another encoding.
+func isStray(text []byte) bool {
+	text = bytes.Trim(text, noLook+textfile.Padding)
+	isCutEarly := bytes.HasPrefix([]byte(`{"t"`), text) || bytes.HasPrefix(headerStart, text)
+	return !isCutEarly && !beginsLine(text)
 }
 
 // isWhole reports whether the rest of the part lacks only the end of its line.

@@ -327,6 +327,11 @@ func (r *Recording) Damaged() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	n := r.lost
+	for _, p := range r.files {
+		if p.tailIsStray {
+			n++
+		}
+	}
 	for i := range r.lines {
 		if r.lines[i].damaged {
 			n++
@@ -343,11 +348,16 @@ func (r *Recording) DamagedAt(n int) bool {
 	return r.lines[n].damaged
 }
 
-// LostAt reports whether a moment lies between two snapshots between which lines are lost.
+// LostAt reports whether a moment lies between two snapshots between which lines are lost, or at an end
+// that other text follows.
 func (r *Recording) LostAt(at time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	n := r.Index(at)
+	if n+1 == len(r.lines) && len(r.files) > 0 {
+		last := r.files[len(r.files)-1]
+		return last.lastIsStray || last.tailIsStray
+	}
 	return n+1 < len(r.lines) && r.lines[n+1].gap && at.UnixMilli() > r.lines[n].at
 }
 

@@ -165,6 +165,13 @@ func TestFileFaultsAreNamed(t *testing.T) {
 		{contentOf(t, harness.StoredFolder+"audit-1/audit.jsonl"), "audit log", exit.Usage},
 		{doc[:len(doc)/2] + doc, "1 snapshot of the file cannot be read", exit.Incomplete},
 		{doc + clitest.Encodings(doc)["UTF-16"], "1 snapshot of the file cannot be read", exit.Incomplete},
+		{clitest.Encodings(doc)["UTF-16"] + doc, "ends with text that is no snapshot", exit.Incomplete},
+		{clitest.Encodings(doc)["UTF-16BE"] + doc + "\n", "ends with text that is no snapshot", exit.Incomplete},
+		{doc + "dlock: no node is reachable\n", "ends with text that is no snapshot", exit.Incomplete},
+		{doc + doc[:len(doc)/2], "ends in the middle", exit.Incomplete},
+		{clitest.Encodings(rec)["UTF-16"] + rec, "unreadable at that time", exit.Incomplete},
+		{rec + "other text\n", "unreadable at that time", exit.Incomplete},
+		{rec + `{"`, "truncated", exit.OK},
 		{`{"at":"","dlock":"recording","schema":3}`, "jq -S", exit.Usage},
 		{strings.Join(lines[1:], ""), "first line", exit.Usage},
 		{strings.Replace(rec, "recording", "RECORDING", 1), "first line is damaged", exit.Usage},
@@ -184,6 +191,14 @@ func TestFileFaultsAreNamed(t *testing.T) {
 			}
 			harness.WantPhrases(t, e.Err, c.message)
 		})
+	}
+}
+
+func TestTextBeforeASavedSnapshotIsPassedOver(t *testing.T) {
+	doc := contentOf(t, harness.StoredFolder+"json-1/ls.json")
+	want := printedBy(t, "ls", "--from", fileHolding(t, doc))
+	if got := printedBy(t, "ls", "--from", fileHolding(t, "Monday\n"+doc+"Tuesday\n"+doc+"\r\n")); got != want {
+		t.Errorf("got %s", got)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"dlock/inspect"
@@ -42,7 +43,8 @@ type SavedLook struct {
 }
 
 // OpenSaved finds the documents of a file, which has to stay open until Close. Lines of
-// other text between documents, as 2>&1 and date leave them, are passed over.
+// other text between documents, as 2>&1 and date leave them, are passed over. Text after the last one
+// counts as a lost document, since it may be a newer one in another encoding.
 func OpenSaved(f io.ReaderAt) (*Saved, error) {
 	s := &Saved{text: f, Looks: make(map[string][]SavedLook)}
 	in, same, err := textfile.Read(textfile.From(f, 0))
@@ -58,11 +60,14 @@ func OpenSaved(f io.ReaderAt) (*Saved, error) {
 		return nil, err
 	}
 
+	var tail int64 // follows the last document, or is 0 if that is damaged
 	at, err := nextObject(s.text, 0)
 	for err == nil {
 		if length, damage := s.add(at); damage == nil {
-			at, err = nextObject(s.text, at+length)
+			tail = at + length
+			at, err = nextObject(s.text, tail)
 		} else {
+			tail = 0
 			s.Lost++
 			s.Why = cmp.Or(s.Why, damage)
 			at, err = nextHead(s.text, at+1)
@@ -73,6 +78,10 @@ func OpenSaved(f io.ReaderAt) (*Saved, error) {
 		return nil, err
 	}
 
+	if tail > 0 && !isBlankFrom(s.text, tail) {
+		s.Lost++
+		s.Why = cmp.Or(s.Why, errTail)
+	}
 	if cut && s.Lost == 0 {
 		s.Lost = 1
 		s.Why = errCut
@@ -93,6 +102,20 @@ const maxPreamble = 16 << 20
 
 // errNoObject is the fault of a file in which no document begins.
 var errNoObject = fmt.Errorf("line 1: %w", errNoDocument)
+
+var errTail = errors.New("the file ends with text that is no snapshot, as when one was appended in another encoding; " +
+	"remove that text, or save each snapshot in its own file")
+
+// isBlankFrom reports whether the rest of a file has only what jq -s, a crash or an empty output leaves.
+func isBlankFrom(f io.ReaderAt, at int64) bool {
+	const blanks = " \t\r\n]" + textfile.Mark + textfile.Padding
+	for in := bufio.NewReader(textfile.From(f, at)); ; {
+		r, _, err := in.ReadRune()
+		if err != nil || !strings.ContainsRune(blanks, r) {
+			return errors.Is(err, io.EOF)
+		}
+	}
+}
 
 // recognize refuses a file that has no document near its beginning, before it is unpacked to disk.
 func recognize(f io.ReaderAt) error {
