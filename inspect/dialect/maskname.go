@@ -4,12 +4,13 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"unicode"
 
 	"dlock/lockcore/metrics/group"
 )
 
 // The lock of a session has the session's ID in its name, and whoever reads that can log in. This file finds such
-// parts of names, and masks them in what others may read.
+// parts of names, and email addresses, and masks them in what others may read.
 
 // These are lengths in bytes.
 const (
@@ -33,9 +34,14 @@ type span struct{ from, to int }
 
 func (s span) of(name string) string { return name[s.from:s.to] }
 
-// MaskName returns a key with a [Mask] in place of each random part, if it is named like a session or a secret.
-// A masked name stays as it is.
-func MaskName(key string) string { return replaceSpans(key, secretSpans(key), Mask) }
+// MaskName returns a key with a [Mask] in place of each email address, and of each random part if it is named like a
+// session or a secret. A masked name stays as it is.
+func MaskName(key string) string {
+	key = maskSessionIDs(key)
+	return replaceSpans(key, emailSpans(key), Mask)
+}
+
+func maskSessionIDs(key string) string { return replaceSpans(key, secretSpans(key), Mask) }
 
 // IsMaskedName reports whether a name has a part that [MaskName] has replaced, so that no server has such a key.
 func IsMaskedName(name string) bool { return len(maskSpans(name)) > 0 }
@@ -54,31 +60,78 @@ type NameSecrets map[string]bool
 
 // SecretsInNames returns the secret parts of the keys, or nil if there are none.
 func SecretsInNames(keys ...string) (secrets NameSecrets) {
-	for _, key := range keys {
-		for _, s := range secretSpans(key) {
+	add := func(name string, spans []span) {
+		for _, s := range spans {
 			if secrets == nil {
 				secrets = make(NameSecrets)
 			}
-			secrets[s.of(key)] = true
+			secrets[s.of(name)] = true
 		}
+	}
+	for _, key := range keys {
+		random := secretSpans(key)
+		add(key, random)
+		rest := replaceSpans(key, random, Mask)
+		add(rest, emailSpans(rest))
 	}
 	return secrets
 }
 
 // Mask masks these parts wherever a value or a sentence repeats them, and the names of other sessions in it.
+// Other addresses stay, since a holder's name such as celery@web-3.example.com has their form.
 func (secrets NameSecrets) Mask(text string) string {
-	if len(secrets) > 0 {
-		isUnknown := func(s span) bool { return !secrets[s.of(text)] }
-		text = replaceSpans(text, slices.DeleteFunc(randomSpans(text), isUnknown), Mask)
+	text = secrets.maskAmong(text, randomSpans)
+	if hasLongWord(text) {
+		text = replaceWords(text, maskSessionIDs)
 	}
-	if !hasLongWord(text) {
+	return secrets.maskAmong(text, emailSpans)
+}
+
+// MaskSentence is [NameSecrets.Mask] for a text that may name any other key. An address counts as part of one if its
+// word has further letters.
+func (secrets NameSecrets) MaskSentence(text string) string {
+	text = secrets.Mask(text)
+	if len(emailSpans(text)) == 0 {
 		return text
 	}
+	return replaceWords(text, func(word string) string {
+		spans := emailSpans(word)
+		rest := replaceSpans(word, spans, func(string) string { return "" })
+		if !strings.ContainsFunc(rest, unicode.IsLetter) {
+			return word
+		}
+		return replaceSpans(word, spans, Mask)
+	})
+}
+
+func (secrets NameSecrets) maskAmong(text string, find func(string) []span) string {
+	if len(secrets) == 0 {
+		return text
+	}
+	isUnknown := func(s span) bool { return !secrets[s.of(text)] }
+	return replaceSpans(text, slices.DeleteFunc(find(text), isUnknown), Mask)
+}
+
+func replaceWords(text string, replace func(string) string) string {
 	words := strings.Split(text, " ")
 	for i, word := range words {
-		words[i] = MaskName(word)
+		words[i] = replace(word)
 	}
 	return strings.Join(words, " ")
+}
+
+// emailSpans leaves out a quote before an address and a full stop after it, so that a sentence has the mask of the key.
+func emailSpans(name string) (spans []span) {
+	for at := 0; ; {
+		from, to := group.FindEmail(name[at:])
+		if from == to {
+			return spans
+		}
+		address := name[at+from : at+to]
+		at += to
+		start := at - len(strings.TrimLeft(address, "'"))
+		spans = append(spans, span{start, start + len(strings.TrimRight(name[start:at], "."))})
+	}
 }
 
 // FoldSecrets returns a name with * in place of what [MaskName] replaces or has replaced. The rules for groups miss

@@ -87,6 +87,30 @@ func NamesCredential(key string) bool {
 	return storesSecret(key) || !guardsSomething(key) && hasWordOf(key, credentialWords)
 }
 
+// IsSecretName reports whether the values of a key are masked in what is shared, even where the user keeps locks.
+func IsSecretName(key string) bool {
+	endsInID := !strings.HasSuffix(key, lastWordOf(key)) // lock:session:7 is the lock of a session
+	return NamesCredential(key) || endsInSecret(key) && !endsInID && !isLockOnWork(key)
+}
+
+// SharedHolder returns what may be shared of a holder's token and name under a key of which [IsSecretName] is true.
+// The token is "" if only the name is known.
+func SharedHolder(key, token, name string) (sharedToken, sharedName string) {
+	_, isMasked := Masked(token)
+	if isMasked || IsHashToken(token) {
+		return token, name
+	}
+	sharedToken = Mask(token)
+	if IsGuessable(token) {
+		sharedToken = HideHashes(sharedToken)
+	}
+	mayBeWholeValue := token == "" || name == unwrapped(token)
+	if name == "" || mayBeWholeValue {
+		return sharedToken, ""
+	}
+	return sharedToken, NameInMasked(key, token, name)
+}
+
 // storesSecret reports a key whose value may be a secret in a lock's form: an API key can be a UUID.
 func storesSecret(key string) bool {
 	if !namesSecret(key) || isLockOnWork(key) {

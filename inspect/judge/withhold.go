@@ -66,16 +66,17 @@ func withHiddenHashes(e Event) (Event, bool) {
 	return e, true
 }
 
-// WithMaskedNames returns what a document shows of the snapshot, with [dialect.MaskName] applied to all names.
-// It has no events, which would need that too.
+// WithMaskedNames returns what a document shows of the snapshot, with [dialect.MaskName] applied to all names, and
+// [dialect.SharedHolder] to the values under a secret's name. It has no events, which would need that too.
 func (s Snapshot) WithMaskedNames() Snapshot {
 	s.Events = nil
 	s.EventsApart = nil
+	s.Locks = replaced(s.Locks, (*Lock).withoutSecretValues)
 	s.Locks = replaced(s.Locks, (*Lock).withMaskedNames)
 	s.Scan.Match = replaced(s.Scan.Match, maskedName)
 	s.Scan.Chosen = replaced(s.Scan.Chosen, maskedName)
 	s.Findings = replaced(s.Findings, func(f NodeFinding) (NodeFinding, bool) {
-		f.Finding = f.withTexts(dialect.NameSecrets(nil).Mask)
+		f.Finding = f.withTexts(dialect.NameSecrets(nil).MaskSentence)
 		return f, true
 	})
 	s.Leaders = replaced(s.Leaders, func(l Leadership) (Leadership, bool) {
@@ -108,6 +109,47 @@ func (s Snapshot) WithNamesOf(keys []string) Snapshot {
 
 func maskedName(name string) (string, bool) { return dialect.MaskName(name), true }
 
+// withoutSecretValues leaves the findings alone, which quote no value under a secret's name.
+func (l *Lock) withoutSecretValues() (*Lock, bool) {
+	key := l.ID.Key
+	if !l.OnRedis() || !dialect.IsSecretName(key) {
+		return l, false
+	}
+	mask := func(token string) (string, bool) {
+		token, _ = dialect.SharedHolder(key, token, "")
+		return token, true
+	}
+	out := *l
+	out.History = nil
+	out.Owners = replaced(l.Owners, func(o Owner) (Owner, bool) {
+		o.Token, o.Name = dialect.SharedHolder(key, o.Token, o.Name)
+		if o.Name == "" {
+			o.Host = ""
+			o.PID = 0
+			o.Thread = ""
+		}
+		return o, true
+	})
+	out.Copies = replaced(l.Copies, func(c Copy) (Copy, bool) {
+		c.Token, _ = mask(c.Token)
+		c.Tokens = replaced(c.Tokens, mask)
+		return c, true
+	})
+	out.WaiterList = replaced(l.WaiterList, func(w dialect.Waiter) (dialect.Waiter, bool) {
+		w.Token, w.Owner = dialect.SharedHolder(key, w.Token, w.Owner)
+		return w, true
+	})
+	return &out, true
+}
+
+// quotableName is the holder's name for the text of a finding, which reports and /locks repeat.
+func quotableName(key, token, name string) string {
+	if dialect.IsSecretName(key) {
+		_, name = dialect.SharedHolder(key, token, name)
+	}
+	return name
+}
+
 func (l *Lock) withMaskedNames() (*Lock, bool) {
 	keys := []string{l.ID.Key}
 	for _, c := range l.Companions {
@@ -117,13 +159,17 @@ func (l *Lock) withMaskedNames() (*Lock, bool) {
 		keys = append(keys, l.Companion.Of)
 	}
 	secrets := dialect.SecretsInNames(keys...)
-	namesOther := func(f Finding) bool { return f.withTexts(secrets.Mask) != f }
+	if secrets != nil { // the prefix may have counted as part of an address
+		secrets = dialect.SecretsInNames(append(keys, l.Resource)...)
+	}
+	namesOther := func(f Finding) bool { return f.withTexts(secrets.MaskSentence) != f }
 	if secrets == nil && l.Told == nil && !slices.ContainsFunc(l.Findings, namesOther) {
 		return l, false
 	}
 
 	mask := secrets.Mask
 	out := l.withValues(mask)
+	out.Findings = replaced(l.Findings, func(f Finding) (Finding, bool) { return f.withTexts(secrets.MaskSentence), true })
 	out.History = nil
 	out.ID.Key = mask(l.ID.Key)
 	out.Resource = mask(l.Resource)

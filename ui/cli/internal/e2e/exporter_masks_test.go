@@ -3,6 +3,7 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +20,11 @@ const (
 	sessionID   = "kqzwvhtrplmnbxcd2fgsjyae"
 	sessionLock = "lock:session:" + sessionID
 	doorPIN     = "4821"
+	email       = "alice.smith@example.com"
+	emailLock   = "lock:mail:" + email
+	// Lists show these values, since they have the form of a token or of a holder.
+	longSecret  = "9f86d081884c7d659a2feaa0c55ad015"
+	shortSecret = "front-door-17:4711"
 )
 
 // wantNoSecrets takes the start of each secret, since a label or a cell may have only a part of it.
@@ -51,17 +57,18 @@ func TestExporterMasksSecretsAndCommandsStillGetTheAges(t *testing.T) {
 	const password = "hunter2"
 	token := uuid.NewString()
 	values := map[string]string{
-		sessionLock: token, "vault:lease:db": password, "vault:lease:web": token, "lock:mail:alice.smith@example.com": token,
+		sessionLock: token, "vault:lease:db": password, "vault:lease:web": token, emailLock: token,
+		"lock:door:password": longSecret, "lock:gate:password": shortSecret,
 	}
-	limits := []string{"--max-hold=lock:session:*=1h", "--max-hold=vault:lease:*=1h"}
+	limits := []string{"--max-hold=lock:session:*=1h", "--max-hold=vault:lease:*=1h", "--max-hold=lock:mail:*=1h",
+		"--max-hold=lock:*:password=1h"}
 	address := withOldLocks(s, values, 5*time.Hour, limits...)
 	for _, path := range []string{"/locks", "/locks?form=evidence", "/metrics"} {
-		wantNoSecrets(t, path, bodyOf(t, address+path), sessionID, hashOf(password))
+		wantNoSecrets(t, path, bodyOf(t, address+path), sessionID, hashOf(password), email, longSecret, shortSecret, hashOf(shortSecret))
 	}
-	wantNoSecrets(t, "/metrics", bodyOf(t, address+"/metrics"), "alice.smith@example.com")
 
 	for _, exporter := range []string{address, withoutServerIDs(t, address)} {
-		for _, key := range []string{sessionLock, "vault:lease:db", "vault:lease:web"} {
+		for key := range values {
 			harness.WantPhrases(t, laptopOf(s).Run("get", key, "--exporter", exporter).Out, "its stated limit is 1h")
 		}
 	}
@@ -70,6 +77,7 @@ func TestExporterMasksSecretsAndCommandsStillGetTheAges(t *testing.T) {
 	get := func(key string) harness.Result { return s.Run("get", key, "--from", saved) }
 	harness.WantOnEitherStream(t, get(dialect.MaskName(sessionLock)), "dlock ls 'lock:session:*'", "!dlock release")
 	harness.WantOnEitherStream(t, get(sessionLock), "dlock release "+sessionLock+" --token "+dialect.Mask(token))
+	harness.WantOnEitherStream(t, get(emailLock), "dlock release "+emailLock)
 	harness.WantOnEitherStream(t, get("vault:lease:db"), "dlock why vault:lease:db", "!dlock release")
 	harness.WantOnEitherStream(t, get("vault:lease:web"), "dlock release vault:lease:web --token "+dialect.Mask(token))
 	harness.WantCode(t, s.Run("release", "vault:lease:web", "--token", dialect.Mask(token), "--yes"), exit.OK)
@@ -79,10 +87,10 @@ func TestExporterMasksSecretsAndCommandsStillGetTheAges(t *testing.T) {
 func TestExporterWithAPasswordShowsNamesButNoGuessableHash(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	values := map[string]string{sessionLock: uuid.NewString(), "lock:door:password": doorPIN}
+	values := map[string]string{sessionLock: uuid.NewString(), "lock:door:password": doorPIN, emailLock: uuid.NewString()}
 	address := withOldLocks(s, values, time.Hour, "--web-auth", savedAs(t, "web.auth", "ops:made-up-password\n"))
 	locks := bodyOf(t, strings.Replace(address, "//", "//ops:made-up-password@", 1)+"/locks")
-	harness.WantOnEitherStream(t, harness.Result{Out: locks}, sessionLock, `"token": "hidden:`, "!"+hashOf(doorPIN))
+	harness.WantOnEitherStream(t, harness.Result{Out: locks}, sessionLock, emailLock, `"token": "hidden:`, "!"+hashOf(doorPIN))
 }
 
 func TestRecordingAndReportHaveNoGuessableHash(t *testing.T) {
@@ -102,6 +110,23 @@ func TestRecordingAndReportHaveNoGuessableHash(t *testing.T) {
 	report := s.Run("replay", recording, "--export", "-").Out
 	harness.WantOnEitherStream(t, harness.Result{Out: report}, dialect.MaskName(sessionLock), "lock:door:password", "!hidden:")
 	wantNoSecrets(t, "the report", report, sessionID, hashOf(doorPIN))
+}
+
+func TestAReportHasNoAddressAndNoValueUnderASecretsName(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 3)
+	const worker = "celery@web-3.example.com"
+	for key, value := range map[string]string{emailLock: worker, "lock:door:password": longSecret, "lock:gate:password": shortSecret} {
+		s.Do([]int{1, 2, 3}, "SET", key, value, "EX", 3600)
+	}
+	for n := 1; n <= 3; n++ { // the finding of a split names the holders
+		s.Do([]int{n}, "SET", "lock:safe:password", shortSecret+strconv.Itoa(n), "EX", 3600)
+	}
+	saved := savedAs(t, "locks.json", s.Run("ls", "-o", "json").Out)
+
+	report := s.Run("replay", saved, "--export", "-")
+	harness.WantOnEitherStream(t, report, dialect.MaskName(emailLock), worker, "lock:safe:password", "value (masked ")
+	wantNoSecrets(t, "the report", report.Out, email, longSecret, shortSecret, hashOf(longSecret))
 }
 
 func TestDryRunShowsNoSecret(t *testing.T) {

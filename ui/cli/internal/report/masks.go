@@ -9,7 +9,8 @@ import (
 	"dlock/ui/internal/text"
 )
 
-// A report is made to be shared. This file keeps the IDs of sessions and the hashes of secrets out of it.
+// A report is made to be shared. This file keeps the IDs of sessions, the email addresses in names, and secrets and
+// their hashes out of it.
 
 // masks are those of one report.
 type masks struct {
@@ -51,5 +52,5 @@ func (m masks) sentence(raw string, most int) string {
 			words[i] = strings.Replace(word, token, shown, 1)
 		}
 	}
-	return inMarkdown(text.CleanMax(m.secrets.Mask(strings.Join(words, " ")), most))
+	return inMarkdown(text.CleanMax(m.secrets.MaskSentence(strings.Join(words, " ")), most))
 }

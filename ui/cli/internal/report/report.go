@@ -43,6 +43,7 @@ type report struct {
 // Write writes the report of a recording of that name. notes say what is to be
 // known of the recording itself; empty ones are left out.
 func Write(b *bytes.Buffer, name text.Safe, notes []text.Safe, s *record.Summary, audited bool) {
+	s = withoutSecretValues(s)
 	r := report{b: b, day: "15:04:05", start: s.From, audited: audited, masks: masksOf(s)}
 	if s.From.Format(time.DateOnly) != s.To.Format(time.DateOnly) {
 		r.day = "2006-01-02 15:04:05"
@@ -105,7 +106,7 @@ var markupEscaper = strings.NewReplacer(
 	`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`, "|", `\|`, "~", `\~`, "$", `\$`,
 )
 
-// keyInMarkdown is a key as it is printed elsewhere, as code and without the ID of a session.
+// keyInMarkdown is a key as it is printed elsewhere, as code and without the ID of a session or an email address.
 func keyInMarkdown(key string) string {
 	key = dialect.MaskName(key)
 	shown := string(text.Argument(key))
