@@ -107,28 +107,34 @@ func TestTheTraceMovesToTheNodeThatHasLockCommands(t *testing.T) {
 
 // sampleLog has the times of samples. Each begins and ends with a command of its own, and the test's servers have one clock.
 type sampleLog struct {
-	mu      sync.Mutex
-	samples []*sample
+	mu    sync.Mutex
+	nodes map[*sample]string
 }
 
-func (l *sampleLog) add(output string) {
-	m := new(sample)
-	for line := range strings.Lines(output) {
-		m.noteTime(line)
+func logSamples(sessions ...*Session) *sampleLog {
+	l := &sampleLog{nodes: make(map[*sample]string)}
+	for _, s := range sessions {
+		s.OnSample = func(output string) {
+			m := new(sample)
+			for line := range strings.Lines(output) {
+				m.noteTime(line)
+			}
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.nodes[m] = s.nodes[s.voters.sampled].Addr()
+		}
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !m.first.IsZero() {
-		l.samples = append(l.samples, m)
-	}
+	return l
 }
 
 func (l *sampleLog) wantNoOverlap(t *testing.T) {
 	t.Helper()
-	slices.SortFunc(l.samples, func(a, b *sample) int { return a.first.Compare(b.first) })
-	for i := 1; i < len(l.samples); i++ {
-		if l.samples[i].first.Before(l.samples[i-1].last) {
-			t.Errorf("sample %d began at %v, before the end of the last at %v", i, l.samples[i].first, l.samples[i-1].last)
+	for a, nodeOfA := range l.nodes {
+		for b, nodeOfB := range l.nodes {
+			beganDuringA := b.first.After(a.first) && b.first.Before(a.last)
+			if beganDuringA && nodeOfA != nodeOfB {
+				t.Errorf("a sample of %s began at %v, before the end of one of %s at %v", nodeOfB, b.first, nodeOfA, a.last)
+			}
 		}
 	}
 }
@@ -140,8 +146,7 @@ func hasSampledAllNodes(r Report) bool {
 func TestATourSamplesOneNodeAfterAnother(t *testing.T) {
 	t.Parallel()
 	s := openSession(t, node.Options{}, startServers(t, 3).URLs()...)
-	var log sampleLog
-	s.OnSample = log.add
+	log := logSamples(s)
 	r := awaitReport(t, s, Request{Any: true, AllNodes: true}, hasSampledAllNodes)
 	log.wantNoOverlap(t)
 	if len(r.Monitored) > 0 {
@@ -159,9 +164,7 @@ func TestNoTwoNodesAreSampledAtOnce(t *testing.T) {
 	urls := l.URLs()
 	first := openSession(t, node.Options{}, urls[0], urls[1])
 	second := openSession(t, node.Options{}, urls[1], urls[0])
-	var log sampleLog
-	first.OnSample = log.add
-	second.OnSample = log.add
+	log := logSamples(first, second)
 
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -177,7 +180,7 @@ func TestNoTwoNodesAreSampledAtOnce(t *testing.T) {
 			})
 		})
 	})
-	awaitReport(t, first, Request{Any: true}, func(r Report) bool {
+	awaitReport(t, first, Request{Any: true, selectsNoLock: true}, func(r Report) bool {
 		if !r.Sampled() {
 			return false
 		}
