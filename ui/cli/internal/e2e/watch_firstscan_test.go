@@ -25,7 +25,7 @@ func TestWatchExplainsALongFirstScan(t *testing.T) {
 		return nil
 	}}
 	e := harness.Invocation{Args: []string{"watch", "--node", "redis://" + labtest.FreeAddr(t)}, Fake: fake, OutTTY: true}.Run(t)
-	for _, want := range []string{"0 locks found so far", "not reported as", "has covered", "the first scan is complete"} {
+	for _, want := range []string{"0 locks found so far", "not reported as", "new locks there", "the first scan is complete"} {
 		if strings.Count(e.Err, want) != 1 {
 			t.Errorf("want %q once: %s", want, e.Err)
 		}
