@@ -43,8 +43,8 @@ type SavedLook struct {
 }
 
 // OpenSaved finds the documents of a file, which has to stay open until Close. Lines of
-// other text between documents, as 2>&1 and date leave them, are passed over. Text after the last one
-// counts as a lost document, since it may be a newer one in another encoding.
+// other text between documents, as 2>&1 and date leave them, are passed over. After the last one only
+// dlock's messages are, since any other text may be a newer document in another encoding.
 func OpenSaved(f io.ReaderAt) (*Saved, error) {
 	s := &Saved{text: f, Looks: make(map[string][]SavedLook)}
 	in, same, err := textfile.Read(textfile.From(f, 0))
@@ -78,7 +78,7 @@ func OpenSaved(f io.ReaderAt) (*Saved, error) {
 		return nil, err
 	}
 
-	if tail > 0 && !isBlankFrom(s.text, tail) {
+	if tail > 0 && !isHarmlessTail(s.text, tail) {
 		s.Lost++
 		s.Why = cmp.Or(s.Why, errTail)
 	}
@@ -106,13 +106,23 @@ var errNoObject = fmt.Errorf("line 1: %w", errNoDocument)
 var errTail = errors.New("the file ends with text that is no snapshot, as when one was appended in another encoding; " +
 	"remove that text, or save each snapshot in its own file")
 
-// isBlankFrom reports whether the rest of a file has only what jq -s, a crash or an empty output leaves.
-func isBlankFrom(f io.ReaderAt, at int64) bool {
+// isHarmlessTail reports whether the rest of a file has only dlock's own messages, as 2>&1 leaves them, and the blanks
+// of jq -s, a crash or an empty output.
+func isHarmlessTail(f io.ReaderAt, at int64) bool {
 	const blanks = " \t\r\n]" + textfile.Mark + textfile.Padding
+	const messagePrefix = "dlock: "
+	inMessage := false
 	for in := bufio.NewReader(textfile.From(f, at)); ; {
+		next, _ := in.Peek(len(messagePrefix))
+		inMessage = inMessage || string(next) == messagePrefix
 		r, _, err := in.ReadRune()
-		if err != nil || !strings.ContainsRune(blanks, r) {
-			return errors.Is(err, io.EOF)
+		switch {
+		case err != nil:
+			return errors.Is(err, io.EOF) && !inMessage
+		case r == '\n':
+			inMessage = false
+		case !inMessage && !strings.ContainsRune(blanks, r):
+			return false
 		}
 	}
 }
