@@ -2,7 +2,6 @@ package lockcore
 
 import (
 	"container/heap"
-	"slices"
 	"sync"
 	"time"
 )
@@ -116,14 +115,15 @@ func (s *schedule) run() {
 	}
 }
 
-// renewAll brings the renewals of all locks forward. A lock without an alarm is being renewed.
-func (s *schedule) renewAll() {
+// locks returns the locks that are held, roughly in the order of their alarms. A lock without one is being renewed.
+func (s *schedule) locks() []*Lock {
 	s.mu.Lock()
-	all := slices.Clone(s.alarms)
-	s.mu.Unlock()
-	for _, a := range all {
-		a.lock.renewSoon()
+	defer s.mu.Unlock()
+	locks := make([]*Lock, len(s.alarms))
+	for i, a := range s.alarms {
+		locks[i] = a.lock
 	}
+	return locks
 }
 
 // closeAll ends all locks that are held, because their Locker was closed.

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/alicebob/miniredis/v2"
+	"github.com/alicebob/miniredis/v2/server"
 
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
@@ -157,7 +158,8 @@ type bubbleNode struct {
 	run     int        // counts the starts of the server; 0 where it reports no run id
 	started time.Time
 	refusal string
-	info    string // further lines of INFO
+	info    string      // further lines of INFO
+	hook    server.Hook // see intercept
 
 	emptyPages atomic.Int32 // of a scan, where the server reports a run id
 }

@@ -47,8 +47,9 @@
 // cost it the last of it, does not vote until every lock it may have forgotten
 // is over. This needs others that remember: see below for all nodes that are emptied
 // at once. A single server, also behind Sentinel, grants no lock for the longest TTL, at most
-// 30 s, after a restart or a failover that may have lost some. A Locker keeps one more
-// connection to it, so that holders learn of a restart, or of a key that is gone, at once.
+// 30 s, after a restart or a failover that may have lost some. Holders whose leases are valid put their
+// keys back meanwhile, and go on. A Locker keeps one more connection to it, so that they learn of a restart,
+// or of a key that is gone, at once. A primary of a cluster grants no lock in its first 30 s.
 //
 // Concurrent callers share round trips: what is to be sent to a node while
 // other requests are on their way goes out in one pipeline. Hooks of go-redis, such as
@@ -70,7 +71,8 @@
 //   - The watchdog: watchdog.go, refill.go, and Lock.extendRound in lock.go.
 //   - Fencing tokens: fencing.go.
 //   - Waiting: queue.go and handoverlistener.go. Retries: retry.go.
-//   - Restarted nodes: quarantine.go, admission.go and recovery.go; single.go for a single server.
+//   - Restarted nodes: quarantine.go, admission.go and recovery.go; single.go for a single server,
+//     and youngprimary.go for a cluster.
 //
 // docs/internals/protocol.md explains why each step is safe.
 //

@@ -115,16 +115,19 @@ func (e *expiredError) Unwrap() error { return ErrExpiredDuringAcquire }
 // data or may have, so that it could have granted locks it does not know of. It
 // stays out until they are over: for about DefaultTTL, or for as long as a longer
 // lock may last that cannot be copied to it, and until enough other nodes reply.
-// A single server stays out for the longest TTL in use, at most 30 s.
+// A single server stays out for the longest TTL in use, at most 30 s. A primary of a
+// cluster stays out until it has run for 30 s.
 type QuarantineError struct {
 	// Left is how long it stays out; 0 if that has only just been found, and 1 ms if it
 	// only waits for a client that reaches enough other nodes.
 	Left time.Duration
 	// Obstacle is why a long quarantine cannot be shortened, or nil if none is known.
 	Obstacle *Obstacle
+	// JustStarted says that the lock's primary in a cluster has run for less than 30 s. It may be new.
+	JustStarted bool
 
 	witnessed bool // see Marker.Witnessed
-	alone     bool // the node is a single server
+	alone     bool // the node is a single server, or a cluster
 }
 
 func (e *QuarantineError) Error() string {
@@ -134,6 +137,9 @@ func (e *QuarantineError) Error() string {
 		text += " until enough other nodes reply"
 	case e.Left > 0:
 		text += fmt.Sprintf(" for %v", max(time.Second, e.Left.Round(time.Second)))
+	}
+	if e.JustStarted {
+		return text + ", because the lock's primary has just started and may have lost locks"
 	}
 	if e.alone {
 		return text + ", because it restarted or failed over and may have lost locks"

@@ -64,14 +64,15 @@ func (w *keyWatch) held(keys []string) (locks []*Lock) {
 
 // trackedKeys is a keyWatch on one connection.
 type trackedKeys struct {
-	watch  *keyWatch
-	tether *node.Tether
+	watch    *keyWatch
+	tether   *node.Tether
+	renewals *earlyRenewals
 }
 
 // trackOn has all locks read on a new connection.
-func (w *keyWatch) trackOn(t *node.Tether) trackedKeys {
+func (w *keyWatch) trackOn(t *node.Tether, renewals *earlyRenewals) trackedKeys {
 	w.markAllUnread()
-	return trackedKeys{w, t}
+	return trackedKeys{w, t, renewals}
 }
 
 func (w *keyWatch) markAllUnread() {
@@ -107,7 +108,7 @@ func (t trackedKeys) read(keys []string) {
 		}
 		for i, value := range t.tether.Track(names) {
 			if value != locks[i].attempt.entry.token {
-				locks[i].renewSoon()
+				t.renewals.add(locks[i])
 			}
 		}
 	}

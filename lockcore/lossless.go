@@ -11,18 +11,18 @@ import "context"
 // leaves on the old primary, or from the server that the sentinels know by the old primary's run ID.
 
 // provesLossless reports whether the server has all writes of the run that its marker names.
-func (l *Locker) provesLossless(s sighting) bool {
-	if infoField(s.info, "connected_slaves") == "0" {
+func (s *singleServer) provesLossless(seen sighting) bool {
+	if infoField(seen.info, "connected_slaves") == "0" {
 		return false
 	}
 
 	isProof := func(info string) bool {
-		same := func(field string) bool { return infoField(info, field) == infoField(s.info, field) }
-		isOldPrimary := isReplica(info) && infoField(info, "run_id") == s.marker.Run
+		same := func(field string) bool { return infoField(info, field) == infoField(seen.info, field) }
+		isOldPrimary := isReplica(info) && infoField(info, "run_id") == seen.marker.Run
 		return isOldPrimary && same("master_replid") && same("master_replid2") && same("second_repl_offset")
 	}
-	watch := &l.single.watch
+	watch := &s.watch
 	return isProof(watch.lastReplicaInfo()) ||
 		isProof(watch.presentInfo()) ||
-		isProof(l.voters[0].FormerPrimaryInfo(context.Background(), s.marker.Run))
+		isProof(s.voter().FormerPrimaryInfo(context.Background(), seen.marker.Run))
 }

@@ -72,8 +72,9 @@ func (l *Locker) noteObstacle(i int, failure error) {
 }
 
 func (l *Locker) quarantineError(i int, left time.Duration) *QuarantineError {
-	if l.single != nil {
-		return &QuarantineError{Left: left, alone: true}
+	if len(l.voters) == 1 {
+		// A marker shows more until its review, if the server's clock has been set back.
+		return &QuarantineError{Left: min(left, singleQuarantineWait), JustStarted: l.voters[i].young != nil, alone: true}
 	}
 	if !l.isLong(left) {
 		return &QuarantineError{Left: left, witnessed: l.admissions[i].witnessed.Load()}

@@ -29,7 +29,7 @@ type pipeliner struct {
 	background   *background
 	restartGuard *restartGuard // nil for none
 	reloadGuard  *restartGuard // nil for none, see guardFor
-	single       *singleNode   // nil for none
+	single       *singleServer // nil for none
 	borrowedPool *borrowedPool // nil for none
 	full         int           // fullPipe for this node
 	batchSize    atomic.Int32  // calls that one command may carry
@@ -407,24 +407,44 @@ func (p *pipeliner) exec(ctx context.Context, pl *pipeline, batches []*scriptBat
 
 // execOnce is one round trip of exec.
 func (p *pipeliner) execOnce(ctx context.Context, pl *pipeline, batches []*scriptBatch) {
+	if p.single != nil {
+		p.single.exec(ctx, p, pl, batches)
+		return
+	}
 	guard := p.guardFor(batches[0])
-	if len(batches) == 1 && guard == nil {
-		_ = p.client.Process(ctx, batches[0].cmd)
+	if guard == nil {
+		p.execPlain(ctx, pl, batches)
 		return
 	}
 
+	checkIn := guard.queueCheckIn(ctx, p.pipeOf(pl))
+	p.execPipe(ctx, pl, batches)
+	guard.verifyCheckIn(checkIn, batches)
+}
+
+// execPlain is a round trip without a check-in.
+func (p *pipeliner) execPlain(ctx context.Context, pl *pipeline, batches []*scriptBatch) {
+	if len(batches) == 1 {
+		_ = p.client.Process(ctx, batches[0].cmd)
+		return
+	}
+	p.execPipe(ctx, pl, batches)
+}
+
+func (p *pipeliner) pipeOf(pl *pipeline) redis.Pipeliner {
 	if pl.pipe == nil {
 		pl.pipe = p.client.Pipeline()
 	}
-	if guard != nil {
-		checkIn := guard.queueCheckIn(ctx, pl.pipe)
-		defer guard.verifyCheckIn(checkIn, batches)
-	}
+	return pl.pipe
+}
 
+// execPipe sends the batches behind what is in the pipeline already.
+func (p *pipeliner) execPipe(ctx context.Context, pl *pipeline, batches []*scriptBatch) {
+	pipe := p.pipeOf(pl)
 	for _, b := range batches {
-		_ = pl.pipe.Process(ctx, b.cmd)
+		_ = pipe.Process(ctx, b.cmd)
 	}
-	if _, err := pl.pipe.Exec(ctx); err != nil {
+	if _, err := pipe.Exec(ctx); err != nil {
 		for _, b := range batches {
 			// Each command has its own error, except where the connection
 			// could not be set up: then go-redis tells only here.

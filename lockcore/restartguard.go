@@ -14,8 +14,8 @@ import (
 	"dlock/lockcore/node"
 )
 
-// restartGuard begins a pipeline with a check-in: what follows that runs on the same server. A borrowed
-// node needs one in each pipeline, since the program opens connections too, and any of them may lead to a
+// restartGuard begins a pipeline to one of several nodes with a check-in: what follows runs on the same server.
+// A borrowed node needs one in each pipeline, since the program opens connections too, and any of them may lead to a
 // restarted server. Other nodes need one only when they have lost their scripts, see guardFor.
 type restartGuard struct {
 	locker *Locker
@@ -47,20 +47,16 @@ func withoutComments(source string) string {
 
 func (g *restartGuard) queueCheckIn(ctx context.Context, pipe redis.Pipeliner) *redis.Cmd {
 	l := g.locker
-	source := checkInSource()
-	if l.single != nil {
-		source = suspendSource()
+	if l.marker == "" {
+		return pipe.Eval(ctx, checkInSource(), nil)
 	}
-	if l.marker == "" || l.single.omitsMarker() {
-		return pipe.Eval(ctx, source, nil)
-	}
-	return pipe.Eval(ctx, source, []string{l.marker}, l.cfg.trustRestarts)
+	return pipe.Eval(ctx, checkInSource(), []string{l.marker}, l.cfg.trustRestarts)
 }
 
 // verifyCheckIn fails the replies that follow a failed check-in. Their error is not a
 // redis.Error, since the scripts did run and what they granted must be released.
 func (g *restartGuard) verifyCheckIn(checkIn *redis.Cmd, batches []*scriptBatch) {
-	if g.locker.single != nil || !g.locker.voters[g.node].Borrowed() {
+	if !g.locker.voters[g.node].Borrowed() {
 		g.verifyPipeline(checkIn, batches)
 		return
 	}
@@ -82,8 +78,8 @@ func (g *restartGuard) verifyCheckIn(checkIn *redis.Cmd, batches []*scriptBatch)
 	}
 }
 
-// verifyPipeline is verifyCheckIn without a bar on later votes. A single node needs none, since a grant that
-// has failed here is in no quorum. And own connections have checked in, unless a proxy hides the restart.
+// verifyPipeline is verifyCheckIn without a bar on later votes.
+// Own connections have checked in, unless a proxy hides the restart.
 func (g *restartGuard) verifyPipeline(checkIn *redis.Cmd, batches []*scriptBatch) {
 	l := g.locker
 	run, err := checkIn.Text()
@@ -92,13 +88,8 @@ func (g *restartGuard) verifyPipeline(checkIn *redis.Cmd, batches []*scriptBatch
 	}
 
 	switch {
-	case err == nil && l.single != nil:
-		l.voters[g.node].noteRun(run)
-		l.noteOnlyRun(run)
 	case err == nil && run != "":
 		l.voters[g.node].noteRun(run)
-	case l.single != nil && rejectsMarker(err):
-		l.single.unprotected.Store(true)
 	case mayPass(err):
 		failUnchecked(batches, err)
 	}

@@ -31,10 +31,10 @@ func (h *handoverListener) noteQueued(node int, e *entry) {
 func (l *Locker) listenOnPrimary(ctx context.Context, i int) {
 	var pause time.Duration
 	for {
-		listening, stop := context.WithCancel(ctx)
+		listening, stop := l.handovers.places[i].take(ctx)
 		var listener sync.WaitGroup
 		listener.Go(func() { l.listen(listening, i, l.voters[i].Client(), &l.handovers.ready[i]) })
-		wasOnPrimary := l.awaitMisplacedSubscription(ctx, i)
+		wasOnPrimary := l.awaitMisplacedSubscription(listening, i)
 		stop()
 		listener.Wait()
 

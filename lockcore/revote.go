@@ -36,7 +36,8 @@ func (r *revotes) pause(att *attempt, refusal error, asked time.Time) (time.Dura
 func (r *revotes) pauseForQuarantine(att *attempt, refusal error, asked time.Time) (time.Duration, bool) {
 	left, ok := quarantineLeft(refusal)
 	longest := max(att.cfg.ttl, att.cfg.brief)
-	if att.locker.single != nil {
+	isAlone := len(att.ballots) == 1
+	if isAlone {
 		longest = singleLimit
 	}
 	waited := elapsed(asked, att.cfg.now())
@@ -53,7 +54,7 @@ func (r *revotes) pauseForQuarantine(att *attempt, refusal error, asked time.Tim
 	}
 
 	// The review of a single server may still waive its quarantine, and a holder would then be named.
-	if att.locker.single != nil && left == admissionDue {
+	if isAlone && left == admissionDue {
 		return pollPause(3), true
 	}
 

@@ -18,17 +18,17 @@ var (
 	acquireScript = lockScript([]string{"token", "least"}, 4,
 		prelude{always: []string{"floor", "votes"}, many: []string{"quiet"}},
 		"free", "common", "gap", "acquire")
-	extendScript  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "still", "common", "extend")
+	extendScript  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "still", "common", "confirm", "extend")
 	raiseScript   = lockScript([]string{"token", "fence"}, 1, prelude{}, "common", "raise")
 	releaseScript = lockScript([]string{"token", "fence", "late", "gap"}, 1, prelude{many: []string{"allown"}},
 		"own", "common", "gap", "release")
 	restoreScript = lockScript([]string{"token", "fence", "left"}, 1, prelude{}, "common", "restore")
 	discardScript = lockScript([]string{"token", "ends"}, 0, prelude{}, "common", "discard")
-	attachScript  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "common", "attach", "extend")
+	attachScript  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "common", "confirm", "attach", "extend")
 
 	// These are for a token that is not known to hold the lock. They leave out the fast path, which
 	// reads the whole stored value.
-	warilyExtend  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "common", "extend")
+	warilyExtend  = lockScript([]string{"token", "fence", "back"}, 2, prelude{}, "common", "confirm", "extend")
 	warilyRelease = lockScript([]string{"token", "fence", "late", "gap"}, 1, prelude{}, "common", "gap", "release")
 
 	birthScript  = luaFile("birth")

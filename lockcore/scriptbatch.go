@@ -22,7 +22,7 @@ type scriptBatch struct {
 	cmd   redis.Cmder
 
 	whole       bool // cmd has the script's source
-	omitsMarker bool // see singleNode.omitsMarker
+	omitsMarker bool // see singleServer.omitsMarker
 }
 
 func (b *scriptBatch) hasMarker() bool {

@@ -14,11 +14,13 @@ import (
 // watchAfter spares a short program the connection of a serverWatch.
 const watchAfter = 50 * time.Millisecond
 
-// serverWatch keeps one connection to a single node, which a restart breaks. The Locker then reconnects,
-// reviews the marker and renews its locks. So an emptied server is quarantined before a new client takes it
-// for a new one, and a holder learns of its loss at once. The connection also serves lossless.go and keywatch.go.
+// serverWatch keeps one connection to a single node, which a restart breaks. The Locker then reconnects, and checks in
+// on that connection: the pool may not dial for another second. So an emptied server is quarantined before a new client
+// takes it for a new one, and holders renew at once. The connection also serves lossless.go and keywatch.go.
 type serverWatch struct {
-	once sync.Once
+	server *singleServer
+	once   sync.Once
+	place  place
 	// interrupted is set from when the connection breaks until the next review.
 	interrupted atomic.Bool
 	reviewed    chan struct{}
@@ -27,17 +29,10 @@ type serverWatch struct {
 	keys        keyWatch
 }
 
-func newSingleNode() *singleNode {
-	s := new(singleNode)
-	s.watch.reviewed = make(chan struct{}, 1)
-	s.watch.keys.added = make(chan struct{}, 1)
-	return s
-}
-
-// startWatch starts the serverWatch of a single node, once. A lock without a watchdog cannot react to it.
-func (l *Locker) startWatch(cfg *config) {
-	if l.single != nil && cfg.watchdog {
-		l.single.watch.once.Do(func() { l.background.Go(l.watchServer) })
+// start starts the watch, once. A lock without a watchdog cannot react to it.
+func (w *serverWatch) start(cfg *config) {
+	if cfg.watchdog {
+		w.once.Do(func() { w.server.locker.background.Go(w.run) })
 	}
 }
 
@@ -69,11 +64,10 @@ func (w *serverWatch) presentInfo() string {
 	return info
 }
 
-// watchServer runs until the Locker or its node is closed.
-func (l *Locker) watchServer() {
-	v := l.voters[0]
-	client, isOneServer := v.Client().(*redis.Client)
-	firstRun := l.single.known.load()
+// run returns when the Locker or its node is closed.
+func (w *serverWatch) run() {
+	l := w.server.locker
+	client, isOneServer := w.server.voter().Client().(*redis.Client)
 	if !isOneServer || l.sleep(context.Background(), watchAfter) != nil {
 		return
 	}
@@ -90,49 +84,67 @@ func (l *Locker) watchServer() {
 
 	isFirst := true
 	for lastContact := time.Now(); ; isFirst = false {
-		t, err := v.OpenTether(ctx, loginOptions(client, v.Timeout()), max(minPingTimeout, v.Timeout()))
+		wasPrimary, err := w.connect(ctx, client, isFirst)
 		if isClientClosed(err) {
 			return
 		}
-		if err == nil && l.watchOn(ctx, t, isFirst, firstRun) {
+		if wasPrimary {
 			lastContact = time.Now()
 		}
-		l.single.watch.interrupted.Store(true)
-		l.single.watch.keys.dropEnded()
+		w.keys.dropEnded()
 
 		// Only a lease that is still valid makes it urgent.
-		pause := resubscribePause
-		isUrgent := time.Since(lastContact) < max(l.cfg.ttl, time.Duration(l.longest.Load()))
-		if !isUrgent || err != nil && !mayPass(err) {
-			pause = pingAfter
+		outage := time.Since(lastContact)
+		if outage >= max(l.cfg.ttl, time.Duration(l.longest.Load())) || err != nil && !mayPass(err) {
+			err = l.sleep(ctx, pingAfter)
+		} else {
+			err = l.awaitRedial(ctx, outage)
 		}
-		if l.sleep(ctx, pause) != nil {
+		if err != nil {
 			return
 		}
 	}
 }
 
+// connect watches on one connection. It reports whether that has led to the primary.
+func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst bool) (wasPrimary bool, err error) {
+	ctx, leave := w.place.take(ctx)
+	defer leave()
+	if ctx.Err() != nil {
+		return false, ctx.Err()
+	}
+
+	v := w.server.voter()
+	t, err := v.OpenTether(ctx, loginOptions(client, v.Timeout()), max(minPingTimeout, v.Timeout()))
+	if err == nil {
+		wasPrimary = w.watchOn(ctx, t, isFirst)
+	} else {
+		w.server.giveWayAfter(err)
+	}
+
+	hasGivenWay := ctx.Err() != nil
+	if !hasGivenWay {
+		w.interrupted.Store(true)
+	}
+	return wasPrimary, err
+}
+
 // watchOn returns when the connection breaks, or no longer leads to the primary. It reports whether it ever did.
-func (l *Locker) watchOn(ctx context.Context, t *node.Tether, isFirst bool, firstRun string) (wasPrimary bool) {
-	w := &l.single.watch
+func (w *serverWatch) watchOn(ctx context.Context, t *node.Tether, isFirst bool) (wasPrimary bool) {
+	s := w.server
 	w.tether.Store(t)
 	defer w.tether.Store(nil)
 	defer t.Close()
 
-	run, isPrimary := w.identify(t)
+	run, isPrimary := w.greet(t, isFirst)
 	if !isPrimary {
 		return false
 	}
-	known := firstRun
-	if !isFirst || run != firstRun {
-		if left, err := l.review(); err != nil || left != 0 {
-			l.sawQuarantine(0)
-		}
-		known = l.single.known.load()
-		l.schedule.renewAll()
-	}
+	checkedIn := s.latest.load()
+	known := s.known.load()
 
-	keys := w.keys.trackOn(t)
+	w.giveWayIfCrowded(t)
+	keys := w.keys.trackOn(t, &s.renewals)
 	tick := time.NewTicker(pingAfter)
 	defer tick.Stop()
 	for {
@@ -142,21 +154,50 @@ func (l *Locker) watchOn(ctx context.Context, t *node.Tether, isFirst bool, firs
 		case <-t.Broken():
 			return true
 		case <-w.reviewed:
-			if l.single.known.load() != known {
+			// Until the review, the connection to an old primary may have to prove that nothing was lost.
+			reviewed := s.known.load()
+			if reviewed != known && reviewed != checkedIn {
 				return true
 			}
+			known = reviewed
 		case <-tick.C:
 			// The run can change behind a proxy that keeps its clients connected.
-			if now, isPrimary := w.identify(t); !isPrimary || now != run {
+			now, isPrimary := w.identify(t)
+			if !isPrimary || now != run {
 				return true
 			}
 			w.keys.dropEnded()
+			w.giveWayIfCrowded(t)
 		case <-w.keys.added:
 			keys.readAdded()
 		case <-t.Invalidated():
 			keys.readInvalidated()
 		}
 	}
+}
+
+// greet is identify for a new connection, with a check-in if the server may have changed.
+// The pool's own check-in reports what is wrong with that.
+func (w *serverWatch) greet(t *node.Tether, isFirst bool) (run string, stay bool) {
+	s := w.server
+	if !isFirst {
+		_ = s.checkIn(t) // before anything else, since a new client waits only for holderGrace
+	}
+	run, stay = w.identify(t)
+
+	switch {
+	case !stay:
+	case isFirst && run != s.latest.load():
+		_ = s.checkIn(t)
+	case run == "" && w.interrupted.Load():
+		// Without a run ID, a quarantine is the only sign that the server has changed.
+		left, err := s.review()
+		if err != nil || left != 0 {
+			s.locker.sawQuarantine(0)
+			s.renewals.addAll()
+		}
+	}
+	return run, stay
 }
 
 // identify returns the run ID of the connection's server, and whether the connection is to stay.
@@ -168,4 +209,10 @@ func (w *serverWatch) identify(t *node.Tether) (run string, stay bool) {
 		return "", false
 	}
 	return infoField(info, "run_id"), err == nil
+}
+
+func (w *serverWatch) giveWayIfCrowded(t *node.Tether) {
+	if isCrowded(t.ClientsInfo()) {
+		w.server.giveWay()
+	}
 }

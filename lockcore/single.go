@@ -1,22 +1,24 @@
 package lockcore
 
 import (
-	"context"
-	"errors"
-	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/redis/go-redis/v9"
 
 	"dlock/lockcore/node"
 )
 
 // A single server, or the primary behind sentinels, is quarantined like a Redlock node if it may have
-// lost locks. It has no witnesses, so nothing is recovered, and its quarantine has a limit. This file has
-// the check-in, which only stops the grants. singlereview.go decides what follows, serverwatch.go lets
-// holders notice a restart, and model/single.pml checks the rules.
+// lost locks. It has no witnesses, so only the holders can bring their locks back, and its quarantine has a limit.
+//
+// A safeguard here may delay a grant or a handover. Its own failure never fails a renewal or a release.
+// The rest of the lock calls a singleServer at these points:
+//
+//   - checkIn for a new connection, and exec for a pipeline, stop the grants of a restarted server (singlecheckin.go).
+//   - follow and awaitMarking begin, waive and end its quarantine (singlereview.go).
+//   - renew and reinstateForRelease put a holder's entry back (singlereinstate.go).
+//   - noteHolder and noteWaiter start the watch, by which a Locker notices a restart at once (serverwatch.go).
+//
+// model/single.pml and model/reinstate.pml check the rules.
 
 const (
 	// singleLimit is the longest TTL that a single node's quarantine outlasts. One twelve-hour
@@ -26,126 +28,145 @@ const (
 	singleQuarantineWait = singleLimit + time.Second
 )
 
-// suspendSource is sent whole, like checkInSource.
-var suspendSource = sync.OnceValue(func() string { return withoutComments(body("suspend")) })
+// serverState is what the last check-in has shown.
+type serverState int32
 
-// singleNode is what a Locker knows of its only server.
-type singleNode struct {
-	// known is the run for which the marker was last reviewed, or else the first that checked in.
-	known runID
-	// unprotected is set while the marker's key cannot be used. Locks are then granted without it.
-	unprotected atomic.Bool
-	// hasSlots is like unprotected, but no check-in clears it: that names no lock's key, so it cannot tell.
-	hasSlots atomic.Bool
-	// deniesCheckIn is set while an ACL denies the check-in itself, which then shows nothing about INFO.
-	deniesCheckIn atomic.Bool
-	watch         serverWatch
+const (
+	// stateProtected: the marker decides whether the server grants locks.
+	stateProtected serverState = iota
+	// stateUnchecked: the check-in has failed for a reason that may pass, so the marker may be outdated.
+	// Each pipeline repeats it, and no grant counts until it succeeds.
+	stateUnchecked
+	// stateCheckInDenied: an ACL denies the check-in itself, which then shows nothing about INFO.
+	stateCheckInDenied
+	// stateMarkerUnusable: the marker's key is denied or has another value. Locks are granted without it,
+	// until a later check-in finds that corrected.
+	stateMarkerUnusable
+	// stateMarkerInOtherSlot is like stateMarkerUnusable, but final: a check-in names no lock's key, so it cannot tell.
+	stateMarkerInOtherSlot
+)
+
+func (s serverState) omitsMarker() bool {
+	return s == stateMarkerUnusable || s == stateMarkerInOtherSlot
 }
 
-// hasSingleMarker reports whether the nodes are one server that can be quarantined. A cluster is not:
-// its marker would have to move with each slot, and a resharding would look like a failover.
+// mayBecome reports whether there is a transition to next.
+func (s serverState) mayBecome(next serverState) bool {
+	switch s {
+	case next, stateMarkerInOtherSlot:
+		return false
+	case stateMarkerUnusable:
+		return next != stateUnchecked // without a marker, a grant has nothing to wait for
+	}
+	return true
+}
+
+// singleServer is what a Locker knows of its only server.
+type singleServer struct {
+	locker *Locker
+
+	current atomic.Int32            // a serverState
+	refusal atomic.Pointer[refusal] // the last one; nil if no check-in was ever refused
+	// markerTried is when a check-in last named the marker in stateMarkerUnusable.
+	markerTried atomic.Pointer[time.Time]
+
+	// known is the run for which the marker was last reviewed, or else the first that checked in.
+	known runID
+	// latest is the run that has last checked in.
+	latest runID
+	// isProbing is set for the Locker of a probe, whose TTL says nothing about the locks in use.
+	isProbing atomic.Bool
+
+	watch    serverWatch
+	renewals earlyRenewals
+}
+
+// hasSingleMarker reports whether the nodes are one server that has a marker. A cluster has none: it
+// would have to move with each slot, and a resharding would look like a failover. See youngPrimaries.
 func hasSingleMarker(nodes []*node.Node, cfg *config) bool {
 	return len(nodes) == 1 && nodes[0].Topology() != node.Cluster && !cfg.durable
 }
 
+func newSingleServer(l *Locker) *singleServer {
+	s := &singleServer{locker: l}
+	s.renewals.locker = l
+	s.watch.server = s
+	s.watch.reviewed = make(chan struct{}, 1)
+	s.watch.keys.added = make(chan struct{}, 1)
+	return s
+}
+
+func (s *singleServer) voter() *voter { return &s.locker.voters[0] }
+
+func (s *singleServer) state() serverState { return serverState(s.current.Load()) }
+
+// become makes a transition, if there is one. It writes nothing otherwise, or all pipelines would contend.
+func (s *singleServer) become(next serverState) {
+	for {
+		state := s.state()
+		if !state.mayBecome(next) || s.current.CompareAndSwap(int32(state), int32(next)) {
+			return
+		}
+	}
+}
+
 // omitsMarker reports whether scripts are to be sent without the marker. s may be nil.
-func (s *singleNode) omitsMarker() bool {
-	return s != nil && (s.unprotected.Load() || s.hasSlots.Load())
+func (s *singleServer) omitsMarker() bool { return s != nil && s.state().omitsMarker() }
+
+// noteHolder is for a lock that has just been granted or attached. s may be nil.
+func (s *singleServer) noteHolder(k *Lock) {
+	if s == nil {
+		return
+	}
+	if k.attempt.adopted {
+		s.locker.sawMarker(k.cfg.ttl) // as the reply to an acquire would have shown
+	}
+	k.untracked.Store(k.cfg.watchdog)
+	s.watch.start(k.cfg)
 }
 
-// checkInAlone is checkIn for a single node. It takes one round trip where scripts may run INFO.
-func (l *Locker) checkInAlone(ctx context.Context, server redis.Cmdable) error {
-	if l.isClosed() {
-		return nil // the node may outlive the Locker
+// noteWaiter is for an acquisition that has been refused, and waits. s may be nil.
+func (s *singleServer) noteWaiter(cfg *config) {
+	if s != nil {
+		s.watch.start(cfg)
 	}
-
-	keys := []string{l.marker}
-	run, err := server.Eval(ctx, suspendSource(), keys, l.cfg.trustRestarts).Text()
-	if rejectsMarker(err) {
-		keys = nil
-		run, err = server.Eval(ctx, suspendSource(), keys, l.cfg.trustRestarts).Text()
-	}
-	l.single.deniesCheckIn.Store(err != nil && node.Classify(err) == node.Forbidden)
-	if err != nil {
-		return passRefusal(err) // also that of a sentinel, which runs no scripts
-	}
-	l.single.unprotected.Store(keys == nil)
-
-	if run == "" {
-		info, err := server.Info(ctx).Result()
-		run = infoField(info, "run_id")
-		if run == "" {
-			return passRefusal(err)
-		}
-		if isReplica(info) {
-			return errReplica
-		}
-		if err := server.Eval(ctx, suspendSource(), keys, l.cfg.trustRestarts, run).Err(); err != nil {
-			return passRefusal(err)
-		}
-	}
-	l.noteOnlyRun(run)
-	return nil
 }
 
-// noteOnlyRun takes the result of a check-in. Another run is reviewed at once, since this Locker may be
-// the only client that can tell an emptied server from a new one.
-func (l *Locker) noteOnlyRun(run string) {
-	known := l.single.known.load()
+// noteQuarantined is for an acquisition that has met a quarantine. s may be nil.
+func (s *singleServer) noteQuarantined(a *attempt) {
 	switch {
-	case run == "" || run == known:
-	case known == "":
-		l.single.known.seen.Store(run)
-	case l.single.omitsMarker(): // there is nothing to review
-		l.single.known.seen.Store(run)
-		l.single.watch.noteReview()
+	case s == nil:
+	case a.resource == ProbeResource:
+		s.isProbing.Store(true)
 	default:
-		l.sawQuarantine(0)
+		s.locker.sawMarker(a.cfg.ttl) // a lost lease may have had this TTL, which no witness can report
 	}
 }
 
-// rejectsMarker reports whether a check-in has failed because of the marker's key: an ACL denies it,
-// it has another value, or another shard has it.
-func rejectsMarker(err error) bool {
-	switch node.Classify(err) {
-	case node.Forbidden:
-		return isKeyDenial(err.Error())
-	case node.WrongType, node.Moved:
-		return true
-	}
-	return false
-}
+// hasSeenMarker reports whether this Locker knows that the server has been used for locks.
+func (s *singleServer) hasSeenMarker() bool { return s.locker.longest.Load() > 0 }
 
-// hasFailedForMarker reports whether a batch is to be sent again without the marker.
-func (s *singleNode) hasFailedForMarker(b *scriptBatch) bool {
-	if s == nil || b.cmd.Err() == nil || !b.hasMarker() {
-		return false
+// longestLease is the TTL that a quarantine must outlast, as far as this Locker knows.
+func (s *singleServer) longestLease() time.Duration {
+	longest := time.Duration(s.locker.longest.Load())
+	if longest == 0 || !s.isProbing.Load() {
+		longest = max(longest, s.locker.cfg.ttl)
 	}
-	rejection, isReply := errors.AsType[redis.Error](b.cmd.Err())
-	if !isReply {
-		return false
-	}
-
-	// A cluster behind one address accepts the marker's key alone, but not beside a lock's.
-	isInOtherSlot := strings.HasPrefix(rejection.Error(), "CROSSSLOT") || strings.Contains(rejection.Error(), "same slot")
-	if isInOtherSlot && len(b.calls) == 1 {
-		s.hasSlots.Store(true)
-	}
-	return s.omitsMarker()
+	return min(longest, singleLimit)
 }
 
 // Unprotected says in one sentence for each cause what the quarantine of a single server does not cover for
 // this user. Call it after a first acquisition, which finds that out even if an ACL denies the lock.
 // It returns nothing for several nodes, for a cluster, and with [WithDurable].
 func (l *Locker) Unprotected() []string {
-	if l.single == nil || l.single.deniesCheckIn.Load() {
+	s := l.single
+	switch {
+	case s == nil || s.state() == stateCheckInDenied:
 		return nil
-	}
-	if l.single.omitsMarker() {
+	case s.omitsMarker():
 		return []string{"the key " + l.marker + " is denied, in another slot, or has another value, " +
 			"so a held lock can be granted again after any restart or failover"}
-	}
-	if l.single.known.load() == "" {
+	case s.known.load() == "":
 		return []string{"INFO is denied or has no run ID, " +
 			"so a held lock can be granted again after a failover or a restart from a snapshot"}
 	}

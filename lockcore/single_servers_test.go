@@ -76,19 +76,16 @@ func awaitTracking(t *testing.T, server *redis.Client) {
 func TestServersAreQuarantinedAloneAfterARestart(t *testing.T) {
 	onOwnAndBorrowed(t, func(t *testing.T, open func(*redis.Options) *lockcore.Locker) {
 		for _, wipe := range []bool{false, true} {
-			server, _ := startOneServer(t)
+			server, admin := startOneServer(t)
 			l := open(&redis.Options{Addr: server.Addr()})
 			k, err := l.Acquire(background, "job")
 			must(t, err)
 			must(t, server.Restart(background, wipe))
-			if wipe {
-				ended(t, "the loss", k.Done())
-			} else {
-				l = open(&redis.Options{Addr: server.Addr()})
-			}
-			if !isQuarantined(t, l) {
+			eventually(t, "the holder's entry", func() bool { return admin.Get(background, k.Key()).Val() == k.Token().String() })
+			if !isQuarantined(t, open(&redis.Options{Addr: server.Addr()})) {
 				t.Errorf("wiped: %v; the server grants locks", wipe)
 			}
+			must(t, k.Release(background))
 		}
 	})
 }
@@ -104,7 +101,8 @@ func TestServersPayOnlyForAFailoverThatLosesWrites(t *testing.T) {
 
 			if lossy {
 				must(t, e.New.Do(background, "replicaof", "no", "one").Err())
-				must(t, l.Do(background, "lost", noWork))
+				k, err = l.Acquire(background, "lost")
+				must(t, err)
 				host, port, _ := net.SplitHostPort(e.New.Options().Addr)
 				must(t, e.Old.Do(background, "replicaof", host, port).Err())
 				eventually(t, "the old primary follows", func() bool {
@@ -119,6 +117,7 @@ func TestServersPayOnlyForAFailoverThatLosesWrites(t *testing.T) {
 				t.Errorf("lossy: %v, quarantined: %v", lossy, got)
 			}
 			eventually(t, "a renewal", func() bool { return k.Extend(background) == nil })
+			must(t, k.Release(background))
 		}
 	})
 }

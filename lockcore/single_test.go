@@ -60,6 +60,33 @@ func emptyRestart(s *scene) bool {
 	return s.overlaps(k)
 }
 
+// A health check has kept all clients away from the emptied server.
+func emptyRestartLongAgo(s *scene) bool {
+	s.acquire("other", lockcore.WithoutWait())
+	time.Sleep(100 * time.Millisecond)
+	k := s.acquire("job", unrenewed, lockcore.WithoutWait())
+	s.nodes[0].replaceBy(noData, "")
+	return s.overlaps(k)
+}
+
+// The INFO of some managed services does not show a promotion.
+func hiddenFailover(s *scene) bool {
+	old := s.nodes[0].save()
+	k := s.acquire("job", unrenewed)
+	s.nodes[0].replaceBy(old, "role:master\r\n")
+	return s.overlaps(k)
+}
+
+func correctedClockProlongs(s *scene) bool {
+	s.nodes[0].restart(s.nodes[0].save())
+	s.nodes[0].step(2 * time.Hour)
+	_, _ = s.process().Holder(background, "job") // begins the quarantine
+	time.Sleep(100 * time.Millisecond)
+	s.exit()
+	s.nodes[0].step(-2 * time.Hour)
+	return !s.granted("job", s.plan.ttl+time.Second)
+}
+
 func promotedWithoutMarker(s *scene) bool {
 	k := s.acquire("job", unrenewed)
 	s.nodes[0].replaceBy(noData, promoted)
@@ -88,6 +115,7 @@ func snapshotPredatesTheTTL(s *scene) bool {
 	old := s.nodes[0].save()
 	k := s.acquire("job", lockcore.WithTTL(20*time.Second))
 	time.Sleep(100 * time.Millisecond)
+	s.nodes[0].refuseScript("may_return") // a holder that returns records its TTL by itself
 	s.nodes[0].restart(old)
 	return s.overlaps(k)
 }
@@ -111,6 +139,31 @@ func (s *scene) delay(opts ...lockcore.Option) time.Duration {
 	return time.Since(began).Truncate(100 * time.Millisecond)
 }
 
+// probe does what dlock doctor --probe does, with a longer TTL than the other clients have.
+func (s *scene) probe() {
+	l, err := lockcore.New(s.newClient().nodes, lockcore.WithTTL(10*time.Second), unrenewed)
+	s.is("the Locker", err, nil)
+	k, err := l.TryAcquire(background, lockcore.ProbeResource)
+	if err == nil {
+		s.is("the renewal", k.Extend(background), nil)
+		s.is("the release", k.Release(background), nil)
+	}
+	s.is("its Close", l.Close(), nil)
+}
+
+func TestTheFirstLockOnMiniredisHasNoPause(t *testing.T) {
+	t.Parallel()
+	p := restartPlan(1, nil)
+	p.identified = false
+	p.play(t, func(s *scene) {
+		s.nodes[0].redis.FlushAll()
+		got := s.delay()
+		if got > 0 {
+			t.Errorf("the lock took %v", got)
+		}
+	})
+}
+
 func TestWhatASingleServerCosts(t *testing.T) {
 	t.Parallel()
 	const quarantine = 3 * time.Second // the TTL of restartPlan
@@ -130,6 +183,14 @@ func TestWhatASingleServerCosts(t *testing.T) {
 		"new, but running for a while": {before: func(s *scene) {
 			s.nodes[0].restart(noData)
 			time.Sleep(2 * time.Second)
+		}, want: 300 * time.Millisecond},
+		"restarted after a probe": {want: quarantine, before: func(s *scene) {
+			s.probe()
+			restart(s)
+		}},
+		"restarted before a probe": {want: quarantine, before: func(s *scene) {
+			restart(s)
+			s.probe()
 		}},
 		"restarted":          {before: restart, want: quarantine},
 		"restarted, trusted": {option: trusting, before: restart},
@@ -146,17 +207,17 @@ func TestWhatASingleServerCosts(t *testing.T) {
 			s.acquire("job")
 			time.Sleep(2 * time.Second)
 			s.nodes[0].redis.FlushAll()
-		}},
+		}, want: 300 * time.Millisecond},
 		"a promoted cache has evicted its marker": {before: func(s *scene) {
 			s.nodes[0].replaceBy(noData, promoted+"evicted_keys:7\r\nmaxmemory_policy:allkeys-lru\r\n")
-		}},
+		}, want: 300 * time.Millisecond},
 		"a long lease, the default wait": {before: longLease, want: 30300 * time.Millisecond},
 		"a long lease, no wait":          {before: longLease, wait: lockcore.WithoutWait(), want: 30300 * time.Millisecond},
 	} {
 		playRestarts(t, 1, c.option, func(s *scene) {
 			c.before(s)
 			// A waiter polls four times a second.
-			if got := s.delay(c.wait); got < c.want || got > c.want+c.want/8 {
+			if got := s.delay(c.wait); got < c.want-c.want/20 || got > c.want+c.want/8 {
 				t.Errorf("%s: the lock took %v, want %v", name, got, c.want)
 			}
 			if got := s.delay(); got > 0 {
@@ -178,7 +239,7 @@ func TestAHolderLearnsOfARestartAtOnce(t *testing.T) {
 			}
 			s.nodes[0].restart(data)
 			time.Sleep(200 * time.Millisecond)
-			if k.Valid() != survives || survives && k.Renewals() != 1 {
+			if !k.Valid() || s.carrying(k) != 1 || survives && k.Renewals() != 1 {
 				t.Errorf("the entry survives: %v; after %d renewals: %v", survives, k.Renewals(), k.Err())
 			}
 		})

@@ -24,7 +24,7 @@ var (
 var errNoMarkerKey = errors.New("the marker's key cannot be used")
 
 const (
-	// holderGrace is how long a server that has just started stays without a marker. Holders reconnect
+	// holderGrace is how long a server stays without a marker. Holders reconnect
 	// every resubscribePause, and only they can tell an emptied server from a new one.
 	holderGrace = 300 * time.Millisecond
 	// suspendedBirth is that of a marker which suspend.lua has taken out of use.
@@ -42,7 +42,7 @@ type sighting struct {
 }
 
 // now is the server's clock, in ms.
-func (s sighting) now() int64 { return s.marker.birth() + s.marker.age.Milliseconds() }
+func (s sighting) now() int64 { return s.marker.clock }
 
 // uptime is a lower bound: INFO counts the starts of seconds.
 func (s sighting) uptime() time.Duration {
@@ -56,27 +56,36 @@ func (s sighting) wasPromoted() bool {
 	return offset != "" && offset != "-1"
 }
 
+// mayBePromoted is true unless INFO shows that the server has never been. Some managed services omit the field.
+func (s sighting) mayBePromoted() bool { return infoField(s.info, "second_repl_offset") != "-1" }
+
+// isMock reports whether INFO has neither a run ID nor a version, as with miniredis in a user's test.
+// A real server that denies INFO gives no reply.
+func (s sighting) isMock() bool {
+	return s.info != "" && s.run == "" && infoField(s.info, "redis_version") == ""
+}
+
 // evictsMarkers reports whether the server has evicted keys, and does not spare those without a TTL.
 func (s sighting) evictsMarkers() bool {
 	hasEvicted := cmp.Or(infoField(s.info, "evicted_keys"), "0") != "0"
 	return hasEvicted && strings.HasPrefix(infoField(s.info, "maxmemory_policy"), "allkeys")
 }
 
-// followAlone is followQuarantine for a single node.
-func (l *Locker) followAlone(began time.Time) (again bool) {
-	left, err := l.review()
+// follow is followQuarantine for a single node.
+func (s *singleServer) follow(began time.Time) (again bool) {
+	left, err := s.review()
 	pause := min(max(left, shortestPause), admissionPause)
 	if err != nil {
 		pause = min(shortestPause+time.Since(began)/2, admissionPause)
 	} else if left == 0 {
 		return false
 	}
-	return l.sleep(context.Background(), pause) == nil && (err == nil || mayPass(err))
+	return s.locker.sleep(context.Background(), pause) == nil && (err == nil || mayPass(err))
 }
 
 // review returns how long the quarantine still lasts. It leaves a new server without a marker.
-func (l *Locker) review() (left time.Duration, err error) {
-	s, err := l.sight(l.marker)
+func (s *singleServer) review() (left time.Duration, err error) {
+	seen, err := s.sight(s.locker.marker)
 	if errors.Is(err, errNoMarkerKey) {
 		return 0, nil
 	}
@@ -85,29 +94,30 @@ func (l *Locker) review() (left time.Duration, err error) {
 	}
 
 	switch {
-	case s.marker.valid:
-		left, err = l.replaceMarker(s, l.birthAfter(s))
-	case l.wasEmptied(s):
-		left, err = l.replaceMarker(s, s.now())
+	case seen.marker.valid:
+		// A birth in the future shows that the server's clock has been set back.
+		left, err = s.replaceMarker(seen, min(s.birthAfter(seen), seen.now()))
+	case s.wasEmptied(seen):
+		left, err = s.replaceMarker(seen, seen.now())
 	}
 	if err == nil && left != reviewAgain {
-		l.single.known.seen.Store(s.run)
-		l.single.watch.noteReview()
+		s.known.seen.Store(seen.run)
+		s.watch.noteReview()
 	}
 	return left, err
 }
 
 // birthAfter returns when the quarantine of a node with a marker has begun, or 0 if it has none.
-func (l *Locker) birthAfter(s sighting) int64 {
-	birth := s.marker.birth()
+func (s *singleServer) birthAfter(seen sighting) int64 {
+	birth := seen.marker.birth()
 	isSuspended := birth == suspendedBirth
-	isSameRun := s.run == s.marker.Run || s.run == "" || s.marker.Run == ""
+	isSameRun := seen.run == seen.marker.Run || seen.run == "" || seen.marker.Run == ""
 	// A suspended marker shows that the first client after the restart did not trust it.
-	if !isSuspended && (isSameRun || l.cfg.trustRestarts) {
+	if !isSuspended && (isSameRun || s.locker.cfg.trustRestarts) {
 		return birth
 	}
 
-	if s.wasPromoted() && l.provesLossless(s) {
+	if seen.wasPromoted() && s.provesLossless(seen) {
 		if isSuspended {
 			return 0
 		}
@@ -115,59 +125,61 @@ func (l *Locker) birthAfter(s sighting) int64 {
 	}
 
 	// The uptime counts, unless another server may have granted locks until now.
-	if s.wasPromoted() || l.knewAnotherRun(s) {
-		return s.now()
+	if seen.mayBePromoted() || s.knewAnotherRun(seen) {
+		return seen.now()
 	}
-	return s.now() - min(s.uptime(), 2*singleLimit).Milliseconds()
+	return seen.now() - min(seen.uptime(), 2*singleLimit).Milliseconds()
 }
 
-func (l *Locker) knewAnotherRun(s sighting) bool {
-	known := l.single.known.load()
-	return known != "" && s.run != "" && known != s.run
+func (s *singleServer) knewAnotherRun(seen sighting) bool {
+	known := s.known.load()
+	return known != "" && seen.run != "" && known != seen.run
 }
 
 // knewThisRun reports whether this run of the server has had a marker. If that is gone, it was flushed or evicted.
-func (l *Locker) knewThisRun(s sighting) bool {
-	return s.run != "" && s.run == l.single.known.load() && l.longest.Load() > 0
+func (s *singleServer) knewThisRun(seen sighting) bool {
+	return seen.run != "" && seen.run == s.known.load() && s.hasSeenMarker()
 }
 
 // wasEmptied reports whether there is evidence that a server without a marker has lost locks.
-func (l *Locker) wasEmptied(s sighting) bool {
+func (s *singleServer) wasEmptied(seen sighting) bool {
 	// Without INFO, a broken connection is the only sign of a restart.
-	hasRestarted := l.knewAnotherRun(s) || s.run == "" && l.single.watch.interrupted.Load()
-	if hasRestarted && l.longest.Load() > 0 {
+	hasRestarted := s.knewAnotherRun(seen) || seen.run == "" && s.watch.interrupted.Load()
+	if hasRestarted && s.hasSeenMarker() {
 		return true
 	}
 
 	// The replica may not have received the marker. But a cache would pay that after each eviction of it.
-	isExplained := l.knewThisRun(s) || s.evictsMarkers()
-	return s.wasPromoted() && !isExplained && !l.cfg.trustRestarts
+	isExplained := s.knewThisRun(seen) || seen.evictsMarkers()
+	return seen.wasPromoted() && !isExplained && !s.locker.cfg.trustRestarts
 }
 
 // markAsNew gives the node a voting marker, unless a review or a holder finds that it was emptied.
-func (l *Locker) markAsNew(lock string, ttl time.Duration) error {
-	s, err := l.sight(lock)
+func (s *singleServer) markAsNew(lock string, ttl time.Duration) error {
+	seen, err := s.sight(lock)
 	if errors.Is(err, errNoMarkerKey) {
 		return nil // the next round goes without it
 	}
-	if err != nil || s.marker.valid {
+	if err != nil || seen.marker.valid {
 		return err
 	}
 
-	isYoung := s.uptime() < holderGrace && !l.knewThisRun(s)
-	if isYoung && !l.wasEmptied(s) {
-		if err := l.sleep(context.Background(), holderGrace); err != nil {
+	// The uptime does not help: a health check may have kept all clients away until now.
+	mayHaveHolders := !seen.isMock() && !s.knewThisRun(seen)
+	if mayHaveHolders && !s.wasEmptied(seen) {
+		if err := s.locker.sleep(context.Background(), holderGrace); err != nil {
 			return err
 		}
 	}
-	if l.wasEmptied(s) {
+	if s.wasEmptied(seen) {
 		// A review that begins a quarantine leaves a marker, so that the swap below fails.
-		if left, err := l.review(); err != nil || left != 0 {
+		left, err := s.review()
+		if err != nil || left != 0 {
 			return err
 		}
 	}
 
-	_, err = l.swapMarker(s, fmt.Sprint(0, ttl.Milliseconds(), " ", s.run))
+	_, err = s.swapMarker(seen, fmt.Sprint(0, ttl.Milliseconds(), " ", seen.run))
 	return err
 }
 
@@ -178,20 +190,20 @@ func (r *rounds) awaitMarker(ctx context.Context) bool {
 	}
 	r.markerWaits++
 	a := r.attempt
-	if a.locker.awaitMarking(ctx, a.entry.keys[0], a.cfg.ttl) != nil {
+	if a.locker.single.awaitMarking(ctx, a.entry.keys[0], a.cfg.ttl) != nil {
 		r.markerWaits = maxMarkerWaits // the last round reports the cause
 	}
 	return true
 }
 
 // awaitMarking runs markAsNew, which goes on after ctx: each caller's deadline may be shorter than holderGrace.
-func (l *Locker) awaitMarking(ctx context.Context, lock string, ttl time.Duration) error {
+func (s *singleServer) awaitMarking(ctx context.Context, lock string, ttl time.Duration) error {
 	done := make(chan error, 1)
-	l.background.Go(func() {
-		err := l.markAsNew(lock, ttl)
-		l.voters[0].markerRefusal.Store(nil)
+	s.locker.background.Go(func() {
+		err := s.markAsNew(lock, ttl)
+		s.voter().markerRefusal.Store(nil)
 		if err != nil {
-			l.voters[0].markerRefusal.Store(&err)
+			s.voter().markerRefusal.Store(&err)
 		}
 		done <- err
 	})
@@ -209,30 +221,30 @@ func (l *Locker) awaitMarking(ctx context.Context, lock string, ttl time.Duratio
 
 // sight reads INFO first: if the swap finds the same run, then the marker and the time are that server's.
 // It fails with errNoMarkerKey if that key cannot be used.
-func (l *Locker) sight(route string) (sighting, error) {
-	if l.single.omitsMarker() {
+func (s *singleServer) sight(route string) (sighting, error) {
+	if s.omitsMarker() {
 		return sighting{}, errNoMarkerKey
 	}
 
-	v := l.voters[0]
-	keys := []string{route, l.marker}
-	s := sighting{route: route}
+	v := s.voter()
+	keys := []string{route, s.locker.marker}
+	seen := sighting{route: route}
 	var err error
-	s.info, err = v.readInfo(keys)
+	seen.info, err = v.readInfo(keys)
 	if err == nil {
-		s.marker, err = parseMarkerReply(v.evalOn(markerScript, keys))
+		seen.marker, err = parseMarkerReply(v.evalOn(markerScript, keys))
 	}
-	s.run = infoField(s.info, "run_id")
+	seen.run = infoField(seen.info, "run_id")
 
-	isForeign := !s.marker.valid && s.marker.text != ""
+	isForeign := !seen.marker.valid && seen.marker.text != ""
 	switch {
 	case rejectsMarker(err) || isForeign:
-		l.single.unprotected.Store(true)
-		return s, errNoMarkerKey
-	case err == nil && isReplica(s.info):
-		return s, errReplica
+		s.rejectMarker()
+		return seen, errNoMarkerKey
+	case err == nil && isReplica(seen.info):
+		return seen, errReplica
 	}
-	return s, err
+	return seen, err
 }
 
 // readInfo prefers the INFO of scripts, as the check-in does. It is "" if the server rejects both.
@@ -249,34 +261,32 @@ func (v voter) readInfo(keys []string) (string, error) {
 }
 
 // replaceMarker records a birth and the present run, and ends a quarantine that is over.
-func (l *Locker) replaceMarker(s sighting, birth int64) (left time.Duration, err error) {
-	l.sawMarker(s.marker.Longest)
-	longest := s.marker.Longest.Milliseconds()
+func (s *singleServer) replaceMarker(seen sighting, birth int64) (left time.Duration, err error) {
+	s.locker.sawMarker(seen.marker.Longest)
+	longest := seen.marker.Longest.Milliseconds()
 	if birth != 0 {
-		// The marker may be older than the TTLs that this Locker knows.
-		longest = min(max(time.Duration(l.longest.Load()), l.cfg.ttl), singleLimit).Milliseconds()
-		end := birth + longest + (longest+99)/100 // as common.lua has it
-		left = time.Duration(min(max(0, end-s.now()), longestTTL.Milliseconds())) * time.Millisecond
+		longest = s.longestLease().Milliseconds() // the marker may be older than the TTLs that this Locker knows
+		left = time.Duration(max(0, quarantineEnd(birth, longest)-seen.now())) * time.Millisecond
 	}
 	if left == 0 {
 		birth = 0
 	}
 
-	run := s.run
-	if run == "" && s.marker.birth() != suspendedBirth {
-		run = s.marker.Run // for the clients that may run INFO
+	run := seen.run
+	if run == "" && seen.marker.birth() != suspendedBirth {
+		run = seen.marker.Run // for the clients that may run INFO
 	}
-	written, err := l.swapMarker(s, fmt.Sprint(birth, longest, " ", run))
+	written, err := s.swapMarker(seen, fmt.Sprint(birth, longest, " ", run))
 	if !written {
 		return reviewAgain, err
 	}
 	return left, nil
 }
 
-func (l *Locker) swapMarker(s sighting, marker string) (written bool, err error) {
-	if marker == s.marker.text {
+func (s *singleServer) swapMarker(seen sighting, marker string) (written bool, err error) {
+	if marker == seen.marker.text {
 		return true, nil
 	}
-	reply, err := l.voters[0].evalOn(swapScript, []string{s.route, l.marker}, s.marker.text, marker, s.run)
+	reply, err := s.voter().evalOn(swapScript, []string{seen.route, s.locker.marker}, seen.marker.text, marker, seen.run)
 	return reply == "1", err
 }

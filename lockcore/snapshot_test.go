@@ -2,6 +2,7 @@ package lockcore_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -81,11 +82,13 @@ func (n *bubbleNode) identify() {
 	n.redis.Server().SetPreHook(func(peer *server.Peer, command string, args ...string) bool {
 		n.runMu.Lock()
 		refusal, run, up := n.refusal, n.run, time.Since(n.started)
-		info := n.info
+		info := cmp.Or(n.info, "second_repl_offset:-1\r\n")
+		hook := n.hook
 		n.runMu.Unlock()
 		switch {
 		case refusal != "" && !n.site.isDown():
 			peer.WriteError(refusal)
+		case hook != nil && hook(peer, command, args...):
 		case command == "SCAN" && args[0] != wholeScan:
 			n.scanPage(peer, args)
 		case command == "INFO":

@@ -33,6 +33,7 @@ type subscription struct {
 	server      subscriber
 	channel     string
 	pingTimeout time.Duration
+	awaitRedial func(ctx context.Context, outage time.Duration) error
 }
 
 // delivery is a message, or else a change of whether the server delivers.
@@ -44,14 +45,15 @@ type delivery struct {
 // deliveries yields what the server sends, until ctx ends or the client is closed.
 func (s subscription) deliveries(ctx context.Context) iter.Seq[delivery] {
 	return func(yield func(delivery) bool) {
-		for ctx.Err() == nil && s.receive(ctx, yield) {
+		var failingSince time.Time
+		for ctx.Err() == nil && s.receive(ctx, yield, &failingSince) {
 		}
 	}
 }
 
 // receive reads one PubSub, which reconnects by itself after errors that it notices.
-// It reports whether another PubSub is to take over.
-func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bool {
+// It reports whether another PubSub is to take over. failingSince is zero while the server replies.
+func (s subscription) receive(ctx context.Context, yield func(delivery) bool, failingSince *time.Time) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	sub := s.server.Subscribe(ctx) // connects with the first channel, below
 	replied := make(chan struct{}, 1)
@@ -70,7 +72,7 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bo
 		s.monitor(ctx, sub, replied, &subscribed)
 	})
 
-	for failures := 0; ; {
+	for {
 		var got any
 		err := node.CatchHugeReply(func() (err error) {
 			got, err = sub.Receive(ctx)
@@ -90,17 +92,15 @@ func (s subscription) receive(ctx context.Context, yield func(delivery) bool) bo
 			if ctx.Err() != nil || isClientClosed(err) {
 				return ctx.Err() != nil
 			}
-			failures++
-			if failures > 1 {
-				select {
-				case <-time.After(resubscribePause):
-				case <-ctx.Done():
-				}
+			if failingSince.IsZero() {
+				*failingSince = time.Now()
+			} else if s.awaitRedial(ctx, time.Since(*failingSince)) == ErrClosed {
+				return false
 			}
 			continue
 		}
 
-		failures = 0
+		*failingSince = time.Time{}
 		var d delivery
 		switch got := got.(type) {
 		case *redis.Subscription:

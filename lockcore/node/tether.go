@@ -4,8 +4,10 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -61,7 +63,7 @@ func (n *Node) OpenTether(ctx context.Context, o *redis.Options, timeout time.Du
 	if !n.borrowed {
 		login.OnConnect = n.introduce // a check-in would reject a replica, whose INFO may be needed
 	}
-	if err := logInOn(ctx, conn, login); err != nil {
+	if err := n.logInOn(ctx, conn, login); err != nil {
 		_ = m.Close()
 		return nil, err
 	}
@@ -109,11 +111,12 @@ type lentConn struct{ net.Conn }
 func (lentConn) Close() error { return nil }
 
 // logInOn leaves the setup of a connection to go-redis, which knows all the ways to log in.
-func logInOn(ctx context.Context, conn net.Conn, o redis.Options) error {
+func (n *Node) logInOn(ctx context.Context, conn net.Conn, o redis.Options) error {
 	o.Dialer = func(context.Context, string, string) (net.Conn, error) { return lentConn{conn}, nil }
 	o.PoolSize = 1
 	client := redis.NewClient(&o)
 	defer client.Close()
+	client.AddHook(stageHook{node: n, topology: Single}) // keeps the reply of a full server
 
 	err := CatchHugeReply(func() error { return client.Ping(ctx).Err() })
 	if err != nil && Classify(err) != Forbidden {
@@ -204,6 +207,36 @@ func (t *Tether) Info() (string, error) {
 		t.node.endpoint.demotion.generation.Add(1)
 	}
 	return replies[0].text + replies[1].text, nil
+}
+
+// ClientsInfo returns the section clients of INFO, or "" if that fails.
+func (t *Tether) ClientsInfo() string {
+	t.calling <- struct{}{}
+	defer func() { <-t.calling }()
+	if t.lacksInfo {
+		return ""
+	}
+	replies, err := t.call([]string{"INFO", "clients"})
+	if err != nil {
+		return ""
+	}
+	return replies[0].text
+}
+
+// Eval runs a script that returns a string.
+func (t *Tether) Eval(source string, keys []string, args ...any) (string, error) {
+	words := append([]string{"EVAL", source, strconv.Itoa(len(keys))}, keys...)
+	for _, arg := range args {
+		words = append(words, fmt.Sprint(arg))
+	}
+
+	t.calling <- struct{}{}
+	defer func() { <-t.calling }()
+	replies, err := t.call(words)
+	if err != nil {
+		return "", err
+	}
+	return replies[0].text, replies[0].err
 }
 
 // Track returns the first 4096 bytes under each key, and "" where there is no string. The server then reports the

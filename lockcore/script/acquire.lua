@@ -69,6 +69,11 @@ end
 -- forgotten lock can live. A refusal alone grants nothing and records nothing.
 local function remember()
   if MARKER and tonumber(TTL) > longest then
+    -- ProbeResource protects nothing, so no quarantine has to outlast it.
+    local prefix = string.match(LOCK, '^(.*)dlock%-doctor$')
+    if prefix and FENCE == prefix .. 'fence:{' .. LOCK .. '}' then
+      return
+    end
     longest = tonumber(TTL)
     redis.call('SET', MARKER, '0 ' .. int(longest) .. ' ' .. string.match(redis.call('GET', MARKER), '^%d+ %d+ (.*)$'))
   end

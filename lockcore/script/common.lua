@@ -13,8 +13,8 @@
 --         "<until> <ttl> <least> <life> <channel>", with a zero before least if the
 --         waiter reads the floor (see grant); or "gone <until>" for a
 --         token that was released before its acquire arrived, with "over" at the end
---         if another node may still have it (see over.lua); the lists of list.lua; and
---         what gap.lua knows of clients of other kinds
+--         if another node may still have it (see over.lua); the lists of list.lua;
+--         what gap.lua knows of clients of other kinds; and the record of confirm.lua
 -- MARKER  of this node: string "<birth> <longest> <run>"; nil unless nodes that
 --         lost their data must stay out (see birth.lua)
 --

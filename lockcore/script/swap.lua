@@ -11,5 +11,6 @@ local run = type(info) == 'string' and string.match(info, '\nrun_id:(%w+)') or A
 if run ~= ARGV[3] or (redis.call('GET', KEYS[#KEYS]) or '') ~= ARGV[1] then
   return '0'
 end
+redis.pcall('HDEL', KEYS[#KEYS], '') -- for a full server, see suspend.lua
 redis.call('SET', KEYS[#KEYS], ARGV[2])
 return '1'

@@ -121,5 +121,9 @@ func (l *Locker) quarantine(few *lockcore.NoQuorumError) string {
 	if few.Of == 1 {
 		cause = "restarted or failed over, may have lost locks, and is"
 	}
+	q := singleQuarantine(few)
+	if q != nil && q.JustStarted {
+		cause = "has a primary that has just started, may have lost locks, and is"
+	}
 	return fmt.Sprintf("%s %s in quarantine%s", words.Listed(quarantined), cause, end)
 }

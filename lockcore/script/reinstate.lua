@@ -1,0 +1,51 @@
+-- Put a valid holder's entry back on a single node that has lost it. See singlereinstate.go.
+--
+-- token
+-- fence   the fencing token of the grant
+-- held    ms since the grant, by the holder's clock
+--
+-- Answers as extend.lua does.
+local out = quarantine()
+local counted, since = counter()
+local holder = holder_of()
+local granted = now() - tonumber(held)
+fence = tonumber(fence)
+
+local function may_return(run)
+  local until_, by, confirmed = string.match(redis.call('HGET', WAIT, 'confirmed') or '', '^(%d+) (%w*) (.*)$')
+  if not until_ or by ~= run or tonumber(until_) < now() then
+    confirmed = nil
+  end
+  -- This run has had the entry, so it was deleted on purpose, or evicted.
+  if confirmed == token then
+    return false
+  end
+  -- Of two valid holders, as after a force-release, the first to return keeps the lock.
+  if holder and holder == confirmed then
+    return false
+  end
+  if not counted or counted > fence then
+    return false
+  end
+  if counted == fence then
+    return not holder
+  end
+  -- The time tells a later grant whose number is small, as that of a client with WithDurable is.
+  if tonumber(since) > granted then
+    return false
+  end
+  -- The token of an earlier grant comes from a snapshot. Any other value may be a lock that is held.
+  return not holder or counted > 0 and string.find(holder, '^[%x-]+/%d+/')
+end
+
+local run = out > 0 and this_run()
+if not run or holder ~= token and not may_return(run) then
+  return holder and '-1 0 ' .. holder or '0 0 '
+end
+redis.call('DEL', LOCK) -- a full server lets a script store only after it has deleted
+confirm(run)
+if counted and counted <= fence then
+  count(int(fence), counted == fence and since or int(granted), LIFE)
+end
+redis.call('SET', LOCK, token, 'PX', TTL)
+return '1 0 abstains'

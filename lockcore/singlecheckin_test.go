@@ -1,0 +1,139 @@
+package lockcore_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/alicebob/miniredis/v2/server"
+	"github.com/redis/go-redis/v9"
+
+	"dlock/lockcore"
+)
+
+// intercept has a function reply to the commands for which it returns true.
+func (n *bubbleNode) intercept(hook server.Hook) {
+	n.runMu.Lock()
+	defer n.runMu.Unlock()
+	n.hook = hook
+}
+
+// refuseScript has the node refuse the script whose source has this text.
+func (n *bubbleNode) refuseScript(text string) {
+	n.intercept(func(peer *server.Peer, command string, args ...string) bool {
+		isRefused := command == "EVAL" && strings.Contains(args[0], text)
+		if isRefused {
+			peer.WriteError(outOfMemory)
+		}
+		return isRefused
+	})
+}
+
+const (
+	inCheckIn = "the key of the marker has another value"
+	inReview  = "redis.pcall('INFO')"
+)
+
+func refusedCheckInStopsAHolder(s *scene) bool {
+	k := s.acquire("job")
+	s.nodes[0].refuseScript(inCheckIn)
+	s.nodes[0].restart(s.nodes[0].save())
+	time.Sleep(2 * s.plan.ttl)
+	return k.Release(background) != nil
+}
+
+// The entry can return only in a quarantine, which no client can begin at first.
+func lateCheckInStopsAHolder(s *scene) bool {
+	old := s.nodes[0].save()
+	k := s.acquire("job")
+	s.nodes[0].refuseScript(inCheckIn)
+	s.nodes[0].restart(old)
+	time.Sleep(s.plan.ttl / 2)
+	s.nodes[0].intercept(nil)
+	time.Sleep(s.plan.ttl)
+	return !k.Valid()
+}
+
+func refusedCheckInGrants(s *scene) bool {
+	old := s.nodes[0].save()
+	s.acquire("job", unrenewed)
+	s.nodes[0].refuseScript(inCheckIn)
+	s.nodes[0].restartWithScripts(old)
+	return s.granted("job", 0)
+}
+
+// The snapshot has an earlier holder and a waiter, but not the present holder.
+func refusedCheckInHandsOver(s *scene) bool {
+	earlier := s.acquire("job", unrenewed)
+	waiter := s.newClient()
+	s.is("its connections", waiter.locker.Do(background, "other", noWork), nil)
+	time.Sleep(100 * time.Millisecond)
+	granted := make(chan bool)
+	go func() { granted <- s.grantedTo(waiter.locker, "job", lockcore.WithWait(time.Second)) }()
+	time.Sleep(10 * time.Millisecond)
+	old := s.nodes[0].save()
+
+	s.nodes[0].redis.Del(earlier.Key())
+	s.nodes[0].redis.Del("lock:queue:{lock:job}")
+	s.acquire("job", unrenewed)
+	s.nodes[0].refuseScript(inCheckIn)
+	s.nodes[0].restartWithScripts(old)
+	time.Sleep(30 * time.Millisecond)
+	s.is("the earlier release", s.process().ReleaseToken(background, "job", earlier.Token()), nil)
+	return <-granted
+}
+
+// The review needs the pool, which may not dial for a second after an outage.
+func emptiedServerAwaitsAReview(s *scene) bool {
+	s.acquire("job", tenMinutes, lockcore.WithoutWait())
+	time.Sleep(100 * time.Millisecond)
+	s.nodes[0].refuseScript(inReview)
+	s.nodes[0].restart(noData)
+	time.Sleep(200 * time.Millisecond)
+	marker, _ := lockcore.ParseMarker(s.stored(0, singleMarker))
+	return marker.Until.IsZero()
+}
+
+func TestServersThatAreFullKeepTheirHoldersThroughARestart(t *testing.T) {
+	onOwnAndBorrowed(t, func(t *testing.T, open func(*redis.Options) *lockcore.Locker) {
+		for _, wipe := range []bool{false, true} {
+			server, admin := startOneServer(t)
+			k, err := open(&redis.Options{Addr: server.Addr()}).Acquire(background, "job", unrenewed, lockcore.WithoutWait())
+			must(t, err)
+			must(t, server.Restart(background, wipe))
+			eventually(t, "the limit", func() bool { return admin.ConfigSet(background, "maxmemory", "1").Err() == nil })
+
+			eventually(t, "a renewal", func() bool { return k.Extend(background) == nil || k.Err() != nil })
+			must(t, k.Release(background))
+			if strings.HasPrefix(admin.Get(background, singleMarker).Val(), "0 ") {
+				t.Errorf("wiped: %v; the server is not in quarantine", wipe)
+			}
+		}
+	})
+}
+
+func TestServersFollowAChangeOfTheMarkersPermission(t *testing.T) {
+	onOwnAndBorrowed(t, func(t *testing.T, open func(*redis.Options) *lockcore.Locker) {
+		server, admin := startOneServer(t)
+		allow := func(keys string) {
+			must(t, admin.ACLSetUser(background, "app", strings.Fields("on >example &* +@all resetkeys "+keys)...).Err())
+		}
+		allow("~*")
+		l := open(&redis.Options{Addr: server.Addr(), Username: "app", Password: "example"})
+		k, err := l.TryAcquire(background, "job", unrenewed)
+		must(t, err)
+		must(t, k.Extend(background))
+
+		allow("~lock:job ~lock:*:{lock:job}")
+		must(t, k.Extend(background))
+		if len(l.Unprotected()) == 0 {
+			t.Error("the server counts as protected without the marker")
+		}
+
+		allow("~*")
+		eventually(t, "the protection", func() bool {
+			must(t, k.Extend(background))
+			return len(l.Unprotected()) == 0
+		})
+	})
+}

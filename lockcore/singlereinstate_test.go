@@ -1,0 +1,219 @@
+package lockcore_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/lockcore"
+)
+
+const jobCounter = "lock:fence:{lock:job}"
+
+// jobHolder holds "job", and renews it only when told to.
+type jobHolder struct {
+	*lockcore.Lock
+	client *client
+}
+
+func (s *scene) holdJob(opts ...lockcore.Option) jobHolder {
+	k := s.acquire("job", append(opts, unrenewed)...)
+	return jobHolder{k, s.clients[len(s.clients)-1]}
+}
+
+// reconnect uses up the connections that a restart has broken, and lets the review begin a quarantine.
+func (h jobHolder) reconnect() {
+	for range 3 {
+		_, _ = h.client.locker.Holder(background, "job")
+	}
+	time.Sleep(20 * time.Millisecond)
+}
+
+func (h jobHolder) goesOn() bool {
+	h.reconnect()
+	return h.Extend(background) == nil
+}
+
+// loseJob has the server restart from before the grant of "job".
+func (s *scene) loseJob(opts ...lockcore.Option) jobHolder {
+	old := s.nodes[0].save()
+	h := s.holdJob(opts...)
+	s.nodes[0].restart(old)
+	h.reconnect()
+	return h
+}
+
+func holderIsStopped(s *scene) bool { return !s.loseJob().goesOn() }
+
+func releaseReportsALoss(s *scene) bool { return s.loseJob().Release(background) != nil }
+
+func deletionIsHidden(s *scene) bool {
+	h := s.holdJob()
+	s.nodes[0].redis.Del(h.Key())
+	return h.Release(background) == nil
+}
+
+func deletionInQuarantineIsUndone(s *scene) bool {
+	h := s.loseJob()
+	s.is("the renewal", h.Extend(background), nil)
+	s.nodes[0].redis.Del(h.Key())
+	return h.goesOn()
+}
+
+func forceReleaseIsUndone(s *scene) bool {
+	h := s.holdJob()
+	s.nodes[0].redis.Del(h.Key())
+	s.is("the counter", s.nodes[0].redis.Set(jobCounter, fmt.Sprint(h.Fence()+1, " 0")), nil)
+	s.nodes[0].restart(s.nodes[0].save())
+	return h.goesOn()
+}
+
+// A client with WithDurable obeys no quarantine, and counts from 1.
+func durableHolderIsReplaced(s *scene) bool {
+	h := s.loseJob()
+	time.Sleep(100 * time.Millisecond)
+	durable, err := lockcore.New(s.newClient().nodes, lockcore.WithDurable())
+	s.is("the Locker", err, nil)
+	defer durable.Close()
+	_, err = durable.TryAcquire(background, "job")
+	s.is("its lock", err, nil)
+	return h.goesOn()
+}
+
+func foreignValueIsReplaced(s *scene) bool {
+	s.is("an earlier hold", s.try("job"), nil)
+	h := s.loseJob()
+	s.is("the value", s.nodes[0].redis.Set(h.Key(), "another library"), nil)
+	return h.goesOn()
+}
+
+func bothHoldersReturn(s *scene) bool {
+	old := s.nodes[0].save()
+	first := s.holdJob()
+	s.nodes[0].redis.Del(first.Key())
+	second := s.holdJob()
+	s.nodes[0].restart(old)
+	return first.goesOn() && second.goesOn()
+}
+
+func releasedTokenReturns(s *scene) bool {
+	old := s.nodes[0].save()
+	h := s.holdJob()
+	s.is("the release", h.Release(background), nil)
+	s.nodes[0].restart(old)
+	_, err := s.process().Attach(background, "job", h.Token(), 0)
+	return err == nil
+}
+
+// The lease ends while the release is on its way.
+func expiredLeaseReturns(s *scene) bool {
+	old := s.nodes[0].save()
+	h := s.holdJob()
+	time.Sleep(time.Second)
+	s.nodes[0].restart(old)
+	h.reconnect()
+	time.Sleep(h.Remaining() - time.Millisecond)
+	h.client.links[0].frozen.close()
+	time.AfterFunc(5*time.Millisecond, h.client.links[0].frozen.open)
+	return h.Release(background) == nil
+}
+
+// The holder's own review would record its TTL too, but only at its next turn.
+func leaseIsUnrecorded(s *scene) bool {
+	const ttl = 20 * time.Second
+	h := s.loseJob(lockcore.WithTTL(ttl))
+	shortened := strings.Replace(s.stored(0, singleMarker), " 20000 ", " 3000 ", 1)
+	s.is("the marker", s.nodes[0].redis.Set(singleMarker, shortened), nil)
+	s.is("the renewal", h.Extend(background), nil)
+	marker, _ := lockcore.ParseMarker(s.stored(0, singleMarker))
+	return marker.Longest < ttl
+}
+
+// The snapshot has the entry of an earlier holder, and the record that an earlier quarantine has confirmed it.
+func snapshotStopsItsSuccessor(s *scene) bool {
+	earlier := s.loseJob()
+	time.Sleep(2500 * time.Millisecond)
+	s.is("the renewal", earlier.Extend(background), nil)
+	old := s.nodes[0].save()
+	s.is("the release", earlier.Release(background), nil)
+	h := s.holdJob()
+	s.nodes[0].restart(old)
+	return !h.goesOn()
+}
+
+func TestAMinimumHoldSurvivesARestart(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 1, nil, func(s *scene) {
+		h := s.loseJob(lockcore.WithMinHold(time.Minute))
+		s.is("the release", h.Release(background), nil)
+		time.Sleep(50 * time.Second)
+		s.is("the next host", s.try("job"), lockcore.ErrNotAcquired)
+	})
+}
+
+func TestATrustedRestartRestoresNothing(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 1, trusting, func(s *scene) {
+		s.is("the renewal", s.loseJob().Extend(background), lockcore.ErrLost)
+	})
+}
+
+// Each fault is shorter than a lease. Some follow the last one within its quarantine.
+func TestNoFaultOfASingleServerStopsAHealthyHolder(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(*seeds) {
+		playRestarts(t, 1, nil, func(s *scene) {
+			rng := rand.New(rand.NewPCG(seed, 0))
+			server := s.nodes[0]
+			snapshots := []snapshot{noData, server.save()}
+			var locks []*lockcore.Lock
+			var rivals []chan *lockcore.Lock
+			for i := range 3 {
+				name := fmt.Sprint("job", i)
+				earlier := s.acquire(name)
+				snapshots = append(snapshots, server.save())
+				s.is("an earlier hold", earlier.Release(background), nil)
+				locks = append(locks, s.acquire(name))
+
+				rival := s.process()
+				granted := make(chan *lockcore.Lock, 1)
+				rivals = append(rivals, granted)
+				go func() {
+					k, _ := rival.Acquire(background, name, lockcore.WithWait(2*time.Minute))
+					granted <- k
+				}()
+			}
+
+			for range 6 {
+				time.Sleep(1200*time.Millisecond + time.Duration(rng.Int64N(int64(3*time.Second))))
+				snapshots = append(snapshots, server.save())
+				data := snapshots[rng.IntN(len(snapshots))]
+				switch rng.IntN(4) {
+				case 0:
+					server.site.cutAll()
+				case 1:
+					server.replaceBy(data, promoted)
+				default:
+					server.restart(data)
+				}
+			}
+			time.Sleep(time.Second)
+
+			for i, k := range locks {
+				if !k.Valid() || len(rivals[i]) > 0 {
+					t.Errorf("seed %d: the holder has ended with %v; a rival has returned: %v", seed, k.Err(), len(rivals[i]) > 0)
+				}
+				s.is("the release", k.Release(background), nil)
+			}
+			for i, k := range locks {
+				next := <-rivals[i]
+				if next == nil || next.Fence() <= k.Fence() || errors.Is(next.Err(), lockcore.ErrLost) {
+					t.Errorf("seed %d: the rival has no lock with a larger fencing token", seed)
+				}
+			}
+		})
+	}
+}
