@@ -11,8 +11,6 @@ import (
 	"dlock/lockcore"
 )
 
-const jobCounter = "lock:fence:{lock:job}"
-
 // jobHolder holds "job", and renews it only when told to.
 type jobHolder struct {
 	*lockcore.Lock
