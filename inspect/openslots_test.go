@@ -50,7 +50,7 @@ func TestLeastUserLocksInAnOpenSlot(t *testing.T) {
 		for _, n := range d.Lab.Nodes() {
 			permit(t, labtest.Client(t, n), user, append(slices.Clone(g.needed), c.more...)...)
 		}
-		locker, err := lockcore.New(as(t, user, d.URL), lockcore.WithNodeTimeout(patient))
+		locker, err := lockcore.New(as(t, user, d.URL), lockcore.WithNodeTimeout(patient), lockcore.WithTrustedRestarts())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +85,8 @@ func TestReleaseInAnOpenSlot(t *testing.T) {
 	t.Parallel()
 	d := labtest.StartCluster(t, 2)
 	f := fieldOn(t, d, Config{})
-	locker, err := lockcore.New(f.nodes, lockcore.WithNodeTimeout(patient), lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false))
+	locker, err := lockcore.New(f.nodes, lockcore.WithNodeTimeout(patient), lockcore.WithTTL(time.Minute), lockcore.WithWatchdog(false),
+		lockcore.WithTrustedRestarts()) // the cluster has just started
 	if err != nil {
 		t.Fatal(err)
 	}

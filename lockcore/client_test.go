@@ -112,7 +112,7 @@ func (c *client) start() {
 	if c.w.plan.mutation != nil {
 		opts = append(opts, c.w.plan.mutation)
 	}
-	locker, err := lockcore.New(c.nodes, opts...)
+	locker, err := lockcore.New(c.nodes, append(opts, onNew(c.nodes[0].Topology()))...)
 	if err != nil {
 		panic(err)
 	}

@@ -74,12 +74,21 @@ const patient = 2 * time.Second
 
 func (d *deployment) locker(opts ...lockcore.Option) *lockcore.Locker {
 	d.t.Helper()
-	l, err := lockcore.New(d.nodes, append([]lockcore.Option{lockcore.WithNodeTimeout(patient), lockcore.WithOwner("tester:1")}, opts...)...)
+	usual := []lockcore.Option{lockcore.WithNodeTimeout(patient), lockcore.WithOwner("tester:1"), onNew(d.nodes[0].Topology())}
+	l, err := lockcore.New(d.nodes, append(usual, opts...)...)
 	if err != nil {
 		d.t.Fatal(err)
 	}
 	d.t.Cleanup(func() { l.Close() })
 	return l
+}
+
+// onNew spares a test the first 30 s of a cluster. youngprimary_test.go tests those.
+func onNew(topology node.Topology) lockcore.Option {
+	if topology == node.Cluster {
+		return trusting
+	}
+	return nil
 }
 
 // stallTimeout takes the place of patient where no node hangs and a timeout would fail the

@@ -57,7 +57,11 @@ func closedLater[C redis.UniversalClient](t *testing.T, c C) C {
 
 func borrowing[C redis.UniversalClient](t *testing.T, clients ...C) *lockcore.Locker {
 	t.Helper()
-	l, err := lockcore.FromClients(clients, lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(10*time.Second), lockcore.WithWait(labtest.Patience))
+	opts := []lockcore.Option{lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(10 * time.Second), lockcore.WithWait(labtest.Patience)}
+	if _, isCluster := any(clients[0]).(*redis.ClusterClient); isCluster {
+		opts = append(opts, onNew(node.Cluster))
+	}
+	l, err := lockcore.FromClients(clients, opts...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package lockcore_test
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"dlock/demo/lab/labtest"
 	"dlock/lockcore"
+	"dlock/lockcore/node"
 )
 
 // clusterProcess starts a client that takes the only node for a cluster.
@@ -85,11 +87,14 @@ func TestServersOfANewClusterGrantNothing(t *testing.T) {
 	borrowed, err := lockcore.FromClient(client, opts...)
 	must(t, err)
 
-	for name, l := range map[string]*lockcore.Locker{"own": own, "borrowed": borrowed} {
+	defer own.Close()
+	defer borrowed.Close()
+
+	check := func(name string, l *lockcore.Locker) {
 		err := l.Do(background, "job", noWork, lockcore.WithWait(0))
-		must(t, l.Close())
-		info := labtest.Client(t, primary).InfoMap(background, "server").Item("Server", "uptime_in_seconds")
-		if len(info) > 1 && info >= "30" {
+		info := labtest.Client(t, primary).Info(background, "server").Val()
+		uptime, _ := strconv.Atoi(node.InfoField(info, "uptime_in_seconds"))
+		if uptime >= 25 {
 			t.Skip("the cluster took too long to start")
 		}
 
@@ -98,4 +103,10 @@ func TestServersOfANewClusterGrantNothing(t *testing.T) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
+	check("own", own)
+	check("borrowed", borrowed)
+	slot := node.Slot("lock:job")
+	owner := slot * 2 / node.SlotCount
+	d.OpenSlot(t, slot, owner, 1-owner)
+	check("in an open slot", own)
 }

@@ -119,7 +119,9 @@ func runOutlastsIdleTimeout(t *testing.T, s *harness.Site, m labtest.Managed) {
 	code := make(chan int, 1)
 	go func() {
 		env := []string{"DLOCK_NODES=" + s.URLs[0], "XDG_STATE_HOME=" + s.State, "DLOCK_TIMEOUT=10s"}
-		code <- Main(t.Context(), []string{"run", "--cacert", m.CAFile, "--ttl", "10m", "job", "--", "cat"}, env, stdin, io.Discard, &errs)
+		// A new cluster would grant nothing for 30 s.
+		args := []string{"run", "--cacert", m.CAFile, "--ttl", "10m", "--trust-restarts", "job", "--", "cat"}
+		code <- Main(t.Context(), args, env, stdin, io.Discard, &errs)
 		_ = stdin.Close()
 	}()
 	if _, err := io.WriteString(endCommand, "started\n"); err != nil {

@@ -156,7 +156,7 @@ func TestCommandsOnSentinel(t *testing.T) {
 func TestTheSeedsOfAClusterAreInspectedAsThatCluster(t *testing.T) {
 	t.Parallel()
 	s := on(t, labtest.StartCluster(t, 3))
-	harness.WantCode(t, s.Run("acquire", "a", "--ttl", "1h"), exit.OK)
+	harness.WantCode(t, s.Run("acquire", "a", "--ttl", "1h", "--trust-restarts"), exit.OK)
 	s.URLs = s.Lab.URLs()
 	e := s.Run("ls", "-o", "json")
 	if e.Code != exit.OK || topologyOf(t, e) != "cluster 1" || !strings.Contains(e.Out, `"lock:a"`) {

@@ -46,7 +46,7 @@ func TestViaReachesEachServerOnce(t *testing.T) {
 	b := labtest.StartBastion(t, "")
 	for url, servers := range map[string]int64{labtest.StartCluster(t, 3).URL: 3, labtest.StartSentinel(t).URL: 2} {
 		via, urls := inward(b, ""), []string{url}
-		wantEnd(t, through(t, via, urls, "acquire", "job", "--ttl", "10m", "--owner", "ana"), exit.OK, "")
+		wantEnd(t, through(t, via, urls, "acquire", "job", "--ttl", "10m", "--owner", "ana", "--trust-restarts"), exit.OK, "")
 		// A bastion of its own, which no late login of the last command reaches.
 		counted := labtest.StartBastion(t, "")
 		wantEnd(t, through(t, inward(counted, ""), urls, "ls"), exit.OK, "ana")

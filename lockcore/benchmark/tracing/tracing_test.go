@@ -27,7 +27,8 @@ func TestSpansStandUnderTheCallersSpan(t *testing.T) {
 			defer client.Close()
 			recorder := tracetest.NewSpanRecorder()
 			err := bill(t.Context(), client, trace.NewTracerProvider(trace.WithSpanProcessor(recorder)),
-				lockcore.WithOwner("part-of-the-token"), lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(time.Minute))
+				lockcore.WithOwner("part-of-the-token"), lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(time.Minute),
+				lockcore.WithTrustedRestarts()) // the cluster has just started
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -45,7 +45,7 @@ type Lease struct {
 // registerRestarts is for every command that connects the lock core, since any of them would start a quarantine.
 func (l *Lease) registerRestarts(f *pflag.FlagSet) {
 	f.BoolVar(&l.trustRestarts, "trust-restarts", false,
-		"skip the quarantine of a server that restarts or fails over with its data; "+
+		"skip the quarantine of a server that restarts or fails over with its data, and of a new cluster; "+
 			"the first client to connect decides for all, and a crash can then allow two holders")
 }
 
