@@ -72,7 +72,7 @@ func emptyRestartLongAgo(s *scene) bool {
 // The INFO of some managed services does not show a promotion.
 func hiddenFailover(s *scene) bool {
 	old := s.nodes[0].save()
-	k := s.acquire("job", unrenewed)
+	k := s.acquire("job", unrenewed, lockcore.WithoutWait())
 	s.nodes[0].replaceBy(old, "role:master\r\n")
 	return s.overlaps(k)
 }
@@ -88,14 +88,14 @@ func correctedClockProlongs(s *scene) bool {
 }
 
 func promotedWithoutMarker(s *scene) bool {
-	k := s.acquire("job", unrenewed)
+	k := s.acquire("job", unrenewed, lockcore.WithoutWait())
 	s.nodes[0].replaceBy(noData, promoted)
 	return s.overlaps(k)
 }
 
 func lossyFailover(s *scene) bool {
 	old := s.nodes[0].save()
-	k := s.acquire("job", unrenewed)
+	k := s.acquire("job", unrenewed, lockcore.WithoutWait())
 	s.nodes[0].replaceBy(old, promoted)
 	return s.overlaps(k)
 }

@@ -78,7 +78,7 @@ func refusedCheckInHandsOver(s *scene) bool {
 	s.acquire("job", unrenewed)
 	s.nodes[0].refuseScript(inCheckIn)
 	s.nodes[0].restartWithScripts(old)
-	time.Sleep(30 * time.Millisecond)
+	time.Sleep(140 * time.Millisecond) // the waiter has subscribed again, and not polled yet
 	s.is("the earlier release", s.process().ReleaseToken(background, "job", earlier.Token()), nil)
 	return <-granted
 }
