@@ -50,7 +50,7 @@ func divergedPrimaryProves(s *scene) bool {
 	long := lockcore.WithTTL(20 * time.Second)
 	s.acquire("other", long)
 	old := s.nodes[0].save()
-	k := s.acquire("job", long, unrenewed)
+	k := s.acquire("job", long, unrenewed, lockcore.WithoutWait()) // a subscription would review without the proof
 	s.nodes[0].setInfo("role:slave\r\nmaster_link_status:up\r\nsecond_repl_offset:50\r\n" + history)
 	time.Sleep(3500 * time.Millisecond)
 	s.nodes[0].replaceBy(old, promoted+history)
