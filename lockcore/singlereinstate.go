@@ -70,10 +70,11 @@ func (s *singleServer) reinstate(k *Lock, missed answer, done func(answer)) {
 
 	held := elapsed(k.granted, k.cfg.now()).Milliseconds()
 	s.voter().setExpiry(k.attempt.entry.call(reinstateScript, k.attempt.fence, held), func(got answer) {
+		mayReturnLater := missed.standing == isMissing && missed.fence <= k.attempt.fence
 		switch {
 		case got.err == nil && got.standing == isOurs || mayPass(got.err):
 			done(got)
-		case s.state() == stateUnchecked && missed.standing == isMissing:
+		case s.state() == stateUnchecked && mayReturnLater:
 			done(answer{err: errUnsuspended}) // the quarantine has yet to begin
 		default:
 			done(missed)

@@ -147,8 +147,21 @@ func TestAMinimumHoldSurvivesARestart(t *testing.T) {
 	playRestarts(t, 1, nil, func(s *scene) {
 		h := s.loseJob(lockcore.WithMinHold(time.Minute))
 		s.is("the release", h.Release(background), nil)
+		lockcore.ReinstateLate(h.Lock)
 		time.Sleep(50 * time.Second)
 		s.is("the next host", s.try("job"), lockcore.ErrNotAcquired)
+	})
+}
+
+func TestALateRequestBringsNoReleasedLockBack(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 1, nil, func(s *scene) {
+		h := s.loseJob()
+		s.is("the release", h.Release(background), nil)
+		lockcore.ReinstateLate(h.Lock)
+		if s.carrying(h.Lock) > 0 {
+			t.Error("the entry is back")
+		}
 	})
 }
 

@@ -42,10 +42,13 @@ local run = out > 0 and this_run()
 if not run or holder ~= token and not may_return(run) then
   return holder and '-1 0 ' .. holder or '0 0 '
 end
-redis.call('DEL', LOCK) -- a full server lets a script store only after it has deleted
+redis.pcall('HDEL', WAIT, '') -- for a full server, see suspend.lua
 confirm(run)
 if counted and counted <= fence then
   count(int(fence), counted == fence and since or int(granted), LIFE)
 end
-redis.call('SET', LOCK, token, 'PX', TTL)
+-- A longer time is that of keep.lua, which has overtaken this request.
+if holder ~= token or redis.call('PTTL', LOCK) < tonumber(TTL) then
+  redis.call('SET', LOCK, token, 'PX', TTL)
+end
 return '1 0 abstains'
