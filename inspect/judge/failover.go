@@ -18,7 +18,10 @@ type failoverReport struct {
 	at, left time.Time
 	// Counts of the unexpired holds on the old primary. A non-unique value with a new TTL is unclear.
 	survived, released, vanished, changed, unclear int
-	keys                                           []string // the first few that may have been lost
+	// expired counts those that reached the new primary, and were neither renewed nor released there. Their holders may
+	// have kept using the old one.
+	expired int
+	keys    []string // the first few that may have been lost
 }
 
 // noteFailover takes the event of a node that is up again, which may have another primary.
@@ -95,7 +98,11 @@ func (c *Case) trackFailover() {
 		if !tr.nodes[n].answered() || !last.has(tr.holder) {
 			continue
 		}
-		if last.Sample.Sent().After(in.left) || !b.Sample.Sent().After(in.left) {
+		if last.Sample.Sent().After(in.left) {
+			c.reviewSurvivor(in, n)
+			continue
+		}
+		if !b.Sample.Sent().After(in.left) {
 			continue
 		}
 		switch {
@@ -114,14 +121,39 @@ func (c *Case) trackFailover() {
 		default:
 			in.vanished++
 		}
-		if len(in.keys) < 3 {
-			in.keys = append(in.keys, clip(c.id.Key))
-		}
+		in.name(c.id.Key)
+	}
+}
+
+// reviewSurvivor corrects the counts if a hold that reached the new primary has expired there, with the TTL that the old
+// one had given it. n is the node, whose last reply had the hold.
+func (c *Case) reviewSurvivor(in *failoverReport, n int) {
+	tr := c.track
+	b := c.ballots[n]
+	wasCounted := in.survived > 0 && tr.holder == tr.tracked && tr.firstSeen().Time().Before(in.at)
+	if !wasCounted || b.has(tr.holder) {
+		return
+	}
+	last := tr.nodes[n].sample()
+	expiry := last.Expiry()
+	hasExpired := endKind(expiry, b.Sample.Asked) == Ended && !c.notExpiredOn(n)
+	wasRenewedSince := expiry.At.Add(-tr.fullTTL).After(in.at.Add(evidence.RenewalStep))
+	if hasExpired && !wasRenewedSince {
+		in.survived--
+		in.expired++
+		in.name(c.id.Key)
+	}
+}
+
+func (in *failoverReport) name(key string) {
+	const most = 3
+	if len(in.keys) < most {
+		in.keys = append(in.keys, clip(key))
 	}
 }
 
 func (in *failoverReport) holds() string {
-	mayBeLost := in.vanished + in.changed + in.unclear
+	mayBeLost := in.expired + in.vanished + in.changed + in.unclear
 	total := in.survived + in.released + mayBeLost
 	if total == 0 {
 		return "no running hold was seen on the old primary"
@@ -129,6 +161,9 @@ func (in *failoverReport) holds() string {
 	text := fmt.Sprintf("of %d %s seen before, %d survived", total, plural(total, "hold", "holds"), in.survived)
 	if in.released > 0 {
 		text += fmt.Sprintf(", %d %s probably released", in.released, plural(in.released, "was", "were"))
+	}
+	if in.expired > 0 {
+		text += fmt.Sprintf(", %d expired on the new primary without a renewal", in.expired)
 	}
 	text += fmt.Sprintf(", %d vanished and %d changed token", in.vanished, in.changed)
 	if in.unclear > 0 {

@@ -287,3 +287,27 @@ func TestAFailoverStrandsOnlyAHoldThatWasDueToEndInIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAHoldThatExpiresAfterAFailoverHasNotSurvivedIt(t *testing.T) {
+	const ttl = 12 * time.Second
+	for name, c := range map[string]struct {
+		then func(*server)
+		want string
+	}{
+		"its holder stays on the old primary": {func(*server) {}, "0 survived, 1 expired on the new primary without a renewal"},
+		"it is released":                      {func(s *server) { s.release(1, firstToken) }, "1 survived, 0 vanished"},
+		"it is renewed, and expires later":    {func(s *server) { s.renew(1, firstToken, ttl) }, "1 survived, 0 vanished"},
+	} {
+		s := newServer(t, true, false)
+		s.attempt(1, firstToken, ttl)
+		s.wait(time.Second)
+		s.failOver()
+		s.wait(3 * time.Second)
+		c.then(s)
+		s.wait(2 * ttl)
+		got := s.track.WithFailovers(nil)[0].Text
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}

@@ -56,10 +56,18 @@ func (l *Lock) unrenewedWithWaiters(now time.Time) bool {
 	return !l.hasHistory && !l.Has(Stuck) && holds.Judge(nil, l.running(l.Demand(), now), now).Unrenewed
 }
 
+// isRenewedByWaiters reports whether a trace has seen refused clients reset the TTL. A second holder is no waiter: its
+// renewals show that a client is at work.
+func (l *Lock) isRenewedByWaiters() bool {
+	return slices.ContainsFunc(l.Findings, func(f Finding) bool {
+		return f.ID == evidence.FindingForeignRenewal && !f.SecondHolder
+	})
+}
+
 // extendedByWaiters reports whether MONITOR showed other clients resetting the TTL of a lock with waiters,
 // and no activity of its holder for as long as [holds.MinStuck]. Such a lock outlives a dead holder.
 func (l *Lock) extendedByWaiters() bool {
-	if !l.WaitersHeard() || !l.hasFinding(evidence.FindingForeignRenewal) || l.HeldSince.IsZero() {
+	if !l.WaitersHeard() || !l.isRenewedByWaiters() || l.HeldSince.IsZero() {
 		return false
 	}
 	o, _ := l.Holder()

@@ -13,6 +13,8 @@ type Traced struct {
 	// Holds has the latest ones, oldest first, and Waits the clients that waited at the last sample.
 	Holds []TracedHold
 	Waits []TracedWait
+	// TakenOver is when a waiter last overwrote a hold that had kept clients waiting, or zero. Recordings do not keep it.
+	TakenOver time.Time
 }
 
 // TracedHold is one acquisition. What is unknown is zero.
@@ -26,6 +28,8 @@ type TracedHold struct {
 	Constant bool
 	// Unreleased says that it expired although it was meant to be released, and ByDesign that it was meant to expire.
 	Unreleased, ByDesign bool
+	// MayBeEvicted and Overwritten are those of [holds.Hold]. Recordings keep neither.
+	MayBeEvicted, Overwritten bool
 	// LateRelease is when its client tried to release it after End.
 	LateRelease time.Time
 	// Refused counts the attempts of other clients that failed during the hold.
@@ -53,6 +57,8 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 		StartSeen:    h.StartSeen,
 		Ending:       h.Ending,
 		Constant:     h.Constant,
+		MayBeEvicted: h.MayBeEvicted,
+		Overwritten:  h.Overwritten,
 		LateRelease:  h.LateRelease,
 		Refused:      h.Refused.Count,
 		FirstRefused: h.Refused.First,
@@ -69,23 +75,33 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 	return out
 }
 
+// unreleasedShown is for how long a hold that kept clients waiting, and was not released, makes its lock a suspect.
+const unreleasedShown = time.Minute
+
 // expiredWanted decides [Assessment.ExpiredWanted]. A throttle refuses clients until it expires too, but is never released.
 func (l *Lock) expiredWanted(u holds.Usual, now time.Time) bool {
-	const recent = time.Minute
 	if l.Traced == nil {
 		return false
 	}
-	isMeantToBeReleased := u.Released > 0 || slices.ContainsFunc(l.Traced.Holds, func(h TracedHold) bool {
-		return h.Ending == holds.Released || h.Unreleased
-	})
-	return isMeantToBeReleased && slices.ContainsFunc(l.Traced.Holds, func(h TracedHold) bool {
+	return l.Traced.showsReleases(u) && slices.ContainsFunc(l.Traced.Holds, func(h TracedHold) bool {
 		isExplained := h.ByDesign || h.failover == holds.CutOff
-		return h.Ending == holds.Expired && !isExplained && h.wasTriedUntilEnd() && now.Sub(h.End) < recent
+		wasWanted := holds.Attempts{First: h.FirstRefused, Last: h.LastRefused}.LastedUntil(h.End)
+		return h.Ending == holds.Expired && !isExplained && wasWanted && now.Sub(h.End) < unreleasedShown
 	})
 }
 
-// wasTriedUntilEnd leaves out the hosts of a cron job, which try at one instant, and clients that gave up long before.
-func (h TracedHold) wasTriedUntilEnd() bool {
-	tried := h.LastRefused.Sub(h.FirstRefused)
-	return tried >= time.Second && h.End.Sub(h.LastRefused) <= tried
+// wasTakenOver decides [Assessment.TakenOver]. A leader may store each new deadline with the commands of a waiter, but
+// it does not release.
+func (l *Lock) wasTakenOver(u holds.Usual, now time.Time) bool {
+	if l.Traced == nil || l.Traced.TakenOver.IsZero() {
+		return false
+	}
+	return l.Traced.showsReleases(u) && now.Sub(l.Traced.TakenOver) < unreleasedShown
+}
+
+// showsReleases reports whether the lock's holds are meant to be released.
+func (t *Traced) showsReleases(u holds.Usual) bool {
+	return u.Released > 0 || slices.ContainsFunc(t.Holds, func(h TracedHold) bool {
+		return h.Ending == holds.Released || h.Unreleased
+	})
 }

@@ -275,6 +275,13 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Groups[0].Evidence = recordedEvidence(s.Groups[0].Evidence)    // the verdicts are recorded instead
 	s.Groups[0].Election.LastPolled = time.Time{}                    // a replay learns nothing
 	s.Leaders[0].Unwatched = 0                                       // only another process's leaders have it
+
+	// These qualify the verdict of a live run. A replay has the events and the statistics of the groups instead.
+	s.Target.Nodes[0].EvictedAt = time.Time{}
+	l.Traced.TakenOver = time.Time{}
+	l.Traced.Holds[0].MayBeEvicted = false
+	l.Traced.Holds[0].Overwritten = false
+
 	name := filepath.Join(t.TempDir(), "r")
 	w, err := Create(name, MinMax, "test")
 	if err != nil {

@@ -74,6 +74,7 @@ var findingFields = tupleOf(4,
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.Unconfirmed }),
 	elementOf(asText, func(v *inspect.Finding) *string { return &v.Undated }),
 	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.RenewalsStopped }),
+	elementOf(asBool, func(v *inspect.Finding) *bool { return &v.SecondHolder }),
 )
 
 var nodeFindingFields = tupleOf(2,

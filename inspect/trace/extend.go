@@ -136,6 +136,7 @@ func (l *lock) checkRenewers(h *hold, o *op) {
 			f.Summary = fmt.Sprintf("%s and %s both keep renewing the lock, so each acts as its holder.",
 				o.client.capitalName(), r[0].client.name())
 			f.Fix = foreignRenewalFix
+			f.SecondHolder = !l.hasWaiterOn(o.client.host) && !l.hasWaiterOn(r[0].client.host)
 			f.step(r[1].at, r[1].client, unchecked("set the TTL", o))
 			f.step(r[0].at, r[0].client, unchecked("set the TTL", o))
 			f.step(o.at, o.client, "set it again")
@@ -144,6 +145,11 @@ func (l *lock) checkRenewers(h *hold, o *op) {
 	r[1] = r[0]
 	r[0].client = o.client
 	r[0].at = o.at
+}
+
+// hasWaiterOn reports whether a host has recently tried to acquire the lock, and is not known to have got it.
+func (l *lock) hasWaiterOn(host string) bool {
+	return slices.ContainsFunc(l.waits, func(w *wait) bool { return w.client.host == host && w.result != maybeQuery })
 }
 
 func (l *lock) reportSplit(attempt instant, o *op) {
@@ -172,6 +178,7 @@ func (l *lock) extendLate(former, current *hold, o *op) {
 		f.Summary = fmt.Sprintf("%s no longer held the lock, and its EXPIRE extended that of %s.",
 			o.client.capitalName(), current.client.name())
 		f.Fix = foreignRenewalFix
+		f.SecondHolder = true
 		f.describeChange(former, current, o, unchecked("set the TTL", o))
 	}
 }
@@ -204,6 +211,7 @@ func (l *lock) extendWaiting(w *wait, current *hold, o *op) {
 		}
 		f.step(w.last, o.client, "failed to acquire the lock")
 		f.step(o.at, o.client, "set the TTL without checking the token")
+		f.SecondHolder = false
 		f.Fix = acquireFix
 	}
 }

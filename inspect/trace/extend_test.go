@@ -2,7 +2,10 @@ package trace
 
 import (
 	"slices"
+	"strings"
 	"testing"
+
+	"dlock/inspect/evidence"
 )
 
 func TestAnExpireAfterARefusalShowsNoAcquisition(t *testing.T) {
@@ -47,6 +50,29 @@ func TestARecordedAcquisitionIsTakenBackIfWaitersSendExpire(t *testing.T) {
 		h, isHeld, _ := r.Holds(0).Traced("lock:k")
 		if !isHeld || h.StartSeen != c.isAcquired || h.TokenHash != TokenHash(c.value) || h.Refused.Count != 1 {
 			t.Errorf("%s: %+v", c.name, h)
+		}
+	}
+}
+
+func TestOnlyARefusedClientRenewsAsAWaiter(t *testing.T) {
+	const acquired = "0 1 DEL k; 10 1 SET k $A NX PX 9000;"
+	for _, c := range []struct {
+		name, rows     string
+		isSecondHolder bool
+	}{
+		{"two leaders", every(1000, 1000, 4000, "1 PEXPIRE k 9000", "2 PEXPIRE k 9000"), true},
+		{"and a standby", every(1000, 1000, 4000, "1 PEXPIRE k 9000", "2 PEXPIRE k 9000", "3 SET k $C NX PX 9000"), true},
+		{"a former holder", "9500 2 SET k $B NX PX 9000; 9900 1 PEXPIRE k 9000", true},
+		{"a waiter", every(1000, 1000, 4000, "2 SETNX k $B", "2 PEXPIRE k 9000"), false},
+		{"a slow waiter", "500 2 SETNX k $B;" + every(1000, 1000, 4000, "1 PEXPIRE k 9000", "2 PEXPIRE k 9000"), false},
+	} {
+		all, _ := replayed(t, acquired+c.rows).Findings()
+		i := slices.IndexFunc(all, func(f Finding) bool { return f.ID == evidence.FindingForeignRenewal })
+		if i < 0 {
+			t.Fatalf("%s: %+v", c.name, all)
+		}
+		if all[i].SecondHolder != c.isSecondHolder || strings.Contains(all[i].Fix, "stop one") != c.isSecondHolder {
+			t.Errorf("%s: %+v", c.name, all[i])
 		}
 	}
 }

@@ -59,6 +59,8 @@ type hold struct {
 	deadlocked, renewedOther bool
 	connection               holds.Connection
 	refusals                 holds.Attempts // set when it ends; see lock.refusals
+	// overwritten and takenOver are those of [holds.Hold].
+	overwritten, takenOver bool
 	// entry is its place in the record of holds, and recorded what was last passed to it.
 	entry    *holds.Record
 	recorded Hold

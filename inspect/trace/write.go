@@ -43,6 +43,10 @@ func (l *lock) store(o *op) {
 		l.decideWaits()
 		return
 	case h == nil && otherToken:
+		isPlainSet := o.kind == opStore && o.script == nil
+		if isPlainSet {
+			l.noteOverwrite(o)
+		}
 		h = &hold{token: o.tokens[0], start: o.at, script: o.script}
 		l.insert(h, o.member)
 	}

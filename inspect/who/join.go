@@ -37,6 +37,7 @@ func (p *Polled) Join(r Report, named []string) Report {
 		l := &r.Locks[i]
 		l.Holds = inspect.WithRunning(p.log.History(l.Key), states[l.Key])
 		l.dropHoldsWithoutQuorum()
+		l.takenOver = p.log.LastTakeover(l.Key)
 		l.Group = groupOf(l.Key)
 		l.raiseMax(l.Holds...)
 		p.addFindings(&r, l)

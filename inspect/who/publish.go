@@ -279,6 +279,7 @@ func (s *Session) report() Report {
 	groupOf := groupLookup(s.Polled.log)
 	for key, f := range s.locks { // the history includes a sample after which the lock could not be read
 		f.last.Holds = s.Polled.log.History(key)
+		f.last.takenOver = s.Polled.log.LastTakeover(key)
 		f.last.Group = groupOf(key)
 		r.Locks = append(r.Locks, f.last)
 	}

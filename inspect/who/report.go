@@ -163,6 +163,7 @@ type Lock struct {
 	checksToken bool              // see [trace.Lock.ChecksToken]
 	triedTokens dialect.TokenForm // see [trace.Lock.TriedTokens]
 	continuous  bool              // see [server.isContinuous]
+	takenOver   time.Time         // see [inspect.Traced]
 }
 
 // Running returns the hold that has not ended, if one is known.

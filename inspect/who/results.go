@@ -136,6 +136,7 @@ func withFindings(l *inspect.Lock, bugs []trace.Finding, now time.Time) *inspect
 			Unconfirmed:     f.Confidence < trace.Confirmed,
 			Advice:          f.Fix,
 			RenewalsStopped: f.RenewalsStopped,
+			SecondHolder:    f.SecondHolder,
 			Text: fmt.Sprintf("%s A trace last saw this at %s (%s, %d in all).", f.Summary,
 				f.Last.Format(time.TimeOnly), ConfidenceWord(f.Confidence), f.Count),
 		})

@@ -14,7 +14,7 @@ func (l Lock) Traced() *inspect.Traced {
 	if len(l.Holds)+len(l.Waiters) == 0 {
 		return nil
 	}
-	t := new(inspect.Traced)
+	t := &inspect.Traced{TakenOver: l.takenOver}
 	for _, h := range l.Holds {
 		t.Holds = append(t.Holds, inspect.NewTracedHold(h, l.Group))
 	}

@@ -33,6 +33,11 @@ type Hold struct {
 	Ending      Ending
 	DeletedBy   string
 	EndInferred bool // no release was seen: the key only vanished before its expiry
+	// MayBeEvicted says that the release was inferred while the server was evicting keys, as a full cache always is.
+	MayBeEvicted bool
+	// Overwritten says that a trace saw a command replace its token, and TakenOver that a waiter sent that command.
+	// Its ending is then Unknown.
+	Overwritten, TakenOver bool
 	// LateRelease is when its client tried to release it after End.
 	LateRelease time.Time
 	// Failover is what a failover may have to do with its expiry.
@@ -94,6 +99,13 @@ func (a Attempts) plus(next Attempts) Attempts {
 	a.Last = next.Last
 	a.Mixed = a.Mixed || next.Mixed || !sameTTL(a.TTL, next.TTL)
 	return a
+}
+
+// LastedUntil reports whether clients kept trying until a hold's end. That leaves out the hosts of a cron job, which try at
+// one instant, and clients that gave up long before.
+func (a Attempts) LastedUntil(end time.Time) bool {
+	tried := a.Last.Sub(a.First)
+	return tried >= time.Second && end.Sub(a.Last) <= tried
 }
 
 // sameTTL allows for a first read that came some time after the TTL was set.
@@ -165,8 +177,10 @@ func (h Hold) completed(polled Hold) Hold {
 		h.Start = polled.Start
 		h.StartSeen = polled.StartSeen
 	}
-	if !h.Ended() {
+	endsWithOverwrite := h.Overwritten && h.Ending == Unknown // polling takes that for a release
+	if !h.Ended() && !endsWithOverwrite {
 		h.End = polled.End
+		h.MayBeEvicted = polled.MayBeEvicted
 		h.Ending = polled.Ending
 		h.EndInferred = polled.EndInferred
 	}

@@ -30,7 +30,7 @@ type Liveness struct {
 	Inferred, Assumed bool
 	// Connected and Disconnected are about the connection that a trace has seen the holder use.
 	Connected, Disconnected bool
-	// RenewedByWaiters says that other clients reset the TTL, so that renewals say nothing about the holder.
+	// RenewedByWaiters says that refused clients reset the TTL, so that renewals say nothing about the holder.
 	RenewedByWaiters bool
 	// Idle says that the lock's store reports the holder's session to do nothing, and Active that it
 	// reports it to run statements.

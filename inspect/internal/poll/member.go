@@ -99,6 +99,7 @@ func (in *inspection) succeeded(m *member, r *reply, now time.Time) {
 	st.Version = f.Version
 	st.ReusesArguments = judge.ReusesScriptArguments(f)
 	st.Eviction = f.Eviction
+	st.EvictedAt = f.EvictedAt
 	st.Replicas = f.Replicas
 	st.ReplicaLag = f.Lag
 	st.Primary = f.Master

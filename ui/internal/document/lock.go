@@ -497,4 +497,5 @@ func (t *jsonText) findingFacts(f *inspect.Finding) {
 	t.truthIf("possible_loss", f.PossibleLoss)
 	t.truthIf("unconfirmed", f.Unconfirmed)
 	t.truthIf("renewals_stopped", f.RenewalsStopped)
+	t.truthIf("second_holder", f.SecondHolder)
 }

@@ -75,5 +75,6 @@ func (f Finding) finding(at time.Time) inspect.Finding {
 		PossibleLoss:    f.PossibleLoss,
 		Unconfirmed:     f.Unconfirmed,
 		RenewalsStopped: f.RenewalsStopped,
+		SecondHolder:    f.SecondHolder,
 	}.Recovered(at)
 }

@@ -54,6 +54,7 @@ type Finding struct {
 	PossibleLoss    bool      `json:"possible_loss,omitempty"`
 	Unconfirmed     bool      `json:"unconfirmed,omitempty"`
 	RenewalsStopped bool      `json:"renewals_stopped,omitempty"`
+	SecondHolder    bool      `json:"second_holder,omitempty"`
 }
 
 // jsonNodeFinding is about some nodes, or about all if Nodes is empty.
@@ -112,5 +113,6 @@ func FindingOf(f inspect.Finding) Finding {
 		PossibleLoss:    f.PossibleLoss,
 		Unconfirmed:     f.Unconfirmed,
 		RenewalsStopped: f.RenewalsStopped,
+		SecondHolder:    f.SecondHolder,
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/inspect/timeorder"
 	"dlock/inspect/trace"
 	"dlock/inspect/who"
@@ -127,7 +128,7 @@ func (c *Chart) addTraced(polled []observedHold, at time.Time, t *inspect.Traced
 		}
 		traced = append(traced, trace.Hold{
 			Addr: h.Addr, TokenHash: h.TokenHash, Start: h.Start, End: h.End, StartSeen: h.StartSeen, Ending: h.Ending,
-			Constant: h.Constant, LateRelease: h.LateRelease,
+			Constant: h.Constant, LateRelease: h.LateRelease, Overwritten: h.Overwritten,
 		})
 	}
 
@@ -135,6 +136,11 @@ func (c *Chart) addTraced(polled []observedHold, at time.Time, t *inspect.Traced
 	for i := range polled {
 		s := &polled[i]
 		s.dropAcquisitions(t.Holds, c.PollInterval)
+		// The trace may no longer list the hold that was taken over.
+		wasTakenOver := s.From.Before(t.TakenOver) && s.To.After(t.TakenOver)
+		if wasTakenOver && s.Ending == Released {
+			s.Ending = HandedOver
+		}
 		p.Sightings = append(p.Sightings, s.record())
 	}
 	for _, o := range l.Holders() {
@@ -178,10 +184,14 @@ func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []obse
 		}
 	}
 	switch {
+	case m.Overwritten && m.Ending == trace.Unknown:
+		out.Ending = HandedOver
 	case m.EndPolled >= 0:
 		out.Ending = polled[m.EndPolled].Ending
 		out.EndUnseen = polled[m.EndPolled].EndUnseen
 	case m.EndTraced < 0:
+	case traced[m.EndTraced].MayBeEvicted:
+		out.Ending = Unknown
 	case traced[m.EndTraced].Unreleased:
 		out.Ending = ExpiredUnreleased
 	case traced[m.EndTraced].ByDesign:
@@ -222,6 +232,13 @@ func (c *Chart) endAtNext() {
 	for i := 1; i < len(holds); i++ {
 		h := holds[i-1]
 		next := holds[i]
+		// A running hold is dated again with each sample, by an estimate of the server's clock that varies.
+		cameJustBefore := next.Ending != StillHeld && next.To.Sub(h.From) < evidence.LatencySlack
+		if h.Ending == StillHeld && cameJustBefore {
+			h.From = next.To
+			holds[i-1], holds[i] = next, h
+			continue
+		}
 		if h.Ending == StillHeld {
 			h.Ending = Unknown
 		}

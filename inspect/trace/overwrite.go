@@ -1,0 +1,37 @@
+package trace
+
+import "slices"
+
+// This file replays the commands that replace a stored token without a check. The hold that they end was not released,
+// although polling sees the same change of holder.
+
+// change replays a command that leaves the key's content unknown, unless it is a GETSET on a lock.
+func (l *lock) change(o *op) {
+	storesToken := o.swaps && o.tokens[0].class > filler
+	if !storesToken || !l.attempted {
+		l.forget()
+		return
+	}
+	h := l.current()
+	if h != nil && h.token.hash == o.tokens[0].hash {
+		h.until = never
+		h.since = 0
+		return
+	}
+	l.noteOverwrite(o)
+	l.forget()
+	// A GETSET stores its value even if it fails as an attempt, so its sender need not be the holder.
+	l.insert(&hold{token: o.tokens[0], start: o.at, startSeen: true, until: never}, false)
+}
+
+// noteOverwrite marks the stored hold, which a command is about to replace with another token.
+func (l *lock) noteOverwrite(o *op) {
+	h := l.current()
+	if h == nil || h.releasedAt != 0 {
+		return
+	}
+	h.overwritten = true
+	h.takenOver = h.client != o.client && slices.ContainsFunc(l.waits, func(w *wait) bool {
+		return w.client.host == o.client.host && w.last > h.start
+	})
+}
