@@ -17,14 +17,20 @@ func (w Writer) isLittleTraced() bool {
 
 // butLittleTraced continues a sentence that would otherwise reassure, or is "".
 func (w Writer) butLittleTraced() text.Safe {
-	switch {
-	case !w.isLittleTraced():
-		return ""
-	case w.Run.Traced == 0:
-		return ", but clients were not traced"
+	return onlyIf(w.isLittleTraced(), ", but clients "+w.tracedShare())
+}
+
+// littleTracedNote is a sentence of its own, or "".
+func (w Writer) littleTracedNote() text.Safe {
+	return onlyIf(w.isLittleTraced(), "Clients "+w.tracedShare()+".")
+}
+
+func (w Writer) tracedShare() text.Safe {
+	if w.Run.Traced == 0 {
+		return "were not traced"
 	}
 	elapsed := w.Snapshot.At.Sub(w.Run.Began)
-	return ", but clients were traced for only " + text.Brief(w.Run.Traced) + " of " + text.Brief(elapsed)
+	return "were traced for only " + text.Brief(w.Run.Traced) + " of " + text.Brief(elapsed)
 }
 
 const givePrefix = `If your locks have no word such as "lock" in their names, give their prefix, ` +

@@ -55,6 +55,8 @@ func responseToBug(bug *inspect.Finding) text.Safe {
 		return check + "why its holder outlasted the TTL"
 	case bug.ID == evidence.FindingForeignRelease:
 		return check + "make each release compare the token"
+	case bug.SecondHolder:
+		return "If two processes act as its holder, stop one; then make each renewal compare the token"
 	case bug.ID == evidence.FindingForeignRenewal:
 		return "Make its clients set the TTL only if the key has their token"
 	}

@@ -17,6 +17,7 @@ const (
 	noteFewNodes     text.Safe = "too few nodes"
 	noteStarvation   text.Safe = "starvation?"
 	noteExpired      text.Safe = "a hold expired"
+	noteTakenOver    text.Safe = "taken over"
 	noteStuck        text.Safe = "may be stuck"
 	noteWaiters      text.Safe = "clients wait"
 	noteData         text.Safe = "may be data"
@@ -43,6 +44,8 @@ func (c Case) Note() text.Safe {
 		return noteAgeUnknown
 	case c.Standing == inspect.WithinLimit && c.Suspicion == Young:
 		return noteWithinLimit
+	case c.losesHolds() && c.TakenOver: // its deadline is in its value, so it has no TTL by design
+		return noteTakenOver
 	case c.LacksTTL, neverExpires:
 		return NoteNoTTL
 	case c.losesHolds():

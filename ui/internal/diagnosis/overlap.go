@@ -66,9 +66,22 @@ func (c explainedLock) overlapSteps() []Step {
 	return append(steps, c.endHold()...)
 }
 
-// losesHolds reports whether the lock is a suspect for a hold that has expired, and not for its present one.
+// losesHolds reports whether the lock is a suspect for a hold that has expired or was taken over, and not for its
+// present one.
 func (c Case) losesHolds() bool {
-	return c.ExpiredWanted && c.Conclusion == inspect.SeemsSuspect && c.changesHands()
+	return c.hadUnreleasedHold() && c.Conclusion == inspect.SeemsSuspect && c.changesHands()
+}
+
+func (c Case) hadUnreleasedHold() bool { return c.ExpiredWanted || c.TakenOver }
+
+func (c explainedLock) afterTakeover() Step {
+	const check = "Check whether its holder crashed, skipped the release or outlasted its deadline"
+	const cause = "A GETSET replaces the value even if it fails as an attempt, so a holder may no longer find its own. " +
+		"Acquire with SET key token NX PX ttl instead."
+	step := c.followGroup(check+". "+cause, "To see how its holds end:", "2m")
+	step.Short = check
+	step.Background = cause
+	return step
 }
 
 func (c explainedLock) afterExpiredHold() Step {

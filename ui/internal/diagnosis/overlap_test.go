@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -42,4 +43,12 @@ func TestAnEarlierOverlapOpensTheHeadline(t *testing.T) {
 	survey := surveyOf(s, 14*time.Second)
 	survey.FollowsOverlap = true
 	wantIn(t, string(survey.Headline()), "two holders was found recently. No other problem")
+}
+
+func TestATakeoverIsNoRelease(t *testing.T) {
+	s := diagnosistest.New()
+	s.Add("lock:a", assessment{Conclusion: inspect.SeemsSuspect, TakenOver: true, Age: young, Usual: usual, Demand: wanted})
+	survey := surveyOf(s, 14*time.Second, asking("lock:a"))
+	wantIn(t, fmt.Sprint(survey.writer().Explain(*survey.Asked)), "a hold was not released", "GETSET", "!dlock release", "!healthy")
+	wantIn(t, string(survey.Asked.Note()), "taken over")
 }

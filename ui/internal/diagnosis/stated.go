@@ -70,7 +70,7 @@ func (s *Survey) IsOnlyMissingLeader() bool {
 func (c Case) statedSuspicion() (suspicion Suspicion, applies bool) {
 	isJob := c.Standing == inspect.WithinLimit || c.Standing == inspect.AgeUnknown
 	isDecided := c.Conclusion != inspect.SeemsUndecided && c.Conclusion != inspect.SeemsSuspect
-	hasOtherEvidence := c.Holder.Renewal == inspect.RenewalStopped || c.ExpiredWanted || c.SoleWinner != ""
+	hasOtherEvidence := c.Holder.Renewal == inspect.RenewalStopped || c.hadUnreleasedHold() || c.SoleWinner != ""
 	switch {
 	case !isJob || isDecided || hasOtherEvidence || c.Lock.Muted || c.changesHands():
 		return NoSuspicion, false

@@ -61,7 +61,7 @@ func testLockRows(t *testing.T, url, schema string) {
 	bare := startWhy(t, url, "nightly_totals")
 	part := startWhy(t, url, "NIGHTLY_tot")
 
-	out := list("No problem is certain.", migration+" deploy-7 2024-01-02 03:04:05", "dlock why "+migration,
+	out := list("stayed held, and dlock cannot see whether", migration+" deploy-7 2024-01-02 03:04:05", "dlock why "+migration,
 		"Lock tables read: "+schema+"/migration_lock, "+schema+"/jobs.", "dlock why SCHEMA/TABLE")
 	if strings.Contains(out, "UPDATE") || strings.Contains(out, "periods") {
 		t.Error(out)

@@ -35,7 +35,7 @@ func tableColumns(sc *screen.Context) [][]term {
 	return [][]term{
 		{
 			{"STATE", "the lock's status; problems and suspects are listed first", true},
-			{"suspect", "may be stuck, but no problem is certain", true},
+			{"suspect", "may be stuck, or a job that still runs", true},
 			{"leader?", "its holder is alive, and the waiters may be standbys", true},
 			{"renewed", "clients wait, and dlock renews it for a running holder", redis},
 			{"no TTL", "never expires, but is too young to be a problem", redis},

@@ -1,0 +1,77 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// An evicted lock looks released, while its holder keeps working. A full cache evicts all the time and mostly does no
+// harm, so that is no alarm. This file keeps an answer on such a server from calling the locks healthy.
+
+// evictingNodes names the nodes that have evicted keys during the run, unless they are too few to end a hold.
+func (s *Survey) evictingNodes() (names []string) {
+	var ofLock []string // the shards of a Cluster have different keys
+	if s.Asked != nil {
+		for _, c := range s.Asked.Lock.Copies {
+			ofLock = append(ofLock, c.Node)
+		}
+	}
+	for _, n := range s.Target.Nodes {
+		isRelevant := len(ofLock) == 0 || slices.Contains(ofLock, n.Name)
+		if isRelevant && n.EvictedAt.After(s.Began) {
+			names = append(names, n.Name)
+		}
+	}
+	if s.Target.Quorum > 1 && len(names) <= len(s.Target.Nodes)-s.Target.Quorum {
+		return nil
+	}
+	return names
+}
+
+// evictionNote is a sentence for the headline, or "".
+func (s *Survey) evictionNote() text.Safe {
+	nodes := s.evictingNodes()
+	if len(nodes) == 0 {
+		return ""
+	}
+	return s.evictingSubject(nodes) + " evicting keys, and an evicted lock looks released while its holder keeps working."
+}
+
+func (s *Survey) evictingSubject(nodes []string) text.Safe {
+	if len(s.Target.Nodes) == 1 {
+		return "The server is"
+	}
+	return words.Plural(len(nodes), "node is", "nodes are")
+}
+
+// evictions leaves the answer complete, since each check on a healthy cache would fail otherwise.
+func (s *Survey) evictions() Gap {
+	nodes := s.evictingNodes()
+	if len(nodes) == 0 || s.Count() > 0 {
+		return Gap{}
+	}
+	gap := Gap{What: "whether any lock was among the keys that " + words.Listed(nodes) + " evicted during this run"}
+	i := slices.IndexFunc(s.Findings, func(f inspect.NodeFinding) bool { return f.ID == evidence.FindingEviction })
+	if i >= 0 {
+		gap.Step = Step{Kind: StepFix, Advice: words.Prose(s.Findings[i].Advice)}
+	}
+	return gap
+}
+
+// mayLoseHoldsToEviction reports whether a lock seems healthy, and the end of a recent hold may have been an eviction.
+func (c Case) mayLoseHoldsToEviction() bool {
+	if c.Conclusion != inspect.SeemsHealthy || c.Lock.Traced == nil {
+		return false
+	}
+	return slices.ContainsFunc(c.Lock.Traced.Holds, func(h inspect.TracedHold) bool { return h.MayBeEvicted })
+}
+
+// evictionVerdict follows the key.
+const evictionVerdict text.Safe = "changes holders, but dlock cannot tell whether they release it: the server is evicting keys. " +
+	"The holder of an evicted lock keeps working beside the next one"
+
+const checkForEviction text.Safe = "Check whether its jobs last longer than these holds, and whether work was done twice."

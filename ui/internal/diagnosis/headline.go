@@ -1,0 +1,94 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"dlock/inspect/dialect"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// A survey with suspects looks the same on a healthy system and in an incident. Its headline therefore has only what
+// dlock saw and what it cannot see, and neither alarms nor reassures.
+
+// Headline opens a survey of all locks that has no problem. It introduces the list of suspects, if there is one.
+func (s *Survey) Headline() text.Safe {
+	overlap := onlyIf(s.FollowsOverlap, "A risk of two holders was found recently.")
+	return s.plainWriter().withDatabase(words.Join(" ", overlap, s.evictionNote(), s.headlineOfRun()))
+}
+
+func (s *Survey) headlineOfRun() text.Safe {
+	w := s.plainWriter()
+	gaps := s.Gaps(w)
+	decisive := slices.IndexFunc(gaps, Gap.isDecisive)
+	followsWarning := s.FollowsOverlap || len(s.FaultyNodes(w.Voice))+len(s.Failovers())+len(s.evictingNodes()) > 0
+	noProblem := "No " + onlyIf(followsWarning, "other ") + "problem"
+	leavesDoubt := decisive >= 0 || s.unreadTables() > 0 || s.hasPossibleLocks() || len(s.MissingLeaders) > 0
+	switch {
+	case s.suspectsOnlyLeaders() && !leavesDoubt:
+		return noProblem + " was found" + w.butLittleTraced() + ". " + s.suspectFacts()
+	case len(s.Rows.Suspects()) > 0, slices.ContainsFunc(s.Suspects, func(c *Case) bool { return !c.isQuiet() }):
+		return words.Join(" ", s.suspectFacts(), w.littleTracedNote(), s.failoverNote())
+	case decisive >= 0:
+		return words.Join(" ", "dlock cannot tell whether work is stuck: "+gaps[decisive].Cause+".", s.suspectFacts())
+	case len(s.Suspects) > 0:
+		return words.Join(" ", s.suspectFacts(), w.littleTracedNote())
+	case len(s.MissingLeaders) > 0:
+		return words.Join(" ", "A stated leader is missing, and dlock cannot see whether a deploy is the cause.", w.littleTracedNote())
+	case s.hasPossibleLocks():
+		return words.Join(" ", "Some keys stayed, and dlock cannot see whether they are locks or data.", w.littleTracedNote())
+	case s.unreadTables() > 0:
+		tables := words.Plural(s.unreadTables(), "lock table", "lock tables")
+		return noProblem + " was seen, but " + tables + " could not be read."
+	case s.Checked == 0 && w.isLittleTraced():
+		return "No lock was found" + w.butLittleTraced() + "."
+	case s.Checked == 0 && s.MoreGuesses:
+		return "No lock was checked, and some keys that are named like locks were not read."
+	case s.Checked == 0:
+		return "No lock was found, so none was checked."
+	}
+	return noProblem + " was seen on " + words.Plural(s.Checked, "lock", "locks") + w.butLittleTraced() + "."
+}
+
+// suspectFacts is a sentence about the suspects, or else about the rows that stayed held. It is "" without either.
+func (s *Survey) suspectFacts() text.Safe {
+	n := len(s.Suspects)
+	rows := len(s.Rows.Suspects())
+	if n == 0 {
+		return onlyIf(rows > 0, words.Plural(rows, "lock", "locks")+" stayed held, and "+cannotSeeHolders(rows, false)+".")
+	}
+
+	some := func(meets func(*Case) bool) bool { return slices.ContainsFunc(s.Suspects, meets) }
+	first := s.Suspects[0]
+	locks := words.Plural(n, "lock", "locks")
+	allQuiet := !some(func(c *Case) bool { return !c.isQuiet() })
+	allCommon := !some(func(c *Case) bool { return c.Suspicion < Quiet })
+	allWanted := !some(func(c *Case) bool { return !c.Demand.Any() || c.mayBeOnlyObserved() })
+	// A store ends the lock of a session with that session.
+	someAreAlive := some(func(c *Case) bool { return c.Holder.Alive() || c.Lock.Habits.Session })
+	unseen := cannotSeeHolders(n, someAreAlive)
+	switch {
+	case first.mayOverlap(), first.losesHolds(), first.skipped.isSuspect():
+		return locks + words.Verb(n, " needs", " need") + " a closer look."
+	case allQuiet && some(func(c *Case) bool { return c.Lock.Isolated() }):
+		return words.Plural(n, "key", "keys") + " stayed, and dlock cannot see whether " +
+			words.Verb(n, "it is data or a held lock.", "they are data or held locks.")
+	case s.suspectsOnlyLeaders():
+		return locks + words.Verb(n, " is", " are") + " renewed, as by a leader or a long job."
+	case !allCommon && allWanted:
+		return "Clients want " + locks + " and do not get " + words.Verb(n, "it", "them") + ", and " + unseen + "."
+	case first.Suspicion >= Quiet:
+		return locks + " stayed held, and " + unseen + "."
+	}
+	return locks + " may be stuck, and " + unseen + "."
+}
+
+// suspectsOnlyLeaders reports whether all suspects are renewed on time, with no sign that they should have ended.
+func (s *Survey) suspectsOnlyLeaders() bool {
+	isOther := func(c *Case) bool {
+		// A leaked watchdog renews on time too. Only in an election is a queue known to consist of standbys.
+		mayBlockWork := c.Demand.Queued && c.Lock.Kind != dialect.Election
+		return !c.isRenewingLeader() || !c.Holder.Renews() || c.isUnusual() || mayBlockWork
+	}
+	return len(s.Suspects) > 0 && len(s.Rows.Suspects()) == 0 && !slices.ContainsFunc(s.Suspects, isOther)
+}
