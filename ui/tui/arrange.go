@@ -55,6 +55,7 @@ func (a *App) onArranged(r lockview.Arranged) cmd {
 func (a *App) place(r lockview.Arranged) {
 	a.shown, a.loaded, a.counts, a.lost = r.Snap, true, r.Counts, r.Lost
 	a.locks.SetRows(r)
+	a.reserveLeaderRows()
 	a.locks.NoteHandovers(&a.handovers, r.Snap.At)
 	a.detail.SetData(&a.shown, a.shownTime())
 	if a.traced != nil || a.recorded() {
@@ -62,6 +63,17 @@ func (a *App) place(r lockview.Arranged) {
 	}
 	a.events.SetData(&a.shown)
 	a.fillView()
+}
+
+// reserveLeaderRows counts the missing leaders of all deployments that share the table.
+func (a *App) reserveLeaderRows() {
+	var rows lockview.LeaderRows
+	for _, one := range a.onView() {
+		rows.Add(one.locks, &one.shown)
+	}
+	for _, one := range a.onView() {
+		one.locks.SetLeaderRows(rows)
+	}
 }
 
 // fillView gives data to the view on the screen, if it is one of those that

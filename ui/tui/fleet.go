@@ -261,7 +261,8 @@ func (a *App) health() int {
 	isProblem := func(l inspect.Leadership) bool { return l.IsProblem(a.shown.At) }
 	worstFirst := []bool{
 		a.broken != "" || words.QuorumLost(t) || words.NoNewLocks(&a.shown) != "",
-		a.counts.Trouble > 0 || slices.ContainsFunc(a.shown.Leaders, isProblem),
+		slices.ContainsFunc(a.shown.Leaders, isProblem),
+		a.counts.Trouble > 0,
 		!a.loaded || a.shown.Blind(),
 		a.lost.Text(a.shownTime()) != "",
 		t.Up() < len(t.Nodes),

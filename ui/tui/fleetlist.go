@@ -75,6 +75,7 @@ func (f *fleet) remerge() {
 	before := f.rows
 	f.rows = f.rows[:0]
 	f.taken = make([]int, len(f.apps))
+	a.reserveLeaderRows()
 	if !f.joint() {
 		f.view = 0
 		if a.view == viewDetail {

@@ -31,12 +31,18 @@ func (m *maskedTable) Render(sc *screen.Context) []string {
 		labels = append(labels, screen.Live.Key(m.IDs[i].Key))
 	}
 	m.removed = nil
-	for i, label := range labels {
-		border, rest := cutCells(lines[1+i], left) // the first line has the title
+	at := 0 // the first line has the title
+	for _, label := range labels {
+		at++
+		for strings.Contains(strings.ToLower(lines[at]), " no leader ") { // such a row has no columns
+			at++
+		}
+		border, rest := cutCells(lines[at], left)
 		row, rest := cutCells(rest, w)
 		cursor, _ := cutCells(row, indent)
 		mask := draw.NewLine(w-indent).Add(sc.Plain, label+" "+text.Repeat(".", w)).String()
-		lines[1+i], m.removed = border+cursor+mask+rest, append(m.removed, row)
+		lines[at] = border + cursor + mask + rest
+		m.removed = append(m.removed, row)
 	}
 	return lines
 }

@@ -122,12 +122,12 @@ func (t Theme) WithoutFaint() Theme {
 	return t
 }
 
-// Tag is the style of the environment's tag.
+// Tag is the style of the environment's tag. It is always on the screen, so it never looks like an alarm or a warning.
 func (t Theme) Tag(color string) Style {
 	if s, ok := t.tags[color]; ok {
 		return s
 	}
-	return t.Warn
+	return t.Notice
 }
 
 // Themes are the names that NewKit takes.
@@ -226,8 +226,12 @@ func newTheme(name string, d Depth) (Theme, error) {
 	t.Warn = chip("208", "16", yellow)
 	t.Notice = made(s().Bold(true).Reverse(true))
 	t.tags = map[string]Style{
-		"red": chip("160", "231", "1"), "orange": chip("208", "16", yellow), "green": chip("28", "231", "2"),
-		"blue": chip("25", "231", "4"), "purple": chip("127", "231", "5"), "grey": chip("240", "231", "8"),
+		"red": chip("160", "231", "1"), "orange": chip("94", "231", yellow), "green": chip("28", "231", "2"),
+		"blue": chip("25", "231", "4"), "purple": chip("55", "231", "5"), "grey": chip("240", "231", "8"),
+	}
+	if d == Depth16 { // there are no other shades of the colours of Warn and Alarm
+		t.tags["orange"] = made(s().Bold(true).Underline(true).Foreground(lipgloss.Color(yellow)))
+		t.tags["purple"] = made(s().Bold(true).Underline(true).Foreground(lipgloss.Color("5")))
 	}
 	t.Severe = t.Alarm
 	t.bareSevere = made(s().Bold(true).Foreground(lipgloss.Color("13")))

@@ -8,7 +8,7 @@ import (
 )
 
 // Each colour of the environment's tag has a style of its own where there are
-// colours, and is a warning otherwise.
+// colours, and none is that of an alarm.
 func TestColoursOfTheTag(t *testing.T) {
 	colours := []string{"red", "orange", "green", "blue", "purple", "grey"}
 	for _, d := range []Depth{Depth256, Depth16} {
@@ -16,7 +16,7 @@ func TestColoursOfTheTag(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		looks := make(map[Style]string)
+		looks := map[Style]string{th.Alarm: "an alarm", th.Warn: "a warning", th.Minor: "a minor problem"}
 		for _, c := range colours {
 			look := th.Tag(c)
 			if other, taken := looks[look]; taken || look == (Style{}) {
@@ -24,15 +24,15 @@ func TestColoursOfTheTag(t *testing.T) {
 			}
 			looks[look] = c
 		}
-		if th.Tag("pink") != th.Warn || th.Tag("") != th.Warn {
-			t.Error("a colour that is none is no warning")
+		if th.Tag("pink") != th.Notice || th.Tag("") != th.Notice {
+			t.Error("a tag without a colour is no plain notice")
 		}
 	}
 	mono, err := newTheme("mono", Depth256)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if mono.Tag("red") != mono.Warn {
+	if mono.Tag("red") != mono.Notice {
 		t.Error("a colour without colours")
 	}
 }

@@ -84,7 +84,7 @@ const (
 // OfAll is the brief of a deployment: the worst that applies, with notes on the rest. It gives no advice on waiters or
 // long holds, which a leader has too: the live view adds the suspects of dlock why.
 func (b Briefing) OfAll(c Census, lost Loss) Brief {
-	all := slices.Concat(b.nodeCandidates(c, lost), b.lockCandidates(c), b.leaderCandidates(),
+	all := slices.Concat(b.nodeCandidates(c, lost), b.leaderCandidates(), b.lockCandidates(c),
 		b.gapCandidates(c), b.memberCandidates())
 	// The count includes a hot lock between two holds, which is not held.
 	noProblems := Fact{Label: "NO PROBLEMS", Text: Plural(c.Locks, "lock is", "locks are") + " in use"}
