@@ -266,6 +266,7 @@ func TestKeepsEveryField(t *testing.T) {
 	s.Target.Nodes[0].RepliesLate = false                            // advice for a live server
 	l.Copies[0].AbsentAt = 0                                         // only dlock why uses it
 	s.Target.Nodes[0].NoMonitor, s.Scan.Misses = false, 0            // advice for a live server
+	s.Target.Nodes[0].ReusesArguments = false                        // only a new verdict needs it
 	s.Target.Nodes[0].Removed, s.Target.Nodes[0].Primary = nil, ""   // likewise
 	s.Target.Nodes[0].RunID, s.Target.Nodes[0].ReplID = "", ""       // they compare live servers
 	s.Target.Store = 1                                               // is kept by its name, so it must have one
