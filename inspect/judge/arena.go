@@ -1,5 +1,7 @@
 package judge
 
+import "slices"
+
 // Shelf is an arena allocator: Reset frees all its values at once for reuse. A nil Shelf allocates on the heap.
 type Shelf[T any] struct {
 	blocks [][]T
@@ -62,4 +64,12 @@ func (r Room) Reset() {
 	r.copies.Reset()
 	r.owners.Reset()
 	r.nodes.Reset()
+}
+
+// Clone returns a copy that stays valid when the lock's [Room] is reset, as that of a Stream is after each batch.
+func (l *Lock) Clone() *Lock {
+	out := *l
+	out.Copies = slices.Clone(l.Copies)
+	out.Owners = slices.Clone(l.Owners)
+	return &out
 }

@@ -74,3 +74,13 @@ func TestACheckFailsForAHoldWithoutATTLThatStays(t *testing.T) {
 	harness.WantPrinted(t, e, exit.Trouble, `2 locks with a problem \(billing:lock, lock:dead\)`)
 	harness.WantUnsaid(t, e, "lock:short")
 }
+
+// Such a list is streamed, and each batch reuses the memory of an earlier one.
+func TestACheckAwaitsHoldsAmongVeryManyLocks(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Do([]int{1}, "EVAL", `for i = 1, 21000 do redis.call('SET', 'lock:order:'..i, 'web-1:7', 'EX', 3600) end
+		for i = 1, 20 do redis.call('SET', 'lock:dead:'..i, 'web-1:7') end return 1`, 0)
+	e, _ := checkDuring(s, "DEL lock:dead:1", "problem", "--timeout", "1m")
+	harness.WantPrinted(t, e, exit.Trouble, `20,?990 more in lock:order:\*.*found 19 locks with a problem \(lock:dead:`)
+}

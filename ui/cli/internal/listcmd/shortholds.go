@@ -77,7 +77,7 @@ func (h awaitedHolds) deleteFrom(locks []*inspect.Lock) []*inspect.Lock {
 func (n *awaitingInspector) setAside(now time.Time, locks []*inspect.Lock, awaited awaitedHolds) {
 	for _, l := range locks {
 		if len(awaited) < maxAwaitedHolds && n.mayBeShortHold(now, l) {
-			awaited[l.ID.Key] = l
+			awaited[l.ID.Key] = l.Clone()
 		}
 	}
 }
