@@ -19,6 +19,11 @@
 // Contending clients each have their own connections, like separate processes. Two holders
 // at a time, or a fencing token that does not increase, fail the benchmark.
 //
+// BenchmarkSurvival has no rounds. It counts the healthy holders that restarts and failovers
+// stop, and the overlaps that they cause:
+//
+//	go test -run - -bench Survival -benchtime 1x -v
+//
 // It is a module of its own, so that a program that imports the lock core does not
 // depend on the other libraries. Its tests also check what the inspector says of
 // those libraries' locks, and of libraries for Node, Python and PHP.
