@@ -1,13 +1,13 @@
-/* The quarantine of a single server (single.go, singlereview.go): no lock is granted while an earlier
+/* The quarantine of a single server (singlecheckin.go, singlereview.go): no lock is granted while an earlier
  * lease is valid, through any number of restarts and failovers.
  *
  * The holder never learns of a loss, as with dlock acquire. TTLs are within singleLimit. A check-in precedes
  * each acquire, and a review is one step, since swap.lua writes only if nothing has changed. The old primary
  * grants and renews nothing after a failover, and a server that was not promoted has had its address since its start.
  *
- * The assumption of protocol.md is the guard of each fault: the marker survives with the lease's TTL, or the
- * server was promoted and the new client's TTL covers the lease, or some client watches. That client knows the TTL, and reviews
- * within holderGrace, which is one tick. */
+ * The assumption of protocol.md is the guard of each fault: the marker survives with the lease's TTL, or INFO
+ * shows a promotion and the new client's TTL covers the lease, or some client watches. That client knows the TTL, and reviews
+ * within holderGrace, which is shorter than a tick. */
 
 #define SHORT 1
 #define LONG 3
@@ -20,6 +20,7 @@ bit current;       /* the marker has this run's ID */
 byte longest, age; /* the marker's TTL, and the time since its birth */
 byte entry, uptime;
 bit promoted;
+bit tells;         /* INFO has second_repl_offset, which shows a promotion */
 bit complete;      /* it has all writes of the marker's run, which can prove that */
 
 /* The holder. */
@@ -33,20 +34,23 @@ byte known;
 bit marking;
 byte pause;
 
+#define WAS_PROMOTED (tells && promoted)
 #ifdef ANY_FAILOVER
-#define PROVEN promoted
+#define PROVEN WAS_PROMOTED
 #else
-#define PROVEN (promoted && complete)
+#define PROVEN (WAS_PROMOTED && complete)
 #endif
-#ifdef PROMOTED_CREDIT
+#if defined(PROMOTED_CREDIT)
 #define CREDIT(knew) ((knew) -> 0 : uptime)
+#elif defined(HIDDEN_CREDIT)
+#define CREDIT(knew) ((knew) || WAS_PROMOTED -> 0 : uptime)
 #else
-#define CREDIT(knew) ((knew) || promoted -> 0 : uptime)
+#define CREDIT(knew) ((knew) || !tells || promoted -> 0 : uptime)
 #endif
 #ifdef PROMOTED_IS_NEW
 #define INHERITS false
 #else
-#define INHERITS promoted
+#define INHERITS WAS_PROMOTED
 #endif
 #ifdef EMPTIED_IS_NEW
 #define EMPTIED(knew) INHERITS
@@ -58,10 +62,12 @@ byte pause;
 #else
 #define KNOWN MAX(known, SHORT)
 #endif
-#ifdef NO_GRACE
+#if defined(NO_GRACE)
 #define GRACE 0
-#else
+#elif defined(OLD_IS_NEW)
 #define GRACE (uptime == 0 -> 1 : 0)
+#else
+#define GRACE 1
 #endif
 #ifdef BLIND_MARKING
 #define UNCHANGED true
@@ -107,6 +113,14 @@ inline acquire(t) {
   fi
 }
 
+/* reinstate.pml has the other conditions of this step. */
+inline reinstate() {
+#ifndef UNRECORDED_RESTORE
+  longest = MAX(longest, ttl);
+#endif
+  valid = ttl; entry = ttl
+}
+
 /* swap.lua compares the run, so a marking does not outlive its server. */
 inline new_run() { current = 0; marking = 0; pause = 0; knewAnother = watches }
 
@@ -119,23 +133,25 @@ inline promote() { promoted = 1; uptime = LONG }
 
 active proctype world() {
   if :: watches = 1 :: skip fi;
+  if :: tells = 1 :: skip fi;
 end:
   do
   :: d_step { !REVIEW_DUE ->
        valid = (valid > 0 -> valid - 1 : 0);
        entry = (entry > 0 -> entry - 1 : 0);
-       pause = 0;
        uptime = (uptime < LONG -> uptime + 1 : LONG);
        age = (marker == quarantined && age < LONG -> age + 1 : age) }
   :: d_step { acquire(SHORT) }
   :: d_step { acquire(LONG) }
   :: d_step { marker != voting -> review(false) }
   :: d_step { marker == missing && !marking && !EMPTIED(false) -> marking = 1; pause = GRACE }
+  :: d_step { pause > 0 && !REVIEW_DUE -> pause = 0 }
   :: d_step { marking && pause == 0 ->
        marking = 0;
        if :: UNCHANGED -> marker = voting; current = 1; age = 0; longest = SHORT :: else fi }
   :: d_step { REVIEW_DUE -> check_in(); review(true); knewAnother = 0 }
   :: d_step { valid > 0 && entry > 0 -> valid = ttl; entry = ttl }
+  :: d_step { valid > 0 && (marker == suspended || marker == quarantined) -> reinstate() }
   :: d_step { valid > 0 -> valid = 0; entry = 0 }
   /* A failover that loses nothing. */
   :: d_step { complete = current; promote(); new_run() }
@@ -148,6 +164,8 @@ end:
   :: d_step { marker != missing && watches -> restart(); keep_marker(SHORT); lose(0) }
   :: d_step { marker != missing && watches -> promote(); keep_marker(SHORT); lose(0) }
   :: d_step { watches || valid == 0 -> restart(); lose_marker(); lose(0) }
-  :: d_step { watches || valid <= SHORT -> promote(); lose_marker(); lose(0) }
+  :: d_step { watches || tells && valid <= SHORT -> promote(); lose_marker(); lose(0) }
+  /* A health check keeps all clients away from an emptied server for a while. */
+  :: d_step { watches -> restart(); uptime = 1; lose_marker(); lose(0) }
   od
 }
