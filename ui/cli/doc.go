@@ -1,6 +1,8 @@
 // Package cli is dlock's command line: what people type during an incident
 // and what scripts parse. Names, exit codes and JSON fields are a contract.
 // Its Go API is for dlock itself, and may change in any release.
+// If a program is killed during run, its file is started once more to kill the job.
+// That process runs package initializers, but never reaches main.
 //
 //	arguments, environment -> settings -> connect -> inspect -> words, document
 //

@@ -147,8 +147,18 @@ func init() {
 	if err != nil {
 		os.Exit(1)
 	}
-	o.orphanedGroup(mark).Kill()
+	o.carryOut(mark)
 	os.Exit(0)
+}
+
+// carryOut kills the work.
+func (o order) carryOut(mark string) {
+	g := o.orphanedGroup(mark)
+	if !g.isEmpty && g.isNumberReused() {
+		g.send(syscall.SIGCONT) // the shell cannot test that, and has stopped another program's group
+		g.isEmpty = true
+	}
+	g.Kill()
 }
 
 // orphanedGroup is the job as the guardian sees it, after the death of the program that had adopted its orphans.
@@ -164,7 +174,5 @@ func (o order) orphanedGroup(mark string) *Group {
 		now, _ := readStat(p.pid)
 		f.pinned[p.process] = now.session == p.session
 	}
-	g := &Group{pid: o.command.pid, pipe: pipe, family: f, isEmpty: o.group == noGroup}
-	g.isEmpty = g.isEmpty || g.isNumberReused()
-	return g
+	return &Group{pid: o.command.pid, pipe: pipe, family: f, isEmpty: o.group == noGroup}
 }
