@@ -108,6 +108,8 @@ type lockStart struct {
 	own          bound
 	ownIsMinimum bool
 
+	mayInheritIdle bool // the idle time may hide an acquisition
+
 	source     startSource // of HeldSince
 	hasSource  bool
 	hasReport  bool // there was a [Report], even if it has added nothing to the age

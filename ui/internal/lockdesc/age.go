@@ -146,9 +146,9 @@ func (a Age) BeforeRelease(proven Age) text.Safe {
 	switch {
 	case proven.IsKnown() && isEstimate:
 		return proven.Phrase() + " (about " + a.elapsed(a.Estimated) + " by " + a.basis() + ")"
-	case proven.IsKnown() && seemsLonger:
-		return proven.Phrase() + " (probably " + a.elapsed(a.Latest) + ")"
-	case proven.IsKnown():
+	case !proven.Latest.IsZero() && seemsLonger:
+		return "probably " + a.Phrase() + " (" + a.elapsed(proven.Latest) + " proven)"
+	case proven.IsKnown() && !seemsLonger:
 		return proven.Phrase()
 	case isEstimate:
 		return a.Phrase() + "; not proven"

@@ -71,7 +71,7 @@ func TestAConfirmationKeepsTheShownAgeAndSaysWhatIsProven(t *testing.T) {
 	}{
 		{bound, bound, "held for at least 54s"},
 		{bound, unknown, "probably held for at least 54s"},
-		{Age{Age: inspect.Age{Latest: now.Add(-20 * time.Minute)}, now: now}, bound, "held for at least 54s (probably 20m00s)"},
+		{Age{Age: inspect.Age{Latest: now.Add(-20 * time.Minute)}, now: now}, bound, "probably held for at least 20m00s (54s proven)"},
 		{estimate, bound, "held for at least 54s (about 20m00s by its TTL)"},
 		{estimate, unknown, "held for about 20m00s, by its TTL; not proven"},
 		{unknown, unknown, "age not proven"},
