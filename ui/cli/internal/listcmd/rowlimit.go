@@ -117,7 +117,7 @@ func (r *lister) printOmitted() error {
 	}
 	pg := r.NewPage(r.Stdout)
 	for _, group := range slices.Sorted(maps.Keys(n.omitted)) {
-		line := text.Count(n.omitted[group]) + " more in " + pg.Voice.Key(group) + " not listed; -o json has all"
+		line := text.Count(n.omitted[group]) + " more in " + pg.Key(group) + " not listed; -o json has all"
 		pg.Paragraph(0, words.Join(": ", text.Clean(r.Deployment), line))
 	}
 	return pg.Print(r.Stdout)
