@@ -2,6 +2,7 @@ package lockcore
 
 import (
 	"context"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,8 @@ type serverWatch struct {
 	tether      atomic.Pointer[node.Tether] // nil while there is none
 	replicaInfo atomic.Pointer[string]      // of the last server that became a replica
 	keys        keyWatch
+	// hadReplicas is set if a replica may have replaced the server that has the address now.
+	hadReplicas atomic.Bool
 }
 
 // start starts the watch, once. A lock without a watchdog cannot react to it.
@@ -208,7 +211,18 @@ func (w *serverWatch) identify(t *node.Tether) (run string, stay bool) {
 		w.replicaInfo.Store(&info)
 		return "", false
 	}
+	if err == nil {
+		w.noteReplicas(info)
+	}
 	return infoField(info, "run_id"), err == nil
+}
+
+// noteReplicas keeps what an earlier run has shown while the server is young: its replicas may not return.
+func (w *serverWatch) noteReplicas(info string) {
+	replicas, _ := strconv.Atoi(infoField(info, "connected_slaves"))
+	if replicas > 0 || (sighting{info: info}).uptime() > singleLimit {
+		w.hadReplicas.Store(replicas > 0)
+	}
 }
 
 func (w *serverWatch) giveWayIfCrowded(t *node.Tether) {

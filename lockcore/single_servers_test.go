@@ -90,6 +90,36 @@ func TestServersAreQuarantinedAloneAfterARestart(t *testing.T) {
 	})
 }
 
+// The replica may have been promoted, and would then grant the lock after its own quarantine.
+func TestServersTakeNoEntryBackUntilTheirReplicaReturns(t *testing.T) {
+	onOwnAndBorrowed(t, func(t *testing.T, open func(*redis.Options) *lockcore.Locker) {
+		servers := labtest.Start(t, lab.Config{Nodes: 2, Kind: lab.Process}).Nodes()
+		primary, replica := labtest.Client(t, servers[0]), labtest.Client(t, servers[1])
+		host, port, _ := net.SplitHostPort(servers[0].Addr())
+		must(t, replica.Do(background, "replicaof", host, port).Err())
+		eventually(t, "the replica", func() bool {
+			return strings.Contains(primary.Info(background, "replication").Val(), "connected_slaves:1")
+		})
+		k, err := open(&redis.Options{Addr: servers[0].Addr()}).Acquire(background, "job", lockcore.WithTTL(time.Minute))
+		must(t, err)
+		awaitTracking(t, primary)
+
+		must(t, replica.Do(background, "replicaof", "no", "one").Err())
+		must(t, servers[0].Restart(background, true))
+		eventually(t, "a refused renewal", func() bool {
+			err := k.Extend(background)
+			if err == nil {
+				t.Fatal("the lock was renewed on a primary that has been replaced")
+			}
+			return strings.Contains(err.Error(), "no replica follows")
+		})
+
+		must(t, replica.Do(background, "replicaof", host, port).Err())
+		eventually(t, "a renewal", func() bool { return k.Extend(background) == nil })
+		must(t, k.Release(background))
+	})
+}
+
 func TestServersPayOnlyForAFailoverThatLosesWrites(t *testing.T) {
 	onOwnAndBorrowed(t, func(t *testing.T, open func(*redis.Options) *lockcore.Locker) {
 		for _, lossy := range []bool{false, true} {

@@ -1,11 +1,14 @@
 package lockcore
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // A single server grants nothing in its quarantine. So a holder whose lease is still valid may put back an entry
 // that the server has lost, and go on. script/reinstate.lua has the conditions that the server checks.
 
-var reinstateScript = lockScript([]string{"token", "fence", "held"}, 2, prelude{}, "common", "confirm", "reinstate")
+var reinstateScript = lockScript([]string{"token", "fence", "held", "silence"}, 2, prelude{}, "common", "confirm", "reinstate")
 
 var errUnsuspended = errors.New("lacks the lock, and has rejected the restart check")
 
@@ -27,7 +30,7 @@ func (s *singleServer) renew(k *Lock, e *entry, attaching bool, done func(answer
 				finish(a)
 				return
 			}
-			s.reinstate(k, a, finish)
+			s.reinstate(k, a, s.silence(k), finish)
 		})
 	})
 }
@@ -43,6 +46,14 @@ func (s *singleServer) mayHaveLost(k *Lock, a answer) bool {
 	return a.abstains || s.state() == stateUnchecked
 }
 
+// silence is how long ago the server last confirmed the lock, or 0 if no replica can have replaced it since.
+func (s *singleServer) silence(k *Lock) time.Duration {
+	if !s.watch.hadReplicas.Load() {
+		return 0
+	}
+	return k.cfg.ttl - k.Remaining()
+}
+
 // reinstateForRelease is for a release or a minimum hold, as a step of the sequencer. It calls repeat if the reply
 // has missed an entry that is now back, and otherwise done. Without it, work that ends just after a
 // restart would be reported as having lost its lock. s may be nil.
@@ -52,7 +63,7 @@ func (s *singleServer) reinstateForRelease(k *Lock, a answer, repeat func(), don
 		done(a)
 		return
 	}
-	s.reinstate(k, a, func(got answer) {
+	s.reinstate(k, a, 0, func(got answer) { // no new lease begins, so any server will do
 		if got.err == nil && got.standing == isOurs {
 			repeat()
 		} else {
@@ -62,14 +73,15 @@ func (s *singleServer) reinstateForRelease(k *Lock, a answer, repeat func(), don
 }
 
 // reinstate puts the entry back if it may return. done gets missed if it may not, and an error if that is still open.
-func (s *singleServer) reinstate(k *Lock, missed answer, done func(answer)) {
+func (s *singleServer) reinstate(k *Lock, missed answer, silence time.Duration, done func(answer)) {
 	if k.attempt.fence == 0 || k.Remaining() <= 0 || s.omitsMarker() {
 		done(missed)
 		return
 	}
 
 	held := elapsed(k.granted, k.cfg.now()).Milliseconds()
-	s.voter().setExpiry(k.attempt.entry.call(reinstateScript, k.attempt.fence, held), func(got answer) {
+	request := k.attempt.entry.call(reinstateScript, k.attempt.fence, held, silence.Milliseconds())
+	s.voter().setExpiry(request, func(got answer) {
 		mayReturnLater := missed.standing == isMissing && missed.fence <= k.attempt.fence
 		switch {
 		case got.err == nil && got.standing == isOurs || mayPass(got.err):

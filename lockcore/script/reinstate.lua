@@ -3,6 +3,7 @@
 -- token
 -- fence   the fencing token of the grant
 -- held    ms since the grant, by the holder's clock
+-- silence ms since the lock was last confirmed, if the server then had replicas; else 0
 --
 -- Answers as extend.lua does.
 local out = quarantine()
@@ -38,9 +39,20 @@ local function may_return(run)
   return not holder or counted > 0 and string.find(holder, '^[%x-]+/%d+/')
 end
 
+-- A primary that has restarted may have been replaced by a replica, until one follows it again.
+local function may_be_replaced()
+  local server, replication = redis.pcall('INFO', 'server'), redis.pcall('INFO', 'replication')
+  local uptime = type(server) == 'string' and string.match(server, '\nuptime_in_seconds:(%d+)')
+  local has_restarted = uptime and (uptime - 1) * 1000 < tonumber(silence)
+  return has_restarted and type(replication) == 'string' and string.find(replication, '\nconnected_slaves:0')
+end
+
 local run = out > 0 and this_run()
 if not run or holder ~= token and not may_return(run) then
   return holder and '-1 0 ' .. holder or '0 0 '
+end
+if silence ~= '0' and may_be_replaced() then
+  return redis.error_reply('NOREPLICAS the server has restarted without the lock, and no replica follows it yet')
 end
 redis.pcall('HDEL', WAIT, '') -- for a full server, see suspend.lua
 confirm(run)
