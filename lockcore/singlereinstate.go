@@ -8,7 +8,8 @@ import (
 // A single server grants nothing in its quarantine. So a holder whose lease is still valid may put back an entry
 // that the server has lost, and go on. script/reinstate.lua has the conditions that the server checks.
 
-var reinstateScript = lockScript([]string{"token", "fence", "held", "silence"}, 2, prelude{}, "common", "confirm", "reinstate")
+var reinstateScript = lockScript([]string{"token", "fence", "held", "silence"}, 2, prelude{},
+	"common", "confirm", "reinstate")
 
 var errUnsuspended = errors.New("lacks the lock, and has rejected the restart check")
 

@@ -142,6 +142,17 @@ func snapshotStopsItsSuccessor(s *scene) bool {
 	return !h.goesOn()
 }
 
+// The replica does not return, since it has been promoted.
+func replacedPrimaryTakesTheEntry(s *scene) bool {
+	s.nodes[0].setInfo("connected_slaves:1\r\n")
+	k := s.acquire("job")
+	time.Sleep(100 * time.Millisecond)
+	s.nodes[0].setInfo("connected_slaves:0\r\n")
+	s.nodes[0].restart(noData)
+	time.Sleep(s.plan.ttl)
+	return k.Valid()
+}
+
 func TestAMinimumHoldSurvivesARestart(t *testing.T) {
 	t.Parallel()
 	playRestarts(t, 1, nil, func(s *scene) {
