@@ -1,6 +1,7 @@
 package lockcore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -30,6 +31,8 @@ const (
 	// markerRetryPause is how often a marker that cannot be used is tried again. Each try is an entry of ACL LOG.
 	markerRetryPause = 3 * time.Second
 )
+
+var errLateCheckIn = errors.New("it may have restarted before this request")
 
 // refusal is a check-in that a primary has refused, although it may run the scripts on locks.
 type refusal struct {
@@ -172,9 +175,15 @@ func (s *singleServer) exec(ctx context.Context, p *pipeliner, pl *pipeline, bat
 	// A proxy can hide a restart, see guardFor.
 	isInDoubt := batches[0].whole || state == stateUnchecked
 	if isInDoubt || s.voter().Borrowed() {
+		checkedIn := s.latest.load()
 		checkIn := s.queueCheckIn(ctx, p.pipeOf(pl), state, isInDoubt)
 		p.execPipe(ctx, pl, batches)
-		s.verifyCheckIn(checkIn, state, batches)
+		lacksRun := checkIn.Err() == nil && checkIn.Val() == ""
+		if lacksRun && (state == stateUnchecked || s.state() == stateUnchecked) {
+			s.completeCheckIn(ctx, checkedIn, batches)
+		} else {
+			s.verifyCheckIn(checkIn, state, batches)
+		}
 	} else {
 		p.execPlain(ctx, pl, batches)
 		if latest := s.refusal.Load(); latest != refused {
@@ -219,6 +228,15 @@ func (s *singleServer) verifyCheckIn(checkIn *redis.Cmd, sentIn serverState, bat
 		s.become(stateCheckInDenied)
 	case sentIn == stateUnchecked:
 		s.become(stateProtected) // a server that never runs the check-in is used without it
+	}
+}
+
+// completeCheckIn is verifyCheckIn after a refused check-in, if the pipeline's own has found no run ID: the server may
+// tell that only outside of scripts. checkedIn is the run that had checked in when the pipeline was sent.
+func (s *singleServer) completeCheckIn(ctx context.Context, checkedIn string, batches []*scriptBatch) {
+	err := s.checkIn(clientConn{ctx, s.voter().Client()})
+	if err != nil || s.state() == stateUnchecked || s.latest.load() != checkedIn {
+		failUnchecked(batches, cmp.Or(err, errLateCheckIn))
 	}
 }
 

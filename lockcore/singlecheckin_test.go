@@ -2,6 +2,7 @@ package lockcore_test
 
 import (
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -60,6 +61,34 @@ func refusedCheckInGrants(s *scene) bool {
 	s.nodes[0].refuseScript(inCheckIn)
 	s.nodes[0].restartWithScripts(old)
 	return s.granted("job", 0)
+}
+
+// The check-in's script gets no run ID, and the server is still loading when the client connects.
+func checkInWithoutRunGrants(s *scene) bool {
+	old := s.nodes[0].save()
+	s.acquire("job", unrenewed, lockcore.WithoutWait())
+	var hasLoaded atomic.Bool
+	s.nodes[0].intercept(func(peer *server.Peer, command string, args ...string) bool {
+		switch {
+		case command == "INFO" && len(args) > 0:
+			peer.WriteError("ERR This Redis command is not allowed from script")
+		case command == "EVAL" && !hasLoaded.Swap(true):
+			peer.WriteError("LOADING Redis is loading the dataset in memory")
+		default:
+			return false
+		}
+		return true
+	})
+	s.nodes[0].restartWithScripts(old)
+
+	l := s.process()
+	for range 3 {
+		_, err := l.TryAcquire(background, "job", unrenewed)
+		if err == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // The snapshot has an earlier holder and a waiter, but not the present holder.
