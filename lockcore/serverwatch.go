@@ -200,6 +200,13 @@ func (w *serverWatch) greet(t *node.Tether, isFirst bool) (run string, stay bool
 			s.renewals.addAll()
 		}
 	}
+
+	// The next renewal, which repeats a refused check-in, may be due only after the quarantine.
+	isUncheckedRun := stay && s.state() == stateUnchecked && run != s.latest.load()
+	if isUncheckedRun {
+		s.locker.sawQuarantine(0)
+		s.renewals.addAll()
+	}
 	return run, stay
 }
 

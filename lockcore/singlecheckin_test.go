@@ -55,6 +55,18 @@ func lateCheckInStopsAHolder(s *scene) bool {
 	return !k.Valid()
 }
 
+// As with min-replicas-to-write, the server refuses the watch's check-in at first. No renewal is due for minutes.
+func refusedWatchMissesARestart(s *scene) bool {
+	old := s.nodes[0].save()
+	k := s.acquire("job", tenMinutes, lockcore.WithoutWait())
+	time.Sleep(100 * time.Millisecond)
+	s.nodes[0].refuseScript(inCheckIn)
+	s.nodes[0].restart(old)
+	time.Sleep(500 * time.Millisecond)
+	s.nodes[0].intercept(nil)
+	return s.granted("job", time.Minute) && k.Valid()
+}
+
 func refusedCheckInGrants(s *scene) bool {
 	old := s.nodes[0].save()
 	s.acquire("job", unrenewed)
