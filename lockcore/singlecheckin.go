@@ -213,10 +213,10 @@ func (s *singleServer) queueCheckIn(
 func (s *singleServer) verifyCheckIn(checkIn *redis.Cmd, sentIn serverState, batches []*scriptBatch) {
 	run, err := checkIn.Text()
 	switch {
+	case err == nil && sentIn.omitsMarker():
+		// A proxy sends a script without keys to any of its shards, so another run ID shows no change.
 	case err == nil:
-		if !sentIn.omitsMarker() {
-			s.become(stateProtected)
-		}
+		s.become(stateProtected)
 		s.noteRun(run)
 	case rejectsMarker(err):
 		s.rejectMarker()

@@ -1,6 +1,7 @@
 package lockcore_test
 
 import (
+	"fmt"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dlock/lockcore"
+	"dlock/lockcore/node"
 )
 
 // intercept has a function reply to the commands for which it returns true.
@@ -133,6 +135,40 @@ func emptiedServerAwaitsAReview(s *scene) bool {
 	time.Sleep(200 * time.Millisecond)
 	marker, _ := lockcore.ParseMarker(s.stored(0, singleMarker))
 	return marker.Until.IsZero()
+}
+
+// Each script without keys reaches another shard.
+func TestTheShardsOfAProxyCauseNoRenewals(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 1, nil, func(s *scene) {
+		client := s.nodes[0].admin()
+		defer func() { _ = client.Close() }()
+		n, err := node.FromClient(client, node.ClientOptions{})
+		s.is("the node", err, nil)
+		defer func() { _ = n.Close() }()
+		l, err := lockcore.New([]*node.Node{n}, tenMinutes, lockcore.WithoutWait())
+		s.is("the Locker", err, nil)
+		defer l.Close()
+
+		s.is("the marker", s.nodes[0].redis.Set(singleMarker, "another value"), nil)
+		k, err := l.Acquire(background, "job")
+		s.is("the lock", err, nil)
+		time.Sleep(100 * time.Millisecond)
+		var shard atomic.Int64
+		s.nodes[0].intercept(func(peer *server.Peer, command string, args ...string) bool {
+			hasNoKeys := command == "EVAL" && args[1] == "0"
+			if hasNoKeys {
+				peer.WriteBulk(fmt.Sprint("shard", min(shard.Add(1), 20)))
+			}
+			return hasNoKeys
+		})
+
+		s.is("the renewal", k.Extend(background), nil)
+		time.Sleep(time.Second)
+		if k.Renewals() != 1 {
+			t.Errorf("%d renewals, want 1", k.Renewals())
+		}
+	})
 }
 
 func TestServersThatAreFullKeepTheirHoldersThroughARestart(t *testing.T) {
