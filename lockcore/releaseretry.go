@@ -44,6 +44,8 @@ func (l *Locker) retryRelease(i int, e *entry, fence int64, late time.Duration, 
 	over := time.NewTimer(time.Duration(e.terms.ttl) * time.Millisecond)
 	defer over.Stop()
 	answers := make(chan answer, 1)
+	report := func(a answer) { answers <- a }
+	send := func(replied func(answer)) { l.voters[i].release(e, fence, late, noGap, 0, replied) }
 	for pause := minReleaseRetry; ; pause = min(2*pause, maxReleaseRetry) {
 		select {
 		case <-timer.C:
@@ -52,9 +54,11 @@ func (l *Locker) retryRelease(i int, e *entry, fence int64, late time.Duration, 
 		case <-l.closing:
 			return
 		}
-		l.voters[i].release(e, fence, late, noGap, 0, func(a answer) { answers <- a })
+		send(report)
 		a := <-answers
 		if pending != nil {
+			l.single.reinstateForRelease(pending.lock, a, func() { send(report) }, report)
+			a = <-answers
 			pending.noteLater(i, a)
 		}
 		if !mayPass(a.err) {

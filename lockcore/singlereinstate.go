@@ -55,8 +55,8 @@ func (s *singleServer) silence(k *Lock) time.Duration {
 	return k.cfg.ttl - k.Remaining()
 }
 
-// reinstateForRelease is for a release or a minimum hold, as a step of the sequencer. It calls repeat if the reply
-// has missed an entry that is now back, and otherwise done. Without it, work that ends just after a
+// reinstateForRelease is for a release, its retry, or a minimum hold. It calls repeat if the reply
+// has missed an entry that is now back, and otherwise done. Without it, work that ends during or just after a
 // restart would be reported as having lost its lock. s may be nil.
 func (s *singleServer) reinstateForRelease(k *Lock, a answer, repeat func(), done func(answer)) {
 	isMissed := a.err == nil && a.standing != isOurs

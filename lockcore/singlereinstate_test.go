@@ -176,6 +176,20 @@ func TestALateRequestBringsNoReleasedLockBack(t *testing.T) {
 	})
 }
 
+func TestAReleaseDuringAnOutageReportsNoLoss(t *testing.T) {
+	t.Parallel()
+	playRestarts(t, 1, nil, func(s *scene) {
+		k := s.acquire("job")
+		s.nodes[0].site.crash()
+		s.nodes[0].forgetScripts()
+		time.AfterFunc(500*time.Millisecond, func() { s.nodes[0].start(noData) })
+		s.is("the release", k.AwaitRelease(background), nil)
+		if s.carrying(k) > 0 {
+			t.Error("the entry has stayed")
+		}
+	})
+}
+
 func TestATrustedRestartRestoresNothing(t *testing.T) {
 	t.Parallel()
 	playRestarts(t, 1, trusting, func(s *scene) {
