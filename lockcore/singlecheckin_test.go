@@ -2,6 +2,7 @@ package lockcore_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -21,10 +22,11 @@ func (n *bubbleNode) intercept(hook server.Hook) {
 	n.hook = hook
 }
 
-// refuseScript has the node refuse the script whose source has this text.
-func (n *bubbleNode) refuseScript(text string) {
+// refuseScript has the node refuse the scripts whose source has one of these texts.
+func (n *bubbleNode) refuseScript(texts ...string) {
 	n.intercept(func(peer *server.Peer, command string, args ...string) bool {
-		isRefused := command == "EVAL" && strings.Contains(args[0], text)
+		isInSource := func(text string) bool { return strings.Contains(args[0], text) }
+		isRefused := command == "EVAL" && slices.ContainsFunc(texts, isInSource)
 		if isRefused {
 			peer.WriteError(outOfMemory)
 		}
@@ -49,7 +51,7 @@ func refusedCheckInStopsAHolder(s *scene) bool {
 func lateCheckInStopsAHolder(s *scene) bool {
 	old := s.nodes[0].save()
 	k := s.acquire("job")
-	s.nodes[0].refuseScript(inCheckIn)
+	s.nodes[0].refuseScript(inCheckIn, inReview)
 	s.nodes[0].restart(old)
 	time.Sleep(s.plan.ttl / 2)
 	s.nodes[0].intercept(nil)
@@ -62,7 +64,7 @@ func refusedWatchMissesARestart(s *scene) bool {
 	old := s.nodes[0].save()
 	k := s.acquire("job", tenMinutes, lockcore.WithoutWait())
 	time.Sleep(100 * time.Millisecond)
-	s.nodes[0].refuseScript(inCheckIn)
+	s.nodes[0].refuseScript(inCheckIn, inReview)
 	s.nodes[0].restart(old)
 	time.Sleep(500 * time.Millisecond)
 	s.nodes[0].intercept(nil)
@@ -119,7 +121,8 @@ func refusedCheckInHandsOver(s *scene) bool {
 	s.nodes[0].redis.Del(earlier.Key())
 	s.nodes[0].redis.Del("lock:queue:{lock:job}")
 	s.acquire("job", unrenewed)
-	s.nodes[0].refuseScript(inCheckIn)
+	s.nodes[0].refuseScript(inCheckIn, inReview)
+	s.nodes[0].forgetScripts() // or the review would not send its source
 	s.nodes[0].restartWithScripts(old)
 	time.Sleep(140 * time.Millisecond) // the waiter has subscribed again, and not polled yet
 	s.is("the earlier release", s.process().ReleaseToken(background, "job", earlier.Token()), nil)
