@@ -20,8 +20,9 @@ const watchAfter = 50 * time.Millisecond
 // takes it for a new one, and holders renew at once. The connection also serves lossless.go and keywatch.go.
 type serverWatch struct {
 	server *singleServer
-	once   sync.Once
-	place  place
+	// once starts the watch, and onceUnwatched its substitute for locks without a watchdog.
+	once, onceUnwatched sync.Once
+	place               place
 	// interrupted is set from when the connection breaks until the next review.
 	interrupted atomic.Bool
 	reviewed    chan struct{}
@@ -36,6 +37,22 @@ type serverWatch struct {
 func (w *serverWatch) start(cfg *config) {
 	if cfg.watchdog {
 		w.once.Do(func() { w.server.locker.background.Go(w.run) })
+	} else {
+		w.onceUnwatched.Do(func() { w.server.locker.background.Go(w.readReplicas) })
+	}
+}
+
+// readReplicas finds out, without a watch, whether Extend may put an entry back on a restarted server.
+func (w *serverWatch) readReplicas() {
+	if w.server.locker.sleep(context.Background(), watchAfter) != nil {
+		return
+	}
+	v := w.server.voter()
+	ctx, cancel := context.WithTimeout(context.Background(), v.Timeout())
+	defer cancel()
+	info, err := v.Client().Info(ctx).Result()
+	if err == nil {
+		w.noteReplicas(info)
 	}
 }
 

@@ -92,6 +92,11 @@ func TestServersAreQuarantinedAloneAfterARestart(t *testing.T) {
 
 // The replica may have been promoted, and would then grant the lock after its own quarantine.
 func TestServersTakeNoEntryBackUntilTheirReplicaReturns(t *testing.T) {
+	t.Run("with a watchdog", func(t *testing.T) { takeNoEntryBackUntilTheReplicaReturns(t) })
+	t.Run("without", func(t *testing.T) { takeNoEntryBackUntilTheReplicaReturns(t, lockcore.WithWatchdog(false)) })
+}
+
+func takeNoEntryBackUntilTheReplicaReturns(t *testing.T, options ...lockcore.Option) {
 	onOwnAndBorrowed(t, func(t *testing.T, open func(*redis.Options) *lockcore.Locker) {
 		servers := labtest.Start(t, lab.Config{Nodes: 2, Kind: lab.Process}).Nodes()
 		primary, replica := labtest.Client(t, servers[0]), labtest.Client(t, servers[1])
@@ -100,9 +105,10 @@ func TestServersTakeNoEntryBackUntilTheirReplicaReturns(t *testing.T) {
 		eventually(t, "the replica", func() bool {
 			return strings.Contains(primary.Info(background, "replication").Val(), "connected_slaves:1")
 		})
-		k, err := open(&redis.Options{Addr: servers[0].Addr()}).Acquire(background, "job", lockcore.WithTTL(time.Minute))
+		l := open(&redis.Options{Addr: servers[0].Addr()})
+		k, err := l.Acquire(background, "job", append([]lockcore.Option{lockcore.WithTTL(time.Minute)}, options...)...)
 		must(t, err)
-		awaitTracking(t, primary)
+		eventually(t, "that the Locker sees the replica", l.HasSeenReplicas)
 
 		must(t, replica.Do(background, "replicaof", "no", "one").Err())
 		must(t, servers[0].Restart(background, true))
