@@ -156,3 +156,46 @@ func TestANodeThatIsDownIsNotReportedAsUntraced(t *testing.T) {
 		t.Error(said)
 	}
 }
+
+func TestATraceThatIsKeptToANodeWithoutTheLockIsIncomplete(t *testing.T) {
+	for name, c := range map[string]struct {
+		onTraced     inspect.Answer
+		monitored    []string
+		acquisitions int
+		isComplete   bool
+	}{
+		"its clients skip the node": {inspect.AnswerFree, []string{"n3"}, 0, false},
+		"the node stores it":        {inspect.AnswerHeld, []string{"n3"}, 0, true},
+		"clients try it there":      {inspect.AnswerFree, []string{"n3"}, 2, true},
+		"no other monitor":          {inspect.AnswerFree, nil, 0, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scene := redlockScene()
+			l := scene.Add("lock:a", inspect.Assessment{Conclusion: inspect.SeemsSuspect})
+			l.Copies = []inspect.Copy{{Answer: inspect.AnswerHeld}, {Answer: inspect.AnswerHeld}, {Answer: c.onTraced}}
+			joined := func(r *Run) {
+				r.Monitored = c.monitored
+				r.Samples = map[string]who.Lock{"lock:a": {Acquisitions: c.acquisitions}}
+				r.Reach.Nodes = []who.SampledNode{
+					{Name: "n1", Unchecked: true}, {Name: "n2", Unchecked: true}, {Name: "n3", Heard: r.Traced},
+				}
+			}
+			all := surveyOf(scene, time.Minute, joined)
+			one := surveyOf(scene, time.Minute, joined, asking("lock:a"))
+			if !c.isComplete {
+				quiet := redlockScene()
+				quiet.Add("lock:a", inspect.Assessment{}).Copies = l.Copies
+				answer := answerAboutAsked(surveyOf(quiet, time.Minute, joined, asking("lock:a")))
+				wantIn(t, answer, "cannot see whether clients wait", "!no client was seen")
+			}
+			for _, s := range []*Survey{all, one} {
+				if s.IsComplete() != c.isComplete {
+					t.Errorf("complete: %t", s.IsComplete())
+				}
+				if !c.isComplete {
+					wantIn(t, flat(s.untracedNodes().Step), "once MONITOR has ended on n3")
+				}
+			}
+		})
+	}
+}

@@ -33,9 +33,21 @@ func (s *Survey) UncheckedNodes() (names []string) {
 	return names
 }
 
-// untracedNodes leaves the answer complete, since polling reads those nodes.
+// untracedNodes leaves the answer complete, since polling reads those nodes, unless the trace had to stay on a node
+// that a lock's clients may not use.
 func (s *Survey) untracedNodes() Gap {
 	traced := s.TracedNodes()
+	if slices.ContainsFunc(s.longOrAskedHolds(), s.isOutsideTrace) {
+		monitored := words.Listed(s.Monitored)
+		return Gap{
+			What: "the waiters of a lock that is not stored on " + words.Listed(traced) +
+				"; no other node was traced while another client ran MONITOR on " + monitored,
+			Cause: "the trace had to stay on a node that clients may not use",
+			Step: Step{
+				Advice: "Repeat this once MONITOR has ended on " + monitored + ", where CLIENT LIST shows it as flags=O.",
+			},
+		}
+	}
 	unchecked := s.UncheckedNodes()
 	if len(traced) == 0 || len(unchecked) == 0 {
 		return Gap{}
@@ -49,6 +61,37 @@ func (s *Survey) untracedNodes() Gap {
 	}
 	return Gap{What: "which clients reach " + words.Listed(unchecked) + ", since only " + words.Listed(traced) +
 		words.Verb(len(traced), " was", " were") + " traced" + reason}
+}
+
+// longOrAskedHolds returns the locks whose waiters would change the answer.
+func (s *Survey) longOrAskedHolds() []*inspect.Lock {
+	if s.Asked != nil {
+		return []*inspect.Lock{s.Asked.Lock}
+	}
+	locks := slices.Clone(s.OtherHolds)
+	for _, c := range s.Suspects {
+		locks = append(locks, c.Lock)
+	}
+	return locks
+}
+
+// isOutsideTrace reports whether another client's MONITOR has kept the trace to nodes on which a held lock is neither
+// stored nor tried.
+func (r Run) isOutsideTrace(l *inspect.Lock) bool {
+	if len(r.Monitored) == 0 || len(r.TracedNodes()) == 0 {
+		return false
+	}
+	sample := r.Samples[l.ID.Key]
+	if l.State != inspect.Held || sample.Acquisitions+sample.FailedAttempts > 0 {
+		return false
+	}
+	for i, n := range r.Reach.Nodes {
+		isAbsent := i < len(l.Copies) && l.Copies[i].Answer == inspect.AnswerFree
+		if n.Heard > 0 && !isAbsent {
+			return false
+		}
+	}
+	return true
 }
 
 // unseenNodes says why a named lock that seems healthy was not seen on a quorum, unless the answer has another cause.
