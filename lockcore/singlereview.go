@@ -183,12 +183,6 @@ func (s *singleServer) markAsNew(lock string, ttl time.Duration) error {
 	return err
 }
 
-// isAloneUnmarked reports whether the only node has replied that it has no marker.
-func (a *attempt) isAloneUnmarked() bool {
-	b := &a.ballots[0]
-	return len(a.ballots) == 1 && b.answered && b.vote.err == nil && b.vote.verdict == uninitialized
-}
-
 // awaitMarker is awaitMarkers for a single node without a marker. It reports whether to repeat the round.
 func (r *rounds) awaitMarker(ctx context.Context) bool {
 	if r.markerWaits >= maxMarkerWaits {
