@@ -73,7 +73,13 @@ func (c *Case) recordText() string {
 		"and no release or refused attempt was seen.", MinLongLived, clip(dialect.GroupOf(c.id.Key)))
 }
 
-// refuteRecord follows a refused attempt or a statement. The slice of findings, which other locks may share, is not changed.
+// Choose changes a lock of a file whose key the user has selected, however its writer has found it.
+func (l *Lock) Choose() {
+	l.OnlyFound = false
+	l.refuteRecord()
+}
+
+// refuteRecord follows a refused attempt, a glob or a statement. The slice of findings, which other locks may share, is not changed.
 func (l *Lock) refuteRecord() {
 	if l.SeemsRecord() {
 		l.Findings = slices.DeleteFunc(slices.Clone(l.Findings), func(f Finding) bool {

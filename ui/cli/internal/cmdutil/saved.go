@@ -94,7 +94,9 @@ func (i *savedInspector) Stream(
 	var ended error
 	err := i.snapshot.Each(func(l *inspect.Lock) error {
 		if MatchesGlobs(i.match, l.ID.Key) {
-			l.OnlyFound = l.OnlyFound && len(i.match) == 0 // a glob chooses it
+			if len(i.match) > 0 {
+				l.Choose()
+			}
 			lot = append(lot, l)
 		}
 		if full := lot; len(full) == cap(full) {

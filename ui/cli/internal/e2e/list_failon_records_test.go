@@ -50,6 +50,7 @@ func TestRecordsWithALockWordFailNoCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.WantCode(t, s.Run("ls", "--fail-on", byAge, "--from", file), exit.OK)
+	harness.WantPrinted(t, s.Run("ls", "ebook:*", "--fail-on", "stuck", "--from", file), exit.Trouble, "30 locks stuck")
 	harness.WantPrinted(t, s.Run("ls"), exit.OK, `(LONG-HELD +ebook:lease:\d+ [^\n]*\n){30}`)
 	harness.WantOnEitherStream(t, s.Run("doctor"), "may be a lock or data", "!Held for", "!MEDIUM")
 
