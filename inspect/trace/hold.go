@@ -61,6 +61,8 @@ type hold struct {
 	refusals                 holds.Attempts // set when it ends; see lock.refusals
 	// overwritten and takenOver are those of [holds.Hold].
 	overwritten, takenOver bool
+	// storedBy has written the token with GETSET, which does not show that it holds the lock.
+	storedBy client
 	// entry is its place in the record of holds, and recorded what was last passed to it.
 	entry    *holds.Record
 	recorded Hold
