@@ -190,7 +190,8 @@ func (d DeploymentFacts) quarantineAlone(add addFinding, now time.Time) {
 			add(evidence.FindingQuarantine, High, []string{s.Name},
 				fmt.Sprintf("%s is quarantined (restarted or failed over) %s, so dlock clients cannot acquire locks. "+
 					"Clients that use plain SET NX ignore the quarantine.", s.Name, until(end, now)),
-				"Wait: it ends by itself. A running holder keeps its lock if the server still has it.")
+				"Wait: it ends by itself. A running holder keeps its lock if the server still has it, "+
+					"and otherwise tries to put it back.")
 		}
 	}
 }
