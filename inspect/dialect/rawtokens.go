@@ -21,6 +21,14 @@ func IsRandomFraction(value string) bool {
 	return err == nil && 0 < n && n < 1
 }
 
+// IsGenerated reports whether a whole value has the form of a generated ID, such as a Nano ID, an ObjectId or a
+// random number. It may still repeat, since a process can keep its ID, but it is neither a word nor a host's name.
+func IsGenerated(value string) bool {
+	const shortest = 16 // a container's name has 12 hexadecimal digits
+	isOneWord := len(value) >= shortest && all(value, len(value), isAlnum)
+	return isOneWord && hasRandomForm(value) || scrambled(value) || IsRandomFraction(value) || IsRawBytes(value)
+}
+
 // serializations are how values begin that Python's pickle, Java, Ruby's Marshal, PHP's igbinary and gzip write.
 var serializations = []string{
 	"\x80\x02", "\x80\x03", "\x80\x04", "\x80\x05", "\xac\xed", "\x04\x08", "\x00\x00", "\x1f\x8b",

@@ -1,10 +1,12 @@
 package releasecmd
 
 import (
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/release"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/text"
@@ -34,7 +36,7 @@ func (o options) identifies(a attempt) bool { return o.conditions().Identifies(&
 func (o options) unidentified(a attempt) bool { return planned(a) && o.hold != nil && !o.identifies(a) }
 
 // mayMeanAnyHolder reports whether only --token selects the hold, with a value such as 1 that each holder may store.
-// A process or a time in the value tells the holders apart.
+// A process, a time or a generated ID tells the holders apart, unless it is the ID of what the key guards.
 func (o options) mayMeanAnyHolder(a attempt) bool {
 	isByValueAlone := o.hasToken && o.hold == nil && !o.conditions().NeedsSameHold()
 	if !planned(a) || !isByValueAlone || !a.Plan.Weak || !a.Before.OnRedis() {
@@ -43,7 +45,8 @@ func (o options) mayMeanAnyHolder(a attempt) bool {
 	owner, _ := release.OwnerWith(a.Before, a.Token)
 	namesProcess := owner.PID != 0 || owner.Thread != ""
 	hasTime := !owner.Since.IsZero() || !owner.Until.IsZero()
-	return !namesProcess && !hasTime
+	isHoldersID := dialect.IsGenerated(a.Token) && !strings.Contains(a.Before.ID.Key, a.Token)
+	return !namesProcess && !hasTime && !isHoldersID
 }
 
 // refuseUnidentified is for a script that has not said that it means any hold with its value.
