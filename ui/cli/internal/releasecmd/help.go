@@ -36,4 +36,4 @@ See docs/runbook.md, and docs/reference/release.md for the special cases.`
 
 const releaseExamples = `  dlock release lock:orders:42 --force --reason 'INC-4711, holder died'
   dlock release lock:orders:42 --token 5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa
-  dlock release --match 'lock:orders:*' --if-held-for 1m --watch`
+  dlock release --match 'lock:orders:*' --if-held-for 15m --watch --yes`
