@@ -11,7 +11,9 @@ import (
 const (
 	progressDelay = time.Second            // shorter work shows no progress
 	redrawEvery   = 200 * time.Millisecond // on a terminal
-	logEvery      = 5 * time.Second        // elsewhere
+	// Elsewhere the pause doubles, so that a watch of an hour does not fill a job's mail or log.
+	firstLogPause = 5 * time.Second
+	maxLogPause   = 5 * time.Minute
 )
 
 // progress shows the state of long work on standard error: as one line that is overwritten on a
@@ -20,10 +22,11 @@ type progress struct {
 	out      io.Writer
 	now      func() time.Time
 	terminal bool
-	width    int       // of the terminal, 0 if unknown
-	due      time.Time // of the next update
-	line     string    // the last update
-	visible  int       // how many columns of the terminal's current line are in use
+	width    int           // of the terminal, 0 if unknown
+	due      time.Time     // of the next update
+	logPause time.Duration // before that update, if it is not on a terminal
+	line     string        // the last update
+	visible  int           // how many columns of the terminal's current line are in use
 }
 
 func newProgress(f *cmdutil.Factory) *progress {
@@ -46,7 +49,8 @@ func (p *progress) show(state string) {
 	}
 	switch {
 	case !p.terminal && due:
-		p.due = now.Add(logEvery)
+		p.logPause = min(max(firstLogPause, 2*p.logPause), maxLogPause)
+		p.due = now.Add(p.logPause)
 		p.write(p.line + "\n")
 	case p.terminal && due:
 		p.due = now.Add(redrawEvery)

@@ -37,11 +37,25 @@ func TestProgress(t *testing.T) {
 		p.clear()
 		after(0, "too soon")
 		after(redrawEvery, "too long for the terminal")
-		after(logEvery, "last")
+		after(firstLogPause, "last")
 		p.clear()
 		if out.String() != c.want {
 			t.Errorf("%s: %q, want %q", name, out.String(), c.want)
 		}
+	}
+}
+
+func TestALongWatchLogsFewLines(t *testing.T) {
+	var out strings.Builder
+	now := time.Unix(0, 0)
+	p := progress{out: &out, now: func() time.Time { return now }}
+	for range 15 * 60 {
+		p.show("watching")
+		now = now.Add(time.Second)
+	}
+	lines := strings.Count(out.String(), "\n")
+	if lines != 8 {
+		t.Errorf("%d lines in 15 minutes", lines)
 	}
 }
 
