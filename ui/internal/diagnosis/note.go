@@ -11,6 +11,7 @@ const (
 	NoteLeader       text.Safe = "leader?"
 	NoteStatedLeader text.Safe = "leader"
 	noteAgeUnknown   text.Safe = "age unknown"
+	noteAgeEstimated text.Safe = "age estimated"
 	noteWithinLimit  text.Safe = "within its limit"
 	noteNotRenewed   text.Safe = "not renewed"
 	noteTwoHolders   text.Safe = "two holders?"
@@ -41,7 +42,7 @@ func (c Case) Note() text.Safe {
 	case c.Standing == inspect.Lapsed:
 		return noteNotRenewed
 	case c.Standing == inspect.AgeUnknown && c.Suspicion != Unusual:
-		return noteAgeUnknown
+		return c.noteOnAge()
 	case c.Standing == inspect.WithinLimit && c.Suspicion == Young:
 		return noteWithinLimit
 	case c.losesHolds() && c.TakenOver: // its deadline is in its value, so it has no TTL by design
@@ -60,4 +61,12 @@ func (c Case) Note() text.Safe {
 		return noteData
 	}
 	return noteHeld
+}
+
+// noteOnAge is for a hold that may be older than its limit. Its row may show an estimate.
+func (c Case) noteOnAge() text.Safe {
+	if c.Age.Estimated.IsZero() {
+		return noteAgeUnknown
+	}
+	return noteAgeEstimated
 }

@@ -103,7 +103,8 @@ func (c explainedLock) statedVerdict() text.Safe {
 	isPlainHold := applies || c.Conclusion == inspect.SeemsUndecided && !c.Lock.Muted
 	switch {
 	case c.Standing == inspect.AgeUnknown && (isPlainHold || c.Suspicion == Wanted || c.Suspicion == Renewing):
-		return "is held, and its age is unknown, so it may have passed its stated limit of " + text.Exact(limit)
+		age := words.UncertainAge(c.Age)
+		return "is held, and its age is " + age + ", so it may have passed its stated limit of " + text.Exact(limit)
 	case c.Standing != inspect.WithinLimit || !isPlainHold:
 		return ""
 	case isLimited:

@@ -45,3 +45,12 @@ func TestOnlyAHoldWithinItsLimitIsCalledNormal(t *testing.T) {
 		})
 	}
 }
+
+func TestAnEstimatedAgeIsNotCalledUnknown(t *testing.T) {
+	scene := diagnosistest.New()
+	a := assessment{Standing: inspect.AgeUnknown, Age: inspect.Age{Estimated: diagnosistest.Now.Add(-20 * time.Minute)}}
+	scene.Add("lock:backup", a).Stated = &inspect.Statement{Glob: "lock:backup", MaxHold: time.Hour}
+	s := surveyOf(scene, 14*time.Second, asking("lock:backup"))
+	wantIn(t, string(s.Asked.Note()), "age estimated")
+	wantIn(t, string(s.writer().Explain(*s.Asked).Sentence), "only an estimate", "!unknown")
+}

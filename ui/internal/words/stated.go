@@ -42,9 +42,17 @@ func Stated(l *inspect.Lock, now time.Time) text.Safe {
 	case l.State == inspect.Held && !l.Sure() && l.Stated.IsJob():
 		return stated + "; not checked, since the key may be data"
 	case l.Standing(now) == inspect.AgeUnknown:
-		return stated + "; the age of this hold is unknown"
+		return stated + "; the age of this hold is " + UncertainAge(l.Age(now))
 	}
 	return stated
+}
+
+// UncertainAge follows "its age is", for a hold that may be older than its limit.
+func UncertainAge(a inspect.Age) text.Safe {
+	if a.Estimated.IsZero() {
+		return "unknown"
+	}
+	return "only an estimate"
 }
 
 // statementFor adds the glob, unless that is just the key.
