@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 )
 
@@ -138,6 +139,16 @@ func (p Plan) NeedsGuard() bool {
 	}
 	o := ownerWith(p.from, p.Token)
 	return p.from.Watchable() && o.Expiry.Never && o.Since.IsZero()
+}
+
+// AgeNeedsGuard reports whether only a guard can prove the age of the plan's hold, although it has an expiry.
+func (p Plan) AgeNeedsGuard() bool { return p.Weak && p.from != nil && p.from.mayKeepDeadline() }
+
+// mayKeepDeadline reports whether the next hold may get the same expiry, as with SET NX EXAT. An idle time cannot
+// rule that out, since the new hold may inherit it. A library's own collection always gets a relative TTL.
+func (l *Lock) mayKeepDeadline() bool {
+	isLibraryCollection := l.Type != "string" && l.Library != dialect.Unknown
+	return l.OnRedis() && !l.Expiry.Never && !isLibraryCollection && l.Watchable()
 }
 
 // Watches reports whether a step depends on the plan's guard.

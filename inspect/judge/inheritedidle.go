@@ -40,8 +40,6 @@ func (b *Ballot) mayInheritIdleTime(access time.Time) bool {
 func (c *Case) fillDoubtfulIdle(access time.Time) {
 	l := c.lock
 	tr := c.track
-	isDoubtful := func(b *Ballot) bool { return b.mayInheritIdleTime(access) }
-	l.start.mayInheritIdle = slices.ContainsFunc(c.ballots, isDoubtful)
 	if l.State != Held || l.startSeen() || tr.reset || tr.start[pollWithout] != 0 || tr.tracked.tokenUnknown {
 		return
 	}
@@ -50,7 +48,8 @@ func (c *Case) fillDoubtfulIdle(access time.Time) {
 	if !l.HeldSince.IsZero() && !l.ageAssumed() {
 		known = l.HeldSince
 	}
-	if l.start.mayInheritIdle && known.Sub(since) > evidence.IdleGrain {
+	isDoubtful := func(b *Ballot) bool { return b.mayInheritIdleTime(access) }
+	if known.Sub(since) > evidence.IdleGrain && slices.ContainsFunc(c.ballots, isDoubtful) {
 		l.start.doubtfulIdle = evidence.MomentOf(since)
 	}
 }

@@ -48,9 +48,6 @@ func TestAnIdleTimeThatMayBeInheritedMakesOnlyASuspect(t *testing.T) {
 		if s.now.Sub(a.Age.Since()) < idle-time.Second || a.Age.IsFromIdleTime == c.alarms {
 			t.Errorf("%s: the age is %+v", name, a.Age)
 		}
-		if (l.UnaccessedFor(s.now) > 0) != c.alarms {
-			t.Errorf("%s: it counts as left alone for %v", name, l.UnaccessedFor(s.now))
-		}
 		if l.ProvenAge(s.now).AtLeast > 0 || l.SeenUnrenewedFor(s.now) > 0 {
 			t.Errorf("%s: the idle time counts as proof", name)
 		}

@@ -108,8 +108,6 @@ type lockStart struct {
 	own          bound
 	ownIsMinimum bool
 
-	mayInheritIdle bool // the idle time may hide an acquisition
-
 	source     startSource // of HeldSince
 	hasSource  bool
 	hasReport  bool // there was a [Report], even if it has added nothing to the age

@@ -49,7 +49,8 @@ func TestCheck(t *testing.T) {
 		"not overdue":                 {Conditions{Overdue: true}, lock(time.Hour, 0), NotOverdue},
 		"idle for long enough":        {old, idleForAnHour(replyWithTTL(unique)), AgeUnproven},
 		"granted long ago":            {old, grantedAnHourAgo(unique), Selected},
-		"a constant, left alone":      {old, stored{"a", constant, start.Add(time.Hour), time.Hour}.read(start), Selected},
+		"a constant, left alone":      {old, stored{"a", constant, start.Add(time.Hour), time.Hour}.read(start), AgeUnproven},
+		"a constant, seen to begin":   {old, with(stored{"a", constant, start.Add(time.Hour), 0}.read(start), heldSince(time.Minute, false)), Young},
 		"a constant that is accessed": {old, with(stored{"a", constant, start.Add(time.Hour), 0}.read(start), seenForAnHour), AgeUnproven},
 		"seen for long enough":        {old, with(lock(0, 0), heldSince(time.Hour, true)), Selected},
 		"seen to begin":               {old, with(lock(0, 0), heldSince(time.Minute, false)), Young},
@@ -254,12 +255,13 @@ func TestAWatchCanProveALockOverdue(t *testing.T) {
 
 func TestAConstantValueIsNoOlderThanItsLastRenewal(t *testing.T) {
 	for _, c := range []struct {
-		token   string
+		reply   evidence.Sample
 		renewed time.Duration
 		want    Reason
-	}{{constant, 40 * time.Second, AgeUnproven}, {constant, 2 * time.Minute, Selected}, {unique, 40 * time.Second, Selected}} {
-		l := stored{key: "a", token: c.token, expires: start.Add(time.Hour), idle: time.Hour}.read(start)
-		l.HeldSince, l.Renewals, l.LastRenewal = start.Add(-time.Hour), 9, start.Add(-c.renewed)
+	}{{redissonReply(), 40 * time.Second, AgeUnproven}, {redissonReply(), 2 * time.Minute, Selected}, {replyWithTTL(unique), 40 * time.Second, Selected}} {
+		l := seenAgain(c.reply, 3600)
+		l.Renewals = 9
+		l.LastRenewal = start.Add(-c.renewed)
 		got := Conditions{HeldFor: time.Minute}.Check(l, l.Owners[0], start)
 		if got != c.want {
 			t.Errorf("%+v: reason %d", c, got)
@@ -308,9 +310,31 @@ func TestAHoldWithATTLIsNotRequiredToHaveNone(t *testing.T) {
 	}
 }
 
-func TestAWriteToABatchDoesNotForbidAHoldWithAnExpiry(t *testing.T) {
-	h := shownHold(t, byAge, guardOf(judge.Watching, "a"), stored{key: "a", token: constant, expires: start.Add(time.Hour)})
-	if byAge.Forbids(&h.Plan, inspect.ChangeInBatch) {
-		t.Error("it is forbidden")
+func TestAWriteToABatchForbidsOnlyAHoldWhoseExpiryMayRepeat(t *testing.T) {
+	for l, want := range map[*inspect.Lock]bool{seenAgain(replyWithTTL(constant), 0): true, seenAgain(redissonReply(), 0): false} {
+		plan := planOfHolder(l)
+		if !plan.Weak || byAge.Forbids(&plan, inspect.ChangeInBatch) != want {
+			t.Errorf("a %s is forbidden: %t", l.Type, !want)
+		}
+	}
+}
+
+func TestWhatASecondSightingProves(t *testing.T) {
+	g := &inspect.Group{Endings: inspect.Endings{Released: 50}, Last: start}
+	for name, c := range map[string]struct {
+		lock     *inspect.Lock
+		isProven bool
+	}{
+		"a unique string":            {seenAgain(replyWithTTL(unique), 0), true},
+		"a constant string":          {seenAgain(replyWithTTL(constant), 3600), false},
+		"a library's hash":           {seenAgain(redissonReply(), 3600), true},
+		"a library's hash, accessed": {seenAgain(redissonReply(), 0), false},
+	} {
+		why := byAge.Check(c.lock, c.lock.Owners[0], start)
+		c.lock.Findings = []inspect.Finding{{ID: evidence.FindingOverdue}}
+		isOverdue := c.lock.ProvenOverdue(g, start)
+		if (why == Selected) != c.isProven || isOverdue != c.isProven {
+			t.Errorf("%s: reason %d, overdue %t", name, why, isOverdue)
+		}
 	}
 }

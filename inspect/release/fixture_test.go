@@ -58,6 +58,32 @@ func replyWithTTL(token string) evidence.Sample {
 	return evidence.Sample{Presence: evidence.Present, Life: time.Hour, Reading: reading}
 }
 
+// redissonReply is the reply for a hash whose token repeats, and that expires in an hour.
+func redissonReply() evidence.Sample {
+	hash := dialect.Entry{Key: "a", Type: "hash", Items: []dialect.Item{{Name: unique + ":71", Value: "1"}}}
+	reading := evidence.Decode(hash, dialect.Libraries{})
+	return evidence.Sample{Presence: evidence.Present, Life: time.Hour, Reading: reading}
+}
+
+// sightingMemory is that of an earlier run, which saw each hold an hour ago.
+type sightingMemory struct{ judge.NoMemory }
+
+func (sightingMemory) Since(inspect.ID, string, inspect.Expiry, time.Time) (own, word time.Time) {
+	return start.Add(-time.Hour), start.Add(-time.Hour)
+}
+
+func (sightingMemory) SeenSince(inspect.ID, string, inspect.Expiry, time.Time, bool) time.Time {
+	return start.Add(-time.Hour)
+}
+
+// seenAgain is a lock that has the same value and expiry as an hour ago, and an idle time of so many seconds.
+func seenAgain(reply evidence.Sample, idle uint32) *inspect.Lock {
+	reply.IdleAsked = true
+	reply.Idle = idle
+	reply.Touched = &evidence.Trip{Sent: start, Received: start}
+	return classified(judge.Rules{Memory: sightingMemory{}}, "a", reply)
+}
+
 // grantedAnHourAgo is a lock whose stamp proves its age, but not that it is unrenewed.
 func grantedAnHourAgo(token string) *inspect.Lock {
 	reply := replyWithTTL(token)

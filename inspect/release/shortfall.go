@@ -57,8 +57,9 @@ func (c Conditions) overdueAge(l *inspect.Lock, g *inspect.Group, at time.Time) 
 // that whatever clients do. Any other key must be left alone, as it has been for the limit.
 func keepsSavedAge(l *inspect.Lock, limit time.Duration, at time.Time) bool {
 	isLeftAlone := l.UnaccessedFor(at) >= limit
-	if mayRepeat(l) {
-		return isLeftAlone && !l.Expiry.Never
+	plan := planOfHolder(l)
+	if plan.Weak {
+		return isLeftAlone && !l.Expiry.Never && !plan.AgeNeedsGuard()
 	}
 	return isLeftAlone || !l.Expiry.Never
 }

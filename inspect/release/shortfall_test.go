@@ -23,7 +23,8 @@ func TestTheShortfallOfALockThatLooksOldEnough(t *testing.T) {
 	}{
 		"unique":                   {idleForAnHour(replyWithTTL(unique)), either},
 		"unique, with waiters":     {justAccessed(unique, time.Hour), either},
-		"a constant":               {idleForAnHour(replyWithTTL(constant)), either},
+		"a constant":               {idleForAnHour(replyWithTTL(constant)), onlyWatch},
+		"a library's hash":         {idleForAnHour(redissonReply()), either},
 		"a constant with waiters":  {justAccessed(constant, time.Hour), onlyWatch},
 		"a constant without a TTL": {idleForAnHour(replyWithoutTTL(dialect.Text("a", constant))), onlyWatch},
 		"it expires first":         {justAccessed(unique, limit/2), Shortfall{HeldFor: limit}},

@@ -35,7 +35,7 @@ func TestAnIdleTimePermitsNoReleaseByAge(t *testing.T) {
 	}{
 		"unique":               {harness.UniqueToken, 5 * time.Hour, true},
 		"unique without a TTL": {harness.UniqueToken, 0, true},
-		"a name":               {"web-3:4711", 5 * time.Hour, true},
+		"a name":               {"web-3:4711", 5 * time.Hour, false},
 		"a name without a TTL": {"web-3:4711", 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -65,6 +65,39 @@ func TestTheSecondRunByAgeFreesAUniqueValue(t *testing.T) {
 	s.Backdate(0)
 	harness.WantPrinted(t, s.Run(cleanup...), exit.OK, "lock:a: released")
 	harness.WantCode(t, s.Run(cleanup...), exit.NotThere)
+}
+
+// The next holder may store the same value until the same deadline, and inherit the idle time.
+func TestNoSecondRunByAgeFreesAConstantString(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	for _, selection := range []string{
+		"--match lock:* --if-held-for 1h --yes",
+		"--match lock:* --if-overdue --max-hold lock:*=1h --yes",
+		"lock:a --if-held-for 1h",
+		"lock:a --if-held-for 1h --force",
+	} {
+		s.State = t.TempDir()
+		s.SetSeen("lock:a", "locked", 5*time.Hour)
+		e := s.Run(strings.Fields("release " + selection)...)
+		harness.WantPrinted(t, e, exit.Incomplete, "--if-held-for 1h --watch")
+		harness.WantUnsaid(t, e, "repeat this command")
+		if s.Stored(1, "lock:a") == "" {
+			t.Errorf("%s has released it", selection)
+		}
+	}
+}
+
+// Such a job would free nothing on any night, and waiters hide how old its locks are.
+func TestAWatchByAgeThatIsDeniedWATCHFails(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Do([]int{1}, "SET", "lock:a", "locked", "EX", 3600)
+	s.Do([]int{1}, "ACL", "SETUSER", "default", "-watch")
+	for _, selection := range []string{"--match lock:* --yes", "lock:a"} {
+		e := s.Run(strings.Fields("release --if-held-for 10m --watch " + selection)...)
+		harness.WantPrinted(t, e, exit.Incomplete, "allow WATCH")
+	}
 }
 
 func TestThePrintedWatchByAgeFreesTheLock(t *testing.T) {
