@@ -230,7 +230,7 @@ func newTheme(name string, d Depth) (Theme, error) {
 		"blue": chip("25", "231", "4"), "purple": chip("55", "231", "5"), "grey": chip("240", "231", "8"),
 	}
 	if d == Depth16 { // there are no other shades of the colours of Warn and Alarm
-		t.tags["orange"] = made(s().Bold(true).Underline(true).Foreground(lipgloss.Color(yellow)))
+		t.tags["orange"] = t.Notice // yellow text cannot be read on white
 		t.tags["purple"] = made(s().Bold(true).Underline(true).Foreground(lipgloss.Color("5")))
 	}
 	t.Severe = t.Alarm

@@ -13,7 +13,8 @@ func TestAMarkForBeingOverdueDoesNotPassToTheNextHold(t *testing.T) {
 	holdOf := func(key string, findings ...inspect.Finding) *inspect.Lock {
 		return &inspect.Lock{
 			ID: inspect.ID{Key: key}, State: inspect.Held, Expiry: inspect.Expiry{At: now.Add(time.Hour)},
-			Owners: []inspect.Owner{{Token: "1", Holds: true}}, Findings: findings,
+			Owners: []inspect.Owner{{Token: "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", Holds: true}}, Findings: findings,
+			HeldSince: now.Add(-time.Hour),
 		}
 	}
 	overdue := inspect.Finding{ID: evidence.FindingOverdue}
