@@ -32,7 +32,7 @@ func TestReleaseAsksAboutTheHolder(t *testing.T) {
 		message, audit string
 	}{
 		{": %o", one + gone, exit.OK, 1, "the holder is GONE", `"state":"gone"`},
-		{": %o", one + gone + "--if-held-for 100h", exit.NotThere, 0, "hold time", ""},
+		{": %o", one + gone + "--if-held-for 100h", exit.NotThere, 0, "its age is not proven", ""},
 		{"echo pod/%o", one + gone, exit.NotThere, 0, "ALIVE: pod/web-3", `"state":"alive"`},
 		{"echo pod/%o", "lock:b " + gone, exit.NotThere, 0, "pod/mailer", "pod/(the token)"},
 		{"echo %o $DLOCK_PASSWORD >&2; exit 3", one + gone, exit.NotThere, 0, "code 3", `"state":"unknown"`},
