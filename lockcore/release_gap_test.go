@@ -195,8 +195,10 @@ func TestAClientThatDoesNotQueueGetsItsShare(t *testing.T) {
 				crew := work(t, hold, lockers...)
 				s := b.stranger(t)
 				defer s.close()
+				// A hold that is no longer than the pause between two checks of a gap can pass unnoticed.
+				const strangersHold = 2 * hold
 				var asking sync.WaitGroup
-				asking.Go(func() { s.work("lock:job", hold, crew.stop) })
+				asking.Go(func() { s.work("lock:job", strangersHold, crew.stop) })
 				defer asking.Wait()
 				defer crew.end()
 
