@@ -18,6 +18,7 @@
 //   - attempts.go decides which locks are listed without a quorum, and which tokens are mere attempts then or
 //     in a quarantine, and recovered.go which copies on quarantined nodes are votes.
 //     newlocks.go decides whether a node can vote, and whether new locks can be acquired.
+//   - nodehistory.go has each node's outages, evictions, flushes and gaps.
 //   - nodechanges.go compares each node's sample with its last one. events.go gives each event a [Reason], and
 //     eventtext.go writes its text. Only that file and findingtext.go parse the sentences of stored files.
 //   - polledholds.go observes how a hold ended, and tracedholds.go says that of a traced hold. reacquired.go
