@@ -48,6 +48,8 @@ type Plan struct {
 	Note string
 	// Operator is who executes the plan. The caller may set it, to be reported in the event.
 	Operator string
+	// Reason is why they do. The caller may set it, for its audit log.
+	Reason string
 
 	warningKinds []WarningKind // by index of Warnings
 

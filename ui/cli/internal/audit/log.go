@@ -21,6 +21,7 @@ import (
 	"dlock/inspect/store"
 	"dlock/ui/internal/document"
 	"dlock/ui/internal/holder"
+	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/settings"
 )
 
@@ -49,8 +50,9 @@ type entry struct {
 	Servers []string `json:"servers,omitempty"`
 	DB      int      `json:"db"`
 	Library string   `json:"library"`
-	Owner   *string  `json:"owner"`
-	// TokenSHA256 is the start of the token's hash. The token itself would let any reader of the file release
+	// Owner is the holder as the screen showed it. That can be the whole value, but never a random token.
+	Owner *string `json:"owner"`
+	// TokenSHA256 is the start of the token's hash. A random token itself would let any reader of the file release
 	// the lock. The hash still shows whether two lines, or a line and a known token, have the same holder.
 	TokenSHA256 *string     `json:"token_sha256"`
 	Reason      *string     `json:"reason"`
@@ -125,7 +127,7 @@ type Options struct {
 	Version    string // of dlock
 	Deployment string
 	Command    string
-	Reason     string
+	Reason     string // for the plans that have none
 	Now        func() time.Time
 	Redact     func(string) string // removes dlock's own credentials
 }
@@ -211,7 +213,7 @@ func (log *Log) recordSending(p inspect.Plan) error {
 		return nil
 	}
 
-	rec := log.newEntry(p.ID, p.Library, p.Owner, p.Token, log.options.Now())
+	rec := log.planEntry(&p, log.options.Now())
 	rec.Attempt = new(uuid.NewString())
 	rec.Outcome = outcomeSending
 	rec.Undo = p.Undo
@@ -237,7 +239,7 @@ func (log *Log) RecordResult(r inspect.Result) error {
 	if log == nil {
 		return nil
 	}
-	rec := log.newEntry(r.Plan.ID, r.Plan.Library, r.Plan.Owner, r.Plan.Token, r.At)
+	rec := log.planEntry(&r.Plan, r.At)
 	key := attemptKey{r.Plan.ID, r.Plan.Token}
 	log.mu.Lock()
 	rec.Attempt = document.OrNull(log.attempts[key])
@@ -272,13 +274,8 @@ func (log *Log) RecordNotSent(tried *document.Attempt, at time.Time) error {
 		return nil
 	}
 	l := &tried.Before
-	owner := ""
-	for _, o := range l.Owners {
-		if o.Token == tried.Token {
-			owner = o.Name
-		}
-	}
-	rec := log.newEntry(l.ID, l.Library, owner, tried.Token, at)
+	owner, _ := release.OwnerWith(l, tried.Token)
+	rec := log.newEntry(l.ID, l.Library, shownName(l, owner.Name, tried.Token), tried.Token, at)
 	rec.Outcome = string(tried.Outcome)
 	rec.Detail = document.Text(tried.Detail)
 	if rec.Holder != nil {
@@ -287,10 +284,36 @@ func (log *Log) RecordNotSent(tried *document.Attempt, at time.Time) error {
 	return log.append(rec)
 }
 
+func (log *Log) planEntry(p *inspect.Plan, at time.Time) entry {
+	rec := log.newEntry(p.ID, p.Library, shownName(p.Source(), p.Owner, p.Token), p.Token, at)
+	rec.Reason = cmp.Or(document.Text(p.Reason), rec.Reason)
+	return rec
+}
+
+// shownName is what the screen calls a holder: its name, else its traced address, else "". name is what was parsed
+// from the token. The lock may be nil.
+func shownName(l *inspect.Lock, name, token string) string {
+	c := lockdesc.ClientNamed(name, token)
+	if l != nil {
+		owner, isStored := release.OwnerWith(l, token)
+		if !isStored { // only the user has named it
+			return ""
+		}
+		c = lockdesc.ClientOf(l, &owner)
+	}
+	if c.Identity == lockdesc.ByAddress {
+		return string(c.ID(lockdesc.Format{}))
+	}
+	return c.Name
+}
+
 func (log *Log) newEntry(id inspect.ID, library, owner, token string, at time.Time) entry {
+	if log.options.Redact != nil {
+		owner = log.options.Redact(owner)
+	}
 	isEntryName := dialect.RawRequestFor(id.Key, token) != nil
 	if isEntryName {
-		owner = dialect.LoggedName(log.options.Redact(owner))
+		owner = dialect.LoggedName(owner)
 	}
 	rec := entry{
 		Head:       document.HeadAt(at),
@@ -303,7 +326,7 @@ func (log *Log) newEntry(id inspect.ID, library, owner, token string, at time.Ti
 		Key:        document.KeyOf(id.Key),
 		DB:         id.DB,
 		Library:    document.Prose(library),
-		Owner:      document.Text(OwnerName(owner, token)),
+		Owner:      document.Text(owner),
 		Reason:     document.Text(log.options.Reason),
 		Nodes:      []nodeEntry{},
 	}
@@ -337,7 +360,7 @@ func tokenHash(token string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// OwnerName returns an owner's name as it may be logged: empty if the name is the token.
+// OwnerName returns the name of a holder that was not released, as it may be logged: empty if the name is its token.
 func OwnerName(name, token string) string {
 	if name == token {
 		return ""

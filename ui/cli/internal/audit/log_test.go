@@ -41,7 +41,7 @@ func TestNoIntentNothingSent(t *testing.T) {
 func TestUndoIsOnRecord(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "audit.jsonl")
 	a := &Log{file: logFile{name: file}, options: Options{Now: time.Now}, attempts: make(map[attemptKey]string)}
-	plan := inspect.Plan{Token: "secret-token", Undo: true}
+	plan := inspect.Plan{Token: "secret:5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", Undo: true}
 	if err := a.recordSending(plan); err != nil {
 		t.Fatal(err)
 	}
