@@ -132,8 +132,8 @@ func (p *Plan) warnOfWholeHash() {
 func (p *Plan) warnOfLibrary(l *Lock) {
 	if l.Renewals > 0 && !l.Habits.Recreates {
 		p.warn(WarnOther,
-			fmt.Sprintf("%d %s observed; some libraries recreate the key on the next renewal.",
-				l.Renewals, plural(l.Renewals, "TTL reset", "TTL resets")))
+			fmt.Sprintf("%d %s observed; some libraries recreate the key on the next one.",
+				l.Renewals, plural(l.Renewals, "renewal", "renewals")))
 	}
 	if h := l.Habits; h.Recreates {
 		within := ""

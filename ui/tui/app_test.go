@@ -107,8 +107,8 @@ func TestReleaseFromTheScreen(t *testing.T) {
 		{Node: "n3", Outcome: inspect.OutNotReached, Detail: "timed out", Expiry: in(30 * time.Second)},
 		{Node: "n4", Outcome: inspect.OutCameBack}, {Node: "n5", Outcome: inspect.OutRefused, Detail: "NOPERM \x1b[2J"}}}
 	s.press("j", "j", "X")
-	s.mustShow("lock:search:reindex", `Type "reindex" to confirm:`, "liveness  TTL reset")
-	s.press(strings.Split("reindex", "")...)
+	s.mustShow("lock:search:reindex", `Type "release" to confirm:`, "liveness  renewed")
+	s.press(strings.Split("release", "")...)
 	s.press("tab", "enter")
 	if len(s.source.executed) != 1 || s.source.executed[0].Token != tokenA || s.source.executed[0].ID.Key != "lock:search:reindex" {
 		t.Fatalf("executed %+v", s.source.executed)
@@ -135,7 +135,7 @@ func TestDryRunFromTheScreen(t *testing.T) {
 	s.press("r")
 	s.mustShow("nothing was sent", "typing is ignored here: press esc, then type the confirmation")
 	s.press("esc")
-	s.mustShow(`Type "reindex" to confirm:`)
+	s.mustShow(`Type "release" to confirm:`)
 }
 
 func TestLetterAtTheChoiceOfAHolderIsAnswered(t *testing.T) {
@@ -150,7 +150,7 @@ func TestReleaseIsRecordedByName(t *testing.T) {
 	s := loaded(t, 120, 36, Config{Operator: "ana\x1b", Audit: func(inspect.Result) error { return nil }})
 	s.source.result = inspect.Result{Outcome: inspect.OutReleased}
 	s.press("j", "j", "X")
-	s.press(strings.Split("reindex", "")...)
+	s.press(strings.Split("release", "")...)
 	s.press("tab", "enter")
 	s.mustShow(`Recorded in the audit log as ana\x1b.`, "It is not free yet")
 }

@@ -18,7 +18,7 @@ func TestDetailFoldsTheScriptAway(t *testing.T) {
 
 func TestTheDialogAndThePanelAgreeWhetherAHolderIsAlive(t *testing.T) {
 	t.Parallel()
-	for want, renewals := range map[string]int{"unknown: no renewal observed yet; acquired 2s ago": 0, "TTL reset 1s ago": 3} {
+	for want, renewals := range map[string]int{"unknown: no renewal observed yet; acquired 2s ago": 0, "renewed 1s ago": 3} {
 		l := plainLock("lock:orders:42", "h", time.Minute)
 		l.HeldSince, l.HeldIsMinimum, l.Renewals = ago(2*time.Second), false, renewals
 		if renewals > 0 {

@@ -88,13 +88,13 @@ func TestTheDialogAsksAboutTheHolder(t *testing.T) {
 		source.state = holder.Alive
 		s.now = s.now.Add(time.Second)
 		late := s.app.onKey(draw.Key{Name: "ctrl+r", At: s.now})
-		s.confirm("reindex")
+		s.confirm("release")
 		s.mustShow("holder check still running")
 		if !impatient {
 			s.run(late)
 			s.mustShow("whose holder is ALIVE", "confirm again")
 			s.mustNotShow("enter to release")
-			s.confirm("reindex")
+			s.confirm("release")
 		} else {
 			s.press("enter")
 		}

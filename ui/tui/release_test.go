@@ -50,7 +50,7 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 		s := loaded(t, size.w, size.h, Config{})
 		s.press("j", "j", "X")
 		s.mustShow("Deleting the key")
-		s.press(strings.Split("reindex", "")...)
+		s.press(strings.Split("release", "")...)
 		if got := strings.Contains(s.view(), "enter to release"); got != size.fits {
 			t.Fatalf("%dx%d: armed %v", size.w, size.h, got)
 		}
@@ -65,7 +65,7 @@ func TestReleaseIsReadToTheEndFirst(t *testing.T) {
 		}
 		s.mustShow("until it expires", "to confirm:")
 		s.mustNotShow("enter to release", "no match") // no letters were collected before the field was there
-		s.press(strings.Split("reindex", "")...)
+		s.press(strings.Split("release", "")...)
 		s.press("pgup")
 		if !strings.Contains(s.view(), "enter to release") {
 			t.Fatalf("%dx%d: not armed after everything was read", size.w, size.h)
@@ -92,7 +92,7 @@ func TestReleaseHidesNoFactsBehindItsScript(t *testing.T) {
 		s.source.snap = snap
 		s.load(snap)
 		s.press("down", "X")
-		s.mustShow("holder    worker-7f9c:4411", "liveness  ", `Type "reindex" to confirm:`)
+		s.mustShow("holder    worker-7f9c:4411", "liveness  ", `Type "release" to confirm:`)
 		s.mustNotShow("lock:queue:", "EVAL")
 		s.press("ctrl+d")
 		s.mustShow("lock:queue:{lock:search:reindex}")
@@ -111,7 +111,7 @@ func TestResultOfAReleaseIsNotCutOff(t *testing.T) {
 	for i := range 9 {
 		s.source.result.Nodes = append(s.source.result.Nodes, inspect.NodeOutcome{Node: fmt.Sprint("node", i), Outcome: inspect.OutReleased})
 	}
-	s.press(strings.Split("jjXreindex", "")...)
+	s.press(strings.Split("jjXrelease", "")...)
 	s.press("tab", "enter")
 	s.resize(60, 16)
 	s.mustShow("The lock is free.", "NOT RECORDED: boom", "pgdn more")

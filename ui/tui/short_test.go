@@ -69,7 +69,7 @@ func TestAReleaseShowsItsWarningsAndResultAtEveryHeight(t *testing.T) {
 				}
 			}
 
-			s.press(strings.Split("reindex", "")...)
+			s.press(strings.Split("release", "")...)
 			s.mustShow("enter to release")
 			if strings.Count(s.view(), "does not stop the holder") != 1 {
 				t.Fatalf("%dx%d: want the warning once:\n%s", w, h, s.view())

@@ -140,9 +140,8 @@ func (a Age) Ago() text.Safe {
 // BeforeRelease is [Age.Phrase] for a confirmation. proven is what a release may rely on, which can be less than
 // other screens show: a TTL gives only an estimate, and a new hold can inherit an idle time.
 func (a Age) BeforeRelease(proven Age) text.Safe {
-	const rounding = 2 * time.Second
 	isEstimate := !a.Estimated.IsZero()
-	seemsLonger := !a.Latest.IsZero() && cmp.Or(proven.Latest, a.now).Sub(a.Latest) > rounding
+	seemsLonger := a.exceeds(proven)
 	switch {
 	case proven.IsKnown() && isEstimate:
 		return proven.Phrase() + " (about " + a.elapsed(a.Estimated) + " by " + a.basis() + ")"
@@ -158,12 +157,31 @@ func (a Age) BeforeRelease(proven Age) text.Safe {
 	return "age not proven"
 }
 
-// OfSeveralHolds is [Age.BeforeRelease] for a value that polls cannot tell from that of the next holder.
+// exceeds reports whether the age is known to be longer than one that is proven.
+func (a Age) exceeds(proven Age) bool {
+	const rounding = 2 * time.Second
+	return !a.Latest.IsZero() && cmp.Or(proven.Latest, a.now).Sub(a.Latest) > rounding
+}
+
+// ProvenOrEstimated is [Age.BeforeRelease] with one age: that of the other screens, which is marked unless it is proven.
+func (a Age) ProvenOrEstimated(proven Age) text.Safe {
+	switch {
+	case !a.Estimated.IsZero():
+		return "held for about " + a.elapsed(a.Estimated) + " (estimated from " + a.basis() + ")"
+	case proven.IsKnown() && !a.exceeds(proven):
+		return proven.Phrase()
+	case !a.Latest.IsZero():
+		return "held for about " + a.elapsed(a.Latest) + " (estimated)"
+	}
+	return a.Phrase() + onlyIf(a.IsKnown(), " (estimated)")
+}
+
+// OfSeveralHolds is [Age.ProvenOrEstimated] for a value that polls cannot tell from that of the next holder.
 func (a Age) OfSeveralHolds() text.Safe {
 	if a.IsKnown() && a.Estimated.IsZero() {
 		return a.Phrase() + ", possibly by several holders in turn"
 	}
-	return a.BeforeRelease(Age{})
+	return a.ProvenOrEstimated(Age{})
 }
 
 // basis names what the estimate rests on.

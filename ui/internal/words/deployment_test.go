@@ -100,13 +100,13 @@ func TestOnlyATracedHolderIsAlive(t *testing.T) {
 		traced inspect.HeardClient
 		want   string
 	}{
-		{unique, inspect.HeardClient{}, "TTL reset 4s ago"},
-		{"locked", inspect.HeardClient{}, "TTL reset 4s ago, possibly by a new holder"},
+		{unique, inspect.HeardClient{}, "renewed 4s ago"},
+		{"locked", inspect.HeardClient{}, "renewed 4s ago, possibly by a new holder"},
 		{unique, inspect.HeardClient{Token: unique, Certain: true, At: ago(5 * time.Second)}, "alive: renewed 4s ago"},
-		{unique, inspect.HeardClient{Token: unique, At: ago(5 * time.Second)}, "TTL reset 4s ago"},
-		{unique, inspect.HeardClient{Token: unique, Certain: true, At: ago(time.Minute)}, "TTL reset 4s ago"},
+		{unique, inspect.HeardClient{Token: unique, At: ago(5 * time.Second)}, "renewed 4s ago"},
+		{unique, inspect.HeardClient{Token: unique, Certain: true, At: ago(time.Minute)}, "renewed 4s ago"},
 		{unique, inspect.HeardClient{Token: unique, Certain: true, Closed: true, At: ago(5 * time.Second)},
-			"TTL reset 4s ago, but the holder's connection has closed"},
+			"renewed 4s ago, but the holder's connection has closed"},
 	} {
 		l := &inspect.Lock{
 			ID: inspect.ID{Key: "lock:a"}, State: inspect.Held, Owners: []inspect.Owner{{Token: c.token}},

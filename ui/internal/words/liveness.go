@@ -20,11 +20,11 @@ func signText(l *inspect.Lock, read, now time.Time) text.Safe {
 		if c.Certain && !c.Closed && l.LastRenewal.Sub(c.At) <= tracedRenewal {
 			return "alive: renewed " + Coarse(now, l.LastRenewal) + " ago"
 		}
-		reset := "TTL reset " + Coarse(now, l.LastRenewal) + " ago"
+		renewed := "renewed " + Coarse(now, l.LastRenewal) + " ago"
 		if c.Closed {
-			return reset + ", but the holder's connection has closed"
+			return renewed + ", but the holder's connection has closed"
 		}
-		return reset + onlyIf(repeats(l), ", possibly by a new holder")
+		return renewed + onlyIf(repeats(l), ", possibly by a new holder")
 	case inspect.SignTaken:
 		acquired := lockdesc.AgeOf(l, now).Ago()
 		if restored(l) {

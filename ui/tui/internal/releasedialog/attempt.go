@@ -40,6 +40,8 @@ type attempt struct {
 	firstRead *inspect.Lock
 	evidence  release.Evidence
 	leftOut   release.Reason
+	// expectsRenewal says that the user was shown renewals, so that one more needs no second confirmation.
+	expectsRenewal bool
 	// confirmed is the plan that the user has confirmed, until it is sent.
 	confirmed *inspect.Plan
 
@@ -318,7 +320,7 @@ func (t *attempt) describe(sc *screen.Context, readAt time.Time) (words.Briefing
 	return b, words.Describe(b, new(l.WithoutEstimates(b.Snapshot.At)))
 }
 
-// age is the one that the list and the details show, with how much of it is proven.
+// age is the one that the list and the details show. It says so if that is not proven.
 func (t *attempt) age(b words.Briefing) text.Safe {
 	shown := t.withHistory()
 	switch {
@@ -334,7 +336,7 @@ func (t *attempt) age(b words.Briefing) text.Safe {
 	if t.Plan.NeedsGuard() {
 		return lockdesc.AgeOf(&shown, b.Now).OfSeveralHolds()
 	}
-	return lockdesc.AgeOf(&shown, b.Now).BeforeRelease(lockdesc.AgeOf(&proven, b.Now))
+	return lockdesc.AgeOf(&shown, b.Now).ProvenOrEstimated(lockdesc.AgeOf(&proven, b.Now))
 }
 
 // alive says whether the holder is alive, in the words of the lock list. active reports a renewal

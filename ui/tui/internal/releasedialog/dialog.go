@@ -3,8 +3,9 @@
 // sequence of events.
 //
 // release.go is the state machine of a release, attempt.go that of one lock in it, watch.go that of
-// the watch before a release of a list, and undo.go that of the undo. owner.go keeps the jobs of
-// a running holder out of a release. The other files draw.
+// the watch before a release of a list, and undo.go that of the undo. word.go decides what confirms a release,
+// and reason.go has the field for its reason. owner.go keeps the jobs of a running holder out of a release.
+// The other files draw.
 package releasedialog
 
 import (
@@ -27,6 +28,16 @@ type Dialog struct {
 	release *releaseDialog
 	undo    *undoDialog
 	last    lastRelease
+}
+
+// Setup is what a release dialog needs to know of the view.
+type Setup struct {
+	// Recorded says where a release is recorded, "" if nowhere.
+	Recorded text.Safe
+	// AsksHolders says that there is a holder command.
+	AsksHolders bool
+	// InQuietGroup says that a single lock is one of a large group that may be data, so that its name confirms its release.
+	InQuietGroup bool
 }
 
 // Effect is what the caller has to do after an event. Requests are numbered, so that a late
@@ -82,13 +93,11 @@ func (d *Dialog) TakesText() bool { return d.release != nil && d.release.step ==
 
 // OpenRelease opens the release dialog for locks as they are on the screen. what names a
 // list, such as "3 marked locks", and is "" for a single lock. tokens are the holders that
-// are meant; a lock without one is meant as it is. recorded says where a release is recorded,
-// "" if nowhere, and asksHolders that there is a holder command.
+// are meant; a lock without one is meant as it is.
 func (d *Dialog) OpenRelease(
-	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string,
-	recorded text.Safe, asksHolders bool, now time.Time,
+	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, setup Setup, now time.Time,
 ) Effect {
-	return d.open(len(locks), recorded, asksHolders, func() (*releaseDialog, Effect) {
+	return d.open(len(locks), setup, func() (*releaseDialog, Effect) {
 		return newRelease(what, locks, tokens, now)
 	})
 }
@@ -96,17 +105,14 @@ func (d *Dialog) OpenRelease(
 // OpenReleaseByOwner is OpenRelease for the locks of one holder's name. If that holder is seen running, it
 // keeps them all.
 func (d *Dialog) OpenReleaseByOwner(
-	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string,
-	recorded text.Safe, asksHolders bool, now time.Time,
+	what text.Safe, locks []*inspect.Lock, tokens map[inspect.ID]string, setup Setup, now time.Time,
 ) Effect {
-	return d.open(len(locks), recorded, asksHolders, func() (*releaseDialog, Effect) {
+	return d.open(len(locks), setup, func() (*releaseDialog, Effect) {
 		return newReleaseByOwner(what, locks, tokens, now)
 	})
 }
 
-func (d *Dialog) open(
-	locks int, recorded text.Safe, asksHolders bool, create func() (*releaseDialog, Effect),
-) (e Effect) {
+func (d *Dialog) open(locks int, setup Setup, create func() (*releaseDialog, Effect)) (e Effect) {
 	switch {
 	case locks == 0:
 		return Effect{Refusal: "no locks to release"}
@@ -116,26 +122,19 @@ func (d *Dialog) open(
 		}
 	}
 	d.release, e = create()
-	d.release.recorded = recorded
-	d.release.asksHolders = asksHolders
+	d.release.setup = setup
 	return e
 }
 
 // OpenReleaseByAge opens the release dialog for those of the locks that have been held for some time. It watches
 // them first if the age of none is proven. scope names the locks, such as "lock:orders:*".
 func (d *Dialog) OpenReleaseByAge(
-	scope text.Safe,
-	locks []*inspect.Lock,
-	heldFor time.Duration,
-	recorded text.Safe,
-	asksHolders bool,
-	now time.Time,
+	scope text.Safe, locks []*inspect.Lock, heldFor time.Duration, setup Setup, now time.Time,
 ) Effect {
 	r, e := newReleaseByAge(scope+" held for "+text.Exact(heldFor), locks, heldFor, now)
 	if r != nil {
 		d.release = r
-		r.recorded = recorded
-		r.asksHolders = asksHolders
+		r.setup = setup
 	}
 	return e
 }

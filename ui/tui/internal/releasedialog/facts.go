@@ -283,7 +283,7 @@ func (d *releaseDialog) warnings(sc *screen.Context, p *draw.Page) {
 // outlook says of a list who comes next, and whether the release can be undone.
 func (d *releaseDialog) outlook(sc *screen.Context, p *draw.Page) {
 	ready := d.asked()
-	if d.asksHolders && d.holderCheck == nil {
+	if d.setup.AsksHolders && d.holderCheck == nil {
 		p.Field("liveness", "press ctrl+r to run the holder command for each holder")
 	}
 	switch {
@@ -406,6 +406,7 @@ func (d *releaseDialog) summary() text.Safe {
 	}
 
 	some := func(n int, are text.Safe) text.Safe { return fn.OnlyIf(n > 0, ", "+text.Count(n)+" "+are) }
+	alone += d.leftOutOfList()
 	s := text.Count(released) + " released" +
 		some(gone, "already gone") + some(newHold, "reacquired") + some(alone, "skipped") +
 		some(inFlight, "in flight") + some(waiting, "pending") + some(left, "not released") + "."

@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/internal/draw"
-	"dlock/ui/internal/words"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -40,7 +39,7 @@ func dialogRead(name string, s inspect.Snapshot, err error) dialogStep {
 // each release that is sent against a record of its own: what the newest good
 // read said, when it came, and what was typed since.
 func TestReleaseExhaustively(t *testing.T) {
-	word, _ := words.ArmWord(tuitest.HeldLock(), tuitest.TokenA)
+	const word = releaseWord
 	alphabet := []dialogStep{
 		{"the word", func(d *releaseDialog, now time.Time) Effect {
 			for _, c := range word {

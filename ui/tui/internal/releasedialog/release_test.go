@@ -133,7 +133,7 @@ func TestReleaseReadsAfreshBeforeItAsks(t *testing.T) {
 		t.Fatal("no fresh read was asked for")
 	}
 	r.want(releaseReading)
-	r.typeWord("reindex")
+	r.typeWord("release")
 	if eff := r.key("enter"); eff.Sends() {
 		t.Fatal("sent before the fresh read came")
 	}
@@ -218,7 +218,7 @@ func TestReleaseNeedsTheWordAndEnter(t *testing.T) {
 		t.Fatal("enter after a wrong word is a yes, or closes the dialog")
 	}
 	r.key("ctrl+u")
-	r.typeWord("reindex")
+	r.typeWord("release")
 	if !r.d.armed() {
 		t.Fatal("not armed by the word")
 	}
@@ -254,13 +254,13 @@ func TestReleaseNeedsTheWordAndEnter(t *testing.T) {
 func TestReleaseWordCannotBePasted(t *testing.T) {
 	r := confirming(t)
 	r.wait(time.Second)
-	r.d.onKey(draw.Key{Typed: "reindex", Paste: true, At: r.now})
+	r.d.onKey(draw.Key{Typed: "release", Paste: true, At: r.now})
 	if r.d.typed != "" {
 		t.Fatal("a paste counts as typing")
 	}
 	// A terminal without bracketed paste delivers the lot at once.
 	r.wait(time.Second)
-	for _, c := range "reindex" {
+	for _, c := range "release" {
 		r.keyNow(string(c))
 	}
 	if eff := r.keyNow("enter"); eff.Sends() {
@@ -285,7 +285,7 @@ func TestEarlyTypingIsExplained(t *testing.T) {
 func TestReleaseHearsFastTyping(t *testing.T) {
 	r := confirming(t)
 	r.wait(quiet)
-	for _, c := range "reindex" {
+	for _, c := range "release" {
 		r.keyNow(string(c))
 		r.wait(20 * time.Millisecond)
 	}
@@ -310,11 +310,11 @@ func TestReleaseHearsFastTyping(t *testing.T) {
 
 func TestReleaseCollectsNothingWhileDisarmed(t *testing.T) {
 	r := confirming(t)
-	r.typeWord("rein")
+	r.typeWord("rele")
 	r.now = r.now.Add(reread)
 	r.d.onTick(r.now)
 	r.answer(tuitest.Fresh(2, tuitest.HeldLock()), nil)
-	r.typeWord("reindex")
+	r.typeWord("release")
 	if r.d.typed != "" {
 		t.Fatalf("%q was collected while disarmed", r.d.typed)
 	}
@@ -324,7 +324,7 @@ func TestReleaseCollectsNothingWhileDisarmed(t *testing.T) {
 	if r.d.armed() {
 		t.Fatal("armed by what was typed while disarmed")
 	}
-	r.typeWord("reindex")
+	r.typeWord("release")
 	if !r.d.armed() {
 		t.Fatal("not armed again")
 	}
@@ -367,7 +367,7 @@ func TestReleaseDisarms(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := confirming(t)
-			r.typeWord("reindex")
+			r.typeWord("release")
 			r.key("tab")
 			r.now = r.d.askedAt.Add(reread)
 			if eff := r.d.onTick(r.now); eff.Read == nil {
@@ -394,7 +394,7 @@ func TestReleaseDisarms(t *testing.T) {
 			r.d.step = releaseConfirming
 			r.d.onTick(r.now)
 			r.answer(tuitest.Fresh(5, tuitest.HeldLock()), nil)
-			r.typeWord("reindex")
+			r.typeWord("release")
 			if got := r.d.armed(); got == c.final {
 				t.Fatalf("armed again: %v", got)
 			}
@@ -429,7 +429,7 @@ func TestReleaseOfOneOfSeveralOwners(t *testing.T) {
 	if r.d.single().token != tuitest.TokenB {
 		t.Fatalf("chose %q", r.d.single().token)
 	}
-	r.typeWord("reindex")
+	r.typeWord("release")
 	r.now = r.now.Add(reread)
 	r.d.onTick(r.now)
 	r.answer(tuitest.Fresh(5, split), nil)
@@ -481,7 +481,7 @@ func TestReleaseDryRunSendsNothing(t *testing.T) {
 
 func TestReleaseWithOldFactsReadsFirst(t *testing.T) {
 	r := confirming(t)
-	r.typeWord("reindex")
+	r.typeWord("release")
 	r.key("tab")
 	r.wait(time.Hour) // the program was suspended
 	eff := r.keyNow("enter")
@@ -515,7 +515,7 @@ func TestReleaseNeverSendsUnarmed(t *testing.T) {
 		tuitest.Fresh(5, tuitest.HeldLock()), tuitest.Fresh(3, tuitest.HeldLock()), tuitest.Fresh(2, tuitest.HeldLock()),
 		tuitest.Fresh(5, tuitest.OtherOwner()), tuitest.Fresh(5, split), tuitest.Fresh(5),
 	}
-	keys := []string{"r", "e", "i", "n", "d", "x", "enter", "tab", "esc", "backspace", "ctrl+u", "ctrl+d", "ctrl+y", "down", "q", "pgdown"}
+	keys := []string{"r", "e", "l", "a", "s", "x", "enter", "tab", "esc", "backspace", "ctrl+u", "ctrl+d", "ctrl+y", "down", "q", "pgdown"}
 	rapid.Check(t, func(rt *rapid.T) {
 		start := rapid.SampledFrom([]inspect.Lock{tuitest.HeldLock(), split}).Draw(rt, "start")
 		r := openRig(t, start)
@@ -535,7 +535,7 @@ func TestReleaseNeverSendsUnarmed(t *testing.T) {
 			case 3:
 				r.d.onResult(r.d.single().pending, inspect.Result{Outcome: inspect.OutReleased}, nil, r.now)
 			case 4: // the whole word at human speed
-				for _, c := range "reindex" {
+				for _, c := range "release" {
 					r.key(string(c))
 				}
 				before, eff = r.d.Clone(), Effect{}
@@ -584,7 +584,7 @@ func TestReleaseOfBothOwnersOfASplit(t *testing.T) {
 	for _, k := range []string{"down", "down", "enter"} {
 		r.key(k)
 	}
-	r.typeWord("reindex")
+	r.typeWord("release")
 	r.key("tab")
 	sent := r.key("enter").Send
 	if len(sent) != 2 || sent[0].Plan.Token != tuitest.TokenA || sent[1].Plan.Token != tuitest.TokenB || sent[0].Plan.NoUndo == "" {

@@ -73,7 +73,7 @@ func (r *watchRig) locks() (locks []*inspect.Lock) {
 }
 
 func (r *watchRig) byAge() Effect {
-	return r.OpenReleaseByAge("*", r.locks(), time.Minute, "", false, r.now)
+	return r.OpenReleaseByAge("*", r.locks(), time.Minute, Setup{}, r.now)
 }
 
 func (r *watchRig) perform(e Effect) {
@@ -180,7 +180,7 @@ func TestProvenLocksAreReleasedFirstAndTheRestCanBeWatched(t *testing.T) {
 	r.perform(r.byAge())
 	r.press("w")
 	r.press("backspace")
-	r.mustShow("wanted (has waiters), read", "Afterwards you can watch 2 locks")
+	r.mustShow("wanted (has waiters), read", "1 will be released, and 2 are left out. Afterwards, press w to watch 2 locks")
 	r.mustRelease("old")
 	r.mustShow(":lock wanted and then X", "Press w to watch 2 locks")
 	r.stored["read"] = storedLock{token: "1", ttl: time.Hour, idle: time.Minute}
@@ -260,16 +260,16 @@ func TestListsLeaveOutRenewedHolds(t *testing.T) {
 		"dead": {token: "web-3", ttl: time.Hour}, "known": {token: "web-3", ttl: time.Hour, adjust: renews}, "running": {token: "web-3", ttl: time.Hour},
 	}
 	r := newWatchRig(t, stored)
-	r.perform(r.OpenRelease("marked", r.locks()[:2], nil, "", false, r.now))
+	r.perform(r.OpenRelease("marked", r.locks()[:2], nil, Setup{}, r.now))
 	r.mustShow("skipped: its holder renews it")
 	r.mustRelease("dead")
-	r.perform(r.OpenRelease("", r.locks()[1:2], nil, "", false, r.now))
+	r.perform(r.OpenRelease("", r.locks()[1:2], nil, Setup{}, r.now))
 	r.mustRelease("known")
 
 	stored["new"] = stored["dead"]
 	stored["dead"] = storedLock{token: "web-3", ttl: time.Hour, idle: time.Hour}
 	r = newWatchRig(t, stored)
-	r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now))
+	r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, Setup{}, r.now))
 	r.wait(20 * time.Second)
 	r.mustShow("Watching for locks that are in use")
 	r.stored["running"] = storedLock{token: "web-3", ttl: 2 * time.Hour}
@@ -293,7 +293,7 @@ func TestARunningOwnerKeepsItsHolds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newWatchRig(t, map[string]storedLock{"dead": {token: "web-3", idle: time.Hour}, "job": job})
-			r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now))
+			r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, Setup{}, r.now))
 			c.meanwhile(r)
 			r.OnSnapshot(r.locks(), r.now)
 			delete(r.stored, "next")
@@ -323,7 +323,7 @@ func TestOldHoldsAreReleasedUnlessTheirOwnerIsTraced(t *testing.T) {
 			stored[key] = storedLock{token: "web-3", ttl: time.Hour, idle: 2 * time.Minute}
 		}
 		r := newWatchRig(t, stored)
-		e := r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now)
+		e := r.OpenReleaseByOwner("web-3", r.locks(), nil, Setup{}, r.now)
 		r.perform(e)
 		r.wait(2 * time.Second)
 		r.mustShow("Watching for locks that are in use", "3s left")
@@ -353,7 +353,7 @@ func TestAnOwnerThatIsKnownToRenewNeedsNoWatch(t *testing.T) {
 		"job":    {token: "web-3", idle: 20 * time.Second},
 		"leader": {token: "web-3", ttl: time.Hour, adjust: renews},
 	})
-	r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now))
+	r.perform(r.OpenReleaseByOwner("web-3", r.locks(), nil, Setup{}, r.now))
 	r.mustShow("seems to be RUNNING", "skipped")
 	r.mustKeepAll()
 }
@@ -389,7 +389,7 @@ func TestATraceShowsThatAnOwnerIsRunning(t *testing.T) {
 	const line = `+1700000000.000001 [0 10.0.0.1:1] "SET" "job" "%s" "NX"` + "\r\n"
 	open := func(t *testing.T) (*watchRig, func(owner string)) {
 		r := newWatchRig(t, map[string]storedLock{"dead": {token: "web-3", idle: time.Hour}, "job": {token: "web-3"}})
-		e := r.OpenReleaseByOwner("web-3", r.locks(), nil, "", false, r.now)
+		e := r.OpenReleaseByOwner("web-3", r.locks(), nil, Setup{}, r.now)
 		r.perform(e)
 		return r, func(owner string) { e.Trace.Add(fmt.Sprintf(line, owner)) }
 	}
@@ -418,7 +418,7 @@ func TestATraceShowsThatAnOwnerIsRunning(t *testing.T) {
 
 func TestOnlyRepeatedReadsSpareTheIdleTime(t *testing.T) {
 	r := newWatchRig(t, map[string]storedLock{"old": oldLock})
-	first := r.OpenRelease("", r.locks(), nil, "", false, r.now)
+	first := r.OpenRelease("", r.locks(), nil, Setup{}, r.now)
 	r.perform(first)
 	repeated := r.OnTick(r.now.Add(reread))
 	if first.AsPoll || repeated.Read == nil || !repeated.AsPoll {

@@ -21,7 +21,29 @@ func (d *releaseDialog) leftOutLines() (lines []text.Safe) {
 	return lines
 }
 
-// renderRest names the locks that may be stuck too, and offers to watch them.
+// leftOutOfList counts the locks that have no row.
+func (d *releaseDialog) leftOutOfList() int {
+	n := d.overflow
+	for _, g := range d.leftOut.ByReason() {
+		n += g.Count
+	}
+	return n
+}
+
+// watchOffer says how to watch the locks that may be stuck too, "" if there are none.
+func (d *releaseDialog) watchOffer() text.Safe {
+	if len(d.rest) == 0 {
+		return ""
+	}
+	press := text.Safe("Afterwards, press w")
+	if d.canWatchRest() {
+		press = "Press w"
+	}
+	rest := words.Plural(len(d.rest), "lock", "locks") + " whose age is not proven"
+	return press + " to watch " + rest + ", for about " + text.Exact(d.watch.Conditions.HeldFor) + "."
+}
+
+// renderRest names the locks that may be stuck too.
 func (d *releaseDialog) renderRest(sc *screen.Context, p *draw.Page) {
 	if d.step == releaseDone {
 		renderUndecided(sc, p, d.leftOut.Undecided())
@@ -30,13 +52,6 @@ func (d *releaseDialog) renderRest(sc *screen.Context, p *draw.Page) {
 	if d.overflow > 0 {
 		more := words.Plural(d.overflow, "more lock", "more locks")
 		p.Text(sc.Strong, "The list has no room for "+more+": repeat the command afterwards.")
-	}
-	rest := words.Plural(len(d.rest), "lock", "locks") + " whose age is not proven"
-	switch {
-	case d.canWatchRest():
-		p.Text(sc.Strong, "Press w to watch "+rest+", for about "+text.Exact(d.watch.Conditions.HeldFor)+".")
-	case len(d.rest) > 0:
-		p.Text(sc.Plain, "Afterwards you can watch "+rest+".")
 	}
 }
 
