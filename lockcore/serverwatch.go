@@ -102,9 +102,12 @@ func (w *serverWatch) run() {
 		}
 	}()
 
-	isFirst := true
-	for lastContact := time.Now(); ; isFirst = false {
-		wasPrimary, err := w.connect(ctx, client, isFirst)
+	lastContact := time.Now()
+	// Only a lease that is still valid makes it urgent.
+	mayHaveLease := func() bool { return time.Since(lastContact) < max(l.cfg.ttl, time.Duration(l.longest.Load())) }
+	isUrgent := func() bool { return mayHaveLease() && l.handovers.hasTokens() }
+	for isFirst := true; ; isFirst = false {
+		wasPrimary, err := w.connect(ctx, client, isFirst, isUrgent)
 		if isClientClosed(err) {
 			return
 		}
@@ -113,12 +116,10 @@ func (w *serverWatch) run() {
 		}
 		w.keys.dropEnded()
 
-		// Only a lease that is still valid makes it urgent.
-		outage := time.Since(lastContact)
-		if outage >= max(l.cfg.ttl, time.Duration(l.longest.Load())) || err != nil && !mayPass(err) {
+		if !mayHaveLease() || err != nil && !mayPass(err) {
 			err = l.sleep(ctx, pingAfter)
 		} else {
-			err = l.awaitRedial(ctx, outage)
+			err = l.awaitRedial(ctx, time.Since(lastContact))
 		}
 		if err != nil {
 			return
@@ -127,7 +128,7 @@ func (w *serverWatch) run() {
 }
 
 // connect watches on one connection. It reports whether that has led to the primary.
-func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst bool) (wasPrimary bool, err error) {
+func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst bool, isUrgent func() bool) (wasPrimary bool, err error) {
 	ctx, leave := w.place.take(ctx)
 	defer leave()
 	if ctx.Err() != nil {
@@ -135,7 +136,7 @@ func (w *serverWatch) connect(ctx context.Context, client *redis.Client, isFirst
 	}
 
 	v := w.server.voter()
-	t, err := v.OpenTether(ctx, loginOptions(client, v.Timeout()), max(minPingTimeout, v.Timeout()))
+	t, err := v.OpenTether(ctx, loginOptions(client, v.Timeout()), max(minPingTimeout, v.Timeout()), isUrgent)
 	if err == nil {
 		wasPrimary = w.watchOn(ctx, t, isFirst)
 	} else {

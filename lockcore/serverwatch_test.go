@@ -1,8 +1,10 @@
 package lockcore_test
 
 import (
+	"context"
 	"fmt"
 	"maps"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dlock/lockcore"
+	"dlock/lockcore/node"
 )
 
 func (n *bubbleNode) setInfo(info string) {
@@ -161,4 +164,35 @@ func idleLockerRedials(s *scene) bool {
 	defer s.nodes[0].site.recover()
 	time.Sleep(time.Minute)
 	return dials.Load() > 2*60
+}
+
+// Dials get no reply during the outage, which ends long before a dial's timeout.
+func droppedDialLetsANewClientIn(s *scene) bool {
+	var isDropping atomic.Bool
+	n, err := node.Open("redis://127.0.0.1:1", node.Options{Timeout: time.Second, DialTimeout: time.Second, Dialer: s.droppingDialer(&isDropping)})
+	s.is("the node", err, nil)
+	defer n.Close()
+	l, err := lockcore.New([]*node.Node{n}, s.plan.mutation, tenMinutes)
+	s.is("the Locker", err, nil)
+	defer l.Close()
+	k, err := l.TryAcquire(background, "job")
+	s.is("the lock", err, nil)
+	time.Sleep(2 * time.Second)
+
+	isDropping.Store(true)
+	s.nodes[0].restart(noData)
+	time.Sleep(1500 * time.Millisecond)
+	isDropping.Store(false)
+	return s.grantedTo(s.process(), "job", lockcore.WithWait(time.Second)) && k.Valid()
+}
+
+func (s *scene) droppingDialer(isDropping *atomic.Bool) func(context.Context, string, string) (net.Conn, error) {
+	link := s.newClient().links[0]
+	return func(ctx context.Context, _, _ string) (net.Conn, error) {
+		if isDropping.Load() {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		}
+		return link.connect(ctx)
+	}
 }

@@ -45,12 +45,13 @@ type tetherReply struct {
 }
 
 // OpenTether connects and logs in as a client with these options would, but without [Node.OnConnect]. The connection
-// is closed when ctx ends, when the node is closed, and when a reply takes longer than timeout.
-func (n *Node) OpenTether(ctx context.Context, o *redis.Options, timeout time.Duration) (*Tether, error) {
+// is closed when ctx ends, when the node is closed, and when a reply takes longer than timeout. While isUrgent
+// reports true, it does not wait for a dial that gets no reply, and adds further ones.
+func (n *Node) OpenTether(ctx context.Context, o *redis.Options, timeout time.Duration, isUrgent func() bool) (*Tether, error) {
 	if n.life.Err() != nil {
 		return nil, redis.ErrClosed
 	}
-	conn, err := n.dialDetached(ctx, o)
+	conn, err := n.dialOverlapping(ctx, o, isUrgent)
 	if err != nil {
 		return nil, err
 	}
@@ -74,35 +75,6 @@ func (n *Node) OpenTether(ctx context.Context, o *redis.Options, timeout time.Du
 	}
 	go t.read()
 	return t, nil
-}
-
-// dialDetached returns when ctx ends, even if a program's dialer does not heed it.
-func (n *Node) dialDetached(ctx context.Context, o *redis.Options) (net.Conn, error) {
-	type dialed struct {
-		conn net.Conn
-		err  error
-	}
-	result := make(chan dialed)
-	go func() {
-		// The dialer of a failover client asks the sentinels first.
-		limited, cancel := context.WithTimeout(ctx, 2*n.options.DialTimeout+n.timeout)
-		defer cancel()
-		conn, err := o.Dialer(limited, o.Network, o.Addr)
-		select {
-		case result <- dialed{conn, err}:
-		case <-ctx.Done():
-			if err == nil {
-				_ = conn.Close()
-			}
-		}
-	}()
-
-	select {
-	case d := <-result:
-		return d.conn, d.err
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 }
 
 // lentConn stays open when go-redis closes it.
