@@ -14,6 +14,10 @@ import (
 // A primary of a cluster that has restarted may have lost locks. So it grants none until its uptime
 // exceeds singleLimit. That needs no marker, and so pauses no slot that moves.
 
+// ClusterQuarantine is the uptime from which a cluster's primary grants locks. INFO counts the starts of seconds,
+// so it takes one more to show that singleLimit has elapsed.
+const ClusterQuarantine = singleLimit + time.Second
+
 var (
 	youngAcquireScript = lockScript([]string{"token", "least"}, 4,
 		prelude{always: []string{"floor", "votes", "uptime"}, many: []string{"quiet"}},
@@ -64,7 +68,7 @@ func (y *youngPrimaries) note(uptime time.Duration) {
 	if uptime > singleLimit {
 		return
 	}
-	until := time.Now().Add(singleLimit + time.Second - uptime)
+	until := time.Now().Add(ClusterQuarantine - uptime)
 	for {
 		known := y.until.Load()
 		if known != nil && known.After(until) || y.until.CompareAndSwap(known, &until) {

@@ -15,6 +15,9 @@ const Dlock = "dlock"
 // DlockInDoubt is the owner of a lock that dlock's clients have blocked after a restart.
 const DlockInDoubt = lockcore.DoubtOwner
 
+// DlockClusterQuarantine is the uptime from which a cluster's primary grants locks to dlock's clients.
+const DlockClusterQuarantine = lockcore.ClusterQuarantine
+
 // What dlock's own locks have unless the application chooses otherwise.
 const (
 	DlockPrefix = lockcore.DefaultPrefix

@@ -38,6 +38,7 @@ func (s *Snapshot) rejection(n *NodeStatus) (r Rejection, cause string) {
 		case f.ID == evidence.FindingMisconf && r == RejectsNone:
 			r = RejectsPossibly
 			cause = "disk write failed"
+		case f.ID == evidence.FindingQuarantine && s.Target.Topology == evidence.Cluster: // see quarantineOfCluster
 		case f.ID == evidence.FindingQuarantine, f.ID == evidence.FindingForgot:
 			r = RejectsDlock
 			cause = "quarantine"

@@ -98,6 +98,10 @@ const holdersInQuarantine = "A running holder loses its lock unless a quorum of 
 
 // quarantine finds nodes that are in quarantine, and whether that prevents all grants.
 func (d DeploymentFacts) quarantine(add addFinding, now time.Time) {
+	if d.Topology == evidence.Cluster {
+		d.quarantineOfCluster(add, now)
+		return
+	}
 	inUse := slices.ContainsFunc(d.Servers, func(s ServerFacts) bool { return s.Answers && s.Facts.Marker.There })
 	if !inUse {
 		return
@@ -193,6 +197,36 @@ func (d DeploymentFacts) quarantineAlone(add addFinding, now time.Time) {
 				"Wait: it ends by itself. A running holder keeps its lock if the server still has it, "+
 					"and otherwise tries to put it back.")
 		}
+	}
+}
+
+// quarantineOfCluster finds primaries that have just started. They have no marker, so nothing shows that any client
+// waits for them: the finding has a low severity, and the nodes still count as voting.
+func (d DeploymentFacts) quarantineOfCluster(add addFinding, now time.Time) {
+	mayHaveRunScripts := func(s ServerFacts) bool { return s.Answers && s.Facts.CachedScripts != evidence.Known[int64](0) }
+	if !slices.ContainsFunc(d.Servers, mayHaveRunScripts) {
+		return
+	}
+
+	var young []string
+	last := now
+	for i := range d.Servers {
+		s := &d.Servers[i]
+		end := s.Facts.At.Add(dialect.DlockClusterQuarantine - s.Facts.Uptime.Value)
+		if !s.Answers || !s.Facts.Uptime.Known || !end.After(now) {
+			continue
+		}
+		young = append(young, s.Name)
+		if end.After(last) {
+			last = end
+		}
+	}
+	if len(young) > 0 {
+		add(evidence.FindingQuarantine, Low, young,
+			fmt.Sprintf("%s %s in quarantine (just started) %s, so dlock clients cannot acquire locks there. "+
+				"Other libraries, --trust-restarts and the test lock of doctor --probe ignore the quarantine.",
+				list(young), plural(len(young), "is", "are"), until(last, now)),
+			"Wait: it ends by itself.")
 	}
 }
 

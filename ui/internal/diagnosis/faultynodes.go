@@ -12,10 +12,10 @@ import (
 
 // FaultyNodes has a paragraph for each kind of fault of a Redlock's minority. Those come before any advice about a lock,
 // since they may be its cause. Faults that stop all locking are [Survey.Blockers] instead. A stall that dlock has caused
-// comes first, on any topology.
+// comes first, on any topology, and then a Cluster's quarantine.
 func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 	if !s.judgesNodes() {
-		return s.stallNotices()
+		return append(s.stallNotices(), s.clusterQuarantine()...)
 	}
 	all := append(s.stallNotices(),
 		s.unreachableNodes(),
@@ -25,6 +25,16 @@ func (s *Survey) FaultyNodes(v words.Voice) []text.Safe {
 		ShardsHint(&s.Snapshot),
 	)
 	return slices.DeleteFunc(all, func(paragraph text.Safe) bool { return paragraph == "" })
+}
+
+// clusterQuarantine is no blocker, since the survey cannot tell whether any client waits for it.
+func (s *Survey) clusterQuarantine() (paragraphs []text.Safe) {
+	for _, f := range s.Findings {
+		if f.ID == evidence.FindingQuarantine && s.Target.Topology == inspect.Cluster {
+			paragraphs = append(paragraphs, words.Prose(f.Text+" "+f.Advice))
+		}
+	}
+	return paragraphs
 }
 
 // judgesNodes reports whether the survey is of a Redlock that still has a quorum.
