@@ -9,17 +9,19 @@
 //	defer node.CloseAll(nodes)
 //	inspector := inspect.New(nodes, inspect.Config{}) // scans lock:*; Match selects other keys
 //
-// To list the locks once, call Look, or Get for known keys. Each [Lock] of the [Snapshot] has
-// its holder, its remaining TTL, the nodes that store it, and its status.
+// To list the locks once, call [Inspector.Look], which scans for them. [Inspector.Get] reads known keys
+// without a scan. Each [Lock] of the [Snapshot] has its holder, its remaining TTL, the nodes that store it,
+// and its status. If no node replies, the error wraps [ErrNoNode].
 //
 //	snapshot, err := inspector.Look(ctx)
+//	snapshot, err = inspector.Get(ctx, "lock:orders")
 //
-// To watch them, call Watch. It delivers a snapshot for each refresh until its context ends.
+// To watch them, call [Inspector.Watch]. It delivers a snapshot for each refresh until its context ends.
 //
 //	err = inspector.Watch(ctx, func(snapshot inspect.Snapshot) { … })
 //
-// To release one, make a [Plan] for the token that was read, and execute it. A holder with
-// another token keeps its lock, and the [Result] has each node's outcome.
+// To release one, make a [Plan] for the token that was read, and pass it to [Inspector.Execute].
+// A holder with another token keeps its lock, and the [Result] has each node's outcome.
 //
 //	plan, err := inspect.PlanRelease(*lock, lock.Owners[0].Token)
 //	result := inspector.Execute(ctx, plan, false) // true is a dry run
