@@ -17,11 +17,17 @@ func (l *Locker) TryAcquire(ctx context.Context, resource string, opts ...Option
 }
 
 // Acquire acquires the lock on a resource. It waits until the wait limit is reached (see
-// [WithWait]) or ctx is done, and then returns the error of the last attempt, joined with
-// the cause of ctx if that is done. If ctx ends before a quorum has replied, the error matches
+// [WithWait]) or ctx is done, and then returns the error of the last attempt, which matches
+// ctx.Err() and its cause if ctx is done. If ctx ends before a quorum has replied, the error matches
 // [ErrNoQuorum] too, so test for context.Canceled first. A later deadline of ctx does not extend
 // the wait. ctx applies to the acquisition only: canceling it later does not release the lock.
 func (l *Locker) Acquire(ctx context.Context, resource string, opts ...Option) (*Lock, error) {
+	k, err := l.acquireObserved(ctx, resource, opts...)
+	return k, matchingContext(ctx, err)
+}
+
+// acquireObserved is Acquire for a context that need not be the caller's own.
+func (l *Locker) acquireObserved(ctx context.Context, resource string, opts ...Option) (*Lock, error) {
 	cfg := &l.cfg
 	if len(opts) > 0 {
 		changed := l.cfg.with(opts)
@@ -35,7 +41,7 @@ func (l *Locker) Acquire(ctx context.Context, resource string, opts ...Option) (
 			Resource: resource,
 			Waited:   cfg.now().Sub(asked),
 			Attempts: attempts,
-			Err:      observedError(err),
+			Err:      matchingContext(ctx, observedError(err)),
 		})
 	}
 	return k, err

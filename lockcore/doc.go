@@ -80,7 +80,8 @@
 //
 // Acquire and TryAcquire return a [NotAcquiredError], a [NoQuorumError], or an error
 // that is [ErrExpiredDuringAcquire] or [ErrClosed]; what their context ended with
-// is joined to it, or stands alone if nothing was sent or a quorum had granted. So
+// is joined to it, or stands alone if nothing was sent or a quorum had granted. The error of any
+// call that its context cuts short matches both ctx.Err() and context.Cause(ctx). So
 // context.DeadlineExceeded means the caller's own deadline; a node that did not answer
 // in time is found as node.ErrTimeout. Lost locks have a [LostError], releases that
 // reached too few nodes a [NotReleasedError]. All are found by errors.Is with the

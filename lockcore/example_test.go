@@ -112,3 +112,38 @@ func ExampleLock_Context() {
 	fmt.Println(errors.Is(lock.Err(), lockcore.ErrLost))
 	// Output: true
 }
+
+// A lock passes from one process to another, and is never free in between.
+func ExampleLock_Detach() {
+	nodes, done := exampleNodes()
+	defer done()
+	ctx := context.Background()
+	sender, _ := lockcore.New(nodes, lockcore.WithNodeTimeout(2*time.Second))
+	defer sender.Close()
+	receiver, _ := lockcore.New(nodes, lockcore.WithNodeTimeout(2*time.Second))
+	defer receiver.Close()
+
+	lock, err := sender.Acquire(ctx, "export:7")
+	if err != nil {
+		panic(err)
+	}
+	defer lock.Release(ctx) // does nothing after Detach
+	if err := lock.Detach(); err != nil {
+		panic(err) // the lock was lost
+	}
+
+	// These travel with the job, and must arrive within lock.Remaining().
+	tokenText := lock.Token().String()
+	fence := lock.Fence()
+
+	token, _ := lockcore.ParseToken(tokenText)
+	attached, err := receiver.Attach(ctx, "export:7", token, fence)
+	if err != nil {
+		panic(err)
+	}
+	fmt.Println("sender:", lock.Err())
+	fmt.Println("receiver:", attached.Valid(), attached.Release(ctx))
+	// Output:
+	// sender: lock detached
+	// receiver: true <nil>
+}

@@ -23,7 +23,7 @@ const (
 //
 // Lead releases the lock and returns
 //   - the result of work, which may be nil, if work returns while it is the leader;
-//   - the cause of ctx when ctx is done, joined with any other error of work;
+//   - an error that matches ctx.Err() and its cause when ctx is done, joined with any other error of work;
 //   - [ErrClosed], or an error for an invalid argument;
 //   - a *NoQuorumError if too many nodes reject this client, as for a wrong password:
 //     immediately if no request of this call has succeeded, otherwise after a minute.
@@ -39,7 +39,7 @@ func (l *Locker) Lead(
 		return errNoWork
 	}
 	withFence := func(ctx context.Context, locks []*Lock) error { return work(ctx, locks[0].Fence()) }
-	return l.lead(ctx, name, withFence, opts)
+	return matchingContext(ctx, l.lead(ctx, name, withFence, opts))
 }
 
 func (l *Locker) lead(ctx context.Context, name string, work task, opts []Option) error {
@@ -109,7 +109,7 @@ func (l *Locker) campaign(ctx context.Context, cfg *config, name string, readFir
 		Resource: name,
 		Waited:   cfg.now().Sub(asked),
 		Attempts: attempts,
-		Err:      observedError(err),
+		Err:      matchingContext(ctx, observedError(err)),
 	})
 	return k, err
 }

@@ -81,7 +81,7 @@ func (m *mailbox) take(buffer []event) []event {
 
 // listen has handovers to this token posted to the mailbox.
 func (a *attempt) listen() {
-	a.locker.handovers.register(a.entry.token, func(node int, fence int64) {
+	a.locker.handovers.register(a, func(node int, fence int64) {
 		a.box.post(event{node: node, pushed: true, vote: vote{verdict: granted, fence: fence}})
 	})
 }

@@ -30,12 +30,17 @@ type Observer struct {
 	// long it took, err what it returned.
 	Renewed func(resource string, took time.Duration, err error)
 	// Ended is called once for each lock that was held: cause is
-	// ErrReleased or a *LostError, held the time from grant to end.
+	// ErrReleased, ErrDetached or a *LostError, held the time from grant to end.
 	Ended func(resource string, held time.Duration, cause error)
 	// ReleaseFailed is called once with the error of Release for a lock that has ended
 	// with ErrReleased, which Ended reports before any node has replied. A *LostError
 	// means that only the release has found the lock lost. It is not called for ReleaseToken.
 	ReleaseFailed func(resource string, err error)
+	// NodeFailed is called once when a node stops replying to requests or rejects the login, even if
+	// the others are a quorum. NodeReturned is called once when it replies again. The servers of a cluster
+	// are reported separately. Both are called in the background, and only for an Observer of the whole Locker.
+	NodeFailed   func(NodeError)
+	NodeReturned func(node string)
 }
 
 // Acquisition is how an Acquire ended.
@@ -47,7 +52,7 @@ type Acquisition struct {
 	// back what it had because votes were split or nodes out of reach.
 	Attempts int
 	// Err is what Acquire returned, nil for a grant. If its context was canceled before a
-	// quorum had replied, it is only the cause of that, without ErrNoQuorum.
+	// quorum had replied, it matches only the context's error and its cause, and not ErrNoQuorum.
 	Err error
 }
 
@@ -72,6 +77,12 @@ func (all observers) with(o Observer) observers {
 		}
 		if same(earlier.ReleaseFailed, o.ReleaseFailed) {
 			o.ReleaseFailed = nil
+		}
+		if same(earlier.NodeFailed, o.NodeFailed) {
+			o.NodeFailed = nil
+		}
+		if same(earlier.NodeReturned, o.NodeReturned) {
+			o.NodeReturned = nil
 		}
 	}
 	// Several Acquires may add to those of the Locker at a time.
@@ -154,6 +165,18 @@ func (all observers) releaseFailed(k *Lock, err error) {
 			}
 		}
 	})
+}
+
+// nodeChanged reports that a node has failed, or has returned if failure is nil.
+func (all observers) nodeChanged(name string, failure error) {
+	for _, o := range all {
+		switch {
+		case failure != nil && o.NodeFailed != nil:
+			o.NodeFailed(NodeError{Node: name, Err: failure})
+		case failure == nil && o.NodeReturned != nil:
+			o.NodeReturned(name)
+		}
+	}
 }
 
 const (

@@ -31,6 +31,7 @@ type pipeliner struct {
 	reloadGuard  *restartGuard // nil for none, see guardFor
 	single       *singleServer // nil for none
 	borrowedPool *borrowedPool // nil for none
+	health       *nodeHealth   // nil for none
 	full         int           // fullPipe for this node
 	batchSize    atomic.Int32  // calls that one command may carry
 	// checkIn must succeed once before anything is sent; nil if it has, or need not.
@@ -309,6 +310,7 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 	ctx := pl.limit.start(carried(fresh), start, limit)
 	if checkIn := p.checkIn.Load(); checkIn != nil {
 		if err := (*checkIn)(ctx); err != nil {
+			p.health.note(start, err)
 			for _, c := range fresh {
 				c.done("", false, err)
 			}
@@ -323,6 +325,7 @@ func (p *pipeliner) flush(pl *pipeline, limit time.Duration) {
 	}
 	p.exec(ctx, pl, pl.batches)
 	p.observe(start, time.Now(), !node.Classify(pl.batches[0].cmd.Err()).Unanswered())
+	p.health.note(start, pl.batches[0].cmd.Err())
 
 	if len(fresh) == 1 && pl.batches[0].cmd.Err() == nil {
 		p.reopen(pl)

@@ -80,15 +80,19 @@ func (k *Lock) AwaitRelease(ctx context.Context) error {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, kept.Within)
+	limited, cancel := context.WithTimeout(ctx, kept.Within)
 	defer cancel()
-	round := k.failedRelease.awaitRetries(ctx)
+	round := k.failedRelease.awaitRetries(limited)
 	for i, a := range round.got {
 		if a != nil && a.err == nil {
 			k.locker.voters[i].unreleased.Store(nil)
 		}
 	}
-	return k.releaseError(round)
+	err = k.releaseError(round)
+	if errors.Is(err, ErrNotReleased) {
+		return cutShort(ctx, err)
+	}
+	return err
 }
 
 // awaitRetries returns each node's last reply.

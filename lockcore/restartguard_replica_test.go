@@ -47,7 +47,7 @@ func TestAWriteBehindARejectedCheckInBarsTheVoter(t *testing.T) {
 		"release":  func(e *borrowedEndpoint) *call { return e.entry("job").call(releaseScript) },
 		"possible handover": func(e *borrowedEndpoint) *call {
 			waiter := e.entry("handed")
-			e.locker.handovers.register(waiter.token, func(int, int64) {})
+			e.locker.handovers.register(&attempt{entry: waiter}, func(int, int64) {})
 			e.must(e.Old.Set(t.Context(), waiter.keys[0], waiter.token, 0).Err())
 			return e.acquireCall(e.entry("handed"))
 		},

@@ -48,10 +48,10 @@ func (a *attempt) mayClaim(now time.Time) bool {
 func (k *Lock) acceptHandovers() {
 	att := k.attempt
 	if !att.mustClaim() {
-		k.locker.handovers.register(att.entry.token, func(int, int64) {})
+		k.locker.handovers.register(att, func(int, int64) {})
 		return
 	}
-	k.locker.handovers.register(att.entry.token, func(node int, _ int64) { k.claimOn(node) })
+	k.locker.handovers.register(att, func(node int, _ int64) { k.claimOn(node) })
 	for i := range att.ballots {
 		// The message may have gone to the attempt's handler, which is no longer read.
 		if att.contended && att.ballots[i].awaitsHandover() {

@@ -68,8 +68,11 @@ func withCause(ctx context.Context, err error) error {
 		return err
 	}
 	cause := context.Cause(ctx)
-	if errors.Is(err, cause) {
-		return err
+	if !errors.Is(err, cause) {
+		err = fmt.Errorf("%w (%w)", err, cause)
 	}
-	return fmt.Errorf("%w (%w)", err, cause)
+	if !errors.Is(err, ctx.Err()) {
+		err = fmt.Errorf("%w (%w)", err, ctx.Err())
+	}
+	return err
 }

@@ -4,17 +4,19 @@
 //
 // No record has a password, or a token, with which a reader could release the lock.
 //
-// Each record has the attribute "lock", and a failure has "reason". The messages and their
+// Each record has the attribute "lock" or "node", and a failure has "reason". The messages and their
 // other attributes are:
 //
 //	lock acquired, lock not acquired             waited, attempts
 //	lock renewed, lock not renewed               took
 //	lock released, lock lost                     held, unless the release found the loss
+//	lock detached                                held
 //	lock attempt rejected, lock release failed
+//	lock node failed, lock node returned         once for each outage of a node
 //
 // "lock released" means that the program gave up the lock, so "lock release failed" or "lock lost"
-// can follow it. These three are written in the background, and can be missing if the program
-// exits at once. ReleaseToken writes no record.
+// can follow it. These three, "lock detached" and the records of nodes are written in the background,
+// and can be missing if the program exits at once. ReleaseToken writes no record.
 package locklog
 
 import (
@@ -31,13 +33,13 @@ import (
 // Renewals and single attempts have the level debug. Grants, releases and a lock that
 // another client holds have info, node failures have warn, and a lost lock has error.
 func Observer(logger *slog.Logger) lockcore.Observer {
-	log := func(level slog.Level, message, resource string, err error, more ...slog.Attr) {
+	log := func(level slog.Level, message string, subject slog.Attr, err error, more ...slog.Attr) {
 		to := cmp.Or(logger, slog.Default())
 		ctx := context.Background()
 		if !to.Enabled(ctx, level) {
 			return
 		}
-		attrs := append([]slog.Attr{slog.String("lock", resource)}, more...)
+		attrs := append([]slog.Attr{subject}, more...)
 		if err != nil {
 			// The text alone: the error's fields have the holder's token, and a handler may print them.
 			attrs = append(attrs, slog.String("reason", err.Error()))
@@ -47,7 +49,7 @@ func Observer(logger *slog.Logger) lockcore.Observer {
 
 	return lockcore.Observer{
 		Refused: func(resource string, reason error) {
-			log(slog.LevelDebug, "lock attempt rejected", resource, reason)
+			log(slog.LevelDebug, "lock attempt rejected", lock(resource), reason)
 		},
 		Acquired: func(a lockcore.Acquisition) {
 			level := slog.LevelInfo
@@ -56,7 +58,7 @@ func Observer(logger *slog.Logger) lockcore.Observer {
 				level = levelOf(a.Err, slog.LevelInfo)
 				message = "lock not acquired"
 			}
-			log(level, message, a.Resource, a.Err, slog.Duration("waited", a.Waited), slog.Int("attempts", a.Attempts))
+			log(level, message, lock(a.Resource), a.Err, slog.Duration("waited", a.Waited), slog.Int("attempts", a.Attempts))
 		},
 		Renewed: func(resource string, took time.Duration, err error) {
 			level := slog.LevelDebug
@@ -68,19 +70,24 @@ func Observer(logger *slog.Logger) lockcore.Observer {
 			if err != nil && !errors.Is(err, context.Canceled) {
 				level = levelOf(err, slog.LevelDebug)
 			}
-			log(level, message, resource, err, slog.Duration("took", took))
+			log(level, message, lock(resource), err, slog.Duration("took", took))
 		},
 		Ended: func(resource string, held time.Duration, cause error) {
 			level := slog.LevelError
 			message := "lock lost"
-			if errors.Is(cause, lockcore.ErrReleased) {
+			switch {
+			case errors.Is(cause, lockcore.ErrReleased):
 				level = slog.LevelInfo
 				message = "lock released"
 				cause = nil
-			} else if isEndedByProgram(cause) {
+			case errors.Is(cause, lockcore.ErrDetached):
+				level = slog.LevelInfo
+				message = "lock detached"
+				cause = nil
+			case isEndedByProgram(cause):
 				level = slog.LevelWarn
 			}
-			log(level, message, resource, cause, slog.Duration("held", held))
+			log(level, message, lock(resource), cause, slog.Duration("held", held))
 		},
 		ReleaseFailed: func(resource string, err error) {
 			level := slog.LevelWarn
@@ -89,10 +96,18 @@ func Observer(logger *slog.Logger) lockcore.Observer {
 				level = slog.LevelError
 				message = "lock lost"
 			}
-			log(level, message, resource, err)
+			log(level, message, lock(resource), err)
+		},
+		NodeFailed: func(failure lockcore.NodeError) {
+			log(slog.LevelWarn, "lock node failed", slog.String("node", failure.Node), failure)
+		},
+		NodeReturned: func(node string) {
+			log(slog.LevelInfo, "lock node returned", slog.String("node", node), nil)
 		},
 	}
 }
+
+func lock(resource string) slog.Attr { return slog.String("lock", resource) }
 
 func isEndedByProgram(cause error) bool {
 	lost, ok := errors.AsType[*lockcore.LostError](cause)
@@ -102,7 +117,8 @@ func isEndedByProgram(cause error) bool {
 // levelOf is calm for a failure that healthy programs have or that gets a record of its own.
 func levelOf(err error, calm slog.Level) slog.Level {
 	usualErrors := []error{
-		lockcore.ErrNotAcquired, lockcore.ErrReleased, lockcore.ErrLost, lockcore.ErrClosed, context.Canceled,
+		lockcore.ErrNotAcquired, lockcore.ErrReleased, lockcore.ErrDetached, lockcore.ErrLost, lockcore.ErrClosed,
+		context.Canceled,
 	}
 	for _, usual := range usualErrors {
 		if errors.Is(err, usual) && !errors.Is(err, lockcore.ErrNoQuorum) {

@@ -81,6 +81,12 @@ func TestTheLifeOfALock(t *testing.T) {
 	_ = k.Release(ctx)
 	log.await(t, `INFO msg="lock released" lock=job held=`, token)
 
+	if k, err = l.Acquire(ctx, "handed on"); err != nil {
+		t.Fatal(err)
+	}
+	_ = k.Detach()
+	log.await(t, `INFO msg="lock detached" lock="handed on" held=`, k.Token().String())
+
 	if k, err = l.Acquire(ctx, "job"); err != nil {
 		t.Fatal(err)
 	}
@@ -224,4 +230,31 @@ func TestLevels(t *testing.T) {
 			t.Errorf("want %s: %s", c.level, line)
 		}
 	}
+}
+
+func TestAFailedMinorityIsLogged(t *testing.T) {
+	ctx := t.Context()
+	log := make(records, 100)
+	servers := labtest.Start(t, lab.Config{Nodes: 3, Kind: lab.Process})
+	l, err := lockcore.Open(servers.URLs(), lockcore.WithTTL(time.Hour), lockcore.WithNodeTimeout(time.Minute), lockcore.WithObserver(log.observer(t)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = l.Close() }()
+	k, err := l.Acquire(ctx, "job")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	third := servers.Nodes()[2]
+	if err := third.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	_ = k.Extend(ctx)
+	log.await(t, `WARN msg="lock node failed" node=n3 reason=`, k.Token().String())
+	if err := third.Restart(ctx, false); err != nil {
+		t.Fatal(err)
+	}
+	_ = k.Extend(ctx)
+	log.await(t, `INFO msg="lock node returned" node=n3`, k.Token().String())
 }

@@ -159,7 +159,7 @@ func (m *Metrics) renewed(resource string, took time.Duration, err error) {
 func (m *Metrics) ended(resource string, held time.Duration, cause error) {
 	g := m.groupOf(resource)
 	m.hold.WithLabelValues(g).Observe(held.Seconds())
-	if !errors.Is(cause, lockcore.ErrReleased) {
+	if !errors.Is(cause, lockcore.ErrReleased) && !errors.Is(cause, lockcore.ErrDetached) {
 		m.losses.WithLabelValues(g, lossReason(cause)).Inc()
 	}
 }
@@ -179,7 +179,7 @@ func outcome(err error, done string) string {
 		return done
 	case errors.Is(err, lockcore.ErrLost):
 		return "lost"
-	case errors.Is(err, lockcore.ErrReleased):
+	case errors.Is(err, lockcore.ErrReleased), errors.Is(err, lockcore.ErrDetached):
 		return "released"
 	case errors.Is(err, lockcore.ErrNotAcquired):
 		return "not_acquired"
