@@ -31,6 +31,9 @@ type serverEvent struct {
 	cause func(ctx context.Context, s stage) error
 	// aftermath lengthens the time for which the jobs are observed.
 	aftermath time.Duration
+	// newcomersAfter, unless 0, replaces the rivals by new clients, which start from that time into the event. Each
+	// long job then has its own prefix, so that no other job's client can start the quarantine for it.
+	newcomersAfter time.Duration
 }
 
 var serverEvents = []serverEvent{
@@ -46,6 +49,8 @@ var serverEvents = []serverEvent{
 	{name: "CLIENT KILL", setUp: oneServer(), cause: closeConnections},
 	{name: "CLIENT KILL, one free place", setUp: oneServer(), cause: limitConnections(func(used int) int { return used + 1 })},
 	{name: "CLIENT KILL, two per client", setUp: oneServer(), cause: limitConnections(func(int) int { return 2 * survivalClients })},
+	{name: "dropped packets, no data", setUp: oneServer(), cause: crashSilently, newcomersAfter: 2 * time.Second},
+	{name: "crash, loading for 33 s", setUp: slowLoadingServer, before: saveSlowKeys, cause: crashAndLoadSlowly, newcomersAfter: 31 * time.Second},
 }
 
 // stage is the servers of one event.
@@ -54,6 +59,7 @@ type stage struct {
 	primary      *lab.Node
 	operator     *redis.Client // of the primary
 	sentinelAddr string        // "" for a single server
+	ttl          time.Duration
 }
 
 func oneServer(args ...string) func(*testing.B) stage {
@@ -70,7 +76,7 @@ func behindSentinel(b *testing.B) stage {
 
 func newStage(b *testing.B, servers *lab.Lab, sentinelAddr string) stage {
 	primary := servers.Nodes()[0]
-	return stage{servers: servers, primary: primary, operator: labtest.Client(b, primary), sentinelAddr: sentinelAddr}
+	return stage{servers: servers, primary: primary, operator: labtest.Client(b, primary), sentinelAddr: sentinelAddr, ttl: survivalTTL}
 }
 
 // close frees the servers before the next iteration. The benchmark's cleanup reports a failure.

@@ -17,7 +17,8 @@ import (
 // renewingLibrary is a lock library as a long job uses it. A contestant's locks are too short for a renewal.
 type renewingLibrary struct {
 	name string
-	open func(stage) (renewingClient, error)
+	// open takes the prefix of dlock's keys. The peers have no key that their locks share.
+	open func(s stage, prefix string) (renewingClient, error)
 }
 
 var renewingLibraries = []renewingLibrary{
@@ -46,12 +47,12 @@ func (h renewedHold) keep(ctx context.Context) {
 	h.release()
 }
 
-func openRenewingDlock(s stage) (renewingClient, error) {
+func openRenewingDlock(s stage, prefix string) (renewingClient, error) {
 	url := s.primary.URL()
 	if s.sentinelAddr != "" {
 		url = "redis+sentinel://" + s.sentinelAddr + "/" + primaryName
 	}
-	locks, err := lockcore.Open([]string{url}, lockcore.WithTTL(survivalTTL))
+	locks, err := lockcore.Open([]string{url}, lockcore.WithTTL(s.ttl), lockcore.WithPrefix(prefix))
 	if err != nil {
 		return renewingClient{}, err
 	}
@@ -66,7 +67,7 @@ func openRenewingDlock(s stage) (renewingClient, error) {
 	return renewingClient{acquire: acquire, close: func() { _ = locks.Close() }}, nil
 }
 
-func openRenewingRedsync(s stage) (renewingClient, error) {
+func openRenewingRedsync(s stage, _ string) (renewingClient, error) {
 	options := &redis.UniversalOptions{Addrs: []string{s.primary.Addr()}}
 	if s.sentinelAddr != "" {
 		options = &redis.UniversalOptions{Addrs: []string{s.sentinelAddr}, MasterName: primaryName}
@@ -75,7 +76,7 @@ func openRenewingRedsync(s stage) (renewingClient, error) {
 	locks := redsync.New(goredis.NewPool(client))
 
 	acquire := func(ctx context.Context, name string) (renewedHold, error) {
-		mutex := locks.NewMutex(name, redsync.WithExpiry(survivalTTL))
+		mutex := locks.NewMutex(name, redsync.WithExpiry(s.ttl))
 		if err := mutex.LockContext(ctx); err != nil {
 			return renewedHold{}, err
 		}
@@ -84,7 +85,7 @@ func openRenewingRedsync(s stage) (renewingClient, error) {
 		renewalsEnded := make(chan struct{})
 		go func() {
 			defer close(renewalsEnded)
-			renewRedsync(work, stop, mutex)
+			renewRedsync(work, stop, mutex, s.ttl)
 		}()
 		release := func() {
 			stop()
@@ -98,18 +99,18 @@ func openRenewingRedsync(s stage) (renewingClient, error) {
 
 // renewRedsync is the watchdog that redsync lacks. Like dlock's, it renews at a third of the TTL,
 // and retries after an error until the lease is over.
-func renewRedsync(work context.Context, stop context.CancelFunc, mutex *redsync.Mutex) {
+func renewRedsync(work context.Context, stop context.CancelFunc, mutex *redsync.Mutex, ttl time.Duration) {
 	expiry := time.AfterFunc(time.Until(mutex.Until()), stop)
 	defer expiry.Stop()
 
-	pause := survivalTTL / 3
+	pause := ttl / 3
 	for sleep(work, pause) == nil {
 		isExtended, err := mutex.ExtendContext(work)
 		_, isLost := errors.AsType[*redsync.ErrTaken](err)
 		switch {
 		case isExtended:
 			expiry.Reset(time.Until(mutex.Until()))
-			pause = survivalTTL / 3
+			pause = ttl / 3
 		case isLost:
 			stop()
 		default:
@@ -119,7 +120,7 @@ func renewRedsync(work context.Context, stop context.CancelFunc, mutex *redsync.
 }
 
 // openRenewingRueidislock has the options of openRueidislock.
-func openRenewingRueidislock(s stage) (renewingClient, error) {
+func openRenewingRueidislock(s stage, _ string) (renewingClient, error) {
 	options := rueidis.ClientOption{InitAddress: []string{s.primary.Addr()}, ForceSingleClient: true}
 	if s.sentinelAddr != "" {
 		options = rueidis.ClientOption{InitAddress: []string{s.sentinelAddr}}
@@ -127,7 +128,7 @@ func openRenewingRueidislock(s stage) (renewingClient, error) {
 	}
 	locks, err := rueidislock.NewLocker(rueidislock.LockerOption{
 		ClientOption:   options,
-		KeyValidity:    survivalTTL,
+		KeyValidity:    s.ttl,
 		KeyMajority:    1,
 		NoLoopTracking: true,
 		TryNextAfter:   commandLimit,

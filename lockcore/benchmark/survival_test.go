@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"dlock/lockcore"
 )
 
 const (
@@ -20,6 +22,9 @@ const (
 	// survivalClients counts the holder and the rival of each long job, and the short jobs.
 	survivalClients = 2*longJobs + shortJobs
 	jobPause        = 100 * time.Millisecond
+	// newcomers is how many new clients want each long job's lock, if the event has any. They start newcomerPause apart.
+	newcomers     = 8
+	newcomerPause = 300 * time.Millisecond
 )
 
 // BenchmarkSurvival counts what each of the serverEvents costs healthy holders: how many are told that
@@ -79,7 +84,7 @@ func playAllEvents(b *testing.B, library renewingLibrary) []damage {
 			time.Sleep(time.Duration(i) * time.Second)
 
 			var err error
-			open := func() (renewingClient, error) { return library.open(stages[i]) }
+			open := func(prefix string) (renewingClient, error) { return library.open(stages[i], prefix) }
 			results[i], err = play(b.Context(), open, event, stages[i])
 			if err != nil {
 				b.Errorf("%s: %v", event.name, err)
@@ -90,13 +95,23 @@ func playAllEvents(b *testing.B, library renewingLibrary) []damage {
 	return results
 }
 
+type opener func(prefix string) (renewingClient, error)
+
+// prefixOf returns the key prefix of a long job. Higher numbers are the short jobs.
+func (e serverEvent) prefixOf(job int) string {
+	if e.newcomersAfter == 0 {
+		return lockcore.DefaultPrefix
+	}
+	return fmt.Sprint("app", job, ":")
+}
+
 // play starts the jobs, causes the event, and counts the damage.
-func play(ctx context.Context, open func() (renewingClient, error), event serverEvent, s stage) (damage, error) {
+func play(ctx context.Context, open opener, event serverEvent, s stage) (damage, error) {
 	w := new(workload)
 	ctx, cancel := context.WithCancel(ctx)
 	defer w.close(cancel)
-	for range survivalClients {
-		client, err := open()
+	for i := range survivalClients {
+		client, err := open(event.prefixOf(i / 2))
 		if err != nil {
 			return damage{}, err
 		}
@@ -104,19 +119,23 @@ func play(ctx context.Context, open func() (renewingClient, error), event server
 	}
 
 	w.startShortJobs(ctx)
+	if err := w.runEarlierJobs(ctx); err != nil {
+		return damage{}, err
+	}
 	time.Sleep(time.Second)
 	if event.before != nil {
 		if err := event.before(ctx, s); err != nil {
 			return damage{}, err
 		}
 	}
-	if err := w.startLongJobs(ctx); err != nil {
+	if err := w.startLongJobs(ctx, event); err != nil {
 		return damage{}, err
 	}
 	if d := w.damage(); d.stopped+d.overlaps > 0 {
 		return damage{}, errors.New("a lock was lost before the event")
 	}
 
+	w.startNewcomers(ctx, open, event)
 	if err := event.cause(ctx, s); err != nil {
 		return damage{}, err
 	}
@@ -162,21 +181,59 @@ func (w *workload) noteGrant(job int) {
 	w.lastGrant[job] = time.Now()
 }
 
-// startLongJobs spaces the holders, so that an event meets each at another point between two renewals.
-func (w *workload) startLongJobs(ctx context.Context) error {
+// runEarlierJobs has each holder use a lock once, so that a snapshot has what its library keeps on a server.
+func (w *workload) runEarlierJobs(ctx context.Context) error {
 	for i := range longJobs {
-		name := fmt.Sprint("long:", i)
+		hold, err := w.clients[2*i].acquire(ctx, fmt.Sprint("earlier:", i))
+		if err != nil {
+			return err
+		}
+		hold.release()
+	}
+	return nil
+}
+
+func longJobName(job int) string { return fmt.Sprint("long:", job) }
+
+// startLongJobs spaces the holders, so that an event meets each at another point between two renewals.
+func (w *workload) startLongJobs(ctx context.Context, event serverEvent) error {
+	for i := range longJobs {
+		name := longJobName(i)
 		hold, err := w.clients[2*i].acquire(ctx, name)
 		if err != nil {
 			return err
 		}
 		w.holds = append(w.holds, hold)
 		w.running.Go(func() { hold.keep(ctx) })
-		w.running.Go(func() { w.contend(ctx, w.clients[2*i+1], name, hold) })
+		if event.newcomersAfter == 0 {
+			w.running.Go(func() { w.contend(ctx, w.clients[2*i+1], name, hold) })
+		}
 		time.Sleep(survivalTTL / 3 / longJobs)
 	}
 	time.Sleep(survivalTTL / 3 / longJobs / 2)
 	return nil
+}
+
+// startNewcomers starts clients that have never reached the server, as scheduled jobs do.
+func (w *workload) startNewcomers(ctx context.Context, open opener, event serverEvent) {
+	if event.newcomersAfter == 0 {
+		return
+	}
+	for job, hold := range w.holds {
+		for i := range time.Duration(newcomers) {
+			w.running.Go(func() {
+				// rueidislock cannot be opened while its server is down.
+				for pause := event.newcomersAfter + i*newcomerPause; sleep(ctx, pause) == nil; pause = jobPause {
+					client, err := open(event.prefixOf(job))
+					if err == nil {
+						w.contend(ctx, client, longJobName(job), hold)
+						client.close()
+						return
+					}
+				}
+			})
+		}
+	}
 }
 
 // contend waits for a lock, and counts an overlap if its holder has not been stopped by then.
@@ -220,7 +277,7 @@ func (w *workload) close(stopJobs context.CancelFunc) {
 // forgetfulLocks is a library without a server, whose losses a test decides.
 type forgetfulLocks struct{ held sync.Map }
 
-func (f *forgetfulLocks) open() (renewingClient, error) {
+func (f *forgetfulLocks) open(string) (renewingClient, error) {
 	return renewingClient{acquire: f.acquire, close: func() {}}, nil
 }
 
