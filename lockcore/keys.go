@@ -41,13 +41,13 @@ func ParseFence(value string) (fence, sinceMs int64, ok bool) {
 }
 
 // IsMarker reports whether a value is one that the scripts write under a node's
-// marker: when the node was first met and the longest time to live that it was
-// asked for, both as decimal milliseconds, and its server's run id, which may be
+// marker: its state and the longest time to live that the node was
+// asked for, both as decimal numbers, and its server's run id, which may be
 // empty.
 func IsMarker(value string) bool {
-	birth, rest, _ := strings.Cut(value, " ")
+	state, rest, _ := strings.Cut(value, " ")
 	longest, _, found := strings.Cut(rest, " ")
-	_, err1 := strconv.ParseUint(birth, 10, 63)
+	_, err1 := strconv.ParseUint(state, 10, 63)
 	_, err2 := strconv.ParseUint(longest, 10, 63)
 	return found && err1 == nil && err2 == nil
 }

@@ -115,9 +115,12 @@ func (a *attempt) missedAny() bool {
 	return false
 }
 
-// putBackState is what a holder knows of putting its entry back on one node. Only steps
-// of the node's sequencer use it.
+// putBackState is what a holder knows of putting its entry back on one node.
 type putBackState struct {
+	// confirmedBy is the last run of a single server that is known to have had the entry. Lock.mu guards it.
+	confirmedBy string
+
+	// Only steps of the node's sequencer use these.
 	putBack bool          // the entry was put back at least once
 	evicted time.Duration // how long after the grant the node first looked evicted; 0 if it does not
 }

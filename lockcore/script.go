@@ -4,6 +4,7 @@ import (
 	"crypto/sha1"
 	"embed"
 	"encoding/hex"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -49,17 +50,30 @@ type luaScript struct {
 	many       *luaScript // the same for many calls in one run
 }
 
-// body is the text of script files, one after the other.
+// body is the text of script files, one after the other, with the shared definitions that they use.
 func body(files ...string) string {
-	var text string
-	for _, f := range files {
-		b, err := scriptFiles.ReadFile("script/" + f + ".lua")
-		if err != nil {
-			panic(err) // a file that is embedded is there
+	var text strings.Builder
+	undefined := sharedDefinitions()
+	for _, file := range files {
+		source := readScript(file)
+		isUsed := func(d sharedDefinition) bool { return d.isUsedIn(source) }
+		for _, d := range undefined {
+			if isUsed(d) {
+				text.WriteString(d.source)
+			}
 		}
-		text += string(b)
+		undefined = slices.DeleteFunc(undefined, isUsed)
+		text.WriteString(source)
 	}
-	return text
+	return text.String()
+}
+
+func readScript(file string) string {
+	source, err := scriptFiles.ReadFile("script/" + file + ".lua")
+	if err != nil {
+		panic(err) // a file that is embedded is there
+	}
+	return string(source)
 }
 
 func newScript(assemble func() string) *luaScript {
@@ -91,7 +105,7 @@ func lockScript(own []string, terms int, once prelude, each ...string) *luaScrip
 	const keys, sharedTerms = "LOCK, FENCE, QUEUE, WAIT", "LIFE, TTL, WINDOW, CHANNEL"
 	params := strings.Join(own, ", ")
 	s := newScript(func() string {
-		return "local CLOCK, QUIET\n" +
+		return "local CLOCK, QUIET, SERVER\n" +
 			"local KEYS, ARGV, redis, string = KEYS, ARGV, redis, string\n" +
 			localsOf("KEYS", keys+", MARKER") + localsOf("ARGV", params+", "+sharedTerms) +
 			body(once.always...) + body(each...)
@@ -100,7 +114,7 @@ func lockScript(own []string, terms int, once prelude, each ...string) *luaScrip
 	s.terms = terms
 
 	s.many = newScript(func() string {
-		return "local CLOCK, QUIET\n" +
+		return "local CLOCK, QUIET, SERVER\n" +
 			// A global costs a look-up each time.
 			"local KEYS, ARGV, redis, string, pcall, type = KEYS, ARGV, redis, string, pcall, type\n" +
 			"local CALLS, " + sharedTerms + " = tonumber(ARGV[1]), unpack(ARGV, 2, 5)\n" +

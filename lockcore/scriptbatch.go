@@ -98,7 +98,7 @@ func (b *scriptBatch) prepare(ctx context.Context, whole bool) {
 	args = b.appendKeys(args)
 	t := &first.entry.terms
 	terms := [...]any{&t.life, &t.ttl, &first.window, first.channel}
-	numbers := first.script.own - 1
+	numbers := first.script.own - 1 - len(first.args)
 	termCount := first.script.terms
 	if b.plain() {
 		numbers = 0
@@ -160,13 +160,13 @@ func (b *scriptBatch) plain() bool {
 	return true
 }
 
-// own appends the call's token and the first of its numbers to args.
+// own appends the call's token, the first of its numbers, and its other arguments to args.
 func (c *call) own(args []any, numbers int) []any {
 	args = append(args, &c.entry.token)
 	for i := range numbers {
 		args = append(args, &c.numbers[i])
 	}
-	return args
+	return append(args, c.args...)
 }
 
 // refused reports whether the server has rejected a command of many calls. It checks all keys of a

@@ -15,10 +15,10 @@ import (
 //
 //   - checkIn for a new connection, and exec for a pipeline, stop the grants of a restarted server (singlecheckin.go).
 //   - follow and awaitMarking begin, waive and end its quarantine (singlereview.go).
-//   - renew and reinstateForRelease put a holder's entry back (singlereinstate.go).
+//   - renew and reinstateForRelease put a holder's entry back (singlereinstate.go, singleprimary.go).
 //   - noteHolder and noteWaiter start the watch, by which a Locker notices a restart at once (serverwatch.go).
 //
-// model/single.pml and model/reinstate.pml check the rules.
+// The models single, loading, reinstate and replaced check the rules.
 
 const (
 	// singleLimit is the longest TTL that a single node's quarantine outlasts. One twelve-hour
@@ -28,12 +28,12 @@ const (
 	singleQuarantineWait = singleLimit + time.Second
 )
 
-// serverState is what the last check-in has shown.
+// serverState is what the last check-in has shown. It decides how scripts are sent; see protection for what that achieves.
 type serverState int32
 
 const (
-	// stateProtected: the marker decides whether the server grants locks.
-	stateProtected serverState = iota
+	// stateMarkerInUse: no check-in has shown a reason to doubt the marker, so it decides whether the server grants locks.
+	stateMarkerInUse serverState = iota
 	// stateUnchecked: the check-in has failed for a reason that may pass, so the marker may be outdated.
 	// Each pipeline repeats it, and no grant counts until it succeeds.
 	stateUnchecked
@@ -77,8 +77,9 @@ type singleServer struct {
 	// isProbing is set for the Locker of a probe, whose TTL says nothing about the locks in use.
 	isProbing atomic.Bool
 
-	watch    serverWatch
-	renewals earlyRenewals
+	watch      serverWatch
+	renewals   earlyRenewals
+	directInfo sharedInfo
 }
 
 // hasSingleMarker reports whether the nodes are one server that has a marker. A cluster has none: it
@@ -90,6 +91,7 @@ func hasSingleMarker(nodes []*node.Node, cfg *config) bool {
 func newSingleServer(l *Locker) *singleServer {
 	s := &singleServer{locker: l}
 	s.renewals.locker = l
+	s.directInfo.turn = make(chan struct{}, 1)
 	s.watch.server = s
 	s.watch.reviewed = make(chan struct{}, 1)
 	s.watch.keys.added = make(chan struct{}, 1)
@@ -120,6 +122,8 @@ func (s *singleServer) noteHolder(k *Lock) {
 	}
 	if k.attempt.adopted {
 		s.locker.sawMarker(k.cfg.ttl) // as the reply to an acquire would have shown
+	} else {
+		k.noteConfirmation(s.votingRun())
 	}
 	k.untracked.Store(k.cfg.watchdog)
 	s.watch.start(k.cfg)
@@ -147,26 +151,55 @@ func (s *singleServer) noteQuarantined(a *attempt) {
 func (s *singleServer) hasSeenMarker() bool { return s.locker.longest.Load() > 0 }
 
 // longestLease is the TTL that a quarantine must outlast, as far as this Locker knows.
-func (s *singleServer) longestLease() time.Duration {
+func (s *singleServer) longestLease() time.Duration { return min(s.longestKnownTTL(), singleLimit) }
+
+// longestKnownTTL is that of this Locker and of the markers that it has seen.
+func (s *singleServer) longestKnownTTL() time.Duration {
 	longest := time.Duration(s.locker.longest.Load())
 	if longest == 0 || !s.isProbing.Load() {
 		longest = max(longest, s.locker.cfg.ttl)
 	}
-	return min(longest, singleLimit)
+	return longest
+}
+
+// protection is which losses of data start a single server's quarantine.
+type protection int
+
+const (
+	// protectionUnknown: an ACL denies the check-in, so it has shown nothing.
+	protectionUnknown protection = iota
+	// protectionNone: the marker's key cannot be used.
+	protectionNone
+	// protectionEmptyRestart: without a run ID, only a missing marker shows a loss.
+	protectionEmptyRestart
+	// protectionFull: the run ID shows each restart and failover.
+	protectionFull
+)
+
+func (s *singleServer) protection() protection {
+	switch state := s.state(); {
+	case state == stateCheckInDenied:
+		return protectionUnknown
+	case state.omitsMarker():
+		return protectionNone
+	case s.known.load() == "":
+		return protectionEmptyRestart
+	}
+	return protectionFull
 }
 
 // Unprotected says in one sentence for each cause what the quarantine of a single server does not cover for
 // this user. Call it after a first acquisition, which finds that out even if an ACL denies the lock.
 // It returns nothing for several nodes, for a cluster, and with [WithDurable].
 func (l *Locker) Unprotected() []string {
-	s := l.single
-	switch {
-	case s == nil || s.state() == stateCheckInDenied:
+	if l.single == nil {
 		return nil
-	case s.omitsMarker():
+	}
+	switch l.single.protection() {
+	case protectionNone:
 		return []string{"the key " + l.marker + " is denied, in another slot, or has another value, " +
 			"so a held lock can be granted again after any restart or failover"}
-	case s.known.load() == "":
+	case protectionEmptyRestart:
 		return []string{"INFO is denied or has no run ID, " +
 			"so a held lock can be granted again after a failover or a restart from a snapshot"}
 	}

@@ -82,7 +82,7 @@ func (s *singleServer) checkIn(conn checkInConn) error {
 	case keys == nil:
 		s.rejectMarker()
 	default:
-		s.become(stateProtected)
+		s.become(stateMarkerInUse)
 	}
 	s.noteRun(run)
 	return nil
@@ -216,7 +216,7 @@ func (s *singleServer) verifyCheckIn(checkIn *redis.Cmd, sentIn serverState, bat
 	case err == nil && sentIn.omitsMarker():
 		// A proxy sends a script without keys to any of its shards, so another run ID shows no change.
 	case err == nil:
-		s.become(stateProtected)
+		s.become(stateMarkerInUse)
 		s.noteRun(run)
 	case rejectsMarker(err):
 		s.rejectMarker()
@@ -227,7 +227,7 @@ func (s *singleServer) verifyCheckIn(checkIn *redis.Cmd, sentIn serverState, bat
 	case node.Classify(err) == node.Forbidden:
 		s.become(stateCheckInDenied)
 	case sentIn == stateUnchecked:
-		s.become(stateProtected) // a server that never runs the check-in is used without it
+		s.become(stateMarkerInUse) // a server that never runs the check-in is used without it
 	}
 }
 

@@ -8,14 +8,19 @@ import (
 // A single server grants nothing in its quarantine. So a holder whose lease is still valid may put back an entry
 // that the server has lost, and go on. script/reinstate.lua has the conditions that the server checks.
 
-var reinstateScript = lockScript([]string{"token", "fence", "held", "silence"}, 2, prelude{},
+var reinstateScript = lockScript([]string{"token", "fence", "held", "silence", "confirmed_by"}, 2, prelude{},
 	"common", "confirm", "reinstate")
+
+// anyServer stands for the silence of reinstate.lua if the server need not prove that it is still the primary.
+const anyServer = -time.Millisecond
 
 var errUnsuspended = errors.New("lacks the lock, and has rejected the restart check")
 
 // renew is renewOn for a single server.
 func (s *singleServer) renew(k *Lock, e *entry, attaching bool, done func(answer)) {
 	s.voter().extend(e, k.Fence(), false, func(a answer) {
+		s.noteReply(k, a)
+
 		// A token alone, as in Attach, may have been released long ago.
 		if attaching || !s.mayHaveLost(k, a) {
 			done(a)
@@ -34,6 +39,43 @@ func (s *singleServer) renew(k *Lock, e *entry, attaching bool, done func(answer
 			s.reinstate(k, a, s.silence(k), finish)
 		})
 	})
+}
+
+// noteReply remembers which run of the server has confirmed the entry. If that run lacks it later, it was deleted.
+func (s *singleServer) noteReply(k *Lock, a answer) {
+	switch {
+	case a.err != nil || a.standing != isOurs:
+	case a.abstains:
+		k.noteConfirmation(a.run)
+	default:
+		k.noteConfirmation(s.votingRun())
+	}
+}
+
+// votingRun is the run that grants locks, whose replies do not name it. It is "" while the server is changing:
+// a late reply of the earlier run must not keep the entry from returning to the next one.
+func (s *singleServer) votingRun() string {
+	known := s.known.load() // first, since the review of a quarantine sets it
+	if known != s.latest.load() || s.locker.admissions[0].running.Load() {
+		return ""
+	}
+	return known
+}
+
+// noteConfirmation ignores a run that is "".
+func (k *Lock) noteConfirmation(run string) {
+	if run == "" {
+		return
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.attempt.ballots[0].confirmedBy = run
+}
+
+func (k *Lock) confirmingRun() string {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.attempt.ballots[0].confirmedBy
 }
 
 // mayHaveLost reports whether the reply to a renewal can be that of a server which has lost the entry.
@@ -64,7 +106,7 @@ func (s *singleServer) reinstateForRelease(k *Lock, a answer, repeat func(), don
 		done(a)
 		return
 	}
-	s.reinstate(k, a, 0, func(got answer) { // no new lease begins, so any server will do
+	s.reinstate(k, a, anyServer, func(got answer) { // no new lease begins
 		if got.err == nil && got.standing == isOurs {
 			repeat()
 		} else {
@@ -82,15 +124,33 @@ func (s *singleServer) reinstate(k *Lock, missed answer, silence time.Duration, 
 
 	held := elapsed(k.granted, k.cfg.now()).Milliseconds()
 	request := k.attempt.entry.call(reinstateScript, k.attempt.fence, held, silence.Milliseconds())
+	request.args = []any{k.confirmingRun()}
 	s.voter().setExpiry(request, func(got answer) {
+		s.noteReply(k, got)
 		mayReturnLater := missed.standing == isMissing && missed.fence <= k.attempt.fence
 		switch {
 		case got.err == nil && got.standing == isOurs || mayPass(got.err):
 			done(got)
+		case got.err == nil && got.standing == needsPrimaryProof && silence != anyServer:
+			asked := time.Now()
+			s.locker.background.Go(func() { s.reinstateOnPrimary(k, missed, silence, asked, done) })
 		case s.state() == stateUnchecked && mayReturnLater:
 			done(answer{err: errUnsuspended}) // the quarantine has yet to begin
 		default:
 			done(missed)
 		}
 	})
+}
+
+// reinstateOnPrimary is reinstate for a server on which a script may not run INFO.
+func (s *singleServer) reinstateOnPrimary(k *Lock, missed answer, silence time.Duration, asked time.Time, done func(answer)) {
+	isPrimary, err := s.isStillPrimary(silence, asked)
+	switch {
+	case err != nil:
+		done(answer{err: err})
+	case isPrimary && k.lasting():
+		s.reinstate(k, missed, anyServer, done)
+	default:
+		done(missed)
+	}
 }

@@ -1,6 +1,7 @@
 package lockcore_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -51,6 +52,7 @@ func releaseReportsALoss(s *scene) bool { return s.loseJob().Release(background)
 func deletionIsHidden(s *scene) bool {
 	h := s.holdJob()
 	s.nodes[0].redis.Del(h.Key())
+	lockcore.ReinstateLate(h.Lock)
 	return h.Release(background) == nil
 }
 
@@ -58,7 +60,76 @@ func deletionInQuarantineIsUndone(s *scene) bool {
 	h := s.loseJob()
 	s.is("the renewal", h.Extend(background), nil)
 	s.nodes[0].redis.Del(h.Key())
+	lockcore.ReinstateLate(h.Lock)
 	return h.goesOn()
+}
+
+// deleteJob deletes the keys that match *job*, and so the server's record of what it has confirmed.
+func (s *scene) deleteJob() {
+	for _, key := range s.nodes[0].redis.Keys() {
+		if strings.Contains(key, "job") {
+			s.nodes[0].redis.Del(key)
+		}
+	}
+}
+
+func deletionByPatternIsUndone(s *scene) bool {
+	h := s.loseJob()
+	s.is("the renewal", h.Extend(background), nil)
+	s.deleteJob()
+	return h.goesOn()
+}
+
+func TestNoEntryReturnsToARunThatHasConfirmedIt(t *testing.T) {
+	t.Parallel()
+	// A new client takes a promoted server without a marker for one that has lost its data.
+	flush := func(s *scene) {
+		s.nodes[0].setInfo(promoted)
+		s.nodes[0].redis.FlushAll()
+		if s.granted("other", 0) {
+			t.Error("the flush has started no quarantine")
+		}
+	}
+	for name, confirmAndDelete := range map[string]func(s *scene) jobHolder{
+		"by a put-back": func(s *scene) jobHolder {
+			h := s.loseJob()
+			s.is("the renewal", h.Extend(background), nil)
+			s.deleteJob()
+			return h
+		},
+		"by a renewal in quarantine": func(s *scene) jobHolder {
+			h := s.holdJob()
+			s.nodes[0].restart(s.nodes[0].save())
+			h.reconnect()
+			s.is("the renewal", h.Extend(background), nil)
+			s.deleteJob()
+			return h
+		},
+		"by the grant": func(s *scene) jobHolder {
+			h := s.holdJob()
+			flush(s)
+			return h
+		},
+		"by a renewal after a quarantine": func(s *scene) jobHolder {
+			h := s.holdJob(tenMinutes)
+			s.nodes[0].restart(s.nodes[0].save())
+			h.reconnect()
+			time.Sleep(time.Minute)
+			s.is("the renewal", h.Extend(background), nil)
+			flush(s)
+			return h
+		},
+	} {
+		for _, end := range []func(*lockcore.Lock, context.Context) error{(*lockcore.Lock).Extend, (*lockcore.Lock).Release} {
+			playRestarts(t, 1, nil, func(s *scene) {
+				h := confirmAndDelete(s)
+				s.is("the request after a confirmation "+name, end(h.Lock, background), lockcore.ErrLost)
+				if s.carrying(h.Lock) > 0 {
+					t.Errorf("confirmed %s: the entry is back", name)
+				}
+			})
+		}
+	}
 }
 
 func forceReleaseIsUndone(s *scene) bool {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -27,8 +26,9 @@ const (
 	// holderGrace is how long a server stays without a marker. Holders reconnect
 	// every resubscribePause, and only they can tell an emptied server from a new one.
 	holderGrace = 300 * time.Millisecond
-	// suspendedBirth is that of a marker which suspend.lua has taken out of use.
-	suspendedBirth = 1
+	// holderReturn is the part of a quarantine that no uptime replaces while a lease may be valid. A server
+	// accepts no entry while it loads its data, so connected holders need this time to put theirs back.
+	holderReturn = 2 * time.Second
 	// reviewAgain stands for the rest of a quarantine if the marker or the server has changed during a review.
 	reviewAgain = -time.Millisecond
 )
@@ -95,10 +95,12 @@ func (s *singleServer) review() (left time.Duration, err error) {
 
 	switch {
 	case seen.marker.valid:
-		// A birth in the future shows that the server's clock has been set back.
-		left, err = s.replaceMarker(seen, min(s.birthAfter(seen), seen.now()))
+		s.locker.sawMarker(seen.marker.Longest)
+		next := s.stateAfter(seen)
+		next.since = min(next.since, seen.now()) // a start in the future shows that the server's clock has been set back
+		left, err = s.replaceMarker(seen, next)
 	case s.wasEmptied(seen):
-		left, err = s.replaceMarker(seen, seen.now())
+		left, err = s.replaceMarker(seen, quarantinedSince(seen.now()))
 	}
 	if err == nil && left != reviewAgain {
 		s.known.seen.Store(seen.run)
@@ -107,28 +109,37 @@ func (s *singleServer) review() (left time.Duration, err error) {
 	return left, err
 }
 
-// birthAfter returns when the quarantine of a node with a marker has begun, or 0 if it has none.
-func (s *singleServer) birthAfter(seen sighting) int64 {
-	birth := seen.marker.birth()
-	isSuspended := birth == suspendedBirth
+// stateAfter decides whether a node with a marker votes, or since when it is in quarantine.
+func (s *singleServer) stateAfter(seen sighting) markerState {
+	state := seen.marker.state
+	isSuspended := state.phase == phaseSuspended
 	isSameRun := seen.run == seen.marker.Run || seen.run == "" || seen.marker.Run == ""
 	// A suspended marker shows that the first client after the restart did not trust it.
 	if !isSuspended && (isSameRun || s.locker.cfg.trustRestarts) {
-		return birth
+		return state
 	}
 
 	if seen.wasPromoted() && s.provesLossless(seen) {
 		if isSuspended {
-			return 0
+			return markerState{phase: phaseVoting}
 		}
-		return birth
+		return state
 	}
 
 	// The uptime counts, unless another server may have granted locks until now.
 	if seen.mayBePromoted() || s.knewAnotherRun(seen) {
-		return seen.now()
+		return quarantinedSince(seen.now())
 	}
-	return seen.now() - min(seen.uptime(), 2*singleLimit).Milliseconds()
+	return quarantinedSince(seen.now() - s.creditFor(seen.uptime()))
+}
+
+// creditFor returns how many ms of the quarantine a server's uptime replaces. model/loading.pml checks it.
+func (s *singleServer) creditFor(uptime time.Duration) int64 {
+	length := quarantineEnd(0, s.longestLease().Milliseconds())
+	if uptime < s.longestKnownTTL() {
+		length = max(0, length-holderReturn.Milliseconds())
+	}
+	return min(uptime.Milliseconds(), length)
 }
 
 func (s *singleServer) knewAnotherRun(seen sighting) bool {
@@ -179,7 +190,7 @@ func (s *singleServer) markAsNew(lock string, ttl time.Duration) error {
 		}
 	}
 
-	_, err = s.swapMarker(seen, fmt.Sprint(0, ttl.Milliseconds(), " ", seen.run))
+	_, err = s.swapMarker(seen, formatMarker(markerState{phase: phaseVoting}, ttl.Milliseconds(), seen.run))
 	return err
 }
 
@@ -253,30 +264,27 @@ func (v voter) readInfo(keys []string) (string, error) {
 	if err != nil || infoField(info, "run_id") != "" {
 		return info, err
 	}
-
-	ctx, cancel := context.WithTimeout(context.Background(), v.DialTimeout()+v.Timeout())
-	defer cancel()
-	info, err = v.Client().Info(ctx).Result()
-	return info, passRefusal(err)
+	return v.readDirectInfo()
 }
 
-// replaceMarker records a birth and the present run, and ends a quarantine that is over.
-func (s *singleServer) replaceMarker(seen sighting, birth int64) (left time.Duration, err error) {
-	s.locker.sawMarker(seen.marker.Longest)
+// replaceMarker records a state and the present run, and ends a quarantine that is over.
+func (s *singleServer) replaceMarker(seen sighting, next markerState) (left time.Duration, err error) {
 	longest := seen.marker.Longest.Milliseconds()
-	if birth != 0 {
+	if next.phase == phaseQuarantined {
 		longest = s.longestLease().Milliseconds() // the marker may be older than the TTLs that this Locker knows
-		left = time.Duration(max(0, quarantineEnd(birth, longest)-seen.now())) * time.Millisecond
+		left = time.Duration(max(0, quarantineEnd(next.since, longest)-seen.now())) * time.Millisecond
 	}
 	if left == 0 {
-		birth = 0
+		next = markerState{phase: phaseVoting}
+		// A quarantine limits the marker's TTL, and most renewals record none. creditFor needs it after the next restart.
+		longest = max(longest, time.Duration(s.locker.longest.Load()).Milliseconds())
 	}
 
 	run := seen.run
-	if run == "" && seen.marker.birth() != suspendedBirth {
+	if run == "" && seen.marker.state.phase != phaseSuspended {
 		run = seen.marker.Run // for the clients that may run INFO
 	}
-	written, err := s.swapMarker(seen, fmt.Sprint(birth, longest, " ", run))
+	written, err := s.swapMarker(seen, formatMarker(next, longest, run))
 	if !written {
 		return reviewAgain, err
 	}

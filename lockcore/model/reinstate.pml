@@ -5,6 +5,7 @@
  * definitions adds something that ends a hold behind its holder's back:
  *
  *   FORCED     an operator force-releases the lock, or deletes its key
+ *   BY_PATTERN an operator deletes the lock's key with its counter and its record
  *   FOREIGN    another library uses the same key
  *   UNGUARDED  a client ignores the quarantine, as 0.21.0 and WithDurable do
  *   TRUSTED    a restart may start no quarantine, and counters are retired
@@ -19,7 +20,7 @@
 #define TTL 2
 #define GRANTS 3
 #define OTHER (GRANTS + 1) /* the value of another library */
-#if defined(FORCED) || defined(FOREIGN) || defined(UNGUARDED) || defined(TRUSTED)
+#if defined(FORCED) || defined(BY_PATTERN) || defined(FOREIGN) || defined(UNGUARDED) || defined(TRUSTED)
 #define UNDISTURBED false
 #else
 #define UNDISTURBED true
@@ -38,6 +39,7 @@ byte quarantine; /* the ticks until it may end, plus one; 0 if there is none */
 byte grants;
 byte fence[OTHER], valid[OTHER];
 bit inFlight[OTHER], released[OTHER];
+bit told[OTHER]; /* this run has confirmed the entry to its holder (confirmedBy) */
 
 /* What only the model knows: whether a hold was ended behind its holder's back, and what shows that.
  * The counter shows it until data are lost, and noted only in this run. */
@@ -68,6 +70,11 @@ hidden byte j;
 #define IS_FIRST_TIME(i) true
 #else
 #define IS_FIRST_TIME(i) (noted != i)
+#endif
+#ifdef FORGETFUL_HOLDER
+#define REMEMBERS(i) false
+#else
+#define REMEMBERS(i) told[i]
 #endif
 #ifdef OVER_NEWER_COUNTER
 #define IS_NOT_HIGHER(i) true
@@ -120,6 +127,7 @@ inline start_lease(i) {
   assert(confirmed == 0 || confirmed == i || valid[confirmed] == 0);
   EACH(j) { assert(!UNDISTURBED || j == i || valid[j] == 0) };
   confirmed = i;
+  told[i] = 1;
   valid[i] = TTL
 }
 
@@ -132,10 +140,10 @@ inline grant(number) {
   start_lease(grants)
 }
 
-/* reinstate.lua */
-inline reinstate(i) {
+/* reinstate.lua. knew is what the holder knew when it sent the request. */
+inline reinstate(i, knew) {
   if
-  :: data.entry != i && MAY_RETURN(i) ->
+  :: data.entry != i && !knew && MAY_RETURN(i) ->
      assert(data.entry != OTHER);
      data.counter = fence[i]; data.since = i;
      data.entry = i
@@ -145,7 +153,7 @@ inline reinstate(i) {
 }
 
 inline renew(i) {
-  reinstate(i);
+  reinstate(i, REMEMBERS(i));
   if
   :: data.entry == i -> vouch(i); start_lease(i)
   :: else -> assert(valid[i] == 0 || !UNDISTURBED); valid[i] = 0
@@ -154,7 +162,7 @@ inline renew(i) {
 
 inline release(i) {
 #ifndef RELEASE_WITHOUT_RESTORE
-  reinstate(i);
+  reinstate(i, REMEMBERS(i));
 #endif
   if
   :: data.entry == i -> vouch(i); remove()
@@ -168,7 +176,7 @@ inline release(i) {
 
 inline restart() {
   reclassify(deleted, erased);
-  EACH(j) { inFlight[j] = 0 };
+  EACH(j) { inFlight[j] = 0; told[j] = 0 };
   noted = 0; confirmed = 0;
   quarantine = TTL + 1
 }
@@ -178,8 +186,8 @@ inline lose() { reclassify(counted, erased); restart() }
 #define STEPS(i) \
   :: d_step { MAY_ASK(i) -> renew(i) } \
   :: d_step { valid[i] > 0 -> release(i) } \
-  :: d_step { valid[i] > 0 && data.entry != i && quarantine > 0 -> inFlight[i] = 1 } \
-  :: d_step { inFlight[i] -> reinstate(i); inFlight[i] = 0 }
+  :: d_step { valid[i] > 0 && data.entry != i && quarantine > 0 && !told[i] -> inFlight[i] = 1 } \
+  :: d_step { inFlight[i] -> reinstate(i, false); inFlight[i] = 0 }
 
 active proctype world() {
 end:
@@ -203,6 +211,13 @@ end:
        hold[data.entry] = counted; data.counter = fence[data.entry] + 1; remove() }
   :: d_step { data.entry != 0 && data.entry != OTHER ->
        hold[data.entry] = (quarantine > 0 && noted != data.entry -> erased : deleted); remove() }
+#endif
+#ifdef BY_PATTERN
+  /* Only the holder's memory is left, which a request that is already on its way lacks. */
+  :: d_step { data.entry != 0 ->
+       hold[data.entry] = deleted;
+       EACH(j) { hold[j] = (hold[j] == intact -> intact : (told[j] && !inFlight[j] -> deleted : erased)) };
+       remove(); data.counter = 0; data.since = 0; noted = 0 }
 #endif
 #ifdef FOREIGN
   :: d_step { data.entry == 0 -> displace_all(unseen); data.entry = OTHER; data.left = TTL }

@@ -17,7 +17,7 @@
 mtype = { missing, voting, suspended, quarantined };
 mtype marker = missing;
 bit current;       /* the marker has this run's ID */
-byte longest, age; /* the marker's TTL, and the time since its birth */
+byte longest, age; /* the marker's TTL, and the time since its quarantine began */
 byte entry, uptime;
 bit promoted;
 bit tells;         /* INFO has second_repl_offset, which shows a promotion */

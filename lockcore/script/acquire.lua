@@ -15,7 +15,7 @@
 --
 -- free.lua has done this already where the lock is free and nobody waits. Its answer may
 -- end after the fence, see as_asked in votes.lua.
-local out, longest = quarantine()
+local out, longest, run = quarantine()
 if out < 0 then
   if redis.call('EXISTS', MARKER) == 1 then
     return redis.error_reply('ERR what is stored under the marker of this node is no marker; remove it, or use another prefix')
@@ -69,13 +69,13 @@ end
 -- forgotten lock can live. A refusal alone grants nothing and records nothing.
 local function remember()
   if MARKER and tonumber(TTL) > longest then
-    -- ProbeResource protects nothing, so no quarantine has to outlast it.
-    local prefix = string.match(LOCK, '^(.*)dlock%-doctor$')
-    if prefix and FENCE == prefix .. 'fence:{' .. LOCK .. '}' then
+    -- The lock of a probe protects nothing, so no quarantine has to outlast it.
+    local prefix = string.sub(LOCK, 1, -#PROBE_RESOURCE - 1)
+    if LOCK == prefix .. PROBE_RESOURCE and FENCE == prefix .. 'fence:{' .. LOCK .. '}' then
       return
     end
     longest = tonumber(TTL)
-    redis.call('SET', MARKER, '0 ' .. int(longest) .. ' ' .. string.match(redis.call('GET', MARKER), '^%d+ %d+ (.*)$'))
+    redis.call('SET', MARKER, format_marker(VOTING, int(longest), run))
   end
 end
 

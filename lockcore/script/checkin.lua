@@ -2,7 +2,7 @@
 -- birth.lua. This script asks the server itself, so that it can lead a pipeline.
 -- It refuses a replica, even a writable one.
 --
--- KEYS[1] the marker, see birth.lua; none where the nodes have no markers
+-- KEYS[1] the marker, see markerformat.lua; none where the nodes have no markers
 -- ARGV[1] 1: the client trusts restarts, so a new run id is only recorded
 --
 -- Answers the server's run id, '' if the server does not tell.
@@ -15,13 +15,13 @@ end
 if not run or not KEYS[1] then
   return run or ''
 end
-local birth, longest, was = string.match(redis.call('GET', KEYS[1]) or '', '^(%d+) (%d+) (.*)$')
-if not birth or was == run then
+local state, longest, was = parse_marker(redis.call('GET', KEYS[1]))
+if not state or was == run then
   return run
 end
 if was ~= '' and ARGV[1] ~= '1' then
   local time = redis.call('TIME')
-  birth = string.format('%.0f', time[1] * 1000 + math.floor(time[2] / 1000))
+  state = string.format('%.0f', time[1] * 1000 + math.floor(time[2] / 1000))
 end
-redis.call('SET', KEYS[1], birth .. ' ' .. longest .. ' ' .. run)
+redis.call('SET', KEYS[1], format_marker(state, longest, run))
 return run

@@ -15,7 +15,7 @@
 --         token that was released before its acquire arrived, with "over" at the end
 --         if another node may still have it (see over.lua); the lists of list.lua;
 --         what gap.lua knows of clients of other kinds; and the record of confirm.lua
--- MARKER  of this node: string "<birth> <longest> <run>"; nil unless nodes that
+-- MARKER  of this node: a string, see markerformat.lua; nil unless nodes that
 --         lost their data must stay out (see birth.lua)
 --
 -- and is told, beside what stands at its top:
@@ -74,7 +74,7 @@ local function wrong_clock(fence, wanted, life)
   if fence > 0 and wanted <= fence + 1 or life == '0' and wanted == 1 then
     return nil
   end
-  local ahead = wanted / 1000 - math.max(0, now() - 1767225600000)
+  local ahead = wanted / 1000 - math.max(0, now() - FENCE_EPOCH * 1000)
   if ahead > 3600000 then
     return 'more than an hour ahead of'
   end
@@ -130,21 +130,21 @@ end
 
 -- How long this node must still stay out: 0 if it votes, -1 if it has no
 -- marker, and at least 1 until admit.lua has ended a quarantine. The second result
--- is the longest TTL that it granted or may yet grant to a waiter.
+-- is the longest TTL that it granted or may yet grant to a waiter. The marker's run and state follow.
 local function quarantine()
   if not MARKER then
     return 0, 0
   end
-  local birth, longest = string.match(redis.call('GET', MARKER) or '', '^(%d+) (%d+)')
-  if not birth then
+  local state, longest, run = parse_marker(redis.call('GET', MARKER))
+  if not state then
     return -1, 0
   end
   longest = tonumber(longest)
-  if birth == '0' then
-    return 0, longest
+  if state == VOTING then
+    return 0, longest, run, state
   end
   -- A hundredth more, for clocks that run at different rates.
-  return math.max(1, birth + longest + math.ceil(longest / 100) - now()), longest
+  return math.max(1, state + longest + math.ceil(longest / 100) - now()), longest, run, state
 end
 
 -- Bring the counter up to a fencing token that was granted elsewhere. Answers
@@ -236,9 +236,8 @@ local function serve(ticket)
       if life ~= '0' then
         -- least is the waiter's clock when it last asked. Record and counter may come from a
         -- snapshot, so that clock is advanced by the record's age. Nodes that vote round the
-        -- age down: they then agree on the number as a rule, which saves the raise. A single
-        -- node's token has 8001 as its third group.
-        local step = MARKER and not string.find(token, '^%x+%-%x+%-8001%-') and math.min(tonumber(ttl), 100) or 1
+        -- age down: they then agree on the number as a rule, which saves the raise.
+        local step = MARKER and not string.find(token, SINGLE_NODE_TOKEN) and math.min(tonumber(ttl), 100) or 1
         least = least + math.max(0, age - age % step) * 1000
       end
       local counted, since = counter()

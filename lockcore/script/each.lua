@@ -12,10 +12,11 @@ local own, answers = math.floor((#ARGV - 5) / CALLS), {}
 
 -- Serves the remaining calls until one fails: a pcall for each would cost more.
 local function rest()
+  local KEYS, ARGV, CALLS, own = KEYS, ARGV, CALLS, own -- an upvalue costs a look-up each time
   for i = #answers + 1, CALLS do
     local a = own * (i - 1) + 5
     local answer = one(KEYS[i], KEYS[CALLS + i], KEYS[2 * CALLS + i], KEYS[3 * CALLS + i],
-      ARGV[a + 1], own > 1 and ARGV[a + 2], ARGV[a + 3], ARGV[a + 4])
+      ARGV[a + 1], own > 1 and ARGV[a + 2], ARGV[a + 3], ARGV[a + 4], ARGV[a + 5])
     if answer.err then
       return answer
     end

@@ -7,5 +7,5 @@ local is_other_run = run == '' and ARGV[3] == '?' or run ~= '' and ARGV[3] ~= ''
 if is_other_run and KEYS[1] and not redis.pcall('GET', KEYS[1]) then
   local time = redis.call('TIME')
   redis.pcall('HDEL', KEYS[1], '') -- see suspend.lua
-  redis.call('SET', KEYS[1], string.format('%.0f ', time[1] * 1000 + math.floor(time[2] / 1000)) .. ARGV[4] .. ' ' .. run)
+  redis.call('SET', KEYS[1], format_marker(string.format('%.0f', time[1] * 1000 + math.floor(time[2] / 1000)), ARGV[4], run))
 end

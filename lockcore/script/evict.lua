@@ -42,7 +42,7 @@ if found == ARGV[1] then
   redis.call('DEL', LOCK)
   -- For isOver in recovery.go, which copies no lease of up to 10 s. An eviction works without the record.
   if MARKER and left > 10000 and string.find(found, '^[%x-]+/%d+/%S+$') then
-    pcall(add_to_list, 'evicted', found, math.min(left, 1e12))
+    pcall(add_to_list, 'evicted', found, math.min(left, LONGEST_TTL))
   end
 end
 release(ARGV[1], fence, '0')

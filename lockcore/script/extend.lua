@@ -11,7 +11,8 @@
 --
 -- Answers "1 extended | 2 put back | 0 missing | -1 somebody else's, fence,
 -- value found"; still.lua does not read the fence, and answers 0 for it. A node that
--- does not vote answers 1 and 0 with the word "abstains" for the value.
+-- does not vote answers 1 and 0 with the word "abstains" for the value. A single
+-- node in quarantine adds its run id to that word if it has the entry.
 --
 -- still.lua has done this already where the lock is ours, unless it was left out.
 local counted = counter() or LARGEST
@@ -19,13 +20,13 @@ local holder = holder_of()
 if holder and holder ~= token then
   return '-1 ' .. int(counted) .. ' ' .. holder
 end
-local out, longest = quarantine()
+local out, longest, run, state = quarantine()
 local abstains = out == 0 and ' ' or ' abstains'
 if holder then
   redis.call('PEXPIRE', LOCK, TTL)
-  -- A single node's token has 8001 as its third group. A renewal works without the record.
-  if out > 0 and string.find(token, '^%x+%-%x+%-8001%-') then
-    pcall(confirm, this_run())
+  if out > 0 and string.find(token, SINGLE_NODE_TOKEN) then
+    pcall(confirm, longest, run, state) -- a renewal works without the record
+    abstains = abstains .. ' ' .. this_server().run
   end
 elseif back == '1' and counted <= tonumber(fence) and out == 0
   and string.sub(redis.call('HGET', WAIT, token) or '', 1, 4) ~= 'gone' then
@@ -40,6 +41,6 @@ if LIFE ~= '0' then
 end
 -- The node may never have granted this TTL: Attach can lengthen a lease.
 if MARKER and out == 0 and tonumber(TTL) > longest then
-  redis.call('SET', MARKER, '0 ' .. TTL .. ' ' .. string.match(redis.call('GET', MARKER), '^%d+ %d+ (.*)$'))
+  redis.call('SET', MARKER, format_marker(VOTING, TTL, run))
 end
 return holder and '1 ' .. int(counted) .. abstains or '2 ' .. fence .. ' '

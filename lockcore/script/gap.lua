@@ -21,7 +21,7 @@ end
 
 -- Take note of who has the lock, if that is no token of ours. Answers whether.
 local function meet(holder)
-  if string.find(holder, '^[%x-]+/%d+/') then
+  if string.find(holder, ANY_TOKEN) then
     return false
   end
   share(LATELY, 0, GAPS)

@@ -10,7 +10,7 @@ if type(value) ~= 'string' or #value > 512 then
   value = ''
 end
 fence = type(fence) == 'string' and string.match(fence, '^(%d+) %d+$') or '0'
-local votes = string.find(redis.call('GET', KEYS[3]) or '', '^0 ') and '1 ' or '0 '
+local votes = string.find(redis.call('GET', KEYS[3]) or '', MARKER_THAT_VOTES) and '1 ' or '0 '
 local time = redis.call('TIME')
 local now, list, evicted = time[1] * 1000 + math.floor(time[2] / 1000), redis.pcall('HGET', KEYS[4], 'evicted'), {}
 for until_, token in string.gmatch(type(list) == 'string' and list or '', ' (%d+) ([%x-]+/%S+)') do

@@ -16,9 +16,9 @@ if holder ~= token then
   return holder and '-1 0 ' .. holder or '0 0 '
 end
 -- Recorded first, as before a grant. Not in a quarantine, which would last that much longer.
-local out, longest = quarantine()
+local out, longest, run = quarantine()
 if MARKER and out == 0 and tonumber(TTL) > longest then
-  redis.call('SET', MARKER, '0 ' .. TTL .. ' ' .. string.match(redis.call('GET', MARKER), '^%d+ %d+ (.*)$'))
+  redis.call('SET', MARKER, format_marker(VOTING, TTL, run))
 end
 redis.call('PEXPIRE', LOCK, TTL)
 return '1 0 '

@@ -14,7 +14,7 @@ for _, key in ipairs(KEYS) do
       if (redis.pcall('TYPE', key).ok or 'string') == 'string' then
         long[#long + 1] = key
       end
-    elseif string.find(start, '^[%x-]+/%d+/') then
+    elseif string.find(start, ANY_TOKEN) then
       long[#long + 1] = key
     end
   end

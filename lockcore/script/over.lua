@@ -11,7 +11,7 @@
 --
 -- Answers 1.
 local _, longest = quarantine()
-ms = ms == '0' and math.min(longest, 1e12) or tonumber(ms)
+ms = ms == '0' and math.min(longest, LONGEST_TTL) or tonumber(ms)
 if ms == 0 then
   return '1'
 end

@@ -3,22 +3,26 @@
 -- token
 -- fence   the fencing token of the grant
 -- held    ms since the grant, by the holder's clock
--- silence ms since the lock was last confirmed, if the server then had replicas; else 0
+-- silence ms since the lock was last confirmed, if the server then had replicas; else 0. Negative if
+--         the caller needs no proof that the server is still the primary
+-- confirmed_by the run of the server that the holder knows to have had the entry, or ''
 --
--- Answers as extend.lua does.
-local out = quarantine()
+-- Answers as extend.lua does, or 4 if only that proof is missing, since a script may not run INFO.
+local out, longest, marked_run, state = quarantine()
 local counted, since = counter()
 local holder = holder_of()
 local granted = now() - tonumber(held)
 fence = tonumber(fence)
+silence = tonumber(silence)
 
 local function may_return(run)
   local until_, by, confirmed = string.match(redis.call('HGET', WAIT, 'confirmed') or '', '^(%d+) (%w*) (.*)$')
   if not until_ or by ~= run or tonumber(until_) < now() then
     confirmed = nil
   end
-  -- This run has had the entry, so it was deleted on purpose, or evicted.
-  if confirmed == token then
+  -- This run has had the entry, so it was deleted on purpose, or evicted. The record may have been deleted with
+  -- it, but a request that arrives late does not know what has been confirmed since.
+  if confirmed == token or run ~= '' and run == confirmed_by then
     return false
   end
   -- Of two valid holders, as after a force-release, the first to return keeps the lock.
@@ -36,26 +40,30 @@ local function may_return(run)
     return false
   end
   -- The token of an earlier grant comes from a snapshot. Any other value may be a lock that is held.
-  return not holder or counted > 0 and string.find(holder, '^[%x-]+/%d+/')
+  return not holder or counted > 0 and string.find(holder, ANY_TOKEN)
 end
 
 -- A primary that has restarted may have been replaced by a replica, until one follows it again.
-local function may_be_replaced()
-  local server, replication = redis.pcall('INFO', 'server'), redis.pcall('INFO', 'replication')
-  local uptime = type(server) == 'string' and string.match(server, '\nuptime_in_seconds:(%d+)')
-  local has_restarted = uptime and (uptime - 1) * 1000 < tonumber(silence)
-  return has_restarted and type(replication) == 'string' and string.find(replication, '\nconnected_slaves:0')
+local function may_be_replaced(server)
+  if not server.uptime or (server.uptime - 1) * 1000 >= silence then
+    return false
+  end
+  server.replication = server.replication or info('replication')
+  return string.find(server.replication, '\nconnected_slaves:0', 1, true)
 end
 
-local run = out > 0 and this_run()
-if not run or holder ~= token and not may_return(run) then
+local server = out > 0 and this_server()
+if not server or holder ~= token and not may_return(server.run) then
   return holder and '-1 0 ' .. holder or '0 0 '
 end
-if silence ~= '0' and may_be_replaced() then
+if silence >= 0 and not server.has_info then
+  return '4 0 '
+end
+if silence > 0 and may_be_replaced(server) then
   return redis.error_reply('NOREPLICAS the server has restarted without the lock, and no replica follows it yet')
 end
 redis.pcall('HDEL', WAIT, '') -- for a full server, see suspend.lua
-confirm(run)
+confirm(longest, marked_run, state)
 if counted and counted <= fence then
   count(int(fence), counted == fence and since or int(granted), LIFE)
 end
@@ -63,4 +71,4 @@ end
 if holder ~= token or redis.call('PTTL', LOCK) < tonumber(TTL) then
   redis.call('SET', LOCK, token, 'PX', TTL)
 end
-return '1 0 abstains'
+return '1 0 abstains ' .. server.run

@@ -11,7 +11,7 @@
 -- may be anybody's data; nothing is written then.
 local holder, had = holder_of(), redis.call('PTTL', LOCK)
 if holder and holder ~= token then
-  if had < 0 or not string.find(holder, '^[%x-]+/%d+/') then
+  if had < 0 or not string.find(holder, ANY_TOKEN) then
     return '-1'
   end
   if not string.find(token, '^[^/]*/%d+/dlock:in%-doubt$') or quarantine() <= 0 then

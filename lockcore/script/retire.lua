@@ -16,7 +16,7 @@ local digits = FLOOR and type(stored) == 'string' and string.match(stored, '^(%d
 local counted = digits and tonumber(digits)
 if not CLOCK then
   local time = redis.call('TIME')
-  CLOCK = (time[1] - 1767225600) * 1000000 + time[2] -- as a fencing token
+  CLOCK = (time[1] - FENCE_EPOCH) * 1000000 + time[2] -- as a fencing token
 end
 if not counted or counted > tonumber(fence) or counted > CLOCK and how ~= '2' then
   return '0'

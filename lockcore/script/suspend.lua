@@ -1,8 +1,8 @@
 -- The check-in of a single node, behind primary.lua: stop all grants if the marker is from another run of the
--- server. The birth 1 does that. The old run id stays, since a client needs it to decide on the
+-- server. The old run id stays, since a client needs it to decide on the
 -- quarantine (singlereview.go).
 --
--- KEYS[1] the marker, see birth.lua; none if it cannot be used
+-- KEYS[1] the marker, see markerformat.lua; none if it cannot be used
 -- ARGV[1] 1: the client trusts restarts, so a new run id is only recorded
 --
 -- Answers the server's run id.
@@ -10,14 +10,14 @@ local marker = KEYS[1] and redis.pcall('GET', KEYS[1])
 if not marker then
   return run
 end
-local birth, longest, was = string.match(type(marker) == 'string' and marker or '', '^(%d+) (%d+) (.*)$')
-if not birth then
+local state, longest, was = parse_marker(type(marker) == 'string' and marker)
+if not state then
   return redis.error_reply('WRONGTYPE the key of the marker has another value')
 end
 local adopts = was == '' or ARGV[1] == '1'
-if run ~= '' and was ~= run and birth ~= '1' and (adopts or birth == '0') then
+if run ~= '' and was ~= run and state ~= SUSPENDED and (adopts or state == VOTING) then
   -- A full server lets a script store only after a command that could free memory. This one changes nothing.
   redis.pcall('HDEL', KEYS[1], '')
-  redis.call('SET', KEYS[1], (adopts and birth or '1') .. ' ' .. longest .. ' ' .. (adopts and run or was))
+  redis.call('SET', KEYS[1], adopts and format_marker(state, longest, run) or format_marker(SUSPENDED, longest, was))
 end
 return run
