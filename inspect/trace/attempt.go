@@ -11,6 +11,7 @@ import (
 // attempt replays a SET NX.
 func (l *lock) attempt(o *op) {
 	l.retries.add(o)
+	l.noteSwap(o)
 	if l.firstExpiry == 0 {
 		l.firstExpiry = o.until
 	}

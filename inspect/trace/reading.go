@@ -31,6 +31,7 @@ func (t *table) observe(in Reading) {
 		return
 	}
 	r := readingOf(in)
+	in.Free = in.Free || l.readsAsFree(r)
 	l.confirmRenewal(r)
 	if l.changed >= from || in.Free && l.tried >= from { // it may be outdated
 		return
