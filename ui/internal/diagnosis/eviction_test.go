@@ -44,7 +44,7 @@ func TestAnAnswerSaysThatTheServerEvictsKeys(t *testing.T) {
 
 func TestALockWhoseHoldsMayBeEvictedIsNotCalledHealthy(t *testing.T) {
 	for mayBeEvicted, want := range map[bool][]string{
-		false: {"changes holders normally", "!evict"},
+		false: {"Refused attempts are unknown", "!evict"},
 		true:  {"cannot tell whether they release it", "work was done twice", "!normally", "!longest of"},
 	} {
 		s := diagnosistest.New()

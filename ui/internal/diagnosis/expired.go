@@ -77,3 +77,51 @@ func (c Case) expiredVerdict() text.Safe {
 	}
 	return "has a new holder, after a hold expired without a release"
 }
+
+// onlyExpiries counts the lock's holds that have expired, if no client was seen to give one up, even late.
+func (c Case) onlyExpiries() (count int) {
+	if c.hasEvent(inspect.Released) {
+		return 0
+	}
+	for _, h := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Holds {
+		switch {
+		case h.Ending == trace.Released, h.Ending == trace.Deleted, !h.LateRelease.IsZero():
+			return 0
+		case h.Ending == trace.Expired:
+			count++
+		}
+	}
+	return count
+}
+
+// mayNeverBeReleased reports whether all of the lock's holds expire. One expiry is more likely a crash, unless nothing
+// in its group is released either.
+func (c Case) mayNeverBeReleased() bool {
+	expiries := c.onlyExpiries()
+	return expiries > 1 || expiries == 1 && c.Usual.Released == 0 && c.Demand.Any()
+}
+
+// queuesBehindExpiries reports whether that is why the lock is a convoy or a suspect, although it changes hands.
+func (c Case) queuesBehindExpiries() bool {
+	isQueueing := c.Suspect() && c.changesHands() && !c.losesHolds() && !c.wasJustUnblocked()
+	return (isQueueing || c.Status.Name == inspect.StatusConvoy) && c.mayNeverBeReleased()
+}
+
+// The times of holds that expire are those of the TTL, and say nothing about the work.
+const (
+	checkForRelease text.Safe = "Check first whether the code releases the lock"
+	neverReleased   text.Safe = "Each hold that was seen to end has expired, so clients wait for its whole TTL, " +
+		"however short the work is."
+)
+
+func askForRelease() Step {
+	return Step{Kind: StepCheck, Advice: checkForRelease + ". " + neverReleased, Short: checkForRelease, Background: neverReleased}
+}
+
+// withReleaseQuestion begins the steps for a hold that lasts with that question, if the earlier ones have all expired.
+func (c explainedLock) withReleaseQuestion(steps []Step) []Step {
+	if c.onlyExpiries() <= 1 || c.Holder.Renews() {
+		return steps
+	}
+	return append([]Step{askForRelease()}, steps...)
+}

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 )
 
 func TestAHoldThatExpiredIsNotCalledHealthy(t *testing.T) {
-	const expired, healthy = "hold expired without a release", "looks healthy"
+	const expired, healthy = "hold expired without a release", "changed hands once"
 	earlier := now.Add(-10 * time.Second)
 	for name, c := range map[string]struct {
 		traced inspect.TracedHold
@@ -60,4 +61,28 @@ func TestATakeoverAfterAnExpiryIsSaidInAGroupWithoutReleases(t *testing.T) {
 	wantIn(t, string(answer.Sentence), "after a hold expired without a release")
 	wantIn(t, fmt.Sprint(answer.Evidence), "14", "!none seen")
 	wantIn(t, flat(answer.Steps...), "outlasted the TTL", "!dlock release")
+}
+
+func TestTheFirstQuestionAboutHoldsThatAllExpireIsTheRelease(t *testing.T) {
+	expired := inspect.TracedHold{Ending: trace.Expired, End: now.Add(-time.Second)}
+	late := inspect.TracedHold{Ending: trace.Expired, End: now.Add(-5 * time.Second), LateRelease: now}
+	released := inspect.TracedHold{Ending: trace.Released, End: now.Add(-5 * time.Second)}
+	for name, a := range map[string]assessment{
+		"a convoy":     {Status: inspect.Status{Name: inspect.StatusConvoy}, Age: young},
+		"a queue":      {Conclusion: inspect.SeemsSuspect, Age: young},
+		"a new holder": {Age: young},
+		"a long hold":  {Conclusion: inspect.SeemsSuspect},
+	} {
+		for _, earlier := range []inspect.TracedHold{expired, late, released} {
+			s := diagnosistest.New()
+			a.Demand = wanted
+			s.Add("lock:a", a).Traced = &inspect.Traced{Holds: []inspect.TracedHold{earlier, expired}}
+			survey := surveyOf(s, 14*time.Second, asking("lock:a"))
+			steps := flat(survey.writer().Explain(*survey.Asked).Steps...)
+			asksFirst := strings.HasPrefix(steps, "Check first whether the code releases the lock.")
+			if asksFirst != (earlier == expired) || asksFirst && strings.Contains(steps, "horten the work") {
+				t.Errorf("%s, after %+v: %s", name, earlier, steps)
+			}
+		}
+	}
 }

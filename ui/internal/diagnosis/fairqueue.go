@@ -1,6 +1,8 @@
 package diagnosis
 
 import (
+	"slices"
+
 	"dlock/inspect"
 	"dlock/inspect/evidence"
 	"dlock/ui/internal/words"
@@ -31,21 +33,76 @@ func reservationOf(l *inspect.Lock) *inspect.Finding {
 	return Case{Lock: l}.findingWithID(evidence.FindingReserved)
 }
 
+// ReservedIn returns the keys of the reserved locks in a Get, unless the run has seen a holder of them.
+func (s *Survey) ReservedIn(read inspect.Snapshot) (keys []string) {
+	for _, l := range read.Locks {
+		if reservationOf(l) == nil || l.Muted {
+			continue
+		}
+		i := slices.IndexFunc(s.Locks, hasKey(l.ID.Key))
+		if i < 0 || !s.wasHeld(s.Locks[i]) {
+			keys = append(keys, l.ID.Key)
+		}
+	}
+	return keys
+}
+
+// AddStalledQueues makes suspects of the locks that two Gets have found reserved for the same waiter.
+func (s *Survey) AddStalledQueues(first, second inspect.Snapshot) {
+	for _, l := range second.Locks {
+		key := l.ID.Key
+		i := slices.IndexFunc(first.Locks, hasKey(key))
+		isListed := func(c *Case) bool { return c.Lock.ID.Key == key }
+		if i < 0 || !awaitSameWaiter(first.Locks[i], l) || slices.ContainsFunc(s.Problems, isListed) {
+			continue
+		}
+		if !slices.ContainsFunc(s.Locks, hasKey(key)) {
+			s.Checked++
+		}
+		c := Of(&second, l)
+		c.Conclusion = inspect.SeemsSuspect
+		c.Suspicion = Unusual
+		s.Suspects = append(slices.DeleteFunc(s.Suspects, isListed), &c)
+	}
+	sortCases(s.Suspects)
+}
+
+// awaitSameWaiter also compares the deadlines, since a thread that has had its turn queues again under its name.
+func awaitSameWaiter(before, after *inspect.Lock) bool {
+	if reservationOf(before) == nil || reservationOf(after) == nil {
+		return false
+	}
+	a, b := before.WaiterList[0], after.WaiterList[0]
+	return a.Token == b.Token && a.Until.Equal(b.Until)
+}
+
+func (c Case) hasReservation() bool { return reservationOf(c.Lock) != nil }
+
+// withQueue returns the lock as it was read with its reservation, or nil.
+func (c explainedLock) withQueue() *inspect.Lock {
+	switch {
+	case c.hasReservation():
+		return c.Lock
+	case c.Run.Reserved != nil && c.Run.Reserved.ID.Key == c.Lock.ID.Key:
+		return c.Run.Reserved
+	}
+	return nil
+}
+
 func (c explainedLock) isReserved() bool {
-	hasQueue := c.Run.Reserved != nil && c.Run.Reserved.ID.Key == c.Lock.ID.Key
 	hasOtherAnswer := c.Class() == Problem || c.Run.renewingHosts() > 0
-	return hasQueue && !hasOtherAnswer
+	return c.withQueue() != nil && !hasOtherAnswer
 }
 
 // reserved states only the queue without a trace, since polling misses short holds.
 func (c explainedLock) reserved() Answer {
 	const emptyQueue = "If that waiter has stopped, delete this lock's redisson_lock_queue and redisson_lock_timeout keys " +
 		"with one DEL. Waiters that still run then lose their place, and may sleep for minutes."
-	finding := reservationOf(c.Run.Reserved)
+	finding := reservationOf(c.withQueue())
 	answer := Answer{Evidence: []Fact{{AboutWaiting, words.Prose(finding.Text)}}}
 	step := Step{Kind: StepWait, Advice: words.Prose(finding.Advice)}
 	if c.Run.Traced == 0 || c.isLittleTraced() {
-		answer.Sentence = c.key + " has " + words.Plural(c.Run.Reserved.Waiters.Value, "client", "clients") +
+		answer.Sentence = c.key + " has " + words.Plural(c.withQueue().Waiters.Value, "client", "clients") +
 			" in its queue. It is not held now" + c.butLittleTraced() + ", so short holds may be missed."
 	} else {
 		answer.Sentence = c.key + " is not held, but reserved for a waiter."

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
 	"dlock/inspect/who"
 	"dlock/ui/internal/diagnosis/diagnosistest"
@@ -51,5 +52,46 @@ func TestAFairLockIsReservedOnlyIfATraceHasSeenNoHolder(t *testing.T) {
 			}
 			wantIn(t, fmt.Sprint(s.writer().Explain(*s.Asked)), c.want...)
 		})
+	}
+}
+
+func TestAFairLockIsASuspectOnlyIfItsQueueDoesNotMove(t *testing.T) {
+	readWith := func(first ...dialect.Waiter) inspect.Snapshot {
+		l := &inspect.Lock{ID: inspect.ID{Key: "settle"}, State: inspect.Expired, WaiterList: first}
+		if len(first) > 0 {
+			l.Waiters = evidence.Known(4)
+			l.Findings = []inspect.Finding{{ID: evidence.FindingReserved, Text: "Only web-1 can acquire it."}}
+		}
+		return inspect.Snapshot{At: now, Locks: []*inspect.Lock{l}}
+	}
+	waiter := dialect.Waiter{Token: "web-1", Until: now.Add(time.Hour)}
+	for name, c := range map[string]struct {
+		second inspect.Snapshot
+		want   string
+	}{
+		"the same waiter": {readWith(waiter), "1 lock is not held, but reserved for a waiter"},
+		"the next waiter": {readWith(dialect.Waiter{Token: "web-2", Until: waiter.Until}), "No lock was found"},
+		"its next turn":   {readWith(dialect.Waiter{Token: "web-1", Until: waiter.Until.Add(time.Second)}), "No lock was found"},
+		"no queue":        {readWith(), "No lock was found"},
+		"a failed read":   {inspect.Snapshot{}, "No lock was found"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := surveyOf(diagnosistest.New(), 14*time.Second)
+			s.AddStalledQueues(readWith(waiter), c.second)
+			wantIn(t, string(s.Headline()), c.want)
+			for _, suspect := range s.Suspects {
+				wantIn(t, fmt.Sprint(s.writer().Explain(*suspect)), "reserved for a waiter", "Only web-1")
+			}
+			if s.Count() > 0 {
+				t.Error("a queue raises an alarm")
+			}
+		})
+	}
+
+	held := diagnosistest.New()
+	held.Add("settle", assessment{})
+	keys := surveyOf(held, 14*time.Second).ReservedIn(readWith(waiter))
+	if len(keys) > 0 {
+		t.Errorf("a lock with a known holder is read again: %q", keys)
 	}
 }

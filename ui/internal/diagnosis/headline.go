@@ -23,20 +23,26 @@ func (s *Survey) headlineOfRun() text.Safe {
 	decisive := slices.IndexFunc(gaps, Gap.isDecisive)
 	followsWarning := s.FollowsOverlap || len(s.FaultyNodes(w.Voice))+len(s.Failovers())+len(s.evictingNodes()) > 0
 	noProblem := "No " + onlyIf(followsWarning, "other ") + "problem"
-	leavesDoubt := decisive >= 0 || s.unreadTables() > 0 || s.hasPossibleLocks() || len(s.MissingLeaders) > 0
+	noCause := s.noCauseFound(followsWarning || len(s.MissingLeaders) > 0)
+	var cannotTell text.Safe
+	if decisive >= 0 {
+		cannotTell = "dlock cannot tell whether work is stuck: " + gaps[decisive].Cause + "."
+	}
+	hasOnlyQuiet := !slices.ContainsFunc(s.Suspects, func(c *Case) bool { return !c.isQuiet() })
+
 	switch {
-	case s.suspectsOnlyLeaders() && !leavesDoubt:
-		return noProblem + " was found" + w.butLittleTraced() + ". " + s.suspectFacts()
-	case len(s.Rows.Suspects()) > 0, slices.ContainsFunc(s.Suspects, func(c *Case) bool { return !c.isQuiet() }):
+	case s.hasOnlyUnlikelySuspects() && (decisive < 0 || !hasOnlyQuiet):
+		return words.Join(" ", noCause, cannotTell, s.suspectFacts(), w.littleTracedNote(), s.failoverNote())
+	case len(s.Rows.Suspects()) > 0, !hasOnlyQuiet:
 		return words.Join(" ", s.suspectFacts(), w.littleTracedNote(), s.failoverNote())
 	case decisive >= 0:
-		return words.Join(" ", "dlock cannot tell whether work is stuck: "+gaps[decisive].Cause+".", s.suspectFacts())
+		return words.Join(" ", cannotTell, s.suspectFacts())
 	case len(s.Suspects) > 0:
 		return words.Join(" ", s.suspectFacts(), w.littleTracedNote())
 	case len(s.MissingLeaders) > 0:
 		return words.Join(" ", "A stated leader is missing, and dlock cannot see whether a deploy is the cause.", w.littleTracedNote())
 	case s.hasPossibleLocks():
-		return words.Join(" ", "Some keys stayed, and dlock cannot see whether they are locks or data.", w.littleTracedNote())
+		return words.Join(" ", noCause, "Some keys stayed, and dlock cannot see whether they are locks or data.", w.littleTracedNote())
 	case s.unreadTables() > 0:
 		tables := words.Plural(s.unreadTables(), "lock table", "lock tables")
 		return noProblem + " was seen, but " + tables + " could not be read."
@@ -48,6 +54,15 @@ func (s *Survey) headlineOfRun() text.Safe {
 		return "No lock was found, so none was checked."
 	}
 	return noProblem + " was seen on " + words.Plural(s.Checked, "lock", "locks") + w.butLittleTraced() + "."
+}
+
+// noCauseFound precedes what most healthy systems have, which a reader would otherwise take for the finding.
+func (s *Survey) noCauseFound(followsWarning bool) text.Safe {
+	length := text.Brief(s.Elapsed())
+	if s.HasOnePoll() {
+		length = "one poll"
+	}
+	return "No " + onlyIf(followsWarning, "other ") + "cause was found in " + length + "."
 }
 
 // suspectFacts is a sentence about the suspects, or else about the rows that stayed held. It is "" without either.
@@ -68,7 +83,9 @@ func (s *Survey) suspectFacts() text.Safe {
 	someAreAlive := some(func(c *Case) bool { return c.Holder.Alive() || c.Lock.Habits.Session })
 	unseen := cannotSeeHolders(n, someAreAlive)
 	switch {
-	case first.mayOverlap(), first.losesHolds(), first.skipped.isSuspect():
+	case !some(func(c *Case) bool { return !c.hasReservation() }):
+		return locks + words.Verb(n, " is", " are") + " not held, but reserved for a waiter that does not take its turn."
+	case first.mayOverlap(), first.losesHolds(), first.skipped.isSuspect(), first.hasReservation():
 		return locks + words.Verb(n, " needs", " need") + " a closer look."
 	case allQuiet && some(func(c *Case) bool { return c.Lock.Isolated() }):
 		return words.Plural(n, "key", "keys") + " stayed, and dlock cannot see whether " +
@@ -83,12 +100,22 @@ func (s *Survey) suspectFacts() text.Safe {
 	return locks + " may be stuck, and " + unseen + "."
 }
 
-// suspectsOnlyLeaders reports whether all suspects are renewed on time, with no sign that they should have ended.
-func (s *Survey) suspectsOnlyLeaders() bool {
-	isOther := func(c *Case) bool {
-		// A leaked watchdog renews on time too. Only in an election is a queue known to consist of standbys.
-		mayBlockWork := c.Demand.Queued && c.Lock.Kind != dialect.Election
-		return !c.isRenewingLeader() || !c.Holder.Renews() || c.isUnusual() || mayBlockWork
-	}
+// suspectsOnlyLeaders reports whether there are suspects, and each is a [Case.isPlainLeader].
+func (s *Survey) suspectsOnlyLeaders() bool { return s.suspectsOnly(Case.isPlainLeader) }
+
+// hasOnlyUnlikelySuspects also accepts the keys that may be data, and are listed only because they stay.
+func (s *Survey) hasOnlyUnlikelySuspects() bool {
+	return s.suspectsOnly(func(c Case) bool { return c.isPlainLeader() || c.isQuiet() && !c.Lock.Sure() && !c.isUnusual() })
+}
+
+func (s *Survey) suspectsOnly(meets func(Case) bool) bool {
+	isOther := func(c *Case) bool { return !meets(*c) }
 	return len(s.Suspects) > 0 && len(s.Rows.Suspects()) == 0 && !slices.ContainsFunc(s.Suspects, isOther)
+}
+
+// isPlainLeader reports whether a lock is renewed on time, with no sign that it should have ended.
+func (c Case) isPlainLeader() bool {
+	// A leaked watchdog renews on time too. Only in an election is a queue known to consist of standbys.
+	mayBlockWork := c.Demand.Queued && c.Lock.Kind != dialect.Election
+	return c.isRenewingLeader() && c.Holder.Renews() && !c.isUnusual() && !mayBlockWork
 }

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -26,6 +27,36 @@ func TestAListOfSuspectsBeginsWithWhatWasSeen(t *testing.T) {
 		got := surveyOf(s, 14*time.Second).Headline()
 		if string(got) != want {
 			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestLeadersAndPossibleLocksAreNotPresentedAsTheCause(t *testing.T) {
+	const noCause = "No cause was found in 14s. "
+	leader := func(s *scene) {
+		s.Add("leader", assessment{Conclusion: inspect.SeemsLeader, Holder: renews, Demand: wanted})
+	}
+	possible := func(s *scene) { addWithoutTTL(s, "dict_lock", 2*time.Hour, inspect.Perhaps) }
+	quiet := func(s *scene) { s.Add("lock:export", assessment{Demand: unwanted}) }
+	unscanned := func(s *scene) { s.Scan.Passes = 0 }
+	for name, c := range map[string]struct {
+		stage  []func(*scene)
+		begins string
+	}{
+		"a leader":                {[]func(*scene){leader}, noCause + "1 lock is renewed"},
+		"a possible lock":         {[]func(*scene){possible}, noCause},
+		"both":                    {[]func(*scene){leader, possible}, noCause},
+		"a lock without renewals": {[]func(*scene){leader, quiet}, "2 locks stayed held"},
+		"a leader and a gap":      {[]func(*scene){leader, unscanned}, noCause + "dlock cannot tell"},
+		"a possible lock, a gap":  {[]func(*scene){possible, unscanned}, "dlock cannot tell"},
+	} {
+		s := diagnosistest.New()
+		for _, stage := range c.stage {
+			stage(s)
+		}
+		got := string(surveyOf(s, 14*time.Second).Headline())
+		if !strings.HasPrefix(got, c.begins) {
+			t.Errorf("%s: %s", name, got)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func (s *Survey) finishScan(w Writer) Step {
 		return Step{}
 	}
 	longer := func(lead text.Safe, until time.Time) Step {
-		return Step{Kind: StepWait, Lead: lead, Commands: w.command("why", s.Globs, w.forOption(until)...)}
+		return Step{Kind: StepWait, Lead: lead, Commands: w.command("why", s.Globs, w.forOption(until)...), IsLongerRun: true}
 	}
 	allKeys := s.endOfScan(s.Scan.Percent, 0)
 	lockNames := s.endOfScan(s.LockNamesPercent(), inspect.LongWait) // the last lock is watched for that long

@@ -17,6 +17,7 @@ const (
 	noteTwoHolders   text.Safe = "two holders?"
 	noteFewNodes     text.Safe = "too few nodes"
 	noteStarvation   text.Safe = "starvation?"
+	noteReserved     text.Safe = "queue stalled"
 	noteExpired      text.Safe = "a hold expired"
 	noteTakenOver    text.Safe = "taken over"
 	noteStuck        text.Safe = "may be stuck"
@@ -37,6 +38,8 @@ func (c Case) Note() text.Safe {
 		return noteFewNodes
 	case c.mayOverlap(), c.skipped.hasDifferentNodes():
 		return noteTwoHolders
+	case c.hasReservation():
+		return noteReserved
 	case c.SoleWinner != "":
 		return noteStarvation
 	case c.Standing == inspect.Lapsed:

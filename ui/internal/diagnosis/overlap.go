@@ -85,8 +85,12 @@ func (c explainedLock) afterTakeover() Step {
 }
 
 func (c explainedLock) afterExpiredHold() Step {
-	const check = "Check whether its holder crashed, skipped the release or outlasted the TTL"
-	const risk = "In the last case, two clients work at once."
+	var check text.Safe = "Check whether its holder crashed, skipped the release or outlasted the TTL"
+	var risk text.Safe = "In the last case, two clients work at once."
+	if c.onlyExpiries() > 1 {
+		check = checkForRelease
+		risk = neverReleased + " If the code has a release, its holders crash or outlast the TTL. " + risk
+	}
 	step := c.followGroup(check+". "+risk, "To see how its holds end:", "2m")
 	step.Short = check
 	step.Background = risk

@@ -117,7 +117,7 @@ func TestALockTracedOnOneNodeIsHealthyOnlyOnAQuorum(t *testing.T) {
 
 	proven := func(r *Run) { r.Reach.OnQuorum = map[string]bool{"lock:a": true} }
 	s = surveyOf(scene, time.Minute, traced, proven, asking("lock:a"))
-	wantIn(t, answerAboutAsked(s)+string(s.untracedNodes().What), "looks healthy", "!traced")
+	wantIn(t, answerAboutAsked(s)+string(s.untracedNodes().What), "changed hands 5 times", "!traced")
 
 	s = surveyOf(scene, time.Minute, traced, onlyFirst, asking("lock:a"))
 	wantIn(t, answerAboutAsked(s), "on n1, but was not seen on a quorum", "!healthy")
@@ -127,7 +127,7 @@ func TestALockTracedOnOneNodeIsHealthyOnlyOnAQuorum(t *testing.T) {
 	}
 
 	scene.Locks[0].History = []inspect.Event{{Kind: inspect.Taken}}
-	wantIn(t, answerAboutAsked(surveyOf(scene, time.Minute, traced, onlyFirst, asking("lock:a"))), "looks healthy")
+	wantIn(t, answerAboutAsked(surveyOf(scene, time.Minute, traced, onlyFirst, asking("lock:a"))), "changed hands 5 times")
 }
 
 func TestALockThatWasNotSeenOnAQuorumNamesTheOtherNodes(t *testing.T) {

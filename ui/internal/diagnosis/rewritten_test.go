@@ -13,7 +13,7 @@ import (
 func TestAChangedValueIsNoReleaseWithoutADeletion(t *testing.T) {
 	const run = 14 * time.Second
 	stays := []string{"no client was seen to delete it", "its holder is not running", "!healthy", "!usually"}
-	healthy := []string{"looks healthy"}
+	healthy := []string{"no new hold was seen"}
 	overwritten := []string{"not seen to expire", "shared marker", "with NX", "!healthy", "!--force"}
 	for name, c := range map[string]struct {
 		commands string
@@ -66,8 +66,8 @@ func TestAChangingNumberThatIsFoundByNameIsNotCalledHealthy(t *testing.T) {
 		want         []string
 	}{
 		"a number": {"35", 0, []string{"not seen to be free", "dlock why lock:order:4", "!healthy"}},
-		"acquired": {"35", 9, []string{"looks healthy"}},
-		"a token":  {diagnosistest.Token, 0, []string{"looks healthy"}},
+		"acquired": {"35", 9, []string{"changed hands 9 times"}},
+		"a token":  {diagnosistest.Token, 0, []string{"no new hold was seen"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			healthy := assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young}
@@ -83,7 +83,7 @@ func TestAChangingNumberThatIsFoundByNameIsNotCalledHealthy(t *testing.T) {
 }
 
 func TestRefusedAttemptsAndAMissedReleaseAreNoOverwrites(t *testing.T) {
-	for handovers, want := range map[int]string{1: "looks healthy", 5: "overwrite each other"} {
+	for handovers, want := range map[int]string{1: "no new hold was seen", 5: "overwrite each other"} {
 		s := diagnosistest.New()
 		l := s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young, Demand: wanted})
 		for range handovers {

@@ -30,6 +30,8 @@ func (c explainedLock) withRenewalTrace(check Step) []Step {
 		Advice:   "Its holder renews it less often than dlock has watched.",
 		Lead:     "To get its address:",
 		Commands: c.Why(c.Lock.ID.Key, lengthOption(length)...),
+
+		IsLongerRun: true,
 	}
 	return []Step{trace, check}
 }

@@ -27,10 +27,10 @@ func TestTheAnswerHasTheCommandsOnTheKey(t *testing.T) {
 			commands: commands{sent("a", "PEXPIRE", 5), sent("a", "TTL", 1), sent("b", "PEXPIRE", 4)}, suspect: true,
 			sentence: "2 hosts keep renewing it", traced: "a: 5 PEXPIRE, 1 TTL; b: 4 PEXPIRE",
 		},
-		"a quiet lock": {exists: true, sentence: "healthy", traced: "no command in 14s"},
+		"a quiet lock": {exists: true, sentence: "no new hold", traced: "no command in 14s"},
 		"many hosts": {
 			exists: true, commands: commands{sent("", "SET", 1), sent("b\x1b", "SET", 1), sent("c", "SET", 1), sent("d", "SET", 1)},
-			sentence: "healthy", traced: `unknown host: 1 SET; b\x1b: 1 SET; c: 1 SET; and 1 more host`,
+			sentence: "no new hold", traced: `unknown host: 1 SET; b\x1b: 1 SET; c: 1 SET; and 1 more host`,
 		},
 	} {
 		s := diagnosistest.New()

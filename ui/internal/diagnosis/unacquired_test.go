@@ -32,7 +32,7 @@ func TestOnlyALockWithAKnownHoldIsSaidToBeAcquired(t *testing.T) {
 		},
 	} {
 		for conclusion, ofKnownHold := range map[judge.Conclusion]string{
-			inspect.SeemsHealthy: "clients acquire and release it",
+			inspect.SeemsHealthy: "refused",
 			inspect.SeemsSuspect: "changes hands",
 		} {
 			t.Run(name, func(t *testing.T) {

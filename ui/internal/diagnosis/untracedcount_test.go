@@ -14,7 +14,7 @@ import (
 func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
 	const processID = "4200"
 	changing := []string{"not seen to be free", "each refused attempt", "stop them", "!changes holders", "!healthy", "!usually"}
-	normal := []string{"changes holders normally", "!stop them"}
+	normal := []string{"changed hands at least", "!stop them"}
 	briefly := func(commands string) func(*Run) {
 		return func(r *Run) {
 			sending(commands)(r)
@@ -29,7 +29,7 @@ func TestWithoutATraceAChangingCountIsNotCalledNormal(t *testing.T) {
 	}{
 		"a count":               {"35", inspect.HandedOver, untraced, changing},
 		"a short trace":         {"35", inspect.HandedOver, briefly("a 1 INCR"), changing},
-		"a deletion in a trace": {"35", inspect.HandedOver, briefly("a 1 INCR; a 1 DEL"), []string{"looks healthy"}},
+		"a deletion in a trace": {"35", inspect.HandedOver, briefly("a 1 INCR; a 1 DEL"), []string{"changed hands at least"}},
 		"released":              {"35", inspect.Released, untraced, normal},
 		"acquired":              {"35", inspect.Taken, untraced, normal},
 		"a masked count":        {dialect.Mask("35"), inspect.HandedOver, untraced, changing},
@@ -65,5 +65,5 @@ func TestTheChangingProcessIDOfASessionIsNoCount(t *testing.T) {
 	l.Owners[0].Token = "4211"
 	l.History = []inspect.Event{{Kind: inspect.HandedOver}}
 	survey := surveyOf(s, 14*time.Second, asking(l.ID.Key), untraced)
-	wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "looks healthy")
+	wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "changed hands at least")
 }

@@ -45,7 +45,7 @@ func earlierOverlaps(f *cmdutil.Factory, in *cmdutil.Connection, s *diagnosis.Su
 func answerWithOverlaps(f *cmdutil.Factory, in *cmdutil.Connection, o *observer, s *diagnosis.Survey) error {
 	notes := earlierOverlaps(f, in, s)
 	s.FollowsOverlap = !notes.IsEmpty()
-	err := o.databases.write(f, s, o.best)
+	err := o.databases.write(f, s, o)
 	notes.Warn()
 	return err
 }
@@ -84,7 +84,7 @@ func conclude(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o
 		return concludeSearch(ctx, f, in, o, s)
 	}
 	readStored(ctx, f, in, s, o.entry)
-	o.lockWords.addTo(ctx, f, in, s)
+	o.addUnlisted(ctx, f, in, s)
 
 	s = o.databases.decide(ctx, f, s)
 	err := answerWithOverlaps(f, in, o, s)
@@ -94,10 +94,16 @@ func conclude(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o
 	return o.databases.end(f, s, err)
 }
 
+// addUnlisted reads the scanned keys that polling does not list.
+func (o *observer) addUnlisted(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, s *diagnosis.Survey) {
+	o.lockWords.addTo(ctx, f, in, s)
+	o.fairQueues.addTo(ctx, f, in, s)
+}
+
 // writeFirstAnswer prints what a usual run would, before the search goes on. JSON is one document, so it has only the
 // answer that stands in the end.
 func writeFirstAnswer(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o *observer, s *diagnosis.Survey) error {
-	o.lockWords.addTo(ctx, f, in, s)
+	o.addUnlisted(ctx, f, in, s)
 	if f.Format == "json" {
 		return nil
 	}
@@ -110,7 +116,7 @@ func writeFirstAnswer(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Conne
 // concludeSearch replaces the first answer if the longer search has found something.
 func concludeSearch(ctx context.Context, f *cmdutil.Factory, in *cmdutil.Connection, o *observer, s *diagnosis.Survey) error {
 	if !s.Interrupted { // the first answer has the guesses so far
-		o.lockWords.addTo(ctx, f, in, s)
+		o.addUnlisted(ctx, f, in, s)
 	}
 	answersAgain := o.search.hasNews(s) || o.search.foundOtherHolds(s)
 	result := searchResult(s, answersAgain)
@@ -148,15 +154,16 @@ func answeredLocks(s *diagnosis.Survey) []*inspect.Lock {
 	return s.Locks
 }
 
-func writeAnswer(f *cmdutil.Factory, s *diagnosis.Survey, r who.Report) error {
+func writeAnswer(f *cmdutil.Factory, s *diagnosis.Survey, o *observer) (longerRun, error) {
 	access := f.Settings.ReleaseAccess()
 	if f.Format == "json" {
-		return document.Write(f.Stdout, newDocument(s, access), true)
+		return longerRun{}, document.Write(f.Stdout, newDocument(s, access), true)
 	}
 	p := printer{
 		page:      f.NewPage(f.Stdout),
 		survey:    s,
 		access:    access,
+		asked:     o.options,
 		discovers: f.SearchesOtherNames(),
 		notes:     notesAfter(s),
 	}
@@ -165,10 +172,10 @@ func writeAnswer(f *cmdutil.Factory, s *diagnosis.Survey, r who.Report) error {
 		if !listed {
 			traced = who.Lock{Key: l.ID.Key, State: l}
 		}
-		return lanes.FromTrace(r, traced)
+		return lanes.FromTrace(o.best, traced)
 	}
-	p.write()
-	return p.page.Print(f.Stdout)
+	ending := p.write()
+	return ending, p.page.Print(f.Stdout)
 }
 
 // end returns the exit code, as dlock doctor does. Suspects do not change it.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"time"
 
-	"dlock/inspect/who"
 	"dlock/ui/cli/internal/cmdutil"
 	"dlock/ui/cli/internal/exit"
 	"dlock/ui/internal/diagnosis"
@@ -29,6 +28,8 @@ type databaseSearch struct {
 	// answers has those that were given, from the first of a run that goes on.
 	answers   []*diagnosis.Survey
 	documents []jsonAnswer
+	// longerRun belongs to the last answer that was printed in full. It may be zero.
+	longerRun longerRun
 }
 
 func newDatabaseSearch(f *cmdutil.Factory, duration time.Duration) *databaseSearch {
@@ -37,8 +38,19 @@ func newDatabaseSearch(f *cmdutil.Factory, duration time.Duration) *databaseSear
 	return &databaseSearch{mayGoOn: !describesOne && duration == 0, began: time.Now()}
 }
 
-// ask runs the passes for the first database, and again if its answer goes on to a second one.
+// ask answers the user's question.
 func (d *databaseSearch) ask(ctx context.Context, f *cmdutil.Factory, first pass) error {
+	result := d.askDatabases(ctx, f, first)
+	if d.longerRun.isZero() {
+		return result
+	}
+	page := f.NewPage(f.Stdout)
+	d.longerRun.addTo(page)
+	return cmp.Or(page.Print(f.Stdout), result)
+}
+
+// askDatabases runs the passes for the first database, and again if its answer goes on to a second one.
+func (d *databaseSearch) askDatabases(ctx context.Context, f *cmdutil.Factory, first pass) error {
 	firstResult := runPasses(ctx, f, first)
 	if len(d.answers) == 0 {
 		return firstResult
@@ -108,22 +120,28 @@ func (d *databaseSearch) decide(ctx context.Context, f *cmdutil.Factory, s *diag
 }
 
 // write prints an answer. JSON is one document, so that of two databases has to wait for both.
-func (d *databaseSearch) write(f *cmdutil.Factory, s *diagnosis.Survey, r who.Report) error {
-	if s.Pair == nil {
-		return writeAnswer(f, s, r)
-	}
-	if f.Format == "json" {
+func (d *databaseSearch) write(f *cmdutil.Factory, s *diagnosis.Survey, o *observer) (err error) {
+	if s.Pair != nil && f.Format == "json" {
 		d.documents = append(d.documents, newDocument(s, f.Settings.ReleaseAccess()))
 		return nil
 	}
 	page := f.NewPage(f.Stdout)
 	isSecond := len(d.answers) > 0
-	allClear := s.AllClear(page.Voice)
-	if isSecond && allClear != "" {
-		page.Paragraph(0, allClear)
-		return page.Print(f.Stdout)
+	allClear := text.Safe("")
+	if isSecond {
+		allClear = s.AllClear(page.Voice)
 	}
-	return writeAnswer(f, s, r)
+	if allClear == "" {
+		d.longerRun, err = writeAnswer(f, s, o)
+		return err
+	}
+
+	hasAllLocks := s.Asked == nil && s.Checked > 0 && d.alone.Checked == 0
+	if hasAllLocks {
+		d.longerRun.step = s.WatchLonger(s.Writer(page.Voice, f.Settings.ReleaseAccess()))
+	}
+	page.Paragraph(0, allClear)
+	return page.Print(f.Stdout)
 }
 
 // end returns the result of the answer that stands for a database, given the error of writing it.

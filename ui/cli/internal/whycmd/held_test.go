@@ -43,7 +43,7 @@ func TestHeldLocksGetOnlyTheRoomThatSuspectsLeave(t *testing.T) {
 		if strings.Count(got, "labels_lock") != 1 {
 			t.Errorf("the youngest possible lock is not named once:\n%s", got)
 		}
-		if strings.Contains(got, "Still held") != (leaders <= 7) {
+		if strings.Contains(got, "Still held") != (leaders <= 6) {
 			t.Errorf("with %d suspects:\n%s", leaders, got)
 		}
 	}
@@ -68,7 +68,7 @@ func TestHeldLocksLeaveRoomForWhatFollowsTheAnswer(t *testing.T) {
 	for lines := range 8 {
 		p := printer{page: &output.Page{Options: output.Options{Width: 80}}, survey: s}
 		p.notes = []string{strings.Repeat("x", lines*80+1)}
-		p.write()
+		p.write().addTo(p.page)
 		if strings.Count(p.page.String(), "\n")+lines+1 > screenLines {
 			t.Errorf("no room for %d more lines:\n%s", lines+1, p.page.String())
 		}
@@ -78,7 +78,7 @@ func TestHeldLocksLeaveRoomForWhatFollowsTheAnswer(t *testing.T) {
 func TestNamesInTheLastLineCostNoRowAndBreakNoCommand(t *testing.T) {
 	keys := []string{"export_lock", "shop_production:billing:export_lock", strings.Repeat("请求", 8) + "_lock", "two  spaces_lock"}
 	for _, key := range keys {
-		for leaders := range 8 {
+		for leaders := range 7 {
 			screenWith := func(key string) string {
 				return screen(surveyOf(func(s *diagnosistest.Scene) {
 					addLeaders(s, someServices[:leaders]...)

@@ -21,8 +21,8 @@ type layout struct {
 var layouts = []layout{{evidenceLines, 8}, {evidenceLines, 6}, {evidenceLines, 4}, {fewLines, 3}}
 
 // write adds the answer to the page, in the first layout that fits the screen. Each later part gets only the lines that
-// the earlier ones leave.
-func (p printer) write() {
+// the earlier ones leave. It leaves room for the [longerRun] that it returns.
+func (p printer) write() longerRun {
 	sets := p.survey.Alike(p.survey.Problems)
 	for _, p.layout = range layouts {
 		if p.height(sets) <= screenLines {
@@ -33,7 +33,7 @@ func (p printer) write() {
 	p.heldRows = p.fittingHeldRows()
 	p.secondRows = p.fittingSecondRows()
 	p.hasSpareLine = p.heldRows > 0 && p.spareLines() > 0
-	p.writeWith(sets)
+	return p.writeWith(sets)
 }
 
 // fittingSecondRows is how many groups of suspects can have a second row at no other row's cost.
@@ -63,7 +63,7 @@ func (p printer) spareLines() int {
 func (p printer) height(problems [][]*diagnosis.Case) (lines int) {
 	width := cmp.Or(p.page.Width, narrowest)
 	p.page = &output.Page{Options: output.Options{Voice: p.page.Voice, Width: width}}
-	p.writeWith(problems)
+	p.writeWith(problems).addTo(p.page)
 	for line := range strings.Lines(p.page.String()) {
 		lines += p.lineHeight(strings.TrimSuffix(line, "\n")) // a command is not wrapped
 	}

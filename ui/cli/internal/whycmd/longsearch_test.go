@@ -114,7 +114,7 @@ func TestTheStepAfterAnUnfinishedScanFinishesIt(t *testing.T) {
 	}
 
 	slow := screen(searchSurvey(new(longSearch), 14, 8, locks{"leader": standbysWait}))
-	if !strings.HasSuffix(ostest.UnixCommands(slow), "  dlock ls '*[Ll]ock*'\n") {
+	if !strings.HasSuffix(ostest.UnixCommands(slow), "  dlock ls '*[Ll]ock*'\nTo watch for longer: dlock why --for 1m\n") {
 		t.Errorf("with minutes to go:\n%s", slow)
 	}
 

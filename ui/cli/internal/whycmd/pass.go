@@ -47,7 +47,10 @@ func (p globPass) run(ctx context.Context, f *cmdutil.Factory) (pass, error) {
 	f.SetScope(cmdutil.WhyScope)
 	f.AskExporterForGlobs()
 	if f.SearchesOtherNames() {
-		f.Settings.Look.Scanned = o.lockWords.add
+		f.Settings.Look.Scanned = func(name string) {
+			o.lockWords.add(name)
+			o.fairQueues.add(name)
+		}
 	}
 	f.Settings.Look.OnlyLockNames = o.search.hasBegun.Load
 	request, _ := f.WhoRequest(meant)

@@ -193,7 +193,7 @@ func surveyOf(stage func(*diagnosistest.Scene), run diagnosis.Run) *diagnosis.Su
 func screen(s *diagnosis.Survey) string {
 	p := printer{page: &output.Page{Options: output.Options{Width: 80}}, survey: s, discovers: true}
 	p.chart = func(*inspect.Lock) lanes.Chart { return lanes.Chart{} }
-	p.write()
+	p.write().addTo(p.page)
 	return p.page.String()
 }
 

@@ -1,0 +1,104 @@
+package diagnosis
+
+import (
+	"cmp"
+	"strconv"
+	"time"
+
+	"dlock/inspect"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+)
+
+// A lock whose holds end may still turn most of its clients away, and the hosts of a cron job that skip a run look the
+// same. This file has the verdict on such a lock: what was counted on its own key, with neither an alarm nor an all-clear.
+
+// tracedCounts is what a trace has counted on one key, and for how long.
+type tracedCounts struct {
+	acquisitions, refused int
+	period                time.Duration
+}
+
+// countedVerdict follows the key.
+func (c explainedLock) countedVerdict() text.Safe {
+	traced, isTraced := c.tracedCounts()
+	handovers := c.handovers(traced)
+	switch {
+	case !c.Lock.OnRedis():
+		return handovers + ". Refused attempts are unknown"
+	case !isTraced:
+		return handovers + ". Refused attempts are unknown, since its clients were not traced"
+	case traced.refused == 0:
+		return handovers + "; no refused attempt was seen" + c.butLittleTraced()
+	}
+	return handovers + "; " + words.Plural(traced.refused, "attempt was", "attempts were") + " refused" + c.butLittleTraced()
+}
+
+// tracedCounts prefers the run's counts, since a lock drops its own some time after a hold.
+func (c explainedLock) tracedCounts() (counts tracedCounts, isTraced bool) {
+	sample := c.Run.Samples[c.Lock.ID.Key]
+	heard := c.Lock.Heard
+	switch {
+	case c.Run.isOutsideTrace(c.Lock):
+		return counts, false
+	case sample.Heard > 0:
+		return tracedCounts{sample.Acquisitions, sample.FailedAttempts, sample.Heard}, true
+	case heard != nil:
+		return tracedCounts{heard.Acquisitions, heard.FailedAttempts, heard.For}, true
+	}
+	return tracedCounts{sample.Acquisitions, sample.FailedAttempts, c.Run.Traced}, c.Run.Traced > 0
+}
+
+// handovers gives the trace's count, unless polling has seen more. Polling misses short holds.
+func (c explainedLock) handovers(traced tracedCounts) text.Safe {
+	isFree := c.Lock.State == inspect.Expired
+	freeNow := onlyIf(isFree, "is free now, and ")
+	polled := c.polledAcquisitions()
+	var inRun text.Safe
+	if !c.Run.Began.IsZero() && c.now.After(c.Run.Began) {
+		inRun = " in " + text.Brief(c.now.Sub(c.Run.Began))
+	}
+
+	switch {
+	case traced.acquisitions > 0 && traced.acquisitions >= polled:
+		return freeNow + "changed hands " + times(traced.acquisitions) + " in " + text.Brief(max(time.Second, traced.period))
+	case polled > 0:
+		return freeNow + "changed hands at least " + times(polled) + inRun
+	case c.Lock.Hot():
+		return freeNow + "changes its value faster than dlock polls it"
+	case isFree:
+		return freeNow + "no new hold was seen" + inRun
+	}
+	return "is held, and no new hold was seen" + inRun
+}
+
+// polledAcquisitions counts a new value only if it can be another holder's. A heartbeat or a refused attempt changes
+// a number too, and where a trace has the commands, it knows better.
+func (c explainedLock) polledAcquisitions() (count int) {
+	for _, e := range c.Lock.History {
+		_, err := strconv.ParseFloat(e.Token, 64)
+		isNumber := err == nil && c.Lock.OnRedis()
+		isNewHolder := e.Kind == inspect.HandedOver && !e.Hot() && !isNumber && c.lacksCommands()
+		if e.Kind == inspect.Taken || isNewHolder {
+			count++
+		}
+	}
+	if !c.Lock.Hot() || !c.lacksCommands() {
+		return count
+	}
+
+	tokens := make(map[string]bool) // a hot lock has no event for each hold
+	for _, h := range cmp.Or(c.Lock.Traced, new(inspect.Traced)).Holds {
+		if !h.Constant {
+			tokens[h.TokenHash] = true
+		}
+	}
+	return max(count, len(tokens)-1)
+}
+
+func times(n int) text.Safe {
+	if n == 1 {
+		return "once"
+	}
+	return text.Count(n) + " times"
+}

@@ -1,0 +1,56 @@
+package diagnosis
+
+import (
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/who"
+	"dlock/ui/internal/diagnosis/diagnosistest"
+)
+
+func TestALockWhoseHoldsEndGetsItsOwnCounts(t *testing.T) {
+	const run = 14 * time.Second
+	taken := inspect.Event{Kind: inspect.Taken}
+	newToken := inspect.Event{Kind: inspect.HandedOver, Token: diagnosistest.Token}
+	newDeadline := inspect.Event{Kind: inspect.HandedOver, Token: "1772421600.5"}
+	const unknown = ". Refused attempts are unknown, since its clients were not traced."
+	for name, c := range map[string]struct {
+		sample who.Lock
+		events []inspect.Event
+		want   string
+	}{
+		"refusals": {
+			sample: who.Lock{Heard: run, Acquisitions: 36, FailedAttempts: 204},
+			want:   "changed hands 36 times in 14s; 204 attempts were refused.",
+		},
+		"no refusal": {sample: who.Lock{Heard: run, Acquisitions: 1}, want: "changed hands once in 14s; no refused attempt was seen."},
+		"only its group": {
+			sample: who.Lock{Heard: run, FailedAttempts: 1},
+			want:   "is held, and no new hold was seen in 14s; 1 attempt was refused.",
+		},
+		"a short trace": {
+			sample: who.Lock{Heard: 2 * time.Second, Acquisitions: 5, FailedAttempts: 9},
+			want:   "changed hands 5 times in 2.0s; 9 attempts were refused, but clients were traced for only 2.0s of 14s.",
+		},
+		"a value that the trace saw no client acquire": {
+			sample: who.Lock{Heard: run}, events: []inspect.Event{newToken},
+			want: "is held, and no new hold was seen in 14s; no refused attempt was seen.",
+		},
+		"no trace":    {events: []inspect.Event{taken, newToken}, want: "changed hands at least 2 times in 14s" + unknown},
+		"a heartbeat": {events: []inspect.Event{taken, newDeadline}, want: "changed hands at least once in 14s" + unknown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := diagnosistest.New()
+			s.Add("lock:a", assessment{Conclusion: inspect.SeemsHealthy, Usual: usual, Age: young}).History = c.events
+			survey := surveyOf(s, run, asking("lock:a"), func(r *Run) {
+				r.Traced = c.sample.Heard
+				r.Samples = map[string]who.Lock{"lock:a": c.sample}
+			})
+			wantIn(t, string(survey.writer().Explain(*survey.Asked).Sentence), "lock:a "+c.want)
+			if survey.Count()+len(survey.Suspects) > 0 {
+				t.Error("counts raise an alarm")
+			}
+		})
+	}
+}

@@ -1,0 +1,36 @@
+package diagnosis
+
+import (
+	"cmp"
+	"time"
+
+	"dlock/ui/internal/words"
+)
+
+// A usual run misses the clients that try only a few times a minute, and the faults that are as rare.
+
+// LongerRun is the length of the run that an answer without a problem suggests.
+const LongerRun = time.Minute
+
+// WatchLonger repeats the user's question for [LongerRun], with further options. It is zero if the survey has a problem
+// or was as long, and if more time cannot help: the server has stopped, or the named key is unreadable or elsewhere.
+func (s *Survey) WatchLonger(w Writer, options ...string) Step {
+	if s.Count()+len(s.Degraded) > 0 || s.Elapsed() >= LongerRun || s.Stalled {
+		return Step{}
+	}
+	options = append(options, lengthOption(LongerRun)...)
+	step := Step{Kind: StepWait, Lead: "To watch for longer:", IsLongerRun: true}
+	if s.Pair != nil {
+		step.Lead = "To watch database " + words.Number(s.Target.DB) + " for longer:"
+	}
+
+	switch {
+	case s.Asked == nil:
+		step.Commands = w.command("why", s.Globs, options...)
+	case s.Asked.isDenied(), s.IsMissing() && s.IsInOtherDatabase():
+		return Step{}
+	default:
+		step.Commands = w.Why(cmp.Or(s.Literal, s).Keys[0], options...)
+	}
+	return step
+}
