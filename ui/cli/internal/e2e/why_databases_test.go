@@ -63,7 +63,8 @@ func TestTheJSONForANameInAnotherDatabaseIsOneDocument(t *testing.T) {
 func TestAFreeNameStaysQuietBesideAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	e := whyWithoutLimit(deadInDatabase1(t), "checkout")
-	harness.WantPrinted(t, e, exit.OK, `Database 1: No key or lock with the name checkout was found.\n$`)
+	harness.WantPrinted(t, e, exit.OK, `Database 1: No key or lock with the name checkout was found.\n`)
+	harness.WantPrinted(t, e, exit.OK, `To watch database 0 for longer:\s+dlock why checkout --for 1m\n$`)
 	harness.WantUnsaid(t, e, "--db")
 }
 
