@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/ui/internal/draw"
 	"dlock/ui/internal/text"
 	"dlock/ui/tui/internal/fn"
 )
@@ -36,6 +37,18 @@ func (a *App) dismiss() cmd {
 		a.dismissed = make(dismissals)
 	}
 	a.dismissed[l.ID] = l.GoneAt
+	a.leaveRow(l.ID)
 	a.tell("cleared; its events are still in view 3")
 	return a.fillLocks()
+}
+
+// leaveRow chooses a neighbour of the selected lock. If the chosen row left the list, the cursor would go to the top.
+func (a *App) leaveRow(id inspect.ID) {
+	a.locks.MovedAt = a.now
+	a.move(draw.Down)
+	selected, _ := a.locks.Selected()
+	isLastRow := selected == id && a.focused() == a
+	if isLastRow {
+		a.move(draw.Up)
+	}
 }
