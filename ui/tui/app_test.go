@@ -240,7 +240,7 @@ func TestPauseFreezesTheScreen(t *testing.T) {
 	}
 	s.resize(120, 36)
 	s.press("Z")
-	s.mustShow("2 locks in")
+	s.mustShow(" 2 locks ")
 	s.mustNotShow("PAUSED")
 }
 
@@ -311,7 +311,7 @@ func TestFilterAndEscape(t *testing.T) {
 	s.press("/", "z", "z", "esc") // taken back
 	s.mustShow("filter: orders !west")
 	s.press("esc")
-	s.mustShow("─ 11 locks in")
+	s.mustShow("─ Locks in")
 	s.press("/", "q", "X", "2")
 	if s.quit || s.app.asking() || s.app.view != viewLocks {
 		t.Fatal("letters typed into the filter did something else")

@@ -129,7 +129,7 @@ func TestATracedClientHasOneColour(t *testing.T) {
 func TestTheSummaryDescribesTheLongestWait(t *testing.T) {
 	t.Parallel()
 	s := watchContention(t, 120, 36, plain, false)
-	s.mustShow(contendedKey + " keeps changing hands")
+	s.mustNotShow("busiest", "max wait")
 
 	snap := contendedAt(31, false)
 	for i, key := range []string{"lock:tax", "lock:user"} {

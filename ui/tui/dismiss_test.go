@@ -22,12 +22,38 @@ func TestALostLockCanBeDismissed(t *testing.T) {
 	s.mustShow("only a lock that is gone")
 	s.load(lostAt(ago(time.Minute)))
 	s.press("j")
-	s.mustShow("payout", "c: clear")
+	s.mustShow("payout", "c: clear", "Press c to clear")
 	s.press("c")
 	s.load(lostAt(ago(time.Minute)))
 	s.mustNotShow("payout")
 	s.load(lostAt(t0))
 	s.mustShow("payout")
+}
+
+func TestTheCursorStaysNearAClearedRow(t *testing.T) {
+	for cleared, want := range map[string]string{"lock:c": "lock:d", "lock:d": "lock:c"} {
+		snap := sampledLock(nil)
+		held := *snap.Locks[0]
+		snap.Locks = nil
+		for _, key := range []string{"lock:a", "lock:b", "lock:c", "lock:d"} {
+			l := held
+			l.ID.Key = key
+			if key == cleared {
+				l.State = inspect.Expired
+				l.GoneAt = ago(time.Second)
+			}
+			snap.Locks = append(snap.Locks, &l)
+		}
+		s := foldedScreen(t, 80, 24, Config{}, snap)
+		s.press("j")
+		s.app.locks.SelectID(inspect.ID{DB: held.ID.DB, Key: cleared})
+		s.press("c")
+		s.load(snap)
+		got := s.app.subject().ID.Key
+		if got != want || len(s.app.locks.Rows) != 3 {
+			t.Errorf("after clearing %s, the cursor is on %s", cleared, got)
+		}
+	}
 }
 
 func TestLowNodeFindingsHaveNoHint(t *testing.T) {

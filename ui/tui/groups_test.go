@@ -59,7 +59,7 @@ func (s *testScreen) mustHaveSize(part, want string) {
 	}
 }
 
-func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
+func TestAGroupsRowHasItsRateAndItsPanelTheRest(t *testing.T) {
 	s := groupedScreen(t, 158, 36, Config{}, shop(1000, 0))
 	for second := range int64(41) {
 		snap := shop(1000, 0)
@@ -69,13 +69,10 @@ func TestAGroupsFiguresAreBoundsUnderTheirOwnTitles(t *testing.T) {
 		snap.Groups[0].Longest, snap.Groups[0].LongestAt = time.Minute, t0
 		s.load(snap)
 	}
-	for title, want := range map[string]string{"TTL": "", "EXPIRED": "≤1%", "P50": "≤2s"} {
-		s.mustHaveCell("▸ GROUP", title, want)
-	}
-	s.mustHaveSize("▸ GROUP", "40 locks")
+	s.mustHaveCell("▸ GROUP", "TTL", "")
+	s.mustHaveSize("▸ GROUP", "40 locks, ≥120/min")
 	s.press("G")
-	s.mustShow("≥12", "usually   about 1s or less; 1 of 100 holds expired")
-	s.mustNotShow("GROWTH")
+	s.mustShow("at least 120 acquisitions/min", "usually   about 1s or less; 1 of 100 holds expired")
 	s.mustNotShow("15m") // no hold was seen from its start, so that is a remaining TTL
 }
 
@@ -99,7 +96,7 @@ func TestHealthyLocksFoldIntoTheirGroup(t *testing.T) {
 	s.mustShow("lock:order:1039")
 	s.press("esc", "v", "g")
 	s.mustShow("lock:order:1000")
-	s.mustNotShow("GROUP", "ACQ/MIN")
+	s.mustNotShow("GROUP")
 }
 
 func TestProblemsKeepTheirRowsInAGroup(t *testing.T) {
@@ -241,5 +238,20 @@ func TestVGoesFromLocksToGroupsToEveryLock(t *testing.T) {
 		s.press("v")
 		s.mustShow("lock:order:1003", "lock:order:1010")
 		s.press("v")
+	}
+}
+
+func TestAKeyOfAQuietGroupIsReleasedByItsName(t *testing.T) {
+	snap := shop(1000, 0)
+	for _, l := range snap.Locks[1:] {
+		l.OnlyFound = true
+		l.Expiry = inspect.Expiry{At: t0.Add(24 * time.Hour)}
+	}
+	s := foldedScreen(t, 120, 36, Config{}, snap)
+	s.typeLine("filter 1039")
+	for l, want := range map[*inspect.Lock]bool{snap.Locks[0]: false, s.app.subject(): true} {
+		if s.app.dialogSetup([]*inspect.Lock{l}).InQuietGroup != want {
+			t.Errorf("%s: want %v", l.ID.Key, want)
+		}
 	}
 }

@@ -10,10 +10,17 @@ import (
 const groupScreen group = "THIS SCREEN"
 
 // helpHeadings are in the order of the help.
-var helpHeadings = []group{groupDemo, groupTour, groupTime, groupScreen, groupSort, groupLeave, groupMove}
+var helpHeadings = []group{helpview.CommonKeys, groupDemo, groupTour, groupTime, groupScreen, groupSort, groupLeave, groupMove}
 
-// helpHeading merges the small groups, so that a screen's own keys fit on the first page.
-func (b *binding) helpHeading() group {
+// commonKeys names the bindings that the help of the table of locks begins with. Only a replay has "play", and it
+// has no release.
+var commonKeys = []string{"open", "filter", "waiting", "who", "release", "undo", "play", "mute", "all", "back", "quit"}
+
+// helpHeading merges the small groups, so that a screen's own keys stand together.
+func (b *binding) helpHeading(in view) group {
+	if in == viewLocks && slices.Contains(commonKeys, b.name) {
+		return helpview.CommonKeys
+	}
 	switch b.group {
 	case groupViews, groupFind, groupWrite:
 		return groupScreen
@@ -36,7 +43,7 @@ func (a *App) viewHelpKeys() (all []helpview.Key) {
 				continue
 			}
 			all = append(all, helpview.Key{
-				Group:  b.helpHeading(),
+				Group:  b.helpHeading(a.view),
 				Keys:   keysText(&a.styles.Glyph, b.triggersIn(a.view)...),
 				Label:  b.label,
 				Name:   b.name,
@@ -45,6 +52,9 @@ func (a *App) viewHelpKeys() (all []helpview.Key) {
 		}
 	}
 	slices.SortStableFunc(all, func(x, y helpview.Key) int {
+		if x.Group == helpview.CommonKeys && y.Group == x.Group {
+			return slices.Index(commonKeys, x.Name) - slices.Index(commonKeys, y.Name)
+		}
 		return slices.Index(helpHeadings, x.Group) - slices.Index(helpHeadings, y.Group)
 	})
 	return all

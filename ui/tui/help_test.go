@@ -5,8 +5,17 @@ import (
 	"testing"
 )
 
+func TestTheHelpOfTheTableBeginsWithFewKeysAndItsWords(t *testing.T) {
+	s := loaded(t, 80, 24, Config{})
+	s.press("?")
+	s.mustShow("COMMON KEYS", "force-release a lock", "trace holders and waiters", "SPLIT", "keeps changing hands", "RELEASED")
+	s.mustNotShow("next preset filter", "by waiters", "CONVOY")
+	s.press("pgdown")
+	s.mustShow("next preset filter")
+}
+
 func TestTheFirstPageOfTheHelpHasTheKeysOfItsScreen(t *testing.T) {
-	for _, keys := range [][]string{{"1"}, {"g", "enter"}, {"2"}, {"3"}, {"4"}} {
+	for _, keys := range [][]string{{"g", "enter"}, {"2"}, {"3"}, {"4"}} {
 		s := loaded(t, 80, 24, Config{})
 		s.press(keys...)
 		s.press("?")

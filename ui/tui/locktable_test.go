@@ -97,7 +97,7 @@ func TestCountdown(t *testing.T) {
 func TestWaitersHaveAColumnOnceAnyAreKnown(t *testing.T) {
 	t.Parallel()
 	l := plainLock("lock:b", "hhhhh", time.Minute)
-	s := newScreen(t, 120, 36, plain, Config{})
+	s := newScreen(t, 104, 36, plain, Config{}) // a wider table always has it
 	titles := func(want string) {
 		t.Helper()
 		s.load(onNodes(5, l))

@@ -96,7 +96,7 @@ func (a *App) releaseByOwner() cmd {
 	}
 	a.dialogs++
 	locks := owned.Locks(&a.live)
-	return a.perform(a.dialog.OpenReleaseByOwner(what, locks, owned.Tokens, a.dialogSetup(), a.now))
+	return a.perform(a.dialog.OpenReleaseByOwner(what, locks, owned.Tokens, a.dialogSetup(locks), a.now))
 }
 
 // releaseByAge opens the dialog for the locks that match a glob, or else for those of the selected group.
@@ -130,12 +130,16 @@ func (a *App) releaseByAge(args []string) cmd {
 	})
 	what := screen.Live.Key(scope) + fn.OnlyIf(a.live.Scan.Passes == 0, " (found so far)")
 	a.dialogs++
-	return a.perform(a.dialog.OpenReleaseByAge(what, locks, heldFor, a.dialogSetup(), a.now))
+	return a.perform(a.dialog.OpenReleaseByAge(what, locks, heldFor, a.dialogSetup(locks), a.now))
 }
 
-func (a *App) dialogSetup() releasedialog.Setup {
+func (a *App) dialogSetup(locks []*inspect.Lock) releasedialog.Setup {
 	note := words.Join(" as ", "Recorded in the audit log", words.Prose(a.conf.Operator))
-	return releasedialog.Setup{Recorded: fn.OnlyIf(a.conf.Audit != nil, note+"."), AsksHolders: a.asksHolders()}
+	return releasedialog.Setup{
+		Recorded:     fn.OnlyIf(a.conf.Audit != nil, note+"."),
+		AsksHolders:  a.asksHolders(),
+		InQuietGroup: slices.ContainsFunc(locks, a.locks.InQuietGroup),
+	}
 }
 
 // ownersLocks returns the locks with the same holder name as the selected lock. Each has its token,
@@ -166,7 +170,7 @@ func (a *App) openRelease(what text.Safe, locks []*inspect.Lock, tokens map[insp
 		return a.complain(why)
 	}
 	a.dialogs++
-	return a.perform(a.dialog.OpenRelease(what, locks, tokens, a.dialogSetup(), a.now))
+	return a.perform(a.dialog.OpenRelease(what, locks, tokens, a.dialogSetup(locks), a.now))
 }
 
 // forbidden is why nothing may be written at all.

@@ -13,14 +13,14 @@ import (
 func TestARisingCountIsNotShownAsChangingHands(t *testing.T) {
 	t.Parallel()
 	ofCount := []string{"● HELD", "lock:a keeps changing its value", "changes a minute"}
-	ofHolders := []string{"ACTIVE", "lock:a keeps changing hands", "handovers a minute", "≥5"}
+	ofHolders := []string{"ACTIVE", "lock:a keeps changing hands", "handovers a minute"}
 	for name, c := range map[string]struct {
 		countsUp     bool
 		acquisitions int
 		want, not    []string
 	}{
 		"a rising count":      {true, 0, ofCount, ofHolders},
-		"other numbers":       {false, 0, ofHolders, ofCount},
+		"other numbers":       {false, 0, []string{"ACTIVE"}, ofCount},
 		"traced acquisitions": {true, 3, ofHolders, ofCount},
 	} {
 		s := newScreen(t, 120, 36, plain, Config{})

@@ -274,7 +274,7 @@ func TestHeaderCountsTheWaitersOfAllLocks(t *testing.T) {
 	long, short := awaited("lock:a", 2, 12*time.Second), awaited("lock:b", 3, 2*time.Second)
 	s := newScreen(t, 120, 36, plain, Config{})
 	s.load(onNodes(5, short))
-	s.mustShow("1 lock   3 clients waiting", "NO PROBLEMS")
+	s.mustShow("1 lock in use   3 clients waiting", "NO PROBLEMS")
 	s.load(onNodes(5, long, short))
-	s.mustShow("2 locks   5 clients waiting, longest 12s", "> ● HELD suspect  lock:a")
+	s.mustShow("2 locks in use   5 clients waiting, longest 12s", "> ● HELD suspect  lock:a")
 }

@@ -7,8 +7,12 @@ import (
 	"dlock/ui/internal/text"
 )
 
+// ColumnID lets the owner of a table find a column, whose title may change. It is zero for one that is never looked up.
+type ColumnID uint8
+
 // Column is all there is to a column of a table whose rows are of type R.
 type Column[R any] struct {
+	ID    ColumnID
 	Title text.Safe
 	// From is the column's priority: the least width of a table that shows the
 	// column. Hide leaves the column out at any width.
@@ -31,6 +35,8 @@ type Column[R any] struct {
 	// Draw adds a cell of several styles, in at most w cells. Beside Draw, Cell only
 	// tells how much room the cell would like.
 	Draw func(ln *Line, row R, w int)
+	// Covers reports whether a row's cell also takes the room of the next column, and so on. It may be nil.
+	Covers func(row R, next ColumnID) bool
 
 	short text.ShortNames // see [Table.Shorten]
 }
@@ -98,6 +104,15 @@ func (t *Table[R]) share(flex *Column[R], spare int, rows []R) {
 		c.Width += more
 		flex.Width -= more
 	}
+}
+
+// Column returns the column with an ID, or nil.
+func (t *Table[R]) Column(id ColumnID) *Column[R] {
+	i := slices.IndexFunc(t.Columns, func(c Column[R]) bool { return c.ID == id })
+	if i < 0 {
+		return nil
+	}
+	return &t.Columns[i]
 }
 
 // Spare is how many cells the columns leave that are not hidden.
@@ -197,23 +212,40 @@ func (t *Table[R]) ofTitles() *Table[R] {
 	return &head
 }
 
-// Row adds a row's cells to a line, to which more may be added. A column's Draw may reach into the
-// blanks before the text of a right-aligned Cell that follows it.
+// Row adds a row's cells to a line, to which more may be added.
 func (t *Table[R]) Row(ln *Line, row R) *Line {
-	borrowed := 0
-	return t.cells(ln.To(t.Indent), t.Kit.Plain, func(c *Column[R]) {
-		if end := ln.Used + c.Width + c.Pad; c.Draw != nil {
-			c.Draw(ln, row, c.Width)
-			borrowed = ln.To(end).Used - end
+	return t.ofRow(row).cells(ln.To(t.Indent), t.Kit.Plain, func(c *Column[R]) {
+		if c.Draw == nil {
+			st, s := c.Cell(row)
+			t.put(ln, c, st, s)
 			return
 		}
-		st, s := c.Cell(row)
-		if c.Align == Right && borrowed > 0 {
-			c = &Column[R]{Align: Right, Pad: c.Pad, Width: max(text.Width(s), c.Width-borrowed)}
-		}
-		borrowed = 0
-		t.put(ln, c, st, s)
+		end := ln.Used + c.Width + c.Pad
+		c.Draw(ln, row, c.Width)
+		ln.To(end)
 	})
+}
+
+// ofRow is the table with the widths of one row, in which a cell may cover others.
+func (t *Table[R]) ofRow(row R) *Table[R] {
+	own := t
+	for i := 1; i < len(own.Columns); {
+		covers := own.Columns[i-1].Covers
+		next := own.Columns[i]
+		if covers == nil || !covers(row, next.ID) {
+			i++
+			continue
+		}
+		if own == t {
+			own = new(*t)
+			own.Columns = slices.Clone(t.Columns)
+		}
+		left := &own.Columns[i-1]
+		left.Width += cmp.Or(left.Pad, t.Gap) + next.Before + next.Width
+		left.Pad = next.Pad
+		own.Columns = slices.Delete(own.Columns, i, i+1)
+	}
+	return own
 }
 
 func (t *Table[R]) cells(ln *Line, between Style, add func(*Column[R])) *Line {

@@ -35,3 +35,20 @@ func TestTableSharesOutItsWidth(t *testing.T) {
 		}
 	}
 }
+
+func TestACellCoversTheNextColumns(t *testing.T) {
+	cell := func(s text.Safe) func(ColumnID) (Style, text.Safe) {
+		return func(ColumnID) (Style, text.Safe) { return Style{}, s }
+	}
+	// A row is the last column that its first cell covers.
+	table := Table[ColumnID]{Kit: &Kit{}, Width: 14, Gap: 1, Columns: []Column[ColumnID]{
+		{ID: 1, Width: 3, Cell: cell("abcdefghij"), Covers: func(last, next ColumnID) bool { return next <= last }},
+		{ID: 2, Width: 2, Before: 1, Cell: cell("2")},
+		{ID: 3, Width: 2, Cell: cell("3")},
+		{ID: 4, Width: 2, Cell: cell("4")},
+	}}
+	got := strings.Join(table.Lines([]ColumnID{3, 2, 1}, nil)[1:], "|")
+	if got != "abcdefghij 4  |abcdef… 3  4  |ab…  2  3  4  " {
+		t.Errorf("%q", got)
+	}
+}

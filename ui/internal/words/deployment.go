@@ -114,6 +114,7 @@ func (b Briefing) OfAll(c Census, lost Loss) Brief {
 		which := b.some(sample{c.Silent, l}) + Verb(c.Silent, " is", " are") + " not being renewed"
 		r.Facts = append(r.Facts, Fact{
 			Label: "renewal",
+			Kind:  FactLiveness,
 			Text:  which + onlyIf(l.Renewals == 0, "; some clients never renew"),
 			Short: which,
 		})

@@ -1,5 +1,6 @@
-// Package helpview is the help screen. It lists the keys that it is given, and then the statuses. A search also
-// finds the filter terms, the words of the table and the symbols of the lanes.
+// Package helpview is the help screen. For the table of locks it begins with the common keys and words. Then it lists
+// the other keys that it is given, and the statuses. A search also finds
+// the filter terms, the words of the table and the symbols of the lanes.
 package helpview
 
 import (
@@ -30,6 +31,9 @@ type Key struct {
 	WhyOff text.Safe
 }
 
+// CommonKeys is the group of the keys that a new user of the table of locks needs. The table's words follow it.
+const CommonKeys text.Safe = "COMMON KEYS"
+
 // Navigate scrolls.
 func (v *View) Navigate(m draw.Move) { v.scroll.Navigate(m) }
 
@@ -38,7 +42,7 @@ func (v *View) Render(sc *screen.Context, all []Key) []string {
 	w, h := sc.Layout.Width-4, sc.Layout.Body()
 	var lines []string
 	if v.Filter.Empty() {
-		lines = slices.Concat(keySections(sc, all, w), v.legend(sc, w), topics(sc, w))
+		lines = slices.Concat(v.keySections(sc, all, w), v.legend(sc, w), topics(sc, w))
 	} else {
 		lines = v.searchResults(sc, all, w)
 	}
@@ -69,7 +73,7 @@ func groupsOf(keys []Key) []text.Safe {
 	return slices.Compact(fn.Map(keys, func(k Key) text.Safe { return k.Group }))
 }
 
-func keySections(sc *screen.Context, all []Key, w int) (lines []string) {
+func (v *View) keySections(sc *screen.Context, all []Key, w int) (lines []string) {
 	const leastWidth = 37
 	width := columnWidth(w, leastWidth)
 	for _, group := range groupsOf(all) {
@@ -80,6 +84,9 @@ func keySections(sc *screen.Context, all []Key, w int) (lines []string) {
 			}
 		}
 		lines = append(lines, section(sc, w, group, rows, width)...)
+		if group == CommonKeys {
+			lines = append(lines, v.legendSection(sc, w, "WORDS IN THE TABLE", commonWords(sc))...)
+		}
 	}
 	return lines
 }

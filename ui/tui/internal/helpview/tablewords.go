@@ -18,16 +18,19 @@ type term struct {
 
 const exampleToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 
+func atMost(sc *screen.Context) text.Safe {
+	if sc.ASCII {
+		return "<="
+	}
+	return "≤"
+}
+
 // tableColumns has for each column its title, and then the words of its cells. The legend has the
 // statuses and the votes.
 func tableColumns(sc *screen.Context) [][]term {
 	redis := showsRedis(sc)
 	otherStore := sc.Several || !redis
 	redlock := redis && hasVotes(sc)
-	atMost := text.Safe("≤")
-	if sc.ASCII {
-		atMost = "<="
-	}
 	times := text.Safe("×")
 	if sc.ASCII {
 		times = "x"
@@ -41,6 +44,7 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"no TTL", "never expires, but is too young to be a problem", redis},
 			{"muted", "unconfirmed alarms are off for its group", true},
 			{"GROUP", "keys that differ only in an ID; enter lists them", true},
+			{"data?", "its keys may be locks or data", redis},
 		},
 		{{"LOCK", "the key, or the pattern of a group", true}},
 		{
@@ -50,6 +54,7 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"(empty)", "the value is an empty string", redis},
 			{"likely, ?", "with an address: the trace has not confirmed it", redis},
 			{"last:", "the last holder that dlock saw", true},
+			{"ended 5s ago", "when the last hold that dlock saw ended", true},
 			{"no quorum", "too few nodes are reachable to grant or read the lock", redlock},
 			{words.Attempt, "a token that was never seen with a quorum", redlock},
 			{"former", "its hold has ended, but a node still has its token", redlock},
@@ -58,7 +63,8 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"(not recorded)", "the lock does not store its holder", true},
 			{"queue key for", "a helper key, such as a queue of waiters, without its lock", redis},
 			{"5 locks", "held in a group; " + sc.Glyph.More + " if the number is rising", true},
-			{"5 possible", "keys of a group that may be locks or data", redis},
+			{sc.Glyph.AtLeast + "30/min", "a group's recent acquisitions; polling misses short holds", true},
+			{"5 keys", "those of a group that may be locks or data", redis},
 		},
 		{
 			{"TTL", "time left unless renewed; the bar is its share of the full TTL", true},
@@ -67,14 +73,13 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"7s " + sc.Glyph.Renewing, "TTL is being renewed", true},
 			{"no " + sc.Glyph.Renewing, "no renewal observed", true},
 			{"0s?", "TTL elapsed; not verified", true},
-			{"5s ago", "when the last hold that dlock saw ended", true},
 		},
 		{{"VOTES", "the nodes that store the holder's token", redlock}},
 		{{"NODE", "the cluster node that has the key", sc.Several || sc.Target().Topology == inspect.Cluster}},
 		{
 			{"AGE", "how long the holder has had the lock", true},
 			{sc.Glyph.AtLeast + "1m", "at least 1m", true},
-			{atMost + "1m", "at most 1m", true},
+			{atMost(sc) + "1m", "at most 1m", true},
 			{"~1m", "an estimate", true},
 		},
 		{
@@ -88,10 +93,6 @@ func tableColumns(sc *screen.Context) [][]term {
 			{"gave up", "a client stopped trying without getting the lock", redis},
 		},
 		{{"REFUSED", "attempts that a trace saw fail during this hold", redis}},
-		{{"GROWTH", "how fast a group's number of locks rises", true}},
-		{{"ACQ/MIN", "recent acquisitions per minute", true}},
-		{{"EXPIRED", "the share of holds that expired without a release", true}},
-		{{"P50", "the median hold time", true}},
 	}
 }
 

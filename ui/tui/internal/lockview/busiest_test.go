@@ -33,7 +33,9 @@ func TestTheSummaryOfABusyLockHoldsStill(t *testing.T) {
 		if second >= rateIsKnown {
 			lines := v.summaryPanel(sc).lines(sc, 80, 10)
 			tuitest.LineWith(t, lines[:1], "NO ALERTS")
-			tuitest.LineWith(t, lines[1:2], "lock:a keeps changing hands")
+			if len(lines) != 2 { // without a trace, its row says all that is known
+				t.Fatal(lines)
+			}
 		}
 	}
 }

@@ -77,7 +77,7 @@ func TestABusyLockThatStaysFreeGetsAHollowDot(t *testing.T) {
 		_, badge := stateOf(sc, l)
 		labels = append(labels, string(badge))
 	}
-	want := strings.Repeat("● ACTIVE ", 4) + strings.Repeat("○ ACTIVE ", 6) + "○ RELEASED"
+	want := strings.Repeat("● ACTIVE ", 4) + strings.Repeat("○ RELEASED ", 6) + "○ RELEASED"
 	if strings.Join(labels[freedAt:], " ") != want {
 		t.Error(labels[freedAt:])
 	}

@@ -1,6 +1,7 @@
 package lockview
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,10 +21,9 @@ func TestNodesAndWaitersGetRoomBeforeTheCounts(t *testing.T) {
 			v := new(View)
 			sc := show(v, s, w, 36)
 			v.seen.use[waitersColumn] = waiters
-			v.seen.use[rateColumn] = inMostRows
 			v.seen.use[refusedColumn] = inMostRows
 			head := tableLines(v, sc)[0]
-			hasCounts := strings.Contains(head, "ACQ/MIN") || strings.Contains(head, "REFUSED")
+			hasCounts := strings.Contains(head, "REFUSED")
 			lacksNodes := w >= 120 && w < 160 && !strings.Contains(head, "n1 n2 n3 n4 n5")
 			if lacksNodes || hasCounts && !strings.Contains(head, "WAITERS") {
 				t.Errorf("in %d columns: %s", w, head)
@@ -46,9 +46,8 @@ func TestANameIsWholeWhileItsRowHasRoom(t *testing.T) {
 	sc := show(v, s, 80, 24)
 	sc.Now = s.At
 	lines := tableLines(v, sc)
-	row := tuitest.LineWith(t, lines, "last: worker-7 ")
-	ttlEnd := strings.Index(lines[0], "TTL") + len("TTL")
-	if !strings.HasPrefix(string([]rune(row)[ttlEnd:]), " ago") {
+	row := tuitest.LineWith(t, lines, "last: worker-7, 2s ago")
+	if []rune(row)[strings.Index(lines[0], "VOTES")] != '◇' {
 		t.Errorf("the name has moved the later columns:\n%s", strings.Join(lines, "\n"))
 	}
 
@@ -56,7 +55,7 @@ func TestANameIsWholeWhileItsRowHasRoom(t *testing.T) {
 	s = snapshotAt(0, held)
 	s.Target = tuitest.Fresh(1).Target
 	v = new(View)
-	tuitest.LineWith(t, tableLines(v, show(v, s, 150, 36)), held.Owners[0].Name)
+	tuitest.LineWith(t, tableLines(v, show(v, s, 158, 36)), held.Owners[0].Name)
 }
 
 func TestTheSelectedLockHasOneLane(t *testing.T) {
@@ -117,4 +116,38 @@ func TestAWideTableKeepsItsBarsBesideTheHoldersOfASplitLock(t *testing.T) {
 	lines := tableLines(v, show(v, s, 120, 36))
 	tuitest.LineWith(t, lines, "worker-a + worker-b +1")
 	tuitest.LineWith(t, lines, "━")
+}
+
+func TestALongKeyTakesNothingFromTheHoldersOrTheColumns(t *testing.T) {
+	const holder = "checkout-worker-10:4711"
+	locks := groupOfLocks("lock:order", 3)
+	locks[0].Owners[0].Name = holder
+	long := heldLock("lock:schedule:" + strings.Repeat("9f", 30))
+	for _, w := range []int{80, 100, 120, 200} {
+		v := new(View)
+		without := tableLines(v, show(v, snapshotAt(0, locks...), w, 36))
+		v = new(View)
+		with := tableLines(v, show(v, snapshotAt(0, append(locks, long)...), w, 36))
+		tuitest.LineWith(t, with, holder)
+		if !slices.Equal(strings.Fields(with[0]), strings.Fields(without[0])) {
+			t.Errorf("in %d columns:\n%s\n%s", w, without[0], with[0])
+		}
+	}
+}
+
+func TestAWideTableAlwaysHasWaiters(t *testing.T) {
+	for w, want := range map[int]bool{80: false, 100: true, 120: true} {
+		v := new(View)
+		head := tableLines(v, show(v, snapshotAt(0, heldLock("lock:a")), w, 36))[0]
+		if strings.Contains(head, "WAITERS") != want {
+			t.Errorf("in %d columns: %s", w, head)
+		}
+	}
+}
+
+func TestAUUIDInANameIsAsShortAsAToken(t *testing.T) {
+	l := heldLock("lock:a")
+	l.Owners[0].Name = "ledger-5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+	v := new(View)
+	tuitest.LineWith(t, tableLines(v, show(v, snapshotAt(0, l), 80, 24)), "ledger-5d02…e8aa ")
 }

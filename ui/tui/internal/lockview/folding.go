@@ -54,6 +54,9 @@ func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupR
 	needed := 0
 	for _, g := range f.groups {
 		needed += g.live
+		if g.isQuiet {
+			needed -= g.longLived
+		}
 	}
 	for _, g := range foldable {
 		if g.hasShortHolds(hasQuorum) {
@@ -68,7 +71,8 @@ func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupR
 
 		g.folded = o.folding == FoldAll || f.isRecent(g.shortAt)
 		g.foldsProblems = g.folded || f.isRecent(g.crowdedAt)
-		if g.folded {
+		g.decideQuiet(f.isRecent(g.shortAt))
+		if g.folded || g.isQuiet {
 			rows = append(rows, g.row)
 		}
 	}
@@ -85,7 +89,7 @@ func (m *member) isFolded() bool { return m.group.folded || m.problem && m.group
 
 // unfoldedRow is the row that the group would have if it were folded. It is nil if it is, or cannot be.
 func (g *group) unfoldedRow() *GroupRow {
-	if g.folded {
+	if g.folded || g.isQuiet {
 		return nil
 	}
 	return g.row

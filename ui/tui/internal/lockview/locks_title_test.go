@@ -6,6 +6,7 @@ import (
 
 	"dlock/inspect"
 	"dlock/ui/tui/internal/filter"
+	"dlock/ui/tui/internal/screen"
 	"dlock/ui/tui/internal/tuitest"
 )
 
@@ -15,7 +16,7 @@ func TestTheTitleOfAFilteredList(t *testing.T) {
 	s.Scan = inspect.Progress{Match: []string{"lock:*"}, Others: 1}
 	sc := tuitest.ContextOf(&s, 120, 36)
 	var v View
-	if title, _, _ := v.lines(sc, 120, 20); !strings.HasPrefix(string(title), "1 lock + 1 possible in lock:*, about 1 more") {
+	if title, _, _ := v.lines(sc, 120, 20); !strings.HasPrefix(string(title), "Locks in lock:*, and 1 key that may be data, about 1 more") {
 		t.Error(title)
 	}
 	v.Filter = filter.Parse("zzz")
@@ -33,12 +34,16 @@ func TestTheTitleCutsNoPattern(t *testing.T) {
 	}
 }
 
-func TestTheTitleCountsTheFreeRows(t *testing.T) {
+func TestTheTitleCountsTheLocksOnlyIfTheHeaderDoesNot(t *testing.T) {
 	v := new(View)
 	s := snapshotAt(1, heldLock("lock:a"), endedLock("lock:b", 0), endedLock("lock:c", 0))
-	title, _, _ := v.lines(show(v, s, 80, 24), 80, 20)
-	if title != "1 lock + 2 free in lock:*" {
-		t.Error(title)
+	for isZoomed, want := range map[bool]string{false: "Locks in lock:*", true: "1 lock in lock:*"} {
+		sc := show(v, s, 80, 24)
+		sc.Layout = screen.NewLayout(80, 24, isZoomed)
+		title, _, _ := v.lines(sc, 80, 20)
+		if string(title) != want {
+			t.Errorf("%q, want %q", title, want)
+		}
 	}
 }
 
@@ -50,16 +55,16 @@ func TestTheTitleSaysWhenTheNamesOmitTheirPrefix(t *testing.T) {
 		beyondMatch bool
 		want        string
 	}{
-		"a short key":       {key: "lock:a", w: 80, want: `1 lock in lock:*`},
-		"a long key":        {key: "lock:" + long, w: 80, want: `1 lock in lock:*, shown without "lock:"`},
-		"a wide screen":     {key: "lock:" + long, w: 250, want: `1 lock in lock:*`},
-		"among other names": {key: "lock:" + long, w: 80, beyondMatch: true, want: `1 lock, shown without "lock:"`},
-		"only other names":  {key: long, w: 80, beyondMatch: true, want: `1 lock`},
+		"a short key":       {key: "lock:a", w: 80, want: `Locks in lock:*`},
+		"a long key":        {key: "lock:" + long, w: 80, want: `Locks in lock:*, shown without "lock:"`},
+		"a wide screen":     {key: "lock:" + long, w: 250, want: `Locks in lock:*`},
+		"among other names": {key: "lock:" + long, w: 80, beyondMatch: true, want: `Locks, shown without "lock:"`},
+		"only other names":  {key: long, w: 80, beyondMatch: true, want: `Locks`},
 		"missing rows": {
 			key: "lock:" + long, w: 75, others: 3, beyondMatch: true,
-			want: `1 lock, "lock:" omitted, about 3 more elsewhere (a: search all)`,
+			want: `Locks, "lock:" omitted, about 3 more elsewhere (a: search all)`,
 		},
-		"room for one note": {key: "lock:" + long, w: 60, others: 3, want: `1 lock in lock:*, about 3 more (a: search all)`},
+		"room for one note": {key: "lock:" + long, w: 60, others: 3, want: `Locks in lock:*, about 3 more (a: search all)`},
 	} {
 		s := snapshotAt(0, heldLock(c.key))
 		s.Scan.Others = c.others

@@ -22,7 +22,7 @@ func proseOf(lines []string) string {
 	return strings.Join(strings.Fields(strings.Join(lines, " ")), " ")
 }
 
-func TestEachProblemHasOneActionOfAtMostTwoLines(t *testing.T) {
+func TestEachProblemHasOneShortAction(t *testing.T) {
 	isAction := func(line string) bool { return strings.HasPrefix(line, " action ") }
 	for seed := range uint64(4) {
 		s := agreetest.New(seed, tuitest.Now).Snapshot
@@ -33,11 +33,15 @@ func TestEachProblemHasOneActionOfAtMostTwoLines(t *testing.T) {
 				continue
 			}
 			p := panelOf(sc, l)
+			most := actionLines
+			if p.lastStep != "" {
+				most++
+			}
 			for _, size := range panelSizes {
 				lines := p.lines(sc, size[0], size[1])
 				at := slices.IndexFunc(lines, isAction)
 				hasNextStep := at >= 0 && !strings.Contains(proseOf(lines), string(p.leastAction))
-				if !hasNextStep || len(lines)-at > actionLines || len(lines) > size[1] {
+				if !hasNextStep || len(lines)-at > most || len(lines) > size[1] {
 					t.Errorf("%s in %v, with the action %q:\n%s", l.Status(), size, p.brief.Do.Text, strings.Join(lines, "\n"))
 				}
 				if strings.Contains(strings.ToLower(proseOf(lines[:max(0, at)])), " press ") {

@@ -15,9 +15,10 @@ import (
 // spareLocks has the indexes of the locks that may get a spare row, by group.
 type spareLocks map[*group][]int
 
-// offer takes a healthy lock of a folded group.
+// offer takes a healthy lock of a folded or quiet group.
 func (s spareLocks) offer(i int, m *member) {
-	if m.sure && !m.isCase && len(s[m.group]) < mostAssessed {
+	isHealthy := !m.isCase || m.isInQuietGroup() // whose keys are all long holds
+	if m.sure && isHealthy && len(s[m.group]) < mostAssessed {
 		s[m.group] = append(s[m.group], i)
 	}
 }
@@ -38,8 +39,17 @@ func (f *folder) spareRoom(o *Arrangement, rows []int) int {
 	return max(0, free-min(free-free/2, len(rows)+otherLaneLines))
 }
 
-// spareRows chooses up to n locks, from each group in turn. Those that have a row already come first.
-func (f *folder) spareRows(locks []*inspect.Lock, spare spareLocks, n int) (rows []int) {
+// spareRows chooses up to n locks. The quiet groups get only the rows that the others leave.
+func (f *folder) spareRows(locks []*inspect.Lock, spare spareLocks, n int) []int {
+	quiet := maps.Clone(spare)
+	maps.DeleteFunc(quiet, func(g *group, _ []int) bool { return !g.isQuiet })
+	maps.DeleteFunc(spare, func(g *group, _ []int) bool { return g.isQuiet })
+	rows := f.fromEachGroup(locks, spare, n)
+	return append(rows, f.fromEachGroup(locks, quiet, n-len(rows))...)
+}
+
+// fromEachGroup chooses up to n locks, from each group in turn. Those that have a row already come first.
+func (f *folder) fromEachGroup(locks []*inspect.Lock, spare spareLocks, n int) (rows []int) {
 	hasRow := func(i int) bool {
 		_, has := f.arrivals[locks[i].ID]
 		return has
@@ -61,7 +71,11 @@ func (f *folder) spareRows(locks []*inspect.Lock, spare spareLocks, n int) (rows
 
 // isSpare reports whether a lock's row is a spare one.
 func (v *View) isSpare(l *inspect.Lock) bool {
-	unfolded, isFoldable := v.unfolded[v.patternOf(l)]
-	isFolded := isFoldable && unfolded == nil && v.folds()
+	if v.isFoldedAsQuiet(l) {
+		return true
+	}
+	pattern := v.patternOf(l)
+	unfolded, isFoldable := v.unfolded[pattern]
+	isFolded := isFoldable && unfolded == nil && !v.quiet[pattern] && v.folds()
 	return isFolded && l.Sure() && !hasProblem(l.Status()) && v.cases[l.ID] == nil
 }

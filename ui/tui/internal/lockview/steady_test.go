@@ -53,26 +53,28 @@ func TestAcquisitionsDescribeTheRecentPast(t *testing.T) {
 		pattern string
 		locks   func(second int) []*inspect.Lock
 		ended   func(second int) int
-		want    string
+		want    int
 	}{
-		"a hold every 5 s":     {"lock:a", one, func(s int) int { return s / 5 }, "≥10"},
-		"and then a long one":  {"lock:a", one, func(s int) int { return min(s, 55) / 5 }, ""},
-		"which has just ended": {"lock:a", freeAfter(95), func(s int) int { return min(s, 55)/5 + s/95 }, ""},
-		"a rare job":           {"lock:a", one, func(s int) int { return 500 + s/90 }, ""},
-		"a group that drains":  {"lock:a:*", func(s int) []*inspect.Lock { return groupOfLocks("lock:a", 120-s) }, func(s int) int { return s }, ""},
+		"a hold every 5 s":     {"lock:a", one, func(s int) int { return s / 5 }, 10},
+		"and then a long one":  {"lock:a", one, func(s int) int { return min(s, 55) / 5 }, 0},
+		"which has just ended": {"lock:a", freeAfter(95), func(s int) int { return min(s, 55)/5 + s/95 }, 0},
+		"a rare job":           {"lock:a", one, func(s int) int { return 500 + s/90 }, 0},
+		"a group that drains":  {"lock:a:*", func(s int) []*inspect.Lock { return groupOfLocks("lock:a", 120-s) }, func(s int) int { return s }, 0},
 	} {
 		v := &View{Folding: FoldAll}
-		var sc *screen.Context
 		for second := range 100 {
 			s, stats := snapshotAt(second, c.locks(second)...), &inspect.Group{Pattern: c.pattern, Watched: 55 * time.Second}
 			stats.Released, stats.Longest, stats.LongestAt = int64(c.ended(second)), time.Hour, after(second)
 			s.Groups = inspect.Groups{stats}
-			sc = show(v, s, 120, 36)
+			show(v, s, 120, 36)
 		}
 		if len(v.Rows) != 1 {
 			t.Errorf("%s: %d rows", name, len(v.Rows))
-		} else if _, got := acquisitionsCell(sc, v.rowAt(0)); string(got) != c.want {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
+			continue
+		}
+		got := perMinute(v.sorter.folder.groups[c.pattern].activity.acquisitions())
+		if got != c.want {
+			t.Errorf("%s: %d a minute, want %d", name, got, c.want)
 		}
 	}
 }
@@ -154,7 +156,7 @@ func TestShortHoldsOfAGroupShareARow(t *testing.T) {
 }
 
 func TestNoNameIsCutForAColumnThatIsMostlyEmpty(t *testing.T) {
-	const key, host = "lock:a-name-that-is-longer-than-the-first", "2001:db8:85a3::8a2e:370:7334"
+	const key, host = "lock:name-that-is-longer-than-the-first", "2001:db8:85a3::8a2e:370:7334"
 	traced := heldLock(key)
 	traced.Refused, traced.Waiters = 3, inspect.Known(1)
 	traced.Heard = &inspect.Heard{Counted: true, Holders: []inspect.HeardClient{{Addr: "[" + host + "]:5000", Certain: true, Token: tuitest.PlainToken}}}
@@ -163,7 +165,8 @@ func TestNoNameIsCutForAColumnThatIsMostlyEmpty(t *testing.T) {
 		show(v, snapshotAt(0, others...), w, 36)
 		table := strings.Join(tableLines(v, show(v, snapshotAt(1, append(slices.Clip(others), traced)...), w, 36)), "\n")
 		isWhole := strings.Contains(table, strings.TrimPrefix(key, "lock:")) && strings.Contains(table, host)
-		hasSparse := strings.Contains(table, "WAITERS") || strings.Contains(table, "REFUSED")
+		isNarrow := w < wideTable // a wide table always has WAITERS
+		hasSparse := isNarrow && strings.Contains(table, "WAITERS") || strings.Contains(table, "REFUSED")
 		if hasSparse && !isWhole || w == 158 && !hasSparse {
 			t.Errorf("%d columns:\n%s", w, table)
 		}
@@ -192,8 +195,8 @@ func TestAFreeRowCountsFromTheLastTracedHold(t *testing.T) {
 	l.Traced = &inspect.Traced{Holds: []inspect.TracedHold{{Start: after(24), End: after(25)}}}
 	sc := tuitest.ContextOf(new(snapshotAt(27, l)), 80, 24)
 	sc.Now = after(27)
-	_, cell := ttlCell(sc, l)
-	if cell != "2s" {
+	cell := lastHoldText(sc, l, 30)
+	if cell != "ended 2s ago" {
 		t.Error(cell)
 	}
 }
@@ -241,7 +244,7 @@ func TestALongNameIsStillMarkedAsTheLastHolder(t *testing.T) {
 }
 
 func TestFreeRowsKeepNeitherWaitersNorTheBarBesideACutName(t *testing.T) {
-	for key, fits := range map[string]bool{"lock:a": true, "job-lock:default:monthlyStatements:europe:west": false} {
+	for key, fits := range map[string]bool{"lock:a": true, "job-lock:default:monthlyStatements:west": false} {
 		v, locks := new(View), []*inspect.Lock{heldLock(key), endedLock("lock:b", 0), endedLock("lock:c", 0)}
 		for _, l := range locks {
 			l.Waiters = inspect.Known(0)
@@ -260,7 +263,7 @@ func TestAColumnDoesNotComeAndGoWithHalfOfTheLocks(t *testing.T) {
 		isShown bool
 	}{{2, true}, {1, false}, {2, false}, {3, true}, {2, true}} {
 		var locks []*inspect.Lock
-		for i, key := range []string{"job-lock:default:monthlyStatements:europe:west", "lock:b", "lock:c", "lock:d"} {
+		for i, key := range []string{"job-lock:default:monthlyStatements:west", "lock:b", "lock:c", "lock:d"} {
 			locks = append(locks, endedLock(key, 0))
 			if i < c.held {
 				locks[i] = heldLock(key)

@@ -20,7 +20,7 @@ func (f *folder) mayGetStuckRow(o *Arrangement, i int) bool {
 	}
 	l := o.Snap.Locks[i]
 	if !m.problem {
-		return m.isCase && f.cases[l.ID].isSuspect()
+		return m.isSuspect
 	}
 	isStuck := lockinfo.HasStuckHold(l) || l.Status().Name == inspect.StatusNoExpiry
 	return isStuck && !hasLapsed(l, o.Snap.At)
@@ -49,7 +49,7 @@ func (f *folder) fittingStuckRows(o *Arrangement, rows, stuck []int) int {
 // or rows would come and go with each of their holds.
 func (f *folder) reservedLines(rows []int) (n int) {
 	for _, g := range f.groups {
-		if !g.folded {
+		if !g.folded && !g.isQuiet {
 			n += g.peakSize
 		}
 	}

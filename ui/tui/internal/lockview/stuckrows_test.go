@@ -46,18 +46,18 @@ func TestStuckLocksGetTheFreeLinesFirst(t *testing.T) {
 	}
 }
 
-func TestTheRowsOfALeakHoldStillAndLeaveTheGroupOnTheScreen(t *testing.T) {
-	const leaked = 20
+func TestTheRowsOfManyStuckLocksHoldStillAndLeaveTheGroupOnTheScreen(t *testing.T) {
+	const stuck = 20
 	v := new(View)
 	for second := range 30 {
-		others := slices.Concat(deadOrders(leaked, evidence.FindingLeak), groupOfLocks("job", second%4))
+		others := slices.Concat(deadOrders(stuck, evidence.FindingOverdue), groupOfLocks("job", second%4))
 		rows := showOrders(v, second, 4+second%3, others...)
 		if second < 10 {
 			continue
 		}
 		_, height := v.Place()
-		want := height - 5 // three jobs, the group, and the rest of the leak
-		if countDeadOrders(rows) != want || len(rows) > height || v.groupAt(want).held != leaked-want {
+		want := height - 5 // three jobs, the group, and the other stuck locks
+		if countDeadOrders(rows) != want || len(rows) > height || v.groupAt(want).held != stuck-want {
 			t.Fatalf("after %d s, in %d lines: %s", second, height, rows)
 		}
 		v.SelectID(v.IDs[second%want])

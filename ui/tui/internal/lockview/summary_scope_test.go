@@ -9,28 +9,23 @@ import (
 )
 
 func TestTheSummarySaysWhatASearchOfAllKeysWouldAdd(t *testing.T) {
-	flag := heldLock("user:1:lock")
-	flag.Flags = []inspect.Flag{inspect.Perhaps}
-	for glob, want := range map[string]bool{"lock:*": true, "*": false} {
-		s := snapshotAt(1, heldLock("export:mutex"), flag)
-		s.Scan = inspect.Progress{Match: []string{glob}, Passes: 1, Outside: 1, MorePossible: 7}
+	for _, c := range []struct {
+		scan inspect.Progress
+		want bool
+	}{
+		{inspect.Progress{Match: []string{"lock:*"}, Outside: 1}, true},
+		{inspect.Progress{Match: []string{"lock:*"}, MorePossible: 5}, true},
+		{inspect.Progress{Match: []string{"lock:*"}}, false},
+		{inspect.Progress{Match: []string{"*"}, Outside: 1, MorePossible: 7}, false},
+	} {
+		s := snapshotAt(1, heldLock("export:mutex"))
+		s.Scan = c.scan
+		s.Scan.Passes = 1
 		v := new(View)
 		facts := fmt.Sprint(v.summaryPanel(show(v, s, 80, 24)).brief.Facts)
-		for _, part := range []string{"1 of about 8 PERHAPS keys listed (a:", "other key names not read (a:"} {
-			if strings.Contains(facts, part) != want {
-				t.Errorf("%s: %q in %s", glob, part, facts)
-			}
+		if strings.Contains(facts, "keys with other names (a:") != c.want {
+			t.Errorf("%+v: %s", c.scan, facts)
 		}
-	}
-}
-
-func TestTheSummaryCountsPossibleLocksWhileNoneIsListed(t *testing.T) {
-	s := snapshotAt(1, heldLock("export:mutex"))
-	s.Scan = inspect.Progress{Match: []string{"lock:*"}, Passes: 1, MorePossible: 5}
-	v := new(View)
-	facts := fmt.Sprint(v.summaryPanel(show(v, s, 80, 24)).brief.Facts)
-	if !strings.Contains(facts, "0 of about 5 PERHAPS keys listed") {
-		t.Error(facts)
 	}
 }
 

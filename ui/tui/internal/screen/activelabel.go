@@ -8,17 +8,18 @@ import (
 	"dlock/ui/internal/draw"
 	"dlock/ui/internal/lockdesc"
 	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
 )
 
 // Active labels a busy lock, which keeps changing hands. HELD and RELEASED would alternate, and either is soon untrue.
-// The word must also fit between two holds, when the lock is free.
+// The word must also fit in a short gap between two holds, when the lock is free.
 const Active text.Safe = "ACTIVE"
 
 // busyPerMinute is the rate from which a lock gets that label. It keeps it until a hold or a gap lasts for
 // [longestTurn], which is twice the mean at this rate, so that the label is steady under a steady load.
 const busyPerMinute = 2 * oftenPerMinute
 
-// longestGap is how long a free lock keeps the filled dot, which reads as held. With less, the dot would blink
+// longestGap is how long a free lock keeps that label, and then reads RELEASED. With less, the label would blink
 // between the holds of a lock in steady use.
 const longestGap = 4 * time.Second
 
@@ -67,13 +68,27 @@ func (k *Styles) ActiveBadge() (draw.Style, text.Safe) { return k.Calm, k.Glyph.
 
 // BadgeOf is the badge of a lock's status, or that of [Active].
 func (sc *Context) BadgeOf(l *inspect.Lock) (draw.Style, text.Safe) {
-	if !sc.ShowsActive(l) {
+	switch {
+	case !sc.ShowsActive(l):
 		return sc.Badge(lockdesc.StatusOf(l))
-	}
-	changedAt := lastChange(l)
-	hasLasted := !changedAt.IsZero() && sc.Snap.At.Sub(changedAt) >= longestGap
-	if l.State == inspect.Expired && hasLasted {
-		return sc.Dim, sc.Glyph.Gone + " " + Active
+	case sc.isInLongGap(l):
+		return sc.Badge(released)
 	}
 	return sc.ActiveBadge()
+}
+
+// BusyWord is the word in the badge of a lock for which [Context.ShowsActive] is true.
+func (sc *Context) BusyWord(l *inspect.Lock) text.Safe {
+	if sc.isInLongGap(l) {
+		return words.StatusWord(released)
+	}
+	return Active
+}
+
+// released is the status of a busy lock in a long gap. Its own may be HOT, which reads as held.
+var released = inspect.Status{Name: inspect.StatusReleased}
+
+func (sc *Context) isInLongGap(l *inspect.Lock) bool {
+	changedAt := lastChange(l)
+	return l.State == inspect.Expired && !changedAt.IsZero() && sc.Snap.At.Sub(changedAt) >= longestGap
 }

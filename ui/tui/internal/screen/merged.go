@@ -57,6 +57,7 @@ func MergedTable[V Mergeable, R any](
 	var out []draw.Column[RowRef]
 	for i, c := range own[0] {
 		merged := draw.Column[RowRef]{
+			ID:     c.ID,
 			Title:  c.Title,
 			From:   c.From,
 			Hide:   true,
@@ -81,10 +82,13 @@ func MergedTable[V Mergeable, R any](
 				}
 			}
 		}
+		if c.Covers != nil {
+			merged.Covers = func(r RowRef, next draw.ColumnID) bool { return c.Covers(row(r), next) }
+		}
 		out = append(out, merged)
 	}
 
-	title := DeploymentTitle(sc)
+	title := deploymentTitle(sc)
 	width := max(text.Width(title), m.NameWidth)
 	name := draw.Column[RowRef]{Title: title, Width: width, Pad: 1, Draw: func(ln *draw.Line, r RowRef, w int) {
 		of := m.Contexts[r.Deployment]
@@ -98,8 +102,8 @@ func MergedTable[V Mergeable, R any](
 	return NewTable(sc, slices.Insert(out, 1, name))
 }
 
-// DeploymentTitle is the title of the column that [MergedTable] adds.
-func DeploymentTitle(sc *Context) text.Safe {
+// deploymentTitle is the title of the column that [MergedTable] adds.
+func deploymentTitle(sc *Context) text.Safe {
 	if sc.Layout.Boxed {
 		return "DEPLOYMENT"
 	}

@@ -1,0 +1,35 @@
+package helpview
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/tui/internal/filter"
+	"dlock/ui/tui/internal/screen"
+)
+
+// usualStatuses come and go in any table.
+var usualStatuses = []inspect.StatusName{inspect.StatusHeld, inspect.StatusReleased}
+
+// commonWords explains the statuses that the table has now, the worst first, and then the words of any table.
+func commonWords(sc *screen.Context) (entries []legendEntry) {
+	for _, name := range filter.StatusNames {
+		status := inspect.Status{Name: name}
+		unconfirmed := inspect.Status{Name: name, Unconfirmed: true}
+		isListed := sc.Counts.ByStatus[status]+sc.Counts.ByStatus[unconfirmed] > 0
+		if isListed && !slices.Contains(usualStatuses, name) {
+			entries = append(entries, statusEntry(sc, name))
+		}
+	}
+	entries = append(entries, statusEntry(sc, inspect.StatusHeld))
+	if showsRedis(sc) {
+		entries = append(entries, activeEntry(sc))
+	}
+	return append(entries,
+		statusEntry(sc, inspect.StatusReleased),
+		legendEntry{style: sc.Dim, sign: sc.Glyph.Group + " GROUP", meaning: "keys that differ only in an ID"},
+		legendEntry{style: sc.Dim, sign: "suspect", meaning: "may be stuck, or a long job"},
+		legendEntry{style: sc.Plain, sign: sc.Glyph.Renewing, meaning: "the TTL is being renewed"},
+		legendEntry{style: sc.Plain, sign: sc.Glyph.AtLeast + " " + atMost(sc) + " ~ ?", meaning: "at least, at most, about, unknown"},
+	)
+}

@@ -1,0 +1,69 @@
+package lockview
+
+import (
+	"dlock/inspect"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+)
+
+// The cells of a group's row.
+
+// perMinute rounds down, so that a lower bound stays one.
+func perMinute(perSecond float64) int { return int(perSecond * 60) }
+
+// hasOnlyPossibleLocks reports whether all keys of the row may be data.
+func (g *GroupRow) hasOnlyPossibleLocks() bool { return g.held == 0 && g.possible > 0 }
+
+// note follows the badge.
+func (g *GroupRow) note() text.Safe {
+	if g.muted > 0 {
+		return "muted"
+	}
+	return fn.OnlyIf(g.hasOnlyPossibleLocks(), "data?")
+}
+
+func (g *GroupRow) nameStyle(sc *screen.Context) draw.Style {
+	switch {
+	case g.problem.Value.Problem():
+		return sc.Strong
+	case g.hasOnlyPossibleLocks():
+		return sc.Dim
+	}
+	return sc.Plain
+}
+
+// groupSize says how many locks the row of a group stands for, and whether that number is rising.
+func groupSize(sc *screen.Context, g *GroupRow, w int) (draw.Style, text.Safe) {
+	st := sc.Plain
+	if g.held == 0 {
+		st = sc.Dim
+	}
+	size := words.Plural(g.held, "lock", "locks")
+	switch {
+	case words.QuorumLost(sc.Target()) && !g.problem.Known:
+		return sc.Dim, "?"
+	case g.hasOnlyPossibleLocks():
+		return sc.Dim, words.Plural(g.possible, "key", "keys")
+	case g.activity.growth() > 0:
+		st = sc.Strong
+		size = sc.Glyph.More + size
+	}
+	return st, screen.FirstWithin(w, size+g.afterSize(sc), size)
+}
+
+// afterSize is the one further fact that a group's row has. Polling misses short holds, so the rate is a lower bound.
+func (g *GroupRow) afterSize(sc *screen.Context) text.Safe {
+	rate := perMinute(g.activity.acquisitions())
+	switch {
+	case g.suspects > 0:
+		return " + " + text.Count(g.suspects) + " " + noteSuspect
+	case g.isQuiet && g.longHeld > 0: // the header counts them
+		return ", " + text.Count(g.longHeld) + " " + words.StatusWord(inspect.Status{Name: inspect.StatusLongHeld})
+	case rate > 0:
+		return ", " + sc.Glyph.AtLeast + text.Count(rate) + "/min"
+	}
+	return ""
+}

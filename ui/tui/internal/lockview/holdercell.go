@@ -1,0 +1,232 @@
+package lockview
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"sync"
+
+	"dlock/inspect"
+	"dlock/ui/internal/draw"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/fn"
+	"dlock/ui/tui/internal/screen"
+)
+
+// The column HOLDER.
+
+// drawHolder draws a lock's holders, a free lock's last holder with the time since then, or the size of a group.
+func drawHolder(sc *screen.Context, ln *draw.Line, r row, w int) {
+	switch {
+	case r.group != nil:
+		st, size := groupSize(sc, r.group, w)
+		ln.Add(st, sc.Fit(size, w))
+	case hasEnded(r.lock):
+		ln.Add(sc.Dim, sc.Fit(lastHoldText(sc, r.lock, w), w))
+	default:
+		st, name := holderCell(sc, r.lock, w)
+		ln.Add(st, sc.Fit(name, w))
+	}
+}
+
+// hasEnded reports whether a lock is free since a known time.
+func hasEnded(l *inspect.Lock) bool { return l.State == inspect.Expired && !l.GoneAt.IsZero() }
+
+// lastHoldText is "last: web-1, 4s ago", or "ended 4s ago" if no holder was seen.
+func lastHoldText(sc *screen.Context, l *inspect.Lock, w int) text.Safe {
+	const usualTime = len(", 59s ago") // the name must not change with each digit
+	since := text.Steady(sc.Now.Sub(lockdesc.LastHold(l).End))
+	ago := lockdesc.GoneFor(l, sc.Now, since, sc.Glyph.AtLeast) + " ago"
+	room := w - max(usualTime, text.Width(", "+ago))
+	holders := lockdesc.HoldersOf(lockdesc.WithLastHolder(l))
+	if holders.Len() == 0 && l.Companion == nil && tracedEarlier(sc, l, holders) == "" {
+		return "ended " + ago
+	}
+	_, name := holderCell(sc, l, room)
+	return sc.Truncate(name, room) + ", " + ago
+}
+
+// holderCell dims a token, which tells a reader nothing.
+func holderCell(sc *screen.Context, l *inspect.Lock, w int) (draw.Style, text.Safe) {
+	l = lockdesc.WithLastHolder(l)
+	holders := lockdesc.HoldersOf(l)
+	c := holders.First()
+	earlier := tracedEarlier(sc, l, holders)
+	afterLabel := max(1, w-len(lockdesc.LastLabel))
+	switch {
+	case saysNoQuorum(sc, l):
+		return sc.Plain, noQuorum
+	case hasLastHolder(l) && text.Width(holderName(l)) > w: // the label stays however long the name is
+		name := withShortUUIDs(sc.Format(), c.ID(sc.Format()))
+		return sc.Dim, lockdesc.LastLabel + sc.Voice().FitOwner(name, afterLabel)
+	case earlier != "" && (c.Last || holders.Len() == 0):
+		name := screen.FirstWithin(afterLabel, earlier, sc.Holders.Label(earlier))
+		return sc.Dim, lockdesc.LastLabel + sc.Truncate(name, afterLabel)
+	case earlier != "":
+		return sc.Plain, sc.TruncateMiddle(earlier, w)
+	}
+
+	st := sc.Dim
+	if holders.AreNamed() {
+		st = faded(sc, l)
+	}
+	return holderStyle(sc, l, st), fitOwners(sc.Styles, l, w)
+}
+
+// holderName is what HOLDER needs room for. It is "" for a token, and has no word that a narrow cell can do without.
+func holderName(l *inspect.Lock) text.Safe {
+	holders := lockdesc.HoldersOf(l)
+	c := holders.First()
+	switch {
+	case !holders.AreNamed():
+		return ""
+	case holders.Len() == 1 && c.Identity == lockdesc.ByAddress:
+		return c.Series()
+	}
+	live := lockdesc.Format{Live: true}
+	return withShortUUIDs(live, holders.Cell(live))
+}
+
+var uuidPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
+})
+
+// withShortUUIDs gives a UUID in a holder's name the width of any other token.
+func withShortUUIDs(f lockdesc.Format, name text.Safe) (short text.Safe) {
+	end := 0
+	for _, at := range uuidPattern().FindAllStringIndex(string(name), -1) {
+		short += name[end:at[0]] + f.Token(string(name[at[0]:at[1]]))
+		end = at[1]
+	}
+	return short + name[end:]
+}
+
+// hasLastHolder reports whether a lock is free, and its first owner is the one that a poll saw last.
+func hasLastHolder(l *inspect.Lock) bool {
+	return l.State == inspect.Expired && len(l.Owners) > 0 && l.Companion == nil
+}
+
+// tracedEarlier is the address that an unnamed holder had on this screen before its hold ended or the quorum was
+// lost, or "". The snapshot no longer has it.
+func tracedEarlier(sc *screen.Context, l *inspect.Lock, holders lockdesc.Holders) text.Safe {
+	c := holders.First()
+	if holders.Len() == 0 && l.State == inspect.Expired && !l.Habits.Enqueued { // no poll has found it held
+		return screen.ClientName(lockdesc.LastHold(l).Addr)
+	}
+	if holders.Len() == 0 || holders.AreNamed() || !c.Last && !lacksQuorum(l) {
+		return ""
+	}
+	name := sc.Handovers.ClientOf(l.ID, c.Token)
+	if hasLastHolder(l) && !l.Habits.Enqueued { // the producer of a job is not its holder
+		return cmp.Or(screen.ClientName(lockdesc.LastHold(l).Addr), name)
+	}
+	return name
+}
+
+// holderStyle is the colour of a lock's only holder, or else that of its token.
+func holderStyle(sc *screen.Context, l *inspect.Lock, otherwise draw.Style) draw.Style {
+	if l.State != inspect.Held || !l.Sure() || len(l.Holders()) != 1 {
+		return otherwise
+	}
+	c := lockdesc.HoldersOf(l).First()
+	if !c.IsKnown() {
+		return sc.TokenStyle(l.ID, c.Token, otherwise)
+	}
+	return sc.HolderStyle(c.Series(), otherwise)
+}
+
+// fitOwners fits a lock's claimants into w cells. If not all fit, it shows as many names as stay
+// recognisable, and their number.
+func fitOwners(k *screen.Styles, l *inspect.Lock, w int) text.Safe {
+	holders := lockdesc.HoldersOf(l)
+	if holders.Any(func(c lockdesc.Client) bool { return c.Role != lockdesc.Holder }) {
+		return k.Truncate(holders.Cell(k.Format()), w) // a shorter form would drop the role
+	}
+	c := holders.First()
+	if holders.Len() == 1 && c.Identity == lockdesc.ByAddress {
+		last := fn.OnlyIf(c.Last, lockdesc.LastLabel)
+		doubt := fn.OnlyIf(!c.Traced.Certain, "?")
+		return screen.FirstWithin(w, c.Cell(k.Format()), last+k.TruncateMiddle(c.Series(), w-len(last+doubt))+doubt)
+	}
+
+	parts := fn.Map(holders.Names(k.Format()), func(name text.Safe) text.Safe { return withShortUUIDs(k.Format(), name) })
+	all := words.Join(" + ", parts...)
+	if len(parts) < 2 {
+		return k.Voice().FitOwner(all, w)
+	}
+	if text.Width(all) <= w {
+		return all
+	}
+	hosts := fn.Map(parts, func(name text.Safe) text.Safe {
+		_, host := words.LabelAndHost(name)
+		return host
+	})
+	if hosts[0] != hosts[1] {
+		parts = hosts
+	}
+
+	const least = 6 // cells that keep a name recognisable
+	for n := len(parts); n > 0; n-- {
+		rest := text.Safe("")
+		if n < len(parts) {
+			rest = " +" + text.Count(max(len(parts), len(l.Holders()))-n)
+		}
+		room := w - text.Width(rest)
+		whole := words.Join(" + ", parts[:n]...)
+		switch {
+		case text.Width(whole) <= room:
+			return whole + rest
+		case n == 1:
+			return k.Truncate(whole, room) + rest
+		case l.Disputed() && room-3*(n-1) >= least*n:
+			// Of those who claim it each one matters.
+			cut := shareOut(k, parts[:n], room-3*(n-1))
+			if areDistinct(k, cut, parts) {
+				return words.Join(" + ", cut...) + rest
+			}
+		}
+	}
+	return all
+}
+
+// areDistinct reports whether no shortened name could stand for another of the names. cut begins as names does.
+func areDistinct(k *screen.Styles, cut, names []text.Safe) bool {
+	for i, short := range cut {
+		fitsOther := func(name text.Safe) bool { return name != names[i] && k.Truncate(name, text.Width(short)) == short }
+		if short != names[i] && slices.ContainsFunc(names, fitsOther) {
+			return false
+		}
+	}
+	return true
+}
+
+// shareOut cuts texts so that together they fit into w cells, the longer ones
+// first.
+func shareOut(k *screen.Styles, parts []text.Safe, w int) []text.Safe {
+	out := make([]text.Safe, len(parts))
+	left := len(parts)
+	done := make([]bool, len(parts))
+	for again := true; again; {
+		again = false
+		for i, s := range parts {
+			if !done[i] && text.Width(s) <= w/max(1, left) {
+				out[i] = s
+				done[i] = true
+				again = true
+				w -= text.Width(s)
+				left--
+			}
+		}
+	}
+	for i, s := range parts {
+		if !done[i] {
+			share := w / max(1, left)
+			out[i] = k.Truncate(s, share)
+			w -= text.Width(out[i])
+			left--
+		}
+	}
+	return out
+}

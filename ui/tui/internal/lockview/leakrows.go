@@ -1,0 +1,95 @@
+package lockview
+
+import (
+	"slices"
+
+	"dlock/inspect"
+	"dlock/ui/internal/words"
+	"dlock/ui/tui/internal/screen"
+)
+
+// A large leak is one problem, and has one row. The few locks of one dead worker keep their own rows, or healthy locks
+// would take their lines.
+
+// largeLeaks returns an empty row for each group's leak that has lately had more than a handful of locks.
+func (f *folder) largeLeaks(o *Arrangement) (rows []*GroupRow) {
+	if !o.folds {
+		return nil
+	}
+	locks := o.Snap.Locks
+	for _, i := range f.ranked {
+		g := f.members.Values[i].group
+		lead := f.cases[locks[i].ID]
+		isLead := lead.current && lead.Status.Name == inspect.StatusLeak
+		if !isLead || leakOfGroup(rows, g) != nil {
+			continue
+		}
+		if f.leakSize(locks, g) > handful {
+			g.largeLeakAt = f.at
+		}
+		if f.isRecent(g.largeLeakAt) {
+			rows = append(rows, &GroupRow{Pattern: g.pattern, problem: inspect.Known(lead.Status), first: locks[i], firstCase: lead})
+		}
+	}
+	return rows
+}
+
+func leakOfGroup(leaks []*GroupRow, g *group) *GroupRow {
+	i := slices.IndexFunc(leaks, func(row *GroupRow) bool { return row.Pattern == g.pattern })
+	if i < 0 {
+		return nil
+	}
+	return leaks[i]
+}
+
+func (f *folder) leakSize(locks []*inspect.Lock, g *group) (n int) {
+	for i := range f.members.Values {
+		m := &f.members.Values[i]
+		if m.group == g && isInLeak(locks[i], m) {
+			n++
+		}
+	}
+	return n
+}
+
+// isInLeak reports whether a lock belongs to its group's leak. One with another problem or a known waiter needs its
+// own row.
+func isInLeak(l *inspect.Lock, m *member) bool {
+	if m.problem {
+		name := l.Status().Name
+		return name == inspect.StatusLeak || name == inspect.StatusLeaked
+	}
+	return m.isSuspect && !m.over && !l.Demand().Certain()
+}
+
+// leakRowOf returns the one of these rows that stands for a lock, or nil.
+func leakRowOf(leaks []*GroupRow, l *inspect.Lock, m *member) *GroupRow {
+	if len(leaks) == 0 || !isInLeak(l, m) {
+		return nil
+	}
+	return leakOfGroup(leaks, m.group)
+}
+
+func (g *GroupRow) countInLeak(m *member) {
+	if m.problem {
+		g.count(m)
+	} else {
+		g.suspects++
+	}
+}
+
+func (g *GroupRow) isLargeLeak() bool {
+	return g.firstCase != nil && g.problem.Value.Name == inspect.StatusLeak
+}
+
+// leakPanel is the panel of the leak's first lock, without what concerns only that one.
+func leakPanel(sc *screen.Context, g *GroupRow) infoPanel {
+	p := panelOf(sc, g.first)
+	p.title = words.Prose(g.Pattern)
+	p.remark = groupKeys(sc, g)
+	p.chart = nil
+	p.brief.Facts = slices.DeleteFunc(p.brief.Facts, func(f words.Fact) bool {
+		return f.Kind == words.FactHolder || f.Kind == words.FactExpiry || f.Kind == words.FactNote
+	})
+	return p
+}
