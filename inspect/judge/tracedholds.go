@@ -24,6 +24,8 @@ type TracedHold struct {
 	Start, End time.Time
 	StartSeen  bool
 	Ending     holds.Ending
+	// Forced says that an operator released it with dlock. Its ending is then Deleted.
+	Forced bool
 	// Constant says that other holders may store the same value.
 	Constant bool
 	// Unreleased says that it expired although it was meant to be released, and ByDesign that it was meant to expire.
@@ -38,6 +40,9 @@ type TracedHold struct {
 
 	failover holds.FailoverEffect // recordings do not keep it
 }
+
+// DeletedByClient reports whether a client other than its holder has deleted it.
+func (h TracedHold) DeletedByClient() bool { return h.Ending == holds.Deleted && !h.Forced }
 
 // TracedWait is the time for which a connection has tried to acquire a lock. Count is a lower bound of its
 // waiters, and zero if one is only likely.
@@ -67,6 +72,7 @@ func NewTracedHold(h holds.Hold, g *Group) TracedHold {
 	switch {
 	case h.Ending == holds.Released && h.Forced:
 		out.Ending = holds.Deleted
+		out.Forced = true
 	case h.Ending == holds.Expired:
 		out.failover = h.Failover
 		out.Unreleased = !h.LateRelease.IsZero() || g.ExpiryIsAlarm(h)

@@ -15,7 +15,7 @@ var tracedHoldFields = tupleOf(1,
 	elementOf(asTime, func(v *inspect.TracedHold) *time.Time { return &v.End }),
 	elementOf(asString[trace.Ending](asText), func(v *inspect.TracedHold) *trace.Ending { return &v.Ending }),
 	bitsOf(func(v *inspect.TracedHold) []*bool {
-		return []*bool{&v.StartSeen, &v.Constant, &v.Unreleased, &v.ByDesign}
+		return []*bool{&v.StartSeen, &v.Constant, &v.Unreleased, &v.ByDesign, &v.Forced}
 	}),
 	elementOf(asText, func(v *inspect.TracedHold) *string { return &v.Addr }),
 	elementOf(asText, func(v *inspect.TracedHold) *string { return &v.TokenHash }),

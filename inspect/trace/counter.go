@@ -40,7 +40,9 @@ type commandCounter struct {
 	entries map[commandEntry]int
 	// caller sent the last command, which is the script of the commands that follow it.
 	caller string
-	reads  ownReads
+	// byOperator says that this script is dlock's forced release of the key, or its undo.
+	byOperator bool
+	reads      ownReads
 }
 
 type commandEntry struct {
@@ -68,8 +70,8 @@ func (r *Replay) CountCommands(db int, key string) {
 	r.counter.entries = make(map[commandEntry]int)
 }
 
-// Commands returns those counts by host, and then the most frequent first. It leaves out the reads of
-// dlock's connections. isDlock says whether the server lists a connection as dlock's, and may be nil.
+// Commands returns those counts by host, and then the most frequent first. It leaves out dlock's releases,
+// and the reads of its connections. isDlock says whether the server lists a connection as dlock's, and may be nil.
 func (r *Replay) Commands(isDlock func(addr string) evidence.Maybe[bool]) (all []CommandCount) {
 	if r.counter == nil {
 		return nil
@@ -92,8 +94,9 @@ func (c *commandCounter) add(l line) {
 	scripted := l.source == "lua"
 	if !scripted {
 		c.caller = l.source
+		c.byOperator = strings.Contains(l.rest, c.quoted) && isOperatorCall(l)
 	}
-	if l.db != c.db || !strings.Contains(l.rest, c.quoted) || !c.isAboutKey(l) {
+	if c.byOperator || l.db != c.db || !strings.Contains(l.rest, c.quoted) || !c.isAboutKey(l) {
 		return
 	}
 	if !scripted && c.reads.take(l) {

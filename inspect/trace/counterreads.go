@@ -31,7 +31,8 @@ type ownReads struct {
 func (o *ownReads) take(l line) bool {
 	reads := o.byConnection[l.source]
 	isFallback := l.name == "get" && reads != nil // where dlock may not send GETRANGE
-	if !isInspection(l.name) && !isFallback {
+	mayGuardRelease := l.name == "watch"
+	if !isInspection(l.name) && !isFallback && !mayGuardRelease {
 		return false
 	}
 	if o.byConnection == nil {

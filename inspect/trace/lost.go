@@ -2,13 +2,14 @@ package trace
 
 import "fmt"
 
-// lossCause is why a hold ended before its expiry without a DEL.
+// lossCause is why a hold ended before its expiry without a client's DEL.
 type lossCause uint8
 
 const (
 	flushed lossCause = iota
 	unexplained
 	interrupted // the capture has a gap there
+	forced      // an operator has released it with dlock
 )
 
 var lossTexts = [...]struct{ summary, fix string }{
@@ -24,6 +25,10 @@ var lossTexts = [...]struct{ summary, fix string }{
 	interrupted: {
 		"The lock vanished while %s held it. The capture is interrupted there, as by a restart or failover.",
 		"Keep locks on a server with persistence. A failover can still lose one, so use a fencing token if two holders must never both write.",
+	},
+	forced: {
+		"The lock was force-released while %s held it, and that holder was still running.",
+		"Stop that client if it still runs, and check whether its work was done twice.",
 	},
 }
 
@@ -104,11 +109,16 @@ func (l *lock) reportLoss(h *hold, o *op, a action) {
 	if h.cause == flushed {
 		f.step(h.ended, h.by, "flushed the database")
 	}
+	if h.cause == forced {
+		f.step(h.ended, h.by, "an operator force-released the lock")
+	}
 	if second != nil {
 		f.Summary += fmt.Sprintf(" %s then acquired it.", second.client.capitalName())
 		f.describeSuccessor(second)
 	}
-	if a != noAction {
+	if h.cause == forced {
+		f.step(o.at, o.client, string(a))
+	} else if a != noAction {
 		f.step(o.at, o.client, string(a)+", before the TTL was over")
 	} else if h.releasedAt != 0 {
 		f.step(h.releasedAt, h.client, "tried to release it, before the TTL was over")

@@ -17,6 +17,7 @@ func (l *lock) checkOutcomes(now instant) {
 		assumedLoss := h.assumed && h.cause == unexplained
 		lossCounts := !h.doubtful || h.cause != flushed
 		switch {
+		case h.wasForced(): // the next holder is what the operator wanted
 		case next == nil, next.guessed && next.releasedAt == 0: // no successor is certain
 		case next.token == h.token && l.unique(h.token): // the same client
 		case assumedLoss && (h.releasedAt == 0 || !next.startSeen): // an earlier hold may have refused it

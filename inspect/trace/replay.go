@@ -56,9 +56,12 @@ func New(c Config) *Replay {
 
 // apply replays an operation on its lock, or on all.
 func (t *table) apply(o *op) {
-	if o.kind == opFlush {
+	switch {
+	case o.kind == opFlush:
 		t.flush(o)
-	} else {
+	case o.forced:
+		o.lock.force(o)
+	default:
 		o.lock.apply(o)
 	}
 }

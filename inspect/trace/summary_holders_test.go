@@ -50,7 +50,7 @@ func TestWhoHoldsAndWaits(t *testing.T) {
 		{"a constant without a TTL", "0 2 SETNX k $A; 100 2 SETNX k $A", tokenA, 0, "2 waits×1 confirmed"},
 		{"SETNX after a DEL", "0 3 DEL k; 5 1 SETNX k $A; 6 1 EXPIRE k 10; 7 2 SETNX k $B", tokenA, 10006, "1 acquired confirmed, 2 waits×1 likely"},
 		{"a token on two hosts", "0 1 SET k $A NX EX 10; 5 2 EVALSHA s 1 k $A | get k | expire k 10", tokenA, 10005, "2 renewed likely"},
-		{"an undo", "0 9 EVALSHA s 1 k 1700000009000 SET $A | exists k | SET k $A", tokenA, 9000, ""},
+		{"an undo", withOperator(t, "0 9 UNDO SET $A | exists k | SET k $A"), tokenA, 9000, ""},
 		{"a handover by the releasing client", "0 1 EVALSHA s 1 k $A | GET k | SET k $B PX 9000", tokenB, 9000, ""},
 		{"each client writes its name", "0 2 SET k web-2 NX EX 10; 5 1 SET k web-1 NX EX 10; " +
 			"9 3 SET k web-3 NX EX 10; 50 2 SET k web-2 NX EX 10; 500 1 EXPIRE k 10",

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"dlock/inspect/dialect"
 )
 
 // withoutValues are the commands whose further arguments are keys, patterns or names to look up. They include
@@ -44,7 +42,7 @@ func SentCommands(sample string) iter.Seq[SentCommand] {
 			args, _ := l.args() // those before a cut are whole
 			if l.source != "lua" {
 				c.Addr = l.source
-				c.ByOperator = strings.HasPrefix(l.name, "eval") && len(args) > 0 && dialect.IsOperatorScript(args[0])
+				c.ByOperator = isOperatorCall(l)
 			}
 			c.At = timeOf(l.at)
 			c.DB = l.db

@@ -64,6 +64,7 @@ func (l *lock) findsFree(h *hold, o *op) bool {
 // grant replays a hold that its client may not know of yet.
 func (l *lock) grant(o *op) {
 	h := &hold{token: o.tokens[0], start: o.at, until: o.until, doubtful: true}
+	l.undoForce(h.token)
 	if i := slices.IndexFunc(l.waits, func(w *wait) bool { return w.token == h.token }); i >= 0 && l.unique(h.token) {
 		w := l.waits[i]
 		h.startSeen = true

@@ -102,7 +102,7 @@ func (f *followed) publish(state *inspect.Lock, now time.Time) {
 	undecided := srv.next != nil && !f.replayed.Held && f.replayed.FailedAttempts == 0
 	l.Waiters = slices.DeleteFunc(l.Waiters, func(w Waiter) bool { return undecided && w.Certainty != Certain })
 	l.Holders = slices.DeleteFunc(l.Holders, func(h Holder) bool {
-		// The client that queues a job is not the one that runs it, and an operator's undo
+		// The client that queues a job is not the one that runs it, and an undo by another version of dlock
 		// writes one of dlock's own locks as its holder would.
 		mayBeForAnother := state.Habits.Enqueued || state.Library == dialect.Dlock
 		return !slices.Contains(stored, h.TokenHash) || h.Evidence != Renewed && mayBeForAnother

@@ -93,6 +93,7 @@ func (s *server) replaySample(m *sample, isFirst bool) (start time.Time) {
 	if s.tokens != nil && !m.first.IsZero() {
 		s.tokens.addSample(s.voter, m)
 	}
+	s.replay.SetInspectors(s.isDlock)
 	stats, _, _ := s.replay.ReadSample(strings.NewReader(m.text()))
 	start = m.first
 	if start.IsZero() {

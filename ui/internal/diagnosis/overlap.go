@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"dlock/inspect"
-	"dlock/inspect/trace"
 	"dlock/ui/internal/text"
 	"dlock/ui/internal/words"
 )
@@ -99,8 +98,14 @@ func (c explainedLock) afterExpiredHold() Step {
 
 // WasDeletedByOther reports whether a trace shows such a hold. That raises no alarm, but is not healthy either.
 func (c Case) WasDeletedByOther() bool {
-	isDeleted := func(h inspect.TracedHold) bool { return h.Ending == trace.Deleted }
-	return c.Lock.Traced != nil && slices.ContainsFunc(c.Lock.Traced.Holds, isDeleted)
+	return c.Lock.Traced != nil && slices.ContainsFunc(c.Lock.Traced.Holds, inspect.TracedHold.DeletedByClient)
+}
+
+// afterForcedRelease continues the verdict on a healthy lock, if an operator has ended one of its traced holds.
+func (c Case) afterForcedRelease() text.Safe {
+	isForced := func(h inspect.TracedHold) bool { return h.Forced }
+	wasForced := c.Lock.Traced != nil && slices.ContainsFunc(c.Lock.Traced.Holds, isForced)
+	return onlyIf(wasForced, ". An earlier hold was force-released")
 }
 
 func (c explainedLock) afterDeletedHold() Step {

@@ -58,7 +58,8 @@ const (
 	Expired           // nothing shows whether that was intended
 	ExpiredByDesign   // keys like this one are never released
 	ExpiredUnreleased // it was meant to be released: its holder crashed, or took too long
-	Deleted           // by another client, or by an operator
+	Deleted           // by another client
+	Forced            // an operator released it with dlock
 	Lost              // in a restart, failover, flush or eviction
 	Unknown           // the end was not observed, and Hold.To is the latest time for it
 

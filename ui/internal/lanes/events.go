@@ -198,7 +198,7 @@ func (p *past) force(e *inspect.Event) {
 		begun := !h.From.After(e.At) || h.onlyEndKnown() && h.To.Sub(e.At) <= p.lag
 		seemsReleased := h.Ending == Released || h.Ending == HandedOver
 		if h.tokenHash == trace.TokenHash(e.Token) && begun && seemsReleased {
-			h.Ending = Deleted
+			h.Ending = Forced
 			return
 		}
 	}

@@ -23,7 +23,8 @@ func (r *row) paintUnobserved(observed []Period) {
 func (h *Hold) cell(s symbol) cell {
 	c := cellOf(s)
 	// A worker deletes the lock that a producer has set, so a deletion is a problem only if the holder went on.
-	if h.Problem != "" || s == deleted && h.workedOn() {
+	wasRemoved := s == deleted || s == forced
+	if h.Problem != "" || wasRemoved && h.workedOn() {
 		c.tone = Warning
 	}
 	if c.tone == Plain {

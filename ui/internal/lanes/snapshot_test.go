@@ -156,7 +156,7 @@ func TestAcquisitionAfterAPossibleEvictionMarksTwoHolders(t *testing.T) {
 }
 
 func TestForcedReleaseOfAHoldFoundAtTheStart(t *testing.T) {
-	for releasedAgo, want := range map[float64]Ending{19: Deleted, 5: Released} {
+	for releasedAgo, want := range map[float64]Ending{19: Forced, 5: Released} {
 		s, l := polled(1, "", event(20, inspect.Operator, "a", inspect.CauseForced), event(releasedAgo, inspect.Released, "a", 0))
 		holds := FromSnapshot(s, l, ago(60), now).Holds
 		if len(holds) != 1 || holds[0].Ending != want {

@@ -31,6 +31,7 @@ const (
 	expiredByDesign
 	twoHolders
 	deleted
+	forced
 	expiredUnreleased
 	lost
 	lateRelease
@@ -66,6 +67,7 @@ var symbols = [symbolCount]struct {
 	expiredByDesign:   {"○", "o", Plain, "expired by design"},
 	twoHolders:        {"▲", "^", Alarm, "two holders"},
 	deleted:           {"D", "D", Plain, "deleted by another client"},
+	forced:            {"F", "F", Plain, "force-released"},
 	expiredUnreleased: {"×", "x", Warning, "expired before release"},
 	lost:              {"L", "L", Warning, "lost"},
 	lateRelease:       {"┤", ")", Warning, "released too late"},
@@ -81,6 +83,7 @@ var endingSymbols = [...]symbol{
 	ExpiredByDesign:   expiredByDesign,
 	ExpiredUnreleased: expiredUnreleased,
 	Deleted:           deleted,
+	Forced:            forced,
 	Lost:              lost,
 	Unknown:           endUnseen,
 	continued:         held,
@@ -103,7 +106,7 @@ func (s symbol) glyph(ascii bool) text.Safe {
 // legendOrder begins with the problems, for a caller that shows only the first line.
 var legendOrder = []symbol{
 	twoHolders, expiredUnreleased, working, lateRelease, staleWrite, rejectedWrite,
-	lost, deleted, paused, noQuorum, nodeDown,
+	lost, deleted, forced, paused, noQuorum, nodeDown,
 	acquired, held, renewed, released, handedOver, expired, expiredByDesign, stillHeld, endUnseen,
 	shortHold, shortHolds, waiting, unobserved,
 }

@@ -190,6 +190,8 @@ func mergedHold(m inspect.MergedHold, traced []inspect.TracedHold, polled []obse
 		out.Ending = polled[m.EndPolled].Ending
 		out.EndUnseen = polled[m.EndPolled].EndUnseen
 	case m.EndTraced < 0:
+	case traced[m.EndTraced].Forced:
+		out.Ending = Forced
 	case traced[m.EndTraced].MayBeEvicted:
 		out.Ending = Unknown
 	case traced[m.EndTraced].Unreleased:

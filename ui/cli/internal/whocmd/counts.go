@@ -33,7 +33,7 @@ func (r result) countingKeys() (keys []string) {
 }
 
 func wasSampledInUse(l who.Lock) bool {
-	isSeenRelease := func(h trace.Hold) bool { return h.Ending == trace.Released && !h.EndInferred }
+	isSeenRelease := func(h trace.Hold) bool { return h.Ending == trace.Released && !h.EndInferred && !h.Forced }
 	return l.Acquisitions > 0 || slices.ContainsFunc(l.Holds, isSeenRelease)
 }
 

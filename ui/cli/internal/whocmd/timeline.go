@@ -67,6 +67,9 @@ func endCell(h trace.Hold) output.Cell {
 	if h.EndInferred {
 		end = "gone; probably released"
 	}
+	if h.Forced {
+		end = "force-released"
+	}
 	switch h.Ending {
 	case trace.StillHeld:
 		return output.Cell{Text: "still held"}
