@@ -37,7 +37,7 @@ func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, l
 		return exit.Errorf(exit.Failure, "the demo cannot get a lock stuck: %s", err)
 	}
 	status := awaitStatus(ctx, d, func(s demo.Status) bool {
-		return s.Stuck.Held() && time.Since(s.Stuck.Since) > limit && len(blockedWorkers(s)) > 0
+		return s.Stuck.Held() && time.Since(s.Stuck.Since) > limit && len(waitingWorkers(s, timeToQueue)) > 0
 	})
 	stuck := status.Stuck
 	if hasEnded(ctx, d) || !stuck.Held() {
@@ -48,9 +48,8 @@ func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, l
 	if err != nil {
 		return exit.Errorf(exit.Failure, "the demo cannot read its stuck lock: %s", err)
 	}
-	waiters := cmp.Or(words.Listed(blockedWorkers(status)), "no worker yet")
 	after := string(text.Exact(limit))
-	_, err = fmt.Fprintf(f.Stdout, stuckIntro, stuck.Worker, stuck.Resource, text.Exact(stuck.TTL), waiters, after)
+	_, err = fmt.Fprintf(f.Stdout, stuckIntro, stuck.Worker, stuck.Resource, text.Exact(stuck.TTL), after)
 	if err != nil {
 		return err
 	}
@@ -60,14 +59,22 @@ func playStuck(ctx context.Context, f *cmdutil.Factory, d Demo, dlock Program, l
 		env = append(env, "DLOCK_ASCII=true")
 	}
 	env = append(env, "DLOCK_TIMEOUT="+nodeTimeout.String())
-	release := []string{"release", stuck.Key(), "--token", stuck.Token, "--hold", hold.String()}
-	for _, args := range [][]string{{"ls", "--stuck-after", after}, release} {
+	run := func(args ...string) error {
 		if _, err := fmt.Fprintf(f.Stdout, "$ dlock %s\n", text.Shell(args...)); err != nil {
 			return err
 		}
-		if err := dlock(ctx, args, env, f.Stdout); err != nil {
-			return err
-		}
+		return dlock(ctx, args, env, f.Stdout)
+	}
+	if err := run("ls", "--stuck-after", after); err != nil {
+		return err
+	}
+	// All of them are named, and only now, since the next holder may be one that came late.
+	waiters := cmp.Or(words.Listed(waitingWorkers(d.Status(), 0)), "no worker yet")
+	if _, err := fmt.Fprintf(f.Stdout, "Waiting for %s: %s.\n", stuck.Resource, waiters); err != nil {
+		return err
+	}
+	if err := run("release", stuck.Key(), "--token", stuck.Token, "--hold", hold.String()); err != nil {
+		return err
 	}
 
 	stuck = awaitStatus(ctx, d, func(s demo.Status) bool { return s.Stuck.Next != "" }).Stuck
@@ -94,7 +101,6 @@ func readHold(ctx context.Context, d Demo, stuck demo.StuckLock) (release.HoldID
 
 const stuckIntro = `
 Stuck lock: %s crashed while holding %s, which has a TTL of %s.
-Waiting for it: %s.
 dlock cannot see the crash. In this demo it flags a hold after %s.
 `
 
@@ -103,10 +109,13 @@ const stuckOutcome = `The queue moves again. This was safe because %s was dead: 
 the holder, so always check the holder first.
 `
 
-// blockedWorkers are those that have waited for the stuck lock for long enough to be in its queue.
-func blockedWorkers(s demo.Status) (names []string) {
+// timeToQueue is long enough for a waiting worker to be in the lock's queue.
+const timeToQueue = time.Second
+
+// waitingWorkers are those that have waited for the stuck lock for at least this long.
+func waitingWorkers(s demo.Status, least time.Duration) (names []string) {
 	for _, w := range s.Workers {
-		if w.State == demo.Waiting && w.Resource == s.Stuck.Resource && time.Since(w.Since) > time.Second {
+		if w.State == demo.Waiting && w.Resource == s.Stuck.Resource && time.Since(w.Since) >= least {
 			names = append(names, w.Name)
 		}
 	}

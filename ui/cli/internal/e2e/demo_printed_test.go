@@ -25,8 +25,8 @@ func TestDemoWithoutATerminalPrintsItsLocks(t *testing.T) {
 		`^Two nodes down: .* x +x +3 of 5`,
 		`^Quorum lost: .*no worker can.* x +x +x `,
 		`^Healed: .*acquire locks again.*5 of 5`,
-		`^Stuck lock: .*Waiting for it: worker-.*\$ dlock ls .*BLOCKING +lock:.*\$ dlock release lock:.* --hold expires:.*` +
-			`released.*The queue moves again`,
+		`^Stuck lock: .*\$ dlock ls .*BLOCKING +lock:.*\nWaiting for \S+: worker-[^\n]*\n` +
+			`\$ dlock release lock:.* --hold expires:.*released.*The queue moves again`,
 		`^Checker's verdict for redlock: `,
 	}
 	paragraphs := strings.Split(e.Out, "\n\n")
