@@ -33,6 +33,7 @@ type Collector struct {
 	ended    map[string]int64 // holds, by group that has a place
 	read     lastRead
 	verdicts statedVerdicts
+	problems []Problem
 
 	mu     sync.Mutex
 	last   *inspect.Snapshot // without its locks and events; nil before the first
@@ -91,6 +92,7 @@ func (c *Collector) Observe(s inspect.Snapshot) {
 	if !scanned || !slices.Equal(c.match, s.Scan.Match) {
 		c.classes, c.match = lockcache.Classes[class]{}, s.Scan.Match
 	}
+	c.problems = nil
 	if scanned {
 		t = c.countGroups(&known)
 	}
@@ -178,6 +180,7 @@ func (c *Collector) countGroups(s *inspect.Snapshot) tally {
 	// The first count displaces no group: its lock may stand further down the list.
 	c.classes.Update(s.Locks, s.At, func(l *inspect.Lock) (class, bool) { return classOf(s, l, c.set.Of), true })
 	t := count(s, c.classes.Representatives(), c.set.Of)
+	c.problems = c.listProblems(s, t.leaks) // before a displaced group resets the classes
 	if c.placeProblems(t, s.At) {
 		t = count(s, lockcache.Each(s.Locks), c.set.Of)
 	}

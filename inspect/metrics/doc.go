@@ -9,6 +9,8 @@
 // package group folds names, and bounds how many there are. With 5 nodes and the
 // usual bound there are fewer than a thousand series.
 //
+// [Collector.Problems] has the locks behind the alerts, for the exporter's log.
+//
 // Each statement has its own series, under its glob and outside that bound.
 //
 // What is not known is not exported: before the first scan has covered their names

@@ -6,7 +6,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/internal/lockcache"
-	"dlock/lockcore/metrics/group"
 )
 
 // states are those that are counted: a lock that has expired is none.
@@ -19,6 +18,7 @@ type tally struct {
 	groups   map[string]*groupTally
 	findings map[finding]int
 	problems map[problem]int
+	leaks    leaks
 	leaked   map[string]int // by group
 	// urgencies has the worst problem of each group that has one, even if it counts as "other".
 	urgencies map[string]int
@@ -71,7 +71,7 @@ func count(s *inspect.Snapshot, locks iter.Seq2[*inspect.Lock, int], groupOf fun
 		status := l.Status()
 		if status.Problem() {
 			t.problems[problem{groupOf(resource(l.ID.Key)), status}] += n
-			own := group.Of(resource(l.ID.Key))
+			own := GroupOf(l.ID.Key)
 			t.urgencies[own] = min(t.urgencyOf(own), urgency(status))
 		}
 		if pattern := leakOf(s, l); pattern != "" {
@@ -93,6 +93,7 @@ func count(s *inspect.Snapshot, locks iter.Seq2[*inspect.Lock, int], groupOf fun
 		}
 		g.add(l, n, s.At)
 	}
+	t.leaks = leaking
 	t.leaked = leaking.byGroup()
 	return t
 }
@@ -103,6 +104,7 @@ type class struct {
 	findings, group    string
 	problemGroup, leak string // which tell locks in "other" apart
 	status             inspect.Status
+	problem            inspect.Status // see problemStatus
 	sums               groupTally
 }
 
@@ -118,9 +120,10 @@ func classOf(s *inspect.Snapshot, l *inspect.Lock, groupOf func(name string) str
 		c.group = groupOf(resource(l.ID.Key))
 	}
 	if c.status.Problem() {
-		c.problemGroup = group.Of(resource(l.ID.Key))
+		c.problemGroup = GroupOf(l.ID.Key)
 	}
 	c.leak = leakOf(s, l)
+	c.problem = problemStatus(s, l, c.status)
 	if !c.expired {
 		c.sums.add(l, 1, s.At)
 		c.sums.oldest.Value = 0

@@ -407,6 +407,25 @@ func TestExportWithoutNodes(t *testing.T) {
 	harness.WantPhrases(t, stderr, "no node reachable: n1", "a node can be read again")
 }
 
+func TestExportLogsWhichLockWasLost(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Embedded, 1)
+	s.Do([]int{1}, "SET", "lock:order:42", "web-3:4711", "PX", 3_600_000)
+	x := exportNodes(t, s.URLs...)
+	x.await(`dlock_locks{group="order:\*",state="held"} 1`)
+	n := s.Lab.Nodes()[0]
+	if err := n.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	x.await("dlock_nodes_up 0")
+	if err := n.Restart(t.Context(), true); err != nil {
+		t.Fatal(err)
+	}
+	x.await(`dlock_locks_problem{group="order:\*",status="lost\??"} 1`)
+	_, stderr := x.end()
+	harness.WantPhrases(t, stderr, "level=WARN msg=problem key=lock:order:42 group=order:* status=lost", "previous_holder=web-3:4711")
+}
+
 func TestExportDeclaresNamedKeysAsLocks(t *testing.T) {
 	e := startExport(t, "billing-run", "payroll:*", `job\[1\]`).stop()
 	want := []string{"billing-run", `job\[1\]`}

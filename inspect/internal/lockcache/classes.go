@@ -174,6 +174,32 @@ func (c *Classes[K]) Representatives() iter.Seq2[*judge.Lock, int] {
 	}
 }
 
+// Members yields, in the order of the snapshot, the locks of the classes that meet a condition, each with its key.
+// If there is no such class, it costs nothing for each lock. A lock that stands only for itself is in no class.
+func (c *Classes[K]) Members(meets func(K) bool) iter.Seq2[*judge.Lock, K] {
+	return func(yield func(*judge.Lock, K) bool) {
+		isWanted := make([]bool, len(c.classes))
+		left := 0
+		for n := range c.classes {
+			k := &c.classes[n]
+			if k.size > 0 && meets(k.key.key) {
+				isWanted[n] = true
+				left += k.size
+			}
+		}
+		for i := 0; left > 0; i++ {
+			n := c.table.Values[i].class
+			if n == alone || !isWanted[n] {
+				continue
+			}
+			left--
+			if !yield(c.table.locks[i], c.classes[n].key.key) {
+				return
+			}
+		}
+	}
+}
+
 // Each is the counterpart of [Classes.Representatives] in which each lock stands for itself.
 func Each(locks []*judge.Lock) iter.Seq2[*judge.Lock, int] {
 	return func(yield func(*judge.Lock, int) bool) {

@@ -38,12 +38,10 @@ func TestAnOutageIsLoggedWhenItBeginsAndEnds(t *testing.T) {
 		"ddd upp":         {"no node reachable", "read again"},
 	} {
 		var stderr strings.Builder
-		var outages outageLog
-		observe := outages.observer(cmdutil.NewFactory(nil, nil, io.Discard, &stderr), func(inspect.Snapshot) {})
+		outages := outageLog{deployment: cmdutil.NewFactory(nil, nil, io.Discard, &stderr)}
 		for letters := range strings.FieldsSeq(polls) {
-			observe(snapshotOfNodes(letters))
+			outages.observe(snapshotOfNodes(letters))
 		}
-		outages.lines.Flush(t.Context(), false)
 
 		lines := strings.Split(stderr.String(), "\n")
 		if len(lines)-1 != len(want) {
@@ -54,20 +52,5 @@ func TestAnOutageIsLoggedWhenItBeginsAndEnds(t *testing.T) {
 				t.Errorf("%s: %q lacks %q", polls, lines[i], phrase)
 			}
 		}
-	}
-}
-
-func TestABlockedLogDoesNotStopThePolls(t *testing.T) {
-	unread, stderr := io.Pipe()
-	var outages outageLog
-	polls := 0
-	observe := outages.observer(cmdutil.NewFactory(nil, nil, io.Discard, stderr), func(inspect.Snapshot) { polls++ })
-	for _, letters := range []string{"d", "u", "d"} {
-		observe(snapshotOfNodes(letters))
-	}
-	_ = unread.Close()
-	outages.flush(t.Context())
-	if polls != 3 {
-		t.Errorf("%d of 3 polls were passed on", polls)
 	}
 }

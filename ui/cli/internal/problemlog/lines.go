@@ -1,0 +1,169 @@
+package problemlog
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/dialect"
+	"dlock/inspect/metrics"
+	"dlock/ui/internal/lockdesc"
+	"dlock/ui/internal/text"
+)
+
+// holderFormat is the live view's, which has whole names, and too little of a token to release a lock with.
+var holderFormat = lockdesc.Format{Live: true}
+
+func field(name string, value text.Safe) slog.Attr { return slog.String(name, string(value)) }
+
+// masked is the lock as /locks shows it without a password, since a log has more readers than a server.
+func masked(l *inspect.Lock) *inspect.Lock {
+	s := inspect.Snapshot{Locks: []*inspect.Lock{l}}
+	return s.WithoutGuessableHashes().WithMaskedNames().Locks[0]
+}
+
+func holderOf(l *inspect.Lock) text.Safe {
+	return lockdesc.HoldersOf(masked(lockdesc.WithLastHolder(l))).Cell(holderFormat)
+}
+
+func identify(l *inspect.Lock, status text.Safe) []slog.Attr {
+	return []slog.Attr{
+		field("key", text.Name(masked(l).ID.Key)),
+		field("group", text.Name(metrics.GroupOf(l.ID.Key))),
+		field("status", status),
+		field("holder", holderOf(l)),
+	}
+}
+
+func (p *problem) describe(s *inspect.Snapshot) (identity, details []slog.Attr) {
+	d := lockdesc.Of(p.Lock, s.At)
+	details = []slog.Attr{
+		field("age", d.Age.Cell(lockdesc.Format{})),
+		field("waiters", d.Waiters.Cell(lockdesc.Format{})),
+		slog.Time("since", p.since),
+	}
+	switch p.subject {
+	case aboutLeak:
+		details = append(details, slog.Int("locks", p.LeakSize))
+	case aboutLoss:
+		details = append(details, describeLoss(s, p.Lock)...)
+	}
+	return identify(p.Lock, text.Clean(p.Status.String())), details
+}
+
+// holdEnds returns the events that ended a hold of a key, oldest first. l is its lock, or nil. A lock's history lacks
+// the events of the latest poll, and those of a busy snapshot do not reach far back.
+func holdEnds(s *inspect.Snapshot, key string, l *inspect.Lock) (ends []inspect.Event) {
+	add := func(events []inspect.Event) {
+		for i := range events {
+			e := &events[i]
+			isNew := len(ends) == 0 || e.At.After(ends[len(ends)-1].At)
+			if e.Key == key && endsHold(e.Kind) && isNew {
+				ends = append(ends, *e)
+			}
+		}
+	}
+	if l != nil {
+		add(l.History)
+	}
+	add(s.Events)
+	return ends
+}
+
+// describeLoss names the holder that may still be running, if an event has it.
+func describeLoss(s *inspect.Snapshot, l *inspect.Lock) []slog.Attr {
+	for _, e := range slices.Backward(holdEnds(s, l.ID.Key, l)) {
+		reason := e.Why()
+		if reason.Loss() == "" && !endsByExpiry(e) {
+			continue
+		}
+		owner := inspect.Owner{Name: e.Owner, Token: e.Token}
+		if e.Kind == inspect.HandedOver {
+			owner = inspect.Owner{Name: reason.From, Token: reason.FromToken}
+		}
+		earlier := *l // whose key decides what is masked
+		earlier.Owners = []inspect.Owner{owner}
+		owner = masked(&earlier).Owners[0]
+		name := text.Safe("?")
+		if owner.Name != "" || owner.Token != "" {
+			name = lockdesc.ClientNamed(owner.Name, owner.Token).ID(holderFormat)
+		}
+		return []slog.Attr{field("previous_holder", name), field("cause", howEnded(e))}
+	}
+	return nil
+}
+
+func endsHold(kind inspect.EventKind) bool {
+	return kind == inspect.Released || kind == inspect.Ended || kind == inspect.HandedOver
+}
+
+func endsByExpiry(e inspect.Event) bool {
+	return e.Kind == inspect.Ended || e.Why().Has(inspect.CauseAfterExpiry)
+}
+
+func howEnded(e inspect.Event) text.Safe {
+	kind := e.Kind
+	if endsByExpiry(e) {
+		kind = inspect.Ended
+	}
+	return text.Clean(cmp.Or(e.Why().Loss(), string(kind)))
+}
+
+// describeEnd takes the lock as it is now, or nil.
+func (p *problem) describeEnd(s *inspect.Snapshot, l *inspect.Lock) []slog.Attr {
+	details := []slog.Attr{field("duration", text.Seconds(s.At.Sub(p.since)))}
+	if p.subject == aboutLeak {
+		details = append(details, slog.Int("locks", p.largestLeak))
+	}
+	how := p.howEnded(s, l)
+	if how != "" {
+		details = append(details, field("how", how))
+	}
+	return details
+}
+
+// howEnded is "" if that is not known. The alarm about a loss just runs out, whatever became of its holder.
+func (p *problem) howEnded(s *inspect.Snapshot, l *inspect.Lock) text.Safe {
+	if p.subject == aboutLoss {
+		return ""
+	}
+	for _, e := range holdEnds(s, p.Lock.ID.Key, l) {
+		if e.At.After(p.seenAt) {
+			return howEnded(e)
+		}
+	}
+	switch {
+	case l == nil || l.State == inspect.Expired:
+		return ""
+	case l.InLeak():
+		return "became part of a leak"
+	}
+	return "status changed to " + text.Clean(l.Status().String())
+}
+
+const statusNoLeader = "no-leader"
+
+func (m *missingLeader) describe(leaders inspect.Leadership, now time.Time) (identity, details []slog.Attr) {
+	glob := text.Name(dialect.MaskName(leaders.Glob))
+	identity = []slog.Attr{field("key", glob), field("status", statusNoLeader), field("holder", "?")}
+	if m.last != nil {
+		identity = identify(m.last, statusNoLeader)
+	}
+	return append(identity, field("glob", glob)), []slog.Attr{
+		slog.String("leaders", fmt.Sprintf("%d/%d", leaders.Leading, leaders.Stated)),
+		field("missing", text.Seconds(leaders.MissingFor(now))),
+		slog.Time("since", m.since),
+	}
+}
+
+// describeEnd takes the lock of the new leader, or nil.
+func (m *missingLeader) describeEnd(l *inspect.Lock, now time.Time) []slog.Attr {
+	details := []slog.Attr{field("duration", text.Seconds(now.Sub(m.since)))}
+	if l != nil {
+		details = append(details, field("how", "led by "+holderOf(l)))
+	}
+	return details
+}

@@ -1,0 +1,365 @@
+package problemlog_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"dlock/inspect"
+	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
+	"dlock/inspect/metrics"
+	"dlock/ui/cli/internal/problemlog"
+)
+
+const (
+	token      = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
+	otherToken = "77be0142-0000-4c8e-9f0e-0b7c6f1b0001"
+)
+
+var start = time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)
+
+func at(second int) time.Time { return start.Add(time.Duration(second) * time.Second) }
+
+// exporter polls once a second, and passes the snapshots on as dlock export does.
+type exporter struct {
+	collector *metrics.Collector
+	log       *problemlog.Log
+	second    int
+	isDown    bool
+	isBlocked bool
+	leaders   []inspect.Leadership
+	events    []inspect.Event
+	lines     []string
+}
+
+func newExporter() *exporter {
+	e := &exporter{collector: metrics.New(0)}
+	e.log = problemlog.New(e, "prod")
+	return e
+}
+
+func (e *exporter) Write(b []byte) (int, error) {
+	if e.isBlocked {
+		return 0, errors.New("blocked")
+	}
+	e.lines = append(e.lines, strings.TrimSpace(string(b)))
+	return len(b), nil
+}
+
+func (e *exporter) poll(seconds int, locks ...*inspect.Lock) {
+	node := inspect.NodeStatus{Name: "n1", State: inspect.NodeUp}
+	if e.isDown {
+		node.State = inspect.NodeDown
+	}
+	for range seconds {
+		s := inspect.Snapshot{
+			At:      at(e.second),
+			Target:  inspect.Target{Quorum: 1, Nodes: []inspect.NodeStatus{node}},
+			Scan:    inspect.Progress{Match: []string{"lock:*"}, Passes: 1},
+			Locks:   locks,
+			Leaders: e.leaders,
+			Events:  e.events,
+		}
+		e.collector.Observe(s)
+		e.log.Observe(&s, e.collector.Problems())
+		e.second++
+	}
+}
+
+// want checks the lines since the last call. Each has all of its phrases, which | separates.
+func (e *exporter) want(t *testing.T, lines ...string) {
+	t.Helper()
+	if len(e.lines) != len(lines) {
+		t.Fatalf("want %d lines, got:\n%s", len(lines), strings.Join(e.lines, "\n"))
+	}
+	for i, phrases := range lines {
+		for phrase := range strings.SplitSeq(phrases, "|") {
+			if !strings.Contains(e.lines[i], phrase) {
+				t.Errorf("no %s in:\n%s", phrase, e.lines[i])
+			}
+		}
+	}
+	e.lines = nil
+}
+
+func (e *exporter) count(phrase string) (n int) {
+	for _, line := range e.lines {
+		if strings.Contains(line, phrase) {
+			n++
+		}
+	}
+	return n
+}
+
+func held(key string, findings ...string) *inspect.Lock {
+	l := &inspect.Lock{
+		ID:        inspect.ID{Key: key},
+		State:     inspect.Held,
+		Owners:    []inspect.Owner{{Token: token, Name: "web-3:4711", Holds: true, Votes: []string{"n1"}}},
+		Votes:     inspect.Votes{Need: 1, Agree: 1, Of: 1},
+		HeldSince: at(-120),
+	}
+	for _, id := range findings {
+		l.Findings = append(l.Findings, inspect.Finding{ID: id, Severity: inspect.Medium})
+	}
+	return l
+}
+
+func overdue(key string) *inspect.Lock { return held(key, evidence.FindingOverdue) }
+
+func with(l *inspect.Lock, change func(*inspect.Lock)) *inspect.Lock {
+	changed := *l
+	change(&changed)
+	return &changed
+}
+
+// gone is the lock after an event that ended its hold.
+func gone(l *inspect.Lock, end inspect.Event) *inspect.Lock {
+	return with(l, func(l *inspect.Lock) {
+		end.Key = l.ID.Key
+		end.Token = token
+		end.Owner = l.Owners[0].Name
+		l.State = inspect.Expired
+		l.Findings = nil
+		l.Owners = []inspect.Owner{{Token: token, Name: end.Owner}}
+		l.History = []inspect.Event{end}
+		l.GoneAt = end.At
+	})
+}
+
+func TestAProblemHasALineAfterTenSecondsAndOneAtItsEnd(t *testing.T) {
+	e := newExporter()
+	l := overdue("lock:order:42")
+	e.poll(10, held("lock:healthy"), l)
+	e.want(t)
+	e.poll(600, held("lock:healthy"), l)
+	e.want(t, `time=2026-03-04T03:00:10.000Z level=WARN msg=problem deployment=prod key=lock:order:42 group=order:* `+
+		`status=overdue holder=web-3:4711 age=2m10s waiters=? since=2026-03-04T03:00:00.000Z`)
+	// A lock's history gets an event only in the next poll.
+	released := gone(l, inspect.Event{Kind: inspect.Released, At: at(e.second)})
+	e.events = released.History
+	released.History = nil
+	e.poll(20, released)
+	e.want(t, `time=2026-03-04T03:10:10.000Z level=INFO msg="problem ended" deployment=prod key=lock:order:42 group=order:* `+
+		`status=overdue holder=web-3:4711 duration=10m10s how=released`)
+}
+
+func TestShortProblemsHaveNoLine(t *testing.T) {
+	e := newExporter()
+	for range 10 {
+		e.poll(10, overdue("lock:a"))
+		e.poll(1, held("lock:a"))
+	}
+	e.want(t)
+}
+
+func TestHowAProblemEnded(t *testing.T) {
+	l := overdue("lock:a")
+	afterExpiry := &inspect.Reason{Cause: inspect.CauseAfterExpiry | inspect.CauseExpected}
+	withEvent := func(e inspect.Event) []*inspect.Lock {
+		e.Key = "lock:a"
+		return []*inspect.Lock{with(held("lock:a"), func(l *inspect.Lock) { l.History = []inspect.Event{e} })}
+	}
+	for _, c := range []struct {
+		want  string
+		after []*inspect.Lock
+	}{
+		{"how=expired", []*inspect.Lock{gone(l, inspect.Event{Kind: inspect.Ended, At: at(20)})}},
+		{"how=expired", withEvent(inspect.Event{Kind: inspect.HandedOver, At: at(20), Reason: afterExpiry})},
+		{"how=handed-over", withEvent(inspect.Event{Kind: inspect.HandedOver, At: at(20)})},
+		{`how="status changed to held"`, withEvent(inspect.Event{Kind: inspect.Released, At: at(-130)})},
+		{`how="became part of a leak"`, []*inspect.Lock{held("lock:a", evidence.FindingOverdue, evidence.FindingLeaked)}},
+		{"duration=20s", nil},
+	} {
+		e := newExporter()
+		e.poll(20, l)
+		e.poll(1, c.after...)
+		if len(e.lines) != 2 || !strings.HasSuffix(e.lines[1], c.want) {
+			t.Errorf("want an end with %s, got %q", c.want, e.lines)
+		}
+	}
+}
+
+func TestWaitersThatComeAndGoContinueOneProblem(t *testing.T) {
+	e := newExporter()
+	alone := overdue("lock:a")
+	awaited := with(alone, func(l *inspect.Lock) { l.Waiters = inspect.Known(3) })
+	for range 5 {
+		e.poll(4, alone)
+		e.poll(4, awaited)
+	}
+	e.want(t, "status=overdue")
+	for range 5 {
+		e.poll(30, awaited)
+		e.poll(30, alone)
+	}
+	e.want(t, "status=blocking|waiters=3|since=2026-03-04T03:00:00")
+	e.poll(1)
+	e.want(t, "problem ended|status=blocking|duration=5m40s")
+}
+
+func TestAnOutageNeitherBeginsNorEndsAProblem(t *testing.T) {
+	e := newExporter()
+	unread := func(l *inspect.Lock) { l.State = inspect.Unknown }
+	e.poll(11, overdue("lock:a"), held("lock:b"))
+	e.want(t, "key=lock:a")
+	e.isDown = true
+	e.poll(60, with(held("lock:a"), unread), with(held("lock:b"), unread))
+	e.poll(60)
+	e.isDown = false
+	e.poll(60, overdue("lock:a"), held("lock:b"))
+	e.want(t)
+}
+
+func TestALeakIsOneProblem(t *testing.T) {
+	leak := func(first, last int) []*inspect.Lock {
+		locks := []*inspect.Lock{held(fmt.Sprint("lock:order:", first), evidence.FindingLeak, evidence.FindingOverdue)}
+		for n := first + 1; n <= last; n++ {
+			l := held(fmt.Sprint("lock:order:", n), evidence.FindingLeaked, evidence.FindingOverdue)
+			if n%2 == 0 {
+				l.Flags = []inspect.Flag{inspect.NoExpiry}
+			}
+			locks = append(locks, l)
+		}
+		return locks
+	}
+	e := newExporter()
+	e.poll(20, leak(1, 300)...)
+	e.want(t, "key=lock:order:1 group=order:* status=leak holder=web-3:4711|locks=300")
+	e.poll(20, leak(2, 500)...)
+	e.poll(20, leak(400, 500)...)
+	e.want(t)
+	e.poll(1)
+	e.want(t, "problem ended|key=lock:order:1 |duration=1m00s locks=499")
+}
+
+func TestALossIsLoggedAtOnceWithItsHolder(t *testing.T) {
+	lost := inspect.Event{Kind: inspect.Released, At: start, Reason: &inspect.Reason{Cause: judge.CauseLost}}
+	retaken := with(held("lock:b", evidence.FindingRetaken), func(l *inspect.Lock) {
+		reason := &inspect.Reason{Cause: inspect.CauseAfterExpiry, FromToken: otherToken}
+		l.History = []inspect.Event{{Kind: inspect.HandedOver, Key: "lock:b", At: start, Token: token, Reason: reason}}
+	})
+	e := newExporter()
+	e.poll(1, gone(held("lock:a"), lost), retaken)
+	e.want(t,
+		`key=lock:a|status=lost |previous_holder=web-3:4711 cause="lost in a node restart"`,
+		"key=lock:b|status=two-holders? holder=web-3:4711|previous_holder=77be…0001 cause=expired")
+}
+
+func TestLocksThatAlertsCountWithoutAProblemStatus(t *testing.T) {
+	degraded := func(third inspect.Answer) *inspect.Lock {
+		return with(held("lock:a"), func(l *inspect.Lock) {
+			l.Flags = []inspect.Flag{inspect.Degraded}
+			l.Findings = []inspect.Finding{{ID: evidence.FindingDegraded, At: evidence.MomentOf(start)}}
+			l.Copies = []inspect.Copy{{Answer: inspect.AnswerHeld}, {Answer: inspect.AnswerHeld}, {Answer: third}}
+		})
+	}
+	possibleSplit := with(held("lock:a"), func(l *inspect.Lock) {
+		l.State = inspect.Split
+		l.Flags = []inspect.Flag{inspect.Perhaps}
+	})
+	chainedPastLimit := with(held("lock:a", evidence.FindingOverdue, evidence.FindingChained), func(l *inspect.Lock) {
+		l.Stated = &inspect.Statement{Glob: "lock:a", MaxHold: time.Minute}
+	})
+	for _, c := range []struct {
+		lock *inspect.Lock
+		want []string
+	}{
+		{degraded(inspect.AnswerUnreachable), nil},
+		{degraded(inspect.AnswerFree), []string{"status=degraded"}},
+		{possibleSplit, []string{"status=split"}},
+		{chainedPastLimit, []string{"status=overdue"}},
+		{with(overdue("lock:a"), func(l *inspect.Lock) { l.Muted = true }), nil},
+	} {
+		e := newExporter()
+		e.poll(60, c.lock)
+		e.want(t, c.want...)
+	}
+}
+
+func TestAMissingLeaderIsLoggedWithItsLastHolder(t *testing.T) {
+	leader := with(held("lock:scheduler"), func(l *inspect.Lock) {
+		l.Stated = &inspect.Statement{Glob: "lock:scheduler", Leaders: inspect.Known(1)}
+	})
+	e := newExporter()
+	gap := func(seconds int) {
+		e.leaders = []inspect.Leadership{{Glob: "lock:scheduler", Stated: 1, MissingSince: at(e.second)}}
+		e.poll(10, gone(leader, inspect.Event{Kind: inspect.Ended, At: at(e.second)}))
+		e.poll(seconds - 10)
+		e.leaders = []inspect.Leadership{{Glob: "lock:scheduler", Stated: 1, Leading: 1}}
+		e.poll(1, with(leader, func(l *inspect.Lock) {
+			l.Owners = []inspect.Owner{{Token: otherToken, Name: "web-4:9", Holds: true, Votes: []string{"n1"}}}
+		}))
+	}
+	gap(299)
+	e.want(t)
+	gap(400)
+	e.want(t,
+		`time=2026-03-04T03:10:00|key=lock:scheduler group=scheduler status=no-leader holder="last: web-3:4711"|leaders=0/1|since=2026-03-04T03:05:00`,
+		`problem ended|status=no-leader|duration=6m40s how="led by web-4:9"`)
+}
+
+func TestLinesHideSecretsAndCannotBeForged(t *testing.T) {
+	const session = "k3J9xQ2mL8vB5nR7tY4wZ6aC1dF0gH9s"
+	stores := func(key, value string) *inspect.Lock {
+		return with(overdue(key), func(l *inspect.Lock) { l.Owners = []inspect.Owner{{Token: value, Holds: true}} })
+	}
+	for hidden, l := range map[string]*inspect.Lock{
+		session:        overdue("lock:session:" + session),
+		"jane@example": overdue("lock:mail:jane@example.com"),
+		"opensesame":   stores("lock:door:pin", "opensesame"),
+		token[4:12]:    stores("lock:a", token),
+		"\n":           stores("lock:a\nlevel=INFO", "x\ny"),
+		"\x1b":         stores("lock:\x1b[2J", "\x1b[2J"),
+	} {
+		e := newExporter()
+		e.poll(11, l)
+		e.poll(1)
+		if len(e.lines) != 2 || e.count(hidden) > 0 {
+			t.Errorf("want two lines without %q, got %q", hidden, e.lines)
+		}
+	}
+}
+
+func TestABurstIsLimitedAndCounted(t *testing.T) {
+	var locks []*inspect.Lock
+	for n := range 200 {
+		locks = append(locks, overdue(fmt.Sprintf("lock:a:%03d", n)))
+	}
+	e := newExporter()
+	e.poll(69, locks...)
+	if len(e.lines) != 61 || e.count("count=140") != 1 {
+		t.Fatalf("%d lines in the first minute, the last is %s", len(e.lines), e.lines[len(e.lines)-1])
+	}
+
+	awaited := with(overdue("lock:z"), func(l *inspect.Lock) { l.Waiters = inspect.Known(1) })
+	locks = append(slices.Clip(locks), awaited)
+	e.poll(11, locks...)
+	if e.count("key=lock:z ") != 1 {
+		t.Error("the rest of the burst has kept out a new problem")
+	}
+
+	e.poll(300, locks...)
+	e.poll(420)
+	if e.count("msg=problem ") != 201 || e.count("problem ended") != 201 || e.count("count=") != 1 {
+		t.Errorf("%d starts, %d ends and %d counts", e.count("msg=problem "), e.count("problem ended"), e.count("count="))
+	}
+}
+
+func TestLinesFollowOnceStderrIsReadAgain(t *testing.T) {
+	e := newExporter()
+	e.poll(11, overdue("lock:a"))
+	e.want(t, "key=lock:a")
+	e.isBlocked = true
+	e.poll(20, overdue("lock:b"))
+	e.poll(200, overdue("lock:c"))
+	e.isBlocked = false
+	e.poll(120, overdue("lock:c"))
+	if len(e.lines) != 3 || e.count("duration=11s") != 1 || e.count("key=lock:c") != 1 || e.count("count=2") != 1 {
+		t.Errorf("want the end of a, the start of c and a count, got %q", e.lines)
+	}
+}
