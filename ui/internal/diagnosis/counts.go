@@ -34,6 +34,12 @@ func (c explainedLock) countedVerdict() text.Safe {
 	return handovers + "; " + words.Plural(traced.refused, "attempt was", "attempts were") + " refused" + c.butLittleTraced()
 }
 
+// countsOfPossibleLock is "" unless a trace has seen the key acquired again, since data is written once too.
+func (c explainedLock) countsOfPossibleLock() text.Safe {
+	traced, _ := c.tracedCounts()
+	return onlyIf(traced.acquisitions > 1, c.countedVerdict())
+}
+
 // tracedCounts prefers the run's counts, since a lock drops its own some time after a hold.
 func (c explainedLock) tracedCounts() (counts tracedCounts, isTraced bool) {
 	sample := c.Run.Samples[c.Lock.ID.Key]
