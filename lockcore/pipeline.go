@@ -79,7 +79,7 @@ type call struct {
 	window  int64    // how long to stay queued without asking again, ms; 0 is not to queue
 	channel *string  // on which a queued token is notified
 	floor   string   // the key that a script with floor.lua gets besides, "" for none
-	args    []any    // for any other script: the arguments of EVAL after the script
+	args    []any    // those after the numbers; for any other script, the arguments of EVAL after the script
 
 	queued time.Time
 	done   func(reply string, sent bool, err error)
