@@ -14,11 +14,11 @@ import (
 const (
 	// droppingTime is no whole number of seconds, after which the kernel would repeat the holders' first packets.
 	droppingTime = 3500 * time.Millisecond
-	// slowKeys take 33 s to load, at slowKeyDelay µs each.
-	slowKeys     = 330
+	loadingTime  = 33 * time.Second
+	loadingTTL   = time.Minute
+	// slowKeys would take longer than loadingTime, at slowKeyDelay µs each.
+	slowKeys     = 400
 	slowKeyDelay = "100000"
-	// loadingTTL outlasts that.
-	loadingTTL = time.Minute
 )
 
 // crashSilently restarts the server without data, and drops all packets meanwhile, as a firewall or a load balancer does.
@@ -87,8 +87,11 @@ func crashAndLoadSlowly(ctx context.Context, s stage) error {
 	}
 	go func() { _ = server.Wait() }()
 
-	for start := time.Now(); time.Since(start) < loadingTTL*2/3; time.Sleep(jobPause) {
-		if s.operator.Ping(ctx).Err() == nil {
+	// A busy machine would stretch the delays, so the clock ends them.
+	time.Sleep(loadingTime)
+	hurry := []any{"config", "set", "key-load-delay", 0, "loading-process-events-interval-bytes", 2 << 20}
+	for start := time.Now(); time.Since(start) < (loadingTTL-loadingTime)/2; time.Sleep(jobPause) {
+		if s.operator.Do(ctx, hurry...).Err() == nil && s.operator.Ping(ctx).Err() == nil {
 			return nil
 		}
 	}
