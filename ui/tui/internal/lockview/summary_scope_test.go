@@ -11,19 +11,19 @@ import (
 func TestTheSummarySaysWhatASearchOfAllKeysWouldAdd(t *testing.T) {
 	for _, c := range []struct {
 		scan inspect.Progress
-		want bool
+		want string
 	}{
-		{inspect.Progress{Match: []string{"lock:*"}, Outside: 1}, true},
-		{inspect.Progress{Match: []string{"lock:*"}, MorePossible: 5}, true},
-		{inspect.Progress{Match: []string{"lock:*"}}, false},
-		{inspect.Progress{Match: []string{"*"}, Outside: 1, MorePossible: 7}, false},
+		{inspect.Progress{Match: []string{"lock:*"}, Outside: 1}, "keys with other names (a:"},
+		{inspect.Progress{Match: []string{"lock:*"}, MorePossible: 5}, "about 5 more PERHAPS keys (a:"},
+		{inspect.Progress{Match: []string{"lock:*"}}, ""},
+		{inspect.Progress{Match: []string{"*"}, Outside: 1, MorePossible: 7}, ""},
 	} {
 		s := snapshotAt(1, heldLock("export:mutex"))
 		s.Scan = c.scan
 		s.Scan.Passes = 1
 		v := new(View)
 		facts := fmt.Sprint(v.summaryPanel(show(v, s, 80, 24)).brief.Facts)
-		if strings.Contains(facts, "keys with other names (a:") != c.want {
+		if !strings.Contains(facts, c.want) || strings.Contains(facts, "not read") != (c.want != "") {
 			t.Errorf("%+v: %s", c.scan, facts)
 		}
 	}
