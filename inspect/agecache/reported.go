@@ -33,12 +33,38 @@ type ReportedHold struct {
 	// Key may be masked.
 	Key string
 	// Token may be masked or hidden. In other stores than Redis it is [inspect.Lock.HoldName] if there is one, and Key is then empty.
-	Token       string
-	Since       time.Time
-	StartSeen   bool
+	Token     string
+	Since     time.Time
+	StartSeen bool
+	// NotBefore is a time at which the hold had not begun. With a long interval that is well before Since.
+	NotBefore   time.Time
 	Expiry      inspect.Expiry
 	LastRenewal time.Time
 	Period      time.Duration
+}
+
+// reportedStart is how many milliseconds before its Since a hold may have begun, or 0 if that is unknown. It is negative
+// unless the exporter saw the start. An entry stores it in its field young, where a time would take six bytes.
+type reportedStart int64
+
+func reportedStartOf(h ReportedHold, since time.Time) reportedStart {
+	slack := reportedStart(max(judge.StartSlack, since.Sub(cmp.Or(h.NotBefore, since))).Milliseconds())
+	switch {
+	case h.StartSeen:
+		return slack
+	case h.NotBefore.IsZero():
+		return 0
+	}
+	return -slack
+}
+
+func (s reportedStart) isSeen() bool { return s > 0 }
+
+func (s reportedStart) notBefore(since time.Time) time.Time {
+	if s == 0 {
+		return time.Time{}
+	}
+	return since.Add(-(time.Duration(s) * time.Millisecond).Abs())
 }
 
 // NewReported returns an empty table.
@@ -65,9 +91,7 @@ func (r *Reported) Add(at time.Time, h ReportedHold) {
 	if isLasting && !h.Expiry.Never {
 		s.first = s.since
 	}
-	if h.StartSeen {
-		s.young = 1 // the time follows from since, and would take six bytes
-	}
+	s.young = int64(reportedStartOf(h, time.UnixMilli(s.since)))
 	if dialect.IsHidden(h.Token) {
 		h.Token = anyValue
 	}
@@ -83,30 +107,31 @@ func (r *Reported) maskOf(key string) func(string) string {
 	return dialect.SecretsInNames(key).Mask
 }
 
-// find looks a hold up in each form in which an exporter may report it. isHidden says that only the key has matched.
-func (r *Reported) find(key, token string) (s entry, isHidden, found bool) {
+// find looks a hold up in each form in which an exporter may report it. A hidden value matches any token, so a new holder
+// inherits its age until the exporter's next poll. Otherwise each renewal since that poll would hide a hung holder.
+func (r *Reported) find(key, token string) (s entry, found bool) {
 	mask := r.maskOf(key)
 	for _, name := range slices.Compact([]string{key, mask(key)}) {
 		for _, form := range []string{token, mask(token), dialect.Mask(token), anyValue} {
 			s, found = r.cache.find(inspect.ID{Key: name}, form)
 			if found {
-				return s, form == anyValue, true
+				return s, true
 			}
 		}
 	}
-	return s, false, false
+	return s, false
 }
 
 // Has reports whether a Redis lock that was just read has the reported token.
 func (r *Reported) Has(l *inspect.Lock) bool {
 	o, _ := l.Holder()
-	_, _, found := r.find(l.ID.Key, l.StoredToken(o.Token))
+	_, found := r.find(l.ID.Key, l.StoredToken(o.Token))
 	return found
 }
 
 // Of is [judge.Memory.Reported] for Redis.
 func (r *Reported) Of(id inspect.ID, token string, ends inspect.Expiry, used time.Time) (report judge.Report) {
-	s, isHidden, found := r.find(id.Key, token)
+	s, found := r.find(id.Key, token)
 	if !found {
 		return report
 	}
@@ -115,17 +140,11 @@ func (r *Reported) Of(id inspect.ID, token string, ends inspect.Expiry, used tim
 	if now.Sub(time.UnixMilli(s.last)) < pollGap {
 		used = time.Time{}
 	}
-	if isHidden { // the value may have changed, so only the TTL can show that the hold is the same
-		_, report.SinceIfRepeated = r.cache.sinceOf(s, anyValue, ends, used)
-		report.Since = report.SinceIfRepeated
-	} else {
-		report.Since, report.SinceIfRepeated = r.cache.sinceOf(s, token, ends, used)
-	}
+	report.Since, report.SinceIfRepeated = r.cache.sinceOf(s, token, ends, used)
 	report.LastRenewal, report.RenewalPeriod = r.cache.renewalOf(s, ends)
-	if s.young != 0 {
-		report.NotBefore = time.UnixMilli(s.since).Add(-judge.StartSlack)
-		report.StartSeen = true
-	}
+	start := reportedStart(s.young)
+	report.NotBefore = start.notBefore(time.UnixMilli(s.since))
+	report.StartSeen = start.isSeen()
 	return report
 }
 
@@ -137,14 +156,14 @@ func (r *Reported) OfNamed(id inspect.ID, name string, _ inspect.Expiry, _ time.
 		s, isNamed = r.cache.find(inspect.ID{}, r.maskOf(id.Key)(name))
 	}
 	if !isNamed {
-		s, _, _ = r.find(id.Key, name)
+		s, _ = r.find(id.Key, name)
 		if r.cache.now().Sub(time.UnixMilli(s.last)) >= pollGap {
 			return report
 		}
 	}
 	report.Since = fromMillis(s.since)
 	report.SinceIfRepeated = report.Since
-	report.StartSeen = s.young != 0
+	report.StartSeen = reportedStart(s.young).isSeen()
 	return report
 }
 

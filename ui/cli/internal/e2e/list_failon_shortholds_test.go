@@ -2,10 +2,13 @@ package e2e
 
 import (
 	"io"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/ui/cli/internal/clitest/harness"
 	"dlock/ui/cli/internal/exit"
 )
@@ -73,6 +76,41 @@ func TestACheckFailsForAHoldWithoutATTLThatStays(t *testing.T) {
 	e, _ = checkDuring(s, "DEL lock:short;SETNX lock:dead 1;SETNX billing:lock other", "problem")
 	harness.WantPrinted(t, e, exit.Trouble, `2 locks with a problem \(billing:lock, lock:dead\)`)
 	harness.WantUnsaid(t, e, "lock:short")
+}
+
+func TestACheckAsksTheExporterAgainAboutAHoldThatBeganAfterItsPoll(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.Send("SET lock:labels labels-1:4242")
+	address, _ := startExporter(t, s.Env())
+	awaitHolder := func(holder string, isListed bool) (reply string) {
+		labtest.Eventually(t, "the exporter has polled", func() bool {
+			reply = bodyOf(t, address+"/locks?form=evidence")
+			return strings.Contains(reply, holder) == isListed
+		})
+		return reply
+	}
+	awaitHolder("labels-1", true)
+	s.Send("DEL lock:labels")
+	whileFree := awaitHolder("labels-1", false)
+	s.Send("SET lock:labels labels-2:4242")
+	if !strings.Contains(awaitHolder("labels-2", true), "not_before_ms") {
+		t.Fatal("the exporter does not report when the hold had not begun")
+	}
+
+	var requests atomic.Int32
+	lagging := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		reply := whileFree
+		if requests.Add(1) > 1 {
+			reply = bodyOf(t, address+r.URL.RequestURI())
+		}
+		_, _ = io.WriteString(w, reply)
+	}))
+	e := laptopOf(s).Run("ls", "--fail-on", "problem", "--exporter", lagging, "--timeout", "1m")
+	harness.WantPrinted(t, e, exit.OK, `HELD +lock:labels +labels-2`)
+	if requests.Load() != 2 {
+		t.Errorf("the exporter got %d requests", requests.Load())
+	}
 }
 
 // Such a list is streamed, and each batch reuses the memory of an earlier one.

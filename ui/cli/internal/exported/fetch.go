@@ -51,6 +51,7 @@ func Fetch(ctx context.Context, e settings.Exporter, q Query, now func() time.Ti
 	defer cancel(nil)
 
 	limit := time.AfterFunc(replyWait+e.DialTime, func() { cancel(ErrNoReply) })
+	sent := now()
 	response, err := request(ctx, transport, e, q)
 	limit.Stop()
 	if err != nil {
@@ -60,7 +61,7 @@ func Fetch(ctx context.Context, e settings.Exporter, q Query, now func() time.Ti
 
 	limit = time.AfterFunc(readWait, func() { cancel(errSlow) })
 	defer limit.Stop()
-	r := &Reply{now: now, received: now()}
+	r := &Reply{now: now, sent: sent, received: now()}
 	err = r.read(response.Body)
 	if errors.Is(err, ErrCut) && ctx.Err() != nil { // any other fault is the reply's, however long it took to find
 		err = context.Cause(ctx)

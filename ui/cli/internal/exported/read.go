@@ -47,10 +47,10 @@ var (
 // Reply is what an exporter knows about each of its deployments.
 type Reply struct {
 	now func() time.Time
-	// received is by this process's clock.
-	received    time.Time
-	deployments []*Evidence
-	locks       int
+	// sent and received are by this process's clock.
+	sent, received time.Time
+	deployments    []*Evidence
+	locks          int
 	// elements counts those of the lists in the head.
 	elements int
 }
@@ -77,9 +77,10 @@ type Evidence struct {
 
 	isIncomplete bool
 
-	name   string
-	at     time.Time
-	target target
+	name string
+	// at is the latest possible time of the snapshot, and earliestAt allows for the way of the reply.
+	at, earliestAt time.Time
+	target         target
 	// guessesGlobs says that globs may lack some of the locks. guessed counts those that were added for them.
 	guessesGlobs bool
 	guessed      int
@@ -229,6 +230,7 @@ func (r *Reply) evidenceOf(d *deployment) (*Evidence, error) {
 	}
 	e := &Evidence{name: d.Name, target: d.Target, holds: agecache.NewReported(r.now)}
 	e.at = r.received.Add(-duration(d.AgeMS))
+	e.earliestAt = r.sent.Add(-duration(d.AgeMS))
 	e.leaders.At = e.at
 	if duration(d.StuckAfterMS) >= time.Second {
 		e.StuckAfter = duration(d.StuckAfterMS)
@@ -303,6 +305,9 @@ func (e *Evidence) add(j *lock) {
 	if j.HeldMS != nil && !isAssumed {
 		h.Since = e.at.Add(-duration(*j.HeldMS))
 		h.StartSeen = !j.HeldIsMinimum
+	}
+	if j.NotBeforeMS != nil {
+		h.NotBefore = e.earliestAt.Add(-duration(*j.NotBeforeMS))
 	}
 
 	if len(h.Key) <= maxKeyBytes {

@@ -60,6 +60,8 @@ type lock struct {
 	HeldIsMinimum bool    `json:"held_is_minimum,omitempty"`
 	EstimatedMS   *int64  `json:"held_estimate_ms,omitempty"`
 	Lease         renewal `json:"lease,omitzero"`
+	// NotBeforeMS is how long ago a young hold without a TTL had not begun.
+	NotBeforeMS *int64 `json:"not_before_ms,omitempty"`
 	// Status is left out if it is the usual one.
 	Status string `json:"status,omitempty"`
 

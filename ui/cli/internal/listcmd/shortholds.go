@@ -13,7 +13,7 @@ import (
 )
 
 // One read cannot tell a dead holder's lock without a TTL from a job of a few seconds. So a check watches such a hold
-// before it fails for it, and leaves it out if it ends.
+// before it fails for it, and leaves it out if it ends. If it stays, the exporter may by then have seen it begin.
 
 const (
 	// shortHold is the longest that a check waits, and the age from which it does not.
@@ -40,8 +40,7 @@ func (n *awaitingInspector) Look(ctx context.Context) (inspect.Snapshot, error) 
 	}
 	awaited := make(awaitedHolds)
 	n.setAside(s.At, s.Locks, awaited)
-	ended := n.awaitEnds(ctx, awaited)
-	s.Locks = ended.deleteFrom(s.Locks)
+	s.Locks = n.await(ctx, awaited, s.Locks)
 	return s, ctx.Err()
 }
 
@@ -58,7 +57,7 @@ func (n *awaitingInspector) Stream(
 	}
 	locks := slices.SortedFunc(maps.Values(awaited), inspect.CompareLocks)
 	if err == nil {
-		locks = n.awaitEnds(ctx, awaited).deleteFrom(locks)
+		locks = n.await(ctx, awaited, locks)
 	}
 	return s, cmp.Or(err, emit(s.At, locks), ctx.Err())
 }
@@ -99,6 +98,53 @@ func (n *awaitingInspector) mayBeShortHold(now time.Time, l *inspect.Lock) bool 
 		return word != string(inspect.NoExpiry) && !isItsProblem
 	}
 	return len(failing) > 0 && !slices.ContainsFunc(failing, hasOtherReason)
+}
+
+// await returns the locks without the awaited holds that end, and with the exporter's latest evidence on the others.
+func (n *awaitingInspector) await(ctx context.Context, awaited awaitedHolds, locks []*inspect.Lock) []*inspect.Lock {
+	ended := n.awaitEnds(ctx, awaited)
+	locks = ended.deleteFrom(locks)
+	maps.DeleteFunc(awaited, func(key string, _ *inspect.Lock) bool { return ended[key] != nil })
+	later := n.askExporterAgain(ctx, slices.Sorted(maps.Keys(awaited)))
+	if len(later) == 0 {
+		return locks
+	}
+
+	updated := make([]*inspect.Lock, 0, len(locks))
+	for _, first := range locks {
+		l := later[first.ID.Key]
+		switch {
+		case l == nil || awaited[first.ID.Key] == nil:
+			updated = append(updated, first)
+		case hasEnded(first, l):
+		case l.State != inspect.Held: // a failed read does not replace a complete one
+			updated = append(updated, first)
+		default:
+			l = l.Clone()
+			l.OnlyFound = first.OnlyFound
+			updated = append(updated, l)
+		}
+	}
+	slices.SortStableFunc(updated, inspect.CompareLocks)
+	return updated
+}
+
+// askExporterAgain reads keys with new evidence, since their holds may have begun after the poll that the exporter first
+// reported. It is nil without that evidence.
+func (n *awaitingInspector) askExporterAgain(ctx context.Context, keys []string) map[string]*inspect.Lock {
+	if len(keys) == 0 || !n.f.HasExporterEvidence() || ctx.Err() != nil {
+		return nil
+	}
+	n.f.AskExporterForKeys(keys, false)
+	only := n.f.OnlyKeys(n.nodes, keys)
+	if only == nil {
+		return nil
+	}
+	s, err := only.Get(ctx, keys...)
+	if err != nil || !n.f.HasExporterEvidence() {
+		return nil
+	}
+	return cmdutil.LocksByKey(s.Locks)
 }
 
 // awaitEnds returns the holds that it has seen end. It polls, since reading the values as often would reset their idle
