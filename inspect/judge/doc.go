@@ -14,7 +14,7 @@
 // # State and events
 //
 //   - identity.go decides whether a key is a lock, and mask.go hashes a value that may be a secret.
-//     records.go decides which locks seem to be records, and so raise no alarm by their age.
+//     records.go decides which leases seem to be loans, and so are only possible locks.
 //   - attempts.go decides which locks are listed without a quorum, and which tokens are mere attempts then or
 //     in a quarantine, and recovered.go which copies on quarantined nodes are votes.
 //     newlocks.go decides whether a node can vote, and whether new locks can be acquired.

@@ -94,6 +94,9 @@ func TestWhichOldKeysSeemToBeRecords(t *testing.T) {
 		{name: "many, for days", format: loans, count: 20, ttl: fortnight, isRecord: true},
 		{name: "too few", format: loans, count: 19, ttl: fortnight},
 		{name: "a leak with shorter TTLs", format: loans, count: 300, ttl: 24 * time.Hour},
+		{name: "a leak of locks", format: "order:lock:%d", count: 300, ttl: fortnight},
+		{name: "with another lock word", format: "shard:lease:%d:mutex", count: 20, ttl: fortnight},
+		{name: "declared", format: loans, count: 20, ttl: fortnight, config: Config{Locks: []string{"ebook:*"}}},
 		{name: "a library's format", format: loans, value: ofRedisPy, count: 20, ttl: fortnight},
 		{name: "under the prefix", format: "lock:ebook:%d", count: 20, ttl: fortnight},
 		{name: "under a glob", format: loans, count: 20, ttl: fortnight, config: Config{Match: []string{"ebook:*"}}, isTraced: true},
@@ -117,7 +120,7 @@ func TestWhichOldKeysSeemToBeRecords(t *testing.T) {
 		s.poll(5)
 		l := lock(t, s.last, key)
 		failsCheck := s.last.FailsCheck(&l, string(judge.Stuck))
-		if !l.Has(judge.Stuck) || l.SeemsRecord() != c.isRecord || failsCheck == c.isRecord {
+		if l.Has(judge.Perhaps) != c.isRecord || l.SeemsRecord() != c.isRecord || failsCheck == c.isRecord {
 			t.Errorf("%s: flags %v, seems a record: %v, fails a check: %v", c.name, l.Flags, l.SeemsRecord(), failsCheck)
 		}
 	}
@@ -145,7 +148,13 @@ func TestAVerdictOnRecordsFollowsTheirGroup(t *testing.T) {
 	s.set("ebook:lease:9%d", 5, fortnight)
 	s.poll(2 * skipAfterPolls)
 	delete(s.ends, first)
-	want("after a release", inLastDay, false)
+	want("after an early return", inLastDay, true)
+
+	loan := lock(t, s.last, inLastDay)
+	refused := loan.WithHeard(judge.Heard{At: s.now, FailedAttempts: 1})
+	if !refused.Sure() || refused.SeemsRecord() {
+		t.Errorf("after a refused attempt it has the flags %v", refused.Flags)
+	}
 }
 
 func TestRecordsAreReadOnlyWhenTheyMayHaveChanged(t *testing.T) {

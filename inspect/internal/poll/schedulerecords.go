@@ -20,10 +20,6 @@ func (t *watchScheduler) rests(k *knownKey, now time.Time, interval time.Duratio
 	if !t.hasRestingKeys() || l == nil || !l.OnlyFound || !l.SeemsRecord() || k.schedule.mayHaveChanged {
 		return false
 	}
-	// A new hold may be the one whose release shows that the group's keys are locks.
-	if l.HeldSince.IsZero() || now.Sub(l.HeldSince) < skipAfterPolls*interval {
-		return false
-	}
 	horizon := now.Add(pollsPerRead * t.pollPeriod(interval))
 	if l.Expiry.At.Before(horizon) || t.mustReadBy(k, horizon) {
 		return false

@@ -173,7 +173,7 @@ func asChosen(s inspect.Snapshot) inspect.Snapshot {
 	for n, l := range s.Locks {
 		if l.OnlyFound {
 			s.Locks[n] = new(*l)
-			s.Locks[n].Choose()
+			s.Locks[n].OnlyFound = false
 		}
 	}
 	return s

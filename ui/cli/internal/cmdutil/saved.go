@@ -95,7 +95,7 @@ func (i *savedInspector) Stream(
 	err := i.snapshot.Each(func(l *inspect.Lock) error {
 		if MatchesGlobs(i.match, l.ID.Key) {
 			if len(i.match) > 0 {
-				l.Choose()
+				l.OnlyFound = false
 			}
 			lot = append(lot, l)
 		}

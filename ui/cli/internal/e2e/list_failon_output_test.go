@@ -58,9 +58,10 @@ func TestTheTableOfACheckHasEachProblemAndFewOtherRows(t *testing.T) {
 		counts  map[string]int
 	}{
 		{"--fail-on problem", map[string]int{
-			"NO-EXPIRY": 12, "LONG-HELD": 20, "15 more in ebook:lease:* not listed": 1, "30 more in lock:order:* not listed": 1,
+			"NO-EXPIRY": 12, "LONG-HELD": 10, "PERHAPS": 10,
+			"15 more in ebook:lease:* not listed": 1, "30 more in lock:order:* not listed": 1,
 		}},
-		{"--fail-on stuck", map[string]int{"NO-EXPIRY": 12, "LONG-HELD": 50, "not listed": 1}},
+		{"--fail-on stuck", map[string]int{"NO-EXPIRY": 12, "LONG-HELD": 40, "PERHAPS": 10, "not listed": 1}},
 		{"--fail-on problem -o jsonl", map[string]int{"\n": 77}},
 	} {
 		e := s.Run(strings.Fields("ls " + c.options)...)

@@ -8,12 +8,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"dlock/demo/lab"
+	"dlock/demo/lab/labtest"
 	"dlock/inspect"
 	"dlock/inspect/who"
 	"dlock/ui/cli/internal/clitest/harness"
@@ -23,11 +25,18 @@ import (
 const loanTTL = 14 * 24 * time.Hour
 
 // plantOld writes keys with random values that no client has used for two hours.
-func plantOld(t *testing.T, server *redis.Client, format string, count int, ttl time.Duration) (keys []string) {
+func plantOld(t *testing.T, server *redis.Client, format string, count int, ttl time.Duration) []string {
+	t.Helper()
+	return plantOldValues(t, server, format, count, ttl, uuidFrom)
+}
+
+func plantOldValues(
+	t *testing.T, server *redis.Client, format string, count int, ttl time.Duration, valueOf func(key string) string,
+) (keys []string) {
 	t.Helper()
 	for n := range count {
 		key := fmt.Sprintf(format, 1000+n)
-		server.Set(t.Context(), key, uuidFrom(key), 0)
+		server.Set(t.Context(), key, valueOf(key), 0)
 		dump := server.Dump(t.Context(), key).Val()
 		if err := server.Do(t.Context(), "RESTORE", key, ttl.Milliseconds(), dump, "REPLACE", "IDLETIME", 7200).Err(); err != nil {
 			t.Fatal(err)
@@ -37,7 +46,7 @@ func plantOld(t *testing.T, server *redis.Client, format string, count int, ttl 
 	return keys
 }
 
-func TestRecordsWithALockWordFailNoCheck(t *testing.T) {
+func TestLoansArePossibleLocksAndFailNoCheck(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	hideUptime(s)
@@ -50,24 +59,25 @@ func TestRecordsWithALockWordFailNoCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.WantCode(t, s.Run("ls", "--fail-on", byAge, "--from", file), exit.OK)
-	harness.WantPrinted(t, s.Run("ls", "ebook:*", "--fail-on", "stuck", "--from", file), exit.Trouble, "30 locks stuck")
-	harness.WantPrinted(t, s.Run("ls"), exit.OK, `(LONG-HELD +ebook:lease:\d+ [^\n]*\n){30}`)
+	harness.WantPrinted(t, s.Run("ls"), exit.OK, `(PERHAPS +ebook:lease:\d+ [^\n]*\n){10}`)
 	harness.WantOnEitherStream(t, s.Run("doctor"), "may be a lock or data", "!Held for", "!MEDIUM")
 
 	chosen := s.Run("ls", "ebook:*", "--fail-on", "stuck")
 	harness.WantPrinted(t, chosen, exit.Trouble, "30 locks stuck")
 	harness.WantUnsaid(t, chosen, "data =")
 
-	plantOld(t, s.Database(0), "billing:lock:%d", 30, time.Hour)
+	plantOld(t, s.Database(0), "billing:lock:%d", 30, loanTTL)
 	s.SetIdle("import:lock", harness.UniqueToken, loanTTL)
-	harness.WantPrinted(t, s.Run("ls", "--fail-on", "stuck"), exit.Trouble, "31 locks stuck")
+	leaked := s.Run("ls", "--fail-on", "stuck")
+	harness.WantPrinted(t, leaked, exit.Trouble, "31 locks stuck")
+	harness.WantUnsaid(t, leaked, "data =")
 }
 
 func TestRecordsDoNotKeepARestartAnAlarm(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	plantOld(t, s.Database(0), "ebook:lease:%d", 30, loanTTL)
-	harness.WantOnEitherStream(t, s.Run("doctor", "--watch", "0"), "30 locks", "!may have lost locks")
+	harness.WantOnEitherStream(t, s.Run("doctor", "--watch", "0"), "30 possible locks", "!may have lost locks")
 	plantOld(t, s.Database(0), "lock:ebook:%d", 30, loanTTL)
 	harness.WantOnEitherStream(t, s.Run("doctor", "--watch", "0"), "may have lost locks")
 }
@@ -76,8 +86,9 @@ func TestACheckPrintsTheLineThatMarksItsKeysAsData(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
 	hideUptime(s)
-	plantOld(t, s.Database(0), "car:lease:%d", 3, loanTTL)
-	plantOld(t, s.Database(0), "flat:lease:%d", 3, loanTTL)
+	locked := func(string) string { return "locked" } // Redis keeps no idle time for 1
+	plantOldValues(t, s.Database(0), "car:lock:%d", 20, time.Hour, locked)
+	plantOldValues(t, s.Database(0), "card:lock:%d", 20, time.Hour, locked)
 	config := filepath.Join(t.TempDir(), "config.toml")
 	runWith := func(line string, args ...string) harness.Result {
 		if err := os.WriteFile(config, []byte("[profile.prod]\n"+line+"\n"), 0o600); err != nil {
@@ -90,7 +101,7 @@ func TestACheckPrintsTheLineThatMarksItsKeysAsData(t *testing.T) {
 		failed := runWith(`data = ["car:*"]`, check...)
 		harness.WantCode(t, failed, exit.Trouble)
 		line := regexp.MustCompile(`data = \[.*\]`).FindString(failed.Err)
-		if line != `data = ["car:*", "flat:lease:*"]` {
+		if line != `data = ["car:*", "card:lock:*"]` {
 			t.Fatalf("%v says %q", check, failed.Err)
 		}
 		harness.WantCode(t, runWith(line, check...), exit.OK)
@@ -99,6 +110,21 @@ func TestACheckPrintsTheLineThatMarksItsKeysAsData(t *testing.T) {
 		harness.WantUnsaid(t, runWith("", check...), "data =")
 		s.Send("DEL lock:dead")
 	}
+}
+
+func TestACheckAdvisesNoDataForLocksThatTheExporterHasSeenReleased(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	keys := plantOldValues(t, s.Database(0), "card:lock:%d", 21, time.Hour, func(string) string { return "1" })
+	address, _ := startExporter(t, s.Env(), "--stuck-after=1s")
+	check := func() harness.Result { return laptopOf(s).Run("ls", "--fail-on", "stuck", "--exporter", address) }
+	labtest.Eventually(t, "the check advises the line", func() bool { return strings.Contains(check().Err, "data =") })
+
+	s.Send("DEL " + keys[0])
+	labtest.Eventually(t, "the check fails without it", func() bool {
+		e := check()
+		return strings.Contains(e.Err, "20 locks stuck") && !strings.Contains(e.Err, "data =")
+	})
 }
 
 func TestRecordsAddLittleToTheExportersCost(t *testing.T) {
