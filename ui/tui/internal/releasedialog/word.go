@@ -29,7 +29,7 @@ func (d *releaseDialog) askWord() {
 // needsItsName reports whether a wrong row would cost too much for a word that is typed by habit: the key may be
 // data, or its store has no undo.
 func (t *attempt) needsItsName() bool {
-	mayBeData := !t.lock.SureWithoutGlob() || t.history.MayBeData() || t.history.SeemsRecord()
+	mayBeData := !t.lock.SureWithoutGlob() || t.history.MayBeData()
 	return mayBeData || !t.lock.OnRedis()
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
-	"dlock/inspect/evidence"
 	"dlock/inspect/store"
 	"dlock/ui/internal/draw"
 	"dlock/ui/tui/internal/tuitest"
@@ -22,7 +21,7 @@ func TestTheNameIsAskedForOnlyWhereAWrongRowCostsMore(t *testing.T) {
 		"a lock":        {func(*releaseDialog) {}, "release"},
 		"a quiet group": {func(d *releaseDialog) { d.setup.InQuietGroup = true }, "reindex"},
 		"a record": {func(d *releaseDialog) {
-			d.single().history.Findings = []inspect.Finding{{ID: evidence.FindingPerhaps}}
+			d.single().history.Flags = []inspect.Flag{inspect.Perhaps}
 		}, "reindex"},
 		"a store without an undo": {func(d *releaseDialog) { d.single().lock.Habits.Store = dialect.Etcd }, "reindex"},
 	} {
