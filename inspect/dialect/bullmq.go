@@ -13,6 +13,8 @@ type bullMQ struct{ bullJobs }
 
 func (bullMQ) Name() string { return "bullmq" }
 
+func (bullMQ) naming() Naming { return NamesProcess }
+
 func (bullMQ) settings(string) Settings { return Settings{TTL: "lockDuration"} }
 
 func (bullMQ) Patterns() []string { return []string{"bull:*:lock", "{bull}:*:lock"} }

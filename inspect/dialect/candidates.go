@@ -19,6 +19,8 @@ func (s shared) settings(string) Settings { return s.names }
 
 func (s shared) Name() string { return s.name }
 
+func (shared) naming() Naming { return NamedByApplication }
+
 func (shared) Recognise(Entry) (Decoded, bool) { return Decoded{}, false }
 
 // Release reckons with the other candidates, which are never ruled out.

@@ -7,6 +7,8 @@ type dapr struct{ chosenText }
 
 func (dapr) Name() string { return "dapr" }
 
+func (dapr) naming() Naming { return NamedByApplication }
+
 func (dapr) Patterns() []string { return []string{"lock||*"} }
 
 func (dapr) Recognise(e Entry) (Decoded, bool) {

@@ -41,6 +41,8 @@ func Dlocks(prefix string, nodes int) Dialect { return dlock{prefix: prefix, alo
 
 func (dlock) Name() string { return Dlock }
 
+func (dlock) naming() Naming { return NamesProcess }
+
 func (d dlock) Patterns() []string { return []string{globbed(d.prefix) + "*"} }
 
 // globbed writes a text so that it stands for itself in a pattern.

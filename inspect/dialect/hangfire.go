@@ -12,6 +12,8 @@ type hangfire struct{ repeatingText }
 
 func (hangfire) Name() string { return "hangfire" }
 
+func (hangfire) naming() Naming { return NamesProcess }
+
 // Patterns are Hangfire's own locks, and Type.Method of DisableConcurrentExecution.
 // All keys under the prefix would be several for each job.
 func (hangfire) Patterns() []string { return []string{"{hangfire}:*lock*", "{hangfire}:*.*"} }

@@ -10,6 +10,8 @@ type infrahub struct{ uniqueText }
 
 func (infrahub) Name() string { return "infrahub" }
 
+func (infrahub) naming() Naming { return NamesProcess }
+
 func (infrahub) Patterns() []string { return []string{"lock.*"} }
 
 func (infrahub) Recognise(e Entry) (Decoded, bool) {

@@ -24,6 +24,8 @@ const (
 
 func (juiceFS) Name() string { return "juicefs" }
 
+func (juiceFS) naming() Naming { return NamesProcess }
+
 func (juiceFS) Patterns() []string { return []string{"lock[fp][0-9]*", "{*}lock[fp][0-9]*"} }
 
 // juiceKey parses a key. On a cluster the prefix is the volume's number in braces.

@@ -14,6 +14,8 @@ type laravel struct{ text }
 
 func (laravel) Name() string { return "laravel" }
 
+func (laravel) naming() Naming { return NamedByApplication }
+
 func (laravel) Patterns() []string {
 	var out []string
 	for _, n := range laravelNames {

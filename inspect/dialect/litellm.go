@@ -11,6 +11,8 @@ const liteLLMPrefix = "cronjob_lock:"
 
 func (liteLLM) Name() string { return "litellm" }
 
+func (liteLLM) naming() Naming { return NamesProcess }
+
 func (liteLLM) Patterns() []string { return []string{"*" + liteLLMPrefix + "*"} }
 
 func (liteLLM) Recognise(e Entry) (Decoded, bool) {

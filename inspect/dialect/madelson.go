@@ -12,6 +12,8 @@ type madelson struct{ unique }
 
 func (madelson) Name() string { return "madelson" }
 
+func (madelson) naming() Naming { return NamesProcess }
+
 func (madelson) Patterns() []string { return []string{"*.writer", "*.readers"} }
 
 func (madelson) Recognise(e Entry) (Decoded, bool) {

@@ -20,6 +20,8 @@ const magentoPrefix = "sess_"
 
 func (magento) Name() string { return "magento-session" }
 
+func (magento) naming() Naming { return NamesProcess }
+
 func (magento) Patterns() []string { return []string{magentoPrefix + "*"} }
 
 func (magento) Recognise(e Entry) (Decoded, bool) {

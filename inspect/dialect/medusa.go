@@ -12,6 +12,8 @@ type medusa struct{ chosenText }
 
 func (medusa) Name() string { return "medusa" }
 
+func (medusa) naming() Naming { return NamedByApplication }
+
 func (medusa) Patterns() []string { return []string{"medusa_lock:*"} }
 
 func (medusa) Recognise(e Entry) (Decoded, bool) {

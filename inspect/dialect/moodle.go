@@ -11,6 +11,8 @@ type moodle struct{ repeatingText }
 
 func (moodle) Name() string { return "moodle-session" }
 
+func (moodle) naming() Naming { return NamesProcess }
+
 func (moodle) Patterns() []string { return []string{"*.lock"} }
 
 func (moodle) Recognise(e Entry) (Decoded, bool) {

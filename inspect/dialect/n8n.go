@@ -14,6 +14,8 @@ const n8nLeader = ":main_instance_leader"
 
 func (n8n) Name() string { return "n8n" }
 
+func (n8n) naming() Naming { return NamesProcess }
+
 func (n8n) Patterns() []string { return []string{"*" + n8nLeader} }
 
 func (n8n) Recognise(e Entry) (Decoded, bool) {

@@ -12,6 +12,8 @@ type phpRedisLock struct{ uniqueText }
 
 func (phpRedisLock) Name() string { return "php-redis-lock" }
 
+func (phpRedisLock) naming() Naming { return NamesProcess }
+
 func (phpRedisLock) Recognise(e Entry) (Decoded, bool) {
 	parts := strings.Split(e.text(), ":")
 	if len(parts) != 3 || !isDigits(parts[2]) || len(parts[2]) > 4 {

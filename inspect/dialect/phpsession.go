@@ -10,6 +10,8 @@ type phpSession struct{ repeatingText }
 
 func (phpSession) Name() string { return "phpredis-session" }
 
+func (phpSession) naming() Naming { return NamesProcess }
+
 func (phpSession) Patterns() []string { return []string{"PHPREDIS_SESSION:*_LOCK"} }
 
 func (phpSession) Recognise(e Entry) (Decoded, bool) {

@@ -14,6 +14,8 @@ const (
 
 func (pulp) Name() string { return "pulp" }
 
+func (pulp) naming() Naming { return NamesProcess }
+
 func (pulp) Patterns() []string { return []string{pulpResource + "*", pulpTask + "*-*-*-*-*"} }
 
 var pulpBehaviour = Habits{

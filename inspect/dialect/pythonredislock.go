@@ -24,6 +24,8 @@ const (
 
 func (pythonRedisLock) Name() string { return "python-redis-lock" }
 
+func (pythonRedisLock) naming() Naming { return NamedByApplication }
+
 func (pythonRedisLock) settings(string) Settings {
 	return Settings{TTL: "expire", Renew: "pass auto_renewal=True", ForceRelease: "reset()"}
 }

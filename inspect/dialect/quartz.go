@@ -13,6 +13,8 @@ type quartz struct{ repeatingText }
 
 func (quartz) Name() string { return "quartz" }
 
+func (quartz) naming() Naming { return NamesProcess }
+
 func (quartz) Patterns() []string { return []string{"*trigger_lock:*:*", "*job_blocked:*:*"} }
 
 func (quartz) usual() Habits { return Habits{Careless: true} }

@@ -15,6 +15,8 @@ func (redislock) repeats(token string) bool {
 
 func (redislock) Name() string { return "redislock" }
 
+func (redislock) naming() Naming { return NamedByApplication }
+
 func (redislock) Recognise(e Entry) (Decoded, bool) {
 	const size = redislockSize
 	v := e.text()
@@ -70,6 +72,8 @@ type redlockPy struct{ text }
 func (redlockPy) repeats(token string) bool { return !scrambled(token) }
 
 func (redlockPy) Name() string { return "redlock-py" }
+
+func (redlockPy) naming() Naming { return NamedByApplication }
 
 func (redlockPy) Recognise(e Entry) (Decoded, bool) {
 	if v := e.text(); !all(v, 22, isAlnum) || !mixed(v) {

@@ -18,6 +18,8 @@ const (
 
 func (resqueScheduler) Name() string { return "resque-scheduler" }
 
+func (resqueScheduler) naming() Naming { return NamesProcess }
+
 func (resqueScheduler) Patterns() []string { return []string{"*" + resqueMaster, "*" + resqueLeader} }
 
 func (resqueScheduler) Recognise(e Entry) (Decoded, bool) {

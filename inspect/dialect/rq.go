@@ -12,6 +12,8 @@ const (
 
 func (rq) Name() string { return "rq" }
 
+func (rq) naming() Naming { return NamesProcess }
+
 func (rq) Patterns() []string { return []string{rqScheduler + "*", rqClean + "*"} }
 
 func (rq) Recognise(e Entry) (Decoded, bool) {

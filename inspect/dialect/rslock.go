@@ -15,6 +15,8 @@ func (rslock) repeats(token string) bool {
 
 func (rslock) Name() string { return "rslock" }
 
+func (rslock) naming() Naming { return NamedByApplication }
+
 func (rslock) Recognise(e Entry) (Decoded, bool) {
 	if v := e.text(); len(v) != 20 || utf8.ValidString(v) {
 		return Decoded{}, false

@@ -10,6 +10,8 @@ type shedLock struct{ uniqueText }
 
 func (shedLock) Name() string { return "shedlock" }
 
+func (shedLock) naming() Naming { return NamesProcess }
+
 func (shedLock) settings(string) Settings { return Settings{TTL: "lockAtMostFor"} }
 
 func (shedLock) Patterns() []string { return []string{"job-lock:*"} }

@@ -16,6 +16,8 @@ type spring struct{ text }
 
 func (spring) Name() string { return "spring" }
 
+func (spring) naming() Naming { return NamesProcess }
+
 func (spring) settings(string) Settings { return Settings{TTL: "expireAfter"} }
 
 // usual: the versions up to 6.1 checked the owner, if at all, in a step of its

@@ -10,6 +10,8 @@ type unknown struct{ chosenText }
 
 func (unknown) Name() string { return Unknown }
 
+func (unknown) naming() Naming { return NamedByApplication }
+
 func (unknown) Patterns() []string { return []string{"lock:*"} }
 
 func (unknown) Recognise(e Entry) (Decoded, bool) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dlock/inspect/dialect"
 	"dlock/inspect/internal/ensemble"
 	"dlock/inspect/internal/recipe"
 )
@@ -19,6 +20,14 @@ const (
 
 	hadoopLock = "ActiveStandbyElectorLock"
 )
+
+// NamingOf says what the name of a holder stands for. Hive's is the ID of a query.
+func NamingOf(library string) dialect.Naming {
+	if library == hive {
+		return dialect.NamesNoProcess
+	}
+	return dialect.NamesProcess
+}
 
 // ownerOf names a node's client, and its host if the value has one.
 func ownerOf(library string, value []byte) (owner, host string) {

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"dlock/inspect"
+	"dlock/inspect/dialect"
 	"dlock/ui/internal/shell"
 )
 
@@ -21,6 +22,7 @@ type Hold struct {
 	Owner inspect.Owner
 	// Library is the lock's library, or "" if that is not known.
 	Library string
+	Store   dialect.Store
 	// Addr is the holder's IP address if a MONITOR sample has confirmed it, else "".
 	Addr string
 }

@@ -3,12 +3,12 @@ package holder
 import (
 	"net/netip"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/zookeeper"
 	"dlock/ui/internal/lockdesc"
 )
 
@@ -22,23 +22,24 @@ func (h Hold) reliablePlaces() map[byte]string {
 		places['h'] = ""
 		places['p'] = ""
 	}
-	if !h.isCalledByHost() && !namesProcess(h.Library, h.named()) {
+	if !h.isCalledByHost() && !h.namesProcess(h.named()) {
 		places['o'] = ""
 	}
 	return places
 }
 
-var (
-	// withGuessedHost are the libraries whose value the application composes, so that any text before a
-	// number passes for a host.
-	withGuessedHost = []string{dialect.Unknown, "dapr", "redislock"}
-	// withoutProcessName are the libraries whose holder is a client's ID, a job, a query, a permit or a
-	// person, however it is spelled.
-	withoutProcessName = []string{
-		"asynq", "atlantis", "celery-singleton", "dv-redis-semaphore", "gitlab",
-		"gocraft-work", "hive", "redisson", "sidekiq-unique-jobs",
+// naming is what the holder's name stands for. In other stores than Redis, it is mostly that of a session's client.
+func (h Hold) naming() dialect.Naming {
+	switch {
+	case h.Library == "", h.Library == dialect.Unknown:
+		return dialect.NamedByApplication
+	case h.Store == dialect.Redis:
+		return dialect.NamingOf(h.Library)
+	case h.Store == dialect.ZooKeeper:
+		return zookeeper.NamingOf(h.Library)
 	}
-)
+	return dialect.NamesProcess
+}
 
 // hasReliableHost reports whether the owner's host is the name of a machine.
 func (h Hold) hasReliableHost() bool {
@@ -47,7 +48,7 @@ func (h Hold) hasReliableHost() bool {
 	if host == "" {
 		return false
 	}
-	isGuessed := h.Library == "" || slices.Contains(withGuessedHost, h.Library)
+	isGuessed := h.naming() != dialect.NamesProcess
 	isShort := len(host) <= longestOfWindows && host[0] > '9' && !otherName().MatchString(host)
 	return !isGuessed || isShort || readsAsProcess(host)
 }
@@ -66,7 +67,7 @@ func (h Hold) named() inspect.Owner {
 	d, _ := plainLock().Recognise(dialect.Text("", name))
 	inner := d.Holders[0]
 	o := inspect.Owner{Token: name, Name: inner.Owner, Host: inner.Host, PID: inner.PID}
-	if o.Name == name || !namesProcess(h.Library, o) {
+	if o.Name == name || !h.namesProcess(o) {
 		return h.Owner
 	}
 	return o
@@ -79,17 +80,17 @@ func plainLock() dialect.Dialect {
 
 // namesProcess reports whether an owner's name is that of a machine or a process, by its text and its
 // place in the value.
-func namesProcess(library string, o inspect.Owner) bool {
+func (h Hold) namesProcess(o inspect.Owner) bool {
 	w := whoIs(o)
-	if slices.Contains(withoutProcessName, library) || !readsAsProcess(w.name) {
+	if h.naming() == dialect.NamesNoProcess || !readsAsProcess(w.name) {
 		return false
 	}
 	// A thread can have any name, so what follows a client's ID needs a sign of being a host.
-	followsID := library == "redislock" && o.Name != "" || followsRandomID(o)
+	followsID := h.Library == "redislock" && o.Name != "" || followsRandomID(o)
 	if followsID && w.host == "" && !machineName().MatchString(w.name) {
 		return false
 	}
-	if lockdesc.MayBeLabel(library, o) && wholeName(o) == "" { // a longer name is checked as well
+	if lockdesc.MayBeLabel(h.Library, o) && wholeName(o) == "" { // a longer name is checked as well
 		return false
 	}
 	hasOtherToken := !dialect.Repeats(plainLock(), o.Token)

@@ -3,7 +3,6 @@
 package holder
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -32,9 +31,11 @@ func TestWhatNamesNoProcessIsNeverGone(t *testing.T) {
 		holdWith(plainKey, `{"owner":"UUID"}`), holdWith(plainKey, `{"owner":"UUID:1"}`), holdWith(plainKey, `{"userId":7}`),
 		holdWith(plainKey, "Zk3vQ9xLr2TbW8mYc5HdJAkfue"),
 		{Library: "sidekiq-unique-jobs", Owner: inspect.Owner{Name: "MailWorker"}},
+		{Library: "hive", Store: dialect.ZooKeeper, Owner: inspect.Owner{Name: "web-3"}},
+		{Library: "a library that declares nothing", Owner: inspect.Owner{Name: "web-3"}},
 		{Library: "atlantis", Owner: inspect.Owner{Name: "kim"}},
 		{Library: "gocraft-work", Owner: inspect.Owner{Name: "9f0e0b7c6f1be8aa5d02c1f0"}},
-		{Library: "etcd", Owner: inspect.Owner{Token: "1/2", Name: clientID}},
+		{Library: "etcd", Store: dialect.Etcd, Owner: inspect.Owner{Token: "1/2", Name: clientID}},
 	}
 	for _, value := range []string{
 		"UUID:main", "UUID-main", "UUID:billing-2", "UUID:consumer-24567", "Thread-24567", "UUID:main:1", "UUID:pool-1-thread-123", "UUID:1796118050:main",
@@ -80,7 +81,7 @@ func TestAProcessCanBeGone(t *testing.T) {
 	add(holdWith(plainKey, `{"host":"RD0003FF1A2B3C","pid":12}`), "RD0003FF1A2B3C")
 	add(holdWith(medusaKey, "3f2a9c1b7d4e"), "3f2a9c1b7d4e")
 	add(Hold{Library: "bullmq", Owner: inspect.Owner{Token: clientID + ":7", Name: "mailer"}}, "mailer")
-	add(Hold{Library: "etcd", Owner: inspect.Owner{Token: "1/2", Name: pod + "_" + clientID}}, pod)
+	add(Hold{Library: "etcd", Store: dialect.Etcd, Owner: inspect.Owner{Token: "1/2", Name: pod + "_" + clientID}}, pod)
 	for i, a := range command(t, ": %o").Ask(t.Context(), holds, time.Now) {
 		if h := holds[i]; a.State != Gone || h.places()['o'] != names[i] {
 			t.Errorf("%q of %s, called %q: %+v", h.Owner.Token, h.Library, h.places()['o'], a)
@@ -93,15 +94,6 @@ func TestAHostCountsBesideARandomName(t *testing.T) {
 	for line, want := range map[string]State{": %h %p": Gone, ": %h %o": Unknown} {
 		if a := command(t, line).Ask(t.Context(), holds, time.Now)[0]; a.State != want {
 			t.Errorf("%s: %+v", line, a)
-		}
-	}
-}
-
-func TestListedLibrariesExist(t *testing.T) {
-	for _, name := range slices.Concat(withGuessedHost, withoutProcessName) {
-		_, ok := dialect.ByName(name)
-		if !ok && name != "hive" { // Hive locks in ZooKeeper
-			t.Errorf("no library is called %s", name)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func checkHolders(ctx context.Context, f *cmdutil.Factory, auditLog *audit.Log, 
 
 func holdOf(a attempt) holder.Hold {
 	owner, _ := release.OwnerWith(a.Before, a.Token)
-	return holder.Hold{ID: a.Before.ID, Library: a.Before.Library, Owner: owner}
+	return holder.Hold{ID: a.Before.ID, Library: a.Before.Library, Store: a.Before.Habits.Store, Owner: owner}
 }
 
 func holderIsAlive(a attempt) bool { return planned(a) && a.Holder.State == holder.Alive }
