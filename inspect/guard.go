@@ -17,6 +17,9 @@ type (
 // MaxGuarded is up to how many keys a [Guard] watches one by one. It watches more in batches.
 const MaxGuarded = poll.MaxGuarded
 
+// MaxGuardConnections bounds the connections that the guards of one release keep open to each server.
+const MaxGuardConnections = poll.MaxGuardConnections
+
 // AsPoll returns a context for a Get that is repeated during a prompt, see [poll.AsPoll].
 func AsPoll(ctx context.Context) context.Context { return poll.AsPoll(ctx) }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/judge"
 	"dlock/lockcore/testdata/ostest"
 )
 
@@ -40,6 +41,7 @@ func TestMemoryOfAWord(t *testing.T) {
 					if l.HeldSince.IsZero() || used.Before(l.HeldSince) {
 						l.HeldSince = used
 					}
+					l.HeldIsMinimum = true
 					if age, truly := now.Sub(l.HeldSince), now.Sub(began); age > truly+time.Second || !taken && age < truly-time.Second {
 						t.Errorf("never %v, looks every %v, taken anew %v: at look %d it is %v old, and truly %v", never, every, taken, poll, age, truly)
 						break
@@ -124,8 +126,8 @@ func TestLaterColumnsKeepTheirMeaning(t *testing.T) {
 		"1 1798555849610 1798555861229 0 1798555859625 0 0 0 0 0 0 0 0 0 1":       {since: since, last: last, sure: then},
 		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 1798555849214":     {since: since, last: last, sure: last, young: 1798555849214},
 		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 1798555849610 7": {since: since, last: last, sure: last, first: since, key: 7},
-		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 0 0 1798555849610 -3 1 later": {
-			since: since, last: last, sure: last, keptAccess: since, clock: -3,
+		"1 1798555849610 1798555861229 0 1798555861229 0 0 0 0 0 0 0 1798555849610 -3 1 350 later": {
+			since: since, last: last, sure: last, keptAccess: since, clock: -3, trip: 350,
 		},
 	} {
 		_, got, ok := parseEntry(line)
@@ -161,7 +163,7 @@ func TestAWatchSharesItsAges(t *testing.T) {
 	if own, word := open().Since(old.ID, "1", renewed, now); !own.Equal(since) || !word.IsZero() {
 		t.Errorf("a value that names no holder has a new TTL: %v, %v", own, word)
 	}
-	if !open().SeenSince(old.ID, token, renewed, now, false).IsZero() {
+	if !open().SeenSince(old.ID, token, judge.Sighting{Expiry: renewed, Used: now}).IsZero() {
 		t.Error("a release relies on the time before the renewal")
 	}
 	now = now.Add(maxWatched)
@@ -180,7 +182,7 @@ func TestAReleaseTrustsNoSavedAgeOfANonUniqueValue(t *testing.T) {
 		}
 		ages.Record(now, []*inspect.Lock{l})
 		now = now.Add(idle)
-		word := ages.SeenSince(l.ID, "worker-1", l.Expiry, now.Add(-idle), true)
+		word := ages.SeenSince(l.ID, "worker-1", judge.Sighting{Expiry: l.Expiry, Used: now.Add(-idle), Repeats: true})
 		if !word.IsZero() {
 			t.Errorf("with an idle time of %s, the age counts from %v", idle, word)
 		}
@@ -209,14 +211,14 @@ func TestARenewalThatAWatchSawEndsTheProvenAge(t *testing.T) {
 	dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
 	clock := func() time.Time { return now }
 	read := inspect.Lock{ID: inspect.ID{Key: "lock:a"}, Expiry: inspect.Expiry{At: now.Add(time.Hour)}, Owners: []inspect.Owner{{Token: "t", Holds: true}}}
-	watched := read
-	watched.HeldSince, watched.LastRenewal, watched.RenewalPeriod = now.Add(-time.Hour), now.Add(-3*time.Second), 10*time.Second
+	watched := read.SeenFrom(now.Add(-time.Hour))
+	watched.LastRenewal, watched.RenewalPeriod = now.Add(-3*time.Second), 10*time.Second
 	Open(dir, []string{"a"}, clock).Share(inspect.Snapshot{At: now, Locks: []*inspect.Lock{&watched}})
 
 	now = now.Add(time.Second)
 	ages := Open(dir, []string{"a"}, clock)
 	ages.Strict = true
-	since := ages.SeenSince(read.ID, "t", read.Expiry, now, false)
+	since := ages.SeenSince(read.ID, "t", judge.Sighting{Expiry: read.Expiry, Used: now})
 	if !since.Equal(watched.LastRenewal) {
 		t.Errorf("a release takes the hold to be unchanged for %v", now.Sub(since))
 	}
@@ -242,7 +244,7 @@ func TestANewExpiryEndsTheProvenAgeWhateverTheIdleTime(t *testing.T) {
 	l.Idle = inspect.Known(time.Hour + time.Minute)
 	ages.Record(now, []*inspect.Lock{&l})
 
-	since := ages.SeenSince(l.ID, "t", l.Expiry, now, false)
+	since := ages.SeenSince(l.ID, "t", judge.Sighting{Expiry: l.Expiry, Used: now})
 	if !since.Equal(now) {
 		t.Errorf("a release takes the hold to be unchanged for %v, and it was renewed %v ago", now.Sub(since), now.Sub(renewed))
 	}
@@ -303,7 +305,7 @@ func TestTheLastRenewalFollowsTheExpiry(t *testing.T) {
 	// The same token may have been written again with a shorter TTL, later than the estimate says.
 	l.Expiry.At, l.LastRenewal = seen.Add(38*s), seen.Add(8*s)
 	ages.Record(now, []*inspect.Lock{l})
-	since := ages.SeenSince(l.ID, "t", l.Expiry, now, false)
+	since := ages.SeenSince(l.ID, "t", judge.Sighting{Expiry: l.Expiry, Used: now})
 	if since.Before(now) {
 		t.Errorf("a release takes the hold to be unchanged for %v", now.Sub(since))
 	}

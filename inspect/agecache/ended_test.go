@@ -7,7 +7,7 @@ import (
 	"dlock/inspect"
 )
 
-func TestAReleaseTrustsTheAgeOfAReusableTokenOnlyWhileItIsSeen(t *testing.T) {
+func TestTheSavedAgeOfAReusableTokenEndsWithItsHold(t *testing.T) {
 	const s = time.Second
 	never := inspect.Expiry{Never: true}
 	held := func(token string, isAcquisitionSeen bool) func(time.Time) *inspect.Lock {
@@ -24,18 +24,14 @@ func TestAReleaseTrustsTheAgeOfAReusableTokenOnlyWhileItIsSeen(t *testing.T) {
 		between       func(time.Time) *inspect.Lock // what another run sees
 		byWatch       bool
 		before, after time.Duration // that run
-		isUntouched   bool
 		want          bool
 	}{
-		"seen a moment ago":           {after: 10 * s, want: true},
-		"seen long ago":               {after: 3 * time.Minute},
-		"untouched since long ago":    {after: time.Hour, isUntouched: true, want: true},
-		"seen again and again":        {between: held(randomToken, false), before: 30 * s, after: 30 * s, want: true},
-		"seen again after a long gap": {between: held(randomToken, false), before: time.Hour, after: s},
-		"unreadable":                  {between: without(inspect.Unknown), before: s, after: s, want: true},
-		"seen free":                   {between: without(inspect.Expired), before: s, after: s},
-		"seen with another holder":    {between: held("0f8fad5b-d9cb-469f-a165-70867728950e", false), before: s, after: s},
-		"seen acquired again":         {between: held(randomToken, true), byWatch: true, before: s, after: s},
+		"seen a moment ago":        {after: 10 * s, want: true},
+		"seen again and again":     {between: held(randomToken, false), before: 30 * s, after: 30 * s, want: true},
+		"unreadable":               {between: without(inspect.Unknown), before: s, after: s, want: true},
+		"seen free":                {between: without(inspect.Expired), before: s, after: s},
+		"seen with another holder": {between: held("0f8fad5b-d9cb-469f-a165-70867728950e", false), before: s, after: s},
+		"seen acquired again":      {between: held(randomToken, true), byWatch: true, before: s, after: s},
 	} {
 		dir, first := t.TempDir(), time.Unix(1_800_000_000, 0)
 		now := first
@@ -56,30 +52,27 @@ func TestAReleaseTrustsTheAgeOfAReusableTokenOnlyWhileItIsSeen(t *testing.T) {
 			record(c.between(now))
 		}
 		now = now.Add(c.after)
-		ages, used := open(), now
-		if c.isUntouched {
-			used = first
-		}
-		own := ages.SeenSince(l.ID, randomToken, never, used, false)
+		own, _ := open().Since(l.ID, randomToken, never, now)
 		if own.Equal(l.HeldSince) != c.want {
 			t.Errorf("%s: the age counts from %v", name, own)
 		}
 	}
 }
 
-func TestTheLiveViewReleasesByNoAgeFromBeforeAGap(t *testing.T) {
-	for gap, keepsAge := range map[time.Duration]bool{10 * time.Second: true, time.Hour: false} {
+func TestTheLiveViewReleasesByNoAgeFromBeforeAnotherExpiry(t *testing.T) {
+	for moved, keepsAge := range map[time.Duration]bool{0: true, time.Minute: false} {
 		now := time.Unix(1_800_000_000, 0)
 		ages := Open(t.TempDir(), []string{"a"}, func() time.Time { return now })
 		began := now.Add(-time.Hour)
-		read := []*inspect.Lock{heldLock(randomToken, began, inspect.Expiry{Never: true})}
-		ages.Record(now, read)
-		now = now.Add(gap)
+		ends := now.Add(time.Hour)
+		ages.Record(now, []*inspect.Lock{heldLock(randomToken, began, inspect.Expiry{At: ends})})
+		now = now.Add(time.Minute)
+		read := []*inspect.Lock{heldLock(randomToken, began, inspect.Expiry{At: ends.Add(moved)})}
 		ages.NoteReleasing()
 		ages.Record(now, read)
-		since := ages.ForRelease(now, read)[0].ProvenSince()
-		if since.Equal(began) != keepsAge || !read[0].HeldSince.Equal(began) {
-			t.Errorf("after %s, the age counts from %v", gap, since)
+		age := ages.ForRelease(now, read)[0].ProvenAge(now).AtLeast
+		if (age == now.Sub(began)) != keepsAge || !read[0].HeldSince.Equal(began) {
+			t.Errorf("with an expiry that is %s later, the age is %v", moved, age)
 		}
 	}
 }

@@ -10,8 +10,10 @@ type entry struct {
 	since int64 // there is no evidence of another hold since then
 	last  int64 // the last read
 	ends  int64 // 0 for never
-	sure  int64 // the first read of the hold; every later one has confirmed it, and its expiry
-	used  int64 // the key's last access by another client, 0 if unknown
+	// trip is the round trip of the read that has measured ends, which is early by up to that much.
+	trip int64
+	sure int64 // the first read of the hold; every later one has confirmed it, and its expiry
+	used int64 // the key's last access by another client, 0 if unknown
 	// watched is for how long after last a running watch will have written a newer entry.
 	watched int64
 	// renewed is the last renewal that a run has seen, and period the time between two. Each is 0 if unknown.
@@ -71,10 +73,10 @@ func (all *entries) put(h holdHash, s entry) {
 		all.index(h, s)
 	}
 
-	b := make([]byte, 0, 13*binary.MaxVarintLen64)
+	b := make([]byte, 0, 14*binary.MaxVarintLen64)
 	for _, n := range [...]int64{
 		s.last - all.origin, s.since - s.last, s.ends - s.last, s.sure - s.since,
-		s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key, s.keptAccess, s.clock,
+		s.used - s.since, s.watched, s.renewed, s.period, s.young, s.first, s.key, s.keptAccess, s.clock, s.trip,
 	} {
 		b = binary.AppendVarint(b, n)
 	}
@@ -118,6 +120,7 @@ func (all *entries) unpack(place uint32) (s entry, size int) {
 	s.key = next()
 	s.keptAccess = next()
 	s.clock = next()
+	s.trip = next()
 	return s, size
 }
 

@@ -6,15 +6,16 @@ import (
 
 	"dlock/inspect"
 	"dlock/inspect/dialect"
+	"dlock/inspect/judge"
 )
 
 const randomToken = "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa"
 
 func heldLock(token string, since time.Time, ends inspect.Expiry) *inspect.Lock {
-	return &inspect.Lock{
+	return new(inspect.Lock{
 		ID: inspect.ID{Key: "lock:a"}, Library: dialect.Unknown, Expiry: ends,
-		Owners: []inspect.Owner{{Token: token, Holds: true}}, HeldSince: since, HeldIsMinimum: true,
-	}
+		Owners: []inspect.Owner{{Token: token, Holds: true}},
+	}.SeenFrom(since))
 }
 
 func TestAnAgeLastsThroughRenewalsBetweenRuns(t *testing.T) {
@@ -89,10 +90,41 @@ func TestAReleaseTrustsTheAgeOfAUniqueTokenWhateverTheIdleTime(t *testing.T) {
 			ages.Record(now, []*inspect.Lock{l})
 			now = now.Add(time.Minute)
 		}
-		own := ages.SeenSince(inspect.ID{Key: "lock:a"}, randomToken, ends, now, false)
-		word := ages.SeenSince(inspect.ID{Key: "lock:a"}, randomToken, ends, now, true)
+		own := ages.SeenSince(inspect.ID{Key: "lock:a"}, randomToken, judge.Sighting{Expiry: ends, Used: now})
+		word := ages.SeenSince(inspect.ID{Key: "lock:a"}, randomToken, judge.Sighting{Expiry: ends, Used: now, Repeats: true})
 		if !own.Equal(began) || !word.IsZero() {
 			t.Errorf("without a TTL is %v: a unique token is held since %v, and another value since %v", never, own, word)
+		}
+	}
+}
+
+func TestASlowReadIsNotTakenForARenewal(t *testing.T) {
+	const stall = 350 * time.Millisecond
+	for name, c := range map[string]struct {
+		firstTrip, secondTrip, moved time.Duration
+		isSame                       bool
+	}{
+		"the first is slow":          {firstTrip: stall, moved: stall, isSame: true},
+		"the second is slow":         {secondTrip: stall, moved: -stall, isSame: true},
+		"neither is slow":            {moved: stall},
+		"a slow read is never later": {secondTrip: stall, moved: stall},
+		"a very slow read":           {firstTrip: time.Minute, moved: 2 * time.Second},
+	} {
+		dir, now := t.TempDir(), time.Unix(1_800_000_000, 0)
+		open := func() *Cache { return Open(dir, []string{"a"}, func() time.Time { return now }) }
+		l := heldLock(randomToken, now.Add(-time.Hour), inspect.Expiry{At: now.Add(time.Hour)})
+		l.Copies = []inspect.Copy{{Answer: inspect.AnswerHeld, RTT: c.firstTrip}}
+		ages := open()
+		ages.Record(now, []*inspect.Lock{l})
+		if err := ages.Save(); err != nil {
+			t.Fatal(err)
+		}
+
+		now = now.Add(5 * time.Second)
+		read := judge.Sighting{Expiry: inspect.Expiry{At: l.Expiry.At.Add(c.moved)}, Trip: c.secondTrip}
+		since := open().SeenSince(l.ID, randomToken, read)
+		if since.Equal(l.HeldSince) != c.isSame {
+			t.Errorf("%s: it was seen since %v", name, since)
 		}
 	}
 }

@@ -21,10 +21,12 @@ func (c *Cache) RecordUnlisted(id inspect.ID, read evidence.Sample) {
 	at := read.ReadAt()
 	used := read.TouchedAt()
 	expiry := read.Expiry()
+	trip := read.Received().Sub(read.Sent())
 	s := entry{last: at.UnixMilli(), sure: at.UnixMilli(), used: used.UnixMilli()}
 	s.since = min(s.last, used.Add(time.Second).UnixMilli()) // servers count idle time in seconds
 	if !expiry.Never {
 		s.ends = expiry.At.UnixMilli()
+		s.trip = trip.Milliseconds()
 	}
 	isUnique := read.StoresRandomToken(id.Key)
 	if isUnique && expiry.Never {
@@ -49,16 +51,12 @@ func (c *Cache) RecordUnlisted(id inspect.ID, read evidence.Sample) {
 	case since != 0:
 		s.since = min(s.since, since)
 		s.ends = before.ends // small differences must not add up over many reads
+		s.trip = before.trip
 		s.used = cmp.Or(before.quietSince(before.used, used, at), s.used)
-		if before.isUnchanged(expiry, used, at) {
+		if before.untouched(used) && before.hasSameExpiry(expiry, trip, at) {
 			s.sure = max(before.sure, s.since)
 		}
 	}
 	c.known.put(h, s)
 	c.unsaved = cmp.Or(c.unsaved, s.last)
-}
-
-// isUnchanged reports whether a read rules out a write since the entry's last one.
-func (s entry) isUnchanged(expiry inspect.Expiry, used, now time.Time) bool {
-	return s.untouched(used) && s.endsAlike(expiry, now, evidence.OtherClockSlack) && !s.mayBeReacquired(used, now)
 }

@@ -7,6 +7,7 @@ import (
 	"dlock/inspect"
 	"dlock/inspect/dialect"
 	"dlock/inspect/evidence"
+	"dlock/inspect/judge"
 )
 
 func TestTheAgeOfAnUnlistedKeyIsNotForARelease(t *testing.T) {
@@ -34,7 +35,7 @@ func TestTheAgeOfAnUnlistedKeyIsNotForARelease(t *testing.T) {
 		}
 
 		_, shown := ages.Since(id, "worker-7", read.Expiry(), read.ReadAt())
-		strict := ages.SeenSince(id, "worker-7", read.Expiry(), read.ReadAt(), false)
+		strict := ages.SeenSince(id, "worker-7", judge.Sighting{Expiry: read.Expiry(), Used: read.ReadAt()})
 		if shown.Sub(start) != c.wantShown || strict.Sub(start) != c.wantStrict {
 			t.Errorf("%s: shown since %v, for a release since %v", name, shown.Sub(start), strict.Sub(start))
 		}

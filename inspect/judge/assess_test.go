@@ -374,7 +374,7 @@ func TestALaterRunKnowsThatALockWithoutATTLIsYoung(t *testing.T) {
 		s := newStage(t, 1, Rules{Memory: &fakeMemory{own: c.heldAt, word: c.heldAt, young: c.saved}})
 		s.now = first.now.Add(c.later)
 		l, _ := s.step(hasForever("aaaa"))
-		if l.Status().Problem() == c.young || l.YoungSince().Equal(since) != c.young || l.ProvenAge(s.now).Exact {
+		if l.Status().Problem() == c.young || l.YoungSince().Equal(since) != c.young || l.ProvenAge(s.now).AtMost.Known {
 			t.Errorf("%s: %s, young since %v", name, l.Status(), l.YoungSince())
 		}
 		l, _ = s.step(hasForever("bbbb"))

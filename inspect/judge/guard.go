@@ -18,8 +18,12 @@ type Guard struct {
 	// Requested has the keys that were to be watched. One may lack a state on a node that was found only later.
 	Requested map[string]bool
 	// FreeConnections is how many more clients the fullest server could accept after the guard had begun. It is read
-	// only if keys share connections.
+	// only if keys share connections, or there are none.
 	FreeConnections evidence.Maybe[int]
+	// MaxConnections is how many all guards together can open to a server, as through a tunnel, or 0 for any number.
+	MaxConnections int
+	// Sharing is nil unless keys were grouped by hash slot. It then has the number of keys on each one's connection.
+	Sharing map[string]int
 
 	first  *Guard // the one that this guard is derived from, or nil
 	round  int
@@ -61,6 +65,7 @@ const (
 	WatchFailed                     // for a reason that may pass, such as a timeout
 	WatchRejected                   // by the server, a proxy or the ACL
 	Watching
+	WatchNoConnection // a connection may watch only one hash slot, and the keys have too many
 )
 
 // nodesIn returns the nodes that store a plan's token, and whose watch of its key is in a state.
@@ -83,12 +88,18 @@ func (g *Guard) FailedOn(p Plan) []string {
 	return g.nodesIn(WatchFailed, p)
 }
 
-// RejectedOn is like [Guard.FailedOn] for the nodes that do not offer a watch. The plan is sent to them without one.
+// RejectedOn is like [Guard.FailedOn] for the nodes that do not offer a watch, or not for so many keys. The plan is
+// sent to them without one.
 func (g *Guard) RejectedOn(p Plan) []string {
 	if g == nil || !p.NeedsGuard() {
 		return nil
 	}
-	return g.nodesIn(WatchRejected, p)
+	return append(g.nodesIn(WatchRejected, p), g.nodesIn(WatchNoConnection, p)...)
+}
+
+// LacksConnection reports whether the limit on connections has left a plan's key unwatched. The guard may be nil.
+func (g *Guard) LacksConnection(p Plan) bool {
+	return g != nil && p.from != nil && g.nodesIn(WatchNoConnection, p) != nil
 }
 
 // Guarded returns a plan that a node carries out only if the key has not been written since the guard
@@ -103,7 +114,7 @@ func (p Plan) Guarded(g *Guard) Plan {
 	const fallback = "so a new holder is detected only by its value and TTL."
 	rejected := g.nodesIn(WatchRejected, p)
 	failed := g.nodesIn(WatchFailed, p)
-	omitted := g.nodesIn(WatchOmitted, p)
+	omitted := append(g.nodesIn(WatchOmitted, p), g.nodesIn(WatchNoConnection, p)...)
 	// A node that is down is sent nothing, so its failed watch changes nothing.
 	failedButUp := l.nodes(func(c *Copy) bool {
 		return c.Answer != AnswerUnreachable && slices.Contains(failed, c.Node)

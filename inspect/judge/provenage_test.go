@@ -12,7 +12,7 @@ func TestReportedHoldTimesMakeNoLockOverdueForARelease(t *testing.T) {
 	g.Released = 20
 	l := heldBy(randomToken, copyWith(randomToken, inAMinute))
 	l.Findings = []Finding{{ID: evidence.FindingOverdue}}
-	l.HeldSince = plannedAt.Add(-time.Hour)
+	l = l.SeenFrom(plannedAt.Add(-time.Hour))
 	for _, isReported := range []bool{false, true} {
 		g.Reported = isReported
 		if l.ProvenOverdue(g, plannedAt) == isReported {
@@ -33,7 +33,8 @@ func TestOnlyAProvenAgeMakesALockOverdueForARelease(t *testing.T) {
 	for seen, want := range map[time.Duration]bool{time.Second: false, 2 * time.Minute: false, 30 * time.Minute: true} {
 		l := heldBy(randomToken, copyWith(randomToken, inAMinute))
 		l.Findings = []Finding{{ID: evidence.FindingOverdue}}
-		l.EstimatedSince, l.HeldSince, l.HeldIsMinimum = plannedAt.Add(-time.Hour), plannedAt.Add(-seen), true
+		l = l.SeenFrom(plannedAt.Add(-seen))
+		l.EstimatedSince = plannedAt.Add(-time.Hour)
 		if l.ProvenOverdue(g, plannedAt) != want {
 			t.Errorf("seen for %v: overdue is not %v", seen, want)
 		}
@@ -54,7 +55,8 @@ func TestPollsDoNotProveTheAgeOfANonUniqueValue(t *testing.T) {
 		renewed time.Time
 		want    bool
 	}{
-		"unique":           {token: randomToken, expiry: noTTL, want: true},
+		"unique":           {token: randomToken, expiry: inAMinute, want: true},
+		"unique, no TTL":   {token: randomToken, expiry: noTTL, idle: time.Hour},
 		"no TTL":           {token: "1", expiry: noTTL},
 		"no TTL, but idle": {token: "locked", expiry: noTTL, idle: time.Hour},
 		"the same TTL":     {token: "1", expiry: inAMinute, idle: time.Hour, want: true},
@@ -63,9 +65,62 @@ func TestPollsDoNotProveTheAgeOfANonUniqueValue(t *testing.T) {
 	} {
 		l := heldBy(c.token, copyWith(c.token, c.expiry))
 		l.Findings, l.Expiry = []Finding{{ID: evidence.FindingOverdue}}, c.expiry
-		l.HeldSince, l.LastRenewal, l.Idle = plannedAt.Add(-time.Hour), c.renewed, evidence.Known(c.idle)
+		l = l.SeenFrom(plannedAt.Add(-time.Hour))
+		l.LastRenewal, l.Idle = c.renewed, evidence.Known(c.idle)
 		if l.ProvenOverdue(g, plannedAt) != c.want {
 			t.Errorf("%s: overdue is not %v", name, c.want)
+		}
+	}
+}
+
+func TestWhatProvesAnAge(t *testing.T) {
+	since := plannedAt.Add(-time.Hour)
+	withoutSource := func(l Lock, since time.Time) Lock {
+		l.HeldSince = since
+		return l
+	}
+	for name, c := range map[string]struct {
+		token    string
+		expiry   evidence.Expiry
+		withAge  func(Lock, time.Time) Lock
+		isProven bool
+	}{
+		"a sighting":                  {randomToken, inAMinute, Lock.SeenFrom, true},
+		"an age without a source":     {randomToken, inAMinute, withoutSource, false},
+		"a sighting without a TTL":    {randomToken, noTTL, Lock.SeenFrom, false},
+		"a watch without a TTL":       {randomToken, noTTL, Lock.WatchedSince, true},
+		"a sighting of a constant":    {"1", inAMinute, Lock.SeenFrom, false},
+		"a watch of a constant":       {"1", inAMinute, Lock.WatchedSince, true},
+		"the same, and it has no TTL": {"1", noTTL, Lock.WatchedSince, true},
+	} {
+		l := heldBy(c.token, copyWith(c.token, c.expiry))
+		l.Type = "string"
+		l.Expiry = c.expiry
+		l.Idle = evidence.Known(time.Hour)
+		age := new(c.withAge(l, since)).ProvenAge(plannedAt)
+		if age.Known != c.isProven || (age.AtLeast == time.Hour) != c.isProven {
+			t.Errorf("%s: %+v", name, age)
+		}
+	}
+}
+
+func TestAnAccessMayHaveBeenANewHolderOfAConstantWithoutATTL(t *testing.T) {
+	for name, c := range map[string]struct {
+		token    string
+		expiry   evidence.Expiry
+		idle     time.Duration
+		keepsAge bool
+	}{
+		"accessed":       {"1", noTTL, 0, false},
+		"left alone":     {"1", noTTL, time.Hour, true},
+		"the same TTL":   {"1", inAMinute, 0, true},
+		"a unique token": {randomToken, noTTL, 0, true},
+	} {
+		l := heldBy(c.token, copyWith(c.token, c.expiry)).SeenFrom(plannedAt.Add(-time.Hour))
+		l.Expiry = c.expiry
+		l.Idle = evidence.Known(c.idle)
+		if l.WithoutEarlierHolders(plannedAt).HeldSince.IsZero() == c.keepsAge {
+			t.Errorf("%s: the age is kept: %t", name, !c.keepsAge)
 		}
 	}
 }

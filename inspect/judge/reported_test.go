@@ -60,7 +60,7 @@ func TestAReportedStartIsShownButProvesNothing(t *testing.T) {
 			t.Errorf("start seen %t: %+v", startSeen, age)
 		}
 		proven := l.ProvenAge(s.now)
-		if proven.Exact || proven.AtLeast > 10*time.Second || l.WithoutReport().Age(s.now).Exact() {
+		if proven.AtMost.Known || proven.AtLeast > 10*time.Second || l.WithoutReport().Age(s.now).Exact() {
 			t.Errorf("start seen %t: proven %+v", startSeen, proven)
 		}
 	}

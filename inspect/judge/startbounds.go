@@ -25,7 +25,9 @@ const (
 	valueStamp // a timestamp that the holder has written
 	defaultTTL // the library's default TTL minus the remaining one
 
-	givenAge // the lock was read from a file, or built by another package, and has only its exported fields
+	// Only a [Lock] has these.
+	releaseWatch // the watch of a release has ruled out another hold since then
+	givenAge     // the lock was read from a file, or built by another package, so the source is not known
 
 	numKeptSources = valueStamp
 )
@@ -53,7 +55,8 @@ var startSources = [...]struct {
 	runWithout:      {notBegun, false},
 	valueStamp:      {existed, false},
 	defaultTTL:      {existed, false},
-	givenAge:        {existed, true},
+	releaseWatch:    {existed, true},
+	givenAge:        {existed, false},
 }
 
 func (s startSource) side() startSide { return startSources[s].side }

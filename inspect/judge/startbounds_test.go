@@ -3,8 +3,6 @@ package judge
 import (
 	"testing"
 	"time"
-
-	"dlock/inspect/evidence"
 )
 
 // seenMemory has seen each hold since a time.
@@ -13,7 +11,7 @@ type seenMemory struct {
 	seen time.Time
 }
 
-func (m *seenMemory) SeenSince(ID, string, evidence.Expiry, time.Time, bool) time.Time { return m.seen }
+func (m *seenMemory) SeenSince(ID, string, Sighting) time.Time { return m.seen }
 
 func TestOnlySightingsProveAnAge(t *testing.T) {
 	now := time.Now()

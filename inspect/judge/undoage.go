@@ -37,7 +37,7 @@ func (c *Case) restoreAge() {
 	tr.start = startBounds{firstPoll: tr.firstSeen(), exporter: tr.start[exporter]}
 	tr.start.note(idleTime, r.was.HeldSince)
 	tr.start.note(earlierSighting, r.was.SeenSince())
-	if r.was.ProvenAge(r.at).Exact {
+	if r.was.ProvenAge(r.at).AtMost.Known {
 		tr.start.note(grant, r.was.HeldSince)
 	}
 }

@@ -30,9 +30,13 @@ func TestCheck(t *testing.T) {
 	unknownTTL := func(l *inspect.Lock) { l.Expiry = inspect.Expiry{} }
 	overdue := func(l *inspect.Lock) { l.Findings = []inspect.Finding{{ID: evidence.FindingOverdue}} }
 	heldSince := func(d time.Duration, isMinimum bool) func(*inspect.Lock) {
-		return func(l *inspect.Lock) { l.HeldSince, l.HeldIsMinimum = start.Add(-d), isMinimum }
+		return func(l *inspect.Lock) {
+			*l = l.SeenFrom(start.Add(-d))
+			l.HeldIsMinimum = isMinimum
+		}
 	}
 	noExpiry, old := Conditions{NoExpiry: true}, Conditions{HeldFor: 10 * time.Minute}
+	watched := Conditions{HeldFor: 10 * time.Minute, Watches: true}
 	for name, c := range map[string]struct {
 		conditions Conditions
 		lock       *inspect.Lock
@@ -52,11 +56,16 @@ func TestCheck(t *testing.T) {
 		"a constant, left alone":      {old, stored{"a", constant, start.Add(time.Hour), time.Hour}.read(start), AgeUnproven},
 		"a constant, seen to begin":   {old, with(stored{"a", constant, start.Add(time.Hour), 0}.read(start), heldSince(time.Minute, false)), Young},
 		"a constant that is accessed": {old, with(stored{"a", constant, start.Add(time.Hour), 0}.read(start), seenForAnHour), AgeUnproven},
-		"seen for long enough":        {old, with(lock(0, 0), heldSince(time.Hour, true)), Selected},
+		"seen for long enough":        {old, with(lock(time.Hour, 0), heldSince(time.Hour, true)), Selected},
+		"the same without a TTL":      {old, with(lock(0, 0), heldSince(time.Hour, true)), AgeUnproven},
+		"a watch ignores a sighting":  {watched, with(lock(time.Hour, 0), heldSince(time.Hour, true)), AgeUnproven},
+		"a watch ignores a grant":     {watched, grantedAnHourAgo(unique), AgeUnproven},
+		"too young for a watch":       {watched, with(lock(time.Hour, 0), heldSince(time.Minute, false)), Young},
+		"a session needs no watch":    {watched, with(with(lock(0, 0), inPostgres), heldSince(time.Hour, true)), Selected},
 		"seen to begin":               {old, with(lock(0, 0), heldSince(time.Minute, false)), Young},
 		"just read":                   {old, lock(0, 0), AgeUnproven},
-		"outlasts the watch":          {old, lock(2*time.Minute, 9*time.Minute), AgeUnproven},
-		"expires during the watch":    {old, lock(2*time.Minute, 0), ExpiresFirst},
+		"outlasts the watch":          {old, lock(11*time.Minute, 9*time.Minute), AgeUnproven},
+		"expires during the watch":    {old, lock(2*time.Minute, 9*time.Minute), ExpiresFirst},
 		"expires soon":                {old, lock(30*time.Second, 0), Expiring},
 		"no expiry to compare":        {old, with(lock(0, 0), unknownTTL), Unprovable},
 		"an old session lock":         {old, with(with(lock(0, 0), inPostgres), heldSince(time.Hour, true)), Selected},
@@ -271,10 +280,12 @@ func TestAConstantValueIsNoOlderThanItsLastRenewal(t *testing.T) {
 
 func TestATimestampProvesNoAge(t *testing.T) {
 	l := stored{key: "a", token: constant, expires: start.Add(9 * time.Hour)}.read(start)
-	l.HeldSince = start.Add(-time.Second)
+	*l = l.SeenFrom(start.Add(-time.Second))
+	l.HeldIsMinimum = false
 	if byAge.Check(l, l.Owners[0], start) != Young {
 		t.Error("the age of a hold that was never renewed is in doubt")
 	}
+	l = stored{key: "a", token: unique, expires: start.Add(9 * time.Hour)}.read(start)
 	l.Owners[0].Since, l.HeldSince, l.LastRenewal = start.Add(-time.Hour), start.Add(-time.Hour), start
 	if byAge.Check(l, l.Owners[0], start) != AgeUnproven {
 		t.Error("the timestamp has proven an age")
@@ -312,8 +323,8 @@ func TestAHoldWithATTLIsNotRequiredToHaveNone(t *testing.T) {
 
 func TestAWriteToABatchForbidsOnlyAHoldWhoseExpiryMayRepeat(t *testing.T) {
 	for l, want := range map[*inspect.Lock]bool{seenAgain(replyWithTTL(constant), 0): true, seenAgain(redissonReply(), 0): false} {
-		plan := planOfHolder(l)
-		if !plan.Weak || byAge.Forbids(&plan, inspect.ChangeInBatch) != want {
+		plan, err := inspect.PlanRelease(*l, l.Owners[0].Token)
+		if err != nil || !plan.Weak || byAge.Forbids(&plan, inspect.ChangeInBatch) != want {
 			t.Errorf("a %s is forbidden: %t", l.Type, !want)
 		}
 	}
@@ -335,6 +346,24 @@ func TestWhatASecondSightingProves(t *testing.T) {
 		isOverdue := c.lock.ProvenOverdue(g, start)
 		if (why == Selected) != c.isProven || isOverdue != c.isProven {
 			t.Errorf("%s: reason %d, overdue %t", name, why, isOverdue)
+		}
+	}
+}
+
+func TestAnOverdueLockIsSentToAWatchOnlyIfThatWouldHelp(t *testing.T) {
+	g := &inspect.Group{Endings: inspect.Endings{Released: 50}, Last: start}
+	for name, c := range map[string]struct {
+		lock *inspect.Lock
+		want Reason
+	}{
+		"seen for long, without a TTL": {stored{key: "a", token: unique, idle: time.Hour}.read(start), Estimated},
+		"it expires soon":              {stored{key: "a", token: unique, expires: start.Add(time.Second)}.read(start), Expiring},
+		"shared, without a TTL":        {with(stored{key: "a", token: constant}.read(start), sharedWithWeb4), Unprovable},
+	} {
+		c.lock.Findings = []inspect.Finding{{ID: evidence.FindingOverdue}}
+		got := Conditions{Overdue: true}.Exclusion(c.lock, g, start)
+		if got != c.want {
+			t.Errorf("%s: reason %d, want %d", name, got, c.want)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (s stored) read(at time.Time) *inspect.Lock {
 	if s.token != "" {
 		l.State, l.Expiry, l.Idle = inspect.Held, inspect.Expiry{At: s.expires, Never: s.expires.IsZero()}, inspect.Known(s.idle)
 		if s.idle > 0 {
-			l.HeldSince, l.HeldIsMinimum = at.Add(-s.idle), true
+			*l = l.SeenFrom(at.Add(-s.idle))
 		}
 		l.Owners = []inspect.Owner{{Token: s.token, Holds: true, Votes: []string{"n1"}, Expiry: l.Expiry}}
 		c.Answer, c.Token, c.HasToken, c.Expiry, c.Type = inspect.AnswerHeld, s.token, true, l.Expiry, "string"
@@ -72,7 +72,7 @@ func (sightingMemory) Since(inspect.ID, string, inspect.Expiry, time.Time) (own,
 	return start.Add(-time.Hour), start.Add(-time.Hour)
 }
 
-func (sightingMemory) SeenSince(inspect.ID, string, inspect.Expiry, time.Time, bool) time.Time {
+func (sightingMemory) SeenSince(inspect.ID, string, judge.Sighting) time.Time {
 	return start.Add(-time.Hour)
 }
 
@@ -116,10 +116,7 @@ func sharedWithWeb4(l *inspect.Lock) {
 	l.Owners = append(l.Owners, inspect.Owner{Token: "web-4", Holds: true})
 }
 
-func seenForAnHour(l *inspect.Lock) {
-	l.HeldSince = start.Add(-time.Hour)
-	l.HeldIsMinimum = true
-}
+func seenForAnHour(l *inspect.Lock) { *l = l.SeenFrom(start.Add(-time.Hour)) }
 
 func onlyPossible(l *inspect.Lock) { l.Flags = append(l.Flags, inspect.Perhaps) }
 

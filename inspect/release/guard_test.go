@@ -17,19 +17,19 @@ func TestExclusionOf(t *testing.T) {
 		change func(*inspect.Lock)
 		want   Reason
 	}{
-		"seen for long": {func(l *inspect.Lock) { l.HeldSince = ago(time.Hour) }, Selected},
+		"seen for long": {func(l *inspect.Lock) { *l = l.SeenFrom(ago(time.Hour)) }, Selected},
 		"estimated":     {func(l *inspect.Lock) { l.EstimatedSince = ago(time.Hour) }, Estimated},
 		"expires soon":  {func(l *inspect.Lock) { l.Expiry.At = now.Add(25 * time.Second) }, Expiring},
 		"renewed": {func(l *inspect.Lock) {
 			l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, ago(time.Second), 10*time.Second
 		}, Renewed},
 		"stopped": {func(l *inspect.Lock) {
-			l.HeldSince = ago(time.Hour)
+			*l = l.SeenFrom(ago(time.Hour))
 			l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, ago(time.Minute), 10*time.Second
 		}, Selected},
 	} {
 		l := &inspect.Lock{
-			State: inspect.Held, Expiry: inspect.Expiry{At: now.Add(time.Hour)}, Owners: []inspect.Owner{{Token: "t", Holds: true}},
+			State: inspect.Held, Expiry: inspect.Expiry{At: now.Add(time.Hour)}, Owners: []inspect.Owner{{Token: unique, Holds: true}},
 			Findings: []inspect.Finding{{ID: evidence.FindingOverdue}},
 		}
 		c.change(l)

@@ -19,7 +19,7 @@ const (
 	Young        // its age is known, and below the limit
 	Recent       // no condition is about its age, but it is as young as a running hold
 	AgeUnproven  // it may be old enough, which a [Watch] can prove
-	ExpiresFirst // it may be old enough, but expires before a Watch could prove that
+	ExpiresFirst // it may be old enough, but expires before a Watch would end
 	Unprovable   // it may be old enough, but a Watch cannot prove that
 	Renewed
 	OwnerRunning  // its holder was seen running during the watch
@@ -32,13 +32,14 @@ const (
 	ChangedInBatch // it needs a guard, and that has seen a write to one of several keys
 	Unguarded      // it needs a guard, and a server does not provide one
 	GuardLost      // it needs a guard, whose connection could not be opened or kept open
+	NoConnection   // it needs a guard, and the limit on connections leaves none for it
 	OverLimit      // it needs a guard, and the list has more than MaxGuardedKeys
 	NumReasons     // not a reason
 )
 
 // WatchCanSettle reports whether a new [Watch] may yet select a lock that was left out for this reason.
 func (r Reason) WatchCanSettle() bool {
-	return r == AgeUnproven || r == ChangedInBatch || r == GuardLost
+	return r == AgeUnproven || r == ChangedInBatch || r == GuardLost || r == NoConnection
 }
 
 // Undecided reports whether the reason is a lack of proof, so that the lock may be as dead as those that are released.
@@ -46,3 +47,6 @@ func (r Reason) Undecided() bool {
 	unproven := []Reason{ExpiresFirst, Unprovable, Estimated, ReportedLimit, Unguarded, OverLimit}
 	return r.WatchCanSettle() || slices.Contains(unproven, r)
 }
+
+// needsProof reports whether the lock is undecided, and will not free itself before a [Watch] could decide it.
+func (r Reason) needsProof() bool { return r.Undecided() && r != ExpiresFirst }

@@ -122,7 +122,7 @@ func TestPollingProvesAnAgeOnlyIfItWouldShowAHandover(t *testing.T) {
 		"a session":                   {with(lock(constant), inPostgres), constant, polled},
 		"a second holder":             {with(lock(unique), sharedWithWeb4), "web-4", 0},
 	} {
-		c.lock.HeldSince = start.Add(-polled)
+		*c.lock = c.lock.SeenFrom(start.Add(-polled))
 		got := ageOfHold(c.lock, c.token, start)
 		if got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)

@@ -13,31 +13,24 @@ type Shortfall struct {
 	HeldFor time.Duration
 	// CanWatch says that a Watch can prove it.
 	CanWatch bool
-	// RerunIn is how much later another run with the saved ages can prove it, or zero if none can.
-	RerunIn time.Duration
 }
 
 // Shortfall takes a lock of the group g, which may be nil, that is left out for a reason. looksOld is false unless
-// some estimate says that it meets the conditions.
+// some estimate says that it meets the conditions, and for a lock that expires before a watch would end.
 func (c Conditions) Shortfall(l *inspect.Lock, g *inspect.Group, why Reason, at time.Time) (s Shortfall, looksOld bool) {
 	since := l.LikelySince()
 	isOldEnough := c.HeldFor == 0 || !since.IsZero() && at.Sub(since) >= c.HeldFor
-	if !c.NeedsAge() || !why.Undecided() || !isOldEnough {
+	if !c.NeedsAge() || !why.needsProof() || !isOldEnough {
 		return s, false
 	}
 	excluded := c.Exclusion(l, g, at)
-	if excluded != Selected && !excluded.Undecided() {
+	if excluded != Selected && !excluded.needsProof() {
 		return s, false
 	}
 
 	s.HeldFor = max(c.HeldFor, c.overdueAge(l, g, at))
-	wait := s.HeldFor - ProvenAge(l, at).AtLeast
-	isProvable := wait <= 0 || provable(l, wait, at) == AgeUnproven
+	isProvable := provable(l, s.HeldFor, at) == AgeUnproven
 	s.CanWatch = isProvable && s.HeldFor > 0 && why != Unprovable && why != Unguarded
-	lacksOnlyTime := why == AgeUnproven || why == Estimated
-	if s.CanWatch && lacksOnlyTime && keepsSavedAge(l, s.HeldFor, at) {
-		s.RerunIn = max(0, wait)
-	}
 	return s, true
 }
 
@@ -51,15 +44,4 @@ func (c Conditions) overdueAge(l *inspect.Lock, g *inspect.Group, at time.Time) 
 		return limit
 	}
 	return (limit + time.Minute - 1).Truncate(time.Minute)
-}
-
-// keepsSavedAge reports whether a later run will know that it sees the same hold. Only a unique token with a TTL shows
-// that whatever clients do. Any other key must be left alone, as it has been for the limit.
-func keepsSavedAge(l *inspect.Lock, limit time.Duration, at time.Time) bool {
-	isLeftAlone := l.UnaccessedFor(at) >= limit
-	plan := planOfHolder(l)
-	if plan.Weak {
-		return isLeftAlone && !l.Expiry.Never && !plan.AgeNeedsGuard()
-	}
-	return isLeftAlone || !l.Expiry.Never
 }

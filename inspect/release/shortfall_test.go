@@ -15,19 +15,18 @@ func TestTheShortfallOfALockThatLooksOldEnough(t *testing.T) {
 		return with(stored{key: "a", token: token, expires: start.Add(ttl)}.read(start), estimated)
 	}
 	renews := func(l *inspect.Lock) { l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, start, time.Minute }
-	either := Shortfall{HeldFor: limit, CanWatch: true, RerunIn: limit}
-	onlyWatch := Shortfall{HeldFor: limit, CanWatch: true}
+	byWatch := Shortfall{HeldFor: limit, CanWatch: true}
 	for name, c := range map[string]struct {
 		lock *inspect.Lock
 		want Shortfall // zero if it does not look old
 	}{
-		"unique":                   {idleForAnHour(replyWithTTL(unique)), either},
-		"unique, with waiters":     {justAccessed(unique, time.Hour), either},
-		"a constant":               {idleForAnHour(replyWithTTL(constant)), onlyWatch},
-		"a library's hash":         {idleForAnHour(redissonReply()), either},
-		"a constant with waiters":  {justAccessed(constant, time.Hour), onlyWatch},
-		"a constant without a TTL": {idleForAnHour(replyWithoutTTL(dialect.Text("a", constant))), onlyWatch},
-		"it expires first":         {justAccessed(unique, limit/2), Shortfall{HeldFor: limit}},
+		"unique":                   {idleForAnHour(replyWithTTL(unique)), byWatch},
+		"unique, with waiters":     {justAccessed(unique, time.Hour), byWatch},
+		"a constant":               {idleForAnHour(replyWithTTL(constant)), byWatch},
+		"a library's hash":         {idleForAnHour(redissonReply()), byWatch},
+		"a constant with waiters":  {justAccessed(constant, time.Hour), byWatch},
+		"a constant without a TTL": {idleForAnHour(replyWithoutTTL(dialect.Text("a", constant))), byWatch},
+		"it expires first":         {lock: justAccessed(unique, limit/2)},
 		"it is renewed":            {lock: with(justAccessed(unique, time.Hour), renews)},
 		"nothing shows its age":    {lock: stored{key: "a", token: unique}.read(start)},
 		"it looks young":           {lock: stored{key: "a", token: unique, idle: limit / 2}.read(start)},

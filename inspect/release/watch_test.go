@@ -28,6 +28,7 @@ func TestHowLongALockIsWatched(t *testing.T) {
 	var noTTL time.Time
 	noExpiry := Conditions{NoExpiry: true, List: true}
 	alone := Conditions{HeldFor: time.Minute}
+	watched := Conditions{HeldFor: time.Minute, List: true, Watches: true}
 	byToken := Conditions{HeldFor: time.Minute, Insists: true}
 	for name, c := range map[string]struct {
 		conditions Conditions
@@ -39,9 +40,9 @@ func TestHowLongALockIsWatched(t *testing.T) {
 	}{
 		"proven":                      {byAge, lock(unique, inAnHour, time.Hour), false, Selected, 0, false},
 		"only idle":                   {byAge, idleForAnHour(replyWithTTL(unique)), false, AgeUnproven, time.Minute, false},
-		"partly proven":               {byAge, lock(unique, noTTL, 20*time.Second), false, AgeUnproven, 40 * time.Second, true},
-		"old, and may be reused":      {byAge, with(lock(unique, noTTL, time.Second), seenForAnHour), false, Selected, maxRenewalWait, true},
-		"unproven, with a TTL":        {byAge, lock(unique, inAnHour, 45*time.Second), false, AgeUnproven, 15 * time.Second, false},
+		"partly proven":               {byAge, lock(unique, noTTL, 20*time.Second), false, AgeUnproven, time.Minute, true},
+		"old, and may be reused":      {byAge, with(lock(unique, noTTL, time.Second), seenForAnHour), false, AgeUnproven, time.Minute, true},
+		"unproven, with a TTL":        {byAge, lock(unique, inAnHour, 45*time.Second), false, AgeUnproven, time.Minute, false},
 		"too short a TTL":             {byAge, lock(unique, start.Add(time.Second), 0), false, Expiring, 0, false},
 		"old, but expires soon":       {byAge, with(lock(unique, start.Add(time.Second), 0), seenForAnHour), false, Expiring, 0, false},
 		"old, and may be renewed":     {byAge, grantedAnHourAgo(unique), false, Selected, maxRenewalWait, false},
@@ -51,7 +52,9 @@ func TestHowLongALockIsWatched(t *testing.T) {
 		"constant with an expiry":     {byAge, lock(constant, inAnHour, time.Hour), false, AgeUnproven, time.Minute, true},
 		"a library's hash":            {byAge, seenAgain(redissonReply(), 3600), false, Selected, 0, false},
 		"constant, expiry unproven":   {byAge, lock(constant, inAnHour, 0), false, AgeUnproven, time.Minute, true},
-		"constant, guarded in time":   {byAge, lock(constant, noTTL, time.Hour), true, Selected, 0, false},
+		"constant, in a dry run":      {byAge, lock(constant, noTTL, time.Hour), true, AgeUnproven, time.Minute, false},
+		"granted, with --watch":       {watched, grantedAnHourAgo(unique), false, AgeUnproven, time.Minute, false},
+		"long seen, with --watch":     {watched, lock(unique, inAnHour, time.Hour), false, AgeUnproven, time.Minute, false},
 		"constant, read unguarded":    {byAge, lock(constant, noTTL, time.Hour), false, AgeUnproven, time.Minute, true},
 		"constant, dated":             {byAge, with(with(lock(constant, noTTL, time.Hour), timestamp), seenForAnHour), false, AgeUnproven, time.Minute, true},
 		"constant, dated in vain":     {byAge, with(lock(constant, noTTL, 0), timestamp), false, AgeUnproven, time.Minute, true},
@@ -210,7 +213,8 @@ func TestKeysStartAgainOnlyWithinLimits(t *testing.T) {
 
 func TestAConstantValueNeedsAGuardOnEachNodeThatHasIt(t *testing.T) {
 	for g, want := range map[*inspect.Guard]Reason{
-		nil: Unguarded, guardOf(judge.WatchRejected, "a"): Unguarded, guardOf(judge.WatchFailed, "a"): GuardLost, guardOf(judge.Watching, "a"): Selected,
+		guardOf(judge.WatchNoConnection, "a"): NoConnection,
+		nil:                                   Unguarded, guardOf(judge.WatchRejected, "a"): Unguarded, guardOf(judge.WatchFailed, "a"): GuardLost, guardOf(judge.Watching, "a"): Selected,
 	} {
 		l := stored{key: "a", token: constant}.read(start)
 		l.Copies = append(l.Copies, inspect.Copy{Node: "n2", Answer: inspect.AnswerUnreachable})
@@ -270,5 +274,18 @@ func TestAGuardFindsAUniqueTokenThatIsReused(t *testing.T) {
 	w.Written(guard(at), map[string]inspect.Change{"reused": inspect.ChangeWritten}, at)
 	if !w.End().Equal(at.Add(time.Minute)) || !slices.Equal(w.Keys(), []string{"dead"}) {
 		t.Errorf("%q are watched until %v", w.Keys(), w.End())
+	}
+}
+
+func TestNoHoldStartsAgainOnceTheReleaseHasUsedItsTime(t *testing.T) {
+	for earlier, want := range map[time.Duration]Reason{4 * time.Minute: Unread, 4*time.Minute + 30*time.Second: ChangedInBatch} {
+		w := Watch{Conditions: byAge, Earlier: earlier}
+		w.Add(stored{key: "a", token: constant}.read(start), nil, start, false, true)
+		g := guardOf(judge.Watching, "a")
+		w.GuardBegan(g, start)
+		w.Written(g, map[string]inspect.Change{"a": inspect.ChangeInBatch}, start.Add(45*time.Second))
+		if reasonOf(&w, "a") != want {
+			t.Errorf("after %v: reason %d", earlier, reasonOf(&w, "a"))
+		}
 	}
 }

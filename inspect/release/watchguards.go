@@ -1,6 +1,7 @@
 package release
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -10,15 +11,17 @@ import (
 
 // The keys of a [Watch] share connections, and a server does not say which of them was written. So the
 // keys of a written batch start again in smaller batches, until each running hold has a connection of
-// its own.
+// its own. Each restart costs up to the whole age, so the holds that look young have their own from the start.
 
 const (
 	// maxConnections bounds those that the guards of a watch keep open to each server.
-	maxConnections = 8 * inspect.MaxGuarded
+	maxConnections = inspect.MaxGuardConnections
 	// safetyConnections may be open on any server for holds that would else be released without a guard.
 	safetyConnections = 3 * inspect.MaxGuarded
 	// maxRestarts is enough to halve the largest batch down to one key.
 	maxRestarts = 12
+	// maxAlone bounds the holds that get a connection of their own from the start.
+	maxAlone = 3 * inspect.MaxGuarded
 )
 
 // guardNeed is what a guard adds to the reads of a hold. The only transition is from guardWanted to guardUnneeded.
@@ -63,6 +66,8 @@ type guarding struct {
 	batch, maxBatch int
 	sharing         int // how many keys share its own connection, fewer than batch for the last
 	restarts        int
+	// isAlone says that its first guard is to give it a connection of its own.
+	isAlone bool
 	// ifUnguarded is its reason if it gets no further guard.
 	ifUnguarded Reason
 }
@@ -80,12 +85,21 @@ func (g *guarding) state() guardState {
 func (h *watched) awaitsGuard() bool { return h.state() == guardAwaited }
 
 // KeysToGuard are the keys for the next guard. Unique tokens get their own, since their release may not use it and
-// would look like a write to the other keys.
+// would look like a write to the other keys. The list is nil if no guard is needed, and empty for a guard that only
+// counts the connections.
 func (w *Watch) KeysToGuard() []string {
+	if w.needsCount() {
+		return []string{}
+	}
 	keys := w.keysOf(func(h *watched) bool { return h.need == guardRequired && h.awaitsGuard() })
 	if keys == nil {
 		keys = w.keysOf((*watched).awaitsGuard)
 	}
+	alone := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !w.holds[key].isAlone })
+	if len(alone) > 0 {
+		return alone[:min(len(alone), inspect.MaxGuarded)]
+	}
+
 	limit := len(keys)
 	for n, key := range keys {
 		if w.holds[key].maxBatch > 0 {
@@ -98,16 +112,64 @@ func (w *Watch) KeysToGuard() []string {
 	return keys
 }
 
+// needsCount reports whether some hold that looks young would share a connection of its first guard.
+func (w *Watch) needsCount() bool {
+	return !w.hasCounted && len(w.keysOf((*watched).awaitsGuard)) > inspect.MaxGuarded && w.youngKeys() != nil
+}
+
+// youngKeys are those of the holds that await a guard and may well be running. An estimate may decide that, since
+// it only assigns connections.
+func (w *Watch) youngKeys() []string {
+	return w.keysOf(func(h *watched) bool {
+		looksOld := !h.estimated.IsZero() && h.since.Sub(h.estimated) >= w.Conditions.HeldFor
+		return h.awaitsGuard() && !looksOld
+	})
+}
+
+// separateYoung takes the guard that has counted the connections, which may be nil. The latest expiry comes first,
+// since that hold is probably the newest.
+func (w *Watch) separateYoung(count *inspect.Guard) {
+	if count == nil {
+		return
+	}
+	w.available = count.FreeConnections
+	room := min(w.connectionLimit(), cmp.Or(count.MaxConnections, maxConnections))
+	for _, need := range []guardNeed{guardRequired, guardWanted} { // each has its own batches
+		room -= min(inspect.MaxGuarded, len(w.keysOf(func(h *watched) bool { return h.need == need })))
+	}
+
+	young := w.youngKeys()
+	slices.SortStableFunc(young, func(a, b string) int {
+		return w.holds[b].first.Expiry.At.Compare(w.holds[a].first.Expiry.At)
+	})
+	for _, key := range young[:min(len(young), maxAlone, max(0, room))] {
+		w.holds[key].isAlone = true
+	}
+}
+
 // GuardBegan takes the guard of those keys, which had begun at a time. It is nil if the store has none.
 func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 	w.skipSleeps(at)
 	keys := w.KeysToGuard()
+	if w.needsCount() {
+		w.separateYoung(g)
+	}
+	w.hasCounted = true // the holds have their connections now
+	if len(keys) == 0 {
+		return
+	}
+
 	batch := (len(keys) + inspect.MaxGuarded - 1) / inspect.MaxGuarded
 	for n, key := range keys {
 		h := w.holds[key]
 		h.guard = g
 		h.batch = batch
 		h.sharing = min(batch, len(keys)-n/batch*batch)
+		h.isAlone = false
+		if g != nil && g.Sharing[key] > 0 {
+			h.batch = g.Sharing[key]
+			h.sharing = h.batch
+		}
 		if h.need == guardRequired {
 			h.since = at
 		}
@@ -119,6 +181,8 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 		case g != nil && !slices.ContainsFunc(plan.Steps, isUnwatched):
 		case h.need == guardWanted:
 			h.stopGuarding(h.ifUnguarded)
+		case g.LacksConnection(plan):
+			h.stopGuarding(NoConnection)
 		case g.FailedOn(plan) != nil:
 			h.stopGuarding(GuardLost)
 		default:
@@ -194,8 +258,6 @@ func (w *Watch) restart(h *watched, now time.Time) {
 	case h.restarts > maxRestarts || !now.Before(w.lastRestart.Add(w.sleptBetween(w.began, now))):
 		h.stopGuarding(h.ifUnguarded)
 	case h.ifUnguarded == Selected:
-	case h.since.IsZero():
-		h.quietUntil = now.Add(w.Conditions.reuseWait())
 	default:
 		h.since = now
 	}

@@ -51,7 +51,7 @@ func watchAmongBusy(keys []string, busy map[string]int, free int) (w *Watch, pea
 		}
 		for next := w.KeysToGuard(); next != nil; next = w.KeysToGuard() {
 			g := guardOf(judge.Watching, next...)
-			for batch := range slices.Chunk(next, (len(next)+inspect.MaxGuarded-1)/inspect.MaxGuarded) {
+			for batch := range slices.Chunk(next, max(1, (len(next)+inspect.MaxGuarded-1)/inspect.MaxGuarded)) {
 				open = append(open, connection{g, batch})
 			}
 			g.FreeConnections = inspect.Maybe[int]{Value: free - len(open), Known: free > 0}
@@ -135,10 +135,51 @@ func TestUniqueTokensGetTheirGuardOnAFullServer(t *testing.T) {
 		w.Add(stored{key: fmt.Sprint(n), token: constant}.read(start), nil, start, false, true)
 	}
 	w.Add(stored{key: "a", token: unique}.read(start), nil, start, false, true)
+	w.GuardBegan(&inspect.Guard{FreeConnections: inspect.Known(18)}, start)
 	g := guardOf(judge.Watching, w.KeysToGuard()...)
 	g.FreeConnections = inspect.Known(2)
 	w.GuardBegan(g, start)
 	if !slices.Equal(w.KeysToGuard(), []string{"a"}) {
 		t.Errorf("the next guard is for %q", w.KeysToGuard())
+	}
+}
+
+func TestHoldsThatLookYoungGetConnectionsOfTheirOwn(t *testing.T) {
+	const old, young = 100, 60
+	for name, c := range map[string]struct {
+		count *inspect.Guard
+		alone int
+	}{
+		"an unknown limit":     {&inspect.Guard{}, maxAlone},
+		"half of the free":     {&inspect.Guard{FreeConnections: inspect.Known(80)}, 40 - inspect.MaxGuarded},
+		"a nearly full server": {&inspect.Guard{FreeConnections: inspect.Known(20)}, 0},
+		"a tunnel":             {&inspect.Guard{MaxConnections: 4}, 0},
+	} {
+		w := Watch{Conditions: byAge}
+		var want, alone []string
+		for n := range old + young {
+			l := stored{key: fmt.Sprint(n), token: constant, expires: start.Add(time.Hour + time.Duration(n)*time.Second)}.read(start)
+			if n < old {
+				l.EstimatedSince = start.Add(-time.Hour)
+			}
+			if n >= old+young-c.alone {
+				want = append(want, l.ID.Key)
+			}
+			w.Add(l, nil, start, false, true)
+		}
+		first := w.KeysToGuard()
+		if first == nil || len(first) > 0 {
+			t.Fatalf("%s: %q are guarded before the count", name, first)
+		}
+		w.GuardBegan(c.count, start)
+		for keys := w.KeysToGuard(); keys != nil; keys = w.KeysToGuard() {
+			if len(keys) <= inspect.MaxGuarded {
+				alone = append(alone, keys...)
+			}
+			w.GuardBegan(guardOf(judge.Watching, keys...), start)
+		}
+		if !slices.Equal(alone, want) || len(w.Keys()) != old+young {
+			t.Errorf("%s: %q are alone, of %d", name, alone, len(w.Keys()))
+		}
 	}
 }

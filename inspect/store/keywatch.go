@@ -44,3 +44,12 @@ var (
 // ErrDemoted is in the error of a release, watched or not, that a former primary has rejected without executing it.
 // Further requests go to the new primary.
 var ErrDemoted = errors.New("the server has become a replica")
+
+// OneSlotError is the error of [KeyWatcher.WatchList] if one connection may watch only the keys of one hash slot.
+type OneSlotError struct {
+	Failure error
+	SlotOf  func(key string) int
+}
+
+func (e *OneSlotError) Error() string { return e.Failure.Error() }
+func (e *OneSlotError) Unwrap() error { return e.Failure }

@@ -12,8 +12,13 @@ import (
 	"dlock/inspect/store"
 )
 
-// MaxGuarded is how many connections one guard opens to each server. Up to so many keys have one each.
-const MaxGuarded = 16
+const (
+	// MaxGuarded is how many connections one guard opens to each server, unless its keys must be grouped by hash slot.
+	// Up to so many keys have one each.
+	MaxGuarded = 16
+	// MaxGuardConnections bounds those of all guards together.
+	MaxGuardConnections = 8 * MaxGuarded
+)
 
 // keyWatch is a key that the server at addr watches.
 type keyWatch struct {
@@ -41,6 +46,7 @@ type guards struct {
 //
 // More keys than it has connections are watched in batches, which should be released in the order of keys.
 // A write to one of them then stops the whole list, as after [judge.Guard.ForList]; see [judge.Plan.Overruling].
+// A guard without keys only counts the free connections.
 func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	if _, can := i.deployment.Layout().Servers[0].(store.KeyWatcher); !can {
 		return nil
@@ -55,10 +61,15 @@ func (i *Inspector) Guard(ctx context.Context, keys ...string) *judge.Guard {
 	})
 
 	var watches guardWatches
-	connections, inBatches := watchLimit(layout)
-	if inBatches && len(keys) > connections {
+	limit, inBatches := watchLimit(layout)
+	g.MaxConnections = limit
+	connections := min(MaxGuarded, cmp.Or(limit, MaxGuarded))
+	switch {
+	case len(keys) == 0:
+		g.FreeConnections = freeConnections(ctx, layout.Servers)
+	case inBatches && len(keys) > connections:
 		watches.list = i.watchList(ctx, layout, keys, connections, g)
-	} else {
+	default:
 		watches.keys = i.watchEach(ctx, layout, keys[:min(len(keys), connections)], g)
 		if len(keys) > 1 {
 			watches.list = listOfEach(watches.keys)
@@ -95,15 +106,17 @@ func (gs *guards) listToQuery(g *judge.Guard) *watchedList {
 	return watches.list
 }
 
-// watchLimit is how many connections a guard can open to every server, and whether they can watch several keys each.
+// watchLimit is [judge.Guard.MaxConnections], and whether those can watch several keys each.
 func watchLimit(layout *store.Layout) (connections int, inBatches bool) {
-	connections = MaxGuarded
 	for _, server := range layout.Servers {
 		watcher, can := server.(store.KeyWatcher)
 		if !can {
-			return MaxGuarded, false
+			return 0, false
 		}
-		connections = min(connections, cmp.Or(watcher.MaxWatches(), connections))
+		limit := watcher.MaxWatches()
+		if limit > 0 {
+			connections = min(limit, cmp.Or(connections, limit))
+		}
 	}
 	return connections, true
 }

@@ -27,11 +27,11 @@ type watchedList struct {
 	checked, stopped int
 }
 
-// watchedBatch is consecutive keys of a list.
+// watchedBatch is consecutive keys of a list, or of one hash slot.
 type watchedBatch struct {
 	watches map[string]store.ListWatch // by node
 	ends    []context.CancelFunc       // close their connections
-	// alone says that it is one key with its own connections, whose release is a transaction.
+	// alone says that it is one key with its own connections.
 	alone   bool
 	written bool
 	// admitted is watchedList.addrs as of the batch's last check, after which dlock writes its keys. It is nil before.
@@ -69,13 +69,36 @@ func listOfEach(watches map[judge.NodeKey]keyWatch) *watchedList {
 	return l
 }
 
-// watchList opens at most so many connections to each server, and enters the keys' states in g.
+// watchList opens so many connections to each server, or more for a server that needs one for each hash slot. It
+// enters the keys' states in g.
 func (i *Inspector) watchList(
 	ctx context.Context, layout *store.Layout, keys []string, connections int, g *judge.Guard,
 ) *watchedList {
-	l := &watchedList{batchOf: make(map[string]*watchedBatch, len(keys)), addrs: make(map[string]string)}
+	size := (len(keys) + connections - 1) / connections
+	l, oneSlot := i.watchBatches(ctx, layout, slices.Collect(slices.Chunk(keys, size)), g)
+	if oneSlot != nil {
+		for _, b := range l.batchOf {
+			b.close()
+		}
+		l = i.watchBySlot(ctx, layout, batchesBySlot(keys, size, oneSlot.SlotOf), g)
+	}
+
+	// Any other server may be down.
+	watching := slices.DeleteFunc(slices.Clone(layout.Servers), func(server store.Server) bool {
+		_, isWatching := l.addrs[server.Describe().Name]
+		return !isWatching
+	})
+	g.FreeConnections = freeConnections(ctx, watching)
+	return l
+}
+
+// watchBatches opens a connection for each batch and server. oneSlot is a rejection of a batch's hash slots, or nil.
+func (i *Inspector) watchBatches(
+	ctx context.Context, layout *store.Layout, batches [][]string, g *judge.Guard,
+) (l *watchedList, oneSlot *store.OneSlotError) {
+	l = &watchedList{batchOf: make(map[string]*watchedBatch, len(g.Requested)), addrs: make(map[string]string)}
 	requests := make([][]*watchRequest, len(layout.Servers))
-	for some := range slices.Chunk(keys, (len(keys)+connections-1)/connections) {
+	for _, some := range batches {
 		b := &watchedBatch{watches: make(map[string]store.ListWatch)}
 		for _, key := range some {
 			l.batchOf[key] = b
@@ -92,30 +115,15 @@ func (i *Inspector) watchList(
 	opener := watchOpener{inspector: i}
 	var opening sync.WaitGroup
 	for n, server := range layout.Servers {
-		opening.Go(func() {
-			opener.open(ctx, server, requests[n], enterState(g, &l.mu, server.Describe().Name))
-			l.noteFreeConnections(ctx, server, g)
-		})
+		opening.Go(func() { opener.open(ctx, server, requests[n], enterState(g, &l.mu, server.Describe().Name)) })
 	}
 	opening.Wait()
-	return l
-}
-
-// noteFreeConnections asks only a server that has accepted a watch, since any other may be down.
-func (l *watchedList) noteFreeConnections(ctx context.Context, server store.Server, g *judge.Guard) {
-	name := server.Describe().Name
-	l.mu.Lock()
-	_, isWatching := l.addrs[name]
-	l.mu.Unlock()
-	if !isWatching {
-		return
+	for _, r := range slices.Concat(requests...) {
+		if errors.As(r.err, &oneSlot) {
+			break
+		}
 	}
-	free := server.(store.KeyWatcher).FreeConnections(ctx)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if free.Known && (!g.FreeConnections.Known || free.Value < g.FreeConnections.Value) {
-		g.FreeConnections = free
-	}
+	return l, oneSlot
 }
 
 func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.Server, keys []string) error {

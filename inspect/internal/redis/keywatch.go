@@ -70,6 +70,9 @@ func (p *probe) WatchList(ctx context.Context, keys []string) (store.ListWatch, 
 		return nil, failure(p.broken)
 	}
 	conn, err := p.node.WatchKeys(ctx, keys)
+	if redis.HasErrorPrefix(err, "CROSSSLOT") { // as on ElastiCache Serverless
+		return nil, &store.OneSlotError{Failure: failure(err), SlotOf: node.Slot}
+	}
 	if err != nil {
 		return nil, failure(err)
 	}

@@ -176,14 +176,6 @@ func (a Age) ProvenOrEstimated(proven Age) text.Safe {
 	return a.Phrase() + onlyIf(a.IsKnown(), " (estimated)")
 }
 
-// OfSeveralHolds is [Age.ProvenOrEstimated] for a value that polls cannot tell from that of the next holder.
-func (a Age) OfSeveralHolds() text.Safe {
-	if a.IsKnown() && a.Estimated.IsZero() {
-		return a.Phrase() + ", possibly by several holders in turn"
-	}
-	return a.ProvenOrEstimated(Age{})
-}
-
 // basis names what the estimate rests on.
 func (a Age) basis() text.Safe {
 	if a.IsFromIdleTime {

@@ -29,14 +29,13 @@ func printedWatch(t *testing.T, e harness.Result) []string {
 func TestAnIdleTimePermitsNoReleaseByAge(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		value    string
-		ttl      time.Duration
-		canRerun bool
+		value string
+		ttl   time.Duration
 	}{
-		"unique":               {harness.UniqueToken, 5 * time.Hour, true},
-		"unique without a TTL": {harness.UniqueToken, 0, true},
-		"a name":               {"web-3:4711", 5 * time.Hour, false},
-		"a name without a TTL": {"web-3:4711", 0, false},
+		"unique":               {harness.UniqueToken, 5 * time.Hour},
+		"unique without a TTL": {harness.UniqueToken, 0},
+		"a name":               {"web-3:4711", 5 * time.Hour},
+		"a name without a TTL": {"web-3:4711", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -46,7 +45,7 @@ func TestAnIdleTimePermitsNoReleaseByAge(t *testing.T) {
 				s.SetIdle("lock:a", c.value, c.ttl)
 				e := s.Run(strings.Fields("release --if-held-for 1h " + selection)...)
 				harness.WantPrinted(t, e, exit.Incomplete, "kept 1 lock that looks old enough.*--if-held-for 1h --watch")
-				if strings.Contains(e.Err, "repeat this command") != c.canRerun || s.Stored(1, "lock:a") == "" {
+				if s.Stored(1, "lock:a") == "" {
 					t.Errorf("%s: %+v", selection, e)
 				}
 			}
@@ -59,9 +58,9 @@ func TestTheSecondRunByAgeFreesAUniqueValue(t *testing.T) {
 	s := harness.NewSite(t, lab.Process, 1)
 	s.SetIdle("lock:a", harness.UniqueToken, 5*time.Hour)
 	cleanup := strings.Fields("release --match lock:* --if-held-for 1h --yes")
-	harness.WantPrinted(t, s.Run(cleanup...), exit.Incomplete, "is kept until then")
+	harness.WantPrinted(t, s.Run(cleanup...), exit.Incomplete, "kept 1 lock")
 	// The first run may have reset the idle time, and the lock must still look old.
-	harness.WantPrinted(t, s.Run(cleanup...), exit.Incomplete, `repeat this command in [^,]*\n`)
+	harness.WantPrinted(t, s.Run(cleanup...), exit.Incomplete, "kept 1 lock")
 	s.Backdate(0)
 	harness.WantPrinted(t, s.Run(cleanup...), exit.OK, "lock:a: released")
 	harness.WantCode(t, s.Run(cleanup...), exit.NotThere)
@@ -81,7 +80,6 @@ func TestNoSecondRunByAgeFreesAConstantString(t *testing.T) {
 		s.SetSeen("lock:a", "locked", 5*time.Hour)
 		e := s.Run(strings.Fields("release " + selection)...)
 		harness.WantPrinted(t, e, exit.Incomplete, "--if-held-for 1h --watch")
-		harness.WantUnsaid(t, e, "repeat this command")
 		if s.Stored(1, "lock:a") == "" {
 			t.Errorf("%s has released it", selection)
 		}
@@ -120,15 +118,34 @@ func TestThePrintedWatchByAgeFreesTheLock(t *testing.T) {
 	}
 }
 
-func TestAnOldLookingLockThatExpiresBeforeAWatchByAgeGetsNoCommand(t *testing.T) {
+func TestALockThatExpiresBeforeAWatchByAgeIsNamedAndIsNoFailure(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
-	for _, selection := range []string{"--match lock:* --yes", "lock:a"} {
+	for _, selection := range []string{"--match lock:* --yes", "--match lock:* --yes --watch", "lock:a", "lock:a --watch"} {
 		s.SetIdle("lock:a", harness.UniqueToken, 10*time.Minute)
 		e := s.Run(strings.Fields("release --if-held-for 1h " + selection)...)
-		harness.WantPrinted(t, e, exit.Incomplete, "a watch cannot give that proof")
-		harness.WantUnsaid(t, e, "repeat this command")
+		harness.WantCode(t, e, exit.NotThere)
+		harness.WantOnEitherStream(t, e, "lock:a", "expires by itself")
+		harness.WantUnsaid(t, e, "--watch")
 	}
+}
+
+func TestAnOverdueLockThatExpiresFirstGetsNoAdviceToWatch(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.SetIdle("lock:a", harness.UniqueToken, 10*time.Minute)
+	e := s.Run(strings.Fields("release --match lock:* --if-overdue --max-hold lock:*=1h --yes")...)
+	harness.WantPrinted(t, e, exit.NotThere, "expires by itself")
+	harness.WantUnsaid(t, e, "--watch")
+}
+
+func TestAPromptGivesANewHoldOfAConstantNoSavedAge(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	s.SetSeen("lock:a", "1", 0)
+	s.Send("DEL lock:a;SETNX lock:a 1")
+	e := prompted(t, s.Env(), []string{"release", "lock:a"}, func() bool { return false })
+	harness.WantText(t, e, "age not proven")
 }
 
 func TestAPromptShowsTheAgeThatIsNotProven(t *testing.T) {

@@ -22,6 +22,7 @@ type attempt struct {
 	Executed, MayBeData, NoSuchKey bool
 	isExplained                    bool           // the list gives the reason in Detail once for all its locks
 	unmet                          release.Reason // the condition that its first read did not meet
+	watchNote                      text.Safe      // for its row, if a watch has proven its age
 	ExitCode                       int
 	Holder                         holder.Answer
 	AuditErr                       error

@@ -20,7 +20,7 @@ type promptEvidence struct {
 
 // describe leaves the attempt unchanged.
 func (e promptEvidence) describe(f *cmdutil.Factory, a *attempt, now time.Time) cmdutil.Recalled {
-	l := *a.Before
+	l := a.Before.WithoutEarlierHolders(now)
 	if e.state == nil || a.Plan.Raw() != nil {
 		return cmdutil.Recalled{Lock: &l}
 	}

@@ -13,8 +13,8 @@ that is renewed; seeing that can take 30s. Releases go to the audit log.
 In a script, a --token that every holder may store, such as 1, also needs
 --hold expires:TIME, --yes or --force.
 
-Only what dlock has seen on this machine proves an age, or the time in its own
-locks. An idle time does not, so add --watch to --if-held-for.
+Give --if-held-for with --watch. Without it, most ages are not proven, and a
+job that renews less often than every 30s can lose its lock.
 
 Exit codes:
   0  released, even if a waiter has the lock now; or --dry-run would send it

@@ -25,17 +25,15 @@ type unprovenLocks struct {
 
 // shortfalls sums up the [release.Shortfall] of some locks.
 type shortfalls struct {
-	locks, forWatch, forRerun int
-	heldFor, rerunIn          time.Duration // the longest
-	namedKeys                 []string      // those of forWatch, unless a search has found them
+	locks, forWatch int
+	heldFor         time.Duration // the longest
+	namedKeys       []string      // those of forWatch, unless a search has found them
 }
 
 func (s shortfalls) plus(o shortfalls) shortfalls {
 	s.locks += o.locks
 	s.forWatch += o.forWatch
-	s.forRerun += o.forRerun
 	s.heldFor = max(s.heldFor, o.heldFor)
-	s.rerunIn = max(s.rerunIn, o.rerunIn)
 	s.namedKeys = append(s.namedKeys, o.namedKeys...)
 	return s
 }
@@ -57,16 +55,13 @@ func (u *unprovenLocks) add(l *inspect.Lock, why release.Reason) bool {
 		return false
 	}
 
-	one := shortfalls{locks: 1, rerunIn: s.RerunIn}
+	one := shortfalls{locks: 1}
 	if s.CanWatch {
 		one.forWatch = 1
 		one.heldFor = s.HeldFor
 	}
 	if s.CanWatch && !r.isSearch() {
 		one.namedKeys = []string{l.ID.Key}
-	}
-	if s.RerunIn > 0 {
-		one.forRerun = 1
 	}
 	if why.WatchCanSettle() {
 		u.pending = u.pending.plus(one)
@@ -83,15 +78,9 @@ func (r *releaser) reportUnproven() int {
 		return exit.OK
 	}
 	r.f.Warnf("kept %s old enough, for lack of proof", words.Plural(all.locks, "lock that looks", "locks that look"))
-	if all.forWatch == 0 {
-		r.f.Warnf("a watch cannot give that proof; check the holder with dlock why KEY, and release the lock by its key")
-		return exit.Incomplete
-	}
-
-	heading := "To watch for up to " + text.Exact(all.heldFor) + ", and release what stays unchanged, run:"
-	printCommands(r.f, heading, []text.Safe{r.watchCommand(all)})
-	if all.forRerun > 0 && r.keepsAges() {
-		r.f.Warnf("%s", r.rerunAdvice(all))
+	if all.forWatch > 0 { // the reason for any other lock has come with its own advice
+		heading := "To watch for " + text.Exact(all.heldFor) + ", and release what stays unchanged, run:"
+		printCommands(r.f, heading, []text.Safe{r.watchCommand(all)})
 	}
 	return exit.Incomplete
 }
@@ -109,21 +98,4 @@ func (o options) watchCommand(s shortfalls) text.Safe {
 		more = append(more, "--yes")
 	}
 	return o.command(s.namedKeys, more...)
-}
-
-// keepsAges reports whether this run's sightings are saved in a folder that is meant to last.
-func (r *releaser) keepsAges() bool {
-	state := r.nodes.State
-	return state != nil && r.f.AgesDir() == r.f.Settings.StateDir && state.Save() == nil
-}
-
-func (r *releaser) rerunAdvice(s shortfalls) text.Safe {
-	advice := "or repeat this command in " + text.Seconds(text.RoundUp(s.rerunIn, time.Second))
-	if s.forRerun < s.locks {
-		advice += ", which can prove the age of " + text.Count(s.forRerun) + " of them"
-	}
-	if r.nodes.State.IsFirstRun() { // a job with a new home each time looks the same
-		advice += ", if " + text.Argument(r.f.AgesDir()) + " is kept until then"
-	}
-	return advice
 }

@@ -11,11 +11,10 @@ import (
 func TestAMarkForBeingOverdueDoesNotPassToTheNextHold(t *testing.T) {
 	now := time.Now()
 	holdOf := func(key string, findings ...inspect.Finding) *inspect.Lock {
-		return &inspect.Lock{
+		return new(inspect.Lock{
 			ID: inspect.ID{Key: key}, State: inspect.Held, Expiry: inspect.Expiry{At: now.Add(time.Hour)},
 			Owners: []inspect.Owner{{Token: "5d02c1f0-8a55-4c8e-9f0e-0b7c6f1be8aa", Holds: true}}, Findings: findings,
-			HeldSince: now.Add(-time.Hour),
-		}
+		}.SeenFrom(now.Add(-time.Hour)))
 	}
 	overdue := inspect.Finding{ID: evidence.FindingOverdue}
 	s := &inspect.Snapshot{At: now, Locks: []*inspect.Lock{holdOf("stuck", overdue), holdOf("taken", overdue), holdOf("by hand")}}

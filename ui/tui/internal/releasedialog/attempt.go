@@ -333,9 +333,7 @@ func (t *attempt) age(b words.Briefing) text.Safe {
 	if lockinfo.SoleToken(&t.history) == t.token {
 		shown.EstimatedSince = t.history.EstimatedSince
 	}
-	if t.Plan.NeedsGuard() {
-		return lockdesc.AgeOf(&shown, b.Now).OfSeveralHolds()
-	}
+	shown = shown.WithoutEarlierHolders(b.Snapshot.At)
 	return lockdesc.AgeOf(&shown, b.Now).ProvenOrEstimated(lockdesc.AgeOf(&proven, b.Now))
 }
 

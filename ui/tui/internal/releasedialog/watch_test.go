@@ -62,7 +62,7 @@ func (r *watchRig) locks() (locks []*inspect.Lock) {
 			Copies: []inspect.Copy{{Node: "n1", SampledAt: r.now, Answer: inspect.AnswerHeld, Token: s.token, HasToken: true, Expiry: expiry, Type: "string"}},
 		}
 		if s.idle > 0 {
-			l.HeldSince, l.HeldIsMinimum = tuitest.Now.Add(-s.idle), true
+			*l = l.SeenFrom(tuitest.Now.Add(-s.idle))
 		}
 		if s.adjust != nil {
 			s.adjust(l)
@@ -207,10 +207,13 @@ func TestTheRestCanBeWatchedIfNoProvenLockIsLeft(t *testing.T) {
 
 func TestWhatAReleaseByAgeLeavesOut(t *testing.T) {
 	for says, adjust := range map[string]func(*inspect.Lock){
-		"it may be data":          func(l *inspect.Lock) { l.Flags = []inspect.Flag{inspect.Perhaps} },
-		"could not be read":       func(l *inspect.Lock) { l.State = inspect.Unknown },
-		"released or written":     func(l *inspect.Lock) { l.State = inspect.Expired },
-		"not been held for that":  func(l *inspect.Lock) { l.HeldSince = tuitest.Now },
+		"it may be data":      func(l *inspect.Lock) { l.Flags = []inspect.Flag{inspect.Perhaps} },
+		"could not be read":   func(l *inspect.Lock) { l.State = inspect.Unknown },
+		"released or written": func(l *inspect.Lock) { l.State = inspect.Expired },
+		"not been held for that": func(l *inspect.Lock) {
+			*l = l.SeenFrom(tuitest.Now)
+			l.HeldIsMinimum = false
+		},
 		"its holder renews it":    func(l *inspect.Lock) { l.Renewals, l.LastRenewal, l.RenewalPeriod = 2, tuitest.Now, time.Minute },
 		"expires within a minute": func(l *inspect.Lock) { l.Expiry.At = tuitest.Now.Add(time.Second) },
 		"left out 1 lock":         func(l *inspect.Lock) { l.Owners = append(l.Owners, inspect.Owner{Token: "2", Holds: true}) },
@@ -361,7 +364,7 @@ func TestAnOwnerThatIsKnownToRenewNeedsNoWatch(t *testing.T) {
 func TestAnOldLockThatMayBeInUseIsNotListedAtOnce(t *testing.T) {
 	r := newWatchRig(t, map[string]storedLock{
 		"old": oldLock, "constant": {token: "1", idle: time.Hour}, "expiring": {token: uniqueToken, ttl: 20 * time.Second, adjust: func(l *inspect.Lock) {
-			l.HeldSince = tuitest.Now.Add(-time.Hour)
+			*l = l.SeenFrom(tuitest.Now.Add(-time.Hour))
 		}},
 	})
 	r.perform(r.byAge())

@@ -63,8 +63,11 @@ func LockOf(key, answers string, state inspect.State, ttl time.Duration, flags .
 	l := inspect.Lock{
 		ID: inspect.ID{Key: key}, Resource: key, Library: "dlock", Kind: "mutex", Type: "string",
 		State: state, Flags: flags, Expiry: ExpiresIn(ttl), FullTTL: 30 * time.Second,
-		HeldSince: Ago(17700 * time.Millisecond), Votes: inspect.Votes{Need: len(answers)/2 + 1, Of: len(answers)},
+		Votes: inspect.Votes{Need: len(answers)/2 + 1, Of: len(answers)},
 	}
+	l = l.SeenFrom(Ago(24 * time.Hour)) // so that any age which a test gives it is proven
+	l.HeldSince = Ago(17700 * time.Millisecond)
+	l.HeldIsMinimum = false
 	a := inspect.Owner{
 		Token:  TokenA,
 		Name:   "worker-7f9c:4411",

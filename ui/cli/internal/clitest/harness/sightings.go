@@ -24,7 +24,7 @@ func (s *Site) SaveSightings(url string, seenFor time.Duration, keys ...string) 
 
 	ages := agecache.Open(s.State, []string{strings.TrimPrefix(url, "redis://")}, time.Now)
 	for _, l := range read.Locks {
-		ages.Record(read.At, []*inspect.Lock{new(l.WatchedSince(read.At.Add(-seenFor)))})
+		ages.Record(read.At, []*inspect.Lock{new(l.SeenFrom(read.At.Add(-seenFor)))})
 	}
 	if err := ages.Save(); err != nil {
 		s.T.Fatal(err)
