@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http/httptrace"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -20,8 +21,9 @@ const (
 
 // overlappingDials makes one connection. Only the goroutine that calls run uses its fields.
 type overlappingDials struct {
-	dial  func(context.Context) (net.Conn, error)
-	limit time.Duration // of each dial
+	dial          func(context.Context) (net.Conn, error)
+	limit         time.Duration // of each dial
+	asksSentinels bool          // for the address, before each dial
 
 	inFlight []*dialAttempt // oldest first, until they have returned
 	chosen   *dialAttempt   // the first that has connected, which alone goes on to TLS
@@ -33,6 +35,7 @@ type overlappingDials struct {
 type dialAttempt struct {
 	cancel      context.CancelFunc
 	isAbandoned bool
+	hasAddress  atomic.Bool
 }
 
 func (a *dialAttempt) abandon() {
@@ -55,9 +58,10 @@ func (n *Node) dialOverlapping(ctx context.Context, o *redis.Options, isUrgent f
 	d := overlappingDials{
 		dial: func(ctx context.Context) (net.Conn, error) { return o.Dialer(ctx, o.Network, o.Addr) },
 		// The dialer of a failover client asks the sentinels first.
-		limit:     2*n.options.DialTimeout + n.timeout,
-		connected: make(chan *dialAttempt),
-		returned:  make(chan dialResult),
+		limit:         2*n.options.DialTimeout + n.timeout,
+		asksSentinels: n.topology == Sentinel,
+		connected:     make(chan *dialAttempt),
+		returned:      make(chan dialResult),
 	}
 	return d.run(ctx, isUrgent)
 }
@@ -74,7 +78,7 @@ func (d *overlappingDials) run(ctx context.Context, isUrgent func() bool) (net.C
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-tick.C:
-			if d.chosen == nil && len(d.inFlight) < maxDials && isUrgent() {
+			if d.mayBegin() && isUrgent() {
 				d.begin(ctx)
 			}
 		case a := <-d.connected:
@@ -89,6 +93,14 @@ func (d *overlappingDials) run(ctx context.Context, isUrgent func() bool) (net.C
 			}
 		}
 	}
+}
+
+// mayBegin allows only one lookup at a time. go-redis queues them, and one that is canceled in that queue closes the
+// subscription that an earlier one has made. The client would then miss the next failover, and stay on the old primary.
+func (d *overlappingDials) mayBegin() bool {
+	lacksAddress := func(a *dialAttempt) bool { return !a.hasAddress.Load() }
+	isLookingUp := d.asksSentinels && slices.ContainsFunc(d.inFlight, lacksAddress)
+	return d.chosen == nil && len(d.inFlight) < maxDials && !isLookingUp
 }
 
 // isFinal reports whether a dial's result is that of all. A reply, such as a sentinel's error, is the caller's to judge.
@@ -124,12 +136,15 @@ func (d *overlappingDials) begin(all context.Context) {
 		d.inFlight[1].abandon()
 	}
 
-	// A dialer includes TLS, and may be the program's. Through this hook, net.Dialer reports the connection before that.
-	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, _ string, err error) {
-		if err == nil {
-			d.reportConnected(ctx, a)
-		}
-	}})
+	// A dialer includes TLS, and may be the program's. Through these hooks, net.Dialer reports the connection before that.
+	traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		ConnectStart: func(_, _ string) { a.hasAddress.Store(true) },
+		ConnectDone: func(_, _ string, err error) {
+			if err == nil {
+				d.reportConnected(ctx, a)
+			}
+		},
+	})
 	go func() {
 		defer cancel()
 		conn, err := d.dial(traced)

@@ -102,6 +102,34 @@ func TestDialsOverlapUntilOneConnects(t *testing.T) {
 	}
 }
 
+func TestOnlyOneDialAsksTheSentinelsAtATime(t *testing.T) {
+	const ms = time.Millisecond
+	for lookup, want := range map[time.Duration]time.Duration{ms: 2102 * ms, 250 * ms: 2051 * ms, 2500 * ms: 2501 * ms} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			link := &droppingLink{back: began.Add(2020 * ms), roundTrip: ms}
+			var sentinels droppingLink // only counts
+			dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
+				sentinels.count(1, 0)
+				time.Sleep(lookup)
+				sentinels.count(-1, 0)
+				httptrace.ContextClientTrace(ctx).ConnectStart(network, addr)
+				return link.dial(ctx, network, addr)
+			}
+			n := dialingNode(Options{})
+			n.topology = Sentinel
+			_, err := n.dialOverlapping(t.Context(), &redis.Options{Dialer: dial}, always)
+			connected := time.Since(began) - 2*link.roundTrip
+			time.Sleep(lookup) // for the other lookups, which heed no context
+			synctest.Wait()
+
+			if err != nil || connected != want || sentinels.most != 1 {
+				t.Errorf("lookups of %v: %v, connected after %v, at most %d at a time", lookup, err, connected, sentinels.most)
+			}
+		})
+	}
+}
+
 func TestARejectionEndsAllDials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full := func(context.Context, string, string) (net.Conn, error) {
