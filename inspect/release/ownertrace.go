@@ -27,6 +27,8 @@ type OwnerTrace struct {
 	script *OwnerCommand
 	// uses has the keys of all the owner's holds, and no others.
 	uses map[string]keyUse
+	// byOperator has what forced releases and their undos have done to the owner's holds.
+	byOperator map[keyChange]bool
 }
 
 // keyUse is the most that a trace has seen done to a key.
@@ -53,6 +55,7 @@ func (w *Watch) Trace(otherNames ...string) *OwnerTrace {
 	})
 	slices.Sort(names)
 	t := &OwnerTrace{names: slices.Compact(names), uses: make(map[string]keyUse, len(w.owner.locks))}
+	t.byOperator = make(map[keyChange]bool)
 	for key, owned := range w.owner.locks {
 		t.db = owned.first.ID.DB
 		t.uses[key] = unused
@@ -64,7 +67,11 @@ func (w *Watch) Trace(otherNames ...string) *OwnerTrace {
 // Add takes the output of MONITOR.
 func (t *OwnerTrace) Add(sample string) {
 	for c := range trace.SentCommands(sample) {
-		if c.DB == t.db && !c.ByOperator {
+		switch {
+		case c.DB != t.db:
+		case c.ByOperator:
+			t.addOperatorCommand(c)
+		default:
 			t.addCommand(c)
 		}
 	}
@@ -98,6 +105,23 @@ func (t *OwnerTrace) addCommand(c trace.SentCommand) {
 			t.first = ownerCommand(c, key, c.Values[named])
 		case key == c.Keys[0] && passesTokenToScript(c, c.Values[named]):
 			t.script = ownerCommand(c, key, c.Values[named])
+		}
+	}
+}
+
+// addOperatorCommand takes a command of a script, which runs only if the release or the undo succeeds.
+func (t *OwnerTrace) addOperatorCommand(c trace.SentCommand) {
+	restores := slices.Contains(storesHolder, c.Name) && slices.ContainsFunc(c.Values, t.isInValue)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, key := range c.Keys {
+		_, isHeld := t.uses[key]
+		switch {
+		case restores:
+			t.byOperator[keyChange{holdBegan, strings.Clone(key)}] = true
+		case isHeld && changesHold(c):
+			t.byOperator[keyChange{holdEnded, strings.Clone(key)}] = true
+			t.byOperator[keyChange{kind: anyHoldEnded}] = true
 		}
 	}
 }
@@ -144,6 +168,7 @@ func hasOption(c trace.SentCommand, option string) bool {
 
 var (
 	endsOrRenews = strings.Fields("del unlink delex delifeq expire pexpire expireat pexpireat getex")
+	storesHolder = strings.Fields("set hset zadd sadd")
 	writesHolder = strings.Fields("set setex psetex getset hset hdel hincrby zadd zrem sadd srem")
 )
 
@@ -169,6 +194,7 @@ func (w *Watch) NoteTrace() (hasSamples bool) {
 	if t == nil {
 		return false
 	}
+	w.owner.dropExplained()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	w.owner.command = t.first

@@ -212,7 +212,7 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 	again := make(map[*watched]inspect.Change)
 	isExplained := false
 	for key, change := range changes {
-		w.owner.noteWrite(key, change)
+		w.owner.noteWrite(key, change, now)
 		h := w.holds[key]
 		if h == nil || h.guard != g {
 			continue

@@ -58,7 +58,7 @@ func (d *releaseDialog) renderOwner(sc *screen.Context, p *draw.Page) {
 	isBeforeRelease := d.step == releaseWatching || d.step == releaseConfirming && d.count() > 0
 	switch {
 	case d.owner == nil:
-	case d.owner.OwnerIsRunning():
+	case d.owner.OwnerIsRunning() && !d.owner.OwnerIsInDoubt():
 		p.Text(sc.Weak, words.OwnerRunning)
 		if d.owner.OwnerCommand() != nil {
 			p.Text(sc.Plain, words.OwnerCommand(d.owner.OwnerCommand()))
