@@ -47,7 +47,8 @@ func (a *App) leaveRow(id inspect.ID) {
 	a.locks.MovedAt = a.now
 	a.move(draw.Down)
 	selected, _ := a.locks.Selected()
-	isLastRow := selected == id && a.focused() == a
+	isInSameDeployment := a.fleet == nil || a.fleet.focus == a
+	isLastRow := selected == id && isInSameDeployment
 	if isLastRow {
 		a.move(draw.Up)
 	}

@@ -56,6 +56,38 @@ func TestTheCursorStaysNearAClearedRow(t *testing.T) {
 	}
 }
 
+func TestTheRowAfterAClearedOneMayBeAnotherDeployments(t *testing.T) {
+	withLocks := func(keys ...string) inspect.Snapshot {
+		snap := sampledLock(nil)
+		held := *snap.Locks[0]
+		snap.Locks = nil
+		for _, key := range keys {
+			l := held
+			l.ID.Key = key
+			l.Resource = key
+			if key == "lock:c" {
+				l.State = inspect.Expired
+				l.GoneAt = ago(time.Second)
+				l.History = []inspect.Event{{At: l.GoneAt, Kind: inspect.Released, Key: key, Reason: &inspect.Reason{Cause: judge.CauseLost}}}
+			}
+			snap.Locks = append(snap.Locks, &l)
+		}
+		return snap
+	}
+	s, _ := together(
+		foldedScreen(t, 120, 36, Config{}, withLocks("lock:a", "lock:c", "lock:e")),
+		foldedScreen(t, 120, 36, Config{}, withLocks("lock:b", "lock:d")))
+	s.press("L", "g", "j", "j")
+	if s.app.subject().ID.Key != "lock:c" {
+		t.Fatal(s.view())
+	}
+	s.press("c")
+	s.mustShow("cleared")
+	if s.app.subject().ID.Key != "lock:d" {
+		t.Error(s.view())
+	}
+}
+
 func TestLowNodeFindingsHaveNoHint(t *testing.T) {
 	s, snap := newScreen(t, 120, 36, plain, Config{}), sampledLock(nil)
 	found := func(severity inspect.Severity) inspect.Snapshot {

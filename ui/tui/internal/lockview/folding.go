@@ -69,9 +69,10 @@ func (f *folder) chooseFolded(foldable []*group, o *Arrangement) (rows []*GroupR
 			g.crowdedAt = time.Time{}
 		}
 
-		g.folded = o.folding == FoldAll || f.isRecent(g.shortAt)
-		g.foldsProblems = g.folded || f.isRecent(g.crowdedAt)
 		g.decideQuiet(f.isRecent(g.shortAt))
+		wantsOneRow := o.folding == FoldAll || f.isRecent(g.shortAt)
+		g.folded = wantsOneRow && !g.isQuiet // the last row must not hide a lock that is in use
+		g.foldsProblems = wantsOneRow || f.isRecent(g.crowdedAt)
 		if g.folded || g.isQuiet {
 			rows = append(rows, g.row)
 		}

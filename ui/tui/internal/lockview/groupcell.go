@@ -60,6 +60,8 @@ func (g *GroupRow) afterSize(sc *screen.Context) text.Safe {
 	switch {
 	case g.suspects > 0:
 		return " + " + text.Count(g.suspects) + " " + noteSuspect
+	case g.isQuiet && g.possible > 0: // they may be nearly all of its keys
+		return " + " + text.Count(g.possible) + " possible"
 	case g.isQuiet && g.longHeld > 0: // the header counts them
 		return ", " + text.Count(g.longHeld) + " " + words.StatusWord(inspect.Status{Name: inspect.StatusLongHeld})
 	case rate > 0:

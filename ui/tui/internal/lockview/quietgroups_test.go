@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/evidence"
 	"dlock/ui/tui/internal/filter"
 	"dlock/ui/tui/internal/tuitest"
 )
@@ -96,6 +97,40 @@ func TestAProblemOrAWaiterKeepsItsRowInAQuietGroup(t *testing.T) {
 	}
 	if v.groups[0].held != 58 || v.InQuietGroup(keys[10]) || v.InQuietGroup(keys[20]) {
 		t.Errorf("the group stands for %d keys", v.groups[0].held)
+	}
+}
+
+func TestARenewedLockKeepsItsRowInAQuietGroupAtAnyFolding(t *testing.T) {
+	for _, folding := range []Folding{FoldUnreadable, FoldAll} {
+		keys := foundKeys("auth", 60, 5*time.Hour)
+		keys[10].HeldSince = tuitest.Ago(time.Second)
+		keys[10].Findings = []inspect.Finding{{ID: evidence.FindingRenewing}}
+		v := &View{Folding: folding}
+		show(v, snapshotAt(0, keys...), 120, 36)
+		if rowNames(v)[0] != "auth:1010" || v.groups[0].held != 59 {
+			t.Errorf("folding %d: %s", folding, rowNames(v))
+		}
+	}
+}
+
+func TestTheRowOfAQuietGroupCountsItsLocksAndItsPossibleLocks(t *testing.T) {
+	keys := loans()
+	keys[0].Flags = nil
+	v := new(View)
+	sc := show(v, snapshotAt(0, keys...), 80, 24)
+	tuitest.LineWith(t, tableLines(v, sc), "1 lock + 299 possible")
+}
+
+func TestThePanelOfAQuietGroupSaysThatItGrows(t *testing.T) {
+	keys := foundKeys("invoice", 200, 24*time.Hour)
+	v := new(View)
+	for second := range 120 {
+		show(v, snapshotAt(second, keys[:leastQuietKeys+second]...), 120, 36)
+	}
+	sc := show(v, snapshotAt(120, keys[:leastQuietKeys+120]...), 120, 36)
+	facts := groupPanel(sc, v.groups[0]).brief.Facts
+	if !v.groups[0].isQuiet || facts[0].Label != "growth" {
+		t.Error(facts)
 	}
 }
 
