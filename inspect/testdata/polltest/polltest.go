@@ -10,4 +10,6 @@ import (
 )
 
 // New returns an inspector that uses package time as its only clock, as testing/synctest requires.
-func New(d store.Deployment, c inspect.Config) *inspect.Inspector { return poll.New(d, c, time.Now) }
+func New(d store.Deployment, c inspect.Config) *inspect.Inspector {
+	return &inspect.Inspector{Inspector: poll.New(d, c, time.Now)}
+}
