@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"slices"
+	"time"
 
 	"dlock/inspect"
 	"dlock/lockcore/metrics/group"
@@ -14,6 +15,10 @@ type Problem struct {
 	// Lock is, for a leak, the one that has its alarm.
 	Lock   *inspect.Lock
 	Status inspect.Status
+	// Group is the label under which it is counted, which may be that of all other groups.
+	Group string
+	// IsPastLimit says that it has passed a stated limit, for which the alert does not wait.
+	IsPastLimit bool
 	// Leak is the pattern that the locks of a leak share, and LeakSize their number. They are zero for other statuses.
 	Leak     string
 	LeakSize int
@@ -37,12 +42,16 @@ func problemStatus(s *inspect.Snapshot, l *inspect.Lock, status inspect.Status) 
 		return status
 	case l.Is(string(inspect.Split), s.At):
 		return inspect.Status{Name: inspect.StatusSplit}
-	case l.Stated != nil && l.Overdue() && !l.Muted:
+	case isPastLimit(l, s.At):
 		return inspect.Status{Name: inspect.StatusOverdue}
 	case l.Has(inspect.Degraded) && slices.ContainsFunc(l.Copies, lacksToken):
 		return inspect.Status{Name: inspect.StatusDegraded}
 	}
 	return inspect.Status{}
+}
+
+func isPastLimit(l *inspect.Lock, now time.Time) bool {
+	return l.Standing(now) == inspect.PastLimit && !l.Muted
 }
 
 func lacksToken(c inspect.Copy) bool {
@@ -57,7 +66,7 @@ func (c *Collector) listProblems(s *inspect.Snapshot, leaking leaks) (all []Prob
 		return k.problem.Name != "" && !isDueToOutage
 	}
 	for l, k := range c.classes.Members(isProblem) {
-		p := Problem{Lock: l, Status: k.problem}
+		p := Problem{Lock: l, Status: k.problem, Group: k.group, IsPastLimit: isPastLimit(l, s.At)}
 		if k.problem.Name == inspect.StatusLeak {
 			p.Leak = k.leak
 			p.LeakSize = leaking[k.leak].size

@@ -63,11 +63,11 @@ func (v *statedVerdicts) count(t *tally, s *inspect.Snapshot, groupOf func(name 
 			t.noteUnproven(l, s.Leaders)
 		}
 		isMissing := isMissingLeader(l, s.Leaders)
-		isPastLimit := l.Standing(s.At) == inspect.PastLimit && !l.Muted && !isMissing
-		if isPastLimit {
+		isOverdue := isPastLimit(l, s.At) && !isMissing
+		if isOverdue {
 			one.pastLimit++
 		}
-		if (isPastLimit || isMissing) && l.Status().Problem() {
+		if (isOverdue || isMissing) && l.Status().Problem() {
 			t.statedProblems[problem{groupOf(resource(l.ID.Key)), l.Status()}]++
 		}
 	}

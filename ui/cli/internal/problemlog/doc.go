@@ -4,6 +4,7 @@
 // It has no rule of its own: the verdicts are those that the metrics count.
 //
 //   - log.go follows the problems of locks from one snapshot to the next, and leaders.go the missing leaders.
+//   - series.go follows a group whose problems are many, but each too short for a line.
 //   - lines.go has the fields of a line, with names and values masked.
 //   - limit.go bounds the lines in a minute.
 package problemlog

@@ -38,13 +38,13 @@ func identify(l *inspect.Lock, status text.Safe) []slog.Attr {
 	}
 }
 
+func describeHold(l *inspect.Lock, now time.Time) []slog.Attr {
+	d := lockdesc.Of(l, now)
+	return []slog.Attr{field("age", d.Age.Cell(lockdesc.Format{})), field("waiters", d.Waiters.Cell(lockdesc.Format{}))}
+}
+
 func (p *problem) describe(s *inspect.Snapshot) (identity, details []slog.Attr) {
-	d := lockdesc.Of(p.Lock, s.At)
-	details = []slog.Attr{
-		field("age", d.Age.Cell(lockdesc.Format{})),
-		field("waiters", d.Waiters.Cell(lockdesc.Format{})),
-		slog.Time("since", p.since),
-	}
+	details = append(describeHold(p.Lock, s.At), slog.Time("since", p.since))
 	switch p.subject {
 	case aboutLeak:
 		details = append(details, slog.Int("locks", p.LeakSize))
@@ -142,6 +142,15 @@ func (p *problem) howEnded(s *inspect.Snapshot, l *inspect.Lock) text.Safe {
 		return "became part of a leak"
 	}
 	return "status changed to " + text.Clean(l.Status().String())
+}
+
+func (r *series) describe(example *problem, now time.Time) (identity, details []slog.Attr) {
+	details = append(describeHold(example.Lock, now), slog.Time("since", r.since), slog.Int("short_problems", r.problems))
+	return identify(example.Lock, text.Clean(example.Status.String())), details
+}
+
+func (r *series) describeEnd() []slog.Attr {
+	return []slog.Attr{field("duration", text.Seconds(r.seenAt.Sub(r.since))), slog.Int("short_problems", r.problems)}
 }
 
 const statusNoLeader = "no-leader"

@@ -20,7 +20,9 @@ type Log struct {
 	out      limiter
 	problems map[problemID]*problem
 	leaders  map[string]*missingLeader // by glob
+	series   map[seriesID]*series
 	polls    int
+	polledAt time.Time
 }
 
 // New returns a Log that writes to w, which should not block. deployment is "" without a profile.
@@ -33,6 +35,7 @@ func New(w io.Writer, deployment string) *Log {
 		out:      limiter{handler: handler},
 		problems: make(map[problemID]*problem),
 		leaders:  make(map[string]*missingLeader),
+		series:   make(map[seriesID]*series),
 	}
 }
 
@@ -86,6 +89,7 @@ func (g *Log) Observe(s *inspect.Snapshot, problems []metrics.Problem) {
 	var due []*problem
 	for _, seen := range problems {
 		p := g.follow(seen, s.At)
+		g.addToSeries(p, s.At)
 		if p.isDue(s.At) && (!p.isDeferred || g.out.hasRoomForDeferred()) {
 			due = append(due, p)
 		}
@@ -93,7 +97,9 @@ func (g *Log) Observe(s *inspect.Snapshot, problems []metrics.Problem) {
 	g.endProblems(s)
 	g.followLeaders(s)
 	g.logWorstFirst(s, due)
+	g.followSeries(s, s.At.Sub(g.polledAt))
 	g.out.reportOmitted(s.At)
+	g.polledAt = s.At
 }
 
 // Close writes the count of the last problems that have no line.
@@ -124,7 +130,7 @@ func (p *problem) isDue(now time.Time) bool {
 	case p.subject == aboutLoss:
 		return true
 	case len(p.logged) == 0:
-		return now.Sub(p.since) >= minDuration
+		return p.IsPastLimit || now.Sub(p.since) >= minDuration
 	}
 	return now.Sub(p.statusSince) >= minDuration
 }
@@ -157,15 +163,12 @@ func (p *problem) noteLogged(identity []slog.Attr) {
 
 // endProblems drops those that the snapshot lacks, unless it cannot show them.
 func (g *Log) endProblems(s *inspect.Snapshot) {
-	if s.Scan.Passes == 0 {
-		return
-	}
 	var missing []problemID
 	inOutage := s.Target.Up() < s.Target.Needed()
 	locks := make(map[string]*inspect.Lock)
 	for id, p := range g.problems {
 		switch {
-		case p.seenInPoll == g.polls:
+		case p.seenInPoll == g.polls, !metrics.IsScanned(s, p.Lock):
 		case len(p.logged) == 0 && !inOutage: // such problems pass all the time, and must not cost a search
 			delete(g.problems, id)
 		default:

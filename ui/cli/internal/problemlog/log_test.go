@@ -29,6 +29,7 @@ type exporter struct {
 	collector *metrics.Collector
 	log       *problemlog.Log
 	second    int
+	scan      inspect.Progress
 	isDown    bool
 	isBlocked bool
 	leaders   []inspect.Leadership
@@ -37,7 +38,7 @@ type exporter struct {
 }
 
 func newExporter() *exporter {
-	e := &exporter{collector: metrics.New(0)}
+	e := &exporter{collector: metrics.New(0), scan: inspect.Progress{Match: []string{"lock:*"}, Passes: 1}}
 	e.log = problemlog.New(e, "prod")
 	return e
 }
@@ -59,7 +60,7 @@ func (e *exporter) poll(seconds int, locks ...*inspect.Lock) {
 		s := inspect.Snapshot{
 			At:      at(e.second),
 			Target:  inspect.Target{Quorum: 1, Nodes: []inspect.NodeStatus{node}},
-			Scan:    inspect.Progress{Match: []string{"lock:*"}, Passes: 1},
+			Scan:    e.scan,
 			Locks:   locks,
 			Leaders: e.leaders,
 			Events:  e.events,
@@ -152,8 +153,88 @@ func TestShortProblemsHaveNoLine(t *testing.T) {
 	e := newExporter()
 	for range 10 {
 		e.poll(10, overdue("lock:a"))
-		e.poll(1, held("lock:a"))
+		e.poll(10, held("lock:a"))
 	}
+	e.want(t)
+}
+
+func TestASeriesOfShortProblemsIsOneProblem(t *testing.T) {
+	unrelated := overdue("lock:nightly")
+	for gap, duration := range []string{"8m19s", "9m58s"} {
+		e := newExporter()
+		e.poll(20, unrelated)
+		e.want(t, "key=lock:nightly")
+		for n := range 100 {
+			e.poll(5, overdue(fmt.Sprint("lock:order:", n)), unrelated)
+			e.poll(gap, unrelated)
+			if n == 9 { // before any alert
+				e.want(t, "msg=problem |key=lock:order:|group=order:* status=overdue holder=web-3:4711|since=2026-03-04T03:00:20|short_problems=")
+			}
+		}
+		e.want(t)
+		e.poll(60, unrelated)
+		e.want(t, "problem ended|group=order:*|duration="+duration+" short_problems=100")
+	}
+}
+
+func TestASeriesNeedsOneGroupWithoutALineAndAnAlert(t *testing.T) {
+	partial := func(l *inspect.Lock) { l.State = inspect.Partial }
+	for name, c := range map[string]struct {
+		locks func(n int) []*inspect.Lock
+		want  []string
+	}{
+		"several groups": {locks: func(n int) []*inspect.Lock {
+			return []*inspect.Lock{overdue(fmt.Sprintf("lock:%c:%d", 'a'+n%3, n))}
+		}},
+		"no alert": {locks: func(n int) []*inspect.Lock {
+			return []*inspect.Lock{with(held(fmt.Sprint("lock:a:", n)), partial)}
+		}},
+		"a line": {want: []string{"key=lock:a:999 "}, locks: func(n int) []*inspect.Lock {
+			return []*inspect.Lock{overdue(fmt.Sprint("lock:a:", n)), overdue("lock:a:999")}
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newExporter()
+			for n := range 100 {
+				e.poll(5, c.locks(n)...)
+			}
+			e.want(t, c.want...)
+		})
+	}
+}
+
+func TestLongProblemsAreNoSeries(t *testing.T) {
+	e := newExporter()
+	for n := range 20 {
+		e.poll(12, overdue(fmt.Sprint("lock:order:", n)))
+	}
+	if e.count("msg=problem ") != 20 || e.count("short_problems") != 0 {
+		t.Errorf("want one start for each lock, got %q", e.lines)
+	}
+}
+
+// DlockHeldTooLong pages after a single scrape.
+func TestPassingAStatedLimitIsLoggedAtOnce(t *testing.T) {
+	e := newExporter()
+	e.poll(1, with(overdue("lock:a"), func(l *inspect.Lock) { l.Stated = &inspect.Statement{Glob: "lock:a", MaxHold: time.Minute} }))
+	e.poll(1)
+	e.want(t, "msg=problem |key=lock:a|status=overdue holder=web-3:4711", "problem ended|key=lock:a")
+}
+
+func TestProblemsEndDuringAFirstScanThatHasCoveredThem(t *testing.T) {
+	e := newExporter()
+	e.scan.Passes = 0
+	e.scan.MatchPercent = 100
+	e.poll(1, overdue("lock:a"), overdue("lock:short"))
+	e.poll(19, overdue("lock:a"))
+	e.poll(1, overdue("lock:short"))
+	e.poll(1)
+	e.want(t, "msg=problem |key=lock:a", "problem ended|key=lock:a|duration=20s")
+
+	e.poll(11, overdue("lock:a"))
+	e.want(t, "key=lock:a")
+	e.scan.MatchPercent = 50
+	e.poll(20)
 	e.want(t)
 }
 
