@@ -264,11 +264,16 @@ func (s *stuckCase) convoyText() string {
 		w.Waiters, waits, w.Rate)
 }
 
-const convoyAdvice = "Clients arrive faster than one lock can serve them, so a release does not help. " +
-	"Shorten the work under the lock, split the lock by key, or admit fewer clients."
+func (s *stuckCase) convoyAdvice() string {
+	if s.evidence.queue.OnlyExpires {
+		return "Check first whether the code releases the lock: its recent holds have all expired, so clients wait for the whole TTL."
+	}
+	return "Clients arrive faster than one lock can serve them, so a release does not help. " +
+		"Shorten the work under the lock, split the lock by key, or admit fewer clients."
+}
 
 func (s *stuckCase) convoyFinding() Finding {
-	return Finding{ID: evidence.FindingConvoy, Severity: Medium, Text: s.convoyText(), Advice: convoyAdvice, At: s.convoyLastSeen()}
+	return Finding{ID: evidence.FindingConvoy, Severity: Medium, Text: s.convoyText(), Advice: s.convoyAdvice(), At: s.convoyLastSeen()}
 }
 
 // convoyLastSeen is zero while the latest sample shows the convoy.

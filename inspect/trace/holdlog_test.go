@@ -39,3 +39,26 @@ func TestAQueueMovesWhileItsHoldsAreOfUsualLengths(t *testing.T) {
 		}
 	}
 }
+
+func TestAQueueKnowsWhetherAllOfItsHoldsExpire(t *testing.T) {
+	for name, c := range map[string]struct {
+		release     string
+		onlyExpires bool
+	}{
+		"no release":     {"", true},
+		"one release":    {"2900 1:2 DEL k;", false},
+		"a late release": {"3100 1:2 DEL k;", false},
+	} {
+		rows := "0 9 DEL k;" + c.release
+		for n := range 5 {
+			rows += fmt.Sprintf("%d 1:%d SET k $A%d NX PX 990;", 1+1000*n, n, n)
+		}
+		for n := range 6 {
+			rows += every(500, 250, 4800, fmt.Sprintf("2:%d SET k $B%d NX PX 990", n, n))
+		}
+		_, _, waits := replayed(t, inOrder(rows)).Holds(0).Traced("lock:k")
+		if waits.Waiters == 0 || waits.OnlyExpires != c.onlyExpires {
+			t.Errorf("%s: %+v", name, waits)
+		}
+	}
+}
