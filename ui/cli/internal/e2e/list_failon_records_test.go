@@ -73,6 +73,32 @@ func TestLoansArePossibleLocksAndFailNoCheck(t *testing.T) {
 	harness.WantUnsaid(t, leaked, "data =")
 }
 
+// 0.23.0 saved a loan as a stuck lock with the finding "perhaps".
+func TestLoansInAnOlderFileFailNoCheck(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	hideUptime(s)
+	plantOld(t, s.Database(0), "ebook:lease:%d", 3, loanTTL)
+	few := s.Run("ls", "-o", "json").Out
+	older := regexp.MustCompile(`"id": ?"stuck"`).ReplaceAllString(few, `"id": "perhaps"`)
+
+	file := filepath.Join(t.TempDir(), "locks.json")
+	for _, c := range []struct {
+		content, options string
+		want             int
+	}{
+		{few, "--fail-on stuck", exit.Trouble},
+		{older, "--fail-on stuck,silent,long-held,problem", exit.OK},
+		{older, "--fail-on stuck ebook:*", exit.Trouble},
+		{older, "--fail-on stuck --max-hold ebook:*=1m", exit.Trouble},
+	} {
+		if err := os.WriteFile(file, []byte(c.content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		harness.WantCode(t, s.Run(append([]string{"ls", "--from", file}, strings.Fields(c.options)...)...), c.want)
+	}
+}
+
 func TestRecordsDoNotKeepARestartAnAlarm(t *testing.T) {
 	t.Parallel()
 	s := harness.NewSite(t, lab.Process, 1)
@@ -125,6 +151,21 @@ func TestACheckAdvisesNoDataForLocksThatTheExporterHasSeenReleased(t *testing.T)
 		e := check()
 		return strings.Contains(e.Err, "20 locks stuck") && !strings.Contains(e.Err, "data =")
 	})
+}
+
+func TestACheckAdvisesNoDataForLocksThatItHasSeenReleasedWhileItWaited(t *testing.T) {
+	t.Parallel()
+	s := harness.NewSite(t, lab.Process, 1)
+	hideUptime(s)
+	plantOldValues(t, s.Database(0), "card:lock:%d", 20, time.Hour, func(string) string { return "locked" })
+	harness.WantPrinted(t, s.Run("ls", "--fail-on", "stuck,problem"), exit.Trouble, "data =")
+
+	s.Send("SET card:lock:2000 " + uuidFrom("short"))
+	e, hasWaited := checkDuring(s, "DEL card:lock:2000", "stuck,problem")
+	harness.WantPrinted(t, e, exit.Trouble, "20 locks stuck")
+	if !hasWaited || strings.Contains(e.Err, "data =") {
+		t.Errorf("has waited: %v\n%s", hasWaited, e.Err)
+	}
 }
 
 func TestRecordsAddLittleToTheExportersCost(t *testing.T) {

@@ -30,6 +30,8 @@ type awaitingInspector struct {
 	nodes  *cmdutil.Connection
 	failOn []string
 	scan   inspect.Progress // of the Look, which a Stream follows if there are very many locks
+	// noteEnd gets the key of each hold that is left out.
+	noteEnd func(key string)
 }
 
 func (n *awaitingInspector) Look(ctx context.Context) (inspect.Snapshot, error) {
@@ -104,6 +106,9 @@ func (n *awaitingInspector) mayBeShortHold(now time.Time, l *inspect.Lock) bool 
 func (n *awaitingInspector) await(ctx context.Context, awaited awaitedHolds, locks []*inspect.Lock) []*inspect.Lock {
 	ended := n.awaitEnds(ctx, awaited)
 	locks = ended.deleteFrom(locks)
+	for key := range ended {
+		n.noteEnd(key)
+	}
 	maps.DeleteFunc(awaited, func(key string, _ *inspect.Lock) bool { return ended[key] != nil })
 	later := n.askExporterAgain(ctx, slices.Sorted(maps.Keys(awaited)))
 	if len(later) == 0 {
@@ -117,6 +122,7 @@ func (n *awaitingInspector) await(ctx context.Context, awaited awaitedHolds, loc
 		case l == nil || awaited[first.ID.Key] == nil:
 			updated = append(updated, first)
 		case hasEnded(first, l):
+			n.noteEnd(first.ID.Key)
 		case l.State != inspect.Held: // a failed read does not replace a complete one
 			updated = append(updated, first)
 		default:
