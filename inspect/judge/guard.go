@@ -28,6 +28,7 @@ type Guard struct {
 	first  *Guard // the one that this guard is derived from, or nil
 	round  int
 	isList bool
+	joined []*Guard // see [JoinGuards]
 }
 
 // Round returns the guard that Inspector.Guard has created, and how often a list that it had stopped was
@@ -49,6 +50,22 @@ func (g *Guard) ForList(keys map[string]bool) *Guard {
 	states := maps.Clone(g.States)
 	maps.DeleteFunc(states, func(at NodeKey, _ WatchState) bool { return !keys[at.Key] })
 	return &Guard{States: states, Requested: g.Requested, first: first, round: round, isList: true}
+}
+
+// JoinGuards takes the new results of [Guard.ForList] for one confirmation, before any of them is used. A write that one
+// of them sees then stops the releases of all.
+func JoinGuards(guards []*Guard) {
+	for _, g := range guards {
+		g.joined = guards
+	}
+}
+
+// Joined returns the guards of [JoinGuards], which include this one. The guard may be nil.
+func (g *Guard) Joined() []*Guard {
+	if g == nil {
+		return nil
+	}
+	return g.joined
 }
 
 // IsList reports whether the guard comes from [Guard.ForList].

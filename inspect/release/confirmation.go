@@ -1,6 +1,12 @@
 package release
 
-import "dlock/inspect"
+import (
+	"maps"
+	"slices"
+
+	"dlock/inspect"
+	"dlock/inspect/judge"
+)
 
 // Next divides the holds that can be released into those of the next confirmation and those of a later
 // one. One question for both would make a running hold the price of freeing the stuck locks. The
@@ -44,5 +50,6 @@ func Confirm(asked []*Hold) []inspect.Plan {
 		}
 		plans[i].Guard = narrowed[id]
 	}
+	judge.JoinGuards(slices.Collect(maps.Values(narrowed)))
 	return plans
 }

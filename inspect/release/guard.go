@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dlock/inspect"
+	"dlock/inspect/judge"
 )
 
 const (
@@ -62,5 +63,15 @@ func (gs Guards) ForList(keys map[string]bool) Guards {
 	for i, g := range gs {
 		narrowed[i] = g.ForList(keys)
 	}
+
+	// A guard that later ones have replaced would take dlock's own releases for writes.
+	var inUse []*inspect.Guard
+	for key := range keys {
+		g := narrowed.Of(key)
+		if g != nil && !slices.Contains(inUse, g) {
+			inUse = append(inUse, g)
+		}
+	}
+	judge.JoinGuards(inUse)
 	return narrowed
 }

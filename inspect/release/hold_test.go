@@ -171,6 +171,20 @@ func TestTheLatestGuardOfAKeyCounts(t *testing.T) {
 	}
 }
 
+func TestAConfirmationJoinsTheGuardsOfItsKeys(t *testing.T) {
+	replaced, ofA, ofB := guardOf(judge.Watching, "a"), guardOf(judge.Watching, "a"), guardOf(judge.Watching, "b")
+	guards := Guards{replaced, nil, ofA, ofB}.ForList(map[string]bool{"a": true, "b": true})
+	joined := guards.Of("a").Joined()
+	if len(joined) != 2 || !slices.Contains(joined, guards.Of("b")) {
+		t.Errorf("the list has %d guards", len(joined))
+	}
+
+	plans := Confirm([]*Hold{{Plan: inspect.Plan{Guard: ofA}}, {Plan: inspect.Plan{Guard: ofB}}})
+	if !slices.Contains(plans[0].Guard.Joined(), plans[1].Guard) {
+		t.Error("a later confirmation does not join its guards")
+	}
+}
+
 func TestASharedKeyIsGuardedOnlyAlone(t *testing.T) {
 	shared := with(stored{key: "shared", token: unique}.read(start), func(l *inspect.Lock) { l.Shared = true })
 	alone := KeysToGuard([]*inspect.Lock{shared}, start)

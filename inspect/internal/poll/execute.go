@@ -111,7 +111,7 @@ func allDemoted(p judge.Plan, errs []error) (demoted bool) {
 func (i *Inspector) checkAndSend(
 	ctx context.Context, p judge.Plan, dryRun bool, errs []error,
 ) (e *judge.Execution, sent bool) {
-	if !dryRun && ctx.Err() == nil && i.guards.of(p.Guard).list.holdsBack(context.WithoutCancel(ctx), p) {
+	if !dryRun && ctx.Err() == nil && i.guards.holdsBack(context.WithoutCancel(ctx), p) {
 		return i.holdBack(p), false
 	}
 

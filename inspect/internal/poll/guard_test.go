@@ -239,6 +239,24 @@ func TestAWriteStopsAShortListUnlessItsKeyIsNotToBeReleased(t *testing.T) {
 	})
 }
 
+func TestAWriteStopsTheLocksOfJoinedGuards(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := confirmList(t, evidence.Redlock, 4, 0)
+		var guards []*judge.Guard
+		for pair := range slices.Chunk(g.plans, 2) {
+			a, b := pair[0].ID.Key, pair[1].ID.Key
+			guard := g.in.Guard(t.Context(), a, b).ForList(map[string]bool{a: true, b: true})
+			pair[0].Guard, pair[1].Guard = guard, guard
+			guards = append(guards, guard)
+		}
+		judge.JoinGuards(guards)
+		g.write(1, 3)
+		g.want(judge.ChangeHeldBack, 0, 3)
+		g.want(judge.ChangeWritten, 3, 4)
+		g.want(judge.ChangeNone, 0, 4)
+	})
+}
+
 func TestAGuardKeepsToItsConnections(t *testing.T) {
 	for _, c := range []struct {
 		topology              evidence.Topology

@@ -142,15 +142,45 @@ func (l *watchedList) watch(ctx context.Context, b *watchedBatch, server store.S
 	return nil
 }
 
-// holdsBack reports whether a plan has to wait for another confirmation, since another batch was written. The
-// list may be nil.
-func (l *watchedList) holdsBack(ctx context.Context, p judge.Plan) bool {
+// holdsBack reports whether a plan has to wait for another confirmation, since another batch was written, of its own
+// guard or of one that is joined with it.
+func (gs *guards) holdsBack(ctx context.Context, p judge.Plan) bool {
+	isStopped := false
+	for _, g := range p.Guard.Joined() {
+		if gs.of(g).list.isStopped(ctx, g) { // it asks the rest too, so that one question names all changes
+			isStopped = true
+		}
+	}
+	l := gs.of(p.Guard).list
+	if l == nil {
+		return isStopped
+	}
+	isStopped = l.isStopped(ctx, p.Guard) || isStopped
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	b := l.batchOf[p.ID.Key]
+	return isStopped && (b == nil || b.pending())
+}
+
+// isStopped reports whether a check in the round of g has found a write. The list may be nil.
+func (l *watchedList) isStopped(ctx context.Context, g *judge.Guard) bool {
 	if l == nil {
 		return false
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.verdict(ctx, p) == judge.ChangeHeldBack
+	return l.beginRound(ctx, g) < l.stopped
+}
+
+// beginRound returns the round of g. Its first call in a round checks the whole list.
+func (l *watchedList) beginRound(ctx context.Context, g *judge.Guard) int {
+	_, round := g.Round()
+	if round >= l.checked {
+		l.checked = round + 1
+		l.check(ctx, round, l.pendingOf(g))
+	}
+	return round
 }
 
 // admit is called just before a plan is sent. It returns the change that stops it, or else the addresses of
@@ -174,13 +204,9 @@ func (l *watchedList) admit(ctx context.Context, p judge.Plan) (watchedAt map[st
 	return b.admitted, judge.ChangeNone
 }
 
-// verdict is what the checks so far have against a plan. The first plan of a round checks the whole list.
+// verdict is what the checks so far have against a plan.
 func (l *watchedList) verdict(ctx context.Context, p judge.Plan) judge.Change {
-	_, round := p.Guard.Round()
-	if round >= l.checked {
-		l.checked = round + 1
-		l.check(ctx, round, l.pendingOf(p.Guard))
-	}
+	round := l.beginRound(ctx, p.Guard)
 	switch b := l.batchOf[p.ID.Key]; {
 	case b != nil && b.written:
 		return b.change()
