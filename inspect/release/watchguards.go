@@ -144,16 +144,17 @@ func (w *Watch) separateYoung(count *inspect.Guard) {
 	})
 	for _, key := range young[:min(len(young), maxAlone, max(0, room))] {
 		w.holds[key].isAlone = true
+		w.separated++
 	}
 }
 
 // GuardBegan takes the guard of those keys, which had begun at a time. It is nil if the store has none.
 func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
-	w.skipSleeps(at)
 	keys := w.KeysToGuard()
 	if w.needsCount() {
 		w.separateYoung(g)
 	}
+	w.skipSleeps(at)    // only now, since it changes which holds look young
 	w.hasCounted = true // the holds have their connections now
 	if len(keys) == 0 {
 		return
@@ -170,7 +171,7 @@ func (w *Watch) GuardBegan(g *inspect.Guard, at time.Time) {
 			h.batch = g.Sharing[key]
 			h.sharing = h.batch
 		}
-		if h.need == guardRequired {
+		if h.need == guardRequired || h.restarts == 0 { // a long search or a prompt may have followed the first read
 			h.since = at
 		}
 
@@ -231,7 +232,7 @@ func (w *Watch) Written(g *inspect.Guard, changes map[string]inspect.Change, now
 		}
 	}
 
-	hasSpareConnections := w.connections() < maxConnections/2
+	hasSpareConnections := w.connections() < maxConnections/2+w.separated
 	for h, change := range again {
 		switch isLost := change == inspect.ChangeUnknown; {
 		case h.need == guardWanted && (isLost || isExplained):

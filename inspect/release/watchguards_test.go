@@ -100,8 +100,11 @@ func TestALostConnectionCostsOnlyAConstantValueItsAge(t *testing.T) {
 	}{unique: {start, Selected}, constant: {at, GuardLost}} {
 		w, l := Watch{Conditions: byAge}, stored{key: "a", token: token}.read(start)
 		w.Add(l, nil, start, false, true)
-		for n := 0; w.KeysToGuard() != nil; n++ {
-			g := guardOf(judge.Watching, "a")
+		g := guardOf(judge.Watching, "a")
+		w.GuardBegan(g, start)
+		w.Written(g, lost, at)
+		for n := 1; w.KeysToGuard() != nil; n++ {
+			g = guardOf(judge.Watching, "a")
 			w.GuardBegan(g, at)
 			if !w.End().Equal(want.since.Add(time.Minute)) || n > maxRestarts {
 				t.Fatalf("%s: guard %d is watched until %v", token, n, w.End())
@@ -113,6 +116,54 @@ func TestALostConnectionCostsOnlyAConstantValueItsAge(t *testing.T) {
 		if got != want.reason || got.WatchCanSettle() != (token == constant) {
 			t.Errorf("%s: reason %d", token, got)
 		}
+	}
+}
+
+// Until then a worker with one UUID could have acquired the lock again, unseen.
+func TestTheAgeOfALockWithoutATTLCountsFromItsFirstGuard(t *testing.T) {
+	afterPrompt := start.Add(time.Hour)
+	for _, token := range []string{unique, constant} {
+		w := Watch{Conditions: byAge}
+		w.Add(stored{key: "a", token: token}.read(start), nil, start, false, true)
+		w.GuardBegan(guardOf(judge.Watching, "a"), afterPrompt)
+		if !w.End().Equal(afterPrompt.Add(time.Minute)) {
+			t.Errorf("%s is watched until %v", token, w.End())
+		}
+	}
+}
+
+// addYoung adds locks without a TTL that seem to be half a minute old.
+func addYoung(w *Watch, token string, locks int) {
+	for n := range locks {
+		l := stored{key: fmt.Sprint(token, n), token: token}.read(start)
+		l.EstimatedSince = start.Add(-30 * time.Second)
+		w.Add(l, nil, start, false, true)
+	}
+}
+
+func TestASleepDoesNotTurnTheCountOfConnectionsIntoAGuard(t *testing.T) {
+	w := Watch{Conditions: byAge, slept: func(from, to time.Time) time.Duration { return to.Sub(from) }}
+	addYoung(&w, unique, 20)
+	w.GuardBegan(guardOf(judge.Watching, w.KeysToGuard()...), start.Add(time.Hour))
+	if len(w.KeysToGuard()) == 0 {
+		t.Error("the holds get no guard")
+	}
+}
+
+func TestTheConnectionsOfYoungHoldsCostNoOtherItsGuard(t *testing.T) {
+	w := Watch{Conditions: byAge}
+	addYoung(&w, constant, maxAlone+32)
+	addYoung(&w, unique, 32)
+	var last *inspect.Guard
+	for keys := w.KeysToGuard(); keys != nil; keys = w.KeysToGuard() {
+		last = guardOf(judge.Watching, keys...)
+		w.GuardBegan(last, start)
+	}
+	ended, neighbour := unique+"0", unique+"1"
+	w.Read([]*inspect.Lock{stored{key: ended}.read(start)}, start)
+	w.Written(last, map[string]inspect.Change{ended: inspect.ChangeInBatch, neighbour: inspect.ChangeInBatch}, start)
+	if !slices.Equal(w.KeysToGuard(), []string{neighbour}) {
+		t.Errorf("the next guard is for %q", w.KeysToGuard())
 	}
 }
 
