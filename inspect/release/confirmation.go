@@ -39,8 +39,8 @@ func Confirm(asked []*Hold) []inspect.Plan {
 	plans := make([]inspect.Plan, len(asked))
 	narrowed := make(map[guardRound]*inspect.Guard)
 	for i, h := range asked {
-		plans[i] = h.Plan
-		if h.Plan.Guard == nil {
+		plans[i] = h.PlanToSend()
+		if plans[i].Guard == nil {
 			continue
 		}
 		var id guardRound

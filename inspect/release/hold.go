@@ -23,6 +23,9 @@ type Hold struct {
 	Plan   inspect.Plan   // what the next confirmation sends
 	Shown  *inspect.Plan  // the first plan; a confirmation belongs to the hold that it was made from
 	Change inspect.Change // what the user was shown has happened since; Plan ignores it
+
+	// expectsRenewal says that the user was shown renewals, so that one more needs no second confirmation.
+	expectsRenewal bool
 }
 
 // holdState is what the user has been told about a hold. In every state, Shown is about the hold of the first read.

@@ -40,8 +40,6 @@ type attempt struct {
 	firstRead *inspect.Lock
 	evidence  release.Evidence
 	leftOut   release.Reason
-	// expectsRenewal says that the user was shown renewals, so that one more needs no second confirmation.
-	expectsRenewal bool
 	// confirmed is the plan that the user has confirmed, until it is sent.
 	confirmed *inspect.Plan
 

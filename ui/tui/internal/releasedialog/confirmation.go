@@ -90,7 +90,6 @@ func (d *releaseDialog) askForTheRest(now time.Time) {
 func (d *releaseDialog) confirm() {
 	asked := d.asked()
 	for i, plan := range release.Confirm(fn.Map(asked, (*attempt).asHold)) {
-		plan = asked[i].allowingRenewal(plan)
 		plan.Reason = d.reason.value()
 		asked[i].confirmed = &plan
 	}

@@ -2,9 +2,7 @@ package releasedialog
 
 import (
 	"strconv"
-	"time"
 
-	"dlock/inspect"
 	"dlock/ui/internal/words"
 )
 
@@ -44,29 +42,10 @@ func (d *releaseDialog) answers() []string {
 // noteRenewals decides, before the user types, whether the confirmation covers the next renewal.
 func (d *releaseDialog) noteRenewals() {
 	t := d.single()
-	if t != nil {
-		t.expectsRenewal = t.showsRenewals(d.readAt)
+	if t == nil {
+		return
 	}
-}
-
-// showsRenewals reports whether the dialog says that the holder of a unique token renews it. One that had stopped is news
-// when it renews again, and the new TTL of a value that repeats may be that of the next holder.
-func (t *attempt) showsRenewals(readAt time.Time) bool {
-	hasUniqueToken := t.Shown != nil && !t.Shown.Weak && t.lock.OnRedis()
+	// A holder that had stopped is news when it renews again.
 	facts := t.facts()
-	return hasUniqueToken && facts.Sign(readAt).Alive()
-}
-
-// hasNews reports whether the lock has changed in a way that the user has to confirm. known is its change so far.
-func (t *attempt) hasNews(known inspect.Change) bool {
-	isExpected := t.expectsRenewal && t.Change == inspect.ChangeRenewed
-	return t.Change != known && !isExpected
-}
-
-// allowingRenewal returns a plan that an expected renewal does not stop, if that comes after the last read.
-func (t *attempt) allowingRenewal(p inspect.Plan) inspect.Plan {
-	if t.expectsRenewal {
-		return p.Reconfirmed()
-	}
-	return p
+	t.ShowedRenewals(&t.lock, facts.Sign(d.readAt).Alive())
 }
