@@ -170,10 +170,8 @@ func (a Age) ProvenOrEstimated(proven Age) text.Safe {
 		return "held for about " + a.elapsed(a.Estimated) + " (estimated from " + a.basis() + ")"
 	case proven.IsKnown() && !a.exceeds(proven):
 		return proven.Phrase()
-	case !a.Latest.IsZero():
-		return "held for about " + a.elapsed(a.Latest) + " (estimated)"
 	}
-	return a.Phrase() + onlyIf(a.IsKnown(), " (estimated)")
+	return onlyIf(a.IsKnown(), "probably ") + a.Phrase()
 }
 
 // basis names what the estimate rests on.

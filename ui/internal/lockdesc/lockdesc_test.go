@@ -188,14 +188,16 @@ func TestWaitersAreUnknownInASentenceOnlyIfTheyAreInTheTable(t *testing.T) {
 func TestTheDialogHasOneAgeAndMarksAnEstimate(t *testing.T) {
 	unknown := Age{now: now}
 	bound := Age{Age: inspect.Age{Latest: now.Add(-54 * time.Second)}, now: now}
+	seen := Age{Age: inspect.Age{Earliest: bound.Latest, Latest: bound.Latest}, now: now}
 	estimate := Age{Age: inspect.Age{Estimated: now.Add(-20 * time.Minute)}, now: now}
 	for _, c := range []struct {
 		shown, proven Age
 		want          text.Safe
 	}{
 		{bound, bound, "held for at least 54s"},
-		{bound, unknown, "held for about 54s (estimated)"},
-		{Age{Age: inspect.Age{Latest: now.Add(-20 * time.Minute)}, now: now}, bound, "held for about 20m00s (estimated)"},
+		{bound, unknown, "probably held for at least 54s"},
+		{seen, unknown, "probably " + seen.Phrase()},
+		{Age{Age: inspect.Age{Latest: now.Add(-20 * time.Minute)}, now: now}, bound, "probably held for at least 20m00s"},
 		{estimate, bound, "held for about 20m00s (estimated from its TTL)"},
 		{unknown, unknown, "age unknown"},
 	} {
