@@ -41,6 +41,8 @@ type watchRig struct {
 	now     time.Time
 	stored  map[string]storedLock
 	written map[string]inspect.Change
+	// unwatched are the keys for which no connection is left.
+	unwatched []string
 	// guarded are the keys of all guards, and released those of all plans.
 	guarded, released []string
 	beforeGuard       func()
@@ -82,6 +84,9 @@ func (r *watchRig) perform(e Effect) {
 		g := &inspect.Guard{States: make(map[judge.NodeKey]judge.WatchState), Requested: make(map[string]bool)}
 		for _, key := range e.Guard {
 			g.States[judge.NodeKey{Node: "n1", Key: key}], g.Requested[key] = judge.Watching, true
+			if slices.Contains(r.unwatched, key) {
+				g.States[judge.NodeKey{Node: "n1", Key: key}] = judge.WatchNoConnection
+			}
 		}
 		r.guarded = append(r.guarded, e.Guard...)
 		r.OnGuard(g)
@@ -174,16 +179,30 @@ func TestAHandoverBetweenTheWatchAndItsFinalGuardIsLeftOut(t *testing.T) {
 	r.mustRelease("dead")
 }
 
-func TestProvenLocksAreReleasedFirstAndTheRestCanBeWatched(t *testing.T) {
-	wanted := storedLock{token: uniqueToken, adjust: func(l *inspect.Lock) { l.Waiters = inspect.Known(1) }}
-	r := newWatchRig(t, map[string]storedLock{"old": oldLock, "read": unprovenLock, "wanted": wanted})
+func TestAJobThatRenewsRarelyIsLeftOutHoweverOldItsLockIs(t *testing.T) {
+	r := newWatchRig(t, map[string]storedLock{"dead": unprovenUUID, "job": oldLock})
 	r.perform(r.byAge())
+	r.wait(50 * time.Second)
+	r.mustShow("Watching to prove", "2 unchanged")
+	r.stored["job"] = storedLock{token: uniqueToken, ttl: 2 * time.Hour, idle: time.Hour}
+	r.wait(10 * time.Second)
+	r.mustShow("renews it: job")
+	r.mustRelease("dead")
+}
+
+func TestProvenLocksAreReleasedFirstAndTheRestCanBeWatched(t *testing.T) {
+	wanted := storedLock{token: "1", ttl: time.Hour, adjust: func(l *inspect.Lock) { l.Waiters = inspect.Known(1) }}
+	r := newWatchRig(t, map[string]storedLock{"old": oldLock, "read": unprovenLock, "wanted": wanted})
+	r.unwatched = []string{"read", "wanted"}
+	r.perform(r.byAge())
+	r.wait(time.Minute)
 	r.press("w")
 	r.press("backspace")
 	r.mustShow("wanted (has waiters), read", "1 will be released, and 2 are left out. Afterwards, press w to watch 2 locks")
 	r.mustRelease("old")
 	r.mustShow(":lock wanted and then X", "Press w to watch 2 locks")
 	r.stored["read"] = storedLock{token: "1", ttl: time.Hour, idle: time.Minute}
+	r.unwatched = nil
 	if !r.press("w").EndGuards {
 		t.Error("the guards of the first list stay open")
 	}
@@ -194,6 +213,8 @@ func TestProvenLocksAreReleasedFirstAndTheRestCanBeWatched(t *testing.T) {
 
 func TestTheRestCanBeWatchedIfNoProvenLockIsLeft(t *testing.T) {
 	r := newWatchRig(t, map[string]storedLock{"old": oldLock, "read": unprovenLock})
+	r.unwatched = []string{"read"}
+	r.perform(r.byAge())
 	r.beforeGuard = func() {
 		r.mustShow("Rechecking")
 		if r.release.canWatchRest() {
@@ -201,7 +222,7 @@ func TestTheRestCanBeWatchedIfNoProvenLockIsLeft(t *testing.T) {
 		}
 		delete(r.stored, "old")
 	}
-	r.perform(r.byAge())
+	r.wait(time.Minute)
 	r.mustShow("None of these can be released", "Press w to watch 1 lock")
 }
 
@@ -368,7 +389,10 @@ func TestAnOldLockThatMayBeInUseIsNotListedAtOnce(t *testing.T) {
 		}},
 	})
 	r.perform(r.byAge())
-	r.mustShow("long enough: constant", "renews it: expiring")
+	r.mustShow("Watching to prove", "2 unchanged")
+	r.written = map[string]inspect.Change{"constant": inspect.ChangeWritten}
+	r.wait(time.Minute)
+	r.mustShow("first read: constant", "renews it: expiring")
 	r.mustRelease("old")
 }
 
@@ -384,6 +408,7 @@ func TestAReleaseByAgeTakesALeakOfAnySize(t *testing.T) {
 		}
 		r := newWatchRig(t, stored)
 		r.perform(r.byAge())
+		r.wait(time.Minute)
 		r.mustShow(want...)
 	}
 }
